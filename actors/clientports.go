@@ -75,7 +75,7 @@ func (d clientPorts) addrs() (addr, secure net.Addr) {
 }
 
 // SecureAddr returns the address of the TLS client port, or nil if there is none.
-func (s *Server) SecureAddr() net.Addr { return s.current().secure }
+func (s *Server) SecureAddr() net.Addr { return s.current().tlsAddr }
 
 func (d clientPorts) close() (err error) {
 	for _, ln := range []net.Listener{d.plain, d.secure} {

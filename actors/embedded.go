@@ -17,12 +17,12 @@ import (
 	"troupe/persistence"
 )
 
-// embedded does for a server in another program what the process does for 'troupe server'.
-type embedded struct {
-	server  *Server
-	cfg     config.Config
-	o       Options
-	release func() error // stops what serves beside the current instance
+// embeddedServer does for a server in another program what the process does for 'troupe server'.
+type embeddedServer struct {
+	server       *Server
+	cfg          config.Config
+	o            Options
+	stopServices func() error // stops what serves beside the current instance
 }
 
 func (s *Server) startEmbedded(cfg config.Config, o Options) error {
@@ -34,7 +34,7 @@ func (s *Server) startEmbedded(cfg config.Config, o Options) error {
 		return config.ExplainPermission(err)
 	}
 	s.lifecycle = newLifecycle()
-	e := &embedded{server: s, cfg: cfg, o: o}
+	e := &embeddedServer{server: s, cfg: cfg, o: o}
 	if err := e.prepareData(); err != nil {
 		return errors.Join(err, lock.Release())
 	}
@@ -50,7 +50,7 @@ func (s *Server) startEmbedded(cfg config.Config, o Options) error {
 	return nil
 }
 
-func (e *embedded) prepareData() error {
+func (e *embeddedServer) prepareData() error {
 	restored, err := PrepareData(&e.cfg, e.o.Log)
 	if err == nil && restored {
 		err = e.cfg.ReloadMembership()
@@ -74,7 +74,7 @@ func PrepareData(cfg *config.Config, log zerolog.Logger) (restored bool, err err
 }
 
 // startInstance starts the actors, the audit log and the admin server.
-func (e *embedded) startInstance() (err error) {
+func (e *embeddedServer) startInstance() (err error) {
 	o := e.o
 	var auditAdmin func(audit.AdminEvent)
 	closeAudit := func() error { return nil }
@@ -93,7 +93,7 @@ func (e *embedded) startInstance() (err error) {
 		return errors.Join(err, closeAudit())
 	}
 	stopAdmin := e.server.ServeAdmin(AdminOptions{Info: info, Audit: auditAdmin, Log: o.Log})
-	e.release = func() error {
+	e.stopServices = func() error {
 		stopAdmin()
 		return closeAudit()
 	}
@@ -102,17 +102,17 @@ func (e *embedded) startInstance() (err error) {
 
 // supervise returns when the server has stopped. It starts a self-managed server again after it has joined or left an
 // ensemble.
-func (e *embedded) supervise() error {
+func (e *embeddedServer) supervise() error {
 	s := e.server
 	recovered, serving := s.recovered, s.serving // nil once closed
 	for {
 		in := s.current()
 		for stopping, running := s.stopping, true; running; {
 			select {
-			case <-unlessNil(recovered, in.recovered):
+			case <-channelToForward(recovered, in.recovered):
 				close(recovered)
 				recovered = nil
-			case <-unlessNil(serving, in.serving):
+			case <-channelToForward(serving, in.serving):
 				close(serving)
 				serving = nil
 			case <-stopping:
@@ -122,7 +122,7 @@ func (e *embedded) supervise() error {
 				running = false
 			}
 		}
-		if err := e.release(); err != nil || !errors.Is(in.err, replica.ErrRestartAsMember) {
+		if err := e.stopServices(); err != nil || !errors.Is(in.err, replica.ErrRestartAsMember) {
 			return errors.Join(in.err, err)
 		}
 		<-in.gone
@@ -135,8 +135,8 @@ func (e *embedded) supervise() error {
 	}
 }
 
-// unlessNil returns source, or a channel that blocks forever if there is no target left to forward it to.
-func unlessNil(target, source chan struct{}) <-chan struct{} {
+// channelToForward returns source, or a channel that blocks forever if there is no target left to forward it to.
+func channelToForward(target, source chan struct{}) <-chan struct{} {
 	if target == nil {
 		return nil
 	}

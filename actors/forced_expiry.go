@@ -29,7 +29,7 @@ type leaderActors struct {
 }
 
 func (s *Server) findLeaderActors() (*leaderActors, error) {
-	leaders, trees := s.pids("leader"), s.pids("tree")
+	leaders, trees := s.pidsOfKind("leader"), s.pidsOfKind("tree")
 	if len(leaders) != 1 || len(trees) != 1 { // the replica may be restarting
 		return nil, ErrNotLeading
 	}

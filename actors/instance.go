@@ -38,21 +38,21 @@ func newLifecycle() *lifecycle {
 // instance is a server's actor system and ports. It lasts as long as the server keeps its id.
 type instance struct {
 	*lifecycle
-	system  *actor.ActorSystem
-	root    *actor.PID
-	network *link.Network // nil for a standalone server
-	addr    net.Addr
-	secure  net.Addr // nil without a TLS-only port
-	state   atomic.Pointer[snapshot.Snapshot]
-	txlog   atomic.Pointer[wal.Log]
-	config  *config.Config
-	files   persistence.Options
+	system         *actor.ActorSystem
+	root           *actor.PID
+	network        *link.Network // nil for a standalone server
+	addr           net.Addr
+	tlsAddr        net.Addr // nil without a TLS-only port
+	snapshot       atomic.Pointer[snapshot.Snapshot]
+	wal            atomic.Pointer[wal.Log]
+	config         *config.Config
+	storageOptions persistence.Options
 }
 
-// opened stores the snapshot store and the WAL for Server's methods. It is called whenever the replica opens its files.
-func (in *instance) opened(state *snapshot.Snapshot, log *wal.Log) {
-	in.state.Store(state)
-	in.txlog.Store(log)
+// onFilesOpened stores the snapshot store and the WAL for Server's methods. It is called whenever the replica opens its files.
+func (in *instance) onFilesOpened(state *snapshot.Snapshot, log *wal.Log) {
+	in.snapshot.Store(state)
+	in.wal.Store(log)
 }
 
 // startInstance opens the ports, spawns the actors, and makes them the current instance. It fails only if it cannot listen.
@@ -69,7 +69,7 @@ func (s *Server) startInstance(cfg *config.Config, o Options) (*instance, error)
 	if o.World != nil {
 		in.system.Extensions.Register(o.World)
 	}
-	network, err := listen(in.system, cfg, o) // open the quorum port first, since an open client port signals that the server has started
+	network, err := listenOnQuorumPort(in.system, cfg, o) // open the quorum port first, since an open client port signals that the server has started
 	if err != nil {
 		in.system.Shutdown()
 		return nil, err
@@ -82,20 +82,20 @@ func (s *Server) startInstance(cfg *config.Config, o Options) (*instance, error)
 		}
 		return nil, err
 	}
-	in.addr, in.secure = ports.addrs()
+	in.addr, in.tlsAddr = ports.addrs()
 	o.Persistence.NoSync = !cfg.ForceSync
-	in.config, in.files = &own, o.Persistence
+	in.config, in.storageOptions = &own, o.Persistence
 	registry := metrics.NewRegistry()
-	o.Persistence.OnAppend, o.Persistence.OnCheckpoint, o.Persistence.OnOpen = registry.ObserveWALAppend, registry.ObserveCheckpoint, in.opened
+	o.Persistence.OnAppend, o.Persistence.OnCheckpoint, o.Persistence.OnOpen = registry.ObserveWALAppend, registry.ObserveCheckpoint, in.onFilesOpened
 	r := &root{server: in, log: o.Log, replica: replica.Options{Config: &own, Persistence: o.Persistence,
 		Metrics: registry, Log: o.Log, Network: network, ProcessID: rand.Uint64() | 1, RolloverCounter: o.LastCounter},
 		gateway: gateway.Options{Admission: control, Listener: ports.plain, TLSListener: ports.secure, TLS: ports.tlsPolicy, Config: &own,
 			FourLetterWords: o.Words(&own, registry), Metrics: registry, Log: o.Log}}
 	props := supervise.Props(o.Log, "server", func() actor.Actor { return r }).Configure(actor.WithGuardian(r))
-	shared.enter()
+	runningServers.serverStarted()
 	in.root, err = in.system.Root.SpawnNamed(props, "server")
 	if err != nil {
-		shared.leave()
+		runningServers.serverStopped()
 		return nil, errors.Join(fmt.Errorf("root actor: %w", err), ports.close())
 	}
 	in.network = network
@@ -106,12 +106,12 @@ func (s *Server) startInstance(cfg *config.Config, o Options) (*instance, error)
 	return in, nil
 }
 
-// listen opens the quorum port, which a standalone server does not need.
-func listen(system *actor.ActorSystem, cfg *config.Config, options Options) (*link.Network, error) {
+// listenOnQuorumPort opens the quorum port, which a standalone server does not need.
+func listenOnQuorumPort(system *actor.ActorSystem, cfg *config.Config, options Options) (*link.Network, error) {
 	if !cfg.Ensemble() {
 		return nil, nil
 	}
-	security, err := security(cfg, options.Log)
+	security, err := peerSecurity(cfg, options.Log)
 	if err != nil {
 		return nil, err
 	}
@@ -132,8 +132,8 @@ func listen(system *actor.ActorSystem, cfg *config.Config, options Options) (*li
 	return link.Listen(o)
 }
 
-// security returns how peers are authenticated: by certificates, by the quorum secret, or only by address.
-func security(cfg *config.Config, log zerolog.Logger) (link.Security, error) {
+// peerSecurity returns how peers are authenticated: by certificates, by the quorum secret, or only by address.
+func peerSecurity(cfg *config.Config, log zerolog.Logger) (link.Security, error) {
 	switch {
 	case cfg.QuorumTLS != nil:
 		return certificateSecurity(cfg.QuorumTLS, log)

@@ -23,7 +23,7 @@ const reasonRebalancing disconnects.Reason = "connection closed: an operator is 
 // Shed closes a random percentage of the client connections, and returns their number. The sessions continue on
 // whichever server the clients reconnect to.
 func (s *Server) Shed(percent int) (connections int) {
-	all := s.pids("session")
+	all := s.pidsOfKind("session")
 	rand.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
 	all = all[:(len(all)*min(max(percent, 0), 100)+99)/100]
 	for _, pid := range all {
@@ -33,11 +33,11 @@ func (s *Server) Shed(percent int) (connections int) {
 }
 
 // Yield makes this server step down if it is the leader. Clients stay connected, and wait for the next leader.
-func (s *Server) Yield() { s.tellPeer(&peer.StepDown{}) }
+func (s *Server) Yield() { s.sendToPeerActor(&peer.StepDown{}) }
 
 // RequestLead requests a leadership transfer to this server, which must be an up-to-date voter. Clients stay connected
 // meanwhile.
-func (s *Server) RequestLead() { s.tellPeer(&peer.RequestLeadership{}) }
+func (s *Server) RequestLead() { s.sendToPeerActor(&peer.RequestLeadership{}) }
 
 // TransferLeadership asks the leader to transfer leadership to the given voter. It does not wait: callers poll the
 // ensemble's health report for the outcome.
@@ -51,8 +51,8 @@ func (s *Server) Finalize() {
 	s.send(&sessions.Submit{Requests: []schema.Record{zab.FinalizeUpgradeRequest()}})
 }
 
-func (s *Server) tellPeer(m any) {
-	for _, pid := range s.pids("peer") {
+func (s *Server) sendToPeerActor(m any) {
+	for _, pid := range s.pidsOfKind("peer") {
 		s.current().system.Root.Send(pid, m)
 	}
 }

@@ -86,7 +86,7 @@ func TestPanic_InATopLevelActorStopsTheServer(t *testing.T) {
 func TestPanic_InTheClientListenerStopsTheServerImmediately(t *testing.T) {
 	s := start(t, testConfig(t))
 	suspended := 0
-	for _, pid := range s.pids("replica") {
+	for _, pid := range s.pidsOfKind("replica") {
 		if p, ok := s.current().system.ProcessRegistry.Get(pid); ok {
 			p.SendSystemMessage(pid, &actor.SuspendMailbox{})
 			suspended++

@@ -22,8 +22,8 @@ import (
 type (
 	// repairBegun reports that the server's files are damaged, and that it may repair them.
 	repairBegun struct{}
-	// repaired reports the outcome of a repair.
-	repaired struct{ err error }
+	// repairFinished reports the outcome of a repair.
+	repairFinished struct{ err error }
 	// repairRefused reports the error with which a damaged server exits.
 	repairRefused struct{ err error }
 )
@@ -42,7 +42,7 @@ func (r *root) startRepairer() {
 	r.repairer = &repair.Repairer{Config: o.Config, Metrics: o.Metrics, Log: o.Log}
 	if o.Network != nil {
 		r.repairer.Peers = o.Network
-		o.Network.SetHealthHandler(func() peermsg.Health { return r.repairer.Health(r.server.txlog.Load()) })
+		o.Network.SetHealthHandler(func() peermsg.Health { return r.repairer.Health(r.server.wal.Load()) })
 	}
 }
 
@@ -50,8 +50,8 @@ func (r *root) startRepairer() {
 // ended.
 func (r *root) startTask(do func(context.Context)) {
 	ctx, cancel := context.WithCancel(context.Background())
-	previous, t := r.task, &diskTask{cancel, make(chan struct{})}
-	r.task = t
+	previous, t := r.diskTask, &diskTask{cancel, make(chan struct{})}
+	r.diskTask = t
 	go func() {
 		defer close(t.done)
 		previous.stop()
@@ -94,17 +94,17 @@ func (r *root) onReplicaEnded(c actor.Context, err error) {
 		}
 		sys.Send(self, &repairBegun{})
 		r.repairer.LoadRepairHistory()
-		sys.Send(self, &repaired{r.repairer.Repair(ctx, err)})
+		sys.Send(self, &repairFinished{r.repairer.Repair(ctx, err)})
 	})
 }
 
 // exit stops a server whose replica has ended.
 func (r *root) exit(c actor.Context, err error) {
 	r.beginShutdown(c, err)
-	r.finish(c)
+	r.stopAllActors(c)
 }
 
-func (r *root) onRepaired(c actor.Context, m *repaired) {
+func (r *root) onRepaired(c actor.Context, m *repairFinished) {
 	switch {
 	case r.stopping:
 	case m.err != nil:
@@ -122,8 +122,8 @@ func (r *root) spawnReplica(c actor.Context) {
 }
 
 func (r *root) markRecovered() {
-	if !r.recovered {
-		r.recovered = true
+	if !r.hasRecovered {
+		r.hasRecovered = true
 		close(r.server.recovered)
 	}
 }
@@ -131,7 +131,7 @@ func (r *root) markRecovered() {
 // NewPeerClient returns a client for the quorum ports of a server's peers, for 'troupe repair'. The caller closes its
 // resolver. It is not part of the stable API.
 func NewPeerClient(cfg *config.Config) (repair.PeerClient, error) {
-	auth, err := security(cfg, zerolog.Nop())
+	auth, err := peerSecurity(cfg, zerolog.Nop())
 	if err != nil {
 		return nil, err
 	}

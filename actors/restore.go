@@ -23,7 +23,7 @@ func (s *Server) Restore(snapshot io.Reader) (wire.Zxid, error) {
 	if s.current().config.Ensemble() {
 		return 0, errors.New("only a standalone server can restore a snapshot online: in an ensemble, the leader would overwrite the restored data")
 	}
-	state, log := s.current().state.Load(), s.current().txlog.Load()
+	state, log := s.current().snapshot.Load(), s.current().wal.Load()
 	if state == nil {
 		return 0, ErrNotServing
 	}
@@ -42,11 +42,11 @@ func (s *Server) Restore(snapshot io.Reader) (wire.Zxid, error) {
 	accepted, current := log.Epochs()
 	r.MaxClientSeenZxid = max(r.Zxid, log.LastZxid(), log.TrimmedZxid())
 	r.AcceptedEpoch = max(accepted, current, r.MaxClientSeenZxid.Epoch())
-	at, finish, err := r.Replace(s.current().config, s.current().files)
+	at, finish, err := r.Replace(s.current().config, s.current().storageOptions)
 	if err != nil {
 		return 0, err
 	}
-	for _, pid := range s.pids("replica") {
+	for _, pid := range s.pidsOfKind("replica") {
 		s.current().system.Root.Send(pid, &peer.RestartFromSnapshot{Finish: finish})
 	}
 	return at, s.awaitRestored(at)

@@ -22,27 +22,27 @@ import (
 type (
 	// stop requests a graceful shutdown.
 	stop struct{}
-	// failed reports that a client listener has failed.
-	failed struct{ err error }
+	// listenerFailed reports that a client listener has failed.
+	listenerFailed struct{ err error }
 )
 
 // root is the server's root actor. It tells the gateway (the client listener) which of the replica's actors serve
 // clients, again after each restart of the replica, and it shuts the server down.
 type root struct {
-	server                 *instance
-	log                    zerolog.Logger
-	replica                replica.Options
-	gateway                gateway.Options
-	replicaPID, gatewayPID *actor.PID
-	serving                *replica.Serving // nil while the replica is not serving
-	readOnly               bool             // the server has no leader, and serves only reads
-	recovered, served      bool             // whether the server has ever recovered its data, and ever served clients
-	stopping               bool
-	reason                 error // why the server is stopping; nil after a requested shutdown
-	doneSignaled           bool
+	server                  *instance
+	log                     zerolog.Logger
+	replica                 replica.Options
+	gateway                 gateway.Options
+	replicaPID, gatewayPID  *actor.PID
+	serving                 *replica.Serving // nil while the replica is not serving
+	readOnly                bool             // the server has no leader, and serves only reads
+	hasRecovered, hasServed bool             // whether the server has ever recovered its data, and ever served clients
+	stopping                bool
+	stopReason              error // why the server is stopping; nil after a requested shutdown
+	doneSignaled            bool
 
 	repairer *repair.Repairer
-	task     *diskTask          // the last task that watches or repairs the files
+	diskTask *diskTask          // the last task that watches or repairs the files
 	store    *persistence.Store // the files that the replica has opened last
 }
 
@@ -57,8 +57,8 @@ func (r *root) Receive(c actor.Context) {
 	case *replica.Serving:
 		r.serving, r.readOnly = m, false
 		c.Send(r.gatewayPID, &gateway.Serve{TreePID: m.Tree, RolePID: m.Role, Leader: m.Leader})
-		if !r.served {
-			r.served = true
+		if !r.hasServed {
+			r.hasServed = true
 			close(r.server.serving)
 		}
 	case *replica.ServingReadOnly:
@@ -82,7 +82,7 @@ func (r *root) Receive(c actor.Context) {
 		r.markRecovered() // local recovery is over: from now on, startup may wait for the peers
 	case *repairRefused:
 		r.exit(c, m.err)
-	case *repaired:
+	case *repairFinished:
 		r.onRepaired(c, m)
 	case *tree.GetStats, *tree.SaveCheckpoint, *responder.Inspect, *responder.MeasureSizes, *responder.SampleWatches, *responder.FindSession:
 		r.forwardQuery(c)
@@ -94,15 +94,15 @@ func (r *root) Receive(c actor.Context) {
 		c.Forward(r.replicaPID)
 	case *gateway.Ping, *gateway.AcceptInProcess, *gateway.SetLimits:
 		c.Forward(r.gatewayPID)
-	case *failed:
+	case *listenerFailed:
 		r.beginShutdown(c, m.err)
 	case *supervise.ChildFailed:
-		r.fail(fmt.Errorf("%s failed: %v", m.Child.Id, m.Reason))
-		r.finish(c) // no graceful shutdown is possible without the gateway or the replica
+		r.recordFailure(fmt.Errorf("%s failed: %v", m.Child.Id, m.Reason))
+		r.stopAllActors(c) // no graceful shutdown is possible without the gateway or the replica
 	case *stop:
 		r.beginShutdown(c, nil)
 	case *actor.Stopped: // all children have stopped, too
-		shared.leave()
+		runningServers.serverStopped()
 		close(r.server.gone)
 	}
 }
@@ -121,16 +121,16 @@ func (r *root) forwardQuery(c actor.Context) {
 	}
 }
 
-// fail records the first error that stops the server.
-func (r *root) fail(err error) {
-	if r.reason == nil {
-		r.reason = err
+// recordFailure records the first error that stops the server.
+func (r *root) recordFailure(err error) {
+	if r.stopReason == nil {
+		r.stopReason = err
 	}
 }
 
 // beginShutdown starts a graceful shutdown. The replica answers Close with Closed.
 func (r *root) beginShutdown(c actor.Context, err error) {
-	r.fail(err)
+	r.recordFailure(err)
 	if r.stopping {
 		return
 	}
@@ -143,7 +143,7 @@ func (r *root) beginShutdown(c actor.Context, err error) {
 
 func (r *root) onStarted(c actor.Context) {
 	self, sys := c.Self(), c.ActorSystem().Root
-	r.gateway.OnListenerError = func(err error) { sys.Send(self, &failed{err}) }
+	r.gateway.OnListenerError = func(err error) { sys.Send(self, &listenerFailed{err}) }
 	r.gatewayPID = c.SpawnPrefix(supervise.Props(r.log, "gateway", func() actor.Actor { return gateway.New(r.gateway) }), "gateway")
 	r.startRepairer()
 	r.spawnReplica(c)
@@ -151,13 +151,13 @@ func (r *root) onStarted(c actor.Context) {
 
 // HandleFailure implements actor.SupervisorStrategy. It is called when the root actor itself has panicked.
 func (r *root) HandleFailure(_ *actor.ActorSystem, sup actor.Supervisor, who *actor.PID, _ *actor.RestartStatistics, reason, _ any) {
-	r.fail(fmt.Errorf("%s failed: %v", who.Id, reason))
+	r.recordFailure(fmt.Errorf("%s failed: %v", who.Id, reason))
 	sup.StopChildren(who)
 	r.signalDone()
 }
 
-// finish stops all remaining actors.
-func (r *root) finish(c actor.Context) {
+// stopAllActors stops all remaining actors.
+func (r *root) stopAllActors(c actor.Context) {
 	c.Stop(c.Self())
 	r.signalDone()
 }
@@ -168,10 +168,10 @@ func (r *root) signalDone() {
 		return
 	}
 	r.doneSignaled = true
-	r.task.stop()
+	r.diskTask.stop()
 	if r.replica.Network != nil {
 		r.replica.Network.Close()
 	}
-	r.server.err = r.reason
+	r.server.err = r.stopReason
 	close(r.server.done)
 }

@@ -143,8 +143,8 @@ func (s *Server) Describe(lists bool, within time.Duration) (*responder.TreeStat
 	return d, nil
 }
 
-// pids returns the PIDs of all actors of a kind.
-func (s *Server) pids(kind string) (pids []*actor.PID) {
+// pidsOfKind returns the PIDs of all actors of a kind.
+func (s *Server) pidsOfKind(kind string) (pids []*actor.PID) {
 	system := s.current().system
 	for _, shard := range system.ProcessRegistry.LocalPIDs.LocalPIDs {
 		shard.IterCb(func(id string, _ any) {

@@ -25,7 +25,7 @@ func (s *Server) Snapshot(within time.Duration) (*snapshot.Export, error) {
 	if _, saved := answer.(*tree.CheckpointSaved); !saved {
 		return nil, ErrNotServing
 	}
-	return s.current().state.Load().Export()
+	return s.current().snapshot.Load().Export()
 }
 
 // Save requests a checkpoint of everything that this server has applied, and does not wait for it.
@@ -33,7 +33,7 @@ func (s *Server) Save() { s.request(&tree.SaveCheckpoint{}, time.Minute) }
 
 // Log returns the first and last zxid in this server's WAL. Both are 0 if it is empty.
 func (s *Server) Log() (first, last wire.Zxid) {
-	if l := s.current().txlog.Load(); l != nil && l.LastZxid() != 0 {
+	if l := s.current().wal.Load(); l != nil && l.LastZxid() != 0 {
 		return l.TrimmedZxid() + 1, l.LastZxid()
 	}
 	return 0, 0
@@ -47,7 +47,7 @@ func (s *Server) Recent(within time.Duration) (*wal.CommittedLog, error) {
 		return nil, err
 	}
 	defer e.Close()
-	log := s.current().txlog.Load().CommittedLog(e.Zxid())
+	log := s.current().wal.Load().CommittedLog(e.Zxid())
 	log.Digest, err = takeover.DataDigest(e)
 	return log, err
 }

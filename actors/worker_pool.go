@@ -7,16 +7,16 @@ import (
 	"troupe/actors/supervise"
 )
 
-// shared counts the servers in this process. They share the worker pool and the poller for idle connections, whose
+// runningServers counts the servers in this process. They share the worker pool and the poller for idle connections, whose
 // goroutines end with the last server so that tests leak none.
-var shared serverCount
+var runningServers serverCount
 
 type serverCount struct {
 	mu    sync.Mutex
 	count int
 }
 
-func (s *serverCount) enter() {
+func (s *serverCount) serverStarted() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.count++; s.count == 1 {
@@ -25,7 +25,7 @@ func (s *serverCount) enter() {
 	}
 }
 
-func (s *serverCount) leave() {
+func (s *serverCount) serverStopped() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.count--; s.count == 0 {

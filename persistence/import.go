@@ -80,7 +80,7 @@ func (h dataDirs) hasData() (bool, error) {
 	if half, err := h.partialImport(); half || err != nil {
 		return false, err
 	}
-	p, named, err := h.inUse()
+	p, named, err := h.activeGeneration()
 	if err != nil || named {
 		return named, err
 	}
@@ -135,7 +135,7 @@ func Import(dataDir, dataLogDir string, o Options, a *ImportedData) error {
 	if err := h.clearPartialImport(); err != nil {
 		return err
 	}
-	if _, named, err := h.inUse(); err != nil {
+	if _, named, err := h.activeGeneration(); err != nil {
 		return err
 	} else if named {
 		return fmt.Errorf("cannot import: %s already has data", h.data)
@@ -154,7 +154,7 @@ func Import(dataDir, dataLogDir string, o Options, a *ImportedData) error {
 // have the directories open. It refuses to delete data that were not imported.
 func RemoveImport(dataDir, dataLogDir string, o Options) error {
 	h := dataDirsOf(dataDir, dataLogDir, o.Files)
-	if p, named, err := h.inUse(); err != nil {
+	if p, named, err := h.activeGeneration(); err != nil {
 		return err
 	} else if !named || p != importGeneration {
 		return fmt.Errorf("cannot remove imported data: the data in %s did not come from an import", h.data)
@@ -186,5 +186,5 @@ func (h dataDirs) writeImport(o Options, a *ImportedData) error {
 	if err := errors.Join(wal.Create(d.Log, o.storage(), begin), h.files.WriteFile(filepath.Join(h.data, importedFile), []byte(text))); err != nil {
 		return err
 	}
-	return h.use(importGeneration)
+	return h.activate(importGeneration)
 }

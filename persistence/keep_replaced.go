@@ -18,8 +18,8 @@ import (
 // so that it is completed after a crash. Releases up to commit 2588b20 ignore the file, and delete the data.
 
 const (
-	asideForm = "pair %d\nsuffix %s\n"
-	before    = ".before-"
+	quarantineRecordFormat = "pair %d\nsuffix %s\n"
+	replacedSuffixPrefix   = ".before-"
 )
 
 // MaxReplacedDataDirs limits the troupe.before-* directories, which keep replaced data. At this number, a server refuses to
@@ -39,7 +39,7 @@ func NewReplacedDataSuffix(now time.Time, dataDirs ...string) string {
 		}
 		return false
 	}
-	first := before + now.UTC().Format("20060102T150405Z")
+	first := replacedSuffixPrefix + now.UTC().Format("20060102T150405Z")
 	suffix := first
 	for n := 2; taken(suffix); n++ {
 		suffix = fmt.Sprintf("%s-%d", first, n)
@@ -51,39 +51,39 @@ func NewReplacedDataSuffix(now time.Time, dataDirs ...string) string {
 // snapshot replaces them. It returns their future directory in dataDir. It fails if MaxReplacedDataDirs such directories
 // exist: they may hold the last copy of some writes, so only an operator may remove them.
 func (in *IncomingSnapshot) KeepReplacedData() (dir string, err error) {
-	if err := in.home.checkReplacedDataLimit(); err != nil {
+	if err := in.dirs.checkReplacedDataLimit(); err != nil {
 		return "", err
 	}
-	in.aside = NewReplacedDataSuffix(time.Now(), filepath.Dir(in.home.data), filepath.Dir(in.home.log))
-	return in.home.data + in.aside, nil
+	in.quarantineSuffix = NewReplacedDataSuffix(time.Now(), filepath.Dir(in.dirs.data), filepath.Dir(in.dirs.log))
+	return in.dirs.data + in.quarantineSuffix, nil
 }
 
 func (h dataDirs) checkReplacedDataLimit() error {
 	data := filepath.Dir(h.data)
-	kept, err := filepath.Glob(filepath.Join(data, metadata.DirName+before+"*"))
+	kept, err := filepath.Glob(filepath.Join(data, metadata.DirName+replacedSuffixPrefix+"*"))
 	if err == nil && len(kept) >= MaxReplacedDataDirs {
 		return fmt.Errorf("%s has reached the limit of %d saved copies of replaced data (directories %s%s*): remove the copies that you no longer need",
-			data, len(kept), metadata.DirName, before)
+			data, len(kept), metadata.DirName, replacedSuffixPrefix)
 	}
 	return err
 }
 
-// noteAside durably records that the active snapshot and log must be moved aside once they are replaced.
-func (in *IncomingSnapshot) noteAside() error {
-	if in.aside == "" {
+// recordQuarantine durably records that the active snapshot and log must be moved aside once they are replaced.
+func (in *IncomingSnapshot) recordQuarantine() error {
+	if in.quarantineSuffix == "" {
 		return nil
 	}
-	used, _, err := in.home.inUse()
+	used, _, err := in.dirs.activeGeneration()
 	if err != nil {
 		return err
 	}
-	return metadata.PendingMoveFile.Write(in.home.meta(), fmt.Sprintf(asideForm, used, in.aside))
+	return metadata.PendingMoveFile.Write(in.dirs.meta(), fmt.Sprintf(quarantineRecordFormat, used, in.quarantineSuffix))
 }
 
-// moveAside completes the pending move of replaced data that the metadata file "aside" records. If that file names the
+// finishQuarantine completes the pending move of replaced data that the metadata file "aside" records. If that file names the
 // active generation p, the data were never replaced, and nothing is moved. The moved data remain readable by InspectDataDirs
 // and Open.
-func (h dataDirs) moveAside(p generation) error {
+func (h dataDirs) finishQuarantine(p generation) error {
 	if _, real := h.files.(durable.OS); !real {
 		return nil // nothing can be moved in a read-only view or on an in-memory disk
 	}
@@ -93,7 +93,7 @@ func (h dataDirs) moveAside(p generation) error {
 	}
 	var old generation
 	var suffix string
-	if n, err := fmt.Sscanf(text, asideForm, &old, &suffix); err == nil && n == 2 && old != p && strings.HasPrefix(suffix, before) && !strings.Contains(suffix, "/") {
+	if n, err := fmt.Sscanf(text, quarantineRecordFormat, &old, &suffix); err == nil && n == 2 && old != p && strings.HasPrefix(suffix, replacedSuffixPrefix) && !strings.Contains(suffix, "/") {
 		if err := h.move(old, suffix); err != nil {
 			return fmt.Errorf("cannot move the replaced data aside: %w", err)
 		}

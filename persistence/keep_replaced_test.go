@@ -111,7 +111,7 @@ func TestKeepReplacedData_MovesNothingIfTransferIsAborted(t *testing.T) {
 	if _, err := in.KeepReplacedData(); err != nil {
 		t.Fatal(err)
 	}
-	if err := in.noteAside(); err != nil {
+	if err := in.recordQuarantine(); err != nil {
 		t.Fatal(err)
 	}
 	if renewed, err := whichPair(dir, dir, Options{}, nil); err != nil || renewed {

@@ -35,7 +35,7 @@ func dataDirsOf(dataDir, dataLogDir string, files durable.FileSystem) dataDirs {
 
 func (h dataDirs) meta() metadata.Dir { return metadata.DirOf(filepath.Dir(h.data), h.files) }
 
-func (h dataDirs) current() string { return filepath.Join(h.data, currentFile) }
+func (h dataDirs) currentFilePath() string { return filepath.Join(h.data, currentFile) }
 
 func (h dataDirs) directories(p generation) Directories {
 	return Directories{filepath.Join(h.data, p.name(stateName)), filepath.Join(h.log, p.name(logName))}
@@ -46,17 +46,17 @@ func (h dataDirs) directories(p generation) Directories {
 // ErrDamaged or an ErrNewerFormat.
 func LocateActiveDirs(dataDir, dataLogDir string, o Options) (Directories, error) {
 	h := dataDirsOf(dataDir, dataLogDir, o.Files)
-	p, _, err := h.inUse()
+	p, _, err := h.activeGeneration()
 	return h.directories(p), err
 }
 
-// inUse returns the active generation of snapshot and log. The boolean result reports whether the file "current" names
+// activeGeneration returns the active generation of snapshot and log. The boolean result reports whether the file "current" names
 // it; otherwise it is the first generation by default.
-func (h dataDirs) inUse() (p generation, named bool, err error) {
+func (h dataDirs) activeGeneration() (p generation, named bool, err error) {
 	if err := h.checkMounted(); err != nil {
 		return firstGeneration, false, err
 	}
-	b, err := h.files.ReadFile(h.current())
+	b, err := h.files.ReadFile(h.currentFilePath())
 	if errors.Is(err, fs.ErrNotExist) {
 		return firstGeneration, false, h.checkUnnamed()
 	}
@@ -79,13 +79,13 @@ const missingLogHint = "(was dataLogDir removed from zoo.cfg or changed, and is 
 // checkNamed checks that a generation's snapshot and log both exist. Opening would silently create a missing one as
 // empty.
 func (h dataDirs) checkNamed(p generation) error {
-	return h.eachKind(func(kind, dir string, found map[generation]bool) error {
+	return h.forSnapshotsAndLogs(func(kind, dir string, found map[generation]bool) error {
 		if !found[p] {
 			var hint string
 			if kind == logName && len(found) == 0 {
 				hint = " " + missingLogHint
 			}
-			return diskerr.NewDamageError(dir, diskerr.Corruptf("%s is missing, although file %s names it as active%s", p.name(kind), h.current(), hint))
+			return diskerr.NewDamageError(dir, diskerr.Corruptf("%s is missing, although file %s names it as active%s", p.name(kind), h.currentFilePath(), hint))
 		}
 		return nil
 	})
@@ -96,7 +96,7 @@ func (h dataDirs) checkNamed(p generation) error {
 // may be missing. So does a snapshot without its log, because the log is created first.
 func (h dataDirs) checkUnnamed() error {
 	first, other, begun := true, "", false
-	err := h.eachKind(func(kind, dir string, found map[generation]bool) error {
+	err := h.forSnapshotsAndLogs(func(kind, dir string, found map[generation]bool) error {
 		if kind == logName && begun && !found[firstGeneration] {
 			d := h.directories(firstGeneration)
 			return diskerr.NewDamageError(d.Log, diskerr.Corruptf("it is missing, although %s exists %s", d.Snapshot, missingLogHint))
@@ -111,14 +111,14 @@ func (h dataDirs) checkUnnamed() error {
 		return nil
 	})
 	if err == nil && other != "" && !first {
-		return diskerr.NewDamageError(other, diskerr.Corruptf("file %s, which names the active snapshot and log, is missing", h.current()))
+		return diskerr.NewDamageError(other, diskerr.Corruptf("file %s, which names the active snapshot and log, is missing", h.currentFilePath()))
 	}
 	return err
 }
 
-// eachKind calls f twice: with the generation numbers of the existing snapshot directories, and then with those of the
+// forSnapshotsAndLogs calls f twice: with the generation numbers of the existing snapshot directories, and then with those of the
 // log directories.
-func (h dataDirs) eachKind(f func(kind, dir string, found map[generation]bool) error) error {
+func (h dataDirs) forSnapshotsAndLogs(f func(kind, dir string, found map[generation]bool) error) error {
 	for _, k := range [][2]string{{stateName, h.data}, {logName, h.log}} {
 		names, err := h.files.ReadDir(k[1])
 		if err != nil {
@@ -137,9 +137,9 @@ func (h dataDirs) eachKind(f func(kind, dir string, found map[generation]bool) e
 	return nil
 }
 
-// clear removes the snapshot and log directories of all generations except p, and the temporary files of an interrupted
+// removeOtherGenerations removes the snapshot and log directories of all generations except p, and the temporary files of an interrupted
 // snapshot transfer.
-func (h dataDirs) clear(p generation) error {
+func (h dataDirs) removeOtherGenerations(p generation) error {
 	remove := func(dir, name string) error {
 		err := h.files.RemoveAll(filepath.Join(dir, name))
 		if err == nil {
@@ -165,7 +165,7 @@ func (h dataDirs) clear(p generation) error {
 			}
 		}
 	}
-	return h.eachKind(func(kind, dir string, found map[generation]bool) error {
+	return h.forSnapshotsAndLogs(func(kind, dir string, found map[generation]bool) error {
 		for other := range found {
 			if other == p {
 				continue

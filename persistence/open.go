@@ -19,7 +19,7 @@ func Open(dataDir, dataLogDir string, o Options) (s *snapshot.Snapshot, l *wal.L
 		return nil, nil, wal.Recovery{}, err
 	}
 	h := dataDirsOf(dataDir, dataLogDir, o.Files)
-	p, named, err := h.inUse()
+	p, named, err := h.activeGeneration()
 	if err != nil {
 		return nil, nil, wal.Recovery{}, err
 	}
@@ -31,15 +31,15 @@ func Open(dataDir, dataLogDir string, o Options) (s *snapshot.Snapshot, l *wal.L
 		}
 	}
 	s, l, r, err = h.open(p, o)
-	if errors.Is(err, diskerr.ErrDiskFull) && h.makeRoom(p, o) == nil {
+	if errors.Is(err, diskerr.ErrDiskFull) && h.freeDiskSpace(p, o) == nil {
 		return h.open(p, o)
 	}
 	return s, l, r, err
 }
 
-// makeRoom frees space on a full disk by deleting quarantined data and inactive snapshots and logs, because even
+// freeDiskSpace frees space on a full disk by deleting quarantined data and inactive snapshots and logs, because even
 // opening the active ones needs to write files.
-func (h dataDirs) makeRoom(p generation, o Options) error {
+func (h dataDirs) freeDiskSpace(p generation, o Options) error {
 	if err := h.checkNamed(p); err != nil {
 		return err // at a first start there is nothing to remove
 	}
@@ -73,7 +73,7 @@ func (h dataDirs) open(p generation, o Options) (s *snapshot.Snapshot, l *wal.Lo
 // high-watermark file, which records how far the log has been synced.
 func OpenActiveLog(dataDir, dataLogDir string, o Options) (*wal.Log, error) {
 	h := dataDirsOf(dataDir, dataLogDir, o.Files)
-	p, _, err := h.inUse()
+	p, _, err := h.activeGeneration()
 	if err != nil {
 		return nil, err
 	}
@@ -119,15 +119,15 @@ func SnapshotBytes(dataDir, dataLogDir string) int64 {
 // removeUnused removes the snapshot and log directories of all generations except p, which this process has locked. It
 // returns an ErrInUse if another process activated a new generation before the lock was taken.
 func (h dataDirs) removeUnused(p generation) error {
-	now, _, err := h.inUse()
+	now, _, err := h.activeGeneration()
 	if err != nil {
 		return err
 	}
 	if now != p {
-		return diskerr.InUse(h.data, fmt.Errorf("another process changed file %s while the data directory was being opened", h.current()))
+		return diskerr.InUse(h.data, fmt.Errorf("another process changed file %s while the data directory was being opened", h.currentFilePath()))
 	}
-	if err := h.moveAside(p); err != nil {
+	if err := h.finishQuarantine(p); err != nil {
 		return err
 	}
-	return h.clear(p)
+	return h.removeOtherGenerations(p)
 }

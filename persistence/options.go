@@ -34,12 +34,12 @@ type Options struct {
 
 	// writeBuffer and segment let tests override the sizes at which LevelDB starts a new journal and the log starts a
 	// new segment.
-	writeBuffer int
-	segment     int64
+	writeBuffer  int
+	segmentBytes int64
 }
 
 func (o Options) storage() ldb.Options {
-	return ldb.Options{Open: o.Open, Files: o.Files, NoSync: o.NoSync, WriteBuffer: o.writeBuffer, SegmentBytes: o.segment}
+	return ldb.Options{Open: o.Open, Files: o.Files, NoSync: o.NoSync, WriteBuffer: o.writeBuffer, SegmentBytes: o.segmentBytes}
 }
 
 // OpenFiles opens or creates a database directory in the operating system's file system, and locks it. It is the

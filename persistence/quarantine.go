@@ -56,7 +56,7 @@ func RepairTimes(dataDir string) (times []time.Time, err error) {
 // keepFiles hard-links all files into new siblings of the directories "troupe", and returns their suffix. Redundant
 // files take the place of those that were quarantined before.
 func (h dataDirs) keepFiles(o RepairOptions) (suffix string, err error) {
-	prefix := before
+	prefix := replacedSuffixPrefix
 	switch {
 	case o.Redundant:
 		prefix, err = quarantinePrefix, h.pruneQuarantine(func(string) bool { return true })
@@ -111,7 +111,7 @@ func (h dataDirs) lockForRepair() (unlock func(), err error) {
 		return nil, err
 	}
 	paths := []string{h.data}
-	err = h.eachKind(func(kind, dir string, found map[generation]bool) error {
+	err = h.forSnapshotsAndLogs(func(kind, dir string, found map[generation]bool) error {
 		for p := range found {
 			paths = append(paths, filepath.Join(dir, p.name(kind), "LOCK"))
 		}
@@ -134,7 +134,7 @@ func (h dataDirs) lockForRepair() (unlock func(), err error) {
 
 // generationAfter returns a generation above p and above all that exist.
 func (h dataDirs) generationAfter(p generation) (generation, error) {
-	err := h.eachKind(func(_, _ string, found map[generation]bool) error {
+	err := h.forSnapshotsAndLogs(func(_, _ string, found map[generation]bool) error {
 		for existing := range found {
 			p = max(p, existing)
 		}
@@ -160,7 +160,7 @@ func (h dataDirs) unusedSuffix(prefix string, now time.Time) string {
 
 // likelyGeneration returns the active generation, or the best guess if the file "current" is damaged or missing.
 func (h dataDirs) likelyGeneration() generation {
-	if b, err := h.files.ReadFile(h.current()); err == nil {
+	if b, err := h.files.ReadFile(h.currentFilePath()); err == nil {
 		if p, err := decodeCurrent(b); err == nil {
 			if there, _ := exists(h.directories(p).Snapshot); there {
 				return p
@@ -170,8 +170,8 @@ func (h dataDirs) likelyGeneration() generation {
 	if w, _ := h.readWatermark(0); w != nil {
 		return generation(w.Generation)
 	}
-	oldest := generation(0)                                             // pick the oldest generation, since a later one may be a partly received snapshot
-	_ = h.eachKind(func(_, _ string, found map[generation]bool) error { // if the directories cannot be listed, assume the first generation
+	oldest := generation(0)                                                        // pick the oldest generation, since a later one may be a partly received snapshot
+	_ = h.forSnapshotsAndLogs(func(_, _ string, found map[generation]bool) error { // if the directories cannot be listed, assume the first generation
 		for p := range found {
 			if oldest == 0 || p < oldest {
 				oldest = p

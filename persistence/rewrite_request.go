@@ -23,7 +23,7 @@ type RewriteRequest struct {
 func RequestRewrite(dataDir, dataLogDir string) (*RewriteRequest, error) {
 	h := dataDirsOf(dataDir, dataLogDir, nil)
 	r := &RewriteRequest{home: h}
-	r.current, _ = os.ReadFile(h.current()) // a file that cannot be read counts as empty
+	r.current, _ = os.ReadFile(h.currentFilePath()) // a file that cannot be read counts as empty
 	return r, errors.Join(durable.MakeDir(h.data), durable.MakeDir(h.log), os.WriteFile(r.path(), nil, 0o640))
 }
 
@@ -37,7 +37,7 @@ func (r *RewriteRequest) Accepted() bool {
 
 // Done reports whether the server has activated new files since the request.
 func (r *RewriteRequest) Done() bool {
-	now, err := os.ReadFile(r.home.current())
+	now, err := os.ReadFile(r.home.currentFilePath())
 	return err == nil && !bytes.Equal(now, r.current)
 }
 

@@ -23,7 +23,7 @@ type SalvagePlan struct {
 	// SideFilesDamaged says that a metadata file is unreadable. A repair removes it.
 	SideFilesDamaged bool
 
-	home       dataDirs
+	dirs       dataDirs
 	generation generation
 	version    string // the versionToken when the files were read
 }
@@ -32,7 +32,7 @@ type SalvagePlan struct {
 // zxid and its pair id. It returns an ErrDamaged if the snapshot cannot be used.
 func PlanSalvage(dataDir, dataLogDir string, verify func(stateDir string) (wire.Zxid, string, error)) (*SalvagePlan, error) {
 	h := dataDirsOf(dataDir, dataLogDir, nil)
-	s := &SalvagePlan{home: h, version: h.versionToken(), generation: h.likelyGeneration(), SideFilesDamaged: len(h.damagedSideFiles()) > 0}
+	s := &SalvagePlan{dirs: h, version: h.versionToken(), generation: h.likelyGeneration(), SideFilesDamaged: len(h.damagedSideFiles()) > 0}
 	d := h.directories(s.generation)
 	checkpoint, pairID, err := verify(d.Snapshot)
 	if err != nil && !errors.Is(err, diskerr.ErrDamaged) {
@@ -57,7 +57,7 @@ type RepairOptions struct {
 // Apply replaces the server's data by the salvaged history, and returns the directory in dataDir that has the previous
 // files. No process may have the data open. An ensemble member votes with the result as if it had lost nothing.
 func (s *SalvagePlan) Apply(o RepairOptions) (dir string, err error) {
-	h := s.home
+	h := s.dirs
 	return s.repair(o, func() error {
 		return h.activateNew(nil, func(d Directories) error {
 			if s.CheckpointZxid != 0 {
@@ -74,7 +74,7 @@ func (s *SalvagePlan) Apply(o RepairOptions) (dir string, err error) {
 // leader before it votes, and never bootstraps. It returns the directory in dataDir that has the previous files. No
 // process may have the data open.
 func (s *SalvagePlan) Discard(o RepairOptions) (dir string, err error) {
-	h := s.home
+	h := s.dirs
 	return s.repair(o, func() error {
 		stored, _ := metadata.MembershipOf(filepath.Dir(h.data), nil) // a damaged file yields the zero value, with no server id
 		if o.SelfManaged && stored.ServerID == 0 {
@@ -98,7 +98,7 @@ func createSnapshot(dir string) error {
 
 // repair keeps the present files, and then calls replace.
 func (s *SalvagePlan) repair(o RepairOptions, replace func() error) (dir string, err error) {
-	h := s.home
+	h := s.dirs
 	unlock, err := h.lockForRepair()
 	if err != nil {
 		return "", err
@@ -134,13 +134,13 @@ func (h dataDirs) activateNew(obsolete []string, build func(Directories) error) 
 	if err := h.removeNames(h.data, append(h.damagedSideFiles(), obsolete...)...); err != nil {
 		return err
 	}
-	if err := h.use(next); err != nil {
+	if err := h.activate(next); err != nil {
 		return err
 	}
 	if err := h.removeNames(h.log, watermarkFile); err != nil {
 		return err
 	}
-	return h.clear(next)
+	return h.removeOtherGenerations(next)
 }
 
 // forgetIdentity turns a member whose membership file is lost into a new server that may join, but never bootstraps, an
@@ -149,7 +149,7 @@ func (h dataDirs) forgetIdentity() error {
 	if err := metadata.SetMembership(filepath.Dir(h.data), h.files, metadata.Membership{EnsembleExists: true}); err != nil {
 		return err
 	}
-	if err := h.clear(0); err != nil {
+	if err := h.removeOtherGenerations(0); err != nil {
 		return err
 	}
 	if err := h.removeNames(h.data, append(h.damagedSideFiles(), importedFile, currentFile)...); err != nil {
@@ -172,11 +172,11 @@ func (h dataDirs) damagedSideFiles() (names []string) {
 }
 
 // Outdated reports whether another repair has replaced the data since they were read.
-func (s *SalvagePlan) Outdated() bool { return s.home.versionToken() != s.version }
+func (s *SalvagePlan) Outdated() bool { return s.dirs.versionToken() != s.version }
 
 // versionToken returns a value that every repair changes, as long as no server has the files open.
 func (h dataDirs) versionToken() string {
-	current, _ := os.ReadFile(h.current()) // a file that cannot be read counts as empty
+	current, _ := os.ReadFile(h.currentFilePath()) // a file that cannot be read counts as empty
 	membership, _ := os.ReadFile(filepath.Join(h.data, metadata.MembershipFile.Name))
 	token := string(current) + string(membership)
 	if _, err := os.Stat(h.watermarkPath()); err == nil {

@@ -59,7 +59,7 @@ func TestRepair_ResumesAfterAKillAtAnyStep(t *testing.T) {
 				m := &marked{T: t, dir: t.TempDir()}
 				require.NoError(t, os.CopyFS(m.dir, os.DirFS(original.dir)))
 				plan := planSalvage(t, m.dir)
-				plan.home.files = dyingFiles{changesLeft: new(step)}
+				plan.dirs.files = dyingFiles{changesLeft: new(step)}
 				_, err := repair(plan, o)
 				if killed = errors.Is(err, errKilled); !killed {
 					require.NoError(t, err)

@@ -42,7 +42,7 @@ func Scrub(dataDir string, s *snapshot.Snapshot, l *wal.Log, pace func(bytes int
 		}
 	}
 	h := dataDirs{filepath.Join(dataDir, metadata.DirName), filepath.Dir(l.Dir()), durable.OS{}}
-	if _, _, err := h.inUse(); err != nil {
+	if _, _, err := h.activeGeneration(); err != nil {
 		return err
 	}
 	return metadata.Verify(h.meta(), append([]metadata.File{metadata.MembershipFile}, metadata.RequiredFiles...))

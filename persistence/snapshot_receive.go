@@ -15,23 +15,23 @@ import (
 // safe for concurrent use, and relies on the lock that Open holds to exclude other processes. End it with Finish or
 // Abort; otherwise the next Open deletes it.
 type IncomingSnapshot struct {
-	home       dataDirs
-	generation generation
-	o          Options
-	state      *snapshot.Snapshot // the database being filled; nil once it is closed after the last chunk
-	zxid       wire.Zxid
-	chunks     *snapshot.Receiver
-	complete   bool // all chunks have been received
-	received   int64
-	history    peermsg.EpochHistory
-	aside      string // suffix of the directory that keeps the replaced data; "" deletes them
-	switched   bool   // Finish may have activated the received snapshot, so Abort must not remove it
+	dirs             dataDirs
+	generation       generation
+	o                Options
+	state            *snapshot.Snapshot // the database being filled; nil once it is closed after the last chunk
+	zxid             wire.Zxid
+	chunks           *snapshot.Receiver
+	complete         bool // all chunks have been received
+	received         int64
+	history          peermsg.EpochHistory
+	quarantineSuffix string // suffix of the directory that keeps the replaced data; "" deletes them
+	mayBeActive      bool   // Finish may have activated the received snapshot, so Abort must not remove it
 }
 
 // ReceiveSnapshot begins to receive the snapshot at zxid. digest is the tree's digest, which is stored unchecked.
 func ReceiveSnapshot(dataDir, dataLogDir string, o Options, zxid wire.Zxid, digest uint64) (*IncomingSnapshot, error) {
 	h := dataDirsOf(dataDir, dataLogDir, o.Files)
-	p, err := h.free()
+	p, err := h.nextGeneration()
 	if err != nil {
 		return nil, err
 	}
@@ -40,17 +40,17 @@ func ReceiveSnapshot(dataDir, dataLogDir string, o Options, zxid wire.Zxid, dige
 	if err != nil {
 		return nil, err
 	}
-	return &IncomingSnapshot{home: h, generation: p, o: o, state: s, zxid: zxid, chunks: s.Receive(zxid, digest)}, nil
+	return &IncomingSnapshot{dirs: h, generation: p, o: o, state: s, zxid: zxid, chunks: s.Receive(zxid, digest)}, nil
 }
 
-// free returns the next unused number for a pair of snapshot and log directories. It fails if the server has no active
+// nextGeneration returns the next unused number for a pair of snapshot and log directories. It fails if the server has no active
 // pair.
-func (h dataDirs) free() (p generation, err error) {
-	used, _, err := h.inUse()
+func (h dataDirs) nextGeneration() (p generation, err error) {
+	used, _, err := h.activeGeneration()
 	if err != nil {
 		return 0, err
 	}
-	err = h.eachKind(func(kind, dir string, found map[generation]bool) error {
+	err = h.forSnapshotsAndLogs(func(kind, dir string, found map[generation]bool) error {
 		if !found[used] {
 			return fmt.Errorf("cannot receive a snapshot: the directory %s, which the snapshot would replace, is missing", filepath.Join(dir, used.name(kind)))
 		}
@@ -109,21 +109,21 @@ func (in *IncomingSnapshot) Finish(accepted, current wire.Epoch, ensemble string
 	if intact {
 		begin.Integrity = wal.LogIntact
 	}
-	if err := wal.Create(in.home.directories(in.generation).Log, in.o.storage(), begin); err != nil {
+	if err := wal.Create(in.dirs.directories(in.generation).Log, in.o.storage(), begin); err != nil {
 		return err
 	}
-	if err := in.noteAside(); err != nil {
+	if err := in.recordQuarantine(); err != nil {
 		return fmt.Errorf("cannot switch to a received snapshot: %w", err)
 	}
-	in.switched = true
-	if err := in.home.use(in.generation); err != nil {
+	in.mayBeActive = true
+	if err := in.dirs.activate(in.generation); err != nil {
 		return fmt.Errorf("cannot switch to a received snapshot: %w", err)
 	}
 	return nil
 }
 
-// use atomically activates the snapshot and log of generation p, by replacing the file "current" that names them.
-func (h dataDirs) use(p generation) error {
+// activate atomically activates the snapshot and log of generation p, by replacing the file "current" that names them.
+func (h dataDirs) activate(p generation) error {
 	if err := h.removeWatermark(p); err != nil {
 		return err
 	}
@@ -136,7 +136,7 @@ func (h dataDirs) use(p generation) error {
 	if err := h.files.WriteFile(temp, encodeCurrent(p)); err != nil {
 		return err
 	}
-	if err := h.files.RenameFile(temp, h.current()); err != nil {
+	if err := h.files.RenameFile(temp, h.currentFilePath()); err != nil {
 		return err
 	}
 	return h.files.SyncDir(h.data)
@@ -154,12 +154,12 @@ func (in *IncomingSnapshot) closeState() error {
 // Abort removes the received snapshot. If Finish may already have switched to it, Abort does nothing: the next Open
 // determines the active generation, and removes the other.
 func (in *IncomingSnapshot) Abort() error {
-	if in.switched {
+	if in.mayBeActive {
 		return nil
 	}
 	in.complete = false
 	err := in.closeState()
-	d := in.home.directories(in.generation)
-	return errors.Join(err, in.home.files.RemoveAll(d.Snapshot), in.home.files.RemoveAll(d.Log),
-		in.home.files.SyncDir(in.home.data), in.home.files.SyncDir(in.home.log))
+	d := in.dirs.directories(in.generation)
+	return errors.Join(err, in.dirs.files.RemoveAll(d.Snapshot), in.dirs.files.RemoveAll(d.Log),
+		in.dirs.files.SyncDir(in.dirs.data), in.dirs.files.SyncDir(in.dirs.log))
 }

@@ -34,14 +34,14 @@ type Store struct {
 	sideFiles *metadata.MemoryCopy // nil unless watched
 	imported  []byte               // the content of importedFile; nil if there is none
 	rewrites  sync.WaitGroup
-	faults
+	conditionTracker
 }
 
 // openPair is one generation's open snapshot and log.
 type openPair struct {
-	snapshot *snapshot.Snapshot
-	log      *wal.Log
-	begins   wire.Zxid // zxid of the snapshot when a Rewrite created it; otherwise 0
+	snapshot    *snapshot.Snapshot
+	log         *wal.Log
+	initialZxid wire.Zxid // zxid of the snapshot when a Rewrite created it; otherwise 0
 }
 
 // OpenStore is like Open, but returns the snapshot and the log as a Store.
@@ -85,7 +85,7 @@ func (s *Store) Append(entries []schema.Entry, committed wire.Zxid) error {
 	attempts := 0
 	return s.writeLog(func(p *openPair) error {
 		// The tree can be ahead of the log, so the snapshot of a Rewrite may cover some of the records.
-		rest := entriesAfter(entries, p.begins)
+		rest := entriesAfter(entries, p.initialZxid)
 		if attempts++; attempts > 1 {
 			rest = entriesAfter(rest, p.log.LastZxid())
 		}
@@ -157,7 +157,7 @@ func (s *Store) Trim(below wire.Zxid) error {
 func (s *Store) Commit(c *snapshot.Checkpoint) error {
 	return s.untilRepaired(func() (*openPair, error) {
 		p := s.active.Load()
-		if p.begins != 0 && c.Zxid <= p.begins {
+		if p.initialZxid != 0 && c.Zxid <= p.initialZxid {
 			return p, nil
 		}
 		return p, p.snapshot.Commit(c)

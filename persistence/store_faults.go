@@ -26,8 +26,8 @@ type Condition struct {
 	rewriteExpected bool // a write that finds damage waits for a Rewrite
 }
 
-// faults tracks the Condition of a Store.
-type faults struct {
+// conditionTracker tracks the Condition of a Store.
+type conditionTracker struct {
 	mu          sync.Mutex
 	condition   Condition
 	changed     chan struct{} // closed and replaced whenever the condition changes
@@ -68,20 +68,20 @@ func (s *Store) Watch(rewrites bool) (bool, error) {
 func (s *Store) Watched() bool { return s.watched.Load() }
 
 // Condition returns the state of the files.
-func (f *faults) Condition() Condition {
+func (f *conditionTracker) Condition() Condition {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.condition
 }
 
 // Changed returns a channel that is closed when the Condition changes next.
-func (f *faults) Changed() <-chan struct{} {
+func (f *conditionTracker) Changed() <-chan struct{} {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.changed
 }
 
-func (f *faults) update(change func(*Condition)) {
+func (f *conditionTracker) update(change func(*Condition)) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	change(&f.condition)
@@ -89,7 +89,7 @@ func (f *faults) update(change func(*Condition)) {
 	f.changed = make(chan struct{})
 }
 
-func (f *faults) isInterrupted() bool {
+func (f *conditionTracker) isInterrupted() bool {
 	select {
 	case <-f.interrupted:
 		return true
@@ -99,22 +99,22 @@ func (f *faults) isInterrupted() bool {
 }
 
 // ExpectRewrite sets whether writes that find damage wait for a Rewrite, or fail.
-func (f *faults) ExpectRewrite(expected bool) {
+func (f *conditionTracker) ExpectRewrite(expected bool) {
 	f.update(func(c *Condition) { c.rewriteExpected = expected })
 }
 
 // ReportDamage records that reading a file has failed. It ignores any error but an ErrDamaged.
-func (f *faults) ReportDamage(err error) {
+func (f *conditionTracker) ReportDamage(err error) {
 	if errors.Is(err, diskerr.ErrDamaged) && f.Condition().Damage == nil {
 		f.update(func(c *Condition) { c.Damage = err })
 	}
 }
 
-func (f *faults) reportWriteDamage(err error) {
+func (f *conditionTracker) reportWriteDamage(err error) {
 	f.update(func(c *Condition) { c.Damage, c.writeFailed = err, true })
 }
 
-func (f *faults) setLost(err error) {
+func (f *conditionTracker) setLost(err error) {
 	if (f.Condition().Lost == nil) != (err == nil) {
 		f.update(func(c *Condition) { c.Lost = err })
 	}
@@ -226,7 +226,7 @@ func (s *Store) openRoots() error {
 	return err
 }
 
-func (f *faults) closeRoots() (err error) {
+func (f *conditionTracker) closeRoots() (err error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for _, root := range f.roots {
@@ -237,7 +237,7 @@ func (f *faults) closeRoots() (err error) {
 }
 
 // replacedRoots returns the data directories that are missing, or are no longer the ones that the store has opened.
-func (f *faults) replacedRoots() (dirs []string) {
+func (f *conditionTracker) replacedRoots() (dirs []string) {
 	f.mu.Lock()
 	roots := f.roots
 	f.mu.Unlock()
@@ -251,7 +251,7 @@ func (f *faults) replacedRoots() (dirs []string) {
 	return dirs
 }
 
-func (f *faults) checkRoots() error {
+func (f *conditionTracker) checkRoots() error {
 	if dirs := f.replacedRoots(); len(dirs) > 0 {
 		return lostError(dirs[0])
 	}
@@ -288,18 +288,18 @@ func (s *Store) Stall() time.Duration { return max(s.logWrite.elapsed(), s.probe
 
 // stopwatch times one operation at a time.
 type stopwatch struct {
-	began atomic.Int64 // time since processStart; 0 while there is no operation
+	startedAt atomic.Int64 // time since processStart; 0 while there is no operation
 }
 
 var processStart = time.Now()
 
 func (w *stopwatch) begin() (end func()) {
-	w.began.Store(int64(max(time.Since(processStart), 1)))
-	return func() { w.began.Store(0) }
+	w.startedAt.Store(int64(max(time.Since(processStart), 1)))
+	return func() { w.startedAt.Store(0) }
 }
 
 func (w *stopwatch) elapsed() time.Duration {
-	if began := w.began.Load(); began != 0 {
+	if began := w.startedAt.Load(); began != 0 {
 		return time.Since(processStart) - time.Duration(began)
 	}
 	return 0

@@ -26,12 +26,12 @@ var ErrNoDirectory = errors.New("no data directory")
 type Rewrite struct {
 	Snapshot *snapshot.Snapshot
 
-	store      *Store
-	log        *wal.Log
-	generation generation
-	replaced   *openPair // the previous files, once the new ones are active
-	keep       bool      // the new files may be active, so End must not remove them
-	ended      chan struct{}
+	store       *Store
+	log         *wal.Log
+	generation  generation
+	replaced    *openPair // the previous files, once the new ones are active
+	mayBeActive bool      // the new files may be active, so End must not remove them
+	ended       chan struct{}
 }
 
 // BeginRewrite creates an empty snapshot and log beside the active ones. treeBytes estimates the snapshot's size.
@@ -129,7 +129,7 @@ func (r *Rewrite) Switch() error {
 	if err := r.log.Succeed(old.log, at, entriesAfter(s.unapplied, at)); err != nil {
 		return err
 	}
-	r.keep = true
+	r.mayBeActive = true
 	if err := r.activate(); err != nil {
 		// Only the next Open shows which files are active, so nothing more may be acknowledged from the old log.
 		s.Interrupt()
@@ -166,7 +166,7 @@ func (r *Rewrite) activate() error {
 			return err
 		}
 	}
-	if err := errors.Join(h.use(r.generation), s.openRoots()); err != nil {
+	if err := errors.Join(h.activate(r.generation), s.openRoots()); err != nil {
 		return err
 	}
 	mark, err := h.watermarkerFor(r.generation, s.o)
@@ -209,7 +209,7 @@ func (r *Rewrite) End() (quarantine string, err error) {
 
 func (r *Rewrite) discard() (err error) {
 	remove := func(dir string, closeErr error) {
-		if err = errors.Join(err, closeErr); !r.keep {
+		if err = errors.Join(err, closeErr); !r.mayBeActive {
 			err = errors.Join(err, os.RemoveAll(dir))
 		}
 	}

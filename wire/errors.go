@@ -72,15 +72,15 @@ func (e ErrorCode) Error() string {
 }
 
 // Because returns an error that wraps the code, but whose message is only the given reason.
-func (e ErrorCode) Because(reason string) error { return because{e, reason} }
+func (e ErrorCode) Because(reason string) error { return codeWithCause{e, reason} }
 
-type because struct {
+type codeWithCause struct {
 	code   ErrorCode
 	reason string
 }
 
-func (b because) Error() string { return b.reason }
-func (b because) Unwrap() error { return b.code }
+func (b codeWithCause) Error() string { return b.reason }
+func (b codeWithCause) Unwrap() error { return b.code }
 
 // ErrNewerVersion reports that data was written by a newer version of Troupe.
 var ErrNewerVersion = errors.New("written by a newer version")

@@ -15,7 +15,7 @@ func TestOpCode_HasNameAndWriteFlag(t *testing.T) {
 		if op.IsWrite() != writes[op] {
 			t.Errorf("%v.IsWrite() = %v, want the opposite", op, op.IsWrite())
 		}
-		if op.row().request != nil && strings.HasPrefix(op.String(), "op") {
+		if op.spec().newRequest != nil && strings.HasPrefix(op.String(), "op") {
 			t.Errorf("%d has no name", op)
 		}
 		if other, taken := names[op.String()]; taken {

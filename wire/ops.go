@@ -9,19 +9,19 @@ import (
 // OpCode is the type of a request, with ZooKeeper's numbers (ZooDefs).
 type OpCode int32
 
-// operation is a row of the operations table. To add an operation, put its opcode, its row and its request type into
+// opSpec is a row of the operations table. To add an operation, put its opcode, its row and its request type into
 // one of the files ops_*.go. Implement a read in actors/data/tree/responder, and a write in actors/data/tree/znode.
 // Tests report any missing step.
-type operation struct {
-	code    OpCode
-	name    string // as in ZooKeeper's documentation
-	short   string // as in the output of the four-letter words cons and stat
-	kind    opKind
-	access  Access
-	cost    int                // weight in fair scheduling; 0 for a multi, which costs the sum of its operations
-	audited string             // the operation's name in the audit log; "" if the operation is not audited
-	request func() Request     // returns an empty request to decode into; nil if the operation has none
-	reply   func() decodedBody // returns an empty body to decode a reply into; nil if clients get no reply
+type opSpec struct {
+	code       OpCode
+	name       string // as in ZooKeeper's documentation
+	shortName  string // as in the output of the four-letter words cons and stat
+	kind       opKind
+	access     Access
+	cost       int                // weight in fair scheduling; 0 for a multi, which costs the sum of its operations
+	auditName  string             // the operation's name in the audit log; "" if the operation is not audited
+	newRequest func() Request     // returns an empty request to decode into; nil if the operation has none
+	newReply   func() decodedBody // returns an empty body to decode a reply into; nil if clients get no reply
 }
 
 // Access says whether clients may send an operation as a request of its own, and how the server reacts if they may not.
@@ -37,19 +37,19 @@ const (
 
 // These are the relative costs of operations, by which the server schedules clients fairly.
 const (
-	perPart = 0
-	plain   = 1
-	long    = 16  // the reply may be large, and is encoded for each client separately
-	search  = 128 // the operation visits many znodes
+	costPerPart    = 0
+	costPlain      = 1
+	costLongReply  = 16  // the reply may be large, and is encoded for each client separately
+	costTreeSearch = 128 // the operation visits many znodes
 )
 
 type opKind int
 
 const (
-	reads          opKind = iota // a read, or an operation on the connection
+	kindRead       opKind = iota // a read, or an operation on the connection
 	readsForKeeper               // a read that only ClickHouse's multiRead may contain
 	readsInMulti                 // a read that any multiRead may contain
-	writes                       // a write: it gets a zxid and is logged
+	kindWrite                    // a write: it gets a zxid and is logged
 	writesInMulti                // a write that a multi may contain
 )
 
@@ -62,21 +62,21 @@ const (
 	OpReconfigured  OpCode = -14
 )
 
-var otherOps = []operation{
-	{OpNotification, "notification", "SESS", reads, AccessRefused, plain, "", nil, reply[WatchEvent]},
-	{OpError, "error", "", reads, AccessRefused, plain, "", nil, nil},
-	{OpNewEpoch, "newEpoch", "", reads, AccessRefused, plain, "", nil, nil},
-	{OpChangeServers, "changeServers", "", reads, AccessRefused, plain, "", nil, nil},
-	{OpReconfigured, "reconfigured", "", reads, AccessRefused, plain, "", nil, nil},
+var otherOps = []opSpec{
+	{OpNotification, "notification", "SESS", kindRead, AccessRefused, costPlain, "", nil, newReplyOf[WatchEvent]},
+	{OpError, "error", "", kindRead, AccessRefused, costPlain, "", nil, nil},
+	{OpNewEpoch, "newEpoch", "", kindRead, AccessRefused, costPlain, "", nil, nil},
+	{OpChangeServers, "changeServers", "", kindRead, AccessRefused, costPlain, "", nil, nil},
+	{OpReconfigured, "reconfigured", "", kindRead, AccessRefused, costPlain, "", nil, nil},
 }
 
 // All opcodes are within this range.
 const lowestOp, highestOp OpCode = -15, 508
 
-// operations is indexed by opcode minus lowestOp.
-var operations = table(readOps, writeOps, watchOps, sessionOps, multiOps, keeperOps, restoreOps, otherOps)
+// opSpecs is indexed by opcode minus lowestOp.
+var opSpecs = buildOpTable(readOps, writeOps, watchOps, sessionOps, multiOps, keeperOps, restoreOps, otherOps)
 
-func table(lists ...[]operation) (all [highestOp - lowestOp]operation) {
+func buildOpTable(lists ...[]opSpec) (all [highestOp - lowestOp]opSpec) {
 	for _, o := range slices.Concat(lists...) {
 		if all[o.code-lowestOp].name != "" {
 			panic(fmt.Sprintf("two operations have the number %d", o.code))
@@ -87,20 +87,20 @@ func table(lists ...[]operation) (all [highestOp - lowestOp]operation) {
 }
 
 // noOperation is the empty entry of the operations table that unknown opcodes map to.
-var noOperation operation
+var noOperation opSpec
 
-// row returns the opcode's entry in the operations table.
-func (o OpCode) row() *operation {
+// spec returns the opcode's entry in the operations table.
+func (o OpCode) spec() *opSpec {
 	i := int64(o) - int64(lowestOp) // compute in 64 bits, since a client may send any opcode
-	if i < 0 || i >= int64(len(operations)) {
+	if i < 0 || i >= int64(len(opSpecs)) {
 		return &noOperation
 	}
-	return &operations[i]
+	return &opSpecs[i]
 }
 
 // String returns the operation's name in ZooKeeper's documentation.
 func (o OpCode) String() string {
-	if s := o.row().name; s != "" {
+	if s := o.spec().name; s != "" {
 		return s
 	}
 	return "op" + strconv.Itoa(int(o))
@@ -108,24 +108,24 @@ func (o OpCode) String() string {
 
 // Short returns the operation's abbreviation in the output of four-letter words.
 func (o OpCode) Short() string {
-	if s := o.row().short; s != "" {
+	if s := o.spec().shortName; s != "" {
 		return s
 	}
 	return "NA"
 }
 
 // IsWrite reports whether the operation gets a zxid and is logged.
-func (o OpCode) IsWrite() bool { return o.row().kind >= writes }
+func (o OpCode) IsWrite() bool { return o.spec().kind >= kindWrite }
 
 // Access returns whether clients may send the operation outside a multi.
-func (o OpCode) Access() Access { return o.row().access }
+func (o OpCode) Access() Access { return o.spec().access }
 
 // Audited returns the operation's name in the audit log, or "" if the operation is not audited.
-func (o OpCode) Audited() string { return o.row().audited }
+func (o OpCode) Audited() string { return o.spec().auditName }
 
-// inMulti reports whether an operation can be part of a multi or a multiRead.
-func (o OpCode) inMulti(read bool) bool {
-	kind := o.row().kind
+// allowedInMulti reports whether an operation can be part of a multi or a multiRead.
+func (o OpCode) allowedInMulti(read bool) bool {
+	kind := o.spec().kind
 	return kind == writesInMulti || kind == readsInMulti || kind == readsForKeeper && read
 }
 

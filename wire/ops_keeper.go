@@ -13,15 +13,15 @@ const (
 	OpListRecursive     OpCode = 507
 )
 
-var keeperOps = []operation{
-	{OpFilteredList, "filteredList", "GETC", readsForKeeper, AccessGranted, plain, "", func() Request { return &ListChildren{} }, reply[NamesStatReply]},
-	{OpListWithData, "listWithStatsAndData", "GETC", readsForKeeper, AccessGranted, long, "", func() Request { return &ListChildren{More: true} }, reply[ChildrenReply]},
-	{OpListRecursive, "listRecursive", "GETC", reads, AccessGranted, search, "", request[ListRecursive], reply[NamesReply]},
-	{OpCheckNotExists, "checkNotExists", "CHEC", writesInMulti, AccessGranted, plain, "", request[CheckNotExists], noBody},
-	{OpCheckStat, "checkStat", "CHEC", writesInMulti, AccessGranted, plain, "", request[CheckStat], noBody},
-	{OpCreateIfNotExists, "createIfNotExists", "CREA", writesInMulti, AccessGranted, plain, "create", func() Request { return &Create{Kind: OpCreateIfNotExists} }, reply[PathReply]},
-	{OpTryRemove, "tryRemove", "DELE", writesInMulti, AccessGranted, plain, "delete", request[TryRemove], noBody},
-	{OpRemoveRecursive, "removeRecursive", "DELE", writesInMulti, AccessGranted, long, "deleteRecursive", request[RemoveRecursive], noBody},
+var keeperOps = []opSpec{
+	{OpFilteredList, "filteredList", "GETC", readsForKeeper, AccessGranted, costPlain, "", func() Request { return &ListChildren{} }, newReplyOf[NamesStatReply]},
+	{OpListWithData, "listWithStatsAndData", "GETC", readsForKeeper, AccessGranted, costLongReply, "", func() Request { return &ListChildren{More: true} }, newReplyOf[ChildrenReply]},
+	{OpListRecursive, "listRecursive", "GETC", kindRead, AccessGranted, costTreeSearch, "", newRequestOf[ListRecursive], newReplyOf[NamesReply]},
+	{OpCheckNotExists, "checkNotExists", "CHEC", writesInMulti, AccessGranted, costPlain, "", newRequestOf[CheckNotExists], noBody},
+	{OpCheckStat, "checkStat", "CHEC", writesInMulti, AccessGranted, costPlain, "", newRequestOf[CheckStat], noBody},
+	{OpCreateIfNotExists, "createIfNotExists", "CREA", writesInMulti, AccessGranted, costPlain, "create", func() Request { return &Create{Kind: OpCreateIfNotExists} }, newReplyOf[PathReply]},
+	{OpTryRemove, "tryRemove", "DELE", writesInMulti, AccessGranted, costPlain, "delete", newRequestOf[TryRemove], noBody},
+	{OpRemoveRecursive, "removeRecursive", "DELE", writesInMulti, AccessGranted, costLongReply, "deleteRecursive", newRequestOf[RemoveRecursive], noBody},
 }
 
 // OfKeeper reports whether the operation exists only in ClickHouse Keeper.

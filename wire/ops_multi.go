@@ -11,9 +11,9 @@ const (
 	OpMultiRead OpCode = 22
 )
 
-var multiOps = []operation{
-	{OpMulti, "multi", "MULT", writes, AccessGranted, perPart, "multiOperation", request[Multi], reply[MultiReply]},
-	{OpMultiRead, "multiRead", "MLTR", reads, AccessGranted, perPart, "", request[MultiRead], reply[MultiReply]},
+var multiOps = []opSpec{
+	{OpMulti, "multi", "MULT", kindWrite, AccessGranted, costPerPart, "multiOperation", newRequestOf[Multi], newReplyOf[MultiReply]},
+	{OpMultiRead, "multiRead", "MLTR", kindRead, AccessGranted, costPerPart, "", newRequestOf[MultiRead], newReplyOf[MultiReply]},
 }
 
 // ErrNullACL reports that the ACL of a create in a multi is null, and not just empty. ZooKeeper refuses
@@ -83,11 +83,11 @@ func (d *Decoder) multiOps(read bool) []Request {
 		if done || d.err != nil {
 			return ops
 		}
-		if !op.inMulti(read) {
+		if !op.allowedInMulti(read) {
 			d.err = fmt.Errorf("the operation %v cannot be part of a multi request", op)
 			return nil
 		}
-		r := op.row().request()
+		r := op.spec().newRequest()
 		r.decode(d)
 		ops = append(ops, r)
 		if c, ok := r.(*Create); ok {

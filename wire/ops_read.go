@@ -11,14 +11,14 @@ const (
 	OpGetEphemerals        OpCode = 103
 )
 
-var readOps = []operation{
-	{OpExists, "exists", "EXIS", readsForKeeper, AccessGranted, plain, "", request[Exists], reply[StatReply]},
-	{OpGetData, "getData", "GETD", readsInMulti, AccessGranted, plain, "", request[GetData], reply[DataReply]},
-	{OpGetACL, "getACL", "GETA", reads, AccessGranted, long, "", request[GetACL], reply[ACLReply]},
-	{OpGetChildren, "getChildren", "GETC", readsInMulti, AccessGranted, plain, "", request[GetChildren], reply[NamesReply]},
-	{OpGetChildren2, "getChildren2", "GETC", readsForKeeper, AccessGranted, plain, "", func() Request { return &GetChildren{WithStat: true} }, reply[NamesStatReply]},
-	{OpGetAllChildrenNumber, "getAllChildrenNumber", "GETACN", reads, AccessGranted, search, "", request[GetAllChildrenNumber], reply[CountReply]},
-	{OpGetEphemerals, "getEphemerals", "GETE", reads, AccessGranted, search, "", request[GetEphemerals], reply[NamesReply]},
+var readOps = []opSpec{
+	{OpExists, "exists", "EXIS", readsForKeeper, AccessGranted, costPlain, "", newRequestOf[Exists], newReplyOf[StatReply]},
+	{OpGetData, "getData", "GETD", readsInMulti, AccessGranted, costPlain, "", newRequestOf[GetData], newReplyOf[DataReply]},
+	{OpGetACL, "getACL", "GETA", kindRead, AccessGranted, costLongReply, "", newRequestOf[GetACL], newReplyOf[ACLReply]},
+	{OpGetChildren, "getChildren", "GETC", readsInMulti, AccessGranted, costPlain, "", newRequestOf[GetChildren], newReplyOf[NamesReply]},
+	{OpGetChildren2, "getChildren2", "GETC", readsForKeeper, AccessGranted, costPlain, "", func() Request { return &GetChildren{WithStat: true} }, newReplyOf[NamesStatReply]},
+	{OpGetAllChildrenNumber, "getAllChildrenNumber", "GETACN", kindRead, AccessGranted, costTreeSearch, "", newRequestOf[GetAllChildrenNumber], newReplyOf[CountReply]},
+	{OpGetEphemerals, "getEphemerals", "GETE", kindRead, AccessGranted, costTreeSearch, "", newRequestOf[GetEphemerals], newReplyOf[NamesReply]},
 }
 
 // Exists asks for a znode's Stat, and may set a watch, even if the znode does not exist.

@@ -9,10 +9,10 @@ const (
 	OpGetNodeKind   OpCode = 402
 )
 
-var restoreOps = []operation{
-	{OpRaiseVersions, "raiseCounters", "", writesInMulti, AccessRefused, plain, "raiseCounters", request[RaiseVersions], noBody},
-	{OpMultiSetACL, "multiSetACL", "SETA", writesInMulti, AccessRefused, plain, "setAcl", func() Request { return &SetACL{InMulti: true} }, reply[StatReply]},
-	{OpGetNodeKind, "getKind", "", reads, AccessGranted, plain, "", request[GetNodeKind], reply[NodeKindReply]},
+var restoreOps = []opSpec{
+	{OpRaiseVersions, "raiseCounters", "", writesInMulti, AccessRefused, costPlain, "raiseCounters", newRequestOf[RaiseVersions], noBody},
+	{OpMultiSetACL, "multiSetACL", "SETA", writesInMulti, AccessRefused, costPlain, "setAcl", func() Request { return &SetACL{InMulti: true} }, newReplyOf[StatReply]},
+	{OpGetNodeKind, "getKind", "", kindRead, AccessGranted, costPlain, "", newRequestOf[GetNodeKind], newReplyOf[NodeKindReply]},
 }
 
 // RaiseVersions raises a znode's version, aversion and sequence counter to at least the given values, for restoring a

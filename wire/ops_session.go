@@ -11,14 +11,14 @@ const (
 	OpWhoAmI        OpCode = 107
 )
 
-var sessionOps = []operation{
-	{OpCreateSession, "createSession", "SESS", writes, AccessRefused, plain, "", request[CreateSession], nil},
-	{OpCloseSession, "closeSession", "CLOS", writes, AccessGranted, plain, "", request[CloseSession], noBody},
-	{OpSync, "sync", "SYNC", reads, AccessGranted, plain, "", request[Sync], reply[PathReply]},
-	{OpPing, "ping", "PING", reads, AccessGranted, plain, "", request[Ping], noBody},
-	{OpAuth, "auth", "", reads, AccessGranted, plain, "", request[Auth], noBody},
-	{OpSasl, "sasl", "", reads, AccessGranted, plain, "", request[Sasl], nil},
-	{OpWhoAmI, "whoAmI", "HOMI", reads, AccessGranted, plain, "", request[WhoAmI], reply[WhoAmIReply]},
+var sessionOps = []opSpec{
+	{OpCreateSession, "createSession", "SESS", kindWrite, AccessRefused, costPlain, "", newRequestOf[CreateSession], nil},
+	{OpCloseSession, "closeSession", "CLOS", kindWrite, AccessGranted, costPlain, "", newRequestOf[CloseSession], noBody},
+	{OpSync, "sync", "SYNC", kindRead, AccessGranted, costPlain, "", newRequestOf[Sync], newReplyOf[PathReply]},
+	{OpPing, "ping", "PING", kindRead, AccessGranted, costPlain, "", newRequestOf[Ping], noBody},
+	{OpAuth, "auth", "", kindRead, AccessGranted, costPlain, "", newRequestOf[Auth], noBody},
+	{OpSasl, "sasl", "", kindRead, AccessGranted, costPlain, "", newRequestOf[Sasl], nil},
+	{OpWhoAmI, "whoAmI", "HOMI", kindRead, AccessGranted, costPlain, "", newRequestOf[WhoAmI], newReplyOf[WhoAmIReply]},
 }
 
 // CreateSession is the logged request that adds a session to the replicated session table.

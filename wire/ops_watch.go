@@ -11,12 +11,12 @@ const (
 	OpRemoveWatches OpCode = 18
 )
 
-var watchOps = []operation{
-	{OpSetWatches, "setWatches", "SETW", reads, AccessGranted, perPart, "", func() Request { return &SetWatches{Kind: OpSetWatches} }, noBody},
-	{OpSetWatches2, "setWatches2", "STW2", reads, AccessGranted, perPart, "", func() Request { return &SetWatches{Kind: OpSetWatches2} }, noBody},
-	{OpAddWatch, "addWatch", "ADDW", reads, AccessGranted, plain, "", request[AddWatch], reply[CodeReply]},
-	{OpCheckWatches, "checkWatches", "CHKW", reads, AccessGranted, plain, "", func() Request { return &Watches{Kind: OpCheckWatches} }, noBody},
-	{OpRemoveWatches, "removeWatches", "REMW", reads, AccessGranted, plain, "", func() Request { return &Watches{Kind: OpRemoveWatches} }, noBody},
+var watchOps = []opSpec{
+	{OpSetWatches, "setWatches", "SETW", kindRead, AccessGranted, costPerPart, "", func() Request { return &SetWatches{Kind: OpSetWatches} }, noBody},
+	{OpSetWatches2, "setWatches2", "STW2", kindRead, AccessGranted, costPerPart, "", func() Request { return &SetWatches{Kind: OpSetWatches2} }, noBody},
+	{OpAddWatch, "addWatch", "ADDW", kindRead, AccessGranted, costPlain, "", newRequestOf[AddWatch], newReplyOf[CodeReply]},
+	{OpCheckWatches, "checkWatches", "CHKW", kindRead, AccessGranted, costPlain, "", func() Request { return &Watches{Kind: OpCheckWatches} }, noBody},
+	{OpRemoveWatches, "removeWatches", "REMW", kindRead, AccessGranted, costPlain, "", func() Request { return &Watches{Kind: OpRemoveWatches} }, noBody},
 }
 
 // SetWatches re-registers a client's watches after a reconnect. Only its setWatches2 form can carry persistent and

@@ -16,17 +16,17 @@ const (
 	OpDeleteContainer OpCode = 20 // logged by the leader when it deletes empty containers and expired nodes; clients may not send it
 )
 
-var writeOps = []operation{
-	{OpCreate, "create", "CREA", writesInMulti, AccessGranted, plain, "create", func() Request { return &Create{Kind: OpCreate} }, reply[PathReply]},
-	{OpCreate2, "create2", "CREA", writesInMulti, AccessGranted, plain, "create", func() Request { return &Create{Kind: OpCreate2} }, reply[PathStatReply]},
-	{OpCreateContainer, "createContainer", "CREA", writesInMulti, AccessGranted, plain, "create", func() Request { return &Create{Kind: OpCreateContainer} }, reply[PathStatReply]},
-	{OpCreateTTL, "createTTL", "CREA", writesInMulti, AccessGranted, plain, "create", func() Request { return &Create{Kind: OpCreateTTL} }, reply[PathStatReply]},
-	{OpDelete, "delete", "DELE", writesInMulti, AccessGranted, plain, "delete", request[Delete], noBody},
-	{OpSetData, "setData", "SETD", writesInMulti, AccessGranted, plain, "setData", request[SetData], reply[StatReply]},
-	{OpSetACL, "setACL", "SETA", writes, AccessGranted, plain, "setAcl", request[SetACL], reply[StatReply]},
-	{OpCheck, "check", "CHEC", writesInMulti, AccessRefused, plain, "", request[Check], noBody},
-	{OpReconfig, "reconfig", "RECO", writes, AccessGranted, plain, "reconfig", request[Reconfig], reply[DataReply]},
-	{OpDeleteContainer, "deleteContainer", "", writes, AccessDisconnect, plain, "", request[DeleteContainer], nil},
+var writeOps = []opSpec{
+	{OpCreate, "create", "CREA", writesInMulti, AccessGranted, costPlain, "create", func() Request { return &Create{Kind: OpCreate} }, newReplyOf[PathReply]},
+	{OpCreate2, "create2", "CREA", writesInMulti, AccessGranted, costPlain, "create", func() Request { return &Create{Kind: OpCreate2} }, newReplyOf[PathStatReply]},
+	{OpCreateContainer, "createContainer", "CREA", writesInMulti, AccessGranted, costPlain, "create", func() Request { return &Create{Kind: OpCreateContainer} }, newReplyOf[PathStatReply]},
+	{OpCreateTTL, "createTTL", "CREA", writesInMulti, AccessGranted, costPlain, "create", func() Request { return &Create{Kind: OpCreateTTL} }, newReplyOf[PathStatReply]},
+	{OpDelete, "delete", "DELE", writesInMulti, AccessGranted, costPlain, "delete", newRequestOf[Delete], noBody},
+	{OpSetData, "setData", "SETD", writesInMulti, AccessGranted, costPlain, "setData", newRequestOf[SetData], newReplyOf[StatReply]},
+	{OpSetACL, "setACL", "SETA", kindWrite, AccessGranted, costPlain, "setAcl", newRequestOf[SetACL], newReplyOf[StatReply]},
+	{OpCheck, "check", "CHEC", writesInMulti, AccessRefused, costPlain, "", newRequestOf[Check], noBody},
+	{OpReconfig, "reconfig", "RECO", kindWrite, AccessGranted, costPlain, "reconfig", newRequestOf[Reconfig], newReplyOf[DataReply]},
+	{OpDeleteContainer, "deleteContainer", "", kindWrite, AccessDisconnect, costPlain, "", newRequestOf[DeleteContainer], nil},
 }
 
 var errNullPath = errors.New("null path")

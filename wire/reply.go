@@ -13,8 +13,8 @@ type decodedBody interface {
 	decode(*Decoder)
 }
 
-// reply returns a new, empty reply body of type T, for use as a constructor in the operations table.
-func reply[T any, P interface {
+// newReplyOf returns a new, empty reply body of type T, for use as a constructor in the operations table.
+func newReplyOf[T any, P interface {
 	*T
 	decodedBody
 }]() decodedBody {
@@ -34,7 +34,7 @@ func DecodeReply(op OpCode, d *Decoder) (Body, error) {
 }
 
 func (d *Decoder) body(op OpCode) Body {
-	empty := op.row().reply
+	empty := op.spec().newReply
 	if empty == nil {
 		d.fail(UnknownOp(op))
 		return nil
@@ -247,9 +247,9 @@ func (r *MultiReply) decode(d *Decoder) {
 			return
 		case op == OpError:
 			r.Results = append(r.Results, Result{Op: OpError, Err: ErrorCode(d.Int32())})
-		case op.inMulti(true) && code != OK: // a failed read in the format that ClickHouse expects
+		case op.allowedInMulti(true) && code != OK: // a failed read in the format that ClickHouse expects
 			r.Results = append(r.Results, Result{Op: OpError, Err: code})
-		case op.inMulti(true):
+		case op.allowedInMulti(true):
 			r.Results = append(r.Results, Result{Op: op, Body: d.body(op)})
 		default:
 			d.fail(fmt.Errorf("the reply to a multi request contains the unexpected operation %v", op))

@@ -14,14 +14,14 @@ type Request interface {
 
 // NewRequest returns an empty request for an operation, or nil if it has none.
 func NewRequest(op OpCode) Request {
-	if empty := op.row().request; empty != nil {
+	if empty := op.spec().newRequest; empty != nil {
 		return empty()
 	}
 	return nil
 }
 
-// request returns a new, empty request of type T, for use as a constructor in the operations table.
-func request[T any, P interface {
+// newRequestOf returns a new, empty request of type T, for use as a constructor in the operations table.
+func newRequestOf[T any, P interface {
 	*T
 	Request
 }]() Request {
@@ -72,9 +72,9 @@ func PathFromTruncatedBody(op OpCode, body []byte) string {
 // parts. A request that failed to decode is nil, and costs one.
 func Cost(r Request) int {
 	if r == nil {
-		return plain
+		return costPlain
 	}
-	if c := r.Op().row().cost; c != perPart {
+	if c := r.Op().spec().cost; c != costPerPart {
 		return c
 	}
 	return r.(interface{ parts() int }).parts()

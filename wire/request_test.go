@@ -53,7 +53,7 @@ func TestSampleRequests_CoverEveryOperation(t *testing.T) {
 		seen[r.Op()] = true
 	}
 	allOps(func(op OpCode) {
-		empty := op.row().request
+		empty := op.spec().newRequest
 		if (empty != nil) != seen[op] {
 			t.Errorf("%v has a request: %t, and a sample in sampleRequests: %t", op, empty != nil, seen[op])
 		}

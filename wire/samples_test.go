@@ -116,7 +116,7 @@ func (m generator) acl() []ACL {
 	return v
 }
 
-// request returns a random request, which can be a part of a multi if inMulti is true.
+// request returns a random request, which can be a part of a multi if allowedInMulti is true.
 func (m generator) request(inMulti bool) Request {
 	p := m.Text()
 	switch n := m.Intn(20); {

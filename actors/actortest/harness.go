@@ -30,9 +30,9 @@ type Harness struct {
 // Recorder is an actor that records the messages that it gets.
 type Recorder struct {
 	*actor.PID
-	t    testing.TB
-	name string
-	got  chan any
+	t        testing.TB
+	name     string
+	received chan any
 }
 
 // New returns a Harness without an actor under test.
@@ -45,7 +45,7 @@ func New(t testing.TB) *Harness {
 // NewRecorder starts an actor that records the messages it receives. The name appears in failure messages. The callback,
 // if not nil, is called for each message, so that the actor can reply.
 func (s *Harness) NewRecorder(name string, answer func(actor.Context)) *Recorder {
-	r := &Recorder{t: s.t, name: name, got: make(chan any, 1000)}
+	r := &Recorder{t: s.t, name: name, received: make(chan any, 1000)}
 	r.PID = s.system.Root.Spawn(actor.PropsFromFunc(func(c actor.Context) { r.receive(c, answer) }))
 	return r
 }
@@ -54,7 +54,7 @@ func (r *Recorder) receive(c actor.Context, answer func(actor.Context)) {
 	switch m := c.Message().(type) {
 	case actor.SystemMessage, actor.AutoReceiveMessage:
 	default:
-		r.got <- m
+		r.received <- m
 		if answer != nil {
 			answer(c)
 		}
@@ -63,7 +63,7 @@ func (r *Recorder) receive(c actor.Context, answer func(actor.Context)) {
 
 // Start starts the actor under test. It is stopped at the end of the test.
 func (s *Harness) Start(kind string, producer actor.Producer) {
-	s.Parent = &Recorder{t: s.t, name: "the parent", got: make(chan any, 1000)}
+	s.Parent = &Recorder{t: s.t, name: "the parent", received: make(chan any, 1000)}
 	spawned := make(chan *actor.PID, 1)
 	s.Parent.PID = s.system.Root.Spawn(actor.PropsFromFunc(func(c actor.Context) {
 		if _, started := c.Message().(*actor.Started); started {
@@ -86,7 +86,7 @@ func (s *Harness) Send(to *actor.PID, m any) { s.system.Root.Send(to, m) }
 func NextMessage[T any](r *Recorder) T {
 	r.t.Helper()
 	select {
-	case m := <-r.got:
+	case m := <-r.received:
 		want, ok := m.(T)
 		if !ok {
 			r.t.Fatalf("%s got %T %+v, want %T", r.name, m, m, want)

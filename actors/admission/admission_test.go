@@ -162,8 +162,8 @@ func TestController_StuckReadsDoNotBlockOtherClients(t *testing.T) {
 			}
 			other.Release(a.Grant)
 		}
-		if stuck.Close(); c.stale != 0 || c.LaneUsage(LaneCPU) != 0 {
-			t.Errorf("%d stale units of %d are left, want none", c.stale, c.LaneUsage(LaneCPU))
+		if stuck.Close(); c.staleGrantCost != 0 || c.LaneUsage(LaneCPU) != 0 {
+			t.Errorf("%d stale units of %d are left, want none", c.staleGrantCost, c.LaneUsage(LaneCPU))
 		}
 		time.Sleep(2 * stallTimeout) // let the stall timer expire
 	})

@@ -14,41 +14,41 @@ const idleClientTTL = 10 * time.Second
 // client holds the scheduling state and the usage counters of one fair.Client, which is an authenticated user or an IP
 // address. Controller.mu guards all fields except the atomic ones.
 type client struct {
-	id     fair.Client
-	flows  [lanes]fair.Flow[*waiter]
-	bucket fair.TokenBucket
-	limit  atomic.Int64  // the client's rate limit, which is the token bucket's rate
-	gate   chan struct{} // mutex for the token bucket: the client's connections take it in FIFO order
-	conns  int
-	seen   time.Duration // when the client's last connection closed
+	id           fair.Client
+	flows        [numLanes]fair.Flow[*waiter]
+	bucket       fair.TokenBucket
+	limit        atomic.Int64  // the client's rate limit, which is the token bucket's rate
+	bucketLock   chan struct{} // mutex for the token bucket: the client's connections take it in FIFO order
+	conns        int
+	lastClosedAt time.Duration // when the client's last connection closed
 
-	slot  time.Duration // index of the current 2 ms interval, for burst detection
-	burst int           // number of batches admitted in the current 2 ms interval
+	burstInterval     time.Duration // index of the current 2 ms interval, for burst detection
+	batchesInInterval int           // number of batches admitted in the current 2 ms interval
 
-	counters [counters]float64
-	rates    [counters]rate
+	counters [numCounters]float64
+	rates    [numCounters]movingRate
 
-	held     ResourceUsage // resources held by the client's connections and detached sessions
-	detached []detached    // sessions without a connection, in order of expiry
+	held     ResourceUsage      // resources held by the client's connections and detached sessions
+	detached []detachedSessions // sessions without a connection, in order of expiry
 
-	growth          [resources]growth
-	reachedPlateau  bool            // the growth of the client's watches has ended since the last tick
-	evictableAtTick int64           // held.evictable() at the last tick
-	refused         [resources]bool // the resources of which the client may not add more
-	pacedUntil      time.Duration   // see pacedRequestInterval
+	growth           [numResources]growthTracker
+	reachedPlateau   bool               // the growth of the client's watches has ended since the last tick
+	evictableAtTick  int64              // held.evictable() at the last tick
+	refusedResources [numResources]bool // the resources of which the client may not add more
+	pacedUntil       time.Duration      // see pacedRequestInterval
 }
 
-// counter identifies one of the usage counters of a client.
-type counter int
+// usageCounter identifies one of the usage counters of a client.
+type usageCounter int
 
 const (
-	requests counter = iota
-	writes
-	cost
-	bytesIn
-	bytesOut
+	counterRequests usageCounter = iota
+	counterWrites
+	counterCost
+	counterBytesIn
+	counterBytesOut
 	waitSeconds
-	counters
+	numCounters
 )
 
 // clientFor returns the client with the given id, and creates it if necessary.
@@ -56,7 +56,7 @@ func (c *Controller) clientFor(id fair.Client, now time.Duration) *client {
 	cl := c.clients[id]
 	if cl == nil {
 		id.Name = strings.Clone(id.Name) // cloned, because the name may alias a request buffer
-		cl = &client{id: id, gate: make(chan struct{}, 1), seen: now}
+		cl = &client{id: id, bucketLock: make(chan struct{}, 1), lastClosedAt: now}
 		c.clients[id] = cl
 		c.configure(cl, now)
 	}
@@ -72,15 +72,15 @@ func (c *Controller) configure(cl *client, now time.Duration) {
 	cl.limit.Store(int64(limit))
 }
 
-// bursts counts an admitted batch, and reports whether the client has sent too many batches in the current 2 ms
+// countBatchInBurst counts an admitted batch, and reports whether the client has sent too many batches in the current 2 ms
 // interval. Such a client can saturate a CPU even if each batch is small.
-func (cl *client) bursts(now time.Duration) bool {
+func (cl *client) countBatchInBurst(now time.Duration) bool {
 	const burstSlot, maxBurst = 2 * time.Millisecond, 48
-	if slot := now / burstSlot; slot > cl.slot {
-		cl.slot, cl.burst = slot, 0
+	if slot := now / burstSlot; slot > cl.burstInterval {
+		cl.burstInterval, cl.batchesInInterval = slot, 0
 	}
-	cl.burst++
-	return cl.burst > maxBurst
+	cl.batchesInInterval++
+	return cl.batchesInInterval > maxBurst
 }
 
 func (cl *client) updateRates(elapsed time.Duration) {
@@ -89,27 +89,27 @@ func (cl *client) updateRates(elapsed time.Duration) {
 	}
 }
 
-// forgettable reports whether the client is idle and its state can be discarded. A client whose token bucket is in debt
+// isIdle reports whether the client is idle and its state can be discarded. A client whose token bucket is in debt
 // is kept, so that it cannot escape its rate limit by reconnecting.
-func (cl *client) forgettable(now time.Duration) bool {
+func (cl *client) isIdle(now time.Duration) bool {
 	for i := range cl.flows {
 		if !cl.flows[i].Idle() {
 			return false
 		}
 	}
-	return cl.conns == 0 && len(cl.detached) == 0 && now-cl.seen > idleClientTTL && now >= cl.pacedUntil && cl.bucket.Delay(now) == 0
+	return cl.conns == 0 && len(cl.detached) == 0 && now-cl.lastClosedAt > idleClientTTL && now >= cl.pacedUntil && cl.bucket.Delay(now) == 0
 }
 
-// rate is an exponential moving average of a counter's increase per second.
-type rate struct{ last, perSecond float64 }
+// movingRate is an exponential moving average of a counter's increase per second.
+type movingRate struct{ lastTotal, perSecond float64 }
 
-// smoothing is the weight of the latest interval in the moving average of a rate. After a change in load, the average
+// rateSmoothing is the weight of the latest interval in the moving average of a rate. After a change in load, the average
 // reflects 94% of the change within four seconds.
-const smoothing = 0.5
+const rateSmoothing = 0.5
 
-func (r *rate) update(total float64, elapsed time.Duration) {
-	r.perSecond += smoothing * ((total-r.last)/elapsed.Seconds() - r.perSecond)
-	if r.last = total; r.perSecond < 1e-6 {
+func (r *movingRate) update(total float64, elapsed time.Duration) {
+	r.perSecond += rateSmoothing * ((total-r.lastTotal)/elapsed.Seconds() - r.perSecond)
+	if r.lastTotal = total; r.perSecond < 1e-6 {
 		r.perSecond = 0
 	}
 }

@@ -46,32 +46,32 @@ const (
 
 // Conn tracks the admission state and the resource usage of one client connection.
 type Conn struct {
-	c                 *Controller
+	controller        *Controller
 	hooks             Hooks
 	client            atomic.Pointer[client] // written under Controller.mu
 	refusesEphemerals atomic.Bool            // see RefusesEphemerals
 	paced             atomic.Bool            // the connection's requests are admitted one per pacedRequestInterval
 
 	// Controller.mu guards the rest.
-	ids           []wire.ID
-	remote        netip.AddrPort
-	number        uint64 // sequence number of the connection, in order of opening
-	session       wire.SessionID
-	timeout       time.Duration
-	created       bool    // this connection has created its session, and has not closed it
-	grants        []Grant // the capacity that the connection holds, summed by client, lane and stall epoch
-	held          ResourceUsage
-	shared        int64 // bytes of shared replies that are charged to this connection
-	restored      Restored
-	restoreUntil  time.Duration // the end of the restoreWindow; 0 unless the connection has resumed a session
-	watchPeak     int64         // the most bytes that the connection's watches have taken
-	watchBaseline int64         // the part of watchPeak that is not suspected of being a leak
-	requests      int64
-	rate          rate
-	usage         fair.Usage
-	stopped       bool // the connection has stopped admitting requests
-	closed        bool
-	evicted       bool
+	ids              []wire.ID
+	remote           netip.AddrPort
+	openOrder        uint64 // sequence number of the connection, in order of opening
+	session          wire.SessionID
+	timeout          time.Duration
+	ownsNewSession   bool    // this connection has created its session, and has not closed it
+	grants           []Grant // the capacity that the connection holds, summed by client, lane and stall epoch
+	held             ResourceUsage
+	sharedReplyBytes int64 // bytes of shared replies that are charged to this connection
+	restored         Restored
+	restoreUntil     time.Duration // the end of the restoreWindow; 0 unless the connection has resumed a session
+	watchPeak        int64         // the most bytes that the connection's watches have taken
+	watchBaseline    int64         // the part of watchPeak that is not suspected of being a leak
+	requests         int64
+	rate             movingRate
+	usage            fair.Usage
+	stopped          bool // the connection has stopped admitting requests
+	closed           bool
+	evicted          bool
 }
 
 // Grant is capacity that a connection has acquired in a Lane, and holds until it is released. The zero value holds
@@ -81,13 +81,13 @@ type Grant struct {
 	lane  Lane
 	epoch uint32 // number of CPU lane stalls when the grant was issued; a later stall makes the grant stale
 	cost  int
-	// prepaid is the part of cost that is an estimate of the reply bytes. ChargeBytesAndRelease replaces the estimate with
+	// estimatedReplyCost is the part of cost that is an estimate of the reply bytes. ChargeBytesAndRelease replaces the estimate with
 	// the actual cost.
-	prepaid int
+	estimatedReplyCost int
 }
 
 // PrepaidBytes returns the number of reply bytes that were charged in advance as part of the grant.
-func (g Grant) PrepaidBytes() int { return g.prepaid * fair.UnitBytes }
+func (g Grant) PrepaidBytes() int { return g.estimatedReplyCost * fair.UnitBytes }
 
 // Batch describes a group of requests from one connection that are admitted together.
 type Batch struct {
@@ -104,24 +104,24 @@ type Batch struct {
 
 // waiter is a request in a lane's queue.
 type waiter struct {
-	conn      *Conn
-	grant     Grant
-	ready     chan bool   // wakes a blocked reader goroutine; nil if the waiter is an actor
-	turn      func(Grant) // callback that delivers the grant to a waiting actor; must not block
-	withdrawn bool        // the reader no longer waits
+	conn           *Conn
+	grant          Grant
+	ready          chan bool   // wakes a blocked reader goroutine; nil if the waiter is an actor
+	deliverToActor func(Grant) // callback that delivers the grant to a waiting actor; must not block
+	withdrawn      bool        // the reader no longer waits
 }
 
-// admitted delivers the grant to the waiter. It returns false if the connection has stopped admitting requests.
-func (w *waiter) admitted() bool {
+// deliverGrant delivers the grant to the waiter. It returns false if the connection has stopped admitting requests.
+func (w *waiter) deliverGrant() bool {
 	wanted := !w.conn.stopped && !w.withdrawn
 	if wanted {
-		w.conn.hold(&w.grant)
+		w.conn.recordGrant(&w.grant)
 	}
 	switch {
 	case w.ready != nil:
 		w.ready <- wanted
 	case wanted:
-		w.turn(w.grant)
+		w.deliverToActor(w.grant)
 	}
 	return wanted
 }
@@ -130,64 +130,64 @@ func (w *waiter) admitted() bool {
 func (c *Controller) OpenConn(remote netip.AddrPort, ids []wire.ID) *Conn {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.opened++
-	conn, now := &Conn{c: c, ids: ids, remote: remote, number: c.opened}, time.Since(c.started)
+	c.connsOpened++
+	conn, now := &Conn{controller: c, ids: ids, remote: remote, openOrder: c.connsOpened}, time.Since(c.started)
 	c.conns[conn] = struct{}{}
-	conn.assign(now)
+	conn.assignToClient(now)
 	conn.setHoldings(ResourceUsage{Connections: {1, connectionBytes}}, now)
 	return conn
 }
 
 // SetHooks must be called before the reader starts.
 func (n *Conn) SetHooks(h Hooks) {
-	n.c.mu.Lock()
-	defer n.c.mu.Unlock()
+	n.controller.mu.Lock()
+	defer n.controller.mu.Unlock()
 	n.hooks = h
 }
 
 // SetIdentities replaces the connection's identities, which may move it to another client.
 func (n *Conn) SetIdentities(ids []wire.ID) {
-	n.c.mu.Lock()
-	defer n.c.mu.Unlock()
+	n.controller.mu.Lock()
+	defer n.controller.mu.Unlock()
 	n.ids = ids
 	if !n.closed {
-		n.assign(time.Since(n.c.started))
+		n.assignToClient(time.Since(n.controller.started))
 	}
 }
 
 // SetSession records the connection's session. created is true for a new session, and false for a resumed one.
 func (n *Conn) SetSession(session wire.SessionID, timeout time.Duration, created bool) {
-	n.c.mu.Lock()
-	defer n.c.mu.Unlock()
-	n.session, n.timeout, n.created = session, timeout, created
+	n.controller.mu.Lock()
+	defer n.controller.mu.Unlock()
+	n.session, n.timeout, n.ownsNewSession = session, timeout, created
 	if !created {
-		n.beginRestore(time.Since(n.c.started))
+		n.beginRestore(time.Since(n.controller.started))
 	}
 }
 
 // SessionEnded records that the session was closed or has expired, so Close does not count it as a detached session.
 func (n *Conn) SessionEnded() {
-	n.c.mu.Lock()
-	defer n.c.mu.Unlock()
-	n.created = false
+	n.controller.mu.Lock()
+	defer n.controller.mu.Unlock()
+	n.ownsNewSession = false
 }
 
-func (n *Conn) assign(now time.Duration) {
-	from, to := n.client.Load(), n.c.clientFor(n.c.Policy().ClientOf(n.ids), now)
+func (n *Conn) assignToClient(now time.Duration) {
+	from, to := n.client.Load(), n.controller.clientFor(n.controller.Policy().ClientOf(n.ids), now)
 	if from == to {
 		return
 	}
 	if from != nil {
-		from.conns, from.seen = from.conns-1, now
+		from.conns, from.lastClosedAt = from.conns-1, now
 		from.held.add(n.held, -1)
 	}
 	to.conns++
 	to.held.add(n.held, 1)
 	// The memory only changes its owner, which is no growth. But a new session that authenticates adds to its user's connections.
-	to.excuse(Watches, n.held[Watches].Bytes)
-	to.excuse(Ephemerals, n.held[Ephemerals].Bytes)
-	if !n.created {
-		to.excuse(Connections, n.held[Connections].Bytes)
+	to.exemptGain(Watches, n.held[Watches].Bytes)
+	to.exemptGain(Ephemerals, n.held[Ephemerals].Bytes)
+	if !n.ownsNewSession {
+		to.exemptGain(Connections, n.held[Connections].Bytes)
 	}
 	n.client.Store(to)
 }
@@ -217,7 +217,7 @@ type Result struct {
 // Admit blocks until the rate limit and the fair queue let a batch enter the server. at is the time when the batch was
 // read from the socket. ok is false if the connection has stopped admitting requests.
 func (n *Conn) Admit(b Batch, at time.Time) (a Result, ok bool) {
-	c, price := n.c, float64(b.Operations)+float64(b.Bytes)/fair.UnitBytes
+	c, price := n.controller, float64(b.Operations)+float64(b.Bytes)/fair.UnitBytes
 	if !b.IsControlRequest && !b.NewSession && !b.AlreadyRateLimited && !b.Urgent {
 		a, ok = n.throttle(price)
 		if !ok || a.Overdue {
@@ -236,7 +236,7 @@ func (n *Conn) Admit(b Batch, at time.Time) (a Result, ok bool) {
 		cl.bucket.Overdraw(price, time.Since(c.started))
 	}
 	ok = !n.stopped
-	if !ok || b.IsControlRequest && len(n.grants) == 0 && !cl.bursts(now) {
+	if !ok || b.IsControlRequest && len(n.grants) == 0 && !cl.countBatchInBurst(now) {
 		c.mu.Unlock()
 		return a, ok
 	}
@@ -246,8 +246,8 @@ func (n *Conn) Admit(b Batch, at time.Time) (a Result, ok bool) {
 		c.mu.Unlock()
 		return a, true
 	}
-	a.Grant = n.price(b)
-	heavy := c.contended.Load() && a.lane == LaneCPU && (cl.bursts(now) || a.cost >= yieldCost)
+	a.Grant = n.laneAndCost(b)
+	heavy := c.contended.Load() && a.lane == LaneCPU && (cl.countBatchInBurst(now) || a.cost >= yieldCost)
 	w, interval := n.acquire(&a.Grant), max(WaitCallbackInterval, n.timeout/ticksPerTimeout)
 	if b.NewSession {
 		interval = 0 // no keep-alive callbacks: there is no session yet, and tens of thousands of connections may be waiting
@@ -255,7 +255,7 @@ func (n *Conn) Admit(b Batch, at time.Time) (a Result, ok bool) {
 	c.mu.Unlock()
 	switch {
 	case w != nil:
-		a.QueuedFor, ok = n.await(w, interval, func(_ time.Time, d WaitDecision) {
+		a.QueuedFor, ok = n.awaitGrant(w, interval, func(_ time.Time, d WaitDecision) {
 			if d == Overdue && n.withdraw(w, b, price) {
 				a.Overdue = true
 			}
@@ -275,8 +275,8 @@ func (n *Conn) Admit(b Batch, at time.Time) (a Result, ok bool) {
 // withdraw ends a batch's wait in a queue, unless it has just been admitted. The waiter keeps its place, and the lane
 // charges the client for it when its turn comes.
 func (n *Conn) withdraw(w *waiter, b Batch, price float64) bool {
-	n.c.mu.Lock()
-	defer n.c.mu.Unlock()
+	n.controller.mu.Lock()
+	defer n.controller.mu.Unlock()
 	if len(w.ready) > 0 {
 		return false
 	}
@@ -289,26 +289,26 @@ func (n *Conn) withdraw(w *waiter, b Batch, price float64) bool {
 func (n *Conn) count(b Batch, price float64, sign int) {
 	cl := n.client.Load()
 	n.requests += int64(sign * b.Requests)
-	cl.counters[requests] += float64(sign * b.Requests)
-	cl.counters[writes] += float64(sign * b.Writes)
-	cl.counters[cost] += float64(sign) * price
-	cl.counters[bytesIn] += float64(sign * b.Bytes)
+	cl.counters[counterRequests] += float64(sign * b.Requests)
+	cl.counters[counterWrites] += float64(sign * b.Writes)
+	cl.counters[counterCost] += float64(sign) * price
+	cl.counters[counterBytesIn] += float64(sign * b.Bytes)
 }
 
-// price chooses the lane for a batch and computes the batch's cost. Without contention, the cost is just the number of
+// laneAndCost chooses the lane for a batch and computes the batch's cost. Without contention, the cost is just the number of
 // operations.
-func (n *Conn) price(b Batch) Grant {
+func (n *Conn) laneAndCost(b Batch) Grant {
 	lane, cost := LaneWrites, b.Operations
-	if b.AnsweredLocally && !n.holds(LaneWrites) {
+	if b.AnsweredLocally && !n.holdsGrantIn(LaneWrites) {
 		lane = LaneCPU
 	}
 	g := n.grant(lane, cost)
 	switch {
-	case !n.c.contended.Load():
+	case !n.controller.contended.Load():
 	case b.NewSession:
 		g.lane = LaneConnects
 	case lane == LaneCPU:
-		g.cost, g.prepaid = cost+b.ReplyCost+b.Bytes/fair.UnitBytes+batchOverhead, b.ReplyCost
+		g.cost, g.estimatedReplyCost = cost+b.ReplyCost+b.Bytes/fair.UnitBytes+batchOverhead, b.ReplyCost
 	default:
 		g.cost += b.ReplyCost
 	}
@@ -316,8 +316,8 @@ func (n *Conn) price(b Batch) Grant {
 }
 
 func (n *Conn) grant(lane Lane, cost int) Grant {
-	if n.c.Policy().Disabled {
-		return Grant{owner: &n.c.sharedClient, lane: lane, cost: cost}
+	if n.controller.Policy().Disabled {
+		return Grant{owner: &n.controller.sharedClient, lane: lane, cost: cost}
 	}
 	return Grant{owner: n.client.Load(), lane: lane, cost: cost}
 }
@@ -325,18 +325,18 @@ func (n *Conn) grant(lane Lane, cost int) Grant {
 // Acquire blocks until it gets capacity in a lane. While it waits, it calls tick, if not nil, every WaitCallbackInterval. It
 // returns false if the connection has stopped admitting requests.
 func (n *Conn) Acquire(lane Lane, cost int, tick func(now time.Time)) (Grant, bool) {
-	n.c.mu.Lock()
+	n.controller.mu.Lock()
 	if n.stopped {
-		n.c.mu.Unlock()
+		n.controller.mu.Unlock()
 		return Grant{}, false
 	}
 	g := n.grant(lane, cost)
 	w := n.acquire(&g)
-	n.c.mu.Unlock()
+	n.controller.mu.Unlock()
 	if w == nil {
 		return g, true
 	}
-	_, ok := n.await(w, WaitCallbackInterval, func(now time.Time, _ WaitDecision) {
+	_, ok := n.awaitGrant(w, WaitCallbackInterval, func(now time.Time, _ WaitDecision) {
 		if tick != nil {
 			tick(now)
 		}
@@ -346,8 +346,8 @@ func (n *Conn) Acquire(lane Lane, cost int, tick func(now time.Time)) (Grant, bo
 
 // TryAcquire is like Acquire, but reports false instead of waiting.
 func (n *Conn) TryAcquire(lane Lane, cost int) (Grant, bool) {
-	n.c.mu.Lock()
-	defer n.c.mu.Unlock()
+	n.controller.mu.Lock()
+	defer n.controller.mu.Unlock()
 	if g := n.grant(lane, cost); !n.stopped && n.tryAcquire(&g) {
 		return g, true
 	}
@@ -355,9 +355,9 @@ func (n *Conn) TryAcquire(lane Lane, cost int) (Grant, bool) {
 }
 
 func (n *Conn) tryAcquire(g *Grant) bool {
-	ok := n.c.lanes[g.lane].TryAcquire(&g.owner.flows[g.lane], g.cost)
+	ok := n.controller.lanes[g.lane].TryAcquire(&g.owner.flows[g.lane], g.cost)
 	if ok {
-		n.hold(g)
+		n.recordGrant(g)
 	}
 	return ok
 }
@@ -374,13 +374,13 @@ func (n *Conn) acquire(g *Grant) *waiter {
 
 func (n *Conn) enqueue(w *waiter) {
 	g := w.grant
-	n.c.lanes[g.lane].Enqueue(&g.owner.flows[g.lane], g.cost, 0, w)
-	n.c.dispatch(g.lane)
+	n.controller.lanes[g.lane].Enqueue(&g.owner.flows[g.lane], g.cost, 0, w)
+	n.controller.dispatch(g.lane)
 }
 
-// await waits for a grant, or until tick withdraws the waiter. Unless interval is 0, it calls Hooks.OnWaiting at that
+// awaitGrant waits for a grant, or until tick withdraws the waiter. Unless interval is 0, it calls Hooks.OnWaiting at that
 // interval, and passes the decision to tick.
-func (n *Conn) await(w *waiter, interval time.Duration, tick func(time.Time, WaitDecision)) (waited time.Duration, ok bool) {
+func (n *Conn) awaitGrant(w *waiter, interval time.Duration, tick func(time.Time, WaitDecision)) (waited time.Duration, ok bool) {
 	start := time.Now()
 	var ticks <-chan time.Time
 	if interval > 0 {
@@ -401,17 +401,17 @@ func (n *Conn) await(w *waiter, interval time.Duration, tick func(time.Time, Wai
 		}
 	}
 	waited = time.Since(start)
-	n.c.mu.Lock()
-	defer n.c.mu.Unlock()
+	n.controller.mu.Lock()
+	defer n.controller.mu.Unlock()
 	n.client.Load().counters[waitSeconds] += waited.Seconds()
-	n.c.totals.QueuedTime += waited
+	n.controller.totals.QueuedTime += waited
 	return waited, ok
 }
 
 // TryAcquireEventWrite acquires CPU capacity for writing watch events to the socket. Unlike RequestSocketWrite, it returns false
 // instead of queueing.
 func (n *Conn) TryAcquireEventWrite() (Grant, bool) {
-	if !n.c.contended.Load() {
+	if !n.controller.contended.Load() {
 		return Grant{}, true
 	}
 	return n.TryAcquire(LaneCPU, eventCost)
@@ -421,7 +421,7 @@ func (n *Conn) TryAcquireEventWrite() (Grant, bool) {
 // false, the caller may write at once and holds no grant. Otherwise the callback delivers the grant; it must not block
 // or call the Controller. bulk is true for a full batch of replies, and false for watch events only.
 func (n *Conn) RequestSocketWrite(bulk bool, turn func(Grant)) (wait bool) {
-	c := n.c
+	c := n.controller
 	if !c.contended.Load() {
 		return false
 	}
@@ -430,9 +430,9 @@ func (n *Conn) RequestSocketWrite(bulk bool, turn func(Grant)) (wait bool) {
 		c.mu.Unlock()
 		return false
 	}
-	w := &waiter{conn: n, grant: n.grant(LaneCPU, eventCost), turn: turn}
+	w := &waiter{conn: n, grant: n.grant(LaneCPU, eventCost), deliverToActor: turn}
 	if bulk {
-		w.grant.cost, w.grant.prepaid = MaxBatchCost, MaxBatchCost
+		w.grant.cost, w.grant.estimatedReplyCost = MaxBatchCost, MaxBatchCost
 	}
 	if !n.tryAcquire(&w.grant) {
 		n.enqueue(w)

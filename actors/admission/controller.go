@@ -31,7 +31,7 @@ const (
 	// LaneFastUploads and LaneSlowUploads admit the bytes of large requests that are still being received.
 	LaneFastUploads
 	LaneSlowUploads
-	lanes
+	numLanes
 )
 
 const (
@@ -74,25 +74,25 @@ type Controller struct {
 	policy               atomic.Pointer[fair.Policy]
 	contended            atomic.Bool // see fair.ContentionDetector; false while fairness is disabled
 
-	mu           sync.Mutex
-	lanes        [lanes]*fair.Queue[*waiter]
-	clients      map[fair.Client]*client
-	conns        map[*Conn]struct{}
-	opened       uint64
-	sharedClient client // the single pseudo-client that all requests are charged to while fair scheduling is disabled
-	contention   fair.ContentionDetector
-	progress     bool        // some CPU lane capacity was released since the stall timer was set
-	epoch        uint32      // number of CPU lane stalls so far; CPU grants from earlier epochs are stale
-	stale        int         // Invariant: the total cost of unreleased CPU grants from before the last stall
-	gate         *pollGate   // nil unless Start has been called and Stop has not
-	unpolled     int         // cost admitted from the CPU lane's queue since the last network poll
-	paused       bool        // the CPU lane is paused until the next network poll; see pollGate
-	stallTimer   *time.Timer // detects a stalled CPU lane; nil unless it is running
-	ticker       *time.Timer // nil unless Start has been called and Stop has not
-	ticked       time.Duration
-	totals       Totals
-	paths        pathSampler
-	guard        memoryGuard
+	mu                      sync.Mutex
+	lanes                   [numLanes]*fair.Queue[*waiter]
+	clients                 map[fair.Client]*client
+	conns                   map[*Conn]struct{}
+	connsOpened             uint64
+	sharedClient            client // the single pseudo-client that all requests are charged to while fair scheduling is disabled
+	contention              fair.ContentionDetector
+	releasedSinceStallCheck bool        // some CPU lane capacity was released since the stall timer was set
+	epoch                   uint32      // number of CPU lane stalls so far; CPU grants from earlier epochs are stale
+	staleGrantCost          int         // Invariant: the total cost of unreleased CPU grants from before the last stall
+	gate                    *pollGate   // nil unless Start has been called and Stop has not
+	costSincePoll           int         // cost admitted from the CPU lane's queue since the last network poll
+	paused                  bool        // the CPU lane is paused until the next network poll; see pollGate
+	stallTimer              *time.Timer // detects a stalled CPU lane; nil unless it is running
+	ticker                  *time.Timer // nil unless Start has been called and Stop has not
+	lastTick                time.Duration
+	totals                  Totals
+	paths                   pathSampler
+	guard                   memoryGuard
 }
 
 // New returns a Controller. Rates are computed only between Start and Stop.
@@ -100,7 +100,7 @@ func New(o Options) *Controller {
 	c := &Controller{o: o, started: time.Now(), clients: make(map[fair.Client]*client), conns: make(map[*Conn]struct{}),
 		contendedCPUCapacity: min(o.MaxOutstanding, MaxBatchCost*min(runtime.NumCPU(), runtime.GOMAXPROCS(0)))}
 	c.policy.Store(&o.Policy)
-	for lane, options := range [lanes]fair.Options{
+	for lane, options := range [numLanes]fair.Options{
 		LaneCPU:           {Discipline: fair.ShareByWorkServed, Limit: o.MaxOutstanding, Overcommit: true, Burst: 32 * MaxBatchCost},
 		LaneWrites:        {Discipline: fair.ShareByWorkInFlight, Limit: o.MaxOutstanding, Overcommit: true, SharedLimit: sharedWritesFactor * o.MaxOutstanding},
 		LaneConnects:      {Discipline: fair.ShareByWorkInFlight, Limit: maxConnects},
@@ -171,10 +171,10 @@ func (c *Controller) SetPolicy(p fair.Policy) {
 		c.configure(cl, now)
 	}
 	for conn := range c.conns {
-		conn.assign(now)
+		conn.assignToClient(now)
 	}
 	c.checkContention(now)
-	for lane := range lanes {
+	for lane := range numLanes {
 		c.dispatch(lane)
 	}
 }
@@ -209,7 +209,7 @@ func (c *Controller) checkContention(now time.Duration) {
 func (c *Controller) resizeCPU() {
 	size := c.o.MaxOutstanding
 	if c.contended.Load() {
-		size = min(size, c.contendedCPUCapacity+c.stale)
+		size = min(size, c.contendedCPUCapacity+c.staleGrantCost)
 	}
 	c.lanes[LaneCPU].SetLimit(size)
 	c.dispatch(LaneCPU)
@@ -218,15 +218,15 @@ func (c *Controller) resizeCPU() {
 // watchStall keeps the timer that detects a stalled CPU lane running while requests are queued for that lane under
 // contention. See stallTimeout.
 func (c *Controller) watchStall() {
-	if c.stallTimer != nil || c.contendedCPUCapacity+c.stale >= c.o.MaxOutstanding || !c.contended.Load() || !c.lanes[LaneCPU].Backlogged() {
+	if c.stallTimer != nil || c.contendedCPUCapacity+c.staleGrantCost >= c.o.MaxOutstanding || !c.contended.Load() || !c.lanes[LaneCPU].Backlogged() {
 		return
 	}
-	c.progress = false
+	c.releasedSinceStallCheck = false
 	c.stallTimer = time.AfterFunc(stallTimeout, func() {
 		c.mu.Lock()
 		defer c.mu.Unlock()
-		if c.stallTimer = nil; !c.progress {
-			c.epoch, c.stale = c.epoch+1, c.lanes[LaneCPU].InFlight()
+		if c.stallTimer = nil; !c.releasedSinceStallCheck {
+			c.epoch, c.staleGrantCost = c.epoch+1, c.lanes[LaneCPU].InFlight()
 		}
 		c.resizeCPU()
 	})
@@ -241,9 +241,9 @@ func (c *Controller) dispatch(lane Lane) {
 			break
 		}
 		if lane == LaneCPU {
-			c.unpolled += w.grant.cost
+			c.costSincePoll += w.grant.cost
 		}
-		if !w.admitted() {
+		if !w.deliverGrant() {
 			q.Release(&w.grant.owner.flows[lane], w.grant.cost)
 		}
 	}
@@ -254,9 +254,9 @@ func (c *Controller) dispatch(lane Lane) {
 
 // pauseCPU reports whether the CPU lane has to wait until the network has been polled: see pollGate.
 func (c *Controller) pauseCPU() bool {
-	if !c.paused && c.unpolled >= c.contendedCPUCapacity && c.contended.Load() && c.gate != nil {
+	if !c.paused && c.costSincePoll >= c.contendedCPUCapacity && c.contended.Load() && c.gate != nil {
 		c.paused = true
-		c.gate.await()
+		c.gate.scheduleCallback()
 	}
 	return c.paused
 }
@@ -264,15 +264,15 @@ func (c *Controller) pauseCPU() bool {
 func (c *Controller) resumeCPU() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.paused, c.unpolled = false, 0
+	c.paused, c.costSincePoll = false, 0
 	c.dispatch(LaneCPU)
 }
 
 func (c *Controller) release(g Grant) {
 	c.lanes[g.lane].Release(&g.owner.flows[g.lane], g.cost)
 	if g.lane == LaneCPU {
-		if c.progress = true; g.epoch != c.epoch {
-			c.stale -= g.cost
+		if c.releasedSinceStallCheck = true; g.epoch != c.epoch {
+			c.staleGrantCost -= g.cost
 			c.resizeCPU()
 		}
 	}
@@ -280,8 +280,8 @@ func (c *Controller) release(g Grant) {
 }
 
 func (c *Controller) tick(now time.Duration) {
-	elapsed := now - c.ticked
-	c.ticked = now
+	elapsed := now - c.lastTick
+	c.lastTick = now
 	c.checkContention(now)
 	for conn := range c.conns {
 		conn.rate.update(float64(conn.requests), elapsed)
@@ -290,8 +290,8 @@ func (c *Controller) tick(now time.Duration) {
 	t.MaxCost, t.MaxMemory = 0, 0
 	for id, cl := range c.clients {
 		cl.updateRates(elapsed)
-		t.MaxCost, t.MaxMemory = max(t.MaxCost, int64(cl.rates[cost].perSecond)), max(t.MaxMemory, cl.held.bytes())
-		if c.expireDetached(cl, now); cl.forgettable(now) {
+		t.MaxCost, t.MaxMemory = max(t.MaxCost, int64(cl.rates[counterCost].perSecond)), max(t.MaxMemory, cl.held.bytes())
+		if c.expireDetached(cl, now); cl.isIdle(now) {
 			delete(c.clients, id)
 		}
 	}

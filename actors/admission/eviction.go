@@ -33,23 +33,23 @@ func IsBacklogEviction(why error) bool {
 	return errors.As(why, &e) && e.Reason == reasonBacklog
 }
 
-// evictable returns the bytes that closing connections frees. Ephemerals stay until their session ends.
-func (h *ResourceUsage) evictable() int64 {
+// evictableBytes returns the bytes that closing connections frees. Ephemerals stay until their session ends.
+func (h *ResourceUsage) evictableBytes() int64 {
 	return h[Watches].Bytes + h[Replies].Bytes + h[Connections].Bytes
 }
 
 // evictLargestBacklog evicts the client with the most unread replies and events if memory is nearly full. Nothing else
 // bounds the events of a client that reads. Each client's largest getChildren reply is exempt, so that an operator can
 // still list znodes in order to delete them when they have filled the memory.
-func (c *Controller) evictLargestBacklog(p *pressure) {
+func (c *Controller) evictLargestBacklog(p *memoryPressure) {
 	g := &c.guard
 	pausing := g.evictedAt != 0 && p.now-g.evictedAt < evictPause && g.total <= g.totalAfterEviction+g.step
-	if !p.within(largeMargin) || pausing {
+	if !p.isWithinMargin(largeMargin) || pausing {
 		return
 	}
-	atLeast := largeGrowth * p.percent
-	if p.within(burstMargin) {
-		atLeast = evictGrowth * p.percent
+	atLeast := largeGrowth * p.bytesPerPercent
+	if p.isWithinMargin(burstMargin) {
+		atLeast = evictGrowth * p.bytesPerPercent
 	}
 	var largest *client
 	exempt := c.largestSharedReplies()
@@ -65,15 +65,15 @@ func (c *Controller) evictLargestBacklog(p *pressure) {
 
 // evictFastestRiser is the last resort before the process runs out of memory, for growth that is no leak: restored
 // watches that do not fit, for example.
-func (c *Controller) evictFastestRiser(p *pressure) {
-	if p.needed < 100*p.percent {
+func (c *Controller) evictFastestRiser(p *memoryPressure) {
+	if p.usedBytes < 100*p.bytesPerPercent {
 		return
 	}
 	var fastest *client
 	atLeast, exempt := c.guard.step, c.largestSharedReplies()
 	for _, cl := range c.clients {
-		held := cl.held.evictable() - exempt[cl]
-		if rise := held - cl.evictableAtTick; rise >= atLeast && held >= refuseGrowth*p.percent {
+		held := cl.held.evictableBytes() - exempt[cl]
+		if rise := held - cl.evictableAtTick; rise >= atLeast && held >= refuseGrowth*p.bytesPerPercent {
 			fastest, atLeast = cl, rise
 		}
 	}
@@ -84,7 +84,7 @@ func (c *Controller) evictFastestRiser(p *pressure) {
 
 // evict closes connections of a client until memory usage is below the eviction threshold, or half of the client's
 // memory is freed. Several applications may share an IP address, so it takes those that are most to blame for resource r.
-func (c *Controller) evict(cl *client, r Resource, why disconnects.Reason, p *pressure) {
+func (c *Controller) evict(cl *client, r Resource, why disconnects.Reason, p *memoryPressure) {
 	blame := func(n *Conn) int64 {
 		if r == Watches && why == reasonLeak {
 			return n.watchGrowth()
@@ -98,19 +98,19 @@ func (c *Controller) evict(cl *client, r Resource, why disconnects.Reason, p *pr
 		}
 	}
 	slices.SortFunc(conns, func(a, b *Conn) int { // ties go to the newest connection
-		return cmp.Or(cmp.Compare(blame(b), blame(a)), cmp.Compare(b.number, a.number))
+		return cmp.Or(cmp.Compare(blame(b), blame(a)), cmp.Compare(b.openOrder, a.openOrder))
 	})
-	target := max((p.fullAt-largeMargin-1)*p.percent, p.needed-cl.held[r].Bytes/2)
+	target := max((p.fullAt-largeMargin-1)*p.bytesPerPercent, p.usedBytes-cl.held[r].Bytes/2)
 	var worst int64
 	for _, n := range conns {
 		worst = max(worst, blame(n))
-		if p.needed <= target || blame(n) < worst/8 { // a connection with a much smaller share is a bystander
+		if p.usedBytes <= target || blame(n) < worst/8 { // a connection with a much smaller share is a bystander
 			break
 		}
-		p.needed -= c.evictConn(n, r, why, p.now)
+		p.usedBytes -= c.evictConn(n, r, why, p.now)
 	}
 	cl.growth[r].lowerTo(cl.held[r].Bytes)
-	cl.evictableAtTick = cl.held.evictable()
+	cl.evictableAtTick = cl.held.evictableBytes()
 	c.guard.evictedAt, c.guard.totalAfterEviction = p.now, c.guard.total
 }
 
@@ -128,7 +128,7 @@ func (c *Controller) evictConn(n *Conn, r Resource, why disconnects.Reason, now 
 		g.evictedSessions[n.session] = now
 	}
 	if endSession {
-		why, cl.pacedUntil, n.created = reasonLeakResumed, now+peakMemory, false
+		why, cl.pacedUntil, n.ownsNewSession = reasonLeakResumed, now+peakMemory, false
 	}
 	n.hooks.Evict(disconnects.NewError(why, "code", "client_memory_evicted", "holder", cl.id.String(), "resource", r.String(),
 		"count", cl.held[r].Count, "bytes", cl.held[r].Bytes), endSession)
@@ -138,7 +138,7 @@ func (c *Controller) evictConn(n *Conn, r Resource, why disconnects.Reason, now 
 	n.held.add(freed, -1)
 	cl.held.add(freed, -1)
 	g.total -= freed.bytes()
-	g.checked = min(g.checked, g.total)
+	g.lowestSinceCheck = min(g.lowestSinceCheck, g.total)
 	c.totals.EvictedConns++
 	return freed.bytes()
 }

@@ -9,63 +9,63 @@ const minPlateau = 10 * time.Second
 // within this time are no growth.
 const peakMemory = 10 * time.Minute
 
-// growth tells a leak from a steady working set, for one resource of one client. It follows the peak of the usage, so
+// growthTracker tells a leak from a steady working set, for one resource of one client. It follows the peak of the usage, so
 // that only a new peak is growth. All amounts are in bytes.
 //
 // Invariant: settled <= peak.
-type growth struct {
-	peak    int64
-	settled int64 // the peak at the last plateau; what is above it is the current run of growth
-	calm    int64 // the peak when memory was last free
+type growthTracker struct {
+	peak               int64
+	plateauPeak        int64 // the peak at the last plateau; what is above it is the current run of growth
+	peakWhenMemoryFree int64 // the peak when memory was last free
 
-	began, rose time.Duration // the first and the latest new peak of the current run
-	atPeak      time.Duration // when usage was last near the peak
-	leakUntil   time.Duration // until then the peak is known to be a leak, and is no excuse for growing to it again
+	runStartedAt, lastPeakAt time.Duration // the first and the latest new peak of the current run
+	atPeak                   time.Duration // when usage was last near the peak
+	leakUntil                time.Duration // until then the peak is known to be a leak, and is no excuse for growing to it again
 }
 
 // observe records the current usage. rose reports a new peak, by at least step. plateau reports that the run of growth
 // has ended, because usage has been level for longer than the run took. Runs below minRun never end, so that a slow leak
 // is not mistaken for a series of plateaus.
-func (g *growth) observe(held, step, minRun int64, now time.Duration) (rose, plateau bool) {
+func (g *growthTracker) observe(held, step, minRun int64, now time.Duration) (rose, plateau bool) {
 	if now < g.leakUntil {
 		g.lowerTo(held)
 	}
 	switch {
 	case held >= g.peak+step:
-		if g.peak == g.settled {
-			g.began = now
+		if g.peak == g.plateauPeak {
+			g.runStartedAt = now
 		}
-		g.peak, g.rose, g.atPeak = held, now, now
+		g.peak, g.lastPeakAt, g.atPeak = held, now, now
 		return true, false
 	case held > g.peak-step:
 		g.atPeak = now
 	case now-g.atPeak > peakMemory:
 		g.lowerTo(held)
 	}
-	plateau = g.run() >= minRun && now-g.rose > max(minPlateau, g.rose-g.began)
+	plateau = g.run() >= minRun && now-g.lastPeakAt > max(minPlateau, g.lastPeakAt-g.runStartedAt)
 	if plateau {
-		g.settled = g.peak
+		g.plateauPeak = g.peak
 	}
 	return false, plateau
 }
 
 // run returns the growth since the last plateau.
-func (g *growth) run() int64 { return g.peak - g.settled }
+func (g *growthTracker) run() int64 { return g.peak - g.plateauPeak }
 
 // lowerTo forgets a peak above the current usage.
-func (g *growth) lowerTo(held int64) {
-	g.peak, g.settled, g.calm = min(g.peak, held), min(g.settled, held), min(g.calm, held)
+func (g *growthTracker) lowerTo(held int64) {
+	g.peak, g.plateauPeak, g.peakWhenMemoryFree = min(g.peak, held), min(g.plateauPeak, held), min(g.peakWhenMemoryFree, held)
 }
 
-// excuse keeps the last gain of the current usage from counting as growth.
-func (g *growth) excuse(gain, held int64) {
+// exemptGain keeps the last gain of the current usage from counting as growth.
+func (g *growthTracker) exemptGain(gain, held int64) {
 	abovePeak := min(gain, max(held-g.peak, 0))
 	g.peak += abovePeak
-	g.settled += abovePeak
-	g.calm += min(gain, max(held-g.calm, 0))
+	g.plateauPeak += abovePeak
+	g.peakWhenMemoryFree += min(gain, max(held-g.peakWhenMemoryFree, 0))
 }
 
-func (cl *client) excuse(r Resource, gain int64) { cl.growth[r].excuse(gain, cl.held[r].Bytes) }
+func (cl *client) exemptGain(r Resource, gain int64) { cl.growth[r].exemptGain(gain, cl.held[r].Bytes) }
 
 // restoreWindow is how long after resuming its session a connection may restore watches without that counting as growth.
 const restoreWindow = time.Minute
@@ -79,9 +79,9 @@ type Restored struct {
 // beginRestore excuses what a resumed session brings along. A session that this server has evicted gets no such
 // credit, or its leak would come back as a working set.
 func (n *Conn) beginRestore(now time.Duration) {
-	if _, evicted := n.c.guard.evictedSessions[n.session]; !evicted {
+	if _, evicted := n.controller.guard.evictedSessions[n.session]; !evicted {
 		n.restoreUntil = now + restoreWindow
-		n.client.Load().excuse(Connections, connectionBytes)
+		n.client.Load().exemptGain(Connections, connectionBytes)
 	}
 }
 
@@ -91,12 +91,12 @@ func (n *Conn) excuseRestored(total Restored, now time.Duration) {
 	n.restored = total
 	cl := n.client.Load()
 	if watches > 0 && now < n.restoreUntil {
-		cl.excuse(Watches, watches)
+		cl.exemptGain(Watches, watches)
 		n.watchBaseline += watches
 	}
 	if ephemerals > 0 {
-		cl.excuse(Ephemerals, ephemerals)
-		cl.excuse(Sessions, ephemerals)   // the session's previous connection may have left it detached
-		n.c.guard.collected += ephemerals // they were in the tree at the last garbage collection
+		cl.exemptGain(Ephemerals, ephemerals)
+		cl.exemptGain(Sessions, ephemerals)            // the session's previous connection may have left it detached
+		n.controller.guard.totalAtLastGC += ephemerals // they were in the tree at the last garbage collection
 	}
 }

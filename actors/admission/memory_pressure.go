@@ -49,42 +49,44 @@ const (
 
 // memoryGuard is the state for refusing and evicting leaking clients under memory pressure.
 type memoryGuard struct {
-	total     int64 // Invariant: the sum of all clients' holdings, in bytes
-	checked   int64 // the clients' lowest total memory usage since the last check
-	checkedAt time.Duration
-	step      int64
+	total            int64 // Invariant: the sum of all clients' holdings, in bytes
+	lowestSinceCheck int64 // the clients' lowest total memory usage since the last check
+	checkedAt        time.Duration
+	step             int64
 
-	collections int64
-	collected   int64 // the clients' total memory usage at the last garbage collection
+	collections   int64
+	totalAtLastGC int64 // the clients' total memory usage at the last garbage collection
 
-	shared map[any]*sharedReply // reply data that several connections share, by the key passed to HoldSharedReply
+	sharedReplies map[any]*sharedReply // reply data that several connections share, by the key passed to HoldSharedReply
 
-	underPressure bool    // memory was low at the last check
-	restricting   bool    // some client was being refused or paced at the last check
-	logged        *client // the refused client that was last logged; nil once no client is refused
-	loggedAt      time.Duration
+	underPressure    bool    // memory was low at the last check
+	restricting      bool    // some client was being refused or paced at the last check
+	lastLoggedClient *client // the refused client that was last logged; nil once no client is refused
+	loggedAt         time.Duration
 
 	evictedAt          time.Duration
 	totalAfterEviction int64                            // the clients' total memory usage after the last eviction
 	evictedSessions    map[wire.SessionID]time.Duration // when each session was evicted, for peakMemory
 }
 
-// pressure is the result of a memory check.
-type pressure struct {
-	needed  int64 // the server's memory usage, in bytes
-	percent int64 // one percent of the memory limit, in bytes
-	fullAt  int64 // memory.fullAt
-	now     time.Duration
+// memoryPressure is the result of a memory check.
+type memoryPressure struct {
+	usedBytes       int64 // the server's memory usage, in bytes
+	bytesPerPercent int64 // one percent of the memory limit, in bytes
+	fullAt          int64 // memory.fullAt
+	now             time.Duration
 }
 
-// within reports whether memory usage is within margin percentage points of memory.fullAt, or above it.
-func (p pressure) within(margin int64) bool { return p.needed >= (p.fullAt-margin)*p.percent }
+// isWithinMargin reports whether memory usage is within margin percentage points of memory.fullAt, or above it.
+func (p memoryPressure) isWithinMargin(margin int64) bool {
+	return p.usedBytes >= (p.fullAt-margin)*p.bytesPerPercent
+}
 
 func (c *Controller) heldChanged(bytes int64, now time.Duration) {
 	g := &c.guard
 	g.total += bytes
-	g.checked = min(g.checked, g.total)
-	if g.total > g.checked+g.step && now-g.checkedAt >= checkInterval {
+	g.lowestSinceCheck = min(g.lowestSinceCheck, g.total)
+	if g.total > g.lowestSinceCheck+g.step && now-g.checkedAt >= checkInterval {
 		c.checkMemory(now)
 	}
 }
@@ -97,17 +99,17 @@ func (c *Controller) checkMemory(now time.Duration) {
 	}
 	m := c.o.SampleMemory()
 	if m.GCCycles != g.collections {
-		g.collections, g.collected = m.GCCycles, g.checked
+		g.collections, g.totalAtLastGC = m.GCCycles, g.lowestSinceCheck
 	}
-	g.checked, g.checkedAt, g.step = g.total, now, m.LimitBytes/checkSteps
+	g.lowestSinceCheck, g.checkedAt, g.step = g.total, now, m.LimitBytes/checkSteps
 	// A leaking client can fill the memory between two garbage collections, so add the growth since the last one.
-	p := pressure{needed: m.UsedBytes + g.total - g.collected, percent: max(m.LimitBytes/100, 1),
+	p := memoryPressure{usedBytes: m.UsedBytes + g.total - g.totalAtLastGC, bytesPerPercent: max(m.LimitBytes/100, 1),
 		fullAt: int64(cmp.Or(c.o.MemoryFullPercent, defaultFullPercent)), now: now}
 	c.evictLargestBacklog(&p)
 	if c.o.MemoryFullPercent == 0 {
 		return
 	}
-	g.underPressure = p.within(refuseMargin) || g.restricting && p.within(refuseMargin+hysteresis)
+	g.underPressure = p.isWithinMargin(refuseMargin) || g.restricting && p.isWithinMargin(refuseMargin+hysteresis)
 	for _, cl := range c.clients {
 		c.checkGrowth(cl, &p)
 	}
@@ -119,13 +121,13 @@ func (c *Controller) checkMemory(now time.Duration) {
 
 // checkGrowth updates a client's growth, and evicts it if it leaks watches or connections. It does so only at a new
 // peak, so a client that has stopped growing is left alone.
-func (c *Controller) checkGrowth(cl *client, p *pressure) {
+func (c *Controller) checkGrowth(cl *client, p *memoryPressure) {
 	for _, r := range [...]Resource{Watches, Connections, Ephemerals, Sessions} {
 		g := &cl.growth[r]
-		rose, plateau := g.observe(cl.held[r].Bytes, c.guard.step, refuseGrowth*p.percent, p.now)
+		rose, plateau := g.observe(cl.held[r].Bytes, c.guard.step, refuseGrowth*p.bytesPerPercent, p.now)
 		cl.reachedPlateau = cl.reachedPlateau || plateau && r == Watches
 		if !c.guard.underPressure {
-			g.calm = g.peak
+			g.peakWhenMemoryFree = g.peak
 		}
 		if rose && (r == Watches || r == Connections) && g.isLeak(*p) {
 			c.evict(cl, r, reasonLeak, p)
@@ -134,14 +136,14 @@ func (c *Controller) checkGrowth(cl *client, p *pressure) {
 }
 
 // isLeak reports whether growth that has just reached a new peak warrants an eviction.
-func (g *growth) isLeak(p pressure) bool {
-	underPressure, large := g.peak-g.calm, g.run() >= largeGrowth*p.percent
-	if min(g.run(), underPressure) < refuseGrowth*p.percent || underPressure < evictGrowth*p.percent && !large {
+func (g *growthTracker) isLeak(p memoryPressure) bool {
+	underPressure, large := g.peak-g.peakWhenMemoryFree, g.run() >= largeGrowth*p.bytesPerPercent
+	if min(g.run(), underPressure) < refuseGrowth*p.bytesPerPercent || underPressure < evictGrowth*p.bytesPerPercent && !large {
 		return false
 	}
-	repeated := g.settled-g.calm >= refuseGrowth*p.percent // an earlier run under the same pressure has reached a plateau
-	sustained := repeated || g.rose-g.began >= sustainedGrowth
-	return p.within(burstMargin) || sustained && p.within(evictMargin) || large && p.within(largeMargin)
+	repeated := g.plateauPeak-g.peakWhenMemoryFree >= refuseGrowth*p.bytesPerPercent // an earlier run under the same pressure has reached a plateau
+	sustained := repeated || g.lastPeakAt-g.runStartedAt >= sustainedGrowth
+	return p.isWithinMargin(burstMargin) || sustained && p.isWithinMargin(evictMargin) || large && p.isWithinMargin(largeMargin)
 }
 
 // tickMemory does the memory check of each tick, and moves the baselines that growth is measured from.
@@ -153,7 +155,7 @@ func (c *Controller) tickMemory(now time.Duration) {
 		}
 	}
 	for _, cl := range c.clients {
-		cl.reachedPlateau, cl.evictableAtTick = false, cl.held.evictable()
+		cl.reachedPlateau, cl.evictableAtTick = false, cl.held.evictableBytes()
 	}
 	for id, at := range c.guard.evictedSessions {
 		if now-at > peakMemory {
@@ -167,15 +169,15 @@ func (n *Conn) watchGrowth() int64 { return n.held[Watches].Bytes - n.watchBasel
 
 // restrict decides which clients are refused ephemerals and sessions, and which connections are paced. Watches are never
 // refused: client libraries do not retry a failed read, so their caches would go stale silently.
-func (c *Controller) restrict(p pressure) {
+func (c *Controller) restrict(p memoryPressure) {
 	g := &c.guard
 	var refused *client
 	var leaked Resource
 	for _, cl := range c.clients {
-		cl.refused = [resources]bool{}
+		cl.refusedResources = [numResources]bool{}
 		for _, r := range [...]Resource{Ephemerals, Sessions, Connections} {
-			cl.refused[r] = g.underPressure && cl.held[r].Bytes-cl.growth[r].calm >= refuseGrowth*p.percent
-			if !cl.refused[r] {
+			cl.refusedResources[r] = g.underPressure && cl.held[r].Bytes-cl.growth[r].peakWhenMemoryFree >= refuseGrowth*p.bytesPerPercent
+			if !cl.refusedResources[r] {
 				continue
 			}
 			cl.growth[r].leakUntil = p.now + peakMemory
@@ -188,7 +190,7 @@ func (c *Controller) restrict(p pressure) {
 	for n := range c.conns {
 		cl := n.client.Load()
 		// Several applications may share an IP address, so a connection that holds less than half of the average is exempt.
-		n.refusesEphemerals.Store(cl.refused[Ephemerals] && 2*n.held[Ephemerals].Bytes*int64(cl.conns) >= cl.held[Ephemerals].Bytes)
+		n.refusesEphemerals.Store(cl.refusedResources[Ephemerals] && 2*n.held[Ephemerals].Bytes*int64(cl.conns) >= cl.held[Ephemerals].Bytes)
 		paced := g.underPressure && p.now < cl.pacedUntil && n.watchGrowth() >= g.step
 		n.paced.Store(paced)
 		g.restricting = g.restricting || paced
@@ -196,18 +198,18 @@ func (c *Controller) restrict(p pressure) {
 	c.logRefusal(refused, leaked, p)
 }
 
-func (c *Controller) logRefusal(cl *client, r Resource, p pressure) {
+func (c *Controller) logRefusal(cl *client, r Resource, p memoryPressure) {
 	g := &c.guard
 	since := p.now - g.loggedAt
 	switch {
-	case cl == nil && g.logged != nil:
-		g.logged = nil
+	case cl == nil && g.lastLoggedClient != nil:
+		g.lastLoggedClient = nil
 		c.o.Log.Info().Str("code", "client_memory_recovered").
 			Msg("memory pressure has ended: the server no longer refuses any client's new ephemeral znodes or sessions")
-	case cl != nil && (g.loggedAt == 0 || since >= time.Minute || cl != g.logged && since >= 5*time.Second):
-		g.logged, g.loggedAt = cl, p.now
+	case cl != nil && (g.loggedAt == 0 || since >= time.Minute || cl != g.lastLoggedClient && since >= 5*time.Second):
+		g.lastLoggedClient, g.loggedAt = cl, p.now
 		c.o.Log.Warn().Str("code", "client_memory_refused").Stringer("holder", cl.id).Stringer("resource", r).
-			Int64("count", cl.held[r].Count).Int64("bytes", cl.held[r].Bytes).Int64("percent", p.needed/p.percent).
+			Int64("count", cl.held[r].Count).Int64("bytes", cl.held[r].Bytes).Int64("percent", p.usedBytes/p.bytesPerPercent).
 			Msg("memory is low, so a client whose ephemeral znodes or sessions keep growing cannot create more. " +
 				"Other clients are not affected. Fix or restart that client (see 'troupe top'), or give the server more memory")
 	}
@@ -218,21 +220,21 @@ func (n *Conn) RefusesEphemerals() bool { return n.refusesEphemerals.Load() }
 
 // CountMemoryRefusal counts a request that has been refused because of RefusesEphemerals.
 func (n *Conn) CountMemoryRefusal() {
-	n.c.mu.Lock()
-	defer n.c.mu.Unlock()
-	n.c.totals.RefusedRequests++
+	n.controller.mu.Lock()
+	defer n.controller.mu.Unlock()
+	n.controller.totals.RefusedRequests++
 }
 
 const reasonSessionRefused disconnects.Reason = "connection refused: memory is low, and this client's connections and sessions keep growing"
 
 // CheckNewSession returns an error if memory pressure forbids the connection to create a session.
 func (n *Conn) CheckNewSession() error {
-	n.c.mu.Lock()
-	defer n.c.mu.Unlock()
+	n.controller.mu.Lock()
+	defer n.controller.mu.Unlock()
 	cl := n.client.Load()
 	for _, r := range [...]Resource{Sessions, Connections} {
-		if cl.refused[r] {
-			n.c.totals.RefusedRequests++
+		if cl.refusedResources[r] {
+			n.controller.totals.RefusedRequests++
 			return disconnects.NewError(reasonSessionRefused, "code", "client_memory_refused", "holder", cl.id.String(),
 				"resource", r.String(), "count", cl.held[r].Count, "bytes", cl.held[r].Bytes)
 		}

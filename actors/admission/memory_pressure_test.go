@@ -42,7 +42,7 @@ func (f *memoryFixture) pass(d time.Duration) {
 // testConn is a connection that records its eviction.
 type testConn struct {
 	*Conn
-	megabytes    [resources]int64
+	megabytes    [numResources]int64
 	restored     Restored
 	evictedFor   disconnects.Reason
 	sessionEnded bool

@@ -13,7 +13,7 @@ import (
 // The runtime polls only when a P has nothing to run, and otherwise every 10 ms. With a backlog in the CPU lane there
 // is always something to run, so messages from light clients and peers would wait in their sockets for up to 10 ms. The
 // lane therefore pauses regularly and waits on a pipe, which the poller reports ready together with the sockets.
-type pollGate struct{ asked chan struct{} }
+type pollGate struct{ requests chan struct{} }
 
 // newPollGate returns a pollGate, and starts the goroutine that invokes the callback once per call of await. The
 // goroutine runs until the gate is closed.
@@ -40,7 +40,7 @@ func newPollGate(then func()) (*pollGate, error) {
 			return true
 		}
 		var yielder threadYielder
-		for range g.asked {
+		for range g.requests {
 			written = false
 			_ = raw.Read(pass) // on an error, the lane just resumes early
 			runtime.Gosched()  // let the goroutines that the same poll woke run first
@@ -51,11 +51,11 @@ func newPollGate(then func()) (*pollGate, error) {
 	return g, nil
 }
 
-// await schedules the gate's callback for after the next network poll. It must not be called again until the callback
+// scheduleCallback schedules the gate's callback for after the next network poll. It must not be called again until the callback
 // has run.
-func (g *pollGate) await() { g.asked <- struct{}{} }
+func (g *pollGate) scheduleCallback() { g.requests <- struct{}{} }
 
-func (g *pollGate) close() { close(g.asked) }
+func (g *pollGate) close() { close(g.requests) }
 
 // minYieldInterval is the least time for which a backlogged CPU lane runs between two yields to the operating system.
 const minYieldInterval = 500 * time.Microsecond

@@ -98,7 +98,7 @@ func (t PathUsageTable) CollapseToMaxRows(n int) {
 func (t PathUsageTable) Rows() []PathUsage {
 	rows := slices.AppendSeq(make([]PathUsage, 0, len(t)), maps.Values(t))
 	for i := range rows {
-		round(&rows[i].Requests, &rows[i].Bytes, &rows[i].MeanOutstanding)
+		roundRates(&rows[i].Requests, &rows[i].Bytes, &rows[i].MeanOutstanding)
 	}
 	slices.SortFunc(rows, func(a, b PathUsage) int {
 		return cmp.Or(cmp.Compare(b.Requests, a.Requests), cmp.Compare(b.Watches, a.Watches), cmp.Compare(a.Path, b.Path))
@@ -108,10 +108,10 @@ func (t PathUsageTable) Rows() []PathUsage {
 
 // pathSampler estimates per-path request rates from a sample of the requests.
 type pathSampler struct {
-	skip     atomic.Int64   // one request in skip+1 is sampled
-	samples  int            // samples taken since the rates were last updated or the sampling rate changed
-	interval PathUsageTable // load by path since the rates were last updated
-	rates    PathUsageTable
+	skip            atomic.Int64   // one request in skip+1 is sampled
+	samples         int            // samples taken since the rates were last updated or the sampling rate changed
+	currentInterval PathUsageTable // load by path since the rates were last updated
+	rates           PathUsageTable
 }
 
 // PathSamplingInterval returns the sampling interval: one in this many requests should be passed to RecordPath.
@@ -125,12 +125,12 @@ func (c *Controller) RecordPath(path string, stride, bytes int, latency time.Dur
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	s, n := &c.paths, float64(stride)
-	if s.interval == nil {
-		s.interval = PathUsageTable{}
+	if s.currentInterval == nil {
+		s.currentInterval = PathUsageTable{}
 	}
-	s.interval.Add(PathUsage{Path: path, Requests: n, Bytes: n * float64(bytes), MeanOutstanding: n * latency.Seconds()})
-	if len(s.interval) > maxPaths {
-		s.interval.CollapseToMaxRows(maxPaths / 4)
+	s.currentInterval.Add(PathUsage{Path: path, Requests: n, Bytes: n * float64(bytes), MeanOutstanding: n * latency.Seconds()})
+	if len(s.currentInterval) > maxPaths {
+		s.currentInterval.CollapseToMaxRows(maxPaths / 4)
 	}
 	if s.samples++; s.samples > 2*samplesPerSecond { // the load has jumped, so sample less often
 		s.skip.Store(8*s.skip.Load() + 7)
@@ -148,13 +148,13 @@ func (s *pathSampler) rotate(elapsed time.Duration) {
 			}
 		}
 	}
-	scaled(s.rates, 1-smoothing)
-	scaled(s.interval, smoothing/elapsed.Seconds())
-	for _, u := range s.interval {
+	scaled(s.rates, 1-rateSmoothing)
+	scaled(s.currentInterval, rateSmoothing/elapsed.Seconds())
+	for _, u := range s.currentInterval {
 		perSecond += u.Requests / elapsed.Seconds()
 	}
 	next.CollapseToMaxRows(maxPaths / 4)
-	s.rates, s.interval, s.samples = next, nil, 0
+	s.rates, s.currentInterval, s.samples = next, nil, 0
 	s.skip.Store(int64(perSecond / samplesPerSecond))
 }
 

@@ -13,9 +13,9 @@ func (n *Conn) Throttle(bytes int) bool {
 	price := float64(bytes) / fair.UnitBytes
 	a, ok := n.throttle(price)
 	if a.Overdue {
-		n.c.mu.Lock()
-		defer n.c.mu.Unlock()
-		n.client.Load().bucket.Overdraw(price, time.Since(n.c.started))
+		n.controller.mu.Lock()
+		defer n.controller.mu.Unlock()
+		n.client.Load().bucket.Overdraw(price, time.Since(n.controller.started))
 	}
 	return ok
 }
@@ -32,15 +32,15 @@ func (n *Conn) throttle(price float64) (a Result, ok bool) {
 	if cl.limit.Load() == 0 {
 		return a, true
 	}
-	start, gate := time.Now(), cl.gate // gate becomes nil once this connection is first in line
+	start, gate := time.Now(), cl.bucketLock // gate becomes nil once this connection is first in line
 	defer func() {
 		if gate == nil {
-			<-cl.gate
+			<-cl.bucketLock
 		}
-		n.c.mu.Lock()
-		defer n.c.mu.Unlock()
+		n.controller.mu.Lock()
+		defer n.controller.mu.Unlock()
 		cl.counters[waitSeconds] += a.ThrottledFor.Seconds()
-		n.c.totals.ThrottledTime += a.ThrottledFor
+		n.controller.totals.ThrottledTime += a.ThrottledFor
 	}()
 	select {
 	case gate <- struct{}{}:
@@ -48,7 +48,7 @@ func (n *Conn) throttle(price float64) (a Result, ok bool) {
 	default:
 	}
 	for {
-		delay, stopped := n.spend(cl, price, gate == nil)
+		delay, stopped := n.takeTokens(cl, price, gate == nil)
 		if stopped || delay == 0 {
 			return a, !stopped
 		}
@@ -70,15 +70,15 @@ func (n *Conn) throttle(price float64) (a Result, ok bool) {
 	}
 }
 
-// spend takes tokens from the client's bucket if the connection is first in line and the bucket is not in debt.
+// takeTokens takes tokens from the client's bucket if the connection is first in line and the bucket is not in debt.
 // Otherwise it returns how long to wait.
-func (n *Conn) spend(cl *client, price float64, first bool) (delay time.Duration, stopped bool) {
-	n.c.mu.Lock()
-	defer n.c.mu.Unlock()
+func (n *Conn) takeTokens(cl *client, price float64, first bool) (delay time.Duration, stopped bool) {
+	n.controller.mu.Lock()
+	defer n.controller.mu.Unlock()
 	if !first || n.stopped {
 		return WaitCallbackInterval, n.stopped
 	}
-	now := time.Since(n.c.started)
+	now := time.Since(n.controller.started)
 	delay = cl.bucket.Delay(now)
 	if delay == 0 {
 		cl.bucket.Spend(price, now)

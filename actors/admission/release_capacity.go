@@ -12,12 +12,12 @@ func (n *Conn) Release(g Grant) { n.ChargeBytesAndRelease(0, g) }
 
 // ChargeBytesAndRelease charges the client for bytes that were written to its socket, and releases the given grants.
 func (n *Conn) ChargeBytesAndRelease(bytes int, released ...Grant) {
-	c := n.c
+	c := n.controller
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	cl, price := n.client.Load(), float64(bytes)/fair.UnitBytes
-	cl.counters[bytesOut] += float64(bytes)
-	cl.counters[cost] += price
+	cl.counters[counterBytesOut] += float64(bytes)
+	cl.counters[counterCost] += price
 	n.usage.Add(price)
 	if cl.limit.Load() > 0 {
 		cl.bucket.Spend(price, time.Since(c.started))
@@ -26,24 +26,24 @@ func (n *Conn) ChargeBytesAndRelease(bytes int, released ...Grant) {
 		c.lanes[LaneCPU].Charge(&cl.flows[LaneCPU], price)
 	}
 	for _, g := range released {
-		if g.prepaid > 0 {
-			c.lanes[LaneCPU].Charge(&g.owner.flows[LaneCPU], -float64(g.prepaid))
+		if g.estimatedReplyCost > 0 {
+			c.lanes[LaneCPU].Charge(&g.owner.flows[LaneCPU], -float64(g.estimatedReplyCost))
 		}
 		n.release(g)
 	}
 }
 
-func (n *Conn) find(g Grant) int {
+func (n *Conn) grantIndex(g Grant) int {
 	return slices.IndexFunc(n.grants, func(h Grant) bool { return h.owner == g.owner && h.lane == g.lane && h.epoch == g.epoch })
 }
 
-func (n *Conn) holds(lane Lane) bool {
+func (n *Conn) holdsGrantIn(lane Lane) bool {
 	return slices.ContainsFunc(n.grants, func(h Grant) bool { return h.lane == lane })
 }
 
-func (n *Conn) hold(g *Grant) {
-	g.epoch = n.c.epoch
-	if i := n.find(*g); i >= 0 {
+func (n *Conn) recordGrant(g *Grant) {
+	g.epoch = n.controller.epoch
+	if i := n.grantIndex(*g); i >= 0 {
 		n.grants[i].cost += g.cost
 	} else {
 		n.grants = append(n.grants, *g)
@@ -52,20 +52,20 @@ func (n *Conn) hold(g *Grant) {
 
 // release gives a grant's capacity back to its lane. It ignores a grant that StopAdmitting or Close has released.
 func (n *Conn) release(g Grant) {
-	i := n.find(g)
+	i := n.grantIndex(g)
 	if i < 0 {
 		return
 	}
 	if n.grants[i].cost -= g.cost; n.grants[i].cost == 0 {
 		n.grants = slices.Delete(n.grants, i, i+1)
 	}
-	n.c.release(g)
+	n.controller.release(g)
 }
 
 // IsStopped reports whether StopAdmitting or Close has been called.
 func (n *Conn) IsStopped() bool {
-	n.c.mu.Lock()
-	defer n.c.mu.Unlock()
+	n.controller.mu.Lock()
+	defer n.controller.mu.Unlock()
 	return n.stopped
 }
 
@@ -79,8 +79,8 @@ func (n *Conn) StopAdmitting() {
 func (n *Conn) ReleaseAll() { n.releaseAll(func(Lane) bool { return true }) }
 
 func (n *Conn) releaseAll(of func(Lane) bool) {
-	n.c.mu.Lock()
-	defer n.c.mu.Unlock()
+	n.controller.mu.Lock()
+	defer n.controller.mu.Unlock()
 	n.stopped = true
 	for i := len(n.grants) - 1; i >= 0; i-- {
 		if g := n.grants[i]; of(g.lane) {
@@ -92,19 +92,19 @@ func (n *Conn) releaseAll(of func(Lane) bool) {
 // Close releases all grants and removes the connection from the Controller.
 func (n *Conn) Close() {
 	n.ReleaseAll()
-	c := n.c
+	c := n.controller
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if n.closed {
 		return
 	}
 	now := time.Since(c.started)
-	if n.created {
-		n.detach(now)
+	if n.ownsNewSession {
+		n.detachSession(now)
 	}
 	n.setHoldings(ResourceUsage{}, now)
 	cl := n.client.Load()
-	n.closed, cl.conns, cl.seen = true, cl.conns-1, now
+	n.closed, cl.conns, cl.lastClosedAt = true, cl.conns-1, now
 	delete(c.conns, n)
 	n.releaseAllShared()
 }

@@ -18,12 +18,12 @@ const (
 	Replies // replies and events that the client has not read
 	Connections
 	Sessions // disconnected sessions that have not expired yet, including their ephemerals
-	resources
+	numResources
 )
 
 // String returns the resource's name in logs.
 func (r Resource) String() string {
-	return [resources]string{"watches", "ephemerals", "replies", "connections", "sessions"}[r]
+	return [numResources]string{"watches", "ephemerals", "replies", "connections", "sessions"}[r]
 }
 
 // Approximate memory of an idle connection, and of a session in the tree and at the leader.
@@ -36,7 +36,7 @@ const (
 type ResourceAmount struct{ Count, Bytes int64 }
 
 // ResourceUsage is what a connection or a client holds of each resource.
-type ResourceUsage [resources]ResourceAmount
+type ResourceUsage [numResources]ResourceAmount
 
 func (h *ResourceUsage) add(other ResourceUsage, sign int64) {
 	for r := range h {
@@ -66,22 +66,22 @@ func (h *ResourceUsage) largestEvictable() Resource {
 // ReportUsage sets the connection's current usage of watches, ephemerals and unread replies, and how much it has
 // restored so far.
 func (n *Conn) ReportUsage(watches, ephemerals, replies ResourceAmount, restored Restored) {
-	n.c.mu.Lock()
-	defer n.c.mu.Unlock()
+	n.controller.mu.Lock()
+	defer n.controller.mu.Unlock()
 	if n.closed || n.evicted {
 		return
 	}
-	h, now := n.held, time.Since(n.c.started)
-	replies.Bytes += n.shared
+	h, now := n.held, time.Since(n.controller.started)
+	replies.Bytes += n.sharedReplyBytes
 	h[Watches], h[Ephemerals], h[Replies] = watches, ephemerals, replies
 	change := n.replaceHoldings(h)
 	n.watchPeak = max(n.watchPeak, watches.Bytes)
 	n.excuseRestored(restored, now)
-	n.c.heldChanged(change, now)
+	n.controller.heldChanged(change, now)
 }
 
 func (n *Conn) setHoldings(h ResourceUsage, now time.Duration) {
-	n.c.heldChanged(n.replaceHoldings(h), now)
+	n.controller.heldChanged(n.replaceHoldings(h), now)
 }
 
 // replaceHoldings sets the usage of the connection, updates that of its client, and returns the change in bytes.
@@ -93,31 +93,31 @@ func (n *Conn) replaceHoldings(h ResourceUsage) int64 {
 	return change.bytes()
 }
 
-// detached sums a client's disconnected sessions that expire in the same second. This server does not learn whether a
+// detachedSessions sums a client's disconnected sessions that expire in the same second. This server does not learn whether a
 // session is resumed on another server, so it charges for each session until its timeout has passed.
-type detached struct {
-	until time.Duration
+type detachedSessions struct {
+	expiresAt time.Duration
 	ResourceAmount
 }
 
-// detach charges the session of a closed connection to the client's IP address rather than to its user. Clients request
+// detachSession charges the session of a closed connection to the client's IP address rather than to its user. Clients request
 // a session before they authenticate, so new sessions can be refused only by address.
-func (n *Conn) detach(now time.Duration) {
+func (n *Conn) detachSession(now time.Duration) {
 	address := slices.DeleteFunc(slices.Clone(n.ids), func(id wire.ID) bool { return id.Scheme == "sasl" || id.Scheme == "digest" })
-	cl := n.c.clientFor(n.c.Policy().ClientOf(address), now)
-	d := detached{(now + n.timeout).Truncate(time.Second) + time.Second, ResourceAmount{1, sessionBytes + n.held[Ephemerals].Bytes}}
-	i, found := slices.BinarySearchFunc(cl.detached, d, func(a, b detached) int { return int((a.until - b.until) / time.Second) })
+	cl := n.controller.clientFor(n.controller.Policy().ClientOf(address), now)
+	d := detachedSessions{(now + n.timeout).Truncate(time.Second) + time.Second, ResourceAmount{1, sessionBytes + n.held[Ephemerals].Bytes}}
+	i, found := slices.BinarySearchFunc(cl.detached, d, func(a, b detachedSessions) int { return int((a.expiresAt - b.expiresAt) / time.Second) })
 	if !found {
-		cl.detached = slices.Insert(cl.detached, i, detached{until: d.until})
+		cl.detached = slices.Insert(cl.detached, i, detachedSessions{expiresAt: d.expiresAt})
 	}
 	cl.detached[i].Count++
 	cl.detached[i].Bytes += d.Bytes
 	cl.held.add(ResourceUsage{Sessions: d.ResourceAmount}, 1)
-	n.c.guard.total += d.Bytes // the caller, Conn.Close, then checks for memory pressure
+	n.controller.guard.total += d.Bytes // the caller, Conn.Close, then checks for memory pressure
 }
 
 func (c *Controller) expireDetached(cl *client, now time.Duration) {
-	for len(cl.detached) > 0 && cl.detached[0].until <= now {
+	for len(cl.detached) > 0 && cl.detached[0].expiresAt <= now {
 		d := cl.detached[0]
 		cl.detached = cl.detached[1:]
 		cl.held.add(ResourceUsage{Sessions: d.ResourceAmount}, -1)

@@ -17,38 +17,38 @@ type sharedReply struct {
 
 // HoldSharedReply records that one more of the connection's unread replies refers to the memory that key identifies.
 func (n *Conn) HoldSharedReply(key any, bytes int64) {
-	c := n.c
+	c := n.controller
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if n.closed {
 		return
 	}
-	if r := c.guard.shared[key]; r != nil {
+	if r := c.guard.sharedReplies[key]; r != nil {
 		r.holders = append(r.holders, n)
 		return
 	}
-	if c.guard.shared == nil {
-		c.guard.shared = make(map[any]*sharedReply)
+	if c.guard.sharedReplies == nil {
+		c.guard.sharedReplies = make(map[any]*sharedReply)
 	}
-	c.guard.shared[key] = &sharedReply{bytes, []*Conn{n}}
+	c.guard.sharedReplies[key] = &sharedReply{bytes, []*Conn{n}}
 	n.chargeShared(bytes)
 }
 
 // ReleaseSharedReply undoes one call of HoldSharedReply.
 func (n *Conn) ReleaseSharedReply(key any) {
-	n.c.mu.Lock()
-	defer n.c.mu.Unlock()
-	if r := n.c.guard.shared[key]; r != nil {
+	n.controller.mu.Lock()
+	defer n.controller.mu.Unlock()
+	if r := n.controller.guard.sharedReplies[key]; r != nil {
 		if i := slices.Index(r.holders, n); i >= 0 {
-			n.c.changeHolders(key, func(holders []*Conn) []*Conn { return slices.Delete(holders, i, i+1) })
+			n.controller.changeHolders(key, func(holders []*Conn) []*Conn { return slices.Delete(holders, i, i+1) })
 		}
 	}
 }
 
 // releaseAllShared removes the connection from the holders of every shared reply.
 func (n *Conn) releaseAllShared() {
-	for key := range n.c.guard.shared {
-		n.c.changeHolders(key, func(holders []*Conn) []*Conn {
+	for key := range n.controller.guard.sharedReplies {
+		n.controller.changeHolders(key, func(holders []*Conn) []*Conn {
 			return slices.DeleteFunc(holders, func(h *Conn) bool { return h == n })
 		})
 	}
@@ -57,11 +57,11 @@ func (n *Conn) releaseAllShared() {
 // changeHolders removes connections from those that refer to a shared reply. If the connection that is charged for the
 // reply's memory is removed, the charge moves to the oldest remaining one.
 func (c *Controller) changeHolders(key any, remove func([]*Conn) []*Conn) {
-	r := c.guard.shared[key]
+	r := c.guard.sharedReplies[key]
 	charged := r.holders[0]
 	switch r.holders = remove(r.holders); {
 	case len(r.holders) == 0:
-		delete(c.guard.shared, key)
+		delete(c.guard.sharedReplies, key)
 		charged.chargeShared(-r.bytes)
 	case r.holders[0] != charged:
 		charged.chargeShared(-r.bytes)
@@ -70,18 +70,18 @@ func (c *Controller) changeHolders(key any, remove func([]*Conn) []*Conn) {
 }
 
 func (n *Conn) chargeShared(bytes int64) {
-	if n.shared += bytes; n.closed || n.evicted {
+	if n.sharedReplyBytes += bytes; n.closed || n.evicted {
 		return
 	}
 	h := n.held
 	h[Replies].Bytes += bytes
-	n.setHoldings(h, time.Since(n.c.started))
+	n.setHoldings(h, time.Since(n.controller.started))
 }
 
 // largestSharedReplies returns the size of the largest shared reply that is charged to each client.
 func (c *Controller) largestSharedReplies() map[*client]int64 {
 	longest := make(map[*client]int64)
-	for _, r := range c.guard.shared {
+	for _, r := range c.guard.sharedReplies {
 		if charged := r.holders[0]; !charged.evicted {
 			cl := charged.client.Load()
 			longest[cl] = max(longest[cl], r.bytes)

@@ -28,8 +28,8 @@ func TestSharedReply_MemoryIsChargedOnlyToTheOldestConnection(t *testing.T) {
 	b.Close()
 	check("the second is closed", [3]int64{1, 0, size})
 	last.ReleaseSharedReply("list")
-	if check("all have read the list", [3]int64{1, 0, 0}); len(c.guard.shared) != 0 {
-		t.Errorf("%d shared replies are left, want none", len(c.guard.shared))
+	if check("all have read the list", [3]int64{1, 0, 0}); len(c.guard.sharedReplies) != 0 {
+		t.Errorf("%d shared replies are left, want none", len(c.guard.sharedReplies))
 	}
 }
 

@@ -69,13 +69,13 @@ func MergeClientUsage(rows []ClientUsage) []ClientUsage {
 	}
 	for i := range sums {
 		u := &sums[i]
-		round(&u.Requests, &u.Writes, &u.Cost, &u.BytesIn, &u.BytesOut, &u.MeanQueuedConns)
+		roundRates(&u.Requests, &u.Writes, &u.Cost, &u.BytesIn, &u.BytesOut, &u.MeanQueuedConns)
 	}
 	return sums
 }
 
-// round rounds rates to three decimal places.
-func round(rates ...*float64) {
+// roundRates rounds rates to three decimal places.
+func roundRates(rates ...*float64) {
 	for _, r := range rates {
 		*r = math.Round(*r*1000) / 1000
 	}
@@ -117,11 +117,11 @@ func (c *Controller) Clients() []ClientUsage {
 	all := make([]ClientUsage, 0, len(c.clients))
 	for _, cl := range c.clients {
 		r, h := &cl.rates, &cl.held
-		all = append(all, ClientUsage{Client: cl.id.String(), Requests: r[requests].perSecond, Writes: r[writes].perSecond,
-			Cost: r[cost].perSecond, BytesIn: r[bytesIn].perSecond, BytesOut: r[bytesOut].perSecond, MeanQueuedConns: r[waitSeconds].perSecond,
+		all = append(all, ClientUsage{Client: cl.id.String(), Requests: r[counterRequests].perSecond, Writes: r[counterWrites].perSecond,
+			Cost: r[counterCost].perSecond, BytesIn: r[counterBytesIn].perSecond, BytesOut: r[counterBytesOut].perSecond, MeanQueuedConns: r[waitSeconds].perSecond,
 			Connections: int64(cl.conns), DetachedSessions: h[Sessions].Count, Watches: h[Watches].Count, Ephemerals: h[Ephemerals].Count,
 			QueuedBytes: h[Replies].Bytes, Memory: h.bytes(), Weight: cl.flows[LaneCPU].Weight(), RateLimit: int(cl.limit.Load()),
-			RefusedForMemory: slices.Contains(cl.refused[:], true)})
+			RefusedForMemory: slices.Contains(cl.refusedResources[:], true)})
 	}
 	return all
 }
@@ -141,7 +141,7 @@ func (c *Controller) Sessions() []SessionUsage {
 	}
 	c.mu.Unlock()
 	for i := range all {
-		round(&all[i].Requests)
+		roundRates(&all[i].Requests)
 		for _, id := range ids[i] {
 			if id.Scheme != "ip" && id.ID != "" {
 				all[i].Users = append(all[i].Users, id.Scheme+":"+authn.UserName(id))

@@ -18,9 +18,9 @@ import (
 func ClientSystemProperties(dir string) map[string]string {
 	s := newScript(dir)
 	if dir != "" {
-		s.readFiles(dir, flagFiles, func(string, error) {}) // read errors are ignored here, because the server reports them
+		s.readFiles(dir, jvmFlagScripts, func(string, error) {}) // read errors are ignored here, because the server reports them
 	}
-	return propertiesOf(append(s.flags("CLIENT_JVMFLAGS"), s.flags("JVMFLAGS")...))
+	return propertiesOf(append(s.splitFlags("CLIENT_JVMFLAGS"), s.splitFlags("JVMFLAGS")...))
 }
 
 // propertiesOf returns the Java system properties that the -D flags set, by name.
@@ -34,8 +34,8 @@ func propertiesOf(flags []jvmFlag) map[string]string {
 	return all
 }
 
-// readExact reads a file without removing white space, which may be part of a password.
-func readExact(path string) (string, error) {
+// readUntrimmed reads a file without removing white space, which may be part of a password.
+func readUntrimmed(path string) (string, error) {
 	data, err := properties.ReadFilePrefix(path, maxFileSize)
 	if err != nil {
 		return "", err
@@ -50,7 +50,7 @@ type SASLClientFactory func(server string) (sasl.Client, error)
 // ClientSASL returns the factory for a client's SASL exchanges, from the Client section of the JAAS file that Java's
 // system properties name. It returns nil if they name no JAAS file.
 func ClientSASL(java map[string]string) (SASLClientFactory, error) {
-	path := loginFile(java["java.security.auth.login.config"])
+	path := jaasFilePath(java["java.security.auth.login.config"])
 	if path == "" || strings.EqualFold(java["zookeeper.sasl.client"], "false") {
 		return nil, nil
 	}
@@ -62,7 +62,7 @@ func ClientSASL(java map[string]string) (SASLClientFactory, error) {
 }
 
 func clientLogin(path string, java map[string]string) (SASLClientFactory, error) {
-	text, err := readExact(path)
+	text, err := readUntrimmed(path)
 	if err != nil {
 		return nil, err
 	}

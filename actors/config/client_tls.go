@@ -23,10 +23,10 @@ func ClientTLS(java map[string]string) (func(host string) *tls.Config, error) {
 	for _, name := range slices.Sorted(maps.Keys(java)) {
 		key, ours := strings.CutPrefix(name, "zookeeper.")
 		if ours && strings.HasPrefix(key, clientPrefix) && !strings.HasPrefix(key, quorumPrefix) {
-			p.take(entry{key: name, value: java[name], file: p.file, name: key}, p.ruleFor(key))
+			p.applyEntry(entry{key: name, value: java[name], file: p.file, name: key}, p.ruleFor(key))
 		}
 	}
-	for _, l := range p.waiting[needClientTLS] {
+	for _, l := range p.deferredLines[needClientTLS] {
 		l.rule(p, l.entry)
 	}
 	p.checkProtocols()
@@ -42,7 +42,7 @@ func ClientTLS(java map[string]string) (func(host string) *tls.Config, error) {
 	revoked := revocation.New(p.tls.clients.trust.Revocation)
 	unrevoked := func(chains [][]*x509.Certificate) error { return revoked.CheckAnyChain(context.Background(), chains) }
 	return func(host string) *tls.Config {
-		if p.tls.anyClient { // ssl.hostnameVerification=false accepts any certificate that a trusted CA has signed
+		if p.tls.skipClientHostnameCheck { // ssl.hostnameVerification=false accepts any certificate that a trusted CA has signed
 			host = ""
 		}
 		return now.Trust.ClientConfig(c, host, unrevoked)

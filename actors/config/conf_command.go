@@ -27,7 +27,7 @@ func (c Config) ConfCommandOutput(dataDirSize, dataLogSize int64) string {
 	if c.Keeper.File {
 		lines = append(c.keeperConf(), lines...)
 	}
-	return strings.Join(lines, "\n") + "\n" + c.membership()
+	return strings.Join(lines, "\n") + "\n" + c.confMembershipLines()
 }
 
 // ReportedID returns the server id that operators are shown. It is 0 for a standalone server, for which ZooKeeper does
@@ -47,8 +47,8 @@ func port(n int, is bool) int {
 	return n
 }
 
-// membership returns the ensemble's part of the answer to conf, without a trailing newline.
-func (c Config) membership() string {
+// confMembershipLines returns the ensemble's part of the answer to conf, without a trailing newline.
+func (c Config) confMembershipLines() string {
 	if !c.Ensemble() {
 		return ""
 	}

@@ -174,12 +174,12 @@ func (c Config) NextTick(time int64) int64 {
 	return (time + tick - 1) / tick * tick
 }
 
-// subdirectory holds Troupe's files within dataDir and dataLogDir. Apache ZooKeeper's version-2 directory beside it is
+// dataSubdirectory holds Troupe's files within dataDir and dataLogDir. Apache ZooKeeper's version-2 directory beside it is
 // left untouched.
-const subdirectory = "troupe"
+const dataSubdirectory = "troupe"
 
 // StateDir returns the directory of the snapshot.
-func (c Config) StateDir() string { return filepath.Join(c.DataDir, subdirectory) }
+func (c Config) StateDir() string { return filepath.Join(c.DataDir, dataSubdirectory) }
 
 // LogDir returns the directory of the transaction log (WAL).
-func (c Config) LogDir() string { return filepath.Join(c.DataLogDir, subdirectory) }
+func (c Config) LogDir() string { return filepath.Join(c.DataLogDir, dataSubdirectory) }

@@ -20,22 +20,22 @@ type Rotation struct {
 	// CredentialFiles are the files besides the zoo.cfg that reloadable credentials come from.
 	CredentialFiles []string
 
-	live *live // the current credentials; nil unless the Config comes from Reloadable
+	live *liveCredentials // the current credentials; nil unless the Config comes from Reloadable
 }
 
-// live holds the current credentials. All copies of a reloadable Config share it, so that they all see a reload.
-type live struct {
-	current      atomic.Pointer[Config] // replaced as a whole, and only if credentials change
-	shared       func() []peermsg.Setting
-	certificates tlsstore.InUse
+// liveCredentials holds the current credentials. All copies of a reloadable Config share it, so that they all see a reload.
+type liveCredentials struct {
+	current        atomic.Pointer[Config] // replaced as a whole, and only if credentials change
+	sharedSettings func() []peermsg.Setting
+	certificates   tlsstore.InUse
 }
 
 // Reloadable returns a copy of the configuration whose credentials ReloadCredentials can replace.
 func (c *Config) Reloadable() *Config {
-	r, l := *c, new(live)
+	r, l := *c, new(liveCredentials)
 	r.live = l
 	l.current.Store(new(r))
-	l.shared = MemoizePerCredentials(&r, (*Config).SharedSettings)
+	l.sharedSettings = MemoizePerCredentials(&r, (*Config).SharedSettings)
 	r.Secure.KeyStore.InUse = &l.certificates
 	r.Secure.CurrentSuperUser = func() string { return l.current.Load().Secure.SuperUser }
 	if c.QuorumTLS != nil {
@@ -68,7 +68,7 @@ func (c *Config) CurrentSharedSettings() []peermsg.Setting {
 	if c.live == nil {
 		return c.SharedSettings()
 	}
-	return c.live.shared()
+	return c.live.sharedSettings()
 }
 
 // LoadedCertificates returns the certificates that the server has loaded, nil unless the configuration is reloadable.
@@ -116,25 +116,25 @@ func (c *Config) UpdateCredentials(next *Config) (changed []string) {
 		}
 	}
 	if l.Users != nil && n.Users != nil {
-		group("SASL users", take(&l.Users, n.Users), take(&l.OldPasswords, n.OldPasswords))
+		group("SASL users", assignIfChanged(&l.Users, n.Users), assignIfChanged(&l.OldPasswords, n.OldPasswords))
 	}
 	if l.Kerberos != nil && n.Kerberos != nil {
 		k := *l.Kerberos
-		group("Kerberos key", take(&k.KeyTab, n.Kerberos.KeyTab), take(&k.Principal, n.Kerberos.Principal))
+		group("Kerberos key", assignIfChanged(&k.KeyTab, n.Kerberos.KeyTab), assignIfChanged(&k.Principal, n.Kerberos.Principal))
 		l.Kerberos = &k
 	}
-	group("super users", take(&c.SuperDigest, next.SuperDigest), take(&l.OldSuperDigest, n.OldSuperDigest), take(&l.SuperUsers, n.SuperUsers),
-		take(&c.Secure.SuperUser, next.Secure.SuperUser))
+	group("super users", assignIfChanged(&c.SuperDigest, next.SuperDigest), assignIfChanged(&l.OldSuperDigest, n.OldSuperDigest), assignIfChanged(&l.SuperUsers, n.SuperUsers),
+		assignIfChanged(&c.Secure.SuperUser, next.Secure.SuperUser))
 	if len(c.QuorumSecret) > 0 && len(next.QuorumSecret) > 0 {
-		group("quorum secret", take(&c.QuorumSecret, next.QuorumSecret))
-		group("accepted quorum secrets", take(&c.AcceptedSecrets, next.AcceptedSecrets))
+		group("quorum secret", assignIfChanged(&c.QuorumSecret, next.QuorumSecret))
+		group("accepted quorum secrets", assignIfChanged(&c.AcceptedSecrets, next.AcceptedSecrets))
 	}
 	c.CredentialFiles = next.CredentialFiles
 	return changed
 }
 
-// take assigns value to *field, and reports whether the field had a different value before.
-func take[T any](field *T, value T) bool {
+// assignIfChanged assigns value to *field, and reports whether the field had a different value before.
+func assignIfChanged[T any](field *T, value T) bool {
 	changed := !reflect.DeepEqual(*field, value)
 	*field = value
 	return changed
@@ -188,21 +188,21 @@ func (p *parser) readAcceptedSecrets() {
 	whole, err := tlsstore.ReadSecret(e.value)
 	switch {
 	case err != nil:
-		p.bad(e, err.Error())
+		p.invalidValue(e, err.Error())
 		return
 	case len(p.secrets) == 0:
 		p.warn(e, "this key has no effect without quorumSecretFile")
 		return
 	case onlyComments(whole):
 		return
-	case len(whole) < minSecret:
-		p.bad(e, fmt.Sprintf("a secret in the file has %d bytes; want %d or more", len(whole), minSecret))
+	case len(whole) < minSecretBytes:
+		p.invalidValue(e, fmt.Sprintf("a secret in the file has %d bytes; want %d or more", len(whole), minSecretBytes))
 		return
 	}
 	p.warnIfWorldReadable(e, e.value)
 	p.cfg.AcceptedSecrets = []Secret{Secret(whole)}
 	for line := range strings.Lines(whole) {
-		if line = trim(strings.TrimRight(line, "\r\n")); len(line) >= minSecret && line != whole && !strings.HasPrefix(line, "#") {
+		if line = trim(strings.TrimRight(line, "\r\n")); len(line) >= minSecretBytes && line != whole && !strings.HasPrefix(line, "#") {
 			p.cfg.AcceptedSecrets = append(p.cfg.AcceptedSecrets, Secret(line))
 		}
 	}
@@ -210,7 +210,7 @@ func (p *parser) readAcceptedSecrets() {
 		p.warn(e, "the file's content is accepted as a secret, although it begins with #: to accept no additional secret, empty the file")
 	}
 	if len(p.cfg.AcceptedSecrets) > maxAcceptedSecrets+1 {
-		p.bad(e, fmt.Sprintf("the file has more than %d secrets", maxAcceptedSecrets))
+		p.invalidValue(e, fmt.Sprintf("the file has more than %d secrets", maxAcceptedSecrets))
 	}
 }
 

@@ -111,7 +111,7 @@ func MatchesConfigVersion(asked int64, inForce wire.Zxid) bool {
 
 // List returns the ensemble's membership: its servers and quorum groups.
 func (c Config) List() serverlist.Membership {
-	return serverlist.Membership{Servers: c.Servers, Groups: c.Groups, LastID: c.Gather.lastID, AutopilotPaused: c.Gather.held}
+	return serverlist.Membership{Servers: c.Servers, Groups: c.Groups, LastID: c.Gather.lastID, AutopilotPaused: c.Gather.autopilotPaused}
 }
 
 // CopyRuntimeState copies from a running server's configuration the fields of c that the server itself changes, or that
@@ -121,7 +121,7 @@ func (c *Config) CopyRuntimeState(running *Config, active serverlist.Membership)
 	c.Version, c.File = running.Version, running.File
 	switch {
 	case c.Gather.Enabled(): // the server id and the membership come from the data directory
-		c.MyID, c.Gather.lastID, c.Gather.held = running.MyID, running.Gather.lastID, running.Gather.held
+		c.MyID, c.Gather.lastID, c.Gather.autopilotPaused = running.MyID, running.Gather.lastID, running.Gather.autopilotPaused
 		c.Servers, c.Groups = running.Servers, running.Groups
 	case c.List().String() == active.String(): // the file lists the result of a reconfig, which is in effect already
 		c.Servers, c.Groups = running.Servers, running.Groups
@@ -139,7 +139,7 @@ func (c *Config) CopyRuntimeState(running *Config, active serverlist.Membership)
 // BindAddress returns the addresses on which the quorum port listens, as host:port separated by "|".
 func (c Config) BindAddress() string {
 	if c.NeedsBootstrap() || c.Gather.Enabled() && c.Gather.Own != "" { // with discovery, do not bind the stored address, which may be missing or outdated
-		return c.Gather.bind()
+		return c.Gather.bindAddress()
 	}
 	if len(c.Keeper.RaftHosts) > 0 {
 		return c.raftAddresses()

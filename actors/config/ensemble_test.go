@@ -130,7 +130,7 @@ func TestMatchesConfigVersion_AcceptsVersionOfStaticMembership(t *testing.T) {
 // Apache ZooKeeper, and refused without multiAddress.enabled=true.
 func TestParse_MultipleServerAddressesRequireMultiAddressEnabled(t *testing.T) {
 	const lines = "initLimit=10\nsyncLimit=5\nquorumSecret=correct horse battery staple\nserver.1=b:2888:3888|a:2889:3889:participant;2181\nserver.2=c:2888:3888\nserver.3=d:2888:3888\n"
-	c, _, err := Parse(strings.NewReader(sample+"multiAddress.enabled=true\n"+lines), "zoo.cfg")
+	c, _, err := Parse(strings.NewReader(defaultConfigText+"multiAddress.enabled=true\n"+lines), "zoo.cfg")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -149,7 +149,7 @@ func TestParse_MultipleServerAddressesRequireMultiAddressEnabled(t *testing.T) {
 		"server.1 has the same address":       "multiAddress.enabled=true\n" + strings.Replace(lines, "c:2888", "c:2887:1|a:2889", 1),
 		"different roles":                     "multiAddress.enabled=true\n" + strings.Replace(lines, "b:2888:3888", "b:2888:3888:observer", 1),
 	} {
-		if _, _, err := Parse(strings.NewReader(sample+text), "zoo.cfg"); err == nil || !strings.Contains(err.Error(), what) {
+		if _, _, err := Parse(strings.NewReader(defaultConfigText+text), "zoo.cfg"); err == nil || !strings.Contains(err.Error(), what) {
 			t.Errorf("want an error with %q, got %v", what, err)
 		}
 	}

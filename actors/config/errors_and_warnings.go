@@ -17,7 +17,7 @@ type Warning struct {
 }
 
 func (w Warning) String() string {
-	return place(w.File, w.Line) + ": " + properties.TruncateAndEscape(w.Key) + ": " + w.Reason
+	return formatFileLine(w.File, w.Line) + ": " + properties.TruncateAndEscape(w.Key) + ": " + w.Reason
 }
 
 // Problem is a configuration error that prevents the start.
@@ -34,7 +34,7 @@ func (p Problem) String() string {
 	if p.Value != "" {
 		key += "=" + p.Value
 	}
-	return place(p.File, p.Line) + ": " + key + ": " + p.Reason
+	return formatFileLine(p.File, p.Line) + ": " + key + ": " + p.Reason
 }
 
 // Problems is the error that Parse and Load return for a readable but invalid configuration. It lists all errors found.
@@ -48,15 +48,15 @@ func (p Problems) Error() string {
 	return strings.Join(lines, "\n")
 }
 
-func place(file string, line int) string {
+func formatFileLine(file string, line int) string {
 	if line == 0 {
 		return file
 	}
 	return fmt.Sprintf("%s:%d", file, line)
 }
 
-// distinct removes the messages that repeat an earlier one.
-func distinct[M comparable](messages []M) []M {
+// withoutRepeats removes the messages that repeat an earlier one.
+func withoutRepeats[M comparable](messages []M) []M {
 	seen := map[M]bool{}
 	return slices.DeleteFunc(messages, func(m M) bool {
 		again := seen[m]

@@ -21,9 +21,9 @@ const userPrefix = "user_"
 // oldUserPrefix begins an option with a second password for a user, during a rotation. Apache ZooKeeper ignores it.
 const oldUserPrefix = "old_user_"
 
-// loginFile returns the path of a JAAS file. Java also accepts a URL, and a leading "=", which overrides all other JAAS
+// jaasFilePath returns the path of a JAAS file. Java also accepts a URL, and a leading "=", which overrides all other JAAS
 // files.
-func loginFile(value string) string {
+func jaasFilePath(value string) string {
 	value = strings.TrimPrefix(value, "=")
 	if u, err := url.Parse(value); err == nil && u.Scheme == "file" && (u.Host == "" || u.Host == "localhost") {
 		return u.Path + u.Opaque
@@ -36,7 +36,7 @@ func (p *parser) readJAAS(e entry) {
 	p.cfg.CredentialFiles = append(p.cfg.CredentialFiles, e.value)
 	sections, err := p.parseJAAS(e.value)
 	if err != nil {
-		p.bad(e, err.Error())
+		p.invalidValue(e, err.Error())
 		return
 	}
 	p.warnIfWorldReadable(e, e.value)
@@ -49,7 +49,7 @@ func (p *parser) readJAAS(e entry) {
 	section, there := sections[name]
 	switch {
 	case !there && named:
-		p.bad(e, "there is no such section in the JAAS file "+p.entries[jaasKey].value)
+		p.invalidValue(e, "there is no such section in the JAAS file "+p.entries[jaasKey].value)
 		return
 	case !there:
 		p.warn(e, "the JAAS file has no section named "+serverSection+", so no client can authenticate with SASL")
@@ -58,11 +58,11 @@ func (p *parser) readJAAS(e entry) {
 	for _, m := range section {
 		switch m.Class {
 		case "DigestLoginModule":
-			p.takeUsers(e, m)
+			p.addSASLUsers(e, m)
 		case "Krb5LoginModule":
 			p.takeKerberos(e, m)
 		default:
-			p.bad(e, fmt.Sprintf("line %d: unknown login module %s; want DigestLoginModule or Krb5LoginModule", m.Line, properties.TruncateAndEscape(m.Class)))
+			p.invalidValue(e, fmt.Sprintf("line %d: unknown login module %s; want DigestLoginModule or Krb5LoginModule", m.Line, properties.TruncateAndEscape(m.Class)))
 		}
 	}
 	p.checkMechanism(e)
@@ -70,7 +70,7 @@ func (p *parser) readJAAS(e entry) {
 
 // parseJAAS reads a JAAS file. Its values may refer to system properties.
 func (p *parser) parseJAAS(path string) (map[string]jaas.Section, error) {
-	text, err := readExact(path)
+	text, err := readUntrimmed(path)
 	if err != nil {
 		return nil, err
 	}
@@ -87,12 +87,12 @@ func (p *parser) parseJAAS(path string) (map[string]jaas.Section, error) {
 // systemProperties returns the Java system properties that ZooKeeper's start scripts would set for a zoo.cfg in dir.
 func systemProperties(dir string) map[string]string {
 	s := newScript(dir)
-	s.readFiles(dir, flagFiles, func(string, error) {}) // errors are reported when the flags are read as settings
-	return propertiesOf(s.all())
+	s.readFiles(dir, jvmFlagScripts, func(string, error) {}) // errors are reported when the flags are read as settings
+	return propertiesOf(s.allFlags())
 }
 
-// takeUsers adds the DIGEST-MD5 users and passwords of a JAAS login module to the configuration.
-func (p *parser) takeUsers(e entry, m jaas.Module) {
+// addSASLUsers adds the DIGEST-MD5 users and passwords of a JAAS login module to the configuration.
+func (p *parser) addSASLUsers(e entry, m jaas.Module) {
 	l := &p.cfg.Secure.Login
 	if l.Users == nil {
 		l.Users = map[string]sasl.Password{}
@@ -110,7 +110,7 @@ func (p *parser) takeUsers(e entry, m jaas.Module) {
 			into = l.OldPasswords
 		}
 		if user == "" || m.Options[name] == "" {
-			p.bad(e, fmt.Sprintf("line %d: the option %s lacks a user name or a password", m.Line, properties.TruncateAndEscape(name)))
+			p.invalidValue(e, fmt.Sprintf("line %d: the option %s lacks a user name or a password", m.Line, properties.TruncateAndEscape(name)))
 		}
 		if _, earlier := into[user]; earlier || slices.Contains(m.DuplicateOptions, name) {
 			p.warn(e, fmt.Sprintf("line %d: %s is set more than once, and only the last password works; to accept two, write the other one as %s",
@@ -132,7 +132,7 @@ func (p *parser) checkMechanism(e entry) {
 		}
 		l.Users = nil
 	case fips && l.Users != nil:
-		p.bad(p.entries["fips-mode"], "FIPS mode forbids DIGEST-MD5, but "+jaasKey+" has users who can authenticate only with DIGEST-MD5; remove one of the two")
+		p.invalidValue(p.entries["fips-mode"], "FIPS mode forbids DIGEST-MD5, but "+jaasKey+" has users who can authenticate only with DIGEST-MD5; remove one of the two")
 	case l.Users != nil && given && super.value != "":
 		l.Users["super"] = sasl.Password(super.value)
 	}
@@ -148,12 +148,12 @@ func (p *parser) checkMechanism(e entry) {
 
 // takeKerberos configures Kerberos from a JAAS login module: the principal and keytab that decrypt clients' tickets.
 func (p *parser) takeKerberos(e entry, m jaas.Module) {
-	bad := func(reason string) { p.bad(e, fmt.Sprintf("line %d: %s", m.Line, reason)) }
+	bad := func(reason string) { p.invalidValue(e, fmt.Sprintf("line %d: %s", m.Line, reason)) }
 	if strings.EqualFold(m.Options["useKeyTab"], "false") || m.Options["keyTab"] == "" {
 		bad("a server needs a keytab for Kerberos: want useKeyTab=true keyTab=\"PATH\" and principal=\"zookeeper/HOST@REALM\"")
 		return
 	}
-	k := &Kerberos{Principal: m.Options["principal"], Conf: cmp.Or(p.entries[krbConfKey].value, "/etc/krb5.conf"), Names: p.names()}
+	k := &Kerberos{Principal: m.Options["principal"], Conf: cmp.Or(p.entries[krbConfKey].value, "/etc/krb5.conf"), Names: p.principalRules()}
 	if k.Names.Realm == "" {
 		_, k.Names.Realm, _ = strings.Cut(k.Principal, "@")
 	}
@@ -173,8 +173,8 @@ func (p *parser) takeKerberos(e entry, m jaas.Module) {
 	p.cfg.Secure.Login.Kerberos = k
 }
 
-// names returns the rules that turn Kerberos principals into the names in ACLs.
-func (p *parser) names() sasl.Names {
+// principalRules returns the rules that turn Kerberos principals into the names in ACLs.
+func (p *parser) principalRules() sasl.Names {
 	n := sasl.Names{Realm: p.defaultRealm()}
 	n.Rules, _ = sasl.ParseRules(p.entries[rulesKey].value) // errors were reported when the rules were read
 	_, n.RemoveHost = p.isOn("kerberos.removeHostFromPrincipal")
@@ -195,7 +195,7 @@ func (p *parser) defaultRealm() string {
 	t, err := readFile(path)
 	if err != nil {
 		if named && !p.rejected[e.name] {
-			p.bad(e, err.Error())
+			p.invalidValue(e, err.Error())
 		}
 		return ""
 	}

@@ -20,8 +20,8 @@ var sharedVariables = []string{"JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "KAFKA_H
 // javaOptionsVariable is an environment variable that every JVM reads. Its flags come last, so they override all others.
 const javaOptionsVariable = "_JAVA_OPTIONS"
 
-// flagFiles are the shell scripts beside the zoo.cfg that set JVM flags, in the order in which they are read.
-var flagFiles = []string{"zookeeper-env.sh", "java.env"}
+// jvmFlagScripts are the shell scripts beside the zoo.cfg that set JVM flags, in the order in which they are read.
+var jvmFlagScripts = []string{"zookeeper-env.sh", "java.env"}
 
 // The additional file and environment variable from which Debian's ZooKeeper service takes JVM flags.
 const (
@@ -42,8 +42,8 @@ func (p *parser) readFlags(dir string) {
 	delete(debian.vars, debianVariable) // use only the value from Debian's file: in the environment, this variable is meant for all Java programs
 	debian.readFiles(dir, []string{debianFile}, failed)
 	s := newScript(dir)
-	s.readFiles(dir, flagFiles, failed)
-	p.takeFlags(append(debian.flags(debianVariable), s.settings()...))
+	s.readFiles(dir, jvmFlagScripts, failed)
+	p.applyFlags(append(debian.splitFlags(debianVariable), s.zooKeeperFlags()...))
 	for _, f := range append(debian.skipped, s.skipped...) {
 		p.reportSkipped(f)
 	}
@@ -53,7 +53,7 @@ func (p *parser) readFlags(dir string) {
 // after sourcing the files beside the zoo.cfg in dir. A value that only a shell could compute is "".
 func EnvFromStartScripts(dir string) (value func(name string) string) {
 	s := newScript(dir)
-	s.readFiles(dir, flagFiles, func(string, error) {}) // errors are reported when the zoo.cfg is read
+	s.readFiles(dir, jvmFlagScripts, func(string, error) {}) // errors are reported when the zoo.cfg is read
 	return func(name string) string {
 		if v := s.vars[name]; !strings.Contains(v, unknownPart) {
 			return v
@@ -63,7 +63,7 @@ func EnvFromStartScripts(dir string) (value func(name string) string) {
 }
 
 // readFiles evaluates the named shell scripts in dir, skipping missing ones. It passes read errors to the callback.
-func (s *script) readFiles(dir string, names []string, failed func(path string, err error)) {
+func (s *shellEvaluator) readFiles(dir string, names []string, failed func(path string, err error)) {
 	for _, name := range names {
 		path := filepath.Join(dir, name)
 		if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
@@ -81,14 +81,14 @@ func (s *script) readFiles(dir string, names []string, failed func(path string, 
 	}
 }
 
-// all returns all JVM flags, in the order in which they would appear on Java's command line.
-func (s *script) all() []jvmFlag {
+// allFlags returns all JVM flags, in the order in which they would appear on Java's command line.
+func (s *shellEvaluator) allFlags() []jvmFlag {
 	var flags []jvmFlag
 	if s.vars[noAutocreate] != "" {
 		flags = append(flags, jvmFlag{position: s.positions[noAutocreate], word: "-Dzookeeper.datadir.autocreate=false"})
 	}
 	for _, name := range slices.Concat(sharedVariables, flagVariables, []string{javaOptionsVariable}) {
-		for _, f := range s.flags(name) {
+		for _, f := range s.splitFlags(name) {
 			if !slices.Contains(flagVariables, name) {
 				f.sharedVariable = name
 			}
@@ -98,8 +98,10 @@ func (s *script) all() []jvmFlag {
 	return flags
 }
 
-// settings returns the JVM flags, except those that are evidently meant for other Java programs.
-func (s *script) settings() []jvmFlag { return slices.DeleteFunc(s.all(), jvmFlag.isForOtherPrograms) }
+// zooKeeperFlags returns the JVM flags, except those that are evidently meant for other Java programs.
+func (s *shellEvaluator) zooKeeperFlags() []jvmFlag {
+	return slices.DeleteFunc(s.allFlags(), jvmFlag.isForOtherPrograms)
+}
 
 // isForOtherPrograms reports whether a flag comes from a variable shared with other programs, and concerns neither ZooKeeper nor
 // authentication.
@@ -110,8 +112,8 @@ func (f jvmFlag) isForOtherPrograms() bool {
 	return f.sharedVariable != "" && !(sets && ours)
 }
 
-// takeFlags applies the flags that set system properties. As in Java, the last one for a property wins.
-func (p *parser) takeFlags(flags []jvmFlag) {
+// applyFlags applies the flags that set system properties. As in Java, the last one for a property wins.
+func (p *parser) applyFlags(flags []jvmFlag) {
 	warnings, problems := len(p.warnings), len(p.problems)
 	for _, f := range slices.Backward(flags) {
 		e := f.entry()
@@ -136,7 +138,7 @@ func (p *parser) takeFlags(flags []jvmFlag) {
 			if f.sharedVariable != "" {
 				p.warn(e, "this flag from the environment is applied, for compatibility with Kafka's ZooKeeper start scripts; unset "+f.sharedVariable+" if the flag is not meant for this server")
 			}
-			p.take(e, p.ruleFor(e.name))
+			p.applyEntry(e, p.ruleFor(e.name))
 		case isKnown && !strings.HasSuffix(known.Name, "*"):
 			p.warn(e, "ignored: as in Apache ZooKeeper, this flag must be written as -D"+systemProperty(e.name))
 		default:
@@ -150,7 +152,7 @@ func (p *parser) takeFlags(flags []jvmFlag) {
 // entry converts a -D flag into a configuration entry, so that it is parsed like a line of the zoo.cfg.
 func (f jvmFlag) entry() entry {
 	key, value, _ := strings.Cut(f.word, "=")
-	return entry{key: key, value: trim(value), file: f.file, line: f.line, name: keyName(key), flag: true}
+	return entry{key: key, value: trim(value), file: f.file, line: f.line, name: keyName(key), isJVMFlag: true}
 }
 
 // reportSkipped reports a flag that only a shell could evaluate. If the flag may restrict access, the server does not
@@ -159,7 +161,7 @@ func (p *parser) reportSkipped(f jvmFlag) {
 	f.word = strings.ReplaceAll(f.word, unknownPart, "$(...)")
 	e := f.entry()
 	e.value = ""
-	if line, set := p.entries[e.name]; set && !line.flag {
+	if line, set := p.entries[e.name]; set && !line.isJVMFlag {
 		return
 	}
 	switch k, known := p.keys.find(e.name); {

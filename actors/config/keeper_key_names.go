@@ -19,7 +19,7 @@ func (p *parser) recordKeeperNames() {
 			names[name] = e.key
 		}
 	}
-	p.cfg.Keeper.names = names
+	p.cfg.Keeper.keeperKeyNames = names
 }
 
 var (
@@ -47,8 +47,8 @@ func (k *Keeper) renameKeys(message string) string {
 		_, known := keysByName().exact[word]
 		switch {
 		case after == "/":
-		case k.names[word] != "" && (after == "" || keeper.KeeperKeysByZooCfgKey()[word] != ""): // rename a key that is followed by a value only if Keeper's key takes the same values
-			return before + k.names[word] + after
+		case k.keeperKeyNames[word] != "" && (after == "" || keeper.KeeperKeysByZooCfgKey()[word] != ""): // rename a key that is followed by a value only if Keeper's key takes the same values
+			return before + k.keeperKeyNames[word] + after
 		case serverKey.MatchString(word) && after == "":
 			return before + strings.Replace(word, ".", " ", 1)
 		case known && (strings.Contains(word, ".") || word != strings.ToLower(word)): // leave keys alone that could be ordinary English words
@@ -86,7 +86,7 @@ func (c Config) KeeperDeniesCommand(word string) bool {
 	if !c.Keeper.File {
 		return false
 	}
-	if word != alwaysAnswered || c.Keeper.names[fourLetterWordsKey] == "troupe."+fourLetterWordsKey {
+	if word != alwaysAnswered || c.Keeper.keeperKeyNames[fourLetterWordsKey] == "troupe."+fourLetterWordsKey {
 		return !c.FourLetterWords[word]
 	}
 	return !slices.ContainsFunc(strings.Split(c.Keeper.AllowList, ","), func(w string) bool { return trim(w) == word || trim(w) == "*" })

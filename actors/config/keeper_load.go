@@ -17,7 +17,7 @@ func (p *parser) readKeeperConfig() error {
 	if err != nil {
 		return err
 	}
-	report := map[keeper.Severity]func(entry, string){keeper.SeverityWarning: p.warn, keeper.SeverityBadValue: p.bad, keeper.SeverityRefused: p.refuse}
+	report := map[keeper.Severity]func(entry, string){keeper.SeverityWarning: p.warn, keeper.SeverityBadValue: p.invalidValue, keeper.SeverityRefused: p.refuse}
 	for _, n := range t.Diagnostics {
 		report[n.Severity](entryOf(n.Entry), n.Reason)
 	}
@@ -33,7 +33,7 @@ func (p *parser) readKeeperConfig() error {
 		p.entries[e.ZooCfgKey] = entryOf(e)
 	}
 	for _, e := range t.ZooCfgEntries {
-		p.take(entryOf(e), p.ruleFor(e.ZooCfgKey))
+		p.applyEntry(entryOf(e), p.ruleFor(e.ZooCfgKey))
 	}
 	p.recordKeeperNames()
 	p.applyKeeperStores(t)

@@ -3,9 +3,9 @@ package config
 // prerequisite is a condition without which a configuration key has no effect, such as TLS being enabled. See
 // Key.requires.
 type prerequisite struct {
-	met      func(*parser) bool // evaluates the condition, after all lines have been read
-	warning  string             // the warning for each dependent key if the condition is not met
-	harmless string             // a harmless value that causes no warning; "" if every value causes one
+	met           func(*parser) bool // evaluates the condition, after all lines have been read
+	warning       string             // the warning for each dependent key if the condition is not met
+	harmlessValue string             // a harmless value that causes no warning; "" if every value causes one
 	// defersParsing defers parsing the dependent keys until the condition is known to hold, because parsing them opens files.
 	defersParsing bool
 }
@@ -17,7 +17,7 @@ var (
 		met: func(p *parser) bool { return p.sslQuorum && p.cfg.Ensemble() || p.servesHTTPS() }}
 	needAltName = &prerequisite{warning: "ignored: it takes effect only with " + clientPrefix + altTypeKey + "=SAN",
 		met: func(p *parser) bool { return p.tls.byAltName }}
-	needJAAS = &prerequisite{warning: "ignored: " + jaasKey + " names no JAAS file", harmless: serverSection,
+	needJAAS = &prerequisite{warning: "ignored: " + jaasKey + " names no JAAS file", harmlessValue: serverSection,
 		met: func(p *parser) bool { _, set := p.entries[jaasKey]; return set }}
 	needEnforce = &prerequisite{warning: "ignored: it takes effect only together with " + enforceKey + "=true",
 		met: func(p *parser) bool { _, on := p.isOn(enforceKey); return on }}
@@ -38,7 +38,7 @@ type deferredLine struct {
 func (k Key) requires(n *prerequisite) Key {
 	r := k.rule
 	k.rule = func(p *parser, e entry) {
-		p.waiting[n] = append(p.waiting[n], deferredLine{e, r})
+		p.deferredLines[n] = append(p.deferredLines[n], deferredLine{e, r})
 		if !n.defersParsing {
 			r(p, e)
 		}
@@ -55,14 +55,14 @@ func withPrefix(prefix string, n *prerequisite, list []Key) []Key {
 	return list
 }
 
-// resolve reports whether a prerequisite is met. If so, it applies the deferred lines; otherwise it warns about each.
-func (p *parser) resolve(n *prerequisite) bool {
+// prerequisiteMet reports whether a prerequisite is met. If so, it applies the deferred lines; otherwise it warns about each.
+func (p *parser) prerequisiteMet(n *prerequisite) bool {
 	met := n.met(p)
-	for _, l := range p.waiting[n] {
+	for _, l := range p.deferredLines[n] {
 		switch {
 		case met && n.defersParsing:
 			l.rule(p, l.entry)
-		case !met && (n.harmless == "" || l.value != n.harmless):
+		case !met && (n.harmlessValue == "" || l.value != n.harmlessValue):
 			p.warn(l.entry, n.warning)
 		}
 	}

@@ -32,12 +32,12 @@ type Key struct {
 // keys_*.go, and a field to Config.
 func Keys() []Key {
 	c := defaults()
-	return keys(&c, new(tlsKeys))
+	return keyTable(&c, new(tlsKeys))
 }
 
-// keys returns the table of all zoo.cfg keys. Each key's rule stores the parsed value in the given Config or TLS
+// keyTable returns the table of all zoo.cfg keys. Each key's rule stores the parsed value in the given Config or TLS
 // settings.
-func keys(c *Config, t *tlsKeys) []Key {
+func keyTable(c *Config, t *tlsKeys) []Key {
 	return slices.Concat(basicKeys(c), serverKeys(), discoveryKeys(c), limitKeys(c), memoryKeys(c), fairnessKeys(c), treeKeys(c), followKeys(c), accessKeys(c), diskKeys(c), adminKeys(c, t), traceKeys(c), keeperKeys(c),
 		quorumKeys(c), sessionKeys(c), reconfigKeys(c), quorumTLSKeys(t), secureKeys(t), refusedKeys(), ignoredKeys())
 }
@@ -56,8 +56,8 @@ func systemProperty(name string) string {
 	return "zookeeper." + name
 }
 
-// supported returns a key that works as in Apache ZooKeeper.
-func supported(name, initial, about string, r rule) Key {
+// supportedKey returns a key that works as in Apache ZooKeeper.
+func supportedKey(name, initial, about string, r rule) Key {
 	return Key{Name: name, Default: initial, KeySupport: Supported, Description: about, rule: r}
 }
 

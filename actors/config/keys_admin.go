@@ -42,20 +42,20 @@ func adminKeys(c *Config, t *tlsKeys) []Key {
 	const most = math.MaxInt32
 	a := &c.Admin
 	return append(append(httpsKeys(&t.https), exporterKeys(c, t)...),
-		supported("admin.enableServer", "true", "whether the admin HTTP server runs", boolean(&a.Enabled)),
-		supported("admin.serverAddress", "", "the address on which the admin server listens. The default is 127.0.0.1 if zoo.cfg has no admin.* key other than admin.hostNames, and otherwise all interfaces", listenAddress(&a.Address)),
-		supported("admin.serverPort", "8080", "the admin server's port; if the port is already in use, Troupe starts without the admin server", number(&a.Port, 0, 65535, "a port")),
-		supported("admin.idleTimeout", "30000", "the idle timeout of admin connections, in milliseconds", millis(&a.IdleTimeout, 0, most, "a time")),
-		supported("admin.commandURL", "/commands", "the URL path of the admin commands", commandURL),
-		supported(hostNamesKey, "", "additional host names under which browsers may reach the admin server, such as a proxy's; comma-separated", hostNames),
-		supported("admin.snapshot.enabled", "true", "whether data can be read through the admin server; false disables the admin commands `snapshot`, `transactions` and `znode`, the console's znode browser, and `troupe backup`", boolean(&a.Snapshot)),
-		supported("admin.restore.enabled", "true", "whether the admin command `restore` is enabled; false by default if admin.snapshot.enabled=false", boolean(&a.Restore)),
-		supported("admin.rateLimiterIntervalInMS", "300000", "the minimum time between two restores over HTTP, in milliseconds. Snapshots are not rate-limited, but only one runs at a time", millis(&a.RestoreEvery, 0, most, "a time")),
-		ignored("admin.httpVersion", "the admin server always uses HTTP/1.1", "11"),
+		supportedKey("admin.enableServer", "true", "whether the admin HTTP server runs", boolRule(&a.Enabled)),
+		supportedKey("admin.serverAddress", "", "the address on which the admin server listens. The default is 127.0.0.1 if zoo.cfg has no admin.* key other than admin.hostNames, and otherwise all interfaces", listenAddress(&a.Address)),
+		supportedKey("admin.serverPort", "8080", "the admin server's port; if the port is already in use, Troupe starts without the admin server", intRule(&a.Port, 0, 65535, "a port")),
+		supportedKey("admin.idleTimeout", "30000", "the idle timeout of admin connections, in milliseconds", millisRule(&a.IdleTimeout, 0, most, "a time")),
+		supportedKey("admin.commandURL", "/commands", "the URL path of the admin commands", commandURL),
+		supportedKey(hostNamesKey, "", "additional host names under which browsers may reach the admin server, such as a proxy's; comma-separated", parseHostNames),
+		supportedKey("admin.snapshot.enabled", "true", "whether data can be read through the admin server; false disables the admin commands `snapshot`, `transactions` and `znode`, the console's znode browser, and `troupe backup`", boolRule(&a.Snapshot)),
+		supportedKey("admin.restore.enabled", "true", "whether the admin command `restore` is enabled; false by default if admin.snapshot.enabled=false", boolRule(&a.Restore)),
+		supportedKey("admin.rateLimiterIntervalInMS", "300000", "the minimum time between two restores over HTTP, in milliseconds. Snapshots are not rate-limited, but only one runs at a time", millisRule(&a.RestoreEvery, 0, most, "a time")),
+		ignoredKey("admin.httpVersion", "the admin server always uses HTTP/1.1", "11"),
 
-		supported("request.warningthresholdms", "1000", "the latency in milliseconds at or above which a request is logged as slow, with the time spent in each stage; 0 disables these warnings", millis(&a.Slow.Request, 0, most, "a time")),
-		supported("request.warningsPerMinute", "10", "the maximum number of slow requests logged per minute", number(&a.Slow.PerMinute, 1, most, "a number of lines")),
-		supported("fsync.warningthresholdms", "1000", "the duration in milliseconds at or above which a write to the transaction log is logged as slow; 0 disables these warnings", millis(&a.Slow.Sync, -1, most, "a time")),
+		supportedKey("request.warningthresholdms", "1000", "the latency in milliseconds at or above which a request is logged as slow, with the time spent in each stage; 0 disables these warnings", millisRule(&a.Slow.Request, 0, most, "a time")),
+		supportedKey("request.warningsPerMinute", "10", "the maximum number of slow requests logged per minute", intRule(&a.Slow.PerMinute, 1, most, "a number of lines")),
+		supportedKey("fsync.warningthresholdms", "1000", "the duration in milliseconds at or above which a write to the transaction log is logged as slow; 0 disables these warnings", millisRule(&a.Slow.Sync, -1, most, "a time")),
 	)
 }
 
@@ -77,10 +77,10 @@ func listenAddress(field *string) rule {
 // interfaces: see checkAdmin.
 const hostNamesKey = "admin.hostNames"
 
-func hostNames(p *parser, e entry) {
+func parseHostNames(p *parser, e entry) {
 	for name := range strings.SplitSeq(e.value, ",") {
 		if name = strings.ToLower(trim(name)); name == "" || strings.ContainsAny(name, "/:*") {
-			p.bad(e, "want host names without ports, such as zookeeper.example.com")
+			p.invalidValue(e, "want host names without ports, such as zookeeper.example.com")
 			return
 		}
 		p.cfg.Admin.HostNames = append(p.cfg.Admin.HostNames, name)
@@ -89,7 +89,7 @@ func hostNames(p *parser, e entry) {
 
 func commandURL(p *parser, e entry) {
 	if !strings.HasPrefix(e.value, "/") || strings.ContainsAny(e.value, "?#*{} ") {
-		p.bad(e, "want a path that begins with a slash, such as /commands")
+		p.invalidValue(e, "want a path that begins with a slash, such as /commands")
 		return
 	}
 	p.cfg.Admin.CommandURL = strings.TrimRight(e.value, "/")

@@ -62,7 +62,7 @@ func TestAdmin_WarnsIfCommandURLHidesARoute(t *testing.T) {
 	}
 }
 
-// TestAdmin_SettingHostNamesKeepsTheLoopbackBinding: unlike Apache's admin.* keys, admin.hostNames does not make the
+// TestAdmin_SettingHostNamesKeepsTheLoopbackBinding: unlike Apache's admin.* keys, admin.parseHostNames does not make the
 // admin server listen on all interfaces.
 func TestAdmin_SettingHostNamesKeepsTheLoopbackBinding(t *testing.T) {
 	cfg, _, err := Parse(strings.NewReader("dataDir=/d\nclientPort=2181\nadmin.hostNames=ZK.example.com, zk"), "zoo.cfg")

@@ -25,27 +25,27 @@ func (a Audit) Path(logs string) string {
 	return filepath.Join(cmp.Or(a.Dir, logs), name)
 }
 
-func auditFile(p *parser, e entry) {
+func parseAuditFile(p *parser, e entry) {
 	if path, ok := p.path(e); ok && path != auditName {
 		p.cfg.Secure.Audit.File = path
 	}
 }
 
-// logDir parses the key log.dir. It accepts an empty value, because start scripts pass -Dzookeeper.log.dir=$DIR even if
+// parseLogDir parses the key log.dir. It accepts an empty value, because start scripts pass -Dzookeeper.log.dir=$DIR even if
 // DIR is not set.
-func logDir(p *parser, e entry) {
+func parseLogDir(p *parser, e entry) {
 	if e.value != "" {
-		directory(&p.cfg.Secure.Audit.Dir)(p, e)
+		directoryRule(&p.cfg.Secure.Audit.Dir)(p, e)
 	}
 }
 
 func auditKeys(c *Config) []Key {
 	return []Key{
-		supported("audit.enable", "false", "whether changes are written to an audit log, with the user who made them", boolean(&c.Secure.Audit.Enabled)),
-		supported("audit.complete", "false", "whether the server stops answering clients while it cannot write the audit log; with false, it keeps serving and drops the audit events",
-			boolean(&c.Secure.Audit.Complete)),
-		supported("auditlog.file", auditName, "the file name or path of the audit log", auditFile),
-		supported("log.dir", "", "the directory of the audit log. The default is the directory of the server's log file; without a log file it is $ZOO_LOG_DIR if that is set, and otherwise dataDir", logDir),
-		ignored("audit.impl.class", "Troupe has only one audit log implementation", "org.apache.zookeeper.audit.slf4jauditlogger"),
+		supportedKey("audit.enable", "false", "whether changes are written to an audit log, with the user who made them", boolRule(&c.Secure.Audit.Enabled)),
+		supportedKey("audit.complete", "false", "whether the server stops answering clients while it cannot write the audit log; with false, it keeps serving and drops the audit events",
+			boolRule(&c.Secure.Audit.Complete)),
+		supportedKey("auditlog.file", auditName, "the file name or path of the audit log", parseAuditFile),
+		supportedKey("log.dir", "", "the directory of the audit log. The default is the directory of the server's log file; without a log file it is $ZOO_LOG_DIR if that is set, and otherwise dataDir", parseLogDir),
+		ignoredKey("audit.impl.class", "Troupe has only one audit log implementation", "org.apache.zookeeper.audit.slf4jauditlogger"),
 	}
 }

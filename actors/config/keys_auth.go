@@ -77,57 +77,57 @@ const (
 // authKeys returns the keys for SASL and for required authentication.
 func authKeys(c *Config) []Key {
 	l := &c.Secure.Login
-	checked := func(p *parser, e entry) { p.boolean(e) }
+	checked := func(p *parser, e entry) { p.parseBool(e) }
 	list := []Key{
-		supported(jaasKey, "", "the JAAS file with the SASL users and their passwords, or with this server's Kerberos principal and keytab",
+		supportedKey(jaasKey, "", "the JAAS file with the SASL users and their passwords, or with this server's Kerberos principal and keytab",
 			func(p *parser, e entry) { p.path(e) }),
-		supported(sectionKey, serverSection, "the name of the JAAS file's section that the server reads", func(*parser, entry) {}).requires(needJAAS),
-		supported(superPassKey, "", "the password of the SASL user super; it overrides the one in the JAAS file", func(*parser, entry) {}).requires(needJAAS),
-		supported(oldSuperDigestKey, "", "the previous superuser digest, which is accepted in addition to DigestAuthenticationProvider.superDigest while you rotate the password",
+		supportedKey(sectionKey, serverSection, "the name of the JAAS file's section that the server reads", func(*parser, entry) {}).requires(needJAAS),
+		supportedKey(superPassKey, "", "the password of the SASL user super; it overrides the one in the JAAS file", func(*parser, entry) {}).requires(needJAAS),
+		supportedKey(oldSuperDigestKey, "", "the previous superuser digest, which is accepted in addition to DigestAuthenticationProvider.superDigest while you rotate the password",
 			func(_ *parser, e entry) { l.OldSuperDigest = e.value }).requires(needDigest),
-		supported("superUser", "", "a SASL user with all permissions", superUser),
-		supported("superUser.*", "", "additional SASL super users, one per key, as in `superUser.1=alice`", superUser),
-		supported("allowSaslFailedClients", "false", "whether a client stays connected, unauthenticated, after its SASL authentication has failed", boolean(&l.AllowFailed)),
-		supported("fips-mode", "false", "whether the SASL mechanism DIGEST-MD5 is forbidden", checked),
-		supported(mustSASLKey, "false", "whether clients must authenticate with SASL before any other request", checked),
-		supported(enforceKey, "false", "whether clients must authenticate with one of enforce.auth.schemes before any other request", checked),
-		supported(requiredKey, "", "the authentication schemes that satisfy enforce.auth.enabled=true, comma-separated: any of digest, sasl, x509 and ip", func(*parser, entry) {}).requires(needEnforce),
-		supported("authProvider*", "", "enables an authentication provider, given by its full Apache ZooKeeper class name: SASLAuthenticationProvider, X509AuthenticationProvider or EnsembleAuthenticationProvider. A custom provider class prevents the server from starting", authProvider),
-		supported("kerberos.removeHostFromPrincipal", "false", "whether the host is removed from a Kerberos principal: service rather than service/host", checked),
-		supported("kerberos.removeRealmFromPrincipal", "false", "whether the realm is removed from a Kerberos principal: name rather than name@REALM", checked),
-		supported(rulesKey, "DEFAULT", "rules that map Kerberos principals to SASL user names", authToLocal),
-		supported(krbConfKey, "/etc/krb5.conf", "the krb5.conf file that names the default realm", func(p *parser, e entry) { p.path(e) }),
-		supported(krbRealmKey, "", "the default Kerberos realm; it overrides the one in krb5.conf", func(*parser, entry) {}),
+		supportedKey("superUser", "", "a SASL user with all permissions", parseSuperUser),
+		supportedKey("superUser.*", "", "additional SASL super users, one per key, as in `superUser.1=alice`", parseSuperUser),
+		supportedKey("allowSaslFailedClients", "false", "whether a client stays connected, unauthenticated, after its SASL authentication has failed", boolRule(&l.AllowFailed)),
+		supportedKey("fips-mode", "false", "whether the SASL mechanism DIGEST-MD5 is forbidden", checked),
+		supportedKey(mustSASLKey, "false", "whether clients must authenticate with SASL before any other request", checked),
+		supportedKey(enforceKey, "false", "whether clients must authenticate with one of enforce.auth.schemes before any other request", checked),
+		supportedKey(requiredKey, "", "the authentication schemes that satisfy enforce.auth.enabled=true, comma-separated: any of digest, sasl, x509 and ip", func(*parser, entry) {}).requires(needEnforce),
+		supportedKey("authProvider*", "", "enables an authentication provider, given by its full Apache ZooKeeper class name: SASLAuthenticationProvider, X509AuthenticationProvider or EnsembleAuthenticationProvider. A custom provider class prevents the server from starting", authProvider),
+		supportedKey("kerberos.removeHostFromPrincipal", "false", "whether the host is removed from a Kerberos principal: service rather than service/host", checked),
+		supportedKey("kerberos.removeRealmFromPrincipal", "false", "whether the realm is removed from a Kerberos principal: name rather than name@REALM", checked),
+		supportedKey(rulesKey, "DEFAULT", "rules that map Kerberos principals to SASL user names", authToLocal),
+		supportedKey(krbConfKey, "/etc/krb5.conf", "the krb5.conf file that names the default realm", func(p *parser, e entry) { p.path(e) }),
+		supportedKey(krbRealmKey, "", "the default Kerberos realm; it overrides the one in krb5.conf", func(*parser, entry) {}),
 	}
 	for _, name := range []string{"enableSasl", "learnerRequireSasl", "serverRequireSasl"} {
-		list = append(list, supported("quorum.auth."+name, "false", "Troupe does not use SASL between servers. With true, an ensemble member starts only if a quorum secret (quorumSecretFile) or quorum TLS (sslQuorum) is configured instead", checked))
+		list = append(list, supportedKey("quorum.auth."+name, "false", "Troupe does not use SASL between servers. With true, an ensemble member starts only if a quorum secret (quorumSecretFile) or quorum TLS (sslQuorum) is configured instead", checked))
 	}
 	return list
 }
 
 func authToLocal(p *parser, e entry) {
 	if _, err := sasl.ParseRules(e.value); err != nil {
-		p.bad(e, err.Error())
+		p.invalidValue(e, err.Error())
 	}
 }
 
-func superUser(p *parser, e entry) {
+func parseSuperUser(p *parser, e entry) {
 	if e.value != "" {
 		p.cfg.Secure.Login.SuperUsers = append(p.cfg.Secure.Login.SuperUsers, e.value)
 	}
 }
 
-// providers maps Apache ZooKeeper's AuthenticationProvider classes to their ACL schemes.
-var providers = map[string]string{
+// authProviderSchemes maps Apache ZooKeeper's AuthenticationProvider classes to their ACL schemes.
+var authProviderSchemes = map[string]string{
 	"IPAuthenticationProvider": "ip", "DigestAuthenticationProvider": "digest", "EnsembleAuthenticationProvider": "ensemble",
 	"SASLAuthenticationProvider": "sasl", "X509AuthenticationProvider": "x509",
 }
 
 func authProvider(p *parser, e entry) {
 	class, apache := strings.CutPrefix(e.value, "org.apache.zookeeper.server.auth.")
-	scheme, known := providers[class]
+	scheme, known := authProviderSchemes[class]
 	if !apache || !known {
-		p.bad(e, "Troupe cannot load this Java class, so its clients could not authenticate: remove the "+e.noun()+" to start without it")
+		p.invalidValue(e, "Troupe cannot load this Java class, so its clients could not authenticate: remove the "+e.sourceNoun()+" to start without it")
 		return
 	}
 	p.cfg.Secure.Login.Schemes = append(p.cfg.Secure.Login.Schemes, scheme)
@@ -137,11 +137,11 @@ func authProvider(p *parser, e entry) {
 func (p *parser) checkAuth() {
 	e, ok := p.entries[jaasKey]
 	if ok {
-		e.value = loginFile(e.value)
+		e.value = jaasFilePath(e.value)
 		p.entries[jaasKey] = e
 	}
 	switch {
-	case !p.resolve(needJAAS), p.rejected[e.name]:
+	case !p.prerequisiteMet(needJAAS), p.rejected[e.name]:
 	case !p.onDisk:
 		p.refuse(e, "this key refers to a file, so it can be used only in a configuration that is loaded from disk")
 	default:
@@ -161,7 +161,7 @@ func (p *parser) checkQuorumSASL() {
 		case p.sslQuorum || len(p.secrets) > 0:
 			p.warn(e, "this key is not needed, because quorum authentication is already configured: "+quorumNotSASL)
 		default:
-			p.bad(e, quorumNotSASL+": give all servers the same secret with quorumSecretFile=PATH ('openssl rand -hex 32' "+
+			p.invalidValue(e, quorumNotSASL+": give all servers the same secret with quorumSecretFile=PATH ('openssl rand -hex 32' "+
 				"generates one), or certificates with sslQuorum=true")
 		}
 	}
@@ -171,20 +171,20 @@ func (p *parser) checkQuorumSASL() {
 func (p *parser) checkRequired() {
 	l := &p.cfg.Secure.Login
 	if e, on := p.isOn(mustSASLKey); on {
-		p.require(e, "sasl")
+		p.requireScheme(e, "sasl")
 		return
 	}
-	if !p.resolve(needEnforce) {
+	if !p.prerequisiteMet(needEnforce) {
 		return
 	}
 	schemes := p.entries[requiredKey]
 	for scheme := range strings.SplitSeq(schemes.value, ",") {
 		if scheme = trim(scheme); scheme != "" {
-			p.require(schemes, scheme)
+			p.requireScheme(schemes, scheme)
 		}
 	}
 	if len(l.Required) == 0 && !p.rejected[schemes.name] {
-		p.bad(p.entries[enforceKey], "no client could authenticate: "+requiredKey+" has to name digest, sasl or x509")
+		p.invalidValue(p.entries[enforceKey], "no client could authenticate: "+requiredKey+" has to name digest, sasl or x509")
 	}
 }
 
@@ -195,18 +195,18 @@ func (p *parser) isOn(key string) (entry, bool) {
 	return e, ok && (value == "true" || value == "yes")
 }
 
-// require makes an authentication scheme mandatory, or reports that the scheme is not enabled.
-func (p *parser) require(e entry, scheme string) {
+// requireScheme makes an authentication scheme mandatory, or reports that the scheme is not enabled.
+func (p *parser) requireScheme(e entry, scheme string) {
 	l := &p.cfg.Secure.Login
 	switch {
 	case !slices.Contains([]string{"digest", "sasl", "x509", "ip"}, scheme):
-		p.bad(e, fmt.Sprintf("clients cannot authenticate with %q; want digest, sasl or x509", scheme))
+		p.invalidValue(e, fmt.Sprintf("clients cannot authenticate with %q; want digest, sasl or x509", scheme))
 	case scheme == "digest" && l.NoDigest:
-		p.bad(e, "no client could authenticate: DigestAuthenticationProvider.enabled=false disables the digest scheme")
+		p.invalidValue(e, "no client could authenticate: DigestAuthenticationProvider.enabled=false disables the digest scheme")
 	case scheme == "x509" && !p.tls.secure.TLSEnabled():
-		p.bad(e, "no client could authenticate: client certificates require secureClientPort or client.portUnification")
+		p.invalidValue(e, "no client could authenticate: client certificates require secureClientPort or client.portUnification")
 	case scheme == "sasl" && !l.SASL() && !p.rejected[jaasKey]:
-		p.bad(e, "no client could authenticate: SASL requires "+jaasKey+"=FILE, a JAAS file with the users")
+		p.invalidValue(e, "no client could authenticate: SASL requires "+jaasKey+"=FILE, a JAAS file with the users")
 	}
 	l.Required = append(l.Required, scheme)
 }

@@ -20,10 +20,10 @@ var digestNames = map[string]string{
 	"sha3-256": SHA3256,
 }
 
-func digestAlg(p *parser, e entry) {
+func parseDigestAlg(p *parser, e entry) {
 	name, ok := digestNames[strings.ToLower(e.value)]
 	if !ok {
-		p.bad(e, fmt.Sprintf("want %s, %s or %s", SHA1, SHA256, SHA3256))
+		p.invalidValue(e, fmt.Sprintf("want %s, %s or %s", SHA1, SHA256, SHA3256))
 		return
 	}
 	p.cfg.DigestAlg = name
@@ -36,7 +36,7 @@ func (p *parser) checkSuperDigest() {
 	if !ok {
 		return
 	}
-	if !p.resolve(needDigest) {
+	if !p.prerequisiteMet(needDigest) {
 		p.cfg.SuperDigest = ""
 		return
 	}

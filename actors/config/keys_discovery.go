@@ -28,8 +28,8 @@ type Gather struct {
 	ReplaceAfter time.Duration
 	Rejoin       bool // this server joins again after it was removed
 
-	lastID wire.ServerID // highest server id that the stored membership has ever assigned
-	held   bool          // automatic membership changes are paused, according to the stored membership
+	lastID          wire.ServerID // highest server id that the stored membership has ever assigned
+	autopilotPaused bool          // automatic membership changes are paused, according to the stored membership
 }
 
 const (
@@ -48,15 +48,15 @@ func (c Config) NeedsBootstrap() bool { return c.Gather.Enabled() && len(c.Serve
 
 func discoveryKeys(c *Config) []Key {
 	return []Key{
-		supported(discoveryKey, "", "replaces `server.N` lines and `myid`: a DNS name that resolves to all servers, or a list of seed addresses, as in `zk.example` or `zk1.example:2888,zk2.example:2888`. "+
+		supportedKey(discoveryKey, "", "replaces `server.N` lines and `myid`: a DNS name that resolves to all servers, or a list of seed addresses, as in `zk.example` or `zk1.example:2888,zk2.example:2888`. "+
 			"A name that begins with `_` is looked up as an SRV record", discoveryNames),
-		supported(sizeKey, "", "the number of servers that bootstrap a new ensemble; changing it does not resize an existing ensemble. With 0, this server never bootstraps an ensemble, and only joins an existing one", number(&c.Gather.Size, 0, 1000, "a number of servers")).requires(needDiscovery),
-		supported("ensemble.address", "", "the address (host or host:port) that this server advertises to its peers; set it if that address differs from those in ensemble.servers", endpoint(&c.Gather.Own, defaultQuorumPort)),
-		supported("ensemble.replaceAfter", "", "how long a voter may be unreachable before a standby server, if there is one, replaces it, in milliseconds. The default is 600000; 0 disables automatic replacement",
-			millis(&c.Gather.ReplaceAfter, 0, 1<<31-1, "a time")),
-		supported("ensemble.rejoin", "", "with true, a server that an operator has removed joins again as soon as it runs. The Helm chart's pods set it",
-			boolean(&c.Gather.Rejoin)),
-		supported("ensemble.dns", "", "the DNS server for peer discovery, such as 127.0.0.1:8600; by default the system's resolver", endpoint(&c.Gather.DNS, 53)),
+		supportedKey(sizeKey, "", "the number of servers that bootstrap a new ensemble; changing it does not resize an existing ensemble. With 0, this server never bootstraps an ensemble, and only joins an existing one", intRule(&c.Gather.Size, 0, 1000, "a number of servers")).requires(needDiscovery),
+		supportedKey("ensemble.address", "", "the address (host or host:port) that this server advertises to its peers; set it if that address differs from those in ensemble.servers", hostPortRule(&c.Gather.Own, defaultQuorumPort)),
+		supportedKey("ensemble.replaceAfter", "", "how long a voter may be unreachable before a standby server, if there is one, replaces it, in milliseconds. The default is 600000; 0 disables automatic replacement",
+			millisRule(&c.Gather.ReplaceAfter, 0, 1<<31-1, "a time")),
+		supportedKey("ensemble.rejoin", "", "with true, a server that an operator has removed joins again as soon as it runs. The Helm chart's pods set it",
+			boolRule(&c.Gather.Rejoin)),
+		supportedKey("ensemble.dns", "", "the DNS server for peer discovery, such as 127.0.0.1:8600; by default the system's resolver", hostPortRule(&c.Gather.DNS, 53)),
 	}
 }
 
@@ -70,7 +70,7 @@ func discoveryNames(p *parser, e entry) {
 		}
 		address, err := hostAndPort(name, defaultQuorumPort)
 		if err != nil {
-			p.bad(e, fmt.Sprintf("%s: %v", properties.TruncateAndEscape(name), err))
+			p.invalidValue(e, fmt.Sprintf("%s: %v", properties.TruncateAndEscape(name), err))
 			return
 		}
 		list = append(list, address)
@@ -78,12 +78,12 @@ func discoveryNames(p *parser, e entry) {
 	p.cfg.Gather.Names = list
 }
 
-// endpoint returns a rule that parses host[:port] into field. The second argument is the default port.
-func endpoint(field *string, usual int) rule {
+// hostPortRule returns a rule that parses host[:port] into field. The second argument is the default port.
+func hostPortRule(field *string, usual int) rule {
 	return func(p *parser, e entry) {
 		address, err := hostAndPort(e.value, usual)
 		if err != nil {
-			p.bad(e, err.Error())
+			p.invalidValue(e, err.Error())
 			return
 		}
 		*field = address
@@ -112,28 +112,28 @@ func hostAndPort(s string, usual int) (string, error) {
 // discovery implies, such as reconfigEnabled.
 func (p *parser) checkDiscovery() {
 	c := &p.cfg
-	if !p.resolve(needDiscovery) || p.rejected[discoveryKey] {
+	if !p.prerequisiteMet(needDiscovery) || p.rejected[discoveryKey] {
 		return
 	}
 	e := p.entries[discoveryKey]
 	for name := range p.entries {
 		switch {
 		case isMembership(name), name == "dynamicConfigFile":
-			p.bad(e, "this key and server.N lines are mutually exclusive: remove one of the two")
+			p.invalidValue(e, "this key and server.N lines are mutually exclusive: remove one of the two")
 			return
 		case name == "follow":
-			p.bad(e, "a server that follows an Apache ZooKeeper needs server.N lines")
+			p.invalidValue(e, "a server that follows an Apache ZooKeeper needs server.N lines")
 			return
 		case name == "peerType":
 			p.warn(p.entries[name], "no effect: a self-managed ensemble chooses its own voters")
 		}
 	}
 	if _, ok := p.entries[sizeKey]; !ok {
-		p.missing(sizeKey, "not set; it is the number of servers that bootstrap the ensemble, such as 3")
+		p.missingKey(sizeKey, "not set; it is the number of servers that bootstrap the ensemble, such as 3")
 	}
 	if c.ClientPort == 0 && c.Secure.Port == 0 && !p.rejected["clientPort"] {
 		if _, ok := p.entries["clientPort"]; !ok && p.tls.secure.Port == 0 {
-			p.missing("clientPort", "not set, so no client could connect; want a port, usually 2181")
+			p.missingKey("clientPort", "not set, so no client could connect; want a port, usually 2181")
 		}
 	}
 	c.Reconfig, c.NeverAlone, c.QuorumListenOnAllIPs = true, true, !c.Gather.bindsAdvertisedAddress()
@@ -150,8 +150,8 @@ func (g Gather) bindsAdvertisedAddress() bool {
 	return err == nil && net.ParseIP(host) != nil
 }
 
-// bind returns the address of the quorum port before the server has joined an ensemble.
-func (g Gather) bind() string {
+// bindAddress returns the address of the quorum port before the server has joined an ensemble.
+func (g Gather) bindAddress() string {
 	if g.bindsAdvertisedAddress() {
 		return g.Own
 	}
@@ -210,7 +210,7 @@ func (c *Config) ReloadMembership() error {
 	if !c.Gather.Enabled() {
 		return nil
 	}
-	c.MyID, c.Servers, c.Groups, c.Gather.lastID, c.Gather.held = 0, nil, quorum.Groups{}, 0, false
+	c.MyID, c.Servers, c.Groups, c.Gather.lastID, c.Gather.autopilotPaused = 0, nil, quorum.Groups{}, 0, false
 	_, err := c.loadMembership()
 	c.overrideOwnClientPorts(c.Secure.Address, c.Secure.Port)
 	return err
@@ -232,7 +232,7 @@ func (c *Config) SetMembership(m metadata.Membership) error {
 		return fmt.Errorf("%s: membership: %w", filepath.Join(c.StateDir(), "membership"), err)
 	}
 	c.MyID, c.Servers, c.Groups = m.ServerID, l.Servers, l.Groups
-	c.Gather.lastID, c.Gather.held = l.LastID, l.AutopilotPaused
+	c.Gather.lastID, c.Gather.autopilotPaused = l.LastID, l.AutopilotPaused
 	return nil
 }
 

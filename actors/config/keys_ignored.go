@@ -8,21 +8,21 @@ import (
 
 // Reasons shown in the warnings about ignored keys.
 const (
-	noProxy      = "the admin server identifies clients by their connection's address, never by a header"
-	noThrottle   = "connections and requests are bounded by maxClientCnxns, maxCnxns and globalOutstandingLimit"
-	javaOnly     = "the setting tunes the threads and buffers of a Java server, and Troupe does not run on a JVM"
-	debugOnly    = "the setting enables a debugging feature that Troupe does not have"
-	ownFiles     = "the setting tunes ZooKeeper's storage, and Troupe has its own file format"
-	ownPeers     = "Troupe has its own protocol between servers, with one connection in each direction; peerTimeout sets its timeout"
-	ownSync      = "the leader decides by itself whether a follower catches up from the log or from a snapshot, and limits the load that this causes"
-	noPing       = "a server's other addresses are tried when the first one does not answer, without an ICMP check"
-	clientOnly   = "this is a client setting, which servers do not read"
-	readByNobody = "Apache ZooKeeper does not read this setting either"
+	reasonNoProxy            = "the admin server identifies clients by their connection's address, never by a header"
+	noThrottle               = "connections and requests are bounded by maxClientCnxns, maxCnxns and globalOutstandingLimit"
+	reasonJavaOnly           = "the setting tunes the threads and buffers of a Java server, and Troupe does not run on a JVM"
+	reasonDebugOnly          = "the setting enables a debugging feature that Troupe does not have"
+	reasonOwnStorage         = "the setting tunes ZooKeeper's storage, and Troupe has its own file format"
+	reasonOwnPeerProtocol    = "Troupe has its own protocol between servers, with one connection in each direction; peerTimeout sets its timeout"
+	reasonOwnSynchronization = "the leader decides by itself whether a follower catches up from the log or from a snapshot, and limits the load that this causes"
+	reasonNoPing             = "a server's other addresses are tried when the first one does not answer, without an ICMP check"
+	clientOnly               = "this is a client setting, which servers do not read"
+	readByNobody             = "Apache ZooKeeper does not read this setting either"
 )
 
-// ignored returns a Key that has no effect, and causes a warning with the given reason. The optional lower-case values
+// ignoredKey returns a Key that has no effect, and causes a warning with the given reason. The optional lower-case values
 // match Troupe's behaviour and cause no warning; the first of them is the default.
-func ignored(name, reason string, harmless ...string) Key {
+func ignoredKey(name, reason string, harmless ...string) Key {
 	k := Key{Name: name, KeySupport: Ignored, Description: reason}
 	if len(harmless) > 0 {
 		k.Default = harmless[0]
@@ -52,28 +52,28 @@ var ignoredNames = []struct {
 		"request_stale_connection_check", "request_throttler.shutdownTimeout", "largeRequestMaxBytes",
 		"largeRequestThreshold",
 	}},
-	{javaOnly, []string{
+	{reasonJavaOnly, []string{
 		"maxResponseCacheSize", "maxGetChildrenResponseCacheSize", "intBufferStartingSizeBytes", "bitHashCacheSize",
 		"watchManagerName", "watchManaggerName", "watcherCleanThreadsNum", "watcherCleanThreshold",
 		"watcherCleanIntervalInSeconds", "maxInProcessingDeadWatchers", "advancedFlowControlEnabled",
 		"outstandingHandshake.limit", "netty.*", "nio.*", "jvm.*", "commitProcessor.*", "jmx.*", "log.file",
 		"log.threshold", "root.logger", "console.threshold",
 	}},
-	{debugOnly, []string{
+	{reasonDebugOnly, []string{
 		"traceFile", "testingonly.*", "test.*", "pathStats.*", "messageTracker.*", "controllerPort",
 	}},
-	{ownFiles, []string{
+	{reasonOwnStorage, []string{
 		"preAllocSize", "snapSizeLimitInKb", "txnLogSizeLimitInKb", "commitLogCount", "snapshotSizeFactor",
 		"flushDelay", "maxWriteQueuePollTime", "maxBatchSize", "serializeLastProcessedZxid.enabled",
 		"jute.maxbuffer.extrasize", "snapshot.*",
 	}},
-	{ownPeers, []string{
+	{reasonOwnPeerProtocol, []string{
 		"connectToLearnerMasterLimit", "observerMasterPort", "cnxTimeout", "quorumCnxnTimeoutMs", "electionPort",
 		"electionPortBindRetry", "tcpKeepAlive", "maxTimeToWaitForEpoch", "leaderConnectDelayDuringRetryMs",
 		"forward_learner_requests_to_commit_processor_disabled", "skipLearnerRequestToNextProcessor", "observer.*",
 		"observerMaster.*", "leader.*", "learner.*", "follower.*", "fastleader.*",
 	}},
-	{ownSync, []string{"maxConcurrentSnapSyncs", "maxConcurrentDiffSyncs", "forceSnapshotSync"}},
+	{reasonOwnSynchronization, []string{"maxConcurrentSnapSyncs", "maxConcurrentDiffSyncs", "forceSnapshotSync"}},
 	{clientOnly, []string{
 		"server.principal", "server.realm", "sasl.*", "client.secure", "clientCnxnSocket", "disableAutoWatchReset",
 		"request.timeout", "hostProvider.*", "shuffleDnsResponse",
@@ -83,27 +83,27 @@ var ignoredNames = []struct {
 
 func ignoredKeys() []Key {
 	list := []Key{
-		ignored("serverCnxnFactory", "Troupe has only one network implementation", "org.apache.zookeeper.server.nettyservercnxnfactory",
+		ignoredKey("serverCnxnFactory", "Troupe has only one network implementation", "org.apache.zookeeper.server.nettyservercnxnfactory",
 			"org.apache.zookeeper.server.nioservercnxnfactory"),
-		ignored("IPAuthenticationProvider.usexforwardedfor", noProxy, "false"),
-		ignored("jvm.pause.monitor", javaOnly, "false"),
-		ignored("portUnification", "with sslQuorum=true, all traffic between servers uses TLS; there is no mixed mode", "false"),
-		ignored("multiAddress.reachabilityCheckEnabled", noPing, "true"),
-		ignored("multiAddress.reachabilityCheckTimeoutMs", noPing, "1000"),
-		ignored("leaderServes", "the leader always serves clients", "yes", "true"),
-		ignored("initialConfig", "the server.N lines are read from the configuration file at every start"),
-		ignored("syncEnabled", "observers always write a transaction log", "true"),
-		ignored("observer.syncEnabled", "observers always write a transaction log", "true"),
-		ignored("db.autocreate", "a server that has lost its data does not vote until it has caught up", "true", "false"),
-		ignored("snapshot.trust.empty", ownFiles, "false"),
-		ignored("digest.enabled", "the digest of the data tree is always computed", "true"),
-		ignored("closeSessionTxn.enabled", "closing a session always deletes its ephemeral znodes in the same transaction", "true"),
-		ignored("enableEagerACLCheck", "ACLs are always checked when a write is applied, in zxid order", "false"),
-		ignored("emulate353TTLNodes", "TTL znodes always use the format of ZooKeeper 3.5.4 and later", "false"),
+		ignoredKey("IPAuthenticationProvider.usexforwardedfor", reasonNoProxy, "false"),
+		ignoredKey("jvm.pause.monitor", reasonJavaOnly, "false"),
+		ignoredKey("portUnification", "with sslQuorum=true, all traffic between servers uses TLS; there is no mixed mode", "false"),
+		ignoredKey("multiAddress.reachabilityCheckEnabled", reasonNoPing, "true"),
+		ignoredKey("multiAddress.reachabilityCheckTimeoutMs", reasonNoPing, "1000"),
+		ignoredKey("leaderServes", "the leader always serves clients", "yes", "true"),
+		ignoredKey("initialConfig", "the server.N lines are read from the configuration file at every start"),
+		ignoredKey("syncEnabled", "observers always write a transaction log", "true"),
+		ignoredKey("observer.syncEnabled", "observers always write a transaction log", "true"),
+		ignoredKey("db.autocreate", "a server that has lost its data does not vote until it has caught up", "true", "false"),
+		ignoredKey("snapshot.trust.empty", reasonOwnStorage, "false"),
+		ignoredKey("digest.enabled", "the digest of the data tree is always computed", "true"),
+		ignoredKey("closeSessionTxn.enabled", "closing a session always deletes its ephemeral znodes in the same transaction", "true"),
+		ignoredKey("enableEagerACLCheck", "ACLs are always checked when a write is applied, in zxid order", "false"),
+		ignoredKey("emulate353TTLNodes", "TTL znodes always use the format of ZooKeeper 3.5.4 and later", "false"),
 	}
 	for _, group := range ignoredNames {
 		for _, name := range group.names {
-			list = append(list, ignored(name, group.reason))
+			list = append(list, ignoredKey(name, group.reason))
 		}
 	}
 	return list
@@ -116,20 +116,20 @@ const changesQuorum = "ignoring it would change the quorum"
 // server less safe than its file says.
 func refusedKeys() []Key {
 	return []Key{
-		refused("oraclePath", "a quorum oracle", changesQuorum),
+		refusedKey("oraclePath", "a quorum oracle", changesQuorum),
 	}
 }
 
-// refused returns a Key that prevents the server from starting, whatever its value.
-func refused(name, what, consequence string) Key {
+// refusedKey returns a Key that prevents the server from starting, whatever its value.
+func refusedKey(name, what, consequence string) Key {
 	reason := fmt.Sprintf("needs %s, which Troupe does not support: %s", what, consequence)
 	return Key{Name: name, KeySupport: Refused, Description: reason, rule: func(p *parser, e entry) {
-		p.bad(e, fmt.Sprintf("%s; remove the %s to start without it", reason, e.noun()))
+		p.invalidValue(e, fmt.Sprintf("%s; remove the %s to start without it", reason, e.sourceNoun()))
 	}}
 }
 
-// unless returns a copy of a refused key that accepts one harmless value, which also becomes the key's default.
-func (k Key) unless(harmless string) Key {
+// exceptValue returns a copy of a refused key that accepts one harmless value, which also becomes the key's default.
+func (k Key) exceptValue(harmless string) Key {
 	r := k.rule
 	k.Default = harmless
 	k.rule = func(p *parser, e entry) {

@@ -19,14 +19,14 @@ type Keeper struct {
 
 	keeper.Settings // settings from a Keeper configuration file; zero if the server was started from a zoo.cfg
 
-	names map[string]string // maps each zoo.cfg key to the Keeper key that it was translated from
+	keeperKeyNames map[string]string // maps each zoo.cfg key to the Keeper key that it was translated from
 }
 
 func keeperKeys(c *Config) []Key {
 	return []Key{
-		supported("keeper.features", "all", "the ClickHouse Keeper extensions that this server announces: all, none, or comma-separated names as in Keeper's feature_flags", keeperFeatures(&c.Keeper.Hidden)),
-		supported("keeper.availabilityZone", "", "this server's availability zone, which ClickHouse servers can use to prefer a server in their own zone", keeperZone(&c.Keeper.Zone)),
-		supported("keeper.reconfigNeedsACL", "false", "whether the Keeper-style requests `reconfig add` and `reconfig remove` need write permission on /zookeeper/config; with false, any client may send them, as in ClickHouse Keeper. It applies only to a server started from a Keeper configuration file", boolean(&c.Keeper.ReconfigNeedsACL)),
+		supportedKey("keeper.features", "all", "the ClickHouse Keeper extensions that this server announces: all, none, or comma-separated names as in Keeper's feature_flags", keeperFeatures(&c.Keeper.Hidden)),
+		supportedKey("keeper.availabilityZone", "", "this server's availability zone, which ClickHouse servers can use to prefer a server in their own zone", keeperZone(&c.Keeper.Zone)),
+		supportedKey("keeper.reconfigNeedsACL", "false", "whether the Keeper-style requests `reconfig add` and `reconfig remove` need write permission on /zookeeper/config; with false, any client may send them, as in ClickHouse Keeper. It applies only to a server started from a Keeper configuration file", boolRule(&c.Keeper.ReconfigNeedsACL)),
 	}
 }
 
@@ -41,7 +41,7 @@ func keeperFeatures(hidden *wire.Features) rule {
 			for name := range strings.SplitSeq(e.value, ",") {
 				one := wire.Feature(strings.TrimSpace(name))
 				if one&wire.AllFeatures == 0 {
-					p.bad(e, "want all, none, or a comma-separated list of: "+strings.Join(wire.AllFeatures.Names(), ", "))
+					p.invalidValue(e, "want all, none, or a comma-separated list of: "+strings.Join(wire.AllFeatures.Names(), ", "))
 					return
 				}
 				chosen |= one
@@ -55,7 +55,7 @@ func keeperZone(zone *string) rule {
 	return func(p *parser, e entry) {
 		const longest = 200
 		if len(e.value) > longest || strings.ContainsFunc(e.value, func(r rune) bool { return !unicode.IsPrint(r) }) {
-			p.bad(e, "want the name of a zone")
+			p.invalidValue(e, "want the name of a zone")
 			return
 		}
 		*zone = e.value

@@ -12,30 +12,30 @@ import (
 // followKeys returns the keys for live migration from a running Apache ZooKeeper ensemble.
 func followKeys(c *Config) []Key {
 	return []Key{
-		supported("follow", "", "for a live migration: the quorum addresses of the running Apache ZooKeeper ensemble, such as old1:2888,old2:2888,old3:2888. This server replicates that ensemble's data, and the ZooKeeper leader keeps ordering all writes until you run `troupe takeover`", follow),
-		supported("trustCopiedData", "false", "whether this server serves the data that it has copied so far in an unfinished live migration. Set it only if the Apache ZooKeeper ensemble was lost before the cutover, and remove it after one start",
+		supportedKey("follow", "", "for a live migration: the quorum addresses of the running Apache ZooKeeper ensemble, such as old1:2888,old2:2888,old3:2888. This server replicates that ensemble's data, and the ZooKeeper leader keeps ordering all writes until you run `troupe takeover`", parseFollow),
+		supportedKey("trustCopiedData", "false", "whether this server serves the data that it has copied so far in an unfinished live migration. Set it only if the Apache ZooKeeper ensemble was lost before the cutover, and remove it after one start",
 			oneTimeOverride(&c.TrustCopied, "the server serves data from an unfinished migration, although the old ensemble may still be running")),
 	}
 }
 
-func follow(p *parser, e entry) {
+func parseFollow(p *parser, e entry) {
 	var list []string
 	for address := range strings.SplitSeq(e.value, ",") {
 		address = strings.TrimSpace(address)
 		name, port, err := net.SplitHostPort(address)
 		if err != nil {
-			p.bad(e, fmt.Sprintf("%q: want the address of each old server with its quorum port, as in old1:2888,old2:2888", address))
+			p.invalidValue(e, fmt.Sprintf("%q: want the address of each old server with its quorum port, as in old1:2888,old2:2888", address))
 			return
 		}
 		if strings.Contains(name, ":") {
 			name = "[" + name + "]"
 		}
 		if name, err = serverlist.ParseHost(name); err != nil {
-			p.bad(e, fmt.Sprintf("%q: %v", address, err))
+			p.invalidValue(e, fmt.Sprintf("%q: %v", address, err))
 			return
 		}
 		if n, err := strconv.ParseUint(port, 10, 16); err != nil || n == 0 {
-			p.bad(e, fmt.Sprintf("%q: %q is not a port number", address, port))
+			p.invalidValue(e, fmt.Sprintf("%q: %q is not a port number", address, port))
 			return
 		}
 		list = append(list, net.JoinHostPort(name, port))

@@ -30,17 +30,17 @@ const (
 func exporterKeys(c *Config, t *tlsKeys) []Key {
 	m := &c.Exporter
 	list := []Key{
-		supported("metricsProvider.className", "", "the metrics provider, given as an Apache ZooKeeper class name; a name that ends in "+prometheusProvider+" enables the Prometheus metrics port", metricsProvider),
-		supported("metricsProvider.httpHost", "0.0.0.0", "the address on which the Prometheus metrics port listens", listenAddress(&m.Address)),
-		supported("metricsProvider.httpPort", "7000", "the HTTP port for Prometheus metrics; if you set metricsProvider.httpsPort but not this key, no plain HTTP port is opened", number(&m.Port, 0, 65535, "a port")),
-		supported("metricsProvider.exportJvmInfo", "true", "whether process and memory metrics are exported too", boolean(&m.Runtime)),
-		supported(exporterHTTPS, "", "the HTTPS port for Prometheus metrics", number(&m.HTTPSPort, 0, 65535, "a port")),
-		supported(exporterCerts+"need.client.auth", "true", "whether Prometheus must present a client certificate that the trust store accepts",
+		supportedKey("metricsProvider.className", "", "the metrics provider, given as an Apache ZooKeeper class name; a name that ends in "+prometheusProvider+" enables the Prometheus metrics port", metricsProvider),
+		supportedKey("metricsProvider.httpHost", "0.0.0.0", "the address on which the Prometheus metrics port listens", listenAddress(&m.Address)),
+		supportedKey("metricsProvider.httpPort", "7000", "the HTTP port for Prometheus metrics; if you set metricsProvider.httpsPort but not this key, no plain HTTP port is opened", intRule(&m.Port, 0, 65535, "a port")),
+		supportedKey("metricsProvider.exportJvmInfo", "true", "whether process and memory metrics are exported too", boolRule(&m.Runtime)),
+		supportedKey(exporterHTTPS, "", "the HTTPS port for Prometheus metrics", intRule(&m.HTTPSPort, 0, 65535, "a port")),
+		supportedKey(exporterCerts+"need.client.auth", "true", "whether Prometheus must present a client certificate that the trust store accepts",
 			func(p *parser, e entry) { p.tls.exporterOpen = isFalse(p, e) }),
-		ignored(exporterCerts+"want.client.auth", "client certificates are checked only if need.client.auth is true"),
-		ignored(exporterCerts+"enabledProtocols", "the metrics port always accepts TLS 1.2 and 1.3"),
-		ignored(exporterCerts+"ciphersuites", "the metrics port always accepts all secure cipher suites"),
-		ignored("metricsProvider.*", "the setting tunes the threads of a Java server, and Troupe does not run on a JVM"),
+		ignoredKey(exporterCerts+"want.client.auth", "client certificates are checked only if need.client.auth is true"),
+		ignoredKey(exporterCerts+"enabledProtocols", "the metrics port always accepts TLS 1.2 and 1.3"),
+		ignoredKey(exporterCerts+"ciphersuites", "the metrics port always accepts all secure cipher suites"),
+		ignoredKey("metricsProvider.*", "the setting tunes the threads of a Java server, and Troupe does not run on a JVM"),
 	}
 	for _, k := range storeKeys(&t.exporter, "Prometheus") {
 		k.Name = exporterCerts + k.Name

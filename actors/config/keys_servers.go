@@ -33,24 +33,24 @@ func (c Config) acceptsJoiners() bool { return c.Reconfig && c.NeverAlone && len
 // serverKeys returns the keys that define the servers.
 func serverKeys() []Key {
 	return []Key{
-		supported("server.*", "", "one line per member of the ensemble, as in `server.1=zk1:2888:3888`: the key ends in the server id, and the value has the host, the ports and optionally the role", (*parser).server),
-		supported("dynamicConfigFile", "", "a separate file that holds the `server.N` lines. The server rewrites the file after each `reconfig`, provided that the server is still a member and the file is writable. The server also saves the membership next to `zoo.cfg`, as `zoo.cfg.dynamic.VERSION`", func(p *parser, e entry) { p.path(e) }),
-		supported("peerType", "participant", "this server's role: participant or observer. If this server's `server.N` line gives a different role, that line takes precedence", peerType),
-		supported("standaloneEnabled", "true", "with false, a server whose id is missing from the `server.N` lines refuses to start. If reconfigEnabled=true is set too, `reconfig` can grow a single server into an ensemble", standaloneEnabled),
-		supported("electionAlg", "3", "the election algorithm; only 3 is supported", electionAlg),
+		supportedKey("server.*", "", "one line per member of the ensemble, as in `server.1=zk1:2888:3888`: the key ends in the server id, and the value has the host, the ports and optionally the role", (*parser).server),
+		supportedKey("dynamicConfigFile", "", "a separate file that holds the `server.N` lines. The server rewrites the file after each `reconfig`, provided that the server is still a member and the file is writable. The server also saves the membership next to `zoo.cfg`, as `zoo.cfg.dynamic.VERSION`", func(p *parser, e entry) { p.path(e) }),
+		supportedKey("peerType", "participant", "this server's role: participant or observer. If this server's `server.N` line gives a different role, that line takes precedence", parsePeerType),
+		supportedKey("standaloneEnabled", "true", "with false, a server whose id is missing from the `server.N` lines refuses to start. If reconfigEnabled=true is set too, `reconfig` can grow a single server into an ensemble", standaloneEnabled),
+		supportedKey("electionAlg", "3", "the election algorithm; only 3 is supported", electionAlg),
 	}
 }
 
 func reconfigKeys(c *Config) []Key {
 	return append([]Key{
-		supported("reconfigEnabled", "false", "whether clients may change the membership of the running ensemble with `reconfig`", boolean(&c.Reconfig)),
+		supportedKey("reconfigEnabled", "false", "whether clients may change the membership of the running ensemble with `reconfig`", boolRule(&c.Reconfig)),
 	}, groupKeys(c)...)
 }
 
-func peerType(p *parser, e entry) {
+func parsePeerType(p *parser, e entry) {
 	t, err := serverlist.ParsePeerType(e.value)
 	if err != nil {
-		p.bad(e, err.Error())
+		p.invalidValue(e, err.Error())
 		return
 	}
 	p.peerType = t
@@ -60,7 +60,7 @@ func standaloneEnabled(p *parser, e entry) { p.cfg.NeverAlone = isFalse(p, e) }
 
 func electionAlg(p *parser, e entry) {
 	if e.value != "3" {
-		p.bad(e, "want 3, the only election algorithm; or remove the line")
+		p.invalidValue(e, "want 3, the only election algorithm; or remove the line")
 	}
 }
 
@@ -76,7 +76,7 @@ func (p *parser) server(e entry) {
 	}
 	if err != nil {
 		p.rejected[anyServerKey] = true
-		p.bad(e, err.Error())
+		p.invalidValue(e, err.Error())
 		return
 	}
 	s.ID = id
@@ -87,12 +87,12 @@ func (p *parser) server(e entry) {
 func groupKeys(c *Config) []Key {
 	set := func(p *parser, e entry) {
 		if err := c.Groups.Set(e.name, e.value); err != nil {
-			p.bad(e, err.Error())
+			p.invalidValue(e, err.Error())
 		}
 	}
 	return []Key{
-		supported("group*", "", "defines a group for hierarchical quorums: `group.N=1:2:3` puts servers 1, 2 and 3 into group N. A quorum needs a majority of the groups", set),
-		supported("weight*", "", "`weight.N` is the voting weight of server N in its group, 1 by default; a server with weight 0 never becomes the leader", set),
+		supportedKey("group*", "", "defines a group for hierarchical quorums: `group.N=1:2:3` puts servers 1, 2 and 3 into group N. A quorum needs a majority of the groups", set),
+		supportedKey("weight*", "", "`weight.N` is the voting weight of server N in its group, 1 by default; a server with weight 0 never becomes the leader", set),
 	}
 }
 
@@ -113,7 +113,7 @@ func (p *parser) checkGroups() {
 		return
 	}
 	if len(p.cfg.Servers) == 0 {
-		p.bad(first, "there are no server.N lines")
+		p.invalidValue(first, "there are no server.N lines")
 		return
 	}
 	err := p.cfg.Groups.CheckAllVotersGrouped(p.cfg.List().Voters())
@@ -121,7 +121,7 @@ func (p *parser) checkGroups() {
 		err = p.cfg.Groups.CheckQuorumPossible(p.cfg.List().Voters())
 	}
 	if err != nil {
-		p.bad(first, err.Error())
+		p.invalidValue(first, err.Error())
 	}
 }
 

@@ -16,11 +16,11 @@ func (c Config) UsesLocalSessions() bool {
 
 func sessionKeys(c *Config) []Key {
 	return []Key{
-		supported("localSessionsEnabled", "false", "whether sessions are local: known only to the client's server, and not replicated. A standalone server ignores this key",
-			boolean(&c.LocalSessions)),
-		supported("localSessionsUpgradingEnabled", "false", "whether a local session becomes global when it creates an ephemeral znode; with false, the create request fails",
-			boolean(&c.UpgradeSessions)),
-		supported(linearizableKey, "false", "whether reads on this server are linearizable: a read sees every write that was acknowledged before the read was sent. Each read then waits for a round trip to a quorum", boolean(&c.LinearizableReads)),
+		supportedKey("localSessionsEnabled", "false", "whether sessions are local: known only to the client's server, and not replicated. A standalone server ignores this key",
+			boolRule(&c.LocalSessions)),
+		supportedKey("localSessionsUpgradingEnabled", "false", "whether a local session becomes global when it creates an ephemeral znode; with false, the create request fails",
+			boolRule(&c.UpgradeSessions)),
+		supportedKey(linearizableKey, "false", "whether reads on this server are linearizable: a read sees every write that was acknowledged before the read was sent. Each read then waits for a round trip to a quorum", boolRule(&c.LinearizableReads)),
 	}
 }
 
@@ -29,6 +29,6 @@ const linearizableKey = "linearizableReads"
 // checkLinearizableReads refuses a configuration that enables both linearizable reads and read-only mode.
 func (p *parser) checkLinearizableReads() {
 	if p.cfg.LinearizableReads && p.cfg.ReadOnlyMode {
-		p.bad(p.entries[linearizableKey], "readonlymode.enabled serves reads without a quorum, and these may be stale: disable one of the two")
+		p.invalidValue(p.entries[linearizableKey], "readonlymode.enabled serves reads without a quorum, and these may be stale: disable one of the two")
 	}
 }

@@ -16,17 +16,17 @@ type storePair struct{ key, trust tlsstore.Store }
 
 // tlsKeys collects the values of the TLS keys while a file is parsed.
 type tlsKeys struct {
-	quorum, clients storePair
-	https           httpsLines
-	anyName         bool // ssl.quorum.hostnameVerification=false
-	noReverse       bool // ssl.quorum.allowReverseDnsLookup=false
-	reload          bool // sslQuorumReloadCertFiles=true
-	secure          Secure
-	anyClient       bool // ssl.hostnameVerification=false
-	exporter        storePair
-	exporterOpen    bool // metricsProvider.ssl.need.client.auth=false
-	altName         tlsserver.AltName
-	byAltName       bool // ssl.x509.clientCertIdType=SAN
+	quorum, clients         storePair
+	https                   httpsLines
+	skipPeerHostnameCheck   bool // ssl.quorum.hostnameVerification=false
+	noReverseDNS            bool // ssl.quorum.allowReverseDnsLookup=false
+	reloadQuorumCerts       bool // sslQuorumReloadCertFiles=true
+	secure                  Secure
+	skipClientHostnameCheck bool // ssl.hostnameVerification=false
+	exporter                storePair
+	exporterOpen            bool // metricsProvider.ssl.need.client.auth=false
+	sanRule                 tlsserver.AltName
+	byAltName               bool // ssl.x509.clientCertIdType=SAN
 }
 
 // storeKeys returns the keyStore.* and trustStore.* keys for one kind of connection. The second argument names the
@@ -34,25 +34,25 @@ type tlsKeys struct {
 func storeKeys(in *storePair, whom string) []Key {
 	key, trust := &in.key, &in.trust
 	return []Key{
-		supported("keyStore.location", "", "the key store: a JKS, PKCS12 or PEM file with this server's private key and certificate chain", location(key)),
-		supported("keyStore.type", "", "the key store's format: JKS, PKCS12 or PEM; optional, because the format is detected from the file's content", storeType),
-		supported("keyStore.password", "", "the password of the key store", password(key)),
-		supported("keyStore.passwordPath", "", "a file that contains the key store's password; it takes precedence over keyStore.password", passwordPath(key)),
-		supported("trustStore.location", "", "the trust store: a JKS, PKCS12 or PEM file with the CA certificates that are used to verify "+whom, location(trust)),
-		supported("trustStore.type", "", "the trust store's format: JKS, PKCS12 or PEM; optional, because the format is detected from the file's content", storeType),
-		supported("trustStore.password", "", "the password of the trust store", password(trust)),
-		supported("trustStore.passwordPath", "", "a file that contains the trust store's password; it takes precedence over trustStore.password", passwordPath(trust)),
+		supportedKey("keyStore.location", "", "the key store: a JKS, PKCS12 or PEM file with this server's private key and certificate chain", storeLocationRule(key)),
+		supportedKey("keyStore.type", "", "the key store's format: JKS, PKCS12 or PEM; optional, because the format is detected from the file's content", parseStoreType),
+		supportedKey("keyStore.password", "", "the password of the key store", password(key)),
+		supportedKey("keyStore.passwordPath", "", "a file that contains the key store's password; it takes precedence over keyStore.password", passwordPath(key)),
+		supportedKey("trustStore.location", "", "the trust store: a JKS, PKCS12 or PEM file with the CA certificates that are used to verify "+whom, storeLocationRule(trust)),
+		supportedKey("trustStore.type", "", "the trust store's format: JKS, PKCS12 or PEM; optional, because the format is detected from the file's content", parseStoreType),
+		supportedKey("trustStore.password", "", "the password of the trust store", password(trust)),
+		supportedKey("trustStore.passwordPath", "", "a file that contains the trust store's password; it takes precedence over trustStore.password", passwordPath(trust)),
 	}
 }
 
-func location(store *tlsstore.Store) rule {
+func storeLocationRule(store *tlsstore.Store) rule {
 	return func(p *parser, e entry) { store.Path, _ = p.path(e) }
 }
 
 func password(store *tlsstore.Store) rule {
 	return func(p *parser, e entry) {
 		store.Password = tlsstore.Password(e.value)
-		if p.onDisk && e.value != "" && !e.flag && strings.Contains(e.name, "keyStore") {
+		if p.onDisk && e.value != "" && !e.isJVMFlag && strings.Contains(e.name, "keyStore") {
 			p.warnIfWorldReadable(e, e.file)
 		}
 	}
@@ -67,25 +67,25 @@ func passwordPath(store *tlsstore.Store) rule {
 	}
 }
 
-func storeType(p *parser, e entry) {
+func parseStoreType(p *parser, e entry) {
 	switch strings.ToUpper(e.value) {
 	case "", "JKS", "PKCS12", "PEM":
 	case "BCFKS":
-		p.bad(e, "Troupe cannot read this Bouncy Castle format; "+
+		p.invalidValue(e, "Troupe cannot read this Bouncy Castle format; "+
 			"'keytool -importkeystore -srckeystore FILE -destkeystore store.p12 -deststoretype PKCS12' converts it")
 	default:
-		p.bad(e, "want JKS, PKCS12 or PEM")
+		p.invalidValue(e, "want JKS, PKCS12 or PEM")
 	}
 }
 
 // revocationKeys returns the keys that enable certificate revocation checks (CRL and OCSP).
 func revocationKeys(in *storePair, whom string) []Key {
 	return []Key{
-		supported("crl", "false", "whether the certificates of "+whom+" are checked against the revocation lists (CRLs) that they name; a certificate that names no CRL is rejected",
-			boolean(&in.trust.Revocation.CRL)),
-		supported("ocsp", "false", "whether each certificate is checked for revocation with the OCSP responder that it names; if the responder does not answer, the certificate's CRL is checked instead",
-			boolean(&in.trust.Revocation.OCSP)),
-		refused("context.supplier.class", "a custom Java class", "ignoring it could admit clients that it is meant to reject"),
+		supportedKey("crl", "false", "whether the certificates of "+whom+" are checked against the revocation lists (CRLs) that they name; a certificate that names no CRL is rejected",
+			boolRule(&in.trust.Revocation.CRL)),
+		supportedKey("ocsp", "false", "whether each certificate is checked for revocation with the OCSP responder that it names; if the responder does not answer, the certificate's CRL is checked instead",
+			boolRule(&in.trust.Revocation.OCSP)),
+		refusedKey("context.supplier.class", "a custom Java class", "ignoring it could admit clients that it is meant to reject"),
 	}
 }
 
@@ -103,7 +103,7 @@ func (p *parser) checkStore(key string, s tlsstore.Store, own bool) {
 		if _, byPath := p.entries[passwordKey+"Path"]; !given && !byPath && !p.isKeeperFile && keystore.IsPasswordError(err) {
 			err = fmt.Errorf("%w; %s is not set", err, passwordKey)
 		}
-		p.bad(e, err.Error())
+		p.invalidValue(e, err.Error())
 		return
 	}
 	if s.HasTruncatedPEM() {

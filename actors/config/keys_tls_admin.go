@@ -4,12 +4,12 @@ import "troupe/actors/security/tlsserver"
 
 func httpsKeys(h *httpsLines) []Key {
 	return []Key{
-		supported("admin.portUnification", "false", "whether the admin port accepts both HTTP and HTTPS; HTTPS uses the certificate in ssl.quorum.keyStore.location",
-			boolean(&h.unified)),
-		supported("admin.forceHttps", "false", "whether the admin port accepts only HTTPS, using the certificate in ssl.quorum.keyStore.location",
-			boolean(&h.only)),
-		supported("admin.needClientAuth", "false", "whether HTTPS clients of the admin server must present a certificate that ssl.quorum.trustStore trusts",
-			boolean(&h.needCert)),
+		supportedKey("admin.portUnification", "false", "whether the admin port accepts both HTTP and HTTPS; HTTPS uses the certificate in ssl.quorum.keyStore.location",
+			boolRule(&h.unified)),
+		supportedKey("admin.forceHttps", "false", "whether the admin port accepts only HTTPS, using the certificate in ssl.quorum.keyStore.location",
+			boolRule(&h.only)),
+		supportedKey("admin.needClientAuth", "false", "whether HTTPS clients of the admin server must present a certificate that ssl.quorum.trustStore trusts",
+			boolRule(&h.needCert)),
 	}
 }
 
@@ -30,7 +30,7 @@ func (p *parser) checkHTTPS() {
 	e, said := p.entries["admin.needClientAuth"]
 	if said && h.needCert && p.cfg.Admin.Enabled && !h.only {
 		if !p.servesHTTPS() {
-			p.bad(e, "client certificates need HTTPS; enforce it with admin.forceHttps=true")
+			p.invalidValue(e, "client certificates need HTTPS; enforce it with admin.forceHttps=true")
 			return
 		}
 		p.warn(e, "clients can still connect over plain HTTP, without a certificate; set admin.forceHttps=true to reject them")
@@ -42,8 +42,8 @@ func (p *parser) checkHTTPS() {
 		return
 	}
 	if _, ok := p.entries[quorumTrustStore]; !ok && h.needCert {
-		p.missing(quorumTrustStore, "not set; with admin.needClientAuth=true it must name a file with the CA certificates of the operators")
+		p.missingKey(quorumTrustStore, "not set; with admin.needClientAuth=true it must name a file with the CA certificates of the operators")
 	}
 	t := p.tls.quorum
-	p.cfg.Admin.HTTPS = &tlsserver.HTTPS{Only: h.only, NeedCert: h.needCert, KeyStore: t.key, TrustStore: t.trust, Reload: p.tls.reload}
+	p.cfg.Admin.HTTPS = &tlsserver.HTTPS{Only: h.only, NeedCert: h.needCert, KeyStore: t.key, TrustStore: t.trust, Reload: p.tls.reloadQuorumCerts}
 }

@@ -9,58 +9,58 @@ import (
 	"troupe/actors/security/tlsserver"
 )
 
-// altKinds lists the subject alternative name (SAN) types that have a text form, by their X.509 tag.
-var altKinds = map[int]string{1: "an e-mail address", 2: "a DNS name", 4: "a directory name", 6: "a URI", 7: "an IP address", 8: "an object identifier"}
+// sanTypeNames lists the subject alternative name (SAN) types that have a text form, by their X.509 tag.
+var sanTypeNames = map[int]string{1: "an e-mail address", 2: "a DNS name", 4: "a directory name", 6: "a URI", 7: "an IP address", 8: "an object identifier"}
 
-const altPrefix = "x509."
+const sanKeyPrefix = "x509."
 
 const (
-	altTypeKey    = altPrefix + "clientCertIdType"
-	altKindKey    = altPrefix + "clientCertIdSanMatchType"
-	altMatchKey   = altPrefix + "clientCertIdSanMatchRegex"
-	altExtractKey = altPrefix + "clientCertIdSanExtractRegex"
-	altGroupKey   = altPrefix + "clientCertIdSanExtractMatcherGroupIndex"
+	altTypeKey    = sanKeyPrefix + "clientCertIdType"
+	altKindKey    = sanKeyPrefix + "clientCertIdSanMatchType"
+	altMatchKey   = sanKeyPrefix + "clientCertIdSanMatchRegex"
+	altExtractKey = sanKeyPrefix + "clientCertIdSanExtractRegex"
+	altGroupKey   = sanKeyPrefix + "clientCertIdSanExtractMatcherGroupIndex"
 )
 
 // altNameKeys returns the keys that select which certificate name identifies a client in ACLs.
 func altNameKeys(name *tlsserver.AltName) []Key {
 	return []Key{
-		supported(altTypeKey, "SDN", "the part of a client's certificate that identifies the client in ACLs: SDN (the subject's distinguished name) or SAN (a subject alternative name)", altType),
-		supported(altKindKey, "", "with clientCertIdType=SAN, the type of subject alternative name to use: 1 (e-mail address), 2 (DNS name), 4 (directory name), 6 (URI), 7 (IP address) or 8 (object identifier)",
+		supportedKey(altTypeKey, "SDN", "the part of a client's certificate that identifies the client in ACLs: SDN (the subject's distinguished name) or SAN (a subject alternative name)", parseSANType),
+		supportedKey(altKindKey, "", "with clientCertIdType=SAN, the type of subject alternative name to use: 1 (e-mail address), 2 (DNS name), 4 (directory name), 6 (URI), 7 (IP address) or 8 (object identifier)",
 			func(p *parser, e entry) {
-				v, ok := p.number(e, 0, 8, "the number of a SAN type")
-				if _, known := altKinds[v]; ok && !known {
-					p.bad(e, "this type of subject alternative name is not supported; want 1 (e-mail address), 2 (DNS name), 4 (directory name), 6 (URI), 7 (IP address) or 8 (object identifier)")
+				v, ok := p.parseInt(e, 0, 8, "the number of a SAN type")
+				if _, known := sanTypeNames[v]; ok && !known {
+					p.invalidValue(e, "this type of subject alternative name is not supported; want 1 (e-mail address), 2 (DNS name), 4 (directory name), 6 (URI), 7 (IP address) or 8 (object identifier)")
 				}
 				name.Kind = v
 			}).requires(needAltName),
-		supported(altMatchKey, ".*", "with clientCertIdType=SAN, a regular expression that selects the subject alternative name to use; exactly one name of the type clientCertIdSanMatchType must match",
+		supportedKey(altMatchKey, ".*", "with clientCertIdType=SAN, a regular expression that selects the subject alternative name to use; exactly one name of the type clientCertIdSanMatchType must match",
 			func(p *parser, e entry) { name.Match = p.javaPattern(e) }).requires(needAltName),
-		supported(altExtractKey, ".*", "with clientCertIdType=SAN, a regular expression that extracts the client's identity from the selected subject alternative name",
+		supportedKey(altExtractKey, ".*", "with clientCertIdType=SAN, a regular expression that extracts the client's identity from the selected subject alternative name",
 			func(p *parser, e entry) { name.Extract = p.javaPattern(e) }).requires(needAltName),
-		supported(altGroupKey, "0", "the number of the capture group in clientCertIdSanExtractRegex that contains the client's identity; 0 means the whole match",
-			func(p *parser, e entry) { name.Group, _ = p.number(e, 0, 100, "the number of a capture group") }).requires(needAltName),
+		supportedKey(altGroupKey, "0", "the number of the capture group in clientCertIdSanExtractRegex that contains the client's identity; 0 means the whole match",
+			func(p *parser, e entry) { name.Group, _ = p.parseInt(e, 0, 100, "the number of a capture group") }).requires(needAltName),
 	}
 }
 
-func altType(p *parser, e entry) {
+func parseSANType(p *parser, e entry) {
 	switch strings.ToUpper(e.value) {
 	case "SAN":
 		p.tls.byAltName = true
 	case "SDN", "":
 	default:
-		p.bad(e, "want SDN (the subject's distinguished name) or SAN (a subject alternative name)")
+		p.invalidValue(e, "want SDN (the subject's distinguished name) or SAN (a subject alternative name)")
 	}
 }
 
 // checkAltName applies the keys for subject alternative names.
 func (p *parser) checkAltName() {
-	a := &p.tls.altName
-	if !p.resolve(needAltName) {
+	a := &p.tls.sanRule
+	if !p.prerequisiteMet(needAltName) {
 		return
 	}
 	if _, ok := p.entries[clientPrefix+altKindKey]; !ok {
-		p.bad(p.entries[clientPrefix+altTypeKey], clientPrefix+altKindKey+" is not set; it selects the type of alternative name, such as 6 for a URI")
+		p.invalidValue(p.entries[clientPrefix+altTypeKey], clientPrefix+altKindKey+" is not set; it selects the type of alternative name, such as 6 for a URI")
 		return
 	}
 	for _, x := range []**regexp.Regexp{&a.Match, &a.Extract} {
@@ -69,7 +69,7 @@ func (p *parser) checkAltName() {
 		}
 	}
 	if e, ok := p.entries[clientPrefix+altGroupKey]; ok && a.Group > a.Extract.NumSubexp() {
-		p.bad(e, fmt.Sprintf("no such capture group: %s%s has %d groups", clientPrefix, altExtractKey, a.Extract.NumSubexp()))
+		p.invalidValue(e, fmt.Sprintf("no such capture group: %s%s has %d groups", clientPrefix, altExtractKey, a.Extract.NumSubexp()))
 	}
 	p.tls.secure.AltName = a
 }
@@ -77,7 +77,7 @@ func (p *parser) checkAltName() {
 func (p *parser) javaPattern(e entry) *regexp.Regexp {
 	x, err := javaPattern(e.value)
 	if err != nil {
-		p.bad(e, err.Error())
+		p.invalidValue(e, err.Error())
 		return nil
 	}
 	return x

@@ -44,34 +44,34 @@ const clientPrefix = "ssl."
 // secureKeys returns the keys about TLS for clients.
 func secureKeys(t *tlsKeys) []Key {
 	s := &t.secure
-	list := slices.Concat(storeKeys(&t.clients, "clients"), revocationKeys(&t.clients, "clients"), altNameKeys(&t.altName))
+	list := slices.Concat(storeKeys(&t.clients, "clients"), revocationKeys(&t.clients, "clients"), altNameKeys(&t.sanRule))
 	list = append(list,
-		supported("clientAuth", "need", "whether TLS clients must present a certificate: need (required), want (optional) or none (not requested)", clientAuth),
-		supported("enabledProtocols", "TLSv1.2,TLSv1.3", "the TLS versions that are accepted", enabledProtocols),
-		ignored("protocol", "ssl.enabledProtocols selects the TLS versions, as in Apache ZooKeeper", "tlsv1.3", "tls"),
-		supported("ciphersuites", "", "the allowed cipher suites, comma-separated, by their Java names, such as TLS_AES_128_GCM_SHA256", cipherSuites),
-		supported("hostnameVerification", "true", "whether a client verifies the server's host name. On a server, false turns off the verification of clients' host names, even if ssl.clientHostnameVerification=true",
-			func(p *parser, e entry) { p.tls.anyClient = isFalse(p, e) }),
-		supported("clientHostnameVerification", "false", "whether the server requires a client's certificate to match the address from which the client connects",
-			boolean(&s.ClientNames)),
-		supported("allowReverseDnsLookup", "false", "whether hostname verification also accepts a certificate that matches the reverse DNS name of the client's IP address",
-			boolean(&s.ReverseLookup)),
-		supported("handshakeDetectionTimeoutMillis", "5000", "how long a client may take to begin the TLS handshake, in milliseconds",
-			millis(&s.DetectTimeout, 1, math.MaxInt32, "a time")),
-		ignored("sslProvider", "Troupe has only one TLS implementation", "jdk", "openssl", "openssl_refcnt"),
-		refused("authProvider", "a custom Java class", "ignoring it could admit clients that it is meant to reject").unless("x509"),
+		supportedKey("clientAuth", "need", "whether TLS clients must present a certificate: need (required), want (optional) or none (not requested)", clientAuth),
+		supportedKey("enabledProtocols", "TLSv1.2,TLSv1.3", "the TLS versions that are accepted", enabledProtocols),
+		ignoredKey("protocol", "ssl.enabledProtocols selects the TLS versions, as in Apache ZooKeeper", "tlsv1.3", "tls"),
+		supportedKey("ciphersuites", "", "the allowed cipher suites, comma-separated, by their Java names, such as TLS_AES_128_GCM_SHA256", cipherSuites),
+		supportedKey("hostnameVerification", "true", "whether a client verifies the server's host name. On a server, false turns off the verification of clients' host names, even if ssl.clientHostnameVerification=true",
+			func(p *parser, e entry) { p.tls.skipClientHostnameCheck = isFalse(p, e) }),
+		supportedKey("clientHostnameVerification", "false", "whether the server requires a client's certificate to match the address from which the client connects",
+			boolRule(&s.ClientNames)),
+		supportedKey("allowReverseDnsLookup", "false", "whether hostname verification also accepts a certificate that matches the reverse DNS name of the client's IP address",
+			boolRule(&s.ReverseLookup)),
+		supportedKey("handshakeDetectionTimeoutMillis", "5000", "how long a client may take to begin the TLS handshake, in milliseconds",
+			millisRule(&s.DetectTimeout, 1, math.MaxInt32, "a time")),
+		ignoredKey("sslProvider", "Troupe has only one TLS implementation", "jdk", "openssl", "openssl_refcnt"),
+		refusedKey("authProvider", "a custom Java class", "ignoring it could admit clients that it is meant to reject").exceptValue("x509"),
 	)
 	list = withPrefix(clientPrefix, needClientTLS, list)
 	return append(list,
-		supported("secureClientPort", "0", "the TLS client port", number(&s.Port, 0, 65535, "a port")),
-		supported("secureClientPortAddress", "", "the address on which the TLS client port listens; by default all interfaces", address(&s.Address)),
-		supported("client.portUnification", "false", "whether clientPort accepts both TLS and plaintext connections",
-			boolean(&s.Unified)),
-		supported("client.certReload", "false", "whether the key store and trust store for client connections are reloaded when their files change",
-			boolean(&s.Reload)),
-		supported("netty.server.outstandingHandshake.limit", fmt.Sprint(defaultMaxHandshakes), "the maximum number of concurrent TLS handshakes",
-			number(&s.Handshakes, -1, math.MaxInt32, "a number of handshakes")),
-		supported("X509AuthenticationProvider.superUser", "", "the certificate subject of a client that has all permissions, written as `whoami` prints it in `troupe cli`",
+		supportedKey("secureClientPort", "0", "the TLS client port", intRule(&s.Port, 0, 65535, "a port")),
+		supportedKey("secureClientPortAddress", "", "the address on which the TLS client port listens; by default all interfaces", address(&s.Address)),
+		supportedKey("client.portUnification", "false", "whether clientPort accepts both TLS and plaintext connections",
+			boolRule(&s.Unified)),
+		supportedKey("client.certReload", "false", "whether the key store and trust store for client connections are reloaded when their files change",
+			boolRule(&s.Reload)),
+		supportedKey("netty.server.outstandingHandshake.limit", fmt.Sprint(defaultMaxHandshakes), "the maximum number of concurrent TLS handshakes",
+			intRule(&s.Handshakes, -1, math.MaxInt32, "a number of handshakes")),
+		supportedKey("X509AuthenticationProvider.superUser", "", "the certificate subject of a client that has all permissions, written as `whoami` prints it in `troupe cli`",
 			func(p *parser, e entry) { p.tls.secure.SuperUser = e.value }),
 	)
 }
@@ -85,7 +85,7 @@ func secureDefaults() Secure {
 
 // isFalse reports whether a boolean key is false, and records a problem if its value is invalid.
 func isFalse(p *parser, e entry) bool {
-	v, ok := p.boolean(e)
+	v, ok := p.parseBool(e)
 	return ok && !v
 }
 
@@ -98,24 +98,24 @@ func clientAuth(p *parser, e entry) {
 	case "none":
 		p.tls.secure.ClientAuth = tls.NoClientCert
 	default:
-		p.bad(e, "want one of \"need\", \"want\" or \"none\"")
+		p.invalidValue(e, "want one of \"need\", \"want\" or \"none\"")
 		return
 	}
 	p.warnOfSpelling(e)
 }
 
-// versions maps Java's lower-cased TLS protocol names to Go's constants. Versions before 1.2 map to 0: they are
+// tlsVersions maps Java's lower-cased TLS protocol names to Go's constants. Versions before 1.2 map to 0: they are
 // insecure, and Java disables them too.
-var versions = map[string]uint16{"tlsv1.2": tls.VersionTLS12, "tlsv1.3": tls.VersionTLS13,
+var tlsVersions = map[string]uint16{"tlsv1.2": tls.VersionTLS12, "tlsv1.3": tls.VersionTLS13,
 	"tlsv1": 0, "tlsv1.1": 0, "sslv3": 0, "sslv2hello": 0}
 
 func enabledProtocols(p *parser, e entry) {
 	var spoken []uint16
 	for name := range strings.SplitSeq(e.value, ",") {
-		v, known := versions[strings.ToLower(trim(name))]
+		v, known := tlsVersions[strings.ToLower(trim(name))]
 		switch {
 		case !known:
-			p.bad(e, fmt.Sprintf("%s is not a TLS version; want TLSv1.2, TLSv1.3 or both, separated by a comma", properties.TruncateAndEscape(trim(name))))
+			p.invalidValue(e, fmt.Sprintf("%s is not a TLS version; want TLSv1.2, TLSv1.3 or both, separated by a comma", properties.TruncateAndEscape(trim(name))))
 			return
 		case v != 0:
 			spoken = append(spoken, v)
@@ -124,7 +124,7 @@ func enabledProtocols(p *parser, e entry) {
 		}
 	}
 	if len(spoken) == 0 {
-		p.bad(e, "none of these TLS versions is secure; want TLSv1.2, TLSv1.3 or both, separated by a comma")
+		p.invalidValue(e, "none of these TLS versions is secure; want TLSv1.2, TLSv1.3 or both, separated by a comma")
 		return
 	}
 	p.tls.secure.Protocols = [2]uint16{slices.Min(spoken), slices.Max(spoken)}
@@ -145,7 +145,7 @@ func cipherSuites(p *parser, e entry) {
 	}
 	switch {
 	case len(p.tls.secure.Suites) == 0:
-		p.bad(e, "none of these cipher suites is supported; want a supported suite, such as TLS_AES_128_GCM_SHA256 or TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256")
+		p.invalidValue(e, "none of these cipher suites is supported; want a supported suite, such as TLS_AES_128_GCM_SHA256 or TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256")
 	case len(unknown) > 0:
 		p.warn(e, "these cipher suites are not supported, and are ignored: "+strings.Join(unknown, ", "))
 	}
@@ -172,7 +172,7 @@ func (p *parser) checkProtocols() {
 		s.Protocols[0] = tls.VersionTLS13
 	}
 	if s.Protocols[0] > s.Protocols[1] {
-		p.bad(e, "no accepted TLS version can use these cipher suites; "+
+		p.invalidValue(e, "no accepted TLS version can use these cipher suites; "+
 			"TLSv1.3 needs TLS_AES_128_GCM_SHA256 in the list, and TLSv1.2 a suite such as TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256")
 	}
 }
@@ -182,14 +182,14 @@ func (p *parser) checkSecure() {
 	s := &p.tls.secure
 	port, hasPort := p.entries["secureClientPort"]
 	p.checkSecurePort(port, hasPort)
-	if !p.resolve(needClientTLS) {
+	if !p.prerequisiteMet(needClientTLS) {
 		return
 	}
 	s.KeyStore, s.TrustStore = p.tls.clients.key, p.tls.clients.trust
 	p.checkAltName()
 	p.checkProtocols()
 	p.checkClientStores()
-	s.ClientNames = s.ClientNames && !p.tls.anyClient
+	s.ClientNames = s.ClientNames && !p.tls.skipClientHostnameCheck
 	if s.Handshakes <= 0 {
 		s.Handshakes = defaultMaxHandshakes // without a limit, handshakes could exhaust the memory
 	}
@@ -205,14 +205,14 @@ func (p *parser) checkSecurePort(port entry, hasPort bool) {
 	address, hasAddress := p.entries["secureClientPortAddress"]
 	switch {
 	case hasPort && line.SecurePort != 0 && s.Port != line.SecurePort:
-		p.bad(port, fmt.Sprintf("the line server.%d says secure client port %d; make them equal or remove one", line.ID, line.SecurePort))
+		p.invalidValue(port, fmt.Sprintf("the line server.%d says secure client port %d; make them equal or remove one", line.ID, line.SecurePort))
 	case !hasPort && line.SecurePort != 0:
 		s.Address, s.Port, port = line.SecureAddress, line.SecurePort, p.members[line.ID]
 	case !hasPort && hasAddress:
-		p.bad(address, "secureClientPortAddress is set but secureClientPort is not")
+		p.invalidValue(address, "secureClientPortAddress is set but secureClientPort is not")
 	}
 	if s.Port != 0 && s.Port == p.cfg.ClientPort && (serverlist.SameHost(s.Address, p.cfg.ClientAddress) || serverlist.IsWildcard(s.Address) || serverlist.IsWildcard(p.cfg.ClientAddress)) {
-		p.bad(port, "the TLS port must differ from clientPort; choose another port, or use client.portUnification=true instead")
+		p.invalidValue(port, "the TLS port must differ from clientPort; choose another port, or use client.portUnification=true instead")
 	}
 }
 
@@ -222,12 +222,12 @@ func (p *parser) checkClientStores() {
 	const keyStore, trustStore = clientPrefix + "keyStore.location", clientPrefix + "trustStore.location"
 	s := &p.tls.secure
 	if _, ok := p.entries[keyStore]; !ok {
-		p.missing(keyStore, "not set; for clients with TLS it must name a file with this server's key and certificates")
+		p.missingKey(keyStore, "not set; for clients with TLS it must name a file with this server's key and certificates")
 	}
 	if _, ok := p.entries[trustStore]; !ok {
 		switch s.ClientAuth {
 		case tls.RequireAndVerifyClientCert:
-			p.missing(trustStore, "not set, so no client certificate could be verified; it must name a file with the certificates "+
+			p.missingKey(trustStore, "not set, so no client certificate could be verified; it must name a file with the certificates "+
 				"of the CAs that sign for clients, unless ssl.clientAuth=none")
 		case tls.VerifyClientCertIfGiven:
 			s.ClientAuth = tls.NoClientCert // without a trust store, no client certificate could be verified

@@ -7,24 +7,24 @@ const quorumPrefix = "ssl.quorum."
 func quorumTLSKeys(t *tlsKeys) []Key {
 	list := append(storeKeys(&t.quorum, "servers"), revocationKeys(&t.quorum, "servers")...)
 	list = append(list,
-		supported("hostnameVerification", "true", "whether a peer's certificate must match the host name in the peer's `server.N` line or the peer's IP address", hostnameVerification),
-		ignored("clientHostnameVerification", "ssl.quorum.hostnameVerification applies to both incoming and outgoing quorum connections", "true"),
-		supported("allowReverseDnsLookup", "true", "whether hostname verification also accepts a certificate that matches the reverse DNS name of the peer's IP address",
-			func(p *parser, e entry) { p.tls.noReverse = isFalse(p, e) }),
-		ignored("clientAuth", "every server must present a certificate", "need"),
-		ignored("protocol", onlyTLS13, "tlsv1.3"),
-		ignored("enabledProtocols", onlyTLS13, "tlsv1.3"),
-		ignored("ciphersuites", onlyTLS13),
-		ignored("handshakeDetectionTimeoutMillis", "a peer that does not use TLS is always rejected"),
+		supportedKey("hostnameVerification", "true", "whether a peer's certificate must match the host name in the peer's `server.N` line or the peer's IP address", hostnameVerification),
+		ignoredKey("clientHostnameVerification", "ssl.quorum.hostnameVerification applies to both incoming and outgoing quorum connections", "true"),
+		supportedKey("allowReverseDnsLookup", "true", "whether hostname verification also accepts a certificate that matches the reverse DNS name of the peer's IP address",
+			func(p *parser, e entry) { p.tls.noReverseDNS = isFalse(p, e) }),
+		ignoredKey("clientAuth", "every server must present a certificate", "need"),
+		ignoredKey("protocol", onlyTLS13, "tlsv1.3"),
+		ignoredKey("enabledProtocols", onlyTLS13, "tlsv1.3"),
+		ignoredKey("ciphersuites", onlyTLS13),
+		ignoredKey("handshakeDetectionTimeoutMillis", "a peer that does not use TLS is always rejected"),
 	)
 	return append(withPrefix(quorumPrefix, needQuorumTLS, list),
-		supported("sslQuorumReloadCertFiles", "false", "whether the quorum key and trust stores are reloaded when their files change",
-			boolean(&t.reload)))
+		supportedKey("sslQuorumReloadCertFiles", "false", "whether the quorum key and trust stores are reloaded when their files change",
+			boolRule(&t.reloadQuorumCerts)))
 }
 
 const onlyTLS13 = "quorum connections always use TLS 1.3 and its cipher suites"
 
-func hostnameVerification(p *parser, e entry) { p.tls.anyName = isFalse(p, e) }
+func hostnameVerification(p *parser, e entry) { p.tls.skipPeerHostnameCheck = isFalse(p, e) }
 
 const quorumKeyStore, quorumTrustStore = quorumPrefix + "keyStore.location", quorumPrefix + "trustStore.location"
 
@@ -32,7 +32,7 @@ const quorumKeyStore, quorumTrustStore = quorumPrefix + "keyStore.location", quo
 // server speaks HTTPS.
 func (p *parser) checkQuorumTLS() {
 	defer p.checkHTTPS()
-	if !p.resolve(needQuorumTLS) {
+	if !p.prerequisiteMet(needQuorumTLS) {
 		return
 	}
 	between := p.sslQuorum && p.cfg.Ensemble()
@@ -42,10 +42,10 @@ func (p *parser) checkQuorumTLS() {
 		if !between {
 			want = "for HTTPS"
 		}
-		p.missing(keyStore, "not set; "+want+" it must name a file with this server's key and certificates")
+		p.missingKey(keyStore, "not set; "+want+" it must name a file with this server's key and certificates")
 	}
 	if _, ok := p.entries[trustStore]; !ok && between {
-		p.missing(trustStore, "not set; with sslQuorum=true it must name a file with the CA certificates of the servers")
+		p.missingKey(trustStore, "not set; with sslQuorum=true it must name a file with the CA certificates of the servers")
 	}
 	t := p.tls.quorum
 	p.checkStore(keyStore, t.key, true)
@@ -56,5 +56,5 @@ func (p *parser) checkQuorumTLS() {
 	if !between {
 		return
 	}
-	p.cfg.QuorumTLS = &QuorumTLS{KeyStore: t.key, TrustStore: t.trust, AnyName: p.tls.anyName, NoReverseLookup: p.tls.noReverse, Reload: p.tls.reload}
+	p.cfg.QuorumTLS = &QuorumTLS{KeyStore: t.key, TrustStore: t.trust, AnyName: p.tls.skipPeerHostnameCheck, NoReverseLookup: p.tls.noReverseDNS, Reload: p.tls.reloadQuorumCerts}
 }

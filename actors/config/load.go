@@ -84,8 +84,8 @@ func CheckWithMembership(path string, list serverlist.Membership) error {
 	return nil
 }
 
-// sample is the configuration of a server started without a file. It listens on loopback only.
-const sample = `tickTime=2000
+// defaultConfigText is the configuration of a server started without a file. It listens on loopback only.
+const defaultConfigText = `tickTime=2000
 initLimit=10
 syncLimit=5
 dataDir=./troupe-data
@@ -100,8 +100,8 @@ func open(path string) (*parser, error) { return openWith(path, nil) }
 func openWith(path string, dynamic *properties.Text) (*parser, error) {
 	if path == "" {
 		p := newParser("defaults")
-		p.read(properties.Text{Content: sample}, p.file, p.ruleFor)
-		p.takeFlags(newScript("").settings())
+		p.read(properties.Text{Content: defaultConfigText}, p.file, p.ruleFor)
+		p.applyFlags(newScript("").zooKeeperFlags())
 		return p, nil
 	}
 	t, err := readFile(path)
@@ -138,7 +138,7 @@ func (p *parser) readDynamic(text *properties.Text) {
 	}
 	for name := range p.entries {
 		if isMembership(name) {
-			p.bad(e, "server, group and weight lines belong either in this file or in the dynamic configuration file, not in both")
+			p.invalidValue(e, "server, group and weight lines belong either in this file or in the dynamic configuration file, not in both")
 			return
 		}
 	}
@@ -146,7 +146,7 @@ func (p *parser) readDynamic(text *properties.Text) {
 		t, err := readFile(e.value)
 		if err != nil {
 			p.rejected[anyServerKey] = true
-			p.bad(e, err.Error())
+			p.invalidValue(e, err.Error())
 			return
 		}
 		text = &t
@@ -183,11 +183,11 @@ func (p *parser) readMyID() {
 	}
 	p.rejected["myid"] = errors.Is(err, syscall.ENOTDIR) || errors.Is(err, fs.ErrPermission) // after these errors the file may well exist, so do not also report it as missing
 	if errors.Is(err, syscall.ENOTDIR) {
-		p.bad(p.entries["dataDir"], "want a directory, but this path or one of its parents is a file")
+		p.invalidValue(p.entries["dataDir"], "want a directory, but this path or one of its parents is a file")
 		return
 	}
 	if errors.Is(err, fs.ErrPermission) {
-		p.bad(p.entries["dataDir"], "permission denied: "+describeOwner(p.myID))
+		p.invalidValue(p.entries["dataDir"], "permission denied: "+describeOwner(p.myID))
 		return
 	}
 	var t properties.Text

@@ -56,7 +56,7 @@ type parser struct {
 	members      map[wire.ServerID]entry
 	onDisk       bool   // files and the environment may be read
 	myID         string // path of the file myid; "" if it was not needed
-	secrets      []secret
+	secrets      []secretSource
 	isKeeperFile bool           // the file is a configuration of ClickHouse Keeper
 	translated   []keeper.Entry // the zoo.cfg keys that it was translated to
 
@@ -64,20 +64,20 @@ type parser struct {
 	sslQuorum bool
 	tls       tlsKeys
 
-	waiting  map[*prerequisite][]deferredLine
-	rejected map[string]bool // keys whose values were refused
-	warnings []Warning
-	problems Problems
+	deferredLines map[*prerequisite][]deferredLine
+	rejected      map[string]bool // keys whose values were refused
+	warnings      []Warning
+	problems      Problems
 }
 
 func newParser(file string) *parser {
 	p := &parser{
 		file: file, cfg: defaults(),
-		entries: map[string]entry{}, members: map[wire.ServerID]entry{}, rejected: map[string]bool{}, waiting: map[*prerequisite][]deferredLine{},
+		entries: map[string]entry{}, members: map[wire.ServerID]entry{}, rejected: map[string]bool{}, deferredLines: map[*prerequisite][]deferredLine{},
 	}
 	p.cfg.MyID = wire.Nobody // until the file myid is read
 	p.tls.secure = secureDefaults()
-	p.keys = newKeyIndex(keys(&p.cfg, &p.tls))
+	p.keys = newKeyIndex(keyTable(&p.cfg, &p.tls))
 	return p
 }
 
@@ -87,15 +87,15 @@ type entry struct {
 	file       string
 	line       int
 	name       string // name of the key in the tables
-	flag       bool   // the entry comes from a JVM flag
+	isJVMFlag  bool   // the entry comes from a JVM flag
 
 	lossy, badEscape bool // the value has a probably unintended backslash escape, or an invalid \u escape
 	encodingIssue    properties.EncodingIssue
 }
 
-// noun returns "flag" or "line", depending on where the entry comes from, for use in messages.
-func (e entry) noun() string {
-	if e.flag {
+// sourceNoun returns "flag" or "line", depending on where the entry comes from, for use in messages.
+func (e entry) sourceNoun() string {
+	if e.isJVMFlag {
 		return "flag"
 	}
 	return "line"
@@ -117,12 +117,12 @@ func (p *parser) read(t properties.Text, file string, find func(name string) rul
 			p.warn(e, fmt.Sprintf("ignored: line %d sets it again", lines[last[e.name]].Line))
 			continue
 		}
-		p.take(e, find(e.name))
+		p.applyEntry(e, find(e.name))
 	}
 }
 
-// take records a configuration entry and parses it with the rule r, unless it has an invalid escape or encoding.
-func (p *parser) take(e entry, r rule) {
+// applyEntry records a configuration entry and parses it with the rule r, unless it has an invalid escape or encoding.
+func (p *parser) applyEntry(e entry, r rule) {
 	p.entries[e.name] = e
 	switch {
 	case e.badEscape:
@@ -152,11 +152,11 @@ func (p *parser) ruleFor(name string) rule {
 	if k, ok := p.keys.find(name); ok {
 		return k.rule
 	}
-	return unknown
+	return unknownKeyRule
 }
 
-// unknown is the rule for unrecognized keys. It warns, and suggests a similar key if there is one.
-func unknown(p *parser, e entry) {
+// unknownKeyRule is the rule for unrecognized keys. It warns, and suggests a similar key if there is one.
+func unknownKeyRule(p *parser, e entry) {
 	if name := p.keys.suggest(e.name); name != "" {
 		p.warn(e, "unknown key, ignored; did you mean "+name+"?")
 		return
@@ -173,7 +173,7 @@ func (p *parser) finish() (Config, []Warning, error) {
 	p.check()
 	if p.isKeeperFile { // one Keeper key may map to several zoo.cfg keys, and so repeat a message
 		p.useKeeperNames()
-		p.problems, p.warnings = distinct(p.problems), distinct(p.warnings)
+		p.problems, p.warnings = withoutRepeats(p.problems), withoutRepeats(p.warnings)
 	}
 	if len(p.problems) > 0 {
 		return Config{}, p.warnings, p.problems
@@ -185,8 +185,8 @@ func (p *parser) warn(e entry, reason string) {
 	p.warnings = append(p.warnings, Warning{File: e.file, Line: e.line, Key: e.key, Reason: reason})
 }
 
-// bad records a configuration error whose message includes the invalid value.
-func (p *parser) bad(e entry, reason string) {
+// invalidValue records a configuration error whose message includes the invalid value.
+func (p *parser) invalidValue(e entry, reason string) {
 	if strings.ContainsAny(e.value, "\"'") {
 		reason += " (quotation marks are taken literally)"
 	}
@@ -201,7 +201,7 @@ func (p *parser) refuse(e entry, reason string) {
 	p.problems = append(p.problems, Problem{File: e.file, Line: e.line, Key: e.key, Reason: reason})
 }
 
-// missing records a configuration error for a required key that is not set.
-func (p *parser) missing(key, reason string) {
+// missingKey records a configuration error for a required key that is not set.
+func (p *parser) missingKey(key, reason string) {
 	p.problems = append(p.problems, Problem{File: p.file, Key: key, Reason: reason})
 }

@@ -31,10 +31,10 @@ func (c *Config) SharedSettings() []peermsg.Setting {
 		{Key: "DigestAuthenticationProvider.digestAlg", Value: c.DigestAlg},
 		{Key: "DigestAuthenticationProvider.enabled", Value: text(!login.NoDigest)},
 		{Key: superDigestKey, Value: c.fingerprint(c.SuperDigest)},
-		{Key: jaasKey, Value: c.fingerprint(logins(login))},
+		{Key: jaasKey, Value: c.fingerprint(formatSASLUsers(login))},
 		{Key: "superUser", Value: strings.Join(slices.Sorted(slices.Values(login.SuperUsers)), " ")},
 		{Key: "X509AuthenticationProvider.superUser", Value: c.Secure.SuperUser},
-		{Key: clientPrefix + altTypeKey, Value: altName(c.Secure.AltName)},
+		{Key: clientPrefix + altTypeKey, Value: formatSANRule(c.Secure.AltName)},
 		{Key: "authProvider*", Value: strings.Join(slices.Sorted(slices.Values(login.Schemes)), ",")},
 		{Key: "allowSaslFailedClients", Value: text(login.AllowFailed)},
 		{Key: "kerberos.removeHostFromPrincipal", Value: text(login.Kerberos != nil && login.Kerberos.Names.RemoveHost)},
@@ -81,8 +81,8 @@ func PeerAdminURL(theirs []peermsg.Setting) string {
 	return ""
 }
 
-// altName formats the rule for identifying clients by subject alternative name, so that servers can compare it.
-func altName(a *tlsserver.AltName) string {
+// formatSANRule formats the rule for identifying clients by subject alternative name, so that servers can compare it.
+func formatSANRule(a *tlsserver.AltName) string {
 	if a == nil {
 		return ""
 	}
@@ -96,8 +96,8 @@ func yesOrNo(b bool) string {
 	return "no"
 }
 
-// logins formats the DIGEST-MD5 users and their passwords as one sorted string, as input for a fingerprint.
-func logins(l *Login) string {
+// formatSASLUsers formats the DIGEST-MD5 users and their passwords as one sorted string, as input for a fingerprint.
+func formatSASLUsers(l *Login) string {
 	var all []string
 	for user, password := range l.Users {
 		all = append(all, fmt.Sprintf("%q:%q", user, string(password)))

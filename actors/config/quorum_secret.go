@@ -10,15 +10,15 @@ import (
 // secretVariable is the environment variable with the quorum secret.
 const secretVariable = "TROUPE_QUORUM_SECRET"
 
-const minSecret = 16 // minimum length in bytes; a shorter secret could be guessed
+const minSecretBytes = 16 // minimum length in bytes; a shorter secret could be guessed
 
 // Secret is a quorum secret. Printing a Config does not reveal it.
 type Secret []byte
 
 func (s Secret) String() string { return fmt.Sprintf("%d bytes", len(s)) }
 
-// secret is one source of the quorum secret: a key, a file or the environment.
-type secret struct {
+// secretSource is one source of the quorum secret: a key, a file or the environment.
+type secretSource struct {
 	entry
 	value string
 }
@@ -29,9 +29,9 @@ func (p *parser) readSecrets() {
 		p.cfg.CredentialFiles = append(p.cfg.CredentialFiles, e.value)
 		value, err := tlsstore.ReadSecret(e.value)
 		if err != nil {
-			p.bad(e, err.Error())
+			p.invalidValue(e, err.Error())
 		} else {
-			p.secrets = append(p.secrets, secret{e, value})
+			p.secrets = append(p.secrets, secretSource{e, value})
 			p.warnIfWorldReadable(e, e.value)
 		}
 	}
@@ -40,7 +40,7 @@ func (p *parser) readSecrets() {
 	}
 	if value, ok := os.LookupEnv(secretVariable); ok {
 		e := entry{key: secretVariable, file: "environment", name: secretVariable}
-		p.secrets = append(p.secrets, secret{e, value})
+		p.secrets = append(p.secrets, secretSource{e, value})
 	}
 	p.readAcceptedSecrets()
 }
@@ -59,9 +59,9 @@ func (p *parser) checkSecrets() {
 	}
 	for i, s := range p.secrets {
 		switch first := p.secrets[0]; {
-		case len(s.value) < minSecret:
+		case len(s.value) < minSecretBytes:
 			p.refuse(s.entry, fmt.Sprintf("the secret has %d bytes; want %d or more, such as the output of 'openssl rand -hex 32'",
-				len(s.value), minSecret))
+				len(s.value), minSecretBytes))
 		case p.sslQuorum:
 			p.refuse(s.entry, "a quorum secret cannot be combined with sslQuorum=true; remove one of the two")
 		case s.value != first.value:

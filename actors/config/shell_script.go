@@ -11,9 +11,9 @@ import (
 	"mvdan.cc/sh/v3/syntax"
 )
 
-// script evaluates the variable assignments of shell scripts. It runs no commands, so values that only a shell could
+// shellEvaluator evaluates the variable assignments of shell scripts. It runs no commands, so values that only a shell could
 // compute are unknown.
-type script struct {
+type shellEvaluator struct {
 	vars map[string]string
 	// positions maps each variable name, and each word in a value, to the file and line where it first occurred.
 	positions map[string]position
@@ -29,7 +29,7 @@ type position struct {
 	line int // 0 for a source without lines
 }
 
-func (p position) String() string { return place(p.file, p.line) }
+func (p position) String() string { return formatFileLine(p.file, p.line) }
 
 // jvmFlag is one argument of the JVM's command line, with the file and line that it comes from.
 type jvmFlag struct {
@@ -46,8 +46,8 @@ const restOfFile = "the rest of the file"
 
 // newScript returns a script with the variables of the environment, and those that Apache ZooKeeper's
 // scripts set for a configuration in dir.
-func newScript(dir string) *script {
-	s := &script{vars: map[string]string{}, positions: map[string]position{}}
+func newScript(dir string) *shellEvaluator {
+	s := &shellEvaluator{vars: map[string]string{}, positions: map[string]position{}}
 	for _, name := range []string{"ZOOBINDIR", "ZOOKEEPER_PREFIX", "BASH_SOURCE", "RANDOM"} {
 		s.vars[name] = unknownPart
 	}
@@ -62,7 +62,7 @@ func newScript(dir string) *script {
 
 // assign sets a shell variable. For error messages, it records the file and line of each word in the value, which the
 // callback provides.
-func (s *script) assign(name, value string, at func(word string) position) {
+func (s *shellEvaluator) assign(name, value string, at func(word string) position) {
 	s.vars[name] = value
 	for _, word := range append(splitWords(value), name) {
 		if _, met := s.positions[word]; !met {
@@ -71,8 +71,8 @@ func (s *script) assign(name, value string, at func(word string) position) {
 	}
 }
 
-// flags splits the value of the named shell variable into JVM flags.
-func (s *script) flags(name string) []jvmFlag {
+// splitFlags splits the value of the named shell variable into JVM flags.
+func (s *shellEvaluator) splitFlags(name string) []jvmFlag {
 	var list []jvmFlag
 	for _, word := range splitWords(s.vars[name]) {
 		list = append(list, jvmFlag{position: s.positions[word], word: word})
@@ -81,7 +81,7 @@ func (s *script) flags(name string) []jvmFlag {
 }
 
 // read interprets a script, up to the first syntax error.
-func (s *script) read(text, file string) {
+func (s *shellEvaluator) read(text, file string) {
 	s.file, s.text, s.lines = file, text, strings.Split(text, "\n")
 	parser := syntax.NewParser(syntax.Variant(syntax.LangBash))
 	for statement, err := range parser.StmtsSeq(strings.NewReader(text)) {
@@ -89,7 +89,7 @@ func (s *script) read(text, file string) {
 			s.skipped = append(s.skipped, jvmFlag{position: position{file, errorLine(err)}, word: restOfFile})
 			return
 		}
-		s.statement(statement)
+		s.evalStatement(statement)
 	}
 }
 
@@ -106,25 +106,25 @@ func errorLine(err error) int {
 	return 1
 }
 
-func (s *script) statement(statement *syntax.Stmt) {
+func (s *shellEvaluator) evalStatement(statement *syntax.Stmt) {
 	switch command := statement.Cmd.(type) {
 	case *syntax.CallExpr:
-		s.call(command)
+		s.evalCall(command)
 	case *syntax.DeclClause: // a declaration such as export
-		s.assignments(command.Args)
+		s.evalAssignments(command.Args)
 	case *syntax.Block:
 		for _, inner := range command.Stmts {
-			s.statement(inner)
+			s.evalStatement(inner)
 		}
 	case nil:
 	default:
-		s.skip(command)
+		s.recordSkippedFlags(command)
 	}
 }
 
-func (s *script) call(call *syntax.CallExpr) {
+func (s *shellEvaluator) evalCall(call *syntax.CallExpr) {
 	if len(call.Args) == 0 {
-		s.assignments(call.Assigns)
+		s.evalAssignments(call.Assigns)
 		return
 	}
 	switch call.Args[0].Lit() {
@@ -133,18 +133,18 @@ func (s *script) call(call *syntax.CallExpr) {
 			delete(s.vars, word.Lit())
 		}
 	case ".", "source", "eval":
-		s.skip(call)
+		s.recordSkippedFlags(call)
 	}
 }
 
-func (s *script) assignments(list []*syntax.Assign) {
+func (s *shellEvaluator) evalAssignments(list []*syntax.Assign) {
 	for _, a := range list {
 		if a.Naked || a.Name == nil {
 			continue
 		}
 		value, err := s.expand(a.Value)
 		if err != nil || a.Array != nil || a.Index != nil || len(value) > maxFileSize {
-			s.skip(a)
+			s.recordSkippedFlags(a)
 			continue
 		}
 		if a.Append {
@@ -155,7 +155,7 @@ func (s *script) assignments(list []*syntax.Assign) {
 }
 
 // expand evaluates a shell word. It replaces each command substitution by the marker unknownPart.
-func (s *script) expand(word *syntax.Word) (string, error) {
+func (s *shellEvaluator) expand(word *syntax.Word) (string, error) {
 	if word == nil {
 		return "", nil
 	}
@@ -167,7 +167,7 @@ func (s *script) expand(word *syntax.Word) (string, error) {
 }
 
 // locate returns the position of a word within a shell assignment, which may span several lines.
-func (s *script) locate(word string, a *syntax.Assign) position {
+func (s *shellEvaluator) locate(word string, a *syntax.Assign) position {
 	first, last := int(a.Pos().Line()), int(a.End().Line())
 	name, _, _ := strings.Cut(strings.TrimRight(word, unknownPart), "=")
 	for line := first; line <= last && line <= len(s.lines); line++ {
@@ -178,9 +178,9 @@ func (s *script) locate(word string, a *syntax.Assign) position {
 	return position{s.file, first}
 }
 
-// skip records the -D flags in a shell construct that is not evaluated, so that they can be reported. If it has none,
+// recordSkippedFlags records the -D flags in a shell construct that is not evaluated, so that they can be reported. If it has none,
 // but could set JVM flags, skip records its first line instead.
-func (s *script) skip(part syntax.Node) {
+func (s *shellEvaluator) recordSkippedFlags(part syntax.Node) {
 	var flags []jvmFlag
 	matters := false
 	syntax.Walk(part, func(n syntax.Node) bool {
@@ -193,7 +193,7 @@ func (s *script) skip(part syntax.Node) {
 		case *syntax.CallExpr:
 			matters = matters || len(n.Args) > 0 && slices.Contains([]string{".", "source", "eval"}, n.Args[0].Lit())
 		case *syntax.Word:
-			for _, word := range strings.Fields(strings.Join(splitWords(s.source(n)), " ")) {
+			for _, word := range strings.Fields(strings.Join(splitWords(s.sourceText(n)), " ")) {
 				if strings.HasPrefix(word, "-D") {
 					flags = append(flags, jvmFlag{position: position{s.file, int(n.Pos().Line())}, word: word})
 				}
@@ -203,19 +203,19 @@ func (s *script) skip(part syntax.Node) {
 		return true
 	})
 	if len(flags) == 0 && matters {
-		first, _, _ := strings.Cut(s.source(part), "\n")
+		first, _, _ := strings.Cut(s.sourceText(part), "\n")
 		flags = []jvmFlag{{position: position{s.file, int(part.Pos().Line())}, word: first}}
 	}
 	s.skipped = append(s.skipped, flags...)
 }
 
-// source returns the text of a part of the script.
-func (s *script) source(part syntax.Node) string {
+// sourceText returns the text of a part of the script.
+func (s *shellEvaluator) sourceText(part syntax.Node) string {
 	return s.text[part.Pos().Offset():part.End().Offset()]
 }
 
 // variables adapts a script's variables to the expand.WriteEnviron interface of the shell parser.
-type variables struct{ *script }
+type variables struct{ *shellEvaluator }
 
 func (v variables) Get(name string) expand.Variable {
 	value, set := v.vars[name]

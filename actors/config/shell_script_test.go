@@ -24,7 +24,7 @@ func FuzzScript(f *testing.F) {
 		s := newScript("/conf")
 		s.read(content.Content, "java.env")
 		lines := strings.Count(content.Content, "\n") + 1
-		for _, flag := range append(s.all(), s.skipped...) {
+		for _, flag := range append(s.allFlags(), s.skipped...) {
 			if flag.file == "java.env" && (flag.line < 1 || flag.line > lines) {
 				t.Errorf("flag %q is attributed to line %d, want 1 to %d", flag.word, flag.line, lines)
 			}

@@ -14,7 +14,7 @@ const (
 )
 
 func autoFinalize(p *parser, e entry) {
-	if on, ok := p.boolean(e); ok {
+	if on, ok := p.parseBool(e); ok {
 		p.cfg.HoldVersion = !on
 	}
 }

@@ -30,7 +30,7 @@ func (p *parser) check() {
 
 func (p *parser) checkDirectories() {
 	if _, ok := p.entries["dataDir"]; !ok {
-		p.missing("dataDir", "not set; it must name the data directory")
+		p.missingKey("dataDir", "not set; it must name the data directory")
 	}
 	if _, ok := p.entries["dataLogDir"]; !ok {
 		p.cfg.DataLogDir = p.cfg.DataDir
@@ -46,7 +46,7 @@ func (p *parser) checkSessionTimeouts() {
 	if !ok {
 		e = p.entries["maxSessionTimeout"]
 	}
-	p.bad(e, fmt.Sprintf("minSessionTimeout (%v) must not be above maxSessionTimeout (%v); "+
+	p.invalidValue(e, fmt.Sprintf("minSessionTimeout (%v) must not be above maxSessionTimeout (%v); "+
 		"by default they are 2 and 20 ticks", p.cfg.MinSessionTimeout, p.cfg.MaxSessionTimeout))
 }
 
@@ -80,16 +80,16 @@ func (p *parser) checkClientPort() {
 	}
 	switch {
 	case !hasPort && hasAddress:
-		p.bad(address, "clientPortAddress is set but clientPort is not")
+		p.invalidValue(address, "clientPortAddress is set but clientPort is not")
 	case !hasPort && s.ClientPort == 0 && (p.tls.secure.Port != 0 || s.SecurePort != 0):
 		p.tls.secure.Only = true
 	case !hasPort && s.ClientPort == 0:
-		p.missing("clientPort", "not set, so no client could connect; want a port, usually 2181")
+		p.missingKey("clientPort", "not set, so no client could connect; want a port, usually 2181")
 	case s.ClientPort == 0:
 	case hasPort && s.ClientPort != p.cfg.ClientPort:
-		p.bad(port, fmt.Sprintf("the line server.%d says client port %d; "+agree, s.ID, s.ClientPort))
+		p.invalidValue(port, fmt.Sprintf("the line server.%d says client port %d; "+agree, s.ID, s.ClientPort))
 	case hasAddress && !serverlist.IsWildcard(p.cfg.ClientAddress) && !serverlist.SameHost(s.ClientAddress, p.cfg.ClientAddress):
-		p.bad(address, fmt.Sprintf("the line server.%d says client address %s; "+agree, s.ID, serverlist.HostOrWildcard(s.ClientAddress)))
+		p.invalidValue(address, fmt.Sprintf("the line server.%d says client address %s; "+agree, s.ID, serverlist.HostOrWildcard(s.ClientAddress)))
 	default:
 		p.cfg.ClientAddress, p.cfg.ClientPort = s.ClientAddress, s.ClientPort
 	}
@@ -99,15 +99,15 @@ func (p *parser) checkClientPort() {
 // several addresses per server need multiAddress.enabled.
 func (p *parser) checkServers() {
 	if len(p.cfg.Servers) > 0 && len(p.cfg.List().Voters()) == 0 {
-		p.bad(p.members[p.cfg.Servers[0].ID], "the ensemble has no voter: all servers are observers")
+		p.invalidValue(p.members[p.cfg.Servers[0].ID], "the ensemble has no voter: all servers are observers")
 	}
 	for i, s := range p.cfg.Servers {
 		if len(s.More) > 0 && !p.cfg.MultiAddress && !p.rejected["multiAddress.enabled"] {
-			p.bad(p.members[s.ID], serverlist.ErrMultiAddressDisabled.Error())
+			p.invalidValue(p.members[s.ID], serverlist.ErrMultiAddressDisabled.Error())
 		}
 		for _, other := range p.cfg.Servers[:i] {
 			if s.SharesAddress(other) {
-				p.bad(p.members[s.ID], fmt.Sprintf("server.%d has the same address and quorum port", other.ID))
+				p.invalidValue(p.members[s.ID], fmt.Sprintf("server.%d has the same address and quorum port", other.ID))
 			}
 		}
 	}
@@ -163,7 +163,7 @@ func (p *parser) checkPeerType() {
 	s, listed := p.self()
 	switch {
 	case !p.cfg.Ensemble() && p.peerType == serverlist.Observer:
-		p.bad(e, "an observer needs at least one voter to follow, and none is listed")
+		p.invalidValue(e, "an observer needs at least one voter to follow, and none is listed")
 	case listed && s.Role != p.peerType:
 		p.warn(e, fmt.Sprintf("ignored: the line server.%d says %v, and all other servers use that line", s.ID, s.Role))
 	}

@@ -14,38 +14,38 @@ import (
 	"troupe/actors/properties"
 )
 
-// number returns a rule that parses an integer within the given bounds into field. The last argument describes the
+// intRule returns a rule that parses an integer within the given bounds into field. The last argument describes the
 // expected value in error messages.
-func number(field *int, least, most int, what string) rule {
+func intRule(field *int, least, most int, what string) rule {
 	return func(p *parser, e entry) {
-		if v, ok := p.number(e, least, most, what); ok {
+		if v, ok := p.parseInt(e, least, most, what); ok {
 			*field = v
 		}
 	}
 }
 
-// unlimited returns a rule that parses a limit into field. Zero and negative values mean no limit, and are stored as 0.
-func unlimited(field *int, what string) rule {
+// limitRule returns a rule that parses a limit into field. Zero and negative values mean no limit, and are stored as 0.
+func limitRule(field *int, what string) rule {
 	return func(p *parser, e entry) {
-		if v, ok := p.number(e, math.MinInt32, math.MaxInt32, what+", 0 for no limit"); ok {
+		if v, ok := p.parseInt(e, math.MinInt32, math.MaxInt32, what+", 0 for no limit"); ok {
 			*field = max(v, 0)
 		}
 	}
 }
 
-// millis returns a rule that parses a number of milliseconds within the given bounds into field.
-func millis(field *time.Duration, least, most int, what string) rule {
+// millisRule returns a rule that parses a number of milliseconds within the given bounds into field.
+func millisRule(field *time.Duration, least, most int, what string) rule {
 	return func(p *parser, e entry) {
-		if v, ok := p.number(e, least, most, what+" in milliseconds"); ok {
+		if v, ok := p.parseInt(e, least, most, what+" in milliseconds"); ok {
 			*field = time.Duration(v) * time.Millisecond
 		}
 	}
 }
 
-// boolean returns a rule that parses true, false, yes or no into field.
-func boolean(field *bool) rule {
+// boolRule returns a rule that parses true, false, yes or no into field.
+func boolRule(field *bool) rule {
 	return func(p *parser, e entry) {
-		if v, ok := p.boolean(e); ok {
+		if v, ok := p.parseBool(e); ok {
 			*field = v
 		}
 	}
@@ -65,14 +65,14 @@ func address(field *string) rule {
 // consequence while the key is true.
 func oneTimeOverride(field *bool, consequence string) rule {
 	return func(p *parser, e entry) {
-		if *field, _ = p.boolean(e); *field {
+		if *field, _ = p.parseBool(e); *field {
 			p.warn(e, consequence+"; remove the line now: it is meant for one start only")
 		}
 	}
 }
 
-// directory returns a rule that parses a directory path into field.
-func directory(field *string) rule {
+// directoryRule returns a rule that parses a directory path into field.
+func directoryRule(field *string) rule {
 	return func(p *parser, e entry) {
 		if path, ok := p.path(e); ok {
 			*field = path
@@ -82,7 +82,7 @@ func directory(field *string) rule {
 
 func (p *parser) path(e entry) (string, bool) {
 	if e.value == "" || strings.ContainsRune(e.value, 0) {
-		p.bad(e, "want the path of a directory or file")
+		p.invalidValue(e, "want the path of a directory or file")
 		return "", false
 	}
 	if reason := suspiciousPath(e); reason != "" {
@@ -117,14 +117,14 @@ var trailingComment = regexp.MustCompile(`\s(#|//|;|!)`)
 func (p *parser) address(e entry) (string, bool) {
 	h, err := serverlist.ParseHost(e.value)
 	if err != nil {
-		p.bad(e, fmt.Sprintf("%v; want a host name or an address of this machine, without a port", err))
+		p.invalidValue(e, fmt.Sprintf("%v; want a host name or an address of this machine, without a port", err))
 	}
 	return h, err == nil
 }
 
-// number parses the value of e as a decimal or 0x-prefixed integer within the given bounds, like Java's Integer.decode.
+// parseInt parses the value of e as a decimal or 0x-prefixed integer within the given bounds, like Java's Integer.decode.
 // The last argument describes the expected value in error messages.
-func (p *parser) number(e entry, least, most int, what string) (int, bool) {
+func (p *parser) parseInt(e entry, least, most int, what string) (int, bool) {
 	v, err := parseNumber(e.value)
 	if err == nil && v >= int64(least) && v <= int64(most) {
 		return int(v), true
@@ -136,7 +136,7 @@ func (p *parser) number(e entry, least, most int, what string) (int, bool) {
 	if strings.ContainsAny(e.value, "#!") {
 		reason += " (a comment needs its own line)"
 	}
-	p.bad(e, reason)
+	p.invalidValue(e, reason)
 	return 0, false
 }
 
@@ -151,16 +151,16 @@ func parseNumber(s string) (int64, error) {
 	return strconv.ParseInt(digits, base, 32)
 }
 
-// units has the units that Apache ZooKeeper knows for times, in lower case.
-var units = []struct {
+// durationUnits has the units that Apache ZooKeeper knows for times, in lower case.
+var durationUnits = []struct {
 	name string
 	time.Duration
 }{{"ms", time.Millisecond}, {"s", time.Second}, {"m", time.Minute}, {"h", time.Hour}, {"d", 24 * time.Hour}}
 
-// duration parses an integer with an optional suffix (ms, s, m, h or d). unit applies if there is no suffix.
-func duration(s string, unit time.Duration) (time.Duration, bool) {
+// parseDuration parses an integer with an optional suffix (ms, s, m, h or d). unit applies if there is no suffix.
+func parseDuration(s string, unit time.Duration) (time.Duration, bool) {
 	digits := strings.ToLower(s)
-	for _, u := range units {
+	for _, u := range durationUnits {
 		if number, ok := strings.CutSuffix(digits, u.name); ok {
 			digits, unit = number, u.Duration
 			break
@@ -173,13 +173,13 @@ func duration(s string, unit time.Duration) (time.Duration, bool) {
 	return time.Duration(n) * unit, true
 }
 
-func (p *parser) boolean(e entry) (value, ok bool) {
+func (p *parser) parseBool(e entry) (value, ok bool) {
 	switch strings.ToLower(e.value) {
 	case "true", "yes":
 		return true, true
 	case "false", "no":
 		return false, true
 	}
-	p.bad(e, "want true or false, or yes or no")
+	p.invalidValue(e, "want true or false, or yes or no")
 	return false, false
 }

@@ -19,14 +19,14 @@ const delayFaultDuration = time.Second
 
 // faults holds the delay and the drops that are pending for the messages to one kind of actor.
 type faults struct {
-	mu    sync.Mutex
-	delay time.Duration
-	until time.Time // when the delay ends
-	drop  int       // number of messages to drop
+	mu         sync.Mutex
+	delay      time.Duration
+	delayUntil time.Time // when the delay ends
+	dropCount  int       // number of messages to drop
 }
 
-// kinds holds the pending faults for each kind of actor, and for frames from other servers (KindPeerMessage).
-var kinds = func() map[string]*faults {
+// faultsByActorKind holds the pending faults for each kind of actor, and for frames from other servers (KindPeerMessage).
+var faultsByActorKind = func() map[string]*faults {
 	all := map[string]*faults{KindPeerMessage: {}}
 	for kind := range strings.FieldsSeq(
 		"server replica txlog checkpoint tree peer elector leader follower link gateway session") {
@@ -37,8 +37,8 @@ var kinds = func() map[string]*faults {
 
 // CheckKind returns an error unless kind is a kind of actor, or KindPeerMessage.
 func CheckKind(kind string) error {
-	if kinds[kind] == nil {
-		return fmt.Errorf("unknown fault kind %q: want one of %s", kind, strings.Join(slices.Sorted(maps.Keys(kinds)), ", "))
+	if faultsByActorKind[kind] == nil {
+		return fmt.Errorf("unknown fault kind %q: want one of %s", kind, strings.Join(slices.Sorted(maps.Keys(faultsByActorKind)), ", "))
 	}
 	return nil
 }
@@ -49,10 +49,10 @@ func DelayMessages(kind string, by time.Duration) error {
 	if err := CheckKind(kind); err != nil {
 		return err
 	}
-	f := kinds[kind]
+	f := faultsByActorKind[kind]
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.delay, f.until = by, time.Now().Add(delayFaultDuration)
+	f.delay, f.delayUntil = by, time.Now().Add(delayFaultDuration)
 	return nil
 }
 
@@ -61,25 +61,25 @@ func DropMessages(kind string, n int) error {
 	if err := CheckKind(kind); err != nil {
 		return err
 	}
-	f := kinds[kind]
+	f := faultsByActorKind[kind]
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.drop = n
+	f.dropCount = n
 	return nil
 }
 
-// affect applies the pending faults to a message, and reports whether it is dropped.
-func (f *faults) affect(message any) (lost bool) {
+// apply applies the pending faults to a message, and reports whether it is dropped.
+func (f *faults) apply(message any) (lost bool) {
 	switch message.(type) {
 	case actor.SystemMessage, actor.AutoReceiveMessage:
 		return false
 	}
 	f.mu.Lock()
-	if lost = f.drop > 0; lost {
-		f.drop--
+	if lost = f.dropCount > 0; lost {
+		f.dropCount--
 	}
 	wait := f.delay
-	if lost || wait > 0 && time.Now().After(f.until) {
+	if lost || wait > 0 && time.Now().After(f.delayUntil) {
 		wait = 0
 	}
 	f.mu.Unlock()
@@ -90,7 +90,7 @@ func (f *faults) affect(message any) (lost bool) {
 // Actor wraps an actor so that injected faults can delay or drop its messages. If kind is unknown, it returns the actor
 // unchanged.
 func Actor(kind string, a actor.Actor) actor.Actor {
-	if f := kinds[kind]; f != nil {
+	if f := faultsByActorKind[kind]; f != nil {
 		return &faultyActor{a, f}
 	}
 	return a
@@ -110,24 +110,24 @@ func (a *faultyActor) Receive(c actor.Context) {
 		m.Do(a.Actor)
 		return
 	}
-	if !a.faults.affect(c.Message()) {
+	if !a.faults.apply(c.Message()) {
 		a.Actor.Receive(c)
 	}
 }
 
 // Lost applies the pending faults to a message that no actor receives, such as a peer frame, and reports whether it is
 // dropped.
-func Lost(kind string) bool { return kinds[kind].affect(nil) }
+func Lost(kind string) bool { return faultsByActorKind[kind].apply(nil) }
 
-// ahead is how far the injected wall clock is ahead of the machine's, in nanoseconds.
-var ahead atomic.Int64
+// clockOffset is how far the injected wall clock is ahead of the machine's, in nanoseconds.
+var clockOffset atomic.Int64
 
 // Wall returns the time of the wall clock. Only the wall clock can be changed, as when an operator sets the machine's
 // clock; durations are measured with the monotonic clock.
-func Wall() time.Time { return time.Now().Add(time.Duration(ahead.Load())) }
+func Wall() time.Time { return time.Now().Add(time.Duration(clockOffset.Load())) }
 
 // JumpClock shifts the wall clock by the given duration, which may be negative.
-func JumpClock(by time.Duration) { ahead.Add(int64(by)) }
+func JumpClock(by time.Duration) { clockOffset.Add(int64(by)) }
 
 // ResetClock resets the wall clock to the machine's time.
-func ResetClock() { ahead.Store(0) }
+func ResetClock() { clockOffset.Store(0) }

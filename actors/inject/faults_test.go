@@ -95,8 +95,8 @@ func TestActorKinds_MatchTheSupervisionTree(t *testing.T) {
 		drawn++
 		require.NoError(t, CheckKind(m[1]))
 	}
-	if drawn != len(kinds) {
-		t.Errorf("doc.go has %d kinds, want the %d that can be injected", drawn, len(kinds))
+	if drawn != len(faultsByActorKind) {
+		t.Errorf("doc.go has %d kinds, want the %d that can be injected", drawn, len(faultsByActorKind))
 	}
 }
 

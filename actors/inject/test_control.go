@@ -11,9 +11,9 @@ import (
 // TestControl lets a test advance one server's wall clock and suspend its actors. It can be kept across restarts.
 // Production servers have none.
 type TestControl struct {
-	offset atomic.Int64                  // how far the wall clock is ahead, in nanoseconds
-	halt   atomic.Pointer[chan struct{}] // closed when the actors resume; nil while they run
-	sent   atomic.Int64                  // number of messages between actors
+	offset       atomic.Int64                  // how far the wall clock is ahead, in nanoseconds
+	resumed      atomic.Pointer[chan struct{}] // closed when the actors resume; nil while they run
+	messagesSent atomic.Int64                  // number of messages between actors
 }
 
 // testControlID is the key under which an actor system keeps its TestControl.
@@ -34,12 +34,12 @@ func (w *TestControl) AdvanceClock(by time.Duration) { w.offset.Add(int64(by)) }
 // Halt suspends all actors until Resume, as SIGSTOP would.
 func (w *TestControl) Halt() {
 	held := make(chan struct{})
-	w.halt.CompareAndSwap(nil, &held)
+	w.resumed.CompareAndSwap(nil, &held)
 }
 
 // Resume ends a Halt.
 func (w *TestControl) Resume() {
-	if held := w.halt.Swap(nil); held != nil {
+	if held := w.resumed.Swap(nil); held != nil {
 		close(*held)
 	}
 }
@@ -47,19 +47,19 @@ func (w *TestControl) Resume() {
 // CountMessage records that a message was sent to an actor.
 func (w *TestControl) CountMessage() {
 	if w != nil {
-		w.sent.Add(1)
+		w.messagesSent.Add(1)
 	}
 }
 
 // MessagesSent returns the number of messages that the server's actors have been sent.
-func (w *TestControl) MessagesSent() int64 { return w.sent.Load() }
+func (w *TestControl) MessagesSent() int64 { return w.messagesSent.Load() }
 
 // WaitWhileHalted blocks while the actors are halted.
 func (w *TestControl) WaitWhileHalted() {
 	if w == nil {
 		return
 	}
-	if held := w.halt.Load(); held != nil {
+	if held := w.resumed.Load(); held != nil {
 		<-*held
 	}
 }

@@ -28,9 +28,9 @@ const (
 )
 
 var (
-	errMixed = errors.New("the file has NUL characters, so a part may be in UTF-16; save the whole file as UTF-8")
-	errUTF32 = errors.New("the file is UTF-32; save it as UTF-8")
-	lineEnds = strings.NewReplacer("\r\n", "\n", "\r", "\n")
+	errMixedEncoding = errors.New("the file has NUL characters, so a part may be in UTF-16; save the whole file as UTF-8")
+	errUTF32         = errors.New("the file is UTF-32; save it as UTF-8")
+	lineEnds         = strings.NewReplacer("\r\n", "\n", "\r", "\n")
 )
 
 const endOfFile = "\x1a" // Ctrl-Z, which some DOS editors append to a file
@@ -43,7 +43,7 @@ func Decode(data []byte) (Text, error) {
 	content := strings.TrimPrefix(string(data), "\ufeff")
 	if order := utf16Order(data); order != nil {
 		if len(data)%2 != 0 {
-			return Text{}, errMixed
+			return Text{}, errMixedEncoding
 		}
 		units := make([]uint16, len(data)/2)
 		for i := range units {
@@ -52,7 +52,7 @@ func Decode(data []byte) (Text, error) {
 		content = strings.TrimPrefix(string(utf16.Decode(units)), "\ufeff")
 	}
 	if strings.Contains(content, "\x00") {
-		return Text{}, errMixed
+		return Text{}, errMixedEncoding
 	}
 	content = strings.TrimSuffix(lineEnds.Replace(content), endOfFile)
 	if utf8.ValidString(content) {
@@ -132,7 +132,7 @@ func (t Text) IsCleanText() bool {
 // value do not count.
 func (t Text) encodingIssue(p Property) EncodingIssue {
 	var worst EncodingIssue
-	for line := p.Line; line <= p.end && len(t.encodingIssues) > 0; line++ {
+	for line := p.Line; line <= p.lastLine && len(t.encodingIssues) > 0; line++ {
 		worst = max(worst, t.encodingIssues[line])
 	}
 	if worst == InvalidEncoding && !strings.ContainsRune(p.Key+p.Value, utf8.RuneError) {

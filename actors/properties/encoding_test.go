@@ -39,8 +39,8 @@ func TestDecode_ReadsUTF8AndUTF16(t *testing.T) {
 		{name: "a stray byte in the same line", data: "dataDir=/srv/b\u00fcro\xff", want: "dataDir=/srv/b\u00fcro\ufffd", odd: map[int]EncodingIssue{1: InvalidEncoding}},
 		{name: "Windows' own characters", data: "dataDir=/srv/\x80", want: "dataDir=/srv/\ufffd", odd: map[int]EncodingIssue{1: InvalidEncoding}},
 		{name: "UTF-32", data: "\xff\xfe\x00\x001\x00\x00\x00", err: errUTF32},
-		{name: "two encodings", data: "1\n" + utf16Text("2\n", false), err: errMixed},
-		{name: "half a character", data: "\xff\xfe1\x00\n", err: errMixed},
+		{name: "two encodings", data: "1\n" + utf16Text("2\n", false), err: errMixedEncoding},
+		{name: "half a character", data: "\xff\xfe1\x00\n", err: errMixedEncoding},
 		{name: "nothing"},
 	} {
 		got, err := Decode([]byte(c.data))

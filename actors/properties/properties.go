@@ -10,7 +10,7 @@ import (
 type Property struct {
 	Key, Value string
 	Line       int // 1-based number of the property's first line
-	end        int // number of the property's last line
+	lastLine   int // number of the property's last line
 	// HasSuspectEscape says that a backslash in the value was read as an escape, but may not have been meant as
 	// one, as in C:\data.
 	HasSuspectEscape bool
@@ -51,7 +51,7 @@ func split(text string) []Property {
 			continue
 		}
 		key, value := splitProperty(logical)
-		p := Property{Line: begin, end: last + 1}
+		p := Property{Line: begin, lastLine: last + 1}
 		var badKey bool
 		p.Key, _, badKey = unescape(key)
 		p.Value, p.HasSuspectEscape, p.HasBadEscape = unescape(value)
@@ -132,7 +132,7 @@ func unescape(s string) (out string, lossy, bad bool) {
 			units = append(units, unit)
 			i += 4
 		default:
-			plain := escaped(r)
+			plain := unescapeRune(r)
 			lossy = lossy || plain != r || !strings.ContainsRune(`\ =:#!`, r)
 			units = utf16.AppendRune(units, plain)
 		}
@@ -140,8 +140,8 @@ func unescape(s string) (out string, lossy, bad bool) {
 	return string(utf16.Decode(units)), lossy, bad
 }
 
-// escaped returns the character that the escape sequence of a backslash and r denotes.
-func escaped(r rune) rune {
+// unescapeRune returns the character that the escape sequence of a backslash and r denotes.
+func unescapeRune(r rune) rune {
 	switch r {
 	case 't':
 		return '\t'

@@ -47,9 +47,9 @@ func TestProperties_MatchJavaParser(t *testing.T) {
 func TestProperties_KeepLineNumbers(t *testing.T) {
 	text := "\n# a\ra=1\r\n\r\n  b=2\\\n  3\nc=4"
 	want := []Property{
-		{Key: "a", Value: "1", Line: 3, end: 3},
-		{Key: "b", Value: "23", Line: 5, end: 6},
-		{Key: "c", Value: "4", Line: 7, end: 7},
+		{Key: "a", Value: "1", Line: 3, lastLine: 3},
+		{Key: "b", Value: "23", Line: 5, lastLine: 6},
+		{Key: "c", Value: "4", Line: 7, lastLine: 7},
 	}
 	if got := split(text); !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v, want %+v", got, want)

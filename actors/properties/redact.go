@@ -16,7 +16,7 @@ func Redact(t Text, secret func(key, value string) bool, secretComment func(stri
 	}
 	for _, p := range slices.Backward(split(t.Content)) {
 		if secret(p.Key, p.Value) {
-			lines = slices.Replace(lines, p.Line-1, min(p.end, len(lines)), p.Key+"=<hidden>")
+			lines = slices.Replace(lines, p.Line-1, min(p.lastLine, len(lines)), p.Key+"=<hidden>")
 		}
 	}
 	return strings.Join(lines, "\n")

@@ -7,15 +7,15 @@ import "github.com/asynkron/protoactor-go/actor"
 type FlushBatch struct{}
 
 // BatchFlusher schedules at most one FlushBatch at a time.
-type BatchFlusher struct{ asked bool }
+type BatchFlusher struct{ scheduled bool }
 
 // Schedule sends FlushBatch to the calling actor, unless one is in its mailbox already.
 func (t *BatchFlusher) Schedule(c actor.Context) {
-	if !t.asked {
-		t.asked = true
+	if !t.scheduled {
+		t.scheduled = true
 		c.Send(c.Self(), FlushBatch{})
 	}
 }
 
 // Flushed must be called when the actor receives FlushBatch, so that Schedule can schedule the next one.
-func (t *BatchFlusher) Flushed() { t.asked = false }
+func (t *BatchFlusher) Flushed() { t.scheduled = false }

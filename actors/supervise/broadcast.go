@@ -25,14 +25,14 @@ type Broadcast struct {
 
 // Send puts a message into an actor's mailbox. An idle receiver is not guaranteed to run until Flush is called.
 func (b *Broadcast) Send(c actor.SenderContext, to *actor.PID, message any) {
-	d := &direct{message: message}
-	if c.Send(to, d); d.idle == nil {
+	d := &inlineMessage{message: message}
+	if c.Send(to, d); d.senderMustRun == nil {
 		return
 	}
 	if b.batch == nil {
 		b.batch = make([]*mailbox, 0, broadcastBatch)
 	}
-	if b.batch = append(b.batch, d.idle); len(b.batch) == broadcastBatch {
+	if b.batch = append(b.batch, d.senderMustRun); len(b.batch) == broadcastBatch {
 		b.Flush()
 	}
 }
@@ -53,17 +53,17 @@ func (b *Broadcast) Flush() {
 }
 
 func (b *Broadcast) work() {
-	for batch := b.take(); batch != nil; batch = b.take() {
+	for batch := b.nextBatch(); batch != nil; batch = b.nextBatch() {
 		for _, m := range batch {
 			if m.handle(2) { // two iterations: one handles the message, and one finds the mailbox empty
-				m.dispatcher.Schedule(m.process)
+				m.dispatcher.Schedule(m.runFunc)
 			}
 		}
 	}
 }
 
-// take returns the next batch, or nil if the worker has to end.
-func (b *Broadcast) take() (batch []*mailbox) {
+// nextBatch returns the next batch, or nil if the worker has to end.
+func (b *Broadcast) nextBatch() (batch []*mailbox) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if len(b.batches) == 0 {

@@ -8,18 +8,18 @@ import (
 // maxIdle is the maximum number of idle worker goroutines. Any further worker exits when it runs out of work.
 const maxIdle = 256
 
-// workers is a Proto.Actor dispatcher that reuses goroutines. The default dispatcher starts a new goroutine whenever an
+// workerPool is a Proto.Actor dispatcher that reuses goroutines. The default dispatcher starts a new goroutine whenever an
 // actor wakes up, and regrowing its stack costs a busy server a tenth of its CPU time.
-type workers struct {
-	work   chan func()
-	idle   atomic.Int32
-	ending atomic.Bool // idle workers exit instead of waiting for more work
+type workerPool struct {
+	work     chan func()
+	idle     atomic.Int32
+	draining atomic.Bool // idle workers exit instead of waiting for more work
 }
 
-var dispatcher = &workers{work: make(chan func())}
+var dispatcher = &workerPool{work: make(chan func())}
 
 // Schedule implements actor.Dispatcher.
-func (w *workers) Schedule(fn func()) {
+func (w *workerPool) Schedule(fn func()) {
 	select {
 	case w.work <- fn:
 	default:
@@ -29,12 +29,12 @@ func (w *workers) Schedule(fn func()) {
 
 // Throughput implements actor.Dispatcher. It returns how many messages an actor handles before
 // others run.
-func (*workers) Throughput() int { return 300 }
+func (*workerPool) Throughput() int { return 300 }
 
-func (w *workers) run(fn func()) {
+func (w *workerPool) run(fn func()) {
 	for {
 		fn()
-		if w.idle.Add(1) > maxIdle || w.ending.Load() {
+		if w.idle.Add(1) > maxIdle || w.draining.Load() {
 			w.idle.Add(-1)
 			return
 		}
@@ -48,10 +48,10 @@ func (w *workers) run(fn func()) {
 
 // PoolIdleWorkers sets whether idle worker goroutines are pooled. With false, every worker exits as soon as it is idle,
 // so that no goroutine is left once the last server in the process has stopped.
-func PoolIdleWorkers(keep bool) { dispatcher.keep(keep) }
+func PoolIdleWorkers(keep bool) { dispatcher.setKeepIdle(keep) }
 
-func (w *workers) keep(keep bool) {
-	for w.ending.Store(!keep); !keep && w.idle.Load() > 0; {
+func (w *workerPool) setKeepIdle(keep bool) {
+	for w.draining.Store(!keep); !keep && w.idle.Load() > 0; {
 		select {
 		case w.work <- nil:
 		default:

@@ -10,11 +10,11 @@ type Handoff struct {
 
 // Send puts a message into the mailbox of an actor made with Props. The caller must call Run soon afterwards.
 func (h *Handoff) Send(c actor.SenderContext, to *actor.PID, message any) {
-	d := &direct{message: message}
+	d := &inlineMessage{message: message}
 	c.Send(to, d)
-	if d.idle != nil {
+	if d.senderMustRun != nil {
 		h.Run()
-		h.idle = d.idle
+		h.idle = d.senderMustRun
 	}
 }
 
@@ -23,6 +23,6 @@ func (h *Handoff) Run() {
 	m := h.idle
 	h.idle = nil
 	if m != nil && m.handle(maxInlineMessages) {
-		m.dispatcher.Schedule(m.process)
+		m.dispatcher.Schedule(m.runFunc)
 	}
 }

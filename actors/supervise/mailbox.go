@@ -19,7 +19,7 @@ const idleCapacity = 8
 type mailbox struct {
 	invoker     actor.MessageInvoker
 	dispatcher  actor.Dispatcher
-	process     func()              // the method value m.run, allocated once
+	runFunc     func()              // the method value m.run, allocated once
 	inline      bool                // an idle actor handles each message on the sender's goroutine
 	testControl *inject.TestControl // a test's control over the clock and pauses; nil in production
 
@@ -35,7 +35,7 @@ func newMailbox() actor.Mailbox { return &mailbox{} }
 func (m *mailbox) RegisterHandlers(invoker actor.MessageInvoker, dispatcher actor.Dispatcher) {
 	m.mu.Lock() // messages can arrive before the handlers are registered
 	defer m.mu.Unlock()
-	m.invoker, m.dispatcher, m.process = invoker, dispatcher, m.run
+	m.invoker, m.dispatcher, m.runFunc = invoker, dispatcher, m.run
 	if c, ok := invoker.(actor.Context); ok {
 		m.testControl = inject.TestControlOf(c.ActorSystem())
 	}
@@ -53,10 +53,10 @@ func (m *mailbox) UserMessageCount() int {
 
 // PostUserMessage implements actor.Mailbox.
 func (m *mailbox) PostUserMessage(message any) {
-	d, here := message.(*direct)
+	d, here := message.(*inlineMessage)
 	if here {
 		if d.message == nil {
-			d.waiting = m.UserMessageCount()
+			d.queueLength = m.UserMessageCount()
 			return
 		}
 		message = d.message
@@ -66,9 +66,9 @@ func (m *mailbox) PostUserMessage(message any) {
 	m.user.push(message)
 	switch due := m.wake(!m.suspended); {
 	case due && here:
-		d.idle = m
+		d.senderMustRun = m
 	case due && (!m.inline || m.handle(maxInlineMessages)):
-		m.dispatcher.Schedule(m.process)
+		m.dispatcher.Schedule(m.runFunc)
 	}
 }
 
@@ -77,7 +77,7 @@ func (m *mailbox) PostSystemMessage(message any) {
 	m.mu.Lock()
 	m.system.push(message)
 	if m.wake(true) {
-		m.dispatcher.Schedule(m.process)
+		m.dispatcher.Schedule(m.runFunc)
 	}
 }
 
@@ -91,20 +91,20 @@ func (m *mailbox) wake(due bool) bool {
 	return due
 }
 
-// direct wraps a message for SendInline and Broadcast. The mailbox does not schedule an idle receiver for it, but
+// inlineMessage wraps a message for SendInline and Broadcast. The mailbox does not schedule an idle receiver for it, but
 // leaves that to the sender.
-type direct struct {
-	message any      // the message to deliver; nil to query the mailbox's length
-	idle    *mailbox // set by the mailbox if the sender has to run it; nil if the actor is already running
-	waiting int      // the mailbox's length, set in reply to a length query
+type inlineMessage struct {
+	message       any      // the message to deliver; nil to query the mailbox's length
+	senderMustRun *mailbox // set by the mailbox if the sender has to run it; nil if the actor is already running
+	queueLength   int      // the mailbox's length, set in reply to a length query
 }
 
 // SendInline sends a message to an actor made with Props, and runs the actor on the sender's goroutine if it is idle.
 // That saves a goroutine wake-up, which costs as much as answering a read. The sender should have little else to do.
 func SendInline(c actor.SenderContext, to *actor.PID, message any) {
-	d := &direct{message: message}
-	if c.Send(to, d); d.idle != nil && d.idle.handle(maxInlineMessages) {
-		d.idle.dispatcher.Schedule(d.idle.process)
+	d := &inlineMessage{message: message}
+	if c.Send(to, d); d.senderMustRun != nil && d.senderMustRun.handle(maxInlineMessages) {
+		d.senderMustRun.dispatcher.Schedule(d.senderMustRun.runFunc)
 	}
 }
 
@@ -183,31 +183,31 @@ func (m *mailbox) next() (message any, what kind) {
 
 // queue is a first-in, first-out queue.
 type queue struct {
-	all  []any
-	head int // index of the first queued element; earlier ones have been popped
+	items []any
+	head  int // index of the first queued element; earlier ones have been popped
 }
 
-func (q *queue) len() int { return len(q.all) - q.head }
+func (q *queue) len() int { return len(q.items) - q.head }
 
 func (q *queue) push(message any) {
-	if len(q.all) == cap(q.all) && q.head > len(q.all)/2 {
-		n := copy(q.all, q.all[q.head:])
-		clear(q.all[n:])
-		q.all, q.head = q.all[:n], 0
+	if len(q.items) == cap(q.items) && q.head > len(q.items)/2 {
+		n := copy(q.items, q.items[q.head:])
+		clear(q.items[n:])
+		q.items, q.head = q.items[:n], 0
 	}
-	q.all = append(q.all, message)
+	q.items = append(q.items, message)
 }
 
 func (q *queue) pop() any {
-	message := q.all[q.head]
-	q.all[q.head] = nil
+	message := q.items[q.head]
+	q.items[q.head] = nil
 	q.head++
 	switch {
-	case q.head < len(q.all):
-	case cap(q.all) > idleCapacity:
+	case q.head < len(q.items):
+	case cap(q.items) > idleCapacity:
 		*q = queue{}
 	default:
-		q.all, q.head = q.all[:0], 0
+		q.items, q.head = q.items[:0], 0
 	}
 	return message
 }

@@ -32,16 +32,16 @@ func TestQueue_IsFirstInFirstOut(t *testing.T) {
 				}
 				out++
 			}
-			for i, m := range q.all[:cap(q.all)] {
-				if (i < q.head || i >= len(q.all)) && m != nil {
-					t.Fatalf("the queue still references %v at index %d, want nil outside of %d to %d", m, i, q.head, len(q.all))
+			for i, m := range q.items[:cap(q.items)] {
+				if (i < q.head || i >= len(q.items)) && m != nil {
+					t.Fatalf("the queue still references %v at index %d, want nil outside of %d to %d", m, i, q.head, len(q.items))
 				}
 			}
-			if q.len() == 0 && cap(q.all) > idleCapacity {
-				t.Fatalf("the empty queue has capacity %d, want at most %d", cap(q.all), idleCapacity)
+			if q.len() == 0 && cap(q.items) > idleCapacity {
+				t.Fatalf("the empty queue has capacity %d, want at most %d", cap(q.items), idleCapacity)
 			}
-			if cap(q.all) > 4*most+idleCapacity {
-				t.Fatalf("capacity = %d for at most %d messages, want at most %d", cap(q.all), most, 4*most+idleCapacity)
+			if cap(q.items) > 4*most+idleCapacity {
+				t.Fatalf("capacity = %d for at most %d messages, want at most %d", cap(q.items), most, 4*most+idleCapacity)
 			}
 		}
 	}

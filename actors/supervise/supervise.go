@@ -22,12 +22,12 @@ type ChildFailed struct {
 	Reason any
 }
 
-// strategy reports a failure to the supervisor as a message and leaves the
+// reportingStrategy reports a failure to the supervisor as a message and leaves the
 // child suspended.
-type strategy struct{}
+type reportingStrategy struct{}
 
 // HandleFailure implements actor.SupervisorStrategy.
-func (*strategy) HandleFailure(sys *actor.ActorSystem, sup actor.Supervisor, who *actor.PID,
+func (*reportingStrategy) HandleFailure(sys *actor.ActorSystem, sup actor.Supervisor, who *actor.PID,
 	_ *actor.RestartStatistics, reason, _ any) {
 	sys.Root.Send(sup.(actor.Context).Self(), &ChildFailed{Child: who, Reason: reason})
 }
@@ -35,32 +35,32 @@ func (*strategy) HandleFailure(sys *actor.ActorSystem, sup actor.Supervisor, who
 // Props returns the Proto.Actor props for one of Troupe's actors. A panic in the actor is logged with its stack and the
 // given kind of actor. If one of its children panics, the child is suspended and the actor gets ChildFailed.
 func Props(log zerolog.Logger, kind string, producer actor.Producer) *actor.Props {
-	k := &guard{log, kind}
-	return actor.PropsFromProducer(func() actor.Actor { return &guarded{inject.Actor(kind, producer()), k} },
-		actor.WithDispatcher(dispatcher), actor.WithMailbox(newMailbox), actor.WithSupervisor(&strategy{}))
+	k := &panicGuard{log, kind}
+	return actor.PropsFromProducer(func() actor.Actor { return &guardedActor{inject.Actor(kind, producer()), k} },
+		actor.WithDispatcher(dispatcher), actor.WithMailbox(newMailbox), actor.WithSupervisor(&reportingStrategy{}))
 }
 
-// guard logs the panics of all actors of one kind, such as "session".
-type guard struct {
+// panicGuard logs the panics of all actors of one kind, such as "session".
+type panicGuard struct {
 	log  zerolog.Logger
 	kind string
 }
 
-// guarded wraps an actor with its panic guard. A Proto.Actor middleware would cost an envelope per message and about
+// guardedActor wraps an actor with its panic guard. A Proto.Actor middleware would cost an envelope per message and about
 // 170 bytes per actor.
-type guarded struct {
+type guardedActor struct {
 	actor.Actor
-	guard *guard
+	guard *panicGuard
 }
 
 // Receive implements actor.Actor.
-func (a *guarded) Receive(c actor.Context) {
+func (a *guardedActor) Receive(c actor.Context) {
 	defer a.guard.logPanic(c)
 	a.Actor.Receive(c)
 }
 
 // logPanic logs a panic, and panics again.
-func (g *guard) logPanic(c actor.Context) {
+func (g *panicGuard) logPanic(c actor.Context) {
 	if p := recover(); p != nil {
 		e := g.log.Error().Str("code", "actor_failed").Str("actor", g.kind).Str("handling", fmt.Sprintf("%T", c.Message())).Str("panic", fmt.Sprint(p))
 		var bug runtime.Error

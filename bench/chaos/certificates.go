@@ -24,23 +24,23 @@ import (
 
 // ca signs the certificates with which the servers of a run authenticate each other.
 type ca struct {
-	cert *x509.Certificate
-	text []byte // the certificate as PEM
-	key  *ecdsa.PrivateKey
-	last int64 // serial number of the last certificate issued
+	cert       *x509.Certificate
+	text       []byte // the certificate as PEM
+	key        *ecdsa.PrivateKey
+	lastSerial int64 // serial number of the last certificate issued
 }
 
-// validity is how long before and after its issue time a certificate is valid.
-const validity = 7 * 24 * time.Hour
+// certValidity is how long before and after its issue time a certificate is valid.
+const certValidity = 7 * 24 * time.Hour
 
 func newCA() (*ca, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		return nil, err
 	}
-	a := &ca{key: key, last: 1}
-	a.cert = &x509.Certificate{SerialNumber: big.NewInt(a.last), Subject: pkix.Name{CommonName: "troupe chaos " + rand.Text()}, IsCA: true,
-		BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign, NotBefore: time.Now().Add(-validity), NotAfter: time.Now().Add(validity)}
+	a := &ca{key: key, lastSerial: 1}
+	a.cert = &x509.Certificate{SerialNumber: big.NewInt(a.lastSerial), Subject: pkix.Name{CommonName: "troupe chaos " + rand.Text()}, IsCA: true,
+		BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign, NotBefore: time.Now().Add(-certValidity), NotAfter: time.Now().Add(certValidity)}
 	der, err := x509.CreateCertificate(rand.Reader, a.cert, a.cert, key.Public(), key)
 	a.text = pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})
 	return a, err
@@ -63,9 +63,9 @@ func (a *ca) issue(e *mesh.Ensemble) error {
 		if err != nil {
 			return err
 		}
-		a.last++
-		template := &x509.Certificate{SerialNumber: big.NewInt(a.last), Subject: pkix.Name{CommonName: fmt.Sprintf("server.%d", i+1)},
-			NotBefore: time.Now().Add(-validity), NotAfter: time.Now().Add(validity), IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1), net.ParseIP(lan.IP(i + 1))},
+		a.lastSerial++
+		template := &x509.Certificate{SerialNumber: big.NewInt(a.lastSerial), Subject: pkix.Name{CommonName: fmt.Sprintf("server.%d", i+1)},
+			NotBefore: time.Now().Add(-certValidity), NotAfter: time.Now().Add(certValidity), IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1), net.ParseIP(lan.IP(i + 1))},
 			KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth}}
 		der, err := x509.CreateCertificate(rand.Reader, template, a.cert, key.Public(), a.key)
 		private, err2 := x509.MarshalPKCS8PrivateKey(key)
@@ -80,8 +80,8 @@ func (a *ca) issue(e *mesh.Ensemble) error {
 	return nil
 }
 
-// trust makes every server trust exactly these CAs.
-func trust(e *mesh.Ensemble, all ...*ca) error {
+// trustCAs makes every server trust exactly these CAs.
+func trustCAs(e *mesh.Ensemble, all ...*ca) error {
 	var texts [][]byte
 	for _, a := range all {
 		texts = append(texts, a.text)
@@ -108,7 +108,7 @@ func issueInitialCerts(e *mesh.Ensemble) (*ca, error) {
 	if err != nil {
 		return nil, err
 	}
-	return a, errors.Join(trust(e, a), a.issue(e))
+	return a, errors.Join(trustCAs(e, a), a.issue(e))
 }
 
 // rotateCA is a fault that replaces the CA while the servers run: they get certificates from a new CA, and later trust
@@ -118,10 +118,10 @@ func rotateCA(s *injector) error {
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(trust(s.Ensemble, *s.ca, next), next.issue(s.Ensemble)); err != nil {
+	if err := errors.Join(trustCAs(s.Ensemble, *s.ca, next), next.issue(s.Ensemble)); err != nil {
 		return err
 	}
 	*s.ca = next
-	s.undo = append(s.undo, func() error { return trust(s.Ensemble, next) })
-	return end(anyServer, syscall.SIGKILL)(s)
+	s.undo = append(s.undo, func() error { return trustCAs(s.Ensemble, next) })
+	return signalFault(anyServer, syscall.SIGKILL)(s)
 }

@@ -19,7 +19,7 @@ import (
 	"troupe/bench/servers/lan"
 )
 
-const long = `Inject faults into an ensemble of real processes, and check what its clients have seen.
+const chaosHelp = `Inject faults into an ensemble of real processes, and check what its clients have seen.
 
   troupe chaos                                faults in random order, for a minute
   troupe chaos --faults all --tls --observers 1
@@ -56,7 +56,7 @@ func New() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:          "chaos",
 		Short:        "Inject faults into an ensemble and check the clients' histories",
-		Long:         long,
+		Long:         chaosHelp,
 		Args:         cobra.NoArgs,
 		SilenceUsage: true,
 		RunE: func(cmd *cobra.Command, _ []string) error {

@@ -14,11 +14,11 @@ import (
 	"time"
 )
 
-// damage returns a fault that kills a follower and then corrupts its data directory with the given function. The server
+// damageFault returns a fault that kills a follower and then corrupts its data directory with the given function. The server
 // may detect the corruption at its next start, or later.
-func damage(how func(data string, rnd *rand.Rand) error) func(*injector) error {
+func damageFault(how func(data string, rnd *rand.Rand) error) func(*injector) error {
 	return func(s *injector) error {
-		v := s.victims(follower)[0]
+		v := s.victims(oneFollower)[0]
 		if err := s.wipeCorrupted(v); err != nil {
 			return err
 		}

@@ -21,8 +21,8 @@ type FaultStep struct {
 
 // Bounds of the random pause before a step, and of the random duration of its fault.
 const (
-	shortestCalm, longestCalm = 500 * time.Millisecond, 2 * time.Second
-	shortest, longest         = 200 * time.Millisecond, 4 * time.Second
+	shortestCalm, longestCalm          = 500 * time.Millisecond, 2 * time.Second
+	minFaultDuration, maxFaultDuration = 200 * time.Millisecond, 4 * time.Second
 	// On average, one in every longPauseOdds process suspensions is made extra long: up to maxPause.
 	maxPause, longPauseOdds = checks.MaxServerPause, 8
 	// On average, one in every longPartitionOdds partitions is made extra long: up to maxPartition. Some servers wait ten
@@ -32,28 +32,28 @@ const (
 	doubleFaultOdds = 4
 )
 
-// plan generates random steps from the given faults until their total duration reaches span. The same arguments always
+// planFaults generates random steps from the given faults until their total duration reaches span. The same arguments always
 // produce the same steps.
-func plan(seed uint64, faults []Fault, span time.Duration) (steps []FaultStep) {
+func planFaults(seed uint64, faults []Fault, span time.Duration) (steps []FaultStep) {
 	rnd := rand.New(rand.NewPCG(seed, 0))
 	between := func(low, high time.Duration) time.Duration {
 		return (low + time.Duration(rnd.Int64N(int64(high-low)))).Truncate(time.Millisecond)
 	}
-	mixed := slices.DeleteFunc(slices.Clone(faults), func(f Fault) bool { return f.info().has(exclusive) })
+	mixed := slices.DeleteFunc(slices.Clone(faults), func(f Fault) bool { return f.info().has(traitExclusive) })
 	var next []int // indexes of the faults left in this cycle; each runs once before any repeats
 	for at := time.Duration(0); at < span; {
 		if len(next) == 0 {
 			next = rnd.Perm(len(faults))
 		}
 		s := FaultStep{Fault: faults[next[0]], PauseBefore: between(shortestCalm, longestCalm),
-			Duration: between(shortest, longest), Seed: rnd.Uint64()}
+			Duration: between(minFaultDuration, maxFaultDuration), Seed: rnd.Uint64()}
 		switch f := s.Fault.info(); {
-		case f.has(pauses) && rnd.IntN(longPauseOdds) == 0 && maxPause < span/4:
-			s.Duration = between(longest, maxPause)
-		case f.has(silent) && rnd.IntN(longPartitionOdds) == 0 && maxPartition < span/8:
-			s.Duration = between(longest, maxPartition)
+		case f.has(traitPauses) && rnd.IntN(longPauseOdds) == 0 && maxPause < span/4:
+			s.Duration = between(maxFaultDuration, maxPause)
+		case f.has(traitSilencesPeers) && rnd.IntN(longPartitionOdds) == 0 && maxPartition < span/8:
+			s.Duration = between(maxFaultDuration, maxPartition)
 		}
-		if !s.Fault.info().has(exclusive) && len(mixed) > 1 && rnd.IntN(doubleFaultOdds) == 0 {
+		if !s.Fault.info().has(traitExclusive) && len(mixed) > 1 && rnd.IntN(doubleFaultOdds) == 0 {
 			for s.ConcurrentFault == "" || s.ConcurrentFault == s.Fault {
 				s.ConcurrentFault = mixed[rnd.IntN(len(mixed))]
 			}

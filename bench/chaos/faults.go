@@ -58,96 +58,96 @@ type FaultInfo struct {
 	Fault       Fault
 	Description string
 	needs       requirement
-	traits      trait
+	traits      faultTrait
 	// inject injects the fault, and registers the functions that repair it with the injector.
 	inject func(*injector) error
 }
 
-// trait is a set of properties of a fault.
-type trait int
+// faultTrait is a set of properties of a fault.
+type faultTrait int
 
 const (
-	// exclusive marks a fault that must not overlap with another, because a server loses acknowledged data, or because
+	// traitExclusive marks a fault that must not overlap with another, because a server loses acknowledged data, or because
 	// the fault hits all servers.
-	exclusive trait = 1 << iota
-	// total marks a fault during which no server serves clients.
-	total
-	// optIn marks a fault that runs only if the user names it, so that seeds keep producing the plans of earlier
+	traitExclusive faultTrait = 1 << iota
+	// traitFullOutage marks a fault during which no server serves clients.
+	traitFullOutage
+	// traitOptIn marks a fault that runs only if the user names it, so that seeds keep producing the plans of earlier
 	// releases.
-	optIn
-	// pauses marks a fault that suspends processes and later resumes them.
-	pauses
-	// silent marks a fault during which servers receive nothing from each other, while their connections stay open.
-	silent
+	traitOptIn
+	// traitPauses marks a fault that suspends processes and later resumes them.
+	traitPauses
+	// traitSilencesPeers marks a fault during which servers receive nothing from each other, while their connections stay open.
+	traitSilencesPeers
 	// hitsClients marks a fault that hits the client machines of the workload "recipes".
 	hitsClients
 )
 
 // clientFault has the traits of every fault that hits clients.
-const clientFault = hitsClients | exclusive | optIn
+const clientFault = hitsClients | traitExclusive | traitOptIn
 
 // has reports whether a fault has a trait.
-func (f *FaultInfo) has(t trait) bool { return f.traits&t != 0 }
+func (f *FaultInfo) has(t faultTrait) bool { return f.traits&t != 0 }
 
 // requirement is a capability that the test ensemble must have for a fault to be injectable.
 type requirement int
 
 const (
-	nothing          requirement = iota
-	cuts                         // the fault needs links between servers that can be partitioned
-	network                      // the fault needs a private network that can drop and delay packets
-	troupeFiles                  // the fault needs Troupe's on-disk format
-	commands                     // the fault needs a binary built with fault injection: see servers.CheckFaultInjectionBuild
-	certificates                 // the fault needs servers that authenticate each other with certificates
-	sharedMembership             // the fault needs one reconfigurable membership that all servers share
+	needsNothing        requirement = iota
+	needsPartitions                 // the fault needs links between servers that can be partitioned
+	needsPrivateNetwork             // the fault needs a private network that can drop and delay packets
+	troupeFiles                     // the fault needs Troupe's on-disk format
+	needsFaultBinary                // the fault needs a binary built with fault injection: see servers.CheckFaultInjectionBuild
+	needsCertificates               // the fault needs servers that authenticate each other with certificates
+	sharedMembership                // the fault needs one reconfigurable membership that all servers share
 )
 
 // Faults lists every fault with its description, requirement, traits and implementation.
 var Faults = []FaultInfo{
-	{KillLeader, "SIGKILL for the leader; it is started again", nothing, 0, end(leader, syscall.SIGKILL)},
-	{KillFollower, "SIGKILL for a follower; it is started again", nothing, 0, end(follower, syscall.SIGKILL)},
-	{KillAll, "SIGKILL for all servers at once; they are started again", nothing, exclusive | total, end(everybody, syscall.SIGKILL)},
-	{StopLeader, "SIGTERM for the leader; it is started again", nothing, 0, end(leader, syscall.SIGTERM)},
-	{PauseLeader, "SIGSTOP for the leader, whose connections stay open; later SIGCONT", nothing, pauses, pause(leader)},
-	{PauseFollower, "SIGSTOP for a follower; later SIGCONT", nothing, pauses, pause(follower)},
-	{PauseAll, "SIGSTOP for all servers; later SIGCONT", nothing, exclusive | total | pauses, pause(everybody)},
-	{IsolateLeader, "all data between the leader and the other servers is lost", cuts, silent, cut(leader, both)},
-	{IsolateFollower, "the same for a follower", cuts, silent, cut(follower, both)},
-	{IsolateMinority, "the same for several followers; the others still have a quorum", cuts, silent, cut(minority, both)},
-	{IsolateMajority, "the same for so many followers that the leader loses its quorum", cuts, silent, cut(majority, both)},
-	{BridgePartition, "the network is split into two halves, and only one server reaches both", cuts, silent, bridge},
-	{DropLeaderInbound, "all data that other servers send to the leader is lost", cuts, silent, cut(leader, in)},
-	{DropLeaderOutbound, "all data that the leader sends to other servers is lost", cuts, silent, cut(leader, out)},
-	{FlappingPartition, "a server is cut off and connected again, several times a second", cuts, 0, flap},
-	{PacketDelay, "all packets between servers are delayed by 10 to 100 ms", network, 0, degrade(everybody, slow)},
-	{DelayOneLink, "packets from the leader to one follower are delayed by 0.2 to 2 s", network, 0, delayOneLink},
-	{PacketLoss, "5 to 30 % of all packets between servers are lost", network, 0, degrade(everybody, lossy)},
-	{WipeFollower, "SIGKILL for a follower; it is started again without its data", nothing, exclusive, wipe},
-	{TruncateFollowerWAL, "SIGKILL for a follower; the end of its log is cut off before it is started again", troupeFiles, exclusive, damage(truncateWAL)},
-	{CorruptFollowerWAL, "SIGKILL for a follower; a bit in its files is flipped. If it then refuses to start, it is started without its data", troupeFiles, exclusive, damage(flipBit)},
-	{RestartStaleServerFirst, "SIGKILL for a follower, later for all others; the follower, whose data is older, is started first", nothing, exclusive, restartOrder(true)},
-	{RestartStaleServerLast, "the same; the follower is started last", nothing, exclusive, restartOrder(false)},
-	{RollingRestart, "SIGTERM for one server after the other; each is started again before the next", nothing, exclusive, rollingRestart},
-	{DiskSlow, "each sync of a server's disk takes 20 to 500 ms longer", commands, 0, inject(anyServer, slowDisk, diskOK)},
-	{DiskFull, "a server's disk is full; the server is started again if it ends", commands, 0, inject(anyServer, always("disk full"), diskOK)},
-	{DiskError, "syncs of a server's disk fail; the server is started again when it has ended", commands, 0, inject(anyServer, always("disk error"), diskOK)},
-	{LoseUnsynced, "some or all servers lose power, and all data that was not synced; they are started again", commands, exclusive, losePower},
-	{ClockForward, "the wall clock of a server jumps forward, by up to two days, and later back", commands, 0, inject(anyServer, jump("+"), clockOK)},
-	{ClockBack, "the wall clock of a server jumps back, and later forward", commands, 0, inject(anyServer, jump("-"), clockOK)},
-	{PanicActor, "an actor of a server panics", commands, 0, inject(anyServer, panics, "")},
-	{DelayActor, "each message to an actor of a server takes 1 to 200 ms longer, for a second", commands, 0, inject(anyServer, delays, "")},
-	{DropMessages, "a server loses 1 to 20 frames from other servers", commands, 0, inject(anyServer, dropFramesCommand, "")},
-	{DemoteFollower, "a reconfiguration makes a follower an observer, and later a follower again", sharedMembership, exclusive, demote},
-	{RemoveFollower, "a reconfiguration removes a follower, which ends; later it is started and added again", sharedMembership, exclusive | optIn, remove},
-	{RenewCertificates, "all servers get certificates of a new authority while they run, and one is killed and started again (needs --tls)", certificates, optIn, rotateCA},
-	{IsolateHolder, "recipes: the lock's holder is partitioned from all servers", nothing, clientFault, againstHolder(isolateHolder)},
+	{KillLeader, "SIGKILL for the leader; it is started again", needsNothing, 0, signalFault(leader, syscall.SIGKILL)},
+	{KillFollower, "SIGKILL for a follower; it is started again", needsNothing, 0, signalFault(oneFollower, syscall.SIGKILL)},
+	{KillAll, "SIGKILL for all servers at once; they are started again", needsNothing, traitExclusive | traitFullOutage, signalFault(allServers, syscall.SIGKILL)},
+	{StopLeader, "SIGTERM for the leader; it is started again", needsNothing, 0, signalFault(leader, syscall.SIGTERM)},
+	{PauseLeader, "SIGSTOP for the leader, whose connections stay open; later SIGCONT", needsNothing, traitPauses, pauseFault(leader)},
+	{PauseFollower, "SIGSTOP for a follower; later SIGCONT", needsNothing, traitPauses, pauseFault(oneFollower)},
+	{PauseAll, "SIGSTOP for all servers; later SIGCONT", needsNothing, traitExclusive | traitFullOutage | traitPauses, pauseFault(allServers)},
+	{IsolateLeader, "all data between the leader and the other servers is lost", needsPartitions, traitSilencesPeers, partitionFault(leader, dropBothWays)},
+	{IsolateFollower, "the same for a follower", needsPartitions, traitSilencesPeers, partitionFault(oneFollower, dropBothWays)},
+	{IsolateMinority, "the same for several followers; the others still have a quorum", needsPartitions, traitSilencesPeers, partitionFault(minority, dropBothWays)},
+	{IsolateMajority, "the same for so many followers that the leader loses its quorum", needsPartitions, traitSilencesPeers, partitionFault(majority, dropBothWays)},
+	{BridgePartition, "the network is split into two halves, and only one server reaches both", needsPartitions, traitSilencesPeers, bridgeFault},
+	{DropLeaderInbound, "all data that other servers send to the leader is lost", needsPartitions, traitSilencesPeers, partitionFault(leader, dropInbound)},
+	{DropLeaderOutbound, "all data that the leader sends to other servers is lost", needsPartitions, traitSilencesPeers, partitionFault(leader, dropOutbound)},
+	{FlappingPartition, "a server is cut off and connected again, several times a second", needsPartitions, 0, flapFault},
+	{PacketDelay, "all packets between servers are delayed by 10 to 100 ms", needsPrivateNetwork, 0, degradeFault(allServers, slowLink)},
+	{DelayOneLink, "packets from the leader to one follower are delayed by 0.2 to 2 s", needsPrivateNetwork, 0, delayOneLink},
+	{PacketLoss, "5 to 30 % of all packets between servers are lost", needsPrivateNetwork, 0, degradeFault(allServers, lossyLink)},
+	{WipeFollower, "SIGKILL for a follower; it is started again without its data", needsNothing, traitExclusive, wipeFault},
+	{TruncateFollowerWAL, "SIGKILL for a follower; the end of its log is cut off before it is started again", troupeFiles, traitExclusive, damageFault(truncateWAL)},
+	{CorruptFollowerWAL, "SIGKILL for a follower; a bit in its files is flipped. If it then refuses to start, it is started without its data", troupeFiles, traitExclusive, damageFault(flipBit)},
+	{RestartStaleServerFirst, "SIGKILL for a follower, later for all others; the follower, whose data is older, is started first", needsNothing, traitExclusive, restartOrder(true)},
+	{RestartStaleServerLast, "the same; the follower is started last", needsNothing, traitExclusive, restartOrder(false)},
+	{RollingRestart, "SIGTERM for one server after the other; each is started again before the next", needsNothing, traitExclusive, rollingRestart},
+	{DiskSlow, "each sync of a server's disk takes 20 to 500 ms longer", needsFaultBinary, 0, commandFault(anyServer, slowDisk, diskOK)},
+	{DiskFull, "a server's disk is full; the server is started again if it ends", needsFaultBinary, 0, commandFault(anyServer, fixedCommand("disk full"), diskOK)},
+	{DiskError, "syncs of a server's disk fail; the server is started again when it has ended", needsFaultBinary, 0, commandFault(anyServer, fixedCommand("disk error"), diskOK)},
+	{LoseUnsynced, "some or all servers lose power, and all data that was not synced; they are started again", needsFaultBinary, traitExclusive, losePower},
+	{ClockForward, "the wall clock of a server jumps forward, by up to two days, and later back", needsFaultBinary, 0, commandFault(anyServer, clockJumpCommand("+"), clockOK)},
+	{ClockBack, "the wall clock of a server jumps back, and later forward", needsFaultBinary, 0, commandFault(anyServer, clockJumpCommand("-"), clockOK)},
+	{PanicActor, "an actor of a server panics", needsFaultBinary, 0, commandFault(anyServer, panicCommand, "")},
+	{DelayActor, "each message to an actor of a server takes 1 to 200 ms longer, for a second", needsFaultBinary, 0, commandFault(anyServer, delayCommand, "")},
+	{DropMessages, "a server loses 1 to 20 frames from other servers", needsFaultBinary, 0, commandFault(anyServer, dropFramesCommand, "")},
+	{DemoteFollower, "a reconfiguration makes a follower an observer, and later a follower again", sharedMembership, traitExclusive, demoteFault},
+	{RemoveFollower, "a reconfiguration removes a follower, which ends; later it is started and added again", sharedMembership, traitExclusive | traitOptIn, remove},
+	{RenewCertificates, "all servers get certificates of a new authority while they run, and one is killed and started again (needs --tls)", needsCertificates, traitOptIn, rotateCA},
+	{IsolateHolder, "recipes: the lock's holder is partitioned from all servers", needsNothing, clientFault, againstHolder(isolateHolder)},
 	{IsolateHolderServer, "recipes: the holder reaches only one follower, which is partitioned from the other servers",
-		cuts, clientFault, againstHolder(isolateHolderServer)},
-	{KillHolder, "recipes: SIGKILL for the holder's troupe lock, but not for its command", nothing, clientFault, againstHolder(killHolder)},
-	{PauseHolder, "recipes: SIGSTOP for all processes of the holder; later SIGCONT", nothing, clientFault, againstHolder(pauseHolder)},
-	{PauseWrapper, "recipes: SIGSTOP for the holder's troupe lock, but not for its command", nothing, clientFault, againstHolder(pauseWrapper)},
-	{LoseReplies, "recipes: clients lose one reply in four, with its connection", nothing, clientFault, loseReplies},
-	{EmptyLock, "recipes: all contenders exit, and start again when the lock's directory is gone", nothing, clientFault, emptyLock},
+		needsPartitions, clientFault, againstHolder(isolateHolderServer)},
+	{KillHolder, "recipes: SIGKILL for the holder's troupe lock, but not for its command", needsNothing, clientFault, againstHolder(killHolder)},
+	{PauseHolder, "recipes: SIGSTOP for all processes of the holder; later SIGCONT", needsNothing, clientFault, againstHolder(pauseHolder)},
+	{PauseWrapper, "recipes: SIGSTOP for the holder's troupe lock, but not for its command", needsNothing, clientFault, againstHolder(pauseWrapper)},
+	{LoseReplies, "recipes: clients lose one reply in four, with its connection", needsNothing, clientFault, loseReplies},
+	{EmptyLock, "recipes: all contenders exit, and start again when the lock's directory is gone", needsNothing, clientFault, emptyLock},
 }
 
 // allFaultNames returns the names of all faults of a workload.
@@ -190,13 +190,13 @@ func CheckInjectable(f Fault, target string, n Network) error {
 		return fmt.Errorf("fault %s needs Troupe's servers, and a network in which a server has the same address for all others, which proxies do not provide", f)
 	case info.needs == troupeFiles && target != string(servers.Troupe):
 		return fmt.Errorf("fault %s can damage only the files of Troupe's servers", f)
-	case info.needs == commands && target != string(servers.Troupe):
+	case info.needs == needsFaultBinary && target != string(servers.Troupe):
 		return fmt.Errorf("fault %s needs Troupe's servers, which take commands that inject it", f)
-	case info.needs == network && n != NamespaceNetwork:
+	case info.needs == needsPrivateNetwork && n != NamespaceNetwork:
 		return fmt.Errorf("fault %s needs a network of the servers' own (--network lan), which can lose and delay packets", f)
-	case info.needs == cuts && n == ProxyNetwork && target != string(servers.Troupe):
+	case info.needs == needsPartitions && n == ProxyNetwork && target != string(servers.Troupe):
 		return fmt.Errorf("fault %s: Apache's servers do not form an ensemble again after proxies have held their connections back", f)
-	case info.needs == cuts && n == LoopbackNetwork:
+	case info.needs == needsPartitions && n == LoopbackNetwork:
 		return fmt.Errorf("fault %s needs a network that can be cut, which loopback cannot", f)
 	}
 	return nil
@@ -210,9 +210,9 @@ func (o *Options) CheckInjectable(f Fault) error {
 		return err
 	case f.info().has(hitsClients) && o.Workload != RecipesWorkload:
 		return fmt.Errorf("fault %s needs --workload recipes", f)
-	case f.info().needs == certificates && !o.TLS:
+	case f.info().needs == needsCertificates && !o.TLS:
 		return fmt.Errorf("fault %s needs servers that authenticate each other with certificates (--tls)", f)
-	case f.info().needs != commands:
+	case f.info().needs != needsFaultBinary:
 		return nil
 	}
 	if err := servers.CheckFaultInjectionBuild(o.Binary); err != nil {
@@ -221,12 +221,12 @@ func (o *Options) CheckInjectable(f Fault) error {
 	return nil
 }
 
-// selector picks the servers that a fault hits.
-type selector func(*injector) []int
+// victimSelector picks the servers that a fault hits.
+type victimSelector func(*injector) []int
 
 func leader(s *injector) []int { return []int{s.leader} }
 
-func everybody(s *injector) (all []int) {
+func allServers(s *injector) (all []int) {
 	for i := range s.Servers {
 		all = append(all, i)
 	}
@@ -235,12 +235,12 @@ func everybody(s *injector) (all []int) {
 
 // followers returns the indexes of all followers in random order. Observers are not included.
 func followers(s *injector) []int {
-	all := slices.DeleteFunc(everybody(s), func(i int) bool { return i == s.leader || i >= s.voters })
+	all := slices.DeleteFunc(allServers(s), func(i int) bool { return i == s.leader || i >= s.voters })
 	s.rnd.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
 	return all
 }
 
-func follower(s *injector) []int { return followers(s)[:1] }
+func oneFollower(s *injector) []int { return followers(s)[:1] }
 
 func minority(s *injector) []int { return followers(s)[:(s.voters-1)/2] }
 
@@ -248,22 +248,26 @@ func majority(s *injector) []int { return followers(s)[:s.voters/2+1] }
 
 // anyServer selects a random server, preferably one that no concurrent fault has hit.
 func anyServer(s *injector) []int {
-	unhit := slices.DeleteFunc(everybody(s), func(i int) bool { return slices.Contains(s.hit, i) })
+	unhit := slices.DeleteFunc(allServers(s), func(i int) bool { return slices.Contains(s.affected, i) })
 	if len(unhit) == 0 {
-		unhit = everybody(s)
+		unhit = allServers(s)
 	}
 	return []int{unhit[s.rnd.IntN(len(unhit))]}
 }
 
-// some selects a random, non-empty subset of the servers.
-func some(s *injector) []int { return s.rnd.Perm(len(s.Servers))[:1+s.rnd.IntN(len(s.Servers))] }
+// randomSubset selects a random, non-empty subset of the servers.
+func randomSubset(s *injector) []int {
+	return s.rnd.Perm(len(s.Servers))[:1+s.rnd.IntN(len(s.Servers))]
+}
 
-// both, in and out are the directions in which a partition drops traffic.
-var both, in, out = [2]bool{true, true}, [2]bool{true, false}, [2]bool{false, true}
+// dropBothWays, in and out are the directions in which a partition drops traffic.
+var dropBothWays, dropInbound, dropOutbound = [2]bool{true, true}, [2]bool{true, false}, [2]bool{false, true}
 
-func slow(s *injector) lan.LinkQuality {
-	d := s.between(10*time.Millisecond, 100*time.Millisecond)
+func slowLink(s *injector) lan.LinkQuality {
+	d := s.randomDuration(10*time.Millisecond, 100*time.Millisecond)
 	return lan.LinkQuality{Delay: d, Jitter: d / 2}
 }
 
-func lossy(s *injector) lan.LinkQuality { return lan.LinkQuality{Loss: 0.05 + 0.25*s.rnd.Float64()} }
+func lossyLink(s *injector) lan.LinkQuality {
+	return lan.LinkQuality{Loss: 0.05 + 0.25*s.rnd.Float64()}
+}

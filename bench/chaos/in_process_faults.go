@@ -12,9 +12,9 @@ import (
 
 const diskOK, clockOK = "disk ok", "clock ok"
 
-// inject returns a fault that sends a fault-injection command to the selected servers. If heal is not empty, the repair
+// commandFault returns a fault that sends a fault-injection command to the selected servers. If heal is not empty, the repair
 // sends it as a second command. Servers that exit because of the fault are restarted.
-func inject(w selector, command func(*injector) string, heal string) func(*injector) error {
+func commandFault(w victimSelector, command func(*injector) string, heal string) func(*injector) error {
 	return func(s *injector) error {
 		for _, v := range s.victims(w) {
 			server := s.Servers[v]
@@ -55,7 +55,7 @@ func (s *injector) awaitOrStart(v int) error {
 
 // losePower simulates a simultaneous power loss on several servers, which discards their unsynced data.
 func losePower(s *injector) error {
-	v := s.victims(some)
+	v := s.victims(randomSubset)
 	s.starts = append(s.starts, s.restart(v...))
 	errs := make([]error, len(v))
 	var losing sync.WaitGroup
@@ -66,33 +66,35 @@ func losePower(s *injector) error {
 	return errors.Join(errs...)
 }
 
-func always(command string) func(*injector) string { return func(*injector) string { return command } }
-
-func slowDisk(s *injector) string {
-	return fmt.Sprintf("disk slow %d", s.between(20*time.Millisecond, 500*time.Millisecond).Milliseconds())
+func fixedCommand(command string) func(*injector) string {
+	return func(*injector) string { return command }
 }
 
-func jump(sign string) func(*injector) string {
+func slowDisk(s *injector) string {
+	return fmt.Sprintf("disk slow %d", s.randomDuration(20*time.Millisecond, 500*time.Millisecond).Milliseconds())
+}
+
+func clockJumpCommand(sign string) func(*injector) string {
 	return func(s *injector) string {
-		by := s.between(time.Second, time.Minute)
+		by := s.randomDuration(time.Second, time.Minute)
 		if s.rnd.IntN(2) == 0 {
-			by = s.between(time.Hour, 48*time.Hour)
+			by = s.randomDuration(time.Hour, 48*time.Hour)
 		}
 		return "clock " + sign + by.Round(time.Millisecond).String()
 	}
 }
 
-// kinds lists the actors that a fault can target. The chosen actor may not exist on the server at that moment. If the
+// actorKinds lists the actors that a fault can target. The chosen actor may not exist on the server at that moment. If the
 // fault makes the server exit, the server is restarted.
-var kinds = strings.Fields("txlog checkpoint tree peer elector leader follower link session replica gateway server")
+var actorKinds = strings.Fields("txlog checkpoint tree peer elector leader follower link session replica gateway server")
 
 func (s *injector) kind(of []string) string { return of[s.rnd.IntN(len(of))] }
 
-func panics(s *injector) string { return "panic " + s.kind(kinds) }
+func panicCommand(s *injector) string { return "panic " + s.kind(actorKinds) }
 
-func delays(s *injector) string {
-	return fmt.Sprintf("delay %s %d", s.kind(append([]string{"frame"}, kinds...)),
-		s.between(time.Millisecond, 200*time.Millisecond).Milliseconds())
+func delayCommand(s *injector) string {
+	return fmt.Sprintf("delay %s %d", s.kind(append([]string{"frame"}, actorKinds...)),
+		s.randomDuration(time.Millisecond, 200*time.Millisecond).Milliseconds())
 }
 
 // dropFramesCommand returns the fault-injection command that drops up to 20 frames on a server's links to its peers. Messages

@@ -18,15 +18,15 @@ import (
 // from 0.
 type injector struct {
 	*mesh.Ensemble
-	ctx     context.Context
-	leader  int // the server that led when the step began
-	rnd     *rand.Rand
-	hit     []int           // servers that a fault has hit
-	ended   []int           // servers that a fault has killed, and that the repair will restart
-	damaged map[int]bool    // servers with damaged files, from this step or an earlier one
-	voters  int             // number of voters, which precede the observers
-	recipes *recipeWorkload // nil for the other workload
-	ca      **ca            // signs the servers' certificates; CA rotation replaces it
+	ctx      context.Context
+	leader   int // the server that led when the step began
+	rnd      *rand.Rand
+	affected []int           // servers that a fault has hit
+	killed   []int           // servers that a fault has killed, and that the repair will restart
+	damaged  map[int]bool    // servers with damaged files, from this step or an earlier one
+	voters   int             // number of voters, which precede the observers
+	recipes  *recipeWorkload // nil for the other workload
+	ca       **ca            // signs the servers' certificates; CA rotation replaces it
 	// Functions that repair the faults. undo runs first, in reverse order, and ends pauses and partitions. starts runs
 	// next, and restarts servers.
 	undo, starts []func() error
@@ -38,17 +38,17 @@ func (o *Options) newInjector(ctx context.Context, e *mesh.Ensemble, damaged map
 		rnd: rand.New(rand.NewPCG(seed, 0))}, err
 }
 
-// between returns a random duration in a range.
-func (s *injector) between(low, high time.Duration) time.Duration {
+// randomDuration returns a random duration in a range.
+func (s *injector) randomDuration(low, high time.Duration) time.Duration {
 	return low + time.Duration(s.rnd.Int64N(int64(high-low)))
 }
 
 // victims picks the servers that a fault hits.
-func (s *injector) victims(w selector) []int {
+func (s *injector) victims(w victimSelector) []int {
 	picked := w(s)
 	for _, v := range picked {
-		if !slices.Contains(s.hit, v) {
-			s.hit = append(s.hit, v)
+		if !slices.Contains(s.affected, v) {
+			s.affected = append(s.affected, v)
 		}
 	}
 	return picked
@@ -91,11 +91,11 @@ func (s *injector) restart(which ...int) func() error {
 // servers as killed, so that each is restarted only once.
 func (s *injector) claimRunning(some []int) (running []int) {
 	for _, v := range some {
-		if !slices.Contains(s.ended, v) {
+		if !slices.Contains(s.killed, v) {
 			running = append(running, v)
 		}
 	}
-	s.ended = append(s.ended, running...)
+	s.killed = append(s.killed, running...)
 	return running
 }
 
@@ -106,8 +106,8 @@ func (s *injector) signal(which []int, sig syscall.Signal) (err error) {
 	return err
 }
 
-// end returns a fault that terminates the selected servers with a signal. The repair restarts them.
-func end(w selector, sig syscall.Signal) func(*injector) error {
+// signalFault returns a fault that terminates the selected servers with a signal. The repair restarts them.
+func signalFault(w victimSelector, sig syscall.Signal) func(*injector) error {
 	return func(s *injector) error {
 		v := s.victims(w)
 		if running := s.claimRunning(v); len(running) > 0 {
@@ -117,8 +117,8 @@ func end(w selector, sig syscall.Signal) func(*injector) error {
 	}
 }
 
-// pause returns a fault that suspends the selected servers with SIGSTOP. The repair resumes them.
-func pause(w selector) func(*injector) error {
+// pauseFault returns a fault that suspends the selected servers with SIGSTOP. The repair resumes them.
+func pauseFault(w victimSelector) func(*injector) error {
 	return func(s *injector) error {
 		v := s.victims(w)
 		s.undo = append(s.undo, func() error { return s.signal(v, syscall.SIGCONT) })
@@ -153,8 +153,8 @@ func (s *injector) cut(some []int, ways [2]bool) {
 	})
 }
 
-// cut is a fault that partitions some servers from all others.
-func cut(w selector, ways [2]bool) func(*injector) error {
+// partitionFault is a fault that partitions some servers from all others.
+func partitionFault(w victimSelector, ways [2]bool) func(*injector) error {
 	return func(s *injector) error {
 		s.healLater()
 		s.cut(s.victims(w), ways)
@@ -162,9 +162,9 @@ func cut(w selector, ways [2]bool) func(*injector) error {
 	}
 }
 
-// bridge is a fault that partitions the ensemble into two halves, except for one random server that still reaches both.
-func bridge(s *injector) error {
-	all := s.victims(everybody)
+// bridgeFault is a fault that partitions the ensemble into two halves, except for one random server that still reaches both.
+func bridgeFault(s *injector) error {
+	all := s.victims(allServers)
 	s.rnd.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
 	s.healLater()
 	half := (len(all) - 1) / 2
@@ -177,8 +177,8 @@ func bridge(s *injector) error {
 	return nil
 }
 
-// flap repeatedly partitions a server and heals the network.
-func flap(s *injector) error {
+// flapFault repeatedly partitions a server and heals the network.
+func flapFault(s *injector) error {
 	const shortest, longest = 20 * time.Millisecond, 400 * time.Millisecond
 	v := s.victims(func(s *injector) []int { return []int{s.rnd.IntN(len(s.Servers))} })
 	ctx, stop := context.WithCancel(s.ctx)
@@ -186,9 +186,9 @@ func flap(s *injector) error {
 	rnd := injector{rnd: rand.New(rand.NewPCG(s.rnd.Uint64(), 0))} // a separate random source, because another goroutine uses s.rnd
 	go func() {
 		defer close(stopped)
-		for servers.Sleep(ctx, rnd.between(shortest, longest)) == nil {
-			s.cut(v, both)
-			if servers.Sleep(ctx, rnd.between(shortest, longest)) != nil {
+		for servers.Sleep(ctx, rnd.randomDuration(shortest, longest)) == nil {
+			s.cut(v, dropBothWays)
+			if servers.Sleep(ctx, rnd.randomDuration(shortest, longest)) != nil {
 				return
 			}
 			s.Heal()
@@ -198,8 +198,8 @@ func flap(s *injector) error {
 	return nil
 }
 
-// degrade is a fault that drops or delays packets from some servers to all others.
-func degrade(w selector, path func(*injector) lan.LinkQuality) func(*injector) error {
+// degradeFault is a fault that drops or delays packets from some servers to all others.
+func degradeFault(w victimSelector, path func(*injector) lan.LinkQuality) func(*injector) error {
 	return func(s *injector) error {
 		s.healLater()
 		p := path(s)
@@ -215,8 +215,8 @@ func degrade(w selector, path func(*injector) lan.LinkQuality) func(*injector) e
 // delayOneLink is a fault that delays packets from the leader to one follower.
 func delayOneLink(s *injector) error {
 	s.healLater()
-	v := s.victims(follower)[0]
-	s.SetLinkQuality(s.leader, v, lan.LinkQuality{Delay: s.between(200*time.Millisecond, 2*time.Second)})
+	v := s.victims(oneFollower)[0]
+	s.SetLinkQuality(s.leader, v, lan.LinkQuality{Delay: s.randomDuration(200*time.Millisecond, 2*time.Second)})
 	return nil
 }
 
@@ -229,9 +229,9 @@ func (s *injector) terminate(sig syscall.Signal, which ...int) error {
 	return err
 }
 
-// wipe is a fault that kills a follower and deletes its data.
-func wipe(s *injector) error {
-	v := s.victims(follower)[0]
+// wipeFault is a fault that kills a follower and deletes its data.
+func wipeFault(s *injector) error {
+	v := s.victims(oneFollower)[0]
 	s.starts = append(s.starts, s.restart(v))
 	if err := s.terminate(syscall.SIGKILL, v); err != nil {
 		return err
@@ -246,8 +246,8 @@ func wipe(s *injector) error {
 func restartOrder(olderFirst bool) func(*injector) error {
 	const head = 500 * time.Millisecond
 	return func(s *injector) error {
-		older, newest := s.victims(follower), []int(nil)
-		for _, v := range s.victims(everybody) {
+		older, newest := s.victims(oneFollower), []int(nil)
+		for _, v := range s.victims(allServers) {
 			if v != older[0] {
 				newest = append(newest, v)
 			}
@@ -268,7 +268,7 @@ func restartOrder(olderFirst bool) func(*injector) error {
 
 // rollingRestart is a fault that restarts all servers one at a time.
 func rollingRestart(s *injector) error {
-	for _, v := range s.victims(everybody) {
+	for _, v := range s.victims(allServers) {
 		if err := s.terminate(syscall.SIGTERM, v); err != nil {
 			return err
 		}

@@ -11,14 +11,14 @@ import (
 )
 
 const (
-	askEvery   = 100 * time.Millisecond
-	askTimeout = 80 * time.Millisecond // how long a server may take to report its mode
+	leaderPollInterval = 100 * time.Millisecond
+	askTimeout         = 80 * time.Millisecond // how long a server may take to report its mode
 )
 
 // leaderPoller asks all servers several times a second whether they lead, and keeps the answers.
 type leaderPoller struct {
-	began time.Time
-	addrs []string
+	startedAt time.Time
+	addrs     []string
 
 	mu      sync.Mutex
 	leaders []checks.LeaderObservation
@@ -26,10 +26,10 @@ type leaderPoller struct {
 
 // watch polls the servers until the context ends.
 func (l *leaderPoller) watch(ctx context.Context) {
-	tick := time.NewTicker(askEvery)
+	tick := time.NewTicker(leaderPollInterval)
 	defer tick.Stop()
 	for {
-		now := checks.LeaderObservation{At: time.Since(l.began), LeaderID: l.poll(ctx)}
+		now := checks.LeaderObservation{At: time.Since(l.startedAt), LeaderID: l.poll(ctx)}
 		l.mu.Lock()
 		l.leaders = append(l.leaders, now)
 		l.mu.Unlock()
@@ -64,8 +64,8 @@ func (l *leaderPoller) poll(ctx context.Context) (leader int) {
 	return leader
 }
 
-// all returns a copy of the leader observations recorded so far.
-func (l *leaderPoller) all() []checks.LeaderObservation {
+// observations returns a copy of the leader observations recorded so far.
+func (l *leaderPoller) observations() []checks.LeaderObservation {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return slices.Clone(l.leaders)

@@ -52,7 +52,7 @@ func isolateHolder(s *injector, h *holder) error {
 
 // isolateHolderServer confines the holder to one follower, and then partitions that follower, which may keep answering reads.
 func isolateHolderServer(s *injector, h *holder) error {
-	chosen := s.victims(follower)
+	chosen := s.victims(oneFollower)
 	for server := range s.Servers {
 		if server != chosen[0] {
 			h.machine.network.Block(server)
@@ -62,7 +62,7 @@ func isolateHolderServer(s *injector, h *holder) error {
 		return err
 	}
 	s.healLater()
-	s.cut(chosen, both)
+	s.cut(chosen, dropBothWays)
 	return nil
 }
 
@@ -71,7 +71,7 @@ func killHolder(_ *injector, h *holder) error { return h.wrapper.Signal(syscall.
 
 // pauseHolder pauses all processes of the holder, as a frozen machine would.
 func pauseHolder(s *injector, h *holder) error {
-	s.recipes.locked(func() { h.paused = true })
+	s.recipes.withLock(func() { h.paused = true })
 	return s.pauseProcesses(h.wrapper.Pid(), h.supervisor, h.pids[0], h.pids[1])
 }
 
@@ -107,15 +107,15 @@ func loseReplies(s *injector) error {
 // emptyLock lets the queue run empty, and waits until the servers have deleted the lock's directory.
 func emptyLock(s *injector) error {
 	w := s.recipes
-	w.locked(func() { w.pinned, w.draining = false, true })
-	defer w.locked(func() { w.draining = false })
+	w.withLock(func() { w.pinned, w.draining = false, true })
+	defer w.withLock(func() { w.draining = false })
 	if err := w.await(s.ctx, func() bool { return w.contending == 0 }); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(s.ctx, w.options.RecoveryTimeout/2)
 	defer cancel()
 	if err := retryUntil(ctx, func() error { return w.operator.expectMissing(ctx, lockPath) }); err != nil {
-		w.violate(checkNoOrphans, "all contenders have exited, but %v", err)
+		w.reportViolation(checkNoOrphans, "all contenders have exited, but %v", err)
 	}
 	return nil
 }

@@ -74,7 +74,7 @@ func (w *recipeWorkload) churnConfig(ctx context.Context) {
 			text, err := os.ReadFile(m.configFile())
 			version, invalid := strconv.Atoi(string(text))
 			if err != nil || invalid != nil || version < highest[i] {
-				w.violate(checkFiles, "the configuration of %s is %q (error: %v) after it was %d", m.name, text, err, highest[i])
+				w.reportViolation(checkFiles, "the configuration of %s is %q (error: %v) after it was %d", m.name, text, err, highest[i])
 				return
 			}
 			highest[i] = version

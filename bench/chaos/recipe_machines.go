@@ -92,7 +92,7 @@ func startRecipeWorkload(ctx context.Context, o *Options, e *mesh.Ensemble, op *
 		w.loops.Go(func() {
 			for ctx.Err() == nil {
 				if err := w.contend(ctx, m); err != nil && ctx.Err() == nil {
-					w.violate(checkLive, "%s cannot compete for the lock: %v", m.name, err)
+					w.reportViolation(checkLive, "%s cannot compete for the lock: %v", m.name, err)
 					return
 				}
 			}
@@ -159,7 +159,7 @@ func (w *recipeWorkload) contend(ctx context.Context, m *machine) error {
 	if err := w.await(ctx, w.admitContender); err != nil {
 		return err
 	}
-	defer w.locked(func() { w.contending-- })
+	defer w.withLock(func() { w.contending-- })
 	cmd := w.command(m, "lock", "--verbose", lockPath, "--", "sh", "-c", holderScript)
 	stdin, release, err := os.Pipe()
 	if err != nil {
@@ -191,7 +191,7 @@ func (w *recipeWorkload) contend(ctx context.Context, m *machine) error {
 	const statusLost = 123
 	switch status := h.wrapper.ExitCode(); status {
 	case statusLost:
-		w.locked(func() { w.lostLocks++ })
+		w.withLock(func() { w.lostLocks++ })
 	case 0, -1: // released, or killed by a fault
 	default:
 		return fmt.Errorf("troupe lock has exited with status %d; see %s", status, m.log.Name())
@@ -230,7 +230,7 @@ func (w *recipeWorkload) onGrant(h *holder) {
 
 // pin keeps holders from releasing the lock until unpin, and returns the present holder.
 func (w *recipeWorkload) pin(ctx context.Context) (h *holder, err error) {
-	w.locked(func() { w.pinned = true })
+	w.withLock(func() { w.pinned = true })
 	err = w.await(ctx, func() bool {
 		if len(w.holders) == 0 {
 			return false
@@ -241,7 +241,7 @@ func (w *recipeWorkload) pin(ctx context.Context) (h *holder, err error) {
 	return h, err
 }
 
-func (w *recipeWorkload) unpin() { w.locked(func() { w.pinned = false }) }
+func (w *recipeWorkload) unpin() { w.withLock(func() { w.pinned = false }) }
 
 // awaitGrant waits for a grant after the given number of grants.
 func (w *recipeWorkload) awaitGrant(ctx context.Context, after int) error {
@@ -249,11 +249,11 @@ func (w *recipeWorkload) awaitGrant(ctx context.Context, after int) error {
 }
 
 func (w *recipeWorkload) grantCount() (grants int) {
-	w.locked(func() { grants = w.grants })
+	w.withLock(func() { grants = w.grants })
 	return grants
 }
 
-func (w *recipeWorkload) locked(do func()) {
+func (w *recipeWorkload) withLock(do func()) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	do()
@@ -263,7 +263,7 @@ func (w *recipeWorkload) locked(do func()) {
 func (w *recipeWorkload) await(ctx context.Context, holds func() bool) error {
 	for {
 		done := false
-		w.locked(func() { done = holds() })
+		w.withLock(func() { done = holds() })
 		if done {
 			return nil
 		}
@@ -273,8 +273,8 @@ func (w *recipeWorkload) await(ctx context.Context, holds func() bool) error {
 	}
 }
 
-func (w *recipeWorkload) violate(check, format string, args ...any) {
-	w.locked(func() { w.violateLocked(check, format, args...) })
+func (w *recipeWorkload) reportViolation(check, format string, args ...any) {
+	w.withLock(func() { w.violateLocked(check, format, args...) })
 }
 
 func (w *recipeWorkload) violateLocked(check, format string, args ...any) {

@@ -87,10 +87,10 @@ func RunRecipes(ctx context.Context, o Options) (r *RecipeReport, err error) {
 func (o *Options) recipeSteps(ctx context.Context, e *mesh.Ensemble) (events []FaultEvent, err error) {
 	w := o.recipes
 	damaged := make(map[int]bool)
-	if !w.recovers(ctx, "the start") {
+	if !w.awaitRecovery(ctx, "the start") {
 		return nil, nil
 	}
-	for i, s := range plan(o.Seed, o.Faults, o.Duration) {
+	for i, s := range planFaults(o.Seed, o.Faults, o.Duration) {
 		if err := servers.Sleep(ctx, s.PauseBefore); err != nil {
 			return events, err
 		}
@@ -104,14 +104,14 @@ func (o *Options) recipeSteps(ctx context.Context, e *mesh.Ensemble) (events []F
 			kept, err = w.pin(pinning)
 			cancel()
 			if err != nil {
-				w.violate(checkLive, "nobody holds the lock before %s", fault)
+				w.reportViolation(checkLive, "nobody holds the lock before %s", fault)
 				return events, nil
 			}
 		}
 		churning, stopChurn := context.WithCancel(ctx)
 		var churn sync.WaitGroup
 		churn.Go(func() { w.churnConfig(churning) })
-		event, err := o.step(ctx, e, w.began, damaged, s)
+		event, err := o.runStep(ctx, e, w.began, damaged, s)
 		stopChurn()
 		churn.Wait()
 		outcome := ""
@@ -124,10 +124,10 @@ func (o *Options) recipeSteps(ctx context.Context, e *mesh.Ensemble) (events []F
 		w.unpin()
 		events = append(events, event)
 		if err != nil {
-			w.violate(checkLive, "%s: %v", fault, err)
+			w.reportViolation(checkLive, "%s: %v", fault, err)
 			return events, nil
 		}
-		healthy := w.recovers(ctx, fault)
+		healthy := w.awaitRecovery(ctx, fault)
 		err = report.Progressf(o.Progress, "%7.1f s  %-21s for %.1f s: %d grants so far%s",
 			event.InjectedAt.Seconds(), fault, (event.RepairedAt - event.InjectedAt).Seconds(), w.grantCount(), outcome)
 		if err != nil || !healthy || time.Since(w.began) > o.Duration {
@@ -137,17 +137,17 @@ func (o *Options) recipeSteps(ctx context.Context, e *mesh.Ensemble) (events []F
 	return events, nil
 }
 
-// recovers waits until the lock is granted again and all files are current. It reports whether no check is violated.
-func (w *recipeWorkload) recovers(ctx context.Context, after string) (healthy bool) {
+// awaitRecovery waits until the lock is granted again and all files are current. It reports whether no check is violated.
+func (w *recipeWorkload) awaitRecovery(ctx context.Context, after string) (healthy bool) {
 	ctx, cancel := context.WithTimeout(ctx, w.options.RecoveryTimeout)
 	defer cancel()
 	// One grant for each machine, so that a contender that blocks the queue reaches its front.
 	if err := w.awaitGrant(ctx, w.grantCount()+len(w.machines)); err != nil {
-		w.violate(checkLive, "the lock has stopped being granted after %s", after)
+		w.reportViolation(checkLive, "the lock has stopped being granted after %s", after)
 	} else if err := retryUntil(ctx, func() error { return w.compareFiles(ctx) }); err != nil {
-		w.violate(checkFiles, "after %s, %v", after, err)
+		w.reportViolation(checkFiles, "after %s, %v", after, err)
 	}
-	w.locked(func() { healthy = len(w.violations) == 0 })
+	w.withLock(func() { healthy = len(w.violations) == 0 })
 	return healthy
 }
 

@@ -14,18 +14,18 @@ import (
 	"troupe/wire/client"
 )
 
-// superuser is the credential that may reconfigure the ensemble. superLine is the zoo.cfg line with its password hash.
+// superuser is the credential that may reconfigure the ensemble. superDigestLine is the zoo.cfg line with its password hash.
 const (
-	superuser = "super:secret"
-	superLine = "DigestAuthenticationProvider.superDigest=super:lK75jTNcA+U9vtVEw5vB51mj/w4="
+	superuser       = "super:secret"
+	superDigestLine = "DigestAuthenticationProvider.superDigest=super:lK75jTNcA+U9vtVEw5vB51mj/w4="
 )
 
-// demote is a fault that makes a follower an observer; the repair makes it a follower again.
-func demote(s *injector) error {
-	v := s.victims(follower)[0]
+// demoteFault is a fault that makes a follower an observer; the repair makes it a follower again.
+func demoteFault(s *injector) error {
+	v := s.victims(oneFollower)[0]
 	role := func(from, to string) func([]string) []string {
 		return func(list []string) []string {
-			if i := s.lineOf(v, list); i >= 0 {
+			if i := s.memberIndex(v, list); i >= 0 {
 				list[i] = strings.Replace(list[i], from, to, 1)
 			}
 			return list
@@ -37,17 +37,17 @@ func demote(s *injector) error {
 
 // remove is a fault that removes a follower from the membership and kills it. The repair restarts it and adds it again.
 func remove(s *injector) error {
-	v, line := s.victims(follower)[0], ""
+	v, line := s.victims(oneFollower)[0], ""
 	s.starts = append(s.starts, func() error {
 		return errors.Join(s.StartWithoutWaitingForQuorum(s.ctx, v), s.reconfigure(func(list []string) []string {
-			if s.lineOf(v, list) < 0 {
+			if s.memberIndex(v, list) < 0 {
 				list = append(list, line)
 			}
 			return list
 		}))
 	})
 	err := s.reconfigure(func(list []string) []string {
-		if i := s.lineOf(v, list); i >= 0 {
+		if i := s.memberIndex(v, list); i >= 0 {
 			line = list[i]
 			list = slices.Delete(list, i, i+1)
 		}
@@ -56,8 +56,8 @@ func remove(s *injector) error {
 	return errors.Join(err, s.terminate(syscall.SIGTERM, v))
 }
 
-// lineOf is the index of a server's line in a list of servers, or -1.
-func (s *injector) lineOf(server int, list []string) int {
+// memberIndex is the index of a server's line in a list of servers, or -1.
+func (s *injector) memberIndex(server int, list []string) int {
 	return slices.IndexFunc(list, func(line string) bool { return strings.HasPrefix(line, fmt.Sprintf("server.%d=", server+1)) })
 }
 

@@ -31,8 +31,8 @@ type Report struct {
 	ResourceSamples    []ResourceSample           `json:"usage"`
 	Violations         []checks.Violation         `json:"violations"`
 
-	ops   []history.Op
-	ended bool // all servers served at the end, so that their trees could be read
+	ops            []history.Op
+	allServedAtEnd bool // all servers served at the end, so that their trees could be read
 }
 
 // FaultStats holds the median and maximum write outage and recovery time for one kind of fault, in milliseconds.
@@ -51,7 +51,7 @@ type FaultStats struct {
 // newReport runs all checks on the run record, and summarizes the fault events by kind of fault.
 func newReport(o *Options, events []FaultEvent, usage []ResourceSample, e *checks.RunRecord) *Report {
 	r := &Report{LeaderObservations: e.LeaderObservations, ResourceSamples: usage, Target: o.Target, Servers: o.Voters + o.Observers, Seed: o.Seed, FaultEvents: events, OpCounts: make(map[string]int),
-		Violations: checks.CheckAll(e), ops: e.Ops, ended: e.FinalTrees != nil}
+		Violations: checks.CheckAll(e), ops: e.Ops, allServedAtEnd: e.FinalTrees != nil}
 	for i := range e.Ops {
 		r.OpCounts[string(e.Ops[i].Outcome)]++
 		r.Duration = max(r.Duration, e.Ops[i].End)
@@ -86,7 +86,7 @@ func (r *Report) addRow(name Fault, belongs func(FaultEvent) bool) {
 
 // writeOutage returns the longest write outage that the fault caused: see FaultStats.MedianOutage.
 func (e *FaultEvent) writeOutage(ops []history.Op) time.Duration {
-	if !e.Fault.info().has(total) {
+	if !e.Fault.info().has(traitFullOutage) {
 		return longestWriteGap(ops, e.InjectedAt, e.RecoveredAt)
 	}
 	after := slices.Concat([]history.Op{{Kind: history.Write, End: e.RepairedAt, Outcome: history.Succeeded}}, ops[firstEndedAt(ops, e.RepairedAt):firstEndedAt(ops, e.RecoveredAt+time.Minute)])
@@ -168,7 +168,7 @@ func (r *Report) verdict(c checks.Check, found int) string {
 	switch {
 	case found > 0:
 		return fmt.Sprintf("VIOLATED, %d times", found)
-	case c.NeedsFinalState && !r.ended:
+	case c.NeedsFinalState && !r.allServedAtEnd:
 		return "not checked: not all servers served at the end"
 	}
 	return "holds"

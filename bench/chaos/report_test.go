@@ -17,11 +17,11 @@ import (
 
 func TestPlan_IsDeterministicPerSeed(t *testing.T) {
 	faults := Defaults().Faults
-	a, b := plan(1, faults, 10*time.Minute), plan(1, faults, 10*time.Minute)
+	a, b := planFaults(1, faults, 10*time.Minute), planFaults(1, faults, 10*time.Minute)
 	if !reflect.DeepEqual(a, b) {
 		t.Error("two plans from the same seed differ, want them equal")
 	}
-	if reflect.DeepEqual(a, plan(2, faults, 10*time.Minute)) {
+	if reflect.DeepEqual(a, planFaults(2, faults, 10*time.Minute)) {
 		t.Error("the plans from two seeds are equal, want them to differ")
 	}
 	seen, together := make(map[Fault]bool), 0
@@ -29,11 +29,11 @@ func TestPlan_IsDeterministicPerSeed(t *testing.T) {
 		seen[s.Fault] = true
 		if s.ConcurrentFault != "" {
 			together++
-			if s.ConcurrentFault == s.Fault || s.ConcurrentFault.info().has(exclusive) || s.Fault.info().has(exclusive) {
+			if s.ConcurrentFault == s.Fault || s.ConcurrentFault.info().has(traitExclusive) || s.Fault.info().has(traitExclusive) {
 				t.Errorf("step %+v combines faults that must not overlap", s)
 			}
 		}
-		if s.PauseBefore < shortestCalm || s.PauseBefore > longestCalm || s.Duration < shortest || s.Duration > maxPause || s.Duration > longest && !s.Fault.info().has(pauses|silent) {
+		if s.PauseBefore < shortestCalm || s.PauseBefore > longestCalm || s.Duration < minFaultDuration || s.Duration > maxPause || s.Duration > maxFaultDuration && !s.Fault.info().has(traitPauses|traitSilencesPeers) {
 			t.Errorf("step %+v, want its durations within the bounds", s)
 		}
 	}
@@ -47,7 +47,7 @@ func TestPlan_IsDeterministicPerSeed(t *testing.T) {
 
 // TestPlan_SeedYieldsSameFaultsAsEarlierReleases: a seed yields the same faults as in earlier releases.
 func TestPlan_SeedYieldsSameFaultsAsEarlierReleases(t *testing.T) {
-	steps := plan(1, Defaults().Faults, time.Hour)
+	steps := planFaults(1, Defaults().Faults, time.Hour)
 	const want = "1bcbf1395417e66eaf1af044553246bc425027e7732da1ca705064460ba06635"
 	if sum := fmt.Sprintf("%x", sha256.Sum256(fmt.Append(nil, steps))); sum != want {
 		t.Errorf("the plan for seed 1 begins with %+v, want the plan of earlier releases", steps[:3])
@@ -105,8 +105,8 @@ func TestReport_SaveWritesHistoryAndViolations(t *testing.T) {
 	if r.Duration != last || len(r.StatsByFault) != 1 || r.StatsByFault[0].Count != 1 || len(r.Violations) != 1 {
 		t.Errorf("report = %+v, want one row and one violation", r)
 	}
-	want := []span{{0, 4, 2}, {4, 6, 0}, {6, last, 3}}
-	if got := spans(leaders, r.Duration); !slices.Equal(got, want) {
+	want := []leaderSpan{{0, 4, 2}, {4, 6, 0}, {6, last, 3}}
+	if got := leaderSpans(leaders, r.Duration); !slices.Equal(got, want) {
 		t.Errorf("spans = %+v, want %+v", got, want)
 	}
 	for i, want := range []string{"holds", "not checked: not all servers served at the end"} {

@@ -19,9 +19,9 @@ type ResourceSample struct {
 	ServerUsage []servers.ResourceUsage `json:"servers"`
 }
 
-// usage samples the resource usage of all servers. It waits for servers that are not serving, since a fault's effects
+// sampleUsage samples the resource usage of all servers. It waits for servers that are not serving, since a fault's effects
 // may outlast its repair.
-func (o *Options) usage(ctx context.Context, e *mesh.Ensemble, at time.Duration) (u ResourceSample, err error) {
+func (o *Options) sampleUsage(ctx context.Context, e *mesh.Ensemble, at time.Duration) (u ResourceSample, err error) {
 	ctx, cancel := context.WithTimeout(ctx, o.RecoveryTimeout)
 	defer cancel()
 	u.At, u.ServerUsage = at, make([]servers.ResourceUsage, len(e.Servers))
@@ -37,8 +37,8 @@ func (o *Options) usage(ctx context.Context, e *mesh.Ensemble, at time.Duration)
 
 // resource is a server metric, such as memory or open files, that the report tracks to reveal leaks.
 type resource struct {
-	name string
-	of   func(servers.ResourceUsage) float64
+	name  string
+	value func(servers.ResourceUsage) float64
 }
 
 var resources = []resource{
@@ -48,18 +48,18 @@ var resources = []resource{
 	{"disk, MiB", func(u servers.ResourceUsage) float64 { return float64(u.DiskBytes) / (1 << 20) }},
 }
 
-// draw returns the chart of one resource's usage over time, with a line for each server.
-func (r *Report) draw(w resource, top float64, x func(time.Duration) float64) chart {
+// resourceChart returns the chart of one resource's usage over time, with a line for each server.
+func (r *Report) resourceChart(w resource, top float64, x func(time.Duration) float64) chart {
 	highest := 1.0
 	lines := make([]strings.Builder, r.Servers)
 	for _, u := range r.ResourceSamples {
 		for _, s := range u.ServerUsage {
-			highest = max(highest, w.of(s))
+			highest = max(highest, w.value(s))
 		}
 	}
 	for _, u := range r.ResourceSamples {
 		for i, s := range u.ServerUsage {
-			fmt.Fprintf(&lines[i], "%.1f,%.1f ", x(u.At), top+chartHigh*(1-w.of(s)/highest))
+			fmt.Fprintf(&lines[i], "%.1f,%.1f ", x(u.At), top+chartHeight*(1-w.value(s)/highest))
 		}
 	}
 	c := chart{Title: w.name + ", each server", Top: top, Max: fmt.Sprintf("%.0f", highest)}
@@ -91,7 +91,7 @@ func (r *Report) writeUsage(w io.Writer) error {
 	var b strings.Builder
 	b.WriteString("first and last sixth of the run:")
 	for _, x := range resources {
-		fmt.Fprintf(&b, " %s %.0f, %.0f;", x.name, median(r.ResourceSamples[:n], x.of), median(r.ResourceSamples[len(r.ResourceSamples)-n:], x.of))
+		fmt.Fprintf(&b, " %s %.0f, %.0f;", x.name, median(r.ResourceSamples[:n], x.value), median(r.ResourceSamples[len(r.ResourceSamples)-n:], x.value))
 	}
 	first := r.latency(func(at time.Duration) bool { return at < r.Duration/leakCheckParts })
 	last := r.latency(func(at time.Duration) bool { return at >= r.Duration-r.Duration/leakCheckParts })

@@ -53,7 +53,7 @@ func Defaults() Options {
 		Network: NamespaceNetwork, RecoveryTimeout: time.Minute, JVMHeap: "1g", Progress: io.Discard,
 		Workload: RequestsWorkload, Holders: 3, SessionTimeout: 6 * time.Second}
 	for _, f := range Faults {
-		if !f.has(optIn) {
+		if !f.has(traitOptIn) {
 			o.Faults = append(o.Faults, f.Fault)
 		}
 	}
@@ -106,7 +106,7 @@ type FaultEvent struct {
 // Run returns.
 func Run(ctx context.Context, o Options) (r *Report, err error) {
 	err = o.withEnsemble(ctx, func(e *mesh.Ensemble) (err error) {
-		r, err = o.test(ctx, e)
+		r, err = o.runAndCheck(ctx, e)
 		return err
 	})
 	return r, err
@@ -125,7 +125,7 @@ func (o *Options) withEnsemble(ctx context.Context, test func(*mesh.Ensemble) er
 	spec := mesh.Spec{EnsembleSpec: servers.EnsembleSpec{Kind: servers.Kind(o.Target), Dir: filepath.Join(o.Dir, "servers"),
 		Servers: o.Voters, Observers: o.Observers, Config: append([]string{"maxClientCnxns=0"}, o.ExtraConfig...), JVMHeap: o.JVMHeap}}
 	if spec.Kind == servers.Troupe {
-		spec.Config = append(spec.Config, "reconfigEnabled=true", superLine, expiryCheckLine)
+		spec.Config = append(spec.Config, "reconfigEnabled=true", superDigestLine, expiryCheckLine)
 		spec.Binary = o.Binary
 	} else if o.Workload == RecipesWorkload {
 		spec.Args = []string{"-D" + expiryCheckLine}
@@ -164,25 +164,25 @@ func (o *Options) withEnsemble(ctx context.Context, test func(*mesh.Ensemble) er
 // cooldown is how long the load continues after the last fault.
 const cooldown = 2 * time.Second
 
-// test executes the fault plan while the workload runs, and checks the recorded history.
-func (o *Options) test(ctx context.Context, e *mesh.Ensemble) (*Report, error) {
+// runAndCheck executes the fault plan while the workload runs, and checks the recorded history.
+func (o *Options) runAndCheck(ctx context.Context, e *mesh.Ensemble) (*Report, error) {
 	addrs := e.Addrs(0)
 	c, err := history.Start(ctx, addrs, history.Options{Seed: o.Seed, Sessions: o.Sessions, OpInterval: o.OpInterval, Duration: o.Duration, UseTTLAndContainers: o.checksExpiry(), LinearizableReads: o.LinearizableReads})
 	if err != nil {
 		return nil, err
 	}
-	l := &leaderPoller{began: c.StartTime, addrs: addrs}
+	l := &leaderPoller{startedAt: c.StartTime, addrs: addrs}
 	watching, endWatching := context.WithCancel(ctx)
 	var watcher sync.WaitGroup
 	watcher.Go(func() { l.watch(watching) })
-	events, usage, stuck := o.steps(ctx, e, c, l)
+	events, usage, stuck := o.runSteps(ctx, e, c, l)
 	ops, failed := c.Stop()
 	endWatching()
 	watcher.Wait()
 	if ctx.Err() != nil {
 		return nil, fmt.Errorf("broken off: %w", context.Cause(ctx))
 	}
-	evidence := &checks.RunRecord{Ops: ops, LeaderObservations: l.all(), RecoveryErr: errors.Join(stuck, failed)}
+	evidence := &checks.RunRecord{Ops: ops, LeaderObservations: l.observations(), RecoveryErr: errors.Join(stuck, failed)}
 	for _, event := range events {
 		evidence.Outages = append(evidence.Outages, checks.Outage{Start: event.InjectedAt, End: event.RecoveredAt})
 	}
@@ -195,25 +195,25 @@ func (o *Options) test(ctx context.Context, e *mesh.Ensemble) (*Report, error) {
 	return newReport(o, events, usage, evidence), nil
 }
 
-// steps injects and repairs the planned faults in sequence. It returns an error if the servers do not recover.
-func (o *Options) steps(ctx context.Context, e *mesh.Ensemble, c *history.Workload, l *leaderPoller) (events []FaultEvent, all []ResourceSample, err error) {
+// runSteps injects and repairs the planned faults in sequence. It returns an error if the servers do not recover.
+func (o *Options) runSteps(ctx context.Context, e *mesh.Ensemble, c *history.Workload, l *leaderPoller) (events []FaultEvent, all []ResourceSample, err error) {
 	damaged := make(map[int]bool)
-	for _, s := range plan(o.Seed, o.Faults, o.Duration) {
+	for _, s := range planFaults(o.Seed, o.Faults, o.Duration) {
 		if err := servers.Sleep(ctx, s.PauseBefore); err != nil {
 			return events, all, err
 		}
-		u, err := o.usage(ctx, e, time.Since(c.StartTime))
+		u, err := o.sampleUsage(ctx, e, time.Since(c.StartTime))
 		if err != nil {
 			return events, all, err
 		}
 		all = append(all, u)
-		event, err := o.step(ctx, e, c.StartTime, damaged, s)
+		event, err := o.runStep(ctx, e, c.StartTime, damaged, s)
 		if err != nil {
 			return events, all, fmt.Errorf("%s at %.1f s: %w", name(s.Fault, s.ConcurrentFault), event.InjectedAt.Seconds(), err)
 		}
 		events = append(events, event)
 		leader := 0
-		if leaders := l.all(); len(leaders) > 0 {
+		if leaders := l.observations(); len(leaders) > 0 {
 			leader = leaders[len(leaders)-1].LeaderID
 		}
 		ops, done := c.History.Since(event.InjectedAt)
@@ -226,8 +226,8 @@ func (o *Options) steps(ctx context.Context, e *mesh.Ensemble, c *history.Worklo
 	return events, all, servers.Sleep(ctx, cooldown)
 }
 
-// step injects one step of the fault plan, repairs it, and waits until all servers serve.
-func (o *Options) step(ctx context.Context, e *mesh.Ensemble, began time.Time, damaged map[int]bool, s FaultStep) (event FaultEvent, err error) {
+// runStep injects one step of the fault plan, repairs it, and waits until all servers serve.
+func (o *Options) runStep(ctx context.Context, e *mesh.Ensemble, began time.Time, damaged map[int]bool, s FaultStep) (event FaultEvent, err error) {
 	ctx, cancel := context.WithTimeout(ctx, s.Duration+o.RecoveryTimeout)
 	defer cancel()
 	in, err := o.newInjector(ctx, e, damaged, s.Seed)
@@ -243,7 +243,7 @@ func (o *Options) step(ctx context.Context, e *mesh.Ensemble, began time.Time, d
 		return event, err
 	}
 	event.RecoveredAt = time.Since(began)
-	for _, v := range in.hit {
+	for _, v := range in.affected {
 		event.AffectedServers = append(event.AffectedServers, v+1)
 	}
 	return event, nil

@@ -16,11 +16,11 @@ import (
 // and the leader. Coloured bars behind them show the faults.
 
 const (
-	slot      = 200 * time.Millisecond // time between two points of a line
-	wide      = 1200.0                 // width of the charts, in pixels
-	margin    = 70.0                   // width of the left margin, for the axis labels
-	chartHigh = 120.0
-	laneHigh  = 14.0
+	pointInterval = 200 * time.Millisecond // time between two points of a line
+	chartWidth    = 1200.0                 // width of the charts, in pixels
+	margin        = 70.0                   // width of the left margin, for the axis labels
+	chartHeight   = 120.0
+	laneHeight    = 14.0
 )
 
 // chart is a chart of lines over time.
@@ -53,13 +53,13 @@ type timeline struct {
 
 // newTimeline lays out a report's timeline.
 func newTimeline(r *Report) *timeline {
-	t := &timeline{Width: margin + wide + 10, Left: margin, High: chartHigh}
-	n := int(r.Duration/slot) + 1
+	t := &timeline{Width: margin + chartWidth + 10, Left: margin, High: chartHeight}
+	n := int(r.Duration/pointInterval) + 1
 	done, slow := make([]float64, n), make([][]float64, n)
 	for i := range r.ops {
 		if o := &r.ops[i]; o.Outcome == history.Succeeded {
-			at := int(o.End / slot)
-			done[at] += float64(time.Second) / float64(slot)
+			at := int(o.End / pointInterval)
+			done[at] += float64(time.Second) / float64(pointInterval)
 			slow[at] = append(slow[at], report.Millis(o.End-o.Start))
 		}
 	}
@@ -67,28 +67,28 @@ func newTimeline(r *Report) *timeline {
 	for i, all := range slow {
 		late[i] = report.Percentile(all, 99)
 	}
-	x := func(at time.Duration) float64 { return margin + wide*float64(at)/float64(r.Duration) }
+	x := func(at time.Duration) float64 { return margin + chartWidth*float64(at)/float64(r.Duration) }
 	top := 40.0
 	t.Charts = append(t.Charts, plot("operations a second", top, done))
-	t.Names = top + chartHigh + 35 // put the fault names in the top of the latency chart, which is mostly empty
-	t.Charts = append(t.Charts, plot("99 % within, ms", top+chartHigh+30, late))
-	top += 2 * (chartHigh + 30)
+	t.Names = top + chartHeight + 35 // put the fault names in the top of the latency chart, which is mostly empty
+	t.Charts = append(t.Charts, plot("99 % within, ms", top+chartHeight+30, late))
+	top += 2 * (chartHeight + 30)
 	for _, w := range resources {
 		if len(r.ResourceSamples) > 1 {
-			t.Charts = append(t.Charts, r.draw(w, top, x))
-			top += chartHigh + 30
+			t.Charts = append(t.Charts, r.resourceChart(w, top, x))
+			top += chartHeight + 30
 		}
 	}
-	for _, s := range spans(r.LeaderObservations, r.Duration) {
+	for _, s := range leaderSpans(r.LeaderObservations, r.Duration) {
 		if s.leader > 0 {
-			t.Leaders = append(t.Leaders, bar{x(s.from), top + float64(s.leader-1)*(laneHigh+4), max(x(s.to)-x(s.from), 1), laneHigh, "",
+			t.Leaders = append(t.Leaders, bar{x(s.from), top + float64(s.leader-1)*(laneHeight+4), max(x(s.to)-x(s.from), 1), laneHeight, "",
 				fmt.Sprintf("server %d leads from %.1f s to %.1f s", s.leader, s.from.Seconds(), s.to.Seconds()), ""})
 		}
 	}
 	for i := range r.Servers {
-		t.Lanes = append(t.Lanes, chart{Title: fmt.Sprintf("leads: %d", i+1), Top: top + float64(i)*(laneHigh+4)})
+		t.Lanes = append(t.Lanes, chart{Title: fmt.Sprintf("leads: %d", i+1), Top: top + float64(i)*(laneHeight+4)})
 	}
-	t.Height = top + float64(r.Servers)*(laneHigh+4) + 30
+	t.Height = top + float64(r.Servers)*(laneHeight+4) + 30
 	for _, e := range r.FaultEvents {
 		t.Faults = append(t.Faults, bar{x(e.InjectedAt), 20, max(x(e.RecoveredAt)-x(e.InjectedAt), 1), t.Height - 40, name(e.Fault, e.ConcurrentFault),
 			fmt.Sprintf("%s, server %v, %.1f s to %.1f s, all served at %.1f s", name(e.Fault, e.ConcurrentFault), e.AffectedServers, e.InjectedAt.Seconds(), e.RepairedAt.Seconds(), e.RecoveredAt.Seconds()),
@@ -105,26 +105,26 @@ func plot(title string, top float64, values []float64) chart {
 	highest := max(slices.Max(values), 1)
 	var points strings.Builder
 	for i, v := range values {
-		fmt.Fprintf(&points, "%.1f,%.1f ", margin+wide*float64(i)/math.Max(float64(len(values)-1), 1), top+chartHigh*(1-v/highest))
+		fmt.Fprintf(&points, "%.1f,%.1f ", margin+chartWidth*float64(i)/math.Max(float64(len(values)-1), 1), top+chartHeight*(1-v/highest))
 	}
 	return chart{title, top, fmt.Sprintf("%.0f", highest), []string{points.String()}}
 }
 
-// span is a period during which the ensemble had the same leader, or no leader.
-type span struct {
+// leaderSpan is a period during which the ensemble had the same leader, or no leader.
+type leaderSpan struct {
 	from, to time.Duration
 	leader   int
 }
 
-// spans merges successive observations of the same leader into time spans. The last span lasts until end.
-func spans(leaders []checks.LeaderObservation, end time.Duration) (all []span) {
+// leaderSpans merges successive observations of the same leader into time spans. The last span lasts until end.
+func leaderSpans(leaders []checks.LeaderObservation, end time.Duration) (all []leaderSpan) {
 	for _, s := range leaders {
 		if n := len(all); n > 0 && all[n-1].leader == s.LeaderID {
 			continue
 		} else if n > 0 {
 			all[n-1].to = s.At
 		}
-		all = append(all, span{s.At, end, s.LeaderID})
+		all = append(all, leaderSpan{s.At, end, s.LeaderID})
 	}
 	return all
 }

@@ -49,13 +49,13 @@ const (
 )
 
 const (
-	width, height = 18 * vg.Centimeter, 11 * vg.Centimeter
-	margin        = 3 * vg.Millimeter
-	legendGap     = 5 * vg.Millimeter
-	headGap       = 2 * vg.Millimeter
-	thumbnail     = 9 * vg.Millimeter
-	glyph         = 2.6 // radius of a marker, in points
-	dotsPerInch   = 144
+	width, height     = 18 * vg.Centimeter, 11 * vg.Centimeter
+	margin            = 3 * vg.Millimeter
+	legendGap         = 5 * vg.Millimeter
+	headingGap        = 2 * vg.Millimeter
+	legendSampleWidth = 9 * vg.Millimeter
+	markerRadius      = 2.6 // radius of a marker, in points
+	dotsPerInch       = 144
 )
 
 var (
@@ -74,7 +74,7 @@ func (c *Chart) plot() (*plot.Plot, plot.Legend, error) {
 		a.Label.TextStyle.Font, a.Tick.Label.Font = font.From(sans, 9), font.From(sans, 9)
 		a.Label.Padding = 1.5 * vg.Millimeter
 	}
-	legend.TextStyle.Font, legend.ThumbnailWidth = font.From(sans, 9), thumbnail
+	legend.TextStyle.Font, legend.ThumbnailWidth = font.From(sans, 9), legendSampleWidth
 	legend.Top, legend.Left, legend.Padding = true, true, 1.2*vg.Millimeter
 	legend.YPosition = draw.PosBottom
 	lines := plotter.NewGrid()
@@ -101,7 +101,7 @@ func (l *Line) add(p *plot.Plot, legend *plot.Legend) error {
 	}
 	line.Color, line.Width = l.Color, vg.Points(1.4)
 	bars.Color, bars.CapWidth = l.Color, vg.Points(4)
-	marks.GlyphStyle = draw.GlyphStyle{Color: l.Color, Radius: glyph, Shape: draw.CircleGlyph{}}
+	marks.GlyphStyle = draw.GlyphStyle{Color: l.Color, Radius: markerRadius, Shape: draw.CircleGlyph{}}
 	switch l.Style {
 	case Dashed:
 		line.Dashes = []vg.Length{vg.Points(5), vg.Points(2.5)}

@@ -149,7 +149,7 @@ func TestFromSweep_OmitsThroughputChartsForFixedRateLoad(t *testing.T) {
 
 func TestAxisTicks_AreFormattedCompactly(t *testing.T) {
 	for v, want := range map[float64]string{0: "0", 0.05: "0.05", 999: "999", 1000: "1k", 12500: "12.5k", 460000: "460k"} {
-		if got := number(v); got != want {
+		if got := formatTick(v); got != want {
 			t.Errorf("%v: got %s; want the label of the test case", v, got)
 		}
 	}

@@ -25,14 +25,14 @@ func FromModel(r *sweep.Report) (charts []Chart) {
 // byVoters charts throughput by number of voters, with a line per target and one for the ZooKeeper paper.
 func byVoters(all []model.OperationCosts, percent int) Chart {
 	c := Chart{Name: fmt.Sprintf("model-%d", percent), XLabel: "voters, each a machine of its own", YLabel: "operations per second, predicted", LogScale: true,
-		Title: fmt.Sprintf("Predicted throughput against ensemble size, %s", share(percent))}
+		Title: fmt.Sprintf("Predicted throughput against ensemble size, %s", readShareLabel(percent))}
 	for _, n := range model.VoterCounts {
 		c.XTicks = append(c.XTicks, XTick{float64(n), fmt.Sprint(n)})
 	}
 	for i := range all {
-		l := Line{Name: names[all[i].Target], Color: colors[all[i].Target], Style: kinds[all[i].Target]}
+		l := Line{Name: targetNames[all[i].Target], Color: colors[all[i].Target], Style: lineStyles[all[i].Target]}
 		for _, n := range model.VoterCounts {
-			l.Points = append(l.Points, predicted(&all[i], n, model.Ensemble{Voters: n, ReadFraction: float64(percent) / 100}))
+			l.Points = append(l.Points, predictedPoint(&all[i], n, model.Ensemble{Voters: n, ReadFraction: float64(percent) / 100}))
 		}
 		c.add(l)
 	}
@@ -57,9 +57,9 @@ func byObservers(all []model.OperationCosts) Chart {
 	}
 	for i := range all {
 		for j, percent := range []int{100, 0} {
-			l := Line{Name: fmt.Sprintf("%s, %s", names[all[i].Target], share(percent)), Color: palette[j], Style: kinds[all[i].Target]}
+			l := Line{Name: fmt.Sprintf("%s, %s", targetNames[all[i].Target], readShareLabel(percent)), Color: palette[j], Style: lineStyles[all[i].Target]}
 			for _, n := range model.ObserverCounts {
-				l.Points = append(l.Points, predicted(&all[i], n, model.Ensemble{Voters: model.VotersInObserverEnsembles, Observers: n, ReadFraction: float64(percent) / 100}))
+				l.Points = append(l.Points, predictedPoint(&all[i], n, model.Ensemble{Voters: model.VotersInObserverEnsembles, Observers: n, ReadFraction: float64(percent) / 100}))
 			}
 			c.add(l)
 		}
@@ -67,8 +67,8 @@ func byObservers(all []model.OperationCosts) Chart {
 	return c
 }
 
-// predicted returns a chart point with the given X value, and the ensemble's predicted throughput as its Y value.
-func predicted(c *model.OperationCosts, at int, e model.Ensemble) Point {
+// predictedPoint returns a chart point with the given X value, and the ensemble's predicted throughput as its Y value.
+func predictedPoint(c *model.OperationCosts, at int, e model.Ensemble) Point {
 	e.Outstanding = model.ReferenceOutstandingRequests
 	rate, _ := c.Predict(e, model.ReferenceMachine)
 	return Point{X: float64(at), Y: rate}

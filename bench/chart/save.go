@@ -66,5 +66,5 @@ func (c *Chart) draw(p *plot.Plot, legend plot.Legend, on vg.CanvasSizer) {
 func heading(c draw.Canvas, text string, size vg.Length) draw.Canvas {
 	style := draw.TextStyle{Color: black, Font: font.From(sans, size), Handler: plot.DefaultTextHandler, YAlign: draw.YTop}
 	c.FillText(style, vg.Point{X: c.Min.X, Y: c.Max.Y}, text)
-	return draw.Crop(c, 0, 0, 0, -style.Height(text)-headGap)
+	return draw.Crop(c, 0, 0, 0, -style.Height(text)-headingGap)
 }

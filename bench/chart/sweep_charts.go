@@ -15,14 +15,14 @@ var palette = []color.Color{
 	color.RGBA{0xcc, 0x79, 0xa7, 0xff}, color.RGBA{0xe6, 0x9f, 0x00, 0xff}, color.RGBA{0x56, 0xb4, 0xe9, 0xff},
 }
 
-// kinds gives each benchmarked server implementation its line style.
-var kinds = map[string]LineStyle{load.Troupe: Solid, load.ExternalTarget: Solid, load.Apache: Dashed, load.NoOpBaseline: Dotted}
+// lineStyles gives each benchmarked server implementation its line style.
+var lineStyles = map[string]LineStyle{load.Troupe: Solid, load.ExternalTarget: Solid, load.Apache: Dashed, load.NoOpBaseline: Dotted}
 
 // colors gives each benchmarked server implementation its line colour, for charts in which colour does not encode the
 // ensemble size.
 var colors = map[string]color.Color{load.Troupe: palette[0], load.ExternalTarget: palette[0], load.Apache: palette[1], load.NoOpBaseline: palette[2]}
 
-var names = map[string]string{load.Troupe: "Troupe", load.Apache: "Apache ZooKeeper", load.NoOpBaseline: "echo server", load.ExternalTarget: "this ensemble"}
+var targetNames = map[string]string{load.Troupe: "Troupe", load.Apache: "Apache ZooKeeper", load.NoOpBaseline: "echo server", load.ExternalTarget: "this ensemble"}
 
 // FromSweep returns the charts of a sweep. It omits throughput for fixed-rate runs, the chart by ensemble size if there
 // is only one size, and CPU time for servers that the sweep did not start.
@@ -73,12 +73,12 @@ func byReads(r *sweep.Report, name, title, y string, of func(*load.TargetSamples
 // byServers charts throughput by ensemble size at one read ratio, with a line per target.
 func byServers(r *sweep.Report, percent int) Chart {
 	c := Chart{Name: fmt.Sprintf("throughput-servers-%d", percent), XLabel: "servers", YLabel: "operations per second",
-		Title: fmt.Sprintf("Throughput against ensemble size, %s", share(percent))}
+		Title: fmt.Sprintf("Throughput against ensemble size, %s", readShareLabel(percent))}
 	for _, size := range r.Sizes {
 		c.XTicks = append(c.XTicks, XTick{float64(size.Servers), fmt.Sprint(size.Servers)})
 	}
 	for _, target := range r.Targets() {
-		l := Line{Name: names[target], Color: colors[target], Style: kinds[target]}
+		l := Line{Name: targetNames[target], Color: colors[target], Style: lineStyles[target]}
 		for j := range r.Sizes {
 			if s := r.Sizes[j].SamplesOf(percent, target); s != nil {
 				l.Points = append(l.Points, Point{float64(r.Sizes[j].Servers), s.Median.OpsPerSecond, s.MinRate, s.MaxRate})
@@ -92,7 +92,7 @@ func byServers(r *sweep.Report, percent int) Chart {
 // byPercentile charts latency percentiles at one read ratio, with a line per target and ensemble size.
 func byPercentile(r *sweep.Report, percent int) Chart {
 	c := Chart{Name: fmt.Sprintf("latency-%d", percent), XLabel: "percentile; " + r.Concurrency.String(), YLabel: "latency, ms", LogScale: true,
-		Title: fmt.Sprintf("Latency %s, %s", loadDescription(r), share(percent))}
+		Title: fmt.Sprintf("Latency %s, %s", loadDescription(r), readShareLabel(percent))}
 	for i, name := range []string{"50", "90", "99", "99.9", "max"} {
 		c.XTicks = append(c.XTicks, XTick{float64(i), name})
 	}
@@ -116,8 +116,8 @@ func eachLine(r *sweep.Report, f func(*sweep.EnsembleSizeResult, string, Line)) 
 	for _, target := range r.Targets() {
 		for i := range r.Sizes {
 			size := &r.Sizes[i]
-			f(size, target, Line{Name: fmt.Sprintf("%s, %s", names[target], servers(size.Servers)),
-				Color: palette[i%len(palette)], Style: kinds[target]})
+			f(size, target, Line{Name: fmt.Sprintf("%s, %s", targetNames[target], servers(size.Servers)),
+				Color: palette[i%len(palette)], Style: lineStyles[target]})
 		}
 	}
 }
@@ -136,7 +136,7 @@ func servers(n int) string {
 	return fmt.Sprintf("%d servers", n)
 }
 
-func share(percent int) string {
+func readShareLabel(percent int) string {
 	switch percent {
 	case 0:
 		return "writes only"
@@ -149,7 +149,7 @@ func share(percent int) string {
 // loadDescription returns the part of a chart's title that describes the load: a fixed rate, or full load.
 func loadDescription(r *sweep.Report) string {
 	if r.Settings.Rate > 0 {
-		return fmt.Sprintf("at %s operations per second", number(r.Settings.Rate))
+		return fmt.Sprintf("at %s operations per second", formatTick(r.Settings.Rate))
 	}
 	return "at full load"
 }

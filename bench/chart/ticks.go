@@ -18,7 +18,7 @@ func linearTicks(_, high float64) (ticks []plot.Tick) {
 		}
 	}
 	for i := 0.0; i*step <= high; i++ {
-		ticks = append(ticks, plot.Tick{Value: i * step, Label: number(i * step)})
+		ticks = append(ticks, plot.Tick{Value: i * step, Label: formatTick(i * step)})
 	}
 	return ticks
 }
@@ -28,15 +28,15 @@ func logTicks(low, high float64) (ticks []plot.Tick) {
 	for power := math.Pow(10, math.Floor(math.Log10(low))); power <= high; power *= 10 {
 		for _, of := range []float64{1, 2, 5} {
 			if v := of * power; v >= low && v <= high {
-				ticks = append(ticks, plot.Tick{Value: v, Label: number(v)})
+				ticks = append(ticks, plot.Tick{Value: v, Label: formatTick(v)})
 			}
 		}
 	}
 	return ticks
 }
 
-// number formats a tick label, with k for thousands.
-func number(v float64) string {
+// formatTick formats a tick label, with k for thousands.
+func formatTick(v float64) string {
 	unit := ""
 	if math.Abs(v) >= 1000 {
 		v, unit = v/1000, "k"

@@ -27,7 +27,7 @@ func CheckWrites(logs map[string]clients.RequestLog, tree clients.Tree) (violati
 		j.checkZnodes()
 		j.checkOrder()
 		for _, path := range slices.Sorted(maps.Keys(j.unexplained)) {
-			j.report("%s exists, but no request created it: %s", path, show(j.unexplained[path], true))
+			j.report("%s exists, but no request created it: %s", path, formatZnode(j.unexplained[path], true))
 		}
 		violations = append(violations, j.violations...)
 	}
@@ -142,10 +142,10 @@ func (j *logChecker) checkZnode(path string, writes []write) {
 	}
 	switch {
 	case len(fitting) == 0 && sure < 0:
-		j.report("%s is %s, which no write explains", path, show(n, there))
+		j.report("%s is %s, which no write explains", path, formatZnode(n, there))
 		return
 	case len(fitting) == 0:
-		j.report("%s was acknowledged at %v, and %s is %s", clients.FormatRequest(writes[sure].req), j.log[writes[sure].entry].Zxid, path, show(n, there))
+		j.report("%s was acknowledged at %v, and %s is %s", clients.FormatRequest(writes[sure].req), j.log[writes[sure].entry].Zxid, path, formatZnode(n, there))
 		return
 	case len(fitting) == 1 && fitting[0] >= 0:
 		f := &j.outcomes[writes[fitting[0]].entry]

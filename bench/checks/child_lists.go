@@ -20,7 +20,7 @@ const maxLateApply = MaxServerPause + 5*time.Second
 // change is a create or a delete of a znode.
 type change struct {
 	zxid           wire.Zxid // 0 if the outcome is unknown
-	there          bool
+	exists         bool
 	started, ended time.Duration
 }
 
@@ -76,5 +76,5 @@ func mustHaveExisted(all []change, list *history.Op) (there, known bool) {
 			return false, false
 		}
 	}
-	return last.there, true
+	return last.exists, true
 }

@@ -14,7 +14,7 @@ func CompareTrees(a, b clients.Tree) (violations []string) {
 	for _, path := range differingPaths(a, b) {
 		first, inA := a[path]
 		second, inB := b[path]
-		violations = append(violations, fmt.Sprintf("%s is %s on one server, and %s on the other", path, show(first, inA), show(second, inB)))
+		violations = append(violations, fmt.Sprintf("%s is %s on one server, and %s on the other", path, formatZnode(first, inA), formatZnode(second, inB)))
 	}
 	return violations
 }
@@ -49,7 +49,7 @@ func differingPaths(a, b clients.Tree) []string {
 	})
 }
 
-func show(n clients.Node, there bool) string {
+func formatZnode(n clients.Node, there bool) string {
 	if !there {
 		return "missing"
 	}

@@ -17,17 +17,17 @@ import (
 
 // event is the beginning or the end of an operation.
 type event struct {
-	at      time.Duration
-	ended   bool
-	op      *history.Op
-	process int
-	was     string // for a compare-and-set: the expected value
+	at           time.Duration
+	isCompletion bool
+	op           *history.Op
+	process      int
+	expected     string // for a compare-and-set: the expected value
 }
 
 // order sorts events by time. At equal times, invocations precede completions, so that the operations count as
 // concurrent.
 func (e *event) order() time.Duration {
-	if e.ended {
+	if e.isCompletion {
 		return 2*e.at + 1
 	}
 	return 2 * e.at
@@ -69,15 +69,15 @@ func events(ops []history.Op, kinds []history.Kind) (all []event) {
 	return all
 }
 
-// types maps an operation's outcome to the :type of its completion event in a Jepsen history.
-var types = map[history.Outcome]string{history.Succeeded: "ok", history.Refused: "fail", history.NotApplied: "fail", history.Unknown: "info"}
+// jepsenTypes maps an operation's outcome to the :type of its completion event in a Jepsen history.
+var jepsenTypes = map[history.Outcome]string{history.Succeeded: "ok", history.Refused: "fail", history.NotApplied: "fail", history.Unknown: "info"}
 
 // writeEvents writes each event as an EDN map. The callback formats the event's :f and :value fields.
 func writeEvents(w io.Writer, all []event, what func(*event) string) error {
 	for i := range all {
 		e, kind := &all[i], "invoke"
-		if e.ended {
-			kind = types[e.op.Outcome]
+		if e.isCompletion {
+			kind = jepsenTypes[e.op.Outcome]
 		}
 		if _, err := fmt.Fprintf(w, "{:index %d, :time %d, :process %d, :type :%s, %s}\n", i, e.at, e.process, kind, what(e)); err != nil {
 			return err
@@ -86,14 +86,14 @@ func writeEvents(w io.Writer, all []event, what func(*event) string) error {
 	return nil
 }
 
-// elle formats a transaction for Elle's list-append model. The reads of an append transaction are included, because the
+// formatForElle formats a transaction for Elle's list-append model. The reads of an append transaction are included, because the
 // append succeeds only if the lists that it read are unchanged.
-func elle(e *event) string {
+func formatForElle(e *event) string {
 	var reads, writes []string
 	got := strings.Fields(e.op.Result)
 	for i, path := range strings.Fields(e.op.Path) {
 		name, list := strings.TrimPrefix(path, history.Root+"/"), "nil"
-		if e.ended && e.op.Outcome == history.Succeeded && i < len(got) {
+		if e.isCompletion && e.op.Outcome == history.Succeeded && i < len(got) {
 			list = got[i]
 		}
 		reads = append(reads, fmt.Sprintf("[:r %q %s]", name, list))
@@ -104,21 +104,21 @@ func elle(e *event) string {
 	return fmt.Sprintf(":f :txn, :value [%s]", strings.Join(append(reads, writes...), " "))
 }
 
-// knossos formats an operation for Knossos's cas-register model.
-func knossos(e *event) string {
+// formatForKnossos formats an operation for Knossos's cas-register model.
+func formatForKnossos(e *event) string {
 	switch o := e.op; {
 	case o.Kind == history.Write:
 		return fmt.Sprintf(":f :write, :value %q", o.Value)
 	case o.Kind == history.CompareAndSet:
-		return fmt.Sprintf(":f :cas, :value [%s %q]", orNil(e.was), o.Value)
-	case e.ended && o.Outcome == history.Succeeded:
-		return ":f :read, :value " + orNil(o.Result)
+		return fmt.Sprintf(":f :cas, :value [%s %q]", ednValue(e.expected), o.Value)
+	case e.isCompletion && o.Outcome == history.Succeeded:
+		return ":f :read, :value " + ednValue(o.Result)
 	}
 	return ":f :read, :value nil"
 }
 
-// orNil formats a register's value as EDN: a quoted string, or nil if the register was never written.
-func orNil(value string) string {
+// ednValue formats a register's value as EDN: a quoted string, or nil if the register was never written.
+func ednValue(value string) string {
 	if value == "" {
 		return "nil"
 	}
@@ -130,7 +130,7 @@ func orNil(value string) string {
 func JepsenHistoryWriters(ops []history.Op) map[string]func(io.Writer) error {
 	files := map[string]func(io.Writer) error{
 		"lists.edn": func(w io.Writer) error {
-			return writeEvents(w, events(ops, []history.Kind{history.ReadLists, history.ListAppend}), elle)
+			return writeEvents(w, events(ops, []history.Kind{history.ReadLists, history.ListAppend}), formatForElle)
 		},
 	}
 	registers := make(map[string][]event)
@@ -138,7 +138,7 @@ func JepsenHistoryWriters(ops []history.Op) map[string]func(io.Writer) error {
 		registers[e.op.Path] = append(registers[e.op.Path], e)
 	}
 	for register, all := range registers {
-		files["registers/"+path.Base(register)+".edn"] = func(w io.Writer) error { return writeEvents(w, all, knossos) }
+		files["registers/"+path.Base(register)+".edn"] = func(w io.Writer) error { return writeEvents(w, all, formatForKnossos) }
 	}
 	return files
 }

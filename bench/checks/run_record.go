@@ -38,7 +38,7 @@ type Violation struct {
 // Check verifies one guarantee against the record of a chaos run.
 type Check struct {
 	Name, Guarantee string
-	find            func(*RunRecord) []Violation
+	findViolations  func(*RunRecord) []Violation
 	NeedsFinalState bool // the check needs the final trees
 }
 
@@ -70,7 +70,7 @@ var AllChecks = []Check{
 // CheckAll runs all checks on a run's record.
 func CheckAll(e *RunRecord) (all []Violation) {
 	for _, c := range AllChecks {
-		for _, v := range c.find(e) {
+		for _, v := range c.findViolations(e) {
 			v.CheckName = c.Name
 			all = append(all, v)
 		}

@@ -10,12 +10,12 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// store is the state of the serializability model: the content of each list znode that is in use during one period of
+// listStoreState is the state of the serializability model: the content of each list znode that is in use during one period of
 // the workload.
-type store [history.ConcurrentListZnodes]string
+type listStoreState [history.ConcurrentListZnodes]string
 
 // next applies a transaction to the lists, and reports whether its recorded answer is possible.
-func (s store) next(o *history.Op) (bool, store) {
+func (s listStoreState) next(o *history.Op) (bool, listStoreState) {
 	same, then := true, s
 	was := strings.Fields(o.Result)
 	for i, path := range strings.Fields(o.Path) {
@@ -33,8 +33,10 @@ func (s store) next(o *history.Op) (bool, store) {
 }
 
 var transactionModel = porcupine.Model{
-	Init: func() any { return store(slices.Repeat([]string{history.EmptyEDNList}, history.ConcurrentListZnodes)) },
-	Step: func(state, input, _ any) (bool, any) { return state.(store).next(input.(*history.Op)) },
+	Init: func() any {
+		return listStoreState(slices.Repeat([]string{history.EmptyEDNList}, history.ConcurrentListZnodes))
+	},
+	Step: func(state, input, _ any) (bool, any) { return state.(listStoreState).next(input.(*history.Op)) },
 	DescribeOperation: func(input, _ any) string {
 		o := input.(*history.Op)
 		return fmt.Sprintf("%s %s %s: %s, %s", o.Kind, o.Path, o.Value, o.Outcome, o.Result)

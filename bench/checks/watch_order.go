@@ -43,22 +43,22 @@ func removals(ops []history.Op) map[string][]*history.Op {
 
 // watcher tracks one session's watches and reads while checkWatchOrder walks through the history.
 type watcher struct {
-	changed      map[string][]wire.Zxid    // zxids of all known changes, by path and kind of watch
-	removals     map[string][]*history.Op  // deletes that were or may have been applied, by path
-	disconnected bool                      // the session has had no reply since it lost its connection
-	absent       map[string]*history.Op    // the reads that have set watches on znodes that did not exist, by path and kind
-	since        map[string]wire.Zxid      // the server's last zxid when each one-time watch was set
-	armed        map[string]wire.Zxid      // pending one-time watches, by path and kind: the zxid of the state that the watching read returned
-	persistent   []history.Op              // the operations that set persistent watches
-	last         map[string]*observedState // the last read of each znode with a persistent watch, on this connection
+	changed          map[string][]wire.Zxid    // zxids of all known changes, by path and kind of watch
+	removals         map[string][]*history.Op  // deletes that were or may have been applied, by path
+	disconnected     bool                      // the session has had no reply since it lost its connection
+	watchesOnMissing map[string]*history.Op    // the reads that have set watches on znodes that did not exist, by path and kind
+	armedAtZxid      map[string]wire.Zxid      // the server's last zxid when each one-time watch was set
+	armed            map[string]wire.Zxid      // pending one-time watches, by path and kind: the zxid of the state that the watching read returned
+	persistent       []history.Op              // the operations that set persistent watches
+	lastRead         map[string]*observedState // the last read of each znode with a persistent watch, on this connection
 }
 
 // observedState is the last state of a znode that a session read, and the number of watch events that it has received for
 // the znode since.
 type observedState struct {
-	made    wire.Zxid
-	version int32
-	events  int
+	createdZxid wire.Zxid
+	version     int32
+	events      int
 }
 
 // checkWatchOrder looks for changes that a session saw before it got their watch event.
@@ -68,11 +68,11 @@ func checkWatchOrder(e *RunRecord) (found []Violation) {
 		o := &e.Ops[i]
 		y := watchers[o.Session]
 		if y == nil {
-			y = &watcher{changed: changes, removals: removed, absent: make(map[string]*history.Op), since: make(map[string]wire.Zxid),
-				armed: make(map[string]wire.Zxid), last: make(map[string]*observedState)}
+			y = &watcher{changed: changes, removals: removed, watchesOnMissing: make(map[string]*history.Op), armedAtZxid: make(map[string]wire.Zxid),
+				armed: make(map[string]wire.Zxid), lastRead: make(map[string]*observedState)}
 			watchers[o.Session] = y
 		}
-		if what := cmp.Or(y.handle(o), y.missed(o)); what != "" {
+		if what := cmp.Or(y.handle(o), y.findMissedEvent(o)); what != "" {
 			found = append(found, Violation{Description: fmt.Sprintf("session %d, %s at %v: %s", o.Session, o.Kind, o.End, what)})
 		}
 	}
@@ -86,7 +86,7 @@ func (y *watcher) handle(o *history.Op) string {
 		y.fired(o)
 	case o.Kind == history.ConnectionLost:
 		y.disconnected = true
-		clear(y.last) // there are no events for changes while the session has no connection
+		clear(y.lastRead) // there are no events for changes while the session has no connection
 	case o.Outcome != history.Succeeded:
 	case o.Kind == history.AddWatch:
 		y.persistent = append(y.persistent, *o)
@@ -100,24 +100,24 @@ func (y *watcher) handle(o *history.Op) string {
 	return ""
 }
 
-// missed looks for a watch that should have fired before this reply, because the reply's zxid is past the change.
-func (y *watcher) missed(o *history.Op) (wrong string) {
+// findMissedEvent looks for a watch that should have fired before this reply, because the reply's zxid is past the change.
+func (y *watcher) findMissedEvent(o *history.Op) (wrong string) {
 	if y.disconnected && o.ReplyZxid != 0 {
 		y.reconnected(o)
 	}
-	for key, since := range y.since {
+	for key, since := range y.armedAtZxid {
 		zxids := y.changed[key]
 		if i, _ := slices.BinarySearch(zxids, since+1); i < len(zxids) && zxids[i] <= o.ReplyZxid {
 			wrong = fmt.Sprintf("the server was at zxid %v, and the watch for %s, set at %v, has not fired for the change at %v", o.ReplyZxid, key, since, zxids[i])
-			delete(y.since, key)
-			delete(y.absent, key)
+			delete(y.armedAtZxid, key)
+			delete(y.watchesOnMissing, key)
 		}
 	}
 	if o.Kind == history.Watch && o.Outcome == history.Succeeded {
 		key := o.Path + o.Value
-		y.since[key] = o.ReplyZxid
+		y.armedAtZxid[key] = o.ReplyZxid
 		if o.Czxid == 0 {
-			y.absent[key] = o
+			y.watchesOnMissing[key] = o
 		}
 	}
 	return wrong
@@ -128,14 +128,14 @@ func (y *watcher) missed(o *history.Op) (wrong string) {
 // a watch is missed. Such a watch counts from this reply on.
 func (y *watcher) reconnected(reply *history.Op) {
 	y.disconnected = false
-	for key, read := range y.absent {
+	for key, read := range y.watchesOnMissing {
 		if slices.ContainsFunc(y.removals[read.Path], func(r *history.Op) bool {
 			if r.Outcome == history.Unknown {
 				return r.Start < reply.End && read.Start < r.End+maxLateApply
 			}
-			return y.since[key] < r.ReplyZxid && r.ReplyZxid <= reply.ReplyZxid
+			return y.armedAtZxid[key] < r.ReplyZxid && r.ReplyZxid <= reply.ReplyZxid
 		}) {
-			y.since[key] = reply.ReplyZxid
+			y.armedAtZxid[key] = reply.ReplyZxid
 		}
 	}
 }
@@ -151,7 +151,7 @@ func (y *watcher) fired(o *history.Op) {
 	if o.Value == history.WatchEventNames[wire.EventNodeDeleted] {
 		y.disarm(o.Path + history.WatchChildren)
 	}
-	if g := y.last[o.Path]; g != nil {
+	if g := y.lastRead[o.Path]; g != nil {
 		g.events++
 	}
 }
@@ -159,8 +159,8 @@ func (y *watcher) fired(o *history.Op) {
 // disarm removes a one-time watch from the session's tracked watches.
 func (y *watcher) disarm(key string) {
 	delete(y.armed, key)
-	delete(y.since, key)
-	delete(y.absent, key)
+	delete(y.armedAtZxid, key)
+	delete(y.watchesOnMissing, key)
 }
 
 // observe records a znode state that the session has observed. It returns a description of the violation if the state has
@@ -178,20 +178,20 @@ func (y *watcher) observe(o *history.Op) (wrong string) {
 	if !y.hasPersistentWatch(o.Path) {
 		return wrong
 	}
-	now := &observedState{made: o.Czxid, version: o.Version}
-	if g := y.last[o.Path]; g != nil {
+	now := &observedState{createdZxid: o.Czxid, version: o.Version}
+	if g := y.lastRead[o.Path]; g != nil {
 		changes := 0
 		switch {
-		case g.made == now.made:
+		case g.createdZxid == now.createdZxid:
 			changes = int(now.version - g.version)
 		default:
 			changes = 1 // the znode was deleted or recreated, which is at least one change
 		}
 		if g.events < changes {
-			wrong = fmt.Sprintf("%s went from version %d (created at %v) to %d (%v) with only %d events", o.Path, g.version, g.made, now.version, now.made, g.events)
+			wrong = fmt.Sprintf("%s went from version %d (created at %v) to %d (%v) with only %d events", o.Path, g.version, g.createdZxid, now.version, now.createdZxid, g.events)
 		}
 	}
-	y.last[o.Path] = now
+	y.lastRead[o.Path] = now
 	return wrong
 }
 

@@ -53,7 +53,7 @@ func (c *Client) Go(conn *client.Conn, req wire.Request, done func(LoggedRequest
 	c.log = append(c.log, e)
 	c.mu.Unlock()
 	err := conn.Go(req, func(r client.Reply) {
-		e.end(r)
+		e.recordOutcome(r)
 		c.mu.Lock()
 		c.log[n] = e
 		c.mu.Unlock()

@@ -17,7 +17,7 @@ const (
 	sessionTimeout = time.Minute // requested session timeout; the servers may grant less
 	// dialTimeout is how long a connecting writer waits for a server before it tries the next.
 	dialTimeout, shortSilence = 2 * time.Second, 500 * time.Millisecond
-	interval                  = 10 * time.Millisecond // pause between connection attempts, and between polls of the writers
+	retryInterval             = 10 * time.Millisecond // pause between connection attempts, and between polls of the writers
 )
 
 // Options configure a group of writing test clients.
@@ -45,9 +45,9 @@ type Options struct {
 // Load is a set of running writers. Each has one session with an ephemeral znode, creates, sets and deletes znodes
 // below its root, singly and in multis, and fails over to the next server.
 type Load struct {
-	Writers []*Writer
-	stop    context.CancelFunc
-	working sync.WaitGroup
+	Writers     []*Writer
+	stop        context.CancelFunc
+	writersDone sync.WaitGroup
 }
 
 // Start opens the sessions and starts the writers. The context bounds only this startup, not the running load. The
@@ -62,7 +62,7 @@ func Start(ctx context.Context, o Options) (*Load, error) {
 	for i := range o.Writers {
 		first := i % len(o.Servers)
 		c, err := Open(client.Options{Servers: slices.Concat(o.Servers[first:], o.Servers[:first]), SessionTimeout: sessionTimeout,
-			ConnectTimeout: connect, RetryPause: interval, TLS: o.ClientOptions.TLS, Login: o.ClientOptions.Login, Auth: o.ClientOptions.Auth})
+			ConnectTimeout: connect, RetryPause: retryInterval, TLS: o.ClientOptions.TLS, Login: o.ClientOptions.Login, Auth: o.ClientOptions.Auth})
 		if err == nil {
 			l.Writers = append(l.Writers, &Writer{Client: c, Root: fmt.Sprint(o.Root, i), o: o})
 			err = l.Writers[i].prepare(ctx)
@@ -73,7 +73,7 @@ func Start(ctx context.Context, o Options) (*Load, error) {
 		}
 	}
 	for _, w := range l.Writers {
-		l.working.Go(func() { w.work(life) })
+		l.writersDone.Go(func() { w.writeLoop(life) })
 	}
 	return l, nil
 }
@@ -111,7 +111,7 @@ func (l *Load) await(ctx context.Context, missing func() int64) error {
 		if err := l.failure(); err != nil {
 			return err
 		}
-		if err := servers.Sleep(ctx, interval); err != nil {
+		if err := servers.Sleep(ctx, retryInterval); err != nil {
 			err = fmt.Errorf("%d more writes should be acknowledged: %w", missing(), err)
 			for _, w := range l.Writers {
 				err = errors.Join(err, fmt.Errorf("%s is %v; the last failure to connect: %v", w.Root, w.Session.State(), w.Session.Failure()))
@@ -135,7 +135,7 @@ func (l *Load) failure() (err error) {
 // writer lost its session or had a request refused.
 func (l *Load) Stop() error {
 	l.stop()
-	l.working.Wait()
+	l.writersDone.Wait()
 	return l.failure()
 }
 
@@ -145,7 +145,7 @@ func (l *Load) Abandon() {
 	for _, w := range l.Writers {
 		w.Session.Abandon()
 	}
-	l.working.Wait()
+	l.writersDone.Wait()
 }
 
 // RequestLogs returns each writer's log, by its root.

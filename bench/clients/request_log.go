@@ -43,8 +43,8 @@ func (e *LoggedRequest) Err() error {
 	return e.DecodeErr
 }
 
-// end notes the outcome of the request.
-func (e *LoggedRequest) end(r client.Reply) {
+// recordOutcome notes the outcome of the request.
+func (e *LoggedRequest) recordOutcome(r client.Reply) {
 	e.EndedAt = time.Now()
 	if errors.Is(r.Err(), client.ErrConnectionLost) {
 		return

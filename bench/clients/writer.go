@@ -18,15 +18,15 @@ type Writer struct {
 	*Client
 	Root string
 
-	o            Options
-	number       int                    // sequence number of the next write
-	version      int32                  // the counter znode's version once all requests in flight are applied
-	pair         atomic.Pointer[string] // path prefix of the last two znodes ("a" and "b") that an acknowledged multi created
-	acknowledged atomic.Int64
-	failed       atomic.Pointer[error]
+	o              Options
+	nextSeq        int                    // sequence number of the next write
+	version        int32                  // the counter znode's version once all requests in flight are applied
+	lastPairPrefix atomic.Pointer[string] // path prefix of the last two znodes ("a" and "b") that an acknowledged multi created
+	acknowledged   atomic.Int64
+	failed         atomic.Pointer[error]
 }
 
-func (w *Writer) counter() string { return w.Root + "/counter" }
+func (w *Writer) counterPath() string { return w.Root + "/counter" }
 
 func (w *Writer) fail(err error) { w.failed.CompareAndSwap(nil, &err) }
 
@@ -36,7 +36,7 @@ func create(path string, data []byte, mode wire.CreateMode) *wire.Create {
 
 // prepare creates the writer's root znode, its counter znode and its ephemeral znode.
 func (w *Writer) prepare(ctx context.Context) error {
-	for _, req := range []*wire.Create{create(w.Root, nil, wire.ModePersistent), create(w.counter(), nil, wire.ModePersistent),
+	for _, req := range []*wire.Create{create(w.Root, nil, wire.ModePersistent), create(w.counterPath(), nil, wire.ModePersistent),
 		create(w.Root+"/alive", nil, wire.ModeEphemeral)} {
 		e, err := w.Do(ctx, req)
 		if err == nil {
@@ -49,8 +49,8 @@ func (w *Writer) prepare(ctx context.Context) error {
 	return nil
 }
 
-// work writes until the load ends, and reconnects whenever the connection is lost.
-func (w *Writer) work(ctx context.Context) {
+// writeLoop writes until the load ends, and reconnects whenever the connection is lost.
+func (w *Writer) writeLoop(ctx context.Context) {
 	for ctx.Err() == nil && w.failed.Load() == nil {
 		conn, err := w.Session.Wait(ctx)
 		if err == nil {
@@ -78,10 +78,10 @@ func (w *Writer) leaveIfSilent(conn *client.Conn) *time.Timer {
 // write from the previous connection that is not applied by now must never be applied.
 func (w *Writer) catchUp(ctx context.Context, conn *client.Conn) error {
 	defer w.leaveIfSilent(conn).Stop()
-	if err := conn.Sync(ctx, w.counter()); err != nil {
+	if err := conn.Sync(ctx, w.counterPath()); err != nil {
 		return err
 	}
-	stat, err := conn.Exists(ctx, w.counter(), false)
+	stat, err := conn.Exists(ctx, w.counterPath(), false)
 	w.version = stat.Version
 	return err
 }
@@ -105,19 +105,19 @@ func (w *Writer) write(ctx context.Context, conn *client.Conn) {
 
 // next returns the next write. Half of them are sequential creates.
 func (w *Writer) next() wire.Request {
-	n := w.number
-	w.number++
+	n := w.nextSeq
+	w.nextSeq++
 	label := fmt.Appendf(nil, "%s %d ", w.Root, n)
 	data := append(label, bytes.Repeat([]byte("x"), w.o.PaddingBytes)...)
-	switch pair := w.pair.Load(); {
+	switch pair := w.lastPairPrefix.Load(); {
 	case n%5 == 0:
 		w.version++
-		return &wire.SetData{Path: w.counter(), Data: label, Version: w.version - 1}
+		return &wire.SetData{Path: w.counterPath(), Data: label, Version: w.version - 1}
 	case n%10 == 1:
 		path := fmt.Sprintf("%s/m%d", w.Root, n)
 		return &wire.Multi{Ops: []wire.Request{create(path+"a", data, wire.ModePersistent), create(path+"b", data, wire.ModePersistent)}}
 	case n%10 == 7 && pair != nil:
-		w.pair.CompareAndSwap(pair, nil)
+		w.lastPairPrefix.CompareAndSwap(pair, nil)
 		if n%20 == 7 {
 			return &wire.Delete{Path: *pair + "a"}
 		}
@@ -135,7 +135,7 @@ func (w *Writer) ended(e LoggedRequest) {
 	case e.Acknowledged():
 		if multi, ok := e.Request.(*wire.Multi); ok {
 			path := multi.Ops[0].(*wire.Create).Path
-			w.pair.Store(new(path[:len(path)-1]))
+			w.lastPairPrefix.Store(new(path[:len(path)-1]))
 		}
 		w.acknowledged.Add(1)
 	case e.Answered && !(w.UsesRejectableACL(e) && e.Code == wire.InvalidACL):

@@ -33,7 +33,7 @@ func newClickHouse() *cobra.Command {
 		SilenceUsage: true,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			f.workloads, f.shapes = nil, []string{shape}
-			if err := f.fill(&o); err != nil {
+			if err := f.toOptions(&o); err != nil {
 				return err
 			}
 			for _, w := range workloads {
@@ -52,6 +52,6 @@ func newClickHouse() *cobra.Command {
 	fs.StringVar(&shape, "shape", shape, "concurrency of the stress test: sessions x outstanding requests")
 	fs.Float64Var(&o.ClickHouseProductionScale, "scale", o.ClickHouseProductionScale, "the size of the production workload, relative to the original: znodes, sessions and rate")
 	f.bindTimes(cmd, &o)
-	f.bindEnd(cmd, &o)
+	f.bindLastFlags(cmd, &o)
 	return cmd
 }

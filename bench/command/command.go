@@ -19,7 +19,7 @@ import (
 	"troupe/bench/runner"
 )
 
-const long = `Measure servers of the ZooKeeper protocol side by side.
+const benchHelp = `Measure servers of the ZooKeeper protocol side by side.
 
   troupe bench                                everything: troupe, Apache ZooKeeper, the ceiling
   troupe bench --target troupe --seconds 1 --rounds 1 --znodes 0
@@ -107,8 +107,8 @@ func (f *flags) bindRun(cmd *cobra.Command, o *load.Options) {
 	fs.Float64Var(&o.ZipfExponent, "skew", 0, "Zipf exponent for the choice of znodes; 0 is uniform")
 }
 
-// bindEnd adds the flags that --help lists last.
-func (f *flags) bindEnd(cmd *cobra.Command, o *load.Options) {
+// bindLastFlags adds the flags that --help lists last.
+func (f *flags) bindLastFlags(cmd *cobra.Command, o *load.Options) {
 	fs := cmd.Flags()
 	fs.IntVar(&o.SlowRequestMillis, "slow", 0, "break down the latency of Troupe's requests that take at least this many milliseconds; 0 disables that")
 	fs.IntVar(&o.GOMAXPROCS, "procs", o.GOMAXPROCS, "GOMAXPROCS of a Troupe server; 0 is all CPUs")
@@ -122,7 +122,7 @@ func New(credentials CredentialFlags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:          "bench",
 		Short:        "Measure throughput, latency, memory and startup time beside Apache ZooKeeper",
-		Long:         long,
+		Long:         benchHelp,
 		Args:         cobra.NoArgs,
 		SilenceUsage: true,
 		RunE:         func(cmd *cobra.Command, _ []string) error { return run(cmd, o, f) },
@@ -142,14 +142,14 @@ func New(credentials CredentialFlags) *cobra.Command {
 	fs.Float64Var(&o.CPUs, "processors", 0,
 		"CPUs that the servers of a target share; the load generator gets the others. A fraction such as 0.5 is a CPU quota; 0 is all")
 	fs.IntVar(&o.Znodes, "znodes", o.Znodes, "tree size for the memory and startup measurements; 0 skips them")
-	f.bindEnd(cmd, &o)
+	f.bindLastFlags(cmd, &o)
 	cmd.PersistentFlags().String(classPathFlag, "", "Java class path of Apache ZooKeeper, such as '/opt/zookeeper/lib/*'; Debian's package if empty")
 	cmd.AddCommand(newCeiling(), newGreedy(), newFailover(), newSweep(credentials), newModel(), newScenario(), newLocks(), newClickHouse())
 	return cmd
 }
 
-// fill converts the flags to options.
-func (f *flags) fill(o *load.Options) error {
+// toOptions converts the flags to options.
+func (f *flags) toOptions(o *load.Options) error {
 	var wrong []error
 	o.Workloads, o.ConcurrencyLevels = nil, nil
 	for _, s := range f.workloads {
@@ -167,7 +167,7 @@ func (f *flags) fill(o *load.Options) error {
 func seconds(s float64) time.Duration { return time.Duration(s * float64(time.Second)) }
 
 func run(cmd *cobra.Command, o load.Options, f *flags) error {
-	if err := f.fill(&o); err != nil {
+	if err := f.toOptions(&o); err != nil {
 		return err
 	}
 	return measure(cmd, &o.Options, f.output, func(ctx context.Context) (results, error) {

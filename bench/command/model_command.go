@@ -10,7 +10,7 @@ import (
 	"troupe/bench/sweep"
 )
 
-const modelLong = `Predict the throughput of ensembles with a machine for each server, up to 13 voters and
+const modelHelp = `Predict the throughput of ensembles with a machine for each server, up to 13 voters and
 100 observers, from the costs per operation that a sweep has measured on one machine.
 
   troupe bench sweep --servers 1,3,5,7 --json sweep.json
@@ -28,7 +28,7 @@ func newModel() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:          "model FILE",
 		Short:        "Predict larger ensembles from a sweep's results",
-		Long:         modelLong,
+		Long:         modelHelp,
 		Args:         cobra.ExactArgs(1),
 		SilenceUsage: true,
 		RunE: func(cmd *cobra.Command, args []string) error {

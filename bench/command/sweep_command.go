@@ -10,7 +10,7 @@ import (
 	"troupe/bench/sweep"
 )
 
-const sweepLong = `Measure throughput for several ensemble sizes and shares of reads.
+const sweepHelp = `Measure throughput for several ensemble sizes and shares of reads.
 
   troupe bench sweep                          1, 3, 5 and 7 servers of troupe and of Apache ZooKeeper
   troupe bench sweep --servers 3 --reads 0,100 --target troupe --rounds 1
@@ -31,12 +31,12 @@ func newSweep(credentials CredentialFlags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:          "sweep",
 		Short:        "Measure throughput by ensemble size and share of reads",
-		Long:         sweepLong,
+		Long:         sweepHelp,
 		Args:         cobra.NoArgs,
 		SilenceUsage: true,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			f.shapes = []string{shape}
-			if err := f.fill(&o.LoadOptions); err != nil {
+			if err := f.toOptions(&o.LoadOptions); err != nil {
 				return err
 			}
 			return measure(cmd, &o.LoadOptions.Options, f.output, func(ctx context.Context) (results, error) {
@@ -53,6 +53,6 @@ func newSweep(credentials CredentialFlags) *cobra.Command {
 	bindCredentials(cmd, credentials, &o.LoadOptions)
 	fs.StringVar(&shape, "shape", shape, "shape to measure: sessions x outstanding requests")
 	f.bindRun(cmd, &o.LoadOptions)
-	f.bindEnd(cmd, &o.LoadOptions)
+	f.bindLastFlags(cmd, &o.LoadOptions)
 	return cmd
 }

@@ -22,11 +22,11 @@ var errClosed = errors.New("connection closed by the server")
 
 // conn is a raw client connection.
 type conn struct {
-	tcp     net.Conn
-	in      *bufio.Reader
-	pending []request // sent and not answered yet, oldest first
-	xid     int32     // xid of the last request that was numbered automatically
-	mute    bool      // if set, watch events on this connection are not collected after other connections' requests
+	tcp          net.Conn
+	in           *bufio.Reader
+	pending      []pendingRequest // sent and not answered yet, oldest first
+	xid          int32            // xid of the last request that was numbered automatically
+	ignoreEvents bool             // if set, watch events on this connection are not collected after other connections' requests
 }
 
 func dial(addr string) (*conn, error) {
@@ -49,8 +49,8 @@ func (c *conn) write(b []byte) error {
 	return nil
 }
 
-// frame reads one frame, and returns it without its length prefix.
-func (c *conn) frame() ([]byte, error) {
+// readFrame reads one frame, and returns it without its length prefix.
+func (c *conn) readFrame() ([]byte, error) {
 	if err := c.tcp.SetReadDeadline(time.Now().Add(replyTimeout)); err != nil {
 		return nil, err
 	}

@@ -40,12 +40,12 @@ func (s *Target) connectFrame(args []RequestToken) ([]byte, error) {
 	if field["readOnly"] == "none" {
 		field["readOnly"] = "x''"
 	}
-	if l, ok := s.logins[field["session"]]; ok {
+	if l, ok := s.credentials[field["session"]]; ok {
 		field["session"] = strconv.FormatInt(int64(l.session), 10)
 	} else if _, err := strconv.ParseInt(field["session"], 10, 64); err != nil {
 		return nil, fmt.Errorf("session %s: %w", field["session"], errNotOpen)
 	}
-	if l, ok := s.logins[field["password"]]; ok {
+	if l, ok := s.credentials[field["password"]]; ok {
 		field["password"] = strconv.Quote(string(l.password))
 	}
 	var tokens []RequestToken
@@ -55,7 +55,7 @@ func (s *Target) connectFrame(args []RequestToken) ([]byte, error) {
 		}
 		tokens = append(tokens, RequestToken(field[key]))
 	}
-	b, err := body(tokens, s.last)
+	b, err := encodeBody(tokens, s.last)
 	return append(appendInt(nil, int32(len(b))), b...), err
 }
 
@@ -91,7 +91,7 @@ func (s *Target) connect(step *ScriptStep, behind []ScriptStep) ([]string, error
 	if err != nil || s.conns[step.ConnName] == nil {
 		return lines, err
 	}
-	replies, err := s.collect(step.ConnName)
+	replies, err := s.collectReplies(step.ConnName)
 	if err == nil {
 		err = s.setBase(step.ConnName)
 	}
@@ -99,7 +99,7 @@ func (s *Target) connect(step *ScriptStep, behind []ScriptStep) ([]string, error
 }
 
 func (s *Target) connectResponse(name string) ([]string, error) {
-	raw, err := s.conns[name].frame()
+	raw, err := s.conns[name].readFrame()
 	if err == errClosed {
 		s.drop(name)
 		return []string{"closed"}, nil
@@ -116,7 +116,7 @@ func (s *Target) connectResponse(name string) ([]string, error) {
 		rest, err := s.untilClosed(name)
 		return append([]string{line}, rest...), err
 	}
-	s.logins[name] = credentials{r.Session, bytes.Clone(r.Password)}
+	s.credentials[name] = credentials{r.Session, bytes.Clone(r.Password)}
 	return []string{line}, nil
 }
 
@@ -141,7 +141,7 @@ func (s *Target) connected(r *wire.ConnectResponse, raw []byte) string {
 // setBase fixes the origin from which zxids are rendered, so that the first session's creation shows as zxid 1, as on a
 // fresh Apache ZooKeeper.
 func (s *Target) setBase(name string) error {
-	if s.based || s.conns[name] == nil {
+	if s.hasBase || s.conns[name] == nil {
 		return nil
 	}
 	return s.rebase(name, nil)

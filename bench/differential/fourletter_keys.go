@@ -8,8 +8,8 @@ import (
 	"troupe/wire"
 )
 
-// keys runs the script step "keys": it sends a four-letter word, and returns the keys of its output, in order.
-func (s *Target) keys(args []RequestToken) ([]string, error) {
+// runKeysStep runs the script step "keys": it sends a four-letter word, and returns the keys of its output, in order.
+func (s *Target) runKeysStep(args []RequestToken) ([]string, error) {
 	where, args := destination(args)
 	text, err := s.answer(where, string(args[0]))
 	if err != nil {
@@ -24,8 +24,8 @@ func (s *Target) keys(args []RequestToken) ([]string, error) {
 	return []string{strings.Join(names, ", ")}, nil
 }
 
-// values runs the script step "values": it sends a four-letter word, and returns the values of the named keys.
-func (s *Target) values(args []RequestToken) ([]string, error) {
+// runValuesStep runs the script step "values": it sends a four-letter word, and returns the values of the named keys.
+func (s *Target) runValuesStep(args []RequestToken) ([]string, error) {
 	where, args := destination(args)
 	text, err := s.answer(where, string(args[0]))
 	if err != nil {

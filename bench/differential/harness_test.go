@@ -26,7 +26,7 @@ func TestRequestBody_EncodesScriptTokens(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		got, err := body(tokens, 16)
+		got, err := encodeBody(tokens, 16)
 		if err != nil || hex.EncodeToString(got) != tt.want {
 			t.Errorf("%s: %x, %v, want %s", tt.tokens, got, err, tt.want)
 		}
@@ -43,7 +43,7 @@ func TestBody_ScriptTokensEncodeLikeRealRequests(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	got, err := body(step.Args, 0)
+	got, err := encodeBody(step.Args, 0)
 	if err != nil || !slices.Equal(got, e.Bytes()) {
 		t.Errorf("%x, %v, want %x", got, err, e.Bytes())
 	}
@@ -113,7 +113,7 @@ func TestMasks_HideNondeterministicValues(t *testing.T) {
 	// A reply with trailing bytes that package wire does not decode is rendered in hex.
 	var e wire.Encoder
 	(&wire.StatReply{Stat: stat}).Encode(&e)
-	if got, want := m.body(wire.OpExists, append(e.Bytes(), 1)), " bytes "+hex.EncodeToString(e.Bytes())+"01"; got != want {
+	if got, want := m.formatBody(wire.OpExists, append(e.Bytes(), 1)), " bytes "+hex.EncodeToString(e.Bytes())+"01"; got != want {
 		t.Errorf("%s, want %s", got, want)
 	}
 }
@@ -137,7 +137,7 @@ func TestSortedBlocks_NormalizesOrderOfFourLetterWordOutput(t *testing.T) {
 // TestCompare_IgnoresWhichConnectionSeesAZxidFirst: in an ensemble, it is nondeterministic which idle connection first
 // sees a new zxid, so the comparison ignores that. It still compares the replies themselves.
 func TestCompare_IgnoresWhichConnectionSeesAZxidFirst(t *testing.T) {
-	is := same("b")
+	is := lineComparer("b")
 	for _, lines := range [][2]string{{"c ping ok @4", "w ping ok @4"}, {"b closed", "b closed"}} {
 		if !is(lines[0], lines[1]) {
 			t.Errorf("the lines %q compare as different, want equal", lines)
@@ -171,10 +171,10 @@ func TestCompare_ReportsUnexplainedDifferences(t *testing.T) {
 func TestShrink_MinimizesFailingSteps(t *testing.T) {
 	var steps []ScriptStep
 	for range 100 {
-		steps = append(steps, *ask("a", "ping"))
+		steps = append(steps, *requestStep("a", "ping"))
 	}
-	steps[30] = ScriptStep{ConnName: "b", Action: "burst", PipelinedSteps: []ScriptStep{*ask("b", "ping"), *ask("b", "sync", "/"), *ask("b", "ping")}}
-	steps[70] = *ask("c", "whoAmI")
+	steps[30] = ScriptStep{ConnName: "b", Action: "burst", PipelinedSteps: []ScriptStep{*requestStep("b", "ping"), *requestStep("b", "sync", "/"), *requestStep("b", "ping")}}
+	steps[70] = *requestStep("c", "whoAmI")
 	fails := func(steps []ScriptStep) bool {
 		sync, who := false, false
 		for i := range steps {

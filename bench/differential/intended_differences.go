@@ -85,8 +85,8 @@ var IntendedDifferences = []IntendedDifference{
 	},
 }
 
-// explain returns the intended difference that accounts for two differing replies, or nil if there is none.
-func explain(step string, apache, troupe []string) *IntendedDifference {
+// intendedDifferenceFor returns the intended difference that accounts for two differing replies, or nil if there is none.
+func intendedDifferenceFor(step string, apache, troupe []string) *IntendedDifference {
 	a, t := strings.Join(apache, "\n"), strings.Join(troupe, "\n")
 	for i := range IntendedDifferences {
 		e := &IntendedDifferences[i]

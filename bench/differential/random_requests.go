@@ -13,16 +13,16 @@ import (
 // is nondeterministic in ZooKeeper: requests that are answered out of order (auth) are sent alone, and a request whose
 // ACL check races with a setACL is not in the same burst.
 type RequestGenerator struct {
-	rng      *rand.Rand
-	conns    []string
-	ensemble bool            // generate steps for an ensemble, not for a standalone server
-	burst    int             // maximum number of requests that are pipelined in one write
-	open     map[string]bool // connections that are open
-	known    map[string]bool // connections whose session can be resumed
+	rng       *rand.Rand
+	conns     []string
+	ensemble  bool            // generate steps for an ensemble, not for a standalone server
+	burst     int             // maximum number of requests that are pipelined in one write
+	open      map[string]bool // connections that are open
+	resumable map[string]bool // connections whose session can be resumed
 }
 
-// super is the superuser's connection. It keeps the tree from filling up with znodes that nobody else can delete.
-const super = "super"
+// superUserConn is the superuser's connection. It keeps the tree from filling up with znodes that nobody else can delete.
+const superUserConn = "super"
 
 // SuperUserConfig is the zoo.cfg line that makes the random test's privileged connection the superuser.
 const SuperUserConfig = "DigestAuthenticationProvider.superDigest=super:lK75jTNcA+U9vtVEw5vB51mj/w4="
@@ -30,8 +30,8 @@ const SuperUserConfig = "DigestAuthenticationProvider.superDigest=super:lK75jTNc
 // NewRequestGenerator returns a generator of random requests, which pipelines at most the given number of requests. If the
 // flag is true, the requests are meant for an ensemble, otherwise for a standalone server.
 func NewRequestGenerator(seed uint64, maxBurst int, ensemble bool) *RequestGenerator {
-	return &RequestGenerator{rng: rand.New(rand.NewPCG(seed, 0)), conns: []string{super, "a", "b", "c"}, ensemble: ensemble,
-		burst: maxBurst, open: make(map[string]bool), known: make(map[string]bool)}
+	return &RequestGenerator{rng: rand.New(rand.NewPCG(seed, 0)), conns: []string{superUserConn, "a", "b", "c"}, ensemble: ensemble,
+		burst: maxBurst, open: make(map[string]bool), resumable: make(map[string]bool)}
 }
 
 // Next returns the next random script step, and the number of requests in it.
@@ -44,9 +44,9 @@ func (g *RequestGenerator) Next() (*ScriptStep, int) {
 	if g.chance(0.02) {
 		return g.connectionStep(name), 1
 	}
-	if name == super && !g.known[super] {
-		g.known[super] = true
-		return ask(name, "auth", "0", `"digest"`, `"super:secret"`), 1
+	if name == superUserConn && !g.resumable[superUserConn] {
+		g.resumable[superUserConn] = true
+		return requestStep(name, "auth", "0", `"digest"`, `"super:secret"`), 1
 	}
 	step := &ScriptStep{ConnName: name, Action: "burst"}
 	for n := 1 + g.rng.IntN(g.burst); len(step.PipelinedSteps) < n; {
@@ -65,42 +65,42 @@ func (g *RequestGenerator) Next() (*ScriptStep, int) {
 // connect opens a session, or resumes the connection's previous session. In an ensemble it picks any server, but mostly
 // the same follower.
 func (g *RequestGenerator) connect(name string) *ScriptStep {
-	step := verb(name, "connect", "timeout=600000")
-	if name != super && g.known[name] && g.chance(0.5) {
+	step := verbStep(name, "connect", "timeout=600000")
+	if name != superUserConn && g.resumable[name] && g.chance(0.5) {
 		step.Args = append(step.Args, RequestToken("session="+name), RequestToken("password="+name))
 	} else {
-		g.known[name] = name != super
+		g.resumable[name] = name != superUserConn
 	}
 	if g.ensemble && g.chance(0.4) {
-		step.Args = append(step.Args, RequestToken("on="+pick(g, []string{other, leader})))
+		step.Args = append(step.Args, RequestToken("on="+pick(g, []string{otherServer, leader})))
 	}
 	return step
 }
 
 // connectionStep returns a step that changes the state of a connection, and so is sent alone.
 func (g *RequestGenerator) connectionStep(name string) *ScriptStep {
-	if name == super {
-		return ask(name, "ping")
+	if name == superUserConn {
+		return requestStep(name, "ping")
 	}
 	switch g.rng.IntN(5) {
 	case 0:
-		g.open[name], g.known[name] = false, false
-		return ask(name, "closeSession")
+		g.open[name], g.resumable[name] = false, false
+		return requestStep(name, "closeSession")
 	case 1:
 		g.open[name] = false
-		return verb(name, "drop")
+		return verbStep(name, "drop")
 	case 2:
 		g.open[name] = false
-		return pick(g, []*ScriptStep{ask(name, "op:500", "/"), ask(name, "check", "/", "-1"), ask(name, "deleteContainer", "/a")})
+		return pick(g, []*ScriptStep{requestStep(name, "op:500", "/"), requestStep(name, "check", "/", "-1"), requestStep(name, "deleteContainer", "/a")})
 	}
-	return ask(name, "auth", "0", `"digest"`, RequestToken(pick(g, []string{`"joe:pw"`, `"amy:pw"`})))
+	return requestStep(name, "auth", "0", `"digest"`, RequestToken(pick(g, []string{`"joe:pw"`, `"amy:pw"`})))
 }
 
-func verb(conn, verb string, args ...RequestToken) *ScriptStep {
+func verbStep(conn, verb string, args ...RequestToken) *ScriptStep {
 	return &ScriptStep{ConnName: conn, Action: verb, Args: args}
 }
 
-func ask(conn, op string, args ...RequestToken) *ScriptStep {
+func requestStep(conn, op string, args ...RequestToken) *ScriptStep {
 	return &ScriptStep{ConnName: conn, Action: "request", Op: op, Args: args}
 }
 
@@ -108,8 +108,8 @@ func (g *RequestGenerator) chance(p float64) bool { return g.rng.Float64() < p }
 
 func pick[T any](g *RequestGenerator, list []T) T { return list[g.rng.IntN(len(list))] }
 
-// choices lists the generators of pipelined requests, with their relative frequencies.
-var choices = []struct {
+// requestGenerators lists the generators of pipelined requests, with their relative frequencies.
+var requestGenerators = []struct {
 	weight int
 	make   func(g *RequestGenerator) (op string, args []RequestToken)
 }{
@@ -121,21 +121,21 @@ var choices = []struct {
 	{120, (*RequestGenerator).read},
 	{40, (*RequestGenerator).watch},
 	{15, (*RequestGenerator).setWatches},
-	{20, (*RequestGenerator).other},
+	{20, (*RequestGenerator).nonWriteRequest},
 	{10, (*RequestGenerator).multiRead},
 	{10, (*RequestGenerator).quota},
 }
 
-var weights = func() (sum int) {
-	for _, c := range choices {
+var totalWeight = func() (sum int) {
+	for _, c := range requestGenerators {
 		sum += c.weight
 	}
 	return sum
 }()
 
 func (g *RequestGenerator) request(conn string) *ScriptStep {
-	n := g.rng.IntN(weights)
-	for _, c := range choices {
+	n := g.rng.IntN(totalWeight)
+	for _, c := range requestGenerators {
 		if n -= c.weight; n >= 0 {
 			continue
 		}
@@ -143,7 +143,7 @@ func (g *RequestGenerator) request(conn string) *ScriptStep {
 		if g.chance(0.02) && !(g.ensemble && neverAnswered(op)) {
 			args = g.corrupt(args)
 		}
-		return ask(conn, op, args...)
+		return requestStep(conn, op, args...)
 	}
 	panic("weights do not add up")
 }
@@ -156,7 +156,7 @@ func neverAnswered(name string) bool {
 
 // corrupt truncates a body, or appends to it.
 func (g *RequestGenerator) corrupt(args []RequestToken) []RequestToken {
-	whole, err := body(args, 1)
+	whole, err := encodeBody(args, 1)
 	if err != nil || len(whole) == 0 {
 		return args
 	}
@@ -168,8 +168,8 @@ func (g *RequestGenerator) corrupt(args []RequestToken) []RequestToken {
 }
 
 var (
-	names3   = []string{"a", "b", "c"}
-	badPaths = []RequestToken{`""`, `"a"`, "/a/", "/a//b", "//", "/a/.", "/a/../b", `"/a\x00"`, `"/\u0001"`, `"/a/\xff"`,
+	childNames = []string{"a", "b", "c"}
+	badPaths   = []RequestToken{`""`, `"a"`, "/a/", "/a//b", "//", "/a/.", "/a/../b", `"/a\x00"`, `"/\u0001"`, `"/a/\xff"`,
 		"null", "/zookeeper/none/x"}
 )
 
@@ -198,7 +198,7 @@ func (g *RequestGenerator) system() RequestToken {
 func (g *RequestGenerator) treePath() string {
 	path := ""
 	for range 1 + g.rng.IntN(3) {
-		path += "/" + pick(g, names3)
+		path += "/" + pick(g, childNames)
 	}
 	if g.chance(0.1) {
 		path += fmt.Sprintf("/s%010d", g.rng.IntN(12))
@@ -211,8 +211,8 @@ func (g *RequestGenerator) data() RequestToken {
 }
 
 const (
-	joe = "digest:joe:VAXy9ajBTglP5dEFbkRFkF33wJ4="
-	amy = "digest:amy:ytedbzoRRPHPjfCmtagR0pUO0cI="
+	joeDigestID = "digest:joe:VAXy9ajBTglP5dEFbkRFkF33wJ4="
+	amyDigestID = "digest:amy:ytedbzoRRPHPjfCmtagR0pUO0cI="
 )
 
 func (g *RequestGenerator) acl() RequestToken {
@@ -221,8 +221,8 @@ func (g *RequestGenerator) acl() RequestToken {
 	}
 	perms := strconv.Itoa(g.rng.IntN(32))
 	return pick(g, []RequestToken{"read", "null", "[]", `acl(31:auth:"")`, RequestToken("acl(" + perms + ":world:anyone)"),
-		RequestToken("acl(" + perms + `:auth:"" 25:world:anyone)`), "acl(1:world:anyone 31:" + joe + ")",
-		RequestToken("acl(31:" + amy + " 31:" + joe + " " + perms + ":ip:127.0.0.1)"), "acl(31:ip:127.0.0.0/8)",
+		RequestToken("acl(" + perms + `:auth:"" 25:world:anyone)`), "acl(1:world:anyone 31:" + joeDigestID + ")",
+		RequestToken("acl(31:" + amyDigestID + " 31:" + joeDigestID + " " + perms + ":ip:127.0.0.1)"), "acl(31:ip:127.0.0.0/8)",
 		"acl(31:ip:10.0.0.1)", "acl(31:nope:x)", "acl(31:world:someone)", "acl(31:world:anyone 31:world:anyone)"})
 }
 
@@ -262,7 +262,7 @@ func (g *RequestGenerator) create() (string, []RequestToken) {
 func (g *RequestGenerator) delete() (string, []RequestToken) {
 	path := g.path()
 	if g.chance(0.6) {
-		path = RequestToken("/" + pick(g, names3) + "/" + pick(g, names3) + "/" + pick(g, names3))
+		path = RequestToken("/" + pick(g, childNames) + "/" + pick(g, childNames) + "/" + pick(g, childNames))
 	}
 	return "delete", []RequestToken{path, g.version()}
 }
@@ -279,12 +279,12 @@ func (g *RequestGenerator) setACL() (string, []RequestToken) {
 func (g *RequestGenerator) multi() (string, []RequestToken) {
 	var args []RequestToken
 	for range g.rng.IntN(5) {
-		args = append(args, g.member())
+		args = append(args, g.multiMember())
 	}
 	return "multi", append(args, "end")
 }
 
-func (g *RequestGenerator) member() RequestToken {
+func (g *RequestGenerator) multiMember() RequestToken {
 	makers := []func(*RequestGenerator) (string, []RequestToken){(*RequestGenerator).create, (*RequestGenerator).create, (*RequestGenerator).delete,
 		(*RequestGenerator).delete, (*RequestGenerator).setData, (*RequestGenerator).setData, (*RequestGenerator).check}
 	op, args := pick(g, makers)(g)
@@ -294,14 +294,14 @@ func (g *RequestGenerator) member() RequestToken {
 	if g.chance(0.01) {
 		op, args = "getData", []RequestToken{"/a", "no"}
 	}
-	return braces(op, args)
+	return multiOpToken(op, args)
 }
 
 func (g *RequestGenerator) check() (string, []RequestToken) {
 	return "check", []RequestToken{g.path(), g.version()}
 }
 
-func braces(op string, args []RequestToken) RequestToken {
+func multiOpToken(op string, args []RequestToken) RequestToken {
 	s := "{" + op
 	for _, arg := range args {
 		s += " " + string(arg)
@@ -312,7 +312,7 @@ func braces(op string, args []RequestToken) RequestToken {
 func (g *RequestGenerator) multiRead() (string, []RequestToken) {
 	var args []RequestToken
 	for range g.rng.IntN(5) {
-		args = append(args, braces(pick(g, []string{"getData", "getChildren"}), []RequestToken{RequestToken(g.treePath()), g.bool()}))
+		args = append(args, multiOpToken(pick(g, []string{"getData", "getChildren"}), []RequestToken{RequestToken(g.treePath()), g.bool()}))
 	}
 	return "multiRead", append(args, "end")
 }
@@ -361,8 +361,8 @@ func (g *RequestGenerator) setWatches() (string, []RequestToken) {
 	return op, args
 }
 
-// other returns a request that does not change the tree.
-func (g *RequestGenerator) other() (string, []RequestToken) {
+// nonWriteRequest returns a request that does not change the tree.
+func (g *RequestGenerator) nonWriteRequest() (string, []RequestToken) {
 	switch op := pick(g, []string{"ping", "sync", "whoAmI", "reconfig"}); op {
 	case "sync":
 		path := g.path()
@@ -379,9 +379,9 @@ func (g *RequestGenerator) other() (string, []RequestToken) {
 
 // quota writes to the quota znodes. It never sets a quota on the root, which crashes ZooKeeper.
 func (g *RequestGenerator) quota() (string, []RequestToken) {
-	at := "/zookeeper/quota/" + pick(g, names3)
+	at := "/zookeeper/quota/" + pick(g, childNames)
 	if g.chance(0.3) {
-		at += "/" + pick(g, names3)
+		at += "/" + pick(g, childNames)
 	}
 	limits := pick(g, []RequestToken{`"count=3,bytes=10"`, `""`, `"count=-1,bytes=-1=;byteHardLimit=200;countHardLimit=6"`,
 		`"countHardLimit=4"`, `"byteHardLimit=50"`})

@@ -16,7 +16,7 @@ import (
 // them in the order in which the frames are rendered.
 type masks struct {
 	base     int64 // zxids are rendered relative to this zxid; valid once based is true
-	based    bool
+	hasBase  bool
 	last     int64 // the last zxid seen in a header
 	sessions map[wire.SessionID]string
 }
@@ -42,7 +42,7 @@ func (m *masks) session(id wire.SessionID) string {
 	return name
 }
 
-func (m *masks) header(h wire.ReplyHeader) string {
+func (m *masks) formatHeader(h wire.ReplyHeader) string {
 	if h.Zxid > m.lastZxid() && int64(h.Zxid) > 0 {
 		m.last = int64(h.Zxid)
 	}
@@ -58,8 +58,8 @@ func code(e wire.ErrorCode) string {
 	return strconv.Itoa(int(e))
 }
 
-// body renders the body of a reply. Bytes that do not survive a decode and encode by package wire are shown raw.
-func (m *masks) body(op wire.OpCode, raw []byte) string {
+// formatBody renders the body of a reply. Bytes that do not survive a decode and encode by package wire are shown raw.
+func (m *masks) formatBody(op wire.OpCode, raw []byte) string {
 	if len(raw) == 0 {
 		return ""
 	}
@@ -80,34 +80,34 @@ func (m *masks) show(b wire.Body) string {
 	case *wire.PathReply:
 		return quote(b.Path)
 	case *wire.PathStatReply:
-		return quote(b.Path) + " " + m.stat(&b.Stat)
+		return quote(b.Path) + " " + m.formatStat(&b.Stat)
 	case *wire.StatReply:
-		return m.stat(&b.Stat)
+		return m.formatStat(&b.Stat)
 	case *wire.DataReply:
-		return m.data(b.Data) + " " + m.stat(&b.Stat)
+		return m.data(b.Data) + " " + m.formatStat(&b.Stat)
 	case *wire.ACLReply:
-		return acl(b.ACL) + " " + m.stat(&b.Stat)
+		return formatACL(b.ACL) + " " + m.formatStat(&b.Stat)
 	case *wire.NamesReply:
-		return names(b.Names)
+		return formatChildren(b.Names)
 	case *wire.NamesStatReply:
-		return names(b.Names) + " " + m.stat(&b.Stat)
+		return formatChildren(b.Names) + " " + m.formatStat(&b.Stat)
 	case *wire.CountReply:
 		return strconv.Itoa(int(b.Count))
 	case *wire.CodeReply:
 		return "code " + strconv.Itoa(int(b.Code))
 	case *wire.WhoAmIReply:
-		return identities(b.Clients)
+		return formatIdentities(b.Clients)
 	case *wire.MultiReply:
-		return m.multi(b)
+		return m.formatMulti(b)
 	case *wire.WatchEvent:
-		return event(b)
+		return formatEvent(b)
 	}
 	return fmt.Sprintf("%T", b)
 }
 
-// stat renders a Stat without its default values. Of the timestamps it shows only whether they are set and, for an
+// formatStat renders a Stat without its default values. Of the timestamps it shows only whether they are set and, for an
 // unmodified znode, equal.
-func (m *masks) stat(s *wire.Stat) string {
+func (m *masks) formatStat(s *wire.Stat) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "{c%s m%s p%s v=%d cv=%d av=%d len=%d kids=%d", m.zxid(s.Czxid), m.zxid(s.Mzxid),
 		m.zxid(s.Pzxid), s.Version, s.Cversion, s.Aversion, s.DataLength, s.NumChildren)
@@ -126,7 +126,7 @@ func (m *masks) stat(s *wire.Stat) string {
 	return b.String() + "}"
 }
 
-func (m *masks) multi(r *wire.MultiReply) string {
+func (m *masks) formatMulti(r *wire.MultiReply) string {
 	results := make([]string, len(r.Results))
 	for i, res := range r.Results {
 		switch {
@@ -156,7 +156,7 @@ func (m *masks) data(b []byte) string {
 // config masks the values in /zookeeper/config that differ between servers: the ports in its server lines, and the zxid
 // in its version line.
 func (m *masks) config(text string) string {
-	text = ports.ReplaceAllString(text, "127.0.0.1:port")
+	text = addressPattern.ReplaceAllString(text, "127.0.0.1:port")
 	return version.ReplaceAllStringFunc(text, func(line string) string {
 		zxid, err := strconv.ParseUint(line[len("version="):], 16, 64)
 		if err != nil {
@@ -167,12 +167,12 @@ func (m *masks) config(text string) string {
 }
 
 var (
-	ports   = regexp.MustCompile(`127\.0\.0\.1:\d{5}(:\d{5})?`)
-	version = regexp.MustCompile(`(?m)^version=[0-9a-f]+$`)
+	addressPattern = regexp.MustCompile(`127\.0\.0\.1:\d{5}(:\d{5})?`)
+	version        = regexp.MustCompile(`(?m)^version=[0-9a-f]+$`)
 )
 
-// names renders children sorted, since ZooKeeper returns them in hash order.
-func names(list []string) string {
+// formatChildren renders children sorted, since ZooKeeper returns them in hash order.
+func formatChildren(list []string) string {
 	quoted := make([]string, len(list))
 	for i, n := range list {
 		quoted[i] = quote(n)
@@ -181,9 +181,9 @@ func names(list []string) string {
 	return "[" + strings.Join(quoted, " ") + "]"
 }
 
-// acl renders an ACL in its original order, except that it sorts consecutive digest ids with equal permissions. Such
+// formatACL renders an ACL in its original order, except that it sorts consecutive digest ids with equal permissions. Such
 // ids may come from the scheme "auth", which ZooKeeper expands in hash order.
-func acl(list []wire.ACL) string {
+func formatACL(list []wire.ACL) string {
 	shown := make([]string, len(list))
 	start := 0
 	for i, a := range list {
@@ -196,8 +196,8 @@ func acl(list []wire.ACL) string {
 	return "acl(" + strings.Join(shown, " ") + ")"
 }
 
-// identities renders identities sorted, since ZooKeeper returns them in hash order.
-func identities(list []wire.ID) string {
+// formatIdentities renders identities sorted, since ZooKeeper returns them in hash order.
+func formatIdentities(list []wire.ID) string {
 	shown := make([]string, len(list))
 	for i, id := range list {
 		shown[i] = id.Scheme + ":" + quote(id.ID)
@@ -210,7 +210,7 @@ var eventNames = map[wire.EventType]string{wire.EventNone: "None", wire.EventNod
 	wire.EventNodeDeleted: "NodeDeleted", wire.EventNodeDataChanged: "NodeDataChanged",
 	wire.EventNodeChildrenChanged: "NodeChildrenChanged"}
 
-func event(e *wire.WatchEvent) string {
+func formatEvent(e *wire.WatchEvent) string {
 	name, ok := eventNames[e.Type]
 	if !ok {
 		name = strconv.Itoa(int(e.Type))

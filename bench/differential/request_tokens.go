@@ -79,8 +79,8 @@ func quoteEnd(line string, i int) (int, error) {
 	return 0, fmt.Errorf("open quote in %q", line)
 }
 
-// body encodes tokens as a request body. zxid is the last zxid seen on the target server.
-func body(tokens []RequestToken, zxid int64) ([]byte, error) {
+// encodeBody encodes tokens as a request body. zxid is the last zxid seen on the target server.
+func encodeBody(tokens []RequestToken, zxid int64) ([]byte, error) {
 	var b []byte
 	for _, t := range tokens {
 		var err error
@@ -112,19 +112,19 @@ func appendToken(b []byte, t string, zxid int64) ([]byte, error) {
 	case strings.HasPrefix(t, "x'"):
 		return appendHex(b, t)
 	case strings.HasPrefix(t, "acl("):
-		return appendACL(b, inner(t, "acl("))
+		return appendACL(b, bracketContent(t, "acl("))
 	case strings.HasPrefix(t, "fill("):
-		return appendFill(b, inner(t, "fill("))
+		return appendFill(b, bracketContent(t, "fill("))
 	case t[0] == '[':
-		return appendVector(b, inner(t, "["))
+		return appendVector(b, bracketContent(t, "["))
 	case t[0] == '{':
-		return appendMember(b, inner(t, "{"), zxid)
+		return appendMember(b, bracketContent(t, "{"), zxid)
 	}
 	return appendNumber(b, t)
 }
 
-// inner returns the text between an opening prefix and the closing bracket.
-func inner(t, open string) string { return t[len(open) : len(t)-1] }
+// bracketContent returns the text between an opening prefix and the closing bracket.
+func bracketContent(t, open string) string { return t[len(open) : len(t)-1] }
 
 func appendInt(b []byte, v int32) []byte  { return binary.BigEndian.AppendUint32(b, uint32(v)) }
 func appendLong(b []byte, v int64) []byte { return binary.BigEndian.AppendUint64(b, uint64(v)) }
@@ -151,7 +151,7 @@ func appendZxid(b []byte, t string, zxid int64) ([]byte, error) {
 }
 
 func appendHex(b []byte, t string) ([]byte, error) {
-	raw, err := hex.DecodeString(inner(t, "x'"))
+	raw, err := hex.DecodeString(bracketContent(t, "x'"))
 	return append(b, raw...), err
 }
 
@@ -231,7 +231,7 @@ func appendMember(b []byte, member string, zxid int64) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	rest, err := body(tokens[1:], zxid)
+	rest, err := encodeBody(tokens[1:], zxid)
 	return append(appendMultiHeader(b, op, false), rest...), err
 }
 

@@ -67,9 +67,9 @@ func (d Difference) String() string {
 	return b.String()
 }
 
-// same returns an equality function for the output lines of a step. It ignores which connection, other than the
+// lineComparer returns an equality function for the output lines of a step. It ignores which connection, other than the
 // requester, first sees a new zxid, because that is nondeterministic in an ensemble.
-func same(requester string) func(a, b string) bool {
+func lineComparer(requester string) func(a, b string) bool {
 	const rise = " ping ok @"
 	return func(a, b string) bool {
 		who, at, is := strings.Cut(a, rise)
@@ -85,10 +85,10 @@ func Compare(recorded, played *Script, ensemble bool) (differences []Difference,
 	for i, want := range recorded.Lines {
 		got := played.Lines[i]
 		answers := want.answers(ensemble)
-		if want.ScriptStep == nil || slices.EqualFunc(answers, got.WantReplies, same(want.ScriptStep.ConnName)) {
+		if want.ScriptStep == nil || slices.EqualFunc(answers, got.WantReplies, lineComparer(want.ScriptStep.ConnName)) {
 			continue
 		}
-		if e := explain(want.Text, answers, got.WantReplies); e != nil {
+		if e := intendedDifferenceFor(want.Text, answers, got.WantReplies); e != nil {
 			explained[e.Name]++
 			continue
 		}

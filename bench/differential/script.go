@@ -13,13 +13,13 @@ import (
 // Line prefixes of recorded replies: one for a standalone server's reply, and one for an ensemble's reply where that
 // differs.
 const (
-	answer         = "< "
+	replyPrefix    = "< "
 	ensembleAnswer = "<< "
 )
 
-// confirmed is the prefix of a script's last line. That line holds a checksum of all other lines, and is written once
+// checksumLinePrefix is the prefix of a script's last line. That line holds a checksum of all other lines, and is written once
 // Apache ZooKeeper has given the recorded replies.
-const confirmed = "confirmed "
+const checksumLinePrefix = "confirmed "
 
 // Script is a sequence of requests for a fresh server, with the replies recorded from Apache ZooKeeper.
 type Script struct {
@@ -105,7 +105,7 @@ func ParseScript(text string) (*Script, error) {
 	lines := strings.Split(strings.TrimSuffix(text, "\n"), "\n")
 	for i := 0; i < len(lines); i++ {
 		line := ScriptLine{Number: i + 1, Text: lines[i]}
-		if want, ok := strings.CutPrefix(line.Text, answer); ok && len(s.Lines) > 0 {
+		if want, ok := strings.CutPrefix(line.Text, replyPrefix); ok && len(s.Lines) > 0 {
 			last := &s.Lines[len(s.Lines)-1]
 			last.WantReplies = append(last.WantReplies, want)
 			continue
@@ -130,7 +130,7 @@ func ParseScript(text string) (*Script, error) {
 
 // add parses one line of a script: a comment, a setting or a step.
 func (s *Script) add(line ScriptLine) error {
-	if sum, ok := strings.CutPrefix(line.Text, confirmed); ok {
+	if sum, ok := strings.CutPrefix(line.Text, checksumLinePrefix); ok {
 		s.Checksum = sum
 		return nil
 	}
@@ -202,7 +202,7 @@ func newStep(name string, tokens []RequestToken) (*ScriptStep, error) {
 		return nil, err
 	}
 	step.Op, step.Args = string(tokens[0]), tokens[1:]
-	_, err := body(step.Args, 0)
+	_, err := encodeBody(step.Args, 0)
 	return step, err
 }
 
@@ -214,19 +214,19 @@ func (s *Script) WaitsForTimers() bool {
 }
 
 // HasValidChecksum reports whether the script is unchanged since Apache ZooKeeper gave its recorded replies.
-func (s *Script) HasValidChecksum() bool { return s.Checksum == sum(s.text()) }
+func (s *Script) HasValidChecksum() bool { return s.Checksum == scriptChecksum(s.text()) }
 
 // UpdateChecksum marks the script's current text as confirmed by Apache ZooKeeper.
-func (s *Script) UpdateChecksum() { s.Checksum = sum(s.text()) }
+func (s *Script) UpdateChecksum() { s.Checksum = scriptChecksum(s.text()) }
 
-func sum(text string) string { return fmt.Sprintf("%x", sha256.Sum256([]byte(text)))[:16] }
+func scriptChecksum(text string) string { return fmt.Sprintf("%x", sha256.Sum256([]byte(text)))[:16] }
 
 // Text formats the script, with its recorded replies.
 func (s *Script) Text() string {
 	if s.Checksum == "" {
 		return s.text()
 	}
-	return s.text() + confirmed + s.Checksum + "\n"
+	return s.text() + checksumLinePrefix + s.Checksum + "\n"
 }
 
 func (s *Script) text() string {
@@ -234,7 +234,7 @@ func (s *Script) text() string {
 	for _, line := range s.Lines {
 		b.WriteString(line.Text + "\n")
 		for _, want := range line.WantReplies {
-			b.WriteString(answer + want + "\n")
+			b.WriteString(replyPrefix + want + "\n")
 		}
 		for _, want := range line.WantEnsembleReplies {
 			b.WriteString(ensembleAnswer + want + "\n")

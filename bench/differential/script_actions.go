@@ -14,7 +14,7 @@ import (
 // sendTruncations sends the request once for every truncation of its body. Successive lengths with equal replies are merged into
 // one line. Zxids are rendered as their increase since the previous reply.
 func (s *Target) sendTruncations(step *ScriptStep) ([]string, error) {
-	whole, err := body(step.Args, s.last)
+	whole, err := encodeBody(step.Args, s.last)
 	if err != nil {
 		return nil, err
 	}
@@ -46,8 +46,8 @@ const (
 	awaitEvery   = 20 * time.Millisecond
 )
 
-// await polls until a znode is gone. Only events are rendered, since the number of polls varies.
-func (s *Target) await(step *ScriptStep) ([]string, error) {
+// awaitDeletion polls until a znode is gone. Only events are rendered, since the number of polls varies.
+func (s *Target) awaitDeletion(step *ScriptStep) ([]string, error) {
 	exists := ScriptStep{Op: wire.OpExists.String(), Args: append(slices.Clone(step.Args), "no")}
 	gone := fmt.Sprintf("exists %s ", code(wire.NoNode))
 	var events []string
@@ -77,7 +77,7 @@ func (s *Target) rebase(name string, args []RequestToken) error {
 	if _, err := s.send(name, []ScriptStep{first}); err != nil {
 		return err
 	}
-	s.base, s.based = s.last-1, true
+	s.base, s.hasBase = s.last-1, true
 	return nil
 }
 
@@ -89,9 +89,9 @@ func (s *Target) enterReadOnlyMode() error {
 	if err := s.StopOtherServers(); err != nil {
 		return err
 	}
-	s.servers = ServerAddrs{home: s.servers[home]}
+	s.servers = ServerAddrs{homeServer: s.servers[homeServer]}
 	for deadline := time.Now().Add(awaitTimeout); ; time.Sleep(awaitEvery) {
-		answer, err := s.answer(home, "isro")
+		answer, err := s.answer(homeServer, "isro")
 		switch {
 		case err == nil && answer == "ro":
 			return nil

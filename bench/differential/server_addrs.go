@@ -13,14 +13,14 @@ import (
 type ServerAddrs map[string]string
 
 const (
-	home   = "home"
-	other  = "other"
-	leader = "leader"
+	homeServer  = "home"
+	otherServer = "other"
+	leader      = "leader"
 )
 
 // destination splits a step's arguments into the server named by on=NAME, "home" by default, and the other arguments.
 func destination(args []RequestToken) (where string, rest []RequestToken) {
-	where = home
+	where = homeServer
 	for _, arg := range args {
 		if name, ok := strings.CutPrefix(string(arg), "on="); ok {
 			where = name

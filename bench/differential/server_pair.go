@@ -44,7 +44,7 @@ func (p *ServerPair) Run(step *ScriptStep) (*Difference, error) {
 			return nil, fmt.Errorf("%s: %s: %w", name, step.Text(), errs[i])
 		}
 	}
-	if slices.Equal(lines[0], lines[1]) || explain(step.Text(), lines[0], lines[1]) != nil {
+	if slices.Equal(lines[0], lines[1]) || intendedDifferenceFor(step.Text(), lines[0], lines[1]) != nil {
 		return nil, nil
 	}
 	return &Difference{StepText: step.Text(), ApacheReplies: lines[0], TroupeReplies: lines[1]}, nil

@@ -57,7 +57,7 @@ func launch(t *testing.T, f deployment, kind servers.Kind, config, jvm []string)
 		t.Fatal(err)
 	}
 	killAfter(t, server.Kill)
-	return ServerAddrs{home: server.Addr}, nil
+	return ServerAddrs{homeServer: server.Addr}, nil
 }
 
 // fewThreads makes three JVMs start faster on few cores.
@@ -78,7 +78,7 @@ func startEnsemble(t *testing.T, ctx context.Context, spec servers.EnsembleSpec)
 		}
 		following = e.Followers(ctx)
 	}
-	return ServerAddrs{home: e.Servers[following[0]].Addr, other: e.Servers[following[1]].Addr,
+	return ServerAddrs{homeServer: e.Servers[following[0]].Addr, otherServer: e.Servers[following[1]].Addr,
 			leader: e.Servers[leading].Addr}, func() error {
 			return errors.Join(e.Servers[following[1]].Kill(), e.Servers[leading].Kill())
 		}

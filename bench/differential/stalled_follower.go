@@ -10,17 +10,17 @@ import (
 
 const (
 	stalledAfter = time.Second
-	nudges       = 10
+	maxWakePings = 10
 )
 
 // readWithWakePings reads a frame. A ZooKeeper follower occasionally stalls a request until it gets the next one, so a server
 // that may stall is sent a ping, whose reply is hidden.
 func (s *Target) readWithWakePings(c *conn) ([]byte, error) {
-	for range nudges {
+	for range maxWakePings {
 		if !s.MayStallRequests {
 			break
 		}
-		err := c.wait(stalledAfter)
+		err := c.awaitData(stalledAfter)
 		if !errors.Is(err, os.ErrDeadlineExceeded) {
 			break // stop pinging: the following read reports the error
 		}
@@ -31,7 +31,7 @@ func (s *Target) readWithWakePings(c *conn) ([]byte, error) {
 		}
 		c.pending[n].wakePing = true
 	}
-	return c.frame()
+	return c.readFrame()
 }
 
 // awaitApplied waits until Apache ZooKeeper's leader has applied every write that a follower has acknowledged. Until
@@ -55,8 +55,8 @@ func (s *Target) awaitApplied() error {
 	return nil
 }
 
-// wait blocks until the connection has data to read.
-func (c *conn) wait(timeout time.Duration) error {
+// awaitData blocks until the connection has data to read.
+func (c *conn) awaitData(timeout time.Duration) error {
 	if err := c.tcp.SetReadDeadline(time.Now().Add(timeout)); err != nil {
 		return fmt.Errorf("wait: %w", err)
 	}

@@ -11,12 +11,12 @@ import (
 	"troupe/wire"
 )
 
-// request is a request that has been sent and not answered yet.
-type request struct {
-	xid      int32
-	op       wire.OpCode
-	named    bool // the script specifies the request's xid
-	wakePing bool // the request is a ping sent only to unblock a stalled Apache follower
+// pendingRequest is a request that has been sent and not answered yet.
+type pendingRequest struct {
+	xid            int32
+	op             wire.OpCode
+	hasExplicitXid bool // the script specifies the request's xid
+	wakePing       bool // the request is a ping sent only to unblock a stalled Apache follower
 }
 
 // Target is one side of a comparison, Apache ZooKeeper or Troupe. It holds all connections to that server or ensemble,
@@ -28,9 +28,9 @@ type Target struct {
 	// StopOtherServers stops all servers except the script's default server; nil for a standalone server.
 	StopOtherServers func() error
 
-	servers ServerAddrs
-	conns   map[string]*conn
-	logins  map[string]credentials // session credentials by connection name, including closed connections
+	servers     ServerAddrs
+	conns       map[string]*conn
+	credentials map[string]credentials // session credentials by connection name, including closed connections
 	masks
 }
 
@@ -38,7 +38,7 @@ var errNotOpen = errors.New("connection is not open")
 
 // NewTarget returns a Target for the given servers. No other client may use them while it is open.
 func NewTarget(servers ServerAddrs) *Target {
-	return &Target{servers: servers, conns: make(map[string]*conn), logins: make(map[string]credentials), masks: newMasks()}
+	return &Target{servers: servers, conns: make(map[string]*conn), credentials: make(map[string]credentials), masks: newMasks()}
 }
 
 // Close closes all connections.
@@ -82,9 +82,9 @@ func (s *Target) run(step *ScriptStep) ([]string, error) {
 	case "connect":
 		return s.connect(step, nil)
 	case "open":
-		c, err := s.open(step.ConnName, home)
+		c, err := s.open(step.ConnName, homeServer)
 		if err == nil {
-			c.mute = true
+			c.ignoreEvents = true
 		}
 		return nil, err
 	case "alone":
@@ -92,9 +92,9 @@ func (s *Target) run(step *ScriptStep) ([]string, error) {
 	case "word":
 		return s.fourLetterWord(step.Args)
 	case "keys":
-		return s.keys(step.Args)
+		return s.runKeysStep(step.Args)
 	case "values":
-		return s.values(step.Args)
+		return s.runValuesStep(step.Args)
 	}
 	if step.connects() {
 		return s.connect(&step.PipelinedSteps[0], step.PipelinedSteps[1:])
@@ -114,7 +114,7 @@ func (s *Target) run(step *ScriptStep) ([]string, error) {
 	case "cut":
 		return s.sendTruncations(step)
 	case "bytes":
-		b, err := body(step.Args, s.last)
+		b, err := encodeBody(step.Args, s.last)
 		if err == nil {
 			err = c.write(b)
 		}
@@ -128,16 +128,16 @@ func (s *Target) run(step *ScriptStep) ([]string, error) {
 		s.drop(step.ConnName)
 		return nil, nil
 	case "await":
-		return s.await(step)
+		return s.awaitDeletion(step)
 	case "login":
 		return s.sasl(step)
 	case "rebase":
 		return nil, s.rebase(step.ConnName, step.Args)
 	case "hold":
-		c.mute = true
+		c.ignoreEvents = true
 		return nil, nil
 	case "release":
-		c.mute = false
+		c.ignoreEvents = false
 		return s.catchUp(step.ConnName)
 	}
 	return nil, fmt.Errorf("cannot %s", step.Action)
@@ -153,12 +153,12 @@ func (s *Target) send(name string, steps []ScriptStep) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	return s.collect(name)
+	return s.collectReplies(name)
 }
 
 func (s *Target) enqueueAll(c *conn, out []byte, steps []ScriptStep) ([]byte, error) {
 	for i := range steps {
-		b, err := body(steps[i].Args, s.last)
+		b, err := encodeBody(steps[i].Args, s.last)
 		if err != nil {
 			return nil, err
 		}
@@ -170,9 +170,9 @@ func (s *Target) enqueueAll(c *conn, out []byte, steps []ScriptStep) ([]byte, er
 // enqueue appends the step's frame and remembers to expect a reply.
 func (c *conn) enqueue(out []byte, step *ScriptStep, body []byte) []byte {
 	op, _ := parseOp(step.Op) // cannot fail: the operation was validated when the script was parsed
-	r := request{op: op}
+	r := pendingRequest{op: op}
 	if step.Xid != nil {
-		r.xid, r.named = *step.Xid, true
+		r.xid, r.hasExplicitXid = *step.Xid, true
 	} else {
 		c.xid++
 		r.xid = c.xid
@@ -185,8 +185,8 @@ func (c *conn) enqueue(out []byte, step *ScriptStep, body []byte) []byte {
 	return out
 }
 
-// collect reads until every request has its reply, or the server closes.
-func (s *Target) collect(name string) ([]string, error) {
+// collectReplies reads until every request has its reply, or the server closes.
+func (s *Target) collectReplies(name string) ([]string, error) {
 	c := s.conns[name]
 	var lines []string
 	for len(c.pending) > 0 {
@@ -198,7 +198,7 @@ func (s *Target) collect(name string) ([]string, error) {
 		if err != nil {
 			return nil, fmt.Errorf("%w; so far came %q", err, lines)
 		}
-		line, ends := s.reply(c, raw)
+		line, ends := s.formatFrame(c, raw)
 		if line == "" {
 			continue
 		}
@@ -211,19 +211,19 @@ func (s *Target) collect(name string) ([]string, error) {
 	return lines, nil
 }
 
-// reply renders a received frame, and reports whether the server closes the connection after it. The line is empty for
+// formatFrame renders a received frame, and reports whether the server closes the connection after it. The line is empty for
 // the reply to a ping that only wakes a stalled server.
-func (s *Target) reply(c *conn, raw []byte) (line string, ends bool) {
+func (s *Target) formatFrame(c *conn, raw []byte) (line string, ends bool) {
 	d := wire.NewDecoder(raw)
 	h := d.ReplyHeader()
 	if d.Err() != nil {
 		return "frame " + hex.EncodeToString(raw), false
 	}
-	i := slices.IndexFunc(c.pending, func(r request) bool { return r.xid == int32(h.Xid) })
+	i := slices.IndexFunc(c.pending, func(r pendingRequest) bool { return r.xid == int32(h.Xid) })
 	if h.Xid == wire.XidWatchEvent && i < 0 {
-		line = "event" + s.body(wire.OpNotification, d.Rest())
+		line = "event" + s.formatBody(wire.OpNotification, d.Rest())
 		if h.Zxid != ^wire.Zxid(0) || h.Err != wire.OK {
-			line += " header " + s.header(h)
+			line += " header " + s.formatHeader(h)
 		}
 		return line, false
 	}
@@ -233,20 +233,20 @@ func (s *Target) reply(c *conn, raw []byte) (line string, ends bool) {
 	r := c.pending[i]
 	c.pending = slices.Delete(c.pending, i, i+1)
 	if r.wakePing {
-		s.header(h)
+		s.formatHeader(h)
 		return "", false
 	}
 	line = r.op.String() + " "
 	if r.op.OfKeeper() { // Apache ZooKeeper has no name for Keeper's operations
 		line = fmt.Sprintf("op%d ", r.op)
 	}
-	if r.named {
+	if r.hasExplicitXid {
 		line += fmt.Sprintf("#%d ", h.Xid)
 	}
 	if i > 0 {
 		line += fmt.Sprintf("(%d ahead of its turn) ", i)
 	}
-	return line + s.header(h) + s.body(r.op, d.Rest()), endsConnection(r.op, h)
+	return line + s.formatHeader(h) + s.formatBody(r.op, d.Rest()), endsConnection(r.op, h)
 }
 
 func endsConnection(op wire.OpCode, h wire.ReplyHeader) bool {
@@ -264,7 +264,7 @@ func (s *Target) untilClosed(name string) ([]string, error) {
 	c := s.conns[name]
 	var lines []string
 	for {
-		raw, err := c.frame()
+		raw, err := c.readFrame()
 		if err == errClosed {
 			s.drop(name)
 			return append(lines, "closed"), nil
@@ -272,7 +272,7 @@ func (s *Target) untilClosed(name string) ([]string, error) {
 		if err != nil {
 			return nil, fmt.Errorf("%w; so far came %q", err, lines)
 		}
-		line, _ := s.reply(c, raw)
+		line, _ := s.formatFrame(c, raw)
 		lines = append(lines, line)
 	}
 }
@@ -289,7 +289,7 @@ func (s *Target) collectEvents(step *ScriptStep) ([]string, error) {
 	}
 	var lines []string
 	for _, name := range slices.Sorted(maps.Keys(s.conns)) {
-		if name == step.ConnName || s.conns[name].mute {
+		if name == step.ConnName || s.conns[name].ignoreEvents {
 			continue
 		}
 		came, err := s.catchUp(name)

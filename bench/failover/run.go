@@ -40,7 +40,7 @@ func (o *Options) measure(ctx context.Context, r *Report) error {
 		if len(faults) == 0 {
 			continue
 		}
-		rows, err := o.rows(ctx, faults)
+		rows, err := o.measureFaults(ctx, faults)
 		if err != nil {
 			return err
 		}
@@ -49,8 +49,8 @@ func (o *Options) measure(ctx context.Context, r *Report) error {
 	return nil
 }
 
-// rows starts one ensemble per target, measures the given faults on these ensembles, and returns a row for each fault.
-func (o *Options) rows(ctx context.Context, faults []Fault) (rows []FaultResults, err error) {
+// measureFaults starts one ensemble per target, measures the given faults on these ensembles, and returns a row for each fault.
+func (o *Options) measureFaults(ctx context.Context, faults []Fault) (rows []FaultResults, err error) {
 	var targets []*target
 	defer func() {
 		for _, t := range targets {
@@ -72,7 +72,7 @@ func (o *Options) rows(ctx context.Context, faults []Fault) (rows []FaultResults
 		}
 	}
 	for _, fault := range faults {
-		row, err := o.row(ctx, targets, fault)
+		row, err := o.measureFault(ctx, targets, fault)
 		if err != nil {
 			return nil, err
 		}
@@ -81,10 +81,10 @@ func (o *Options) rows(ctx context.Context, faults []Fault) (rows []FaultResults
 	return rows, nil
 }
 
-// row measures one fault, alternating between the targets (A B B A).
-func (o *Options) row(ctx context.Context, targets []*target, fault Fault) (FaultResults, error) {
+// measureFault measures one fault, alternating between the targets (A B B A).
+func (o *Options) measureFault(ctx context.Context, targets []*target, fault Fault) (FaultResults, error) {
 	samples, err := runner.Repeat(&o.Options, len(targets), func(round, i int) (Sample, error) {
-		sample, err := o.round(ctx, targets[i], fault)
+		sample, err := o.runRound(ctx, targets[i], fault)
 		if err != nil {
 			return Sample{}, fmt.Errorf("%s, %s, round %d: %w", fault, targets[i].name, round+1, err)
 		}
@@ -100,8 +100,8 @@ func (o *Options) row(ctx context.Context, targets []*target, fault Fault) (Faul
 	return row, nil
 }
 
-// round injects one fault into a target under load, and repairs it.
-func (o *Options) round(ctx context.Context, t *target, fault Fault) (Sample, error) {
+// runRound injects one fault into a target under load, and repairs it.
+func (o *Options) runRound(ctx context.Context, t *target, fault Fault) (Sample, error) {
 	ctx, cancel := context.WithTimeout(ctx, o.RecoveryTimeout+o.Warmup+o.FollowerDowntime+o.LoadAfterFault)
 	defer cancel()
 	victim, err := t.victim(ctx, fault)

@@ -31,9 +31,9 @@ type writers struct {
 	expired []clients.LoggedRequest // per client, the write that it could not send because its session had expired
 	workers *loadgen.WorkerGroup
 
-	mu     sync.Mutex
-	latest time.Time     // when the latest successful write was sent
-	next   chan struct{} // closed and replaced whenever latest changes
+	mu            sync.Mutex
+	lastSuccessAt time.Time     // when the latest successful write was sent
+	next          chan struct{} // closed and replaced whenever latest changes
 }
 
 // startWriters opens the sessions, which write until stop is called.
@@ -85,8 +85,8 @@ func (c *writers) write(ctx context.Context, i int) error {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if e.Acknowledged() && e.SentAt.After(c.latest) {
-		c.latest = e.SentAt
+	if e.Acknowledged() && e.SentAt.After(c.lastSuccessAt) {
+		c.lastSuccessAt = e.SentAt
 		close(c.next)
 		c.next = make(chan struct{})
 	}
@@ -97,7 +97,7 @@ func (c *writers) write(ctx context.Context, i int) error {
 func (c *writers) successAfter(ctx context.Context, moment time.Time) error {
 	for {
 		c.mu.Lock()
-		found, next := c.latest.After(moment), c.next
+		found, next := c.lastSuccessAt.After(moment), c.next
 		c.mu.Unlock()
 		if found {
 			return nil

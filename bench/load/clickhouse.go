@@ -61,7 +61,7 @@ func (t *target) measureClickHouse(ctx context.Context, r run) (Sample, error) {
 	if r.Workload == ClickHouseProduction {
 		return play(func(int) loadgen.RequestSource { return productionScript(t.groups) })
 	}
-	tree, rng := newStressTree(stresses[r.Workload]), rand.New(rand.NewPCG(0, 1))
+	tree, rng := newStressTree(stressWorkloads[r.Workload]), rand.New(rand.NewPCG(0, 1))
 	var creates []wire.Request
 	for _, path := range tree.paths() {
 		creates = append(creates, loadgen.CreateRequest(path, tree.value(rng)))
@@ -73,11 +73,11 @@ func (t *target) measureClickHouse(ctx context.Context, r run) (Sample, error) {
 	if err != nil {
 		return Sample{}, err
 	}
-	return sample, t.clear(ctx, tree.paths())
+	return sample, t.deleteSubtree(ctx, tree.paths())
 }
 
-// clear deletes a subtree. parents must list every znode of the subtree that may have children, ancestors first.
-func (t *target) clear(ctx context.Context, parents []string) (err error) {
+// deleteSubtree deletes a subtree. parents must list every znode of the subtree that may have children, ancestors first.
+func (t *target) deleteSubtree(ctx context.Context, parents []string) (err error) {
 	conn, err := client.Dial(ctx, client.Options{Servers: t.addrs, SessionTimeout: loadgen.SessionTimeout, MaxFrame: 1 << 30})
 	if err != nil {
 		return err

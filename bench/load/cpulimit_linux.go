@@ -22,12 +22,12 @@ func limit(processors float64) (enter, undo func() error, err error) {
 		return nil, func() error { return nil }, nil
 	}
 	if whole := int(processors); float64(whole) == processors {
-		return pin(whole)
+		return pinToCPUs(whole)
 	}
-	return ration(processors)
+	return limitCPUQuota(processors)
 }
 
-func pin(processors int) (enter, undo func() error, err error) {
+func pinToCPUs(processors int) (enter, undo func() error, err error) {
 	var allowed, servers, others unix.CPUSet
 	if err := unix.SchedGetaffinity(0, &allowed); err != nil {
 		return nil, nil, err
@@ -73,7 +73,7 @@ func pinThreads(to *unix.CPUSet) error {
 	return nil
 }
 
-func ration(processors float64) (enter, undo func() error, err error) {
+func limitCPUQuota(processors float64) (enter, undo func() error, err error) {
 	own, err := cpuGroup()
 	if err != nil {
 		return nil, nil, err

@@ -11,7 +11,7 @@ import (
 	"troupe/wire"
 )
 
-const multiSets = 4 // operations in a multi
+const setsPerMulti = 4 // operations in a multi
 
 // dataset holds the znodes and the prebuilt requests for one benchmarked server or ensemble. All znodes are below a
 // root that is unique to the run.
@@ -36,8 +36,8 @@ func newDataset(keys *loadgen.KeyChooser, value, sessions int) *dataset {
 	return d
 }
 
-// script returns the request generator of one session for a workload.
-func (d *dataset) script(w Workload, session int) loadgen.RequestSource {
+// requestGenerator returns the request generator of one session for a workload.
+func (d *dataset) requestGenerator(w Workload, session int) loadgen.RequestSource {
 	rng := rand.New(rand.NewPCG(uint64(session), 0))
 	get := func() wire.Request { return d.gets[d.keys.Next(rng)] }
 	set := func() wire.Request {
@@ -63,7 +63,7 @@ func (d *dataset) script(w Workload, session int) loadgen.RequestSource {
 		return func() wire.Request { return list }
 	case Multi:
 		return func() wire.Request {
-			ops := make([]wire.Request, multiSets)
+			ops := make([]wire.Request, setsPerMulti)
 			for i := range ops {
 				ops[i] = set()
 			}
@@ -72,10 +72,10 @@ func (d *dataset) script(w Workload, session int) loadgen.RequestSource {
 	case Create:
 		return func() wire.Request {
 			d.created[session]++
-			return loadgen.CreateRequest(d.child(session), d.values.Next(rng))
+			return loadgen.CreateRequest(d.newestChild(session), d.values.Next(rng))
 		}
 	case Delete:
-		return d.undo(session)
+		return d.cleanupScript(session)
 	}
 	panic("no script for workload " + string(w))
 }
@@ -86,28 +86,28 @@ func (d *dataset) listedParent() string { return d.root + "/family" }
 // parent returns the path of the znode below which a session creates its znodes.
 func (d *dataset) parent(session int) string { return d.root + "/c" + strconv.Itoa(session) }
 
-// child is the newest znode that a session has created.
-func (d *dataset) child(session int) string {
+// newestChild is the newest znode that a session has created.
+func (d *dataset) newestChild(session int) string {
 	return d.parent(session) + "/" + strconv.Itoa(d.created[session])
 }
 
-// undo returns a script that deletes the znodes that a session has created, newest first.
-func (d *dataset) undo(session int) loadgen.RequestSource {
+// cleanupScript returns a script that deletes the znodes that a session has created, newest first.
+func (d *dataset) cleanupScript(session int) loadgen.RequestSource {
 	return func() wire.Request {
 		if d.created[session] == 0 {
 			return nil
 		}
-		path := d.child(session)
+		path := d.newestChild(session)
 		d.created[session]--
 		return &wire.Delete{Path: path, Version: -1}
 	}
 }
 
-// setUp returns a script that creates all znodes of the dataset, parents before their children.
-func (d *dataset) setUp() loadgen.RequestSource {
+// setUpScript returns a script that creates all znodes of the dataset, parents before their children.
+func (d *dataset) setUpScript() loadgen.RequestSource {
 	rng := rand.New(rand.NewPCG(0, 1))
 	var reqs []wire.Request
-	for _, p := range d.inner() {
+	for _, p := range d.parentPaths() {
 		reqs = append(reqs, loadgen.CreateRequest(p, nil))
 	}
 	for _, p := range d.leaves() {
@@ -116,9 +116,9 @@ func (d *dataset) setUp() loadgen.RequestSource {
 	return loadgen.SourceOf(reqs)
 }
 
-// tearDown returns a script that deletes the znodes that setUp creates, children first.
-func (d *dataset) tearDown() loadgen.RequestSource {
-	all := append(d.inner(), d.leaves()...)
+// tearDownScript returns a script that deletes the znodes that setUpScript creates, children first.
+func (d *dataset) tearDownScript() loadgen.RequestSource {
+	all := append(d.parentPaths(), d.leaves()...)
 	slices.Reverse(all)
 	var reqs []wire.Request
 	for _, p := range all {
@@ -127,8 +127,8 @@ func (d *dataset) tearDown() loadgen.RequestSource {
 	return loadgen.SourceOf(reqs)
 }
 
-// inner returns the dataset's non-leaf znodes, parents first.
-func (d *dataset) inner() []string {
+// parentPaths returns the dataset's non-leaf znodes, parents first.
+func (d *dataset) parentPaths() []string {
 	paths := []string{d.root, d.listedParent()}
 	for session := range d.created {
 		paths = append(paths, d.parent(session))

@@ -12,7 +12,7 @@ import (
 
 // startEtcd starts an etcd cluster as a target.
 func startEtcd(ctx context.Context, dir string, o *Options) (*target, error) {
-	c, err := etcd.Start(ctx, dir, o.Servers, o.enter)
+	c, err := etcd.Start(ctx, dir, o.Servers, o.applyCPULimit)
 	if err != nil {
 		return nil, err
 	}

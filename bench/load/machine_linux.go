@@ -10,21 +10,21 @@ import (
 )
 
 // loopbackBytes is how many bytes have gone over loopback since boot; 0 if that is not known.
-func loopbackBytes() uint64 { return field("/proc/net/dev", "lo:", 1) }
+func loopbackBytes() uint64 { return procField("/proc/net/dev", "lo:", 1) }
 
-// flushes is how often the disk that holds dir has flushed its cache since boot; 0 if that is not known.
-func flushes(dir string) uint64 {
+// diskFlushes is how often the disk that holds dir has flushed its cache since boot; 0 if that is not known.
+func diskFlushes(dir string) uint64 {
 	var s unix.Stat_t
 	if unix.Stat(dir, &s) != nil {
 		return 0
 	}
 	const completed = 15 // index of the flush count; see the kernel's Documentation/block/stat.rst (Linux 5.5)
-	return field(fmt.Sprintf("/sys/dev/block/%d:%d/stat", unix.Major(s.Dev), unix.Minor(s.Dev)), "", completed)
+	return procField(fmt.Sprintf("/sys/dev/block/%d:%d/stat", unix.Major(s.Dev), unix.Minor(s.Dev)), "", completed)
 }
 
-// field returns column i, counted from 0, of a /proc or /sys file as a number. It uses the first line that has this
+// procField returns column i, counted from 0, of a /proc or /sys file as a number. It uses the first line that has this
 // column and whose first word equals the second argument; "" matches any line. It returns 0 if there is no such line.
-func field(file, begin string, i int) uint64 {
+func procField(file, begin string, i int) uint64 {
 	text, err := os.ReadFile(file)
 	if err != nil {
 		return 0

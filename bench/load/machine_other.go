@@ -4,4 +4,4 @@ package load
 
 func loopbackBytes() uint64 { return 0 }
 
-func flushes(string) uint64 { return 0 }
+func diskFlushes(string) uint64 { return 0 }

@@ -11,10 +11,10 @@ import (
 // WriteMarkdown writes the report as tables.
 func (r *Report) WriteMarkdown(w io.Writer) error {
 	var b report.Markdown
-	r.heading(&b)
-	r.summary(&b)
-	r.details(&b)
-	r.slow(&b)
+	r.writeHeading(&b)
+	r.writeSummary(&b)
+	r.writeDetails(&b)
+	r.writeSlowRequests(&b)
 	if r.Footprint != nil {
 		r.Footprint.tables(&b)
 	}
@@ -22,7 +22,7 @@ func (r *Report) WriteMarkdown(w io.Writer) error {
 	return err
 }
 
-func (r *Report) heading(b *report.Markdown) {
+func (r *Report) writeHeading(b *report.Markdown) {
 	b.WriteString(r.Summary(r.Settings.JVMHeap) + "\n\n" + r.Settings.Describe() + "\n\n")
 }
 
@@ -30,17 +30,17 @@ func (r *Report) heading(b *report.Markdown) {
 func (s *Settings) Describe() string {
 	return fmt.Sprintf("Median of %d interleaved runs of %.1f s each, after %.1f s unmeasured and %.0f s of warming up; "+
 		"values of %d bytes, %d keys%s, fsync on. Spread is lowest to highest rate.%s%s%s%s",
-		s.Rounds, s.Seconds, s.WarmupSeconds, s.InitialWarmupSeconds, s.ValueBytes, s.Keys, s.skew(), s.loop(), s.cores(), s.security(), s.placement())
+		s.Rounds, s.Seconds, s.WarmupSeconds, s.InitialWarmupSeconds, s.ValueBytes, s.Keys, s.describeSkew(), s.describeLoop(), s.describeCPUs(), s.describeSecurity(), s.placement())
 }
 
-func (s *Settings) skew() string {
+func (s *Settings) describeSkew() string {
 	if s.ZipfExponent == 0 {
 		return ""
 	}
 	return fmt.Sprintf(" by Zipf's law (%v)", s.ZipfExponent)
 }
 
-func (s *Settings) loop() string {
+func (s *Settings) describeLoop() string {
 	if s.BurstSeconds > 0 {
 		return fmt.Sprintf(" All sessions send at once, every %v s.", s.BurstSeconds)
 	}
@@ -50,7 +50,7 @@ func (s *Settings) loop() string {
 	return fmt.Sprintf(" Open loop: %.0f requests per second, latency from when each was due.", s.Rate)
 }
 
-func (s *Settings) cores() string {
+func (s *Settings) describeCPUs() string {
 	text := ""
 	if s.CPUs > 0 {
 		text = fmt.Sprintf(" The servers of a target share %v CPUs.", s.CPUs)
@@ -61,7 +61,7 @@ func (s *Settings) cores() string {
 	return text
 }
 
-func (s *Settings) security() string {
+func (s *Settings) describeSecurity() string {
 	if !s.TLS {
 		return ""
 	}
@@ -79,8 +79,8 @@ func (s *Settings) placement() string {
 	return text
 }
 
-// summary writes a table that compares the targets' throughput, with a line for each workload and concurrency.
-func (r *Report) summary(b *report.Markdown) {
+// writeSummary writes a table that compares the targets' throughput, with a line for each workload and concurrency.
+func (r *Report) writeSummary(b *report.Markdown) {
 	if len(r.Rows) == 0 {
 		return
 	}
@@ -102,8 +102,8 @@ func (r *Report) summary(b *report.Markdown) {
 	b.WriteByte('\n')
 }
 
-// details writes a table of throughput, latency and CPU time, with a line for each workload, concurrency and target.
-func (r *Report) details(b *report.Markdown) {
+// writeDetails writes a table of throughput, latency and CPU time, with a line for each workload, concurrency and target.
+func (r *Report) writeDetails(b *report.Markdown) {
 	b.Header("row", "target", "ops/s", "spread", "p50 us", "p90 us", "p99 us", "p99.9 us", "longest us",
 		"server CPU us/op", "client CPU us/op", "client cores")
 	for i := range r.Rows {
@@ -121,9 +121,9 @@ func (r *Report) details(b *report.Markdown) {
 	b.WriteByte('\n')
 }
 
-// slow writes a table of the stages in which slow requests spent their time, for each workload. It writes nothing if no
+// writeSlowRequests writes a table of the stages in which slow requests spent their time, for each workload. It writes nothing if no
 // slow requests were recorded.
-func (r *Report) slow(b *report.Markdown) {
+func (r *Report) writeSlowRequests(b *report.Markdown) {
 	begun := false
 	for i := range r.Rows {
 		for _, t := range r.Rows[i].Targets {
@@ -169,14 +169,14 @@ func (f *Footprint) tables(b *report.Markdown) {
 	per := func(resident func(*TargetFootprint) int64) func(*TargetFootprint) string {
 		return func(t *TargetFootprint) string {
 			each := f.BytesPerZnode(resident(t), t.EmptyRSS)
-			return fmt.Sprintf("%.1f MiB, %.0f B per znode, %.0f beyond data and path", mebi(resident(t)), each,
+			return fmt.Sprintf("%.1f MiB, %.0f B per znode, %.0f beyond data and path", toMiB(resident(t)), each,
 				each-float64(f.DataBytes)-f.PathBytes)
 		}
 	}
 	millis := func(of func(*TargetFootprint) []float64) func(*TargetFootprint) string {
 		return func(t *TargetFootprint) string { return fmt.Sprintf("%.0f ms", report.Median(of(t))) }
 	}
-	add("resident, empty", func(t *TargetFootprint) string { return fmt.Sprintf("%.1f MiB", mebi(t.EmptyRSS)) })
+	add("resident, empty", func(t *TargetFootprint) string { return fmt.Sprintf("%.1f MiB", toMiB(t.EmptyRSS)) })
 	filled := fmt.Sprintf("%d znodes of %d B", f.Znodes, f.DataBytes)
 	add("resident, "+filled, per(func(t *TargetFootprint) int64 { return t.FilledRSS }))
 	add("the same after a restart", per(func(t *TargetFootprint) int64 { return t.RestartedRSS }))
@@ -187,4 +187,4 @@ func (f *Footprint) tables(b *report.Markdown) {
 	b.WriteByte('\n')
 }
 
-func mebi(bytes int64) float64 { return float64(bytes) / (1 << 20) }
+func toMiB(bytes int64) float64 { return float64(bytes) / (1 << 20) }

@@ -38,24 +38,24 @@ type Sample struct {
 	SlowRequestStats *SlowRequestStats `json:"slow,omitempty"` // slow requests from the servers' logs, if Options.SlowRequestMillis is set
 }
 
-// usage is a sample of the cumulative resource use of the processes and the machine.
-type usage struct {
+// usageSample is a sample of the cumulative resource use of the processes and the machine.
+type usageSample struct {
 	at             time.Time
 	server, client time.Duration // CPU time of the servers, and of the load generator
 	leader         time.Duration // the leader's share of the servers' CPU time
 	wire, flushes  uint64
 }
 
-func (t *target) usage() (usage, error) {
+func (t *target) usage() (usageSample, error) {
 	client, err := ownCPUTime()
 	if err != nil {
-		return usage{}, err
+		return usageSample{}, err
 	}
-	u := usage{at: time.Now(), client: client, wire: loopbackBytes(), flushes: flushes(t.dir)}
+	u := usageSample{at: time.Now(), client: client, wire: loopbackBytes(), flushes: diskFlushes(t.dir)}
 	for i, pid := range t.pids {
 		spent, err := cpuTime(pid)
 		if err != nil {
-			return usage{}, err
+			return usageSample{}, err
 		}
 		u.server += spent
 		if i == t.leader {
@@ -91,7 +91,7 @@ func (t *target) measure(ctx context.Context, r run) (Sample, error) {
 	if err != nil {
 		return Sample{}, err
 	}
-	return sample, t.undo(ctx, r.Sessions)
+	return sample, t.deleteCreated(ctx, r.Sessions)
 }
 
 // prefillFactor is how long the benchmark creates znodes before a delete run, as a multiple of the run's duration. The run
@@ -104,9 +104,9 @@ func (t *target) runWorkload(ctx context.Context, r run) (Sample, error) {
 	case t.name == Etcd:
 		return t.runEtcd(ctx, r)
 	case r.Workload == Connect:
-		return t.runWorkers(ctx, r, r.Sessions, t.connect)
+		return t.runWorkers(ctx, r, r.Sessions, t.connectOnce)
 	}
-	return t.runScripts(ctx, r, nil, func(session int) loadgen.RequestSource { return t.data.script(r.Workload, session) })
+	return t.runScripts(ctx, r, nil, func(session int) loadgen.RequestSource { return t.data.requestGenerator(r.Workload, session) })
 }
 
 // runScripts performs one run, in which each session sends the requests of its script. If the error counter is not
@@ -116,7 +116,7 @@ func (t *target) runScripts(ctx context.Context, r run, errors *atomic.Int64, sc
 	for i := range scripts {
 		scripts[i] = script(i)
 	}
-	var marks []usage
+	var marks []usageSample
 	work := loadgen.Measurement{Outstanding: r.Outstanding, Rate: r.rate, BurstInterval: r.burst, Warmup: r.warmup, Duration: r.duration, ErrorCount: errors}
 	all, err := work.Measure(ctx, t.options(), t.addrs, scripts, func() (time.Time, error) {
 		if len(marks) == 0 {
@@ -132,7 +132,7 @@ func (t *target) runScripts(ctx context.Context, r run, errors *atomic.Int64, sc
 	return newSample(all, marks[0], marks[1]), nil
 }
 
-func newSample(l loadgen.Latencies, before, after usage) Sample {
+func newSample(l loadgen.Latencies, before, after usageSample) Sample {
 	seconds := after.at.Sub(before.at).Seconds()
 	client := after.client - before.client
 	ops := l.TotalCount()
@@ -146,12 +146,12 @@ func newSample(l loadgen.Latencies, before, after usage) Sample {
 	}
 }
 
-// undo deletes the znodes that a run has created, so that every run finds the same tree.
-func (t *target) undo(ctx context.Context, sessions int) error {
+// deleteCreated deletes the znodes that a run has created, so that every run finds the same tree.
+func (t *target) deleteCreated(ctx context.Context, sessions int) error {
 	var scripts []loadgen.RequestSource
 	for i := range sessions {
 		if t.data.created[i] > 0 {
-			scripts = append(scripts, t.data.undo(i))
+			scripts = append(scripts, t.data.cleanupScript(i))
 		}
 	}
 	if len(scripts) == 0 {

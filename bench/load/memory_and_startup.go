@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	stopTimeout = 30 * time.Second // how long a server may take to exit after SIGTERM before it is killed
-	fillData    = 100              // data size of each znode, in bytes
+	stopTimeout   = 30 * time.Second // how long a server may take to exit after SIGTERM before it is killed
+	fillDataBytes = 100              // data size of each znode, in bytes
 	// Memory counts as stable once stableReadings successive readings differ by at most the fraction stableWithin.
 	stableReadings = 8
 	stableWithin   = 0.01
@@ -46,9 +46,9 @@ func (f *Footprint) BytesPerZnode(resident, empty int64) float64 {
 	return float64(resident-empty) / float64(f.Znodes)
 }
 
-// footprint measures the memory and startup time of the targets that store znodes, Troupe and Apache ZooKeeper.
-func (o *Options) footprint(ctx context.Context) (f *Footprint, err error) {
-	f = &Footprint{Znodes: o.Znodes, DataBytes: fillData}
+// measureFootprint measures the memory and startup time of the targets that store znodes, Troupe and Apache ZooKeeper.
+func (o *Options) measureFootprint(ctx context.Context) (f *Footprint, err error) {
+	f = &Footprint{Znodes: o.Znodes, DataBytes: fillDataBytes}
 	var all []*servers.Server
 	defer func() {
 		for _, s := range all {
@@ -59,7 +59,7 @@ func (o *Options) footprint(ctx context.Context) (f *Footprint, err error) {
 		if name == NoOpBaseline || name == Etcd {
 			continue
 		}
-		s, err := servers.Start(ctx, o.spec(name, filepath.Join(o.Dir, "footprint-"+name)))
+		s, err := servers.Start(ctx, o.serverSpec(name, filepath.Join(o.Dir, "footprint-"+name)))
 		if err != nil {
 			return nil, err
 		}
@@ -127,7 +127,7 @@ func (f *Footprint) recordRSS(ctx context.Context, all []*servers.Server, o *Opt
 
 // fill grows a server's tree to o.Znodes znodes, and records the create rate and the mean path length.
 func (f *Footprint) fill(ctx context.Context, addr string, t *TargetFootprint, o *Options) error {
-	tree, err := loadgen.NewGrowingTree(ctx, []string{addr}, fillData)
+	tree, err := loadgen.NewGrowingTree(ctx, []string{addr}, fillDataBytes)
 	if err != nil {
 		return err
 	}

@@ -49,7 +49,7 @@ type Options struct {
 	// rest; a fraction is a cgroup quota; 0 is no limit.
 	CPUs              float64
 	SlowRequestMillis int          // threshold in milliseconds at which troupe logs a request's stages; 0 disables that
-	enter             func() error // applies the CPU limit; see servers.ServerSpec.EnterNamespace
+	applyCPULimit     func() error // applies the CPU limit; see servers.ServerSpec.EnterNamespace
 }
 
 // Defaults returns the options with which the published results are measured.
@@ -80,7 +80,7 @@ func (o *Options) check() error {
 	wrong.CheckRange("slow", o.SlowRequestMillis, 0, 60000)
 	wrong.CheckRange("procs", o.GOMAXPROCS, 0, runtime.NumCPU())
 	if slices.Contains(o.Workloads, Multi) {
-		wrong.CheckRange("value", o.ValueBytes, 0, maxValue/multiSets) // a multi sends multiSets values in one frame, which must fit maxValue
+		wrong.CheckRange("value", o.ValueBytes, 0, maxValue/setsPerMulti) // a multi sends setsPerMulti values in one frame, which must fit maxValue
 	}
 	if o.ZipfExponent < 0 || o.ZipfExponent > maxSkew {
 		wrong = append(wrong, fmt.Errorf("skew is %v, want 0 to %v", o.ZipfExponent, maxSkew))

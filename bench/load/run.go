@@ -36,18 +36,18 @@ func (o *Options) measure(ctx context.Context, r *Report) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, undo()) }()
-	o.enter = enter
-	if r.Rows, err = o.rates(ctx, &r.Machine); err != nil {
+	o.applyCPULimit = enter
+	if r.Rows, err = o.measureThroughput(ctx, &r.Machine); err != nil {
 		return err
 	}
 	if o.Znodes > 0 && o.ExternalServers == "" && o.Servers == 1 {
-		r.Footprint, err = o.footprint(ctx)
+		r.Footprint, err = o.measureFootprint(ctx)
 	}
 	return err
 }
 
-// describe notes the version that a target reports.
-func (t *target) describe(ctx context.Context, m *report.Machine) error {
+// recordVersion notes the version that a target reports.
+func (t *target) recordVersion(ctx context.Context, m *report.Machine) error {
 	var (
 		answer string
 		err    error
@@ -66,8 +66,8 @@ func (t *target) describe(ctx context.Context, m *report.Machine) error {
 	return err
 }
 
-// rates starts the targets, and measures every workload at every concurrency level. It returns one row for each.
-func (o *Options) rates(ctx context.Context, m *report.Machine) (rows []WorkloadResults, err error) {
+// measureThroughput starts the targets, and measures every workload at every concurrency level. It returns one row for each.
+func (o *Options) measureThroughput(ctx context.Context, m *report.Machine) (rows []WorkloadResults, err error) {
 	targets, err := o.startAll(ctx)
 	defer func() {
 		for _, t := range targets {
@@ -78,13 +78,13 @@ func (o *Options) rates(ctx context.Context, m *report.Machine) (rows []Workload
 		return nil, err
 	}
 	for _, t := range targets {
-		if err := errors.Join(t.describe(ctx, m), o.prepare(ctx, t)); err != nil {
+		if err := errors.Join(t.recordVersion(ctx, m), o.prepare(ctx, t)); err != nil {
 			return nil, fmt.Errorf("%s: %w", t.name, err)
 		}
 	}
 	for _, w := range o.Workloads {
 		for _, shape := range o.ConcurrencyLevels {
-			row, err := o.row(ctx, targets, w, shape)
+			row, err := o.measureWorkload(ctx, targets, w, shape)
 			if err != nil {
 				return nil, err
 			}
@@ -92,7 +92,7 @@ func (o *Options) rates(ctx context.Context, m *report.Machine) (rows []Workload
 		}
 	}
 	if o.ExternalServers != "" {
-		err = loadgen.ExecuteWith(ctx, targets[0].options(), targets[0].addrs, targets[0].data.tearDown())
+		err = loadgen.ExecuteWith(ctx, targets[0].options(), targets[0].addrs, targets[0].data.tearDownScript())
 	}
 	return rows, err
 }
@@ -130,7 +130,7 @@ func (o *Options) prepare(ctx context.Context, t *target) error {
 		sessions = max(sessions, s.Sessions)
 	}
 	t.data = newDataset(loadgen.NewKeyChooser(o.Keys, o.ZipfExponent), o.ValueBytes, sessions)
-	if err := t.fill(ctx, o.Workloads); err != nil {
+	if err := t.createDataset(ctx, o.Workloads); err != nil {
 		return err
 	}
 	warmup := o.InitialWarmup
@@ -150,25 +150,25 @@ func (o *Options) prepare(ctx context.Context, t *target) error {
 	return err
 }
 
-// fill creates the dataset on a target, and checks that the target serves it.
-func (t *target) fill(ctx context.Context, workloads []Workload) error {
+// createDataset creates the dataset on a target, and checks that the target serves it.
+func (t *target) createDataset(ctx context.Context, workloads []Workload) error {
 	if t.name == Etcd {
 		return t.fillEtcd(ctx)
 	}
-	if err := loadgen.ExecuteWith(ctx, t.options(), t.addrs, t.data.setUp()); err != nil {
+	if err := loadgen.ExecuteWith(ctx, t.options(), t.addrs, t.data.setUpScript()); err != nil {
 		return err
 	}
 	return t.verify(ctx, workloads)
 }
 
-// row measures one workload at one concurrency, alternating between the targets (A B B A).
-func (o *Options) row(ctx context.Context, targets []*target, w Workload, shape Concurrency) (WorkloadResults, error) {
+// measureWorkload measures one workload at one concurrency, alternating between the targets (A B B A).
+func (o *Options) measureWorkload(ctx context.Context, targets []*target, w Workload, shape Concurrency) (WorkloadResults, error) {
 	rate := o.Rate
 	if w == ClickHouseProduction {
 		shape, rate = productionShape(o.ClickHouseProductionScale)
 		for _, t := range targets {
 			if err := t.fillProduction(ctx, o.ClickHouseProductionScale); err != nil {
-				return WorkloadResults{}, fmt.Errorf("%s, %s: %w", w, t.name, t.explain(err))
+				return WorkloadResults{}, fmt.Errorf("%s, %s: %w", w, t.name, t.withServerLog(err))
 			}
 		}
 	}
@@ -193,7 +193,7 @@ func (o *Options) row(ctx context.Context, targets []*target, w Workload, shape 
 func (o *Options) sample(ctx context.Context, t *target, r run) (Sample, error) {
 	sample, err := t.measure(ctx, r)
 	if err != nil {
-		return Sample{}, fmt.Errorf("%s, %s, %s: %w", r.Workload, r.Concurrency, t.name, t.explain(err))
+		return Sample{}, fmt.Errorf("%s, %s, %s: %w", r.Workload, r.Concurrency, t.name, t.withServerLog(err))
 	}
 	if o.SlowRequestMillis > 0 {
 		sample.SlowRequestStats, err = t.slowRequests()

@@ -26,11 +26,11 @@ func (s *SlowRequestStats) add(other *SlowRequestStats) {
 	}
 	s.Requests += other.Requests
 	for stage, millis := range other.StageMillis {
-		s.spend(stage, millis)
+		s.addStageTime(stage, millis)
 	}
 }
 
-func (s *SlowRequestStats) spend(stage string, millis float64) {
+func (s *SlowRequestStats) addStageTime(stage string, millis float64) {
 	if s.StageMillis == nil {
 		s.StageMillis = make(map[string]float64)
 	}
@@ -101,7 +101,7 @@ func (s *SlowRequestStats) read(path string, from int64) (n int64, err error) {
 		s.Requests++
 		for _, stage := range slowStages {
 			if millis, ok := fields[strings.ReplaceAll(stage, " ", "_")+"_ms"].(float64); ok {
-				s.spend(stage, millis)
+				s.addStageTime(stage, millis)
 			}
 		}
 	}

@@ -59,9 +59,9 @@ func startTarget(ctx context.Context, name, dir string, o *Options) (_ *target, 
 	case Etcd:
 		return startEtcd(ctx, dir, o)
 	}
-	t, spec := &target{name: name}, o.spec(name, dir)
+	t, spec := &target{name: name}, o.serverSpec(name, dir)
 	if o.TLS {
-		settings, err := secure(&spec)
+		settings, err := enableTLS(&spec)
 		if err != nil {
 			return nil, err
 		}
@@ -81,11 +81,11 @@ func startTarget(ctx context.Context, name, dir string, o *Options) (_ *target, 
 	return t, nil
 }
 
-// spec returns the configuration of a target's servers: the settings common to all benchmarks, plus the load
+// serverSpec returns the configuration of a target's servers: the settings common to all benchmarks, plus the load
 // benchmark's options.
-func (o *Options) spec(name, dir string) servers.ServerSpec {
+func (o *Options) serverSpec(name, dir string) servers.ServerSpec {
 	s := o.Spec(name, dir)
-	s.EnterNamespace = o.enter
+	s.EnterNamespace = o.applyCPULimit
 	if name == Troupe {
 		if o.SlowRequestMillis > 0 {
 			s.Config = append(s.Config, fmt.Sprintf("request.warningthresholdms=%d", o.SlowRequestMillis), "request.warningsPerMinute=1000000")
@@ -148,7 +148,7 @@ func spawnNoOpServer(dir string, o *Options, args []string) (*subprocess.Child, 
 	defer read.Close()
 	cmd := exec.Command(o.ChildProcessBinary, append([]string{"bench", NoOpServerCommand, "--dir", dir}, args...)...)
 	cmd.Stdout, cmd.Stderr = write, os.Stderr
-	child, err := subprocess.SpawnWithThreadSetup(o.enter, cmd)
+	child, err := subprocess.SpawnWithThreadSetup(o.applyCPULimit, cmd)
 	write.Close() // the child has a descriptor of its own
 	if err != nil {
 		return nil, "", fmt.Errorf("start ceiling: %w", err)
@@ -170,8 +170,8 @@ func (t *target) options() client.Options {
 	return o
 }
 
-// explain adds a server's exit status and log tail to an error, if one of the target's servers has exited.
-func (t *target) explain(err error) error {
+// withServerLog adds a server's exit status and log tail to an error, if one of the target's servers has exited.
+func (t *target) withServerLog(err error) error {
 	for _, s := range t.servers {
 		if !s.Running() {
 			return fmt.Errorf("%w: the server ended with status %d; its log:\n%s", err, s.ExitCode(), s.LogTail())
@@ -237,7 +237,7 @@ func (t *target) verify(ctx context.Context, asked []Workload) error {
 		err = fmt.Errorf("a read returned %d bytes, %d were written", len(data), t.data.values.Size)
 	}
 	if err == nil && slices.Contains(asked, Multi) {
-		_, err = conn.Multi(ctx, t.data.script(Multi, 0)().(*wire.Multi).Ops...)
+		_, err = conn.Multi(ctx, t.data.requestGenerator(Multi, 0)().(*wire.Multi).Ops...)
 	}
 	return errors.Join(err, conn.Close(ctx))
 }

@@ -17,13 +17,13 @@ import (
 	"troupe/bench/servers"
 )
 
-// netty has the jars of Debian's package libnetty-java that Apache ZooKeeper needs for TLS.
-var netty = []string{"buffer", "codec", "common", "handler", "resolver", "transport", "transport-native-unix-common",
+// nettyJars has the jars of Debian's package libnetty-java that Apache ZooKeeper needs for TLS.
+var nettyJars = []string{"buffer", "codec", "common", "handler", "resolver", "transport", "transport-native-unix-common",
 	"transport-native-epoll"}
 
-// secure configures a server to accept both TLS and plaintext on its client port, and returns the clients' TLS
+// enableTLS configures a server to accept both TLS and plaintext on its client port, and returns the clients' TLS
 // configuration. Servers and clients share one self-signed certificate.
-func secure(spec *servers.ServerSpec) (*tls.Config, error) {
+func enableTLS(spec *servers.ServerSpec) (*tls.Config, error) {
 	key, err := rsa.GenerateKey(rand.Reader, 2048)
 	if err != nil {
 		return nil, err
@@ -51,7 +51,7 @@ func secure(spec *servers.ServerSpec) (*tls.Config, error) {
 		"ssl.keyStore.location="+own, "ssl.trustStore.location="+trust)
 	if spec.Kind == servers.Apache && spec.ClassPath == "" { // only Debian's package needs extra jars: an Apache release bundles Netty
 		spec.ClassPath = servers.ClassPath
-		for _, part := range netty {
+		for _, part := range nettyJars {
 			spec.ClassPath += ":/usr/share/java/netty-" + part + ".jar"
 		}
 	}

@@ -40,8 +40,8 @@ func (t *target) runWorkers(ctx context.Context, r run, n int, operation func(ct
 	return newSample(sum, before, after), err
 }
 
-// connect is one operation of the Connect workload. It opens a session and closes it, and returns the time to open it.
-func (t *target) connect(ctx context.Context, worker int) (time.Duration, error) {
+// connectOnce is one operation of the Connect workload. It opens a session and closes it, and returns the time to open it.
+func (t *target) connectOnce(ctx context.Context, worker int) (time.Duration, error) {
 	o := t.options()
 	o.Servers, o.ConnectTimeout = t.addrs[worker%len(t.addrs):][:1], loadgen.SessionTimeout // a loaded server may be slow to accept
 	begun := time.Now()

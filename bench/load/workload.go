@@ -17,7 +17,7 @@ const (
 	Delete      Workload = "delete" // deletes znodes that were created before the measurement
 	Exists      Workload = "exists"
 	GetChildren Workload = "getChildren" // lists a znode with ceiling.NumChildren children
-	Multi       Workload = "multi"       // a multi with several setData operations; see multiSets
+	Multi       Workload = "multi"       // a multi with several setData operations; see setsPerMulti
 	Mixed       Workload = "mixed:90"    // nine gets for each set
 	Connect     Workload = "connect"     // a new connection and session every time, which is then closed
 )

@@ -15,7 +15,7 @@ type Driver struct{ t *target }
 // are the number of znodes and the data size of each in bytes.
 func NewDriver(ctx context.Context, addrs []string, keys, valueBytes int) (*Driver, error) {
 	t := &target{addrs: addrs, data: newDataset(loadgen.NewKeyChooser(keys, 0), valueBytes, warmupConcurrency.Sessions)}
-	return &Driver{t}, loadgen.Execute(ctx, addrs, t.data.setUp())
+	return &Driver{t}, loadgen.Execute(ctx, addrs, t.data.setUpScript())
 }
 
 // NewLocalDriver is like NewDriver for a local server process, whose CPU time is then measured too.

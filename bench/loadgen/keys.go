@@ -9,8 +9,8 @@ import (
 // KeyChooser draws random key indexes, counted from 0. All sessions may share it, each with its own random source.
 type KeyChooser struct {
 	NumKeys int
-	// upTo[i] is the chance that a key is at most i; nil if all keys have the same chance.
-	upTo []float64
+	// cumulative[i] is the chance that a key is at most i; nil if all keys have the same chance.
+	cumulative []float64
 }
 
 // NewKeyChooser returns a chooser among n keys. Key i is drawn with a probability proportional to 1/(i+1)^skew (Zipf's
@@ -23,18 +23,18 @@ func NewKeyChooser(n int, skew float64) *KeyChooser {
 	total := 0.0
 	for i := range n {
 		total += math.Pow(float64(i+1), -skew)
-		k.upTo = append(k.upTo, total)
+		k.cumulative = append(k.cumulative, total)
 	}
-	for i := range k.upTo {
-		k.upTo[i] /= total
+	for i := range k.cumulative {
+		k.cumulative[i] /= total
 	}
 	return k
 }
 
 // Next draws a key.
 func (k *KeyChooser) Next(rng *rand.Rand) int {
-	if k.upTo == nil {
+	if k.cumulative == nil {
 		return rng.IntN(k.NumKeys)
 	}
-	return min(sort.SearchFloat64s(k.upTo, rng.Float64()), k.NumKeys-1)
+	return min(sort.SearchFloat64s(k.cumulative, rng.Float64()), k.NumKeys-1)
 }

@@ -16,16 +16,16 @@ import (
 const WideParentPath = "/large-wide"
 
 const (
-	directories  = "/large"
-	wideEvery    = 5
-	perDirectory = 1000
+	largeTreeRoot = "/large"
+	wideEvery     = 5
+	perDirectory  = 1000
 )
 
 // LargeTree is a set of up to a billion znodes, numbered from 0. It is created in multis, which is several times faster
 // than single creates.
 type LargeTree struct {
 	ValueGenerator
-	has int // number of znodes, not counting their parents
+	size int // number of znodes, not counting their parents
 }
 
 // NewLargeTree returns an empty tree. The argument is the data size of each znode, in bytes.
@@ -34,7 +34,7 @@ func NewLargeTree(valueBytes int) *LargeTree {
 }
 
 // Len returns the number of znodes.
-func (t *LargeTree) Len() int { return t.has }
+func (t *LargeTree) Len() int { return t.size }
 
 // SetDataRequest returns a request that sets znode i.
 func (t *LargeTree) SetDataRequest(i int, rng *rand.Rand) wire.Request {
@@ -43,10 +43,10 @@ func (t *LargeTree) SetDataRequest(i int, rng *rand.Rand) wire.Request {
 
 // GrowTo creates znodes until the tree has n.
 func (t *LargeTree) GrowTo(ctx context.Context, addr string, n int) error {
-	from, rng := t.has, rand.New(rand.NewPCG(uint64(n), 1))
-	t.has = max(t.has, n)
+	from, rng := t.size, rand.New(rand.NewPCG(uint64(n), 1))
+	t.size = max(t.size, n)
 	return ExecuteInMultis(ctx, addr, func(yield func(wire.Request) bool) {
-		if from == 0 && !(yield(CreateRequest(directories, nil)) && yield(CreateRequest(WideParentPath, nil))) {
+		if from == 0 && !(yield(CreateRequest(largeTreeRoot, nil)) && yield(CreateRequest(WideParentPath, nil))) {
 			return
 		}
 		for _, wide := range []bool{false, true} {
@@ -69,10 +69,10 @@ func (t *LargeTree) GrowTo(ctx context.Context, addr string, n int) error {
 // GrowOffline sets the tree's size to n without creating anything. It returns the paths and data of all znodes and their
 // parents, in byte order of the paths, for a caller that writes a server's files.
 func (t *LargeTree) GrowOffline(n int) iter.Seq2[string, []byte] {
-	t.has = n
+	t.size = n
 	return func(yield func(string, []byte) bool) {
 		rng := rand.New(rand.NewPCG(uint64(n), 1))
-		more := yield(directories, nil) && yield(WideParentPath, nil)
+		more := yield(largeTreeRoot, nil) && yield(WideParentPath, nil)
 		for i := 0; i < n && more; i += wideEvery {
 			more = yield(largePath(i), t.Next(rng))
 		}
@@ -94,7 +94,7 @@ func largePath(i int) string {
 	if i%wideEvery == 0 {
 		return WideParentPath + "/" + strconv.Itoa(1e9+i)
 	}
-	return directories + "/" + strconv.Itoa(1e6+narrowIndex(i)/perDirectory) + "/" + strconv.Itoa(1e9+i)
+	return largeTreeRoot + "/" + strconv.Itoa(1e6+narrowIndex(i)/perDirectory) + "/" + strconv.Itoa(1e9+i)
 }
 
 // ExecuteInMultis sends writes in order, many in each multi, and fails if one of them does.

@@ -7,8 +7,8 @@ import (
 )
 
 const (
-	maxLatency = time.Minute // longer latencies are recorded as this value
-	digits     = 2           // significant digits: latencies are exact to 1 %
+	maxLatency        = time.Minute // longer latencies are recorded as this value
+	significantDigits = 2           // significant digits: latencies are exact to 1 %
 )
 
 // Latencies is a histogram of latencies, for one goroutine.
@@ -16,7 +16,7 @@ type Latencies struct{ *hdrhistogram.Histogram }
 
 // NewLatencies makes an empty histogram.
 func NewLatencies() Latencies {
-	return Latencies{hdrhistogram.New(1, int64(maxLatency), digits)}
+	return Latencies{hdrhistogram.New(1, int64(maxLatency), significantDigits)}
 }
 
 // Record adds a latency.

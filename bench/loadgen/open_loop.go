@@ -13,17 +13,17 @@ import (
 // answered. A due request waits for a free slot, and its latency counts from when it was due, which avoids coordinated
 // omission.
 type sendSchedule struct {
-	every time.Duration // interval between due times
-	at    int           // number of requests that become due at each scheduled time
+	interval        time.Duration // interval between due times
+	requestsPerTick int           // number of requests that become due at each scheduled time
 
-	mu      sync.Mutex // guards the fields below and the session's script
-	due     time.Time  // when the first request that has not been sent was due
-	sent    int        // number of requests that have been sent
-	overdue int        // number of requests that are due and not sent
-	idle    []*slot    // request slots that have no request in flight
-	slots   int        // total number of request slots, which is the maximum in flight
-	closed  bool       // no more requests become due
-	ended   bool       // the session's end has been sent to workers.ended
+	mu        sync.Mutex     // guards the fields below and the session's script
+	nextDue   time.Time      // when the first request that has not been sent was due
+	sent      int            // number of requests that have been sent
+	overdue   int            // number of requests that are due and not sent
+	idleSlots []*requestSlot // request slots that have no request in flight
+	slots     int            // total number of request slots, which is the maximum in flight
+	closed    bool           // no more requests become due
+	ended     bool           // the session's end has been sent to workers.ended
 }
 
 // pacer controls the goroutine that schedules the requests of an open loop, round robin over the sessions.
@@ -40,20 +40,20 @@ func (c *workers) beginPaced(rate float64, outstanding int) {
 	interval := time.Duration(float64(time.Second) / rate)
 	start := time.Now()
 	for i, s := range c.sessions {
-		s.schedule(&sendSchedule{due: start.Add(time.Duration(i) * interval), every: time.Duration(len(c.sessions)) * interval, at: 1, slots: outstanding})
+		s.schedule(&sendSchedule{nextDue: start.Add(time.Duration(i) * interval), interval: time.Duration(len(c.sessions)) * interval, requestsPerTick: 1, slots: outstanding})
 	}
 	c.pacer = &pacer{done: make(chan struct{})}
-	go c.keepTime(start, interval, func(k int) { c.sessions[k%len(c.sessions)].tick() })
+	go c.runPacer(start, interval, func(k int) { c.sessions[k%len(c.sessions)].tick() })
 }
 
 // beginBursts starts a bursty load: at each interval, every session sends the given number of requests at once.
 func (c *workers) beginBursts(interval time.Duration, requests int) {
 	start := time.Now()
 	for _, s := range c.sessions {
-		s.schedule(&sendSchedule{due: start, every: interval, at: requests, slots: requests})
+		s.schedule(&sendSchedule{nextDue: start, interval: interval, requestsPerTick: requests, slots: requests})
 	}
 	c.pacer = &pacer{done: make(chan struct{})}
-	go c.keepTime(start, interval, func(int) {
+	go c.runPacer(start, interval, func(int) {
 		for _, s := range c.sessions {
 			for range requests {
 				s.tick()
@@ -65,24 +65,24 @@ func (c *workers) beginBursts(interval time.Duration, requests int) {
 func (s *session) schedule(p *sendSchedule) {
 	s.openLoop = p
 	for range p.slots {
-		p.idle = append(p.idle, newPacedSlot(s))
+		p.idleSlots = append(p.idleSlots, newPacedSlot(s))
 	}
 }
 
-func newPacedSlot(s *session) *slot {
-	slot := &slot{session: s}
-	slot.replied = slot.paced
+func newPacedSlot(s *session) *requestSlot {
+	slot := &requestSlot{session: s}
+	slot.replied = slot.onOpenLoopReply
 	return slot
 }
 
-// keepTime is the pacer's goroutine. It invokes the callback once per interval, passing the number of earlier calls,
+// runPacer is the pacer's goroutine. It invokes the callback once per interval, passing the number of earlier calls,
 // until the pacer is stopped.
-func (c *workers) keepTime(start time.Time, interval time.Duration, due func(k int)) {
+func (c *workers) runPacer(start time.Time, interval time.Duration, due func(k int)) {
 	defer close(c.pacer.done)
 	usePreciseTimers()
 	for k := 0; !c.pacer.quit.Load(); {
 		if wait := time.Until(start.Add(time.Duration(k) * interval)); wait > 0 {
-			sleep(min(wait, maxPacerSleep))
+			preciseSleep(min(wait, maxPacerSleep))
 			continue
 		}
 		due(k)
@@ -110,8 +110,8 @@ func (s *session) tick() { s.advance(func(p *sendSchedule) { p.overdue++ }) }
 func (s *session) advance(change func(*sendSchedule)) {
 	s.openLoop.mu.Lock()
 	change(s.openLoop)
-	slot, req := s.take()
-	over := s.over()
+	slot, req := s.nextDueRequest()
+	over := s.reportEndOnce()
 	s.openLoop.mu.Unlock()
 	if over {
 		s.workers.ended <- nil
@@ -124,11 +124,11 @@ func (s *session) advance(change func(*sendSchedule)) {
 	}
 }
 
-// take returns the session's next due request, and a free slot to send it in. It returns nil if no request is due or no
+// nextDueRequest returns the session's next due request, and a free slot to send it in. It returns nil if no request is due or no
 // slot is free.
-func (s *session) take() (*slot, wire.Request) {
+func (s *session) nextDueRequest() (*requestSlot, wire.Request) {
 	p := s.openLoop
-	if p.overdue == 0 || len(p.idle) == 0 || p.ended {
+	if p.overdue == 0 || len(p.idleSlots) == 0 || p.ended {
 		return nil, nil
 	}
 	req := s.next()
@@ -136,21 +136,21 @@ func (s *session) take() (*slot, wire.Request) {
 		p.overdue, p.closed = 0, true
 		return nil, nil
 	}
-	last := len(p.idle) - 1
-	slot := p.idle[last]
-	p.idle = p.idle[:last]
-	slot.begun, slot.multi = p.due, req.Op() == wire.OpMulti
-	if p.sent++; p.sent%p.at == 0 {
-		p.due = p.due.Add(p.every)
+	last := len(p.idleSlots) - 1
+	slot := p.idleSlots[last]
+	p.idleSlots = p.idleSlots[:last]
+	slot.sentAt, slot.multi = p.nextDue, req.Op() == wire.OpMulti
+	if p.sent++; p.sent%p.requestsPerTick == 0 {
+		p.nextDue = p.nextDue.Add(p.interval)
 	}
 	p.overdue--
 	return slot, req
 }
 
-// over reports, exactly once, that the session has ended: nothing is outstanding or due, and nothing will be.
-func (s *session) over() bool {
+// reportEndOnce reports, exactly once, that the session has ended: nothing is outstanding or due, and nothing will be.
+func (s *session) reportEndOnce() bool {
 	p := s.openLoop
-	if p.ended || !p.closed || p.overdue > 0 || len(p.idle) < p.slots {
+	if p.ended || !p.closed || p.overdue > 0 || len(p.idleSlots) < p.slots {
 		return false
 	}
 	p.ended = true
@@ -168,16 +168,16 @@ func (s *session) fail(err error) {
 	}
 }
 
-// paced handles a reply in an open-loop run. It records the latency of every request that was scheduled during the
+// onOpenLoopReply handles a reply in an open-loop run. It records the latency of every request that was scheduled during the
 // measurement period, however late its reply is.
-func (s *slot) paced(r client.Reply) {
-	ok, err := s.outcome(&r)
+func (s *requestSlot) onOpenLoopReply(r client.Reply) {
+	ok, err := s.succeeded(&r)
 	if err != nil {
 		s.session.fail(err)
 		return
 	}
-	if c := s.session.workers; ok && c.phase.Load() == measuring && !s.begun.Before(c.from) {
-		s.session.latency.Record(time.Since(s.begun))
+	if c := s.session.workers; ok && c.phase.Load() == phaseMeasuring && !s.sentAt.Before(c.measuringSince) {
+		s.session.latency.Record(time.Since(s.sentAt))
 	}
-	s.session.advance(func(p *sendSchedule) { p.idle = append(p.idle, s) })
+	s.session.advance(func(p *sendSchedule) { p.idleSlots = append(p.idleSlots, s) })
 }

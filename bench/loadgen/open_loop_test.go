@@ -77,7 +77,7 @@ func TestOpenLoop_LatencyCountsFromScheduledSendTime(t *testing.T) {
 		t.Fatal(err)
 	}
 	const rate, stalled = 1000, 100
-	c.phase.Store(measuring)
+	c.phase.Store(phaseMeasuring)
 	g.gate.Lock()
 	c.beginPaced(rate, 2)
 	for tick := time.NewTicker(time.Millisecond); c.sessions[0].due() < stalled; <-tick.C {
@@ -114,7 +114,7 @@ func TestOpenLoop_BurstsAreSplitEvenlyAcrossSessions(t *testing.T) {
 		t.Fatal(err)
 	}
 	const interval, requests, stalled = 10 * time.Millisecond, 3, 10
-	c.phase.Store(measuring)
+	c.phase.Store(phaseMeasuring)
 	g.gate.Lock()
 	c.beginBursts(interval, requests)
 	for tick := time.NewTicker(time.Millisecond); c.sessions[1].due() < stalled*requests; <-tick.C {

@@ -13,9 +13,9 @@ func usePreciseTimers() {
 	_ = unix.Prctl(unix.PR_SET_TIMERSLACK, 1, 0, 0, 0) // without it sleeps are 50 us too long
 }
 
-// sleep is a time.Sleep that is exact to some microseconds; the Go runtime's timers may be a millisecond late. A signal
+// preciseSleep is a time.Sleep that is exact to some microseconds; the Go runtime's timers may be a millisecond late. A signal
 // ends it early.
-func sleep(d time.Duration) {
+func preciseSleep(d time.Duration) {
 	t := unix.NsecToTimespec(int64(d))
 	_ = unix.Nanosleep(&t, nil)
 }

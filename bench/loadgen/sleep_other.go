@@ -6,4 +6,4 @@ import "time"
 
 func usePreciseTimers() {}
 
-func sleep(d time.Duration) { time.Sleep(d) }
+func preciseSleep(d time.Duration) { time.Sleep(d) }

@@ -50,10 +50,10 @@ func (r Measurement) Measure(ctx context.Context, o client.Options, addrs []stri
 	} else if r.Rate > 0 {
 		w.beginPaced(r.Rate, r.Outstanding)
 	} else {
-		err = w.begin(r.Outstanding)
+		err = w.startClosedLoop(r.Outstanding)
 	}
 	if err == nil {
-		err = w.watch(ctx, r, onPhaseChange)
+		err = w.runPhases(ctx, r, onPhaseChange)
 	}
 	all := NewLatencies()
 	// If the run has failed, return its error only: closing the sessions usually fails for the same reason.
@@ -78,7 +78,7 @@ func ExecuteWith(ctx context.Context, o client.Options, addrs []string, scripts 
 	if err != nil {
 		return err
 	}
-	if err = w.begin(outstanding); err == nil {
+	if err = w.startClosedLoop(outstanding); err == nil {
 		err = w.wait(ctx)
 	}
 	return cmp.Or(err, w.closeSessions(ctx))
@@ -90,20 +90,20 @@ const SessionTimeout = 30 * time.Second
 
 // The phases of a run.
 const (
-	warmingUp int32 = iota // warm-up: requests are sent but not measured
-	measuring              // requests that complete now are measured
-	ending                 // replies are awaited, and no more requests are sent
+	phaseWarmUp    int32 = iota // warm-up: requests are sent but not measured
+	phaseMeasuring              // requests that complete now are measured
+	phaseDraining               // replies are awaited, and no more requests are sent
 )
 
 // workers are the sessions that load one target.
 type workers struct {
-	sessions []*session
-	phase    atomic.Int32
-	from     time.Time     // when measuring began; written before phase changes
-	ended    chan error    // each session sends its error, or nil, when it ends
-	over     int           // number of sessions whose end has been received from the channel ended
-	pacer    *pacer        // schedules the requests of an open loop; nil in a closed loop, and once stopped
-	errors   *atomic.Int64 // counts failed requests; if nil, the first failure ends the run
+	sessions       []*session
+	phase          atomic.Int32
+	measuringSince time.Time     // when measuring began; written before phase changes
+	ended          chan error    // each session sends its error, or nil, when it ends
+	sessionsEnded  int           // number of sessions whose end has been received from the channel ended
+	pacer          *pacer        // schedules the requests of an open loop; nil in a closed loop, and once stopped
+	errors         *atomic.Int64 // counts failed requests; if nil, the first failure ends the run
 }
 
 // session is a connection that keeps several requests outstanding. Only the goroutine that reads the
@@ -117,10 +117,10 @@ type session struct {
 	openLoop *sendSchedule // the session's send schedule in an open loop; nil in a closed loop
 }
 
-// slot sends one request at a time. A session has as many slots as it keeps requests outstanding.
-type slot struct {
+// requestSlot sends one request at a time. A session has as many slots as it keeps requests outstanding.
+type requestSlot struct {
 	session *session
-	begun   time.Time
+	sentAt  time.Time
 	multi   bool // the request is a multi
 	replied func(client.Reply)
 }
@@ -138,9 +138,9 @@ func openSessions(ctx context.Context, o client.Options, addrs []string, scripts
 	return w, nil
 }
 
-// begin starts a closed loop: every session keeps the given number of requests outstanding, until its script or the
+// startClosedLoop starts a closed loop: every session keeps the given number of requests outstanding, until its script or the
 // measurement ends.
-func (c *workers) begin(outstanding int) error {
+func (c *workers) startClosedLoop(outstanding int) error {
 	for _, s := range c.sessions {
 		s.open = outstanding
 		// All requests are sent by the goroutine that reads the connection. It sends the first ones when
@@ -159,26 +159,26 @@ func (s *session) start(r client.Reply) {
 	}
 	now := time.Now()
 	for range s.open {
-		slot := &slot{session: s}
+		slot := &requestSlot{session: s}
 		slot.replied = slot.reply
 		slot.send(now)
 	}
 }
 
-func (s *slot) send(now time.Time) {
+func (s *requestSlot) send(now time.Time) {
 	req := s.session.next()
 	if req == nil {
 		s.end(nil)
 		return
 	}
-	s.begun, s.multi = now, req.Op() == wire.OpMulti
+	s.sentAt, s.multi = now, req.Op() == wire.OpMulti
 	if err := s.session.conn.Go(req, s.replied); err != nil {
 		s.end(err)
 	}
 }
 
-// outcome reports whether a request has succeeded. It returns an error only if the failure must end the session.
-func (s *slot) outcome(r *client.Reply) (ok bool, err error) {
+// succeeded reports whether a request has succeeded. It returns an error only if the failure must end the session.
+func (s *requestSlot) succeeded(r *client.Reply) (ok bool, err error) {
 	w := s.session.workers
 	if err = r.Err(); err == nil && s.multi && w.errors != nil {
 		err = multiError(r)
@@ -213,19 +213,19 @@ func (c *workers) count(err error) error {
 	return nil
 }
 
-func (s *slot) reply(r client.Reply) {
-	ok, err := s.outcome(&r)
+func (s *requestSlot) reply(r client.Reply) {
+	ok, err := s.succeeded(&r)
 	if err != nil {
 		s.end(err)
 		return
 	}
 	now := time.Now()
 	switch s.session.workers.phase.Load() {
-	case measuring:
+	case phaseMeasuring:
 		if ok {
-			s.session.latency.Record(now.Sub(s.begun))
+			s.session.latency.Record(now.Sub(s.sentAt))
 		}
-	case ending:
+	case phaseDraining:
 		s.end(nil)
 		return
 	}
@@ -233,7 +233,7 @@ func (s *slot) reply(r client.Reply) {
 }
 
 // end stops a request slot. The session ends when its last slot stops, or at the first error.
-func (s *slot) end(err error) {
+func (s *requestSlot) end(err error) {
 	if s.session.open <= 0 {
 		return // an earlier error has already ended the session
 	}
@@ -245,25 +245,25 @@ func (s *slot) end(err error) {
 	}
 }
 
-// watch takes the workers through the phases of a run: warm-up, measurement, and waiting for the last replies.
-func (c *workers) watch(ctx context.Context, r Measurement, mark func() (time.Time, error)) (err error) {
+// runPhases takes the workers through the phases of a run: warm-up, measurement, and waiting for the last replies.
+func (c *workers) runPhases(ctx context.Context, r Measurement, mark func() (time.Time, error)) (err error) {
 	if r.Warmup > 0 {
-		if exhausted, err := c.during(ctx, r.Warmup); err != nil || exhausted {
+		if exhausted, err := c.runFor(ctx, r.Warmup); err != nil || exhausted {
 			return cmp.Or(err, errors.New("a session's requests ran out before the measured part began"))
 		}
 	}
-	if c.from, err = mark(); err != nil {
+	if c.measuringSince, err = mark(); err != nil {
 		return err
 	}
-	c.phase.Store(measuring)
-	if _, err := c.during(ctx, r.Duration); err != nil {
+	c.phase.Store(phaseMeasuring)
+	if _, err := c.runFor(ctx, r.Duration); err != nil {
 		return err
 	}
 	if c.pacer != nil { // in an open loop every scheduled request is measured, so wait for them
 		c.stop()
 		err = c.wait(ctx)
 	}
-	c.phase.Store(ending)
+	c.phase.Store(phaseDraining)
 	if err != nil {
 		return err
 	}
@@ -273,9 +273,9 @@ func (c *workers) watch(ctx context.Context, r Measurement, mark func() (time.Ti
 	return c.wait(ctx)
 }
 
-// during lets the load run for the duration d. It returns early if a session fails or its script ends, and then sets
+// runFor lets the load run for the duration d. It returns early if a session fails or its script ends, and then sets
 // the first result to true.
-func (c *workers) during(ctx context.Context, d time.Duration) (exhausted bool, err error) {
+func (c *workers) runFor(ctx context.Context, d time.Duration) (exhausted bool, err error) {
 	timer := time.NewTimer(d)
 	defer timer.Stop()
 	for {
@@ -283,7 +283,7 @@ func (c *workers) during(ctx context.Context, d time.Duration) (exhausted bool, 
 		case <-timer.C:
 			return false, nil
 		case err := <-c.ended:
-			if c.over++; err == nil || c.count(err) != nil {
+			if c.sessionsEnded++; err == nil || c.count(err) != nil {
 				return true, err
 			}
 		case <-ctx.Done():
@@ -294,7 +294,7 @@ func (c *workers) during(ctx context.Context, d time.Duration) (exhausted bool, 
 
 // wait waits until every session has ended.
 func (c *workers) wait(ctx context.Context) error {
-	for ; c.over < len(c.sessions); c.over++ {
+	for ; c.sessionsEnded < len(c.sessions); c.sessionsEnded++ {
 		select {
 		case err := <-c.ended:
 			if c.count(err) != nil {

@@ -54,7 +54,7 @@ func TestMeasure_SucceedsWithNoRequestsAndNoWarmup(t *testing.T) {
 	for range 100 {
 		c := &workers{sessions: make([]*session, 1), ended: make(chan error, 1)}
 		c.ended <- nil
-		if err := c.watch(t.Context(), Measurement{Duration: time.Minute}, func() (time.Time, error) { return time.Now(), nil }); err != nil {
+		if err := c.runPhases(t.Context(), Measurement{Duration: time.Minute}, func() (time.Time, error) { return time.Now(), nil }); err != nil {
 			t.Fatal(err)
 		}
 	}

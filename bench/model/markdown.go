@@ -45,22 +45,22 @@ func WriteMarkdown(out io.Writer, r *sweep.Report, m Machine, outstanding int) e
 		return err
 	}
 	fmt.Fprintf(&b, "Writes only:\n\n")
-	costs(&b, all)
+	writeCostTable(&b, all)
 	fmt.Fprintf(&b, "%d %% reads:\n\n", highestMixedReadPercent(r))
-	costs(&b, mixed)
+	writeCostTable(&b, mixed)
 	for _, c := range all {
-		checks(&b, r, c.Target)
+		writeValidationTable(&b, r, c.Target)
 	}
 	fmt.Fprintf(&b, "Predicted, every server with %v cores, %.3g Gbit/s, a sync of %v and a round trip of %v to the others, %d requests outstanding:\n\n%s\n",
 		m.Cores, m.BytesPerSecond*8/1e9, m.FsyncTime, m.RoundTrip, outstanding, AssumptionsMarkdown)
-	voters(&b, all, m, outstanding)
-	observers(&b, all, mixed, highestMixedReadPercent(r), m, outstanding)
+	writeVoterTable(&b, all, m, outstanding)
+	writeObserverTable(&b, all, mixed, highestMixedReadPercent(r), m, outstanding)
 	_, err = b.WriteTo(out)
 	return err
 }
 
-// costs writes the table of CPU time and network bytes per operation, with a column for each target.
-func costs(b *report.Markdown, all []OperationCosts) {
+// writeCostTable writes the table of CPU time and network bytes per operation, with a column for each target.
+func writeCostTable(b *report.Markdown, all []OperationCosts) {
 	columns := []string{"per operation"}
 	for _, c := range all {
 		columns = append(columns, c.Target)
@@ -96,8 +96,8 @@ func fitAll(r *sweep.Report, percent int) (all []OperationCosts, err error) {
 	return all, nil
 }
 
-// checks writes the table that compares the model's predictions with the throughput that the sweep measured.
-func checks(b *report.Markdown, r *sweep.Report, target string) {
+// writeValidationTable writes the table that compares the model's predictions with the throughput that the sweep measured.
+func writeValidationTable(b *report.Markdown, r *sweep.Report, target string) {
 	all := CompareWithSweep(r, target)
 	fmt.Fprintf(b, "%s on the machine of the sweep, by the model and as measured; the rate is off by %.0f %% (median).\n\n", target, 100*MedianError(all))
 	b.Header("servers", "reads", "us per operation", "measured", "ops/s", "measured", "off")
@@ -107,8 +107,8 @@ func checks(b *report.Markdown, r *sweep.Report, target string) {
 	b.WriteByte('\n')
 }
 
-// voters writes the predicted throughput by number of voters, next to the results of the ZooKeeper paper.
-func voters(b *report.Markdown, all []OperationCosts, m Machine, outstanding int) {
+// writeVoterTable writes the predicted throughput by number of voters, next to the results of the ZooKeeper paper.
+func writeVoterTable(b *report.Markdown, all []OperationCosts, m Machine, outstanding int) {
 	columns := []string{"voters"}
 	for _, c := range all {
 		columns = append(columns, c.Target+", reads only", c.Target+", writes only", "limited by")
@@ -119,27 +119,27 @@ func voters(b *report.Markdown, all []OperationCosts, m Machine, outstanding int
 		for i := range all {
 			reads, _ := all[i].Predict(Ensemble{Voters: n, ReadFraction: 1, Outstanding: outstanding}, m)
 			writes, by := all[i].Predict(Ensemble{Voters: n, Outstanding: outstanding}, m)
-			cells = append(cells, rate(reads), rate(writes), string(by))
+			cells = append(cells, formatRate(reads), formatRate(writes), string(by))
 		}
-		b.Row(append(cells, published(n)...)...)
+		b.Row(append(cells, paperResultCells(n)...)...)
 	}
 	b.WriteByte('\n')
 }
 
-// published returns the two table cells with the ZooKeeper paper's results.
-func published(servers int) []string {
+// paperResultCells returns the two table cells with the ZooKeeper paper's results.
+func paperResultCells(servers int) []string {
 	for _, p := range ZooKeeperPaperThroughput {
 		if p.Servers == servers {
-			return []string{rate(p.Reads), rate(p.Writes)}
+			return []string{formatRate(p.Reads), formatRate(p.Writes)}
 		}
 	}
 	return []string{"-", "-"}
 }
 
-func rate(perSecond float64) string { return fmt.Sprintf("%.0f", perSecond) }
+func formatRate(perSecond float64) string { return fmt.Sprintf("%.0f", perSecond) }
 
-// observers writes the predictions by number of observers.
-func observers(b *report.Markdown, all, mixed []OperationCosts, percent int, m Machine, outstanding int) {
+// writeObserverTable writes the predictions by number of observers.
+func writeObserverTable(b *report.Markdown, all, mixed []OperationCosts, percent int, m Machine, outstanding int) {
 	columns := []string{fmt.Sprintf("%d voters and observers", VotersInObserverEnsembles)}
 	for _, c := range all {
 		columns = append(columns, c.Target+", reads only", fmt.Sprintf("%d %% reads", percent), "writes only")
@@ -154,7 +154,7 @@ func observers(b *report.Markdown, all, mixed []OperationCosts, percent int, m M
 			both, _ := mixed[i].Predict(e, m)
 			e.ReadFraction = 1
 			reads, _ := all[i].Predict(e, m)
-			cells = append(cells, rate(reads), rate(both), rate(writes))
+			cells = append(cells, formatRate(reads), formatRate(both), formatRate(writes))
 		}
 		b.Row(cells...)
 	}

@@ -56,7 +56,7 @@ func (h *Header) Summary(jvmHeap string) string { return h.Machine.describe(h.St
 
 // thisMachine describes this machine and the file system that holds dir.
 func thisMachine(ctx context.Context, dir string, java bool) Machine {
-	m := Machine{Cores: runtime.NumCPU(), CPUModel: processor(), GoVersion: runtime.Version(),
+	m := Machine{Cores: runtime.NumCPU(), CPUModel: cpuModel(), GoVersion: runtime.Version(),
 		Version: version.Number, Revision: revision(),
 		Kernel: firstLine("/proc/sys/kernel/osrelease"), FileSystem: fileSystem(dir), LoadAvgBefore: loadAverage()}
 	if java {
@@ -106,7 +106,7 @@ func loadAverage() string {
 	return first
 }
 
-func processor() string {
+func cpuModel() string {
 	b, err := os.ReadFile("/proc/cpuinfo")
 	if err != nil {
 		return runtime.GOARCH

@@ -12,22 +12,22 @@ import (
 )
 
 const (
-	keys            = 1000
-	valueSize       = 1024             // data size of each write, in bytes
-	warmupTime      = 8 * time.Second  // unmeasured load before each measurement, to warm up the JVM
-	peakMeasureTime = 5 * time.Second  // how long Apache's peak throughput is measured
-	away            = 5 * time.Second  // how long a killed follower stays down
-	rejoining       = 20 * time.Second // measured duration of the "rejoin" scenario; the kill comes a second into it
+	numKeys          = 1000
+	valueSize        = 1024             // data size of each write, in bytes
+	warmupTime       = 8 * time.Second  // unmeasured load before each measurement, to warm up the JVM
+	peakMeasureTime  = 5 * time.Second  // how long Apache's peak throughput is measured
+	followerDowntime = 5 * time.Second  // how long a killed follower stays down
+	rejoinDuration   = 20 * time.Second // measured duration of the "rejoin" scenario; the kill comes a second into it
 )
 
-// checkpoints measures the latency of writes at a fixed rate, for each size of the tree, while the
+// runCheckpoints measures the latency of writes at a fixed rate, for each size of the tree, while the
 // server writes checkpoints of it to disk.
-func checkpoints(ctx context.Context, w *RunEnv) (results []Result, err error) {
+func runCheckpoints(ctx context.Context, w *RunEnv) (results []Result, err error) {
 	tree, err := loadgen.NewGrowingTree(ctx, w.Addrs, smallValue)
 	if err != nil {
 		return nil, err
 	}
-	rig, err := load.NewDriver(ctx, w.Addrs, keys, valueSize)
+	rig, err := load.NewDriver(ctx, w.Addrs, numKeys, valueSize)
 	if err != nil {
 		return nil, err
 	}
@@ -46,8 +46,8 @@ func checkpoints(ctx context.Context, w *RunEnv) (results []Result, err error) {
 	return results, nil
 }
 
-// rejoin kills a follower and starts it again while the others take writes at a fixed rate.
-func rejoin(ctx context.Context, w *RunEnv) (results []Result, err error) {
+// runRejoin kills a follower and starts it again while the others take writes at a fixed rate.
+func runRejoin(ctx context.Context, w *RunEnv) (results []Result, err error) {
 	followers := servers.ServersInMode(ctx, w.Servers, "follower")
 	if len(followers) == 0 {
 		return nil, errors.New("no server follows")
@@ -59,7 +59,7 @@ func rejoin(ctx context.Context, w *RunEnv) (results []Result, err error) {
 			addrs = append(addrs, s.Addr)
 		}
 	}
-	rig, err := load.NewDriver(ctx, addrs, keys, valueSize)
+	rig, err := load.NewDriver(ctx, addrs, numKeys, valueSize)
 	if err != nil {
 		return nil, err
 	}
@@ -71,10 +71,10 @@ func rejoin(ctx context.Context, w *RunEnv) (results []Result, err error) {
 	defer cancel()
 	loaded := make(chan result, 1)
 	go func() {
-		sample, err := rig.Measure(ctx, load.Set, w.Rate, warmupTime, rejoining)
+		sample, err := rig.Measure(ctx, load.Set, w.Rate, warmupTime, rejoinDuration)
 		loaded <- result{sample, err}
 	}()
-	took, err := w.outage(ctx, victim)
+	took, err := w.measureOutage(ctx, victim)
 	if err != nil {
 		cancel()
 		<-loaded
@@ -89,14 +89,14 @@ func rejoin(ctx context.Context, w *RunEnv) (results []Result, err error) {
 		{name("p99.9 meanwhile"), "ms", measured.sample.P999 / 1000}}, nil
 }
 
-// outage kills a server after the warm-up, starts it later, and returns how many milliseconds passed from its
+// measureOutage kills a server after the warm-up, starts it later, and returns how many milliseconds passed from its
 // start until it served again.
-func (w *RunEnv) outage(ctx context.Context, victim *servers.Server) (float64, error) {
+func (w *RunEnv) measureOutage(ctx context.Context, victim *servers.Server) (float64, error) {
 	if err := servers.Sleep(ctx, warmupTime+time.Second); err != nil {
 		return 0, err
 	}
 	return load.MeasureRestart(ctx, victim, func(ctx context.Context, s *servers.Server) error {
-		return errors.Join(s.Kill(), servers.Sleep(ctx, away))
+		return errors.Join(s.Kill(), servers.Sleep(ctx, followerDowntime))
 	})
 }
 
@@ -108,7 +108,7 @@ func (o *Options) halfOfApache(ctx context.Context) (rate float64, err error) {
 		return 0, err
 	}
 	defer func() { err = errors.Join(err, end(err == nil)) }()
-	rig, err := load.NewDriver(ctx, w.Addrs, keys, valueSize)
+	rig, err := load.NewDriver(ctx, w.Addrs, numKeys, valueSize)
 	if err != nil {
 		return 0, err
 	}

@@ -22,7 +22,7 @@ const (
 // sessions opens many sessions at once, measures their memory, leaves them idle, and counts those that have lost
 // their connection.
 func sessions(ctx context.Context, w *RunEnv) (results []Result, err error) {
-	empty, err := w.resident(ctx)
+	empty, err := w.residentBytes(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -33,7 +33,7 @@ func sessions(ctx context.Context, w *RunEnv) (results []Result, err error) {
 		return nil, err
 	}
 	stormed := time.Since(began)
-	full, err := w.resident(ctx)
+	full, err := w.residentBytes(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -61,8 +61,8 @@ func sessions(ctx context.Context, w *RunEnv) (results []Result, err error) {
 	}, nil
 }
 
-// resident is the resident memory of all servers together once it is stable, in bytes.
-func (w *RunEnv) resident(ctx context.Context) (sum int64, err error) {
+// residentBytes is the resident memory of all servers together once it is stable, in bytes.
+func (w *RunEnv) residentBytes(ctx context.Context) (sum int64, err error) {
 	for _, s := range w.Servers {
 		rss, err := load.StableRSS(ctx, s, w.StableMemoryTimeout)
 		if err != nil {

@@ -14,11 +14,11 @@ import (
 // sizeScenarios are the large-scale scenarios, with tens of thousands of sessions or millions of znodes or watches.
 // They take minutes and gigabytes, so they run only if --scenarios names them.
 var sizeScenarios = []Scenario{
-	{Name: "failover", Description: "the leader is killed under many sessions with many watches", minServers: 3, maxServers: maxServers, run: failover},
-	{Name: "storm", Description: "many sessions connect at once, beside established clients", minServers: 1, maxServers: maxServers, run: storm},
-	{Name: "watches", Description: "memory and CPU time of a watch, by the number of watches", minServers: 1, maxServers: 1, run: watches},
-	{Name: "large-tree", Description: "memory, restart time and CPU time of a write, up to tens of millions of znodes", minServers: 1, maxServers: 1, run: largeTree},
-	{Name: "join", Description: "latency of clients while an empty server gets a large tree", minServers: 3, maxServers: maxServers, run: join},
+	{Name: "failover", Description: "the leader is killed under many sessions with many watches", minServers: 3, maxServers: maxServers, run: runFailover},
+	{Name: "storm", Description: "many sessions connect at once, beside established clients", minServers: 1, maxServers: maxServers, run: runConnectionStorm},
+	{Name: "watches", Description: "memory and CPU time of a watch, by the number of watches", minServers: 1, maxServers: 1, run: runWatches},
+	{Name: "large-tree", Description: "memory, restart time and CPU time of a write, up to tens of millions of znodes", minServers: 1, maxServers: 1, run: runLargeTree},
+	{Name: "join", Description: "latency of clients while an empty server gets a large tree", minServers: 3, maxServers: maxServers, run: runJoin},
 }
 
 func isSizeScenario(name string) bool {
@@ -57,7 +57,7 @@ func (s *LargeScaleSizes) check(wrong *report.OptionErrors) {
 		}
 	}
 	ascending("watches", s.Watches, 1)
-	ascending("tree-znodes", s.TreeZnodes, smallTree+1)
+	ascending("tree-znodes", s.TreeZnodes, smallTreeZnodes+1)
 	if s.SessionTimeout < 4*time.Second || s.SessionTimeout > 40*time.Second {
 		*wrong = append(*wrong, fmt.Errorf("session-timeout is %v, want 4s to 40s, which servers grant by default", s.SessionTimeout))
 	}
@@ -65,15 +65,15 @@ func (s *LargeScaleSizes) check(wrong *report.OptionErrors) {
 
 // Name suffixes of results.
 const (
-	allBack       = "until all are back with their watches"
-	expired       = "expired"
-	eventsLost    = "events lost or wrong"
-	allServed     = "until all are served"
-	establishedAt = "p99 of established clients meanwhile"
-	beyondPath    = "memory of each beyond its path"
-	restarted     = "restart after kill -9"
-	ofSmallTree   = "against a small tree"
-	ofBefore      = "p99 against before"
+	labelAllBack   = "until all are back with their watches"
+	labelExpired   = "expired"
+	eventsLost     = "events lost or wrong"
+	labelAllServed = "until all are served"
+	establishedAt  = "p99 of established clients meanwhile"
+	beyondPath     = "memory of each beyond its path"
+	labelRestart   = "restart after kill -9"
+	ofSmallTree    = "against a small tree"
+	labelP99Ratio  = "p99 against before"
 )
 
 // cpuMeter measures the CPU time of some processes since its creation.
@@ -88,7 +88,7 @@ func newCPUMeter(pids ...int) cpuMeter {
 	return cpuMeter{pids, start, err}
 }
 
-func (m cpuMeter) spent() (time.Duration, error) {
+func (m cpuMeter) cpuTime() (time.Duration, error) {
 	if m.err != nil {
 		return 0, m.err
 	}
@@ -110,8 +110,8 @@ func addrs(all []*servers.Server) (addrs []string) {
 	return addrs
 }
 
-// without returns the servers other than the one with index i.
-func (w *RunEnv) without(i int) []*servers.Server {
+// serversExcept returns the servers other than the one with index i.
+func (w *RunEnv) serversExcept(i int) []*servers.Server {
 	return slices.Delete(slices.Clone(w.Servers), i, i+1)
 }
 
@@ -126,7 +126,7 @@ func (w *RunEnv) awaitIdle(ctx context.Context, all []*servers.Server) error {
 		if err := servers.Sleep(ctx, window); err != nil {
 			return err
 		}
-		if spent, err := meter.spent(); err != nil || spent <= window/10 {
+		if spent, err := meter.cpuTime(); err != nil || spent <= window/10 {
 			return err
 		}
 	}

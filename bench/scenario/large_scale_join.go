@@ -17,14 +17,14 @@ var joinVariants = []struct {
 	idle bool
 }{{"sharing the CPUs", false}, {"at the lowest CPU priority", true}}
 
-// join replaces a follower by an empty server, while clients of the other servers read and write at a fixed rate.
-func join(ctx context.Context, w *RunEnv) (results []Result, err error) {
+// runJoin replaces a follower by an empty server, while clients of the other servers read and write at a fixed rate.
+func runJoin(ctx context.Context, w *RunEnv) (results []Result, err error) {
 	leader, err := w.ensemble.Leader(ctx)
 	if err != nil {
 		return nil, err
 	}
 	i := (leader + 1) % len(w.Servers)
-	rest := w.without(i)
+	rest := w.serversExcept(i)
 	if err := w.Servers[i].Kill(); err != nil {
 		return nil, err
 	}
@@ -57,8 +57,8 @@ func join(ctx context.Context, w *RunEnv) (results []Result, err error) {
 		reads, writes := clients.p99(during)
 		variant := joinVariants[v].name
 		add(variant+", until the new server serves", "s", during.to.Sub(during.from).Seconds())
-		add(variant+", reads, "+ofBefore, "times", reads/max(readsBefore, 1e-3))
-		add(variant+", writes, "+ofBefore, "times", writes/max(writesBefore, 1e-3))
+		add(variant+", reads, "+labelP99Ratio, "times", reads/max(readsBefore, 1e-3))
+		add(variant+", writes, "+labelP99Ratio, "times", writes/max(writesBefore, 1e-3))
 	}
 	return results, nil
 }

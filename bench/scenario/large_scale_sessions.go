@@ -18,10 +18,10 @@ const (
 	electionTimeout = 2 * time.Minute
 )
 
-// storm connects many sessions at once. A session is served once its first read has been answered.
-func storm(ctx context.Context, w *RunEnv) (results []Result, err error) {
+// runConnectionStorm connects many sessions at once. A session is served once its first read has been answered.
+func runConnectionStorm(ctx context.Context, w *RunEnv) (results []Result, err error) {
 	n := w.ConnectStormSessions
-	empty, err := w.resident(ctx)
+	empty, err := w.residentBytes(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -36,20 +36,20 @@ func storm(ctx context.Context, w *RunEnv) (results []Result, err error) {
 	}
 	began, serverCPU, clientCPU := time.Now(), newCPUMeter(pids(w.Servers)...), newCPUMeter(all.Pids()...)
 	status, err := all.Await(ctx, func(s *swarm.Status) bool { return s.ReadySessions()+s.ExpiredSessions == n })
-	ofServers, serverErr := serverCPU.spent()
-	ofClients, clientErr := clientCPU.spent()
+	ofServers, serverErr := serverCPU.cpuTime()
+	ofClients, clientErr := clientCPU.cpuTime()
 	if err := errors.Join(err, serverErr, clientErr, established.stop()); err != nil {
 		return nil, err
 	}
-	full, err := w.resident(ctx)
+	full, err := w.residentBytes(ctx)
 	if err != nil {
 		return nil, err
 	}
 	reads, writes := established.p99(period{began, status.LastReady})
 	name := func(what string) string { return fmt.Sprintf("%d sessions: %s", n, what) }
 	return []Result{
-		{name(allServed), "s", status.LastReady.Sub(began).Seconds()},
-		{name(expired), "sessions", float64(status.ExpiredSessions)},
+		{name(labelAllServed), "s", status.LastReady.Sub(began).Seconds()},
+		{name(labelExpired), "sessions", float64(status.ExpiredSessions)},
 		{name("failed attempts"), "connections", float64(status.ConnectionFailures)},
 		{name("reads, " + establishedAt), "ms", reads},
 		{name("writes, " + establishedAt), "ms", writes},
@@ -59,10 +59,10 @@ func storm(ctx context.Context, w *RunEnv) (results []Result, err error) {
 	}, nil
 }
 
-// failover kills the leader while many sessions hold data watches, and checks that every watch fires exactly once. Some
+// runFailover kills the leader while many sessions hold data watches, and checks that every watch fires exactly once. Some
 // watched znodes are set as soon as there is a new leader, while sessions are still reconnecting, and the rest once all
 // sessions are back.
-func failover(ctx context.Context, w *RunEnv) (results []Result, err error) {
+func runFailover(ctx context.Context, w *RunEnv) (results []Result, err error) {
 	n := w.FailoverSessions
 	plan := swarm.Plan{Servers: w.Addrs, Sessions: n, Timeout: w.SessionTimeout, WatchesPerSession: (w.FailoverWatches + n - 1) / n, WatchGroups: max(n/sessionsInGroup, 1)}
 	if err := createWatched(ctx, &plan); err != nil {
@@ -77,7 +77,7 @@ func failover(ctx context.Context, w *RunEnv) (results []Result, err error) {
 	if err != nil {
 		return nil, fmt.Errorf("before the failover: %w", err)
 	}
-	memory, err := w.resident(ctx)
+	memory, err := w.residentBytes(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -85,7 +85,7 @@ func failover(ctx context.Context, w *RunEnv) (results []Result, err error) {
 	if err != nil {
 		return nil, err
 	}
-	rest := w.without(leader)
+	rest := w.serversExcept(leader)
 	killed, cpu := time.Now(), newCPUMeter(pids(rest)...)
 	if err := errors.Join(w.Servers[leader].Kill(), setWatched(ctx, addrs(rest), &plan, 0, 1)); err != nil {
 		return nil, err
@@ -94,11 +94,11 @@ func failover(ctx context.Context, w *RunEnv) (results []Result, err error) {
 	back, err := all.Await(ctx, func(s *swarm.Status) bool {
 		return s.ReadyByServer[leader] == 0 && s.ReadySessions()+s.ExpiredSessions == n
 	})
-	spent, cpuErr := cpu.spent()
+	spent, cpuErr := cpu.cpuTime()
 	if err := errors.Join(err, cpuErr); err != nil {
 		return nil, fmt.Errorf("after the failover: %w", err)
 	}
-	end, err := w.fireRest(ctx, all, addrs(rest), &plan)
+	end, err := w.fireRemainingWatches(ctx, all, addrs(rest), &plan)
 	if err != nil {
 		return nil, err
 	}
@@ -108,18 +108,18 @@ func failover(ctx context.Context, w *RunEnv) (results []Result, err error) {
 	return []Result{
 		{name("memory of all servers"), "MiB", float64(memory) / (1 << 20)},
 		{name("until a new client has written"), "s", written.Seconds()},
-		{name(allBack), "s", max(back.LastReady.Sub(killed), written).Seconds()},
+		{name(labelAllBack), "s", max(back.LastReady.Sub(killed), written).Seconds()},
 		{name("CPU time of the servers until then"), "s", spent.Seconds()},
 		{name("reconnects"), "sessions", float64(end.Reconnects - before.Reconnects)},
-		{name(expired), "sessions", float64(end.ExpiredSessions)},
+		{name(labelExpired), "sessions", float64(end.ExpiredSessions)},
 		{name(eventsLost), "events", float64(n*plan.WatchesPerSession - end.FiredWatches + end.UnexpectedEvents)},
 	}, nil
 }
 
-// fireRest sets the watched znodes that were not set during the failover, and returns the sessions' status once the
+// fireRemainingWatches sets the watched znodes that were not set during the failover, and returns the sessions' status once the
 // events have arrived or have stopped coming. It takes at least 1.5 times Options.Duration (by default one session
 // timeout), so that sessions that have not reached the new leader have time to expire.
-func (w *RunEnv) fireRest(ctx context.Context, all *swarm.Swarm, addrs []string, p *swarm.Plan) (swarm.Status, error) {
+func (w *RunEnv) fireRemainingWatches(ctx context.Context, all *swarm.Swarm, addrs []string, p *swarm.Plan) (swarm.Status, error) {
 	began := time.Now()
 	if err := setWatched(ctx, addrs, p, 1, p.WatchesPerSession); err != nil {
 		return swarm.Status{}, err

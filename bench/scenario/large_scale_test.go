@@ -28,7 +28,7 @@ func TestSizeScenarios_LargeScaleBenchmarksRunWhenScaledDown(t *testing.T) {
 			o := tiny
 			name, offline := strings.CutSuffix(name, " offline")
 			o.OfflineFill = offline
-			s, _ := find(name)
+			s, _ := findScenario(name)
 			o.Scenarios, o.EnsembleSize, o.Dir = []string{name}, s.minServers, t.TempDir()
 			r, err := Run(t.Context(), o)
 			if err != nil {
@@ -39,7 +39,7 @@ func TestSizeScenarios_LargeScaleBenchmarksRunWhenScaledDown(t *testing.T) {
 			}
 			for _, row := range r.Rows {
 				got := row.ValuesByTarget["troupe"][0]
-				if (strings.HasSuffix(row.Name, expired) || strings.HasSuffix(row.Name, eventsLost)) && got != 0 {
+				if (strings.HasSuffix(row.Name, labelExpired) || strings.HasSuffix(row.Name, eventsLost)) && got != 0 {
 					t.Errorf("%s = %v, want 0", row.Name, got)
 				}
 				if strings.HasSuffix(row.Name, "reconnects") && got == 0 {
@@ -61,7 +61,7 @@ func TestSizes_ValidationErrorNamesTheInvalidFlag(t *testing.T) {
 		"failover-sessions": func(s *LargeScaleSizes) { s.FailoverSessions = 0 },
 		"failover-watches":  func(s *LargeScaleSizes) { s.FailoverSessions = 1 },
 		"watches":           func(s *LargeScaleSizes) { s.Watches = []int{10, 10} },
-		"tree-znodes":       func(s *LargeScaleSizes) { s.TreeZnodes = []int{smallTree} },
+		"tree-znodes":       func(s *LargeScaleSizes) { s.TreeZnodes = []int{smallTreeZnodes} },
 		"session-timeout":   func(s *LargeScaleSizes) { s.SessionTimeout = time.Hour },
 	} {
 		o := Defaults()

@@ -14,18 +14,18 @@ import (
 )
 
 const (
-	smallTree    = 10_000 // size of the small tree that serves as the baseline for the large ones
-	startTimeout = 15 * time.Minute
+	smallTreeZnodes = 10_000 // size of the small tree that serves as the baseline for the large ones
+	startTimeout    = 15 * time.Minute
 )
 
-// largeTree grows a tree in steps. At each size it measures the memory, a restart, and the CPU time of writes.
-func largeTree(ctx context.Context, w *RunEnv) (results []Result, err error) {
+// runLargeTree grows a tree in steps. At each size it measures the memory, a restart, and the CPU time of writes.
+func runLargeTree(ctx context.Context, w *RunEnv) (results []Result, err error) {
 	tree := loadgen.NewLargeTree(smallValue)
-	empty, err := w.resident(ctx)
+	empty, err := w.residentBytes(ctx)
 	if err != nil {
 		return nil, err
 	}
-	if err := tree.GrowTo(ctx, w.Addrs[0], smallTree); err != nil {
+	if err := tree.GrowTo(ctx, w.Addrs[0], smallTreeZnodes); err != nil {
 		return nil, err
 	}
 	if w.Target == string(servers.Apache) {
@@ -38,7 +38,7 @@ func largeTree(ctx context.Context, w *RunEnv) (results []Result, err error) {
 		return nil, err
 	}
 	for i, load := range treeWrites {
-		results = append(results, Result{fmt.Sprintf("%d znodes: CPU time of %s", smallTree, load.name), "us", small[i]})
+		results = append(results, Result{fmt.Sprintf("%d znodes: CPU time of %s", smallTreeZnodes, load.name), "us", small[i]})
 	}
 	for _, n := range w.TreeZnodes {
 		more, err := w.measureTree(ctx, tree, n, empty, small)
@@ -66,7 +66,7 @@ func (w *RunEnv) measureTree(ctx context.Context, tree *loadgen.LargeTree, n int
 		return nil, err
 	}
 	if !w.fillsOffline() {
-		spent, err := cpu.spent()
+		spent, err := cpu.cpuTime()
 		if err != nil {
 			return nil, err
 		}
@@ -86,7 +86,7 @@ func (w *RunEnv) measureTree(ctx context.Context, tree *loadgen.LargeTree, n int
 	defer cancel()
 	took, err := w.restart(ctx, s)
 	if err == nil {
-		add(restarted, "s", took/1000)
+		add(labelRestart, "s", took/1000)
 	}
 	return results, err
 }
@@ -98,7 +98,7 @@ var treeWrites = []struct {
 	script func(t *loadgen.LargeTree, rng *rand.Rand) loadgen.RequestSource
 }{
 	{"a set of 1000 hot znodes", func(t *loadgen.LargeTree, rng *rand.Rand) loadgen.RequestSource {
-		return func() wire.Request { return t.SetDataRequest(rng.IntN(keys)*(t.Len()/keys), rng) }
+		return func() wire.Request { return t.SetDataRequest(rng.IntN(numKeys)*(t.Len()/numKeys), rng) }
 	}},
 	{"a set of any znode", func(t *loadgen.LargeTree, rng *rand.Rand) loadgen.RequestSource {
 		return func() wire.Request { return t.SetDataRequest(rng.IntN(t.Len()), rng) }
@@ -127,7 +127,7 @@ func (w *RunEnv) writeCosts(ctx context.Context, tree *loadgen.LargeTree) (costs
 		var marks []time.Duration
 		cpu := newCPUMeter(pids(w.Servers)...)
 		done, err := run.Measure(ctx, client.Options{SessionTimeout: loadgen.SessionTimeout}, w.Addrs, scripts, func() (time.Time, error) {
-			spent, err := cpu.spent()
+			spent, err := cpu.cpuTime()
 			marks = append(marks, spent)
 			return time.Now(), err
 		})

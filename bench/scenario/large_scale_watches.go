@@ -13,9 +13,9 @@ import (
 // watchingSessions is the number of sessions that register watches each time the watch count is increased.
 const watchingSessions = 100
 
-// watches adds exist watches in steps, each watch on a path of its own: watches that share a path take less memory.
-func watches(ctx context.Context, w *RunEnv) (results []Result, err error) {
-	empty, err := w.resident(ctx)
+// runWatches adds exist watches in steps, each watch on a path of its own: watches that share a path take less memory.
+func runWatches(ctx context.Context, w *RunEnv) (results []Result, err error) {
+	empty, err := w.residentBytes(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -32,8 +32,8 @@ func watches(ctx context.Context, w *RunEnv) (results []Result, err error) {
 		defer func() { err = errors.Join(err, all.Stop()) }() // stop the sessions only on return, so that their watches count in the later, larger measurements
 		cpu := newCPUMeter(pids(w.Servers)...)
 		_, addErr := all.Await(ctx, func(s *swarm.Status) bool { return s.ReadySessions() == plan.Sessions })
-		spent, cpuErr := cpu.spent()
-		full, memoryErr := w.resident(ctx)
+		spent, cpuErr := cpu.cpuTime()
+		full, memoryErr := w.residentBytes(ctx)
 		if err := errors.Join(addErr, cpuErr, memoryErr, w.checkWatchCount(ctx, total)); err != nil {
 			return results, fmt.Errorf("%d watches: %w", total, err)
 		}

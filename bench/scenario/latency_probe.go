@@ -12,9 +12,9 @@ import (
 	"troupe/wire/client"
 )
 
-// probe is a set of already connected clients that measure latency during a scenario. They read and write at a fixed
+// latencyProbe is a set of already connected clients that measure latency during a scenario. They read and write at a fixed
 // rate, whether or not earlier requests have been answered. Each server has one session that reads and one that writes.
-type probe struct {
+type latencyProbe struct {
 	conns   []*client.Conn
 	keys    []string
 	cancel  func()
@@ -32,10 +32,10 @@ type probeSample struct {
 }
 
 // startProbe connects the probe's clients, and starts sending the given number of requests per second.
-func startProbe(ctx context.Context, addrs []string, rate int) (p *probe, err error) {
-	p = new(probe)
+func startProbe(ctx context.Context, addrs []string, rate int) (p *latencyProbe, err error) {
+	p = new(latencyProbe)
 	var creates []wire.Request
-	for i := range keys {
+	for i := range numKeys {
 		p.keys = append(p.keys, fmt.Sprintf("/probe-%d", i))
 		creates = append(creates, loadgen.CreateRequest(p.keys[i], nil))
 	}
@@ -51,7 +51,7 @@ func startProbe(ctx context.Context, addrs []string, rate int) (p *probe, err er
 	return p, nil
 }
 
-func (p *probe) send(ctx context.Context, rate int) {
+func (p *latencyProbe) send(ctx context.Context, rate int) {
 	ticker, began, value := time.NewTicker(time.Millisecond), time.Now(), make([]byte, smallValue)
 	defer ticker.Stop()
 	for n := 0; ctx.Err() == nil; <-ticker.C {
@@ -71,7 +71,7 @@ func (p *probe) send(ctx context.Context, rate int) {
 	}
 }
 
-func (p *probe) record(s probeSample, err error) {
+func (p *latencyProbe) record(s probeSample, err error) {
 	defer p.pending.Done()
 	s.took = time.Since(s.sent)
 	p.mu.Lock()
@@ -82,14 +82,14 @@ func (p *probe) record(s probeSample, err error) {
 }
 
 // stop waits for the replies, disconnects, and returns the first error of a request.
-func (p *probe) stop() error {
+func (p *latencyProbe) stop() error {
 	p.cancel()
 	p.pending.Wait()
 	p.abandon()
 	return p.err
 }
 
-func (p *probe) abandon() {
+func (p *latencyProbe) abandon() {
 	for _, c := range p.conns {
 		c.Abandon()
 	}
@@ -98,7 +98,7 @@ func (p *probe) abandon() {
 type period struct{ from, to time.Time }
 
 // p99 returns the p99, in milliseconds, of the reads and of the writes that were sent in a period. Call it after stop.
-func (p *probe) p99(in period) (reads, writes float64) {
+func (p *latencyProbe) p99(in period) (reads, writes float64) {
 	byWrite := map[bool]loadgen.Latencies{false: loadgen.NewLatencies(), true: loadgen.NewLatencies()}
 	for _, s := range p.samples {
 		if !s.sent.Before(in.from) && s.sent.Before(in.to) {

@@ -21,11 +21,11 @@ const (
 	lockTimeout = 20 * time.Second
 )
 
-// locks measures how long a lock takes to go from one client to the next. It uses ZooKeeper's recipe: each
+// runLocks measures how long a lock takes to go from one client to the next. It uses ZooKeeper's recipe: each
 // client creates a sequential ephemeral and watches the one before its own.
-func locks(ctx context.Context, w *RunEnv) (results []Result, err error) {
+func runLocks(ctx context.Context, w *RunEnv) (results []Result, err error) {
 	all, err := loadgen.OpenAll(w.LockContenders, w.Addrs, func(_ int, addrs []string) (c *contender, err error) {
-		c = &contender{told: make(chan struct{}, 1)}
+		c = &contender{watchFired: make(chan struct{}, 1)}
 		c.Conn, err = client.Dial(ctx, client.Options{Servers: addrs[:1], OnEvent: c.event})
 		return c, err
 	})
@@ -37,7 +37,7 @@ func locks(ctx context.Context, w *RunEnv) (results []Result, err error) {
 		return nil, err
 	}
 	var l lock
-	shift := loadgen.StartWorkers(ctx, len(all), func(ctx context.Context, i int) error { return all[i].work(ctx, &l) })
+	shift := loadgen.StartWorkers(ctx, len(all), func(ctx context.Context, i int) error { return all[i].acquireAndRelease(ctx, &l) })
 	handed, during := l.count(shift, w.Duration)
 	if err := shift.Stop(); err != nil {
 		return nil, err
@@ -67,23 +67,23 @@ func (l *lock) count(ctx context.Context, long time.Duration) (handed int64, dur
 // contender is a client that takes the lock again and again.
 type contender struct {
 	*client.Conn
-	told chan struct{} // receives a value when a watch fires
+	watchFired chan struct{} // receives a value when a watch fires
 }
 
 func (c *contender) event(wire.WatchEvent) {
 	select {
-	case c.told <- struct{}{}:
+	case c.watchFired <- struct{}{}:
 	default:
 	}
 }
 
-// work acquires the lock once and releases it.
-func (c *contender) work(ctx context.Context, l *lock) error {
+// acquireAndRelease acquires the lock once and releases it.
+func (c *contender) acquireAndRelease(ctx context.Context, l *lock) error {
 	own, err := c.Create(ctx, lockPath+"/n-", nil, wire.OpenACL, wire.ModeEphemeralSequential)
 	if err != nil {
 		return err
 	}
-	if err := c.await(ctx, path.Base(own)); err != nil {
+	if err := c.awaitLock(ctx, path.Base(own)); err != nil {
 		return err
 	}
 	if n := l.holders.Add(1); n > 1 {
@@ -94,8 +94,8 @@ func (c *contender) work(ctx context.Context, l *lock) error {
 	return c.Delete(ctx, own, client.AnyVersion)
 }
 
-// await waits until the client holds the lock, that is, until its znode has the lowest sequence number.
-func (c *contender) await(ctx context.Context, own string) error {
+// awaitLock waits until the client holds the lock, that is, until its znode has the lowest sequence number.
+func (c *contender) awaitLock(ctx context.Context, own string) error {
 	for {
 		names, _, err := c.Children(ctx, lockPath, false)
 		if err != nil {
@@ -117,7 +117,7 @@ func (c *contender) await(ctx context.Context, own string) error {
 			return err
 		}
 		select {
-		case <-c.told:
+		case <-c.watchFired:
 		case <-c.Done():
 			return c.Err()
 		case <-ctx.Done():

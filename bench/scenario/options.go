@@ -60,7 +60,7 @@ func (o *Options) check() error {
 		wrong = append(wrong, fmt.Errorf("the rate is %v, measured for %v with up to %v for stable memory: want a positive length, and no negative number",
 			o.Rate, o.Duration, o.StableMemoryTimeout))
 	}
-	if o.paced() && o.Rate == 0 && !slices.Contains(o.Targets, load.Apache) {
+	if o.needsFixedRate() && o.Rate == 0 && !slices.Contains(o.Targets, load.Apache) {
 		wrong = append(wrong, errors.New("checkpoints and rejoin need a rate: "+
 			"set one, or measure Apache ZooKeeper too, half of whose highest rate is then used"))
 	}
@@ -77,11 +77,11 @@ func (o *Options) check() error {
 }
 
 func ceilingTakesPart(name string) bool {
-	s, _ := find(name)
+	s, _ := findScenario(name)
 	return s.withBaseline
 }
 
-// paced reports whether one of the selected scenarios writes at a fixed rate, and so needs Options.Rate.
-func (o *Options) paced() bool {
+// needsFixedRate reports whether one of the selected scenarios writes at a fixed rate, and so needs Options.Rate.
+func (o *Options) needsFixedRate() bool {
 	return slices.Contains(o.Scenarios, "checkpoints") || slices.Contains(o.Scenarios, "rejoin")
 }

@@ -33,9 +33,9 @@ const (
 	quietTimeout  = 10 * time.Second      // latencies are capped at this value
 )
 
-// overload measures the latency of a low-rate client while each greedy load runs, and how two saturating clients share
+// runOverload measures the latency of a low-rate client while each greedy load runs, and how two saturating clients share
 // the servers' throughput.
-func overload(ctx context.Context, w *RunEnv) (results []Result, err error) {
+func runOverload(ctx context.Context, w *RunEnv) (results []Result, err error) {
 	c, err := client.Dial(ctx, client.Options{Servers: w.Addrs, Dial: greedy.Dialer(greedyAddress)})
 	if err != nil {
 		return nil, fmt.Errorf("connect from %s, which has to be an address of this machine: %w", greedyAddress, err)
@@ -50,7 +50,7 @@ func overload(ctx context.Context, w *RunEnv) (results []Result, err error) {
 	}
 	for _, l := range greedy.SaturatingWorkloads {
 		if name := l.Name + "-share"; w.wantsLoad(name) {
-			share, err := w.share(ctx, l.Name)
+			share, err := w.measureFairShare(ctx, l.Name)
 			if err != nil {
 				return nil, fmt.Errorf("%s: %w", name, err)
 			}
@@ -84,9 +84,9 @@ func (w *RunEnv) wantsLoad(name string) bool {
 	return len(w.OverloadKinds) == 0 || slices.Contains(w.OverloadKinds, name)
 }
 
-// share runs the same saturating load from two applications, one with 10 connections and one with 200. It returns the
+// measureFairShare runs the same saturating load from two applications, one with 10 connections and one with 200. It returns the
 // smaller application's fraction of all completed operations.
-func (w *RunEnv) share(ctx context.Context, load string) (share float64, err error) {
+func (w *RunEnv) measureFairShare(ctx context.Context, load string) (share float64, err error) {
 	small, err := w.spawn(load, 10, quietAddress, w.Addrs[:1])
 	if err != nil {
 		return 0, err
@@ -101,7 +101,7 @@ func (w *RunEnv) share(ctx context.Context, load string) (share float64, err err
 		return 0, err
 	}
 	defer func() { err = errors.Join(err, large.stop()) }()
-	rates, err := w.during(ctx, func() error { return servers.Sleep(ctx, w.Duration/4) }, small, large)
+	rates, err := w.measureDuring(ctx, func() error { return servers.Sleep(ctx, w.Duration/4) }, small, large)
 	if err != nil {
 		return 0, err
 	}
@@ -120,7 +120,7 @@ func (w *RunEnv) latencyUnderLoad(ctx context.Context, l greedy.Workload) (resul
 		}
 		defer conns[i].Abandon()
 	}
-	if err := settle(ctx, conns[1]); err != nil {
+	if err := awaitNoWrites(ctx, conns[1]); err != nil {
 		return nil, err
 	}
 	app, err := w.spawn(l.Name, l.Sessions, greedyAddress, w.Addrs)
@@ -129,7 +129,7 @@ func (w *RunEnv) latencyUnderLoad(ctx context.Context, l greedy.Workload) (resul
 	}
 	defer func() { err = errors.Join(err, app.stop()) }()
 	p99, errs := make([]time.Duration, len(conns)), make([]error, len(conns))
-	rates, err := w.during(ctx, func() error {
+	rates, err := w.measureDuring(ctx, func() error {
 		var both sync.WaitGroup
 		for i := range conns {
 			both.Go(func() { p99[i], errs[i] = lowRateP99(ctx, conns[i], requests[i], w.Duration/4) })
@@ -144,9 +144,9 @@ func (w *RunEnv) latencyUnderLoad(ctx context.Context, l greedy.Workload) (resul
 		{l.Name + ": greedy throughput", "1/s", rates[0]}}, nil
 }
 
-// settle waits until nothing is written any more. The requests that the previous application has left in its sockets would
+// awaitNoWrites waits until nothing is written any more. The requests that the previous application has left in its sockets would
 // otherwise count as part of the next load.
-func settle(ctx context.Context, c *client.Conn) error {
+func awaitNoWrites(ctx context.Context, c *client.Conn) error {
 	const pause, maxPauses = 200 * time.Millisecond, 100
 	for range maxPauses {
 		before := c.LastZxid()
@@ -160,9 +160,9 @@ func settle(ctx context.Context, c *client.Conn) error {
 	return nil
 }
 
-// during waits for the applications to warm up, calls the given function, and returns each application's operations per
+// measureDuring waits for the applications to warm up, calls the given function, and returns each application's operations per
 // second during that call.
-func (w *RunEnv) during(ctx context.Context, measure func() error, apps ...*application) ([]float64, error) {
+func (w *RunEnv) measureDuring(ctx context.Context, measure func() error, apps ...*loadProcess) ([]float64, error) {
 	rates := make([]float64, len(apps))
 	count := func(sign float64) error {
 		for i, a := range apps {
@@ -221,15 +221,15 @@ collect:
 	return took[n*99/100], nil
 }
 
-// application is a process that runs a greedy load.
-type application struct {
+// loadProcess is a process that runs a greedy load.
+type loadProcess struct {
 	child    *subprocess.Child
 	ask, out *os.File
 	answers  *bufio.Reader
 }
 
 // spawn starts an application, and returns when its sessions are connected.
-func (w *RunEnv) spawn(load string, sessions int, from string, addrs []string) (*application, error) {
+func (w *RunEnv) spawn(load string, sessions int, from string, addrs []string) (*loadProcess, error) {
 	stdin, ask, err := os.Pipe()
 	if err != nil {
 		return nil, err
@@ -246,7 +246,7 @@ func (w *RunEnv) spawn(load string, sessions int, from string, addrs []string) (
 	if err = errors.Join(err, stdout.Close()); err != nil {
 		return nil, errors.Join(err, ask.Close(), out.Close())
 	}
-	a := &application{child, ask, out, bufio.NewReader(out)}
+	a := &loadProcess{child, ask, out, bufio.NewReader(out)}
 	if _, err := a.read(); err != nil {
 		return nil, errors.Join(err, a.stop())
 	}
@@ -254,18 +254,18 @@ func (w *RunEnv) spawn(load string, sessions int, from string, addrs []string) (
 }
 
 // operations returns how many operations have succeeded so far.
-func (a *application) operations() (float64, error) {
+func (a *loadProcess) operations() (float64, error) {
 	if _, err := a.ask.WriteString("\n"); err != nil {
 		return 0, fmt.Errorf("the greedy client has ended: %w", err)
 	}
 	return a.read()
 }
 
-func (a *application) read() (n float64, err error) {
+func (a *loadProcess) read() (n float64, err error) {
 	if _, err = fmt.Fscanln(a.answers, &n); err != nil {
 		return 0, fmt.Errorf("the greedy client has ended: %w", err)
 	}
 	return n, nil
 }
 
-func (a *application) stop() error { return errors.Join(a.child.Kill(), a.ask.Close(), a.out.Close()) }
+func (a *loadProcess) stop() error { return errors.Join(a.child.Kill(), a.ask.Close(), a.out.Close()) }

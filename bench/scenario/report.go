@@ -51,9 +51,9 @@ func (r *MetricResults) RatioToApache() float64 {
 	return report.Median(ours) / report.Median(theirs)
 }
 
-// share returns the no-op baseline server's median divided by Troupe's, so 1 means that Troupe matches the baseline. It
+// baselineRatio returns the no-op baseline server's median divided by Troupe's, so 1 means that Troupe matches the baseline. It
 // is 0 if either was not measured.
-func (r *MetricResults) share() float64 {
+func (r *MetricResults) baselineRatio() float64 {
 	ours, most := r.ValuesByTarget[load.Troupe], r.ValuesByTarget[load.NoOpBaseline]
 	if len(ours) == 0 || len(most) == 0 || report.Median(ours) == 0 {
 		return 0
@@ -74,7 +74,7 @@ func (r *Report) WriteMarkdown(w io.Writer) error {
 	for i := range r.Rows {
 		row := &r.Rows[i]
 		b.Row(row.Scenario, row.Name+", "+row.Unit, row.cell(load.Troupe),
-			row.cell(load.Apache), row.cell(load.NoOpBaseline), report.FormatRatio(row.RatioToApache()), report.FormatPercent(row.share()))
+			row.cell(load.Apache), row.cell(load.NoOpBaseline), report.FormatRatio(row.RatioToApache()), report.FormatPercent(row.baselineRatio()))
 	}
 	_, err := b.WriteTo(w)
 	return err
@@ -85,11 +85,11 @@ func (r *MetricResults) cell(target string) string {
 	if len(v) == 0 {
 		return "-"
 	}
-	return fmt.Sprintf("%s (%s to %s)", number(report.Median(v)), number(slices.Min(v)), number(slices.Max(v)))
+	return fmt.Sprintf("%s (%s to %s)", formatNumber(report.Median(v)), formatNumber(slices.Min(v)), formatNumber(slices.Max(v)))
 }
 
-// number formats a value with about three significant digits.
-func number(x float64) string {
+// formatNumber formats a value with about three significant digits.
+func formatNumber(x float64) string {
 	switch {
 	case x >= 100:
 		return fmt.Sprintf("%.0f", x)

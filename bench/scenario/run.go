@@ -30,13 +30,13 @@ func Run(ctx context.Context, o Options) (*Report, error) {
 
 // measure adds the results of all scenarios to a report.
 func (o *Options) measure(ctx context.Context, r *Report) (err error) {
-	if o.paced() && o.Rate == 0 {
+	if o.needsFixedRate() && o.Rate == 0 {
 		if o.Rate, err = o.halfOfApache(ctx); err != nil {
 			return fmt.Errorf("the highest rate of Apache's server: %w", err)
 		}
 	}
 	for _, name := range o.Scenarios {
-		s, _ := find(name)
+		s, _ := findScenario(name)
 		err := o.AlternateTargets(len(o.Targets), func(_, i int) error {
 			target := o.Targets[i]
 			if target == load.NoOpBaseline && !s.withBaseline {
@@ -80,7 +80,7 @@ func (o *Options) runOnce(ctx context.Context, s Scenario, target string) (resul
 // true, they log their garbage collections. The returned function kills them and, unless the run has failed, removes
 // their data.
 func (o *Options) startServers(ctx context.Context, target string, collector bool) (w *RunEnv, end func(succeeded bool) error, err error) {
-	w = &RunEnv{Options: *o, Target: target, collector: collector}
+	w = &RunEnv{Options: *o, Target: target, logsGC: collector}
 	w.Dir = filepath.Join(o.Dir, target)
 	kill, err := w.start(ctx)
 	if err != nil {
@@ -104,7 +104,7 @@ func (w *RunEnv) start(ctx context.Context) (end func() error, err error) {
 	if w.fillsOffline() { // the imported data would pass for an unfinished migration
 		spec.Config = servers.MergeConfig(spec.Config, []string{"trustCopiedData=true"})
 	}
-	if w.collector {
+	if w.logsGC {
 		enableGCLog(&spec)
 	}
 	e, err := servers.StartServers(ctx, spec, w.EnsembleSize)

@@ -22,20 +22,20 @@ type Scenario struct {
 
 // Scenarios are the scenarios that run by default, in the order in which they are measured.
 var Scenarios = []Scenario{
-	{"fan-out", "how soon many watchers of a znode have the event of a change", 1, maxServers, true, false, fanOut},
+	{"fan-out", "how soon many watchers of a znode have the event of a change", 1, maxServers, true, false, runFanOut},
 	{"sessions", "many sessions at once: the time to connect, their memory, and how many are lost while idle", 1, maxServers, false, false, sessions},
-	{"locks", "how soon a lock goes from one client to the next", 1, maxServers, false, false, locks},
-	{"trees", "memory, and the time of a start, by the size of the tree", 1, 1, false, false, trees},
-	{"writes", "CPU time of a write, and the garbage collector's share, by the size of the tree", 1, 1, false, true, writes},
-	{"checkpoints", "latency of writes at a fixed rate while a large tree is written to disk", 1, maxServers, false, false, checkpoints},
-	{"overload", "latency of a quiet client beside greedy ones, and the shares of two saturating clients", 1, maxServers, false, false, overload},
-	{"rejoin", "how soon a restarted follower serves again under load", 3, maxServers, false, false, rejoin},
+	{"locks", "how soon a lock goes from one client to the next", 1, maxServers, false, false, runLocks},
+	{"trees", "memory, and the time of a start, by the size of the tree", 1, 1, false, false, forEachTreeSize},
+	{"writes", "CPU time of a write, and the garbage collector's share, by the size of the tree", 1, 1, false, true, runWrites},
+	{"checkpoints", "latency of writes at a fixed rate while a large tree is written to disk", 1, maxServers, false, false, runCheckpoints},
+	{"overload", "latency of a quiet client beside greedy ones, and the shares of two saturating clients", 1, maxServers, false, false, runOverload},
+	{"rejoin", "how soon a restarted follower serves again under load", 3, maxServers, false, false, runRejoin},
 }
 
 const maxServers = runner.MaxServers
 
-// find returns the scenario with a name; false if there is none.
-func find(name string) (Scenario, bool) {
+// findScenario returns the scenario with a name; false if there is none.
+func findScenario(name string) (Scenario, bool) {
 	all := slices.Concat(Scenarios, sizeScenarios)
 	i := slices.IndexFunc(all, func(s Scenario) bool { return s.Name == name })
 	if i < 0 {
@@ -71,8 +71,8 @@ type RunEnv struct {
 	Addrs   []string          // where clients connect
 	Servers []*servers.Server // empty for the no-op baseline
 
-	ensemble  *servers.Ensemble // the ensemble that Servers belong to
-	collector bool              // the servers log the work of their garbage collector
+	ensemble *servers.Ensemble // the ensemble that Servers belong to
+	logsGC   bool              // the servers log the work of their garbage collector
 }
 
 // HelpText returns the help text that lists all scenarios, one per line.

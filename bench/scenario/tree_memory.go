@@ -9,15 +9,15 @@ import (
 	"troupe/bench/servers"
 )
 
-// trees fills a server to each size in turn. At each size it measures the server's memory, the time
+// forEachTreeSize fills a server to each size in turn. At each size it measures the server's memory, the time
 // of a start after kill -9, and the memory after that.
-func trees(ctx context.Context, w *RunEnv) (results []Result, err error) {
+func forEachTreeSize(ctx context.Context, w *RunEnv) (results []Result, err error) {
 	s := w.Servers[0]
 	took, err := w.restart(ctx, s)
 	if err != nil {
 		return nil, err
 	}
-	empty, err := w.resident(ctx)
+	empty, err := w.residentBytes(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -30,14 +30,14 @@ func trees(ctx context.Context, w *RunEnv) (results []Result, err error) {
 		if err := tree.GrowTo(ctx, n); err != nil {
 			return nil, fmt.Errorf("%d znodes: %w", n, err)
 		}
-		full, err := w.resident(ctx)
+		full, err := w.residentBytes(ctx)
 		if err != nil {
 			return nil, err
 		}
 		if took, err = w.restart(ctx, s); err != nil {
 			return nil, err
 		}
-		again, err := w.resident(ctx)
+		again, err := w.residentBytes(ctx)
 		if err != nil {
 			return nil, err
 		}

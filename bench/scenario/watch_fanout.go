@@ -15,14 +15,14 @@ import (
 )
 
 const (
-	watched       = "/watched"
+	watchedPath   = "/watched"
 	fanOutWarm    = 10 // number of changes that are made before the measurement, as a warm-up
 	fanOutChanges = 20
 )
 
-// fanOut has many sessions watch one znode, and measures the time from sending a change until the
+// runFanOut has many sessions watch one znode, and measures the time from sending a change until the
 // last of them has its event.
-func fanOut(ctx context.Context, w *RunEnv) (results []Result, err error) {
+func runFanOut(ctx context.Context, w *RunEnv) (results []Result, err error) {
 	for _, n := range w.Watchers {
 		lasts, err := w.fanOutLatencies(ctx, n)
 		if err != nil {
@@ -51,19 +51,19 @@ func (w *RunEnv) fanOutLatencies(ctx context.Context, n int) (lasts []float64, e
 		}()
 	}
 	writer := watchers[0]
-	if _, err := writer.Create(ctx, watched, nil, wire.OpenACL, wire.ModePersistent); err != nil && !errors.Is(err, wire.NodeExists) {
+	if _, err := writer.Create(ctx, watchedPath, nil, wire.OpenACL, wire.ModePersistent); err != nil && !errors.Is(err, wire.NodeExists) {
 		return nil, err
 	}
-	if err := loadgen.SendOnAll(ctx, watchers, func(int) wire.Request { return &wire.Sync{Path: watched} }); err != nil {
+	if err := loadgen.SendOnAll(ctx, watchers, func(int) wire.Request { return &wire.Sync{Path: watchedPath} }); err != nil {
 		return nil, err
 	}
 	for i := range fanOutWarm + fanOutChanges {
-		if err := loadgen.SendOnAll(ctx, watchers, func(int) wire.Request { return &wire.GetData{Path: watched, Watch: true} }); err != nil {
+		if err := loadgen.SendOnAll(ctx, watchers, func(int) wire.Request { return &wire.GetData{Path: watchedPath, Watch: true} }); err != nil {
 			return nil, err
 		}
-		all := told.begin(n)
+		all := told.reset(n)
 		began := time.Now()
-		if _, err := writer.Set(ctx, watched, make([]byte, 100), -1); err != nil {
+		if _, err := writer.Set(ctx, watchedPath, make([]byte, 100), -1); err != nil {
 			return nil, err
 		}
 		select {
@@ -82,23 +82,23 @@ func (w *RunEnv) fanOutLatencies(ctx context.Context, n int) (lasts []float64, e
 
 // countdown waits for a given number of calls to its done method, and reports the time of the last call.
 type countdown struct {
-	mu   sync.Mutex
-	left int
-	all  chan time.Time
+	mu        sync.Mutex
+	remaining int
+	finished  chan time.Time
 }
 
-// begin resets the countdown to n. The returned channel receives the time at which the count reaches zero.
-func (c *countdown) begin(n int) <-chan time.Time {
+// reset resets the countdown to n. The returned channel receives the time at which the count reaches zero.
+func (c *countdown) reset(n int) <-chan time.Time {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.left, c.all = n, make(chan time.Time, 1)
-	return c.all
+	c.remaining, c.finished = n, make(chan time.Time, 1)
+	return c.finished
 }
 
 func (c *countdown) done() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.left--; c.left == 0 {
-		c.all <- time.Now()
+	if c.remaining--; c.remaining == 0 {
+		c.finished <- time.Now()
 	}
 }

@@ -14,26 +14,26 @@ import (
 	"troupe/bench/servers"
 )
 
-// filled bounds the wait for a server to checkpoint and compact new znodes. For ten million that takes minutes, and
+// checkpointTimeout bounds the wait for a server to checkpoint and compact new znodes. For ten million that takes minutes, and
 // would otherwise count as CPU time of the measured writes.
-const filled = 15 * time.Minute
+const checkpointTimeout = 15 * time.Minute
 
 // smallValue is the data size, in bytes, of the znodes that fill the tree.
 const smallValue = 100
 
-// writes measures the CPU time of a set at full load, and the garbage collector's share of it: without other
+// runWrites measures the CPU time of a set at full load, and the garbage collector's share of it: without other
 // znodes, and with trees of each size.
-func writes(ctx context.Context, w *RunEnv) (results []Result, err error) {
+func runWrites(ctx context.Context, w *RunEnv) (results []Result, err error) {
 	s := w.Servers[0]
 	tree, err := loadgen.NewGrowingTree(ctx, w.Addrs, smallValue)
 	if err != nil {
 		return nil, err
 	}
-	rig, err := load.NewLocalDriver(ctx, s, keys, smallValue)
+	rig, err := load.NewLocalDriver(ctx, s, numKeys, smallValue)
 	if err != nil {
 		return nil, err
 	}
-	empty, err := w.resident(ctx)
+	empty, err := w.residentBytes(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -41,12 +41,12 @@ func writes(ctx context.Context, w *RunEnv) (results []Result, err error) {
 		if err := tree.GrowTo(ctx, n); err != nil {
 			return nil, fmt.Errorf("%d znodes: %w", n, err)
 		}
-		if err := rig.WaitIdle(ctx, filled); err != nil {
+		if err := rig.WaitIdle(ctx, checkpointTimeout); err != nil {
 			return nil, err
 		}
 		name := func(what string) string { return fmt.Sprintf("%d znodes: %s", n, what) }
 		if n > 0 {
-			full, err := w.resident(ctx)
+			full, err := w.residentBytes(ctx)
 			if err != nil {
 				return nil, err
 			}
@@ -94,12 +94,12 @@ var (
 // stop-the-world collections.
 func gcTimes(s *servers.Server) (each []float64, err error) {
 	log, err := os.ReadFile(s.LogPath)
-	return append(collections(goCollection, string(log)), collections(javaCollection, string(log))...), err
+	return append(parseGCLog(goCollection, string(log)), parseGCLog(javaCollection, string(log))...), err
 }
 
-// collections returns the CPU time, in milliseconds, of each garbage collection in a log. The regular expression
+// parseGCLog returns the CPU time, in milliseconds, of each garbage collection in a log. The regular expression
 // selects Go's or Java's log format.
-func collections(lines *regexp.Regexp, log string) (each []float64) {
+func parseGCLog(lines *regexp.Regexp, log string) (each []float64) {
 	unit := 1.0
 	if lines == javaCollection {
 		unit = 1000

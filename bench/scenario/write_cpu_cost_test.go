@@ -13,10 +13,10 @@ gc 22 @12.1s 0%: 0.5+8.2+0.005 ms clock, 1+2/2/7.1+0 ms cpu, 64->65->16 MB, 67 M
 {"level":"info","message":"gc 23 is no collection"}
 [3.2s][info][gc,cpu] GC(7) User=0.01s Sys=0.02s Real=0.02s
 `
-	if got := estimateGCTime(collections(goCollection, log)); math.Abs(got-3*5.3) > 1e-9 {
+	if got := estimateGCTime(parseGCLog(goCollection, log)); math.Abs(got-3*5.3) > 1e-9 {
 		t.Errorf("Go's collections took %v ms, want 15.9", got)
 	}
-	if got := estimateGCTime(collections(javaCollection, log)); math.Abs(got-30) > 1e-9 {
+	if got := estimateGCTime(parseGCLog(javaCollection, log)); math.Abs(got-30) > 1e-9 {
 		t.Errorf("Java's collections took %v ms, want 30", got)
 	}
 	if estimateGCTime(nil) != 0 {

@@ -35,8 +35,8 @@ func zooCfg(spec ServerSpec, port int) []byte {
 // first, and a line "key=" without a value removes the key.
 func MergeConfig(lines, more []string) (merged []string) {
 	for _, line := range lines {
-		k, _ := split(line)
-		if !slices.ContainsFunc(more, func(m string) bool { other, _ := split(m); return other == k }) {
+		k, _ := splitConfigLine(line)
+		if !slices.ContainsFunc(more, func(m string) bool { other, _ := splitConfigLine(m); return other == k }) {
 			merged = append(merged, line)
 		}
 	}
@@ -48,8 +48,8 @@ func MergeConfig(lines, more []string) (merged []string) {
 	return merged
 }
 
-// split returns the key and the value of a zoo.cfg line.
-func split(line string) (key, value string) {
+// splitConfigLine returns the key and the value of a zoo.cfg line.
+func splitConfigLine(line string) (key, value string) {
 	key, value, _ = strings.Cut(line, "=")
 	return strings.TrimSpace(key), strings.TrimSpace(value)
 }
@@ -57,7 +57,7 @@ func split(line string) (key, value string) {
 // configuredPort is the clientPort in some lines of a zoo.cfg; 0 if they have none.
 func configuredPort(lines []string) (int, error) {
 	for _, line := range lines {
-		key, value := split(line)
+		key, value := splitConfigLine(line)
 		if key != "clientPort" {
 			continue
 		}

@@ -52,7 +52,7 @@ type Ensemble struct {
 func NewEnsemble(spec EnsembleSpec, layout EnsembleLayout) (*Ensemble, error) {
 	e := &Ensemble{Servers: make([]*Server, len(layout.Members)), spec: spec, layout: layout}
 	for i := range e.Servers {
-		if err := e.identify(i); err != nil {
+		if err := e.writeMyID(i); err != nil {
 			return nil, err
 		}
 	}
@@ -167,18 +167,18 @@ func (e *Ensemble) launch(ctx context.Context, servers []*Server) error {
 
 // Restart starts the servers that have exited, without rewriting their zoo.cfg, and waits until each serves.
 func (e *Ensemble) Restart(ctx context.Context) error {
-	return e.launch(ctx, slices.DeleteFunc(e.started(), (*Server).Running))
+	return e.launch(ctx, slices.DeleteFunc(e.startedServers(), (*Server).Running))
 }
 
-// started returns the servers that have been started at least once.
-func (e *Ensemble) started() []*Server {
+// startedServers returns the servers that have been started at least once.
+func (e *Ensemble) startedServers() []*Server {
 	return slices.DeleteFunc(slices.Clone(e.Servers), func(s *Server) bool { return s == nil })
 }
 
 // Addrs is the client addresses of the servers that have been started, separated by commas.
 func (e *Ensemble) Addrs() string {
 	var addrs []string
-	for _, s := range e.started() {
+	for _, s := range e.startedServers() {
 		addrs = append(addrs, s.Addr)
 	}
 	return strings.Join(addrs, ",")
@@ -239,7 +239,7 @@ func ServersInMode(ctx context.Context, servers []*Server, mode string) (list []
 // Kill kills all servers and reaps them.
 func (e *Ensemble) Kill() error {
 	var errs []error
-	for _, s := range e.started() {
+	for _, s := range e.startedServers() {
 		errs = append(errs, s.Kill())
 	}
 	return errors.Join(errs...)
@@ -250,7 +250,7 @@ func (e *Ensemble) Kill() error {
 func (e *Ensemble) Stop(ctx context.Context) error {
 	errs := make([]error, len(e.Servers))
 	var ending sync.WaitGroup
-	for i, s := range e.started() {
+	for i, s := range e.startedServers() {
 		ending.Go(func() { errs[i] = s.Stop(ctx) })
 	}
 	ending.Wait()

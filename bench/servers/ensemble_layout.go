@@ -77,8 +77,8 @@ func (e *Ensemble) line(in, server int) string {
 	return fmt.Sprintf("server.%d=%s:%d:%d:%s%s", m.ID, m.Host, m.QuorumPort, m.ElectionPort, role, m.ExtraAddresses)
 }
 
-// identify writes a server's myid.
-func (e *Ensemble) identify(server int) error {
+// writeMyID writes a server's myid.
+func (e *Ensemble) writeMyID(server int) error {
 	if err := makeDirectory(e.Dir(server)); err != nil {
 		return err
 	}
@@ -93,5 +93,5 @@ func (e *Ensemble) Wipe(server int) error {
 	if err := os.RemoveAll(filepath.Join(e.Dir(server), "data")); err != nil {
 		return fmt.Errorf("wipe server.%d: %w", server+1, err)
 	}
-	return e.identify(server)
+	return e.writeMyID(server)
 }

@@ -59,7 +59,7 @@ func (s *Server) InjectFault(command string) error {
 
 // inject sends a command and returns the server's answer.
 func (s *Server) inject(command string) (answer string, err error) {
-	conn, err := net.DialTimeout("unix", s.socket(), injectTimeout)
+	conn, err := net.DialTimeout("unix", s.faultSocketPath(), injectTimeout)
 	if err != nil {
 		return "", err
 	}
@@ -74,9 +74,9 @@ func (s *Server) inject(command string) (answer string, err error) {
 	return strings.TrimSpace(answer), err
 }
 
-// socket is the path of the socket on which the server takes commands. A path that is too long is replaced by a
+// faultSocketPath is the path of the socket on which the server takes commands. A path that is too long is replaced by a
 // short one through /proc.
-func (s *Server) socket() string {
+func (s *Server) faultSocketPath() string {
 	path := filepath.Join(s.Dir, faultsName)
 	if len(path) > maxSocketPath {
 		return fmt.Sprintf("/proc/%d/cwd/%s", s.Pid(), faultsName)

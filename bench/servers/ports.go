@@ -17,10 +17,10 @@ const (
 	portTries   = 200
 )
 
-// claims holds the port reservations of this process. It reserves a TCP port by binding the UDP port with the same
+// portReservations holds the port reservations of this process. It reserves a TCP port by binding the UDP port with the same
 // number, until ReleasePorts or its exit. A server does not listen before it is started, nor while it is down; the
 // reservation keeps other processes that use this scheme from taking its port.
-var claims struct {
+var portReservations struct {
 	sync.Mutex
 	held map[int]net.PacketConn
 }
@@ -35,12 +35,12 @@ func ReservePort(port int) error {
 		_ = claim.Close() // release the claim, since the port is in use
 		return fmt.Errorf("port %d: %w", port, err)
 	}
-	claims.Lock()
-	if claims.held == nil {
-		claims.held = make(map[int]net.PacketConn)
+	portReservations.Lock()
+	if portReservations.held == nil {
+		portReservations.held = make(map[int]net.PacketConn)
 	}
-	claims.held[port] = claim
-	claims.Unlock()
+	portReservations.held[port] = claim
+	portReservations.Unlock()
 	return nil
 }
 
@@ -57,12 +57,12 @@ func tryPort(port int) error {
 
 // ReleasePorts releases this process's claims to ports.
 func ReleasePorts(ports ...int) {
-	claims.Lock()
-	defer claims.Unlock()
+	portReservations.Lock()
+	defer portReservations.Unlock()
 	for _, port := range ports {
-		if claim := claims.held[port]; claim != nil {
+		if claim := portReservations.held[port]; claim != nil {
 			_ = claim.Close() // the error is irrelevant: the UDP socket only reserved the port
-			delete(claims.held, port)
+			delete(portReservations.held, port)
 		}
 	}
 }

@@ -29,7 +29,7 @@ const (
 	logName      = "server.log"
 	readyTimeout = 30 * time.Second // startup timeout if the context has no deadline; a JVM takes 2 s to start
 	pollInterval = 5 * time.Millisecond
-	logTail      = 4096 // bytes of the log that an error quotes
+	logTailBytes = 4096 // bytes of the log that an error quotes
 )
 
 // ServerSpec describes a server to run.
@@ -108,7 +108,7 @@ func (s *Server) SetBinary(binary string) { s.spec.Binary = binary }
 
 // Kill kills the server and reaps it. It returns nil if the server has ended already.
 func (s *Server) Kill() error {
-	if err := s.current().Kill(); err != nil {
+	if err := s.currentProcess().Kill(); err != nil {
 		return fmt.Errorf("kill server: %w", err)
 	}
 	return nil
@@ -117,7 +117,7 @@ func (s *Server) Kill() error {
 // Stop sends SIGTERM to the server and reaps it. If the context ends first, it kills the server and returns an
 // error. It returns nil if the server has ended already.
 func (s *Server) Stop(ctx context.Context) error {
-	c := s.current()
+	c := s.currentProcess()
 	if err := c.Signal(syscall.SIGTERM); err != nil {
 		return fmt.Errorf("stop server: %w", err)
 	}
@@ -132,7 +132,7 @@ func (s *Server) Stop(ctx context.Context) error {
 // Signal sends a signal to the server. It returns nil if the server has already exited. After SIGSTOP, it waits until
 // the process is stopped.
 func (s *Server) Signal(sig os.Signal) error {
-	if err := s.current().Signal(sig); err != nil {
+	if err := s.currentProcess().Signal(sig); err != nil {
 		return fmt.Errorf("signal server: %w", err)
 	}
 	if sig == syscall.SIGSTOP {
@@ -142,13 +142,13 @@ func (s *Server) Signal(sig os.Signal) error {
 }
 
 // Pid is the id of the server's process, or, if it has ended, of its last process.
-func (s *Server) Pid() int { return s.current().Pid() }
+func (s *Server) Pid() int { return s.currentProcess().Pid() }
 
 // Running reports whether the server's process runs.
-func (s *Server) Running() bool { return s.current().Running() }
+func (s *Server) Running() bool { return s.currentProcess().Running() }
 
 // Exited returns a channel that is closed when the server's current process has exited. After a Restart, call it again.
-func (s *Server) Exited() <-chan struct{} { return s.current().Exited() }
+func (s *Server) Exited() <-chan struct{} { return s.currentProcess().Exited() }
 
 // WaitExited waits until the server's present process has ended.
 func (s *Server) WaitExited(ctx context.Context) error {
@@ -161,10 +161,10 @@ func (s *Server) WaitExited(ctx context.Context) error {
 }
 
 // ExitCode is the exit status of the last process after Exited is closed; -1 if a signal has ended it.
-func (s *Server) ExitCode() int { return s.current().ExitCode() }
+func (s *Server) ExitCode() int { return s.currentProcess().ExitCode() }
 
-// current is the server's present or last process.
-func (s *Server) current() *subprocess.Child {
+// currentProcess is the server's present or last process.
+func (s *Server) currentProcess() *subprocess.Child {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.child
@@ -219,5 +219,5 @@ func (s *Server) LogTail() []byte {
 	if err != nil {
 		return []byte(err.Error())
 	}
-	return bytes.TrimSpace(log[max(0, len(log)-logTail):])
+	return bytes.TrimSpace(log[max(0, len(log)-logTailBytes):])
 }

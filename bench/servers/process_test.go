@@ -155,7 +155,7 @@ func TestServer_StopSendsSIGTERM(t *testing.T) {
 	if err := s.Stop(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	status := s.current().State().Sys().(syscall.WaitStatus)
+	status := s.currentProcess().State().Sys().(syscall.WaitStatus)
 	if status.Signal() != syscall.SIGTERM {
 		t.Fatalf("server ended by signal %v, want SIGTERM", status.Signal())
 	}

@@ -33,14 +33,14 @@ func (s *Server) ResourceUsage(ctx context.Context) (u ResourceUsage, err error)
 		return u, fmt.Errorf("open files: %w", err)
 	}
 	u.OpenFiles = int64(len(open))
-	if u.Threads, err = s.tasks(ctx); err != nil {
+	if u.Threads, err = s.taskCount(ctx); err != nil {
 		return u, err
 	}
 	u.DiskBytes, err = size(filepath.Join(s.Dir, "data"))
 	return u, err
 }
 
-func (s *Server) tasks(ctx context.Context) (int64, error) {
+func (s *Server) taskCount(ctx context.Context) (int64, error) {
 	if s.spec.Kind == Apache {
 		return s.status("Threads:")
 	}

@@ -14,28 +14,28 @@ import (
 // apacheEnsemble models the Apache ZooKeeper ensemble that the servers follow before the takeover. Only its leader is
 // modelled; replication among the Apache servers is not simulated.
 type apacheEnsemble struct {
-	w            *world
-	log          []peermsg.ApacheTxn // the records that the Apache leaders have proposed
-	done         int                 // number of committed records in log
-	inherited    int                 // number of records that the current leader had when it was elected
-	epoch        wire.Epoch
-	leads        bool
-	hasQuorum    bool // a quorum has acknowledged the leader's history
-	lackedQuorum bool // the leader lacked a quorum at its last tick
-	conns        []*apacheConn
+	w                 *world
+	log               []peermsg.ApacheTxn // the records that the Apache leaders have proposed
+	done              int                 // number of committed records in log
+	recordsAtElection int                 // number of records that the current leader had when it was elected
+	epoch             wire.Epoch
+	hasLeader         bool
+	hasQuorum         bool // a quorum has acknowledged the leader's history
+	lackedQuorum      bool // the leader lacked a quorum at its last tick
+	conns             []*apacheConn
 }
 
 // apacheConn is a Troupe server's connection to the leader of the Apache ZooKeeper ensemble.
 type apacheConn struct {
-	n        *node
-	inc      int
-	votes    bool // the server acknowledges proposals
-	synced   bool // the server receives the leader's proposals
-	ready    bool // the server has acknowledged the leader's history
-	upToDate bool // the server has received UPTODATE
-	acked    wire.Zxid
-	closed   bool
-	free     [2]time.Duration // delivery time of the last packet, to the leader and to the server
+	node           *node
+	incarnation    int
+	acknowledges   bool // the server acknowledges proposals
+	synced         bool // the server receives the leader's proposals
+	historyAcked   bool // the server has acknowledged the leader's history
+	upToDate       bool // the server has received UPTODATE
+	acked          wire.Zxid
+	closed         bool
+	lastDeliveryAt [2]time.Duration // delivery time of the last packet, to the leader and to the server
 }
 
 // newServerQuorum is how many of the three Troupe servers must acknowledge the reconfiguration that removes all Apache
@@ -55,8 +55,8 @@ func isCutover(t *peermsg.ApacheTxn) bool {
 	return len(t.ReconfigMembers) > 0 || apache.IsMarkerSession(t.Session, apache.MarkerCutover)
 }
 
-// dissolved reports whether the Apache ensemble has committed a reconfiguration that removes all its servers.
-func (o *apacheEnsemble) dissolved() bool {
+// hasHandedOver reports whether the Apache ensemble has committed a reconfiguration that removes all its servers.
+func (o *apacheEnsemble) hasHandedOver() bool {
 	return slices.ContainsFunc(o.log[:o.done], func(t peermsg.ApacheTxn) bool { return len(t.ReconfigMembers) > 0 })
 }
 
@@ -65,8 +65,8 @@ func (o *apacheEnsemble) hasCutOver() bool {
 	return slices.ContainsFunc(o.log[:o.done], func(t peermsg.ApacheTxn) bool { return isCutover(&t) })
 }
 
-// pending returns the index of an uncommitted reconfiguration, or -1.
-func (o *apacheEnsemble) pending() int {
+// pendingReconfig returns the index of an uncommitted reconfiguration, or -1.
+func (o *apacheEnsemble) pendingReconfig() int {
 	return slices.IndexFunc(o.log, func(t peermsg.ApacheTxn) bool { return len(t.ReconfigMembers) > 0 && t.Zxid > o.committed() })
 }
 
@@ -80,7 +80,7 @@ func (o *apacheEnsemble) committed() wire.Zxid {
 // count returns the number of open connections to running servers for which fits returns true.
 func (o *apacheEnsemble) count(fits func(*apacheConn) bool) (n int) {
 	for _, l := range o.conns {
-		if !l.closed && l.n.acceptsConnections() && fits(l) {
+		if !l.closed && l.node.acceptsConnections() && fits(l) {
 			n++
 		}
 	}
@@ -90,13 +90,13 @@ func (o *apacheEnsemble) count(fits func(*apacheConn) bool) (n int) {
 // elect elects a new leader of the Apache ensemble. Once the reconfiguration that hands over to Troupe is logged, the
 // election needs the votes of the Troupe servers.
 func (o *apacheEnsemble) elect() {
-	if o.leads || o.dissolved() {
+	if o.hasLeader || o.hasHandedOver() {
 		return
 	}
-	if at := o.pending(); at >= 0 {
+	if at := o.pendingReconfig(); at >= 0 {
 		voting := 0
 		for _, n := range o.w.nodes {
-			if n.acceptsConnections() && n.disk.votes && n.seeks {
+			if n.acceptsConnections() && n.disk.voteNeeded && n.seekingLeader {
 				voting++
 			}
 		}
@@ -109,23 +109,23 @@ func (o *apacheEnsemble) elect() {
 		}
 	}
 	o.epoch++
-	o.leads, o.inherited, o.hasQuorum, o.conns = true, len(o.log), o.pending() < 0, nil
+	o.hasLeader, o.recordsAtElection, o.hasQuorum, o.conns = true, len(o.log), o.pendingReconfig() < 0, nil
 	if o.hasQuorum {
 		o.done = len(o.log)
 	}
 	if !o.hasCutOver() { // until the cutover, the invariant checks treat an Apache leader like any Zab primary
-		o.w.history.primaries = append(o.w.history.primaries, primary{name: "an Apache leader", id: wire.Nobody, epoch: o.epoch, began: o.inherited})
+		o.w.history.primaries = append(o.w.history.primaries, primary{name: "an Apache leader", id: wire.Nobody, epoch: o.epoch, deliveredBeforeBroadcast: o.recordsAtElection})
 	}
-	o.w.tracef("OLD leader of epoch %d, %d records, pending %d", o.epoch, len(o.log), o.pending())
+	o.w.tracef("OLD leader of epoch %d, %d records, pending %d", o.epoch, len(o.log), o.pendingReconfig())
 }
 
 // loseLeader simulates the failure of the Apache ensemble's leader.
 func (o *apacheEnsemble) loseLeader() {
-	if !o.leads {
+	if !o.hasLeader {
 		return
 	}
 	o.w.tracef("OLD leader is gone")
-	o.leads = false
+	o.hasLeader = false
 	for _, l := range o.conns {
 		l.close()
 	}
@@ -135,10 +135,10 @@ func (o *apacheEnsemble) loseLeader() {
 // tick proposes a client write, and deposes a leader that has lost its quorum.
 func (o *apacheEnsemble) tick() {
 	o.w.after(o.w.randUpTo(100*time.Millisecond), o.tick)
-	if !o.leads {
+	if !o.hasLeader {
 		return
 	}
-	weak := o.pending() >= 0 && o.count(func(l *apacheConn) bool { return l.votes }) < newServerQuorum
+	weak := o.pendingReconfig() >= 0 && o.count(func(l *apacheConn) bool { return l.acknowledges }) < newServerQuorum
 	if weak && o.lackedQuorum && o.w.oneIn(10) {
 		o.loseLeader()
 		return
@@ -164,18 +164,18 @@ func (o *apacheEnsemble) propose(r schema.Record, q wire.Request, servers []wire
 	}
 	o.log = append(o.log, peermsg.ApacheTxn{Record: r, ReconfigMembers: servers})
 	for _, l := range o.conns {
-		if l.synced && l.votes {
+		if l.synced && l.acknowledges {
 			l.send(peermsg.PacketProposal, r.Zxid, &o.log[len(o.log)-1])
 		}
 	}
-	o.w.after(o.w.randUpTo(o.w.params.lag+o.w.params.disk), o.commit)
+	o.w.after(o.w.randUpTo(o.w.params.networkLatency+o.w.params.fsyncLatency), o.commit)
 }
 
 // commit commits the proposals that have a quorum.
 func (o *apacheEnsemble) commit() {
-	for o.leads && o.hasQuorum && o.done < len(o.log) {
+	for o.hasLeader && o.hasQuorum && o.done < len(o.log) {
 		t := &o.log[o.done]
-		if len(t.ReconfigMembers) > 0 && o.count(func(l *apacheConn) bool { return l.votes && l.acked >= t.Zxid }) < newServerQuorum {
+		if len(t.ReconfigMembers) > 0 && o.count(func(l *apacheConn) bool { return l.acknowledges && l.acked >= t.Zxid }) < newServerQuorum {
 			return
 		}
 		o.done++
@@ -184,7 +184,7 @@ func (o *apacheEnsemble) commit() {
 		}
 		for _, l := range o.conns {
 			switch {
-			case l.synced && l.votes:
+			case l.synced && l.acknowledges:
 				l.send(peermsg.PacketCommit, t.Zxid, nil)
 			case l.synced:
 				l.send(peermsg.PacketInform, t.Zxid, t)
@@ -198,7 +198,7 @@ func (o *apacheEnsemble) commit() {
 
 // resign steps the leader down once its own removal is committed. Packets in flight still arrive.
 func (o *apacheEnsemble) resign() {
-	o.leads = false
+	o.hasLeader = false
 	for _, l := range o.conns {
 		l.schedule(1, l.close)
 	}
@@ -208,14 +208,14 @@ func (o *apacheEnsemble) resign() {
 func (o *apacheEnsemble) handlePacket(l *apacheConn, p *peermsg.Packet) {
 	switch p.Kind {
 	case peermsg.PacketFollowerInfo, peermsg.PacketObserverInfo:
-		l.votes = p.Kind == peermsg.PacketFollowerInfo
+		l.acknowledges = p.Kind == peermsg.PacketFollowerInfo
 		l.send(peermsg.PacketLeaderInfo, wire.MakeZxid(o.epoch, 0), nil)
 	case peermsg.PacketAckEpoch:
 		o.syncLearner(l, p.Zxid)
 	case peermsg.PacketAck:
 		l.acked = max(l.acked, p.Zxid)
 		if p.Zxid.Counter() == 0 {
-			l.ready = true
+			l.historyAcked = true
 			o.sendUpToDate()
 		}
 		o.commit()
@@ -228,7 +228,7 @@ func (o *apacheEnsemble) handlePacket(l *apacheConn, p *peermsg.Packet) {
 // syncLearner synchronizes a server: it truncates uncommitted records and sends the missing ones. As in ZooKeeper, a leader
 // treats its initial history as committed, although others may lack it.
 func (o *apacheEnsemble) syncLearner(l *apacheConn, last wire.Zxid) {
-	from, common, committed := 0, wire.Zxid(0), max(o.done, o.inherited)
+	from, common, committed := 0, wire.Zxid(0), max(o.done, o.recordsAtElection)
 	for ; from < committed && o.log[from].Zxid <= last; from++ {
 		common = o.log[from].Zxid
 	}
@@ -238,7 +238,7 @@ func (o *apacheEnsemble) syncLearner(l *apacheConn, last wire.Zxid) {
 		l.send(peermsg.PacketTrunc, common, nil)
 	}
 	for i := from; i < len(o.log); i++ {
-		if i < committed || l.votes {
+		if i < committed || l.acknowledges {
 			l.send(peermsg.PacketProposal, o.log[i].Zxid, &o.log[i])
 		}
 		if i < committed {
@@ -251,16 +251,16 @@ func (o *apacheEnsemble) syncLearner(l *apacheConn, last wire.Zxid) {
 
 // sendUpToDate sends UPTODATE once a quorum has the leader's history.
 func (o *apacheEnsemble) sendUpToDate() {
-	if !o.hasQuorum && o.count(func(l *apacheConn) bool { return l.votes && l.ready }) >= newServerQuorum {
-		o.hasQuorum, o.done = true, o.inherited
+	if !o.hasQuorum && o.count(func(l *apacheConn) bool { return l.acknowledges && l.historyAcked }) >= newServerQuorum {
+		o.hasQuorum, o.done = true, o.recordsAtElection
 	}
 	for _, l := range o.conns {
-		if o.hasQuorum && l.ready && !l.upToDate {
+		if o.hasQuorum && l.historyAcked && !l.upToDate {
 			l.upToDate = true
 			l.send(peermsg.PacketUpToDate, 0, nil)
 		}
 	}
-	if o.hasQuorum && o.dissolved() {
+	if o.hasQuorum && o.hasHandedOver() {
 		o.resign()
 	}
 }
@@ -269,12 +269,12 @@ func (o *apacheEnsemble) sendUpToDate() {
 func (o *apacheEnsemble) handleRequest(session wire.SessionID, cxid wire.Xid, op wire.OpCode) {
 	r := schema.Record{Session: session, Cxid: cxid}
 	switch {
-	case !o.hasQuorum || o.pending() >= 0:
+	case !o.hasQuorum || o.pendingReconfig() >= 0:
 	case op == wire.OpCreateSession:
 		o.propose(r, &wire.CreateSession{Timeout: apache.MarkerSessionTimeoutMillis, Password: make([]byte, wire.PasswordSize)}, nil)
 	case op == wire.OpReconfig:
 		f, servers := schema.FailedWrite{Codes: []wire.ErrorCode{wire.NewConfigNoQuorum}}, []wire.ServerID(nil)
-		if o.count(func(l *apacheConn) bool { return l.votes && l.upToDate }) >= newServerQuorum {
+		if o.count(func(l *apacheConn) bool { return l.acknowledges && l.upToDate }) >= newServerQuorum {
 			f.Codes[0], servers = wire.OK, o.w.takeoverServerIDs()
 		}
 		r.Op, r.Body = wire.OpError, f.Bytes()
@@ -284,9 +284,9 @@ func (o *apacheEnsemble) handleRequest(session wire.SessionID, cxid wire.Xid, op
 
 // schedule schedules f at one end of the connection (0 is the leader, 1 the server), after all packets sent earlier.
 func (l *apacheConn) schedule(side int, f func()) {
-	w := l.n.w
-	l.free[side] = max(l.free[side], w.now+w.randUpTo(w.params.lag))
-	w.at(l.free[side], func() {
+	w := l.node.w
+	l.lastDeliveryAt[side] = max(l.lastDeliveryAt[side], w.now+w.randUpTo(w.params.networkLatency))
+	w.at(l.lastDeliveryAt[side], func() {
 		if !l.closed {
 			f()
 		}
@@ -300,13 +300,13 @@ func (l *apacheConn) send(k peermsg.PacketKind, z wire.Zxid, t *peermsg.ApacheTx
 		own := *t
 		h.Txn = &own
 	}
-	l.schedule(1, func() { l.n.do(l.inc, func() { l.n.receiveFromOld(l, h) }) })
+	l.schedule(1, func() { l.node.runUnlessPaused(l.incarnation, func() { l.node.receiveFromOld(l, h) }) })
 }
 
 // close closes the connection.
 func (l *apacheConn) close() {
 	if !l.closed {
 		l.closed = true
-		l.n.do(l.inc, func() { l.n.oldLeaderLost(l) })
+		l.node.runUnlessPaused(l.incarnation, func() { l.node.oldLeaderLost(l) })
 	}
 }

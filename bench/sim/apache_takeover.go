@@ -20,18 +20,18 @@ import (
 
 // apacheFollowState is a Troupe server's in-memory state while it follows the Apache ZooKeeper ensemble that it will replace.
 type apacheFollowState struct {
-	learner    *apache.Learner
-	apacheConn *apacheConn // nil while there is no leader
-	seeks      bool        // the server is searching for the Apache leader, and votes in the Apache election if necessary
-	asks       bool        // the server was asked to take over by reconfiguring the Apache ensemble
-	early      bool        // the setting "follow" was removed from zoo.cfg before the takeover
+	learner            *apache.Learner
+	apacheConn         *apacheConn // nil while there is no leader
+	seekingLeader      bool        // the server is searching for the Apache leader, and votes in the Apache election if necessary
+	takeoverRequested  bool        // the server was asked to take over by reconfiguring the Apache ensemble
+	followRemovedEarly bool        // the setting "follow" was removed from zoo.cfg before the takeover
 }
 
 // apacheDiskState is a server's stored state of the migration from Apache ZooKeeper.
 type apacheDiskState struct {
-	isCopy bool      // the data are a copy of the Apache ensemble's, and no Troupe epoch has started since
-	votes  bool      // the Apache ensemble may need this server's vote
-	cut    wire.Zxid // the zxid at which the Apache ensemble handed over
+	isCopy       bool      // the data are a copy of the Apache ensemble's, and no Troupe epoch has started since
+	voteNeeded   bool      // the Apache ensemble may need this server's vote
+	handoverZxid wire.Zxid // the zxid at which the Apache ensemble handed over
 }
 
 // takeoverServerIDs returns the ids that the Troupe servers have as members of the Apache ensemble.
@@ -66,7 +66,7 @@ func (w *world) planTakeover() {
 func (w *world) unfollow(early bool) {
 	for _, n := range w.nodes {
 		w.stop(n)
-		n.early = early
+		n.followRemovedEarly = early
 		n.boot()
 	}
 }
@@ -78,10 +78,10 @@ func (w *world) takeOver(mark apache.MarkerKind) {
 	}
 	if n := pick(w, w.nodes); n.acceptsConnections() && n.apacheConn != nil && n.learner.Serving() {
 		w.summarize("server %d is asked to take over", n.id)
-		n.asks = mark == apache.MarkerBecomeVoter
-		n.stepOld(apache.CreateMarkerSession{MarkerKind: mark})
+		n.takeoverRequested = mark == apache.MarkerBecomeVoter
+		n.stepApacheFollower(apache.CreateMarkerSession{MarkerKind: mark})
 		if w.now < w.params.faultsUntil && w.oneIn(2) {
-			w.after(w.randUpTo(20*(w.params.lag+w.params.disk)), func() { w.inject(fault{"power loss on all servers", time.Second, 0, powerCutOfAll}, n) })
+			w.after(w.randUpTo(20*(w.params.networkLatency+w.params.fsyncLatency)), func() { w.inject(fault{"power loss on all servers", time.Second, 0, powerCutOfAll}, n) })
 		}
 	}
 	w.after(w.randBetween(time.Second, 3*time.Second), func() { w.takeOver(mark) })
@@ -99,7 +99,7 @@ func (n *node) hasTakenOver() bool {
 	for id := range o.Sessions {
 		marked = marked || apache.IsMarkerSession(id, apache.MarkerCutover)
 	}
-	if marked || o.CutoverCommitted(n.disk.cut) || n.early && n.w.o.PlantedBug == LeadBeforeCutover {
+	if marked || o.CutoverCommitted(n.disk.handoverZxid) || n.followRemovedEarly && n.w.o.PlantedBug == LeadBeforeCutover {
 		n.startAsMember()
 	} else {
 		n.findOldLeader(n.w.now)
@@ -111,7 +111,7 @@ func (n *node) hasTakenOver() bool {
 func (n *node) learnerOptions() apache.Options {
 	d := n.disk
 	last, _ := d.log.last()
-	o := apache.Options{Self: byte(successor(n.id)), NewServerIDs: n.w.takeoverServerIDs(), IsVoter: d.votes, AcceptedEpoch: d.accepted,
+	o := apache.Options{Self: byte(successor(n.id)), NewServerIDs: n.w.takeoverServerIDs(), IsVoter: d.voteNeeded, AcceptedEpoch: d.accepted,
 		CurrentEpoch: last.Epoch(), LastZxid: last,
 		CommittedZxid: n.tree.AppliedZxid(), Sessions: make(map[wire.SessionID]int32), NowMillis: n.wall()}
 	for _, e := range d.log.entries[d.log.indexAfter(n.tree.AppliedZxid()):] {
@@ -143,14 +143,14 @@ func (n *node) startAsMember() {
 // findOldLeader searches for the leader of the Apache ensemble.
 func (n *node) findOldLeader(since time.Duration) {
 	w := n.w
-	n.seeks = true
+	n.seekingLeader = true
 	others := slices.ContainsFunc(w.nodes, func(o *node) bool { return o.serving })
 	switch {
-	case w.now-since > time.Second && (others || n.disk.votes && w.apache.dissolved() && !n.early):
+	case w.now-since > time.Second && (others || n.disk.voteNeeded && w.apache.hasHandedOver() && !n.followRemovedEarly):
 		n.joinNewEnsemble()
-	case w.apache.leads && !n.early && len(n.disk.queue) == 0:
-		n.seeks = false
-		l := &apacheConn{n: n, inc: n.inc}
+	case w.apache.hasLeader && !n.followRemovedEarly && len(n.disk.queue) == 0:
+		n.seekingLeader = false
+		l := &apacheConn{node: n, incarnation: n.incarnation}
 		w.apache.conns = append(w.apache.conns, l)
 		n.apacheConn, n.learner = l, apache.New(n.learnerOptions())
 		n.writes(l, n.learner.Start())
@@ -174,7 +174,7 @@ func (n *node) joinNewEnsemble() {
 func (n *node) writes(l *apacheConn, x apache.Effect) {
 	p := x.(apache.SendPacket).Packet
 	l.schedule(0, func() {
-		if n.w.apache.leads {
+		if n.w.apache.hasLeader {
 			n.w.apache.handlePacket(l, &p)
 		}
 	})
@@ -183,7 +183,7 @@ func (n *node) writes(l *apacheConn, x apache.Effect) {
 // receiveFromOld handles a packet from the Apache leader.
 func (n *node) receiveFromOld(l *apacheConn, h apache.Received) {
 	if n.apacheConn == l {
-		n.stepOld(h)
+		n.stepApacheFollower(h)
 	}
 }
 
@@ -195,7 +195,7 @@ func (n *node) oldLeaderLost(l *apacheConn) {
 	}
 }
 
-func (n *node) stepOld(e apache.Event) {
+func (n *node) stepApacheFollower(e apache.Event) {
 	l := n.apacheConn
 	for _, x := range n.learner.Step(e) {
 		if n.apacheConn == l {
@@ -210,7 +210,7 @@ func (n *node) performOld(l *apacheConn, x apache.Effect) {
 		n.writes(l, x)
 	case apache.Append:
 		data := n.w.packer.PackRecord(nil, &x.Record)
-		n.w.history.relayed(xxhash.Sum64(data), x.Zxid)
+		n.w.history.onApacheProposal(xxhash.Sum64(data), x.Zxid)
 		n.disk.appendBatch(&zab.Batch{Records: []schema.Record{x.Record}, Entries: []schema.Entry{{Zxid: x.Zxid, Data: data}}}, x.Committed)
 	case apache.Commit:
 		n.apply(&x.Record)
@@ -218,11 +218,11 @@ func (n *node) performOld(l *apacheConn, x apache.Effect) {
 		n.w.checkTruncate(n, x.After)
 		n.disk.truncate(x.After)
 	case apache.Serve:
-		n.disk.ask(operation{kind: promising, epoch: x.Epoch})
+		n.disk.enqueue(diskOp{kind: diskSetAcceptedEpoch, epoch: x.Epoch})
 		n.requestCutoverReconfig()
 	case apache.RejoinAsVoter:
 		n.after(n.w.randUpTo(10*time.Millisecond), func() {
-			n.disk.votes = true
+			n.disk.voteNeeded = true
 			n.oldLeaderLost(l)
 		})
 	case apache.VoteMarkerCreated:
@@ -241,10 +241,10 @@ func (n *node) performOld(l *apacheConn, x apache.Effect) {
 
 // requestCutoverReconfig asks the Apache leader for the reconfiguration that removes all Apache servers.
 func (n *node) requestCutoverReconfig() {
-	if n.asks && n.apacheConn != nil && n.learner.Serving() && n.disk.votes {
+	if n.takeoverRequested && n.apacheConn != nil && n.learner.Serving() && n.disk.voteNeeded {
 		n.after(0, func() {
 			if n.apacheConn != nil {
-				n.stepOld(apache.Reconfigure{})
+				n.stepApacheFollower(apache.Reconfigure{})
 			}
 		})
 	}
@@ -259,20 +259,20 @@ func (n *node) cutOver(x apache.Cutover) {
 	n.w.summarize("server %d learns that the Apache ensemble has handed over at %v", n.id, x.Zxid)
 	n.apacheConn.closed, n.apacheConn = true, nil
 	epoch := x.Zxid.Epoch() + 1
-	n.disk.ask(operation{kind: promising, epoch: epoch})
-	n.disk.ask(operation{kind: entering, epoch: epoch, markIntact: true})
-	n.after(n.w.randUpTo(10*time.Millisecond), func() { n.disk.cut = x.Zxid })
+	n.disk.enqueue(diskOp{kind: diskSetAcceptedEpoch, epoch: epoch})
+	n.disk.enqueue(diskOp{kind: diskSetCurrentEpoch, epoch: epoch, markIntact: true})
+	n.after(n.w.randUpTo(10*time.Millisecond), func() { n.disk.handoverZxid = x.Zxid })
 	n.tail = nil
 	n.disk.whenIdle(func() {
-		n.w.eachLink(n, (*pair).reconnect)
+		n.w.eachLink(n, (*serverPair).reconnect)
 		n.start()
 	})
 }
 
-// relayed records an Apache leader's proposal as broadcast, for the checks of Zab's properties.
-func (c *globalHistory) relayed(hash uint64, z wire.Zxid) {
+// onApacheProposal records an Apache leader's proposal as broadcast, for the checks of Zab's properties.
+func (c *globalHistory) onApacheProposal(hash uint64, z wire.Zxid) {
 	k := slices.IndexFunc(c.primaries, func(p primary) bool { return p.epoch == z.Epoch() && p.id == wire.Nobody })
-	c.broadcast[hash] = origin{k, int(z.Counter())}
+	c.broadcast[hash] = broadcastOrigin{k, int(z.Counter())}
 }
 
 // hasNoPeerLinks reports whether the server has no links to its peers: it still follows the Apache ensemble, is not a

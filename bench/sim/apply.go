@@ -21,15 +21,15 @@ func (n *node) apply(r *schema.Record) {
 	}
 	n.w.checkApplied(n, r, out)
 	n.deliver()
-	for len(n.probed) > 0 && n.probed[0] <= r.Zxid {
-		z := n.probed[0]
-		n.probed = n.probed[1:]
+	for len(n.pendingDigests) > 0 && n.pendingDigests[0] <= r.Zxid {
+		z := n.pendingDigests[0]
+		n.pendingDigests = n.pendingDigests[1:]
 		n.answerDigestRequest(z)
 	}
 }
 
-// reads are the opcodes of the simulated clients' read requests.
-var reads = []wire.OpCode{wire.OpGetData, wire.OpFilteredList, wire.OpListWithData, wire.OpListRecursive, wire.OpMultiRead}
+// readOpcodes are the opcodes of the simulated clients' read requests.
+var readOpcodes = []wire.OpCode{wire.OpGetData, wire.OpFilteredList, wire.OpListWithData, wire.OpListRecursive, wire.OpMultiRead}
 
 // applyInChunks applies records with an odd zxid incrementally, in minimal chunks, and answers waiting reads between
 // the chunks. A real server does that only for records that change many znodes.
@@ -44,7 +44,7 @@ func (n *node) applyInChunks(r *schema.Record) znode.Outcome {
 			return out
 		}
 		for _, c := range slices.Clone(n.conns) {
-			if c.State() == connection.Serving && !slices.ContainsFunc(c.unread, func(f connection.Frame) bool { return !slices.Contains(reads, f.Op) }) {
+			if c.State() == connection.Serving && !slices.ContainsFunc(c.unread, func(f connection.Frame) bool { return !slices.Contains(readOpcodes, f.Op) }) {
 				c.read()
 			}
 		}
@@ -54,18 +54,18 @@ func (n *node) applyInChunks(r *schema.Record) znode.Outcome {
 // answerDigestRequest answers a leader's digest request once its zxid has been applied.
 func (n *node) answerDigestRequest(z wire.Zxid) {
 	if z > n.tree.AppliedZxid() {
-		n.probed = append(n.probed, z)
+		n.pendingDigests = append(n.pendingDigests, z)
 		return
 	}
 	if d, ok := n.responder.Digest(z); ok && n.follower != nil {
-		n.send(n.leaderID, &peermsg.Digest{JoinAttemptID: n.join, Zxid: d.Zxid, Value: d.Value})
+		n.send(n.leaderID, &peermsg.Digest{JoinAttemptID: n.joinAttempt, Zxid: d.Zxid, Value: d.Value})
 	}
 }
 
 // startDigestCheck starts a comparison of tree digests, if this server is the leader.
 func (n *node) startDigestCheck() {
 	if n.leader != nil && n.sessions.IsInitialized() && n.w.o.PlantedBug != NeverCompareDigests {
-		n.step(zab.OwnDigest{Zxid: n.tree.AppliedZxid(), Value: n.tree.Digest()})
+		n.stepRole(zab.OwnDigest{Zxid: n.tree.AppliedZxid(), Value: n.tree.Digest()})
 	}
 }
 
@@ -80,15 +80,15 @@ func (n *node) corruptTree() {
 	*n.tree = *corrupted // overwrite in place, because the responder holds a pointer to the tree
 }
 
-// transfer sends a snapshot of the current tree to a learner, in several chunks.
-func (n *node) transfer(f zab.SendSnapshot) {
-	s := &state{tree: clone(n.tree), zxid: n.tree.AppliedZxid(), index: n.index, last: n.delivered}
+// sendSnapshot sends a snapshot of the current tree to a learner, in several chunks.
+func (n *node) sendSnapshot(f zab.SendSnapshot) {
+	s := &state{tree: clone(n.tree), zxid: n.tree.AppliedZxid(), index: n.nextApplyIndex, last: n.delivered}
 	if n.w.operatorState != nil { // like a real leader, which may then send less than the learner has logged
 		s = n.disk.state
 	}
 	n.tracef("sends its state at %v to %d", s.zxid, f.Peer)
 	n.w.summarize("server %d gets a snapshot from server %d, at %v", f.Peer, n.id, s.zxid)
-	n.w.history.states[f.JoinID] = s
+	n.w.history.snapshotsInTransfer[f.JoinID] = s
 	n.send(f.Peer, &peermsg.SnapshotBegin{JoinAttemptID: f.JoinID, Zxid: s.zxid, Digest: s.tree.Digest()})
 	term, pieces := n.roleID, 1+n.w.rnd.IntN(5)
 	var next func()
@@ -107,22 +107,22 @@ func (n *node) transfer(f zab.SendSnapshot) {
 
 // snapshotChunkReceived stores a snapshot once all chunks have arrived, and restarts the server from it.
 func (n *node) snapshotChunkReceived(m *peermsg.SnapshotChunk) {
-	if !n.receiving || m.JoinAttemptID != n.join {
+	if !n.receiving || m.JoinAttemptID != n.joinAttempt {
 		return
 	}
 	if !m.Last {
-		n.w.o.PlantedBug.onPartialSnapshot(n, n.w.history.states[m.JoinAttemptID])
+		n.w.o.PlantedBug.onPartialSnapshot(n, n.w.history.snapshotsInTransfer[m.JoinAttemptID])
 		return
 	}
 	n.receiving = false
 	n.saveReplacedData()
-	n.disk.ask(operation{kind: replacing, state: n.w.history.states[m.JoinAttemptID], history: n.follower.LeaderHistory()})
+	n.disk.enqueue(diskOp{kind: diskReplace, state: n.w.history.snapshotsInTransfer[m.JoinAttemptID], history: n.follower.LeaderHistory()})
 }
 
 // checkpoint writes a checkpoint, and trims the log.
 func (n *node) checkpoint() {
 	if n.alive && !n.corrupt && !n.machine.Halted() {
-		n.disk.checkpoint(n.tree, n.index, n.delivered)
+		n.disk.checkpoint(n.tree, n.nextApplyIndex, n.delivered)
 	}
 }
 

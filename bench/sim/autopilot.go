@@ -22,9 +22,9 @@ import (
 type memberRuntime struct {
 	autopilot     *autopilot.Autopilot
 	autopilotTerm int                   // the leadership (node.roleID) for which the autopilot was created
-	wanted        serverlist.Membership // the last membership that the autopilot proposed
+	lastProposal  serverlist.Membership // the last membership that the autopilot proposed
 	leaving       bool                  // this process has asked to leave
-	locating
+	peerLocator
 }
 
 // membership returns the server's membership configuration and its version.
@@ -41,14 +41,14 @@ func (n *node) runsAutopilot() bool {
 
 // runAutopilot proposes the next automatic membership change, if this server is the leader.
 func (n *node) runAutopilot() {
-	if n.leader == nil || !n.managed || n.standalone {
+	if n.leader == nil || !n.selfManaged || n.standalone {
 		return
 	}
 	if !n.runsAutopilot() {
-		n.autopilotTerm, n.wanted = n.roleID, serverlist.Membership{}
+		n.autopilotTerm, n.lastProposal = n.roleID, serverlist.Membership{}
 		n.autopilot = autopilot.New(autopilot.Options{Self: n.id, StabilizationTime: time.Second, BatchWindow: 200 * time.Millisecond, ReplaceAfter: 2 * time.Second})
 	}
-	c := n.autopilot.Reconcile(n.view())
+	c := n.autopilot.Reconcile(n.autopilotView())
 	if c == nil {
 		return
 	}
@@ -56,13 +56,13 @@ func (n *node) runAutopilot() {
 	n.w.summarize("server %d changes the membership: %s", n.id, c.Reason)
 	_, version := n.membership()
 	q := c.ReconfigRequest(version)
-	n.wanted = n.w.parse(q.NewMembers)
+	n.lastProposal = n.w.parse(q.NewMembers)
 	n.order([]schema.Record{sessions.NewInternalRecord(0, 0, q)})
 	n.w.maybeCrash(n)
 }
 
-// view returns the leader's view of the ensemble, from which the autopilot decides on membership changes.
-func (n *node) view() autopilot.LeaderView {
+// autopilotView returns the leader's view of the ensemble, from which the autopilot decides on membership changes.
+func (n *node) autopilotView() autopilot.LeaderView {
 	c, version := n.config()
 	v, progress := autopilot.LeaderView{Now: n.now(), Members: make([]membership.Member, 0, len(c.endpoints)), HighestAssignedID: c.list.LastID,
 		NeedsRemovedServers: !n.w.o.PlantedBug.isConfigFinal(version, n.leader.LastCommitted())}, n.leader.Stats().Progress
@@ -95,13 +95,13 @@ func (n *node) validateAutopilotReconfig(q *wire.Reconfig) zab.ReconfigValidated
 
 // storeMemberState updates the membership file after a disk write's delay.
 func (n *node) storeMemberState(serves bool, servedFor time.Duration) {
-	if !n.managed || n.standalone {
+	if !n.selfManaged || n.standalone {
 		return
 	}
 	if n.w.o.PlantedBug == ForgetLeaveRequest {
 		servedFor = bootstrap.LeaveRequestExpiry
 	}
-	n.after(n.w.randUpTo(2*n.w.params.disk), func() {
+	n.after(n.w.randUpTo(2*n.w.params.fsyncLatency), func() {
 		c, version := n.config()
 		if n.disk.memberState.Observe(bootstrap.MembershipObservation{Config: c.text, InMembership: slices.Contains(c.quorum.AllServers(), n.id),
 			ConfigIsFinal: serves && n.w.o.PlantedBug.isConfigFinal(version, n.tree.AppliedZxid()), ServedFor: servedFor, Leaving: n.leaving}) {

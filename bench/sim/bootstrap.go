@@ -29,7 +29,7 @@ type bootstrapState struct {
 	info         peermsg.NodeInfo        // the server's answer to discovery probes while it is not a member
 
 	callers     []string       // addresses of the members that have probed this server
-	waiting     bootstrap.Wait // why the bootstrap was last blocked
+	waitCause   bootstrap.Wait // why the bootstrap was last blocked
 	listenUntil time.Duration
 }
 
@@ -64,13 +64,13 @@ func (n *node) serverLine() string { return n.address() + ":3888;0.0.0.0:2181" }
 func (n *node) loadMemberState() {
 	w, p := n.w, &n.disk.memberState
 	n.bootstrapper, n.memberRuntime = nil, memberRuntime{}
-	if n.standalone || !n.managed && w.operatorState != nil && !n.isClone && !n.isBystander {
+	if n.standalone || !n.selfManaged && w.operatorState != nil && !n.isClone && !n.isBystander {
 		n.id = wire.ServerID(n.slot)
 	}
-	if !n.managed || n.standalone {
+	if !n.selfManaged || n.standalone {
 		return
 	}
-	if p.ServerID != 0 && (!p.HasLeft || n.trusted) {
+	if p.ServerID != 0 && (!p.HasLeft || n.trustsEmptyServers) {
 		n.id, n.file = p.ServerID, w.parse(p.Config).QuorumConfig()
 		n.startLocating()
 		return
@@ -79,15 +79,15 @@ func (n *node) loadMemberState() {
 		p.DiskID = fmt.Sprintf("disk-%x", w.rnd.Uint32())
 	}
 	last, _ := n.disk.log.last()
-	info := peermsg.NodeInfo{ProcessID: n.process(), EnsembleSize: n.size, HasData: last != 0 && !p.HasLeft}
+	info := peermsg.NodeInfo{ProcessID: n.processID(), EnsembleSize: n.size, HasData: last != 0 && !p.HasLeft}
 	if n.onlyRestored() && !p.HasLeft {
 		info.HasData, info.DataImported, info.Restore = false, true, n.disk.restore
 	}
-	n.id, n.bootstrapper = 0, p.Bootstrapper(info, n.trusted || w.o.PlantedBug == WipedServerKeepsID)
+	n.id, n.bootstrapper = 0, p.Bootstrapper(info, n.trustsEmptyServers || w.o.PlantedBug == WipedServerKeepsID)
 	n.info, n.callers, n.listenUntil = n.bootstrapper.NodeInfo(), nil, n.now()+lifecycle.StartupProbeWait(probeInterval)
 }
 
-func (n *node) process() uint64 { return uint64(n.inc+1)<<8 | uint64(n.slot) }
+func (n *node) processID() uint64 { return uint64(n.incarnation+1)<<8 | uint64(n.slot) }
 
 // discoveryRound resolves ensemble.servers, and probes all addresses.
 func (n *node) discoveryRound() {
@@ -99,20 +99,20 @@ func (n *node) discoveryRound() {
 		r.DiscoveryError = "no answer"
 	}
 	if len(addresses) == 0 {
-		n.after(n.w.randUpTo(exchangeTimeout), func() { n.decide(n.bootstrapper.Step(n.w.o.PlantedBug.alterDiscoveryRound(n, r))) })
+		n.after(n.w.randUpTo(exchangeTimeout), func() { n.stepBootstrap(n.bootstrapper.Step(n.w.o.PlantedBug.alterDiscoveryRound(n, r))) })
 	}
 	for i, address := range addresses {
 		n.exchangeNodeInfo(address, n.info, func(c *peermsg.NodeInfo) {
 			r.Answers = append(r.Answers, bootstrap.ProbeResult{Address: address, NodeInfo: c, LearnedFromProbe: i >= seeds})
 			if len(r.Answers) == len(addresses) {
-				n.decide(n.bootstrapper.Step(n.w.o.PlantedBug.alterDiscoveryRound(n, r)))
+				n.stepBootstrap(n.bootstrapper.Step(n.w.o.PlantedBug.alterDiscoveryRound(n, r)))
 			}
 		})
 	}
 }
 
-// decide performs a step of the bootstrap, with the same driver that a real server uses.
-func (n *node) decide(step bootstrap.Step) {
+// stepBootstrap performs a step of the bootstrap, with the same driver that a real server uses.
+func (n *node) stepBootstrap(step bootstrap.Step) {
 	n.tracef("at %s: %T%+v", n.address(), step, step)
 	bootstrap.PerformStep(n.bootstrapper, &n.disk.memberState, n, step)
 }
@@ -124,21 +124,21 @@ func (n *node) PersistState() { n.w.maybeCrash(n) }
 // Join implements bootstrap.Host.
 func (n *node) Join(leader string, info peermsg.NodeInfo) {
 	n.info = info
-	n.exchangeNodeInfo(leader, info, func(c *peermsg.NodeInfo) { n.decide(n.bootstrapper.OnJoinResponse(leader, c, "")) })
+	n.exchangeNodeInfo(leader, info, func(c *peermsg.NodeInfo) { n.stepBootstrap(n.bootstrapper.OnJoinResponse(leader, c, "")) })
 }
 
 // Restart implements bootstrap.Host.
 func (n *node) Restart(b bootstrap.BecomeMember) {
 	n.w.checkServerID(n, b)
-	n.after(n.w.randUpTo(2*n.w.params.disk), n.restart)
+	n.after(n.w.randUpTo(2*n.w.params.fsyncLatency), n.restart)
 }
 
 // ReportWait implements bootstrap.Host.
-func (n *node) ReportWait(w bootstrap.Wait) { n.waiting = w }
+func (n *node) ReportWait(w bootstrap.Wait) { n.waitCause = w }
 
 // NextRound implements bootstrap.Host.
 func (n *node) NextRound(pause time.Duration) {
-	n.after(pause+n.w.randUpTo(2*n.w.params.disk), func() {
+	n.after(pause+n.w.randUpTo(2*n.w.params.fsyncLatency), func() {
 		n.info = n.bootstrapper.NodeInfo()
 		n.discoveryRound()
 	})
@@ -152,7 +152,7 @@ func (n *node) restart() {
 
 // exchangeNodeInfo sends a NodeInfo to an address. answered receives the answer, or nil on a timeout.
 func (n *node) exchangeNodeInfo(address string, info peermsg.NodeInfo, answered func(*peermsg.NodeInfo)) {
-	w, inc, over := n.w, n.inc, false
+	w, inc, over := n.w, n.incarnation, false
 	end := func(c *peermsg.NodeInfo) {
 		if !over {
 			over = true
@@ -161,27 +161,27 @@ func (n *node) exchangeNodeInfo(address string, info peermsg.NodeInfo, answered 
 	}
 	n.after(exchangeTimeout, func() { end(nil) })
 	to := w.nodeAt(address)
-	if to == nil || !to.managed {
+	if to == nil || !to.selfManaged {
 		return
 	}
-	w.after(w.randUpTo(2*w.params.lag), func() {
+	w.after(w.randUpTo(2*w.params.networkLatency), func() {
 		if !to.acceptsConnections() || to.standalone || to != n && w.pairOf(n, to).blocked != [2]int{} {
 			return
 		}
-		c := to.answer(info, n.inc == inc && n.acceptsConnections())
-		w.after(w.randUpTo(2*w.params.lag), func() { n.do(inc, func() { end(&c) }) })
+		c := to.nodeInfo(info, n.incarnation == inc && n.acceptsConnections())
+		w.after(w.randUpTo(2*w.params.networkLatency), func() { n.runUnlessPaused(inc, func() { end(&c) }) })
 	})
 }
 
-// answer returns this server's answer to a NodeInfo. confirmed is true if the sender is still running, so that the
+// nodeInfo returns this server's answer to a NodeInfo. confirmed is true if the sender is still running, so that the
 // leader could verify the request by calling it back.
-func (n *node) answer(q peermsg.NodeInfo, confirmed bool) peermsg.NodeInfo {
+func (n *node) nodeInfo(q peermsg.NodeInfo, confirmed bool) peermsg.NodeInfo {
 	if n.bootstrapper != nil {
 		return n.info
 	}
 	c := n.memberInfo()
 	if q.Request != "" && confirmed && n.runsAutopilot() {
-		c.AssignedID, c.PendingReason = n.autopilot.HandleRequest(membership.Request{Kind: q.Request, DiskID: q.DiskID, ServerLine: q.ServerLine, ID: q.ID}, n.view())
+		c.AssignedID, c.PendingReason = n.autopilot.HandleRequest(membership.Request{Kind: q.Request, DiskID: q.DiskID, ServerLine: q.ServerLine, ID: q.ID}, n.autopilotView())
 	}
 	return c
 }
@@ -205,7 +205,7 @@ func (w *world) checkServerID(n *node, b bootstrap.BecomeMember) {
 	disk := n.disk.memberState.DiskID
 	w.summarize("the server at %s gets id %d in the membership %s", n.address(), b.ID,
 		strings.ReplaceAll(w.parse(b.Membership).QuorumConfig().QuorumRuleText(), "\n", " "))
-	if len(w.history.links) == 0 && b.InitialCluster != "" {
+	if len(w.history.committed) == 0 && b.InitialCluster != "" {
 		w.current = w.parse(b.Membership).QuorumConfig()
 		for id := range w.disks {
 			if number, _ := b.InitialCluster.IDOf(w.disks[id]); number != id {

@@ -50,10 +50,10 @@ func (w *world) planBystander() {
 	for _, id := range ids {
 		n := newNode(w, id, true)
 		n.slot, n.host, n.isBystander = len(w.allNodes()), firstBystanderHost+int(id), true
-		n.managed, n.seeds, n.size = w.plan.Deployment != Static, addresses, bystanderSize
+		n.selfManaged, n.seeds, n.size = w.plan.Deployment != Static, addresses, bystanderSize
 		n.file, n.listedAt = quorum.Config{Voters: ids}, map[wire.ServerID]string{0: addresses[0], 1: addresses[1], 2: addresses[2]}
 		for _, other := range w.allNodes() {
-			w.pairs = append(w.pairs, &pair{w: w, n: [2]*node{n, other}})
+			w.pairs = append(w.pairs, &serverPair{w: w, nodes: [2]*node{n, other}})
 		}
 		w.bystanders = append(w.bystanders, n)
 		w.at(w.randUpTo(200*time.Millisecond), n.boot)
@@ -74,7 +74,7 @@ func (w *world) useBystander() {
 		return
 	}
 	leader := w.bystanders[i]
-	if k := len(w.bystanderWrites); k > 0 && !slices.Contains(leader.names(), w.bystanderWrites[k-1]) {
+	if k := len(w.bystanderWrites); k > 0 && !slices.Contains(leader.topLevelNames(), w.bystanderWrites[k-1]) {
 		w.fail(BystanderServes, "the second ensemble has lost /%s: %s", w.bystanderWrites[k-1], w.describeAll())
 	}
 	w.writes++
@@ -97,11 +97,11 @@ func (w *world) restartBystanderLeader() {
 // of replaced, or as a further discovery address.
 func (w *world) listForeignAddress(servers []*node, replaced wire.ServerID, address string) {
 	for _, n := range servers {
-		if !n.alive || n.standalone || !n.managed && n.id == replaced {
+		if !n.alive || n.standalone || !n.selfManaged && n.id == replaced {
 			continue
 		}
 		w.stop(n)
-		if n.managed {
+		if n.selfManaged {
 			n.seeds = append(slices.Clip(n.discoveryAddresses()), address)
 		} else {
 			n.listedAt = withAddress(n.listedAt, replaced, address)
@@ -124,7 +124,7 @@ func withAddress(addresses map[wire.ServerID]string, id wire.ServerID, address s
 // listBystander gives the ensemble under test an address of the bystander, in place of n's.
 func (w *world) listBystander(n *node) {
 	w.listForeignAddress(w.servers(), wire.ServerID(n.slot), w.bystanders[n.slot%bystanderSize].address())
-	if !n.managed {
+	if !n.selfManaged {
 		w.damaged[n] = true // no other server dials it any more
 	}
 }

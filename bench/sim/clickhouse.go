@@ -35,26 +35,26 @@ type features int
 
 const (
 	notQueried features = iota
-	absent
-	announced
+	featuresAbsent
+	featuresAnnounced
 )
 
-// askKeeper sends a random ClickHouse Keeper operation. ClickHouse sends those only if the server's feature flags
+// sendKeeperOp sends a random ClickHouse Keeper operation. ClickHouse sends those only if the server's feature flags
 // announce them, but this client also sends them to servers that implement them and do not announce them yet.
-func (c *client) askKeeper() {
+func (c *client) sendKeeperOp() {
 	w := c.w
-	if c.features == notQueried || c.features == absent && (c.conn.n.maxVersion < schema.ClusterVersionKeeperOps || w.oneIn(2)) {
-		c.features = absent
-		c.ask(op{kind: gettingFeatures, path: znode.KeeperFeatureFlagsPath, request: &wire.GetData{Path: znode.KeeperFeatureFlagsPath}})
+	if c.features == notQueried || c.features == featuresAbsent && (c.conn.node.maxVersion < schema.ClusterVersionKeeperOps || w.oneIn(2)) {
+		c.features = featuresAbsent
+		c.sendOp(op{kind: gettingFeatures, path: znode.KeeperFeatureFlagsPath, request: &wire.GetData{Path: znode.KeeperFeatureFlagsPath}})
 		return
 	}
 	if c.onlyReads || w.oneIn(2) {
 		reads := []wire.Request{&wire.ListChildren{Path: subtree, Kind: wire.PersistentChildren}, &wire.ListRecursive{Path: subtree, Limit: 10},
 			&wire.ListChildren{Path: subtree, More: true, Stats: true, Data: true}}
-		if c.features == announced { // until the features are announced, multiRead has ZooKeeper's format
+		if c.features == featuresAnnounced { // until the features are announced, multiRead has ZooKeeper's format
 			reads = append(reads, &wire.MultiRead{Ops: reads})
 		}
-		c.ask(op{kind: listing, path: subtree, request: pick(w, reads)})
+		c.sendOp(op{kind: opList, path: subtree, request: pick(w, reads)})
 		return
 	}
 	c.counter++
@@ -68,23 +68,23 @@ func (c *client) askKeeper() {
 		return &wire.Multi{Ops: []wire.Request{first, create(""), create("/a"), create("/a/x"), create("/b"), create("/b"), try, check}}
 	}
 	q := pick(w, []wire.Request{build(none), build(remove), remove, &wire.RemoveRecursive{Path: subtree, Limit: 3}, create("/b"), none, try, check})
-	c.ask(op{kind: building, path: subtree, value: value, request: q, announced: c.features == announced})
+	c.sendOp(op{kind: opBuild, path: subtree, value: value, request: q, announced: c.features == featuresAnnounced})
 }
 
 // anyStat matches every znode without children.
 var anyStat = wire.Stat{Czxid: ^wire.Zxid(0), Mzxid: ^wire.Zxid(0), Pzxid: ^wire.Zxid(0), Ctime: -1, Mtime: -1, EphemeralOwner: -1,
 	Version: -1, Cversion: -1, Aversion: -1, DataLength: -1}
 
-// ofKeeper reports whether a record holds a ClickHouse Keeper request. Every multi counts, because the simulated
+// isKeeperRecord reports whether a record holds a ClickHouse Keeper request. Every multi counts, because the simulated
 // clients use multis only for those requests.
-func ofKeeper(r *schema.Record) bool { return r.Op.OfKeeper() || r.Op == wire.OpMulti }
+func isKeeperRecord(r *schema.Record) bool { return r.Op.OfKeeper() || r.Op == wire.OpMulti }
 
-// outcome is the reference model of a ClickHouse Keeper write. It returns the expected result and the subtree's new
+// keeperModelOutcome is the reference model of a ClickHouse Keeper write. It returns the expected result and the subtree's new
 // value.
-func outcome(q wire.Request, value string) (wire.ErrorCode, string) {
+func keeperModelOutcome(q wire.Request, value string) (wire.ErrorCode, string) {
 	switch q := q.(type) {
 	case *wire.Multi:
-		if code, _ := outcome(q.Ops[0], value); code != wire.OK {
+		if code, _ := keeperModelOutcome(q.Ops[0], value); code != wire.OK {
 			return code, value
 		}
 		return wire.OK, string(q.Ops[1].(*wire.Create).Data)
@@ -118,7 +118,7 @@ func (w *world) checkKeeperWrite(r *schema.Record, out znode.Outcome) {
 			got = all.Results[i].Err
 		}
 	}
-	want, value := outcome(q, w.history.subtreeValue(r.Zxid))
+	want, value := keeperModelOutcome(q, w.history.subtreeValue(r.Zxid))
 	switch {
 	case got == wire.SessionExpired, got == wire.SessionMoved, got != wire.OK && r.Flags&schema.FlagMemoryFull != 0:
 	case r.ClusterVersion < schema.ClusterVersionKeeperOps && got == wire.OK:
@@ -134,27 +134,27 @@ func (w *world) checkKeeperWrite(r *schema.Record, out znode.Outcome) {
 }
 
 // keeperAnswered checks the reply to a Keeper operation.
-func (c *client) keeperAnswered(o *op, a *answer) {
+func (c *client) keeperAnswered(o *op, a *replyFields) {
 	switch {
 	case o.kind == gettingFeatures && a.err == wire.OK:
-		c.features = announced
-	case o.kind == building && o.announced && a.err == wire.Unimplemented:
+		c.features = featuresAnnounced
+	case o.kind == opBuild && o.announced && a.err == wire.Unimplemented:
 		c.w.fail(MixedVersionCompatibility, "client %d is refused %v, although its server announces the feature", c.id, o.request.Op())
-	case o.kind == listing:
+	case o.kind == opList:
 		results := []wire.Result{{Err: a.err, Body: a.body}}
 		if all, ok := a.body.(*wire.MultiReadReply); ok {
 			results = all.Results
 		}
 		for _, r := range results {
-			if value := c.w.history.subtreeValue(a.applied); !shows(r, value) {
+			if value := c.w.history.subtreeValue(a.applied); !matchesSubtree(r, value) {
 				c.w.fail(Linearizability, "client %d lists %s at %v, want the value %q: got %v, %+v", c.id, subtree, a.applied, value, r.Err, r.Body)
 			}
 		}
 	}
 }
 
-// shows reports whether the result of a read matches the subtree's value.
-func shows(r wire.Result, value string) bool {
+// matchesSubtree reports whether the result of a read matches the subtree's value.
+func matchesSubtree(r wire.Result, value string) bool {
 	both := func(names []string) bool {
 		return slices.Equal(slices.Sorted(slices.Values(names)), []string{"a", "b"})
 	}

@@ -13,7 +13,7 @@ import (
 type op struct {
 	xid          wire.Xid
 	kind         kind
-	reg          *register
+	register     *register
 	path         string
 	value        string
 	request      wire.Request
@@ -27,25 +27,25 @@ func (o op) String() string { return fmt.Sprintf("%d: %v %s", o.xid, o.kind, o.p
 type kind int
 
 const (
-	setting kind = iota
-	creating
-	getting
-	syncing
+	opSet kind = iota
+	opCreate
+	opGet
+	opSync
 	creatingEphemeral
 	gettingFeatures
-	listing
-	building
+	opList
+	opBuild
 	closingSession
-	forbidden // an operation that clients may not send
+	opForbidden // an operation that clients may not send
 )
 
 func (k kind) String() string {
 	return []string{"set", "create", "get", "sync", "create an ephemeral", "get the features", "list", "build", "close the session", "a forbidden opcode"}[k]
 }
 
-// frame returns the request as a server decodes it. Some are marked as large, since large writes take a different path.
-func (o *op) frame(w *world) connection.Frame {
-	if o.kind == forbidden {
+// decodedRequest returns the request as a server decodes it. Some are marked as large, since large writes take a different path.
+func (o *op) decodedRequest(w *world) connection.Frame {
+	if o.kind == opForbidden {
 		return connection.Frame{Xid: o.xid, Op: pick(w, []wire.OpCode{wire.OpCreateSession, wire.OpCheck, wire.OpDeleteContainer})}
 	}
 	var e wire.Encoder
@@ -53,8 +53,8 @@ func (o *op) frame(w *world) connection.Frame {
 	return connection.Frame{Xid: o.xid, Op: o.request.Op(), Body: e.Bytes(), Request: o.request, NeedsDryRun: w.oneIn(8)}
 }
 
-// answer holds the fields of a reply that the invariant checks need.
-type answer struct {
+// replyFields holds the fields of a reply that the invariant checks need.
+type replyFields struct {
 	xid     wire.Xid
 	err     wire.ErrorCode
 	version int32
@@ -72,32 +72,32 @@ type client struct {
 	acceptsReadOnly bool           // accepts a read-only server
 	readOnly        bool           // the client is connected to a read-only server
 	session         wire.SessionID // 0 if it has none
-	seen            wire.Zxid      // the last zxid that the client has seen
+	lastZxidSeen    wire.Zxid      // the last zxid that the client has seen
 	xid             wire.Xid       // xid of the client's last request
 	counter         int            // makes values and paths unique
 
-	conn      *conn
-	features  features
-	ready     bool          // the session is established
-	since     time.Duration // when the client connected
-	lastHeard time.Duration
-	lastSent  time.Duration
-	open      []op                // outstanding requests
-	watched   map[*register]int32 // the version at which each watch on this connection was set
-	saw       map[*register]int32 // the highest version of each register that this session has seen, plus 1, so that 0 means none
-	silent    time.Duration       // the client sends nothing until this time
+	conn         *conn
+	features     features
+	hasSession   bool          // the session is established
+	connectedAt  time.Duration // when the client connected
+	lastHeard    time.Duration
+	lastSent     time.Duration
+	open         []op                // outstanding requests
+	watched      map[*register]int32 // the version at which each watch on this connection was set
+	versionsSeen map[*register]int32 // the highest version of each register that this session has seen, plus 1, so that 0 means none
+	silentUntil  time.Duration       // the client sends nothing until this time
 
 	// These flags wind the client down at the end of a run.
-	resting  bool // the client only keeps its session alive
-	quitting bool // the client also closes its session
-	finished bool // the client's session has ended, and it opens no other
+	windingDown bool // the client only keeps its session alive
+	quitting    bool // the client also closes its session
+	finished    bool // the client's session has ended, and it opens no other
 }
 
 func newClient(w *world, id int) *client {
-	least := 300 + 12*int(w.params.lag/time.Millisecond)
+	least := 300 + 12*int(w.params.networkLatency/time.Millisecond)
 	c := &client{w: w, id: id, timeout: int32(least + w.rnd.IntN(pick(w, []int{400, 3000}))),
-		onlyReads: w.oneIn(3) || id >= w.params.writers, acceptsReadOnly: w.oneIn(2), saw: make(map[*register]int32)}
-	w.after(w.randUpTo(500*time.Millisecond), c.wake)
+		onlyReads: w.oneIn(3) || id >= w.params.writers, acceptsReadOnly: w.oneIn(2), versionsSeen: make(map[*register]int32)}
+	w.after(w.randUpTo(500*time.Millisecond), c.nextAction)
 	return c
 }
 
@@ -109,25 +109,25 @@ func (c *client) tracef(format string, args ...any) {
 
 func (c *client) limit() time.Duration { return time.Duration(c.timeout) * time.Millisecond }
 
-// wake performs the client's next action.
-func (c *client) wake() {
+// nextAction performs the client's next action.
+func (c *client) nextAction() {
 	w := c.w
 	if c.finished {
 		return
 	}
-	w.after(w.randUpTo(2*w.params.think), c.wake)
+	w.after(w.randUpTo(2*w.params.thinkTime), c.nextAction)
 	switch {
-	case w.now < c.silent:
+	case w.now < c.silentUntil:
 	case c.conn == nil:
 		c.connect(pick(w, w.nodes))
-	case !c.ready && w.now-c.since > 700*time.Millisecond, w.now-c.lastHeard > c.limit()*2/3:
+	case !c.hasSession && w.now-c.connectedAt > 700*time.Millisecond, w.now-c.lastHeard > c.limit()*2/3:
 		c.abandon()
 		c.connect(pick(w, w.nodes))
-	case !c.ready:
-	case c.resting:
+	case !c.hasSession:
+	case c.windingDown:
 		c.keepAliveOrClose()
 	default:
-		c.work()
+		c.randomAction()
 	}
 }
 
@@ -141,21 +141,21 @@ func (c *client) connect(n *node) {
 	w.conns++
 	c.conn = newConn(n, w.conns, c)
 	c.watched, c.features = make(map[*register]int32), notQueried
-	if w.oneIn(4) || w.params.moving {
-		c.conn.slow = w.randUpTo(pick(w, []time.Duration{300, 1500}) * time.Millisecond)
+	if w.oneIn(4) || w.params.clientsMove {
+		c.conn.extraLatency = w.randUpTo(pick(w, []time.Duration{300, 1500}) * time.Millisecond)
 	}
 	if l := w.history.sessions[c.session]; l != nil {
-		c.conn.prevGeneration = l.latest
+		c.conn.prevGeneration = l.latestGeneration
 		if c.timeout < 8000 && w.oneIn(8) { // a client may ask for another timeout when it resumes its session
 			c.timeout *= 2
 		}
 	}
-	q := &wire.ConnectRequest{Session: c.session, Timeout: c.timeout, Password: []byte{byte(c.id)}, LastZxidSeen: c.seen,
+	q := &wire.ConnectRequest{Session: c.session, Timeout: c.timeout, Password: []byte{byte(c.id)}, LastZxidSeen: c.lastZxidSeen,
 		ReadOnly: c.acceptsReadOnly, HasReadOnly: true}
-	c.since, c.lastHeard, c.open, c.ready = w.now, w.now, nil, false
+	c.connectedAt, c.lastHeard, c.open, c.hasSession = w.now, w.now, nil, false
 	c.tracef("connects to %d, session %v", n.id, c.session)
 	k := c.conn
-	k.toServerDo(func() { k.connected(q) })
+	k.toServerDo(func() { k.onConnectRequest(q) })
 }
 
 // abandon drops the connection. Requests in flight may still reach the server, which may or may not see the close.
@@ -168,8 +168,8 @@ func (c *client) abandon() {
 	c.w.result.AbandonedConnections++
 }
 
-// connected handles the connect response. id is 0 if the session has expired.
-func (c *client) connected(id wire.SessionID, readOnly bool) {
+// onConnected handles the connect response. id is 0 if the session has expired.
+func (c *client) onConnected(id wire.SessionID, readOnly bool) {
 	c.readOnly = readOnly
 	if id == 0 {
 		c.w.checkSessionExpired(c)
@@ -178,39 +178,39 @@ func (c *client) connected(id wire.SessionID, readOnly bool) {
 	}
 	c.tracef("has session %v", id)
 	if c.session != id {
-		c.saw = make(map[*register]int32)
+		c.versionsSeen = make(map[*register]int32)
 	}
-	c.session, c.ready = id, true
+	c.session, c.hasSession = id, true
 }
 
-// closed tells the client that the server has closed the connection, and why.
-func (c *client) closed(why string) {
+// onClosed tells the client that the server has closed the connection, and why.
+func (c *client) onClosed(why string) {
 	c.tracef("is closed: %s", why)
 	c.conn, c.open = nil, nil
 }
 
 // endSession notes that the client's session has ended.
 func (c *client) endSession() {
-	c.session, c.seen = 0, 0
-	c.finished = c.resting
+	c.session, c.lastZxidSeen = 0, 0
+	c.finished = c.windingDown
 }
 
-// closing reports whether the server will close the connection after the last outstanding request.
-func (c *client) closing() bool {
+// expectsClose reports whether the server will close the connection after the last outstanding request.
+func (c *client) expectsClose() bool {
 	return len(c.open) > 0 && c.open[len(c.open)-1].kind >= closingSession
 }
 
-// work sends a random request, reconnects, or misbehaves.
-func (c *client) work() {
+// randomAction sends a random request, reconnects, or misbehaves.
+func (c *client) randomAction() {
 	w := c.w
-	if len(c.open) >= w.params.pipelined || c.closing() {
+	if len(c.open) >= w.params.pipelined || c.expectsClose() {
 		return
 	}
 	switch n := w.rnd.IntN(40); {
-	case n > 2 && w.params.keeper && w.oneIn(2):
-		c.askKeeper()
+	case n > 2 && w.params.sendsKeeperOps && w.oneIn(2):
+		c.sendKeeperOp()
 	case n == 0:
-		c.ask(op{kind: closingSession, request: &wire.CloseSession{}})
+		c.sendOp(op{kind: closingSession, request: &wire.CloseSession{}})
 	case n == 1:
 		c.abandon()
 	case n == 2:
@@ -224,7 +224,7 @@ func (c *client) work() {
 		c.read(r, c.version(r))
 	case n <= 22:
 		c.syncedRead()
-	case n <= 26 && w.params.moving:
+	case n <= 26 && w.params.clientsMove:
 		c.abandon()
 	case c.onlyReads:
 		c.syncedRead()
@@ -237,10 +237,10 @@ func (c *client) work() {
 func (c *client) misbehave() {
 	w := c.w
 	if w.oneIn(5) {
-		c.ask(op{kind: forbidden})
+		c.sendOp(op{kind: opForbidden})
 	} else if w.oneIn(3) {
-		c.silent = w.now + w.randUpTo(2*c.limit())
-		c.tracef("is silent until %v", c.silent)
+		c.silentUntil = w.now + w.randUpTo(2*c.limit())
+		c.tracef("is silent until %v", c.silentUntil)
 	}
 }
 
@@ -252,11 +252,11 @@ func (c *client) createEphemeral() {
 	if c.w.oneIn(4) {
 		acl = newerACL
 	}
-	c.ask(op{kind: creatingEphemeral, path: path, request: &wire.Create{Kind: wire.OpCreate, Path: path, ACL: acl, Mode: wire.ModeEphemeral}})
+	c.sendOp(op{kind: creatingEphemeral, path: path, request: &wire.Create{Kind: wire.OpCreate, Path: path, ACL: acl, Mode: wire.ModeEphemeral}})
 }
 
 // version returns the highest version of a register that the client's session has seen, or -1 if it has seen none.
-func (c *client) version(r *register) int32 { return c.saw[r] - 1 }
+func (c *client) version(r *register) int32 { return c.versionsSeen[r] - 1 }
 
 // syncedRead sends a sync and then a read, which must return at least the latest version that any client has seen.
 func (c *client) syncedRead() {
@@ -265,22 +265,22 @@ func (c *client) syncedRead() {
 	if c.readOnly { // a read-only server may lack other clients' writes
 		knownVersion = c.version(r)
 	}
-	c.ask(op{kind: syncing, path: r.path, request: &wire.Sync{Path: r.path}})
+	c.sendOp(op{kind: opSync, path: r.path, request: &wire.Sync{Path: r.path}})
 	c.read(r, knownVersion)
 }
 
 // read reads a register, and records the lowest version that the reply may show.
 func (c *client) read(r *register, knownVersion int32) {
 	watch := c.w.oneIn(2)
-	c.ask(op{kind: getting, reg: r, path: r.path, watch: watch, knownVersion: knownVersion, request: &wire.GetData{Path: r.path, Watch: watch}})
+	c.sendOp(op{kind: opGet, register: r, path: r.path, watch: watch, knownVersion: knownVersion, request: &wire.GetData{Path: r.path, Watch: watch}})
 }
 
 // write writes a value that no other request writes.
 func (c *client) write(r *register) {
 	c.counter++
-	o := op{kind: setting, reg: r, path: r.path, value: strconv.Itoa(c.id) + "." + strconv.Itoa(c.counter), knownVersion: r.done}
+	o := op{kind: opSet, register: r, path: r.path, value: strconv.Itoa(c.id) + "." + strconv.Itoa(c.counter), knownVersion: r.done}
 	if r.done < 0 {
-		o.kind = creating
+		o.kind = opCreate
 		o.request = &wire.Create{Kind: wire.OpCreate2, Path: r.path, Data: []byte(o.value), ACL: wire.OpenACL}
 	} else {
 		version := int32(-1)
@@ -289,53 +289,53 @@ func (c *client) write(r *register) {
 		}
 		o.request = &wire.SetData{Path: r.path, Data: []byte(o.value), Version: version}
 	}
-	c.ask(o)
+	c.sendOp(o)
 }
 
-func (c *client) ask(o op) {
+func (c *client) sendOp(o op) {
 	c.xid++
 	o.xid = c.xid
 	c.open = append(c.open, o)
 	c.lastSent = c.w.now
 	c.tracef("asks %d: %v %s %s", o.xid, o.kind, o.path, o.value)
-	k, f := c.conn, o.frame(c.w)
-	k.toServerDo(func() { k.received(f) })
+	k, f := c.conn, o.decodedRequest(c.w)
+	k.toServerDo(func() { k.onRequest(f) })
 }
 
 // keepAliveOrClose keeps the session alive, or closes it.
 func (c *client) keepAliveOrClose() {
 	if c.quitting && len(c.open) == 0 {
-		c.ask(op{kind: closingSession, request: &wire.CloseSession{}})
+		c.sendOp(op{kind: closingSession, request: &wire.CloseSession{}})
 	}
 	if k := c.conn; c.w.now-c.lastSent > c.limit()/4 {
 		c.lastSent = c.w.now
-		k.toServerDo(func() { k.received(connection.Frame{Xid: wire.XidPing, Op: wire.OpPing, Request: &wire.Ping{}}) })
+		k.toServerDo(func() { k.onRequest(connection.Frame{Xid: wire.XidPing, Op: wire.OpPing, Request: &wire.Ping{}}) })
 	}
 }
 
-// received handles a reply or a watch event.
-func (c *client) received(r *wire.Reply) {
+// onReceived handles a reply or a watch event.
+func (c *client) onReceived(r *wire.Reply) {
 	if r.Xid == wire.XidPing {
 		return
 	}
-	a := answer{xid: r.Xid, err: r.Err, applied: r.Zxid, body: r.Body} // version stays 0 for a create, the version of a new znode
+	a := replyFields{xid: r.Xid, err: r.Err, applied: r.Zxid, body: r.Body} // version stays 0 for a create, the version of a new znode
 	if r.Err != wire.OK {
 		a.version = -1
 	}
 	switch b := r.Body.(type) {
 	case *wire.WatchEvent:
-		c.notified(b.Path)
+		c.onWatchEvent(b.Path)
 		return
 	case *wire.StatReply:
 		a.version = b.Stat.Version
 	case *wire.DataReply:
 		a.version, a.value = b.Stat.Version, string(b.Data)
 	}
-	c.answered(a)
+	c.onReply(a)
 }
 
-// answered handles a reply, which must be for the oldest outstanding request.
-func (c *client) answered(a answer) {
+// onReply handles a reply, which must be for the oldest outstanding request.
+func (c *client) onReply(a replyFields) {
 	w := c.w
 	if len(c.open) == 0 || c.open[0].xid != a.xid {
 		w.fail(RequestSemantics, "client %d gets a reply to xid %d, but its outstanding requests are %v", c.id, a.xid, c.open)
@@ -344,45 +344,45 @@ func (c *client) answered(a answer) {
 	o := c.open[0]
 	c.open = c.open[1:]
 	if int64(a.applied) > 0 { // -1 stands for no zxid
-		c.seen = max(c.seen, a.applied)
+		c.lastZxidSeen = max(c.lastZxidSeen, a.applied)
 	}
 	w.result.Replies++
-	if c.readOnly && o.kind != forbidden {
+	if c.readOnly && o.kind != opForbidden {
 		c.checkRead(&o, &a)
 	}
 	c.tracef("is answered %d: %v, version %d %q", a.xid, a.err, a.version, a.value)
 	c.checkError(&o, &a)
 	c.keeperAnswered(&o, &a)
 	switch {
-	case o.kind == getting: // a register that does not exist yet counts as version -1
-		c.gotData(&o, &a)
+	case o.kind == opGet: // a register that does not exist yet counts as version -1
+		c.onReadReply(&o, &a)
 	case a.err != wire.OK:
 	case o.kind == closingSession:
 		c.endSession()
-	case o.kind == setting || o.kind == creating:
-		o.reg.wrote(w, &o, a.version)
-		c.sawVersion(o.reg, a.version)
+	case o.kind == opSet || o.kind == opCreate:
+		o.register.checkWrite(w, &o, a.version)
+		c.sawVersion(o.register, a.version)
 	}
 }
 
 // checkError fails the run if a reply has an impossible error, or lacks a required one.
-func (c *client) checkError(o *op, a *answer) {
-	n := c.conn.n
+func (c *client) checkError(o *op, a *replyFields) {
+	n := c.conn.node
 	switch {
-	case o.kind == forbidden && a.err != wire.Unimplemented:
+	case o.kind == opForbidden && a.err != wire.Unimplemented:
 		c.w.fail(RequestSemantics, "client %d gets %v in reply to a forbidden opcode", c.id, a.err)
 	case a.err == wire.EphemeralOnLocal && (o.kind != creatingEphemeral || n.upgradingEnabled || !n.localEnabled):
 		c.w.fail(RequestSemantics, "client %d gets the unexpected error %v from %v", c.id, a.err, n)
 	}
 }
 
-// gotData checks the reply to a read, and records the watch that the read has set. Reading a missing register sets no
+// onReadReply checks the reply to a read, and records the watch that the read has set. Reading a missing register sets no
 // watch.
-func (c *client) gotData(o *op, a *answer) {
-	o.reg.seen(c.w, o, a.version, a.value)
-	c.sawVersion(o.reg, a.version)
+func (c *client) onReadReply(o *op, a *replyFields) {
+	o.register.checkRead(c.w, o, a.version, a.value)
+	c.sawVersion(o.register, a.version)
 	if o.watch && a.err == wire.OK {
-		c.watched[o.reg] = a.version
+		c.watched[o.register] = a.version
 	}
 }
 
@@ -390,5 +390,5 @@ func (c *client) gotData(o *op, a *answer) {
 // missing.
 func (c *client) sawVersion(r *register, version int32) {
 	c.checkWatch(r, version)
-	c.saw[r] = max(c.saw[r], version+1)
+	c.versionsSeen[r] = max(c.versionsSeen[r], version+1)
 }

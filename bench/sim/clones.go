@@ -28,16 +28,16 @@ func (w *world) cloneServer(n *node) *node {
 	if c != nil {
 		w.watchOriginal(n, c)
 		// A copy of a former sole voter needs nobody's vote, and a restored ensemble is not its own any more.
-		w.separated = w.separated || c.member() && c.lineage().IsSoleVoter && c.disk.ensemble != n.disk.ensemble
+		w.splitBrainPossible = w.splitBrainPossible || c.isRunningMember() && c.lineage().IsSoleVoter && c.disk.ensemble != n.disk.ensemble
 	}
 	return c
 }
 
 // watchOriginal protects a member that goes on serving while its copy starts: that copy must never displace it.
 func (w *world) watchOriginal(original, c *node) {
-	inc, cloneInc, faults := original.inc, c.inc, w.result.Faults
+	inc, cloneInc, faults := original.incarnation, c.incarnation, w.result.Faults
 	w.after(2*time.Second, func() {
-		undisturbed := original.inc == inc && c.inc == cloneInc && w.result.Faults == faults && !w.separated && !w.damaged[original]
+		undisturbed := original.incarnation == inc && c.incarnation == cloneInc && w.result.Faults == faults && !w.splitBrainPossible && !w.damaged[original]
 		if undisturbed && original.serving && original.id == c.id && original.disk.ensemble == c.disk.ensemble {
 			c.startedBesideOriginal = true
 		}
@@ -55,8 +55,8 @@ func (w *world) checkDuplicate(n, other *node) {
 func (w *world) cloneMajority(first int, partitioned bool) {
 	var clones []*node
 	for i := range 2 {
-		if n := w.nodes[(first+i)%w.plan.Servers]; n.member() {
-			if c := w.clone(n, n.disk.copied()); c != nil {
+		if n := w.nodes[(first+i)%w.plan.Servers]; n.isRunningMember() {
+			if c := w.clone(n, n.disk.clone()); c != nil {
 				clones = append(clones, c)
 			}
 		}
@@ -68,7 +68,7 @@ func (w *world) cloneMajority(first int, partitioned bool) {
 			c.seeds, c.listedAt = append(c.seeds, o.address()), withAddress(c.listedAt, o.id, o.address())
 		}
 		// Static clones have no address of their originals, so nothing can keep them from serving.
-		w.separated = w.separated || !c.managed || partitioned
+		w.splitBrainPossible = w.splitBrainPossible || !c.selfManaged || partitioned
 		c.boot()
 	}
 	if !partitioned {
@@ -76,7 +76,7 @@ func (w *world) cloneMajority(first int, partitioned bool) {
 	}
 	w.healed = max(w.healed, w.now+partitionTime)
 	for _, p := range w.pairs {
-		if slices.Contains(clones, p.n[0]) != slices.Contains(clones, p.n[1]) {
+		if slices.Contains(clones, p.nodes[0]) != slices.Contains(clones, p.nodes[1]) {
 			p.block(0, partitionTime, 0)
 			p.block(1, partitionTime, 0)
 		}
@@ -89,19 +89,19 @@ func (w *world) retireMachines(survivor int) {
 	seeds, lines := w.dnsRecords, w.listedAt
 	for i := 1; i <= 2; i++ {
 		n, old := w.nodes[(survivor+i)%w.plan.Servers], w.spare()
-		if old == nil || !n.member() {
+		if old == nil || !n.isRunningMember() {
 			continue
 		}
 		w.configure(old)
 		old.id, old.isClone, old.host, old.tree = n.id, true, n.host, n.tree
-		old.install(n.disk.copied())
+		old.install(n.disk.clone())
 		host := w.newHosts(1)
 		w.readdress([]*node{n}, host)
 		n.host = host[0]
 		old.seeds, old.listedAt = seeds, lines
 		w.listedAt = withAddress(w.listedAt, wire.ServerID(n.slot), n.address())
 		w.after(w.randUpTo(partitionTime), func() {
-			if !old.discarded {
+			if !old.decommissioned {
 				old.boot()
 			}
 		})
@@ -109,7 +109,7 @@ func (w *world) retireMachines(survivor int) {
 	for _, n := range w.servers() {
 		n.listedAt = w.listedAt
 	}
-	w.healed, w.separated = max(w.healed, w.now+partitionTime), true
+	w.healed, w.splitBrainPossible = max(w.healed, w.now+partitionTime), true
 }
 
 // restartInTurn restarts the servers one at a time, starting with the server at index first.
@@ -121,7 +121,7 @@ func (w *world) restartInTurn(first int) {
 		w.after(time.Duration(i)*(downtime+uptime), func() {
 			if n.alive && !n.standalone {
 				for _, o := range w.nodes {
-					if s := o.streams[n.id]; o.member() && s != nil && s.p.n[1-s.p.side(o)] == n {
+					if s := o.streams[n.id]; o.isRunningMember() && s != nil && s.pair.nodes[1-s.pair.side(o)] == n {
 						o.machine.PeerShutDown(n.id)
 					}
 				}

@@ -17,9 +17,9 @@ import (
 // server.
 type conn struct {
 	connection.Conn
-	n              *node
-	inc            int
-	number         watch.ConnID
+	node           *node
+	incarnation    int
+	connID         watch.ConnID
 	client         *client
 	password       []byte                   // the password for a new session
 	session        wire.SessionID           // 0 until the client is attached
@@ -35,13 +35,13 @@ type conn struct {
 
 	toServer, toClient   time.Duration // delivery time of the last message, which later ones must not overtake
 	fromTree, fromServer time.Duration // delivery time of the last message from the tree's actor, and from the server's, which keeps them FIFO
-	slow                 time.Duration // extra latency of messages to the server
+	extraLatency         time.Duration // extra latency of messages to the server
 }
 
 // newConn returns a client's connection to a server.
 func newConn(n *node, number watch.ConnID, c *client) *conn {
-	k := &conn{n: n, inc: n.inc, number: number, client: c, password: []byte{byte(c.id)}}
-	k.Conn = connection.New(number, n.limits(), k)
+	k := &conn{node: n, incarnation: n.incarnation, connID: number, client: c, password: []byte{byte(c.id)}}
+	k.Conn = connection.New(number, n.connLimits(), k)
 	return k
 }
 
@@ -49,15 +49,15 @@ func newConn(n *node, number watch.ConnID, c *client) *conn {
 func (c *conn) Authenticate(wire.Request) connection.AuthResult { return connection.AuthResult{} }
 
 // clock returns the time by which connections measure idleness.
-func (c *conn) clock() time.Time { return time.Unix(0, int64(c.n.now())) }
+func (c *conn) clock() time.Time { return time.Unix(0, int64(c.node.now())) }
 
 // schedule schedules f after a delay, unless the connection is closed by then. *last is the delivery time of the previous
 // message in the same direction; f runs no earlier, which keeps the messages in FIFO order.
 func (c *conn) schedule(last *time.Duration, delay time.Duration, f func()) {
-	w := c.n.w
+	w := c.node.w
 	*last = max(*last, w.now+delay)
 	w.at(*last, func() {
-		c.n.do(c.inc, func() {
+		c.node.runUnlessPaused(c.incarnation, func() {
 			if !c.closed {
 				f()
 			}
@@ -70,13 +70,13 @@ const maxActorDelay = 200 * time.Microsecond
 
 // toServerDo calls f at the server, after everything that the client sent earlier.
 func (c *conn) toServerDo(f func()) {
-	w := c.n.w
-	c.schedule(&c.toServer, w.randBetween(100*time.Microsecond, time.Millisecond)+w.randUpTo(c.slow), f)
+	w := c.node.w
+	c.schedule(&c.toServer, w.randBetween(100*time.Microsecond, time.Millisecond)+w.randUpTo(c.extraLatency), f)
 }
 
 // toClientDo calls f at the client after a network delay, unless the client has abandoned the connection.
 func (c *conn) toClientDo(f func()) {
-	w := c.n.w
+	w := c.node.w
 	c.toClient = max(c.toClient, w.now+w.randBetween(100*time.Microsecond, time.Millisecond))
 	w.at(c.toClient, func() {
 		if c.client.conn == c {
@@ -86,34 +86,34 @@ func (c *conn) toClientDo(f func()) {
 	})
 }
 
-// connected handles the connect request.
-func (c *conn) connected(q *wire.ConnectRequest) {
-	n := c.n
+// onConnectRequest handles the connect request.
+func (c *conn) onConnectRequest(q *wire.ConnectRequest) {
+	n := c.node
 	n.w.o.PlantedBug.alterConnectRequest(q)
 	n.conns = append(n.conns, c)
-	c.roleID, c.sessionHandler, c.readOnly = n.roleID, n.clients, n.service() == connection.ServeReadOnly
+	c.roleID, c.sessionHandler, c.readOnly = n.roleID, n.clients, n.serviceLevel() == connection.ServeReadOnly
 	c.SetLeader(n.leaderInfo())
-	c.do(c.Connect(q, n.service(), c.clock(), nil))
+	c.performEffects(c.Connect(q, n.serviceLevel(), c.clock(), nil))
 }
 
-// received handles a request. Requests that arrive at about the same time are handled as a batch.
-func (c *conn) received(f connection.Frame) {
+// onRequest handles a request. Requests that arrive at about the same time are handled as a batch.
+func (c *conn) onRequest(f connection.Frame) {
 	if c.State() == connection.Serving {
-		c.n.w.locals.heard(c)
-		if c.n.leader != nil {
-			c.n.w.history.heard(c.session, c.n)
+		c.node.w.locals.onHeard(c)
+		if c.node.leader != nil {
+			c.node.w.history.onClientHeard(c.session, c.node)
 		}
 	}
 	c.unread = append(c.unread, f)
 	if len(c.unread) == 1 {
-		c.schedule(new(time.Duration), c.n.w.randUpTo(maxActorDelay), c.read)
+		c.schedule(new(time.Duration), c.node.w.randUpTo(maxActorDelay), c.read)
 	}
 }
 
 func (c *conn) read() {
 	if all := c.unread; len(all) > 0 {
 		c.unread = nil
-		c.do(c.HandleRequests(all, c.clock(), nil))
+		c.performEffects(c.HandleRequests(all, c.clock(), nil))
 	}
 }
 
@@ -121,13 +121,13 @@ func (c *conn) read() {
 func (c *conn) clientClosed() {
 	c.read()
 	if !c.closed {
-		c.do(c.OnClientClosed(nil))
+		c.performEffects(c.OnClientClosed(nil))
 	}
 }
 
-// do performs the effects that the connection's state machine has returned.
-func (c *conn) do(effects []connection.Effect) {
-	n := c.n
+// performEffects performs the effects that the connection's state machine has returned.
+func (c *conn) performEffects(effects []connection.Effect) {
+	n := c.node
 	for _, f := range effects {
 		if c.closed {
 			return
@@ -136,7 +136,7 @@ func (c *conn) do(effects []connection.Effect) {
 		switch f.(type) {
 		case *sessions.Touch, *sessions.Admit, *sessions.Submit, *responder.Sync, *responder.Revalidate, *responder.DryRun:
 			if c.readOnly {
-				c.askReader(f)
+				c.serveReadOnly(f)
 				continue
 			}
 		}
@@ -148,7 +148,7 @@ func (c *conn) do(effects []connection.Effect) {
 			n.responder.HandleRequests(f)
 			n.deliver()
 		case connection.CountAnswered:
-			n.handle(&responder.CountAnswered{Conn: c.number})
+			n.handleSessionMessage(&responder.CountAnswered{Conn: c.connID})
 		case *sessions.Touch:
 			n.touch(c.sessionHandler, f.Session)
 		case *sessions.Admit:
@@ -163,9 +163,9 @@ func (c *conn) do(effects []connection.Effect) {
 				n.sendToLeader(c.sessionHandler.Sync(f))
 			}
 		case *wire.ConnectResponse:
-			c.toClientDo(func() { c.client.connected(f.Session, f.ReadOnly) })
+			c.toClientDo(func() { c.client.onConnected(f.Session, f.ReadOnly) })
 		case connection.WaitForLeader:
-			c.schedule(new(time.Duration), f.Timeout, func() { c.do(c.LeaderWaitElapsed(f.TimerID, nil)) })
+			c.schedule(new(time.Duration), f.Timeout, func() { c.performEffects(c.LeaderWaitElapsed(f.TimerID, nil)) })
 		case connection.FlushAndClose:
 			c.close(f.CloseReason)
 		case connection.CloseNow:
@@ -178,32 +178,32 @@ func (c *conn) do(effects []connection.Effect) {
 // actors.
 func (c *conn) fromResponder(m any) {
 	if m, ok := m.(*responder.Attached); ok {
-		c.session, c.generation, c.local = m.Session, m.Generation, m.IsLocalSession && !c.n.w.readers[m.Session]
-		c.n.w.checkAttached(c)
-		c.n.w.locals.attached(c)
+		c.session, c.generation, c.local = m.Session, m.Generation, m.IsLocalSession && !c.node.w.readers[m.Session]
+		c.node.w.checkAttached(c)
+		c.node.w.locals.onAttached(c)
 	}
-	c.schedule(&c.fromTree, c.n.w.randUpTo(maxActorDelay), func() {
+	c.schedule(&c.fromTree, c.node.w.randUpTo(maxActorDelay), func() {
 		switch m := m.(type) {
 		case *responder.ConnectResult:
-			c.do(c.OnSessionVerified(m, nil))
+			c.performEffects(c.OnSessionVerified(m, nil))
 		case *responder.Attached:
-			c.do(c.AttachSession(m, nil))
+			c.performEffects(c.AttachSession(m, nil))
 		case *responder.Deliver:
 			for _, r := range m.Replies {
-				c.toClientDo(func() { c.client.received(&r) })
+				c.toClientDo(func() { c.client.onReceived(&r) })
 			}
 			c.OnReplies(m.Replies)
-			c.do(c.OnSyncsAnswered(m.AnsweredSyncs, nil))
+			c.performEffects(c.OnSyncsAnswered(m.AnsweredSyncs, nil))
 		case *responder.NeedsProposal:
-			c.do(c.DryRunPassed(nil))
+			c.performEffects(c.DryRunPassed(nil))
 		case *responder.Ended:
-			c.do(c.OnSessionEnded(m, nil))
+			c.performEffects(c.OnSessionEnded(m, nil))
 		case *responder.SessionGone:
-			c.do(c.OnSessionRefused(nil))
+			c.performEffects(c.OnSessionRefused(nil))
 		case *responder.Redirect:
-			c.do(c.OnRedirectToOtherServer(nil))
+			c.performEffects(c.OnRedirectToOtherServer(nil))
 		case *responder.AnsweredCount:
-			c.do(c.OnAnsweredRequestCount(m.Answered, nil))
+			c.performEffects(c.OnAnsweredRequestCount(m.Answered, nil))
 		}
 	})
 }
@@ -211,18 +211,18 @@ func (c *conn) fromResponder(m any) {
 // leaderLost and leaderFound tell the connection, after a simulated delay between actors, that the server has lost or
 // found a leader.
 func (c *conn) leaderLost() {
-	c.schedule(&c.fromServer, c.n.w.randUpTo(maxActorDelay), func() { c.do(c.LeaderLost(nil)) })
+	c.schedule(&c.fromServer, c.node.w.randUpTo(maxActorDelay), func() { c.performEffects(c.LeaderLost(nil)) })
 }
 
 func (c *conn) leaderFound(term int) {
-	leader := c.n.leaderInfo()
-	c.schedule(&c.fromServer, c.n.w.randUpTo(maxActorDelay), func() {
+	leader := c.node.leaderInfo()
+	c.schedule(&c.fromServer, c.node.w.randUpTo(maxActorDelay), func() {
 		c.roleID = term
-		if term == c.n.roleID {
-			c.sessionHandler = c.n.clients
+		if term == c.node.roleID {
+			c.sessionHandler = c.node.clients
 		}
 		c.SetLeader(leader)
-		c.do(c.LeaderFound(nil))
+		c.performEffects(c.LeaderFound(nil))
 	})
 }
 
@@ -238,19 +238,19 @@ func (c *conn) close(end *connection.CloseReason) {
 	if end != nil {
 		why = string(end.Reason)
 	}
-	c.n.tracef("client %d: %s", c.client.id, why)
+	c.node.tracef("client %d: %s", c.client.id, why)
 	c.closed = true
-	c.n.responder.Detach(c.number)
-	c.n.conns = slices.DeleteFunc(slices.Clone(c.n.conns), func(x *conn) bool { return x == c })
-	c.toClientDo(func() { c.client.closed(why) })
+	c.node.responder.Detach(c.connID)
+	c.node.conns = slices.DeleteFunc(slices.Clone(c.node.conns), func(x *conn) bool { return x == c })
+	c.toClientDo(func() { c.client.onClosed(why) })
 }
 
-// broken ends the connection because the server has crashed.
-func (c *conn) broken(after time.Duration) {
+// onServerCrash ends the connection because the server has crashed.
+func (c *conn) onServerCrash(after time.Duration) {
 	c.closed = true
-	c.n.w.after(after, func() {
+	c.node.w.after(after, func() {
 		if c.client.conn == c {
-			c.client.closed("broken")
+			c.client.onClosed("broken")
 		}
 	})
 }

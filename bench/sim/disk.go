@@ -18,25 +18,25 @@ import (
 // entry is a record in a simulated log. Its sum is a hash chain over all records so far, so two logs with the same sum
 // at a zxid are equal up to that zxid.
 type entry struct {
-	zxid   wire.Zxid
-	hash   uint64 // hash of the record's data
-	sum    uint64
-	record schema.Record
-	data   []byte
+	zxid           wire.Zxid
+	hash           uint64 // hash of the record's data
+	cumulativeHash uint64
+	record         schema.Record
+	data           []byte
 }
 
 // simLog is a log. It has the entries after low; earlier ones have been trimmed.
 type simLog struct {
-	entries []entry
-	low     wire.Zxid
-	lowSum  uint64
+	entries     []entry
+	trimmedZxid wire.Zxid
+	trimmedHash uint64
 }
 
 func (j *simLog) last() (wire.Zxid, uint64) {
 	if k := len(j.entries); k > 0 {
-		return j.entries[k-1].zxid, j.entries[k-1].sum
+		return j.entries[k-1].zxid, j.entries[k-1].cumulativeHash
 	}
-	return j.low, j.lowSum
+	return j.trimmedZxid, j.trimmedHash
 }
 
 // indexAfter returns the index of the first entry after a zxid.
@@ -47,9 +47,9 @@ func (j *simLog) indexAfter(z wire.Zxid) int {
 // sumAt returns the cumulative hash of the log up to zxid z, or false if the log does not have that record.
 func (j *simLog) sumAt(z wire.Zxid) (uint64, bool) {
 	if i := j.indexAfter(z); i > 0 && j.entries[i-1].zxid == z {
-		return j.entries[i-1].sum, true
+		return j.entries[i-1].cumulativeHash, true
 	}
-	return j.lowSum, z == j.low
+	return j.trimmedHash, z == j.trimmedZxid
 }
 
 // at returns a record of the log, or nil.
@@ -64,8 +64,8 @@ func chainSum(before, hash uint64) uint64 {
 	return (before+0x9e3779b97f4a7c15)*0xff51afd7ed558ccd ^ hash
 }
 
-// operation is a queued disk operation.
-type operation struct {
+// diskOp is a queued disk operation.
+type diskOp struct {
 	kind       operationKind
 	entries    []entry
 	zxid       wire.Zxid // for a truncation, the last zxid to keep; for an append, the last zxid known to be committed
@@ -79,12 +79,12 @@ type operation struct {
 type operationKind int
 
 const (
-	appending operationKind = iota
-	truncating
-	promising
-	entering
-	replacing
-	inheriting
+	diskAppend operationKind = iota
+	diskTruncate
+	diskSetAcceptedEpoch
+	diskSetCurrentEpoch
+	diskReplace
+	diskSetEpochHistory
 )
 
 // state is a checkpoint: an immutable tree, and its position in the log.
@@ -92,16 +92,16 @@ type state struct {
 	tree  *znode.Tree
 	zxid  wire.Zxid
 	index int // position in the global history of committed records
-	last  link
+	last  deliveredRecord
 }
 
 // disk is a server's simulated disk. Operations complete in order. In a crash, a random prefix of the queued operations
 // completes, and the rest is lost.
 type disk struct {
-	w       *world
-	n       *node
-	slow    time.Duration // maximum random extra latency of each fsync
-	latency time.Duration // fixed extra latency of each fsync
+	w              *world
+	node           *node
+	maxFsyncJitter time.Duration // maximum random extra latency of each fsync
+	fsyncLatency   time.Duration // fixed extra latency of each fsync
 
 	log               simLog
 	committed         wire.Zxid // the last zxid known to be committed, as of the last append
@@ -109,79 +109,79 @@ type disk struct {
 	ensemble          string
 	history           peermsg.EpochHistory
 	logIntact         bool
-	rules             []string // the persisted rules (voters, groups and weights) by which quorums are counted
+	quorumRules       []string // the persisted rules (voters, groups and weights) by which quorums are counted
 	state             *state
 	memberState       bootstrap.MemberState // the stored identity and membership of a self-managed server
 	damage            *damage               // nil while the disk is intact
 	emptied           bool                  // a repair has discarded the data, so the server must not bootstrap
 	apacheDiskState
-	restored
+	restoreMetadata
 
-	queue  []operation
-	busy   bool
-	image  simLog   // the log as it will be after all operations in the queue
-	onIdle []func() // called when the queue is empty
+	queue        []diskOp
+	busy         bool
+	pendingImage simLog   // the log as it will be after all operations in the queue
+	onIdle       []func() // called when the queue is empty
 }
 
 func newDisk(w *world, n *node) *disk {
-	return &disk{w: w, n: n, state: &state{tree: znode.New()}}
+	return &disk{w: w, node: n, state: &state{tree: znode.New()}}
 }
 
-func (d *disk) ask(o operation) {
+func (d *disk) enqueue(o diskOp) {
 	d.queue = append(d.queue, o)
-	d.work()
+	d.runNextOp()
 }
 
 // appendBatch appends records to the log.
 func (d *disk) appendBatch(b *zab.Batch, committed wire.Zxid) {
-	o := operation{kind: appending, zxid: committed, entries: make([]entry, len(b.Records))}
-	last, sum := d.image.last()
+	o := diskOp{kind: diskAppend, zxid: committed, entries: make([]entry, len(b.Records))}
+	last, sum := d.pendingImage.last()
 	for i := range b.Records {
 		e := &b.Entries[i]
 		if z := e.Zxid; z != last+1 && (z.Epoch() <= last.Epoch() || z.Counter() > 1) || b.Records[i].Zxid != z {
-			d.w.fail(Synchronization, "server %d: %v is appended out of order, after %v", d.n.id, z, last)
+			d.w.fail(Synchronization, "server %d: %v is appended out of order, after %v", d.node.id, z, last)
 		}
 		hash := xxhash.Sum64(e.Data)
 		last, sum = e.Zxid, chainSum(sum, hash)
 		o.entries[i] = entry{last, hash, sum, b.Records[i], e.Data}
-		d.w.checkLogged(d.n, &o.entries[i])
+		d.w.checkLogged(d.node, &o.entries[i])
 	}
-	d.image.entries = append(d.image.entries, o.entries...)
-	d.ask(o)
+	d.pendingImage.entries = append(d.pendingImage.entries, o.entries...)
+	d.enqueue(o)
 	if d.w.o.PlantedBug == AckBeforeFsync {
-		n, inc := d.n, d.n.inc
-		d.w.after(0, func() { n.do(inc, func() { n.step(zab.Logged{Zxid: last}) }) })
+		n, inc := d.node, d.node.incarnation
+		d.w.after(0, func() { n.runUnlessPaused(inc, func() { n.stepRole(zab.Logged{Zxid: last}) }) })
 	}
 }
 
 func (d *disk) truncate(after wire.Zxid) {
-	if last, _ := d.image.last(); after < d.image.low || after > last {
-		d.w.fail(Synchronization, "server %d: its log (%v, %v] is truncated to %v, which is not in it", d.n.id, d.image.low, last, after)
+	if last, _ := d.pendingImage.last(); after < d.pendingImage.trimmedZxid || after > last {
+		d.w.fail(Synchronization, "server %d: its log (%v, %v] is truncated to %v, which is not in it", d.node.id, d.pendingImage.trimmedZxid, last, after)
 		return
 	}
-	d.image.entries = d.image.entries[:d.image.indexAfter(after):d.image.indexAfter(after)]
-	d.ask(operation{kind: truncating, zxid: after})
+	d.pendingImage.entries = d.pendingImage.entries[:d.pendingImage.indexAfter(after):d.pendingImage.indexAfter(after)]
+	d.enqueue(diskOp{kind: diskTruncate, zxid: after})
 }
 
-// work executes the next queued operation. Consecutive appends are batched (group commit).
-func (d *disk) work() {
+// runNextOp executes the next queued operation. Consecutive appends are batched (group commit).
+func (d *disk) runNextOp() {
 	if d.busy || len(d.queue) == 0 {
 		return
 	}
 	k := 1
-	for k < len(d.queue) && d.queue[k-1].kind == appending && d.queue[k].kind == appending {
+	for k < len(d.queue) && d.queue[k-1].kind == diskAppend && d.queue[k].kind == diskAppend {
 		k++
 	}
 	d.busy = true
-	d.n.after(d.w.randBetween(d.w.params.disk/2, d.w.params.disk*3/2)+d.latency+d.w.randUpTo(d.slow), func() {
+	d.node.after(d.w.randBetween(d.w.params.fsyncLatency/2, d.w.params.fsyncLatency*3/2)+d.fsyncLatency+d.w.randUpTo(d.maxFsyncJitter), func() {
 		d.busy = false
 		done := d.queue[:k]
 		d.queue = d.queue[k:]
 		for i := range done {
-			d.do(&done[i])
+			d.makeDurable(&done[i])
 		}
 		d.w.countDiskWrite()
-		d.work()
+		d.runNextOp()
 		d.notify(&done[k-1])
 		if len(d.queue) == 0 {
 			callbacks := d.onIdle
@@ -193,62 +193,62 @@ func (d *disk) work() {
 	})
 }
 
-// do makes an operation durable.
-func (d *disk) do(o *operation) {
+// makeDurable makes an operation durable.
+func (d *disk) makeDurable(o *diskOp) {
 	switch o.kind {
-	case appending:
+	case diskAppend:
 		d.log.entries = append(d.log.entries, o.entries...)
 		d.committed = max(d.committed, o.zxid)
 		for i := range o.entries {
-			d.w.history.noteDurable(d.n, &o.entries[i])
+			d.w.history.noteDurable(d.node, &o.entries[i])
 		}
-	case truncating:
+	case diskTruncate:
 		if i := d.log.indexAfter(o.zxid); d.w.o.PlantedBug.truncateSucceeds(d) {
 			d.log.entries = d.log.entries[:i:i]
 		}
-	case promising:
+	case diskSetAcceptedEpoch:
 		if o.epoch < d.accepted {
-			d.w.fail(OneLeader, "server %d: its accepted epoch goes back from %d to %d", d.n.id, d.accepted, o.epoch)
+			d.w.fail(OneLeader, "server %d: its accepted epoch goes back from %d to %d", d.node.id, d.accepted, o.epoch)
 		}
 		d.accepted = o.epoch
-	case entering:
+	case diskSetCurrentEpoch:
 		if o.epoch < d.current {
-			d.w.fail(OneLeader, "server %d: its current epoch goes back from %d to %d", d.n.id, d.current, o.epoch)
+			d.w.fail(OneLeader, "server %d: its current epoch goes back from %d to %d", d.node.id, d.current, o.epoch)
 		}
 		if last, _ := d.log.last(); last != 0 && last.Epoch() <= d.current && d.ensemble != "" && d.ensemble != o.ensemble && !d.endsWithCutover() {
-			d.w.fail(OneLeader, "server %d belongs to ensemble %s, but enters an epoch of ensemble %s", d.n.id, d.ensemble, o.ensemble)
+			d.w.fail(OneLeader, "server %d belongs to ensemble %s, but enters an epoch of ensemble %s", d.node.id, d.ensemble, o.ensemble)
 		}
 		d.current, d.isCopy = o.epoch, false
 		if o.markIntact {
 			d.ensemble, d.logIntact, d.imported, d.unverified = o.ensemble, true, false, false
 		}
-	case replacing:
-		old := d.n.stored()
+	case diskReplace:
+		old := d.node.diskState()
 		next := old.AfterSnapshot(o.state.zxid)
 		d.accepted, d.current, d.ensemble, d.logIntact, d.imported, d.unverified = next.AcceptedEpoch, next.CurrentEpoch, next.ClusterID, next.LogIntact, false, false
 		d.state, d.committed = o.state, o.state.zxid
-		d.log = simLog{low: o.state.zxid, lowSum: o.state.last.sum}
-		d.history, d.n.diverged = o.history, false
-	case inheriting:
+		d.log = simLog{trimmedZxid: o.state.zxid, trimmedHash: o.state.last.cumulativeHash}
+		d.history, d.node.diverged = o.history, false
+	case diskSetEpochHistory:
 		d.history = o.history
 	}
 }
 
 // notify notifies the server that a disk operation is complete.
-func (d *disk) notify(o *operation) {
+func (d *disk) notify(o *diskOp) {
 	switch o.kind {
-	case appending:
-		if d.n.apacheConn != nil {
-			d.n.stepOld(apache.Logged{Zxid: o.entries[len(o.entries)-1].zxid})
+	case diskAppend:
+		if d.node.apacheConn != nil {
+			d.node.stepApacheFollower(apache.Logged{Zxid: o.entries[len(o.entries)-1].zxid})
 			return
 		}
-		d.n.step(zab.Logged{Zxid: o.entries[len(o.entries)-1].zxid})
-	case promising:
-		d.n.step(zab.AcceptedEpochStored{Epoch: o.epoch})
-	case entering:
-		d.n.step(zab.CurrentEpochStored{Epoch: o.epoch})
-	case replacing:
-		d.n.rebuild()
+		d.node.stepRole(zab.Logged{Zxid: o.entries[len(o.entries)-1].zxid})
+	case diskSetAcceptedEpoch:
+		d.node.stepRole(zab.AcceptedEpochStored{Epoch: o.epoch})
+	case diskSetCurrentEpoch:
+		d.node.stepRole(zab.CurrentEpochStored{Epoch: o.epoch})
+	case diskReplace:
+		d.node.restartFromSnapshot()
 	}
 }
 
@@ -264,19 +264,19 @@ func (d *disk) whenIdle(f func()) {
 // crash completes a random prefix of the queued operations, and loses the rest.
 func (d *disk) crash() {
 	for i := range d.w.rnd.IntN(len(d.queue) + 1) {
-		d.do(&d.queue[i])
+		d.makeDurable(&d.queue[i])
 	}
 	d.queue, d.onIdle, d.busy = nil, nil, false
 	d.w.checkStored(d)
-	d.image = simLog{entries: d.log.entries[:len(d.log.entries):len(d.log.entries)], low: d.log.low, lowSum: d.log.lowSum}
+	d.pendingImage = simLog{entries: d.log.entries[:len(d.log.entries):len(d.log.entries)], trimmedZxid: d.log.trimmedZxid, trimmedHash: d.log.trimmedHash}
 }
 
 // wipe replaces the disk by an empty one.
-func (d *disk) wipe() { *d = *newDisk(d.w, d.n) }
+func (d *disk) wipe() { *d = *newDisk(d.w, d.node) }
 
 // checkpoint stores the current tree, and trims a random part of the log before it. It does nothing unless every record
 // that the tree has applied is durable in the log.
-func (d *disk) checkpoint(t *znode.Tree, index int, last link) {
+func (d *disk) checkpoint(t *znode.Tree, index int, last deliveredRecord) {
 	z := t.AppliedZxid()
 	_, ok := d.log.sumAt(z)
 	if !ok && d.w.o.PlantedBug == CheckpointAheadOfWAL {
@@ -289,8 +289,8 @@ func (d *disk) checkpoint(t *znode.Tree, index int, last link) {
 	keep := d.log.indexAfter(z)
 	if i := keep - d.w.rnd.IntN(keep+1); i > 0 {
 		e := d.log.entries[i-1]
-		d.log = simLog{entries: append([]entry(nil), d.log.entries[i:]...), low: e.zxid, lowSum: e.sum}
-		d.image = simLog{entries: append([]entry(nil), d.log.entries...), low: d.log.low, lowSum: d.log.lowSum}
+		d.log = simLog{entries: append([]entry(nil), d.log.entries[i:]...), trimmedZxid: e.zxid, trimmedHash: e.cumulativeHash}
+		d.pendingImage = simLog{entries: append([]entry(nil), d.log.entries...), trimmedZxid: d.log.trimmedZxid, trimmedHash: d.log.trimmedHash}
 	}
 }
 
@@ -301,7 +301,7 @@ func (d *disk) epochEnds() (isCutover []wire.Zxid) {
 			isCutover = append(isCutover, z)
 		}
 	}
-	if z := d.log.low; z > 0 && (len(isCutover) == 0 || isCutover[len(isCutover)-1].Epoch() != z.Epoch()) {
+	if z := d.log.trimmedZxid; z > 0 && (len(isCutover) == 0 || isCutover[len(isCutover)-1].Epoch() != z.Epoch()) {
 		isCutover = append(isCutover, z)
 	}
 	return isCutover
@@ -309,7 +309,7 @@ func (d *disk) epochEnds() (isCutover []wire.Zxid) {
 
 // read returns a random number of records after a zxid, or reports that they have been trimmed from the log.
 func (d *disk) read(after wire.Zxid) (entries []schema.Entry, trimmed bool) {
-	if after < d.log.low {
+	if after < d.log.trimmedZxid {
 		return nil, true
 	}
 	rest := d.log.entries[d.log.indexAfter(after):]

@@ -18,7 +18,7 @@ import (
 type damage struct {
 	latent bool             // the server is still running, and its scrub has found the damage
 	local  repair.LocalData // what the files show; set once the server has stopped
-	last   link             // the last committed record that the disk had before the damage
+	last   deliveredRecord  // the last committed record that the disk had before the damage
 }
 
 const repairInterval = 500 * time.Millisecond
@@ -74,10 +74,10 @@ func (n *node) damageWhileStopped() {
 	w, d := n.w, n.disk
 	w.stop(n)
 	last, _ := d.log.last()
-	d.damage = &damage{local: repair.LocalData{Self: n.id, Config: n.file, ClusterID: d.ensemble, History: n.stored().History,
+	d.damage = &damage{local: repair.LocalData{Self: n.id, Config: n.file, ClusterID: d.ensemble, History: n.diskState().History,
 		CommittedZxid: min(d.committed, last), LastZxid: last, Empty: last == 0}}
-	for _, l := range slices.Backward(w.history.links) {
-		if has(n, l) {
+	for _, l := range slices.Backward(w.history.committed) {
+		if hasRecord(n, l) {
 			d.damage.last = l
 			break
 		}
@@ -95,7 +95,7 @@ func (n *node) damageWhileStopped() {
 	} else {
 		w.summarize("the snapshot of server %d fails its checksum", n.id)
 		d.state = newDisk(w, n).state
-		if d.log.low != 0 { // otherwise the log alone has all data
+		if d.log.trimmedZxid != 0 { // otherwise the log alone has all data
 			d.log = simLog{}
 		}
 	}
@@ -123,20 +123,20 @@ func (n *node) damageWhileRunning(delay time.Duration) {
 			n.damageWhileStopped()
 			n.discardData(true)
 			return
-		case w.now >= due && n.paused == 0 && w.o.PlantedBug != DiscardIntactTree:
+		case w.now >= due && n.pauseCount == 0 && w.o.PlantedBug != DiscardIntactTree:
 			n.disk.whenIdle(func() { n.rewriteFromMemory(found) })
 		}
 		n.reportDiskFault()
-		w.after(tickEvery, watch)
+		w.after(tickInterval, watch)
 	}
 	watch()
 }
 
 // reportDiskFault tells the leader or follower whether the disk is damaged.
 func (n *node) reportDiskFault() {
-	n.do(n.inc, func() {
+	n.runUnlessPaused(n.incarnation, func() {
 		if n.w.o.PlantedBug != HealthIgnoresDisks {
-			n.step(zab.DiskFault{Fault: n.diskFault()})
+			n.stepRole(zab.DiskFault{Fault: n.diskFault()})
 		}
 	})
 }
@@ -155,9 +155,9 @@ func (n *node) rewriteFromMemory(found *damage) {
 	if d.damage != found || !logged || len(d.queue) > 0 {
 		return
 	}
-	d.state = &state{tree: clone(n.tree), zxid: applied, index: n.index, last: n.delivered}
-	d.log = simLog{entries: slices.Clone(d.log.entries[d.log.indexAfter(applied):]), low: applied, lowSum: sum}
-	d.image = simLog{entries: slices.Clone(d.log.entries), low: applied, lowSum: sum}
+	d.state = &state{tree: clone(n.tree), zxid: applied, index: n.nextApplyIndex, last: n.delivered}
+	d.log = simLog{entries: slices.Clone(d.log.entries[d.log.indexAfter(applied):]), trimmedZxid: applied, trimmedHash: sum}
+	d.pendingImage = simLog{entries: slices.Clone(d.log.entries), trimmedZxid: applied, trimmedHash: sum}
 	d.damage = nil
 	n.w.summarize("server %d rewrites its files from memory", n.id)
 	n.w.result.DiskRepairs++
@@ -170,14 +170,14 @@ func (n *node) failsToSendSnapshot(f zab.SendSnapshot) bool {
 		return false
 	}
 	role := n.roleID
-	n.after(n.w.params.disk, func() {
+	n.after(n.w.params.fsyncLatency, func() {
 		if n.roleID != role {
 			return
 		}
 		n.send(f.Peer, &peermsg.Leave{JoinAttemptID: f.JoinID, Reason: "the snapshot could not be sent"})
-		n.step(zab.PeerDisconnected{Peer: f.Peer})
+		n.stepRole(zab.PeerDisconnected{Peer: f.Peer})
 		if n.w.o.PlantedBug != DiscardIntactTree {
-			n.step(zab.SnapshotUnreadable{})
+			n.stepRole(zab.SnapshotUnreadable{})
 		}
 	})
 	return true
@@ -198,7 +198,7 @@ func (n *node) repairItself() {
 		n.w.after(repairInterval, n.repairItself)
 		return
 	}
-	n.w.after(n.w.randUpTo(2*n.w.params.lag), func() {
+	n.w.after(n.w.randUpTo(2*n.w.params.networkLatency), func() {
 		if n.disk.damage == found {
 			n.applyRepair(decision)
 		}
@@ -212,10 +212,10 @@ func (n *node) decideRepair(request repair.Request) repair.Decision {
 		d := p.disk
 		h := peermsg.Health{Server: p.id, ClusterID: d.ensemble, Damaged: d.damage != nil}
 		switch {
-		case p == n, p.paused > 0, n.w.pairOf(n, p).blocked != [2]int{}:
+		case p == n, p.pauseCount > 0, n.w.pairOf(n, p).blocked != [2]int{}:
 		case p.alive:
 			h.Serving, h.LogIntact, h.LogLost = p.serving && d.logIntact, d.logIntact, !d.logIntact
-			h.LastZxidPerEpoch, h.History = d.epochEnds(), p.stored().History
+			h.LastZxidPerEpoch, h.History = d.epochEnds(), p.diskState().History
 			peers = append(peers, repair.PeerHealth{Config: p.servers(), Health: h})
 		case d.damage != nil && !d.damage.latent:
 			h.RecoverableZxid = &d.damage.local.RecoverableZxid
@@ -245,16 +245,16 @@ func (n *node) discardData(expires bool) {
 	w, last := n.w, n.disk.damage.last
 	intactCopy := func(o *node) bool {
 		sum, logged := o.disk.log.sumAt(last.zxid)
-		trimmed := last.zxid < o.disk.log.low && slices.Contains(w.history.links, last)
-		return o.disk.damage == nil && (logged && sum == last.sum || trimmed)
+		trimmed := last.zxid < o.disk.log.trimmedZxid && slices.Contains(w.history.committed, last)
+		return o.disk.damage == nil && (logged && sum == last.cumulativeHash || trimmed)
 	}
 	if expires && last.zxid != 0 && !slices.ContainsFunc(w.nodes, intactCopy) {
 		w.fail(LastCopyNeverDeleted, "%v discards the last copy of %v", n, last.zxid)
 	}
 	w.summarize("server %d quarantines its files", n.id)
-	rules := n.disk.rules
+	rules := n.disk.quorumRules
 	n.disk.wipe()
-	n.disk.rules, n.disk.emptied = rules, w.o.PlantedBug != RepairWithoutQuorum
+	n.disk.quorumRules, n.disk.emptied = rules, w.o.PlantedBug != RepairWithoutQuorum
 	w.bootSoon(n)
 }
 

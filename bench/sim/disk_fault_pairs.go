@@ -116,7 +116,7 @@ func (w *world) planRolledBackPeers() {
 	w.at(at, func() {
 		w.stopAll(order...)
 		for i, n := range peers {
-			saved[i] = n.disk.copied()
+			saved[i] = n.disk.clone()
 		}
 		w.bootSoon(order...)
 	})
@@ -130,7 +130,7 @@ func (w *world) planRolledBackPeers() {
 		}
 		w.resetChecksTo(peers...)
 		last.diverged = true
-		isolation(w, last, 6*time.Second)
+		isolationFault(w, last, 6*time.Second)
 		w.bootSoon(peers...)
 	})
 	w.at(at+9*time.Second, w.followRepairAdvice)

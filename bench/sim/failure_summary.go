@@ -24,8 +24,8 @@ func (w *world) summarize(format string, args ...any) {
 	}
 }
 
-// commit notes a committed record.
-func (s *FailureSummary) commit(n *node, r *schema.Record) {
+// recordCommit notes a committed record.
+func (s *FailureSummary) recordCommit(n *node, r *schema.Record) {
 	if s == nil {
 		return
 	}
@@ -46,7 +46,7 @@ func (s *FailureSummary) commit(n *node, r *schema.Record) {
 // maxSummaryEvents is the maximum number of events in the text of a failure summary.
 const maxSummaryEvents = 8
 
-var zxids = regexp.MustCompile(`0x[0-9a-f]+`)
+var zxidPattern = regexp.MustCompile(`0x[0-9a-f]+`)
 
 // Text returns the summary of a failed run.
 func (s *FailureSummary) Text(f *Failure) string {
@@ -57,7 +57,7 @@ func (s *FailureSummary) Text(f *Failure) string {
 	for _, l := range s.lines[max(0, len(s.lines)-maxSummaryEvents):] {
 		fmt.Fprintln(&b, l)
 	}
-	for _, z := range slices.Compact(slices.Sorted(slices.Values(zxids.FindAllString(f.Message, -1)))) {
+	for _, z := range slices.Compact(slices.Sorted(slices.Values(zxidPattern.FindAllString(f.Message, -1)))) {
 		if r := s.records[z]; r != "" {
 			fmt.Fprintln(&b, "record", r)
 		}

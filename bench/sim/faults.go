@@ -11,32 +11,32 @@ import (
 
 // fault is a kind of temporary failure.
 type fault struct {
-	name    string
-	longest time.Duration
-	after   time.Duration // how much longer the fault's consequences may last
-	begin   func(w *world, n *node, d time.Duration)
+	name        string
+	maxDuration time.Duration
+	aftermath   time.Duration // how much longer the fault's consequences may last
+	inject      func(w *world, n *node, d time.Duration)
 }
 
-// stall is a process pause that is too short for the other servers to notice.
-var stall = fault{"stall", 950 * time.Millisecond, 0, func(_ *world, n *node, d time.Duration) { n.pause(d) }}
+// shortStall is a process pause that is too short for the other servers to notice.
+var shortStall = fault{"stall", 950 * time.Millisecond, 0, func(_ *world, n *node, d time.Duration) { n.pause(d) }}
 
 // faults are the kinds of random faults. Listing a kind twice doubles its frequency.
 var faults = []fault{
-	{"crash", 2 * time.Second, 0, crash},
-	{"crash", 300 * time.Millisecond, 0, crash},
-	{"power cut", 2 * time.Second, 0, powerCut},
+	{"crash", 2 * time.Second, 0, crashFault},
+	{"crash", 300 * time.Millisecond, 0, crashFault},
+	{"power cut", 2 * time.Second, 0, powerLossFault},
 	{"power loss on all servers", time.Second, 0, powerCutOfAll},
 	{"pause", 3 * time.Second, 0, func(_ *world, n *node, d time.Duration) { n.pause(d) }},
-	stall,
-	{"cut", 0, 0, cut},
-	{"isolation", 3 * time.Second, 0, isolation},
-	{"isolation", 3 * time.Second, 0, isolation},
+	shortStall,
+	{"cut", 0, 0, linkCutFault},
+	{"isolation", 3 * time.Second, 0, isolationFault},
+	{"isolation", 3 * time.Second, 0, isolationFault},
 	{"deaf", 3 * time.Second, 0, blockInbound},
 	{"mute", 3 * time.Second, 0, blockOutbound},
-	{"one-way", 3 * time.Second, 0, oneWay},
-	{"split", 3 * time.Second, 0, split},
-	{"bridge", 3 * time.Second, 0, bridge},
-	{"slow disk", 2 * time.Second, 0, slowDisk},
+	{"one-way", 3 * time.Second, 0, oneWayFault},
+	{"split", 3 * time.Second, 0, partitionFault},
+	{"bridge", 3 * time.Second, 0, bridgeFault},
+	{"slow disk", 2 * time.Second, 0, slowDiskFault},
 	{"desertion", 1200 * time.Millisecond, time.Second, abandonPendingWrite},
 	{"retirement", time.Second, time.Second, gracefulRestart},
 }
@@ -60,7 +60,7 @@ func (w *world) planFaults() {
 
 func (w *world) inject(f fault, n *node) {
 	w.result.Faults++
-	d := w.randUpTo(f.longest)
+	d := w.randUpTo(f.maxDuration)
 	if w.oneIn(3) {
 		d /= 20
 	}
@@ -68,8 +68,8 @@ func (w *world) inject(f fault, n *node) {
 		w.tracef("FAULT %s of %d for %v", f.name, n.id, d)
 	}
 	w.summarize("fault: %s of server %d for %v", f.name, n.id, d.Round(time.Millisecond))
-	w.healed = max(w.healed, w.now+d+f.after)
-	f.begin(w, n, d)
+	w.healed = max(w.healed, w.now+d+f.aftermath)
+	f.inject(w, n, d)
 }
 
 // maybeCrash is a crash point: it may crash the server shortly after a critical step.
@@ -77,15 +77,15 @@ func (w *world) maybeCrash(n *node) {
 	if w.params.crashOdds == 0 || w.now < w.params.faultsFrom || w.now > w.params.faultsUntil || !w.oneIn(w.params.crashOdds) {
 		return
 	}
-	lag, disk := w.params.lag, w.params.disk
+	lag, disk := w.params.networkLatency, w.params.fsyncLatency
 	n.after(w.randUpTo(pick(w, []time.Duration{5 * disk, lag + disk, 3 * (lag + disk)})), func() {
-		w.inject(fault{"crash at a crash point", time.Second, 0, crash}, n)
+		w.inject(fault{"crash at a crash point", time.Second, 0, crashFault}, n)
 	})
 }
 
-func crash(w *world, n *node, d time.Duration) { n.crashFor(d, false) }
+func crashFault(w *world, n *node, d time.Duration) { n.crashFor(d, false) }
 
-func powerCut(w *world, n *node, d time.Duration) { n.crashFor(d, true) }
+func powerLossFault(w *world, n *node, d time.Duration) { n.crashFor(d, true) }
 
 func (n *node) crashFor(d time.Duration, power bool) {
 	if n.alive {
@@ -100,8 +100,8 @@ func powerCutOfAll(w *world, _ *node, d time.Duration) {
 	}
 }
 
-func cut(w *world, n *node, _ time.Duration) {
-	w.eachLink(n, func(p *pair) {
+func linkCutFault(w *world, n *node, _ time.Duration) {
+	w.eachLink(n, func(p *serverPair) {
 		if p.stream != nil && w.oneIn(2) {
 			p.stream.sever([2]time.Duration{w.randUpTo(300 * time.Millisecond), w.randUpTo(300 * time.Millisecond)})
 		}
@@ -114,12 +114,12 @@ func muteAndCrash(w *world, n *node, d time.Duration) {
 	n.after(w.randUpTo(200*time.Millisecond), func() { n.crashFor(d, false) })
 }
 
-func isolation(w *world, n *node, d time.Duration) {
+func isolationFault(w *world, n *node, d time.Duration) {
 	late := time.Duration(0)
 	if w.oneIn(2) {
 		late = w.randUpTo(w.params.peerTimeout)
 	}
-	w.eachLink(n, func(p *pair) {
+	w.eachLink(n, func(p *serverPair) {
 		p.block(p.side(n), d, late)
 		p.block(1-p.side(n), d, 0)
 	})
@@ -128,7 +128,7 @@ func isolation(w *world, n *node, d time.Duration) {
 // partitionUnnoticed partitions a server. The others notice in time and elect another leader, while this server notices
 // as late as possible.
 func partitionUnnoticed(w *world, n *node, d time.Duration) {
-	w.eachLink(n, func(p *pair) {
+	w.eachLink(n, func(p *serverPair) {
 		s, late := p.stream, w.params.peerTimeout
 		p.block(0, 2*late+d, late)
 		p.block(1, 2*late+d, late)
@@ -142,48 +142,48 @@ func partitionUnnoticed(w *world, n *node, d time.Duration) {
 }
 
 func blockInbound(w *world, n *node, d time.Duration) {
-	w.eachLink(n, func(p *pair) { p.block(p.side(n), d, 0) })
+	w.eachLink(n, func(p *serverPair) { p.block(p.side(n), d, 0) })
 }
 
 func blockOutbound(w *world, n *node, d time.Duration) {
-	w.eachLink(n, func(p *pair) { p.block(1-p.side(n), d, 0) })
+	w.eachLink(n, func(p *serverPair) { p.block(1-p.side(n), d, 0) })
 }
 
-func oneWay(w *world, n *node, d time.Duration) {
+func oneWayFault(w *world, n *node, d time.Duration) {
 	pick(w, w.pairs).block(w.rnd.IntN(2), d, 0)
 }
 
-// split partitions the servers into two random groups.
-func split(w *world, _ *node, d time.Duration) { bridge(w, nil, d) }
+// partitionFault partitions the servers into two random groups.
+func partitionFault(w *world, _ *node, d time.Duration) { bridgeFault(w, nil, d) }
 
-// bridge partitions the servers into two random groups, while server n can still reach both groups.
-func bridge(w *world, n *node, d time.Duration) {
+// bridgeFault partitions the servers into two random groups, while server n can still reach both groups.
+func bridgeFault(w *world, n *node, d time.Duration) {
 	side := make([]bool, len(w.nodes)+1)
 	for i := range side {
 		side[i] = w.oneIn(2)
 	}
 	for _, p := range w.pairs {
-		if a, b := p.n[0], p.n[1]; a != n && b != n && side[a.slot] != side[b.slot] {
+		if a, b := p.nodes[0], p.nodes[1]; a != n && b != n && side[a.slot] != side[b.slot] {
 			p.block(0, d, 0)
 			p.block(1, d, 0)
 		}
 	}
 }
 
-func slowDisk(w *world, n *node, d time.Duration) {
-	n.disk.slow = w.randUpTo(200 * time.Millisecond)
-	w.after(d, func() { n.disk.slow = 0 })
+func slowDiskFault(w *world, n *node, d time.Duration) {
+	n.disk.maxFsyncJitter = w.randUpTo(200 * time.Millisecond)
+	w.after(d, func() { n.disk.maxFsyncJitter = 0 })
 }
 
 // gracefulRestart shuts a server down gracefully, and starts it again after d plus one second.
 func gracefulRestart(w *world, n *node, d time.Duration) {
-	if !n.alive || n.paused > 0 || n.machine.ShuttingDown() {
+	if !n.alive || n.pauseCount > 0 || n.machine.ShuttingDown() {
 		return
 	}
-	inc := n.inc
+	inc := n.incarnation
 	n.shutDown()
 	w.after(d+time.Second, func() {
-		if n.inc == inc && n.alive { // the shutdown has timed out
+		if n.incarnation == inc && n.alive { // the shutdown has timed out
 			n.crash(false)
 		}
 		n.boot()
@@ -194,13 +194,13 @@ func gracefulRestart(w *world, n *node, d time.Duration) {
 // from the leader. Then the leader crashes.
 func abandonPendingWrite(w *world, n *node, d time.Duration) {
 	c := pick(w, w.clients)
-	if n.leader == nil || c.conn == nil || c.conn.n == n || !c.ready || c.onlyReads {
+	if n.leader == nil || c.conn == nil || c.conn.node == n || !c.hasSession || c.onlyReads {
 		return
 	}
-	p := w.pairOf(n, c.conn.n)
+	p := w.pairOf(n, c.conn.node)
 	p.block(0, d, 0)
 	p.block(1, d, 0)
-	c.conn.slow = d + 500*time.Millisecond
+	c.conn.extraLatency = d + 500*time.Millisecond
 	c.write(pick(w, w.history.registers))
 	c.abandon()
 	c.connect(n)
@@ -211,8 +211,8 @@ func abandonPendingWrite(w *world, n *node, d time.Duration) {
 type phase int
 
 const (
-	running phase = iota
-	ending
+	phaseRunning phase = iota
+	phaseEnding
 	done
 )
 
@@ -235,7 +235,7 @@ func (w *world) heal() {
 		return
 	}
 	if w.o.Scenario == SelfManagedScaling && !w.membershipConverged() {
-		w.after(tickEvery, w.heal)
+		w.after(tickInterval, w.heal)
 		return
 	}
 	w.tracef("all faults are over")
@@ -252,7 +252,7 @@ func (w *world) ready() {
 	w.result.RecoveryTime = w.now - w.healed
 	for _, n := range w.nodes {
 		if !n.serving && w.result.DigestMismatchHalts == 0 {
-			if w.result.RecoveryTime > recoveryTimeout+60*w.params.lag {
+			if w.result.RecoveryTime > recoveryTimeout+60*w.params.networkLatency {
 				w.fail(Liveness, "not all servers serve %v after the last fault: %s", w.result.RecoveryTime, w.describe())
 			}
 			w.after(20*time.Millisecond, w.ready)
@@ -263,9 +263,9 @@ func (w *world) ready() {
 
 // endWorkload ends the clients' workload. Some close their sessions, some vanish, and some keep their sessions alive.
 func (w *world) endWorkload() {
-	w.finish = ending
+	w.finish = phaseEnding
 	for i, c := range w.clients {
-		c.resting = true
+		c.windingDown = true
 		switch i % 3 {
 		case 0:
 			c.quitting = true
@@ -313,12 +313,12 @@ func (w *world) notConverged() string {
 		if c.finished {
 			continue
 		}
-		if w.locals.has(c) {
+		if w.locals.isLive(c) {
 			local++
 		} else {
 			live++
 		}
-		if c.quitting || c.session == 0 || !w.locals.has(c) && !leader.tree.HasSession(c.session) {
+		if c.quitting || c.session == 0 || !w.locals.isLive(c) && !leader.tree.HasSession(c.session) {
 			return fmt.Sprintf("client %d has no session, or has not closed it", c.id)
 		}
 	}
@@ -326,8 +326,8 @@ func (w *world) notConverged() string {
 		return fmt.Sprintf("%d sessions for %d live clients", have, live)
 	}
 	for _, n := range w.nodes {
-		if n.local != nil {
-			local -= n.local.Len()
+		if n.localSessions != nil {
+			local -= n.localSessions.Len()
 		}
 	}
 	if local != 0 {

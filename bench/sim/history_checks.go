@@ -15,32 +15,32 @@ import (
 
 // globalHistory is the global committed history, with what the checks need to know about sessions, epochs and registers.
 type globalHistory struct {
-	links      []link
-	trees      []uint64 // the tree's digest after each record
-	primaries  []primary
-	broadcast  map[uint64]origin // the origin of each broadcast record, by its hash
-	sessions   map[wire.SessionID]*sessionState
-	discovered map[wire.Epoch]string // the leader that proposed each epoch, by name
-	terms      map[wire.Epoch]string
-	origins    map[wire.Epoch]link              // for each epoch, the last record of the history that its leader started with
-	states     map[peermsg.JoinAttemptID]*state // snapshots in transfer
-	synced     map[uint64]uint64                // for each log entry's cumulative hash, a bitmap of the servers that have ever fsynced it
-	registers  []*register
-	subtree    []subtreeAt // the expected values of the subtree that ClickHouse Keeper requests write
+	committed           []deliveredRecord
+	digests             []uint64 // the tree's digest after each record
+	primaries           []primary
+	broadcast           map[uint64]broadcastOrigin // the origin of each broadcast record, by its hash
+	sessions            map[wire.SessionID]*sessionState
+	epochProposers      map[wire.Epoch]string // the leader that proposed each epoch, by name
+	terms               map[wire.Epoch]string
+	epochStarts         map[wire.Epoch]deliveredRecord   // for each epoch, the last record of the history that its leader started with
+	snapshotsInTransfer map[peermsg.JoinAttemptID]*state // snapshots in transfer
+	syncedBy            map[uint64]uint64                // for each log entry's cumulative hash, a bitmap of the servers that have ever fsynced it
+	registers           []*register
+	subtree             []subtreeAt // the expected values of the subtree that ClickHouse Keeper requests write
 }
 
 // sessionState is the checker's model of a global session. Its slices are indexed by server, and hold what each server
 // knew about the session while it was the leader.
 type sessionState struct {
-	timeout time.Duration // the timeout with which the session was created
-	alive   bool
-	begun   time.Duration
-	cxid    wire.Xid                           // cxid of the session's last committed write
-	heard   []time.Duration                    // when the leader last heard of the client
-	granted []time.Duration                    // the timeout that each leader has granted
-	holder  []schema.SessionGeneration         // the generation (sequence number) of the connection that owns the session
-	latest  schema.SessionGeneration           // the generation of the newest connection that was attached to the session
-	agreed  map[schema.SessionGeneration]int32 // the timeout of each connection, in milliseconds
+	timeout          time.Duration // the timeout with which the session was created
+	alive            bool
+	createdAt        time.Duration
+	cxid             wire.Xid                           // cxid of the session's last committed write
+	lastHeardAt      []time.Duration                    // when the leader last heard of the client
+	granted          []time.Duration                    // the timeout that each leader has granted
+	ownerGeneration  []schema.SessionGeneration         // the generation (sequence number) of the connection that owns the session
+	latestGeneration schema.SessionGeneration           // the generation of the newest connection that was attached to the session
+	timeoutByConn    map[schema.SessionGeneration]int32 // the timeout of each connection, in milliseconds
 }
 
 // register is a znode that clients read and write. Its versions order those operations for the linearizability check.
@@ -51,9 +51,9 @@ type register struct {
 }
 
 func (w *world) newGlobalHistory(registers int) globalHistory {
-	c := globalHistory{broadcast: make(map[uint64]origin), sessions: make(map[wire.SessionID]*sessionState),
-		discovered: make(map[wire.Epoch]string), terms: make(map[wire.Epoch]string), origins: make(map[wire.Epoch]link),
-		states: make(map[peermsg.JoinAttemptID]*state), synced: make(map[uint64]uint64)}
+	c := globalHistory{broadcast: make(map[uint64]broadcastOrigin), sessions: make(map[wire.SessionID]*sessionState),
+		epochProposers: make(map[wire.Epoch]string), terms: make(map[wire.Epoch]string), epochStarts: make(map[wire.Epoch]deliveredRecord),
+		snapshotsInTransfer: make(map[peermsg.JoinAttemptID]*state), syncedBy: make(map[uint64]uint64)}
 	for i := range registers {
 		c.registers = append(c.registers, &register{path: fmt.Sprintf("/r%d", i), values: make(map[int32]string), done: -1})
 	}
@@ -61,16 +61,16 @@ func (w *world) newGlobalHistory(registers int) globalHistory {
 }
 
 func (c *globalHistory) last() wire.Zxid {
-	if len(c.links) == 0 {
+	if len(c.committed) == 0 {
 		return 0
 	}
-	return c.links[len(c.links)-1].zxid
+	return c.committed[len(c.committed)-1].zxid
 }
 
-// has reports whether a record has been committed.
-func (c *globalHistory) has(z wire.Zxid, sum uint64) bool {
-	i := sort.Search(len(c.links), func(i int) bool { return c.links[i].zxid >= z })
-	return i < len(c.links) && c.links[i].zxid == z && c.links[i].sum == sum
+// isCommitted reports whether a record has been committed.
+func (c *globalHistory) isCommitted(z wire.Zxid, sum uint64) bool {
+	i := sort.Search(len(c.committed), func(i int) bool { return c.committed[i].zxid >= z })
+	return i < len(c.committed) && c.committed[i].zxid == z && c.committed[i].cumulativeHash == sum
 }
 
 // checkApply is called before a server applies a committed record.
@@ -87,34 +87,34 @@ func (w *world) checkApplied(n *node, r *schema.Record, out znode.Outcome) {
 		return
 	}
 	if n.diverged {
-		n.index++
+		n.nextApplyIndex++
 		return
 	}
-	e := n.disk.image.at(r.Zxid)
+	e := n.disk.pendingImage.at(r.Zxid)
 	if e == nil {
 		w.fail(Durability, "%v applies %v, which is not in its log", n, r.Zxid)
 		return
 	}
-	l := link{e.zxid, e.hash, e.sum}
+	l := deliveredRecord{e.zxid, e.hash, e.cumulativeHash}
 	w.checkDelivered(n, l)
 	n.delivered = l
 	switch c := &w.history; {
-	case n.index < len(c.links):
-		if have := n.tree.Digest(); have != c.trees[n.index] && !w.o.Scenario.corrupts() {
-			w.fail(EqualTrees, "%v has a different tree after %v %v than other servers: digest %x, want %x", n, l.zxid, r.Op, have, c.trees[n.index])
+	case n.nextApplyIndex < len(c.committed):
+		if have := n.tree.Digest(); have != c.digests[n.nextApplyIndex] && !w.o.Scenario.corruptsTree() {
+			w.fail(EqualTrees, "%v has a different tree after %v %v than other servers: digest %x, want %x", n, l.zxid, r.Op, have, c.digests[n.nextApplyIndex])
 		}
-	case n.alive && n.index == len(c.links):
-		c.links, c.trees = append(c.links, l), append(c.trees, n.tree.Digest())
+	case n.alive && n.nextApplyIndex == len(c.committed):
+		c.committed, c.digests = append(c.committed, l), append(c.digests, n.tree.Digest())
 		w.committed(n, r, out)
 	}
-	n.index++
+	n.nextApplyIndex++
 }
 
 // committed is called after the first server has applied a record.
 func (w *world) committed(n *node, r *schema.Record, out znode.Outcome) {
 	w.result.Commits++
-	w.o.FailureSummary.commit(n, r)
-	w.written, w.changing = w.now, r.Op == wire.OpChangeServers
+	w.o.FailureSummary.recordCommit(n, r)
+	w.written, w.lastWasReconfig = w.now, r.Op == wire.OpChangeServers
 	if w.tracing() {
 		w.tracef("committed %v by %d: %v session %v cxid %d: %v", r.Zxid, n.id, r.Op, r.Session, r.Cxid, out.Err)
 	}
@@ -124,25 +124,25 @@ func (w *world) committed(n *node, r *schema.Record, out znode.Outcome) {
 	case wire.OpReconfigured:
 		w.checkChange(n, r)
 	}
-	if ofKeeper(r) {
+	if isKeeperRecord(r) {
 		w.checkKeeperWrite(r, out)
 	}
 	l := w.history.sessions[r.Session]
 	switch {
 	case r.Flags&schema.FlagLocalSession != 0:
-		w.locals.committed(w, r, out)
+		w.locals.onCommitted(w, r, out)
 	case r.Op == wire.OpCreateSession:
 		if l != nil && w.apache == nil { // in a takeover, the Apache ensemble may create a session that serves as a marker twice
 			w.fail(SessionSemantics, "session %v is created twice", r.Session)
 		}
 		s, _ := n.tree.Session(r.Session)
-		w.history.sessions[r.Session] = &sessionState{timeout: time.Duration(s.Timeout) * time.Millisecond, alive: true, begun: w.now,
-			agreed: make(map[schema.SessionGeneration]int32),
-			heard:  make([]time.Duration, len(w.nodes)+1), granted: make([]time.Duration, len(w.nodes)+1), holder: make([]schema.SessionGeneration, len(w.nodes)+1)}
+		w.history.sessions[r.Session] = &sessionState{timeout: time.Duration(s.Timeout) * time.Millisecond, alive: true, createdAt: w.now,
+			timeoutByConn: make(map[schema.SessionGeneration]int32),
+			lastHeardAt:   make([]time.Duration, len(w.nodes)+1), granted: make([]time.Duration, len(w.nodes)+1), ownerGeneration: make([]schema.SessionGeneration, len(w.nodes)+1)}
 		for _, n := range w.nodes {
-			w.history.granted(n, r.Session, s.Timeout)
+			w.history.onTimeoutGranted(n, r.Session, s.Timeout)
 		}
-		w.locals.upgraded(w, r)
+		w.locals.onUpgraded(w, r)
 	case l == nil:
 	case out.Err == wire.SessionExpired, !l.alive: // the write has no effect
 	case r.Cxid != 0 && r.Cxid <= l.cxid && !isMarkerSession(r.Session):
@@ -155,64 +155,64 @@ func (w *world) committed(n *node, r *schema.Record, out znode.Outcome) {
 	}
 }
 
-// heard records that a leader has heard from a session's client.
-func (c *globalHistory) heard(id wire.SessionID, n *node) {
+// onClientHeard records that a leader has heard from a session's client.
+func (c *globalHistory) onClientHeard(id wire.SessionID, n *node) {
 	if l := c.sessions[id]; l != nil && n.leader != nil {
-		l.heard[n.slot] = n.w.now
+		l.lastHeardAt[n.slot] = n.w.now
 	}
 }
 
-// arrived records that a heartbeat has reached a leader, which may be paused and handle it later. It does not revive a
+// onHeartbeatArrived records that a heartbeat has reached a leader, which may be paused and handle it later. It does not revive a
 // session whose timeout had already elapsed.
-func (c *globalHistory) arrived(id wire.SessionID, n *node) {
-	if l := c.sessions[id]; l != nil && n.w.now-l.heard[n.slot] < l.granted[n.slot] {
-		c.heard(id, n)
+func (c *globalHistory) onHeartbeatArrived(id wire.SessionID, n *node) {
+	if l := c.sessions[id]; l != nil && n.w.now-l.lastHeardAt[n.slot] < l.granted[n.slot] {
+		c.onClientHeard(id, n)
 	}
 }
 
-// restarted records that a new leader has restarted the timeouts of all sessions.
-func (c *globalHistory) restarted(n *node) {
+// onTimeoutsRestarted records that a new leader has restarted the timeouts of all sessions.
+func (c *globalHistory) onTimeoutsRestarted(n *node) {
 	for _, l := range c.sessions {
-		l.heard[n.slot] = n.w.now
+		l.lastHeardAt[n.slot] = n.w.now
 	}
 }
 
-// elected resets a new leader's knowledge of each session to the timeout with which the session was created.
-func (c *globalHistory) elected(n *node) {
+// onLeaderElected resets a new leader's knowledge of each session to the timeout with which the session was created.
+func (c *globalHistory) onLeaderElected(n *node) {
 	for _, l := range c.sessions {
-		l.granted[n.slot], l.holder[n.slot] = l.timeout, 0
+		l.granted[n.slot], l.ownerGeneration[n.slot] = l.timeout, 0
 	}
 }
 
-// granted records the timeout that a leader has granted to a session.
-func (c *globalHistory) granted(n *node, id wire.SessionID, timeout int32) {
+// onTimeoutGranted records the timeout that a leader has granted to a session.
+func (c *globalHistory) onTimeoutGranted(n *node, id wire.SessionID, timeout int32) {
 	if l := c.sessions[id]; l != nil {
 		l.granted[n.slot] = time.Duration(timeout) * time.Millisecond
 	}
 }
 
-// reported records that a leader has learned the timeouts of sessions from their servers' connections. Outdated
+// onTimeoutsReported records that a leader has learned the timeouts of sessions from their servers' connections. Outdated
 // connections are ignored.
-func (c *globalHistory) reported(n *node, all []peermsg.AttachedSession) {
+func (c *globalHistory) onTimeoutsReported(n *node, all []peermsg.AttachedSession) {
 	for _, a := range all {
 		l := c.sessions[a.Session]
-		if l == nil || a.Generation < l.holder[n.slot] {
+		if l == nil || a.Generation < l.ownerGeneration[n.slot] {
 			continue
 		}
-		l.holder[n.slot] = a.Generation
-		if l.agreed[a.Generation] > 0 {
-			c.granted(n, a.Session, l.agreed[a.Generation])
+		l.ownerGeneration[n.slot] = a.Generation
+		if l.timeoutByConn[a.Generation] > 0 {
+			c.onTimeoutGranted(n, a.Session, l.timeoutByConn[a.Generation])
 		}
 	}
 }
 
 // checkAdmitted is called when a leader attaches a connection to a session, or refuses it.
 func (w *world) checkAdmitted(n *node, a *peermsg.OpenSessionReply) {
-	w.history.heard(a.Session, n)
+	w.history.onClientHeard(a.Session, n)
 	if l := w.history.sessions[a.Session]; l != nil {
-		l.holder[n.slot] = a.Generation
+		l.ownerGeneration[n.slot] = a.Generation
 	}
-	if n.ended[a.Session] {
+	if n.closesProposed[a.Session] {
 		w.fail(SessionSemantics, "%v resumes session %v, although it has proposed to close it", n, a.Session)
 	}
 }
@@ -227,16 +227,16 @@ func (w *world) checkAttached(c *conn) {
 	if c.generation <= c.prevGeneration {
 		w.fail(RequestSemantics, "session %v: a connection has generation %x, want more than the earlier %x", c.session, c.generation, c.prevGeneration)
 	}
-	l.latest = max(l.latest, c.generation)
-	l.agreed[c.generation] = int32(c.Timeout() / time.Millisecond)
+	l.latestGeneration = max(l.latestGeneration, c.generation)
+	l.timeoutByConn[c.generation] = int32(c.Timeout() / time.Millisecond)
 }
 
 // checkExpired is called when a leader expires a session.
 func (w *world) checkExpired(n *node, id wire.SessionID) {
 	w.result.ExpiredSessions++
 	n.tracef("session %v is over", id)
-	if l := w.history.sessions[id]; l != nil && l.alive && w.now-l.heard[n.slot] < l.granted[n.slot]*95/100 {
-		w.fail(SessionSemantics, "%v expires session %v early: its timeout is %v, and its last heartbeat was at %v", n, id, l.granted[n.slot], l.heard[n.slot])
+	if l := w.history.sessions[id]; l != nil && l.alive && w.now-l.lastHeardAt[n.slot] < l.granted[n.slot]*95/100 {
+		w.fail(SessionSemantics, "%v expires session %v early: its timeout is %v, and its last heartbeat was at %v", n, id, l.granted[n.slot], l.lastHeardAt[n.slot])
 	}
 }
 
@@ -246,24 +246,26 @@ func (w *world) checkSessionExpired(c *client) {
 	if c.conn != nil && c.conn.readOnly {
 		return // a leaderless server reports every session that it does not know as expired
 	}
-	if l := w.history.sessions[c.session]; l != nil && l.alive && l.begun < c.since {
+	if l := w.history.sessions[c.session]; l != nil && l.alive && l.createdAt < c.connectedAt {
 		w.fail(SessionSemantics, "client %d is told that its live session %v has expired", c.id, c.session)
 	}
 }
 
-func (n *node) termName() string { return fmt.Sprintf("%v, leadership %d.%d", n, n.inc, n.roleID) }
+func (n *node) termName() string {
+	return fmt.Sprintf("%v, leadership %d.%d", n, n.incarnation, n.roleID)
+}
 
 // checkEnter is called when a server persists a new current epoch. It checks that the server is that epoch's leader, or
 // has the leader's initial history.
 func (w *world) checkEnter(n *node, e wire.Epoch) {
-	j := &n.disk.image
+	j := &n.disk.pendingImage
 	if n.leader != nil && w.startsNewEpochs() {
-		w.claim(w.history.discovered, n, e)
+		w.claim(w.history.epochProposers, n, e)
 		last, sum := j.last()
-		w.history.origins[e] = link{zxid: last, sum: sum}
+		w.history.epochStarts[e] = deliveredRecord{zxid: last, cumulativeHash: sum}
 	}
-	o, known := w.history.origins[e]
-	if sum, ok := j.sumAt(o.zxid); known && o.zxid >= j.low && (!ok || sum != o.sum) {
+	o, known := w.history.epochStarts[e]
+	if sum, ok := j.sumAt(o.zxid); known && o.zxid >= j.trimmedZxid && (!ok || sum != o.cumulativeHash) {
 		w.fail(Synchronization, "%v enters epoch %d without %v, the last record of the leader's initial history", n, e, o.zxid)
 	}
 }
@@ -275,7 +277,7 @@ func (w *world) checkLogged(n *node, e *entry) {
 		return
 	}
 	if e.record.Op == wire.OpNewEpoch {
-		w.history.origins[e.zxid.Epoch()] = link{e.zxid, e.hash, e.sum}
+		w.history.epochStarts[e.zxid.Epoch()] = deliveredRecord{e.zxid, e.hash, e.cumulativeHash}
 	}
 	w.checkBroadcast(n, e)
 }
@@ -304,7 +306,7 @@ func (w *world) checkServe(n *node, e wire.Epoch) {
 	if w.startsNewEpochs() {
 		w.claim(w.history.terms, n, e)
 	}
-	if !n.sessions.IsInitialized() && n.index < len(w.history.links) && w.history.links[n.index].zxid.Epoch() < e {
+	if !n.sessions.IsInitialized() && n.nextApplyIndex < len(w.history.committed) && w.history.committed[n.nextApplyIndex].zxid.Epoch() < e {
 		w.fail(PrimaryIntegrity, "%v leads epoch %d with history up to %v, but %v was committed", n, e, n.tree.AppliedZxid(), w.history.last())
 	}
 }
@@ -316,28 +318,28 @@ func (w *world) checkAcked(n *node, from wire.ServerID, join peermsg.JoinAttempt
 		return
 	}
 	f := w.node(from)
-	if f.follower == nil || f.join != join || f.leaderID != n.id {
+	if f.follower == nil || f.joinAttempt != join || f.leaderID != n.id {
 		return
 	}
 	sum, ok := f.disk.log.sumAt(z)
 	switch {
-	case z < f.disk.log.low:
+	case z < f.disk.log.trimmedZxid:
 		return // the record has been trimmed meanwhile
 	case !ok:
 		w.fail(Durability, "%v has acknowledged %v to %v, but the record is not in its log", f, z, n)
 		return
 	}
-	if mine, ok := n.disk.image.sumAt(z); !ok && z > n.disk.image.low || ok && mine != sum {
+	if mine, ok := n.disk.pendingImage.sumAt(z); !ok && z > n.disk.pendingImage.trimmedZxid || ok && mine != sum {
 		w.fail(Durability, "%v has acknowledged %v to %v, but their logs differ up to that zxid", f, z, n)
 	}
 }
 
 // checkTruncate is called when a log is truncated. No committed record may be removed.
 func (w *world) checkTruncate(n *node, after wire.Zxid) {
-	j := &n.disk.image
+	j := &n.disk.pendingImage
 	last, _ := j.last()
 	w.summarize("server %d removes the records after %v from its log, which ended at %v", n.id, after, last)
-	if i := j.indexAfter(after); i < len(j.entries) && w.history.has(j.entries[i].zxid, j.entries[i].sum) {
+	if i := j.indexAfter(after); i < len(j.entries) && w.history.isCommitted(j.entries[i].zxid, j.entries[i].cumulativeHash) {
 		w.fail(Durability, "%v truncates its log to %v, but %v was committed", n, after, j.entries[i].zxid)
 	}
 }
@@ -353,32 +355,32 @@ func (w *world) checkRoleEnded(n *node, o zab.RoleEnded) {
 			w.fail(Synchronization, "%v: %s", n, o.Reason)
 		}
 	}
-	if (o.NeedSnapshot || o.Halt) && !w.o.Scenario.corrupts() {
+	if (o.NeedSnapshot || o.Halt) && !w.o.Scenario.corruptsTree() {
 		w.fail(Synchronization, "%v: %s", n, o.Reason)
 	}
 }
 
-// wrote checks the reply to a write. The resulting version must be unique, and higher than all versions that were known
+// checkWrite checks the reply to a write. The resulting version must be unique, and higher than all versions that were known
 // when the write was sent.
-func (r *register) wrote(w *world, o *op, version int32) {
+func (r *register) checkWrite(w *world, o *op, version int32) {
 	if version <= o.knownVersion {
 		w.fail(Linearizability, "%s: the write of %q gets version %d, but version %d was known before it was sent", r.path, o.value, version, o.knownVersion)
 	}
-	r.note(w, version, o.value)
+	r.recordValue(w, version, o.value)
 }
 
-// seen checks that a read has returned no older version than the latest one known when the read was sent.
-func (r *register) seen(w *world, o *op, version int32, value string) {
+// checkRead checks that a read has returned no older version than the latest one known when the read was sent.
+func (r *register) checkRead(w *world, o *op, version int32, value string) {
 	if version < o.knownVersion {
 		w.fail(Linearizability, "%s: a read returns version %d, but version %d was known before it was sent", r.path, version, o.knownVersion)
 	}
 	if version >= 0 {
-		r.note(w, version, value)
+		r.recordValue(w, version, value)
 	}
 }
 
-// note records the value of a register's version, and checks that no client has seen a different value for it.
-func (r *register) note(w *world, version int32, value string) {
+// recordValue records the value of a register's version, and checks that no client has seen a different value for it.
+func (r *register) recordValue(w *world, version int32, value string) {
 	if other, known := r.values[version]; known && other != value {
 		w.fail(Linearizability, "%s: version %d has two values, %q and %q", r.path, version, other, value)
 	}

@@ -69,8 +69,8 @@ func (w *world) countDiskWrite() {
 			if n.alive && (p.FailingServer == i || p.FailingServer == PowerLossOnAllServers) {
 				n.crash(true)
 			}
-			n.discarded = p.FailingServer == i
-			if !n.discarded {
+			n.decommissioned = p.FailingServer == i
+			if !n.decommissioned {
 				w.after(w.randUpTo(200*time.Millisecond), n.boot)
 			}
 		}
@@ -81,7 +81,7 @@ func (w *world) countDiskWrite() {
 func (w *world) awaitImport(members []*node) {
 	waits := func(n *node) bool {
 		late := w.o.Import.LastServerStartsLate && w.result.Faults == 0 && n == members[len(members)-1]
-		return !n.discarded && !late && (!n.serving || len(n.names()) < 4 || !slices.Contains(n.names(), importedZnode))
+		return !n.decommissioned && !late && (!n.serving || len(n.topLevelNames()) < 4 || !slices.Contains(n.topLevelNames(), importedZnode))
 	}
 	switch {
 	case !slices.ContainsFunc(members, waits):

@@ -23,14 +23,14 @@ func (w *world) interruptSync(n *node) {
 	}
 	w.interruptedLeader = nil
 	gets := pick(w, w.nodes)
-	w.eachLink(n, func(p *pair) {
-		if other := p.n[1-p.side(n)]; other != gets && p.stream != nil {
+	w.eachLink(n, func(p *serverPair) {
+		if other := p.nodes[1-p.side(n)]; other != gets && p.stream != nil {
 			p.stream.sever([2]time.Duration{})
 		}
 	})
-	w.after(3*(w.params.lag+w.params.disk), func() {
+	w.after(3*(w.params.networkLatency+w.params.fsyncLatency), func() {
 		w.summarize("server %d leads again, but only server %d gets its records before both fail", n.id, gets.id)
 		n.crashFor(3*time.Second, false)
-		isolation(w, gets, 3*time.Second)
+		isolationFault(w, gets, 3*time.Second)
 	})
 }

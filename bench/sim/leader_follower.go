@@ -15,38 +15,38 @@ import (
 func (n *node) position() zab.Position {
 	p := zab.Position{NeedSnapshot: n.machine.NeedSnapshot()}
 	p.RestoreRetainedState(zab.RetainedState{UnappliedBatches: n.tail, AppliedZxid: n.tree.AppliedZxid(), ClusterVersion: n.tree.ClusterVersion(), Config: n.servers()})
-	p.Load(n.stored())
+	p.Load(n.diskState())
 	n.w.o.PlantedBug.alterPosition(n, &p)
 	return p
 }
 
-// stored returns the server's persistent Zab state.
-func (n *node) stored() zab.DiskState {
+// diskState returns the server's persistent Zab state.
+func (n *node) diskState() zab.DiskState {
 	d := n.disk
 	last, _ := d.log.last()
 	return zab.DiskState{Imported: d.imported, UnverifiedImport: d.unverified, AcceptedEpoch: d.accepted, CurrentEpoch: d.current, LastZxid: last, EpochEnds: d.epochEnds(), History: d.history.ValidUpToEpoch(max(d.current, last.Epoch())),
-		ClusterID: d.ensemble, LogIntact: d.logIntact, TrustEmptyServers: n.trusted}
+		ClusterID: d.ensemble, LogIntact: d.logIntact, TrustEmptyServers: n.trustsEmptyServers}
 }
 
-// elect gives the elector an event, and performs its effects.
-func (n *node) elect(e election.Event) {
+// stepElector gives the elector an event, and performs its effects.
+func (n *node) stepElector(e election.Event) {
 	elected := wire.Nobody
 	for _, f := range n.elector.Step(e, nil) {
 		switch f := f.(type) {
 		case election.Send:
 			n.send(f.To, f.Notification)
 		case election.StartFinalizeTimer:
-			n.after(election.FinalizeWait, func() { n.elect(election.TimerExpired(f)) })
+			n.after(election.FinalizeWait, func() { n.stepElector(election.TimerExpired(f)) })
 		case election.AwaitAbsentVoters:
-			n.after(n.w.o.PlantedBug.bootstrapWait(), func() { n.elect(election.TimerExpired(f)) })
+			n.after(n.w.o.PlantedBug.bootstrapWait(), func() { n.stepElector(election.TimerExpired(f)) })
 		case election.Elected:
 			elected = f.Leader
 		case election.LeaderLost:
 			n.deliverFromElector(func() { n.leaderLost(f.ReportedBy) })
 		}
 	}
-	if look := n.elections; elected != wire.Nobody {
-		n.deliverFromElector(func() { n.drive(n.machine.Elected(look, elected)) })
+	if look := n.lastElectionID; elected != wire.Nobody {
+		n.deliverFromElector(func() { n.performNodeEffects(n.machine.Elected(look, elected)) })
 	}
 }
 
@@ -60,7 +60,7 @@ func (n *node) deliverFromElector(f func()) {
 func (n *node) leaderLost(by wire.ServerID) {
 	if n.leaderID == by {
 		n.tracef("has lost its leader %d", by)
-		n.step(zab.PeerDisconnected{Peer: by})
+		n.stepRole(zab.PeerDisconnected{Peer: by})
 	}
 }
 
@@ -72,8 +72,8 @@ func (n *node) ensembleName() string {
 	return name
 }
 
-// step gives the leader or follower an event, and performs its effects.
-func (n *node) step(e zab.Event) {
+// stepRole gives the leader or follower an event, and performs its effects.
+func (n *node) stepRole(e zab.Event) {
 	var effects []zab.Effect
 	term := n.roleID
 	switch {
@@ -100,7 +100,7 @@ func (n *node) flush(d time.Duration) {
 	n.after(d, func() {
 		if n.roleID == term {
 			n.flushing = false
-			n.step(zab.Flush{Now: n.now()})
+			n.stepRole(zab.Flush{Now: n.now()})
 		}
 	})
 }
@@ -115,10 +115,10 @@ func (n *node) perform(f zab.Effect) {
 		n.w.checkTruncate(n, f.After)
 		n.w.o.PlantedBug.onTruncate(n)
 		n.disk.truncate(f.After)
-		n.w.o.Scenario.truncated(n)
+		n.w.o.Scenario.onTruncated(n)
 		n.w.maybeCrash(n)
 	case zab.SetAcceptedEpoch:
-		n.disk.ask(operation{kind: promising, epoch: f.Epoch})
+		n.disk.enqueue(diskOp{kind: diskSetAcceptedEpoch, epoch: f.Epoch})
 		n.w.o.PlantedBug.onAcceptEpoch(n, f.Epoch)
 	case zab.SetCurrentEpoch:
 		n.w.o.PlantedBug.onSetCurrentEpoch(n, f)
@@ -126,7 +126,7 @@ func (n *node) perform(f zab.Effect) {
 		if n.leader != nil {
 			n.w.maybeCrash(n)
 		}
-		n.disk.ask(operation{kind: entering, epoch: f.Epoch, ensemble: f.ClusterID, markIntact: f.LogIntact})
+		n.disk.enqueue(diskOp{kind: diskSetCurrentEpoch, epoch: f.Epoch, ensemble: f.ClusterID, markIntact: f.LogIntact})
 	case zab.Commit:
 		n.clients.OnCommitted(f.Records)
 		for i := range f.Records {
@@ -139,7 +139,7 @@ func (n *node) perform(f zab.Effect) {
 	case zab.Serve:
 		n.serve(f.Epoch)
 	case zab.LearnerJoined:
-		n.w.history.reported(n, f.AttachedSessions)
+		n.w.history.onTimeoutsReported(n, f.AttachedSessions)
 		for _, a := range f.AttachedSessions {
 			n.touchSession(a.Session)
 		}
@@ -152,14 +152,14 @@ func (n *node) perform(f zab.Effect) {
 		n.readLog(f)
 	case zab.SendSnapshot:
 		if !n.failsToSendSnapshot(f) {
-			n.transfer(f)
+			n.sendSnapshot(f)
 		}
 		n.w.maybeCrash(n)
 	case zab.ValidateReconfig:
 		n.validateReconfig(f.Request)
 	case zab.ConfigChanged:
 		n.tracef("has the servers %+v", f.Config)
-		n.elect(election.ConfigChanged{Config: f.Config})
+		n.stepElector(election.ConfigChanged{Config: f.Config})
 		n.storeMemberState(false, 0)
 		n.w.crashRemainingVoters(n, f.Config)
 	case zab.SendDigest:
@@ -167,12 +167,12 @@ func (n *node) perform(f zab.Effect) {
 	case zab.SetEpochHistory:
 		n.storeEpochHistory(f)
 	case zab.LogDiverged:
-		n.forked = true
+		n.logDiverged = true
 		n.w.checkDiverged(n, f)
 	case zab.PauseClients:
 		n.pauseClients()
 	case zab.StepDown:
-		n.drive(n.machine.StepDown(false))
+		n.performNodeEffects(n.machine.StepDown(false))
 	case zab.RoleEnded:
 		n.endRole(f)
 	}
@@ -188,7 +188,7 @@ func (n *node) pauseClients() {
 	term := n.roleID
 	n.after(2*maxActorDelay, func() {
 		if n.roleID == term {
-			n.step(zab.ClientsPaused{})
+			n.stepRole(zab.ClientsPaused{})
 		}
 	})
 }
@@ -197,17 +197,17 @@ func (n *node) pauseClients() {
 func (n *node) storeEpochHistory(f zab.SetEpochHistory) {
 	n.w.interruptSync(n)
 	if n.maxVersion >= schema.ClusterVersionEpochHistory {
-		n.disk.ask(operation{kind: inheriting, history: f.History})
+		n.disk.enqueue(diskOp{kind: diskSetEpochHistory, history: f.History})
 	}
 }
 
 // readLog reads records from the disk for a learner.
 func (n *node) readLog(f zab.ReadLog) {
 	term := n.roleID
-	n.after(n.w.randUpTo(2*n.w.params.disk), func() {
+	n.after(n.w.randUpTo(2*n.w.params.fsyncLatency), func() {
 		if n.roleID == term {
 			entries, trimmed := n.disk.read(f.After)
-			n.step(zab.LogRead{Peer: f.Peer, JoinID: f.JoinID, Entries: entries, Trimmed: trimmed})
+			n.stepRole(zab.LogRead{Peer: f.Peer, JoinID: f.JoinID, Entries: entries, Trimmed: trimmed})
 		}
 	})
 }
@@ -220,16 +220,16 @@ func (n *node) leaderReceived(from wire.ServerID, m peermsg.PeerMessage) {
 		n.handleSessionRequest(from, q)
 		if _, write := q.(*peermsg.SubmitRequest); write && n.w.o.Scenario == SlowDisks {
 			// The hint that a learner forwarded the write affects only latency, and only if disks are slow.
-			n.step(zab.Forwarded{From: from})
+			n.stepRole(zab.Forwarded{From: from})
 		}
 	case *peermsg.Ack:
 		n.w.checkAcked(n, from, q.JoinAttemptID, q.Zxid)
-		n.step(zab.Received{From: from, Message: m, Now: n.now()})
+		n.stepRole(zab.Received{From: from, Message: m, Now: n.now()})
 	case *peermsg.AckNewLeader:
 		n.w.checkAcked(n, from, q.JoinAttemptID, q.Zxid)
-		n.step(zab.Received{From: from, Message: m, Now: n.now()})
+		n.stepRole(zab.Received{From: from, Message: m, Now: n.now()})
 	default:
-		n.step(zab.Received{From: from, Message: m, Now: n.now()})
+		n.stepRole(zab.Received{From: from, Message: m, Now: n.now()})
 	}
 }
 
@@ -238,16 +238,16 @@ func (n *node) leaderReceived(from wire.ServerID, m peermsg.PeerMessage) {
 func (n *node) followerReceived(from wire.ServerID, m peermsg.PeerMessage) {
 	switch q := m.(type) {
 	case *peermsg.OpenSessionReply, *peermsg.SyncReply, *peermsg.SessionMovedNotice:
-		n.answered(q)
+		n.onSessionReply(q)
 	case *peermsg.Propose:
 		n.w.o.PlantedBug.onProposal(n)
-		n.step(zab.Received{From: from, Message: m, Now: n.now()})
+		n.stepRole(zab.Received{From: from, Message: m, Now: n.now()})
 	case *peermsg.SnapshotBegin:
-		n.step(zab.Received{From: from, Message: m, Now: n.now()})
-		n.receiving = n.receiving || q.JoinAttemptID == n.join
+		n.stepRole(zab.Received{From: from, Message: m, Now: n.now()})
+		n.receiving = n.receiving || q.JoinAttemptID == n.joinAttempt
 	case *peermsg.SnapshotChunk:
 		n.snapshotChunkReceived(q)
 	default:
-		n.step(zab.Received{From: from, Message: m, Now: n.now()})
+		n.stepRole(zab.Received{From: from, Message: m, Now: n.now()})
 	}
 }

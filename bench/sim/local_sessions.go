@@ -14,29 +14,29 @@ import (
 	"troupe/wire/schema"
 )
 
-// limits returns the server's settings for connections.
-func (n *node) limits() *connection.Limits {
-	return &connection.Limits{MaxSessionTimeout: time.Minute, MaxLeaderWait: 2 * time.Second, LocalSessions: n.local != nil, UpgradeSessions: n.upgradingEnabled}
+// connLimits returns the server's settings for connections.
+func (n *node) connLimits() *connection.Limits {
+	return &connection.Limits{MaxSessionTimeout: time.Minute, MaxLeaderWait: 2 * time.Second, LocalSessions: n.localSessions != nil, UpgradeSessions: n.upgradingEnabled}
 }
 
 // startServing passes the local sessions to the leader or follower, and starts serving clients after a short delay. The
 // role may end before then.
 func (n *node) startServing() {
 	n.dropFormerRules()
-	n.elect(election.PositionChanged{LogPosition: n.servingPosition})
+	n.stepElector(election.PositionChanged{LogPosition: n.servingPosition})
 	term := n.roleID
 	n.after(n.actorDelay(), func() {
 		if n.roleID != term {
 			return
 		}
-		if n.local != nil {
-			n.local.MarkGlobal(n.created)
-			n.created = nil
-			n.clients.OwnLocalSessions(n.local, n.now())
+		if n.localSessions != nil {
+			n.localSessions.MarkGlobal(n.upgradedOffline)
+			n.upgradedOffline = nil
+			n.clients.OwnLocalSessions(n.localSessions, n.now())
 		}
 		n.serving = true
 		if n.w.checkSameTree(n); n.w.operatorState != nil {
-			n.trusted = false // trustEmptyServers applies to one start only
+			n.trustsEmptyServers = false // trustEmptyServers applies to one start only
 			n.w.restoring = slices.DeleteFunc(n.w.restoring, func(o *node) bool { return o == n })
 		}
 		n.trackPendingLeave()
@@ -56,14 +56,14 @@ func (n *node) actorDelay() time.Duration {
 
 // admit attaches a connection to a local session, or forwards the request to the leader.
 func (n *node) admit(by *sessions.Clients, q *sessions.Admit) {
-	answer, ask := by.Admit(q, n.inForce(), n.now())
+	answer, ask := by.Admit(q, n.activeClusterVersion(), n.now())
 	n.answerToTree(answer)
 	if ask != nil {
 		n.sendToLeader(ask)
 	}
 }
 
-func (n *node) inForce() uint8 {
+func (n *node) activeClusterVersion() uint8 {
 	switch {
 	case n.leader != nil:
 		return n.leader.AppliedClusterVersion()
@@ -77,27 +77,27 @@ func (n *node) inForce() uint8 {
 func (n *node) submit(by *sessions.Clients, requests []schema.Record) {
 	id, closes := requests[0].Session, requests[len(requests)-1].Op == wire.OpCloseSession
 	requests = by.FilterWrites(requests)
-	if n.local != nil && !n.isLocal(id) && (len(requests) == 0 || closes) {
-		n.w.locals.closed(id)
+	if n.localSessions != nil && !n.isLocal(id) && (len(requests) == 0 || closes) {
+		n.w.locals.onClosed(id)
 	}
 	if len(requests) > 0 {
-		n.sendToLeader(&peermsg.SubmitRequest{JoinAttemptID: n.join, Requests: requests})
+		n.sendToLeader(&peermsg.SubmitRequest{JoinAttemptID: n.joinAttempt, Requests: requests})
 	}
 }
 
 // isLocal reports whether a session is a local one of this server.
 func (n *node) isLocal(id wire.SessionID) bool {
-	if n.local == nil {
+	if n.localSessions == nil {
 		return false
 	}
-	_, is := n.local.ExpiryTimes(n.now(), 0)[id]
+	_, is := n.localSessions.ExpiryTimes(n.now(), 0)[id]
 	return is
 }
 
 // tickLocal closes the server's local sessions that have expired.
 func (n *node) tickLocal() {
 	for _, id := range n.clients.Tick(n.now()) {
-		n.w.locals.expired(n, id)
+		n.w.locals.onExpired(n, id)
 		n.responder.ExpireLocalSession(&responder.ExpireLocalSession{Session: id})
 	}
 	n.deliver()
@@ -106,57 +106,57 @@ func (n *node) tickLocal() {
 	}
 }
 
-// locals is the checker's model of all sessions that were created as local sessions.
-type locals map[wire.SessionID]*local
+// localSessionModel is the checker's model of all sessions that were created as local sessions.
+type localSessionModel map[wire.SessionID]*localSession
 
-type local struct {
-	n     *node
-	inc   int
-	heard time.Duration // when the client was last heard of
-	cxid  wire.Xid      // cxid of the session's last committed write
-	over  bool          // the session has ended, or is global
+type localSession struct {
+	node        *node
+	incarnation int
+	lastHeardAt time.Duration // when the client was last heard of
+	cxid        wire.Xid      // cxid of the session's last committed write
+	ended       bool          // the session has ended, or is global
 }
 
-// attached updates the checker's model of local sessions when a connection is attached to its session.
-func (l locals) attached(c *conn) {
+// onAttached updates the checker's model of local sessions when a connection is attached to its session.
+func (l localSessionModel) onAttached(c *conn) {
 	if !c.local {
 		return
 	}
 	s := l[c.session]
 	if s == nil {
-		s = &local{n: c.n, inc: c.n.inc}
+		s = &localSession{node: c.node, incarnation: c.node.incarnation}
 		l[c.session] = s
-		c.n.w.result.LocalSessions++
+		c.node.w.result.LocalSessions++
 	}
-	if s.n != c.n || s.inc != c.n.inc || s.over {
-		c.n.w.fail(SessionSemantics, "%v has local session %v, which has ended or belongs to %v", c.n, c.session, s.n)
+	if s.node != c.node || s.incarnation != c.node.incarnation || s.ended {
+		c.node.w.fail(SessionSemantics, "%v has local session %v, which has ended or belongs to %v", c.node, c.session, s.node)
 	}
-	s.heard = c.n.w.now
+	s.lastHeardAt = c.node.w.now
 }
 
-func (l locals) heard(c *conn) {
+func (l localSessionModel) onHeard(c *conn) {
 	if s := l[c.session]; s != nil {
-		s.heard = c.n.w.now
+		s.lastHeardAt = c.node.w.now
 	}
 }
 
-// expired is called when a server expires a local session. It checks that the client has been silent for the session's
+// onExpired is called when a server expires a local session. It checks that the client has been silent for the session's
 // timeout.
-func (l locals) expired(n *node, id wire.SessionID) {
+func (l localSessionModel) onExpired(n *node, id wire.SessionID) {
 	s := l[id]
 	if s == nil {
 		return // the client disconnected before it was attached
 	}
-	s.over = true
+	s.ended = true
 	for _, c := range n.w.clients {
-		if c.session == id && n.w.now-s.heard < c.limit()*95/100 {
-			n.w.fail(SessionSemantics, "%v expires local session %v early: its timeout is %v, and its last heartbeat was at %v", n, id, c.limit(), s.heard)
+		if c.session == id && n.w.now-s.lastHeardAt < c.limit()*95/100 {
+			n.w.fail(SessionSemantics, "%v expires local session %v early: its timeout is %v, and its last heartbeat was at %v", n, id, c.limit(), s.lastHeardAt)
 		}
 	}
 }
 
-// committed checks that a local session's writes are committed in the order sent, even across connections.
-func (l locals) committed(w *world, r *schema.Record, out znode.Outcome) {
+// onCommitted checks that a local session's writes are committed in the order sent, even across connections.
+func (l localSessionModel) onCommitted(w *world, r *schema.Record, out znode.Outcome) {
 	s := l[r.Session]
 	if s == nil || r.Cxid <= s.cxid || w.history.sessions[r.Session] != nil && out.Err != wire.SessionExpired {
 		w.fail(RequestSemantics, "local session %v: cxid %d is committed out of order, after %+v", r.Session, r.Cxid, s)
@@ -165,36 +165,36 @@ func (l locals) committed(w *world, r *schema.Record, out znode.Outcome) {
 	s.cxid = r.Cxid
 }
 
-// closed notes that a client has closed its session.
-func (l locals) closed(id wire.SessionID) {
+// onClosed notes that a client has closed its session.
+func (l localSessionModel) onClosed(id wire.SessionID) {
 	if s := l[id]; s != nil {
-		s.over = true
+		s.ended = true
 	}
 }
 
-// upgraded records that a local session has been upgraded to a global session.
-func (l locals) upgraded(w *world, r *schema.Record) {
+// onUpgraded records that a local session has been upgraded to a global session.
+func (l localSessionModel) onUpgraded(w *world, r *schema.Record) {
 	if s := l[r.Session]; s != nil {
 		w.result.UpgradedSessions++
-		s.over = true
+		s.ended = true
 		w.history.sessions[r.Session].cxid = s.cxid
 	}
 }
 
 // checkGone is called when a client is told that its session has ended. It checks that a live local session was not
 // expired early.
-func (l locals) checkGone(c *client) {
+func (l localSessionModel) checkGone(c *client) {
 	s := l[c.session]
-	if s == nil || s.over || c.conn == nil || s.n != c.conn.n || s.inc != c.conn.inc {
+	if s == nil || s.ended || c.conn == nil || s.node != c.conn.node || s.incarnation != c.conn.incarnation {
 		return
 	}
-	if c.w.now-s.heard < c.limit()/2 {
-		c.w.fail(SessionSemantics, "client %d is told by %v that its live local session %v has expired", c.id, s.n, c.session)
+	if c.w.now-s.lastHeardAt < c.limit()/2 {
+		c.w.fail(SessionSemantics, "client %d is told by %v that its live local session %v has expired", c.id, s.node, c.session)
 	}
 }
 
-// has reports whether a client's session is local and has not ended.
-func (l locals) has(c *client) bool {
+// isLive reports whether a client's session is local and has not ended.
+func (l localSessionModel) isLive(c *client) bool {
 	s := l[c.session]
-	return s != nil && !s.over && s.inc == s.n.inc
+	return s != nil && !s.ended && s.incarnation == s.node.incarnation
 }

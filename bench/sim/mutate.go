@@ -104,8 +104,8 @@ const (
 	NumPlantedBugs // the number of mutations
 )
 
-// bugs describes what a server does wrong under each planted bug.
-var bugs = [NumPlantedBugs]string{
+// bugDescriptions describes what a server does wrong under each planted bug.
+var bugDescriptions = [NumPlantedBugs]string{
 	NoPlantedBug: "none",
 
 	// Bugs in elections, and at the start of a leader's epoch.
@@ -211,7 +211,7 @@ var bugs = [NumPlantedBugs]string{
 }
 
 // String describes the planted bug.
-func (m PlantedBug) String() string { return bugs[m] }
+func (m PlantedBug) String() string { return bugDescriptions[m] }
 
 // alterPosition mutates a server's view of its own log, tree and configuration at the start of an election or a role.
 func (m PlantedBug) alterPosition(n *node, p *zab.Position) {
@@ -236,7 +236,7 @@ func (m PlantedBug) bootstrapWait() time.Duration {
 // alterDiscoveryRound lets a planted bug alter the result of a round of peer discovery.
 func (m PlantedBug) alterDiscoveryRound(n *node, r bootstrap.DiscoveryRound) bootstrap.DiscoveryRound {
 	if m == BootstrapOnDNSFailure && r.DiscoveryError != "" {
-		n.bootstrapper, r.DiscoveryError = n.disk.memberState.Bootstrapper(peermsg.NodeInfo{ProcessID: n.process(), EnsembleSize: 1}, false), ""
+		n.bootstrapper, r.DiscoveryError = n.disk.memberState.Bootstrapper(peermsg.NodeInfo{ProcessID: n.processID(), EnsembleSize: 1}, false), ""
 	}
 	return m.alterBootstrapDiscovery(n, r)
 }
@@ -260,7 +260,7 @@ func (m PlantedBug) localSessions(n *node) *sessions.Local {
 	if m == ForgetLocalSessions {
 		return nil
 	}
-	return n.local
+	return n.localSessions
 }
 
 // alterFormerRules returns the quorum rules that a server used before its configuration file changed.
@@ -333,8 +333,8 @@ func (n *node) forgeAck(to wire.ServerID, p *peermsg.NewLeader) {
 	term, z := n.roleID, n.leader.LastProposed()
 	n.after(0, func() {
 		if n.roleID == term {
-			n.step(zab.CurrentEpochStored{Epoch: p.Epoch})
-			n.step(zab.Received{From: to, Message: &peermsg.AckNewLeader{JoinAttemptID: p.JoinAttemptID, Zxid: z}, Now: n.now()})
+			n.stepRole(zab.CurrentEpochStored{Epoch: p.Epoch})
+			n.stepRole(zab.Received{From: to, Message: &peermsg.AckNewLeader{JoinAttemptID: p.JoinAttemptID, Zxid: z}, Now: n.now()})
 		}
 	})
 }
@@ -358,7 +358,7 @@ func (m PlantedBug) afterLeaderStep(n *node, e zab.Event) {
 func (n *node) lastCommonZxid(o *node) wire.Zxid {
 	for i := len(o.disk.log.entries) - 1; i >= 0; i-- {
 		e := &o.disk.log.entries[i]
-		if sum, ok := n.disk.log.sumAt(e.zxid); ok && sum == e.sum {
+		if sum, ok := n.disk.log.sumAt(e.zxid); ok && sum == e.cumulativeHash {
 			return e.zxid
 		}
 	}
@@ -391,18 +391,18 @@ func (m PlantedBug) alreadyApplied(n *node, r *schema.Record) bool {
 	return m == CommitOldEpochByMajority && r.Zxid <= n.tree.AppliedZxid()
 }
 
-// confirm makes the leader verify its leadership with a quorum before it answers a sync or resumes a session.
+// verifyLeadership makes the leader verify its leadership with a quorum before it answers a sync or resumes a session.
 // SyncWithoutQuorumCheck skips that for syncs; ResumeWithoutQuorumCheck and IgnoreLastZxidSeen skip it for sessions.
-func (m PlantedBug) confirm(n *node, t *sessions.PendingRequest) {
+func (m PlantedBug) verifyLeadership(n *node, t *sessions.PendingRequest) {
 	id, _ := t.ResumedSession()
 	switch {
 	case (m == ResumeWithoutQuorumCheck || m == IgnoreLastZxidSeen) && id != 0:
 		n.syncPoint(zab.SyncPoint{Token: t})
 	case m == SyncWithoutQuorumCheck && id == 0:
-		n.step(zab.Flush{Now: n.now()}) // the sync has to wait for all requests before it
+		n.stepRole(zab.Flush{Now: n.now()}) // the sync has to wait for all requests before it
 		n.syncPoint(zab.SyncPoint{Token: t, Zxid: n.leader.LastProposed()})
 	default:
-		n.step(zab.Sync{Token: t})
+		n.stepRole(zab.Sync{Token: t})
 	}
 }
 
@@ -428,10 +428,10 @@ func (m PlantedBug) alterAttachedSessions(all []peermsg.AttachedSession) []peerm
 // sync replies here, for reuse under a later leader.
 func (m PlantedBug) onSessionAnswer(n *node, a sessions.Answer) {
 	if r, ok := a.(sessions.AwaitZxid); ok && m == ReuseStaleSyncReply {
-		if n.synced == nil {
-			n.synced = make(map[any]wire.Zxid)
+		if n.earlierSyncReplies == nil {
+			n.earlierSyncReplies = make(map[any]wire.Zxid)
 		}
-		n.synced[r.Request] = r.Zxid
+		n.earlierSyncReplies[r.Request] = r.Zxid
 	}
 }
 
@@ -441,8 +441,8 @@ func (m PlantedBug) alterConnEffect(c *conn, f connection.Effect) {
 	switch f := f.(type) {
 	case *responder.Sync:
 		c.sent++
-		if z, again := c.n.synced[f]; again && m == ReuseStaleSyncReply {
-			c.n.responder.AnswerWhenApplied(&responder.AwaitZxid{Request: f, Zxid: z})
+		if z, again := c.node.earlierSyncReplies[f]; again && m == ReuseStaleSyncReply {
+			c.node.responder.AnswerWhenApplied(&responder.AwaitZxid{Request: f, Zxid: z})
 		}
 	case *responder.DryRun:
 		c.sent++
@@ -468,7 +468,7 @@ func (m PlantedBug) alterRecord(n *node, r *schema.Record) *schema.Record {
 			}
 		}
 	}
-	if m == ApplyKeeperOpsBeforeUpgrade && ofKeeper(r) {
+	if m == ApplyKeeperOpsBeforeUpgrade && isKeeperRecord(r) {
 		early := *r
 		early.ClusterVersion = n.maxVersion
 		return &early
@@ -488,7 +488,7 @@ func (m PlantedBug) alterDelivery(c *conn, what any) {
 		if m == WatchEventAfterReply {
 			w.Replies = eventsLast(w.Replies)
 		}
-		w.Replies = m.alterEvents(c.n, w.Replies)
+		w.Replies = m.alterEvents(c.node, w.Replies)
 	case *responder.AnsweredCount:
 		if m == IgnoreUnansweredWrites { // planted bug: after a leader change, claim that all the connection's requests were answered
 			w.Answered = c.sent
@@ -507,6 +507,6 @@ func eventsLast(all []wire.Reply) []wire.Reply {
 // migrationState lets a planted bug alter a server's stored state of the migration from Apache ZooKeeper.
 func (m PlantedBug) migrationState(d *disk) {
 	if m == ForgetApacheVoterRole {
-		d.votes = false
+		d.voteNeeded = false
 	}
 }

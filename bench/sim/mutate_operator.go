@@ -18,7 +18,7 @@ func (m PlantedBug) alterBootstrapDiscovery(n *node, r bootstrap.DiscoveryRound)
 	case m == BootstrapDespiteProbes:
 		r.Answers = slices.DeleteFunc(r.Answers, func(a bootstrap.ProbeResult) bool { return !slices.Contains(n.discoveryAddresses(), a.Address) })
 	case m == StandaloneBootstrapsWithoutPeers && n.info.HasData:
-		n.bootstrapper = n.disk.memberState.Bootstrapper(peermsg.NodeInfo{ProcessID: n.process(), EnsembleSize: 1, HasData: true}, false)
+		n.bootstrapper = n.disk.memberState.Bootstrapper(peermsg.NodeInfo{ProcessID: n.processID(), EnsembleSize: 1, HasData: true}, false)
 		r.Answers, r.InStartupGrace = slices.DeleteFunc(r.Answers, func(a bootstrap.ProbeResult) bool { return a.NodeInfo == nil }), false
 	}
 	return r

@@ -7,18 +7,18 @@ import (
 	"troupe/wire/schema"
 )
 
-// expired advances the leader's session clock, and returns the expired sessions. A correct leader detects its own pause
+// expireSessions advances the leader's session clock, and returns the expired sessions. A correct leader detects its own pause
 // by the long gap between ticks, and extends the timeouts. The planted bug ExpireSessionsAfterPause hides the gap, and
 // RestartTimeoutsAfterPause restarts all timeouts after it.
-func (m PlantedBug) expired(n *node) []wire.SessionID {
+func (m PlantedBug) expireSessions(n *node) []wire.SessionID {
 	switch m {
 	case ExpireSessionsAfterPause:
 		return n.expiredInSmallSteps()
 	case RestartTimeoutsAfterPause:
-		if n.ticked < n.now()-time.Second {
+		if n.lastSessionTick < n.now()-time.Second {
 			n.tree.Sessions(func(id wire.SessionID, _ schema.Session, _ int) { n.sessions.Touch(id, n.now()) })
 		}
-		n.ticked = n.now()
+		n.lastSessionTick = n.now()
 	}
 	return n.sessions.Tick(n.now())
 }
@@ -26,8 +26,8 @@ func (m PlantedBug) expired(n *node) []wire.SessionID {
 // expiredInSmallSteps replays the ticks that a paused server has missed, so that its session tracker does not detect
 // the pause.
 func (n *node) expiredInSmallSteps() (over []wire.SessionID) {
-	for ; n.ticked < n.now(); n.ticked += tickEvery {
-		over = append(over, n.sessions.Tick(n.ticked)...)
+	for ; n.lastSessionTick < n.now(); n.lastSessionTick += tickInterval {
+		over = append(over, n.sessions.Tick(n.lastSessionTick)...)
 	}
 	return over
 }

@@ -14,43 +14,43 @@ import (
 
 // staleLogView is a stale in-memory view of the log, which some planted bugs use instead of the log on disk.
 type staleLogView struct {
-	inc  int // the process incarnation that holds this state
-	last wire.Zxid
-	ends []wire.Zxid
-	tail []*zab.Batch
+	incarnation int // the process incarnation that holds this state
+	last        wire.Zxid
+	epochEnds   []wire.Zxid
+	tail        []*zab.Batch
 }
 
 // onTruncate is called before a server truncates its log. It saves the removed tail for the planted bugs that keep
 // using it.
 func (PlantedBug) onTruncate(n *node) {
-	last, _ := n.disk.image.last()
-	n.stale = staleLogView{n.inc, last, n.disk.epochEnds(), slices.Clone(n.tail)}
+	last, _ := n.disk.pendingImage.last()
+	n.logBeforeTruncation = staleLogView{n.incarnation, last, n.disk.epochEnds(), slices.Clone(n.tail)}
 }
 
 // useStalePosition plants stale-state bugs: it replaces a server's view of its log with the state before the last truncation.
 func (m PlantedBug) useStalePosition(n *node, p *zab.Position) {
-	if n.stale.last == 0 || n.stale.inc != n.inc {
+	if n.logBeforeTruncation.last == 0 || n.logBeforeTruncation.incarnation != n.incarnation {
 		return
 	}
 	switch m {
 	case VoteWithTruncatedZxid:
-		p.LastZxid, p.EpochEnds = n.stale.last, n.stale.ends
+		p.LastZxid, p.EpochEnds = n.logBeforeTruncation.last, n.logBeforeTruncation.epochEnds
 	case KeepTruncatedTail:
-		p.UnappliedBatches = n.stale.tail
+		p.UnappliedBatches = n.logBeforeTruncation.tail
 	}
 }
 
 // onSetCurrentEpoch is called when a server has the leader's history and persists its current epoch. It plants
 // ApplyUncommittedDuringSync and AckNewLeaderBeforeFsync.
 func (m PlantedBug) onSetCurrentEpoch(n *node, f zab.SetCurrentEpoch) {
-	n.stale, n.joined = staleLogView{}, staleLogView{}
+	n.logBeforeTruncation, n.leaderPositionAtJoin = staleLogView{}, staleLogView{}
 	if m == ApplyUncommittedDuringSync && n.follower != nil && !n.serving {
-		for _, e := range n.disk.image.entries[n.disk.image.indexAfter(n.tree.AppliedZxid()):] {
+		for _, e := range n.disk.pendingImage.entries[n.disk.pendingImage.indexAfter(n.tree.AppliedZxid()):] {
 			n.apply(&e.record)
 		}
 	}
-	if last, _ := n.disk.image.last(); m == AckNewLeaderBeforeFsync && n.follower != nil && !n.serving {
-		n.send(n.leaderID, &peermsg.AckNewLeader{JoinAttemptID: n.join, Zxid: last, LogIntact: f.LogIntact})
+	if last, _ := n.disk.pendingImage.last(); m == AckNewLeaderBeforeFsync && n.follower != nil && !n.serving {
+		n.send(n.leaderID, &peermsg.AckNewLeader{JoinAttemptID: n.joinAttempt, Zxid: last, LogIntact: f.LogIntact})
 	}
 }
 
@@ -58,7 +58,7 @@ func (m PlantedBug) onSetCurrentEpoch(n *node, f zab.SetCurrentEpoch) {
 // also stores the epoch as its currentEpoch, before it has the leader's history.
 func (m PlantedBug) onAcceptEpoch(n *node, e wire.Epoch) {
 	if m == SetCurrentEpochBeforeSync && n.follower != nil && !n.serving {
-		n.disk.ask(operation{kind: entering, epoch: e, ensemble: n.disk.ensemble, markIntact: n.disk.logIntact})
+		n.disk.enqueue(diskOp{kind: diskSetCurrentEpoch, epoch: e, ensemble: n.disk.ensemble, markIntact: n.disk.logIntact})
 	}
 }
 
@@ -93,8 +93,8 @@ func (m PlantedBug) truncateSucceeds(d *disk) bool {
 // alterVotePosition plants the bug VoteWithLeadersZxid: a server that has lost its leader during synchronization reports the
 // leader's log position as its own.
 func (m PlantedBug) alterVotePosition(n *node, p *zab.Position) {
-	if m == VoteWithLeadersZxid && n.joined.last != 0 && n.joined.inc == n.inc {
-		p.LastZxid, p.EpochEnds = n.joined.last, n.joined.ends
+	if m == VoteWithLeadersZxid && n.leaderPositionAtJoin.last != 0 && n.leaderPositionAtJoin.incarnation == n.incarnation {
+		p.LastZxid, p.EpochEnds = n.leaderPositionAtJoin.last, n.leaderPositionAtJoin.epochEnds
 	}
 }
 
@@ -105,7 +105,7 @@ func (m PlantedBug) onProposal(n *node) {
 		return
 	}
 	if l := n.w.node(n.leaderID); l.leader != nil && !n.serving {
-		n.joined = staleLogView{inc: n.inc, last: l.leader.LastProposed(), ends: l.disk.epochEnds()}
+		n.leaderPositionAtJoin = staleLogView{incarnation: n.incarnation, last: l.leader.LastProposed(), epochEnds: l.disk.epochEnds()}
 	}
 }
 
@@ -116,7 +116,7 @@ func (m PlantedBug) onPartialSnapshot(n *node, s *state) {
 		n.receiving = false
 		part := *s
 		part.tree = copyAt(n.tree, s.zxid)
-		n.disk.ask(operation{kind: replacing, state: &part})
+		n.disk.enqueue(diskOp{kind: diskReplace, state: &part})
 	}
 }
 
@@ -124,9 +124,9 @@ func (m PlantedBug) onPartialSnapshot(n *node, s *state) {
 // votes is corrupt, and the server drops all later ones until it restarts.
 func (m PlantedBug) dropsVote(n *node) bool {
 	if m == IgnoreVotesAfterBadMessage && n.w.oneIn(100) {
-		n.deafSince = n.inc
+		n.deafSince = n.incarnation
 	}
-	return m == IgnoreVotesAfterBadMessage && n.deafSince == n.inc
+	return m == IgnoreVotesAfterBadMessage && n.deafSince == n.incarnation
 }
 
 // alterWrites plants the bug ApplyRequestTwice: every fifth write is proposed twice, and the client gets the reply to the

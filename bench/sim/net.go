@@ -7,30 +7,30 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// pair is the link between two servers. At any time it has one stream or none.
-type pair struct {
-	w       *world
-	n       [2]*node
-	blocked [2]int // number of active faults that block messages to each side
-	stream  *stream
-	free    [2]time.Duration // delivery time of the last event to each side, which later ones must not overtake
-	trying  bool
+// serverPair is the link between two servers. At any time it has one stream or none.
+type serverPair struct {
+	w              *world
+	nodes          [2]*node
+	blocked        [2]int // number of active faults that block messages to each side
+	stream         *stream
+	lastDeliveryAt [2]time.Duration // delivery time of the last event to each side, which later ones must not overtake
+	connecting     bool
 }
 
 // stream is a TCP connection between two servers. Messages arrive in order until it breaks. The two sides may see it
 // open and close at different times, but always in order with the messages.
 type stream struct {
-	p         *pair
-	ids       [2]wire.ServerID // the servers' ids when it was opened
-	processes [2]uint64
-	broken    bool
-	lostAfter [2]time.Duration         // once it is broken, nothing arrives at each server after this time
-	stuck     [2][]peermsg.PeerMessage // messages held back while a side is blocked
+	pair         *serverPair
+	ids          [2]wire.ServerID // the servers' ids when it was opened
+	processes    [2]uint64
+	broken       bool
+	lostAfter    [2]time.Duration         // once it is broken, nothing arrives at each server after this time
+	heldMessages [2][]peermsg.PeerMessage // messages held back while a side is blocked
 }
 
 // side returns a server's index in the pair.
-func (p *pair) side(n *node) int {
-	if p.n[0] == n {
+func (p *serverPair) side(n *node) int {
+	if p.nodes[0] == n {
 		return 0
 	}
 	return 1
@@ -50,9 +50,9 @@ func (w *world) send(from *node, to wire.ServerID, m peermsg.PeerMessage) {
 		stamped.ClusterVersion = w.o.PlantedBug.claimedVersion(from)
 		m = &stamped
 	}
-	side := 1 - s.p.side(from)
-	if s.p.blocked[side] > 0 || len(s.stuck[side]) > 0 {
-		s.stuck[side] = append(s.stuck[side], m)
+	side := 1 - s.pair.side(from)
+	if s.pair.blocked[side] > 0 || len(s.heldMessages[side]) > 0 {
+		s.heldMessages[side] = append(s.heldMessages[side], m)
 		return
 	}
 	s.deliver(side, m)
@@ -60,22 +60,22 @@ func (w *world) send(from *node, to wire.ServerID, m peermsg.PeerMessage) {
 
 // deliver schedules the delivery of a message, after all earlier ones.
 func (s *stream) deliver(side int, m peermsg.PeerMessage) {
-	w := s.p.w
-	at := max(s.p.free[side], w.now+w.params.lag/4+w.randUpTo(w.params.lag))
+	w := s.pair.w
+	at := max(s.pair.lastDeliveryAt[side], w.now+w.params.networkLatency/4+w.randUpTo(w.params.networkLatency))
 	if w.oneIn(50) {
-		at += w.randUpTo(20 * w.params.lag)
+		at += w.randUpTo(20 * w.params.networkLatency)
 	}
-	s.p.free[side] = at
-	to, from := s.p.n[side], s.ids[1-side]
-	inc := to.inc
+	s.pair.lastDeliveryAt[side] = at
+	to, from := s.pair.nodes[side], s.ids[1-side]
+	inc := to.incarnation
 	w.at(at, func() {
-		if to.inc != inc || s.broken && w.now > s.lostAfter[side] {
+		if to.incarnation != inc || s.broken && w.now > s.lostAfter[side] {
 			return
 		}
-		to.arrived(from, m)
-		to.do(inc, func() {
+		to.onHeartbeatsArrived(from, m)
+		to.runUnlessPaused(inc, func() {
 			if to.streams[from] == s {
-				to.received(from, m)
+				to.onPeerMessage(from, m)
 			}
 		})
 	})
@@ -86,17 +86,17 @@ func (s *stream) sever(seen [2]time.Duration) {
 	if s.broken {
 		return
 	}
-	w, p := s.p.w, s.p
-	s.broken, p.stream, s.stuck = true, nil, [2][]peermsg.PeerMessage{}
-	for side, n := range p.n {
+	w, p := s.pair.w, s.pair
+	s.broken, p.stream, s.heldMessages = true, nil, [2][]peermsg.PeerMessage{}
+	for side, n := range p.nodes {
 		s.lostAfter[side] = w.now + w.randUpTo(seen[side])
-		at := max(p.free[side], w.now+seen[side])
-		p.free[side] = at
-		inc, peer := n.inc, s.ids[1-side]
+		at := max(p.lastDeliveryAt[side], w.now+seen[side])
+		p.lastDeliveryAt[side] = at
+		inc, peer := n.incarnation, s.ids[1-side]
 		w.at(at, func() {
-			n.do(inc, func() {
+			n.runUnlessPaused(inc, func() {
 				if n.streams[peer] == s {
-					n.down(peer)
+					n.onLinkDown(peer)
 				}
 			})
 		})
@@ -105,42 +105,42 @@ func (s *stream) sever(seen [2]time.Duration) {
 }
 
 // reconnect schedules a connection attempt, unless the servers are connected.
-func (p *pair) reconnect() {
-	if p.trying || p.stream != nil {
+func (p *serverPair) reconnect() {
+	if p.connecting || p.stream != nil {
 		return
 	}
-	p.trying = true
-	p.w.at(max(p.w.now, p.free[0], p.free[1])+p.w.randBetween(time.Millisecond, 30*time.Millisecond), p.connect)
+	p.connecting = true
+	p.w.at(max(p.w.now, p.lastDeliveryAt[0], p.lastDeliveryAt[1])+p.w.randBetween(time.Millisecond, 30*time.Millisecond), p.connect)
 }
 
 // connect opens a stream if the servers can reach and accept each other. Otherwise reconnect is called again when that
 // may have changed.
-func (p *pair) connect() {
+func (p *serverPair) connect() {
 	w := p.w
-	p.trying = false
-	if p.stream != nil || p.blocked[0]+p.blocked[1] > 0 || !p.n[0].acceptsConnections() || !p.n[1].acceptsConnections() ||
-		!w.quorumsIntersect(p.n[0], p.n[1]) || !w.mayLink(p.n[0], p.n[1]) {
+	p.connecting = false
+	if p.stream != nil || p.blocked[0]+p.blocked[1] > 0 || !p.nodes[0].acceptsConnections() || !p.nodes[1].acceptsConnections() ||
+		!w.quorumsIntersect(p.nodes[0], p.nodes[1]) || !w.mayLink(p.nodes[0], p.nodes[1]) {
 		return
 	}
-	if !handshakeSucceeds(p.n[0], p.n[1]) {
+	if !handshakeSucceeds(p.nodes[0], p.nodes[1]) {
 		w.after(time.Second, p.reconnect)
 		return
 	}
-	s := &stream{p: p, ids: [2]wire.ServerID{p.n[0].id, p.n[1].id}, processes: [2]uint64{p.n[0].process(), p.n[1].process()}}
+	s := &stream{pair: p, ids: [2]wire.ServerID{p.nodes[0].id, p.nodes[1].id}, processes: [2]uint64{p.nodes[0].processID(), p.nodes[1].processID()}}
 	p.stream = s
-	for side, n := range p.n {
-		at := max(p.free[side], w.now+w.randUpTo(w.params.lag))
-		p.free[side] = at
-		inc, peer := n.inc, p.n[1-side].id
+	for side, n := range p.nodes {
+		at := max(p.lastDeliveryAt[side], w.now+w.randUpTo(w.params.networkLatency))
+		p.lastDeliveryAt[side] = at
+		inc, peer := n.incarnation, p.nodes[1-side].id
 		w.at(at, func() {
-			n.do(inc, func() { n.up(peer, s) })
+			n.runUnlessPaused(inc, func() { n.onLinkUp(peer, s) })
 		})
 	}
 }
 
 // block holds back all messages to one side of the link for d. If the block outlasts peerTimeout plus the extra delay
 // late, the connection breaks.
-func (p *pair) block(side int, d, late time.Duration) {
+func (p *serverPair) block(side int, d, late time.Duration) {
 	w := p.w
 	p.blocked[side]++
 	if s := p.stream; s != nil {
@@ -157,8 +157,8 @@ func (p *pair) block(side int, d, late time.Duration) {
 			return
 		}
 		if s := p.stream; s != nil {
-			stuck := s.stuck[side]
-			s.stuck[side] = nil
+			stuck := s.heldMessages[side]
+			s.heldMessages[side] = nil
 			for _, m := range stuck {
 				s.deliver(side, m)
 			}
@@ -170,7 +170,7 @@ func (p *pair) block(side int, d, late time.Duration) {
 // timeOutLinks breaks the streams of a paused or powered-off server after peerTimeout, provided that the callback still
 // returns true at that time.
 func (w *world) timeOutLinks(n *node, still func() bool) {
-	w.eachLink(n, func(p *pair) {
+	w.eachLink(n, func(p *serverPair) {
 		s, other := p.stream, 1-p.side(n)
 		if s == nil {
 			return
@@ -186,9 +186,9 @@ func (w *world) timeOutLinks(n *node, still func() bool) {
 }
 
 // eachLink calls f for the link between n and each other server.
-func (w *world) eachLink(n *node, f func(*pair)) {
+func (w *world) eachLink(n *node, f func(*serverPair)) {
 	for _, p := range w.pairs {
-		if p.n[0] == n || p.n[1] == n {
+		if p.nodes[0] == n || p.nodes[1] == n {
 			f(p)
 		}
 	}

@@ -16,8 +16,8 @@ import (
 	"troupe/wire/schema"
 )
 
-// tickEvery is the tick interval of the state machines.
-const tickEvery = 100 * time.Millisecond
+// tickInterval is the tick interval of the state machines.
+const tickInterval = 100 * time.Millisecond
 
 // node is a simulated server. It drives the same state machines as the actors of a real server.
 type node struct {
@@ -32,52 +32,52 @@ type node struct {
 	maxVersion       uint8 // the highest cluster version that the running binary supports
 	installedVersion uint8 // the highest cluster version of the binary that runs after the next restart
 
-	alive  bool
-	inc    int      // incremented at each crash; events for an earlier incarnation are dropped
-	paused int      // number of faults that pause the server at present
-	held   []func() // events that wait for the end of the pause
-	rate   float64  // speed of the monotonic clock
-	ahead  int64    // how far the wall clock is ahead, in milliseconds
+	alive           bool
+	incarnation     int      // incremented at each crash; events for an earlier incarnation are dropped
+	pauseCount      int      // number of faults that pause the server at present
+	heldEvents      []func() // events that wait for the end of the pause
+	clockRate       float64  // speed of the monotonic clock
+	wallClockOffset int64    // how far the wall clock is ahead, in milliseconds
 
-	tree      *znode.Tree
-	index     int                  // index of the next record to apply, in the global committed history
-	delivered link                 // the last record applied
-	responder *responder.Responder // applies records to the server's tree, and answers reads
-	corrupt   bool
+	tree           *znode.Tree
+	nextApplyIndex int                  // index of the next record to apply, in the global committed history
+	delivered      deliveredRecord      // the last record applied
+	responder      *responder.Responder // applies records to the server's tree, and answers reads
+	corrupt        bool
 
 	elector              *election.Elector
 	lastElectorMessageAt time.Duration             // when the elector's last message arrives
 	streams              map[wire.ServerID]*stream // this server's view of the link to each peer; nil if it is down
 	machine              *lifecycle.Machine
 	started              bool                // the server's state machine has been started
-	elections            uint64              // id of the latest election that the server has started
+	lastElectionID       uint64              // id of the latest election that the server has started
 	servingPosition      peermsg.LogPosition // the server's log position when it became ready to serve as leader or follower
 	tail                 []*zab.Batch
 	diverged             bool // the disk has committed records that the other servers have lost: see planStaleDisk
-	trusted              bool // the server was started with trustEmptyServers
+	trustsEmptyServers   bool // the server was started with trustEmptyServers
 
-	roleID    int // incremented with each role; events for an earlier role are dropped
-	leaderID  wire.ServerID
-	leader    *zab.Leader
-	follower  *zab.Follower
-	serving   bool
-	flushing  bool
-	receiving bool
-	probed    []wire.Zxid           // zxids of requested digests that are not applied yet
-	join      peermsg.JoinAttemptID // id of the attempt to follow the leader; 0 if this server leads
+	roleID         int // incremented with each role; events for an earlier role are dropped
+	leaderID       wire.ServerID
+	leader         *zab.Leader
+	follower       *zab.Follower
+	serving        bool
+	flushing       bool
+	receiving      bool
+	pendingDigests []wire.Zxid           // zxids of requested digests that are not applied yet
+	joinAttempt    peermsg.JoinAttemptID // id of the attempt to follow the leader; 0 if this server leads
 
 	localEnabled, upgradingEnabled bool             // localSessionsEnabled, localSessionsUpgradingEnabled
-	local                          *sessions.Local  // nil without local sessions
-	created                        []wire.SessionID // sessions upgraded to global while no role was serving
+	localSessions                  *sessions.Local  // nil without local sessions
+	upgradedOffline                []wire.SessionID // sessions upgraded to global while no role was serving
 
-	since  time.Duration              // when the server last had a leader
-	reader *sessions.ReadOnlySessions // nil unless the server serves only reads
+	lastHadLeaderAt time.Duration              // when the server last had a leader
+	reader          *sessions.ReadOnlySessions // nil unless the server serves only reads
 
-	sessions  *sessions.Leader // nil unless this server leads
-	clients   *sessions.Clients
-	scheduler *scheduledWrites
-	ended     map[wire.SessionID]bool // sessions whose close this leader has proposed
-	silent    map[wire.SessionID]int  // ticks since this leader last heard from each session
+	sessions       *sessions.Leader // nil unless this server leads
+	clients        *sessions.Clients
+	scheduler      *scheduledWrites
+	closesProposed map[wire.SessionID]bool // sessions whose close this leader has proposed
+	silentTicks    map[wire.SessionID]int  // ticks since this leader last heard from each session
 
 	// State that only planted bugs use.
 	late    wire.ServerID // LearnerMissesFirstProposal: the server that misses the next record
@@ -85,16 +85,16 @@ type node struct {
 		term int
 		has  map[wire.ServerID]wire.Zxid
 	}
-	ticked    time.Duration     // time of the last session tick; for the planted bugs ExpireSessionsAfterPause and RestartTimeoutsAfterPause
-	synced    map[any]wire.Zxid // earlier sync replies; for the planted bug ReuseStaleSyncReply
-	stale     staleLogView      // the log's state before its last truncation
-	joined    staleLogView      // the leader's log position when this server joined; for the planted bug VoteWithLeadersZxid
-	deafSince int               // the incarnation that drops all votes; for the planted bug IgnoreVotesAfterBadMessage
+	lastSessionTick      time.Duration     // time of the last session tick; for the planted bugs ExpireSessionsAfterPause and RestartTimeoutsAfterPause
+	earlierSyncReplies   map[any]wire.Zxid // earlier sync replies; for the planted bug ReuseStaleSyncReply
+	logBeforeTruncation  staleLogView      // the log's state before its last truncation
+	leaderPositionAtJoin staleLogView      // the leader's log position when this server joined; for the planted bug VoteWithLeadersZxid
+	deafSince            int               // the incarnation that drops all votes; for the planted bug IgnoreVotesAfterBadMessage
 
 	treeConfig treeConfig
 
 	machineConfig
-	forked                bool                    // the leader has reported that this server's log has diverged
+	logDiverged           bool                    // the leader has reported that this server's log has diverged
 	refusedBy             *node                   // the last server whose handshake with this one was rejected
 	winner                string                  // the address of the server that has fenced this one
 	duplicate             bool                    // this process is fenced, because another one has its id
@@ -111,24 +111,24 @@ type node struct {
 
 // machineConfig is the operator's configuration of a server, apart from its server.N lines.
 type machineConfig struct {
-	host        int                      // index of the machine's address: see addressOf
-	managed     bool                     // the server is self-managed: it has ensemble.servers instead of server.N lines
-	standalone  bool                     // the server has neither ensemble.servers nor server.N lines
-	idle        bool                     // while the server is standalone, only health checks connect to it
-	discarded   bool                     // the operator has stopped the server permanently, as its status advised
-	isClone     bool                     // the server was started from a volume snapshot of another machine
-	isBystander bool                     // the server belongs to the second ensemble
-	staleUntil  time.Duration            // until this time, DNS returns only this server's own address
-	listedAt    map[wire.ServerID]string // the addresses in the server.N lines, where they are not the default
-	seeds       []string                 // the server's ensemble.servers; nil stands for the DNS name that resolves to all servers
+	host           int                      // index of the machine's address: see addressOf
+	selfManaged    bool                     // the server is self-managed: it has ensemble.servers instead of server.N lines
+	standalone     bool                     // the server has neither ensemble.servers nor server.N lines
+	idle           bool                     // while the server is standalone, only health checks connect to it
+	decommissioned bool                     // the operator has stopped the server permanently, as its status advised
+	isClone        bool                     // the server was started from a volume snapshot of another machine
+	isBystander    bool                     // the server belongs to the second ensemble
+	staleUntil     time.Duration            // until this time, DNS returns only this server's own address
+	listedAt       map[wire.ServerID]string // the addresses in the server.N lines, where they are not the default
+	seeds          []string                 // the server's ensemble.servers; nil stands for the DNS name that resolves to all servers
 }
 
 func newNode(w *world, id wire.ServerID, voter bool) *node {
-	n := &node{w: w, slot: int(id), machineConfig: machineConfig{host: int(id), managed: w.o.Scenario == SelfManagedScaling}, id: id,
+	n := &node{w: w, slot: int(id), machineConfig: machineConfig{host: int(id), selfManaged: w.o.Scenario == SelfManagedScaling}, id: id,
 		installedVersion: schema.MaxClusterVersion, leaderID: wire.Nobody, late: wire.Nobody, voter: voter, file: w.current,
-		rate: 1 + (w.rnd.Float64()-0.5)/20, ahead: w.rnd.Int64N(5000)}
+		clockRate: 1 + (w.rnd.Float64()-0.5)/20, wallClockOffset: w.rnd.Int64N(5000)}
 	n.disk = newDisk(w, n)
-	n.localEnabled, n.upgradingEnabled = w.params.localOdds > 0 && w.oneIn(w.params.localOdds), w.oneIn(4) != w.params.upgrades
+	n.localEnabled, n.upgradingEnabled = w.params.localOdds > 0 && w.oneIn(w.params.localOdds), w.oneIn(4) != w.params.upgradesLocalSessions
 	return n
 }
 
@@ -141,19 +141,19 @@ func (n *node) tracef(format string, args ...any) {
 }
 
 // now returns the time of the server's monotonic clock, and wall that of its wall clock.
-func (n *node) now() time.Duration { return time.Duration(float64(n.w.now) * n.rate) }
-func (n *node) wall() int64        { return 1_700_000_000_000 + n.w.now.Milliseconds() + n.ahead }
+func (n *node) now() time.Duration { return time.Duration(float64(n.w.now) * n.clockRate) }
+func (n *node) wall() int64        { return 1_700_000_000_000 + n.w.now.Milliseconds() + n.wallClockOffset }
 
 // acceptsConnections reports whether the server accepts connections.
-func (n *node) acceptsConnections() bool { return n.alive && n.paused == 0 }
+func (n *node) acceptsConnections() bool { return n.alive && n.pauseCount == 0 }
 
-// do calls f now or, if the server is paused, when it resumes. It drops f if the server has crashed since incarnation
+// runUnlessPaused calls f now or, if the server is paused, when it resumes. It drops f if the server has crashed since incarnation
 // inc.
-func (n *node) do(inc int, f func()) {
+func (n *node) runUnlessPaused(inc int, f func()) {
 	switch {
-	case n.inc != inc || !n.alive:
-	case n.paused > 0:
-		n.held = append(n.held, f)
+	case n.incarnation != inc || !n.alive:
+	case n.pauseCount > 0:
+		n.heldEvents = append(n.heldEvents, f)
 	default:
 		f()
 	}
@@ -161,27 +161,27 @@ func (n *node) do(inc int, f func()) {
 
 // after calls a function later, unless the server crashes first.
 func (n *node) after(d time.Duration, f func()) {
-	inc := n.inc
-	n.w.after(d, func() { n.do(inc, f) })
+	inc := n.incarnation
+	n.w.after(d, func() { n.runUnlessPaused(inc, f) })
 }
 
 // pause suspends the server's process for d, like SIGSTOP.
 func (n *node) pause(d time.Duration) {
-	n.paused++
-	inc := n.inc
+	n.pauseCount++
+	inc := n.incarnation
 	n.tracef("pauses for %v", d)
-	n.w.timeOutLinks(n, func() bool { return n.inc == inc && n.paused > 0 })
+	n.w.timeOutLinks(n, func() bool { return n.incarnation == inc && n.pauseCount > 0 })
 	n.w.after(d, func() {
-		if n.paused--; n.paused > 0 {
+		if n.pauseCount--; n.pauseCount > 0 {
 			return
 		}
 		n.tracef("goes on")
-		for len(n.held) > 0 && n.paused == 0 {
-			f := n.held[0]
-			n.held = n.held[1:]
+		for len(n.heldEvents) > 0 && n.pauseCount == 0 {
+			f := n.heldEvents[0]
+			n.heldEvents = n.heldEvents[1:]
 			f()
 		}
-		n.w.eachLink(n, (*pair).reconnect)
+		n.w.eachLink(n, (*serverPair).reconnect)
 	})
 }
 
@@ -193,29 +193,29 @@ func (n *node) boot() {
 	n.setAsideUnused()
 	w, d := n.w, n.disk
 	n.alive = true
-	if d.refuses(n.installedVersion) {
+	if d.binaryRefusesStart(n.installedVersion) {
 		n.tracef("has records that its program does not read, and gets the later one")
 		n.installedVersion = schema.MaxClusterVersion
 	}
 	n.maxVersion = n.installedVersion
 	n.loadMemberState()
-	n.tree, n.index, n.delivered = clone(d.state.tree), d.state.index, d.state.last
+	n.tree, n.nextApplyIndex, n.delivered = clone(d.state.tree), d.state.index, d.state.last
 	n.responder = responder.New(n.tree, 0, "")
 	if n.maxVersion >= schema.ClusterVersionKeeperOps {
 		n.responder.SetKeeperInfo(responder.KeeperInfo{Features: wire.AllFeatures})
 	}
-	n.local = nil
+	n.localSessions = nil
 	if n.localEnabled && n.maxVersion >= schema.ClusterVersionLocalSessions {
-		n.local = sessions.NewLocal(n.id, 2*tickEvery, n.now(), n.wall())
+		n.localSessions = sessions.NewLocal(n.id, 2*tickInterval, n.now(), n.wall())
 	}
 	n.readRules()
 	n.elector = election.New(n.id, n.servers())
 	n.streams = make(map[wire.ServerID]*stream)
 	n.machine = lifecycle.New(n.options())
-	n.clients, n.created = sessions.NewClients(0, false), nil
+	n.clients, n.upgradedOffline = sessions.NewClients(0, false), nil
 	n.clients.End()
 	n.corrupt = false
-	n.since = n.now()
+	n.lastHadLeaderAt = n.now()
 	last, _ := d.log.last()
 	n.tracef("starts: %s", d)
 	upTo := max(min(d.committed, last), d.state.zxid)
@@ -231,14 +231,14 @@ func (n *node) boot() {
 		}
 		n.tail = []*zab.Batch{b}
 	}
-	w.eachLink(n, func(p *pair) {
+	w.eachLink(n, func(p *serverPair) {
 		if p.stream != nil {
 			p.stream.sever([2]time.Duration{w.randUpTo(5 * time.Millisecond), w.randUpTo(5 * time.Millisecond)})
 		}
 		p.reconnect()
 	})
-	n.next = n.now() + tickEvery
-	n.after(tickEvery, n.tick)
+	n.next = n.now() + tickInterval
+	n.after(tickInterval, n.tick)
 	if n.bootstrapper != nil {
 		n.discoveryRound()
 		return
@@ -256,7 +256,7 @@ func (n *node) boot() {
 
 func (d *disk) String() string {
 	last, _ := d.log.last()
-	return fmt.Sprintf("log (%v, %v], committed %v, accepted %d, current %d, intact %v, checkpoint %v", d.log.low, last, d.committed,
+	return fmt.Sprintf("log (%v, %v], committed %v, accepted %d, current %d, intact %v, checkpoint %v", d.log.trimmedZxid, last, d.committed,
 		d.accepted, d.current, d.logIntact, d.state.zxid)
 }
 
@@ -264,19 +264,19 @@ func (d *disk) String() string {
 func (n *node) endIncarnation() {
 	n.tracef("dies")
 	n.disk.crash()
-	n.alive, n.started, n.forked, n.winner, n.conflict, n.refusedBy = false, false, false, "", nil, nil
+	n.alive, n.started, n.logDiverged, n.winner, n.conflict, n.refusedBy = false, false, false, "", nil, nil
 	n.duplicate, n.startedBesideOriginal = false, false
-	n.inc++
+	n.incarnation++
 	n.roleID++
-	n.held = nil
+	n.heldEvents = nil
 	n.leader, n.follower, n.sessions, n.serving, n.flushing = nil, nil, nil, false, false
-	n.probed, n.receiving, n.reader = nil, false, nil
+	n.pendingDigests, n.receiving, n.reader = nil, false, nil
 	if n.apacheConn != nil {
 		n.apacheConn.closed = true
 	}
-	n.apacheFollowState = apacheFollowState{early: n.early}
+	n.apacheFollowState = apacheFollowState{followRemovedEarly: n.followRemovedEarly}
 	for _, c := range n.conns {
-		c.broken(n.w.randUpTo(10 * time.Millisecond))
+		c.onServerCrash(n.w.randUpTo(10 * time.Millisecond))
 	}
 	n.conns = nil
 }
@@ -286,74 +286,74 @@ func (n *node) endIncarnation() {
 func (n *node) crash(power bool) {
 	n.endIncarnation()
 	if power {
-		inc := n.inc
-		n.w.timeOutLinks(n, func() bool { return n.inc == inc })
+		inc := n.incarnation
+		n.w.timeOutLinks(n, func() bool { return n.incarnation == inc })
 		return
 	}
 	n.severAll()
 }
 
 func (n *node) severAll() {
-	n.w.eachLink(n, func(p *pair) {
+	n.w.eachLink(n, func(p *serverPair) {
 		if p.stream != nil {
 			p.stream.sever([2]time.Duration{n.w.randUpTo(5 * time.Millisecond), n.w.randUpTo(5 * time.Millisecond)})
 		}
 	})
 }
 
-// rebuild restarts the server from a snapshot that it has received.
-func (n *node) rebuild() {
+// restartFromSnapshot restarts the server from a snapshot that it has received.
+func (n *node) restartFromSnapshot() {
 	n.w.result.SnapshotTransfers++
 	n.endIncarnation()
 	n.severAll()
 	n.boot()
 }
 
-// up and down handle the opening and closing of the link to a peer.
-func (n *node) up(peer wire.ServerID, s *stream) {
+// onLinkUp and down handle the opening and closing of the link to a peer.
+func (n *node) onLinkUp(peer wire.ServerID, s *stream) {
 	n.tracef("up %d", peer)
 	n.streams[peer] = s
-	other := s.p.n[1-s.p.side(n)]
+	other := s.pair.nodes[1-s.pair.side(n)]
 	n.learnPeerData(other, peer)
-	n.drive(n.machine.PeerConnected(peer, s.processes[s.p.side(other)], other.serving && other.leader != nil))
-	n.elect(election.PeerConnected{Peer: peer})
+	n.performNodeEffects(n.machine.PeerConnected(peer, s.processes[s.pair.side(other)], other.serving && other.leader != nil))
+	n.stepElector(election.PeerConnected{Peer: peer})
 }
 
-func (n *node) down(peer wire.ServerID) {
+func (n *node) onLinkDown(peer wire.ServerID) {
 	n.tracef("down %d", peer)
 	n.streams[peer] = nil
 	n.machine.PeerDisconnected(peer)
-	n.elect(election.PeerDisconnected{Peer: peer})
-	n.step(zab.PeerDisconnected{Peer: peer})
+	n.stepElector(election.PeerDisconnected{Peer: peer})
+	n.stepRole(zab.PeerDisconnected{Peer: peer})
 }
 
-// arrived records session heartbeats that have reached this server, even while it is paused.
-func (n *node) arrived(from wire.ServerID, m peermsg.PeerMessage) {
+// onHeartbeatsArrived records session heartbeats that have reached this server, even while it is paused.
+func (n *node) onHeartbeatsArrived(from wire.ServerID, m peermsg.PeerMessage) {
 	if t, ok := m.(*peermsg.TouchSessions); ok {
 		for _, id := range t.Sessions {
-			n.w.history.arrived(id, n)
+			n.w.history.onHeartbeatArrived(id, n)
 		}
 	}
 }
 
-// received handles a peer's message.
-func (n *node) received(from wire.ServerID, m peermsg.PeerMessage) {
+// onPeerMessage handles a peer's message.
+func (n *node) onPeerMessage(from wire.ServerID, m peermsg.PeerMessage) {
 	if peermsg.MinClusterVersion(m) > n.maxVersion {
 		n.w.fail(MixedVersionCompatibility, "%v gets a %T from server %d, which its binary cannot decode", n, m, from)
 	}
 	if n.w.tracing() {
-		n.tracef("<- %d %s", from, show(m))
+		n.tracef("<- %d %s", from, formatMessage(m))
 	}
 	if m, ok := m.(*peermsg.Notification); ok {
 		// the link is no longer allowed: one of the two servers has received data since the handshake
-		if s := n.streams[from]; n.w.operatorState != nil && n.refuses(s.p.n[1-s.p.side(n)]) {
+		if s := n.streams[from]; n.w.operatorState != nil && n.rejectsPeer(s.pair.nodes[1-s.pair.side(n)]) {
 			s.sever([2]time.Duration{})
 			return
 		}
 		if n.w.o.PlantedBug.dropsVote(n) {
 			return
 		}
-		n.elect(election.Received{From: from, Notification: m})
+		n.stepElector(election.Received{From: from, Notification: m})
 	}
 	pass, answer := n.machine.Received(from, m)
 	if answer != nil {
@@ -374,17 +374,17 @@ func (n *node) forwardToRole(from wire.ServerID, m peermsg.PeerMessage) {
 }
 
 func (n *node) send(to wire.ServerID, m peermsg.PeerMessage) {
-	if m = n.w.o.PlantedBug.alterMessage(n, to, n.w.o.Scenario.sent(n, to, m)); m == nil {
+	if m = n.w.o.PlantedBug.alterMessage(n, to, n.w.o.Scenario.alterMessage(n, to, m)); m == nil {
 		return
 	}
 	if n.w.tracing() {
-		n.tracef("-> %d %s", to, show(m))
+		n.tracef("-> %d %s", to, formatMessage(m))
 	}
 	n.w.send(n, to, m)
 }
 
-// show returns a message as text for the trace.
-func show(m peermsg.PeerMessage) string {
+// formatMessage returns a message as text for the trace.
+func formatMessage(m peermsg.PeerMessage) string {
 	switch m := m.(type) {
 	case *peermsg.Propose:
 		last := wire.Zxid(0)
@@ -406,15 +406,15 @@ func show(m peermsg.PeerMessage) string {
 func (n *node) tick() {
 	late := time.Duration(0)
 	if n.w.oneIn(20) {
-		late = n.w.randUpTo(3 * tickEvery)
+		late = n.w.randUpTo(3 * tickInterval)
 	}
-	n.next += tickEvery
+	n.next += tickInterval
 	if n.next < n.now() {
 		n.next = n.now()
 	}
 	n.after(max(0, n.next-n.now())+late, n.tick)
-	n.step(zab.Tick{Now: n.now()})
-	n.step(n.memory())
+	n.stepRole(zab.Tick{Now: n.now()})
+	n.stepRole(n.memoryUsage())
 	n.tickSessions()
 	n.runAutopilot()
 }

@@ -12,32 +12,34 @@ import (
 	"troupe/wire/schema"
 )
 
-// drive performs the effects of package node, through the same driver as a real server.
-func (n *node) drive(effects []lifecycle.Effect) { lifecycle.PerformEffects(n.machine, n, effects) }
+// performNodeEffects performs the effects of package node, through the same driver as a real server.
+func (n *node) performNodeEffects(effects []lifecycle.Effect) {
+	lifecycle.PerformEffects(n.machine, n, effects)
+}
 
 // start sends the state machine its first event.
 func (n *node) start() {
 	n.started = true
-	n.drive(n.machine.Start(n.LocalState()))
+	n.performNodeEffects(n.machine.Start(n.LocalState()))
 }
 
 // After implements lifecycle.Host.
 func (n *node) After(d time.Duration, event func() []lifecycle.Effect) {
-	n.after(d, func() { n.drive(event()) })
+	n.after(d, func() { n.performNodeEffects(event()) })
 }
 
 // FlushLog implements lifecycle.Host.
 func (n *node) FlushLog() {
 	if !n.w.o.PlantedBug.flushesFirst(n) {
-		n.after(0, func() { n.drive(n.machine.OnLogFlushed(n.stored())) })
+		n.after(0, func() { n.performNodeEffects(n.machine.OnLogFlushed(n.diskState())) })
 		return
 	}
-	n.disk.whenIdle(func() { n.drive(n.machine.OnLogFlushed(n.stored())) })
+	n.disk.whenIdle(func() { n.performNodeEffects(n.machine.OnLogFlushed(n.diskState())) })
 }
 
 // ResetEpochs implements lifecycle.Host.
 func (n *node) ResetEpochs() {
-	d := n.stored()
+	d := n.diskState()
 	d.ResetEpochs()
 	n.disk.current, n.disk.history, n.disk.ensemble, n.disk.logIntact = d.CurrentEpoch, d.History, d.ClusterID, d.LogIntact
 }
@@ -46,19 +48,19 @@ func (n *node) ResetEpochs() {
 func (n *node) StartElection(f lifecycle.StartElection) {
 	p := n.position()
 	n.tracef("starts an election: %+v, ineligible %v", p.LogPosition(), f.Ineligible)
-	n.elections = f.ElectionID
-	n.elect(election.StartElection{Config: p.LatestConfig(), LogPosition: n.w.o.PlantedBug.logPosition(&p), Ineligible: f.Ineligible,
+	n.lastElectionID = f.ElectionID
+	n.stepElector(election.StartElection{Config: p.LatestConfig(), LogPosition: n.w.o.PlantedBug.logPosition(&p), Ineligible: f.Ineligible,
 		HasServed: f.HasServed, WasEmptied: f.WasEmptied})
 }
 
 // ReloadDiskState implements lifecycle.Host.
 func (n *node) ReloadDiskState(lifecycle.ReloadDiskState) {
 	p := n.position()
-	n.elect(election.PositionChanged{LogPosition: n.w.o.PlantedBug.logPosition(&p)})
+	n.stepElector(election.PositionChanged{LogPosition: n.w.o.PlantedBug.logPosition(&p)})
 }
 
 // ResignLeadership implements lifecycle.Host.
-func (n *node) ResignLeadership() { n.elect(election.SteppedDown{}) }
+func (n *node) ResignLeadership() { n.stepElector(election.SteppedDown{}) }
 
 // StartRole implements lifecycle.Host.
 func (n *node) StartRole(f lifecycle.StartRole) { n.startRole(f.Leader, f.Joiners) }
@@ -71,7 +73,7 @@ func (n *node) StopRole(f lifecycle.StopRole) {
 	term := n.roleID
 	n.after(n.w.randUpTo(maxActorDelay), func() {
 		if n.roleID == term {
-			n.step(zab.Shutdown{Handover: f.Handover, Now: n.now()})
+			n.stepRole(zab.Shutdown{Handover: f.Handover, Now: n.now()})
 		}
 	})
 }
@@ -134,21 +136,21 @@ func (n *node) startRole(who wire.ServerID, joiners []lifecycle.PendingLearner) 
 			MembershipChanged: n.w.operatorState != nil && n.disk.ensemble != "", ClusterVersion: n.maxVersion, ClusterID: n.ensembleName(), TenureID: n.w.rnd.Uint64(),
 			InitTimeout: initTimeout, QuorumTimeout: time.Second, SyncTimeout: 3 * time.Second,
 			WindowBytes: p.windowBytes, CacheBytes: p.keepBytes, RolloverCounter: p.lastCounter, CommitDelayMinWriters: p.commitDelayMinWriters}, n.position())
-		n.join, n.sessions = 0, sessions.NewLeader(n.id, n.leader)
-		n.sessions.LocalSessions = n.local != nil
-		n.ended = make(map[wire.SessionID]bool)
-		n.w.history.elected(n)
+		n.joinAttempt, n.sessions = 0, sessions.NewLeader(n.id, n.leader)
+		n.sessions.LocalSessions = n.localSessions != nil
+		n.closesProposed = make(map[wire.SessionID]bool)
+		n.w.history.onLeaderElected(n)
 	} else {
 		n.tracef("follows %d", who)
-		n.join = n.machine.NextJoinID(who, n.wall()*int64(time.Millisecond))
+		n.joinAttempt = n.machine.NextJoinID(who, n.wall()*int64(time.Millisecond))
 		n.follower = zab.NewFollower(zab.FollowerOptions{Self: n.id, Leader: who, Voter: n.servers().IsVoter(n.id),
-			JoinID: n.join, LeaderClusterVersion: min(n.maxVersion, n.maxVersionOf(who)), InitTimeout: initTimeout},
-			n.position(), n.w.o.PlantedBug.alterAttachedSessions(inOrder(n.responder.Sessions().AttachedSessions)))
+			JoinID: n.joinAttempt, LeaderClusterVersion: min(n.maxVersion, n.maxVersionOf(who)), InitTimeout: initTimeout},
+			n.position(), n.w.o.PlantedBug.alterAttachedSessions(sortBySession(n.responder.Sessions().AttachedSessions)))
 	}
-	n.clients = sessions.NewClients(n.join, n.local != nil)
-	n.step(zab.Start{Now: n.now()})
+	n.clients = sessions.NewClients(n.joinAttempt, n.localSessions != nil)
+	n.stepRole(zab.Start{Now: n.now()})
 	if n.follower != nil && n.streams[who] == nil {
-		n.step(zab.PeerDisconnected{Peer: who})
+		n.stepRole(zab.PeerDisconnected{Peer: who})
 	}
 	for _, j := range joiners {
 		if n.roleID == term {
@@ -164,9 +166,9 @@ func (n *node) serve(e wire.Epoch) {
 	n.servingPosition = peermsg.LogPosition{CurrentEpoch: e, LastZxid: n.tree.AppliedZxid()}
 	if n.leader != nil {
 		n.servingPosition.LastZxid = n.leader.LastProposed()
-		n.lead(e)
+		n.startSessionTracking(e)
 	}
-	n.drive(n.machine.OnRoleServing())
+	n.performNodeEffects(n.machine.OnRoleServing())
 }
 
 // endRole handles the end of a role.
@@ -184,11 +186,11 @@ func (n *node) endRole(o zab.RoleEnded) {
 		n.w.fail(NoPanicOrDecodeError, "%v: the role has applied %v at cluster version %d, but the tree %v at version %d", n, rest.AppliedZxid,
 			rest.ClusterVersion, n.tree.AppliedZxid(), n.tree.ClusterVersion())
 	}
-	n.created = append(n.created, n.clients.End()...)
+	n.upgradedOffline = append(n.upgradedOffline, n.clients.End()...)
 	n.roleID++
 	n.leader, n.follower, n.sessions, n.receiving = nil, nil, nil, false
-	n.probed, n.leaderID = nil, wire.Nobody
-	n.drive(n.machine.RoleEnded(o))
+	n.pendingDigests, n.leaderID = nil, wire.Nobody
+	n.performNodeEffects(n.machine.RoleEnded(o))
 }
 
 // Suspend implements lifecycle.Host. Clients stay connected, and their connections learn that the leader is lost.
@@ -204,7 +206,7 @@ func (n *node) Suspend() {
 // shutDown shuts the server down gracefully.
 func (n *node) shutDown() {
 	n.tracef("retires")
-	n.drive(n.machine.Shutdown())
+	n.performNodeEffects(n.machine.Shutdown())
 }
 
 // maxVersionOf returns the highest cluster version that another server supports.

@@ -39,19 +39,19 @@ type OperatorPlan struct {
 	OperatorErrors []OperatorError
 }
 
-// spares is the number of extra machines, for clones and for scaling up.
-const spares = 2
+// spareMachines is the number of extra machines, for clones and for scaling up.
+const spareMachines = 2
 
 // operatorState is the state of the scenario in which a simulated operator makes mistakes.
 type operatorState struct {
-	plan      OperatorPlan
-	snapshots map[*node][]disk         // volume snapshots, oldest first
-	damaged   map[*node]bool           // servers that a mistake has taken out of the ensemble, or rolled back
-	separated bool                     // some server could not find the ensemble, so that a split brain was possible
-	backup    *state                   // a backup taken before the operator's first mistake
-	restoring []*node                  // self-managed servers that have not served since a restore on empty disks
-	hostsUsed int                      // number of new addresses handed out
-	listedAt  map[wire.ServerID]string // the correct server.N lines, where they are not the default
+	plan               OperatorPlan
+	snapshots          map[*node][]disk         // volume snapshots, oldest first
+	damaged            map[*node]bool           // servers that a mistake has taken out of the ensemble, or rolled back
+	splitBrainPossible bool                     // some server could not find the ensemble, so that a split brain was possible
+	backup             *state                   // a backup taken before the operator's first mistake
+	restoring          []*node                  // self-managed servers that have not served since a restore on empty disks
+	hostsUsed          int                      // number of new addresses handed out
+	listedAt           map[wire.ServerID]string // the correct server.N lines, where they are not the default
 	ackedWrites
 	bystander
 }
@@ -82,9 +82,9 @@ func (w *world) configureOperating(voters, observers *int) {
 		w.plan = w.drawPlan()
 	}
 	w.summarize("plan: %v", w.plan)
-	*voters, *observers = w.plan.Servers, spares
+	*voters, *observers = w.plan.Servers, spareMachines
 	p := &w.params
-	p.clients, p.crashOdds, p.reads, p.localOdds, p.lastCounter, p.faultsUntil = 0, 0, 0, 0, 0, 0
+	p.clients, p.crashOdds, p.readOnlyAfter, p.localOdds, p.lastCounter, p.faultsUntil = 0, 0, 0, 0, 0, 0
 }
 
 // planOperating forms the ensemble.
@@ -92,7 +92,7 @@ func (w *world) planOperating() {
 	w.current = quorum.Config{Voters: w.voters}
 	members := w.nodes[:w.plan.Servers]
 	for _, n := range w.nodes {
-		if w.params.trims {
+		if w.params.trimsLogs {
 			w.trimPeriodically(n)
 		}
 	}
@@ -128,7 +128,7 @@ func (w *world) planOperating() {
 
 // configure gives a server the correct configuration for the ensemble, undoing any mistake.
 func (w *world) configure(n *node) {
-	n.managed, n.standalone = w.plan.Deployment == SelfManaged || w.plan.Deployment == GrownFromOneServer, false
+	n.selfManaged, n.standalone = w.plan.Deployment == SelfManaged || w.plan.Deployment == GrownFromOneServer, false
 	n.seeds, n.size, n.file, n.listedAt = nil, w.plan.Servers, quorum.Config{Voters: w.voters}, w.listedAt
 }
 
@@ -155,7 +155,7 @@ func (w *world) awaitEnsemble() {
 func (w *world) snapshotAll() {
 	for _, n := range w.nodes {
 		if n.serving {
-			w.snapshots[n] = append(w.snapshots[n], n.disk.copied())
+			w.snapshots[n] = append(w.snapshots[n], n.disk.clone())
 		}
 	}
 }
@@ -166,7 +166,7 @@ func (w *world) makeMistakes(rest []OperatorError) {
 		if w.bystanders != nil {
 			w.after(3*time.Second, w.restartBystanderLeader)
 		}
-		w.awaitHealing(max(w.now, w.healed)+fenceTime, 0)
+		w.awaitHealing(max(w.now, w.healed)+splitBrainReportTimeout, 0)
 		return
 	}
 	w.result.Faults++
@@ -183,7 +183,7 @@ func (w *world) mayLink(a, b *node) bool {
 	if w.operatorState == nil {
 		return true
 	}
-	if !a.member() || !b.member() || a.id == b.id || a.streams[b.id] != nil || b.streams[a.id] != nil {
+	if !a.isRunningMember() || !b.isRunningMember() || a.id == b.id || a.streams[b.id] != nil || b.streams[a.id] != nil {
 		return false
 	}
 	routes := func(from, to *node) (listed, ok bool) {
@@ -198,7 +198,7 @@ func (w *world) mayLink(a, b *node) bool {
 // reconnect retries the links that are down, since memberships change without a restart.
 func (w *world) reconnect() {
 	for _, p := range w.pairs {
-		if p.n[0].member() && p.n[1].member() {
+		if p.nodes[0].isRunningMember() && p.nodes[1].isRunningMember() {
 			p.reconnect()
 		}
 	}
@@ -210,7 +210,7 @@ func (n *node) state() string {
 	case !n.alive:
 		return fmt.Sprintf("%s is stopped", n.address())
 	case n.bootstrapper != nil:
-		return fmt.Sprintf("%s is not a member, and waits: %+v", n.address(), n.waiting)
+		return fmt.Sprintf("%s is not a member, and waits: %+v", n.address(), n.waitCause)
 	case n.serving:
 		return fmt.Sprintf("%s is %v of %q, led by %d", n.address(), n, n.disk.ensemble, n.leaderID)
 	}
@@ -219,5 +219,7 @@ func (n *node) state() string {
 		d.Unreachable, d.EmptyVoters)
 }
 
-// aloneIn returns a static configuration with only one server.
-func aloneIn(id wire.ServerID) quorum.Config { return quorum.Config{Voters: []wire.ServerID{id}} }
+// singleServerConfig returns a static configuration with only one server.
+func singleServerConfig(id wire.ServerID) quorum.Config {
+	return quorum.Config{Voters: []wire.ServerID{id}}
+}

@@ -13,8 +13,8 @@ import (
 	"troupe/wire/schema"
 )
 
-// fenceTime is how long a split brain may go unreported after its two sides can reach each other.
-const fenceTime = 10 * time.Second
+// splitBrainReportTimeout is how long a split brain may go unreported after its two sides can reach each other.
+const splitBrainReportTimeout = 10 * time.Second
 
 // operatorChecks are the invariants that must hold even after an operator's mistakes have made the servers' histories
 // diverge.
@@ -28,7 +28,7 @@ type ackedWrites struct {
 	writes                   int
 	acked                    map[string]time.Duration // the time of each write's acknowledgement, by its znode's name
 	firstMistake             time.Duration
-	setAside                 []disk // data that a server or a remedy has moved aside
+	quarantined              []disk // data that a server or a remedy has moved aside
 	lastLeader, formerLeader string // the last two leaders that have acknowledged writes, by address and leadership
 }
 
@@ -64,7 +64,7 @@ func (w *world) noteApplied(n *node, r *schema.Record) {
 func (w *world) checkInterleaved(n *node) {
 	switch term := n.address() + " " + n.termName(); {
 	case n.standalone || term == w.lastLeader:
-	case term == w.formerLeader && !w.separated && w.hasSplitBrain():
+	case term == w.formerLeader && !w.splitBrainPossible && w.hasSplitBrain():
 		w.fail(NoSplitBrain, "split brain: two groups accept writes, although they were never partitioned: %s", w.describeAll())
 	default:
 		w.lastLeader, w.formerLeader = term, w.lastLeader
@@ -99,33 +99,33 @@ func (w *world) hasSplitBrain() bool {
 }
 
 func knows(a, b *node) bool {
-	for _, n := range a.group() {
+	for _, n := range a.servingGroup() {
 		known := slices.Collect(maps.Values(n.addresses()))
-		if n.managed {
+		if n.selfManaged {
 			known = append(known, n.discoveryAddresses()...)
 		}
-		if slices.ContainsFunc(b.group(), func(o *node) bool { return slices.Contains(known, o.address()) }) {
+		if slices.ContainsFunc(b.servingGroup(), func(o *node) bool { return slices.Contains(known, o.address()) }) {
 			return true
 		}
 	}
 	return false
 }
 
-// group returns a leader and the servers that serve with it.
-func (n *node) group() []*node {
+// servingGroup returns a leader and the servers that serve with it.
+func (n *node) servingGroup() []*node {
 	return slices.DeleteFunc(slices.Clone(n.w.allNodes()), func(o *node) bool { return o != n && (!o.serving || o.leaderNode() != n) })
 }
 
 // leaderNode returns the machine that a follower is linked to as its leader, or nil.
 func (n *node) leaderNode() *node {
 	if s := n.streams[n.leaderID]; s != nil && n.follower != nil {
-		return s.p.n[1-s.p.side(n)]
+		return s.pair.nodes[1-s.pair.side(n)]
 	}
 	return nil
 }
 
-// names returns the names of the znodes below the root of a server's tree. Each of the scenario's writes creates one.
-func (n *node) names() []string {
+// topLevelNames returns the names of the znodes below the root of a server's tree. Each of the scenario's writes creates one.
+func (n *node) topLevelNames() []string {
 	names, _ := n.tree.Children("/")
 	return names
 }
@@ -138,8 +138,8 @@ func (w *world) checkSameTree(n *node) {
 			w.fail(FollowerMatchesLeader, "%s serves a tree that differs from its leader's at %v", n.address(), z)
 		}
 		has := leader.disk.writes(^wire.Zxid(0) >> 1)
-		if i := slices.IndexFunc(n.names(), func(name string) bool { return !has[name] }); i >= 0 {
-			w.fail(FollowerMatchesLeader, "%s serves /%s, which its leader does not have", n.address(), n.names()[i])
+		if i := slices.IndexFunc(n.topLevelNames(), func(name string) bool { return !has[name] }); i >= 0 {
+			w.fail(FollowerMatchesLeader, "%s serves /%s, which its leader does not have", n.address(), n.topLevelNames()[i])
 		}
 	}
 }
@@ -154,17 +154,17 @@ func (w *world) checkBootstrap(n *node, b bootstrap.BecomeMember) {
 			continue
 		}
 		named := slices.Contains(n.discoveryAddresses(), o.address()) && w.now > n.staleUntil+time.Second
-		calls := !w.separated && o.member() && slices.Contains(o.lineage().Members, n.address())
+		calls := !w.splitBrainPossible && o.isRunningMember() && slices.Contains(o.lineage().Members, n.address())
 		if named || calls {
 			w.fail(NoSecondBootstrap, "%s bootstraps an ensemble, although it could discover the member %s", n.address(), o.address())
 		}
 	}
-	w.separated = w.separated || w.unknownToMembers(n)
+	w.splitBrainPossible = w.splitBrainPossible || w.unknownToMembers(n)
 }
 
 // unknownToMembers reports whether members exist, but none of them knows n's address and n knows none of theirs.
 // Nothing can then keep n from bootstrapping a second ensemble. Once a third server connects the two ensembles, they
-// have fenceTime to resolve the split brain, as after a partition.
+// have splitBrainReportTimeout to resolve the split brain, as after a partition.
 func (w *world) unknownToMembers(n *node) (some bool) {
 	for _, o := range w.nodes {
 		if o == n || o.disk.memberState.ServerID == 0 || o.disk.memberState.HasLeft {
@@ -193,8 +193,8 @@ func (d *disk) writes(upTo wire.Zxid) map[string]bool {
 	for _, name := range names {
 		all[name] = true
 	}
-	for i := range d.image.entries[:d.image.indexAfter(upTo)] {
-		all[written(&d.image.entries[i].record)] = true
+	for i := range d.pendingImage.entries[:d.pendingImage.indexAfter(upTo)] {
+		all[written(&d.pendingImage.entries[i].record)] = true
 	}
 	return all
 }
@@ -203,12 +203,12 @@ func (d *disk) writes(upTo wire.Zxid) map[string]bool {
 // omits records that their server does not know to be committed.
 func (w *world) copies(committed bool) map[string]bool {
 	all := make(map[string]bool)
-	disks := slices.Clone(w.setAside)
+	disks := slices.Clone(w.quarantined)
 	for _, n := range w.allNodes() {
 		disks = append(disks, *n.disk)
 	}
 	for _, d := range disks {
-		upTo, _ := d.image.last()
+		upTo, _ := d.pendingImage.last()
 		if committed {
 			upTo = d.committed
 		}
@@ -228,8 +228,8 @@ func (w *world) forgetDestroyedWrites() {
 // saveReplacedData keeps a copy of a server's data before the leader's snapshot replaces them, in the cases in which a
 // real server does.
 func (n *node) saveReplacedData() {
-	if p := n.position(); n.w.operatorState != nil && (n.forked || p.MayHoldOnlyCopyOfWrites()) && n.w.o.PlantedBug != DiscardDivergedData {
-		n.w.setAside = append(n.w.setAside, *n.disk)
+	if p := n.position(); n.w.operatorState != nil && (n.logDiverged || p.MayHoldOnlyCopyOfWrites()) && n.w.o.PlantedBug != DiscardDivergedData {
+		n.w.quarantined = append(n.w.quarantined, *n.disk)
 	}
 }
 
@@ -253,7 +253,7 @@ func (w *world) hasIntactMajority() bool {
 // missingEarlyWrite returns the name of a write that was acknowledged before the operator's first mistake and that the
 // leader lacks, or "" if there is none.
 func (w *world) missingEarlyWrite(leader *node) string {
-	names := leader.names()
+	names := leader.topLevelNames()
 	for _, name := range slices.Sorted(maps.Keys(w.acked)) {
 		if w.acked[name] < w.firstMistake-time.Second && !slices.Contains(names, name) {
 			return name
@@ -283,7 +283,7 @@ func (w *world) awaitHealing(deadline, wholeFor time.Duration) {
 // checkSplitBrains checks that every stale sole voter has yielded, and that both sides report each remaining split brain.
 func (w *world) checkSplitBrains() {
 	reports := func(leader *node) bool {
-		return slices.ContainsFunc(leader.group(), func(n *node) bool { return n.conflict != nil })
+		return slices.ContainsFunc(leader.servingGroup(), func(n *node) bool { return n.conflict != nil })
 	}
 	leaders := slices.DeleteFunc(slices.Clone(w.allNodes()), func(n *node) bool { return !n.serving || n.leader == nil || n.standalone })
 	for _, a := range leaders {
@@ -302,7 +302,7 @@ func (w *world) checkSplitBrains() {
 	}
 }
 
-// checkHealed checks that every split brain is reported, and that an unaffected majority serves. It is called fenceTime after
+// checkHealed checks that every split brain is reported, and that an unaffected majority serves. It is called splitBrainReportTimeout after
 // the operator's last mistake and the last partition.
 func (w *world) checkHealed() {
 	w.tracef("HEALED: %s", w.describeAll())
@@ -311,7 +311,7 @@ func (w *world) checkHealed() {
 		w.fail(IntactMajorityServes, "the intact majority does not serve its data: %s", w.describeAll())
 	}
 	w.checkLastCopies()
-	w.separated = true // the operator's remedies restart servers, which can briefly allow a split brain
+	w.splitBrainPossible = true // the operator's remedies restart servers, which can briefly allow a split brain
 	w.followAdvice(maxRemedies)
 }
 

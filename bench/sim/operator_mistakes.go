@@ -72,7 +72,7 @@ func (w *world) makeMistake(m OperatorError) {
 	w.interruptRestore(m.Kind)
 	switch m.Kind {
 	case WipeDisk:
-		w.replaceDisk(n, newDisk(w, n).copied())
+		w.replaceDisk(n, newDisk(w, n).clone())
 	case RestoreOldestVolumeSnapshot:
 		w.replaceDisk(n, w.snapshots[n][0])
 	case RestoreAnyVolumeSnapshot:
@@ -89,7 +89,7 @@ func (w *world) makeMistake(m OperatorError) {
 	case ListedByOtherEnsemble:
 		w.listInBystander(n)
 	case RunStandalone:
-		w.replaceDisk(n, newDisk(w, n).copied())
+		w.replaceDisk(n, newDisk(w, n).clone())
 		n.idle = w.o.Seed%3 == 1
 		w.runStandalone(n)
 	case SetEnsembleSizeToOne, SetSelfAsOnlySeed:
@@ -118,8 +118,8 @@ func (w *world) makeMistake(m OperatorError) {
 		w.restoreEnsemble(true)
 	}
 	if m.PartitionedAfterwards && n != nil {
-		isolation(w, n, partitionTime)
-		w.healed, w.separated = max(w.healed, w.now+partitionTime), true
+		isolationFault(w, n, partitionTime)
+		w.healed, w.splitBrainPossible = max(w.healed, w.now+partitionTime), true
 	}
 }
 
@@ -127,7 +127,7 @@ func (w *world) makeMistake(m OperatorError) {
 func (w *world) restoreEnsemble(empty bool) {
 	w.restoreBackup(w.servers(), empty)
 	w.restoring = nil
-	if !empty || !w.nodes[0].managed {
+	if !empty || !w.nodes[0].selfManaged {
 		return
 	}
 	w.restoring = w.servers()
@@ -152,7 +152,7 @@ func (w *world) interruptRestore(kind OperatorErrorKind) {
 		w.damaged[n] = true
 	}
 	for _, n := range w.nodes { // after a bootstrap from a restore, the first voter may still be the only one
-		if n.serving && n.managed && n.disk.restore.ID != "" && !n.servers().IsVoter(n.id) &&
+		if n.serving && n.selfManaged && n.disk.restore.ID != "" && !n.servers().IsVoter(n.id) &&
 			len(n.servers().Voters) < membership.TargetVoterCount(len(n.servers().AllServers())) {
 			w.damaged[n] = true
 		}
@@ -171,7 +171,7 @@ func (w *world) replaceDisk(n *node, d disk) {
 
 func (n *node) install(d disk) {
 	*n.disk = d
-	n.disk.n, n.disk.queue = n, nil
+	n.disk.node, n.disk.queue = n, nil
 	n.disk.crash() // a simulated crash resets the disk's in-memory view to the copied log
 }
 
@@ -206,8 +206,8 @@ func (w *world) misconfigure(n *node, kind OperatorErrorKind) {
 	n.size = 1
 	if kind == SetSelfAsOnlySeed {
 		n.seeds = []string{n.address()}
-		if !n.managed {
-			n.file, w.damaged[n], w.separated = aloneIn(wire.ServerID(n.slot)), true, true
+		if !n.selfManaged {
+			n.file, w.damaged[n], w.splitBrainPossible = singleServerConfig(wire.ServerID(n.slot)), true, true
 		}
 	}
 	n.boot()
@@ -215,7 +215,7 @@ func (w *world) misconfigure(n *node, kind OperatorErrorKind) {
 
 func (w *world) addServer() *node {
 	n := w.spare()
-	if n == nil || !w.nodes[0].managed {
+	if n == nil || !w.nodes[0].selfManaged {
 		return nil
 	}
 	w.configure(n)
@@ -227,15 +227,15 @@ func (w *world) addServer() *node {
 // removeServer stops a server and takes it out of DNS, as scaling down a StatefulSet does. Its disk stays.
 func (w *world) removeServer(n *node, leave bool) {
 	const grace = 4 * time.Second
-	inc := n.inc
+	inc := n.incarnation
 	remove := func() {
-		if n.inc == inc {
+		if n.incarnation == inc {
 			w.stop(n)
 			w.dnsRecords = slices.DeleteFunc(slices.Clone(w.dnsRecords), func(address string) bool { return address == n.address() })
 		}
 	}
 	w.damaged[n] = true
-	if !leave || !n.managed || !n.serving || n.standalone {
+	if !leave || !n.selfManaged || !n.serving || n.standalone {
 		remove()
 		return
 	}

@@ -42,12 +42,12 @@ func (w *world) followAdvice(left int) {
 func (w *world) followOneRemedy(waiting []*node, turn int) {
 	causes, processes := make(map[*node]any), make(map[*node]uint64)
 	for _, n := range waiting {
-		causes[n], processes[n] = n.cause(), n.process()
+		causes[n], processes[n] = n.unavailabilityCause(), n.processID()
 	}
 	var remedied any
 	for i := range waiting { // skip servers whose remedy has to be applied to another server
 		n := waiting[(i+turn)%len(waiting)]
-		if remedied != nil && (w.o.Seed/2%2 == 0 || causes[n] != remedied || n.process() != processes[n]) {
+		if remedied != nil && (w.o.Seed/2%2 == 0 || causes[n] != remedied || n.processID() != processes[n]) {
 			continue
 		}
 		if state := n.state(); n.followRemedy() {
@@ -59,10 +59,10 @@ func (w *world) followOneRemedy(waiting []*node, turn int) {
 	}
 }
 
-// cause returns why a server is unavailable: a bootstrap.WaitCause or a lifecycle.UnavailableCause.
-func (n *node) cause() any {
+// unavailabilityCause returns why a server is unavailable: a bootstrap.WaitCause or a lifecycle.UnavailableCause.
+func (n *node) unavailabilityCause() any {
 	if n.bootstrapper != nil {
-		return n.waiting.Cause
+		return n.waitCause.Cause
 	}
 	return n.diagnose().UnavailableCause
 }
@@ -89,7 +89,7 @@ func (w *world) endSplitBrain() bool {
 	}
 	// The operator knows which machines are copies, and which side has the ensemble's data.
 	merit := func(leader *node) (score int) {
-		for _, n := range leader.group() {
+		for _, n := range leader.servingGroup() {
 			if !n.isClone && !w.damaged[n] {
 				score += 10
 			}
@@ -107,7 +107,7 @@ func (w *world) endSplitBrain() bool {
 	var discard []*node
 	for _, leader := range leaders {
 		if leader != keep || w.o.PlantedBug == RemedyDiscardsData {
-			discard = append(discard, leader.group()...)
+			discard = append(discard, leader.servingGroup()...)
 		}
 	}
 	w.tracef("REMEDY: keep the group of %s", keep.address())
@@ -152,11 +152,11 @@ func (n *node) followRemedy() bool {
 			}
 		}
 	case lifecycle.Removed:
-		if n.managed {
+		if n.selfManaged {
 			w.moveDataAndRejoin(n, false)
 		} else {
 			w.stop(n)
-			n.discarded = true
+			n.decommissioned = true
 		}
 	case lifecycle.StandaloneDataRejected:
 		w.moveDataAndRejoin(n, false)
@@ -173,7 +173,7 @@ func (n *node) followRemedy() bool {
 
 func (n *node) followBootstrapRemedy() bool {
 	w := n.w
-	switch n.waiting.Cause {
+	switch n.waitCause.Cause {
 	case bootstrap.PeersUnreachable:
 		return w.startOthers() || n.forgetStopped()
 	case bootstrap.JoinPending:
@@ -216,7 +216,7 @@ func (n *node) stopCopy() {
 	case other != nil && other.isClone:
 		w.stop(other)
 		n.restart()
-	case other != nil && other.member() && other.id == n.id: // a rolled-back leader has assigned the id twice
+	case other != nil && other.isRunningMember() && other.id == n.id: // a rolled-back leader has assigned the id twice
 		w.moveDataAndRejoin(n, false)
 	default:
 		n.restart()
@@ -226,7 +226,7 @@ func (n *node) stopCopy() {
 // startOthers starts the servers that were scaled down, and reports whether there were any.
 func (w *world) startOthers() (some bool) {
 	for _, n := range w.nodes {
-		if !n.alive && n.tree != nil && !n.isClone && !n.discarded {
+		if !n.alive && n.tree != nil && !n.isClone && !n.decommissioned {
 			some = true
 			if !slices.Contains(w.dnsRecords, n.address()) {
 				w.dnsRecords = append(slices.Clip(w.dnsRecords), n.address())
@@ -241,7 +241,7 @@ func (w *world) startOthers() (some bool) {
 // probed it. It reports whether the server was waiting for a stopped one.
 func (n *node) forgetStopped() bool {
 	stopped := func(address string) bool { o := n.w.nodeAt(address); return o == nil || !o.alive }
-	if !slices.ContainsFunc(n.waiting.Addresses, stopped) {
+	if !slices.ContainsFunc(n.waitCause.Addresses, stopped) {
 		return false
 	}
 	n.w.dnsRecords = slices.DeleteFunc(slices.Clone(n.w.dnsRecords), stopped)
@@ -297,12 +297,12 @@ func (n *node) onlyObserversHaveData(d lifecycle.Diagnosis) bool {
 // is 'troupe export', which the simulator does not model.
 func (n *node) needsExport() bool {
 	for _, o := range n.w.nodes {
-		if o == n || !o.member() || o.servers().IsVoter(o.id) || !o.servers().IsVoter(n.id) {
+		if o == n || !o.isRunningMember() || o.servers().IsVoter(o.id) || !o.servers().IsVoter(n.id) {
 			continue
 		}
 		newest := o.lineage()
 		hasConfig := func(v *node) bool {
-			return v != n && v.member() && o.servers().IsVoter(v.id) && v.disk.ensemble == o.disk.ensemble && v.lineage().LastZxid >= newest.ConfigVersion
+			return v != n && v.isRunningMember() && o.servers().IsVoter(v.id) && v.disk.ensemble == o.disk.ensemble && v.lineage().LastZxid >= newest.ConfigVersion
 		}
 		if !slices.ContainsFunc(n.w.nodes, hasConfig) {
 			n.w.result.UnsimulatedRepairs, n.w.finish = 1, done
@@ -314,7 +314,7 @@ func (n *node) needsExport() bool {
 
 // startOver moves the data of all servers aside if no member is left, so that they bootstrap a new ensemble.
 func (w *world) startOver() bool {
-	if slices.ContainsFunc(w.nodes, func(n *node) bool { return n.member() && !n.isClone }) {
+	if slices.ContainsFunc(w.nodes, func(n *node) bool { return n.isRunningMember() && !n.isClone }) {
 		return false
 	}
 	for _, n := range w.nodes {
@@ -333,7 +333,7 @@ func (n *node) resolveRefusal() bool {
 	switch {
 	case clone >= 0:
 		w.stop(w.nodes[clone])
-	case n.conflict != nil && (n.conflict.Serving || n.conflict.IsSoleVoter), n.refusedBy != nil && n.refusedBy.alive && n.refusedBy.member():
+	case n.conflict != nil && (n.conflict.Serving || n.conflict.IsSoleVoter), n.refusedBy != nil && n.refusedBy.alive && n.refusedBy.isRunningMember():
 		w.moveDataAndRejoin(n, false)
 	case n.refusedAsDuplicate(): // for a duplicate server id, the advice is to empty the data directories
 		w.stop(n)
@@ -350,7 +350,7 @@ func (n *node) resolveRefusal() bool {
 // server's id. That happens when a leader restored from a volume snapshot assigns an id a second time.
 func (n *node) refusedAsDuplicate() bool {
 	for id, address := range n.addresses() {
-		if o := n.w.nodeAt(address); n.managed && o != nil && o != n && o.member() && o.id == id && o.streams[n.id] != nil && n.streams[id] == nil {
+		if o := n.w.nodeAt(address); n.selfManaged && o != nil && o != n && o.isRunningMember() && o.id == id && o.streams[n.id] != nil && n.streams[id] == nil {
 			return true
 		}
 	}
@@ -360,7 +360,7 @@ func (n *node) refusedAsDuplicate() bool {
 // correctDiscovery makes ensemble.servers resolve to all servers again, and reports whether anything changed.
 func (n *node) correctDiscovery() bool {
 	w := n.w
-	if !n.managed || n.isClone || n.seeds == nil && slices.Contains(w.dnsRecords, n.address()) {
+	if !n.selfManaged || n.isClone || n.seeds == nil && slices.Contains(w.dnsRecords, n.address()) {
 		return false
 	}
 	if !slices.Contains(w.dnsRecords, n.address()) {
@@ -383,11 +383,11 @@ func (w *world) trustEmpty(n *node, d lifecycle.Diagnosis) (some bool) {
 }
 
 func (n *node) restartTrusted() bool {
-	if n.trusted {
+	if n.trustsEmptyServers {
 		return false
 	}
 	n.w.stop(n)
-	n.trusted = true
+	n.trustsEmptyServers = true
 	n.boot()
 	return true
 }
@@ -395,7 +395,7 @@ func (n *node) restartTrusted() bool {
 // moveDataAndRejoin moves a server's data to a safe place, and starts it with the ensemble's configuration. A clone stays stopped.
 func (w *world) moveDataAndRejoin(n *node, trusted bool) {
 	w.stop(n)
-	w.setAside = append(w.setAside, *n.disk)
+	w.quarantined = append(w.quarantined, *n.disk)
 	n.disk.wipe()
 	for _, o := range w.nodes { // an operator discards one side of a conflict, never both
 		if o.refusedBy == n {
@@ -404,7 +404,7 @@ func (w *world) moveDataAndRejoin(n *node, trusted bool) {
 	}
 	if !n.isClone {
 		w.configure(n)
-		n.trusted = trusted
+		n.trustsEmptyServers = trusted
 		n.boot()
 	}
 }

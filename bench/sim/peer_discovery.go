@@ -16,12 +16,12 @@ import (
 
 const locateInterval = 500 * time.Millisecond
 
-// locating is a member's state for finding peers whose addresses have changed.
-type locating struct {
-	located map[wire.ServerID]relocation
-	hints   map[wire.ServerID]string
-	moves   []membership.AddressChange
-	woken   bool // a peer has advertised a new address, so search even if all links are up
+// peerLocator is a member's state for finding peers whose addresses have changed.
+type peerLocator struct {
+	located         map[wire.ServerID]relocation
+	hints           map[wire.ServerID]string
+	moves           []membership.AddressChange
+	searchRequested bool // a peer has advertised a new address, so search even if all links are up
 }
 
 // relocation overrides a peer's address in the membership with the address at which discovery found the peer. The
@@ -46,7 +46,7 @@ func (n *node) peers() (peers []discovery.Peer, listed string) {
 		}
 		p := discovery.Peer{ID: s.ID, ConfiguredAddress: c.addresses[i], DialedAddress: n.addressOf(s.ID, c.addresses[i])}
 		if link := n.streams[s.ID]; link != nil {
-			p.ProcessID = link.p.n[1-link.p.side(n)].process()
+			p.ProcessID = link.pair.nodes[1-link.pair.side(n)].processID()
 		}
 		peers = append(peers, p)
 	}
@@ -56,7 +56,7 @@ func (n *node) peers() (peers []discovery.Peer, listed string) {
 // memberInfo returns a member's answer to discovery probes.
 func (n *node) memberInfo() peermsg.NodeInfo {
 	config, _ := n.config()
-	c := peermsg.NodeInfo{ProcessID: n.process(), IsMember: !n.duplicate, ID: n.id, Membership: config.text,
+	c := peermsg.NodeInfo{ProcessID: n.processID(), IsMember: !n.duplicate, ID: n.id, Membership: config.text,
 		InitialCluster: n.disk.memberState.InitialCluster, Leader: n.leaderAddress(),
 		ServerLine: n.serverLine(), ClusterID: n.disk.ensemble, Restore: n.disk.restore, DataImported: n.onlyRestored()}
 	for _, id := range slices.Sorted(maps.Keys(n.located)) {
@@ -72,10 +72,10 @@ func (n *node) locate() {
 	n.moves = nil
 	if listed != "" && listed != n.address() {
 		n.moves = []membership.AddressChange{{ID: n.id, OldAddress: listed, ServerLine: n.serverLine()}}
-	} else if !n.woken && !slices.ContainsFunc(peers, func(p discovery.Peer) bool { return p.ProcessID == 0 || p.DialedAddress != p.ConfiguredAddress }) {
+	} else if !n.searchRequested && !slices.ContainsFunc(peers, func(p discovery.Peer) bool { return p.ProcessID == 0 || p.DialedAddress != p.ConfiguredAddress }) {
 		return
 	}
-	n.woken = false
+	n.searchRequested = false
 	own, addresses := n.memberInfo(), slices.Clone(n.discoveryAddresses())
 	for _, p := range peers {
 		addresses = append(addresses, p.DialedAddress, p.ConfiguredAddress)
@@ -101,13 +101,13 @@ func (n *node) locate() {
 func (n *node) probeAll(own peermsg.NodeInfo, addresses []string, probes []discovery.ProbeResult) []discovery.ProbeResult {
 	for _, address := range addresses {
 		to := n.w.nodeAt(address)
-		if to == nil || to == n || !to.managed || !to.member() || !to.acceptsConnections() || n.w.pairOf(n, to).blocked != [2]int{} ||
+		if to == nil || to == n || !to.selfManaged || !to.isRunningMember() || !to.acceptsConnections() || n.w.pairOf(n, to).blocked != [2]int{} ||
 			slices.ContainsFunc(probes, func(p discovery.ProbeResult) bool { return p.Address == address }) {
 			continue
 		}
 		answer := to.memberInfo()
 		if hint := discovery.AdvertisedAddress(answer, own); hint != "" && hint != to.hints[n.id] && slices.Contains(to.servers().AllServers(), n.id) {
-			to.hints[n.id], to.woken = hint, true
+			to.hints[n.id], to.searchRequested = hint, true
 		}
 		probes = append(probes, discovery.ProbeResult{Address: address, Info: &answer})
 	}
@@ -116,9 +116,9 @@ func (n *node) probeAll(own peermsg.NodeInfo, addresses []string, probes []disco
 
 // startLocating is called when a member starts.
 func (n *node) startLocating() {
-	n.locating = locating{located: make(map[wire.ServerID]relocation), hints: make(map[wire.ServerID]string)}
+	n.peerLocator = peerLocator{located: make(map[wire.ServerID]relocation), hints: make(map[wire.ServerID]string)}
 	if n.w.operatorState != nil && n.w.o.PlantedBug != DialOnlyConfiguredAddress {
-		n.after(n.w.params.lag, n.locate)
+		n.after(n.w.params.networkLatency, n.locate)
 	}
 }
 
@@ -131,7 +131,7 @@ func (w *world) readdress(nodes []*node, hosts []int) {
 			w.stop(n)
 			w.after(w.randUpTo(500*time.Millisecond), n.boot)
 		}
-		if n.managed {
+		if n.selfManaged {
 			renamed[n.address()], n.host = addressOf(hosts[i]), hosts[i]
 		}
 	}

@@ -73,7 +73,7 @@ func (n *node) quorumHello() peermsg.Hello {
 // readRules loads the server's quorum rule, and the former ones that still apply.
 func (n *node) readRules() {
 	if n.standalone {
-		n.quorumRule = aloneIn(n.id)
+		n.quorumRule = singleServerConfig(n.id)
 		return
 	}
 	// the membership is dynamic, so the former rules of the configuration file do not apply
@@ -82,7 +82,7 @@ func (n *node) readRules() {
 		return
 	}
 	var err error
-	n.quorumRule, n.disk.rules, err = n.file.WithPersistedRules(n.w.o.PlantedBug.alterFormerRules(n.disk.rules))
+	n.quorumRule, n.disk.quorumRules, err = n.file.WithPersistedRules(n.w.o.PlantedBug.alterFormerRules(n.disk.quorumRules))
 	if err != nil {
 		n.w.fail(NoPanicOrDecodeError, "%v: cannot parse the stored quorum rules: %v", n, err)
 	}
@@ -95,5 +95,5 @@ func (n *node) dropFormerRules() {
 		return
 	}
 	d, rule := n.disk, n.quorumRule.QuorumRuleText()
-	n.after(n.w.randUpTo(10*time.Millisecond), func() { d.rules = []string{rule} })
+	n.after(n.w.randUpTo(10*time.Millisecond), func() { d.quorumRules = []string{rule} })
 }

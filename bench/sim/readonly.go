@@ -10,8 +10,8 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// service returns whether the server currently serves all requests, only reads, or nothing.
-func (n *node) service() connection.ServiceLevel {
+// serviceLevel returns whether the server currently serves all requests, only reads, or nothing.
+func (n *node) serviceLevel() connection.ServiceLevel {
 	switch {
 	case n.serving:
 		return connection.ServeAll
@@ -24,18 +24,18 @@ func (n *node) service() connection.ServiceLevel {
 // tickReader enters read-only mode if there has been no leader for long enough, and expires its sessions.
 func (n *node) tickReader() {
 	if n.serving {
-		n.since = n.now()
+		n.lastHadLeaderAt = n.now()
 	}
-	if n.machine.EnterReadOnly(n.now() - n.since) {
+	if n.machine.EnterReadOnly(n.now() - n.lastHadLeaderAt) {
 		n.tracef("serves reads")
 		if at := n.position(); at.NeedSnapshot || at.LostLog {
 			n.w.fail(Durability, "%v serves reads, although its data may be incomplete or wrong: %+v", n, at.LogPosition())
 		}
-		n.reader = sessions.NewReadOnlySessions(n.id, n.w.o.PlantedBug.localSessions(n), n.tree.ClusterVersion(), tickEvery, n.now(), n.wall())
+		n.reader = sessions.NewReadOnlySessions(n.id, n.w.o.PlantedBug.localSessions(n), n.tree.ClusterVersion(), tickInterval, n.now(), n.wall())
 	}
 	if n.reader != nil {
 		for _, id := range n.reader.Tick(n.now()) {
-			n.w.locals.expired(n, id)
+			n.w.locals.onExpired(n, id)
 			n.responder.ExpireLocalSession(&responder.ExpireLocalSession{Session: id})
 		}
 		n.deliver()
@@ -48,7 +48,7 @@ func (n *node) StopReadOnlyRole() {
 	n.after(n.actorDelay(), func() {
 		if reader != nil && n.reader == reader {
 			n.reader = nil
-			n.drive(n.machine.OnReadOnlyRoleStopped())
+			n.performNodeEffects(n.machine.OnReadOnlyRoleStopped())
 		}
 	})
 }
@@ -57,7 +57,7 @@ func (n *node) StopReadOnlyRole() {
 func (n *node) EndReadOnlyMode() {
 	if n.reader != nil {
 		n.reader = nil
-		n.drive(n.machine.OnReadOnlyRoleStopped())
+		n.performNodeEffects(n.machine.OnReadOnlyRoleStopped())
 	}
 	for _, c := range n.conns {
 		if c.readOnly {
@@ -66,9 +66,9 @@ func (n *node) EndReadOnlyMode() {
 	}
 }
 
-// askReader handles a connection's request on a read-only server.
-func (c *conn) askReader(f connection.Effect) {
-	n := c.n
+// serveReadOnly handles a connection's request on a read-only server.
+func (c *conn) serveReadOnly(f connection.Effect) {
+	n := c.node
 	if n.reader == nil {
 		return // the server has a leader again, which the connection is about to learn
 	}
@@ -88,7 +88,7 @@ func (c *conn) askReader(f connection.Effect) {
 	case *sessions.Submit:
 		n.reader.Submit(f)
 		if id := f.Requests[0].Session; !n.isLocal(id) {
-			n.w.locals.closed(id)
+			n.w.locals.onClosed(id)
 		}
 	default:
 		n.w.fail(RequestSemantics, "%v is read-only, but a connection requests %T", n, f)
@@ -96,8 +96,8 @@ func (c *conn) askReader(f connection.Effect) {
 }
 
 // checkRead checks that a read-only server rejects everything but reads.
-func (c *client) checkRead(o *op, a *answer) {
-	changes := o.kind == setting || o.kind == creating || o.kind == creatingEphemeral || o.kind == building || o.kind == syncing
+func (c *client) checkRead(o *op, a *replyFields) {
+	changes := o.kind == opSet || o.kind == opCreate || o.kind == creatingEphemeral || o.kind == opBuild || o.kind == opSync
 	if changes != (a.err == wire.NotReadOnly) {
 		c.w.fail(RequestSemantics, "client %d gets %v in reply to %v from a read-only server", c.id, a.err, o.kind)
 	}

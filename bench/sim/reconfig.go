@@ -22,8 +22,8 @@ func (n *node) servers() quorum.Config {
 	return n.w.parseConfig(text).quorum
 }
 
-// list returns a membership as text.
-func list(c quorum.Config) string {
+// formatMembership returns a membership as text.
+func formatMembership(c quorum.Config) string {
 	var b strings.Builder
 	for _, id := range c.AllServers() {
 		role := "observer"
@@ -48,7 +48,7 @@ func (w *world) change() {
 		if n.leader == nil || !n.serving || w.oneIn(4) {
 			continue
 		}
-		next := list(w.randomConfig())
+		next := formatMembership(w.randomConfig())
 		n.tracef("is asked for the servers %q", next)
 		var e wire.Encoder
 		e.EncodeRequest(&wire.Reconfig{NewMembers: next, ConfigID: -1})
@@ -101,11 +101,11 @@ func (n *node) validateReconfig(request schema.Record) {
 			n.w.fail(NoPanicOrDecodeError, "%v", err)
 			return
 		}
-		if n.managed {
-			n.step(n.validateAutopilotReconfig(req.(*wire.Reconfig)))
+		if n.selfManaged {
+			n.stepRole(n.validateAutopilotReconfig(req.(*wire.Reconfig)))
 			return
 		}
-		n.step(zab.ReconfigValidated{MembershipChange: schema.MembershipChange{OldMembership: list(n.servers()),
+		n.stepRole(zab.ReconfigValidated{MembershipChange: schema.MembershipChange{OldMembership: formatMembership(n.servers()),
 			NewMembership: req.(*wire.Reconfig).NewMembers}, Denied: n.w.oneIn(20)})
 	})
 }
@@ -145,7 +145,7 @@ func (w *world) checkChange(n *node, r *schema.Record) {
 func (w *world) pendingConfigs() []quorum.Config {
 	all := []quorum.Config{w.current}
 	for _, n := range w.nodes {
-		for _, e := range n.disk.image.entries[n.disk.image.indexAfter(w.history.last()):] {
+		for _, e := range n.disk.pendingImage.entries[n.disk.pendingImage.indexAfter(w.history.last()):] {
 			if e.record.Op != wire.OpChangeServers {
 				continue
 			}

@@ -15,8 +15,8 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// restored is a disk's metadata about the backup from which its data were restored.
-type restored struct {
+// restoreMetadata is a disk's metadata about the backup from which its data were restored.
+type restoreMetadata struct {
 	restore              peermsg.RestorePoint
 	imported, unverified bool     // see zab.DiskState
 	replaced             []string // ids of the ensembles whose data a restore has replaced
@@ -37,7 +37,7 @@ func backupOf(t *znode.Tree) *state {
 	for path, z := range t.All() {
 		r.Insert(path, z)
 	}
-	return &state{tree: r.Tree(at, fmt.Appendf(nil, "version=%x", uint64(at+1))), zxid: at, last: link{zxid: at}}
+	return &state{tree: r.Tree(at, fmt.Appendf(nil, "version=%x", uint64(at+1))), zxid: at, last: deliveredRecord{zxid: at}}
 }
 
 // restoreBackup simulates 'troupe restore --replace' on servers, and restarts them. If empty is true, their disks are
@@ -53,7 +53,7 @@ func (w *world) restoreBackup(nodes []*node, empty bool) {
 			w.after(w.randUpTo(500*time.Millisecond), n.boot)
 		}
 		at, oldDisk, d := w.backup.zxid, n.disk, newDisk(w, n)
-		d.state, d.log, d.accepted, d.current = w.backup, simLog{low: at}, highest+1, at.Epoch()
+		d.state, d.log, d.accepted, d.current = w.backup, simLog{trimmedZxid: at}, highest+1, at.Epoch()
 		d.logIntact, d.imported, d.unverified, d.restore = true, true, true, peermsg.RestorePoint{ID: at.String()}
 		if w.o.PlantedBug != RestoreKeepsNoHistory {
 			d.history = restore.History(at.Epoch())
@@ -64,14 +64,14 @@ func (w *world) restoreBackup(nodes []*node, empty bool) {
 		if p := oldDisk.memberState; !empty && p.ServerID != 0 && !p.HasLeft && !p.Leaving && w.o.PlantedBug != RestoreDropsID {
 			d.memberState = bootstrap.MemberState{DiskID: p.DiskID, ServerID: p.ServerID, Config: p.Config, InitialCluster: p.InitialCluster,
 				EnsembleExists: p.EnsembleExists}
-		} else if w.o.PlantedBug == RestoreDropsID && n.managed {
+		} else if w.o.PlantedBug == RestoreDropsID && n.selfManaged {
 			d.memberState = bootstrap.MemberState{ServerID: 1, Config: fmt.Sprintf("server.1=%s:3888:participant;2181\n", n.address())}
 		}
 		// A restored sole voter does not yield to the ensemble that it replaces: the operator has created it on purpose.
 		if len(w.parseConfig(oldDisk.memberState.Config).quorum.Voters) == 1 && !empty {
-			w.separated = true
+			w.splitBrainPossible = true
 		}
-		w.setAside = append(w.setAside, *oldDisk)
+		w.quarantined = append(w.quarantined, *oldDisk)
 		n.standalone = false
 		n.install(*d)
 	}
@@ -79,7 +79,7 @@ func (w *world) restoreBackup(nodes []*node, empty bool) {
 
 // servers returns the machines that are meant to be members.
 func (w *world) servers() []*node {
-	return slices.DeleteFunc(slices.Clone(w.nodes), func(n *node) bool { return n.tree == nil || n.isClone || n.discarded })
+	return slices.DeleteFunc(slices.Clone(w.nodes), func(n *node) bool { return n.tree == nil || n.isClone || n.decommissioned })
 }
 
 // onlyRestored reports whether the server has the data of a backup, and no later record.

@@ -78,27 +78,27 @@ func (s Scenario) configure(w *world, voters, observers *int) {
 		*voters, *observers = 3, 0
 	case ApacheTakeover:
 		*voters, *observers = 3, 0
-		w.params.reads, w.params.localOdds = 0, 0
+		w.params.readOnlyAfter, w.params.localOdds = 0, 0
 	case TwoDisksWiped, LeaderFailsDuringSync:
 		*voters = 5
 	case EpochRollover:
 		w.params.lastCounter = uint32(3 + w.rnd.IntN(20))
 	case InterruptedSyncs, LogGaps:
 		*voters, *observers = 3, 0
-		w.params.think, w.params.pipelined = 10*time.Millisecond, 4
+		w.params.thinkTime, w.params.pipelined = 10*time.Millisecond, 4
 	case DeposedLeader:
 		*voters, *observers = 3, 0
-		w.params.think, w.params.registers, w.params.clients, w.params.writers = 10*time.Millisecond, 1, 8, 2
-		w.params.reads = 200 * time.Millisecond
+		w.params.thinkTime, w.params.registers, w.params.clients, w.params.writers = 10*time.Millisecond, 1, 8, 2
+		w.params.readOnlyAfter = 200 * time.Millisecond
 	case CrashAtEveryCrashPoint:
 		*voters, *observers = 3, 0
 		w.params.crashOdds, w.params.windowBytes = 1, 250
-		w.params.think, w.params.pipelined = 10*time.Millisecond, 4
-		w.params.lag, w.params.disk = 80*time.Millisecond, 2*time.Millisecond
+		w.params.thinkTime, w.params.pipelined = 10*time.Millisecond, 4
+		w.params.networkLatency, w.params.fsyncLatency = 80*time.Millisecond, 2*time.Millisecond
 	case ClickHouse, Upgrading:
-		w.params.keeper = true
+		w.params.sendsKeeperOps = true
 	case ReconnectingClients:
-		w.params.moving = true
+		w.params.clientsMove = true
 	case ChangedQuorumWeights:
 		*voters, *observers = pick(w, []int{3, 4, 5}), 0
 	case OneVoter, OneVoterPaused:
@@ -106,12 +106,12 @@ func (s Scenario) configure(w *world, voters, observers *int) {
 	case SelfManagedScaling:
 		*voters, *observers = pick(w, []int{1, 2, 3, 3, 3, 4}), 1+w.rnd.IntN(2)
 		w.params.faultsFrom, w.params.faultsUntil = 0, 20*time.Second
-		w.params.think, w.params.clients = 100*time.Millisecond, 4
+		w.params.thinkTime, w.params.clients = 100*time.Millisecond, 4
 	case SlowDisks:
-		w.params.trims = true
+		w.params.trimsLogs = true
 	case SlowLeader:
 		w.params.faultsFrom, w.params.faultsUntil = slowLeaderUntil, slowLeaderUntil+time.Second
-		w.params.lag, w.params.windowBytes, w.params.keepBytes, w.params.lastCounter = time.Millisecond, 1<<20, 1<<20, 0
+		w.params.networkLatency, w.params.windowBytes, w.params.keepBytes, w.params.lastCounter = time.Millisecond, 1<<20, 1<<20, 0
 	case OperatorMistakes:
 		w.configureOperating(voters, observers)
 	case Reconfiguring:
@@ -119,8 +119,8 @@ func (s Scenario) configure(w *world, voters, observers *int) {
 	}
 }
 
-// corrupts reports whether a tree is damaged in this scenario.
-func (s Scenario) corrupts() bool { return s == CorruptFollower || s == CorruptLeader }
+// corruptsTree reports whether a tree is damaged in this scenario.
+func (s Scenario) corruptsTree() bool { return s == CorruptFollower || s == CorruptLeader }
 
 // prepare schedules the servers' starts and the scenario's faults.
 func (s Scenario) prepare(w *world) {
@@ -136,7 +136,7 @@ func (s Scenario) prepare(w *world) {
 		} else {
 			w.at(w.randUpTo(200*time.Millisecond), n.boot)
 		}
-		if w.params.trims {
+		if w.params.trimsLogs {
 			w.trimPeriodically(n)
 		}
 	}
@@ -155,7 +155,7 @@ func (s Scenario) planAccident(w *world) {
 	case MajorityWiped:
 		w.at(w.params.faultsUntil, w.wipeMajority)
 	case LeaderPaused:
-		w.injectIntoLeader(stall)
+		w.injectIntoLeader(shortStall)
 	case InterruptedSyncs, LogGaps:
 		w.injectIntoLeader(fault{"stranded records", 600 * time.Millisecond, time.Second, muteAndCrash})
 	case DeposedLeader:
@@ -165,7 +165,7 @@ func (s Scenario) planAccident(w *world) {
 	case OneVoterPaused:
 		w.injectIntoLeader(fault{"halt", 100 * time.Millisecond, 0, func(_ *world, n *node, d time.Duration) { n.pause(time.Second + d) }})
 	case LeadershipTransfers:
-		w.injectIntoLeader(fault{"succession", 0, 2500 * time.Millisecond, func(w *world, _ *node, _ time.Duration) { pick(w, w.nodes).step(zab.RequestLeadership{}) }})
+		w.injectIntoLeader(fault{"succession", 0, 2500 * time.Millisecond, func(w *world, _ *node, _ time.Duration) { pick(w, w.nodes).stepRole(zab.RequestLeadership{}) }})
 	case SlowDisks:
 		w.planSlowDisks()
 	case SlowLeader:
@@ -199,15 +199,15 @@ func (s Scenario) planAccident(w *world) {
 	}
 }
 
-// truncated is called when a synchronizing follower truncates its log.
-func (s Scenario) truncated(n *node) {
+// onTruncated is called when a synchronizing follower truncates its log.
+func (s Scenario) onTruncated(n *node) {
 	if w := n.w; s == InterruptedSyncs && w.oneIn(2) {
-		n.after(w.randUpTo(w.params.lag), func() { cut(w, n, 0) })
+		n.after(w.randUpTo(w.params.networkLatency), func() { linkCutFault(w, n, 0) })
 	}
 }
 
-// sent alters a message to another server, if the scenario requires that.
-func (s Scenario) sent(n *node, to wire.ServerID, m peermsg.PeerMessage) peermsg.PeerMessage {
+// alterMessage alters a message to another server, if the scenario requires that.
+func (s Scenario) alterMessage(n *node, to wire.ServerID, m peermsg.PeerMessage) peermsg.PeerMessage {
 	p, ok := m.(*peermsg.Propose)
 	if w := n.w; s != LogGaps || !ok || len(p.Entries) < 2 || n.leader.IsServing(to, p.JoinAttemptID) || w.now > w.params.faultsUntil || w.oneIn(2) {
 		return m

@@ -10,21 +10,21 @@ import (
 	"troupe/wire"
 )
 
-// scaling is the environment of self-managed servers: unreliable DNS, an operator who scales up and down, and lost
+// scalingEnvironment is the environment of self-managed servers: unreliable DNS, an operator who scales up and down, and lost
 // disks.
-type scaling struct {
-	byID          map[wire.ServerID]*node  // the server that has, or had, each id
-	disks         map[wire.ServerID]string // the disk id of each server id
-	dnsRecords    []string                 // the addresses in DNS
-	dnsUnreliable bool                     // DNS currently gives wrong answers
-	changing      bool                     // the last committed record is a membership change
-	lost          int                      // number of lost disks
+type scalingEnvironment struct {
+	byID            map[wire.ServerID]*node  // the server that has, or had, each id
+	disks           map[wire.ServerID]string // the disk id of each server id
+	dnsRecords      []string                 // the addresses in DNS
+	dnsUnreliable   bool                     // DNS currently gives wrong answers
+	lastWasReconfig bool                     // the last committed record is a membership change
+	lostDisks       int                      // number of lost disks
 }
 
 // planScaling starts the servers that bootstrap the ensemble, and schedules scaling and faults. Later servers only
 // join, as in the Helm chart.
 func (w *world) planScaling() {
-	w.scaling = scaling{byID: make(map[wire.ServerID]*node), disks: make(map[wire.ServerID]string)}
+	w.scalingEnvironment = scalingEnvironment{byID: make(map[wire.ServerID]*node), disks: make(map[wire.ServerID]string)}
 	for _, n := range w.nodes[:len(w.voters)] {
 		n.size, w.dnsRecords = len(w.voters), append(w.dnsRecords, n.address())
 		w.at(w.randUpTo(time.Second), n.boot)
@@ -61,7 +61,7 @@ func (w *world) lookUp(named []string) ([]string, bool) {
 
 // scaleUp starts another server, once the ensemble has bootstrapped.
 func (w *world) scaleUp(n *node) {
-	if len(w.history.links) == 0 {
+	if len(w.history.committed) == 0 {
 		w.after(time.Second, func() { w.scaleUp(n) })
 		return
 	}
@@ -80,9 +80,9 @@ func (w *world) scaleDown() {
 		grace := w.randUpTo(pick(w, []time.Duration{300 * time.Millisecond, 4 * time.Second}))
 		away := w.randUpTo(pick(w, []time.Duration{50 * time.Millisecond, 3 * time.Second}))
 		w.healed = max(w.healed, w.now+grace+away)
-		inc := n.inc
+		inc := n.incarnation
 		end := func() {
-			if n.inc == inc {
+			if n.incarnation == inc {
 				n.crashFor(away, false)
 			}
 		}
@@ -100,7 +100,7 @@ func (w *world) crashRemainingVoters(n *node, list quorum.Config) {
 	w.after(0, func() {
 		for _, id := range list.Voters {
 			if stays := w.node(id); stays != nil { // a server may not have its id yet
-				w.inject(fault{"crash at a crash point", time.Second, 0, crash}, stays)
+				w.inject(fault{"crash at a crash point", time.Second, 0, crashFault}, stays)
 			}
 		}
 	})
@@ -113,8 +113,8 @@ func (w *world) loseDisk() {
 		return
 	}
 	w.result.LostDisks++
-	w.lost++
-	if w.lost >= len(w.voters) { // that many wiped servers could legitimately bootstrap a second ensemble
+	w.lostDisks++
+	if w.lostDisks >= len(w.voters) { // that many wiped servers could legitimately bootstrap a second ensemble
 		n.size = 0
 	}
 	w.healed = max(w.healed, w.now+time.Second)
@@ -124,16 +124,16 @@ func (w *world) loseDisk() {
 // survivesDiskLoss reports whether every active or pending membership keeps a quorum without a server's disk.
 func (w *world) survivesDiskLoss(lost *node) bool {
 	if !slices.ContainsFunc(w.nodes, func(n *node) bool { return n.disk.accepted > 0 }) { // there has been no leader yet
-		return w.lost == 0 && len(w.voters) >= 3
+		return w.lostDisks == 0 && len(w.voters) >= 3
 	}
-	if w.changing { // during a membership change, some servers still need a quorum of the previous membership
+	if w.lastWasReconfig { // during a membership change, some servers still need a quorum of the previous membership
 		return false
 	}
 	kept, lists := make(map[wire.ServerID]bool), w.pendingConfigs()
 	for _, n := range w.nodes {
 		kept[n.disk.memberState.ServerID] = n != lost && n.disk.logIntact
-		if n.runsAutopilot() && len(n.wanted.Servers) > 0 {
-			lists = append(lists, n.wanted.QuorumConfig())
+		if n.runsAutopilot() && len(n.lastProposal.Servers) > 0 {
+			lists = append(lists, n.lastProposal.QuorumConfig())
 		}
 	}
 	for _, l := range lists {

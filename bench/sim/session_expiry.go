@@ -8,7 +8,7 @@ import (
 )
 
 // touchSession records that the leader has restarted a session's timeout.
-func (n *node) touchSession(id wire.SessionID) { delete(n.silent, id) }
+func (n *node) touchSession(id wire.SessionID) { delete(n.silentTicks, id) }
 
 // checkOverdue checks at each leader tick that the sessions of vanished clients expire in time. A pause of the leader
 // may restart a session's timeout once.
@@ -16,18 +16,18 @@ func (w *world) checkOverdue(n *node) {
 	if !n.sessions.IsInitialized() || !n.leader.QuorumIsServing() {
 		return
 	}
-	if n.silent == nil {
-		n.silent = make(map[wire.SessionID]int)
+	if n.silentTicks == nil {
+		n.silentTicks = make(map[wire.SessionID]int)
 	}
 	for id, l := range w.history.sessions {
-		if !l.alive || n.ended[id] {
+		if !l.alive || n.closesProposed[id] {
 			continue
 		}
-		n.silent[id]++
+		n.silentTicks[id]++
 		whole := l.granted[n.slot] + sessions.TimeoutSlack(l.granted[n.slot])
-		if time.Duration(n.silent[id])*tickEvery > 2*whole+time.Second {
+		if time.Duration(n.silentTicks[id])*tickInterval > 2*whole+time.Second {
 			w.fail(SessionSemantics, "%v has not expired a session with timeout %v after %d ticks without a heartbeat: session %v", n, l.granted[n.slot],
-				n.silent[id], id)
+				n.silentTicks[id], id)
 			return
 		}
 	}

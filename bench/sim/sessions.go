@@ -14,8 +14,8 @@ import (
 	"troupe/wire/schema"
 )
 
-// lead starts the leader's session tracking, once all records of earlier leaders are applied.
-func (n *node) lead(e wire.Epoch) {
+// startSessionTracking starts the leader's session tracking, once all records of earlier leaders are applied.
+func (n *node) startSessionTracking(e wire.Epoch) {
 	if n.sessions.IsInitialized() {
 		n.sessions.EnterEpoch(e)
 		n.w.result.EpochRollovers++
@@ -23,10 +23,10 @@ func (n *node) lead(e wire.Epoch) {
 	}
 	here := n.responder.Sessions()
 	p := sessions.SessionList{Epoch: e, Sessions: here.Sessions,
-		AttachedSessions: n.w.o.PlantedBug.alterAttachedSessions(inOrder(here.AttachedSessions)), TickInterval: tickEvery, WallMillis: n.wall()}
-	n.ticked, n.silent = n.now(), nil
-	n.w.history.restarted(n)
-	n.w.history.reported(n, p.AttachedSessions)
+		AttachedSessions: n.w.o.PlantedBug.alterAttachedSessions(sortBySession(here.AttachedSessions)), TickInterval: tickInterval, WallMillis: n.wall()}
+	n.lastSessionTick, n.silentTicks = n.now(), nil
+	n.w.history.onTimeoutsRestarted(n)
+	n.w.history.onTimeoutsReported(n, p.AttachedSessions)
 	n.performSessionEffects(n.sessions.Initialize(p, n.now(), nil))
 	term := n.roleID
 	var again func()
@@ -39,8 +39,8 @@ func (n *node) lead(e wire.Epoch) {
 	n.after(time.Second, again)
 }
 
-// inOrder sorts connections by session id, which keeps runs deterministic.
-func inOrder(all []peermsg.AttachedSession) []peermsg.AttachedSession {
+// sortBySession sorts connections by session id, which keeps runs deterministic.
+func sortBySession(all []peermsg.AttachedSession) []peermsg.AttachedSession {
 	slices.SortFunc(all, func(a, b peermsg.AttachedSession) int { return cmp.Compare(a.Session, b.Session) })
 	return all
 }
@@ -61,7 +61,7 @@ func (n *node) handleSessionRequest(from wire.ServerID, m peermsg.PeerMessage) {
 			n.touchSession(id)
 		}
 	}
-	n.schedule(forwarded{from, m})
+	n.schedule(forwardedRequest{from, m})
 }
 
 // performSessionEffects performs the effects that the session tracker (package sessions) has returned.
@@ -71,7 +71,7 @@ func (n *node) performSessionEffects(effects []sessions.Effect) {
 		case sessions.Propose:
 			n.order(f.Requests)
 		case sessions.VerifyLeader:
-			n.w.o.PlantedBug.confirm(n, f.PendingRequest)
+			n.w.o.PlantedBug.verifyLeadership(n, f.PendingRequest)
 		case sessions.Send:
 			if a, ok := f.Message.(*peermsg.OpenSessionReply); ok {
 				n.w.checkAdmitted(n, a)
@@ -79,7 +79,7 @@ func (n *node) performSessionEffects(effects []sessions.Effect) {
 				n.touchSession(a.Session)
 			}
 			if f.To == n.id {
-				n.answered(f.Message)
+				n.onSessionReply(f.Message)
 			} else {
 				n.send(f.To, f.Message)
 			}
@@ -87,20 +87,20 @@ func (n *node) performSessionEffects(effects []sessions.Effect) {
 	}
 }
 
-// answered handles the leader's reply to a session request of this server.
-func (n *node) answered(m peermsg.PeerMessage) {
+// onSessionReply handles the leader's reply to a session request of this server.
+func (n *node) onSessionReply(m peermsg.PeerMessage) {
 	n.answerToTree(n.clients.Received(m))
 }
 
 // answerToTree passes the leader's answer to a session request on to the tree's request processor.
 func (n *node) answerToTree(answer sessions.Answer) {
 	n.w.o.PlantedBug.onSessionAnswer(n, answer)
-	n.handle(responder.MessageFor(answer))
+	n.handleSessionMessage(responder.MessageFor(answer))
 }
 
-// handle passes a message about sessions to the tree's request processor, and delivers the resulting messages to the
+// handleSessionMessage passes a message about sessions to the tree's request processor, and delivers the resulting messages to the
 // connections.
-func (n *node) handle(m any) {
+func (n *node) handleSessionMessage(m any) {
 	n.responder.HandleSessionMessage(m, func(id watch.ConnID) bool { return n.conn(id) != nil })
 	n.deliver()
 }
@@ -117,7 +117,7 @@ func (n *node) deliver() {
 
 func (n *node) conn(number watch.ConnID) *conn {
 	for _, c := range n.conns {
-		if c.number == number {
+		if c.connID == number {
 			return c
 		}
 	}
@@ -127,10 +127,10 @@ func (n *node) conn(number watch.ConnID) *conn {
 func (n *node) order(requests []schema.Record) {
 	for i := range requests {
 		if requests[i].Op == wire.OpCloseSession {
-			n.ended[requests[i].Session] = true
+			n.closesProposed[requests[i].Session] = true
 		}
 	}
-	n.step(zab.Submit{Requests: n.w.o.PlantedBug.alterWrites(requests), NowMillis: n.wall()})
+	n.stepRole(zab.Submit{Requests: n.w.o.PlantedBug.alterWrites(requests), NowMillis: n.wall()})
 }
 
 // tickSessions expires sessions on the leader, or sends the leader this server's heartbeats.
@@ -139,7 +139,7 @@ func (n *node) tickSessions() {
 	n.tickReader()
 	if n.leader != nil {
 		n.w.checkOverdue(n)
-		over := n.w.o.PlantedBug.expired(n)
+		over := n.w.o.PlantedBug.expireSessions(n)
 		for _, id := range over {
 			n.w.checkExpired(n, id)
 		}
@@ -158,7 +158,7 @@ func (n *node) touch(by *sessions.Clients, id wire.SessionID) {
 	switch {
 	case by.Touch(id, n.now()):
 	case n.leader != nil && n.sessions.IsInitialized():
-		n.w.history.heard(id, n)
+		n.w.history.onClientHeard(id, n)
 		n.touchSession(id)
 		n.sessions.Touch(id, n.now())
 	case n.follower != nil:
@@ -171,7 +171,7 @@ func (n *node) syncPoint(f zab.SyncPoint) {
 	effects := n.sessions.OnLeaderVerified(t, f.Zxid, n.now(), nil)
 	if id, timeout := t.ResumedSession(); id != 0 && len(effects) > 0 {
 		n.w.o.PlantedBug.alterResumeReply(n, id, effects[0])
-		n.w.history.granted(n, id, timeout)
+		n.w.history.onTimeoutGranted(n, id, timeout)
 	}
 	n.performSessionEffects(effects)
 }

@@ -75,12 +75,12 @@ type world struct {
 	voters            []wire.ServerID
 	current           quorum.Config // the last committed membership
 	asked             time.Duration // when a client last requested a reconfiguration
-	pairs             []*pair
+	pairs             []*serverPair
 	clients           []*client
 	conns             watch.ConnID // number of the last connection
 	configs           map[string]*parsedConfig
 	history           globalHistory
-	locals            locals
+	locals            localSessionModel
 	readers           map[wire.SessionID]bool // sessions on read-only servers: true if they end with read-only mode, false for local sessions
 	packer            *schema.Packer
 	peerPacker        *peermsg.Packer
@@ -92,7 +92,7 @@ type world struct {
 	neverUpgraded     []bool          // servers that keep the earlier binary: see planUpgrades
 	next              quorum.Config   // the membership in the new configuration files of a rolling change: see planConfigRollout
 	apache            *apacheEnsemble // the Apache ZooKeeper ensemble of a takeover; nil if there is none
-	scaling
+	scalingEnvironment
 	*operatorState // state of the scenario OperatorMistakes; nil in other scenarios
 	finish         phase
 	failed         *Failure
@@ -105,23 +105,23 @@ type params struct {
 	windowBytes, keepBytes        int
 	lastCounter                   uint32
 	commitDelayMinWriters         int           // number of concurrent writers from which the leader delays commits to batch them
-	lag                           time.Duration // typical network latency between servers
-	disk                          time.Duration // typical fsync latency
-	think                         time.Duration // average time between a client's actions
-	trims                         bool          // logs are trimmed now and then
-	keeper                        bool          // clients also send the requests of ClickHouse Keeper
-	moving                        bool          // clients often change servers: see ReconnectingClients
-	reads                         time.Duration // time without a leader after which servers serve reads; 0: they never do
+	networkLatency                time.Duration // typical network latency between servers
+	fsyncLatency                  time.Duration // typical fsync latency
+	thinkTime                     time.Duration // average time between a client's actions
+	trimsLogs                     bool          // logs are trimmed now and then
+	sendsKeeperOps                bool          // clients also send the requests of ClickHouse Keeper
+	clientsMove                   bool          // clients often change servers: see ReconnectingClients
+	readOnlyAfter                 time.Duration // time without a leader after which servers serve reads; 0: they never do
 	localOdds                     int           // one in localOdds servers has local sessions; 0: none has
-	upgrades                      bool          // most servers with local sessions have localSessionsUpgradingEnabled
+	upgradesLocalSessions         bool          // most servers with local sessions have localSessionsUpgradingEnabled
 	crashOdds                     int           // a server crashes at one in crashOdds crash points; 0: never
 	registers, clients, pipelined int           // pipelined is how many requests a client sends without waiting
 	writers                       int           // maximum number of clients that write
 	faultsFrom, faultsUntil       time.Duration
 }
 
-// deadline is the simulated time by which a run must have ended.
-const deadline = 90 * time.Second
+// runDeadline is the simulated time by which a run must have ended.
+const runDeadline = 90 * time.Second
 
 // Run simulates one run. The error says which check has failed.
 func Run(o Options) (r Result, err error) {
@@ -138,9 +138,9 @@ func Run(o Options) (r Result, err error) {
 		w.now = e.at
 		w.result.Events++
 		e.do()
-		if w.operatorState != nil && w.now > 4*deadline {
+		if w.operatorState != nil && w.now > 4*runDeadline {
 			w.fail(RepairAdviceRestoresService, "the run has not ended by its deadline: %s", w.describeAll())
-		} else if w.now > deadline && w.operatorState == nil {
+		} else if w.now > runDeadline && w.operatorState == nil {
 			w.fail(Liveness, "the run has not ended by its deadline: %s", w.describe())
 		}
 	}
@@ -241,10 +241,10 @@ func (w *world) build() {
 		windowBytes:           pick(w, []int{200, 1000, 1 << 20}),
 		keepBytes:             pick(w, []int{0, 500, 3000, 1 << 20}),
 		commitDelayMinWriters: pick(w, []int{0, 1, 3}),
-		lag:                   pick(w, []time.Duration{ms / 5, ms, ms, 5 * ms, 25 * ms}),
-		disk:                  pick(w, []time.Duration{ms / 5, ms, 2 * ms, 10 * ms}),
-		think:                 pick(w, []time.Duration{10 * ms, 20 * ms, 50 * ms, 100 * ms}),
-		trims:                 w.oneIn(2),
+		networkLatency:        pick(w, []time.Duration{ms / 5, ms, ms, 5 * ms, 25 * ms}),
+		fsyncLatency:          pick(w, []time.Duration{ms / 5, ms, 2 * ms, 10 * ms}),
+		thinkTime:             pick(w, []time.Duration{10 * ms, 20 * ms, 50 * ms, 100 * ms}),
+		trimsLogs:             w.oneIn(2),
 		registers:             1 + w.rnd.IntN(4),
 		clients:               4 + w.rnd.IntN(5),
 		pipelined:             1 + w.rnd.IntN(4),
@@ -258,8 +258,8 @@ func (w *world) build() {
 	if w.oneIn(4) {
 		w.params.lastCounter = uint32(5 + w.rnd.IntN(60))
 	}
-	w.params.reads, w.readers = w.drawReads(), make(map[wire.SessionID]bool)
-	w.params.localOdds, w.params.upgrades = pick(w, []int{0, 0, 1, 2}), w.oneIn(2)
+	w.params.readOnlyAfter, w.readers = w.drawReads(), make(map[wire.SessionID]bool)
+	w.params.localOdds, w.params.upgradesLocalSessions = pick(w, []int{0, 0, 1, 2}), w.oneIn(2)
 	voters := pick(w, []int{3, 3, 5})
 	observers := pick(w, []int{0, 0, 0, 1})
 	w.o.Scenario.configure(w, &voters, &observers)
@@ -279,10 +279,10 @@ func (w *world) build() {
 	}
 	for i, a := range w.nodes {
 		for _, b := range w.nodes[:i] {
-			w.pairs = append(w.pairs, &pair{w: w, n: [2]*node{a, b}})
+			w.pairs = append(w.pairs, &serverPair{w: w, nodes: [2]*node{a, b}})
 		}
 	}
-	w.history, w.locals = w.newGlobalHistory(w.params.registers), make(locals)
+	w.history, w.locals = w.newGlobalHistory(w.params.registers), make(localSessionModel)
 	for i := range w.params.clients {
 		w.clients = append(w.clients, newClient(w, i))
 	}
@@ -304,7 +304,7 @@ func (w *world) node(id wire.ServerID) *node {
 }
 
 // pairOf returns the link between two servers.
-func (w *world) pairOf(a, b *node) *pair {
+func (w *world) pairOf(a, b *node) *serverPair {
 	i, j := max(a.slot, b.slot), min(a.slot, b.slot)
 	return w.pairs[i*(i-1)/2+j]
 }

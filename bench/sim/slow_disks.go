@@ -20,11 +20,11 @@ func (w *world) planSlowDisks() {
 }
 
 func verySlowDisk(w *world, n *node, d time.Duration) {
-	n.disk.latency = w.randBetween(100*time.Millisecond, 1200*time.Millisecond)
-	w.after(d, func() { n.disk.latency = 0 })
+	n.disk.fsyncLatency = w.randBetween(100*time.Millisecond, 1200*time.Millisecond)
+	w.after(d, func() { n.disk.fsyncLatency = 0 })
 	if w.oneIn(2) {
 		w.after(w.randUpTo(d), func() {
-			pick(w, []func(*world, *node, time.Duration){powerCut, powerCutOfAll})(w, n, w.randUpTo(time.Second))
+			pick(w, []func(*world, *node, time.Duration){powerLossFault, powerCutOfAll})(w, n, w.randUpTo(time.Second))
 		})
 	}
 }
@@ -44,7 +44,7 @@ func (w *world) planSlowLeader() {
 				leader = n
 			}
 			if all || n.leader != nil {
-				n.disk.latency, n.disk.slow = latency, w.randUpTo(latency)
+				n.disk.fsyncLatency, n.disk.maxFsyncJitter = latency, w.randUpTo(latency)
 			}
 		}
 		term := leader.roleID
@@ -54,25 +54,25 @@ func (w *world) planSlowLeader() {
 					leader, all, stayed)
 			}
 			for _, n := range w.nodes {
-				n.disk.latency, n.disk.slow = 0, 0
+				n.disk.fsyncLatency, n.disk.maxFsyncJitter = 0, 0
 			}
 		})
 	})
 }
 
 // noteDurable records that a server has synced an entry.
-func (c *globalHistory) noteDurable(n *node, e *entry) { c.synced[e.sum] |= 1 << n.slot }
+func (c *globalHistory) noteDurable(n *node, e *entry) { c.syncedBy[e.cumulativeHash] |= 1 << n.slot }
 
 // checkAhead is called before a server applies a record that is not durable in its own log.
 func (w *world) checkAhead(n *node, r *schema.Record) {
-	e := n.disk.image.at(r.Zxid)
+	e := n.disk.pendingImage.at(r.Zxid)
 	if e == nil || r.Op == wire.OpChangeServers {
 		w.fail(Durability, "%v applies %v %v, which is not in its log", n, r.Op, r.Zxid)
 		return
 	}
 	has := make(map[wire.ServerID]bool)
 	for _, o := range w.nodes {
-		has[o.id] = has[o.id] || w.history.synced[e.sum]&(1<<o.slot) != 0
+		has[o.id] = has[o.id] || w.history.syncedBy[e.cumulativeHash]&(1<<o.slot) != 0
 	}
 	counter := n // servers may have different configurations, and the leader's decides
 	for _, o := range w.nodes {
@@ -88,7 +88,7 @@ func (w *world) checkAhead(n *node, r *schema.Record) {
 // checkStored checks after a crash that neither the checkpoint nor the commit point on a disk is ahead of its log.
 func (w *world) checkStored(d *disk) {
 	if last, _ := d.log.last(); d.damage == nil && max(d.state.zxid, d.committed) > last {
-		w.fail(Durability, "%v has a checkpoint at %v and a commit point of %v, but its log ends at %v", d.n, d.state.zxid, d.committed, last)
+		w.fail(Durability, "%v has a checkpoint at %v and a commit point of %v, but its log ends at %v", d.node, d.state.zxid, d.committed, last)
 	}
 }
 

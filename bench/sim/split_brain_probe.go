@@ -21,13 +21,13 @@ var systemZnodes = znode.New().Counts().Nodes
 
 // options returns the settings of the server's state machine.
 func (n *node) options() lifecycle.Options {
-	o := lifecycle.Options{Self: n.id, ReadOnlyDelay: n.w.params.reads, InitTimeout: initTimeout, Reconfig: n.canReconfigure(), SelfManaged: n.managed, CompareLineage: n.w.o.PlantedBug.compareLineage}
-	o.WasEmptied = n.disk.emptied && !n.trusted
+	o := lifecycle.Options{Self: n.id, ReadOnlyDelay: n.w.params.readOnlyAfter, InitTimeout: initTimeout, Reconfig: n.canReconfigure(), SelfManaged: n.selfManaged, CompareLineage: n.w.o.PlantedBug.compareLineage}
+	o.WasEmptied = n.disk.emptied && !n.trustsEmptyServers
 	if n.w.o.PlantedBug == LeadFromStaleSnapshot {
 		o.Reconfig = false // planted bug: the server then leads without first probing for a newer membership
 	}
 	if n.w.operatorState != nil && n.w.o.PlantedBug.looksForDuplicates(n) { // only an operator starts a copy of a disk
-		o.ProcessID = n.process()
+		o.ProcessID = n.processID()
 	}
 	if !n.standalone {
 		o.ProbeInterval = probeInterval
@@ -37,7 +37,7 @@ func (n *node) options() lifecycle.Options {
 
 // canReconfigure reports whether the server's configuration may change at run time.
 func (n *node) canReconfigure() bool {
-	return n.managed && !n.standalone || n.w.o.Scenario == Reconfiguring
+	return n.selfManaged && !n.standalone || n.w.o.Scenario == Reconfiguring
 }
 
 // LocalState implements lifecycle.Host.
@@ -48,14 +48,14 @@ func (n *node) LocalState() lifecycle.LocalState {
 	f.LastZxid, _ = d.log.last()
 	_, f.ConfigVersion = n.treeMembership()
 	f.Restored = d.restore.ID != ""
-	if n.managed && !n.standalone {
+	if n.selfManaged && !n.standalone {
 		c, _ := n.config()
 		f.CommittedAddresses = make(map[wire.ServerID]string)
 		for i, s := range c.list.Servers {
 			f.CommittedAddresses[s.ID] = c.addresses[i]
 		}
 	}
-	if k := len(d.log.entries); k > 0 && d.log.low == 0 && n.w.o.Scenario == OperatorMistakes {
+	if k := len(d.log.entries); k > 0 && d.log.trimmedZxid == 0 && n.w.o.Scenario == OperatorMistakes {
 		f.StandaloneLog = peermsg.LogFingerprint{Zxid: f.LastZxid, FirstRecordHash: d.log.entries[0].hash, LastRecordHash: d.log.entries[k-1].hash}
 	}
 	return n.w.o.PlantedBug.alterLocalState(f)
@@ -65,7 +65,7 @@ func (n *node) LocalState() lifecycle.LocalState {
 // address i.
 func (n *node) addresses() map[wire.ServerID]string {
 	all := make(map[wire.ServerID]string)
-	if n.managed && !n.standalone {
+	if n.selfManaged && !n.standalone {
 		c, _ := n.config()
 		for i, s := range c.list.Servers {
 			all[s.ID] = n.addressOf(s.ID, c.addresses[i])
@@ -81,50 +81,50 @@ func (n *node) addresses() map[wire.ServerID]string {
 
 func (n *node) lineage() peermsg.SplitBrainInfo { return n.machine.Status().Lineage(n.LocalState()) }
 
-// member reports whether the server is running as a member of an ensemble, and so has a quorum port.
-func (n *node) member() bool { return n.alive && n.started && !n.standalone }
+// isRunningMember reports whether the server is running as a member of an ensemble, and so has a quorum port.
+func (n *node) isRunningMember() bool { return n.alive && n.started && !n.standalone }
 
 // Probe implements lifecycle.Host. It draws no random numbers, so that probes do not change the rest of a run.
 func (n *node) Probe(address string) {
 	w, own := n.w, n.lineage()
 	end := func(after time.Duration, answer *peermsg.SplitBrainInfo) {
-		n.after(after, func() { n.drive(n.machine.OnProbeResult(n.LocalState(), address, answer)) })
+		n.after(after, func() { n.performNodeEffects(n.machine.OnProbeResult(n.LocalState(), address, answer)) })
 	}
-	n.after(w.params.lag, func() {
+	n.after(w.params.networkLatency, func() {
 		switch to := w.nodeAt(address); {
 		case to == nil || to == n || !to.alive || to.standalone:
-			end(w.params.lag, nil)
-		case to.paused > 0 || w.pairOf(n, to).blocked != [2]int{}:
+			end(w.params.networkLatency, nil)
+		case to.pauseCount > 0 || w.pairOf(n, to).blocked != [2]int{}:
 			end(probeTimeout, nil)
-		case to.member():
+		case to.isRunningMember():
 			answer := to.lineage()
-			answer.ProcessID = to.process()
-			to.drive(to.machine.OnPeerLineage(to.LocalState(), own, true))
-			end(w.params.lag, &answer)
+			answer.ProcessID = to.processID()
+			to.performNodeEffects(to.machine.OnPeerLineage(to.LocalState(), own, true))
+			end(w.params.networkLatency, &answer)
 		default:
-			if n.managed && !slices.Contains(to.callers, own.Address) {
+			if n.selfManaged && !slices.Contains(to.callers, own.Address) {
 				to.callers = append(to.callers, own.Address)
 			}
-			end(w.params.lag, nil)
+			end(w.params.networkLatency, nil)
 		}
 	})
 }
 
 // Discover implements lifecycle.Host.
 func (n *node) Discover() {
-	n.after(n.w.params.lag, func() { n.drive(n.machine.OnSeedsResolved(n.LocalState(), n.discoveryAddresses())) })
+	n.after(n.w.params.networkLatency, func() { n.performNodeEffects(n.machine.OnSeedsResolved(n.LocalState(), n.discoveryAddresses())) })
 }
 
 // handshakeSucceeds simulates the handshake of two servers, in which they compare the origin of their data. It reports whether
 // both accept the link.
 func handshakeSucceeds(a, b *node) bool {
-	if !a.member() || !b.member() {
+	if !a.isRunningMember() || !b.isRunningMember() {
 		return true
 	}
 	ofA, ofB := a.lineage(), b.lineage()
-	a.drive(a.machine.OnPeerLineage(a.LocalState(), ofB, false))
-	b.drive(b.machine.OnPeerLineage(b.LocalState(), ofA, false))
-	if a.w.operatorState != nil && (a.refuses(b) || b.refuses(a)) {
+	a.performNodeEffects(a.machine.OnPeerLineage(a.LocalState(), ofB, false))
+	b.performNodeEffects(b.machine.OnPeerLineage(b.LocalState(), ofA, false))
+	if a.w.operatorState != nil && (a.rejectsPeer(b) || b.rejectsPeer(a)) {
 		a.refusedBy, b.refusedBy = b, a
 		return false
 	}
@@ -144,10 +144,10 @@ func (n *node) hello() peermsg.Hello {
 	return h
 }
 
-// refuses reports whether a server rejects another one for its cluster id or its data.
-func (n *node) refuses(o *node) bool {
+// rejectsPeer reports whether a server rejects another one for its cluster id or its data.
+func (n *node) rejectsPeer(o *node) bool {
 	own := handshake.LocalState{Hello: n.hello(), ReplacedClusterIDs: n.disk.replaced, MayIncludeStandaloneLog: func(last wire.Zxid) bool {
-		return lifecycle.MayIncludeStandaloneLog(n.disk.log.low, n.disk.epochEnds(), last)
+		return lifecycle.MayIncludeStandaloneLog(n.disk.log.trimmedZxid, n.disk.epochEnds(), last)
 	}}
 	own.Hello.StoredData.ClusterID = n.disk.ensemble
 	verdict, _ := handshake.CheckData(own, o.hello()) // the error text only repeats the verdict for people

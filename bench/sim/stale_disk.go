@@ -18,7 +18,7 @@ func (w *world) planStaleDisk() {
 	w.at(at, func() {
 		w.stop(away)
 		w.stop(v)
-		saved = v.disk.copied()
+		saved = v.disk.clone()
 		v.boot()
 	})
 	at += w.randBetween(2*time.Second, 4*time.Second)
@@ -44,8 +44,8 @@ func (w *world) stop(n *node) {
 	}
 }
 
-// copied returns a copy of a disk, like a volume snapshot.
-func (d *disk) copied() disk {
+// clone returns a copy of a disk, like a volume snapshot.
+func (d *disk) clone() disk {
 	c := *d
 	c.log.entries = d.log.entries[:len(d.log.entries):len(d.log.entries)]
 	return c
@@ -54,10 +54,10 @@ func (d *disk) copied() disk {
 // resetChecksTo rolls the checker's committed history back to the records that any of the servers has. All later
 // records count as lost.
 func (w *world) resetChecksTo(servers ...*node) {
-	links, trees, kept := w.history.links, w.history.trees, 0
+	links, trees, kept := w.history.committed, w.history.digests, 0
 	primaries, broadcast := w.history.primaries, w.history.broadcast
 	for i, l := range links {
-		if slices.ContainsFunc(servers, func(n *node) bool { return has(n, l) }) {
+		if slices.ContainsFunc(servers, func(n *node) bool { return hasRecord(n, l) }) {
 			kept = i + 1
 		}
 	}
@@ -65,7 +65,7 @@ func (w *world) resetChecksTo(servers ...*node) {
 	for _, l := range w.locals {
 		l.cxid = 0 // reset the order check: a rolled-back write that is still in some log may be committed again
 	}
-	w.history.links, w.history.trees = links[:kept:kept], trees[:kept:kept]
+	w.history.committed, w.history.digests = links[:kept:kept], trees[:kept:kept]
 	w.history.primaries, w.history.broadcast = primaries, broadcast
 	w.history.endAllPrimaries()
 	for _, c := range w.clients {
@@ -73,10 +73,10 @@ func (w *world) resetChecksTo(servers ...*node) {
 	}
 }
 
-// has reports whether a server has a record, in its log or in its snapshot.
-func has(n *node, l link) bool {
+// hasRecord reports whether a server has a record, in its log or in its snapshot.
+func hasRecord(n *node, l deliveredRecord) bool {
 	sum, ok := n.disk.log.sumAt(l.zxid)
-	return ok && sum == l.sum || l.zxid <= n.disk.state.zxid
+	return ok && sum == l.cumulativeHash || l.zxid <= n.disk.state.zxid
 }
 
 // checkDiverged is called when a leader tells a server that its log has diverged, which must not happen unless a disk

@@ -16,7 +16,7 @@ func (w *world) planStandaloneConfig() {
 	back := at + w.randUpTo(3*time.Second)
 	w.healed = max(w.healed, back)
 	w.at(at, func() {
-		if len(n.disk.rules) > 0 { // the server has been part of a quorum
+		if len(n.disk.quorumRules) > 0 { // the server has been part of a quorum
 			w.summarize("server %d is started with a configuration that lists no other server", n.id)
 			w.startWith(n, quorum.Config{Voters: []wire.ServerID{n.id}})
 		}
@@ -48,7 +48,7 @@ func (n *node) refusesStandalone() bool {
 			list = change.NewMembership
 		}
 	}
-	stored := lifecycle.StoredIdentity{ClusterID: n.disk.ensemble, Members: n.w.parseConfig(list).quorum.AllServers(), QuorumRules: n.disk.rules}
+	stored := lifecycle.StoredIdentity{ClusterID: n.disk.ensemble, Members: n.w.parseConfig(list).quorum.AllServers(), QuorumRules: n.disk.quorumRules}
 	ok, _, err := stored.MayRunStandalone(n.id)
 	if err != nil {
 		n.w.fail(NoPanicOrDecodeError, "%v: cannot parse the stored quorum rules: %v", n, err)
@@ -59,8 +59,8 @@ func (n *node) refusesStandalone() bool {
 // setAsideUnused empties the disk of a new member if no client wrote to it while it was standalone.
 func (n *node) setAsideUnused() {
 	d := n.disk
-	stored := lifecycle.StoredLog{StoredIdentity: lifecycle.StoredIdentity{ClusterID: d.ensemble, QuorumRules: d.rules},
-		AcceptedEpoch: d.accepted, TrimmedZxid: d.log.low, LogIntact: d.logIntact, Imported: d.imported}
+	stored := lifecycle.StoredLog{StoredIdentity: lifecycle.StoredIdentity{ClusterID: d.ensemble, QuorumRules: d.quorumRules},
+		AcceptedEpoch: d.accepted, TrimmedZxid: d.log.trimmedZxid, LogIntact: d.logIntact, Imported: d.imported}
 	if n.w.operatorState == nil || n.standalone || d.memberState.ServerID != 0 || len(d.log.entries) == 0 || !stored.IsCompleteStandaloneLog() {
 		return
 	}

@@ -48,7 +48,7 @@ func (w *world) install(n *node, program uint8) {
 func (w *world) restart(n *node) {
 	d := w.randUpTo(500 * time.Millisecond)
 	w.healed = max(w.healed, w.now+d+time.Second)
-	if w.oneIn(2) && n.alive && n.paused == 0 && !n.machine.ShuttingDown() {
+	if w.oneIn(2) && n.alive && n.pauseCount == 0 && !n.machine.ShuttingDown() {
 		gracefulRestart(w, n, d)
 	} else {
 		n.crashFor(d, false)
@@ -67,9 +67,9 @@ func (w *world) upgradeAll() bool {
 	return missing
 }
 
-// refuses reports whether a binary refuses to start on this disk, because the disk has records of a later cluster
+// binaryRefusesStart reports whether a binary refuses to start on this disk, because the disk has records of a later cluster
 // version than the binary supports. The operator then reinstalls the newer binary.
-func (d *disk) refuses(program uint8) bool {
+func (d *disk) binaryRefusesStart(program uint8) bool {
 	newest := d.state.tree.ClusterVersion()
 	for _, e := range d.log.entries[d.log.indexAfter(d.state.zxid):] {
 		newest = max(newest, e.record.ClusterVersion)
@@ -79,7 +79,7 @@ func (d *disk) refuses(program uint8) bool {
 
 // asSeenByBinary returns a record as this server's binary interprets it.
 func (n *node) asSeenByBinary(r *schema.Record) *schema.Record {
-	if r.ClusterVersion <= n.maxVersion && n.maxVersion < schema.ClusterVersionKeeperOps && ofKeeper(r) { // the binary cannot decode the request
+	if r.ClusterVersion <= n.maxVersion && n.maxVersion < schema.ClusterVersionKeeperOps && isKeeperRecord(r) { // the binary cannot decode the request
 		refused := *r
 		refused.Op, refused.Body, refused.Request = wire.OpError, schema.FailedWrite{Codes: []wire.ErrorCode{wire.Unimplemented}}.Bytes(), nil
 		return &refused

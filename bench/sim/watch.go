@@ -1,7 +1,7 @@
 package sim
 
-// notified handles a watch event. Each watch fires once.
-func (c *client) notified(path string) {
+// onWatchEvent handles a watch event. Each watch fires once.
+func (c *client) onWatchEvent(path string) {
 	c.tracef("is told that %s has changed", path)
 	for r := range c.watched {
 		if r.path == path {

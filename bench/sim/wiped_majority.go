@@ -18,8 +18,8 @@ func (n *node) learnPeerData(other *node, peer wire.ServerID) {
 	d := other.disk
 	if last, _ := d.log.last(); last != 0 && d.logIntact {
 		older, effects := n.machine.PeerHasData(d.ensemble)
-		n.elect(election.PeerProbeResult{Peer: peer, Listening: true, HasData: true, HasOlderData: older})
-		n.drive(effects)
+		n.stepElector(election.PeerProbeResult{Peer: peer, Listening: true, HasData: true, HasOlderData: older})
+		n.performNodeEffects(effects)
 	}
 }
 
@@ -40,7 +40,7 @@ func (w *world) wipeMajority() {
 	w.healed = max(w.healed, w.now+8*time.Second)
 	late := w.randUpTo(2 * time.Second)
 	if w.oneIn(2) {
-		isolation(w, full, late)
+		isolationFault(w, full, late)
 		late = 0
 	}
 	w.after(late, full.boot)
@@ -50,7 +50,7 @@ func (w *world) wipeMajority() {
 		}
 		w.wipe(n)
 		w.after(w.randBetween(4*time.Second, 6*time.Second), func() {
-			n.trusted = true
+			n.trustsEmptyServers = true
 			if n.alive {
 				n.crash(false)
 			}

@@ -10,13 +10,13 @@ import (
 
 // scheduledWrites is the leader's fair.WriteScheduler in a run that schedules writes fairly.
 type scheduledWrites struct {
-	*fair.WriteScheduler[forwarded]
+	*fair.WriteScheduler[forwardedRequest]
 	term    int  // the leadership (node.roleID) for which the scheduler was created
 	polling bool // a report of applied writes to the scheduler is already scheduled
 }
 
-// forwarded is a client's write or sync that has reached the leader, from any server.
-type forwarded struct {
+// forwardedRequest is a client's write or sync that has reached the leader, from any server.
+type forwardedRequest struct {
 	from    wire.ServerID
 	message peermsg.PeerMessage
 }
@@ -24,13 +24,13 @@ type forwarded struct {
 // schedule passes a client's request to the leader's session tracker, at once or when the fair scheduler admits it.
 // Writes get random costs and client identities, because the real costs of the simulated load would never make the
 // scheduler queue anything.
-func (n *node) schedule(r forwarded) {
+func (n *node) schedule(r forwardedRequest) {
 	if !n.w.o.FairWriteScheduling {
 		n.performSessionEffects(n.sessions.Received(r.from, r.message, n.now(), nil))
 		return
 	}
 	if n.scheduler == nil || n.scheduler.term != n.roleID {
-		n.scheduler = &scheduledWrites{WriteScheduler: fair.NewWriteScheduler[forwarded](), term: n.roleID}
+		n.scheduler = &scheduledWrites{WriteScheduler: fair.NewWriteScheduler[forwardedRequest](), term: n.roleID}
 	}
 	s, admitted := n.scheduler, true
 	switch q := r.message.(type) {
@@ -49,7 +49,7 @@ func (n *node) schedule(r forwarded) {
 	n.proceedQueued(s)
 }
 
-func (n *node) proceed(s *scheduledWrites, r forwarded) {
+func (n *node) proceed(s *scheduledWrites, r forwardedRequest) {
 	before := n.leader.LastProposed()
 	if n.performSessionEffects(n.sessions.Received(r.from, r.message, n.now(), nil)); n.roleID == s.term && n.leader.LastProposed() != before {
 		s.OnProposed(n.leader.LastProposed())

@@ -20,21 +20,21 @@ type clients struct {
 	waiting       []*request // unanswered requests, in arrival order
 	revalidations int        // number of connections whose sessions are being revalidated
 	next          schema.SessionGeneration
-	ids           int64 // timestamp and counter part of the last session id that this server generated
+	lastSessionID int64 // timestamp and counter part of the last session id that this server generated
 }
 
 // request is a request that the leader has not answered.
 type request struct {
-	record *schema.Record
-	admit  *sessions.Admit
-	id     wire.SessionID // the session being created or resumed
-	ask    any
-	claim  bool // the request revalidates a session whose connection outlived the last leader
+	record         *schema.Record
+	admit          *sessions.Admit
+	id             wire.SessionID // the session being created or resumed
+	message        any
+	isRevalidation bool // the request revalidates a session whose connection outlived the last leader
 }
 
 func newClients(o *Options) clients {
 	c := clients{sessions: o.Sessions, attached: make(map[wire.SessionID]schema.SessionGeneration), touched: make(map[wire.SessionID]struct{}),
-		next: schema.SessionGeneration(uint32(o.NowMillis / 100)), ids: o.NowMillis << 16}
+		next: schema.SessionGeneration(uint32(o.NowMillis / 100)), lastSessionID: o.NowMillis << 16}
 	if c.sessions == nil {
 		c.sessions = make(map[wire.SessionID]int32)
 	}
@@ -69,7 +69,7 @@ func (l *Learner) forwardRequest(e Event) {
 	case OpenSession:
 		l.admit(e.Admit)
 	case Sync:
-		l.waiting = append(l.waiting, &request{ask: e.Request})
+		l.waiting = append(l.waiting, &request{message: e.Request})
 		var b wire.Encoder
 		b.EncodeRequest(&wire.Sync{Path: "/"})
 		l.request(0, 0, wire.OpSync, b.Bytes(), []wire.ID{})
@@ -95,8 +95,8 @@ func (l *Learner) admit(q *sessions.Admit) {
 		l.revalidate(q.Session, q.TimeoutMillis)
 		return
 	}
-	l.ids++
-	id := wire.SessionID(uint64(l.o.Self)<<56 | uint64(l.ids)&(1<<56-1))
+	l.lastSessionID++
+	id := wire.SessionID(uint64(l.o.Self)<<56 | uint64(l.lastSessionID)&(1<<56-1))
 	l.waiting = append(l.waiting, &request{admit: q, id: id})
 	l.request(id, 0, wire.OpCreateSession, timeout(q.TimeoutMillis), nil)
 }
@@ -118,7 +118,7 @@ func (l *Learner) revalidate(id wire.SessionID, timeout int32) {
 func (l *Learner) revalidateSessions() {
 	for _, id := range sorted(l.attached) {
 		l.revalidations++
-		l.waiting = append(l.waiting, &request{id: id, claim: true})
+		l.waiting = append(l.waiting, &request{id: id, isRevalidation: true})
 		l.revalidate(id, l.sessions[id])
 	}
 }
@@ -153,10 +153,12 @@ func (l *Learner) take(fits func(*request) bool) *request {
 func (l *Learner) revalidated(data []byte) {
 	d := wire.NewDecoder(data)
 	id, valid := wire.SessionID(d.Int64()), d.Bool()
-	r := l.take(func(r *request) bool { return r.id == id && (r.claim || r.admit != nil && r.admit.Session != 0) })
+	r := l.take(func(r *request) bool {
+		return r.id == id && (r.isRevalidation || r.admit != nil && r.admit.Session != 0)
+	})
 	switch {
 	case r == nil:
-	case r.claim:
+	case r.isRevalidation:
 		if l.revalidations--; !valid {
 			l.closeMoved(id)
 		}
@@ -186,8 +188,8 @@ func (l *Learner) closeMoved(id wire.SessionID) {
 }
 
 func (l *Learner) synced() {
-	if r := l.take(func(r *request) bool { return r.ask != nil }); r != nil {
-		l.do(Answer{sessions.AwaitZxid{Request: r.ask, Zxid: l.committed}})
+	if r := l.take(func(r *request) bool { return r.message != nil }); r != nil {
+		l.do(Answer{sessions.AwaitZxid{Request: r.message, Zxid: l.committed}})
 	}
 }
 
@@ -262,8 +264,8 @@ func (l *Learner) unanswered() (requests []any) {
 			requests = append(requests, r.record)
 		case r.admit != nil:
 			requests = append(requests, r.admit)
-		case r.ask != nil:
-			requests = append(requests, r.ask)
+		case r.message != nil:
+			requests = append(requests, r.message)
 		}
 	}
 	return requests

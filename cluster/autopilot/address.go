@@ -56,22 +56,22 @@ func (a *Autopilot) reassignAddresses(v LeaderView, moves map[int]string) (evict
 	vacated := slices.DeleteFunc(movers, func(i int) bool { return slices.Contains(taken, i) })
 	for i, m := range v.Members {
 		found := slices.ContainsFunc(v.AddressChanges, func(move membership.AddressChange) bool { return move.ID == m.ID })
-		if len(vacated) > 0 && slices.Contains(taken, i) && !found && a.missing(m) {
+		if len(vacated) > 0 && slices.Contains(taken, i) && !found && a.isMissing(m) {
 			moves[i], vacated, evicted = v.Members[vacated[0]].ServerLine, vacated[1:], append(evicted, i)
 		}
 	}
 	return evicted
 }
 
-// missing reports whether a member has been unreachable for longer than a restart of all servers takes.
-func (a *Autopilot) missing(m membership.Member) bool {
+// isMissing reports whether a member has been unreachable for longer than a restart of all servers takes.
+func (a *Autopilot) isMissing(m membership.Member) bool {
 	return !m.Serving && a.now-a.health[m.ID].unreachableSince >= RetryTimeout
 }
 
 // logMembership returns a change that only writes the current membership to the log. After a restore, the membership exists
 // only in each server's own file, and a server with an outdated file cannot link until the log overrides it.
 func (a *Autopilot) logMembership(v LeaderView) *MembershipChange {
-	if !v.MembershipNotLogged || !slices.ContainsFunc(v.Members, a.missing) {
+	if !v.MembershipNotLogged || !slices.ContainsFunc(v.Members, a.isMissing) {
 		return nil
 	}
 	return &MembershipChange{Members: slices.Clone(v.Members), HighestAssignedID: v.HighestAssignedID, Reason: "the membership is recorded after a restore"}

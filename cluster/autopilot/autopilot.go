@@ -19,15 +19,15 @@ import (
 // new voters, so none loses an acknowledged write. It removes only servers that ask to leave, servers whose disk has
 // been replaced, and unreachable servers that are forced to leave. An unreachable voter is demoted to observer, and can be promoted again.
 type Autopilot struct {
-	o        Options
-	now      time.Duration
-	health   map[wire.ServerID]*health
-	requests []request
-	since    time.Duration            // when the oldest queued request arrived
-	assigned map[joiner]wire.ServerID // ids assigned to joining servers
-	pending  time.Duration            // when the last change was proposed; 0 if none is in flight
-	version  string                   // the members, as text, from which the change in flight was computed
-	why      string                   // why a request to leave cannot be granted yet
+	o                Options
+	now              time.Duration
+	health           map[wire.ServerID]*memberHealth
+	requests         []request
+	oldestRequestAt  time.Duration            // when the oldest queued request arrived
+	assignedIDs      map[joiner]wire.ServerID // ids assigned to joining servers
+	changeProposedAt time.Duration            // when the last change was proposed; 0 if none is in flight
+	version          string                   // the members, as text, from which the change in flight was computed
+	pendingReason    string                   // why a request to leave cannot be granted yet
 }
 
 // Options are the settings of an Autopilot.
@@ -47,7 +47,7 @@ type request struct {
 }
 
 // joiner identifies a joining server by its disk id and the address in its join request.
-type joiner struct{ disk, address string }
+type joiner struct{ diskID, address string }
 
 func joinerOf(q membership.Request) joiner {
 	return joiner{q.DiskID, membership.QuorumAddress(q.ServerLine)}
@@ -84,20 +84,20 @@ func (c *MembershipChange) ReconfigRequest(version wire.Zxid) *wire.Reconfig {
 	return &wire.Reconfig{NewMembers: b.String(), ConfigID: int64(version)}
 }
 
-type health struct {
+type memberHealth struct {
 	upToDateSince, unreachableSince time.Duration // since when the member has been up to date, or unreachable; 0 if it is not
 	joinedAt                        time.Duration // when the member was added; 0 if that was before this leader's tenure
 }
 
 // New returns an Autopilot for one leader's tenure.
 func New(o Options) *Autopilot {
-	return &Autopilot{o: o, health: make(map[wire.ServerID]*health), assigned: make(map[joiner]wire.ServerID)}
+	return &Autopilot{o: o, health: make(map[wire.ServerID]*memberHealth), assignedIDs: make(map[joiner]wire.ServerID)}
 }
 
 // HandleRequest queues a request to join or leave. It returns the server's id once the request is fulfilled, and
 // otherwise 0 and, if known, the cause of the delay. Servers repeat the call until then.
 func (a *Autopilot) HandleRequest(q membership.Request, v LeaderView) (id wire.ServerID, pendingReason string) {
-	if a.fulfilled(v.Members, q) {
+	if a.isFulfilled(v.Members, q) {
 		if q.Kind == peermsg.RequestLeave && v.NeedsRemovedServers {
 			return 0, ""
 		}
@@ -112,7 +112,7 @@ func (a *Autopilot) HandleRequest(q membership.Request, v LeaderView) (id wire.S
 		return 0, fmt.Sprintf("server %d is serving: run 'troupe ensemble leave' on that server instead", q.ID)
 	}
 	if len(a.requests) == 0 {
-		a.since = v.Now
+		a.oldestRequestAt = v.Now
 	}
 	if i := slices.IndexFunc(a.requests, func(r request) bool { return r.Request == q }); i >= 0 {
 		a.requests[i].repeatedAt = v.Now
@@ -125,7 +125,7 @@ func (a *Autopilot) HandleRequest(q membership.Request, v LeaderView) (id wire.S
 	case v.BlockedReason != "":
 		return 0, v.BlockedReason
 	case q.Kind == peermsg.RequestLeave:
-		return 0, a.why
+		return 0, a.pendingReason
 	}
 	return 0, ""
 }
@@ -136,8 +136,8 @@ func forcesServingMember(q membership.Request, members []membership.Member) bool
 	return q.Forced && i >= 0 && members[i].Serving
 }
 
-// fulfilled reports whether a membership fulfils a request.
-func (a *Autopilot) fulfilled(members []membership.Member, q membership.Request) bool {
+// isFulfilled reports whether a membership fulfils a request.
+func (a *Autopilot) isFulfilled(members []membership.Member, q membership.Request) bool {
 	number := a.idOf(q)
 	i := indexByID(members, number)
 	return number != 0 && (q.Kind == peermsg.RequestLeave && i < 0 || q.Kind == peermsg.RequestJoin && i >= 0 && i == indexByAddress(members, q.ServerLine))
@@ -161,7 +161,7 @@ func (a *Autopilot) idOf(q membership.Request) wire.ServerID {
 	if q.ID != 0 {
 		return q.ID
 	}
-	return a.assigned[joinerOf(q)]
+	return a.assignedIDs[joinerOf(q)]
 }
 
 func indexByID(members []membership.Member, id wire.ServerID) int {
@@ -181,11 +181,11 @@ func (a *Autopilot) Reconcile(v LeaderView) *MembershipChange {
 	a.requests = slices.DeleteFunc(a.requests, func(r request) bool {
 		return a.now-r.repeatedAt > membership.RequestTTL || forcesServingMember(r.Request, v.Members)
 	})
-	version := roles(v.Members)
-	if a.pending != 0 && version == a.version && a.now-a.pending < RetryTimeout {
+	version := describeRoles(v.Members)
+	if a.changeProposedAt != 0 && version == a.version && a.now-a.changeProposedAt < RetryTimeout {
 		return nil
 	}
-	a.pending = 0
+	a.changeProposedAt = 0
 	if v.Paused || v.BlockedReason != "" {
 		return nil
 	}
@@ -200,7 +200,7 @@ func (a *Autopilot) Reconcile(v LeaderView) *MembershipChange {
 		c = a.raiseTolerance(v)
 	}
 	if c == nil {
-		c = a.shrink(v)
+		c = a.demoteDeadVoters(v)
 	}
 	if c == nil {
 		c = a.rebalanceVoters(v)
@@ -209,13 +209,13 @@ func (a *Autopilot) Reconcile(v LeaderView) *MembershipChange {
 		c = a.logMembership(v)
 	}
 	if c != nil {
-		a.pending, a.version = a.now, version
+		a.changeProposedAt, a.version = a.now, version
 	}
 	return c
 }
 
-// roles returns the ids, roles and addresses of the members as text, for detecting a change.
-func roles(members []membership.Member) string {
+// describeRoles returns the ids, roles and addresses of the members as text, for detecting a change.
+func describeRoles(members []membership.Member) string {
 	var b strings.Builder
 	for _, m := range members {
 		fmt.Fprintln(&b, m.ID, m.Voter, m.ServerLine)
@@ -225,12 +225,12 @@ func roles(members []membership.Member) string {
 
 // updateHealth records since when each member has been up to date, or unreachable.
 func (a *Autopilot) updateHealth(v LeaderView) {
-	maps.DeleteFunc(a.health, func(id wire.ServerID, _ *health) bool { return indexByID(v.Members, id) < 0 })
+	maps.DeleteFunc(a.health, func(id wire.ServerID, _ *memberHealth) bool { return indexByID(v.Members, id) < 0 })
 	isFirstView := len(a.health) == 0
 	for _, m := range v.Members {
 		h := a.health[m.ID]
 		if h == nil {
-			h = &health{}
+			h = &memberHealth{}
 			if !isFirstView {
 				h.joinedAt = a.now
 			}
@@ -249,8 +249,8 @@ func trackSince(since *time.Duration, is bool, now time.Duration) {
 	}
 }
 
-// stable reports whether a member has been up to date for StabilizationTime.
-func (a *Autopilot) stable(m membership.Member) bool {
+// isStable reports whether a member has been up to date for StabilizationTime.
+func (a *Autopilot) isStable(m membership.Member) bool {
 	h := a.health[m.ID]
 	return m.CaughtUp && h != nil && h.upToDateSince != 0 && a.now-h.upToDateSince >= a.o.StabilizationTime
 }
@@ -258,18 +258,18 @@ func (a *Autopilot) stable(m membership.Member) bool {
 // catchingUp reports whether a member may soon be eligible for promotion. That includes members that are not serving
 // but not dead yet, because a member that is receiving a snapshot looks the same as an unreachable one.
 func (a *Autopilot) catchingUp(m membership.Member) bool {
-	return !a.stable(m) && !a.dead(m)
+	return !a.isStable(m) && !a.isDead(m)
 }
 
-// dead reports whether a member has been unreachable for ReplaceAfter.
-func (a *Autopilot) dead(m membership.Member) bool {
+// isDead reports whether a member has been unreachable for ReplaceAfter.
+func (a *Autopilot) isDead(m membership.Member) bool {
 	return !m.Serving && a.o.ReplaceAfter != 0 && a.now-a.health[m.ID].unreachableSince >= a.o.ReplaceAfter
 }
 
 // applyRequests combines all queued requests into one change. If the removals would lose the quorum, the additions go
 // ahead without them, since the new servers may make the removals possible.
 func (a *Autopilot) applyRequests(v LeaderView) *MembershipChange {
-	if len(a.requests) == 0 || a.now-a.since < a.o.BatchWindow {
+	if len(a.requests) == 0 || a.now-a.oldestRequestAt < a.o.BatchWindow {
 		return nil
 	}
 	c, why := MembershipChange{Members: slices.Clone(v.Members), HighestAssignedID: v.HighestAssignedID}, []string(nil)
@@ -278,12 +278,12 @@ func (a *Autopilot) applyRequests(v LeaderView) *MembershipChange {
 			c.Members, why = slices.Delete(c.Members, i, i+1), append(why, fmt.Sprintf("server %d leaves the ensemble", q.ID))
 		}
 	}
-	if a.why = ""; len(why) > 0 && !(a.balance(c.Members) && hasQuorum(c.Members)) {
+	if a.pendingReason = ""; len(why) > 0 && !(a.balanceVoters(c.Members) && hasQuorum(c.Members)) {
 		c.Members, why = slices.Clone(v.Members), nil
-		a.why = "too few of the other servers are up to date to form a quorum without this one"
+		a.pendingReason = "too few of the other servers are up to date to form a quorum without this one"
 	}
 	for _, q := range a.requests {
-		if q.Kind == peermsg.RequestJoin && !a.fulfilled(c.Members, q.Request) && a.memberAtAddress(c.Members, v.AddressChanges, q.Request) == 0 {
+		if q.Kind == peermsg.RequestJoin && !a.isFulfilled(c.Members, q.Request) && a.memberAtAddress(c.Members, v.AddressChanges, q.Request) == 0 {
 			why = append(why, a.addObserver(&c, q.Request))
 		}
 	}
@@ -320,7 +320,7 @@ func (a *Autopilot) addObserver(c *MembershipChange, q membership.Request) (why 
 	if m.ID == 0 || q.ID == 0 && slices.ContainsFunc(c.Members, func(o membership.Member) bool { return o.ID == m.ID }) {
 		c.HighestAssignedID++
 		m.ID = c.HighestAssignedID
-		a.assigned[joinerOf(q)] = m.ID
+		a.assignedIDs[joinerOf(q)] = m.ID
 	}
 	c.HighestAssignedID = max(c.HighestAssignedID, m.ID)
 	c.Members = slices.DeleteFunc(c.Members, func(o membership.Member) bool { return o.ID == m.ID })
@@ -333,21 +333,21 @@ func (a *Autopilot) addObserver(c *MembershipChange, q membership.Request) (why 
 // address, if that observer is not serving. Each disk thus joins only once. The observer's id is not reused, because
 // the earlier request may have come from a clone of the disk.
 func (a *Autopilot) dropDuplicateJoin(c *MembershipChange, j joiner) {
-	for earlier, id := range a.assigned {
-		if earlier.disk == j.disk && earlier != j {
+	for earlier, id := range a.assignedIDs {
+		if earlier.diskID == j.diskID && earlier != j {
 			c.Members = slices.DeleteFunc(c.Members, func(m membership.Member) bool { return m.ID == id && !m.Voter && !m.Serving })
 		}
 	}
 }
 
-// shrink demotes two dead voters that no observer can replace, which restores the failure tolerance of the rest. It
+// demoteDeadVoters demotes two dead voters that no observer can replace, which restores the failure tolerance of the rest. It
 // leaves at least three healthy voters.
-func (a *Autopilot) shrink(v LeaderView) *MembershipChange {
+func (a *Autopilot) demoteDeadVoters(v LeaderView) *MembershipChange {
 	gone, healthy := []int(nil), 0
 	for i, m := range v.Members {
-		if m.Voter && a.dead(m) {
+		if m.Voter && a.isDead(m) {
 			gone = append(gone, i)
-		} else if m.Voter && a.stable(m) {
+		} else if m.Voter && a.isStable(m) {
 			healthy++
 		}
 	}
@@ -362,8 +362,8 @@ func (a *Autopilot) shrink(v LeaderView) *MembershipChange {
 
 // replaceDeadVoter swaps the roles of a dead voter and an up-to-date observer.
 func (a *Autopilot) replaceDeadVoter(v LeaderView) *MembershipChange {
-	spare := slices.IndexFunc(v.Members, func(m membership.Member) bool { return !m.Voter && a.stable(m) })
-	dead := slices.IndexFunc(v.Members, func(m membership.Member) bool { return m.Voter && a.dead(m) })
+	spare := slices.IndexFunc(v.Members, func(m membership.Member) bool { return !m.Voter && a.isStable(m) })
+	dead := slices.IndexFunc(v.Members, func(m membership.Member) bool { return m.Voter && a.isDead(m) })
 	if spare < 0 || dead < 0 {
 		return nil
 	}
@@ -376,11 +376,11 @@ func (a *Autopilot) replaceDeadVoter(v LeaderView) *MembershipChange {
 // rebalanceVoters keeps the number of voters odd, and acts only while all voters are healthy. It demotes no voter while
 // an observer that could be promoted instead is still catching up.
 func (a *Autopilot) rebalanceVoters(v LeaderView) *MembershipChange {
-	if slices.ContainsFunc(v.Members, func(m membership.Member) bool { return m.Voter && !a.stable(m) }) {
+	if slices.ContainsFunc(v.Members, func(m membership.Member) bool { return m.Voter && !a.isStable(m) }) {
 		return nil
 	}
 	c := MembershipChange{Members: slices.Clone(v.Members), HighestAssignedID: v.HighestAssignedID}
-	if !a.balance(c.Members) || slices.Equal(c.Members, v.Members) {
+	if !a.balanceVoters(c.Members) || slices.Equal(c.Members, v.Members) {
 		return nil
 	}
 	fewer := slices.ContainsFunc(c.Members, func(m membership.Member) bool {
@@ -393,14 +393,14 @@ func (a *Autopilot) rebalanceVoters(v LeaderView) *MembershipChange {
 	return &c
 }
 
-// balance promotes up-to-date observers, or demotes a voter, so that the number of voters is odd. It returns false if
+// balanceVoters promotes up-to-date observers, or demotes a voter, so that the number of voters is odd. It returns false if
 // no voter would remain.
-func (a *Autopilot) balance(members []membership.Member) bool {
+func (a *Autopilot) balanceVoters(members []membership.Member) bool {
 	voters, spares := []int(nil), []int(nil)
 	for i, m := range members {
 		if m.Voter {
 			voters = append(voters, i)
-		} else if a.stable(m) {
+		} else if a.isStable(m) {
 			spares = append(spares, i)
 		}
 	}

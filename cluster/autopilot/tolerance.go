@@ -20,7 +20,7 @@ func (a *Autopilot) raiseTolerance(v LeaderView) *MembershipChange {
 			voters, unreachable = voters+1, append(unreachable, i)
 		case m.Voter:
 			voters++
-		case a.stable(m):
+		case a.isStable(m):
 			spares = append(spares, i)
 		}
 	}
@@ -31,10 +31,10 @@ func (a *Autopilot) raiseTolerance(v LeaderView) *MembershipChange {
 	for _, i := range spares[:max(0, membership.TargetVoterCount(voters+len(spares))-voters)] {
 		members[i].Voter = true
 	}
-	if tolerance(members) <= tolerance(v.Members) {
+	if failureTolerance(members) <= failureTolerance(v.Members) {
 		members = a.swapInNewcomer(v.Members, spares, unreachable)
 	}
-	if members == nil || tolerance(members) <= tolerance(v.Members) {
+	if members == nil || failureTolerance(members) <= failureTolerance(v.Members) {
 		return nil
 	}
 	reason := "to raise the failure tolerance while a voter is unreachable: " + describeRoleChanges(v.Members, members)
@@ -59,8 +59,8 @@ func (a *Autopilot) swapInNewcomer(current []membership.Member, spares, unreacha
 	return nil
 }
 
-// tolerance returns how many more of the serving voters may fail without the loss of the quorum.
-func tolerance(members []membership.Member) int {
+// failureTolerance returns how many more of the serving voters may fail without the loss of the quorum.
+func failureTolerance(members []membership.Member) int {
 	voters, serving := 0, 0
 	for _, m := range members {
 		if m.Voter {

@@ -127,7 +127,7 @@ func (f *Bootstrapper) Step(r DiscoveryRound) Step {
 			return a.LearnedFromProbe && (a.NodeInfo == nil || a.NodeInfo.Restore.ID != f.info.Restore.ID)
 		})
 	}
-	servers := f.others(r)
+	servers := f.otherAnswers(r)
 	allSeedsAnswered := !slices.ContainsFunc(r.Answers, func(a ProbeResult) bool { return a.NodeInfo == nil && !a.LearnedFromProbe })
 	if step := f.joinExisting(servers, allSeedsAnswered); step != nil {
 		return step
@@ -145,11 +145,11 @@ func (f *Bootstrapper) Step(r DiscoveryRound) Step {
 	case f.info.HasData:
 		return f.seedFromStandalone(servers, r.InStartupGrace)
 	}
-	return f.agree(servers, r.InStartupGrace)
+	return f.runAgreePhase(servers, r.InStartupGrace)
 }
 
-// others returns the answers of the other servers. A server that answers at several addresses appears once.
-func (f *Bootstrapper) others(r DiscoveryRound) (all []ProbeResult) {
+// otherAnswers returns the answers of the other servers. A server that answers at several addresses appears once.
+func (f *Bootstrapper) otherAnswers(r DiscoveryRound) (all []ProbeResult) {
 	for _, a := range r.Answers {
 		if a.NodeInfo != nil && a.NodeInfo.ProcessID != f.info.ProcessID &&
 			!slices.ContainsFunc(all, func(o ProbeResult) bool { return o.NodeInfo.ProcessID == a.NodeInfo.ProcessID }) {
@@ -333,8 +333,8 @@ func (f *Bootstrapper) seedFromStandalone(servers []ProbeResult, listening bool)
 	return BecomeMember{1, alone.Membership(), alone}
 }
 
-// agree runs the first phase of a bootstrap. All servers have answered, and none is a member.
-func (f *Bootstrapper) agree(servers []ProbeResult, listening bool) Step {
+// runAgreePhase runs the first phase of a bootstrap. All servers have answered, and none is a member.
+func (f *Bootstrapper) runAgreePhase(servers []ProbeResult, listening bool) Step {
 	members, importers, sees := []initialMember(nil), []initialMember(nil), []string(nil)
 	size, restored := 0, f.info.Restore.ID != ""
 	for _, s := range append([]ProbeResult{{NodeInfo: &f.info}}, servers...) {
@@ -376,14 +376,14 @@ func (f *Bootstrapper) agree(servers []ProbeResult, listening bool) Step {
 	if len(importers) > 0 {
 		members = importers
 	}
-	return f.promise(newInitialCluster(members), servers)
+	return f.runPromisePhase(newInitialCluster(members), servers)
 }
 
-// promise runs the second phase of a bootstrap. This server promises to form the given initial cluster, and becomes a
+// runPromisePhase runs the second phase of a bootstrap. This server promises to form the given initial cluster, and becomes a
 // member once all others have made the same promise.
-func (f *Bootstrapper) promise(all InitialCluster, servers []ProbeResult) Step {
+func (f *Bootstrapper) runPromisePhase(all InitialCluster, servers []ProbeResult) Step {
 	if f.promised != all {
-		if f.promised != "" && !f.promised.mayBecome(all) && !f.trustEmpty {
+		if f.promised != "" && !f.promised.mayBeReplacedBy(all) && !f.trustEmpty {
 			return Wait{Cause: PromisedPeersMissing}
 		}
 		f.promised, f.info.InitialCluster = all, string(all)

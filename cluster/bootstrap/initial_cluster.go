@@ -14,14 +14,14 @@ import (
 // its server.N line without the id. Server ids follow the order of the lines, starting at 1.
 type InitialCluster string
 
-type initialMember struct{ disk, server string }
+type initialMember struct{ diskID, server string }
 
 // newInitialCluster orders the initial members by their names.
 func newInitialCluster(members []initialMember) InitialCluster {
 	slices.SortFunc(members, func(a, b initialMember) int { return compareNames(a.server, b.server) })
 	var b strings.Builder
 	for _, s := range members {
-		fmt.Fprintf(&b, "%s %s\n", s.disk, s.server)
+		fmt.Fprintf(&b, "%s %s\n", s.diskID, s.server)
 	}
 	return InitialCluster(b.String())
 }
@@ -36,7 +36,7 @@ func (f InitialCluster) members() (all []initialMember) {
 
 // IDOf returns the id of the initial member with a disk id, or false if there is none.
 func (f InitialCluster) IDOf(diskID string) (wire.ServerID, bool) {
-	i := slices.IndexFunc(f.members(), func(s initialMember) bool { return s.disk == diskID })
+	i := slices.IndexFunc(f.members(), func(s initialMember) bool { return s.diskID == diskID })
 	return wire.ServerID(i + 1), i >= 0 && diskID != ""
 }
 
@@ -50,13 +50,13 @@ func (f InitialCluster) Membership() string {
 	return b.String()
 }
 
-// mayBecome reports whether a server that has promised the initial cluster f may promise other instead. It may not if
+// mayBeReplacedBy reports whether a server that has promised the initial cluster f may promise other instead. It may not if
 // other lacks a majority of f's voters: those servers may have completed the bootstrap of f and acknowledged writes.
-func (f InitialCluster) mayBecome(other InitialCluster) bool {
+func (f InitialCluster) mayBeReplacedBy(other InitialCluster) bool {
 	members := f.members()
 	voters, missing := membership.TargetVoterCount(len(members)), 0
 	for _, s := range members[:voters] {
-		if _, there := other.IDOf(s.disk); !there {
+		if _, there := other.IDOf(s.diskID); !there {
 			missing++
 		}
 	}

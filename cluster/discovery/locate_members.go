@@ -84,16 +84,16 @@ func isFellowMember(own peermsg.NodeInfo, c *peermsg.NodeInfo) bool {
 		ids = append(ids, membership.Voters(own.Membership)...)
 	}
 	return slices.ContainsFunc(ids, func(id wire.ServerID) bool {
-		listed := listedAt(own.Membership, id)
+		listed := memberAddress(own.Membership, id)
 		if listed == "" && id == own.ID { // this server has installed a snapshot from before it joined
 			listed = membership.QuorumAddress(own.ServerLine)
 		}
-		return listed != "" && listed == listedAt(c.Membership, id)
+		return listed != "" && listed == memberAddress(c.Membership, id)
 	})
 }
 
-// listedAt returns the address that a membership has for an id, or "".
-func listedAt(servers string, id wire.ServerID) string {
+// memberAddress returns the address that a membership has for an id, or "".
+func memberAddress(servers string, id wire.ServerID) string {
 	for line := range strings.Lines(servers) {
 		if server, found := strings.CutPrefix(line, fmt.Sprintf("server.%d=", id)); found {
 			return membership.QuorumAddress(server)

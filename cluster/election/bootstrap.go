@@ -18,9 +18,9 @@ const maxWaitPeriods = 10
 
 // bootstrapState is the elector's state while no reachable voter has data, so that the ensemble may have to bootstrap.
 type bootstrapState struct {
-	served            bool                              // this server has served clients since its process started
+	hasServed         bool                              // this server has served clients since its process started
 	wasEmptied        bool                              // a repair has discarded this server's data
-	probed            map[wire.ServerID]PeerProbeResult // latest probe of each server; cleared when it connects
+	lastProbes        map[wire.ServerID]PeerProbeResult // latest probe of each server; cleared when it connects
 	waitTimerID       uint64                            // id of the running timer for absent voters; 0 if there is none
 	periodsElapsed    int                               // waiting periods that have elapsed since a quorum became reachable
 	lastLoadingPeriod int                               // the last waiting period in which a voter seemed to be loading its data
@@ -30,17 +30,17 @@ type bootstrapState struct {
 // candidate with data always may. For an empty candidate, it starts a period of waiting for the absent voters if
 // needed.
 func (e *Elector) mayBootstrap(out []Effect) (bool, []Effect) {
-	candidate := e.mine.LogPosition
-	if e.mine.Leader != e.self {
-		candidate = e.peers[e.mine.Leader].LogPosition
+	candidate := e.ownNotification.LogPosition
+	if e.ownNotification.Leader != e.self {
+		candidate = e.peers[e.ownNotification.Leader].LogPosition
 	}
-	if !e.bootstraps(candidate) {
+	if !e.wouldBootstrap(candidate) {
 		return true, out
 	}
 	enough := 0
 	for _, id := range e.config.AllVoters() {
 		n, up := e.peers[id]
-		o := e.probed[id]
+		o := e.lastProbes[id]
 		switch hasData := o.HasData || n != nil && n.LastZxid != 0; {
 		case id == e.self || hasData && hasBootstrapped(candidate) && !o.HasOlderData:
 			// No need to wait: the voter is this server, or the candidate's own ensemble wrote its data.
@@ -68,23 +68,23 @@ func (e *Elector) mayBootstrap(out []Effect) (bool, []Effect) {
 // wouldIgnoreData reports whether electing a candidate would bootstrap an empty ensemble although this server knows of
 // existing data. Other voters may not know of that data, so this server must withhold its vote.
 func (e *Elector) wouldIgnoreData(candidate peermsg.LogPosition) bool {
-	if !e.bootstraps(candidate) {
+	if !e.wouldBootstrap(candidate) {
 		return false
 	}
 	if e.wasEmptied && !hasBootstrapped(candidate) {
 		return true
 	}
 	return slices.ContainsFunc(e.config.AllServers(), func(id wire.ServerID) bool {
-		o, n := e.probed[id], e.peers[id]
+		o, n := e.lastProbes[id], e.peers[id]
 		// Only observers matter here, because a connected voter with data wins the election anyway.
 		observed := n != nil && n.LastZxid != 0 && !e.config.IsVoter(id)
 		return (o.HasData || observed) && (o.HasOlderData || !hasBootstrapped(candidate))
 	})
 }
 
-// bootstraps reports whether electing this candidate would start a new, empty ensemble.
-func (e *Elector) bootstraps(candidate peermsg.LogPosition) bool {
-	return candidate.LastZxid == 0 && !(e.served && hasBootstrapped(e.mine.LogPosition))
+// wouldBootstrap reports whether electing this candidate would start a new, empty ensemble.
+func (e *Elector) wouldBootstrap(candidate peermsg.LogPosition) bool {
+	return candidate.LastZxid == 0 && !(e.hasServed && hasBootstrapped(e.ownNotification.LogPosition))
 }
 
 // hasBootstrapped reports whether a server with an empty log has already taken part in a bootstrap: it has entered an epoch, and
@@ -95,12 +95,12 @@ func hasBootstrapped(c peermsg.LogPosition) bool {
 
 // onProbeResult records a probe of a server that is not connected.
 func (e *Elector) onProbeResult(o PeerProbeResult) {
-	was := e.probed[o.Peer]
+	was := e.lastProbes[o.Peer]
 	if was.Listening && !o.Listening && e.lastLoadingPeriod > 0 && e.waitTimerID != 0 {
 		e.lastLoadingPeriod = e.periodsElapsed + 1
 	}
 	o.HasData, o.HasOlderData = o.HasData || was.HasData, o.HasOlderData || was.HasOlderData
-	e.probed[o.Peer] = o
+	e.lastProbes[o.Peer] = o
 }
 
 // onWaitPeriodEnd handles the end of one period of waiting for absent voters before a bootstrap.
@@ -110,7 +110,7 @@ func (e *Elector) onWaitPeriodEnd(wait uint64) {
 	}
 	e.waitTimerID = 0
 	e.periodsElapsed++
-	for id, o := range e.probed {
+	for id, o := range e.lastProbes {
 		if o.Listening && e.config.IsVoter(id) {
 			e.lastLoadingPeriod = e.periodsElapsed
 		}
@@ -120,7 +120,7 @@ func (e *Elector) onWaitPeriodEnd(wait uint64) {
 // isFollowed reports whether a voter already follows this server. That voter has already waited for the absent voters,
 // so this server need not.
 func (e *Elector) isFollowed() bool {
-	return slices.ContainsFunc(e.order, func(id wire.ServerID) bool {
+	return slices.ContainsFunc(e.peerOrder, func(id wire.ServerID) bool {
 		n := e.peers[id]
 		return n != nil && n.Voter && n.State == peermsg.Following && n.Leader == e.self
 	})

@@ -212,7 +212,7 @@ func TestBootstrap_EmptiedServerVotesOnlyForData(t *testing.T) {
 		e.Step(StartElection{Config: three, LogPosition: nothing, WasEmptied: true}, nil)
 		e.Step(PeerConnected{3}, nil)
 		e.Step(Received{3, looking(3, c.candidate)}, nil)
-		if got := e.best(); got != c.want {
+		if got := e.bestCandidate(); got != c.want {
 			t.Errorf("%s: the emptied server votes for %d, want %d", name, got, c.want)
 		}
 	}

@@ -95,14 +95,14 @@ func (AwaitAbsentVoters) effect()  {}
 // Elector is the state machine that runs fast leader election on one server.
 type Elector struct {
 	self            wire.ServerID
-	voter           bool
+	isVoter         bool
 	config          quorum.Config
 	quorum          quorum.Quorum // the quorum rule of config
-	mine            peermsg.Notification
+	ownNotification peermsg.Notification
 	ineligible      bool
 	unverified      bool
 	peers           map[wire.ServerID]*peermsg.Notification // latest notification of each connected peer; nil until the first
-	order           []wire.ServerID                         // keys of peers; iterating over it keeps simulations deterministic
+	peerOrder       []wire.ServerID                         // keys of peers; iterating over it keeps simulations deterministic
 	lastTimerID     uint64                                  // id of the last timer that was started
 	finalizeTimerID uint64                                  // id of the last finalize timer
 	finalizeStarted bool                                    // a finalize timer was started for the current votes
@@ -113,62 +113,62 @@ type Elector struct {
 // New returns a server's elector. It does not vote before StartElection.
 func New(self wire.ServerID, c quorum.Config) *Elector {
 	e := &Elector{self: self, peers: make(map[wire.ServerID]*peermsg.Notification),
-		bootstrapState: bootstrapState{probed: make(map[wire.ServerID]PeerProbeResult)}}
-	e.mine = peermsg.Notification{State: peermsg.Observing, Leader: wire.Nobody}
+		bootstrapState: bootstrapState{lastProbes: make(map[wire.ServerID]PeerProbeResult)}}
+	e.ownNotification = peermsg.Notification{State: peermsg.Observing, Leader: wire.Nobody}
 	e.configure(c)
 	return e
 }
 
 func (e *Elector) configure(c quorum.Config) {
-	e.config, e.quorum, e.voter = c, c.Quorum(), c.IsVoter(e.self)
-	e.mine.Voter = e.voter
+	e.config, e.quorum, e.isVoter = c, c.Quorum(), c.IsVoter(e.self)
+	e.ownNotification.Voter = e.isVoter
 }
 
 // State returns this server's current election notification: its state, vote and log position.
-func (e *Elector) State() peermsg.Notification { return e.mine }
+func (e *Elector) State() peermsg.Notification { return e.ownNotification }
 
 // Step handles an event, and appends the resulting effects to out.
 func (e *Elector) Step(ev Event, out []Effect) []Effect {
-	before := e.mine
+	before := e.ownNotification
 	switch ev := ev.(type) {
 	case PeerConnected:
 		if _, known := e.peers[ev.Peer]; !known {
-			e.order = append(e.order, ev.Peer)
+			e.peerOrder = append(e.peerOrder, ev.Peer)
 		}
 		e.peers[ev.Peer] = nil
-		delete(e.probed, ev.Peer)
-		what := e.mine
+		delete(e.lastProbes, ev.Peer)
+		what := e.ownNotification
 		out = append(out, Send{ev.Peer, &what})
 	case PeerDisconnected:
 		if n := e.peers[ev.Peer]; n != nil && n.LastZxid != 0 {
-			e.probed[ev.Peer] = PeerProbeResult{Peer: ev.Peer, HasData: true}
+			e.lastProbes[ev.Peer] = PeerProbeResult{Peer: ev.Peer, HasData: true}
 		}
 		delete(e.peers, ev.Peer)
-		e.order = without(e.order, ev.Peer)
+		e.peerOrder = without(e.peerOrder, ev.Peer)
 	case Received:
 		if last, up := e.peers[ev.From]; up {
 			e.peers[ev.From] = ev.Notification
-			if e.mine.State != peermsg.Looking && e.mine.Leader == ev.From && resigned(ev.From, last, ev.Notification) {
+			if e.ownNotification.State != peermsg.Looking && e.ownNotification.Leader == ev.From && hasSteppedDown(ev.From, last, ev.Notification) {
 				out = append(out, LeaderLost{ev.From})
 			}
-			if e.mine.State == peermsg.Leading && e.outvoted() {
+			if e.ownNotification.State == peermsg.Leading && e.quorumFollowsOther() {
 				out = append(out, LeaderLost{e.self})
 			}
 		}
 	case StartElection:
 		e.configure(ev.Config)
-		e.mine.LogPosition = ev.LogPosition
-		e.mine.State, e.mine.Leader, e.ineligible, e.unverified = peermsg.Looking, wire.Nobody, ev.Ineligible, ev.UnverifiedImport
-		e.finalizeStarted, e.finalizeExpired, e.served = false, false, ev.HasServed
+		e.ownNotification.LogPosition = ev.LogPosition
+		e.ownNotification.State, e.ownNotification.Leader, e.ineligible, e.unverified = peermsg.Looking, wire.Nobody, ev.Ineligible, ev.UnverifiedImport
+		e.finalizeStarted, e.finalizeExpired, e.hasServed = false, false, ev.HasServed
 		e.wasEmptied = ev.WasEmptied
 	case PeerProbeResult:
 		e.onProbeResult(ev)
 	case PositionChanged:
-		e.mine.LogPosition = ev.LogPosition
+		e.ownNotification.LogPosition = ev.LogPosition
 	case ConfigChanged:
 		e.configure(ev.Config)
 	case SteppedDown:
-		e.mine.State, e.mine.Leader = peermsg.Observing, wire.Nobody
+		e.ownNotification.State, e.ownNotification.Leader = peermsg.Observing, wire.Nobody
 	case TimerExpired:
 		e.finalizeExpired = e.finalizeExpired || e.finalizeStarted && ev.TimerID == e.finalizeTimerID
 		e.onWaitPeriodEnd(ev.TimerID)
@@ -176,15 +176,15 @@ func (e *Elector) Step(ev Event, out []Effect) []Effect {
 	if !e.reachesQuorum() {
 		e.waitTimerID, e.periodsElapsed, e.lastLoadingPeriod = 0, 0, 0
 	}
-	e.mine.Electable = (e.config.MayLead(e.self) || e.config.CommitMayBeUnknown) && !e.ineligible &&
+	e.ownNotification.Electable = (e.config.MayLead(e.self) || e.config.CommitMayBeUnknown) && !e.ineligible &&
 		!(e.unverified && e.reachesServedCandidate()) && e.reachesQuorum()
 	elected := wire.Nobody
-	if e.mine.State == peermsg.Looking {
-		elected, out = e.vote(out)
+	if e.ownNotification.State == peermsg.Looking {
+		elected, out = e.chooseVote(out)
 	}
-	if e.mine != before {
-		for _, id := range e.order {
-			what := e.mine
+	if e.ownNotification != before {
+		for _, id := range e.peerOrder {
+			what := e.ownNotification
 			out = append(out, Send{id, &what})
 		}
 	}
@@ -194,9 +194,9 @@ func (e *Elector) Step(ev Event, out []Effect) []Effect {
 	return out
 }
 
-// resigned reports whether the last two notifications of this server's chosen leader show that it has stopped leading,
+// hasSteppedDown reports whether the last two notifications of this server's chosen leader show that it has stopped leading,
 // or will not lead after all. That leader cannot be relied on to send Leave, since it may not know of this follower.
-func resigned(id wire.ServerID, last, now *peermsg.Notification) bool {
+func hasSteppedDown(id wire.ServerID, last, now *peermsg.Notification) bool {
 	return now.State != peermsg.Leading && (now.Leader != id || last != nil && last.State == peermsg.Leading)
 }
 
@@ -210,17 +210,17 @@ func without(ids []wire.ServerID, id wire.ServerID) []wire.ServerID {
 	return kept
 }
 
-// vote chooses this server's vote. If the election is over, it returns the leader.
-func (e *Elector) vote(out []Effect) (wire.ServerID, []Effect) {
-	if l := e.leading(); l != wire.Nobody {
+// chooseVote chooses this server's vote. If the election is over, it returns the leader.
+func (e *Elector) chooseVote(out []Effect) (wire.ServerID, []Effect) {
+	if l := e.claimedLeader(); l != wire.Nobody {
 		e.finish(l)
 		return l, out
 	}
-	e.mine.Leader = e.best()
-	if !e.voter && e.mine.Leader != e.self { // an observer only announces its vote, which counts if a newer membership has made it a voter
+	e.ownNotification.Leader = e.bestCandidate()
+	if !e.isVoter && e.ownNotification.Leader != e.self { // an observer only announces its vote, which counts if a newer membership has made it a voter
 		return wire.Nobody, out
 	}
-	ready := e.mine.Leader != wire.Nobody && e.agreed()
+	ready := e.ownNotification.Leader != wire.Nobody && e.quorumAgrees()
 	if ready {
 		ready, out = e.mayBootstrap(out)
 	}
@@ -228,7 +228,7 @@ func (e *Elector) vote(out []Effect) (wire.ServerID, []Effect) {
 		e.finalizeStarted, e.finalizeExpired = false, false
 		return wire.Nobody, out
 	}
-	if !e.unanimous() && !e.finalizeExpired {
+	if !e.isUnanimous() && !e.finalizeExpired {
 		if !e.finalizeStarted {
 			e.finalizeStarted = true
 			e.lastTimerID++
@@ -237,40 +237,40 @@ func (e *Elector) vote(out []Effect) (wire.ServerID, []Effect) {
 		}
 		return wire.Nobody, out
 	}
-	l := e.mine.Leader
+	l := e.ownNotification.Leader
 	e.finish(l)
 	return l, out
 }
 
 // finish ends the election and sets this server's state to Leading, Following or Observing.
 func (e *Elector) finish(leader wire.ServerID) {
-	e.mine.Leader = leader
-	e.mine.State = peermsg.Following
+	e.ownNotification.Leader = leader
+	e.ownNotification.State = peermsg.Following
 	switch {
 	case leader == e.self:
-		e.mine.State = peermsg.Leading
-	case !e.voter:
-		e.mine.State = peermsg.Observing
+		e.ownNotification.State = peermsg.Leading
+	case !e.isVoter:
+		e.ownNotification.State = peermsg.Observing
 	}
 }
 
-// leading returns the peer that claims to lead, or Nobody. Of several, it picks the one with the best log position. The
+// claimedLeader returns the peer that claims to lead, or Nobody. Of several, it picks the one with the best log position. The
 // peer need not be a voter in this server's membership, which may be stale.
-func (e *Elector) leading() wire.ServerID {
+func (e *Elector) claimedLeader() wire.ServerID {
 	best := wire.Nobody
-	for _, id := range e.order {
+	for _, id := range e.peerOrder {
 		n := e.peers[id]
-		if n != nil && n.State == peermsg.Leading && (best == wire.Nobody || better(n.LogPosition, id, e.peers[best].LogPosition, best)) {
+		if n != nil && n.State == peermsg.Leading && (best == wire.Nobody || isBetterCandidate(n.LogPosition, id, e.peers[best].LogPosition, best)) {
 			best = id
 		}
 	}
 	return best
 }
 
-// outvoted reports whether a quorum follows another leader. While servers start or reconnect, two candidates can each
+// quorumFollowsOther reports whether a quorum follows another leader. While servers start or reconnect, two candidates can each
 // have had a quorum of votes at different moments.
-func (e *Elector) outvoted() bool {
-	leader := e.leading()
+func (e *Elector) quorumFollowsOther() bool {
+	leader := e.claimedLeader()
 	with := map[wire.ServerID]bool{leader: true}
 	for id, n := range e.peers {
 		if n != nil && n.State == peermsg.Following && n.Leader == leader {
@@ -295,7 +295,7 @@ func (e *Elector) reachesQuorum() bool {
 // an operator.
 func (e *Elector) reachesServedCandidate() bool {
 	for _, n := range e.peers {
-		if n == nil || !n.Electable || !n.LogIntact || n.LastZxid == 0 || quorum.ComparePositions(n.LogPosition, e.mine.LogPosition) < 0 {
+		if n == nil || !n.Electable || !n.LogIntact || n.LastZxid == 0 || quorum.ComparePositions(n.LogPosition, e.ownNotification.LogPosition) < 0 {
 			continue
 		}
 		if n.State == peermsg.Looking || n.State == peermsg.Following && n.Leader == e.self {
@@ -305,20 +305,20 @@ func (e *Elector) reachesServedCandidate() bool {
 	return false
 }
 
-// best returns the server to vote for, or Nobody. It need not be a voter in this server's membership, which may be
+// bestCandidate returns the server to vote for, or Nobody. It need not be a voter in this server's membership, which may be
 // stale.
-func (e *Elector) best() wire.ServerID {
+func (e *Elector) bestCandidate() wire.ServerID {
 	best := wire.Nobody
 	var has peermsg.LogPosition
-	if e.mine.Electable && !e.wouldIgnoreData(e.mine.LogPosition) {
-		best, has = e.self, e.mine.LogPosition
+	if e.ownNotification.Electable && !e.wouldIgnoreData(e.ownNotification.LogPosition) {
+		best, has = e.self, e.ownNotification.LogPosition
 	}
-	for _, id := range e.order {
+	for _, id := range e.peerOrder {
 		n := e.peers[id]
 		if n == nil || !n.Electable || n.State != peermsg.Looking && !e.isAhead(n) || e.wouldIgnoreData(n.LogPosition) {
 			continue
 		}
-		if best == wire.Nobody || better(n.LogPosition, id, has, best) {
+		if best == wire.Nobody || isBetterCandidate(n.LogPosition, id, has, best) {
 			best, has = id, n.LogPosition
 		}
 	}
@@ -328,12 +328,12 @@ func (e *Elector) best() wire.ServerID {
 // isAhead reports whether a peer with a more recent history still follows this server, which has stopped leading. The
 // peer is about to start an election too, so it already counts as a candidate.
 func (e *Elector) isAhead(n *peermsg.Notification) bool {
-	return n.State == peermsg.Following && n.Leader == e.self && better(n.LogPosition, 0, e.mine.LogPosition, 0)
+	return n.State == peermsg.Following && n.Leader == e.self && isBetterCandidate(n.LogPosition, 0, e.ownNotification.LogPosition, 0)
 }
 
-// better reports whether a is a better candidate than b. A server that may have lost its log ranks last; otherwise the
+// isBetterCandidate reports whether a is a better candidate than b. A server that may have lost its log ranks last; otherwise the
 // more recent history wins, then the higher id.
-func better(a peermsg.LogPosition, aID wire.ServerID, b peermsg.LogPosition, bID wire.ServerID) bool {
+func isBetterCandidate(a peermsg.LogPosition, aID wire.ServerID, b peermsg.LogPosition, bID wire.ServerID) bool {
 	if a.LostLog != b.LostLog {
 		return b.LostLog
 	}
@@ -343,12 +343,12 @@ func better(a peermsg.LogPosition, aID wire.ServerID, b peermsg.LogPosition, bID
 // votesForSameCandidate reports whether a peer votes for this server's candidate.
 func (e *Elector) votesForSameCandidate(id wire.ServerID) bool {
 	n := e.peers[id]
-	return n != nil && n.Leader == e.mine.Leader && (n.State == peermsg.Looking || n.State == peermsg.Following)
+	return n != nil && n.Leader == e.ownNotification.Leader && (n.State == peermsg.Looking || n.State == peermsg.Following)
 }
 
-// agreed reports whether a quorum that includes the candidate votes as this server does. A server that may have lost
+// quorumAgrees reports whether a quorum that includes the candidate votes as this server does. A server that may have lost
 // its log counts only at bootstrap.
-func (e *Elector) agreed() bool {
+func (e *Elector) quorumAgrees() bool {
 	intact, all := make(map[wire.ServerID]bool), make(map[wire.ServerID]bool)
 	note := func(id wire.ServerID, c peermsg.LogPosition) {
 		all[id] = true
@@ -356,9 +356,9 @@ func (e *Elector) agreed() bool {
 			intact[id] = true
 		}
 	}
-	note(e.self, e.mine.LogPosition)
-	known := []peermsg.LogPosition{e.mine.LogPosition}
-	for _, id := range e.order {
+	note(e.self, e.ownNotification.LogPosition)
+	known := []peermsg.LogPosition{e.ownNotification.LogPosition}
+	for _, id := range e.peerOrder {
 		n := e.peers[id]
 		if n == nil || !e.config.IsVoter(id) {
 			continue
@@ -368,7 +368,7 @@ func (e *Elector) agreed() bool {
 			note(id, n.LogPosition)
 		}
 	}
-	if e.mine.Leader != e.self && !e.votesForSameCandidate(e.mine.Leader) {
+	if e.ownNotification.Leader != e.self && !e.votesForSameCandidate(e.ownNotification.Leader) {
 		return false
 	}
 	if quorum.MayBootstrap(len(known) == len(e.config.AllVoters()), known...) {
@@ -377,9 +377,9 @@ func (e *Elector) agreed() bool {
 	return e.quorum.IsQuorum(intact)
 }
 
-// unanimous reports whether all reachable voters vote as this server does.
-func (e *Elector) unanimous() bool {
-	for _, id := range e.order {
+// isUnanimous reports whether all reachable voters vote as this server does.
+func (e *Elector) isUnanimous() bool {
+	for _, id := range e.peerOrder {
 		if e.config.IsVoter(id) && !e.votesForSameCandidate(id) {
 			return false
 		}

@@ -14,32 +14,32 @@ import (
 
 // Tracker tracks the timeout and expiry time of each session.
 type Tracker struct {
-	tick     time.Duration
-	now      time.Duration // time of the last Tick
-	paused   time.Duration // total time for which this server was stalled; it does not count against sessions
-	sessions map[wire.SessionID]*entry
+	tick       time.Duration
+	now        time.Duration // time of the last Tick
+	totalStall time.Duration // total time for which this server was stalled; it does not count against sessions
+	sessions   map[wire.SessionID]*entry
 	// Invariant: each tracked session is in exactly one bucket, and no bucket is below next.
-	buckets map[int64]map[wire.SessionID]struct{}
-	next    int64 // the next bucket whose sessions expire
-	skipped bool  // the last tick was late, and expired no session
+	buckets         map[int64]map[wire.SessionID]struct{}
+	next            int64 // the next bucket whose sessions expire
+	lastTickSkipped bool  // the last tick was late, and expired no session
 }
 
 type entry struct {
-	timeout time.Duration
-	bucket  int64
-	renewed bool // a stall restarted the timeout, and the client has been silent since
+	timeout          time.Duration
+	bucket           int64
+	restartedByStall bool // a stall restarted the timeout, and the client has been silent since
 }
 
 // NewTracker returns a Tracker without sessions. Tick will be called every tick.
 func NewTracker(tick, now time.Duration) *Tracker {
 	t := &Tracker{tick: tick, now: now, sessions: make(map[wire.SessionID]*entry),
 		buckets: make(map[int64]map[wire.SessionID]struct{})}
-	t.next = t.bucket(now)
+	t.next = t.bucketAt(now)
 	return t
 }
 
-// bucket returns the number of the first tick at or after a time.
-func (t *Tracker) bucket(at time.Duration) int64 { return int64((at + t.tick - 1) / t.tick) }
+// bucketAt returns the number of the first tick at or after a time.
+func (t *Tracker) bucketAt(at time.Duration) int64 { return int64((at + t.tick - 1) / t.tick) }
 
 // Add starts tracking a session, or restarts a tracked session with a new timeout. now may lie between two ticks.
 func (t *Tracker) Add(id wire.SessionID, timeout, now time.Duration) {
@@ -48,8 +48,8 @@ func (t *Tracker) Add(id wire.SessionID, timeout, now time.Duration) {
 		e = &entry{bucket: -1}
 		t.sessions[id] = e
 	}
-	e.timeout, e.renewed = timeout, false
-	t.place(id, e, now-t.paused)
+	e.timeout, e.restartedByStall = timeout, false
+	t.assignBucket(id, e, now-t.totalStall)
 }
 
 // Touch restarts a session's timeout on client activity. It reports whether the session is tracked.
@@ -58,18 +58,18 @@ func (t *Tracker) Touch(id wire.SessionID, now time.Duration) bool {
 	if e == nil {
 		return false
 	}
-	e.renewed = false
-	t.place(id, e, now-t.paused)
+	e.restartedByStall = false
+	t.assignBucket(id, e, now-t.totalStall)
 	return true
 }
 
-// place puts a session into the bucket in which its timeout ends.
-func (t *Tracker) place(id wire.SessionID, e *entry, now time.Duration) {
-	b := max(t.bucket(now+e.timeout), t.next)
+// assignBucket puts a session into the bucket in which its timeout ends.
+func (t *Tracker) assignBucket(id wire.SessionID, e *entry, now time.Duration) {
+	b := max(t.bucketAt(now+e.timeout), t.next)
 	if b == e.bucket {
 		return
 	}
-	t.leave(id, e)
+	t.removeFromBucket(id, e)
 	e.bucket = b
 	in := t.buckets[b]
 	if in == nil {
@@ -79,8 +79,8 @@ func (t *Tracker) place(id wire.SessionID, e *entry, now time.Duration) {
 	in[id] = struct{}{}
 }
 
-// leave removes a session from its bucket.
-func (t *Tracker) leave(id wire.SessionID, e *entry) {
+// removeFromBucket removes a session from its bucket.
+func (t *Tracker) removeFromBucket(id wire.SessionID, e *entry) {
 	if in := t.buckets[e.bucket]; in != nil {
 		delete(in, id)
 		if len(in) == 0 {
@@ -95,7 +95,7 @@ func (t *Tracker) Has(id wire.SessionID) bool { return t.sessions[id] != nil }
 // Remove forgets a session.
 func (t *Tracker) Remove(id wire.SessionID) {
 	if e := t.sessions[id]; e != nil {
-		t.leave(id, e)
+		t.removeFromBucket(id, e)
 		delete(t.sessions, id)
 	}
 }
@@ -114,35 +114,35 @@ func (t *Tracker) Tick(now time.Duration) []wire.SessionID {
 	late := now - t.now - t.tick
 	t.now = max(now, t.now)
 	if late > t.tick {
-		t.paused += late
+		t.totalStall += late
 	}
 	if late > max(longPause, t.tick) {
 		for id, e := range t.sessions {
-			if !e.renewed && late >= e.timeout/3 {
-				e.renewed = true
-				t.place(id, e, t.now-t.paused)
+			if !e.restartedByStall && late >= e.timeout/3 {
+				e.restartedByStall = true
+				t.assignBucket(id, e, t.now-t.totalStall)
 			}
 		}
 	}
-	if t.skipped = late > t.tick/4 && !t.skipped; t.skipped {
+	if t.lastTickSkipped = late > t.tick/4 && !t.lastTickSkipped; t.lastTickSkipped {
 		return nil
 	}
-	return t.expire(t.now - t.paused)
+	return t.expire(t.now - t.totalStall)
 }
 
 // EachTimeToExpiry calls f for every session, in no particular order, with the time until it expires if its client stays
 // silent.
 func (t *Tracker) EachTimeToExpiry(now time.Duration, f func(id wire.SessionID, left time.Duration)) {
 	for id, e := range t.sessions {
-		f(id, time.Duration(e.bucket)*t.tick+t.paused-now)
+		f(id, time.Duration(e.bucket)*t.tick+t.totalStall-now)
 	}
 }
 
 // Advance skips the clock forward as if no client had been active. It removes and returns the sessions that have
 // expired, or would expire within grace.
 func (t *Tracker) Advance(by, grace time.Duration) []wire.SessionID {
-	t.paused -= by
-	return t.expire(t.now - t.paused + grace)
+	t.totalStall -= by
+	return t.expire(t.now - t.totalStall + grace)
 }
 
 // expire removes and returns the sessions whose timeouts end at or before until.

@@ -10,37 +10,37 @@ const (
 	queueDelay = 3 * time.Millisecond
 )
 
-// window sizes the leader's commit pipeline. A write can't overtake what has been proposed, so the pipeline should hold
+// pipelineWindow sizes the leader's commit pipeline. A write can't overtake what has been proposed, so the pipeline should hold
 // just enough to keep disks and CPUs busy. That depends on the hardware, so the size follows the measured latency, as
 // in delay-based congestion control.
-type window struct {
-	size     int
-	base     time.Duration // latency of a nearly empty pipeline
-	adjusted time.Duration // when size last changed
+type pipelineWindow struct {
+	size        int
+	baseLatency time.Duration // latency of a nearly empty pipeline
+	adjustedAt  time.Duration // when size last changed
 }
 
-// target returns the latency that the window aims at.
-func (w *window) target() time.Duration { return 2*w.base + queueDelay }
+// targetLatency returns the latency that the window aims at.
+func (w *pipelineWindow) targetLatency() time.Duration { return 2*w.baseLatency + queueDelay }
 
 // observe adjusts the window to one latency sample: writes that were proposed at start, with load cost units in the
 // pipeline, were applied at now. backlogged is true if other writes are waiting for the window.
-func (w *window) observe(start, now time.Duration, load int, backlogged bool) {
+func (w *pipelineWindow) observe(start, now time.Duration, load int, backlogged bool) {
 	latency := now - start
 	// At the minimum size, allow twice the window, because the last admitted write may overshoot it.
 	unloaded := load <= minWindow || w.size == minWindow && load <= 2*minWindow
 	switch {
-	case w.base == 0 && unloaded, latency < w.base:
-		w.base = latency
+	case w.baseLatency == 0 && unloaded, latency < w.baseLatency:
+		w.baseLatency = latency
 	case unloaded: // raise the base latency slowly, to adapt to a slower disk but not to a single stall
-		w.base += (latency - w.base) / 64
+		w.baseLatency += (latency - w.baseLatency) / 64
 	}
-	if start < w.adjusted {
+	if start < w.adjustedAt {
 		return // these writes were proposed before the last resize, so they do not show its effect
 	}
 	switch {
-	case latency > w.target():
-		w.size, w.adjusted = max(w.size-w.size/8, minWindow), now
+	case latency > w.targetLatency():
+		w.size, w.adjustedAt = max(w.size-w.size/8, minWindow), now
 	case backlogged:
-		w.size, w.adjusted = w.size+w.size/8, now
+		w.size, w.adjustedAt = w.size+w.size/8, now
 	}
 }

@@ -11,9 +11,9 @@ const (
 	contentionMemory = 10 * time.Second
 
 	// Two connections of the same client contend if a request arrives on one while the other is busy and heavy. Heavy
-	// means a recent usage of at least minHeavy cost units, and more than imbalance times the first connection's. The
+	// means a recent usage of at least minHeavyUsage cost units, and more than imbalance times the first connection's. The
 	// contention then lasts for imbalanceMemory.
-	minHeavy, imbalance, imbalanceMemory = 2000, 8, 2 * time.Second
+	minHeavyUsage, usageImbalance, imbalanceMemory = 2000, 8, 2 * time.Second
 	// heavyIdleAfter is the pause after which a heavy connection no longer counts as busy.
 	heavyIdleAfter = 250 * time.Millisecond
 	// usageHalfLife is the interval at which a Usage is halved.
@@ -24,51 +24,51 @@ const (
 // connection is active beside a heavy one. The second rule covers unauthenticated applications that share an IP
 // address, and so count as one client. The zero value is ready for use.
 type ContentionDetector struct {
-	last      Client
-	lastUntil time.Duration // the most recent client counts as active until this time
-	until     time.Duration // the contention lasts until this time
-	heavy     Usage         // usage of the heaviest connection
-	heavyAt   time.Duration // time of the last request on a connection with at least half the heaviest usage
+	lastClient            Client
+	lastClientActiveUntil time.Duration // the most recent client counts as active until this time
+	contendedUntil        time.Duration // the contention lasts until this time
+	heaviestUsage         Usage         // usage of the heaviest connection
+	lastHeavyRequestAt    time.Duration // time of the last request on a connection with at least half the heaviest usage
 }
 
 // ObserveClient records that a client is active.
 func (c *ContentionDetector) ObserveClient(client Client, now time.Duration) {
-	if client != c.last {
-		c.last, c.until = client, max(c.until, c.lastUntil)
+	if client != c.lastClient {
+		c.lastClient, c.contendedUntil = client, max(c.contendedUntil, c.lastClientActiveUntil)
 	}
-	c.lastUntil = now + contentionMemory
+	c.lastClientActiveUntil = now + contentionMemory
 }
 
 // Observe records a request of a client on a connection, and adds its cost to the connection's usage.
 func (c *ContentionDetector) Observe(client Client, conn *Usage, cost float64, now time.Duration) {
 	c.ObserveClient(client, now)
-	conn.cost = conn.at(now) + cost
-	switch used, heavy := conn.cost, c.heavy.at(now); {
-	case used >= heavy || now-c.heavyAt > heavyIdleAfter:
-		c.heavy, c.heavyAt = *conn, now
+	conn.cost = conn.decayedAt(now) + cost
+	switch used, heavy := conn.cost, c.heaviestUsage.decayedAt(now); {
+	case used >= heavy || now-c.lastHeavyRequestAt > heavyIdleAfter:
+		c.heaviestUsage, c.lastHeavyRequestAt = *conn, now
 	case 2*used >= heavy:
-		c.heavyAt = now
-	case heavy >= minHeavy && imbalance*used < heavy:
-		c.until = max(c.until, now+imbalanceMemory)
+		c.lastHeavyRequestAt = now
+	case heavy >= minHeavyUsage && usageImbalance*used < heavy:
+		c.contendedUntil = max(c.contendedUntil, now+imbalanceMemory)
 	}
 }
 
 // Contended reports whether clients currently compete, so that their requests need fair scheduling.
-func (c *ContentionDetector) Contended(now time.Duration) bool { return now < c.until }
+func (c *ContentionDetector) Contended(now time.Duration) bool { return now < c.contendedUntil }
 
 // Usage is the exponentially decaying cost of a connection's recent requests. The zero value is ready for use.
 type Usage struct {
-	cost   float64
-	period time.Duration // time of the last decay, in units of usageHalfLife
+	cost            float64
+	lastDecayPeriod time.Duration // time of the last decay, in units of usageHalfLife
 }
 
 // Add charges a connection for cost that becomes known only after the request was observed, such as the size of the
 // reply.
 func (u *Usage) Add(cost float64) { u.cost += cost }
 
-func (u *Usage) at(now time.Duration) float64 {
-	if period := now / usageHalfLife; period > u.period {
-		u.cost, u.period = math.Ldexp(u.cost, -int(period-u.period)), period
+func (u *Usage) decayedAt(now time.Duration) float64 {
+	if period := now / usageHalfLife; period > u.lastDecayPeriod {
+		u.cost, u.lastDecayPeriod = math.Ldexp(u.cost, -int(period-u.lastDecayPeriod)), period
 	}
 	return u.cost
 }

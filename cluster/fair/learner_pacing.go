@@ -16,7 +16,7 @@ const (
 	// heavyWrite is the cost from which a write is paced.
 	heavyWrite = 1024
 	// A learner gets 1/headroom more time than it has reported, because a queue that is always busy never drains.
-	headroom = 4
+	headroomDivisor = 4
 	// maxPauseFactor limits the pause, as a multiple of the write's latency at the leader. One very slow learner thus
 	// cannot stop heavy writes.
 	maxPauseFactor = 2
@@ -32,13 +32,13 @@ type applyLatencies map[wire.ServerID]applyLatency
 
 type applyLatency struct{ latency, reportedAt time.Duration }
 
-// pause returns how long a write should stay in the window after the leader has applied it with the given latency.
-func (a applyLatencies) pause(cost int, latency time.Duration) (pause time.Duration) {
+// lingerTime returns how long a write should stay in the window after the leader has applied it with the given latency.
+func (a applyLatencies) lingerTime(cost int, latency time.Duration) (pause time.Duration) {
 	if cost < heavyWrite {
 		return 0
 	}
 	for _, report := range a {
-		pause = max(pause, report.latency+report.latency/headroom-latency)
+		pause = max(pause, report.latency+report.latency/headroomDivisor-latency)
 	}
 	return min(pause, maxPauseFactor*latency)
 }

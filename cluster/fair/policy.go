@@ -66,7 +66,7 @@ func resemblesAddress(name string) bool {
 }
 
 // Matches reports whether a rule with this key, as ParseRuleKey returns it, applies to the client.
-func (c Client) Matches(key string) bool { return Rules{key: 1}.of(c) == 1 }
+func (c Client) Matches(key string) bool { return Rules{key: 1}.valueFor(c) == 1 }
 
 // ClientOf returns the client that a connection with these identities belongs to.
 //
@@ -85,7 +85,7 @@ func (p *Policy) ClientOf(ids []wire.ID) Client {
 			super = true
 		case "digest":
 			name, _, _ := strings.Cut(id.ID, ":")
-			if c := (Client{id.Scheme, name}); digest == (Client{}) && (super || p.names(c)) {
+			if c := (Client{id.Scheme, name}); digest == (Client{}) && (super || p.hasRuleFor(c)) {
 				digest = c
 			}
 		}
@@ -96,20 +96,20 @@ func (p *Policy) ClientOf(ids []wire.ID) Client {
 	return address
 }
 
-func (p *Policy) names(c Client) bool {
+func (p *Policy) hasRuleFor(c Client) bool {
 	_, weighted := p.Weights.user(c)
 	_, limited := p.Limits.user(c)
 	return weighted || limited
 }
 
 // Weight returns a client's weight, which is at least 1.
-func (p *Policy) Weight(c Client) int { return max(p.Weights.of(c), 1) }
+func (p *Policy) Weight(c Client) int { return max(p.Weights.valueFor(c), 1) }
 
 // Limit returns a client's rate limit in cost units per second, or 0 if it has none.
-func (p *Policy) Limit(c Client) int { return p.Limits.of(c) }
+func (p *Policy) Limit(c Client) int { return p.Limits.valueFor(c) }
 
-// of returns the value of the most specific rule that matches, or 0.
-func (r Rules) of(c Client) int {
+// valueFor returns the value of the most specific rule that matches, or 0.
+func (r Rules) valueFor(c Client) int {
 	find := r.user
 	if c.Scheme == "ip" {
 		find = r.address

@@ -38,26 +38,26 @@ type Options struct {
 // connections share equally by cost: see Enqueue. T is the caller's handle for a waiting request. After every call
 // except TryAcquire, the caller must call Next until it returns false.
 type Queue[T any] struct {
-	o       Options
-	held    int     // total cost in flight. Invariant: it is the sum over all flows
-	clock   float64 // virtual time: the highest start tag that has been served
-	served  uint64  // number of requests admitted so far
-	active  int     // number of flows with requests in flight or waiting
-	weights int     // sum of the weights of active flows
-	backlog backlog[T]
+	o            Options
+	costInFlight int     // total cost in flight. Invariant: it is the sum over all flows
+	virtualTime  float64 // virtual time: the highest start tag that has been served
+	admissions   uint64  // number of requests admitted so far
+	activeFlows  int     // number of flows with requests in flight or waiting
+	activeWeight int     // sum of the weights of active flows
+	backlog      backlog[T]
 }
 
 // Flow is one client's state in one Queue. The zero value is an idle flow of weight 1.
 type Flow[T any] struct {
-	extraWeight int     // the flow's weight minus 1, so that the zero value has weight 1
-	held        int     // cost of the flow's requests that are in flight
-	tag         float64 // virtual time at which the flow's next request starts
-	served      uint64  // sequence number of the flow's last admission; breaks ties round robin
-	waiting     waitList[T]
-	clock       VirtualTime // virtual time for sharing the flow fairly between its connections
-	arrivals    uint64      // number of requests queued so far; breaks ties in arrival order
-	position    int         // index in the backlog heap. Invariant: a flow is in the heap iff requests wait
-	active      bool
+	extraWeight   int     // the flow's weight minus 1, so that the zero value has weight 1
+	costInFlight  int     // cost of the flow's requests that are in flight
+	startTag      float64 // virtual time at which the flow's next request starts
+	lastAdmission uint64  // sequence number of the flow's last admission; breaks ties round robin
+	waiting       waitList[T]
+	virtualTime   VirtualTime // virtual time for sharing the flow fairly between its connections
+	arrivals      uint64      // number of requests queued so far; breaks ties in arrival order
+	heapIndex     int         // index in the backlog heap. Invariant: a flow is in the heap iff requests wait
+	active        bool
 }
 
 // VirtualTime is a request's virtual finish time, as in weighted fair queuing. It orders the waiting requests of one flow, and
@@ -65,7 +65,7 @@ type Flow[T any] struct {
 type VirtualTime float64
 
 // InFlight returns the cost that the flow has been granted and has not released.
-func (f *Flow[T]) InFlight() int { return f.held }
+func (f *Flow[T]) InFlight() int { return f.costInFlight }
 
 // Idle reports whether the flow has no request in flight or waiting, so that it may be discarded.
 func (f *Flow[T]) Idle() bool { return !f.active }
@@ -79,7 +79,7 @@ func NewQueue[T any](o Options) *Queue[T] {
 }
 
 // InFlight returns the total cost that has been admitted and not released.
-func (q *Queue[T]) InFlight() int { return q.held }
+func (q *Queue[T]) InFlight() int { return q.costInFlight }
 
 // Backlogged reports whether any request waits.
 func (q *Queue[T]) Backlogged() bool { return len(q.backlog.flows) > 0 }
@@ -90,7 +90,7 @@ func (q *Queue[T]) SetLimit(limit int) { q.o.Limit = limit }
 // SetWeight changes a flow's weight, which must be at least 1.
 func (q *Queue[T]) SetWeight(f *Flow[T], weight int) {
 	if f.active {
-		q.weights += weight - f.Weight()
+		q.activeWeight += weight - f.Weight()
 	}
 	f.extraWeight = weight - 1
 	q.update(f)
@@ -101,8 +101,8 @@ func (q *Queue[T]) TryAcquire(f *Flow[T], cost int) bool {
 	if len(f.waiting) > 0 {
 		return false
 	}
-	f.tag = max(f.tag, q.clock-float64(q.o.Burst))
-	if (q.held >= q.o.Limit || q.Backlogged()) && !q.underShare(f, cost) {
+	f.startTag = max(f.startTag, q.virtualTime-float64(q.o.Burst))
+	if (q.costInFlight >= q.o.Limit || q.Backlogged()) && !q.underShare(f, cost) {
 		return false
 	}
 	q.admit(f, cost)
@@ -115,9 +115,9 @@ func (q *Queue[T]) TryAcquire(f *Flow[T], cost int) bool {
 func (q *Queue[T]) Enqueue(f *Flow[T], cost int, after VirtualTime, item T) VirtualTime {
 	others := VirtualTime(len(f.waiting))
 	// Charge only part of the cost here; Next adds the rest to the flow's virtual time.
-	turn := max(f.clock, after) + VirtualTime(cost)*others/(others+1)
+	turn := max(f.virtualTime, after) + VirtualTime(cost)*others/(others+1)
 	f.arrivals++
-	if f.waiting.push(waiting[T]{turn, f.arrivals, cost, item}); len(f.waiting) == 1 {
+	if f.waiting.push(waitingRequest[T]{turn, f.arrivals, cost, item}); len(f.waiting) == 1 {
 		heap.Push(&q.backlog, f)
 	}
 	q.update(f)
@@ -131,12 +131,12 @@ func (q *Queue[T]) Next() (item T, ok bool) {
 	}
 	f := q.backlog.flows[0]
 	w := f.waiting[0]
-	if q.held >= q.o.Limit && !q.underShare(f, w.cost) {
+	if q.costInFlight >= q.o.Limit && !q.underShare(f, w.cost) {
 		return item, false
 	}
-	f.clock += VirtualTime(w.cost) / VirtualTime(len(f.waiting))
+	f.virtualTime += VirtualTime(w.cost) / VirtualTime(len(f.waiting))
 	if f.waiting.pop(); len(f.waiting) == 0 {
-		f.waiting, f.clock = nil, 0
+		f.waiting, f.virtualTime = nil, 0
 		heap.Pop(&q.backlog)
 	}
 	q.admit(f, w.cost)
@@ -145,51 +145,51 @@ func (q *Queue[T]) Next() (item T, ok bool) {
 
 // Release frees the cost of a flow's finished request.
 func (q *Queue[T]) Release(f *Flow[T], cost int) {
-	q.held -= cost
-	f.held -= cost
+	q.costInFlight -= cost
+	f.costInFlight -= cost
 	q.update(f)
 }
 
 // Charge corrects the service that a flow has received, once the real cost is known. A negative cost is a refund.
 func (q *Queue[T]) Charge(f *Flow[T], cost float64) {
-	f.tag += cost / float64(f.Weight())
+	f.startTag += cost / float64(f.Weight())
 	q.update(f)
 }
 
 // underShare reports whether a request may be admitted although the queue is full, because its flow uses less than its
 // fair share.
 func (q *Queue[T]) underShare(f *Flow[T], cost int) bool {
-	if !q.o.Overcommit || q.active > maxOvercommitted {
+	if !q.o.Overcommit || q.activeFlows > maxOvercommitted {
 		return false
 	}
 	if q.o.Discipline == ShareByWorkServed {
-		return f.tag < q.clock && f.held+cost <= q.o.Limit/8
+		return f.startTag < q.virtualTime && f.costInFlight+cost <= q.o.Limit/8
 	}
-	weights := q.weights
+	weights := q.activeWeight
 	if !f.active {
 		weights += f.Weight()
 	}
-	return weights > f.Weight() && (f.held+cost)*weights <= max(q.o.Limit, q.o.SharedLimit)*f.Weight()
+	return weights > f.Weight() && (f.costInFlight+cost)*weights <= max(q.o.Limit, q.o.SharedLimit)*f.Weight()
 }
 
 func (q *Queue[T]) admit(f *Flow[T], cost int) {
-	q.served++
-	q.held += cost
-	q.clock = max(q.clock, f.tag)
-	f.held, f.served = f.held+cost, q.served
+	q.admissions++
+	q.costInFlight += cost
+	q.virtualTime = max(q.virtualTime, f.startTag)
+	f.costInFlight, f.lastAdmission = f.costInFlight+cost, q.admissions
 	q.Charge(f, float64(cost))
 }
 
 // update restores the invariants after a flow has changed.
 func (q *Queue[T]) update(f *Flow[T]) {
 	if len(f.waiting) > 0 {
-		heap.Fix(&q.backlog, f.position)
+		heap.Fix(&q.backlog, f.heapIndex)
 	}
-	switch active := f.held > 0 || len(f.waiting) > 0; {
+	switch active := f.costInFlight > 0 || len(f.waiting) > 0; {
 	case active && !f.active:
-		q.active, q.weights, f.active = q.active+1, q.weights+f.Weight(), true
+		q.activeFlows, q.activeWeight, f.active = q.activeFlows+1, q.activeWeight+f.Weight(), true
 	case !active && f.active:
-		q.active, q.weights, f.active = q.active-1, q.weights-f.Weight(), false
+		q.activeFlows, q.activeWeight, f.active = q.activeFlows-1, q.activeWeight-f.Weight(), false
 	}
 }
 
@@ -203,21 +203,21 @@ func (b *backlog[T]) Len() int { return len(b.flows) }
 
 func (b *backlog[T]) Less(i, j int) bool {
 	f, g := b.flows[i], b.flows[j]
-	x, y := f.tag, g.tag
+	x, y := f.startTag, g.startTag
 	if b.discipline == ShareByWorkInFlight {
-		x, y = float64(f.held*g.Weight()), float64(g.held*f.Weight())
+		x, y = float64(f.costInFlight*g.Weight()), float64(g.costInFlight*f.Weight())
 	}
-	return x < y || x == y && f.served < g.served
+	return x < y || x == y && f.lastAdmission < g.lastAdmission
 }
 
 func (b *backlog[T]) Swap(i, j int) {
 	b.flows[i], b.flows[j] = b.flows[j], b.flows[i]
-	b.flows[i].position, b.flows[j].position = i, j
+	b.flows[i].heapIndex, b.flows[j].heapIndex = i, j
 }
 
 func (b *backlog[T]) Push(x any) {
 	f := x.(*Flow[T])
-	f.position, b.flows = len(b.flows), append(b.flows, f)
+	f.heapIndex, b.flows = len(b.flows), append(b.flows, f)
 }
 
 func (b *backlog[T]) Pop() any {

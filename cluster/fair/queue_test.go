@@ -144,8 +144,8 @@ func TestQueue_InvariantsHoldUnderRandomOperations(t *testing.T) {
 				t.Fatalf("seed %d: InFlight() = %d, want %d; backlogged: %v", seed, q.InFlight(), held, q.Backlogged())
 			}
 		}
-		if asked != admitted || q.active != 0 || q.weights != 0 {
-			t.Errorf("seed %d: admitted %v of %v, and %d flows of weight %d stay active; want all admitted and none active", seed, admitted, asked, q.active, q.weights)
+		if asked != admitted || q.activeFlows != 0 || q.activeWeight != 0 {
+			t.Errorf("seed %d: admitted %v of %v, and %d flows of weight %d stay active; want all admitted and none active", seed, admitted, asked, q.activeFlows, q.activeWeight)
 		}
 	}
 }

@@ -2,14 +2,14 @@ package fair
 
 import "time"
 
-// burstTime sets a TokenBucket's capacity: it holds at most the tokens that accrue in this time.
-const burstTime = 100 * time.Millisecond
+// burstDuration sets a TokenBucket's capacity: it holds at most the tokens that accrue in this time.
+const burstDuration = 100 * time.Millisecond
 
 // TokenBucket is a token bucket that may go into debt, because the cost of a reply is known only afterwards. The zero
 // value has no limit.
 type TokenBucket struct {
 	rate    float64 // cost units per second; 0 is unlimited
-	tokens  float64 // Invariant: tokens <= rate * burstTime
+	tokens  float64 // Invariant: tokens <= rate * burstDuration
 	updated time.Duration
 }
 
@@ -48,7 +48,7 @@ func (b *TokenBucket) Overdraw(cost float64, now time.Duration) {
 
 func (b *TokenBucket) refill(now time.Duration) {
 	if now > b.updated {
-		b.tokens = min(b.tokens+b.rate*(now-b.updated).Seconds(), b.rate*burstTime.Seconds())
+		b.tokens = min(b.tokens+b.rate*(now-b.updated).Seconds(), b.rate*burstDuration.Seconds())
 		b.updated = now
 	}
 }

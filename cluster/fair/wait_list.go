@@ -1,22 +1,22 @@
 package fair
 
-// waiting is a queued request that has not been admitted yet.
-type waiting[T any] struct {
-	turn    VirtualTime
-	arrival uint64 // arrival order, which breaks ties between equal virtual finish times
-	cost    int
-	item    T
+// waitingRequest is a queued request that has not been admitted yet.
+type waitingRequest[T any] struct {
+	virtualFinish VirtualTime
+	arrival       uint64 // arrival order, which breaks ties between equal virtual finish times
+	cost          int
+	item          T
 }
 
 // waitList is a binary min-heap of a flow's waiting requests. It does not use container/heap, which would allocate for
 // each request.
-type waitList[T any] []waiting[T]
+type waitList[T any] []waitingRequest[T]
 
 func (l waitList[T]) less(i, j int) bool {
-	return l[i].turn < l[j].turn || l[i].turn == l[j].turn && l[i].arrival < l[j].arrival
+	return l[i].virtualFinish < l[j].virtualFinish || l[i].virtualFinish == l[j].virtualFinish && l[i].arrival < l[j].arrival
 }
 
-func (l *waitList[T]) push(w waiting[T]) {
+func (l *waitList[T]) push(w waitingRequest[T]) {
 	h := append(*l, w)
 	for i := len(h) - 1; i > 0 && h.less(i, (i-1)/2); i = (i - 1) / 2 {
 		h[i], h[(i-1)/2] = h[(i-1)/2], h[i]
@@ -27,7 +27,7 @@ func (l *waitList[T]) push(w waiting[T]) {
 // pop removes the first request.
 func (l *waitList[T]) pop() {
 	h, last := *l, len(*l)-1
-	h[0], h[last] = h[last], waiting[T]{}
+	h[0], h[last] = h[last], waitingRequest[T]{}
 	h = h[:last]
 	for i, child := 0, 1; child < len(h); i, child = child, 2*child+1 {
 		if child+1 < len(h) && h.less(child+1, child) {

@@ -21,19 +21,19 @@ import (
 // After a write has been admitted, by Submit or Next, the caller proposes it and reports its zxid. After reporting
 // applied records or lifting the limit, it calls Next until that returns false.
 type WriteScheduler[T any] struct {
-	queue      *Queue[*queued[T]]
-	window     window
-	contention ContentionDetector
-	clients    map[Client]*writer[T]
-	sessions   map[wire.SessionID]*writingSession[T]
-	origins    map[wire.ServerID][]*queued[T] // queued writes and barriers per server, in arrival order
-	barriers   []T                            // barriers that are ready for Next
-	admitted   proposal[T]                    // the write just admitted, until the caller reports its zxid
-	pipeline   []proposal[T]                  // proposed and not applied, in zxid order
-	lingering  proposal[T]                    // a large write that still occupies the window after it was applied
-	restUntil  time.Duration
-	learners   applyLatencies
-	flushing   bool
+	queue          *Queue[*queuedWrite[T]]
+	window         pipelineWindow
+	contention     ContentionDetector
+	clients        map[Client]*clientWriter[T]
+	sessions       map[wire.SessionID]*writingSession[T]
+	queuesByServer map[wire.ServerID][]*queuedWrite[T] // queued writes and barriers per server, in arrival order
+	readyBarriers  []T                                 // barriers that are ready for Next
+	justAdmitted   proposal[T]                         // the write just admitted, until the caller reports its zxid
+	pipeline       []proposal[T]                       // proposed and not applied, in zxid order
+	lingeringWrite proposal[T]                         // a large write that still occupies the window after it was applied
+	restUntil      time.Duration
+	applyLatencies applyLatencies
+	flushing       bool
 }
 
 // Write describes consecutive writes of one session.
@@ -46,23 +46,23 @@ type Write struct {
 	Contended bool
 }
 
-type writer[T any] struct {
-	flow   Flow[*queued[T]]
-	policy *Policy // the policy that set the flow's weight
-	seen   time.Duration
+type clientWriter[T any] struct {
+	flow       Flow[*queuedWrite[T]]
+	policy     *Policy // the policy that set the flow's weight
+	lastSeenAt time.Duration
 }
 
 // writingSession is a session that has written recently.
 type writingSession[T any] struct {
-	usage  Usage
-	queued int               // number of the session's waiting writes
-	flow   *Flow[*queued[T]] // the flow in which those writes wait; nil if there are none
-	last   VirtualTime       // virtual finish time of the last waiting write; 0 if there is none
+	usage             Usage
+	queued            int                    // number of the session's waiting writes
+	flow              *Flow[*queuedWrite[T]] // the flow in which those writes wait; nil if there are none
+	lastVirtualFinish VirtualTime            // virtual finish time of the last waiting write; 0 if there is none
 }
 
-type queued[T any] struct {
+type queuedWrite[T any] struct {
 	item     T
-	flow     *Flow[*queued[T]] // nil for a barrier
+	flow     *Flow[*queuedWrite[T]] // nil for a barrier
 	origin   wire.ServerID
 	session  *writingSession[T]
 	cost     int
@@ -70,18 +70,18 @@ type queued[T any] struct {
 }
 
 type proposal[T any] struct {
-	flow  *Flow[*queued[T]]
-	cost  int
-	load  int // total cost in the pipeline when this write was proposed, including its own
-	start time.Duration
-	zxid  wire.Zxid
+	flow         *Flow[*queuedWrite[T]]
+	cost         int
+	pipelineCost int // total cost in the pipeline when this write was proposed, including its own
+	start        time.Duration
+	zxid         wire.Zxid
 }
 
 // NewWriteScheduler returns the scheduler for one leadership.
 func NewWriteScheduler[T any]() *WriteScheduler[T] {
-	return &WriteScheduler[T]{queue: NewQueue[*queued[T]](Options{Limit: minWindow, Overcommit: true, Burst: 4 * minWindow}),
-		window: window{size: minWindow}, learners: make(applyLatencies), clients: make(map[Client]*writer[T]),
-		sessions: make(map[wire.SessionID]*writingSession[T]), origins: make(map[wire.ServerID][]*queued[T])}
+	return &WriteScheduler[T]{queue: NewQueue[*queuedWrite[T]](Options{Limit: minWindow, Overcommit: true, Burst: 4 * minWindow}),
+		window: pipelineWindow{size: minWindow}, applyLatencies: make(applyLatencies), clients: make(map[Client]*clientWriter[T]),
+		sessions: make(map[wire.SessionID]*writingSession[T]), queuesByServer: make(map[wire.ServerID][]*queuedWrite[T])}
 }
 
 // WriteCost returns the cost of records without decoding them.
@@ -115,22 +115,22 @@ func (s *WriteScheduler[T]) Submit(w Write, item T, p *Policy, now time.Duration
 		flow = session.flow
 	}
 	if s.queue.TryAcquire(flow, w.Cost) {
-		s.admitted = proposal[T]{flow: flow, cost: w.Cost, load: s.queue.InFlight(), start: now}
+		s.justAdmitted = proposal[T]{flow: flow, cost: w.Cost, pipelineCost: s.queue.InFlight(), start: now}
 		return true
 	}
-	q := &queued[T]{item: item, flow: flow, origin: w.Origin, session: session, cost: w.Cost}
-	s.origins[w.Origin] = append(s.origins[w.Origin], q)
-	session.queued, session.flow, session.last = session.queued+1, flow, s.queue.Enqueue(flow, w.Cost, session.last, q)
+	q := &queuedWrite[T]{item: item, flow: flow, origin: w.Origin, session: session, cost: w.Cost}
+	s.queuesByServer[w.Origin] = append(s.queuesByServer[w.Origin], q)
+	session.queued, session.flow, session.lastVirtualFinish = session.queued+1, flow, s.queue.Enqueue(flow, w.Cost, session.lastVirtualFinish, q)
 	return false
 }
 
-func (s *WriteScheduler[T]) flowOf(client Client, p *Policy, now time.Duration) *Flow[*queued[T]] {
+func (s *WriteScheduler[T]) flowOf(client Client, p *Policy, now time.Duration) *Flow[*queuedWrite[T]] {
 	w := s.clients[client]
 	if w == nil {
-		w = new(writer[T])
+		w = new(clientWriter[T])
 		s.clients[client] = w
 	}
-	if w.seen = now; w.policy != p {
+	if w.lastSeenAt = now; w.policy != p {
 		w.policy = p
 		s.queue.SetWeight(&w.flow, p.Weight(client))
 	}
@@ -139,23 +139,23 @@ func (s *WriteScheduler[T]) flowOf(client Client, p *Policy, now time.Duration) 
 
 // Barrier reports whether a sync from a server may proceed now. Otherwise Next returns the item later.
 func (s *WriteScheduler[T]) Barrier(origin wire.ServerID, item T) bool {
-	earlier := s.origins[origin]
+	earlier := s.queuesByServer[origin]
 	if len(earlier) == 0 {
 		return true
 	}
-	s.origins[origin] = append(earlier, &queued[T]{item: item})
+	s.queuesByServer[origin] = append(earlier, &queuedWrite[T]{item: item})
 	return false
 }
 
 // HasQueued reports whether any write or barrier is queued.
-func (s *WriteScheduler[T]) HasQueued() bool { return len(s.barriers) > 0 || s.queue.Backlogged() }
+func (s *WriteScheduler[T]) HasQueued() bool { return len(s.readyBarriers) > 0 || s.queue.Backlogged() }
 
 // Next returns the next write or barrier that may proceed.
 func (s *WriteScheduler[T]) Next(now time.Duration) (item T, ok bool) {
-	if len(s.barriers) > 0 {
-		item = s.barriers[0]
-		if s.barriers = s.barriers[1:]; len(s.barriers) == 0 {
-			s.barriers = nil
+	if len(s.readyBarriers) > 0 {
+		item = s.readyBarriers[0]
+		if s.readyBarriers = s.readyBarriers[1:]; len(s.readyBarriers) == 0 {
+			s.readyBarriers = nil
 		}
 		return item, true
 	}
@@ -163,9 +163,9 @@ func (s *WriteScheduler[T]) Next(now time.Duration) (item T, ok bool) {
 	if !ok {
 		return item, false
 	}
-	s.admitted = proposal[T]{flow: q.flow, cost: q.cost, load: s.queue.InFlight(), start: now}
+	s.justAdmitted = proposal[T]{flow: q.flow, cost: q.cost, pipelineCost: s.queue.InFlight(), start: now}
 	if q.session.queued--; q.session.queued == 0 {
-		q.session.flow, q.session.last = nil, 0
+		q.session.flow, q.session.lastVirtualFinish = nil, 0
 	}
 	item, q.item, q.admitted = q.item, item, true
 	s.releaseBarriers(q.origin)
@@ -173,23 +173,23 @@ func (s *WriteScheduler[T]) Next(now time.Duration) (item T, ok bool) {
 }
 
 func (s *WriteScheduler[T]) releaseBarriers(origin wire.ServerID) {
-	list := s.origins[origin]
+	list := s.queuesByServer[origin]
 	for ; len(list) > 0 && (list[0].admitted || list[0].flow == nil); list = list[1:] {
 		if list[0].flow == nil {
-			s.barriers = append(s.barriers, list[0].item)
+			s.readyBarriers = append(s.readyBarriers, list[0].item)
 		}
 		list[0] = nil
 	}
-	if s.origins[origin] = list; len(list) == 0 {
-		delete(s.origins, origin)
+	if s.queuesByServer[origin] = list; len(list) == 0 {
+		delete(s.queuesByServer, origin)
 	}
 }
 
 // OnProposed records the last zxid of the write that has just been admitted, or 0 if it got none. It has no effect after
 // a barrier, or after a write that is not tracked.
 func (s *WriteScheduler[T]) OnProposed(zxid wire.Zxid) {
-	p := s.admitted
-	s.admitted = proposal[T]{}
+	p := s.justAdmitted
+	s.justAdmitted = proposal[T]{}
 	switch {
 	case p.flow == nil:
 	case zxid == 0:
@@ -203,22 +203,22 @@ func (s *WriteScheduler[T]) OnProposed(zxid wire.Zxid) {
 // HasWritesInFlight reports whether any admitted write is still in flight. Only then does the caller have to report applied
 // zxids.
 func (s *WriteScheduler[T]) HasWritesInFlight() bool {
-	return len(s.pipeline) > 0 || s.lingering.flow != nil
+	return len(s.pipeline) > 0 || s.lingeringWrite.flow != nil
 }
 
 // OnApplied records that the leader's tree has applied all records up to zxid. If it returns a positive duration, the
 // caller must call it again after that time.
 func (s *WriteScheduler[T]) OnApplied(zxid wire.Zxid, now time.Duration) (retryAfter time.Duration) {
-	if s.lingering.flow != nil && now >= s.restUntil {
-		s.queue.Release(s.lingering.flow, s.lingering.cost)
-		s.lingering = proposal[T]{}
+	if s.lingeringWrite.flow != nil && now >= s.restUntil {
+		s.queue.Release(s.lingeringWrite.flow, s.lingeringWrite.cost)
+		s.lingeringWrite = proposal[T]{}
 	}
 	n := 0
 	for ; n < len(s.pipeline) && s.pipeline[n].zxid <= zxid; n++ {
 		p := s.pipeline[n]
-		if pause := s.learners.pause(p.cost, now-p.start); pause > 0 && s.lingering.flow == nil {
+		if pause := s.applyLatencies.lingerTime(p.cost, now-p.start); pause > 0 && s.lingeringWrite.flow == nil {
 			retryAfter = pause
-			s.lingering, s.restUntil = p, now+retryAfter
+			s.lingeringWrite, s.restUntil = p, now+retryAfter
 		} else {
 			s.queue.Release(p.flow, p.cost)
 		}
@@ -228,7 +228,7 @@ func (s *WriteScheduler[T]) OnApplied(zxid wire.Zxid, now time.Duration) (retryA
 	}
 	last := s.pipeline[n-1]
 	s.pipeline = append(s.pipeline[:0], s.pipeline[n:]...)
-	if s.window.observe(last.start, now, last.load, s.queue.Backlogged()); !s.flushing {
+	if s.window.observe(last.start, now, last.pipelineCost, s.queue.Backlogged()); !s.flushing {
 		s.queue.SetLimit(s.window.size)
 	}
 	return retryAfter
@@ -236,7 +236,7 @@ func (s *WriteScheduler[T]) OnApplied(zxid wire.Zxid, now time.Duration) (retryA
 
 // LearnerApplied records how long a learner took to apply a commit for which IsHeavy is true.
 func (s *WriteScheduler[T]) LearnerApplied(id wire.ServerID, latency, now time.Duration) {
-	s.learners[id] = applyLatency{latency, now}
+	s.applyLatencies[id] = applyLatency{latency, now}
 }
 
 // DisableLimit permanently lifts the limit on writes in flight. A leader that steps down calls it, so that it proposes all
@@ -248,14 +248,14 @@ func (s *WriteScheduler[T]) DisableLimit() {
 
 // Tick forgets clients and sessions that are no longer active.
 func (s *WriteScheduler[T]) Tick(now time.Duration) {
-	s.learners.expire(now)
+	s.applyLatencies.expire(now)
 	for id, session := range s.sessions {
-		if session.queued == 0 && session.usage.at(now) < 1 {
+		if session.queued == 0 && session.usage.decayedAt(now) < 1 {
 			delete(s.sessions, id)
 		}
 	}
 	for client, w := range s.clients {
-		if w.flow.Idle() && now-w.seen > contentionMemory {
+		if w.flow.Idle() && now-w.lastSeenAt > contentionMemory {
 			delete(s.clients, client)
 		}
 	}

@@ -66,7 +66,7 @@ func TestWrites_KeepSessionOrderAndBarriers(t *testing.T) {
 		}
 		s.OnApplied(zxid, time.Minute)
 		s.Tick(time.Hour)
-		if left := len(pending) + len(s.clients) + len(s.sessions) + len(s.origins) + s.queue.InFlight(); left != 0 || s.HasWritesInFlight() {
+		if left := len(pending) + len(s.clients) + len(s.sessions) + len(s.queuesByServer) + s.queue.InFlight(); left != 0 || s.HasWritesInFlight() {
 			t.Errorf("seed %d: %d entries are left after Flush, want none", seed, left)
 		}
 	}

@@ -11,10 +11,10 @@ import (
 // maxSubsets bounds the search in tolerance. It is reached only with groups and more than 14 voters.
 const maxSubsets = 1 << 14
 
-// tolerance returns the failure tolerance: the largest k such that the healthy voters remain a quorum after any k of
+// failureTolerance returns the failure tolerance: the largest k such that the healthy voters remain a quorum after any k of
 // them fail. With groups and weights it enumerates subsets; if there are too many, it returns the largest k that it has
 // verified.
-func tolerance(q quorum.Quorum, healthy map[wire.ServerID]bool) int {
+func failureTolerance(q quorum.Quorum, healthy map[wire.ServerID]bool) int {
 	if m, plain := q.(quorum.Majority); plain {
 		return max(0, len(healthy)-(len(m.Voters)/2+1))
 	}

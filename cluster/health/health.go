@@ -162,9 +162,9 @@ func Assess(v View) Report {
 	for i := range r.Members {
 		r.Members[i].SafeToStop = winsWithout(v.Quorum, healthy, r.Members[i].ID)
 	}
-	r.FailureTolerance = tolerance(v.Quorum, healthy)
+	r.FailureTolerance = failureTolerance(v.Quorum, healthy)
 	switch {
-	case v.fresh() && !v.Quorum.IsQuorum(acknowledging):
+	case v.isFresh() && !v.Quorum.IsQuorum(acknowledging):
 		// The serving voters are not a quorum, for example while one is still receiving a snapshot.
 		r.Status = Unavailable
 	case len(r.Problems) > 0:
@@ -175,7 +175,7 @@ func Assess(v View) Report {
 	return r
 }
 
-func (v View) fresh() bool {
+func (v View) isFresh() bool {
 	return v.Leader == v.Self || v.HasProgressReport && v.ReportAge <= maxReportAge
 }
 
@@ -188,10 +188,10 @@ func (v View) observe(m *Member) {
 		m.State = Unknown
 	case m.Leader:
 		m.State = Serving
-	case m.ID == v.Self && (i < 0 || !v.fresh() || !v.Progress[i].Serving):
+	case m.ID == v.Self && (i < 0 || !v.isFresh() || !v.Progress[i].Serving):
 		// This server knows that it is serving, even if the leader's last report is from before it joined.
 		m.State = Serving
-	case !v.fresh():
+	case !v.isFresh():
 		m.State = Unknown
 	case i < 0:
 		m.State = Down
@@ -211,7 +211,7 @@ func (v View) diskFault(id wire.ServerID) peermsg.DiskFault {
 		return v.OwnDiskFault
 	}
 	for _, f := range v.DiskFaults {
-		if f.Server == id && v.Leader != wire.Nobody && v.fresh() {
+		if f.Server == id && v.Leader != wire.Nobody && v.isFresh() {
 			return f.Fault
 		}
 	}
@@ -238,7 +238,7 @@ func (v View) nonMembers() (ids []wire.ServerID) {
 	}
 	add(v.Self)
 	for _, p := range v.Progress {
-		if p.Serving && v.fresh() {
+		if p.Serving && v.isFresh() {
 			add(p.Server)
 		}
 	}

@@ -36,8 +36,8 @@ const (
 
 // duplicateCheck is the state of the search for another process with this server's id.
 type duplicateCheck struct {
-	awaited map[wire.ServerID]string // addresses of the members, this one included, that the first vote waits for
-	claims  map[wire.ServerID]claim  // by the member that has reported the other process
+	awaited map[wire.ServerID]string         // addresses of the members, this one included, that the first vote waits for
+	claims  map[wire.ServerID]duplicateClaim // by the member that has reported the other process
 
 	recentlyApplied [2]wire.Zxid // this server's applied zxid at the last two ticks, the older one first
 	restarting      map[wire.ServerID]restartingMember
@@ -49,8 +49,8 @@ type restartingMember struct {
 	expires time.Duration
 }
 
-// claim is a member's report that it is linked to another process with this server's id.
-type claim struct {
+// duplicateClaim is a member's report that it is linked to another process with this server's id.
+type duplicateClaim struct {
 	peermsg.LinkedProcess
 	reporterServes bool
 	expires        time.Duration
@@ -81,7 +81,7 @@ func (m *Machine) probeDuplicates(f LocalState) (out []Effect) {
 		return nil
 	}
 	var addresses []string
-	if !m.served {
+	if !m.hasServed {
 		addresses = append(addresses, f.CommittedAddresses[m.o.Self])
 	}
 	for _, id := range slices.Sorted(maps.Keys(m.claims)) {
@@ -125,7 +125,7 @@ func (m *Machine) isDuplicateOf(self, other peermsg.SplitBrainInfo, address stri
 			return true
 		}
 	}
-	return !m.served && address == self.CommittedAddresses[m.o.Self] && includesHistoryOf(other, self)
+	return !m.hasServed && address == self.CommittedAddresses[m.o.Self] && includesHistoryOf(other, self)
 }
 
 // noteClaim records whether a member is linked to another process with this server's id.
@@ -134,7 +134,7 @@ func (m *Machine) noteClaim(self, member peermsg.SplitBrainInfo) {
 	other, linked := member.LinkedProcesses[m.o.Self]
 	// A member that serves without this server's history belongs to a group of clones.
 	if linked && other.ProcessID != m.o.ProcessID && !diverged(self, member) && (!member.Serving || includesHistoryOf(member, self)) {
-		m.claims[member.Server] = claim{other, member.Serving, m.uptime + claimTimeout}
+		m.claims[member.Server] = duplicateClaim{other, member.Serving, m.uptime + claimTimeout}
 	}
 }
 
@@ -168,7 +168,7 @@ func (m *Machine) expireDuplicateCheck(f LocalState) []Effect {
 	if m.uptime >= startupCheckTimeout {
 		clear(m.awaited)
 	}
-	maps.DeleteFunc(m.claims, func(_ wire.ServerID, c claim) bool { return m.uptime > c.expires })
+	maps.DeleteFunc(m.claims, func(_ wire.ServerID, c duplicateClaim) bool { return m.uptime > c.expires })
 	return m.reconsiderVote(withheld)
 }
 
@@ -180,7 +180,7 @@ func (m *Machine) reconsiderVote(withheld bool) []Effect {
 	case withheld:
 		return []Effect{FlushLog{}}
 	}
-	m.elections++ // invalidates any election result that is still in flight
+	m.lastElectionID++ // invalidates any election result that is still in flight
 	return []Effect{ResignLeadership{}}
 }
 

@@ -14,15 +14,15 @@ import (
 // emptyState is the state of a server with an empty log, whose ensemble may have to bootstrap.
 type emptyState struct {
 	disk                   zab.DiskState          // the persistent state when the last election started
-	served                 bool                   // this process has served clients, and has not reset its epochs since
+	hasServed              bool                   // this process has served clients, and has not reset its epochs since
 	peerClusters           map[string]bool        // cluster ids of the data that other servers have
-	answered               map[wire.ServerID]bool // servers that have reported their log position
+	reportedPositions      map[wire.ServerID]bool // servers that have reported their log position
 	unreachableAtBootstrap []wire.ServerID        // voters absent at an empty bootstrap; cleared once reported
 }
 
 // MayBootstrap reports whether this server could bootstrap a new ensemble: it is in an election, has no data, and has
 // not served clients.
-func (m *Machine) MayBootstrap() bool { return m.looking && !m.served && m.disk.LastZxid == 0 }
+func (m *Machine) MayBootstrap() bool { return m.looking && !m.hasServed && m.disk.LastZxid == 0 }
 
 // PeerHasData records that a peer has data with the given cluster id. older is true if those data predate this server's
 // bootstrap, which suggests that this server has lost its own data. The host must tell the elector before it performs
@@ -42,7 +42,7 @@ func (m *Machine) checkAgainstPeers() (out []Effect) {
 	for ensemble := range m.peerClusters {
 		if m.disk.IsNewerThanDataOf(ensemble) && (m.disk.LogIntact || m.disk.CurrentEpoch != 0) {
 			m.disk.ResetEpochs()
-			m.served, out = false, []Effect{ResetEpochs{}}
+			m.hasServed, out = false, []Effect{ResetEpochs{}}
 		}
 	}
 	var p zab.Position
@@ -63,7 +63,7 @@ func (m *Machine) recordEmptyBootstrap(f LocalState) []Effect {
 // reportUnreachable reports the voters that were unreachable at an empty bootstrap, once InitTimeout has passed. Before
 // that, a follower may merely lack a link to a voter that its leader has reached.
 func (m *Machine) reportUnreachable() []Effect {
-	m.unreachableAtBootstrap = slices.DeleteFunc(m.unreachableAtBootstrap, func(id wire.ServerID) bool { return id == m.o.Self || m.answered[id] })
+	m.unreachableAtBootstrap = slices.DeleteFunc(m.unreachableAtBootstrap, func(id wire.ServerID) bool { return id == m.o.Self || m.reportedPositions[id] })
 	if len(m.unreachableAtBootstrap) == 0 || m.uptime+2*m.o.ProbeInterval < m.o.InitTimeout {
 		return nil
 	}

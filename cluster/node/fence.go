@@ -23,20 +23,20 @@ func (m *Machine) Fence(f Fence) []Effect {
 	if m.hasRole() {
 		return []Effect{ResignLeadership{}, StopRole{}}
 	}
-	return append([]Effect{ResignLeadership{}}, m.halt()...)
+	return append([]Effect{ResignLeadership{}}, m.completeFence()...)
 }
 
-// halt completes a fence once no role is running. A fenced server does not serve reads either, since its tree is not
+// completeFence completes a fence once no role is running. A fenced server does not serve reads either, since its tree is not
 // the ensemble's.
-func (m *Machine) halt() (out []Effect) {
+func (m *Machine) completeFence() (out []Effect) {
 	if m.reading {
 		m.reading, out = false, append(out, EndReadOnlyMode{})
 	}
 	h := ReportFenced{Fence: *m.fence}
-	for _, j := range m.held {
+	for _, j := range m.queued {
 		h.JoinRejections = append(h.JoinRejections, zab.NotLeaderReply(j.From, j.Info))
 	}
-	m.halted, m.held = true, nil
+	m.halted, m.queued = true, nil
 	if m.fence.Duplicate {
 		out = append(out, DropLinks{})
 	}

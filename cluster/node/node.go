@@ -30,23 +30,23 @@ type Options struct {
 // Machine is the state machine of a server's life cycle. It holds the state that outlives the individual leader and
 // follower roles.
 type Machine struct {
-	o         Options
-	leader    wire.ServerID // the current leader; wire.Nobody during an election
-	elections uint64        // ElectionID of the last StartElection
-	looking   bool          // an election is running
-	serving   bool
-	failed    int // consecutive attempts to lead or follow that ended before serving
+	o              Options
+	leader         wire.ServerID // the current leader; wire.Nobody during an election
+	lastElectionID uint64        // ElectionID of the last StartElection
+	looking        bool          // an election is running
+	serving        bool
+	failedAttempts int // consecutive attempts to lead or follow that ended before serving
 
 	rejections int // attempts to follow that ended before a leader accepted the standalone data
 	rejectedBy wire.ServerID
 
-	needSnapshot bool   // the tree may be wrong, and must be replaced by the leader's snapshot
-	halted       bool   // no role starts until an operator intervenes
-	yielding     bool   // this server stays out of elections for now, so that another one leads
-	diverged     bool   // stepped down because this log and a voter's have diverged
-	fence        *Fence // why this server must not serve; nil if it may
-	shuttingDown bool
-	stopped      bool
+	needSnapshot       bool   // the tree may be wrong, and must be replaced by the leader's snapshot
+	halted             bool   // no role starts until an operator intervenes
+	candidacySuspended bool   // this server stays out of elections for now, so that another one leads
+	diverged           bool   // stepped down because this log and a voter's have diverged
+	fence              *Fence // why this server must not serve; nil if it may
+	shuttingDown       bool
+	stopped            bool
 
 	peers         map[wire.ServerID]*peermsg.Notification // the linked servers, with their last notifications; nil before the first
 	peerProcesses map[wire.ServerID]uint64                // the process id of each linked server
@@ -55,7 +55,7 @@ type Machine struct {
 	emptyState
 	prober
 	readOnlyState
-	joiners
+	pendingLearners
 }
 
 // New returns the Machine of a server that has just recovered its data. Its first event is Start.
@@ -64,16 +64,16 @@ func New(o Options) *Machine {
 		o.CompareLineage = CompareLineage
 	}
 	return &Machine{
-		o: o, leader: wire.Nobody, readOnlyState: readOnlyState{after: o.ReadOnlyDelay},
+		o: o, leader: wire.Nobody, readOnlyState: readOnlyState{delay: o.ReadOnlyDelay},
 		peers: make(map[wire.ServerID]*peermsg.Notification), peerProcesses: make(map[wire.ServerID]uint64),
 		duplicateCheck: duplicateCheck{
-			awaited: make(map[wire.ServerID]string), claims: make(map[wire.ServerID]claim),
+			awaited: make(map[wire.ServerID]string), claims: make(map[wire.ServerID]duplicateClaim),
 			restarting: make(map[wire.ServerID]restartingMember),
 		},
-		emptyState: emptyState{peerClusters: make(map[string]bool), answered: make(map[wire.ServerID]bool)},
+		emptyState: emptyState{peerClusters: make(map[string]bool), reportedPositions: make(map[wire.ServerID]bool)},
 		prober: prober{
 			suspects: make(map[string]time.Duration), inFlight: make(map[string]bool),
-			mismatched: make(map[wire.ServerID]bool), identical: make(map[wire.ServerID]bool),
+			differentData: make(map[wire.ServerID]bool), sameData: make(map[wire.ServerID]bool),
 		},
 	}
 }
@@ -105,44 +105,44 @@ func (m *Machine) OnLogFlushed(d zab.DiskState) []Effect {
 	}
 	m.disk, m.looking = d, true
 	out := m.checkAgainstPeers()
-	m.elections++
+	m.lastElectionID++
 	if m.withholdsVote() { // the peers must still learn that this server has data
 		return append(out, ResignLeadership{}, ReloadDiskState{m.disk})
 	}
 	if s := m.superseded; s != nil && contains(d.History, d.LastZxid, s.EpochHistory, s.ConfigVersion) {
 		m.superseded = nil
 	}
-	ineligible := m.needSnapshot || m.yielding || m.listening || m.superseded != nil || m.joinsOnly()
-	return append(out, StartElection{ElectionID: m.elections, Disk: m.disk, Ineligible: ineligible, HasServed: m.served,
-		WasEmptied: m.o.WasEmptied && m.joinsOnly()})
+	ineligible := m.needSnapshot || m.candidacySuspended || m.awaitingProbes || m.superseded != nil || m.mustNotBootstrap()
+	return append(out, StartElection{ElectionID: m.lastElectionID, Disk: m.disk, Ineligible: ineligible, HasServed: m.hasServed,
+		WasEmptied: m.o.WasEmptied && m.mustNotBootstrap()})
 }
 
-// joinsOnly reports whether this server is empty and must not bootstrap an ensemble by becoming its leader.
-func (m *Machine) joinsOnly() bool {
+// mustNotBootstrap reports whether this server is empty and must not bootstrap an ensemble by becoming its leader.
+func (m *Machine) mustNotBootstrap() bool {
 	return (m.o.JoinOnly || m.o.WasEmptied) && m.disk.LastZxid == 0 && !m.disk.LogIntact
 }
 
-// unverified reports whether this server's standalone data may differ from the leader's even at equal zxids. That is
+// hasUnverifiedData reports whether this server's standalone data may differ from the leader's even at equal zxids. That is
 // possible because all standalone servers number their writes from zxid 1.
-func (m *Machine) unverified(leader wire.ServerID) bool {
+func (m *Machine) hasUnverifiedData(leader wire.ServerID) bool {
 	d := &m.disk
-	return leader != m.o.Self && d.ClusterID == "" && d.LogIntact && !d.Imported && d.LastZxid != 0 && d.LastZxid.Epoch() == 0 && !m.identical[leader]
+	return leader != m.o.Self && d.ClusterID == "" && d.LogIntact && !d.Imported && d.LastZxid != 0 && d.LastZxid.Epoch() == 0 && !m.sameData[leader]
 }
 
 // Elected starts the leader or follower role, unless the result is stale because a later election has started.
 func (m *Machine) Elected(electionID uint64, leader wire.ServerID) []Effect {
 	switch {
-	case electionID != m.elections:
+	case electionID != m.lastElectionID:
 		return nil
 	case m.shuttingDown:
 		return m.leave(nil)
 	case m.halted:
 		return []Effect{ResignLeadership{}}
 	}
-	held := m.held
+	held := m.queued
 	m.excludedUntil = 0
-	m.needSnapshot = m.needSnapshot || m.unverified(leader)
-	m.leader, m.looking, m.held = leader, false, nil
+	m.needSnapshot = m.needSnapshot || m.hasUnverifiedData(leader)
+	m.leader, m.looking, m.queued = leader, false, nil
 	return []Effect{StartRole{leader, held}}
 }
 
@@ -153,38 +153,38 @@ func (m *Machine) OnRoleServing() []Effect {
 		return nil
 	}
 	m.reading = false
-	if m.reader {
-		m.ready = true
+	if m.roleRunning {
+		m.roleWaiting = true
 		return []Effect{StopReadOnlyRole{}}
 	}
-	s := Serve{FirstOfLeadership: !m.serving, FirstOfProcess: !m.served}
+	s := Serve{FirstOfLeadership: !m.serving, FirstOfProcess: !m.hasServed}
 	// Become electable again only now, because until now peers may still have followed this server as their leader.
-	m.needSnapshot, m.yielding = false, false
-	m.serving, m.served, m.diverged = true, true, false
-	m.superseded, m.listening, m.rejections = nil, false, 0
+	m.needSnapshot, m.candidacySuspended = false, false
+	m.serving, m.hasServed, m.diverged = true, true, false
+	m.superseded, m.awaitingProbes, m.rejections = nil, false, 0
 	clear(m.claims)
 	return []Effect{s}
 }
 
 // RoleEnded handles the end of a leader or follower, and starts a new election unless this server is halted.
 func (m *Machine) RoleEnded(o zab.RoleEnded) (out []Effect) {
-	if m.onRoleEnded(o) || m.ready {
-		m.ready, out = false, append(out, EndReadOnlyMode{})
+	if m.onRoleEnded(o) || m.roleWaiting {
+		m.roleWaiting, out = false, append(out, EndReadOnlyMode{})
 	}
 	if m.leader == m.o.Self {
 		out = append(out, ResignLeadership{})
-	} else if m.unverified(m.leader) {
+	} else if m.hasUnverifiedData(m.leader) {
 		m.rejections, m.rejectedBy = m.rejections+1, m.leader
 	}
 	m.leader, m.needSnapshot, m.halted = wire.Nobody, m.needSnapshot || o.NeedSnapshot, m.halted || o.Halt
 	if m.serving {
-		m.serving, m.failed, out = false, 0, append(out, Suspend{})
+		m.serving, m.failedAttempts, out = false, 0, append(out, Suspend{})
 	}
 	switch {
 	case m.shuttingDown:
 		return m.leave(out)
 	case m.fence != nil:
-		return append(out, m.halt()...)
+		return append(out, m.completeFence()...)
 	case o.SuspendCandidacy:
 		m.diverged = true
 		return append(out, m.suspendCandidacy(), m.restartElection())
@@ -196,17 +196,17 @@ func (m *Machine) RoleEnded(o zab.RoleEnded) (out []Effect) {
 
 // Bounds of the election backoff after roles that end before serving.
 const (
-	minPause = 20 * time.Millisecond
-	maxPause = 500 * time.Millisecond
+	minElectionBackoff = 20 * time.Millisecond
+	maxElectionBackoff = 500 * time.Millisecond
 )
 
 // restartElection starts the next election, with exponential backoff after consecutive roles that never served.
 // Otherwise a server that cannot succeed would start roles as fast as its disk allows.
 func (m *Machine) restartElection() Effect {
-	m.failed++
-	if m.failed < 2 {
+	m.failedAttempts++
+	if m.failedAttempts < 2 {
 		return FlushLog{}
 	}
-	const doublings = 5 // enough doublings to reach maxPause, but too few to overflow
-	return DelayElection{min(minPause<<min(m.failed-2, doublings), maxPause)}
+	const doublings = 5 // enough doublings to reach maxElectionBackoff, but too few to overflow
+	return DelayElection{min(minElectionBackoff<<min(m.failedAttempts-2, doublings), maxElectionBackoff)}
 }

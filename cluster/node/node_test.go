@@ -36,7 +36,7 @@ func (s server) does(got []Effect, want ...Effect) {
 // elect runs an election that ends with the given leader.
 func (s server) elect(leader wire.ServerID) []Effect {
 	s.OnLogFlushed(whole)
-	return s.Elected(s.elections, leader)
+	return s.Elected(s.lastElectionID, leader)
 }
 
 // TestMachine_IgnoresStaleElectionResults: stale election results are ignored, and clients are suspended at the end of
@@ -59,14 +59,14 @@ func TestMachine_IgnoresStaleElectionResults(t *testing.T) {
 }
 
 // TestMachine_BacksOffAfterFailedAttemptsToLeadOrFollow: from the second failed role on there is a pause, which grows
-// up to maxPause.
+// up to maxElectionBackoff.
 func TestMachine_BacksOffAfterFailedAttemptsToLeadOrFollow(t *testing.T) {
 	s := start(t, 0)
 	s.elect(other)
 	s.does(s.RoleEnded(zab.RoleEnded{}), FlushLog{})
 	for pause := range 100 {
 		s.elect(other)
-		s.does(s.RoleEnded(zab.RoleEnded{}), DelayElection{min(minPause<<min(pause, 10), maxPause)})
+		s.does(s.RoleEnded(zab.RoleEnded{}), DelayElection{min(minElectionBackoff<<min(pause, 10), maxElectionBackoff)})
 	}
 	s.elect(other)
 	s.OnRoleServing()
@@ -79,16 +79,16 @@ func TestStepDown_ResumesCandidacyIfNobodyTookOver(t *testing.T) {
 	s := start(t, 0)
 	s.elect(self)
 	s.does(s.StepDownIfLeader(true))
-	s.does(s.StepDownIfLeader(false), StopRole{Handover: true}, SuspendCandidacy{yieldTime})
+	s.does(s.StepDownIfLeader(false), StopRole{Handover: true}, SuspendCandidacy{candidacyPause})
 	s.RoleEnded(zab.RoleEnded{})
 	s.does(s.OnLogFlushed(whole), StartElection{ElectionID: 2, Disk: whole, Ineligible: true})
 	s.does(s.ResumeCandidacy(), FlushLog{})
 	s.elect(other)
 	s.does(s.StepDownIfLeader(false))
-	s.does(s.StepDown(false), SuspendCandidacy{yieldTime})
+	s.does(s.StepDown(false), SuspendCandidacy{candidacyPause})
 	s.does(s.ResumeCandidacy())
 	s.OnRoleServing()
-	s.does(s.RoleEnded(zab.RoleEnded{SuspendCandidacy: true}), Suspend{}, SuspendCandidacy{yieldTime}, FlushLog{})
+	s.does(s.RoleEnded(zab.RoleEnded{SuspendCandidacy: true}), Suspend{}, SuspendCandidacy{candidacyPause}, FlushLog{})
 }
 
 // TestShutdown_StopsLeaderOrFollowerBeforeClosingLinks: the role ends before the server closes its links, which it does

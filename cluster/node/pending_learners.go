@@ -8,10 +8,10 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// joiners queues the FollowerInfo messages that arrive before this server has a role.
-type joiners struct {
-	held []PendingLearner
-	join peermsg.JoinAttemptID // id of this server's last attempt to join a leader
+// pendingLearners queues the FollowerInfo messages that arrive before this server has a role.
+type pendingLearners struct {
+	queued          []PendingLearner
+	lastJoinAttempt peermsg.JoinAttemptID // id of this server's last attempt to join a leader
 }
 
 // PendingLearner is a server that asks to follow this one.
@@ -23,8 +23,8 @@ type PendingLearner struct {
 // NextJoinID returns the id of this server's next attempt to follow a leader. The ids increase across restarts, because
 // they derive from wall, the Unix time in nanoseconds.
 func (m *Machine) NextJoinID(leader wire.ServerID, wall int64) peermsg.JoinAttemptID {
-	m.join = peermsg.NewJoinAttemptID(m.o.Self, leader, max(m.join+1<<8, peermsg.JoinAttemptID(wall)))
-	return m.join
+	m.lastJoinAttempt = peermsg.NewJoinAttemptID(m.o.Self, leader, max(m.lastJoinAttempt+1<<8, peermsg.JoinAttemptID(wall)))
+	return m.lastJoinAttempt
 }
 
 // Received handles a peer's message. It returns whether the host must pass the message on to the leader or follower,
@@ -32,13 +32,13 @@ func (m *Machine) NextJoinID(leader wire.ServerID, wall int64) peermsg.JoinAttem
 func (m *Machine) Received(from wire.ServerID, message peermsg.PeerMessage) (pass bool, answer *zab.Send) {
 	switch q := message.(type) {
 	case *peermsg.Notification: // notifications go to the elector
-		m.peers[from], m.answered[from] = q, true
+		m.peers[from], m.reportedPositions[from] = q, true
 		return false, nil
 	case *peermsg.Leave:
 		if q.JoinAttemptID.IsForLearnerAndLeader(from, m.o.Self) {
 			// The sender withdraws its join requests. A Leave in the other direction would only end this server's own
 			// attempt to follow the sender.
-			m.held = slices.DeleteFunc(m.held, func(j PendingLearner) bool { return j.From == from && j.Info.JoinAttemptID <= q.JoinAttemptID })
+			m.queued = slices.DeleteFunc(m.queued, func(j PendingLearner) bool { return j.From == from && j.Info.JoinAttemptID <= q.JoinAttemptID })
 		}
 	case *peermsg.FollowerInfo:
 		switch {
@@ -48,7 +48,7 @@ func (m *Machine) Received(from wire.ServerID, message peermsg.PeerMessage) (pas
 			return false, &no
 		default:
 			m.release(from)
-			m.held = append(m.held, PendingLearner{from, q})
+			m.queued = append(m.queued, PendingLearner{from, q})
 			return false, nil
 		}
 	}
@@ -59,7 +59,7 @@ func (m *Machine) Received(from wire.ServerID, message peermsg.PeerMessage) (pas
 // is true if that process led the ensemble during the handshake.
 func (m *Machine) PeerConnected(peer wire.ServerID, processID uint64, leads bool) []Effect {
 	m.peers[peer], m.peerProcesses[peer] = nil, processID
-	delete(m.mismatched, peer)
+	delete(m.differentData, peer)
 	return m.onMemberLinked(peer, leads)
 }
 
@@ -74,5 +74,5 @@ func (m *Machine) PeerDisconnected(peer wire.ServerID) {
 func (m *Machine) LastNotification(peer wire.ServerID) *peermsg.Notification { return m.peers[peer] }
 
 func (m *Machine) release(peer wire.ServerID) {
-	m.held = slices.DeleteFunc(m.held, func(j PendingLearner) bool { return j.From == peer })
+	m.queued = slices.DeleteFunc(m.queued, func(j PendingLearner) bool { return j.From == peer })
 }

@@ -8,29 +8,29 @@ import (
 
 // readOnlyState is the state of read-only mode.
 type readOnlyState struct {
-	after    time.Duration // time without a leader after which read-only mode starts; 0 disables it
-	readable bool          // the disk has been read, and all data in the tree is committed
-	reading  bool
-	reader   bool // the read-only role has not stopped yet
-	ready    bool // a leader or follower is waiting for the read-only role to stop
+	delay       time.Duration // time without a leader after which read-only mode starts; 0 disables it
+	readable    bool          // the disk has been read, and all data in the tree is committed
+	reading     bool
+	roleRunning bool // the read-only role has not stopped yet
+	roleWaiting bool // a leader or follower is waiting for the read-only role to stop
 }
 
 // EnterReadOnly reports whether this server must enter read-only mode now. waited is how long it has had no leader. In
 // that mode the server serves only committed data. It may have missed writes, so it rejects clients that have seen
 // later zxids. A server whose data may be incomplete or wrong never enters the mode.
 func (m *Machine) EnterReadOnly(waited time.Duration) bool {
-	if m.after == 0 || waited < m.after || m.reading || m.reader || m.hasRole() || m.halted || !m.readable {
+	if m.delay == 0 || waited < m.delay || m.reading || m.roleRunning || m.hasRole() || m.halted || !m.readable {
 		return false
 	}
-	m.reading, m.reader = true, true
+	m.reading, m.roleRunning = true, true
 	return true
 }
 
 // OnReadOnlyRoleStopped handles the end of the read-only role. A waiting leader or follower may now serve, since the read-only
 // role no longer uses the local sessions.
 func (m *Machine) OnReadOnlyRoleStopped() []Effect {
-	ready := m.ready
-	m.reader, m.ready = false, false
+	ready := m.roleWaiting
+	m.roleRunning, m.roleWaiting = false, false
 	if !ready {
 		return nil
 	}

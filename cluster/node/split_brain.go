@@ -51,14 +51,14 @@ func CompareLineage(self, peer peermsg.SplitBrainInfo) LineageVerdict {
 		return StandaloneDataMismatch
 	case yieldsAsUnused(self, peer):
 		return MustYield
-	case !established(self) || !established(peer):
+	case !isEstablished(self) || !isEstablished(peer):
 		return Compatible
 	// An operator has created a restored server on purpose, so the ensemble that lists it may be the one it replaces.
-	case !self.Restored && outnumbersSoleVoter(peer, self) && inUse(peer) && leadsTo(self, peer) && lists(peer, self):
+	case !self.Restored && outnumbersSoleVoter(peer, self) && hasClientWrites(peer) && configLeadsTo(self, peer) && listsAddressOf(peer, self):
 		return MustYield
-	case self.Fenced || peer.Fenced || writable(self) && writable(peer):
+	case self.Fenced || peer.Fenced || acceptsWrites(self) && acceptsWrites(peer):
 		return SplitBrain
-	case (writable(self) || writable(peer)) && !(lists(self, peer) && lists(peer, self)):
+	case (acceptsWrites(self) || acceptsWrites(peer)) && !(listsAddressOf(self, peer) && listsAddressOf(peer, self)):
 		return SplitBrain // no failed handshake would alert the operators of both groups
 	}
 	return Compatible
@@ -66,11 +66,11 @@ func CompareLineage(self, peer peermsg.SplitBrainInfo) LineageVerdict {
 
 // compareSameCluster compares two servers that have the same cluster id.
 func compareSameCluster(self, peer peermsg.SplitBrainInfo) LineageVerdict {
-	if isOldCopy(self, peer) && !writable(peer) {
+	if isOldCopy(self, peer) && !acceptsWrites(peer) {
 		return DuplicateProcess
 	}
 	behind, ahead := lacksConfig(self, peer), lacksConfig(peer, self)
-	related := lists(peer, self) || leadsTo(self, peer)
+	related := listsAddressOf(peer, self) || configLeadsTo(self, peer)
 	// Two copies of a sole voter's disk will diverge with their next writes.
 	clones := self.IsSoleVoter && peer.IsSoleVoter && self.ConfigVersion == peer.ConfigVersion
 	if !diverged(self, peer) && !clones {
@@ -85,7 +85,7 @@ func compareSameCluster(self, peer peermsg.SplitBrainInfo) LineageVerdict {
 	switch {
 	case outnumbersSoleVoter(peer, self) && behind && !ahead && related:
 		return MustYield
-	case self.Fenced || peer.Fenced, writable(self) && (writable(peer) || behind), writable(peer) && ahead:
+	case self.Fenced || peer.Fenced, acceptsWrites(self) && (acceptsWrites(peer) || behind), acceptsWrites(peer) && ahead:
 		return SplitBrain
 	case !isListedMember(self, peer):
 		return SplitBrain // a copy that went on elsewhere must not take a member's place, or replace this server's data
@@ -97,12 +97,12 @@ func compareSameCluster(self, peer peermsg.SplitBrainInfo) LineageVerdict {
 // has lost its disk, and would serve an empty tree to that ensemble's clients. Fencing it hides no write.
 func yieldsAsUnused(self, peer peermsg.SplitBrainInfo) bool {
 	switch {
-	case inUse(self) || self.Restored || !writable(self) || peer.ClusterID == "" || peer.Fenced:
+	case hasClientWrites(self) || self.Restored || !acceptsWrites(self) || peer.ClusterID == "" || peer.Fenced:
 		return false
 	case self.IsSoleVoter:
-		return (inUse(peer) || outnumbersSoleVoter(peer, self)) && (lists(peer, self) || leadsTo(self, peer))
+		return (hasClientWrites(peer) || outnumbersSoleVoter(peer, self)) && (listsAddressOf(peer, self) || configLeadsTo(self, peer))
 	}
-	return inUse(peer) && peer.Serving && leadsTo(self, peer)
+	return hasClientWrites(peer) && peer.Serving && configLeadsTo(self, peer)
 }
 
 // outnumbersSoleVoter reports whether group serves with several voters, and sole is a sole voter that is not fenced.
@@ -110,12 +110,12 @@ func outnumbersSoleVoter(group, sole peermsg.SplitBrainInfo) bool {
 	return sole.IsSoleVoter && !sole.Fenced && group.Serving && !group.IsSoleVoter
 }
 
-// lists reports whether a's membership has b's address.
-func lists(a, b peermsg.SplitBrainInfo) bool { return slices.Contains(a.Members, b.Address) }
+// listsAddressOf reports whether a's membership has b's address.
+func listsAddressOf(a, b peermsg.SplitBrainInfo) bool { return slices.Contains(a.Members, b.Address) }
 
-// leadsTo reports whether a's own configuration, its membership or its discovery addresses, names a running server of
+// configLeadsTo reports whether a's own configuration, its membership or its discovery addresses, names a running server of
 // b's group.
-func leadsTo(a, b peermsg.SplitBrainInfo) bool {
+func configLeadsTo(a, b peermsg.SplitBrainInfo) bool {
 	return slices.ContainsFunc(b.ConnectedMembers, func(address string) bool {
 		return address != a.Address && (slices.Contains(a.Members, address) || slices.Contains(a.Seeds, address))
 	})
@@ -127,17 +127,17 @@ func isListedMember(self, peer peermsg.SplitBrainInfo) bool {
 	return listed && (address == "" || address == peer.Address)
 }
 
-// inUse reports whether a client has ever written to a server's tree.
-func inUse(l peermsg.SplitBrainInfo) bool { return l.HasClientWrites || l.Znodes > 0 }
+// hasClientWrites reports whether a client has ever written to a server's tree.
+func hasClientWrites(l peermsg.SplitBrainInfo) bool { return l.HasClientWrites || l.Znodes > 0 }
 
-// established reports whether a server's data permanently belongs to one ensemble. That is so if the server has a
+// isEstablished reports whether a server's data permanently belongs to one ensemble. That is so if the server has a
 // cluster id, or has served as the only member of a static configuration, which never gets a cluster id.
-func established(l peermsg.SplitBrainInfo) bool {
+func isEstablished(l peermsg.SplitBrainInfo) bool {
 	return l.ClusterID != "" || len(l.Members) == 1 && (l.Serving || l.Fenced)
 }
 
-// writable reports whether a server accepts writes, or could do so without any other server.
-func writable(l peermsg.SplitBrainInfo) bool { return !l.Fenced && (l.Serving || l.IsSoleVoter) }
+// acceptsWrites reports whether a server accepts writes, or could do so without any other server.
+func acceptsWrites(l peermsg.SplitBrainInfo) bool { return !l.Fenced && (l.Serving || l.IsSoleVoter) }
 
 // standaloneLogsDiffer reports whether two standalone logs are known not to be copies of one another.
 func standaloneLogsDiffer(a, b peermsg.LogFingerprint) bool {

@@ -35,13 +35,13 @@ func StartupProbeWait(probeInterval time.Duration) time.Duration {
 
 // prober is the state of the probes of servers to which there is no link.
 type prober struct {
-	uptime       time.Duration // the server's uptime at the last Tick
-	nextDiscover time.Duration
-	discovering  bool
-	listening    bool                     // this sole voter waits to be probed by a possible ensemble before it leads
-	seeds        []string                 // the discovery addresses
-	suspects     map[string]time.Duration // addresses on the other side of a split brain, with when to stop probing
-	inFlight     map[string]bool
+	uptime         time.Duration // the server's uptime at the last Tick
+	nextDiscover   time.Duration
+	discovering    bool
+	awaitingProbes bool                     // this sole voter waits to be probed by a possible ensemble before it leads
+	seeds          []string                 // the discovery addresses
+	suspects       map[string]time.Duration // addresses on the other side of a split brain, with when to stop probing
+	inFlight       map[string]bool
 
 	conflict      *peermsg.SplitBrainInfo // the other side of the reported split brain; nil if there is none
 	conflictUntil time.Duration
@@ -49,9 +49,9 @@ type prober struct {
 	// this server: see excluded.
 	excludedSince, excludedUntil time.Duration
 
-	superseded *peermsg.SplitBrainInfo // a peer whose committed configuration this server's log lacks
-	mismatched map[wire.ServerID]bool  // peers whose standalone data differ from this server's
-	identical  map[wire.ServerID]bool  // servers with the same standalone data
+	superseded    *peermsg.SplitBrainInfo // a peer whose committed configuration this server's log lacks
+	differentData map[wire.ServerID]bool  // peers whose standalone data differ from this server's
+	sameData      map[wire.ServerID]bool  // servers with the same standalone data
 }
 
 // Start starts the state machine. It must be the first event.
@@ -61,7 +61,7 @@ func (m *Machine) Start(f LocalState) []Effect {
 	}
 	// A sole voter waits for probes only if its disk has been in use, because only then can it be an outdated copy. An
 	// empty self-managed server has already waited before its bootstrap.
-	m.listening = (m.o.Reconfig || f.ConfigVersion != 0) && isSoleQuorum(m.o.Self, f.Config) && f.LogIntact
+	m.awaitingProbes = (m.o.Reconfig || f.ConfigVersion != 0) && isSoleQuorum(m.o.Self, f.Config) && f.LogIntact
 	m.beginDuplicateCheck(f)
 	return append([]Effect{FlushLog{}}, m.probe(f)...)
 }
@@ -72,8 +72,8 @@ func (m *Machine) Tick(f LocalState) (out []Effect) {
 		return nil
 	}
 	m.uptime += m.o.ProbeInterval
-	if m.listening && m.uptime >= StartupProbeWait(m.o.ProbeInterval) {
-		m.listening, out = false, m.restartIfIdle()
+	if m.awaitingProbes && m.uptime >= StartupProbeWait(m.o.ProbeInterval) {
+		m.awaitingProbes, out = false, m.restartIfIdle()
 	}
 	if m.conflict != nil && m.uptime > m.conflictUntil {
 		m.conflict, out = nil, append(out, ReportSplitBrain{})
@@ -133,9 +133,9 @@ func (m *Machine) OnPeerLineage(f LocalState, peer peermsg.SplitBrainInfo, trust
 	self := m.Status().Lineage(f)
 	verdict := m.o.CompareLineage(self, peer)
 	if slices.Contains(f.Config.AllServers(), peer.Server) {
-		m.mismatched[peer.Server] = verdict == StandaloneDataMismatch
+		m.differentData[peer.Server] = verdict == StandaloneDataMismatch
 		if self.StandaloneLog.LastRecordHash != 0 && self.StandaloneLog == peer.StandaloneLog {
-			m.identical[peer.Server] = true
+			m.sameData[peer.Server] = true
 		}
 	}
 	// In a self-managed ensemble, a listed address does not prove membership: the peer may list this server's address
@@ -156,7 +156,7 @@ func (m *Machine) OnPeerLineage(f LocalState, peer peermsg.SplitBrainInfo, trust
 	}
 	switch verdict {
 	case ConfigSuperseded:
-		return m.supersede(peer)
+		return m.markSuperseded(peer)
 	case SplitBrain:
 		return m.reportSplitBrain(peer)
 	case MustYield:
@@ -165,16 +165,16 @@ func (m *Machine) OnPeerLineage(f LocalState, peer peermsg.SplitBrainInfo, trust
 	return nil
 }
 
-// excluded reports whether a reachable ensemble has been serving without this server for linkTimeout, although their
+// isExcluded reports whether a reachable ensemble has been serving without this server for linkTimeout, although their
 // histories do not conflict. This server's configuration then describes a group that no longer exists, so it would wait
 // forever.
-func (m *Machine) excluded() bool {
+func (m *Machine) isExcluded() bool {
 	return m.uptime < m.excludedUntil && m.uptime >= m.excludedSince+linkTimeout
 }
 
-// supersede makes this server ineligible to lead, because peer has a newer configuration. The elector must resign
+// markSuperseded makes this server ineligible to lead, because peer has a newer configuration. The elector must resign
 // before the link to the peer is up, or the peer could follow this server.
-func (m *Machine) supersede(peer peermsg.SplitBrainInfo) []Effect {
+func (m *Machine) markSuperseded(peer peermsg.SplitBrainInfo) []Effect {
 	known := m.superseded != nil
 	m.superseded = &peer
 	switch {
@@ -183,7 +183,7 @@ func (m *Machine) supersede(peer peermsg.SplitBrainInfo) []Effect {
 	case known || !m.looking || m.halted:
 		return nil
 	}
-	m.elections++ // invalidates any election result that is still in flight
+	m.lastElectionID++ // invalidates any election result that is still in flight
 	return []Effect{ResignLeadership{}, FlushLog{}}
 }
 

@@ -2,10 +2,10 @@ package node
 
 import "time"
 
-// yieldTime is how long a server that has stepped down does not stand for election.
-const yieldTime = 2 * time.Second
+// candidacyPause is how long a server that has stepped down does not stand for election.
+const candidacyPause = 2 * time.Second
 
-// StepDownIfLeader steps down gracefully if this server is the leader, and makes it ineligible for yieldTime. The argument is true
+// StepDownIfLeader steps down gracefully if this server is the leader, and makes it ineligible for candidacyPause. The argument is true
 // if there is no other server.
 func (m *Machine) StepDownIfLeader(standalone bool) []Effect {
 	if m.leader != m.o.Self || m.shuttingDown || standalone {
@@ -14,7 +14,7 @@ func (m *Machine) StepDownIfLeader(standalone bool) []Effect {
 	return []Effect{StopRole{Handover: true}, m.suspendCandidacy()}
 }
 
-// StepDown makes this server ineligible for yieldTime, because another server has requested leadership.
+// StepDown makes this server ineligible for candidacyPause, because another server has requested leadership.
 func (m *Machine) StepDown(standalone bool) []Effect {
 	if m.leader == m.o.Self {
 		return m.StepDownIfLeader(standalone)
@@ -23,17 +23,17 @@ func (m *Machine) StepDown(standalone bool) []Effect {
 }
 
 func (m *Machine) suspendCandidacy() Effect {
-	m.yielding = true
-	return SuspendCandidacy{yieldTime}
+	m.candidacySuspended = true
+	return SuspendCandidacy{candidacyPause}
 }
 
 // ResumeCandidacy makes this server eligible again after a step-down, and restarts the election if there is no leader
 // yet.
 func (m *Machine) ResumeCandidacy() []Effect {
-	if !m.yielding {
+	if !m.candidacySuspended {
 		return nil
 	}
-	m.yielding = false
+	m.candidacySuspended = false
 	return m.restartIfIdle()
 }
 

@@ -61,7 +61,7 @@ func (m *Machine) Diagnose(p *zab.Position) Diagnosis {
 		switch n := m.peers[id]; {
 		case id != m.o.Self && n == nil:
 			d.Unreachable = append(d.Unreachable, id)
-			if m.mismatched[id] {
+			if m.differentData[id] {
 				d.UnavailableCause, d.Peer = StandaloneDataDiffers, id
 			}
 		case id == m.o.Self && p.LostLog, id != m.o.Self && n.LostLog:
@@ -79,7 +79,7 @@ func (m *Machine) Diagnose(p *zab.Position) Diagnosis {
 	case m.halted:
 		d.UnavailableCause = DigestMismatch
 	case d.UnavailableCause == StandaloneDataDiffers && !m.hasRole():
-	case m.excluded():
+	case m.isExcluded():
 		d.UnavailableCause = Removed
 	case servers.Former != nil && !quorum.IsQuorum(reached) && settled.IsQuorum(reached):
 		d.UnavailableCause, d.MissingFormerVoters = FormerQuorumLost, d.Unreachable
@@ -109,9 +109,9 @@ func (m *Machine) diagnoseElection(d *Diagnosis) {
 		d.UnavailableCause, d.Peer, d.Leader = StandaloneDataRejected, m.rejectedBy, wire.Nobody
 	// This server's imported data has been rejected repeatedly. The leader may replace such data only if it has a
 	// quorum without this server, so report what that quorum lacks.
-	case m.disk.Imported && m.failed >= maxRejections && len(d.Unreachable) > 0:
+	case m.disk.Imported && m.failedAttempts >= maxRejections && len(d.Unreachable) > 0:
 		d.UnavailableCause, d.Leader = NoQuorum, wire.Nobody
-	case m.disk.Imported && m.failed >= maxRejections && len(d.EmptyVoters) > 0:
+	case m.disk.Imported && m.failedAttempts >= maxRejections && len(d.EmptyVoters) > 0:
 		d.UnavailableCause, d.Leader = QuorumDataLost, wire.Nobody
 	case m.diverged:
 		d.UnavailableCause, d.Leader = LogsDiverged, wire.Nobody
@@ -124,9 +124,9 @@ func (m *Machine) diagnoseElection(d *Diagnosis) {
 		d.UnavailableCause = LeaderUnreachable
 	case m.superseded != nil:
 		d.UnavailableCause, d.Address = StaleConfig, m.superseded.Address
-	case m.listening || m.withholdsVote():
+	case m.awaitingProbes || m.withholdsVote():
 		d.UnavailableCause = ProbingForEnsemble
-	case m.joinsOnly():
+	case m.mustNotBootstrap():
 		d.UnavailableCause = JoinOnly
 	}
 }

@@ -40,17 +40,17 @@ func (c Config) Quorum() Quorum {
 
 // IsVoter reports whether a server votes in this, a former or the next configuration.
 func (c Config) IsVoter(id wire.ServerID) bool {
-	return slices.Contains(c.Voters, id) || slices.ContainsFunc(c.others(), func(o Config) bool { return o.IsVoter(id) })
+	return slices.Contains(c.Voters, id) || slices.ContainsFunc(c.otherConfigs(), func(o Config) bool { return o.IsVoter(id) })
 }
 
 // MayLead reports whether a server is a voter with nonzero weight in this, a former or the next configuration. As in
 // Apache ZooKeeper, a voter of weight 0 never leads: operators give that weight to remote servers.
 func (c Config) MayLead(id wire.ServerID) bool {
-	return slices.Contains(c.Voters, id) && c.Groups.weight(id) > 0 || slices.ContainsFunc(c.others(), func(o Config) bool { return o.MayLead(id) })
+	return slices.Contains(c.Voters, id) && c.Groups.weight(id) > 0 || slices.ContainsFunc(c.otherConfigs(), func(o Config) bool { return o.MayLead(id) })
 }
 
-// others returns the former configurations and the next one.
-func (c Config) others() []Config {
+// otherConfigs returns the former configurations and the next one.
+func (c Config) otherConfigs() []Config {
 	if c.Next == nil {
 		return c.Former
 	}
@@ -60,7 +60,7 @@ func (c Config) others() []Config {
 // AllVoters returns the voters of this, the former and the next configuration.
 func (c Config) AllVoters() []wire.ServerID {
 	all := c.Voters
-	for _, o := range c.others() {
+	for _, o := range c.otherConfigs() {
 		all = union(all, o.AllVoters())
 	}
 	return all

@@ -130,11 +130,11 @@ func (g Groups) String(voters []wire.ServerID) string {
 type Hierarchy struct{ groups []group }
 
 type group struct {
-	total   int64      // total weight of the group, including non-voters
-	members []weighted // the voters with a nonzero weight
+	totalWeight int64           // total weight of the group, including non-voters
+	members     []weightedVoter // the voters with a nonzero weight
 }
 
-type weighted struct {
+type weightedVoter struct {
 	id     wire.ServerID
 	weight int64
 }
@@ -146,14 +146,14 @@ func (g Groups) quorum(voters []wire.ServerID) Hierarchy {
 			byNumber[n] = &group{}
 		}
 		one, w := byNumber[n], g.weight(id)
-		one.total += w
+		one.totalWeight += w
 		if w > 0 && slices.Contains(voters, id) {
-			one.members = append(one.members, weighted{id, w})
+			one.members = append(one.members, weightedVoter{id, w})
 		}
 	}
 	var h Hierarchy
 	for _, one := range byNumber {
-		if one.total > 0 { // a group without weight does not count
+		if one.totalWeight > 0 { // a group without weight does not count
 			h.groups = append(h.groups, *one)
 		}
 	}
@@ -168,20 +168,20 @@ func (h Hierarchy) Committed(acked map[wire.ServerID]wire.Zxid) wire.Zxid {
 	var buf [8]wire.Zxid
 	reached := buf[:0]
 	for _, g := range h.groups {
-		reached = append(reached, g.committed(acked))
+		reached = append(reached, g.majorityZxid(acked))
 	}
 	slices.Sort(reached)
 	return reached[(len(reached)-1)/2]
 }
 
-// committed is the highest zxid that more than half of the group's weight has acked.
-func (g group) committed(acked map[wire.ServerID]wire.Zxid) wire.Zxid {
-	var buf [8]weighted
+// majorityZxid is the highest zxid that more than half of the group's weight has acked.
+func (g group) majorityZxid(acked map[wire.ServerID]wire.Zxid) wire.Zxid {
+	var buf [8]weightedVoter
 	newest := append(buf[:0], g.members...)
-	slices.SortFunc(newest, func(a, b weighted) int { return cmp.Compare(acked[b.id], acked[a.id]) })
+	slices.SortFunc(newest, func(a, b weightedVoter) int { return cmp.Compare(acked[b.id], acked[a.id]) })
 	sum := int64(0)
 	for _, m := range newest {
-		if sum += m.weight; sum > g.total/2 {
+		if sum += m.weight; sum > g.totalWeight/2 {
 			return acked[m.id]
 		}
 	}
@@ -198,7 +198,7 @@ func (h Hierarchy) IsQuorum(votes map[wire.ServerID]bool) bool {
 				sum += m.weight
 			}
 		}
-		if sum > g.total/2 {
+		if sum > g.totalWeight/2 {
 			won++
 		}
 	}

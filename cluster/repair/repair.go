@@ -98,7 +98,7 @@ func Decide(l LocalData, peers []PeerHealth, request Request) Decision {
 	if l.Lossless && !l.IdentityLost && (request != Automatic || !l.NeedsOperator) {
 		return Decision{Action: Rebuild, Redundant: !l.NeedsOperator}
 	}
-	peers = distinct(l.Self, peers)
+	peers = onePerServer(l.Self, peers)
 	own := func(p *PeerHealth) bool { return p.ClusterID == l.ClusterID || l.ClusterID == "" }
 	if healthy := servingQuorum(peers, own); healthy != nil {
 		return l.decideWithQuorum(healthy, request)
@@ -150,10 +150,10 @@ func (l LocalData) decideWithOtherCluster(healthy []PeerHealth, request Request)
 func (l LocalData) decideWithoutQuorum(peers []PeerHealth, request Request) Decision {
 	config := l.Config
 	peers = slices.DeleteFunc(peers, func(p PeerHealth) bool { return p.ClusterID != "" && l.ClusterID != "" && p.ClusterID != l.ClusterID })
-	if p := newest(peers); p != nil && (len(config.Voters) == 0 || p.last() > l.LastZxid) {
+	if p := mostRecentPeer(peers); p != nil && (len(config.Voters) == 0 || p.last() > l.LastZxid) {
 		config = p.Config
 	}
-	d := Decision{Obstacle: NoQuorum, Survey: survey(l, config, peers)}
+	d := Decision{Obstacle: NoQuorum, Survey: surveyPeers(l, config, peers)}
 	d.Next = d.Survey.bestIn(Damaged).Server
 	next, best := d.Survey.bestIn(Damaged), d.Survey.Best()
 	switch {
@@ -170,8 +170,8 @@ func (l LocalData) decideWithoutQuorum(peers []PeerHealth, request Request) Deci
 	return d
 }
 
-// distinct returns the answers of other servers, one for each, sorted by id.
-func distinct(self wire.ServerID, peers []PeerHealth) (all []PeerHealth) {
+// onePerServer returns the answers of other servers, one for each, sorted by id.
+func onePerServer(self wire.ServerID, peers []PeerHealth) (all []PeerHealth) {
 	for _, p := range peers {
 		if p.Server != self && !slices.Contains(idsOf(all), p.Server) {
 			all = append(all, p)
@@ -191,7 +191,7 @@ func idsOf(peers []PeerHealth) (ids []wire.ServerID) {
 // servingQuorum returns the selected peers that serve with intact files, if they are a quorum of one cluster.
 func servingQuorum(peers []PeerHealth, selected func(*PeerHealth) bool) []PeerHealth {
 	healthy := slices.DeleteFunc(slices.Clone(peers), func(p PeerHealth) bool { return !p.Serving || p.Damaged || !selected(&p) })
-	latest := newest(healthy)
+	latest := mostRecentPeer(healthy)
 	if latest == nil {
 		return nil
 	}
@@ -207,8 +207,8 @@ func servingQuorum(peers []PeerHealth, selected func(*PeerHealth) bool) []PeerHe
 	return healthy
 }
 
-// newest returns the peer with the latest log, and so the latest configuration, or nil.
-func newest(peers []PeerHealth) (latest *PeerHealth) {
+// mostRecentPeer returns the peer with the latest log, and so the latest configuration, or nil.
+func mostRecentPeer(peers []PeerHealth) (latest *PeerHealth) {
 	for i := range peers {
 		if p := &peers[i]; latest == nil || p.last() > latest.last() {
 			latest = p

@@ -28,7 +28,7 @@ type Holding struct {
 // Survey lists what each voter has, by server id.
 type Survey []Holding
 
-func survey(l LocalData, config quorum.Config, peers []PeerHealth) (s Survey) {
+func surveyPeers(l LocalData, config quorum.Config, peers []PeerHealth) (s Survey) {
 	for _, id := range slices.Sorted(slices.Values(config.AllVoters())) {
 		h := Holding{Server: id, State: Unreachable}
 		i := slices.IndexFunc(peers, func(p PeerHealth) bool { return p.Server == id })

@@ -41,22 +41,22 @@ func CheckCompatible(own, other peermsg.Hello, replaced []string) error {
 	wasReplaced := slices.Contains(replaced, other.ClusterID) && other.ClusterID != own.StoredData.ClusterID && (ownRestored || other.Leaderless)
 	switch {
 	case wasReplaced:
-		return conflict(own, other, fmt.Sprintf("server %d still has the data from before that restore%s", other.Server, details(other)))
+		return conflictError(own, other, fmt.Sprintf("server %d still has the data from before that restore%s", other.Server, describeRestore(other)))
 	case ownRestored && otherRestored && own.Restore.ID != other.Restore.ID:
 		return differentBackups(own, other)
 	case node.SameCluster(own.ClusterID, other.ClusterID):
 		return nil
 	case ownRestored && !otherRestored:
-		return conflict(own, other, DescribeData(other))
+		return conflictError(own, other, DescribeData(other))
 	case otherRestored && !ownRestored:
-		return conflict(other, own, DescribeData(own))
+		return conflictError(other, own, DescribeData(own))
 	}
 	return nil
 }
 
-// conflict returns the error for a restored server that meets a server with live data. Neither of the remedies that it
+// conflictError returns the error for a restored server that meets a server with live data. Neither of the remedies that it
 // names discards the live data.
-func conflict(restored, live peermsg.Hello, liveHas string) error {
+func conflictError(restored, live peermsg.Hello, liveHas string) error {
 	return fmt.Errorf("server %d %s; %s. No data has been overwritten. To keep the data of server %d, undo the restore on server %[1]d. "+
 		"To use the backup instead, stop every server that was not restored, and restore the same backup on it. See 'troupe help recovery'",
 		restored.Server, restoredFrom(restored), liveHas, live.Server)
@@ -83,36 +83,36 @@ func DescribeData(h peermsg.Hello) string {
 	if h.Restore.ID != "" {
 		return fmt.Sprintf("server %d %s", h.Server, restoredFrom(h))
 	}
-	return fmt.Sprintf("server %d has live data%s", h.Server, details(h))
+	return fmt.Sprintf("server %d has live data%s", h.Server, describeRestore(h))
 }
 
 func restoredFrom(h peermsg.Hello) string {
 	if h.Restore.ID == "" {
-		return "was restored from a backup" + serving(!h.Leaderless)
+		return "was restored from a backup" + describeServing(!h.Leaderless)
 	}
-	return "was " + DescribeRestorePoint(h.Restore) + serving(!h.Leaderless)
+	return "was " + DescribeRestorePoint(h.Restore) + describeServing(!h.Leaderless)
 }
 
 // DescribeRestorePoint returns the phrase that all messages use for a restore.
 func DescribeRestorePoint(p peermsg.RestorePoint) string {
-	return "restored from a backup of " + utc(p.Time)
+	return "restored from a backup of " + formatUTC(p.Time)
 }
 
-func details(h peermsg.Hello) string {
+func describeRestore(h peermsg.Hello) string {
 	if h.StoredData.LastWriteTime == 0 {
-		return serving(!h.Leaderless)
+		return describeServing(!h.Leaderless)
 	}
-	return fmt.Sprintf(" (%d znodes, last write %s)%s", h.StoredData.Znodes, utc(h.StoredData.LastWriteTime), serving(!h.Leaderless))
+	return fmt.Sprintf(" (%d znodes, last write %s)%s", h.StoredData.Znodes, formatUTC(h.StoredData.LastWriteTime), describeServing(!h.Leaderless))
 }
 
-func serving(is bool) string {
+func describeServing(is bool) string {
 	if is {
 		return " and is serving with a quorum"
 	}
 	return ""
 }
 
-func utc(ms int64) string { return time.UnixMilli(ms).UTC().Format("2006-01-02T15:04:05.000Z") }
+func formatUTC(ms int64) string { return time.UnixMilli(ms).UTC().Format("2006-01-02T15:04:05.000Z") }
 
 // DecideJoin applies the restore rules when a self-managed server without an id finds a member of an ensemble. Both
 // results are zero if the ordinary rules for joining apply.
@@ -141,5 +141,5 @@ func DecideJoin(own, member peermsg.NodeInfo) (memberID wire.ServerID, conflict 
 	return 0, fmt.Sprintf("this server was %s; server %d %s%s. No data has been overwritten. "+
 		"To keep the data of server %[2]d, empty this server's dataDir and dataLogDir and start it again. "+
 		"To use the backup instead, stop all servers and restore it on each. See 'troupe help recovery'",
-		DescribeRestorePoint(own.Restore), member.ID, has, serving(member.Leader != ""))
+		DescribeRestorePoint(own.Restore), member.ID, has, describeServing(member.Leader != ""))
 }

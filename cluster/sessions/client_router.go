@@ -17,27 +17,27 @@ import (
 // collects the ids of created sessions for OwnLocalSessions. If the role ends first, End returns these ids.
 type Clients struct {
 	*Forwarder
-	local   *Local           // nil unless this role owns the server's local sessions
-	awaits  bool             // the server has local sessions, which this role has not been given yet
-	created []wire.SessionID // sessions created before this role was given the local sessions
-	over    bool
+	localSessions         *Local           // nil unless this role owns the server's local sessions
+	awaitsLocalSessions   bool             // the server has local sessions, which this role has not been given yet
+	createdBeforeHandover []wire.SessionID // sessions created before this role was given the local sessions
+	ended                 bool
 }
 
 // NewClients returns the Clients for one attempt to join a leader. If the server has local sessions enabled,
 // OwnLocalSessions must be called.
 func NewClients(join peermsg.JoinAttemptID, localSessionsEnabled bool) *Clients {
-	return &Clients{Forwarder: NewForwarder(join), awaits: localSessionsEnabled}
+	return &Clients{Forwarder: NewForwarder(join), awaitsLocalSessions: localSessionsEnabled}
 }
 
 // OwnLocalSessions takes over the server's local sessions when the server starts serving. It returns false and does
 // nothing if this role already owns them or has ended.
 func (c *Clients) OwnLocalSessions(local *Local, now time.Duration) bool {
-	if !c.awaits {
+	if !c.awaitsLocalSessions {
 		return false
 	}
-	local.MarkGlobal(c.created)
+	local.MarkGlobal(c.createdBeforeHandover)
 	local.resume(now)
-	c.local, c.awaits, c.created = local, false, nil
+	c.localSessions, c.awaitsLocalSessions, c.createdBeforeHandover = local, false, nil
 	return true
 }
 
@@ -45,8 +45,8 @@ func (c *Clients) OwnLocalSessions(local *Local, now time.Duration) bool {
 // sessions created meanwhile, which must be passed to Local.MarkGlobal before the next OwnLocalSessions.
 func (c *Clients) End() (created []wire.SessionID) {
 	c.Forwarder.End()
-	created = c.created
-	c.local, c.awaits, c.created, c.over = nil, false, nil, true
+	created = c.createdBeforeHandover
+	c.localSessions, c.awaitsLocalSessions, c.createdBeforeHandover, c.ended = nil, false, nil, true
 	return created
 }
 
@@ -55,10 +55,10 @@ func (c *Clients) End() (created []wire.SessionID) {
 // local only from schema.ClusterVersionLocalSessions on, because only then can all members read their writes.
 func (c *Clients) Admit(q *Admit, clusterVersion uint8, now time.Duration) (Answer, *peermsg.OpenSessionRequest) {
 	switch {
-	case c.over:
+	case c.ended:
 		return nil, nil
-	case c.local != nil:
-		if a := c.local.Admit(q, clusterVersion >= schema.ClusterVersionLocalSessions, now); a != nil {
+	case c.localSessions != nil:
+		if a := c.localSessions.Admit(q, clusterVersion >= schema.ClusterVersionLocalSessions, now); a != nil {
 			return a, nil
 		}
 	case q.PasswordUnverified:
@@ -70,24 +70,24 @@ func (c *Clients) Admit(q *Admit, clusterVersion uint8, now time.Duration) (Answ
 // FilterWrites returns the records to send to the leader for one connection's writes.
 func (c *Clients) FilterWrites(requests []schema.Record) []schema.Record {
 	switch {
-	case c.over:
+	case c.ended:
 		return nil
-	case c.local == nil:
+	case c.localSessions == nil:
 		return requests
 	}
-	return c.local.FilterWrites(requests)
+	return c.localSessions.FilterWrites(requests)
 }
 
 // OnCommitted completes the upgrades of local sessions to global ones. It must be called with every committed record,
 // before the tree applies it.
 func (c *Clients) OnCommitted(records []schema.Record) {
 	switch {
-	case c.local != nil:
-		c.local.OnCommitted(records)
-	case c.awaits:
+	case c.localSessions != nil:
+		c.localSessions.OnCommitted(records)
+	case c.awaitsLocalSessions:
 		for i := range records {
 			if r := &records[i]; r.Op == wire.OpCreateSession {
-				c.created = append(c.created, r.Session)
+				c.createdBeforeHandover = append(c.createdBeforeHandover, r.Session)
 			}
 		}
 	}
@@ -96,14 +96,14 @@ func (c *Clients) OnCommitted(records []schema.Record) {
 // Touch restarts a local session's timeout. It returns false for other sessions, whose activity must be reported to the
 // leader.
 func (c *Clients) Touch(id wire.SessionID, now time.Duration) bool {
-	return c.over || c.local != nil && c.local.Touch(id, now)
+	return c.ended || c.localSessions != nil && c.localSessions.Touch(id, now)
 }
 
 // Tick advances the clock and returns the expired local sessions. None expires before this server is serving, because
 // its client cannot reconnect until then.
 func (c *Clients) Tick(now time.Duration) []wire.SessionID {
-	if c.local == nil {
+	if c.localSessions == nil {
 		return nil
 	}
-	return c.local.Tick(now)
+	return c.localSessions.Tick(now)
 }

@@ -8,12 +8,12 @@ import (
 
 // Forwarder forwards the session requests of one server's clients to the leader, and matches each reply to its client.
 type Forwarder struct {
-	join    peermsg.JoinAttemptID
-	ticket  uint64            // id of the last request
-	admits  map[uint64]*Admit // pending requests to open or resume a session, by request id
-	syncs   map[uint64]any    // pending syncs, by request id
-	touched map[wire.SessionID]struct{}
-	order   []wire.SessionID // the active sessions in insertion order, which keeps simulations deterministic
+	join          peermsg.JoinAttemptID
+	lastRequestID uint64            // id of the last request
+	pendingOpens  map[uint64]*Admit // pending requests to open or resume a session, by request id
+	pendingSyncs  map[uint64]any    // pending syncs, by request id
+	touched       map[wire.SessionID]struct{}
+	touchOrder    []wire.SessionID // the active sessions in insertion order, which keeps simulations deterministic
 }
 
 // Admit is a connection's request to resume a session, or to open a new one if Session is 0.
@@ -84,85 +84,85 @@ func (AwaitZxid) answer()     {}
 
 // NewForwarder returns the Forwarder for one attempt to join a leader.
 func NewForwarder(join peermsg.JoinAttemptID) *Forwarder {
-	return &Forwarder{join: join, admits: make(map[uint64]*Admit), syncs: make(map[uint64]any), touched: make(map[wire.SessionID]struct{})}
+	return &Forwarder{join: join, pendingOpens: make(map[uint64]*Admit), pendingSyncs: make(map[uint64]any), touched: make(map[wire.SessionID]struct{})}
 }
 
 // Admit asks for a connection to be attached to a session; answered by Attach or RefuseSession.
 func (a *Forwarder) Admit(q *Admit) *peermsg.OpenSessionRequest {
-	a.ticket++
-	a.admits[a.ticket] = q
-	return &peermsg.OpenSessionRequest{JoinAttemptID: a.join, RequestID: a.ticket, Session: q.Session, Timeout: q.TimeoutMillis, Password: q.Password}
+	a.lastRequestID++
+	a.pendingOpens[a.lastRequestID] = q
+	return &peermsg.OpenSessionRequest{JoinAttemptID: a.join, RequestID: a.lastRequestID, Session: q.Session, Timeout: q.TimeoutMillis, Password: q.Password}
 }
 
 // Sync returns a request for the leader's last proposed zxid. The leader's reply becomes an AwaitZxid, which hands the
 // argument back to the caller.
 func (a *Forwarder) Sync(request any) *peermsg.SyncRequest {
-	a.ticket++
-	a.syncs[a.ticket] = request
-	return &peermsg.SyncRequest{JoinAttemptID: a.join, RequestID: a.ticket}
+	a.lastRequestID++
+	a.pendingSyncs[a.lastRequestID] = request
+	return &peermsg.SyncRequest{JoinAttemptID: a.join, RequestID: a.lastRequestID}
 }
 
-// independent is a bit in a sync's request id, set if the connection has no write in flight. Older leaders just echo
+// independentSyncBit is a bit in a sync's request id, set if the connection has no write in flight. Older leaders just echo
 // it.
-const independent = 1 << 63
+const independentSyncBit = 1 << 63
 
 // SyncWithoutPendingWrites is like Sync, for a connection that has no write in flight. The leader need not queue such a sync
 // behind other connections' writes.
 func (a *Forwarder) SyncWithoutPendingWrites(request any) *peermsg.SyncRequest {
-	a.ticket++
-	a.syncs[a.ticket|independent] = request
-	return &peermsg.SyncRequest{JoinAttemptID: a.join, RequestID: a.ticket | independent}
+	a.lastRequestID++
+	a.pendingSyncs[a.lastRequestID|independentSyncBit] = request
+	return &peermsg.SyncRequest{JoinAttemptID: a.join, RequestID: a.lastRequestID | independentSyncBit}
 }
 
 // HasNoPendingWrites reports whether a sync comes from a connection that has no write in flight.
-func HasNoPendingWrites(q *peermsg.SyncRequest) bool { return q.RequestID&independent != 0 }
+func HasNoPendingWrites(q *peermsg.SyncRequest) bool { return q.RequestID&independentSyncBit != 0 }
 
 // Touch records client activity on a session, for the next TakeTouchedSessions.
 func (a *Forwarder) Touch(id wire.SessionID) {
 	if _, known := a.touched[id]; !known {
 		a.touched[id] = struct{}{}
-		a.order = append(a.order, id)
+		a.touchOrder = append(a.touchOrder, id)
 	}
 }
 
 // TakeTouchedSessions returns the message that reports the sessions active since the last call, or nil if there are none. It
 // must be called every TouchForwardInterval.
 func (a *Forwarder) TakeTouchedSessions() *peermsg.TouchSessions {
-	if len(a.order) == 0 {
+	if len(a.touchOrder) == 0 {
 		return nil
 	}
-	m := &peermsg.TouchSessions{JoinAttemptID: a.join, Sessions: a.order}
+	m := &peermsg.TouchSessions{JoinAttemptID: a.join, Sessions: a.touchOrder}
 	clear(a.touched)
-	a.order = nil
+	a.touchOrder = nil
 	return m
 }
 
 // End drops the pending requests when the role ends. Late replies are ignored, and the clients retry with the next
 // leader.
 func (a *Forwarder) End() {
-	clear(a.admits)
-	clear(a.syncs)
+	clear(a.pendingOpens)
+	clear(a.pendingSyncs)
 }
 
 // Received handles a leader's message for this server's clients. It returns nil if no client waits for the answer.
 func (a *Forwarder) Received(m peermsg.PeerMessage) Answer {
 	switch m := m.(type) {
 	case *peermsg.OpenSessionReply:
-		q := a.admits[m.RequestID]
+		q := a.pendingOpens[m.RequestID]
 		if q == nil || m.JoinAttemptID != a.join {
 			return nil
 		}
-		delete(a.admits, m.RequestID)
+		delete(a.pendingOpens, m.RequestID)
 		if m.Session == 0 {
 			return RefuseSession{q.Conn}
 		}
 		return Attach{Admit: q, Session: m.Session, Generation: m.Generation, IsNew: m.IsNew}
 	case *peermsg.SyncReply:
-		waiting := a.syncs[m.RequestID]
+		waiting := a.pendingSyncs[m.RequestID]
 		if waiting == nil || m.JoinAttemptID != a.join {
 			return nil
 		}
-		delete(a.syncs, m.RequestID)
+		delete(a.pendingSyncs, m.RequestID)
 		return AwaitZxid{waiting, m.Zxid}
 	case *peermsg.SessionMovedNotice:
 		// Accept this even from an earlier leader: the generation ensures that only an older connection is closed.

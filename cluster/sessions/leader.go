@@ -21,13 +21,13 @@ type Leader struct {
 	// LocalSessions is true if this server gives its clients local sessions.
 	LocalSessions bool
 
-	self     wire.ServerID
-	learners Learners
-	table    *Table // nil until the existing sessions are loaded
-	raised   bool   // the no-op record that activates the new cluster version has been proposed
-	// held queues the events that arrive before the existing sessions are loaded.
-	held []held
-	wall int64 // wall-clock time at monotonic time 0, in Unix milliseconds
+	self                  wire.ServerID
+	learners              Learners
+	table                 *Table // nil until the existing sessions are loaded
+	versionRecordProposed bool   // the no-op record that activates the new cluster version has been proposed
+	// deferred queues the events that arrive before the existing sessions are loaded.
+	deferred      []deferredEvent
+	wallClockBase int64 // wall-clock time at monotonic time 0, in Unix milliseconds
 }
 
 // Learners are the servers that follow a leader. Package zab's Leader implements this.
@@ -46,8 +46,8 @@ type Learners interface {
 	AppliedClusterVersion() uint8
 }
 
-// held is an event queued during startup: a message or, if message is nil, a learner that has joined.
-type held struct {
+// deferredEvent is an event queued during startup: a message or, if message is nil, a learner that has joined.
+type deferredEvent struct {
 	from    wire.ServerID
 	message peermsg.PeerMessage
 	joined  zab.LearnerJoined
@@ -56,18 +56,18 @@ type held struct {
 // PendingRequest is a sync or a request to open a session. Syncs and resumptions wait until a quorum has verified the
 // leader.
 type PendingRequest struct {
-	from  wire.ServerID
-	join  peermsg.JoinAttemptID
-	sync  uint64                      // the sender's id for the sync
-	admit *peermsg.OpenSessionRequest // nil for a sync
+	from        wire.ServerID
+	join        peermsg.JoinAttemptID
+	syncID      uint64                      // the sender's id for the sync
+	openRequest *peermsg.OpenSessionRequest // nil for a sync
 }
 
 // ResumedSession returns the session that the request resumes, and its timeout. Both are 0 for a sync.
 func (t *PendingRequest) ResumedSession() (id wire.SessionID, timeout int32) {
-	if t.admit == nil {
+	if t.openRequest == nil {
 		return 0, 0
 	}
-	return t.admit.Session, t.admit.Timeout
+	return t.openRequest.Session, t.openRequest.Timeout
 }
 
 // Effect is an action for the leader's driver, which must perform effects in order.
@@ -112,12 +112,12 @@ type SessionList struct {
 // connections before it handles their messages, so that writes from stale connections are dropped.
 func (l *Leader) Initialize(p SessionList, now time.Duration, effects []Effect) []Effect {
 	l.table = New(p.Epoch, p.Sessions, p.TickInterval, now, TimeoutSlack)
-	l.wall = p.WallMillis - now.Milliseconds()
+	l.wallClockBase = p.WallMillis - now.Milliseconds()
 	for _, a := range p.AttachedSessions {
 		l.table.RegisterConnection(a, now)
 	}
-	all := l.held
-	l.held = nil
+	all := l.deferred
+	l.deferred = nil
 	for _, h := range all {
 		if h.message == nil {
 			effects = l.OnLearnerJoined(h.joined, now, effects)
@@ -138,7 +138,7 @@ func (l *Leader) EnterEpoch(e wire.Epoch) { l.table.EnterEpoch(e) }
 // connection.
 func (l *Leader) OnLearnerJoined(j zab.LearnerJoined, now time.Duration, effects []Effect) []Effect {
 	if l.table == nil {
-		l.held = append(l.held, held{joined: j})
+		l.deferred = append(l.deferred, deferredEvent{joined: j})
 		return effects
 	}
 	for _, a := range j.AttachedSessions {
@@ -152,7 +152,7 @@ func (l *Leader) OnLearnerJoined(j zab.LearnerJoined, now time.Duration, effects
 // Received handles a server's request on behalf of its clients.
 func (l *Leader) Received(from wire.ServerID, m peermsg.PeerMessage, now time.Duration, effects []Effect) []Effect {
 	if l.table == nil {
-		l.held = append(l.held, held{from: from, message: m})
+		l.deferred = append(l.deferred, deferredEvent{from: from, message: m})
 		return effects
 	}
 	switch q := m.(type) {
@@ -162,13 +162,13 @@ func (l *Leader) Received(from wire.ServerID, m peermsg.PeerMessage, now time.Du
 			effects = append(effects, Propose{q})
 		}
 	case *peermsg.OpenSessionRequest:
-		t := &PendingRequest{from: from, join: q.JoinAttemptID, admit: q}
+		t := &PendingRequest{from: from, join: q.JoinAttemptID, openRequest: q}
 		if q.Session != 0 {
 			return append(effects, VerifyLeader{t})
 		}
-		return l.admit(t, now, effects)
+		return l.attachSession(t, now, effects)
 	case *peermsg.SyncRequest:
-		effects = append(effects, VerifyLeader{&PendingRequest{from: from, join: q.JoinAttemptID, sync: q.RequestID}})
+		effects = append(effects, VerifyLeader{&PendingRequest{from: from, join: q.JoinAttemptID, syncID: q.RequestID}})
 	case *peermsg.TouchSessions:
 		for _, id := range q.Sessions {
 			l.table.Touch(id, now)
@@ -196,20 +196,20 @@ func (l *Leader) FilterWrites(requests []schema.Record, now time.Duration) []sch
 // OnLeaderVerified answers a sync or resumes a session, now that a quorum has confirmed this server's leadership. z is
 // the last zxid that had been proposed when the confirmation was requested.
 func (l *Leader) OnLeaderVerified(t *PendingRequest, z wire.Zxid, now time.Duration, effects []Effect) []Effect {
-	if t.admit != nil {
-		return l.admit(t, now, effects)
+	if t.openRequest != nil {
+		return l.attachSession(t, now, effects)
 	}
-	return append(effects, Send{t.from, &peermsg.SyncReply{JoinAttemptID: t.join, RequestID: t.sync, Zxid: z}})
+	return append(effects, Send{t.from, &peermsg.SyncReply{JoinAttemptID: t.join, RequestID: t.syncID, Zxid: z}})
 }
 
-// admit attaches a connection to a new or an existing session. For an existing session, it tells the other servers to
+// attachSession attaches a connection to a new or an existing session. For an existing session, it tells the other servers to
 // close any connection that they have for it.
-func (l *Leader) admit(t *PendingRequest, now time.Duration, effects []Effect) []Effect {
-	q := t.admit
+func (l *Leader) attachSession(t *PendingRequest, now time.Duration, effects []Effect) []Effect {
+	q := t.openRequest
 	if !l.serves(t.from, t.join) {
 		return effects
 	}
-	id, g := l.table.Admit(t.from, q.Session, q.Timeout, now, l.wall+now.Milliseconds())
+	id, g := l.table.Admit(t.from, q.Session, q.Timeout, now, l.wallClockBase+now.Milliseconds())
 	fresh := q.Session == 0
 	effects = append(effects, Send{t.from, &peermsg.OpenSessionReply{JoinAttemptID: t.join, RequestID: q.RequestID, Session: id, Generation: g, IsNew: fresh}})
 	switch {
@@ -237,13 +237,13 @@ func (l *Leader) admit(t *PendingRequest, now time.Duration, effects []Effect) [
 // record, and create local sessions only if that version supports them. So once all members do, RaiseClusterVersion
 // proposes a no-op record. It must be called with each Tick.
 func (l *Leader) RaiseClusterVersion(effects []Effect) []Effect {
-	if !l.LocalSessions || l.raised || l.table == nil || l.learners.AppliedClusterVersion() >= schema.ClusterVersionLocalSessions {
+	if !l.LocalSessions || l.versionRecordProposed || l.table == nil || l.learners.AppliedClusterVersion() >= schema.ClusterVersionLocalSessions {
 		return effects
 	}
 	if supportedVersion, _, _ := l.learners.ProposalClusterVersion(); supportedVersion < schema.ClusterVersionLocalSessions {
 		return effects
 	}
-	l.raised = true
+	l.versionRecordProposed = true
 	nothing := schema.Record{Op: wire.OpError, Body: schema.FailedWrite{Codes: []wire.ErrorCode{wire.OK}}.Bytes()}
 	return append(effects, Propose{&peermsg.SubmitRequest{Requests: []schema.Record{nothing}}})
 }

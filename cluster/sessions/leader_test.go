@@ -64,7 +64,7 @@ func TestLeader_KeepsOrderOfRequestsQueuedDuringStartup(t *testing.T) {
 	}
 	check(t, "early", l.OnLearnerJoined(zab.LearnerJoined{Peer: 2, JoinID: 20, AttachedSessions: []peermsg.AttachedSession{{Session: 7, Generation: 5}}}, 0, nil))
 	check(t, "then", l.Initialize(SessionList{Epoch: 1, Sessions: map[wire.SessionID]int32{7: 4000}, TickInterval: time.Second}, 0, nil),
-		Propose{first}, VerifyLeader{&PendingRequest{from: 2, join: 20, sync: 9}}, Propose{left})
+		Propose{first}, VerifyLeader{&PendingRequest{from: 2, join: 20, syncID: 9}}, Propose{left})
 	if len(first.Requests) != 1 || len(left.Requests) != 0 {
 		t.Errorf("%d writes of the current connection and %d of an earlier one passed, want 1 and 0", len(first.Requests), len(left.Requests))
 	}
@@ -76,7 +76,7 @@ func TestLeader_ResumingASessionNeedsAQuorum(t *testing.T) {
 	l := initializedLeader(true, map[wire.SessionID]int32{7: 4000})
 	ask := &peermsg.OpenSessionRequest{JoinAttemptID: 20, RequestID: 5, Session: 7, Timeout: 4000}
 	asked := l.Received(2, ask, 0, nil)
-	ticket := &PendingRequest{from: 2, join: 20, admit: ask}
+	ticket := &PendingRequest{from: 2, join: 20, openRequest: ask}
 	check(t, "at first", asked, VerifyLeader{ticket})
 	const g = 1<<32 + 1
 	check(t, "once a quorum has confirmed the leader", l.OnLeaderVerified(ticket, 0, 0, nil),
@@ -101,7 +101,7 @@ func TestLeader_RefusesToResumeEndedSession(t *testing.T) {
 	l := initializedLeader(true, map[wire.SessionID]int32{7: 4000})
 	ask := &peermsg.OpenSessionRequest{JoinAttemptID: 20, RequestID: 5, Session: 7}
 	l.FilterWrites([]schema.Record{{Op: wire.OpCloseSession, Session: 7}}, 0)
-	check(t, "a session that has ended", l.OnLeaderVerified(&PendingRequest{from: 2, join: 20, admit: ask}, 0, 0, nil), Send{2, &peermsg.OpenSessionReply{JoinAttemptID: 20, RequestID: 5}})
+	check(t, "a session that has ended", l.OnLeaderVerified(&PendingRequest{from: 2, join: 20, openRequest: ask}, 0, 0, nil), Send{2, &peermsg.OpenSessionReply{JoinAttemptID: 20, RequestID: 5}})
 }
 
 // TestLeader_ExpiresNothingWithoutAQuorum: no session expires while no quorum is serving, because its client may be

@@ -39,7 +39,7 @@ func NewLocal(self wire.ServerID, tick, now time.Duration, wall int64) *Local {
 // are to be local. It returns nil if the request must go to the leader.
 func (l *Local) Admit(q *Admit, createLocal bool, now time.Duration) Answer {
 	if s, upgrading := l.upgrading[q.Session]; upgrading && !q.PasswordUnverified {
-		l.forget(q.Session) // the session is in the replicated tree, so its upgrade to a global session has committed
+		l.remove(q.Session) // the session is in the replicated tree, so its upgrade to a global session has committed
 	} else if upgrading && q.NotFoundAfterSync && bytes.Equal(s.Password, q.Password) {
 		delete(l.upgrading, q.Session)
 		l.known[q.Session] = s
@@ -86,7 +86,7 @@ func (l *Local) FilterWrites(requests []schema.Record) []schema.Record {
 			// The remaining requests belong to the same session, since they come from one connection.
 			rest := requests[i:]
 			if closes := func(r schema.Record) bool { return r.Op == wire.OpCloseSession }; slices.ContainsFunc(rest, closes) {
-				l.forget(d.Session)
+				l.remove(d.Session)
 			} else {
 				delete(l.known, d.Session)
 				l.upgrading[d.Session] = s
@@ -94,10 +94,10 @@ func (l *Local) FilterWrites(requests []schema.Record) []schema.Record {
 			create := NewInternalRecord(d.Session, d.SessionGeneration, &wire.CreateSession{Timeout: s.Timeout, Password: s.Password})
 			return append(append(slices.Clip(passed), create), rest...)
 		case known && d.Op == wire.OpCloseSession:
-			l.forget(d.Session)
+			l.remove(d.Session)
 		default:
 			if _, upgrading := l.upgrading[d.Session]; upgrading && d.Op == wire.OpCloseSession {
-				l.forget(d.Session)
+				l.remove(d.Session)
 			}
 			passed = append(passed, *d)
 		}
@@ -113,7 +113,7 @@ func (l *Local) OnCommitted(records []schema.Record) {
 			return
 		}
 		if r := &records[i]; r.Op == wire.OpCreateSession {
-			l.created(r.Session)
+			l.onCreated(r.Session)
 		}
 	}
 }
@@ -122,17 +122,17 @@ func (l *Local) OnCommitted(records []schema.Record) {
 // local sessions.
 func (l *Local) MarkGlobal(ids []wire.SessionID) {
 	for _, id := range ids {
-		l.created(id)
+		l.onCreated(id)
 	}
 }
 
-func (l *Local) created(id wire.SessionID) {
+func (l *Local) onCreated(id wire.SessionID) {
 	if _, upgrading := l.upgrading[id]; upgrading {
-		l.forget(id)
+		l.remove(id)
 	}
 }
 
-func (l *Local) forget(id wire.SessionID) {
+func (l *Local) remove(id wire.SessionID) {
 	l.table.End(id)
 	delete(l.known, id)
 	delete(l.upgrading, id)

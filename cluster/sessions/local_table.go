@@ -14,16 +14,16 @@ type LocalTable struct {
 	// Password returns the password for a new session. If it is nil, the password in the Admit request is used.
 	Password func(wire.SessionID) []byte
 
-	self  wire.ServerID
-	table *Table
-	known map[wire.SessionID]schema.Session
-	wall  int64 // wall-clock time at monotonic time 0, in Unix milliseconds
+	self          wire.ServerID
+	table         *Table
+	known         map[wire.SessionID]schema.Session
+	wallClockBase int64 // wall-clock time at monotonic time 0, in Unix milliseconds
 }
 
 // NewLocalTable returns a LocalTable without sessions. Tick will be called every tick. wall is the present
 // wall-clock time in milliseconds since 1970.
 func NewLocalTable(self wire.ServerID, tick, now time.Duration, wall int64) *LocalTable {
-	return &LocalTable{self: self, table: New(0, nil, tick, now, TimeoutSlack), known: make(map[wire.SessionID]schema.Session), wall: wall - now.Milliseconds()}
+	return &LocalTable{self: self, table: New(0, nil, tick, now, TimeoutSlack), known: make(map[wire.SessionID]schema.Session), wallClockBase: wall - now.Milliseconds()}
 }
 
 // Admit attaches a connection to a new session, or to a known one if the password is right.
@@ -35,7 +35,7 @@ func (a *LocalTable) Admit(q *Admit, now time.Duration) Answer {
 		}
 		a.table.track(q.Session, q.TimeoutMillis, now) // restart the timeout, which read-only mode may have suspended
 	}
-	id, g := a.table.Admit(a.self, q.Session, q.TimeoutMillis, now, a.wall+now.Milliseconds())
+	id, g := a.table.Admit(a.self, q.Session, q.TimeoutMillis, now, a.wallClockBase+now.Milliseconds())
 	if q.Session == 0 && a.Password != nil {
 		q.Password = a.Password(id)
 	}

@@ -34,9 +34,9 @@ type Table struct {
 	slack   func(timeout time.Duration) time.Duration
 	// Invariant: the generation recorded for a session never decreases, and writes with a lower generation are
 	// rejected.
-	generations map[wire.SessionID]schema.SessionGeneration // generation of the connection that owns each session
-	last        schema.SessionGeneration                    // the last generation issued; the epoch is in the high 32 bits
-	next        map[uint8]wire.SessionID                    // the next session id for each server id byte
+	generations    map[wire.SessionID]schema.SessionGeneration // generation of the connection that owns each session
+	lastGeneration schema.SessionGeneration                    // the last generation issued; the epoch is in the high 32 bits
+	next           map[uint8]wire.SessionID                    // the next session id for each server id byte
 }
 
 // New returns a Table for an epoch, holding the existing sessions with their timeouts in milliseconds. Tick must be
@@ -53,7 +53,7 @@ func New(e wire.Epoch, existing map[wire.SessionID]int32, tick, now time.Duratio
 
 // EnterEpoch makes later generations start from epoch e, so that they exceed all those of earlier epochs.
 func (t *Table) EnterEpoch(e wire.Epoch) {
-	t.last = max(t.last, schema.SessionGeneration(uint64(e)<<32))
+	t.lastGeneration = max(t.lastGeneration, schema.SessionGeneration(uint64(e)<<32))
 }
 
 func (t *Table) track(id wire.SessionID, ms int32, now time.Duration) {
@@ -83,13 +83,13 @@ func (t *Table) Admit(at wire.ServerID, id wire.SessionID, timeout int32, now ti
 	if id != 0 && !t.tracker.Has(id) {
 		return 0, 0
 	}
-	t.last++
+	t.lastGeneration++
 	if id == 0 {
 		id = t.newSessionID(at, wall)
 	}
-	t.generations[id] = t.last
+	t.generations[id] = t.lastGeneration
 	t.track(id, timeout, now)
-	return id, t.last
+	return id, t.lastGeneration
 }
 
 // newSessionID returns a new session id: the low byte of the server id, 40 bits of milliseconds, and a counter. The counter is
@@ -99,7 +99,7 @@ func (t *Table) newSessionID(at wire.ServerID, wall int64) wire.SessionID {
 	top := topByte(at)
 	id, started := t.next[top]
 	if !started {
-		id = wire.SessionID(uint64(top)<<56 | uint64(wall)<<24>>8 | uint64(t.last)>>32&0xff<<8)
+		id = wire.SessionID(uint64(top)<<56 | uint64(wall)<<24>>8 | uint64(t.lastGeneration)>>32&0xff<<8)
 	}
 	for t.tracker.Has(id) || id == 0 || id == math.MinInt64 { // 0 means no session, and MinInt64 is the ephemeralOwner of containers
 		id++
@@ -129,24 +129,24 @@ func (t *Table) AllowWrite(d *schema.Record) bool {
 func (t *Table) Touch(id wire.SessionID, now time.Duration) { t.tracker.Touch(id, now) }
 
 // Tick advances the clock, and removes and returns the expired sessions.
-func (t *Table) Tick(now time.Duration) []wire.SessionID { return t.forget(t.tracker.Tick(now)) }
+func (t *Table) Tick(now time.Duration) []wire.SessionID { return t.removeEnded(t.tracker.Tick(now)) }
 
 // Advance skips the clock forward as if no client had been active. It removes and returns the sessions that have
 // expired, or would expire within grace.
 func (t *Table) Advance(by, grace time.Duration) []wire.SessionID {
-	return t.forget(t.tracker.Advance(by, grace))
+	return t.removeEnded(t.tracker.Advance(by, grace))
 }
 
 // End removes a session and reports whether it existed.
 func (t *Table) End(id wire.SessionID) bool {
 	known := t.tracker.Has(id)
 	t.tracker.Remove(id)
-	t.forget([]wire.SessionID{id})
+	t.removeEnded([]wire.SessionID{id})
 	return known
 }
 
-// forget removes the connections of sessions that have ended, and returns these sessions.
-func (t *Table) forget(ended []wire.SessionID) []wire.SessionID {
+// removeEnded removes the connections of sessions that have ended, and returns these sessions.
+func (t *Table) removeEnded(ended []wire.SessionID) []wire.SessionID {
 	for _, id := range ended {
 		delete(t.generations, id)
 	}

@@ -95,8 +95,8 @@ func (p *Position) LatestConfig() quorum.Config { return config(p.Config, p.Unap
 // record, even if its log is not marked as intact.
 func HasEpochButEmptyLog(current wire.Epoch, last wire.Zxid) bool { return current > 0 && last == 0 }
 
-// less reports whether the history of a is older than that of b.
-func less(a, b peermsg.LogPosition) bool { return quorum.ComparePositions(a, b) < 0 }
+// isOlderHistory reports whether the history of a is older than that of b.
+func isOlderHistory(a, b peermsg.LogPosition) bool { return quorum.ComparePositions(a, b) < 0 }
 
 // lastCommonZxid returns the last zxid that the leader's and a learner's logs share, given the last zxid of each epoch in both.
 // A log holds a prefix of each epoch's records. So in the newest epoch that both have, the logs match up to the shorter
@@ -114,8 +114,8 @@ func lastCommonZxid(leader []wire.Zxid, learner []wire.Zxid, committed wire.Zxid
 	return best
 }
 
-// cut returns the records of the batch after a zxid, or nil if there are none.
-func (b *Batch) cut(after wire.Zxid) *Batch {
+// after returns the records of the batch after a zxid, or nil if there are none.
+func (b *Batch) after(after wire.Zxid) *Batch {
 	i := sort.Search(len(b.Entries), func(i int) bool { return b.Entries[i].Zxid > after })
 	if i == len(b.Entries) {
 		return nil
@@ -140,11 +140,11 @@ func (b *Batch) upTo(z wire.Zxid) *Batch {
 	return c
 }
 
-// queue contains batches in the order of their records.
-type queue []*Batch
+// batchQueue contains batches in the order of their records.
+type batchQueue []*Batch
 
-// take removes and returns all records up to a zxid.
-func (q *queue) take(z wire.Zxid) (taken []*Batch) {
+// takeUpTo removes and returns all records up to a zxid.
+func (q *batchQueue) takeUpTo(z wire.Zxid) (taken []*Batch) {
 	for len(*q) > 0 {
 		first := (*q)[0]
 		if first.Last() <= z {
@@ -155,7 +155,7 @@ func (q *queue) take(z wire.Zxid) (taken []*Batch) {
 		}
 		if part := first.upTo(z); part != nil {
 			taken = append(taken, part)
-			(*q)[0] = first.cut(z)
+			(*q)[0] = first.after(z)
 		}
 		return taken
 	}
@@ -163,10 +163,10 @@ func (q *queue) take(z wire.Zxid) (taken []*Batch) {
 	return taken
 }
 
-// applicable returns the zxid up to which committed records may be applied, given the commit point and the last zxid
+// applicableZxid returns the zxid up to which committed records may be applied, given the commit point and the last zxid
 // that is durable in the local log. A reconfiguration must be durable locally first, because applying it writes the
 // membership to separate files, which a restart must not find ahead of the log.
-func (q queue) applicable(committed, durable wire.Zxid) wire.Zxid {
+func (q batchQueue) applicableZxid(committed, durable wire.Zxid) wire.Zxid {
 	if committed <= durable {
 		return committed
 	}
@@ -185,8 +185,8 @@ func (q queue) applicable(committed, durable wire.Zxid) wire.Zxid {
 	return upTo
 }
 
-// drop removes all records after a zxid.
-func (q *queue) drop(after wire.Zxid) {
+// dropAfter removes all records after a zxid.
+func (q *batchQueue) dropAfter(after wire.Zxid) {
 	kept := (*q)[:0]
 	for _, b := range *q {
 		if part := b.upTo(after); part != nil {
@@ -196,28 +196,28 @@ func (q *queue) drop(after wire.Zxid) {
 	*q = kept
 }
 
-// window caches recent encoded records for learners, like ZooKeeper's committedLog.
+// recordCache caches recent encoded records for learners, like ZooKeeper's committedLog.
 //
 // Invariant: it holds every record after the zxid low that has been appended to the log.
-type window struct {
-	batches []*sealed
-	low     wire.Zxid
-	bytes   int
+type recordCache struct {
+	batches  []*sealedBatch
+	baseZxid wire.Zxid
+	bytes    int
 }
 
-// sealed is a batch of encoded records that is closed to further requests.
-type sealed struct {
+// sealedBatch is a batch of encoded records that is closed to further requests.
+type sealedBatch struct {
 	entries []schema.Entry
 	size    int
 }
 
-func (s *sealed) last() wire.Zxid { return s.entries[len(s.entries)-1].Zxid }
+func (s *sealedBatch) last() wire.Zxid { return s.entries[len(s.entries)-1].Zxid }
 
 // recordOverhead is the approximate number of bytes that a record costs besides its data.
 const recordOverhead = 32
 
-func (w *window) add(b *Batch) {
-	s := &sealed{entries: b.Entries}
+func (w *recordCache) add(b *Batch) {
+	s := &sealedBatch{entries: b.Entries}
 	for i := range b.Entries {
 		s.size += len(b.Entries[i].Data) + recordOverhead
 	}
@@ -227,10 +227,10 @@ func (w *window) add(b *Batch) {
 
 // shrink drops the oldest cached batches until the rest fits in limit bytes. It keeps the batches after the given zxid,
 // because they cannot be read back from the log yet.
-func (w *window) shrink(limit int, logged wire.Zxid) {
+func (w *recordCache) shrink(limit int, logged wire.Zxid) {
 	n := 0
 	for w.bytes > limit && n < len(w.batches) && w.batches[n].last() <= logged {
-		w.low = w.batches[n].last()
+		w.baseZxid = w.batches[n].last()
 		w.bytes -= w.batches[n].size
 		w.batches[n] = nil
 		n++
@@ -240,8 +240,8 @@ func (w *window) shrink(limit int, logged wire.Zxid) {
 
 // after finds the record that follows a zxid, and returns its batch and its index there. It returns nil
 // if there is no such record, or if it was dropped.
-func (w *window) after(z wire.Zxid) (*sealed, int) {
-	if z < w.low {
+func (w *recordCache) after(z wire.Zxid) (*sealedBatch, int) {
+	if z < w.baseZxid {
 		return nil, 0
 	}
 	i := sort.Search(len(w.batches), func(i int) bool { return w.batches[i].last() > z })

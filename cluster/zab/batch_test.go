@@ -75,14 +75,14 @@ func endsOf(log []written) (ends []wire.Zxid) {
 // TestQueue_TakesAndDropsByZxid: take and drop split the queue at any zxid, even within a batch.
 func TestQueue_TakesAndDropsByZxid(t *testing.T) {
 	first := wire.MakeZxid(1, 1)
-	q := queue{records(first, 3), records(first+3, 3)}
-	if taken := q.take(first + 3); len(taken) != 2 || taken[1].Last() != first+3 || q[0].Entries[0].Zxid != first+4 {
+	q := batchQueue{records(first, 3), records(first+3, 3)}
+	if taken := q.takeUpTo(first + 3); len(taken) != 2 || taken[1].Last() != first+3 || q[0].Entries[0].Zxid != first+4 {
 		t.Fatalf("took %v and left %v, want the queue split after its fourth record", taken, q)
 	}
-	if q.drop(first + 4); len(q) != 1 || q[0].Last() != first+4 {
+	if q.dropAfter(first + 4); len(q) != 1 || q[0].Last() != first+4 {
 		t.Fatalf("queue = %v, want one batch that ends at the given zxid", q)
 	}
-	if q.drop(first); len(q) != 0 {
+	if q.dropAfter(first); len(q) != 0 {
 		t.Fatalf("queue = %v, want it empty", q)
 	}
 }
@@ -91,11 +91,11 @@ func TestQueue_TakesAndDropsByZxid(t *testing.T) {
 // log yet.
 func TestWindow_ShrinkKeepsUnappliedBatches(t *testing.T) {
 	first := wire.MakeZxid(1, 1)
-	w := window{low: first - 1}
+	w := recordCache{baseZxid: first - 1}
 	w.add(records(first, 2))
 	w.add(records(first+2, 2))
 	w.shrink(0, first+2)
-	if w.low != first+1 || len(w.batches) != 1 {
+	if w.baseZxid != first+1 || len(w.batches) != 1 {
 		t.Fatalf("window = %+v, want only the unapplied batch", w)
 	}
 	if s, _ := w.after(first); s != nil {

@@ -14,7 +14,7 @@ func (p *pipeline) onSubmit(e Submit, out []Effect) []Effect {
 	if len(e.Requests) == 0 || p.phase != broadcasting {
 		return out
 	}
-	if p.sync.initializing || p.reconfig.change != nil || p.config.Next != nil || len(p.stalled) > 0 { // queue behind earlier requests to keep FIFO order
+	if p.synchronizer.initializing || p.reconfig.change != nil || p.config.Next != nil || len(p.stalled) > 0 { // queue behind earlier requests to keep FIFO order
 		p.stalled = append(p.stalled, e)
 		return out
 	}
@@ -29,8 +29,8 @@ func (p *pipeline) onSubmit(e Submit, out []Effect) []Effect {
 	p.version.raise()
 	for i, r := range e.Requests {
 		r.Time = e.NowMillis
-		if p.reconfig.accepts(&r) {
-			p.reconfig.change = &change{request: r, since: p.now}
+		if p.reconfig.startsReconfig(&r) {
+			p.reconfig.change = &reconfigInProgress{request: r, requestedAt: p.now}
 			p.stalled = append(p.stalled, Submit{e.Requests[i+1:], e.NowMillis})
 			return p.reconfig.requestCheck(out)
 		}
@@ -38,9 +38,9 @@ func (p *pipeline) onSubmit(e Submit, out []Effect) []Effect {
 			p.version.finalize()
 		}
 		if r.Op == wire.OpReconfig && p.o.Standalone {
-			r = refused(r, wire.Unimplemented)
+			r = toErrorRecord(r, wire.Unimplemented)
 		}
-		p.assign(r)
+		p.assignZxid(r)
 	}
 	if p.proposed.Counter() >= p.o.RolloverCounter && p.rollover.nextEpoch == 0 {
 		return p.rollover.start(out)
@@ -48,8 +48,8 @@ func (p *pipeline) onSubmit(e Submit, out []Effect) []Effect {
 	return out
 }
 
-// assign gives a record the next zxid and adds it to the pending batch. Each epoch counts from 1.
-func (p *pipeline) assign(r schema.Record) {
+// assignZxid gives a record the next zxid and adds it to the pending batch. Each epoch counts from 1.
+func (p *pipeline) assignZxid(r schema.Record) {
 	z := p.proposed + 1
 	if p.proposed.Epoch() != p.epoch {
 		z = wire.MakeZxid(p.epoch, 1)
@@ -61,7 +61,7 @@ func (p *pipeline) add(r schema.Record, z wire.Zxid) {
 	p.proposed = z
 	r.Zxid, r.ClusterVersion, r.Flags = p.proposed, p.version.active, p.memory.flags()|r.Flags&schema.PerConnectionFlags(p.version.active)
 	p.pendingBatch.Records = append(p.pendingBatch.Records, r)
-	p.noteEnd(p.proposed)
+	p.recordEpochEnd(p.proposed)
 }
 
 // applyBacklogFull reports whether the pending batch should wait because too many records are held in memory that are
@@ -70,7 +70,7 @@ func (p *pipeline) add(r schema.Record, z wire.Zxid) {
 func (p *pipeline) applyBacklogFull() bool {
 	p.window.shrink(p.o.CacheBytes, min(p.applied, p.durable))
 	// A leader that is stepping down must not let a slow disk hold back its last batch.
-	return p.window.bytes > p.o.CacheBytes+p.o.WindowBytes && p.phase != retiring
+	return p.window.bytes > p.o.CacheBytes+p.o.WindowBytes && p.phase != steppingDown
 }
 
 // waitForGroupCommit reports whether the pending batch should wait for more requests even though no batch is in flight:
@@ -83,7 +83,7 @@ func (p *pipeline) waitForGroupCommit(out *[]Effect) bool {
 	if p.pendingBatch != nil {
 		n = len(p.pendingBatch.Records)
 	}
-	d := p.delay.wait(n, p.now)
+	d := p.delay.remainingDelay(n, p.now)
 	if d > 0 && n > 0 && !p.delay.timerRequested {
 		p.delay.timerRequested = true
 		*out = append(*out, FlushWithin{Delay: d, Timer: CommitDelayTimer})
@@ -116,15 +116,15 @@ func (p *pipeline) seal(out []Effect) []Effect {
 				size += len(id.ID)
 			}
 		}
-		out = p.pack(&Batch{Records: all[:n:n]}, size, out)
+		out = p.encodeBatch(&Batch{Records: all[:n:n]}, size, out)
 		all = all[n:]
 	}
 	return out
 }
 
-// pack encodes a batch, adds it to the batches in flight and to the cache for learners, and appends it to this server's
+// encodeBatch encodes a batch, adds it to the batches in flight and to the cache for learners, and appends it to this server's
 // log.
-func (p *pipeline) pack(b *Batch, size int, out []Effect) []Effect {
+func (p *pipeline) encodeBatch(b *Batch, size int, out []Effect) []Effect {
 	packed := make([]byte, 0, size)
 	b.Entries = make([]schema.Entry, len(b.Records))
 	for i := range b.Records {
@@ -132,11 +132,11 @@ func (p *pipeline) pack(b *Batch, size int, out []Effect) []Effect {
 		packed = p.packer.PackRecord(packed, &b.Records[i])
 		b.Entries[i] = schema.Entry{Zxid: b.Records[i].Zxid, Data: slices.Clip(packed[from:])}
 	}
-	p.tail = append(p.tail, b)
+	p.unapplied = append(p.unapplied, b)
 	p.inFlight = append(p.inFlight, b.Last())
 	p.network.onSent(b.Last(), p.now)
 	if p.standalone() {
-		p.window = window{low: p.proposed}
+		p.window = recordCache{baseZxid: p.proposed}
 	} else {
 		p.window.add(b)
 		p.window.shrink(p.o.CacheBytes, min(p.applied, p.durable))
@@ -146,47 +146,47 @@ func (p *pipeline) pack(b *Batch, size int, out []Effect) []Effect {
 
 func (p *pipeline) onAck(n *learner, z wire.Zxid, out []Effect) []Effect {
 	n.acknowledge(z, p.now)
-	return p.advance(out)
+	return p.advanceCommit(out)
 }
 
-// advance moves the commit point to the last zxid that a quorum has acknowledged, and applies the committed records.
-func (p *pipeline) advance(out []Effect) []Effect {
+// advanceCommit moves the commit point to the last zxid that a quorum has acknowledged, and applies the committed records.
+func (p *pipeline) advanceCommit(out []Effect) []Effect {
 	if p.phase < broadcasting {
 		return out
 	}
-	p.committed = max(p.committed, p.quorum.Committed(p.acks()))
+	p.committed = max(p.committed, p.quorum.Committed(p.ackedByVoter()))
 	for len(p.inFlight) > 0 && p.inFlight[0] <= p.committed {
 		p.inFlight = p.inFlight[1:]
 	}
 	return p.reconfig.leaveJointIfCommitted(p.apply(out))
 }
 
-// acks returns the last zxid that each voter has acknowledged.
-func (p *pipeline) acks() map[wire.ServerID]wire.Zxid {
-	clear(p.acked)
-	p.acked[p.o.Self] = p.durable
+// ackedByVoter returns the last zxid that each voter has acknowledged.
+func (p *pipeline) ackedByVoter() map[wire.ServerID]wire.Zxid {
+	clear(p.ackScratch)
+	p.ackScratch[p.o.Self] = p.durable
 	for id, n := range p.learners {
-		if n.voter && n.stage == serving {
-			p.acked[id] = n.acked
+		if n.isVoter && n.stage == stageServing {
+			p.ackScratch[id] = n.acked
 		}
 	}
-	return p.acked
+	return p.ackScratch
 }
 
 func (p *pipeline) apply(out []Effect) []Effect {
-	upTo := p.tail.applicable(p.committed, p.durable)
+	upTo := p.unapplied.applicableZxid(p.committed, p.durable)
 	if upTo <= p.applied {
 		return out
 	}
 	p.applied = upTo
-	for _, b := range p.tail.take(upTo) {
+	for _, b := range p.unapplied.takeUpTo(upTo) {
 		out = p.state.commit(b, out)
 	}
 	return out
 }
 
-// release handles the requests and syncs that were queued during a reconfiguration, an epoch rollover or the bootstrap.
-func (p *pipeline) release(out []Effect) []Effect {
+// releaseStalled handles the requests and syncs that were queued during a reconfiguration, an epoch rollover or the bootstrap.
+func (p *pipeline) releaseStalled(out []Effect) []Effect {
 	stalled := p.stalled
 	p.stalled = nil
 	for _, e := range stalled {

@@ -45,14 +45,14 @@ func (v *versionGate) supportedByAll() uint8 {
 // ceiling returns the highest cluster version that may become active without an operator finalizing the upgrade.
 func (v *versionGate) ceiling() uint8 {
 	if v.ClusterVersionPinned() {
-		return min(v.heldAt(), v.o.ClusterVersion)
+		return min(v.pinnedVersion(), v.o.ClusterVersion)
 	}
 	return v.o.ClusterVersion
 }
 
-// heldAt returns the cluster version at which upgrade.autoFinalize=false pins the ensemble, which is the version of its
+// pinnedVersion returns the cluster version at which upgrade.autoFinalize=false pins the ensemble, which is the version of its
 // data. Empty or freshly imported data has no version, and starts at the previous release's.
-func (v *versionGate) heldAt() uint8 {
+func (v *versionGate) pinnedVersion() uint8 {
 	if v.pos.LastZxid == 0 || v.pos.Imported && v.pos.clusterVersion() == schema.ClusterVersionFirst {
 		return schema.ClusterVersionOfPreviousRelease
 	}
@@ -94,14 +94,14 @@ func (v *versionGate) supportedByConnected() uint8 {
 	return max(v.active, to)
 }
 
-// state is the cluster version and membership as of the last record applied.
-type state struct {
+// appliedState is the cluster version and membership as of the last record applied.
+type appliedState struct {
 	clusterVersion uint8 // the cluster version of the last record
 	config         quorum.Config
 }
 
 // commit returns the effects that apply a batch, and updates the state.
-func (s *state) commit(b *Batch, out []Effect) []Effect {
+func (s *appliedState) commit(b *Batch, out []Effect) []Effect {
 	if to := b.clusterVersion(); to > s.clusterVersion {
 		out = append(out, ClusterVersionChanged{s.clusterVersion, to})
 		s.clusterVersion = to
@@ -109,7 +109,7 @@ func (s *state) commit(b *Batch, out []Effect) []Effect {
 	out = append(out, Commit{b.Records})
 	for i := range b.Records {
 		if b.Records[i].Op == wire.OpChangeServers {
-			c, list := changedTo(&b.Records[i])
+			c, list := jointConfigAndMembershipOf(&b.Records[i])
 			s.config = *c.Next
 			out = append(out, ConfigChanged{s.config, list, b.Records[i].Zxid})
 		}

@@ -30,7 +30,7 @@ func (r *leaderFixture) proposes() uint8 {
 // logged makes all servers acknowledge all records.
 func (r *leaderFixture) logged() {
 	for id := range r.l.learners {
-		r.heard(id, &peermsg.Ack{JoinAttemptID: r.l.learners[id].join, Zxid: r.l.pipeline.proposed})
+		r.heard(id, &peermsg.Ack{JoinAttemptID: r.l.learners[id].joinAttempt, Zxid: r.l.pipeline.proposed})
 	}
 	r.step(Logged{r.l.pipeline.proposed})
 }
@@ -118,7 +118,7 @@ func TestVersion_DoesNotWaitForNonMembers(t *testing.T) {
 	r.joins(infoWithVersion(2, p, true, 2), p)
 	r.joins(infoWithVersion(4, p, false, 1), p)
 	r.proposes()
-	if r.logged(); r.l.learners[4].stage != serving {
+	if r.logged(); r.l.learners[4].stage != stageServing {
 		t.Fatal("server 4 is not serving although it can read all records")
 	}
 	r.joins(infoWithVersion(3, p, true, 2), p)

@@ -7,14 +7,14 @@ import "time"
 // the clients would settle into two alternating batches, each as expensive as a single batch for all of them.
 // commitDelay holds the batch briefly instead, and backs off when that does not help.
 type commitDelay struct {
-	last            int           // records in the batch in flight; 0 once it has committed
-	sent            time.Duration // when the last batch was sent
+	recordsInFlight int           // records in the batch in flight; 0 once it has committed
+	lastSentAt      time.Duration // when the last batch was sent
 	latency         time.Duration // the last batch's commit latency
 	committedAt     time.Duration // when the last batch was committed
 	pendingAtCommit int           // number of records that were pending when the last batch committed
-	writers         float64       // moving average of the number of concurrent writers
+	avgWriters      float64       // moving average of the number of concurrent writers
 	minWriters      int           // minimum number of writers for a delay
-	until           time.Duration // end of the current delay; 0 if there is none
+	delayUntil      time.Duration // end of the current delay; 0 if there is none
 	timerRequested  bool          // a flush timer has been requested for the current delay
 	backoffScore    int           // backoff score: rises with useless delays, falls with useful ones
 	skipBatches     int           // number of upcoming batches to send without delay
@@ -25,7 +25,7 @@ const (
 	// too small, and with more, batches fill up anyway.
 	fewWriters, manyWriters = 16, mediumBatchRecords
 	// A group commit delay lasts at most 2 ms, and at most three times the last commit latency.
-	maxWait, latencyFactor = 2 * time.Millisecond, 3
+	maxCommitDelay, latencyFactor = 2 * time.Millisecond, 3
 	// Backoff for group commit delays that do not help. A useless delay adds 3 to the backoff score, up to 16, and a
 	// useful one subtracts 1. Once the score reaches 6, each useless delay disables delays for the next 2^(score-6)
 	// batches.
@@ -36,21 +36,21 @@ const (
 
 // onSent notes that a batch of n records was sent.
 func (l *commitDelay) onSent(n int, now time.Duration) {
-	l.last, l.sent, l.until, l.timerRequested = n, now, 0, false
+	l.recordsInFlight, l.lastSentAt, l.delayUntil, l.timerRequested = n, now, 0, false
 }
 
-// wait returns how much longer a pending batch of n records should be delayed. It is called only while no batch is in
+// remainingDelay returns how much longer a pending batch of n records should be delayed. It is called only while no batch is in
 // flight.
-func (l *commitDelay) wait(n int, now time.Duration) time.Duration {
-	if l.last > 0 {
+func (l *commitDelay) remainingDelay(n int, now time.Duration) time.Duration {
+	if l.recordsInFlight > 0 {
 		l.onCommitted(n, now)
 	}
-	full := float64(n) >= 7*l.writers/8
+	full := float64(n) >= 7*l.avgWriters/8
 	switch {
-	case l.until == 0:
+	case l.delayUntil == 0:
 		return 0
-	case !full && now < l.until:
-		return l.until - now
+	case !full && now < l.delayUntil:
+		return l.delayUntil - now
 	case l.wasUseful(n, now):
 		l.backoffScore = max(l.backoffScore-1, 0)
 	case !full:
@@ -58,21 +58,21 @@ func (l *commitDelay) wait(n int, now time.Duration) time.Duration {
 			l.skipBatches = 1 << (l.backoffScore - backoffThreshold)
 		}
 	}
-	l.until = 0
+	l.delayUntil = 0
 	return 0
 }
 
 // onCommitted records that the last batch has committed with n records pending, and starts a delay if one is likely to
 // help.
 func (l *commitDelay) onCommitted(n int, now time.Duration) {
-	l.pendingAtCommit, l.committedAt, l.latency = n, now, now-l.sent
-	l.writers += (float64(l.last+n) - l.writers) / 4
-	l.last = 0
+	l.pendingAtCommit, l.committedAt, l.latency = n, now, now-l.lastSentAt
+	l.avgWriters += (float64(l.recordsInFlight+n) - l.avgWriters) / 4
+	l.recordsInFlight = 0
 	switch {
 	case l.skipBatches > 0:
 		l.skipBatches--
-	case l.writers >= float64(l.minWriters) && l.writers < manyWriters:
-		l.until = now + min(latencyFactor*l.latency, maxWait)
+	case l.avgWriters >= float64(l.minWriters) && l.avgWriters < manyWriters:
+		l.delayUntil = now + min(latencyFactor*l.latency, maxCommitDelay)
 	}
 }
 
@@ -81,5 +81,5 @@ func (l *commitDelay) onCommitted(n int, now time.Duration) {
 // and after a commit, and a delay would only add latency for them.
 func (l *commitDelay) wasUseful(n int, now time.Duration) bool {
 	came := n - l.pendingAtCommit
-	return float64(came) >= l.writers/4 && time.Duration(came)*l.latency >= minRateIncrease*time.Duration(l.pendingAtCommit)*(now-l.committedAt)
+	return float64(came) >= l.avgWriters/4 && time.Duration(came)*l.latency >= minRateIncrease*time.Duration(l.pendingAtCommit)*(now-l.committedAt)
 }

@@ -70,7 +70,7 @@ func (l load) run(wait *commitDelay) (records, size int) {
 			}
 			inFlight = nil
 		}
-		if len(inFlight) > 0 || wait != nil && wait.wait(len(queued), now) > 0 || len(queued) == 0 {
+		if len(inFlight) > 0 || wait != nil && wait.remainingDelay(len(queued), now) > 0 || len(queued) == 0 {
 			continue
 		}
 		if wait != nil {
@@ -94,8 +94,8 @@ func TestLeader_DelaysFlushForGroupCommit(t *testing.T) {
 		r.step(Logged{z}).heard(2, &peermsg.Ack{JoinAttemptID: 2, Zxid: z}).step(Flush{now})
 	}
 	for range 8 {
-		r.step(submit(fewWriters * 2)).step(Flush{now + maxWait})
-		now += maxWait
+		r.step(submit(fewWriters * 2)).step(Flush{now + maxCommitDelay})
+		now += maxCommitDelay
 		commit()
 	}
 	r.step(submit(1)).step(Flush{now})

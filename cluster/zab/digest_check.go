@@ -14,11 +14,11 @@ import (
 type digestChecker struct {
 	*tenure
 
-	probe *probe // the latest comparison, or nil
+	comparison *digestComparison // the latest comparison, or nil
 }
 
-// probe is a comparison of the servers' trees at one zxid, by their digests.
-type probe struct {
+// digestComparison is a comparison of the servers' trees at one zxid, by their digests.
+type digestComparison struct {
 	zxid  wire.Zxid
 	value uint64
 }
@@ -28,33 +28,33 @@ func (d *digestChecker) onOwnDigest(e OwnDigest, out []Effect) []Effect {
 	if d.phase != broadcasting {
 		return out
 	}
-	d.probe = &probe{e.Zxid, e.Value}
-	for _, id := range d.order {
+	d.comparison = &digestComparison{e.Zxid, e.Value}
+	for _, id := range d.joinOrder {
 		n := d.learners[id]
-		if n.digest = nil; n.stage == serving {
-			out = append(out, Send{id, &peermsg.DigestRequest{JoinAttemptID: n.join, Zxid: e.Zxid}})
+		if n.digest = nil; n.stage == stageServing {
+			out = append(out, Send{id, &peermsg.DigestRequest{JoinAttemptID: n.joinAttempt, Zxid: e.Zxid}})
 		}
 	}
 	return out
 }
 
 func (d *digestChecker) onDigest(n *learner, m *peermsg.Digest, out []Effect) []Effect {
-	if d.probe == nil || m.Zxid != d.probe.zxid || n.stage != serving {
+	if d.comparison == nil || m.Zxid != d.comparison.zxid || n.stage != stageServing {
 		return out
 	}
 	n.digest = &m.Value
-	return d.compare(out)
+	return d.findQuorumDigest(out)
 }
 
-// compare finds the digest on which a quorum agrees. Servers with a different digest must replace their tree with a
+// findQuorumDigest finds the digest on which a quorum agrees. Servers with a different digest must replace their tree with a
 // snapshot. If no digest has a quorum, all servers stop serving and keep their trees.
-func (d *digestChecker) compare(out []Effect) []Effect {
-	equals := map[uint64]map[wire.ServerID]bool{d.probe.value: {d.o.Self: true}}
+func (d *digestChecker) findQuorumDigest(out []Effect) []Effect {
+	equals := map[uint64]map[wire.ServerID]bool{d.comparison.value: {d.o.Self: true}}
 	missing := false
-	for _, id := range d.order {
+	for _, id := range d.joinOrder {
 		n := d.learners[id]
 		switch {
-		case !n.voter || n.stage != serving:
+		case !n.isVoter || n.stage != stageServing:
 		case n.digest == nil:
 			missing = true
 		default:
@@ -72,25 +72,25 @@ func (d *digestChecker) compare(out []Effect) []Effect {
 	if missing || len(equals) == 1 {
 		return out
 	}
-	for _, id := range d.order {
-		out = append(out, Send{id, &peermsg.DigestMismatch{JoinAttemptID: d.learners[id].join, Zxid: d.probe.zxid, Value: d.probe.value, NoQuorum: true}})
+	for _, id := range d.joinOrder {
+		out = append(out, Send{id, &peermsg.DigestMismatch{JoinAttemptID: d.learners[id].joinAttempt, Zxid: d.comparison.zxid, Value: d.comparison.value, NoQuorum: true}})
 	}
-	return d.end(RoleEnded{Reason: fmt.Sprintf("at %v the trees' digests differ and none has a quorum: %x here", d.probe.zxid, d.probe.value), Halt: true}, out)
+	return d.end(RoleEnded{Reason: fmt.Sprintf("at %v the trees' digests differ and none has a quorum: %x here", d.comparison.zxid, d.comparison.value), Halt: true}, out)
 }
 
 // disconnectMismatched disconnects the servers whose digest differs from the quorum's; they rejoin and get a snapshot. If the leader's
 // own digest differs, it steps down.
 func (d *digestChecker) disconnectMismatched(right uint64, out []Effect) []Effect {
-	if d.probe.value != right {
+	if d.comparison.value != right {
 		return d.end(RoleEnded{NeedSnapshot: true, Reason: fmt.Sprintf("at %v the tree's digest is %x, a quorum has %x",
-			d.probe.zxid, d.probe.value, right)}, out)
+			d.comparison.zxid, d.comparison.value, right)}, out)
 	}
-	for _, id := range slices.Clone(d.order) {
+	for _, id := range slices.Clone(d.joinOrder) {
 		n := d.learners[id]
 		if n == nil || n.digest == nil || *n.digest == right {
 			continue
 		}
-		out = append(out, Send{id, &peermsg.DigestMismatch{JoinAttemptID: n.join, Zxid: d.probe.zxid, Value: right}})
+		out = append(out, Send{id, &peermsg.DigestMismatch{JoinAttemptID: n.joinAttempt, Zxid: d.comparison.zxid, Value: right}})
 		out = d.onDisconnected(id, out)
 		if d.phase == ended {
 			return out

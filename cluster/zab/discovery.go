@@ -15,17 +15,17 @@ import (
 // epoch.
 type discovery struct {
 	*tenure
-	sync     *synchronizer
-	pipeline *pipeline
-	rollover *rollover
-	version  *versionGate
+	synchronizer *synchronizer
+	pipeline     *pipeline
+	rollover     *epochRollover
+	version      *versionGate
 
 	acceptedStored bool // the accepted epoch is durable on this server
 }
 
 // onFollowerInfo adds a learner. A learner that rejoins starts over.
 func (d *discovery) onFollowerInfo(from wire.ServerID, m *peermsg.FollowerInfo, out []Effect) []Effect {
-	if d.phase == retiring {
+	if d.phase == steppingDown {
 		return d.onDisconnected(from, append(out, Send{from, &peermsg.Leave{JoinAttemptID: m.JoinAttemptID, Reason: "the leader is stopping"}}))
 	}
 	if why := UnsupportedVersionReason(from, m.ClusterVersion, d.version.active); why != "" {
@@ -36,32 +36,32 @@ func (d *discovery) onFollowerInfo(from wire.ServerID, m *peermsg.FollowerInfo, 
 			"to have it join, move the directory troupe in its dataDir and dataLogDir to a safe place, and start it again", from)}}))
 	}
 	if d.learners[from] == nil {
-		d.order = append(d.order, from)
+		d.joinOrder = append(d.joinOrder, from)
 	}
 	voter := d.isVoter(from)
-	n := &learner{id: from, join: m.JoinAttemptID, voter: voter, lostLog: m.LostLog, info: m, heard: d.now, answered: d.now}
+	n := &learner{id: from, joinAttempt: m.JoinAttemptID, isVoter: voter, lostLog: m.LostLog, info: m, lastHeardAt: d.now, lastAckAt: d.now}
 	d.learners[from] = n
 	d.lastProgress = d.now
 	switch {
-	case n.voter && d.pipeline.proposed == 0 && (m.LastZxid != 0 && d.phase >= broadcasting || hasServed(m)):
+	case n.isVoter && d.pipeline.proposed == 0 && (m.LastZxid != 0 && d.phase >= broadcasting || hasServed(m)):
 		return d.end(RoleEnded{Reason: fmt.Sprintf("server %d has data, and no server of this quorum has any", from)}, out)
-	case n.voter && d.pos.LostLog && !n.lostLog && d.phase < broadcasting && (m.LastZxid != 0 || !d.mayBootstrap()):
+	case n.isVoter && d.pos.LostLog && !n.lostLog && d.phase < broadcasting && (m.LastZxid != 0 || !d.mayBootstrap()):
 		return d.end(RoleEnded{Reason: fmt.Sprintf("server %d has data, and this server has none", from)}, out)
 	case d.phase == awaitingQuorum:
 		return d.proposeEpochIfQuorum(out)
-	case d.phase == discovering && n.voter && m.AcceptedEpoch >= d.epoch:
+	case d.phase == discovering && n.isVoter && m.AcceptedEpoch >= d.epoch:
 		// the voter has already accepted d.epoch, so restart discovery with a higher one
 		return d.proposeEpoch(m.AcceptedEpoch+1, out)
-	case d.phase < broadcasting && !d.hasQuorum(true, everyone):
+	case d.phase < broadcasting && !d.hasQuorum(true, anyLearner):
 		// A server with data has joined, so this is no bootstrap, and voters that may have lost their log no longer
 		// count.
 		return d.keepQuorum(out)
-	case m.AcceptedEpoch > d.epoch && (n.voter || m.AcceptedEpoch > d.rollover.nextEpoch || m.CurrentEpoch > d.epoch):
+	case m.AcceptedEpoch > d.epoch && (n.isVoter || m.AcceptedEpoch > d.rollover.nextEpoch || m.CurrentEpoch > d.epoch):
 		// The learner has accepted a later epoch, so this leader must step down. For a voter, that holds even if it is
 		// the epoch of this leader's own rollover, because the voter may have accepted it from another leader.
 		return d.end(RoleEnded{Reason: fmt.Sprintf("server %d has accepted epoch %d, and this leader's epoch is %d", from, m.AcceptedEpoch, d.epoch)}, out)
 	}
-	return append(out, Send{from, &peermsg.NewEpoch{JoinAttemptID: n.join, Epoch: d.epochToAccept()}})
+	return append(out, Send{from, &peermsg.NewEpoch{JoinAttemptID: n.joinAttempt, Epoch: d.epochToAccept()}})
 }
 
 // hasServed reports whether a server has data that clients may have seen, either committed or imported. An empty leader
@@ -78,8 +78,8 @@ func (d *discovery) isForeign(m *peermsg.FollowerInfo) bool {
 	if m.AcceptedEpoch != 0 || m.LastZxid == 0 || !m.LogIntact || m.ClusterID != "" || d.pos.ClusterID == "" || d.pipeline.proposed == 0 {
 		return false
 	}
-	i := slices.IndexFunc(d.pipeline.ends, func(end wire.Zxid) bool { return end.Epoch() == m.LastZxid.Epoch() })
-	return i < 0 || d.pipeline.ends[i] < m.LastZxid
+	i := slices.IndexFunc(d.pipeline.epochEnds, func(end wire.Zxid) bool { return end.Epoch() == m.LastZxid.Epoch() })
+	return i < 0 || d.pipeline.epochEnds[i] < m.LastZxid
 }
 
 // epochToAccept returns the epoch that a joining learner must accept: the next epoch during a rollover, else the
@@ -88,7 +88,7 @@ func (d *discovery) epochToAccept() wire.Epoch { return max(d.epoch, d.rollover.
 
 // proposeEpochIfQuorum proposes an epoch once a quorum has joined.
 func (d *discovery) proposeEpochIfQuorum(out []Effect) []Effect {
-	if !d.hasQuorum(true, everyone) {
+	if !d.hasQuorum(true, anyLearner) {
 		return out
 	}
 	highest := max(d.pos.AcceptedEpoch, d.pos.CurrentEpoch, d.pos.LastZxid.Epoch())
@@ -100,12 +100,12 @@ func (d *discovery) proposeEpochIfQuorum(out []Effect) []Effect {
 
 // proposeEpoch starts discovery for epoch e: it persists e as the accepted epoch and sends NewEpoch to all learners.
 func (d *discovery) proposeEpoch(e wire.Epoch, out []Effect) []Effect {
-	d.phase, d.epoch, d.acceptedStored, d.sync.currentStored = discovering, e, false, false
+	d.phase, d.epoch, d.acceptedStored, d.synchronizer.currentStored = discovering, e, false, false
 	out = append(out, SetAcceptedEpoch{e})
-	for _, id := range d.order {
+	for _, id := range d.joinOrder {
 		n := d.learners[id]
-		n.stage, n.promise = joined, unpromised
-		out = append(out, Send{id, &peermsg.NewEpoch{JoinAttemptID: n.join, Epoch: e}})
+		n.stage, n.promise = stageJoined, epochNotAcked
+		out = append(out, Send{id, &peermsg.NewEpoch{JoinAttemptID: n.joinAttempt, Epoch: e}})
 	}
 	return out
 }
@@ -130,34 +130,34 @@ func (d *discovery) onAckEpoch(n *learner, m *peermsg.AckEpoch, out []Effect) []
 		return out // no NewEpoch has been sent yet
 	}
 	switch {
-	case n.stage != joined:
+	case n.stage != stageJoined:
 		return out
 	case m.Epoch != d.epochToAccept():
 		if d.phase >= synchronizing { // the epoch has rolled over since NewEpoch was sent, so send it again
-			out = append(out, Send{n.id, &peermsg.NewEpoch{JoinAttemptID: n.join, Epoch: d.epochToAccept()}})
+			out = append(out, Send{n.id, &peermsg.NewEpoch{JoinAttemptID: n.joinAttempt, Epoch: d.epochToAccept()}})
 		}
 		return out
 	}
-	n.stage, n.promise = promised, repeated
+	n.stage, n.promise = stageEpochAcked, epochAlreadyAccepted
 	n.diverged = d.phase == discovering && d.pipeline.hasDiverged(n)
 	switch {
 	case n.diverged:
 		if !d.hasQuorum(true, notAhead) {
 			return d.stepDownDiverged(n, out)
 		}
-	case d.phase == discovering && n.voter && d.counts(n) && isMoreRecent(m.LogPosition, d.pos.LogPosition()):
-		n.promise = ahead
+	case d.phase == discovering && n.isVoter && d.countsForQuorum(n) && isMoreRecent(m.LogPosition, d.pos.LogPosition()):
+		n.promise = epochAckAhead
 		if !d.hasQuorum(true, notAhead) {
 			return d.end(RoleEnded{Reason: fmt.Sprintf("server %d has a longer log, so it must be the leader", n.id)}, out)
 		}
 	case m.NewlyAccepted:
-		n.promise = fresh
+		n.promise = epochNewlyAccepted
 	}
 	if d.phase == discovering {
 		return d.finishIfQuorum(out)
 	}
-	out = d.sync.start(n, out)
-	if m.NewlyAccepted && d.rollover.nextEpoch != 0 && m.Epoch == d.rollover.nextEpoch && n.voter {
+	out = d.synchronizer.start(n, out)
+	if m.NewlyAccepted && d.rollover.nextEpoch != 0 && m.Epoch == d.rollover.nextEpoch && n.isVoter {
 		n.acceptedNext = true
 		out = d.rollover.finishIfQuorum(out)
 	}
@@ -167,20 +167,22 @@ func (d *discovery) onAckEpoch(n *learner, m *peermsg.AckEpoch, out []Effect) []
 // isMoreRecent reports whether a has a more recent history than b. Logs that end at the same zxid are equal even if a has a
 // higher current epoch, because nothing was logged in that epoch. This matters when a reconfiguration has left b as the
 // only voter: no other server could lead instead.
-func isMoreRecent(a, b peermsg.LogPosition) bool { return less(b, a) && a.LastZxid != b.LastZxid }
+func isMoreRecent(a, b peermsg.LogPosition) bool {
+	return isOlderHistory(b, a) && a.LastZxid != b.LastZxid
+}
 
 // finishIfQuorum begins to synchronize once a quorum has accepted the epoch.
 func (d *discovery) finishIfQuorum(out []Effect) []Effect {
-	if d.phase != discovering || !d.hasQuorum(d.acceptedStored, func(n *learner) bool { return n.promise == fresh }) {
+	if d.phase != discovering || !d.hasQuorum(d.acceptedStored, func(n *learner) bool { return n.promise == epochNewlyAccepted }) {
 		return out
 	}
 	d.phase = synchronizing
 	d.chooseClusterID()
 	d.pipeline.history = d.pipeline.history.AppendAfter(d.pos.LastZxid, peermsg.LeaderTenure{First: d.epoch, Number: d.o.TenureID})
 	out = append(out, SetEpochHistory{d.pipeline.history}, SetCurrentEpoch{d.epoch, d.pos.ClusterID, d.pos.LogIntact})
-	for _, id := range slices.Clone(d.order) {
-		if n := d.learners[id]; n != nil && n.stage == promised && d.phase != ended {
-			out = d.sync.start(n, out)
+	for _, id := range slices.Clone(d.joinOrder) {
+		if n := d.learners[id]; n != nil && n.stage == stageEpochAcked && d.phase != ended {
+			out = d.synchronizer.start(n, out)
 		}
 	}
 	return out
@@ -198,9 +200,9 @@ func (d *discovery) chooseClusterID() {
 	if !d.pos.LogIntact || d.pos.ClusterID == "" {
 		newest, d.pos.ClusterID = peermsg.LogPosition{}, ""
 	}
-	for _, id := range d.order {
+	for _, id := range d.joinOrder {
 		n := d.learners[id]
-		decides := n.voter && n.info.LogIntact && n.info.ClusterID != "" && (n.info.LastZxid != 0 || d.pos.LastZxid == 0) && !d.pipeline.hasDiverged(n)
+		decides := n.isVoter && n.info.LogIntact && n.info.ClusterID != "" && (n.info.LastZxid != 0 || d.pos.LastZxid == 0) && !d.pipeline.hasDiverged(n)
 		if decides && (!newest.LogIntact || n.info.CurrentEpoch > newest.CurrentEpoch) {
 			newest, d.pos.ClusterID = n.info.LogPosition, n.info.ClusterID
 		}
@@ -220,11 +222,11 @@ func (d *discovery) onStart(out []Effect) []Effect {
 	case len(d.config.AllServers()) > 1 || d.o.ReconfigEnabled || d.o.MembershipChanged:
 		return d.proposeEpochIfQuorum(out)
 	}
-	d.epoch, d.sync.currentStored, d.acceptedStored = max(d.pos.LastZxid.Epoch(), d.pos.CurrentEpoch), d.pos.LogIntact, true
+	d.epoch, d.synchronizer.currentStored, d.acceptedStored = max(d.pos.LastZxid.Epoch(), d.pos.CurrentEpoch), d.pos.LogIntact, true
 	d.phase = synchronizing
 	if !d.pos.LogIntact { // a standalone server is its own quorum, so it can mark its log as intact at once
 		d.pos.LogIntact, d.pos.LostLog = true, false
 		return append(out, SetCurrentEpoch{d.epoch, d.pos.ClusterID, true})
 	}
-	return d.sync.establish(out)
+	return d.synchronizer.establish(out)
 }

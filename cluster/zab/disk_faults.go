@@ -19,12 +19,12 @@ func (SnapshotUnreadable) event() {}
 
 // reportDiskFault sends this server's fault to the leader, if it has changed and the leader can read the message.
 func (f *Follower) reportDiskFault(fault peermsg.DiskFault, out []Effect) []Effect {
-	m := &peermsg.DiskReport{JoinAttemptID: f.m.JoinID, Faults: []peermsg.ServerDiskFault{{Server: f.m.Self, Fault: fault}}}
-	if fault == f.reportedDiskFault || !f.answered || f.m.LeaderClusterVersion < peermsg.MinClusterVersion(m) {
+	m := &peermsg.DiskReport{JoinAttemptID: f.options.JoinID, Faults: []peermsg.ServerDiskFault{{Server: f.options.Self, Fault: fault}}}
+	if fault == f.reportedDiskFault || !f.leaderAnswered || f.options.LeaderClusterVersion < peermsg.MinClusterVersion(m) {
 		return out
 	}
 	f.reportedDiskFault = fault
-	return append(out, Send{f.m.Leader, m})
+	return append(out, Send{f.options.Leader, m})
 }
 
 // setDiskFault stores a fault in the given field of the leader or of a learner.
@@ -41,7 +41,7 @@ func (p *progressReporter) diskFaults() (all []peermsg.ServerDiskFault) {
 		}
 	}
 	add(p.o.Self, p.diskFault)
-	for _, id := range p.order {
+	for _, id := range p.joinOrder {
 		add(id, p.learners[id].diskFault)
 	}
 	return all
@@ -50,9 +50,9 @@ func (p *progressReporter) diskFaults() (all []peermsg.ServerDiskFault) {
 // bestSuccessor returns the most up-to-date serving voter whose disk has no fault, or nil.
 func (l *Leader) bestSuccessor() *learner {
 	var best *learner
-	for _, id := range l.order {
+	for _, id := range l.joinOrder {
 		n := l.learners[id]
-		if n.stage == serving && n.diskFault == peermsg.DiskOK && l.config.MayLead(id) && (best == nil || n.acked > best.acked) {
+		if n.stage == stageServing && n.diskFault == peermsg.DiskOK && l.config.MayLead(id) && (best == nil || n.acked > best.acked) {
 			best = n
 		}
 	}

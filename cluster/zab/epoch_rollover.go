@@ -8,8 +8,8 @@ import (
 	"troupe/wire/schema"
 )
 
-// rollover moves the leader to the next epoch without an election, before the zxid counter overflows.
-type rollover struct {
+// epochRollover moves the leader to the next epoch without an election, before the zxid counter overflows.
+type epochRollover struct {
 	*tenure
 	pipeline *pipeline
 
@@ -19,26 +19,26 @@ type rollover struct {
 }
 
 // start asks the serving learners to accept the next epoch, before the zxid counter overflows.
-func (r *rollover) start(out []Effect) []Effect {
+func (r *epochRollover) start(out []Effect) []Effect {
 	r.nextEpoch, r.acceptedStored = r.epoch+1, false
 	out = append(out, SetAcceptedEpoch{r.nextEpoch})
-	for _, id := range r.order {
+	for _, id := range r.joinOrder {
 		n := r.learners[id]
-		if n.acceptedNext = false; n.stage == serving {
-			out = append(out, Send{id, &peermsg.EpochRollover{JoinAttemptID: n.join, Epoch: r.nextEpoch}})
+		if n.acceptedNext = false; n.stage == stageServing {
+			out = append(out, Send{id, &peermsg.EpochRollover{JoinAttemptID: n.joinAttempt, Epoch: r.nextEpoch}})
 		}
 	}
 	return out
 }
 
-func (r *rollover) onAck(n *learner, m *peermsg.AckEpochRollover, out []Effect) []Effect {
+func (r *epochRollover) onAck(n *learner, m *peermsg.AckEpochRollover, out []Effect) []Effect {
 	switch {
-	case r.nextEpoch == 0 || m.Epoch != r.nextEpoch || !m.OK && !n.voter:
+	case r.nextEpoch == 0 || m.Epoch != r.nextEpoch || !m.OK && !n.isVoter:
 		return out
 	case !m.OK:
 		return r.end(RoleEnded{Reason: fmt.Sprintf("server %d has not accepted epoch %d", n.id, r.nextEpoch)}, out)
 	}
-	if n.stage == serving {
+	if n.stage == stageServing {
 		n.acceptedNext = true
 	}
 	return r.finishIfQuorum(out)
@@ -46,7 +46,7 @@ func (r *rollover) onAck(n *learner, m *peermsg.AckEpochRollover, out []Effect) 
 
 // finishIfQuorum begins the next epoch once a quorum has accepted it. The epoch's first record is only a marker, and no
 // client sees its zxid.
-func (r *rollover) finishIfQuorum(out []Effect) []Effect {
+func (r *epochRollover) finishIfQuorum(out []Effect) []Effect {
 	if r.phase != broadcasting || r.nextEpoch == 0 || r.config.Next != nil || !r.hasQuorum(r.acceptedStored, func(n *learner) bool { return n.acceptedNext }) {
 		return out
 	}
@@ -56,5 +56,5 @@ func (r *rollover) finishIfQuorum(out []Effect) []Effect {
 	r.pipeline.pendingBatch = &Batch{}
 	r.firstZxid = wire.MakeZxid(r.epoch, 0)
 	r.pipeline.add(schema.Record{Op: wire.OpNewEpoch}, r.firstZxid)
-	return append(r.pipeline.release(out), Serve{r.epoch})
+	return append(r.pipeline.releaseStalled(out), Serve{r.epoch})
 }

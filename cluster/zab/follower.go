@@ -23,20 +23,20 @@ type FollowerOptions struct {
 // Follower is the Zab state machine of a learner, for one attempt to follow a leader. An observer is a Follower without
 // a vote.
 type Follower struct {
-	m        FollowerOptions
+	options  FollowerOptions
 	pos      Position
 	attached []peermsg.AttachedSession
 	epoch    wire.Epoch
 	// Invariant: accepted never decreases, and an epoch is acknowledged only once it is durable.
-	accepted  wire.Epoch
-	fresh     bool // the leader's epoch was newly accepted, not accepted before from another leader
-	newLeader *peermsg.NewLeader
-	history   wire.Zxid // the last zxid of the leader's history, as of NewLeader
-	serving   bool
-	receiving bool          // a snapshot transfer is in progress
-	answered  bool          // the leader has answered FollowerInfo
-	asked     time.Duration // when FollowerInfo was last sent
-	ended     bool
+	accepted           wire.Epoch
+	epochIsNew         bool // the leader's epoch was newly accepted, not accepted before from another leader
+	newLeader          *peermsg.NewLeader
+	leaderHistoryEnd   wire.Zxid // the last zxid of the leader's history, as of NewLeader
+	serving            bool
+	receivingSnapshot  bool          // a snapshot transfer is in progress
+	leaderAnswered     bool          // the leader has answered FollowerInfo
+	followerInfoSentAt time.Duration // when FollowerInfo was last sent
+	ended              bool
 
 	leaderHistory   peermsg.EpochHistory // the leader's tenure history; nil if it has sent none
 	historyUnstored bool                 // leaderHistory is not stored yet: see storeHistory
@@ -48,10 +48,10 @@ type Follower struct {
 	committed         wire.Zxid // records up to this zxid are committed once they are durable locally
 	onQuorum          wire.Zxid // records up to this zxid are committed, even if not durable locally
 	applied           wire.Zxid
-	state             state     // cluster version and membership as of the last record applied
-	lastAcked         wire.Zxid // last zxid acknowledged to the leader
-	tail              queue     // records appended but not yet applied
-	progress          time.Duration
+	state             appliedState // cluster version and membership as of the last record applied
+	lastAcked         wire.Zxid    // last zxid acknowledged to the leader
+	unapplied         batchQueue   // records appended but not yet applied
+	lastProgressAt    time.Duration
 	now               time.Duration
 	reportedMemory    MemoryUsage // the memory usage last reported to the leader
 	reportedDiskFault peermsg.DiskFault
@@ -60,8 +60,8 @@ type Follower struct {
 
 // NewFollower returns a learner that has not joined yet. attached lists this server's client connections.
 func NewFollower(m FollowerOptions, pos Position, attached []peermsg.AttachedSession) *Follower {
-	return &Follower{m: m, state: state{pos.ClusterVersion, pos.Config}, pos: pos, attached: attached, accepted: max(pos.AcceptedEpoch, pos.CurrentEpoch, pos.LastZxid.Epoch()), last: pos.LastZxid, logged: pos.LastZxid,
-		committed: pos.CommittedZxid, applied: pos.CommittedZxid, tail: slices.Clone(pos.UnappliedBatches)}
+	return &Follower{options: m, state: appliedState{pos.ClusterVersion, pos.Config}, pos: pos, attached: attached, accepted: max(pos.AcceptedEpoch, pos.CurrentEpoch, pos.LastZxid.Epoch()), last: pos.LastZxid, logged: pos.LastZxid,
+		committed: pos.CommittedZxid, applied: pos.CommittedZxid, unapplied: slices.Clone(pos.UnappliedBatches)}
 }
 
 // AppliedZxid returns the zxid of the last record handed out in a Commit.
@@ -72,7 +72,7 @@ func (f *Follower) LeaderHistory() peermsg.EpochHistory { return f.leaderHistory
 
 // RetainedState returns the in-memory state that this server's next role starts from.
 func (f *Follower) RetainedState() RetainedState {
-	return RetainedState{slices.Clone(f.tail), f.applied, f.state.clusterVersion, f.state.config}
+	return RetainedState{slices.Clone(f.unapplied), f.applied, f.state.clusterVersion, f.state.config}
 }
 
 // Step handles an event, and appends the resulting effects to out.
@@ -87,7 +87,7 @@ func (f *Follower) Step(e Event, out []Effect) []Effect {
 	}
 	switch e := e.(type) {
 	case Received:
-		if e.From != f.m.Leader {
+		if e.From != f.options.Leader {
 			return out
 		}
 		f.now = max(f.now, e.Now)
@@ -96,22 +96,22 @@ func (f *Follower) Step(e Event, out []Effect) []Effect {
 		f.logged = max(f.logged, e.Zxid)
 		return f.ack(f.apply(out))
 	case Start:
-		f.now, f.progress = e.Now, e.Now
+		f.now, f.lastProgressAt = e.Now, e.Now
 		return f.join(out)
 	case AcceptedEpochStored:
 		return f.onAcceptedEpochStored(e.Epoch, out)
 	case CurrentEpochStored:
 		return f.onCurrentEpochStored(e.Epoch, out)
 	case PeerDisconnected:
-		if e.Peer == f.m.Leader {
-			return f.over("the leader cannot be reached", out)
+		if e.Peer == f.options.Leader {
+			return f.endRole("the leader cannot be reached", out)
 		}
 	case Tick:
 		f.now = max(f.now, e.Now)
-		if !f.serving && !f.receiving && f.now-f.progress > f.m.InitTimeout {
+		if !f.serving && !f.receivingSnapshot && f.now-f.lastProgressAt > f.options.InitTimeout {
 			return f.leave("timed out waiting for the leader", out)
 		}
-		if !f.answered && f.now-f.asked >= joinRetryInterval {
+		if !f.leaderAnswered && f.now-f.followerInfoSentAt >= joinRetryInterval {
 			return f.join(out)
 		}
 	case MemoryUsage:
@@ -119,9 +119,9 @@ func (f *Follower) Step(e Event, out []Effect) []Effect {
 	case DiskFault:
 		return f.reportDiskFault(e.Fault, out)
 	case ClientsPaused:
-		return append(out, Send{f.m.Leader, &peermsg.PauseWritesAck{JoinAttemptID: f.m.JoinID}})
+		return append(out, Send{f.options.Leader, &peermsg.PauseWritesAck{JoinAttemptID: f.options.JoinID}})
 	case RequestLeadership:
-		return f.requestTransfer(f.m.Self, out)
+		return f.requestTransfer(f.options.Self, out)
 	case TransferLeadership:
 		return f.requestTransfer(e.To, out)
 	case Shutdown:
@@ -136,26 +136,26 @@ const joinRetryInterval = 500 * time.Millisecond
 
 // join asks the leader to accept this server as a learner.
 func (f *Follower) join(out []Effect) []Effect {
-	f.asked = f.now
-	return append(out, Send{f.m.Leader, &peermsg.FollowerInfo{JoinAttemptID: f.m.JoinID, Voter: f.m.Voter, NeedSnapshot: f.pos.NeedSnapshot || f.pos.UnverifiedImport,
+	f.followerInfoSentAt = f.now
+	return append(out, Send{f.options.Leader, &peermsg.FollowerInfo{JoinAttemptID: f.options.JoinID, Voter: f.options.Voter, NeedSnapshot: f.pos.NeedSnapshot || f.pos.UnverifiedImport,
 		AcceptedEpoch: f.accepted, LogPosition: f.pos.LogPosition(), ClusterID: f.pos.ClusterID, CommittedZxid: f.pos.reportedCommit(), LastZxidPerEpoch: f.pos.EpochEnds, AttachedSessions: f.attached}})
 }
 
-func (f *Follower) over(why string, out []Effect) []Effect {
+func (f *Follower) endRole(why string, out []Effect) []Effect {
 	f.ended = true
 	return append(out, RoleEnded{Reason: why})
 }
 
 // leave sends Leave to the leader and ends the role.
 func (f *Follower) leave(why string, out []Effect) []Effect {
-	return f.over(why, append(out, Send{f.m.Leader, &peermsg.Leave{JoinAttemptID: f.m.JoinID, Reason: why}}))
+	return f.endRole(why, append(out, Send{f.options.Leader, &peermsg.Leave{JoinAttemptID: f.options.JoinID, Reason: why}}))
 }
 
 func (f *Follower) onReceived(m peermsg.PeerMessage, out []Effect) []Effect {
-	if leaderJoinID(m) != f.m.JoinID {
+	if leaderJoinID(m) != f.options.JoinID {
 		return out // ignore a message that belongs to another attempt to join
 	}
-	f.progress, f.answered = f.now, true
+	f.lastProgressAt, f.leaderAnswered = f.now, true
 	switch m := m.(type) {
 	case *peermsg.Propose:
 		return f.onPropose(m, out)
@@ -165,13 +165,13 @@ func (f *Follower) onReceived(m peermsg.PeerMessage, out []Effect) []Effect {
 		f.onQuorum = max(f.onQuorum, min(m.Zxid, f.last))
 		return f.apply(out)
 	case *peermsg.VerifyLeader:
-		return append(out, Send{f.m.Leader, &peermsg.VerifyLeaderAck{JoinAttemptID: f.m.JoinID, Round: m.Round}})
+		return append(out, Send{f.options.Leader, &peermsg.VerifyLeaderAck{JoinAttemptID: f.options.JoinID, Round: m.Round}})
 	case *peermsg.NewEpoch:
 		return f.onNewEpoch(m, out)
 	case *peermsg.Truncate:
 		return f.onTruncate(m, out)
 	case *peermsg.NewLeader:
-		f.newLeader, f.history = m, f.last
+		f.newLeader, f.leaderHistoryEnd = m, f.last
 		// The log now has the leader's whole history. If it were marked as intact only at UpToDate, a power loss could
 		// leave an established leader as the only server that counts towards a quorum. An empty log counts once it has
 		// entered an epoch, and imported data count as they are.
@@ -206,9 +206,9 @@ func (f *Follower) onReceived(m peermsg.PeerMessage, out []Effect) []Effect {
 	case *peermsg.PauseWrites:
 		return append(out, PauseClients{})
 	case *peermsg.SnapshotBegin:
-		f.receiving = true // the driver stores the snapshot, and then restarts the replica from it
+		f.receivingSnapshot = true // the driver stores the snapshot, and then restarts the replica from it
 	case *peermsg.Leave:
-		return f.over("the leader says: "+m.Reason, out)
+		return f.endRole("the leader says: "+m.Reason, out)
 	}
 	return out
 }
@@ -265,10 +265,10 @@ func (f *Follower) onNewEpoch(m *peermsg.NewEpoch, out []Effect) []Effect {
 	}
 	f.epoch, f.newLeader = m.Epoch, nil
 	if m.Epoch == f.accepted {
-		f.fresh = false
+		f.epochIsNew = false
 		return f.ackEpoch(out)
 	}
-	f.fresh = true
+	f.epochIsNew = true
 	return append(out, SetAcceptedEpoch{m.Epoch})
 }
 
@@ -276,7 +276,7 @@ func (f *Follower) onAcceptedEpochStored(e wire.Epoch, out []Effect) []Effect {
 	f.accepted = max(f.accepted, e)
 	switch {
 	case f.serving:
-		return append(out, Send{f.m.Leader, &peermsg.AckEpochRollover{JoinAttemptID: f.m.JoinID, Epoch: e, OK: true}})
+		return append(out, Send{f.options.Leader, &peermsg.AckEpochRollover{JoinAttemptID: f.options.JoinID, Epoch: e, OK: true}})
 	case e != f.epoch:
 		return out
 	}
@@ -284,15 +284,15 @@ func (f *Follower) onAcceptedEpochStored(e wire.Epoch, out []Effect) []Effect {
 }
 
 func (f *Follower) ackEpoch(out []Effect) []Effect {
-	if m := (&peermsg.TenureHistory{JoinAttemptID: f.m.JoinID, EpochHistory: f.pos.History}); f.m.LeaderClusterVersion >= peermsg.MinClusterVersion(m) {
-		out = append(out, Send{f.m.Leader, m})
+	if m := (&peermsg.TenureHistory{JoinAttemptID: f.options.JoinID, EpochHistory: f.pos.History}); f.options.LeaderClusterVersion >= peermsg.MinClusterVersion(m) {
+		out = append(out, Send{f.options.Leader, m})
 	}
-	return append(out, Send{f.m.Leader, &peermsg.AckEpoch{JoinAttemptID: f.m.JoinID, Epoch: f.epoch, NewlyAccepted: f.fresh, LogPosition: f.pos.LogPosition()}})
+	return append(out, Send{f.options.Leader, &peermsg.AckEpoch{JoinAttemptID: f.options.JoinID, Epoch: f.epoch, NewlyAccepted: f.epochIsNew, LogPosition: f.pos.LogPosition()}})
 }
 
 func (f *Follower) onEpochRollover(m *peermsg.EpochRollover, out []Effect) []Effect {
 	if m.Epoch <= f.accepted {
-		return append(out, Send{f.m.Leader, &peermsg.AckEpochRollover{JoinAttemptID: f.m.JoinID, Epoch: m.Epoch}})
+		return append(out, Send{f.options.Leader, &peermsg.AckEpochRollover{JoinAttemptID: f.options.JoinID, Epoch: m.Epoch}})
 	}
 	return append(out, SetAcceptedEpoch{m.Epoch})
 }
@@ -304,7 +304,7 @@ func (f *Follower) onTruncate(m *peermsg.Truncate, out []Effect) []Effect {
 		f.ended = true
 		return append(out, RoleEnded{NeedSnapshot: true, Reason: fmt.Sprintf("the leader's history ends at %v, but this server has applied %v", m.After, f.applied)})
 	}
-	f.tail.drop(m.After)
+	f.unapplied.dropAfter(m.After)
 	f.last, f.logged = min(f.last, m.After), min(f.logged, m.After)
 	return append(out, TruncateLog{m.After})
 }
@@ -323,12 +323,12 @@ func (f *Follower) onPropose(m *peermsg.Propose, out []Effect) []Effect {
 		}
 		if r.ClusterVersion > schema.MaxClusterVersion { // a correct leader never sends this: see versionGate.raise
 			return f.leave(fmt.Sprintf("record %v needs cluster version %d, and server %d supports up to %d: upgrade that server",
-				e.Zxid, r.ClusterVersion, f.m.Self, schema.MaxClusterVersion), out)
+				e.Zxid, r.ClusterVersion, f.options.Self, schema.MaxClusterVersion), out)
 		}
 		b.Records[i], last = *r, e.Zxid
 	}
 	f.last = last
-	f.tail = append(f.tail, b)
+	f.unapplied = append(f.unapplied, b)
 	return f.commit(m.Committed, append(f.storeHistory(out), Append{b}))
 }
 
@@ -355,12 +355,12 @@ func (f *Follower) commit(z wire.Zxid, out []Effect) []Effect {
 }
 
 func (f *Follower) apply(out []Effect) []Effect {
-	upTo := max(min(f.committed, f.logged), f.tail.applicable(f.onQuorum, f.logged))
+	upTo := max(min(f.committed, f.logged), f.unapplied.applicableZxid(f.onQuorum, f.logged))
 	if upTo <= f.applied {
 		return out
 	}
 	f.applied = upTo
-	for _, b := range f.tail.take(upTo) {
+	for _, b := range f.unapplied.takeUpTo(upTo) {
 		out = f.state.commit(b, out)
 	}
 	return out
@@ -372,10 +372,10 @@ func (f *Follower) ack(out []Effect) []Effect {
 		return out
 	}
 	f.lastAcked = f.logged
-	if !f.m.Voter {
-		return append(out, Send{f.m.Leader, &peermsg.ObserverAck{JoinAttemptID: f.m.JoinID, Zxid: f.logged}})
+	if !f.options.Voter {
+		return append(out, Send{f.options.Leader, &peermsg.ObserverAck{JoinAttemptID: f.options.JoinID, Zxid: f.logged}})
 	}
-	return append(out, Send{f.m.Leader, &peermsg.Ack{JoinAttemptID: f.m.JoinID, Zxid: f.logged}})
+	return append(out, Send{f.options.Leader, &peermsg.Ack{JoinAttemptID: f.options.JoinID, Zxid: f.logged}})
 }
 
 // onCurrentEpochStored handles CurrentEpochStored by sending AckNewLeader: first when the leader's history is durable,
@@ -386,11 +386,11 @@ func (f *Follower) onCurrentEpochStored(e wire.Epoch, out []Effect) []Effect {
 		return out
 	}
 	if f.serving {
-		return append(out, Send{f.m.Leader, &peermsg.AckNewLeader{JoinAttemptID: f.m.JoinID, Zxid: f.logged, LogIntact: true}})
+		return append(out, Send{f.options.Leader, &peermsg.AckNewLeader{JoinAttemptID: f.options.JoinID, Zxid: f.logged, LogIntact: true}})
 	}
-	f.logged = max(f.logged, f.history)
+	f.logged = max(f.logged, f.leaderHistoryEnd)
 	f.lastAcked = max(f.lastAcked, f.logged)
-	out = append(out, Send{f.m.Leader, &peermsg.AckNewLeader{JoinAttemptID: f.m.JoinID, Zxid: f.logged, LogIntact: f.pos.LogIntact}})
+	out = append(out, Send{f.options.Leader, &peermsg.AckNewLeader{JoinAttemptID: f.options.JoinID, Zxid: f.logged, LogIntact: f.pos.LogIntact}})
 	return f.apply(out)
 }
 

@@ -32,8 +32,8 @@ type ClientsPaused struct{}
 
 func (ClientsPaused) event() {}
 
-// handover is the state of the pause that precedes a planned step-down.
-type handover struct {
+// stepDownPause is the state of the pause that precedes a planned step-down.
+type stepDownPause struct {
 	started    bool
 	deadline   time.Duration
 	selfPaused bool   // this server's own connections have paused
@@ -61,16 +61,16 @@ func (t *tenure) startHandover(out []Effect) []Effect {
 	switch {
 	case t.handover.started:
 		return out
-	case len(t.present()) == 1 || !PausesWrites(t.o.ClusterVersion):
-		t.retire()
+	case len(t.servingServers()) == 1 || !PausesWrites(t.o.ClusterVersion):
+		t.beginStepDown()
 		return out
 	}
-	t.handover = handover{started: true, deadline: t.now + pauseTimeout}
+	t.handover = stepDownPause{started: true, deadline: t.now + pauseTimeout}
 	return append(out, PauseClients{}, FlushWithin{Delay: pauseTimeout, Timer: PauseTimer})
 }
 
-// retire stops accepting requests. The role ends once everything proposed is committed.
-func (t *tenure) retire() { t.phase, t.retiredAt = retiring, t.now }
+// beginStepDown stops accepting requests. The role ends once everything proposed is committed.
+func (t *tenure) beginStepDown() { t.phase, t.stepDownBeganAt = steppingDown, t.now }
 
 // continueHandover asks the serving learners to pause, including any that have joined meanwhile. It retires once all
 // servers have confirmed and their requests have been proposed, or the deadline has passed.
@@ -79,21 +79,21 @@ func (l *Leader) continueHandover(out []Effect) []Effect {
 		return out
 	}
 	confirmed := l.handover.selfPaused && len(l.pipeline.stalled) == 0
-	for _, id := range l.order {
+	for _, id := range l.joinOrder {
 		n := l.learners[id]
-		if n.stage != serving || !PausesWrites(n.info.ClusterVersion) {
+		if n.stage != stageServing || !PausesWrites(n.info.ClusterVersion) {
 			continue
 		}
 		if n.pause == notPaused {
 			n.pause = pauseRequested
-			out = append(out, Send{id, &peermsg.PauseWrites{JoinAttemptID: n.join}})
+			out = append(out, Send{id, &peermsg.PauseWrites{JoinAttemptID: n.joinAttempt}})
 		}
 		confirmed = confirmed && n.pause == pauseConfirmed
 	}
 	if !confirmed && l.now < l.handover.deadline {
 		return out
 	}
-	l.retire()
+	l.beginStepDown()
 	l.handover.timedOut = !confirmed
 	return append(out, FlushWithin{Timer: PauseTimer}) // the pending batch may have been waiting for more requests
 }
@@ -110,7 +110,7 @@ func (l *Leader) confirmLastCommit(out []Effect) (_ []Effect, confirmed bool) {
 		})
 	}
 	for _, n := range l.learners {
-		if n.stage == serving && n.confirmed < l.handover.lastRound {
+		if n.stage == stageServing && n.confirmedRound < l.handover.lastRound {
 			return out, false
 		}
 	}

@@ -65,7 +65,7 @@ func TestHandover_WaitsForASilentServerUntilTheTimeout(t *testing.T) {
 	if r.step(Shutdown{Handover: true, Now: start + pauseTimeout - 1}); r.l.phase != broadcasting {
 		t.Fatal("the leader retired before the timeout, without the observer's confirmation")
 	}
-	if r.step(Flush{Now: start + pauseTimeout}); r.l.phase != retiring {
+	if r.step(Flush{Now: start + pauseTimeout}); r.l.phase != steppingDown {
 		t.Fatal("the leader still accepts writes after the timeout")
 	}
 	if r.step(Tick{start + pauseTimeout + drainTimeout + 1}); firstEffect[RoleEnded](r.out) == nil {
@@ -124,7 +124,7 @@ func TestHandover_PausesNoWritesIfFencedOrWithoutLearners(t *testing.T) {
 		"when fenced":           servingThree(t, schema.MaxClusterVersion).step(Shutdown{}),
 		"when fenced meanwhile": servingThree(t, schema.MaxClusterVersion).step(Shutdown{Handover: true}).step(Shutdown{}),
 	} {
-		if _, sent := told[*peermsg.PauseWrites](r.out, 2); sent || firstEffect[PauseClients](r.out) != nil || r.l.phase < retiring {
+		if _, sent := told[*peermsg.PauseWrites](r.out, 2); sent || firstEffect[PauseClients](r.out) != nil || r.l.phase < steppingDown {
 			t.Errorf("%s: effects = %v, phase = %d; want the leader to retire without a pause", name, r.out, r.l.phase)
 		}
 	}

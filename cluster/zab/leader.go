@@ -59,18 +59,18 @@ const defaultRolloverCounter = 1<<32 - 1<<20
 // that it uses in its first fields.
 type Leader struct {
 	*tenure
-	discovery  *discovery
-	sync       *synchronizer
-	pipeline   *pipeline
-	replicator *replicator
-	reconfig   *reconfigurer
-	readIndex  *readIndex
-	rollover   *rollover
-	version    *versionGate
-	digests    *digestChecker
-	memory     *memoryPressure
-	reporter   *progressReporter
-	disk       diskMonitor
+	discovery    *discovery
+	synchronizer *synchronizer
+	pipeline     *pipeline
+	replicator   *replicator
+	reconfig     *reconfigurer
+	readIndex    *readIndex
+	rollover     *epochRollover
+	version      *versionGate
+	digests      *digestChecker
+	memory       *memoryPressure
+	reporter     *progressReporter
+	disk         diskMonitor
 }
 
 // NewLeader returns a leader whose log is at pos. Its first event must be Start.
@@ -81,21 +81,21 @@ func NewLeader(o Options, pos Position) *Leader {
 	o.ClusterVersion = cmp.Or(o.ClusterVersion, schema.MaxClusterVersion)
 	t := &tenure{o: o, pos: pos, learnerSet: newLearnerSet()}
 	t.configure(pos.LatestConfig())
-	l := &Leader{tenure: t, pipeline: newPipeline(t), discovery: new(discovery), sync: new(synchronizer), replicator: new(replicator),
-		reconfig: new(reconfigurer), readIndex: new(readIndex), rollover: new(rollover), digests: new(digestChecker),
+	l := &Leader{tenure: t, pipeline: newPipeline(t), discovery: new(discovery), synchronizer: new(synchronizer), replicator: new(replicator),
+		reconfig: new(reconfigurer), readIndex: new(readIndex), rollover: new(epochRollover), digests: new(digestChecker),
 		memory: new(memoryPressure), version: new(versionGate), reporter: new(progressReporter)}
-	*l.discovery = discovery{tenure: t, sync: l.sync, pipeline: l.pipeline, rollover: l.rollover, version: l.version}
-	*l.sync = synchronizer{tenure: t, replicator: l.replicator, pipeline: l.pipeline, readIndex: l.readIndex, rollover: l.rollover}
-	*l.replicator = replicator{tenure: t, sync: l.sync, pipeline: l.pipeline, version: l.version}
-	*l.reconfig = reconfigurer{tenure: t, sync: l.sync, pipeline: l.pipeline, readIndex: l.readIndex, rollover: l.rollover, version: l.version}
-	*l.readIndex = readIndex{tenure: t, sync: l.sync, pipeline: l.pipeline, reconfig: l.reconfig, rollover: l.rollover}
-	*l.rollover = rollover{tenure: t, pipeline: l.pipeline}
+	*l.discovery = discovery{tenure: t, synchronizer: l.synchronizer, pipeline: l.pipeline, rollover: l.rollover, version: l.version}
+	*l.synchronizer = synchronizer{tenure: t, replicator: l.replicator, pipeline: l.pipeline, readIndex: l.readIndex, rollover: l.rollover}
+	*l.replicator = replicator{tenure: t, synchronizer: l.synchronizer, pipeline: l.pipeline, version: l.version}
+	*l.reconfig = reconfigurer{tenure: t, synchronizer: l.synchronizer, pipeline: l.pipeline, readIndex: l.readIndex, rollover: l.rollover, version: l.version}
+	*l.readIndex = readIndex{tenure: t, synchronizer: l.synchronizer, pipeline: l.pipeline, reconfig: l.reconfig, rollover: l.rollover}
+	*l.rollover = epochRollover{tenure: t, pipeline: l.pipeline}
 	*l.digests = digestChecker{tenure: t}
 	*l.memory = memoryPressure{tenure: t, version: l.version}
 	*l.version = versionGate{tenure: t, active: pos.clusterVersion()}
 	*l.reporter = progressReporter{tenure: t, pipeline: l.pipeline}
 	p := l.pipeline
-	p.sync, p.reconfig, p.readIndex, p.rollover, p.memory, p.version = l.sync, l.reconfig, l.readIndex, l.rollover, l.memory, l.version
+	p.synchronizer, p.reconfig, p.readIndex, p.rollover, p.memory, p.version = l.synchronizer, l.reconfig, l.readIndex, l.rollover, l.memory, l.version
 	return l
 }
 
@@ -113,7 +113,7 @@ func (l *Leader) Serving() bool { return l.phase == broadcasting && !l.handover.
 
 // RetainedState returns the in-memory state that this server's next role starts from.
 func (l *Leader) RetainedState() RetainedState {
-	return RetainedState{slices.Clone(l.pipeline.tail), l.pipeline.applied, l.pipeline.state.clusterVersion, l.pipeline.state.config}
+	return RetainedState{slices.Clone(l.pipeline.unapplied), l.pipeline.applied, l.pipeline.state.clusterVersion, l.pipeline.state.config}
 }
 
 // LeaderStats describes a leader's learners and pending syncs.
@@ -128,18 +128,18 @@ type LeaderStats struct {
 // Stats counts the learners and the waiting syncs.
 func (l *Leader) Stats() LeaderStats {
 	c := LeaderStats{Learners: len(l.learners)}
-	for _, all := range [][]verifyRequest{l.readIndex.current, l.readIndex.waiting} {
+	for _, all := range [][]verifyRequest{l.readIndex.inCurrentRound, l.readIndex.awaitingNextRound} {
 		for _, a := range all {
-			if _, learner := a.ticket.(*learner); !learner {
+			if _, learner := a.requestContext.(*learner); !learner {
 				c.PendingSyncs++
 			}
 		}
 	}
-	c.Progress, c.DiskFaults = l.reporter.all(), l.reporter.diskFaults()
-	for _, id := range l.order {
+	c.Progress, c.DiskFaults = l.reporter.allProgress(), l.reporter.diskFaults()
+	for _, id := range l.joinOrder {
 		switch n := l.learners[id]; {
-		case n.stage != serving:
-		case n.voter:
+		case n.stage != stageServing:
+		case n.isVoter:
 			c.Followers++
 		default:
 			c.Observers++
@@ -158,7 +158,7 @@ func (l *Leader) Step(e Event, out []Effect) []Effect {
 		return l.pipeline.onSubmit(e, out)
 	case Forwarded:
 		if n := l.learners[e.From]; n != nil {
-			n.awaited = l.pipeline.proposed
+			n.clientAwaits = l.pipeline.proposed
 		}
 		return out
 	case Flush:
@@ -166,7 +166,7 @@ func (l *Leader) Step(e Event, out []Effect) []Effect {
 		return l.onFlush(out)
 	case Logged:
 		l.pipeline.durable, l.pipeline.durableAt = max(l.pipeline.durable, e.Zxid), l.now
-		return l.pipeline.advance(out)
+		return l.pipeline.advanceCommit(out)
 	case Received:
 		return l.onReceived(e, out)
 	case Sync:
@@ -177,12 +177,12 @@ func (l *Leader) Step(e Event, out []Effect) []Effect {
 		l.now, l.lastProgress = e.Now, e.Now
 		return l.discovery.onStart(out)
 	case PeerDisconnected:
-		delete(l.joins, e.Peer)
+		delete(l.joinAttempts, e.Peer)
 		return l.onDisconnected(e.Peer, out)
 	case AcceptedEpochStored:
 		return l.discovery.onAcceptedEpochStored(e.Epoch, out)
 	case CurrentEpochStored:
-		return l.sync.onCurrentEpochStored(out)
+		return l.synchronizer.onCurrentEpochStored(out)
 	case Tick:
 		return l.onTick(e.Now, out)
 	case MemoryUsage:
@@ -218,30 +218,30 @@ func (l *Leader) onReceived(e Received, out []Effect) []Effect {
 	l.now = max(l.now, e.Now)
 	switch m := e.Message.(type) {
 	case *peermsg.FollowerInfo:
-		if m.JoinAttemptID <= l.joins[e.From] {
+		if m.JoinAttemptID <= l.joinAttempts[e.From] {
 			// Ignore an older join attempt: messages queued before this server was elected can arrive after newer ones.
 			return out
 		}
-		l.joins[e.From] = m.JoinAttemptID
+		l.joinAttempts[e.From] = m.JoinAttemptID
 		return l.discovery.onFollowerInfo(e.From, m, out)
 	case *peermsg.Leave:
 		// A Leave in the other direction only ends this server's own attempt to join the sender.
 		if m.JoinAttemptID.IsForLearnerAndLeader(e.From, l.o.Self) {
-			l.joins[e.From] = max(l.joins[e.From], m.JoinAttemptID)
+			l.joinAttempts[e.From] = max(l.joinAttempts[e.From], m.JoinAttemptID)
 		}
 	}
 	n := l.learners[e.From]
-	if n == nil || n.join != learnerJoinID(e.Message) {
+	if n == nil || n.joinAttempt != learnerJoinID(e.Message) {
 		return out // ignore a message from an earlier attempt to join
 	}
-	l.lastProgress, n.heard = l.now, l.now
+	l.lastProgress, n.lastHeardAt = l.now, l.now
 	switch m := e.Message.(type) {
 	case *peermsg.TenureHistory:
 		n.history = m.EpochHistory
 	case *peermsg.AckEpoch:
 		return l.discovery.onAckEpoch(n, m, out)
 	case *peermsg.AckNewLeader:
-		return l.sync.onAckNewLeader(n, m, out)
+		return l.synchronizer.onAckNewLeader(n, m, out)
 	case *peermsg.Ack:
 		return l.pipeline.onAck(n, m.Zxid, out)
 	case *peermsg.ObserverAck: // a learner that was just promoted to voter may not know it yet
@@ -315,19 +315,19 @@ func (l *Leader) onTick(now time.Duration, out []Effect) []Effect {
 	case l.now-l.pipeline.durableAt > l.o.SyncTimeout: // committed records waiting for the local disk would pile up in memory
 		return l.end(RoleEnded{Reason: "the leader's disk has fallen behind the quorum for longer than syncLimit"}, out)
 	}
-	for _, id := range slices.Clone(l.order) {
+	for _, id := range slices.Clone(l.joinOrder) {
 		why := ""
 		switch n := l.learners[id]; {
 		case n == nil:
-		case n.silent(l.now, l.o.SyncTimeout):
+		case n.isSilent(l.now, l.o.SyncTimeout):
 			why = "the follower did not answer in time (syncLimit)"
-		case n.late(l.pipeline.committed, l.now, l.o.SyncTimeout) && l.quorumServesWithout(n):
+		case n.isLate(l.pipeline.committed, l.now, l.o.SyncTimeout) && l.quorumServesWithout(n):
 			why = "the follower is too far behind (syncLimit)"
 		}
 		if why == "" {
 			continue
 		}
-		out = append(out, Send{id, &peermsg.Leave{JoinAttemptID: l.learners[id].join, Reason: why}})
+		out = append(out, Send{id, &peermsg.Leave{JoinAttemptID: l.learners[id].joinAttempt, Reason: why}})
 		if out = l.onDisconnected(id, out); l.phase == ended {
 			return out
 		}
@@ -340,10 +340,10 @@ func (l *Leader) onTick(now time.Duration, out []Effect) []Effect {
 func (l *Leader) onFlush(out []Effect) []Effect {
 	l.version.raise() // check on every flush, because a member may be down again by the next request
 	l.pipeline.network.observe(l.pipeline.durable, l.pipeline.committed, l.now)
-	if !l.pipeline.full() && !l.pipeline.applyBacklogFull() && !l.pipeline.waitForGroupCommit(&out) {
+	if !l.pipeline.isFull() && !l.pipeline.applyBacklogFull() && !l.pipeline.waitForGroupCommit(&out) {
 		out = l.pipeline.seal(out)
 	}
-	for _, id := range l.order {
+	for _, id := range l.joinOrder {
 		out = l.replicator.replicate(l.learners[id], out)
 	}
 	out = l.continueHandover(l.watchDisk(out))
@@ -351,7 +351,7 @@ func (l *Leader) onFlush(out []Effect) []Effect {
 	if l.learnerLost {
 		out = l.reporter.send(out)
 	}
-	if l.phase == retiring && l.pipeline.committed == l.pipeline.proposed && l.pipeline.applied == l.pipeline.proposed {
+	if l.phase == steppingDown && l.pipeline.committed == l.pipeline.proposed && l.pipeline.applied == l.pipeline.proposed {
 		return l.endIfDrained(out)
 	}
 	return out
@@ -367,7 +367,7 @@ func (l *Leader) endIfDrained(out []Effect) []Effect {
 	switch {
 	case drained && !l.handover.timedOut:
 		return l.end(RoleEnded{Reason: "handed over"}, out)
-	case drained || l.now-l.retiredAt > drainTimeout:
+	case drained || l.now-l.stepDownBeganAt > drainTimeout:
 		return l.end(RoleEnded{Reason: "handed over, but a server did not answer in time"}, out)
 	}
 	return out
@@ -385,6 +385,6 @@ func (l *Leader) onShutdown(e Shutdown, out []Effect) []Effect {
 	if e.Handover {
 		return l.onFlush(l.startHandover(out))
 	}
-	l.retire()
+	l.beginStepDown()
 	return l.onFlush(out)
 }

@@ -20,7 +20,7 @@ func TestLeader_DoesNotCountLearnerWithLostLog(t *testing.T) {
 		t.Error("a server that may have lost records counts for the quorum")
 	}
 	r := lead(t, 3, full).heard(3, info(3, full)).follow(2, full)
-	if r.follow(3, empty).confirm(2).heard(3, &peermsg.AckNewLeader{JoinAttemptID: 3, Zxid: r.l.pipeline.proposed}); r.l.learners[3].stage != serving {
+	if r.follow(3, empty).confirm(2).heard(3, &peermsg.AckNewLeader{JoinAttemptID: 3, Zxid: r.l.pipeline.proposed}); r.l.learners[3].stage != stageServing {
 		t.Error("a server that has lost its log does not serve although a quorum has confirmed the leader")
 	}
 	if r := lead(t, 3, Position{AcceptedEpoch: 1, CurrentEpoch: 1, LogIntact: true}).heard(2, info(2, empty)); r.l.phase != awaitingQuorum {

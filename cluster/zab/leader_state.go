@@ -18,7 +18,7 @@ const (
 	discovering                 // waiting for a quorum to accept the new epoch
 	synchronizing               // waiting for a quorum to have the leader's history
 	broadcasting
-	retiring // stepping down: accepts no new requests, but commits those already proposed
+	steppingDown // stepping down: accepts no new requests, but commits those already proposed
 	ended
 )
 
@@ -30,10 +30,10 @@ type tenure struct {
 	phase phase
 	epoch wire.Epoch // 0 until discovery has begun
 
-	now          time.Duration
-	lastProgress time.Duration // time of Start, or of the last message from a learner
-	retiredAt    time.Duration // when the leader began to step down
-	handover     handover
+	now             time.Duration
+	lastProgress    time.Duration // time of Start, or of the last message from a learner
+	stepDownBeganAt time.Duration // when the leader began to step down
+	handover        stepDownPause
 
 	// Invariant: while config.Next != nil, quorum is the joint quorum and no client request is proposed.
 	config quorum.Config // the membership according to this server's log, including uncommitted records
@@ -41,14 +41,14 @@ type tenure struct {
 	learnerSet
 }
 
-func everyone(*learner) bool   { return true }
-func notAhead(n *learner) bool { return n.promise != ahead }
+func anyLearner(*learner) bool { return true }
+func notAhead(n *learner) bool { return n.promise != epochAckAhead }
 
 // learnersCaughtUp reports whether every serving learner has acknowledged all committed records and has been sent their
 // commit.
 func (t *tenure) learnersCaughtUp(committed wire.Zxid) bool {
 	for _, n := range t.learners {
-		if n.stage == serving && (n.acked < committed || n.commitSent < committed) {
+		if n.stage == stageServing && (n.acked < committed || n.commitSent < committed) {
 			return false
 		}
 	}
@@ -77,7 +77,7 @@ func (t *tenure) ClusterVersionPinned() bool {
 // supportedVersion returns the highest cluster version that a learner supports. It returns 0 if the learner is not
 // serving, because it may come back with an older binary.
 func (t *tenure) supportedVersion(id wire.ServerID) uint8 {
-	if n := t.learners[id]; n != nil && n.stage == serving {
+	if n := t.learners[id]; n != nil && n.stage == stageServing {
 		return max(n.info.ClusterVersion, schema.ClusterVersionFirst)
 	}
 	return 0
@@ -86,8 +86,8 @@ func (t *tenure) supportedVersion(id wire.ServerID) uint8 {
 // end ends the tenure and sends Leave to every learner.
 func (t *tenure) end(o RoleEnded, out []Effect) []Effect {
 	t.phase = ended
-	for _, id := range t.order {
-		out = append(out, Send{id, &peermsg.Leave{JoinAttemptID: t.learners[id].join, Reason: o.Reason}})
+	for _, id := range t.joinOrder {
+		out = append(out, Send{id, &peermsg.Leave{JoinAttemptID: t.learners[id].joinAttempt, Reason: o.Reason}})
 	}
 	return append(out, o)
 }
@@ -97,7 +97,7 @@ func (t *tenure) end(o RoleEnded, out []Effect) []Effect {
 func (t *tenure) hasQuorum(self bool, test func(*learner) bool) bool {
 	votes := map[wire.ServerID]bool{t.o.Self: self && (!t.pos.LostLog || t.phase >= broadcasting || t.mayBootstrap())}
 	for id, n := range t.learners {
-		if n.voter && t.counts(n) && test(n) {
+		if n.isVoter && t.countsForQuorum(n) && test(n) {
 			votes[id] = true
 		}
 	}
@@ -110,12 +110,12 @@ func (t *tenure) QuorumIsServing() bool { return t.quorumServesWithout(nil) }
 
 // quorumServesWithout is like QuorumServes, but ignores the given learner.
 func (t *tenure) quorumServesWithout(without *learner) bool {
-	return t.phase >= broadcasting && t.hasQuorum(true, func(n *learner) bool { return n.stage == serving && n != without })
+	return t.phase >= broadcasting && t.hasQuorum(true, func(n *learner) bool { return n.stage == stageServing && n != without })
 }
 
-// counts reports whether a voter may count towards a quorum. A diverged voter may not. Nor may one that has possibly
+// countsForQuorum reports whether a voter may count towards a quorum. A diverged voter may not. Nor may one that has possibly
 // lost acknowledged records, until a quorum without it has verified the leader; bootstrap is the exception.
-func (t *tenure) counts(n *learner) bool {
+func (t *tenure) countsForQuorum(n *learner) bool {
 	return !n.diverged && (!n.lostLog || t.phase < broadcasting && t.mayBootstrap())
 }
 
@@ -123,7 +123,7 @@ func (t *tenure) counts(n *learner) bool {
 func (t *tenure) mayBootstrap() bool {
 	servers := []peermsg.LogPosition{t.pos.LogPosition()}
 	for _, n := range t.learners {
-		if n.voter {
+		if n.isVoter {
 			servers = append(servers, n.info.LogPosition)
 		}
 	}
@@ -139,13 +139,13 @@ func (t *tenure) onDisconnected(id wire.ServerID, out []Effect) []Effect {
 		return out
 	}
 	delete(t.learners, id)
-	t.order = slices.DeleteFunc(t.order, func(x wire.ServerID) bool { return x == id })
+	t.joinOrder = slices.DeleteFunc(t.joinOrder, func(x wire.ServerID) bool { return x == id })
 	t.learnerLost = true
 	return t.keepQuorum(out)
 }
 
 func (t *tenure) keepQuorum(out []Effect) []Effect {
-	counts := everyone
+	counts := anyLearner
 	if t.phase == discovering {
 		counts = notAhead
 	}
@@ -155,9 +155,9 @@ func (t *tenure) keepQuorum(out []Effect) []Effect {
 	return out
 }
 
-// present returns this server and the serving learners. It includes those that have not yet marked their log as intact,
+// servingServers returns this server and the serving learners. It includes those that have not yet marked their log as intact,
 // which a new server does just after it starts serving.
-func (t *tenure) present() map[wire.ServerID]bool {
+func (t *tenure) servingServers() map[wire.ServerID]bool {
 	all := map[wire.ServerID]bool{t.o.Self: true}
 	t.Each(func(id wire.ServerID, _ peermsg.JoinAttemptID) { all[id] = true })
 	return all
@@ -167,11 +167,13 @@ func (t *tenure) present() map[wire.ServerID]bool {
 func (t *tenure) configure(c quorum.Config) {
 	t.config, t.quorum = c, c.Quorum()
 	for id, n := range t.learners {
-		n.voter = c.IsVoter(id)
+		n.isVoter = c.IsVoter(id)
 	}
 }
 
-// removed reports whether the configuration no longer allows this established leader to lead.
-func (t *tenure) removed() bool { return t.phase == broadcasting && !t.config.MayLead(t.o.Self) }
+// isLeaderRemoved reports whether the configuration no longer allows this established leader to lead.
+func (t *tenure) isLeaderRemoved() bool {
+	return t.phase == broadcasting && !t.config.MayLead(t.o.Self)
+}
 
 func (t *tenure) isVoter(id wire.ServerID) bool { return t.config.IsVoter(id) }

@@ -57,7 +57,7 @@ func (r *leaderFixture) step(e Event) *leaderFixture {
 
 func (r *leaderFixture) heard(from wire.ServerID, m peermsg.PeerMessage) *leaderFixture {
 	if _, joins := m.(*peermsg.FollowerInfo); joins {
-		delete(r.l.joins, from) // in these tests, a rejoining server reuses its JoinID
+		delete(r.l.joinAttempts, from) // in these tests, a rejoining server reuses its JoinID
 	}
 	return r.step(Received{From: from, Message: m})
 }
@@ -78,7 +78,7 @@ func TestLeader_IgnoresEarlierJoinAttempts(t *testing.T) {
 		r.step(Received{From: 2, Message: m})
 		got := peermsg.JoinAttemptID(0)
 		if n := r.l.learners[2]; n != nil {
-			got = n.join
+			got = n.joinAttempt
 		}
 		if got != want {
 			t.Errorf("after %T, server 2 follows in attempt %d, want %d", m, got, want)
@@ -281,7 +281,7 @@ func TestLeader_ToleratesItsSlowDisk(t *testing.T) {
 		if r.l.pipeline.proposed == r.l.pipeline.committed { // the followers' clients got replies and write again
 			r.step(submit(5)).step(Flush{})
 		}
-		r.heard(2, &peermsg.Ack{JoinAttemptID: 2, Zxid: r.l.pipeline.sealed()}).heard(3, &peermsg.Ack{JoinAttemptID: 3, Zxid: r.l.pipeline.sealed()})
+		r.heard(2, &peermsg.Ack{JoinAttemptID: 2, Zxid: r.l.pipeline.lastSealed()}).heard(3, &peermsg.Ack{JoinAttemptID: 3, Zxid: r.l.pipeline.lastSealed()})
 		own++
 		r.step(Logged{own}).step(Flush{})
 		most = max(most, r.l.pipeline.window.bytes)
@@ -291,8 +291,8 @@ func TestLeader_ToleratesItsSlowDisk(t *testing.T) {
 	}
 	for r.l.pipeline.applied < r.l.pipeline.proposed {
 		before := r.l.pipeline.applied
-		r.step(Logged{r.l.pipeline.sealed()}).step(Flush{})
-		r.heard(2, &peermsg.Ack{JoinAttemptID: 2, Zxid: r.l.pipeline.sealed()}).step(Flush{})
+		r.step(Logged{r.l.pipeline.lastSealed()}).step(Flush{})
+		r.heard(2, &peermsg.Ack{JoinAttemptID: 2, Zxid: r.l.pipeline.lastSealed()}).step(Flush{})
 		if r.l.pipeline.applied == before {
 			t.Fatalf("applied zxid stays at %v with %v proposed, want it to advance", before, r.l.pipeline.proposed)
 		}

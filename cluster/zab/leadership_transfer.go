@@ -23,27 +23,27 @@ func (TransferLeadership) event() {}
 
 // requestTransfer asks the leader to transfer leadership, if the leader's release understands the request.
 func (f *Follower) requestTransfer(to wire.ServerID, out []Effect) []Effect {
-	m := &peermsg.TransferLeadership{JoinAttemptID: f.m.JoinID, Server: to}
-	understood := f.m.LeaderClusterVersion >= schema.ClusterVersionLeaderTransferTarget
-	if to == f.m.Self { // older leaders assume that the sender is the target
-		understood = f.m.Voter && f.m.LeaderClusterVersion >= peermsg.MinClusterVersion(m)
+	m := &peermsg.TransferLeadership{JoinAttemptID: f.options.JoinID, Server: to}
+	understood := f.options.LeaderClusterVersion >= schema.ClusterVersionLeaderTransferTarget
+	if to == f.options.Self { // older leaders assume that the sender is the target
+		understood = f.options.Voter && f.options.LeaderClusterVersion >= peermsg.MinClusterVersion(m)
 	}
 	if !f.serving || !understood {
 		return out
 	}
-	return append(out, Send{f.m.Leader, m})
+	return append(out, Send{f.options.Leader, m})
 }
 
 // transferTo transfers leadership to a learner, if it is a serving voter.
 func (t *tenure) transferTo(to wire.ServerID, out []Effect) []Effect {
 	n := t.learners[to]
-	if t.phase != broadcasting || t.handover.started || n == nil || n.stage != serving || !n.voter {
+	if t.phase != broadcasting || t.handover.started || n == nil || n.stage != stageServing || !n.isVoter {
 		return out
 	}
-	for _, id := range t.order {
+	for _, id := range t.joinOrder {
 		other := t.learners[id]
-		m := &peermsg.TransferLeadership{JoinAttemptID: other.join, Server: n.id}
-		if other != n && other.voter && min(t.o.ClusterVersion, other.info.ClusterVersion) >= peermsg.MinClusterVersion(m) {
+		m := &peermsg.TransferLeadership{JoinAttemptID: other.joinAttempt, Server: n.id}
+		if other != n && other.isVoter && min(t.o.ClusterVersion, other.info.ClusterVersion) >= peermsg.MinClusterVersion(m) {
 			out = append(out, Send{id, m})
 		}
 	}

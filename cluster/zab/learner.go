@@ -7,82 +7,82 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// stage is a learner's progress from joining to serving.
-type stage int
+// learnerStage is a learner's progress from joining to serving.
+type learnerStage int
 
 const (
-	joined   stage = iota
-	promised       // the learner has accepted the new epoch (AckEpoch)
-	syncing        // the learner is receiving the records that it lacks
-	entering       // the learner has been sent NewLeader
-	synced         // the learner has acknowledged NewLeader
-	serving        // the learner has been sent UpToDate, and serves clients
+	stageJoined        learnerStage = iota
+	stageEpochAcked                 // the learner has accepted the new epoch (AckEpoch)
+	stageSyncing                    // the learner is receiving the records that it lacks
+	stageNewLeaderSent              // the learner has been sent NewLeader
+	stageSynced                     // the learner has acknowledged NewLeader
+	stageServing                    // the learner has been sent UpToDate, and serves clients
 )
 
-// promise classifies a learner's AckEpoch. Only a learner that accepts the epoch for the first time counts towards the
+// epochAck classifies a learner's AckEpoch. Only a learner that accepts the epoch for the first time counts towards the
 // discovery quorum.
-type promise int
+type epochAck int
 
 const (
-	unpromised promise = iota
-	repeated           // the learner had already accepted this epoch, possibly from another leader
-	fresh              // the learner has accepted this epoch for the first time
-	ahead              // the learner has a more recent history than the leader
+	epochNotAcked        epochAck = iota
+	epochAlreadyAccepted          // the learner had already accepted this epoch, possibly from another leader
+	epochNewlyAccepted            // the learner has accepted this epoch for the first time
+	epochAckAhead                 // the learner has a more recent history than the leader
 )
 
-// source is where the leader gets the records that a learner lacks.
-type source int
+// syncSource is where the leader gets the records that a learner lacks.
+type syncSource int
 
 const (
-	fromMemory   source = iota
-	fromLog             // the records are being read from the leader's log
-	fromSnapshot        // a snapshot is being sent; the learner rejoins after installing it
+	fromMemory   syncSource = iota
+	fromLog                 // the records are being read from the leader's log
+	fromSnapshot            // a snapshot is being sent; the learner rejoins after installing it
 )
 
 // learner is the leader's view of a follower or observer, like Progress in etcd/raft.
 type learner struct {
 	id            wire.ServerID
-	join          peermsg.JoinAttemptID
-	voter         bool
+	joinAttempt   peermsg.JoinAttemptID
+	isVoter       bool
 	lostLog       bool // a voter that may have lost records that it had acknowledged
 	logIntact     bool // the learner has durably marked its log as intact
 	needsSnapshot bool // the learner's tree may be wrong, so it gets a snapshot before it serves
 	diverged      bool // the learner has applied records that the leader's history lacks
 	info          *peermsg.FollowerInfo
 	history       peermsg.EpochHistory
-	stage         stage
-	promise       promise
+	stage         learnerStage
+	promise       epochAck
 	acceptedNext  bool      // the learner has accepted the next epoch during an epoch rollover
 	acked         wire.Zxid // the last zxid that the learner has acknowledged
 
 	syncPoint        wire.Zxid  // the zxid that the learner must have been sent before NewLeader
 	newLeaderEpoch   wire.Epoch // the epoch to send in NewLeader
-	cursor           wire.Zxid  // the last zxid sent to the learner
+	lastSent         wire.Zxid  // the last zxid sent to the learner
 	knowsHistory     bool       // the learner has been sent the leader's current epoch history
 	needsTruncate    bool       // the learner's log has records that the leader lacks, and must be truncated
 	commitSent       wire.Zxid  // the highest commit point sent to the learner
 	quorumCommitSent wire.Zxid  // the highest zxid that the learner may apply ahead of its own log
-	awaited          wire.Zxid  // the last record that a client of the learner is waiting for
-	source           source
-	flight           []flight      // proposals sent and not acknowledged
-	bytes            int           // total size of the unacknowledged proposals
-	answered         time.Duration // when the learner last acknowledged, or its oldest open proposal was sent
-	heard            time.Duration
-	due              wire.Zxid // a committed zxid that the learner must reach within SyncTimeout
-	since            time.Duration
-	// confirmed is the last round of leadership verification (VerifyLeader) that the learner has acknowledged.
-	confirmed   uint64
-	digest      *uint64     // the learner's answer to the current digest request, or nil
-	memoryUsage MemoryUsage // the learner's last reported memory usage
-	diskFault   peermsg.DiskFault
-	pause       pauseState
+	clientAwaits     wire.Zxid  // the last record that a client of the learner is waiting for
+	source           syncSource
+	unacked          []unackedProposal // proposals sent and not acknowledged
+	unackedBytes     int               // total size of the unacknowledged proposals
+	lastAckAt        time.Duration     // when the learner last acknowledged, or its oldest open proposal was sent
+	lastHeardAt      time.Duration
+	dueZxid          wire.Zxid // a committed zxid that the learner must reach within SyncTimeout
+	dueSince         time.Duration
+	// confirmedRound is the last round of leadership verification (VerifyLeader) that the learner has acknowledged.
+	confirmedRound uint64
+	digest         *uint64     // the learner's answer to the current digest request, or nil
+	memoryUsage    MemoryUsage // the learner's last reported memory usage
+	diskFault      peermsg.DiskFault
+	pause          pauseState
 }
 
-// flight is a Propose message that has not been acknowledged.
-type flight struct {
-	last  wire.Zxid
-	bytes int
-	sent  time.Duration
+// unackedProposal is a Propose message that has not been acknowledged.
+type unackedProposal struct {
+	lastZxid wire.Zxid
+	bytes    int
+	sentAt   time.Duration
 }
 
 // hasUnverifiedImport reports whether the learner has only imported data, which the leader's snapshot has to replace.
@@ -93,29 +93,29 @@ func (n *learner) hasUnverifiedImport() bool {
 // acknowledge records a cumulative acknowledgement up to z, and removes the proposals that it covers from flight.
 func (n *learner) acknowledge(z wire.Zxid, now time.Duration) {
 	n.acked = max(n.acked, z)
-	for len(n.flight) > 0 && n.flight[0].last <= z {
-		n.bytes -= n.flight[0].bytes
-		n.flight = n.flight[1:]
-		n.answered = now
+	for len(n.unacked) > 0 && n.unacked[0].lastZxid <= z {
+		n.unackedBytes -= n.unacked[0].bytes
+		n.unacked = n.unacked[1:]
+		n.lastAckAt = now
 	}
-	if len(n.flight) == 0 {
-		n.flight = nil
+	if len(n.unacked) == 0 {
+		n.unacked = nil
 	}
 }
 
-// silent reports whether the learner has proposals in flight and has acknowledged none for longer than limit.
-func (n *learner) silent(now, limit time.Duration) bool {
-	return len(n.flight) > 0 && now-n.answered > limit
+// isSilent reports whether the learner has proposals in flight and has acknowledged none for longer than limit.
+func (n *learner) isSilent(now, limit time.Duration) bool {
+	return len(n.unacked) > 0 && now-n.lastAckAt > limit
 }
 
-// late reports whether a serving learner still lacks a record that was committed more than limit ago. Such a learner
+// isLate reports whether a serving learner still lacks a record that was committed more than limit ago. Such a learner
 // would serve increasingly stale reads.
-func (n *learner) late(committed wire.Zxid, now, limit time.Duration) bool {
-	if n.stage != serving {
+func (n *learner) isLate(committed wire.Zxid, now, limit time.Duration) bool {
+	if n.stage != stageServing {
 		return false
 	}
-	if n.acked >= n.due {
-		n.due, n.since = committed, now
+	if n.acked >= n.dueZxid {
+		n.dueZxid, n.dueSince = committed, now
 	}
-	return now-n.since > limit
+	return now-n.dueSince > limit
 }

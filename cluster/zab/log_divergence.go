@@ -59,10 +59,10 @@ func (d *discovery) stepDownDiverged(n *learner, out []Effect) []Effect {
 func (s *synchronizer) replaceDiverged(n *learner, out []Effect) []Effect {
 	if s.pipeline.proposed == 0 {
 		why := fmt.Sprintf("the follower has committed %v, and no server of this quorum has any data", n.info.CommittedZxid)
-		return s.onDisconnected(n.id, append(out, Send{n.id, &peermsg.Leave{JoinAttemptID: n.join, Reason: why}}))
+		return s.onDisconnected(n.id, append(out, Send{n.id, &peermsg.Leave{JoinAttemptID: n.joinAttempt, Reason: why}}))
 	}
-	n.stage, n.answered = syncing, s.now
-	if m := (&peermsg.LogDiverged{JoinAttemptID: n.join, LearnerZxid: n.info.CommittedZxid, LeaderZxid: s.pipeline.proposed}); min(s.o.ClusterVersion, n.info.ClusterVersion) >= peermsg.MinClusterVersion(m) {
+	n.stage, n.lastAckAt = stageSyncing, s.now
+	if m := (&peermsg.LogDiverged{JoinAttemptID: n.joinAttempt, LearnerZxid: n.info.CommittedZxid, LeaderZxid: s.pipeline.proposed}); min(s.o.ClusterVersion, n.info.ClusterVersion) >= peermsg.MinClusterVersion(m) {
 		out = append(out, Send{n.id, m})
 	}
 	return s.sendSnapshot(n, out)
@@ -70,7 +70,7 @@ func (s *synchronizer) replaceDiverged(n *learner, out []Effect) []Effect {
 
 // extendHistory adds the new epoch to the tenure history. Each learner is sent the history again before its first
 // record of that epoch.
-func (r *rollover) extendHistory(out []Effect) []Effect {
+func (r *epochRollover) extendHistory(out []Effect) []Effect {
 	r.pipeline.history = r.pipeline.history.Append(peermsg.LeaderTenure{First: r.epoch, Number: r.o.TenureID})
 	for _, n := range r.learners {
 		n.knowsHistory = false
@@ -80,7 +80,7 @@ func (r *rollover) extendHistory(out []Effect) []Effect {
 
 // sendHistory sends a learner the tenure history, unless it already has it or its release cannot read it.
 func (r *replicator) sendHistory(n *learner, out []Effect) []Effect {
-	m := &peermsg.TenureHistory{JoinAttemptID: n.join, EpochHistory: r.pipeline.history}
+	m := &peermsg.TenureHistory{JoinAttemptID: n.joinAttempt, EpochHistory: r.pipeline.history}
 	if n.knowsHistory || min(r.o.ClusterVersion, n.info.ClusterVersion) < peermsg.MinClusterVersion(m) {
 		return out
 	}

@@ -11,9 +11,9 @@ type memoryPressure struct {
 	*tenure
 	version *versionGate
 
-	usage   MemoryUsage // this server's memory usage
-	refuses bool        // writes that add data are refused (schema.FlagMemoryFull)
-	low     bool        // large recursive removals are refused (schema.FlagMemoryLow)
+	usage                 MemoryUsage // this server's memory usage
+	refusingWrites        bool        // writes that add data are refused (schema.FlagMemoryFull)
+	refusingLargeRemovals bool        // large recursive removals are refused (schema.FlagMemoryLow)
 }
 
 // All servers hold the same tree, so they would all run out of memory together and be unable to restart. To prevent
@@ -31,10 +31,10 @@ const lowFromPercent = 20
 func (m *memoryPressure) update() {
 	full, most := m.usage.Full, m.usage.Percent
 	for _, n := range m.learners {
-		full, most = full || n.voter && n.memoryUsage.Full, max(most, n.memoryUsage.Percent)
+		full, most = full || n.isVoter && n.memoryUsage.Full, max(most, n.memoryUsage.Percent)
 	}
-	m.refuses = full && !m.hasQuorum(!m.usage.Full, func(n *learner) bool { return n.stage == serving && !n.memoryUsage.Full })
-	m.low = most >= lowFromPercent
+	m.refusingWrites = full && !m.hasQuorum(!m.usage.Full, func(n *learner) bool { return n.stage == stageServing && !n.memoryUsage.Full })
+	m.refusingLargeRemovals = most >= lowFromPercent
 }
 
 // IsMemoryFull reports whether writes that add data are refused for lack of memory, and lists the voters that are full.
@@ -42,21 +42,21 @@ func (l *Leader) IsMemoryFull() (refuses bool, full []wire.ServerID) {
 	if l.memory.usage.Full {
 		full = append(full, l.o.Self)
 	}
-	for _, id := range l.order {
-		if n := l.learners[id]; n.voter && n.memoryUsage.Full {
+	for _, id := range l.joinOrder {
+		if n := l.learners[id]; n.isVoter && n.memoryUsage.Full {
 			full = append(full, id)
 		}
 	}
-	return l.memory.refuses && l.version.active >= schema.ClusterVersionMemoryAlarm, full
+	return l.memory.refusingWrites && l.version.active >= schema.ClusterVersionMemoryAlarm, full
 }
 
 // flags returns the flags of a new record.
 func (m *memoryPressure) flags() schema.RecordFlags {
 	flags := m.o.Flags
-	if m.refuses && m.version.active >= schema.ClusterVersionMemoryAlarm {
+	if m.refusingWrites && m.version.active >= schema.ClusterVersionMemoryAlarm {
 		flags |= schema.FlagMemoryFull
 	}
-	if m.low && m.version.active >= schema.ClusterVersionMemoryAlarm {
+	if m.refusingLargeRemovals && m.version.active >= schema.ClusterVersionMemoryAlarm {
 		flags |= schema.FlagMemoryLow
 	}
 	return flags
@@ -65,10 +65,10 @@ func (m *memoryPressure) flags() schema.RecordFlags {
 // reportMemory sends this server's memory usage to the leader, if it has changed and the cluster version allows the
 // message.
 func (f *Follower) reportMemory(e MemoryUsage, out []Effect) []Effect {
-	m := &peermsg.MemoryReport{JoinAttemptID: f.m.JoinID, UsedPercent: uint64(max(e.Percent, 0)), Full: e.Full}
+	m := &peermsg.MemoryReport{JoinAttemptID: f.options.JoinID, UsedPercent: uint64(max(e.Percent, 0)), Full: e.Full}
 	if !f.serving || f.state.clusterVersion < peermsg.MinClusterVersion(m) || f.reportedMemory == e {
 		return out
 	}
 	f.reportedMemory = e
-	return append(out, Send{f.m.Leader, m})
+	return append(out, Send{f.options.Leader, m})
 }

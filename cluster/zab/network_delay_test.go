@@ -16,11 +16,11 @@ func TestLeader_BatchWaitsForThePreviousCommitOnlyIfServersAreClose(t *testing.T
 	proposes := func() bool { return firstEffect[Append](r.step(Flush{Now: now}).out) != nil }
 	logAll := func() {
 		now += fsync
-		r.step(Logged{r.l.pipeline.sealed()})
+		r.step(Logged{r.l.pipeline.lastSealed()})
 	}
 	commitAll := func(roundTrip time.Duration) {
 		now += roundTrip
-		r.heard(2, &peermsg.Ack{JoinAttemptID: 2, Zxid: r.l.pipeline.sealed()}).heard(3, &peermsg.Ack{JoinAttemptID: 3, Zxid: r.l.pipeline.sealed()})
+		r.heard(2, &peermsg.Ack{JoinAttemptID: 2, Zxid: r.l.pipeline.lastSealed()}).heard(3, &peermsg.Ack{JoinAttemptID: 3, Zxid: r.l.pipeline.lastSealed()})
 		proposes()
 	}
 	for _, c := range []struct {

@@ -14,12 +14,12 @@ import (
 // need.
 type pipeline struct {
 	*tenure
-	sync      *synchronizer
-	reconfig  *reconfigurer
-	readIndex *readIndex
-	rollover  *rollover
-	memory    *memoryPressure
-	version   *versionGate
+	synchronizer *synchronizer
+	reconfig     *reconfigurer
+	readIndex    *readIndex
+	rollover     *epochRollover
+	memory       *memoryPressure
+	version      *versionGate
 
 	// Invariant: applied <= committed <= proposed. A record is committed once a quorum has it durably, so durable may
 	// be behind applied.
@@ -28,39 +28,39 @@ type pipeline struct {
 	applied      wire.Zxid     // last record handed out in a Commit
 	durable      wire.Zxid     // last record that is durable in this server's log
 	durableAt    time.Duration // when the local log last completed a write, or had all committed records
-	tail         queue         // records appended but not yet applied
-	window       window
-	ends         []wire.Zxid // last record proposed in each epoch, newest first
+	unapplied    batchQueue    // records appended but not yet applied
+	window       recordCache
+	epochEnds    []wire.Zxid // last record proposed in each epoch, newest first
 	history      peermsg.EpochHistory
 	pendingBatch *Batch      // records that have a zxid, and have not been sent or logged yet
 	inFlight     []wire.Zxid // last zxid of each batch in flight
 	delay        commitDelay
 	network      networkDelay
-	stalled      []Event // requests and syncs queued during an epoch rollover or a reconfiguration, or until a quorum has an intact log
-	state        state   // cluster version and membership as of the last record applied
+	stalled      []Event      // requests and syncs queued during an epoch rollover or a reconfiguration, or until a quorum has an intact log
+	state        appliedState // cluster version and membership as of the last record applied
 	packer       *schema.Packer
-	acked        map[wire.ServerID]wire.Zxid // scratch map of each voter's last acknowledged zxid
+	ackScratch   map[wire.ServerID]wire.Zxid // scratch map of each voter's last acknowledged zxid
 }
 
 // newPipeline returns the pipeline of a leader that has just been elected.
 func newPipeline(t *tenure) *pipeline {
 	pos := t.pos
-	p := &pipeline{tenure: t, state: state{pos.ClusterVersion, pos.Config}, proposed: pos.LastZxid, committed: pos.CommittedZxid, applied: pos.CommittedZxid, durable: pos.LastZxid, tail: slices.Clone(pos.UnappliedBatches),
-		window: window{low: pos.CommittedZxid}, ends: slices.Clone(pos.EpochEnds), history: pos.History, packer: schema.NewPacker(), acked: make(map[wire.ServerID]wire.Zxid)}
+	p := &pipeline{tenure: t, state: appliedState{pos.ClusterVersion, pos.Config}, proposed: pos.LastZxid, committed: pos.CommittedZxid, applied: pos.CommittedZxid, durable: pos.LastZxid, unapplied: slices.Clone(pos.UnappliedBatches),
+		window: recordCache{baseZxid: pos.CommittedZxid}, epochEnds: slices.Clone(pos.EpochEnds), history: pos.History, packer: schema.NewPacker(), ackScratch: make(map[wire.ServerID]wire.Zxid)}
 	p.delay.minWriters = cmp.Or(t.o.CommitDelayMinWriters, fewWriters)
-	p.noteEnd(pos.LastZxid)
+	p.recordEpochEnd(pos.LastZxid)
 	for _, b := range pos.UnappliedBatches {
 		p.window.add(b)
 	}
 	return p
 }
 
-// noteEnd records z as the last zxid of its epoch in p.ends.
-func (p *pipeline) noteEnd(z wire.Zxid) {
-	if len(p.ends) == 0 || p.ends[0].Epoch() != z.Epoch() {
-		p.ends = slices.Insert(p.ends, 0, z)
+// recordEpochEnd records z as the last zxid of its epoch in p.ends.
+func (p *pipeline) recordEpochEnd(z wire.Zxid) {
+	if len(p.epochEnds) == 0 || p.epochEnds[0].Epoch() != z.Epoch() {
+		p.epochEnds = slices.Insert(p.epochEnds, 0, z)
 	}
-	p.ends[0] = z
+	p.epochEnds[0] = z
 }
 
 // openBatch opens a pending batch if there is none.
@@ -70,11 +70,11 @@ func (p *pipeline) openBatch() {
 	}
 }
 
-// full reports whether the pending batch should wait because enough batches are in flight. A log writes batches
+// isFull reports whether the pending batch should wait because enough batches are in flight. A log writes batches
 // serially, and each batch costs every server several messages. So a request at an idle leader is sent at once, and
 // requests that arrive meanwhile share the next batch. A large pending batch is sent early to keep the disks busy.
 // If the learners are far away, only the batches that the local log is still writing count: see networkDelay.
-func (p *pipeline) full() bool {
+func (p *pipeline) isFull() bool {
 	if p.pendingBatch == nil {
 		return false
 	}
@@ -93,13 +93,13 @@ func (p *pipeline) full() bool {
 	}
 }
 
-// sealed returns the zxid of the last record that has been encoded and appended to the log. Later ones are still in the
+// lastSealed returns the zxid of the last record that has been encoded and appended to the log. Later ones are still in the
 // pending batch.
-func (p *pipeline) sealed() wire.Zxid {
+func (p *pipeline) lastSealed() wire.Zxid {
 	if k := len(p.window.batches); k > 0 {
 		return p.window.batches[k-1].last()
 	}
-	return p.window.low
+	return p.window.baseZxid
 }
 
 // hasDiverged reports whether a learner has applied a record that the leader's history lacks.
@@ -112,11 +112,11 @@ func (p *pipeline) hasDiverged(n *learner) bool {
 	if applied > p.proposed || p.history.DivergesAt(n.history, applied.Epoch()) {
 		return true
 	}
-	i := slices.IndexFunc(p.ends, func(end wire.Zxid) bool { return end.Epoch() <= applied.Epoch() })
+	i := slices.IndexFunc(p.epochEnds, func(end wire.Zxid) bool { return end.Epoch() <= applied.Epoch() })
 	if i < 0 { // the leader's log does not reach back that far
 		return p.history.WasDiscardedByLaterLeader(applied)
 	}
-	return p.ends[i] < applied
+	return p.epochEnds[i] < applied
 }
 
 // lastCommon returns the last zxid that the leader shares with a learner that has not diverged. Any later records of
@@ -127,5 +127,5 @@ func (p *pipeline) lastCommon(n *learner) wire.Zxid {
 		return last
 	}
 	ends := slices.DeleteFunc(slices.Clone(n.info.LastZxidPerEpoch), func(end wire.Zxid) bool { return p.history.DivergesAt(n.history, end.Epoch()) })
-	return lastCommonZxid(p.ends, ends, n.info.CommittedZxid)
+	return lastCommonZxid(p.epochEnds, ends, n.info.CommittedZxid)
 }

@@ -20,9 +20,9 @@ type progressReporter struct {
 	diskFaultChanged bool              // a fault has begun or ended since the last ProgressReport
 }
 
-// of returns a learner's replication lag. MissingRecords is -1 if the lag spans epochs and cannot be counted.
-func (p *progressReporter) of(n *learner) peermsg.LearnerProgress {
-	s := peermsg.LearnerProgress{Server: n.id, Serving: n.stage == serving, AckedZxid: n.acked}
+// progressOf returns a learner's replication lag. MissingRecords is -1 if the lag spans epochs and cannot be counted.
+func (p *progressReporter) progressOf(n *learner) peermsg.LearnerProgress {
+	s := peermsg.LearnerProgress{Server: n.id, Serving: n.stage == stageServing, AckedZxid: n.acked}
 	switch {
 	case n.acked >= p.pipeline.committed:
 	case n.acked.Epoch() != p.pipeline.committed.Epoch():
@@ -30,15 +30,15 @@ func (p *progressReporter) of(n *learner) peermsg.LearnerProgress {
 	default:
 		s.MissingRecords = int64(p.pipeline.committed.Counter()) - int64(n.acked.Counter())
 	}
-	if s.Serving && n.acked < n.due {
-		s.LagNanos = int64(p.now - n.since)
+	if s.Serving && n.acked < n.dueZxid {
+		s.LagNanos = int64(p.now - n.dueSince)
 	}
 	return s
 }
 
-func (p *progressReporter) all() (all []peermsg.LearnerProgress) {
-	for _, id := range p.order {
-		all = append(all, p.of(p.learners[id]))
+func (p *progressReporter) allProgress() (all []peermsg.LearnerProgress) {
+	for _, id := range p.joinOrder {
+		all = append(all, p.progressOf(p.learners[id]))
 	}
 	return all
 }
@@ -50,12 +50,12 @@ func (p *progressReporter) send(out []Effect) []Effect {
 		return out
 	}
 	p.sentAt, p.learnerLost, p.diskFaultChanged = p.now, false, false
-	all, faults := p.all(), p.diskFaults()
-	for _, id := range p.order {
+	all, faults := p.allProgress(), p.diskFaults()
+	for _, id := range p.joinOrder {
 		if len(faults) > 0 && p.supportedVersion(id) >= schema.ClusterVersionDiskReport {
-			out = append(out, Send{id, &peermsg.DiskReport{JoinAttemptID: p.learners[id].join, Faults: faults}})
+			out = append(out, Send{id, &peermsg.DiskReport{JoinAttemptID: p.learners[id].joinAttempt, Faults: faults}})
 		}
-		m := &peermsg.ProgressReport{JoinAttemptID: p.learners[id].join, Learners: all}
+		m := &peermsg.ProgressReport{JoinAttemptID: p.learners[id].joinAttempt, Learners: all}
 		if p.supportedVersion(id) >= peermsg.MinClusterVersion(m) {
 			out = append(out, Send{id, m})
 		}

@@ -54,25 +54,25 @@ const reconfigTimeout = time.Second
 // reconfigurer carries out one reconfiguration at a time.
 type reconfigurer struct {
 	*tenure
-	sync      *synchronizer
-	pipeline  *pipeline
-	readIndex *readIndex
-	rollover  *rollover
-	version   *versionGate
+	synchronizer *synchronizer
+	pipeline     *pipeline
+	readIndex    *readIndex
+	rollover     *epochRollover
+	version      *versionGate
 
-	change    *change   // the reconfig request in progress, or nil
-	jointZxid wire.Zxid // zxid of the record that started the joint configuration
+	change    *reconfigInProgress // the reconfig request in progress, or nil
+	jointZxid wire.Zxid           // zxid of the record that started the joint configuration
 }
 
-// change is a reconfig request in progress. Other requests are queued until it is answered.
-type change struct {
-	request        schema.Record
-	asked          bool // ValidateReconfig has been sent
-	lists          schema.MembershipChange
-	to             quorum.Config // the new configuration; empty until the request has been validated
-	round          uint64        // the heartbeat round that probes the new voters; 0 before validation
-	since          time.Duration // when the request arrived, or was validated
-	clusterVersion uint8         // the cluster version that the change activates
+// reconfigInProgress is a reconfig request in progress. Other requests are queued until it is answered.
+type reconfigInProgress struct {
+	request             schema.Record
+	validationRequested bool // ValidateReconfig has been sent
+	memberships         schema.MembershipChange
+	newConfig           quorum.Config // the new configuration; empty until the request has been validated
+	probeRound          uint64        // the heartbeat round that probes the new voters; 0 before validation
+	requestedAt         time.Duration // when the request arrived, or was validated
+	clusterVersion      uint8         // the cluster version that the change activates
 }
 
 // config returns the membership according to a log. base is the membership as of the last record applied, and tail
@@ -85,7 +85,7 @@ func config(base quorum.Config, tail []*Batch) quorum.Config {
 			}
 			switch r := &b.Records[i]; r.Op {
 			case wire.OpChangeServers:
-				base = changed(r)
+				base = jointConfigOf(r)
 			case wire.OpReconfigured:
 				base.CommitMayBeUnknown = true
 			}
@@ -94,15 +94,15 @@ func config(base quorum.Config, tail []*Batch) quorum.Config {
 	return base
 }
 
-// changed returns the joint configuration in an OpChangeServers record. It panics if the record does not parse, since
+// jointConfigOf returns the joint configuration in an OpChangeServers record. It panics if the record does not parse, since
 // the leader validated it before proposing it.
-func changed(r *schema.Record) quorum.Config {
-	c, _ := changedTo(r)
+func jointConfigOf(r *schema.Record) quorum.Config {
+	c, _ := jointConfigAndMembershipOf(r)
 	return c
 }
 
-// changedTo returns the joint configuration in an OpChangeServers record, and the new membership as text.
-func changedTo(r *schema.Record) (c quorum.Config, list string) {
+// jointConfigAndMembershipOf returns the joint configuration in an OpChangeServers record, and the new membership as text.
+func jointConfigAndMembershipOf(r *schema.Record) (c quorum.Config, list string) {
 	lists, err := schema.DecodeMembershipChange(r.Body)
 	from, err1 := quorum.ParseConfig(lists.OldMembership)
 	to, err2 := quorum.ParseConfig(lists.NewMembership)
@@ -113,9 +113,9 @@ func changedTo(r *schema.Record) (c quorum.Config, list string) {
 	return from, lists.NewMembership
 }
 
-// accepts reports whether a request starts a reconfiguration. If reconfiguration is disabled, or a member is known
+// startsReconfig reports whether a request starts a reconfiguration. If reconfiguration is disabled, or a member is known
 // not to support it, the request is proposed as an ordinary record and fails when it is applied.
-func (r *reconfigurer) accepts(record *schema.Record) bool {
+func (r *reconfigurer) startsReconfig(record *schema.Record) bool {
 	if record.Op != wire.OpReconfig || !r.o.ReconfigEnabled && !r.isOperatorReconfig(record) {
 		return false
 	}
@@ -125,8 +125,8 @@ func (r *reconfigurer) accepts(record *schema.Record) bool {
 	return r.version.active >= schema.ClusterVersionReconfig || !slices.ContainsFunc(r.config.AllServers(), unable)
 }
 
-// refused turns a request into a record that only returns an error to the client.
-func refused(r schema.Record, code wire.ErrorCode) schema.Record {
+// toErrorRecord turns a request into a record that only returns an error to the client.
+func toErrorRecord(r schema.Record, code wire.ErrorCode) schema.Record {
 	r.Op, r.Body = wire.OpError, schema.FailedWrite{Codes: []wire.ErrorCode{code}}.Bytes()
 	return r
 }
@@ -137,12 +137,12 @@ func refused(r schema.Record, code wire.ErrorCode) schema.Record {
 // unknown. It gets reconfigTimeout to join; after that, the connected members alone decide the version. If it returns
 // with an older binary, it is rejected until it is upgraded.
 func (r *reconfigurer) requestCheck(out []Effect) []Effect {
-	if r.change == nil || r.change.asked || r.phase != broadcasting {
+	if r.change == nil || r.change.validationRequested || r.phase != broadcasting {
 		return out
 	}
 	r.version.raise()
 	if r.change.clusterVersion = r.version.active; r.version.active < schema.ClusterVersionReconfig {
-		if r.now-r.change.since <= reconfigTimeout {
+		if r.now-r.change.requestedAt <= reconfigTimeout {
 			return out
 		}
 		r.change.clusterVersion = r.version.supportedByConnected()
@@ -151,44 +151,44 @@ func (r *reconfigurer) requestCheck(out []Effect) []Effect {
 		record := r.change.request
 		r.change = nil
 		r.pipeline.openBatch()
-		r.pipeline.assign(record) // the tree rejects the request when it applies the record
-		return r.pipeline.release(out)
+		r.pipeline.assignZxid(record) // the tree rejects the request when it applies the record
+		return r.pipeline.releaseStalled(out)
 	}
 	if r.pipeline.applied != r.pipeline.proposed {
 		return out
 	}
-	r.change.asked = true
+	r.change.validationRequested = true
 	return append(out, ValidateReconfig{r.change.request})
 }
 
 // onValidated handles ReconfigValidated: it rejects the change, or starts a round to probe the new membership.
 func (r *reconfigurer) onValidated(e ReconfigValidated, out []Effect) []Effect {
-	if r.change == nil || !r.change.asked || r.config.Next != nil || r.phase != broadcasting {
+	if r.change == nil || !r.change.validationRequested || r.config.Next != nil || r.phase != broadcasting {
 		return out
 	}
 	to, err := quorum.ParseConfig(e.NewMembership)
-	r.change.lists, r.change.to, r.change.since, r.change.round = e.MembershipChange, to, r.now, 0
+	r.change.memberships, r.change.newConfig, r.change.requestedAt, r.change.probeRound = e.MembershipChange, to, r.now, 0
 	switch {
 	case e.Err != wire.OK:
 	case err != nil || len(to.Voters) == 0 || r.change.clusterVersion < schema.ClusterVersionQuorumGroups && (to.Groups.IsHierarchical() || r.config.Groups.IsHierarchical()),
 		r.change.clusterVersion < schema.ClusterVersionMultiAddress && strings.Contains(e.OldMembership+e.NewMembership, "|"),
 		r.change.clusterVersion < schema.ClusterVersionSelfManaged && strings.Contains(e.NewMembership, "\nlast="):
 		e.Err = wire.BadArguments
-	case !to.Quorum().IsQuorum(r.present()):
+	case !to.Quorum().IsQuorum(r.servingServers()):
 		e.Err = wire.NewConfigNoQuorum
 	case e.Denied:
 		e.Err = wire.NoAuth
 	}
 	if e.Err != wire.OK {
-		return r.answer(e.Err, out)
+		return r.proposeResult(e.Err, out)
 	}
 	// Probe first, since a server may have just failed. Once the change is logged, the ensemble is unavailable without
 	// a quorum of the new membership.
 	r.readIndex.round++
-	r.change.round = r.readIndex.round
-	for _, id := range r.order {
-		if n := r.learners[id]; n.stage == serving {
-			out = append(out, Send{id, &peermsg.VerifyLeader{JoinAttemptID: n.join, Round: r.readIndex.round}})
+	r.change.probeRound = r.readIndex.round
+	for _, id := range r.joinOrder {
+		if n := r.learners[id]; n.stage == stageServing {
+			out = append(out, Send{id, &peermsg.VerifyLeader{JoinAttemptID: n.joinAttempt, Round: r.readIndex.round}})
 		}
 	}
 	return r.proposeChange(out)
@@ -197,33 +197,33 @@ func (r *reconfigurer) onValidated(e ReconfigValidated, out []Effect) []Effect {
 // newQuorumReady reports whether a quorum of the new membership serves, has intact logs and has confirmed that it
 // can be reached.
 func (r *reconfigurer) newQuorumReady() bool {
-	ready := map[wire.ServerID]bool{r.o.Self: r.sync.logIntact}
+	ready := map[wire.ServerID]bool{r.o.Self: r.synchronizer.logIntact}
 	for id, n := range r.learners {
-		ready[id] = n.stage == serving && n.logIntact && n.confirmed >= r.change.round
+		ready[id] = n.stage == stageServing && n.logIntact && n.confirmedRound >= r.change.probeRound
 	}
-	return r.change.to.Quorum().IsQuorum(ready)
+	return r.change.newConfig.Quorum().IsQuorum(ready)
 }
 
 // proposeChange proposes the change once a quorum of the new membership can be reached.
 func (r *reconfigurer) proposeChange(out []Effect) []Effect {
-	if r.change != nil && !r.change.asked {
+	if r.change != nil && !r.change.validationRequested {
 		return r.requestCheck(out)
 	}
-	if r.change == nil || r.change.round == 0 || r.config.Next != nil || r.phase != broadcasting {
+	if r.change == nil || r.change.probeRound == 0 || r.config.Next != nil || r.phase != broadcasting {
 		return out
 	}
 	if !r.newQuorumReady() {
-		if r.now-r.change.since > reconfigTimeout {
-			return r.answer(wire.NewConfigNoQuorum, out)
+		if r.now-r.change.requestedAt > reconfigTimeout {
+			return r.proposeResult(wire.NewConfigNoQuorum, out)
 		}
 		return out
 	}
 	r.version.active = max(r.version.active, r.change.clusterVersion)
 	r.pipeline.openBatch()
-	r.pipeline.assign(schema.Record{Op: wire.OpChangeServers, Time: r.change.request.Time, Body: r.change.lists.Encode()})
+	r.pipeline.assignZxid(schema.Record{Op: wire.OpChangeServers, Time: r.change.request.Time, Body: r.change.memberships.Encode()})
 	r.jointZxid = r.pipeline.proposed
-	r.configure(changed(&r.pipeline.pendingBatch.Records[len(r.pipeline.pendingBatch.Records)-1]))
-	return r.pipeline.advance(r.readIndex.continueRound(r.pipeline.seal(out)))
+	r.configure(jointConfigOf(&r.pipeline.pendingBatch.Records[len(r.pipeline.pendingBatch.Records)-1]))
+	return r.pipeline.advanceCommit(r.readIndex.continueRound(r.pipeline.seal(out)))
 }
 
 // leaveJointIfCommitted leaves the joint configuration once the change is committed.
@@ -232,18 +232,18 @@ func (r *reconfigurer) leaveJointIfCommitted(out []Effect) []Effect {
 		return r.requestCheck(out)
 	}
 	r.configure(*r.config.Next)
-	if out = r.rollover.finishIfQuorum(r.answer(wire.OK, out)); r.removed() {
+	if out = r.rollover.finishIfQuorum(r.proposeResult(wire.OK, out)); r.isLeaderRemoved() {
 		out = r.startHandover(out)
 	}
 	if out = r.keepQuorum(out); r.phase == ended {
 		return out
 	}
-	return r.pipeline.advance(r.readIndex.continueRound(out))
+	return r.pipeline.advanceCommit(r.readIndex.continueRound(out))
 }
 
-// answer proposes the OpReconfigured record that answers the client, and releases the queued requests. For a change
+// proposeResult proposes the OpReconfigured record that answers the client, and releases the queued requests. For a change
 // inherited from an earlier leader there is no client, and the record only proves that the change is committed.
-func (r *reconfigurer) answer(err wire.ErrorCode, out []Effect) []Effect {
+func (r *reconfigurer) proposeResult(err wire.ErrorCode, out []Effect) []Effect {
 	record := schema.Record{}
 	if r.change != nil {
 		record = r.change.request
@@ -251,6 +251,6 @@ func (r *reconfigurer) answer(err wire.ErrorCode, out []Effect) []Effect {
 	record.Op, record.Body, record.Request = wire.OpReconfigured, schema.ReconfigResult{Err: err}.Encode(), nil
 	r.change = nil
 	r.pipeline.openBatch()
-	r.pipeline.assign(record)
-	return r.pipeline.release(out)
+	r.pipeline.assignZxid(record)
+	return r.pipeline.releaseStalled(out)
 }

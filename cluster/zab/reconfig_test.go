@@ -117,7 +117,7 @@ func TestReconfig_WaitsBrieflyForServerThatNeverServed(t *testing.T) {
 			return m
 		}
 		r.joins(able(2), p)
-		if r.step(Submit{Requests: []schema.Record{{Op: wire.OpReconfig, Session: 7, Cxid: 9}}}); r.l.reconfig.change == nil || r.l.reconfig.change.asked {
+		if r.step(Submit{Requests: []schema.Record{{Op: wire.OpReconfig, Session: 7, Cxid: 9}}}); r.l.reconfig.change == nil || r.l.reconfig.change.validationRequested {
 			t.Fatalf("%s: the request does not wait: %v", name, r.out)
 		}
 		r.step(submit(1))
@@ -130,7 +130,7 @@ func TestReconfig_WaitsBrieflyForServerThatNeverServed(t *testing.T) {
 			r.heard(3, info(3, p))
 		}
 		r.step(Tick{r.l.now + wait})
-		if judged := r.l.reconfig.change != nil && r.l.reconfig.change.asked; judged != c.judge {
+		if judged := r.l.reconfig.change != nil && r.l.reconfig.change.validationRequested; judged != c.judge {
 			t.Errorf("%s: the change was dry-run = %v, want %v", name, judged, c.judge)
 		}
 		if last := firstEffect[Append](r.out); !c.judge && (last == nil || last.Batch.Records[0].Op != wire.OpReconfig || len(last.Batch.Records) != 2) {
@@ -213,7 +213,7 @@ func TestLeader_StartsNewEpochEvenIfItsOwnWeightIsAQuorum(t *testing.T) {
 // new voters too.
 func TestReconfig_PendingSyncAsksNewVoters(t *testing.T) {
 	r := leaderInReconfig(t)
-	r.l.readIndex.inProgress, r.l.readIndex.current, r.l.readIndex.waiting = true, []verifyRequest{{ticket: "first"}}, []verifyRequest{{ticket: "second"}}
+	r.l.readIndex.inProgress, r.l.readIndex.inCurrentRound, r.l.readIndex.awaitingNextRound = true, []verifyRequest{{requestContext: "first"}}, []verifyRequest{{requestContext: "second"}}
 	r.step(ReconfigValidated{MembershipChange: schema.MembershipChange{OldMembership: oldList, NewMembership: newList}})
 	round := r.l.readIndex.round
 	r.heard(2, &peermsg.VerifyLeaderAck{JoinAttemptID: 2, Round: round}) // the second sync's round begins, among servers 1 to 3

@@ -11,9 +11,9 @@ import (
 // synchronizes and while it serves.
 type replicator struct {
 	*tenure
-	sync     *synchronizer
-	pipeline *pipeline
-	version  *versionGate
+	synchronizer *synchronizer
+	pipeline     *pipeline
+	version      *versionGate
 
 	ackTimer time.Duration // deadline of the timer for overdue acknowledgements
 }
@@ -27,57 +27,57 @@ const catchUpChunkBytes = 256 << 10
 // learner's log. In an ensemble of three, a follower then waits only for the leader's log and its own, and not for the
 // round trip of its Ack.
 func (r *replicator) earlyCommit(n *learner) wire.Zxid {
-	if !n.voter || n.stage != serving {
+	if !n.isVoter || n.stage != stageServing {
 		return r.pipeline.committed
 	}
-	acks := r.pipeline.acks()
+	acks := r.pipeline.ackedByVoter()
 	acks[n.id] = ^wire.Zxid(0)
-	return max(r.pipeline.committed, min(r.quorum.Committed(acks), n.cursor))
+	return max(r.pipeline.committed, min(r.quorum.Committed(acks), n.lastSent))
 }
 
 // replicate sends a learner the records that it lacks, as far as flow control allows, followed by NewLeader or Commit
 // when one is due.
 func (r *replicator) replicate(n *learner, out []Effect) []Effect {
-	if n.stage < syncing || n.source == fromSnapshot {
+	if n.stage < stageSyncing || n.source == fromSnapshot {
 		return out
 	}
 	if why := UnsupportedVersionReason(n.id, n.info.ClusterVersion, r.version.active); why != "" { // only a non-member can be outdated: a member would have blocked the upgrade
-		n.stage = joined
-		return append(out, Send{n.id, &peermsg.Leave{JoinAttemptID: n.join, Reason: why}})
+		n.stage = stageJoined
+		return append(out, Send{n.id, &peermsg.Leave{JoinAttemptID: n.joinAttempt, Reason: why}})
 	}
-	limit := r.pipeline.sealed()
-	if !n.voter {
+	limit := r.pipeline.lastSealed()
+	if !n.isVoter {
 		limit = r.pipeline.committed // an observer gets only what is committed
 	}
-	if n.cursor < limit && n.hasUnverifiedImport() {
+	if n.lastSent < limit && n.hasUnverifiedImport() {
 		// The snapshot must come first. It would drop any later records from the learner's log, after which the learner
 		// would no longer count towards a quorum.
-		return r.sync.sendSnapshot(n, out)
+		return r.synchronizer.sendSnapshot(n, out)
 	}
-	for n.cursor < limit && n.bytes < r.o.WindowBytes {
-		s, i := r.pipeline.window.after(n.cursor)
+	for n.lastSent < limit && n.unackedBytes < r.o.WindowBytes {
+		s, i := r.pipeline.window.after(n.lastSent)
 		if s == nil {
 			if n.source == fromMemory {
 				n.source = fromLog
-				out = append(out, ReadLog{n.id, n.join, n.cursor})
+				out = append(out, ReadLog{n.id, n.joinAttempt, n.lastSent})
 			}
 			return out
 		}
-		if n.stage == syncing {
+		if n.stage == stageSyncing {
 			out = r.sendCatchUp(n, limit, out)
 		} else {
 			out = r.send(n, s, i, limit, out)
 		}
 	}
-	if n.stage == syncing && n.cursor >= n.syncPoint && r.counts(n) && r.withinWindow(n) {
-		n.stage = entering
+	if n.stage == stageSyncing && n.lastSent >= n.syncPoint && r.countsForQuorum(n) && r.withinWindow(n) {
+		n.stage = stageNewLeaderSent
 		out = r.truncate(n, out)
-		out = append(out, Send{n.id, &peermsg.NewLeader{JoinAttemptID: n.join, Epoch: n.newLeaderEpoch, ClusterID: r.pos.ClusterID}})
+		out = append(out, Send{n.id, &peermsg.NewLeader{JoinAttemptID: n.joinAttempt, Epoch: n.newLeaderEpoch, ClusterID: r.pos.ClusterID}})
 	}
 	out = r.commitAhead(n, out)
-	if z := r.earlyCommit(n); n.stage == serving && n.commitSent < z && n.cursor >= z {
+	if z := r.earlyCommit(n); n.stage == stageServing && n.commitSent < z && n.lastSent >= z {
 		n.commitSent = z
-		out = append(out, Send{n.id, &peermsg.Commit{JoinAttemptID: n.join, Zxid: z}})
+		out = append(out, Send{n.id, &peermsg.Commit{JoinAttemptID: n.joinAttempt, Zxid: z}})
 	}
 	return out
 }
@@ -85,21 +85,21 @@ func (r *replicator) replicate(n *learner, out []Effect) []Effect {
 // withinWindow reports whether all records that a learner lacks are cached in memory. A learner starts serving only
 // then, so that it no longer depends on log records that the next checkpoint may purge.
 func (r *replicator) withinWindow(n *learner) bool {
-	return r.phase < broadcasting || n.cursor >= r.pipeline.window.low
+	return r.phase < broadcasting || n.lastSent >= r.pipeline.window.baseZxid
 }
 
 // send proposes the records of batch s from index i up to zxid limit.
-func (r *replicator) send(n *learner, s *sealed, i int, limit wire.Zxid, out []Effect) []Effect {
+func (r *replicator) send(n *learner, s *sealedBatch, i int, limit wire.Zxid, out []Effect) []Effect {
 	end, size := i, 0
 	for ; end < len(s.entries) && s.entries[end].Zxid <= limit; end++ {
 		size += len(s.entries[end].Data) + recordOverhead
 	}
-	return r.sendPropose(n, &peermsg.Propose{JoinAttemptID: n.join, Committed: r.earlyCommit(n), Entries: s.entries[i:end]}, size, out)
+	return r.sendPropose(n, &peermsg.Propose{JoinAttemptID: n.joinAttempt, Committed: r.earlyCommit(n), Entries: s.entries[i:end]}, size, out)
 }
 
 // sendCatchUp proposes the records of several batches, up to limit.
 func (r *replicator) sendCatchUp(n *learner, limit wire.Zxid, out []Effect) []Effect {
-	m, size, at := &peermsg.Propose{JoinAttemptID: n.join, Committed: r.earlyCommit(n)}, 0, n.cursor
+	m, size, at := &peermsg.Propose{JoinAttemptID: n.joinAttempt, Committed: r.earlyCommit(n)}, 0, n.lastSent
 	for s, i := r.pipeline.window.after(at); s != nil && at < limit && size < catchUpChunkBytes; s, i = r.pipeline.window.after(at) {
 		for ; i < len(s.entries) && s.entries[i].Zxid <= limit && size < catchUpChunkBytes; i++ {
 			m.Entries = append(m.Entries, s.entries[i])
@@ -111,14 +111,14 @@ func (r *replicator) sendCatchUp(n *learner, limit wire.Zxid, out []Effect) []Ef
 }
 
 func (r *replicator) sendPropose(n *learner, m *peermsg.Propose, size int, out []Effect) []Effect {
-	if len(n.flight) == 0 {
-		n.answered = r.now
+	if len(n.unacked) == 0 {
+		n.lastAckAt = r.now
 	}
 	out = r.truncate(n, out)
-	n.cursor = m.Entries[len(m.Entries)-1].Zxid
-	n.commitSent = max(n.commitSent, min(m.Committed, n.cursor))
-	n.flight = append(n.flight, flight{n.cursor, size, r.now})
-	n.bytes += size
+	n.lastSent = m.Entries[len(m.Entries)-1].Zxid
+	n.commitSent = max(n.commitSent, min(m.Committed, n.lastSent))
+	n.unacked = append(n.unacked, unackedProposal{n.lastSent, size, r.now})
+	n.unackedBytes += size
 	return append(out, Send{n.id, m})
 }
 
@@ -127,7 +127,7 @@ func (r *replicator) sendPropose(n *learner, m *peermsg.Propose, size int, out [
 func (r *replicator) truncate(n *learner, out []Effect) []Effect {
 	if n.needsTruncate {
 		n.needsTruncate = false
-		out = append(out, Send{n.id, &peermsg.Truncate{JoinAttemptID: n.join, After: n.cursor}})
+		out = append(out, Send{n.id, &peermsg.Truncate{JoinAttemptID: n.joinAttempt, After: n.lastSent}})
 	}
 	return r.sendHistory(n, out)
 }
@@ -136,23 +136,23 @@ func (r *replicator) truncate(n *learner, out []Effect) []Effect {
 // those in memory.
 func (r *replicator) onLogRead(e LogRead, out []Effect) []Effect {
 	n := r.learners[e.Peer]
-	if n == nil || n.join != e.JoinID || n.source != fromLog {
+	if n == nil || n.joinAttempt != e.JoinID || n.source != fromLog {
 		return out
 	}
 	n.source = fromMemory
 	if e.Trimmed {
-		if n.stage == serving { // a serving learner must rejoin to get a snapshot
-			out = append(out, Send{n.id, &peermsg.Leave{JoinAttemptID: n.join, Reason: "the follower is too far behind"}})
+		if n.stage == stageServing { // a serving learner must rejoin to get a snapshot
+			out = append(out, Send{n.id, &peermsg.Leave{JoinAttemptID: n.joinAttempt, Reason: "the follower is too far behind"}})
 			return r.onDisconnected(n.id, out)
 		}
-		return r.sync.sendSnapshot(n, out)
+		return r.synchronizer.sendSnapshot(n, out)
 	}
 	size, k := 0, 0
-	for ; k < len(e.Entries) && (n.voter || e.Entries[k].Zxid <= r.pipeline.committed); k++ {
+	for ; k < len(e.Entries) && (n.isVoter || e.Entries[k].Zxid <= r.pipeline.committed); k++ {
 		size += len(e.Entries[k].Data) + recordOverhead
 	}
 	if k > 0 {
-		out = r.sendPropose(n, &peermsg.Propose{JoinAttemptID: n.join, Committed: r.earlyCommit(n), Entries: e.Entries[:k]}, size, out)
+		out = r.sendPropose(n, &peermsg.Propose{JoinAttemptID: n.joinAttempt, Committed: r.earlyCommit(n), Entries: e.Entries[:k]}, size, out)
 	}
 	return r.replicate(n, out)
 }

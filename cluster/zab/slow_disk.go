@@ -21,15 +21,15 @@ import (
 // in time by Options.SyncTimeout.
 
 const (
-	// slowAck is how long the leader waits for a learner's acknowledgement before it sends a QuorumCommit, if none of
+	// slowAckThreshold is how long the leader waits for a learner's acknowledgement before it sends a QuorumCommit, if none of
 	// the learner's clients is waiting. A healthy learner acknowledges sooner, and so costs no extra message.
-	slowAck = 5 * time.Millisecond
+	slowAckThreshold = 5 * time.Millisecond
 
-	// A write to the leader's log is slow if it takes longer than slowWrite, and slowFactor times as long as the quorum
+	// A write to the leader's log is slow if it takes longer than slowWriteThreshold, and slowFactor times as long as the quorum
 	// took to commit it. If all disks are equally slow, that ratio is at most 2, because a write waits for at most one
 	// earlier write. So leadership moves only towards faster disks, and cannot flap.
-	slowWrite  = 250 * time.Millisecond
-	slowFactor = 4
+	slowWriteThreshold = 250 * time.Millisecond
+	slowFactor         = 4
 	// slowDiskTimeout is how long all writes must have been slow before the leader transfers leadership.
 	slowDiskTimeout = 5 * time.Second
 )
@@ -45,34 +45,34 @@ func (SlowDisk) effect() {}
 
 // diskMonitor compares the latency of the leader's log with that of the quorum, by timing one batch at a time.
 type diskMonitor struct {
-	seen      wire.Zxid     // last record appended, as of the last call of observe
-	batch     wire.Zxid     // last record of the batch that is being timed; 0 if there is none
-	appended  time.Duration // when that batch went to the log
-	committed bool
-	quorum    time.Duration // how long the quorum took to commit the timed batch
-	slow      bool          // every batch since slowSince was slow
-	slowSince time.Duration
+	lastAppended  wire.Zxid     // last record appended, as of the last call of observe
+	timedBatchEnd wire.Zxid     // last record of the batch that is being timed; 0 if there is none
+	appendedAt    time.Duration // when that batch went to the log
+	committed     bool
+	quorumLatency time.Duration // how long the quorum took to commit the timed batch
+	slow          bool          // every batch since slowSince was slow
+	slowSince     time.Duration
 }
 
 // observe takes the pipeline's zxids, and reports whether the disk has been slow for slowDiskTimeout and still is.
 func (m *diskMonitor) observe(appended, durable, committed wire.Zxid, now time.Duration) bool {
-	fresh := appended > m.seen // time only a newly appended batch, because it starts on all disks at once
-	m.seen = appended
-	if m.batch != 0 && !m.committed && committed >= m.batch {
-		m.committed, m.quorum = true, now-m.appended
+	fresh := appended > m.lastAppended // time only a newly appended batch, because it starts on all disks at once
+	m.lastAppended = appended
+	if m.timedBatchEnd != 0 && !m.committed && committed >= m.timedBatchEnd {
+		m.committed, m.quorumLatency = true, now-m.appendedAt
 	}
-	slow := m.committed && now-m.appended > max(slowWrite, slowFactor*m.quorum)
+	slow := m.committed && now-m.appendedAt > max(slowWriteThreshold, slowFactor*m.quorumLatency)
 	if slow && !m.slow {
-		m.slow, m.slowSince = true, m.appended
+		m.slow, m.slowSince = true, m.appendedAt
 	}
-	if durable < m.batch {
+	if durable < m.timedBatchEnd {
 		return slow && now-m.slowSince >= slowDiskTimeout
 	}
-	if m.batch != 0 {
-		m.batch, m.committed, m.slow = 0, false, slow
+	if m.timedBatchEnd != 0 {
+		m.timedBatchEnd, m.committed, m.slow = 0, false, slow
 	}
 	if fresh && appended > durable {
-		m.batch, m.appended = appended, now
+		m.timedBatchEnd, m.appendedAt = appended, now
 	}
 	return false
 }
@@ -80,14 +80,14 @@ func (m *diskMonitor) observe(appended, durable, committed wire.Zxid, now time.D
 // watchDisk transfers leadership to the most up-to-date voter if this server's disk stays slow. Otherwise the disk
 // would limit the whole ensemble's throughput, through applyBacklogFull.
 func (l *Leader) watchDisk(out []Effect) []Effect {
-	if !l.disk.observe(l.pipeline.sealed(), l.pipeline.durable, l.pipeline.committed, l.now) || l.phase != broadcasting || l.reconfig.change != nil {
+	if !l.disk.observe(l.pipeline.lastSealed(), l.pipeline.durable, l.pipeline.committed, l.now) || l.phase != broadcasting || l.reconfig.change != nil {
 		return out
 	}
 	best := l.bestSuccessor()
 	if best == nil {
 		return out
 	}
-	out = append(out, SlowDisk{best.id, l.now - l.disk.appended, l.disk.quorum})
+	out = append(out, SlowDisk{best.id, l.now - l.disk.appendedAt, l.disk.quorumLatency})
 	l.disk.slowSince = l.now
 	return l.transferTo(best.id, out)
 }
@@ -96,14 +96,14 @@ func (l *Leader) watchDisk(out []Effect) []Effect {
 // it applies them without waiting for its disk. It does so at once if the learner's clients are waiting for the
 // records. Otherwise it waits until the Ack is overdue, and sets a flush timer for that time.
 func (r *replicator) commitAhead(n *learner, out []Effect) []Effect {
-	z := min(r.pipeline.committed, n.cursor)
-	if n.stage != serving || len(n.flight) == 0 || z <= max(n.acked, n.quorumCommitSent) {
+	z := min(r.pipeline.committed, n.lastSent)
+	if n.stage != stageServing || len(n.unacked) == 0 || z <= max(n.acked, n.quorumCommitSent) {
 		return out
 	}
-	m := &peermsg.QuorumCommit{JoinAttemptID: n.join, Zxid: z}
-	switch due := n.flight[0].sent + slowAck; {
+	m := &peermsg.QuorumCommit{JoinAttemptID: n.joinAttempt, Zxid: z}
+	switch due := n.unacked[0].sentAt + slowAckThreshold; {
 	case r.version.active < peermsg.MinClusterVersion(m):
-	case due <= r.now || n.awaited > max(n.acked, n.quorumCommitSent):
+	case due <= r.now || n.clientAwaits > max(n.acked, n.quorumCommitSent):
 		n.quorumCommitSent, n.commitSent = z, max(n.commitSent, z)
 		return append(out, Send{n.id, m})
 	case r.ackTimer <= r.now: // one timer serves all learners, and is not moved for each write

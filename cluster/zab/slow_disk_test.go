@@ -27,20 +27,20 @@ func TestLeader_LetsOnlyOverdueLearnersApplyAheadOfTheirLogs(t *testing.T) {
 	z := wire.MakeZxid(2, 1)
 	r := servingThree(t, schema.MaxClusterVersion).step(submit(1)).step(Flush{}).step(Logged{z}).acks(z, 2).step(Flush{})
 	timer := firstEffect[FlushWithin](r.out)
-	if _, sent := told[*peermsg.QuorumCommit](r.out, 3); sent || timer == nil || *timer != (FlushWithin{slowAck, SlowAckTimer}) {
+	if _, sent := told[*peermsg.QuorumCommit](r.out, 3); sent || timer == nil || *timer != (FlushWithin{slowAckThreshold, SlowAckTimer}) {
 		t.Fatalf("effects = %v, want a timer and no QuorumCommit yet", r.out)
 	}
-	r.step(Flush{Now: slowAck})
+	r.step(Flush{Now: slowAckThreshold})
 	for id, want := range map[wire.ServerID]bool{2: false, 3: true, 4: true} {
 		if m, sent := told[*peermsg.QuorumCommit](r.out, id); sent != want || sent && m.Zxid != z {
 			t.Errorf("QuorumCommit to server %d = %v, want one: %v", id, m, want)
 		}
 	}
-	r.step(submit(1)).step(Flush{Now: slowAck}).step(Logged{z + 1}).step(Flush{Now: slowAck})
+	r.step(submit(1)).step(Flush{Now: slowAckThreshold}).step(Logged{z + 1}).step(Flush{Now: slowAckThreshold})
 	if m, sent := told[*peermsg.QuorumCommit](r.out, 3); sent {
 		t.Errorf("got %+v for a record that only the leader has", m)
 	}
-	if _, sent := told[*peermsg.QuorumCommit](r.acks(z+1, 2).step(Flush{Now: slowAck}).out, 3); !sent {
+	if _, sent := told[*peermsg.QuorumCommit](r.acks(z+1, 2).step(Flush{Now: slowAckThreshold}).out, 3); !sent {
 		t.Errorf("effects = %v, want a QuorumCommit at once for a learner that is still overdue", r.out)
 	}
 }
@@ -58,7 +58,7 @@ func TestLeader_BoundsHowFarALearnersLogLags(t *testing.T) {
 	r.l.o.WindowBytes = 1000
 	var ahead wire.Zxid
 	for range 100 {
-		r.step(submit(1)).step(Flush{}).step(Logged{r.l.pipeline.proposed}).acks(r.l.pipeline.proposed, 2).step(Flush{Now: r.l.now + slowAck})
+		r.step(submit(1)).step(Flush{}).step(Logged{r.l.pipeline.proposed}).acks(r.l.pipeline.proposed, 2).step(Flush{Now: r.l.now + slowAckThreshold})
 		if m, sent := told[*peermsg.QuorumCommit](r.out, 3); sent {
 			ahead = m.Zxid
 		}
@@ -84,12 +84,12 @@ func TestFollower_AppliesAheadOfItsLogButDoesNotAck(t *testing.T) {
 
 func TestQueue_ReconfigIsAppliedOnlyOnceLocallyDurable(t *testing.T) {
 	old, next := wire.MakeZxid(1, 6), wire.MakeZxid(2, 1)
-	q := queue{records(old, 2), records(next, 3)}
+	q := batchQueue{records(old, 2), records(next, 3)}
 	q[1].Records[0].Op = wire.OpChangeServers
 	for _, c := range []struct{ committed, durable, want wire.Zxid }{
 		{old, old - 1, old}, {next + 2, old - 1, old + 1}, {next + 1, next, next + 1}, {old, next, old},
 	} {
-		if got := q.applicable(c.committed, c.durable); got != c.want {
+		if got := q.applicableZxid(c.committed, c.durable); got != c.want {
 			t.Errorf("applicable(%v, %v) = %v, want %v", c.committed, c.durable, got, c.want)
 		}
 	}
@@ -138,8 +138,8 @@ func TestLeader_TransfersLeadershipOnlyIfItsDiskStaysSlower(t *testing.T) {
 					return
 				}
 				for i := range writing {
-					if done[i] <= now && writing[i] < r.l.pipeline.sealed() {
-						writing[i], done[i] = r.l.pipeline.sealed(), now+c.latency[i]
+					if done[i] <= now && writing[i] < r.l.pipeline.lastSealed() {
+						writing[i], done[i] = r.l.pipeline.lastSealed(), now+c.latency[i]
 					}
 				}
 			}

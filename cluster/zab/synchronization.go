@@ -15,7 +15,7 @@ type synchronizer struct {
 	replicator *replicator
 	pipeline   *pipeline
 	readIndex  *readIndex
-	rollover   *rollover
+	rollover   *epochRollover
 
 	currentStored bool // the current epoch is durable on this server
 	logIntact     bool // this server has durably marked its log as intact
@@ -32,18 +32,18 @@ func (s *synchronizer) start(n *learner, out []Effect) []Effect {
 		}
 		return s.replaceDiverged(n, out)
 	}
-	n.cursor = s.pipeline.lastCommon(n)
-	n.needsTruncate = n.cursor < n.info.LastZxid
+	n.lastSent = s.pipeline.lastCommon(n)
+	n.needsTruncate = n.lastSent < n.info.LastZxid
 	// The learner's imported tree includes records that the leader lacks, which truncating its log cannot undo.
 	stuck := n.needsTruncate && n.info.NeedSnapshot && n.info.CommittedZxid == 0
-	if (stuck || !n.voter) && s.phase < broadcasting {
+	if (stuck || !n.isVoter) && s.phase < broadcasting {
 		return out
 	}
 	n.needsSnapshot = n.info.NeedSnapshot
 	// Flush the pending batch, so that the sync point is a record that can be sent to the learner.
 	out = s.pipeline.seal(out)
-	n.stage, n.syncPoint, n.newLeaderEpoch, n.answered = syncing, s.pipeline.proposed, s.epoch, s.now
-	if !n.voter {
+	n.stage, n.syncPoint, n.newLeaderEpoch, n.lastAckAt = stageSyncing, s.pipeline.proposed, s.epoch, s.now
+	if !n.isVoter {
 		n.syncPoint = max(s.pipeline.committed, s.rollover.firstZxid)
 	}
 	n.commitSent = n.info.CommittedZxid
@@ -51,7 +51,7 @@ func (s *synchronizer) start(n *learner, out []Effect) []Effect {
 		return s.sendSnapshot(n, out)
 	}
 	if n.lostLog && s.phase >= broadcasting {
-		s.readIndex.waiting = append(s.readIndex.waiting, verifyRequest{ticket: n})
+		s.readIndex.awaitingNextRound = append(s.readIndex.awaitingNextRound, verifyRequest{requestContext: n})
 		out = s.readIndex.startRound(out)
 	}
 	return s.replicator.replicate(n, out)
@@ -67,7 +67,7 @@ func (s *synchronizer) sendSnapshot(n *learner, out []Effect) []Effect {
 	if min(s.o.ClusterVersion, n.info.ClusterVersion) >= schema.ClusterVersionSubtreeRestore {
 		out = s.replicator.sendHistory(n, out)
 	}
-	return append(out, SendSnapshot{n.id, n.join})
+	return append(out, SendSnapshot{n.id, n.joinAttempt})
 }
 
 func (s *synchronizer) onAckNewLeader(n *learner, m *peermsg.AckNewLeader, out []Effect) []Effect {
@@ -75,24 +75,24 @@ func (s *synchronizer) onAckNewLeader(n *learner, m *peermsg.AckNewLeader, out [
 		n.logIntact = true
 		out = s.onLogIntact(out)
 	}
-	if n.stage != entering || m.Zxid < n.syncPoint {
+	if n.stage != stageNewLeaderSent || m.Zxid < n.syncPoint {
 		return out
 	}
-	n.stage = synced
+	n.stage = stageSynced
 	n.acknowledge(m.Zxid, s.now)
 	if s.phase == synchronizing {
 		return s.establish(out)
 	}
-	return s.pipeline.advance(s.admit(n, out))
+	return s.pipeline.advanceCommit(s.sendUpToDate(n, out))
 }
 
 // establish enters the broadcast phase once a quorum has acknowledged NewLeader. That commits the leader's whole log.
 func (s *synchronizer) establish(out []Effect) []Effect {
-	if s.phase != synchronizing || !s.hasQuorum(s.currentStored, func(n *learner) bool { return n.stage == synced }) {
+	if s.phase != synchronizing || !s.hasQuorum(s.currentStored, func(n *learner) bool { return n.stage == stageSynced }) {
 		return out
 	}
 	for _, n := range s.learners {
-		if n.stage == synced && s.counts(n) {
+		if n.stage == stageSynced && s.countsForQuorum(n) {
 			// A learner that may have lost its log counts only at bootstrap, when there is nothing to lose.
 			n.lostLog = false
 		}
@@ -107,15 +107,15 @@ func (s *synchronizer) establish(out []Effect) []Effect {
 		out = append(out, SetCurrentEpoch{s.epoch, s.pos.ClusterID, true})
 	}
 	out = s.pipeline.apply(out)
-	for _, id := range slices.Clone(s.order) {
+	for _, id := range slices.Clone(s.joinOrder) {
 		n := s.learners[id]
 		switch {
 		case n == nil:
-		case n.lostLog && n.stage >= syncing:
-			s.readIndex.waiting = append(s.readIndex.waiting, verifyRequest{ticket: n})
-		case n.stage == synced:
-			out = s.admit(n, out)
-		case n.stage == promised:
+		case n.lostLog && n.stage >= stageSyncing:
+			s.readIndex.awaitingNextRound = append(s.readIndex.awaitingNextRound, verifyRequest{requestContext: n})
+		case n.stage == stageSynced:
+			out = s.sendUpToDate(n, out)
+		case n.stage == stageEpochAcked:
 			out = s.start(n, out)
 		}
 	}
@@ -125,8 +125,8 @@ func (s *synchronizer) establish(out []Effect) []Effect {
 		out = s.pipeline.onSubmit(Submit{Requests: []schema.Record{{Op: wire.OpReconfigured, Body: schema.ReconfigResult{}.Encode()}}}, out)
 		out = s.keepQuorum(out)
 	}
-	if s.removed() {
-		s.retire() // it was elected only to finish its own removal
+	if s.isLeaderRemoved() {
+		s.beginStepDown() // it was elected only to finish its own removal
 	}
 	return out
 }
@@ -158,25 +158,25 @@ func (s *synchronizer) onLogIntact(out []Effect) []Effect {
 		return out
 	}
 	s.initializing = false
-	return s.pipeline.release(out)
+	return s.pipeline.releaseStalled(out)
 }
 
-// admit sends UpToDate to a synchronized learner. A learner whose tree may be wrong gets a snapshot instead. The
+// sendUpToDate sends UpToDate to a synchronized learner. A learner whose tree may be wrong gets a snapshot instead. The
 // snapshot is deferred until now because the learner's log may be needed to establish the quorum.
-func (s *synchronizer) admit(n *learner, out []Effect) []Effect {
+func (s *synchronizer) sendUpToDate(n *learner, out []Effect) []Effect {
 	switch {
 	case n.lostLog:
 		return out // wait until a quorum has confirmed this leader, which calls onLeadershipConfirmed
 	case n.needsSnapshot:
 		return s.sendSnapshot(n, out)
 	}
-	n.stage, n.commitSent = serving, s.pipeline.committed
-	out = append(out, LearnerJoined{n.id, n.join, n.info.AttachedSessions}, Send{n.id, &peermsg.UpToDate{JoinAttemptID: n.join, Committed: s.pipeline.committed}})
-	if s.readIndex.inProgress && n.voter {
-		out = append(out, Send{n.id, &peermsg.VerifyLeader{JoinAttemptID: n.join, Round: s.readIndex.round}})
+	n.stage, n.commitSent = stageServing, s.pipeline.committed
+	out = append(out, LearnerJoined{n.id, n.joinAttempt, n.info.AttachedSessions}, Send{n.id, &peermsg.UpToDate{JoinAttemptID: n.joinAttempt, Committed: s.pipeline.committed}})
+	if s.readIndex.inProgress && n.isVoter {
+		out = append(out, Send{n.id, &peermsg.VerifyLeader{JoinAttemptID: n.joinAttempt, Round: s.readIndex.round}})
 	}
 	if s.rollover.nextEpoch != 0 && !n.acceptedNext {
-		out = append(out, Send{n.id, &peermsg.EpochRollover{JoinAttemptID: n.join, Epoch: s.rollover.nextEpoch}})
+		out = append(out, Send{n.id, &peermsg.EpochRollover{JoinAttemptID: n.joinAttempt, Epoch: s.rollover.nextEpoch}})
 	}
 	return out
 }
@@ -188,8 +188,8 @@ func (s *synchronizer) onLeadershipConfirmed(n *learner, out []Effect) []Effect 
 		return out
 	}
 	n.lostLog = false
-	if n.stage == synced {
-		return s.admit(n, out)
+	if n.stage == stageSynced {
+		return s.sendUpToDate(n, out)
 	}
 	return s.replicator.replicate(n, out)
 }

@@ -9,50 +9,50 @@ import (
 	"strings"
 )
 
-// scripts maps the names of Apache ZooKeeper's scripts, without ".sh", to their replacements. Invoked through a link
+// apacheScripts maps the names of Apache ZooKeeper's scripts, without ".sh", to their replacements. Invoked through a link
 // with such a name, the binary accepts the script's arguments and gives its output and exit status, so existing
 // runbooks, unit files and health checks keep working.
-var scripts = map[string]func(s *script, args []string) int{
-	"zkServer":  (*script).server,
-	"zkCli":     (*script).cli,
-	"zkCleanup": (*script).cleanup,
+var apacheScripts = map[string]func(s *scriptRun, args []string) int{
+	"zkServer":  (*scriptRun).server,
+	"zkCli":     (*scriptRun).cli,
+	"zkCleanup": (*scriptRun).cleanup,
 
-	"zkServer-initialize": (*script).initialize,
+	"zkServer-initialize": (*scriptRun).initialize,
 }
 
 // entrypointName is the name under which a container image invokes the binary.
 const entrypointName = "docker-entrypoint.sh"
 
 // containerScripts maps the names of container images' scripts to their replacements.
-var containerScripts map[string]func(s *script, args []string) int
+var containerScripts map[string]func(s *scriptRun, args []string) int
 
-func init() { // a static initializer would form an initialization cycle through asScript
-	containerScripts = map[string]func(s *script, args []string) int{
-		entrypointName: (*script).entrypoint, "entrypoint.sh": (*script).entrypoint, "run.sh": (*script).entrypoint,
-		"healthcheck.sh": (*script).healthcheck, aclHelperName: (*script).restrictACLs,
-		"pre-stop.sh": (*script).preStop, "restore.sh": (*script).stageRestore, "helm-hook.sh": (*script).helmHook,
+func init() { // a static initializer would form an initialization cycle through scriptReplacement
+	containerScripts = map[string]func(s *scriptRun, args []string) int{
+		entrypointName: (*scriptRun).entrypoint, "entrypoint.sh": (*scriptRun).entrypoint, "run.sh": (*scriptRun).entrypoint,
+		"healthcheck.sh": (*scriptRun).healthcheck, aclHelperName: (*scriptRun).restrictACLs,
+		"pre-stop.sh": (*scriptRun).preStop, "restore.sh": (*scriptRun).stageRestore, "helm-hook.sh": (*scriptRun).helmHook,
 	}
 }
 
-// asScript returns the replacement for the script whose name the binary was invoked under, or nil.
-func asScript(program string) func(s *script, args []string) int {
+// scriptReplacement returns the replacement for the script whose name the binary was invoked under, or nil.
+func scriptReplacement(program string) func(s *scriptRun, args []string) int {
 	name := filepath.Base(program)
 	if do := containerScripts[name]; do != nil {
 		return do
 	}
-	return scripts[strings.TrimSuffix(name, ".sh")]
+	return apacheScripts[strings.TrimSuffix(name, ".sh")]
 }
 
-// script is one run of the binary in place of a shell script, such as zkServer.sh.
-type script struct {
+// scriptRun is one run of the binary in place of a shell script, such as zkServer.sh.
+type scriptRun struct {
 	name      string // argv[0]
 	out, errs io.Writer
-	variable  func(name string) string // looks up an environment variable as Apache's script would see it
+	lookupEnv func(name string) string // looks up an environment variable as Apache's script would see it
 }
 
 // confDir returns the directory in which Apache's scripts look for zoo.cfg: ZOOCFGDIR, a sibling of the script's
 // directory, or a package's default.
-func (s *script) confDir() string {
+func (s *scriptRun) confDir() string {
 	if dir := os.Getenv("ZOOCFGDIR"); dir != "" {
 		return dir
 	}

@@ -86,7 +86,7 @@ func install(t *testing.T) (home string) {
 			t.Fatal(err)
 		}
 	}
-	for name := range scripts {
+	for name := range apacheScripts {
 		if err := os.Symlink(program, filepath.Join(home, "bin", name+".sh")); err != nil {
 			t.Fatal(err)
 		}

@@ -54,11 +54,11 @@ const minInterval = 100 * time.Millisecond
 
 type backupFlags struct {
 	file                 configFlag
-	others               []string // paths of further zoo.cfg files
+	otherConfigs         []string // paths of further zoo.cfg files
 	options              backup.Options
 	keep, every, metrics string
 	asJSON               bool
-	login                remote.Flags
+	connection           remote.Flags
 	store                storeFlags
 	log                  logFlags
 }
@@ -75,8 +75,8 @@ func newBackup() *cobra.Command {
 	f.file.bind(cmd)
 	cmd.Use += "..."
 	cmd.Args = func(_ *cobra.Command, args []string) error {
-		if f.others = args; f.file.path == "" && len(args) > 0 {
-			f.file.path, f.others = args[0], args[1:]
+		if f.otherConfigs = args; f.file.path == "" && len(args) > 0 {
+			f.file.path, f.otherConfigs = args[0], args[1:]
 		}
 		return nil
 	}
@@ -87,7 +87,7 @@ func newBackup() *cobra.Command {
 	set.StringVar(&f.every, "every", "", "keep running, and take a backup at this interval, as in 20s")
 	set.StringVar(&f.metrics, "metrics-address", "", "with --every: serve /metrics and /healthz at this address, as in :9142")
 	set.BoolVar(&f.asJSON, "json", false, "print one JSON object")
-	f.login.Bind(cmd)
+	f.connection.Bind(cmd)
 	f.store.bindS3(cmd)
 	f.log.bind(cmd)
 	cmd.AddCommand(newBackupList(), newBackupVerify())
@@ -114,7 +114,7 @@ func (f *backupFlags) run(cmd *cobra.Command) (err error) {
 	if err != nil {
 		return err
 	}
-	id, err := f.login.Resolve(cmd.ErrOrStderr())
+	id, err := f.connection.Resolve(cmd.ErrOrStderr())
 	if err != nil {
 		return err
 	}
@@ -127,7 +127,7 @@ func (f *backupFlags) run(cmd *cobra.Command) (err error) {
 	if f.options.Store, err = f.store.open(cmd.Context(), f.options.Destination, cmd.ErrOrStderr()); err != nil {
 		return err
 	}
-	done, err := f.take(cmd.Context(), id)
+	done, err := f.takeBackup(cmd.Context(), id)
 	if err != nil {
 		return err
 	}
@@ -161,15 +161,15 @@ type backupJSON struct {
 	Warnings     []string    `json:"warnings"`
 }
 
-// take reads the configuration, which may have changed since the last backup, and takes one backup.
-func (f *backupFlags) take(ctx context.Context, id *remote.Identity) (*backup.Result, error) {
+// takeBackup reads the configuration, which may have changed since the last backup, and takes one backup.
+func (f *backupFlags) takeBackup(ctx context.Context, id *remote.Identity) (*backup.Result, error) {
 	o := f.options
 	o.Auth = strings.Join(id.Auth, "")
 	cfg, unread, err := loadAsAnyUser(f.file.path)
 	if err != nil {
 		return nil, err
 	}
-	for _, path := range f.others {
+	for _, path := range f.otherConfigs {
 		other, more, err := loadAsAnyUser(path)
 		if err != nil {
 			return nil, err

@@ -22,7 +22,7 @@ func (f *backupFlags) runContinuously(cmd *cobra.Command, every time.Duration, i
 	ctx, stop := signal.NotifyContext(cmd.Context(), syscall.SIGINT, syscall.SIGTERM)
 	defer stop()
 	signal.Ignore(syscall.SIGHUP) // every backup reads the configuration anyway
-	level, err := f.log.threshold()
+	level, err := f.log.resolveLevel()
 	if err != nil {
 		return err
 	}
@@ -52,11 +52,11 @@ func (f *backupFlags) runContinuously(cmd *cobra.Command, every time.Duration, i
 	open := func() (*backup.Store, error) { return f.store.open(ctx, f.options.Destination, io.Discard) }
 	c.Run(ctx, f.options.Destination, open, func(ctx context.Context, store *backup.Store) (*backup.Result, error) {
 		f.options.Store = store
-		current, err := f.login.Reload(id)
+		current, err := f.connection.Reload(id)
 		if err != nil {
 			return nil, err
 		}
-		done, err := f.take(ctx, current)
+		done, err := f.takeBackup(ctx, current)
 		if err == nil {
 			f.options.ForceSnapshot = false
 		}

@@ -87,7 +87,7 @@ func newBackupReport(name, short, long string, examine func(*backup.Store) (*bac
 }
 
 func printBackupReport(out io.Writer, r *backup.Report) error {
-	fmt.Fprintf(out, "%s: %s, %s, %d bytes\n", r.Location, counted(r.Snapshots, "snapshot", "snapshots"), counted(r.Logs, "log", "logs"), r.Bytes)
+	fmt.Fprintf(out, "%s: %s, %s, %d bytes\n", r.Location, pluralize(r.Snapshots, "snapshot", "snapshots"), pluralize(r.Logs, "log", "logs"), r.Bytes)
 	var err error
 	for _, line := range r.Timelines {
 		if len(r.Timelines) > 1 || line.Number > 1 {
@@ -105,10 +105,10 @@ func printBackupReport(out io.Writer, r *backup.Report) error {
 		fmt.Fprintf(out, "Damaged: %s.\n", why)
 	}
 	if p := r.Replay; p != nil && p.Digest != "" {
-		fmt.Fprintf(out, "Replayed %s to zxid %v: %d znodes, digest %s. %s.\n", counted(p.Transactions, "transaction", "transactions"), p.Zxid, p.Znodes, p.Digest,
-			counted(p.MatchedDigests, "recorded digest matches", "recorded digests match"))
+		fmt.Fprintf(out, "Replayed %s to zxid %v: %d znodes, digest %s. %s.\n", pluralize(p.Transactions, "transaction", "transactions"), p.Zxid, p.Znodes, p.Digest,
+			pluralize(p.MatchedDigests, "recorded digest matches", "recorded digests match"))
 		if p.FilesWithoutDigest > 0 {
-			fmt.Fprintf(out, "Only checksums were verified for %s from an earlier release, which recorded no digests.\n", counted(p.FilesWithoutDigest, "file", "files"))
+			fmt.Fprintf(out, "Only checksums were verified for %s from an earlier release, which recorded no digests.\n", pluralize(p.FilesWithoutDigest, "file", "files"))
 		}
 	}
 	return err
@@ -134,8 +134,8 @@ func printRanges(out io.Writer, r *backup.Report, timeline int) error {
 	return table.Flush()
 }
 
-// counted returns a number followed by the singular or the plural.
-func counted[N int | int64](n N, singular, plural string) string {
+// pluralize returns a number followed by the singular or the plural.
+func pluralize[N int | int64](n N, singular, plural string) string {
 	if n == 1 {
 		return "1 " + singular
 	}

@@ -33,7 +33,7 @@ import (
 	"troupe/persistence/unlocked"
 )
 
-const checkLong = `Validate a zoo.cfg and the files that it refers to, as a server does at startup,
+const checkHelp = `Validate a zoo.cfg and the files that it refers to, as a server does at startup,
 and print warnings and errors. The check changes nothing, and is safe while the
 server is running. Before an upgrade, run it with the new binary: it also lists
 the settings that the new release treats more strictly.
@@ -85,7 +85,7 @@ func newCheck() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "check",
 		Short:   "Check a zoo.cfg and the data files, and report whether a server would start",
-		Long:    checkLong,
+		Long:    checkHelp,
 		Example: checkExample,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			r := &checkReport{Outcome: wouldStart, NotVerified: []string{}, out: cmd.OutOrStdout(), errs: cmd.ErrOrStderr()}
@@ -175,7 +175,7 @@ func (r *checkReport) printJSON(ctx context.Context, c *configFlag, full bool) e
 	r.out, r.errs = &notes, &warnings
 	err := r.check(ctx, c, full)
 	if err != nil {
-		err = classify(config.ExplainPermission(err))
+		err = withErrorCode(config.ExplainPermission(err))
 		r.Outcome = wouldRefuse
 	}
 	if r.unbindable {
@@ -184,7 +184,7 @@ func (r *checkReport) printJSON(ctx context.Context, c *configFlag, full bool) e
 	if errors.Is(err, persistence.ErrDamaged) {
 		r.Damage, err = repair.DescribeDamage(err), remote.WithCode(dataDamaged, err)
 	}
-	r.Result, r.Notes, r.Warnings = remote.ResultOf(err), paragraphs(notes.String()), paragraphs(warnings.String())
+	r.Result, r.Notes, r.Warnings = remote.ResultOf(err), splitMessages(notes.String()), splitMessages(warnings.String())
 	if err := cli.PrintJSON(out, r); err != nil || r.OK {
 		return err
 	}
@@ -194,8 +194,8 @@ func (r *checkReport) printJSON(ctx context.Context, c *configFlag, full bool) e
 // dataDamaged is the JSON error code for a start that damaged or missing data files would prevent.
 const dataDamaged remote.ErrorCode = "DataDamaged"
 
-// paragraphs splits text into messages. An indented line continues the previous message.
-func paragraphs(text string) []string {
+// splitMessages splits text into messages. An indented line continues the previous message.
+func splitMessages(text string) []string {
 	all := []string{}
 	for line := range strings.Lines(text) {
 		if line = strings.TrimSuffix(line, "\n"); strings.HasPrefix(line, " ") && len(all) > 0 {
@@ -238,7 +238,7 @@ func checkDirs(cfg *config.Config) error {
 	if !cfg.DataDirAutocreate {
 		return datadir.Create(cfg)
 	}
-	return datadir.ForEachDir(cfg, usable)
+	return datadir.ForEachDir(cfg, checkDirUsable)
 }
 
 // checkOldData checks the Apache ZooKeeper data in the data directories, which a start would import.
@@ -265,9 +265,9 @@ func checkCopied(cfg *config.Config, errs io.Writer) error {
 	return err
 }
 
-// usable returns an error if dir cannot be created or written. The key argument is the zoo.cfg key to name in the
+// checkDirUsable returns an error if dir cannot be created or written. The key argument is the zoo.cfg key to name in the
 // error.
-func usable(key, dir string) error {
+func checkDirUsable(key, dir string) error {
 	for at := dir; ; at = filepath.Dir(at) {
 		info, err := os.Stat(at)
 		if errors.Is(err, fs.ErrNotExist) && at != filepath.Dir(at) {

@@ -21,8 +21,8 @@ const (
 	// startBytes is the disk space that a starting server needs in addition to what recovery writes: for the pid file,
 	// the watermark and the first WAL records.
 	startBytes = 12 << 10
-	// lowBytes is the free space below which a server can't begin another log segment and write a checkpoint.
-	lowBytes = 64 << 20
+	// lowDiskBytes is the free space below which a server can't begin another log segment and write a checkpoint.
+	lowDiskBytes = 64 << 20
 )
 
 // checkData runs the server's startup recovery on a read-only view of the data files.
@@ -87,7 +87,7 @@ func (r *checkReport) checkSpace(cfg *config.Config, written map[string]int64) e
 			return fmt.Errorf("%s=%s: %w", key, dir, err)
 		case free+persistence.QuarantinedBytes(dir) < need:
 			return fmt.Errorf("%s=%s: no space is left for the server to start: %d KiB are free, and about %d KiB are needed; free some space, or enlarge the volume", key, dir, free>>10, need>>10)
-		case free < lowBytes:
+		case free < lowDiskBytes:
 			fmt.Fprintf(r.errs, "warning: %s=%s: only %d KiB are free, and a server exits when the disk is full\n", key, dir, free>>10)
 		}
 		return nil

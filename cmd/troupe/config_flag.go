@@ -104,8 +104,8 @@ func (c *configFlag) loadPartial() (*config.Config, error) {
 	return &cfg, remote.WithCode(remote.InvalidConfig, err)
 }
 
-// arguments returns the arguments with which another troupe process reads the same zoo.cfg.
-func (c *configFlag) arguments() ([]string, error) {
+// childArguments returns the arguments with which another troupe process reads the same zoo.cfg.
+func (c *configFlag) childArguments() ([]string, error) {
 	if c.path == "" && c.port != nil {
 		return []string{"--port", strconv.Itoa(*c.port)}, nil
 	}

@@ -29,7 +29,7 @@ import (
 	"troupe/wire/probe"
 )
 
-const debugLong = `Write a support bundle: a .tar.gz with the ensemble's health and, from every
+const debugHelp = `Write a support bundle: a .tar.gz with the ensemble's health and, from every
 member that can be reached, its configuration, status, metrics, recent log, and
 CPU, heap and goroutine profiles. It also works while the ensemble is unavailable.
 
@@ -49,8 +49,8 @@ const debugExample = `  troupe debug zoo.cfg
 const (
 	// collectTimeout limits fetching one file of the support bundle. The duration of a CPU profile is added to it.
 	collectTimeout = 10 * time.Second
-	// logTail is how many bytes from the end of a log file go into the support bundle.
-	logTail = 4 << 20
+	// logTailBytes is how many bytes from the end of a log file go into the support bundle.
+	logTailBytes = 4 << 20
 )
 
 func newDebug() *cobra.Command {
@@ -61,7 +61,7 @@ func newDebug() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "debug",
 		Short:   "Write a support bundle from all reachable servers",
-		Long:    debugLong,
+		Long:    debugHelp,
 		Example: debugExample,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if profile != 0 && (profile < time.Second || profile > 2*time.Minute) {
@@ -92,14 +92,14 @@ func newDebug() *cobra.Command {
 	return cmd
 }
 
-// bundle is a support bundle in memory. Its files come from a fixed list of sources, none of which has secrets or znode data.
-type bundle struct {
+// supportBundle is a support bundle in memory. Its files come from a fixed list of sources, none of which has secrets or znode data.
+type supportBundle struct {
 	mu      sync.Mutex
 	files   map[string][]byte
 	missing []string
 }
 
-func (b *bundle) add(name string, content []byte, err error) {
+func (b *supportBundle) add(name string, content []byte, err error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if err != nil {
@@ -111,12 +111,12 @@ func (b *bundle) add(name string, content []byte, err error) {
 
 // writeBundle collects a support bundle and writes it to a new file. It creates the file first, so that a wrong path
 // fails before the slow profiling begins.
-func (t *target) writeBundle(ctx context.Context, to string, profile time.Duration) (*bundle, error) {
+func (t *target) writeBundle(ctx context.Context, to string, profile time.Duration) (*supportBundle, error) {
 	f, err := os.OpenFile(to, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return nil, err
 	}
-	b := &bundle{files: make(map[string][]byte), missing: []string{}}
+	b := &supportBundle{files: make(map[string][]byte), missing: []string{}}
 	err = t.collect(ctx, b, profile)
 	if len(b.files) > 0 {
 		slices.Sort(b.missing)
@@ -132,7 +132,7 @@ func (t *target) writeBundle(ctx context.Context, to string, profile time.Durati
 
 // collect adds the local files and each member's diagnostics to the bundle. It returns an error if no server reports
 // the ensemble's members.
-func (t *target) collect(ctx context.Context, b *bundle, profile time.Duration) error {
+func (t *target) collect(ctx context.Context, b *supportBundle, profile time.Duration) error {
 	if t.cfg != nil {
 		b.addLocal(t.file.path, t.cfg)
 	} else if t.socketConfig != nil {
@@ -145,7 +145,7 @@ func (t *target) collect(ctx context.Context, b *bundle, profile time.Duration) 
 	}
 	text, err := json.MarshalIndent(report, "", "  ")
 	b.add("health.json", text, err)
-	all, err := t.admins(ctx)
+	all, err := t.memberAdmins(ctx)
 	if err != nil {
 		b.add("servers", nil, err)
 	}
@@ -159,7 +159,7 @@ func (t *target) collect(ctx context.Context, b *bundle, profile time.Duration) 
 			}
 			if m.err != nil {
 				b.add(dir, nil, m.err)
-				t.addWords(ctx, b, dir, m.ClientAddress)
+				t.addFourLetterWords(ctx, b, dir, m.ClientAddress)
 			}
 		})
 	}
@@ -169,14 +169,14 @@ func (t *target) collect(ctx context.Context, b *bundle, profile time.Duration) 
 
 // addLocal adds the redacted zoo.cfg and the log files from this machine's disk. For a crashed server, nothing else is
 // available.
-func (b *bundle) addLocal(path string, cfg *config.Config) {
+func (b *supportBundle) addLocal(path string, cfg *config.Config) {
 	if path != "" {
 		text, err := config.RedactedText(path)
 		b.add("local/zoo.cfg", []byte(text), err)
 	}
 	log := daemon.LogFilePath(cfg.DataDir)
 	for _, file := range []string{log, daemon.StdoutFilePath(log)} {
-		if tail, err := readTail(file, logTail); !errors.Is(err, os.ErrNotExist) { // the server may log to the standard error
+		if tail, err := readTail(file, logTailBytes); !errors.Is(err, os.ErrNotExist) { // the server may log to the standard error
 			b.add("local/"+filepath.Base(file), tail, err)
 		}
 	}
@@ -203,7 +203,7 @@ func readTail(path string, size int64) ([]byte, error) {
 
 // addAdmin adds the status, metrics, log and profiles from a member's admin server to the bundle. It returns an error
 // if the server cannot be reached.
-func (b *bundle) addAdmin(ctx context.Context, dir string, admin *remote.AdminClient, profile time.Duration) error {
+func (b *supportBundle) addAdmin(ctx context.Context, dir string, admin *remote.AdminClient, profile time.Duration) error {
 	public := [][2]string{{"health.json", "/health"}, {"readyz.txt", "/readyz"}, {"metrics.txt", "/metrics"}}
 	for _, command := range []string{"configuration", "servers", "server_stats", "environment", "connections", "watch_summary"} {
 		public = append(public, [2]string{command + ".json", admin.CommandPath(command)})
@@ -235,8 +235,8 @@ func (b *bundle) addAdmin(ctx context.Context, dir string, admin *remote.AdminCl
 	return nil
 }
 
-// addWords adds a member's responses to four-letter words, such as srvr and mntr, to the bundle.
-func (t *target) addWords(ctx context.Context, b *bundle, dir, addr string) {
+// addFourLetterWords adds a member's responses to four-letter words, such as srvr and mntr, to the bundle.
+func (t *target) addFourLetterWords(ctx context.Context, b *supportBundle, dir, addr string) {
 	if addr == "" {
 		return
 	}
@@ -250,7 +250,7 @@ func (t *target) addWords(ctx context.Context, b *bundle, dir, addr string) {
 	}
 }
 
-func (b *bundle) write(w io.Writer, dir string) error {
+func (b *supportBundle) write(w io.Writer, dir string) error {
 	compressed := gzip.NewWriter(w)
 	archive, now := tar.NewWriter(compressed), time.Now()
 	for _, name := range slices.Sorted(maps.Keys(b.files)) {

@@ -66,15 +66,15 @@ func newEnsemble() *cobra.Command {
 	cmd.Flags().IntVar(&plan.BasePort, "base-port", 2181, "the client port of the first server")
 	l.bind(cmd)
 	cmd.AddCommand(newHealth(), newMembers(), newTransferLeadership(), newFinalize(), newAdd(), newRemove(), newReplace(), newForceLeave(),
-		newMembershipCommand(peermsg.RequestLeave, "Remove a server from its self-managed ensemble permanently", leaveLong, "this server has left the ensemble; stop it now"),
-		newMembershipCommand(peermsg.RequestPauseAutopilot, "Pause automatic membership changes", holdLong, "automatic membership changes are paused"),
-		newMembershipCommand(peermsg.RequestResumeAutopilot, "Resume automatic membership changes", holdLong, "automatic membership changes are resumed"))
+		newMembershipCommand(peermsg.RequestLeave, "Remove a server from its self-managed ensemble permanently", leaveHelp, "this server has left the ensemble; stop it now"),
+		newMembershipCommand(peermsg.RequestPauseAutopilot, "Pause automatic membership changes", holdHelp, "automatic membership changes are paused"),
+		newMembershipCommand(peermsg.RequestResumeAutopilot, "Resume automatic membership changes", holdHelp, "automatic membership changes are resumed"))
 	return cmd
 }
 
 // serverCommand returns a function that builds the command line of a server process.
 func (l *logFlags) serverCommand() (func(zooCfg string) *exec.Cmd, error) {
-	if _, err := l.threshold(); err != nil {
+	if _, err := l.resolveLevel(); err != nil {
 		return nil, err
 	}
 	self, err := os.Executable()

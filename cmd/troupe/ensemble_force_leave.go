@@ -23,7 +23,7 @@ run 'troupe ensemble leave' on it. 'troupe ensemble members' lists the ids.
 
 func newForceLeave() *cobra.Command {
 	var id wire.ServerID
-	o := &operation{wait: time.Minute}
+	o := &adminOperation{wait: time.Minute}
 	cmd := o.bind(&cobra.Command{
 		Use:     "force-leave",
 		Short:   "Remove a dead member from a self-managed ensemble",

@@ -13,7 +13,7 @@ import (
 	"troupe/wire/peermsg"
 )
 
-const leaveLong = `Remove the selected server from its ensemble, for example before its machine
+const leaveHelp = `Remove the selected server from its ensemble, for example before its machine
 is decommissioned. The server keeps voting until the new membership is committed.
 Then this command exits, and you can stop the server. If it is started again, it
 rejoins the ensemble.
@@ -22,7 +22,7 @@ Merely stopping a server does not remove it from the ensemble.
 
 This command is for self-managed ensembles (ensemble.servers).`
 
-const holdLong = `'troupe ensemble hold' pauses the automatic membership changes of a self-managed
+const holdHelp = `'troupe ensemble hold' pauses the automatic membership changes of a self-managed
 ensemble (ensemble.servers), and 'troupe ensemble resume' resumes them.
 'troupe ensemble add', remove and replace keep working meanwhile.`
 
@@ -30,7 +30,7 @@ ensemble (ensemble.servers), and 'troupe ensemble resume' resumes them.
 var errNotYet = errors.New("timed out waiting for the ensemble to apply the membership change")
 
 func newMembershipCommand(request peermsg.MembershipRequest, short, long, done string) *cobra.Command {
-	o := &operation{wait: time.Minute}
+	o := &adminOperation{wait: time.Minute}
 	return o.bind(&cobra.Command{
 		Use:     string(request),
 		Short:   short,
@@ -59,7 +59,7 @@ func requestMembership(ctx context.Context, admin *remote.AdminClient, request p
 			return nil
 		}
 		why = cmp.Or(answer.Why, why)
-		if !pause(ctx) {
+		if !sleepPollInterval(ctx) {
 			return remote.Errorf(remote.Timeout, "%w: %s", errNotYet, why)
 		}
 	}

@@ -18,7 +18,7 @@ import (
 // entrypoint replaces docker-entrypoint.sh of ZooKeeper's official image, and entrypoint.sh and run.sh of Bitnami's. It
 // writes a zoo.cfg from environment variables unless one exists, and runs the command in its arguments. A server runs
 // in this process, which is the container's PID 1.
-func (s *script) entrypoint(args []string) int {
+func (s *scriptRun) entrypoint(args []string) int {
 	foreground := []string{"zkServer.sh", "start-foreground"}
 	switch {
 	case len(args) == 0, filepath.Base(s.name) == "run.sh":
@@ -36,8 +36,8 @@ func (s *script) entrypoint(args []string) int {
 	if name == "troupe" {
 		return run(args[1:], s.out, s.errs)
 	}
-	if do := asScript(name); do != nil {
-		return do(&script{name: args[0], out: s.out, errs: s.errs}, args[1:])
+	if do := scriptReplacement(name); do != nil {
+		return do(&scriptRun{name: args[0], out: s.out, errs: s.errs}, args[1:])
 	}
 	program, err := exec.LookPath(args[0])
 	if err == nil {
@@ -48,7 +48,7 @@ func (s *script) entrypoint(args []string) int {
 }
 
 // prepare sets up the container's server from the environment.
-func (s *script) prepare(command []string) error {
+func (s *scriptRun) prepare(command []string) error {
 	serves := slices.Contains(command, "start-foreground") || slices.Contains(command, "server")
 	set, err := s.setUpContainer(serves)
 	if err == nil && serves && set.RootACLPending() {
@@ -59,7 +59,7 @@ func (s *script) prepare(command []string) error {
 
 // setUpContainer writes the configuration. If a server of the Helm chart is about to start, it also carries out a
 // committed restore.
-func (s *script) setUpContainer(serves bool) (*container.Setup, error) {
+func (s *scriptRun) setUpContainer(serves bool) (*container.Setup, error) {
 	here, err := container.CurrentEnvironment(filepath.Base(s.name) != entrypointName)
 	if err != nil {
 		return nil, err
@@ -95,7 +95,7 @@ const aclHelperName = "troupe-close-tree"
 
 // startACLHelper starts a child process that restricts the root ACL once the server is ready. A goroutine would not
 // survive the exec with which this process becomes the server.
-func (s *script) startACLHelper(set *container.Setup) error {
+func (s *scriptRun) startACLHelper(set *container.Setup) error {
 	program, err := os.Executable()
 	if err != nil {
 		return err
@@ -106,7 +106,7 @@ func (s *script) startACLHelper(set *container.Setup) error {
 	return cmd.Start()
 }
 
-func (s *script) restrictACLs(args []string) int {
+func (s *scriptRun) restrictACLs(args []string) int {
 	if len(args) != 2 {
 		return 2
 	}
@@ -120,7 +120,7 @@ func (s *script) restrictACLs(args []string) int {
 }
 
 // healthcheck replaces healthcheck.sh of Bitnami's image. It checks liveness, so a server without a leader passes.
-func (s *script) healthcheck([]string) int {
+func (s *scriptRun) healthcheck([]string) int {
 	within, err := time.ParseDuration(strings.TrimSpace(os.Getenv("ZOO_HC_TIMEOUT")) + "s")
 	if err != nil || within <= 0 {
 		within = 5 * time.Second

@@ -98,7 +98,7 @@ func (e *eventsCommand) run(cmd *cobra.Command) error {
 	w := tabwriter.NewWriter(cmd.OutOrStdout(), 0, 0, 2, ' ', 0)
 	fmt.Fprintln(w, "TIME\tKIND\tEVENT")
 	for _, event := range r.Events {
-		fmt.Fprintf(w, "%s\t%s\t%s\n", event.Time.Local().Format(time.RFC3339), printable(string(event.Kind)), printable(event.Text))
+		fmt.Fprintf(w, "%s\t%s\t%s\n", event.Time.Local().Format(time.RFC3339), quoteIfUnprintable(string(event.Kind)), quoteIfUnprintable(event.Text))
 	}
 	return w.Flush()
 }

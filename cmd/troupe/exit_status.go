@@ -16,8 +16,8 @@ type exitStatus int
 
 func (s exitStatus) Error() string { return fmt.Sprintf("exit status %d", int(s)) }
 
-// classify attaches the error code for --json output to usage errors and configuration errors.
-func classify(err error) error {
+// withErrorCode attaches the error code for --json output to usage errors and configuration errors.
+func withErrorCode(err error) error {
 	if _, usage := errors.AsType[*usageError](err); usage {
 		return remote.WithCode(remote.Usage, err)
 	}

@@ -24,8 +24,8 @@ the upgrade is finalized already. See 'troupe help upgrading'.
 
 ` + targetHelp
 
-// operation is a command that asks one server to change something, and waits until that is done.
-type operation struct {
+// adminOperation is a command that asks one server to change something, and waits until that is done.
+type adminOperation struct {
 	target
 	wait   time.Duration
 	asJSON bool
@@ -33,7 +33,7 @@ type operation struct {
 
 // bind adds the shared flags to cmd, and makes cmd call the do function with the target's admin API. That function
 // returns its result both as a line of text and as a value for --json.
-func (o *operation) bind(cmd *cobra.Command, do func(context.Context, *remote.AdminClient) (line string, result any, err error)) *cobra.Command {
+func (o *adminOperation) bind(cmd *cobra.Command, do func(context.Context, *remote.AdminClient) (line string, result any, err error)) *cobra.Command {
 	o.target.bind(cmd)
 	cmd.Flags().DurationVar(&o.wait, "wait", cmp.Or(o.wait, 30*time.Second), "how long the command may take")
 	cmd.Flags().BoolVar(&o.asJSON, "json", false, "print one JSON object")
@@ -61,20 +61,20 @@ func (o *operation) bind(cmd *cobra.Command, do func(context.Context, *remote.Ad
 	return cmd
 }
 
-// post sends an admin command by HTTP POST, and retries it for about two seconds if a precondition fails. A follower
+// postWithRetry sends an admin command by HTTP POST, and retries it for about two seconds if a precondition fails. A follower
 // checks preconditions against the leader's last health report, which may be a second old.
-func post(ctx context.Context, admin *remote.AdminClient, command string, answer any) error {
+func postWithRetry(ctx context.Context, admin *remote.AdminClient, command string, answer any) error {
 	const tries = 10
 	for n := 1; ; n++ {
 		err := admin.Command(ctx, http.MethodPost, command, answer)
-		if err == nil || remote.CodeOf(err) != remote.PreconditionFailed || n == tries || !pause(ctx) {
+		if err == nil || remote.CodeOf(err) != remote.PreconditionFailed || n == tries || !sleepPollInterval(ctx) {
 			return err
 		}
 	}
 }
 
 func newFinalize() *cobra.Command {
-	return new(operation).bind(&cobra.Command{
+	return new(adminOperation).bind(&cobra.Command{
 		Use:     "finalize",
 		Short:   "Finalize an upgrade, after which it cannot be rolled back",
 		Long:    finalizeLong,
@@ -89,14 +89,14 @@ func finalize(ctx context.Context, admin *remote.AdminClient) (string, any, erro
 		ClusterVersion int  `json:"cluster_version"`
 	}
 	for requested := false; ; requested = true {
-		err := post(ctx, admin, "finalize", &answer)
+		err := postWithRetry(ctx, admin, "finalize", &answer)
 		if err != nil && !requested {
 			return "", nil, err
 		}
 		if answer.OK = answer.Done; answer.Done { // keep polling even after an error: the request may still commit
 			return fmt.Sprintf("the upgrade is finalized: cluster version %d", answer.ClusterVersion), answer, nil
 		}
-		if !pause(ctx) {
+		if !sleepPollInterval(ctx) {
 			return "", nil, remote.Errorf(remote.Timeout, "timed out, so the upgrade may or may not be finalized: check the cluster version with 'troupe ensemble health'")
 		}
 	}

@@ -8,9 +8,9 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// longFlags rewrites long flags with one dash, as Java and Go tools accept them, so that -config means --config and not
+// normalizeLongFlags rewrites long flags with one dash, as Java and Go tools accept them, so that -config means --config and not
 // -c with the value "onfig". The commands of 'troupe cli' have their own rules; see cli.NormalizeFlags.
-func longFlags(root *cobra.Command, args []string) []string {
+func normalizeLongFlags(root *cobra.Command, args []string) []string {
 	cmd, _, err := root.Find(args)
 	if err != nil || cmd.Name() == "cli" {
 		return args

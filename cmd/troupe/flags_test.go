@@ -16,7 +16,7 @@ func TestLongFlags_MayHaveOneDash(t *testing.T) {
 		"-version":                       "--version",
 		"srever -config a":               "srever -config a",
 	} {
-		if got := strings.Join(longFlags(newRoot(), strings.Fields(given)), " "); got != want {
+		if got := strings.Join(normalizeLongFlags(newRoot(), strings.Fields(given)), " "); got != want {
 			t.Errorf("%q: %q, want %q", given, got, want)
 		}
 	}

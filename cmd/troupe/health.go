@@ -50,8 +50,8 @@ type healthResult struct {
 	health.Report
 	SafeToStop *bool `json:"safe_to_stop,omitempty"`
 
-	err     error         // the error that Result describes
-	stopped wire.ServerID // the server that SafeToStop is about
+	err       error         // the error that Result describes
+	canStopID wire.ServerID // the server that SafeToStop is about
 }
 
 func newHealth() *cobra.Command {
@@ -76,7 +76,7 @@ func newHealth() *cobra.Command {
 			}
 			r := t.awaitHealth(cmd.Context(), canStop, wait)
 			if asJSON {
-				return cmp.Or(cli.PrintJSON(cmd.OutOrStdout(), r), r.exit())
+				return cmp.Or(cli.PrintJSON(cmd.OutOrStdout(), r), r.exitError())
 			}
 			return r.print(cmd.OutOrStdout())
 		},
@@ -95,10 +95,10 @@ func (t *target) awaitHealth(ctx context.Context, canStop string, wait time.Dura
 	defer cancel()
 	for begun := time.Now(); ; {
 		r := t.checkHealth(ctx, canStop)
-		if r.OK && mayPredate(r.Report, begun) && pause(ctx) {
+		if r.OK && mayPredate(r.Report, begun) && sleepPollInterval(ctx) {
 			continue
 		}
-		if r.OK || !pause(waiting) {
+		if r.OK || !sleepPollInterval(waiting) {
 			return r
 		}
 	}
@@ -116,13 +116,13 @@ func mayPredate(r health.Report, moment time.Time) bool {
 func (t *target) checkHealth(ctx context.Context, canStop string) (r healthResult) {
 	self, report, err := t.health(ctx)
 	if t.cfg != nil {
-		report.Problems, report.Warnings = reworded(t.cfg, report.Problems), reworded(t.cfg, report.Warnings)
+		report.Problems, report.Warnings = withFileKeyNames(t.cfg, report.Problems), withFileKeyNames(t.cfg, report.Warnings)
 	}
-	r.Report, r.stopped = report, self
+	r.Report, r.canStopID = report, self
 	if id, notSelf := strconv.ParseInt(canStop, 10, 64); notSelf == nil {
-		r.stopped = wire.ServerID(id)
+		r.canStopID = wire.ServerID(id)
 	} else if report.Standalone {
-		r.stopped = report.ReportedBy
+		r.canStopID = report.ReportedBy
 	}
 	switch {
 	case err != nil:
@@ -130,12 +130,12 @@ func (t *target) checkHealth(ctx context.Context, canStop string) (r healthResul
 		if r.err = err; remote.CodeOf(err) == remote.Failed {
 			r.err = remote.WithCode(remote.Unreachable, err)
 		}
-	case canStop != "" && r.stopped == wire.Nobody:
+	case canStop != "" && r.canStopID == wire.Nobody:
 		r.err = remote.Errorf(remote.PreconditionFailed, "cannot determine the server id for --can-stop self: pass the id instead, as in --can-stop 2")
-	case canStop != "" && r.stopped == self:
+	case canStop != "" && r.canStopID == self:
 		r.err = remote.WithCode(remote.PreconditionFailed, report.CanStopSelf(self))
 	case canStop != "":
-		r.err = remote.WithCode(remote.PreconditionFailed, report.CanStop(r.stopped))
+		r.err = remote.WithCode(remote.PreconditionFailed, report.CanStop(r.canStopID))
 	case report.Status == health.Degraded:
 		r.err = remote.Errorf(remote.Degraded, "the ensemble is degraded")
 	case report.Status == health.Unavailable:
@@ -147,9 +147,9 @@ func (t *target) checkHealth(ctx context.Context, canStop string) (r healthResul
 	return r
 }
 
-// reworded rewrites messages to use the key names of cfg's file format, ZooKeeper's or ClickHouse Keeper's. See
+// withFileKeyNames rewrites messages to use the key names of cfg's file format, ZooKeeper's or ClickHouse Keeper's. See
 // config.Config.WithFileKeyNames.
-func reworded(cfg *config.Config, messages []string) []string {
+func withFileKeyNames(cfg *config.Config, messages []string) []string {
 	all := make([]string, len(messages))
 	for i, m := range messages {
 		all[i] = cfg.WithFileKeyNames(m)
@@ -157,8 +157,8 @@ func reworded(cfg *config.Config, messages []string) []string {
 	return all
 }
 
-// exit returns the error that makes the command exit with the right status: 0, 1, or 3 for a degraded ensemble.
-func (r healthResult) exit() error {
+// exitError returns the error that makes the command exit with the right status: 0, 1, or 3 for a degraded ensemble.
+func (r healthResult) exitError() error {
 	switch {
 	case r.OK:
 		return nil
@@ -190,11 +190,11 @@ func (r healthResult) print(out io.Writer) error {
 	switch {
 	case r.SafeToStop == nil:
 	case r.OK:
-		fmt.Fprintf(out, "it is safe to stop server %d\n", r.stopped)
+		fmt.Fprintf(out, "it is safe to stop server %d\n", r.canStopID)
 	default:
 		return fmt.Errorf("not safe to stop the server: %w", r.err)
 	}
-	return r.exit()
+	return r.exitError()
 }
 
 func roleOf(m health.Member, standalone bool) string {

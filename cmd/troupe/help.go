@@ -42,7 +42,7 @@ The exit status is 1 if one of the words does not occur in the manual.`,
 			hits, unknown := manual.Search(query)
 			settings := matchingSettings(query)
 			if settings == "" && (len(hits) == 0 || len(unknown) > 0) {
-				return noMatch(query, hits)
+				return noMatchError(query, hits)
 			}
 			showText(c.OutOrStdout(), manual.Format(sectionList("In the manual", hits, maxSections)+settings, pageWidth()))
 			return nil
@@ -67,8 +67,8 @@ func showHelp(about *cobra.Command, query string) error {
 	return err
 }
 
-// noMatch returns the error for a failed search. It lists the sections that match part of the query.
-func noMatch(query string, partial []manual.SearchHit) error {
+// noMatchError returns the error for a failed search. It lists the sections that match part of the query.
+func noMatchError(query string, partial []manual.SearchHit) error {
 	var closest strings.Builder
 	for _, h := range partial[:min(len(partial), maxRelated)] {
 		fmt.Fprintf(&closest, "\n  partial match: %s (troupe help %s)", h.Heading, h.Page.Name)
@@ -93,8 +93,8 @@ func sectionList(title string, hits []manual.SearchHit, n int) string {
 	return b.String()
 }
 
-// effects has the labels that help prints before the description of a zoo.cfg key that Troupe ignores or refuses.
-var effects = map[config.KeySupport]string{config.Ignored: "no effect: ", config.Refused: "prevents startup: it "}
+// keyEffectLabels has the labels that help prints before the description of a zoo.cfg key that Troupe ignores or refuses.
+var keyEffectLabels = map[config.KeySupport]string{config.Ignored: "no effect: ", config.Refused: "prevents startup: it "}
 
 // matchingSettings formats the keys whose name or description has all words of the query, as Markdown. Matches in the name come
 // first. It returns "" if there are none.
@@ -105,7 +105,7 @@ func matchingSettings(query string) string {
 	}
 	var byName, byDescription []string
 	for _, k := range config.Keys() {
-		row := fmt.Sprintf("| `%s` | %s |\n", k.Name, manual.EscapeCell(effects[k.KeySupport]+k.Description))
+		row := fmt.Sprintf("| `%s` | %s |\n", k.Name, manual.EscapeCell(keyEffectLabels[k.KeySupport]+k.Description))
 		if matches(k.Name) {
 			byName = append(byName, row)
 		} else if matches(k.Name + " " + k.Description) {

@@ -39,7 +39,7 @@ const (
 
 // chartPod holds what the entrypoint knows about its pod while it starts a server of the Helm chart.
 type chartPod struct {
-	*script
+	*scriptRun
 	name   string // name of the StatefulSet
 	set    *kube.StatefulSet
 	apiErr error // why the StatefulSet could not be read
@@ -47,8 +47,8 @@ type chartPod struct {
 
 // openChartPod reads the StatefulSet's current size and the generated quorum secret from the Kubernetes API, and adds
 // them to env. It returns nil if this process does not run in a pod of the Helm chart.
-func (s *script) openChartPod(env *container.Environment) (*chartPod, error) {
-	p := &chartPod{script: s, name: os.Getenv(statefulSetVariable)}
+func (s *scriptRun) openChartPod(env *container.Environment) (*chartPod, error) {
+	p := &chartPod{scriptRun: s, name: os.Getenv(statefulSetVariable)}
 	if p.name == "" {
 		return nil, nil
 	}
@@ -190,7 +190,7 @@ func localHealth(ctx context.Context, configPath string) (*health.Report, error)
 }
 
 // preStop is the pod's preStop hook. It always succeeds, since Kubernetes stops the server either way.
-func (s *script) preStop([]string) int {
+func (s *scriptRun) preStop([]string) int {
 	log := s.errs
 	// Kubernetes discards a hook's output, so it goes to the log of the container's first process.
 	if podLog, err := os.OpenFile("/proc/1/fd/2", os.O_WRONLY|os.O_APPEND, 0); err == nil {
@@ -239,7 +239,7 @@ func podServer(hostname, confDir string, log io.Writer) kube.PreStopServer {
 }
 
 // helmHook runs one of the chart's hooks. Its arguments are the event and the revision as JSON.
-func (s *script) helmHook(args []string) int {
+func (s *scriptRun) helmHook(args []string) int {
 	var revision kube.HelmRevision
 	if len(args) != 2 || json.Unmarshal([]byte(args[1]), &revision) != nil {
 		fmt.Fprintln(s.errs, "usage: helm-hook.sh EVENT REVISION")
@@ -256,8 +256,8 @@ func (s *script) helmHook(args []string) int {
 	return 0
 }
 
-// staging returns where the pod stages a restore: on its backup volume if it has one, so that the data volume does not fill up.
-func staging() kube.RestoreStagingDir {
+// podStagingDir returns where the pod stages a restore: on its backup volume if it has one, so that the data volume does not fill up.
+func podStagingDir() kube.RestoreStagingDir {
 	if _, err := os.Stat(backupVolume); err == nil {
 		return backupVolume + "/staged"
 	}

@@ -39,23 +39,23 @@ var (
 )
 
 // stageRestore implements the container image's restore.sh, which exports backups and stages or cancels restores.
-func (s *script) stageRestore(args []string) int {
+func (s *scriptRun) stageRestore(args []string) int {
 	var err error
 	switch {
 	case slices.Equal(args, []string{"export"}):
 		err = kube.ExportBackup(backupVolume+"/zk", s.out)
 	case slices.Equal(args, []string{"cancel"}):
-		err = staging().Clear()
+		err = podStagingDir().Clear()
 	case slices.Equal(args, []string{"status"}):
 		var plan *kube.RestorePlan
-		if plan, err = staging().RestorePlan(); plan != nil {
+		if plan, err = podStagingDir().RestorePlan(); plan != nil {
 			fmt.Fprintln(s.out, plan.ID)
 		} else if err == nil {
 			err = errors.New("no restore is staged on this pod")
 		}
 	case slices.Equal(args, []string{"status", "--json"}):
 		var status kube.RestoreStatus
-		if status, err = staging().Status(); err == nil {
+		if status, err = podStagingDir().Status(); err == nil {
 			err = cli.PrintJSON(s.out, status)
 		}
 	case slices.Equal(args, []string{"apply"}):
@@ -63,7 +63,7 @@ func (s *script) stageRestore(args []string) int {
 		_, err = s.setUpContainer(true)
 	case len(args) > 0 && args[0] == "stage":
 		if err = s.refuseWhileCommitted(); err == nil {
-			err = s.stage(staging(), args[1:], os.Stdin)
+			err = s.stage(podStagingDir(), args[1:], os.Stdin)
 		}
 	default:
 		fmt.Fprintln(s.errs, restoreScriptUsage)
@@ -78,7 +78,7 @@ func (s *script) stageRestore(args []string) int {
 
 // refuseWhileCommitted returns an error if the StatefulSet still has the annotation that committed an earlier restore.
 // That annotation could otherwise trigger the newly staged restore in this pod alone.
-func (s *script) refuseWhileCommitted() error {
+func (s *scriptRun) refuseWhileCommitted() error {
 	name := os.Getenv(statefulSetVariable)
 	api, err := kube.InCluster(kube.ServiceAccountDir)
 	if err != nil {
@@ -92,7 +92,7 @@ func (s *script) refuseWhileCommitted() error {
 }
 
 // stage validates a restore by rebuilding its state in memory, and saves it as the pod's plan.
-func (s *script) stage(dir kube.RestoreStagingDir, args []string, archive io.Reader) (err error) {
+func (s *scriptRun) stage(dir kube.RestoreStagingDir, args []string, archive io.Reader) (err error) {
 	flags := flag.NewFlagSet("restore.sh stage", flag.ContinueOnError)
 	flags.SetOutput(s.errs)
 	from := flags.String("from", "", "the backup's URL; without it, a tar archive is read from standard input")
@@ -162,7 +162,7 @@ func (p *chartPod) restoreStaged(setup *container.Setup) error {
 	if _, err := os.Stat(backupVolume + "/restore"); err == nil {
 		fmt.Fprintf(p.errs, "troupe: warning: %s/restore is ignored, and nothing is restored from it: see Restore in 'troupe help kubernetes'\n", backupVolume)
 	}
-	dir := staging()
+	dir := podStagingDir()
 	plan, err := dir.RestorePlan()
 	switch {
 	case plan == nil:

@@ -20,8 +20,8 @@ func (l *logFlags) bind(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&l.level, "log-level", "", "trace, debug, info, warn or error (default $"+levelVariable+", or info)")
 }
 
-// threshold returns the log level from the command line or the environment.
-func (l *logFlags) threshold() (zerolog.Level, error) {
+// resolveLevel returns the log level from the command line or the environment.
+func (l *logFlags) resolveLevel() (zerolog.Level, error) {
 	name, source := l.level, "--log-level"
 	if name == "" {
 		name, source = os.Getenv(levelVariable), levelVariable

@@ -129,7 +129,7 @@ func (l *logLevelCommand) run(cmd *cobra.Command) error {
 
 // selectedMembers returns the members that --member selects.
 func (l *logLevelCommand) selectedMembers(ctx context.Context) ([]memberAdmin, error) {
-	members, err := l.admins(ctx)
+	members, err := l.memberAdmins(ctx)
 	if err != nil || len(members) == 0 { // a server that is not a member yet, or is down, reports no members
 		admin, err := l.admin(ctx)
 		return []memberAdmin{{isTarget: true, admin: admin}}, err
@@ -139,7 +139,7 @@ func (l *logLevelCommand) selectedMembers(ctx context.Context) ([]memberAdmin, e
 	}
 	members = slices.DeleteFunc(members, func(m memberAdmin) bool { return !isSelected(l.member, m.ID, m.isTarget) })
 	if len(members) == 0 {
-		return nil, remote.Errorf(remote.PreconditionFailed, "--member %s matches no member: see 'troupe ensemble members' for the server ids", printable(l.member))
+		return nil, remote.Errorf(remote.PreconditionFailed, "--member %s matches no member: see 'troupe ensemble members' for the server ids", quoteIfUnprintable(l.member))
 	}
 	return members, nil
 }

@@ -19,7 +19,7 @@ import (
 	"troupe/cmd/troupe/supervisor"
 )
 
-const long = `Troupe is a coordination server that speaks the ZooKeeper client protocol. It
+const rootHelp = `Troupe is a coordination server that speaks the ZooKeeper client protocol. It
 works with existing ZooKeeper clients, and reads an existing zoo.cfg.
 
 Run a server in the foreground, with its data in ./troupe-data, and open a shell:
@@ -54,9 +54,9 @@ const groupOther = "Other commands:"
 
 func main() {
 	supervisor.RunIfInvoked()
-	do := asScript(os.Args[0])
+	do := scriptReplacement(os.Args[0])
 	if do != nil {
-		os.Exit(do(&script{name: os.Args[0], out: os.Stdout, errs: os.Stderr}, os.Args[1:]))
+		os.Exit(do(&scriptRun{name: os.Args[0], out: os.Stdout, errs: os.Stderr}, os.Args[1:]))
 	}
 	os.Exit(run(os.Args[1:], os.Stdout, os.Stderr))
 }
@@ -64,7 +64,7 @@ func main() {
 // run executes a command line and returns the exit status.
 func run(args []string, out, errs io.Writer) int {
 	root := newRoot()
-	root.SetArgs(longFlags(root, cli.NormalizeFlags(args)))
+	root.SetArgs(normalizeLongFlags(root, cli.NormalizeFlags(args)))
 	root.SetOut(out)
 	root.SetErr(errs)
 	cmd, err := root.ExecuteC()
@@ -83,7 +83,7 @@ func run(args []string, out, errs io.Writer) int {
 	if errors.Is(err, cli.ErrFailed) {
 		return 1
 	}
-	err = classify(config.ExplainPermission(err))
+	err = withErrorCode(config.ExplainPermission(err))
 	if remote.CodeOf(err) != remote.Usage { // usage errors keep ZooKeeper's terms, even for a Keeper configuration
 		err = withConfigKeyNames(cmd, err)
 	}
@@ -112,7 +112,7 @@ func newRoot() *cobra.Command {
 	root := &cobra.Command{
 		Use:               "troupe",
 		Short:             "A coordination server that speaks the ZooKeeper client protocol",
-		Long:              long,
+		Long:              rootHelp,
 		Version:           version.Number,
 		Args:              knownCommand,
 		RunE:              func(cmd *cobra.Command, _ []string) error { return cmd.Help() },

@@ -25,9 +25,9 @@ func newMan() *cobra.Command {
 // writeMan writes a man page with the help of every command, keeping the help's line breaks.
 func writeMan(w io.Writer, root *cobra.Command) error {
 	var b strings.Builder
-	fmt.Fprintf(&b, ".TH TROUPE 1 \"\" \"troupe %s\"\n.SH NAME\ntroupe \\- %s\n", version.Number, roff(strings.ToLower(root.Short[:1])+root.Short[1:]))
+	fmt.Fprintf(&b, ".TH TROUPE 1 \"\" \"troupe %s\"\n.SH NAME\ntroupe \\- %s\n", version.Number, escapeRoff(strings.ToLower(root.Short[:1])+root.Short[1:]))
 	part := func(title, text string) {
-		fmt.Fprintf(&b, ".SH %q\n.in 0\n.nf\n%s\n.fi\n", title, roff(strings.Trim(text, "\n")))
+		fmt.Fprintf(&b, ".SH %q\n.in 0\n.nf\n%s\n.fi\n", title, escapeRoff(strings.Trim(text, "\n")))
 	}
 	part("DESCRIPTION", root.Long)
 	var pages []string
@@ -57,8 +57,8 @@ func writeMan(w io.Writer, root *cobra.Command) error {
 	return err
 }
 
-// roff escapes text for a man page.
-func roff(text string) string {
+// escapeRoff escapes text for a man page.
+func escapeRoff(text string) string {
 	text = strings.NewReplacer(`\`, `\e`, "-", `\-`, "'", `\(aq`, "`", `\(ga`, "^", `\(ha`, "~", `\(ti`).Replace(text)
 	lines := strings.Split(text, "\n")
 	for i, line := range lines {

@@ -43,13 +43,13 @@ func pageWidth() int {
 
 // showText writes a text. If the terminal has fewer lines than the text, a pager shows it.
 func showText(w io.Writer, text string) {
-	if _, height, err := term.GetSize(int(os.Stdout.Fd())); w != os.Stdout || err != nil || strings.Count(text, "\n") < height || !page(text) {
+	if _, height, err := term.GetSize(int(os.Stdout.Fd())); w != os.Stdout || err != nil || strings.Count(text, "\n") < height || !runPager(text) {
 		fmt.Fprint(w, text)
 	}
 }
 
-// page runs the pager that $PAGER names, or else less. It returns false if there is none.
-func page(text string) bool {
+// runPager runs the pager that $PAGER names, or else less. It returns false if there is none.
+func runPager(text string) bool {
 	command, set := os.LookupEnv("PAGER")
 	if !set {
 		command = "less"

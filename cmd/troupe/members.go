@@ -39,7 +39,7 @@ last line is the configuration version, for use with 'reconfig -v' in 'troupe cl
 		Example: `  troupe ensemble members zoo.cfg
   troupe ensemble members --server zoo1.example:2181`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return r.do(cmd, func(ctx context.Context, e *members.Ensemble) error {
+			return r.withEnsemble(cmd, func(ctx context.Context, e *members.Ensemble) error {
 				if asJSON {
 					return cli.PrintJSON(cmd.OutOrStdout(), listMembers(ctx, e))
 				}
@@ -161,7 +161,7 @@ new server gets a vote only after it has synced with the leader.
 		Example: `  troupe ensemble add 4=zoo4.example:2888:3888 zoo.cfg
   troupe ensemble add '4=zoo4.example:2888:3888;2181' --server zoo1.example:2181 --auth digest:super`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return r.do(cmd, func(ctx context.Context, e *members.Ensemble) error {
+			return r.withEnsemble(cmd, func(ctx context.Context, e *members.Ensemble) error {
 				s, err := e.Add(ctx, r.args[0])
 				if err == nil {
 					fmt.Fprintf(cmd.OutOrStdout(), "server %d has been added\n", s.ID)
@@ -170,7 +170,7 @@ new server gets a vote only after it has synced with the leader.
 				return err
 			})
 		},
-	}, oneServer)
+	}, oneServerArg)
 }
 
 func printServerLine(out io.Writer, action string, s serverlist.Server) {
@@ -191,7 +191,7 @@ delete their server.N lines from every zoo.cfg.
 ` + membershipRights,
 		Example: `  troupe ensemble remove 4 5 zoo.cfg`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return r.do(cmd, func(ctx context.Context, e *members.Ensemble) error {
+			return r.withEnsemble(cmd, func(ctx context.Context, e *members.Ensemble) error {
 				err := e.Remove(ctx, ids)
 				if err == nil {
 					fmt.Fprintf(cmd.OutOrStdout(), "removed: %s; what was removed may be stopped now\n", strings.Join(r.args, ", "))
@@ -228,7 +228,7 @@ No other server needs a restart.
 		Example: `  troupe ensemble replace 2 zoo.cfg
   troupe ensemble replace 2=zoo9.example:2888:3888 zoo.cfg`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return r.do(cmd, func(ctx context.Context, e *members.Ensemble) error {
+			return r.withEnsemble(cmd, func(ctx context.Context, e *members.Ensemble) error {
 				r, err := e.Replace(ctx, r.args[0])
 				if err != nil {
 					return err
@@ -242,7 +242,7 @@ No other server needs a restart.
 				return nil
 			})
 		},
-	}, oneServer)
+	}, oneServerArg)
 }
 
 func noArgument(_ *cobra.Command, args []string) error {
@@ -252,7 +252,7 @@ func noArgument(_ *cobra.Command, args []string) error {
 	return nil
 }
 
-func oneServer(_ *cobra.Command, args []string) error {
+func oneServerArg(_ *cobra.Command, args []string) error {
 	if len(args) != 1 {
 		return &usageError{errors.New("give exactly one server line as the argument, and quote it for the shell, as in '4=host:2888:3888;2181'")}
 	}

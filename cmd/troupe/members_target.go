@@ -55,8 +55,8 @@ func isConfigArgument(arg string) bool {
 	return notID != nil && err == nil && !info.IsDir()
 }
 
-// do connects to the ensemble, calls f, and ends the session.
-func (m *membershipCommand) do(cmd *cobra.Command, f func(context.Context, *members.Ensemble) error) error {
+// withEnsemble connects to the ensemble, calls f, and ends the session.
+func (m *membershipCommand) withEnsemble(cmd *cobra.Command, f func(context.Context, *members.Ensemble) error) error {
 	if err := m.open(cmd); err != nil {
 		return err
 	}
@@ -73,7 +73,7 @@ func (m *membershipCommand) do(cmd *cobra.Command, f func(context.Context, *memb
 	if len(m.id.Auth) == 0 && (m.cfg != nil || m.socketConfig != nil) { // the local socket may prove what the session cannot
 		e.ReconfigAsOwner = m.reconfigThroughAdmin
 	}
-	if e.LacksClientPorts() && (m.cfg != nil || m.socketConfig != nil || m.http != "") {
+	if e.LacksClientPorts() && (m.cfg != nil || m.socketConfig != nil || m.adminURL != "") {
 		m.learnClientPorts(ctx, e)
 	}
 	err = f(ctx, e)
@@ -88,7 +88,7 @@ func (m *membershipCommand) do(cmd *cobra.Command, f func(context.Context, *memb
 func (t *target) sessionOptions(ctx context.Context) (o client.Options, addAuth []string, err error) {
 	o, addAuth = t.id.ClientOptions()
 	switch {
-	case t.http != "":
+	case t.adminURL != "":
 		o.Servers, err = t.clientAddresses(ctx)
 		return o, addAuth, err
 	case t.cfg == nil:
@@ -131,7 +131,7 @@ func (t *target) clientAddresses(ctx context.Context) (all []string, err error) 
 
 // learnClientPorts asks the members for the client ports that their server.N lines lack.
 func (t *target) learnClientPorts(ctx context.Context, e *members.Ensemble) {
-	all, err := t.admins(ctx)
+	all, err := t.memberAdmins(ctx)
 	if err != nil {
 		return // the ports stay unknown, which the commands report where it matters
 	}

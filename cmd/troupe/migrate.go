@@ -32,16 +32,16 @@ only if the copy is verified. 'troupe help clickhouse' has the procedure.`
 const migrateExample = `  troupe migrate --from keeper1:9181 --to troupe1:2181 --dry-run
   troupe migrate --from keeper1:9181 --to troupe1:2181 --auth digest:super`
 
-// migration is the command line of troupe migrate.
-type migration struct {
+// migrateFlags is the command line of troupe migrate.
+type migrateFlags struct {
 	migrate.Options
 	from, to, counters []string
-	login              remote.Flags
+	connection         remote.Flags
 	asJSON             bool
 }
 
 func newMigrate() *cobra.Command {
-	var m migration
+	var m migrateFlags
 	cmd := &cobra.Command{
 		Use:     "migrate --from KEEPER --to TROUPE",
 		Short:   "Copy the tree of a ClickHouse Keeper into an empty ensemble",
@@ -68,11 +68,11 @@ func newMigrate() *cobra.Command {
 	fs.BoolVar(&m.SkipEphemeral, "skip-ephemeral", false, "continue even if Keeper has ephemeral znodes, which means that clients are still connected")
 	fs.StringArrayVar(&m.counters, "counter", nil, "PATH=NUMBER: the next sequence number of a znode whose cversion is too high; may be repeated")
 	fs.BoolVar(&m.asJSON, "json", false, "print one JSON object")
-	m.login.Bind(cmd)
+	m.connection.Bind(cmd)
 	return cmd
 }
 
-func (m *migration) parseCounters() error {
+func (m *migrateFlags) parseCounters() error {
 	m.SequenceOverrides = map[string]int32{}
 	for _, one := range m.counters {
 		at := strings.LastIndexByte(one, '=')
@@ -85,8 +85,8 @@ func (m *migration) parseCounters() error {
 	return nil
 }
 
-func (m *migration) run(ctx context.Context, errs io.Writer) (r migrate.Result, err error) {
-	id, err := m.login.Resolve(errs)
+func (m *migrateFlags) run(ctx context.Context, errs io.Writer) (r migrate.Result, err error) {
+	id, err := m.connection.Resolve(errs)
 	if err != nil {
 		return r, err
 	}
@@ -108,7 +108,7 @@ func (m *migration) run(ctx context.Context, errs io.Writer) (r migrate.Result, 
 	return migrate.Run(ctx, keeper, troupe, m.Options)
 }
 
-func (m *migration) print(out io.Writer, r migrate.Result) error {
+func (m *migrateFlags) print(out io.Writer, r migrate.Result) error {
 	if m.asJSON {
 		return cli.PrintJSON(out, struct {
 			remote.Result

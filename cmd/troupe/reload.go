@@ -21,7 +21,7 @@ status is 1. Renewed certificates are loaded even then. See 'troupe help rotatio
 ` + targetHelp
 
 func newReload() *cobra.Command {
-	return new(operation).bind(&cobra.Command{
+	return new(adminOperation).bind(&cobra.Command{
 		Use:     "reload",
 		Short:   "Make a running server read its configuration and credentials again",
 		Long:    reloadLong,

@@ -131,7 +131,7 @@ func rewriteFromMemory(ctx context.Context, cfg *config.Config, out io.Writer) (
 		case !request.Accepted() && (time.Since(began) > rewriteAcceptTimeout || status.Code == reason.DiskDamaged.Code()):
 			return false, nil
 		case time.Since(began) > rewriteAcceptTimeout && strings.Contains(status.Text, repair.RewriteFailedText),
-			time.Since(began) > rewriteTimeout, !pause(ctx):
+			time.Since(began) > rewriteTimeout, !sleepPollInterval(ctx):
 			return true, fmt.Errorf("the running server has not rewritten its files: %s", cmp.Or(status.Text, "see its log"))
 		}
 	}
@@ -152,7 +152,7 @@ func repairClosedFiles(ctx context.Context, cfg *config.Config, found error, req
 		defer peers.Resolver().Close()
 	}
 	decision := d.Decide(ctx, peers, request)
-	for began := time.Now(); decision.Obstacle == rules.PeersNotReady && time.Since(began) < electionTimeout && pause(ctx); {
+	for began := time.Now(); decision.Obstacle == rules.PeersNotReady && time.Since(began) < electionTimeout && sleepPollInterval(ctx); {
 		decision = d.Decide(ctx, peers, request)
 	}
 	if err := printSurvey(out, decision.Survey); err != nil {

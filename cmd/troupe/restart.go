@@ -35,7 +35,7 @@ func newRestart() *cobra.Command {
 				fmt.Fprintf(cmd.ErrOrStderr(), "warning: this server belongs to the systemd unit %s, but its new process will run outside systemd, as your user: "+
 					"use 'systemctl restart %[1]s' instead, and see 'troupe help operating' to undo this\n", unit)
 			}
-			ctx, cancel := context.WithTimeout(cmd.Context(), stopWait)
+			ctx, cancel := context.WithTimeout(cmd.Context(), defaultStopWait)
 			defer cancel()
 			if err := b.stop(ctx, cmd.OutOrStdout()); err != nil {
 				return err

@@ -42,7 +42,7 @@ func newServer() *cobra.Command {
 		Long:    serverLong,
 		Example: serverExample,
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {
-			if p.LogLevel, err = log.threshold(); err != nil {
+			if p.LogLevel, err = log.resolveLevel(); err != nil {
 				return err
 			}
 			p.ConfigPath, p.LoadConfig = file.path, file.load

@@ -85,7 +85,7 @@ func newSessions() *cobra.Command {
 }
 
 func listSessions(cmd *cobra.Command, t *target, filter url.Values, asJSON bool) error {
-	members, err := t.admins(cmd.Context())
+	members, err := t.memberAdmins(cmd.Context())
 	if err != nil {
 		return err
 	}
@@ -118,8 +118,8 @@ func listSessions(cmd *cobra.Command, t *target, filter url.Values, asJSON bool)
 	w := tabwriter.NewWriter(cmd.OutOrStdout(), 0, 0, 2, ' ', 0)
 	fmt.Fprintln(w, "SESSION\tSERVER\tADDRESS\tCLIENT\tUSERS\tREQ/S\tWATCHES\tEPHEMERALS\tTIMEOUT")
 	for _, s := range r.Sessions {
-		fmt.Fprintf(w, "%s\t%d\t%s\t%s\t%s\t%.0f\t%d\t%d\t%v\n", printable(s.Session), s.Server, printable(s.Remote), printable(s.Client),
-			printable(cmp.Or(strings.Join(s.Users, ", "), "-")), s.Requests, s.Watches, s.Ephemerals, time.Duration(s.TimeoutMillis)*time.Millisecond)
+		fmt.Fprintf(w, "%s\t%d\t%s\t%s\t%s\t%.0f\t%d\t%d\t%v\n", quoteIfUnprintable(s.Session), s.Server, quoteIfUnprintable(s.Remote), quoteIfUnprintable(s.Client),
+			quoteIfUnprintable(cmp.Or(strings.Join(s.Users, ", "), "-")), s.Requests, s.Watches, s.Ephemerals, time.Duration(s.TimeoutMillis)*time.Millisecond)
 	}
 	return w.Flush()
 }
@@ -151,13 +151,13 @@ func endSession(cmd *cobra.Command, t *target, id string, asJSON bool) error {
 	if asJSON {
 		return cli.PrintJSON(cmd.OutOrStdout(), r)
 	}
-	_, err = fmt.Fprintf(cmd.OutOrStdout(), "Session %s has ended.\n", printable(r.Session))
+	_, err = fmt.Fprintf(cmd.OutOrStdout(), "Session %s has ended.\n", quoteIfUnprintable(r.Session))
 	return err
 }
 
 // ownerOfSession returns the admin API of the member to which a session is connected, or nil if none reports it.
 func ownerOfSession(ctx context.Context, t *target, id string) *remote.AdminClient {
-	members, err := t.admins(ctx)
+	members, err := t.memberAdmins(ctx)
 	if err != nil {
 		return nil
 	}
@@ -191,5 +191,5 @@ func ownerOfZnode(ctx context.Context, t *target, path string) (wire.SessionID, 
 	if owner := cmp.Or(z.Stat.Owner, z.Holder.Session); owner != 0 {
 		return owner, nil
 	}
-	return 0, remote.Errorf(remote.PreconditionFailed, "%s is neither an ephemeral znode nor a lock that somebody holds", printable(path))
+	return 0, remote.Errorf(remote.PreconditionFailed, "%s is neither an ephemeral znode nor a lock that somebody holds", quoteIfUnprintable(path))
 }

@@ -19,7 +19,7 @@ import (
 	"troupe/cmd/troupe/serverlog"
 )
 
-const startLong = `Start a server in the background and wait until it serves clients, or print why
+const startHelp = `Start a server in the background and wait until it serves clients, or print why
 it does not. For an ensemble member, the command does not wait for a quorum,
 because the other servers may be started later: 'troupe status' shows when it
 serves.
@@ -53,7 +53,7 @@ func newStart() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "start",
 		Short:   "Start a server in the background",
-		Long:    startLong,
+		Long:    startHelp,
 		Example: startExample,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			cfg, err := b.check(cmd.ErrOrStderr())
@@ -70,7 +70,7 @@ func newStart() *cobra.Command {
 // check reads the configuration and prints its warnings. It fails if a server would not start, or would listen on a
 // random port.
 func (b *startOptions) check(errs io.Writer) (*config.Config, error) {
-	if _, err := b.threshold(); err != nil {
+	if _, err := b.resolveLevel(); err != nil {
 		return nil, err
 	}
 	cfg, warnings, err := b.load()
@@ -93,7 +93,7 @@ func (b *startOptions) launch(cfg *config.Config) (daemon.LaunchResult, error) {
 	if err := datadir.Create(cfg); err != nil {
 		return daemon.LaunchResult{}, err
 	}
-	args, err := b.arguments()
+	args, err := b.childArguments()
 	if err != nil {
 		return daemon.LaunchResult{}, err
 	}

@@ -157,7 +157,7 @@ func (s *serverStatus) printHealth(out io.Writer, cfg *config.Config, notice str
 			}
 		}
 	}
-	s.Warnings = reworded(cfg, s.Warnings)
+	s.Warnings = withFileKeyNames(cfg, s.Warnings)
 	for _, w := range s.Warnings {
 		fmt.Fprintf(out, "Warning: %s\n", cli.EscapeForTerminal(w))
 	}

@@ -13,7 +13,7 @@ import (
 	"troupe/cmd/troupe/remote"
 )
 
-const stopLong = `Stop the server that uses the data directory of a zoo.cfg, and wait until it has
+const stopHelp = `Stop the server that uses the data directory of a zoo.cfg, and wait until it has
 exited. It may have been started by 'troupe start' or by 'troupe server'. If no
 server runs, the command succeeds.
 
@@ -33,7 +33,7 @@ func newStop() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "stop",
 		Short:   "Stop the server of a zoo.cfg",
-		Long:    stopLong,
+		Long:    stopHelp,
 		Example: stopExample,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := guard.check(cmd, &c); err != nil {
@@ -46,7 +46,7 @@ func newStop() *cobra.Command {
 	}
 	c.bind(cmd)
 	guard.bind(cmd)
-	cmd.Flags().DurationVar(&wait, "wait", stopWait, "how long to wait for the server to exit")
+	cmd.Flags().DurationVar(&wait, "wait", defaultStopWait, "how long to wait for the server to exit")
 	return cmd
 }
 
@@ -83,8 +83,8 @@ func (g *quorumGuard) check(cmd *cobra.Command, c *configFlag) error {
 	return nil
 }
 
-// stopWait is the default of --wait. It exceeds the server's own shutdown timeout.
-const stopWait = 30 * time.Second
+// defaultStopWait is the default of --wait. It exceeds the server's own shutdown timeout.
+const defaultStopWait = 30 * time.Second
 
 // stop stops the server, if one runs, and waits for it to exit.
 func (c *configFlag) stop(ctx context.Context, out io.Writer) error {

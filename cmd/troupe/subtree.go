@@ -29,8 +29,8 @@ import (
 // clientFlags select the running ensemble that export, import and restore --path connect to: by --server, or by a
 // member's zoo.cfg.
 type clientFlags struct {
-	server string
-	login  remote.Flags
+	server     string
+	connection remote.Flags
 
 	// The dial method sets the following fields.
 	id  *remote.Identity
@@ -39,7 +39,7 @@ type clientFlags struct {
 
 func (f *clientFlags) bind(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&f.server, "server", "", "client addresses, as in host1:2181,host2:2181; default: those of the zoo.cfg")
-	f.login.Bind(cmd)
+	f.connection.Bind(cmd)
 }
 
 // dial connects to the ensemble. The path argument names a zoo.cfg, and may be empty.
@@ -49,7 +49,7 @@ func (f *clientFlags) dial(ctx context.Context, path string, errs io.Writer) (_ 
 			return nil, err
 		}
 	}
-	if f.id, err = f.login.Resolve(errs); err != nil {
+	if f.id, err = f.connection.Resolve(errs); err != nil {
 		return nil, err
 	}
 	var o client.Options
@@ -59,7 +59,7 @@ func (f *clientFlags) dial(ctx context.Context, path string, errs io.Writer) (_ 
 		if o.Servers, o.Chroot, err = client.ParseServers(f.server); err != nil {
 			return nil, &usageError{err}
 		}
-	} else if o, auth, err = f.asMember(); err != nil {
+	} else if o, auth, err = f.memberClientOptions(); err != nil {
 		return nil, err
 	}
 	o.ConnectTimeout, o.SessionTimeout = 10*time.Second, 30*time.Second
@@ -73,9 +73,9 @@ func (f *clientFlags) dial(ctx context.Context, path string, errs io.Writer) (_ 
 	return conn, nil
 }
 
-// asMember returns client options for connecting to the servers listed in the zoo.cfg. If they require a certificate or
+// memberClientOptions returns client options for connecting to the servers listed in the zoo.cfg. If they require a certificate or
 // a SASL user and none was given, it uses the server's own from the zoo.cfg.
-func (f *clientFlags) asMember() (o client.Options, auth []string, err error) {
+func (f *clientFlags) memberClientOptions() (o client.Options, auth []string, err error) {
 	cfg, given := f.cfg, f.id.TLS
 	if given != nil && cfg.Secure.Port != 0 {
 		secure := *cfg

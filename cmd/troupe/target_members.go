@@ -24,10 +24,10 @@ type memberAdmin struct {
 	err      error
 }
 
-// admins returns the admin API of every member of the target's ensemble. The target relays requests to the others over
+// memberAdmins returns the admin API of every member of the target's ensemble. The target relays requests to the others over
 // the quorum port. If it cannot, because it is down or either server runs an earlier release, the member's own admin
 // port is used. The caller closes the clients.
-func (t *target) admins(ctx context.Context) ([]memberAdmin, error) {
+func (t *target) memberAdmins(ctx context.Context) ([]memberAdmin, error) {
 	self, r, err := t.health(ctx)
 	if err != nil {
 		return nil, err
@@ -104,7 +104,7 @@ func askMembers[T any](ctx context.Context, members []memberAdmin, method, comma
 func missingServers(all []serverAnswer) (lines []string) {
 	for _, s := range all {
 		if s.Error != "" {
-			lines = append(lines, fmt.Sprintf("server %d is not included: %s\n", s.ID, printable(s.Error)))
+			lines = append(lines, fmt.Sprintf("server %d is not included: %s\n", s.ID, quoteIfUnprintable(s.Error)))
 		}
 	}
 	return lines

@@ -38,9 +38,9 @@ const probeTimeout = 3 * time.Second
 
 // target is the server that an operator's command talks to, and through which it finds the other members.
 type target struct {
-	file         configFlag
-	server, http string
-	login        remote.Flags
+	file             configFlag
+	server, adminURL string
+	connection       remote.Flags
 
 	// The open method sets the following fields.
 	id      *remote.Identity
@@ -53,17 +53,17 @@ type target struct {
 func (t *target) bind(cmd *cobra.Command) {
 	t.file.bind(cmd)
 	cmd.Flags().StringVar(&t.server, "server", "", "client addresses of servers, as in host1:2181,host2:2181")
-	cmd.Flags().StringVar(&t.http, "admin", "", "the address of a server's admin server, as in https://host1:8080")
-	t.login.Bind(cmd)
+	cmd.Flags().StringVar(&t.adminURL, "admin", "", "the address of a server's admin server, as in https://host1:8080")
+	t.connection.Bind(cmd)
 }
 
 // open checks the flags, and reads the files that they name.
 func (t *target) open(cmd *cobra.Command) (err error) {
-	if t.file.isDefault && (t.server != "" || t.http != "") {
+	if t.file.isDefault && (t.server != "" || t.adminURL != "") {
 		t.file.path = ""
 	}
 	switch {
-	case t.server != "" && t.http != "", (t.server != "" || t.http != "") && t.file.path != "":
+	case t.server != "" && t.adminURL != "", (t.server != "" || t.adminURL != "") && t.file.path != "":
 		return &usageError{errors.New("select the server in only one way: with a zoo.cfg, --server or --admin")}
 	case t.server != "":
 		if t.servers, _, err = client.ParseServers(t.server); err != nil {
@@ -74,11 +74,11 @@ func (t *target) open(cmd *cobra.Command) (err error) {
 			return err
 		}
 	}
-	t.id, err = t.login.Resolve(cmd.ErrOrStderr())
+	t.id, err = t.connection.Resolve(cmd.ErrOrStderr())
 	switch {
 	case err != nil:
-	case t.http != "":
-		_, err = t.id.AdminClientAt(t.http)
+	case t.adminURL != "":
+		_, err = t.id.AdminClientAt(t.adminURL)
 	case t.server == "" && t.cfg == nil:
 		t.findDefault(cmd.Context())
 	}
@@ -101,8 +101,8 @@ func (t *target) admin(ctx context.Context) (*remote.AdminClient, error) {
 		return t.id.LocalAdminClient(ctx, t.cfg)
 	case t.socketConfig != nil:
 		return t.id.LocalAdminClient(ctx, t.socketConfig)
-	case t.http != "":
-		return t.id.AdminClientAt(t.http)
+	case t.adminURL != "":
+		return t.id.AdminClientAt(t.adminURL)
 	}
 	r, err := members.FetchHealth(ctx, t.id.TLS, t.servers)
 	if err != nil {
@@ -147,10 +147,10 @@ func (t *target) runsHere(m health.Member) bool {
 
 // isLocal reports whether the target runs on this machine, so that loopback addresses it reports can be dialed.
 func (t *target) isLocal() bool {
-	if t.http != "" {
-		u, err := url.Parse(t.http)
+	if t.adminURL != "" {
+		u, err := url.Parse(t.adminURL)
 		if err != nil || u.Host == "" {
-			u = &url.URL{Host: t.http}
+			u = &url.URL{Host: t.adminURL}
 		}
 		return isLoopback(u.Hostname())
 	}
@@ -270,13 +270,13 @@ func (t *target) peerTLS() func(host string) *tls.Config {
 	}
 }
 
-// pollEvery is the polling interval of commands that wait for a condition.
-const pollEvery = 200 * time.Millisecond
+// pollInterval is the polling interval of commands that wait for a condition.
+const pollInterval = 200 * time.Millisecond
 
-// pause sleeps for one polling interval. It returns false if the context ends first.
-func pause(ctx context.Context) bool {
+// sleepPollInterval sleeps for one polling interval. It returns false if the context ends first.
+func sleepPollInterval(ctx context.Context) bool {
 	select {
-	case <-time.After(pollEvery):
+	case <-time.After(pollInterval):
 		return true
 	case <-ctx.Done():
 		return false

@@ -23,7 +23,7 @@ import (
 	"troupe/cmd/troupe/remote"
 )
 
-const topLong = `Show the clients and the paths with the most load, across the ensemble, and the
+const topHelp = `Show the clients and the paths with the most load, across the ensemble, and the
 znodes whose value or child list is approaching jute.maxbuffer.
 
 A client is an authenticated user, or else an IP address. On a terminal the view
@@ -36,9 +36,9 @@ const topExample = `  troupe top zoo.cfg
   troupe top --server zoo1:2181 --sort watches
   troupe top zoo.cfg --json`
 
-// topKeys maps each value of --sort to its sort keys for clients and for paths. Paths have no memory statistic, so
+// topSortKeys maps each value of --sort to its sort keys for clients and for paths. Paths have no memory statistic, so
 // --sort memory ranks them by watches.
-var topKeys = map[string]struct {
+var topSortKeys = map[string]struct {
 	client func(admission.ClientUsage) float64
 	path   func(admission.PathUsage) float64
 }{
@@ -70,14 +70,14 @@ type topCommand struct {
 
 func newTop() *cobra.Command {
 	var t topCommand
-	keys := strings.Join(slices.Sorted(maps.Keys(topKeys)), ", ")
+	keys := strings.Join(slices.Sorted(maps.Keys(topSortKeys)), ", ")
 	cmd := &cobra.Command{
 		Use:     "top",
 		Short:   "Show the clients and paths with the most load",
-		Long:    topLong,
+		Long:    topHelp,
 		Example: topExample,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			switch _, known := topKeys[t.sort]; {
+			switch _, known := topSortKeys[t.sort]; {
 			case !known:
 				return &usageError{fmt.Errorf("--sort is %q; want one of %s", t.sort, keys)}
 			case t.limit < 1 || t.limit > 1000:
@@ -129,17 +129,17 @@ func (t *topCommand) collect(ctx context.Context) (r topResult, err error) {
 		return admin.Command(ctx, http.MethodGet, fmt.Sprint("top?limit=", spare*t.limit), &r)
 	}
 	if err = ask(t.admin(ctx)); err != nil {
-		members, _ := t.admins(ctx) // ignore this error: the target's error is more informative
+		members, _ := t.memberAdmins(ctx) // ignore this error: the target's error is more informative
 		if !slices.ContainsFunc(members, func(m memberAdmin) bool { return ask(m.admin, m.err) == nil }) {
 			return r, err
 		}
 	}
-	key := topKeys[t.sort]
-	r.Result, r.Clients, r.Paths = remote.ResultOf(nil), highest(r.Clients, t.limit, key.client), highest(r.Paths, t.limit, key.path)
+	key := topSortKeys[t.sort]
+	r.Result, r.Clients, r.Paths = remote.ResultOf(nil), topN(r.Clients, t.limit, key.client), topN(r.Paths, t.limit, key.path)
 	return r, nil
 }
 
-func highest[T any](rows []T, n int, key func(T) float64) []T {
+func topN[T any](rows []T, n int, key func(T) float64) []T {
 	slices.SortStableFunc(rows, func(a, b T) int { return cmp.Compare(key(b), key(a)) })
 	return rows[:min(n, len(rows))]
 }
@@ -151,24 +151,24 @@ func (t *topCommand) render(r topResult, width int) []byte {
 	fmt.Fprintf(&b, "%d of %d servers, sorted by %s\n%s\n", len(r.Servers)-len(missing), len(r.Servers), t.sort, strings.Join(missing, ""))
 	clients := table{{"CLIENT", "COST/S", "REQ/S", "WRITES/S", "IN/S", "OUT/S", "WAITING", "CONNS", "WATCHES", "EPHEMERALS", "MEMORY", "NOTES"}}
 	for _, u := range r.Clients {
-		clients = append(clients, []string{printable(u.Client), whole(u.Cost), whole(u.Requests), whole(u.Writes), binarySize(u.BytesIn), binarySize(u.BytesOut),
+		clients = append(clients, []string{quoteIfUnprintable(u.Client), formatRounded(u.Cost), formatRounded(u.Requests), formatRounded(u.Writes), binarySize(u.BytesIn), binarySize(u.BytesOut),
 			fmt.Sprintf("%.1f", u.MeanQueuedConns), fmt.Sprint(u.Connections), fmt.Sprint(u.Watches), fmt.Sprint(u.Ephemerals), binarySize(float64(u.Memory)), clientNotes(u)})
 	}
 	dispensable := slices.DeleteFunc([]string{"EPHEMERALS", "IN/S", "WRITES/S", "CONNS", "OUT/S", "MEMORY", "WATCHES", "WAITING", "REQ/S", "NOTES"},
 		func(column string) bool { return slices.Contains(sortColumns[t.sort], column) })
-	clients.fit(width, dispensable).write(&b)
+	clients.fitToWidth(width, dispensable).write(&b)
 	b.WriteByte('\n')
 	paths := table{{"PATH", "REQ/S", "BYTES/S", "WAITING", "WATCHES"}}
 	for _, u := range r.Paths {
 		if u.Subtree {
 			u.Path = strings.TrimSuffix(u.Path, "/") + "/*"
 		}
-		paths = append(paths, []string{printable(u.Path), whole(u.Requests), binarySize(u.Bytes), fmt.Sprintf("%.1f", u.MeanOutstanding), whole(u.Watches)})
+		paths = append(paths, []string{quoteIfUnprintable(u.Path), formatRounded(u.Requests), binarySize(u.Bytes), fmt.Sprintf("%.1f", u.MeanOutstanding), formatRounded(u.Watches)})
 	}
-	paths.fit(width, []string{"WAITING", "BYTES/S", "WATCHES"}).write(&b)
+	paths.fitToWidth(width, []string{"WAITING", "BYTES/S", "WATCHES"}).write(&b)
 	if len(r.LargeZnodes) > 0 {
 		b.WriteByte('\n')
-		largeZnodeTable(r.LargeZnodes).fit(width, []string{"REPLY"}).write(&b)
+		largeZnodeTable(r.LargeZnodes).fitToWidth(width, []string{"REPLY"}).write(&b)
 	}
 	return b.Bytes()
 }
@@ -180,7 +180,7 @@ func largeZnodeTable(znodes []znode.LargeZnode) table {
 		if part == "children" {
 			part = fmt.Sprint(z.Children, " children")
 		}
-		rows = append(rows, []string{printable(z.Path), part, binarySize(float64(z.ReplyBytes)), fmt.Sprint(z.Percent, " %")})
+		rows = append(rows, []string{quoteIfUnprintable(z.Path), part, binarySize(float64(z.ReplyBytes)), fmt.Sprint(z.Percent, " %")})
 	}
 	return rows
 }
@@ -188,7 +188,7 @@ func largeZnodeTable(znodes []znode.LargeZnode) table {
 // sortColumns has the columns that a value of --sort ranks by, which stay on a narrow terminal.
 var sortColumns = map[string][]string{"requests": {"REQ/S"}, "bytes": {"IN/S", "OUT/S"}, "wait": {"WAITING"}, "watches": {"WATCHES"}, "memory": {"MEMORY"}}
 
-func whole(n float64) string { return fmt.Sprintf("%.0f", n) }
+func formatRounded(n float64) string { return fmt.Sprintf("%.0f", n) }
 
 func clientNotes(u admission.ClientUsage) string {
 	var notes []string
@@ -207,8 +207,8 @@ func clientNotes(u admission.ClientUsage) string {
 	return strings.Join(notes, ", ")
 }
 
-// printable quotes a client-supplied string if it has characters that a terminal would interpret.
-func printable(s string) string {
+// quoteIfUnprintable quotes a client-supplied string if it has characters that a terminal would interpret.
+func quoteIfUnprintable(s string) string {
 	if strings.ContainsFunc(s, func(r rune) bool { return !strconv.IsPrint(r) }) {
 		return strconv.Quote(s)
 	}

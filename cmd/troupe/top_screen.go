@@ -30,7 +30,7 @@ func (t *topCommand) follow(ctx context.Context, screen *os.File, r topResult) (
 	for ctx.Err() == nil {
 		view := t.render(r, terminalWidth(screen))
 		if err != nil { // the ensemble may be electing a leader
-			view = []byte(printable(err.Error()) + "\n")
+			view = []byte(quoteIfUnprintable(err.Error()) + "\n")
 		}
 		if err := redraw(screen, view); err != nil {
 			return err
@@ -101,9 +101,9 @@ func (t table) widths() (columns []int, total int) {
 	return columns, total - columnGap
 }
 
-// fit narrows a table to width, unless that is 0. It drops the dispensable columns in their order and shortens the
+// fitToWidth narrows a table to width, unless that is 0. It drops the dispensable columns in their order and shortens the
 // names, but never cuts a number.
-func (t table) fit(width int, dispensable []string) table {
+func (t table) fitToWidth(width int, dispensable []string) table {
 	for width > 0 {
 		columns, total := t.widths()
 		nameWidth := width - (total - columns[0])

@@ -21,7 +21,7 @@ leader.
 
 func newTransferLeadership() *cobra.Command {
 	var to string
-	cmd := new(operation).bind(&cobra.Command{
+	cmd := new(adminOperation).bind(&cobra.Command{
 		Use:     "transfer-leadership",
 		Short:   "Make another server the leader",
 		Long:    transferLong,
@@ -39,13 +39,13 @@ func transferLeadership(ctx context.Context, admin *remote.AdminClient, to strin
 		From wire.ServerID `json:"from"`
 		To   wire.ServerID `json:"to"`
 	}
-	if err := post(ctx, admin, "transfer_leadership?to="+url.QueryEscape(to), &answer); err != nil {
+	if err := postWithRetry(ctx, admin, "transfer_leadership?to="+url.QueryEscape(to), &answer); err != nil {
 		return "", nil, err
 	}
 	if answer.OK = true; answer.From == answer.To {
 		return fmt.Sprintf("server %d is the leader already", answer.To), answer, nil
 	}
-	for pause(ctx) {
+	for sleepPollInterval(ctx) {
 		r, err := admin.Health(ctx)
 		switch {
 		case err != nil || r.Status == health.Unavailable || r.LeaderID == answer.From:

@@ -16,7 +16,7 @@ PurgeTxnLog dataLogDir [snapDir] -n count
 
 // cleanup replaces zkCleanup.sh. It validates the same arguments and does nothing, because the server purges old files
 // itself.
-func (s *script) cleanup(args []string) int {
+func (s *scriptRun) cleanup(args []string) int {
 	c := configFlag{path: zooCfg(s.confDir(), "")}
 	cfg, err := c.loadPartial()
 	if err != nil {

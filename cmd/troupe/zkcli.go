@@ -13,7 +13,7 @@ import (
 
 // cli replaces zkCli.sh. Unless it runs on a terminal, it prints zkCli.sh's preamble before a command's result, because
 // scripts expect and strip it.
-func (s *script) cli(args []string) int {
+func (s *scriptRun) cli(args []string) int {
 	out, errs := s.out, s.errs
 	_ = os.Setenv("ZOOCFGDIR", s.confDir()) // set it as zkEnv.sh does; Setenv fails only for an invalid name
 	f, ok := out.(*os.File)
@@ -25,7 +25,7 @@ func (s *script) cli(args []string) int {
 	connected := &zkCliPreamble{w: out}
 	status := run(append([]string{"cli"}, args...), connected, errs)
 	if status == 0 {
-		connected.greet() // print zkCli's preamble even if the command has printed nothing
+		connected.printOnce() // print zkCli's preamble even if the command has printed nothing
 	}
 	return status
 }
@@ -55,19 +55,19 @@ func zkCliServer(args []string) (server string, command bool) {
 
 // zkCliPreamble writes zkCli's "connected" lines before any other output.
 type zkCliPreamble struct {
-	w    io.Writer
-	said bool
+	w       io.Writer
+	printed bool
 }
 
-func (g *zkCliPreamble) greet() {
-	if !g.said {
-		g.said = true
+func (g *zkCliPreamble) printOnce() {
+	if !g.printed {
+		g.printed = true
 		io.WriteString(g.w, "\nWATCHER::\n\nWatchedEvent state:SyncConnected type:None path:null zxid: -1\n")
 	}
 }
 
 // Write implements io.Writer.
 func (g *zkCliPreamble) Write(p []byte) (int, error) {
-	g.greet()
+	g.printOnce()
 	return g.w.Write(p)
 }

@@ -21,7 +21,7 @@ const initializeUsage = `usage: %s <parameters>
 `
 
 // initialize replaces zkServer-initialize.sh, which creates the directories of a new server.
-func (s *script) initialize(args []string) int {
+func (s *scriptRun) initialize(args []string) int {
 	path, myID, force := zooCfg(s.confDir(), ""), "", false
 	for len(args) > 0 {
 		name, value, given := strings.Cut(args[0], "=")

@@ -26,7 +26,7 @@ const serverUsage = "Usage: %s [--config <conf-dir>] {start|start-foreground|sto
 const zkServerWait = 15 * time.Second
 
 // server replaces zkServer.sh.
-func (s *script) server(args []string) int {
+func (s *scriptRun) server(args []string) int {
 	dir := ""
 	if len(args) > 1 && args[0] == "--config" {
 		dir, args = args[1], args[2:]
@@ -37,7 +37,7 @@ func (s *script) server(args []string) int {
 	args = append(args, "", "") // pad to at least two arguments
 	action, path := args[0], zooCfg(dir, args[1])
 	fmt.Fprintln(s.errs, "Using config:", path)
-	s.variable = config.EnvFromStartScripts(filepath.Dir(path))
+	s.lookupEnv = config.EnvFromStartScripts(filepath.Dir(path))
 	b := &startOptions{configFlag: configFlag{path: path}, wait: zkServerWait, logPath: s.serverLog()}
 	switch action {
 	case "start":
@@ -53,7 +53,7 @@ func (s *script) server(args []string) int {
 	case "status":
 		return s.status(&b.configFlag)
 	case "start-foreground":
-		return s.foreground(path)
+		return s.runInForeground(path)
 	case "version":
 		fmt.Fprintln(s.out, "Troupe, in place of Apache ZooKeeper, version", version.ReadBuild().ZooKeeperVersionString())
 	case "print-cmd":
@@ -68,9 +68,9 @@ func (s *script) server(args []string) int {
 	return 0
 }
 
-// foreground runs a server in this process. It re-executes itself so that ps shows the zoo.cfg, as it does for Apache's
+// runInForeground runs a server in this process. It re-executes itself so that ps shows the zoo.cfg, as it does for Apache's
 // server.
-func (s *script) foreground(path string) int {
+func (s *scriptRun) runInForeground(path string) int {
 	args := []string{"server", "--config", path}
 	if program, err := os.Executable(); err == nil {
 		_ = syscall.Exec(program, append([]string{"troupe"}, args...), os.Environ()) // returns only on failure; the server then runs without the new command line
@@ -79,21 +79,21 @@ func (s *script) foreground(path string) int {
 }
 
 // serverLog returns the path of the log file that the environment asks for, or "".
-func (s *script) serverLog() string {
-	dir := s.variable("ZOO_LOG_DIR")
+func (s *scriptRun) serverLog() string {
+	dir := s.lookupEnv("ZOO_LOG_DIR")
 	if dir == "" {
 		return ""
 	}
-	usual := "zookeeper-" + s.variable("USER") + "-server-" + s.variable("HOSTNAME") + ".log"
-	return filepath.Join(dir, cmp.Or(s.variable("ZOO_LOG_FILE"), usual))
+	usual := "zookeeper-" + s.lookupEnv("USER") + "-server-" + s.lookupEnv("HOSTNAME") + ".log"
+	return filepath.Join(dir, cmp.Or(s.lookupEnv("ZOO_LOG_FILE"), usual))
 }
 
 // pidFile returns the path of zkServer.sh's pid file, which units and scripts may read.
-func (s *script) pidFile(cfg *config.Config) string {
-	return cmp.Or(s.variable("ZOOPIDFILE"), filepath.Join(cfg.DataDir, "zookeeper_server.pid"))
+func (s *scriptRun) pidFile(cfg *config.Config) string {
+	return cmp.Or(s.lookupEnv("ZOOPIDFILE"), filepath.Join(cfg.DataDir, "zookeeper_server.pid"))
 }
 
-func (s *script) start(b *startOptions) int {
+func (s *scriptRun) start(b *startOptions) int {
 	fmt.Fprint(s.out, "Starting zookeeper ... ")
 	cfg, err := b.check(s.errs)
 	if err == nil && b.logPath != "" {
@@ -129,7 +129,7 @@ func (s *script) start(b *startOptions) int {
 }
 
 // stop stops the server, however it was started. As with zkServer.sh, it is not an error if none runs.
-func (s *script) stop(c *configFlag) int {
+func (s *scriptRun) stop(c *configFlag) int {
 	fmt.Fprint(s.out, "Stopping zookeeper ... ")
 	cfg, err := c.loadPartial()
 	if err != nil {
@@ -138,7 +138,7 @@ func (s *script) stop(c *configFlag) int {
 		return 0
 	}
 	path := s.pidFile(cfg)
-	ctx, cancel := context.WithTimeout(context.Background(), stopWait)
+	ctx, cancel := context.WithTimeout(context.Background(), defaultStopWait)
 	defer cancel()
 	pid, err := daemon.Terminate(ctx, cfg.DataDir)
 	if err != nil {
@@ -155,7 +155,7 @@ func (s *script) stop(c *configFlag) int {
 }
 
 // status prints the mode of the server at the client port.
-func (s *script) status(c *configFlag) int {
+func (s *scriptRun) status(c *configFlag) int {
 	cfg, err := c.loadPartial()
 	port := 0
 	if err == nil {

@@ -17,27 +17,27 @@ type directory struct {
 	base    storage.Storage
 	files   map[storage.FileDesc]*file
 	removed map[storage.FileDesc][]byte // the durable content of files whose removal is not durable
-	held    bool                        // the directory is currently open, as if its lock file were held
+	inUse   bool                        // the directory is currently open, as if its lock file were held
 	closed  bool                        // the underlying storage is closed; never set for an in-memory storage
 }
 
 // file tracks which parts of a file are durable.
 type file struct {
-	written int64  // the file's length
-	synced  int64  // the file is durable up to this offset, except for the lost and dirty ranges
-	lost    []span // ranges that a failed sync has lost
-	dirty   []span // ranges overwritten since the last sync
-	linked  bool   // the directory entry is durable
+	length       int64       // the file's length
+	syncedLength int64       // the file is durable up to this offset, except for the lost and dirty ranges
+	lost         []byteRange // ranges that a failed sync has lost
+	dirty        []byteRange // ranges overwritten since the last sync
+	entryDurable bool        // the directory entry is durable
 }
 
-type span struct{ from, to int64 }
+type byteRange struct{ from, to int64 }
 
-// adopt attaches a newly opened underlying storage. Files that are not tracked yet count as durable.
-func (a *directory) adopt(base storage.Storage) error {
+// attachStorage attaches a newly opened underlying storage. Files that are not tracked yet count as durable.
+func (a *directory) attachStorage(base storage.Storage) error {
 	known := a.files
 	a.base, a.closed, a.files = base, false, make(map[storage.FileDesc]*file)
 	for _, f := range known {
-		a.disk.used -= f.written
+		a.disk.used -= f.length
 	}
 	fds, err := base.List(storage.TypeAll)
 	if err != nil {
@@ -49,11 +49,11 @@ func (a *directory) adopt(base storage.Storage) error {
 			return err
 		}
 		f := known[fd]
-		if f == nil || f.written != n { // a different length means that the file was replaced while the directory was closed
-			f = &file{written: n, synced: n, linked: true}
+		if f == nil || f.length != n { // a different length means that the file was replaced while the directory was closed
+			f = &file{length: n, syncedLength: n, entryDurable: true}
 		}
 		a.files[fd] = f
-		a.disk.used += f.written
+		a.disk.used += f.length
 	}
 	return nil
 }
@@ -76,10 +76,10 @@ func content(s storage.Storage, fd storage.FileDesc) ([]byte, error) {
 	return b, errors.Join(err, r.Close())
 }
 
-// link makes all file creations and removals in the directory durable, as an fsync of the directory does.
-func (a *directory) link() {
+// syncEntries makes all file creations and removals in the directory durable, as an fsync of the directory does.
+func (a *directory) syncEntries() {
 	for _, f := range a.files {
-		f.linked = true
+		f.entryDurable = true
 	}
 	a.removed = nil
 }
@@ -87,7 +87,7 @@ func (a *directory) link() {
 // remove deletes a file, and remembers its content: a power loss may bring it back.
 func (a *directory) remove(fd storage.FileDesc) error {
 	f := a.files[fd]
-	if f != nil && f.linked {
+	if f != nil && f.entryDurable {
 		b, err := content(a.base, fd)
 		if err != nil {
 			return err
@@ -101,7 +101,7 @@ func (a *directory) remove(fd storage.FileDesc) error {
 		return err
 	}
 	if f != nil {
-		a.disk.used -= f.written
+		a.disk.used -= f.length
 		delete(a.files, fd)
 	}
 	return nil
@@ -109,7 +109,7 @@ func (a *directory) remove(fd storage.FileDesc) error {
 
 // durable returns the part of f's content b that is certain to survive a power loss.
 func (f *file) durable(b []byte) []byte {
-	b = slices.Clone(b[:min(f.synced, int64(len(b)))])
+	b = slices.Clone(b[:min(f.syncedLength, int64(len(b)))])
 	for _, s := range slices.Concat(f.lost, f.dirty) {
 		clear(b[min(s.from, int64(len(b))):min(s.to, int64(len(b)))])
 	}
@@ -117,11 +117,13 @@ func (f *file) durable(b []byte) []byte {
 }
 
 // unsynced returns the parts that the next sync makes durable.
-func (f *file) unsynced() []span { return append(slices.Clone(f.dirty), span{f.synced, f.written}) }
+func (f *file) unsynced() []byteRange {
+	return append(slices.Clone(f.dirty), byteRange{f.syncedLength, f.length})
+}
 
-// reads reports whether the file's cached content at the offset already equals b, whether or not those bytes are
+// contentEquals reports whether the file's cached content at the offset already equals b, whether or not those bytes are
 // durable.
-func (a *directory) reads(fd storage.FileDesc, b []byte, at int64) bool {
+func (a *directory) contentEquals(fd storage.FileDesc, b []byte, at int64) bool {
 	r, err := a.base.Open(fd)
 	if err != nil {
 		return false
@@ -132,8 +134,8 @@ func (a *directory) reads(fd storage.FileDesc, b []byte, at int64) bool {
 	return n == len(b) && bytes.Equal(got, b)
 }
 
-// replace records that a range is overwritten. The next sync makes it durable, even if an earlier sync had lost it.
-func (f *file) replace(s span) {
+// markOverwritten records that a range is overwritten. The next sync makes it durable, even if an earlier sync had lost it.
+func (f *file) markOverwritten(s byteRange) {
 	lost := f.lost
 	f.lost = nil
 	for _, l := range lost {
@@ -142,8 +144,8 @@ func (f *file) replace(s span) {
 			f.lost = append(f.lost, l)
 			continue
 		}
-		f.dirty = append(f.dirty, span{from, to})
-		for _, rest := range []span{{l.from, from}, {to, l.to}} {
+		f.dirty = append(f.dirty, byteRange{from, to})
+		for _, rest := range []byteRange{{l.from, from}, {to, l.to}} {
 			if rest.from < rest.to {
 				f.lost = append(f.lost, rest)
 			}
@@ -156,20 +158,20 @@ func (f *file) replace(s span) {
 func (d *Disk) AfterPowerLoss() (*Disk, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	next, err := d.after(func(a, next *directory, left *memory) error {
+	next, err := d.crashAndRecover(func(a, next *directory, left *memoryStorage) error {
 		for _, fd := range sorted(a.files) {
 			f := a.files[fd]
-			if !f.linked && d.coin() {
+			if !f.entryDurable && d.randomBool() {
 				continue
 			}
 			b, err := content(a.base, fd)
 			if err != nil {
 				return err
 			}
-			left.files[fd] = d.tear(f, b)
+			left.files[fd] = d.survivingContent(f, b)
 		}
 		for _, fd := range sorted(a.removed) {
-			if _, ok := left.files[fd]; !ok && d.coin() {
+			if _, ok := left.files[fd]; !ok && d.randomBool() {
 				left.files[fd] = a.removed[fd]
 			}
 		}
@@ -178,8 +180,8 @@ func (d *Disk) AfterPowerLoss() (*Disk, error) {
 	if err != nil {
 		return nil, err
 	}
-	next.names = d.survivors()
-	d.revive(next)
+	next.names = d.survivingPlainFiles()
+	d.undoDirRemovals(next)
 	return next, nil
 }
 
@@ -188,7 +190,7 @@ func (d *Disk) AfterPowerLoss() (*Disk, error) {
 func (d *Disk) KillProcess() (*Disk, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	next, err := d.after(func(a, next *directory, left *memory) error {
+	next, err := d.crashAndRecover(func(a, next *directory, left *memoryStorage) error {
 		next.removed = maps.Clone(a.removed)
 		next.files = make(map[storage.FileDesc]*file)
 		for fd, f := range a.files {
@@ -200,7 +202,7 @@ func (d *Disk) KillProcess() (*Disk, error) {
 			same := *f
 			same.lost, same.dirty = slices.Clone(f.lost), slices.Clone(f.dirty)
 			next.files[fd] = &same
-			next.disk.used += f.written
+			next.disk.used += f.length
 		}
 		return nil
 	})
@@ -211,9 +213,9 @@ func (d *Disk) KillProcess() (*Disk, error) {
 	return next, nil
 }
 
-// after crashes the disk, and returns a new disk with the surviving files. The callback fills in each open directory.
+// crashAndRecover crashes the disk, and returns a new disk with the surviving files. The callback fills in each open directory.
 // The caller holds d.mu.
-func (d *Disk) after(fill func(a, next *directory, left *memory) error) (*Disk, error) {
+func (d *Disk) crashAndRecover(fill func(a, next *directory, left *memoryStorage) error) (*Disk, error) {
 	d.crashed = true
 	next := New(d.rnd.Int63(), nil)
 	for _, name := range slices.Sorted(maps.Keys(d.dirs)) {
@@ -228,7 +230,7 @@ func (d *Disk) after(fill func(a, next *directory, left *memory) error) (*Disk, 
 		if meta, err := a.base.GetMeta(); err == nil {
 			left.meta = meta
 		}
-		if err := b.adopt(left); err != nil {
+		if err := b.attachStorage(left); err != nil {
 			return nil, err
 		}
 		next.dirs[name] = b
@@ -241,27 +243,27 @@ const sectorSize = 512
 
 // These are the possible fates of a file's unsynced data in a power loss.
 const (
-	nothing = iota
-	everything
-	beginning // a prefix, cut at any byte of an append or at a sector boundary of an overwrite
+	keepNothing = iota
+	keepEverything
+	keepPrefix // a prefix, cut at any byte of an append or at a sector boundary of an overwrite
 	someSectors
-	outcomes // the number of outcomes
+	numOutcomes // the number of outcomes
 )
 
-// tear returns what survives a power loss of a file whose current content is b.
-func (d *Disk) tear(f *file, b []byte) []byte {
+// survivingContent returns what survives a power loss of a file whose current content is b.
+func (d *Disk) survivingContent(f *file, b []byte) []byte {
 	left := f.durable(b)
 	length := int64(len(left))
 	left = append(left, make([]byte, len(b)-len(left))...)
-	sectors, how := f.sectors(), d.rnd.Intn(outcomes)
+	sectors, how := f.unsyncedSectors(), d.rnd.Intn(numOutcomes)
 	last := d.rnd.Intn(len(sectors) + 1) // where a surviving prefix ends
 	for i, s := range sectors {
 		switch {
-		case how == nothing, how == beginning && i > last, how == someSectors && d.coin():
+		case how == keepNothing, how == keepPrefix && i > last, how == someSectors && d.randomBool():
 			continue
-		case how == beginning && i == last && s.from < f.synced:
+		case how == keepPrefix && i == last && s.from < f.syncedLength:
 			continue
-		case how == beginning && i == last:
+		case how == keepPrefix && i == last:
 			s.to = s.from + d.rnd.Int63n(s.to-s.from+1)
 		}
 		copy(left[s.from:s.to], b[s.from:s.to])
@@ -273,12 +275,12 @@ func (d *Disk) tear(f *file, b []byte) []byte {
 	return left[:length]
 }
 
-// sectors returns the file's unsynced ranges, split at sector boundaries.
-func (f *file) sectors() (all []span) {
+// unsyncedSectors returns the file's unsynced ranges, split at sector boundaries.
+func (f *file) unsyncedSectors() (all []byteRange) {
 	for _, s := range f.unsynced() {
 		for s.from < s.to {
 			to := min((s.from/sectorSize+1)*sectorSize, s.to)
-			all = append(all, span{s.from, to})
+			all = append(all, byteRange{s.from, to})
 			s.from = to
 		}
 	}
@@ -300,10 +302,10 @@ func (d *Disk) Corrupt(dir string, offset int) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	a := d.dirs[dir]
-	if a == nil || a.held {
+	if a == nil || a.inUse {
 		return fmt.Errorf("corrupt %s: it is open, or not there", dir)
 	}
-	m, ok := a.base.(*memory)
+	m, ok := a.base.(*memoryStorage)
 	if !ok {
 		return fmt.Errorf("corrupt %s: it is not in memory", dir)
 	}

@@ -37,27 +37,27 @@ var ErrCrashed = errors.New("faulty: the disk has crashed")
 type Disk struct {
 	open func(dir string) (storage.Storage, error)
 
-	mu      sync.Mutex
-	rnd     *rand.Rand
-	dirs    map[string]*directory
-	names   names
-	ops     int
-	crashAt int // number of the operation at which the disk crashes; 0 for never
-	crashed bool
-	faults  []fault
-	broken  [Rename + 1]error // the error that FailAlways has set for each kind of operation, or nil
-	quota   int64             // the disk's capacity in bytes; negative for no limit
-	used    int64
-	slow    time.Duration // delay added to each Sync
+	mu              sync.Mutex
+	rnd             *rand.Rand
+	dirs            map[string]*directory
+	names           plainFiles
+	opCount         int
+	crashAt         int // number of the operation at which the disk crashes; 0 for never
+	crashed         bool
+	faults          []scheduledFault
+	permanentErrors [Rename + 1]error // the error that FailAlways has set for each kind of operation, or nil
+	capacity        int64             // the disk's capacity in bytes; negative for no limit
+	used            int64
+	syncDelay       time.Duration // delay added to each Sync
 
 	ignoreSync, ignoreSyncDir, ignoreRewrites bool // if set, the operation reports success but has no effect
 }
 
-// fault is a scheduled failure of a future disk operation.
-type fault struct {
-	op  Op
-	n   int
-	err error
+// scheduledFault is a scheduled failure of a future disk operation.
+type scheduledFault struct {
+	op        Op
+	countdown int
+	err       error
 }
 
 // New returns a simulated disk whose random choices depend only on the seed. The callback opens the underlying
@@ -66,7 +66,7 @@ func New(seed int64, open func(dir string) (storage.Storage, error)) *Disk {
 	if open == nil {
 		open = func(string) (storage.Storage, error) { return newMemory(), nil }
 	}
-	return &Disk{open: open, rnd: rand.New(rand.NewSource(seed)), dirs: make(map[string]*directory), names: newNames(), quota: -1}
+	return &Disk{open: open, rnd: rand.New(rand.NewSource(seed)), dirs: make(map[string]*directory), names: newNames(), capacity: -1}
 }
 
 // Open opens a directory as a LevelDB storage. Like a file lock, it refuses a directory that is already open.
@@ -80,7 +80,7 @@ func (d *Disk) Open(dir string) (storage.Storage, error) {
 	if !ok {
 		at = &directory{disk: d, files: make(map[storage.FileDesc]*file)}
 	}
-	if at.held {
+	if at.inUse {
 		return nil, fmt.Errorf("open %s: %w", dir, syscall.EAGAIN)
 	}
 	if at.base == nil || at.closed {
@@ -88,11 +88,11 @@ func (d *Disk) Open(dir string) (storage.Storage, error) {
 		if err != nil {
 			return nil, err
 		}
-		if err := at.adopt(base); err != nil {
+		if err := at.attachStorage(base); err != nil {
 			return nil, errors.Join(err, base.Close())
 		}
 	}
-	at.held = true
+	at.inUse = true
 	d.dirs[dir] = at
 	return &handle{dir: at}, nil
 }
@@ -101,7 +101,7 @@ func (d *Disk) Open(dir string) (storage.Storage, error) {
 func (d *Disk) FailNth(op Op, n int, err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.faults = append(d.faults, fault{op, n, err})
+	d.faults = append(d.faults, scheduledFault{op, n, err})
 }
 
 // ClearFaults cancels the failures that FailNth has scheduled and that have not happened yet.
@@ -115,7 +115,7 @@ func (d *Disk) ClearFaults() {
 func (d *Disk) FailAlways(op Op, err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.broken[op] = err
+	d.permanentErrors[op] = err
 }
 
 // CrashAtNthOp makes the disk crash at the nth operation from now, of any kind. That operation may take effect completely,
@@ -123,7 +123,7 @@ func (d *Disk) FailAlways(op Op, err error) {
 func (d *Disk) CrashAtNthOp(n int) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.crashAt = d.ops + n
+	d.crashAt = d.opCount + n
 }
 
 // SetQuota sets the disk's capacity in bytes; a negative value means no limit. A write beyond the capacity is partial,
@@ -131,14 +131,14 @@ func (d *Disk) CrashAtNthOp(n int) {
 func (d *Disk) SetQuota(bytes int64) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.quota = bytes
+	d.capacity = bytes
 }
 
 // SlowSync adds a delay to every Sync.
 func (d *Disk) SlowSync(delay time.Duration) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.slow = delay
+	d.syncDelay = delay
 }
 
 // IgnoreSync makes Sync report success without making anything durable, like a disk with a volatile write cache.
@@ -168,7 +168,7 @@ func (d *Disk) DropIdenticalWrites() {
 func (d *Disk) OpCount() int {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	return d.ops
+	return d.opCount
 }
 
 // UsedBytes is the number of bytes in all files.
@@ -185,21 +185,21 @@ func (d *Disk) Crashed() bool {
 	return d.crashed
 }
 
-// step counts an operation and returns its injected error. The boolean result is true if the disk crashes at this
+// countOp counts an operation and returns its injected error. The boolean result is true if the disk crashes at this
 // operation, which may then still take effect. The caller holds d.mu.
-func (d *Disk) step(op Op) (half bool, err error) {
+func (d *Disk) countOp(op Op) (half bool, err error) {
 	if d.crashed {
 		return false, ErrCrashed
 	}
-	d.ops++
-	if d.ops == d.crashAt {
+	d.opCount++
+	if d.opCount == d.crashAt {
 		d.crashed = true
 		return true, ErrCrashed
 	}
-	err = d.broken[op]
+	err = d.permanentErrors[op]
 	for i := range d.faults {
-		if f := &d.faults[i]; f.op == op && f.n > 0 {
-			if f.n--; f.n == 0 && err == nil {
+		if f := &d.faults[i]; f.op == op && f.countdown > 0 {
+			if f.countdown--; f.countdown == 0 && err == nil {
 				err = f.err
 			}
 		}
@@ -207,10 +207,10 @@ func (d *Disk) step(op Op) (half bool, err error) {
 	return false, err
 }
 
-// do counts an operation and, unless a fault is injected, performs it by calling the callback. The caller holds d.mu.
-func (d *Disk) do(op Op, act func() error) error {
-	half, err := d.step(op)
-	if half && d.coin() {
+// performOp counts an operation and, unless a fault is injected, performs it by calling the callback. The caller holds d.mu.
+func (d *Disk) performOp(op Op, act func() error) error {
+	half, err := d.countOp(op)
+	if half && d.randomBool() {
 		if err := act(); err != nil {
 			return err
 		}
@@ -221,5 +221,5 @@ func (d *Disk) do(op Op, act func() error) error {
 	return act()
 }
 
-// coin returns a seeded random bool. The caller holds d.mu.
-func (d *Disk) coin() bool { return d.rnd.Intn(2) == 0 }
+// randomBool returns a seeded random bool. The caller holds d.mu.
+func (d *Disk) randomBool() bool { return d.rnd.Intn(2) == 0 }

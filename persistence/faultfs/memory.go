@@ -9,32 +9,32 @@ import (
 	"github.com/syndtr/goleveldb/leveldb/storage"
 )
 
-// memory is an in-memory LevelDB storage. Unlike LevelDB's own, it lets a file be read while it is being written, as a
+// memoryStorage is an in-memory LevelDB storage. Unlike LevelDB's own, it lets a file be read while it is being written, as a
 // file system does.
-type memory struct {
+type memoryStorage struct {
 	mu    sync.Mutex
 	files map[storage.FileDesc][]byte
 	meta  storage.FileDesc
 }
 
-func newMemory() *memory { return &memory{files: make(map[storage.FileDesc][]byte)} }
+func newMemory() *memoryStorage { return &memoryStorage{files: make(map[storage.FileDesc][]byte)} }
 
 type noLock struct{}
 
 func (noLock) Unlock() {}
 
-func (m *memory) Lock() (storage.Locker, error) { return noLock{}, nil }
-func (m *memory) Log(string)                    {}
-func (m *memory) Close() error                  { return nil }
+func (m *memoryStorage) Lock() (storage.Locker, error) { return noLock{}, nil }
+func (m *memoryStorage) Log(string)                    {}
+func (m *memoryStorage) Close() error                  { return nil }
 
-func (m *memory) SetMeta(fd storage.FileDesc) error {
+func (m *memoryStorage) SetMeta(fd storage.FileDesc) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.meta = fd
 	return nil
 }
 
-func (m *memory) GetMeta() (storage.FileDesc, error) {
+func (m *memoryStorage) GetMeta() (storage.FileDesc, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if _, ok := m.files[m.meta]; !ok {
@@ -43,7 +43,7 @@ func (m *memory) GetMeta() (storage.FileDesc, error) {
 	return m.meta, nil
 }
 
-func (m *memory) List(t storage.FileType) (fds []storage.FileDesc, err error) {
+func (m *memoryStorage) List(t storage.FileType) (fds []storage.FileDesc, err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for fd := range m.files {
@@ -58,7 +58,7 @@ type memoryReader struct{ *bytes.Reader }
 
 func (memoryReader) Close() error { return nil }
 
-func (m *memory) Open(fd storage.FileDesc) (storage.Reader, error) {
+func (m *memoryStorage) Open(fd storage.FileDesc) (storage.Reader, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	b, ok := m.files[fd]
@@ -68,14 +68,14 @@ func (m *memory) Open(fd storage.FileDesc) (storage.Reader, error) {
 	return memoryReader{bytes.NewReader(b)}, nil
 }
 
-func (m *memory) Create(fd storage.FileDesc) (storage.Writer, error) {
+func (m *memoryStorage) Create(fd storage.FileDesc) (storage.Writer, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.files[fd] = nil
 	return &memoryWriter{m, fd}, nil
 }
 
-func (m *memory) Reopen(fd storage.FileDesc) (storage.Writer, error) {
+func (m *memoryStorage) Reopen(fd storage.FileDesc) (storage.Writer, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if _, ok := m.files[fd]; !ok {
@@ -84,7 +84,7 @@ func (m *memory) Reopen(fd storage.FileDesc) (storage.Writer, error) {
 	return &memoryWriter{m, fd}, nil
 }
 
-func (m *memory) Remove(fd storage.FileDesc) error {
+func (m *memoryStorage) Remove(fd storage.FileDesc) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if _, ok := m.files[fd]; !ok {
@@ -94,7 +94,7 @@ func (m *memory) Remove(fd storage.FileDesc) error {
 	return nil
 }
 
-func (m *memory) Rename(from, to storage.FileDesc) error {
+func (m *memoryStorage) Rename(from, to storage.FileDesc) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	b, ok := m.files[from]
@@ -107,35 +107,35 @@ func (m *memory) Rename(from, to storage.FileDesc) error {
 }
 
 type memoryWriter struct {
-	m  *memory
-	fd storage.FileDesc
+	storage *memoryStorage
+	fd      storage.FileDesc
 }
 
 func (w *memoryWriter) Write(p []byte) (int, error) {
-	w.m.mu.Lock()
-	defer w.m.mu.Unlock()
-	w.m.files[w.fd] = append(w.m.files[w.fd], p...)
+	w.storage.mu.Lock()
+	defer w.storage.mu.Unlock()
+	w.storage.files[w.fd] = append(w.storage.files[w.fd], p...)
 	return len(p), nil
 }
 
 // WriteAt implements io.WriterAt. It refuses an offset beyond the end of the file.
 func (w *memoryWriter) WriteAt(p []byte, at int64) (int, error) {
-	w.m.mu.Lock()
-	defer w.m.mu.Unlock()
-	b := w.m.files[w.fd]
+	w.storage.mu.Lock()
+	defer w.storage.mu.Unlock()
+	b := w.storage.files[w.fd]
 	if at > int64(len(b)) {
 		return 0, fmt.Errorf("a hole before %d", at)
 	}
 	n := copy(b[at:], p)
-	w.m.files[w.fd] = append(b, p[n:]...)
+	w.storage.files[w.fd] = append(b, p[n:]...)
 	return len(p), nil
 }
 
 // Truncate shortens the file to size bytes.
 func (w *memoryWriter) Truncate(size int64) error {
-	w.m.mu.Lock()
-	defer w.m.mu.Unlock()
-	w.m.files[w.fd] = w.m.files[w.fd][:size:size]
+	w.storage.mu.Lock()
+	defer w.storage.mu.Unlock()
+	w.storage.files[w.fd] = w.storage.files[w.fd][:size:size]
 	return nil
 }
 

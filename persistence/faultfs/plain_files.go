@@ -12,21 +12,21 @@ import (
 	"github.com/syndtr/goleveldb/leveldb/storage"
 )
 
-// names holds the plain files outside LevelDB's directories, by path. The disk's mutex guards it.
-type names struct {
-	plain   map[string]*plain     // the current files
-	durable map[string]*plain     // the files as of the last sync of their directories
-	gone    map[string]*directory // directories whose removal is not durable
+// plainFiles holds the plain files outside LevelDB's directories, by path. The disk's mutex guards it.
+type plainFiles struct {
+	current          map[string]*plainFile // the current files
+	durable          map[string]*plainFile // the files as of the last sync of their directories
+	unsyncedRemovals map[string]*directory // directories whose removal is not durable
 }
 
-// plain is a file outside LevelDB's directories, such as a metadata file.
-type plain struct {
+// plainFile is a file outside LevelDB's directories, such as a metadata file.
+type plainFile struct {
 	content []byte
 	synced  bool
 }
 
-func newNames() names {
-	return names{make(map[string]*plain), make(map[string]*plain), make(map[string]*directory)}
+func newNames() plainFiles {
+	return plainFiles{make(map[string]*plainFile), make(map[string]*plainFile), make(map[string]*directory)}
 }
 
 // ReadFile returns the content of a plain file.
@@ -36,7 +36,7 @@ func (d *Disk) ReadFile(name string) ([]byte, error) {
 	if d.crashed {
 		return nil, ErrCrashed
 	}
-	f := d.names.plain[name]
+	f := d.names.current[name]
 	if f == nil {
 		return nil, fmt.Errorf("open %s: %w", name, fs.ErrNotExist)
 	}
@@ -48,11 +48,11 @@ func (d *Disk) ReadFile(name string) ([]byte, error) {
 func (d *Disk) WriteFile(name string, content []byte) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	f := d.names.plain[name]
-	err := d.do(Create, func() error {
+	f := d.names.current[name]
+	err := d.performOp(Create, func() error {
 		if f == nil {
-			f = new(plain)
-			d.names.plain[name] = f
+			f = new(plainFile)
+			d.names.current[name] = f
 		}
 		f.content, f.synced = nil, false
 		return nil
@@ -60,27 +60,27 @@ func (d *Disk) WriteFile(name string, content []byte) error {
 	if err != nil {
 		return err
 	}
-	if half, err := d.step(Write); err != nil {
+	if half, err := d.countOp(Write); err != nil {
 		if half || !d.crashed {
 			f.content = slices.Clone(content[:d.rnd.Intn(len(content)+1)])
 		}
 		return err
 	}
 	f.content = slices.Clone(content)
-	return d.do(Sync, func() error { f.synced = !d.ignoreSync; return nil })
+	return d.performOp(Sync, func() error { f.synced = !d.ignoreSync; return nil })
 }
 
 // RenameFile renames a plain file, and replaces the destination if it exists.
 func (d *Disk) RenameFile(from, to string) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	return d.do(Rename, func() error {
-		f := d.names.plain[from]
+	return d.performOp(Rename, func() error {
+		f := d.names.current[from]
 		if f == nil {
 			return fmt.Errorf("rename %s: %w", from, fs.ErrNotExist)
 		}
-		delete(d.names.plain, from)
-		d.names.plain[to] = f
+		delete(d.names.current, from)
+		d.names.current[to] = f
 		return nil
 	})
 }
@@ -93,7 +93,7 @@ func (d *Disk) ReadDir(dir string) (found []string, err error) {
 	if d.crashed {
 		return nil, ErrCrashed
 	}
-	for _, name := range slices.Concat(slices.Collect(maps.Keys(d.names.plain)), slices.Collect(maps.Keys(d.dirs))) {
+	for _, name := range slices.Concat(slices.Collect(maps.Keys(d.names.current)), slices.Collect(maps.Keys(d.dirs))) {
 		if filepath.Dir(name) == filepath.Clean(dir) {
 			found = append(found, filepath.Base(name))
 		}
@@ -107,8 +107,8 @@ func (d *Disk) ReadDir(dir string) (found []string, err error) {
 func (d *Disk) RemoveAll(name string) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.names.plain[name] != nil {
-		return d.do(Remove, func() error { delete(d.names.plain, name); return nil })
+	if d.names.current[name] != nil {
+		return d.performOp(Remove, func() error { delete(d.names.current, name); return nil })
 	}
 	for _, below := range slices.Sorted(maps.Keys(d.dirs)) {
 		if below == name || strings.HasPrefix(below, name+"/") {
@@ -123,17 +123,17 @@ func (d *Disk) RemoveAll(name string) error {
 // removeDir removes a LevelDB directory. It is called with d.mu held.
 func (d *Disk) removeDir(name string) error {
 	a := d.dirs[name]
-	if _, ok := a.base.(*memory); !ok || a.held {
+	if _, ok := a.base.(*memoryStorage); !ok || a.inUse {
 		return fmt.Errorf("remove %s: %w", name, syscall.EBUSY)
 	}
 	for _, fd := range sorted(a.files) {
-		if err := d.do(Remove, func() error { return a.remove(fd) }); err != nil {
+		if err := d.performOp(Remove, func() error { return a.remove(fd) }); err != nil {
 			return err
 		}
 	}
-	return d.do(Remove, func() error {
+	return d.performOp(Remove, func() error {
 		delete(d.dirs, name)
-		d.names.gone[name] = a
+		d.names.unsyncedRemovals[name] = a
 		return nil
 	})
 }
@@ -143,50 +143,50 @@ func (d *Disk) removeDir(name string) error {
 func (d *Disk) SyncDir(dir string) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	return d.do(SyncDir, func() error {
+	return d.performOp(SyncDir, func() error {
 		if d.ignoreSyncDir {
 			return nil
 		}
 		in := func(name string) bool { return filepath.Dir(name) == filepath.Clean(dir) }
-		maps.DeleteFunc(d.names.durable, func(name string, _ *plain) bool { return in(name) })
-		for name, f := range d.names.plain {
+		maps.DeleteFunc(d.names.durable, func(name string, _ *plainFile) bool { return in(name) })
+		for name, f := range d.names.current {
 			if in(name) {
 				d.names.durable[name] = f
 			}
 		}
-		maps.DeleteFunc(d.names.gone, func(name string, _ *directory) bool { return in(name) })
+		maps.DeleteFunc(d.names.unsyncedRemovals, func(name string, _ *directory) bool { return in(name) })
 		return nil
 	})
 }
 
 // copy returns a deep copy of n.
-func (n names) copy() names {
-	next, copies := newNames(), make(map[*plain]*plain)
-	fill := func(to, from map[string]*plain) {
+func (n plainFiles) copy() plainFiles {
+	next, copies := newNames(), make(map[*plainFile]*plainFile)
+	fill := func(to, from map[string]*plainFile) {
 		for name, f := range from {
 			if copies[f] == nil {
-				copies[f] = &plain{slices.Clone(f.content), f.synced}
+				copies[f] = &plainFile{slices.Clone(f.content), f.synced}
 			}
 			to[name] = copies[f]
 		}
 	}
-	fill(next.plain, n.plain)
+	fill(next.current, n.current)
 	fill(next.durable, n.durable)
-	for name, a := range n.gone {
-		next.gone[name] = &directory{base: a.base, removed: maps.Clone(a.removed)}
+	for name, a := range n.unsyncedRemovals {
+		next.unsyncedRemovals[name] = &directory{base: a.base, removed: maps.Clone(a.removed)}
 	}
 	return next
 }
 
-// survivors returns the plain files after a power loss. Each name has either its current file or its last durable one.
+// survivingPlainFiles returns the plain files after a power loss. Each name has either its current file or its last durable one.
 // The caller holds d.mu.
-func (d *Disk) survivors() names {
+func (d *Disk) survivingPlainFiles() plainFiles {
 	next := newNames()
-	all := maps.Clone(d.names.plain)
+	all := maps.Clone(d.names.current)
 	maps.Copy(all, d.names.durable)
 	for _, name := range slices.Sorted(maps.Keys(all)) {
-		f := d.names.plain[name]
-		if was := d.names.durable[name]; was != f && d.coin() {
+		f := d.names.current[name]
+		if was := d.names.durable[name]; was != f && d.randomBool() {
 			f = was
 		}
 		if f == nil {
@@ -196,27 +196,27 @@ func (d *Disk) survivors() names {
 		if !f.synced {
 			content = content[:d.rnd.Intn(len(content)+1)]
 		}
-		next.plain[name] = &plain{content, true}
-		next.durable[name] = next.plain[name]
+		next.current[name] = &plainFile{content, true}
+		next.durable[name] = next.current[name]
 	}
 	return next
 }
 
-// revive simulates directory removals that a power loss has undone. It restores, on the surviving disk, a random subset
+// undoDirRemovals simulates directory removals that a power loss has undone. It restores, on the surviving disk, a random subset
 // of the directories whose removal was not durable, each with some of its files. The caller holds d.mu.
-func (d *Disk) revive(next *Disk) {
-	for _, name := range slices.Sorted(maps.Keys(d.names.gone)) {
-		if next.dirs[name] != nil || !d.coin() {
+func (d *Disk) undoDirRemovals(next *Disk) {
+	for _, name := range slices.Sorted(maps.Keys(d.names.unsyncedRemovals)) {
+		if next.dirs[name] != nil || !d.randomBool() {
 			continue
 		}
 		left := newMemory()
 		a := &directory{disk: next, base: left, files: make(map[storage.FileDesc]*file)}
-		removed := d.names.gone[name].removed
+		removed := d.names.unsyncedRemovals[name].removed
 		for _, fd := range sorted(removed) {
-			if d.coin() {
+			if d.randomBool() {
 				n := int64(len(removed[fd]))
 				left.files[fd] = removed[fd]
-				a.files[fd] = &file{written: n, synced: n, linked: true}
+				a.files[fd] = &file{length: n, syncedLength: n, entryDurable: true}
 				next.used += n
 			}
 		}

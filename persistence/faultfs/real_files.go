@@ -16,14 +16,14 @@ func (d *Disk) PowerLossOnRealFiles() error {
 	defer d.mu.Unlock()
 	for name, a := range d.dirs {
 		if !a.closed {
-			err = errors.Join(err, a.become(left.dirs[name].base.(*memory)))
+			err = errors.Join(err, a.rewriteStorage(left.dirs[name].base.(*memoryStorage)))
 		}
 	}
 	return err
 }
 
-// become rewrites the underlying storage to match m.
-func (a *directory) become(m *memory) error {
+// rewriteStorage rewrites the underlying storage to match m.
+func (a *directory) rewriteStorage(m *memoryStorage) error {
 	for fd := range a.files {
 		if _, ok := m.files[fd]; !ok {
 			if err := a.base.Remove(fd); err != nil {

@@ -17,17 +17,17 @@ type handle struct {
 }
 
 // unlocker releases the lock that handle.Lock has taken.
-type unlocker struct{ h *handle }
+type unlocker struct{ handle *handle }
 
 func (u unlocker) Unlock() {
-	u.h.dir.disk.mu.Lock()
-	defer u.h.dir.disk.mu.Unlock()
-	u.h.locked = false
+	u.handle.dir.disk.mu.Lock()
+	defer u.handle.dir.disk.mu.Unlock()
+	u.handle.locked = false
 }
 
-// usable locks the disk's mutex, which the handle's done method unlocks. It returns an error if the handle is closed or
+// lockIfUsable locks the disk's mutex, which the handle's done method unlocks. It returns an error if the handle is closed or
 // the disk has crashed.
-func (h *handle) usable() error {
+func (h *handle) lockIfUsable() error {
 	h.dir.disk.mu.Lock()
 	switch {
 	case h.closed:
@@ -40,18 +40,18 @@ func (h *handle) usable() error {
 
 func (h *handle) done() { h.dir.disk.mu.Unlock() }
 
-// change performs a modifying operation through the callback, unless the handle is unusable or a fault is injected.
-func (h *handle) change(op Op, act func() error) error {
+// mutate performs a modifying operation through the callback, unless the handle is unusable or a fault is injected.
+func (h *handle) mutate(op Op, act func() error) error {
 	defer h.done()
-	if err := h.usable(); err != nil {
+	if err := h.lockIfUsable(); err != nil {
 		return err
 	}
-	return h.dir.disk.do(op, act)
+	return h.dir.disk.performOp(op, act)
 }
 
 func (h *handle) Lock() (storage.Locker, error) {
 	defer h.done()
-	if err := h.usable(); err != nil {
+	if err := h.lockIfUsable(); err != nil {
 		return nil, err
 	}
 	if h.locked {
@@ -64,15 +64,15 @@ func (h *handle) Lock() (storage.Locker, error) {
 func (h *handle) Log(string) {}
 
 func (h *handle) SetMeta(fd storage.FileDesc) error {
-	return h.change(SetMeta, func() error {
-		h.dir.link()
+	return h.mutate(SetMeta, func() error {
+		h.dir.syncEntries()
 		return h.dir.base.SetMeta(fd)
 	})
 }
 
 func (h *handle) GetMeta() (storage.FileDesc, error) {
 	defer h.done()
-	if err := h.usable(); err != nil {
+	if err := h.lockIfUsable(); err != nil {
 		return storage.FileDesc{}, err
 	}
 	return h.dir.base.GetMeta()
@@ -80,7 +80,7 @@ func (h *handle) GetMeta() (storage.FileDesc, error) {
 
 func (h *handle) List(t storage.FileType) ([]storage.FileDesc, error) {
 	defer h.done()
-	if err := h.usable(); err != nil {
+	if err := h.lockIfUsable(); err != nil {
 		return nil, err
 	}
 	return h.dir.base.List(t)
@@ -88,23 +88,23 @@ func (h *handle) List(t storage.FileType) ([]storage.FileDesc, error) {
 
 func (h *handle) Open(fd storage.FileDesc) (storage.Reader, error) {
 	defer h.done()
-	if err := h.usable(); err != nil {
+	if err := h.lockIfUsable(); err != nil {
 		return nil, err
 	}
 	return h.dir.base.Open(fd)
 }
 
 func (h *handle) Create(fd storage.FileDesc) (w storage.Writer, err error) {
-	err = h.change(Create, func() error {
+	err = h.mutate(Create, func() error {
 		base, err := h.dir.base.Create(fd)
 		if err != nil {
 			return err
 		}
 		if old := h.dir.files[fd]; old != nil {
-			h.dir.disk.used -= old.written
+			h.dir.disk.used -= old.length
 		}
 		h.dir.files[fd] = &file{}
-		w = &writer{Writer: base, h: h, file: h.dir.files[fd], fd: fd}
+		w = &writer{Writer: base, handle: h, file: h.dir.files[fd], fd: fd}
 		return nil
 	})
 	if err != nil {
@@ -116,7 +116,7 @@ func (h *handle) Create(fd storage.FileDesc) (w storage.Writer, err error) {
 // Reopen opens an existing file for writing at offsets.
 func (h *handle) Reopen(fd storage.FileDesc) (storage.Writer, error) {
 	defer h.done()
-	if err := h.usable(); err != nil {
+	if err := h.lockIfUsable(); err != nil {
 		return nil, err
 	}
 	base, ok := h.dir.base.(interface {
@@ -129,22 +129,22 @@ func (h *handle) Reopen(fd storage.FileDesc) (storage.Writer, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &writer{Writer: w, h: h, file: h.dir.files[fd], fd: fd}, nil
+	return &writer{Writer: w, handle: h, file: h.dir.files[fd], fd: fd}, nil
 }
 
 func (h *handle) Remove(fd storage.FileDesc) error {
-	return h.change(Remove, func() error { return h.dir.remove(fd) })
+	return h.mutate(Remove, func() error { return h.dir.remove(fd) })
 }
 
 // Rename renames a file, and treats the rename as durable immediately. That simplification is safe because LevelDB
 // renames only during repairs.
 func (h *handle) Rename(from, to storage.FileDesc) error {
-	return h.change(Rename, func() error {
+	return h.mutate(Rename, func() error {
 		if err := h.dir.base.Rename(from, to); err != nil {
 			return err
 		}
 		if old := h.dir.files[to]; old != nil {
-			h.dir.disk.used -= old.written
+			h.dir.disk.used -= old.length
 		}
 		h.dir.files[to] = h.dir.files[from]
 		delete(h.dir.files, from)
@@ -154,7 +154,7 @@ func (h *handle) Rename(from, to storage.FileDesc) error {
 
 // SyncDir makes the directory's entries durable.
 func (h *handle) SyncDir() error {
-	return h.change(SyncDir, func() error {
+	return h.mutate(SyncDir, func() error {
 		if h.dir.disk.ignoreSyncDir {
 			return nil
 		}
@@ -163,7 +163,7 @@ func (h *handle) SyncDir() error {
 				return err
 			}
 		}
-		h.dir.link()
+		h.dir.syncEntries()
 		return nil
 	})
 }
@@ -176,8 +176,8 @@ func (h *handle) Close() error {
 		return storage.ErrClosed
 	}
 	h.closed = true
-	h.dir.held = false
-	if _, ok := h.dir.base.(*memory); ok {
+	h.dir.inUse = false
+	if _, ok := h.dir.base.(*memoryStorage); ok {
 		return nil // an in-memory storage lives as long as the disk
 	}
 	h.dir.closed = true
@@ -187,15 +187,15 @@ func (h *handle) Close() error {
 // writer writes one file.
 type writer struct {
 	storage.Writer
-	h    *handle
-	file *file
-	fd   storage.FileDesc
+	handle *handle
+	file   *file
+	fd     storage.FileDesc
 }
 
 // Write appends p, or as much of it as fits on the disk. If the disk crashes during this write, all of p is in the
 // file, but not synced.
 func (w *writer) Write(p []byte) (n int, err error) {
-	return w.write(p, func() int64 { return w.file.written }, w.Writer.Write)
+	return w.write(p, func() int64 { return w.file.length }, w.Writer.Write)
 }
 
 // WriteAt is like Write, but writes at an offset.
@@ -207,47 +207,47 @@ func (w *writer) WriteAt(p []byte, at int64) (n int, err error) {
 
 // Truncate shortens the file to size bytes.
 func (w *writer) Truncate(size int64) error {
-	d := w.h.dir.disk
-	defer w.h.done()
-	if err := w.h.usable(); err != nil {
+	d := w.handle.dir.disk
+	defer w.handle.done()
+	if err := w.handle.lockIfUsable(); err != nil {
 		return err
 	}
-	if _, err := d.step(Write); err != nil {
+	if _, err := d.countOp(Write); err != nil {
 		return err
 	}
 	if err := w.Writer.(interface{ Truncate(int64) error }).Truncate(size); err != nil {
 		return err
 	}
-	d.used -= w.file.written - size
-	w.file.written, w.file.synced = size, min(w.file.synced, size)
+	d.used -= w.file.length - size
+	w.file.length, w.file.syncedLength = size, min(w.file.syncedLength, size)
 	return nil
 }
 
 func (w *writer) write(p []byte, at func() int64, put func([]byte) (int, error)) (n int, err error) {
-	d := w.h.dir.disk
-	defer w.h.done()
-	if err := w.h.usable(); err != nil {
+	d := w.handle.dir.disk
+	defer w.handle.done()
+	if err := w.handle.lockIfUsable(); err != nil {
 		return 0, err
 	}
-	half, failed := d.step(Write)
+	half, failed := d.countOp(Write)
 	from := at()
-	if grows := from + int64(len(p)) - w.file.written; failed != nil && !half {
+	if grows := from + int64(len(p)) - w.file.length; failed != nil && !half {
 		p = p[:d.rnd.Intn(len(p)+1)] // a write that fails may have written any part
-	} else if d.quota >= 0 && d.used+grows > d.quota {
-		p = p[:max(int64(len(p))-(d.used+grows-d.quota), 0)]
+	} else if d.capacity >= 0 && d.used+grows > d.capacity {
+		p = p[:max(int64(len(p))-(d.used+grows-d.capacity), 0)]
 		failed = syscall.ENOSPC
 	}
-	again := from < w.file.synced && w.h.dir.reads(w.fd, p, from)
-	if d.ignoreRewrites && w.h.dir.reads(w.fd, p, from) {
+	again := from < w.file.syncedLength && w.handle.dir.contentEquals(w.fd, p, from)
+	if d.ignoreRewrites && w.handle.dir.contentEquals(w.fd, p, from) {
 		return len(p), failed
 	}
 	n, err = put(p)
 	to := from + int64(n)
-	if w.file.replace(span{from, to}); !again && from < w.file.synced {
-		w.file.dirty = append(w.file.dirty, span{from, min(to, w.file.synced)})
+	if w.file.markOverwritten(byteRange{from, to}); !again && from < w.file.syncedLength {
+		w.file.dirty = append(w.file.dirty, byteRange{from, min(to, w.file.syncedLength)})
 	}
-	d.used += max(to-w.file.written, 0)
-	w.file.written = max(w.file.written, to)
+	d.used += max(to-w.file.length, 0)
+	w.file.length = max(w.file.length, to)
 	if failed != nil {
 		err = failed
 	}
@@ -256,15 +256,15 @@ func (w *writer) write(p []byte, at func() int64, put func([]byte) (int, error))
 
 // Sync makes all written data durable. If it fails, the unsynced data are lost, and no later Sync makes them durable.
 func (w *writer) Sync() error {
-	d := w.h.dir.disk
+	d := w.handle.dir.disk
 	if delay := d.delay(); delay > 0 {
 		time.Sleep(delay)
 	}
-	defer w.h.done()
-	if err := w.h.usable(); err != nil {
+	defer w.handle.done()
+	if err := w.handle.lockIfUsable(); err != nil {
 		return err
 	}
-	half, err := d.step(Sync)
+	half, err := d.countOp(Sync)
 	if err != nil {
 		if !half {
 			w.file.lost = append(w.file.lost, w.file.unsynced()...)
@@ -278,9 +278,9 @@ func (w *writer) Sync() error {
 	if err := w.Writer.Sync(); err != nil {
 		return err
 	}
-	w.file.synced, w.file.dirty = w.file.written, nil
+	w.file.syncedLength, w.file.dirty = w.file.length, nil
 	if w.fd.Type == storage.TypeManifest {
-		w.h.dir.link()
+		w.handle.dir.syncEntries()
 	}
 	return nil
 }
@@ -288,5 +288,5 @@ func (w *writer) Sync() error {
 func (d *Disk) delay() time.Duration {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	return d.slow
+	return d.syncDelay
 }

@@ -54,7 +54,7 @@ func (f File) readAdvisory(h Dir) (string, error) {
 }
 
 // RepairTimesFile has the times of the automatic repairs, one Unix time per line. Releases up to commit a337e7b8 ignore it.
-var RepairTimesFile = File{Name: "repairs", what: "the times of automatic repairs"}
+var RepairTimesFile = File{Name: "repairs", description: "the times of automatic repairs"}
 
 // Verify returns the error of the first file that can't be read. A missing file is no error.
 func Verify(h Dir, files []File) error {
@@ -69,8 +69,8 @@ func Verify(h Dir, files []File) error {
 // File is a small text file in dataDir/troupe. Its first line has the format version, and its last line a checksum
 // of all lines before it.
 type File struct {
-	Name string
-	what string // description of its content, for errors
+	Name        string
+	description string // description of its content, for errors
 }
 
 // Dir is the directory of the metadata files, dataDir/troupe.
@@ -87,7 +87,7 @@ func DirOf(dataDir string, files durable.FileSystem) Dir {
 	return Dir{filepath.Join(dataDir, DirName), files}
 }
 
-func (f File) head() string { return "troupe " + f.Name + " " }
+func (f File) headerLine() string { return "troupe " + f.Name + " " }
 
 // TempName returns the name under which the file is written before it is renamed.
 func (f File) TempName() string { return f.Name + ".tmp" }
@@ -103,11 +103,11 @@ func (f File) Read(h Dir) (string, error) {
 		return "", diskerr.WrapRead(h.data, err)
 	}
 	end := bytes.LastIndexByte(bytes.TrimSuffix(b, []byte("\n")), '\n') + 1
-	text, known := bytes.CutPrefix(b[:end], []byte(f.head()+"1\n"))
+	text, known := bytes.CutPrefix(b[:end], []byte(f.headerLine()+"1\n"))
 	switch {
-	case IsLaterVersion(b, f.head()):
+	case IsLaterVersion(b, f.headerLine()):
 		return "", diskerr.NewerFormat(h.data, fmt.Sprintf("file %s is of a later version", f.Name))
-	case !known || string(b[end:]) != textSum(b[:end]):
+	case !known || string(b[end:]) != checksumText(b[:end]):
 		return "", diskerr.NewDamageError(h.data, diskerr.Corruptf("file %s does not match its checksum", f.Name))
 	}
 	return string(text), nil
@@ -124,17 +124,17 @@ func IsLaterVersion(b []byte, head string) bool {
 	}
 	b = append([]byte(head+"1\n"), rest...)
 	end := bytes.LastIndexByte(b[:len(b)-1], '\n') + 1
-	return string(b[end:]) != textSum(b[:end])
+	return string(b[end:]) != checksumText(b[:end])
 }
 
-func textSum(b []byte) string {
+func checksumText(b []byte) string {
 	return fmt.Sprintf("crc32c %08x\n", crc32.Checksum(b, ldb.Castagnoli))
 }
 
 func (f File) write(h Dir, text string) error {
-	b := []byte(f.head() + "1\n" + text)
+	b := []byte(f.headerLine() + "1\n" + text)
 	temp := filepath.Join(h.data, f.TempName())
-	err := h.files.WriteFile(temp, append(b, textSum(b)...))
+	err := h.files.WriteFile(temp, append(b, checksumText(b)...))
 	if err == nil {
 		err = h.files.RenameFile(temp, filepath.Join(h.data, f.Name))
 	}
@@ -142,10 +142,10 @@ func (f File) write(h Dir, text string) error {
 		err = h.files.SyncDir(h.data)
 	}
 	if err != nil {
-		return fmt.Errorf("cannot store %s: %w", f.what, err)
+		return fmt.Errorf("cannot store %s: %w", f.description, err)
 	}
 	return nil
 }
 
 // PendingMoveFile records which replaced data are to be moved aside, and to where. Releases up to commit 2588b20 ignore it.
-var PendingMoveFile = File{Name: "aside", what: "which data to move aside"}
+var PendingMoveFile = File{Name: "aside", description: "which data to move aside"}

@@ -5,7 +5,7 @@ import "troupe/persistence/durable"
 // dnsCacheFile caches the last DNS answers about the other servers, for a start while DNS is down. It may be missing or
 // stale. Releases up to commit a337e7b8 ignore it. persistence.Open does not remove its temporary file, because the
 // cache may be written at the same time.
-var dnsCacheFile = File{Name: "dns-cache", what: "the last DNS answers"}
+var dnsCacheFile = File{Name: "dns-cache", description: "the last DNS answers"}
 
 // DNSCache returns what SetDNSCache has stored, or "".
 func DNSCache(dataDir string, files durable.FileSystem) (string, error) {

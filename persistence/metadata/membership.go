@@ -25,7 +25,7 @@ type Membership struct {
 }
 
 // MembershipFile holds a Membership as JSON. Releases up to commit 2588b20 ignore it.
-var MembershipFile = File{Name: "membership", what: "this server's membership"}
+var MembershipFile = File{Name: "membership", description: "this server's membership"}
 
 // MembershipOf returns the membership that is stored in dataDir, or the zero value.
 func MembershipOf(dataDir string, files durable.FileSystem) (m Membership, err error) {

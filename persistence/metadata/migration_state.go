@@ -21,7 +21,7 @@ type MigrationState struct {
 }
 
 // migrationFile stores a MigrationState as "key value" lines. Releases up to commit 2588b20 ignore it.
-var migrationFile = File{Name: "followed", what: "the migration state"}
+var migrationFile = File{Name: "followed", description: "the migration state"}
 
 // LoadMigrationState returns what SaveMigrationState has stored, or the zero value.
 func LoadMigrationState(dataDir string, files durable.FileSystem) (f MigrationState, err error) {

@@ -34,7 +34,7 @@ func TestMigrationState_RoundTripsAndMatchesGoldenFile(t *testing.T) {
 		t.Errorf("the file differs from the golden sample: %q, %v, %v", written, err, err1)
 	}
 	text := []byte("troupe followed 1\nlater 1\n")
-	if err := os.WriteFile(file, append(text, textSum(text)...), 0o600); err != nil {
+	if err := os.WriteFile(file, append(text, checksumText(text)...), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := LoadMigrationState(dir, nil); !errors.Is(err, diskerr.ErrNewerFormat) {

@@ -8,7 +8,7 @@ import (
 
 // QuorumRulesFile holds the quorum rules (voters, groups and weights) that this server has used, separated by empty lines.
 // Package quorum parses them. Releases up to commit 33d0d4a ignore the file.
-var QuorumRulesFile = File{Name: "voters", what: "the quorum rules"}
+var QuorumRulesFile = File{Name: "voters", description: "the quorum rules"}
 
 // QuorumRules returns the quorum rules that SetQuorumRules has stored, or nil.
 func QuorumRules(dataDir string, files durable.FileSystem) (rules []string, err error) {

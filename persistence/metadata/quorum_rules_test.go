@@ -65,7 +65,7 @@ func TestMetadataFile_CorruptionIsNotMistakenForNewerFormat(t *testing.T) {
 			corrupt = append(corrupt, flipped)
 		}
 		for _, b := range corrupt {
-			if IsLaterVersion(b, QuorumRulesFile.head()) {
+			if IsLaterVersion(b, QuorumRulesFile.headerLine()) {
 				t.Errorf("%q counts as a later version, want damage", b)
 			}
 		}

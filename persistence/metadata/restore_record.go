@@ -20,7 +20,7 @@ type RestoreRecord struct {
 
 // RestoreRecordFile holds a RestoreRecord as JSON. Releases up to commit a337e7b8 ignore the file, and a restore by them
 // moves it aside with the data.
-var RestoreRecordFile = File{Name: "restored", what: "which backup was restored"}
+var RestoreRecordFile = File{Name: "restored", description: "which backup was restored"}
 
 // LoadRestoreRecord returns what SaveRestoreRecord has stored, or the zero value.
 func LoadRestoreRecord(dataDir string, files durable.FileSystem) (r RestoreRecord, err error) {

@@ -8,7 +8,7 @@ import (
 
 // retiredClustersFile lists the ids of the clusters whose data a restore has replaced on this server, one per line.
 // Releases up to commit 2588b20 ignore it.
-var retiredClustersFile = File{Name: "left", what: "the retired cluster ids"}
+var retiredClustersFile = File{Name: "left", description: "the retired cluster ids"}
 
 // maxRetiredClusters is how many of the latest retired cluster ids are kept.
 const maxRetiredClusters = 100

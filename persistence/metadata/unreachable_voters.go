@@ -8,7 +8,7 @@ import (
 )
 
 // unreachableFile is where release 0.2.0 kept Membership.AbsentVoters, one id per line.
-var unreachableFile = File{Name: "unasked", what: "the voters that were unreachable at bootstrap"}
+var unreachableFile = File{Name: "unasked", description: "the voters that were unreachable at bootstrap"}
 
 // MergeLegacyAbsentVoters moves the content of the file unasked, if there is one, into the membership file.
 func MergeLegacyAbsentVoters(dataDir string, files durable.FileSystem) error {

@@ -31,7 +31,7 @@ func (w *bulkWriter) flush() error {
 	if len(w.pending) == 0 {
 		return nil
 	}
-	if err := w.snapshot.store(chunkEntries(w.pending)); err != nil {
+	if err := w.snapshot.storeInTransaction(chunkEntries(w.pending)); err != nil {
 		return err
 	}
 	w.pending = w.pending[:0]
@@ -43,7 +43,7 @@ func (w *bulkWriter) finish(c *Checkpoint) error {
 	if err := w.flush(); err != nil {
 		return err
 	}
-	return w.snapshot.store(w.snapshot.entries(&Checkpoint{Zxid: c.Zxid, Digest: c.Digest, ClusterVersion: c.ClusterVersion}))
+	return w.snapshot.storeInTransaction(w.snapshot.entries(&Checkpoint{Zxid: c.Zxid, Digest: c.Digest, ClusterVersion: c.ClusterVersion}))
 }
 
 // Fill stores a complete tree and session table in an empty snapshot, which must be reopened before any other use.
@@ -52,7 +52,7 @@ func (w *bulkWriter) finish(c *Checkpoint) error {
 func (s *Snapshot) Fill(c *Checkpoint) error {
 	w := s.newBulkWriter()
 	for key, value := range s.entries(c) {
-		if value == nil || !stateKey(key) { // finish stores the metadata
+		if value == nil || !isStateKey(key) { // finish stores the metadata
 			continue
 		}
 		if err := w.add(key, value); err != nil {

@@ -21,7 +21,7 @@ import (
 // The receiver must support that version, and so it also knows the layout of the
 // chunk, should that ever change.
 const (
-	chunkHead = 4 + 1 + 1 + 4
+	chunkHeaderSize = 4 + 1 + 1 + 4
 	// chunkEntry is the size of an entry without its key and value.
 	chunkEntry = 4 + 4
 )
@@ -53,16 +53,16 @@ func sealChunk(b []byte, last bool) {
 
 // decodeChunk decodes a chunk and checks it with all its entries.
 func decodeChunk(b []byte) (decodedChunk, error) {
-	if len(b) < chunkHead || crc32.Checksum(b[4:], ldb.Castagnoli) != binary.BigEndian.Uint32(b) {
+	if len(b) < chunkHeaderSize || crc32.Checksum(b[4:], ldb.Castagnoli) != binary.BigEndian.Uint32(b) {
 		return decodedChunk{}, diskerr.Corruptf("a chunk of %d bytes does not match its checksum", len(b))
 	}
 	if b[4] < schema.ClusterVersionFirst || b[4] > schema.MaxClusterVersion || b[5] > 1 {
 		return decodedChunk{}, diskerr.Corruptf("unsupported snapshot chunk: cluster version %d, flag %d", b[4], b[5])
 	}
-	p := decodedChunk{b[4], binary.BigEndian.Uint32(b[6:]), b[5] == 1, b[chunkHead:]}
+	p := decodedChunk{b[4], binary.BigEndian.Uint32(b[6:]), b[5] == 1, b[chunkHeaderSize:]}
 	for rest := p.entries; len(rest) > 0; {
 		key, _, after, ok := cutEntry(rest)
-		if !ok || !stateKey(key) {
+		if !ok || !isStateKey(key) {
 			return decodedChunk{}, diskerr.Corruptf("invalid entry in a snapshot chunk, %d bytes before its end", len(rest))
 		}
 		rest = after
@@ -100,8 +100,8 @@ func cutBytes(b []byte) (front, rest []byte, ok bool) {
 	return b[:n:n], b[n:], true
 }
 
-// stateKey reports whether key has the form of a znode key or a session key.
-func stateKey(key []byte) bool {
+// isStateKey reports whether key has the form of a znode key or a session key.
+func isStateKey(key []byte) bool {
 	if len(key) < 2 {
 		return false
 	}

@@ -17,18 +17,18 @@ import (
 // Export reads a snapshot as of one zxid, while later checkpoints are written. Its chunks are for another member's
 // Receiver. It is not safe for concurrent use. Until it is closed, overwritten values keep their disk space.
 type Export struct {
-	db             *ldb.DB
-	snap           *leveldb.Snapshot
-	release        func() // releases the LevelDB snapshot
-	parked         *parkedIterators
-	zxid           wire.Zxid
-	digest         uint64
-	clusterVersion uint8
-	bytes          int64
-	next           []byte // key of the next entry
-	number         uint32 // sequence number of the next chunk
-	done           bool
-	onError        func(error) // may be nil
+	db              *ldb.DB
+	snap            *leveldb.Snapshot
+	release         func() // releases the LevelDB snapshot
+	parked          *parkedIterators
+	zxid            wire.Zxid
+	digest          uint64
+	clusterVersion  uint8
+	bytes           int64
+	next            []byte // key of the next entry
+	nextChunkNumber uint32 // sequence number of the next chunk
+	done            bool
+	onError         func(error) // may be nil
 }
 
 // Export returns an Export of the snapshot as it is now. It may be called during a Commit.
@@ -101,17 +101,17 @@ func (e *Export) NextChunk(maxBytes int) (chunk []byte, done bool, err error) {
 		return nil, false, err
 	}
 	defer e.db.EndOp()
-	b, err := e.fill(appendChunkHead(make([]byte, 0, min(int64(maxBytes), e.bytes)), e.clusterVersion, e.number), maxBytes)
+	b, err := e.fillChunk(appendChunkHead(make([]byte, 0, min(int64(maxBytes), e.bytes)), e.clusterVersion, e.nextChunkNumber), maxBytes)
 	if err != nil {
 		return nil, false, e.report(err)
 	}
 	sealChunk(b, e.done)
-	e.number++
+	e.nextChunkNumber++
 	return b, e.done, nil
 }
 
-// fill appends entries to a chunk.
-func (e *Export) fill(b []byte, maxBytes int) ([]byte, error) {
+// fillChunk appends entries to a chunk.
+func (e *Export) fillChunk(b []byte, maxBytes int) ([]byte, error) {
 	it := e.parked.take(e)
 	if it == nil {
 		it = e.snap.NewIterator(&util.Range{Start: e.next, Limit: []byte{prefixSession + 1}}, &opt.ReadOptions{DontFillCache: true})
@@ -119,11 +119,11 @@ func (e *Export) fill(b []byte, maxBytes int) ([]byte, error) {
 	}
 	for ; it.Valid(); it.Next() {
 		key, value := it.Key(), it.Value()
-		if !stateKey(key) {
+		if !isStateKey(key) {
 			defer it.Release()
 			return nil, diskerr.NewDamageError(e.db.Dir, diskerr.Corruptf("the snapshot has the invalid key %x", key))
 		}
-		if len(b) > chunkHead && len(b)+chunkEntry+len(key)+len(value) > maxBytes {
+		if len(b) > chunkHeaderSize && len(b)+chunkEntry+len(key)+len(value) > maxBytes {
 			e.next = append(e.next[:0], key...)
 			e.parked.put(e, it)
 			return b, nil
@@ -144,19 +144,19 @@ func (e *Export) Close() {
 	e.release()
 }
 
-// eachBytes is the chunk size in which ForEachEntry reads.
-const eachBytes = 256 << 10
+// scanChunkBytes is the chunk size in which ForEachEntry reads.
+const scanChunkBytes = 256 << 10
 
 // ForEachEntry passes all znodes to the first callback, ordered by path, and then all sessions to the second. It may be called
 // repeatedly, but not between calls of NextChunk.
 func (e *Export) ForEachEntry(node func(path string, value []byte) error, session func(id int64, value []byte) error) error {
 	e.parked.release(e)
-	for e.next, e.number, e.done = []byte{prefixNode}, 0, false; !e.done; {
-		chunk, _, err := e.NextChunk(eachBytes)
+	for e.next, e.nextChunkNumber, e.done = []byte{prefixNode}, 0, false; !e.done; {
+		chunk, _, err := e.NextChunk(scanChunkBytes)
 		if err != nil {
 			return err
 		}
-		for rest := chunk[chunkHead:]; len(rest) > 0; {
+		for rest := chunk[chunkHeaderSize:]; len(rest) > 0; {
 			var key, value []byte
 			key, value, rest, _ = cutEntry(rest) // cannot fail: NextChunk has just encoded this chunk
 			if key[0] == prefixNode {

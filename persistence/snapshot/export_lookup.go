@@ -33,7 +33,7 @@ func (e *Export) Sessions(visit func(id int64, value []byte) error) error {
 	it := e.snap.NewIterator(util.BytesPrefix([]byte{prefixSession}), &opt.ReadOptions{DontFillCache: true})
 	defer it.Release()
 	for it.Next() {
-		if !stateKey(it.Key()) {
+		if !isStateKey(it.Key()) {
 			return diskerr.NewDamageError(e.db.Dir, diskerr.Corruptf("the snapshot has the invalid key %x", it.Key()))
 		}
 		if err := visit(int64(binary.BigEndian.Uint64(it.Key()[1:])), it.Value()); err != nil {

@@ -22,7 +22,7 @@ func FuzzChunk(f *testing.F) {
 		if _, err := decodeChunk(b); err != nil && !errors.Is(err, diskerr.ErrCorrupt) {
 			t.Fatal(err)
 		}
-		if len(b) < chunkHead {
+		if len(b) < chunkHeaderSize {
 			return
 		}
 		b = bytes.Clone(b)

@@ -12,7 +12,7 @@ func (s *Snapshot) PairID() (string, error) {
 
 // SetPairID durably stores the id that the snapshot shares with its log.
 func (s *Snapshot) SetPairID(id string) error {
-	return s.store(func(yield func(key, value []byte) bool) { yield(keyPairID, []byte(id)) })
+	return s.storeInTransaction(func(yield func(key, value []byte) bool) { yield(keyPairID, []byte(id)) })
 }
 
 // Dir returns the snapshot's directory.

@@ -7,15 +7,15 @@ import (
 	"github.com/syndtr/goleveldb/leveldb/iterator"
 )
 
-// maxParked is how long an Export's iterator is kept without use, so that a stalled reader holds no file descriptors.
-const maxParked = time.Second
+// maxIteratorIdle is how long an Export's iterator is kept without use, so that a stalled reader holds no file descriptors.
+const maxIteratorIdle = time.Second
 
 // parkedIterators keeps each Export's LevelDB iterator open between two chunks. A new iterator opens every level-0
 // table, which in a large snapshot costs many times as much as reading a chunk. The database must not be closed while
 // it holds an iterator.
 type parkedIterators struct {
-	mu  sync.Mutex
-	all map[*Export]parkedIterator
+	mu       sync.Mutex
+	byExport map[*Export]parkedIterator
 }
 
 type parkedIterator struct {
@@ -26,10 +26,10 @@ type parkedIterator struct {
 func (p *parkedIterators) put(e *Export, it iterator.Iterator) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.all == nil {
-		p.all = make(map[*Export]parkedIterator)
+	if p.byExport == nil {
+		p.byExport = make(map[*Export]parkedIterator)
 	}
-	p.all[e] = parkedIterator{it, time.AfterFunc(maxParked, func() { p.release(e) })}
+	p.byExport[e] = parkedIterator{it, time.AfterFunc(maxIteratorIdle, func() { p.release(e) })}
 }
 
 // take returns an Export's iterator, or nil if none is parked.
@@ -40,10 +40,10 @@ func (p *parkedIterators) take(e *Export) iterator.Iterator {
 }
 
 func (p *parkedIterators) remove(e *Export) iterator.Iterator {
-	parked, ok := p.all[e]
+	parked, ok := p.byExport[e]
 	if ok {
 		parked.expiry.Stop()
-		delete(p.all, e)
+		delete(p.byExport, e)
 	}
 	return parked.Iterator
 }
@@ -59,7 +59,7 @@ func (p *parkedIterators) release(e *Export) {
 func (p *parkedIterators) releaseAll() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	for e := range p.all {
+	for e := range p.byExport {
 		p.remove(e).Release()
 	}
 }

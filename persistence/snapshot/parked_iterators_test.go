@@ -35,14 +35,14 @@ func TestExport_ReleasesIdleLevelDBIterator(t *testing.T) {
 		parked := func() map[*Export]parkedIterator {
 			s.parked.mu.Lock()
 			defer s.parked.mu.Unlock()
-			return maps.Clone(s.parked.all)
+			return maps.Clone(s.parked.byExport)
 		}
 		next("value 0")
 		first := parked()[e].Iterator
 		if next("value 1"); first == nil || parked()[e].Iterator != first {
 			t.Error("the second chunk was read with a new iterator, want that of the first")
 		}
-		time.Sleep(2 * maxParked)
+		time.Sleep(2 * maxIteratorIdle)
 		synctest.Wait()
 		if n := len(parked()); n != 0 {
 			t.Errorf("a stalled export keeps %d iterators, want 0", n)

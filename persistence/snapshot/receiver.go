@@ -9,11 +9,11 @@ import (
 
 // Receiver stores the chunks of an Export in an empty snapshot.
 type Receiver struct {
-	tables *bulkWriter
-	zxid   wire.Zxid
-	digest uint64
-	number uint32 // sequence number of the next expected chunk
-	after  []byte // the last key received
+	tables          *bulkWriter
+	zxid            wire.Zxid
+	digest          uint64
+	nextChunkNumber uint32 // sequence number of the next expected chunk
+	lastKey         []byte // the last key received
 }
 
 // Receive returns a Receiver that fills s with the snapshot at zxid. digest is the tree's digest, which is stored
@@ -29,10 +29,10 @@ func (r *Receiver) PutChunk(chunk []byte) (complete bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	if c.number != r.number || r.tables.snapshot.Closed() {
-		return false, diskerr.Corruptf("got chunk %d, expected chunk %d", c.number, r.number)
+	if c.number != r.nextChunkNumber || r.tables.snapshot.Closed() {
+		return false, diskerr.Corruptf("got chunk %d, expected chunk %d", c.number, r.nextChunkNumber)
 	}
-	last, err := c.lastKey(r.after)
+	last, err := c.lastKey(r.lastKey)
 	if err != nil {
 		return false, err
 	}
@@ -41,8 +41,8 @@ func (r *Receiver) PutChunk(chunk []byte) (complete bool, err error) {
 			return false, err
 		}
 	}
-	r.after = append(r.after[:0], last...)
-	r.number++
+	r.lastKey = append(r.lastKey[:0], last...)
+	r.nextChunkNumber++
 	if !c.last {
 		return false, nil
 	}

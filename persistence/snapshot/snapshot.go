@@ -132,7 +132,7 @@ func (s *Snapshot) LoadZeroCopy(node func(path, value []byte) error, session fun
 	}
 	defer s.db.EndOp()
 	live := int64(0)
-	err := s.each(func(key, value []byte) error {
+	err := s.forEach(func(key, value []byte) error {
 		switch key[0] {
 		case prefixNode:
 			live += int64(len(key) + len(value))
@@ -148,7 +148,7 @@ func (s *Snapshot) LoadZeroCopy(node func(path, value []byte) error, session fun
 		return nil
 	})
 	if err == nil {
-		s.garbage.loaded(live)
+		s.garbage.setLiveBytes(live)
 	}
 	return err
 }
@@ -156,9 +156,9 @@ func (s *Snapshot) LoadZeroCopy(node func(path, value []byte) error, session fun
 // closedEvery is the number of keys between two checks whether the snapshot is being closed.
 const closedEvery = 256
 
-// each passes all keys and their values to fn, which must not retain them. It reads only the tables, because the
+// forEach passes all keys and their values to fn, which must not retain them. It reads only the tables, because the
 // memtable is always empty: opening flushes it, and checkpoints write directly to tables.
-func (s *Snapshot) each(fn func(key, value []byte) error) error {
+func (s *Snapshot) forEach(fn func(key, value []byte) error) error {
 	levels, release, err := s.db.PinTables()
 	if err != nil {
 		return diskerr.WrapRead(s.db.Dir, err)
@@ -195,14 +195,14 @@ func (s *Snapshot) Commit(c *Checkpoint) error {
 		return fmt.Errorf("cannot commit a checkpoint at zxid %s: the snapshot is already at the later zxid %s", c.Zxid, s.zxid)
 	}
 	began := time.Now()
-	if err := s.store(s.entries(c)); err != nil {
+	if err := s.storeInTransaction(s.entries(c)); err != nil {
 		return err
 	}
 	if s.OnCheckpoint != nil {
 		s.OnCheckpoint(c.Zxid, time.Since(began))
 	}
 	s.zxid, s.digest, s.clusterVersion = c.Zxid, c.Digest, max(c.ClusterVersion, s.clusterVersion)
-	s.garbage.note(c.LiveBytes)
+	s.garbage.onCheckpoint(c.LiveBytes)
 	if s.db.Disk.ManifestSize() > s.maxManifestBytes && s.garbage.idle() {
 		return s.db.RewriteManifest()
 	}
@@ -212,9 +212,9 @@ func (s *Snapshot) Commit(c *Checkpoint) error {
 // transactionPart is the size of the batches in which a checkpoint is written to its LevelDB transaction.
 const transactionPart = 64 << 10
 
-// store writes entries as a LevelDB transaction, which bypasses the journal and is never completely in memory. Even a small
+// storeInTransaction writes entries as a LevelDB transaction, which bypasses the journal and is never completely in memory. Even a small
 // write to an active snapshot must be a transaction: see the crash rules in doc.go.
-func (s *Snapshot) store(entries iter.Seq2[[]byte, []byte]) error {
+func (s *Snapshot) storeInTransaction(entries iter.Seq2[[]byte, []byte]) error {
 	defer s.db.Disk.SuspendThrottling()()
 	tr, err := s.db.Begin()
 	if err != nil {

@@ -153,23 +153,23 @@ func (reader) Close() error { return nil }
 func (d *directory) Create(fd storage.FileDesc) (storage.Writer, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.view.wrote(d.path, blockBytes)
+	d.view.countWritten(d.path, blockBytes)
 	c := new(content)
 	d.files[fd] = c
 	return &writer{d, c}, nil
 }
 
 type writer struct {
-	dir *directory
-	to  *content
+	dir     *directory
+	content *content
 }
 
 // Write implements io.Writer.
 func (w *writer) Write(b []byte) (int, error) {
 	w.dir.mu.Lock()
 	defer w.dir.mu.Unlock()
-	w.dir.view.wrote(w.dir.path, len(b))
-	w.to.bytes = append(w.to.bytes, b...)
+	w.dir.view.countWritten(w.dir.path, len(b))
+	w.content.bytes = append(w.content.bytes, b...)
 	return len(b), nil
 }
 
@@ -180,17 +180,19 @@ func (*writer) Close() error { return nil }
 // Reopen lets log recovery resume the newest segment's journal, as it would on a real disk. The returned file refuses
 // writes; recovery appends nothing.
 func (d *directory) Reopen(fd storage.FileDesc) (storage.Writer, error) {
-	return resumed(filepath.Join(d.path, fd.String())), nil
+	return reopenedJournal(filepath.Join(d.path, fd.String())), nil
 }
 
-// resumed is a stub for a reopened journal file, which refuses all writes.
-type resumed string
+// reopenedJournal is a stub for a reopened journal file, which refuses all writes.
+type reopenedJournal string
 
-func (r resumed) Write([]byte) (int, error)          { return 0, refuse("write", string(r)) }
-func (r resumed) WriteAt([]byte, int64) (int, error) { return 0, refuse("write", string(r)) }
-func (resumed) Truncate(int64) error                 { return nil }
-func (resumed) Sync() error                          { return nil }
-func (resumed) Close() error                         { return nil }
+func (r reopenedJournal) Write([]byte) (int, error) { return 0, readOnlyError("write", string(r)) }
+func (r reopenedJournal) WriteAt([]byte, int64) (int, error) {
+	return 0, readOnlyError("write", string(r))
+}
+func (reopenedJournal) Truncate(int64) error { return nil }
+func (reopenedJournal) Sync() error          { return nil }
+func (reopenedJournal) Close() error         { return nil }
 
 // Remove implements storage.Storage. It does not remove the file on the disk.
 func (d *directory) Remove(fd storage.FileDesc) error {
@@ -206,7 +208,7 @@ func (d *directory) Rename(from, to storage.FileDesc) error {
 	defer d.mu.Unlock()
 	c := d.files[from]
 	if c == nil || c.onDisk {
-		return refuse("rename", filepath.Join(d.path, from.String()))
+		return readOnlyError("rename", filepath.Join(d.path, from.String()))
 	}
 	delete(d.files, from)
 	d.files[to] = c

@@ -36,7 +36,7 @@ func (v *View) WrittenBytes(dir string) (bytes int64) {
 	return bytes
 }
 
-func (v *View) wrote(dir string, bytes int) {
+func (v *View) countWritten(dir string, bytes int) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	v.written[dir] += int64(bytes)
@@ -96,12 +96,14 @@ func (v *View) RemoveAll(name string) error {
 }
 
 // WriteFile implements durable.FileSystem. It fails: opening a log or a snapshot does not need it.
-func (v *View) WriteFile(name string, _ []byte) error { return refuse("write", name) }
+func (v *View) WriteFile(name string, _ []byte) error { return readOnlyError("write", name) }
 
 // RenameFile implements durable.FileSystem.
-func (v *View) RenameFile(from, _ string) error { return refuse("rename", from) }
+func (v *View) RenameFile(from, _ string) error { return readOnlyError("rename", from) }
 
 // SyncDir implements durable.FileSystem. There is nothing to sync.
 func (v *View) SyncDir(string) error { return nil }
 
-func refuse(op, name string) error { return &os.PathError{Op: op, Path: name, Err: os.ErrPermission} }
+func readOnlyError(op, name string) error {
+	return &os.PathError{Op: op, Path: name, Err: os.ErrPermission}
+}

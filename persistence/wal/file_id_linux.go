@@ -6,8 +6,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// identify returns a file's inode number and creation time, which distinguish it from a copy.
-func identify(path string) (fileID, error) {
+// fileIdentity returns a file's inode number and creation time, which distinguish it from a copy.
+func fileIdentity(path string) (fileID, error) {
 	var s unix.Stat_t
 	if err := unix.Stat(path, &s); err != nil {
 		return fileID{}, &os.PathError{Op: "stat", Path: path, Err: err}

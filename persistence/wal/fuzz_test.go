@@ -112,7 +112,7 @@ func FuzzEpochs(f *testing.F) {
 }
 
 func FuzzSegments(f *testing.F) {
-	all := segments{next: 9, list: []segment{{}, {number: 2, low: position{5, 1}}, {number: 8, low: position{7, 3}}}}
+	all := segments{next: 9, list: []segment{{}, {number: 2, predecessor: position{5, 1}}, {number: 8, predecessor: position{7, 3}}}}
 	f.Add(encodeSegments(all))
 	f.Add(encodeSegments(segments{next: 1, list: []segment{{}}}))
 	f.Add([]byte{0, 0, 0, 1, 0})

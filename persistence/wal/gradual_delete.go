@@ -21,16 +21,16 @@ func removeJournals(dir string) {
 		}
 		if f, err := os.OpenFile(filepath.Join(dir, e.Name()), os.O_WRONLY, 0); err == nil {
 			if os.Remove(f.Name()) == nil {
-				release(f)
+				truncateGradually(f)
 			}
 			_ = f.Close() // nothing was written; closing the unlinked file frees its remaining space
 		}
 	}
 }
 
-// release truncates an unlinked file in steps, and sleeps after each step for as long as it took. It leaves a file
+// truncateGradually truncates an unlinked file in steps, and sleeps after each step for as long as it took. It leaves a file
 // alone that still has a hard link, such as in a backup.
-func release(f *os.File) {
+func truncateGradually(f *os.File) {
 	info, err := f.Stat()
 	if err != nil {
 		return

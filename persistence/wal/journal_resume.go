@@ -71,10 +71,10 @@ func resumeJournal(dir string, o ldb.Options, visit func(record) error) (*journa
 }
 
 func (j *journalWriter) resume() (err error) {
-	if err = j.continueAt(j.durable); err != nil {
+	if err = j.continueAt(j.syncedBytes); err != nil {
 		return err
 	}
-	if j.file, err = j.disk.Reopen(j.fd, j.durable); err != nil {
+	if j.file, err = j.disk.Reopen(j.fd, j.syncedBytes); err != nil {
 		return err
 	}
 	return j.rewriteLast()
@@ -83,13 +83,13 @@ func (j *journalWriter) resume() (err error) {
 // readAll passes the records in the journal, up to the given size, to the callback. If the journal has deletions or
 // another format, it leaves j.seq at 0, which tells the caller to fall back to LevelDB.
 func (j *journalWriter) readAll(size int64, visit func(record) error) error {
-	j.durable = size
+	j.syncedBytes = size
 	p, err := j.read(&ldb.AllKeys)
 	if err != nil {
 		return err
 	}
 	defer p.Release()
-	for p.Next() && !p.deletes {
+	for p.Next() && !p.hasDeletes {
 		if bytes.Equal(p.Key(), ldb.KeyFormat) && bytes.Equal(p.Value(), ldb.EncodeFormat(ldb.KindLog, ldb.FirstFormat)) {
 			continue
 		}
@@ -103,12 +103,12 @@ func (j *journalWriter) readAll(size int64, visit func(record) error) error {
 		if err != nil {
 			return err
 		}
-		if j.final != p.at {
-			j.final = p.at
-			j.mark(r.zxid, j.final/ldb.BlockSize)
+		if j.lastBatchOffset != p.batchOffset {
+			j.lastBatchOffset = p.batchOffset
+			j.addIndexEntry(r.zxid, j.lastBatchOffset/ldb.BlockSize)
 		}
 	}
-	if !p.deletes && j.final > 0 {
+	if !p.hasDeletes && j.lastBatchOffset > 0 {
 		j.seq = p.next
 	}
 	return p.Error()
@@ -124,10 +124,10 @@ func (j *journalWriter) rewriteLast() error {
 	if err != nil {
 		return err
 	}
-	last := make([]byte, j.durable-j.final)
-	_, err = io.ReadFull(io.NewSectionReader(r, j.final, j.durable-j.final), last)
+	last := make([]byte, j.syncedBytes-j.lastBatchOffset)
+	_, err = io.ReadFull(io.NewSectionReader(r, j.lastBatchOffset, j.syncedBytes-j.lastBatchOffset), last)
 	if err = errors.Join(err, r.Close()); err == nil {
-		_, err = j.file.Writer.(*ldb.PreallocatedWriter).WriteAt(last, j.final)
+		_, err = j.file.Writer.(*ldb.PreallocatedWriter).WriteAt(last, j.lastBatchOffset)
 	}
 	if err = j.disk.StopWrites(err); err != nil {
 		return err
@@ -137,17 +137,17 @@ func (j *journalWriter) rewriteLast() error {
 
 // continueAt positions the journal encoder at offset size, which may lie in the middle of a block.
 func (j *journalWriter) continueAt(size int64) error {
-	j.into = journal.NewWriter(&j.out)
+	j.encoder = journal.NewWriter(&j.out)
 	if used := size % ldb.BlockSize; used > 0 {
-		w, err := j.into.Next()
+		w, err := j.encoder.Next()
 		if err == nil {
 			_, err = w.Write(make([]byte, used-ldb.FragmentHeaderSize))
 		}
-		if err = errors.Join(err, j.into.Flush()); err != nil {
+		if err = errors.Join(err, j.encoder.Flush()); err != nil {
 			return err
 		}
 		j.out.Reset()
 	}
-	j.before = size - j.into.Size()
+	j.sizeAtReopen = size - j.encoder.Size()
 	return nil
 }

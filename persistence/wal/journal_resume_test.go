@@ -61,7 +61,7 @@ func TestJournalWriter_ResumesAfterRestart(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	got, _ := byLevelDB(t, s, newest.low)
+	got, _ := byLevelDB(t, s, newest.predecessor)
 	if len(got) == 0 || !disktest.SameEntries(got, all[len(all)-len(got):]) {
 		t.Errorf("LevelDB reads %d records, want a non-empty suffix of the appended ones", len(got))
 	}

@@ -24,32 +24,32 @@ import (
 // memtable, which accounts for a sixth of the cost of a write and only helps readers. The newest segment's few readers
 // scan the journal instead.
 type journalWriter struct {
-	dir  string
-	disk *ldb.Disk
-	fd   storage.FileDesc
-	file *ldb.DiskWriter // nil if the journal is open only for reading
-	out  bytes.Buffer    // the encoded bytes of the next write to file
-	into *journal.Writer
-	seq  uint64 // LevelDB's sequence number of the next operation
+	dir     string
+	disk    *ldb.Disk
+	fd      storage.FileDesc
+	file    *ldb.DiskWriter // nil if the journal is open only for reading
+	out     bytes.Buffer    // the encoded bytes of the next write to file
+	encoder *journal.Writer
+	seq     uint64 // LevelDB's sequence number of the next operation
 
-	before int64 // size of the journal when it was reopened; the journal encoder counts only the bytes written since
-	final  int64 // offset of the last batch that was written before the journal was reopened
+	sizeAtReopen    int64 // size of the journal when it was reopened; the journal encoder counts only the bytes written since
+	lastBatchOffset int64 // offset of the last batch that was written before the journal was reopened
 
-	mu      sync.Mutex
-	durable int64     // bytes of the journal that are synced
-	marks   []mark    // sparse index from zxids to journal blocks, in ascending order
-	removed []removal // the log truncations recorded in this journal, in order
+	mu          sync.Mutex
+	syncedBytes int64        // bytes of the journal that are synced
+	sparseIndex []indexEntry // sparse index from zxids to journal blocks, in ascending order
+	truncations []truncation // the log truncations recorded in this journal, in order
 }
 
-// mark is an entry of the journal's sparse index. It maps a block to the first zxid of the first batch that begins in
+// indexEntry is an entry of the journal's sparse index. It maps a block to the first zxid of the first batch that begins in
 // that block.
-type mark struct {
-	first wire.Zxid
-	block int64
+type indexEntry struct {
+	firstZxid wire.Zxid
+	block     int64
 }
 
-// removal records a log truncation, which deleted all records written before it whose keys are at or above a limit.
-type removal struct {
+// truncation records a log truncation, which deleted all records written before it whose keys are at or above a limit.
+type truncation struct {
 	seq   uint64 // LevelDB sequence number of the deletion
 	limit []byte
 }
@@ -66,7 +66,7 @@ func newJournalWriter(dir string, o ldb.Options, wanted <-chan struct{}) (*journ
 		return nil, diskerr.WrapOpen(dir, err)
 	}
 	j := &journalWriter{dir: dir, seq: 1}
-	j.into = journal.NewWriter(&j.out)
+	j.encoder = journal.NewWriter(&j.out)
 	if err := j.begin(s, o, wanted); err != nil {
 		return nil, errors.Join(diskerr.WrapOpen(dir, err), s.Close())
 	}
@@ -110,7 +110,7 @@ func (j *journalWriter) begin(s storage.Storage, o ldb.Options, wanted <-chan st
 }
 
 // length is the size of the journal in bytes, without the zeros after the last batch.
-func (j *journalWriter) length() int64 { return j.before + j.into.Size() }
+func (j *journalWriter) length() int64 { return j.sizeAtReopen + j.encoder.Size() }
 
 // commit atomically appends and syncs a batch, given the zxid of its first record.
 func (j *journalWriter) commit(b *leveldb.Batch, first wire.Zxid) error {
@@ -120,16 +120,16 @@ func (j *journalWriter) commit(b *leveldb.Batch, first wire.Zxid) error {
 	}
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	j.mark(first, at)
-	j.durable = j.length()
+	j.addIndexEntry(first, at)
+	j.syncedBytes = j.length()
 	return nil
 }
 
-// mark adds a batch's first zxid and its block to the sparse index, unless the previous entry is fewer than
+// addIndexEntry adds a batch's first zxid and its block to the sparse index, unless the previous entry is fewer than
 // blocksPerMark blocks away.
-func (j *journalWriter) mark(first wire.Zxid, block int64) {
-	if n := len(j.marks); n == 0 || block >= j.marks[n-1].block+blocksPerMark {
-		j.marks = append(j.marks, mark{first, block})
+func (j *journalWriter) addIndexEntry(first wire.Zxid, block int64) {
+	if n := len(j.sparseIndex); n == 0 || block >= j.sparseIndex[n-1].block+blocksPerMark {
+		j.sparseIndex = append(j.sparseIndex, indexEntry{first, block})
 	}
 }
 
@@ -138,15 +138,15 @@ func (j *journalWriter) remove(b *leveldb.Batch, z wire.Zxid) error {
 	if b.Len() == 0 {
 		return nil
 	}
-	c := removal{j.seq, recordsAfter(z).Start}
+	c := truncation{j.seq, recordsAfter(z).Start}
 	if err := j.write(b); err != nil {
 		return diskerr.WriteFailed(j.dir, err)
 	}
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	j.removed = append(j.removed, c)
-	j.marks = slices.DeleteFunc(j.marks, func(m mark) bool { return m.first > z })
-	j.durable = j.length()
+	j.truncations = append(j.truncations, c)
+	j.sparseIndex = slices.DeleteFunc(j.sparseIndex, func(m indexEntry) bool { return m.firstZxid > z })
+	j.syncedBytes = j.length()
 	return nil
 }
 
@@ -159,14 +159,14 @@ func (j *journalWriter) write(b *leveldb.Batch) error {
 	j.seq += uint64(b.Len())
 	size := ldb.BatchHeaderSize + len(b.Dump())
 	j.out.Grow(size + (size/ldb.BlockSize+2)*ldb.FragmentHeaderSize)
-	w, err := j.into.Next()
+	w, err := j.encoder.Next()
 	for _, piece := range [][]byte{header[:], b.Dump()} {
 		if err == nil {
 			_, err = w.Write(piece)
 		}
 	}
 	if err == nil {
-		err = j.into.Flush()
+		err = j.encoder.Flush()
 	}
 	if err == nil {
 		_, err = j.file.Write(j.out.Bytes())
@@ -196,8 +196,8 @@ func (j *journalWriter) read(r *util.Range) (*journalCursor, error) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	from := int64(0)
-	for _, m := range j.marks {
-		if bytes.Compare(recordKey(m.first), r.Start) <= 0 {
+	for _, m := range j.sparseIndex {
+		if bytes.Compare(recordKey(m.firstZxid), r.Start) <= 0 {
 			from = m.block * ldb.BlockSize
 		}
 	}
@@ -205,35 +205,35 @@ func (j *journalWriter) read(r *util.Range) (*journalCursor, error) {
 	if err != nil {
 		return nil, diskerr.WrapRead(j.dir, err)
 	}
-	p := &journalCursor{file: file, within: r, removed: j.removed}
-	p.in.R, p.in.BlockOffset = io.NewSectionReader(file, from, j.durable-from), from
+	p := &journalCursor{file: file, keyRange: r, truncations: j.truncations}
+	p.in.R, p.in.BlockOffset = io.NewSectionReader(file, from, j.syncedBytes-from), from
 	return p, nil
 }
 
 // journalCursor reads the records of a journal in order. It implements cursor.
 type journalCursor struct {
-	file    storage.Reader
-	in      ldb.JournalReader
-	within  *util.Range
-	removed []removal
-	limit   []byte // exclusive upper bound for the current batch's keys; higher ones were truncated or are out of range
-	batch   leveldb.Batch
-	bytes   []byte      // the current batch, encoded
-	at      int64       // offset in the file where the batch begins
-	next    uint64      // sequence number of the operation after the batch
-	deletes bool        // the journal has operations that delete records
-	ahead   [][2][]byte // key-value pairs of the current batch that Next has not returned yet
-	now     [2][]byte
-	err     error
+	file        storage.Reader
+	in          ldb.JournalReader
+	keyRange    *util.Range
+	truncations []truncation
+	limit       []byte // exclusive upper bound for the current batch's keys; higher ones were truncated or are out of range
+	batch       leveldb.Batch
+	bytes       []byte      // the current batch, encoded
+	batchOffset int64       // offset in the file where the batch begins
+	next        uint64      // sequence number of the operation after the batch
+	hasDeletes  bool        // the journal has operations that delete records
+	unread      [][2][]byte // key-value pairs of the current batch that Next has not returned yet
+	current     [2][]byte
+	err         error
 }
 
 func (p *journalCursor) Next() bool {
-	for len(p.ahead) == 0 {
+	for len(p.unread) == 0 {
 		if p.err != nil || !p.read() {
 			return false
 		}
 	}
-	p.now, p.ahead = p.ahead[0], p.ahead[1:]
+	p.current, p.unread = p.unread[0], p.unread[1:]
 	return true
 }
 
@@ -252,7 +252,7 @@ func (p *journalCursor) read() bool {
 			continue // skip a continuation fragment of a batch that began in the previous block
 		}
 		if !begun {
-			begun, p.at = true, p.in.Offset()-int64(ldb.FragmentHeaderSize+len(c.Payload))
+			begun, p.batchOffset = true, p.in.Offset()-int64(ldb.FragmentHeaderSize+len(c.Payload))
 		}
 		if p.bytes = append(p.bytes, c.Payload...); c.IsLast() {
 			break
@@ -262,9 +262,9 @@ func (p *journalCursor) read() bool {
 		p.err = diskerr.ErrCorrupt
 		return false
 	}
-	p.limit = p.within.Limit
+	p.limit = p.keyRange.Limit
 	seq := binary.LittleEndian.Uint64(p.bytes)
-	for _, c := range p.removed {
+	for _, c := range p.truncations {
 		if seq < c.seq && bytes.Compare(c.limit, p.limit) < 0 {
 			p.limit = c.limit
 		}
@@ -278,16 +278,16 @@ func (p *journalCursor) read() bool {
 
 // Put implements leveldb.BatchReplay.
 func (p *journalCursor) Put(key, value []byte) {
-	if bytes.Compare(key, p.within.Start) >= 0 && bytes.Compare(key, p.limit) < 0 {
-		p.ahead = append(p.ahead, [2][]byte{key, value})
+	if bytes.Compare(key, p.keyRange.Start) >= 0 && bytes.Compare(key, p.limit) < 0 {
+		p.unread = append(p.unread, [2][]byte{key, value})
 	}
 }
 
 // Delete implements leveldb.BatchReplay. It only notes that the journal has deletions: the cursor already skips the
 // deleted records, using p.removed.
-func (p *journalCursor) Delete([]byte) { p.deletes = true }
+func (p *journalCursor) Delete([]byte) { p.hasDeletes = true }
 
-func (p *journalCursor) Key() []byte   { return p.now[0] }
-func (p *journalCursor) Value() []byte { return p.now[1] }
+func (p *journalCursor) Key() []byte   { return p.current[0] }
+func (p *journalCursor) Value() []byte { return p.current[1] }
 func (p *journalCursor) Error() error  { return p.err }
 func (p *journalCursor) Release()      { _ = p.file.Close() } // the file was only read, so a Close error does not matter

@@ -42,8 +42,8 @@ func withJournalWriter(t *testing.T) (l *Log, o ldb.Options, all []schema.Entry)
 		add(from, 1, 3*ldb.BlockSize)
 		add(from+1, 1, ldb.BlockSize-recordHeader-40) // a record of about one block
 	}
-	if n := l.segments.newest(); n.journal == nil || len(n.journal.marks) < 3 {
-		t.Fatalf("got %d index marks, want at least 3", len(n.journal.marks))
+	if n := l.segments.newest(); n.journal == nil || len(n.journal.sparseIndex) < 3 {
+		t.Fatalf("got %d index marks, want at least 3", len(n.journal.sparseIndex))
 	}
 	return l, o, all
 }
@@ -108,10 +108,10 @@ func TestJournalWriter_ContinuesAfterTruncation(t *testing.T) {
 	l, o, all := withJournalWriter(t)
 	l.o.SegmentBytes *= 2 // leave room for more records in this segment
 	rnd, writer := rand.New(rand.NewSource(4)), l.segments.newest().journal
-	low := slices.IndexFunc(all, func(e schema.Entry) bool { return e.Zxid > l.segments.newest().low.zxid })
+	low := slices.IndexFunc(all, func(e schema.Entry) bool { return e.Zxid > l.segments.newest().predecessor.zxid })
 	for i := range 12 {
 		keep := low + rnd.Intn(len(all)-low+1)
-		beside, err := l.view(1)
+		beside, err := l.newView(1)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -141,7 +141,7 @@ func TestJournalWriter_ContinuesAfterTruncation(t *testing.T) {
 		}
 		var want []wire.Zxid
 		for k := len(all) - 1; k >= 0; k-- {
-			want = addEnd(want, all[k].Zxid)
+			want = appendEpochEnd(want, all[k].Zxid)
 		}
 		if ends, err := l.LastZxidPerEpoch(0); err != nil || !slices.Equal(ends, want) {
 			t.Errorf("epoch ends = %v, want %v; error: %v", ends, want, err)
@@ -184,7 +184,7 @@ func TestJournalWriter_SegmentIsReadableByLevelDB(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, last := byLevelDB(t, files, newest.low); last != l.last {
+	if _, last := byLevelDB(t, files, newest.predecessor); last != l.last {
 		t.Errorf("LevelDB reads the segment up to %v, want %v", last, l.last)
 	}
 }

@@ -20,8 +20,8 @@ import (
 // These are LevelDB's write buffer sizes, kept small to save memory. A segment's buffer holds everything that LevelDB
 // writes to that segment, so that it never flushes a table.
 const (
-	logBuffer   = 1 << 20
-	tableBuffer = tableBytes + 1<<20
+	writeBufferBytes = 1 << 20
+	tableBuffer      = tableBytes + 1<<20
 )
 
 // Log is the write-ahead log (WAL): records by zxid, the last zxid known to be committed, and the epochs and cluster
@@ -35,20 +35,20 @@ type Log struct {
 	db *ldb.DB // the base database, which holds the log's metadata and the records before the first segment
 	o  ldb.Options
 
-	next  *next      // the next segment, which is being preallocated in the background; nil if there is none
-	write sync.Mutex // held while writing records, and by Trim for one step at a time; also guards the next field
-	batch *leveldb.Batch
-	key   []byte
-	value []byte
-	mark  *WatermarkTracker // maintains the file that records how far the log is synced; may be nil
+	next      *nextSegment // the next segment, which is being preallocated in the background; nil if there is none
+	write     sync.Mutex   // held while writing records, and by Trim for one step at a time; also guards the next field
+	batch     *leveldb.Batch
+	key       []byte
+	value     []byte
+	watermark *WatermarkTracker // maintains the file that records how far the log is synced; may be nil
 
 	copiedUpTo wire.Zxid // the original log's last zxid, if these files are an incomplete copy of a running server's
 
-	cut  sync.RWMutex // held exclusively while records are removed, and shared while a reader starts; acquire it after l.write
-	pins map[*wire.Zxid]bool
+	truncateMu sync.RWMutex // held exclusively while records are removed, and shared while a reader starts; acquire it after l.write
+	pins       map[*wire.Zxid]bool
 
 	mu sync.RWMutex // guards the fields below; never held during disk I/O
-	extent
+	recordRange
 	segments          segments
 	idle              idleSegments
 	accepted, current wire.Epoch
@@ -61,15 +61,15 @@ type Log struct {
 	containerAgeBase  int64
 }
 
-// extent is the range of records in the log.
+// recordRange is the range of records in the log.
 //
 // Invariant: the records in (low, last] are synced, and each names its predecessor's zxid and index, so a gap is
 // detectable.
 // Invariant: committed never decreases, and no record up to committed is ever truncated.
-type extent struct {
-	low       position // the last trimmed record
-	last      position // the last record; equal to low when the log is empty
-	committed wire.Zxid
+type recordRange struct {
+	lastTrimmed position // the last trimmed record
+	last        position // the last record; equal to low when the log is empty
+	committed   wire.Zxid
 }
 
 // Recovery describes what opening a log found, for the server's startup message.
@@ -86,9 +86,9 @@ type Recovery struct {
 	OriginalLastZxid wire.Zxid
 }
 
-// logTables is how many LevelDB tables the log's base database may have before they are compacted. Each start may add a
+// maxBaseTables is how many LevelDB tables the log's base database may have before they are compacted. Each start may add a
 // small one.
-const logTables = 16
+const maxBaseTables = 16
 
 // neverCompact is a table count that is never reached. As a LevelDB trigger, it disables compactions and write stalls.
 const neverCompact = 1 << 20
@@ -101,16 +101,16 @@ func Open(dir string, o ldb.Options) (*Log, Recovery, error) { return OpenWithWa
 // was synced, and keeps that file up to date.
 func OpenWithWatermark(dir string, o ldb.Options, mark *WatermarkTracker) (*Log, Recovery, error) {
 	o.FirstWriteError = new(ldb.WriteFailure)
-	lo := levelDBOptions(o, logBuffer)
-	lo.CompactionL0Trigger = logTables
+	lo := levelDBOptions(o, writeBufferBytes)
+	lo.CompactionL0Trigger = maxBaseTables
 	base := o
-	base.OnLock = func(s storage.Storage) error { return mark.begin(dir, s) }
+	base.OnLock = func(s storage.Storage) error { return mark.validateStored(dir, s) }
 	db, err := ldb.Open(dir, ldb.KindLog, base, lo)
 	if err != nil {
 		return nil, Recovery{}, errors.Join(err, mark.close())
 	}
-	l := &Log{db: db, o: o, mark: mark, batch: new(leveldb.Batch), pins: make(map[*wire.Zxid]bool)}
-	l.segments.list = []segment{{store: l.newStore(dir, db)}}
+	l := &Log{db: db, o: o, watermark: mark, batch: new(leveldb.Batch), pins: make(map[*wire.Zxid]bool)}
+	l.segments.list = []segment{{segmentStore: l.newStore(dir, db)}}
 	if err := l.load(); err != nil {
 		l.Close() // ignore the Close error in favor of the earlier one
 		return nil, Recovery{}, err
@@ -145,10 +145,10 @@ func (l *Log) recovery() Recovery {
 	}
 }
 
-// written returns the databases that LevelDB writes to: the base database and, unless a journalWriter writes it, the
+// writableDBs returns the databases that LevelDB writes to: the base database and, unless a journalWriter writes it, the
 // newest segment.
-func (l *Log) written() []*ldb.DB {
-	if newest := l.segments.newest().current(); newest != nil && newest != l.db {
+func (l *Log) writableDBs() []*ldb.DB {
+	if newest := l.segments.newest().openDB(); newest != nil && newest != l.db {
 		return []*ldb.DB{l.db, newest}
 	}
 	return []*ldb.DB{l.db}
@@ -157,7 +157,7 @@ func (l *Log) written() []*ldb.DB {
 // tailStates reports whether any of the log's writable databases ended with a torn or corrupt write, and how many bytes
 // were dropped.
 func (l *Log) tailStates() (tail ldb.TailState, dropped int64) {
-	for _, db := range l.written() {
+	for _, db := range l.writableDBs() {
 		tail = max(tail, db.JournalTail.TailState)
 		dropped += db.JournalTail.DroppedBytes
 	}
@@ -196,7 +196,7 @@ func (l *Log) loadMeta() (err error) {
 			}
 		}
 	}
-	read(keyLow, func(v []byte) (err error) { l.low, err = decodePosition(v); return })
+	read(keyLow, func(v []byte) (err error) { l.lastTrimmed, err = decodePosition(v); return })
 	read(keyCommitted, func(v []byte) (err error) { l.committed, err = decodeZxid(v); return })
 	read(keyAccepted, func(v []byte) (err error) { l.accepted, err = decodeEpoch(v); return })
 	read(keyCurrent, func(v []byte) (err error) { l.current, err = decodeEpoch(v); return })
@@ -227,7 +227,7 @@ func (l *Log) Append(entries []schema.Entry, committed wire.Zxid) error {
 	defer l.db.EndOp()
 	l.write.Lock()
 	defer l.write.Unlock()
-	newest, err := l.newestFor()
+	newest, err := l.storeForAppend()
 	if err != nil {
 		return err
 	}
@@ -280,21 +280,21 @@ func (l *Log) Close() error {
 	if err := l.db.WaitForPendingOps(); err != nil {
 		return err
 	}
-	l.idle.hold(nil)
+	l.idle.keepOpen(nil)
 	l.mu.RLock()
 	list := l.segments.list
 	l.mu.RUnlock()
 	var err error
 	if n := l.next; n != nil {
-		n.want()
+		n.stopPreallocating()
 		<-n.done
-		err = n.retire()
+		err = n.closePermanently()
 		if l.db.WriteFailure() == nil { // after a write failure the preallocated segment may already be listed, so leave it to the next start
 			err = errors.Join(err, l.removeSegment(n.dir))
 		}
 	}
 	for _, s := range list[1:] {
-		err = errors.Join(err, s.retire())
+		err = errors.Join(err, s.closePermanently())
 	}
 	return errors.Join(err, l.closeWatermark(), l.db.CloseAndUnlock()) // release the base database last, since its file lock protects all segments
 }

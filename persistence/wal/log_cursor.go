@@ -18,13 +18,13 @@ func (l *Log) Read(from wire.Zxid, maxBytes int) ([]schema.Entry, error) {
 	}
 	defer l.db.EndOp()
 	from = max(from, 1)
-	v, err := l.view(from)
+	v, err := l.newView(from)
 	if err != nil {
 		return nil, err
 	}
 	defer v.release()
-	if from <= v.low.zxid {
-		return nil, fmt.Errorf("cannot read the log from zxid %s: it has been %w up to zxid %s", from, diskerr.ErrLogTrimmed, v.low.zxid)
+	if from <= v.lastTrimmed.zxid {
+		return nil, fmt.Errorf("cannot read the log from zxid %s: it has been %w up to zxid %s", from, diskerr.ErrLogTrimmed, v.lastTrimmed.zxid)
 	}
 	var es []schema.Entry
 	for size := 0; size < maxBytes || len(es) == 0; {

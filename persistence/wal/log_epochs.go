@@ -23,17 +23,17 @@ func (l *Log) LastZxidPerEpoch(above wire.Zxid) ([]wire.Zxid, error) {
 	}
 	defer l.db.EndOp()
 	e := l.bounds()
-	if above = max(above, e.low.zxid); above >= e.last.zxid {
+	if above = max(above, e.lastTrimmed.zxid); above >= e.last.zxid {
 		return nil, nil
 	}
-	v, err := l.view(above + 1)
+	v, err := l.newView(above + 1)
 	if err != nil {
 		return nil, err
 	}
 	defer v.release()
 	var ends []wire.Zxid
-	for i := len(v.parts) - 1; i >= 0 && len(ends) < MaxListedEpochs; i-- {
-		if ends, err = v.parts[i].epochEnds(ends); err != nil {
+	for i := len(v.segments) - 1; i >= 0 && len(ends) < MaxListedEpochs; i-- {
+		if ends, err = v.segments[i].epochEnds(ends); err != nil {
 			return nil, err
 		}
 	}
@@ -46,18 +46,18 @@ func (l *Log) LastZxidPerEpoch(above wire.Zxid) ([]wire.Zxid, error) {
 // epochEnds appends the last zxid of each epoch in this segment to the list for the later segments. An epoch that
 // continues in the next segment is not added twice.
 func (p *segmentView) epochEnds(ends []wire.Zxid) ([]wire.Zxid, error) {
-	if p.low.zxid.Epoch() == p.end.zxid.Epoch() {
-		return addEnd(ends, p.end.zxid), nil
+	if p.predecessor.zxid.Epoch() == p.end.zxid.Epoch() {
+		return appendEpochEnd(ends, p.end.zxid), nil
 	}
 	if !p.whole {
 		if err := p.findEpochs(); err != nil {
 			return nil, err
 		}
 	}
-	ends = addEnd(ends, p.end.zxid)
-	for _, z := range slices.Backward(p.ended) {
+	ends = appendEpochEnd(ends, p.end.zxid)
+	for _, z := range slices.Backward(p.knownEpochEnds) {
 		if p.from <= z && z < p.end.zxid {
-			ends = addEnd(ends, z)
+			ends = appendEpochEnd(ends, z)
 		}
 	}
 	return ends, nil
@@ -68,23 +68,23 @@ func (p *segmentView) findEpochs() error {
 	if err := p.open(); err != nil {
 		return err
 	}
-	it, sorted := p.it.(iterator.Iterator)
+	it, sorted := p.cursor.(iterator.Iterator)
 	if !sorted { // a segment that is read as a journal has already collected its epoch ends when it was opened
-		p.ended, _ = p.epochsEnded()
+		p.knownEpochEnds, _ = p.epochsEnded()
 		return nil
 	}
 	ended, err := epochsEndedIn(it, p.dir)
 	if err != nil {
 		return err
 	}
-	if p.ended = ended; p.from <= p.low.zxid+1 {
-		p.learn(ended, p.end)
+	if p.knownEpochEnds = ended; p.from <= p.predecessor.zxid+1 {
+		p.cacheEpochEnds(ended, p.end)
 	}
 	return nil
 }
 
-// addEnd appends z to a list of the last zxids of epochs, unless the list is full or already ends with that epoch.
-func addEnd(ends []wire.Zxid, z wire.Zxid) []wire.Zxid {
+// appendEpochEnd appends z to a list of the last zxids of epochs, unless the list is full or already ends with that epoch.
+func appendEpochEnd(ends []wire.Zxid, z wire.Zxid) []wire.Zxid {
 	if n := len(ends); n == 0 || n < MaxListedEpochs && ends[n-1].Epoch() != z.Epoch() {
 		return append(ends, z)
 	}
@@ -112,9 +112,9 @@ func epochsEndedIn(it iterator.Iterator, dir string) (ended []wire.Zxid, err err
 	return ended, nil
 }
 
-// learn caches the last zxid of each epoch, as a reader has found them in a full segment. It does nothing if the
+// cacheEpochEnds caches the last zxid of each epoch, as a reader has found them in a full segment. It does nothing if the
 // segment no longer ends at the given position.
-func (s *store) learn(ended []wire.Zxid, end position) {
+func (s *segmentStore) cacheEpochEnds(ended []wire.Zxid, end position) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.end != nil && *s.end == end {
@@ -123,7 +123,7 @@ func (s *store) learn(ended []wire.Zxid, end position) {
 }
 
 // findEpochs finds the last zxid of each epoch that ends in the newest segment, before that segment is closed as full.
-func (s *store) findEpochs() error {
+func (s *segmentStore) findEpochs() error {
 	if _, known := s.epochsEnded(); known {
 		return nil
 	}
@@ -154,7 +154,7 @@ func encodeEpochs(s segments) []byte {
 		}
 		first--
 	}
-	b := append(encodeZxid(s.list[first].low.zxid), encodeZxid(s.newest().low.zxid)...)
+	b := append(encodeZxid(s.list[first].predecessor.zxid), encodeZxid(s.newest().predecessor.zxid)...)
 	for _, s := range s.list[first : len(s.list)-1] {
 		ended, _ := s.epochsEnded()
 		for _, z := range ended {
@@ -189,17 +189,17 @@ func (l *Log) loadEpochs() error {
 		return diskerr.NewDamageError(l.db.Dir, err)
 	}
 	list := l.segments.list
-	if to != l.segments.newest().low.zxid {
+	if to != l.segments.newest().predecessor.zxid {
 		return nil
 	}
 	for i, s := range list[:len(list)-1] {
-		if s.low.zxid < from {
+		if s.predecessor.zxid < from {
 			continue
 		}
-		end := list[i+1].low
-		here, _ := slices.BinarySearch(ended, s.low.zxid)
+		end := list[i+1].predecessor
+		here, _ := slices.BinarySearch(ended, s.predecessor.zxid)
 		next, _ := slices.BinarySearch(ended, end.zxid)
-		s.learn(slices.Clip(ended[min(here, next):next]), end)
+		s.cacheEpochEnds(slices.Clip(ended[min(here, next):next]), end)
 	}
 	return nil
 }

@@ -71,7 +71,7 @@ func (l *Log) EnterEpoch(e wire.Epoch, ensemble string) error {
 func (l *Log) ResetEpochs() error {
 	l.write.Lock()
 	defer l.write.Unlock()
-	if b := l.bounds(); b.last.zxid != 0 || b.low.zxid != 0 {
+	if b := l.bounds(); b.last.zxid != 0 || b.lastTrimmed.zxid != 0 {
 		return errors.New("bug: cannot reset the epochs of a log that has records")
 	}
 	if err := l.lowerWatermark(); err != nil {
@@ -89,7 +89,7 @@ func (l *Log) ResetEpochs() error {
 // that recorded this until now.
 func (l *Log) storeDataLoss() error {
 	var suspects []*ldb.DB
-	for _, db := range l.written() {
+	for _, db := range l.writableDBs() {
 		if db.MayHaveLostRecords {
 			suspects = append(suspects, db)
 		}

@@ -17,13 +17,13 @@ func (l *Log) Scan(from wire.Zxid, fn func(schema.Entry) error) error {
 		return err
 	}
 	defer l.db.EndOp()
-	v, err := l.view(from)
+	v, err := l.newView(from)
 	if err != nil {
 		return err
 	}
 	defer v.release()
-	if 0 < from && from <= v.low.zxid {
-		return fmt.Errorf("cannot read the log from zxid %s: it has been %w up to zxid %s", from, diskerr.ErrLogTrimmed, v.low.zxid)
+	if 0 < from && from <= v.lastTrimmed.zxid {
+		return fmt.Errorf("cannot read the log from zxid %s: it has been %w up to zxid %s", from, diskerr.ErrLogTrimmed, v.lastTrimmed.zxid)
 	}
 	for {
 		if l.db.IsClosed() {
@@ -55,23 +55,23 @@ func (r record) continues(at position) error {
 func (l *Log) CheckSnapshotZxid(applied wire.Zxid) error {
 	e := l.bounds()
 	switch {
-	case applied < e.low.zxid:
-		return diskerr.NewDamageError(l.db.Dir, diskerr.Corruptf("the checkpoint is at zxid %s, but the log begins after %s", applied, e.low.zxid))
+	case applied < e.lastTrimmed.zxid:
+		return diskerr.NewDamageError(l.db.Dir, diskerr.Corruptf("the checkpoint is at zxid %s, but the log begins after %s", applied, e.lastTrimmed.zxid))
 	case applied > e.last.zxid:
 		return diskerr.NewDamageError(l.db.Dir, diskerr.Corruptf("the checkpoint is at zxid %s, but the log ends at %s", applied, e.last.zxid))
 	}
 	return nil
 }
 
-func (l *Log) bounds() extent {
+func (l *Log) bounds() recordRange {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
-	return l.extent
+	return l.recordRange
 }
 
 // LastZxid returns the zxid of the last record, 0 when the log is empty.
 func (l *Log) LastZxid() wire.Zxid {
-	if e := l.bounds(); e.last != e.low {
+	if e := l.bounds(); e.last != e.lastTrimmed {
 		return e.last.zxid
 	}
 	return 0
@@ -79,7 +79,7 @@ func (l *Log) LastZxid() wire.Zxid {
 
 // TrimmedZxid returns the zxid after which the log begins: that of the last trimmed record or of the received snapshot,
 // or 0.
-func (l *Log) TrimmedZxid() wire.Zxid { return l.bounds().low.zxid }
+func (l *Log) TrimmedZxid() wire.Zxid { return l.bounds().lastTrimmed.zxid }
 
 // CommittedZxid returns the last zxid that the log has stored as committed. The leader may have committed a later one
 // since, and the newest records are usually not committed yet.
@@ -88,7 +88,7 @@ func (l *Log) CommittedZxid() wire.Zxid { return l.bounds().committed }
 // RecordCount returns the number of records in the log.
 func (l *Log) RecordCount() uint64 {
 	e := l.bounds()
-	return e.last.index - e.low.index
+	return e.last.index - e.lastTrimmed.index
 }
 
 // Size returns the number of bytes on disk.

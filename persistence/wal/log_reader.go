@@ -7,65 +7,65 @@ import (
 	"troupe/wire"
 )
 
-// view is a single-pass reader of the log, from a zxid up to the last record that was acknowledged when the view was
+// logView is a single-pass reader of the log, from a zxid up to the last record that was acknowledged when the view was
 // created. It verifies each record, and that none is missing.
-type view struct {
-	extent
-	parts []*segmentView // the segments with records in the view, in order
-	read  int            // number of segments that have been read completely
-	at    position       // the last record read; before the first, only its zxid is set
-	dir   string
+type logView struct {
+	recordRange
+	segments []*segmentView // the segments with records in the view, in order
+	read     int            // number of segments that have been read completely
+	lastRead position       // the last record read; before the first, only its zxid is set
+	dir      string
 }
 
 // segmentView is the part of a view that lies in one segment.
 type segmentView struct {
 	segment
-	from   wire.Zxid
-	end    position // position of the segment's last record
-	within *util.Range
-	ended  []wire.Zxid // last zxid of each epoch that ends in the segment, copied when the view was created
-	whole  bool
-	it     cursor // nil until reading begins
+	from           wire.Zxid
+	end            position // position of the segment's last record
+	keyRange       *util.Range
+	knownEpochEnds []wire.Zxid // last zxid of each epoch that ends in the segment, copied when the view was created
+	whole          bool
+	cursor         cursor // nil until reading begins
 }
 
 // open creates the segment's cursor, unless it exists already.
 func (p *segmentView) open() (err error) {
-	if p.it == nil {
-		p.it, err = p.store.read(p.within)
+	if p.cursor == nil {
+		p.cursor, err = p.segmentStore.read(p.keyRange)
 	}
 	return err
 }
 
 func (p *segmentView) close() {
-	if p.it != nil {
-		p.it.Release()
+	if p.cursor != nil {
+		p.cursor.Release()
 	}
-	p.leave()
+	p.release()
 }
 
-// view returns a reader of the log that starts at the given zxid. Creating it waits for trims and truncations, but not
+// newView returns a reader of the log that starts at the given zxid. Creating it waits for trims and truncations, but not
 // for Append. Trims and truncations wait for the reader's release before they close a database. A closed segment is
 // opened when the reader reaches it.
-func (l *Log) view(from wire.Zxid) (*view, error) {
-	l.cut.RLock()
-	defer l.cut.RUnlock()
+func (l *Log) newView(from wire.Zxid) (*logView, error) {
+	l.truncateMu.RLock()
+	defer l.truncateMu.RUnlock()
 	l.mu.RLock()
-	v, all := &view{extent: l.extent, dir: l.db.Dir}, l.segments
+	v, all := &logView{recordRange: l.recordRange, dir: l.db.Dir}, l.segments
 	l.mu.RUnlock()
-	from = max(from, v.low.zxid+1)
-	v.at = position{zxid: from - 1}
+	from = max(from, v.lastTrimmed.zxid+1)
+	v.lastRead = position{zxid: from - 1}
 	for i, s := range all.list {
 		end := all.end(i, v.last)
-		if end.zxid < from || end == s.after(v.low) {
+		if end.zxid < from || end == s.startPosition(v.lastTrimmed) {
 			continue
 		}
-		p := &segmentView{segment: s, from: from, end: end, within: &util.Range{
+		p := &segmentView{segment: s, from: from, end: end, keyRange: &util.Range{
 			Start: recordKey(from),
 			Limit: append(recordKey(end.zxid), 0), // the smallest key after the segment's last record
 		}}
-		p.enter()
-		p.ended, p.whole = s.epochsEnded()
-		v.parts = append(v.parts, p)
+		p.acquire()
+		p.knownEpochEnds, p.whole = s.epochsEnded()
+		v.segments = append(v.segments, p)
 		if !s.isOpen() {
 			continue
 		}
@@ -77,43 +77,43 @@ func (l *Log) view(from wire.Zxid) (*view, error) {
 	return v, nil
 }
 
-func (v *view) release() {
-	for _, p := range v.parts[v.read:] {
+func (v *logView) release() {
+	for _, p := range v.segments[v.read:] {
 		p.close()
 	}
-	v.read = len(v.parts)
+	v.read = len(v.segments)
 }
 
 // next returns the next record; ok is false at the end. The record's data is valid until the
 // following call.
-func (v *view) next() (r record, ok bool, err error) {
-	for ; v.read < len(v.parts); v.read++ {
-		p := v.parts[v.read]
+func (v *logView) next() (r record, ok bool, err error) {
+	for ; v.read < len(v.segments); v.read++ {
+		p := v.segments[v.read]
 		if err := p.open(); err != nil {
 			return record{}, false, err
 		}
-		if p.it.Next() {
+		if p.cursor.Next() {
 			return v.check(p)
 		}
-		if err := p.it.Error(); err != nil {
+		if err := p.cursor.Error(); err != nil {
 			return record{}, false, diskerr.WrapRead(p.dir, err)
 		}
 		p.close()
 	}
-	if v.at.zxid < v.last.zxid {
-		return record{}, false, diskerr.NewDamageError(v.dir, diskerr.Corruptf("records from %s to %s are missing", v.at.zxid+1, v.last.zxid))
+	if v.lastRead.zxid < v.last.zxid {
+		return record{}, false, diskerr.NewDamageError(v.dir, diskerr.Corruptf("records from %s to %s are missing", v.lastRead.zxid+1, v.last.zxid))
 	}
 	return record{}, false, nil
 }
 
-func (v *view) check(p *segmentView) (record, bool, error) {
-	r, err := decodeRecord(p.it.Key(), p.it.Value())
+func (v *logView) check(p *segmentView) (record, bool, error) {
+	r, err := decodeRecord(p.cursor.Key(), p.cursor.Value())
 	if err == nil {
-		err = r.continues(v.at)
+		err = r.continues(v.lastRead)
 	}
 	if err != nil {
 		return record{}, false, diskerr.NewDamageError(p.dir, err)
 	}
-	v.at = r.position
+	v.lastRead = r.position
 	return r, true, nil
 }

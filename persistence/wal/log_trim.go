@@ -10,27 +10,27 @@ import (
 	"troupe/wire"
 )
 
-// trimStep is the maximum number of records that one step of Trim removes. It bounds how long an Append may have to
+// trimBatchRecords is the maximum number of records that one step of Trim removes. It bounds how long an Append may have to
 // wait.
-const trimStep = 2048
+const trimBatchRecords = 2048
 
 // PinAgainstTrim keeps Trim from removing records after z until release is called, for example during the transfer of a snapshot
 // at z. Records may have been trimmed already, so the caller must check TrimmedZxid.
 func (l *Log) PinAgainstTrim(z wire.Zxid) (release func()) {
-	l.cut.Lock()
-	defer l.cut.Unlock()
+	l.truncateMu.Lock()
+	defer l.truncateMu.Unlock()
 	pin := &z
 	l.pins[pin] = true
 	return func() {
-		l.cut.Lock()
-		defer l.cut.Unlock()
+		l.truncateMu.Lock()
+		defer l.truncateMu.Unlock()
 		delete(l.pins, pin)
 	}
 }
 
-// unpinned lowers the zxid up to which Trim removes records, so that no pinned record is removed. The caller holds
+// limitToPins lowers the zxid up to which Trim removes records, so that no pinned record is removed. The caller holds
 // l.cut.
-func (l *Log) unpinned(below wire.Zxid) wire.Zxid {
+func (l *Log) limitToPins(below wire.Zxid) wire.Zxid {
 	for z := range l.pins {
 		if *z < below {
 			below = *z + 1
@@ -47,7 +47,7 @@ func (l *Log) TrimLimit(keepBytes int64) wire.Zxid {
 	l.mu.RUnlock()
 	for i := len(list) - 2; i > 0; i-- {
 		if keepBytes -= list[i].bytes(); keepBytes <= 0 {
-			return list[i].low.zxid + 1
+			return list[i].predecessor.zxid + 1
 		}
 	}
 	return 0
@@ -63,9 +63,9 @@ func (l *Log) Trim(below wire.Zxid) error {
 	trimmed, err := l.removeBelow(below)
 	var dropped []segment
 	if err == nil {
-		dropped, err = l.dropBelow(below)
+		dropped, err = l.dropSegmentsBefore(below)
 	}
-	err = errors.Join(err, l.retire(dropped))
+	err = errors.Join(err, l.removeSegments(dropped))
 	l.db.EndOp()
 	if err != nil || !trimmed {
 		return err
@@ -74,17 +74,17 @@ func (l *Log) Trim(below wire.Zxid) error {
 	return l.db.CompactRange(util.Range{Start: recordKey(0), Limit: recordKey(below)})
 }
 
-// dropBelow removes from the segment list the oldest segments whose records all precede the given zxid. It keeps the
+// dropSegmentsBefore removes from the segment list the oldest segments whose records all precede the given zxid. It keeps the
 // newest segment, and does nothing while the base database still has records.
-func (l *Log) dropBelow(below wire.Zxid) (dropped []segment, err error) {
+func (l *Log) dropSegmentsBefore(below wire.Zxid) (dropped []segment, err error) {
 	l.write.Lock()
 	defer l.write.Unlock()
-	l.cut.Lock()
-	defer l.cut.Unlock()
-	below = l.unpinned(below)
+	l.truncateMu.Lock()
+	defer l.truncateMu.Unlock()
+	below = l.limitToPins(below)
 	e, kept := l.bounds(), l.segments
 	n := 0
-	for n+2 < len(kept.list) && kept.list[1].after(e.low) == e.low && kept.end(n+1, e.last).zxid < below {
+	for n+2 < len(kept.list) && kept.list[1].startPosition(e.lastTrimmed) == e.lastTrimmed && kept.end(n+1, e.last).zxid < below {
 		n++
 	}
 	if n == 0 {
@@ -92,7 +92,7 @@ func (l *Log) dropBelow(below wire.Zxid) (dropped []segment, err error) {
 	}
 	dropped = kept.list[1 : n+1]
 	kept.list = append(kept.list[:1:1], kept.list[n+1:]...)
-	low := kept.list[1].low
+	low := kept.list[1].predecessor
 	committed := max(e.committed, low.zxid)
 	b := new(leveldb.Batch)
 	b.Put(keyLow, encodePosition(low))
@@ -103,7 +103,7 @@ func (l *Log) dropBelow(below wire.Zxid) (dropped []segment, err error) {
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.low, l.committed, l.segments = low, committed, kept
+	l.lastTrimmed, l.committed, l.segments = low, committed, kept
 	return dropped, nil
 }
 
@@ -119,7 +119,7 @@ func (l *Log) removeBelow(below wire.Zxid) (trimmed bool, err error) {
 			return false, err
 		}
 		trimmed = trimmed || n > 0
-		if n < trimStep {
+		if n < trimBatchRecords {
 			return trimmed, nil
 		}
 	}
@@ -130,16 +130,16 @@ func (l *Log) removeBelow(below wire.Zxid) (trimmed bool, err error) {
 func (l *Log) trimStep(below wire.Zxid) (n int, err error) {
 	l.write.Lock()
 	defer l.write.Unlock()
-	l.cut.Lock()
-	defer l.cut.Unlock()
-	below = l.unpinned(below)
+	l.truncateMu.Lock()
+	defer l.truncateMu.Unlock()
+	below = l.limitToPins(below)
 	e := l.bounds()
 	own := l.segments.end(0, e.last)
-	if e.low.zxid+1 >= below || own.zxid <= e.low.zxid {
+	if e.lastTrimmed.zxid+1 >= below || own.zxid <= e.lastTrimmed.zxid {
 		return 0, nil
 	}
 	batch := new(leveldb.Batch)
-	low, n, err := l.deleteBelow(batch, e.low, below)
+	low, n, err := l.deleteBelow(batch, e.lastTrimmed, below)
 	if err != nil {
 		return 0, err
 	}
@@ -151,7 +151,7 @@ func (l *Log) trimStep(below wire.Zxid) (n int, err error) {
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.low, l.committed = low, committed
+	l.lastTrimmed, l.committed = low, committed
 	return n, nil
 }
 
@@ -161,7 +161,7 @@ func (l *Log) deleteBelow(batch *leveldb.Batch, low position, below wire.Zxid) (
 	it := l.db.Iterate(recordsAfter(low.zxid))
 	defer it.Release()
 	n := 0
-	for n < trimStep && it.Next() {
+	for n < trimBatchRecords && it.Next() {
 		r, err := decodeRecord(it.Key(), it.Value())
 		if err == nil {
 			err = r.follows(low)

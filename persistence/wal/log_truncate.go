@@ -18,7 +18,7 @@ func (l *Log) TruncateAfter(z wire.Zxid) error {
 	}
 	defer l.db.EndOp()
 	dropped, err := l.truncateAfter(z)
-	return errors.Join(err, l.retire(dropped)) // delete the dropped segments without holding a lock, since that may wait for readers
+	return errors.Join(err, l.removeSegments(dropped)) // delete the dropped segments without holding a lock, since that may wait for readers
 }
 
 func (l *Log) truncateAfter(z wire.Zxid) (dropped []segment, err error) {
@@ -34,9 +34,9 @@ func (l *Log) truncateAfter(z wire.Zxid) (dropped []segment, err error) {
 	if err := l.lowerWatermark(); err != nil {
 		return nil, err
 	}
-	l.cut.Lock()
-	defer l.cut.Unlock()
-	dropped, err = l.dropAfter(z, e.committed)
+	l.truncateMu.Lock()
+	defer l.truncateMu.Unlock()
+	dropped, err = l.dropSegmentsAfter(z, e.committed)
 	if err != nil {
 		return nil, err
 	}
@@ -58,14 +58,14 @@ func (l *Log) truncateAfter(z wire.Zxid) (dropped []segment, err error) {
 	return dropped, l.raiseWatermark()
 }
 
-// dropAfter removes from the segment list the segments that have only records after z. It also stores the committed
+// dropSegmentsAfter removes from the segment list the segments that have only records after z. It also stores the committed
 // zxid in the metadata, because the records that carry it may be among those removed.
-func (l *Log) dropAfter(z, committed wire.Zxid) (dropped []segment, err error) {
+func (l *Log) dropSegmentsAfter(z, committed wire.Zxid) (dropped []segment, err error) {
 	if len(l.segments.list) == 1 {
 		return nil, nil
 	}
 	kept := l.segments
-	for len(kept.list) > 1 && kept.newest().low.zxid >= z {
+	for len(kept.list) > 1 && kept.newest().predecessor.zxid >= z {
 		kept.list = kept.list[:len(kept.list)-1]
 	}
 	dropped = l.segments.list[len(kept.list):]
@@ -83,7 +83,7 @@ func (l *Log) dropAfter(z, committed wire.Zxid) (dropped []segment, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.segments = kept; len(dropped) > 0 {
-		l.last = dropped[0].low
+		l.last = dropped[0].predecessor
 	}
 	return dropped, nil
 }

@@ -50,13 +50,13 @@ func appendRecord(b, key []byte, r record) []byte {
 	b = binary.BigEndian.AppendUint64(b, uint64(r.committed))
 	b = binary.BigEndian.AppendUint64(b, r.index)
 	b = append(b, r.data...)
-	binary.BigEndian.PutUint32(b[start:], recordSum(key, b[start+4:]))
+	binary.BigEndian.PutUint32(b[start:], recordChecksum(key, b[start+4:]))
 	return b
 }
 
-// recordSum returns a record's checksum. It covers the zxid in the key, and the part of the value that follows the
+// recordChecksum returns a record's checksum. It covers the zxid in the key, and the part of the value that follows the
 // checksum field.
-func recordSum(key, rest []byte) uint32 {
+func recordChecksum(key, rest []byte) uint32 {
 	return crc32.Update(crc32.Checksum(key[1:], ldb.Castagnoli), ldb.Castagnoli, rest)
 }
 
@@ -69,7 +69,7 @@ func decodeRecord(key, value []byte) (record, error) {
 	if len(value) < recordHeader {
 		return record{}, diskerr.Corruptf("record %s has only %d bytes, which is less than its header", z, len(value))
 	}
-	if recordSum(key, value[4:]) != binary.BigEndian.Uint32(value) {
+	if recordChecksum(key, value[4:]) != binary.BigEndian.Uint32(value) {
 		return record{}, diskerr.Corruptf("record %s does not match its checksum", z)
 	}
 	return record{
@@ -80,17 +80,17 @@ func decodeRecord(key, value []byte) (record, error) {
 	}, nil
 }
 
-// chain verifies that the records of a segment, added in order, have no gap.
-type chain struct {
+// continuityCheck verifies that the records of a segment, added in order, have no gap.
+type continuityCheck struct {
 	last      position    // the last record added; initially the one before the segment
 	committed wire.Zxid   // the last zxid known committed
-	ended     []wire.Zxid // last zxid of each epoch that ends in the segment
+	epochEnds []wire.Zxid // last zxid of each epoch that ends in the segment
 }
 
 // add checks that r follows the last record, and makes it the last one.
-func (c *chain) add(r record) error {
+func (c *continuityCheck) add(r record) error {
 	if r.zxid.Epoch() != c.last.zxid.Epoch() {
-		c.ended = append(c.ended, c.last.zxid)
+		c.epochEnds = append(c.epochEnds, c.last.zxid)
 	}
 	err := r.follows(c.last)
 	c.last, c.committed = r.position, max(c.committed, r.committed)

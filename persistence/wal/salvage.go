@@ -132,8 +132,8 @@ func (r *salvagedData) readTable(f *os.File) {
 	}
 }
 
-// chain returns the records that follow z without a gap.
-func (r *salvagedData) chain(z wire.Zxid) (records []record, end wire.Zxid) {
+// contiguousAfter returns the records that follow z without a gap.
+func (r *salvagedData) contiguousAfter(z wire.Zxid) (records []record, end wire.Zxid) {
 	for rec, ok := r.next[z]; ok; rec, ok = r.next[z] {
 		records, z = append(records, rec), rec.zxid
 	}
@@ -150,16 +150,16 @@ type SalvagePlan struct {
 	WasEmpty          bool      // the log is known to have had no records
 	ForeignSnapshot   bool      // the snapshot belongs to another log, and is not used
 
-	begin   InitialState
-	records []record
+	initialState InitialState
+	records      []record
 }
 
 // ClusterID returns the log's cluster id, or "" if it has none or that cannot be read.
-func (s *SalvagePlan) ClusterID() string { return s.begin.ClusterID }
+func (s *SalvagePlan) ClusterID() string { return s.initialState.ClusterID }
 
 // History returns the part of the log's epoch history that can be read.
 func (s *SalvagePlan) History() peermsg.EpochHistory {
-	return s.begin.History.ValidUpToEpoch(max(s.begin.CurrentEpoch, s.LastLoggedZxid.Epoch()))
+	return s.initialState.History.ValidUpToEpoch(max(s.initialState.CurrentEpoch, s.LastLoggedZxid.Epoch()))
 }
 
 // SalvagedSnapshot describes the snapshot beside a damaged log.
@@ -174,10 +174,10 @@ func PlanSalvage(dir string, snapshot SalvagedSnapshot, w *Watermark) *SalvagePl
 	s := new(SalvagePlan)
 	r := newSalvagedData()
 	r.readLog(dir)
-	s.records, s.LastRecoveredZxid = r.chain(0)
+	s.records, s.LastRecoveredZxid = r.contiguousAfter(0)
 	pairID := string(r.meta(keyPairID))
 	s.ForeignSnapshot = pairID != "" && snapshot.PairID != "" && pairID != snapshot.PairID
-	if records, end := r.chain(snapshot.Zxid); snapshot.Usable && !s.ForeignSnapshot && end >= s.LastRecoveredZxid {
+	if records, end := r.contiguousAfter(snapshot.Zxid); snapshot.Usable && !s.ForeignSnapshot && end >= s.LastRecoveredZxid {
 		s.CheckpointZxid, s.records, s.LastRecoveredZxid = snapshot.Zxid, records, end
 	}
 	// A watermark below the readable records has missed writes, as after a power loss, so it proves nothing about later ones.
@@ -191,7 +191,7 @@ func PlanSalvage(dir string, snapshot SalvagedSnapshot, w *Watermark) *SalvagePl
 	s.CommittedZxid = max(w.Committed, min(r.highest, max(committed, r.committed)))
 	s.WasEmpty = hasWatermark && s.LastLoggedZxid == 0 && s.CommittedZxid == 0
 
-	b := &s.begin
+	b := &s.initialState
 	b.AcceptedEpoch, _ = decodeEpoch(r.meta(keyAccepted))
 	b.CurrentEpoch, _ = decodeEpoch(r.meta(keyCurrent))
 	b.History, _ = decodeHistory(r.meta(keyHistory))
@@ -213,7 +213,7 @@ func PlanSalvage(dir string, snapshot SalvagedSnapshot, w *Watermark) *SalvagePl
 // Rebuild writes the salvaged records as a new log in dir. An ensemble member's new log is marked as intact even if
 // records may be lost, so that the server can vote.
 func (s *SalvagePlan) Rebuild(dir string, member bool) error {
-	begin := s.begin
+	begin := s.initialState
 	if member && !s.NothingLost {
 		begin.Integrity, begin.AcceptedEpoch = LogIntact, max(begin.AcceptedEpoch, s.LastLoggedZxid.Epoch())
 		begin.CurrentEpoch = s.LastRecoveredZxid.Epoch() // with a later epoch, this server would win elections against servers that still have the lost records

@@ -60,7 +60,7 @@ func verifyEnd(t *ldb.ScrubTarget, last, end wire.Zxid) error {
 		if err != nil {
 			return err
 		}
-		c := &journalCursor{file: f, within: recordsAfter(0)}
+		c := &journalCursor{file: f, keyRange: recordsAfter(0)}
 		for c.in.R = f; last < end && c.Next(); {
 			last = max(last, zxidOfKey(c.Key()))
 		}

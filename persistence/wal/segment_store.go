@@ -15,7 +15,7 @@ import (
 	"troupe/wire"
 )
 
-// store is the database of one log segment.
+// segmentStore is the database of one log segment.
 //
 // The newest segment is open for writing: usually by a journalWriter, or by LevelDB if the segment was already full or
 // an earlier start could not resume its journal. A full segment is closed before LevelDB has made a table of its
@@ -23,14 +23,14 @@ import (
 //
 // A full segment is reopened for reading on demand: directly if it is a single journal, or else by LevelDB, read-only,
 // which holds it in memory and writes nothing.
-type store struct {
+type segmentStore struct {
 	dir  string
 	o    ldb.Options
 	idle *idleSegments
 
 	mu                sync.Mutex
-	free              sync.Cond      // signaled when the last reader has finished
-	users             int            // readers in progress; the files are neither closed nor removed before they end
+	readersDone       sync.Cond      // signaled when the last reader has finished
+	readers           int            // readers in progress; the files are neither closed nor removed before they end
 	db                *ldb.DB        // set while LevelDB has the segment open; otherwise nil
 	journal           *journalWriter // set while the segment is open as a plain journal, without LevelDB; otherwise nil
 	end               *position      // the last record; nil while the segment is not full
@@ -40,18 +40,18 @@ type store struct {
 }
 
 // newStore creates the store of a segment. db is nil except for the base database.
-func (l *Log) newStore(dir string, db *ldb.DB) *store {
-	s := &store{dir: dir, o: l.o, idle: &l.idle, db: db}
-	s.free.L = &s.mu
+func (l *Log) newStore(dir string, db *ldb.DB) *segmentStore {
+	s := &segmentStore{dir: dir, o: l.o, idle: &l.idle, db: db}
+	s.readersDone.L = &s.mu
 	return s
 }
 
-func (s *store) openWritable() (*ldb.DB, error) {
+func (s *segmentStore) openWritable() (*ldb.DB, error) {
 	return ldb.Open(s.dir, ldb.KindLog, s.o, levelDBOptions(s.o, tableBuffer))
 }
 
 // commit writes a batch to the segment, given the zxid of its first record.
-func (s *store) commit(b *leveldb.Batch, first wire.Zxid) error {
+func (s *segmentStore) commit(b *leveldb.Batch, first wire.Zxid) error {
 	if s.journal != nil {
 		return s.journal.commit(b, first)
 	}
@@ -59,7 +59,7 @@ func (s *store) commit(b *leveldb.Batch, first wire.Zxid) error {
 }
 
 // remove writes b, a batch that deletes all records after z.
-func (s *store) remove(b *leveldb.Batch, z wire.Zxid) error {
+func (s *segmentStore) remove(b *leveldb.Batch, z wire.Zxid) error {
 	if s.journal == nil {
 		return s.db.Commit(b)
 	}
@@ -71,7 +71,7 @@ func (s *store) remove(b *leveldb.Batch, z wire.Zxid) error {
 }
 
 // open opens a full segment for reading. The caller holds mu.
-func (s *store) open() (err error) {
+func (s *segmentStore) open() (err error) {
 	if s.journal != nil || s.db != nil {
 		return nil
 	}
@@ -83,8 +83,8 @@ func (s *store) open() (err error) {
 
 // openAsJournal opens a full segment without LevelDB, if it still consists of a single journal, and checks that it ends
 // with the expected record. The caller holds mu.
-func (s *store) openAsJournal(open func(string, ldb.Options, func(record) error) (*journalWriter, error)) error {
-	var c chain
+func (s *segmentStore) openAsJournal(open func(string, ldb.Options, func(record) error) (*journalWriter, error)) error {
+	var c continuityCheck
 	j, err := open(s.dir, s.o, func(r record) error {
 		if c.last == (position{}) {
 			c.last = position{r.prev, r.index - 1} // trust the first record's predecessor here; the previous segment's end is checked when that segment is read
@@ -97,7 +97,7 @@ func (s *store) openAsJournal(open func(string, ldb.Options, func(record) error)
 	if c.last != *s.end {
 		return errors.Join(diskerr.NewDamageError(s.dir, errWrongEnd(c.last, *s.end)), j.close())
 	}
-	s.journal, s.epochEnds, s.epochEndsComplete = j, c.ended, true
+	s.journal, s.epochEnds, s.epochEndsComplete = j, c.epochEnds, true
 	return nil
 }
 
@@ -107,7 +107,7 @@ func errWrongEnd(found, due position) error {
 }
 
 // openSorted opens the segment read-only with LevelDB, and checks that it ends with the expected record.
-func (s *store) openSorted() (*ldb.DB, error) {
+func (s *segmentStore) openSorted() (*ldb.DB, error) {
 	lo := levelDBOptions(s.o, tableBuffer) // the buffer grows as needed
 	lo.ReadOnly = true
 	db, err := ldb.Open(s.dir, ldb.KindLog, s.o, lo)
@@ -133,36 +133,36 @@ func (s *store) openSorted() (*ldb.DB, error) {
 	return db, nil
 }
 
-// enter registers a reader of the segment, so that its files stay open until the matching call of leave.
-func (s *store) enter() {
+// acquire registers a reader of the segment, so that its files stay open until the matching call of leave.
+func (s *segmentStore) acquire() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.users++
+	s.readers++
 }
 
-func (s *store) leave() {
+func (s *segmentStore) release() {
 	s.mu.Lock()
-	s.users--
-	if s.users == 0 {
-		s.free.Broadcast()
+	s.readers--
+	if s.readers == 0 {
+		s.readersDone.Broadcast()
 	}
-	idle := s.users == 0 && s.end != nil && (s.db != nil || s.journal != nil)
+	idle := s.readers == 0 && s.end != nil && (s.db != nil || s.journal != nil)
 	s.mu.Unlock()
 	if idle {
-		s.idle.hold(s)
+		s.idle.keepOpen(s)
 	}
 }
 
 // endEpoch records that z is the last record of its epoch. It is called before the first record of the next epoch is
 // written.
-func (s *store) endEpoch(z wire.Zxid) {
+func (s *segmentStore) endEpoch(z wire.Zxid) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.epochEnds = append(s.epochEnds, z)
 }
 
 // epochsEnded returns the last zxid of each epoch that ends in this segment, and whether that list is complete.
-func (s *store) epochsEnded() ([]wire.Zxid, bool) {
+func (s *segmentStore) epochsEnded() ([]wire.Zxid, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.epochEnds[:len(s.epochEnds):len(s.epochEnds)], s.epochEndsComplete
@@ -178,7 +178,7 @@ type cursor interface {
 }
 
 // read returns a cursor over the current records in a key range. Call it between enter and leave.
-func (s *store) read(r *util.Range) (cursor, error) {
+func (s *segmentStore) read(r *util.Range) (cursor, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if err := s.open(); err != nil {
@@ -195,21 +195,21 @@ func (s *store) read(r *util.Range) (cursor, error) {
 }
 
 // isOpen reports whether the segment can be read without opening files.
-func (s *store) isOpen() bool {
+func (s *segmentStore) isOpen() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.db != nil || s.journal != nil
 }
 
-// current returns LevelDB's database, nil unless LevelDB has the segment open.
-func (s *store) current() *ldb.DB {
+// openDB returns LevelDB's database, nil unless LevelDB has the segment open.
+func (s *segmentStore) openDB() *ldb.DB {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.db
 }
 
 // markFull records that the segment is full, with the position of its last record, and closes it if it has no readers.
-func (s *store) markFull(end position) {
+func (s *segmentStore) markFull(end position) {
 	s.mu.Lock()
 	s.end = &end
 	s.mu.Unlock()
@@ -218,11 +218,11 @@ func (s *store) markFull(end position) {
 
 // closeIfIdle closes a full segment that has no readers. It runs in the background, so an error stops all writes
 // instead of being returned.
-func (s *store) closeIfIdle() {
+func (s *segmentStore) closeIfIdle() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	written := s.journal != nil && s.journal.file != nil // a written journal can be closed despite readers, since their cursors have their own file handles
-	if s.end == nil || s.users > 0 && !written {
+	if s.end == nil || s.readers > 0 && !written {
 		return
 	}
 	if err := s.close(); err != nil {
@@ -231,7 +231,7 @@ func (s *store) closeIfIdle() {
 }
 
 // reopen opens a full segment for writing again, once its readers are done.
-func (s *store) reopen() (err error) {
+func (s *segmentStore) reopen() (err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.end == nil {
@@ -252,7 +252,7 @@ func (s *store) reopen() (err error) {
 
 // openByLevelDB opens the segment for writing with LevelDB. It first opens it read-only, because LevelDB silently
 // repairs damage when it opens for writing, and damage must be reported instead.
-func (s *store) openByLevelDB() (err error) {
+func (s *segmentStore) openByLevelDB() (err error) {
 	s.epochEndsComplete = false
 	if s.db, err = s.openSorted(); err == nil {
 		err = s.close()
@@ -263,8 +263,8 @@ func (s *store) openByLevelDB() (err error) {
 	return err
 }
 
-// retire closes the segment permanently, once its readers are done.
-func (s *store) retire() error {
+// closePermanently closes the segment permanently, once its readers are done.
+func (s *segmentStore) closePermanently() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.awaitReaders()
@@ -272,13 +272,13 @@ func (s *store) retire() error {
 }
 
 // awaitReaders waits until the segment has no readers. The caller holds mu.
-func (s *store) awaitReaders() {
-	for s.users > 0 {
-		s.free.Wait()
+func (s *segmentStore) awaitReaders() {
+	for s.readers > 0 {
+		s.readersDone.Wait()
 	}
 }
 
-func (s *store) close() (err error) {
+func (s *segmentStore) close() (err error) {
 	switch {
 	case s.journal != nil:
 		err = s.journal.close()
@@ -290,7 +290,7 @@ func (s *store) close() (err error) {
 	return err
 }
 
-func (s *store) bytes() int64 {
+func (s *segmentStore) bytes() int64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	switch {
@@ -304,7 +304,7 @@ func (s *store) bytes() int64 {
 
 // checkFiles checks that the segment's files exist and have the sizes in its manifest. It runs when the log is opened;
 // the content of a full segment is verified only when it is read.
-func (s *store) checkFiles() error {
+func (s *segmentStore) checkFiles() error {
 	files, err := ldb.OpenStorage(s.dir, s.o)
 	if err != nil {
 		return diskerr.WrapOpen(s.dir, err)
@@ -320,32 +320,32 @@ func (s *store) checkFiles() error {
 	return nil
 }
 
-// A full segment stays open for idleTime after a read, because learners that catch up read the log in many small parts.
-// At most maxIdle segments are kept open that way.
+// A full segment stays open for segmentIdleTimeout after a read, because learners that catch up read the log in many small parts.
+// At most maxIdleSegments segments are kept open that way.
 const (
-	idleTime = 2 * time.Second
-	maxIdle  = 4
+	segmentIdleTimeout = 2 * time.Second
+	maxIdleSegments    = 4
 )
 
 // idleSegments holds the full segments that are open although nobody reads them, so that the next read
 // finds them open.
 type idleSegments struct {
 	mu    sync.Mutex
-	list  []*store // least recently read first
+	list  []*segmentStore // least recently read first
 	timer *time.Timer
 }
 
-// hold keeps s open for idleTime, and closes the oldest segment if there are too many; hold(nil)
+// keepOpen keeps s open for segmentIdleTimeout, and closes the oldest segment if there are too many; hold(nil)
 // closes all.
-func (r *idleSegments) hold(s *store) {
+func (r *idleSegments) keepOpen(s *segmentStore) {
 	r.mu.Lock()
 	if r.timer != nil {
 		r.timer.Stop()
 	}
 	before, keep := r.list, 0
 	if s != nil {
-		before, keep = append(slices.DeleteFunc(before, func(o *store) bool { return o == s }), s), maxIdle
-		r.timer = time.AfterFunc(idleTime, func() { r.hold(nil) })
+		before, keep = append(slices.DeleteFunc(before, func(o *segmentStore) bool { return o == s }), s), maxIdleSegments
+		r.timer = time.AfterFunc(segmentIdleTimeout, func() { r.keepOpen(nil) })
 	}
 	done := before[:max(len(before)-keep, 0)]
 	r.list = slices.Clone(before[len(done):])

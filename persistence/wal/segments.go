@@ -33,9 +33,9 @@ const (
 // segment is a part of the log in its own LevelDB directory, so that it can be deleted whole. Segment 0 is the base
 // database, which is never deleted.
 type segment struct {
-	number uint32   // the number in the directory's name; 0 for the log's base database
-	low    position // the record before the segment's first; the zero position for the log's base database
-	*store
+	number      uint32   // the number in the directory's name; 0 for the log's base database
+	predecessor position // the record before the segment's first; the zero position for the log's base database
+	*segmentStore
 }
 
 // segments lists a log's segments in order. It is copy-on-write.
@@ -51,15 +51,15 @@ func (s segments) newest() segment { return s.list[len(s.list)-1] }
 // end returns the position of the last record of segment i, given the position of the log's last record.
 func (s segments) end(i int, last position) position {
 	if i+1 < len(s.list) {
-		return s.list[i+1].low
+		return s.list[i+1].predecessor
 	}
 	return last
 }
 
-// after returns the position just before the segment's first remaining record, given the log's last trimmed position.
-func (s segment) after(low position) position {
-	if s.low.zxid > low.zxid {
-		return s.low
+// startPosition returns the position just before the segment's first remaining record, given the log's last trimmed position.
+func (s segment) startPosition(low position) position {
+	if s.predecessor.zxid > low.zxid {
+		return s.predecessor
 	}
 	return low
 }
@@ -77,15 +77,15 @@ func encodeSegments(s segments) []byte {
 	b := binary.BigEndian.AppendUint32(nil, s.next)
 	for _, s := range s.list[1:] {
 		b = binary.BigEndian.AppendUint32(b, s.number)
-		b = append(b, encodePosition(s.low)...)
+		b = append(b, encodePosition(s.predecessor)...)
 	}
 	return b
 }
 
 // decodeSegments decodes the segment list. The first entry, the base database, gets the given store; the others get
 // none yet.
-func decodeSegments(v []byte, own *store) (segments, error) {
-	s := segments{next: 1, list: []segment{{store: own}}}
+func decodeSegments(v []byte, own *segmentStore) (segments, error) {
+	s := segments{next: 1, list: []segment{{segmentStore: own}}}
 	if v == nil {
 		return s, nil
 	}
@@ -99,7 +99,7 @@ func decodeSegments(v []byte, own *store) (segments, error) {
 		if err != nil || number <= s.newest().number || number >= s.next {
 			return s, diskerr.Corruptf("segment number %d is not between %d and %d", number, s.newest().number, s.next)
 		}
-		s.list = append(s.list, segment{number: number, low: low})
+		s.list = append(s.list, segment{number: number, predecessor: low})
 	}
 	return s, nil
 }
@@ -115,12 +115,12 @@ func (l *Log) loadSegments() error {
 	if err != nil {
 		return err
 	}
-	all, err := decodeSegments(v, l.segments.list[0].store)
+	all, err := decodeSegments(v, l.segments.list[0].segmentStore)
 	if err != nil {
 		return diskerr.NewDamageError(l.db.Dir, err)
 	}
-	l.segments.next, l.last = all.next, l.low
-	if err := l.loadEnd(l.db); err != nil {
+	l.segments.next, l.last = all.next, l.lastTrimmed
+	if err := l.loadLastRecord(l.db); err != nil {
 		return err
 	}
 	for i := range all.list[1:] {
@@ -143,15 +143,15 @@ func (l *Log) loadSegments() error {
 // loadSegment adds segment i of the stored segment list to the log, and opens it if it is the newest.
 func (l *Log) loadSegment(all segments, i int) error {
 	s := all.list[i]
-	s.store = l.newStore(l.segmentDir(s.number), nil)
-	if i == 1 && s.low != l.last {
-		return diskerr.NewDamageError(s.dir, diskerr.Corruptf("the segment begins after zxid %s, but the previous records end at %s", s.low.zxid, l.last.zxid))
+	s.segmentStore = l.newStore(l.segmentDir(s.number), nil)
+	if i == 1 && s.predecessor != l.last {
+		return diskerr.NewDamageError(s.dir, diskerr.Corruptf("the segment begins after zxid %s, but the previous records end at %s", s.predecessor.zxid, l.last.zxid))
 	}
 	if err := s.checkFiles(); err != nil { // check the files first, because LevelDB would recreate a missing segment as an empty one
 		return err
 	}
 	if i+1 < len(all.list) {
-		end := all.list[i+1].low
+		end := all.list[i+1].predecessor
 		s.end, l.last = &end, end
 	} else if err := l.openNewest(s); err != nil {
 		return err
@@ -162,12 +162,12 @@ func (l *Log) loadSegment(all segments, i int) error {
 
 // openNewest opens the newest segment for writing.
 func (l *Log) openNewest(s segment) (err error) {
-	c := chain{last: l.last, committed: l.committed}
+	c := continuityCheck{last: l.last, committed: l.committed}
 	if s.journal, err = resumeJournal(s.dir, s.o, c.add); err != nil {
 		return err
 	}
 	if s.journal != nil {
-		l.last, l.committed, s.epochEnds, s.epochEndsComplete = c.last, c.committed, c.ended, true
+		l.last, l.committed, s.epochEnds, s.epochEndsComplete = c.last, c.committed, c.epochEnds, true
 		return nil
 	}
 	s.db, err = s.openWritable()
@@ -182,12 +182,12 @@ func (l *Log) loadNewest() error {
 		return nil
 	}
 	low := l.last
-	if err := l.loadEnd(l.segments.newest().db); err != nil || l.last != low || n == 2 {
+	if err := l.loadLastRecord(l.segments.newest().db); err != nil || l.last != low || n == 2 {
 		return err
 	}
 	before := l.segments.list[n-2]
-	before.enter()
-	defer before.leave()
+	before.acquire()
+	defer before.release()
 	it, err := before.read(&util.Range{Start: recordKey(low.zxid), Limit: append(recordKey(low.zxid), 0)})
 	if err != nil {
 		return err
@@ -204,8 +204,8 @@ func (l *Log) loadNewest() error {
 	return nil
 }
 
-// loadEnd finds the last record of a database, whose first record must follow l.last.
-func (l *Log) loadEnd(db *ldb.DB) error {
+// loadLastRecord finds the last record of a database, whose first record must follow l.last.
+func (l *Log) loadLastRecord(db *ldb.DB) error {
 	it := db.Iterate(recordsAfter(l.last.zxid))
 	defer it.Release()
 	if it.First() {
@@ -294,28 +294,28 @@ func (l *Log) removeSegment(dir string) error {
 	return nil
 }
 
-// retire removes segments that are not part of the log any more, once their readers are done.
-func (l *Log) retire(list []segment) (err error) {
+// removeSegments removes segments that are not part of the log any more, once their readers are done.
+func (l *Log) removeSegments(list []segment) (err error) {
 	for _, s := range list {
-		err = errors.Join(err, s.retire(), l.removeSegment(s.dir))
+		err = errors.Join(err, s.closePermanently(), l.removeSegment(s.dir))
 	}
 	return err
 }
 
-// next is the log segment that will follow the newest. It is preallocated in the background, since that takes several
+// nextSegment is the log segment that will follow the newest. It is preallocated in the background, since that takes several
 // syncs, and is not in the segment list yet.
-type next struct {
-	*store
-	err  error
-	want func()        // tells the background goroutine to stop preallocating
-	done chan struct{} // closed when the preallocation has finished or failed
+type nextSegment struct {
+	*segmentStore
+	err               error
+	stopPreallocating func()        // tells the background goroutine to stop preallocating
+	done              chan struct{} // closed when the preallocation has finished or failed
 }
 
-// prepare starts preallocating the next segment in the background. The caller holds l.write.
-func (l *Log) prepare() {
+// startPreallocation starts preallocating the next segment in the background. The caller holds l.write.
+func (l *Log) startPreallocation() {
 	wanted := make(chan struct{})
-	n := &next{store: l.newStore(l.segmentDir(l.segments.next), nil),
-		want: sync.OnceFunc(func() { close(wanted) }), done: make(chan struct{})}
+	n := &nextSegment{segmentStore: l.newStore(l.segmentDir(l.segments.next), nil),
+		stopPreallocating: sync.OnceFunc(func() { close(wanted) }), done: make(chan struct{})}
 	l.next = n
 	go func() {
 		defer close(n.done)
@@ -324,19 +324,19 @@ func (l *Log) prepare() {
 	}()
 }
 
-// prepared waits until the next segment is preallocated, and returns it. The caller holds l.write.
-func (l *Log) prepared() (*store, error) {
+// awaitPreallocated waits until the next segment is preallocated, and returns it. The caller holds l.write.
+func (l *Log) awaitPreallocated() (*segmentStore, error) {
 	n := l.next
-	n.want()
+	n.stopPreallocating()
 	<-n.done
 	if n.err != nil {
 		l.next = nil // the next Append tries again
 	}
-	return n.store, n.err
+	return n.segmentStore, n.err
 }
 
-// fullness returns the size of the newest segment and the size at which it is full.
-func (l *Log) fullness() (size, limit int64) {
+// newestSegmentUsage returns the size of the newest segment and the size at which it is full.
+func (l *Log) newestSegmentUsage() (size, limit int64) {
 	newest := l.segments.newest()
 	if newest.journal != nil {
 		return newest.journal.length(), cmp.Or(l.o.SegmentBytes, segmentBytes)
@@ -346,20 +346,20 @@ func (l *Log) fullness() (size, limit int64) {
 
 // prepareSoon begins to create the next segment once the newest is half full.
 func (l *Log) prepareSoon() {
-	if size, limit := l.fullness(); size >= limit/2 && l.next == nil {
-		l.prepare()
+	if size, limit := l.newestSegmentUsage(); size >= limit/2 && l.next == nil {
+		l.startPreallocation()
 	}
 }
 
-// newestFor returns the store for the next append: the newest segment, or a new segment if the newest is full. The
+// storeForAppend returns the store for the next append: the newest segment, or a new segment if the newest is full. The
 // caller holds l.write.
-func (l *Log) newestFor() (*store, error) {
+func (l *Log) storeForAppend() (*segmentStore, error) {
 	newest, e := l.segments.newest(), l.bounds()
 	l.prepareSoon()
-	if size, limit := l.fullness(); size < limit || e.last == newest.after(e.low) {
-		return newest.store, nil
+	if size, limit := l.newestSegmentUsage(); size < limit || e.last == newest.startPosition(e.lastTrimmed) {
+		return newest.segmentStore, nil
 	}
-	s, err := l.prepared()
+	s, err := l.awaitPreallocated()
 	if err != nil {
 		return nil, err
 	}

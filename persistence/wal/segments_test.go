@@ -71,7 +71,7 @@ func TestSegments_LastZxidPerEpochIsFoundWithoutReadingOldSegments(t *testing.T)
 		if len(full) < 10 || opened != slices.ContainsFunc(full, func(s segment) bool { return s.isOpen() }) {
 			t.Fatalf("%d full segments, want at least 10; want some of them open: %v", len(full), opened)
 		}
-		l.idle.hold(nil)
+		l.idle.keepOpen(nil)
 	}
 	check(false)
 	l.Close()
@@ -131,12 +131,12 @@ func TestSegments_StaleReaderDoesNotCacheEpochBoundaries(t *testing.T) {
 	if newest.db == nil || newest.number != 2 {
 		t.Fatalf("newest segment = %d, want segment 2, written by LevelDB", newest.number)
 	}
-	v, err := l.view(1)
+	v, err := l.newView(1)
 	if err != nil {
 		t.Fatal(err)
 	}
 	write(next+1, next+20)
-	if _, err := v.parts[len(v.parts)-1].epochEnds(nil); err != nil || newest.end == nil {
+	if _, err := v.segments[len(v.segments)-1].epochEnds(nil); err != nil || newest.end == nil {
 		t.Fatalf("end of the newest segment = %v, %v; want it to be known", newest.end, err)
 	}
 	v.release()
@@ -333,15 +333,15 @@ func TestSegments_FullSegmentsAreClosedAndReadOnly(t *testing.T) {
 		t.Errorf("epoch ends = %v, %v, with %d open segments; want one end and 2 open segments", ends, err, open(l))
 	}
 	for range 2 {
-		if got := disktest.Scan(t, l, 0); !disktest.SameEntries(got, all) || open(l) > 2+maxIdle {
-			t.Errorf("got %d records with %d open segments, want all records and at most %d open", len(got), open(l), 2+maxIdle)
+		if got := disktest.Scan(t, l, 0); !disktest.SameEntries(got, all) || open(l) > 2+maxIdleSegments {
+			t.Errorf("got %d records with %d open segments, want all records and at most %d open", len(got), open(l), 2+maxIdleSegments)
 		}
 		for _, s := range l.segments.list[1:] {
 			if s.db != nil {
 				t.Errorf("full segment %s is open in LevelDB, want it closed", s.dir)
 			}
 		}
-		l.idle.hold(nil)
+		l.idle.keepOpen(nil)
 		if n := open(l); n != 2 || l.Size() != size {
 			t.Errorf("%d segments are open, size = %d bytes; want full segments closed, and %d bytes", n, l.Size(), size)
 		}
@@ -359,7 +359,7 @@ func TestSegments_StayOpenBetweenReads(t *testing.T) {
 	list := l.segments.list
 	for range 2 {
 		for _, s := range []segment{list[9], list[6], list[3]} {
-			if _, err := l.Read(s.low.zxid+1, 1); err != nil {
+			if _, err := l.Read(s.predecessor.zxid+1, 1); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -375,13 +375,13 @@ func TestSegments_FailedCloseStopsWrites(t *testing.T) {
 	dir, o, _ := inSegments(t)
 	l, _ := mustOpenLog(t, dir, o)
 	s := l.segments.list[1]
-	s.enter()
+	s.acquire()
 	if _, err := s.read(&ldb.AllKeys); err != nil {
 		t.Fatal(err)
 	}
 	s.journal.disk.Close() // so that the next close fails
-	s.leave()
-	l.idle.hold(nil)
+	s.release()
+	l.idle.keepOpen(nil)
 	if err := l.Append([]schema.Entry{{Zxid: 500}}, 0); !errors.Is(err, diskerr.ErrWriteFailed) {
 		t.Error(err)
 	}
@@ -451,7 +451,7 @@ func TestSegments_TruncationIntoDamagedSegmentIsRefused(t *testing.T) {
 	disktest.EditFile(t, disktest.LastFile(t, damaged.dir, "*.log"), disktest.TruncateBy(100))
 	for range 2 {
 		l, _ = mustOpenLog(t, dir, o)
-		if err := l.TruncateAfter(damaged.low.zxid + 2); !errors.Is(err, diskerr.ErrDamaged) || l.LastZxid() != 260 {
+		if err := l.TruncateAfter(damaged.predecessor.zxid + 2); !errors.Is(err, diskerr.ErrDamaged) || l.LastZxid() != 260 {
 			t.Errorf("last zxid = %s, error = %v; want ErrDamaged and an unchanged log", l.LastZxid(), err)
 		}
 		l.Close()

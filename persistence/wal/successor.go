@@ -28,7 +28,7 @@ func (l *Log) Succeed(old *Log, at wire.Zxid, records []schema.Entry) error {
 	if err := l.loadMeta(); err != nil {
 		return err
 	}
-	l.last = l.low
+	l.last = l.lastTrimmed
 	if len(records) == 0 {
 		return nil
 	}
@@ -39,7 +39,7 @@ func (l *Log) Succeed(old *Log, at wire.Zxid, records []schema.Entry) error {
 func (l *Log) AttachWatermark(mark *WatermarkTracker) error {
 	l.write.Lock()
 	defer l.write.Unlock()
-	l.mark = mark
+	l.watermark = mark
 	return l.startWatermark()
 }
 

@@ -89,39 +89,39 @@ func (w *Watermark) SupersededBy(manifest storage.FileDesc) bool {
 // WatermarkTracker checks a log against its high-watermark file, which records how far the log was synced, and keeps that
 // file up to date. A nil WatermarkTracker does neither. The log's write mutex guards it.
 type WatermarkTracker struct {
-	path     string
-	writable bool       // false in a read-only view, and with NoSync, where a power loss may leave the log behind the watermark
-	remove   bool       // delete the watermark file; set with NoSync
-	found    *Watermark // the stored watermark, which the log must reach; nil if there is none
-	copied   bool       // the files are an unmodified copy of a running server's
-	now      Watermark
-	file     *os.File
-	buf      []byte
+	path       string
+	writable   bool       // false in a read-only view, and with NoSync, where a power loss may leave the log behind the watermark
+	remove     bool       // delete the watermark file; set with NoSync
+	stored     *Watermark // the stored watermark, which the log must reach; nil if there is none
+	isLiveCopy bool       // the files are an unmodified copy of a running server's
+	current    Watermark
+	file       *os.File
+	buf        []byte
 }
 
 // NewWatermarkTracker returns a WatermarkTracker for the file at path. The last two arguments are the stored watermark, which may
 // be nil, and a template with the Generation and HadMembershipFile to store.
 func NewWatermarkTracker(path string, o ldb.Options, found *Watermark, next Watermark) *WatermarkTracker {
 	own := o.Files == nil
-	return &WatermarkTracker{path: path, writable: own && !o.NoSync, remove: own && o.NoSync, found: found, now: next}
+	return &WatermarkTracker{path: path, writable: own && !o.NoSync, remove: own && o.NoSync, stored: found, current: next}
 }
 
-// begin decides whether the stored watermark still applies to the log. If so, it marks the watermark as valid for any
+// validateStored decides whether the stored watermark still applies to the log. If so, it marks the watermark as valid for any
 // LevelDB manifest until the log is verified. It runs once the log is locked, before LevelDB changes its files.
-func (m *WatermarkTracker) begin(dir string, s storage.Storage) error {
-	if m == nil || m.found == nil {
+func (m *WatermarkTracker) validateStored(dir string, s storage.Storage) error {
+	if m == nil || m.stored == nil {
 		return nil
 	}
-	if manifest, err := s.GetMeta(); err == nil && m.found.SupersededBy(manifest) {
-		m.found = nil
+	if manifest, err := s.GetMeta(); err == nil && m.stored.SupersededBy(manifest) {
+		m.stored = nil
 		return nil
 	}
-	m.copied = m.isUnmodifiedCopy(dir)
+	m.isLiveCopy = m.isUnmodifiedCopy(dir)
 	if !m.writable && !m.remove {
 		return nil
 	}
-	m.found.ObsoleteFromManifest = 0
-	return m.write(m.found, true)
+	m.stored.ObsoleteFromManifest = 0
+	return m.write(m.stored, true)
 }
 
 func (m *WatermarkTracker) write(w *Watermark, sync bool) (err error) {
@@ -142,19 +142,19 @@ func (m *WatermarkTracker) open() (err error) {
 	if m.file, err = os.OpenFile(m.path, os.O_WRONLY|os.O_CREATE, 0o640); err != nil {
 		return err
 	}
-	if m.now.File, err = identify(m.path); err != nil {
+	if m.current.File, err = fileIdentity(m.path); err != nil {
 		return err
 	}
-	return m.file.Truncate(int64(len(m.now.encode(nil))))
+	return m.file.Truncate(int64(len(m.current.encode(nil))))
 }
 
 // verifyWatermark returns an ErrDamaged if the log has lost synced writes.
 func (l *Log) verifyWatermark() error {
-	if l.mark == nil || l.mark.found == nil {
+	if l.watermark == nil || l.watermark.stored == nil {
 		return nil
 	}
 	var lost error
-	switch w := l.mark.found; {
+	switch w := l.watermark.stored; {
 	case l.last.zxid < w.LastZxid:
 		lost = diskerr.Corruptf("the log is truncated: it ends at zxid %v, but was synced up to %v, so acknowledged writes are missing", l.last.zxid, w.LastZxid)
 	case l.accepted < w.AcceptedEpoch || l.current < w.CurrentEpoch:
@@ -166,7 +166,7 @@ func (l *Log) verifyWatermark() error {
 	if !l.isLiveCopy() {
 		return diskerr.NewDamageError(l.db.Dir, lost)
 	}
-	if l.copiedUpTo = l.mark.found.LastZxid; l.ensemble == "" {
+	if l.copiedUpTo = l.watermark.stored.LastZxid; l.ensemble == "" {
 		return nil
 	}
 	b := new(leveldb.Batch) // the original server has acknowledged more than this copy has, so the copy must not vote
@@ -179,14 +179,14 @@ func (l *Log) verifyWatermark() error {
 // watermark file. Such a log is an older version of the original, and ends with a complete write.
 func (l *Log) isLiveCopy() bool {
 	newest := l.segments.newest()
-	return l.mark.copied && (newest.journal != nil || newest.db.JournalTail.TailState == ldb.TailClean && newest.db.JournalTail.Size > 0)
+	return l.watermark.isLiveCopy && (newest.journal != nil || newest.db.JournalTail.TailState == ldb.TailClean && newest.db.JournalTail.Size > 0)
 }
 
 // isUnmodifiedCopy reports whether the watermark file was copied from a running server, and no journal in dir was
 // modified afterwards. Only then can the order of copying explain a log that ends below its watermark.
 func (m *WatermarkTracker) isUnmodifiedCopy(dir string) bool {
-	id, err := identify(m.path)
-	if err != nil || m.found.CleanShutdown || id == m.found.File {
+	id, err := fileIdentity(m.path)
+	if err != nil || m.stored.CleanShutdown || id == m.stored.File {
 		return false
 	}
 	modified := false
@@ -203,7 +203,7 @@ func (m *WatermarkTracker) isUnmodifiedCopy(dir string) bool {
 
 // startWatermark writes a new watermark for the log, once the log has been verified against the old one.
 func (l *Log) startWatermark() error {
-	m := l.mark
+	m := l.watermark
 	if m != nil && m.remove {
 		if err := os.Remove(m.path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
@@ -214,7 +214,7 @@ func (l *Log) startWatermark() error {
 	}
 	manifest, err := l.db.Disk.GetMeta()
 	if err == nil {
-		m.now.ObsoleteFromManifest, err = manifest.Num+1, m.open()
+		m.current.ObsoleteFromManifest, err = manifest.Num+1, m.open()
 	}
 	if err != nil {
 		return diskerr.WrapOpen(l.db.Dir, err)
@@ -224,13 +224,13 @@ func (l *Log) startWatermark() error {
 
 // raiseWatermark sets the watermark to the log's position, which must be synced already. The caller holds l.write.
 func (l *Log) raiseWatermark() error {
-	m := l.mark
+	m := l.watermark
 	if m == nil || !m.writable {
 		return nil
 	}
 	l.mu.RLock()
-	m.now.LastZxid, m.now.Committed, m.now.AcceptedEpoch, m.now.CurrentEpoch = l.last.zxid, min(l.committed, l.last.zxid), l.accepted, l.current
-	clear(m.now.ClusterID[copy(m.now.ClusterID[:], l.ensemble):])
+	m.current.LastZxid, m.current.Committed, m.current.AcceptedEpoch, m.current.CurrentEpoch = l.last.zxid, min(l.committed, l.last.zxid), l.accepted, l.current
+	clear(m.current.ClusterID[copy(m.current.ClusterID[:], l.ensemble):])
 	l.mu.RUnlock()
 	return l.storeWatermark(false)
 }
@@ -238,15 +238,15 @@ func (l *Log) raiseWatermark() error {
 // lowerWatermark durably resets the watermark. It must precede a write that truncates records or lowers the current
 // epoch. The caller holds l.write.
 func (l *Log) lowerWatermark() error {
-	if l.mark == nil || !l.mark.writable {
+	if l.watermark == nil || !l.watermark.writable {
 		return nil
 	}
-	l.mark.now.LastZxid, l.mark.now.CurrentEpoch = 0, 0
+	l.watermark.current.LastZxid, l.watermark.current.CurrentEpoch = 0, 0
 	return l.storeWatermark(true)
 }
 
 func (l *Log) storeWatermark(sync bool) error {
-	if err := l.mark.write(&l.mark.now, sync); err != nil {
+	if err := l.watermark.write(&l.watermark.current, sync); err != nil {
 		l.o.FirstWriteError.Record(fmt.Errorf("high watermark: %w", err))
 		return l.db.WriteFailure()
 	}
@@ -257,11 +257,11 @@ func (l *Log) storeWatermark(sync bool) error {
 func (l *Log) closeWatermark() (err error) {
 	l.write.Lock()
 	defer l.write.Unlock()
-	if m := l.mark; m != nil && m.now.ObsoleteFromManifest != 0 && l.db.WriteFailure() == nil {
-		m.now.CleanShutdown = true
+	if m := l.watermark; m != nil && m.current.ObsoleteFromManifest != 0 && l.db.WriteFailure() == nil {
+		m.current.CleanShutdown = true
 		err = l.storeWatermark(true)
 	}
-	return errors.Join(err, l.mark.close())
+	return errors.Join(err, l.watermark.close())
 }
 
 func (m *WatermarkTracker) close() error {

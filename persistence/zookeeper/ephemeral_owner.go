@@ -46,8 +46,8 @@ func ownerOf(z *schema.Znode) int64 {
 	return 0
 }
 
-// early reports whether an ephemeralOwner is that of a TTL node in the form of 3.5.3.
-func early(ephemeralOwner int64) bool {
+// isLegacyTTLOwner reports whether an ephemeralOwner is that of a TTL node in the form of 3.5.3.
+func isLegacyTTLOwner(ephemeralOwner int64) bool {
 	u := uint64(ephemeralOwner)
 	return u != containerOwner && u&^ttlMask == earlyTTLOwner
 }

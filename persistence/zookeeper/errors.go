@@ -69,8 +69,8 @@ func errChanged(file string) error {
 		Remedy: "Apache ZooKeeper is still running on this data: stop it, and start this server again"}
 }
 
-// reading returns the error for a file or directory that cannot be read.
-func reading(file string, err error) error {
+// readError returns the error for a file or directory that cannot be read.
+func readError(file string, err error) error {
 	remedy := "check the disk"
 	switch {
 	case errors.Is(err, fs.ErrPermission):

@@ -24,7 +24,7 @@ type file struct {
 	path    string
 	zxid    wire.Zxid
 	size    int64
-	changed time.Time
+	modTime time.Time
 }
 
 // Files lists the files of an Apache ZooKeeper server.
@@ -67,14 +67,14 @@ func FindFiles(dataDir, dataLogDir string) (*Files, error) {
 
 func (f *Files) directories() []string {
 	dirs := []string{filepath.Join(f.dataDir, versionDir)}
-	if other := filepath.Join(f.dataLogDir, versionDir); !same(dirs[0], other) {
+	if other := filepath.Join(f.dataLogDir, versionDir); !sameDirectory(dirs[0], other) {
 		dirs = append(dirs, other)
 	}
 	return dirs
 }
 
-// same reports whether two paths name the same directory.
-func same(a, b string) bool {
+// sameDirectory reports whether two paths name the same directory.
+func sameDirectory(a, b string) bool {
 	if filepath.Clean(a) == filepath.Clean(b) {
 		return true
 	}
@@ -89,7 +89,7 @@ func (f *Files) list(dir string) error {
 		return nil
 	}
 	if err != nil {
-		return reading(dir, err)
+		return readError(dir, err)
 	}
 	for _, e := range entries {
 		kind, digits, _ := strings.Cut(e.Name(), ".")
@@ -100,7 +100,7 @@ func (f *Files) list(dir string) error {
 		}
 		info, err := os.Stat(filepath.Join(dir, e.Name())) // use Stat, because the entry may be a symlink
 		if err != nil {
-			return reading(filepath.Join(dir, e.Name()), err)
+			return readError(filepath.Join(dir, e.Name()), err)
 		}
 		found := file{filepath.Join(dir, e.Name()), wire.Zxid(zxid), info.Size(), info.ModTime()}
 		if kind == "log" {
@@ -132,7 +132,7 @@ func (f *Files) readNumber(name string, base, bits int) (uint64, error) {
 		return 0, nil // a server that was always standalone has no epochs
 	}
 	if err != nil {
-		return 0, reading(path, err)
+		return 0, readError(path, err)
 	}
 	n, err := strconv.ParseUint(strings.TrimSpace(string(b)), base, bits)
 	if err != nil {
@@ -142,8 +142,8 @@ func (f *Files) readNumber(name string, base, bits int) (uint64, error) {
 	return n, nil
 }
 
-// unchanged checks that no file was changed or added since FindFiles.
-func (f *Files) unchanged() error {
+// checkUnchanged checks that no file was changed or added since FindFiles.
+func (f *Files) checkUnchanged() error {
 	now := &Files{dataDir: f.dataDir, dataLogDir: f.dataLogDir}
 	for _, dir := range f.directories() {
 		if err := now.list(dir); err != nil {

@@ -14,31 +14,31 @@ import (
 // bufferBytes is how much is read from a file at once.
 const bufferBytes = 256 << 10
 
-// stream reads Jute values, and computes a checksum over all bytes read. After the first error, every read returns a
+// juteStream reads Jute values, and computes a checksum over all bytes read. After the first error, every read returns a
 // zero value. A corrupt length field cannot make it allocate more than the file's size.
-type stream struct {
-	r         io.Reader
-	buf       []byte
-	next, end int   // buf[next:end] was not read yet
-	summed    int   // number of buffered bytes that the checksum already covers
-	base      int64 // file offset of the buffer's first byte
-	sum       hash.Hash32
-	err       error
-	finished  bool // the underlying reader has reached EOF
+type juteStream struct {
+	r            io.Reader
+	buf          []byte
+	next, end    int   // buf[next:end] was not read yet
+	checksummed  int   // number of buffered bytes that the checksum already covers
+	bufferOffset int64 // file offset of the buffer's first byte
+	sum          hash.Hash32
+	err          error
+	eof          bool // the underlying reader has reached EOF
 }
 
-func newStream(r io.Reader) *stream {
-	return &stream{r: r, buf: make([]byte, bufferBytes), sum: adler32.New()}
+func newStream(r io.Reader) *juteStream {
+	return &juteStream{r: r, buf: make([]byte, bufferBytes), sum: adler32.New()}
 }
 
 // errShort reports an unexpected end of file.
 var errShort = errors.New("unexpected end of data")
 
 // offset returns the number of bytes that were read.
-func (s *stream) offset() int64 { return s.base + int64(s.next) }
+func (s *juteStream) offset() int64 { return s.bufferOffset + int64(s.next) }
 
 // take returns the next n bytes. They are valid until the next call.
-func (s *stream) take(n int) []byte {
+func (s *juteStream) take(n int) []byte {
 	for s.end-s.next < n && s.err == nil {
 		s.fill(n)
 	}
@@ -51,16 +51,16 @@ func (s *stream) take(n int) []byte {
 }
 
 // fill reads more bytes into buf, growing it towards n bytes.
-func (s *stream) fill(n int) {
-	if s.finished {
+func (s *juteStream) fill(n int) {
+	if s.eof {
 		s.err = errShort
 		return
 	}
 	if s.next > 0 {
 		s.add()
 		copy(s.buf, s.buf[s.next:s.end])
-		s.base += int64(s.next)
-		s.end, s.next, s.summed = s.end-s.next, 0, 0
+		s.bufferOffset += int64(s.next)
+		s.end, s.next, s.checksummed = s.end-s.next, 0, 0
 	}
 	if s.end == len(s.buf) { // the buffer is too small for n bytes
 		s.buf = append(s.buf, make([]byte, min(n, 2*len(s.buf))-len(s.buf))...)
@@ -69,35 +69,35 @@ func (s *stream) fill(n int) {
 	s.end += got
 	switch {
 	case errors.Is(err, io.EOF):
-		s.finished = true
+		s.eof = true
 	case err != nil:
 		s.err = err
 	}
 }
 
 // add updates the checksum with the bytes that were read since the last call.
-func (s *stream) add() {
-	s.sum.Write(s.buf[s.summed:s.next]) // never fails
-	s.summed = s.next
+func (s *juteStream) add() {
+	s.sum.Write(s.buf[s.checksummed:s.next]) // never fails
+	s.checksummed = s.next
 }
 
 // checksum returns the checksum of all bytes that were read.
-func (s *stream) checksum() int64 {
+func (s *juteStream) checksum() int64 {
 	s.add()
 	return int64(s.sum.Sum32())
 }
 
 // atEnd reports whether no byte is left.
-func (s *stream) atEnd() bool {
-	for s.next == s.end && !s.finished && s.err == nil {
+func (s *juteStream) atEnd() bool {
+	for s.next == s.end && !s.eof && s.err == nil {
 		s.fill(1)
 	}
-	return s.next == s.end && s.finished
+	return s.next == s.end && s.eof
 }
 
-// rest returns the number of remaining bytes. It fails if that exceeds the given limit.
-func (s *stream) rest(most int) int {
-	for !s.finished && s.err == nil && s.end-s.next <= most {
+// remaining returns the number of remaining bytes. It fails if that exceeds the given limit.
+func (s *juteStream) remaining(most int) int {
+	for !s.eof && s.err == nil && s.end-s.next <= most {
 		s.fill(s.end - s.next + 1)
 	}
 	if s.end-s.next > most {
@@ -106,14 +106,14 @@ func (s *stream) rest(most int) int {
 	return s.end - s.next
 }
 
-func (s *stream) int32() int32 {
+func (s *juteStream) int32() int32 {
 	if b := s.take(4); b != nil {
 		return int32(binary.BigEndian.Uint32(b))
 	}
 	return 0
 }
 
-func (s *stream) int64() int64 {
+func (s *juteStream) int64() int64 {
 	if b := s.take(8); b != nil {
 		return int64(binary.BigEndian.Uint64(b))
 	}
@@ -121,7 +121,7 @@ func (s *stream) int64() int64 {
 }
 
 // buffer reads a length and that many bytes, nil if the length is -1. They are valid until the next call.
-func (s *stream) buffer() []byte {
+func (s *juteStream) buffer() []byte {
 	n := s.int32()
 	if n == -1 || s.err != nil {
 		return nil
@@ -134,7 +134,7 @@ func (s *stream) buffer() []byte {
 }
 
 // count reads the length of a list; a list that is null has length 0.
-func (s *stream) count() int {
+func (s *juteStream) count() int {
 	n := s.int32()
 	if n < -1 && s.err == nil {
 		s.err = errors.New("the file is corrupt: a list has a negative length")
@@ -151,7 +151,7 @@ func text(b []byte) string {
 }
 
 // acl reads a list of ACLs.
-func (s *stream) acl() []wire.ACL {
+func (s *juteStream) acl() []wire.ACL {
 	n := s.count()
 	var list []wire.ACL
 	for range n {

@@ -45,40 +45,40 @@ const maxSnapshots = 100
 // empty tree to fill; Load calls it again after a damaged snapshot, so only the last tree is valid. The second callback
 // reports progress.
 func (f *Files) Load(begin func() Tree, progress func(Progress)) (*LoadResult, error) {
-	l := &loading{files: f, progress: progress, found: new(LoadResult)}
-	if err := l.snapshot(begin); err != nil {
+	l := &loadState{files: f, progress: progress, result: new(LoadResult)}
+	if err := l.loadSnapshot(begin); err != nil {
 		return nil, err
 	}
-	if err := l.logs(); err != nil {
+	if err := l.replayLogs(); err != nil {
 		return nil, err
 	}
-	if l.found.Snapshot == "" && l.misfit != "" {
-		return nil, errBeginning(f.logs[0].path, fmt.Sprintf("a transaction is inconsistent with the state of %q", l.misfit))
+	if l.result.Snapshot == "" && l.firstContradiction != "" {
+		return nil, errBeginning(f.logs[0].path, fmt.Sprintf("a transaction is inconsistent with the state of %q", l.firstContradiction))
 	}
-	if l.found.Snapshot == "" && l.found.Transactions == 0 {
+	if l.result.Snapshot == "" && l.result.Transactions == 0 {
 		return nil, &FileError{File: f.logs[0].path, Offset: -1, Problem: "there is no snapshot, and no complete transaction in the log",
 			Remedy: "if the old server never had any data, move version-2 away; else restore its files from a backup"}
 	}
 	l.endExpired()
-	return l.found, f.unchanged()
+	return l.result, f.checkUnchanged()
 }
 
-// loading is the state of a Load in progress.
-type loading struct {
+// loadState is the state of a Load in progress.
+type loadState struct {
 	files    *Files
 	progress func(Progress)
-	found    *LoadResult
-	*replay
-	fuzzy  wire.Zxid // the snapshot may contain effects of transactions up to this zxid
-	summed uint64    // the tree digest stored in the snapshot, valid at the zxid in the previous field
-	known  bool      // the snapshot contains a digest and its zxid
-	before string    // path of the snapshot or log that had the last zxid loaded so far; "" if there is none yet
+	result   *LoadResult
+	*txnReplay
+	fuzzyUntil     wire.Zxid // the snapshot may contain effects of transactions up to this zxid
+	snapshotDigest uint64    // the tree digest stored in the snapshot, valid at the zxid in the previous field
+	hasDigest      bool      // the snapshot contains a digest and its zxid
+	lastFile       string    // path of the snapshot or log that had the last zxid loaded so far; "" if there is none yet
 }
 
-// snapshot loads the newest valid snapshot.
-func (l *loading) snapshot(begin func() Tree) error {
+// loadSnapshot loads the newest valid snapshot.
+func (l *loadState) loadSnapshot(begin func() Tree) error {
 	if len(l.files.snapshots) == 0 {
-		l.replay = newReplay(begin())
+		l.txnReplay = newReplay(begin())
 		for _, path := range []string{"/", "/zookeeper"} { // these exist in every tree, and count in its digest
 			l.digest += l.znodeDigest(path, l.tree.Lookup(path))
 		}
@@ -88,31 +88,31 @@ func (l *loading) snapshot(begin func() Tree) error {
 		if i == maxSnapshots {
 			break
 		}
-		l.replay = newReplay(begin())
+		l.txnReplay = newReplay(begin())
 		found, err := l.read(s)
 		if err == nil {
-			l.before = s.path
-			l.found.Snapshot, l.found.Zxid, l.found.Nodes = s.path, s.zxid, found.nodes
-			l.fuzzy, l.summed, l.known = found.fuzzy, found.digest, found.fuzzy >= s.zxid && found.fuzzy > 0
+			l.lastFile = s.path
+			l.result.Snapshot, l.result.Zxid, l.result.Nodes = s.path, s.zxid, found.nodes
+			l.fuzzyUntil, l.snapshotDigest, l.hasDigest = found.fuzzyUntil, found.digest, found.fuzzyUntil >= s.zxid && found.fuzzyUntil > 0
 			return l.checkLogless(s)
 		}
 		var t *FileError
 		if !errors.As(err, &t) || t.cause != nil { // the file is not damaged, but cannot be read
 			return err
 		}
-		l.found.SkippedSnapshots = append(l.found.SkippedSnapshots, err)
+		l.result.SkippedSnapshots = append(l.result.SkippedSnapshots, err)
 	}
-	return l.found.SkippedSnapshots[0]
+	return l.result.SkippedSnapshots[0]
 }
 
 // checkLogless refuses snapshots without any transaction log, which usually means that dataLogDir is not set. It
 // accepts a single self-contained snapshot, such as a copy or an export.
-func (l *loading) checkLogless(s file) error {
+func (l *loadState) checkLogless(s file) error {
 	if len(l.files.logs) > 0 {
 		return nil
 	}
-	if s.zxid > 0 && len(l.files.snapshots) == 1 && (!l.known || l.fuzzy == s.zxid) {
-		l.found.NoLog = true
+	if s.zxid > 0 && len(l.files.snapshots) == 1 && (!l.hasDigest || l.fuzzyUntil == s.zxid) {
+		l.result.NoLog = true
 		return nil
 	}
 	return &FileError{File: l.files.directories()[len(l.files.directories())-1], Offset: -1, Problem: "there are snapshots, and no transaction log",
@@ -120,13 +120,13 @@ func (l *loading) checkLogless(s file) error {
 }
 
 // read reads a snapshot.
-func (l *loading) read(s file) (snapshot, error) {
+func (l *loadState) read(s file) (snapshot, error) {
 	in, err := os.Open(s.path)
 	if err != nil {
-		return snapshot{}, reading(s.path, err)
+		return snapshot{}, readError(s.path, err)
 	}
 	defer in.Close()
-	r, err := unpack(s.path, in)
+	r, err := decompress(s.path, in)
 	if err != nil {
 		return snapshot{}, errSnapshot(s.path, 0, err)
 	}
@@ -140,7 +140,7 @@ func (l *loading) read(s file) (snapshot, error) {
 	found, offset, err := l.load(r, at)
 	var file *os.PathError
 	if errors.As(err, &file) || errors.Is(err, ErrOutOfMemory) {
-		return found, reading(s.path, err)
+		return found, readError(s.path, err)
 	}
 	if err != nil {
 		return found, errSnapshot(s.path, offset, err)
@@ -153,8 +153,8 @@ func errSnapshot(path string, offset int64, err error) error {
 		"older one with all logs since; or, in an ensemble, move version-2 of this server away, so that it copies everything from the others"}
 }
 
-// unpack returns a reader of a snapshot's uncompressed content. The file's name tells how it is compressed.
-func unpack(name string, in io.Reader) (io.Reader, error) {
+// decompress returns a reader of a snapshot's uncompressed content. The file's name tells how it is compressed.
+func decompress(name string, in io.Reader) (io.Reader, error) {
 	switch {
 	case strings.HasSuffix(name, ".gz"):
 		return gzip.NewReader(in)
@@ -164,10 +164,10 @@ func unpack(name string, in io.Reader) (io.Reader, error) {
 	return in, nil
 }
 
-// logs replays all transactions that are later than the snapshot.
-func (l *loading) logs() error {
+// replayLogs replays all transactions that are later than the snapshot.
+func (l *loadState) replayLogs() error {
 	logs := l.files.logs
-	for len(logs) > 1 && logs[1].zxid <= l.found.Zxid+1 {
+	for len(logs) > 1 && logs[1].zxid <= l.result.Zxid+1 {
 		logs = logs[1:]
 	}
 	for _, one := range logs {
@@ -178,13 +178,13 @@ func (l *loading) logs() error {
 	return nil
 }
 
-func (l *loading) log(f file) error {
+func (l *loadState) log(f file) error {
 	in, err := openLog(f.path)
 	if err != nil {
 		return err
 	}
 	defer in.close()
-	in.last = max(l.found.Zxid, f.zxid) - 1
+	in.last = max(l.result.Zxid, f.zxid) - 1
 	for {
 		t, err := in.next()
 		if err != nil {
@@ -193,27 +193,27 @@ func (l *loading) log(f file) error {
 		if t == nil {
 			break
 		}
-		if t.Zxid <= l.found.Zxid {
+		if t.Zxid <= l.result.Zxid {
 			continue
 		}
 		switch {
-		case follows(l.found.Zxid, t.Zxid):
-		case l.before == "":
+		case follows(l.result.Zxid, t.Zxid):
+		case l.lastFile == "":
 			return errBeginning(f.path, fmt.Sprintf("the log begins with transaction %v", t.Zxid))
 		default:
-			return errGap(l.before, f.path, l.found.Zxid, t.Zxid)
+			return errGap(l.lastFile, f.path, l.result.Zxid, t.Zxid)
 		}
 		l.apply(t)
-		l.found.Zxid = t.Zxid
-		l.compare(t)
-		if l.found.Transactions++; l.found.Transactions%progressEvery == 0 {
-			l.progress(Progress{File: f.path, Bytes: in.offset, TotalBytes: f.size, Transactions: l.found.Transactions})
+		l.result.Zxid = t.Zxid
+		l.compareDigest(t)
+		if l.result.Transactions++; l.result.Transactions%progressEvery == 0 {
+			l.progress(Progress{File: f.path, Bytes: in.offset, TotalBytes: f.size, Transactions: l.result.Transactions})
 		}
-		l.before = f.path
+		l.lastFile = f.path
 	}
-	l.found.TornLog = ""
+	l.result.TornLog = ""
 	if in.torn {
-		l.found.TornLog, l.found.TornLogOffset = f.path, in.offset
+		l.result.TornLog, l.result.TornLogOffset = f.path, in.offset
 	}
 	return nil
 }
@@ -224,31 +224,31 @@ func follows(last, next wire.Zxid) bool {
 	return next == last+1 || next.Epoch() > last.Epoch() && next.Counter() <= 1
 }
 
-// compare checks the tree's digest against the digest in the transaction that was just applied. It skips the check
+// compareDigest checks the tree's digest against the digest in the transaction that was just applied. It skips the check
 // while the fuzzy snapshot may still contain effects of later transactions.
-func (l *loading) compare(t *Txn) {
+func (l *loadState) compareDigest(t *Txn) {
 	switch {
-	case l.known && t.Zxid < l.fuzzy:
+	case l.hasDigest && t.Zxid < l.fuzzyUntil:
 		return
-	case l.known && t.Zxid == l.fuzzy:
-		l.check(t.Zxid, l.summed)
+	case l.hasDigest && t.Zxid == l.fuzzyUntil:
+		l.check(t.Zxid, l.snapshotDigest)
 	}
 	if t.HasDigest {
 		l.check(t.Zxid, t.Digest)
 	}
 }
 
-func (l *loading) check(z wire.Zxid, digest uint64) {
-	if l.found.ComparedDigests++; digest != l.digest && l.found.FirstDigestMismatch == 0 {
-		l.found.FirstDigestMismatch = z
+func (l *loadState) check(z wire.Zxid, digest uint64) {
+	if l.result.ComparedDigests++; digest != l.digest && l.result.FirstDigestMismatch == 0 {
+		l.result.FirstDigestMismatch = z
 	}
 }
 
 // endExpired deletes the ephemerals of closed sessions, as ZooKeeper does at its start.
-func (l *loading) endExpired() {
+func (l *loadState) endExpired() {
 	for _, id := range l.tree.MissingEphemeralOwners() {
-		l.found.RemovedEphemerals += len(l.tree.Ephemerals(id))
-		l.removeEphemerals(id, l.found.Zxid)
+		l.result.RemovedEphemerals += len(l.tree.Ephemerals(id))
+		l.removeEphemerals(id, l.result.Zxid)
 	}
-	l.found.PathsWithoutACL = l.withoutACL()
+	l.result.PathsWithoutACL = l.withoutACL()
 }

@@ -125,13 +125,13 @@ func TestLoad_IgnoresTornLogHeader(t *testing.T) {
 	a.restart(false)
 	last := a.last
 	log := filepath.Join(a.dir, fmt.Sprintf("log.%x", uint64(last+1)))
-	for n := range headBytes + 1 {
+	for n := range logHeaderBytes + 1 {
 		require.NoError(a, os.WriteFile(log, []byte(logMagic + "\x00\x00\x00\x02\x00\x00\x00\x00\x00\x00\x00\x00")[:n], 0o600))
 		_, l, err := a.load()
 		if err != nil || l.Zxid != last {
 			t.Fatalf("log header of %d bytes: Load = %+v, %v; want zxid %v", n, l, err, last)
 		}
-		if torn := 0 < n && n < headBytes; torn != (l.TornLog == log) || l.TornLogOffset != 0 {
+		if torn := 0 < n && n < logHeaderBytes; torn != (l.TornLog == log) || l.TornLogOffset != 0 {
 			t.Errorf("log header of %d bytes: torn log %q at %d; want torn = %t, at 0", n, l.TornLog, l.TornLogOffset, torn)
 		}
 	}
@@ -394,7 +394,7 @@ func TestWriteFiles_SnapshotRoundTrips(t *testing.T) {
 	if err := WriteSnapshot(&b, c); err != nil {
 		t.Fatal(err)
 	}
-	if last := b.Bytes()[b.Len()-sealBytes-8:]; wire.Zxid(binary.BigEndian.Uint64(last)) != a.last { // the snapshot must end with its zxid, or ZooKeeper 3.9 restarts at zxid 0 after a restore by HTTP
+	if last := b.Bytes()[b.Len()-trailerBytes-8:]; wire.Zxid(binary.BigEndian.Uint64(last)) != a.last { // the snapshot must end with its zxid, or ZooKeeper 3.9 restarts at zxid 0 after a restore by HTTP
 		t.Errorf("the snapshot ends in % x, want zxid %v", last, a.last)
 	}
 	if err := WriteSnapshot(failing{}, c); err == nil {

@@ -27,37 +27,37 @@ type Tree interface {
 	MissingEphemeralOwners() []wire.SessionID
 }
 
-// replay applies transactions to a tree idempotently. The tree may already contain their effects, because ZooKeeper's
+// txnReplay applies transactions to a tree idempotently. The tree may already contain their effects, because ZooKeeper's
 // snapshots are fuzzy.
-type replay struct {
-	tree             Tree
-	digest           uint64
-	digestCalculator digestCalculator
-	early            map[string]int64    // ephemeralOwners in the encoding of 3.5.3, by path; digests use the raw value
-	lacking          map[string]struct{} // paths of znodes whose ACL is missing in the snapshot, until a transaction sets it
-	misfit           string              // first path whose state contradicted a transaction; without a snapshot, that means earlier logs are missing
+type txnReplay struct {
+	tree               Tree
+	digest             uint64
+	digestCalculator   digestCalculator
+	legacyOwners       map[string]int64    // ephemeralOwners in the encoding of 3.5.3, by path; digests use the raw value
+	missingACLs        map[string]struct{} // paths of znodes whose ACL is missing in the snapshot, until a transaction sets it
+	firstContradiction string              // first path whose state contradicted a transaction; without a snapshot, that means earlier logs are missing
 }
 
-func newReplay(t Tree) *replay {
-	return &replay{tree: t, early: make(map[string]int64), lacking: make(map[string]struct{})}
+func newReplay(t Tree) *txnReplay {
+	return &txnReplay{tree: t, legacyOwners: make(map[string]int64), missingACLs: make(map[string]struct{})}
 }
 
 // znodeDigest returns a znode's part of the tree's digest.
-func (r *replay) znodeDigest(path string, z *schema.Znode) uint64 {
-	owner, ok := r.early[path]
+func (r *txnReplay) znodeDigest(path string, z *schema.Znode) uint64 {
+	owner, ok := r.legacyOwners[path]
 	if !ok || z.Kind != wire.TTL {
 		owner = ownerOf(z)
 	}
 	return r.digestCalculator.digest(path, z, owner)
 }
 
-func (r *replay) insert(path string, z *schema.Znode) bool {
+func (r *txnReplay) insert(path string, z *schema.Znode) bool {
 	r.digest += r.znodeDigest(path, z)
 	return r.tree.Insert(path, z)
 }
 
 // change replaces a znode by a copy that f has changed.
-func (r *replay) change(path string, z *schema.Znode, f func(*schema.Znode)) {
+func (r *txnReplay) change(path string, z *schema.Znode, f func(*schema.Znode)) {
 	next := *z
 	f(&next)
 	r.digest += r.znodeDigest(path, &next) - r.znodeDigest(path, z)
@@ -65,7 +65,7 @@ func (r *replay) change(path string, z *schema.Znode, f func(*schema.Znode)) {
 }
 
 // apply applies a transaction to the tree.
-func (r *replay) apply(t *Txn) {
+func (r *txnReplay) apply(t *Txn) {
 	switch t.Type {
 	case wire.OpCreateSession:
 		r.tree.OpenSession(t.Session, t.Timeout)
@@ -77,19 +77,19 @@ func (r *replay) apply(t *Txn) {
 		r.tree.CloseSession(t.Session)
 	default:
 		for i := range t.Ops {
-			r.do(&t.Ops[i], t)
+			r.applyOp(&t.Ops[i], t)
 		}
 	}
 }
 
 // removeEphemerals removes a session's ephemerals, as of the transaction z.
-func (r *replay) removeEphemerals(id wire.SessionID, z wire.Zxid) {
+func (r *txnReplay) removeEphemerals(id wire.SessionID, z wire.Zxid) {
 	for _, path := range r.tree.Ephemerals(id) {
 		r.delete(path, z)
 	}
 }
 
-func (r *replay) do(op *Op, t *Txn) {
+func (r *txnReplay) applyOp(op *Op, t *Txn) {
 	if op.Kind == Create {
 		r.create(op, t)
 		return
@@ -98,10 +98,10 @@ func (r *replay) do(op *Op, t *Txn) {
 		r.delete(op.Path, t.Zxid)
 		return
 	}
-	path := rooted(op.Path)
+	path := normalizeRoot(op.Path)
 	z := r.tree.Lookup(path)
 	if z == nil { // the fuzzy snapshot lacks the znode, because a later transaction had already deleted it
-		r.misfits(path)
+		r.recordContradiction(path)
 		return
 	}
 	r.change(path, z, func(next *schema.Znode) {
@@ -113,27 +113,27 @@ func (r *replay) do(op *Op, t *Txn) {
 	})
 }
 
-// misfits records that a znode's state contradicts a transaction.
-func (r *replay) misfits(path string) {
-	if r.misfit == "" {
-		r.misfit = path
+// recordContradiction records that a znode's state contradicts a transaction.
+func (r *txnReplay) recordContradiction(path string) {
+	if r.firstContradiction == "" {
+		r.firstContradiction = path
 	}
 }
 
 // acl returns the ACL that a transaction sets on the znode at path.
-func (r *replay) acl(path string, list []wire.ACL) *[]wire.ACL {
-	delete(r.lacking, path)
+func (r *txnReplay) acl(path string, list []wire.ACL) *[]wire.ACL {
+	delete(r.missingACLs, path)
 	if list == nil {
 		return &wire.OpenACL
 	}
 	return &list
 }
 
-func (r *replay) create(op *Op, t *Txn) {
+func (r *txnReplay) create(op *Op, t *Txn) {
 	parentPath, _ := wire.SplitPath(op.Path)
 	parent := r.tree.Lookup(parentPath)
 	if parentPath == "" || parent == nil {
-		r.misfits(op.Path)
+		r.recordContradiction(op.Path)
 		return
 	}
 	creates := op.Version
@@ -141,7 +141,7 @@ func (r *replay) create(op *Op, t *Txn) {
 		creates = parent.ChildrenCreated + 1
 	}
 	if creates != parent.ChildrenCreated+1 {
-		r.misfits(op.Path)
+		r.recordContradiction(op.Path)
 	}
 	if creates > parent.ChildrenCreated {
 		r.change(parentPath, parent, func(next *schema.Znode) { next.ChildrenCreated, next.Pzxid = creates, t.Zxid })
@@ -155,7 +155,7 @@ func (r *replay) create(op *Op, t *Txn) {
 	r.insert(op.Path, z)
 }
 
-func (r *replay) delete(path string, at wire.Zxid) {
+func (r *txnReplay) delete(path string, at wire.Zxid) {
 	parentPath, _ := wire.SplitPath(path)
 	parent := r.tree.Lookup(parentPath)
 	if parentPath == "" || parent == nil {
@@ -165,32 +165,32 @@ func (r *replay) delete(path string, at wire.Zxid) {
 		r.change(parentPath, parent, func(next *schema.Znode) { next.Pzxid = at })
 	}
 	if r.tree.Lookup(path) != nil {
-		r.tree.RemoveSubtree(path, r.gone)
+		r.tree.RemoveSubtree(path, r.onRemoved)
 	}
 }
 
-// gone updates the digest and other bookkeeping for a znode that was removed.
-func (r *replay) gone(path string, z *schema.Znode) {
+// onRemoved updates the digest and other bookkeeping for a znode that was removed.
+func (r *txnReplay) onRemoved(path string, z *schema.Znode) {
 	r.digest -= r.znodeDigest(path, z)
-	delete(r.early, path)
-	delete(r.lacking, path)
+	delete(r.legacyOwners, path)
+	delete(r.missingACLs, path)
 }
 
-// rooted normalizes the root's path to "/". Apache ZooKeeper's files may have "" instead.
-func rooted(path string) string {
+// normalizeRoot normalizes the root's path to "/". Apache ZooKeeper's files may have "" instead.
+func normalizeRoot(path string) string {
 	if path == "" {
 		return "/"
 	}
 	return path
 }
 
-// nobody is an ACL that denies all access. It is given to znodes whose ACL is missing from the snapshot.
-var nobody = []wire.ACL{{Perms: 0, ID: wire.ID{Scheme: "world", ID: "anyone"}}}
+// denyAllACL is an ACL that denies all access. It is given to znodes whose ACL is missing from the snapshot.
+var denyAllACL = []wire.ACL{{Perms: 0, ID: wire.ID{Scheme: "world", ID: "anyone"}}}
 
 // withoutACL returns the paths of the znodes whose ACL is missing, in order.
-func (r *replay) withoutACL() []string {
-	paths := make([]string, 0, len(r.lacking))
-	for p := range r.lacking {
+func (r *txnReplay) withoutACL() []string {
+	paths := make([]string, 0, len(r.missingACLs))
+	for p := range r.missingACLs {
 		paths = append(paths, p)
 	}
 	slices.Sort(paths)

@@ -18,10 +18,10 @@ const maxBlock = 64 << 20
 
 // snappyReader uncompresses a stream of snappy-java.
 type snappyReader struct {
-	r      io.Reader
-	packed []byte
-	block  []byte
-	left   []byte // decompressed bytes that Read has not returned yet
+	r          io.Reader
+	compressed []byte
+	block      []byte
+	unread     []byte // decompressed bytes that Read has not returned yet
 }
 
 func newSnappyReader(r io.Reader) (*snappyReader, error) {
@@ -30,16 +30,16 @@ func newSnappyReader(r io.Reader) (*snappyReader, error) {
 	if _, err := io.ReadFull(r, head); err != nil || string(head) != snappyMagic {
 		return nil, errors.Join(errors.New("the file does not have the header of a snappy-java stream"), err)
 	}
-	return u, u.versions()
+	return u, u.readVersions()
 }
 
-func (u *snappyReader) versions() error {
+func (u *snappyReader) readVersions() error {
 	_, err := io.ReadFull(u.r, make([]byte, 8))
-	return cutShort(err)
+	return eofToErrShort(err)
 }
 
-// cutShort converts an EOF in the middle of a value to errShort, the error for a truncated file.
-func cutShort(err error) error {
+// eofToErrShort converts an EOF in the middle of a value to errShort, the error for a truncated file.
+func eofToErrShort(err error) error {
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
 		return errShort
 	}
@@ -48,13 +48,13 @@ func cutShort(err error) error {
 
 // Read implements io.Reader.
 func (u *snappyReader) Read(p []byte) (int, error) {
-	for len(u.left) == 0 {
+	for len(u.unread) == 0 {
 		if err := u.next(); err != nil {
 			return 0, err
 		}
 	}
-	n := copy(p, u.left)
-	u.left = u.left[n:]
+	n := copy(p, u.unread)
+	u.unread = u.unread[n:]
 	return n, nil
 }
 
@@ -65,30 +65,30 @@ func (u *snappyReader) next() error {
 		if errors.Is(err, io.EOF) {
 			return io.EOF
 		}
-		return cutShort(err)
+		return eofToErrShort(err)
 	}
 	if string(b[:]) == snappyMagic[:4] { // a second snappy-java stream is concatenated here
 		if _, err := io.ReadFull(u.r, b[:]); err != nil {
-			return cutShort(err)
+			return eofToErrShort(err)
 		}
-		return u.versions()
+		return u.readVersions()
 	}
 	n := binary.BigEndian.Uint32(b[:])
 	if n > maxBlock {
 		return fmt.Errorf("the snappy-compressed file has a block of %d bytes, which exceeds the size limit", n)
 	}
-	if int(n) > cap(u.packed) {
-		u.packed = make([]byte, n)
+	if int(n) > cap(u.compressed) {
+		u.compressed = make([]byte, n)
 	}
-	u.packed = u.packed[:n]
-	if _, err := io.ReadFull(u.r, u.packed); err != nil {
-		return cutShort(err)
+	u.compressed = u.compressed[:n]
+	if _, err := io.ReadFull(u.r, u.compressed); err != nil {
+		return eofToErrShort(err)
 	}
-	if size, err := snappy.DecodedLen(u.packed); err != nil || size > maxBlock {
+	if size, err := snappy.DecodedLen(u.compressed); err != nil || size > maxBlock {
 		return fmt.Errorf("cannot decompress a block of the snappy-compressed file: %w", snappy.ErrCorrupt)
 	}
 	var err error
-	u.block, err = snappy.Decode(u.block[:cap(u.block)], u.packed)
-	u.left = u.block
+	u.block, err = snappy.Decode(u.block[:cap(u.block)], u.compressed)
+	u.unread = u.block
 	return err
 }

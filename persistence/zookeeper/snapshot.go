@@ -17,8 +17,8 @@ const (
 	formatVersion = 2
 	// openACL is the ACL reference that stands for OPEN_ACL_UNSAFE, which the snapshot's ACL table does not list.
 	openACL = -1
-	// treeEnd is the path that marks the end of the znodes in a ZooKeeper snapshot.
-	treeEnd = "/"
+	// treeEndMarker is the path that marks the end of the znodes in a ZooKeeper snapshot.
+	treeEndMarker = "/"
 )
 
 // snapshot describes a snapshot that was read.
@@ -27,15 +27,15 @@ type snapshot struct {
 	sessions int
 	// These are the last zxid whose effects the fuzzy snapshot may contain, and the tree's digest at that zxid. Both
 	// are 0 if the snapshot does not record them.
-	fuzzy  wire.Zxid
-	digest uint64
+	fuzzyUntil wire.Zxid
+	digest     uint64
 }
 
 var errChecksum = errors.New("the snapshot's checksum does not match")
 
 // load reads a snapshot into the tree, and returns the offset up to which it has read. It calls progress from
 // time to time.
-func (r *replay) load(in io.Reader, progress func(offset int64, nodes int)) (snapshot, int64, error) {
+func (r *txnReplay) load(in io.Reader, progress func(offset int64, nodes int)) (snapshot, int64, error) {
 	s, found := newStream(in), snapshot{}
 	if magic := s.take(4); s.err == nil && string(magic) != snapshotMagic {
 		s.err = errors.New("the file does not have the header of a snapshot")
@@ -44,17 +44,17 @@ func (r *replay) load(in io.Reader, progress func(offset int64, nodes int)) (sna
 		s.err = fmt.Errorf("the snapshot has format version %d, but this server supports only version %d", v, formatVersion)
 	}
 	s.int64() // the header's database id, which is always -1
-	found.nodes, found.sessions = r.content(s, progress)
-	s.seal()
+	found.nodes, found.sessions = r.readContent(s, progress)
+	s.verifyChecksum()
 	if s.err == nil && found.nodes == 0 {
 		s.err = errors.New("the snapshot has no root znode")
 	}
-	s.extras(&found)
+	s.readTrailers(&found)
 	return found, s.offset(), s.err
 }
 
-// content reads sessions, ACLs and znodes.
-func (r *replay) content(s *stream, progress func(offset int64, nodes int)) (nodes, sessions int) {
+// readContent reads sessions, ACLs and znodes.
+func (r *txnReplay) readContent(s *juteStream, progress func(offset int64, nodes int)) (nodes, sessions int) {
 	for range s.count() {
 		id, timeout := s.int64(), s.int32()
 		if s.err != nil {
@@ -66,10 +66,10 @@ func (r *replay) content(s *stream, progress func(offset int64, nodes int)) (nod
 	acls := s.acls()
 	for s.err == nil {
 		path := s.buffer()
-		if s.err != nil || string(path) == treeEnd {
+		if s.err != nil || string(path) == treeEndMarker {
 			break
 		}
-		if r.node(s, text(path), acls); s.err == nil {
+		if r.readNode(s, text(path), acls); s.err == nil {
 			nodes++
 		}
 		if nodes%progressEvery == 0 {
@@ -83,7 +83,7 @@ func (r *replay) content(s *stream, progress func(offset int64, nodes int)) (nod
 const progressEvery = 1 << 13
 
 // acls reads the ACLs, to which znodes refer by number.
-func (s *stream) acls() map[int64]*[]wire.ACL {
+func (s *juteStream) acls() map[int64]*[]wire.ACL {
 	lists := map[int64]*[]wire.ACL{openACL: &wire.OpenACL}
 	for range s.count() {
 		number, list := s.int64(), s.acl()
@@ -95,8 +95,8 @@ func (s *stream) acls() map[int64]*[]wire.ACL {
 	return lists
 }
 
-// node reads the znode at a path.
-func (r *replay) node(s *stream, path string, acls map[int64]*[]wire.ACL) {
+// readNode reads the znode at a path.
+func (r *txnReplay) readNode(s *juteStream, path string, acls map[int64]*[]wire.ACL) {
 	z := &schema.Znode{Data: bytes.Clone(s.buffer())}
 	fixed := s.take(fixedBytes)
 	if s.err != nil {
@@ -109,16 +109,16 @@ func (r *replay) node(s *stream, path string, acls map[int64]*[]wire.ACL) {
 	owner := d.Int64()
 	z.Pzxid = wire.Zxid(d.Int64())
 	z.Kind, z.OwnerOrTTL = kindOf(owner)
-	path = rooted(path)
+	path = normalizeRoot(path)
 	if path != "/" && (path[0] != '/' || strings.HasSuffix(path, "/") || strings.Contains(path, "//")) {
 		s.err = fmt.Errorf("a znode in the snapshot has the invalid path %.100q", path)
 		return
 	}
-	if early(owner) {
-		r.early[path] = owner
+	if isLegacyTTLOwner(owner) {
+		r.legacyOwners[path] = owner
 	}
 	if z.ACL = acl; acl == nil {
-		z.ACL, r.lacking[path] = &nobody, struct{}{}
+		z.ACL, r.missingACLs[path] = &denyAllACL, struct{}{}
 	}
 	if !r.insert(path, z) {
 		s.err = fmt.Errorf("the snapshot contains the znode %.100q, but its parent is missing", path)
@@ -128,39 +128,39 @@ func (r *replay) node(s *stream, path string, acls map[int64]*[]wire.ACL) {
 // fixedBytes is the size of a znode's fields after its data: the ACL's number, six longs and three ints.
 const fixedBytes = 7*8 + 3*4
 
-// seal reads a checksum and the "/" after it, and verifies the checksum over all preceding bytes.
-func (s *stream) seal() {
+// verifyChecksum reads a checksum and the "/" after it, and verifies the checksum over all preceding bytes.
+func (s *juteStream) verifyChecksum() {
 	sum := s.checksum()
 	if found := s.int64(); s.err == nil && found != sum {
 		s.err = errChecksum
 	}
-	if end := s.buffer(); s.err == nil && string(end) != treeEnd {
+	if end := s.buffer(); s.err == nil && string(end) != treeEndMarker {
 		s.err = errChecksum
 	}
 }
 
-// extras reads the optional trailers of later ZooKeeper versions: the digest with its zxid, and the last zxid, which is
+// readTrailers reads the optional trailers of later ZooKeeper versions: the digest with its zxid, and the last zxid, which is
 // not needed. Each trailer ends with a checksum.
-func (s *stream) extras(found *snapshot) {
+func (s *juteStream) readTrailers(found *snapshot) {
 	if s.err != nil || s.atEnd() {
 		return
 	}
-	rest := s.rest(maxExtras) - sealBytes
+	rest := s.remaining(maxTrailerBytes) - trailerBytes
 	if rest < 0 && s.err == nil {
 		s.err = errShort
 	}
-	if rest == digestPart || rest == digestPart+sealBytes+8 {
+	if rest == digestPart || rest == digestPart+trailerBytes+8 {
 		zxid, version, digest := s.int64(), s.int32(), s.int64()
 		if rest -= digestPart; s.err == nil && version == digestVersion {
-			found.fuzzy, found.digest = wire.Zxid(zxid), uint64(digest)
+			found.fuzzyUntil, found.digest = wire.Zxid(zxid), uint64(digest)
 		}
 	}
 	s.take(rest)
-	s.seal()
+	s.verifyChecksum()
 }
 
 const (
-	sealBytes  = 8 + 4 + 1
-	digestPart = 8 + 4 + 8
-	maxExtras  = 4 << 10
+	trailerBytes    = 8 + 4 + 1
+	digestPart      = 8 + 4 + 8
+	maxTrailerBytes = 4 << 10
 )

@@ -13,8 +13,8 @@ import (
 	"troupe/wire"
 )
 
-// recordEnd is the marker byte that follows each transaction in a ZooKeeper transaction log.
-const recordEnd = 'B'
+// recordEndMarker is the marker byte that follows each transaction in a ZooKeeper transaction log.
+const recordEndMarker = 'B'
 
 // logFile reads a ZooKeeper transaction log.
 type logFile struct {
@@ -31,13 +31,13 @@ type logFile struct {
 func openLog(name string) (*logFile, error) {
 	f, err := os.Open(name)
 	if err != nil {
-		return nil, reading(name, err)
+		return nil, readError(name, err)
 	}
 	l := &logFile{name: name, file: f, in: bufio.NewReaderSize(f, bufferBytes)}
 	info, err := f.Stat()
 	if err == nil {
 		l.size = info.Size()
-		err = l.head()
+		err = l.readHeader()
 	}
 	if err != nil {
 		_ = f.Close()
@@ -46,26 +46,26 @@ func openLog(name string) (*logFile, error) {
 	return l, nil
 }
 
-// headBytes is the size of a transaction log's header: the magic, an int version and a long 0.
-const headBytes = 4 + 4 + 8
+// logHeaderBytes is the size of a transaction log's header: the magic, an int version and a long 0.
+const logHeaderBytes = 4 + 4 + 8
 
-// head reads the log's header. A server that is killed may leave only a part of it.
-func (l *logFile) head() error {
-	b := make([]byte, headBytes)
+// readHeader reads the log's header. A server that is killed may leave only a part of it.
+func (l *logFile) readHeader() error {
+	b := make([]byte, logHeaderBytes)
 	n, err := io.ReadFull(l.in, b)
 	switch {
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
 		l.size, l.torn = 0, n > 0
 		return nil
 	case err != nil:
-		return reading(l.name, err)
+		return readError(l.name, err)
 	case string(b[:4]) != logMagic:
 		return errDamage(l.name, 0, "the file does not have the header of a transaction log", l.last)
 	case binary.BigEndian.Uint32(b[4:]) != formatVersion:
 		return &FileError{File: l.name, Offset: 4, Problem: fmt.Sprintf("the log has format version %d, and this server reads %d only",
 			binary.BigEndian.Uint32(b[4:]), formatVersion), Remedy: "use a later version of this server"}
 	}
-	l.offset = headBytes
+	l.offset = logHeaderBytes
 	return nil
 }
 
@@ -75,26 +75,26 @@ func (l *logFile) next() (*Txn, error) {
 	var head [12]byte
 	left := l.size - l.offset
 	if left == 0 {
-		return nil, l.end(nil)
+		return nil, l.handleEnd(nil)
 	}
 	if _, err := io.ReadFull(l.in, head[:min(left, 12)]); err != nil {
-		return nil, l.end(err)
+		return nil, l.handleEnd(err)
 	}
 	n := int64(int32(binary.BigEndian.Uint32(head[8:])))
 	if n <= 0 || 12+n+1 > left {
 		l.torn = head != [12]byte{}
-		return nil, l.end(nil)
+		return nil, l.handleEnd(nil)
 	}
 	if int64(cap(l.record)) < n+1 {
 		l.record = make([]byte, n+1)
 	}
 	l.record = l.record[:n+1]
 	if _, err := io.ReadFull(l.in, l.record); err != nil {
-		return nil, l.end(err)
+		return nil, l.handleEnd(err)
 	}
-	if l.record[n] != recordEnd {
+	if l.record[n] != recordEndMarker {
 		l.torn = true
-		return nil, l.end(nil)
+		return nil, l.handleEnd(nil)
 	}
 	if uint64(adler32.Checksum(l.record[:n])) != binary.BigEndian.Uint64(head[:8]) {
 		return nil, errDamage(l.name, l.offset, "a transaction's checksum does not match", l.last)
@@ -109,21 +109,21 @@ func (l *logFile) next() (*Txn, error) {
 	return t, nil
 }
 
-// end handles an apparent end of the transaction log, given the read error there, if any. If complete transactions
+// handleEnd handles an apparent end of the transaction log, given the read error there, if any. If complete transactions
 // follow, the log is corrupt rather than finished, and an error is returned.
-func (l *logFile) end(err error) error {
+func (l *logFile) handleEnd(err error) error {
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
 		return errChanged(l.name) // the file has shrunk
 	}
 	if err != nil {
-		return reading(l.name, err)
+		return readError(l.name, err)
 	}
-	if l.offset < headBytes {
+	if l.offset < logHeaderBytes {
 		return nil
 	}
 	at, z, err := l.findLater()
 	if err != nil {
-		return reading(l.name, err)
+		return readError(l.name, err)
 	}
 	if at > 0 {
 		return errDamage(l.name, l.offset, fmt.Sprintf("a transaction is unreadable, but others follow: %v at offset %d", z, at), l.last)
@@ -131,8 +131,8 @@ func (l *logFile) end(err error) error {
 	return nil
 }
 
-// preallocated is a buffer of zeros, to compare with the padding after the last transaction.
-var preallocated [bufferBytes]byte
+// zeroPadding is a buffer of zeros, to compare with the padding after the last transaction.
+var zeroPadding [bufferBytes]byte
 
 // findLater searches for a valid transaction after the apparent end of the log, and returns its offset and zxid, or 0
 // for both. It looks for runs of four to seven zero bytes, because a transaction begins with a 32-bit checksum stored
@@ -141,7 +141,7 @@ func (l *logFile) findLater() (at int64, z wire.Zxid, err error) {
 	buf, zeros := make([]byte, bufferBytes), 0
 	for from := l.offset; ; from += int64(len(buf)) {
 		n, err := l.file.ReadAt(buf, from)
-		if bytes.Equal(buf[:n], preallocated[:n]) {
+		if bytes.Equal(buf[:n], zeroPadding[:n]) {
 			zeros, n = zeros+n, 0
 		}
 		for i, b := range buf[:n] {
@@ -174,18 +174,18 @@ func (l *logFile) recordAt(at int64) (wire.Zxid, bool) {
 	}
 	sum, n := binary.BigEndian.Uint64(head[:]), int64(int32(binary.BigEndian.Uint32(head[8:])))
 	z := wire.Zxid(binary.BigEndian.Uint64(head[24:]))
-	if sum>>32 != 0 || n <= 0 || at+12+n+1 > l.size || z <= l.last || z.Epoch()-l.last.Epoch() > maxEpochs {
+	if sum>>32 != 0 || n <= 0 || at+12+n+1 > l.size || z <= l.last || z.Epoch()-l.last.Epoch() > maxEpochGap {
 		return 0, false
 	}
 	record := make([]byte, n+1)
 	if _, err := l.file.ReadAt(record, at+12); err != nil {
 		return 0, false
 	}
-	return z, record[n] == recordEnd && uint64(adler32.Checksum(record[:n])) == sum
+	return z, record[n] == recordEndMarker && uint64(adler32.Checksum(record[:n])) == sum
 }
 
-// maxEpochs is the largest plausible epoch gap between two transactions of a log. Bytes with a larger gap are treated
+// maxEpochGap is the largest plausible epoch gap between two transactions of a log. Bytes with a larger gap are treated
 // as garbage.
-const maxEpochs = 1 << 16
+const maxEpochGap = 1 << 16
 
 func (l *logFile) close() { _ = l.file.Close() } // the file was only read, so a Close error does not matter

@@ -21,14 +21,14 @@ func TxnToRecord(b []byte) (*peermsg.ApacheTxn, error) {
 	for range 4 {
 		d.Int64() // session, cxid, zxid, time and type have 32 bytes together
 	}
-	r := relay{&peermsg.ApacheTxn{Digest: t.Digest, HasDigest: t.HasDigest}}
+	r := recordBuilder{&peermsg.ApacheTxn{Digest: t.Digest, HasDigest: t.HasDigest}}
 	r.Record = schema.Record{Zxid: t.Zxid, ClusterVersion: schema.ClusterVersionOfMigratedTxns, Op: t.Type, Time: t.Time, Session: t.Session, Cxid: t.Cxid,
 		Flags: schema.FlagSkipACL | schema.FlagExtendedTypes | schema.FlagFromZooKeeper}
 	switch t.Type {
 	case wire.OpError:
-		r.fail(schema.FailedWrite{Codes: []wire.ErrorCode{wire.ErrorCode(d.Int32())}})
+		r.markFailed(schema.FailedWrite{Codes: []wire.ErrorCode{wire.ErrorCode(d.Int32())}})
 	case wire.OpReconfig: // the tree does not change: the Troupe ensemble has its own membership
-		r.fail(schema.FailedWrite{Codes: []wire.ErrorCode{wire.OK}})
+		r.markFailed(schema.FailedWrite{Codes: []wire.ErrorCode{wire.OK}})
 		r.ReconfigMembers = members(t.Ops[0].Data)
 	case wire.OpMulti:
 		err = r.multi(d)
@@ -45,20 +45,20 @@ func TxnToRecord(b []byte) (*peermsg.ApacheTxn, error) {
 	return r.ApacheTxn, err
 }
 
-// relay builds the Troupe log record for one Apache ZooKeeper transaction.
-type relay struct{ *peermsg.ApacheTxn }
+// recordBuilder builds the Troupe log record for one Apache ZooKeeper transaction.
+type recordBuilder struct{ *peermsg.ApacheTxn }
 
 // set makes q the record's request.
-func (r relay) set(q wire.Request) {
+func (r recordBuilder) set(q wire.Request) {
 	var e wire.Encoder
 	e.EncodeRequest(q)
 	r.Op, r.Request, r.Body = q.Op(), q, e.Bytes()
 }
 
-// fail turns the record into a failed write, which does not change the tree.
-func (r relay) fail(f schema.FailedWrite) { r.Op, r.Body = wire.OpError, f.Bytes() }
+// markFailed turns the record into a failed write, which does not change the tree.
+func (r recordBuilder) markFailed(f schema.FailedWrite) { r.Op, r.Body = wire.OpError, f.Bytes() }
 
-func (r relay) multi(d *wire.Decoder) error {
+func (r recordBuilder) multi(d *wire.Decoder) error {
 	m, codes, failed := &wire.Multi{}, []wire.ErrorCode(nil), false
 	for range d.Count(8) {
 		kind, part := wire.OpCode(d.Int32()), wire.NewDecoder(d.Buffer())
@@ -75,7 +75,7 @@ func (r relay) multi(d *wire.Decoder) error {
 		m.Ops = append(m.Ops, op)
 	}
 	if failed {
-		r.fail(schema.FailedWrite{Codes: codes, Multi: true})
+		r.markFailed(schema.FailedWrite{Codes: codes, Multi: true})
 	} else {
 		r.set(m)
 	}
@@ -105,11 +105,11 @@ func relayedOp(kind wire.OpCode, d *wire.Decoder) (wire.Request, error) {
 	case wire.OpDelete, wire.OpDeleteContainer:
 		return &wire.Delete{Path: path, Version: -1}, nil
 	case wire.OpSetData:
-		return &wire.SetData{Path: rooted(path), Data: bytes.Clone(d.Buffer()), Version: -1}, nil
+		return &wire.SetData{Path: normalizeRoot(path), Data: bytes.Clone(d.Buffer()), Version: -1}, nil
 	case wire.OpSetACL:
-		return &wire.SetACL{Path: rooted(path), ACL: decodeACL(d), Version: -1}, nil
+		return &wire.SetACL{Path: normalizeRoot(path), ACL: decodeACL(d), Version: -1}, nil
 	case wire.OpCheck:
-		return &wire.Check{Path: rooted(path), Version: -1}, nil
+		return &wire.Check{Path: normalizeRoot(path), Version: -1}, nil
 	}
 	return nil, fmt.Errorf("cannot convert a ZooKeeper transaction: its type, %d, is not known", kind)
 }

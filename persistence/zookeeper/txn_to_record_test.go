@@ -157,8 +157,8 @@ func TestStream_ReadsPacketsAndFuzzySnapshot(t *testing.T) {
 		e.Int64(0)
 		e.Int64(z)
 	}
-	e.String(treeEnd)
-	e.String(stateEnd)
+	e.String(treeEndMarker)
+	e.String(snapshotEndMarker)
 	peermsg.EncodePacket(&e, &peermsg.Packet{Kind: peermsg.PacketInform, Zxid: 9, Data: transaction(wire.OpCreate, createdSequential, false)})
 	s, tree := NewLearnerStream(bytes.NewReader(e.Bytes())), newPlainTree()
 	p, err := s.Next()

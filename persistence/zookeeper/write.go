@@ -29,7 +29,7 @@ type SnapshotContent struct {
 
 // WriteSnapshot writes a snapshot that ZooKeeper servers from 3.4 on read.
 func WriteSnapshot(to io.Writer, c *SnapshotContent) error {
-	w := &writer{sum: adler32.New()}
+	w := &juteWriter{sum: adler32.New()}
 	w.out = bufio.NewWriterSize(io.MultiWriter(to, w.sum), bufferBytes)
 	w.text(snapshotMagic)
 	w.int32(formatVersion)
@@ -46,53 +46,53 @@ func WriteSnapshot(to io.Writer, c *SnapshotContent) error {
 		digest += summer.digest(path, z, owner)
 		w.node(path, z, acls[z.ACL], owner)
 	}
-	w.string(treeEnd)
-	w.seal()
+	w.string(treeEndMarker)
+	w.writeChecksum()
 	w.int64(int64(c.Zxid)) // versions before 3.6 do not read this and what follows
 	w.int32(digestVersion)
 	w.int64(int64(digest))
-	w.seal()
+	w.writeChecksum()
 	w.int64(int64(c.Zxid)) // 3.9 and later continue at this zxid when they restore the snapshot by HTTP
-	w.seal()
+	w.writeChecksum()
 	return errors.Join(w.err, w.out.Flush())
 }
 
-// writer writes jute values, and computes their checksum.
-type writer struct {
-	out *bufio.Writer
-	sum hash.Hash32
-	b   [8]byte
-	err error
+// juteWriter writes jute values, and computes their checksum.
+type juteWriter struct {
+	out     *bufio.Writer
+	sum     hash.Hash32
+	scratch [8]byte
+	err     error
 }
 
-func (w *writer) write(b []byte) {
+func (w *juteWriter) write(b []byte) {
 	if _, err := w.out.Write(b); err != nil && w.err == nil {
 		w.err = err
 	}
 }
 
-func (w *writer) text(s string) {
+func (w *juteWriter) text(s string) {
 	if _, err := w.out.WriteString(s); err != nil && w.err == nil {
 		w.err = err
 	}
 }
 
-func (w *writer) int32(v int32) {
-	binary.BigEndian.PutUint32(w.b[:], uint32(v))
-	w.write(w.b[:4])
+func (w *juteWriter) int32(v int32) {
+	binary.BigEndian.PutUint32(w.scratch[:], uint32(v))
+	w.write(w.scratch[:4])
 }
 
-func (w *writer) int64(v int64) {
-	binary.BigEndian.PutUint64(w.b[:], uint64(v))
-	w.write(w.b[:])
+func (w *juteWriter) int64(v int64) {
+	binary.BigEndian.PutUint64(w.scratch[:], uint64(v))
+	w.write(w.scratch[:])
 }
 
-func (w *writer) string(s string) {
+func (w *juteWriter) string(s string) {
 	w.int32(int32(len(s)))
 	w.text(s)
 }
 
-func (w *writer) buffer(b []byte) {
+func (w *juteWriter) buffer(b []byte) {
 	if b == nil {
 		w.int32(-1)
 		return
@@ -102,7 +102,7 @@ func (w *writer) buffer(b []byte) {
 }
 
 // acls writes all ACLs, and returns the numbers by which znodes refer to them.
-func (w *writer) acls(nodes iter.Seq2[string, *schema.Znode]) map[*[]wire.ACL]int64 {
+func (w *juteWriter) acls(nodes iter.Seq2[string, *schema.Znode]) map[*[]wire.ACL]int64 {
 	numbers, lists := make(map[*[]wire.ACL]int64), []*[]wire.ACL(nil)
 	for _, z := range nodes {
 		if _, known := numbers[z.ACL]; !known {
@@ -127,7 +127,7 @@ func (w *writer) acls(nodes iter.Seq2[string, *schema.Znode]) map[*[]wire.ACL]in
 	return numbers
 }
 
-func (w *writer) node(path string, z *schema.Znode, acl, owner int64) {
+func (w *juteWriter) node(path string, z *schema.Znode, acl, owner int64) {
 	if path == "/" {
 		path = ""
 	}
@@ -143,13 +143,13 @@ func (w *writer) node(path string, z *schema.Znode, acl, owner int64) {
 	w.int64(int64(z.Pzxid))
 }
 
-// seal writes the checksum of all preceding bytes, followed by the string "/", as ZooKeeper's snapshot format requires.
-func (w *writer) seal() {
+// writeChecksum writes the checksum of all preceding bytes, followed by the string "/", as ZooKeeper's snapshot format requires.
+func (w *juteWriter) writeChecksum() {
 	if err := w.out.Flush(); err != nil && w.err == nil {
 		w.err = err
 	}
 	w.int64(int64(w.sum.Sum32()))
-	w.string(treeEnd)
+	w.string(treeEndMarker)
 }
 
 // WriteFiles writes a snapshot of c into dataDir, and the epochs that a member of an ensemble needs, so that an Apache

@@ -91,7 +91,7 @@ func record(z wire.Zxid, now int64, kind wire.OpCode, session wire.SessionID, bo
 	e = wire.NewEncoder(nil)
 	e.Int64(int64(adler32.Checksum(b)))
 	e.Buffer(b)
-	return append(e.Bytes(), recordEnd)
+	return append(e.Bytes(), recordEndMarker)
 }
 
 // digest computes the tree's digest from all its znodes.
@@ -323,7 +323,7 @@ func (a *apache) snapshot(busy int) string {
 	f, err := os.Create(name)
 	require.NoError(a, err)
 	defer f.Close()
-	w := &writer{sum: adler32.New()}
+	w := &juteWriter{sum: adler32.New()}
 	w.out = bufio.NewWriter(&summed{f, w.sum})
 	w.text(snapshotMagic + "\x00\x00\x00\x02" + strings.Repeat("\xff", 8))
 	w.int32(int32(len(a.tree.sessions)))
@@ -339,15 +339,15 @@ func (a *apache) snapshot(busy int) string {
 		}
 	})
 	a.visit(w, "/", numbers, busy)
-	w.string(treeEnd)
-	w.seal()
+	w.string(treeEndMarker)
+	w.writeChecksum()
 	if !a.old {
 		w.int64(int64(a.last))
 		w.int32(digestVersion)
 		w.int64(int64(a.digest()))
-		w.seal()
+		w.writeChecksum()
 		w.int64(int64(a.last))
-		w.seal()
+		w.writeChecksum()
 	}
 	require.NoError(a, w.err)
 	require.NoError(a, w.out.Flush())
@@ -355,7 +355,7 @@ func (a *apache) snapshot(busy int) string {
 }
 
 // visit writes a znode, and then each of its children that still exists when its turn comes.
-func (a *apache) visit(w *writer, path string, acls map[*[]wire.ACL]int64, busy int) {
+func (a *apache) visit(w *juteWriter, path string, acls map[*[]wire.ACL]int64, busy int) {
 	z := a.tree.nodes[path]
 	if z == nil {
 		return

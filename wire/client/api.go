@@ -39,8 +39,8 @@ func withRequest(req wire.Request, path string, err error) error {
 	return fmt.Errorf("%v %s: %w", req.Op(), path, err)
 }
 
-// ask sends a request, waits for the reply, and checks that its body has the expected type.
-func ask[B wire.Body](ctx context.Context, a API, req wire.Request, path string) (body B, err error) {
+// callExpecting sends a request, waits for the reply, and checks that its body has the expected type.
+func callExpecting[B wire.Body](ctx context.Context, a API, req wire.Request, path string) (body B, err error) {
 	b, err := a.call(ctx, req, path)
 	if err != nil {
 		return body, err
@@ -53,7 +53,7 @@ func ask[B wire.Body](ctx context.Context, a API, req wire.Request, path string)
 }
 
 func (a API) stat(ctx context.Context, req wire.Request, path string) (wire.Stat, error) {
-	r, err := ask[*wire.StatReply](ctx, a, req, path)
+	r, err := callExpecting[*wire.StatReply](ctx, a, req, path)
 	if err != nil {
 		return wire.Stat{}, err
 	}
@@ -69,7 +69,7 @@ func (a API) Create(ctx context.Context, path string, data []byte, acl []wire.AC
 		made, _, err := a.create(ctx, req)
 		return made, err
 	}
-	r, err := ask[*wire.PathReply](ctx, a, req, path)
+	r, err := callExpecting[*wire.PathReply](ctx, a, req, path)
 	if err != nil {
 		return "", err
 	}
@@ -93,7 +93,7 @@ func (a API) CreateTTL(ctx context.Context, path string, data []byte, acl []wire
 }
 
 func (a API) create(ctx context.Context, req *wire.Create) (string, wire.Stat, error) {
-	r, err := ask[*wire.PathStatReply](ctx, a, req, req.Path)
+	r, err := callExpecting[*wire.PathStatReply](ctx, a, req, req.Path)
 	if err != nil {
 		return "", wire.Stat{}, err
 	}
@@ -102,7 +102,7 @@ func (a API) create(ctx context.Context, req *wire.Create) (string, wire.Stat, e
 
 // Get returns a znode's data and Stat, and optionally sets a data watch.
 func (a API) Get(ctx context.Context, path string, watch bool) ([]byte, wire.Stat, error) {
-	r, err := ask[*wire.DataReply](ctx, a, &wire.GetData{Path: path, Watch: watch}, path)
+	r, err := callExpecting[*wire.DataReply](ctx, a, &wire.GetData{Path: path, Watch: watch}, path)
 	if err != nil {
 		return nil, wire.Stat{}, err
 	}
@@ -128,7 +128,7 @@ func (a API) Exists(ctx context.Context, path string, watch bool) (wire.Stat, er
 
 // Children returns the unsorted names of a znode's children and its Stat, and optionally sets a child watch.
 func (a API) Children(ctx context.Context, path string, watch bool) ([]string, wire.Stat, error) {
-	r, err := ask[*wire.NamesStatReply](ctx, a, &wire.GetChildren{Path: path, Watch: watch, WithStat: true}, path)
+	r, err := callExpecting[*wire.NamesStatReply](ctx, a, &wire.GetChildren{Path: path, Watch: watch, WithStat: true}, path)
 	if err != nil {
 		return nil, wire.Stat{}, err
 	}
@@ -137,7 +137,7 @@ func (a API) Children(ctx context.Context, path string, watch bool) ([]string, w
 
 // GetACL returns a znode's ACL and Stat.
 func (a API) GetACL(ctx context.Context, path string) ([]wire.ACL, wire.Stat, error) {
-	r, err := ask[*wire.ACLReply](ctx, a, &wire.GetACL{Path: path}, path)
+	r, err := callExpecting[*wire.ACLReply](ctx, a, &wire.GetACL{Path: path}, path)
 	if err != nil {
 		return nil, wire.Stat{}, err
 	}
@@ -158,7 +158,7 @@ func (a API) Sync(ctx context.Context, path string) error {
 // Multi carries out all of ops or none. If one fails, every result is an error, and the returned
 // error is that of the failed operation.
 func (a API) Multi(ctx context.Context, ops ...wire.Request) ([]wire.Result, error) {
-	r, err := ask[*wire.MultiReply](ctx, a, &wire.Multi{Ops: ops}, "")
+	r, err := callExpecting[*wire.MultiReply](ctx, a, &wire.Multi{Ops: ops}, "")
 	if err != nil {
 		return nil, err
 	}
@@ -172,7 +172,7 @@ func (a API) Multi(ctx context.Context, ops ...wire.Request) ([]wire.Result, err
 
 // MultiRead carries out each of ops, which are GetData and GetChildren, independently.
 func (a API) MultiRead(ctx context.Context, ops ...wire.Request) ([]wire.Result, error) {
-	r, err := ask[*wire.MultiReply](ctx, a, &wire.MultiRead{Ops: ops}, "")
+	r, err := callExpecting[*wire.MultiReply](ctx, a, &wire.MultiRead{Ops: ops}, "")
 	if err != nil {
 		return nil, err
 	}
@@ -199,7 +199,7 @@ func (a API) CheckWatches(ctx context.Context, path string, kind wire.WatcherTyp
 
 // WhoAmI returns the scheme and the user of each identity of the connection.
 func (a API) WhoAmI(ctx context.Context) ([]wire.ID, error) {
-	r, err := ask[*wire.WhoAmIReply](ctx, a, &wire.WhoAmI{}, "")
+	r, err := callExpecting[*wire.WhoAmIReply](ctx, a, &wire.WhoAmI{}, "")
 	if err != nil {
 		return nil, err
 	}
@@ -208,7 +208,7 @@ func (a API) WhoAmI(ctx context.Context) ([]wire.ID, error) {
 
 // Ephemerals returns the paths of the session's ephemerals that begin with prefix.
 func (a API) Ephemerals(ctx context.Context, prefix string) ([]string, error) {
-	r, err := ask[*wire.NamesReply](ctx, a, &wire.GetEphemerals{Prefix: prefix}, prefix)
+	r, err := callExpecting[*wire.NamesReply](ctx, a, &wire.GetEphemerals{Prefix: prefix}, prefix)
 	if err != nil {
 		return nil, err
 	}
@@ -217,7 +217,7 @@ func (a API) Ephemerals(ctx context.Context, prefix string) ([]string, error) {
 
 // AllChildrenNumber counts a znode's descendants.
 func (a API) AllChildrenNumber(ctx context.Context, path string) (int, error) {
-	r, err := ask[*wire.CountReply](ctx, a, &wire.GetAllChildrenNumber{Path: path}, path)
+	r, err := callExpecting[*wire.CountReply](ctx, a, &wire.GetAllChildrenNumber{Path: path}, path)
 	if err != nil {
 		return 0, err
 	}
@@ -234,7 +234,7 @@ func (a API) AddAuth(ctx context.Context, scheme string, auth []byte) error {
 // Reconfig asks for a change of the membership and returns the resulting
 // configuration.
 func (a API) Reconfig(ctx context.Context, req *wire.Reconfig) ([]byte, wire.Stat, error) {
-	r, err := ask[*wire.DataReply](ctx, a, req, "")
+	r, err := callExpecting[*wire.DataReply](ctx, a, req, "")
 	if err != nil {
 		return nil, wire.Stat{}, err
 	}

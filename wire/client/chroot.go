@@ -7,8 +7,8 @@ import (
 	"troupe/wire"
 )
 
-// join returns the server-side path of path under a chroot.
-func join(root, path string) string {
+// joinChroot returns the server-side path of path under a chroot.
+func joinChroot(root, path string) string {
 	if path == "/" {
 		return root
 	}
@@ -17,23 +17,23 @@ func join(root, path string) string {
 
 // Absolute returns an API whose paths bypass the chroot, for the system znodes below /zookeeper. A Session does not
 // re-arm watches set this way.
-func (a API) Absolute() API { return API{absolute(a)} }
+func (a API) Absolute() API { return API{unchrootedDoer(a)} }
 
-type absolute struct{ via doer }
+type unchrootedDoer struct{ via doer }
 
-func (a absolute) Do(ctx context.Context, req wire.Request) (Reply, error) {
-	return a.via.Do(ctx, rootless{req})
+func (a unchrootedDoer) Do(ctx context.Context, req wire.Request) (Reply, error) {
+	return a.via.Do(ctx, unchrootedRequest{req})
 }
 
-// rootless wraps a request whose paths must not be prefixed with the chroot.
-type rootless struct{ wire.Request }
+// unchrootedRequest wraps a request whose paths must not be prefixed with the chroot.
+type unchrootedRequest struct{ wire.Request }
 
 // addChroot returns req with its paths under root.
 func addChroot(root string, req wire.Request) wire.Request {
-	if _, is := req.(rootless); is || root == "" {
+	if _, is := req.(unchrootedRequest); is || root == "" {
 		return req
 	}
-	return wire.WithPaths(req, func(path string) string { return join(root, path) })
+	return wire.WithPaths(req, func(path string) string { return joinChroot(root, path) })
 }
 
 // stripPath removes the chroot prefix from a path that the server sent. A path outside the chroot stays unchanged; a

@@ -18,25 +18,25 @@ import (
 // Conn is one TCP connection with its session. Its methods may be called from any goroutine.
 type Conn struct {
 	API
-	socket  net.Conn
-	server  string
-	opts    Options
-	hello   wire.ConnectResponse
-	timeout time.Duration
+	socket          net.Conn
+	server          string
+	opts            Options
+	connectResponse wire.ConnectResponse
+	timeout         time.Duration
 
 	lastZxid atomic.Uint64
 	wake     chan struct{} // tells the writer goroutine that there are frames to send
 	done     chan struct{} // closed once the connection has ended and all pending calls have completed
 
-	mu         sync.Mutex
-	out        *wire.Encoder // frames not written yet
-	spare      *wire.Encoder // the second write buffer; nil while it is being written to the socket
-	writing    bool          // a goroutine is writing to the socket
-	reading    bool          // the reader goroutine is handling replies, and will wake the writer goroutine afterwards
-	xid        wire.Xid
-	queue      fifo   // calls that are answered in order
-	outOfOrder []call // calls with special xids, whose replies may come out of order
-	lost       error  // why the connection has ended; nil while it is open
+	mu          sync.Mutex
+	out         *wire.Encoder // frames not written yet
+	spareBuffer *wire.Encoder // the second write buffer; nil while it is being written to the socket
+	writing     bool          // a goroutine is writing to the socket
+	reading     bool          // the reader goroutine is handling replies, and will wake the writer goroutine afterwards
+	xid         wire.Xid
+	pending     callQueue // calls that are answered in order
+	outOfOrder  []call    // calls with special xids, whose replies may come out of order
+	lostErr     error     // why the connection has ended; nil while it is open
 }
 
 // Dial connects to the first of opts.Servers that answers, and creates or resumes a session. It returns
@@ -89,10 +89,10 @@ func dialOne(ctx context.Context, server string, opts Options) (*Conn, error) {
 		socket.Close()
 		return nil, err
 	}
-	c := &Conn{socket: socket, server: server, opts: opts, hello: *hello,
+	c := &Conn{socket: socket, server: server, opts: opts, connectResponse: *hello,
 		timeout: time.Duration(hello.Timeout) * time.Millisecond,
 		wake:    make(chan struct{}, 1), done: make(chan struct{}),
-		out: wire.NewEncoder(nil), spare: wire.NewEncoder(nil)}
+		out: wire.NewEncoder(nil), spareBuffer: wire.NewEncoder(nil)}
 	c.API = API{c}
 	c.lastZxid.Store(uint64(opts.LastZxidSeen))
 	return c, nil
@@ -174,16 +174,16 @@ func (c *Conn) Server() string { return c.server }
 func (c *Conn) LocalAddr() net.Addr { return c.socket.LocalAddr() }
 
 // SessionID returns the session's id.
-func (c *Conn) SessionID() wire.SessionID { return c.hello.Session }
+func (c *Conn) SessionID() wire.SessionID { return c.connectResponse.Session }
 
 // Password returns the password that resumes the session, together with its id.
-func (c *Conn) Password() []byte { return c.hello.Password }
+func (c *Conn) Password() []byte { return c.connectResponse.Password }
 
 // SessionTimeout returns the timeout that the server granted.
 func (c *Conn) SessionTimeout() time.Duration { return c.timeout }
 
 // ReadOnly reports whether the server serves reads only.
-func (c *Conn) ReadOnly() bool { return c.hello.ReadOnly }
+func (c *Conn) ReadOnly() bool { return c.connectResponse.ReadOnly }
 
 // LastZxid returns the highest zxid in any reply so far.
 func (c *Conn) LastZxid() wire.Zxid { return wire.Zxid(c.lastZxid.Load()) }
@@ -195,7 +195,7 @@ func (c *Conn) Done() <-chan struct{} { return c.done }
 func (c *Conn) Err() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.lost
+	return c.lostErr
 }
 
 // Close ends the session, which removes its ephemerals, and the connection. If the server does not
@@ -221,10 +221,10 @@ func (c *Conn) fail(reason error) {
 }
 
 func (c *Conn) failLocked(reason error) {
-	if c.lost != nil {
+	if c.lostErr != nil {
 		return
 	}
-	c.lost = reason
+	c.lostErr = reason
 	// Ignore the error: the connection is being abandoned anyway.
 	_ = c.socket.Close()
 }

@@ -29,7 +29,7 @@ func (c *Conn) Features(ctx context.Context) (wire.Features, error) {
 // ListRecursive returns up to limit descendants of a znode, in breadth-first order. It omits znodes that the client may
 // not read, and their descendants. It needs wire.FeatureGetChildrenRecursive.
 func (c *Conn) ListRecursive(ctx context.Context, path string, limit int) ([]string, error) {
-	r, err := ask[*wire.NamesReply](ctx, c.API, &wire.ListRecursive{Path: path, Limit: uint32(limit)}, path)
+	r, err := callExpecting[*wire.NamesReply](ctx, c.API, &wire.ListRecursive{Path: path, Limit: uint32(limit)}, path)
 	if err != nil {
 		return nil, err
 	}

@@ -13,8 +13,8 @@ const (
 	maxSeekPause = 10 * time.Second
 )
 
-// errMoving is the reason for closing the connection to a read-only server once a read-write server is found.
-var errMoving = errors.New("leaving a read-only server for a server that accepts writes")
+// errSwitchingToWritable is the reason for closing the connection to a read-only server once a read-write server is found.
+var errSwitchingToWritable = errors.New("leaving a read-only server for a server that accepts writes")
 
 // seekReadWrite runs while conn is connected to a read-only server. When it finds a read-write server, it closes conn,
 // and the Session connects to that server next.
@@ -41,7 +41,7 @@ func (s *Session) seekReadWrite(ctx context.Context, conn *Conn) {
 			s.mu.Lock()
 			s.next = i
 			s.mu.Unlock()
-			conn.fail(errMoving)
+			conn.fail(errSwitchingToWritable)
 			return
 		}
 	}

@@ -17,17 +17,17 @@ const readBuffer = 64 << 10
 // returns a copy that stays valid.
 type Reply struct {
 	wire.ReplyHeader
-	op     wire.OpCode
-	body   []byte
-	chroot string
-	lost   error
+	op      wire.OpCode
+	body    []byte
+	chroot  string
+	lostErr error
 }
 
 // Err returns nil if the request succeeded, its wire.ErrorCode if it failed, an error that
 // wraps ErrConnectionLost if there was no reply, and ErrTooLong if the reply was skipped.
 func (r *Reply) Err() error {
-	if r.lost != nil {
-		return r.lost
+	if r.lostErr != nil {
+		return r.lostErr
 	}
 	if r.ReplyHeader.Err != wire.OK {
 		return r.ReplyHeader.Err
@@ -54,12 +54,12 @@ func (r Reply) Keep() Reply {
 	return r
 }
 
-// source is the io.Reader under the connection's read buffer. Before each read, it wakes the writer goroutine to send
+// socketSource is the io.Reader under the connection's read buffer. Before each read, it wakes the writer goroutine to send
 // the requests that callbacks have queued. A read fails after two thirds of the session timeout, which leaves time to
 // reconnect.
-type source struct{ *Conn }
+type socketSource struct{ *Conn }
 
-func (s source) Read(p []byte) (int, error) {
+func (s socketSource) Read(p []byte) (int, error) {
 	s.setReading(false)
 	if err := s.socket.SetReadDeadline(time.Now().Add(s.timeout * 2 / 3)); err != nil {
 		return 0, err
@@ -83,19 +83,19 @@ func (c *Conn) setReading(reading bool) {
 // reply.
 func (c *Conn) read() {
 	defer close(c.done)
-	in := bufio.NewReaderSize(source{c}, readBuffer)
+	in := bufio.NewReaderSize(socketSource{c}, readBuffer)
 	var err error
 	for err == nil {
 		err = c.readFrame(in)
 	}
 	c.fail(err)
 	c.mu.Lock()
-	lost := fmt.Errorf("%w: %w", ErrConnectionLost, c.lost)
-	orphans := append(c.queue.drain(), c.outOfOrder...)
+	lost := fmt.Errorf("%w: %w", ErrConnectionLost, c.lostErr)
+	orphans := append(c.pending.drain(), c.outOfOrder...)
 	c.outOfOrder = nil
 	c.mu.Unlock()
 	for _, o := range orphans {
-		o.done(Reply{op: o.op, lost: lost})
+		o.done(Reply{op: o.op, lostErr: lost})
 	}
 }
 
@@ -108,7 +108,7 @@ func (c *Conn) readFrame(in *bufio.Reader) error {
 	}
 	size := int(binary.BigEndian.Uint32(head))
 	if size > c.opts.MaxFrame && c.awaitsKeeper() {
-		return c.skip(in, size)
+		return c.skipOversized(in, size)
 	}
 	if size < wire.ReplyHeaderSize || size > c.opts.MaxFrame {
 		return fmt.Errorf("%w: the server sent a frame with an invalid length of %d bytes", ErrProtocol, size)
@@ -135,12 +135,12 @@ func (c *Conn) readFrame(in *bufio.Reader) error {
 func (c *Conn) awaitsKeeper() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	first, ok := c.queue.peek()
+	first, ok := c.pending.peek()
 	return ok && first.op.OfKeeper()
 }
 
-// skip discards an oversized reply of the given length, and fails its call with ErrTooLong.
-func (c *Conn) skip(in *bufio.Reader, size int) error {
+// skipOversized discards an oversized reply of the given length, and fails its call with ErrTooLong.
+func (c *Conn) skipOversized(in *bufio.Reader, size int) error {
 	head, err := in.Peek(4 + wire.ReplyHeaderSize)
 	if err != nil {
 		return err
@@ -149,9 +149,9 @@ func (c *Conn) skip(in *bufio.Reader, size int) error {
 	if _, err := in.Discard(4 + size); err != nil {
 		return err
 	}
-	call, err := c.take(header.Xid)
+	call, err := c.takePending(header.Xid)
 	if err == nil {
-		call.done(Reply{ReplyHeader: header, op: call.op, lost: ErrTooLong})
+		call.done(Reply{ReplyHeader: header, op: call.op, lostErr: ErrTooLong})
 	}
 	return err
 }
@@ -169,7 +169,7 @@ func (c *Conn) handle(frame []byte) error {
 		c.opts.OnEvent(*event)
 		return nil
 	}
-	call, err := c.take(header.Xid)
+	call, err := c.takePending(header.Xid)
 	if err != nil && header.Xid == wire.XidPing {
 		return nil // ignore a ping reply without a pending ping: a busy server may send it early
 	}
@@ -185,13 +185,13 @@ func (c *Conn) handle(frame []byte) error {
 	return nil
 }
 
-// take removes and returns the pending call that a reply answers: the oldest call or, for a special xid such as a
+// takePending removes and returns the pending call that a reply answers: the oldest call or, for a special xid such as a
 // ping's, the oldest call with that xid.
-func (c *Conn) take(xid wire.Xid) (call, error) {
+func (c *Conn) takePending(xid wire.Xid) (call, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if first, ok := c.queue.peek(); ok && first.xid == xid {
-		c.queue.pop()
+	if first, ok := c.pending.peek(); ok && first.xid == xid {
+		c.pending.pop()
 		return first, nil
 	}
 	for i, a := range c.outOfOrder {
@@ -203,41 +203,41 @@ func (c *Conn) take(xid wire.Xid) (call, error) {
 	return call{}, fmt.Errorf("%w: the server's reply to xid %d is out of order", ErrProtocol, xid)
 }
 
-// fifo is a queue of pending calls, implemented as a growing ring buffer.
-type fifo struct {
-	ring  []call
-	first int
-	n     int
+// callQueue is a queue of pending calls, implemented as a growing ring buffer.
+type callQueue struct {
+	ring   []call
+	head   int
+	length int
 }
 
-func (f *fifo) push(c call) {
-	if f.n == len(f.ring) {
+func (f *callQueue) push(c call) {
+	if f.length == len(f.ring) {
 		ring := make([]call, max(16, 2*len(f.ring)))
-		n := copy(ring, f.ring[f.first:])
-		copy(ring[n:], f.ring[:f.first])
-		f.ring, f.first = ring, 0
+		n := copy(ring, f.ring[f.head:])
+		copy(ring[n:], f.ring[:f.head])
+		f.ring, f.head = ring, 0
 	}
-	f.ring[(f.first+f.n)&(len(f.ring)-1)] = c
-	f.n++
+	f.ring[(f.head+f.length)&(len(f.ring)-1)] = c
+	f.length++
 }
 
-func (f *fifo) peek() (call, bool) {
-	if f.n == 0 {
+func (f *callQueue) peek() (call, bool) {
+	if f.length == 0 {
 		return call{}, false
 	}
-	return f.ring[f.first], true
+	return f.ring[f.head], true
 }
 
-func (f *fifo) pop() {
-	f.ring[f.first] = call{}
-	f.first = (f.first + 1) & (len(f.ring) - 1)
-	f.n--
+func (f *callQueue) pop() {
+	f.ring[f.head] = call{}
+	f.head = (f.head + 1) & (len(f.ring) - 1)
+	f.length--
 }
 
 // drain removes all calls and returns them, oldest first.
-func (f *fifo) drain() []call {
-	all := make([]call, 0, f.n)
-	for f.n > 0 {
+func (f *callQueue) drain() []call {
+	all := make([]call, 0, f.length)
+	for f.length > 0 {
 		first, _ := f.peek()
 		f.pop()
 		all = append(all, first)

@@ -18,14 +18,14 @@ type Login interface {
 // refusalExplainer is a Login that can explain a rejection, for which servers give no reason.
 type refusalExplainer interface{ Refused() string }
 
-// refusal is the error of a SASL exchange that the server has rejected.
-type refusal struct {
-	why   string
-	cause error // the server's answer
+// saslRejection is the error of a SASL exchange that the server has rejected.
+type saslRejection struct {
+	reason string
+	cause  error // the server's answer
 }
 
-func (r *refusal) Error() string { return ErrLogin.Error() + ": " + r.why }
-func (r *refusal) Unwrap() error { return r.cause }
+func (r *saslRejection) Error() string { return ErrLogin.Error() + ": " + r.reason }
+func (r *saslRejection) Unwrap() error { return r.cause }
 
 // ErrLogin reports that authentication has failed. A retry would fail, too.
 var ErrLogin = errors.New("login failed")
@@ -50,7 +50,7 @@ func authenticate(socket net.Conn, server string, begin func(string) (Login, err
 		}
 		token, err = exchangeToken(socket, xid, next)
 		if l, ok := by.(refusalExplainer); ok && errors.Is(err, ErrLogin) {
-			return &refusal{l.Refused(), err}
+			return &saslRejection{l.Refused(), err}
 		}
 		if err != nil {
 			return err
@@ -61,7 +61,7 @@ func authenticate(socket net.Conn, server string, begin func(string) (Login, err
 // addAuth adds credentials to a new connection, before any other request.
 func addAuth(socket net.Conn, credentials []wire.Auth) error {
 	for i := range credentials {
-		if _, err := exchange(socket, wire.XidAuth, &credentials[i]); err != nil {
+		if _, err := authExchange(socket, wire.XidAuth, &credentials[i]); err != nil {
 			return err
 		}
 	}
@@ -70,15 +70,15 @@ func addAuth(socket net.Conn, credentials []wire.Auth) error {
 
 // exchangeToken sends a SASL token, and returns the server's token.
 func exchangeToken(socket net.Conn, xid wire.Xid, token []byte) ([]byte, error) {
-	d, err := exchange(socket, xid, &wire.Sasl{Token: token})
+	d, err := authExchange(socket, xid, &wire.Sasl{Token: token})
 	if err != nil {
 		return nil, err
 	}
 	return d.Buffer(), d.Err()
 }
 
-// exchange sends an authentication request, and returns a decoder of the reply's body.
-func exchange(socket net.Conn, xid wire.Xid, request wire.Request) (*wire.Decoder, error) {
+// authExchange sends an authentication request, and returns a decoder of the reply's body.
+func authExchange(socket net.Conn, xid wire.Xid, request wire.Request) (*wire.Decoder, error) {
 	var e wire.Encoder
 	e.RequestFrame(xid, request)
 	if _, err := socket.Write(e.Bytes()); err != nil {

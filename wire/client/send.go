@@ -27,15 +27,15 @@ func (c *Conn) Do(ctx context.Context, req wire.Request) (Reply, error) { return
 
 // do is like Do, with an optional callback that gets the outcome before any later watch event or reply is handled.
 func (c *Conn) do(ctx context.Context, req wire.Request, seen func(error)) (Reply, error) {
-	w := waiters.Get().(*waiter)
-	w.seen = seen
+	w := waiterPool.Get().(*waiter)
+	w.onOutcome = seen
 	if err := c.submit(req, w.done, true); err != nil {
-		waiters.Put(w)
+		waiterPool.Put(w)
 		return Reply{}, err
 	}
 	select {
 	case reply := <-w.reply:
-		waiters.Put(w)
+		waiterPool.Put(w)
 		return reply, reply.Err()
 	case <-ctx.Done():
 		return Reply{}, context.Cause(ctx)
@@ -45,16 +45,16 @@ func (c *Conn) do(ctx context.Context, req wire.Request, seen func(error)) (Repl
 // waiter receives the reply of a synchronous call. It is not reused if the caller stopped waiting:
 // the reply may still come.
 type waiter struct {
-	reply chan Reply
-	seen  func(error)
-	done  func(Reply)
+	reply     chan Reply
+	onOutcome func(error)
+	done      func(Reply)
 }
 
-var waiters = sync.Pool{New: func() any {
+var waiterPool = sync.Pool{New: func() any {
 	w := &waiter{reply: make(chan Reply, 1)}
 	w.done = func(r Reply) {
-		if w.seen != nil {
-			w.seen(r.Err())
+		if w.onOutcome != nil {
+			w.onOutcome(r.Err())
 		}
 		w.reply <- r.Keep()
 	}
@@ -67,13 +67,13 @@ func (c *Conn) submit(req wire.Request, done func(Reply), direct bool) error {
 	req = addChroot(c.opts.Chroot, req)
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.lost != nil {
-		return fmt.Errorf("%w (%w)", ErrNotSent, c.lost)
+	if c.lostErr != nil {
+		return fmt.Errorf("%w (%w)", ErrNotSent, c.lostErr)
 	}
 	xid := c.nextXid(req.Op())
 	c.out.RequestFrame(xid, req)
 	if xid > 0 {
-		c.queue.push(call{xid, req.Op(), done})
+		c.pending.push(call{xid, req.Op(), done})
 	} else {
 		c.outOfOrder = append(c.outOfOrder, call{xid, req.Op(), done})
 	}
@@ -110,7 +110,7 @@ func (c *Conn) nextXid(op wire.OpCode) wire.Xid {
 func (c *Conn) writeLocked() {
 	const keep = 1 << 20 // a buffer grown beyond this is not kept
 	batch := c.out
-	c.out, c.spare, c.writing = c.spare, nil, true
+	c.out, c.spareBuffer, c.writing = c.spareBuffer, nil, true
 	c.mu.Unlock()
 	_, err := c.socket.Write(batch.Bytes())
 	c.mu.Lock()
@@ -118,7 +118,7 @@ func (c *Conn) writeLocked() {
 		batch = wire.NewEncoder(nil)
 	}
 	batch.Reset()
-	c.spare, c.writing = batch, false
+	c.spareBuffer, c.writing = batch, false
 	if err != nil {
 		c.failLocked(err)
 	}
@@ -143,7 +143,7 @@ func (c *Conn) flush() {
 			return
 		case <-c.wake:
 			c.mu.Lock()
-			for !c.writing && c.out.Len() > 0 && c.lost == nil {
+			for !c.writing && c.out.Len() > 0 && c.lostErr == nil {
 				c.writeLocked()
 			}
 			c.mu.Unlock()

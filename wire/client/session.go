@@ -45,16 +45,16 @@ type Session struct {
 	stop    context.CancelFunc
 	done    chan struct{}
 
-	mu      sync.Mutex
-	opts    Options // the options, updated with what the next connection needs to resume the session
-	next    int     // index of the server to try next
-	conn    *Conn   // the current connection; nil while disconnected
-	last    *Conn   // the connection that was open when the session ended; Close or Abandon still has to close it
-	state   State
-	failure error         // error of the last connection attempt
-	changed chan struct{} // closed, and replaced, with every change of state
-	watches watches
-	auths   []*wire.Auth
+	mu           sync.Mutex
+	opts         Options // the options, updated with what the next connection needs to resume the session
+	next         int     // index of the server to try next
+	conn         *Conn   // the current connection; nil while disconnected
+	finalConn    *Conn   // the connection that was open when the session ended; Close or Abandon still has to close it
+	state        State
+	lastDialErr  error         // error of the last connection attempt
+	stateChanged chan struct{} // closed, and replaced, with every change of state
+	watches      watchRegistry
+	auths        []*wire.Auth
 }
 
 // Open begins to connect and returns at once. onState, if not nil, is called
@@ -70,7 +70,7 @@ func Open(opts Options, onState func(State)) (*Session, error) {
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	s := &Session{opts: opts, onState: onState, stop: cancel, done: make(chan struct{}),
-		changed: make(chan struct{}), watches: newWatches()}
+		stateChanged: make(chan struct{}), watches: newWatches()}
 	s.API = API{s}
 	go s.maintain(ctx)
 	return s, nil
@@ -109,7 +109,7 @@ func (s *Session) Go(req wire.Request, done func(Reply)) error {
 func (s *Session) Wait(ctx context.Context) (*Conn, error) {
 	for {
 		s.mu.Lock()
-		conn, state, changed := s.conn, s.state, s.changed
+		conn, state, changed := s.conn, s.state, s.stateChanged
 		s.mu.Unlock()
 		switch {
 		case conn != nil && conn.Err() == nil:
@@ -126,7 +126,7 @@ func (s *Session) Wait(ctx context.Context) (*Conn, error) {
 		case <-ctx.Done():
 			s.mu.Lock()
 			defer s.mu.Unlock()
-			return nil, errors.Join(fmt.Errorf("%w: %w", ErrNotSent, context.Cause(ctx)), s.failure)
+			return nil, errors.Join(fmt.Errorf("%w: %w", ErrNotSent, context.Cause(ctx)), s.lastDialErr)
 		}
 	}
 }
@@ -142,7 +142,7 @@ func (s *Session) State() State {
 func (s *Session) Failure() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.failure
+	return s.lastDialErr
 }
 
 // Watching returns which watches were set on path through s and have neither fired nor been
@@ -150,7 +150,7 @@ func (s *Session) Failure() error {
 func (s *Session) Watching(path string) WatchSet {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.watches.on(path)
+	return s.watches.watchesOn(path)
 }
 
 // ForgetWatches drops the watches of one type on path: they are not re-armed at the next
@@ -182,8 +182,8 @@ func (s *Session) end() *Conn {
 	s.stop()
 	<-s.done
 	s.mu.Lock()
-	conn := s.last
-	s.last = nil
+	conn := s.finalConn
+	s.finalConn = nil
 	s.mu.Unlock()
 	return conn
 }
@@ -237,13 +237,13 @@ func (s *Session) connect(ctx context.Context) (*Conn, error) {
 	user := opts.OnEvent
 	opts.OnEvent = func(e wire.WatchEvent) {
 		s.mu.Lock()
-		s.watches.fired(e)
+		s.watches.onFired(e)
 		s.mu.Unlock()
 		user(e)
 	}
 	conn, err := Dial(ctx, opts)
 	s.mu.Lock()
-	s.failure = err
+	s.lastDialErr = err
 	s.mu.Unlock()
 	return conn, err
 }
@@ -258,7 +258,7 @@ func (s *Session) serve(conn *Conn) {
 	for _, a := range s.auths {
 		restore = append(restore, a)
 	}
-	restore = append(restore, s.watches.requests(s.opts.LastZxidSeen)...)
+	restore = append(restore, s.watches.setWatchesRequests(s.opts.LastZxidSeen)...)
 	s.mu.Unlock()
 	for _, req := range restore {
 		// If this request to restore the session's state fails, the callback closes the connection. Ignore a send
@@ -283,11 +283,11 @@ func (s *Session) setState(state State, conn *Conn) {
 		s.opts.LastZxidSeen = s.conn.LastZxid()
 	}
 	if state == Closed {
-		s.last = s.conn
+		s.finalConn = s.conn
 	}
 	s.state, s.conn = state, conn
-	close(s.changed)
-	s.changed = make(chan struct{})
+	close(s.stateChanged)
+	s.stateChanged = make(chan struct{})
 	s.mu.Unlock()
 	s.onState(state)
 }
@@ -306,5 +306,5 @@ func (s *Session) track(conn *Conn, req wire.Request, outcome error) {
 			s.auths = append(s.auths, auth)
 		}
 	}
-	s.watches.replied(req, outcome)
+	s.watches.onReply(req, outcome)
 }

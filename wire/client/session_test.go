@@ -196,11 +196,11 @@ func TestSession_ReplaysEachAuthOnce(t *testing.T) {
 func TestSession_SplitsLargeSetWatches(t *testing.T) {
 	w := newWatches()
 	for i := range 5000 {
-		w.replied(&wire.GetData{Path: fmt.Sprintf("/%0100d", i), Watch: true}, nil)
-		w.replied(&wire.GetChildren{Path: fmt.Sprintf("/%0100d", i), Watch: true}, nil)
+		w.onReply(&wire.GetData{Path: fmt.Sprintf("/%0100d", i), Watch: true}, nil)
+		w.onReply(&wire.GetChildren{Path: fmt.Sprintf("/%0100d", i), Watch: true}, nil)
 	}
 	var data, child []string
-	reqs := w.requests(1)
+	reqs := w.setWatchesRequests(1)
 	for _, r := range reqs {
 		var e wire.Encoder
 		e.EncodeRequest(r)

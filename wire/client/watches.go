@@ -10,25 +10,25 @@ import (
 // setWatchesBytes limits the total size of the paths in one setWatches2 request, well below any server's request limit.
 const setWatchesBytes = 128 << 10
 
-type paths map[string]struct{}
+type pathSet map[string]struct{}
 
-func (p paths) addIf(wanted bool, path string) {
+func (p pathSet) addIf(wanted bool, path string) {
 	if wanted {
 		p[path] = struct{}{}
 	}
 }
 
-func (p paths) has(path string) bool { _, ok := p[path]; return ok }
+func (p pathSet) has(path string) bool { _, ok := p[path]; return ok }
 
-// watches holds the paths of the watches that a session has set and that have not fired yet.
-type watches struct{ data, exist, child, persistent, recursive paths }
+// watchRegistry holds the paths of the watches that a session has set and that have not fired yet.
+type watchRegistry struct{ data, exist, child, persistent, recursive pathSet }
 
-func newWatches() watches {
-	return watches{paths{}, paths{}, paths{}, paths{}, paths{}}
+func newWatches() watchRegistry {
+	return watchRegistry{pathSet{}, pathSet{}, pathSet{}, pathSet{}, pathSet{}}
 }
 
-// replied updates the tracked watches after a request's reply: it adds the watch that was set, or drops removed ones.
-func (w *watches) replied(req wire.Request, outcome error) {
+// onReply updates the tracked watches after a request's reply: it adds the watch that was set, or drops removed ones.
+func (w *watchRegistry) onReply(req wire.Request, outcome error) {
 	if r, ok := req.(*wire.Exists); ok && r.Watch && outcome == wire.NoNode {
 		w.exist[r.Path] = struct{}{}
 	}
@@ -54,23 +54,23 @@ func (w *watches) replied(req wire.Request, outcome error) {
 	}
 }
 
-// of returns the path sets that track the watches of the given type.
-func (w *watches) of(kind wire.WatcherType) []paths {
+// setsOfType returns the path sets that track the watches of the given type.
+func (w *watchRegistry) setsOfType(kind wire.WatcherType) []pathSet {
 	switch kind {
 	case wire.WatcherChildren:
-		return []paths{w.child}
+		return []pathSet{w.child}
 	case wire.WatcherData:
-		return []paths{w.data, w.exist}
+		return []pathSet{w.data, w.exist}
 	case wire.WatcherPersistent:
-		return []paths{w.persistent}
+		return []pathSet{w.persistent}
 	case wire.WatcherRecursive:
-		return []paths{w.recursive}
+		return []pathSet{w.recursive}
 	}
-	return []paths{w.child, w.data, w.exist, w.persistent, w.recursive}
+	return []pathSet{w.child, w.data, w.exist, w.persistent, w.recursive}
 }
 
-func (w *watches) forget(path string, kind wire.WatcherType) {
-	for _, set := range w.of(kind) {
+func (w *watchRegistry) forget(path string, kind wire.WatcherType) {
+	for _, set := range w.setsOfType(kind) {
 		delete(set, path)
 	}
 }
@@ -79,34 +79,34 @@ func (w *watches) forget(path string, kind wire.WatcherType) {
 // exist.
 type WatchSet struct{ Data, Child, Persistent, Recursive bool }
 
-func (w *watches) on(path string) WatchSet {
+func (w *watchRegistry) watchesOn(path string) WatchSet {
 	return WatchSet{Data: w.data.has(path) || w.exist.has(path), Child: w.child.has(path),
 		Persistent: w.persistent.has(path), Recursive: w.recursive.has(path)}
 }
 
-// fired removes the one-time watches that an event has triggered. Persistent watches stay.
-func (w *watches) fired(e wire.WatchEvent) {
-	var used []paths
+// onFired removes the one-time watches that an event has triggered. Persistent watches stay.
+func (w *watchRegistry) onFired(e wire.WatchEvent) {
+	var used []pathSet
 	switch e.Type {
 	case wire.EventNodeCreated, wire.EventNodeDataChanged:
-		used = w.of(wire.WatcherData)
+		used = w.setsOfType(wire.WatcherData)
 	case wire.EventNodeDeleted:
-		used = []paths{w.data, w.exist, w.child}
+		used = []pathSet{w.data, w.exist, w.child}
 	case wire.EventNodeChildrenChanged:
-		used = w.of(wire.WatcherChildren)
+		used = w.setsOfType(wire.WatcherChildren)
 	}
 	for _, set := range used {
 		delete(set, e.Path)
 	}
 }
 
-// requests returns the setWatches2 requests that re-arm all watches after a reconnect. The argument is the client's
+// setWatchesRequests returns the setWatches2 requests that re-arm all watches after a reconnect. The argument is the client's
 // last seen zxid; the server immediately fires the watches of znodes that have changed since.
-func (w *watches) requests(seen wire.Zxid) []wire.Request {
+func (w *watchRegistry) setWatchesRequests(seen wire.Zxid) []wire.Request {
 	var all []wire.Request
 	var req *wire.SetWatches
 	size := setWatchesBytes
-	add := func(set paths, list func() *[]string) {
+	add := func(set pathSet, list func() *[]string) {
 		for _, path := range slices.Sorted(maps.Keys(set)) {
 			if size += 4 + len(path); size > setWatchesBytes {
 				req = &wire.SetWatches{Kind: wire.OpSetWatches2, Relative: seen}

@@ -17,14 +17,14 @@ func TestWatches_RemovingOneTypeKeepsOthers(t *testing.T) {
 		wire.WatcherAny:        {},
 	} {
 		w := newWatches()
-		for _, set := range []paths{w.data, w.child, w.persistent, w.recursive} {
+		for _, set := range []pathSet{w.data, w.child, w.persistent, w.recursive} {
 			set["/a"] = struct{}{}
 		}
-		if got := w.on("/a"); got != all {
+		if got := w.watchesOn("/a"); got != all {
 			t.Fatalf("watches = %+v, want %+v", got, all)
 		}
-		w.replied(&wire.Watches{Kind: wire.OpRemoveWatches, Path: "/a", Type: kind}, nil)
-		if got := w.on("/a"); got != want {
+		w.onReply(&wire.Watches{Kind: wire.OpRemoveWatches, Path: "/a", Type: kind}, nil)
+		if got := w.watchesOn("/a"); got != want {
 			t.Errorf("type %d removed: %+v are left, want %+v", kind, got, want)
 		}
 	}
@@ -40,7 +40,7 @@ func TestWatches_TracksEveryWatchRequest(t *testing.T) {
 		if wants := reflect.ValueOf(q).Elem().FieldByName("Watch"); wants.IsValid() {
 			wants.SetBool(true)
 			w := newWatches()
-			if w.replied(q, nil); len(w.data)+len(w.child) == 0 {
+			if w.onReply(q, nil); len(w.data)+len(w.child) == 0 {
 				t.Errorf("a watch that %v sets is not noted", op)
 			}
 		}

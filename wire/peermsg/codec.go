@@ -21,24 +21,24 @@ func NewPacker() *Packer { return &Packer{w: pack.NewWriter()} }
 // coder visits the fields of a message, and either encodes or decodes them, so that each message lists its fields only
 // once.
 type coder struct {
-	p *Packer      // the encoder; nil when decoding
-	u *pack.Reader // the decoder; used if there is no encoder
+	packer   *Packer      // the encoder; nil when decoding
+	unpacker *pack.Reader // the decoder; used if there is no encoder
 }
 
-func number[T ~uint8 | ~uint32 | ~uint64](c *coder, v *T) {
-	if c.p != nil {
-		c.p.w.Uint(uint64(*v))
+func codeUint[T ~uint8 | ~uint32 | ~uint64](c *coder, v *T) {
+	if c.packer != nil {
+		c.packer.w.Uint(uint64(*v))
 		return
 	}
-	*v = T(c.u.Uint(uint64(^T(0))))
+	*v = T(c.unpacker.Uint(uint64(^T(0))))
 }
 
-func signed[T ~int32 | ~int64](c *coder, v *T) {
-	if c.p != nil {
-		c.p.w.Int(int64(*v))
+func codeInt[T ~int32 | ~int64](c *coder, v *T) {
+	if c.packer != nil {
+		c.packer.w.Int(int64(*v))
 		return
 	}
-	if n := c.u.Int64(); int64(T(n)) == n {
+	if n := c.unpacker.Int64(); int64(T(n)) == n {
 		*v = T(n)
 	} else {
 		c.fail(fmt.Errorf("the value %d is out of range for its field", n))
@@ -46,8 +46,8 @@ func signed[T ~int32 | ~int64](c *coder, v *T) {
 }
 
 func (c *coder) fail(err error) {
-	if c.u != nil {
-		c.u.Fail(err)
+	if c.unpacker != nil {
+		c.unpacker.Fail(err)
 	}
 }
 
@@ -56,37 +56,37 @@ func (c *coder) bool(v *bool) {
 	if *v {
 		n = 1
 	}
-	number(c, &n)
+	codeUint(c, &n)
 	*v = n != 0
 }
 
 func (c *coder) server(v *wire.ServerID) {
 	n := packServerID(*v)
-	number(c, &n)
+	codeUint(c, &n)
 	*v = unpackServerID(n)
 }
 
 func (c *coder) text(v *string) {
-	if c.p != nil {
-		c.p.w.String(*v)
+	if c.packer != nil {
+		c.packer.w.String(*v)
 		return
 	}
-	*v = c.u.String()
+	*v = c.unpacker.String()
 }
 
 func (c *coder) bytes(v *[]byte) {
-	if c.p != nil {
-		c.p.w.Bytes(*v)
+	if c.packer != nil {
+		c.packer.w.Bytes(*v)
 		return
 	}
-	*v = c.u.Bytes()
+	*v = c.unpacker.Bytes()
 }
 
-// list encodes or decodes a slice whose elements take at least min bytes each.
-func list[T any, S ~[]T](c *coder, v *S, min int, each func(*T)) {
-	if c.p != nil {
-		c.p.w.Array(len(*v))
-	} else if n := c.u.Array(min); n > 0 {
+// codeList encodes or decodes a slice whose elements take at least min bytes each.
+func codeList[T any, S ~[]T](c *coder, v *S, min int, each func(*T)) {
+	if c.packer != nil {
+		c.packer.w.Array(len(*v))
+	} else if n := c.unpacker.Array(min); n > 0 {
 		*v = make(S, n)
 	}
 	for i := range *v {
@@ -95,50 +95,50 @@ func list[T any, S ~[]T](c *coder, v *S, min int, each func(*T)) {
 }
 
 func (c *coder) logPosition(v *LogPosition) {
-	number(c, &v.CurrentEpoch)
-	number(c, &v.LastZxid)
+	codeUint(c, &v.CurrentEpoch)
+	codeUint(c, &v.LastZxid)
 	c.bool(&v.LostLog)
 	c.bool(&v.LogIntact)
 }
 
 // entries encodes or decodes the log entries of a Propose message, which are its last field.
 func (c *coder) entries(v *[]schema.Entry) {
-	if c.p != nil {
+	if c.packer != nil {
 		for i := range *v {
-			number(c, &(*v)[i].Zxid)
-			c.p.w.Bytes((*v)[i].Data)
+			codeUint(c, &(*v)[i].Zxid)
+			c.packer.w.Bytes((*v)[i].Data)
 		}
 		return
 	}
-	for c.u.Err() == nil && c.u.Remaining() > 0 {
-		*v = append(*v, schema.Entry{Zxid: wire.Zxid(c.u.Uint64()), Data: c.u.BytesView()})
+	for c.unpacker.Err() == nil && c.unpacker.Remaining() > 0 {
+		*v = append(*v, schema.Entry{Zxid: wire.Zxid(c.unpacker.Uint64()), Data: c.unpacker.BytesView()})
 	}
 }
 
 // record encodes or decodes a WAL record that is embedded in a message.
 func (c *coder) record(v *schema.Record) {
-	if c.p != nil {
-		if c.p.records == nil {
-			c.p.records = schema.NewPacker()
+	if c.packer != nil {
+		if c.packer.records == nil {
+			c.packer.records = schema.NewPacker()
 		}
-		c.p.scratch = c.p.records.PackRecord(c.p.scratch[:0], v)
-		c.p.w.Bytes(c.p.scratch)
+		c.packer.scratch = c.packer.records.PackRecord(c.packer.scratch[:0], v)
+		c.packer.w.Bytes(c.packer.scratch)
 		return
 	}
-	b := c.u.BytesView()
-	if c.u.Err() != nil {
+	b := c.unpacker.BytesView()
+	if c.unpacker.Err() != nil {
 		return
 	}
 	r, err := schema.UnpackRecord(b)
 	if err != nil {
-		c.u.Fail(err)
+		c.unpacker.Fail(err)
 		return
 	}
 	*v = *r
 }
 
 func (m *Notification) code(c *coder) {
-	number(c, &m.State)
+	codeUint(c, &m.State)
 	if m.State > Observing {
 		c.fail(fmt.Errorf("unknown election state %d", m.State))
 	}
@@ -149,154 +149,158 @@ func (m *Notification) code(c *coder) {
 }
 
 func (m *FollowerInfo) code(c *coder) {
-	number(c, &m.JoinAttemptID)
+	codeUint(c, &m.JoinAttemptID)
 	c.bool(&m.Voter)
 	c.bool(&m.NeedSnapshot)
-	number(c, &m.AcceptedEpoch)
+	codeUint(c, &m.AcceptedEpoch)
 	c.logPosition(&m.LogPosition)
 	c.text(&m.ClusterID)
-	number(c, &m.CommittedZxid)
-	list(c, &m.LastZxidPerEpoch, 1, func(z *wire.Zxid) { number(c, z) })
-	list(c, &m.AttachedSessions, 3, func(a *AttachedSession) {
-		signed(c, &a.Session)
-		number(c, &a.Generation)
-		signed(c, &a.Timeout)
+	codeUint(c, &m.CommittedZxid)
+	codeList(c, &m.LastZxidPerEpoch, 1, func(z *wire.Zxid) { codeUint(c, z) })
+	codeList(c, &m.AttachedSessions, 3, func(a *AttachedSession) {
+		codeInt(c, &a.Session)
+		codeUint(c, &a.Generation)
+		codeInt(c, &a.Timeout)
 	})
 }
 
-func (m *NewEpoch) code(c *coder) { number(c, &m.JoinAttemptID); number(c, &m.Epoch) }
+func (m *NewEpoch) code(c *coder) { codeUint(c, &m.JoinAttemptID); codeUint(c, &m.Epoch) }
 
 func (m *AckEpoch) code(c *coder) {
-	number(c, &m.JoinAttemptID)
-	number(c, &m.Epoch)
+	codeUint(c, &m.JoinAttemptID)
+	codeUint(c, &m.Epoch)
 	c.bool(&m.NewlyAccepted)
 	c.logPosition(&m.LogPosition)
 }
 
-func (m *Truncate) code(c *coder) { number(c, &m.JoinAttemptID); number(c, &m.After) }
+func (m *Truncate) code(c *coder) { codeUint(c, &m.JoinAttemptID); codeUint(c, &m.After) }
 func (m *NewLeader) code(c *coder) {
-	number(c, &m.JoinAttemptID)
-	number(c, &m.Epoch)
+	codeUint(c, &m.JoinAttemptID)
+	codeUint(c, &m.Epoch)
 	c.text(&m.ClusterID)
 }
 func (m *AckNewLeader) code(c *coder) {
-	number(c, &m.JoinAttemptID)
-	number(c, &m.Zxid)
+	codeUint(c, &m.JoinAttemptID)
+	codeUint(c, &m.Zxid)
 	c.bool(&m.LogIntact)
 }
-func (m *UpToDate) code(c *coder) { number(c, &m.JoinAttemptID); number(c, &m.Committed) }
-func (m *Leave) code(c *coder)    { number(c, &m.JoinAttemptID); c.text(&m.Reason) }
+func (m *UpToDate) code(c *coder) { codeUint(c, &m.JoinAttemptID); codeUint(c, &m.Committed) }
+func (m *Leave) code(c *coder)    { codeUint(c, &m.JoinAttemptID); c.text(&m.Reason) }
 
 func (m *Propose) code(c *coder) {
-	number(c, &m.JoinAttemptID)
-	number(c, &m.Committed)
+	codeUint(c, &m.JoinAttemptID)
+	codeUint(c, &m.Committed)
 	c.entries(&m.Entries)
 }
 
-func (m *Ack) code(c *coder)             { number(c, &m.JoinAttemptID); number(c, &m.Zxid) }
-func (m *ObserverAck) code(c *coder)     { number(c, &m.JoinAttemptID); number(c, &m.Zxid) }
-func (m *Commit) code(c *coder)          { number(c, &m.JoinAttemptID); number(c, &m.Zxid) }
-func (m *QuorumCommit) code(c *coder)    { number(c, &m.JoinAttemptID); number(c, &m.Zxid) }
-func (m *PauseWrites) code(c *coder)     { number(c, &m.JoinAttemptID) }
-func (m *PauseWritesAck) code(c *coder)  { number(c, &m.JoinAttemptID) }
-func (m *ApplyLatency) code(c *coder)    { number(c, &m.Nanos) }
-func (m *VerifyLeader) code(c *coder)    { number(c, &m.JoinAttemptID); number(c, &m.Round) }
-func (m *VerifyLeaderAck) code(c *coder) { number(c, &m.JoinAttemptID); number(c, &m.Round) }
-func (m *EpochRollover) code(c *coder)   { number(c, &m.JoinAttemptID); number(c, &m.Epoch) }
+func (m *Ack) code(c *coder)             { codeUint(c, &m.JoinAttemptID); codeUint(c, &m.Zxid) }
+func (m *ObserverAck) code(c *coder)     { codeUint(c, &m.JoinAttemptID); codeUint(c, &m.Zxid) }
+func (m *Commit) code(c *coder)          { codeUint(c, &m.JoinAttemptID); codeUint(c, &m.Zxid) }
+func (m *QuorumCommit) code(c *coder)    { codeUint(c, &m.JoinAttemptID); codeUint(c, &m.Zxid) }
+func (m *PauseWrites) code(c *coder)     { codeUint(c, &m.JoinAttemptID) }
+func (m *PauseWritesAck) code(c *coder)  { codeUint(c, &m.JoinAttemptID) }
+func (m *ApplyLatency) code(c *coder)    { codeUint(c, &m.Nanos) }
+func (m *VerifyLeader) code(c *coder)    { codeUint(c, &m.JoinAttemptID); codeUint(c, &m.Round) }
+func (m *VerifyLeaderAck) code(c *coder) { codeUint(c, &m.JoinAttemptID); codeUint(c, &m.Round) }
+func (m *EpochRollover) code(c *coder)   { codeUint(c, &m.JoinAttemptID); codeUint(c, &m.Epoch) }
 func (m *AckEpochRollover) code(c *coder) {
-	number(c, &m.JoinAttemptID)
-	number(c, &m.Epoch)
+	codeUint(c, &m.JoinAttemptID)
+	codeUint(c, &m.Epoch)
 	c.bool(&m.OK)
 }
-func (m *DigestRequest) code(c *coder) { number(c, &m.JoinAttemptID); number(c, &m.Zxid) }
-func (m *Digest) code(c *coder)        { number(c, &m.JoinAttemptID); number(c, &m.Zxid); number(c, &m.Value) }
+func (m *DigestRequest) code(c *coder) { codeUint(c, &m.JoinAttemptID); codeUint(c, &m.Zxid) }
+func (m *Digest) code(c *coder) {
+	codeUint(c, &m.JoinAttemptID)
+	codeUint(c, &m.Zxid)
+	codeUint(c, &m.Value)
+}
 
 func (m *DigestMismatch) code(c *coder) {
-	number(c, &m.JoinAttemptID)
-	number(c, &m.Zxid)
-	number(c, &m.Value)
+	codeUint(c, &m.JoinAttemptID)
+	codeUint(c, &m.Zxid)
+	codeUint(c, &m.Value)
 	c.bool(&m.NoQuorum)
 }
 
 func (m *ProgressReport) code(c *coder) {
-	number(c, &m.JoinAttemptID)
-	list(c, &m.Learners, 5, func(s *LearnerProgress) {
+	codeUint(c, &m.JoinAttemptID)
+	codeList(c, &m.Learners, 5, func(s *LearnerProgress) {
 		c.server(&s.Server)
 		c.bool(&s.Serving)
-		number(c, &s.AckedZxid)
-		signed(c, &s.MissingRecords)
-		signed(c, &s.LagNanos)
+		codeUint(c, &s.AckedZxid)
+		codeInt(c, &s.MissingRecords)
+		codeInt(c, &s.LagNanos)
 	})
 }
 
 func (m *MemoryReport) code(c *coder) {
-	number(c, &m.JoinAttemptID)
-	number(c, &m.UsedPercent)
+	codeUint(c, &m.JoinAttemptID)
+	codeUint(c, &m.UsedPercent)
 	c.bool(&m.Full)
 }
 
 func (m *TenureHistory) code(c *coder) {
-	number(c, &m.JoinAttemptID)
-	list(c, &m.EpochHistory, 2, func(t *LeaderTenure) { number(c, &t.First); number(c, &t.Number) })
+	codeUint(c, &m.JoinAttemptID)
+	codeList(c, &m.EpochHistory, 2, func(t *LeaderTenure) { codeUint(c, &t.First); codeUint(c, &t.Number) })
 }
 
 func (m *LogDiverged) code(c *coder) {
-	number(c, &m.JoinAttemptID)
-	number(c, &m.LearnerZxid)
-	number(c, &m.LeaderZxid)
+	codeUint(c, &m.JoinAttemptID)
+	codeUint(c, &m.LearnerZxid)
+	codeUint(c, &m.LeaderZxid)
 }
 
-func (m *TransferLeadership) code(c *coder) { number(c, &m.JoinAttemptID); c.server(&m.Server) }
+func (m *TransferLeadership) code(c *coder) { codeUint(c, &m.JoinAttemptID); c.server(&m.Server) }
 
 func (m *SubmitRequest) code(c *coder) {
-	number(c, &m.JoinAttemptID)
-	list(c, &m.Requests, schema.RecordFieldCount, func(r *schema.Record) { c.record(r) })
+	codeUint(c, &m.JoinAttemptID)
+	codeList(c, &m.Requests, schema.RecordFieldCount, func(r *schema.Record) { c.record(r) })
 }
 
 func (m *OpenSessionRequest) code(c *coder) {
-	number(c, &m.JoinAttemptID)
-	number(c, &m.RequestID)
-	signed(c, &m.Session)
-	signed(c, &m.Timeout)
+	codeUint(c, &m.JoinAttemptID)
+	codeUint(c, &m.RequestID)
+	codeInt(c, &m.Session)
+	codeInt(c, &m.Timeout)
 	c.bytes(&m.Password)
 }
 
 func (m *OpenSessionReply) code(c *coder) {
-	number(c, &m.JoinAttemptID)
-	number(c, &m.RequestID)
-	signed(c, &m.Session)
-	number(c, &m.Generation)
+	codeUint(c, &m.JoinAttemptID)
+	codeUint(c, &m.RequestID)
+	codeInt(c, &m.Session)
+	codeUint(c, &m.Generation)
 	c.bool(&m.IsNew)
 }
 
-func (m *SyncRequest) code(c *coder) { number(c, &m.JoinAttemptID); number(c, &m.RequestID) }
+func (m *SyncRequest) code(c *coder) { codeUint(c, &m.JoinAttemptID); codeUint(c, &m.RequestID) }
 func (m *SyncReply) code(c *coder) {
-	number(c, &m.JoinAttemptID)
-	number(c, &m.RequestID)
-	number(c, &m.Zxid)
+	codeUint(c, &m.JoinAttemptID)
+	codeUint(c, &m.RequestID)
+	codeUint(c, &m.Zxid)
 }
 
 func (m *TouchSessions) code(c *coder) {
-	number(c, &m.JoinAttemptID)
-	list(c, &m.Sessions, 1, func(s *wire.SessionID) { signed(c, s) })
+	codeUint(c, &m.JoinAttemptID)
+	codeList(c, &m.Sessions, 1, func(s *wire.SessionID) { codeInt(c, s) })
 }
 
 func (m *SessionMovedNotice) code(c *coder) {
-	number(c, &m.JoinAttemptID)
-	signed(c, &m.Session)
-	number(c, &m.Generation)
+	codeUint(c, &m.JoinAttemptID)
+	codeInt(c, &m.Session)
+	codeUint(c, &m.Generation)
 }
 
 func (m *SnapshotBegin) code(c *coder) {
-	number(c, &m.JoinAttemptID)
-	number(c, &m.Zxid)
-	number(c, &m.Digest)
-	number(c, &m.Bytes)
+	codeUint(c, &m.JoinAttemptID)
+	codeUint(c, &m.Zxid)
+	codeUint(c, &m.Digest)
+	codeUint(c, &m.Bytes)
 }
 
 func (m *SnapshotChunk) code(c *coder) {
-	number(c, &m.JoinAttemptID)
+	codeUint(c, &m.JoinAttemptID)
 	c.bool(&m.Last)
 	c.bytes(&m.Data)
 }
-func (m *SnapshotCredit) code(c *coder) { number(c, &m.JoinAttemptID) }
+func (m *SnapshotCredit) code(c *coder) { codeUint(c, &m.JoinAttemptID) }

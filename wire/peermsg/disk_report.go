@@ -29,9 +29,9 @@ type DiskReport struct {
 func (*DiskReport) kind() uint8 { return 40 }
 
 func (m *DiskReport) code(c *coder) {
-	number(c, &m.JoinAttemptID)
-	list(c, &m.Faults, 2, func(f *ServerDiskFault) {
+	codeUint(c, &m.JoinAttemptID)
+	codeList(c, &m.Faults, 2, func(f *ServerDiskFault) {
 		c.server(&f.Server)
-		number(c, &f.Fault)
+		codeUint(c, &f.Fault)
 	})
 }

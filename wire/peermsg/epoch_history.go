@@ -65,8 +65,8 @@ func (h EpochHistory) ValidUpToEpoch(latest wire.Epoch) EpochHistory {
 	return h
 }
 
-// number returns the random number of the tenure that covers an epoch, or 0 if it is not known.
-func (h EpochHistory) number(e wire.Epoch) uint64 {
+// tenureID returns the random number of the tenure that covers an epoch, or 0 if it is not known.
+func (h EpochHistory) tenureID(e wire.Epoch) uint64 {
 	for _, t := range slices.Backward(h) {
 		if t.First <= e {
 			return t.Number
@@ -77,6 +77,6 @@ func (h EpochHistory) number(e wire.Epoch) uint64 {
 
 // DivergesAt reports whether the two histories are known to have different leaders for epoch e.
 func (h EpochHistory) DivergesAt(o EpochHistory, e wire.Epoch) bool {
-	mine, theirs := h.number(e), o.number(e)
+	mine, theirs := h.tenureID(e), o.tenureID(e)
 	return mine != 0 && theirs != 0 && mine != theirs
 }

@@ -128,7 +128,7 @@ func (p *Packer) PackHello(dst []byte, h *Hello) []byte {
 	p.w.Array(2 * len(h.Members))
 	for _, m := range h.Members {
 		p.w.Uint(packServerID(m.ID))
-		p.w.Uint(flag(m.Voter))
+		p.w.Uint(boolToUint(m.Voter))
 	}
 	for _, v := range [...]VersionRange{h.LinkVersions, h.RecordVersions, h.ClusterVersions} {
 		p.w.Uint(uint64(v.Low))
@@ -145,20 +145,20 @@ func (p *Packer) PackHello(dst []byte, h *Hello) []byte {
 		p.w.String(s.Key)
 		p.w.String(s.Value)
 	}
-	p.w.Uint(flag(h.DataImported))
+	p.w.Uint(boolToUint(h.DataImported))
 	p.w.String(h.StoredData.ClusterID)
 	p.w.Uint(uint64(h.StoredData.LastZxid))
 	p.w.Uint(h.StoredData.Znodes)
 	p.w.Uint(uint64(h.StoredData.LastWriteTime))
-	p.w.Uint(flag(h.Leaderless))
+	p.w.Uint(boolToUint(h.Leaderless))
 	p.w.String(h.Restore.ID)
 	p.w.Uint(uint64(h.Restore.Time))
-	p.w.Uint(flag(h.StaticMembership))
+	p.w.Uint(boolToUint(h.StaticMembership))
 	p.w.String(h.SplitBrainInfo.pack())
 	return p.w.End()
 }
 
-func flag(b bool) uint64 {
+func boolToUint(b bool) uint64 {
 	if b {
 		return 1
 	}

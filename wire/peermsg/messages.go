@@ -409,7 +409,7 @@ func newMessage[T any, M interface {
 func (p *Packer) PackMessage(dst []byte, m PeerMessage) []byte {
 	p.w.Reset(slices.Grow(dst, sizeHint(m)))
 	p.w.Uint(uint64(m.kind()))
-	m.code(&coder{p: p})
+	m.code(&coder{packer: p})
 	return p.w.End()
 }
 
@@ -443,7 +443,7 @@ func UnpackMessage(b []byte) (PeerMessage, error) {
 		u.Fail(fmt.Errorf("unknown message type %d", kind))
 	} else {
 		m = fresh()
-		m.code(&coder{u: u})
+		m.code(&coder{unpacker: u})
 	}
 	if err := u.End(); err != nil {
 		return nil, fmt.Errorf("peer message: %w", err)

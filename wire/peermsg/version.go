@@ -2,8 +2,8 @@ package peermsg
 
 import "troupe/wire/schema"
 
-// since maps the kinds of peer messages that commit 838eb4d cannot read to the versions that introduced them.
-var since = map[uint8]uint8{
+// minClusterVersion maps the kinds of peer messages that commit 838eb4d cannot read to the versions that introduced them.
+var minClusterVersion = map[uint8]uint8{
 	(*ProgressReport)(nil).kind():     5,
 	(*MemoryReport)(nil).kind():       schema.ClusterVersionMemoryAlarm,
 	(*TenureHistory)(nil).kind():      schema.ClusterVersionEpochHistory,
@@ -18,4 +18,6 @@ var since = map[uint8]uint8{
 
 // MinClusterVersion returns the cluster version that the receiver of a message must support. An existing kind never gains a field,
 // because earlier releases would reject it as malformed: add a new kind instead.
-func MinClusterVersion(m PeerMessage) uint8 { return max(since[m.kind()], schema.ClusterVersionFirst) }
+func MinClusterVersion(m PeerMessage) uint8 {
+	return max(minClusterVersion[m.kind()], schema.ClusterVersionFirst)
+}

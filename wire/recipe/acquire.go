@@ -104,7 +104,7 @@ func (a *acquisition) attempt(ctx context.Context, conn *connection) (*Lock, err
 	if err := a.awaitTurn(ctx, conn); err != nil {
 		return nil, err
 	}
-	return a.claim(ctx, conn)
+	return a.markHeld(ctx, conn)
 }
 
 // joinQueue creates the contender's znode, unless an earlier attempt has.
@@ -224,8 +224,8 @@ func (a *acquisition) watchPredecessor(ctx context.Context, conn *connection, pr
 	}
 }
 
-// claim marks the contender's znode as a holder's. The write also proves that the znode still exists, and starts the lease.
-func (a *acquisition) claim(ctx context.Context, conn *connection) (*Lock, error) {
+// markHeld marks the contender's znode as a holder's. The write also proves that the znode still exists, and starts the lease.
+func (a *acquisition) markHeld(ctx context.Context, conn *connection) (*Lock, error) {
 	znode, held := path.Join(a.dir, a.name), a.data
 	held.Held = true
 	sent := time.Now()
@@ -246,5 +246,5 @@ func (a *acquisition) claim(ctx context.Context, conn *connection) (*Lock, error
 	if planted(bugTokenFromSequence) {
 		token, _, _ = ParseLockName(a.name)
 	}
-	return hold(a.client, conn.session, znode, token, granted), nil
+	return newHeldLock(a.client, conn.session, znode, token, granted), nil
 }

@@ -56,16 +56,16 @@ type Client struct {
 	cancel   context.CancelCauseFunc
 	stopped  chan struct{} // closed when maintain has returned
 
-	mu      sync.Mutex
-	current *connection   // the latest connection, which may have ended; nil before the first
-	failure error         // why the last attempt to connect failed; nil while connected
-	changed chan struct{} // closed and replaced after each attempt to connect
+	mu              sync.Mutex
+	current         *connection   // the latest connection, which may have ended; nil before the first
+	lastConnectErr  error         // why the last attempt to connect failed; nil while connected
+	attemptFinished chan struct{} // closed and replaced after each attempt to connect
 }
 
 // Connect waits until it has a session with one of the servers, given as "host:port,host:port" with an optional
 // "/chroot". The context limits only this wait. Connect fails at once if the servers refuse the credentials.
 func Connect(ctx context.Context, servers string, options ...Option) (*Client, error) {
-	c := &Client{acl: wire.OpenACL, onRetry: func(error) {}, stopped: make(chan struct{}), changed: make(chan struct{})}
+	c := &Client{acl: wire.OpenACL, onRetry: func(error) {}, stopped: make(chan struct{}), attemptFinished: make(chan struct{})}
 	var err error
 	if c.options.Servers, c.options.Chroot, err = client.ParseServers(servers); err != nil {
 		return nil, err
@@ -178,16 +178,16 @@ func (c *Client) publish(conn *connection, failure error) {
 		// Later refusals are retried, because they may be temporary: credentials rotate, and a KDC can be down.
 		c.cancel(failure)
 	}
-	c.failure = failure
-	close(c.changed)
-	c.changed = make(chan struct{})
+	c.lastConnectErr = failure
+	close(c.attemptFinished)
+	c.attemptFinished = make(chan struct{})
 }
 
 // awaitConnection waits for an open connection. If ctx ends first, the error includes why the last attempt failed.
 func (c *Client) awaitConnection(ctx context.Context) (*connection, error) {
 	for {
 		c.mu.Lock()
-		conn, failure, changed := c.current, c.failure, c.changed
+		conn, failure, changed := c.current, c.lastConnectErr, c.attemptFinished
 		c.mu.Unlock()
 		switch {
 		case c.lifetime.Err() != nil:

@@ -47,8 +47,8 @@ type Lock struct {
 	stopTimer *time.Timer // cancels ctx at lease.stopAt
 }
 
-// hold returns the Lock for a znode that has been granted, and keeps renewing its lease.
-func hold(c *Client, owner *session, znode string, token int64, granted lease) *Lock {
+// newHeldLock returns the Lock for a znode that has been granted, and keeps renewing its lease.
+func newHeldLock(c *Client, owner *session, znode string, token int64, granted lease) *Lock {
 	l := &Lock{client: c, znode: znode, token: token, lease: granted, renewed: make(chan struct{}, 1)}
 	l.ctx, l.cancel = context.WithCancelCause(c.lifetime)
 	l.release = sync.OnceValue(func() *cleanup {

@@ -107,16 +107,16 @@ var znodeLimits = [...]uint64{uint64(wire.TTL), math.MaxUint64, math.MaxUint64, 
 
 // msgpack codes: fixarray, nil, bin 8 and bin 16.
 const (
-	arrayOf = 0x90
-	none    = 0xc0
-	bytes8  = 0xc4
-	bytes16 = 0xc5
+	msgpackFixArray = 0x90
+	msgpackNil      = 0xc0
+	msgpackBin8     = 0xc4
+	msgpackBin16    = 0xc5
 )
 
 // unpackFast decodes the common case three times as fast: a znode without negative integers that has the same ACL as
 // the previous one. It returns false for any other znode.
 func (z *Znode) unpackFast(b []byte, acl *pack.Cache[*[]wire.ACL]) bool {
-	if len(b) < 2 || b[0] != arrayOf|znodeFields || b[1] != znodeFormat || len(acl.Encoded) == 0 {
+	if len(b) < 2 || b[0] != msgpackFixArray|znodeFields || b[1] != znodeFormat || len(acl.Encoded) == 0 {
 		return false
 	}
 	var v [len(znodeLimits)]uint64
@@ -141,11 +141,11 @@ func (z *Znode) unpackFast(b []byte, acl *pack.Cache[*[]wire.ACL]) bool {
 // lastBytes decodes b as exactly one msgpack byte string of up to 64 KiB, the last field of an encoded znode.
 func lastBytes(b []byte) (data []byte, ok bool) {
 	switch {
-	case len(b) == 1 && b[0] == none:
+	case len(b) == 1 && b[0] == msgpackNil:
 		return nil, true
-	case len(b) >= 2 && b[0] == bytes8 && int(b[1]) == len(b)-2:
+	case len(b) >= 2 && b[0] == msgpackBin8 && int(b[1]) == len(b)-2:
 		return b[2:len(b):len(b)], true
-	case len(b) >= 3 && b[0] == bytes16 && int(binary.BigEndian.Uint16(b[1:])) == len(b)-3:
+	case len(b) >= 3 && b[0] == msgpackBin16 && int(binary.BigEndian.Uint16(b[1:])) == len(b)-3:
 		return b[3:len(b):len(b)], true
 	}
 	return nil, false

@@ -9,8 +9,8 @@ import (
 	"troupe/wire"
 )
 
-// sentences has the text of each event code; %[1]d is the server. Other events have their log line's message as detail.
-var sentences = map[string]string{
+// eventTexts has the text of each event code; %[1]d is the server. Other events have their log line's message as detail.
+var eventTexts = map[string]string{
 	codeStarted:        "server %[1]d started",
 	codeStartedUnclean: "server %[1]d started; its previous process had crashed or was killed",
 	codeStopped:        "server %[1]d was stopped",
@@ -40,8 +40,8 @@ var sentences = map[string]string{
 	"leader_disk_slow":           "the disk of the leader, server %[1]d, is much slower than the others",
 }
 
-// causes has the text of each cause; %[1]d is the previous leader.
-var causes = map[Cause]string{
+// causeTexts has the text of each cause; %[1]d is the previous leader.
+var causeTexts = map[Cause]string{
 	CauseStartup:           "the servers had started without a leader",
 	CauseLeaderUnreachable: "the previous leader, server %[1]d, became unreachable",
 	CauseLeaderLostQuorum:  "the previous leader, server %[1]d, lost contact with its quorum",
@@ -55,10 +55,10 @@ var causes = map[Cause]string{
 
 // describe returns an event's Text.
 func describe(e Event) string {
-	text, known := sentences[e.Code]
+	text, known := eventTexts[e.Code]
 	switch {
 	case e.Code == codeLeaderElected:
-		text = fmt.Sprintf("server %d was elected leader of epoch %d: %s", e.Server, e.Epoch, withServer(causes[e.Cause], int64(e.PreviousLeader)))
+		text = fmt.Sprintf("server %d was elected leader of epoch %d: %s", e.Server, e.Epoch, withServer(causeTexts[e.Cause], int64(e.PreviousLeader)))
 	case known:
 		text = withServer(text, int64(e.Server))
 	default:

@@ -40,7 +40,7 @@ type Options struct {
 type History struct {
 	o             Options
 	closing, done chan struct{}
-	added         chan struct{} // wakes the writer
+	wakeWriter    chan struct{} // wakes the writer
 	closeOnce     sync.Once
 
 	mu       sync.Mutex
@@ -49,7 +49,7 @@ type History struct {
 
 // Open continues the history in a data directory, until Close is called.
 func Open(o Options) *History {
-	h := &History{o: o, closing: make(chan struct{}), done: make(chan struct{}), added: make(chan struct{}, 1)}
+	h := &History{o: o, closing: make(chan struct{}), done: make(chan struct{}), wakeWriter: make(chan struct{}, 1)}
 	earlier, err := h.read()
 	if err != nil {
 		o.Log.Warn().Str("code", "event_history_unreadable").Err(err).Msg("cannot read the event history, so it starts empty")
@@ -65,9 +65,9 @@ func (h *History) OnLogLine(at time.Time, line []byte) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.recorder.OnLogLine(at, line)
-	if h.recorder.added {
+	if h.recorder.eventAdded {
 		select {
-		case h.added <- struct{}{}:
+		case h.wakeWriter <- struct{}{}:
 		default:
 		}
 	}
@@ -97,7 +97,7 @@ func (h *History) run() {
 	for last := false; !last; {
 		select {
 		case <-ticks.C:
-		case <-h.added:
+		case <-h.wakeWriter:
 		case <-h.closing:
 			last = true
 		}
@@ -105,9 +105,9 @@ func (h *History) run() {
 		h.mu.Lock()
 		r := h.recorder
 		r.Observe(time.Now(), observation)
-		due := r.added && (last || idle >= minWriteInterval) || (r.counted || failing) && (last || idle >= countWriteInterval)
+		due := r.eventAdded && (last || idle >= minWriteInterval) || (r.repetitionCounted || failing) && (last || idle >= countWriteInterval)
 		if due {
-			r.added, r.counted = false, false
+			r.eventAdded, r.repetitionCounted = false, false
 		}
 		h.mu.Unlock()
 		if !due {

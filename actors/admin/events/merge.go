@@ -22,7 +22,7 @@ func Merge(histories ...[]Event) []Event {
 			i = findSameLinkEvent(merged, e)
 		}
 		if i >= 0 {
-			merged[i] = combine(merged[i], e)
+			merged[i] = mergeReports(merged[i], e)
 			continue
 		}
 		if e.Key != "" {
@@ -55,8 +55,8 @@ func findSameLinkEvent(earlier []Event, e Event) int {
 	return -1
 }
 
-// combine joins two reports of one event. It keeps the first one's time.
-func combine(first, second Event) Event {
+// mergeReports joins two reports of one event. It keeps the first one's time.
+func mergeReports(first, second Event) Event {
 	best := first
 	if causeRank(second) > causeRank(first) {
 		best = second

@@ -46,20 +46,20 @@ var intentByCode = map[string]Cause{"leadership_transfer_requested": CauseOperat
 
 // Recorder turns one server's log lines and observations into events. It does no I/O and reads no clock.
 type Recorder struct {
-	self    wire.ServerID
-	events  []Event // the oldest first
-	added   bool    // an event was added since the driver has reset this field
-	counted bool    // likewise, a repetition was counted into an event
+	self              wire.ServerID
+	events            []Event // the oldest first
+	eventAdded        bool    // an event was added since the driver has reset this field
+	repetitionCounted bool    // likewise, a repetition was counted into an event
 
-	leader   wire.ServerID // the last leader under which this process has served; 0 if there was none
-	epoch    uint32
-	ended    *leadershipEnd // why that leadership has ended; nil while it lasts
-	intent   Cause          // why this server is about to step down
-	intentAt time.Time
-	stopping bool
+	leader          wire.ServerID // the last leader under which this process has served; 0 if there was none
+	epoch           uint32
+	leadershipEnded *leadershipEnd // why that leadership has ended; nil while it lasts
+	stepDownCause   Cause          // why this server is about to step down
+	stepDownCauseAt time.Time
+	stopping        bool
 
-	linkErrors map[wire.ServerID]string // why the links that are down were lost
-	expiries   []time.Time              // the recent expiries that are in no event yet
+	linkErrors      map[wire.ServerID]string // why the links that are down were lost
+	pendingExpiries []time.Time              // the recent expiries that are in no event yet
 
 	membership        serverlist.Membership
 	membershipVersion wire.Zxid
@@ -95,7 +95,7 @@ func (r *Recorder) OnLogLine(now time.Time, line []byte) {
 	var l logLine
 	_ = json.Unmarshal(line, &l) // other lines use these field names with other types; the remaining fields are still set
 	if cause, is := intentByCode[l.Code]; is {
-		r.intent, r.intentAt = cause, now
+		r.stepDownCause, r.stepDownCauseAt = cause, now
 	}
 	e := Event{Time: now, Kind: Member, Code: l.Code, Server: r.self}
 	switch l.Code {
@@ -125,10 +125,10 @@ func (r *Recorder) OnLogLine(now time.Time, line []byte) {
 
 func (r *Recorder) onStart(e Event, version string) {
 	e.Code, e.Detail = codeStarted, version
-	if last := r.last(codeStarted, codeStartedUnclean, codeStopped); last != nil && last.Code != codeStopped {
+	if last := r.latestWithCode(codeStarted, codeStartedUnclean, codeStopped); last != nil && last.Code != codeStopped {
 		e.Code = codeStartedUnclean
 	}
-	if last := r.last(codeStarted, codeStartedUnclean); last != nil && last.Detail != version {
+	if last := r.latestWithCode(codeStarted, codeStartedUnclean); last != nil && last.Detail != version {
 		r.add(Event{Time: e.Time, Kind: Upgrade, Code: codeUpgraded, Server: r.self, Detail: last.Detail + " → " + version})
 	}
 	r.add(e)
@@ -138,8 +138,8 @@ func (r *Recorder) onServing(e Event, l logLine) {
 	if l.Mode == "" { // the line about the client port
 		return
 	}
-	end := r.ended
-	r.ended = nil
+	end := r.leadershipEnded
+	r.leadershipEnded = nil
 	isNewLeadership := l.Epoch != r.epoch && (r.leader != 0 || l.Mode == "leader") // a server that has just started cannot tell, unless it leads
 	if isNewLeadership && l.Mode != "standalone" {
 		election := Event{Time: e.Time, Kind: Election, Code: codeLeaderElected, Server: l.Leader, Epoch: l.Epoch, Cause: CauseStartup,
@@ -155,21 +155,21 @@ func (r *Recorder) onServing(e Event, l logLine) {
 
 // onRoleEnded remembers the first reason after a leadership. Later ones are those of failed attempts to elect the next.
 func (r *Recorder) onRoleEnded(now time.Time, why string) {
-	if r.ended != nil {
+	if r.leadershipEnded != nil {
 		return
 	}
-	r.ended = &leadershipEnd{cause: CauseOther, detail: why}
+	r.leadershipEnded = &leadershipEnd{cause: CauseOther, detail: why}
 	switch reason := strings.TrimPrefix(why, "the leader says: "); {
-	case strings.HasPrefix(reason, "handed over") && r.intent != "" && now.Sub(r.intentAt) < intentWindow && (r.leader == r.self || r.intent == CauseOperator):
-		r.ended = &leadershipEnd{cause: r.intent}
+	case strings.HasPrefix(reason, "handed over") && r.stepDownCause != "" && now.Sub(r.stepDownCauseAt) < intentWindow && (r.leader == r.self || r.stepDownCause == CauseOperator):
+		r.leadershipEnded = &leadershipEnd{cause: r.stepDownCause}
 	case strings.HasPrefix(reason, "handed over"):
-		r.ended = &leadershipEnd{cause: CauseHandover}
+		r.leadershipEnded = &leadershipEnd{cause: CauseHandover}
 	case reason == "stopped", reason == "the leader is stopping":
-		r.ended = &leadershipEnd{cause: CauseLeaderStopped}
+		r.leadershipEnded = &leadershipEnd{cause: CauseLeaderStopped}
 	case reason == "a quorum cannot be reached":
-		r.ended = &leadershipEnd{cause: CauseLeaderLostQuorum}
+		r.leadershipEnded = &leadershipEnd{cause: CauseLeaderLostQuorum}
 	case reason == "the leader cannot be reached", reason == "timed out waiting for the leader":
-		r.ended = &leadershipEnd{cause: CauseLeaderUnreachable, detail: r.linkErrors[r.leader]}
+		r.leadershipEnded = &leadershipEnd{cause: CauseLeaderUnreachable, detail: r.linkErrors[r.leader]}
 	}
 }
 
@@ -194,17 +194,17 @@ func (r *Recorder) onLink(e Event, l logLine) {
 
 func (r *Recorder) onExpiry(e Event, l logLine) {
 	e.Kind, e.Code, e.Count = Expiry, "sessions_expired", max(l.Sessions, 1)
-	if last := r.last(e.Code); last != nil && e.Time.Sub(last.Time) < 2*massExpiryWindow {
+	if last := r.latestWithCode(e.Code); last != nil && e.Time.Sub(last.Time) < 2*massExpiryWindow {
 		r.addOrCount(e)
 		return
 	}
-	r.expiries = slices.DeleteFunc(r.expiries, func(at time.Time) bool { return e.Time.Sub(at) > massExpiryWindow })
-	if len(r.expiries)+e.Count < massExpirySessions {
-		r.expiries = append(r.expiries, slices.Repeat([]time.Time{e.Time}, e.Count)...)
+	r.pendingExpiries = slices.DeleteFunc(r.pendingExpiries, func(at time.Time) bool { return e.Time.Sub(at) > massExpiryWindow })
+	if len(r.pendingExpiries)+e.Count < massExpirySessions {
+		r.pendingExpiries = append(r.pendingExpiries, slices.Repeat([]time.Time{e.Time}, e.Count)...)
 		return
 	}
-	e.Count += len(r.expiries)
-	r.expiries = nil
+	e.Count += len(r.pendingExpiries)
+	r.pendingExpiries = nil
 	r.add(e)
 }
 
@@ -214,7 +214,7 @@ func (r *Recorder) onOtherLine(e Event, l logLine) {
 		return
 	}
 	e.Kind = cmp.Or(kind, Repair)
-	if _, hasSentence := sentences[l.Code]; !hasSentence {
+	if _, hasSentence := eventTexts[l.Code]; !hasSentence {
 		e.Detail = l.Message
 	}
 	if e.Kind == Election {
@@ -255,8 +255,8 @@ func (r *Recorder) Observe(now time.Time, o Observation) {
 	}
 }
 
-// last returns the latest event with one of the codes, or nil.
-func (r *Recorder) last(codes ...string) *Event {
+// latestWithCode returns the latest event with one of the codes, or nil.
+func (r *Recorder) latestWithCode(codes ...string) *Event {
 	for i := len(r.events) - 1; i >= 0; i-- {
 		if slices.Contains(codes, r.events[i].Code) {
 			return &r.events[i]
@@ -274,13 +274,13 @@ func (r *Recorder) addOnce(e Event) {
 
 // addOrCount adds an event, or counts it into a recent one with the same code.
 func (r *Recorder) addOrCount(e Event) {
-	last := r.last(e.Code)
+	last := r.latestWithCode(e.Code)
 	if last == nil || e.Time.Sub(last.Time) > repeatWindow || r.hasRecoveredSince(last) {
 		r.add(e)
 		return
 	}
 	last.Count = max(last.Count, 1) + max(e.Count, 1)
-	last.Text, r.counted = describe(*last), true
+	last.Text, r.repetitionCounted = describe(*last), true
 }
 
 // hasRecoveredSince reports whether memory pressure has ended or begun after an event, so that counting a repetition
@@ -288,7 +288,7 @@ func (r *Recorder) addOrCount(e Event) {
 func (r *Recorder) hasRecoveredSince(e *Event) bool {
 	for _, states := range [][]string{{"memory_high", "memory_full", "memory_recovered"}, {"writes_refused_memory_full", "writes_accepted_again"}} {
 		if slices.Contains(states, e.Code) {
-			return r.last(states...) != e
+			return r.latestWithCode(states...) != e
 		}
 	}
 	return false
@@ -300,7 +300,7 @@ func (r *Recorder) add(e Event) {
 	}
 	e.Time, e.ReportedBy = e.Time.UTC().Truncate(time.Millisecond), []wire.ServerID{r.self}
 	e.Text = describe(e)
-	r.events, r.added = append(r.events, e), true
+	r.events, r.eventAdded = append(r.events, e), true
 	sameKind := 0
 	for i := len(r.events) - 1; i >= 0; i-- {
 		if r.events[i].Kind != e.Kind {

@@ -10,10 +10,10 @@ import (
 // ClickHouse Keeper's four-letter words, in Keeper's output format. Keeper's log index maps to the zxid, and its Raft
 // term to the epoch.
 
-func (w *Handler) apiVersion(a *answer) { fmt.Fprint(a, a.tree.Features.APIVersion()) }
+func (w *Handler) apiVersion(a *response) { fmt.Fprint(a, a.tree.Features.APIVersion()) }
 
 // featureFlags answers ftfl: which of Keeper's feature flags are enabled.
-func (w *Handler) featureFlags(a *answer) {
+func (w *Handler) featureFlags(a *response) {
 	a.tree.Features.Each(func(name string, on bool) {
 		digit := 0
 		if on {
@@ -25,7 +25,7 @@ func (w *Handler) featureFlags(a *answer) {
 
 // requestCheckpoint answers ClickHouse Keeper's four-letter word csnp: it requests a checkpoint, and returns the zxid that
 // the checkpoint will cover. The checkpoint is complete once last_snapshot_idx in the output of lgif reaches that zxid.
-func (w *Handler) requestCheckpoint(a *answer) {
+func (w *Handler) requestCheckpoint(a *response) {
 	s := w.ServerControl()
 	if s == nil {
 		a.WriteString("Failed to schedule snapshot creation task.")
@@ -37,7 +37,7 @@ func (w *Handler) requestCheckpoint(a *answer) {
 
 // logInfo answers lgif: the zxid range of the WAL and the last checkpoint. Commits are applied immediately, so Keeper's
 // three commit indexes are equal.
-func (w *Handler) logInfo(a *answer) {
+func (w *Handler) logInfo(a *response) {
 	first, last := wire.Zxid(0), a.tree.AppliedZxid
 	if s := w.ServerControl(); s != nil {
 		first, last = s.Log()
@@ -62,7 +62,7 @@ func (w *Handler) AuditCommand(name, ip string) {
 	}
 }
 
-func (w *Handler) requestLead(a *answer) {
+func (w *Handler) requestLead(a *response) {
 	if s := w.ServerControl(); s != nil && w.Mode() != "" {
 		s.RequestLead()
 		a.WriteString("Sent leadership request to leader.")
@@ -71,7 +71,7 @@ func (w *Handler) requestLead(a *answer) {
 	a.WriteString("Failed to send leadership request to leader.")
 }
 
-func (w *Handler) yieldLead(a *answer) {
+func (w *Handler) yieldLeadership(a *response) {
 	if s := w.ServerControl(); s != nil && w.Mode() != "" {
 		s.Yield()
 		a.WriteString("Sent yield leadership request to leader.")

@@ -6,7 +6,7 @@ import (
 	"troupe/actors/admin/monitor"
 )
 
-func (w *Handler) mntr(a *answer) {
+func (w *Handler) mntr(a *response) {
 	w.WriteMntr(a.tree, func(name string, value any) {
 		if v, ok := value.(float64); ok {
 			value = monitor.FormatDecimal(v)

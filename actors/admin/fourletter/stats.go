@@ -8,7 +8,7 @@ import (
 	"troupe/wire"
 )
 
-func (w *Handler) isro(a *answer) {
+func (w *Handler) isro(a *response) {
 	if w.Mode() == monitor.ModeReadOnly {
 		a.WriteString("ro")
 	} else {
@@ -17,31 +17,31 @@ func (w *Handler) isro(a *answer) {
 }
 
 // writeVersionHeader writes the version header of srvr and stat.
-func (w *Handler) writeVersionHeader(a *answer) {
+func (w *Handler) writeVersionHeader(a *response) {
 	fmt.Fprintf(a, "Zookeeper version: %s\n", w.Version)
 	if w.Mode() == monitor.ModeReadOnly {
 		a.WriteString("READ-ONLY mode; serving only read-only clients\n")
 	}
 }
 
-func (w *Handler) srvr(a *answer) {
+func (w *Handler) srvr(a *response) {
 	w.writeVersionHeader(a)
-	w.summary(a)
+	w.writeServerSummary(a)
 }
 
-func (w *Handler) stat(a *answer) {
+func (w *Handler) stat(a *response) {
 	w.writeVersionHeader(a)
 	a.WriteString("Clients:\n")
 	for _, c := range w.Metrics.Connections() {
-		connection(a, c)
+		writeConnectionLine(a, c)
 		a.WriteString(")\n")
 	}
 	a.WriteByte('\n')
-	w.summary(a)
+	w.writeServerSummary(a)
 }
 
-// summary writes the statistics at the end of srvr and stat.
-func (w *Handler) summary(a *answer) {
+// writeServerSummary writes the statistics at the end of srvr and stat.
+func (w *Handler) writeServerSummary(a *response) {
 	m := w.Metrics
 	l := m.Latency.Stats()
 	fmt.Fprintf(a, "Latency min/avg/max: %d/%s/%d\n", l.Min.Milliseconds(), monitor.FormatDecimal(l.Avg), l.Max.Milliseconds())
@@ -54,18 +54,18 @@ func (w *Handler) summary(a *answer) {
 	}
 }
 
-func (w *Handler) cons(a *answer) {
+func (w *Handler) cons(a *response) {
 	for _, c := range w.Metrics.Connections() {
-		connection(a, c)
+		writeConnectionLine(a, c)
 		writeSessionStats(a, c)
 		a.WriteString(")\n")
 	}
 	a.WriteByte('\n')
 }
 
-// connection writes the beginning of a connection's line in the output of stat and cons. The number in brackets is 1 if
+// writeConnectionLine writes the beginning of a connection's line in the output of stat and cons. The number in brackets is 1 if
 // the server expects more requests from the client, and 0 if the client has sent a four-letter word.
-func connection(a *answer, c *metrics.Connection) {
+func writeConnectionLine(a *response, c *metrics.Connection) {
 	reading := 0
 	if c.Session.Load() != 0 {
 		reading = 1
@@ -75,7 +75,7 @@ func connection(a *answer, c *metrics.Connection) {
 }
 
 // writeSessionStats appends the statistics of the connection's session, if it has one, to the connection's line in cons.
-func writeSessionStats(a *answer, c *metrics.Connection) {
+func writeSessionStats(a *response, c *metrics.Connection) {
 	id := wire.SessionID(c.Session.Load())
 	if id == 0 {
 		return
@@ -89,6 +89,6 @@ func writeSessionStats(a *answer, c *metrics.Connection) {
 		c.LastReply.Load(), l.Last.Milliseconds(), l.Min.Milliseconds(), int64(l.Avg), l.Max.Milliseconds())
 }
 
-func (w *Handler) hash(a *answer) {
+func (w *Handler) hash(a *response) {
 	fmt.Fprintf(a, "%x: %d\n", uint64(a.tree.AppliedZxid), int64(a.tree.Digest)) // the digest is printed as a signed number, as in Java
 }

@@ -11,40 +11,40 @@ import (
 	"troupe/wire"
 )
 
-func (w *Handler) wchs(a *answer) {
+func (w *Handler) wchs(a *response) {
 	fmt.Fprintf(a, "%d connections watching %d paths\nTotal watches:%d\n", a.tree.Watchers, a.tree.WatchedPaths, a.tree.Watches)
 }
 
-func (w *Handler) wchc(a *answer) {
+func (w *Handler) wchc(a *response) {
 	for _, id := range slices.Sorted(maps.Keys(a.tree.WatchesBySession)) {
 		fmt.Fprintln(a, id)
-		indented(a, a.tree.WatchesBySession[id])
+		writeIndentedList(a, a.tree.WatchesBySession[id])
 	}
 	a.WriteByte('\n')
 }
 
-func (w *Handler) wchp(a *answer) {
+func (w *Handler) wchp(a *response) {
 	for _, path := range slices.Sorted(maps.Keys(a.tree.WatchesByPath)) {
 		fmt.Fprintln(a, path)
-		indented(a, a.tree.WatchesByPath[path])
+		writeIndentedList(a, a.tree.WatchesByPath[path])
 	}
 	a.WriteByte('\n')
 }
 
-// indented writes the elements of a list on one indented line each, sorted and without duplicates.
-func indented[T wire.SessionID | string](a *answer, list []T) {
+// writeIndentedList writes the elements of a list on one indented line each, sorted and without duplicates.
+func writeIndentedList[T wire.SessionID | string](a *response, list []T) {
 	for _, v := range slices.Compact(slices.Sorted(slices.Values(list))) {
 		fmt.Fprintf(a, "\t%v\n", v)
 	}
 }
 
-func (w *Handler) dump(a *answer) {
+func (w *Handler) dump(a *response) {
 	a.WriteString("SessionTracker dump:\n")
 	w.sessions(a)
 	fmt.Fprintf(a, "ephemeral nodes dump:\nSessions with Ephemerals (%d):\n", len(a.tree.SessionEphemerals))
 	for _, id := range slices.Sorted(maps.Keys(a.tree.SessionEphemerals)) {
 		fmt.Fprintf(a, "%v:\n", id)
-		indented(a, a.tree.SessionEphemerals[id])
+		writeIndentedList(a, a.tree.SessionEphemerals[id])
 	}
 	a.WriteString("Connections dump:\n")
 	ends := make(map[*metrics.Connection]int64)
@@ -62,7 +62,7 @@ func (w *Handler) dump(a *answer) {
 // sessions lists all sessions. A leader and a standalone server list them by the time at which they expire if
 // their clients stay silent. Other servers know that time only for their local sessions, and list the rest with
 // their timeouts.
-func (w *Handler) sessions(a *answer) {
+func (w *Handler) sessions(a *response) {
 	what := "Session"
 	if a.tree.LocalSessionExpiry != nil {
 		expirySets(w, a, "Local Session", a.tree.LocalSessionExpiry, cmp.Compare[wire.SessionID], wire.SessionID.String)
@@ -80,7 +80,7 @@ func (w *Handler) sessions(a *answer) {
 
 // expirySets writes sessions or connections for dump, grouped by the tick at which they expire. The map gives the
 // expiry time of each, in Unix milliseconds.
-func expirySets[T comparable](w *Handler, a *answer, what string, ends map[T]int64, order func(one, other T) int, show func(T) string) {
+func expirySets[T comparable](w *Handler, a *response, what string, ends map[T]int64, order func(one, other T) int, show func(T) string) {
 	at := make(map[int64][]T)
 	for one, end := range ends {
 		end = w.Config.NextTick(end)

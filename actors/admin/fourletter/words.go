@@ -13,61 +13,61 @@ import (
 	"troupe/actors/telemetry/metrics"
 )
 
-// needs says which data a four-letter word requires from the tree actor: none, statistics, or session and watch lists.
-type needs int
+// treeDataNeeded says which data a four-letter word requires from the tree actor: none, statistics, or session and watch lists.
+type treeDataNeeded int
 
 const (
-	nothing needs = iota
-	treeStats
-	lists
+	needsNothing treeDataNeeded = iota
+	needsTreeStats
+	needsLists
 	optionalTreeStats // tree statistics if the server serves; the word is answered without them too
 )
 
-// word describes a four-letter word. One that needs tree information is refused while the server does not serve
+// wordSpec describes a four-letter word. One that needs tree information is refused while the server does not serve
 // clients.
-type word struct {
-	needs  needs
-	right  access.Right // the access right that the word requires over HTTP
-	answer func(w *Handler, a *answer)
+type wordSpec struct {
+	needs         treeDataNeeded
+	requiredRight access.Right // the access right that the word requires over HTTP
+	respond       func(w *Handler, a *response)
 }
 
-// answer accumulates the response to one four-letter word.
-type answer struct {
+// response accumulates the response to one four-letter word.
+type response struct {
 	strings.Builder
 	arg  []byte               // the argument of stmk (set trace mask), eight bytes
 	tree *responder.TreeStats // nil if the word needs no tree statistics
 }
 
-// table lists all four-letter words. A new one also needs an entry in actors/config/keys_fourletter.go, which says whether
+// wordSpecs lists all four-letter words. A new one also needs an entry in actors/config/keys_fourletter.go, which says whether
 // it is whitelisted by default.
-var table = map[string]word{
-	"ruok": {nothing, access.RightReadMetrics, text("imok")},
-	"conf": {nothing, access.RightReadMetrics, (*Handler).conf},
-	"dirs": {nothing, access.RightReadMetrics, (*Handler).dirs},
-	"envi": {nothing, access.RightReadMetrics, (*Handler).envi},
-	"gtmk": {nothing, access.RightReadMetrics, (*Handler).traceMask},
-	"stmk": {nothing, access.RightResetStats, (*Handler).setTraceMask},
-	"crst": {nothing, access.RightResetStats, (*Handler).resetConnections},
-	"srst": {nothing, access.RightResetStats, (*Handler).resetServer},
-	"isro": {treeStats, access.RightReadMetrics, (*Handler).isro},
-	"srvr": {treeStats, access.RightReadMetrics, (*Handler).srvr},
-	"stat": {treeStats, access.RightReadMetrics, (*Handler).stat},
-	"cons": {treeStats, access.RightReadMetrics, (*Handler).cons},
-	"mntr": {treeStats, access.RightReadMetrics, (*Handler).mntr},
-	"hash": {treeStats, access.RightReadMetrics, (*Handler).hash},
+var wordSpecs = map[string]wordSpec{
+	"ruok": {needsNothing, access.RightReadMetrics, text("imok")},
+	"conf": {needsNothing, access.RightReadMetrics, (*Handler).conf},
+	"dirs": {needsNothing, access.RightReadMetrics, (*Handler).dirs},
+	"envi": {needsNothing, access.RightReadMetrics, (*Handler).envi},
+	"gtmk": {needsNothing, access.RightReadMetrics, (*Handler).traceMask},
+	"stmk": {needsNothing, access.RightResetStats, (*Handler).setTraceMask},
+	"crst": {needsNothing, access.RightResetStats, (*Handler).resetConnections},
+	"srst": {needsNothing, access.RightResetStats, (*Handler).resetServer},
+	"isro": {needsTreeStats, access.RightReadMetrics, (*Handler).isro},
+	"srvr": {needsTreeStats, access.RightReadMetrics, (*Handler).srvr},
+	"stat": {needsTreeStats, access.RightReadMetrics, (*Handler).stat},
+	"cons": {needsTreeStats, access.RightReadMetrics, (*Handler).cons},
+	"mntr": {needsTreeStats, access.RightReadMetrics, (*Handler).mntr},
+	"hash": {needsTreeStats, access.RightReadMetrics, (*Handler).hash},
 	"hlth": {optionalTreeStats, access.RightReadMetrics, (*Handler).hlth},
-	"wchs": {treeStats, access.RightReadMetrics, (*Handler).wchs},
-	"wchc": {lists, access.RightListPaths, (*Handler).wchc},
-	"wchp": {lists, access.RightListPaths, (*Handler).wchp},
-	"dump": {lists, access.RightListPaths, (*Handler).dump},
+	"wchs": {needsTreeStats, access.RightReadMetrics, (*Handler).wchs},
+	"wchc": {needsLists, access.RightListPaths, (*Handler).wchc},
+	"wchp": {needsLists, access.RightListPaths, (*Handler).wchp},
+	"dump": {needsLists, access.RightListPaths, (*Handler).dump},
 
 	// ClickHouse Keeper's four-letter words.
-	"apiv": {treeStats, access.RightReadMetrics, (*Handler).apiVersion},
-	"ftfl": {treeStats, access.RightReadMetrics, (*Handler).featureFlags},
-	"csnp": {treeStats, access.RightControl, (*Handler).requestCheckpoint},
-	"lgif": {treeStats, access.RightReadMetrics, (*Handler).logInfo},
-	"rqld": {nothing, access.RightControl, (*Handler).requestLead},
-	"ydld": {nothing, access.RightControl, (*Handler).yieldLead},
+	"apiv": {needsTreeStats, access.RightReadMetrics, (*Handler).apiVersion},
+	"ftfl": {needsTreeStats, access.RightReadMetrics, (*Handler).featureFlags},
+	"csnp": {needsTreeStats, access.RightControl, (*Handler).requestCheckpoint},
+	"lgif": {needsTreeStats, access.RightReadMetrics, (*Handler).logInfo},
+	"rqld": {needsNothing, access.RightControl, (*Handler).requestLead},
+	"ydld": {needsNothing, access.RightControl, (*Handler).yieldLeadership},
 }
 
 // Handler answers four-letter words; it is a session.FourLetterWords. Its methods may be
@@ -97,21 +97,21 @@ func (w *Handler) NeedsTreeStats(name string) (wantsStats, wantsLists bool) {
 // TreeStatsNeeded reports whether a four-letter word needs the tree's statistics, and its session and watch lists. It
 // ignores the whitelist.
 func TreeStatsNeeded(name string) (wantsStats, wantsLists bool) {
-	n := table[name].needs
-	return n == treeStats || n == optionalTreeStats, n == lists
+	n := wordSpecs[name].needs
+	return n == needsTreeStats || n == optionalTreeStats, n == needsLists
 }
 
 // RequiredRight returns the access right that a four-letter word requires; RightReadMetrics for an unknown word.
 func RequiredRight(name string) access.Right {
-	if w, is := table[name]; is {
-		return w.right
+	if w, is := wordSpecs[name]; is {
+		return w.requiredRight
 	}
 	return access.RightReadMetrics
 }
 
 // Lookup reports whether a four-letter word exists, and whether it is whitelisted.
 func (w *Handler) Lookup(name string) (is, allowed bool) {
-	_, is = table[name]
+	_, is = wordSpecs[name]
 	return is, w.IsWhitelisted(name)
 }
 
@@ -119,7 +119,7 @@ func (w *Handler) Lookup(name string) (is, allowed bool) {
 // an unknown word is empty, because ZooKeeper reads such a word as the length of a huge frame, and closes the
 // connection.
 func (w *Handler) Answer(name string, arg []byte, d *responder.TreeStats) []byte {
-	if _, is := table[name]; is && !w.IsWhitelisted(name) {
+	if _, is := wordSpecs[name]; is && !w.IsWhitelisted(name) {
 		return []byte(name + " is not executed because it is not in the whitelist.\n")
 	}
 	return w.AnswerIgnoringWhitelist(name, arg, d)
@@ -127,15 +127,15 @@ func (w *Handler) Answer(name string, arg []byte, d *responder.TreeStats) []byte
 
 // AnswerIgnoringWhitelist is like Answer, but also answers words that the whitelist does not allow.
 func (w *Handler) AnswerIgnoringWhitelist(name string, arg []byte, d *responder.TreeStats) []byte {
-	known, ok := table[name]
+	known, ok := wordSpecs[name]
 	switch {
 	case !ok:
 		return nil
-	case known.needs != nothing && known.needs != optionalTreeStats && (d == nil || w.Mode() == ""): // Mode is "" while this server has no leader
+	case known.needs != needsNothing && known.needs != optionalTreeStats && (d == nil || w.Mode() == ""): // Mode is "" while this server has no leader
 		return []byte(notServingResponse(name))
 	}
-	a := answer{arg: arg, tree: d}
-	known.answer(w, &a)
+	a := response{arg: arg, tree: d}
+	known.respond(w, &a)
 	return []byte(a.String())
 }
 
@@ -150,12 +150,12 @@ func notServingResponse(name string) string {
 	return monitor.NotServingMessage + "\n"
 }
 
-func text(s string) func(*Handler, *answer) {
-	return func(_ *Handler, a *answer) { a.WriteString(s) }
+func text(s string) func(*Handler, *response) {
+	return func(_ *Handler, a *response) { a.WriteString(s) }
 }
 
 // setTraceMask answers stmk: it stores the trace mask and echoes it. Troupe only reports the mask, and does not use it.
-func (w *Handler) setTraceMask(a *answer) {
+func (w *Handler) setTraceMask(a *response) {
 	if len(a.arg) != 8 {
 		return
 	}
@@ -164,16 +164,16 @@ func (w *Handler) setTraceMask(a *answer) {
 	fmt.Fprint(a, mask)
 }
 
-func (w *Handler) traceMask(a *answer) {
+func (w *Handler) traceMask(a *response) {
 	fmt.Fprint(a, w.TraceMask.Load())
 }
 
-func (w *Handler) resetConnections(a *answer) {
+func (w *Handler) resetConnections(a *response) {
 	w.Metrics.ResetConnections()
 	a.WriteString("Connection stats reset.\n")
 }
 
-func (w *Handler) resetServer(a *answer) {
+func (w *Handler) resetServer(a *response) {
 	w.Metrics.ResetServer()
 	a.WriteString("Server stats reset.\n")
 }

@@ -38,7 +38,7 @@ tickTime=2000
 const recordedSession = wire.SessionID(0x100003d9a6c0001)
 
 // everyWord lists all four-letter words except stmk, which takes an argument.
-var everyWord = slices.DeleteFunc(slices.Sorted(maps.Keys(table)), func(word string) bool { return word == "stmk" })
+var everyWord = slices.DeleteFunc(slices.Sorted(maps.Keys(wordSpecs)), func(word string) bool { return word == "stmk" })
 
 // TestWhitelist_CoversEveryFourLetterWord: the whitelist knows exactly the words that are answered.
 func TestWhitelist_CoversEveryFourLetterWord(t *testing.T) {
@@ -47,7 +47,7 @@ func TestWhitelist_CoversEveryFourLetterWord(t *testing.T) {
 		t.Fatal(err)
 	}
 	allowed := slices.Sorted(maps.Keys(cfg.FourLetterWords))
-	if answered := slices.Sorted(maps.Keys(table)); !slices.Equal(allowed, answered) {
+	if answered := slices.Sorted(maps.Keys(wordSpecs)); !slices.Equal(allowed, answered) {
 		t.Errorf("words in actors/config/keys_fourletter.go:\n%v\nwords in actors/admin/fourletter/words.go:\n%v", allowed, answered)
 	}
 }

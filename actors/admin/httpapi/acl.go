@@ -7,23 +7,23 @@ import (
 	"troupe/wire"
 )
 
-// entry is an ACL entry in the console's JSON.
-type entry struct{ Scheme, ID, Perms string }
+// aclEntryJSON is an ACL entry in the console's JSON.
+type aclEntryJSON struct{ Scheme, ID, Perms string }
 
 // showACL formats an ACL. As on the client port, password hashes are shown only to callers with the ADMIN permission.
-func showACL(acl []wire.ACL, may wire.Perm) []object {
+func showACL(acl []wire.ACL, may wire.Perm) []orderedObject {
 	if may&wire.PermAdmin == 0 {
 		acl = znode.MaskACL(acl)
 	}
-	all := []object{}
+	all := []orderedObject{}
 	for _, a := range acl {
-		all = append(all, object{{"scheme", a.ID.Scheme}, {"id", a.ID.ID}, {"perms", a.Perms.Letters()}})
+		all = append(all, orderedObject{{"scheme", a.ID.Scheme}, {"id", a.ID.ID}, {"perms", a.Perms.Letters()}})
 	}
 	return all
 }
 
 // readACL converts entries from the console to an ACL.
-func readACL(entries []entry) (acl []wire.ACL, err error) {
+func readACL(entries []aclEntryJSON) (acl []wire.ACL, err error) {
 	for _, e := range entries {
 		perms, unknown := wire.ParsePerms(e.Perms)
 		if len(unknown) > 0 || perms == 0 {

@@ -18,8 +18,8 @@ const (
 	transferLeadershipOperation = "transferLeadership"
 )
 
-// operation returns the command's name in the audit log, which is the same for successful and unauthorized attempts.
-func (c *command) operation() string {
+// auditOperation returns the command's name in the audit log, which is the same for successful and unauthorized attempts.
+func (c *command) auditOperation() string {
 	switch c.name {
 	case "end_session":
 		return endSessionOperation
@@ -58,7 +58,7 @@ func (s *backend) audit(r *http.Request, c access.Caller, operation string, fail
 	if s.o.Audit == nil {
 		return
 	}
-	d := audit.AdminEvent{IP: caller(r), Users: callerNames(c), Operation: operation, Failed: failed}
+	d := audit.AdminEvent{IP: callerIP(r), Users: callerNames(c), Operation: operation, Failed: failed}
 	if id, ok := parseSession(r.URL.Query().Get("session")); ok && operation == endSessionOperation {
 		d.Session = id
 	}

@@ -8,8 +8,8 @@ import (
 func TestOperation_UnauthorizedAttemptsUseDocumentedNames(t *testing.T) {
 	var got []string
 	for _, c := range commands {
-		if c.right.IsAudited() {
-			got = append(got, c.operation())
+		if c.requiredRight.IsAudited() {
+			got = append(got, c.auditOperation())
 		}
 	}
 	want := []string{"endSession", "finalize", "forceLeave", "handover", "hold", "leave", "reconfig", "reload", "restore", "resume", "setLogLevel", "shedConnections", "transferLeadership"}

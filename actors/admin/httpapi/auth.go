@@ -26,21 +26,21 @@ import (
 // authService authenticates and authorizes the callers of admin endpoints.
 type authService struct {
 	*backend
-	origins   *originPolicy
-	logins    *logins
-	operators *tlsserver.AdminTLS      // verifies client certificates; nil without HTTPS
-	tickets   func() *kerberos.Service // returns nil without Kerberos
+	origins            *originPolicy
+	logins             *loginSessions
+	clientCertVerifier *tlsserver.AdminTLS      // verifies client certificates; nil without HTTPS
+	kerberos           func() *kerberos.Service // returns nil without Kerberos
 }
 
 func newAuthService(b *backend, origins *originPolicy) *authService {
 	s := &authService{backend: b, origins: origins, logins: newLogins()}
 	s.logins.credentials = b.o.Info.Config.WithCurrentCredentials
-	s.tickets = config.MemoizePerCredentials(b.o.Info.Config, func(c *config.Config) *kerberos.Service { return openKerberos(c.Secure.Login.Kerberos, b.o.Log) })
+	s.kerberos = config.MemoizePerCredentials(b.o.Info.Config, func(c *config.Config) *kerberos.Service { return openKerberos(c.Secure.Login.Kerberos, b.o.Log) })
 	return s
 }
 
 // authenticateCaller sets a query's caller, or returns why the caller's credentials are refused.
-func (s *authService) authenticateCaller(q *query) (status int, why string) {
+func (s *authService) authenticateCaller(q *commandRequest) (status int, why string) {
 	if q.tree == nil { // the command has not fetched the tree's statistics, which contain the root ACL
 		q.tree, _ = s.tree.describe(false)
 	}
@@ -51,65 +51,65 @@ func (s *authService) authenticateCaller(q *query) (status int, why string) {
 }
 
 // authorize authenticates the caller, and checks the right that the command requires.
-func (s *authService) authorize(q *query) (status int, why string) {
-	if q.right == access.RightReadAll {
+func (s *authService) authorize(q *commandRequest) (status int, why string) {
+	if q.requiredRight == access.RightReadAll {
 		q.out.Header().Set(challenge.NonceHeader, challenge.NewNonce())
 	}
 	if status, why = s.authenticateCaller(q); why != "" {
 		if status == http.StatusUnauthorized {
-			s.challenge(q.out)
+			s.sendNegotiateChallenge(q.out)
 		}
 		return status, why
 	}
-	rules := s.rules(q.tree, q.resetWord)
-	if why := rules.DenialReason(q.caller, q.right); why != "" {
+	rules := s.accessRules(q.tree, q.resetWord)
+	if why := rules.DenialReason(q.caller, q.requiredRight); why != "" {
 		return http.StatusForbidden, why
 	}
-	if rules.RequiresReadAccessToAll(q.caller, q.right) {
+	if rules.RequiresReadAccessToAll(q.caller, q.requiredRight) {
 		if all, err := s.o.CanReadAll(q.caller.IDs, treeTimeout); err != nil {
 			return http.StatusServiceUnavailable, err.Error()
 		} else if !all {
 			return http.StatusForbidden, "Not authorized: ACLs hide part of the data from this user, so authenticate as a super user, or as a user with all permissions in the ACL of /"
 		}
 	}
-	if !q.caller.Authenticated && s.origins.maybeRebound(q.Request) && !q.right.IsPublic() {
+	if !q.caller.Authenticated && s.origins.maybeRebound(q.Request) && !q.requiredRight.IsPublic() {
 		return http.StatusForbidden, unknownHostMessage
 	}
 	return http.StatusOK, ""
 }
 
-// rules returns the access rules for the tree's current ACLs. For a command that resets statistics, the last argument
+// accessRules returns the access rules for the tree's current ACLs. For a command that resets statistics, the last argument
 // is its equivalent four-letter word, such as srst; otherwise it is "".
-func (s *backend) rules(d *responder.TreeStats, resets string) access.Rules {
+func (s *backend) accessRules(d *responder.TreeStats, resets string) access.Rules {
 	f := s.o.Info
 	return access.Rules{AuthRequiredByKey: f.Config.KeyRequiringAuth(), SkipACL: d.SkipACL, RootACL: d.RootACL, HasPrivateZnodes: d.HasPrivateZnodes, StatsResetIsPublic: resets != "" && f.IsWhitelisted(resets)}
 }
 
 // identify authenticates the caller: by the connection, by a console login, or by the header "Authorization: SCHEME
 // CREDENTIAL". The schemes are those of the client port; ip and x509 need no credential.
-func (s *authService) identify(q *query) (status int, why string) {
+func (s *authService) identify(q *commandRequest) (status int, why string) {
 	q.caller = s.connectionIdentity(q.Request)
 	header := q.Header.Get("Authorization")
 	scheme, credential, given := strings.Cut(header, " ")
 	user, _, _ := strings.Cut(credential, ":")
 	switch {
-	case header == "" && (q.caller.Authenticated || q.right.IsPublic() || q.right == access.RightResetStats):
+	case header == "" && (q.caller.Authenticated || q.requiredRight.IsPublic() || q.requiredRight == access.RightResetStats):
 		return http.StatusOK, ""
 	case header == "":
 		return http.StatusUnauthorized, "Auth info is missing for the command"
 	case scheme == "ip" && !given, scheme == "x509" && q.TLS != nil && q.caller.Authenticated:
 		return http.StatusOK, ""
 	case scheme == "digest" && credential != "" && !strings.Contains(user, " "): // a password may have blanks
-		return s.byDigest(q, credential)
+		return s.authenticateDigest(q, credential)
 	case scheme == "sasl":
 		return s.bySASL(q, credential)
 	case scheme == challenge.AuthScheme:
 		return s.byResponse(q, credential)
-	case strings.EqualFold(scheme, negotiate):
-		return s.byTicket(q, credential)
+	case strings.EqualFold(scheme, negotiateScheme):
+		return s.authenticateKerberos(q, credential)
 	case strings.EqualFold(scheme, "Basic"):
 		if text, err := base64.StdEncoding.DecodeString(credential); err == nil {
-			return s.byBasic(q, string(text))
+			return s.authenticateBasic(q, string(text))
 		}
 	}
 	return s.unauthenticated()
@@ -127,12 +127,12 @@ func (s *authService) connectionIdentity(r *http.Request) access.Caller {
 	if c, is := relayedCaller(r); is {
 		return c
 	}
-	c := access.Caller{IDs: []wire.ID{{Scheme: "ip", ID: caller(r)}}}
+	c := access.Caller{IDs: []wire.ID{{Scheme: "ip", ID: callerIP(r)}}}
 	if p, is := r.Context().Value(http.LocalAddrContextKey).(*local.Peer); is && !hasCredential(r) && p.IsServerOwner(r) {
 		return access.Caller{IDs: append(c.IDs, ownerID), Authenticated: true}
 	}
 	if r.TLS != nil && len(r.TLS.PeerCertificates) > 0 {
-		ids, known := s.operators.Identities(r.Context(), *r.TLS, net.TCPAddrFromAddrPort(origin(r)))
+		ids, known := s.clientCertVerifier.Identities(r.Context(), *r.TLS, net.TCPAddrFromAddrPort(remoteAddress(r)))
 		c.IDs, c.Authenticated = append(c.IDs, ids...), known
 	}
 	if l := s.logins.lookup(r); l != nil {
@@ -151,8 +151,8 @@ func hasCredential(r *http.Request) bool {
 	return header != "" && header != "ip"
 }
 
-// byDigest authenticates a caller with a digest user and password.
-func (s *authService) byDigest(q *query, credential string) (status int, why string) {
+// authenticateDigest authenticates a caller with a digest user and password.
+func (s *authService) authenticateDigest(q *commandRequest, credential string) (status int, why string) {
 	ids, ok := s.authenticate("digest", credential)
 	if !ok {
 		return s.unauthenticated()
@@ -167,7 +167,7 @@ func (s *authService) byDigest(q *query, credential string) (status int, why str
 		right = known
 	}
 	if named != "" {
-		if status, why := s.throttle(q, named, digestIdentity(ids), right); why != "" {
+		if status, why := s.throttleLogin(q, named, digestIdentity(ids), right); why != "" {
 			return status, why
 		}
 	}
@@ -179,16 +179,16 @@ func (s *authService) byDigest(q *query, credential string) (status int, why str
 }
 
 // needsAuthentication reports whether authorization depends on the caller being authenticated.
-func (s *authService) needsAuthentication(q *query) bool {
-	r := s.rules(q.tree, q.resetWord)
-	return r.AuthRequiredByKey != "" || r.HasPrivateZnodes || q.right == access.RightResetStats && !r.StatsResetIsPublic
+func (s *authService) needsAuthentication(q *commandRequest) bool {
+	r := s.accessRules(q.tree, q.resetWord)
+	return r.AuthRequiredByKey != "" || r.HasPrivateZnodes || q.requiredRight == access.RightResetStats && !r.StatsResetIsPublic
 }
 
-// byBasic authenticates a SASL user by HTTP Basic authentication, or the digest super user if no SASL user has that name.
-func (s *authService) byBasic(q *query, credential string) (status int, why string) {
+// authenticateBasic authenticates a SASL user by HTTP Basic authentication, or the digest super user if no SASL user has that name.
+func (s *authService) authenticateBasic(q *commandRequest, credential string) (status int, why string) {
 	c := s.o.Info.Config.WithCurrentCredentials()
 	if user, _, _ := strings.Cut(credential, ":"); strings.HasPrefix(c.SuperDigest, user+":") && len(c.Secure.Login.Passwords(user)) == 0 {
-		if status, why = s.byDigest(q, credential); why == "" && q.caller.UnverifiedDigest != "" {
+		if status, why = s.authenticateDigest(q, credential); why == "" && q.caller.UnverifiedDigest != "" {
 			return http.StatusUnauthorized, "Not authenticated"
 		}
 		return status, why
@@ -197,11 +197,11 @@ func (s *authService) byBasic(q *query, credential string) (status int, why stri
 }
 
 // bySASL authenticates a caller with the "user:password" of a SASL user in the JAAS file.
-func (s *authService) bySASL(q *query, credential string) (status int, why string) {
+func (s *authService) bySASL(q *commandRequest, credential string) (status int, why string) {
 	user, password, _ := strings.Cut(credential, ":")
 	hash := sha256.Sum256([]byte(credential))
 	ids, right := s.saslUser(user, password)
-	if status, why := s.throttle(q, user, hex.EncodeToString(hash[:]), right); why != "" {
+	if status, why := s.throttleLogin(q, user, hex.EncodeToString(hash[:]), right); why != "" {
 		return status, why
 	}
 	if !right {
@@ -229,24 +229,24 @@ func (s *authService) saslIDs(user string) []wire.ID {
 	return ids
 }
 
-// throttle rate-limits password guessing for one user from one address. During the backoff even the correct password is
+// throttleLogin rate-limits password guessing for one user from one address. During the backoff even the correct password is
 // refused, because accepting it would tell the attacker which guess was right. id identifies the attempted credential,
 // and the last argument says whether it was correct.
-func (s *authService) throttle(q *query, user, id string, right bool) (status int, why string) {
+func (s *authService) throttleLogin(q *commandRequest, user, id string, right bool) (status int, why string) {
 	from := s.logins.source(q.Request, user)
 	from.user = user
-	wait := s.logins.wait(from)
+	wait := s.logins.remainingDelay(from)
 	switch {
 	case wait > 0:
 		seconds := strconv.Itoa(int(wait.Seconds()) + 1)
 		q.out.Header().Set("Retry-After", seconds)
 		return http.StatusTooManyRequests, "too many failed authentications from this address: try again in " + seconds + " s"
 	case right:
-		s.logins.trust(q.out, q.Request, user)
+		s.logins.setTrustedCookie(q.out, q.Request, user)
 	default:
 		s.o.Info.Metrics.AuthFailed.Add(1)
 		if s.logins.recordFailure(from, id) { // log each wrong password only once
-			s.o.Log.Warn().Str("code", "admin_auth_failed").Stringer("client", origin(q.Request).Addr()).Str("command", q.URL.Path).Msg("admin authentication failed: wrong password or unknown user")
+			s.o.Log.Warn().Str("code", "admin_auth_failed").Stringer("client", remoteAddress(q.Request).Addr()).Str("command", q.URL.Path).Msg("admin authentication failed: wrong password or unknown user")
 		}
 	}
 	return http.StatusOK, ""
@@ -288,9 +288,9 @@ func (s *authService) authenticate(scheme, credential string) ([]wire.ID, bool) 
 	return ids, verdict == authn.Authenticated
 }
 
-// caller returns the client's IP address, formatted as in ACLs.
-func caller(r *http.Request) string {
-	from := origin(r)
+// callerIP returns the client's IP address, formatted as in ACLs.
+func callerIP(r *http.Request) string {
+	from := remoteAddress(r)
 	if !from.IsValid() {
 		return ""
 	}

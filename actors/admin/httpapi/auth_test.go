@@ -52,12 +52,12 @@ func TestAuthorize_ThrottlesPasswordGuessingPerAddress(t *testing.T) {
 		r.RemoteAddr = c.from
 		r.Header.Set("Authorization", c.header)
 		w := httptest.NewRecorder()
-		q := &query{Request: r, out: w, tree: &responder.TreeStats{RootACL: []wire.ACL{admin}}}
+		q := &commandRequest{Request: r, out: w, tree: &responder.TreeStats{RootACL: []wire.ACL{admin}}}
 		if got, why := s.auth.authorize(q); got != c.want || got == 429 && w.Header().Get("Retry-After") == "" {
 			t.Errorf("%s from %s: %d %s, want %d", c.header, c.from, got, why, c.want)
 		}
 	}
-	q := &query{Request: httptest.NewRequest("GET", "/commands/znode", nil), out: httptest.NewRecorder(), tree: &responder.TreeStats{RootACL: wire.OpenACL}}
+	q := &commandRequest{Request: httptest.NewRequest("GET", "/commands/znode", nil), out: httptest.NewRecorder(), tree: &responder.TreeStats{RootACL: wire.OpenACL}}
 	for i, want := range []int{200, 200, 200, 200, 429} { // the fifth wrong password is throttled, even though the root ACL is open: a guess could unlock other znodes
 		q.Header.Set("Authorization", fmt.Sprint("digest super:guess", i))
 		if got, why := s.auth.authorize(q); got != want {
@@ -80,7 +80,7 @@ func TestAuthorize_TrustedClientIsExemptFromBackoff(t *testing.T) {
 		for _, c := range cookies {
 			r.AddCookie(c)
 		}
-		status, _ := s.auth.authorize(&query{Request: r, out: w, tree: &responder.TreeStats{RootACL: []wire.ACL{{}}}})
+		status, _ := s.auth.authorize(&commandRequest{Request: r, out: w, tree: &responder.TreeStats{RootACL: []wire.ACL{{}}}})
 		jar = append(jar, w.Result().Cookies()...)
 		return status
 	}
@@ -130,7 +130,7 @@ func TestAuthorize_LogsRepeatedWrongPasswordOnce(t *testing.T) {
 	for range 100 {
 		r := httptest.NewRequest("GET", "/commands/snapshot", nil)
 		r.Header.Set("Authorization", "digest super:old")
-		if status, _ := s.auth.authorize(&query{Request: r, out: httptest.NewRecorder(), tree: &responder.TreeStats{RootACL: []wire.ACL{{}}}}); status != 403 && status != 429 {
+		if status, _ := s.auth.authorize(&commandRequest{Request: r, out: httptest.NewRecorder(), tree: &responder.TreeStats{RootACL: []wire.ACL{{}}}}); status != 403 && status != 429 {
 			t.Fatalf("status = %d, want 403", status)
 		}
 		now = now.Add(firstDelay)

@@ -15,9 +15,9 @@ const memberName = "member"
 
 // byResponse authenticates a remote "troupe backup" by challenge and response (package challenge). A response can be
 // replayed for a short time, so only commands that export data accept it.
-func (s *authService) byResponse(q *query, credential string) (status int, why string) {
+func (s *authService) byResponse(q *commandRequest, credential string) (status int, why string) {
 	r, ok := challenge.Parse(credential)
-	if !ok || q.right != access.RightReadAll {
+	if !ok || q.requiredRight != access.RightReadAll {
 		return s.unauthenticated()
 	}
 	c := s.o.Info.Config
@@ -29,7 +29,7 @@ func (s *authService) byResponse(q *query, credential string) (status int, why s
 		}
 	}
 	right := slices.ContainsFunc(keys, func(key []byte) bool { return r.Verify(int64(c.ReportedID()), key) })
-	if status, why := s.throttle(q, r.User, credential, right); why != "" {
+	if status, why := s.throttleLogin(q, r.User, credential, right); why != "" {
 		return status, why
 	}
 	if !right {

@@ -29,7 +29,7 @@ const barrierTimeout = 10 * time.Second
 // backupBarrier starts a backup. It commits a transaction that changes no znode, and so proves that this server has
 // every write that the ensemble acknowledged before the time of that transaction, by the leader's clock. The response
 // also says which ensemble the data belong to. If no quorum commits the barrier, the field "unconfirmed" says why.
-func (s *commandService) backupBarrier(q *query, o *object) {
+func (s *commandService) backupBarrier(q *commandRequest, o *orderedObject) {
 	standalone, started := s.o.Info.Mode() == monitor.ModeStandalone, inject.Wall()
 	var membership string
 	var unconfirmed error
@@ -68,7 +68,7 @@ func (s *commandService) commitBarrier(r *http.Request) (membership string, err 
 	for _, scheme := range s.o.Info.Config.Secure.Login.Required { // the admin API has authorized the caller by its own rules
 		ids = append(ids, wire.ID{Scheme: scheme, ID: memberName})
 	}
-	dial := func(context.Context, string) (net.Conn, error) { return s.o.DialInProcess(origin(r), ids) }
+	dial := func(context.Context, string) (net.Conn, error) { return s.o.DialInProcess(remoteAddress(r), ids) }
 	c, err := client.Dial(ctx, client.Options{Servers: []string{"this server"}, SessionTimeout: barrierTimeout, ConnectTimeout: barrierTimeout, Dial: dial})
 	if err != nil {
 		return "", fmt.Errorf("it has no leader, or refuses new sessions (%w)", err)
@@ -88,7 +88,7 @@ func (s *commandService) commitBarrier(r *http.Request) (membership string, err 
 
 // putLineage adds the fields that tell this server's history from those of other ensembles, of restored ones, and of
 // copies of its disk.
-func (s *commandService) putLineage(o *object, log *wal.CommittedLog) error {
+func (s *commandService) putLineage(o *orderedObject, log *wal.CommittedLog) error {
 	dataDir := s.o.Info.Config.DataDir
 	id, idErr := log.Source().LineageID()
 	record, recordErr := metadata.LoadRestoreRecord(dataDir, nil)
@@ -99,9 +99,9 @@ func (s *commandService) putLineage(o *object, log *wal.CommittedLog) error {
 	}
 	history := log.Source().EpochHistory()
 	_, current := log.Source().Epochs()
-	tenures := []object{}
+	tenures := []orderedObject{}
 	for _, t := range history.ValidUpToEpoch(max(current, log.LastZxid.Epoch())) {
-		tenures = append(tenures, object{{"epoch", int64(t.First)}, {"id", fmt.Sprint(t.Number)}})
+		tenures = append(tenures, orderedObject{{"epoch", int64(t.First)}, {"id", fmt.Sprint(t.Number)}})
 	}
 	o.put("cluster_id", id)
 	o.put("ancestors", append([]string{}, slices.Concat(retired, record.Ancestors)...))

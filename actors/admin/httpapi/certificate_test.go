@@ -28,7 +28,7 @@ func TestAuthorize_AcceptsClientCertificate(t *testing.T) {
 	own := tlsstore.Store{Path: filepath.Join(dir, "own.pem")}
 	s := New(Options{Info: monitor.New(&config.Config{}, metrics.NewRegistry())})
 	var err error
-	s.auth.operators, err = tlsserver.NewAdminTLS(&tlsserver.HTTPS{KeyStore: own}, &tlsserver.Settings{KeyStore: own, TrustStore: tlsstore.Store{Path: filepath.Join(dir, "ca.pem")}}, zerolog.Nop())
+	s.auth.clientCertVerifier, err = tlsserver.NewAdminTLS(&tlsserver.HTTPS{KeyStore: own}, &tlsserver.Settings{KeyStore: own, TrustStore: tlsstore.Store{Path: filepath.Join(dir, "ca.pem")}}, zerolog.Nop())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -54,7 +54,7 @@ func TestAuthorize_AcceptsClientCertificate(t *testing.T) {
 		r := httptest.NewRequest("GET", "/commands/snapshot", nil)
 		r.TLS = c.shown
 		r.Header.Set("Authorization", c.header)
-		q := &query{Request: r, out: httptest.NewRecorder(), tree: &responder.TreeStats{RootACL: root}}
+		q := &commandRequest{Request: r, out: httptest.NewRecorder(), tree: &responder.TreeStats{RootACL: root}}
 		if status, why := s.auth.authorize(q); status != c.status || !slices.Equal(callerNames(q.caller), c.users) {
 			t.Errorf("%s with %q: %d %s as %q, want %d as %q", c.what, c.header, status, why, callerNames(q.caller), c.status, c.users)
 		}

@@ -37,15 +37,15 @@ func (s *Server) ListenHTTPS() (net.Addr, error) {
 	if err != nil {
 		return nil, err
 	}
-	if s.auth.operators != nil {
+	if s.auth.clientCertVerifier != nil {
 		return nil, errors.New("cannot open a separate HTTPS port (http_control.secure_port): the admin server already serves HTTPS on its main port")
 	}
-	s.auth.operators = operators
-	return s.front.Listen(c.AdminHTTPSBinding(), &overload.TLS{Config: operators.TLS, RejectPlaintext: true}, s.route)
+	s.auth.clientCertVerifier = operators
+	return s.httpServer.Listen(c.AdminHTTPSBinding(), &overload.TLS{Config: operators.TLS, RejectPlaintext: true}, s.route)
 }
 
-// readiness is the JSON of Keeper's /ready. Probes match "status":"ok" in it.
-type readiness struct {
+// keeperReadiness is the JSON of Keeper's /ready. Probes match "status":"ok" in it.
+type keeperReadiness struct {
 	Details struct {
 		Role      string `json:"role"`
 		HasLeader bool   `json:"hasLeader"`
@@ -56,13 +56,13 @@ type readiness struct {
 
 // serveKeeperReady serves ClickHouse Keeper's /ready. It runs the same checks as /readyz, and answers in Keeper's JSON.
 func (s *probeService) serveKeeperReady(w http.ResponseWriter, _ *http.Request) {
-	status, a := http.StatusOK, readiness{Status: "ok"}
+	status, a := http.StatusOK, keeperReadiness{Status: "ok"}
 	a.Details.Role = s.o.Info.Mode()
 	a.Details.HasLeader = a.Details.Role != "" && a.Details.Role != monitor.ModeReadOnly
 	for _, c := range s.readiness() {
 		if c.err != nil {
 			status, a.Status = http.StatusServiceUnavailable, "fail"
-			a.Details.Reason = strings.TrimPrefix(a.Details.Reason+"; "+c.what+": "+c.err.Error(), "; ")
+			a.Details.Reason = strings.TrimPrefix(a.Details.Reason+"; "+c.description+": "+c.err.Error(), "; ")
 		}
 	}
 	replyCompact(w, status, a)
@@ -89,12 +89,12 @@ func (s *commandService) serveKeeperWord(w http.ResponseWriter, r *http.Request)
 	if right == access.RightReadMetrics {
 		key = keeperWords + "/" + name
 	}
-	if changes && (crossSite(r) || s.origins.maybeRebound(r)) {
+	if changes && (isCrossSite(r) || s.origins.maybeRebound(r)) {
 		http.Error(w, "cross-origin requests may not change the server", http.StatusForbidden)
 		return
 	}
-	s.serve(w, r, s.queries, key, func(w http.ResponseWriter, r *http.Request) {
-		status, answer := s.word(w, r, name, right)
+	s.serveInPool(w, r, s.queryPool, key, func(w http.ResponseWriter, r *http.Request) {
+		status, answer := s.runFourLetterWord(w, r, name, right)
 		field := "result"
 		if status != http.StatusOK {
 			field = "message"
@@ -103,8 +103,8 @@ func (s *commandService) serveKeeperWord(w http.ResponseWriter, r *http.Request)
 	})
 }
 
-// word returns the response to a four-letter word, or an error message.
-func (s *commandService) word(w http.ResponseWriter, r *http.Request, name string, right access.Right) (status int, answer string) {
+// runFourLetterWord returns the response to a four-letter word, or an error message.
+func (s *commandService) runFourLetterWord(w http.ResponseWriter, r *http.Request, name string, right access.Right) (status int, answer string) {
 	f := &fourletter.Handler{ServerInfo: s.o.Info}
 	is, allowed := f.Lookup(name)
 	switch {
@@ -118,7 +118,7 @@ func (s *commandService) word(w http.ResponseWriter, r *http.Request, name strin
 		r = r.Clone(r.Context())
 		r.Header.Set("Authorization", "ip")
 	}
-	q := &query{Request: r, out: w, right: right}
+	q := &commandRequest{Request: r, out: w, requiredRight: right}
 	if right == access.RightResetStats {
 		q.resetWord = name
 	}
@@ -142,7 +142,7 @@ func (s *commandService) word(w http.ResponseWriter, r *http.Request, name strin
 	}
 	if right.IsAudited() {
 		s.audit(r, q.caller, name, false)
-		s.o.Log.Info().Str("code", "four_letter_word_executed").Str("word", name).Str("by", caller(r)).Strs("users", callerNames(q.caller)).Msg("four-letter word executed over HTTP")
+		s.o.Log.Info().Str("code", "four_letter_word_executed").Str("word", name).Str("by", callerIP(r)).Strs("users", callerNames(q.caller)).Msg("four-letter word executed over HTTP")
 	}
 	return http.StatusOK, string(f.AnswerIgnoringWhitelist(name, nil, d))
 }

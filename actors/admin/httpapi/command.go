@@ -19,35 +19,35 @@ import (
 // commandService runs the admin commands, and four-letter words over HTTP.
 type commandService struct {
 	*backend
-	origins      *originPolicy
-	auth         *authService
-	queries      *overload.WorkerPool
-	snapshotMu   sync.Mutex // held while a snapshot is taken
-	walStreamMu  sync.Mutex // held while the WAL is streamed
-	peerUsage    peerUsage
-	history      *events.History
-	memberEvents *gatherer
-	gathering    *overload.WorkerPool // for slow requests, such as those that wait for other members, which must not delay the others
+	origins         *originPolicy
+	auth            *authService
+	queryPool       *overload.WorkerPool
+	snapshotMu      sync.Mutex // held while a snapshot is taken
+	walStreamMu     sync.Mutex // held while the WAL is streamed
+	peerUsage       peerUsage
+	history         *events.History
+	memberEvents    *gatherer
+	slowRequestPool *overload.WorkerPool // for slow requests, such as those that wait for other members, which must not delay the others
 	restorer
 }
 
-// needs says which data a command requires from the tree actor: none, statistics, or session and watch lists. A command
+// treeDataNeeded says which data a command requires from the tree actor: none, statistics, or session and watch lists. A command
 // that requires any is refused while the server does not serve clients.
-type needs int
+type treeDataNeeded int
 
 const (
-	nothing needs = iota
-	treeStats
-	lists
+	needsNothing treeDataNeeded = iota
+	needsTreeStats
+	needsLists
 )
 
 // command describes an admin command.
 type command struct {
-	name    string   // the command's name in the URL and in the response
-	aliases []string // other names in the path
-	needs   needs
-	right   access.Right // the right that the caller needs; commands that change something also need POST
-	answer  func(s *commandService, q *query, o *object)
+	name          string   // the command's name in the URL and in the response
+	aliases       []string // other names in the path
+	needs         treeDataNeeded
+	requiredRight access.Right // the right that the caller needs; commands that change something also need POST
+	respond       func(s *commandService, q *commandRequest, o *orderedObject)
 }
 
 // isBulkTransfer reports whether a command transfers large amounts of data: a snapshot or the WAL, or
@@ -60,10 +60,10 @@ func (c *command) isBulkTransfer() bool {
 // must get its own response.
 func (c *command) key(r *http.Request) string {
 	switch {
-	case c.right == access.RightReadMetrics:
+	case c.requiredRight == access.RightReadMetrics:
 		return r.Method + " " + c.name
-	case c.right == access.RightListPaths && isAnonymous(r):
-		return r.Method + " " + c.name + " " + caller(r) + " " + r.URL.RawQuery
+	case c.requiredRight == access.RightListPaths && isAnonymous(r):
+		return r.Method + " " + c.name + " " + callerIP(r) + " " + r.URL.RawQuery
 	}
 	return ""
 }
@@ -75,81 +75,85 @@ func isAnonymous(r *http.Request) bool {
 	return !local && !relayed && r.TLS == nil && r.Header.Get("Authorization") == "" && r.Header.Get("Cookie") == ""
 }
 
-// query is the state of one HTTP request for an admin command.
-type query struct {
+// commandRequest is the state of one HTTP request for an admin command.
+type commandRequest struct {
 	*http.Request
-	tree      *responder.TreeStats // nil unless the command needs it
-	right     access.Right         // the right that the command requires
-	resetWord string               // the equivalent four-letter word of a reset command; otherwise ""
-	caller    access.Caller
-	out       http.ResponseWriter
-	status    int
-	sent      bool // the command has already written the HTTP response
+	tree            *responder.TreeStats // nil unless the command needs it
+	requiredRight   access.Right         // the right that the command requires
+	resetWord       string               // the equivalent four-letter word of a reset command; otherwise ""
+	caller          access.Caller
+	out             http.ResponseWriter
+	status          int
+	responseWritten bool // the command has already written the HTTP response
 }
 
 // fail sets the status and the error of the answer.
-func (q *query) fail(o *object, status int, why string) {
+func (q *commandRequest) fail(o *orderedObject, status int, why string) {
 	q.status = status
 	o.put("error", why)
 }
 
 // commands lists Apache ZooKeeper's admin commands and Troupe's own, sorted by name.
 var commands = []command{
-	{"backup_barrier", nil, treeStats, access.RightReadAll, (*commandService).backupBarrier},
-	{"configuration", []string{"conf", "config"}, treeStats, access.RightReadMetrics, (*commandService).configuration},
-	{"connection_stat_reset", []string{"crst"}, treeStats, access.RightResetStats, (*commandService).resetConnections},
-	{"connections", []string{"cons"}, treeStats, access.RightReadMetrics, (*commandService).connections},
-	{"dirs", nil, treeStats, access.RightReadMetrics, (*commandService).dirs},
-	{"dump", nil, lists, access.RightListPaths, (*commandService).dump},
-	{"end_session", nil, treeStats, access.RightControl, (*commandService).endSession},
-	{"environment", []string{"env", "envi"}, nothing, access.RightReadMetrics, (*commandService).environment},
-	{"events", nil, nothing, access.RightListPaths, (*commandService).listEvents},
-	{"export_subtree", nil, treeStats, access.RightReadZnode, (*commandService).exportSubtree},
-	{"finalize", nil, treeStats, access.RightControl, (*commandService).finalize},
-	{"force_leave", nil, nothing, access.RightControl, (*commandService).forceLeave},
-	{"get_trace_mask", []string{"gtmk"}, nothing, access.RightReadMetrics, (*commandService).traceMask},
-	{"handover", nil, treeStats, access.RightControl, (*commandService).handover},
-	{"hash", nil, treeStats, access.RightReadMetrics, (*commandService).hash},
-	{"hold", nil, nothing, access.RightControl, func(s *commandService, q *query, o *object) { s.requestMembership(peermsg.RequestPauseAutopilot, q, o) }},
-	{"initial_configuration", []string{"icfg"}, treeStats, access.RightReadMetrics, (*commandService).initialConfiguration},
-	{"is_read_only", []string{"isro"}, treeStats, access.RightReadMetrics, (*commandService).isReadOnly},
-	{"last_snapshot", []string{"lsnp"}, treeStats, access.RightReadMetrics, (*commandService).lastSnapshot},
-	{"leader", []string{"lead"}, treeStats, access.RightReadMetrics, (*commandService).leader},
-	{"leave", nil, nothing, access.RightControl, func(s *commandService, q *query, o *object) { s.requestMembership(peermsg.RequestLeave, q, o) }},
-	{"log_level", nil, nothing, access.RightReadMetrics, (*commandService).logLevel},
-	{"monitor", []string{"mntr"}, nothing, access.RightReadMetrics, (*commandService).monitor},
-	{"observer_connection_stat_reset", []string{"orst"}, treeStats, access.RightResetStats, (*commandService).resetObservers},
-	{"observers", []string{"obsr"}, treeStats, access.RightReadMetrics, (*commandService).observers},
-	{"reconfig", nil, treeStats, access.RightControl, (*commandService).reconfig},
-	{"reload", nil, nothing, access.RightControl, (*commandService).reload},
-	{"restore", []string{"rest"}, treeStats, access.RightRestore, (*commandService).restore},
-	{"resume", nil, nothing, access.RightControl, func(s *commandService, q *query, o *object) {
+	{"backup_barrier", nil, needsTreeStats, access.RightReadAll, (*commandService).backupBarrier},
+	{"configuration", []string{"conf", "config"}, needsTreeStats, access.RightReadMetrics, (*commandService).configuration},
+	{"connection_stat_reset", []string{"crst"}, needsTreeStats, access.RightResetStats, (*commandService).resetConnections},
+	{"connections", []string{"cons"}, needsTreeStats, access.RightReadMetrics, (*commandService).connections},
+	{"dirs", nil, needsTreeStats, access.RightReadMetrics, (*commandService).dirs},
+	{"dump", nil, needsLists, access.RightListPaths, (*commandService).dump},
+	{"end_session", nil, needsTreeStats, access.RightControl, (*commandService).endSession},
+	{"environment", []string{"env", "envi"}, needsNothing, access.RightReadMetrics, (*commandService).environment},
+	{"events", nil, needsNothing, access.RightListPaths, (*commandService).listEvents},
+	{"export_subtree", nil, needsTreeStats, access.RightReadZnode, (*commandService).exportSubtree},
+	{"finalize", nil, needsTreeStats, access.RightControl, (*commandService).finalize},
+	{"force_leave", nil, needsNothing, access.RightControl, (*commandService).forceLeave},
+	{"get_trace_mask", []string{"gtmk"}, needsNothing, access.RightReadMetrics, (*commandService).traceMask},
+	{"handover", nil, needsTreeStats, access.RightControl, (*commandService).handover},
+	{"hash", nil, needsTreeStats, access.RightReadMetrics, (*commandService).hash},
+	{"hold", nil, needsNothing, access.RightControl, func(s *commandService, q *commandRequest, o *orderedObject) {
+		s.requestMembership(peermsg.RequestPauseAutopilot, q, o)
+	}},
+	{"initial_configuration", []string{"icfg"}, needsTreeStats, access.RightReadMetrics, (*commandService).initialConfiguration},
+	{"is_read_only", []string{"isro"}, needsTreeStats, access.RightReadMetrics, (*commandService).isReadOnly},
+	{"last_snapshot", []string{"lsnp"}, needsTreeStats, access.RightReadMetrics, (*commandService).lastSnapshot},
+	{"leader", []string{"lead"}, needsTreeStats, access.RightReadMetrics, (*commandService).leader},
+	{"leave", nil, needsNothing, access.RightControl, func(s *commandService, q *commandRequest, o *orderedObject) {
+		s.requestMembership(peermsg.RequestLeave, q, o)
+	}},
+	{"log_level", nil, needsNothing, access.RightReadMetrics, (*commandService).logLevel},
+	{"monitor", []string{"mntr"}, needsNothing, access.RightReadMetrics, (*commandService).monitor},
+	{"observer_connection_stat_reset", []string{"orst"}, needsTreeStats, access.RightResetStats, (*commandService).resetObservers},
+	{"observers", []string{"obsr"}, needsTreeStats, access.RightReadMetrics, (*commandService).observers},
+	{"reconfig", nil, needsTreeStats, access.RightControl, (*commandService).reconfig},
+	{"reload", nil, needsNothing, access.RightControl, (*commandService).reload},
+	{"restore", []string{"rest"}, needsTreeStats, access.RightRestore, (*commandService).restore},
+	{"resume", nil, needsNothing, access.RightControl, func(s *commandService, q *commandRequest, o *orderedObject) {
 		s.requestMembership(peermsg.RequestResumeAutopilot, q, o)
 	}},
-	{"ruok", nil, treeStats, access.RightReadMetrics, func(*commandService, *query, *object) {}},
-	{"server_stats", []string{"srvr"}, treeStats, access.RightReadMetrics, (*commandService).serverStats},
-	{"servers", nil, nothing, access.RightReadMetrics, (*commandService).listServers},
-	{"sessions", nil, treeStats, access.RightListPaths, (*commandService).sessions},
-	{"set_log_level", nil, nothing, access.RightControl, (*commandService).setLogLevel},
-	{"set_trace_mask", []string{"stmk"}, nothing, access.RightResetStats, (*commandService).setTraceMask},
-	{"shed_connections", []string{"shed"}, treeStats, access.RightControl, (*commandService).shedConnections},
-	{"snapshot", []string{"snap"}, treeStats, access.RightReadAll, (*commandService).snapshot},
-	{"stat_reset", []string{"srst"}, treeStats, access.RightResetStats, (*commandService).resetStats},
-	{"stats", []string{"stat"}, treeStats, access.RightReadMetrics, (*commandService).stats},
-	{"system_properties", []string{"sysp"}, nothing, access.RightReadMetrics, (*commandService).systemProperties},
-	{"top", nil, treeStats, access.RightListPaths, (*commandService).top},
-	{"transactions", nil, treeStats, access.RightReadAll, (*commandService).transactions},
-	{"transfer_leadership", nil, treeStats, access.RightControl, (*commandService).transferLeadership},
-	{"voting_view", nil, treeStats, access.RightReadMetrics, (*commandService).votingView},
-	{"watch_summary", []string{"wchs"}, treeStats, access.RightReadMetrics, (*commandService).watchSummary},
-	{"watches", []string{"wchc"}, lists, access.RightListPaths, (*commandService).watches},
-	{"watches_by_path", []string{"wchp"}, lists, access.RightListPaths, (*commandService).watchesByPath},
-	{"zabstate", nil, nothing, access.RightReadMetrics, (*commandService).zabState},
-	{"znode", nil, treeStats, access.RightReadZnode, (*commandService).znode},
+	{"ruok", nil, needsTreeStats, access.RightReadMetrics, func(*commandService, *commandRequest, *orderedObject) {}},
+	{"server_stats", []string{"srvr"}, needsTreeStats, access.RightReadMetrics, (*commandService).serverStats},
+	{"servers", nil, needsNothing, access.RightReadMetrics, (*commandService).listServers},
+	{"sessions", nil, needsTreeStats, access.RightListPaths, (*commandService).sessions},
+	{"set_log_level", nil, needsNothing, access.RightControl, (*commandService).setLogLevel},
+	{"set_trace_mask", []string{"stmk"}, needsNothing, access.RightResetStats, (*commandService).setTraceMask},
+	{"shed_connections", []string{"shed"}, needsTreeStats, access.RightControl, (*commandService).shedConnections},
+	{"snapshot", []string{"snap"}, needsTreeStats, access.RightReadAll, (*commandService).snapshot},
+	{"stat_reset", []string{"srst"}, needsTreeStats, access.RightResetStats, (*commandService).resetStats},
+	{"stats", []string{"stat"}, needsTreeStats, access.RightReadMetrics, (*commandService).stats},
+	{"system_properties", []string{"sysp"}, needsNothing, access.RightReadMetrics, (*commandService).systemProperties},
+	{"top", nil, needsTreeStats, access.RightListPaths, (*commandService).top},
+	{"transactions", nil, needsTreeStats, access.RightReadAll, (*commandService).transactions},
+	{"transfer_leadership", nil, needsTreeStats, access.RightControl, (*commandService).transferLeadership},
+	{"voting_view", nil, needsTreeStats, access.RightReadMetrics, (*commandService).votingView},
+	{"watch_summary", []string{"wchs"}, needsTreeStats, access.RightReadMetrics, (*commandService).watchSummary},
+	{"watches", []string{"wchc"}, needsLists, access.RightListPaths, (*commandService).watches},
+	{"watches_by_path", []string{"wchp"}, needsLists, access.RightListPaths, (*commandService).watchesByPath},
+	{"zabstate", nil, needsNothing, access.RightReadMetrics, (*commandService).zabState},
+	{"znode", nil, needsTreeStats, access.RightReadZnode, (*commandService).znode},
 }
 
-// find returns the command with a name, nil if there is none.
-func find(name string) *command {
+// findCommand returns the command with a name, nil if there is none.
+func findCommand(name string) *command {
 	for i := range commands {
 		if c := &commands[i]; c.name == name || slices.Contains(c.aliases, name) {
 			return c
@@ -161,53 +165,53 @@ func find(name string) *command {
 // serveCommand answers a request for a command.
 func (s *commandService) serveCommand(w http.ResponseWriter, r *http.Request) {
 	name := strings.TrimPrefix(strings.TrimPrefix(r.URL.Path, s.o.Info.Config.Admin.CommandURL), "/")
-	c := find(name)
+	c := findCommand(name)
 	switch {
 	case name == "":
-		s.front.RunEvictable(r, func() { s.links(w) })
+		s.httpServer.RunEvictable(r, func() { s.writeCommandIndex(w) })
 	case c == nil:
-		var o object
+		var o orderedObject
 		o.put("command", name)
 		o.put("error", "Unknown command: "+name)
-		s.front.RunEvictable(r, func() { replyJSON(w, http.StatusOK, o) })
-	case c.right == access.RightResetStats && (crossSite(r) || s.origins.maybeRebound(r)): // reject CSRF through a link on another site
+		s.httpServer.RunEvictable(r, func() { replyJSON(w, http.StatusOK, o) })
+	case c.requiredRight == access.RightResetStats && (isCrossSite(r) || s.origins.maybeRebound(r)): // reject CSRF through a link on another site
 		http.Error(w, "cross-origin requests may not change the server", http.StatusForbidden)
 	case c.isBulkTransfer():
-		s.front.RunProtectedFromEviction(r, func() { s.command(w, r, c) })
+		s.httpServer.RunProtectedFromEviction(r, func() { s.command(w, r, c) })
 	case c.name == "events" && r.URL.Query().Get("scope") != "server", c.name == "export_subtree":
-		s.serve(w, r, s.gathering, c.key(r), func(w http.ResponseWriter, r *http.Request) { s.command(w, r, c) })
+		s.serveInPool(w, r, s.slowRequestPool, c.key(r), func(w http.ResponseWriter, r *http.Request) { s.command(w, r, c) })
 	default:
-		s.serve(w, r, s.queries, c.key(r), func(w http.ResponseWriter, r *http.Request) { s.command(w, r, c) })
+		s.serveInPool(w, r, s.queryPool, c.key(r), func(w http.ResponseWriter, r *http.Request) { s.command(w, r, c) })
 	}
 }
 
 func (s *commandService) command(w http.ResponseWriter, r *http.Request, c *command) {
-	q, o := &query{Request: r, out: w, status: http.StatusOK, right: c.right}, object{}
-	if c.right == access.RightResetStats {
+	q, o := &commandRequest{Request: r, out: w, status: http.StatusOK, requiredRight: c.requiredRight}, orderedObject{}
+	if c.requiredRight == access.RightResetStats {
 		if q.resetWord = c.aliases[0]; q.resetWord == "orst" { // orst is not a four-letter word, so the whitelist entry of crst applies
 			q.resetWord = "crst"
 		}
 	}
-	if s.run(c, q, &o); !q.sent {
+	if s.run(c, q, &o); !q.responseWritten {
 		replyJSON(w, q.status, o)
 	}
 }
 
-func replyJSON(w http.ResponseWriter, status int, o object) {
+func replyJSON(w http.ResponseWriter, status int, o orderedObject) {
 	w.Header().Set("Content-Type", "application/json")
 	overload.WriteResponse(w, status, encode(o))
 }
 
 // run validates and authorizes a request, and then executes the command.
-func (s *commandService) run(c *command, q *query, o *object) {
+func (s *commandService) run(c *command, q *commandRequest, o *orderedObject) {
 	defer func() {
-		failed := slices.ContainsFunc(*o, func(f field) bool { return f.name == "error" })
+		failed := slices.ContainsFunc(*o, func(f objectField) bool { return f.name == "error" })
 		if o.put("command", c.name); !failed {
 			o.put("error", nil)
 		}
 	}()
 	method := http.MethodGet
-	if c.right.IsAudited() {
+	if c.requiredRight.IsAudited() {
 		method = http.MethodPost
 	}
 	if q.Method != method && (method == http.MethodPost || q.Method != http.MethodHead) {
@@ -215,9 +219,9 @@ func (s *commandService) run(c *command, q *query, o *object) {
 		q.fail(o, http.StatusMethodNotAllowed, c.name+" answers "+method+" requests only")
 		return
 	}
-	if c.needs != nothing {
+	if c.needs != needsNothing {
 		var err error
-		if q.tree, err = s.tree.describe(c.needs == lists); err != nil {
+		if q.tree, err = s.tree.describe(c.needs == needsLists); err != nil {
 			q.fail(o, http.StatusServiceUnavailable, err.Error())
 			return
 		}
@@ -226,22 +230,22 @@ func (s *commandService) run(c *command, q *query, o *object) {
 			return
 		}
 	}
-	if c.right != access.RightReadMetrics {
+	if c.requiredRight != access.RightReadMetrics {
 		if status, why := s.auth.authorize(q); why != "" {
-			if c.right.IsAudited() {
-				s.audit(q.Request, q.caller, c.operation(), true)
+			if c.requiredRight.IsAudited() {
+				s.audit(q.Request, q.caller, c.auditOperation(), true)
 			}
 			q.fail(o, status, why)
 			return
 		}
 	}
-	if why := s.disabledBy(c.right); why != "" {
+	if why := s.disabledBy(c.requiredRight); why != "" {
 		if q.status = http.StatusServiceUnavailable; c.name != "snapshot" && c.name != "restore" { // ZooKeeper gives no error text when snapshot or restore is disabled
 			o.put("error", why)
 		}
 		return
 	}
-	c.answer(s, q, o)
+	c.respond(s, q, o)
 }
 
 // disabledBy returns a message naming the configuration key that disables a right, or "" if it is enabled.
@@ -256,8 +260,8 @@ func (s *backend) disabledBy(right access.Right) (why string) {
 	return ""
 }
 
-// links writes a page with links to all commands.
-func (s *commandService) links(w http.ResponseWriter) {
+// writeCommandIndex writes a page with links to all commands.
+func (s *commandService) writeCommandIndex(w http.ResponseWriter) {
 	var b strings.Builder
 	for _, c := range commands {
 		fmt.Fprintf(&b, "<a href=\"%s/%s\">%s</a>\n<br/>\n", s.o.Info.Config.Admin.CommandURL, c.name, c.name)

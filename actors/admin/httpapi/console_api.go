@@ -36,19 +36,19 @@ const (
 // consoleService is the console's backend: logins, znode edits, subtree sizes and the data of the charts.
 type consoleService struct {
 	*backend
-	origins *originPolicy
-	auth    *authService
-	edits   *overload.WorkerPool
-	sizes   *sizeScanner
-	history *metricsHistory
+	origins  *originPolicy
+	auth     *authService
+	editPool *overload.WorkerPool
+	sizes    *sizeScanner
+	history  *metricsHistory
 
-	gathering *overload.WorkerPool // see commandService.gathering
-	overviews map[string]*gatherer // by the keys of chartSpans
+	slowRequestPool *overload.WorkerPool // see commandService.gathering
+	overviews       map[string]*gatherer // by the keys of chartSpans
 }
 
 func newConsoleService(b *backend, origins *originPolicy, auth *authService, relay *relayService, gathering *overload.WorkerPool) *consoleService {
-	s := &consoleService{backend: b, origins: origins, auth: auth, edits: overload.NewWorkerPool(poolSize),
-		sizes: &sizeScanner{measure: b.o.MeasureSizes}, history: newMetricsHistory(), gathering: gathering, overviews: make(map[string]*gatherer)}
+	s := &consoleService{backend: b, origins: origins, auth: auth, editPool: overload.NewWorkerPool(poolSize),
+		sizes: &sizeScanner{measure: b.o.MeasureSizes}, history: newMetricsHistory(), slowRequestPool: gathering, overviews: make(map[string]*gatherer)}
 	for minutes := range chartSpans {
 		s.overviews[minutes] = &gatherer{backend: b, send: relay.send, url: ownOverviewPath + "?minutes=" + minutes}
 	}
@@ -61,10 +61,10 @@ func (s *consoleService) serveConsoleAPI(w http.ResponseWriter, r *http.Request)
 	asked := map[string]http.HandlerFunc{
 		"GET " + loginPath: s.serveCurrentUser, "POST " + loginPath: s.logIn, "POST " + logoutPath: s.logOut,
 		"GET " + nodePath:        func(w http.ResponseWriter, r *http.Request) { s.showNode(w, r, c) },
-		"POST " + nodePath:       func(w http.ResponseWriter, r *http.Request) { s.change(w, r, c) },
+		"POST " + nodePath:       func(w http.ResponseWriter, r *http.Request) { s.handleEdit(w, r, c) },
 		"GET " + sizesPath:       func(w http.ResponseWriter, r *http.Request) { s.showSubtrees(w, r, c) },
 		"GET " + historyPath:     s.serveHistory,
-		"GET " + exportPath:      func(w http.ResponseWriter, r *http.Request) { s.exportAs(w, r, c) },
+		"GET " + exportPath:      func(w http.ResponseWriter, r *http.Request) { s.exportAsLoggedInUser(w, r, c) },
 		"GET " + overviewPath:    s.serveOverview,
 		"GET " + ownOverviewPath: s.serveOwnOverview,
 	}[r.Method+" "+r.URL.Path]
@@ -72,18 +72,18 @@ func (s *consoleService) serveConsoleAPI(w http.ResponseWriter, r *http.Request)
 		return false
 	}
 	if r.Method == http.MethodPost && r.Header.Get("Content-Type") != "application/json" {
-		refuse(w, http.StatusUnsupportedMediaType, "request", "want application/json") // against CSRF: an HTML form cannot send this content type
+		writeConsoleError(w, http.StatusUnsupportedMediaType, "request", "want application/json") // against CSRF: an HTML form cannot send this content type
 		return true
 	}
 	readsZnodes := r.URL.Path == nodePath || r.URL.Path == exportPath
 	if why := s.disabledBy(access.RightReadZnode); why != "" && (readsZnodes || r.URL.Path == sizesPath) {
-		refuse(w, http.StatusServiceUnavailable, "off", why)
+		writeConsoleError(w, http.StatusServiceUnavailable, "off", why)
 		return true
 	}
-	most := int64(maxBody)
+	most := int64(maxRequestBodyBytes)
 	if readsZnodes {
 		if !c.Authenticated {
-			refuse(w, http.StatusUnauthorized, "login", "log in first")
+			writeConsoleError(w, http.StatusUnauthorized, "login", "log in first")
 			return true
 		}
 		most += 2 * int64(s.o.Info.Config.JuteMaxBuffer) // allow for znode data encoded in base64
@@ -92,17 +92,17 @@ func (s *consoleService) serveConsoleAPI(w http.ResponseWriter, r *http.Request)
 			return true
 		}
 	}
-	pool := s.edits
+	pool := s.editPool
 	if r.URL.Path == overviewPath || r.URL.Path == exportPath {
-		pool = s.gathering
+		pool = s.slowRequestPool
 	}
-	s.front.ServeInPool(w, r, most, pool, "", asked)
+	s.httpServer.ServeInPool(w, r, most, pool, "", asked)
 	return true
 }
 
-// refuse responds with an error: a code that the console translates, and a message.
-func refuse(w http.ResponseWriter, status int, reason, why string) {
-	var o object
+// writeConsoleError responds with an error: a code that the console translates, and a message.
+func writeConsoleError(w http.ResponseWriter, status int, reason, why string) {
+	var o orderedObject
 	o.put("error", why)
 	o.put("reason", reason)
 	replyJSON(w, status, o)
@@ -110,18 +110,18 @@ func refuse(w http.ResponseWriter, status int, reason, why string) {
 
 // refuseSize rejects a change that exceeds jute.maxbuffer.
 func (s *consoleService) refuseSize(w http.ResponseWriter) {
-	refuse(w, http.StatusRequestEntityTooLarge, "size", "the data is too large: jute.maxbuffer allows requests of "+strconv.Itoa(s.o.Info.Config.JuteMaxBuffer)+" bytes")
+	writeConsoleError(w, http.StatusRequestEntityTooLarge, "size", "the data is too large: jute.maxbuffer allows requests of "+strconv.Itoa(s.o.Info.Config.JuteMaxBuffer)+" bytes")
 }
 
 func (s *consoleService) serveCurrentUser(w http.ResponseWriter, r *http.Request) {
-	var o object
+	var o orderedObject
 	o.put("user", nil)
 	if l := s.auth.logins.lookup(r); l != nil {
-		o = object{{"user", l.user}}
+		o = orderedObject{{"user", l.user}}
 	} else if c := s.auth.connectionIdentity(r); c.Authenticated {
-		o = object{{"user", strings.Join(callerNames(c), ", ")}}
+		o = orderedObject{{"user", strings.Join(callerNames(c), ", ")}}
 	}
-	if s.auth.tickets() != nil {
+	if s.auth.kerberos() != nil {
 		o.put("tickets", true)
 	}
 	replyJSON(w, http.StatusOK, o)
@@ -135,7 +135,7 @@ func (s *consoleService) logIn(w http.ResponseWriter, r *http.Request) {
 		Ticket               bool // use Kerberos; the browser adds the header after a challenge
 	}
 	if err := json.NewDecoder(r.Body).Decode(&ask); err != nil {
-		refuse(w, http.StatusBadRequest, "request", err.Error())
+		writeConsoleError(w, http.StatusBadRequest, "request", err.Error())
 		return
 	}
 	if ask.Ticket {
@@ -146,7 +146,7 @@ func (s *consoleService) logIn(w http.ResponseWriter, r *http.Request) {
 	if wait := s.auth.logins.attempt(from); wait > 0 {
 		seconds := int(wait.Seconds()) + 1
 		w.Header().Set("Retry-After", strconv.Itoa(seconds))
-		refuse(w, http.StatusTooManyRequests, "wait", "too many failed authentications from this address: try again in "+strconv.Itoa(seconds)+" s")
+		writeConsoleError(w, http.StatusTooManyRequests, "wait", "too many failed authentications from this address: try again in "+strconv.Itoa(seconds)+" s")
 		return
 	}
 	ids, known := s.auth.saslUser(ask.User, ask.Password)
@@ -158,45 +158,45 @@ func (s *consoleService) logIn(w http.ResponseWriter, r *http.Request) {
 	switch {
 	case err != nil:
 		s.auth.logins.succeeded(from) // a server error does not count as a failed login
-		refuse(w, http.StatusServiceUnavailable, "away", err.Error())
+		writeConsoleError(w, http.StatusServiceUnavailable, "away", err.Error())
 		return
 	case !known:
 		s.o.Info.Metrics.AuthFailed.Add(1)
-		s.o.Log.Warn().Str("code", "console_login_failed").Str("client", origin(r).Addr().String()).Msg("web console login failed")
-		refuse(w, http.StatusUnauthorized, "unknown", "no ACL names this user with this password")
+		s.o.Log.Warn().Str("code", "console_login_failed").Str("client", remoteAddress(r).Addr().String()).Msg("web console login failed")
+		writeConsoleError(w, http.StatusUnauthorized, "unknown", "no ACL names this user with this password")
 		return
 	}
 	s.auth.logins.succeeded(from)
 	s.startLogin(w, r, ask.User, ids)
-	s.auth.logins.trust(w, r, ask.User)
-	replyJSON(w, http.StatusOK, object{{"user", ask.User}})
+	s.auth.logins.setTrustedCookie(w, r, ask.User)
+	replyJSON(w, http.StatusOK, orderedObject{{"user", ask.User}})
 }
 
 // startLogin creates a console login, and sets its cookie.
 func (s *consoleService) startLogin(w http.ResponseWriter, r *http.Request, user string, ids []wire.ID) {
-	http.SetCookie(w, &http.Cookie{Name: loginCookie, Value: s.auth.logins.begin(user, ids), Path: "/", HttpOnly: true, Secure: r.TLS != nil, SameSite: http.SameSiteStrictMode})
+	http.SetCookie(w, &http.Cookie{Name: loginCookie, Value: s.auth.logins.create(user, ids), Path: "/", HttpOnly: true, Secure: r.TLS != nil, SameSite: http.SameSiteStrictMode})
 }
 
 func (s *consoleService) logOut(w http.ResponseWriter, r *http.Request) {
-	s.auth.logins.end(r)
+	s.auth.logins.logOut(r)
 	http.SetCookie(w, &http.Cookie{Name: loginCookie, Path: "/", MaxAge: -1, HttpOnly: true, Secure: r.TLS != nil, SameSite: http.SameSiteStrictMode})
-	replyJSON(w, http.StatusOK, object{{"user", nil}})
+	replyJSON(w, http.StatusOK, orderedObject{{"user", nil}})
 }
 
 // showNode responds with a znode as the admin command "znode" does, and adds the user's permissions on that znode.
 func (s *consoleService) showNode(w http.ResponseWriter, r *http.Request, c access.Caller) {
-	q, o := &query{Request: r, out: w, status: http.StatusOK, caller: c}, object{}
-	if may := s.show(q, &o); may != 0 {
+	q, o := &commandRequest{Request: r, out: w, status: http.StatusOK, caller: c}, orderedObject{}
+	if may := s.addZnodeToResponse(q, &o); may != 0 {
 		o.put("may", permissionNames(may))
 	}
 	replyJSON(w, q.status, o)
 }
 
-// exportAs exports a subtree with the permissions of the user who has logged in.
-func (s *consoleService) exportAs(w http.ResponseWriter, r *http.Request, c access.Caller) {
-	q, o := &query{Request: r, out: w, status: http.StatusOK, caller: c}, object{}
+// exportAsLoggedInUser exports a subtree with the permissions of the user who has logged in.
+func (s *consoleService) exportAsLoggedInUser(w http.ResponseWriter, r *http.Request, c access.Caller) {
+	q, o := &commandRequest{Request: r, out: w, status: http.StatusOK, caller: c}, orderedObject{}
 	s.export(q, &o)
-	if !q.sent {
+	if !q.responseWritten {
 		replyJSON(w, q.status, o)
 	}
 }
@@ -214,25 +214,25 @@ func permissionNames(may wire.Perm) (names []string) {
 	return names
 }
 
-// edit is a change to a znode that a console user requests.
-type edit struct {
+// znodeEdit is a change to a znode that a console user requests.
+type znodeEdit struct {
 	Do      string // create, set, delete or acl
 	Path    string
 	Data    []byte
-	ACL     []entry
+	ACL     []aclEntryJSON
 	Version int32 // expected version of the data or of the ACL
 }
 
-// change applies a console user's edit through a ZooKeeper session with the user's identities, so that ACLs, quotas and
+// handleEdit applies a console user's edit through a ZooKeeper session with the user's identities, so that ACLs, quotas and
 // the audit log apply as for any client.
-func (s *consoleService) change(w http.ResponseWriter, r *http.Request, c access.Caller) {
-	var e edit
+func (s *consoleService) handleEdit(w http.ResponseWriter, r *http.Request, c access.Caller) {
+	var e znodeEdit
 	if err := json.NewDecoder(r.Body).Decode(&e); err != nil {
-		refuse(w, http.StatusBadRequest, "request", err.Error())
+		writeConsoleError(w, http.StatusBadRequest, "request", err.Error())
 		return
 	}
 	if !wire.ValidPath(e.Path) || e.Path == "/" && e.Do != "set" && e.Do != "acl" {
-		refuse(w, http.StatusBadRequest, "path", "the znode does not exist")
+		writeConsoleError(w, http.StatusBadRequest, "path", "the znode does not exist")
 		return
 	}
 	const besides = 20 // minimum encoded size of a request in bytes, excluding its path and data
@@ -242,27 +242,27 @@ func (s *consoleService) change(w http.ResponseWriter, r *http.Request, c access
 	}
 	acl, err := readACL(e.ACL)
 	if err != nil {
-		refuse(w, http.StatusBadRequest, "acl", err.Error())
+		writeConsoleError(w, http.StatusBadRequest, "acl", err.Error())
 		return
 	}
 	err = s.applyEdit(r, &e, acl, c.IDs)
 	var code wire.ErrorCode
 	switch {
 	case err == nil:
-		s.o.Log.Info().Str("code", "console_edit").Str("do", e.Do).Str("path", e.Path).Str("client", caller(r)).Msg("znode changed through the web console")
-		replyJSON(w, http.StatusOK, object{{"path", e.Path}})
+		s.o.Log.Info().Str("code", "console_edit").Str("do", e.Do).Str("path", e.Path).Str("client", callerIP(r)).Msg("znode changed through the web console")
+		replyJSON(w, http.StatusOK, orderedObject{{"path", e.Path}})
 	case errors.As(err, &code) && code == wire.NoAuth:
-		refuse(w, http.StatusForbidden, "NoAuth", "the ACL does not allow it")
+		writeConsoleError(w, http.StatusForbidden, "NoAuth", "the ACL does not allow it")
 	case errors.As(err, &code):
-		refuse(w, http.StatusConflict, strconv.Itoa(int(code)), code.Error())
+		writeConsoleError(w, http.StatusConflict, strconv.Itoa(int(code)), code.Error())
 	case client.OutcomeUnknown(err):
-		refuse(w, http.StatusServiceUnavailable, "outcome", "the outcome of the change is unknown: "+err.Error())
+		writeConsoleError(w, http.StatusServiceUnavailable, "outcome", "the outcome of the change is unknown: "+err.Error())
 	default:
-		refuse(w, http.StatusServiceUnavailable, "away", err.Error())
+		writeConsoleError(w, http.StatusServiceUnavailable, "away", err.Error())
 	}
 }
 
-func (s *consoleService) applyEdit(r *http.Request, e *edit, acl []wire.ACL, ids []wire.ID) error {
+func (s *consoleService) applyEdit(r *http.Request, e *znodeEdit, acl []wire.ACL, ids []wire.ID) error {
 	return s.withSession(r, ids, func(ctx context.Context, c *client.Conn) (err error) {
 		switch e.Do {
 		case "create":
@@ -281,7 +281,7 @@ func (s *consoleService) applyEdit(r *http.Request, e *edit, acl []wire.ACL, ids
 }
 
 // create creates a persistent znode for a console user, with the ACL of its parent.
-func (s *consoleService) create(ctx context.Context, c *client.Conn, e *edit, ids []wire.ID) error {
+func (s *consoleService) create(ctx context.Context, c *client.Conn, e *znodeEdit, ids []wire.ID) error {
 	parent, _ := wire.SplitPath(e.Path)
 	found, err := s.o.InspectZnode(parent, ids, treeTimeout)
 	switch {
@@ -294,8 +294,8 @@ func (s *consoleService) create(ctx context.Context, c *client.Conn, e *edit, id
 	return err
 }
 
-// origin returns the remote address of a request.
-func origin(r *http.Request) netip.AddrPort {
+// remoteAddress returns the remote address of a request.
+func remoteAddress(r *http.Request) netip.AddrPort {
 	a, err := netip.ParseAddrPort(r.RemoteAddr)
 	if err != nil {
 		return netip.AddrPort{}

@@ -19,29 +19,29 @@ func with(token string) *http.Request {
 func TestLogins_ExpireWhenIdleOrOld(t *testing.T) {
 	l, now := newLogins(), time.Now()
 	l.now = func() time.Time { return now }
-	idle, busy := l.begin("a", []wire.ID{{Scheme: "digest", ID: "a:x"}}), l.begin("b", nil)
-	for range int(maxLoginAge/idleLogin) * 2 {
-		if now = now.Add(idleLogin/2 + 1); l.lookup(with(busy)) == nil {
+	idle, busy := l.create("a", []wire.ID{{Scheme: "digest", ID: "a:x"}}), l.create("b", nil)
+	for range int(maxLoginAge/loginIdleTimeout) * 2 {
+		if now = now.Add(loginIdleTimeout/2 + 1); l.lookup(with(busy)) == nil {
 			break
 		}
 	}
 	if l.lookup(with(idle)) != nil || l.lookup(with(busy)) != nil || l.lookup(with("")) != nil || l.lookup(&http.Request{}) != nil {
 		t.Error("an expired or unknown login token is still accepted")
 	}
-	third := l.begin("c", nil)
+	third := l.create("c", nil)
 	if got := l.lookup(with(third)); got == nil || got.user != "c" {
 		t.Errorf("login = %+v, want that of user c", got)
 	}
-	if l.end(with(third)); l.lookup(with(third)) != nil {
+	if l.logOut(with(third)); l.lookup(with(third)) != nil {
 		t.Error("the login token is still accepted after logout")
 	}
-	first := l.begin("", nil)
+	first := l.create("", nil)
 	now = now.Add(time.Second)
 	for range maxLogins {
-		l.begin("", nil)
+		l.create("", nil)
 	}
-	if len(l.all) != maxLogins || l.lookup(with(first)) != nil {
-		t.Errorf("got %d logins, want %d, without the oldest", len(l.all), maxLogins)
+	if len(l.byToken) != maxLogins || l.lookup(with(first)) != nil {
+		t.Errorf("got %d logins, want %d, without the oldest", len(l.byToken), maxLogins)
 	}
 }
 
@@ -50,7 +50,9 @@ func TestLogins_ExpireWhenIdleOrOld(t *testing.T) {
 func TestLogins_FailuresThrottleOnlyTheSameAddress(t *testing.T) {
 	l, now := newLogins(), time.Now()
 	l.now = func() time.Time { return now }
-	at := func(address string) source { return source{network: clientNetwork(netip.MustParseAddr(address))} }
+	at := func(address string) loginSource {
+		return loginSource{network: clientNetwork(netip.MustParseAddr(address))}
+	}
 	bad, near, good := at("2001:db8::1"), at("2001:db8::2"), at("10.0.0.1")
 	for range freeAttempts {
 		if l.attempt(bad) != 0 {
@@ -77,10 +79,10 @@ func TestLogins_FailuresThrottleOnlyTheSameAddress(t *testing.T) {
 		}
 	}
 	for i := range 2 * maxTrackedClients {
-		l.attempt(source{network: clientNetwork(netip.AddrFrom4([4]byte{10, byte(i >> 16), byte(i >> 8), byte(i)}))})
+		l.attempt(loginSource{network: clientNetwork(netip.AddrFrom4([4]byte{10, byte(i >> 16), byte(i >> 8), byte(i)}))})
 	}
-	if len(l.backoff.failing) > maxTrackedClients+1 {
-		t.Errorf("the backoff tracks %d addresses, want at most %d", len(l.backoff.failing), maxTrackedClients+1)
+	if len(l.backoff.failuresBySource) > maxTrackedClients+1 {
+		t.Errorf("the backoff tracks %d addresses, want at most %d", len(l.backoff.failuresBySource), maxTrackedClients+1)
 	}
 }
 
@@ -90,11 +92,11 @@ func TestLogins_SuccessDoesNotResetBackoff(t *testing.T) {
 	l.now = func() time.Time { return now }
 	guesses := 0
 	for range 100 {
-		if l.attempt(source{}) == 0 {
+		if l.attempt(loginSource{}) == 0 {
 			guesses++
 		}
-		if l.attempt(source{}) == 0 {
-			l.succeeded(source{})
+		if l.attempt(loginSource{}) == 0 {
+			l.succeeded(loginSource{})
 		}
 	}
 	if guesses != freeAttempts+1 {
@@ -103,10 +105,10 @@ func TestLogins_SuccessDoesNotResetBackoff(t *testing.T) {
 	guesses = 0
 	for range int(backoffResetAfter / time.Second) {
 		now = now.Add(time.Second)
-		if l.attempt(source{}) == 0 {
-			l.succeeded(source{})
+		if l.attempt(loginSource{}) == 0 {
+			l.succeeded(loginSource{})
 		}
-		if l.attempt(source{}) == 0 {
+		if l.attempt(loginSource{}) == 0 {
 			guesses++
 		}
 	}
@@ -120,29 +122,29 @@ func TestLogins_SuccessDoesNotResetBackoff(t *testing.T) {
 func TestLogins_PasswordGuessingThrottlesOnlyAttackerNetworks(t *testing.T) {
 	l, now := newLogins(), time.Now()
 	l.now = func() time.Time { return now }
-	at := func(a netip.Addr) source { return source{network: clientNetwork(a), user: "super"} }
-	guesser := func(i int) source {
+	at := func(a netip.Addr) loginSource { return loginSource{network: clientNetwork(a), user: "super"} }
+	guesser := func(i int) loginSource {
 		return at(netip.AddrFrom16([16]byte{0x20, 0x01, 0x0d, 0xb8, 0, byte(i >> 16), byte(i >> 8), byte(i)}))
 	}
 	for i := range maxTrackedClients + 2*freeAttempts {
 		l.recordFailure(guesser(i), fmt.Sprint("super:guess", i))
 	}
-	if l.wait(guesser(2*maxTrackedClients)) <= 0 {
+	if l.remainingDelay(guesser(2*maxTrackedClients)) <= 0 {
 		t.Error("another address in the attacker's network is not throttled")
 	}
 	client := guesser(3 * maxTrackedClients)
-	client.trusted = "super"
-	for what, c := range map[string]source{
+	client.knownUser = "super"
+	for what, c := range map[string]loginSource{
 		"in another network": at(netip.MustParseAddr("10.0.0.1")), "with IPv6": at(netip.MustParseAddr("2001:db9::1")), "known": client,
 	} {
-		if wait := l.wait(c); wait > 0 {
+		if wait := l.remainingDelay(c); wait > 0 {
 			t.Errorf("a client that has sent no wrong password waits %v: %s", wait, what)
 		}
 	}
 	for i := range 1 << 16 {
 		l.recordFailure(at(netip.AddrFrom4([4]byte{byte(i >> 8), byte(i), 1, 1})), fmt.Sprint("super:other", i))
 	}
-	if len(l.backoff.failing) > 2*maxTrackedClients+1 {
-		t.Errorf("the backoff tracks %d sources, want at most %d", len(l.backoff.failing), 2*maxTrackedClients+1)
+	if len(l.backoff.failuresBySource) > 2*maxTrackedClients+1 {
+		t.Errorf("the backoff tracks %d sources, want at most %d", len(l.backoff.failuresBySource), 2*maxTrackedClients+1)
 	}
 }

@@ -10,14 +10,14 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// maxBody is the maximum size of a request body.
-const maxBody = 4 << 10
+// maxRequestBodyBytes is the maximum size of a request body.
+const maxRequestBodyBytes = 4 << 10
 
 // shedConnections closes a share of the client connections, to rebalance load after a server was down. The name and the
 // fields are those of Apache ZooKeeper 3.10.
-func (s *commandService) shedConnections(q *query, o *object) {
+func (s *commandService) shedConnections(q *commandRequest, o *orderedObject) {
 	var body struct{ Percentage *float64 }
-	text, err := io.ReadAll(io.LimitReader(q.Body, maxBody))
+	text, err := io.ReadAll(io.LimitReader(q.Body, maxRequestBodyBytes))
 	if err == nil {
 		err = json.Unmarshal(text, &body)
 	}
@@ -32,14 +32,14 @@ func (s *commandService) shedConnections(q *query, o *object) {
 		percent := int(*body.Percentage)
 		n := s.o.ShedConnections(percent)
 		s.audit(q.Request, q.caller, shedOperation, false)
-		s.o.Log.Info().Str("code", "connections_shed").Int("connections", n).Int("percentage", percent).Str("by", caller(q.Request)).Strs("users", callerNames(q.caller)).Msg("shedding client connections at an operator's request")
+		s.o.Log.Info().Str("code", "connections_shed").Int("connections", n).Int("percentage", percent).Str("by", callerIP(q.Request)).Strs("users", callerNames(q.caller)).Msg("shedding client connections at an operator's request")
 		o.put("connections_shed", n)
 		o.put("percentage_requested", percent)
 	}
 }
 
 // handover makes this server, the leader, transfer leadership to any other voter.
-func (s *commandService) handover(q *query, o *object) {
+func (s *commandService) handover(q *commandRequest, o *orderedObject) {
 	f := s.o.Info
 	switch {
 	case !q.caller.Authenticated && f.DeniedByKeeperAllowList("ydld"): // the command does what that word does
@@ -51,7 +51,7 @@ func (s *commandService) handover(q *query, o *object) {
 		q.fail(o, http.StatusConflict, "the leader cannot step down: no other server is up to date")
 	default:
 		s.audit(q.Request, q.caller, "handover", false)
-		s.o.Log.Info().Str("code", "step_down_requested").Str("by", caller(q.Request)).Strs("users", callerNames(q.caller)).Msg("stepping down as leader at an operator's request")
+		s.o.Log.Info().Str("code", "step_down_requested").Str("by", callerIP(q.Request)).Strs("users", callerNames(q.caller)).Msg("stepping down as leader at an operator's request")
 		s.o.StepDown()
 	}
 }
@@ -61,7 +61,7 @@ const membershipTimeout = 10 * time.Second
 
 // requestMembership asks the leader to remove this server (leave), or to pause or resume automatic membership changes
 // (hold, resume). The HTTP client repeats the command until the response field "done" is true.
-func (s *commandService) requestMembership(w peermsg.MembershipRequest, q *query, o *object) {
+func (s *commandService) requestMembership(w peermsg.MembershipRequest, q *commandRequest, o *orderedObject) {
 	why, err := s.o.RequestMembership(w, membershipTimeout)
 	if err != nil {
 		q.fail(o, http.StatusConflict, err.Error())
@@ -69,7 +69,7 @@ func (s *commandService) requestMembership(w peermsg.MembershipRequest, q *query
 	}
 	if why == "" {
 		s.audit(q.Request, q.caller, string(w), false)
-		s.o.Log.Info().Str("code", "membership_request_applied").Str("wish", string(w)).Str("by", caller(q.Request)).Strs("users", callerNames(q.caller)).Msg("membership command (leave, hold or resume) completed at an operator's request")
+		s.o.Log.Info().Str("code", "membership_request_applied").Str("wish", string(w)).Str("by", callerIP(q.Request)).Strs("users", callerNames(q.caller)).Msg("membership command (leave, hold or resume) completed at an operator's request")
 	}
 	o.put("done", why == "")
 	o.put("why", why)
@@ -77,7 +77,7 @@ func (s *commandService) requestMembership(w peermsg.MembershipRequest, q *query
 
 // reload reloads the configuration file, as SIGHUP does, and responds with the keys that have changed and those that
 // need a restart.
-func (s *commandService) reload(q *query, o *object) {
+func (s *commandService) reload(q *commandRequest, o *orderedObject) {
 	if s.o.ReloadConfig == nil {
 		q.fail(o, http.StatusConflict, "cannot reload: this server has no configuration file")
 		return

@@ -23,7 +23,7 @@ type originPolicy struct{ *backend }
 // crossOriginError returns why a cross-origin browser request is refused, or "" if the request is allowed. Following a
 // link is allowed.
 func (s *originPolicy) crossOriginError(r *http.Request) string {
-	if crossSite(r) && r.Header.Get("Sec-Fetch-Mode") != "navigate" {
+	if isCrossSite(r) && r.Header.Get("Sec-Fetch-Mode") != "navigate" {
 		return fromElsewhere
 	}
 	if origin := r.Header.Get("Origin"); origin != "" && !s.sameOrigin(origin, r) {
@@ -72,8 +72,8 @@ func isBrowser(r *http.Request) bool {
 	return strings.Contains(r.UserAgent(), "Mozilla/")
 }
 
-// crossSite reports whether a page of another origin has caused a request, including by a link.
-func crossSite(r *http.Request) bool {
+// isCrossSite reports whether a page of another origin has caused a request, including by a link.
+func isCrossSite(r *http.Request) bool {
 	site := r.Header.Get("Sec-Fetch-Site")
 	return site == "cross-site" || site == "same-site" // same-site is another port or a sibling subdomain
 }

@@ -85,7 +85,7 @@ func TestCrossSite_RequestsCannotResetStatistics(t *testing.T) {
 		r.Header.Set("Sec-Fetch-Site", "cross-site")
 		r.Header.Set("Sec-Fetch-Mode", "navigate")
 		w := httptest.NewRecorder()
-		if c.right != access.RightResetStats {
+		if c.requiredRight != access.RightResetStats {
 			continue
 		}
 		if s.route(w, r); w.Code != http.StatusForbidden {
@@ -131,7 +131,7 @@ func TestDNSRebinding_GrantsNoAnonymousAccess(t *testing.T) {
 		for i := 0; i < len(c.headers); i += 2 {
 			r.Header.Set(c.headers[i], c.headers[i+1])
 		}
-		if got, why := s.auth.authorize(&query{Request: r, out: httptest.NewRecorder(), tree: &responder.TreeStats{RootACL: wire.OpenACL}}); got != c.want {
+		if got, why := s.auth.authorize(&commandRequest{Request: r, out: httptest.NewRecorder(), tree: &responder.TreeStats{RootACL: wire.OpenACL}}); got != c.want {
 			t.Errorf("Host %s, login %s, headers %v: authorize = %d %s, want %d", c.host, c.login, c.headers, got, why, c.want)
 		}
 	}

@@ -25,8 +25,8 @@ const (
 	debugPath = "/debug"
 	// maxProfile is the longest CPU profile or execution trace.
 	maxProfile = 2 * time.Minute
-	// maxTrace bounds the memory for an execution trace, which ends early when it is reached.
-	maxTrace = 64 << 20
+	// maxTraceBytes bounds the memory for an execution trace, which ends early when it is reached.
+	maxTraceBytes = 64 << 20
 )
 
 const debugIndex = `/debug/pprof/profile?seconds=30   CPU profile
@@ -40,7 +40,7 @@ const debugIndex = `/debug/pprof/profile?seconds=30   CPU profile
 type debugService struct {
 	*backend
 	auth      *authService
-	profiling sync.Mutex // held while a profile is written
+	profileMu sync.Mutex // held while a profile is written
 }
 
 // serveDebug answers the routes below /debug. They work while the server does not serve clients, too, but then only for
@@ -51,30 +51,30 @@ func (s *debugService) serveDebug(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "want GET", http.StatusMethodNotAllowed)
 		return
 	}
-	s.front.RunProtectedFromEviction(r, func() {
+	s.httpServer.RunProtectedFromEviction(r, func() {
 		isAnonymous := r.Header.Get("Authorization") == ""
 		if isAnonymous { // 'go tool pprof' sends no credentials, so the caller's address decides
 			r.Header.Set("Authorization", "ip")
 		}
-		q := &query{Request: r, out: w, right: access.RightDiagnose}
+		q := &commandRequest{Request: r, out: w, requiredRight: access.RightDiagnose}
 		if status, why := s.auth.authorize(q); why != "" {
 			if isAnonymous && status == http.StatusForbidden {
 				status = http.StatusUnauthorized
-				s.auth.challenge(w)
+				s.auth.sendNegotiateChallenge(w)
 			}
-			replyJSON(w, status, object{{"error", why}})
+			replyJSON(w, status, orderedObject{{"error", why}})
 			return
 		}
 		body, status, err := s.diagnose(r)
 		if err != nil {
-			replyJSON(w, status, object{{"error", err.Error()}})
+			replyJSON(w, status, orderedObject{{"error", err.Error()}})
 			return
 		}
 		w.Header().Set("Content-Type", "text/plain;charset=utf-8")
 		if strings.HasPrefix(r.URL.Path, debugPath+"/pprof/") && r.URL.Query().Get("debug") == "" && string(body) != debugIndex {
 			w.Header().Set("Content-Type", "application/octet-stream")
 		}
-		s.front.RunEvictable(r, func() { overload.WriteResponse(w, http.StatusOK, body) })
+		s.httpServer.RunEvictable(r, func() { overload.WriteResponse(w, http.StatusOK, body) })
 	})
 }
 
@@ -88,16 +88,16 @@ func (s *debugService) diagnose(r *http.Request) (body []byte, status int, err e
 	case name == "log" && s.o.LogControl != nil:
 		return s.o.LogControl.RecentLines(), 0, nil
 	case name == "pprof/profile":
-		return record(r, 30, pprof.StartCPUProfile, pprof.StopCPUProfile)
+		return recordProfile(r, 30, pprof.StartCPUProfile, pprof.StopCPUProfile)
 	case name == "pprof/trace":
-		return record(r, 1, trace.Start, trace.Stop)
+		return recordProfile(r, 1, trace.Start, trace.Stop)
 	case strings.HasPrefix(name, "pprof/") && pprof.Lookup(name[len("pprof/"):]) != nil:
 		debug, err := strconv.Atoi(cmp.Or(r.URL.Query().Get("debug"), "0"))
 		if err != nil {
 			return nil, http.StatusBadRequest, errors.New("the URL parameter debug must be 0, 1 or 2")
 		}
-		s.profiling.Lock() // one profile at a time, since each allocates a copy of what it reports
-		defer s.profiling.Unlock()
+		s.profileMu.Lock() // one profile at a time, since each allocates a copy of what it reports
+		defer s.profileMu.Unlock()
 		var b bytes.Buffer
 		err = pprof.Lookup(name[len("pprof/"):]).WriteTo(&b, debug)
 		return b.Bytes(), http.StatusInternalServerError, err
@@ -105,8 +105,8 @@ func (s *debugService) diagnose(r *http.Request) (body []byte, status int, err e
 	return nil, http.StatusNotFound, errors.New("no such debug endpoint: " + debugPath + " lists the available ones")
 }
 
-// record runs a CPU profile or an execution trace. Go allows one of each at a time.
-func record(r *http.Request, seconds int, start func(io.Writer) error, stop func()) (body []byte, status int, err error) {
+// recordProfile runs a CPU profile or an execution trace. Go allows one of each at a time.
+func recordProfile(r *http.Request, seconds int, start func(io.Writer) error, stop func()) (body []byte, status int, err error) {
 	seconds, err = strconv.Atoi(cmp.Or(r.URL.Query().Get("seconds"), strconv.Itoa(seconds)))
 	if most := int(maxProfile.Seconds()); err != nil || seconds < 1 || seconds > most {
 		return nil, http.StatusBadRequest, fmt.Errorf("the URL parameter seconds must be from 1 to %d", most)
@@ -121,26 +121,26 @@ func record(r *http.Request, seconds int, start func(io.Writer) error, stop func
 	case <-r.Context().Done():
 	}
 	stop() // stop returns after the profiler's last write
-	return out.b, 0, nil
+	return out.data, 0, nil
 }
 
-// cappedBuffer collects a profile or trace. It closes its channel when the data exceeds maxTrace, so that the recording
+// cappedBuffer collects a profile or trace. It closes its channel when the data exceeds maxTraceBytes, so that the recording
 // stops.
 type cappedBuffer struct {
-	b    []byte
+	data []byte
 	full chan struct{}
 }
 
 // Write implements io.Writer.
 func (f *cappedBuffer) Write(p []byte) (int, error) {
-	if len(f.b) <= maxTrace && len(f.b)+len(p) > maxTrace {
+	if len(f.data) <= maxTraceBytes && len(f.data)+len(p) > maxTraceBytes {
 		close(f.full)
 	}
-	f.b = append(f.b, p...)
+	f.data = append(f.data, p...)
 	return len(p), nil
 }
 
-func (s *commandService) logLevel(_ *query, o *object) {
+func (s *commandService) logLevel(_ *commandRequest, o *orderedObject) {
 	level, until := s.o.Log.GetLevel(), time.Time{}
 	if s.o.LogControl != nil {
 		level, until = s.o.LogControl.Level()
@@ -152,7 +152,7 @@ func (s *commandService) logLevel(_ *query, o *object) {
 
 // setLogLevel sets the log level from the URL parameter "level". The change lasts for the duration in the parameter
 // "for" or, without that parameter, until the next restart.
-func (s *commandService) setLogLevel(q *query, o *object) {
+func (s *commandService) setLogLevel(q *commandRequest, o *orderedObject) {
 	level, err := logs.ParseLevel(q.URL.Query().Get("level"))
 	duration, wrong := time.ParseDuration(cmp.Or(q.URL.Query().Get("for"), "0"))
 	switch {
@@ -165,7 +165,7 @@ func (s *commandService) setLogLevel(q *query, o *object) {
 	default:
 		s.o.LogControl.SetLevel(level, duration)
 		s.audit(q.Request, q.caller, setLogLevelOperation, false)
-		s.o.Log.Log().Str(zerolog.LevelFieldName, "info").Str("code", "log_level_changed").Stringer("to", level).Dur("for_ms", duration).Str("by", caller(q.Request)).Strs("users", callerNames(q.caller)).
+		s.o.Log.Log().Str(zerolog.LevelFieldName, "info").Str("code", "log_level_changed").Stringer("to", level).Dur("for_ms", duration).Str("by", callerIP(q.Request)).Strs("users", callerNames(q.caller)).
 			Msg("log level changed at an operator's request") // logged regardless of the current level
 		s.logLevel(q, o)
 	}

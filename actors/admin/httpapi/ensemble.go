@@ -16,7 +16,7 @@ import (
 // lookupTimeout is the timeout for resolving a member's host name.
 const lookupTimeout = time.Second
 
-func (s *commandService) leader(q *query, o *object) {
+func (s *commandService) leader(q *commandRequest, o *orderedObject) {
 	f := s.o.Info
 	if !f.Config.Ensemble() {
 		o.put("error", "server is not initialized") // ZooKeeper's error message on a standalone server
@@ -44,33 +44,33 @@ func address(ctx context.Context, host string) string {
 	return host
 }
 
-func (s *commandService) observers(_ *query, o *object) {
+func (s *commandService) observers(_ *commandRequest, o *orderedObject) {
 	synced := int64(0)
 	if s.o.Info.Mode() == monitor.ModeLeader {
 		synced = s.o.Info.Metrics.Ensemble.SyncedObservers.Load()
 	}
 	o.put("synced_observers", synced)
-	o.put("observers", []object{})
+	o.put("observers", []orderedObject{})
 }
 
 // resetObservers is a no-op: there are no per-observer statistics.
-func (s *commandService) resetObservers(*query, *object) {}
+func (s *commandService) resetObservers(*commandRequest, *orderedObject) {}
 
-func (s *commandService) votingView(_ *query, o *object) {
-	view, members := object{}, s.o.Info.ActiveConfig()
+func (s *commandService) votingView(_ *commandRequest, o *orderedObject) {
+	view, members := orderedObject{}, s.o.Info.ActiveConfig()
 	if members.Ensemble() {
 		for _, one := range members.Servers {
 			if one.Role == serverlist.Participant {
-				view.put(strconv.FormatInt(int64(one.ID), 10), s.voter(one))
+				view.put(strconv.FormatInt(int64(one.ID), 10), s.voterJSON(one))
 			}
 		}
 	}
 	o.put("current_config", view)
 }
 
-func (s *commandService) voter(one serverlist.Server) (o object) {
-	o.put("server_addresses", joinAll(one, quorumPort))
-	o.put("election_addresses", joinAll(one, electionPort))
+func (s *commandService) voterJSON(one serverlist.Server) (o orderedObject) {
+	o.put("server_addresses", hostPorts(one, quorumPort))
+	o.put("election_addresses", hostPorts(one, electionPort))
 	o.put("client_address", s.clientAddress(one))
 	o.put("learner_type", one.Role.String())
 	return o
@@ -85,23 +85,23 @@ func (s *commandService) clientAddress(one serverlist.Server) string {
 	if one.ClientPort == 0 {
 		return ""
 	}
-	return join(serverlist.HostOrWildcard(one.ClientAddress), one.ClientPort)
+	return hostPort(serverlist.HostOrWildcard(one.ClientAddress), one.ClientPort)
 }
 
 func quorumPort(a serverlist.Address) int   { return a.QuorumPort }
 func electionPort(a serverlist.Address) int { return a.ElectionPort }
 
-// joinAll returns host:port of each address of a server.
-func joinAll(one serverlist.Server, port func(serverlist.Address) int) (all []string) {
+// hostPorts returns host:port of each address of a server.
+func hostPorts(one serverlist.Server, port func(serverlist.Address) int) (all []string) {
 	for _, a := range one.Addresses() {
-		all = append(all, join(a.Host, port(a)))
+		all = append(all, hostPort(a.Host, port(a)))
 	}
 	return all
 }
 
-func join(host string, port int) string { return net.JoinHostPort(host, strconv.Itoa(port)) }
+func hostPort(host string, port int) string { return net.JoinHostPort(host, strconv.Itoa(port)) }
 
-func (s *commandService) zabState(_ *query, o *object) {
+func (s *commandService) zabState(_ *commandRequest, o *orderedObject) {
 	f := s.o.Info
 	if !f.Config.Ensemble() {
 		o.put("voting", false)
@@ -111,8 +111,8 @@ func (s *commandService) zabState(_ *query, o *object) {
 	self, applied := f.ActiveConfig().Self(), wire.Zxid(f.Metrics.AppliedZxid.Load())
 	o.put("myid", int64(f.Config.MyID))
 	o.put("is_leader", f.Mode() == monitor.ModeLeader)
-	o.put("quorum_address", addresses(self, quorumPort))
-	o.put("election_address", addresses(self, electionPort))
+	o.put("quorum_address", memberAddressesJSON(self, quorumPort))
+	o.put("election_address", memberAddressesJSON(self, electionPort))
 	o.put("client_address", s.clientAddress(self))
 	o.put("voting", self.Role == serverlist.Participant)
 	o.put("last_zxid", applied.String())
@@ -121,10 +121,10 @@ func (s *commandService) zabState(_ *query, o *object) {
 	o.put("zabstate", f.ZabPhase())
 }
 
-// addresses returns a member's quorum or election addresses in the JSON format of ZooKeeper's zabstate command. As in
+// memberAddressesJSON returns a member's quorum or election addresses in the JSON format of ZooKeeper's zabstate command. As in
 // ZooKeeper, all of them are listed as reachable.
-func addresses(one serverlist.Server, port func(serverlist.Address) int) (o object) {
-	all := joinAll(one, port)
+func memberAddressesJSON(one serverlist.Server, port func(serverlist.Address) int) (o orderedObject) {
+	all := hostPorts(one, port)
 	var wildcards, hosts []string
 	var ports []int
 	for _, a := range one.Addresses() {
@@ -148,7 +148,7 @@ func addresses(one serverlist.Server, port func(serverlist.Address) int) (o obje
 	return o
 }
 
-func (s *commandService) lastSnapshot(_ *query, o *object) {
+func (s *commandService) lastSnapshot(_ *commandRequest, o *orderedObject) {
 	zxid, at, ok := s.o.Info.Metrics.Checkpoint.Last()
 	if !ok {
 		zxid, at = ^wire.Zxid(0), time.Unix(-1, 0) // ZooKeeper reports -1 if there is no snapshot

@@ -42,7 +42,7 @@ func (s *probeService) serveHealth(w http.ResponseWriter, r *http.Request) {
 	a := healthAnswer{Report: s.health()}
 	ok, err := a.satisfies(r.URL.Query())
 	if err != nil {
-		replyJSON(w, http.StatusBadRequest, object{{"error", err.Error()}})
+		replyJSON(w, http.StatusBadRequest, orderedObject{{"error", err.Error()}})
 		return
 	}
 	body, err := json.MarshalIndent(a, "", "  ")
@@ -100,7 +100,7 @@ func parseServerID(text string) (wire.ServerID, error) {
 
 // finalize finalizes an upgrade by activating the latest cluster version. The HTTP client repeats the command until the
 // response field "done" is true.
-func (s *commandService) finalize(q *query, o *object) {
+func (s *commandService) finalize(q *commandRequest, o *orderedObject) {
 	r := s.o.Info.Health(q.tree)
 	done := r.ClusterVersion >= schema.MaxClusterVersion
 	if !done {
@@ -109,7 +109,7 @@ func (s *commandService) finalize(q *query, o *object) {
 			return
 		}
 		s.audit(q.Request, q.caller, "finalize", false)
-		s.o.Log.Info().Str("code", "finalize_requested").Str("by", caller(q.Request)).Strs("users", callerNames(q.caller)).Msg("finalizing the upgrade at an operator's request")
+		s.o.Log.Info().Str("code", "finalize_requested").Str("by", callerIP(q.Request)).Strs("users", callerNames(q.caller)).Msg("finalizing the upgrade at an operator's request")
 		s.o.FinalizeUpgrade()
 	}
 	o.put("done", done)
@@ -119,7 +119,7 @@ func (s *commandService) finalize(q *query, o *object) {
 // transferLeadership starts a leadership transfer to the voter in the URL parameter "to" or, by default, to the
 // follower with the least lag. Any member accepts the command. The response field "done" is true if the target is the
 // leader already.
-func (s *commandService) transferLeadership(q *query, o *object) {
+func (s *commandService) transferLeadership(q *commandRequest, o *orderedObject) {
 	if !q.caller.Authenticated && (s.o.Info.DeniedByKeeperAllowList("rqld") || s.o.Info.DeniedByKeeperAllowList("ydld")) { // the command does what those words do
 		s.audit(q.Request, q.caller, transferLeadershipOperation, true)
 		q.fail(o, http.StatusForbidden, "Not authorized to transfer leadership: authenticate, or add rqld and ydld to four_letter_word_allow_list")
@@ -140,7 +140,7 @@ func (s *commandService) transferLeadership(q *query, o *object) {
 	}
 	if to != r.LeaderID {
 		s.audit(q.Request, q.caller, transferLeadershipOperation, false)
-		s.o.Log.Info().Str("code", "leadership_transfer_requested").Int64("to", int64(to)).Str("by", caller(q.Request)).Strs("users", callerNames(q.caller)).Msg("transferring leadership at an operator's request")
+		s.o.Log.Info().Str("code", "leadership_transfer_requested").Int64("to", int64(to)).Str("by", callerIP(q.Request)).Strs("users", callerNames(q.caller)).Msg("transferring leadership at an operator's request")
 		s.o.TransferLeadership(to)
 	}
 	o.put("done", to == r.LeaderID)

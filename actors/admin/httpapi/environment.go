@@ -8,7 +8,7 @@ import (
 	"troupe/actors/admin/monitor"
 )
 
-func (s *commandService) configuration(_ *query, o *object) {
+func (s *commandService) configuration(_ *commandRequest, o *orderedObject) {
 	c := s.o.Info.ReportedConfig()
 	o.put("client_port", c.ClientPort)
 	o.put("data_dir", c.StateDir())
@@ -21,25 +21,25 @@ func (s *commandService) configuration(_ *query, o *object) {
 	o.put("client_port_listen_backlog", c.ClientPortListenBacklog)
 }
 
-func (s *commandService) dirs(_ *query, o *object) {
+func (s *commandService) dirs(_ *commandRequest, o *orderedObject) {
 	h := s.o.Info.Host()
 	o.put("datadir_size", h.DataDirSize)
 	o.put("logdir_size", h.LogDirSize)
 }
 
-func (s *commandService) environment(_ *query, o *object) {
+func (s *commandService) environment(_ *commandRequest, o *orderedObject) {
 	for _, v := range s.o.Info.Environment() {
 		o.put(v.Name, v.Value)
 	}
 }
 
-func (s *commandService) isReadOnly(_ *query, o *object) {
+func (s *commandService) isReadOnly(_ *commandRequest, o *orderedObject) {
 	o.put("read_only", s.o.Info.Mode() == monitor.ModeReadOnly)
 }
 
 // initialConfiguration shows the zoo.cfg of a standalone server. For a member of an ensemble it shows null, as
 // ZooKeeper does.
-func (s *commandService) initialConfiguration(_ *query, o *object) {
+func (s *commandService) initialConfiguration(_ *commandRequest, o *orderedObject) {
 	if s.o.Info.Config.Ensemble() || s.o.RedactedConfig == "" {
 		o.put("initial_configuration", nil)
 		return
@@ -48,7 +48,7 @@ func (s *commandService) initialConfiguration(_ *query, o *object) {
 }
 
 // systemProperties shows those of Java's system properties that have an equivalent here.
-func (s *commandService) systemProperties(_ *query, o *object) {
+func (s *commandService) systemProperties(_ *commandRequest, o *orderedObject) {
 	h, c := s.o.Info.Host(), s.o.Info.Config
 	for _, v := range []monitor.EnvVariable{
 		{Name: "file.separator", Value: string(os.PathSeparator)},

@@ -23,8 +23,8 @@ const (
 	gatherTTL = time.Second
 )
 
-// contribution is one member's part of an ensemble-wide response. The JSON names are part of the admin API.
-type contribution struct {
+// memberResponse is one member's part of an ensemble-wide response. The JSON names are part of the admin API.
+type memberResponse struct {
 	ID    wire.ServerID `json:"id"`
 	Error string        `json:"error,omitempty"` // why the member is not included
 	body  []byte
@@ -36,17 +36,17 @@ type gatherer struct {
 	send func(context.Context, wire.ServerID, peermsg.AdminRequest) peermsg.AdminResponse
 	url  string
 
-	mu   sync.Mutex
-	at   time.Time
-	last []contribution
+	mu        sync.Mutex
+	fetchedAt time.Time
+	cached    []memberResponse
 }
 
 // gather returns the members' responses. The caller must not modify them.
-func (g *gatherer) gather() []contribution {
+func (g *gatherer) gather() []memberResponse {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if time.Since(g.at) < gatherTTL {
-		return g.last
+	if time.Since(g.fetchedAt) < gatherTTL {
+		return g.cached
 	}
 	ctx, cancel := context.WithTimeoutCause(context.Background(), gatherTimeout, errors.New("no answer within "+gatherTimeout.String()))
 	defer cancel()
@@ -55,20 +55,20 @@ func (g *gatherer) gather() []contribution {
 		ids = append(ids, s.ID)
 	}
 	slices.Sort(ids)
-	all := make([]contribution, len(ids))
+	all := make([]memberResponse, len(ids))
 	var asking sync.WaitGroup
 	for i, id := range ids {
 		asking.Go(func() {
 			// This server asks on its own behalf, so members without an admin port contribute too.
 			r := g.send(ctx, id, peermsg.AdminRequest{Method: http.MethodGet, URL: g.url, IDs: []wire.ID{{Scheme: "ip"}, ownerID}, Authenticated: true})
-			all[i] = contribution{ID: id, body: r.Body}
+			all[i] = memberResponse{ID: id, body: r.Body}
 			if err := responseError(r); err != nil {
-				all[i] = contribution{ID: id, Error: err.Error()}
+				all[i] = memberResponse{ID: id, Error: err.Error()}
 			}
 		})
 	}
 	asking.Wait()
-	g.at, g.last = time.Now(), all
+	g.fetchedAt, g.cached = time.Now(), all
 	return all
 }
 
@@ -97,7 +97,7 @@ func (s *backend) openEventHistory() *events.History {
 }
 
 // listEvents answers with the event history of the ensemble or, with scope=server, of this server.
-func (s *commandService) listEvents(q *query, o *object) {
+func (s *commandService) listEvents(q *commandRequest, o *orderedObject) {
 	params := q.URL.Query()
 	limit, badLimit := strconv.Atoi(cmp.Or(params.Get("limit"), "100000"))
 	since, badSince := time.ParseDuration(cmp.Or(params.Get("since"), "0"))
@@ -116,7 +116,7 @@ func (s *commandService) listEvents(q *query, o *object) {
 		q.fail(o, http.StatusBadRequest, "the URL parameter scope must be ensemble or server")
 		return
 	}
-	servers, all := []contribution{{ID: s.ownID()}}, s.history.Events()
+	servers, all := []memberResponse{{ID: s.ownID()}}, s.history.Events()
 	if scope == "ensemble" {
 		servers = s.memberEvents.gather()
 		histories := make([][]events.Event, len(servers))

@@ -24,11 +24,11 @@ const (
 )
 
 // exportSubtree answers the admin command "export_subtree".
-func (s *commandService) exportSubtree(q *query, o *object) { s.export(q, o) }
+func (s *commandService) exportSubtree(q *commandRequest, o *orderedObject) { s.export(q, o) }
 
 // export responds with the subtree in the URL parameter "path", in the format that 'troupe import' reads. Like
 // 'troupe export', it fails rather than leave out what the caller may not read.
-func (s *backend) export(q *query, o *object) {
+func (s *backend) export(q *commandRequest, o *orderedObject) {
 	root := q.URL.Query().Get("path")
 	if !wire.ValidKeeperPath(root) || isSystemPath(root) {
 		q.fail(o, http.StatusBadRequest, "the path is invalid, or is reserved for the server")
@@ -39,8 +39,8 @@ func (s *backend) export(q *query, o *object) {
 	for stack, began := []string{root}, time.Now(); len(stack) > 0; {
 		path := stack[len(stack)-1]
 		stack = stack[:len(stack)-1]
-		var failure object
-		found := s.inspect(q, &failure, responder.Inspect{Path: path})
+		var failure orderedObject
+		found := s.inspectZnode(q, &failure, responder.Inspect{Path: path})
 		switch {
 		case found == nil && q.status == http.StatusNotFound && path != root: // deleted meanwhile
 			continue
@@ -66,11 +66,11 @@ func (s *backend) export(q *query, o *object) {
 	out.WriteString("# End of export\n")
 	q.out.Header().Set("Content-Type", "application/yaml")
 	overload.WriteResponse(q.out, http.StatusOK, out.Bytes())
-	q.sent = true
+	q.responseWritten = true
 }
 
 func isSystemPath(path string) bool {
-	return under(path, "/zookeeper") || znode.IsKeeperVirtualPath(path)
+	return pathIsUnder(path, "/zookeeper") || znode.IsKeeperVirtualPath(path)
 }
 
 // writeExportedZnode quotes every text, since Go's string escapes are valid in YAML.

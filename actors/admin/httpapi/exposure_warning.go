@@ -11,7 +11,7 @@ func (s *Server) WarnIfUnprotected(at net.Addr) {
 		return
 	}
 	d, err := s.tree.describe(false)
-	if err != nil || d == nil || !s.rules(d, "").AllowsAnonymousExport() {
+	if err != nil || d == nil || !s.accessRules(d, "").AllowsAnonymousExport() {
 		return // the root ACL cannot be read; /readyz reports the cause
 	}
 	s.o.Log.Warn().Str("code", "admin_server_open").Stringer("address", at).

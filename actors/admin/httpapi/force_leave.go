@@ -9,7 +9,7 @@ import (
 
 // forceLeave removes the unreachable member with the given id from a self-managed ensemble. The HTTP client repeats
 // the command until the response field "done" is true.
-func (s *commandService) forceLeave(q *query, o *object) {
+func (s *commandService) forceLeave(q *commandRequest, o *orderedObject) {
 	id, err := strconv.ParseInt(q.URL.Query().Get("id"), 10, 64)
 	if err != nil || id <= 0 {
 		q.fail(o, http.StatusBadRequest, "the parameter id must be a server id")
@@ -22,7 +22,7 @@ func (s *commandService) forceLeave(q *query, o *object) {
 	}
 	if why == "" {
 		s.audit(q.Request, q.caller, "forceLeave", false)
-		s.o.Log.Info().Str("code", "member_forced_to_leave").Int64("member", id).Str("by", caller(q.Request)).Strs("users", callerNames(q.caller)).
+		s.o.Log.Info().Str("code", "member_forced_to_leave").Int64("member", id).Str("by", callerIP(q.Request)).Strs("users", callerNames(q.caller)).
 			Msg("an unreachable member was removed from the ensemble")
 	}
 	o.put("done", why == "")

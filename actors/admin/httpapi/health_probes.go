@@ -44,15 +44,15 @@ func newProbeService(b *backend) *probeService {
 	return s
 }
 
-// check is one condition of a health check.
-type check struct {
-	what string
-	err  error         // nil if the condition is met
-	warn health.Reason // a warning that does not fail the check; zero for none
+// healthCheck is one condition of a health check.
+type healthCheck struct {
+	description string
+	err         error         // nil if the condition is met
+	warn        health.Reason // a warning that does not fail the check; zero for none
 }
 
 // code returns the stable code of a check that fails or warns, and "" for one that passes.
-func (c check) code() string {
+func (c healthCheck) code() string {
 	if c.err != nil {
 		return reason.FromError(c.err).Code
 	}
@@ -61,23 +61,23 @@ func (c check) code() string {
 
 // serveLiveness serves /livez: whether the actors respond. A server without a leader is still live.
 func (s *probeService) serveLiveness(w http.ResponseWriter, _ *http.Request) {
-	c := check{what: "actors"}
+	c := healthCheck{description: "actors"}
 	if !s.o.IsLive(livenessTimeout) {
 		c.err = fmt.Errorf("the server's internal components did not respond to the liveness probe within %v", livenessTimeout)
 	}
-	report(w, "live", c)
+	writeHealthChecks(w, "live", c)
 }
 
 // serveReadiness serves /readyz: the server has a leader, is up to date, and can write to its disks. A read-only server
 // is not ready, or Kubernetes would continue a rolling restart without a quorum.
 func (s *probeService) serveReadiness(w http.ResponseWriter, _ *http.Request) {
-	report(w, "ready", s.readiness()...)
+	writeHealthChecks(w, "ready", s.readiness()...)
 }
 
 // readiness runs the checks of /readyz and returns their results.
-func (s *probeService) readiness() []check {
+func (s *probeService) readiness() []healthCheck {
 	f := s.o.Info
-	leader, current := check{what: "leader"}, check{what: "up to date"}
+	leader, current := healthCheck{description: "leader"}, healthCheck{description: "up to date"}
 	if !f.HasQuorum() {
 		leader.err = cmp.Or(f.Metrics.Status(), reason.Starting.New())
 	}
@@ -85,31 +85,31 @@ func (s *probeService) readiness() []check {
 	if at, ok := f.Metrics.WriteStages.ReachedAt(metrics.StageLogged, applied+1); ok && time.Since(at) > maxApplyLag {
 		current.err = reason.ApplyLag.New(applied, time.Since(at).Round(time.Second))
 	}
-	checks := []check{leader, current, {what: "dataDir", err: s.disks[0].check()}}
+	checks := []healthCheck{leader, current, {description: "dataDir", err: s.disks[0].check()}}
 	if len(s.disks) > 1 {
-		checks = append(checks, check{what: "dataLogDir", err: s.disks[1].check()})
+		checks = append(checks, healthCheck{description: "dataLogDir", err: s.disks[1].check()})
 	}
 	if fault := f.Metrics.Disk.Fault(); fault == peermsg.DiskLost || fault == peermsg.DiskStalled {
-		checks = append(checks, check{what: "transaction log", err: f.Metrics.PeerWarnings.Get(metrics.DiskWarningKey)})
+		checks = append(checks, healthCheck{description: "transaction log", err: f.Metrics.PeerWarnings.Get(metrics.DiskWarningKey)})
 	}
 	if full := memory.UsedPercent(); full >= memory.WarnPercent { // only a warning: clients must still be able to read and delete
-		checks = append(checks, check{what: "memory", warn: reason.MemoryPressure.New(full)})
+		checks = append(checks, healthCheck{description: "memory", warn: reason.MemoryPressure.New(full)})
 	}
 	if notice := f.Metrics.PeerWarnings.Summary(); notice.Text != "" {
-		checks = append(checks, check{what: "other servers", warn: notice})
+		checks = append(checks, healthCheck{description: "other servers", warn: notice})
 	}
 	return checks
 }
 
-func report(w http.ResponseWriter, what string, checks ...check) {
+func writeHealthChecks(w http.ResponseWriter, what string, checks ...healthCheck) {
 	status, b := http.StatusOK, strings.Builder{}
 	for _, c := range checks {
 		if c.err == nil && c.warn.Text != "" {
-			fmt.Fprintf(&b, "[!] %s: %s\n", c.what, c.warn.Text)
+			fmt.Fprintf(&b, "[!] %s: %s\n", c.description, c.warn.Text)
 		} else if c.err == nil {
-			fmt.Fprintf(&b, "[+] %s: ok\n", c.what)
+			fmt.Fprintf(&b, "[+] %s: ok\n", c.description)
 		} else {
-			fmt.Fprintf(&b, "[-] %s: %v\n", c.what, c.err)
+			fmt.Fprintf(&b, "[-] %s: %v\n", c.description, c.err)
 			status = http.StatusServiceUnavailable
 		}
 	}
@@ -132,26 +132,26 @@ func report(w http.ResponseWriter, what string, checks ...check) {
 type diskProbe struct {
 	dir string
 
-	mu       sync.Mutex
-	inFlight chan struct{} // closed when the probe write finishes; nil if none is in progress
-	began    time.Time
-	err      error
-	at       time.Time // when the last probe finished
+	mu         sync.Mutex
+	inFlight   chan struct{} // closed when the probe write finishes; nil if none is in progress
+	startedAt  time.Time
+	err        error
+	finishedAt time.Time // when the last probe finished
 }
 
 // check checks that the directory is writable, and returns the error if it is not. A result that is more recent than
 // diskProbeInterval is reused.
 func (d *diskProbe) check() error {
 	d.mu.Lock()
-	if d.inFlight == nil && time.Since(d.at) < diskProbeInterval && !d.at.IsZero() {
+	if d.inFlight == nil && time.Since(d.finishedAt) < diskProbeInterval && !d.finishedAt.IsZero() {
 		defer d.mu.Unlock()
 		return d.err
 	}
 	if d.inFlight == nil {
-		d.inFlight, d.began = make(chan struct{}), time.Now()
-		go d.try(d.inFlight)
+		d.inFlight, d.startedAt = make(chan struct{}), time.Now()
+		go d.writeProbeFile(d.inFlight)
 	}
-	trying, began := d.inFlight, d.began
+	trying, began := d.inFlight, d.startedAt
 	d.mu.Unlock()
 	select {
 	case <-trying:
@@ -163,11 +163,11 @@ func (d *diskProbe) check() error {
 	}
 }
 
-func (d *diskProbe) try(done chan struct{}) {
+func (d *diskProbe) writeProbeFile(done chan struct{}) {
 	err := write(d.dir)
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.err, d.at, d.inFlight = err, time.Now(), nil
+	d.err, d.finishedAt, d.inFlight = err, time.Now(), nil
 	close(done)
 }
 

@@ -11,7 +11,7 @@ import (
 // access to the probe's start time.
 func TestDiskProbe_HasNoDataRaceOnRestart(t *testing.T) {
 	long := time.Now().Add(-2 * diskProbeTimeout)
-	d := &diskProbe{dir: "/data", inFlight: make(chan struct{}), began: long}
+	d := &diskProbe{dir: "/data", inFlight: make(chan struct{}), startedAt: long}
 	var requests sync.WaitGroup
 	for range 100 {
 		requests.Go(func() {
@@ -35,7 +35,7 @@ func TestDiskProbe_HasNoDataRaceOnRestart(t *testing.T) {
 			return
 		default:
 			d.mu.Lock()
-			d.began = long
+			d.startedAt = long
 			d.mu.Unlock()
 		}
 	}

@@ -10,25 +10,25 @@ import (
 	"troupe/actors/admin/monitor"
 )
 
-// object is a JSON object whose fields keep their order.
-type object []field
+// orderedObject is a JSON object whose fields keep their order.
+type orderedObject []objectField
 
-type field struct {
+type objectField struct {
 	name  string
 	value any // nil, bool, string, an integer, float64, object, or a slice of any of these
 }
 
 // put adds a field.
-func (o *object) put(name string, value any) { *o = append(*o, field{name, value}) }
+func (o *orderedObject) put(name string, value any) { *o = append(*o, objectField{name, value}) }
 
 // encode encodes an object as JSON in the style of ZooKeeper's admin server: indented, with a space before each colon.
-func encode(o object) []byte {
+func encode(o orderedObject) []byte {
 	var b bytes.Buffer
 	writeObject(&b, o, 1)
 	return b.Bytes()
 }
 
-func writeObject(b *bytes.Buffer, o object, depth int) {
+func writeObject(b *bytes.Buffer, o orderedObject, depth int) {
 	if len(o) == 0 {
 		b.WriteString("{ }")
 		return
@@ -51,9 +51,9 @@ func writeObject(b *bytes.Buffer, o object, depth int) {
 
 func writeValue(b *bytes.Buffer, v any, depth int) {
 	switch v := v.(type) {
-	case object:
+	case orderedObject:
 		writeObject(b, v, depth)
-	case []object:
+	case []orderedObject:
 		writeList(b, v, depth)
 	case []string:
 		writeList(b, v, depth)

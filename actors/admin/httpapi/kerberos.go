@@ -11,8 +11,8 @@ import (
 	"troupe/actors/security/sasl/kerberos"
 )
 
-// negotiate is the HTTP scheme by which browsers and curl authenticate with a Kerberos ticket (RFC 4559).
-const negotiate = "Negotiate"
+// negotiateScheme is the HTTP scheme by which browsers and curl authenticate with a Kerberos ticket (RFC 4559).
+const negotiateScheme = "Negotiate"
 
 // openKerberos loads the server's keytab. It returns nil without Kerberos.
 func openKerberos(k *config.Kerberos, log zerolog.Logger) *kerberos.Service {
@@ -27,16 +27,16 @@ func openKerberos(k *config.Kerberos, log zerolog.Logger) *kerberos.Service {
 	return service
 }
 
-// challenge sends WWW-Authenticate: Negotiate, without which browsers send no Kerberos ticket.
-func (s *authService) challenge(w http.ResponseWriter) {
-	if s.tickets() != nil && w.Header().Get("WWW-Authenticate") == "" {
-		w.Header().Set("WWW-Authenticate", negotiate)
+// sendNegotiateChallenge sends WWW-Authenticate: Negotiate, without which browsers send no Kerberos ticket.
+func (s *authService) sendNegotiateChallenge(w http.ResponseWriter) {
+	if s.kerberos() != nil && w.Header().Get("WWW-Authenticate") == "" {
+		w.Header().Set("WWW-Authenticate", negotiateScheme)
 	}
 }
 
-// byTicket authenticates a caller with a Kerberos ticket.
-func (s *authService) byTicket(q *query, token string) (status int, why string) {
-	user, ok := s.ticketOf(q.out, q.Request, token)
+// authenticateKerberos authenticates a caller with a Kerberos ticket.
+func (s *authService) authenticateKerberos(q *commandRequest, token string) (status int, why string) {
+	user, ok := s.verifyTicket(q.out, q.Request, token)
 	if !ok {
 		return s.unauthenticated()
 	}
@@ -44,21 +44,21 @@ func (s *authService) byTicket(q *query, token string) (status int, why string) 
 	return http.StatusOK, ""
 }
 
-// ticketOf verifies a request's Kerberos ticket, and returns its user. It adds the mutual authentication token if the
+// verifyTicket verifies a request's Kerberos ticket, and returns its user. It adds the mutual authentication token if the
 // client asks for one.
-func (s *authService) ticketOf(w http.ResponseWriter, r *http.Request, token string) (user string, ok bool) {
+func (s *authService) verifyTicket(w http.ResponseWriter, r *http.Request, token string) (user string, ok bool) {
 	text, err := base64.StdEncoding.DecodeString(strings.TrimSpace(token))
-	tickets := s.tickets()
+	tickets := s.kerberos()
 	if err != nil || tickets == nil {
 		return "", false
 	}
 	user, answer, err := tickets.Negotiate(text)
 	if err != nil {
-		s.o.Log.Warn().Str("code", "admin_kerberos_failed").Err(err).Stringer("client", origin(r).Addr()).Msg("Kerberos authentication to the admin server failed")
+		s.o.Log.Warn().Str("code", "admin_kerberos_failed").Err(err).Stringer("client", remoteAddress(r).Addr()).Msg("Kerberos authentication to the admin server failed")
 		return "", false
 	}
 	if answer != nil {
-		w.Header().Set("WWW-Authenticate", negotiate+" "+base64.StdEncoding.EncodeToString(answer))
+		w.Header().Set("WWW-Authenticate", negotiateScheme+" "+base64.StdEncoding.EncodeToString(answer))
 	}
 	return user, true
 }
@@ -66,14 +66,14 @@ func (s *authService) ticketOf(w http.ResponseWriter, r *http.Request, token str
 // logInByTicket logs a user in to the web console with a Kerberos ticket.
 func (s *consoleService) logInByTicket(w http.ResponseWriter, r *http.Request) {
 	scheme, token, _ := strings.Cut(r.Header.Get("Authorization"), " ")
-	if strings.EqualFold(scheme, negotiate) {
-		if user, ok := s.auth.ticketOf(w, r, token); ok {
+	if strings.EqualFold(scheme, negotiateScheme) {
+		if user, ok := s.auth.verifyTicket(w, r, token); ok {
 			s.startLogin(w, r, user, s.auth.saslIDs(user))
-			replyJSON(w, http.StatusOK, object{{"user", user}})
+			replyJSON(w, http.StatusOK, orderedObject{{"user", user}})
 			return
 		}
 		s.o.Info.Metrics.AuthFailed.Add(1)
 	}
-	s.auth.challenge(w)
-	refuse(w, http.StatusUnauthorized, "login", "a Kerberos ticket is required")
+	s.auth.sendNegotiateChallenge(w)
+	writeConsoleError(w, http.StatusUnauthorized, "login", "a Kerberos ticket is required")
 }

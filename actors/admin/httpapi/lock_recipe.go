@@ -26,9 +26,9 @@ func sortChildren(names []string) {
 }
 
 var (
-	// lockName matches the children of the locks of Troupe, Curator, kazoo, go-zookeeper and ZooKeeper's own recipe.
+	// lockChildPattern matches the children of the locks of Troupe, Curator, kazoo, go-zookeeper and ZooKeeper's own recipe.
 	// Being ephemeral and sequential is not enough: so are the members of a group or a service registry.
-	lockName = regexp.MustCompile(`((^|[-_.])r?lock[-_]*|__WRIT__|__READ__|^(read|write)-|^x-\d+-)\d{10}$`)
+	lockChildPattern = regexp.MustCompile(`((^|[-_.])r?lock[-_]*|__WRIT__|__READ__|^(read|write)-|^x-\d+-)\d{10}$`)
 	// readLockName matches the readers of a read-write lock, which hold it together.
 	readLockName = regexp.MustCompile(`(__rlock__|__READ__|^read-)\d{10}$`)
 	// semaphoreName captures the limit of Troupe's semaphore.
@@ -38,7 +38,7 @@ var (
 // lockHolders returns the children that hold a lock, or none if the znode is no lock. children must be sorted by
 // sortChildren.
 func lockHolders(children []string) []string {
-	if len(children) == 0 || !lockName.MatchString(children[0]) {
+	if len(children) == 0 || !lockChildPattern.MatchString(children[0]) {
 		return nil
 	}
 	count := 1

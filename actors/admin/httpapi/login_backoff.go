@@ -27,11 +27,11 @@ const maxTrackedClients = 5000
 // maxWrongCredentials is how many wrong credentials are remembered per client, to recognize repetitions.
 const maxWrongCredentials = 8
 
-// source is the key by which failed logins are counted and throttled.
-type source struct {
-	network netip.Prefix // the client's network; see clientNetwork
-	user    string       // for an admin command: the privileged user name whose password was attempted
-	trusted string       // the user as whom this client has authenticated before
+// loginSource is the key by which failed logins are counted and throttled.
+type loginSource struct {
+	network   netip.Prefix // the client's network; see clientNetwork
+	user      string       // for an admin command: the privileged user name whose password was attempted
+	knownUser string       // the user as whom this client has authenticated before
 }
 
 // clientNetwork returns the network whose addresses count as one client. With IPv6, a single client has a whole network.
@@ -44,40 +44,40 @@ func clientNetwork(a netip.Addr) netip.Prefix {
 	return p
 }
 
-// backoff tracks failed logins by source. It reads no clock: callers pass the time.
-type backoff struct {
-	failing map[source]*failures
-	swept   time.Time // when old failures were last removed
+// loginBackoff tracks failed logins by source. It reads no clock: callers pass the time.
+type loginBackoff struct {
+	failuresBySource map[loginSource]*loginFailures
+	lastPruned       time.Time // when old failures were last removed
 }
 
-// failures tracks the failed logins of one client.
-type failures struct {
-	last  time.Time
-	tries int
-	delay time.Duration // how long after the last attempt the next one must wait
-	wrong []string      // the most recent wrong credentials
+// loginFailures tracks the failed logins of one client.
+type loginFailures struct {
+	lastAttempt          time.Time
+	count                int
+	delay                time.Duration // how long after the last attempt the next one must wait
+	lastWrongCredentials []string      // the most recent wrong credentials
 }
 
 // attempt returns how long a source must wait before its next login. If that is 0, the attempt counts as failed until
 // succeeded is called, so that parallel attempts cannot bypass the backoff.
-func (d *backoff) attempt(from source, now time.Time) (wait time.Duration) {
-	if d.failing[from] == nil && len(d.failing) >= maxTrackedClients && now.Sub(d.swept) > firstDelay {
-		d.forget(now)
+func (d *loginBackoff) attempt(from loginSource, now time.Time) (wait time.Duration) {
+	if d.failuresBySource[from] == nil && len(d.failuresBySource) >= maxTrackedClients && now.Sub(d.lastPruned) > firstDelay {
+		d.pruneOldFailures(now)
 	}
-	from = d.countedAs(from)
-	f := d.failing[from]
+	from = d.throttleKey(from)
+	f := d.failuresBySource[from]
 	if f == nil {
-		f = &failures{}
-		d.failing[from] = f
+		f = &loginFailures{}
+		d.failuresBySource[from] = f
 	}
-	if wait = f.wait(now); wait > 0 {
+	if wait = f.remainingDelay(now); wait > 0 {
 		return wait
 	}
-	if now.Sub(f.last) > backoffResetAfter {
-		f.tries, f.delay = 0, 0
+	if now.Sub(f.lastAttempt) > backoffResetAfter {
+		f.count, f.delay = 0, 0
 	}
-	f.last = now
-	if f.tries++; f.tries > freeAttempts {
+	f.lastAttempt = now
+	if f.count++; f.count > freeAttempts {
 		f.delay = min(max(2*f.delay, firstDelay), longestDelay)
 	}
 	return 0
@@ -85,50 +85,52 @@ func (d *backoff) attempt(from source, now time.Time) (wait time.Duration) {
 
 // succeeded cancels the failure that attempt has recorded. Earlier failures still count, or an attacker with one valid
 // password could reset the backoff after each guess.
-func (d *backoff) succeeded(from source, now time.Time) {
-	f := d.failing[from]
+func (d *loginBackoff) succeeded(from loginSource, now time.Time) {
+	f := d.failuresBySource[from]
 	if f == nil {
 		return // the attempt was counted for a whole network, not for this source
 	}
-	if f.tries--; f.tries <= 0 {
-		delete(d.failing, from)
+	if f.count--; f.count <= 0 {
+		delete(d.failuresBySource, from)
 		return
 	}
 	if f.delay /= 2; f.delay < firstDelay { // restore the delay from before the attempt
 		f.delay = 0
 	}
-	f.last = now.Add(-f.delay) // so that the next login does not wait
+	f.lastAttempt = now.Add(-f.delay) // so that the next login does not wait
 }
 
 // recordFailure records a wrong credential as a failed attempt. It returns false if the source is in backoff or has sent the
 // same credential before: a script that repeats an outdated password is not guessing.
-func (d *backoff) recordFailure(from source, id string, now time.Time) bool {
-	f := d.failing[d.countedAs(from)]
-	known := f != nil && now.Sub(f.last) <= backoffResetAfter && slices.Contains(f.wrong, id)
+func (d *loginBackoff) recordFailure(from loginSource, id string, now time.Time) bool {
+	f := d.failuresBySource[d.throttleKey(from)]
+	known := f != nil && now.Sub(f.lastAttempt) <= backoffResetAfter && slices.Contains(f.lastWrongCredentials, id)
 	if known || d.attempt(from, now) > 0 {
 		return false
 	}
-	if f = d.failing[d.countedAs(from)]; f != nil {
-		f.wrong = append(f.wrong[max(len(f.wrong)+1-maxWrongCredentials, 0):], id)
+	if f = d.failuresBySource[d.throttleKey(from)]; f != nil {
+		f.lastWrongCredentials = append(f.lastWrongCredentials[max(len(f.lastWrongCredentials)+1-maxWrongCredentials, 0):], id)
 	}
 	return true
 }
 
-// wait returns how long a client is still throttled after failed logins; 0 or less if it is not.
-func (d *backoff) wait(from source, now time.Time) time.Duration {
-	if f := d.failing[d.countedAs(from)]; f != nil {
-		return f.wait(now)
+// remainingDelay returns how long a client is still throttled after failed logins; 0 or less if it is not.
+func (d *loginBackoff) remainingDelay(from loginSource, now time.Time) time.Duration {
+	if f := d.failuresBySource[d.throttleKey(from)]; f != nil {
+		return f.remainingDelay(now)
 	}
 	return 0
 }
 
-func (f *failures) wait(now time.Time) time.Duration { return f.last.Add(f.delay).Sub(now) }
+func (f *loginFailures) remainingDelay(now time.Time) time.Duration {
+	return f.lastAttempt.Add(f.delay).Sub(now)
+}
 
-// countedAs returns the key under which a client's failed logins are counted. Each client has its own key until
+// throttleKey returns the key under which a client's failed logins are counted. Each client has its own key until
 // maxTrackedClients clients are tracked; after that, a new client such as 10.1.2.3 counts as 10.1.0.0/16. A distributed attack
 // therefore delays only logins from the attacker's networks, and never a client with trustedCookie.
-func (d *backoff) countedAs(from source) source {
-	if d.failing[from] != nil || len(d.failing) < maxTrackedClients {
+func (d *loginBackoff) throttleKey(from loginSource) loginSource {
+	if d.failuresBySource[from] != nil || len(d.failuresBySource) < maxTrackedClients {
 		return from
 	}
 	bits := 32 // the size of an ISP's IPv6 allocation
@@ -136,18 +138,18 @@ func (d *backoff) countedAs(from source) source {
 		bits = 16
 	}
 	from.network, _ = from.network.Addr().Prefix(bits) // yields the zero prefix for an invalid address
-	if d.failing[from] == nil && len(d.failing) >= 2*maxTrackedClients {
+	if d.failuresBySource[from] == nil && len(d.failuresBySource) >= 2*maxTrackedClients {
 		from.network = netip.Prefix{}
 	}
 	return from
 }
 
-// forget removes the entries of clients whose last login attempt is older than backoffResetAfter.
-func (d *backoff) forget(now time.Time) {
-	d.swept = now
-	for from, f := range d.failing {
-		if now.Sub(f.last) > backoffResetAfter {
-			delete(d.failing, from)
+// pruneOldFailures removes the entries of clients whose last login attempt is older than backoffResetAfter.
+func (d *loginBackoff) pruneOldFailures(now time.Time) {
+	d.lastPruned = now
+	for from, f := range d.failuresBySource {
+		if now.Sub(f.lastAttempt) > backoffResetAfter {
+			delete(d.failuresBySource, from)
 		}
 	}
 }

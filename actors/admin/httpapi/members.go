@@ -18,7 +18,7 @@ import (
 // listServers lists the members and their replication lag, from the leader's last report. The response field "told_ms"
 // is the age of that report, or null. Without a leader the response has the last known state, and the field "led" marks
 // the previous leader.
-func (s *commandService) listServers(_ *query, o *object) {
+func (s *commandService) listServers(_ *commandRequest, o *orderedObject) {
 	f := s.o.Info
 	learners, at := f.Metrics.LearnerReports.Load()
 	leader, led := wire.ServerID(f.Metrics.Ensemble.Leader.Load()), wire.ServerID(f.Metrics.Ensemble.LastLeader.Load())
@@ -36,14 +36,14 @@ func (s *commandService) listServers(_ *query, o *object) {
 	} else {
 		o.put("told_ms", nil)
 	}
-	list := []object{}
+	list := []orderedObject{}
 	if members := f.ActiveConfig(); members.Ensemble() {
 		for _, one := range members.Servers {
-			list = append(list, s.member(one, leader, led, learners, told))
+			list = append(list, s.memberJSON(one, leader, led, learners, told))
 		}
 		for _, t := range learners { // learners that are not members yet
 			if told && !slices.ContainsFunc(members.Servers, func(m serverlist.Server) bool { return m.ID == t.Server }) {
-				list = append(list, append(object{{"id", int64(t.Server)}, {"listed", false}}, progress(t)...))
+				list = append(list, append(orderedObject{{"id", int64(t.Server)}, {"listed", false}}, learnerProgressJSON(t)...))
 			}
 		}
 	}
@@ -54,7 +54,7 @@ func (s *commandService) listServers(_ *query, o *object) {
 }
 
 // putAutopilot adds whether automatic membership is paused, and its last change.
-func (s *commandService) putAutopilot(o *object) {
+func (s *commandService) putAutopilot(o *orderedObject) {
 	if s.o.Info.Metrics.Ensemble.Membership.Load() != nil {
 		l := s.activeMembership()
 		o.put("held", l.AutopilotPaused)
@@ -62,10 +62,10 @@ func (s *commandService) putAutopilot(o *object) {
 	}
 }
 
-func (s *commandService) member(one serverlist.Server, leader, led wire.ServerID, learners []peermsg.LearnerProgress, known bool) (o object) {
+func (s *commandService) memberJSON(one serverlist.Server, leader, led wire.ServerID, learners []peermsg.LearnerProgress, known bool) (o orderedObject) {
 	o.put("id", int64(one.ID))
 	o.put("listed", true)
-	o.put("server_addresses", joinAll(one, quorumPort))
+	o.put("server_addresses", hostPorts(one, quorumPort))
 	o.put("learner_type", one.Role.String())
 	o.put("this", one.ID == s.o.Info.Config.MyID)
 	o.put("leads", one.ID == leader)
@@ -81,11 +81,11 @@ func (s *commandService) member(one serverlist.Server, leader, led wire.ServerID
 		o.put("connected", false)
 		return o
 	}
-	return append(o, progress(learners[i])...)
+	return append(o, learnerProgressJSON(learners[i])...)
 }
 
-func progress(t peermsg.LearnerProgress) object {
-	return object{{"connected", true}, {"serving", t.Serving}, {"last_zxid", t.AckedZxid.String()}, {"missing_records", t.MissingRecords},
+func learnerProgressJSON(t peermsg.LearnerProgress) orderedObject {
+	return orderedObject{{"connected", true}, {"serving", t.Serving}, {"last_zxid", t.AckedZxid.String()}, {"missing_records", t.MissingRecords},
 		{"behind_ms", time.Duration(t.LagNanos).Milliseconds()}}
 }
 

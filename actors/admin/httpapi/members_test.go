@@ -25,7 +25,7 @@ func TestListServers_ShowsLastKnownLagAfterTwoLeaderFailures(t *testing.T) {
 	m.SetLeader(3)
 	m.SetLearnerProgress(nil)
 	m.SetLeader(wire.Nobody)
-	var answer object
+	var answer orderedObject
 	New(Options{Info: monitor.New(&cfg, m)}).commands.listServers(nil, &answer)
 	text := encode(answer)
 	var got struct {

@@ -13,8 +13,8 @@ import (
 // metricsPath is the Prometheus route, on both the metrics port and the admin port.
 const metricsPath = "/metrics"
 
-// exporter returns the handler that gives Prometheus the metrics.
-func (s *Server) exporter() http.Handler {
+// metricsHandler returns the handler that gives Prometheus the metrics.
+func (s *Server) metricsHandler() http.Handler {
 	registry := s.o.Info.PrometheusRegistry(s.o.Info.Config.Exporter.Runtime, func() *responder.TreeStats {
 		d, err := s.tree.describe(false)
 		if err != nil {
@@ -34,8 +34,8 @@ func (l errorLog) Println(v ...any) {
 	l.Warn().Str("code", "metric_export_failed").Interface("error", v).Msg("a metric could not be exported to Prometheus")
 }
 
-// scrape serves the metrics port. It has the health checks too, since the admin port is loopback-only by default.
-func (s *Server) scrape(w http.ResponseWriter, r *http.Request) {
+// serveMetricsPort serves the metrics port. It has the health checks too, since the admin port is loopback-only by default.
+func (s *Server) serveMetricsPort(w http.ResponseWriter, r *http.Request) {
 	if !s.servePublic(w, r) {
 		http.NotFound(w, r)
 	}
@@ -45,20 +45,20 @@ func (s *Server) scrape(w http.ResponseWriter, r *http.Request) {
 func (s *Server) servePublic(w http.ResponseWriter, r *http.Request) bool {
 	switch path := s.canonicalPath(r.URL.Path); path {
 	case "/livez":
-		s.serve(w, r, s.probes, path, s.prober.serveLiveness)
+		s.serveInPool(w, r, s.probePool, path, s.prober.serveLiveness)
 	case "/readyz":
 		if r.URL.Query().Has("voting") {
-			s.serve(w, r, s.probes, path+"?voting", s.prober.serveVotingReadiness)
+			s.serveInPool(w, r, s.probePool, path+"?voting", s.prober.serveVotingReadiness)
 		} else {
-			s.serve(w, r, s.probes, path, s.prober.serveReadiness)
+			s.serveInPool(w, r, s.probePool, path, s.prober.serveReadiness)
 		}
 	case healthPath:
-		s.serve(w, r, s.probes, path+"?"+r.URL.RawQuery, s.prober.serveHealth)
+		s.serveInPool(w, r, s.probePool, path+"?"+r.URL.RawQuery, s.prober.serveHealth)
 	case keeperReady:
-		s.serve(w, r, s.probes, path, s.prober.serveKeeperReady)
+		s.serveInPool(w, r, s.probePool, path, s.prober.serveKeeperReady)
 	case metricsPath:
 		form := r.Method + " " + r.Header.Get("Accept") + " " + r.Header.Get("Accept-Encoding")
-		s.serve(w, r, s.queries, metricsPath+" "+form, s.metrics.ServeHTTP)
+		s.serveInPool(w, r, s.queryPool, metricsPath+" "+form, s.metrics.ServeHTTP)
 	default:
 		return false
 	}

@@ -21,11 +21,11 @@ const (
 
 // requestSample is a reading of the request counters.
 type requestSample struct {
-	at       time.Time
-	requests int64
-	took     int64     // total latency of all requests, in microseconds
-	writes   int64     // how many of the requests were writes
-	latency  []float64 // p50, p95 and p99 since the previous sample, in microseconds; NaN without requests
+	at                 time.Time
+	requests           int64
+	totalLatencyMicros int64     // total latency of all requests, in microseconds
+	writes             int64     // how many of the requests were writes
+	latency            []float64 // p50, p95 and p99 since the previous sample, in microseconds; NaN without requests
 }
 
 // metricsHistory keeps the last hour of request counter samples, so that the web console's charts have data as
@@ -69,9 +69,9 @@ func (c *metricsHistory) close() { c.once.Do(func() { close(c.ended) }) }
 func (s *consoleService) serveHistory(w http.ResponseWriter, _ *http.Request) {
 	s.history.mu.Lock()
 	defer s.history.mu.Unlock()
-	samples := []object{}
+	samples := []orderedObject{}
 	for _, l := range s.history.samples[max(0, len(s.history.samples)-recentSamples):] {
-		one := object{{"ago_ms", time.Since(l.at).Milliseconds()}, {"requests", l.requests}, {"took_ms", float64(l.took) / 1000}, {"writes", l.writes}}
+		one := orderedObject{{"ago_ms", time.Since(l.at).Milliseconds()}, {"requests", l.requests}, {"took_ms", float64(l.totalLatencyMicros) / 1000}, {"writes", l.writes}}
 		for i, name := range []string{"p50_ms", "p95_ms", "p99_ms"} {
 			if !math.IsNaN(l.latency[i]) {
 				one.put(name, l.latency[i]/1000)
@@ -79,5 +79,5 @@ func (s *consoleService) serveHistory(w http.ResponseWriter, _ *http.Request) {
 		}
 		samples = append(samples, one)
 	}
-	replyJSON(w, http.StatusOK, object{{"looks", samples}})
+	replyJSON(w, http.StatusOK, orderedObject{{"looks", samples}})
 }

@@ -17,7 +17,7 @@ import (
 // reconfig changes the membership on behalf of the caller. It uses a session with the caller's identities, so the
 // leader authorizes and audits the change as it does on the client port. The response field "result" is ZooKeeper's
 // error code, and 0 after a change.
-func (s *commandService) reconfig(q *query, o *object) {
+func (s *commandService) reconfig(q *commandRequest, o *orderedObject) {
 	params := q.URL.Query()
 	version, err := strconv.ParseInt(cmp.Or(params.Get("version"), "-1"), 16, 64)
 	if err != nil {
@@ -51,7 +51,7 @@ func (s *backend) withSession(r *http.Request, ids []wire.ID, use func(context.C
 	ctx, cancel := context.WithTimeout(r.Context(), editTimeout)
 	defer cancel()
 	dial := func(context.Context, string) (net.Conn, error) {
-		return s.o.DialInProcess(origin(r), ids[1:]) // ids[0], the IP identity, is omitted because the server adds it
+		return s.o.DialInProcess(remoteAddress(r), ids[1:]) // ids[0], the IP identity, is omitted because the server adds it
 	}
 	c, err := client.Dial(ctx, client.Options{Servers: []string{"this one"}, SessionTimeout: editSessionTimeout, Dial: dial})
 	if err != nil {

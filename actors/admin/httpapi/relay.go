@@ -68,20 +68,20 @@ func (s *relayService) serveMember(w http.ResponseWriter, r *http.Request) {
 	id, err := parseServerID(idText)
 	switch {
 	case err != nil || !isRelayable(r.Method, "/"+route):
-		refuse(w, http.StatusNotFound, "request", "want /members/ID/ROUTE, where ROUTE is a probe, a debug route, or a command other than a bulk transfer")
+		writeConsoleError(w, http.StatusNotFound, "request", "want /members/ID/ROUTE, where ROUTE is a probe, a debug route, or a command other than a bulk transfer")
 		return
-	case crossSite(r):
-		refuse(w, http.StatusForbidden, "request", fromElsewhere)
+	case isCrossSite(r):
+		writeConsoleError(w, http.StatusForbidden, "request", fromElsewhere)
 		return
 	}
-	body, err := io.ReadAll(io.LimitReader(r.Body, maxBody))
+	body, err := io.ReadAll(io.LimitReader(r.Body, maxRequestBodyBytes))
 	if err != nil {
-		refuse(w, http.StatusBadRequest, "request", "the request is incomplete: "+err.Error())
+		writeConsoleError(w, http.StatusBadRequest, "request", "the request is incomplete: "+err.Error())
 		return
 	}
 	var response peermsg.AdminResponse
-	s.front.RunProtectedFromEviction(r, func() {
-		q := &query{Request: r, out: w, right: access.RightReadMetrics} // a public right: this server only authenticates
+	s.httpServer.RunProtectedFromEviction(r, func() {
+		q := &commandRequest{Request: r, out: w, requiredRight: access.RightReadMetrics} // a public right: this server only authenticates
 		if status, why := s.auth.authenticateCaller(q); why != "" {
 			response = errorResponse(status, why)
 			return
@@ -98,14 +98,14 @@ func (s *relayService) serveMember(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Retry-After", response.RetryAfter)
 	}
 	if response.Status == http.StatusUnauthorized {
-		s.auth.challenge(w)
+		s.auth.sendNegotiateChallenge(w)
 	}
 	w.Header().Set("Content-Type", response.ContentType)
-	s.front.RunEvictableWithBody(r, len(response.Body), func() { overload.WriteResponse(w, response.Status, response.Body) })
+	s.httpServer.RunEvictableWithBody(r, len(response.Body), func() { overload.WriteResponse(w, response.Status, response.Body) })
 }
 
 // relayedRequest returns a request for url on behalf of a query's caller.
-func relayedRequest(q *query, url string) peermsg.AdminRequest {
+func relayedRequest(q *commandRequest, url string) peermsg.AdminRequest {
 	return peermsg.AdminRequest{Method: q.Method, URL: url, RemoteAddr: q.RemoteAddr, IDs: q.caller.IDs, Authenticated: q.caller.Authenticated,
 		UnverifiedDigest: q.caller.UnverifiedDigest, HasAuthorization: q.Header.Get("Authorization") != ""}
 }
@@ -113,12 +113,12 @@ func relayedRequest(q *query, url string) peermsg.AdminRequest {
 // isRelayable reports whether a route may be requested through another member. Bulk transfers are too large, and the
 // console's logins and edits belong to the server that the browser talks to.
 func isRelayable(method, path string) bool {
-	if under(path, relayedCommandsPath) {
+	if pathIsUnder(path, relayedCommandsPath) {
 		name := strings.TrimPrefix(path, relayedCommandsPath+"/")
-		c := find(name)
+		c := findCommand(name)
 		return !strings.Contains(name, "/") && (c == nil || !c.isBulkTransfer()) // with admin.commandURL=/, a slash would lead to any route
 	}
-	return method == http.MethodGet && (under(path, debugPath) || slices.Contains([]string{"/livez", "/readyz", healthPath, metricsPath, ownOverviewPath}, path))
+	return method == http.MethodGet && (pathIsUnder(path, debugPath) || slices.Contains([]string{"/livez", "/readyz", healthPath, metricsPath, ownOverviewPath}, path))
 }
 
 // send executes a request on a member, which may be this server.
@@ -154,7 +154,7 @@ func (s *relayService) send(ctx context.Context, to wire.ServerID, request peerm
 }
 
 func errorResponse(status int, why string) peermsg.AdminResponse {
-	return peermsg.AdminResponse{Status: status, ContentType: "application/json", Body: encode(object{{"error", why}})}
+	return peermsg.AdminResponse{Status: status, ContentType: "application/json", Body: encode(orderedObject{{"error", why}})}
 }
 
 // ownID returns this server's id as the health report has it.
@@ -195,6 +195,6 @@ func (s *relayService) execute(ctx context.Context, request peermsg.AdminRequest
 	if request.HasAuthorization {
 		r.Header.Set("Authorization", "ip")
 	}
-	status, header, body := s.front.Record(r, s.route)
+	status, header, body := s.httpServer.Record(r, s.route)
 	return peermsg.AdminResponse{Status: status, ContentType: header.Get("Content-Type"), RetryAfter: header.Get("Retry-After"), Body: body}
 }

@@ -11,34 +11,34 @@ import (
 
 // restorer rate-limits restores.
 type restorer struct {
-	restoring sync.Mutex // held during a restore; guards last
-	last      time.Time  // when the last successful restore began
+	restoreMu     sync.Mutex // held during a restore; guards last
+	lastRestoreAt time.Time  // when the last successful restore began
 }
 
 // restore replaces all data of a standalone server with the snapshot in the request's body. The response field, the
 // HTTP status codes and the rate limit are the same as in Apache ZooKeeper.
-func (s *commandService) restore(q *query, o *object) {
+func (s *commandService) restore(q *commandRequest, o *orderedObject) {
 	c, count := &s.o.Info.Config.Admin, &s.o.Info.Metrics.Restores
 	if s.o.Info.Config.Ensemble() { // the other members would overwrite the restored data
 		q.fail(o, http.StatusConflict, "an ensemble cannot be restored through one of its members: stop all servers, and use 'troupe restore' on each")
 		return
 	}
 	began := time.Now()
-	if !s.restoring.TryLock() {
+	if !s.restoreMu.TryLock() {
 		count.RateLimited.Add(1)
 		q.status = http.StatusTooManyRequests
 		return
 	}
-	defer s.restoring.Unlock()
-	if !s.last.IsZero() && began.Sub(s.last) <= c.RestoreEvery {
+	defer s.restoreMu.Unlock()
+	if !s.lastRestoreAt.IsZero() && began.Sub(s.lastRestoreAt) <= c.RestoreEvery {
 		count.RateLimited.Add(1)
 		q.status = http.StatusTooManyRequests
 		return
 	}
-	log := s.o.Log.With().Str("by", caller(q.Request)).Strs("users", callerNames(q.caller)).Logger()
-	at, err := s.o.Restore(&upload{Reader: q.Body, control: http.NewResponseController(q.out), began: began})
+	log := s.o.Log.With().Str("by", callerIP(q.Request)).Strs("users", callerNames(q.caller)).Logger()
+	at, err := s.o.Restore(&timedRequestBody{Reader: q.Body, control: http.NewResponseController(q.out), startedAt: began})
 	if at != 0 {
-		s.last = began
+		s.lastRestoreAt = began
 	}
 	s.audit(q.Request, q.caller, "restore", err != nil)
 	if err != nil {
@@ -55,18 +55,18 @@ func (s *commandService) restore(q *query, o *object) {
 // minUploadRate is the minimum upload rate in bytes per second, after a grace period of overload.IOTimeout.
 const minUploadRate = 64 << 10
 
-// upload is a request body whose deadline grows with the bytes received, so that a stalled client cannot block
+// timedRequestBody is a request body whose deadline grows with the bytes received, so that a stalled client cannot block
 // restores.
-type upload struct {
+type timedRequestBody struct {
 	io.Reader
-	control *http.ResponseController
-	began   time.Time
-	read    int64
+	control   *http.ResponseController
+	startedAt time.Time
+	read      int64
 }
 
 // Read implements io.Reader.
-func (u *upload) Read(b []byte) (int, error) {
-	if err := u.control.SetReadDeadline(u.end()); err != nil {
+func (u *timedRequestBody) Read(b []byte) (int, error) {
+	if err := u.control.SetReadDeadline(u.readDeadline()); err != nil {
 		return 0, err
 	}
 	n, err := u.Reader.Read(b)
@@ -74,7 +74,7 @@ func (u *upload) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// end returns the deadline for the next read.
-func (u *upload) end() time.Time {
-	return u.began.Add(overload.IOTimeout + time.Duration(u.read/minUploadRate)*time.Second)
+// readDeadline returns the deadline for the next read.
+func (u *timedRequestBody) readDeadline() time.Time {
+	return u.startedAt.Add(overload.IOTimeout + time.Duration(u.read/minUploadRate)*time.Second)
 }

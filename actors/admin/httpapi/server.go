@@ -72,25 +72,25 @@ type Server struct {
 	debug      *debugService
 	relay      *relayService
 
-	metrics http.Handler
-	console http.Handler         // the console's static files
-	queries *overload.WorkerPool // worker pool for metrics, shared with commands
-	probes  *overload.WorkerPool // worker pool for health checks, which must not queue behind commands
+	metrics   http.Handler
+	console   http.Handler         // the console's static files
+	queryPool *overload.WorkerPool // worker pool for metrics, shared with commands
+	probePool *overload.WorkerPool // worker pool for health checks, which must not queue behind commands
 }
 
 // New returns a server that does not listen yet.
 func New(o Options) *Server {
 	b := newBackend(o)
 	s := &Server{backend: b, origins: &originPolicy{b}, prober: newProbeService(b), console: console.New(o.Info.Config.Admin.CommandURL),
-		queries: overload.NewWorkerPool(poolSize), probes: overload.NewWorkerPool(poolSize)}
+		queryPool: overload.NewWorkerPool(poolSize), probePool: overload.NewWorkerPool(poolSize)}
 	s.auth = newAuthService(b, s.origins)
 	s.relay = newRelayService(b, s.origins, s.auth, s.route)
 	gathering := overload.NewWorkerPool(poolSize)
-	s.commands = &commandService{backend: b, origins: s.origins, auth: s.auth, queries: s.queries, gathering: gathering,
+	s.commands = &commandService{backend: b, origins: s.origins, auth: s.auth, queryPool: s.queryPool, slowRequestPool: gathering,
 		history: b.openEventHistory(), memberEvents: &gatherer{backend: b, send: s.relay.send, url: relayedCommandsPath + "/events?scope=server"}}
 	s.consoleAPI = newConsoleService(b, s.origins, s.auth, s.relay, gathering)
 	s.debug = &debugService{backend: b, auth: s.auth}
-	s.metrics = s.exporter()
+	s.metrics = s.metricsHandler()
 	go s.consoleAPI.history.run(&o.Info.Metrics.Latency) // also without an admin port, for the charts of other members
 	if s.relay.network != nil {
 		s.relay.network.SetAdminHandler(s.relay)
@@ -102,20 +102,20 @@ func New(o Options) *Server {
 func (s *Server) Listen() (net.Addr, error) {
 	c := s.o.Info.Config.Admin
 	if c.HTTPS == nil {
-		return s.front.Listen(s.o.Info.Config.AdminBinding(), nil, s.route)
+		return s.httpServer.Listen(s.o.Info.Config.AdminBinding(), nil, s.route)
 	}
 	var err error
-	if s.auth.operators, err = tlsserver.NewAdminTLS(c.HTTPS, s.o.Info.Config.Secure.TLSSettings(), s.o.Log); err != nil {
+	if s.auth.clientCertVerifier, err = tlsserver.NewAdminTLS(c.HTTPS, s.o.Info.Config.Secure.TLSSettings(), s.o.Log); err != nil {
 		return nil, err
 	}
-	return s.front.Listen(s.o.Info.Config.AdminBinding(), &overload.TLS{Config: s.auth.operators.TLS, RejectPlaintext: c.HTTPS.Only}, s.route)
+	return s.httpServer.Listen(s.o.Info.Config.AdminBinding(), &overload.TLS{Config: s.auth.clientCertVerifier.TLS, RejectPlaintext: c.HTTPS.Only}, s.route)
 }
 
 // ListenUnixSocket opens the Unix socket for commands on this machine.
 func (s *Server) ListenUnixSocket() error {
 	ln, err := local.Listen(s.o.Info.Config.DataDir)
 	if err == nil {
-		s.front.ServeListener(ln, s.route)
+		s.httpServer.ServeListener(ln, s.route)
 	}
 	return err
 }
@@ -123,7 +123,7 @@ func (s *Server) ListenUnixSocket() error {
 // ListenMetrics opens the metrics port.
 func (s *Server) ListenMetrics() (net.Addr, error) {
 	c := s.o.Info.Config.Exporter
-	return s.front.Listen(s.o.Info.Config.PrometheusBinding(c.Port), nil, s.scrape)
+	return s.httpServer.Listen(s.o.Info.Config.PrometheusBinding(c.Port), nil, s.serveMetricsPort)
 }
 
 // ListenMetricsHTTPS opens the HTTPS metrics port.
@@ -133,13 +133,13 @@ func (s *Server) ListenMetricsHTTPS() (net.Addr, error) {
 	if err != nil {
 		return nil, err
 	}
-	return s.front.Listen(s.o.Info.Config.PrometheusBinding(c.HTTPSPort), &overload.TLS{Config: o.TLS, RejectPlaintext: true}, s.scrape)
+	return s.httpServer.Listen(s.o.Info.Config.PrometheusBinding(c.HTTPSPort), &overload.TLS{Config: o.TLS, RejectPlaintext: true}, s.serveMetricsPort)
 }
 
 // Close closes the ports, and aborts requests that take longer than a second.
 func (s *Server) Close() {
 	s.consoleAPI.history.close()
-	s.front.Close()
+	s.httpServer.Close()
 	if s.o.LogControl != nil {
 		s.o.LogControl.SetObserver(nil)
 	}
@@ -163,18 +163,18 @@ func (s *Server) route(w http.ResponseWriter, r *http.Request) {
 	switch path := r.URL.Path; {
 	case why != "":
 		http.Error(w, why, http.StatusForbidden)
-	case commands != "" && under(path, commands):
+	case commands != "" && pathIsUnder(path, commands):
 		s.commands.serveCommand(w, r)
 	case s.servePublic(w, r):
-	case under(path, debugPath):
+	case pathIsUnder(path, debugPath):
 		s.debug.serveDebug(w, r)
-	case under(path, membersPath):
+	case pathIsUnder(path, membersPath):
 		s.relay.serveMember(w, r)
-	case under(path, keeperWords):
+	case pathIsUnder(path, keeperWords):
 		s.commands.serveKeeperWord(w, r)
-	case under(path, console.Path) && s.consoleAPI.serveConsoleAPI(w, r):
-	case under(path, console.Path):
-		s.front.RunEvictable(r, func() { s.console.ServeHTTP(w, r) })
+	case pathIsUnder(path, console.Path) && s.consoleAPI.serveConsoleAPI(w, r):
+	case pathIsUnder(path, console.Path):
+		s.httpServer.RunEvictable(r, func() { s.console.ServeHTTP(w, r) })
 	case commands == "": // admin.commandURL is "/", so every remaining path is a command
 		s.commands.serveCommand(w, r)
 	case path == "/" && r.Method == http.MethodGet && strings.Contains(r.Header.Get("Accept"), "text/html"): // redirect browsers to the console; other clients get ZooKeeper's 404
@@ -185,7 +185,7 @@ func (s *Server) route(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// under reports whether a URL path equals folder or is below it.
-func under(path, folder string) bool {
+// pathIsUnder reports whether a URL path equals folder or is below it.
+func pathIsUnder(path, folder string) bool {
 	return path == folder || strings.HasPrefix(path, folder+"/")
 }

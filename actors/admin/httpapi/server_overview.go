@@ -70,12 +70,12 @@ func higherMillis(millis *float64, micros float64) *float64 {
 func (s *consoleService) serveOwnOverview(w http.ResponseWriter, r *http.Request) {
 	span, known := chartSpans[r.URL.Query().Get("minutes")]
 	if !known {
-		refuse(w, http.StatusBadRequest, "request", "the URL parameter minutes must be 5 or 60")
+		writeConsoleError(w, http.StatusBadRequest, "request", "the URL parameter minutes must be 5 or 60")
 		return
 	}
 	f, now := s.o.Info, time.Now()
 	host := f.Host()
-	o := object{{"step_ms", (span.length / time.Duration(span.points)).Milliseconds()}, {"points", s.history.points(span, now)},
+	o := orderedObject{{"step_ms", (span.length / time.Duration(span.points)).Milliseconds()}, {"points", s.history.points(span, now)},
 		{"memory_bytes", memory.UsedBytes()}, {"memory_limit_bytes", host.MemoryMax}, {"data_bytes", host.DataDirSize}}
 	if f.Config.LogDir() != f.Config.StateDir() {
 		o[len(o)-1].value = host.DataDirSize + host.LogDirSize
@@ -98,16 +98,16 @@ func (s *consoleService) serveOwnOverview(w http.ResponseWriter, r *http.Request
 func (s *consoleService) serveOverview(w http.ResponseWriter, r *http.Request) {
 	g := s.overviews[r.URL.Query().Get("minutes")]
 	if g == nil {
-		refuse(w, http.StatusBadRequest, "request", "the URL parameter minutes must be 5 or 60")
+		writeConsoleError(w, http.StatusBadRequest, "request", "the URL parameter minutes must be 5 or 60")
 		return
 	}
-	var members []object
+	var members []orderedObject
 	for _, c := range g.gather() {
 		if c.Error != "" {
-			members = append(members, object{{"id", int64(c.ID)}, {"missing", c.Error}})
+			members = append(members, orderedObject{{"id", int64(c.ID)}, {"missing", c.Error}})
 		} else {
-			members = append(members, object{{"id", int64(c.ID)}, {"overview", json.RawMessage(c.body)}})
+			members = append(members, orderedObject{{"id", int64(c.ID)}, {"overview", json.RawMessage(c.body)}})
 		}
 	}
-	replyJSON(w, http.StatusOK, object{{"servers", members}})
+	replyJSON(w, http.StatusOK, orderedObject{{"servers", members}})
 }

@@ -19,8 +19,8 @@ func TestConnections_ListsTLSClientsSeparately(t *testing.T) {
 	r := metrics.NewRegistry()
 	r.AddConnection(1, netip.MustParseAddrPort("127.0.0.1:1"))
 	r.AddConnection(2, netip.MustParseAddrPort("127.0.0.1:2")).TLS.Store(true)
-	var o object
-	New(Options{Info: monitor.New(&config.Config{}, r)}).commands.list(&o, false)
+	var o orderedObject
+	New(Options{Info: monitor.New(&config.Config{}, r)}).commands.addConnections(&o, false)
 	got := strings.Join(strings.Fields(string(encode(o))), "")
 	if !strings.Contains(got, `"connections":[{"remote_socket_address":"127.0.0.1:1"`) || !strings.Contains(got, `"secure_connections":[{"remote_socket_address":"127.0.0.1:2"`) {
 		t.Errorf("response = %s, want one plain and one secure connection", got)
@@ -48,7 +48,7 @@ func TestMetricsPort_ServesHealthChecksButNoCommands(t *testing.T) {
 	s := New(Options{Info: monitor.New(&config.Config{}, metrics.NewRegistry()), IsLive: func(time.Duration) bool { return true }})
 	for path, want := range map[string]int{"/livez": http.StatusOK, "/readyz": http.StatusServiceUnavailable, "/ruok": http.StatusNotFound, "/commands/ruok": http.StatusNotFound} {
 		w := httptest.NewRecorder()
-		if s.scrape(w, httptest.NewRequest(http.MethodGet, path, nil)); w.Code != want {
+		if s.serveMetricsPort(w, httptest.NewRequest(http.MethodGet, path, nil)); w.Code != want {
 			t.Errorf("%s: %d, want %d", path, w.Code, want)
 		}
 	}

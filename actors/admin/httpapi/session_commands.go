@@ -23,7 +23,7 @@ const (
 
 // clientControl returns the interface for inspecting the server's clients, and the URL parameter "limit". If the server
 // has not started or the parameter is invalid, it puts an error into the response and returns nil.
-func (s *commandService) clientControl(q *query, o *object, defaultLimit int) (c monitor.ClientControl, limit int) {
+func (s *commandService) clientControl(q *commandRequest, o *orderedObject, defaultLimit int) (c monitor.ClientControl, limit int) {
 	limit, err := strconv.Atoi(cmp.Or(q.URL.Query().Get("limit"), strconv.Itoa(defaultLimit)))
 	switch c = s.o.Info.ClientControl(); {
 	case err != nil || limit < 1:
@@ -38,8 +38,8 @@ func (s *commandService) clientControl(q *query, o *object, defaultLimit int) (c
 
 // canSeeUserNames reports whether the caller may see clients' user names. That requires RightControl, as ending a session
 // does.
-func (s *commandService) canSeeUserNames(q *query) bool {
-	return s.rules(q.tree, "").DenialReason(q.caller, access.RightControl) == "" && (q.caller.Authenticated || !s.origins.maybeRebound(q.Request))
+func (s *commandService) canSeeUserNames(q *commandRequest) bool {
+	return s.accessRules(q.tree, "").DenialReason(q.caller, access.RightControl) == "" && (q.caller.Authenticated || !s.origins.maybeRebound(q.Request))
 }
 
 func isAddress(client string) bool {
@@ -48,7 +48,7 @@ func isAddress(client string) bool {
 }
 
 // sessions lists the sessions that are connected to this server, the busiest first.
-func (s *commandService) sessions(q *query, o *object) {
+func (s *commandService) sessions(q *commandRequest, o *orderedObject) {
 	c, limit := s.clientControl(q, o, 10_000)
 	if c == nil {
 		return
@@ -93,7 +93,7 @@ func parseSession(text string) (wire.SessionID, bool) {
 }
 
 // endSession expires a session of the ensemble.
-func (s *commandService) endSession(q *query, o *object) {
+func (s *commandService) endSession(q *commandRequest, o *orderedObject) {
 	id, ok := parseSession(q.URL.Query().Get("session"))
 	if !ok {
 		q.fail(o, http.StatusBadRequest, "the URL parameter session is missing or invalid: want a session id, as in session=0x100000a3c41f0007")
@@ -111,7 +111,7 @@ func (s *commandService) endSession(q *query, o *object) {
 	case !found:
 		q.fail(o, http.StatusConflict, "there is no session "+id.String()+": it has ended, or is a local session of another server")
 	default:
-		s.o.Log.Info().Str("code", "session_ended_by_operator").Stringer("session", id).Str("by", caller(q.Request)).Strs("users", callerNames(q.caller)).Msg("session ended at an operator's request")
+		s.o.Log.Info().Str("code", "session_ended_by_operator").Stringer("session", id).Str("by", callerIP(q.Request)).Strs("users", callerNames(q.caller)).Msg("session ended at an operator's request")
 		o.put("session", id.String())
 	}
 }

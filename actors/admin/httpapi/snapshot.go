@@ -20,7 +20,7 @@ const digestHeader = "Troupe-Data-Digest"
 
 // snapshot sends the data tree as a ZooKeeper snapshot file. With streaming=false it only writes a checkpoint on this
 // server. One snapshot runs at a time.
-func (s *commandService) snapshot(q *query, o *object) {
+func (s *commandService) snapshot(q *commandRequest, o *orderedObject) {
 	count, log := &s.o.Info.Metrics.Snapshots, s.o.Log
 	if !s.snapshotMu.TryLock() {
 		count.RateLimited.Add(1)
@@ -48,20 +48,20 @@ func (s *commandService) snapshot(q *query, o *object) {
 	h["last_zxid"], h["snapshot_size"] = []string{e.Zxid().String()}, []string{strconv.FormatInt(int64(size), 10)} // Header.Set would canonicalize the name to Last_zxid, which scripts do not find
 	if q.URL.Query().Get("streaming") != "false" {
 		h.Set(digestHeader, strconv.FormatUint(digest, 16))
-		q.sent = true
-		s.stream(q, e, size)
+		q.responseWritten = true
+		s.streamSnapshot(q, e, size)
 	}
 }
 
-// stream sends a snapshot with a Content-Length, so that the client detects truncation.
-func (s *commandService) stream(q *query, e *snapshot.Export, size byteCounter) {
+// streamSnapshot sends a snapshot with a Content-Length, so that the client detects truncation.
+func (s *commandService) streamSnapshot(q *commandRequest, e *snapshot.Export, size byteCounter) {
 	h := q.out.Header()
 	h.Set("Content-Type", "application/octet-stream")
 	h.Set("Content-Length", strconv.FormatInt(int64(size), 10))
 	overload.SetWriteTimeout(q.out, snapshotReadTimeout)
 	if err := takeover.StreamSnapshot(q.out, e); err != nil {
 		s.o.Info.Metrics.Snapshots.Errors.Add(1)
-		s.o.Log.Warn().Str("code", "snapshot_download_interrupted").Err(err).Str("to", caller(q.Request)).Msg("a client's snapshot download was interrupted")
+		s.o.Log.Warn().Str("code", "snapshot_download_interrupted").Err(err).Str("to", callerIP(q.Request)).Msg("a client's snapshot download was interrupted")
 	}
 }
 

@@ -8,26 +8,26 @@ import (
 	"troupe/actors/telemetry/metrics"
 )
 
-func (s *commandService) serverStats(q *query, o *object) {
+func (s *commandService) serverStats(q *commandRequest, o *orderedObject) {
 	f := s.o.Info
 	o.put("version", f.Version)
 	o.put("read_only", f.Mode() == monitor.ModeReadOnly)
-	o.put("server_stats", s.summary(q))
-	o.put("client_response", sizes(&f.Metrics.ResponseSizes))
+	o.put("server_stats", s.serverSummary(q))
+	o.put("client_response", sizeStatsJSON(&f.Metrics.ResponseSizes))
 	if f.Mode() == monitor.ModeLeader {
-		o.put("proposal_stats", sizes(&f.Metrics.Ensemble.ProposalSize))
+		o.put("proposal_stats", sizeStatsJSON(&f.Metrics.Ensemble.ProposalSize))
 	}
 	o.put("node_count", monitor.NodeCount(q.tree))
 }
 
-// summary returns the server statistics of the commands server_stats and stats.
-func (s *commandService) summary(q *query) (o object) {
+// serverSummary returns the server statistics of the commands server_stats and stats.
+func (s *commandService) serverSummary(q *commandRequest) (o orderedObject) {
 	f := s.o.Info
 	m, h, l := f.Metrics, f.Host(), f.Metrics.Latency.Stats()
 	o.put("packets_sent", m.PacketsSent.Load())
 	o.put("packets_received", m.PacketsReceived.Load())
 	o.put("fsync_threshold_exceed_count", m.Disk.SlowSyncs.Load())
-	o.put("client_response_stats", sizes(&m.ResponseSizes))
+	o.put("client_response_stats", sizeStatsJSON(&m.ResponseSizes))
 	o.put("provider_null", false)
 	o.put("data_dir_size", h.DataDirSize)
 	o.put("log_dir_size", h.LogDirSize)
@@ -45,7 +45,7 @@ func (s *commandService) summary(q *query) (o object) {
 	return o
 }
 
-func sizes(s *metrics.SizeStats) (o object) {
+func sizeStatsJSON(s *metrics.SizeStats) (o orderedObject) {
 	last, least, most := s.Stats()
 	o.put("last_buffer_size", last)
 	o.put("min_buffer_size", least)
@@ -53,29 +53,29 @@ func sizes(s *metrics.SizeStats) (o object) {
 	return o
 }
 
-func (s *commandService) stats(q *query, o *object) {
+func (s *commandService) stats(q *commandRequest, o *orderedObject) {
 	s.serverStats(q, o)
-	s.list(o, false)
+	s.addConnections(o, false)
 }
 
-func (s *commandService) connections(_ *query, o *object) { s.list(o, true) }
+func (s *commandService) connections(_ *commandRequest, o *orderedObject) { s.addConnections(o, true) }
 
-// list adds the client connections to the response. If the last argument is true, each also has its session's
+// addConnections adds the client connections to the response. If the last argument is true, each also has its session's
 // statistics.
-func (s *commandService) list(o *object, whole bool) {
-	plain, secure := []object{}, []object{}
+func (s *commandService) addConnections(o *orderedObject, whole bool) {
+	plain, secure := []orderedObject{}, []orderedObject{}
 	for _, c := range s.o.Info.Metrics.Connections() {
 		if c.TLS.Load() {
-			secure = append(secure, connection(c, whole))
+			secure = append(secure, connectionJSON(c, whole))
 		} else {
-			plain = append(plain, connection(c, whole))
+			plain = append(plain, connectionJSON(c, whole))
 		}
 	}
 	o.put("connections", plain)
 	o.put("secure_connections", secure)
 }
 
-func connection(c *metrics.Connection, whole bool) (o object) {
+func connectionJSON(c *metrics.Connection, whole bool) (o orderedObject) {
 	o.put("remote_socket_address", c.Client().String())
 	o.put("interest_ops", 1) // 1 is Java NIO's OP_READ
 	o.put("outstanding_requests", c.Outstanding.Load())
@@ -99,15 +99,17 @@ func connection(c *metrics.Connection, whole bool) (o object) {
 	return o
 }
 
-func (s *commandService) resetConnections(*query, *object) { s.o.Info.Metrics.ResetConnections() }
+func (s *commandService) resetConnections(*commandRequest, *orderedObject) {
+	s.o.Info.Metrics.ResetConnections()
+}
 
-func (s *commandService) resetStats(*query, *object) { s.o.Info.Metrics.ResetServer() }
+func (s *commandService) resetStats(*commandRequest, *orderedObject) { s.o.Info.Metrics.ResetServer() }
 
-func (s *commandService) traceMask(_ *query, o *object) {
+func (s *commandService) traceMask(_ *commandRequest, o *orderedObject) {
 	o.put("tracemask", s.o.Info.TraceMask.Load())
 }
 
-func (s *commandService) setTraceMask(q *query, o *object) {
+func (s *commandService) setTraceMask(q *commandRequest, o *orderedObject) {
 	values, given := q.URL.Query()["traceMask"]
 	if !given {
 		q.fail(o, http.StatusOK, "setTraceMask requires long traceMask argument")
@@ -124,7 +126,7 @@ func (s *commandService) setTraceMask(q *query, o *object) {
 
 // monitor answers the admin command mntr. While the server is not serving, it responds with status 200 and an error
 // field, so it fetches the tree's statistics itself.
-func (s *commandService) monitor(q *query, o *object) {
+func (s *commandService) monitor(q *commandRequest, o *orderedObject) {
 	d, err := s.tree.describe(false)
 	if err != nil {
 		q.fail(o, http.StatusServiceUnavailable, err.Error())

@@ -30,9 +30,9 @@ const (
 type sizeScanner struct {
 	measure func(from uint32, most int, within time.Duration) (*responder.SubtreeSizes, error) // measures one chunk of the tree; see actors.Server.Measure
 
-	mu      sync.Mutex
-	last    *subtreeSizes // the last complete result; nil before the first
-	running *sizeScan     // the scan in progress; nil if there is none
+	mu         sync.Mutex
+	lastResult *subtreeSizes // the last complete result; nil before the first
+	running    *sizeScan     // the scan in progress; nil if there is none
 }
 
 // sizeScan is a scan in progress.
@@ -43,18 +43,18 @@ type sizeScan struct {
 
 // subtreeSizes is the result of a scan.
 type subtreeSizes struct {
-	at     time.Time
-	sizes  map[string]znode.SubtreeSize // total size by subtree root
-	levels int                          // the depth down to which sizes is complete
+	measuredAt    time.Time
+	sizes         map[string]znode.SubtreeSize // total size by subtree root
+	completeDepth int                          // the depth down to which sizes is complete
 }
 
 // subtrees returns the cached subtree sizes. If they are older than sizesTTL, it starts a scan and waits up to
 // treeTimeout for it. The result is nil if no scan has finished yet.
 func (s *sizeScanner) subtrees() (*subtreeSizes, error) {
 	s.mu.Lock()
-	if s.last != nil && time.Since(s.last.at) < sizesTTL {
+	if s.lastResult != nil && time.Since(s.lastResult.measuredAt) < sizesTTL {
 		defer s.mu.Unlock()
-		return s.last, nil
+		return s.lastResult, nil
 	}
 	w := s.running
 	if w == nil {
@@ -71,7 +71,7 @@ func (s *sizeScanner) subtrees() (*subtreeSizes, error) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.last, err
+	return s.lastResult, err
 }
 
 func (s *sizeScanner) run(w *sizeScan) {
@@ -79,7 +79,7 @@ func (s *sizeScanner) run(w *sizeScan) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if w.err = err; err == nil {
-		s.last = found
+		s.lastResult = found
 	}
 	s.running = nil
 	close(w.done)
@@ -87,7 +87,7 @@ func (s *sizeScanner) run(w *sizeScan) {
 
 // scan measures the whole tree.
 func (s *sizeScanner) scan() (*subtreeSizes, error) {
-	v := &subtreeSizes{sizes: make(map[string]znode.SubtreeSize), levels: maxDepth}
+	v := &subtreeSizes{sizes: make(map[string]znode.SubtreeSize), completeDepth: maxDepth}
 	for from := uint32(0); ; {
 		began := time.Now()
 		p, err := s.measure(from, chunkNodes, treeTimeout)
@@ -103,7 +103,7 @@ func (s *sizeScanner) scan() (*subtreeSizes, error) {
 		}
 		time.Sleep(pauseFactor * min(took, 10*time.Millisecond))
 	}
-	v.at = time.Now()
+	v.measuredAt = time.Now()
 	return v, nil
 }
 
@@ -111,7 +111,7 @@ func (s *sizeScanner) scan() (*subtreeSizes, error) {
 // deepest level is dropped.
 func (v *subtreeSizes) add(parent string, size znode.SubtreeSize) {
 	level := 0
-	for end := 1; end < len(parent) && level < v.levels; level++ {
+	for end := 1; end < len(parent) && level < v.completeDepth; level++ {
 		if next := strings.IndexByte(parent[end:], '/'); next < 0 {
 			end = len(parent)
 		} else {
@@ -123,9 +123,9 @@ func (v *subtreeSizes) add(parent string, size znode.SubtreeSize) {
 		}
 		end++
 	}
-	for len(v.sizes) >= maxSubtrees && v.levels > 1 {
-		v.levels--
-		maps.DeleteFunc(v.sizes, func(path string, _ znode.SubtreeSize) bool { return strings.Count(path, "/") > v.levels })
+	for len(v.sizes) >= maxSubtrees && v.completeDepth > 1 {
+		v.completeDepth--
+		maps.DeleteFunc(v.sizes, func(path string, _ znode.SubtreeSize) bool { return strings.Count(path, "/") > v.completeDepth })
 	}
 }
 
@@ -142,16 +142,16 @@ func (v *subtreeSizes) largest() []string {
 func (s *consoleService) showSubtrees(w http.ResponseWriter, r *http.Request, c access.Caller) {
 	d, err := s.tree.describe(false)
 	if err == nil && d == nil {
-		refuse(w, http.StatusServiceUnavailable, "away", monitor.NotServingMessage)
+		writeConsoleError(w, http.StatusServiceUnavailable, "away", monitor.NotServingMessage)
 		return
 	}
 	if err == nil && !c.Authenticated && s.origins.maybeRebound(r) {
-		refuse(w, http.StatusForbidden, "name", unknownHostMessage)
+		writeConsoleError(w, http.StatusForbidden, "name", unknownHostMessage)
 		return
 	}
 	if err == nil {
-		if why := s.rules(d, "").DenialReason(c, access.RightReadZnode); why != "" {
-			refuse(w, http.StatusForbidden, "all", why)
+		if why := s.accessRules(d, "").DenialReason(c, access.RightReadZnode); why != "" {
+			writeConsoleError(w, http.StatusForbidden, "all", why)
 			return
 		}
 	}
@@ -160,19 +160,19 @@ func (s *consoleService) showSubtrees(w http.ResponseWriter, r *http.Request, c 
 		v, err = s.sizes.subtrees()
 	}
 	if err != nil {
-		refuse(w, http.StatusServiceUnavailable, "away", err.Error())
+		writeConsoleError(w, http.StatusServiceUnavailable, "away", err.Error())
 		return
 	}
-	list := []object{}
-	o := object{{"subtrees", list}, {"at", int64(0)}}
+	list := []orderedObject{}
+	o := orderedObject{{"subtrees", list}, {"at", int64(0)}}
 	if v != nil {
 		for _, path := range v.largest() {
 			if d.HasPrivateZnodes && !s.canReadPath(c, path) {
 				continue
 			}
-			list = append(list, object{{"path", path}, {"znodes", v.sizes[path].Nodes}, {"bytes", v.sizes[path].Bytes}})
+			list = append(list, orderedObject{{"path", path}, {"znodes", v.sizes[path].Nodes}, {"bytes", v.sizes[path].Bytes}})
 		}
-		o = object{{"subtrees", list}, {"at", v.at.UnixMilli()}}
+		o = orderedObject{{"subtrees", list}, {"at", v.measuredAt.UnixMilli()}}
 	}
 	replyJSON(w, http.StatusOK, o)
 }

@@ -30,9 +30,9 @@ type memberUsage struct {
 // peerUsage caches the other members' load statistics, so that HTTP clients cannot flood those members through this
 // server.
 type peerUsage struct {
-	mu      sync.Mutex
-	at      time.Time
-	members []memberUsage
+	mu        sync.Mutex
+	fetchedAt time.Time
+	members   []memberUsage
 }
 
 // get returns the load statistics of each member, and fetches them if the cache is stale. This server's own entry is
@@ -40,7 +40,7 @@ type peerUsage struct {
 func (p *peerUsage) get(c monitor.ClientControl, r health.Report) []memberUsage {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if time.Since(p.at) < peerUsageTTL {
+	if time.Since(p.fetchedAt) < peerUsageTTL {
 		return p.members
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), peerUsageTimeout)
@@ -58,12 +58,12 @@ func (p *peerUsage) get(c monitor.ClientControl, r health.Report) []memberUsage 
 		}
 	}
 	all.Wait()
-	p.at, p.members = time.Now(), members
+	p.fetchedAt, p.members = time.Now(), members
 	return members
 }
 
 // top lists the clients and the paths with the most load in the ensemble or, with scope=server, on this server.
-func (s *commandService) top(q *query, o *object) {
+func (s *commandService) top(q *commandRequest, o *orderedObject) {
 	c, limit := s.clientControl(q, o, 20)
 	if c == nil {
 		return
@@ -101,8 +101,8 @@ func (s *commandService) top(q *query, o *object) {
 }
 
 // largeZnodes returns the znodes that are nearest to jute.maxbuffer, without the paths that ACLs hide from the caller.
-func (s *commandService) largeZnodes(q *query) []znode.LargeZnode {
-	rules, rows := s.rules(q.tree, ""), []znode.LargeZnode{}
+func (s *commandService) largeZnodes(q *commandRequest) []znode.LargeZnode {
+	rules, rows := s.accessRules(q.tree, ""), []znode.LargeZnode{}
 	for _, z := range q.tree.LargeZnodes {
 		if !rules.CanSeePath(q.caller, z.RestrictiveACLs) {
 			z.Path = hiddenPaths
@@ -114,7 +114,7 @@ func (s *commandService) largeZnodes(q *query) []znode.LargeZnode {
 
 // topPaths merges the members' per-path load with this server's watch counts, and returns the busiest paths. Paths that
 // ACLs hide from the caller are summed into one row. All servers have the same ACLs, so this server can check them all.
-func (s *commandService) topPaths(q *query, c monitor.ClientControl, rows []admission.PathUsage, limit int) ([]admission.PathUsage, error) {
+func (s *commandService) topPaths(q *commandRequest, c monitor.ClientControl, rows []admission.PathUsage, limit int) ([]admission.PathUsage, error) {
 	names := make([]string, len(rows))
 	for i := range rows {
 		names[i] = rows[i].Path
@@ -126,7 +126,7 @@ func (s *commandService) topPaths(q *query, c monitor.ClientControl, rows []admi
 	for path, n := range sample.Watches {
 		rows = append(rows, admission.PathUsage{Path: path, Watches: float64(n)})
 	}
-	rules, table, hidden := s.rules(q.tree, ""), admission.PathUsageTable{}, admission.PathUsage{Path: hiddenPaths}
+	rules, table, hidden := s.accessRules(q.tree, ""), admission.PathUsageTable{}, admission.PathUsage{Path: hiddenPaths}
 	for _, u := range rows {
 		if rules.CanSeePath(q.caller, sample.RestrictiveACLs[u.Path]) && (wire.ValidKeeperPath(u.Path) || !q.tree.HasPrivateZnodes) {
 			table.Add(u)

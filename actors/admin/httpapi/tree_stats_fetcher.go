@@ -10,8 +10,8 @@ import (
 // treeStatsFetcher coalesces requests for the data tree's statistics (single flight). At most one request is in flight,
 // and all callers that arrive before it is sent share its result.
 type treeStatsFetcher struct {
-	ask  func(lists bool, within time.Duration) (*responder.TreeStats, error)
-	turn chan struct{} // semaphore for the request in flight
+	fetch    func(lists bool, within time.Duration) (*responder.TreeStats, error)
+	inFlight chan struct{} // semaphore for the request in flight
 
 	mu   sync.Mutex
 	next [2]*describeCall // the next request to send: [0] for statistics only, [1] with session and watch lists
@@ -24,7 +24,7 @@ type describeCall struct {
 }
 
 func newTreeStatsFetcher(ask func(bool, time.Duration) (*responder.TreeStats, error)) *treeStatsFetcher {
-	return &treeStatsFetcher{ask: ask, turn: make(chan struct{}, 1)}
+	return &treeStatsFetcher{fetch: ask, inFlight: make(chan struct{}, 1)}
 }
 
 // describe returns the data tree's statistics, with all sessions and watches if lists is true. The result is nil while
@@ -47,11 +47,11 @@ func (a *treeStatsFetcher) describe(lists bool) (*responder.TreeStats, error) {
 }
 
 func (a *treeStatsFetcher) send(q *describeCall, kind int) {
-	a.turn <- struct{}{}
-	defer func() { <-a.turn }()
+	a.inFlight <- struct{}{}
+	defer func() { <-a.inFlight }()
 	a.mu.Lock()
 	a.next[kind] = nil
 	a.mu.Unlock()
-	q.answer, q.err = a.ask(kind == 1, treeTimeout)
+	q.answer, q.err = a.fetch(kind == 1, treeTimeout)
 	close(q.done)
 }

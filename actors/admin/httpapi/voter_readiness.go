@@ -15,11 +15,11 @@ var errPromotionPending = errors.New("this server is an observer, and is about t
 // to voter. A PodDisruptionBudget counts ready pods, so a pod that is ready before it votes would let Kubernetes evict
 // a voter that the quorum still needs.
 func (s *probeService) serveVotingReadiness(w http.ResponseWriter, _ *http.Request) {
-	vote := check{what: "vote"}
+	vote := healthCheck{description: "vote"}
 	if s.autopilotActive() && promotionPending(s.o.Info.Health(nil), s.o.Info.Config.Gather.Size) {
 		vote.err = errPromotionPending
 	}
-	report(w, "ready", append(s.readiness(), vote)...)
+	writeHealthChecks(w, "ready", append(s.readiness(), vote)...)
 }
 
 // autopilotActive reports whether the ensemble promotes its observers automatically.

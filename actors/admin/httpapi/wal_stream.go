@@ -19,7 +19,7 @@ const walChunkBytes = 1 << 20
 
 // transactions streams the WAL for incremental backups, from the zxid in the URL parameter "from" up to the one in "to"
 // or, by default, up to the last applied zxid. It responds with 410 Gone if the WAL no longer has the first zxid.
-func (s *commandService) transactions(q *query, o *object) {
+func (s *commandService) transactions(q *commandRequest, o *orderedObject) {
 	from, ok := zxid(q.URL.Query().Get("from"))
 	to, bounded := zxid(q.URL.Query().Get("to"))
 	if !ok || !bounded && q.URL.Query().Has("to") {
@@ -49,19 +49,19 @@ func (s *commandService) transactions(q *query, o *object) {
 		q.fail(o, http.StatusInternalServerError, err.Error())
 		return
 	}
-	q.sent = true
+	q.responseWritten = true
 	h := q.out.Header()
 	h.Set("Content-Type", "application/octet-stream")
 	h.Set("last_zxid", log.LastZxid.String())
 	h.Set(digestHeader, strconv.FormatUint(log.Digest, 16))
 	if err := s.copyLog(q, log, entries); err != nil {
-		s.o.Log.Warn().Str("code", "backup_log_download_interrupted").Err(err).Str("to", caller(q.Request)).Msg("a backup's download of the transaction log was interrupted")
+		s.o.Log.Warn().Str("code", "backup_log_download_interrupted").Err(err).Str("to", callerIP(q.Request)).Msg("a backup's download of the transaction log was interrupted")
 		panic(http.ErrAbortHandler) // abort the connection, so that the client notices the truncated stream
 	}
 }
 
 // copyLog sends the WAL entries that the caller has already read, and then the remaining ones up to log.Upto.
-func (s *commandService) copyLog(q *query, log *wal.CommittedLog, entries []schema.Entry) (err error) {
+func (s *commandService) copyLog(q *commandRequest, log *wal.CommittedLog, entries []schema.Entry) (err error) {
 	for b := []byte(nil); len(entries) > 0 && err == nil; b = b[:0] {
 		for _, e := range entries {
 			b = wal.AppendBackupRecord(b, withoutPassword(e))

@@ -9,27 +9,27 @@ import (
 	"troupe/wire"
 )
 
-func (s *commandService) watchSummary(q *query, o *object) {
+func (s *commandService) watchSummary(q *commandRequest, o *orderedObject) {
 	o.put("num_connections", q.tree.Watchers)
 	o.put("num_paths", q.tree.WatchedPaths)
 	o.put("num_total_watches", q.tree.Watches)
 }
 
-func (s *commandService) watches(q *query, o *object) {
-	o.put("session_id_to_watched_paths", bySession(q.tree.WatchesBySession, s.visiblePaths(q)))
+func (s *commandService) watches(q *commandRequest, o *orderedObject) {
+	o.put("session_id_to_watched_paths", visiblePathsBySession(q.tree.WatchesBySession, s.visiblePaths(q)))
 }
 
 // visiblePaths returns a filter that reports whether ACLs let the caller see a path.
-func (s *commandService) visiblePaths(q *query) func(path string) bool {
-	rules := s.rules(q.tree, "")
+func (s *commandService) visiblePaths(q *commandRequest) func(path string) bool {
+	rules := s.accessRules(q.tree, "")
 	return func(path string) bool { return rules.CanSeePath(q.caller, q.tree.RestrictiveACLs[path]) }
 }
 
-func (s *commandService) watchesByPath(q *query, o *object) {
-	all, sees := object{}, s.visiblePaths(q)
+func (s *commandService) watchesByPath(q *commandRequest, o *orderedObject) {
+	all, sees := orderedObject{}, s.visiblePaths(q)
 	for _, path := range slices.Sorted(maps.Keys(q.tree.WatchesByPath)) {
 		if sees(path) {
-			all.put(path, numbers(q.tree.WatchesByPath[path]))
+			all.put(path, sessionIDNumbers(q.tree.WatchesByPath[path]))
 		}
 	}
 	o.put("path_to_session_ids", all)
@@ -37,7 +37,7 @@ func (s *commandService) watchesByPath(q *query, o *object) {
 
 // dump shows when sessions expire, on a leader and on a standalone server. Other servers know that only for their local
 // sessions.
-func (s *commandService) dump(q *query, o *object) {
+func (s *commandService) dump(q *commandRequest, o *orderedObject) {
 	at := make(map[int64][]wire.SessionID)
 	for _, all := range []map[wire.SessionID]int64{q.tree.SessionExpiry, q.tree.LocalSessionExpiry} {
 		for id, end := range all {
@@ -45,25 +45,25 @@ func (s *commandService) dump(q *query, o *object) {
 			at[end] = append(at[end], id)
 		}
 	}
-	ends := object{}
+	ends := orderedObject{}
 	for _, end := range slices.Sorted(maps.Keys(at)) {
-		ends.put(strconv.FormatInt(end, 10), numbers(at[end]))
+		ends.put(strconv.FormatInt(end, 10), sessionIDNumbers(at[end]))
 	}
 	o.put("expiry_time_to_session_ids", ends)
-	o.put("session_id_to_ephemeral_paths", bySession(q.tree.SessionEphemerals, s.visiblePaths(q)))
+	o.put("session_id_to_ephemeral_paths", visiblePathsBySession(q.tree.SessionEphemerals, s.visiblePaths(q)))
 }
 
-func (s *commandService) hash(q *query, o *object) {
-	var one object
+func (s *commandService) hash(q *commandRequest, o *orderedObject) {
+	var one orderedObject
 	one.put("zxid", int64(q.tree.AppliedZxid))
 	one.put("digest", int64(q.tree.Digest))
 	one.put("digest_version", int(q.tree.ClusterVersion))
-	o.put("digests", []object{one})
+	o.put("digests", []orderedObject{one})
 }
 
-// bySession returns each session's paths that the caller may see, sorted and deduplicated, ordered by session id.
-func bySession(paths map[wire.SessionID][]string, sees func(path string) bool) object {
-	all := object{}
+// visiblePathsBySession returns each session's paths that the caller may see, sorted and deduplicated, ordered by session id.
+func visiblePathsBySession(paths map[wire.SessionID][]string, sees func(path string) bool) orderedObject {
+	all := orderedObject{}
 	for _, id := range slices.Sorted(maps.Keys(paths)) {
 		var seen []string
 		for _, path := range paths[id] {
@@ -78,7 +78,7 @@ func bySession(paths map[wire.SessionID][]string, sees func(path string) bool) o
 	return all
 }
 
-func numbers(ids []wire.SessionID) []int64 {
+func sessionIDNumbers(ids []wire.SessionID) []int64 {
 	list := make([]int64, len(ids))
 	for i, id := range ids {
 		list[i] = int64(id)

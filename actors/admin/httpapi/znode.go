@@ -24,8 +24,8 @@ type treeInspector interface {
 	Inspect(*responder.Inspect, time.Duration) (*responder.InspectResult, error)
 }
 
-// inspect reads a znode for a query's caller. After an error it fails the query, and returns nil.
-func (s *backend) inspect(q *query, o *object, m responder.Inspect) *responder.InspectResult {
+// inspectZnode reads a znode for a query's caller. After an error it fails the query, and returns nil.
+func (s *backend) inspectZnode(q *commandRequest, o *orderedObject, m responder.Inspect) *responder.InspectResult {
 	tree, started := s.o.Info.ServerControl().(treeInspector)
 	if !started {
 		q.fail(o, http.StatusServiceUnavailable, monitor.NotServingMessage)
@@ -48,12 +48,12 @@ func (s *backend) inspect(q *query, o *object, m responder.Inspect) *responder.I
 
 // znode answers the admin command "znode" with one znode's data, stat, ACL and children. The caller needs read
 // permission on that znode, in addition to the command's access right.
-func (s *commandService) znode(q *query, o *object) { s.show(q, o) }
+func (s *commandService) znode(q *commandRequest, o *orderedObject) { s.addZnodeToResponse(q, o) }
 
-// show adds the znode in the URL parameter "path" to the response, with the page of its children that the parameters
+// addZnodeToResponse adds the znode in the URL parameter "path" to the response, with the page of its children that the parameters
 // filter, offset and limit select. It returns the caller's permissions on that znode, or 0 after putting an error into
 // the response.
-func (s *backend) show(q *query, o *object) (may wire.Perm) {
+func (s *backend) addZnodeToResponse(q *commandRequest, o *orderedObject) (may wire.Perm) {
 	params := q.URL.Query()
 	path := params.Get("path")
 	offset, badOffset := strconv.Atoi(cmp.Or(params.Get("offset"), "0"))
@@ -75,14 +75,14 @@ func (s *backend) show(q *query, o *object) (may wire.Perm) {
 		offset = max(len(matching)-1, 0) / limit * limit
 	}
 	page, holders := matching[offset:min(offset+limit, len(matching))], lockHolders(names)
-	summaries := s.inspect(q, o, responder.Inspect{Path: path, OmitChildren: true, Summarize: slices.Concat(page, holders[:min(len(holders), 1)])})
+	summaries := s.inspectZnode(q, o, responder.Inspect{Path: path, OmitChildren: true, Summarize: slices.Concat(page, holders[:min(len(holders), 1)])})
 	if summaries == nil {
 		return 0
 	}
 	o.put("path", path)
 	o.put("kind", kindNames[found.Kind])
 	o.put("data", found.Data) // binary data are encoded as base64
-	o.put("stat", stat(&found.Stat))
+	o.put("stat", statJSON(&found.Stat))
 	o.put("acl", showACL(found.ACL, found.Permissions))
 	o.put("children", page)
 	o.put("offset", offset)
@@ -90,7 +90,7 @@ func (s *backend) show(q *query, o *object) (may wire.Perm) {
 	o.put("child_details", childDetails(page, summaries.Summaries, holders))
 	if len(holders) > 0 {
 		if owner := summaries.Summaries[len(page)].Stat.EphemeralOwner; owner != 0 {
-			o.put("holder", object{{"name", holders[0]}, {"session", int64(owner)}})
+			o.put("holder", orderedObject{{"name", holders[0]}, {"session", int64(owner)}})
 		}
 	}
 	return found.Permissions
@@ -110,11 +110,11 @@ func filterNames(names []string, filter string) (matching []string) {
 }
 
 // childDetails describes each child of a page. The object of a child that the caller may not read is empty.
-func childDetails(page []string, summaries []responder.ChildSummary, holders []string) []object {
-	all := make([]object, len(page))
+func childDetails(page []string, summaries []responder.ChildSummary, holders []string) []orderedObject {
+	all := make([]orderedObject, len(page))
 	for i, name := range page {
 		if c := summaries[i]; c.Code == wire.OK {
-			all[i] = object{{"kind", kindNames[c.Kind]}, {"data_length", int64(c.Stat.DataLength)}, {"num_children", int64(c.Stat.NumChildren)}}
+			all[i] = orderedObject{{"kind", kindNames[c.Kind]}, {"data_length", int64(c.Stat.DataLength)}, {"num_children", int64(c.Stat.NumChildren)}}
 			if c.Kind == wire.Ephemeral && slices.Contains(holders, name) {
 				all[i].put("holds", true)
 			}
@@ -163,15 +163,15 @@ func (l *sortedListing) put(path string, pzxid wire.Zxid, names []string) {
 
 // readWithSortedChildren reads a znode, and returns its children in the order of sortChildren. The caller must not
 // modify the names. After an error it fails the query, and returns nil.
-func (s *backend) readWithSortedChildren(q *query, o *object, path string) (*responder.InspectResult, []string) {
-	found := s.inspect(q, o, responder.Inspect{Path: path, OmitChildren: true})
+func (s *backend) readWithSortedChildren(q *commandRequest, o *orderedObject, path string) (*responder.InspectResult, []string) {
+	found := s.inspectZnode(q, o, responder.Inspect{Path: path, OmitChildren: true})
 	if found == nil || found.Stat.NumChildren == 0 {
 		return found, nil
 	}
 	if names := s.listing.get(path, found.Stat.Pzxid); len(names) == int(found.Stat.NumChildren) {
 		return found, names
 	}
-	found = s.inspect(q, o, responder.Inspect{Path: path})
+	found = s.inspectZnode(q, o, responder.Inspect{Path: path})
 	if found == nil {
 		return nil, nil
 	}
@@ -182,7 +182,7 @@ func (s *backend) readWithSortedChildren(q *query, o *object, path string) (*res
 	return found, found.Children
 }
 
-func stat(s *wire.Stat) (o object) {
+func statJSON(s *wire.Stat) (o orderedObject) {
 	o.put("czxid", s.Czxid.String())
 	o.put("mzxid", s.Mzxid.String())
 	o.put("pzxid", s.Pzxid.String())

@@ -53,7 +53,7 @@ func CheckCertificateExpiry(all []tlsstore.Certificate, now time.Time) (c Creden
 	}
 	slices.SortStableFunc(c.Expiring, func(a, b ExpiringCertificate) int { // sort the server's own certificates before the CAs
 		if a.InTrustStore != b.InTrustStore {
-			return number(a.InTrustStore) - number(b.InTrustStore)
+			return boolToInt(a.InTrustStore) - boolToInt(b.InTrustStore)
 		}
 		return a.NotAfter.Compare(b.NotAfter)
 	})
@@ -80,6 +80,6 @@ var credentialMetrics = []Metric{
 	gauge("old_password_logins", "SASL authentications with a password of an old_user_ line, since the start", func(s *Sample) any { return s.Metrics.OldPasswordAuths.Load() }),
 	gauge("config_reload_ok", "0 if the last reload of the configuration, of credentials or of a certificate store was refused, otherwise 1", func(s *Sample) any {
 		c := s.CredentialStatus.Load()
-		return number(c == nil || c.ReloadErr == nil)
+		return boolToInt(c == nil || c.ReloadErr == nil)
 	}),
 }

@@ -55,8 +55,8 @@ func cached(least time.Duration, count func() uint64) func() uint64 {
 	}
 }
 
-// inspect reads the host statistics. Unavailable ones stay zero.
-func inspect(cfg *config.Config, openFiles func() uint64) Host {
+// readHostStats reads the host statistics. Unavailable ones stay zero.
+func readHostStats(cfg *config.Config, openFiles func() uint64) Host {
 	h := Host{TempDir: os.TempDir(), MemoryMax: memory.GoMemoryLimit(), MemoryUsedPercent: memory.UsedPercent(), DataDirSize: size(cfg.StateDir()),
 		LogDirSize: size(cfg.LogDir())}
 	h.Name, _ = os.Hostname()

@@ -19,22 +19,22 @@ func jvmDesc(name, help string, labels ...string) *prometheus.Desc {
 }
 
 var (
-	memoryUsed  = jvmDesc("memory_bytes_used", "bytes in use by the Go heap and runtime", "area")
-	memoryHeld  = jvmDesc("memory_bytes_committed", "bytes that the Go runtime has obtained from the operating system", "area")
-	memoryMax   = jvmDesc("memory_bytes_max", "the Go memory limit in bytes: GOMEMLIMIT, or about 90 % of the limit of the container, ulimit or machine", "area")
-	poolUsed    = jvmDesc("memory_pool_bytes_used", "bytes in use, by memory pool", "pool")
-	poolHeld    = jvmDesc("memory_pool_bytes_committed", "bytes obtained from the operating system, by memory pool", "pool")
-	allocated   = jvmDesc("memory_pool_allocated_bytes_total", "bytes allocated since startup", "pool")
-	threads     = jvmDesc("threads_current", "goroutines")
-	started     = jvmDesc("threads_started_total", "goroutines started since startup")
-	states      = jvmDesc("threads_state", "goroutines, by state", "state")
-	collections = jvmDesc("gc_collection_seconds", "total duration of garbage collector pauses, in seconds", "gc")
-	about       = jvmDesc("info", "the version of Go", "version", "vendor", "runtime")
+	memoryUsed         = jvmDesc("memory_bytes_used", "bytes in use by the Go heap and runtime", "area")
+	memoryHeld         = jvmDesc("memory_bytes_committed", "bytes that the Go runtime has obtained from the operating system", "area")
+	memoryMaxDesc      = jvmDesc("memory_bytes_max", "the Go memory limit in bytes: GOMEMLIMIT, or about 90 % of the limit of the container, ulimit or machine", "area")
+	poolUsedDesc       = jvmDesc("memory_pool_bytes_used", "bytes in use, by memory pool", "pool")
+	poolCommittedDesc  = jvmDesc("memory_pool_bytes_committed", "bytes obtained from the operating system, by memory pool", "pool")
+	poolAllocatedDesc  = jvmDesc("memory_pool_allocated_bytes_total", "bytes allocated since startup", "pool")
+	threadsDesc        = jvmDesc("threads_current", "goroutines")
+	threadsStartedDesc = jvmDesc("threads_started_total", "goroutines started since startup")
+	threadStatesDesc   = jvmDesc("threads_state", "goroutines, by state", "state")
+	gcCollectionsDesc  = jvmDesc("gc_collection_seconds", "total duration of garbage collector pauses, in seconds", "gc")
+	jvmInfoDesc        = jvmDesc("info", "the version of Go", "version", "vendor", "runtime")
 )
 
 // Describe implements prometheus.Collector.
 func (jvmCollector) Describe(out chan<- *prometheus.Desc) {
-	for _, d := range []*prometheus.Desc{memoryUsed, memoryHeld, memoryMax, poolUsed, poolHeld, allocated, threads, started, states, collections, about} {
+	for _, d := range []*prometheus.Desc{memoryUsed, memoryHeld, memoryMaxDesc, poolUsedDesc, poolCommittedDesc, poolAllocatedDesc, threadsDesc, threadsStartedDesc, threadStatesDesc, gcCollectionsDesc, jvmInfoDesc} {
 		out <- d
 	}
 }
@@ -75,20 +75,20 @@ func (jvmCollector) Collect(out chan<- prometheus.Metric) {
 	give(memoryUsed, other, "nonheap")
 	give(memoryHeld, held, "heap")
 	give(memoryHeld, other, "nonheap")
-	give(memoryMax, float64(memory.GoMemoryLimit()), "heap")
-	give(memoryMax, -1, "nonheap")
-	for _, d := range []*prometheus.Desc{poolUsed, poolHeld} {
+	give(memoryMaxDesc, float64(memory.GoMemoryLimit()), "heap")
+	give(memoryMaxDesc, -1, "nonheap")
+	for _, d := range []*prometheus.Desc{poolUsedDesc, poolCommittedDesc} {
 		give(d, f[stacks], "stacks")
 		give(d, other-f[stacks], "runtime")
 	}
-	give(poolUsed, f[objects], "heap")
-	give(poolHeld, held, "heap")
-	out <- prometheus.MustNewConstMetric(allocated, prometheus.CounterValue, f[allocs], "heap")
-	give(threads, f[all])
-	out <- prometheus.MustNewConstMetric(started, prometheus.CounterValue, f[created])
-	give(states, f[waiting], "WAITING")
-	give(states, max(0, f[all]-f[waiting]), "RUNNABLE")
+	give(poolUsedDesc, f[objects], "heap")
+	give(poolCommittedDesc, held, "heap")
+	out <- prometheus.MustNewConstMetric(poolAllocatedDesc, prometheus.CounterValue, f[allocs], "heap")
+	give(threadsDesc, f[all])
+	out <- prometheus.MustNewConstMetric(threadsStartedDesc, prometheus.CounterValue, f[created])
+	give(threadStatesDesc, f[waiting], "WAITING")
+	give(threadStatesDesc, max(0, f[all]-f[waiting]), "RUNNABLE")
 	p := gcPauses()
-	out <- prometheus.MustNewConstSummary(collections, uint64(p.Count), float64(p.Sum)/1e6, nil, "go")
-	give(about, 1, runtime.Version(), "Go", "troupe")
+	out <- prometheus.MustNewConstSummary(gcCollectionsDesc, uint64(p.Count), float64(p.Sum)/1e6, nil, "go")
+	give(jvmInfoDesc, 1, runtime.Version(), "Go", "troupe")
 }

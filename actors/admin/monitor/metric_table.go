@@ -63,24 +63,26 @@ type SummaryValue struct {
 	Quantiles func(shares ...float64) []float64
 }
 
-// table lists all metrics by kind, and within a kind by name.
-var table = sorted(slices.Concat(requestMetrics, treeMetrics, ensembleMetrics, diskMetrics, processMetrics, unsupportedMetrics, ownMetrics, actorMetrics, clientMetrics, learnerMetrics, healthMetrics, credentialMetrics,
-	perPeerPlaceholders(QuantileSummary, unmeasured, "ack_latency", "learner_handler_qp_time_ms"), perPeerPlaceholders(Summary, unmeasured, "learner_handler_qp_size")))
+// allMetrics lists all metrics by kind, and within a kind by name.
+var allMetrics = sortedByName(slices.Concat(requestMetrics, treeMetrics, ensembleMetrics, diskMetrics, processMetrics, unsupportedMetrics, ownMetrics, actorMetrics, clientMetrics, learnerMetrics, healthMetrics, credentialMetrics,
+	perPeerPlaceholders(QuantileSummary, reasonPeerTrafficUnmeasured, "ack_latency", "learner_handler_qp_time_ms"), perPeerPlaceholders(Summary, reasonPeerTrafficUnmeasured, "learner_handler_qp_size")))
 
-func sorted(list []Metric) []Metric {
+func sortedByName(list []Metric) []Metric {
 	slices.SortFunc(list, func(a, b Metric) int { return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Name, b.Name)) })
 	return list
 }
 
-// one returns a metric without labels.
-func one(kind Kind, name, help string, read func(s *Sample) any) Metric {
+// unlabeledMetric returns a metric without labels.
+func unlabeledMetric(kind Kind, name, help string, read func(s *Sample) any) Metric {
 	return Metric{Name: name, Kind: kind, Help: help, read: func(s *Sample, give func(string, any)) { give("", read(s)) }}
 }
 
-func gauge(name, help string, read func(s *Sample) any) Metric { return one(Gauge, name, help, read) }
+func gauge(name, help string, read func(s *Sample) any) Metric {
+	return unlabeledMetric(Gauge, name, help, read)
+}
 
 func counter(name, help string, read func(r *metrics.Registry) int64) Metric {
-	return one(Counter, name, help, func(s *Sample) any { return read(s.Metrics) })
+	return unlabeledMetric(Counter, name, help, func(s *Sample) any { return read(s.Metrics) })
 }
 
 // treeGauge defines a gauge that is read from the data tree's statistics. It has no value while the server is not serving.
@@ -92,8 +94,8 @@ func treeGauge(name, help string, read func(d *responder.TreeStats) any) Metric 
 	}}
 }
 
-// in defines a gauge that is exported only while the server is in one of the given modes, such as leader.
-func in(modes []string, name, help string, read func(s *Sample) any) Metric {
+// gaugeInModes defines a gauge that is exported only while the server is in one of the given modes, such as leader.
+func gaugeInModes(modes []string, name, help string, read func(s *Sample) any) Metric {
 	return Metric{Name: name, Kind: Gauge, Help: help, read: func(s *Sample, give func(string, any)) {
 		if slices.Contains(modes, s.Mode) {
 			give("", read(s))
@@ -101,16 +103,16 @@ func in(modes []string, name, help string, read func(s *Sample) any) Metric {
 	}}
 }
 
-// timed returns a metric of durations, in milliseconds.
-func timed(kind Kind, name, help string, read func(r *metrics.Registry) *metrics.Timer) Metric {
-	return one(kind, name, help, func(s *Sample) any {
+// durationSummary returns a metric of durations, in milliseconds.
+func durationSummary(kind Kind, name, help string, read func(r *metrics.Registry) *metrics.Timer) Metric {
+	return unlabeledMetric(kind, name, help, func(s *Sample) any {
 		t := read(s.Metrics)
 		return SummaryValue{t.Totals(), 1000, t.Quantiles}
 	})
 }
 
-func summed(name, help string, read func(r *metrics.Registry) *metrics.Summary) Metric {
-	return one(Summary, name, help, func(s *Sample) any {
+func valueSummary(name, help string, read func(r *metrics.Registry) *metrics.Summary) Metric {
+	return unlabeledMetric(Summary, name, help, func(s *Sample) any {
 		t := read(s.Metrics)
 		return SummaryValue{t.Totals(), 1, t.Quantiles}
 	})

@@ -13,7 +13,7 @@ func TestMetricTable_HasAllZooKeeperMetrics(t *testing.T) {
 		t.Fatal(err)
 	}
 	ours := map[string]Metric{}
-	for _, m := range table {
+	for _, m := range allMetrics {
 		if _, twice := ours[m.Name]; twice {
 			t.Errorf("%s is in the table twice", m.Name)
 		}

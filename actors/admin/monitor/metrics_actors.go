@@ -9,12 +9,12 @@ import (
 
 // actorMetrics are the number of actors and their mailbox lengths, labelled by kind of actor.
 var actorMetrics = []Metric{
-	ofActors("actors", "actors of each kind", func(m metrics.Mailboxes) int { return m.Actors }),
-	ofActors("mailbox_messages", "queued messages, by kind of actor", func(m metrics.Mailboxes) int { return m.QueuedMessages }),
-	ofActors("mailbox_messages_max", "messages in the fullest mailbox of each kind of actor", func(m metrics.Mailboxes) int { return m.MaxQueueLength }),
+	perActorGauge("actors", "actors of each kind", func(m metrics.Mailboxes) int { return m.Actors }),
+	perActorGauge("mailbox_messages", "queued messages, by kind of actor", func(m metrics.Mailboxes) int { return m.QueuedMessages }),
+	perActorGauge("mailbox_messages_max", "messages in the fullest mailbox of each kind of actor", func(m metrics.Mailboxes) int { return m.MaxQueueLength }),
 }
 
-func ofActors(name, help string, read func(metrics.Mailboxes) int) Metric {
+func perActorGauge(name, help string, read func(metrics.Mailboxes) int) Metric {
 	return Metric{Name: name, Kind: Gauge, Help: help, LabelName: "actor", read: func(s *Sample, give func(string, any)) {
 		for _, kind := range slices.Sorted(maps.Keys(s.Mailboxes)) {
 			give(kind, read(s.Mailboxes[kind]))

@@ -26,22 +26,22 @@ func (f *ServerInfo) ClientControl() ClientControl {
 // clientMetrics are totals and maxima over all clients. They have no per-client label, because its cardinality would be
 // unbounded and user names must not be public.
 var clientMetrics = []Metric{
-	ofClients(Gauge, "clients", "active clients: authenticated users, and addresses", func(t admission.Totals) int64 { return t.Clients }),
-	ofClients(Gauge, "client_max_cost_per_second", "load of the busiest client, in cost units per second; troupe top names it",
+	perClientMetric(Gauge, "clients", "active clients: authenticated users, and addresses", func(t admission.Totals) int64 { return t.Clients }),
+	perClientMetric(Gauge, "client_max_cost_per_second", "load of the busiest client, in cost units per second; troupe top names it",
 		func(t admission.Totals) int64 { return t.MaxCost }),
-	ofClients(Gauge, "client_max_memory_bytes", "memory of the client with the most watches, ephemerals, unread replies, connections and sessions",
+	perClientMetric(Gauge, "client_max_memory_bytes", "memory of the client with the most watches, ephemerals, unread replies, connections and sessions",
 		func(t admission.Totals) int64 { return t.MaxMemory }),
-	ofClients(Counter, "client_queued_ms", "time that connections have waited for their client's fair share, in milliseconds",
+	perClientMetric(Counter, "client_queued_ms", "time that connections have waited for their client's fair share, in milliseconds",
 		func(t admission.Totals) int64 { return t.QueuedTime.Milliseconds() }),
-	ofClients(Counter, "client_throttled_ms", "time that connections have waited for a rate limit, in milliseconds",
+	perClientMetric(Counter, "client_throttled_ms", "time that connections have waited for a rate limit, in milliseconds",
 		func(t admission.Totals) int64 { return t.ThrottledTime.Milliseconds() }),
-	ofClients(Counter, "client_memory_refusals", "ephemerals and sessions refused to leaking clients while memory was short",
+	perClientMetric(Counter, "client_memory_refusals", "ephemerals and sessions refused to leaking clients while memory was short",
 		func(t admission.Totals) int64 { return t.RefusedRequests }),
-	ofClients(Counter, "client_memory_evictions", "connections closed for a leak or for unread replies while memory was nearly full",
+	perClientMetric(Counter, "client_memory_evictions", "connections closed for a leak or for unread replies while memory was nearly full",
 		func(t admission.Totals) int64 { return t.EvictedConns }),
 }
 
-func ofClients(kind Kind, name, help string, read func(admission.Totals) int64) Metric {
+func perClientMetric(kind Kind, name, help string, read func(admission.Totals) int64) Metric {
 	return Metric{Name: name, Kind: kind, Help: help, read: func(s *Sample, give func(string, any)) {
 		if c := s.ClientControl(); c != nil {
 			give("", read(c.Admission().Totals()))

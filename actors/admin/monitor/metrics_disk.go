@@ -6,31 +6,31 @@ import (
 )
 
 var diskMetrics = []Metric{
-	timed(Summary, "fsynctime", "duration of a transaction log write, including its fsync, in milliseconds",
+	durationSummary(Summary, "fsynctime", "duration of a transaction log write, including its fsync, in milliseconds",
 		func(r *metrics.Registry) *metrics.Timer { return &r.Disk.SyncTime }),
-	summed("sync_processor_batch_size", "records per transaction log write",
+	valueSummary("sync_processor_batch_size", "records per transaction log write",
 		func(r *metrics.Registry) *metrics.Summary { return &r.Disk.BatchSize }),
-	timed(Summary, "snapshottime", "duration of a checkpoint, in milliseconds",
+	durationSummary(Summary, "snapshottime", "duration of a checkpoint, in milliseconds",
 		func(r *metrics.Registry) *metrics.Timer { return &r.Disk.SnapshotTime }),
-	timed(Summary, "dbinittime", "time to load the data at startup, in milliseconds",
+	durationSummary(Summary, "dbinittime", "time to load the data at startup, in milliseconds",
 		func(r *metrics.Registry) *metrics.Timer { return &r.Disk.LoadTime }),
-	timed(Summary, "startup_snap_load_time", "time to load the data at startup, in milliseconds",
+	durationSummary(Summary, "startup_snap_load_time", "time to load the data at startup, in milliseconds",
 		func(r *metrics.Registry) *metrics.Timer { return &r.Disk.LoadTime }),
-	timed(Summary, "startup_txns_load_time", "time to replay the transaction log at startup, in milliseconds",
+	durationSummary(Summary, "startup_txns_load_time", "time to replay the transaction log at startup, in milliseconds",
 		func(r *metrics.Registry) *metrics.Timer { return &r.Disk.ReplayTime }),
-	summed("startup_txns_loaded", "records replayed at startup", func(r *metrics.Registry) *metrics.Summary { return &r.Disk.ReplayedRecords }),
+	valueSummary("startup_txns_loaded", "records replayed at startup", func(r *metrics.Registry) *metrics.Summary { return &r.Disk.ReplayedRecords }),
 	counter("sync_processor_request_queued", "records written to the transaction log", func(r *metrics.Registry) int64 { return r.Disk.BatchSize.Totals().Sum }),
-	timed(Summary, "sync_process_time", "duration of a transaction log write, including its fsync, in milliseconds",
+	durationSummary(Summary, "sync_process_time", "duration of a transaction log write, including its fsync, in milliseconds",
 		func(r *metrics.Registry) *metrics.Timer { return &r.Disk.SyncTime }),
-	timed(QuantileSummary, "sync_processor_queue_flush_time_ms", "duration of a transaction log write, including its fsync, in milliseconds",
+	durationSummary(QuantileSummary, "sync_processor_queue_flush_time_ms", "duration of a transaction log write, including its fsync, in milliseconds",
 		func(r *metrics.Registry) *metrics.Timer { return &r.Disk.SyncTime }),
-	timed(QuantileSummary, "sync_processor_queue_time_ms", "time that a leader's proposals are queued for the transaction log, in milliseconds",
+	durationSummary(QuantileSummary, "sync_processor_queue_time_ms", "time that a leader's proposals are queued for the transaction log, in milliseconds",
 		func(r *metrics.Registry) *metrics.Timer { return &r.Disk.QueueTime }),
-	timed(QuantileSummary, "sync_processor_queue_and_flush_time_ms", "time until a leader's proposals are durable, in milliseconds",
+	durationSummary(QuantileSummary, "sync_processor_queue_and_flush_time_ms", "time until a leader's proposals are durable, in milliseconds",
 		func(r *metrics.Registry) *metrics.Timer { return &r.Disk.QueueAndSyncTime }),
 	gauge("disk_damaged", "1 while files of this server are known to be damaged or gone, and are not repaired", func(s *Sample) any {
 		fault := s.Metrics.Disk.Fault()
-		return number(fault == peermsg.DiskDamaged || fault == peermsg.DiskLost)
+		return boolToInt(fault == peermsg.DiskDamaged || fault == peermsg.DiskLost)
 	}),
 	counter("disk_repairs_count", "automatic repairs of this server's data, from its memory or its peers; it survives restarts", func(r *metrics.Registry) int64 { return r.Disk.Repairs.Load() }),
 	gauge("disk_last_repair_timestamp_seconds", "when this server last repaired itself, in seconds since 1970; 0 for never", func(s *Sample) any { return s.Metrics.Disk.LastRepair.Load() }),
@@ -42,5 +42,5 @@ var diskMetrics = []Metric{
 	counter("snapshot_rate_limited_count", "snapshot requests refused because another one was in progress", func(r *metrics.Registry) int64 { return r.Snapshots.RateLimited.Load() }),
 	counter("restore_error_count", "failed restores over HTTP", func(r *metrics.Registry) int64 { return r.Restores.Errors.Load() }),
 	counter("restore_rate_limited_count", "restores refused by the rate limit", func(r *metrics.Registry) int64 { return r.Restores.RateLimited.Load() }),
-	timed(Summary, "restore_time", "duration of a restore over HTTP, in milliseconds", func(r *metrics.Registry) *metrics.Timer { return &r.Restores.Time }),
+	durationSummary(Summary, "restore_time", "duration of a restore over HTTP, in milliseconds", func(r *metrics.Registry) *metrics.Timer { return &r.Restores.Time }),
 }

@@ -10,27 +10,27 @@ import (
 )
 
 var (
-	members = []string{ModeLeader, ModeFollower, ModeObserver}
-	leading = []string{ModeLeader}
+	members     = []string{ModeLeader, ModeFollower, ModeObserver}
+	leaderModes = []string{ModeLeader}
 )
 
 var ensembleMetrics = []Metric{
 	gauge("has_quorum", "1 if this server is standalone or has a leader with a quorum, otherwise 0. If all servers report 0, the ensemble has no quorum", func(s *Sample) any {
-		return number(s.HasQuorum())
+		return boolToInt(s.HasQuorum())
 	}),
 	gauge("split_brain", "1 on both sides of a split brain: another ensemble with this one's history or addresses has different data. Otherwise 0", func(s *Sample) any {
-		return number(slices.ContainsFunc(append(s.Metrics.PeerWarnings.All(), s.Metrics.UnavailableReason()), isSplitBrain))
+		return boolToInt(slices.ContainsFunc(append(s.Metrics.PeerWarnings.All(), s.Metrics.UnavailableReason()), isSplitBrain))
 	}),
 	gauge("fenced", "1 if this server is fenced, because it has yielded to another ensemble or to another process with its id, otherwise 0", func(s *Sample) any {
 		why := s.Metrics.UnavailableReason()
-		return number(isSplitBrain(why) || why.Code == reason.DuplicateID.Code())
+		return boolToInt(isSplitBrain(why) || why.Code == reason.DuplicateID.Code())
 	}),
-	in(members, "quorum_size", "number of voters", func(s *Sample) any { return len(s.ActiveConfig().Voters()) }),
-	in([]string{ModeObserver}, "observer_master_id", "id of the server from which this observer gets its data", func(s *Sample) any { return s.Metrics.Ensemble.Leader.Load() }),
-	in(leading, "learners", "servers connected to this leader", func(s *Sample) any { return s.Metrics.Ensemble.Learners.Load() }),
-	in(leading, "followers", "followers connected to this leader, as ClickHouse Keeper counts them", func(s *Sample) any { return s.Metrics.Ensemble.Learners.Load() }),
-	in(leading, "synced_followers", "voting followers that are in sync with this leader", func(s *Sample) any { return s.Metrics.Ensemble.SyncedFollowers.Load() }),
-	in(leading, "synced_non_voting_followers", "non-voting followers; always 0", func(*Sample) any { return 0 }),
+	gaugeInModes(members, "quorum_size", "number of voters", func(s *Sample) any { return len(s.ActiveConfig().Voters()) }),
+	gaugeInModes([]string{ModeObserver}, "observer_master_id", "id of the server from which this observer gets its data", func(s *Sample) any { return s.Metrics.Ensemble.Leader.Load() }),
+	gaugeInModes(leaderModes, "learners", "servers connected to this leader", func(s *Sample) any { return s.Metrics.Ensemble.Learners.Load() }),
+	gaugeInModes(leaderModes, "followers", "followers connected to this leader, as ClickHouse Keeper counts them", func(s *Sample) any { return s.Metrics.Ensemble.Learners.Load() }),
+	gaugeInModes(leaderModes, "synced_followers", "voting followers that are in sync with this leader", func(s *Sample) any { return s.Metrics.Ensemble.SyncedFollowers.Load() }),
+	gaugeInModes(leaderModes, "synced_non_voting_followers", "non-voting followers; always 0", func(*Sample) any { return 0 }),
 	{Name: "synced_observers", Kind: Gauge, Help: "observers that are in sync with this leader", read: func(s *Sample, give func(string, any)) {
 		switch s.Mode {
 		case ModeLeader:
@@ -39,13 +39,13 @@ var ensembleMetrics = []Metric{
 			give("", 0)
 		}
 	}},
-	in(leading, "pending_syncs", "sync requests that wait for a quorum", func(s *Sample) any { return s.Metrics.Ensemble.PendingSyncs.Load() }),
-	in(leading, "leader_uptime", "time since this server became the leader, in milliseconds", func(s *Sample) any {
+	gaugeInModes(leaderModes, "pending_syncs", "sync requests that wait for a quorum", func(s *Sample) any { return s.Metrics.Ensemble.PendingSyncs.Load() }),
+	gaugeInModes(leaderModes, "leader_uptime", "time since this server became the leader, in milliseconds", func(s *Sample) any {
 		return s.Now().Sub(s.Metrics.RoleSince()).Milliseconds()
 	}),
-	in(leading, "last_proposal_size", "size of the last proposal in bytes, -1 before the first", proposal(0)),
-	in(leading, "min_proposal_size", "size of the smallest proposal in bytes, -1 before the first", proposal(1)),
-	in(leading, "max_proposal_size", "size of the largest proposal in bytes, -1 before the first", proposal(2)),
+	gaugeInModes(leaderModes, "last_proposal_size", "size of the last proposal in bytes, -1 before the first", proposalSizeStat(0)),
+	gaugeInModes(leaderModes, "min_proposal_size", "size of the smallest proposal in bytes, -1 before the first", proposalSizeStat(1)),
+	gaugeInModes(leaderModes, "max_proposal_size", "size of the largest proposal in bytes, -1 before the first", proposalSizeStat(2)),
 	{Name: "looking_count", Kind: Counter, Help: "elections that this server has started", read: func(s *Sample, give func(string, any)) {
 		n := s.Metrics.Ensemble.Elections.Load()
 		if !s.Config.Ensemble() {
@@ -53,16 +53,16 @@ var ensembleMetrics = []Metric{
 		}
 		give("", n)
 	}},
-	one(Counter, "proposal_count", "writes that this server has proposed as a leader", func(s *Sample) any { return s.proposals() }),
-	one(Counter, "commit_count", "writes that this server has committed as a leader", func(s *Sample) any { return s.proposals() }),
-	timed(Summary, "election_time", "duration of a leader election, in milliseconds", election(func(e *metrics.Election) *metrics.Timer { return &e.Time })),
-	timed(Summary, "unavailable_time", "time that this server was unavailable for lack of a leader, in milliseconds",
-		election(func(e *metrics.Election) *metrics.Timer { return &e.UnavailableTime })),
-	timed(Summary, "leader_unavailable_time", "time that this server was unavailable before it became the leader, in milliseconds",
-		election(func(e *metrics.Election) *metrics.Timer { return &e.LeaderUnavailableTime })),
-	timed(QuantileSummary, "quorum_ack_latency", "time on the leader from a proposal until a quorum has acknowledged it, in milliseconds",
+	unlabeledMetric(Counter, "proposal_count", "writes that this server has proposed as a leader", func(s *Sample) any { return s.proposals() }),
+	unlabeledMetric(Counter, "commit_count", "writes that this server has committed as a leader", func(s *Sample) any { return s.proposals() }),
+	durationSummary(Summary, "election_time", "duration of a leader election, in milliseconds", electionSummary(func(e *metrics.Election) *metrics.Timer { return &e.Time })),
+	durationSummary(Summary, "unavailable_time", "time that this server was unavailable for lack of a leader, in milliseconds",
+		electionSummary(func(e *metrics.Election) *metrics.Timer { return &e.UnavailableTime })),
+	durationSummary(Summary, "leader_unavailable_time", "time that this server was unavailable before it became the leader, in milliseconds",
+		electionSummary(func(e *metrics.Election) *metrics.Timer { return &e.LeaderUnavailableTime })),
+	durationSummary(QuantileSummary, "quorum_ack_latency", "time on the leader from a proposal until a quorum has acknowledged it, in milliseconds",
 		func(r *metrics.Registry) *metrics.Timer { return &r.CommitLatency }),
-	timed(QuantileSummary, "propagation_latency", "time on the leader from a proposal until it is applied, in milliseconds",
+	durationSummary(QuantileSummary, "propagation_latency", "time on the leader from a proposal until it is applied, in milliseconds",
 		func(r *metrics.Registry) *metrics.Timer { return &r.CommitLatency }),
 	counter("snap_count", "snapshots that this server has sent to learners as the leader", func(r *metrics.Registry) int64 { return r.Ensemble.SnapshotsSent.Load() }),
 	counter("learner_proposal_received_count", "proposals received from a leader", func(r *metrics.Registry) int64 {
@@ -74,7 +74,7 @@ var ensembleMetrics = []Metric{
 	autopilotGauge("voters_away", "voters that are unreachable", func(s membership.Health) int { return s.Unreachable }),
 	autopilotGauge("voters_to_spare", "how many more voters may fail", membership.Health.FailureTolerance),
 	autopilotGauge("spare_servers", "standby servers that are in sync, and can replace a voter", func(s membership.Health) int { return s.Standbys }),
-	autopilotGauge("list_held", "1 while automatic membership changes are paused", func(s membership.Health) int { return number(s.Paused) }),
+	autopilotGauge("list_held", "1 while automatic membership changes are paused", func(s membership.Health) int { return boolToInt(s.Paused) }),
 	{Name: "list_changes_count", Kind: Counter, Help: "automatic membership changes that this server has made as the leader", read: func(s *Sample, give func(string, any)) {
 		if s.Config.Gather.Enabled() {
 			give("", s.Metrics.Ensemble.MembershipChanges.Load())
@@ -94,18 +94,18 @@ func autopilotGauge(name, help string, read func(membership.Health) int) Metric 
 
 func isSplitBrain(r health.Reason) bool { return r.Code == reason.SplitBrain.Code() }
 
-func number(is bool) int {
+func boolToInt(is bool) int {
 	if is {
 		return 1
 	}
 	return 0
 }
 
-func election(which func(*metrics.Election) *metrics.Timer) func(*metrics.Registry) *metrics.Timer {
+func electionSummary(which func(*metrics.Election) *metrics.Timer) func(*metrics.Registry) *metrics.Timer {
 	return func(r *metrics.Registry) *metrics.Timer { return which(&r.Ensemble.Election) }
 }
 
-func proposal(which int) func(*Sample) any {
+func proposalSizeStat(which int) func(*Sample) any {
 	return func(s *Sample) any {
 		last, least, most := s.Metrics.Ensemble.ProposalSize.Stats()
 		return []int64{last, least, most}[which]

@@ -12,18 +12,18 @@ import (
 var keeperMetrics = func() []Metric {
 	const async, current, events = "ClickHouseAsyncMetrics_Keeper", "ClickHouseMetrics_Keeper", "ClickHouseProfileEvents_Keeper"
 	is := func(name, mode string) Metric {
-		return gauge(async+name, "1 if the server's mode is "+mode+", otherwise 0", func(s *Sample) any { return number(s.Mode == mode) })
+		return gauge(async+name, "1 if the server's mode is "+mode+", otherwise 0", func(s *Sample) any { return boolToInt(s.Mode == mode) })
 	}
 	led := func(name, help string, read func(e *metrics.Ensemble) int64) Metric {
-		return gauge(async+name, help+"; 0 on other servers", func(s *Sample) any { return read(&s.Metrics.Ensemble) * int64(number(s.Mode == ModeLeader)) })
+		return gauge(async+name, help+"; 0 on other servers", func(s *Sample) any { return read(&s.Metrics.Ensemble) * int64(boolToInt(s.Mode == ModeLeader)) })
 	}
 	applied := func(d *responder.TreeStats) any { return uint64(d.AppliedZxid) }
 	return []Metric{
-		gauge(async+"IsLeader", "1 if the server leads or is standalone, otherwise 0", func(s *Sample) any { return number(s.Mode == ModeLeader || s.Mode == ModeStandalone) }),
+		gauge(async+"IsLeader", "1 if the server leads or is standalone, otherwise 0", func(s *Sample) any { return boolToInt(s.Mode == ModeLeader || s.Mode == ModeStandalone) }),
 		is("IsFollower", ModeFollower), is("IsObserver", ModeObserver), is("IsStandalone", ModeStandalone),
 		gauge(async+"IsExceedingMemorySoftLimitHit", "1 if the server's memory is full (memory.fullAt), otherwise 0", func(s *Sample) any {
 			soft := s.Config.Keeper.MemorySoftLimit
-			return number(s.Config.MemoryFullAt > 0 && (int(s.Host.MemoryUsedPercent) >= s.Config.MemoryFullAt || soft > 0 && memory.UsedBytes() >= soft))
+			return boolToInt(s.Config.MemoryFullAt > 0 && (int(s.Host.MemoryUsedPercent) >= s.Config.MemoryFullAt || soft > 0 && memory.UsedBytes() >= soft))
 		}),
 		led("Followers", "servers connected to this leader", func(e *metrics.Ensemble) int64 { return e.Learners.Load() }),
 		led("SyncedFollowers", "followers of this leader that are up to date", func(e *metrics.Ensemble) int64 { return e.SyncedFollowers.Load() }),
@@ -55,7 +55,7 @@ var keeperMetrics = func() []Metric {
 
 // renamed returns a copy of an existing metric under another name.
 func renamed(name, original string) Metric {
-	for _, m := range table {
+	for _, m := range allMetrics {
 		if m.Name == original {
 			m.Name = name
 			return m

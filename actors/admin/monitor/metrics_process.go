@@ -9,7 +9,7 @@ var processMetrics = []Metric{
 	gauge("uptime", "uptime of the server, in milliseconds", func(s *Sample) any { return s.Uptime().Milliseconds() }),
 	gauge("open_file_descriptor_count", "open file descriptors", func(s *Sample) any { return s.Host.OpenFiles }),
 	gauge("max_file_descriptor_count", "the maximum number of open file descriptors", func(s *Sample) any { return s.Host.MaxOpenFiles }),
-	one(QuantileSummary, "jvm_pause_time_ms", "garbage collector pauses, in milliseconds", func(s *Sample) any { return s.Host.GCPauses }),
+	unlabeledMetric(QuantileSummary, "jvm_pause_time_ms", "garbage collector pauses, in milliseconds", func(s *Sample) any { return s.Host.GCPauses }),
 	counter("unrecoverable_error_count", "reloads of the data from disk after an internal failure", func(r *metrics.Registry) int64 { return max(r.ReplicaStarts.Load()-1, 0) }),
 }
 

@@ -11,9 +11,9 @@ var requestMetrics = []Metric{
 	gauge("min_latency", "minimum request latency, in milliseconds", func(s *Sample) any { return s.RequestLatency.Min.Milliseconds() }),
 	gauge("max_latency", "maximum request latency, in milliseconds", func(s *Sample) any { return s.RequestLatency.Max.Milliseconds() }),
 	gauge("auth_failed_count", "logins that failed", func(s *Sample) any { return s.Metrics.AuthFailed.Load() }),
-	gauge("last_client_response_size", "size of the last reply in bytes, -1 before the first", answer(0)),
-	gauge("min_client_response_size", "size of the smallest reply in bytes, -1 before the first", answer(1)),
-	gauge("max_client_response_size", "size of the largest reply in bytes, -1 before the first", answer(2)),
+	gauge("last_client_response_size", "size of the last reply in bytes, -1 before the first", responseSizeStat(0)),
+	gauge("min_client_response_size", "size of the smallest reply in bytes, -1 before the first", responseSizeStat(1)),
+	gauge("max_client_response_size", "size of the largest reply in bytes, -1 before the first", responseSizeStat(2)),
 	gauge("connection_drop_probability", "always 0: connections are limited, and none is dropped at random", func(*Sample) any { return 0.0 }),
 	gauge("global_sessions", "sessions of the ensemble", func(s *Sample) any {
 		if s.Tree == nil {
@@ -22,9 +22,9 @@ var requestMetrics = []Metric{
 		return s.Tree.Sessions
 	}),
 	gauge("local_sessions", "local sessions on this server", func(s *Sample) any { return s.Metrics.Ensemble.LocalSessions.Load() }),
-	timed(QuantileSummary, "readlatency", "read latency from request to reply, in milliseconds",
+	durationSummary(QuantileSummary, "readlatency", "read latency from request to reply, in milliseconds",
 		func(r *metrics.Registry) *metrics.Timer { return &r.Latency.Reads }),
-	timed(QuantileSummary, "updatelatency", "write latency from request to reply, in milliseconds",
+	durationSummary(QuantileSummary, "updatelatency", "write latency from request to reply, in milliseconds",
 		func(r *metrics.Registry) *metrics.Timer { return &r.Latency.Updates }),
 	counter("connection_rejected", "connections refused because of a limit (maxClientCnxns, maxCnxns)", func(r *metrics.Registry) int64 { return r.RejectedConnections.Load() }),
 	counter("stale_sessions_expired", "sessions that have expired", func(r *metrics.Registry) int64 { return r.SessionsExpired.Load() }),
@@ -44,7 +44,7 @@ var requestMetrics = []Metric{
 	counter("unsuccessful_handshake", "TLS handshakes that failed", func(r *metrics.Registry) int64 { return r.Traffic.HandshakesFailed.Load() }),
 }
 
-func answer(which int) func(*Sample) any {
+func responseSizeStat(which int) func(*Sample) any {
 	return func(s *Sample) any {
 		last, least, most := s.Metrics.ResponseSizes.Stats()
 		return []int64{last, least, most}[which]

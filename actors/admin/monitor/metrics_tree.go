@@ -24,8 +24,8 @@ var treeMetrics = []Metric{
 			}
 			return d.LargeZnodes[0].Percent
 		}),
-	timed(Summary, "commit_process_time", "time to apply a batch of transactions, in milliseconds", evaluation),
-	timed(QuantileSummary, "write_final_proc_time_ms", "time to apply a batch of transactions, in milliseconds", evaluation),
+	durationSummary(Summary, "commit_process_time", "time to apply a batch of transactions, in milliseconds", evaluation),
+	durationSummary(QuantileSummary, "write_final_proc_time_ms", "time to apply a batch of transactions, in milliseconds", evaluation),
 	watchesFiredMetric("node_created_watch_count", "watches fired by the creation of a znode", wire.EventNodeCreated),
 	watchesFiredMetric("node_deleted_watch_count", "watches fired by the deletion of a znode", wire.EventNodeDeleted),
 	watchesFiredMetric("node_changed_watch_count", "watches fired by a change of data", wire.EventNodeDataChanged),
@@ -35,10 +35,10 @@ var treeMetrics = []Metric{
 			give("", s.Tree.WatchBytes)
 		}
 	}},
-	ofQuota("quota_count_limit_per_namespace", "the znode count quota of a namespace, -1 for no limit", func(q znode.Quota) int64 { return q.CountLimit }),
-	ofQuota("quota_bytes_limit_per_namespace", "the byte quota of a namespace, -1 for no limit", func(q znode.Quota) int64 { return q.BytesLimit }),
-	ofQuota("quota_count_usage_per_namespace", "znodes that count toward the quota of a namespace", func(q znode.Quota) int64 { return q.Count }),
-	ofQuota("quota_bytes_usage_per_namespace", "bytes that count toward the quota of a namespace", func(q znode.Quota) int64 { return q.Bytes }),
+	quotaGauge("quota_count_limit_per_namespace", "the znode count quota of a namespace, -1 for no limit", func(q znode.Quota) int64 { return q.CountLimit }),
+	quotaGauge("quota_bytes_limit_per_namespace", "the byte quota of a namespace, -1 for no limit", func(q znode.Quota) int64 { return q.BytesLimit }),
+	quotaGauge("quota_count_usage_per_namespace", "znodes that count toward the quota of a namespace", func(q znode.Quota) int64 { return q.Count }),
+	quotaGauge("quota_bytes_usage_per_namespace", "bytes that count toward the quota of a namespace", func(q znode.Quota) int64 { return q.Bytes }),
 	byNamespace(Counter, "quota_exceeded_error_per_namespace", "writes on this server that exceeded a quota, by namespace", func(d *responder.TreeStats, give func(string, any)) {
 		for _, namespace := range slices.Sorted(maps.Keys(d.Quotas)) {
 			if refused := d.Quotas[namespace].RefusedWrites; refused > 0 {
@@ -46,8 +46,8 @@ var treeMetrics = []Metric{
 			}
 		}
 	}),
-	byNamespace(Summary, "read_per_namespace", "bytes of paths and data that were read in a namespace", volumes(func(d *responder.TreeStats) map[string]responder.SizeStats { return d.Reads })),
-	byNamespace(Summary, "write_per_namespace", "bytes of paths and data that were written in a namespace", volumes(func(d *responder.TreeStats) map[string]responder.SizeStats { return d.Writes })),
+	byNamespace(Summary, "read_per_namespace", "bytes of paths and data that were read in a namespace", perNamespaceSizes(func(d *responder.TreeStats) map[string]responder.SizeStats { return d.Reads })),
+	byNamespace(Summary, "write_per_namespace", "bytes of paths and data that were written in a namespace", perNamespaceSizes(func(d *responder.TreeStats) map[string]responder.SizeStats { return d.Writes })),
 }
 
 // watchesFiredMetric returns a metric for the number of watches that each event of one type has fired.
@@ -71,7 +71,7 @@ func byNamespace(kind Kind, name, help string, read func(d *responder.TreeStats,
 	}}
 }
 
-func volumes(of func(*responder.TreeStats) map[string]responder.SizeStats) func(*responder.TreeStats, func(string, any)) {
+func perNamespaceSizes(of func(*responder.TreeStats) map[string]responder.SizeStats) func(*responder.TreeStats, func(string, any)) {
 	return func(d *responder.TreeStats, give func(string, any)) {
 		for _, name := range slices.Sorted(maps.Keys(of(d))) {
 			give(name, summedVolume(of(d)[name]))
@@ -79,7 +79,7 @@ func volumes(of func(*responder.TreeStats) map[string]responder.SizeStats) func(
 	}
 }
 
-func ofQuota(name, help string, read func(znode.Quota) int64) Metric {
+func quotaGauge(name, help string, read func(znode.Quota) int64) Metric {
 	return byNamespace(Gauge, name, help, func(d *responder.TreeStats, give func(string, any)) {
 		for _, namespace := range slices.Sorted(maps.Keys(d.Quotas)) {
 			give(namespace, read(d.Quotas[namespace]))

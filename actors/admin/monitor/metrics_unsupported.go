@@ -51,18 +51,18 @@ var unsupportedMetrics = placeholders([]unsupportedGroup{
 	{"servers that catch up from the log are not measured separately", Counter, []string{"diff_count"}},
 	{"servers that catch up from the log are not measured separately", Summary, []string{"follower_sync_time", "observer_sync_time"}},
 	{"any number of servers may catch up at the same time", Summary, []string{"inflight_diff_count", "inflight_snap_count"}},
-	{unmeasured, QuantileSummary, []string{
+	{reasonPeerTrafficUnmeasured, QuantileSummary, []string{
 		"commit_propagation_latency", "proposal_ack_creation_latency", "proposal_latency",
 	}},
 })
 
-const unmeasured = "messages between servers are not measured"
+const reasonPeerTrafficUnmeasured = "messages between servers are not measured"
 
 // unsupportedGroup is a group of ZooKeeper metrics that do not apply to Troupe.
 type unsupportedGroup struct {
-	why   string // why the metrics do not apply to Troupe
-	kind  Kind
-	names []string
+	reason string // why the metrics do not apply to Troupe
+	kind   Kind
+	names  []string
 }
 
 // placeholders defines placeholders for the ZooKeeper metrics that do not apply to Troupe. Their values are always 0 or
@@ -70,9 +70,9 @@ type unsupportedGroup struct {
 func placeholders(all []unsupportedGroup) (list []Metric) {
 	for _, l := range all {
 		for _, name := range l.names {
-			m := one(l.kind, name, "always 0: "+l.why, func(*Sample) any { return 0 })
+			m := unlabeledMetric(l.kind, name, "always 0: "+l.reason, func(*Sample) any { return 0 })
 			if l.kind == Summary || l.kind == QuantileSummary {
-				m = one(l.kind, name, "always empty: "+l.why, func(*Sample) any { return SummaryValue{UnitDivisor: 1} })
+				m = unlabeledMetric(l.kind, name, "always empty: "+l.reason, func(*Sample) any { return SummaryValue{UnitDivisor: 1} })
 			}
 			list = append(list, m)
 		}

@@ -18,8 +18,8 @@ func (f *ServerInfo) WriteMntr(d *responder.TreeStats, put func(name string, val
 	if doing, member := peerStates[s.Mode]; member {
 		put("peer_state", doing+" - broadcast")
 	}
-	for i := range table {
-		m := &table[i]
+	for i := range allMetrics {
+		m := &allMetrics[i]
 		m.read(s, func(key string, value any) {
 			name := m.Name
 			if key != "" {

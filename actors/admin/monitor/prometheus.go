@@ -19,9 +19,9 @@ import (
 // clients.
 func (f *ServerInfo) PrometheusRegistry(process bool, describe func() *responder.TreeStats) *prometheus.Registry {
 	r := prometheus.NewRegistry()
-	all := table
+	all := allMetrics
 	if f.Config.Keeper.Hidden != wire.AllFeatures {
-		all = slices.Concat(table, keeperMetrics)
+		all = slices.Concat(allMetrics, keeperMetrics)
 	}
 	r.MustRegister(&collector{f, describe, all, descriptions(all)})
 	if process {
@@ -32,8 +32,8 @@ func (f *ServerInfo) PrometheusRegistry(process bool, describe func() *responder
 
 // collector is a prometheus.Collector for a list of metrics.
 type collector struct {
-	facts        *ServerInfo
-	describe     func() *responder.TreeStats
+	serverInfo   *ServerInfo
+	treeStats    func() *responder.TreeStats
 	metrics      []Metric
 	descriptions []*prometheus.Desc
 }
@@ -59,22 +59,22 @@ func (c *collector) Describe(out chan<- *prometheus.Desc) {
 
 // Collect implements prometheus.Collector.
 func (c *collector) Collect(out chan<- prometheus.Metric) {
-	s := c.facts.Sample(c.describe())
+	s := c.serverInfo.Sample(c.treeStats())
 	for i := range c.metrics {
 		m := &c.metrics[i]
 		m.read(s, func(key string, value any) {
 			var labels []string
 			if m.LabelName != "" {
-				labels = []string{label(key)}
+				labels = []string{toLabelValue(key)}
 			}
 			out <- m.toPrometheus(c.descriptions[i], value, labels)
 		})
 	}
 }
 
-// label converts a key to a Prometheus label value. Names from a restored snapshot may be invalid UTF-8; they are
+// toLabelValue converts a key to a Prometheus label value. Names from a restored snapshot may be invalid UTF-8; they are
 // quoted, so that distinct names keep distinct labels.
-func label(key string) string {
+func toLabelValue(key string) string {
 	if !utf8.ValidString(key) {
 		return strconv.Quote(key)
 	}
@@ -85,27 +85,27 @@ func label(key string) string {
 func (m *Metric) toPrometheus(d *prometheus.Desc, value any, labels []string) prometheus.Metric {
 	switch v := value.(type) {
 	case SummaryValue:
-		return v.exported(m.Kind, d, labels)
+		return v.toPrometheus(m.Kind, d, labels)
 	case float64:
-		return prometheus.MustNewConstMetric(d, m.Kind.exported(), v, labels...)
+		return prometheus.MustNewConstMetric(d, m.Kind.prometheusType(), v, labels...)
 	case int:
-		return prometheus.MustNewConstMetric(d, m.Kind.exported(), float64(v), labels...)
+		return prometheus.MustNewConstMetric(d, m.Kind.prometheusType(), float64(v), labels...)
 	case int64:
-		return prometheus.MustNewConstMetric(d, m.Kind.exported(), float64(v), labels...)
+		return prometheus.MustNewConstMetric(d, m.Kind.prometheusType(), float64(v), labels...)
 	case uint64:
-		return prometheus.MustNewConstMetric(d, m.Kind.exported(), float64(v), labels...)
+		return prometheus.MustNewConstMetric(d, m.Kind.prometheusType(), float64(v), labels...)
 	}
 	panic("not a number: " + m.Name)
 }
 
-func (k Kind) exported() prometheus.ValueType {
+func (k Kind) prometheusType() prometheus.ValueType {
 	if k == Counter {
 		return prometheus.CounterValue
 	}
 	return prometheus.GaugeValue
 }
 
-func (v SummaryValue) exported(kind Kind, d *prometheus.Desc, labels []string) prometheus.Metric {
+func (v SummaryValue) toPrometheus(kind Kind, d *prometheus.Desc, labels []string) prometheus.Metric {
 	shares := []float64{0.5}
 	if kind == QuantileSummary {
 		shares = []float64{0.5, 0.9, 0.99}

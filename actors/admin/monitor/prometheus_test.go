@@ -39,7 +39,7 @@ func TestRegistry_ToleratesInvalidUTF8Labels(t *testing.T) {
 // exported.
 func TestRegistry_HasAllMetricsOfAlertsAndDashboard(t *testing.T) {
 	known := map[string]bool{"up": true, "process_cpu_seconds_total": true}
-	for _, m := range table {
+	for _, m := range allMetrics {
 		known[m.Name] = true
 		if m.Kind == Summary || m.Kind == QuantileSummary {
 			known[m.Name+"_sum"], known[m.Name+"_count"] = true, true
@@ -71,7 +71,7 @@ func TestHasQuorum_IsZeroInReadOnlyMode(t *testing.T) {
 	for role, want := range map[string]int{"": 0, ModeReadOnly: 0, ModeLeader: 1, ModeFollower: 1, ModeObserver: 1} {
 		r.SetRole(role)
 		got := -1
-		for _, m := range table {
+		for _, m := range allMetrics {
 			if m.Name == "has_quorum" {
 				m.read(f.Sample(nil), func(_ string, value any) { got = value.(int) })
 			}

@@ -36,10 +36,10 @@ type ServerInfo struct {
 	Host      func() Host
 	Now       func() time.Time
 	// CredentialStatus is the state of certificates and reloads; nil if no reloader runs.
-	CredentialStatus atomic.Pointer[CredentialStatus]
-	server           atomic.Pointer[ServerControl]   // nil until the server has started
-	reloaded         atomic.Pointer[config.Config]   // the configuration as last reloaded; nil until the first reload
-	words            atomic.Pointer[map[string]bool] // the reloaded whitelist; nil until the first reload
+	CredentialStatus  atomic.Pointer[CredentialStatus]
+	server            atomic.Pointer[ServerControl]   // nil until the server has started
+	reloadedConfig    atomic.Pointer[config.Config]   // the configuration as last reloaded; nil until the first reload
+	reloadedWhitelist atomic.Pointer[map[string]bool] // the reloaded whitelist; nil until the first reload
 }
 
 // ServerControl is the part of actors.Server that four-letter words use. Its methods never block.
@@ -67,7 +67,7 @@ func New(cfg *config.Config, m *metrics.Registry) *ServerInfo {
 	openFiles := cached(0, countFiles)
 	expiry := cached(time.Hour, func() uint64 { return uint64(max(cfg.FirstExpiry().Unix(), 0)) })
 	f.Host = func() Host {
-		h := inspect(cfg, openFiles)
+		h := readHostStats(cfg, openFiles)
 		if c := f.CredentialStatus.Load(); c != nil {
 			h.CertificateExpiry = uint64(max(c.EarliestExpiry.Unix(), 0))
 		} else {
@@ -102,16 +102,16 @@ func (f *ServerInfo) ActiveConfig() *config.Config {
 }
 
 // SetWhitelist replaces the whitelist of four-letter words.
-func (f *ServerInfo) SetWhitelist(words map[string]bool) { f.words.Store(&words) }
+func (f *ServerInfo) SetWhitelist(words map[string]bool) { f.reloadedWhitelist.Store(&words) }
 
 // SetReloadedConfig records the configuration that a reload has read. Only its reloadable settings are used.
-func (f *ServerInfo) SetReloadedConfig(c config.Config) { f.reloaded.Store(&c) }
+func (f *ServerInfo) SetReloadedConfig(c config.Config) { f.reloadedConfig.Store(&c) }
 
 // ReportedConfig returns the configuration that the conf commands print: ActiveConfig, with the current values of the
 // reloadable settings in their output.
 func (f *ServerInfo) ReportedConfig() config.Config {
 	c := *f.ActiveConfig()
-	if r := f.reloaded.Load(); r != nil {
+	if r := f.reloadedConfig.Load(); r != nil {
 		c.MaxClientCnxns, c.Keeper.AllowList = r.MaxClientCnxns, r.Keeper.AllowList
 	}
 	return c
@@ -120,7 +120,7 @@ func (f *ServerInfo) ReportedConfig() config.Config {
 // DeniedByKeeperAllowList reports whether a four-letter word is missing from ClickHouse Keeper's four_letter_word_allow_list, as
 // of the last configuration reload.
 func (f *ServerInfo) DeniedByKeeperAllowList(word string) bool {
-	if r := f.reloaded.Load(); r != nil {
+	if r := f.reloadedConfig.Load(); r != nil {
 		return r.KeeperDeniesCommand(word)
 	}
 	return f.Config.KeeperDeniesCommand(word)
@@ -128,7 +128,7 @@ func (f *ServerInfo) DeniedByKeeperAllowList(word string) bool {
 
 // IsWhitelisted reports whether a four-letter word is whitelisted.
 func (f *ServerInfo) IsWhitelisted(word string) bool {
-	if changed := f.words.Load(); changed != nil {
+	if changed := f.reloadedWhitelist.Load(); changed != nil {
 		return (*changed)[word]
 	}
 	return f.Config.FourLetterWords[word]

@@ -21,7 +21,7 @@ func (l *Log) AddAdminEvent(d AdminEvent) { l.add(d.event()) }
 func (d AdminEvent) event() event {
 	users := []string{escape(d.IP)}
 	for _, name := range d.Users {
-		users = append(users, field(name))
+		users = append(users, escapeListElement(name))
 	}
 	result := "success"
 	if d.Failed {
@@ -34,5 +34,5 @@ func (d AdminEvent) event() event {
 	return event{failed: d.Failed, text: session + "user=" + strings.Join(users, ",") + "\tip=" + escape(d.IP) + "\toperation=" + escape(d.Operation) + "\tresult=" + result}
 }
 
-// field escapes a name for use in a comma-separated field.
-func field(name string) string { return strings.ReplaceAll(escape(name), ",", `\x2c`) }
+// escapeListElement escapes a name for use in a comma-separated field.
+func escapeListElement(name string) string { return strings.ReplaceAll(escape(name), ",", `\x2c`) }

@@ -21,10 +21,10 @@ import (
 )
 
 // request returns the record of a request from a client of this server.
-func request(q wire.Request, out znode.Outcome, auth ...wire.ID) *record {
+func request(q wire.Request, out znode.Outcome, auth ...wire.ID) *appliedTxn {
 	ip := wire.ID{Scheme: "ip", ID: "127.0.0.1"}
-	return &record{Record: &schema.Record{Op: q.Op(), Session: 0x100005e45ec0000, Request: q, Auth: append([]wire.ID{ip}, auth...)},
-		txn: &znode.Txn{}, out: &out, clientIsLocal: true}
+	return &appliedTxn{Record: &schema.Record{Op: q.Op(), Session: 0x100005e45ec0000, Request: q, Auth: append([]wire.ID{ip}, auth...)},
+		txn: &znode.Txn{}, outcome: &out, clientIsLocal: true}
 }
 
 // TestAuditEvents_MatchZooKeeperFormat: the expected lines are those that Apache ZooKeeper 3.9.6 writes for the same requests.
@@ -34,7 +34,7 @@ func TestAuditEvents_MatchZooKeeperFormat(t *testing.T) {
 	digest := wire.ID{Scheme: "digest", ID: "u:Jq7wMyA/w2Vd5WIDAKdu4OIIFEQ="}
 	p := &wire.Create{Kind: wire.OpCreate, Path: "/p"}
 	for _, c := range []struct {
-		r    *record
+		r    *appliedTxn
 		want []string
 	}{
 		{request(p, znode.Outcome{Body: &wire.PathReply{Path: "/p"}}), []string{user + "operation=create\tznode=/p\tznode_type=persistent\tresult=success"}},
@@ -61,7 +61,7 @@ func TestAuditEvents_MatchZooKeeperFormat(t *testing.T) {
 				`znode=/a\nINFO\tuser=root \u202e\\"ä` + "\tznode_type=persistent\tresult=failure"}},
 	} {
 		var got []string
-		for _, e := range events(c.r, "zk") {
+		for _, e := range eventsOfTxn(c.r, "zk") {
 			got = append(got, e.text)
 			if e.failed != strings.HasSuffix(e.text, "=failure") {
 				t.Errorf("event %q: the failed flag does not match its result field", e.text)
@@ -70,7 +70,7 @@ func TestAuditEvents_MatchZooKeeperFormat(t *testing.T) {
 		if fmt.Sprintf("%q", got) != fmt.Sprintf("%q", c.want) {
 			t.Errorf("%T is logged as\n\t%q, not\n\t%q", c.r.Request, got, c.want)
 		}
-		if c.r.clientIsLocal = false; len(events(c.r, "zk")) > 0 {
+		if c.r.clientIsLocal = false; len(eventsOfTxn(c.r, "zk")) > 0 {
 			t.Errorf("a %T request from another server's client was audited, want no event", c.r.Request)
 		}
 	}
@@ -82,7 +82,7 @@ func TestEvents_ReconfigIsAuditedWithItsResult(t *testing.T) {
 	for code, want := range map[wire.ErrorCode]string{wire.OK: "\tznode=/zookeeper/config\tresult=success", wire.BadVersion: "\tresult=failure"} {
 		r := request(&wire.Reconfig{}, znode.Outcome{Err: code}, wire.ID{Scheme: "super"}, super)
 		r.Op, r.Request = wire.OpReconfigured, nil
-		got := events(r, "zk")
+		got := eventsOfTxn(r, "zk")
 		if len(got) != 1 || got[0].text != "session=0x100005e45ec0000\tuser=127.0.0.1,super\tip=127.0.0.1\toperation=reconfig"+want {
 			t.Errorf("%v: got %+v; want one reconfig entry with the user and the result", code, got)
 		}
@@ -102,7 +102,7 @@ func TestEvents_EphemeralsAreLoggedWhenTheirSessionEnds(t *testing.T) {
 	r := request(&wire.CloseSession{}, znode.Outcome{})
 	r.clientIsLocal, r.txn = false, &znode.Txn{Changes: []znode.Change{{Kind: znode.ChangeMetadata, Path: "/p"}, {Kind: znode.ChangeDelete, Path: "/p/e"}}}
 	var got []byte
-	for _, e := range events(r, "zk") {
+	for _, e := range eventsOfTxn(r, "zk") {
 		for line := range e.lines {
 			got = append(got, line...)
 		}
@@ -120,10 +120,10 @@ func TestLog_DropsNoEventsAfterMassEphemeralDeletion(t *testing.T) {
 	l := New(Options{File: f, ServerUser: "zk", Log: zerolog.Nop()})
 	end, behind := request(&wire.CloseSession{}, znode.Outcome{}), request(&wire.Delete{Path: "/behind"}, znode.Outcome{})
 	end.txn = &znode.Txn{DeferredRemovals: slices.Repeat([]string{"/e"}, 40_000)}
-	if n := testing.AllocsPerRun(1, func() { l.Add(end.Record, end.txn, end.out, true) }); n > 1000 { // AllocsPerRun calls the function twice
+	if n := testing.AllocsPerRun(1, func() { l.Add(end.Record, end.txn, end.outcome, true) }); n > 1000 { // AllocsPerRun calls the function twice
 		t.Errorf("got %v allocations; want at most 1000", n)
 	}
-	l.Add(behind.Record, behind.txn, behind.out, true)
+	l.Add(behind.Record, behind.txn, behind.outcome, true)
 	close(f.free)
 	l.Close()
 	<-l.done
@@ -161,7 +161,7 @@ func flood(l *Log, each func()) int {
 	const most = 120
 	r := request(&wire.Delete{Path: "/" + strings.Repeat("x", 100_000)}, znode.Outcome{})
 	for range most {
-		l.Add(r.Record, r.txn, r.out, true)
+		l.Add(r.Record, r.txn, r.outcome, true)
 		each()
 	}
 	return most

@@ -19,11 +19,11 @@ import (
 	"troupe/wire/schema"
 )
 
-// record is an applied transaction with its outcome.
-type record struct {
+// appliedTxn is an applied transaction with its outcome.
+type appliedTxn struct {
 	*schema.Record
 	txn           *znode.Txn
-	out           *znode.Outcome
+	outcome       *znode.Outcome
 	clientIsLocal bool // the client is connected to this server
 }
 
@@ -32,9 +32,9 @@ type event struct {
 	failed bool
 	text   string
 	at     time.Time // set when it is added to the log
-	// deleted lists the ephemerals that were deleted when a session ended. If it is not nil, the event becomes one log
+	// deletedEphemerals lists the ephemerals that were deleted when a session ended. If it is not nil, the event becomes one log
 	// line per path. The writer goroutine builds these lines, since there may be a million of them.
-	deleted []string
+	deletedEphemerals []string
 }
 
 // lines yields the lines of an event.
@@ -43,27 +43,27 @@ func (e event) lines(yield func([]byte) bool) {
 	if e.failed {
 		level = " ERROR"
 	}
-	begin := e.at.Format(stamp) + level + logger + e.text
-	if e.deleted == nil {
+	begin := e.at.Format(timestampLayout) + level + logger + e.text
+	if e.deletedEphemerals == nil {
 		yield([]byte(begin + "\n"))
 	}
-	for _, path := range e.deleted {
+	for _, path := range e.deletedEphemerals {
 		if !yield([]byte(begin + znodeField(path) + "\tresult=success\n")) {
 			return
 		}
 	}
 }
 
-// events returns the audit events for an applied transaction. The last argument is the OS user that the server runs as.
-func events(r *record, self string) []event {
+// eventsOfTxn returns the audit events for an applied transaction. The last argument is the OS user that the server runs as.
+func eventsOfTxn(r *appliedTxn, self string) []event {
 	if r.Op == wire.OpCloseSession {
-		return ephemerals(r, self)
+		return ephemeralDeletionEvent(r, self)
 	}
 	if !r.clientIsLocal {
 		return nil
 	}
 	if r.Op == wire.OpReconfigured { // the record with the outcome of a reconfig request
-		return []event{reconfigured(client(r.Record), r.out.Err)}
+		return []event{reconfigEvent(client(r.Record), r.outcome.Err)}
 	}
 	req := r.Request
 	if req == nil && r.DecodeErr == nil {
@@ -71,16 +71,16 @@ func events(r *record, self string) []event {
 	}
 	who := client(r.Record)
 	if m, ok := req.(*wire.Multi); ok {
-		return multi(who, m, r.out, r.txn.NoOps)
+		return multiEvents(who, m, r.outcome, r.txn.NoOps)
 	}
-	if e, ok := operation(who, req, r.out.Err, r.out.Body); ok && len(r.txn.NoOps) == 0 {
+	if e, ok := requestEvent(who, req, r.outcome.Err, r.outcome.Body); ok && len(r.txn.NoOps) == 0 {
 		return []event{e}
 	}
 	return nil
 }
 
-// ephemerals returns the event for the ephemerals that are deleted at the end of a session.
-func ephemerals(r *record, self string) []event {
+// ephemeralDeletionEvent returns the event for the ephemerals that are deleted at the end of a session.
+func ephemeralDeletionEvent(r *appliedTxn, self string) []event {
 	paths := r.txn.DeferredRemovals
 	for _, c := range r.txn.Changes {
 		if c.Kind == znode.ChangeDelete {
@@ -90,7 +90,7 @@ func ephemerals(r *record, self string) []event {
 	if len(paths) == 0 {
 		return nil
 	}
-	return []event{{text: "session=" + r.Session.String() + "\tuser=" + escape(self) + "\toperation=ephemeralZNodeDeletionOnSessionCloseOrExpire", deleted: paths}}
+	return []event{{text: "session=" + r.Session.String() + "\tuser=" + escape(self) + "\toperation=ephemeralZNodeDeletionOnSessionCloseOrExpire", deletedEphemerals: paths}}
 }
 
 // client formats the session, user and ip fields of a record.
@@ -104,13 +104,13 @@ func client(r *schema.Record) string {
 		case "ip":
 			ip = id.ID
 		}
-		users = append(users, field(authn.UserName(id)))
+		users = append(users, escapeListElement(authn.UserName(id)))
 	}
 	return "session=" + r.Session.String() + "\tuser=" + strings.Join(users, ",") + "\tip=" + escape(ip)
 }
 
-// multi returns an event for each operation of a multi that changed something, or one event if the multi failed.
-func multi(who string, m *wire.Multi, out *znode.Outcome, idle []int) []event {
+// multiEvents returns an event for each operation of a multi that changed something, or one event if the multi failed.
+func multiEvents(who string, m *wire.Multi, out *znode.Outcome, idle []int) []event {
 	reply, ok := out.Body.(*wire.MultiReply)
 	if !ok || out.Err != wire.OK {
 		return []event{line(who, m.Op().Audited(), "", wire.SystemError)}
@@ -122,32 +122,32 @@ func multi(who string, m *wire.Multi, out *znode.Outcome, idle []int) []event {
 		}
 		if len(idle) > 0 && idle[0] == i {
 			idle = idle[1:]
-		} else if e, ok := operation(who, op, wire.OK, reply.Results[i].Body); ok {
+		} else if e, ok := requestEvent(who, op, wire.OK, reply.Results[i].Body); ok {
 			list = append(list, e)
 		}
 	}
 	return list
 }
 
-// operation returns the event for a request, and false if such requests are not in the audit log.
-func operation(who string, req wire.Request, err wire.ErrorCode, body wire.Body) (event, bool) {
+// requestEvent returns the event for a request, and false if such requests are not in the audit log.
+func requestEvent(who string, req wire.Request, err wire.ErrorCode, body wire.Body) (event, bool) {
 	if req == nil || req.Op().Audited() == "" {
 		return event{}, false
 	}
 	fields := znodeField(wire.PathOf(req))
 	switch q := req.(type) {
 	case *wire.Create:
-		fields = znodeField(wire.CreatedPath(q.Path, body)) + "\tznode_type=" + mode(q)
+		fields = znodeField(wire.CreatedPath(q.Path, body)) + "\tznode_type=" + createModeName(q)
 	case *wire.SetACL:
-		fields += "\tacl=" + acl(q.ACL)
+		fields += "\tacl=" + formatACL(q.ACL)
 	case *wire.Reconfig:
-		return reconfigured(who, err), true
+		return reconfigEvent(who, err), true
 	}
 	return line(who, req.Op().Audited(), fields, err), true
 }
 
-// reconfigured returns the event for a change of the ensemble's servers.
-func reconfigured(who string, err wire.ErrorCode) event {
+// reconfigEvent returns the event for a change of the ensemble's servers.
+func reconfigEvent(who string, err wire.ErrorCode) event {
 	fields := ""
 	if err == wire.OK {
 		fields = znodeField("/zookeeper/config")
@@ -164,24 +164,24 @@ func line(who, operation, fields string, err wire.ErrorCode) event {
 
 func znodeField(path string) string { return "\tznode=" + escape(path) }
 
-var modes = map[wire.CreateMode]string{
+var createModeNames = map[wire.CreateMode]string{
 	wire.ModePersistent: "persistent", wire.ModePersistentSequential: "persistent_sequential",
 	wire.ModeEphemeral: "ephemeral", wire.ModeEphemeralSequential: "ephemeral_sequential", wire.ModeContainer: "container",
 	wire.ModeTTL: "persistent_with_ttl", wire.ModeTTLSequential: "persistent_sequential_with_ttl",
 }
 
-func mode(q *wire.Create) string {
+func createModeName(q *wire.Create) string {
 	if q.Kind == wire.OpCreateContainer {
 		return "container"
 	}
-	if name, ok := modes[q.Mode]; ok {
+	if name, ok := createModeNames[q.Mode]; ok {
 		return name
 	}
 	return strconv.Itoa(int(q.Mode))
 }
 
-// acl formats an ACL. As in Apache's audit log, entries have no separator.
-func acl(list []wire.ACL) string {
+// formatACL formats an ACL. As in Apache's audit log, entries have no separator.
+func formatACL(list []wire.ACL) string {
 	var b strings.Builder
 	for _, a := range list {
 		b.WriteString(escape(a.ID.Scheme) + ":" + escape(a.ID.ID) + ":" + a.Perms.Letters())

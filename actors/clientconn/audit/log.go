@@ -12,15 +12,15 @@ import (
 )
 
 const (
-	stamp  = "2006-01-02 15:04:05,000"
-	logger = " o.a.z.a.Slf4jAuditLogger: "
+	timestampLayout = "2006-01-02 15:04:05,000"
+	logger          = " o.a.z.a.Slf4jAuditLogger: "
 	// maxPendingBytes bounds the memory of events that are not yet written to the file.
 	maxPendingBytes = 8 << 20
 	// maxPendingPathBytes bounds the memory of pending ephemeral deletions. They have their own budget, so that a mass
 	// expiry does not crowd out the events of client requests.
 	maxPendingPathBytes = 64 << 20
-	// overhead and perPath estimate the memory of an event and of a path, beyond their text.
-	overhead, perPath = 96, 16
+	// eventOverheadBytes and pathOverheadBytes estimate the memory of an event and of a path, beyond their text.
+	eventOverheadBytes, pathOverheadBytes = 96, 16
 	// retryInterval is the pause between attempts to write an event when Options.BlockWhenFull is set.
 	retryInterval = time.Second
 	// closeTimeout bounds how long Close waits for pending events to be written.
@@ -44,20 +44,20 @@ type Options struct {
 type Log struct {
 	o Options
 
-	mu       sync.Mutex
-	changed  sync.Cond // signals a change of the fields below
-	waiting  []event
-	bytes    int       // bytes of the pending events, excluding the paths of deleted ephemerals
-	paths    int       // bytes of the deleted ephemerals' paths in the pending events
-	dropped  int       // number of events dropped since the last one was queued
-	warnedAt time.Time // when the server last warned that the audit file is too slow
-	closed   bool
+	mu               sync.Mutex
+	changed          sync.Cond // signals a change of the fields below
+	pending          []event
+	pendingBytes     int       // bytes of the pending events, excluding the paths of deleted ephemerals
+	pendingPathBytes int       // bytes of the deleted ephemerals' paths in the pending events
+	dropped          int       // number of events dropped since the last one was queued
+	warnedAt         time.Time // when the server last warned that the audit file is too slow
+	closed           bool
 
 	stop, done chan struct{}
 
 	// Only the writing goroutine uses these.
-	failing bool // the last write failed
-	failed  int  // events lost since the last successful write
+	failing    bool // the last write failed
+	lostEvents int  // events lost since the last successful write
 }
 
 // New starts an audit log.
@@ -72,13 +72,13 @@ func New(o Options) *Log {
 // Add logs the audit events of an applied transaction. The last argument says whether the client that sent the request
 // is connected to this server.
 func (l *Log) Add(r *schema.Record, txn *znode.Txn, out *znode.Outcome, here bool) {
-	l.add(events(&record{r, txn, out, here}, l.o.ServerUser)...)
+	l.add(eventsOfTxn(&appliedTxn{r, txn, out, here}, l.o.ServerUser)...)
 }
 
 // Close adds the server-stop event, and waits up to closeTimeout for all events to be written.
 func (l *Log) Close() {
 	l.mu.Lock()
-	l.put(event{text: "user=" + escape(l.o.ServerUser) + "\toperation=serverStop\tresult=invoked"})
+	l.enqueue(event{text: "user=" + escape(l.o.ServerUser) + "\toperation=serverStop\tresult=invoked"})
 	l.closed = true
 	l.changed.Broadcast()
 	l.mu.Unlock()
@@ -98,7 +98,7 @@ func (l *Log) add(list ...event) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	full := func() bool {
-		return l.bytes > maxPendingBytes || list[0].deleted != nil && l.paths > maxPendingPathBytes
+		return l.pendingBytes > maxPendingBytes || list[0].deletedEphemerals != nil && l.pendingPathBytes > maxPendingPathBytes
 	}
 	if full() {
 		if now := time.Now(); now.Sub(l.warnedAt) > time.Minute {
@@ -106,37 +106,37 @@ func (l *Log) add(list ...event) {
 			l.o.Log.Error().Str("code", "audit_log_too_slow").Bool("server_waits", l.o.BlockWhenFull).Msg("the audit log cannot be written fast enough, and its buffer is full; check the disk that holds the audit log")
 		}
 		if !l.o.BlockWhenFull {
-			l.dropped += max(len(list), len(list[0].deleted))
+			l.dropped += max(len(list), len(list[0].deletedEphemerals))
 			return
 		}
 	}
 	for full() && !l.closed {
 		l.changed.Wait()
 	}
-	l.put(list...)
+	l.enqueue(list...)
 	l.changed.Broadcast()
 }
 
-// put appends events to the queue. The caller holds the lock.
-func (l *Log) put(list ...event) {
+// enqueue appends events to the queue. The caller holds the lock.
+func (l *Log) enqueue(list ...event) {
 	if l.dropped > 0 {
 		l.o.Log.Error().Str("code", "audit_events_dropped").Int("events", l.dropped).Msg("events are missing from the audit log: its buffer was full")
-		l.waiting = append(l.waiting, gap(l.dropped))
+		l.pending = append(l.pending, gapEvent(l.dropped))
 		l.dropped = 0
 	}
 	now := time.Now()
 	for _, e := range list {
 		e.at = now
-		l.waiting = append(l.waiting, e)
-		l.bytes += overhead + len(e.text)
-		for _, path := range e.deleted {
-			l.paths += perPath + len(path)
+		l.pending = append(l.pending, e)
+		l.pendingBytes += eventOverheadBytes + len(e.text)
+		for _, path := range e.deletedEphemerals {
+			l.pendingPathBytes += pathOverheadBytes + len(path)
 		}
 	}
 }
 
-// gap returns the event that marks dropped events in the log.
-func gap(events int) event {
+// gapEvent returns the event that marks dropped events in the log.
+func gapEvent(events int) event {
 	return event{failed: true, text: "operation=missingEvents\tevents=" + strconv.Itoa(events) + "\tresult=failure", at: time.Now()}
 }
 
@@ -145,11 +145,11 @@ func (l *Log) write() {
 	defer close(l.done)
 	for {
 		l.mu.Lock()
-		for len(l.waiting) == 0 && !l.closed {
+		for len(l.pending) == 0 && !l.closed {
 			l.changed.Wait()
 		}
-		taken, last := l.waiting, l.closed
-		l.waiting, l.bytes, l.paths = nil, 0, 0
+		taken, last := l.pending, l.closed
+		l.pending, l.pendingBytes, l.pendingPathBytes = nil, 0, 0
 		l.changed.Broadcast()
 		l.mu.Unlock()
 		for _, e := range taken {
@@ -158,7 +158,7 @@ func (l *Log) write() {
 			}
 		}
 		if last {
-			l.report()
+			l.logLostEvents()
 			return
 		}
 	}
@@ -168,7 +168,7 @@ func (l *Log) write() {
 // stops; otherwise a failed line is counted as lost.
 func (l *Log) append(line []byte) {
 	for {
-		err := l.try(line)
+		err := l.tryWrite(line)
 		if err == nil {
 			return
 		}
@@ -183,20 +183,20 @@ func (l *Log) append(line []byte) {
 			case <-l.stop:
 			}
 		}
-		l.failed++
+		l.lostEvents++
 		return
 	}
 }
 
-// try makes one attempt to write a line, preceded by a gap marker if events were lost.
-func (l *Log) try(line []byte) error {
-	if l.failed > 0 {
-		for line := range gap(l.failed).lines {
+// tryWrite makes one attempt to write a line, preceded by a gap marker if events were lost.
+func (l *Log) tryWrite(line []byte) error {
+	if l.lostEvents > 0 {
+		for line := range gapEvent(l.lostEvents).lines {
 			if err := l.o.File.WriteUncounted(line); err != nil {
 				return err
 			}
 		}
-		l.report()
+		l.logLostEvents()
 	}
 	if err := l.o.File.WriteUncounted(line); err != nil {
 		return err
@@ -208,10 +208,10 @@ func (l *Log) try(line []byte) error {
 	return nil
 }
 
-// report logs how many events could not be written.
-func (l *Log) report() {
-	if l.failed > 0 {
-		l.o.Log.Error().Str("code", "audit_events_lost").Int("events", l.failed).Msg("events are missing from the audit log: they could not be written")
-		l.failed = 0
+// logLostEvents logs how many events could not be written.
+func (l *Log) logLostEvents() {
+	if l.lostEvents > 0 {
+		l.o.Log.Error().Str("code", "audit_events_lost").Int("events", l.lostEvents).Msg("events are missing from the audit log: they could not be written")
+		l.lostEvents = 0
 	}
 }

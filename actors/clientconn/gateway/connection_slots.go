@@ -24,19 +24,19 @@ const (
 
 // client is a connection and its actor.
 type client struct {
-	pid     *actor.PID
-	actor   *session.Session
-	id      watch.ConnID
-	conn    net.Conn
-	remote  netip.Addr
-	since   time.Time
-	stats   *metrics.Connection
-	gateway *Gateway
-	slot    atomic.Int32
+	pid        *actor.PID
+	actor      *session.Session
+	id         watch.ConnID
+	conn       net.Conn
+	remote     netip.Addr
+	acceptedAt time.Time
+	stats      *metrics.Connection
+	gateway    *Gateway
+	slot       atomic.Int32
 }
 
-// silent reports whether the client has sent nothing yet.
-func (s *client) silent() bool { return s.slot.Load() == slotHeld && s.stats.Received.Load() == 0 }
+// isSilent reports whether the client has sent nothing yet.
+func (s *client) isSilent() bool { return s.slot.Load() == slotHeld && s.stats.Received.Load() == 0 }
 
 // releaseSlot frees the connection's slot in the connection limits. It is idempotent, and any goroutine may call it.
 func (s *client) releaseSlot() {
@@ -47,19 +47,19 @@ func (s *client) releaseSlot() {
 	case slotPending:
 		g.overflow.remove(s.conn)
 	case slotHeld:
-		g.limits.leave(s.remote)
-		g.silent.forget(s.remote)
+		g.limits.release(s.remote)
+		g.silent.prune(s.remote)
 	}
 	g.o.Metrics.RemoveConnection(uint64(s.id))
 }
 
-// screen gives a new connection a free slot, or adds it to the overflow if it may evict another connection. Otherwise it
+// admitOrOverflow gives a new connection a free slot, or adds it to the overflow if it may evict another connection. Otherwise it
 // closes the connection, and returns nil.
-func (g *Gateway) screen(conn net.Conn) *accepted {
+func (g *Gateway) admitOrOverflow(conn net.Conn) *connAccepted {
 	ip := tlsserver.RemoteAddr(conn).Addr()
 	refusal := g.limits.takeFreeSlot(ip)
 	if refusal == nil {
-		return &accepted{conn: conn}
+		return &connAccepted{conn: conn}
 	}
 	if refusal.Reason != reasonNoDescriptors && g.evictableSilent(ip, refusal) == nil {
 		g.refuse(conn, refusal)
@@ -68,7 +68,7 @@ func (g *Gateway) screen(conn net.Conn) *accepted {
 	if dropped := g.overflow.add(&overflowConn{conn, ip, refusal}); dropped != nil {
 		g.refuse(dropped.conn, dropped.refusal)
 	}
-	return &accepted{conn: conn, inOverflow: true}
+	return &connAccepted{conn: conn, inOverflow: true}
 }
 
 func (g *Gateway) refuse(conn net.Conn, why *disconnects.Error) {
@@ -98,7 +98,7 @@ func (g *Gateway) claimSlot(s *client) (evict netip.Addr, err error) {
 		evict, refusal = g.limits.admit(s.remote)
 	}
 	if !g.overflow.remove(s.conn) || !s.slot.CompareAndSwap(slotPending, slotHeld) { // it has been closed meanwhile
-		g.limits.leave(s.remote)
+		g.limits.release(s.remote)
 		return netip.Addr{}, net.ErrClosed
 	}
 	return evict, nil

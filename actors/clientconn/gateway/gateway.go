@@ -77,8 +77,8 @@ type (
 	Ping struct{}
 	// AcceptInProcess adds a connection from within this process. Sent by the server.
 	AcceptInProcess struct{ Conn *InProcessConn }
-	// accepted carries a new connection from the accept goroutine.
-	accepted struct {
+	// connAccepted carries a new connection from the accept goroutine.
+	connAccepted struct {
 		conn       net.Conn
 		inOverflow bool // the connection has no slot yet
 	}
@@ -86,9 +86,9 @@ type (
 	evictConnectionOf netip.Addr
 	// SetLimits replaces maxClientCnxns and maxCnxns. Sent by the server.
 	SetLimits struct{ PerAddress, Total int }
-	// caughtUp is a barrier from the accept goroutine: the actor closes the channel once it has handled all earlier
+	// acceptBarrier is a barrier from the accept goroutine: the actor closes the channel once it has handled all earlier
 	// connections.
-	caughtUp chan struct{}
+	acceptBarrier chan struct{}
 	// listenerFailed reports a fatal accept error. Sent by the accept goroutine.
 	listenerFailed struct{ err error }
 )
@@ -109,24 +109,24 @@ type Options struct {
 // Gateway is the actor that accepts clients.
 type Gateway struct {
 	o         Options
-	limits    *limits
-	silent    silent
+	limits    *connLimits
+	silent    silentConns
 	listeners []net.Listener
 	serve     *Serve // nil while the server does not serve
 	settings  *session.Settings
 	props     *actor.Props     // shared by all session actors
 	spawning  *session.Session // the session actor being spawned, passed through this field because an actor.Producer takes no arguments
 	next      watch.ConnID
-	overflow  overflow
+	overflow  overflowQueue
 	sessions  map[string]*client // connections by the id of their actor's PID
-	pause     *pause             // nil unless writes are paused
+	pause     *writePause        // nil unless writes are paused
 }
 
 // New returns the actor.
 func New(o Options) *Gateway {
 	cfg := o.Config
 	g := &Gateway{o: o, limits: newLimits(cfg.MaxClientCnxns, cfg.MaxCnxns, MaxClientSockets(cfg)),
-		silent: silent{byIP: make(map[netip.Addr][]*client)}, sessions: make(map[string]*client)}
+		silent: silentConns{byIP: make(map[netip.Addr][]*client)}, sessions: make(map[string]*client)}
 	g.settings = &session.Settings{
 		Limits: connection.Limits{
 			MaxLeaderWait: leaderWaitPeerTimeouts * cfg.PeerTimeout, MaxDisconnectStagger: leaderWaitSpread(cfg),
@@ -146,11 +146,11 @@ func New(o Options) *Gateway {
 // Receive implements actor.Actor.
 func (g *Gateway) Receive(c actor.Context) {
 	switch m := c.Message().(type) {
-	case *accepted:
+	case *connAccepted:
 		g.onAccepted(c, m)
 	case evictConnectionOf:
 		g.evictNewest(c, netip.Addr(m))
-	case caughtUp:
+	case acceptBarrier:
 		close(m)
 	case *SetLimits:
 		g.limits.set(m.PerAddress, m.Total)
@@ -188,7 +188,7 @@ func (g *Gateway) Receive(c actor.Context) {
 			c.RequestWithCustomSender(g.serve.TreePID, &tree.GetStats{}, c.Sender())
 		}
 	case *session.Ended:
-		g.forget(m.PID)
+		g.removeConn(m.PID)
 		g.confirmPause(c, m.PID)
 	case *supervise.ChildFailed:
 		g.onFailed(c, m)
@@ -219,12 +219,12 @@ func (g *Gateway) open(c actor.Context) {
 			ln = g.o.TLS.Listen(ln, ln != g.o.TLSListener, g.settings.DisconnectLog, &g.o.Metrics.Traffic)
 		}
 		g.listeners = append(g.listeners, ln)
-		g.listen(c, ln)
+		g.acceptLoop(c, ln)
 	}
 }
 
-// listen accepts connections in a goroutine until the listener is closed.
-func (g *Gateway) listen(c actor.Context, ln net.Listener) {
+// acceptLoop accepts connections in a goroutine until the listener is closed.
+func (g *Gateway) acceptLoop(c actor.Context, ln net.Listener) {
 	self, root := c.Self(), c.ActorSystem().Root
 	go func() {
 		for n := 1; ; n++ {
@@ -234,7 +234,7 @@ func (g *Gateway) listen(c actor.Context, ln net.Listener) {
 			conn, err := ln.Accept()
 			switch {
 			case err == nil:
-				if m := g.screen(conn); m != nil {
+				if m := g.admitOrOverflow(conn); m != nil {
 					root.Send(self, m)
 				}
 			case errors.Is(err, net.ErrClosed):
@@ -250,7 +250,7 @@ func (g *Gateway) listen(c actor.Context, ln net.Listener) {
 	}()
 }
 
-func (g *Gateway) onAccepted(c actor.Context, m *accepted) {
+func (g *Gateway) onAccepted(c actor.Context, m *connAccepted) {
 	g.next++
 	remote := tlsserver.RemoteAddr(m.conn)
 	socket := m.conn
@@ -264,7 +264,7 @@ func (g *Gateway) onAccepted(c actor.Context, m *accepted) {
 	if tc, ok := socket.(*net.TCPConn); ok {
 		_ = tc.SetKeepAlive(g.o.Config.TCPKeepAlive)
 	}
-	s := &client{id: g.next, conn: m.conn, remote: remote.Addr(), since: time.Now(), gateway: g,
+	s := &client{id: g.next, conn: m.conn, remote: remote.Addr(), acceptedAt: time.Now(), gateway: g,
 		stats: g.o.Metrics.AddConnection(uint64(g.next), remote)}
 	o := session.Options{Settings: g.settings, Gateway: c.Self(), Conn: m.conn, ReleaseSlot: s.releaseSlot, ID: g.next, Identities: identities,
 		RemoteIP: tlsserver.FormatIPLikeJava(remote.Addr().Unmap()), Stats: s.stats, WritesPaused: g.pause != nil}
@@ -292,8 +292,8 @@ func (g *Gateway) onAccepted(c actor.Context, m *accepted) {
 	g.sessions[s.pid.Id] = s
 }
 
-// forget removes the connection of an actor that has ended.
-func (g *Gateway) forget(who *actor.PID) {
+// removeConn removes the connection of an actor that has ended.
+func (g *Gateway) removeConn(who *actor.PID) {
 	if s := g.sessions[who.Id]; s != nil {
 		delete(g.sessions, who.Id)
 		s.releaseSlot()
@@ -303,7 +303,7 @@ func (g *Gateway) forget(who *actor.PID) {
 // onFailed ends the connection of a session's actor that has panicked and may not have closed it.
 func (g *Gateway) onFailed(c actor.Context, m *supervise.ChildFailed) {
 	if s := g.sessions[m.Child.Id]; s != nil {
-		g.forget(m.Child)
+		g.removeConn(m.Child)
 		s.actor.ReleaseAfterPanic()
 		g.settings.DisconnectLog.Add(tlsserver.RemoteAddr(s.conn), disconnects.NewError(reasonPanic))
 		_ = s.conn.Close() // the connection may be closed already

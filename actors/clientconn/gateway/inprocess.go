@@ -30,5 +30,5 @@ func (g *Gateway) onAcceptInProcess(c actor.Context, m *AcceptInProcess) {
 	if evict.IsValid() {
 		g.evictNewest(c, evict)
 	}
-	g.onAccepted(c, &accepted{conn: m.Conn})
+	g.onAccepted(c, &connAccepted{conn: m.Conn})
 }

@@ -9,10 +9,10 @@ import (
 	"troupe/actors/telemetry/disconnects"
 )
 
-// limits counts connections, for each client address and in total. The accepting goroutine and the actor
+// connLimits counts connections, for each client address and in total. The accepting goroutine and the actor
 // use it.
-type limits struct {
-	sockets int // maximum connections that the file descriptor limit allows; 0 means unlimited
+type connLimits struct {
+	maxByDescriptors int // maximum connections that the file descriptor limit allows; 0 means unlimited
 
 	mu           sync.Mutex
 	perIP, total int // maximum connections per address and in total; 0 means unlimited
@@ -24,11 +24,11 @@ type limits struct {
 // closing.
 const maxEvicting = 8
 
-func newLimits(perIP, total, sockets int) *limits {
-	return &limits{perIP: perIP, total: total, sockets: sockets, byIP: make(map[netip.Addr]int)}
+func newLimits(perIP, total, sockets int) *connLimits {
+	return &connLimits{perIP: perIP, total: total, maxByDescriptors: sockets, byIP: make(map[netip.Addr]int)}
 }
 
-func (l *limits) set(perIP, total int) {
+func (l *connLimits) set(perIP, total int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.perIP, l.total = perIP, total
@@ -37,7 +37,7 @@ func (l *limits) set(perIP, total int) {
 // admit counts a new connection, or returns an error that names the exceeded limit. When file descriptors run out, a
 // connection from an address with few connections is still admitted; admit then returns the address with the most, and
 // the caller must close one of its connections.
-func (l *limits) admit(ip netip.Addr) (evict netip.Addr, refusal *disconnects.Error) {
+func (l *connLimits) admit(ip netip.Addr) (evict netip.Addr, refusal *disconnects.Error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	refusal = l.exceeded(ip)
@@ -45,8 +45,8 @@ func (l *limits) admit(ip netip.Addr) (evict netip.Addr, refusal *disconnects.Er
 		if refusal.Reason != reasonNoDescriptors {
 			return netip.Addr{}, refusal
 		}
-		evict = l.largest()
-		if l.byIP[evict] < l.byIP[ip]+2 || l.open >= l.sockets+maxEvicting {
+		evict = l.busiestAddress()
+		if l.byIP[evict] < l.byIP[ip]+2 || l.open >= l.maxByDescriptors+maxEvicting {
 			return netip.Addr{}, refusal
 		}
 	}
@@ -56,7 +56,7 @@ func (l *limits) admit(ip netip.Addr) (evict netip.Addr, refusal *disconnects.Er
 }
 
 // takeFreeSlot counts a new connection if that exceeds no limit. Otherwise it returns an error that names the limit.
-func (l *limits) takeFreeSlot(ip netip.Addr) *disconnects.Error {
+func (l *connLimits) takeFreeSlot(ip netip.Addr) *disconnects.Error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	refusal := l.exceeded(ip)
@@ -68,20 +68,20 @@ func (l *limits) takeFreeSlot(ip netip.Addr) *disconnects.Error {
 }
 
 // exceeded returns the limit that one more connection from an address would exceed, or nil.
-func (l *limits) exceeded(ip netip.Addr) *disconnects.Error {
+func (l *connLimits) exceeded(ip netip.Addr) *disconnects.Error {
 	switch {
 	case l.perIP > 0 && l.byIP[ip] >= l.perIP:
 		return disconnects.NewError(reasonMaxClientCnxns, "maxClientCnxns", l.perIP)
 	case l.total > 0 && l.open >= l.total:
 		return disconnects.NewError(reasonMaxCnxns, "maxCnxns", l.total)
-	case l.sockets > 0 && l.open >= l.sockets:
-		return disconnects.NewError(reasonNoDescriptors, "code", "descriptors_refused", "connections", l.byIP[ip], "max_connections", l.sockets)
+	case l.maxByDescriptors > 0 && l.open >= l.maxByDescriptors:
+		return disconnects.NewError(reasonNoDescriptors, "code", "descriptors_refused", "connections", l.byIP[ip], "max_connections", l.maxByDescriptors)
 	}
 	return nil
 }
 
-// largest returns the address with the most connections.
-func (l *limits) largest() (ip netip.Addr) {
+// busiestAddress returns the address with the most connections.
+func (l *connLimits) busiestAddress() (ip netip.Addr) {
 	most := 0
 	for at, n := range l.byIP {
 		if n > most {
@@ -91,8 +91,8 @@ func (l *limits) largest() (ip netip.Addr) {
 	return ip
 }
 
-// leave subtracts a connection that has ended.
-func (l *limits) leave(ip netip.Addr) {
+// release subtracts a connection that has ended.
+func (l *connLimits) release(ip netip.Addr) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.open--

@@ -33,11 +33,11 @@ func TestLimits_EnforcePerAddressAndTotalMaximum(t *testing.T) {
 			t.Errorf("%d per address, %d in all: %s, want %s", c.perIP, c.total, got, c.want)
 		}
 		for _, ip := range in {
-			l.leave(ip)
+			l.release(ip)
 			if _, refusal := l.admit(ip); refusal != nil {
 				t.Error("a connection was refused although another one had closed")
 			}
-			l.leave(ip)
+			l.release(ip)
 		}
 		if l.open != 0 || len(l.byIP) != 0 {
 			t.Errorf("got %d open, %v; want no connection counted", l.open, l.byIP)
@@ -53,7 +53,7 @@ func TestLimits_AreSafeForConcurrentUse(t *testing.T) {
 		wg.Go(func() {
 			for range 1000 {
 				if _, refusal := l.admit(ip); refusal == nil {
-					l.leave(ip)
+					l.release(ip)
 				}
 			}
 		})
@@ -76,7 +76,7 @@ func TestLimits_AddressWithMostConnectionsIsEvictedFirst(t *testing.T) {
 		if evict, refusal := l.admit(other); refusal != nil || evict != leaker {
 			t.Fatalf("connection %d of another address: evict = %v, refusal = %v, want the leaker evicted", i+1, evict, refusal)
 		}
-		l.leave(leaker)
+		l.release(leaker)
 	}
 	if _, refusal := l.admit(other); refusal == nil || refusal.Reason != reasonNoDescriptors {
 		t.Errorf("refusal at equal shares = %v, want %q", refusal, reasonNoDescriptors)

@@ -12,9 +12,9 @@ import (
 // maxOverflow is the number of connections that may be open over a limit. Their descriptors come out of the reserve.
 const maxOverflow = 16
 
-// overflow holds the connections that could only get a slot by evicting another. The eviction waits until such a
+// overflowQueue holds the connections that could only get a slot by evicting another. The eviction waits until such a
 // connection asks for a session, so that probes and four-letter words evict nobody. It is safe for concurrent use.
-type overflow struct {
+type overflowQueue struct {
 	mu    sync.Mutex
 	conns []*overflowConn // oldest first
 }
@@ -27,7 +27,7 @@ type overflowConn struct {
 
 // add adds a connection. If there are too many, it removes and returns the oldest one of the address that has the most,
 // which the caller must close.
-func (o *overflow) add(c *overflowConn) (dropped *overflowConn) {
+func (o *overflowQueue) add(c *overflowConn) (dropped *overflowConn) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.conns = append(o.conns, c)
@@ -50,7 +50,7 @@ func (o *overflow) add(c *overflowConn) (dropped *overflowConn) {
 }
 
 // remove removes a connection, and reports whether it was there.
-func (o *overflow) remove(conn net.Conn) bool {
+func (o *overflowQueue) remove(conn net.Conn) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	before := len(o.conns)

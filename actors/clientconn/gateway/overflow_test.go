@@ -6,7 +6,7 @@ import (
 )
 
 func TestOverflow_DropsTheOldestConnectionOfTheBusiestAddress(t *testing.T) {
-	var o overflow
+	var o overflowQueue
 	probe, flood := &overflowConn{ip: netip.MustParseAddr("10.0.0.1")}, make([]overflowConn, 3*maxOverflow)
 	o.add(probe)
 	for i := range flood {

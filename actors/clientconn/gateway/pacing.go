@@ -22,7 +22,7 @@ const (
 // paceAccepts pauses the accept loop until the actors of the accepted connections have started, and then while the
 // server is busy.
 func (g *Gateway) paceAccepts(root *actor.RootContext, self *actor.PID) {
-	done := make(caughtUp)
+	done := make(acceptBarrier)
 	root.Send(self, done)
 	select {
 	case <-done:

@@ -6,8 +6,8 @@ import (
 	"troupe/actors/clientconn/session"
 )
 
-// pause tracks which connections have yet to confirm that they hold back writes for a leadership transfer.
-type pause struct {
+// writePause tracks which connections have yet to confirm that they hold back writes for a leadership transfer.
+type writePause struct {
 	*PauseWrites
 	unconfirmed map[string]bool // connections that may still send a write, by the id of their actor's PID
 }
@@ -17,7 +17,7 @@ func (g *Gateway) onPauseWrites(c actor.Context, m *PauseWrites) {
 		c.Send(m.RolePID, m.Reply)
 		return
 	}
-	g.pause = &pause{m, make(map[string]bool, len(g.sessions))}
+	g.pause = &writePause{m, make(map[string]bool, len(g.sessions))}
 	for id, s := range g.sessions {
 		g.pause.unconfirmed[id] = true
 		c.Send(s.pid, &session.PauseWrites{})

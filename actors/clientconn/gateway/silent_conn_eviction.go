@@ -10,32 +10,32 @@ import (
 // their connect request at once.
 const silenceGrace = 300 * time.Millisecond
 
-// silent tracks the connections that have sent nothing yet, by address, oldest first. It is shared by the accept
+// silentConns tracks the connections that have sent nothing yet, by address, oldest first. It is shared by the accept
 // goroutine and the actor.
-type silent struct {
+type silentConns struct {
 	mu   sync.Mutex
 	byIP map[netip.Addr][]*client
 }
 
 // add adds a new connection.
-func (s *silent) add(c *client) {
+func (s *silentConns) add(c *client) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.byIP[c.remote] = append(s.from(c.remote), c)
+	s.byIP[c.remote] = append(s.fromAddress(c.remote), c)
 }
 
-// forget prunes an address's connections that have closed or have sent something.
-func (s *silent) forget(ip netip.Addr) {
+// prune prunes an address's connections that have closed or have sent something.
+func (s *silentConns) prune(ip netip.Addr) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.from(ip)
+	s.fromAddress(ip)
 }
 
-// from returns the tracked connections of an IP address, starting with the oldest that has sent nothing yet. It stops
+// fromAddress returns the tracked connections of an IP address, starting with the oldest that has sent nothing yet. It stops
 // tracking the older ones.
-func (s *silent) from(ip netip.Addr) []*client {
+func (s *silentConns) fromAddress(ip netip.Addr) []*client {
 	list := s.byIP[ip]
-	for len(list) > 0 && !list[0].silent() {
+	for len(list) > 0 && !list[0].isSilent() {
 		list[0] = nil
 		list = list[1:]
 	}
@@ -47,18 +47,18 @@ func (s *silent) from(ip netip.Addr) []*client {
 
 // oldest returns the longest-silent connection of an address, or of all addresses. It returns nil if none has been
 // silent for long enough.
-func (s *silent) oldest(ip netip.Addr, ofAll bool, now time.Time) (oldest *client) {
+func (s *silentConns) oldest(ip netip.Addr, ofAll bool, now time.Time) (oldest *client) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for at := range s.byIP {
 		if !ofAll && at != ip {
 			continue
 		}
-		if list := s.from(at); len(list) > 0 && (oldest == nil || list[0].since.Before(oldest.since)) {
+		if list := s.fromAddress(at); len(list) > 0 && (oldest == nil || list[0].acceptedAt.Before(oldest.acceptedAt)) {
 			oldest = list[0]
 		}
 	}
-	if oldest == nil || now.Sub(oldest.since) < silenceGrace {
+	if oldest == nil || now.Sub(oldest.acceptedAt) < silenceGrace {
 		return nil
 	}
 	return oldest

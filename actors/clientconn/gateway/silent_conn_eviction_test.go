@@ -12,9 +12,9 @@ import (
 // never evicted.
 func TestSilentConnections_OldestIsEvictedFirst(t *testing.T) {
 	a, b := netip.MustParseAddr("10.0.0.1"), netip.MustParseAddr("10.0.0.2")
-	s, now := silent{byIP: make(map[netip.Addr][]*client)}, time.Now()
+	s, now := silentConns{byIP: make(map[netip.Addr][]*client)}, time.Now()
 	come := func(ip netip.Addr, ago time.Duration) *client {
-		c := &client{remote: ip, since: now.Add(-ago), stats: &metrics.Connection{}}
+		c := &client{remote: ip, acceptedAt: now.Add(-ago), stats: &metrics.Connection{}}
 		s.add(c)
 		return c
 	}
@@ -41,7 +41,7 @@ func TestSilentConnections_OldestIsEvictedFirst(t *testing.T) {
 		}
 	}
 	for _, ip := range []netip.Addr{a, b} {
-		if s.forget(ip); len(s.byIP[ip]) > 0 {
+		if s.prune(ip); len(s.byIP[ip]) > 0 {
 			t.Errorf("connections of %v that have ended are not forgotten", ip)
 		}
 	}

@@ -29,7 +29,7 @@ func Open(b config.Binding, listen func(network, address string) (net.Listener, 
 	if len(b.Hosts) == 0 {
 		return listen("tcp", net.JoinHostPort(b.Address, strconv.Itoa(b.Port)))
 	}
-	o := opener{listen: listen, port: b.Port}
+	o := portOpener{listen: listen, port: b.Port}
 	var skipped []error
 	for i, host := range b.Hosts {
 		err := o.open(host)
@@ -37,30 +37,30 @@ func Open(b config.Binding, listen func(network, address string) (net.Listener, 
 			continue
 		}
 		if errors.Is(err, syscall.EADDRINUSE) || i == 0 && !b.SkipUnusableHosts {
-			return nil, errors.Join(err, closeAll(o.all))
+			return nil, errors.Join(err, closeAll(o.listeners))
 		}
 		skipped = append(skipped, err)
 		log.Warn().Str("code", "listen_host_unavailable").Str("host", host).Int("port", b.Port).Err(err).Msg("cannot listen on this listen_host; skipping it")
 	}
-	switch len(o.all) {
+	switch len(o.listeners) {
 	case 0:
 		return nil, errors.Join(skipped...)
 	case 1:
-		return o.all[0], nil
+		return o.listeners[0], nil
 	}
-	return merge(o.all), nil
+	return newMultiListener(o.listeners), nil
 }
 
-// opener opens the sockets of one port.
-type opener struct {
-	listen func(network, address string) (net.Listener, error)
-	port   int
-	all    []net.Listener
-	bound  []netip.Addr
+// portOpener opens the sockets of one port.
+type portOpener struct {
+	listen    func(network, address string) (net.Listener, error)
+	port      int
+	listeners []net.Listener
+	bound     []netip.Addr
 }
 
 // open listens on each IP address of a host, except those that an earlier socket covers. It fails if none is usable.
-func (o *opener) open(host string) error {
+func (o *portOpener) open(host string) error {
 	addrs, err := resolve(host)
 	if err != nil {
 		return err
@@ -79,7 +79,7 @@ func (o *opener) open(host string) error {
 	return err
 }
 
-func (o *opener) bind(addr netip.Addr) error {
+func (o *portOpener) bind(addr netip.Addr) error {
 	covers := func(b netip.Addr) bool { return b == addr || b.IsUnspecified() && (b.Is6() || addr.Is4()) }
 	if slices.ContainsFunc(o.bound, covers) {
 		return nil
@@ -92,7 +92,7 @@ func (o *opener) bind(addr netip.Addr) error {
 	if err != nil {
 		return err
 	}
-	o.all, o.bound = append(o.all, ln), append(o.bound, addr)
+	o.listeners, o.bound = append(o.listeners, ln), append(o.bound, addr)
 	o.port = ln.Addr().(*net.TCPAddr).Port // with port 0, further sockets must use the port that the kernel picked
 	return nil
 }
@@ -119,13 +119,13 @@ func closeAll(all []net.Listener) (err error) {
 	return err
 }
 
-// merged is a net.Listener that accepts from several listeners. Each has a goroutine that holds at most one accepted
+// multiListener is a net.Listener that accepts from several listeners. Each has a goroutine that holds at most one accepted
 // connection, so a slow caller of Accept still exerts backpressure.
-type merged struct {
-	all     []net.Listener
-	results chan result
-	closed  chan struct{}
-	close   func() error
+type multiListener struct {
+	listeners []net.Listener
+	results   chan result
+	closed    chan struct{}
+	close     func() error
 }
 
 type result struct {
@@ -133,8 +133,8 @@ type result struct {
 	err  error
 }
 
-func merge(all []net.Listener) *merged {
-	m := &merged{all: all, results: make(chan result), closed: make(chan struct{})}
+func newMultiListener(all []net.Listener) *multiListener {
+	m := &multiListener{listeners: all, results: make(chan result), closed: make(chan struct{})}
 	m.close = sync.OnceValue(func() error {
 		close(m.closed)
 		return closeAll(all)
@@ -145,7 +145,7 @@ func merge(all []net.Listener) *merged {
 	return m
 }
 
-func (m *merged) accept(ln net.Listener) {
+func (m *multiListener) accept(ln net.Listener) {
 	for {
 		conn, err := ln.Accept()
 		select {
@@ -160,7 +160,7 @@ func (m *merged) accept(ln net.Listener) {
 }
 
 // Accept implements net.Listener.
-func (m *merged) Accept() (net.Conn, error) {
+func (m *multiListener) Accept() (net.Conn, error) {
 	select {
 	case r := <-m.results:
 		return r.conn, r.err
@@ -170,7 +170,7 @@ func (m *merged) Accept() (net.Conn, error) {
 }
 
 // Close implements net.Listener.
-func (m *merged) Close() error { return m.close() }
+func (m *multiListener) Close() error { return m.close() }
 
 // Addr implements net.Listener.
-func (m *merged) Addr() net.Addr { return m.all[0].Addr() }
+func (m *multiListener) Addr() net.Addr { return m.listeners[0].Addr() }

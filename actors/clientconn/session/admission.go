@@ -18,28 +18,28 @@ import (
 func (r *reader) admit(frames []connection.Frame, large *upload, at time.Time) (*Frames, error) {
 	w := r.window
 	perReply := int(w.replyBytes.Load())
-	n, extra := nextBatch(frames, w.BatchCostLimit()*fair.UnitBytes/(fair.UnitBytes+perReply))
+	n, extra := nextBatchLength(frames, w.BatchCostLimit()*fair.UnitBytes/(fair.UnitBytes+perReply))
 	m := &Frames{ReceivedAt: at, Frames: frames[:n:n], ExtraOps: extra}
 	if large != nil { // one credit was already taken when the large request's memory was reserved
 		m.LargeBytes, m.Grants[1] = large.size, large.grant
 		w.ChargeCredits(n + extra - 1)
-	} else if !w.own.Acquire(n + extra) {
+	} else if !w.connCredits.Acquire(n + extra) {
 		return nil, net.ErrClosed
 	}
-	b := r.describe(m)
+	b := r.summarizeBatch(m)
 	b.ReplyCost = (b.Requests - b.Writes) * perReply / fair.UnitBytes
 	a, ok := w.Admit(b, at)
 	if ok && a.Overdue {
 		m.Frames, m.ExtraOps = frames[:1:1], max(wire.Cost(frames[0].Request)-1, 0)
 		w.ReleaseCredits(n + extra - 1 - m.ExtraOps)
-		b = r.describe(m)
+		b = r.summarizeBatch(m)
 		b.Urgent = true
 		_, ok = w.Admit(b, time.Now())
 	}
 	if !ok {
 		return nil, net.ErrClosed
 	}
-	m.Grants[0], m.sample = a.Grant, samplePath(m.Frames, w.all.PathSamplingInterval())
+	m.Grants[0], m.sample = a.Grant, samplePath(m.Frames, w.sharedLimits.PathSamplingInterval())
 	if b.Writes > 0 {
 		r.checkEphemerals(m.Frames)
 	}
@@ -54,8 +54,8 @@ func (r *reader) admit(frames []connection.Frame, large *upload, at time.Time) (
 	return m, nil
 }
 
-// describe summarizes a batch of requests for admission control.
-func (r *reader) describe(m *Frames) admission.Batch {
+// summarizeBatch summarizes a batch of requests for admission control.
+func (r *reader) summarizeBatch(m *Frames) admission.Batch {
 	b := admission.Batch{Requests: len(m.Frames), Operations: len(m.Frames) + m.ExtraOps,
 		AnsweredLocally: !r.linearizable, AlreadyRateLimited: m.LargeBytes > 0}
 	for i := range m.Frames {

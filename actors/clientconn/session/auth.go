@@ -22,7 +22,7 @@ func (s *Session) Authenticate(q wire.Request) connection.AuthResult {
 	case *wire.Auth:
 		return s.authenticate(q)
 	case *wire.Sasl:
-		return s.sasl(q)
+		return s.handleSASLToken(q)
 	}
 	return connection.AuthResult{CloseReason: &connection.CloseReason{Reason: connection.UnknownOperation}}
 }
@@ -31,7 +31,7 @@ func (s *Session) authenticate(q *wire.Auth) connection.AuthResult {
 	if q.Scheme == "x509" && len(s.o.Identities) > 0 { // the TLS handshake has already authenticated x509 clients
 		return connection.AuthResult{Reply: &responder.PrecomputedReply{}}
 	}
-	auth := s.o.Auth.now()
+	auth := s.o.Auth.current()
 	ids, verdict := auth.Authenticate(q.Scheme, q.Auth)
 	if q.Scheme == "ensemble" {
 		s.countEnsembleAuth(verdict, len(q.Auth) > 0)
@@ -41,7 +41,7 @@ func (s *Session) authenticate(q *wire.Auth) connection.AuthResult {
 		p := connection.AuthResult{IDs: ids, Reply: &responder.PrecomputedReply{}}
 		if auth.IsWrongSuperPassword(ids) {
 			s.o.DisconnectLog.Add(s.o.Stats.Remote, disconnects.NewError(wrongSuper))
-			p.Delay = s.delay()
+			p.Delay = s.authDelay()
 		}
 		return p
 	case authn.Disconnect:

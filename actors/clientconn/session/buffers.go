@@ -13,8 +13,8 @@ type buffer struct{ bytes []byte }
 // bufferPools holds unused buffers by size class: powers of two from initialBuffer to maxPooledBuffer.
 var bufferPools = [...]sync.Pool{{}, {}, {}, {}, {}}
 
-// class returns the index in bufferPools for a buffer size. kept is false if that size is not pooled.
-func class(size int) (i int, kept bool) {
+// bufferSizeClass returns the index in bufferPools for a buffer size. kept is false if that size is not pooled.
+func bufferSizeClass(size int) (i int, kept bool) {
 	for i = range bufferPools {
 		if initialBuffer<<i == size {
 			return i, true
@@ -23,9 +23,9 @@ func class(size int) (i int, kept bool) {
 	return 0, false
 }
 
-// take returns a buffer of the given size, from a pool if possible.
-func take(size int) *buffer {
-	if i, kept := class(size); kept {
+// getBuffer returns a buffer of the given size, from a pool if possible.
+func getBuffer(size int) *buffer {
+	if i, kept := bufferSizeClass(size); kept {
 		if b, is := bufferPools[i].Get().(*buffer); is {
 			return b
 		}
@@ -35,7 +35,7 @@ func take(size int) *buffer {
 
 // putBuffer returns a buffer to its pool.
 func putBuffer(b *buffer) {
-	if i, kept := class(len(b.bytes)); kept {
+	if i, kept := bufferSizeClass(len(b.bytes)); kept {
 		bufferPools[i].Put(b)
 	}
 }

@@ -15,8 +15,8 @@ import (
 
 // xidMapper maps ClickHouse's 64-bit xids to the 31-bit xids that the server and the WAL use, and back.
 type xidMapper struct {
-	last   atomic.Int64 // the highest xid so far
-	closes atomic.Bool  // the closeSession request has arrived
+	highest         atomic.Int64 // the highest xid so far
+	sawCloseSession atomic.Bool  // the closeSession request has arrived
 }
 
 // closeXid is the xid with which ClickHouse closes its session.
@@ -29,9 +29,9 @@ func (n *xidMapper) toShort(full int64) wire.Xid {
 	case full < 0:
 		return wire.Xid(max(full, math.MinInt32))
 	case full == closeXid:
-		n.closes.Store(true)
+		n.sawCloseSession.Store(true)
 	default:
-		n.last.Store(full)
+		n.highest.Store(full)
 	}
 	return wire.Xid(full & math.MaxInt32)
 }
@@ -41,10 +41,10 @@ func (n *xidMapper) toFull(short wire.Xid) int64 {
 	if short < 0 {
 		return int64(short)
 	}
-	if short == math.MaxInt32 && n.closes.Load() {
+	if short == math.MaxInt32 && n.sawCloseSession.Load() {
 		return closeXid
 	}
-	last := n.last.Load()
+	last := n.highest.Load()
 	return last - (last-int64(short))&math.MaxInt32
 }
 
@@ -56,7 +56,7 @@ func (r *reader) useDialect(d wire.Dialect) {
 	}
 	r.conn = &prefixedConn{r.conn, io.MultiReader(bytes.NewReader(bytes.Clone(r.buf[:r.filled])), r.conn)}
 	r.consume(r.filled)
-	r.raw, r.secure = nil, nil // reading the socket directly would bypass the dialect's decoding
+	r.raw, r.tlsConn = nil, nil // reading the socket directly would bypass the dialect's decoding
 	if d.Compressed {
 		r.conn = &decompressingConn{r.conn, compression.NewReader(r.conn)}
 	}
@@ -90,8 +90,8 @@ func (u *decompressingConn) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// xid64 returns the function that widens xids in replies to 64 bits, or nil if the client uses 32.
-func (s *Session) xid64() func(wire.Xid) int64 {
+// xidWidener returns the function that widens xids in replies to 64 bits, or nil if the client uses 32.
+func (s *Session) xidWidener() func(wire.Xid) int64 {
 	if s.dialect.Xid64 {
 		return s.in.xidMapper.toFull
 	}

@@ -105,7 +105,7 @@ func TestReader_CorruptStreamClosesTheConnection(t *testing.T) {
 		var e wire.Encoder
 		e.ConnectRequestFrame(&wire.ConnectRequest{Protocol: wire.ProtocolCompressed, Dialect: wire.Dialect{Compressed: true}})
 		told := play(append(e.Bytes(), rest...), func() int { return 50 })
-		if broken, ok := told[len(told)-1].(*ReadFailed); !ok || !malformed(broken.Err) {
+		if broken, ok := told[len(told)-1].(*ReadFailed); !ok || !isProtocolViolation(broken.Err) {
 			t.Errorf("%s: got %+v; want a malformed-frame error", name, told[len(told)-1])
 		}
 	}

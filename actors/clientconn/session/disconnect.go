@@ -16,26 +16,26 @@ import (
 
 // Reasons why clients are refused or disconnected. Package connection has more.
 const (
-	noHello       disconnects.Reason = "connection closed: timed out waiting for the connect request"
-	badHello      disconnects.Reason = "connection closed: malformed connect request"
-	tlsHello      disconnects.Reason = "connection closed: the client speaks TLS, and this port does not"
-	httpHello     disconnects.Reason = "connection closed: the client speaks HTTP, and this port does not"
-	unknownWord   disconnects.Reason = "connection closed: unknown four-letter word"
-	forbiddenWord disconnects.Reason = "four-letter word refused: it is not in 4lw.commands.whitelist"
-	tooLong       disconnects.Reason = "connection closed: request over jute.maxbuffer"
-	badRequest    disconnects.Reason = disconnects.Reason(connection.BadRequest)
-	tooSlow       disconnects.Reason = "connection closed: a large request arrived too slowly while others waited for its memory"
-	unread        disconnects.Reason = "connection closed: the client does not read its replies"
-	largeReply    disconnects.Reason = "large reply: clients reject replies that exceed their own jute.maxbuffer" // only a warning: the client stays connected
+	reasonHandshakeTimeout   disconnects.Reason = "connection closed: timed out waiting for the connect request"
+	reasonMalformedHandshake disconnects.Reason = "connection closed: malformed connect request"
+	reasonTLSOnPlainPort     disconnects.Reason = "connection closed: the client speaks TLS, and this port does not"
+	reasonHTTPOnClientPort   disconnects.Reason = "connection closed: the client speaks HTTP, and this port does not"
+	unknownWord              disconnects.Reason = "connection closed: unknown four-letter word"
+	forbiddenWord            disconnects.Reason = "four-letter word refused: it is not in 4lw.commands.whitelist"
+	reasonFrameTooLarge      disconnects.Reason = "connection closed: request over jute.maxbuffer"
+	badRequest               disconnects.Reason = disconnects.Reason(connection.BadRequest)
+	reasonUploadTooSlow      disconnects.Reason = "connection closed: a large request arrived too slowly while others waited for its memory"
+	reasonRepliesUnread      disconnects.Reason = "connection closed: the client does not read its replies"
+	largeReply               disconnects.Reason = "large reply: clients reject replies that exceed their own jute.maxbuffer" // only a warning: the client stays connected
 )
 
 // errClosed is the reason for the end of a connection that its client has closed.
 var errClosed = errors.New("closed by the client")
 
-// malformed reports whether a connection ends because of what a client sent.
-func malformed(err error) bool {
+// isProtocolViolation reports whether a connection ends because of what a client sent.
+func isProtocolViolation(err error) bool {
 	var cut *disconnects.Error
-	return errors.As(err, &cut) && slices.Contains([]disconnects.Reason{tooLong, badRequest, badHello, tlsHello, httpHello}, cut.Reason)
+	return errors.As(err, &cut) && slices.Contains([]disconnects.Reason{reasonFrameTooLarge, badRequest, reasonMalformedHandshake, reasonTLSOnPlainPort, reasonHTTPOnClientPort}, cut.Reason)
 }
 
 // closeError returns the error that explains why the connection closes: the given reason or, if that is nil, the socket's
@@ -81,9 +81,9 @@ func (s *Session) logDisconnect() {
 // countDisconnect increments the metric for a disconnect reason, if that reason has one.
 func (s *Session) countDisconnect(why disconnects.Reason) {
 	switch t := &s.o.Metrics.Traffic; why {
-	case noHello:
+	case reasonHandshakeTimeout:
 		t.SessionlessTimeouts.Add(1)
-	case tooLong:
+	case reasonFrameTooLarge:
 		t.OversizedRequests.Add(1)
 	case disconnects.Reason(connection.NotServing):
 		t.ClosedWhileUnavailable.Add(1)
@@ -92,7 +92,7 @@ func (s *Session) countDisconnect(why disconnects.Reason) {
 
 // onReadFailed handles a read error or EOF.
 func (s *Session) onReadFailed(m *ReadFailed, do []connection.Effect) []connection.Effect {
-	if malformed(m.Err) {
+	if isProtocolViolation(m.Err) {
 		s.o.Metrics.BadFrames.Add(1)
 	}
 	if s.state != open || s.conn.State() == connection.Ending && (s.out.draining || len(s.queue) > 0) {
@@ -108,24 +108,24 @@ func (s *Session) onEvicted(c actor.Context, m *evicted) {
 		s.o.Metrics.SlowReadersClosed.Add(1)
 	}
 	if m.endSession {
-		s.do(c, s.conn.Expire(nil))
+		s.performActions(c, s.conn.Expire(nil))
 	}
 	s.stop(c, m.reason)
 }
 
-// finish ends the connection once the socket has accepted everything that was written.
-func (s *Session) finish(c actor.Context, why error) {
+// closeAfterFlush ends the connection once the socket has accepted everything that was written.
+func (s *Session) closeAfterFlush(c actor.Context, why error) {
 	s.setCloseReason(why)
-	s.state = finishing
+	s.state = phaseFlushing
 	s.send(c, 0) // flush the replies that were waiting for the fair scheduler
 	switch {
-	case s.state >= leaving:
+	case s.state >= phaseAwaitingLeader:
 	case !s.out.draining:
 		s.stop(c, why)
 	case s.inFlightAtLeader():
 		s.awaitLeader(c)
 	default:
-		s.release()
+		s.releaseCapacity()
 	}
 }
 
@@ -140,9 +140,9 @@ func (s *Session) awaitLeader(c actor.Context) {
 	c.Send(s.o.Role, &tree.Drain{Actor: c.Self()})
 }
 
-// release returns the connection's share of the server's capacity to admission control, and stops reading. Call it when
+// releaseCapacity returns the connection's share of the server's capacity to admission control, and stops reading. Call it when
 // no request is in flight any more. The connection stays open until its output has been sent.
-func (s *Session) release() {
+func (s *Session) releaseCapacity() {
 	s.window.ReleaseAll()
 	s.outstanding = nil
 	_ = s.o.Conn.SetReadDeadline(time.Now()) // if setting the deadline fails, so does the pending read
@@ -151,17 +151,17 @@ func (s *Session) release() {
 // stop closes the connection now. If requests are still in flight at the leader, the actor lives on and they keep
 // counting against the client's limits until they finish; otherwise a client could bypass its limits by reconnecting.
 func (s *Session) stop(c actor.Context, why error) {
-	if s.state >= leaving {
+	if s.state >= phaseAwaitingLeader {
 		return
 	}
 	s.setCloseReason(why)
 	if !s.inFlightAtLeader() {
-		s.state = stopping
+		s.state = phaseStopping
 		c.Stop(c.Self())
 		return
 	}
-	s.state, s.queue, s.laterChunks = leaving, nil, nil
-	s.leave(c)
+	s.state, s.queue, s.laterChunks = phaseAwaitingLeader, nil, nil
+	s.closeAndDetach(c)
 	s.awaitLeader(c)
 }
 
@@ -179,7 +179,7 @@ func (s *Session) receiveLeaving(c actor.Context) {
 }
 
 func (s *Session) onStopping(c actor.Context) {
-	s.leave(c)
+	s.closeAndDetach(c)
 	s.end(c)
 }
 
@@ -189,8 +189,8 @@ func (s *Session) end(c actor.Context) {
 	c.Send(s.o.Gateway, &Ended{c.Self()})
 }
 
-// leave closes the socket, detaches the connection from the tree, and logs the reason.
-func (s *Session) leave(c actor.Context) {
+// closeAndDetach closes the socket, detaches the connection from the tree, and logs the reason.
+func (s *Session) closeAndDetach(c actor.Context) {
 	if s.o.Tree != nil {
 		c.Send(s.o.Tree, &tree.Detach{Conn: s.o.ID})
 	}

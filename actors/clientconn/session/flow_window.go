@@ -27,8 +27,8 @@ func NewSharedLimits(c *admission.Controller) *SharedLimits {
 // use the FlowWindow.
 type FlowWindow struct {
 	*admission.Conn
-	own *Credits
-	all *SharedLimits
+	connCredits  *Credits
+	sharedLimits *SharedLimits
 
 	replyBytes     atomic.Int64 // recent average size of a reply; written by the actor
 	ephemeralBytes atomic.Int64 // recent average size of a request that creates an ephemeral; written by the reader
@@ -36,30 +36,30 @@ type FlowWindow struct {
 
 // NewFlowWindow returns a window with n per-connection credits, for the client with the given address and identities.
 func NewFlowWindow(n int, all *SharedLimits, remote netip.AddrPort, ids []wire.ID) *FlowWindow {
-	return &FlowWindow{Conn: all.OpenConn(remote, ids), own: NewCredits(n), all: all}
+	return &FlowWindow{Conn: all.OpenConn(remote, ids), connCredits: NewCredits(n), sharedLimits: all}
 }
 
 // ChargeCredits takes n per-connection credits without waiting. The balance may go negative.
-func (w *FlowWindow) ChargeCredits(n int) { w.own.Release(-n) }
+func (w *FlowWindow) ChargeCredits(n int) { w.connCredits.Release(-n) }
 
 // ReleaseCredits returns n per-connection credits, after the socket has accepted the replies.
-func (w *FlowWindow) ReleaseCredits(n int) { w.own.Release(n) }
+func (w *FlowWindow) ReleaseCredits(n int) { w.connCredits.Release(n) }
 
 // Shut stops admitting requests. Requests that may still be in flight at the leader keep their share of the server's
 // capacity.
 func (w *FlowWindow) Shut() {
-	w.own.Close()
+	w.connCredits.Close()
 	w.Conn.StopAdmitting()
 }
 
 // ReleaseAll stops admitting requests, and returns all capacity that the connection holds to admission control.
 func (w *FlowWindow) ReleaseAll() {
-	w.own.Close()
+	w.connCredits.Close()
 	w.Conn.ReleaseAll()
 }
 
 // Close stops admitting requests, and removes the connection from admission control.
 func (w *FlowWindow) Close() {
-	w.own.Close()
+	w.connCredits.Close()
 	w.Conn.Close()
 }

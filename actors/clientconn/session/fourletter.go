@@ -9,19 +9,19 @@ import (
 )
 
 func (s *Session) onWord(c actor.Context, m *FourLetterWord) {
-	s.received(1)
-	s.state, s.word = answering, m
+	s.countReceived(1)
+	s.state, s.word = phaseAnsweringWord, m
 	stats, lists := s.o.FourLetterWords.NeedsTreeStats(m.FourLetterWord)
 	if s.o.Tree == nil || !stats && !lists {
 		s.answerWord(c, nil)
 		return
 	}
-	s.describe(c, lists)
+	s.requestTreeStats(c, lists)
 }
 
-// describe requests the tree statistics that a four-letter word needs. Session lists are requested through the leader
+// requestTreeStats requests the tree statistics that a four-letter word needs. Session lists are requested through the leader
 // or follower actor, because a leader adds the expiry times.
-func (s *Session) describe(c actor.Context, lists bool) {
+func (s *Session) requestTreeStats(c actor.Context, lists bool) {
 	who := s.o.Tree
 	if lists && s.o.Role != nil {
 		who = s.o.Role
@@ -32,9 +32,9 @@ func (s *Session) describe(c actor.Context, lists bool) {
 func (s *Session) answerWord(c actor.Context, d *responder.TreeStats) {
 	answer := s.o.FourLetterWords.Answer(s.word.FourLetterWord, s.word.Arg, d)
 	s.o.FourLetterWords.AuditCommand(s.word.FourLetterWord, s.o.RemoteIP)
-	s.sent(1)
+	s.countSent(1)
 	s.write(c, answer)
-	s.finish(c, s.wordCloseReason())
+	s.closeAfterFlush(c, s.wordCloseReason())
 }
 
 // wordCloseReason returns the reason to log when the connection closes after a four-letter word.

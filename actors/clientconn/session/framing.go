@@ -8,10 +8,10 @@ import (
 	"troupe/wire"
 )
 
-// nextBatch returns the number of leading requests that fit into one batch of at most limit operations. A multi counts
+// nextBatchLength returns the number of leading requests that fit into one batch of at most limit operations. A multi counts
 // once per operation, and extra is the number of operations beyond one per request. A request that exceeds the limit
 // forms a batch of its own.
-func nextBatch(frames []connection.Frame, limit int) (n, extra int) {
+func nextBatchLength(frames []connection.Frame, limit int) (n, extra int) {
 	for ; n < len(frames); n++ {
 		more := max(wire.Cost(frames[n].Request)-1, 0)
 		if n > 0 && n+extra+more >= limit {
@@ -24,7 +24,7 @@ func nextBatch(frames []connection.Frame, limit int) (n, extra int) {
 
 // hasFrame reports whether the buffer starts with a complete frame.
 func (r *reader) hasFrame() (bool, error) {
-	if r.filled < wordSize {
+	if r.filled < lengthPrefixSize {
 		return false, nil
 	}
 	switch n := r.declaredLength(); {
@@ -33,7 +33,7 @@ func (r *reader) hasFrame() (bool, error) {
 	case n > r.maxFrame:
 		return false, r.frameTooLong(n)
 	default:
-		return r.filled >= wordSize+n, nil
+		return r.filled >= lengthPrefixSize+n, nil
 	}
 }
 
@@ -44,17 +44,17 @@ func (r *reader) declaredLength() int { return int(int32(binary.BigEndian.Uint32
 // arrived.
 func (r *reader) frameTooLong(length int) error {
 	fields := []any{"bytes", length, "jute.maxbuffer", r.maxFrame}
-	d := wire.NewDecoder(r.buf[wordSize:r.filled])
-	r.xid(d)
+	d := wire.NewDecoder(r.buf[lengthPrefixSize:r.filled])
+	r.readXid(d)
 	op := wire.OpCode(d.Int32())
 	if d.Err() != nil {
-		return disconnects.NewError(tooLong, fields...)
+		return disconnects.NewError(reasonFrameTooLarge, fields...)
 	}
 	fields = append(fields, "operation", op.String())
 	if path := wire.PathFromTruncatedBody(op, d.Rest()); path != "" {
 		fields = append(fields, "path", truncate(path))
 	}
-	return disconnects.NewError(tooLong, fields...)
+	return disconnects.NewError(reasonFrameTooLarge, fields...)
 }
 
 // truncate shortens client-supplied text for the log.
@@ -70,25 +70,25 @@ func truncate(s string) string {
 // large frame, which takes over the buffer.
 func (r *reader) decodeFrames(large bool) ([]connection.Frame, error) {
 	end, count := 0, 0
-	for count < maxBatch && r.filled-end >= wordSize {
+	for count < maxBatch && r.filled-end >= lengthPrefixSize {
 		n := int(int32(binary.BigEndian.Uint32(r.buf[end:])))
-		if n < 0 || n > r.maxFrame || r.filled-end-wordSize < n {
+		if n < 0 || n > r.maxFrame || r.filled-end-lengthPrefixSize < n {
 			break
 		}
-		end += wordSize + n
+		end += lengthPrefixSize + n
 		count++
 	}
 	var chunk []byte
 	if large {
-		chunk, r.hold, r.buf, r.filled = r.buf[:end], nil, nil, 0
+		chunk, r.pooledBuffer, r.buf, r.filled = r.buf[:end], nil, nil, 0
 	} else {
 		chunk = append([]byte(nil), r.buf[:end]...)
 		r.consume(end)
 	}
 	frames := make([]connection.Frame, 0, count)
 	for len(chunk) > 0 {
-		n := int(binary.BigEndian.Uint32(chunk)) + wordSize
-		f, err := r.decode(chunk[wordSize:n:n])
+		n := int(binary.BigEndian.Uint32(chunk)) + lengthPrefixSize
+		f, err := r.decode(chunk[lengthPrefixSize:n:n])
 		if err != nil {
 			return frames, err
 		}
@@ -102,7 +102,7 @@ func (r *reader) decodeFrames(large bool) ([]connection.Frame, error) {
 // Frame.Err.
 func (r *reader) decode(frame []byte) (connection.Frame, error) {
 	d := wire.NewDecoder(frame)
-	f := connection.Frame{Xid: r.xid(d), Op: wire.OpCode(d.Int32()), Body: d.Rest()}
+	f := connection.Frame{Xid: r.readXid(d), Op: wire.OpCode(d.Int32()), Body: d.Rest()}
 	if d.Err() != nil {
 		return f, disconnects.NewError(badRequest, "error", "no request header", "bytes", len(frame))
 	}
@@ -116,8 +116,8 @@ func (r *reader) decode(frame []byte) (connection.Frame, error) {
 	return f, nil
 }
 
-// xid reads a request's xid.
-func (r *reader) xid(d *wire.Decoder) wire.Xid {
+// readXid reads a request's xid.
+func (r *reader) readXid(d *wire.Decoder) wire.Xid {
 	if r.dialect.Xid64 {
 		return r.xidMapper.toShort(d.Int64())
 	}

@@ -18,27 +18,27 @@ func (r *reader) handshake() error {
 	if err := r.conn.SetReadDeadline(time.Now().Add(r.connectTimeout)); err != nil {
 		return err
 	}
-	if err := r.need(wordSize); err != nil {
+	if err := r.readAtLeast(lengthPrefixSize); err != nil {
 		return r.connectReadError(err)
 	}
-	if word := string(r.buf[:wordSize]); isWord(word) {
-		return r.word(word)
+	if word := string(r.buf[:lengthPrefixSize]); isWord(word) {
+		return r.handleFourLetterWord(word)
 	}
 	n := r.declaredLength()
 	if n < 0 || n > maxConnectRequestBytes {
-		return notZooKeeper(r.buf[:wordSize])
+		return notZooKeeper(r.buf[:lengthPrefixSize])
 	}
-	if err := r.need(wordSize + n); err != nil {
+	if err := r.readAtLeast(lengthPrefixSize + n); err != nil {
 		return r.connectReadError(err)
 	}
-	if more := wire.ConnectBytesBeyondLength(r.buf[wordSize : wordSize+n]); more > 0 {
+	if more := wire.ConnectBytesBeyondLength(r.buf[lengthPrefixSize : lengthPrefixSize+n]); more > 0 {
 		n += more
-		if err := r.need(wordSize + n); err != nil {
+		if err := r.readAtLeast(lengthPrefixSize + n); err != nil {
 			return r.connectReadError(err)
 		}
 	}
-	hello := append([]byte(nil), r.buf[wordSize:wordSize+n]...)
-	r.consume(wordSize + n)
+	hello := append([]byte(nil), r.buf[lengthPrefixSize:lengthPrefixSize+n]...)
+	r.consume(lengthPrefixSize + n)
 	m := &ConnectFrame{Frame: hello}
 	if q, err := wire.DecodeConnectRequest(hello); err == nil { // the actor handles errors
 		if r.claimSlot != nil {
@@ -64,7 +64,7 @@ func (r *reader) handshake() error {
 // connectReadError returns the disconnect reason for a failure to read the connect request.
 func (r *reader) connectReadError(err error) error {
 	if errors.Is(err, os.ErrDeadlineExceeded) {
-		return disconnects.NewError(noHello, "waited", r.connectTimeout.String(), "received", r.filled)
+		return disconnects.NewError(reasonHandshakeTimeout, "waited", r.connectTimeout.String(), "received", r.filled)
 	}
 	return err
 }
@@ -73,22 +73,22 @@ func (r *reader) connectReadError(err error) error {
 func notZooKeeper(first []byte) error {
 	switch string(first) {
 	case "GET ", "HEAD", "POST", "PUT ", "OPTI", "PRI ":
-		return disconnects.NewError(httpHello)
+		return disconnects.NewError(reasonHTTPOnClientPort)
 	}
 	if first[0] == 0x16 && first[1] == 3 { // a TLS handshake record
-		return disconnects.NewError(tlsHello)
+		return disconnects.NewError(reasonTLSOnPlainPort)
 	}
-	return disconnects.NewError(badHello, "first_bytes", fmt.Sprintf("%x", first))
+	return disconnects.NewError(reasonMalformedHandshake, "first_bytes", fmt.Sprintf("%x", first))
 }
 
-// word passes a four-letter word to the session actor, and then discards input until the connection is closed.
-func (r *reader) word(word string) error {
+// handleFourLetterWord passes a four-letter word to the session actor, and then discards input until the connection is closed.
+func (r *reader) handleFourLetterWord(word string) error {
 	var arg []byte
 	if word == "stmk" {
-		if err := r.need(wordSize + 8); err != nil {
+		if err := r.readAtLeast(lengthPrefixSize + 8); err != nil {
 			return err
 		}
-		arg = append(arg, r.buf[wordSize:wordSize+8]...)
+		arg = append(arg, r.buf[lengthPrefixSize:lengthPrefixSize+8]...)
 	}
 	r.send(&FourLetterWord{word, arg})
 	r.consume(r.filled)

@@ -116,10 +116,10 @@ func TestReader_ReportsClientAliveWhileQueued(t *testing.T) {
 // TestWindow_LargeReplyHoldsCreditsUntilWritten: a large reply takes several credits until it is written.
 func TestWindow_LargeReplyHoldsCreditsUntilWritten(t *testing.T) {
 	w := testWindow(10, testShared(1000, 1000, 1<<25))
-	w.own.Acquire(1)
+	w.connCredits.Acquire(1)
 	w.ChargeCredits(50)
 	got := make(chan bool, 1)
-	go func() { got <- w.own.Acquire(1) }()
+	go func() { got <- w.connCredits.Acquire(1) }()
 	w.ReleaseCredits(41) // no credit is free yet: the balance is 0
 	select {
 	case <-got:
@@ -148,8 +148,8 @@ func TestReader_MultiCountsEachOperationForFlowControl(t *testing.T) {
 	if f := frames(t, told); len(f.Frames) != 1 || f.ExtraOps != 149 {
 		t.Fatalf("got %+v; want one frame and 149 extra credits", f)
 	}
-	if all.LaneUsage(admission.LaneWrites) != 150 || w.own.free != -50 {
-		t.Errorf("%d shared credits are held and %d own ones are free, want 150 and -50", all.LaneUsage(admission.LaneWrites), w.own.free)
+	if all.LaneUsage(admission.LaneWrites) != 150 || w.connCredits.available != -50 {
+		t.Errorf("%d shared credits are held and %d own ones are free, want 150 and -50", all.LaneUsage(admission.LaneWrites), w.connCredits.available)
 	}
 }
 
@@ -177,7 +177,7 @@ func TestNextBatch_LimitsOperationsPerBatch(t *testing.T) {
 		{ops(60, 60, 60), 2, 118},
 		{ops(0, 0), 2, 0},
 	} {
-		if n, extra := nextBatch(c.frames, maxBatch); n != c.n || extra != c.extra {
+		if n, extra := nextBatchLength(c.frames, maxBatch); n != c.n || extra != c.extra {
 			t.Errorf("%d multis: %d, %d more operations; want %d, %d", len(c.frames), n, extra, c.n, c.extra)
 		}
 	}

@@ -34,8 +34,8 @@ type listCache struct {
 // chunkKey identifies a chunk of a child list by the list's address and length and the chunk's position. The pointer is
 // weak, so that the cache does not keep the list alive.
 type chunkKey struct {
-	first     weak.Pointer[string]
-	names, at int
+	first         weak.Pointer[string]
+	names, offset int
 }
 
 // listChunk is an encoded part of a child list, with the position at which the next part starts.
@@ -48,20 +48,20 @@ type listChunk struct {
 // returns the next cursor, which is negative at the end of the list.
 func (lc *listCache) appendChunks(parts net.Buffers, names []string, at int) (_ net.Buffers, next int) {
 	key := chunkKey{weak.Make(&names[0]), len(names), at}
-	for size := 0; key.at >= 0 && size < maxSharedWrite; {
+	for size := 0; key.offset >= 0 && size < maxSharedWrite; {
 		lc.mu.Lock()
 		chunk, ok := lc.chunks[key]
 		lc.mu.Unlock()
 		if !ok {
 			const longName = 1 << 10
 			e := wire.NewEncoder(make([]byte, 0, wire.ChunkSize+longName))
-			chunk.next = (&wire.NamesReply{Names: names}).EncodeChunk(e, key.at)
+			chunk.next = (&wire.NamesReply{Names: names}).EncodeChunk(e, key.offset)
 			chunk.bytes = e.Bytes()
 			lc.add(key, chunk)
 		}
-		parts, size, key.at = append(parts, chunk.bytes), size+len(chunk.bytes), chunk.next
+		parts, size, key.offset = append(parts, chunk.bytes), size+len(chunk.bytes), chunk.next
 	}
-	return parts, key.at
+	return parts, key.offset
 }
 
 func (lc *listCache) add(key chunkKey, chunk listChunk) {
@@ -99,29 +99,29 @@ func (s *Session) isShared(r *wire.Reply) (is bool) {
 // point into memory that all connections share.
 func (s *Session) nextShared(e *wire.Encoder) net.Buffers {
 	r := &s.queue[0]
-	if s.partial == 0 {
+	if s.chunkProgress == 0 {
 		size := r.Body.(wire.ChunkedBody).Size()
-		s.noteSize(wire.ReplyHeaderSize + size)
+		s.recordReplySize(wire.ReplyHeaderSize + size)
 		e.BeginReply(&r.ReplyHeader, size)
 	}
 	parts := make(net.Buffers, 1, 3+maxSharedWrite/wire.ChunkSize)
 	var stat *wire.Stat
 	switch b := r.Body.(type) {
 	case *wire.DataReply:
-		if s.partial == 0 {
+		if s.chunkProgress == 0 {
 			e.Int32(int32(len(b.Data)))
 		}
-		end := min(s.partial+maxSharedWrite, len(b.Data))
-		parts, stat = append(parts, b.Data[s.partial:end]), &b.Stat
-		s.partial = end % len(b.Data)
+		end := min(s.chunkProgress+maxSharedWrite, len(b.Data))
+		parts, stat = append(parts, b.Data[s.chunkProgress:end]), &b.Stat
+		s.chunkProgress = end % len(b.Data)
 	case *wire.NamesReply:
-		parts, s.partial = s.o.SharedLimits.lists.appendChunks(parts, b.Names, s.partial)
+		parts, s.chunkProgress = s.o.SharedLimits.lists.appendChunks(parts, b.Names, s.chunkProgress)
 	case *wire.NamesStatReply:
-		parts, s.partial = s.o.SharedLimits.lists.appendChunks(parts, b.Names, s.partial)
+		parts, s.chunkProgress = s.o.SharedLimits.lists.appendChunks(parts, b.Names, s.chunkProgress)
 		stat = &b.Stat
 	}
 	head := e.Len()
-	if s.lastChunk() {
+	if s.isLastChunk() {
 		if stat != nil {
 			e.Stat(stat)
 		}

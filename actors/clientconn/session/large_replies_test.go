@@ -32,7 +32,7 @@ func TestSession_ZeroCopyRepliesMatchNormalEncoding(t *testing.T) {
 		want.ReplyFrame(&replies[i])
 	}
 	tell(&responder.Deliver{Replies: replies})
-	length := make([]byte, wordSize)
+	length := make([]byte, lengthPrefixSize)
 	if _, err := io.ReadFull(client, length); err != nil {
 		t.Fatal(err)
 	}

@@ -25,11 +25,11 @@ func maxSilence(sessionTimeout time.Duration) time.Duration { return sessionTime
 
 // liveness tracks whether a client is still sending data while its requests wait for admission control.
 type liveness struct {
-	received     int64     // bytes read from the connection
-	seen         int64     // total bytes that had been read or were readable at the last check
-	lastReceived time.Time // when new bytes last arrived
-	lastAdmitted time.Time // when the connect request or the latest batch was admitted
-	silent       bool      // the client has gone silent, and its backlog is admitted without throttling
+	bytesRead        int64     // bytes read from the connection
+	bytesAtLastCheck int64     // total bytes that had been read or were readable at the last check
+	lastReceived     time.Time // when new bytes last arrived
+	lastAdmitted     time.Time // when the connect request or the latest batch was admitted
+	silent           bool      // the client has gone silent, and its backlog is admitted without throttling
 }
 
 // onWait is called periodically while requests wait for admission control (admission.Hooks.OnWaiting). It keeps the
@@ -62,8 +62,8 @@ func (r *reader) sessionTimeout() time.Duration {
 
 func (r *reader) isSilent(now time.Time) bool {
 	unread, ok := unreadBytes(r.raw)
-	if arrived := r.received + unread; !ok || arrived != r.seen || unread >= blockedBytes {
-		r.seen, r.lastReceived = arrived, now
+	if arrived := r.bytesRead + unread; !ok || arrived != r.bytesAtLastCheck || unread >= blockedBytes {
+		r.bytesAtLastCheck, r.lastReceived = arrived, now
 	}
 	timeout := r.sessionTimeout()
 	return timeout > 0 && now.Sub(r.lastReceived) > timeout*2/3

@@ -67,7 +67,7 @@ type (
 // Messages that the session actor sends to itself.
 type (
 	// leaderWaitElapsed is the timer message that ends the wait for a new leader (connection.WaitForLeader).
-	leaderWaitElapsed struct{ number int }
+	leaderWaitElapsed struct{ timerID int }
 	// authDelayElapsed is the timer message that ends the delay of the reply to a failed authentication
 	// (connection.DelayAuthReply).
 	authDelayElapsed struct{}

@@ -12,15 +12,15 @@ import (
 
 // requestBatch tracks a batch of requests that were read from the socket together, until all are answered.
 type requestBatch struct {
-	n       int          // number of requests without a reply
-	updates int          // number of writes without a reply
-	first   wire.Request // the first request; nil if it is large
-	op      wire.OpCode  // the first request's operation
-	at      time.Time    // when the requests arrived
-	extra   int          // operations beyond one per request, as in multis
-	grants  [2]admission.Grant
-	sample  pathSample
-	trace   *wire.TraceParent
+	unanswered       int          // number of requests without a reply
+	unansweredWrites int          // number of writes without a reply
+	first            wire.Request // the first request; nil if it is large
+	op               wire.OpCode  // the first request's operation
+	arrivedAt        time.Time    // when the requests arrived
+	extraOperations  int          // operations beyond one per request, as in multis
+	grants           [2]admission.Grant
+	sample           pathSample
+	trace            *wire.TraceParent
 }
 
 // frameBytes is the size of a request's length, xid and operation, which come before its body.
@@ -38,7 +38,7 @@ func (s *Session) count(m *Frames) {
 		}
 	}
 	s.o.Metrics.Traffic.BytesIn.Add(int64(bytes))
-	g := requestBatch{n: n, updates: updates, first: m.Frames[0].Request, op: m.Frames[0].Op, at: m.ReceivedAt, extra: m.ExtraOps, grants: m.Grants, sample: m.sample}
+	g := requestBatch{unanswered: n, unansweredWrites: updates, first: m.Frames[0].Request, op: m.Frames[0].Op, arrivedAt: m.ReceivedAt, extraOperations: m.ExtraOps, grants: m.Grants, sample: m.sample}
 	if m.LargeBytes > 0 {
 		g.first = nil // do not retain a large request until its reply
 	}
@@ -47,7 +47,7 @@ func (s *Session) count(m *Frames) {
 	} else {
 		s.outstanding = append(s.outstanding, g)
 	}
-	s.received(n)
+	s.countReceived(n)
 	s.o.Stats.Outstanding.Add(int64(n))
 	last := &m.Frames[n-1]
 	s.o.Stats.LastOp.Store(int32(last.Op))
@@ -61,13 +61,13 @@ func (g requestBatch) split(all []connection.Frame) []requestBatch {
 	each := make([]requestBatch, len(all))
 	for i := range all {
 		f := &all[i]
-		each[i] = requestBatch{n: 1, first: f.Request, op: f.Op, at: g.at, trace: f.Trace}
+		each[i] = requestBatch{unanswered: 1, first: f.Request, op: f.Op, arrivedAt: g.arrivedAt, trace: f.Trace}
 		if f.Op.IsWrite() {
-			each[i].updates = 1
+			each[i].unansweredWrites = 1
 		}
 	}
 	last := &each[len(each)-1]
-	if last.grants, last.extra = g.grants, g.extra; g.first == nil {
+	if last.grants, last.extraOperations = g.grants, g.extraOperations; g.first == nil {
 		last.first = nil
 	}
 	sampled := &each[g.sample.index]
@@ -75,22 +75,22 @@ func (g requestBatch) split(all []connection.Frame) []requestBatch {
 	return each
 }
 
-// received counts packets from the client, including connect requests and four-letter words.
-func (s *Session) received(n int) {
+// countReceived counts packets from the client, including connect requests and four-letter words.
+func (s *Session) countReceived(n int) {
 	s.o.Metrics.PacketsReceived.Add(int64(n))
 	s.o.Stats.Received.Add(int64(n))
 }
 
-// sent counts packets to the client.
-func (s *Session) sent(n int) {
+// countSent counts packets to the client.
+func (s *Session) countSent(n int) {
 	s.o.Metrics.PacketsSent.Add(int64(n))
 	s.o.Stats.Sent.Add(int64(n))
 }
 
-// replied marks the first n outstanding requests as answered, and records their latency. It appends their admission
+// markReplied marks the first n outstanding requests as answered, and records their latency. It appends their admission
 // grants to the given slice, for the caller to release. The per-connection credits are returned later, when the socket
 // has accepted the replies.
-func (s *Session) replied(m *responder.Deliver, n int, done []admission.Grant) []admission.Grant {
+func (s *Session) markReplied(m *responder.Deliver, n int, done []admission.Grant) []admission.Grant {
 	if n == 0 {
 		return done
 	}
@@ -104,37 +104,37 @@ func (s *Session) replied(m *responder.Deliver, n int, done []admission.Grant) [
 		s.pings.zxid = last.Zxid
 	}
 	s.o.Stats.Outstanding.Add(int64(-n))
-	s.unwritten += n
+	s.creditsAwaitingWrite += n
 	for all := n; n > 0 && len(s.outstanding) > 0; {
 		g := &s.outstanding[0]
-		if g.at.After(now) { // the arrival time is in the future if excludeDelay has shifted it
-			g.at = now
+		if g.arrivedAt.After(now) { // the arrival time is in the future if excludeDelay has shifted it
+			g.arrivedAt = now
 		}
-		k := min(n, g.n)
-		updates := (g.updates*k + g.n - 1) / g.n // estimate how many of these k requests are writes; the estimates add up to the exact total
-		s.observeLatency(now, g.at, k, updates)
+		k := min(n, g.unanswered)
+		updates := (g.unansweredWrites*k + g.unanswered - 1) / g.unanswered // estimate how many of these k requests are writes; the estimates add up to the exact total
+		s.observeLatency(now, g.arrivedAt, k, updates)
 		if p := &g.sample; p.stride > 0 && p.index >= 0 && int(p.index) < k {
-			s.o.SharedLimits.RecordPath(p.path, int(p.stride), int(p.bytes)+replySize(nthReply(m.Replies, all-n+int(p.index))), now.Sub(g.at))
+			s.o.SharedLimits.RecordPath(p.path, int(p.stride), int(p.bytes)+replySize(nthReply(m.Replies, all-n+int(p.index))), now.Sub(g.arrivedAt))
 		}
-		if g.grants[1] != (admission.Grant{}) && failed(nthReply(m.Replies, all-n)) { // after a large write has failed, the next one gets a dry run again
+		if g.grants[1] != (admission.Grant{}) && isErrorReply(nthReply(m.Replies, all-n)) { // after a large write has failed, the next one gets a dry run again
 			s.skipsDryRun = false
 		}
 		g.sample.index -= int32(k)
-		slow := s.o.Metrics.SlowRequests.IsSlow(now.Sub(g.at))
+		slow := s.o.Metrics.SlowRequests.IsSlow(now.Sub(g.arrivedAt))
 		if slow {
 			s.logSlow(now, g, last.Zxid)
 		}
 		if g.trace != nil && s.o.Metrics.TraceSampler.ShouldExportClientTrace(now, g.trace) || g.trace == nil && s.o.Metrics.TraceSampler.ShouldExport(now, slow) {
 			s.o.Metrics.TraceSampler.Export(s.traceOf(now, g, last.Zxid))
 		}
-		n, g.n, g.updates = n-k, g.n-k, g.updates-updates
-		if g.n == 0 {
-			done, s.unwritten = append(done, g.grants[:]...), s.unwritten+g.extra
+		n, g.unanswered, g.unansweredWrites = n-k, g.unanswered-k, g.unansweredWrites-updates
+		if g.unanswered == 0 {
+			done, s.creditsAwaitingWrite = append(done, g.grants[:]...), s.creditsAwaitingWrite+g.extraOperations
 			s.outstanding = s.outstanding[1:]
 		}
 	}
 	if len(s.outstanding) == 0 {
-		s.outstanding, s.submitted = nil, false
+		s.outstanding, s.mayHaveWriteInFlight = nil, false
 	}
 	return done
 }
@@ -159,8 +159,8 @@ func replySize(r *wire.Reply) int {
 	return wire.ReplyHeaderSize + wire.StatSize
 }
 
-// failed reports whether a reply is that of a failed request. A failed multi has its errors in the body.
-func failed(r *wire.Reply) bool {
+// isErrorReply reports whether a reply is that of a failed request. A failed multi has its errors in the body.
+func isErrorReply(r *wire.Reply) bool {
 	m, multi := r.Body.(*wire.MultiReply)
 	return r.Err != wire.OK || multi && len(m.Results) > 0 && m.Results[0].Op == wire.OpError
 }
@@ -168,18 +168,18 @@ func failed(r *wire.Reply) bool {
 // excludeDelay keeps the deliberate delay after a failed authentication out of the latency metrics.
 func (s *Session) excludeDelay(wait time.Duration) {
 	for i := range s.outstanding {
-		s.outstanding[i].at = s.outstanding[i].at.Add(wait)
+		s.outstanding[i].arrivedAt = s.outstanding[i].arrivedAt.Add(wait)
 	}
 }
 
-// drop discards the last n outstanding requests, which will get no reply.
-func (s *Session) drop(n int) {
+// dropOutstanding discards the last n outstanding requests, which will get no reply.
+func (s *Session) dropOutstanding(n int) {
 	s.o.Stats.Outstanding.Add(int64(-n))
 	for n > 0 && len(s.outstanding) > 0 {
 		g := &s.outstanding[len(s.outstanding)-1]
-		k := min(n, g.n)
-		n, g.n, g.updates = n-k, g.n-k, min(g.updates, g.n-k)
-		if g.n == 0 {
+		k := min(n, g.unanswered)
+		n, g.unanswered, g.unansweredWrites = n-k, g.unanswered-k, min(g.unansweredWrites, g.unanswered-k)
+		if g.unanswered == 0 {
 			s.window.ChargeBytesAndRelease(0, g.grants[:]...)
 			s.outstanding = s.outstanding[:len(s.outstanding)-1]
 		}

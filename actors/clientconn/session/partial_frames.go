@@ -17,53 +17,53 @@ const (
 	stallTimeout = 3 * time.Second // how long a client may send nothing
 )
 
-// sample is how many bytes of a large request are read to measure its transfer rate, before memory is reserved for it.
-const sample = 16 << 10
+// rateSampleBytes is how many bytes of a large request are read to measure its transfer rate, before memory is reserved for it.
+const rateSampleBytes = 16 << 10
 
 // uploads tracks the large requests that are partially received.
 type uploads struct {
 	mu         sync.Mutex
-	fast, slow pool
+	fast, slow uploadPool
 }
 
-// pool is a memory budget for partly received large requests, with the minimum transfer rate that they must keep.
-type pool struct {
+// uploadPool is a memory budget for partly received large requests, with the minimum transfer rate that they must keep.
+type uploadPool struct {
 	lane    admission.Lane
 	minRate int // minimum rate, in bytes per second
-	all     map[*upload]bool
+	uploads map[*upload]bool
 }
 
 // upload is a partially received large request.
 type upload struct {
-	in           *pool
-	conn         *admission.Conn
-	grant        admission.Grant // the memory reserved for the request in its pool
-	size         int
-	got          int       // bytes that have arrived
-	lastReceived time.Time // when the last bytes arrived
-	due          time.Time // when the request is overdue unless more bytes arrive
-	disconnect   func()    // disconnects the client
+	pool          *uploadPool
+	conn          *admission.Conn
+	grant         admission.Grant // the memory reserved for the request in its pool
+	size          int
+	bytesReceived int       // bytes that have arrived
+	lastReceived  time.Time // when the last bytes arrived
+	deadline      time.Time // when the request is overdue unless more bytes arrive
+	disconnect    func()    // disconnects the client
 }
 
 func newArrivals() *uploads {
-	return &uploads{fast: pool{admission.LaneFastUploads, minFastRate, make(map[*upload]bool)},
-		slow: pool{admission.LaneSlowUploads, minSlowRate, make(map[*upload]bool)}}
+	return &uploads{fast: uploadPool{admission.LaneFastUploads, minFastRate, make(map[*upload]bool)},
+		slow: uploadPool{admission.LaneSlowUploads, minSlowRate, make(map[*upload]bool)}}
 }
 
 // poolFor chooses the quick or the slow pool for a large request, by how long its first 16 KiB took to arrive.
-func (s *uploads) poolFor(took time.Duration) *pool {
-	if took > sample*time.Second/minFastRate {
+func (s *uploads) poolFor(took time.Duration) *uploadPool {
+	if took > rateSampleBytes*time.Second/minFastRate {
 		return &s.slow
 	}
 	return &s.fast
 }
 
-// begin starts tracking a partly received request, after its memory has been reserved in pool p.
-func (s *uploads) begin(p *pool, a *upload, now time.Time) *upload {
+// track starts tracking a partly received request, after its memory has been reserved in pool p.
+func (s *uploads) track(p *uploadPool, a *upload, now time.Time) *upload {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	a.in, a.lastReceived, a.due = p, now, now.Add(stallTimeout)
-	p.all[a] = true
+	a.pool, a.lastReceived, a.deadline = p, now, now.Add(stallTimeout)
+	p.uploads[a] = true
 	return a
 }
 
@@ -72,27 +72,27 @@ func (s *uploads) begin(p *pool, a *upload, now time.Time) *upload {
 func (s *uploads) progress(a *upload, got int, now time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if a.due.Before(now) {
-		a.due = now
+	if a.deadline.Before(now) {
+		a.deadline = now
 	}
-	a.due = a.due.Add(time.Duration(got-a.got) * time.Second / time.Duration(a.in.minRate))
-	if latest := now.Add(stallTimeout); a.due.After(latest) {
-		a.due = latest
+	a.deadline = a.deadline.Add(time.Duration(got-a.bytesReceived) * time.Second / time.Duration(a.pool.minRate))
+	if latest := now.Add(stallTimeout); a.deadline.After(latest) {
+		a.deadline = latest
 	}
-	a.got, a.lastReceived = got, now
+	a.bytesReceived, a.lastReceived = got, now
 }
 
-// end stops tracking a partly received request, so that relieve no longer moves or disconnects it. The caller releases
+// untrack stops tracking a partly received request, so that relieve no longer moves or disconnects it. The caller releases
 // the request's memory.
-func (s *uploads) end(a *upload) {
+func (s *uploads) untrack(a *upload) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	delete(a.in.all, a)
+	delete(a.pool.uploads, a)
 }
 
 // reclaimMemory frees memory in a pool for a waiting request. It takes the upload that is furthest behind the pool's minimum
 // rate, if any, and moves it to the slow pool or disconnects its client.
-func (s *uploads) reclaimMemory(p *pool, now time.Time) {
+func (s *uploads) reclaimMemory(p *uploadPool, now time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	last := p.mostOverdue(now)
@@ -100,11 +100,11 @@ func (s *uploads) reclaimMemory(p *pool, now time.Time) {
 	case last == nil:
 	case p == &s.fast && s.demote(last, now):
 	case p == &s.slow || now.Sub(last.lastReceived) > stallTimeout:
-		delete(p.all, last)
+		delete(p.uploads, last)
 		last.disconnect()
 	default: // the slow pool is full: make room there, so that the request can be moved later
 		if slowest := s.slow.mostOverdue(now); slowest != nil {
-			delete(s.slow.all, slowest)
+			delete(s.slow.uploads, slowest)
 			slowest.disconnect()
 		}
 	}
@@ -114,18 +114,18 @@ func (s *uploads) reclaimMemory(p *pool, now time.Time) {
 func (s *uploads) demote(a *upload, now time.Time) bool {
 	grant, ok := a.conn.TryAcquire(s.slow.lane, a.size)
 	if ok {
-		delete(a.in.all, a)
+		delete(a.pool.uploads, a)
 		a.conn.Release(a.grant)
-		a.in, a.grant, a.due = &s.slow, grant, now.Add(stallTimeout)
-		s.slow.all[a] = true
+		a.pool, a.grant, a.deadline = &s.slow, grant, now.Add(stallTimeout)
+		s.slow.uploads[a] = true
 	}
 	return ok
 }
 
 // mostOverdue returns the request that has been overdue for the longest time, nil if none is.
-func (p *pool) mostOverdue(now time.Time) (last *upload) {
-	for a := range p.all {
-		if a.due.Before(now) && (last == nil || a.due.Before(last.due)) {
+func (p *uploadPool) mostOverdue(now time.Time) (last *upload) {
+	for a := range p.uploads {
+		if a.deadline.Before(now) && (last == nil || a.deadline.Before(last.deadline)) {
 			last = a
 		}
 	}

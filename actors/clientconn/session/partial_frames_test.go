@@ -15,7 +15,7 @@ func TestSlowUploads_SlowestClientIsDisconnectedFirst(t *testing.T) {
 	now, cut := time.Now(), ""
 	s := newArrivals()
 	enter := func(name string) *upload {
-		return s.begin(&s.slow, &upload{size: 1 << 20, disconnect: func() { cut += name }}, now)
+		return s.track(&s.slow, &upload{size: 1 << 20, disconnect: func() { cut += name }}, now)
 	}
 	slow, trickle := enter("slow "), enter("trickle ")
 	enter("silent ")
@@ -38,7 +38,7 @@ func TestSlowUploads_SlowestClientIsDisconnectedFirst(t *testing.T) {
 	if cut != "silent trickle " {
 		t.Errorf("disconnected uploads = %q, want silent, then trickle", cut)
 	}
-	s.end(slow)
+	s.untrack(slow)
 	if s.reclaimMemory(&s.slow, now.Add(time.Hour)); cut != "silent trickle " {
 		t.Errorf("disconnected uploads = %q, want the completed upload to be kept", cut)
 	}
@@ -50,21 +50,21 @@ func TestSlowUploads_YieldTheirMemoryToFastUploads(t *testing.T) {
 	now, cut := time.Now(), ""
 	all := testShared(1, 1, 4000) // a quarter of the 4000 bytes is for fast uploads
 	s, w := all.uploads, testWindow(1, all)
-	if s.poolFor(time.Millisecond) != &s.fast || s.poolFor(sample*time.Second/20_000) != &s.slow {
+	if s.poolFor(time.Millisecond) != &s.fast || s.poolFor(rateSampleBytes*time.Second/20_000) != &s.slow {
 		t.Error("poolFor: want the quick pool for a sample that took 1 ms, and the slow pool at 20 KB/s")
 	}
-	enter := func(name string, p *pool, size int) *upload {
+	enter := func(name string, p *uploadPool, size int) *upload {
 		grant, ok := w.TryAcquire(p.lane, size)
 		if !ok {
 			t.Fatalf("the pool has no capacity for upload %s", name)
 		}
-		return s.begin(p, &upload{conn: w.Conn, grant: grant, size: size, disconnect: func() { cut += name }}, now)
+		return s.track(p, &upload{conn: w.Conn, grant: grant, size: size, disconnect: func() { cut += name }}, now)
 	}
 	first := enter("first ", &s.fast, 2000)
 	now = now.Add(stallTimeout + time.Second)
 	s.progress(first, 1, now)
 	now = now.Add(time.Second)
-	if s.reclaimMemory(&s.fast, now); cut != "" || first.in != &s.slow || all.LaneUsage(s.fast.lane) != 0 || all.LaneUsage(s.slow.lane) != 2000 {
+	if s.reclaimMemory(&s.fast, now); cut != "" || first.pool != &s.slow || all.LaneUsage(s.fast.lane) != 0 || all.LaneUsage(s.slow.lane) != 2000 {
 		t.Fatalf("%q is cut off; %d and %d bytes are held, want 0 and 2000", cut, all.LaneUsage(s.fast.lane), all.LaneUsage(s.slow.lane))
 	}
 	enter("last ", &s.slow, 2000) // now the slow pool is full
@@ -94,12 +94,12 @@ func TestReader_DisconnectsAStalledLargeFrame(t *testing.T) {
 	wait.Until(t, "the frame has reserved its memory", func() bool {
 		all.uploads.mu.Lock()
 		defer all.uploads.mu.Unlock()
-		return len(all.uploads.fast.all) > 0
+		return len(all.uploads.fast.uploads) > 0
 	})
 	testWindow(1, all).Acquire(all.uploads.slow.lane, 40_000, nil)
 	all.uploads.mu.Lock()
-	for a := range all.uploads.fast.all {
-		a.due, a.lastReceived = a.due.Add(-3*stallTimeout), a.lastReceived.Add(-3*stallTimeout)
+	for a := range all.uploads.fast.uploads {
+		a.deadline, a.lastReceived = a.deadline.Add(-3*stallTimeout), a.lastReceived.Add(-3*stallTimeout)
 	}
 	all.uploads.mu.Unlock()
 
@@ -112,7 +112,7 @@ func TestReader_DisconnectsAStalledLargeFrame(t *testing.T) {
 	for {
 		if b, ok := wait.Receive(t, firstTold).(*ReadFailed); ok {
 			var cut *disconnects.Error
-			if !errors.As(b.Err, &cut) || cut.Reason != tooSlow {
+			if !errors.As(b.Err, &cut) || cut.Reason != reasonUploadTooSlow {
 				t.Errorf("read error = %v, want the disconnect reason tooSlow", b.Err)
 			}
 			break

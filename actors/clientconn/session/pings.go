@@ -61,7 +61,7 @@ func (s *Session) onPingOverdue(c actor.Context) {
 		p.unanswered--
 		p.answeredEarly++
 		s.o.Stats.LastReply.Store(time.Now().UnixMilli())
-		e := wire.Encoder{Xid64: s.xid64()}
+		e := wire.Encoder{Xid64: s.xidWidener()}
 		e.ReplyFrame(&wire.Reply{ReplyHeader: wire.ReplyHeader{Xid: wire.XidPing, Zxid: p.zxid}})
 		s.write(c, e.Bytes())
 	}

@@ -16,16 +16,16 @@ import (
 // poller waits for data on all idle connections with a single goroutine. It owns an epoll instance, which is itself
 // registered with Go's netpoller, so no thread blocks. Registrations are one-shot.
 type poller struct {
-	epoll int
-	file  *os.File // keeps the epoll descriptor open
-	over  atomic.Bool
+	epoll   int
+	file    *os.File // keeps the epoll descriptor open
+	stopped atomic.Bool
 
-	mu      sync.Mutex
-	waiting []*reader // parked readers, indexed by file descriptor
+	mu     sync.Mutex
+	parked []*reader // parked readers, indexed by file descriptor
 }
 
-// common holds the single epoll poller that all servers in the process share.
-var common struct {
+// sharedPoller holds the single epoll poller that all servers in the process share.
+var sharedPoller struct {
 	mu sync.Mutex
 	*poller
 	off bool
@@ -33,24 +33,24 @@ var common struct {
 
 // KeepPoller enables or disables the process-wide poller. Disable it after the last server of the process has stopped.
 func KeepPoller(keep bool) {
-	common.mu.Lock()
-	defer common.mu.Unlock()
-	common.off = !keep
-	if p := common.poller; p != nil && !keep {
-		common.poller = nil
-		p.over.Store(true)
+	sharedPoller.mu.Lock()
+	defer sharedPoller.mu.Unlock()
+	sharedPoller.off = !keep
+	if p := sharedPoller.poller; p != nil && !keep {
+		sharedPoller.poller = nil
+		p.stopped.Store(true)
 		_ = p.file.Close() // closing the epoll file ends the poller goroutine
 	}
 }
 
 // idlePoller returns the process-wide poller, or nil if it is disabled or epoll is unavailable.
 func idlePoller() *poller {
-	common.mu.Lock()
-	defer common.mu.Unlock()
-	if common.poller == nil && !common.off {
-		common.poller = newPoller()
+	sharedPoller.mu.Lock()
+	defer sharedPoller.mu.Unlock()
+	if sharedPoller.poller == nil && !sharedPoller.off {
+		sharedPoller.poller = newPoller()
 	}
-	return common.poller
+	return sharedPoller.poller
 }
 
 func newPoller() *poller {
@@ -85,14 +85,14 @@ func (p *poller) run(raw syscall.RawConn) {
 			}
 			return n != 0
 		})
-		if p.over.Load() {
+		if p.stopped.Load() {
 			return
 		}
 		if err = errors.Join(err, failed); err != nil {
 			panic(fmt.Sprintf("waiting for idle connections: %v", err)) // otherwise no idle client would ever be served again
 		}
 		for _, e := range events[:n] {
-			if r := p.take(int(e.Fd)); r != nil {
+			if r := p.unpark(int(e.Fd)); r != nil {
 				go r.wake()
 			}
 		}
@@ -100,18 +100,18 @@ func (p *poller) run(raw syscall.RawConn) {
 	}
 }
 
-// take removes and returns the reader that is parked on a file descriptor, or nil if there is none.
-func (p *poller) take(fd int) *reader {
+// unpark removes and returns the reader that is parked on a file descriptor, or nil if there is none.
+func (p *poller) unpark(fd int) *reader {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	r := p.waiting[fd]
-	p.waiting[fd] = nil
+	r := p.parked[fd]
+	p.parked[fd] = nil
 	return r
 }
 
-// admit registers an idle connection with epoll, so that its reader is woken when data arrives. It returns false if the
+// register registers an idle connection with epoll, so that its reader is woken when data arrives. It returns false if the
 // connection has ended, or the registration fails.
-func (p *poller) admit(r *reader, fd int) bool {
+func (p *poller) register(r *reader, fd int) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if r.ended {
@@ -125,10 +125,10 @@ func (p *poller) admit(r *reader, fd int) bool {
 	if err != nil {
 		return false
 	}
-	if more := fd + 1 - len(p.waiting); more > 0 {
-		p.waiting = append(p.waiting, make([]*reader, more)...)
+	if more := fd + 1 - len(p.parked); more > 0 {
+		p.parked = append(p.parked, make([]*reader, more)...)
 	}
-	p.waiting[fd], r.fd = r, fd
+	p.parked[fd], r.fd = r, fd
 	return true
 }
 
@@ -136,10 +136,10 @@ func (p *poller) admit(r *reader, fd int) bool {
 // goroutine must not use the reader any more.
 func (r *reader) leaveToPoller() bool {
 	p, admitted := idlePoller(), false
-	if p == nil || r.raw == nil || r.secure != nil && !r.secure.HasNoBufferedData() {
+	if p == nil || r.raw == nil || r.tlsConn != nil && !r.tlsConn.HasNoBufferedData() {
 		return false
 	}
-	err := r.raw.Control(func(fd uintptr) { admitted = p.admit(r, int(fd)) })
+	err := r.raw.Control(func(fd uintptr) { admitted = p.register(r, int(fd)) })
 	return err == nil && admitted
 }
 
@@ -153,7 +153,7 @@ func (r *reader) end() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	r.ended = true
-	if r.fd < len(p.waiting) && p.waiting[r.fd] == r {
-		p.waiting[r.fd] = nil
+	if r.fd < len(p.parked) && p.parked[r.fd] == r {
+		p.parked[r.fd] = nil
 	}
 }

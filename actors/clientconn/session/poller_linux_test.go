@@ -95,15 +95,15 @@ func polled(r *reader) bool {
 	p := idlePoller()
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return r.fd < len(p.waiting) && p.waiting[r.fd] == r
+	return r.fd < len(p.parked) && p.parked[r.fd] == r
 }
 
 // TestReader_HoldsNoBufferWhileWaitingForData: the reader has no buffer while it waits for the next request.
 func TestReader_HoldsNoBufferWhileWaitingForData(t *testing.T) {
 	p := unstartedConn(t)
 	waits := make(chan int, 10) // the size of the buffer each time that the reader's goroutine begins to wait
-	attempt := p.r.try
-	p.r.try = func(fd uintptr) bool {
+	attempt := p.r.attemptFunc
+	p.r.attemptFunc = func(fd uintptr) bool {
 		done := attempt(fd)
 		if !done {
 			waits <- len(p.r.buf)

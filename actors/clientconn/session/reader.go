@@ -15,9 +15,9 @@ import (
 )
 
 const (
-	largeFrame = 64 << 10               // frames of at least this size must be granted memory before they are read
-	maxBatch   = admission.MaxBatchCost // largest number of requests that are decoded at a time
-	wordSize   = 4                      // size of a four-letter word, and of a frame's length
+	largeFrame       = 64 << 10               // frames of at least this size must be granted memory before they are read
+	maxBatch         = admission.MaxBatchCost // largest number of requests that are decoded at a time
+	lengthPrefixSize = 4                      // size of a four-letter word, and of a frame's length
 )
 
 // aliveInterval is the minimum interval between ClientAlive messages. The reader sends them to keep the session alive
@@ -36,20 +36,20 @@ type reader struct {
 	maxFrame       int
 	connectTimeout time.Duration         // timeout for receiving the connect request
 	raw            syscall.RawConn       // nil if the connection has no file descriptor
-	secure         *tlsserver.Conn       // the connection, if it has TLS
-	try            func(fd uintptr) bool // the method value r.attempt, cached to save an allocation per read
-	hold           *buffer               // the pooled read buffer; nil while no data is buffered
+	tlsConn        *tlsserver.Conn       // the connection, if it has TLS
+	attemptFunc    func(fd uintptr) bool // the method value r.attempt, cached to save an allocation per read
+	pooledBuffer   *buffer               // the pooled read buffer; nil while no data is buffered
 	buf            []byte                // the bytes of the read buffer; buf[:filled] is read but not yet decoded
 	filled         int
 	size           int       // size of the next buffer
 	upload         *upload   // the large frame at the beginning of the buffer; nil: there is none
-	failed         error     // the error of the last read attempt
-	last           time.Time // when the last requests arrived
+	lastReadErr    error     // the error of the last read attempt
+	lastRequestAt  time.Time // when the last requests arrived
 	aliveSentAt    time.Time // when the actor was last told that the client is alive
-	begins         time.Time // when the first bytes of an incomplete frame arrived
-	idle           bool      // the client was idle before the last requests
+	frameStartedAt time.Time // when the first bytes of an incomplete frame arrived
+	wasIdle        bool      // the client was idle before the last requests
 	dialect        wire.Dialect
-	tracer         *tracer // nil unless the client sends trace contexts
+	tracer         *traceContextConn // nil unless the client sends trace contexts
 	xidMapper      xidMapper
 	stats          *metrics.Connection
 	linearizable   bool // linearizable reads are enabled, so reads wait for the leader
@@ -60,11 +60,11 @@ type reader struct {
 
 func newReader(o *Options, window *FlowWindow, send func(any)) *reader {
 	r := &reader{conn: o.Conn, send: send, window: window, maxFrame: o.MaxFrameBytes, connectTimeout: o.ConnectTimeout, size: initialBuffer}
-	r.try = r.attempt
+	r.attemptFunc = r.readOnce
 	r.stats, r.linearizable, r.claimSlot = o.Stats, o.LinearizableReads, o.ClaimSlot
 	socket := o.Conn
 	if s, ok := o.Conn.(*tlsserver.Conn); ok {
-		r.secure, socket = s, s.Socket()
+		r.tlsConn, socket = s, s.Socket()
 	}
 	if sc, ok := socket.(syscall.Conn); ok {
 		if raw, err := sc.SyscallConn(); err == nil {
@@ -77,7 +77,7 @@ func newReader(o *Options, window *FlowWindow, send func(any)) *reader {
 // run reads the connect request, and then requests until reading fails.
 func (r *reader) run() {
 	err := r.handshake()
-	r.idle = true
+	r.wasIdle = true
 	r.readLoop(err)
 }
 
@@ -85,16 +85,16 @@ func (r *reader) run() {
 // a goroutine's stack would be a third of an idle connection's memory.
 func (r *reader) readLoop(err error) {
 	for err == nil {
-		if r.idle && r.filled == 0 && r.leaveToPoller() {
+		if r.wasIdle && r.filled == 0 && r.leaveToPoller() {
 			return
 		}
-		err = r.requests()
+		err = r.readRequests()
 	}
 	if r.upload != nil {
-		r.window.all.uploads.end(r.upload)
+		r.window.sharedLimits.uploads.untrack(r.upload)
 		r.window.Release(r.upload.grant)
 		if errors.Is(err, os.ErrDeadlineExceeded) {
-			err = disconnects.NewError(tooSlow, "bytes", r.upload.size, "received", r.filled)
+			err = disconnects.NewError(reasonUploadTooSlow, "bytes", r.upload.size, "received", r.filled)
 		}
 	}
 	r.send(&ReadFailed{err})
@@ -102,12 +102,12 @@ func (r *reader) readLoop(err error) {
 
 // wake resumes reading when data arrives for an idle client. The poller calls it in a new goroutine.
 func (r *reader) wake() {
-	r.idle = false
+	r.wasIdle = false
 	r.readLoop(nil)
 }
 
-// requests reads until the buffer has a complete frame, and sends all complete frames to the session actor.
-func (r *reader) requests() error {
+// readRequests reads until the buffer has a complete frame, and sends all complete frames to the session actor.
+func (r *reader) readRequests() error {
 	for whole, err := r.hasFrame(); !whole; whole, err = r.hasFrame() {
 		if err == nil && r.filled > 0 {
 			err = r.onPartialFrame()
@@ -115,7 +115,7 @@ func (r *reader) requests() error {
 		if err == nil {
 			before := r.filled
 			err = r.read()
-			r.received += int64(r.filled - before)
+			r.bytesRead += int64(r.filled - before)
 		}
 		if err != nil {
 			return err
@@ -128,7 +128,7 @@ func (r *reader) requests() error {
 		}
 	}
 	at := time.Now()
-	r.idle, r.last, r.begins = at.Sub(r.last) > idleAfter, at, time.Time{}
+	r.wasIdle, r.lastRequestAt, r.frameStartedAt = at.Sub(r.lastRequestAt) > idleAfter, at, time.Time{}
 	for whole := true; whole; whole, _ = r.hasFrame() {
 		frames, err := r.decodeFrames(large != nil)
 		for len(frames) > 0 {
@@ -151,29 +151,29 @@ func (r *reader) requests() error {
 // stuck behind the frame.
 func (r *reader) onPartialFrame() error {
 	now := time.Now()
-	if r.begins.IsZero() {
-		r.begins = now
+	if r.frameStartedAt.IsZero() {
+		r.frameStartedAt = now
 	}
 	if now.Sub(r.aliveSentAt) >= aliveInterval {
 		r.aliveSentAt = now
 		r.send(&ClientAlive{At: now})
 	}
 	if r.upload != nil {
-		r.window.all.uploads.progress(r.upload, r.filled, now)
+		r.window.sharedLimits.uploads.progress(r.upload, r.filled, now)
 		return nil
 	}
-	if r.filled < sample || wordSize+r.declaredLength() < largeFrame {
+	if r.filled < rateSampleBytes || lengthPrefixSize+r.declaredLength() < largeFrame {
 		return nil
 	}
-	return r.reserveUpload(wordSize+r.declaredLength(), now.Sub(r.begins))
+	return r.reserveUpload(lengthPrefixSize+r.declaredLength(), now.Sub(r.frameStartedAt))
 }
 
 // reserveUpload blocks until memory is reserved for receiving a large frame. The duration is how long the frame's first 16 KiB
 // took to arrive, and decides whether the memory budget for fast or for slow uploads is used. expect first takes a
 // per-connection credit, so that a client that does not read its replies cannot hold shared memory.
 func (r *reader) reserveUpload(size int, took time.Duration) error {
-	w, coming := r.window, r.window.all.uploads
-	if !w.own.Acquire(1) || !w.Throttle(size) {
+	w, coming := r.window, r.window.sharedLimits.uploads
+	if !w.connCredits.Acquire(1) || !w.Throttle(size) {
 		return net.ErrClosed
 	}
 	p := coming.poolFor(took)
@@ -182,7 +182,7 @@ func (r *reader) reserveUpload(size int, took time.Duration) error {
 		return net.ErrClosed
 	}
 	cut := func() { _ = r.conn.SetReadDeadline(time.Unix(1, 0)) } // interrupts the pending read; if setting the deadline fails, the read fails too
-	r.upload = coming.begin(p, &upload{conn: w.Conn, grant: grant, size: size, disconnect: cut}, time.Now())
+	r.upload = coming.track(p, &upload{conn: w.Conn, grant: grant, size: size, disconnect: cut}, time.Now())
 	return nil
 }
 
@@ -192,7 +192,7 @@ func (r *reader) reserveUpload(size int, took time.Duration) error {
 func (r *reader) finishUpload() error {
 	a := r.upload
 	r.upload = nil
-	r.window.all.uploads.end(a)
+	r.window.sharedLimits.uploads.untrack(a)
 	grant, ok := r.window.Acquire(admission.LaneLargeRequests, a.size, nil)
 	r.window.Release(a.grant)
 	if a.grant = grant; !ok {

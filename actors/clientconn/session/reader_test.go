@@ -140,7 +140,7 @@ func TestReader_BadLengthsCloseTheConnection(t *testing.T) {
 			case *Frames:
 				frames += len(m.Frames)
 			case *ReadFailed:
-				bad = malformed(m.Err)
+				bad = isProtocolViolation(m.Err)
 			}
 		}
 		if hellos != c.hellos || frames != c.frames || bad != c.bad {
@@ -183,7 +183,7 @@ func TestReader_ReleasesALargeBuffer(t *testing.T) {
 	e.RequestFrame(1, &wire.SetData{Path: "/a", Data: make([]byte, 3*maxPooledBuffer)})
 	r := newReader(&Options{Conn: &scriptedConn{left: e.Bytes(), piece: func() int { return 1 << 20 }}, Settings: &Settings{MaxFrameBytes: 1 << 20}},
 		testWindow(10, testShared(10, 10, 1<<25)), func(any) {})
-	if err := r.requests(); err != nil || r.buf != nil || r.size > maxPooledBuffer {
+	if err := r.readRequests(); err != nil || r.buf != nil || r.size > maxPooledBuffer {
 		t.Errorf("error %v, kept buffer of %d bytes, next buffer size %d; want no error, no buffer and at most %d", err, len(r.buf), r.size, maxPooledBuffer)
 	}
 }

@@ -20,8 +20,8 @@ var encoders = sync.Pool{New: func() any { return new(wire.Encoder) }}
 // of 512 requests, the server stops reading from a client that has 4 MiB of unread replies.
 const bytesPerCredit = 8 << 10
 
-// turnBytes is how many bytes a connection may write each time that the fair scheduler selects it.
-const turnBytes = admission.MaxBatchCost * fair.UnitBytes
+// writeQuantumBytes is how many bytes a connection may write each time that the fair scheduler selects it.
+const writeQuantumBytes = admission.MaxBatchCost * fair.UnitBytes
 
 // deliver sends the client its replies and events, in the tree's order. Flow control bounds the replies that wait
 // for the client. The events are charged to it, and admission control evicts it if they fill the memory.
@@ -36,15 +36,15 @@ func (s *Session) deliver(c actor.Context, m *responder.Deliver) {
 			bytes, extra = bytes+weight, extra+weight/bytesPerCredit
 		}
 	}
-	s.sent(len(m.Replies))
+	s.countSent(len(m.Replies))
 	var room [8]admission.Grant
-	done := s.replied(m, replies, room[:0])
+	done := s.markReplied(m, replies, room[:0])
 	if replies > 0 { // update the estimated reply size, which rises at once and decays slowly
-		s.window.replyBytes.Store(max(int64(min(bytes/replies, turnBytes)), s.window.replyBytes.Load()/2))
+		s.window.replyBytes.Store(max(int64(min(bytes/replies, writeQuantumBytes)), s.window.replyBytes.Load()/2))
 	}
 	if extra > 0 {
 		s.window.ChargeCredits(extra)
-		s.unwritten += extra
+		s.creditsAwaitingWrite += extra
 	}
 	s.updateTreeUsage(m.ResourceUsage)
 	s.enqueue(s.pings.withoutAnswered(m.Replies))
@@ -92,7 +92,7 @@ func (s *Session) onTurn(c actor.Context, m *writeTurn) (alive bool) {
 // for the fair scheduler. Finally it releases the given admission grants, and charges the client for the bytes written.
 func (s *Session) send(c actor.Context, budget int, done ...admission.Grant) {
 	e := encoders.Get().(*wire.Encoder)
-	e.Xid64 = s.xid64()
+	e.Xid64 = s.xidWidener()
 	written, ok := 0, true
 	for ok && len(s.queue) > 0 && s.canWrite() && (written < budget || !s.requestWriteTurn(true)) {
 		var n int
@@ -107,7 +107,7 @@ func (s *Session) send(c actor.Context, budget int, done ...admission.Grant) {
 	}
 	s.window.ChargeBytesAndRelease(written, done...)
 	s.returnCredits()
-	s.report()
+	s.reportMemoryUsage()
 	if e.Xid64 = nil; cap(e.Bytes()) <= 2*maxPooledBuffer {
 		encoders.Put(e)
 	}
@@ -133,40 +133,40 @@ func (s *Session) writeNext(c actor.Context, e *wire.Encoder) (n int, ok bool) {
 	for _, p := range parts {
 		n += len(p)
 	}
-	return n, s.readErr != nil || s.wrote(c, n, s.out.writeShared(parts))
+	return n, s.readErr != nil || s.afterWrite(c, n, s.out.writeShared(parts))
 }
 
 // encode appends a reply, or the next piece of a large one. It returns whether the reply is complete.
 func (s *Session) encode(e *wire.Encoder, r *wire.Reply) (whole bool) {
-	if s.partial > 0 {
-		s.partial = r.Body.(wire.ChunkedBody).EncodeChunk(e, s.partial)
-		return s.lastChunk()
+	if s.chunkProgress > 0 {
+		s.chunkProgress = r.Body.(wire.ChunkedBody).EncodeChunk(e, s.chunkProgress)
+		return s.isLastChunk()
 	}
 	if p, ok := r.Body.(wire.ChunkedBody); ok && r.Err == wire.OK {
 		if size := p.Size(); size > maxPooledBuffer {
-			s.noteSize(wire.ReplyHeaderSize + size)
+			s.recordReplySize(wire.ReplyHeaderSize + size)
 			e.BeginReply(&r.ReplyHeader, size)
-			s.partial = p.EncodeChunk(e, 0)
-			return s.lastChunk()
+			s.chunkProgress = p.EncodeChunk(e, 0)
+			return s.isLastChunk()
 		}
 	}
 	from := e.Len()
 	e.ReplyFrame(r)
-	s.noteSize(e.Len() - from - wordSize)
+	s.recordReplySize(e.Len() - from - lengthPrefixSize)
 	return true
 }
 
-// lastChunk reports whether the chunk just encoded completes its reply.
-func (s *Session) lastChunk() bool {
-	s.partial = max(s.partial, 0)
-	return s.partial == 0
+// isLastChunk reports whether the chunk just encoded completes its reply.
+func (s *Session) isLastChunk() bool {
+	s.chunkProgress = max(s.chunkProgress, 0)
+	return s.chunkProgress == 0
 }
 
-func (s *Session) noteSize(size int) {
+func (s *Session) recordReplySize(size int) {
 	s.o.Metrics.ResponseSizes.Observe(size)
 	if size > s.o.MaxFrameBytes && !s.conn.UsesKeeperProtocol() { // ClickHouse accepts replies of any size
 		s.o.Metrics.LargeReplies.Add(1)
-		s.o.DisconnectLog.Add(s.o.Stats.Remote, disconnects.NewError(largeReply, "session", s.conn.Session().String(), "bytes", size+wordSize,
+		s.o.DisconnectLog.Add(s.o.Stats.Remote, disconnects.NewError(largeReply, "session", s.conn.Session().String(), "bytes", size+lengthPrefixSize,
 			"jute.maxbuffer", s.o.MaxFrameBytes))
 	}
 }
@@ -176,11 +176,11 @@ func (s *Session) write(c actor.Context, b []byte) bool {
 	if s.readErr != nil {
 		return true // discard the output: the client has closed the connection
 	}
-	return s.wrote(c, len(b), s.out.write(b))
+	return s.afterWrite(c, len(b), s.out.write(b))
 }
 
-// wrote counts the bytes of a write, and closes the connection if the write has failed.
-func (s *Session) wrote(c actor.Context, bytes int, err error) (ok bool) {
+// afterWrite counts the bytes of a write, and closes the connection if the write has failed.
+func (s *Session) afterWrite(c actor.Context, bytes int, err error) (ok bool) {
 	s.o.Metrics.Traffic.BytesOut.Add(int64(bytes))
 	if err != nil {
 		s.stop(c, err)
@@ -192,27 +192,27 @@ func (s *Session) wrote(c actor.Context, bytes int, err error) (ok bool) {
 // returnCredits returns the flow-control credits of answered requests once the socket has accepted all replies, so that
 // the reader may read further requests.
 func (s *Session) returnCredits() {
-	if !s.out.draining && len(s.queue) == 0 && s.unwritten > 0 {
-		s.window.ReleaseCredits(s.unwritten)
-		s.unwritten = 0
+	if !s.out.draining && len(s.queue) == 0 && s.creditsAwaitingWrite > 0 {
+		s.window.ReleaseCredits(s.creditsAwaitingWrite)
+		s.creditsAwaitingWrite = 0
 	}
 }
 
 // onSocketWritten continues with the queued replies after the background writer has finished. It returns false if the
 // connection has ended.
 func (s *Session) onSocketWritten(c actor.Context, m *SocketWritten) bool {
-	err := s.out.drained(m.Err)
+	err := s.out.onDrained(m.Err)
 	if err != nil {
 		if errors.Is(err, os.ErrDeadlineExceeded) {
 			s.o.Metrics.SlowReadersClosed.Add(1)
-			err = disconnects.NewError(unread)
+			err = disconnects.NewError(reasonRepliesUnread)
 		}
 		s.stop(c, err)
 		return false
 	}
 	s.send(c, 0)
-	if s.state == finishing && !s.out.draining {
+	if s.state == phaseFlushing && !s.out.draining {
 		s.stop(c, s.closeReason)
 	}
-	return s.state < leaving
+	return s.state < phaseAwaitingLeader
 }

@@ -36,27 +36,27 @@ func TestSession_LongQueueKeepsItsOrderAndItsCharge(t *testing.T) {
 			replies[i].Xid = last
 		}
 		s.enqueue(replies)
-		s.report()
+		s.reportMemoryUsage()
 	}
 	for ; len(s.queue) > 0; s.dequeue() {
 		left := int64(last - first)
 		first++
-		if got := s.held.queued; s.queue[0].Xid != first || got.Count != left || got.Bytes != left*replyOverhead {
+		if got := s.usage.queued; s.queue[0].Xid != first || got.Count != left || got.Bytes != left*replyOverhead {
 			t.Fatalf("xid %d is next, and %+v is charged; want xid %d, and %d replies", s.queue[0].Xid, got, first, left)
 		}
 	}
-	if first != last || s.held.queued.Bytes != 0 {
-		t.Errorf("%d of %d replies came out, and %d bytes are still charged", first, last, s.held.queued.Bytes)
+	if first != last || s.usage.queued.Bytes != 0 {
+		t.Errorf("%d of %d replies came out, and %d bytes are still charged", first, last, s.usage.queued.Bytes)
 	}
 }
 
 func TestSession_OneLargeEphemeralDoesNotInflateTheOthers(t *testing.T) {
-	s := &Session{creates: true, window: testWindow(1, testShared(1, 1, 1<<25))}
+	s := &Session{createsSession: true, window: testWindow(1, testShared(1, 1, 1<<25))}
 	s.window.ephemeralBytes.Store(50)
 	s.updateTreeUsage(responder.ResourceUsage{Ephemerals: 1000})
 	s.window.ephemeralBytes.Store(500_000)
 	s.updateTreeUsage(responder.ResourceUsage{Ephemerals: 1001})
-	if got, want := s.held.ephemerals.Bytes, int64(1000*50+500_000+1001*ephemeralOverhead); got != want {
+	if got, want := s.usage.ephemerals.Bytes, int64(1000*50+500_000+1001*ephemeralOverhead); got != want {
 		t.Errorf("the ephemerals are charged %d bytes, want %d", got, want)
 	}
 }

@@ -27,13 +27,13 @@ func (s *Session) enqueue(replies []wire.Reply) {
 
 // dequeue removes the first reply from the queue.
 func (s *Session) dequeue() {
-	h := &s.held
-	if h.counted > 0 {
-		h.counted--
+	h := &s.usage
+	if h.repliesCounted > 0 {
+		h.repliesCounted--
 		h.queued.Count--
-		h.queued.Bytes -= int64(footprint(&s.queue[0]))
+		h.queued.Bytes -= int64(replyMemory(&s.queue[0]))
 		h.changed = true
-		if key, _ := longList(&s.queue[0]); key != nil {
+		if key, _ := sharedListSize(&s.queue[0]); key != nil {
 			s.window.ReleaseSharedReply(key)
 		}
 	}
@@ -42,18 +42,18 @@ func (s *Session) dequeue() {
 	if len(s.queue) == 0 && len(s.laterChunks) > 0 {
 		s.queue, s.laterChunks[0] = s.laterChunks[0], nil
 		s.laterChunks = s.laterChunks[1:]
-		h.counted = len(s.queue)
+		h.repliesCounted = len(s.queue)
 	}
 }
 
 // chargeQueued adds queued replies to the connection's memory usage.
 func (s *Session) chargeQueued(replies []wire.Reply) {
-	h := &s.held
+	h := &s.usage
 	for i := range replies {
 		h.queued.Count++
-		h.queued.Bytes += int64(footprint(&replies[i]))
+		h.queued.Bytes += int64(replyMemory(&replies[i]))
 		h.changed = true
-		if key, bytes := longList(&replies[i]); key != nil {
+		if key, bytes := sharedListSize(&replies[i]); key != nil {
 			s.window.HoldSharedReply(key, int64(bytes))
 		}
 	}

@@ -20,7 +20,7 @@ const (
 // connUsage tracks the server memory that a connection is charged for: its watches, ephemerals and queued replies.
 type connUsage struct {
 	tree                   responder.ResourceUsage
-	counted                int                      // number of replies at the front of Session.queue that are already charged
+	repliesCounted         int                      // number of replies at the front of Session.queue that are already charged
 	queued                 admission.ResourceAmount // those replies, and all in Session.laterChunks
 	ephemerals             admission.ResourceAmount
 	restoredEphemeralBytes int64 // the memory of the ephemerals that a resumed session had at its first reply
@@ -31,7 +31,7 @@ type connUsage struct {
 // updateTreeUsage records the tree's count of the connection's watches and ephemerals. New ephemerals are charged at
 // the size of the recent create requests, and deleted ones are credited at the average size.
 func (s *Session) updateTreeUsage(u responder.ResourceUsage) {
-	h := &s.held
+	h := &s.usage
 	first := !h.hasTreeUsage
 	h.hasTreeUsage = true
 	if u == h.tree {
@@ -40,7 +40,7 @@ func (s *Session) updateTreeUsage(u responder.ResourceUsage) {
 	h.tree, h.changed = u, true
 	e, count := &h.ephemerals, int64(u.Ephemerals)
 	switch {
-	case first && !s.creates:
+	case first && !s.createsSession:
 		e.Bytes = count * ephemeralOverhead
 		h.restoredEphemeralBytes = e.Bytes
 	case count >= e.Count:
@@ -51,9 +51,9 @@ func (s *Session) updateTreeUsage(u responder.ResourceUsage) {
 	e.Count = count
 }
 
-// longList returns the size of a reply's child list, and a key that is the same for all replies that share the list's
+// sharedListSize returns the size of a reply's child list, and a key that is the same for all replies that share the list's
 // memory, so that it is counted once. The key is nil unless the reply has a long child list.
-func longList(r *wire.Reply) (key any, bytes int) {
+func sharedListSize(r *wire.Reply) (key any, bytes int) {
 	body, ok := r.Body.(wire.ChunkedBody)
 	if !ok {
 		return nil, 0
@@ -78,9 +78,9 @@ func longList(r *wire.Reply) (key any, bytes int) {
 	return key, body.Weight()
 }
 
-// footprint estimates the memory that a queued reply or watch event keeps in use. Large data and long child lists count
+// replyMemory estimates the memory that a queued reply or watch event keeps in use. Large data and long child lists count
 // only up to minSharedBytes bytes, since they are shared with the tree.
-func footprint(r *wire.Reply) int {
+func replyMemory(r *wire.Reply) int {
 	switch b := r.Body.(type) {
 	case *wire.WatchEvent:
 		return replyOverhead + len(b.Path)
@@ -92,18 +92,18 @@ func footprint(r *wire.Reply) int {
 	return replyOverhead
 }
 
-// report tells admission control how much memory the connection holds in watches, ephemerals and unsent replies.
+// reportMemoryUsage tells admission control how much memory the connection holds in watches, ephemerals and unsent replies.
 // Replies that the socket accepts immediately are never counted.
-func (s *Session) report() {
-	h := &s.held
-	if !h.changed && !s.out.draining && h.counted == len(s.queue) {
+func (s *Session) reportMemoryUsage() {
+	h := &s.usage
+	if !h.changed && !s.out.draining && h.repliesCounted == len(s.queue) {
 		return
 	}
-	s.chargeQueued(s.queue[h.counted:])
-	h.counted = len(s.queue)
+	s.chargeQueued(s.queue[h.repliesCounted:])
+	h.repliesCounted = len(s.queue)
 	h.changed = s.out.draining // report again once the pending output is written and its buffers are freed
 	watches := admission.ResourceAmount{Count: int64(h.tree.Watches), Bytes: h.tree.WatchBytes}
 	replies := h.queued
-	replies.Bytes += int64(cap(s.out.writing) + s.out.shared + cap(s.out.next))
+	replies.Bytes += int64(cap(s.out.ownedBytes) + s.out.sharedBytes + cap(s.out.next))
 	s.window.ReportUsage(watches, h.ephemerals, replies, admission.Restored{Watches: h.tree.RestoredWatchBytes, Ephemerals: h.restoredEphemeralBytes})
 }

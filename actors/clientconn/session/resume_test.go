@@ -318,7 +318,7 @@ func TestSession_LargeRepliesAreLoggedOnce(t *testing.T) {
 func TestSession_LastZxidIgnoresWatchEvents(t *testing.T) {
 	registry := metrics.NewRegistry()
 	s := New(Options{Stats: registry.AddConnection(1, netip.AddrPort{}), Settings: &Settings{SharedLimits: testShared(1, 1, 1<<25), Metrics: registry}})
-	s.replied(&responder.Deliver{Replies: []wire.Reply{{ReplyHeader: wire.ReplyHeader{Xid: 1, Zxid: 5}},
+	s.markReplied(&responder.Deliver{Replies: []wire.Reply{{ReplyHeader: wire.ReplyHeader{Xid: 1, Zxid: 5}},
 		{ReplyHeader: wire.ReplyHeader{Xid: wire.XidWatchEvent, Zxid: ^wire.Zxid(0)}, Body: &wire.WatchEvent{}}}}, 1, nil)
 	if z := s.o.Stats.LastZxid.Load(); z != 5 {
 		t.Errorf("got %#x; want last zxid 5", z)

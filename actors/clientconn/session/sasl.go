@@ -15,11 +15,11 @@ import (
 // affected.
 const authFailureDelay = time.Second
 
-// delay returns authFailureDelay, capped so that the client does not time out first.
-func (s *Session) delay() time.Duration { return min(authFailureDelay, s.conn.Timeout()/4) }
+// authDelay returns authFailureDelay, capped so that the client does not time out first.
+func (s *Session) authDelay() time.Duration { return min(authFailureDelay, s.conn.Timeout()/4) }
 
-// sasl handles one token of a SASL exchange.
-func (s *Session) sasl(q *wire.Sasl) connection.AuthResult {
+// handleSASLToken handles one token of a SASL exchange.
+func (s *Session) handleSASLToken(q *wire.Sasl) connection.AuthResult {
 	if q.Token == nil {
 		return connection.AuthResult{CloseReason: &connection.CloseReason{Reason: connection.BadRequest, Fields: []any{"error", "malformed SASL token"}}}
 	}
@@ -29,7 +29,7 @@ func (s *Session) sasl(q *wire.Sasl) connection.AuthResult {
 		return s.rejectAuth(saslToken{}, noSASL)
 	}
 	if s.saslServer == nil {
-		s.saslServer = s.o.Auth.now().NewSASLServer()
+		s.saslServer = s.o.Auth.current().NewSASLServer()
 	}
 	a, err := s.saslServer.Step(q.Token)
 	if err != nil {
@@ -40,7 +40,7 @@ func (s *Session) sasl(q *wire.Sasl) connection.AuthResult {
 	if a.Done {
 		s.saslServer = nil
 		p.IDs = []wire.ID{{Scheme: "sasl", ID: a.User}}
-		if slices.Contains(s.o.Auth.now().SuperUsers, a.User) {
+		if slices.Contains(s.o.Auth.current().SuperUsers, a.User) {
 			p.IDs = append(p.IDs, wire.ID{Scheme: "super"})
 		}
 		if a.UsedOldPassword {
@@ -56,10 +56,10 @@ func (s *Session) failedSASL(why error) connection.AuthResult {
 	required := slices.Contains(s.o.Limits.RequiredAuthSchemes, "sasl")
 	if s.o.Auth.AllowFailedSASL && !required {
 		s.o.Metrics.AuthFailed.Add(1)
-		return connection.AuthResult{Reply: &responder.PrecomputedReply{Body: saslToken{}}, Delay: s.delay()}
+		return connection.AuthResult{Reply: &responder.PrecomputedReply{Body: saslToken{}}, Delay: s.authDelay()}
 	}
 	p := s.rejectAuth(saslToken{}, authFailed, "scheme", "sasl", "error", truncate(why.Error()))
-	if p.Delay = s.delay(); required {
+	if p.Delay = s.authDelay(); required {
 		p.Reply.Err = wire.SessionClosedSasl
 	}
 	return p
@@ -83,7 +83,7 @@ type Authenticator struct {
 	Current func() *Authenticator
 }
 
-func (a *Authenticator) now() *Authenticator {
+func (a *Authenticator) current() *Authenticator {
 	if a.Current == nil {
 		return a
 	}

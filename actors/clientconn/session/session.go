@@ -71,39 +71,39 @@ type FourLetterWords interface {
 type state int
 
 const (
-	open      state = iota
-	answering       // answering a four-letter word, after which the connection closes
-	finishing       // the connection is closed once the socket has accepted everything that was written
-	leaving         // closed, but requests are still in flight at the leader
-	stopping        // the connection is closed, and the actor ends
+	open                state = iota
+	phaseAnsweringWord        // answering a four-letter word, after which the connection closes
+	phaseFlushing             // the connection is closed once the socket has accepted everything that was written
+	phaseAwaitingLeader       // closed, but requests are still in flight at the leader
+	phaseStopping             // the connection is closed, and the actor ends
 )
 
 // Session is the actor of one TCP connection (ZooKeeper's ServerCnxn). A ZooKeeper session can outlive it, and is
 // tracked by package sessions.
 type Session struct {
-	o           Options
-	conn        connection.Conn
-	out         *outbox
-	in          *reader
-	dialect     wire.Dialect
-	window      *FlowWindow
-	state       state
-	outstanding []requestBatch // requests without a reply, in order
-	queue       []wire.Reply   // replies and events for which the output buffer has no room yet
-	laterChunks [][]wire.Reply // the rest of a long queue; empty if queue is
-	unwritten   int            // flow-control credits to return once the socket has accepted the replies
-	partial     int            // how much of the first queued reply has been encoded, if it is sent in chunks
-	submitted   bool           // the connection may have a write in flight at the leader
-	awaitsTurn  bool           // the actor waits for the fair scheduler's writeTurn
-	skipsDryRun bool           // the last large write succeeded, so the next is proposed without a pre-check
-	creates     bool           // the client has asked for a new session
-	held        connUsage
-	connecting  admission.Grant // the admission grant of the connect request
-	pings       pingTracker
-	word        *FourLetterWord
-	saslServer  sasl.Server // the SASL exchange in progress, or nil
-	closeReason error       // why the connection is closing; nil while it is open
-	readErr     error       // the read error; nil while reading works
+	o                    Options
+	conn                 connection.Conn
+	out                  *outbox
+	in                   *reader
+	dialect              wire.Dialect
+	window               *FlowWindow
+	state                state
+	outstanding          []requestBatch // requests without a reply, in order
+	queue                []wire.Reply   // replies and events for which the output buffer has no room yet
+	laterChunks          [][]wire.Reply // the rest of a long queue; empty if queue is
+	creditsAwaitingWrite int            // flow-control credits to return once the socket has accepted the replies
+	chunkProgress        int            // how much of the first queued reply has been encoded, if it is sent in chunks
+	mayHaveWriteInFlight bool           // the connection may have a write in flight at the leader
+	awaitsTurn           bool           // the actor waits for the fair scheduler's writeTurn
+	skipsDryRun          bool           // the last large write succeeded, so the next is proposed without a pre-check
+	createsSession       bool           // the client has asked for a new session
+	usage                connUsage
+	connectGrant         admission.Grant // the admission grant of the connect request
+	pings                pingTracker
+	word                 *FourLetterWord
+	saslServer           sasl.Server // the SASL exchange in progress, or nil
+	closeReason          error       // why the connection is closing; nil while it is open
+	readErr              error       // the read error; nil while reading works
 }
 
 // New returns the actor, which then owns the connection.
@@ -124,7 +124,7 @@ func (s *Session) ReleaseAfterPanic() { s.window.Close() }
 
 // Receive implements actor.Actor.
 func (s *Session) Receive(c actor.Context) {
-	if s.state == leaving {
+	if s.state == phaseAwaitingLeader {
 		s.receiveLeaving(c)
 		return
 	}
@@ -160,7 +160,7 @@ func (s *Session) Receive(c actor.Context) {
 	case *FourLetterWord:
 		s.onWord(c, m)
 	case *responder.TreeStats:
-		if s.state == answering { // ignore a duplicate response: the statistics are requested again after a leader change
+		if s.state == phaseAnsweringWord { // ignore a duplicate response: the statistics are requested again after a leader change
 			s.answerWord(c, m)
 		}
 	case *SocketWritten:
@@ -181,7 +181,7 @@ func (s *Session) Receive(c actor.Context) {
 	case *responder.AnsweredCount:
 		do = s.conn.OnAnsweredRequestCount(m.Answered, do)
 	case *tree.Drained:
-		s.release() // the leader has finished all requests
+		s.releaseCapacity() // the leader has finished all requests
 	case *responder.SessionGone:
 		do = s.conn.OnSessionRefused(do)
 	case *responder.Redirect:
@@ -189,18 +189,18 @@ func (s *Session) Receive(c actor.Context) {
 	case *authDelayElapsed:
 		do = s.conn.AuthDelayElapsed(do)
 	case *leaderWaitElapsed:
-		do = s.conn.LeaderWaitElapsed(m.number, do)
+		do = s.conn.LeaderWaitElapsed(m.timerID, do)
 	case *actor.Stopping:
 		s.onStopping(c)
 	}
-	s.do(c, do)
+	s.performActions(c, do)
 }
 
-// do executes the actions that the connection's state machine (package connection) has returned, such as sending a
+// performActions executes the actions that the connection's state machine (package connection) has returned, such as sending a
 // message or closing the socket.
-func (s *Session) do(c actor.Context, effects []connection.Effect) {
+func (s *Session) performActions(c actor.Context, effects []connection.Effect) {
 	for _, f := range effects {
-		if s.state >= leaving {
+		if s.state >= phaseAwaitingLeader {
 			return
 		}
 		switch f := f.(type) {
@@ -220,7 +220,7 @@ func (s *Session) do(c actor.Context, effects []connection.Effect) {
 			}
 			c.Send(s.o.Role, f)
 		case *wire.ConnectResponse:
-			s.respond(c, f)
+			s.answerConnect(c, f)
 		case connection.SetIdentities:
 			s.window.SetIdentities(f)
 			c.Send(s.o.Tree, &tree.SetAuth{Conn: s.o.ID, Auth: f})
@@ -234,9 +234,9 @@ func (s *Session) do(c actor.Context, effects []connection.Effect) {
 			self, root := c.Self(), c.ActorSystem().Root
 			time.AfterFunc(f.Duration, func() { root.Send(self, &authDelayElapsed{}) })
 		case connection.DroppedRequests:
-			s.drop(int(f))
+			s.dropOutstanding(int(f))
 		case connection.FlushAndClose:
-			s.finish(c, s.closeError(f.CloseReason))
+			s.closeAfterFlush(c, s.closeError(f.CloseReason))
 		case connection.CloseNow:
 			s.stop(c, s.closeError(f.CloseReason))
 		default:
@@ -249,12 +249,12 @@ func (s *Session) do(c actor.Context, effects []connection.Effect) {
 // earlier write in flight. A request that is resent to a new leader is not modified, since the old leader may still be
 // reading it.
 func (s *Session) markOvertaking(m any) {
-	if s.submitted || responder.CanOvertakeWrites(m) {
+	if s.mayHaveWriteInFlight || responder.CanOvertakeWrites(m) {
 		return
 	}
 	switch m := m.(type) {
 	case *sessions.Submit:
-		s.submitted = true
+		s.mayHaveWriteInFlight = true
 	case *responder.Sync:
 		m.CanOvertakeWrites = true
 	case *responder.DryRun:
@@ -278,15 +278,15 @@ func (s *Session) onFrames(c actor.Context, m *Frames, do []connection.Effect) [
 }
 
 func (s *Session) onHello(c actor.Context, m *ConnectFrame, do []connection.Effect) []connection.Effect {
-	s.received(1)
-	s.connecting = m.Grant
+	s.countReceived(1)
+	s.connectGrant = m.Grant
 	q, err := wire.DecodeConnectRequest(m.Frame)
 	if err != nil {
 		s.o.Metrics.BadFrames.Add(1)
-		s.stop(c, disconnects.NewError(badHello, "error", err.Error()))
+		s.stop(c, disconnects.NewError(reasonMalformedHandshake, "error", err.Error()))
 		return do
 	}
-	s.dialect, s.creates, s.pings.zxid = q.Dialect, q.Session == 0, q.LastZxidSeen
+	s.dialect, s.createsSession, s.pings.zxid = q.Dialect, q.Session == 0, q.LastZxidSeen
 	has := s.o.ServiceLevel
 	if s.o.Tree == nil || s.o.Role == nil {
 		has = connection.ServeNothing
@@ -294,11 +294,11 @@ func (s *Session) onHello(c actor.Context, m *ConnectFrame, do []connection.Effe
 	return s.conn.Connect(q, has, time.Now(), do)
 }
 
-// respond answers the connect request.
-func (s *Session) respond(c actor.Context, r *wire.ConnectResponse) {
-	s.window.Release(s.connecting)
+// answerConnect answers the connect request.
+func (s *Session) answerConnect(c actor.Context, r *wire.ConnectResponse) {
+	s.window.Release(s.connectGrant)
 	if r.Session != 0 {
-		s.window.SetSession(r.Session, s.conn.Timeout(), s.creates)
+		s.window.SetSession(r.Session, s.conn.Timeout(), s.createsSession)
 		s.out.timeout = max(s.out.timeout, s.conn.Timeout())
 		s.o.Stats.Session.Store(int64(r.Session))
 		s.o.Stats.Timeout.Store(r.Timeout)
@@ -308,7 +308,7 @@ func (s *Session) respond(c actor.Context, r *wire.ConnectResponse) {
 	}
 	var e wire.Encoder
 	e.ConnectResponseFrame(r)
-	s.sent(1)
+	s.countSent(1)
 	s.write(c, e.Bytes())
 	s.out.compress = s.dialect.Compressed
 }
@@ -332,13 +332,13 @@ func (s *Session) onLeaderChange(c actor.Context, do []connection.Effect) []conn
 func (s *Session) onLeaderLost(c actor.Context, do []connection.Effect) []connection.Effect {
 	s.o.Role = nil
 	switch s.state {
-	case answering: // the old leader or follower actor may have dropped the statistics query, so repeat it
+	case phaseAnsweringWord: // the old leader or follower actor may have dropped the statistics query, so repeat it
 		_, lists := s.o.FourLetterWords.NeedsTreeStats(s.word.FourLetterWord)
-		s.describe(c, lists)
-		s.release()
+		s.requestTreeStats(c, lists)
+		s.releaseCapacity()
 		return do
-	case finishing:
-		s.release()
+	case phaseFlushing:
+		s.releaseCapacity()
 		return do
 	}
 	return s.conn.LeaderLost(do)

@@ -11,11 +11,11 @@ import (
 // proposed, logged and applied on this server; only the leader knows the time of the proposal.
 func (s *Session) traceOf(now time.Time, g *requestBatch, z wire.Zxid) metrics.TracedRequest {
 	r := metrics.TracedRequest{Op: g.op.String(), Write: g.op.IsWrite(), Path: wire.PathOf(g.first), Session: s.conn.Session().String(),
-		Client: s.o.Stats.Client().String(), BatchSize: g.n, Zxid: z, Began: g.at, Ended: now, Parent: g.trace}
+		Client: s.o.Stats.Client().String(), BatchSize: g.unanswered, Zxid: z, Began: g.arrivedAt, Ended: now, Parent: g.trace}
 	if !r.Write {
 		return r
 	}
-	last := g.at
+	last := g.arrivedAt
 	for _, stage := range []metrics.WriteStage{metrics.StageOrdered, metrics.StageLogged, metrics.StageApplied} {
 		if at, ok := s.o.Metrics.WriteStages.ReachedAt(stage, z); ok && !at.Before(last) && !at.After(now) {
 			r.WriteStages = append(r.WriteStages, metrics.StageTime{WriteStage: stage, At: at})

@@ -7,9 +7,9 @@ import (
 	"syscall"
 )
 
-// need reads until the buffer has at least n bytes. The buffer grows with the bytes that have arrived, and not with the
+// readAtLeast reads until the buffer has at least n bytes. The buffer grows with the bytes that have arrived, and not with the
 // length that the client has announced.
-func (r *reader) need(n int) error {
+func (r *reader) readAtLeast(n int) error {
 	for r.filled < n {
 		if err := r.read(); err != nil {
 			return err
@@ -22,15 +22,15 @@ func (r *reader) need(n int) error {
 // bytes of the next frame are read into it.
 func (r *reader) read() error {
 	switch {
-	case r.hold == nil && r.secure != nil:
-		if err := r.secure.WaitReadable(); err != nil {
+	case r.pooledBuffer == nil && r.tlsConn != nil:
+		if err := r.tlsConn.WaitReadable(); err != nil {
 			return err
 		}
-		r.use(take(r.size))
-	case r.hold == nil && r.raw != nil:
-		return r.wait()
-	case r.hold == nil:
-		r.use(take(r.size))
+		r.setBuffer(getBuffer(r.size))
+	case r.pooledBuffer == nil && r.raw != nil:
+		return r.waitAndRead()
+	case r.pooledBuffer == nil:
+		r.setBuffer(getBuffer(r.size))
 	case r.filled == len(r.buf) && r.upload != nil:
 		r.grow(r.upload.size) // memory for the whole frame is already reserved
 	case r.filled == len(r.buf):
@@ -40,17 +40,17 @@ func (r *reader) read() error {
 	}
 	n, err := r.conn.Read(r.buf[r.filled:])
 	r.filled += n
-	r.adapt()
+	r.adaptBufferSize()
 	if n > 0 {
 		return nil
 	}
 	return err
 }
 
-// adapt chooses the size of the next buffer. One read should get everything that the client has sent
+// adaptBufferSize chooses the size of the next buffer. One read should get everything that the client has sent
 // together, since each read and each message to the actor costs as much as several requests. A large frame
 // does not change the size.
-func (r *reader) adapt() {
+func (r *reader) adaptBufferSize() {
 	switch size := len(r.buf); {
 	case r.upload != nil:
 	case r.filled == size:
@@ -60,28 +60,28 @@ func (r *reader) adapt() {
 	}
 }
 
-// wait blocks until the socket is readable, and then reads. It holds no buffer while it waits, to save memory.
-func (r *reader) wait() error {
-	if err := r.raw.Read(r.try); err != nil {
+// waitAndRead blocks until the socket is readable, and then reads. It holds no buffer while it waits, to save memory.
+func (r *reader) waitAndRead() error {
+	if err := r.raw.Read(r.attemptFunc); err != nil {
 		return err
 	}
-	return r.failed
+	return r.lastReadErr
 }
 
-// attempt does one non-blocking read into a pooled buffer. It returns false if no data has arrived yet.
-func (r *reader) attempt(fd uintptr) (done bool) {
-	b := take(r.size)
-	if r.filled, done, r.failed = readNow(fd, b.bytes); r.filled == 0 {
+// readOnce does one non-blocking read into a pooled buffer. It returns false if no data has arrived yet.
+func (r *reader) readOnce(fd uintptr) (done bool) {
+	b := getBuffer(r.size)
+	if r.filled, done, r.lastReadErr = readNonBlocking(fd, b.bytes); r.filled == 0 {
 		putBuffer(b)
 		return done
 	}
-	r.use(b)
-	r.adapt()
+	r.setBuffer(b)
+	r.adaptBufferSize()
 	return true
 }
 
-// readNow reads from a socket without blocking. Its second result is false if no data has arrived yet.
-func readNow(fd uintptr, b []byte) (n int, done bool, err error) {
+// readNonBlocking reads from a socket without blocking. Its second result is false if no data has arrived yet.
+func readNonBlocking(fd uintptr, b []byte) (n int, done bool, err error) {
 	for {
 		n, err = syscall.Read(int(fd), b)
 		switch {
@@ -97,24 +97,24 @@ func readNow(fd uintptr, b []byte) (n int, done bool, err error) {
 	}
 }
 
-// use makes b the reader's buffer.
-func (r *reader) use(b *buffer) {
-	r.hold, r.buf = b, b.bytes
+// setBuffer makes b the reader's buffer.
+func (r *reader) setBuffer(b *buffer) {
+	r.pooledBuffer, r.buf = b, b.bytes
 }
 
 // grow replaces the buffer by a larger one with the same data.
 func (r *reader) grow(size int) {
-	b := take(size)
+	b := getBuffer(size)
 	copy(b.bytes, r.buf[:r.filled])
-	putBuffer(r.hold)
-	r.use(b)
+	putBuffer(r.pooledBuffer)
+	r.setBuffer(b)
 	r.size = min(size, maxPooledBuffer)
 }
 
 // consume removes the first n bytes from the buffer, and returns the buffer to its pool if that leaves it empty.
 func (r *reader) consume(n int) {
-	if r.filled = copy(r.buf, r.buf[n:r.filled]); r.filled == 0 && r.hold != nil {
-		putBuffer(r.hold)
-		r.hold, r.buf = nil, nil
+	if r.filled = copy(r.buf, r.buf[n:r.filled]); r.filled == 0 && r.pooledBuffer != nil {
+		putBuffer(r.pooledBuffer)
+		r.pooledBuffer, r.buf = nil, nil
 	}
 }

@@ -29,22 +29,22 @@ const maxPendingOutput = 128 << 10
 // outbox writes to a socket without blocking the actor. If the socket does not take everything at
 // once, a goroutine writes the rest, and later writes wait for that.
 type outbox struct {
-	conn     net.Conn
-	raw      syscall.RawConn // nil if the connection has no file descriptor; the goroutine then does all writes
-	secure   *tlsserver.Conn // encrypts what is written to conn; nil without TLS
-	send     func(any)       // sends a message to the actor
-	timeout  time.Duration   // how long the client may read nothing
-	compress bool            // the client has asked for compression
-	draining bool            // the writer goroutine is running
-	writing  []byte          // the outbox's own copy of the bytes that the writer goroutine is writing
-	shared   int             // bytes that the writer goroutine is writing from shared memory, without a copy
-	next     []byte          // output queued until the writer goroutine has finished
+	conn        net.Conn
+	raw         syscall.RawConn // nil if the connection has no file descriptor; the goroutine then does all writes
+	tlsConn     *tlsserver.Conn // encrypts what is written to conn; nil without TLS
+	send        func(any)       // sends a message to the actor
+	timeout     time.Duration   // how long the client may read nothing
+	compress    bool            // the client has asked for compression
+	draining    bool            // the writer goroutine is running
+	ownedBytes  []byte          // the outbox's own copy of the bytes that the writer goroutine is writing
+	sharedBytes int             // bytes that the writer goroutine is writing from shared memory, without a copy
+	next        []byte          // output queued until the writer goroutine has finished
 }
 
 func newOutbox(conn net.Conn, send func(any)) *outbox {
 	o := &outbox{conn: conn, send: send, timeout: minDrainTimeout}
 	if s, ok := conn.(*tlsserver.Conn); ok {
-		o.secure, o.conn = s, s.Socket()
+		o.tlsConn, o.conn = s, s.Socket()
 	}
 	if sc, ok := o.conn.(syscall.Conn); ok {
 		if raw, err := sc.SyscallConn(); err == nil {
@@ -62,14 +62,14 @@ func (o *outbox) write(b []byte) error {
 	if o.compress {
 		b = compression.AppendBlock(nil, b)
 	}
-	if o.secure != nil {
-		return o.secure.Encrypt(b, o.put)
+	if o.tlsConn != nil {
+		return o.tlsConn.Encrypt(b, o.writeEncoded)
 	}
-	return o.put(b)
+	return o.writeEncoded(b)
 }
 
 // isPlain reports whether the connection is a socket without TLS or compression, which writeShared requires.
-func (o *outbox) isPlain() bool { return o.raw != nil && o.secure == nil && !o.compress }
+func (o *outbox) isPlain() bool { return o.raw != nil && o.tlsConn == nil && !o.compress }
 
 // writeShared writes several buffers with one writev call. If the socket does not accept everything, a goroutine writes
 // the rest: the first and the last buffer are copied for it, and the others must never change. It requires that isPlain
@@ -89,23 +89,23 @@ func (o *outbox) writeShared(parts net.Buffers) error {
 	}
 	for i, p := range parts {
 		sent := min(n, len(p))
-		n, parts[i], o.shared = n-sent, p[sent:], o.shared+len(p)-sent
+		n, parts[i], o.sharedBytes = n-sent, p[sent:], o.sharedBytes+len(p)-sent
 	}
-	if last := len(parts) - 1; o.shared > 0 {
+	if last := len(parts) - 1; o.sharedBytes > 0 {
 		parts[0], parts[last] = bytes.Clone(parts[0]), bytes.Clone(parts[last])
 		o.drainParts(parts...)
 	}
 	return nil
 }
 
-// put writes bytes that are ready for the wire. What the socket does not accept immediately is copied, and written in
+// writeEncoded writes bytes that are ready for the wire. What the socket does not accept immediately is copied, and written in
 // the background.
-func (o *outbox) put(b []byte) error {
+func (o *outbox) writeEncoded(b []byte) error {
 	if o.draining {
 		o.next = append(o.next, b...)
 		return nil
 	}
-	n, err := o.try(b)
+	n, err := o.writeNonBlocking(b)
 	if err != nil || n == len(b) {
 		return err
 	}
@@ -113,16 +113,16 @@ func (o *outbox) put(b []byte) error {
 	return nil
 }
 
-// try writes as much as the socket accepts at once.
-func (o *outbox) try(b []byte) (n int, err error) {
+// writeNonBlocking writes as much as the socket accepts at once.
+func (o *outbox) writeNonBlocking(b []byte) (n int, err error) {
 	if o.raw == nil {
 		return 0, nil
 	}
 	w := writeAttempts.Get().(*writeAttempt)
-	w.rest = b
+	w.unwritten = b
 	waitErr := o.raw.Write(w.run)
-	n, err = len(b)-len(w.rest), w.err
-	w.rest, w.err = nil, nil
+	n, err = len(b)-len(w.unwritten), w.err
+	w.unwritten, w.err = nil, nil
 	writeAttempts.Put(w)
 	return n, errors.Join(err, waitErr)
 }
@@ -130,9 +130,9 @@ func (o *outbox) try(b []byte) (n int, err error) {
 // writeAttempt is the state of one non-blocking write. It is pooled, because a closure for syscall.RawConn.Write would
 // cost three allocations per reply.
 type writeAttempt struct {
-	rest []byte // the bytes that the socket has not accepted
-	err  error
-	run  func(fd uintptr) bool // the method value w.write
+	unwritten []byte // the bytes that the socket has not accepted
+	err       error
+	run       func(fd uintptr) bool // the method value w.write
 }
 
 var writeAttempts = sync.Pool{New: func() any {
@@ -143,10 +143,10 @@ var writeAttempts = sync.Pool{New: func() any {
 
 // write writes until the socket is full. It returns true, so that syscall.RawConn.Write does not wait.
 func (w *writeAttempt) write(fd uintptr) bool {
-	for len(w.rest) > 0 {
-		switch n, err := syscall.Write(int(fd), w.rest); {
+	for len(w.unwritten) > 0 {
+		switch n, err := syscall.Write(int(fd), w.unwritten); {
 		case err == nil:
-			w.rest = w.rest[n:]
+			w.unwritten = w.unwritten[n:]
 		case errors.Is(err, syscall.EAGAIN):
 			return true
 		case !errors.Is(err, syscall.EINTR):
@@ -159,14 +159,14 @@ func (w *writeAttempt) write(fd uintptr) bool {
 
 // drain starts a goroutine that writes b to the socket, and then sends SocketWritten to the actor.
 func (o *outbox) drain(b []byte) {
-	o.writing = b
+	o.ownedBytes = b
 	o.drainParts(b)
 }
 
 func (o *outbox) drainParts(parts ...[]byte) {
 	o.draining = true
-	if o.secure != nil {
-		o.secure.SetWriteInProgress(true)
+	if o.tlsConn != nil {
+		o.tlsConn.SetWriteInProgress(true)
 	}
 	timeout := o.timeout
 	go func() { o.send(&SocketWritten{o.writeAll(parts, timeout)}) }()
@@ -222,13 +222,13 @@ func (o *outbox) writeSome(b []byte) (n int, err error) {
 	return max(n, 0), errors.Join(err, waitErr)
 }
 
-// drained handles the end of the writer goroutine, and starts another if output is queued. Two buffers alternate, so
+// onDrained handles the end of the writer goroutine, and starts another if output is queued. Two buffers alternate, so
 // that a long reply does not keep allocating; both are released once nothing is left to write.
-func (o *outbox) drained(err error) error {
-	written, next := o.writing[:0], o.next
-	o.draining, o.writing, o.shared, o.next = false, nil, 0, nil
-	if o.secure != nil {
-		o.secure.SetWriteInProgress(err != nil)
+func (o *outbox) onDrained(err error) error {
+	written, next := o.ownedBytes[:0], o.next
+	o.draining, o.ownedBytes, o.sharedBytes, o.next = false, nil, 0, nil
+	if o.tlsConn != nil {
+		o.tlsConn.SetWriteInProgress(err != nil)
 	}
 	if err == nil && len(next) > 0 {
 		if cap(written) <= 4*maxPendingOutput {

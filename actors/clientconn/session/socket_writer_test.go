@@ -102,7 +102,7 @@ func TestOutbox_WritesBufferedOutputInOrder(t *testing.T) {
 		got <- b[:n]
 	}()
 	for o.draining {
-		if err := o.drained(wait.Receive(t, drained).Err); err != nil {
+		if err := o.onDrained(wait.Receive(t, drained).Err); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -134,7 +134,7 @@ func TestOutbox_BoundsOutputForAClientThatDoesNotRead(t *testing.T) {
 		if len(o.next) > maxPendingOutput+len(chunk) {
 			t.Errorf("%d bytes are pending, want at most maxPendingOutput and one chunk", len(o.next))
 		}
-		if err := o.drained(wait.Receive(t, drained).Err); err != nil {
+		if err := o.onDrained(wait.Receive(t, drained).Err); err != nil {
 			if !errors.Is(err, os.ErrDeadlineExceeded) {
 				t.Error(err)
 			}
@@ -174,7 +174,7 @@ func TestOutbox_ReportsABrokenSocket(t *testing.T) {
 	client.Close()
 	for err := error(nil); err == nil; { // the first writes may still succeed
 		if o.draining {
-			err = o.drained(wait.Receive(t, drained).Err)
+			err = o.onDrained(wait.Receive(t, drained).Err)
 		} else {
 			err = o.write(make([]byte, 1<<20))
 		}
@@ -194,7 +194,7 @@ func TestOutbox_WorksWithoutAFileDescriptor(t *testing.T) {
 		}
 	}
 	for o.draining {
-		if err := o.drained(wait.Receive(t, drained).Err); err != nil {
+		if err := o.onDrained(wait.Receive(t, drained).Err); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -215,7 +215,7 @@ func TestOutbox_ReusesBuffers(t *testing.T) {
 	piece := make([]byte, maxPooledBuffer)
 	for range 1000 {
 		for !o.hasRoom() {
-			if err := o.drained(wait.Receive(t, drained).Err); err != nil {
+			if err := o.onDrained(wait.Receive(t, drained).Err); err != nil {
 				t.Fatal(err)
 			}
 		}

@@ -11,32 +11,32 @@ import (
 	"troupe/wire"
 )
 
-// tracer is a net.Conn that removes the OpenTelemetry trace context which ClickHouse sends after each request, and
+// traceContextConn is a net.Conn that removes the OpenTelemetry trace context which ClickHouse sends after each request, and
 // which the request's length prefix does not cover. It queues the contexts until the requests are decoded.
-type tracer struct {
+type traceContextConn struct {
 	net.Conn
-	in     *bufio.Reader
-	left   int    // unread bytes of the current request
-	ready  []byte // bytes that Read returns next
-	traces []*wire.TraceParent
+	in        *bufio.Reader
+	remaining int    // unread bytes of the current request
+	pending   []byte // bytes that Read returns next
+	traces    []*wire.TraceParent
 }
 
-func newTracer(c net.Conn) *tracer {
+func newTracer(c net.Conn) *traceContextConn {
 	const size = 4 << 10 // size of the read buffer, and the maximum size of a trace context
-	return &tracer{Conn: c, in: bufio.NewReaderSize(c, size)}
+	return &traceContextConn{Conn: c, in: bufio.NewReaderSize(c, size)}
 }
 
 // Read implements net.Conn. It withholds a request's last byte until the trace context behind it has been read.
-func (t *tracer) Read(b []byte) (n int, err error) {
+func (t *traceContextConn) Read(b []byte) (n int, err error) {
 	switch {
-	case len(t.ready) > 0:
-	case t.left == 0:
-		length := make([]byte, wordSize)
+	case len(t.pending) > 0:
+	case t.remaining == 0:
+		length := make([]byte, lengthPrefixSize)
 		if _, err := io.ReadFull(t.in, length); err != nil {
 			return 0, err
 		}
-		t.ready, t.left = length, max(0, int(int32(binary.BigEndian.Uint32(length))))
-	case t.left == 1:
+		t.pending, t.remaining = length, max(0, int(int32(binary.BigEndian.Uint32(length))))
+	case t.remaining == 1:
 		last, err := t.in.ReadByte()
 		if err != nil {
 			return 0, err
@@ -45,19 +45,19 @@ func (t *tracer) Read(b []byte) (n int, err error) {
 		if err != nil {
 			return 0, err
 		}
-		t.ready, t.left, t.traces = []byte{last}, 0, append(t.traces, p)
+		t.pending, t.remaining, t.traces = []byte{last}, 0, append(t.traces, p)
 	default:
-		n, err = t.in.Read(b[:min(len(b), t.left-1)])
-		t.left -= n
+		n, err = t.in.Read(b[:min(len(b), t.remaining-1)])
+		t.remaining -= n
 		return n, err
 	}
-	n = copy(b, t.ready)
-	t.ready = t.ready[n:]
+	n = copy(b, t.pending)
+	t.pending = t.pending[n:]
 	return n, nil
 }
 
 // readTraceContext reads the trace context that follows a request.
-func (t *tracer) readTraceContext() (*wire.TraceParent, error) {
+func (t *traceContextConn) readTraceContext() (*wire.TraceParent, error) {
 	if has, err := t.in.ReadByte(); err != nil || has == 0 {
 		return nil, err
 	}
@@ -76,7 +76,7 @@ func (t *tracer) readTraceContext() (*wire.TraceParent, error) {
 }
 
 // next returns the trace context of the next complete request.
-func (t *tracer) next() *wire.TraceParent {
+func (t *traceContextConn) next() *wire.TraceParent {
 	p := t.traces[0]
 	t.traces = t.traces[1:]
 	return p

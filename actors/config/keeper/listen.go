@@ -10,15 +10,15 @@ import (
 	"troupe/actors/config/serverlist"
 )
 
-// ports translates the listen addresses and ports for clients, the admin server and Prometheus.
-func (t *translator) ports() {
+// translatePorts translates the listen addresses and ports for clients, the admin server and Prometheus.
+func (t *translator) translatePorts() {
 	hosts, first := t.listenHosts()
 	t.Settings.ListenHosts = map[string][]string{HTTPSPort: hosts}
 	open := func(path, portKey, addressKey string) bool {
 		port := t.get(path)
 		if port.exists() {
-			t.copy(portKey, port)
-			t.put(addressKey, hosts[0], first) // 'troupe status' and other commands connect to this address
+			t.copySetting(portKey, port)
+			t.setKey(addressKey, hosts[0], first) // 'troupe status' and other commands connect to this address
 			t.Settings.ListenHosts[addressKey] = hosts
 		}
 		return port.exists()
@@ -27,22 +27,22 @@ func (t *translator) ports() {
 	if secure := open(keeperServer+"tcp_port_secure", "secureClientPort", "secureClientPortAddress"); !plain && !secure {
 		t.RejectedKeys["clientPort"] = true
 		if t.root.Find(keeperServer+"tcp_port") == nil {
-			t.missing(keeperServer+"tcp_port", "not set, so no client could connect; want a port, usually 9181")
+			t.missingKey(keeperServer+"tcp_port", "not set, so no client could connect; want a port, usually 9181")
 		}
 	}
 	open(keeperServer+"http_control.port", "admin.serverPort", "admin.serverAddress")
 	if open("prometheus.port", "metricsProvider.httpPort", "metricsProvider.httpHost") {
-		t.put("metricsProvider.className", "PrometheusMetricsProvider", t.get("prometheus.port"))
+		t.setKey("metricsProvider.className", "PrometheusMetricsProvider", t.get("prometheus.port"))
 	}
-	t.put("maxClientCnxns", "0", setting{path: "max_connections"})
-	t.copy("maxCnxns", t.get("max_connections"))
+	t.setKey("maxClientCnxns", "0", setting{path: "max_connections"})
+	t.copySetting("maxCnxns", t.get("max_connections"))
 }
 
 // listenHosts returns all listen_host values, sorted by host.rank, and the XML element of the first one. That is the
 // address that this machine is most likely able to bind.
 func (t *translator) listenHosts() (hosts []string, first setting) {
-	all := t.hosts("listen_host")
-	t.Settings.ListenTry = t.boolean(t.get("listen_try"), false) || len(all) == 0
+	all := t.parseHosts("listen_host")
+	t.Settings.ListenTry = t.parseBool(t.get("listen_try"), false) || len(all) == 0
 	if len(all) == 0 {
 		return []string{"127.0.0.1", "::1"}, setting{path: "listen_host"}
 	}
@@ -59,10 +59,10 @@ type host struct {
 	name string // host name or IP address, without IPv6 brackets
 }
 
-// hosts parses the top-level elements with the given name, such as listen_host, and returns the valid hosts.
-func (t *translator) hosts(element string) (all []host) {
+// parseHosts parses the top-level elements with the given name, such as listen_host, and returns the valid hosts.
+func (t *translator) parseHosts(element string) (all []host) {
 	for _, e := range t.root.ChildrenNamed(element) {
-		if s := t.use(setting{e, e.Name}); s.exists() {
+		if s := t.markRead(setting{e, e.Name}); s.exists() {
 			if name, ok := t.peerHost(s); ok {
 				all = append(all, host{s, name})
 			}
@@ -99,13 +99,13 @@ func isLoopback(host string) bool {
 // listenForServers translates the quorum port's listen addresses. As in Keeper, it listens on all interfaces unless
 // interserver_listen_host names some. If this server's own host is a loopback address, it listens only there.
 func (t *translator) listenForServers(own string) {
-	all, k := t.hosts("interserver_listen_host"), &t.Settings
-	ipv6 := t.boolean(t.get(keeperServer+"enable_ipv6"), true)
+	all, k := t.parseHosts("interserver_listen_host"), &t.Settings
+	ipv6 := t.parseBool(t.get(keeperServer+"enable_ipv6"), true)
 	if len(all) > 0 {
 		ipv6 = slices.ContainsFunc(all, func(h host) bool { return net.ParseIP(h.name).To4() == nil })
 	}
 	if len(all) == 0 || slices.ContainsFunc(all, func(h host) bool { return serverlist.IsWildcard(h.name) }) {
-		t.put("quorumListenOnAllIPs", strconv.FormatBool(!isLoopback(own)), setting{path: "interserver_listen_host"})
+		t.setKey("quorumListenOnAllIPs", strconv.FormatBool(!isLoopback(own)), setting{path: "interserver_listen_host"})
 		k.RaftIPv4 = !ipv6 && !isLoopback(own)
 		return
 	}
@@ -121,9 +121,9 @@ func (t *translator) httpControl() {
 	endpoint := func(path string) string {
 		s := t.get(path)
 		if s.exists() && !strings.HasPrefix(s.Text, "/") {
-			t.bad(t.entry(s), "want a path that begins with a slash")
+			t.invalidValue(t.entry(s), "want a path that begins with a slash")
 		}
-		return s.or("")
+		return s.textOr("")
 	}
 	t.Settings.ReadyPath, t.Settings.MetricsPath = endpoint(keeperServer+"http_control.readiness.endpoint"), endpoint("prometheus.endpoint")
 	if s := t.get(keeperServer + "http_control.handlers"); s.exists() && s.Find("defaults") == nil {

@@ -43,20 +43,20 @@ func Translate(path string, readFile func(path string) (string, error)) (*Transl
 	}
 	t := &translator{Translation: Translation{ServerID: wire.Nobody, RejectedKeys: map[string]bool{}}, file: path, root: root, read: map[*keeperfile.Element]bool{}}
 	if root.Find("keeper_server") == nil {
-		t.missing("keeper_server", "not set; a configuration of ClickHouse Keeper has this element, and a zoo.cfg has a line dataDir")
+		t.missingKey("keeper_server", "not set; a configuration of ClickHouse Keeper has this element, and a zoo.cfg has a line dataDir")
 		return &t.Translation, nil
 	}
 	t.Settings.File = true
 	t.get("include_from")
-	t.directories()
-	t.ports()
+	t.translateDirectories()
+	t.translatePorts()
 	t.servers()
-	t.tuning()
-	t.features()
-	t.certificates()
-	t.keyFile()
+	t.translateTuning()
+	t.translateFeatureFlags()
+	t.translateTLS()
+	t.recordKeyFile()
 	t.httpControl()
-	t.access()
+	t.translateAccessControl()
 	t.troupeKeys(setting{root.Find("troupe"), "troupe"})
 	t.listValues(setting{Element: root})
 	t.reportRest(setting{Element: root})
@@ -64,15 +64,15 @@ func Translate(path string, readFile func(path string) (string, error)) (*Transl
 }
 
 // get returns the Keeper setting at a dotted path, and marks it as read, so that it is not reported as ignored.
-func (t *translator) get(path string) setting { return t.below(setting{Element: t.root}, path) }
+func (t *translator) get(path string) setting { return t.readChild(setting{Element: t.root}, path) }
 
-// below returns the setting at a path relative to parent, and marks it as read.
-func (t *translator) below(parent setting, path string) setting {
-	return t.use(parent.child(parent.Find(path), path))
+// readChild returns the setting at a path relative to parent, and marks it as read.
+func (t *translator) readChild(parent setting, path string) setting {
+	return t.markRead(parent.child(parent.Find(path), path))
 }
 
-// use marks a setting as read. A setting whose value cannot be resolved is reported, and then treated as missing.
-func (t *translator) use(s setting) setting {
+// markRead marks a setting as read. A setting whose value cannot be resolved is reported, and then treated as missing.
+func (t *translator) markRead(s setting) setting {
 	if s.Element == nil {
 		return s
 	}
@@ -92,16 +92,16 @@ func (s setting) child(e *keeperfile.Element, name string) setting {
 
 func (s setting) exists() bool { return s.Element != nil }
 
-// or returns the setting's text, or the given default if the configuration lacks the setting.
-func (s setting) or(value string) string {
+// textOr returns the setting's text, or the given default if the configuration lacks the setting.
+func (s setting) textOr(value string) string {
 	if s.exists() {
 		return s.Text
 	}
 	return value
 }
 
-// first returns the setting at the first path that exists in the configuration. Only that one is marked as read.
-func (t *translator) first(paths ...string) setting {
+// firstPresent returns the setting at the first path that exists in the configuration. Only that one is marked as read.
+func (t *translator) firstPresent(paths ...string) setting {
 	for _, path := range paths {
 		if t.root.Find(path) != nil {
 			return t.get(path)
@@ -118,9 +118,9 @@ func (t *translator) entry(s setting) Entry {
 	return Entry{KeeperKey: s.path, KeeperValue: s.Text, ZooCfgKey: s.path, Value: s.Text, File: s.File, Line: s.Line}
 }
 
-// put sets a zoo.cfg key, replacing any earlier value. The last argument is the Keeper setting that the value derives
+// setKey sets a zoo.cfg key, replacing any earlier value. The last argument is the Keeper setting that the value derives
 // from, to which messages will refer.
-func (t *translator) put(name, value string, because setting) {
+func (t *translator) setKey(name, value string, because setting) {
 	e := t.entry(because)
 	e.ZooCfgKey, e.Value = name, value
 	t.ZooCfgEntries = append(slices.DeleteFunc(t.ZooCfgEntries, func(earlier Entry) bool { return earlier.ZooCfgKey == name }), e)
@@ -129,33 +129,33 @@ func (t *translator) put(name, value string, because setting) {
 func (t *translator) warn(e Entry, reason string) {
 	t.Diagnostics = append(t.Diagnostics, Diagnostic{e, SeverityWarning, reason})
 }
-func (t *translator) bad(e Entry, reason string) {
+func (t *translator) invalidValue(e Entry, reason string) {
 	t.Diagnostics = append(t.Diagnostics, Diagnostic{e, SeverityBadValue, reason})
 }
 func (t *translator) refuse(e Entry, reason string) {
 	t.Diagnostics = append(t.Diagnostics, Diagnostic{e, SeverityRefused, reason})
 }
-func (t *translator) missing(path, reason string) { t.refuse(t.entry(setting{path: path}), reason) }
+func (t *translator) missingKey(path, reason string) { t.refuse(t.entry(setting{path: path}), reason) }
 
-// number parses an entry's value as an integer from lowest to highest. Otherwise it reports an error and returns false.
-func (t *translator) number(e Entry, lowest, highest int, what string) (int, bool) {
+// parseInt parses an entry's value as an integer from lowest to highest. Otherwise it reports an error and returns false.
+func (t *translator) parseInt(e Entry, lowest, highest int, what string) (int, bool) {
 	n, err := strconv.Atoi(e.Value)
 	if err != nil || n < lowest || n > highest {
-		t.bad(e, fmt.Sprintf("want %s, from %d to %d", what, lowest, highest))
+		t.invalidValue(e, fmt.Sprintf("want %s, from %d to %d", what, lowest, highest))
 		return 0, false
 	}
 	return n, true
 }
 
-// copy sets the named zoo.cfg key to the text of the Keeper setting s. It does nothing if the file lacks s.
-func (t *translator) copy(name string, s setting) {
+// copySetting sets the named zoo.cfg key to the text of the Keeper setting s. It does nothing if the file lacks s.
+func (t *translator) copySetting(name string, s setting) {
 	if s.exists() {
-		t.put(name, s.Text, s)
+		t.setKey(name, s.Text, s)
 	}
 }
 
-// boolean parses a boolean setting in any of Keeper's spellings. It returns the given default if s is missing or invalid.
-func (t *translator) boolean(s setting, usual bool) bool {
+// parseBool parses a boolean setting in any of Keeper's spellings. It returns the given default if s is missing or invalid.
+func (t *translator) parseBool(s setting, usual bool) bool {
 	if !s.exists() {
 		return usual
 	}
@@ -168,13 +168,13 @@ func (t *translator) boolean(s setting, usual bool) bool {
 	case "false", "no", "off":
 		return false
 	}
-	t.bad(t.entry(s), "want true or false, or 1 or 0")
+	t.invalidValue(t.entry(s), "want true or false, or 1 or 0")
 	return usual
 }
 
 // troupeKeys copies the zoo.cfg keys that are written inside the <troupe> element. They override translated values.
 func (t *translator) troupeKeys(s setting) {
-	if s = t.use(s); !s.exists() {
+	if s = t.markRead(s); !s.exists() {
 		return
 	}
 	if name, is := strings.CutPrefix(s.path, "troupe."); is && len(s.Children) == 0 {
@@ -183,7 +183,7 @@ func (t *translator) troupeKeys(s setting) {
 			return
 		}
 		name = strings.TrimPrefix(name, "zookeeper.")
-		t.copy(name, s)
+		t.copySetting(name, s)
 		delete(t.Settings.ListenHosts, name)
 	}
 	for _, c := range s.Children {
@@ -224,11 +224,11 @@ func (t *translator) reportRest(parent setting) {
 		seen[c.Name] = true
 		switch section := slices.Contains(sections, genericPath(s.path)); {
 		case section && (!again || t.read[c]):
-			t.use(s)
+			t.markRead(s)
 			t.reportRest(s)
 		case t.read[c]:
 		case c.Name == "include": // an unresolved include could contain any key
-			t.use(s)
+			t.markRead(s)
 		default:
 			t.reportUnread(s, again)
 		}

@@ -51,7 +51,7 @@ func (e *Element) ChildrenNamed(name string) (all []*Element) {
 	return all
 }
 
-func (e *Element) has(attribute string) bool {
+func (e *Element) hasAttribute(attribute string) bool {
 	_, ok := e.attributes[attribute]
 	return ok
 }

@@ -84,7 +84,7 @@ func parseYAML(file, text string) (*Element, error) {
 	}
 	root, y := &Element{Name: rootName, File: file, Line: 1}, yamlFile{name: file}
 	for _, n := range document.Content {
-		y.fill(root, n, 0)
+		y.fillElement(root, n, 0)
 	}
 	if y.count > maxElements {
 		return nil, errTooLarge
@@ -101,20 +101,20 @@ type yamlFile struct {
 	count int // nodes so far; above maxElements if the file is too large or too deep
 }
 
-// fill converts a YAML node into the content of an element.
-func (y *yamlFile) fill(e *Element, n *yaml.Node, depth int) {
+// fillElement converts a YAML node into the content of an element.
+func (y *yamlFile) fillElement(e *Element, n *yaml.Node, depth int) {
 	if y.count++; depth > maxDepth || y.count > maxElements {
 		y.count = maxElements + 1
 		return
 	}
 	switch n.Kind {
 	case yaml.AliasNode:
-		y.fill(e, n.Alias, depth+1)
+		y.fillElement(e, n.Alias, depth+1)
 	case yaml.ScalarNode:
 		e.Text = strings.TrimSpace(n.Value)
 	case yaml.SequenceNode:
 		for _, item := range n.Content {
-			y.fill(e, item, depth+1)
+			y.fillElement(e, item, depth+1)
 		}
 	case yaml.MappingNode:
 		for i := 0; i+1 < len(n.Content) && y.count <= maxElements; i += 2 {
@@ -134,20 +134,20 @@ func (y *yamlFile) add(e *Element, key, value *yaml.Node, depth int) {
 		return
 	}
 	if key.Value == "#text" {
-		y.fill(e, value, depth)
+		y.fillElement(e, value, depth)
 		return
 	}
 	if value.Kind != yaml.SequenceNode {
-		y.child(e, key.Value, key.Line, value, depth)
+		y.addChild(e, key.Value, key.Line, value, depth)
 		return
 	}
 	for _, item := range value.Content {
-		y.child(e, key.Value, item.Line, item, depth)
+		y.addChild(e, key.Value, item.Line, item, depth)
 	}
 }
 
-func (y *yamlFile) child(e *Element, name string, line int, content *yaml.Node, depth int) {
+func (y *yamlFile) addChild(e *Element, name string, line int, content *yaml.Node, depth int) {
 	c := &Element{Name: name, File: y.name, Line: line}
 	e.Children = append(e.Children, c)
-	y.fill(c, content, depth)
+	y.fillElement(c, content, depth)
 }

@@ -19,7 +19,7 @@ const defaultIncludeFrom = "/etc/metrika.xml"
 
 // hasIncl reports whether e, or an element below it, has the attribute incl.
 func (e *Element) hasIncl() bool {
-	return e.has("incl") || slices.ContainsFunc(e.Children, (*Element).hasIncl)
+	return e.hasAttribute("incl") || slices.ContainsFunc(e.Children, (*Element).hasIncl)
 }
 
 func isRoot(e *Element) bool { return e.Name == rootName || e.Name == "yandex" }
@@ -94,14 +94,14 @@ func overrideFiles(path string) (files []string, err error) {
 	return slices.Compact(files), nil
 }
 
-// sources are the attributes that take an element's value from elsewhere.
-var sources = []string{"incl", "from_env", "from_zk"}
+// substitutionAttributes are the attributes that take an element's value from elsewhere.
+var substitutionAttributes = []string{"incl", "from_env", "from_zk"}
 
 // mergeKey returns the key by which elements of different files are matched for merging.
 func (e *Element) mergeKey() string {
 	parts := []string{e.Name}
 	for _, name := range slices.Sorted(maps.Keys(e.attributes)) {
-		if name != "replace" && name != "remove" && !slices.Contains(sources, name) {
+		if name != "replace" && name != "remove" && !slices.Contains(substitutionAttributes, name) {
 			parts = append(parts, name, e.attributes[name])
 		}
 	}
@@ -113,7 +113,7 @@ func (e *Element) mergeKey() string {
 func (e *Element) merge(with *Element) {
 	if with.Text != "" || len(with.Children) == 0 {
 		e.Text, e.File, e.Line = with.Text, with.File, with.Line
-		maps.DeleteFunc(e.attributes, func(name, _ string) bool { return slices.Contains(sources, name) })
+		maps.DeleteFunc(e.attributes, func(name, _ string) bool { return slices.Contains(substitutionAttributes, name) })
 	}
 	for name, value := range with.attributes {
 		e.set(name, value)
@@ -125,16 +125,16 @@ func (e *Element) merge(with *Element) {
 	for _, c := range with.Children {
 		at := places[c.mergeKey()]
 		if len(at) == 0 {
-			if !c.has("remove") {
+			if !c.hasAttribute("remove") {
 				e.Children = append(e.Children, c)
 			}
 			continue
 		}
 		places[c.mergeKey()] = at[1:]
 		switch {
-		case c.has("remove"):
+		case c.hasAttribute("remove"):
 			e.Children[at[0]] = nil
-		case c.has("replace"):
+		case c.hasAttribute("replace"):
 			e.Children[at[0]] = c
 		default:
 			e.Children[at[0]].merge(c)
@@ -161,10 +161,10 @@ func (s *substitution) apply(e *Element, depth int) {
 	if name, ok := e.attributes["incl"]; ok {
 		s.include(e, name)
 	}
-	if e.has("from_zk") {
+	if e.hasAttribute("from_zk") {
 		e.UnresolvedReason = "Troupe does not support from_zk: write the value into the file"
 	}
-	if e.has("encrypted_by") {
+	if e.hasAttribute("encrypted_by") {
 		e.UnresolvedReason = "Troupe does not support encrypted_by: use from_env instead"
 	}
 	var children []*Element
@@ -172,7 +172,7 @@ func (s *substitution) apply(e *Element, depth int) {
 		own := *c // copied, because an element may be included in several places
 		s.apply(&own, depth+1)
 		switch {
-		case own.UnresolvedReason != "" && own.has("optional") && own.has("incl"):
+		case own.UnresolvedReason != "" && own.hasAttribute("optional") && own.hasAttribute("incl"):
 		case own.Name == "include" && own.UnresolvedReason == "":
 			children = append(children, own.Children...)
 		default:
@@ -187,7 +187,7 @@ func (s *substitution) include(e *Element, name string) {
 	switch {
 	case len(found) == 0:
 		e.UnresolvedReason = fmt.Sprintf("incl=%q is not in a file that include_from names", name)
-	case e.has("replace"):
+	case e.hasAttribute("replace"):
 		e.Text, e.Children = found[0].Text, found[0].Children
 	default:
 		e.Text, e.Children = e.Text+found[0].Text, slices.Concat(e.Children, found[0].Children)

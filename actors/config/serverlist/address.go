@@ -34,15 +34,15 @@ func (s Server) Equal(other Server) bool { return s.ID == other.ID && s.Line() =
 func (s Server) QuorumAddress() string {
 	var all []string
 	for _, a := range s.Addresses() {
-		all = append(all, a.quorum())
+		all = append(all, a.quorumAddress())
 	}
 	return strings.Join(all, "|")
 }
 
 // FirstQuorumAddress returns host:port of the first address.
-func (s Server) FirstQuorumAddress() string { return s.Addresses()[0].quorum() }
+func (s Server) FirstQuorumAddress() string { return s.Addresses()[0].quorumAddress() }
 
-func (a Address) quorum() string { return net.JoinHostPort(a.Host, strconv.Itoa(a.QuorumPort)) }
+func (a Address) quorumAddress() string { return net.JoinHostPort(a.Host, strconv.Itoa(a.QuorumPort)) }
 
 // addressList formats the server's addresses as Apache ZooKeeper does: sorted by host, and separated by "|".
 func (s Server) addressList() string {

@@ -22,7 +22,7 @@ func KeeperServer(id wire.ServerID, host string, port int, role PeerType) Server
 // IsKeeperReconfig reports whether a reconfig request uses ClickHouse Keeper's syntax rather than ZooKeeper's. A
 // request that only removes servers looks the same in both, so keeperClient decides in that case.
 func IsKeeperReconfig(q *wire.Reconfig, keeperClient bool) bool {
-	joining := parts(q.Joining, ",")
+	joining := splitList(q.Joining, ",")
 	if len(joining) == 0 || q.NewMembers != "" {
 		return keeperClient && q.NewMembers == ""
 	}
@@ -45,11 +45,11 @@ func ReconfigureKeeperStyle(list string, q *wire.Reconfig, rules Rules) (next st
 		return "", wire.BadVersion.Because("a Keeper-style reconfig cannot be conditional: want version -1")
 	case l.Groups.IsHierarchical():
 		return "", errors.New("an ensemble with groups or weights cannot be changed incrementally: give the complete new membership")
-	case len(parts(q.Joining, ","))+len(parts(q.Leaving, ",")) == 0:
+	case len(splitList(q.Joining, ","))+len(splitList(q.Leaving, ",")) == 0:
 		return "", errors.New("the reconfig request is empty: it must name at least one joining or leaving server")
 	}
 	members := slices.Clone(l.Servers)
-	for _, line := range parts(q.Joining, ",") {
+	for _, line := range splitList(q.Joining, ",") {
 		s, err := joiningKeeper(line)
 		if err != nil {
 			return "", fmt.Errorf("%s: %w", properties.TruncateAndEscape(line), err)
@@ -61,7 +61,7 @@ func ReconfigureKeeperStyle(list string, q *wire.Reconfig, rules Rules) (next st
 			return "", fmt.Errorf("server %d is already a member with another address or role: remove it, then add it again", s.ID)
 		}
 	}
-	for _, number := range parts(q.Leaving, ",") {
+	for _, number := range splitList(q.Leaving, ",") {
 		id, err := strconv.ParseInt(number, 10, 32)
 		if err != nil || indexOf(members, wire.ServerID(id)) < 0 {
 			return "", errors.New(properties.TruncateAndEscape(number) + " is not the id of a member")

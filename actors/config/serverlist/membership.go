@@ -24,9 +24,9 @@ type Membership struct {
 }
 
 const (
-	lastLine   = "last="
-	pausedLine = "held="
-	whyLine    = "why="
+	lastIDPrefix = "last="
+	pausedLine   = "held="
+	reasonPrefix = "why="
 )
 
 // Parse parses server.N, group.N and weight.N lines. A version line is ignored, and any other line is an
@@ -50,14 +50,14 @@ func (l *Membership) set(key, value string) error {
 	switch {
 	case key == "version":
 		return nil
-	case key+"=" == lastLine:
+	case key+"=" == lastIDPrefix:
 		last, err := ParseID(value)
 		l.LastID = last
 		return err
 	case key+"=" == pausedLine:
 		l.AutopilotPaused = value == "true"
 		return nil
-	case key+"=" == whyLine:
+	case key+"=" == reasonPrefix:
 		l.ChangeReason = value
 		return nil
 	case isServer:
@@ -111,20 +111,20 @@ func (l Membership) Observers() []wire.ServerID { return l.withRole(Observer) }
 func (l Membership) String() string {
 	text := FormatServers(l.Servers) + l.Groups.String(l.Voters())
 	if l.LastID != 0 {
-		text += fmt.Sprintln(lastLine + fmt.Sprint(l.LastID))
+		text += fmt.Sprintln(lastIDPrefix + fmt.Sprint(l.LastID))
 	}
 	if l.AutopilotPaused {
 		text += pausedLine + "true\n"
 	}
 	if l.ChangeReason != "" {
-		text += whyLine + l.ChangeReason + "\n"
+		text += reasonPrefix + l.ChangeReason + "\n"
 	}
 	return text
 }
 
-// inherit copies LastID and AutopilotPaused from the active membership into the one that a reconfig requests, unless
+// inheritAutopilotState copies LastID and AutopilotPaused from the active membership into the one that a reconfig requests, unless
 // the request itself sets the paused state. It applies only to ensembles that assign server ids themselves.
-func (l *Membership) inherit(was Membership, asked string) {
+func (l *Membership) inheritAutopilotState(was Membership, asked string) {
 	for _, s := range append(slices.Clone(was.Servers), l.Servers...) {
 		l.LastID = max(l.LastID, was.LastID, s.ID)
 	}

@@ -32,7 +32,7 @@ func Reconfigure(list string, q *wire.Reconfig, rules Rules) (next string, err e
 // validate checks the new membership l that a reconfig request has produced, and returns it as text. list is the text
 // of the active membership.
 func validate(list string, l Membership, q *wire.Reconfig, rules Rules) (next string, err error) {
-	if err := unique(l.Servers, rules); err != nil {
+	if err := checkUniqueAddresses(l.Servers, rules); err != nil {
 		return "", err
 	}
 	if rules.AssignsServerIDs {
@@ -40,7 +40,7 @@ func validate(list string, l Membership, q *wire.Reconfig, rules Rules) (next st
 		if err != nil {
 			return "", err
 		}
-		l.inherit(was, q.NewMembers)
+		l.inheritAutopilotState(was, q.NewMembers)
 	} else { // drop the autopilot's metadata lines, which earlier releases cannot parse
 		l.LastID, l.AutopilotPaused, l.ChangeReason = 0, false, ""
 	}
@@ -93,15 +93,15 @@ func applyIncremental(servers []Server, q *wire.Reconfig) ([]Server, error) {
 	without := func(id wire.ServerID) {
 		servers = slices.DeleteFunc(servers, func(s Server) bool { return s.ID == id })
 	}
-	for _, number := range parts(q.Leaving, ",") {
+	for _, number := range splitList(q.Leaving, ",") {
 		id, err := strconv.ParseInt(number, 10, 64)
 		if err != nil {
 			return nil, wire.MarshallingError.Because(properties.TruncateAndEscape(number) + " is not a server id")
 		}
 		without(wire.ServerID(id))
 	}
-	for _, line := range parts(q.Joining, ",") {
-		s, err := joining(line)
+	for _, line := range splitList(q.Joining, ",") {
+		s, err := parseJoiningServer(line)
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", properties.TruncateAndEscape(line), err)
 		}
@@ -111,9 +111,9 @@ func applyIncremental(servers []Server, q *wire.Reconfig) ([]Server, error) {
 	return servers, nil
 }
 
-// joining parses a joining server. Its id follows the last dot, since clients may omit the word "server".
-func joining(line string) (Server, error) {
-	sides := parts(line, "=")
+// parseJoiningServer parses a joining server. Its id follows the last dot, since clients may omit the word "server".
+func parseJoiningServer(line string) (Server, error) {
+	sides := splitList(line, "=")
 	if len(sides) != 2 {
 		return Server{}, errors.New("want server.N=" + strings.TrimPrefix(serverForm, "want "))
 	}
@@ -129,8 +129,8 @@ func joining(line string) (Server, error) {
 	return s, err
 }
 
-// parts splits a list, and leaves out white space and empty parts.
-func parts(list, separator string) (all []string) {
+// splitList splits a list, and leaves out white space and empty parts.
+func splitList(list, separator string) (all []string) {
 	for part := range strings.SplitSeq(list, separator) {
 		if part = properties.TrimSpace(part); part != "" {
 			all = append(all, part)
@@ -139,8 +139,8 @@ func parts(list, separator string) (all []string) {
 	return all
 }
 
-// unique returns an error if two servers use the same host and port.
-func unique(servers []Server, rules Rules) error {
+// checkUniqueAddresses returns an error if two servers use the same host and port.
+func checkUniqueAddresses(servers []Server, rules Rules) error {
 	taken := make(map[string]wire.ServerID)
 	for _, s := range servers {
 		for _, a := range s.Addresses() {

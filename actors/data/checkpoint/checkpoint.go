@@ -49,17 +49,17 @@ type Disk interface {
 
 // Writer is the actor that writes checkpoints.
 type Writer struct {
-	disk   Disk
-	log    *actor.PID
-	busy   *sync.WaitGroup
-	packer *schema.Packer
-	last   wire.Zxid // zxid of the last checkpoint
+	disk      Disk
+	log       *actor.PID
+	diskUsers *sync.WaitGroup
+	packer    *schema.Packer
+	lastZxid  wire.Zxid // zxid of the last checkpoint
 }
 
 // New returns the checkpoint writer. last is the zxid of the checkpoint on disk. The caller must wait on busy, which
 // counts writes in progress, before closing disk.
 func New(disk Disk, log *actor.PID, last wire.Zxid, busy *sync.WaitGroup) *Writer {
-	return &Writer{disk: disk, log: log, busy: busy, packer: schema.NewPacker(), last: last}
+	return &Writer{disk: disk, log: log, diskUsers: busy, packer: schema.NewPacker(), lastZxid: last}
 }
 
 // Receive implements actor.Actor.
@@ -73,15 +73,15 @@ func (w *Writer) Receive(c actor.Context) {
 }
 
 func (w *Writer) onSave(c actor.Context, m *Save) {
-	w.busy.Add(1)
-	defer w.busy.Done()
+	w.diskUsers.Add(1)
+	defer w.diskUsers.Done()
 	if err := w.disk.Commit(Encode(w.packer, m.Snapshot)); err != nil {
 		panic(fmt.Errorf("cannot write the checkpoint at zxid %v: %w", m.Snapshot.Zxid, err))
 	}
 	// The log keeps the records between the last two checkpoints, so that a slightly lagging learner can catch up
 	// without a snapshot transfer.
-	c.Send(w.log, &txlog.Trim{Below: w.last + 1})
-	w.last = m.Snapshot.Zxid
+	c.Send(w.log, &txlog.Trim{Below: w.lastZxid + 1})
+	w.lastZxid = m.Snapshot.Zxid
 	c.Send(m.ReplyTo, &Saved{m.Snapshot.Zxid})
 }
 

@@ -11,14 +11,14 @@ func CountFailures(disk Disk, failed *atomic.Int64) Disk { return countingDisk{d
 
 type countingDisk struct {
 	Disk
-	failed *atomic.Int64
+	failures *atomic.Int64
 }
 
 // Commit implements Disk.
 func (d countingDisk) Commit(c *snapshot.Checkpoint) error {
 	err := d.Disk.Commit(c)
 	if err != nil {
-		d.failed.Add(1)
+		d.failures.Add(1)
 	}
 	return err
 }

@@ -52,7 +52,7 @@ func LockDataDir(dataDir string) (*PidFile, error) {
 		if err := lock(f, dataDir); err != nil {
 			return nil, errors.Join(err, f.Close())
 		}
-		if current(f, path) {
+		if isFileAtPath(f, path) {
 			if err := write(f); err != nil {
 				return nil, errors.Join(fmt.Errorf("cannot write the pid file %s: %w", path, err), f.Close())
 			}
@@ -77,8 +77,8 @@ func lock(f *os.File, dataDir string) error {
 	return nil
 }
 
-// current reports whether the open file is still the one at the given path, and has not been removed or replaced.
-func current(f *os.File, path string) bool {
+// isFileAtPath reports whether the open file is still the one at the given path, and has not been removed or replaced.
+func isFileAtPath(f *os.File, path string) bool {
 	mine, err := f.Stat()
 	if err != nil {
 		return false

@@ -48,7 +48,7 @@ func ActivateStagedRestore(cfg *config.Config, suffix string) (quarantined []str
 	}
 	quarantined, err = FinishRestoreActivation(cfg)
 	if err != nil && len(quarantined) == 0 && exists(filepath.Join(dirs[0], StagingDir, "troupe")) {
-		return nil, errors.Join(errors.Unwrap(err), endSwitch(cfg))
+		return nil, errors.Join(errors.Unwrap(err), removeCommitMarker(cfg))
 	}
 	return quarantined, err
 }
@@ -64,7 +64,7 @@ func FinishRestoreActivation(cfg *config.Config) (quarantined []string, err erro
 		if err != nil {
 			break
 		}
-		err = switchIn(dir, string(suffix))
+		err = activateStagedDir(dir, string(suffix))
 		for _, name := range []string{"troupe", apacheDir} {
 			if path := filepath.Join(dir, name+string(suffix)); exists(path) {
 				quarantined = append(quarantined, path)
@@ -72,7 +72,7 @@ func FinishRestoreActivation(cfg *config.Config) (quarantined []string, err erro
 		}
 	}
 	if err == nil {
-		err = endSwitch(cfg)
+		err = removeCommitMarker(cfg)
 	}
 	if err != nil {
 		return quarantined, fmt.Errorf("the restore is incomplete: %w. Fix the cause; the next start of the server finishes the restore", err)
@@ -80,9 +80,9 @@ func FinishRestoreActivation(cfg *config.Config) (quarantined []string, err erro
 	return quarantined, nil
 }
 
-// switchIn performs the remaining renames in one data directory: it quarantines the old data, and moves the staged data
+// activateStagedDir performs the remaining renames in one data directory: it quarantines the old data, and moves the staged data
 // into their place.
-func switchIn(dir, suffix string) error {
+func activateStagedDir(dir, suffix string) error {
 	fresh, used, apache := filepath.Join(dir, StagingDir, "troupe"), filepath.Join(dir, "troupe"), filepath.Join(dir, apacheDir)
 	if !exists(fresh) {
 		_, err := os.Lstat(used) // fail if the data directory is missing, as when its disk is not mounted
@@ -101,7 +101,7 @@ func switchIn(dir, suffix string) error {
 	return durable.Rename(fresh, used)
 }
 
-func endSwitch(cfg *config.Config) error {
+func removeCommitMarker(cfg *config.Config) error {
 	return errors.Join(os.Remove(switchPath(cfg)), durable.SyncDir(filepath.Dir(switchPath(cfg))))
 }
 

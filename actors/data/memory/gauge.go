@@ -16,18 +16,18 @@ type PressureGauge struct {
 	SoftLimit int64
 	Log       zerolog.Logger
 
-	mu        sync.Mutex // the previous leader or follower actor may still call Sample while the next one starts
-	level     level
-	collected time.Time // when Sample last forced a garbage collection
+	mu           sync.Mutex // the previous leader or follower actor may still call Sample while the next one starts
+	level        pressureLevel
+	lastForcedGC time.Time // when Sample last forced a garbage collection
 }
 
-// level is the memory pressure that was last logged.
-type level int
+// pressureLevel is the memory pressure that was last logged.
+type pressureLevel int
 
 const (
-	fine level = iota
-	high
-	full
+	pressureNormal pressureLevel = iota
+	pressureHigh
+	pressureFull
 )
 
 // hysteresis is how many percentage points usage must fall below a threshold before the level drops, so that it does
@@ -46,43 +46,43 @@ func (g *PressureGauge) Sample() (percent int, isFull bool) {
 	if g.SoftLimit > 0 { // scale the usage so that reaching SoftLimit equals FullPercent
 		percent = max(percent, int(UsedBytes()*int64(g.FullPercent)/g.SoftLimit))
 	}
-	if g.step(percent) {
+	if g.updateLevel(percent) {
 		g.logLevel(percent)
 	}
-	if g.level == full && time.Since(g.collected) > collectEvery {
-		g.collected = time.Now()
+	if g.level == pressureFull && time.Since(g.lastForcedGC) > collectEvery {
+		g.lastForcedGC = time.Now()
 		go runtime.GC()
 	}
-	return percent, g.level == full
+	return percent, g.level == pressureFull
 }
 
-// step updates the memory pressure level for the given usage, and reports whether the level has changed.
-func (g *PressureGauge) step(percent int) (changed bool) {
+// updateLevel updates the memory pressure level for the given usage, and reports whether the level has changed.
+func (g *PressureGauge) updateLevel(percent int) (changed bool) {
 	was := g.level
-	slack := func(l level) int {
+	slack := func(l pressureLevel) int {
 		if was >= l {
 			return hysteresis
 		}
 		return 0
 	}
 	switch {
-	case g.FullPercent > 0 && percent >= g.FullPercent-slack(full):
-		g.level = full
-	case percent >= WarnPercent-slack(high):
-		g.level = high
+	case g.FullPercent > 0 && percent >= g.FullPercent-slack(pressureFull):
+		g.level = pressureFull
+	case percent >= WarnPercent-slack(pressureHigh):
+		g.level = pressureHigh
 	default:
-		g.level = fine
+		g.level = pressureNormal
 	}
 	return g.level != was
 }
 
 func (g *PressureGauge) logLevel(percent int) {
-	if g.level == fine {
+	if g.level == pressureNormal {
 		g.Log.Info().Str("code", "memory_recovered").Int("percent", percent).Msg("this server's memory use is back below the threshold")
 		return
 	}
 	log := g.Log.With().Int("percent", percent).Int64("limit", GoMemoryLimit()).Int("memory.fullAt", g.FullPercent).Logger()
-	if g.level == full {
+	if g.level == pressureFull {
 		log.Warn().Str("code", "memory_full").Msg("this server's memory is full: writes that add data are rejected unless a quorum of servers still has free memory. " +
 			"Give the servers more memory, or delete znodes. memory.fullAt sets the threshold (0 disables the check)")
 		return

@@ -16,15 +16,15 @@ func TestMemoryPressure_LevelsHaveHysteresis(t *testing.T) {
 	g := PressureGauge{FullPercent: RefusePercent, Log: zerolog.New(&log)}
 	for _, c := range []struct {
 		percent int
-		level   level
-	}{{79, fine}, {80, high}, {78, high}, {77, fine}, {91, full}, {88, full}, {87, high}, {89, high}, {90, full}, {10, fine}} {
+		level   pressureLevel
+	}{{79, pressureNormal}, {80, pressureHigh}, {78, pressureHigh}, {77, pressureNormal}, {91, pressureFull}, {88, pressureFull}, {87, pressureHigh}, {89, pressureHigh}, {90, pressureFull}, {10, pressureNormal}} {
 		was := g.level
-		if changed := g.step(c.percent); g.level != c.level || changed != (was != c.level) {
+		if changed := g.updateLevel(c.percent); g.level != c.level || changed != (was != c.level) {
 			t.Errorf("%d %%: level %d, want %d", c.percent, g.level, c.level)
 		}
 	}
-	if g.FullPercent = 0; !g.step(120) || g.level != high {
-		t.Errorf("with FullPercent disabled: level = %d, want a change to %d", g.level, high)
+	if g.FullPercent = 0; !g.updateLevel(120) || g.level != pressureHigh {
+		t.Errorf("with FullPercent disabled: level = %d, want a change to %d", g.level, pressureHigh)
 	}
 	defer debug.SetMemoryLimit(debug.SetMemoryLimit(liveBytes()))
 	g.FullPercent = RefusePercent

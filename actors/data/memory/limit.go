@@ -39,17 +39,17 @@ var requestedLimit = debug.SetMemoryLimit(-1)
 // returns the result. Call it before loading any data.
 func SetGoMemoryLimit() Limit {
 	l := SystemLimit()
-	if l.Bytes -= reserve(l.Bytes); requestedLimit < l.Bytes {
+	if l.Bytes -= reservedBytes(l.Bytes); requestedLimit < l.Bytes {
 		l = Limit{requestedLimit, memLimitEnv}
 	}
 	debug.SetMemoryLimit(l.Bytes)
 	return l
 }
 
-// reserve returns the part of a system memory limit that is kept back from Go. The kernel also charges the binary's
+// reservedBytes returns the part of a system memory limit that is kept back from Go. The kernel also charges the binary's
 // pages, socket buffers, page tables and dirty file pages to the process, and LevelDB needs some page cache. In
 // measurements, 10% covered all of these; the minimum of 16 MiB covers the binary.
-func reserve(limit int64) int64 { return min(max(limit/10, 16<<20), limit/2) }
+func reservedBytes(limit int64) int64 { return min(max(limit/10, 16<<20), limit/2) }
 
 // GoMemoryLimit returns how much memory Go may use: the lower of its own limit and the system's limit less the reserve.
 func GoMemoryLimit() int64 {
@@ -57,5 +57,5 @@ func GoMemoryLimit() int64 {
 	if system == 0 {
 		system = SystemLimit().Bytes
 	}
-	return min(debug.SetMemoryLimit(-1), system-reserve(system))
+	return min(debug.SetMemoryLimit(-1), system-reservedBytes(system))
 }

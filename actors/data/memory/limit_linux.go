@@ -26,7 +26,7 @@ func limits() (all []Limit) {
 			}
 		}
 	}
-	return append(all, atStart()...)
+	return append(all, limitsAtStart()...)
 }
 
 // cgroupLimit parses the memory limit from the text of a cgroup file, and reports whether a limit is set. In cgroup v1,
@@ -54,7 +54,7 @@ func cgroupFiles(mounts, groups string) (files []string) {
 		switch {
 		case kind[0] == "cgroup2":
 			names = []string{"memory.max", "memory.high"} // above memory.high, the kernel slows the process down until it hardly runs
-		case kind[0] == "cgroup" && has(kind[2], "memory"):
+		case kind[0] == "cgroup" && listContains(kind[2], "memory"):
 			names, controller = []string{"memory.limit_in_bytes"}, "memory"
 		default:
 			continue
@@ -79,15 +79,15 @@ func cgroupFiles(mounts, groups string) (files []string) {
 // controller, or is "" for cgroup v2.
 func cgroupOf(groups, controller string) string {
 	for line := range strings.Lines(groups) {
-		if f := strings.SplitN(strings.TrimSpace(line), ":", 3); len(f) == 3 && has(f[1], controller) {
+		if f := strings.SplitN(strings.TrimSpace(line), ":", 3); len(f) == 3 && listContains(f[1], controller) {
 			return f[2]
 		}
 	}
 	return "/"
 }
 
-// has reports whether a comma-separated list contains a name.
-func has(list, name string) bool { return strings.Contains(","+list+",", ","+name+",") }
+// listContains reports whether a comma-separated list contains a name.
+func listContains(list, name string) bool { return strings.Contains(","+list+",", ","+name+",") }
 
 // relativeCgroup returns the path of a cgroup relative to root, the cgroup at which a mount is rooted. A container often has its
 // own cgroup as the mount's root, while /proc shows the host's path for that cgroup.
@@ -103,7 +103,7 @@ func relativeCgroup(root, group string) string {
 // MiB more if it calls the C library.
 const threadReserve = 128 << 20
 
-var atStart = sync.OnceValue(processLimits)
+var limitsAtStart = sync.OnceValue(processLimits)
 
 // processLimits returns the limits of "ulimit -v" and "ulimit -d". Both count reserved but unused memory, such as
 // thread stacks, so what is reserved at startup is subtracted.

@@ -53,7 +53,7 @@ func TestApplyLimit_TakesTheLowerOfGOMEMLIMITAndTheSystemsLimit(t *testing.T) {
 	defer debug.SetMemoryLimit(debug.SetMemoryLimit(-1))
 	defer func(was int64) { requestedLimit = was }(requestedLimit)
 	system := SystemLimit()
-	system.Bytes -= reserve(system.Bytes)
+	system.Bytes -= reservedBytes(system.Bytes)
 	for limit, want := range map[int64]Limit{math.MaxInt64: system, 2 * system.Bytes: system, 123456789: {123456789, memLimitEnv}} {
 		requestedLimit = limit
 		debug.SetMemoryLimit(limit)

@@ -12,7 +12,7 @@ const (
 	// Startup, checkpoints and snapshot transfers need temporary memory: a fixed amount (24 MiB) plus a fraction of the
 	// data size (1/10). Under a small memory limit, the fixed amount is capped at maxWorkPercent of the limit, so that
 	// an empty server still has headroom.
-	work, workShare, maxWorkPercent = 24 << 20, 10, 30
+	workingMemoryBytes, workingMemoryShare, maxWorkPercent = 24 << 20, 10, 30
 )
 
 // closeBytesPerEphemeral is the temporary memory that closing a session needs per ephemeral: its path, and the old
@@ -28,7 +28,7 @@ func ReserveForEphemerals(ephemerals int) { maxEphemerals.Store(int64(ephemerals
 // UsedBytes estimates the memory that this process needs: the live heap, plus a reserve for temporary allocations.
 func UsedBytes() int64 {
 	lives := liveBytes()
-	return lives + max(lives/workShare, closeBytesPerEphemeral*maxEphemerals.Load()) + min(work, GoMemoryLimit()/100*maxWorkPercent)
+	return lives + max(lives/workingMemoryShare, closeBytesPerEphemeral*maxEphemerals.Load()) + min(workingMemoryBytes, GoMemoryLimit()/100*maxWorkPercent)
 }
 
 // UsedPercent returns UsedBytes as a percentage of GoMemoryLimit. It can exceed 100.
@@ -37,7 +37,7 @@ func UsedPercent() int { return int(UsedBytes() * 100 / max(GoMemoryLimit(), 1))
 // Headroom returns how many more bytes of data fit before the process is full.
 func Headroom() int64 {
 	free := GoMemoryLimit()/100*RefusePercent - UsedBytes()
-	return max(free-free/workShare, 0)
+	return max(free-free/workingMemoryShare, 0)
 }
 
 // GCCycles returns the number of completed garbage collections. UsedBytes reflects the heap as of the last one.

@@ -6,9 +6,9 @@ import (
 	"troupe/wire"
 )
 
-// save begins to capture a snapshot for a checkpoint.
-func (t *Tree) save(c actor.Context) {
-	t.saving, t.records, t.bytes = true, 0, 0
+// startCheckpoint begins to capture a snapshot for a checkpoint.
+func (t *Tree) startCheckpoint(c actor.Context) {
+	t.pendingCheckpoint, t.recordsSinceCheckpoint, t.bytesSinceCheckpoint = true, 0, 0
 	t.o.Tree.BeginSnapshot()
 	c.Send(c.Self(), &captureChunk{})
 }
@@ -16,13 +16,13 @@ func (t *Tree) save(c actor.Context) {
 // onSave handles a SaveCheckpoint request. The reply is sent once a checkpoint contains everything applied so far.
 func (t *Tree) onSave(c actor.Context) {
 	now := t.o.Tree.AppliedZxid()
-	if !t.saving && t.records == 0 {
+	if !t.pendingCheckpoint && t.recordsSinceCheckpoint == 0 {
 		t.respond(c, &CheckpointSaved{now})
 		return
 	}
-	t.checkpointWaiters = append(t.checkpointWaiters, waiter{t.sender, now})
-	if !t.saving && !t.copy.active {
-		t.save(c)
+	t.checkpointWaiters = append(t.checkpointWaiters, zxidWaiter{t.sender, now})
+	if !t.pendingCheckpoint && !t.copy.active {
+		t.startCheckpoint(c)
 	}
 }
 
@@ -34,6 +34,6 @@ func (t *Tree) onSaved(c actor.Context, at wire.Zxid) {
 		t.checkpointWaiters = t.checkpointWaiters[1:]
 	}
 	if len(t.checkpointWaiters) > 0 && !t.copy.active {
-		t.save(c)
+		t.startCheckpoint(c)
 	}
 }

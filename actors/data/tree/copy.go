@@ -52,7 +52,7 @@ func (t *Tree) onEndCopy(c actor.Context, m *EndCopy) {
 		}
 	}
 	t.copy = copyState{}
-	if !t.saving && len(t.checkpointWaiters) > 0 {
-		t.save(c)
+	if !t.pendingCheckpoint && len(t.checkpointWaiters) > 0 {
+		t.startCheckpoint(c)
 	}
 }

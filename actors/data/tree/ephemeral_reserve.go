@@ -6,9 +6,9 @@ import (
 	"troupe/wire/schema"
 )
 
-// largest identifies the session with the most ephemerals. Closing a session needs temporary memory for each of its
+// largestSession identifies the session with the most ephemerals. Closing a session needs temporary memory for each of its
 // ephemerals, and the server must keep that much in reserve even when its memory is full.
-type largest struct {
+type largestSession struct {
 	id         wire.SessionID
 	ephemerals int // the peak number of ephemerals that the session has owned
 }
@@ -19,10 +19,10 @@ const minTrackedEphemerals = 1000
 
 // findLargest scans all sessions for the one with the most ephemerals.
 func (t *Tree) findLargest() {
-	t.largest = largest{}
+	t.largest = largestSession{}
 	t.o.Tree.Sessions(func(id wire.SessionID, _ schema.Session, ephemerals int) {
 		if ephemerals > max(minTrackedEphemerals, t.largest.ephemerals) {
-			t.largest = largest{id, ephemerals}
+			t.largest = largestSession{id, ephemerals}
 		}
 	})
 	memory.ReserveForEphemerals(t.largest.ephemerals)
@@ -36,7 +36,7 @@ func (t *Tree) trackLargestSession(r *schema.Record) {
 	}
 	switch n := t.o.Tree.EphemeralCount(r.Session); {
 	case n > max(minTrackedEphemerals, t.largest.ephemerals):
-		t.largest = largest{r.Session, n}
+		t.largest = largestSession{r.Session, n}
 		memory.ReserveForEphemerals(n)
 	case r.Session == t.largest.id && n < t.largest.ephemerals/2:
 		t.findLargest()

@@ -28,15 +28,15 @@ func TestLargestSession_ReservesMemoryForDeletingItsEphemerals(t *testing.T) {
 			apply(wire.SessionID(id), &wire.Create{Kind: wire.OpCreate, Path: fmt.Sprintf("/%d-%d", id, i), ACL: wire.OpenACL, Mode: wire.ModeEphemeral})
 		}
 	}
-	if tree.largest != (largest{2, 3 * minTrackedEphemerals}) {
+	if tree.largest != (largestSession{2, 3 * minTrackedEphemerals}) {
 		t.Errorf("got %+v; want the size of the largest session", tree.largest)
 	}
 	apply(2, &wire.CloseSession{})
-	if tree.largest != (largest{1, 2 * minTrackedEphemerals}) {
+	if tree.largest != (largestSession{1, 2 * minTrackedEphemerals}) {
 		t.Errorf("after the largest session was closed: largest = %+v, want session 1", tree.largest)
 	}
 	apply(1, &wire.CloseSession{})
-	if tree.largest != (largest{}) {
+	if tree.largest != (largestSession{}) {
 		t.Errorf("with few ephemerals left: largest = %+v, want none", tree.largest)
 	}
 	before := memory.UsedBytes()

@@ -17,16 +17,16 @@ type envelope struct {
 	applied int // if message is a Commit, the number of its records applied so far
 }
 
-// inOrder handles a message, or queues it while earlier records are still being applied in chunks. Ordinary client
+// handleInOrder handles a message, or queues it while earlier records are still being applied in chunks. Ordinary client
 // reads bypass this queue.
-func (t *Tree) inOrder(c actor.Context, l envelope) {
+func (t *Tree) handleInOrder(c actor.Context, l envelope) {
 	if len(t.deferred) > 0 {
 		t.deferred = append(t.deferred, l)
 		return
 	}
-	if t.chunkBudget = sliceWork; !t.receiveInOrder(c, &l) {
+	if t.chunkBudget = changesPerChunk; !t.receiveInOrder(c, &l) {
 		t.deferred = append(t.deferred, l)
-		c.Send(c.Self(), &resume{})
+		c.Send(c.Self(), &resumeDeferred{})
 	}
 }
 
@@ -34,25 +34,25 @@ func (t *Tree) inOrder(c actor.Context, l envelope) {
 // later requests of its connection, queue behind the deferred messages. A pending LongRead runs before the next record,
 // so without this queueing a client that repeats one could starve all writes.
 func (t *Tree) onRequests(c actor.Context, m *responder.Requests) {
-	if len(t.deferred) == 0 || t.queued[m.Conn] == 0 && !t.HasLongRead(m) {
+	if len(t.deferred) == 0 || t.deferredByConn[m.Conn] == 0 && !t.HasLongRead(m) {
 		t.HandleRequests(m)
 		return
 	}
-	t.queued[m.Conn]++
-	t.inOrder(c, envelope{message: m})
+	t.deferredByConn[m.Conn]++
+	t.handleInOrder(c, envelope{message: m})
 }
 
 // onDeferredReads answers a batch of reads that had to wait in the queue of deferred messages.
 func (t *Tree) onDeferredReads(m *responder.Requests) {
-	if t.queued[m.Conn]--; t.queued[m.Conn] == 0 {
-		delete(t.queued, m.Conn)
+	if t.deferredByConn[m.Conn]--; t.deferredByConn[m.Conn] == 0 {
+		delete(t.deferredByConn, m.Conn)
 	}
 	t.HandleRequests(m)
 }
 
 // resume processes deferred messages until the work budget of one chunk is spent, and reschedules itself if any remain.
 func (t *Tree) resume(c actor.Context) {
-	t.chunkBudget = sliceWork
+	t.chunkBudget = changesPerChunk
 	for done := true; done && len(t.deferred) > 0 && t.chunkBudget > 0; {
 		done = t.receiveInOrder(c, &t.deferred[0])
 		t.queueDryRuns()
@@ -64,7 +64,7 @@ func (t *Tree) resume(c actor.Context) {
 		done = t.queueLongReads() || done
 	}
 	if len(t.deferred) > 0 {
-		c.Send(c.Self(), &resume{})
+		c.Send(c.Self(), &resumeDeferred{})
 		return
 	}
 	t.deferred = nil
@@ -93,10 +93,10 @@ func (t *Tree) apply(r *schema.Record) (out znode.Outcome, done bool) {
 	if !t.InProgress() {
 		work := t.EstimateChanges(r)
 		t.chunkBudget -= work
-		if work <= sliceWork || !t.CanApplyInChunks() {
+		if work <= changesPerChunk || !t.CanApplyInChunks() {
 			return t.Apply(r), true
 		}
-		t.BeginChunkedApply(r, sliceWork)
+		t.BeginChunkedApply(r, changesPerChunk)
 	}
 	t.chunkBudget = 0
 	return t.RunNextChunk()
@@ -105,7 +105,7 @@ func (t *Tree) apply(r *schema.Record) (out znode.Outcome, done bool) {
 // runDryRunChunk runs the next chunk of a dry run, which evaluates a large write without applying it.
 func (t *Tree) runDryRunChunk(m responder.IncrementalDryRun) (done bool) {
 	if !t.InProgress() {
-		t.BeginDryRun(m, sliceWork)
+		t.BeginDryRun(m, changesPerChunk)
 	}
 	t.chunkBudget = 0
 	_, done = t.RunNextChunk()
@@ -115,7 +115,7 @@ func (t *Tree) runDryRunChunk(m responder.IncrementalDryRun) (done bool) {
 // runLongReadChunk runs the next chunk of a read that visits many znodes, such as a recursive list.
 func (t *Tree) runLongReadChunk(m responder.LongRead) (done bool) {
 	if !t.InProgress() {
-		t.BeginRead(m, sliceWork)
+		t.BeginRead(m, changesPerChunk)
 	}
 	t.chunkBudget = 0
 	_, done = t.RunNextChunk()

@@ -20,7 +20,7 @@ import (
 // TestTree_ReadsDoNotWaitForALargeTransaction: a read is answered while a transaction that deletes many ephemerals is
 // still being applied. The next write and session listings wait for that transaction, in order.
 func TestTree_ReadsDoNotWaitForALargeTransaction(t *testing.T) {
-	const ephemerals = 20 * sliceWork
+	const ephemerals = 20 * changesPerChunk
 	system := actor.NewActorSystem(actor.WithLoggerFactory(supervise.LoggerFactory(zerolog.Nop())))
 	defer system.Shutdown()
 	var zxid wire.Zxid
@@ -87,7 +87,7 @@ func TestTree_LongReadsDoNotStarveWrites(t *testing.T) {
 		q := &wire.Create{Kind: wire.OpCreate, Path: fmt.Sprint("/", i), ACL: wire.OpenACL}
 		return schema.Record{Zxid: wire.Zxid(i), ClusterVersion: schema.MaxClusterVersion, Op: q.Op(), Request: q}
 	}
-	const znodes, lists = 40 * sliceWork, 10
+	const znodes, lists = 40 * changesPerChunk, 10
 	for i := range znodes {
 		r := create(1 + i)
 		txn, _ := znode.Evaluate(content, &r)
@@ -139,7 +139,7 @@ func TestTree_ReadsDoNotWaitForALargeDryRun(t *testing.T) {
 		system.Root.Send(pid, &responder.Attach{Conn: conn, Session: session, Generation: 1, Password: []byte("local")})
 	}
 	m := &wire.Multi{}
-	for range 20 * sliceWork {
+	for range 20 * changesPerChunk {
 		m.Ops = append(m.Ops, &wire.Check{Path: "/", Version: -1})
 	}
 	m.Ops = append(m.Ops, &wire.Check{Path: "/none", Version: -1})
@@ -171,7 +171,7 @@ func TestTree_DryRunIsAnsweredBeforeLeaderLossIsHandled(t *testing.T) {
 	system.Root.Send(pid, &responder.Attach{Conn: 1, Session: 1, Generation: 1, Password: []byte("local")})
 	large := func(zxid wire.Zxid) schema.Record {
 		m := &wire.Multi{}
-		for range 20 * sliceWork {
+		for range 20 * changesPerChunk {
 			m.Ops = append(m.Ops, &wire.Check{Path: "/", Version: -1})
 		}
 		var e wire.Encoder

@@ -91,7 +91,7 @@ type (
 
 // Messages that the tree sends to itself.
 type (
-	captureChunk struct{} // captures the next chunk of a checkpoint
-	resume       struct{} // resumes work that is done in chunks
-	reclaim      struct{} // frees some watches of connections that have ended
+	captureChunk   struct{} // captures the next chunk of a checkpoint
+	resumeDeferred struct{} // resumes work that is done in chunks
+	reclaimWatches struct{} // frees some watches of connections that have ended
 )

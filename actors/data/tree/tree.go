@@ -21,9 +21,9 @@ import (
 // microseconds.
 const sliceNodes = 2000
 
-// sliceWork is how many znode changes the actor applies before it handles other messages. That takes about five
+// changesPerChunk is how many znode changes the actor applies before it handles other messages. That takes about five
 // milliseconds.
-const sliceWork = 1500
+const changesPerChunk = 1500
 
 // Options configure the tree actor.
 type Options struct {
@@ -46,30 +46,30 @@ type Options struct {
 // Tree is the actor that owns this server's copy of the znodes.
 type Tree struct {
 	*responder.Responder
-	o                 Options
-	sessions          map[watch.ConnID]*actor.PID // session actors of the connections
-	drains            []waiter                    // Drain requests whose zxid has not been applied, in order
-	checkpointWaiters []waiter                    // SaveCheckpoint requests that no checkpoint covers yet, in order
-	records           int                         // number of records since the last checkpoint began
-	bytes             int64                       // total size of those records' bodies
-	saving            bool                        // a checkpoint is being captured or written
-	digestWaiter      *actor.PID                  // the actor that waits for the tree's digest at zxid digestZxid, or nil
-	digestZxid        wire.Zxid
-	sender            *actor.PID            // sender of the message that is being handled
-	deferred          []envelope            // messages deferred behind records that are being applied in chunks, in order
-	queued            map[watch.ConnID]int  // number of deferred Requests, by connection
-	chunkBudget       int                   // how many more znode changes fit into the current chunk
-	admission         *admission.Controller // detects contention between clients; nil before the first Commit
-	fanOut            supervise.Broadcast
-	largest           largest
-	sizeWarnings      map[sizeWarning]time.Time // when each warning was logged
-	copy              copyState
+	o                      Options
+	sessions               map[watch.ConnID]*actor.PID // session actors of the connections
+	drains                 []zxidWaiter                // Drain requests whose zxid has not been applied, in order
+	checkpointWaiters      []zxidWaiter                // SaveCheckpoint requests that no checkpoint covers yet, in order
+	recordsSinceCheckpoint int                         // number of records since the last checkpoint began
+	bytesSinceCheckpoint   int64                       // total size of those records' bodies
+	pendingCheckpoint      bool                        // a checkpoint is being captured or written
+	digestWaiter           *actor.PID                  // the actor that waits for the tree's digest at zxid digestZxid, or nil
+	digestZxid             wire.Zxid
+	sender                 *actor.PID            // sender of the message that is being handled
+	deferred               []envelope            // messages deferred behind records that are being applied in chunks, in order
+	deferredByConn         map[watch.ConnID]int  // number of deferred Requests, by connection
+	chunkBudget            int                   // how many more znode changes fit into the current chunk
+	admission              *admission.Controller // detects contention between clients; nil before the first Commit
+	fanOut                 supervise.Broadcast
+	largest                largestSession
+	sizeWarnings           map[sizeWarning]time.Time // when each warning was logged
+	copy                   copyState
 
 	reclaiming bool // a message to free dropped watches is already in the mailbox
 }
 
-// waiter is an actor that is waiting for a zxid to be applied or checkpointed.
-type waiter struct {
+// zxidWaiter is an actor that is waiting for a zxid to be applied or checkpointed.
+type zxidWaiter struct {
 	pid  *actor.PID
 	zxid wire.Zxid
 }
@@ -79,14 +79,14 @@ func New(o Options) *Tree {
 	r := responder.New(o.Tree, o.Flags, o.InitialConfigData)
 	r.SetContainerAgeBase(o.ContainerAgeBase)
 	r.SetServingSince(o.ServingSince)
-	r.SetChunkSize(sliceWork)
+	r.SetChunkSize(changesPerChunk)
 	r.SetKeeperInfo(o.Keeper)
 	r.TrackApacheDigest(o.ApacheDigest)
 	if o.Keeper.MaxRequestSize > 0 {
 		r.SetMaxBuffer(o.Keeper.MaxRequestSize)
 	}
-	return &Tree{Responder: r, o: o, records: o.UncheckpointedRecords, sessions: make(map[watch.ConnID]*actor.PID),
-		queued: make(map[watch.ConnID]int), sizeWarnings: make(map[sizeWarning]time.Time)}
+	return &Tree{Responder: r, o: o, recordsSinceCheckpoint: o.UncheckpointedRecords, sessions: make(map[watch.ConnID]*actor.PID),
+		deferredByConn: make(map[watch.ConnID]int), sizeWarnings: make(map[sizeWarning]time.Time)}
 }
 
 // Receive implements actor.Actor.
@@ -105,16 +105,16 @@ func (t *Tree) Receive(c actor.Context) {
 		t.Authenticate(m.Conn, m.Auth)
 	case *GetStats:
 		if m.IncludeLists { // building the lists can be slow, so queue behind earlier records
-			t.inOrder(c, envelope{message: m, from: c.Sender()})
+			t.handleInOrder(c, envelope{message: m, from: c.Sender()})
 			break
 		}
 		t.sender = c.Sender()
 		t.onDescribe(c, m)
 	case *captureChunk:
-		t.takeSlice(c)
-	case *resume:
+		t.captureChunk(c)
+	case *resumeDeferred:
 		t.resume(c)
-	case *reclaim:
+	case *reclaimWatches:
 		t.reclaiming = false
 		t.ReclaimWatches()
 	case *actor.Started:
@@ -122,17 +122,17 @@ func (t *Tree) Receive(c actor.Context) {
 	case *actor.Stopping:
 		t.AbortChunkedApply()
 	default:
-		t.inOrder(c, envelope{message: m, from: c.Sender()})
+		t.handleInOrder(c, envelope{message: m, from: c.Sender()})
 	}
 	for _, trial := range t.TakeDryRuns() {
-		t.inOrder(c, envelope{message: trial})
+		t.handleInOrder(c, envelope{message: trial})
 	}
 	if idle := len(t.deferred) == 0; t.queueLongReads() && idle {
-		c.Send(c.Self(), &resume{})
+		c.Send(c.Self(), &resumeDeferred{})
 	}
 	if !t.reclaiming && t.HasDroppedWatches() {
 		t.reclaiming = true
-		c.Send(c.Self(), &reclaim{})
+		c.Send(c.Self(), &reclaimWatches{})
 	}
 	t.flush(c)
 }
@@ -153,7 +153,7 @@ func (t *Tree) receiveInOrder(c actor.Context, l *envelope) (done bool) {
 	case *responder.AwaitZxid:
 		t.onReached(c, m)
 	case *responder.Attach, *responder.RefuseSession, *responder.Redirect, *responder.SessionMoved, *responder.ExpireLocalSession, *responder.CountAnswered:
-		t.HandleSessionMessage(m, t.connected)
+		t.HandleSessionMessage(m, t.isConnected)
 	case *ListSessions:
 		// Pending Drain requests refer to zxids of the previous leader, and their senders know that it is gone.
 		t.drains = nil
@@ -186,7 +186,7 @@ func (t *Tree) receiveInOrder(c actor.Context, l *envelope) (done bool) {
 	case *EndCopy:
 		t.onEndCopy(c, m)
 	case *checkpoint.Saved:
-		t.saving = false
+		t.pendingCheckpoint = false
 		t.onSaved(c, m.Zxid)
 		t.o.Log.Debug().Stringer("zxid", m.Zxid).Msg("checkpoint written")
 	}
@@ -214,7 +214,7 @@ func (t *Tree) onCommit(c actor.Context, m *Commit, l *envelope) (done bool) {
 			t.o.Log.Error().Str("code", "record_evaluation_panicked").Stringer("zxid", r.Zxid).Stringer("op", r.Op).Hex("body", r.Body).Str("panic", fmt.Sprint(bug)).
 				Msg("bug: a transaction could not be applied; its client received SystemError")
 		}
-		t.bytes += int64(len(r.Body))
+		t.bytesSinceCheckpoint += int64(len(r.Body))
 		t.trackLargestSession(r)
 	}
 	if n := l.applied - first; n > 0 {
@@ -228,28 +228,28 @@ func (t *Tree) onCommit(c actor.Context, m *Commit, l *envelope) (done bool) {
 
 // onApplied answers the requests that waited for the applied records, and starts a checkpoint if one is due.
 func (t *Tree) onApplied(c actor.Context, records int) {
-	t.records += records
+	t.recordsSinceCheckpoint += records
 	if t.digestWaiter != nil && t.o.Tree.AppliedZxid() >= t.digestZxid {
 		t.sendDigest(c, t.digestWaiter, t.digestZxid)
 		t.digestWaiter = nil
 	}
-	t.drain(c)
+	t.answerDrains(c)
 	t.warnOfLargeZnodes()
 	if t.o.OnApplied != nil {
 		t.o.OnApplied(t.o.Tree.AppliedZxid(), records)
 	}
-	if !t.saving && !t.copy.active && !t.InProgress() && t.checkpointDue() {
-		t.save(c)
+	if !t.pendingCheckpoint && !t.copy.active && !t.InProgress() && t.checkpointDue() {
+		t.startCheckpoint(c)
 	}
 }
 
 // checkpointDue reports whether a checkpoint is due. The number of changed znodes counts too, because a checkpoint holds each in
 // memory, and a few multis can change very many.
 func (t *Tree) checkpointDue() bool {
-	return t.records >= t.o.CheckpointRecords || t.bytes >= t.o.CheckpointBytes || t.o.CheckpointNodes > 0 && t.o.Tree.DirtyCount() >= t.o.CheckpointNodes
+	return t.recordsSinceCheckpoint >= t.o.CheckpointRecords || t.bytesSinceCheckpoint >= t.o.CheckpointBytes || t.o.CheckpointNodes > 0 && t.o.Tree.DirtyCount() >= t.o.CheckpointNodes
 }
 
-func (t *Tree) takeSlice(c actor.Context) {
+func (t *Tree) captureChunk(c actor.Context) {
 	switch s := t.o.Tree.ContinueSnapshot(sliceNodes); {
 	case s == nil:
 		c.Send(c.Self(), &captureChunk{})
@@ -272,8 +272,8 @@ func (t *Tree) flush(c actor.Context) {
 	t.fanOut.Flush()
 }
 
-// connected reports whether a connection is still open.
-func (t *Tree) connected(id watch.ConnID) bool { return t.sessions[id] != nil }
+// isConnected reports whether a connection is still open.
+func (t *Tree) isConnected(id watch.ConnID) bool { return t.sessions[id] != nil }
 
 // sendToConn sends a message to a connection's actor, unless it has detached.
 func (t *Tree) sendToConn(c actor.Context, to watch.ConnID, m any) {
@@ -287,15 +287,15 @@ func (t *Tree) sendToConn(c actor.Context, to watch.ConnID, m any) {
 
 func (t *Tree) onReached(c actor.Context, m *responder.AwaitZxid) {
 	if d, ok := m.Request.(*Drain); ok {
-		t.drains = append(t.drains, waiter{d.Actor, m.Zxid})
-		t.drain(c)
+		t.drains = append(t.drains, zxidWaiter{d.Actor, m.Zxid})
+		t.answerDrains(c)
 		return
 	}
 	t.AnswerWhenApplied(m)
 }
 
-// drain replies to the pending barriers (Drain requests) whose zxid has been applied.
-func (t *Tree) drain(c actor.Context) {
+// answerDrains replies to the pending barriers (Drain requests) whose zxid has been applied.
+func (t *Tree) answerDrains(c actor.Context) {
 	for len(t.drains) > 0 && t.drains[0].zxid <= t.o.Tree.AppliedZxid() {
 		c.Send(t.drains[0].pid, &Drained{})
 		t.drains = t.drains[1:]

@@ -34,8 +34,8 @@ func TestTree_ReplayedRecordsCountTowardsNextCheckpoint(t *testing.T) {
 		if err := system.Root.PoisonFuture(pid).Wait(); err != nil { // the actor stops after it has handled the records
 			t.Fatal(err)
 		}
-		if tree.saving != c.due {
-			t.Errorf("%d replayed records and 10 more: checkpoint started = %v, want %v", c.behind, tree.saving, c.due)
+		if tree.pendingCheckpoint != c.due {
+			t.Errorf("%d replayed records and 10 more: checkpoint started = %v, want %v", c.behind, tree.pendingCheckpoint, c.due)
 		}
 	}
 }

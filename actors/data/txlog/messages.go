@@ -91,4 +91,4 @@ type (
 )
 
 // Messages from the log actor's own goroutines.
-type trimmed struct{ err error } // reports that a Trim has finished
+type trimFinished struct{ err error } // reports that a Trim has finished

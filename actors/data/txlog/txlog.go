@@ -37,18 +37,18 @@ type Disk interface {
 	End() wire.Zxid
 }
 
-// readBytes is the approximate size of the reply to one ReadEntries.
-const readBytes = 512 << 10
+// readBatchBytes is the approximate size of the reply to one ReadEntries.
+const readBatchBytes = 512 << 10
 
 // maxGroupBytes caps the size of a group commit. The cap lets the first records be applied while later ones are still
 // being written, and keeps write buffers small enough to be reused.
 const maxGroupBytes = 512 << 10
 
-// After a write that took slowWrite or longer, a group commit may grow to maxSlowGroupBytes. Otherwise a disk with a
+// After a write that took slowWriteThreshold or longer, a group commit may grow to maxSlowGroupBytes. Otherwise a disk with a
 // high fsync latency would fall ever further behind, even at a load within its bandwidth.
 const (
-	slowWrite         = 50 * time.Millisecond
-	maxSlowGroupBytes = 8 << 20
+	slowWriteThreshold = 50 * time.Millisecond
+	maxSlowGroupBytes  = 8 << 20
 )
 
 // maxReusedQueue is the largest queue capacity that is reused between writes.
@@ -56,21 +56,21 @@ const maxReusedQueue = 1 << 12
 
 // Log is the actor that writes the WAL.
 type Log struct {
-	disk      Disk
-	busy      *sync.WaitGroup // counts the goroutines that use the disk
-	tell      *actor.PID
-	queue     []schema.Entry
-	bytes     int  // total size of the entries that wait for the next write
-	slow      bool // the last write took slowWrite or longer
-	committed wire.Zxid
-	turn      supervise.BatchFlusher
-	trimming  bool
-	trimNext  wire.Zxid
+	disk          Disk
+	diskUsers     *sync.WaitGroup // counts the goroutines that use the disk
+	notifyPID     *actor.PID
+	queue         []schema.Entry
+	queuedBytes   int  // total size of the entries that wait for the next write
+	lastWriteSlow bool // the last write took slowWriteThreshold or longer
+	committed     wire.Zxid
+	flusher       supervise.BatchFlusher
+	trimming      bool
+	trimNext      wire.Zxid
 }
 
 // New returns the log actor. The caller must wait on busy, which counts background reads and trims, before closing
 // disk.
-func New(disk Disk, busy *sync.WaitGroup) *Log { return &Log{disk: disk, busy: busy} }
+func New(disk Disk, busy *sync.WaitGroup) *Log { return &Log{disk: disk, diskUsers: busy} }
 
 // Receive implements actor.Actor.
 func (l *Log) Receive(c actor.Context) {
@@ -78,7 +78,7 @@ func (l *Log) Receive(c actor.Context) {
 	case *Append:
 		l.onAppend(c, m)
 	case supervise.FlushBatch:
-		l.turn.Flushed()
+		l.flusher.Flushed()
 		l.write(c)
 	case *SetAcceptedEpoch:
 		l.write(c)
@@ -86,7 +86,7 @@ func (l *Log) Receive(c actor.Context) {
 		c.Send(m.ReplyTo, &AcceptedEpochSet{m.Epoch})
 	case *SetCurrentEpoch:
 		l.write(c)
-		must(l.enter(m))
+		must(l.setCurrentEpoch(m))
 		c.Send(m.ReplyTo, &CurrentEpochSet{m.Epoch})
 	case *SetEpochHistory:
 		l.write(c)
@@ -107,7 +107,7 @@ func (l *Log) Receive(c actor.Context) {
 	case *Trim:
 		l.trimNext = max(l.trimNext, m.Below)
 		l.trim(c)
-	case *trimmed:
+	case *trimFinished:
 		l.trimming = false
 		must(m.err)
 		l.trim(c)
@@ -118,14 +118,14 @@ func (l *Log) Receive(c actor.Context) {
 // reached its size limit.
 func (l *Log) onAppend(c actor.Context, m *Append) {
 	l.queue = append(l.queue, m.Entries...)
-	l.committed, l.tell = m.CommittedZxid, m.ReplyTo
+	l.committed, l.notifyPID = m.CommittedZxid, m.ReplyTo
 	for i := range m.Entries {
-		l.bytes += len(m.Entries[i].Data)
+		l.queuedBytes += len(m.Entries[i].Data)
 	}
-	if l.bytes >= maxSlowGroupBytes || l.bytes >= maxGroupBytes && !l.slow {
+	if l.queuedBytes >= maxSlowGroupBytes || l.queuedBytes >= maxGroupBytes && !l.lastWriteSlow {
 		l.write(c)
 	} else {
-		l.turn.Schedule(c)
+		l.flusher.Schedule(c)
 	}
 }
 
@@ -136,17 +136,17 @@ func (l *Log) write(c actor.Context) {
 	}
 	began := time.Now()
 	must(l.disk.Append(l.queue, l.committed))
-	l.slow = time.Since(began) >= slowWrite
+	l.lastWriteSlow = time.Since(began) >= slowWriteThreshold
 	last := l.queue[len(l.queue)-1].Zxid
 	clear(l.queue)
-	l.bytes = 0
+	l.queuedBytes = 0
 	if l.queue = l.queue[:0]; cap(l.queue) > maxReusedQueue {
 		l.queue = nil
 	}
-	supervise.SendInline(c, l.tell, &Durable{last}) // the role answers with an Ack or a Commit, which a client waits for
+	supervise.SendInline(c, l.notifyPID, &Durable{last}) // the role answers with an Ack or a Commit, which a client waits for
 }
 
-func (l *Log) enter(m *SetCurrentEpoch) error {
+func (l *Log) setCurrentEpoch(m *SetCurrentEpoch) error {
 	if m.MarkIntact {
 		return l.disk.EnterEpoch(m.Epoch, m.ClusterID)
 	}
@@ -170,8 +170,8 @@ func (l *Log) position() *Flushed {
 
 func (l *Log) onRead(c actor.Context, m *ReadEntries) {
 	sender, root := c.Sender(), c.ActorSystem().Root
-	l.busy.Go(func() {
-		entries, err := l.disk.ReadEntries(m.After+1, readBytes)
+	l.diskUsers.Go(func() {
+		entries, err := l.disk.ReadEntries(m.After+1, readBatchBytes)
 		e := &Entries{Peer: m.Peer, JoinID: m.JoinID, Entries: entries, Trimmed: err != nil}
 		if err != nil && !errors.Is(err, persistence.ErrLogTrimmed) {
 			e.Err = fmt.Errorf("transaction log: %w", err)
@@ -188,7 +188,7 @@ func (l *Log) trim(c actor.Context) {
 	below := l.trimNext
 	l.trimNext = 0
 	self, root := c.Self(), c.ActorSystem().Root
-	l.busy.Go(func() { root.Send(self, &trimmed{l.disk.Trim(below)}) })
+	l.diskUsers.Go(func() { root.Send(self, &trimFinished{l.disk.Trim(below)}) })
 }
 
 // must panics on an error: after a failed write or sync, the log can't be relied on until it has

@@ -16,8 +16,8 @@ const (
 	maxLag = 500 * time.Millisecond
 	// quorumTimeout is how long the other Troupe servers may take, during a takeover, to reconnect to the old ZooKeeper
 	// leader as voting followers.
-	quorumTimeout = 10 * time.Second
-	askAgain      = 100 * time.Millisecond
+	quorumTimeout        = 10 * time.Second
+	requestRetryInterval = 100 * time.Millisecond
 	// rejoinGrace is how long clients wait for this server to rejoin the leader, before they are told that there is
 	// none.
 	rejoinGrace = 3 * time.Second
@@ -25,10 +25,10 @@ const (
 
 // cutover is the state of a takeover, in which Troupe replaces the Apache ZooKeeper ensemble that it has followed.
 type cutover struct {
-	ended             chan<- answer // receives the result of the takeover in progress; nil if there is none
+	result            chan<- takeoverResult // receives the result of the takeover in progress; nil if there is none
 	reconfigure       bool
 	deadline          time.Time      // deadline for retrying the takeover
-	sent              bool           // the old ensemble was asked to hand over, and may have done so
+	handoverRequested bool           // the old ensemble was asked to hand over, and may have done so
 	isVoter           bool           // this server follows the old leader with a vote, and not as an observer
 	rejoining         bool           // the server is rejoining as a voter; clients wait without being disconnected
 	oldClientActivity clientActivity // the latest client activity seen at the old servers
@@ -41,10 +41,10 @@ func (f *Follower) onStartTakeover(c actor.Context, m *StartTakeover) {
 	why := ""
 	switch {
 	case f.cutoverDone:
-		m.Result <- answer{Zxid: f.cutoverZxid}
+		m.Result <- takeoverResult{Zxid: f.cutoverZxid}
 		return
 	case m.Resumed:
-		f.ended, f.cutover.reconfigure, f.deadline, f.sent = m.Result, m.Reconfigure, m.Deadline, true
+		f.result, f.cutover.reconfigure, f.deadline, f.handoverRequested = m.Result, m.Reconfigure, m.Deadline, true
 		f.resolveOutcome(c)
 		return
 	case f.leaderConn == nil || !f.serving:
@@ -55,36 +55,36 @@ func (f *Follower) onStartTakeover(c actor.Context, m *StartTakeover) {
 		why = "a reconfiguration needs a server.N line for this server in its zoo.cfg"
 	}
 	if why != "" {
-		m.Result <- answer{FailureReason: why}
+		m.Result <- takeoverResult{FailureReason: why}
 		return
 	}
 	f.o.OldEnsemble.log.Info().Str("code", "takeover_requested").Stringer("zxid", f.learner.AppliedZxid()).Int("digests_compared", compared).Bool("reconfigure", m.Reconfigure).
 		Msg("takeover requested; checking that this server is up to date with the old ensemble")
-	f.ended, f.cutover.reconfigure, f.deadline, f.sent = m.Result, m.Reconfigure, m.Deadline, false
+	f.result, f.cutover.reconfigure, f.deadline, f.handoverRequested = m.Result, m.Reconfigure, m.Deadline, false
 	f.step(c, apache.Sync{Request: &caughtUp{time.Now()}})
 }
 
-// refuse reports that the takeover in progress, if there is one, has failed without changing either ensemble.
-func (f *Follower) refuse(why string) {
-	if f.ended != nil {
-		f.ended <- answer{FailureReason: why}
-		f.ended = nil
+// failTakeover reports that the takeover in progress, if there is one, has failed without changing either ensemble.
+func (f *Follower) failTakeover(why string) {
+	if f.result != nil {
+		f.result <- takeoverResult{FailureReason: why}
+		f.result = nil
 	}
 }
 
 func (f *Follower) onCaughtUp(c actor.Context, m *caughtUp) {
-	behind, open := time.Since(m.asked), f.oldClientActivity.openPortReason(f.learner.Epoch())
+	behind, open := time.Since(m.requestedAt), f.oldClientActivity.openPortReason(f.learner.Epoch())
 	switch {
-	case f.ended == nil: // the takeover was abandoned meanwhile: leader lost, or command interrupted
+	case f.result == nil: // the takeover was abandoned meanwhile: leader lost, or command interrupted
 	case behind > maxLag:
-		f.refuse(fmt.Sprintf("this server is %v behind the old ensemble; try again when there is less load on this server or on the old ensemble", behind.Round(time.Millisecond)))
+		f.failTakeover(fmt.Sprintf("this server is %v behind the old ensemble; try again when there is less load on this server or on the old ensemble", behind.Round(time.Millisecond)))
 	case f.cutover.reconfigure:
 		f.since = time.Now()
 		f.step(c, apache.CreateMarkerSession{MarkerKind: apache.MarkerBecomeVoter})
 	case open != "":
-		f.refuse(open)
+		f.failTakeover(open)
 	default:
-		f.sent = true
+		f.handoverRequested = true
 		f.step(c, apache.CreateMarkerSession{MarkerKind: apache.MarkerCutover})
 	}
 }
@@ -92,26 +92,26 @@ func (f *Follower) onCaughtUp(c actor.Context, m *caughtUp) {
 // resolveOutcome finds out whether a requested cutover was committed before the old leader or this actor was lost. It
 // sends a sync: if the cutover was committed, this server applies it before the sync returns.
 func (f *Follower) resolveOutcome(c actor.Context) {
-	if f.ended != nil && f.sent && f.serving && f.leaderConn != nil {
+	if f.result != nil && f.handoverRequested && f.serving && f.leaderConn != nil {
 		f.step(c, apache.Sync{Request: &outcomeKnown{}})
 	}
 }
 
 func (f *Follower) onOutcomeKnown(c actor.Context) {
 	switch {
-	case !f.sent || f.cutoverDone:
+	case !f.handoverRequested || f.cutoverDone:
 	// Rejoining as a voter needed a new snapshot, which interrupted the takeover, so retry it.
 	case f.cutover.reconfigure && time.Now().Before(f.deadline):
-		f.sent = false
+		f.handoverRequested = false
 		f.step(c, apache.Sync{Request: &caughtUp{time.Now()}})
 	default:
-		f.refuse("the connection to the old ensemble's leader was lost; try again")
+		f.failTakeover("the connection to the old ensemble's leader was lost; try again")
 	}
 }
 
 func (f *Follower) onWithdraw() {
-	if !f.sent {
-		f.refuse(interrupted)
+	if !f.handoverRequested {
+		f.failTakeover(reasonInterrupted)
 	}
 }
 
@@ -148,8 +148,8 @@ func (f *Follower) onRejoined(c actor.Context) {
 }
 
 func (f *Follower) askToReconfigure(c actor.Context) {
-	if f.ended != nil && f.cutover.reconfigure && f.leaderConn != nil {
-		f.sent = true
+	if f.result != nil && f.cutover.reconfigure && f.leaderConn != nil {
+		f.handoverRequested = true
 		f.step(c, apache.Reconfigure{Members: f.o.OldEnsemble.config.ReconfigMembers(oldServerID)})
 	}
 }
@@ -157,18 +157,18 @@ func (f *Follower) askToReconfigure(c actor.Context) {
 // onDenied handles the old ensemble's rejection of the reconfig. It retries while the other new servers may still be
 // joining the old leader, and otherwise fails the takeover.
 func (f *Follower) onDenied(c actor.Context, x apache.ReconfigDenied) {
-	f.sent = false
+	f.handoverRequested = false
 	switch {
 	case x.Err == wire.NewConfigNoQuorum && time.Since(f.since) < quorumTimeout:
 		self, root := c.Self(), c.ActorSystem().Root
-		time.AfterFunc(askAgain, func() { root.Send(self, &retryReconfig{}) })
+		time.AfterFunc(requestRetryInterval, func() { root.Send(self, &retryReconfig{}) })
 	case x.Err == wire.NewConfigNoQuorum:
-		f.refuse("too few servers of the new ensemble follow the old ensemble to form a quorum: start the other new servers, wait until they have caught up, and try again")
+		f.failTakeover("too few servers of the new ensemble follow the old ensemble to form a quorum: start the other new servers, wait until they have caught up, and try again")
 	case x.Err == wire.ReconfigDisabled:
-		f.refuse("the old ensemble cannot be reconfigured: set reconfigEnabled=true on its servers with a rolling restart, or use 'troupe takeover --closed'")
+		f.failTakeover("the old ensemble cannot be reconfigured: set reconfigEnabled=true on its servers with a rolling restart, or use 'troupe takeover --closed'")
 	case x.Err == wire.BadArguments:
-		f.refuse("the old ensemble rejects the new membership; a takeover by a single server requires standaloneEnabled=false on the old servers")
+		f.failTakeover("the old ensemble rejects the new membership; a takeover by a single server requires standaloneEnabled=false on the old servers")
 	default:
-		f.refuse(fmt.Sprintf("the old ensemble refuses to be reconfigured: %v", x.Err))
+		f.failTakeover(fmt.Sprintf("the old ensemble refuses to be reconfigured: %v", x.Err))
 	}
 }

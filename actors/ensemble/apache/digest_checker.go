@@ -11,31 +11,31 @@ import (
 // digestChecker compares this server's tree with the old leader's, whose transactions carry digests. The follower
 // records the expected digests, and the tree reports the actual ones.
 type digestChecker struct {
-	log      zerolog.Logger
-	mu       sync.Mutex
-	due      map[wire.Zxid]uint64 // expected digests of transactions that the tree has not applied yet
-	compared int
-	differs  wire.Zxid // zxid of the first transaction after which the digests differed, or 0
+	log           zerolog.Logger
+	mu            sync.Mutex
+	expected      map[wire.Zxid]uint64 // expected digests of transactions that the tree has not applied yet
+	compared      int
+	firstMismatch wire.Zxid // zxid of the first transaction after which the digests differed, or 0
 }
 
 func (l *digestChecker) expect(at wire.Zxid, digest uint64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.due[at] = digest
+	l.expected[at] = digest
 }
 
 func (l *digestChecker) compare(at wire.Zxid, digest uint64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	want, known := l.due[at]
+	want, known := l.expected[at]
 	if !known {
 		return
 	}
-	delete(l.due, at)
-	if l.compared++; want == digest || l.differs != 0 {
+	delete(l.expected, at)
+	if l.compared++; want == digest || l.firstMismatch != 0 {
 		return
 	}
-	l.differs = at
+	l.firstMismatch = at
 	l.log.Error().Str("code", "takeover_digest_mismatch").Stringer("zxid", at).Msg("digest mismatch: this server's data differs from the old ZooKeeper leader's, so this server cannot take over. " +
 		"Stop it, empty its data directory, and start it again. Please report this as a bug")
 }
@@ -44,5 +44,5 @@ func (l *digestChecker) compare(at wire.Zxid, digest uint64) {
 func (l *digestChecker) result() (compared int, differs wire.Zxid) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.compared, l.differs
+	return l.compared, l.firstMismatch
 }

@@ -19,13 +19,13 @@ import (
 const (
 	// voteAfter is how long the old ZooKeeper ensemble must be without a leader before this migrating server votes in
 	// its election.
-	voteAfter = 500 * time.Millisecond
-	pollAgain = time.Second
+	voteAfter    = 500 * time.Millisecond
+	pollInterval = time.Second
 	// electionVersion is the protocol version at the start of an election connection.
 	electionVersion = -65536
 	voteSize        = 40
 	maxVoteSize     = 512 << 10
-	looking         = 0 // ZooKeeper's LOOKING state
+	stateLooking    = 0 // ZooKeeper's LOOKING state
 )
 
 // electionAddresses returns the election addresses in a membership.
@@ -44,7 +44,7 @@ func electionAddresses(list string) (addresses []string) {
 // Otherwise it could not vote after a restart, which might leave the old ensemble without a quorum.
 func (e *OldEnsemble) prepareToVote(ctx context.Context, votes bool) {
 	for votes && e.ElectionAddresses == nil && ctx.Err() == nil {
-		addresses := electionAddresses(e.list.Load())
+		addresses := electionAddresses(e.membership.Load())
 		err := e.PersistElectionAddresses(addresses)
 		if err == nil {
 			e.ElectionAddresses = addresses
@@ -53,7 +53,7 @@ func (e *OldEnsemble) prepareToVote(ctx context.Context, votes bool) {
 		e.log.Error().Str("code", "takeover_vote_not_stored").Err(err).Msg("this server cannot vote in the old ZooKeeper ensemble's leader election, because it cannot save the old servers' election addresses to disk")
 		select {
 		case <-ctx.Done():
-		case <-time.After(pollAgain):
+		case <-time.After(pollInterval):
 		}
 	}
 }
@@ -61,10 +61,10 @@ func (e *OldEnsemble) prepareToVote(ctx context.Context, votes bool) {
 // election is this server's participation in an election of the old ensemble.
 type election struct {
 	apache.Options
-	over   atomic.Bool // an old server's membership lists only new servers, so the cutover has happened
-	mu     sync.Mutex
-	ballot apache.Ballot
-	conns  map[net.Conn]struct{}
+	cutoverDone atomic.Bool // an old server's membership lists only new servers, so the cutover has happened
+	mu          sync.Mutex
+	ballot      apache.Ballot
+	conns       map[net.Conn]struct{}
 }
 
 // vote takes part in the old ensemble's elections until ctx ends.
@@ -78,7 +78,7 @@ func (e *OldEnsemble) vote(ctx context.Context, addresses []string) *election {
 				_ = p.exchangeVotes(ctx, address)
 				select {
 				case <-ctx.Done():
-				case <-time.After(pollAgain):
+				case <-time.After(pollInterval):
 				}
 			}
 		}()
@@ -123,9 +123,9 @@ func (p *election) exchangeVotes(ctx context.Context, address string) error {
 			return err
 		}
 		if isCutoverMembership(list, p.NewServerIDs) {
-			p.over.Store(true)
+			p.cutoverDone.Store(true)
 		}
-		if state != looking {
+		if state != stateLooking {
 			continue // that old server already has a leader, which Join will find
 		}
 		p.mu.Lock()
@@ -143,7 +143,7 @@ func (p *election) send(conn net.Conn) {
 	v := p.ballot.CurrentVote()
 	var e wire.Encoder
 	e.Int32(voteSize)
-	e.Int32(looking)
+	e.Int32(stateLooking)
 	e.Int64(v.Leader)
 	e.Int64(int64(v.Zxid))
 	e.Int64(v.ElectionEpoch)

@@ -51,7 +51,7 @@ func fakeVoter(t *testing.T, list string) (address string, votes <-chan int64) {
 			}
 			var e wire.Encoder
 			e.Int32(int32(voteSize + 4 + len(list)))
-			e.Int32(looking)
+			e.Int32(stateLooking)
 			for _, n := range []int64{3, 7, 5, 1} { // server 3, which has zxid 7, in round 5, from epoch 1
 				e.Int64(n)
 			}
@@ -87,7 +87,7 @@ func TestElection_EchoesVotesOfApacheServers(t *testing.T) {
 				t.Fatal("timed out waiting for this server's vote")
 			}
 		}
-		if p.over.Load() != over {
+		if p.cutoverDone.Load() != over {
 			t.Errorf("cutover detected = %t, want the opposite for the membership\n%s", !over, list)
 		}
 		cancel()

@@ -36,20 +36,20 @@ const (
 
 // Follower is the actor that follows the old ensemble's leader.
 type Follower struct {
-	o          Options
-	leaderConn *leaderConn // nil while there is no leader
-	learner    *apache.Learner
-	pause      time.Duration // backoff before the next search for a leader
-	packer     *schema.Packer
-	unlogged   []wire.Zxid // zxids that are not durable yet; each holds a slot of the backpressure semaphore
-	entries    []schema.Entry
-	committed  wire.Zxid // the commit point to store with the next append to the log
-	records    []schema.Record
-	serving    bool
-	since      time.Time
-	end        context.CancelFunc // stops watching for takeover requests
-	stop       context.CancelFunc // ends the search for a leader
-	position   *txlog.Flushed     // the log's last zxid and epochs, while searching for a leader
+	o           Options
+	leaderConn  *leaderConn // nil while there is no leader
+	learner     *apache.Learner
+	backoff     time.Duration // backoff before the next search for a leader
+	packer      *schema.Packer
+	unlogged    []wire.Zxid // zxids that are not durable yet; each holds a slot of the backpressure semaphore
+	entries     []schema.Entry
+	committed   wire.Zxid // the commit point to store with the next append to the log
+	records     []schema.Record
+	serving     bool
+	since       time.Time
+	stopWatcher context.CancelFunc // stops watching for takeover requests
+	stop        context.CancelFunc // ends the search for a leader
+	position    *txlog.Flushed     // the log's last zxid and epochs, while searching for a leader
 	cutover
 	cutoverDone bool       // the cutover has happened: the old ZooKeeper ensemble no longer orders writes
 	newRole     *actor.PID // this server's leader or follower in its own ensemble; nil until it has one
@@ -64,7 +64,7 @@ func New(o Options) *Follower {
 // Receive implements actor.Actor.
 func (f *Follower) Receive(c actor.Context) {
 	switch m := c.Message().(type) {
-	case *heard:
+	case *packetReceived:
 		f.onPacket(c, m)
 	case *txlog.Durable:
 		f.onDurable(c, m)
@@ -88,25 +88,25 @@ func (f *Follower) Receive(c actor.Context) {
 		f.onRejoinTimeout(c, m)
 	case *txlog.AcceptedEpochSet:
 		f.onEpochAccepted(c)
-	case *lost:
+	case *leaderLost:
 		f.onLost(c, m)
 	case *txlog.Flushed:
 		f.position = m
 		c.Request(f.o.Tree, &tree.ListSessions{})
 	case *responder.SessionList:
 		f.findLeader(c, m)
-	case *joined:
+	case *joinFinished:
 		f.onJoined(c, m)
 	case *peer.Shutdown:
 		c.Send(c.Parent(), &peer.Stopped{})
 	case *actor.Started:
-		f.begin(c, f.o.LeaderHandshake)
+		f.startFollowing(c, f.o.LeaderHandshake)
 		f.o.LeaderHandshake = nil
 		ctx, end := context.WithCancel(context.Background())
-		f.end = end
+		f.stopWatcher = end
 		go f.o.OldEnsemble.watchRequests(ctx, c.ActorSystem().Root, c.Self())
 	case *actor.Stopping:
-		f.end()
+		f.stopWatcher()
 		f.disconnect()
 	}
 }
@@ -120,27 +120,27 @@ func (f *Follower) disconnect() {
 	}
 }
 
-// begin starts following the old leader after the handshake: a goroutine reads its packets, and sends them to the
+// startFollowing starts following the old leader after the handshake: a goroutine reads its packets, and sends them to the
 // actor.
-func (f *Follower) begin(c actor.Context, j *LeaderHandshake) {
+func (f *Follower) startFollowing(c actor.Context, j *LeaderHandshake) {
 	f.leaderConn, f.learner, f.unlogged = j.leaderConn, j.learner, nil
-	f.leaderConn.readTimeout = ticks(f.o.OldEnsemble.config, f.o.OldEnsemble.config.SyncLimit, defaultSync)
+	f.leaderConn.readTimeout = ticksToDuration(f.o.OldEnsemble.config, f.o.OldEnsemble.config.SyncLimit, defaultSync)
 	self, root, l := c.Self(), c.ActorSystem().Root, j.leaderConn
-	f.step(c, j.first)
+	f.step(c, j.syncPacket)
 	go func() {
 		for {
 			h, err := l.next()
 			if err != nil {
-				root.Send(self, &lost{l, err})
+				root.Send(self, &leaderLost{l, err})
 				return
 			}
 			if h.Txn != nil {
 				select {
-				case l.slots <- struct{}{}: // backpressure: the slot is released once the transaction is durable
-				case <-l.gone:
+				case l.unsyncedSlots <- struct{}{}: // backpressure: the slot is released once the transaction is durable
+				case <-l.closed:
 				}
 			}
-			root.Send(self, &heard{l, h})
+			root.Send(self, &packetReceived{l, h})
 		}
 	}()
 }
@@ -148,7 +148,7 @@ func (f *Follower) begin(c actor.Context, j *LeaderHandshake) {
 func (f *Follower) onDurable(c actor.Context, m *txlog.Durable) {
 	for f.leaderConn != nil && len(f.unlogged) > 0 && f.unlogged[0] <= m.Zxid {
 		f.unlogged = f.unlogged[1:]
-		<-f.leaderConn.slots
+		<-f.leaderConn.unsyncedSlots
 	}
 	f.step(c, apache.Logged{Zxid: m.Zxid})
 }
@@ -169,14 +169,14 @@ func (f *Follower) step(c actor.Context, e apache.Event) {
 
 // onPacket handles a packet from the old leader. A transaction occupies a slot of the leaderConn.slots semaphore until
 // it is durable, which provides backpressure.
-func (f *Follower) onPacket(c actor.Context, m *heard) {
+func (f *Follower) onPacket(c actor.Context, m *packetReceived) {
 	if m.from != f.leaderConn {
 		return
 	}
-	if m.heard.Txn != nil {
-		f.unlogged = append(f.unlogged, m.heard.Txn.Zxid)
+	if m.packet.Txn != nil {
+		f.unlogged = append(f.unlogged, m.packet.Txn.Zxid)
 	}
-	f.step(c, m.heard)
+	f.step(c, m.packet)
 }
 
 func (f *Follower) perform(c actor.Context, x apache.Effect) {
@@ -198,11 +198,11 @@ func (f *Follower) perform(c actor.Context, x apache.Effect) {
 	f.flush(c) // records batched so far must reach the log and the tree before any other effect
 	switch x := x.(type) {
 	case apache.OldMembership:
-		f.o.OldEnsemble.list.Store(&x.Config)
+		f.o.OldEnsemble.membership.Store(&x.Config)
 	case apache.Truncate:
 		c.Send(f.o.Log, &txlog.Truncate{After: x.After})
 	case apache.Answer:
-		f.answer(c, x.Answer)
+		f.forwardResponse(c, x.Answer)
 	case apache.Serve:
 		c.Send(f.o.Log, &txlog.SetAcceptedEpoch{Epoch: x.Epoch, ReplyTo: c.Self()})
 	case apache.RejoinAsVoter:
@@ -218,9 +218,9 @@ func (f *Follower) perform(c actor.Context, x apache.Effect) {
 	}
 }
 
-// answer passes the old ZooKeeper leader's response to a client request on to the tree. Responses to the syncs that
+// forwardResponse passes the old ZooKeeper leader's response to a client request on to the tree. Responses to the syncs that
 // this actor sends during a takeover are handled here instead.
-func (f *Follower) answer(c actor.Context, a sessions.Answer) {
+func (f *Follower) forwardResponse(c actor.Context, a sessions.Answer) {
 	if r, ok := a.(sessions.AwaitZxid); ok {
 		switch m := r.Request.(type) {
 		case *caughtUp, *outcomeKnown:
@@ -270,27 +270,27 @@ func (f *Follower) onEpochAccepted(c actor.Context) {
 func (f *Follower) onOver(c actor.Context, x apache.RoleEnded) {
 	if x.NeedSnapshot {
 		f.o.OldEnsemble.log.Warn().Str("code", "takeover_resync").Str("why", x.Reason).Msg("this server must resynchronize with the old ZooKeeper ensemble, and fetches a new snapshot")
-		f.rebuild(c)
+		f.requestEmptyRestart(c)
 		return
 	}
-	f.onLost(c, &lost{f.leaderConn, fmt.Errorf("%s", x.Reason)})
+	f.onLost(c, &leaderLost{f.leaderConn, fmt.Errorf("%s", x.Reason)})
 }
 
-// rebuild asks the replica to restart this actor with an empty tree, so that it gets a new snapshot from the leader.
-func (f *Follower) rebuild(c actor.Context) {
+// requestEmptyRestart asks the replica to restart this actor with an empty tree, so that it gets a new snapshot from the leader.
+func (f *Follower) requestEmptyRestart(c actor.Context) {
 	f.disconnect()
 	c.Send(c.Parent(), &peer.RestartFromSnapshot{Finish: func() error { return nil }})
 }
 
 // onLost handles the loss of the old leader by searching for the next one. Clients stay connected, and wait.
-func (f *Follower) onLost(c actor.Context, m *lost) {
+func (f *Follower) onLost(c actor.Context, m *leaderLost) {
 	if f.leaderConn == nil || m.from != f.leaderConn {
 		return
 	}
 	f.o.OldEnsemble.log.Warn().Str("code", "takeover_leader_lost").Err(m.err).Stringer("zxid", f.learner.AppliedZxid()).Msg("lost the leader of the old ensemble; looking for the next one")
 	f.disconnect()
-	if f.pause = min(2*f.pause+minBackoff, maxBackoff); time.Since(f.since) > maxBackoff {
-		f.pause = 0
+	if f.backoff = min(2*f.backoff+minBackoff, maxBackoff); time.Since(f.since) > maxBackoff {
+		f.backoff = 0
 	}
 	f.since = time.Now()
 	f.suspend(c)
@@ -305,8 +305,8 @@ func (f *Follower) suspend(c actor.Context) {
 		f.o.SetRole("")
 		c.Send(c.Parent(), &peer.Suspended{})
 	}
-	if !f.sent {
-		f.refuse("the old ensemble has just lost its leader; try again once it has a new one")
+	if !f.handoverRequested {
+		f.failTakeover("the old ensemble has just lost its leader; try again once it has a new one")
 	}
 }
 
@@ -316,7 +316,7 @@ func (f *Follower) findLeader(c actor.Context, m *responder.SessionList) {
 		UnappliedTxns: f.learner.UnappliedTxns(), Sessions: m.Sessions, AttachedSessions: m.AttachedSessions}
 	ctx, cancel := context.WithCancel(context.Background())
 	f.stop = cancel
-	self, root, pause := c.Self(), c.ActorSystem().Root, f.pause
+	self, root, pause := c.Self(), c.ActorSystem().Root, f.backoff
 	go func() {
 		select {
 		case <-ctx.Done():
@@ -324,7 +324,7 @@ func (f *Follower) findLeader(c actor.Context, m *responder.SessionList) {
 		}
 		f.o.OldEnsemble.prepareToVote(ctx, o.IsVoter)
 		j, err := f.o.OldEnsemble.Join(ctx, o)
-		m := &joined{LeaderHandshake: j, err: err}
+		m := &joinFinished{LeaderHandshake: j, err: err}
 		if err == nil {
 			m.keep = context.AfterFunc(ctx, j.Close) // closes the connection if this actor stops before it receives the message
 		}
@@ -332,16 +332,16 @@ func (f *Follower) findLeader(c actor.Context, m *responder.SessionList) {
 	}()
 }
 
-func (f *Follower) onJoined(c actor.Context, m *joined) {
+func (f *Follower) onJoined(c actor.Context, m *joinFinished) {
 	switch {
 	case errors.Is(m.err, ErrTakenOver):
-		f.rebuild(c)
+		f.requestEmptyRestart(c)
 	case m.err != nil || !m.keep(): // this actor has canceled the search for a leader
 	case m.NeedsSnapshot(f.learner.AppliedZxid()):
 		m.Close()
-		f.rebuild(c)
+		f.requestEmptyRestart(c)
 	default:
-		f.begin(c, m.LeaderHandshake)
+		f.startFollowing(c, m.LeaderHandshake)
 	}
 }
 
@@ -362,9 +362,9 @@ func (f *Follower) onCutover(c actor.Context, x apache.Cutover) {
 	c.Send(f.o.Log, &txlog.SetAcceptedEpoch{Epoch: epoch, ReplyTo: c.Self()})
 	c.Send(f.o.Log, &txlog.SetCurrentEpoch{Epoch: epoch, ReplyTo: c.Self()})
 	c.Send(c.Parent(), &TakeoverDone{x.Zxid, x.Sessions})
-	if f.ended != nil {
-		f.ended <- answer{Zxid: x.Zxid}
-		f.ended = nil
+	if f.result != nil {
+		f.result <- takeoverResult{Zxid: x.Zxid}
+		f.result = nil
 	}
 }
 

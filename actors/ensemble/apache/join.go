@@ -26,17 +26,17 @@ import (
 
 // OldEnsemble is the Apache ZooKeeper ensemble that this server follows.
 type OldEnsemble struct {
-	servers []string       // quorum addresses of the old ZooKeeper servers
-	config  *config.Config // this server's configuration
-	log     zerolog.Logger
-	waiting func(why health.Reason)
+	servers       []string       // quorum addresses of the old ZooKeeper servers
+	config        *config.Config // this server's configuration
+	log           zerolog.Logger
+	reportWaiting func(why health.Reason)
 	// ElectionAddresses are the old servers' election addresses. They are set once this server may have to vote there.
 	ElectionAddresses []string
 	// PersistElectionAddresses records on disk that the old ZooKeeper ensemble may need this server's vote in its elections from
 	// now on.
 	PersistElectionAddresses func(electionAddresses []string) error
 	digestChecker            digestChecker
-	list                     atomicString // the old ensemble's membership; "" if it is not known
+	membership               atomicString // the old ensemble's membership; "" if it is not known
 }
 
 // atomicString is a string that is safe for concurrent use.
@@ -53,7 +53,7 @@ func (t *atomicString) Load() string {
 // NewOldEnsemble returns an OldEnsemble with the given quorum addresses. c is this server's configuration. The callback
 // gets the reason for being unavailable while there is no leader, and the zero Reason once there is one.
 func NewOldEnsemble(servers []string, c *config.Config, log zerolog.Logger, onUnavailable func(why health.Reason)) *OldEnsemble {
-	return &OldEnsemble{servers: servers, config: c, log: log, waiting: onUnavailable, digestChecker: digestChecker{log: log, due: make(map[wire.Zxid]uint64)}}
+	return &OldEnsemble{servers: servers, config: c, log: log, reportWaiting: onUnavailable, digestChecker: digestChecker{log: log, expected: make(map[wire.Zxid]uint64)}}
 }
 
 // ApacheDigest returns the ZooKeeper-compatible digest that the tree must maintain, for comparison with the old
@@ -66,19 +66,19 @@ func (e *OldEnsemble) ApacheDigest() *responder.ApacheDigest {
 // (DIFF, TRUNC or SNAP).
 type LeaderHandshake struct {
 	*leaderConn
-	learner *apache.Learner
-	first   apache.Received // the leader's DIFF, TRUNC or SNAP packet, which is still to be handled
+	learner    *apache.Learner
+	syncPacket apache.Received // the leader's DIFF, TRUNC or SNAP packet, which is still to be handled
 }
 
 const (
-	dialTimeout   = 5 * time.Second
-	tryEvery      = 100 * time.Millisecond
-	reportEvery   = 30 * time.Second
-	defaultInit   = 10 // default initLimit, in ticks
-	defaultSync   = 5
-	firstServerID = 200 // lowest id under which a Troupe server joins ZooKeeper, above its voters' ids
-	numbers       = 55
-	progressTime  = 2 * time.Second
+	dialTimeout       = 5 * time.Second
+	joinRetryInterval = 100 * time.Millisecond
+	reportEvery       = 30 * time.Second
+	defaultInit       = 10 // default initLimit, in ticks
+	defaultSync       = 5
+	firstServerID     = 200 // lowest id under which a Troupe server joins ZooKeeper, above its voters' ids
+	numbers           = 55
+	progressTime      = 2 * time.Second
 )
 
 // oldServerID maps a Troupe server's id to the id under which it joins the old ZooKeeper ensemble.
@@ -104,7 +104,7 @@ func (e *OldEnsemble) Join(ctx context.Context, o apache.Options) (*LeaderHandsh
 				return nil, ErrTakenOver
 			}
 			if err == nil {
-				e.waiting(health.Reason{})
+				e.reportWaiting(health.Reason{})
 				e.log.Info().Str("code", "takeover_leader_found").Str("leader", address).Uint32("epoch", uint32(j.learner.Epoch())).Dur("took_ms", time.Since(began)).
 					Msg("found the leader of the old ensemble")
 				return j, nil
@@ -117,19 +117,19 @@ func (e *OldEnsemble) Join(ctx context.Context, o apache.Options) (*LeaderHandsh
 		if o.IsVoter && part == nil && time.Since(began) > voteAfter {
 			part = e.vote(ctx, e.ElectionAddresses)
 		}
-		if time.Since(began) > time.Second && (e.takenOver(ctx) || part != nil && part.over.Load()) {
+		if time.Since(began) > time.Second && (e.takenOver(ctx) || part != nil && part.cutoverDone.Load()) {
 			return nil, ErrTakenOver
 		}
 		if time.Since(began) > time.Second && time.Since(reported) > reportEvery {
 			reported = time.Now()
 			lost := e.noLeaderReason(why)
-			e.waiting(lost)
+			e.reportWaiting(lost)
 			e.log.Warn().Str("code", "takeover_no_leader").Dur("for_ms", time.Since(began)).Str("why", lost.Text).
 				Msg("still looking for the leader of the old ensemble")
 		}
 		select {
 		case <-ctx.Done():
-		case <-time.After(tryEvery):
+		case <-time.After(joinRetryInterval):
 		}
 	}
 }
@@ -139,10 +139,10 @@ func (e *OldEnsemble) noLeaderReason(tried []error) health.Reason {
 	if len(e.servers) == 0 {
 		return reason.TakeoverIncomplete.New()
 	}
-	return reason.OldEnsembleUnreachable.New(join(tried))
+	return reason.OldEnsembleUnreachable.New(joinErrorTexts(tried))
 }
 
-func join(errs []error) string {
+func joinErrorTexts(errs []error) string {
 	texts := make([]string, len(errs))
 	for i, err := range errs {
 		texts[i] = err.Error()
@@ -150,8 +150,8 @@ func join(errs []error) string {
 	return strings.Join(texts, "; ")
 }
 
-// ticks returns the duration of n ticks, or of the default number of ticks if n is not set.
-func ticks(c *config.Config, n, usual int) time.Duration {
+// ticksToDuration returns the duration of n ticks, or of the default number of ticks if n is not set.
+func ticksToDuration(c *config.Config, n, usual int) time.Duration {
 	if n == 0 {
 		n = usual
 	}
@@ -167,7 +167,7 @@ func (e *OldEnsemble) tryJoin(ctx context.Context, address string, o apache.Opti
 	if err != nil {
 		return nil, err
 	}
-	j := &LeaderHandshake{leaderConn: newLeaderConn(conn, ticks(e.config, e.config.InitLimit, defaultInit)), learner: apache.New(o)}
+	j := &LeaderHandshake{leaderConn: newLeaderConn(conn, ticksToDuration(e.config, e.config.InitLimit, defaultInit)), learner: apache.New(o)}
 	stop := context.AfterFunc(ctx, func() { _ = conn.Close() })
 	if err := j.handshake(); err != nil {
 		stop()
@@ -199,7 +199,7 @@ func (j *LeaderHandshake) handshake() error {
 		}
 		switch h.Kind {
 		case peermsg.PacketDiff, peermsg.PacketTrunc, peermsg.PacketSnap:
-			j.first = h
+			j.syncPacket = h
 			return nil
 		}
 		effects = j.learner.Step(h)
@@ -208,11 +208,11 @@ func (j *LeaderHandshake) handshake() error {
 
 // NeedsSnapshot reports whether this server has to load the leader's snapshot. committed is its last applied zxid.
 func (j *LeaderHandshake) NeedsSnapshot(committed wire.Zxid) bool {
-	return j.first.Kind == peermsg.PacketSnap || j.first.Kind == peermsg.PacketTrunc && j.first.Zxid < committed
+	return j.syncPacket.Kind == peermsg.PacketSnap || j.syncPacket.Kind == peermsg.PacketTrunc && j.syncPacket.Zxid < committed
 }
 
 // SendsSnapshot reports whether the leader sends a snapshot next.
-func (j *LeaderHandshake) SendsSnapshot() bool { return j.first.Kind == peermsg.PacketSnap }
+func (j *LeaderHandshake) SendsSnapshot() bool { return j.syncPacket.Kind == peermsg.PacketSnap }
 
 // Close closes the connection.
 func (j *LeaderHandshake) Close() { j.close() }
@@ -224,9 +224,9 @@ func (j *LeaderHandshake) Epoch() wire.Epoch { return j.learner.Epoch() }
 func (j *LeaderHandshake) LoadSnapshot(ctx context.Context, log zerolog.Logger) (*znode.Tree, error) {
 	defer context.AfterFunc(ctx, func() { _ = j.conn.Close() })()
 	began := time.Now()
-	log.Info().Str("code", "takeover_copy_started").Stringer("zxid", j.first.Zxid).Msg("receiving a snapshot from the old ensemble")
+	log.Info().Str("code", "takeover_copy_started").Stringer("zxid", j.syncPacket.Zxid).Msg("receiving a snapshot from the old ensemble")
 	r, reported := znode.NewRestorer(zookeeper.SessionPassword), time.Now()
-	state, err := j.in.ReadSnapshot(j.first.Zxid, r, func(bytes int64, nodes int) {
+	state, err := j.in.ReadSnapshot(j.syncPacket.Zxid, r, func(bytes int64, nodes int) {
 		_ = j.conn.SetReadDeadline(time.Now().Add(j.readTimeout)) // an error here would also fail the next read
 		if time.Since(reported) > progressTime {
 			reported = time.Now()
@@ -262,7 +262,7 @@ func (j *LeaderHandshake) applyPending(state *zookeeper.FuzzySnapshot) error {
 		txn := p.Data
 		switch p.Kind {
 		case peermsg.PacketNewLeader:
-			j.first = apache.Received{Packet: p}
+			j.syncPacket = apache.Received{Packet: p}
 			return state.Verify()
 		case peermsg.PacketProposal:
 			proposed = append(proposed, txn)

@@ -13,19 +13,19 @@ import (
 
 // leaderConn is a connection to the old ensemble's leader.
 type leaderConn struct {
-	conn        net.Conn
-	in          *zookeeper.LearnerStream
-	readTimeout time.Duration // read timeout, after which the leader counts as lost
-	out         outbox
-	gone        chan struct{} // closed when the connection is closed
-	slots       chan struct{} // semaphore that limits the transactions that are not durable yet
+	conn          net.Conn
+	in            *zookeeper.LearnerStream
+	readTimeout   time.Duration // read timeout, after which the leader counts as lost
+	out           outbox
+	closed        chan struct{} // closed when the connection is closed
+	unsyncedSlots chan struct{} // semaphore that limits the transactions that are not durable yet
 }
 
 // maxUnlogged is the maximum number of transactions that are read before they are durable.
 const maxUnlogged = 1 << 13
 
 func newLeaderConn(conn net.Conn, readTimeout time.Duration) *leaderConn {
-	l := &leaderConn{conn: conn, in: zookeeper.NewLearnerStream(conn), readTimeout: readTimeout, slots: make(chan struct{}, maxUnlogged), gone: make(chan struct{})}
+	l := &leaderConn{conn: conn, in: zookeeper.NewLearnerStream(conn), readTimeout: readTimeout, unsyncedSlots: make(chan struct{}, maxUnlogged), closed: make(chan struct{})}
 	l.out.wake.L = &l.out.mu
 	go l.out.run(conn)
 	return l
@@ -52,7 +52,7 @@ func (l *leaderConn) send(p *peermsg.Packet) { l.out.add(p) }
 
 // close closes the connection. It must be called only once.
 func (l *leaderConn) close() {
-	close(l.gone)
+	close(l.closed)
 	l.out.close()
 	_ = l.conn.Close()
 }

@@ -23,7 +23,7 @@ type (
 		// Deadline is when automatic retries of the takeover stop.
 		Deadline time.Time
 		// Result receives the result. It must be buffered.
-		Result chan<- answer
+		Result chan<- takeoverResult
 	}
 	// CancelTakeover aborts the takeover in progress, unless it is too late for that.
 	CancelTakeover struct{}
@@ -46,7 +46,7 @@ type (
 type (
 	// caughtUp reports that this server has applied everything that the old ensemble had committed when the sync was
 	// sent.
-	caughtUp struct{ asked time.Time }
+	caughtUp struct{ requestedAt time.Time }
 	// outcomeKnown reports that a sync with the old leader has returned. If an earlier cutover request was committed,
 	// this server has now applied it.
 	outcomeKnown struct{}
@@ -56,15 +56,15 @@ type (
 
 // Messages from the Follower's own goroutines.
 type (
-	heard struct {
-		from  *leaderConn
-		heard apache.Received
+	packetReceived struct {
+		from   *leaderConn
+		packet apache.Received
 	}
-	lost struct {
+	leaderLost struct {
 		from *leaderConn
 		err  error
 	}
-	joined struct {
+	joinFinished struct {
 		*LeaderHandshake
 		err  error
 		keep func() bool // returns false if the actor has abandoned this connection; nil after an error

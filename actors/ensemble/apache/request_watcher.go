@@ -16,31 +16,31 @@ import (
 // file.
 type requestWatcher struct {
 	*OldEnsemble
-	root      *actor.RootContext
-	to        *actor.PID
-	current   *TakeoverRequest // the takeover in progress; nil if there is none
-	checked   chan error       // result of checking that the old client ports are closed
-	ended     chan answer
-	lastError string // the last error logged, to avoid repeating it
+	root            *actor.RootContext
+	follower        *actor.PID
+	current         *TakeoverRequest // the takeover in progress; nil if there is none
+	portCheckResult chan error       // result of checking that the old client ports are closed
+	result          chan takeoverResult
+	lastError       string // the last error logged, to avoid repeating it
 }
 
 // watchRequests polls for takeover requests and forwards them to the actor, until ctx ends. A takeover that is still in
 // progress at that point is resumed after the actor restarts.
 func (e *OldEnsemble) watchRequests(ctx context.Context, root *actor.RootContext, to *actor.PID) {
-	a := &requestWatcher{OldEnsemble: e, root: root, to: to, checked: make(chan error, 1), ended: make(chan answer, 1)}
+	a := &requestWatcher{OldEnsemble: e, root: root, follower: to, portCheckResult: make(chan error, 1), result: make(chan takeoverResult, 1)}
 	a.report(a.resume())
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case err := <-a.checked:
-			a.begin(err)
-		case last := <-a.ended:
+		case err := <-a.portCheckResult:
+			a.startTakeover(err)
+		case last := <-a.result:
 			last.RequestID, a.current = a.current.RequestID, nil
 			if last.FailureReason != "" {
 				e.log.Warn().Str("code", "takeover_failed").Str("why", last.FailureReason).Msg("the takeover failed")
 			}
-			a.report(finish(e.config.DataDir, last))
+			a.report(storeResult(e.config.DataDir, last))
 		case <-time.After(requestEvery):
 			a.report(a.poll(ctx))
 		}
@@ -61,7 +61,7 @@ func (a *requestWatcher) resume() error {
 	q, found, err := inProgress(a.config.DataDir)
 	if found && err == nil {
 		a.current = &q
-		a.root.Send(a.to, &StartTakeover{Resumed: true, Reconfigure: q.Reconfigure, Deadline: q.Deadline, Result: a.ended})
+		a.root.Send(a.follower, &StartTakeover{Resumed: true, Reconfigure: q.Reconfigure, Deadline: q.Deadline, Result: a.result})
 	}
 	return err
 }
@@ -73,7 +73,7 @@ func (a *requestWatcher) poll(ctx context.Context) error {
 		return a.withdraw()
 	}
 	var q TakeoverRequest
-	found, err := fetch(a.file(requestFileName), &q)
+	found, err := readJSONFile(a.file(requestFileName), &q)
 	if !found {
 		return err
 	}
@@ -84,30 +84,32 @@ func (a *requestWatcher) poll(ctx context.Context) error {
 		return err
 	}
 	a.current = &q
-	go func() { a.checked <- verifyOldClientPortsClosed(ctx, a.list.Load(), q.ClosedOldClientAddrs) }()
+	go func() {
+		a.portCheckResult <- verifyOldClientPortsClosed(ctx, a.membership.Load(), q.ClosedOldClientAddrs)
+	}()
 	return nil
 }
 
-func (a *requestWatcher) begin(refused error) {
+func (a *requestWatcher) startTakeover(refused error) {
 	switch {
 	case refused != nil:
-		a.ended <- answer{FailureReason: refused.Error()}
+		a.result <- takeoverResult{FailureReason: refused.Error()}
 	case a.current.withdrawn:
-		a.ended <- answer{FailureReason: interrupted}
+		a.result <- takeoverResult{FailureReason: reasonInterrupted}
 	default:
-		a.root.Send(a.to, &StartTakeover{Reconfigure: a.current.Reconfigure, Deadline: a.current.Deadline, Result: a.ended})
+		a.root.Send(a.follower, &StartTakeover{Reconfigure: a.current.Reconfigure, Deadline: a.current.Deadline, Result: a.result})
 	}
 }
 
 func (a *requestWatcher) withdraw() error {
 	var number int64
-	found, err := fetch(a.file(withdrawFileName), &number)
+	found, err := readJSONFile(a.file(withdrawFileName), &number)
 	if !found {
 		return err
 	}
 	if number == a.current.RequestID {
 		a.current.withdrawn = true
-		a.root.Send(a.to, &CancelTakeover{}) // ignored if the takeover has not begun yet
+		a.root.Send(a.follower, &CancelTakeover{}) // ignored if the takeover has not begun yet
 	}
 	return errors.Join(err, os.Remove(a.file(withdrawFileName)))
 }

@@ -28,10 +28,10 @@ const (
 // SessionTimeouts are sessions of the old ensemble, with their timeouts in milliseconds.
 type SessionTimeouts map[wire.SessionID]int32
 
-// stillUsed returns a session that the old ZooKeeper ensemble should have expired by now, or 0 if there is none. The
+// overdueSession returns a session that the old ZooKeeper ensemble should have expired by now, or 0 if there is none. The
 // argument is the time since the new servers stopped renewing these sessions, so the client of such a session must be
 // connected to an old server.
-func (s SessionTimeouts) stillUsed(alone time.Duration) wire.SessionID {
+func (s SessionTimeouts) overdueSession(alone time.Duration) wire.SessionID {
 	for id, timeout := range s {
 		if !apache.IsMarkerSession(id, apache.MarkerCutover) && !apache.IsMarkerSession(id, apache.MarkerBecomeVoter) && alone > 2*time.Duration(timeout)*time.Millisecond+expirySlack {
 			return id
@@ -57,7 +57,7 @@ func (e *OldEnsemble) WatchForSplitBrain(ctx context.Context, cutover wire.Zxid,
 				continue // that old server is down, or is not the leader
 			}
 			var seen apache.OldClientWrite
-			if seen, at = e.listen(ctx, j, at, sessions); seen.Zxid != 0 {
+			if seen, at = e.watchForWrites(ctx, j, at, sessions); seen.Zxid != 0 {
 				return fmt.Sprintf("%v; the old ensemble's leader is at %s", seen, address)
 			}
 		}
@@ -82,13 +82,13 @@ func (e *OldEnsemble) options() apache.Options {
 	return o
 }
 
-// listen follows the old leader without storing anything, until a client writes there or the connection ends. It
+// watchForWrites follows the old leader without storing anything, until a client writes there or the connection ends. It
 // returns the last zxid that it has seen.
-func (e *OldEnsemble) listen(ctx context.Context, j *LeaderHandshake, at wire.Zxid, sessions SessionTimeouts) (apache.OldClientWrite, wire.Zxid) {
+func (e *OldEnsemble) watchForWrites(ctx context.Context, j *LeaderHandshake, at wire.Zxid, sessions SessionTimeouts) (apache.OldClientWrite, wire.Zxid) {
 	defer context.AfterFunc(ctx, func() { _ = j.conn.Close() })()
 	defer j.close()
 	if j.NeedsSnapshot(at) { // the leader's log no longer reaches back to the last zxid seen
-		return apache.OldClientWrite{}, j.first.Zxid
+		return apache.OldClientWrite{}, j.syncPacket.Zxid
 	}
 	began, ended, err := time.Now(), false, error(nil)
 	// Once a reconfiguration has removed all old servers, the old leader cannot acknowledge any write. Later
@@ -96,7 +96,7 @@ func (e *OldEnsemble) listen(ctx context.Context, j *LeaderHandshake, at wire.Zx
 	// writing. The leader sends its membership only after those transactions, so they are judged when the membership
 	// arrives.
 	from, listed, retired := at, false, false
-	for h := j.first; err == nil; h, err = j.next() {
+	for h := j.syncPacket; err == nil; h, err = j.next() {
 		if h.Kind == peermsg.PacketNewLeader {
 			listed, retired = true, isCutoverMembership(string(h.Data), e.options().NewServerIDs)
 		}
@@ -116,7 +116,7 @@ func (e *OldEnsemble) listen(ctx context.Context, j *LeaderHandshake, at wire.Zx
 		if seen := j.learner.OldClientWrite(); seen.Zxid != 0 && listed && !retired {
 			return seen, at
 		}
-		if id := sessions.stillUsed(time.Since(began)); id != 0 {
+		if id := sessions.overdueSession(time.Since(began)); id != 0 {
 			e.log.Warn().Str("code", "takeover_stale_client").Stringer("session", id).Uint64("began_at", uint64(id)>>56).
 				Msg("a client is still connected to an old server, and reads stale data; stop the old servers")
 			clear(sessions)

@@ -52,10 +52,10 @@ func TestEnsemble_DetectsClientWriteAtOldEnsembleAfterCutover(t *testing.T) {
 // at an old server.
 func TestSessions_UnexpiredSessionMeansClientStillUsesOldEnsemble(t *testing.T) {
 	s := SessionTimeouts{7: 4000, apache.MarkerSessionID(201, apache.MarkerCutover): 1}
-	if id := s.stillUsed(9 * time.Second); id != 0 {
+	if id := s.overdueSession(9 * time.Second); id != 0 {
 		t.Errorf("session in use after 9s = %v, want none", id)
 	}
-	if id := s.stillUsed(11 * time.Second); id != 7 {
+	if id := s.overdueSession(11 * time.Second); id != 7 {
 		t.Errorf("session in use after 11s = %v, want 7", id)
 	}
 }
@@ -80,7 +80,7 @@ func TestEnsemble_IgnoresUnacknowledgedWriteAfterCutover(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if seen, _ := e.listen(t.Context(), j, cut, nil); (seen.Zxid != 0) != divided {
+		if seen, _ := e.watchForWrites(t.Context(), j, cut, nil); (seen.Zxid != 0) != divided {
 			t.Errorf("with server %d in the leader's membership: got client write %+v, want one reported: %t", id, seen, divided)
 		}
 	}

@@ -35,11 +35,11 @@ type TakeoverRequest struct {
 	withdrawn            bool      // the user has interrupted 'troupe takeover'
 }
 
-// interrupted is the failure reason of a withdrawn takeover.
-const interrupted = "the command was interrupted"
+// reasonInterrupted is the failure reason of a withdrawn takeover.
+const reasonInterrupted = "the command was interrupted"
 
-// answer is the result of a takeover, as the server writes it to the answer file for 'troupe takeover'.
-type answer struct {
+// takeoverResult is the result of a takeover, as the server writes it to the answer file for 'troupe takeover'.
+type takeoverResult struct {
 	RequestID     int64     `json:"Number"`
 	Zxid          wire.Zxid `json:"Zxid"`
 	FailureReason string    `json:"Why"` // why the takeover failed, with nothing changed; "" on success
@@ -50,7 +50,7 @@ type answer struct {
 var ErrTakeoverInProgress = errors.New("the takeover is still at work")
 
 // result converts the answer to the cutover's zxid, or to an error.
-func (a *answer) result() (wire.Zxid, error) {
+func (a *takeoverResult) result() (wire.Zxid, error) {
 	if a.FailureReason != "" {
 		return 0, errors.New(a.FailureReason)
 	}
@@ -65,12 +65,12 @@ func RequestTakeover(ctx context.Context, interrupt <-chan struct{}, dataDir str
 	}
 	q.RequestID = time.Now().UnixNano()
 	request := filepath.Join(dataDir, requestFileName)
-	if err := store(request, q); err != nil {
+	if err := writeJSONFile(request, q); err != nil {
 		return 0, err
 	}
 	for {
-		var a answer
-		found, err := fetch(filepath.Join(dataDir, answerFileName), &a)
+		var a takeoverResult
+		found, err := readJSONFile(filepath.Join(dataDir, answerFileName), &a)
 		if err != nil {
 			return 0, errors.Join(err, ErrTakeoverInProgress)
 		}
@@ -88,7 +88,7 @@ func RequestTakeover(ctx context.Context, interrupt <-chan struct{}, dataDir str
 			late, cancel := context.WithTimeout(ctx, withdrawTimeout)
 			defer cancel()
 			ctx = late
-			if err := store(filepath.Join(dataDir, withdrawFileName), q.RequestID); err != nil {
+			if err := writeJSONFile(filepath.Join(dataDir, withdrawFileName), q.RequestID); err != nil {
 				return 0, errors.Join(err, ErrTakeoverInProgress)
 			}
 		case <-time.After(requestEvery):
@@ -98,13 +98,13 @@ func RequestTakeover(ctx context.Context, interrupt <-chan struct{}, dataDir str
 
 // inProgress returns the request of the takeover in progress, if there is one.
 func inProgress(dataDir string) (q TakeoverRequest, found bool, err error) {
-	found, err = fetch(filepath.Join(dataDir, workingFileName), &q)
+	found, err = readJSONFile(filepath.Join(dataDir, workingFileName), &q)
 	return q, found, err
 }
 
-// finish stores the result of the takeover in progress.
-func finish(dataDir string, a answer) error {
-	if err := store(filepath.Join(dataDir, answerFileName), a); err != nil {
+// storeResult stores the result of the takeover in progress.
+func storeResult(dataDir string, a takeoverResult) error {
+	if err := writeJSONFile(filepath.Join(dataDir, answerFileName), a); err != nil {
 		return err
 	}
 	return os.Remove(filepath.Join(dataDir, workingFileName))
@@ -120,8 +120,8 @@ func TakeoverResult(dataDir string) (wire.Zxid, error) {
 	} else if found {
 		return 0, ErrTakeoverInProgress
 	}
-	var a answer
-	if found, err := fetch(filepath.Join(dataDir, answerFileName), &a); err != nil {
+	var a takeoverResult
+	if found, err := readJSONFile(filepath.Join(dataDir, answerFileName), &a); err != nil {
 		return 0, err
 	} else if !found {
 		return 0, errNotRequested
@@ -135,11 +135,11 @@ func RecordTakeoverSuccess(dataDir string, last wire.Zxid) error {
 	if !found || err != nil {
 		return err
 	}
-	return finish(dataDir, answer{RequestID: q.RequestID, Zxid: last})
+	return storeResult(dataDir, takeoverResult{RequestID: q.RequestID, Zxid: last})
 }
 
-// store writes a file atomically and durably: after a power loss, only these files record a takeover's result.
-func store(path string, v any) error {
+// writeJSONFile writes a file atomically and durably: after a power loss, only these files record a takeover's result.
+func writeJSONFile(path string, v any) error {
 	b, err := json.Marshal(v)
 	if err != nil {
 		return err
@@ -147,7 +147,7 @@ func store(path string, v any) error {
 	return durable.WriteFile(path, b, 0o600)
 }
 
-func fetch(path string, v any) (found bool, err error) {
+func readJSONFile(path string, v any) (found bool, err error) {
 	b, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return false, nil

@@ -96,7 +96,7 @@ func TestTakeoverRequest_ReportsEveryOutcome(t *testing.T) {
 		o := newWatchedDir(t)
 		end := o.open()
 		asked := o.ask(nil, time.Minute)
-		(<-o.told).(*StartTakeover).Result <- answer{Zxid: 9, FailureReason: why}
+		(<-o.told).(*StartTakeover).Result <- takeoverResult{Zxid: 9, FailureReason: why}
 		if r := <-asked; want == "" && (r.err != nil || r.zxid != 9) || want != "" && (r.err == nil || !strings.Contains(r.err.Error(), want)) {
 			t.Errorf("result = %+v, want the error %q, or zxid 9 if that is empty", r, want)
 		}
@@ -132,7 +132,7 @@ func TestTakeoverRequest_ResumesAfterActorRestart(t *testing.T) {
 	if r := <-o.ask(nil, time.Minute); !errors.Is(r.err, ErrTakeoverInProgress) {
 		t.Errorf("a second takeover request got %+v, want ErrInProgress", r)
 	}
-	m.Result <- answer{FailureReason: "lost"}
+	m.Result <- takeoverResult{FailureReason: "lost"}
 	if err := o.outcome(); err == nil || err.Error() != "lost" {
 		t.Errorf("takeover error = %v, want \"lost\"", err)
 	}
@@ -150,7 +150,7 @@ func TestRequest_InterruptAbortsTakeover(t *testing.T) {
 	if _, ok := (<-o.told).(*CancelTakeover); !ok {
 		t.Error("the actor got no CancelTakeover after the interrupt")
 	}
-	m.Result <- answer{FailureReason: "interrupted"}
+	m.Result <- takeoverResult{FailureReason: "interrupted"}
 	r := <-asked
 	// On a slow disk, the command may give up before the server confirms the abort.
 	if errors.Is(r.err, ErrTakeoverInProgress) && time.Since(interrupted) >= withdrawTimeout {

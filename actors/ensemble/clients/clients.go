@@ -15,8 +15,8 @@ import (
 // leaders and followers have one.
 type Clients struct {
 	*sessions.Clients
-	tree  *actor.PID
-	local *LocalSessions // the server's local sessions; nil unless this leader or follower owns them
+	tree          *actor.PID
+	localSessions *LocalSessions // the server's local sessions; nil unless this leader or follower owns them
 }
 
 // New returns the Clients for one period of leading or following. join identifies this server's connection to the
@@ -28,22 +28,22 @@ func New(join peermsg.JoinAttemptID, tree *actor.PID, localSessionsEnabled bool)
 // OwnLocalSessions takes ownership of this server's local sessions, until it stops leading or following.
 func (s *Clients) OwnLocalSessions(m *OwnLocalSessions) {
 	if s.Clients.OwnLocalSessions(m.Sessions.Sessions(), m.Sessions.Now()) {
-		s.local = m.Sessions
+		s.localSessions = m.Sessions
 	}
 }
 
 // End releases the local sessions when this server stops leading or following. If this role never got the local
 // sessions, End returns the sessions created meanwhile, which must be marked as global.
 func (s *Clients) End() (created []wire.SessionID) {
-	s.local = nil
+	s.localSessions = nil
 	return s.Clients.End()
 }
 
 // Admit handles a client's request to open or resume a session. It returns the request to send to the leader, or nil if
 // this server can answer by itself, as for a local session.
 func (s *Clients) Admit(c actor.Context, q *sessions.Admit, clusterVersion uint8) *peermsg.OpenSessionRequest {
-	answer, ask := s.Clients.Admit(q, clusterVersion, s.local.Now())
-	s.local.ReportMetrics()
+	answer, ask := s.Clients.Admit(q, clusterVersion, s.localSessions.Now())
+	s.localSessions.ReportMetrics()
 	SendToTree(c, s.tree, answer)
 	return ask
 }
@@ -51,7 +51,7 @@ func (s *Clients) Admit(c actor.Context, q *sessions.Admit, clusterVersion uint8
 // FilterWrites returns the client writes that the leader has to propose, leaving out those that this server handles.
 func (s *Clients) FilterWrites(requests []schema.Record) []schema.Record {
 	passed := s.Clients.FilterWrites(requests)
-	s.local.ReportMetrics()
+	s.localSessions.ReportMetrics()
 	return passed
 }
 
@@ -59,22 +59,22 @@ func (s *Clients) FilterWrites(requests []schema.Record) []schema.Record {
 // before they are sent to the tree.
 func (s *Clients) OnCommitted(records []schema.Record) {
 	s.Clients.OnCommitted(records)
-	s.local.ReportMetrics()
+	s.localSessions.ReportMetrics()
 }
 
 // Touch renews the timeout of a local session. It returns false if the heartbeat has to be forwarded to the leader.
-func (s *Clients) Touch(id wire.SessionID) bool { return s.Clients.Touch(id, s.local.Now()) }
+func (s *Clients) Touch(id wire.SessionID) bool { return s.Clients.Touch(id, s.localSessions.Now()) }
 
 // Tick ends the local sessions that have expired.
 func (s *Clients) Tick(c actor.Context) {
-	over := s.Clients.Tick(s.local.Now())
-	s.local.ReportMetrics()
-	s.local.ReportExpired(c, s.tree, over)
+	over := s.Clients.Tick(s.localSessions.Now())
+	s.localSessions.ReportMetrics()
+	s.localSessions.ReportExpired(c, s.tree, over)
 }
 
 // ForwardStatsRequest forwards a request for statistics to the tree, with the sessions' expiry times added.
 func (s *Clients) ForwardStatsRequest(c actor.Context, m *tree.GetStats, expiryTimes map[wire.SessionID]int64) {
-	c.RequestWithCustomSender(s.tree, &tree.GetStats{IncludeLists: m.IncludeLists, SessionExpiry: expiryTimes, LocalSessionExpiry: s.local.ExpiryTimes()}, c.Sender())
+	c.RequestWithCustomSender(s.tree, &tree.GetStats{IncludeLists: m.IncludeLists, SessionExpiry: expiryTimes, LocalSessionExpiry: s.localSessions.ExpiryTimes()}, c.Sender())
 }
 
 // ForwardAnswer passes the leader's answer on to the tree.

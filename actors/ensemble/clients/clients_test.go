@@ -15,7 +15,7 @@ func TestOwnLocalSessions_IsIgnoredByAStoppedLeaderOrFollower(t *testing.T) {
 	ended.End()
 	ended.OwnLocalSessions(&OwnLocalSessions{Sessions: local})
 	next.OwnLocalSessions(&OwnLocalSessions{Sessions: local})
-	if ended.local != nil || next.local != local {
-		t.Errorf("local sessions owned by the ended role = %v, by the next role = %v; want false and true", ended.local != nil, next.local != nil)
+	if ended.localSessions != nil || next.localSessions != local {
+		t.Errorf("local sessions owned by the ended role = %v, by the next role = %v; want false and true", ended.localSessions != nil, next.localSessions != nil)
 	}
 }

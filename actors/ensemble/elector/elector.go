@@ -64,13 +64,13 @@ type (
 
 // Messages that the elector sends to itself.
 type (
-	// expired says that the timer of an election.StartFinalizeTimer or election.AwaitAbsentVoters has fired.
-	expired struct{ wait uint64 }
+	// timerExpired says that the timer of an election.StartFinalizeTimer or election.AwaitAbsentVoters has fired.
+	timerExpired struct{ timerID uint64 }
 )
 
 // Elector is the actor that drives the leader election state machine.
 type Elector struct {
-	core               *election.Elector
+	machine            *election.Elector
 	electionID         uint64 // id of the most recent election
 	outbox             *role.Outbox
 	absentVoterTimeout time.Duration // how long to wait for unreachable voters before bootstrapping
@@ -79,7 +79,7 @@ type Elector struct {
 
 // New returns an Elector. The duration is how long an empty ensemble waits for unreachable voters before it bootstraps.
 func New(self wire.ServerID, servers quorum.Config, senders *role.Senders, absentVoterTimeout time.Duration) *Elector {
-	return &Elector{core: election.New(self, servers), outbox: role.NewOutbox(senders), absentVoterTimeout: absentVoterTimeout}
+	return &Elector{machine: election.New(self, servers), outbox: role.NewOutbox(senders), absentVoterTimeout: absentVoterTimeout}
 }
 
 // Receive implements actor.Actor.
@@ -103,13 +103,13 @@ func (e *Elector) Receive(c actor.Context) {
 		e.step(c, election.PositionChanged{LogPosition: m.LogPosition})
 	case *SteppedDown:
 		e.step(c, election.SteppedDown{})
-	case *expired:
-		e.step(c, election.TimerExpired{TimerID: m.wait})
+	case *timerExpired:
+		e.step(c, election.TimerExpired{TimerID: m.timerID})
 	}
 }
 
 func (e *Elector) step(c actor.Context, ev election.Event) {
-	e.effects = e.core.Step(ev, e.effects[:0])
+	e.effects = e.machine.Step(ev, e.effects[:0])
 	for _, f := range e.effects {
 		switch f := f.(type) {
 		case election.Send:
@@ -119,14 +119,14 @@ func (e *Elector) step(c actor.Context, ev election.Event) {
 		case election.LeaderLost:
 			c.Send(c.Parent(), &LeaderLost{f.ReportedBy})
 		case election.StartFinalizeTimer:
-			wait(c, election.FinalizeWait, f.TimerID)
+			startTimer(c, election.FinalizeWait, f.TimerID)
 		case election.AwaitAbsentVoters:
-			wait(c, e.absentVoterTimeout, f.TimerID)
+			startTimer(c, e.absentVoterTimeout, f.TimerID)
 		}
 	}
 }
 
-func wait(c actor.Context, d time.Duration, number uint64) {
+func startTimer(c actor.Context, d time.Duration, number uint64) {
 	self, root := c.Self(), c.ActorSystem().Root
-	time.AfterFunc(d, func() { root.Send(self, &expired{number}) })
+	time.AfterFunc(d, func() { root.Send(self, &timerExpired{number}) })
 }

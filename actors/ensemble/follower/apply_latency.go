@@ -15,15 +15,15 @@ func (f *Follower) commit(c actor.Context, records []schema.Record) {
 	f.clients.OnCommitted(records)
 	m := &tree.Commit{Records: records}
 	if fair.IsHeavy(records) {
-		m.ReplyTo, f.applying = c.Self(), append(f.applying, f.now())
+		m.ReplyTo, f.heavyCommitTimes = c.Self(), append(f.heavyCommitTimes, f.now())
 	}
 	c.Send(f.o.Tree, m)
 }
 
 // onApplied reports the latency of the oldest heavy commit to the leader.
 func (f *Follower) onApplied(c actor.Context) {
-	m := &peermsg.ApplyLatency{Nanos: uint64(f.now() - f.applying[0])}
-	if f.applying = f.applying[1:]; f.clusterVersion() >= peermsg.MinClusterVersion(m) {
+	m := &peermsg.ApplyLatency{Nanos: uint64(f.now() - f.heavyCommitTimes[0])}
+	if f.heavyCommitTimes = f.heavyCommitTimes[1:]; f.clusterVersion() >= peermsg.MinClusterVersion(m) {
 		f.send(c, m)
 	}
 }

@@ -40,23 +40,23 @@ type Options struct {
 
 // Follower is the actor that drives the zab.Follower state machine, from one election to the next.
 type Follower struct {
-	o         Options
-	zab       *zab.Follower // nil until the tree has listed this server's connections
-	outbox    *role.Outbox
-	turn      supervise.BatchFlusher
-	effects   []zab.Effect
-	started   time.Time
-	clients   *clients.Clients
-	timer     *time.Timer
-	applying  []time.Duration // when each heavy commit that is not applied yet went to the tree, in order
-	receiving *receiving
-	diverged  bool // this server has committed records that the leader lacks: its log has diverged
+	o                Options
+	zab              *zab.Follower // nil until the tree has listed this server's connections
+	outbox           *role.Outbox
+	flusher          supervise.BatchFlusher
+	effects          []zab.Effect
+	started          time.Time
+	clients          *clients.Clients
+	timer            *time.Timer
+	heavyCommitTimes []time.Duration // when each heavy commit that is not applied yet went to the tree, in order
+	receiving        *snapshotReceipt
+	diverged         bool // this server has committed records that the leader lacks: its log has diverged
 }
 
 // New returns the follower actor.
 func New(o Options) *Follower {
 	f := &Follower{o: o, started: time.Now(), clients: clients.New(o.Zab.JoinID, o.Tree, o.LocalSessions)}
-	f.outbox = role.NewOutbox(o.Senders).WithBatchFlusher(&f.turn)
+	f.outbox = role.NewOutbox(o.Senders).WithBatchFlusher(&f.flusher)
 	return f
 }
 
@@ -72,7 +72,7 @@ func (f *Follower) Receive(c actor.Context) {
 			f.send(c, &peermsg.SubmitRequest{JoinAttemptID: f.o.Zab.JoinID, Requests: requests})
 		}
 	case supervise.FlushBatch:
-		f.turn.Flushed()
+		f.flusher.Flushed()
 		f.outbox.Flush(c)
 	case *tree.Applied:
 		f.onApplied(c)
@@ -106,7 +106,7 @@ func (f *Follower) Receive(c actor.Context) {
 		f.send(c, &peermsg.Digest{JoinAttemptID: f.o.Zab.JoinID, Zxid: m.Zxid, Value: m.Value})
 	case *responder.SessionList:
 		f.onSessionList(c, m)
-	case *stored:
+	case *snapshotStored:
 		f.onStored(c, m)
 	case *role.PeerDisconnected:
 		f.step(c, zab.PeerDisconnected{Peer: m.Peer})
@@ -121,11 +121,11 @@ func (f *Follower) Receive(c actor.Context) {
 	case *actor.Started:
 		f.o.OnProgress(nil)
 		c.Request(f.o.Tree, &tree.ListSessions{})
-		f.tickLater(c)
+		f.scheduleTick(c)
 	case *actor.Stopping:
 		f.outbox.Flush(c)
 		f.timer.Stop()
-		f.abort()
+		f.abortTransfer()
 	}
 }
 
@@ -137,7 +137,7 @@ func (f *Follower) clusterVersion() uint8 {
 	return f.zab.AppliedClusterVersion()
 }
 
-func (f *Follower) tickLater(c actor.Context) {
+func (f *Follower) scheduleTick(c actor.Context) {
 	self, root := c.Self(), c.ActorSystem().Root
 	f.timer = time.AfterFunc(sessions.TouchForwardInterval, func() { root.Send(self, tick{}) })
 }
@@ -222,7 +222,7 @@ func (f *Follower) perform(c actor.Context, x zab.Effect) {
 }
 
 func (f *Follower) onTick(c actor.Context) {
-	f.tickLater(c)
+	f.scheduleTick(c)
 	f.step(c, zab.Tick{Now: f.now()})
 	f.step(c, f.o.SampleMemory())
 	if f.o.DiskFault != nil {

@@ -10,9 +10,9 @@ package follower
 
 // Messages from the follower's own goroutines.
 type (
-	// stored reports that a snapshot chunk is on disk, or could not be written. After the last chunk, finish installs
+	// snapshotStored reports that a snapshot chunk is on disk, or could not be written. After the last chunk, finish installs
 	// the snapshot.
-	stored struct {
+	snapshotStored struct {
 		finish func() error
 		err    error
 	}

@@ -35,14 +35,14 @@ const chunkQueueSize = 16
 // progressEvery is how often the progress of a transfer is logged.
 const progressEvery = 5 * time.Second
 
-// receiving is a snapshot transfer in progress. A goroutine stores its chunks.
-type receiving struct {
+// snapshotReceipt is a snapshot transfer in progress. A goroutine stores its chunks.
+type snapshotReceipt struct {
 	zxid           wire.Zxid
 	digest         uint64
 	history        peermsg.EpochHistory
-	total          uint64
-	got            uint64
-	reported       time.Time
+	totalBytes     uint64
+	bytesReceived  uint64
+	lastReportAt   time.Time
 	chunks         chan *peermsg.SnapshotChunk
 	quarantine     bool // quarantine the current data, which may be the only copy of some writes
 	mustQuarantine bool // fail the transfer if the current data cannot be quarantined
@@ -56,31 +56,31 @@ func (f *Follower) onTransferBegin(c actor.Context, m *peermsg.SnapshotBegin) {
 	}
 	f.o.Logger.Info().Str("code", "snapshot_receive_started").Int64("leader", int64(f.o.Zab.Leader)).Stringer("zxid", m.Zxid).Uint64("bytes", m.Bytes).
 		Msg("receiving a snapshot from the leader, which will replace this server's data")
-	r := &receiving{zxid: m.Zxid, digest: m.Digest, history: f.zab.LeaderHistory(), total: m.Bytes, reported: time.Now(), quarantine: f.diverged || f.o.Position.MayHoldOnlyCopyOfWrites(), mustQuarantine: f.diverged || f.o.Position.WasStandalone(),
+	r := &snapshotReceipt{zxid: m.Zxid, digest: m.Digest, history: f.zab.LeaderHistory(), totalBytes: m.Bytes, lastReportAt: time.Now(), quarantine: f.diverged || f.o.Position.MayHoldOnlyCopyOfWrites(), mustQuarantine: f.diverged || f.o.Position.WasStandalone(),
 		chunks: make(chan *peermsg.SnapshotChunk, chunkQueueSize)}
 	f.receiving = r
 	self, root := c.Self(), c.ActorSystem().Root
-	f.o.DiskWaitGroup.Go(func() { f.store(r, func(s *stored) { root.Send(self, s) }) })
+	f.o.DiskWaitGroup.Go(func() { f.storeSnapshot(r, func(s *snapshotStored) { root.Send(self, s) }) })
 }
 
-// store is the goroutine that stores a snapshot. It ends when r.chunks is closed, or after a failure.
-func (f *Follower) store(r *receiving, tell func(*stored)) {
+// storeSnapshot is the goroutine that stores a snapshot. It ends when r.chunks is closed, or after a failure.
+func (f *Follower) storeSnapshot(r *snapshotReceipt, tell func(*snapshotStored)) {
 	in, err := f.o.ReceiveSnapshot(r.zxid, r.digest)
 	if err != nil {
-		tell(&stored{err: err})
+		tell(&snapshotStored{err: err})
 		return
 	}
 	in.SetHistory(r.history)
 	if r.quarantine {
 		if err := f.quarantine(in, r.mustQuarantine); err != nil {
 			_ = in.Abort() // if the cleanup fails, the next start deletes the partial snapshot
-			tell(&stored{err: err})
+			tell(&snapshotStored{err: err})
 			return
 		}
 	}
 	for chunk := range r.chunks {
 		err := in.PutChunk(chunk.Data)
-		m := &stored{err: err}
+		m := &snapshotStored{err: err}
 		if chunk.Last {
 			m.finish = in.Finish
 		}
@@ -121,42 +121,42 @@ func (f *Follower) onTransferChunk(c actor.Context, m *peermsg.SnapshotChunk) {
 	if r == nil || m.JoinAttemptID != f.o.Zab.JoinID {
 		return
 	}
-	r.got += uint64(len(m.Data))
-	if time.Since(r.reported) > progressEvery {
-		r.reported = time.Now()
-		f.o.Logger.Info().Str("code", "snapshot_receive_progress").Stringer("zxid", r.zxid).Uint64("bytes", r.got).Uint64("of_about", r.total).Msg("still receiving the leader's snapshot")
+	r.bytesReceived += uint64(len(m.Data))
+	if time.Since(r.lastReportAt) > progressEvery {
+		r.lastReportAt = time.Now()
+		f.o.Logger.Info().Str("code", "snapshot_receive_progress").Stringer("zxid", r.zxid).Uint64("bytes", r.bytesReceived).Uint64("of_about", r.totalBytes).Msg("still receiving the leader's snapshot")
 	}
 	select {
 	case r.chunks <- m:
 	default:
-		f.fail(c, errors.New("protocol error: the leader has sent more unacknowledged snapshot chunks than flow control allows"))
+		f.failTransfer(c, errors.New("protocol error: the leader has sent more unacknowledged snapshot chunks than flow control allows"))
 	}
 }
 
-func (f *Follower) onStored(c actor.Context, m *stored) {
+func (f *Follower) onStored(c actor.Context, m *snapshotStored) {
 	switch {
 	case f.receiving == nil: // the transfer was aborted
 	case m.err != nil:
-		f.fail(c, m.err)
+		f.failTransfer(c, m.err)
 	case m.finish != nil:
-		f.o.Logger.Info().Str("code", "snapshot_received").Stringer("zxid", f.receiving.zxid).Uint64("bytes", f.receiving.got).Msg("the leader's snapshot is on disk")
+		f.o.Logger.Info().Str("code", "snapshot_received").Stringer("zxid", f.receiving.zxid).Uint64("bytes", f.receiving.bytesReceived).Msg("the leader's snapshot is on disk")
 		f.receiving.complete = true
-		f.abort()
+		f.abortTransfer()
 		c.Send(c.Parent(), &role.SnapshotReceived{Finish: m.finish})
 	default:
 		f.send(c, &peermsg.SnapshotCredit{JoinAttemptID: f.o.Zab.JoinID})
 	}
 }
 
-// fail aborts a failed transfer and ends the role, so that this server joins the leader again.
-func (f *Follower) fail(c actor.Context, err error) {
+// failTransfer aborts a failed transfer and ends the role, so that this server joins the leader again.
+func (f *Follower) failTransfer(c actor.Context, err error) {
 	f.o.Logger.Error().Str("code", "snapshot_receive_failed").Err(err).Msg("cannot store the leader's snapshot")
-	f.abort()
+	f.abortTransfer()
 	f.step(c, zab.Shutdown{})
 }
 
-// abort stops the goroutine that stores a snapshot, if there is one.
-func (f *Follower) abort() {
+// abortTransfer stops the goroutine that stores a snapshot, if there is one.
+func (f *Follower) abortTransfer() {
 	if f.receiving != nil {
 		close(f.receiving.chunks)
 		f.receiving = nil

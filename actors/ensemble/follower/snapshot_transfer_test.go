@@ -27,12 +27,12 @@ func TestStore_DiscardsSnapshotThatCompletesAfterTheFollowerStops(t *testing.T) 
 	for name, err := range map[string]error{"complete": nil, "the disk is full": errors.New("full")} {
 		in := &fakeIncoming{err: err}
 		f := &Follower{o: Options{ReceiveSnapshot: func(wire.Zxid, uint64) (IncomingSnapshot, error) { return in, nil }}}
-		f.receiving = &receiving{chunks: make(chan *peermsg.SnapshotChunk, 2)}
+		f.receiving = &snapshotReceipt{chunks: make(chan *peermsg.SnapshotChunk, 2)}
 		r := f.receiving
 		r.chunks <- &peermsg.SnapshotChunk{}
 		r.chunks <- &peermsg.SnapshotChunk{Last: true}
-		f.abort()
-		f.store(r, func(*stored) {})
+		f.abortTransfer()
+		f.storeSnapshot(r, func(*snapshotStored) {})
 		if in.put == 0 || in.finished != 0 || in.aborted != 1 {
 			t.Errorf("%s: got %+v; want a partly written snapshot that is aborted once", name, in)
 		}
@@ -45,11 +45,11 @@ func TestStore_KeepsDivergedDataIfQuarantineFails(t *testing.T) {
 	for _, insist := range []bool{true, false} {
 		in := &fakeIncoming{quarantineErr: errors.New("ten folders")}
 		f := &Follower{o: Options{ReceiveSnapshot: func(wire.Zxid, uint64) (IncomingSnapshot, error) { return in, nil }}}
-		r := &receiving{quarantine: true, mustQuarantine: insist, complete: true, chunks: make(chan *peermsg.SnapshotChunk, 1)}
+		r := &snapshotReceipt{quarantine: true, mustQuarantine: insist, complete: true, chunks: make(chan *peermsg.SnapshotChunk, 1)}
 		r.chunks <- &peermsg.SnapshotChunk{Last: true}
 		close(r.chunks)
-		var last stored
-		f.store(r, func(s *stored) { last = *s })
+		var last snapshotStored
+		f.storeSnapshot(r, func(s *snapshotStored) { last = *s })
 		if (last.err != nil) != insist || (last.finish == nil) != insist {
 			t.Errorf("insist %t: %+v; want an error only when insisting", insist, last)
 		}

@@ -30,9 +30,9 @@ type AutopilotOptions struct {
 
 // autopilotState is the leader's state for automatic membership changes.
 type autopilotState struct {
-	pilot *autopilot.Autopilot
-	view  autopilot.LeaderView
-	asked wire.Request // the last reconfig that the leader itself proposed; nil if there was none
+	pilot        *autopilot.Autopilot
+	view         autopilot.LeaderView
+	lastProposal wire.Request // the last reconfig that the leader itself proposed; nil if there was none
 }
 
 // autopilotView returns the autopilot's input: the members, their replication progress, and any reason why membership
@@ -73,19 +73,19 @@ func (l *Leader) runAutopilot(c actor.Context) {
 		return
 	}
 	l.o.Autopilot.OnChange()
-	l.change(c, change)
+	l.proposeMembership(c, change)
 }
 
-// change proposes a new membership, as a client's reconfig would.
-func (l *Leader) change(c actor.Context, change *autopilot.MembershipChange) {
+// proposeMembership proposes a new membership, as a client's reconfig would.
+func (l *Leader) proposeMembership(c actor.Context, change *autopilot.MembershipChange) {
 	_, version := l.o.Autopilot.Membership()
-	l.asked = change.ReconfigRequest(version)
+	l.lastProposal = change.ReconfigRequest(version)
 	var servers []string
 	for _, m := range change.Members {
 		servers = append(servers, strings.TrimSpace(m.Line()))
 	}
 	l.o.Logger.Info().Str("code", "membership_change_proposed").Str("why", change.Reason).Strs("servers", servers).Msg("the leader proposes a membership change")
-	l.submit(c, []schema.Record{sessions.NewInternalRecord(0, 0, l.asked)})
+	l.submit(c, []schema.Record{sessions.NewInternalRecord(0, 0, l.lastProposal)})
 }
 
 // receiveMembership dispatches the messages that concern membership changes.
@@ -110,7 +110,7 @@ func (l *Leader) onMembershipRequest(c actor.Context, m *MembershipRequest) {
 			c.Respond(&MembershipReply{ServerID: m.ID})
 			return
 		}
-		l.change(c, &autopilot.MembershipChange{Members: v.Members, HighestAssignedID: v.HighestAssignedID, Paused: holds, Reason: "an operator wants to " + string(m.Kind) + " automatic membership changes"})
+		l.proposeMembership(c, &autopilot.MembershipChange{Members: v.Members, HighestAssignedID: v.HighestAssignedID, Paused: holds, Reason: "an operator wants to " + string(m.Kind) + " automatic membership changes"})
 		c.Respond(&MembershipReply{PendingReason: "a membership change is in progress"})
 		return
 	}

@@ -53,26 +53,26 @@ const digestCheckInterval = time.Second
 
 // Leader is the actor that drives the zab.Leader and sessions.Leader state machines, from one election to the next.
 type Leader struct {
-	o            Options
-	zab          *zab.Leader
-	outbox       *role.Outbox
-	effects      []zab.Effect
-	started      time.Time     // the origin of the monotonic clock; see now
-	tickInterval time.Duration // interval between tick messages
-	sessions     *sessions.Leader
-	clients      *clients.Clients // handles the clients that are connected to this server
-	writes       *fair.WriteScheduler[request]
-	admission    *admission.Controller // provides the policy by which writes are scheduled
-	turn         supervise.BatchFlusher
-	unsent       bool // the Zab state machine may have output that has not been flushed
-	over         bool
-	timers       map[any]*time.Timer // pending timers, keyed by the message that each sends
-	sending      map[wire.ServerID]*transfer
-	pinned       map[wire.ServerID]func() // by learner: releases the WAL range that is retained for it
-	upgrade      upgrade
-	refuses      bool          // whether writes were last logged as refused for lack of memory
-	reconfig     schema.Record // the reconfig request that is being validated
-	expiring     expiring
+	o              Options
+	zab            *zab.Leader
+	outbox         *role.Outbox
+	effects        []zab.Effect
+	started        time.Time     // the origin of the monotonic clock; see now
+	tickInterval   time.Duration // interval between tick messages
+	sessions       *sessions.Leader
+	clients        *clients.Clients // handles the clients that are connected to this server
+	writes         *fair.WriteScheduler[queuedRequest]
+	admission      *admission.Controller // provides the policy by which writes are scheduled
+	flusher        supervise.BatchFlusher
+	needsFlush     bool // the Zab state machine may have output that has not been flushed
+	ended          bool
+	timers         map[any]*time.Timer // pending timers, keyed by the message that each sends
+	transfers      map[wire.ServerID]*snapshotTransfer
+	walPins        map[wire.ServerID]func() // by learner: releases the WAL range that is retained for it
+	upgrade        upgradeBlockers
+	refusingWrites bool          // whether writes were last logged as refused for lack of memory
+	reconfig       schema.Record // the reconfig request that is being validated
+	expiring       expiryQueue
 	autopilotState
 }
 
@@ -82,10 +82,10 @@ func New(o Options) *Leader {
 	s := sessions.NewLeader(o.Zab.Self, z)
 	s.Password, s.LocalSessions = o.SessionPassword, o.LocalSessions
 	l := &Leader{o: o, zab: z, sessions: s, clients: clients.New(0, o.Tree, o.LocalSessions),
-		started: time.Now(), writes: fair.NewWriteScheduler[request](),
+		started: time.Now(), writes: fair.NewWriteScheduler[queuedRequest](),
 		tickInterval: clients.ExpiryCheckInterval(o.TickTime),
-		timers:       make(map[any]*time.Timer), sending: make(map[wire.ServerID]*transfer), pinned: make(map[wire.ServerID]func())}
-	l.outbox = role.NewOutbox(o.Senders).WithBatchFlusher(&l.turn)
+		timers:       make(map[any]*time.Timer), transfers: make(map[wire.ServerID]*snapshotTransfer), walPins: make(map[wire.ServerID]func())}
+	l.outbox = role.NewOutbox(o.Senders).WithBatchFlusher(&l.flusher)
 	if o.Autopilot != nil {
 		l.pilot = autopilot.New(o.Autopilot.Options)
 	}
@@ -111,7 +111,7 @@ func (l *Leader) Receive(c actor.Context) {
 	case *txlog.Durable:
 		l.step(c, zab.Logged{Zxid: m.Zxid})
 	case *responder.Sync, *responder.Revalidate, *responder.DryRun, *tree.Drain:
-		l.scheduleSync(c, request{l.o.Zab.Self, m})
+		l.scheduleSync(c, queuedRequest{l.o.Zab.Self, m})
 	case *sessions.Touch:
 		if !l.clients.Touch(m.Session) {
 			l.sessions.Touch(m.Session, l.now())
@@ -128,13 +128,13 @@ func (l *Leader) Receive(c actor.Context) {
 		}
 	case tick:
 		l.onTick(c)
-	case sweepTime:
+	case sweepDue:
 		l.onSweepTime(c)
 	case *tree.MembershipInfo, *MembershipRequest:
 		l.receiveMembership(c)
 	case *responder.ExpiredNodes:
 		l.onReapable(c, m)
-	case probeTime:
+	case probeDue:
 		l.onDigestCheck(c)
 	case *responder.Digest:
 		l.step(c, zab.OwnDigest{Zxid: m.Zxid, Value: m.Value})
@@ -146,7 +146,7 @@ func (l *Leader) Receive(c actor.Context) {
 		l.onEntries(c, m)
 	case *responder.SessionList:
 		l.onSessionList(c, m)
-	case *exported:
+	case *snapshotSent:
 		l.onExported(c, m)
 	case *role.PeerDisconnected:
 		l.stopSending(m.Peer)
@@ -188,7 +188,7 @@ func (l *Leader) onEntries(c actor.Context, m *txlog.Entries) {
 
 func (l *Leader) onStarted(c actor.Context) {
 	l.admission = admission.ControllerOf(c.ActorSystem())
-	l.after(c, l.tickInterval, tick{})
+	l.sendAfter(c, l.tickInterval, tick{})
 	// Sample this server's memory before starting. Followers have not reported theirs yet, and the first proposals
 	// already need the memory flags.
 	l.step(c, zab.MemoryUsage{Percent: l.o.SampleMemory().Percent})
@@ -201,13 +201,13 @@ func (l *Leader) onStopping(c actor.Context) {
 	for _, t := range l.timers {
 		t.Stop()
 	}
-	for id := range l.sending {
+	for id := range l.transfers {
 		l.stopSending(id)
 	}
 }
 
-// after sends a message to this actor after d. It replaces a pending timer for the same message.
-func (l *Leader) after(c actor.Context, d time.Duration, m any) {
+// sendAfter sends a message to this actor after d. It replaces a pending timer for the same message.
+func (l *Leader) sendAfter(c actor.Context, d time.Duration, m any) {
 	if t := l.timers[m]; t != nil {
 		t.Stop()
 	}
@@ -224,20 +224,20 @@ func (l *Leader) step(c actor.Context, e zab.Event) {
 	}
 	clear(effects)
 	l.effects = effects
-	if _, flushed := e.(zab.Flush); !flushed && !l.over {
-		l.unsent = true
-		l.turn.Schedule(c)
+	if _, flushed := e.(zab.Flush); !flushed && !l.ended {
+		l.needsFlush = true
+		l.flusher.Schedule(c)
 	}
 }
 
 // onBatchEnd runs after a batch of mailbox messages. It proposes the writes that the batch brought, and sends all
 // buffered messages to other servers.
 func (l *Leader) onBatchEnd(c actor.Context) {
-	l.unsent = false
+	l.needsFlush = false
 	l.step(c, zab.Flush{Now: l.now()})
 	l.outbox.Flush(c)
-	if l.turn.Flushed(); l.unsent {
-		l.turn.Schedule(c)
+	if l.flusher.Flushed(); l.needsFlush {
+		l.flusher.Schedule(c)
 	}
 }
 
@@ -255,7 +255,7 @@ func (l *Leader) perform(c actor.Context, f zab.Effect) {
 	case zab.ConfigChanged:
 		c.Send(c.Parent(), &role.ConfigChanged{ConfigChanged: f})
 	case zab.FlushWithin:
-		l.after(c, f.Delay, flushTimer{f.Timer})
+		l.sendAfter(c, f.Delay, flushTimer{f.Timer})
 	case zab.SyncPoint:
 		l.onSyncPoint(c, f)
 	case zab.SetAcceptedEpoch:
@@ -269,7 +269,7 @@ func (l *Leader) perform(c actor.Context, f zab.Effect) {
 	case zab.Serve:
 		l.onServe(c, f)
 	case zab.LearnerJoined:
-		l.unpin(f.Peer)
+		l.unpinWAL(f.Peer)
 		l.performSessions(c, l.sessions.OnLearnerJoined(f, l.now(), nil))
 		l.o.OnStats(l.zab.Stats())
 	case zab.SlowDisk:
@@ -284,7 +284,7 @@ func (l *Leader) perform(c actor.Context, f zab.Effect) {
 	case zab.SendSnapshot:
 		l.beginTransfer(c, f)
 	case zab.RoleEnded:
-		l.over = true
+		l.ended = true
 		l.outbox.Flush(c) // learners must get the last commits before the elector tells them that the leader is gone
 		c.Send(c.Parent(), &role.Ended{Role: c.Self(), Reason: f.Reason, NeedSnapshot: f.NeedSnapshot, Halt: f.Halt, SuspendCandidacy: f.SuspendCandidacy,
 			CarryOver: l.zab.RetainedState(), CreatedSessions: l.clients.End()})
@@ -304,9 +304,9 @@ func (l *Leader) onServe(c actor.Context, f zab.Serve) {
 func (l *Leader) onSessionList(c actor.Context, m *responder.SessionList) {
 	effects := l.sessions.Initialize(sessions.SessionList{Epoch: l.zab.Epoch(), Sessions: m.Sessions, AttachedSessions: m.AttachedSessions, TickInterval: l.tickInterval,
 		WallMillis: inject.ServerTime(c).UnixMilli()}, l.now(), nil)
-	l.after(c, digestCheckInterval, probeTime{})
+	l.sendAfter(c, digestCheckInterval, probeDue{})
 	if l.o.ContainerCheckInterval > 0 {
-		l.after(c, l.o.ContainerCheckInterval, sweepTime{})
+		l.sendAfter(c, l.o.ContainerCheckInterval, sweepDue{})
 	}
 	p := l.zab.LastProposed()
 	c.Send(c.Parent(), &role.Serving{Role: c.Self(), LogPosition: peermsg.LogPosition{CurrentEpoch: l.zab.Epoch(), LastZxid: p}})
@@ -314,7 +314,7 @@ func (l *Leader) onSessionList(c actor.Context, m *responder.SessionList) {
 }
 
 func (l *Leader) onTick(c actor.Context) {
-	l.after(c, l.tickInterval, tick{})
+	l.sendAfter(c, l.tickInterval, tick{})
 	l.watchMemory(c)
 	l.writes.Tick(l.now())
 	l.reportDiskFault(c)
@@ -328,7 +328,7 @@ func (l *Leader) onTick(c actor.Context) {
 }
 
 func (l *Leader) onSweepTime(c actor.Context) {
-	l.after(c, l.o.ContainerCheckInterval, sweepTime{})
+	l.sendAfter(c, l.o.ContainerCheckInterval, sweepDue{})
 	c.Request(l.o.Tree, &responder.FindExpiredNodes{NowMillis: inject.ServerTime(c).UnixMilli(), Max: l.o.MaxContainersPerCheck,
 		NeverUsedMillis: l.o.MaxNeverUsedInterval.Milliseconds()})
 }
@@ -344,7 +344,7 @@ func (l *Leader) onReapable(c actor.Context, m *responder.ExpiredNodes) {
 // onDigestCheck starts the periodic digest comparison by asking the local tree for its digest. It skips the comparison if
 // there are no learners.
 func (l *Leader) onDigestCheck(c actor.Context) {
-	l.after(c, digestCheckInterval, probeTime{})
+	l.sendAfter(c, digestCheckInterval, probeDue{})
 	if l.zab.Stats().Learners > 0 {
 		c.Request(l.o.Tree, &tree.GetDigest{})
 	}

@@ -187,7 +187,7 @@ func TestLeader_ReleasesRetainedWALOnceTheLearnerJoins(t *testing.T) {
 	l := New(Options{TickTime: time.Second, Position: zab.Position{Config: quorum.Config{Voters: []wire.ServerID{1, 2, 3}}}, Zab: zab.Options{Self: 1}, OnStats: func(zab.LeaderStats) {}, SampleMemory: func() zab.MemoryUsage { return zab.MemoryUsage{} }})
 	released := make(chan any, 10)
 	for _, id := range []wire.ServerID{2, 3, 2} {
-		l.onExported(nil, &exported{peer: id, release: func() { released <- id }})
+		l.onExported(nil, &snapshotSent{peer: id, release: func() { released <- id }})
 	}
 	for _, id := range []wire.ServerID{2, 3} {
 		l.perform(nil, zab.LearnerJoined{Peer: id})

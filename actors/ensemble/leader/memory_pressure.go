@@ -11,10 +11,10 @@ import (
 func (l *Leader) watchMemory(c actor.Context) {
 	l.step(c, l.o.SampleMemory())
 	refuses, full := l.zab.IsMemoryFull()
-	if refuses == l.refuses {
+	if refuses == l.refusingWrites {
 		return
 	}
-	l.refuses = refuses
+	l.refusingWrites = refuses
 	if refuses {
 		l.o.Logger.Error().Str("code", "writes_refused_memory_full").Ints64("full", role.ServerIDsForLog(full)).Msg("no quorum of servers has free memory: writes that add data are refused with SystemError; " +
 			"reads, deletes and writes that shrink data still work. Give the listed servers more memory, or delete znodes; memory.fullAt sets the threshold")

@@ -45,9 +45,9 @@ type (
 
 // Messages from the leader's own goroutines.
 type (
-	// exported reports the end of a snapshot transfer. After a complete transfer, the WAL entries that follow the
+	// snapshotSent reports the end of a snapshot transfer. After a complete transfer, the WAL entries that follow the
 	// snapshot are retained for the learner until release is called. After an incomplete transfer, release is nil.
-	exported struct {
+	snapshotSent struct {
 		peer    wire.ServerID
 		join    peermsg.JoinAttemptID
 		release func()
@@ -58,7 +58,7 @@ type (
 // Messages that the leader sends to itself.
 type (
 	tick       struct{}
-	sweepTime  struct{}
-	probeTime  struct{}
+	sweepDue   struct{}
+	probeDue   struct{}
 	flushTimer struct{ zab.Timer } // the delay that zab.FlushWithin requested has elapsed
 )

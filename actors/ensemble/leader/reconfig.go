@@ -27,7 +27,7 @@ func (l *Leader) onValidateReconfig(c actor.Context, f zab.ValidateReconfig) {
 func (l *Leader) onMembershipInfo(c actor.Context, m *tree.MembershipInfo) {
 	from := cmp.Or(m.Membership, l.o.InitialMembership)
 	// The leader itself has requested this reconfig, not a client.
-	own := l.asked != nil && l.reconfig.Request == l.asked
+	own := l.lastProposal != nil && l.reconfig.Request == l.lastProposal
 	v := zab.ReconfigValidated{MembershipChange: schema.MembershipChange{OldMembership: from}, Denied: !m.CanReconfigure && !own && l.o.Zab.Flags&schema.FlagSkipACL == 0}
 	req, err := wire.DecodeRequest(wire.OpReconfig, l.reconfig.Body)
 	q, ok := req.(*wire.Reconfig)
@@ -68,6 +68,6 @@ func (l *Leader) onMembershipInfo(c actor.Context, m *tree.MembershipInfo) {
 // configuration. While the log has no membership, such servers are refused, because they could form a quorum of their
 // own. The first request to add one therefore fails; storing the membership lets the retry succeed.
 func (l *Leader) storeMembership(c actor.Context, list string, version wire.Zxid) {
-	l.asked = &wire.Reconfig{NewMembers: strings.Join(strings.Fields(list), ","), ConfigID: int64(version)}
-	l.submit(c, []schema.Record{sessions.NewInternalRecord(0, 0, l.asked)})
+	l.lastProposal = &wire.Reconfig{NewMembers: strings.Join(strings.Fields(list), ","), ConfigID: int64(version)}
+	l.submit(c, []schema.Record{sessions.NewInternalRecord(0, 0, l.lastProposal)})
 }

@@ -20,10 +20,10 @@ import (
 func (l *Leader) onReceived(c actor.Context, m *role.Received) {
 	switch q := m.Message.(type) {
 	case *peermsg.SubmitRequest:
-		l.scheduleWrite(c, request{m.From, q}, q.Requests)
+		l.scheduleWrite(c, queuedRequest{m.From, q}, q.Requests)
 		return
 	case *peermsg.SyncRequest:
-		l.scheduleSync(c, request{m.From, q})
+		l.scheduleSync(c, queuedRequest{m.From, q})
 		return
 	case *peermsg.OpenSessionRequest, *peermsg.TouchSessions:
 		l.onRequest(c, m.From, q)

@@ -10,11 +10,11 @@ import (
 	"troupe/wire"
 )
 
-// expiring holds expired sessions that are not closed yet. They are closed in batches, whose size the tree actor
+// expiryQueue holds expired sessions that are not closed yet. They are closed in batches, whose size the tree actor
 // chooses, so that a mass expiry with many ephemerals does not block clients' writes.
-type expiring struct {
-	sessions []wire.SessionID
-	asked    bool // a batch of session closes is in progress
+type expiryQueue struct {
+	sessions      []wire.SessionID
+	batchInFlight bool // a batch of session closes is in progress
 }
 
 // onExpiring handles the messages about sessions that expire.
@@ -25,8 +25,8 @@ func (l *Leader) onExpiring(c actor.Context, m any) {
 	case *responder.ExpiryBatch:
 		l.onExpiryBatch(c, m)
 	case *tree.Drained: // the previous batch of session closes has been applied
-		l.expiring.asked = false
-		l.closeNext(c)
+		l.expiring.batchInFlight = false
+		l.closeNextExpired(c)
 	}
 }
 
@@ -38,12 +38,12 @@ func (l *Leader) closeExpired(c actor.Context, expired []wire.SessionID) {
 	clients.LogExpired(&l.o.Logger, "session expired", expired)
 	l.o.OnExpired(len(expired))
 	l.expiring.sessions = append(l.expiring.sessions, expired...)
-	l.closeNext(c)
+	l.closeNextExpired(c)
 }
 
-func (l *Leader) closeNext(c actor.Context) {
-	if x := &l.expiring; !x.asked && len(x.sessions) > 0 {
-		x.asked = true
+func (l *Leader) closeNextExpired(c actor.Context) {
+	if x := &l.expiring; !x.batchInFlight && len(x.sessions) > 0 {
+		x.batchInFlight = true
 		c.Request(l.o.Tree, &responder.SizeExpiryBatch{Sessions: x.sessions})
 	}
 }

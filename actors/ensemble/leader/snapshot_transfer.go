@@ -20,8 +20,8 @@ const (
 	chunkBytes        = 256 << 10
 	maxChunksInFlight = 4
 	// A learner that has received a snapshot also needs the WAL entries after that snapshot. The leader keeps them from
-	// being trimmed for at most pinTime.
-	pinTime = 10 * time.Minute
+	// being trimmed for at most walPinDuration.
+	walPinDuration = 10 * time.Minute
 	// A transfer fails if the learner acknowledges no chunk for ackTimeout.
 	ackTimeout = time.Minute
 )
@@ -39,8 +39,8 @@ type SnapshotExport interface {
 // idempotent.
 type SnapshotExporter func() (e SnapshotExport, release func(), err error)
 
-// transfer is a snapshot that is being sent to a learner.
-type transfer struct {
+// snapshotTransfer is a snapshot that is being sent to a learner.
+type snapshotTransfer struct {
 	join    peermsg.JoinAttemptID
 	credits chan struct{}
 	stop    chan struct{}
@@ -49,26 +49,26 @@ type transfer struct {
 // beginTransfer starts the goroutine that sends a snapshot to a learner.
 func (l *Leader) beginTransfer(c actor.Context, f zab.SendSnapshot) {
 	l.stopSending(f.Peer)
-	t := &transfer{f.JoinID, make(chan struct{}, 2*maxChunksInFlight), make(chan struct{})}
+	t := &snapshotTransfer{f.JoinID, make(chan struct{}, 2*maxChunksInFlight), make(chan struct{})}
 	for range maxChunksInFlight {
 		t.credits <- struct{}{}
 	}
-	l.sending[f.Peer] = t
+	l.transfers[f.Peer] = t
 	l.outbox.Flush(c) // earlier messages, such as peermsg.LogDiverged, must arrive before the snapshot
 	self, root, outbox := c.Self(), c.ActorSystem().Root, role.NewOutbox(l.o.Senders)
 	go func() {
-		release, err := l.export(f, t, func(m peermsg.PeerMessage) { outbox.SendNow(root, f.Peer, m) })
+		release, err := l.sendSnapshot(f, t, func(m peermsg.PeerMessage) { outbox.SendNow(root, f.Peer, m) })
 		if release != nil {
-			time.AfterFunc(pinTime, release) // releases the WAL even if this actor has stopped by then
+			time.AfterFunc(walPinDuration, release) // releases the WAL even if this actor has stopped by then
 		}
-		root.Send(self, &exported{f.Peer, f.JoinID, release, err})
+		root.Send(self, &snapshotSent{f.Peer, f.JoinID, release, err})
 	}()
 }
 
-// export sends a snapshot to a learner, and runs in its own goroutine. After a complete transfer, the WAL entries that
+// sendSnapshot sends a snapshot to a learner, and runs in its own goroutine. After a complete transfer, the WAL entries that
 // follow the snapshot are retained until release is called. Otherwise release is nil, since the learner will need a
 // newer snapshot.
-func (l *Leader) export(f zab.SendSnapshot, t *transfer, send func(peermsg.PeerMessage)) (release func(), err error) {
+func (l *Leader) sendSnapshot(f zab.SendSnapshot, t *snapshotTransfer, send func(peermsg.PeerMessage)) (release func(), err error) {
 	e, unpin, err := l.o.ExportSnapshot()
 	if err != nil {
 		return nil, err
@@ -102,7 +102,7 @@ func (l *Leader) export(f zab.SendSnapshot, t *transfer, send func(peermsg.PeerM
 
 // onCredit handles a learner's acknowledgement of a snapshot chunk, which allows one more chunk to be sent.
 func (l *Leader) onCredit(from wire.ServerID, m *peermsg.SnapshotCredit) {
-	if t := l.sending[from]; t != nil && t.join == m.JoinAttemptID {
+	if t := l.transfers[from]; t != nil && t.join == m.JoinAttemptID {
 		select {
 		case t.credits <- struct{}{}:
 		default: // ignore acknowledgements beyond the number of chunks sent
@@ -111,22 +111,22 @@ func (l *Leader) onCredit(from wire.ServerID, m *peermsg.SnapshotCredit) {
 }
 
 func (l *Leader) stopSending(peer wire.ServerID) {
-	if t := l.sending[peer]; t != nil {
+	if t := l.transfers[peer]; t != nil {
 		close(t.stop)
-		delete(l.sending, peer)
+		delete(l.transfers, peer)
 	}
 }
 
 // onExported is called at the end of a transfer. If it has failed, the learner is told to join again.
-func (l *Leader) onExported(c actor.Context, m *exported) {
+func (l *Leader) onExported(c actor.Context, m *snapshotSent) {
 	if m.release != nil {
-		l.unpin(m.peer) // release the WAL that was retained for an earlier snapshot to this learner
-		l.pinned[m.peer] = m.release
+		l.unpinWAL(m.peer) // release the WAL that was retained for an earlier snapshot to this learner
+		l.walPins[m.peer] = m.release
 	}
-	if t := l.sending[m.peer]; t == nil || t.join != m.join {
+	if t := l.transfers[m.peer]; t == nil || t.join != m.join {
 		return
 	}
-	delete(l.sending, m.peer)
+	delete(l.transfers, m.peer)
 	if m.err != nil {
 		l.o.Logger.Error().Str("code", "snapshot_send_failed").Err(m.err).Int64("server", int64(m.peer)).Msg("cannot send a snapshot")
 		l.outbox.Send(c, m.peer, &peermsg.Leave{JoinAttemptID: m.join, Reason: fmt.Sprintf("the follower's snapshot could not be sent: %v", m.err)})
@@ -143,10 +143,10 @@ func (l *Leader) reportDiskFault(c actor.Context) {
 	}
 }
 
-// unpin stops retaining the WAL range for a learner.
-func (l *Leader) unpin(peer wire.ServerID) {
-	if release := l.pinned[peer]; release != nil {
+// unpinWAL stops retaining the WAL range for a learner.
+func (l *Leader) unpinWAL(peer wire.ServerID) {
+	if release := l.walPins[peer]; release != nil {
 		go release() // release may block on disk I/O
 	}
-	delete(l.pinned, peer)
+	delete(l.walPins, peer)
 }

@@ -46,14 +46,14 @@ func TestExport_RetainsWALOnlyAfterACompleteTransfer(t *testing.T) {
 	} {
 		released := 0
 		l := &Leader{o: Options{ExportSnapshot: func() (SnapshotExport, func(), error) { return &twoChunks{err: c.err}, func() { released++ }, nil }}}
-		to := &transfer{credits: make(chan struct{}), stop: make(chan struct{})}
+		to := &snapshotTransfer{credits: make(chan struct{}), stop: make(chan struct{})}
 		go func() {
 			for range c.credits {
 				to.credits <- struct{}{}
 			}
 			close(to.stop)
 		}()
-		release, err := l.export(zab.SendSnapshot{Peer: 2}, to, func(peermsg.PeerMessage) {})
+		release, err := l.sendSnapshot(zab.SendSnapshot{Peer: 2}, to, func(peermsg.PeerMessage) {})
 		if (release != nil) != c.keeps || (released == 0) != c.keeps || !errors.Is(err, c.err) {
 			t.Errorf("%s: WAL retained = %v, released %d times, error = %v; want retained = %v and error %v", name, release != nil, released, err, c.keeps, c.err)
 		}

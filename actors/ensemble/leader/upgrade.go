@@ -12,12 +12,12 @@ import (
 // long enough for a server to restart.
 const upgradeLogDelay = 15 * time.Second
 
-// upgrade records which servers keep the cluster version from being raised.
-type upgrade struct {
-	servers string // ids of the servers that the upgrade waits for
-	since   time.Duration
-	logged  bool
-	held    bool // the wait for an operator to finalize the upgrade has been logged
+// upgradeBlockers records which servers keep the cluster version from being raised.
+type upgradeBlockers struct {
+	servers    string // ids of the servers that the upgrade waits for
+	since      time.Duration
+	logged     bool
+	holdLogged bool // the wait for an operator to finalize the upgrade has been logged
 }
 
 // watchUpgrade logs once which servers keep the cluster version from being raised.
@@ -26,15 +26,15 @@ func (l *Leader) watchUpgrade() {
 	clusterVersion, earlier, absent := l.zab.ProposalClusterVersion()
 	if len(earlier)+len(absent) == 0 {
 		held := clusterVersion < schema.MaxClusterVersion && l.zab.ClusterVersionPinned()
-		if held && !u.held {
+		if held && !u.holdLogged {
 			l.o.Logger.Info().Str("code", "cluster_version_held").Uint8("evaluation_version", clusterVersion).Uint8("later", schema.MaxClusterVersion).
 				Msg("the upgrade is not finalized, because upgrade.autoFinalize=false: you can roll back to the previous release until you run 'troupe ensemble finalize'")
 		}
-		*u = upgrade{held: held}
+		*u = upgradeBlockers{holdLogged: held}
 		return
 	}
 	if servers := fmt.Sprint(earlier, absent); servers != u.servers {
-		*u = upgrade{servers: servers, since: l.now()}
+		*u = upgradeBlockers{servers: servers, since: l.now()}
 	}
 	if u.logged || l.now()-u.since < upgradeLogDelay {
 		return

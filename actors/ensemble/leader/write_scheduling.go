@@ -15,9 +15,9 @@ import (
 	"troupe/wire/schema"
 )
 
-// request is a client's write or sync, from any server, as queued in fair.WriteScheduler. The rest of the leader treats
+// queuedRequest is a client's write or sync, from any server, as queued in fair.WriteScheduler. The rest of the leader treats
 // time spent in that queue like network delay.
-type request struct {
+type queuedRequest struct {
 	from    wire.ServerID
 	message any
 }
@@ -25,28 +25,28 @@ type request struct {
 // onSubmit handles writes of this server's own clients.
 func (l *Leader) onSubmit(c actor.Context, m *sessions.Submit) {
 	m.Requests = l.clients.FilterWrites(m.Requests)
-	l.scheduleWrite(c, request{l.o.Zab.Self, m}, m.Requests)
+	l.scheduleWrite(c, queuedRequest{l.o.Zab.Self, m}, m.Requests)
 }
 
 // scheduleWrite proposes a connection's writes at once, or queues them until the fair scheduler selects their client.
-func (l *Leader) scheduleWrite(c actor.Context, r request, records []schema.Record) {
+func (l *Leader) scheduleWrite(c actor.Context, r queuedRequest, records []schema.Record) {
 	if len(records) == 0 {
 		return
 	}
 	last := &records[len(records)-1] // the first record may be a createSession, which has no auth identities
 	w := fair.Write{Origin: r.from, Session: last.Session, Auth: last.Auth, Cost: fair.WriteCost(records), Contended: l.admission.IsContended()}
 	if l.writes.Submit(w, r, l.admission.Policy(), l.now()) {
-		l.proceed(c, r)
+		l.dispatchRequest(c, r)
 	}
 	l.proceedQueued(c)
 }
 
 // scheduleSync processes a sync once the writes queued before it have been proposed. A sync that does not depend on
 // those writes is processed at once.
-func (l *Leader) scheduleSync(c actor.Context, r request) {
+func (l *Leader) scheduleSync(c actor.Context, r queuedRequest) {
 	q, forwarded := r.message.(*peermsg.SyncRequest)
 	if forwarded && sessions.HasNoPendingWrites(q) || responder.CanOvertakeWrites(r.message) || l.writes.Barrier(r.from, r) {
-		l.proceed(c, r)
+		l.dispatchRequest(c, r)
 	}
 }
 
@@ -70,11 +70,11 @@ func (l *Leader) proceedQueued(c actor.Context) {
 		if !ok {
 			return
 		}
-		l.proceed(c, r)
+		l.dispatchRequest(c, r)
 	}
 }
 
-func (l *Leader) proceed(c actor.Context, r request) {
+func (l *Leader) dispatchRequest(c actor.Context, r queuedRequest) {
 	before := l.zab.LastProposed()
 	switch m := r.message.(type) {
 	case *sessions.Submit:

@@ -52,34 +52,34 @@ func (g *connLimiter) closeAll() {
 type inboundConn struct {
 	switchableConn
 	credentials.CommonAuthInfo
-	tcp           atomic.Pointer[tcpInbound] // the connection's stream if it uses the TCP transport
-	n             *Network
-	quota         int                      // which connection limit applies: 0 for unknown hosts, 1 for members
-	leaf          *x509.Certificate        // the peer's verified certificate; nil without quorum TLS
-	unlisted      bool                     // the connection is unauthenticated and not from a member's address
-	claims        atomic.Pointer[peerConn] // the member that an unverified connection claims to come from
-	read          atomic.Int64             // bytes read before the link accepted the connection
-	trusted       atomic.Bool              // the link has accepted the connection
-	helloReceived atomic.Bool              // the peer has sent a valid handshake message (Hello)
-	expiry        *time.Timer
-	peeked        []byte // bytes read ahead to detect the protocol, which Read returns first
-	released      sync.Once
-	dropped       sync.Once
+	tcp             atomic.Pointer[tcpInbound] // the connection's stream if it uses the TCP transport
+	network         *Network
+	quota           int                      // which connection limit applies: 0 for unknown hosts, 1 for members
+	peerCertificate *x509.Certificate        // the peer's verified certificate; nil without quorum TLS
+	fromUnknownHost bool                     // the connection is unauthenticated and not from a member's address
+	claimedID       atomic.Pointer[peerConn] // the member that an unverified connection claims to come from
+	read            atomic.Int64             // bytes read before the link accepted the connection
+	trusted         atomic.Bool              // the link has accepted the connection
+	helloReceived   atomic.Bool              // the peer has sent a valid handshake message (Hello)
+	expiry          *time.Timer
+	peeked          []byte // bytes read ahead to detect the protocol, which Read returns first
+	released        sync.Once
+	dropped         sync.Once
 }
 
 // AuthType implements credentials.AuthInfo.
 func (*inboundConn) AuthType() string { return "troupe" }
 
 // String returns the remote address, with the ids of the members that have this IP address.
-func (a *inboundConn) String() string { return a.n.names.describe(a.RemoteAddr()) }
+func (a *inboundConn) String() string { return a.network.memberHosts.describe(a.RemoteAddr()) }
 
 // admit counts a new inbound connection against its quota and starts its Hello timeout, or returns why it is refused.
 func (n *Network) admit(a *inboundConn) error {
 	from, _ := netip.ParseAddrPort(a.RemoteAddr().String()) // after a parse error, the zero address matches no member
-	known := n.names.has(from.Addr(), false)
+	known := n.memberHosts.isMemberIP(from.Addr(), false)
 	if !n.o.Security.authenticates() {
 		known = n.fromServer(from.Addr(), known)
-		a.unlisted = !known
+		a.fromUnknownHost = !known
 	}
 	if known {
 		a.quota = 1
@@ -110,7 +110,7 @@ func (n *Network) fromServer(ip netip.Addr, known bool) bool {
 		}
 		defer n.connLimiter.awaitingDNS.Add(-1)
 	}
-	return n.names.has(ip, true)
+	return n.memberHosts.isMemberIP(ip, true)
 }
 
 // expire closes the connection unless it has sent a valid Hello.
@@ -118,12 +118,12 @@ func (a *inboundConn) expire() {
 	if a.helloReceived.Load() {
 		return
 	}
-	a.n.counters.HelloTimeouts.Add(1)
-	why := fmt.Errorf("the peer did not authenticate within %v", a.n.o.helloTimeout)
-	if p := a.claims.Load(); p != nil {
-		why = p.unconfirmed()
+	a.network.counters.HelloTimeouts.Add(1)
+	why := fmt.Errorf("the peer did not authenticate within %v", a.network.o.helloTimeout)
+	if p := a.claimedID.Load(); p != nil {
+		why = p.unconfirmedError()
 	}
-	a.n.logRefusal(a, "connection cut", why)
+	a.network.logRefusal(a, "connection cut", why)
 	a.drop()
 }
 
@@ -139,10 +139,10 @@ func (a *inboundConn) markAuthenticated() {
 
 func (a *inboundConn) release() {
 	a.released.Do(func() {
-		a.n.connLimiter.mu.Lock()
+		a.network.connLimiter.mu.Lock()
 		a.expiry.Stop()
-		a.n.connLimiter.waiting[a.quota]--
-		a.n.connLimiter.mu.Unlock()
+		a.network.connLimiter.waiting[a.quota]--
+		a.network.connLimiter.mu.Unlock()
 	})
 }
 
@@ -150,9 +150,9 @@ func (a *inboundConn) release() {
 func (a *inboundConn) drop() {
 	a.dropped.Do(func() {
 		a.release()
-		a.n.connLimiter.mu.Lock()
-		delete(a.n.connLimiter.open, a)
-		a.n.connLimiter.mu.Unlock()
+		a.network.connLimiter.mu.Lock()
+		delete(a.network.connLimiter.open, a)
+		a.network.connLimiter.mu.Unlock()
 		_ = a.Conn.Close() // the error is ignored, because unsent data does not matter
 		if stream := a.tcp.Load(); stream != nil {
 			stream.cancel()
@@ -174,22 +174,22 @@ func (a *inboundConn) Read(b []byte) (int, error) {
 	}
 	n, err := a.Conn.Read(b)
 	if err == nil && !a.trusted.Load() && a.read.Add(int64(n)) > maxUnauthenticatedBytes {
-		a.n.counters.RejectedConns.Add(1)
+		a.network.counters.RejectedConns.Add(1)
 		a.drop()
 		return 0, errTooManyBytes
 	}
 	return n, err
 }
 
-// gatekeeper implements gRPC's TransportCredentials for the quorum port. It admits each connection, performs the TLS
+// quorumPortCredentials implements gRPC's TransportCredentials for the quorum port. It admits each connection, performs the TLS
 // handshake if there is one, and takes the connections of discovery and of the TCP transport away from gRPC.
-type gatekeeper struct{ n *Network }
+type quorumPortCredentials struct{ network *Network }
 
 // ServerHandshake implements credentials.TransportCredentials.
-func (t gatekeeper) ServerHandshake(raw net.Conn) (net.Conn, credentials.AuthInfo, error) {
+func (t quorumPortCredentials) ServerHandshake(raw net.Conn) (net.Conn, credentials.AuthInfo, error) {
 	tuneRetransmission(raw)
-	a := &inboundConn{switchableConn: switchableConn{Conn: raw}, n: t.n}
-	err := t.n.admit(a)
+	a := &inboundConn{switchableConn: switchableConn{Conn: raw}, network: t.network}
+	err := t.network.admit(a)
 	var c net.Conn
 	if err == nil {
 		c, err = t.accept(a)
@@ -198,16 +198,16 @@ func (t gatekeeper) ServerHandshake(raw net.Conn) (net.Conn, credentials.AuthInf
 		}
 	}
 	if err != nil {
-		if t.n.done.Err() == nil && !a.closedSilently(err) && !errors.Is(err, credentials.ErrConnDispatched) {
-			t.n.counters.RejectedConns.Add(1)
-			t.n.logRefusal(a, "connection refused", err)
+		if t.network.done.Err() == nil && !a.closedSilently(err) && !errors.Is(err, credentials.ErrConnDispatched) {
+			t.network.counters.RejectedConns.Add(1)
+			t.network.logRefusal(a, "connection refused", err)
 		}
 		return nil, nil, err
 	}
 	// After a read error, gRPC's next read fails too, and it closes the connection.
 	preface, _ := readPreface(c)
-	if string(preface) == tcpPreface && !t.n.o.grpcOnly {
-		t.n.serveTCP(a, c)
+	if string(preface) == tcpPreface && !t.network.o.grpcOnly {
+		t.network.serveTCP(a, c)
 		return nil, nil, credentials.ErrConnDispatched
 	}
 	return replayingConn{c, io.MultiReader(bytes.NewReader(preface), c)}, a, nil
@@ -228,25 +228,25 @@ func (a *inboundConn) closedSilently(err error) bool {
 	return a.read.Load() == 0 && (errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET))
 }
 
-func (t gatekeeper) accept(a *inboundConn) (net.Conn, error) {
-	if !t.n.o.Security.authenticates() {
+func (t quorumPortCredentials) accept(a *inboundConn) (net.Conn, error) {
+	if !t.network.o.Security.authenticates() {
 		err := a.peek()
 		if err == nil && a.peeked[0] == '{' {
-			err = t.n.serveDiscovery(a, a)
+			err = t.network.serveDiscovery(a, a)
 		}
 		return a, err
 	}
-	c := tls.Server(a, t.n.o.Security.config(false, nil))
-	ctx, cancel := context.WithTimeout(t.n.done, t.n.o.helloTimeout)
+	c := tls.Server(a, t.network.o.Security.config(false, nil))
+	ctx, cancel := context.WithTimeout(t.network.done, t.network.o.helloTimeout)
 	defer cancel()
 	if err := c.HandshakeContext(ctx); err != nil {
 		return nil, explainTLSError(err)
 	}
-	if t.n.o.Security.stores != nil {
-		a.leaf = c.ConnectionState().PeerCertificates[0]
+	if t.network.o.Security.stores != nil {
+		a.peerCertificate = c.ConnectionState().PeerCertificates[0]
 	}
 	if c.ConnectionState().NegotiatedProtocol == discoveryProtocol {
-		return nil, t.n.serveDiscovery(a, c)
+		return nil, t.network.serveDiscovery(a, c)
 	}
 	return c, nil
 }
@@ -283,17 +283,17 @@ func explainTLSError(err error) error {
 }
 
 // ClientHandshake implements credentials.TransportCredentials. Outbound connections use connectSecurely instead.
-func (gatekeeper) ClientHandshake(context.Context, string, net.Conn) (net.Conn, credentials.AuthInfo, error) {
+func (quorumPortCredentials) ClientHandshake(context.Context, string, net.Conn) (net.Conn, credentials.AuthInfo, error) {
 	return nil, nil, errors.ErrUnsupported
 }
 
 // Info implements credentials.TransportCredentials.
-func (gatekeeper) Info() credentials.ProtocolInfo {
+func (quorumPortCredentials) Info() credentials.ProtocolInfo {
 	return credentials.ProtocolInfo{SecurityProtocol: "troupe"}
 }
 
 // Clone implements credentials.TransportCredentials.
-func (t gatekeeper) Clone() credentials.TransportCredentials { return t }
+func (t quorumPortCredentials) Clone() credentials.TransportCredentials { return t }
 
 // OverrideServerName implements credentials.TransportCredentials.
-func (gatekeeper) OverrideServerName(string) error { return nil }
+func (quorumPortCredentials) OverrideServerName(string) error { return nil }

@@ -197,8 +197,8 @@ func TestNetwork_CloseReturnsPromptlyAndFreesPort(t *testing.T) {
 	}
 	_ = l.Close()
 	p := a.net.peers.get(2)
-	wait.Until(t, "the stream has ended", func() bool { return p.current() == idle })
-	if p.dial(1, []byte{kindHello}); p.current() != idle {
+	wait.Until(t, "the stream has ended", func() bool { return p.current() == streamIdle })
+	if p.dial(1, []byte{kindHello}); p.current() != streamIdle {
 		t.Error("a link dials after Close")
 	}
 }
@@ -244,7 +244,7 @@ func withResolver(t *testing.T, dial func(ctx context.Context) (net.Conn, error)
 	n := &Network{done: t.Context(), counters: &Counters{}, o: NetworkOptions{Log: discard, Resolver: resolver.New(resolver.Options{
 		Dial: func(ctx context.Context, _, _ string) (net.Conn, error) { return dial(ctx) }})}}
 	t.Cleanup(n.o.Resolver.Close)
-	n.names.init(n)
+	n.memberHosts.init(n)
 	n.SetPeerAddress(2, "somebody.example:1")
 	return n
 }
@@ -259,12 +259,12 @@ func TestKnownHosts_IncludeServerAddedDuringDNSLookup(t *testing.T) {
 		<-added
 		return nil, syscall.ECONNREFUSED
 	})
-	_, done := n.names.lookup()
+	_, done := n.memberHosts.lookup()
 	receive(t, "a name server is asked", begun)
 	n.SetPeerAddress(3, "127.0.0.9:1")
 	close(added)
 	receive(t, "the lookup ends", done)
-	if !n.names.has(netip.MustParseAddr("127.0.0.9"), true) {
+	if !n.memberHosts.isMemberIP(netip.MustParseAddr("127.0.0.9"), true) {
 		t.Error("the address of the new server is unknown")
 	}
 }
@@ -277,7 +277,7 @@ func TestKnownHosts_LookupCompletesDespiteMembershipChanges(t *testing.T) {
 		return nil, syscall.ECONNREFUSED
 	})
 	known := make(chan bool, 1)
-	go func() { known <- n.names.has(netip.MustParseAddr("127.0.0.9"), true) }()
+	go func() { known <- n.memberHosts.isMemberIP(netip.MustParseAddr("127.0.0.9"), true) }()
 	if !receive(t, "the names are resolved", known) {
 		t.Error("the address of server 3 is unknown")
 	}

@@ -20,7 +20,7 @@ func (n *Network) Address(id wire.ServerID) string { return n.address(id) }
 // OverrideAddress overrides the address at which a peer is dialed, until SetPeerAddress changes its listed address.
 func (n *Network) OverrideAddress(id wire.ServerID, address string) {
 	if p := n.peers.relocate(id, address); p != nil {
-		n.names.expire()
+		n.memberHosts.invalidate()
 		p.retryNow()
 	}
 }
@@ -28,7 +28,7 @@ func (n *Network) OverrideAddress(id wire.ServerID, address string) {
 // PeerHello returns the handshake message (Hello) that a connected peer sent, or nil if the link to it is down.
 func (n *Network) PeerHello(id wire.ServerID) *peermsg.Hello {
 	if p := n.peers.get(id); p != nil {
-		return p.linked.Load()
+		return p.peerHello.Load()
 	}
 	return nil
 }

@@ -99,8 +99,8 @@ func TestDial_RotatesThroughAddresses(t *testing.T) {
 	}
 	dial(all[0])
 	dial(all[1])
-	s := &outStream{p: p, ctx: t.Context(), cancel: func() {}}
-	p.opening(s)
-	p.opened(s)
+	s := &outStream{peerConn: p, ctx: t.Context(), cancel: func() {}}
+	p.onStreamOpening(s)
+	p.onStreamOpened(s)
 	dial(all[0])
 }

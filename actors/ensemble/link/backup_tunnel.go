@@ -39,7 +39,7 @@ func (n *Network) serveBackupTunnel(a *inboundConn, c net.Conn) {
 	switch hasSecret := n.o.Security.secrets != nil; {
 	case handler == nil:
 		refusal = "it is still starting"
-	case !hasSecret && !n.fromServer(from.Addr(), n.names.has(from.Addr(), false)):
+	case !hasSecret && !n.fromServer(from.Addr(), n.memberHosts.isMemberIP(from.Addr(), false)):
 		refusal = "without a quorum secret, a backup must run on a member's machine"
 	default:
 		refusal = handler.BackupRefusal(hasSecret)

@@ -16,6 +16,6 @@ func CheckTLS(ctx context.Context, q *config.QuorumTLS, hosts []string) error {
 		return err
 	}
 	s := AuthByCertificates(own)
-	s.anyName, s.noReverse = q.AnyName, q.NoReverseLookup
+	s.skipHostnameCheck, s.noReverseDNS = q.AnyName, q.NoReverseLookup
 	return tlsserver.LoopbackHandshake(ctx, s.config(true, hosts), s.config(false, nil))
 }

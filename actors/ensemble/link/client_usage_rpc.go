@@ -21,7 +21,7 @@ func (n *Network) SetClientUsageHandler(f func() json.RawMessage) { n.onUsage.St
 // the caller has authenticated or connects from a member's address.
 func (n *Network) usageFor(caller net.Addr) json.RawMessage {
 	from, err := netip.ParseAddrPort(caller.String())
-	if f := n.onUsage.Load(); f != nil && (n.o.Security.authenticates() || err == nil && n.names.has(from.Addr(), true)) {
+	if f := n.onUsage.Load(); f != nil && (n.o.Security.authenticates() || err == nil && n.memberHosts.isMemberIP(from.Addr(), true)) {
 		return (*f)()
 	}
 	return nil

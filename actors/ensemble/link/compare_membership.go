@@ -22,7 +22,7 @@ func CompareMemberships(mine, theirs []peermsg.Member) (differingVoters int, dif
 		if a[id] == b[id] {
 			continue
 		}
-		if a[id] == voter || b[id] == voter {
+		if a[id] == roleVoter || b[id] == roleVoter {
 			differingVoters++
 		}
 		found = append(found, fmt.Sprintf("server %d is %s here and %s there", id, a[id], b[id]))
@@ -34,9 +34,9 @@ func CompareMemberships(mine, theirs []peermsg.Member) (differingVoters int, dif
 type memberRole uint8
 
 const (
-	absent memberRole = iota
-	observer
-	voter
+	roleAbsent memberRole = iota
+	roleObserver
+	roleVoter
 )
 
 func (r memberRole) String() string { return [...]string{"not listed", "an observer", "a voter"}[r] }
@@ -44,9 +44,9 @@ func (r memberRole) String() string { return [...]string{"not listed", "an obser
 func memberRoles(members []peermsg.Member) map[wire.ServerID]memberRole {
 	r := make(map[wire.ServerID]memberRole)
 	for _, m := range members {
-		r[m.ID] = observer
+		r[m.ID] = roleObserver
 		if m.Voter {
-			r[m.ID] = voter
+			r[m.ID] = roleVoter
 		}
 	}
 	return r

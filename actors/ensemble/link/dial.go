@@ -28,11 +28,11 @@ func (r *RejectedError) Error() string { return r.Reason }
 // of the protocol and must not change.
 const nonMemberErrorText = "is not in the list of server"
 
-func (r *RejectedError) unlisted() bool { return strings.Contains(r.Reason, nonMemberErrorText) }
+func (r *RejectedError) isNonMember() bool { return strings.Contains(r.Reason, nonMemberErrorText) }
 
 // dialSocket opens a TCP connection to the peer. firstAddress, a result of countDial, selects the address to try first.
 func (p *peerConn) dialSocket(ctx context.Context, firstAddress int) (net.Conn, error) {
-	n := p.n
+	n := p.network
 	address := n.address(p.peer)
 	if n.o.Dial != nil {
 		ctx, cancel := context.WithTimeout(ctx, p.dialTimeout())
@@ -53,8 +53,8 @@ func (p *peerConn) dialSocket(ctx context.Context, firstAddress int) (net.Conn, 
 	try := func(d net.Dialer, address string) (net.Conn, error) {
 		ctx, cancel := context.WithTimeout(ctx, p.dialTimeout())
 		defer cancel()
-		return connect(ctx, redialInterval, func(ctx context.Context, turn int) (net.Conn, error) {
-			return n.attempt(ctx, d, address, firstAddress+turn)
+		return dialHedged(ctx, redialInterval, func(ctx context.Context, turn int) (net.Conn, error) {
+			return n.dialOnce(ctx, d, address, firstAddress+turn)
 		})
 	}
 	c, err := try(d, address)
@@ -83,23 +83,23 @@ const dialLogDelay = time.Second
 // dialFailed counts a failed dial, and logs it unless the same cause was logged recently. It does nothing if err is
 // nil. It does not retry: connectUntilOpen does.
 func (p *peerConn) dialFailed(err error) {
-	if err == nil || p.n.done.Err() != nil {
+	if err == nil || p.network.done.Err() != nil {
 		return
 	}
-	p.n.counters.DialFailures.Add(1)
+	p.network.counters.DialFailures.Add(1)
 	var late net.Error
 	p.mu.Lock()
 	if errors.As(err, &late) && late.Timeout() {
 		p.dialTimeouts = min(p.dialTimeouts+1, maxTimeoutDoublings)
 	}
-	if p.failing.IsZero() {
-		p.failing = time.Now()
+	if p.failingSince.IsZero() {
+		p.failingSince = time.Now()
 	}
-	since := p.failing
+	since := p.failingSince
 	p.mu.Unlock()
 	p.setLastError(p.dialError(err))
-	if why := cause(err); time.Since(since) >= dialLogDelay && p.dialLogFilter.isNew(why) {
-		p.n.o.Log.Warn().Str("code", "peer_unreachable").Int64("peer", int64(p.peer)).Str("address", p.n.address(p.peer)).Time("since", since).Str("why", why).
+	if why := errorWithoutPorts(err); time.Since(since) >= dialLogDelay && p.dialLogFilter.isNew(why) {
+		p.network.o.Log.Warn().Str("code", "peer_unreachable").Int64("peer", int64(p.peer)).Str("address", p.network.address(p.peer)).Time("since", since).Str("why", why).
 			Msg("a peer server cannot be reached")
 	}
 }
@@ -125,18 +125,18 @@ func (p *peerConn) dialTimeout() time.Duration {
 // own gRPC connection.
 func (n *Network) open(ctx context.Context, _ *grpc.StreamDesc, conn *grpc.ClientConn, _ string,
 	_ grpc.Streamer, _ ...grpc.CallOption) (grpc.ClientStream, error) {
-	p, removed := n.peers.streaming(conn.Target())
+	p, removed := n.peers.byLogicalAddress(conn.Target())
 	if p == nil {
 		return nil, fmt.Errorf("unknown server %s", conn.Target())
 	}
-	s := &outStream{p: p, retry: make(chan struct{}, 1), announced: make(chan struct{})}
+	s := &outStream{peerConn: p, retry: make(chan struct{}, 1), announced: make(chan struct{})}
 	s.announce = sync.OnceFunc(func() { close(s.announced) })
 	s.ctx, s.cancel = context.WithCancel(ctx)
-	p.opening(s)
+	p.onStreamOpening(s)
 	if removed {
 		s.cancel()
 	}
-	s.transport, s.failed = p.connectUntilOpen(s.ctx, s.retry)
+	s.transport, s.openErr = p.connectUntilOpen(s.ctx, s.retry)
 	return s, nil
 }
 
@@ -159,7 +159,7 @@ func (noAddresses) Close() {}
 
 // SendMsg implements grpc.ClientStream. It never blocks, and never fails: RecvMsg reports the end of the stream.
 func (s *outStream) SendMsg(m any) error {
-	if s.failed == nil && s.transport.SendMsg(m) != nil {
+	if s.openErr == nil && s.transport.SendMsg(m) != nil {
 		s.cancel()
 	}
 	return nil
@@ -170,10 +170,10 @@ func (s *outStream) SendMsg(m any) error {
 func (s *outStream) RecvMsg(m any) error {
 	if !s.answered {
 		s.answered = true
-		s.answer(m.(*remote.RemoteMessage))
+		s.awaitConnectResponse(m.(*remote.RemoteMessage))
 		return nil
 	}
-	err := s.failed
+	err := s.openErr
 	if err == nil {
 		err = s.transport.RecvMsg(m)
 		if err == nil {
@@ -185,26 +185,26 @@ func (s *outStream) RecvMsg(m any) error {
 	case <-s.announced:
 	case <-time.After(time.Second):
 	}
-	s.p.ended(s, streamError(err), func() {
-		s.p.n.o.System.EventStream.Publish(&remote.EndpointTerminatedEvent{Address: nameOf(s.p.peer)})
+	s.peerConn.onStreamEnded(s, streamError(err), func() {
+		s.peerConn.network.o.System.EventStream.Publish(&remote.EndpointTerminatedEvent{Address: logicalAddress(s.peerConn.peer)})
 	})
-	s.p.n.peers.forget(s.p)
+	s.peerConn.network.peers.closeRemoved(s.peerConn)
 	return io.EOF // the event above has already told Proto.Actor's remote that the stream has ended
 }
 
-// answer waits, with a timeout, for the peer's connect response.
-func (s *outStream) answer(m *remote.RemoteMessage) {
-	if s.failed == nil {
-		limit := time.AfterFunc(4*s.p.dialTimeout(), s.cancel)
-		s.failed = s.transport.RecvMsg(m)
+// awaitConnectResponse waits, with a timeout, for the peer's connect response.
+func (s *outStream) awaitConnectResponse(m *remote.RemoteMessage) {
+	if s.openErr == nil {
+		limit := time.AfterFunc(4*s.peerConn.dialTimeout(), s.cancel)
+		s.openErr = s.transport.RecvMsg(m)
 		limit.Stop()
 	}
-	if _, ok := m.MessageType.(*remote.RemoteMessage_ConnectResponse); ok && s.failed == nil {
-		s.p.opened(s)
+	if _, ok := m.MessageType.(*remote.RemoteMessage_ConnectResponse); ok && s.openErr == nil {
+		s.peerConn.onStreamOpened(s)
 		return
 	}
-	if s.failed == nil {
-		s.failed = errors.New("the peer does not speak Troupe's quorum protocol")
+	if s.openErr == nil {
+		s.openErr = errors.New("the peer does not speak Troupe's quorum protocol")
 	}
 	m.MessageType = &remote.RemoteMessage_ConnectResponse{ConnectResponse: &remote.ConnectResponse{}}
 }

@@ -26,7 +26,7 @@ func TestDiscovery_CallerThatTimesOutIsNotReportedAsRejected(t *testing.T) {
 	go func() {
 		raw, err := listener.Accept()
 		if err == nil {
-			_, _, err = gatekeeper{n}.ServerHandshake(raw)
+			_, _, err = quorumPortCredentials{n}.ServerHandshake(raw)
 		}
 		served <- err
 	}()

@@ -10,7 +10,7 @@
 //
 //	owner --role.Send--> sender --frames--> remote ... guard --> quorum --Deliver--> owner
 //	Link  --heartbeat, goodbye--> remote ... guard --> quorum --gotHeartbeat, broken--> Link
-//	Link  --hello--> remote ... guard --gotHello--> Link
+//	Link  --hello--> remote ... guard --helloReceived--> Link
 //
 // There is one stream in each direction. A Hello on each identifies the sender, and carries a nonce for that direction
 // and an echo of the peer's nonce. A server that receives its own nonce back knows that both directions work, and its

@@ -8,21 +8,21 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 )
 
-// duplicate is a second process that claims the id of a connected peer. Either the peer has restarted and its old
+// duplicateClaim is a second process that claims the id of a connected peer. Either the peer has restarted and its old
 // connection is still open, or two servers have the same id.
-type duplicate struct {
-	g     *gotHello
-	probe uint64        // sequence number of the heartbeat that the connected process must acknowledge
-	since time.Duration // when that heartbeat was sent, on the link's pause-free clock
+type duplicateClaim struct {
+	hello       *helloReceived
+	probeSeq    uint64        // sequence number of the heartbeat that the connected process must acknowledge
+	probeSentAt time.Duration // when that heartbeat was sent, on the link's pause-free clock
 }
 
-// challenge handles a second process that claims the peer's id. It checks whether the already connected process is
+// challengeDuplicate handles a second process that claims the peer's id. It checks whether the already connected process is
 // alive, by sending it a heartbeat that it must answer at once.
-func (l *Link) challenge(g *gotHello) {
+func (l *Link) challengeDuplicate(g *helloReceived) {
 	if l.duplicate != nil {
-		l.duplicate.g.decide(errors.New("the connection was replaced by a newer one from the same peer"))
+		l.duplicate.hello.decide(errors.New("the connection was replaced by a newer one from the same peer"))
 	}
-	l.duplicate = &duplicate{g, l.heartbeat(true), l.clock.now}
+	l.duplicate = &duplicateClaim{g, l.sendHeartbeat(true), l.clock.now}
 }
 
 // resolveDuplicate decides between two processes that claim the peer's id. If the connected process has answered the
@@ -36,14 +36,14 @@ func (l *Link) resolveDuplicate(c actor.Context) {
 	case d == nil:
 	case !l.up:
 		l.duplicate = nil
-		l.onGotHello(c, d.g)
-	case l.acked >= d.probe:
+		l.onGotHello(c, d.hello)
+	case l.framesAcked >= d.probeSeq:
 		l.duplicate = nil
-		l.refuse(d.g, fmt.Errorf("id %d is in use by another live server, at %s: %s", l.o.Peer, l.in.conn.RemoteAddr(),
+		l.refuse(d.hello, fmt.Errorf("id %d is in use by another live server, at %s: %s", l.o.Peer, l.in.conn.RemoteAddr(),
 			l.o.Network.myidHint("do two servers have the same myid?", "was its disk cloned? Stop the copy, and empty its dataDir and dataLogDir")))
-	case l.clock.now-max(d.since, l.heard) >= min(l.o.PeerTimeout, defaultHelloTimeout)/2:
+	case l.clock.now-max(d.probeSentAt, l.lastFrameAt) >= min(l.o.PeerTimeout, defaultHelloTimeout)/2:
 		l.duplicate = nil
 		l.fail(c, errors.New("the peer has restarted, so the connection to its previous process is closed"))
-		l.onGotHello(c, d.g)
+		l.onGotHello(c, d.hello)
 	}
 }

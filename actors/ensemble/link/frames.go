@@ -18,8 +18,8 @@ import (
 const (
 	kindHello byte = iota + 1
 	kindMessages
-	kindPiece
-	kindLast
+	kindFragment
+	kindLastFragment
 	kindHeartbeat
 	kindGoodbye
 )
@@ -42,8 +42,8 @@ const (
 
 var errBadFrame = errors.New("malformed frame")
 
-// header encodes a frame header: the frame's kind, the link's nonce and the sequence number.
-func header(kind byte, link, seq uint64) []byte {
+// encodeFrameHeader encodes a frame header: the frame's kind, the link's nonce and the sequence number.
+func encodeFrameHeader(kind byte, link, seq uint64) []byte {
 	b := make([]byte, headerSize)
 	b[0] = kind
 	binary.BigEndian.PutUint64(b[1:], link)
@@ -51,8 +51,8 @@ func header(kind byte, link, seq uint64) []byte {
 	return b
 }
 
-// split decodes a frame into its header fields and its payload.
-func split(b []byte) (kind byte, link, seq uint64, payload []byte, err error) {
+// decodeFrame decodes a frame into its header fields and its payload.
+func decodeFrame(b []byte) (kind byte, link, seq uint64, payload []byte, err error) {
 	if len(b) < headerSize {
 		return 0, 0, 0, nil, errBadFrame
 	}
@@ -86,14 +86,14 @@ func uvarintSize(n uint64) int {
 
 // heartbeat is the payload of a frame of kindHeartbeat.
 type heartbeat struct {
-	received uint64 // sequence number of the last frame received
-	at       uint64 // the sender's clock, in milliseconds
-	answer   bool   // the receiver has to answer at once
+	received     uint64 // sequence number of the last frame received
+	sentAtMillis uint64 // the sender's clock, in milliseconds
+	wantsReply   bool   // the receiver has to answer at once
 }
 
 func (h heartbeat) append(b []byte) []byte {
-	b = binary.AppendUvarint(binary.AppendUvarint(b, h.received), h.at)
-	if h.answer {
+	b = binary.AppendUvarint(binary.AppendUvarint(b, h.received), h.sentAtMillis)
+	if h.wantsReply {
 		return append(b, 1)
 	}
 	return append(b, 0)
@@ -104,13 +104,13 @@ func readHeartbeat(payload []byte) (h heartbeat, err error) {
 	if h.received, used = binary.Uvarint(payload); used <= 0 {
 		return heartbeat{}, errBadFrame
 	}
-	if h.at, more = binary.Uvarint(payload[used:]); more <= 0 {
+	if h.sentAtMillis, more = binary.Uvarint(payload[used:]); more <= 0 {
 		return heartbeat{}, errBadFrame
 	}
 	if rest := payload[used+more:]; len(rest) != 1 || rest[0] > 1 {
 		return heartbeat{}, errBadFrame
 	}
-	h.answer = payload[used+more] == 1
+	h.wantsReply = payload[used+more] == 1
 	return h, nil
 }
 
@@ -131,8 +131,8 @@ func (p *reassembly) add(part []byte, limit uint64) error {
 	return nil
 }
 
-// join returns the message, and resets p for the next one.
-func (p *reassembly) join() []byte {
+// assemble returns the message, and resets p for the next one.
+func (p *reassembly) assemble() []byte {
 	message := make([]byte, 0, p.size)
 	for _, part := range p.parts {
 		message = append(message, part...)

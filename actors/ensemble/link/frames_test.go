@@ -7,11 +7,11 @@ import (
 
 // FuzzFrames: decoding never panics, and never returns more bytes than the frame has.
 func FuzzFrames(f *testing.F) {
-	f.Add(header(kindMessages, 1, 2))
-	f.Add(append(header(kindMessages, 1, 2), 3, 1, 2, 3, 0))
-	f.Add(heartbeat{300, 5000, true}.append(header(kindHeartbeat, 1, 2)))
+	f.Add(encodeFrameHeader(kindMessages, 1, 2))
+	f.Add(append(encodeFrameHeader(kindMessages, 1, 2), 3, 1, 2, 3, 0))
+	f.Add(heartbeat{300, 5000, true}.append(encodeFrameHeader(kindHeartbeat, 1, 2)))
 	f.Fuzz(func(t *testing.T, b []byte) {
-		_, _, _, payload, err := split(b)
+		_, _, _, payload, err := decodeFrame(b)
 		if err != nil {
 			return
 		}
@@ -36,7 +36,7 @@ func TestReassembly_EnforcesSizeLimit(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if m := p.join(); len(m) != 100 || p.size != 0 {
+	if m := p.assemble(); len(m) != 100 || p.size != 0 {
 		t.Errorf("join returned %d bytes and left %d, want 100 and 0", len(m), p.size)
 	}
 	if err := p.add(make([]byte, 101), 100); err == nil {

@@ -36,7 +36,7 @@ func (p *peerConn) openGRPC(ctx context.Context, firstAddress int) (*grpcOutboun
 		return nil, err
 	}
 	var used atomic.Bool
-	client, err := grpc.NewClient("passthrough:///"+nameOf(p.peer),
+	client, err := grpc.NewClient("passthrough:///"+logicalAddress(p.peer),
 		grpc.WithContextDialer(func(context.Context, string) (net.Conn, error) {
 			if used.Swap(true) {
 				return nil, errors.New("the connection has ended")
@@ -46,7 +46,7 @@ func (p *peerConn) openGRPC(ctx context.Context, firstAddress int) (*grpcOutboun
 		grpc.WithTransportCredentials(insecure.NewCredentials()), // conn has TLS already, if it is configured
 		grpc.WithStaticStreamWindowSize(flowWindow), grpc.WithStaticConnWindowSize(flowWindow),
 		grpc.WithConnectParams(grpc.ConnectParams{Backoff: backoff.DefaultConfig, MinConnectTimeout: connectTimeout}),
-		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: 10 * time.Second, Timeout: p.n.keepaliveTimeout()}))
+		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: 10 * time.Second, Timeout: p.network.keepaliveTimeout()}))
 	if err != nil {
 		return nil, errors.Join(err, conn.Close())
 	}
@@ -98,7 +98,7 @@ func (n *Network) keepaliveTimeout() time.Duration { return max(2*time.Second, n
 // serverOptions configures the gRPC server, which accepts all connections to the quorum port. See gatekeeper.
 func (n *Network) serverOptions() []grpc.ServerOption {
 	return []grpc.ServerOption{
-		grpc.Creds(gatekeeper{n}),
+		grpc.Creds(quorumPortCredentials{n}),
 		grpc.MaxRecvMsgSize(maxBatch),
 		grpc.ForceServerCodecV2(newCodec()),
 		grpc.StaticStreamWindowSize(flowWindow), grpc.StaticConnWindowSize(flowWindow),
@@ -108,6 +108,6 @@ func (n *Network) serverOptions() []grpc.ServerOption {
 		grpc.KeepaliveParams(keepalive.ServerParameters{Time: time.Second, Timeout: n.keepaliveTimeout()}),
 		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: 500 * time.Millisecond, PermitWithoutStream: true}),
 		grpc.ChainUnaryInterceptor(n.refuseUnary),
-		grpc.ChainStreamInterceptor(n.guard),
+		grpc.ChainStreamInterceptor(n.interceptInbound),
 	}
 }

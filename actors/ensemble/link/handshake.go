@@ -22,31 +22,31 @@ const (
 // dial opens a stream to the peer. The first Hello on it may have waited for the connection for
 // so long that it is out of date, so onConnected sends another one.
 func (l *Link) dial() {
-	h := l.hello()
+	h := l.buildHello()
 	l.peerConn.dial(h.Nonce, packHello(&h))
 }
 
 // sendHello sends the handshake message, which describes this server, carries its nonce and echoes the peer's nonce.
-func (l *Link) sendHello() { l.sendHelloEchoing(l.theirs.Nonce) }
+func (l *Link) sendHello() { l.sendHelloEchoing(l.peerHello.Nonce) }
 
 // sendHelloEchoing sends a handshake message (Hello) that echoes the given nonce of the peer.
 func (l *Link) sendHelloEchoing(echo uint64) {
-	h := l.hello()
+	h := l.buildHello()
 	h.EchoedNonce = echo
-	l.maxMessage, l.echoed = h.MaxMessageBytes, h.EchoedNonce
-	l.peerConn.hello(h.Nonce, packHello(&h))
+	l.maxMessage, l.echoedNonce = h.MaxMessageBytes, h.EchoedNonce
+	l.peerConn.sendHello(h.Nonce, packHello(&h))
 }
 
 func packHello(h *peermsg.Hello) []byte {
 	return peermsg.NewPacker().PackHello([]byte{kindHello}, h)
 }
 
-// hello builds this server's handshake message: the result of Options.Hello, plus the server id, the nonces and the
+// buildHello builds this server's handshake message: the result of Options.Hello, plus the server id, the nonces and the
 // link's protocol limits.
-func (l *Link) hello() peermsg.Hello {
+func (l *Link) buildHello() peermsg.Hello {
 	h := l.o.Hello()
 	h.Server, h.Address = l.o.Network.o.Self, cmp.Or(l.o.Network.AdvertisedAddress(), h.Address)
-	h.Nonce, h.EchoedNonce = l.id, l.theirs.Nonce
+	h.Nonce, h.EchoedNonce = l.id, l.peerHello.Nonce
 	if h.LinkVersions == (peermsg.VersionRange{}) {
 		h.LinkVersions = peermsg.VersionRange{Low: minLinkVersion, High: maxLinkVersion}
 	}
@@ -58,7 +58,7 @@ func (l *Link) hello() peermsg.Hello {
 
 // decide accepts (err is nil) or rejects a received handshake message, and wakes the stream that waits for the verdict.
 // It never blocks. If the stream has ended without reading an earlier link actor's verdict, the new verdict is dropped.
-func (g *gotHello) decide(err error) {
+func (g *helloReceived) decide(err error) {
 	select {
 	case g.verdict <- err:
 	default:
@@ -66,7 +66,7 @@ func (g *gotHello) decide(err error) {
 }
 
 func (l *Link) onConnected(c actor.Context) {
-	l.connected, l.echoed, l.since = true, 0, l.clock.now
+	l.connected, l.echoedNonce, l.stateChangedAt = true, 0, l.clock.now
 	l.notifyReachable(c, true)
 	if !l.leaving {
 		l.sendHello()
@@ -81,21 +81,21 @@ func (l *Link) notifyReachable(c actor.Context, open bool) {
 }
 
 // onGotHello validates the peer's handshake message (Hello), and accepts or rejects the peer.
-func (l *Link) onGotHello(c actor.Context, g *gotHello) {
+func (l *Link) onGotHello(c actor.Context, g *helloReceived) {
 	if l.leaving {
 		return // shutting down, so do not answer: the peer retries, and may reach this server's next process
 	}
 	if l.o.OnHello != nil {
 		l.o.OnHello(c, g.hello)
 	}
-	another := l.up && (g.in != l.in || g.hello.Nonce != l.theirs.Nonce)
+	another := l.up && (g.in != l.in || g.hello.Nonce != l.peerHello.Nonce)
 	switch {
-	case another && g.hello.ProcessID != l.theirs.ProcessID:
+	case another && g.hello.ProcessID != l.peerHello.ProcessID:
 		// A server of another ensemble is refused for that reason, and never takes the place of a silent member.
 		if err := l.checkHello(&g.hello); err != nil {
 			l.refuse(g, err)
 		} else {
-			l.challenge(g)
+			l.challengeDuplicate(g)
 		}
 		return
 	case another:
@@ -111,11 +111,11 @@ func (l *Link) onGotHello(c actor.Context, g *gotHello) {
 	l.accept(c, g)
 }
 
-func (l *Link) refuse(g *gotHello, err error) {
+func (l *Link) refuse(g *helloReceived, err error) {
 	if !l.up {
 		l.peerConn.setLastError(reason.PeerRefused.Format(l.o.Peer, l.o.Network.o.Self, err))
 	}
-	if l.refusals.isNew(err.Error()) {
+	if l.rejectionLogFilter.isNew(err.Error()) {
 		l.log.Warn().Str("code", "peer_rejected").Stringer("from", g.in.conn).Err(err).Msg("rejected a server's handshake; the connection will be retried")
 	}
 	g.decide(err)
@@ -123,7 +123,7 @@ func (l *Link) refuse(g *gotHello, err error) {
 
 // checkHello returns why this server rejects the peer, or nil.
 func (l *Link) checkHello(h *peermsg.Hello) error {
-	mine := l.hello()
+	mine := l.buildHello()
 	for _, v := range []struct {
 		what         string
 		here, theirs peermsg.VersionRange
@@ -140,7 +140,7 @@ func (l *Link) checkHello(h *peermsg.Hello) error {
 		return fmt.Errorf("server %d and server %d have incompatible memberships: voters %s and %s (%s); give both servers the same server.N lines",
 			mine.Server, h.Server, voterIDs(mine.Members), voterIDs(h.Members), differences)
 	}
-	if differences != "" && !inLog && l.differences.isNew(differences) {
+	if differences != "" && !inLog && l.differenceLogFilter.isNew(differences) {
 		l.log.Warn().Str("code", "peer_membership_differs").Str("differences", differences).Msg("the peer's membership differs from this server's; the connection is allowed, because the quorums of the two memberships still overlap")
 	}
 	if l.o.CheckHello == nil {
@@ -151,43 +151,43 @@ func (l *Link) checkHello(h *peermsg.Hello) error {
 
 // accept accepts a Hello, and makes the stream that carried it the link's inbound stream. The link comes up if the
 // Hello echoes this server's nonce.
-func (l *Link) accept(c actor.Context, g *gotHello) {
+func (l *Link) accept(c actor.Context, g *helloReceived) {
 	if l.in != nil && l.in != g.in {
 		l.in.close()
 	}
-	l.in, l.theirs = g.in, g.hello
+	l.in, l.peerHello = g.in, g.hello
 	defer g.decide(nil) // accept the stream last, so that its next frames arrive after the link is up
 	l.peerConn.retryNow()
-	if l.connected && l.echoed != l.theirs.Nonce {
+	if l.connected && l.echoedNonce != l.peerHello.Nonce {
 		l.sendHello()
 	}
-	if l.connected && l.theirs.EchoedNonce == l.id {
-		l.goUp(c)
+	if l.connected && l.peerHello.EchoedNonce == l.id {
+		l.markUp(c)
 	}
 }
 
-// goUp marks the link as up, enables sending and receiving, and calls Options.OnUp.
-func (l *Link) goUp(c actor.Context) {
+// markUp marks the link as up, enables sending and receiving, and calls Options.OnUp.
+func (l *Link) markUp(c actor.Context) {
 	l.up = true
-	l.seen, l.acked, l.ackedAt = 0, 0, 0
-	l.heard, l.since = l.clock.now, l.clock.now
-	l.in.begin(l.theirs.Nonce, l.maxMessage, &l.o)
-	l.peerConn.begin(l.id, l.theirs.MaxMessageBytes)
-	theirs := l.theirs
-	l.peerConn.linked.Store(&theirs)
-	l.refusals.forget()
-	l.refused.forget()
+	l.framesAtLastCheck, l.framesAcked, l.ackedAt = 0, 0, 0
+	l.lastFrameAt, l.stateChangedAt = l.clock.now, l.clock.now
+	l.in.enableDelivery(l.peerHello.Nonce, l.maxMessage, &l.o)
+	l.peerConn.enableSending(l.id, l.peerHello.MaxMessageBytes)
+	theirs := l.peerHello
+	l.peerConn.peerHello.Store(&theirs)
+	l.rejectionLogFilter.reset()
+	l.rejectedLogFilter.reset()
 	l.peerConn.setLastError("")
 	l.o.Network.counters.LinksUp.Add(1)
 	l.log.Info().Str("code", "link_up").Str("address", l.o.Network.address(l.o.Peer)).Stringer("from", l.in.conn).Msg("link up")
-	l.o.OnUp(c, l.theirs)
+	l.o.OnUp(c, l.peerHello)
 }
 
-// goDown marks the link as down, disables sending and receiving, and calls Options.OnDown.
-func (l *Link) goDown(c actor.Context, why error) {
+// markDown marks the link as down, disables sending and receiving, and calls Options.OnDown.
+func (l *Link) markDown(c actor.Context, why error) {
 	l.up = false
-	l.peerConn.linked.Store(nil)
-	l.peerConn.end()
+	l.peerConn.peerHello.Store(nil)
+	l.peerConn.disableSending()
 	l.in.end()
 	l.o.Network.counters.LinksUp.Add(-1)
 	l.o.Network.counters.LinksBroken.Add(1)
@@ -199,7 +199,7 @@ func (l *Link) goDown(c actor.Context, why error) {
 // adjustBackoff doubles the pause before the next attempt, or resets it if the link or the connection
 // has lasted for some time.
 func (l *Link) adjustBackoff() {
-	if l.clock.now-l.since > min(l.o.PeerTimeout, backoffAfter) {
+	if l.clock.now-l.stateChangedAt > min(l.o.PeerTimeout, backoffAfter) {
 		l.backoff = 0
 		return
 	}
@@ -209,12 +209,12 @@ func (l *Link) adjustBackoff() {
 // fail takes the link down and closes both streams. Once the outbound stream has ended, onDisconnected reconnects.
 func (l *Link) fail(c actor.Context, why error) {
 	if l.up {
-		l.goDown(c, why)
+		l.markDown(c, why)
 	}
 	if l.in != nil {
 		l.in.close()
 	}
-	l.in, l.theirs, l.id, l.connected = nil, peermsg.Hello{}, randomID(), false
+	l.in, l.peerHello, l.id, l.connected = nil, peermsg.Hello{}, randomID(), false
 	l.peerConn.closeStream()
 }
 
@@ -228,7 +228,7 @@ func (l *Link) onDisconnected(c actor.Context, why error) {
 	} else if !refused && l.connected {
 		l.adjustBackoff()
 	}
-	l.connected, l.echoed, l.id = false, 0, randomID()
+	l.connected, l.echoedNonce, l.id = false, 0, randomID()
 	l.notifyReachable(c, false)
 	if l.leaving {
 		return
@@ -236,11 +236,11 @@ func (l *Link) onDisconnected(c actor.Context, why error) {
 	wait := l.backoff
 	if refused {
 		wait = retryRefused
-		if l.o.OnRejectedAsNonMember != nil && refusal.unlisted() {
+		if l.o.OnRejectedAsNonMember != nil && refusal.isNonMember() {
 			l.o.OnRejectedAsNonMember(c)
 		}
 		l.peerConn.setLastError(reason.PeerRefused.Format(l.o.Peer, l.o.Peer, refusal))
-		if l.refused.isNew(why.Error()) {
+		if l.rejectedLogFilter.isNew(why.Error()) {
 			l.log.Warn().Str("code", "rejected_by_peer").Str("address", l.o.Network.address(l.o.Peer)).Err(why).Msg("a server rejected this server's handshake; the connection will be retried")
 		}
 	}
@@ -254,21 +254,21 @@ func (l *Link) onDisconnected(c actor.Context, why error) {
 }
 
 func (l *Link) onRedial(m *redial) {
-	if m.number == l.redials && !l.leaving {
+	if m.attempt == l.redials && !l.leaving {
 		l.dial()
 	}
 }
 
 // onClosed handles the end of a stream from the peer.
-func (l *Link) onClosed(c actor.Context, m *closed) {
+func (l *Link) onClosed(c actor.Context, m *inboundClosed) {
 	switch {
 	case m.in != l.in:
 	case l.up:
-		l.fail(c, fmt.Errorf("the connection from the peer was %w: %w", ErrClosed, m.why))
+		l.fail(c, fmt.Errorf("the connection from the peer was %w: %w", ErrClosed, m.cause))
 	default:
-		l.in, l.theirs = nil, peermsg.Hello{}
+		l.in, l.peerHello = nil, peermsg.Hello{}
 	}
-	if l.duplicate != nil && l.duplicate.g.in == m.in {
+	if l.duplicate != nil && l.duplicate.hello.in == m.in {
 		l.duplicate = nil
 	}
 }

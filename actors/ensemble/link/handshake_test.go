@@ -204,7 +204,7 @@ func TestLink_StaleHelloDoesNotBlockNextHandshake(t *testing.T) {
 	t.Parallel()
 	_, a, b := pair(t, setup{})
 	l := a.links[2].link
-	g := &gotHello{l.in, l.theirs, make(chan error, 1)}
+	g := &helloReceived{l.in, l.peerHello, make(chan error, 1)}
 	g.verdict <- nil // the stream never reads this verdict
 	a.send(2, g)
 	a.send(2, &Disconnect{"to see whether the actor works"})

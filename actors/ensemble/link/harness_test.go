@@ -252,7 +252,7 @@ func (s *testServer) tick(peer wire.ServerID) {
 }
 
 // inbound returns the stream that comes from a server whose link is up.
-func (s *testServer) inbound(peer wire.ServerID) (in *inbound) {
+func (s *testServer) inbound(peer wire.ServerID) (in *inboundStream) {
 	s.t.Helper()
 	s.inside(peer, func(_ actor.Context, l *Link) { in = l.in })
 	return in

@@ -13,17 +13,17 @@ const (
 	maxHeartbeatInterval = time.Second // longest time between two heartbeats
 )
 
-// clock counts only the time in which this process was running, so that a local stall does not look like a peer's
+// stallFreeClock counts only the time in which this process was running, so that a local stall does not look like a peer's
 // timeout. If a tick is more than one interval late, only one interval is counted.
-type clock struct {
+type stallFreeClock struct {
 	tick time.Duration // expected interval between two calls of advance
 	last time.Time     // time of the last call to advance
 	now  time.Duration // running time since start, excluding stalls
 }
 
-func (k *clock) start(tick time.Duration) { k.tick, k.last = tick, time.Now() }
+func (k *stallFreeClock) start(tick time.Duration) { k.tick, k.last = tick, time.Now() }
 
-func (k *clock) advance(t time.Time) {
+func (k *stallFreeClock) advance(t time.Time) {
 	d := t.Sub(k.last)
 	if d > 2*k.tick {
 		d = k.tick
@@ -32,7 +32,7 @@ func (k *clock) advance(t time.Time) {
 	k.last = t
 }
 
-func (l *Link) tickLater(c actor.Context) {
+func (l *Link) scheduleTick(c actor.Context) {
 	self, root := c.Self(), c.ActorSystem().Root
 	time.AfterFunc(l.clock.tick, func() { root.Send(self, &tick{}) })
 }
@@ -43,13 +43,13 @@ func (l *Link) onTick(c actor.Context, at time.Time) {
 	l.clock.advance(at)
 	now, limit := l.clock.now, l.o.PeerTimeout
 	switch {
-	case l.up && now-l.heard > limit:
+	case l.up && now-l.lastFrameAt > limit:
 		l.fail(c, fmt.Errorf("the peer timed out: nothing received for %v", limit))
 	case l.up:
-		l.heartbeat(false)
-	case l.connected && !l.leaving && now-l.since > max(2*limit, time.Second):
+		l.sendHeartbeat(false)
+	case l.connected && !l.leaving && now-l.stateChangedAt > max(2*limit, time.Second):
 		why := errors.New("the peer has not opened its own connection to this server: it cannot reach this server's quorum port, or is not ready yet")
-		if l.refusals.isNew(why.Error()) {
+		if l.rejectionLogFilter.isNew(why.Error()) {
 			l.log.Info().Str("code", "peer_handshake_stalled").Str("address", l.o.Network.address(l.o.Peer)).AnErr("why", why).Msg("a peer is reachable, but the handshake does not complete")
 		}
 		l.fail(c, why)
@@ -61,15 +61,15 @@ func (l *Link) noteFrames() {
 	if !l.up {
 		return
 	}
-	if n := l.in.received.Load(); n != l.seen {
-		l.seen, l.heard = n, l.clock.now
+	if n := l.in.received.Load(); n != l.framesAtLastCheck {
+		l.framesAtLastCheck, l.lastFrameAt = n, l.clock.now
 	}
 }
 
-// heartbeat sends a heartbeat, and returns the sequence number of its frame.
-func (l *Link) heartbeat(answer bool) uint64 {
+// sendHeartbeat sends a heartbeat, and returns the sequence number of its frame.
+func (l *Link) sendHeartbeat(answer bool) uint64 {
 	h := heartbeat{l.in.received.Load(), uint64(l.clock.now.Milliseconds()), answer}
-	return l.peerConn.control(kindHeartbeat, h.append(nil))
+	return l.peerConn.sendControlFrame(kindHeartbeat, h.append(nil))
 }
 
 func (l *Link) onGotHeartbeat(c actor.Context, m *gotHeartbeat) {
@@ -89,15 +89,15 @@ func (l *Link) onHeartbeat(payload []byte) error {
 	switch {
 	case err != nil:
 		return err
-	case h.received > l.peerConn.sent():
+	case h.received > l.peerConn.framesSent():
 		return errBadFrame
-	case h.received > l.acked || l.ackedAt == 0:
-		l.acked, l.ackedAt = h.received, max(h.at, 1)
-	case h.at > l.ackedAt && h.at-l.ackedAt > uint64(l.o.PeerTimeout.Milliseconds()):
-		return fmt.Errorf("the peer has received nothing from this server for %d ms, although its own messages arrive; check the network from this server to the peer", h.at-l.ackedAt)
+	case h.received > l.framesAcked || l.ackedAt == 0:
+		l.framesAcked, l.ackedAt = h.received, max(h.sentAtMillis, 1)
+	case h.sentAtMillis > l.ackedAt && h.sentAtMillis-l.ackedAt > uint64(l.o.PeerTimeout.Milliseconds()):
+		return fmt.Errorf("the peer has received nothing from this server for %d ms, although its own messages arrive; check the network from this server to the peer", h.sentAtMillis-l.ackedAt)
 	}
-	if h.answer {
-		l.heartbeat(false)
+	if h.wantsReply {
+		l.sendHeartbeat(false)
 	}
 	return nil
 }

@@ -30,9 +30,9 @@ func (n *Network) refuseUnary(context.Context, any, *grpc.UnaryServerInfo, grpc.
 	return nil, status.Error(codes.Unimplemented, "closed")
 }
 
-// guard is the gRPC interceptor for inbound streams.
-func (n *Network) guard(srv any, ss grpc.ServerStream, _ *grpc.StreamServerInfo, next grpc.StreamHandler) (err error) {
-	in := &inbound{n: n, ctx: ss.Context(), answer: make(chan any, 1)}
+// interceptInbound is the gRPC interceptor for inbound streams.
+func (n *Network) interceptInbound(srv any, ss grpc.ServerStream, _ *grpc.StreamServerInfo, next grpc.StreamHandler) (err error) {
+	in := &inboundStream{network: n, ctx: ss.Context(), answer: make(chan any, 1)}
 	if who, ok := peer.FromContext(in.ctx); ok {
 		in.conn, _ = who.AuthInfo.(*inboundConn)
 	}
@@ -40,51 +40,51 @@ func (n *Network) guard(srv any, ss grpc.ServerStream, _ *grpc.StreamServerInfo,
 		return status.Error(codes.PermissionDenied, "closed")
 	}
 	var fresh bool
-	if in.pid, fresh = n.o.System.ProcessRegistry.Add(in, "stream$"+strconv.FormatUint(n.streams.Add(1), 10)); !fresh {
+	if in.pid, fresh = n.o.System.ProcessRegistry.Add(in, "stream$"+strconv.FormatUint(n.streamCounter.Add(1), 10)); !fresh {
 		return status.Error(codes.Internal, "closed")
 	}
 	defer func() {
 		if p := recover(); p != nil { // gRPC does not recover, and the panic would end this process
-			in.failed(fmt.Errorf("panic: %v", p))
-			err = in.refused
+			in.closeAfterPanic(fmt.Errorf("panic: %v", p))
+			err = in.closeReason
 		}
 		n.o.System.ProcessRegistry.Remove(in.pid)
 		in.onEnded(err)
 	}()
-	return next(srv, &guarded{ss, in})
+	return next(srv, &guardedStream{ss, in})
 }
 
-// inbound is a gRPC stream from a peer. It also implements actor.Process, so that it can appear as the sender of its
+// inboundStream is a gRPC stream from a peer. It also implements actor.Process, so that it can appear as the sender of its
 // frames and receive their acknowledgements. Only the goroutine that reads the stream may use the fields above
 // incoming.
-type inbound struct {
-	n        *Network
-	conn     *inboundConn
-	ctx      context.Context
-	pid      *actor.PID
-	peerConn *peerConn                 // state of the peer named in the stream's Hello
-	accepted bool                      // the link has accepted the stream's handshake
-	answers  int                       // handshake replies sent while the source address is unverified
-	refused  error                     // why the stream is being closed; nil while it is not
-	unread   []*remote.MessageEnvelope // frames of the last batch that have not been processed yet
-	passed   bool                      // the receiver actor has a frame that it has not acknowledged yet
-	answer   chan any
-	incoming
+type inboundStream struct {
+	network           *Network
+	conn              *inboundConn
+	ctx               context.Context
+	pid               *actor.PID
+	peerConn          *peerConn                 // state of the peer named in the stream's Hello
+	accepted          bool                      // the link has accepted the stream's handshake
+	unverifiedReplies int                       // handshake replies sent while the source address is unverified
+	closeReason       error                     // why the stream is being closed; nil while it is not
+	unread            []*remote.MessageEnvelope // frames of the last batch that have not been processed yet
+	awaitingAck       bool                      // the receiver actor has a frame that it has not acknowledged yet
+	answer            chan any
+	inboundState
 }
 
-// guarded wraps an inbound gRPC stream, so that Proto.Actor's remote reads only validated messages.
-type guarded struct {
+// guardedStream wraps an inbound gRPC stream, so that Proto.Actor's remote reads only validated messages.
+type guardedStream struct {
 	grpc.ServerStream
-	in *inbound
+	in *inboundStream
 }
 
 // RecvMsg implements grpc.ServerStream. It passes to Proto.Actor's remote only the initial connect request, and then
 // one validated frame per call.
-func (g *guarded) RecvMsg(message any) error {
+func (g *guardedStream) RecvMsg(message any) error {
 	in, m := g.in, message.(*remote.RemoteMessage)
-	for in.awaitAnswer(); in.refused == nil; {
+	for in.awaitAnswer(); in.closeReason == nil; {
 		if len(in.unread) > 0 {
-			if in.passNext(m) {
+			if in.deliverNextFrame(m) {
 				return nil
 			}
 			continue
@@ -95,36 +95,36 @@ func (g *guarded) RecvMsg(message any) error {
 		if m.GetConnectRequest().GetServerConnection() != nil && in.peerConn == nil {
 			return nil
 		}
-		if in.n.o.NoServerID {
+		if in.network.o.NoServerID {
 			return status.Error(codes.Unavailable, "the peer has no server id yet")
 		}
 		if err := in.check(m.GetMessageBatch()); err != nil {
-			in.malformed(err)
+			in.closeMalformed(err)
 		}
 		in.unread = m.GetMessageBatch().GetEnvelopes()
 	}
-	return in.refused
+	return in.closeReason
 }
 
 // awaitAnswer blocks until the receiver actor has acknowledged the stream's previous frame.
-func (in *inbound) awaitAnswer() {
-	if !in.passed {
+func (in *inboundStream) awaitAnswer() {
+	if !in.awaitingAck {
 		return
 	}
-	in.passed = false
+	in.awaitingAck = false
 	select {
 	case answer := <-in.answer:
 		if err, failed := answer.(error); failed {
-			in.failed(err)
+			in.closeAfterPanic(err)
 		}
-	case <-in.n.done.Done():
-		in.refused = status.FromContextError(in.n.done.Err()).Err()
+	case <-in.network.done.Done():
+		in.closeReason = status.FromContextError(in.network.done.Err()).Err()
 	}
 }
 
-// passNext processes the next unread frame of the batch. If the frame is for the receiver actor, passNext stores it in
+// deliverNextFrame processes the next unread frame of the batch. If the frame is for the receiver actor, deliverNextFrame stores it in
 // m and returns true. Hellos are handled here instead.
-func (in *inbound) passNext(m *remote.RemoteMessage) bool {
+func (in *inboundStream) deliverNextFrame(m *remote.RemoteMessage) bool {
 	e := in.unread[0]
 	in.unread = in.unread[1:]
 	switch b, _ := leadingField(fieldValue, e.MessageData); {
@@ -132,22 +132,22 @@ func (in *inbound) passNext(m *remote.RemoteMessage) bool {
 	case b[0] == kindHello:
 		in.onHello(b[1:])
 	case !in.accepted:
-		in.malformed(errors.New("the peer did not start the connection with a handshake message"))
+		in.closeMalformed(errors.New("the peer did not start the connection with a handshake message"))
 	default:
 		// Envelopes index into the batch's lists, and only Sender counts from 1.
 		e.TypeId, e.Target, e.Sender, e.SerializerId = 0, 0, 1, framesID
 		m.MessageType = &remote.RemoteMessage_MessageBatch{MessageBatch: &remote.MessageBatch{
-			TypeNames: frameTypes, Targets: []*actor.PID{in.n.receiverActor}, Senders: []*actor.PID{in.pid}, Envelopes: []*remote.MessageEnvelope{e}}}
-		in.passed = true
+			TypeNames: frameTypes, Targets: []*actor.PID{in.network.receiverActor}, Senders: []*actor.PID{in.pid}, Envelopes: []*remote.MessageEnvelope{e}}}
+		in.awaitingAck = true
 	}
-	return in.passed
+	return in.awaitingAck
 }
 
 // frameTypes lists the only protobuf type that is allowed in an inbound batch.
 var frameTypes = []string{"google.protobuf.BytesValue"}
 
 // check returns an error unless b is a batch of frames that are addressed to this server's receiver actor.
-func (in *inbound) check(b *remote.MessageBatch) error {
+func (in *inboundStream) check(b *remote.MessageBatch) error {
 	if b == nil {
 		return errors.New("protocol error: the peer sent a message that is neither a message batch nor the initial connect request")
 	}
@@ -163,9 +163,9 @@ func (in *inbound) check(b *remote.MessageBatch) error {
 			return errors.New("protocol error: the peer's message has an unexpected sender, request id or header")
 		case e.Target < 0 || int(e.Target) >= len(b.Targets) || b.Targets[e.Target].GetId() != receiverID:
 			return errors.New("protocol error: the peer's message is addressed to an unknown recipient")
-		case b.Targets[e.Target].Address != nameOf(in.n.o.Self):
-			return fmt.Errorf("wrong server at this address: the peer has reached %s, but expected %q; %s", nameOf(in.n.o.Self), clip(b.Targets[e.Target].Address),
-				in.n.myidHint("compare the addresses of the servers, and their myid files", "addresses have changed, and ensemble.servers must list the current ones"))
+		case b.Targets[e.Target].Address != logicalAddress(in.network.o.Self):
+			return fmt.Errorf("wrong server at this address: the peer has reached %s, but expected %q; %s", logicalAddress(in.network.o.Self), truncateForLog(b.Targets[e.Target].Address),
+				in.network.myidHint("compare the addresses of the servers, and their myid files", "addresses have changed, and ensemble.servers must list the current ones"))
 		case !in.accepted && len(e.MessageData) > peermsg.MaxHelloBytes+16:
 			return errors.New("the peer's first message exceeds the size limit for a handshake")
 		case !isBytesValue(e.MessageData):
@@ -181,41 +181,41 @@ func isBytesValue(b []byte) bool {
 	return len(value) > 0 && len(rest) == 0
 }
 
-// clip truncates untrusted text for a log line.
-func clip(s string) string { return s[:min(len(s), 40)] }
+// truncateForLog truncates untrusted text for a log line.
+func truncateForLog(s string) string { return s[:min(len(s), 40)] }
 
 // SendUserMessage implements actor.Process. It receives the receiver actor's response to each frame: an acknowledgement
 // or an error.
-func (in *inbound) SendUserMessage(_ *actor.PID, answer any) { in.answer <- answer }
+func (in *inboundStream) SendUserMessage(_ *actor.PID, answer any) { in.answer <- answer }
 
 // SendSystemMessage implements actor.Process. An inbound stream ignores system messages.
-func (*inbound) SendSystemMessage(*actor.PID, any) {}
+func (*inboundStream) SendSystemMessage(*actor.PID, any) {}
 
 // Stop implements actor.Process.
-func (*inbound) Stop(*actor.PID) {}
+func (*inboundStream) Stop(*actor.PID) {}
 
 // onHello decodes a peer's Hello and verifies the peer's identity. It then passes the Hello to the link actor, and
 // waits for that actor to accept or reject it. The stream is not read in the meantime.
-func (in *inbound) onHello(b []byte) {
+func (in *inboundStream) onHello(b []byte) {
 	h, err := peermsg.UnpackHello(b)
 	if err != nil {
-		in.malformed(err)
+		in.closeMalformed(err)
 		return
 	}
 	if err := in.checkIdentity(&h); err != nil {
 		in.refuse(err)
-		in.n.logRefusal(in.conn, "stream refused", err)
+		in.network.logRefusal(in.conn, "stream refused", err)
 		return
 	}
-	if in.peerConn = in.n.peers.get(h.Server); in.peerConn == nil {
+	if in.peerConn = in.network.peers.get(h.Server); in.peerConn == nil {
 		in.refuse(fmt.Errorf("server %d has just been removed from the membership", h.Server))
 		return
 	}
-	if in.conn.unlisted && !in.accepted && !in.confirmed(&h) {
+	if in.conn.fromUnknownHost && !in.accepted && !in.isSourceConfirmed(&h) {
 		return
 	}
 	in.conn.markHelloReceived()
-	g := &gotHello{in, h, make(chan error, 1)}
+	g := &helloReceived{in, h, make(chan error, 1)}
 	in.peerConn.deliverHello(g)
 	defer in.peerConn.dropHello(g)
 	select {
@@ -227,38 +227,38 @@ func (in *inbound) onHello(b []byte) {
 		in.accepted = true
 		in.conn.markAuthenticated()
 	case <-in.ctx.Done():
-		in.refused = status.FromContextError(in.ctx.Err()).Err()
-	case <-time.After(in.n.o.helloTimeout):
-		in.refused = status.Error(codes.Unavailable, "not ready")
+		in.closeReason = status.FromContextError(in.ctx.Err()).Err()
+	case <-time.After(in.network.o.helloTimeout):
+		in.closeReason = status.Error(codes.Unavailable, "not ready")
 	}
 }
 
 // checkIdentity verifies that the caller may use the server id in its Hello.
-func (in *inbound) checkIdentity(h *peermsg.Hello) error {
-	if h.Server == in.n.o.Self {
+func (in *inboundStream) checkIdentity(h *peermsg.Hello) error {
+	if h.Server == in.network.o.Self {
 		return fmt.Errorf("the peer has the same id as this server, %d: %s", h.Server,
-			in.n.myidHint("compare their myid files, which may be the same or swapped", "addresses have changed, or a disk was cloned"))
+			in.network.myidHint("compare their myid files, which may be the same or swapped", "addresses have changed, or a disk was cloned"))
 	}
-	p := in.n.peers.get(h.Server)
+	p := in.network.peers.get(h.Server)
 	if p == nil {
 		if err := in.admitUnlisted(h); err != nil {
 			return err
 		}
-		p = in.n.peers.get(h.Server)
+		p = in.network.peers.get(h.Server)
 	}
 	switch {
 	case p == nil: // the peer was removed in the meantime; onHello rejects it
 	case in.peerConn != nil && in.peerConn != p:
 		return fmt.Errorf("the peer has changed its id from %d to %d", in.peerConn.peer, h.Server)
-	case in.conn.leaf != nil:
-		return in.n.o.Security.verifyHostname(in.conn.leaf, p.hosts())
+	case in.conn.peerCertificate != nil:
+		return in.network.o.Security.verifyHostname(in.conn.peerCertificate, p.hosts())
 	}
 	return nil
 }
 
 // admitUnlisted asks the SetNonMemberHandler callback whether a non-member may connect.
-func (in *inbound) admitUnlisted(h *peermsg.Hello) error {
-	n := in.n
+func (in *inboundStream) admitUnlisted(h *peermsg.Hello) error {
+	n := in.network
 	f := n.onUnlisted.Load()
 	unknown := fmt.Errorf("server %d %s %d", h.Server, nonMemberErrorText, n.o.Self)
 	switch {
@@ -280,32 +280,32 @@ func (in *inbound) admitUnlisted(h *peermsg.Hello) error {
 }
 
 // refuse ends the stream with a reason, which the other side receives.
-func (in *inbound) refuse(err error) {
-	in.n.counters.StreamsRefused.Add(1)
-	in.refused = status.Error(codes.FailedPrecondition, err.Error())
+func (in *inboundStream) refuse(err error) {
+	in.network.counters.StreamsRefused.Add(1)
+	in.closeReason = status.Error(codes.FailedPrecondition, err.Error())
 }
 
-// malformed closes the stream because of a protocol violation.
-func (in *inbound) malformed(err error) {
-	in.n.counters.BadFrames.Add(1)
+// closeMalformed closes the stream because of a protocol violation.
+func (in *inboundStream) closeMalformed(err error) {
+	in.network.counters.BadFrames.Add(1)
 	in.refuse(err)
-	in.n.logRefusal(in.conn, "stream refused: malformed or unexpected message", err)
+	in.network.logRefusal(in.conn, "stream refused: malformed or unexpected message", err)
 }
 
-// failed closes the stream because its input has caused a panic.
-func (in *inbound) failed(err error) {
-	in.n.logRefusal(in.conn, "a peer's message caused a panic in the transport library (Proto.Actor remote); the stream is closed", err)
-	in.refused = status.Error(codes.InvalidArgument, "refused")
+// closeAfterPanic closes the stream because its input has caused a panic.
+func (in *inboundStream) closeAfterPanic(err error) {
+	in.network.logRefusal(in.conn, "a peer's message caused a panic in the transport library (Proto.Actor remote); the stream is closed", err)
+	in.closeReason = status.Error(codes.InvalidArgument, "refused")
 }
 
 // onEnded notifies the link that the stream has ended. It closes the connection a second later, so that the peer still
 // receives the error.
-func (in *inbound) onEnded(err error) {
+func (in *inboundStream) onEnded(err error) {
 	time.AfterFunc(time.Second, in.conn.drop)
 	if in.peerConn != nil {
-		in.peerConn.notifyLink(&closed{in, streamError(err)})
+		in.peerConn.notifyLink(&inboundClosed{in, streamError(err)})
 	}
 }
 
 // close closes the stream's TCP connection at once.
-func (in *inbound) close() { in.conn.drop() }
+func (in *inboundStream) close() { in.conn.drop() }

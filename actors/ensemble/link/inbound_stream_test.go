@@ -159,7 +159,7 @@ func TestInboundStream_AcceptsOnlyPeerFrames(t *testing.T) {
 		"an empty batch, then garbage": of(func(b *remote.MessageBatch) {
 			b.Envelopes = append([]*remote.MessageEnvelope{{}}, b.Envelopes...)
 		}),
-		"a frame first":    framed(header(kindMessages, 5, 1), nil),
+		"a frame first":    framed(encodeFrameHeader(kindMessages, 5, 1), nil),
 		"a long hello":     framed(append([]byte{kindHello}, make([]byte, peermsg.MaxHelloBytes)...), nil),
 		"a bad hello":      framed([]byte{kindHello, 0xdd, 0xff, 0xff, 0xff, 0xff}, nil),
 		"an unknown frame": framed([]byte{200}, nil),
@@ -228,7 +228,7 @@ func TestGuard_RejectsImpostorWhileLinkIsUp(t *testing.T) {
 	t.Parallel()
 	_, a, b := pair(t, setup{})
 	x := openStream(t, a.net.Addr().String(), insecure.NewCredentials())
-	st := x.refused(connectRequest(), framed(validHello(), nil), framed(header(kindGoodbye, 5, 1), nil))
+	st := x.refused(connectRequest(), framed(validHello(), nil), framed(encodeFrameHeader(kindGoodbye, 5, 1), nil))
 	if !strings.Contains(st.Message(), "id 2 is in use") {
 		t.Errorf("got %v, want a text with \"id 2 is in use\"", st)
 	}
@@ -245,12 +245,12 @@ func TestGuard_RecoversFromPanics(t *testing.T) {
 	_, a, _ := pair(t, setup{})
 	conn, other := net.Pipe()
 	defer other.Close()
-	who := &inboundConn{switchableConn: switchableConn{Conn: conn}, n: a.net}
+	who := &inboundConn{switchableConn: switchableConn{Conn: conn}, network: a.net}
 	if err := a.net.admit(who); err != nil {
 		t.Fatal(err)
 	}
 	ctx := peer.NewContext(context.Background(), &peer.Peer{AuthInfo: who})
-	err := a.net.guard(nil, &fakeStream{ctx: ctx}, nil, func(any, grpc.ServerStream) error { panic("a bug") })
+	err := a.net.interceptInbound(nil, &fakeStream{ctx: ctx}, nil, func(any, grpc.ServerStream) error { panic("a bug") })
 	if status.Code(err) != codes.InvalidArgument {
 		t.Errorf("error = %v, want the status InvalidArgument", err)
 	}
@@ -263,19 +263,21 @@ func TestLink_BreaksOnBadFrames(t *testing.T) {
 	t.Parallel()
 	_, a, b := pair(t, setup{})
 	for name, f := range map[string]func(l *Link) []byte{
-		"gap":        func(l *Link) []byte { return header(kindMessages, l.id, l.peerConn.sent()+2) },
-		"repetition": func(l *Link) []byte { return header(kindMessages, l.id, l.peerConn.sent()) },
-		"other link": func(l *Link) []byte { return header(kindMessages, l.id+1, l.peerConn.sent()+1) },
-		"short":      func(l *Link) []byte { return header(kindMessages, l.id, l.peerConn.sent()+1)[:12] },
-		"kind":       func(l *Link) []byte { return header(99, l.id, l.peerConn.sent()+1) },
+		"gap":        func(l *Link) []byte { return encodeFrameHeader(kindMessages, l.id, l.peerConn.framesSent()+2) },
+		"repetition": func(l *Link) []byte { return encodeFrameHeader(kindMessages, l.id, l.peerConn.framesSent()) },
+		"other link": func(l *Link) []byte { return encodeFrameHeader(kindMessages, l.id+1, l.peerConn.framesSent()+1) },
+		"short":      func(l *Link) []byte { return encodeFrameHeader(kindMessages, l.id, l.peerConn.framesSent()+1)[:12] },
+		"kind":       func(l *Link) []byte { return encodeFrameHeader(99, l.id, l.peerConn.framesSent()+1) },
 		"length": func(l *Link) []byte {
-			return append(header(kindMessages, l.id, l.peerConn.sent()+1), 0xff, 0xff, 0xff, 0xff, 0x7f)
+			return append(encodeFrameHeader(kindMessages, l.id, l.peerConn.framesSent()+1), 0xff, 0xff, 0xff, 0xff, 0x7f)
 		},
-		"heartbeat": func(l *Link) []byte { return append(header(kindHeartbeat, l.id, l.peerConn.sent()+1), 1) },
+		"heartbeat": func(l *Link) []byte {
+			return append(encodeFrameHeader(kindHeartbeat, l.id, l.peerConn.framesSent()+1), 1)
+		},
 		"acknowledges the future": func(l *Link) []byte {
-			return heartbeat{1 << 40, 1, false}.append(header(kindHeartbeat, l.id, l.peerConn.sent()+1))
+			return heartbeat{1 << 40, 1, false}.append(encodeFrameHeader(kindHeartbeat, l.id, l.peerConn.framesSent()+1))
 		},
-		"empty piece": func(l *Link) []byte { return header(kindPiece, l.id, l.peerConn.sent()+1) },
+		"empty piece": func(l *Link) []byte { return encodeFrameHeader(kindFragment, l.id, l.peerConn.framesSent()+1) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			b.sendRawFrame(1, f)
@@ -301,7 +303,7 @@ func (s *testServer) sendRawFrame(peer wire.ServerID, f func(*Link) []byte) {
 		close(done)
 	}
 	e.onHello.Store(&onHello)
-	s.send(peer, &connected{}) // makes the link actor send a Hello, which runs the hook on the actor's goroutine
+	s.send(peer, &streamOpened{}) // makes the link actor send a Hello, which runs the hook on the actor's goroutine
 	receive(s.t, "the frame goes out", done)
 }
 

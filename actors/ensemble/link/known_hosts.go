@@ -13,14 +13,14 @@ import (
 	"troupe/wire"
 )
 
-// hosts maps the IP addresses of the members to their ids.
-type hosts struct {
-	n       *Network
-	mu      sync.Mutex
-	known   map[netip.Addr][]wire.ServerID
-	at      time.Time     // when the cached addresses were resolved; zero if they are stale
-	changes int           // number of cache invalidations, to detect one during a lookup
-	looking chan struct{} // closed when the lookup in progress is done
+// memberHosts maps the IP addresses of the members to their ids.
+type memberHosts struct {
+	network       *Network
+	mu            sync.Mutex
+	known         map[netip.Addr][]wire.ServerID
+	resolvedAt    time.Time     // when the cached addresses were resolved; zero if they are stale
+	invalidations int           // number of cache invalidations, to detect one during a lookup
+	lookupDone    chan struct{} // closed when the lookup in progress is done
 }
 
 const (
@@ -28,11 +28,11 @@ const (
 	hostsTimeout = 2 * time.Second // how long a lookup may take
 )
 
-func (h *hosts) init(n *Network) { h.n = n }
+func (h *memberHosts) init(n *Network) { h.network = n }
 
-// has reports whether an IP address belongs to a member. With fresh, it waits for a current lookup; otherwise it uses
+// isMemberIP reports whether an IP address belongs to a member. With fresh, it waits for a current lookup; otherwise it uses
 // the cached result.
-func (h *hosts) has(ip netip.Addr, fresh bool) bool {
+func (h *memberHosts) isMemberIP(ip netip.Addr, fresh bool) bool {
 	if fresh {
 		h.wait()
 	}
@@ -40,17 +40,17 @@ func (h *hosts) has(ip netip.Addr, fresh bool) bool {
 	return known[ip.Unmap().WithZone("")] != nil
 }
 
-// expire invalidates the cached result, and that of a lookup in progress.
-func (h *hosts) expire() {
+// invalidate invalidates the cached result, and that of a lookup in progress.
+func (h *memberHosts) invalidate() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.at = time.Time{}
-	h.changes++
+	h.resolvedAt = time.Time{}
+	h.invalidations++
 }
 
 // wait blocks until there is a result that covers all current members. That may take two lookups, because one in
 // progress may predate a membership change.
-func (h *hosts) wait() {
+func (h *memberHosts) wait() {
 	for range 2 {
 		if _, done := h.lookup(); done != nil {
 			<-done
@@ -60,49 +60,49 @@ func (h *hosts) wait() {
 
 // lookup returns the last result. If that is not fresh, lookup starts to resolve the names again, and
 // also returns a channel that is closed when there is a new result.
-func (h *hosts) lookup() (map[netip.Addr][]wire.ServerID, <-chan struct{}) {
+func (h *memberHosts) lookup() (map[netip.Addr][]wire.ServerID, <-chan struct{}) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if time.Since(h.at) < hostCacheTTL {
+	if time.Since(h.resolvedAt) < hostCacheTTL {
 		return h.known, nil
 	}
-	if h.looking == nil {
-		h.looking = make(chan struct{})
-		go h.resolve(h.looking)
+	if h.lookupDone == nil {
+		h.lookupDone = make(chan struct{})
+		go h.resolve(h.lookupDone)
 	}
-	return h.known, h.looking
+	return h.known, h.lookupDone
 }
 
 // resolve refreshes the cache of members' IP addresses, and closes done. If the membership changed during the lookup,
 // the result is stored but stays marked as stale.
-func (h *hosts) resolve(done chan struct{}) {
+func (h *memberHosts) resolve(done chan struct{}) {
 	h.mu.Lock()
-	changes := h.changes
+	changes := h.invalidations
 	h.mu.Unlock()
 	found := h.resolveAll()
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if h.known, h.looking = found, nil; h.changes == changes {
-		h.at = time.Now()
+	if h.known, h.lookupDone = found, nil; h.invalidations == changes {
+		h.resolvedAt = time.Now()
 	}
 	close(done)
 }
 
 // resolveAll resolves the names of all servers.
-func (h *hosts) resolveAll() map[netip.Addr][]wire.ServerID {
-	ctx, cancel := context.WithTimeout(h.n.done, hostsTimeout)
+func (h *memberHosts) resolveAll() map[netip.Addr][]wire.ServerID {
+	ctx, cancel := context.WithTimeout(h.network.done, hostsTimeout)
 	defer cancel()
 	found := make(map[netip.Addr][]wire.ServerID)
 	var mu sync.Mutex
 	var all sync.WaitGroup
-	for _, p := range h.n.peers.all() {
+	for _, p := range h.network.peers.all() {
 		id := p.peer
 		all.Go(func() {
 			var ips []netip.Addr
 			for _, host := range p.hosts() {
-				more, err := h.n.Resolver().LookupHost(ctx, host)
+				more, err := h.network.Resolver().LookupHost(ctx, host)
 				if err != nil { // not logged here, because the next dial logs the failure as a warning
-					h.n.o.Log.Debug().Int64("peer", int64(id)).Err(err).Msg("a peer's host name does not resolve")
+					h.network.o.Log.Debug().Int64("peer", int64(id)).Err(err).Msg("a peer's host name does not resolve")
 				}
 				ips = append(ips, more...)
 			}
@@ -125,7 +125,7 @@ func portNumber(address string) string {
 }
 
 // describe formats a network address for the log, with the ids of the members that have this IP address.
-func (h *hosts) describe(a net.Addr) string {
+func (h *memberHosts) describe(a net.Addr) string {
 	known, _ := h.lookup()
 	from, err := netip.ParseAddrPort(a.String())
 	ids := known[from.Addr().Unmap().WithZone("")]
@@ -138,7 +138,7 @@ func (h *hosts) describe(a net.Addr) string {
 
 // hosts returns the hosts in the server's addresses.
 func (p *peerConn) hosts() (all []string) {
-	for address := range strings.SplitSeq(p.n.address(p.peer), "|") {
+	for address := range strings.SplitSeq(p.network.address(p.peer), "|") {
 		host, _, err := net.SplitHostPort(address)
 		if err != nil {
 			host = address

@@ -38,14 +38,14 @@ func (p *peerConn) setLastError(why string) {
 
 // dialError describes a failed dial for operators.
 func (p *peerConn) dialError(err error) string {
-	if p.n.o.SelfManaged {
+	if p.network.o.SelfManaged {
 		return p.dialFailure(err) + "; if it has moved, correct ensemble.servers"
 	}
 	return p.dialFailure(err)
 }
 
 func (p *peerConn) dialFailure(err error) string {
-	address := p.n.address(p.peer)
+	address := p.network.address(p.peer)
 	var name *net.DNSError
 	var late net.Error
 	switch {
@@ -56,5 +56,5 @@ func (p *peerConn) dialFailure(err error) string {
 	case errors.As(err, &late) && late.Timeout(), errors.Is(err, errRTTTooHigh), errors.Is(err, syscall.EHOSTUNREACH), errors.Is(err, syscall.ENETUNREACH):
 		return reason.PeerTimeout.Format(p.peer, address)
 	}
-	return reason.PeerUnreachable.Format(p.peer, cause(err))
+	return reason.PeerUnreachable.Format(p.peer, errorWithoutPorts(err))
 }

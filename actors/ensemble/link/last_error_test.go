@@ -14,8 +14,8 @@ import (
 
 // TestDialError_DistinguishesCauses: the error distinguishes a wrong name, a stopped server, and a network that drops packets.
 func TestDialError_DistinguishesCauses(t *testing.T) {
-	p := &peerConn{n: &Network{}, peer: 2}
-	p.n.peers.addresses = map[wire.ServerID]string{2: "zk2:2888"}
+	p := &peerConn{network: &Network{}, peer: 2}
+	p.network.peers.addresses = map[wire.ServerID]string{2: "zk2:2888"}
 	for _, c := range []struct {
 		err  error
 		want string

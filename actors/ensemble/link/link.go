@@ -53,32 +53,32 @@ var ErrClosed = errors.New("closed")
 
 // Link is the actor that maintains the link to one peer.
 type Link struct {
-	o           Options
-	log         zerolog.Logger
-	peerConn    *peerConn
-	refusals    repeatFilter // limits log lines about rejecting the peer
-	refused     repeatFilter // limits log lines about being rejected by the peer
-	differences repeatFilter // limits log lines about membership differences
+	o                   Options
+	log                 zerolog.Logger
+	peerConn            *peerConn
+	rejectionLogFilter  repeatFilter // limits log lines about rejecting the peer
+	rejectedLogFilter   repeatFilter // limits log lines about being rejected by the peer
+	differenceLogFilter repeatFilter // limits log lines about membership differences
 
-	id        uint64 // this server's handshake nonce; new for each connection attempt
-	connected bool   // the stream to the peer is open
-	echoed    uint64 // the peer's nonce that this server has most recently echoed
-	in        *inbound
-	theirs    peermsg.Hello // the last Hello accepted from the peer
-	duplicate *duplicate
-	up        bool
-	leaving   bool
+	id          uint64 // this server's handshake nonce; new for each connection attempt
+	connected   bool   // the stream to the peer is open
+	echoedNonce uint64 // the peer's nonce that this server has most recently echoed
+	in          *inboundStream
+	peerHello   peermsg.Hello // the last Hello accepted from the peer
+	duplicate   *duplicateClaim
+	up          bool
+	leaving     bool
 
 	maxMessage uint64 // maximum size of an inbound message, as announced in the last Hello sent
 
-	clock   clock
-	seen    uint64        // number of frames received as of the last liveness check
-	heard   time.Duration // when a frame from the peer was last noticed, on the link's pause-free clock
-	acked   uint64        // number of frames that the peer says it has received
-	ackedAt uint64        // when the peer first reported that count, in ms on its clock; 0 if never
-	since   time.Duration // when the stream or the link last went up or down
-	backoff time.Duration
-	redials uint64
+	clock             stallFreeClock
+	framesAtLastCheck uint64        // number of frames received as of the last liveness check
+	lastFrameAt       time.Duration // when a frame from the peer was last noticed, on the link's pause-free clock
+	framesAcked       uint64        // number of frames that the peer says it has received
+	ackedAt           uint64        // when the peer first reported that count, in ms on its clock; 0 if never
+	stateChangedAt    time.Duration // when the stream or the link last went up or down
+	backoff           time.Duration
+	redials           uint64
 }
 
 // New returns the actor for a link.
@@ -101,23 +101,23 @@ func (l *Link) Receive(c actor.Context) {
 	case *actor.Stopping:
 		l.onStopping(c)
 	case *tick:
-		l.tickLater(c)
+		l.scheduleTick(c)
 		l.onTick(c, time.Now())
 	case *gotHeartbeat:
 		l.onGotHeartbeat(c, m)
-	case *gotHello:
+	case *helloReceived:
 		l.onGotHello(c, m)
-	case *connected:
+	case *streamOpened:
 		l.onConnected(c)
-	case *claimed:
+	case *identityClaimed:
 		l.onClaimed(m)
-	case *disconnected:
-		l.onDisconnected(c, m.why)
-	case *closed:
+	case *streamEnded:
+		l.onDisconnected(c, m.cause)
+	case *inboundClosed:
 		l.onClosed(c, m)
-	case *broken:
-		if l.up && (m.in == l.in || m.link == l.id) {
-			l.fail(c, m.why)
+	case *directionFailed:
+		if l.up && (m.in == l.in || m.nonce == l.id) {
+			l.fail(c, m.cause)
 		}
 	case *redial:
 		l.onRedial(m)
@@ -134,7 +134,7 @@ func (l *Link) onStarted(c actor.Context) {
 		return // the peer was removed after this actor was spawned, and a stop message is on its way
 	}
 	l.clock.start(min(l.o.PeerTimeout/heartbeatsPerTimeout, maxHeartbeatInterval))
-	l.tickLater(c)
+	l.scheduleTick(c)
 	if l.peerConn.register(c) {
 		l.dial()
 	}
@@ -160,7 +160,7 @@ func (l *Link) onGoodbye(c actor.Context) {
 	if !l.up {
 		return
 	}
-	l.peerConn.control(kindGoodbye, nil)
+	l.peerConn.sendControlFrame(kindGoodbye, nil)
 	l.peerConn.noteGoodbye()
-	l.goDown(c, ErrGoodbye)
+	l.markDown(c, ErrGoodbye)
 }

@@ -245,7 +245,7 @@ func TestLink_TimesOutOnSilentPeer(t *testing.T) {
 // TestLink_ToleratesDelayedHeartbeats: heartbeats may arrive late, so the peer's receive timeout is measured by their
 // send times, not by their arrival times.
 func TestLink_ToleratesDelayedHeartbeats(t *testing.T) {
-	l := &Link{o: Options{PeerTimeout: time.Second}, peerConn: &peerConn{out: outgoing{sent: 100}}}
+	l := &Link{o: Options{PeerTimeout: time.Second}, peerConn: &peerConn{out: outboundState{sent: 100}}}
 	say := func(received, at uint64) error { return l.onHeartbeat(heartbeat{received, at, false}.append(nil)) }
 	l.clock.now = time.Hour
 	for _, ok := range [][2]uint64{{0, 5000}, {0, 5900}, {10, 6500}, {10, 7400}, {100, 9000}, {100, 10_000}} {
@@ -283,7 +283,7 @@ func TestLink_HeartbeatsKeepIdleLinkUp(t *testing.T) {
 // only one tick is counted.
 func TestClock_DoesNotCountPauses(t *testing.T) {
 	t.Parallel()
-	var k clock
+	var k stallFreeClock
 	k.start(100 * time.Millisecond)
 	at := k.last
 	for _, d := range []time.Duration{100, 150, 10_000, 100, 201} {

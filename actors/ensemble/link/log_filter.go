@@ -13,8 +13,8 @@ const repeatAfter = time.Minute
 
 // repeatFilter suppresses log lines that repeat the last one. Only one goroutine may use it.
 type repeatFilter struct {
-	last string
-	at   time.Time
+	lastMessage string
+	loggedAt    time.Time
 }
 
 // parenthesized matches details in parentheses, which may vary while the rest of a message stays the same.
@@ -23,14 +23,14 @@ var parenthesized = regexp.MustCompile(`\([^()]*\)`)
 // isNew reports whether a line with this text should be logged. It ignores text in parentheses.
 func (o *repeatFilter) isNew(text string) bool {
 	text = parenthesized.ReplaceAllString(text, "")
-	if text == o.last && time.Since(o.at) < repeatAfter {
+	if text == o.lastMessage && time.Since(o.loggedAt) < repeatAfter {
 		return false
 	}
-	o.last, o.at = text, time.Now()
+	o.lastMessage, o.loggedAt = text, time.Now()
 	return true
 }
 
-func (o *repeatFilter) forget() { o.last = "" }
+func (o *repeatFilter) reset() { o.lastMessage = "" }
 
 // sharedFilter suppresses repeated log lines, and is safe for concurrent use. It also allows at most maxLines different
 // lines per repeatAfter.
@@ -64,7 +64,7 @@ func (c *sharedFilter) isNew(text string) bool {
 	return true
 }
 
-func (c *sharedFilter) forget() {
+func (c *sharedFilter) reset() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.lastLogged = nil
@@ -76,15 +76,15 @@ func (n *Network) logRefusal(a *inboundConn, what string, why error) {
 	if err != nil {
 		host = a.RemoteAddr().String()
 	}
-	if n.refusalFilters[a.quota].isNew(host + " " + what + " " + cause(why)) {
-		n.names.wait()
+	if n.refusalFilters[a.quota].isNew(host + " " + what + " " + errorWithoutPorts(why)) {
+		n.memberHosts.wait()
 		n.o.Log.Warn().Str("code", "quorum_connection_rejected").Stringer("from", a).Str("what", what).Err(why).
 			Msg("rejected traffic on the quorum port")
 	}
 }
 
-// cause returns an error's text without the connection's ports, which differ each time.
-func cause(err error) string {
+// errorWithoutPorts returns an error's text without the connection's ports, which differ each time.
+func errorWithoutPorts(err error) string {
 	var op *net.OpError
 	if errors.As(err, &op) {
 		return op.Op + " " + op.Err.Error()

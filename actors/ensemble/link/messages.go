@@ -14,36 +14,36 @@ type (
 
 // Accepts these reports about the gRPC streams from the network's goroutines.
 type (
-	// connected reports that the stream to the peer is open.
-	connected struct{}
-	// disconnected reports that the outbound stream has ended, or could not be opened.
-	disconnected struct{ why error }
-	// gotHello carries a handshake message from the peer. The stream that received it blocks until the link sends a
+	// streamOpened reports that the stream to the peer is open.
+	streamOpened struct{}
+	// streamEnded reports that the outbound stream has ended, or could not be opened.
+	streamEnded struct{ cause error }
+	// helloReceived carries a handshake message from the peer. The stream that received it blocks until the link sends a
 	// verdict: nil to accept the peer, or an error to reject it.
-	gotHello struct {
-		in      *inbound
+	helloReceived struct {
+		in      *inboundStream
 		hello   peermsg.Hello
 		verdict chan error
 	}
-	// claimed reports that a stream from an address outside the membership claims to come from the peer. id is the
+	// identityClaimed reports that a stream from an address outside the membership claims to come from the peer. id is the
 	// nonce in that stream's Hello. See verify_source_address.go.
-	claimed struct{ id uint64 }
+	identityClaimed struct{ id uint64 }
 	// gotHeartbeat carries a heartbeat from the peer, and the stream on which it arrived.
 	gotHeartbeat struct {
-		in      *inbound
+		in      *inboundStream
 		payload []byte
 	}
-	// broken reports that one direction of the link has failed. It identifies either the inbound stream that could not
+	// directionFailed reports that one direction of the link has failed. It identifies either the inbound stream that could not
 	// be read, or the nonce of the outbound direction that could not send.
-	broken struct {
-		in   *inbound
-		link uint64
-		why  error
+	directionFailed struct {
+		in    *inboundStream
+		nonce uint64
+		cause error
 	}
-	// closed reports that a stream from the peer has ended.
-	closed struct {
-		in  *inbound
-		why error
+	// inboundClosed reports that a stream from the peer has ended.
+	inboundClosed struct {
+		in    *inboundStream
+		cause error
 	}
 )
 
@@ -59,5 +59,5 @@ type (
 	tick struct{}
 	// redial starts the next connection attempt after a backoff. It is ignored if its number shows that a later attempt
 	// has been scheduled since.
-	redial struct{ number uint64 }
+	redial struct{ attempt uint64 }
 )

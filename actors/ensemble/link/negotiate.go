@@ -49,7 +49,7 @@ var (
 // attempts, so a peer may be upgraded or rolled back at any time.
 func (p *peerConn) negotiate(ctx context.Context) (transportStream, error) {
 	firstAddress := p.countDial()
-	if p.n.o.grpcOnly {
+	if p.network.o.grpcOnly {
 		return p.openGRPC(ctx, firstAddress)
 	}
 	direct, err := p.openTCP(ctx, firstAddress)
@@ -123,18 +123,18 @@ func (p *peerConn) connectSecurely(ctx context.Context, firstAddress int) (net.C
 	if err := raw.SetReadDeadline(time.Now().Add(2 * p.dialTimeout())); err != nil {
 		return nil, nil, errors.Join(err, raw.Close())
 	}
-	if !p.n.o.Security.authenticates() {
-		return &outboundConn{Conn: socket, p: p, hint: "the peer closed the connection or did not answer: " +
+	if !p.network.o.Security.authenticates() {
+		return &outboundConn{Conn: socket, peerConn: p, hint: "the peer closed the connection or did not answer: " +
 			"check that its membership lists this server's address, and whether it requires a quorum secret or quorum TLS"}, socket, nil
 	}
-	secured := tls.Client(socket, p.n.o.Security.config(true, p.hosts()))
+	secured := tls.Client(socket, p.network.o.Security.config(true, p.hosts()))
 	if err := secured.HandshakeContext(ctx); err != nil {
 		err = explainTLSError(err)
 		p.dialFailed(err)
 		_ = raw.Close() // a canceled handshake has closed it already
 		return nil, nil, err
 	}
-	return &outboundConn{Conn: secured, p: p, hint: "the peer rejects this server's credentials: " +
+	return &outboundConn{Conn: secured, peerConn: p, hint: "the peer rejects this server's credentials: " +
 		"compare the quorum secrets of the two servers, or the CAs and host names of their certificates"}, socket, nil
 }
 
@@ -142,9 +142,9 @@ func (p *peerConn) connectSecurely(ctx context.Context, firstAddress int) (net.C
 // as a failed dial, because a peer that rejects a connection cannot send an error before a stream is open.
 type outboundConn struct {
 	net.Conn
-	p    *peerConn
-	hint string // the likely causes if the peer closes without sending anything
-	read atomic.Bool
+	peerConn *peerConn
+	hint     string // the likely causes if the peer closes without sending anything
+	read     atomic.Bool
 }
 
 // Read implements net.Conn.
@@ -155,7 +155,7 @@ func (d *outboundConn) Read(b []byte) (int, error) {
 		_ = d.SetReadDeadline(time.Time{})
 	}
 	if err != nil && !d.read.Swap(true) && !errors.Is(err, net.ErrClosed) {
-		d.p.dialFailed(fmt.Errorf("%s: %w", d.hint, err))
+		d.peerConn.dialFailed(fmt.Errorf("%s: %w", d.hint, err))
 	}
 	return n, err
 }

@@ -68,7 +68,7 @@ type Network struct {
 	events         *eventstream.Subscription
 	addr           net.Addr
 	peers          peerConns
-	names          hosts
+	memberHosts    memberHosts
 	onUnlisted     atomic.Pointer[func(peermsg.Hello) error]
 	onProbe        atomic.Pointer[func(DiscoveryCaller) peermsg.NodeInfo]
 	onNodeInfo     atomic.Pointer[func(context.Context, DiscoveryCaller) peermsg.NodeInfo]
@@ -76,12 +76,12 @@ type Network struct {
 	onUsage        atomic.Pointer[func() json.RawMessage]
 	relay          adminRelay
 	connLimiter    connLimiter
-	streams        atomic.Uint64   // counter for the process names of inbound streams
+	streamCounter  atomic.Uint64   // counter for the process names of inbound streams
 	refusalFilters [2]sharedFilter // limit log lines about rejected connections: [0] unknown hosts, [1] members
 	advertised     atomic.Pointer[string]
 	extraPort      atomic.Pointer[string] // the extra quorum port that BindAdvertisedPort has bound, or nil
 	done           context.Context        // ends when the network is closed
-	end            context.CancelFunc
+	cancel         context.CancelFunc
 }
 
 const (
@@ -105,14 +105,14 @@ func Listen(o NetworkOptions) (*Network, error) {
 		n.o.Resolver = resolver.New(resolver.Options{Log: o.Log})
 	}
 	done, end := context.WithCancel(context.Background())
-	n.done, n.end = done, func() { end(); n.o.Resolver.Close() }
+	n.done, n.cancel = done, func() { end(); n.o.Resolver.Close() }
 	n.connLimiter.open = map[*inboundConn]bool{}
-	n.names.init(n)
+	n.memberHosts.init(n)
 	for id, address := range o.Addresses {
 		n.SetPeerAddress(id, address)
 	}
 	if err := n.start(); err != nil {
-		n.end()
+		n.cancel()
 		return nil, err
 	}
 	return n, nil
@@ -144,14 +144,14 @@ func (n *Network) SetNonMemberHandler(f func(peermsg.Hello) error) { n.onUnliste
 // Sender returns the actor process that writes messages to the outbound stream to another server. It accepts role.Send.
 func (n *Network) Sender(to wire.ServerID) *actor.PID { return n.peers.get(to).sender }
 
-// nameOf returns the logical name that stands for a server's address in actor PIDs. The dialer maps it to a network
+// logicalAddress returns the logical name that stands for a server's address in actor PIDs. The dialer maps it to a network
 // address.
-func nameOf(id wire.ServerID) string { return "server-" + strconv.FormatInt(int64(id), 10) }
+func logicalAddress(id wire.ServerID) string { return "server-" + strconv.FormatInt(int64(id), 10) }
 
 // remoteOptions configures the outbound side of Proto.Actor's remote.
 func (n *Network) remoteOptions() *remote.Config {
 	c := remote.Configure("", 0,
-		remote.WithAdvertisedHost(nameOf(n.o.Self)),
+		remote.WithAdvertisedHost(logicalAddress(n.o.Self)),
 		remote.WithDialOptions(
 			grpc.WithStreamInterceptor(n.open),
 			grpc.WithResolvers(noAddresses{}),
@@ -177,7 +177,7 @@ func (n *Network) Close() {
 			timeout = expiredTimer
 		}
 	}
-	n.end()
+	n.cancel()
 	for _, p := range n.peers.all() {
 		p.closeStream()
 		n.o.System.ProcessRegistry.Remove(p.sender)
@@ -195,8 +195,8 @@ var expiredTimer = func() <-chan time.Time { c := make(chan time.Time); close(c)
 // outStream.RecvMsg waits for this before it publishes the EndpointTerminatedEvent.
 func (n *Network) onEvent(event any) {
 	if e, ok := event.(*remote.EndpointConnectedEvent); ok {
-		if p, _ := n.peers.streaming(e.Address); p != nil {
-			p.published()
+		if p, _ := n.peers.byLogicalAddress(e.Address); p != nil {
+			p.onStreamPublished()
 		}
 	}
 }

@@ -133,7 +133,7 @@ func (c *packetConn) read(m *remote.RemoteMessage, limit int) (kind byte, err er
 	case errors.Is(err, net.ErrClosed):
 		return 0, c.close(errCanceled)
 	case err != nil:
-		return 0, c.close(status.Error(codes.Unavailable, cause(err)))
+		return 0, c.close(status.Error(codes.Unavailable, errorWithoutPorts(err)))
 	case kind == packetStatus:
 		return 0, c.close(decodeStatus(body))
 	case kind == packetMessage:

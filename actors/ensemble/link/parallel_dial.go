@@ -18,13 +18,13 @@ const redialInterval = 50 * time.Millisecond
 // network has recovered, so another dial has to replace it.
 var errRTTTooHigh = errors.New("the round-trip time to the peer exceeds the peer timeout")
 
-// attempt makes one connection attempt, trying each of the server's addresses and IPs until one answers. turn selects
+// dialOnce makes one connection attempt, trying each of the server's addresses and IPs until one answers. turn selects
 // the address to try first. Concurrent attempts pass different values, so that an unresponsive address does not delay
 // them all.
-func (n *Network) attempt(ctx context.Context, d net.Dialer, address string, turn int) (net.Conn, error) {
+func (n *Network) dialOnce(ctx context.Context, d net.Dialer, address string, turn int) (net.Conn, error) {
 	if isMultiAddress(address) {
 		all := strings.Split(address, "|")
-		return dialInTurn(all, turn, func(one string) (net.Conn, error) { return n.attempt(ctx, d, one, turn/len(all)) })
+		return dialInTurn(all, turn, func(one string) (net.Conn, error) { return n.dialOnce(ctx, d, one, turn/len(all)) })
 	}
 	host, port, err := net.SplitHostPort(address)
 	if _, noAddress := netip.ParseAddr(host); err != nil || noAddress == nil || host == "" {
@@ -69,10 +69,10 @@ func (n *Network) attemptOne(ctx context.Context, d net.Dialer, address string) 
 	return c, err
 }
 
-// connect dials repeatedly without waiting for earlier attempts: it starts a new attempt at the given interval, until
+// dialHedged dials repeatedly without waiting for earlier attempts: it starts a new attempt at the given interval, until
 // one succeeds or fails, or the context ends. It then cancels the other attempts. errRTTTooHigh does not count as a
 // failure.
-func connect(ctx context.Context, again time.Duration, attempt func(ctx context.Context, turn int) (net.Conn, error)) (net.Conn, error) {
+func dialHedged(ctx context.Context, again time.Duration, attempt func(ctx context.Context, turn int) (net.Conn, error)) (net.Conn, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	type outcome struct {

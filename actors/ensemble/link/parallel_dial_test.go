@@ -19,7 +19,7 @@ func TestConnect_StalledDialDoesNotDelayNext(t *testing.T) {
 	canceled := make(chan struct{})
 	near, far := net.Pipe()
 	defer far.Close()
-	c, err := connect(t.Context(), time.Millisecond, func(ctx context.Context, _ int) (net.Conn, error) {
+	c, err := dialHedged(t.Context(), time.Millisecond, func(ctx context.Context, _ int) (net.Conn, error) {
 		if tried.Add(1) == 3 {
 			return near, nil
 		}
@@ -48,11 +48,11 @@ func TestConnect_AbortsDialAbovePeerTimeout(t *testing.T) {
 	n := &Network{o: NetworkOptions{PeerTimeout: time.Millisecond}}
 	hole := blackHole(t)
 	var tried atomic.Int32
-	c, err := connect(t.Context(), 5*time.Millisecond, func(ctx context.Context, _ int) (net.Conn, error) {
+	c, err := dialHedged(t.Context(), 5*time.Millisecond, func(ctx context.Context, _ int) (net.Conn, error) {
 		if tried.Add(1) < 4 {
-			return n.attempt(ctx, net.Dialer{}, hole, 0)
+			return n.dialOnce(ctx, net.Dialer{}, hole, 0)
 		}
-		return n.attempt(ctx, net.Dialer{}, l.Addr().String(), 0)
+		return n.dialOnce(ctx, net.Dialer{}, l.Addr().String(), 0)
 	})
 	if err != nil || c.RemoteAddr().String() != l.Addr().String() {
 		t.Fatalf("connect = %v, %v; want a connection to %v", c, err, l.Addr())
@@ -104,7 +104,7 @@ func blackHole(t *testing.T) string {
 
 // TestConnect_FailsAtOnceWhenRefused: when one attempt is refused, connect returns without starting another.
 func TestConnect_FailsAtOnceWhenRefused(t *testing.T) {
-	_, err := connect(t.Context(), time.Hour, func(context.Context, int) (net.Conn, error) { return nil, syscall.ECONNREFUSED })
+	_, err := dialHedged(t.Context(), time.Hour, func(context.Context, int) (net.Conn, error) { return nil, syscall.ECONNREFUSED })
 	if !errors.Is(err, syscall.ECONNREFUSED) {
 		t.Errorf("connect error = %v, want ECONNREFUSED", err)
 	}
@@ -113,7 +113,7 @@ func TestConnect_FailsAtOnceWhenRefused(t *testing.T) {
 func TestConnect_EndsWithItsContext(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Millisecond)
 	defer cancel()
-	_, err := connect(ctx, time.Millisecond, func(ctx context.Context, _ int) (net.Conn, error) {
+	_, err := dialHedged(ctx, time.Millisecond, func(ctx context.Context, _ int) (net.Conn, error) {
 		<-ctx.Done()
 		return nil, ctx.Err()
 	})
@@ -131,7 +131,7 @@ func TestConnect_ClosesTheLaterOfTwoSuccessfulDials(t *testing.T) {
 	for i := range nears {
 		nears[i], fars[i] = net.Pipe()
 	}
-	c, err := connect(t.Context(), time.Millisecond, func(ctx context.Context, _ int) (net.Conn, error) {
+	c, err := dialHedged(t.Context(), time.Millisecond, func(ctx context.Context, _ int) (net.Conn, error) {
 		switch tried.Add(1) {
 		case 1:
 			<-begun
@@ -158,7 +158,7 @@ func TestConnect_SkipsDeadAddresses(t *testing.T) {
 	near, far := net.Pipe()
 	defer far.Close()
 	var taken atomic.Bool
-	c, err := connect(t.Context(), time.Millisecond, func(ctx context.Context, turn int) (net.Conn, error) {
+	c, err := dialHedged(t.Context(), time.Millisecond, func(ctx context.Context, turn int) (net.Conn, error) {
 		return dialInTurn([]netip.Addr{silent, refuses, answers}, turn, func(ip netip.Addr) (net.Conn, error) {
 			switch {
 			case ip == refuses:

@@ -17,8 +17,8 @@ import (
 // fieldValue is the number of a BytesValue's one field.
 const fieldValue = 1
 
-// payload is a BytesValue that is already encoded.
-type payload struct {
+// encodedPayload is a BytesValue that is already encoded.
+type encodedPayload struct {
 	protoreflect.Message // an empty BytesValue, which supplies the protobuf type name
 	encoded              []byte
 }
@@ -26,38 +26,38 @@ type payload struct {
 var emptyValue = new(wrapperspb.BytesValue).ProtoReflect()
 
 // newPayload concatenates the parts of a frame, and encodes the result as a BytesValue.
-func newPayload(frame ...[]byte) *payload {
+func newPayload(frame ...[]byte) *encodedPayload {
 	size := 0
 	for _, part := range frame {
 		size += len(part)
 	}
 	var head [1 + binary.MaxVarintLen32]byte
 	parts := append(make([][]byte, 0, 8), appendFieldHead(head[:0], fieldValue, size))
-	return &payload{emptyValue, bytes.Join(append(parts, frame...), nil)}
+	return &encodedPayload{emptyValue, bytes.Join(append(parts, frame...), nil)}
 }
 
 // ProtoReflect implements proto.Message.
-func (p *payload) ProtoReflect() protoreflect.Message { return p }
+func (p *encodedPayload) ProtoReflect() protoreflect.Message { return p }
 
 // ProtoMethods implements protoreflect.Message.
-func (*payload) ProtoMethods() *protoiface.Methods { return payloadMethods }
+func (*encodedPayload) ProtoMethods() *protoiface.Methods { return payloadMethods }
 
 var payloadMethods = &protoiface.Methods{
 	Marshal: func(in protoiface.MarshalInput) (protoiface.MarshalOutput, error) {
-		return protoiface.MarshalOutput{Buf: in.Message.(*payload).encoded}, nil
+		return protoiface.MarshalOutput{Buf: in.Message.(*encodedPayload).encoded}, nil
 	},
 	CheckInitialized: func(protoiface.CheckInitializedInput) (out protoiface.CheckInitializedOutput, err error) {
 		return out, nil
 	},
 }
 
-// frames is a remote.Serializer that delivers frames without decoding them.
-type frames struct{}
+// frameSerializer is a remote.Serializer that delivers frames without decoding them.
+type frameSerializer struct{}
 
 // framesID is the id that Proto.Actor's remote has assigned to the frames serializer. RegisterSerializer does not
 // return the id, so it is found by trying each one.
 var framesID = func() (id int32) {
-	remote.RegisterSerializer(frames{})
+	remote.RegisterSerializer(frameSerializer{})
 	for {
 		if _, _, err := remote.Serialize(frame(nil), id); err == nil {
 			return id
@@ -67,14 +67,14 @@ var framesID = func() (id int32) {
 }()
 
 // Deserialize implements remote.Serializer. It does not validate b, because inbound.check has already done so.
-func (frames) Deserialize(_ string, b []byte) (any, error) {
+func (frameSerializer) Deserialize(_ string, b []byte) (any, error) {
 	value, _ := leadingField(fieldValue, b)
 	return frame(value), nil
 }
 
 // Serialize implements remote.Serializer. It is called only to find framesID: outbound frames use the protobuf
 // serializer of Proto.Actor's remote.
-func (frames) Serialize(message any) ([]byte, error) {
+func (frameSerializer) Serialize(message any) ([]byte, error) {
 	if f, ok := message.(frame); ok {
 		return f, nil
 	}
@@ -82,6 +82,6 @@ func (frames) Serialize(message any) ([]byte, error) {
 }
 
 // GetTypeName implements remote.Serializer.
-func (frames) GetTypeName(any) (string, error) {
+func (frameSerializer) GetTypeName(any) (string, error) {
 	return string(emptyValue.Descriptor().FullName()), nil
 }

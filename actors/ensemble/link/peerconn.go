@@ -15,37 +15,37 @@ import (
 // peerConn is the transport state for one peer: it sends frames, and passes stream events to the link actor. The actor
 // may be restarted at any time; the peerConn outlives it.
 type peerConn struct {
-	n      *Network
-	peer   wire.ServerID
-	pid    *actor.PID // PID of the actor on the other server that receives frames
-	sender *actor.PID // the actor process that writes messages to this peer
+	network *Network
+	peer    wire.ServerID
+	pid     *actor.PID // PID of the actor on the other server that receives frames
+	sender  *actor.PID // the actor process that writes messages to this peer
 
-	linked atomic.Pointer[peermsg.Hello] // the peer's Hello while the link is up; otherwise nil
+	peerHello atomic.Pointer[peermsg.Hello] // the peer's Hello while the link is up; otherwise nil
 
 	mu            sync.Mutex
 	link          *actor.PID // the link actor; nil while there is none
-	out           outgoing
+	out           outboundState
 	state         connState
-	retired       bool          // the peer was removed, so no new stream may be opened
-	stream        *outStream    // the stream that is opening or open
-	pending       *gotHello     // the newest handshake message that the link actor has yet to accept or reject
-	sentID        uint64        // the nonce in the Hello that was last sent
-	goodbye       chan struct{} // closed when the stream that carried a goodbye ends; nil if none was sent
-	dialTimeouts  int           // consecutive dial timeouts, capped at maxTimeoutDoublings
-	dials         int           // number of dials since a stream was open
-	failing       time.Time     // since when all dials have failed; zero if the last one succeeded
-	dialLogFilter sharedFilter  // limits log lines about failed dials
-	lastError     string        // why the link is down; "" while it is up
+	retired       bool           // the peer was removed, so no new stream may be opened
+	stream        *outStream     // the stream that is opening or open
+	pendingHello  *helloReceived // the newest handshake message that the link actor has yet to accept or reject
+	sentID        uint64         // the nonce in the Hello that was last sent
+	goodbyeSent   chan struct{}  // closed when the stream that carried a goodbye ends; nil if none was sent
+	dialTimeouts  int            // consecutive dial timeouts, capped at maxTimeoutDoublings
+	dials         int            // number of dials since a stream was open
+	failingSince  time.Time      // since when all dials have failed; zero if the last one succeeded
+	dialLogFilter sharedFilter   // limits log lines about failed dials
+	lastError     string         // why the link is down; "" while it is up
 }
 
 // connState is the state of the stream to the peer.
 type connState uint8
 
 const (
-	idle    connState = iota // there is no stream; Proto.Actor's remote opens one for the first frame
-	dialing                  // the stream is opening; only one Hello may be queued, as the queue is unbounded
+	streamIdle    connState = iota // there is no stream; Proto.Actor's remote opens one for the first frame
+	streamDialing                  // the stream is opening; only one Hello may be queued, as the queue is unbounded
 	open
-	ending // the stream is closing; a frame sent now would make the remote open another one
+	streamClosing // the stream is closing; a frame sent now would make the remote open another one
 )
 
 // register makes the calling link actor the receiver of stream events. If a stream of the previous link actor still
@@ -54,11 +54,11 @@ func (p *peerConn) register(c actor.Context) (free bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.link, p.out.up = c.Self(), false
-	p.linked.Store(nil)
-	if p.pending != nil {
-		c.Send(p.link, p.pending)
+	p.peerHello.Store(nil)
+	if p.pendingHello != nil {
+		c.Send(p.link, p.pendingHello)
 	}
-	if p.state == idle {
+	if p.state == streamIdle {
 		return true
 	}
 	p.closeStreamLocked()
@@ -71,7 +71,7 @@ func (p *peerConn) unregister(link *actor.PID) {
 	defer p.mu.Unlock()
 	if p.link == link {
 		p.link = nil
-		p.linked.Store(nil)
+		p.peerHello.Store(nil)
 	}
 }
 
@@ -81,26 +81,26 @@ func (p *peerConn) notifyLink(message any) {
 	link := p.link
 	p.mu.Unlock()
 	if link != nil {
-		p.n.o.System.Root.Send(link, message)
+		p.network.o.System.Root.Send(link, message)
 	}
 }
 
 // deliverHello passes a Hello to the link actor, now or as soon as one is registered. Only the newest Hello is kept.
-func (p *peerConn) deliverHello(g *gotHello) {
+func (p *peerConn) deliverHello(g *helloReceived) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.pending = g
+	p.pendingHello = g
 	if p.link != nil {
-		p.n.o.System.Root.Send(p.link, g)
+		p.network.o.System.Root.Send(p.link, g)
 	}
 }
 
 // dropHello clears the pending Hello once its stream has stopped waiting for the link actor to accept or reject it.
-func (p *peerConn) dropHello(g *gotHello) {
+func (p *peerConn) dropHello(g *helloReceived) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.pending == g {
-		p.pending = nil
+	if p.pendingHello == g {
+		p.pendingHello = nil
 	}
 }
 
@@ -109,14 +109,14 @@ func (p *peerConn) dropHello(g *gotHello) {
 func (p *peerConn) dial(id uint64, hello []byte) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.state == idle && !p.retired && p.n.done.Err() == nil {
-		p.state, p.sentID = dialing, id
+	if p.state == streamIdle && !p.retired && p.network.done.Err() == nil {
+		p.state, p.sentID = streamDialing, id
 		p.send(hello)
 	}
 }
 
-// hello sends a Hello if the stream is open.
-func (p *peerConn) hello(id uint64, hello []byte) {
+// sendHello sends a Hello if the stream is open.
+func (p *peerConn) sendHello(id uint64, hello []byte) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.state == open {
@@ -133,7 +133,7 @@ func (p *peerConn) frameLocked(parts ...[]byte) {
 	}
 }
 
-func (p *peerConn) send(parts ...[]byte) { p.n.o.System.Root.Send(p.pid, newPayload(parts...)) }
+func (p *peerConn) send(parts ...[]byte) { p.network.o.System.Root.Send(p.pid, newPayload(parts...)) }
 
 // closeStream closes the outbound stream, and reports true if there is none. The link actor is notified once it has
 // ended.
@@ -141,7 +141,7 @@ func (p *peerConn) closeStream() (none bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.closeStreamLocked()
-	return p.state == idle
+	return p.state == streamIdle
 }
 
 // retire closes the outbound stream to a removed peer. If there is no stream, it returns true and prevents new ones,
@@ -151,7 +151,7 @@ func (p *peerConn) retire() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.closeStreamLocked()
-	p.retired = p.state == idle
+	p.retired = p.state == streamIdle
 	return p.retired
 }
 
@@ -160,7 +160,7 @@ func (p *peerConn) closeStreamLocked() {
 		p.stream.cancel()
 	}
 	if p.state == open {
-		p.state = ending
+		p.state = streamClosing
 	}
 }
 
@@ -168,8 +168,8 @@ func (p *peerConn) closeStreamLocked() {
 func (p *peerConn) noteGoodbye() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.state == open && p.goodbye == nil {
-		p.goodbye = make(chan struct{})
+	if p.state == open && p.goodbyeSent == nil {
+		p.goodbyeSent = make(chan struct{})
 	}
 }
 
@@ -178,8 +178,8 @@ func (p *peerConn) noteGoodbye() {
 func (p *peerConn) goodbyeReceived() <-chan struct{} {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.goodbye != nil {
-		return p.goodbye
+	if p.goodbyeSent != nil {
+		return p.goodbyeSent
 	}
 	c := make(chan struct{})
 	close(c)
@@ -190,7 +190,7 @@ func (p *peerConn) goodbyeReceived() <-chan struct{} {
 func (p *peerConn) retryNow() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.state == dialing && p.stream != nil {
+	if p.state == streamDialing && p.stream != nil {
 		select {
 		case p.stream.retry <- struct{}{}:
 		default:
@@ -198,31 +198,31 @@ func (p *peerConn) retryNow() {
 	}
 }
 
-// opening records that Proto.Actor's remote is opening the outbound stream s.
-func (p *peerConn) opening(s *outStream) {
+// onStreamOpening records that Proto.Actor's remote is opening the outbound stream s.
+func (p *peerConn) onStreamOpening(s *outStream) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.stream, p.state = s, dialing
-	if p.n.done.Err() != nil {
+	p.stream, p.state = s, streamDialing
+	if p.network.done.Err() != nil {
 		s.cancel()
 	}
 }
 
-// opened records that the peer has answered the connect request on s, and notifies the link actor.
-func (p *peerConn) opened(s *outStream) {
+// onStreamOpened records that the peer has answered the connect request on s, and notifies the link actor.
+func (p *peerConn) onStreamOpened(s *outStream) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.stream == s && s.ctx.Err() == nil {
-		p.state, p.dialTimeouts, p.dials, p.failing = open, 0, 0, time.Time{}
-		p.dialLogFilter.forget()
+		p.state, p.dialTimeouts, p.dials, p.failingSince = open, 0, 0, time.Time{}
+		p.dialLogFilter.reset()
 		if p.link != nil {
-			p.n.o.System.Root.Send(p.link, &connected{})
+			p.network.o.System.Root.Send(p.link, &streamOpened{})
 		}
 	}
 }
 
-// published records that Proto.Actor's remote has published the EndpointConnectedEvent for the current stream.
-func (p *peerConn) published() {
+// onStreamPublished records that Proto.Actor's remote has published the EndpointConnectedEvent for the current stream.
+func (p *peerConn) onStreamPublished() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.stream != nil {
@@ -230,16 +230,16 @@ func (p *peerConn) published() {
 	}
 }
 
-// ended records that the outbound stream has ended, and calls forget, which removes the stream from Proto.Actor's
+// onStreamEnded records that the outbound stream has ended, and calls forget, which removes the stream from Proto.Actor's
 // remote. No frame can be sent during that call.
-func (p *peerConn) ended(s *outStream, why error, forget func()) {
+func (p *peerConn) onStreamEnded(s *outStream, why error, forget func()) {
 	p.mu.Lock()
 	if p.stream != s {
 		p.mu.Unlock()
 		forget()
 		return
 	}
-	p.state = ending
+	p.state = streamClosing
 	p.mu.Unlock()
 	forget()
 	p.mu.Lock()
@@ -247,13 +247,13 @@ func (p *peerConn) ended(s *outStream, why error, forget func()) {
 	if p.stream != s {
 		return
 	}
-	p.stream, p.state = nil, idle
-	if p.goodbye != nil {
-		close(p.goodbye)
-		p.goodbye = nil
+	p.stream, p.state = nil, streamIdle
+	if p.goodbyeSent != nil {
+		close(p.goodbyeSent)
+		p.goodbyeSent = nil
 	}
 	if p.link != nil {
-		p.n.o.System.Root.Send(p.link, &disconnected{why})
+		p.network.o.System.Root.Send(p.link, &streamEnded{why})
 	}
 }
 
@@ -261,11 +261,11 @@ func (p *peerConn) ended(s *outStream, why error, forget func()) {
 // opened and then broke, because the remote would pause for two seconds after a failed attempt.
 type outStream struct {
 	transport transportStream // nil if the stream could not be opened
-	p         *peerConn
+	peerConn  *peerConn
 	retry     chan struct{} // see retryNow
 	ctx       context.Context
 	cancel    context.CancelFunc
-	failed    error // why the stream could not be opened
+	openErr   error // why the stream could not be opened
 	answered  bool  // the peer's connect response was awaited; only for the receiving goroutine
 	announced chan struct{}
 	announce  func() // idempotently signals that the remote has published the stream as connected

@@ -73,7 +73,7 @@ func (t *peerConns) put(n *Network, id wire.ServerID, address string) {
 	}
 	p := t.removed[id]
 	if p == nil {
-		p = &peerConn{n: n, peer: id, pid: actor.NewPID(nameOf(id), receiverID)}
+		p = &peerConn{network: n, peer: id, pid: actor.NewPID(logicalAddress(id), receiverID)}
 	}
 	delete(t.removed, id)
 	t.conns[id] = p
@@ -95,7 +95,7 @@ func (t *peerConns) start() {
 // addSender registers the process that messages for the peer are sent to.
 func (p *peerConn) addSender() {
 	// Cannot fail, because the name is unique.
-	p.sender, _ = p.n.o.System.ProcessRegistry.Add(sender{p}, "sender-to-"+nameOf(p.peer))
+	p.sender, _ = p.network.o.System.ProcessRegistry.Add(sender{p}, "sender-to-"+logicalAddress(p.peer))
 }
 
 // remove deletes a peer. It unregisters the peer's sender process while it holds the lock, because a concurrent put may
@@ -112,14 +112,14 @@ func (t *peerConns) remove(id wire.ServerID) *peerConn {
 	}
 	t.removed[id] = p
 	if p.sender != nil {
-		p.n.o.System.ProcessRegistry.Remove(p.sender)
+		p.network.o.System.ProcessRegistry.Remove(p.sender)
 	}
 	return p
 }
 
-// forget closes the stream to a removed peer, unless the peer was added again. It drops the peerConn once no stream to
+// closeRemoved closes the stream to a removed peer, unless the peer was added again. It drops the peerConn once no stream to
 // the peer is open or being opened.
-func (t *peerConns) forget(p *peerConn) {
+func (t *peerConns) closeRemoved(p *peerConn) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.removed[p.peer] == p && p.retire() {
@@ -127,18 +127,18 @@ func (t *peerConns) forget(p *peerConn) {
 	}
 }
 
-// streaming returns the peerConn with the given logical name, and reports whether that peer has been removed. It
+// byLogicalAddress returns the peerConn with the given logical name, and reports whether that peer has been removed. It
 // also finds removed peers that still have a stream.
-func (t *peerConns) streaming(name string) (p *peerConn, removed bool) {
+func (t *peerConns) byLogicalAddress(name string) (p *peerConn, removed bool) {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
 	for _, p := range t.conns {
-		if nameOf(p.peer) == name {
+		if logicalAddress(p.peer) == name {
 			return p, false
 		}
 	}
 	for _, p := range t.removed {
-		if nameOf(p.peer) == name {
+		if logicalAddress(p.peer) == name {
 			return p, true
 		}
 	}
@@ -150,7 +150,7 @@ func (t *peerConns) streaming(name string) (p *peerConn, removed bool) {
 func (n *Network) SetPeerAddress(id wire.ServerID, address string) {
 	if id != n.o.Self {
 		n.peers.put(n, id, address)
-		n.names.expire()
+		n.memberHosts.invalidate()
 	}
 }
 
@@ -166,6 +166,6 @@ func (n *Network) RetainServers(listed func(wire.ServerID) bool) {
 // RemoveServer removes a peer from the network. The caller must already have told the peer's link actor to stop.
 func (n *Network) RemoveServer(id wire.ServerID) {
 	if p := n.peers.remove(id); p != nil {
-		n.peers.forget(p)
+		n.peers.closeRemoved(p)
 	}
 }

@@ -26,7 +26,7 @@ func TestNetwork_HasASenderExactlyWhileThePeerIsRegistered(t *testing.T) {
 		}
 		a.net.peers.mu.RLock()
 		listed := a.net.peers.conns[3] != nil
-		_, hasSender := a.system.ProcessRegistry.GetLocal("sender-to-" + nameOf(3))
+		_, hasSender := a.system.ProcessRegistry.GetLocal("sender-to-" + logicalAddress(3))
 		a.net.peers.mu.RUnlock()
 		if listed != hasSender {
 			t.Fatalf("peer listed = %t, has a sender = %t; want them equal", listed, hasSender)
@@ -78,15 +78,15 @@ func TestPeerConns_KeepsRemovedPeerUntilLastStreamEnds(t *testing.T) {
 	var conns peerConns
 	conns.put(nil, 2, "")
 	p := conns.get(2)
-	p.state = dialing
+	p.state = streamDialing
 	conns.remove(2)
-	conns.forget(p)
-	if found, _ := conns.streaming(nameOf(2)); found != p {
+	conns.closeRemoved(p)
+	if found, _ := conns.byLogicalAddress(logicalAddress(2)); found != p {
 		t.Error("the peerConn was dropped while a stream to the peer was being opened")
 	}
-	p.state = idle
-	conns.forget(p)
-	if found, _ := conns.streaming(nameOf(2)); found != nil {
+	p.state = streamIdle
+	conns.closeRemoved(p)
+	if found, _ := conns.byLogicalAddress(logicalAddress(2)); found != nil {
 		t.Error("the server is kept after its last stream")
 	}
 }

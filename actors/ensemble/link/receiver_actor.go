@@ -18,8 +18,8 @@ const receiverID = "quorum"
 // backpressure to the peer.
 type receiverActor struct{}
 
-// handled acknowledges a frame. The alternative response is an error, which closes the stream.
-type handled struct{}
+// frameHandled acknowledges a frame. The alternative response is an error, which closes the stream.
+type frameHandled struct{}
 
 // spawnReceiver starts the receiver actor. While that actor is idle, a frame is handled inline, on the goroutine that has
 // read it.
@@ -45,12 +45,12 @@ func (receiverActor) Receive(c actor.Context) {
 		}
 	}()
 	in.onFrame(f)
-	c.Respond(handled{})
+	c.Respond(frameHandled{})
 }
 
 // streamOf returns the inbound stream that delivered the current frame, or nil if that stream has ended.
-func streamOf(c actor.Context) *inbound {
+func streamOf(c actor.Context) *inboundStream {
 	sender, _ := c.ActorSystem().ProcessRegistry.GetLocal(c.Sender().Id)
-	in, _ := sender.(*inbound)
+	in, _ := sender.(*inboundStream)
 	return in
 }

@@ -23,11 +23,11 @@ import (
 
 // Security is how peers authenticate each other. The zero value is AuthByAddress.
 type Security struct {
-	secrets   func() *secretKeys    // returns the keys of the current quorum secrets; nil without a secret
-	stores    *tlsstore.Credentials // key and trust stores for quorum TLS; nil without certificates
-	anyName   bool
-	noReverse bool
-	revoked   *revocation.Checker
+	secrets           func() *secretKeys    // returns the keys of the current quorum secrets; nil without a secret
+	stores            *tlsstore.Credentials // key and trust stores for quorum TLS; nil without certificates
+	skipHostnameCheck bool
+	noReverseDNS      bool
+	revocation        *revocation.Checker
 }
 
 // AuthByAddress identifies peers by their addresses, and confirms streams from other addresses as verify_source_address.go describes.
@@ -102,14 +102,14 @@ func deriveKey(secret []byte) (ed25519.PrivateKey, error) {
 func AuthByCertificates(own *tlsstore.Credentials) Security { return Security{stores: own} }
 
 // SkipHostnameVerification accepts any certificate of the trusted CAs, regardless of its host names.
-func (s Security) SkipHostnameVerification() Security { s.anyName = true; return s }
+func (s Security) SkipHostnameVerification() Security { s.skipHostnameCheck = true; return s }
 
 // NoReverseLookup disables reverse DNS lookups in host name verification.
-func (s Security) NoReverseLookup() Security { s.noReverse = true; return s }
+func (s Security) NoReverseLookup() Security { s.noReverseDNS = true; return s }
 
 // CheckRevocation rejects peers whose certificate has been revoked.
 func (s Security) CheckRevocation(by revocation.Methods) Security {
-	s.revoked = revocation.New(by)
+	s.revocation = revocation.New(by)
 	return s
 }
 
@@ -176,19 +176,19 @@ func (s Security) verify(cs tls.ConnectionState) error {
 	}
 	late, cancel := context.WithTimeout(context.Background(), revocationTimeout)
 	defer cancel()
-	return s.revoked.CheckAnyChain(late, chains)
+	return s.revocation.CheckAnyChain(late, chains)
 }
 
 // verifyHostname checks that a certificate is valid for one of a peer's hosts.
 func (s Security) verifyHostname(leaf *x509.Certificate, hosts []string) (err error) {
-	if s.stores == nil || s.anyName {
+	if s.stores == nil || s.skipHostnameCheck {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), hostsTimeout)
 	defer cancel()
 	err = errors.New("the peer's host is not known")
 	for _, host := range hosts {
-		if err = trust.VerifyHostOrAddress(ctx, net.DefaultResolver, leaf, host, !s.noReverse); err == nil {
+		if err = trust.VerifyHostOrAddress(ctx, net.DefaultResolver, leaf, host, !s.noReverseDNS); err == nil {
 			return nil
 		}
 	}

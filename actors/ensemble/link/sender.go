@@ -15,12 +15,12 @@ import (
 // sender is the actor process that writes messages to a peer's outbound stream. Other actors send to it directly,
 // bypassing the link actor, because every mailbox on the write path adds latency. The link actor enables sending and
 // receiving when the link comes up, and disables both before it reports the link down.
-type sender struct{ p *peerConn }
+type sender struct{ peerConn *peerConn }
 
 // SendUserMessage implements actor.Process.
 func (l sender) SendUserMessage(_ *actor.PID, message any) {
 	if m, ok := message.(*role.Send); ok {
-		l.p.sendMessages(m.Messages)
+		l.peerConn.sendMessages(m.Messages)
 	}
 }
 
@@ -30,10 +30,10 @@ func (sender) SendSystemMessage(*actor.PID, any) {}
 // Stop implements actor.Process.
 func (sender) Stop(*actor.PID) {}
 
-// outgoing is the state of the outbound direction.
-type outgoing struct {
+// outboundState is the state of the outbound direction.
+type outboundState struct {
 	up         bool
-	link       uint64 // the handshake nonce that outbound frames carry
+	nonce      uint64 // the handshake nonce that outbound frames carry
 	sent       uint64 // number of frames sent
 	maxMessage uint64 // the peer's maximum message size, in bytes
 }
@@ -79,19 +79,19 @@ func (p *peerConn) sendPacked(all [][]byte) (n int) {
 // sendFragments sends one large message in several frames.
 func (p *peerConn) sendFragments(m []byte) {
 	for ; len(m) > fragmentSize; m = m[fragmentSize:] {
-		p.frameLocked(p.next(kindPiece), m[:fragmentSize])
+		p.frameLocked(p.next(kindFragment), m[:fragmentSize])
 	}
-	p.frameLocked(p.next(kindLast), m)
+	p.frameLocked(p.next(kindLastFragment), m)
 }
 
 // next assigns the next sequence number, and returns a frame header with that number.
 func (p *peerConn) next(kind byte) []byte {
 	p.out.sent++
-	return header(kind, p.out.link, p.out.sent)
+	return encodeFrameHeader(kind, p.out.nonce, p.out.sent)
 }
 
-// control sends a heartbeat or goodbye frame, and returns its sequence number.
-func (p *peerConn) control(kind byte, payload []byte) uint64 {
+// sendControlFrame sends a heartbeat or goodbye frame, and returns its sequence number.
+func (p *peerConn) sendControlFrame(kind byte, payload []byte) uint64 {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.out.up {
@@ -100,8 +100,8 @@ func (p *peerConn) control(kind byte, payload []byte) uint64 {
 	return p.out.sent
 }
 
-// sent returns how many frames have been sent on this link.
-func (p *peerConn) sent() uint64 {
+// framesSent returns how many frames have been sent on this link.
+func (p *peerConn) framesSent() uint64 {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.out.sent
@@ -111,70 +111,70 @@ func (p *peerConn) sent() uint64 {
 func (p *peerConn) breakLocked(why error) {
 	p.out.up = false
 	if p.link != nil {
-		p.n.o.System.Root.Send(p.link, &broken{link: p.out.link, why: why})
+		p.network.o.System.Root.Send(p.link, &directionFailed{nonce: p.out.nonce, cause: why})
 	}
 }
 
-// begin enables sending when the link comes up. link is the nonce for outbound frames, and maxMessage is the peer's
+// enableSending enables sending when the link comes up. link is the nonce for outbound frames, and maxMessage is the peer's
 // message size limit.
-func (p *peerConn) begin(link, maxMessage uint64) {
+func (p *peerConn) enableSending(link, maxMessage uint64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.out = outgoing{up: true, link: link, maxMessage: maxMessage}
+	p.out = outboundState{up: true, nonce: link, maxMessage: maxMessage}
 }
 
-// end disables sending. Later messages are dropped.
-func (p *peerConn) end() {
+// disableSending disables sending. Later messages are dropped.
+func (p *peerConn) disableSending() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.out.up = false
 }
 
-// incoming is the state of the inbound direction, on the stream that the link has accepted.
-type incoming struct {
+// inboundState is the state of the inbound direction, on the stream that the link has accepted.
+type inboundState struct {
 	mu           sync.Mutex // held while messages are delivered, so that none is delivered after end
 	up           bool
-	link         uint64        // the handshake nonce that inbound frames must carry
+	nonce        uint64        // the handshake nonce that inbound frames must carry
 	received     atomic.Uint64 // number of frames received
 	limit        uint64        // this server's maximum message size, in bytes
-	joining      reassembly
+	fragments    reassembly
 	deliver      func([]byte) error
 	afterDeliver func() // may be nil
 }
 
-// begin enables delivery when the link comes up. link is the nonce that inbound frames must carry, and limit is the
+// enableDelivery enables delivery when the link comes up. link is the nonce that inbound frames must carry, and limit is the
 // maximum message size.
-func (in *inbound) begin(link, limit uint64, o *Options) {
+func (in *inboundStream) enableDelivery(link, limit uint64, o *Options) {
 	in.peerConn.allowMerge(in.conn)
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	in.up, in.link, in.limit, in.joining = true, link, limit, reassembly{}
+	in.up, in.nonce, in.limit, in.fragments = true, link, limit, reassembly{}
 	in.deliver, in.afterDeliver = o.Deliver, o.AfterDeliver
 	in.received.Store(0)
 }
 
 // end closes the inbound direction. After it returns, no message is delivered.
-func (w *incoming) end() {
+func (w *inboundState) end() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.up, w.joining = false, reassembly{}
+	w.up, w.fragments = false, reassembly{}
 }
 
 // onFrame processes a frame on a stream that has been accepted. It is not called for hellos.
-func (in *inbound) onFrame(b []byte) {
+func (in *inboundStream) onFrame(b []byte) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	if !in.up {
-		in.n.counters.StaleFrames.Add(1)
+		in.network.counters.StaleFrames.Add(1)
 		return
 	}
 	if in.afterDeliver != nil {
 		defer in.afterDeliver()
 	}
-	kind, link, seq, payload, err := split(b)
+	kind, link, seq, payload, err := decodeFrame(b)
 	switch {
 	case err != nil:
-	case link != in.link:
+	case link != in.nonce:
 		err = errors.New("protocol error: the peer sent a frame that belongs to a different connection")
 	case seq != in.received.Load()+1:
 		err = fmt.Errorf("the peer's frames are out of order: frame %d came after %d", seq, in.received.Load())
@@ -184,22 +184,22 @@ func (in *inbound) onFrame(b []byte) {
 	}
 	if err != nil {
 		in.up = false
-		in.peerConn.notifyLink(&broken{in: in, why: err})
+		in.peerConn.notifyLink(&directionFailed{in: in, cause: err})
 	}
 }
 
 // onPayload processes a frame's payload by its kind.
-func (in *inbound) onPayload(kind byte, payload []byte) error {
+func (in *inboundStream) onPayload(kind byte, payload []byte) error {
 	switch kind {
 	case kindMessages:
 		return eachMessage(payload, in.deliver)
-	case kindPiece:
-		return in.joining.add(payload, in.limit)
-	case kindLast:
-		if err := in.joining.add(payload, in.limit); err != nil {
+	case kindFragment:
+		return in.fragments.add(payload, in.limit)
+	case kindLastFragment:
+		if err := in.fragments.add(payload, in.limit); err != nil {
 			return err
 		}
-		return in.deliver(in.joining.join())
+		return in.deliver(in.fragments.assemble())
 	case kindHeartbeat:
 		in.peerConn.notifyLink(&gotHeartbeat{in, payload})
 		return nil

@@ -18,8 +18,8 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-// starting serializes calls of Remote.Start, which sets gRPC's global logger.
-var starting sync.Mutex
+// remoteStartMu serializes calls of Remote.Start, which sets gRPC's global logger.
+var remoteStartMu sync.Mutex
 
 // startTimeout limits how long Proto.Actor's remote may take to answer on the loopback interface at startup.
 const startTimeout = 10 * time.Second
@@ -28,8 +28,8 @@ const startTimeout = 10 * time.Second
 // server of its own. So that server is started on a loopback port, an interceptor captures the service, and the server
 // is stopped. It handles no other request.
 func startRemote(system *actor.ActorSystem, c *remote.Config) (remote.RemotingServer, error) {
-	starting.Lock()
-	defer starting.Unlock()
+	remoteStartMu.Lock()
+	defer remoteStartMu.Unlock()
 	services := make(chan any, 1)
 	closed := status.Error(codes.Unimplemented, "closed")
 	c.ServerOptions = []grpc.ServerOption{

@@ -109,7 +109,7 @@ func (n *Network) serveTCP(a *inboundConn, stream net.Conn) {
 	a.tcp.Store(s)
 	_, _ = io.WriteString(stream, tcpPreface) // if this fails, so does the first read
 	go func() {
-		err := n.guard(n.service, s, nil, remote.Remoting_ServiceDesc.Streams[0].Handler)
+		err := n.interceptInbound(n.service, s, nil, remote.Remoting_ServiceDesc.Streams[0].Handler)
 		s.current.writeStatus(err)
 		time.AfterFunc(statusLinger, s.cancel)
 	}()
@@ -136,7 +136,7 @@ func (s *tcpInbound) RecvMsg(message any) error {
 			err = fmt.Errorf("%w (unexpected type %d)", errBadPacket, kind)
 		}
 		if errors.Is(err, errBadPacket) {
-			n := s.socket.n
+			n := s.socket.network
 			n.counters.BadFrames.Add(1)
 			n.counters.StreamsRefused.Add(1)
 			n.logRefusal(s.socket, "stream refused: malformed or unexpected message", err)
@@ -198,7 +198,7 @@ func (p *peerConn) allowMerge(accepted *inboundConn) {
 	}
 	switch out, ok := p.stream.transport.(*tcpOutbound); {
 	case !ok:
-	case p.n.o.Self > p.peer:
+	case p.network.o.Self > p.peer:
 		out.mergeTarget.Store(in.accepted)
 	default:
 		in.reverse.Store(out)

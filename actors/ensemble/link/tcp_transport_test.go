@@ -207,7 +207,7 @@ func TestTCPTransport_RefusesBadInput(t *testing.T) {
 		"merge before the Hello":   {packet(packetMerge, nil), "unexpected type"},
 		"stray acknowledgement":    {packet(packetMergeAck, nil), "unexpected type"},
 		"another actor":            {messagePacket(t, toOtherActor), "unknown recipient"},
-		"a frame before the Hello": {messagePacket(t, framed(header(kindMessages, 5, 1), nil)), "handshake"},
+		"a frame before the Hello": {messagePacket(t, framed(encodeFrameHeader(kindMessages, 5, 1), nil)), "handshake"},
 		"an id that is in use":     {messagePacket(t, framed(validHello(), nil)), "id 2"},
 	} {
 		conn := raw(t, a)
@@ -243,7 +243,7 @@ func FuzzReadPacket(f *testing.F) {
 	f.Add(appendPacketHeader(nil, packetMessage, 1<<24-1))
 	f.Add(packet(packetStatus, nil))
 	const limit = 1000
-	in := &inbound{n: &Network{o: NetworkOptions{Self: 1}}}
+	in := &inboundStream{network: &Network{o: NetworkOptions{Self: 1}}}
 	f.Fuzz(func(t *testing.T, input []byte) {
 		var counts [2]int
 		for i, source := range []io.Reader{bytes.NewReader(input), iotest.OneByteReader(bytes.NewReader(input))} {

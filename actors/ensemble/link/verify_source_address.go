@@ -22,17 +22,17 @@ import (
 // peer needs only one. If there is no outbound stream yet, the first Hello on the next one serves as the reply.
 const maxUnverifiedReplies = 4
 
-// confirmed reports whether a stream from an address outside the membership really comes from the server that its Hello
+// isSourceConfirmed reports whether a stream from an address outside the membership really comes from the server that its Hello
 // names. The proof is an echo of the nonce that was sent to that server's configured address. Without the echo,
 // confirmed asks the link actor to send the nonce.
-func (in *inbound) confirmed(h *peermsg.Hello) bool {
+func (in *inboundStream) isSourceConfirmed(h *peermsg.Hello) bool {
 	if in.peerConn.isEcho(h.EchoedNonce) {
 		return true
 	}
-	in.conn.claims.Store(in.peerConn)
-	in.answers++
-	if in.answers <= maxUnverifiedReplies {
-		in.peerConn.notifyLink(&claimed{h.Nonce})
+	in.conn.claimedID.Store(in.peerConn)
+	in.unverifiedReplies++
+	if in.unverifiedReplies <= maxUnverifiedReplies {
+		in.peerConn.notifyLink(&identityClaimed{h.Nonce})
 	}
 	return false
 }
@@ -44,15 +44,15 @@ func (p *peerConn) isEcho(echo uint64) bool {
 	return echo != 0 && echo == p.sentID
 }
 
-// unconfirmed returns the error for a stream that claimed to be this peer's and was not confirmed in time.
-func (p *peerConn) unconfirmed() error {
+// unconfirmedError returns the error for a stream that claimed to be this peer's and was not confirmed in time.
+func (p *peerConn) unconfirmedError() error {
 	return fmt.Errorf("the peer claims to be server %d, but cannot be verified: its source address is not in the membership, "+
-		"and a callback to server %d at %s did not confirm the connection", p.peer, p.peer, p.n.address(p.peer))
+		"and a callback to server %d at %s did not confirm the connection", p.peer, p.peer, p.network.address(p.peer))
 }
 
 // onClaimed replies to a Hello from an unverified source address, so that the real peer can prove its identity by
 // echoing the nonce. It does nothing if the link already has an inbound stream.
-func (l *Link) onClaimed(m *claimed) {
+func (l *Link) onClaimed(m *identityClaimed) {
 	if l.connected && l.in == nil && !l.leaving {
 		l.sendHelloEchoing(m.id)
 	}

@@ -125,7 +125,7 @@ func TestSourceVerification_ClosesImpostorStreams(t *testing.T) {
 func TestSourceVerification_RejectsFramesUntilVerified(t *testing.T) {
 	t.Parallel()
 	_, a, _ := pair(t, setup{})
-	st := unlistedStream(t, a).refused(framed(claim(5, 0), nil), framed(header(kindMessages, 5, 1), nil))
+	st := unlistedStream(t, a).refused(framed(claim(5, 0), nil), framed(encodeFrameHeader(kindMessages, 5, 1), nil))
 	if !strings.Contains(st.Message(), "did not start the connection with a handshake") {
 		t.Errorf("got %v, want an error about the missing handshake", st)
 	}

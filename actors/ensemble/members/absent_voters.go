@@ -16,7 +16,7 @@ import (
 
 // RecordAbsentVoters implements peer.Ensemble.
 func (e *Ensemble) RecordAbsentVoters(voters []wire.ServerID) {
-	e.tell(&votersAbsent{e.warnOfAbsentVoters(voters)})
+	e.send(&votersAbsent{e.warnOfAbsentVoters(voters)})
 }
 
 // warnOfAbsentVoters sets a warning about each of the voters, and returns them.
@@ -33,7 +33,7 @@ func (e *Ensemble) warnOfAbsentVoters(voters []wire.ServerID) []wire.ServerID {
 func (e *Ensemble) SetPeerWarning(about wire.ServerID, what health.Reason) {
 	e.o.Metrics.PeerWarnings.Set(about, what)
 	if what.Text == "" {
-		e.tell(&warningCleared{about})
+		e.send(&warningCleared{about})
 	}
 }
 

@@ -37,12 +37,12 @@ type (
 
 // Messages from Ensemble's methods, and from the actor's own goroutines and timers.
 type (
-	// connected says that the peer actor runs.
-	connected struct{}
+	// peerActorStarted says that the peer actor runs.
+	peerActorStarted struct{}
 	// membershipChanged says that another membership is in effect.
 	membershipChanged struct{}
-	// withdraw says that another process has this server's id.
-	withdraw struct{}
+	// duplicateDetected says that another process has this server's id.
+	duplicateDetected struct{}
 	// settingsCompared lists the shared settings in which a peer differs from this server.
 	settingsCompared struct {
 		peer        wire.ServerID
@@ -61,7 +61,7 @@ type (
 // membersActor owns the state of a member that changes at run time, apart from the active membership.
 type membersActor struct {
 	*Ensemble
-	busy      *sync.WaitGroup // goroutines that must end before the data files close
+	diskUsers *sync.WaitGroup // goroutines that must end before the data files close
 	ctx       context.Context // ends when the actor stops
 	cancel    context.CancelFunc
 	lastWrite chan struct{} // closed when the last write to a file has ended; nil before the first
@@ -80,7 +80,7 @@ func (e *Ensemble) Spawn(c actor.Context, busy *sync.WaitGroup, cutoverZxid wire
 	if cutoverZxid != 0 {
 		e.importedZxid = cutoverZxid
 	}
-	a := &membersActor{Ensemble: e, busy: busy, storedRules: e.data.QuorumRules, loggedDifferences: make(map[wire.ServerID]string)}
+	a := &membersActor{Ensemble: e, diskUsers: busy, storedRules: e.data.QuorumRules, loggedDifferences: make(map[wire.ServerID]string)}
 	a.hints = make(map[wire.ServerID]addressHint)
 	a.ctx, a.cancel = context.WithCancel(context.Background())
 	// Set the warnings now, because a link that comes up clears them.
@@ -100,13 +100,13 @@ func (e *Ensemble) Connect(peer *actor.PID) {
 	if e.o.Config.Gather.Enabled() {
 		e.o.Network.SetDiscoveryHandler(e.answerDiscovery)
 	}
-	e.tell(&connected{})
+	e.send(&peerActorStarted{})
 }
 
 // Receive implements actor.Actor.
 func (a *membersActor) Receive(c actor.Context) {
 	switch m := c.Message().(type) {
-	case *connected:
+	case *peerActorStarted:
 		a.storeDynamicConfig()
 		a.startLocating(c)
 	case *membershipChanged:
@@ -126,14 +126,14 @@ func (a *membersActor) Receive(c actor.Context) {
 		a.onWarningCleared(m)
 	case *settingsCompared:
 		a.logDifferences(m)
-	case *withdraw:
+	case *duplicateDetected:
 		a.state.withdrawn = true
 		a.publish()
 	case *locateTick:
 		a.onLocateTick(c)
 	case *callerNoted:
 		a.onCallerNoted(m)
-	case *located:
+	case *locateResult:
 		a.onLocated(m)
 	case *legacyJoinEnded:
 		a.onLegacyJoinEnded()
@@ -152,7 +152,7 @@ func (a *membersActor) publish() {
 func (a *membersActor) write(f func()) <-chan struct{} {
 	previous, done := a.lastWrite, make(chan struct{})
 	a.lastWrite = done
-	a.busy.Go(func() {
+	a.diskUsers.Go(func() {
 		defer close(done)
 		if previous != nil {
 			<-previous
@@ -162,8 +162,8 @@ func (a *membersActor) write(f func()) <-chan struct{} {
 	return done
 }
 
-// later sends m to the actor after d.
-func later(c actor.Context, d time.Duration, m any) {
+// sendAfter sends m to the actor after d.
+func sendAfter(c actor.Context, d time.Duration, m any) {
 	self, root := c.Self(), c.ActorSystem().Root
 	time.AfterFunc(d, func() { root.Send(self, m) })
 }

@@ -36,11 +36,11 @@ type bootstrapRun struct {
 	disk         bootstrap.MemberState
 	bootstrapper *bootstrap.Bootstrapper
 	info         atomic.Pointer[peermsg.NodeInfo] // the current discovery response
-	own          string                           // this server's address; "" while it is not known
+	ownAddress   string                           // this server's address; "" while it is not known
 	callers      callers
 	listenUntil  time.Time // do not bootstrap before this time, so that an existing ensemble can probe this server
 	loggedReason string    // the last reason logged
-	began        time.Time
+	startedAt    time.Time
 }
 
 // Bootstrap runs discovery rounds until this server is a member, and then returns ErrRestartAsMember.
@@ -50,7 +50,7 @@ func Bootstrap(ctx context.Context, o Options) error {
 	if err != nil {
 		return err
 	}
-	g := &bootstrapRun{o: o, own: cfg.Gather.Own, began: time.Now(), disk: bootstrap.MemberState(stored)}
+	g := &bootstrapRun{o: o, ownAddress: cfg.Gather.Own, startedAt: time.Now(), disk: bootstrap.MemberState(stored)}
 	info, err := recovery.DescribeNonMemberData(cfg, o.Persistence, g.disk.HasLeft)
 	if err != nil {
 		return err
@@ -65,12 +65,12 @@ func Bootstrap(ctx context.Context, o Options) error {
 	g.bootstrapper = g.disk.Bootstrapper(info, cfg.TrustEmpty)
 	g.publish()
 	o.Network.SetDiscoveryHandler(func(_ context.Context, q link.DiscoveryCaller) peermsg.NodeInfo {
-		g.callers.note(q)
+		g.callers.record(q)
 		return *g.info.Load()
 	})
 	g.listenUntil = time.Now().Add(node.StartupProbeWait(node.ProbeInterval(cfg.TickTime)))
 	for {
-		pause, err := g.round(ctx)
+		pause, err := g.runRound(ctx)
 		if err != nil {
 			return err
 		}
@@ -91,11 +91,11 @@ func (g *bootstrapRun) publish() {
 	g.info.Store(&c)
 }
 
-// round probes all known addresses once and performs the bootstrapper's next step. It returns the pause before the next
+// runRound probes all known addresses once and performs the bootstrapper's next step. It returns the pause before the next
 // round.
-func (g *bootstrapRun) round(ctx context.Context) (pause time.Duration, err error) {
+func (g *bootstrapRun) runRound(ctx context.Context) (pause time.Duration, err error) {
 	r := bootstrap.DiscoveryRound{InStartupGrace: time.Now().Before(g.listenUntil)}
-	addresses, err := g.o.seeds(ctx)
+	addresses, err := g.o.resolveSeeds(ctx)
 	if err != nil {
 		r.DiscoveryError = err.Error()
 	}
@@ -139,7 +139,7 @@ func (h *roundHost) Restart(b bootstrap.BecomeMember) {
 }
 
 // ReportWait implements bootstrap.Host.
-func (h *roundHost) ReportWait(w bootstrap.Wait) { h.report(w) }
+func (h *roundHost) ReportWait(w bootstrap.Wait) { h.reportWaitReason(w) }
 
 // NextRound implements bootstrap.Host.
 func (h *roundHost) NextRound(pause time.Duration) {
@@ -155,8 +155,8 @@ func (g *bootstrapRun) exchange(ctx context.Context, address string, info peerms
 	return g.o.Network.ExchangeNodeInfo(ctx, address, info)
 }
 
-// report reports why this server is waiting, and logs the reason when it changes.
-func (g *bootstrapRun) report(w bootstrap.Wait) {
+// reportWaitReason reports why this server is waiting, and logs the reason when it changes.
+func (g *bootstrapRun) reportWaitReason(w bootstrap.Wait) {
 	why := explainWait(w, g.o.Config.Gather.Size)
 	g.o.Metrics.SetUnavailableReason(why)
 	if why.Text != g.loggedReason {

@@ -26,18 +26,18 @@ const clientProbeStepTimeout = time.Second
 
 // PeerHasData implements peer.Ensemble.
 func (e *Ensemble) PeerHasData(ctx context.Context, id wire.ServerID) (hasData, standalone bool) {
-	a, hasData := e.ask(ctx, id)
-	return hasData, hasData && !a.member
+	a, hasData := e.probeClientPorts(ctx, id)
+	return hasData, hasData && !a.foundMember
 }
 
 // RunsStandalone implements peer.Ensemble.
 func (e *Ensemble) RunsStandalone(ctx context.Context, id wire.ServerID) bool {
-	a, _ := e.ask(ctx, id)
+	a, _ := e.probeClientPorts(ctx, id)
 	return a.standalone
 }
 
-// ask probes a server's client ports, and stops at the first that shows data.
-func (e *Ensemble) ask(ctx context.Context, id wire.ServerID) (a clientProbe, hasData bool) {
+// probeClientPorts probes a server's client ports, and stops at the first that shows data.
+func (e *Ensemble) probeClientPorts(ctx context.Context, id wire.ServerID) (a clientProbe, hasData bool) {
 	s, listed := e.active.Load().server(id)
 	if !listed {
 		return a, false
@@ -47,13 +47,13 @@ func (e *Ensemble) ask(ctx context.Context, id wire.ServerID) (a clientProbe, ha
 	if plain == 0 && secure == 0 { // the peer's client ports are unknown, so assume that they equal this server's
 		plain, secure = cfg.ClientPort, cfg.Secure.Port
 	}
-	a.own = []int{cfg.ClientPort, cfg.Secure.Port}
-	a.names = e.o.Network.Resolver()
+	a.ownPorts = []int{cfg.ClientPort, cfg.Secure.Port}
+	a.resolver = e.o.Network.Resolver()
 	if keys, err := cfg.Secure.KeyStore.Keys(); err == nil { // without keys, servers that require a client certificate cannot be probed
 		a.certificates = keys
 	}
 	for _, address := range s.Addresses() {
-		if plain != 0 && a.ask(ctx, hostOf(s.ClientAddress, address), plain) || secure != 0 && a.ask(ctx, hostOf(s.SecureAddress, address), secure) {
+		if plain != 0 && a.hasData(ctx, hostOf(s.ClientAddress, address), plain) || secure != 0 && a.hasData(ctx, hostOf(s.SecureAddress, address), secure) {
 			return a, true
 		}
 	}
@@ -70,15 +70,15 @@ func hostOf(clients string, own serverlist.Address) string {
 
 // clientProbe probes other servers at their client ports.
 type clientProbe struct {
-	names        *resolver.Resolver
-	own          []int // this server's client ports
+	resolver     *resolver.Resolver
+	ownPorts     []int // this server's client ports
 	certificates []tls.Certificate
-	member       bool // the last server probed is an ensemble member
+	foundMember  bool // the last server probed is an ensemble member
 	standalone   bool // the last server probed runs standalone
 }
 
-// ask reports whether a server with data answers at a client port. It tries plaintext, then TLS.
-func (a *clientProbe) ask(ctx context.Context, host string, port int) bool {
+// hasData reports whether a server with data answers at a client port. It tries plaintext, then TLS.
+func (a *clientProbe) hasData(ctx context.Context, host string, port int) bool {
 	address := net.JoinHostPort(host, strconv.Itoa(port))
 	// Skip certificate verification: the probe sends no secret, and only its result depends on the server's identity.
 	secured := &tls.Config{InsecureSkipVerify: true, Certificates: a.certificates}
@@ -92,7 +92,7 @@ func (a *clientProbe) ask(ctx context.Context, host string, port int) bool {
 			return acceptsNonzeroZxid(ctx, address, dial)
 		}
 		a.standalone = strings.Contains(answer, "\nMode: standalone\n")
-		a.member = strings.Contains(answer, "\nMode: ") && !a.standalone
+		a.foundMember = strings.Contains(answer, "\nMode: ") && !a.standalone
 		return srvrShowsData(answer)
 	}
 	return false
@@ -103,12 +103,12 @@ func (a *clientProbe) ask(ctx context.Context, host string, port int) bool {
 func (a *clientProbe) dial(ctx context.Context, address string, tlsConfig *tls.Config) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, clientProbeStepTimeout)
 	defer cancel()
-	c, err := a.names.Dial(ctx, address)
+	c, err := a.resolver.Dial(ctx, address)
 	if err != nil {
 		return nil, err
 	}
 	here, there := c.LocalAddr().(*net.TCPAddr), c.RemoteAddr().(*net.TCPAddr)
-	if here.IP.Equal(there.IP) && slices.Contains(a.own, there.Port) {
+	if here.IP.Equal(there.IP) && slices.Contains(a.ownPorts, there.Port) {
 		_ = c.Close() // the error is irrelevant, because nothing was sent
 		return nil, net.ErrClosed
 	}

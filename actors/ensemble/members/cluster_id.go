@@ -37,7 +37,7 @@ func (e *Ensemble) CheckUnrelatedData(h peermsg.Hello) error {
 	if !node.HaveUnrelatedData(e.ClusterID(), h, e.mayIncludeStandaloneLog) {
 		return nil
 	}
-	return clusterIDMismatch(e.identity(), h)
+	return clusterIDMismatch(e.helloIdentity(), h)
 }
 
 // clusterIDMismatch explains why two servers with unrelated data reject each other. A serving server is named first, or else

@@ -108,7 +108,7 @@ func (e *Ensemble) verifyRequest(ctx context.Context, q link.DiscoveryCaller) er
 
 // isSeed reports whether all IP addresses of an address's host are among those of ensemble.servers.
 func (e *Ensemble) isSeed(ctx context.Context, address string) bool {
-	known, err := e.o.seeds(ctx)
+	known, err := e.o.resolveSeeds(ctx)
 	if err != nil {
 		return false
 	}

@@ -40,7 +40,7 @@ type Ensemble struct {
 	o        Options
 	data     *recovery.Data
 	stored   metadata.Membership // the membership file, as of startup
-	restored restored
+	restored restoreOrigin
 
 	// These fields are set by Spawn and Connect.
 	root          *actor.RootContext
@@ -170,7 +170,7 @@ func (e *Ensemble) ApplyMembership(list string, version wire.Zxid) {
 		return
 	}
 	e.activate(servers, version)
-	e.tell(&membershipChanged{})
+	e.send(&membershipChanged{})
 }
 
 // SetNonMemberAddress implements peer.Ensemble.
@@ -188,7 +188,7 @@ func (e *Ensemble) ForgetAddress(id wire.ServerID) {
 }
 
 // WithdrawFromDiscovery implements peer.Ensemble.
-func (e *Ensemble) WithdrawFromDiscovery() { e.tell(&withdraw{}) }
+func (e *Ensemble) WithdrawFromDiscovery() { e.send(&duplicateDetected{}) }
 
-// tell sends a message to the members actor.
-func (e *Ensemble) tell(m any) { e.root.Send(e.members, m) }
+// send sends a message to the members actor.
+func (e *Ensemble) send(m any) { e.root.Send(e.members, m) }

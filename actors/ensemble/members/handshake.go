@@ -30,7 +30,7 @@ func (e *Ensemble) LinkOptions(id wire.ServerID) link.Options {
 	self := cfg.Self()
 	return link.Options{Network: e.o.Network, Peer: id, PeerTimeout: cfg.PeerTimeout, Log: e.o.Log,
 		Hello: func() peermsg.Hello {
-			h := e.identity()
+			h := e.helloIdentity()
 			h.ProcessID, h.Address = e.o.ProcessID, self.FirstQuorumAddress()
 			h.DataImported, h.StaticMembership = e.hasOnlyImportedData(), !cfg.Gather.Enabled()
 			h.SharedSettings = append(slices.Clip(cfg.CurrentSharedSettings()), cfg.AdminURLSetting(), config.ReleaseSetting())
@@ -42,8 +42,8 @@ func (e *Ensemble) LinkOptions(id wire.ServerID) link.Options {
 		CheckHello: e.checkHello}
 }
 
-// identity returns the part of this server's Hello that describes its data and its membership.
-func (e *Ensemble) identity() peermsg.Hello {
+// helloIdentity returns the part of this server's Hello that describes its data and its membership.
+func (e *Ensemble) helloIdentity() peermsg.Hello {
 	active := e.active.Load()
 	rule := active.QuorumConfig()
 	return peermsg.Hello{
@@ -56,7 +56,7 @@ func (e *Ensemble) identity() peermsg.Hello {
 // checkHello validates a peer's handshake. It refuses a peer whose data, cluster id or quorum configuration is incompatible
 // with this server's.
 func (e *Ensemble) checkHello(h peermsg.Hello) error {
-	own := handshake.LocalState{Hello: e.identity(), ReplacedClusterIDs: e.restored.replaced, MayIncludeStandaloneLog: e.mayIncludeStandaloneLog}
+	own := handshake.LocalState{Hello: e.helloIdentity(), ReplacedClusterIDs: e.restored.replaced, MayIncludeStandaloneLog: e.mayIncludeStandaloneLog}
 	own.Hello.StoredData.ClusterID = e.data.Log().ClusterID()
 	verdict, err := handshake.CheckData(own, h)
 	// While the member with that id is linked, the Hello is from another process, and says nothing about the member.
@@ -85,7 +85,7 @@ func (e *Ensemble) compareSettings(h peermsg.Hello) {
 		Version: config.PeerRelease(h.SharedSettings), MaxClusterVersion: h.ClusterVersions.High,
 		PinsClusterVersion: config.PeerHoldsClusterVersion(h.SharedSettings),
 	})
-	e.tell(&settingsCompared{h.Server, config.DiffSharedSettings(e.o.Config.CurrentSharedSettings(), h.SharedSettings)})
+	e.send(&settingsCompared{h.Server, config.DiffSharedSettings(e.o.Config.CurrentSharedSettings(), h.SharedSettings)})
 }
 
 // ClusterID returns the cluster id that this server announces to its peers. It may differ from the stored id: see

@@ -77,7 +77,7 @@ func (e *Ensemble) OnProbe(f func(link.DiscoveryCaller) peermsg.SplitBrainInfo) 
 
 // Discover implements peer.Ensemble.
 func (e *Ensemble) Discover(ctx context.Context) []string {
-	addresses, err := e.o.seeds(ctx)
+	addresses, err := e.o.resolveSeeds(ctx)
 	if err != nil {
 		e.o.Log.Debug().Err(err).Msg("peer discovery failed; the split brain check probes the last known addresses instead")
 	}

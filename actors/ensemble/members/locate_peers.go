@@ -31,11 +31,11 @@ const (
 
 // locator is the members actor's state of the search for addresses.
 type locator struct {
-	hints     map[wire.ServerID]addressHint // addresses that members have announced in their discovery requests
-	hinted    bool                          // a hint has changed since the last round began
-	locating  bool                          // a round is in progress
-	lastRound time.Time                     // when the last round ended
-	pause     time.Duration                 // the current pause between rounds while a member is missing
+	hints       map[wire.ServerID]addressHint // addresses that members have announced in their discovery requests
+	hintChanged bool                          // a hint has changed since the last round began
+	locating    bool                          // a round is in progress
+	lastRound   time.Time                     // when the last round ended
+	backoff     time.Duration                 // the current pause between rounds while a member is missing
 }
 
 type addressHint struct {
@@ -52,8 +52,8 @@ type (
 		id   wire.ServerID
 		hint addressHint
 	}
-	// located is the result of a round.
-	located struct {
+	// locateResult is the result of a round.
+	locateResult struct {
 		changes      []membership.AddressChange
 		legacyLeader *discovery.ProbeResult // a leader of an old release that has not found this server; nil if there is none
 	}
@@ -62,30 +62,30 @@ type (
 // startLocating starts the rounds of address discovery, if the ensemble is self-managed.
 func (a *membersActor) startLocating(c actor.Context) {
 	if a.o.Config.Gather.Enabled() {
-		a.pause = minLocatePause
+		a.backoff = minLocatePause
 		a.onLocateTick(c)
 	}
 }
 
 func (a *membersActor) onLocateTick(c actor.Context) {
-	later(c, minLocatePause, &locateTick{})
+	sendAfter(c, minLocatePause, &locateTick{})
 	if a.locating {
 		return
 	}
 	needed := a.needsAddressDiscovery()
-	if a.hinted || !needed {
-		a.pause = minLocatePause
+	if a.hintChanged || !needed {
+		a.backoff = minLocatePause
 	}
-	if since := time.Since(a.lastRound); !a.hinted && since < maxLocateInterval && (!needed || since < a.pause) {
+	if since := time.Since(a.lastRound); !a.hintChanged && since < maxLocateInterval && (!needed || since < a.backoff) {
 		return
 	}
-	a.locating, a.hinted = true, false
+	a.locating, a.hintChanged = true, false
 	hints := a.hintedAddresses()
-	a.busy.Go(func() { a.tell(a.locate(a.ctx, hints)) })
+	a.diskUsers.Go(func() { a.send(a.locate(a.ctx, hints)) })
 }
 
-func (a *membersActor) onLocated(m *located) {
-	a.locating, a.lastRound, a.pause = false, time.Now(), min(2*a.pause, maxLocatePause)
+func (a *membersActor) onLocated(m *locateResult) {
+	a.locating, a.lastRound, a.backoff = false, time.Now(), min(2*a.backoff, maxLocatePause)
 	a.state.addressChanges = m.changes
 	a.publish()
 	if m.legacyLeader != nil {
@@ -95,7 +95,7 @@ func (a *membersActor) onLocated(m *located) {
 
 func (a *membersActor) onCallerNoted(m *callerNoted) {
 	if a.hints[m.id] != m.hint {
-		a.hints[m.id], a.hinted = m.hint, true
+		a.hints[m.id], a.hintChanged = m.hint, true
 	}
 }
 
@@ -175,16 +175,16 @@ func (e *Ensemble) addAddresses(c *peermsg.NodeInfo) {
 func (e *Ensemble) noteCaller(own peermsg.NodeInfo, q link.DiscoveryCaller) {
 	h := addressHint{discovery.AdvertisedAddress(own, q.Info), q.Info.ProcessID, q.Authenticated}
 	if h.address != "" && e.active.Load().lists(q.Info.ID) {
-		e.tell(&callerNoted{q.Info.ID, h})
+		e.send(&callerNoted{q.Info.ID, h})
 	}
 }
 
 // locate probes the seeds and the known addresses, then the addresses that the answers lead to, and dials the members
 // where it has found them.
-func (e *Ensemble) locate(ctx context.Context, hints []string) *located {
-	info, result := e.nodeInfo(), new(located)
+func (e *Ensemble) locate(ctx context.Context, hints []string) *locateResult {
+	info, result := e.nodeInfo(), new(locateResult)
 	info.Request = ""
-	seeds, err := e.o.seeds(ctx)
+	seeds, err := e.o.resolveSeeds(ctx)
 	if err != nil {
 		e.o.Log.Debug().Err(err).Msg("ensemble.servers does not resolve; only the known addresses are probed")
 	}

@@ -71,7 +71,7 @@ func (a *membersActor) onCheckRemoval(c actor.Context, m *checkRemoval) {
 	servedFor := time.Since(a.servingSince)
 	a.storeMemberState(c, true, servedFor)
 	if servedFor < bootstrap.LeaveRequestExpiry || !a.active.Load().lists(a.o.Config.MyID) {
-		later(c, removalCheckInterval, m)
+		sendAfter(c, removalCheckInterval, m)
 	}
 }
 

@@ -19,8 +19,8 @@ type callers struct {
 	addresses []string
 }
 
-// note records the caller's address if the discovery request is a split-brain probe from an ensemble member.
-func (c *callers) note(q link.DiscoveryCaller) {
+// record records the caller's address if the discovery request is a split-brain probe from an ensemble member.
+func (c *callers) record(q link.DiscoveryCaller) {
 	if q.Info.SplitBrainInfo == nil || !q.Info.IsMember {
 		return
 	}

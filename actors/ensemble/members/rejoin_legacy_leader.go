@@ -20,8 +20,8 @@ func (a *membersActor) rejoinLegacyLeader(leader discovery.ProbeResult) {
 	}
 	a.state.request = peermsg.RequestJoin // the leader verifies a request by calling back
 	a.publish()
-	a.busy.Go(func() {
-		defer a.tell(&legacyJoinEnded{})
+	a.diskUsers.Go(func() {
+		defer a.send(&legacyJoinEnded{})
 		ctx, cancel := context.WithTimeout(a.ctx, 2*requestTimeout)
 		defer cancel()
 		answer, err := a.o.Network.ExchangeNodeInfo(ctx, leader.Address, a.nodeInfo())

@@ -28,25 +28,25 @@ func (a *membersActor) onRequest(c actor.Context, m *Request) {
 			"change its membership with 'troupe ensemble add' and 'troupe ensemble remove'")})
 		return
 	case m.DeadMember != 0:
-		a.busy.Go(func() { a.root.Send(replyTo, a.forceLeave(m.DeadMember)) })
+		a.diskUsers.Go(func() { a.root.Send(replyTo, a.forceLeave(m.DeadMember)) })
 		return
 	}
 	a.state.request = m.Request // the leader verifies a request by calling back
 	a.publish()
 	if m.Request != peermsg.RequestLeave {
-		a.busy.Go(func() { a.root.Send(replyTo, &Reply{PendingReason: a.askLeader(a.ctx, m.Request)}) })
+		a.diskUsers.Go(func() { a.root.Send(replyTo, &Reply{PendingReason: a.askLeader(a.ctx, m.Request)}) })
 		return
 	}
 	var err error
 	stored := a.write(func() { err = a.updateMemberState((*bootstrap.MemberState).RequestLeave) })
-	a.busy.Go(func() {
+	a.diskUsers.Go(func() {
 		<-stored
 		if err != nil {
 			a.root.Send(replyTo, &Reply{Err: err})
 		} else if pending := a.askLeader(a.ctx, m.Request); pending != "" {
 			a.root.Send(replyTo, &Reply{PendingReason: pending})
 		} else {
-			a.tell(&leaveConfirmed{replyTo})
+			a.send(&leaveConfirmed{replyTo})
 		}
 	})
 }
@@ -66,7 +66,7 @@ func (e *Ensemble) askLeader(ctx context.Context, request peermsg.MembershipRequ
 		return "there is no leader"
 	}
 	var answer peermsg.NodeInfo
-	if e.leads() {
+	if e.isLeader() {
 		answer.AssignedID, answer.PendingReason = e.submitRequest(membership.Request{Kind: request, ID: e.o.Config.MyID})
 	} else {
 		ctx, cancel := context.WithTimeout(ctx, 2*requestTimeout)
@@ -87,7 +87,7 @@ func (e *Ensemble) forceLeave(id wire.ServerID) *Reply {
 	switch address := e.leaderAddress(); {
 	case address == "":
 		return &Reply{PendingReason: "there is no leader"}
-	case !e.leads():
+	case !e.isLeader():
 		return &Reply{Err: fmt.Errorf("only the leader can force a member to leave: run the command on %s", address)}
 	}
 	if removed, why := e.submitRequest(membership.Request{Kind: peermsg.RequestLeave, ID: id, Forced: true}); removed == 0 {
@@ -96,7 +96,7 @@ func (e *Ensemble) forceLeave(id wire.ServerID) *Reply {
 	return &Reply{}
 }
 
-// leads reports whether this server is the elected leader.
-func (e *Ensemble) leads() bool {
+// isLeader reports whether this server is the elected leader.
+func (e *Ensemble) isLeader() bool {
 	return wire.ServerID(e.o.Metrics.Ensemble.Leader.Load()) == e.o.Config.MyID
 }

@@ -5,8 +5,8 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// restored identifies the backup restore that this server's data descends from.
-type restored struct {
+// restoreOrigin identifies the backup restore that this server's data descends from.
+type restoreOrigin struct {
 	point    peermsg.RestorePoint
 	replaced []string // ids of the ensembles whose data a restore has replaced here
 }
@@ -18,6 +18,6 @@ func (e *Ensemble) loadRestored() error {
 		return err
 	}
 	replaced, err := metadata.RetiredClusterIDs(e.o.Config.DataDir, e.o.Persistence.Files)
-	e.restored = restored{record.RestorePoint, replaced}
+	e.restored = restoreOrigin{record.RestorePoint, replaced}
 	return err
 }

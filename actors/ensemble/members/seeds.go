@@ -19,8 +19,8 @@ const (
 	resolveTimeout = 5 * time.Second // timeout for resolving the seeds; the lookup goes on in the background
 )
 
-// seeds resolves ensemble.servers to addresses.
-func (o Options) seeds(ctx context.Context) ([]string, error) {
+// resolveSeeds resolves ensemble.servers to addresses.
+func (o Options) resolveSeeds(ctx context.Context) ([]string, error) {
 	ctx, cancel := context.WithTimeout(ctx, resolveTimeout)
 	defer cancel()
 	return o.Network.Resolver().ResolveSeeds(ctx, o.Config.Gather.Names)
@@ -74,13 +74,13 @@ func (g *bootstrapRun) probeSeeds(ctx context.Context, seeds, addresses []string
 		answers = append(answers, bootstrap.ProbeResult{Address: p.Address, NodeInfo: p.Info, Error: p.Error, LearnedFromProbe: !slices.Contains(seeds, p.Address)})
 	}
 	ofSeeds := slices.DeleteFunc(slices.Clone(probes), func(p discovery.ProbeResult) bool { return !slices.Contains(seeds, p.Address) })
-	g.own = cmp.Or(self.ConfiguredAddress, self.OwnSeedAddress(ofSeeds, g.own), g.own)
-	if g.own == "" {
+	g.ownAddress = cmp.Or(self.ConfiguredAddress, self.OwnSeedAddress(ofSeeds, g.ownAddress), g.ownAddress)
+	if g.ownAddress == "" {
 		g.o.bindSeedPort(ctx, seeds)
 	}
-	own := g.own
+	own := g.ownAddress
 	if own == "" && len(seeds) > 0 {
-		own = self.FallbackAddress(probes, time.Since(g.began))
+		own = self.FallbackAddress(probes, time.Since(g.startedAt))
 	}
 	if own != "" {
 		line, err = cfg.ServerLine(own)

@@ -29,7 +29,7 @@ func newBootstrapState() bootstrapState {
 // runs even if the link to that server is then refused.
 func (p *Peer) onHello(c actor.Context, m *helloReceived) {
 	if l := m.hello.SplitBrainInfo; l != nil {
-		p.perform(c, p.node.OnPeerLineage(p.facts(), *l, false))
+		p.perform(c, p.node.OnPeerLineage(p.localState(), *l, false))
 	}
 	if ensemble, hasData := m.hello.DataClusterID(); hasData {
 		p.notePeerData(c, m.peer, ensemble)
@@ -79,7 +79,7 @@ func (p *Peer) onAsked(c actor.Context, m *clientPortProbed) {
 	delete(p.probing, m.peer)
 	switch {
 	case !m.hasData || p.node.LastNotification(m.peer) != nil:
-	case m.alone:
+	case m.standalone:
 		p.notePeerData(c, m.peer, "")
 	default: // the data may belong to this ensemble, so wait for that server's handshake
 		p.awaitPeer(c, m.peer, false)

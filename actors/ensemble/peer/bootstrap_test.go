@@ -58,7 +58,7 @@ func TestPeer_WaitsForAbsentVoterWithData(t *testing.T) {
 			}
 		})
 	})
-	s.SendToActor(&linkDown{peer: 3, losses: new(atomic.Int32)})
+	s.SendToActor(&linkDown{peer: 3, pendingDisconnects: new(atomic.Int32)})
 	if got := actortest.NextMessage[string](s.Parent); got != reason.PeerHasData.Format("server 3") {
 		t.Errorf("reason = %q, want that server 3 has data", got)
 	}
@@ -80,7 +80,7 @@ func TestPeer_ResetsEpochsOnlyIfThePeerWithDataRunsStandalone(t *testing.T) {
 				}
 			})
 		})
-		s.SendToActor(&clientPortProbed{peer: 3, hasData: true, alone: alone})
+		s.SendToActor(&clientPortProbed{peer: 3, hasData: true, standalone: alone})
 		if m := actortest.NextMessage[*elector.PeerProbeResult](electing); !m.HasData || m.HasOlderData != alone {
 			t.Errorf("formerly standalone = %v: got %+v, want data that is older only in that case", alone, m)
 		}

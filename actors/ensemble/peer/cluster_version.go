@@ -33,7 +33,7 @@ func (p *Peer) checkVersion(next func(peermsg.Hello) error) func(peermsg.Hello) 
 // stop backing off after a minute.
 func (p *Peer) onClusterVersionChanged(c actor.Context, m *role.ClusterVersionChanged) {
 	p.clusterVersion.Store(uint32(m.To))
-	for _, id := range p.outdated(m.To) {
+	for _, id := range p.outdatedServers(m.To) {
 		c.Stop(p.links[id])
 	}
 	if m.From > 0 {
@@ -44,16 +44,16 @@ func (p *Peer) onClusterVersionChanged(c actor.Context, m *role.ClusterVersionCh
 
 // onSettings records the settings from another server's Hello, and updates the leader's record flags.
 func (p *Peer) onSettings(c actor.Context, m *linkUp) {
-	was := p.flags()
+	was := p.recordFlags()
 	p.checksACLs[m.peer] = m.checksACLs
-	if now := p.flags(); now != was && p.leads() {
+	if now := p.recordFlags(); now != was && p.isLeader() {
 		c.Send(p.role, &leader.SetRecordFlags{Flags: now})
 	}
 }
 
-// flags returns the flags of the records that this server proposes as leader. FlagSkipACL, which widens clients'
+// recordFlags returns the flags of the records that this server proposes as leader. FlagSkipACL, which widens clients'
 // rights, is set only if no member is known to check ACLs. The setting can thus be changed in a rolling restart.
-func (p *Peer) flags() schema.RecordFlags {
+func (p *Peer) recordFlags() schema.RecordFlags {
 	f := p.o.Leader.Zab.Flags
 	for _, id := range p.servers().AllServers() {
 		if id != p.o.Self && p.checksACLs[id] {
@@ -63,9 +63,9 @@ func (p *Peer) flags() schema.RecordFlags {
 	return f
 }
 
-// outdated returns the connected servers that do not support a cluster version. They are all non-members, since a
+// outdatedServers returns the connected servers that do not support a cluster version. They are all non-members, since a
 // version is activated only when every member supports it.
-func (p *Peer) outdated(clusterVersion uint8) (ids []wire.ServerID) {
+func (p *Peer) outdatedServers(clusterVersion uint8) (ids []wire.ServerID) {
 	for id, latest := range p.clusterVersions {
 		if p.links[id] != nil && !slices.Contains(p.servers().AllServers(), id) && zab.UnsupportedVersionReason(id, latest, clusterVersion) != "" {
 			ids = append(ids, id)

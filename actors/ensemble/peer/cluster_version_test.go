@@ -20,7 +20,7 @@ func TestPeer_DisconnectsOutdatedNonMembers(t *testing.T) {
 		p.links[id], p.clusterVersions[id] = &actor.PID{}, latest
 	}
 	for clusterVersion, want := range map[uint8][]wire.ServerID{schema.ClusterVersionFirst: nil, 4: {6}, 5: {5, 6}} {
-		got := p.outdated(clusterVersion)
+		got := p.outdatedServers(clusterVersion)
 		if slices.Sort(got); !slices.Equal(got, want) {
 			t.Errorf("outdated(%d) = %v, want %v", clusterVersion, got, want)
 		}

@@ -13,7 +13,7 @@ func (p *Peer) receiveLeadership(c actor.Context) {
 	case *StepDown:
 		p.perform(c, p.node.StepDownIfLeader(len(p.links) == 0))
 	case *RequestLeadership:
-		if p.role != nil && !p.leads() {
+		if p.role != nil && !p.isLeader() {
 			c.Send(p.role, &role.RequestLeadership{})
 		}
 	case *role.StepDown:
@@ -23,7 +23,7 @@ func (p *Peer) receiveLeadership(c actor.Context) {
 	case *role.PauseClients:
 		c.Send(c.Parent(), m)
 	case *leader.MembershipRequest:
-		if !p.leads() {
+		if !p.isLeader() {
 			c.Respond(&leader.MembershipReply{PendingReason: "this server is not the leader"})
 			return
 		}

@@ -102,7 +102,7 @@ func (p *Peer) onUnknownPeer(c actor.Context, m *UnknownPeer) {
 	// Set the address again, because ForgetAddress may have deleted it in the meantime.
 	p.o.Ensemble.SetNonMemberAddress(m.ID, m.Address)
 	p.spawnLink(c, m.ID)
-	later(c, unknownPeerTimeout, &nonMemberTimeout{m.ID})
+	sendAfter(c, unknownPeerTimeout, &nonMemberTimeout{m.ID})
 }
 
 // dropUnknownPeer ends the link to a server if it is down and the server is not in the membership.

@@ -34,16 +34,16 @@ type (
 	linkUp struct {
 		peer           wire.ServerID
 		processID      uint64
-		leads          bool  // the other server led the ensemble during the handshake
+		isLeader       bool  // the other server led the ensemble during the handshake
 		clusterVersion uint8 // the highest cluster version that the other server supports
 		checksACLs     bool  // the other server is configured to check ACLs
 	}
 	// linkDown says that the link to another server is disconnected.
 	linkDown struct {
-		peer     wire.ServerID
-		shutDown bool          // the other server has closed the link, and did not time out
-		notified *actor.PID    // the leader or follower actor that the link has already notified, or nil
-		losses   *atomic.Int32 // the link's count of disconnects that the peer actor has yet to handle
+		peer               wire.ServerID
+		shutDown           bool          // the other server has closed the link, and did not time out
+		notified           *actor.PID    // the leader or follower actor that the link has already notified, or nil
+		pendingDisconnects *atomic.Int32 // the link's count of disconnects that the peer actor has yet to handle
 	}
 	// helloReceived carries another server's handshake message (Hello). It is sent even if the link is then refused.
 	helloReceived struct {
@@ -60,13 +60,13 @@ type (
 	// clientPortProbed is the result of probing a voter's client port before a bootstrap: whether it has data, and whether it runs
 	// standalone.
 	clientPortProbed struct {
-		peer           wire.ServerID
-		hasData, alone bool
+		peer                wire.ServerID
+		hasData, standalone bool
 	}
 	// standaloneChecked is the result of checking whether a disconnected member runs standalone.
 	standaloneChecked struct {
-		peer  wire.ServerID
-		alone bool
+		peer       wire.ServerID
+		standalone bool
 	}
 	// probeReceived carries the history summary (lineage) from another server's split-brain probe. trusted is true if that
 	// server has authenticated.
@@ -87,13 +87,13 @@ type (
 	checkStandalone struct{}
 	// timer delivers an event that the node state machine has scheduled.
 	timer struct{ event func() []node.Effect }
-	// probed is the result of a split-brain probe sent to address. lineage is nil if no member answered.
-	probed struct {
+	// probeAnswered is the result of a split-brain probe sent to address. lineage is nil if no member answered.
+	probeAnswered struct {
 		address string
 		lineage *peermsg.SplitBrainInfo
 	}
-	// discovered carries the resolved discovery addresses; none if the lookup failed.
-	discovered struct{ addresses []string }
+	// addressesDiscovered carries the resolved discovery addresses; none if the lookup failed.
+	addressesDiscovered struct{ addresses []string }
 	// nonMemberTimeout is the timeout for a non-member's link to come up. The link is dropped if it is still down.
 	nonMemberTimeout struct{ id wire.ServerID }
 	// statusReportDue triggers the periodic report of why this server is unavailable.

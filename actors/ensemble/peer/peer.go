@@ -60,11 +60,11 @@ type Peer struct {
 	role              *actor.PID
 	servingPosition   peermsg.LogPosition // this server's log position when it started serving
 	readOnly          *actor.PID          // serves reads while there is no leader; nil once it has stopped
-	created           []wire.SessionID    // sessions created while not serving, to be marked as global
+	offlineSessions   []wire.SessionID    // sessions created while not serving, to be marked as global
 	position          zab.Position
 	node              *node.Machine               // decides whether this server votes, leads and serves
 	status            atomic.Pointer[node.Status] // the latest status of node, for the links' goroutines
-	since             time.Time                   // when this server stopped serving, or started; zero while it serves
+	unavailableSince  time.Time                   // when this server stopped serving, or started; zero while it serves
 	divergence        string                      // how this server's log has diverged from the ensemble's; "" if it has not
 	standaloneMembers map[wire.ServerID]time.Time // members found running standalone, and when that was last logged
 	bootstrapState
@@ -131,7 +131,7 @@ func (p *Peer) Receive(c actor.Context) {
 		p.onRoleEnded(c, m)
 	case *role.SnapshotReceived:
 		c.Send(c.Parent(), &RestartFromSnapshot{Finish: m.Finish})
-	case *timer, *probed, *discovered, *probeReceived, *actor.Stopping:
+	case *timer, *probeAnswered, *addressesDiscovered, *probeReceived, *actor.Stopping:
 		p.receiveNode(c)
 	case *statusReportDue:
 		p.onStatusReport(c, m)
@@ -153,12 +153,12 @@ func (p *Peer) receiveNode(c actor.Context) {
 	switch m := c.Message().(type) {
 	case *timer:
 		p.perform(c, m.event())
-	case *probed:
-		p.perform(c, p.node.OnProbeResult(p.facts(), m.address, m.lineage))
-	case *discovered:
-		p.perform(c, p.node.OnSeedsResolved(p.facts(), m.addresses))
+	case *probeAnswered:
+		p.perform(c, p.node.OnProbeResult(p.localState(), m.address, m.lineage))
+	case *addressesDiscovered:
+		p.perform(c, p.node.OnSeedsResolved(p.localState(), m.addresses))
 	case *probeReceived:
-		p.perform(c, p.node.OnPeerLineage(p.facts(), m.lineage, m.trusted))
+		p.perform(c, p.node.OnPeerLineage(p.localState(), m.lineage, m.trusted))
 	case *actor.Stopping:
 		if p.o.Ensemble != nil {
 			p.o.Ensemble.OnProbe(nil)
@@ -168,7 +168,7 @@ func (p *Peer) receiveNode(c actor.Context) {
 
 func (p *Peer) onStarted(c actor.Context) {
 	p.elector = p.spawn(c, "elector", func() actor.Actor { return elector.New(p.o.Self, p.servers(), p.senders, p.o.Leader.Zab.InitTimeout) })
-	p.perform(c, p.node.Start(p.facts()))
+	p.perform(c, p.node.Start(p.localState()))
 	p.connect(c)
 	p.answerProbes(c)
 	p.checkStandalone(c)
@@ -189,7 +189,7 @@ func (p *Peer) spawnLink(c actor.Context, id wire.ServerID) {
 		clusterVersion.Store(uint32(h.ClusterVersions.High))
 		hello.Store(&h)
 		tell(&linkUp{
-			peer: id, processID: h.ProcessID, leads: h.SplitBrainInfo != nil && h.SplitBrainInfo.Leading,
+			peer: id, processID: h.ProcessID, isLeader: h.SplitBrainInfo != nil && h.SplitBrainInfo.Leading,
 			clusterVersion: h.ClusterVersions.High, checksACLs: config.PeerEnforcesACLs(h.SharedSettings),
 		})
 	}
@@ -216,7 +216,7 @@ func (p *Peer) spawnLink(c actor.Context, id wire.ServerID) {
 				return err
 			}
 		}
-		if role := p.direct(losses); notified || role == nil {
+		if role := p.directRoute(losses); notified || role == nil {
 			tell(&messageReceived{id, m})
 		} else {
 			handoff.Send(root, role, received(id, m))
@@ -230,19 +230,19 @@ func (p *Peer) spawnLink(c actor.Context, id wire.ServerID) {
 // notifyLinkDown tells the role that a link is down. It runs on the link's goroutine rather than the peer's, so that the role
 // sees the disconnect before any message from the next connection.
 func (p *Peer) notifyLinkDown(root *actor.RootContext, id wire.ServerID, losses *atomic.Int32) *linkDown {
-	told := p.direct(losses)
+	told := p.directRoute(losses)
 	losses.Add(1)
 	if told != nil {
 		root.Send(told, &role.PeerDisconnected{Peer: id})
 	}
-	return &linkDown{peer: id, notified: told, losses: losses}
+	return &linkDown{peer: id, notified: told, pendingDisconnects: losses}
 }
 
-// direct returns the role actor to which a link may deliver messages directly, or nil if they must go through the peer.
+// directRoute returns the role actor to which a link may deliver messages directly, or nil if they must go through the peer.
 // losses counts the link's disconnects that the peer has not handled yet. While there are any, direct returns nil: a
 // role that has just started learns of them from the peer, and must do so before it gets a message from the next
 // connection.
-func (p *Peer) direct(losses *atomic.Int32) *actor.PID {
+func (p *Peer) directRoute(losses *atomic.Int32) *actor.PID {
 	if losses.Load() > 0 {
 		return nil
 	}
@@ -277,7 +277,7 @@ func (p *Peer) send(c actor.Context, to wire.ServerID, m peermsg.PeerMessage) {
 
 func (p *Peer) onUp(c actor.Context, m *linkUp) {
 	p.reachable[m.peer], p.clusterVersions[m.peer] = true, m.clusterVersion
-	p.perform(c, p.node.PeerConnected(m.peer, m.processID, m.leads))
+	p.perform(c, p.node.PeerConnected(m.peer, m.processID, m.isLeader))
 	delete(p.unconnectedWithData, m.peer)
 	delete(p.standaloneMembers, m.peer)
 	p.o.Ensemble.SetPeerWarning(m.peer, health.Reason{})
@@ -300,6 +300,6 @@ func (p *Peer) onDown(c actor.Context, m *linkDown) {
 	if p.role != nil && !p.role.Equal(m.notified) {
 		c.Send(p.role, &role.PeerDisconnected{Peer: m.peer})
 	}
-	m.losses.Add(-1)
+	m.pendingDisconnects.Add(-1)
 	p.dropUnknownPeer(c, m.peer)
 }

@@ -48,14 +48,14 @@ func TestPeer_LeaderOrFollowerSeesDisconnectBeforeReconnect(t *testing.T) {
 	lost := p.notifyLinkDown(actor.NewActorSystem().Root, 2, losses)
 	p.role = current.PID
 	p.route.Store(p.role)
-	if p.direct(losses) != nil {
+	if p.directRoute(losses) != nil {
 		t.Error("a join request can overtake the disconnect")
 	}
 	s.Start("peer", func() actor.Actor {
 		return actor.ReceiveFunc(func(c actor.Context) {
 			if m, ok := c.Message().(*linkDown); ok {
 				p.onDown(c, m)
-				c.Send(c.Parent(), p.direct(losses))
+				c.Send(c.Parent(), p.directRoute(losses))
 			}
 		})
 	})

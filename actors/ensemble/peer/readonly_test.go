@@ -21,7 +21,7 @@ import (
 // TestReadOnly_WaitsUntilTheDiskIsRead: until the disk has been read, the server does not know whether it has lost its data.
 func TestReadOnly_WaitsUntilTheDiskIsRead(t *testing.T) {
 	p := New(Options{ReadOnlyOptions: ReadOnlyOptions{LeaderlessDelay: time.Second, OnStart: func() { t.Fatal("read-only mode started too early") }}})
-	p.since = time.Now().Add(-time.Hour)
+	p.unavailableSince = time.Now().Add(-time.Hour)
 	p.enterReadOnly(nil)
 }
 

@@ -19,17 +19,17 @@ import (
 	"troupe/wire"
 )
 
-// later sends m to the peer after d.
-func later(c actor.Context, d time.Duration, m any) {
+// sendAfter sends m to the peer after d.
+func sendAfter(c actor.Context, d time.Duration, m any) {
 	self, root := c.Self(), c.ActorSystem().Root
 	time.AfterFunc(d, func() { root.Send(self, m) })
 }
 
-// awaitLog asks the log actor to flush. The election starts only after the flush, so that this server's vote carries
+// requestLogFlush asks the log actor to flush. The election starts only after the flush, so that this server's vote carries
 // the last zxid that is durable.
-func (p *Peer) awaitLog(c actor.Context) {
-	if p.since.IsZero() {
-		p.since = time.Now()
+func (p *Peer) requestLogFlush(c actor.Context) {
+	if p.unavailableSince.IsZero() {
+		p.unavailableSince = time.Now()
 		p.scheduleStatusReport(c, firstReminder, firstLogged)
 	}
 	p.o.OnElected(wire.Nobody)
@@ -49,7 +49,7 @@ func (p *Peer) startRole(c actor.Context, f node.StartRole) {
 	if f.Leader == p.o.Self {
 		o := p.o.Leader
 		o.Zab.TenureID = rand.Uint64()
-		o.Position, o.Senders, o.Zab.Flags = p.position, p.senders, p.flags()
+		o.Position, o.Senders, o.Zab.Flags = p.position, p.senders, p.recordFlags()
 		p.role = p.spawn(c, "leader", func() actor.Actor { return leader.New(o) })
 	} else {
 		o := p.o.Follower
@@ -69,8 +69,8 @@ func (p *Peer) startRole(c actor.Context, f node.StartRole) {
 	p.route.Store(p.role)
 }
 
-// leads reports whether this server is the elected leader.
-func (p *Peer) leads() bool { return p.node.Leader() == p.o.Self }
+// isLeader reports whether this server is the elected leader.
+func (p *Peer) isLeader() bool { return p.node.Leader() == p.o.Self }
 
 func (p *Peer) onServing(c actor.Context, m *role.Serving) {
 	if p.role != nil && m.Role.Equal(p.role) {
@@ -83,8 +83,8 @@ func (p *Peer) onServing(c actor.Context, m *role.Serving) {
 // replica.
 func (p *Peer) serve(c actor.Context, f node.Serve) {
 	if p.o.LocalSessions != nil {
-		p.o.LocalSessions.MarkGlobal(p.created)
-		p.created = nil
+		p.o.LocalSessions.MarkGlobal(p.offlineSessions)
+		p.offlineSessions = nil
 		c.Send(p.role, &clients.OwnLocalSessions{Sessions: p.o.LocalSessions})
 	}
 	p.divergence = ""
@@ -93,16 +93,16 @@ func (p *Peer) serve(c actor.Context, f node.Serve) {
 	p.o.OnRoleChange(mode)
 	if f.FirstOfLeadership {
 		p.o.Logger.Info().Str("code", "serving").Str("mode", mode).Int64("leader", int64(p.node.Leader())).Uint32("epoch", uint32(p.servingPosition.CurrentEpoch)).
-			Dur("took_ms", time.Since(p.since)).Msg("the ensemble has a leader; serving clients")
+			Dur("took_ms", time.Since(p.unavailableSince)).Msg("the ensemble has a leader; serving clients")
 	}
-	p.since = time.Time{}
+	p.unavailableSince = time.Time{}
 	c.Send(p.elector, &elector.PositionChanged{LogPosition: p.servingPosition})
 	c.Send(c.Parent(), &Serving{Role: p.role, Leader: p.leaderInfo()})
 }
 
 func (p *Peer) leaderInfo() sessions.LeaderInfo {
 	id := p.node.Leader()
-	return sessions.LeaderInfo{ID: id, SkipsPause: !p.leads() && !zab.PausesWrites(p.clusterVersions[id])}
+	return sessions.LeaderInfo{ID: id, SkipsPause: !p.isLeader() && !zab.PausesWrites(p.clusterVersions[id])}
 }
 
 func (p *Peer) suspend(c actor.Context) {
@@ -114,7 +114,7 @@ func (p *Peer) mode() string {
 	switch {
 	case p.o.Ensemble == nil:
 		return "standalone"
-	case p.leads():
+	case p.isLeader():
 		return "leader"
 	case !p.servers().IsVoter(p.o.Self):
 		return "observer"
@@ -137,6 +137,6 @@ func (p *Peer) onRoleEnded(c actor.Context, m *role.Ended) {
 	p.role = nil
 	p.route.Store(nil)
 	p.position.RestoreRetainedState(m.CarryOver)
-	p.created = append(p.created, m.CreatedSessions...)
+	p.offlineSessions = append(p.offlineSessions, m.CreatedSessions...)
 	p.perform(c, p.node.RoleEnded(zab.RoleEnded{Reason: m.Reason, NeedSnapshot: m.NeedSnapshot, Halt: m.Halt, SuspendCandidacy: m.SuspendCandidacy}))
 }

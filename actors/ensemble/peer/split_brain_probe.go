@@ -65,8 +65,8 @@ func (p *Peer) withLineage(o *link.Options) {
 	}
 }
 
-// describe describes another ensemble for operators, from the lineage of one of its members.
-func describe(l peermsg.SplitBrainInfo) string {
+// describeEnsemble describes another ensemble for operators, from the lineage of one of its members.
+func describeEnsemble(l peermsg.SplitBrainInfo) string {
 	state := "without a quorum"
 	switch {
 	case l.Fenced:
@@ -86,8 +86,8 @@ func (p *Peer) duplicateReason(address string) health.Reason {
 	return reason.DuplicateID.New(p.o.Self, fmt.Sprintf("%.255q", address))
 }
 
-// explain converts the node state machine's diagnosis of why this server is unavailable into a message for operators.
-func (p *Peer) explain(d node.Diagnosis) health.Reason {
+// explainUnavailability converts the node state machine's diagnosis of why this server is unavailable into a message for operators.
+func (p *Peer) explainUnavailability(d node.Diagnosis) health.Reason {
 	var diverged health.Reason
 	if p.divergence != "" {
 		diverged = health.Reason{Code: reason.LogDiverged.Code(), Text: p.divergence}

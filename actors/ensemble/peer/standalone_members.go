@@ -24,7 +24,7 @@ func (p *Peer) checkStandalone(c actor.Context) {
 	if p.o.Ensemble == nil {
 		return
 	}
-	later(c, standaloneCheckInterval, &checkStandalone{})
+	sendAfter(c, standaloneCheckInterval, &checkStandalone{})
 }
 
 func (p *Peer) onCheckStandalone(c actor.Context) {
@@ -52,10 +52,10 @@ func (p *Peer) onAnswered(m *standaloneChecked) {
 	logged, known := p.standaloneMembers[m.peer]
 	switch {
 	case p.reachable[m.peer]:
-	case !m.alone && known:
+	case !m.standalone && known:
 		delete(p.standaloneMembers, m.peer)
 		p.o.Ensemble.SetPeerWarning(m.peer, health.Reason{})
-	case m.alone && time.Since(logged) >= standaloneLogInterval:
+	case m.standalone && time.Since(logged) >= standaloneLogInterval:
 		p.standaloneMembers[m.peer] = time.Now()
 		what := reason.SplitBrain.New(fmt.Sprintf("server %d, which runs standalone", m.peer))
 		p.o.Ensemble.SetPeerWarning(m.peer, what)

@@ -26,22 +26,22 @@ const (
 
 // scheduleStatusReport schedules the next report of why this server is unavailable.
 func (p *Peer) scheduleStatusReport(c actor.Context, in, logAfter time.Duration) {
-	later(c, in, &statusReportDue{p.since, logAfter})
+	sendAfter(c, in, &statusReportDue{p.unavailableSince, logAfter})
 }
 
 // onStatusReport reports why this server is unavailable, and logs it at a lower rate. It also drives the switch to read-only
 // mode and the client port probes.
 func (p *Peer) onStatusReport(c actor.Context, m *statusReportDue) {
-	if p.node.IsServing() || p.node.Halted() || p.node.Stopped() || m.since != p.since {
+	if p.node.IsServing() || p.node.Halted() || p.node.Stopped() || m.since != p.unavailableSince {
 		return
 	}
 	p.enterReadOnly(c)
 	p.probeClientPorts(c)
-	o, waited, logAfter := p.unavailability(), time.Since(p.since), m.logAfter
-	c.Send(c.Parent(), &Unavailable{health.Reason{Code: o.why.Code, Text: o.String()}})
+	o, waited, logAfter := p.unavailability(), time.Since(p.unavailableSince), m.logAfter
+	c.Send(c.Parent(), &Unavailable{health.Reason{Code: o.reason.Code, Text: o.String()}})
 	if waited >= logAfter {
 		logAfter = waited + laterLogged
-		e := p.o.Logger.Warn().Str("code", o.why.Code).Dur("for_ms", waited).
+		e := p.o.Logger.Warn().Str("code", o.reason.Code).Dur("for_ms", waited).
 			Ints64("unreachable", role.ServerIDsForLog(o.Unreachable)).Ints64("empty", role.ServerIDsForLog(o.EmptyVoters))
 		if o.QuorumSize > 0 {
 			e.Int("needed", o.QuorumSize)
@@ -53,7 +53,7 @@ func (p *Peer) onStatusReport(c actor.Context, m *statusReportDue) {
 		if p.readOnly != nil {
 			served = "only reads are served: "
 		}
-		e.Msg(served + o.why.Text)
+		e.Msg(served + o.reason.Text)
 	}
 	p.scheduleStatusReport(c, nextReminder, logAfter)
 }
@@ -61,12 +61,12 @@ func (p *Peer) onStatusReport(c actor.Context, m *statusReportDue) {
 // unavailability describes why a server is unavailable.
 type unavailability struct {
 	node.Diagnosis
-	why health.Reason
+	reason health.Reason
 }
 
 func (p *Peer) unavailability() *unavailability {
 	d := p.node.Diagnose(&p.position)
-	return &unavailability{d, p.explain(d)}
+	return &unavailability{d, p.explainUnavailability(d)}
 }
 
 func (o *unavailability) String() string {
@@ -84,9 +84,9 @@ func (o *unavailability) String() string {
 		details = append(details, fmt.Sprint("voters needed: ", o.QuorumSize))
 	}
 	if len(details) == 0 {
-		return o.why.Text
+		return o.reason.Text
 	}
-	return fmt.Sprintf("%s (%s)", o.why.Text, strings.Join(details, "; "))
+	return fmt.Sprintf("%s (%s)", o.reason.Text, strings.Join(details, "; "))
 }
 
 // formatIDs formats server ids, separated by spaces.

@@ -61,7 +61,7 @@ func TestUnavailableReason_ExplainsEachUnreachableServer(t *testing.T) {
 	for id := range wire.ServerID(2) {
 		p.node.Received(2+id, &peermsg.Notification{LogPosition: peermsg.LogPosition{LostLog: true}})
 	}
-	if got := p.unavailability().why; got != reason.QuorumDataLost.New() {
+	if got := p.unavailability().reason; got != reason.QuorumDataLost.New() {
 		t.Errorf("reason = %v, want quorum_data_lost", got)
 	}
 }
@@ -96,7 +96,7 @@ func TestUnavailableReason_NamesFormerVoters(t *testing.T) {
 	for id := range wire.ServerID(2) {
 		p.node.Received(4+id, &peermsg.Notification{LogPosition: peermsg.LogPosition{LostLog: true}})
 	}
-	if got := p.unavailability().why; got != reason.FormerQuorumLost.New("2 3") {
+	if got := p.unavailability().reason; got != reason.FormerQuorumLost.New("2 3") {
 		t.Errorf("got reason %q, want FormerQuorumLost for servers 2 and 3", got)
 	}
 }
@@ -114,7 +114,7 @@ func TestUnavailableReason_NamesObserverWithOnlyCopyOfData(t *testing.T) {
 		for id := range wire.ServerID(2) {
 			p.node.Received(1+id, &peermsg.Notification{LogPosition: peermsg.LogPosition{LastZxid: last, LostLog: last == 0}})
 		}
-		if got := p.unavailability().why; got != want {
+		if got := p.unavailability().reason; got != want {
 			t.Errorf("with the voters at zxid %v: got reason %q, want %q", last, got, want)
 		}
 	}
@@ -125,7 +125,7 @@ func TestUnavailableReason_NamesDataConflictThatPreventsAQuorum(t *testing.T) {
 	p := New(Options{Self: 1, Ensemble: unreachableEnsemble{conflicts: map[wire.ServerID]health.Reason{2: conflict}},
 		RecoveredLog: zab.RetainedState{Config: quorum.Config{Voters: []wire.ServerID{1, 2, 3}}}})
 	want := health.Reason{Code: "restore_conflict", Text: conflict.Text + "; " + reason.PeerDown.Format(3, "a:1")}
-	if got := p.unavailability().why; got != want {
+	if got := p.unavailability().reason; got != want {
 		t.Errorf("reason = %#v, want %#v", got, want)
 	}
 }

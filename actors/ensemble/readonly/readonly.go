@@ -16,8 +16,8 @@ import (
 	"troupe/wire"
 )
 
-// tickEvery is how often the actor looks for sessions that have expired.
-const tickEvery = 2 * sessions.TouchForwardInterval
+// tickInterval is how often the actor looks for sessions that have expired.
+const tickInterval = 2 * sessions.TouchForwardInterval
 
 // Messages that the actor sends to itself.
 type (
@@ -45,7 +45,7 @@ type Role struct {
 // New returns a Role actor.
 func New(o Options) *Role {
 	r := &Role{o: o, started: time.Now()}
-	r.sessions = sessions.NewReadOnlySessions(o.Self, o.LocalSessions.Sessions(), o.ClusterVersion, tickEvery, r.now(), o.WallMillis)
+	r.sessions = sessions.NewReadOnlySessions(o.Self, o.LocalSessions.Sessions(), o.ClusterVersion, tickInterval, r.now(), o.WallMillis)
 	return r
 }
 
@@ -75,15 +75,15 @@ func (r *Role) Receive(c actor.Context) {
 		over := r.sessions.Tick(r.now())
 		r.o.LocalSessions.ReportMetrics()
 		r.o.LocalSessions.ReportExpired(c, r.o.Tree, over)
-		r.tickLater(c)
+		r.scheduleTick(c)
 	case *actor.Started:
-		r.tickLater(c)
+		r.scheduleTick(c)
 	case *actor.Stopping:
 		r.timer.Stop()
 	}
 }
 
-func (r *Role) tickLater(c actor.Context) {
+func (r *Role) scheduleTick(c actor.Context) {
 	self, root := c.Self(), c.ActorSystem().Root
-	r.timer = time.AfterFunc(tickEvery, func() { root.Send(self, tick{}) })
+	r.timer = time.AfterFunc(tickInterval, func() { root.Send(self, tick{}) })
 }

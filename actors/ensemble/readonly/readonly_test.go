@@ -21,7 +21,7 @@ func TestReadOnlyMode_PausesLocalSessionTimeouts(t *testing.T) {
 	New(Options{Self: 1, LocalSessions: local, ClusterVersion: schema.MaxClusterVersion})
 	at := time.Duration(0)
 	expired := func() (n int) {
-		for end := max(at, local.Now()) + time.Minute; at < end; at += tickEvery {
+		for end := max(at, local.Now()) + time.Minute; at < end; at += tickInterval {
 			n += len(local.Sessions().Tick(at))
 		}
 		return n

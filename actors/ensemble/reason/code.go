@@ -10,7 +10,7 @@ import (
 const Unknown = "unavailable"
 
 // Code returns the reason's stable code.
-func (k Kind) Code() string { return table[k].code }
+func (k Kind) Code() string { return reasonTexts[k].code }
 
 // FromError returns the reason that an error wraps, or else the error's text with the code Unknown.
 func FromError(err error) health.Reason {

@@ -139,17 +139,17 @@ const (
 	// LatentCorruption warns of corrupt files. This server still serves clients from memory. The arguments are the
 	// corruption, and how it is repaired.
 	LatentCorruption
-	kinds
+	numKinds
 )
 
 // FormerlyStandalone describes this server in a ClusterIDMismatch, if its data are from running standalone.
 const FormerlyStandalone = "this server (which ran standalone)"
 
-// entry is a reason's code and sentence: the cause and, if there is one, the remedy. Both are format strings with %v
+// reasonText is a reason's code and sentence: the cause and, if there is one, the remedy. Both are format strings with %v
 // verbs. Scripts and alerts depend on codes, so a released code never changes. Several reasons may share a code.
-type entry struct{ code, cause, remedy string }
+type reasonText struct{ code, cause, remedy string }
 
-var table = [kinds]entry{
+var reasonTexts = [numKinds]reasonText{
 	NoQuorum: {"no_quorum", "too few voters can be reached",
 		"run 'troupe status' on the other voters, and start any that is stopped"},
 	PeerUnresolved:  {"peer_unresolved", "server %v: host name %v does not resolve", "correct its address or the DNS record"},
@@ -257,19 +257,19 @@ func (k Kind) WithDetails(details []string) health.Reason {
 	if len(details) == 0 {
 		return k.New()
 	}
-	return health.Reason{Code: k.Code(), Text: table[k].cause + "; " + strings.Join(details, "; ")}
+	return health.Reason{Code: k.Code(), Text: reasonTexts[k].cause + "; " + strings.Join(details, "; ")}
 }
 
 func (k Kind) format() string {
-	if table[k].remedy == "" {
-		return table[k].cause
+	if reasonTexts[k].remedy == "" {
+		return reasonTexts[k].cause
 	}
-	return table[k].cause + "; " + table[k].remedy
+	return reasonTexts[k].cause + "; " + reasonTexts[k].remedy
 }
 
 // AllTemplates returns all reasons, with {} in place of each argument.
 func AllTemplates() (all []health.Reason) {
-	for k := range kinds {
+	for k := range numKinds {
 		all = append(all, health.Reason{Code: k.Code(), Text: strings.ReplaceAll(k.format(), "%v", "{}")})
 	}
 	return all

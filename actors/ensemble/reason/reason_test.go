@@ -21,7 +21,7 @@ func TestTable_EveryReasonIsOneUniqueLineWithACode(t *testing.T) {
 // TestTable_RemediesThatMentionDataDirAlsoMentionDataLogDir: a remedy that moves data out of dataDir must also name
 // dataLogDir, because the server would otherwise rebuild the data from the log.
 func TestTable_RemediesThatMentionDataDirAlsoMentionDataLogDir(t *testing.T) {
-	for k, l := range table {
+	for k, l := range reasonTexts {
 		if Kind(k) != LogDiverged && strings.Count(l.remedy, "dataDir") != strings.Count(l.remedy, "dataDir and dataLogDir") {
 			t.Errorf("remedy %q names dataDir without dataLogDir", l.remedy)
 		}

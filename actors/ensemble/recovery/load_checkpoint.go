@@ -64,8 +64,8 @@ func pipeline[T any](read func(hand func(item T, bytes int) error) error, use fu
 	return unread
 }
 
-// load loads the checkpoint's nodes and sessions into a tree, and finds its newest write.
-func load(state *snapshot.Snapshot, newest *lastWrite) (*znode.Loader, error) {
+// loadSnapshot loads the checkpoint's nodes and sessions into a tree, and finds its newest write.
+func loadSnapshot(state *snapshot.Snapshot, newest *lastWrite) (*znode.Loader, error) {
 	l := znode.NewLoader()
 	sessions := make(map[wire.SessionID]schema.Session)
 	if err := loadNodes(state, l, sessions, newest); err != nil {

@@ -24,7 +24,7 @@ type chunk struct {
 	paths   []byte
 	nodes   []loadingNode
 	err     error
-	checked chan struct{} // signaled once the znodes are decoded and hashed, or decoding has failed
+	decoded chan struct{} // signaled once the znodes are decoded and hashed, or decoding has failed
 }
 
 // loadingNode is a node that is being loaded.
@@ -32,31 +32,31 @@ type loadingNode struct {
 	path     string
 	valueEnd int // end offset of the node's value in part.bytes
 	pathEnd  int // end offset of the node's path in part.paths
-	z        schema.Znode
+	znode    schema.Znode
 	digest   uint64
 }
 
 // chunkChannels holds the channels of the checkpoint loading pipeline. The reader sends each chunk both to the decoders and to
 // the inserting goroutine, which recycles the chunk once its znodes are in the tree.
 type chunkChannels struct {
-	unchecked, read, spare chan *chunk
-	stop                   chan struct{} // closed when the loading has ended or failed
-	err                    error         // the error that ended the reading; valid once read is closed
+	undecoded, read, free chan *chunk
+	stop                  chan struct{} // closed when the loading has ended or failed
+	err                   error         // the error that ended the reading; valid once read is closed
 }
 
 // loadNodes loads all nodes into the tree, and the sessions into a map.
 func loadNodes(state *snapshot.Snapshot, l *znode.Loader, sessions map[wire.SessionID]schema.Session, newest *lastWrite) error {
 	workers := runtime.GOMAXPROCS(0)
 	most := 2*workers + batchesAhead
-	p := &chunkChannels{unchecked: make(chan *chunk, most), read: make(chan *chunk, most), spare: make(chan *chunk, most), stop: make(chan struct{})}
+	p := &chunkChannels{undecoded: make(chan *chunk, most), read: make(chan *chunk, most), free: make(chan *chunk, most), stop: make(chan struct{})}
 	for range most {
-		p.spare <- &chunk{checked: make(chan struct{}, 1)}
+		p.free <- &chunk{decoded: make(chan struct{}, 1)}
 	}
 	for range workers {
 		go func() {
-			for chunk := range p.unchecked {
+			for chunk := range p.undecoded {
 				chunk.err = chunk.decode()
-				chunk.checked <- struct{}{}
+				chunk.decoded <- struct{}{}
 			}
 		}()
 	}
@@ -67,16 +67,16 @@ func loadNodes(state *snapshot.Snapshot, l *znode.Loader, sessions map[wire.Sess
 		}
 	}()
 	for chunk := range p.read {
-		if <-chunk.checked; chunk.err != nil {
+		if <-chunk.decoded; chunk.err != nil {
 			return chunk.err
 		}
 		for i := range chunk.nodes {
-			newest.observe(chunk.nodes[i].path, &chunk.nodes[i].z)
+			newest.observe(chunk.nodes[i].path, &chunk.nodes[i].znode)
 		}
 		if err := chunk.insert(l); err != nil {
 			return err
 		}
-		p.spare <- chunk
+		p.free <- chunk
 	}
 	return p.err
 }
@@ -84,8 +84,8 @@ func loadNodes(state *snapshot.Snapshot, l *znode.Loader, sessions map[wire.Sess
 // readAll reads all nodes, by path in byte order, and all sessions.
 func (p *chunkChannels) readAll(state *snapshot.Snapshot, sessions map[wire.SessionID]schema.Session) {
 	defer close(p.read)
-	defer close(p.unchecked)
-	now := <-p.spare
+	defer close(p.undecoded)
+	now := <-p.free
 	p.err = state.LoadZeroCopy(func(path, value []byte) error {
 		now.add(path, value)
 		if len(now.nodes) < chunkNodes && len(now.bytes)+len(now.paths) < chunkBytes {
@@ -93,7 +93,7 @@ func (p *chunkChannels) readAll(state *snapshot.Snapshot, sessions map[wire.Sess
 		}
 		p.dispatch(now)
 		select {
-		case now = <-p.spare:
+		case now = <-p.free:
 			return nil
 		case <-p.stop:
 			return errAbandoned
@@ -107,7 +107,7 @@ func (p *chunkChannels) readAll(state *snapshot.Snapshot, sessions map[wire.Sess
 // dispatch sends a filled part to the decoding goroutines and to the inserting goroutine. It never blocks, since both
 // channels have capacity for all parts.
 func (p *chunkChannels) dispatch(now *chunk) {
-	p.unchecked <- now
+	p.undecoded <- now
 	p.read <- now
 }
 
@@ -123,10 +123,10 @@ func (p *chunk) decode() error {
 	for i := range p.nodes {
 		n := &p.nodes[i]
 		n.path = paths[from:n.pathEnd]
-		if err := n.z.Unpack(p.bytes[begin:n.valueEnd]); err != nil {
+		if err := n.znode.Unpack(p.bytes[begin:n.valueEnd]); err != nil {
 			return fmt.Errorf("%w: cannot load znode %s from the checkpoint: %w", persistence.ErrDamaged, n.path, err)
 		}
-		n.digest, begin, from = znode.Digest(n.path, &n.z), n.valueEnd, n.pathEnd
+		n.digest, begin, from = znode.Digest(n.path, &n.znode), n.valueEnd, n.pathEnd
 	}
 	return nil
 }
@@ -134,7 +134,7 @@ func (p *chunk) decode() error {
 // insert inserts copies of the part's znodes into the tree, and resets the part for reuse.
 func (p *chunk) insert(l *znode.Loader) error {
 	for i := range p.nodes {
-		if n := &p.nodes[i]; !l.AddNodeWithDigest(n.path, &n.z, n.digest) {
+		if n := &p.nodes[i]; !l.AddNodeWithDigest(n.path, &n.znode, n.digest) {
 			return fmt.Errorf("%w: the checkpoint contains znode %s, but its parent is missing", persistence.ErrDamaged, n.path)
 		}
 	}

@@ -17,19 +17,19 @@ const minRetainedLogBytes = 128 << 20
 // RetainingLog is a store's active log, as the log actor uses it. It is never trimmed to less than minRetainedLogBytes.
 type RetainingLog struct {
 	*persistence.Store
-	checkpointed atomic.Bool // there is a checkpoint
+	hasCheckpoint atomic.Bool // there is a checkpoint
 }
 
 // NewRetainingLog returns the log of recovered data.
 func NewRetainingLog(m *Data) *RetainingLog {
 	l := &RetainingLog{Store: m.Store}
-	l.checkpointed.Store(m.CheckpointZxid > 0)
+	l.hasCheckpoint.Store(m.CheckpointZxid > 0)
 	return l
 }
 
 // Trim implements txlog.Disk.
 func (l *RetainingLog) Trim(below wire.Zxid) error {
-	l.checkpointed.Store(true)
+	l.hasCheckpoint.Store(true)
 	below = min(below, l.Log().TrimLimit(minRetainedLogBytes))
 	if below == 0 {
 		return nil
@@ -40,7 +40,7 @@ func (l *RetainingLog) Trim(below wire.Zxid) error {
 // ReadEntries implements txlog.Disk. If there is a checkpoint, it refuses to read the log from its beginning, so that
 // an empty learner gets a snapshot instead. A snapshot is never larger than the whole log, and often much smaller.
 func (l *RetainingLog) ReadEntries(from wire.Zxid, maxBytes int) ([]schema.Entry, error) {
-	if from <= 1 && l.checkpointed.Load() {
+	if from <= 1 && l.hasCheckpoint.Load() {
 		return nil, persistence.ErrLogTrimmed
 	}
 	return readActive(l.Store, func(log *wal.Log) ([]schema.Entry, error) { return log.Read(from, maxBytes) })

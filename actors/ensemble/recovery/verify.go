@@ -133,7 +133,7 @@ func VerifyCheckpoint(dir string) (zxid wire.Zxid, pairID string, err error) {
 func (r *Data) loadCheckpoint() error {
 	zxid, digest := r.Snapshot().ZxidAndDigest()
 	r.CheckpointZxid = zxid
-	l, err := load(r.Snapshot(), &r.lastWrite)
+	l, err := loadSnapshot(r.Snapshot(), &r.lastWrite)
 	if err != nil {
 		return err
 	}

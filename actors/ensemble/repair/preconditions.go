@@ -55,16 +55,16 @@ func CheckRepairable(cfg *config.Config, err error, now time.Time) error {
 			"check its disk, controller and memory, and replace the faulty part; then %s",
 			rules.MaxRepairs, rules.RepairWindow.Hours(), byHand)
 	}
-	return &refused{DescribeDamage(err) + ". " + remedy, err}
+	return &repairRefusedError{DescribeDamage(err) + ". " + remedy, err}
 }
 
-type refused struct {
+type repairRefusedError struct {
 	text   string
 	damage error
 }
 
-func (r *refused) Error() string { return r.text }
-func (r *refused) Unwrap() error { return r.damage }
+func (r *repairRefusedError) Error() string { return r.text }
+func (r *repairRefusedError) Unwrap() error { return r.damage }
 
 // HasPeers reports whether other servers may have a copy of this server's data.
 func HasPeers(cfg *config.Config) bool {

@@ -9,10 +9,10 @@ import (
 )
 
 const (
-	// scrubRate is the scrub's maximum read rate, in bytes per second. The scrub sleeps after every scrubStep bytes, so
+	// scrubRate is the scrub's maximum read rate, in bytes per second. The scrub sleeps after every scrubChunkBytes bytes, so
 	// that an fsync of the WAL never waits behind more than one small read.
-	scrubRate = 4 << 20
-	scrubStep = 64 << 10
+	scrubRate       = 4 << 20
+	scrubChunkBytes = 64 << 10
 	// firstScrubDelay is the time from a start to the first scrub.
 	firstScrubDelay = time.Minute
 	// sizeCheckInterval is how often the files' sizes are checked between scrubs.
@@ -36,7 +36,7 @@ func (r *Repairer) scrub(ctx context.Context, store *persistence.Store) {
 		} else if time.Now().Before(due) {
 			continue
 		}
-		switch err := store.Scrub(r.pacer(ctx)); {
+		switch err := store.Scrub(r.scrubRateLimiter(ctx)); {
 		case ctx.Err() != nil, errors.Is(err, persistence.ErrClosed):
 		case err == nil:
 			r.Metrics.Disk.LastScrub.Store(time.Now().Unix())
@@ -50,13 +50,13 @@ func (r *Repairer) scrub(ctx context.Context, store *persistence.Store) {
 	}
 }
 
-// pacer returns a rate limiter that the scrub calls after each read, to keep one pass at or below scrubRate.
-func (r *Repairer) pacer(ctx context.Context) func(bytes int) error {
+// scrubRateLimiter returns a rate limiter that the scrub calls after each read, to keep one pass at or below scrubRate.
+func (r *Repairer) scrubRateLimiter(ctx context.Context) func(bytes int) error {
 	owed := 0
 	return func(bytes int) error {
 		r.Metrics.Disk.ScrubBytes.Add(int64(bytes))
 		owed += bytes
-		if owed < scrubStep {
+		if owed < scrubChunkBytes {
 			return ctx.Err()
 		}
 		pause := time.Duration(owed) * time.Second / scrubRate

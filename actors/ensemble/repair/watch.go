@@ -41,20 +41,20 @@ type Replica struct {
 	Root  *actor.RootContext
 }
 
-// watcher watches one incarnation of the replica. All that touches the disk runs in goroutines of its own, so that the
+// diskWatcher watches one incarnation of the replica. All that touches the disk runs in goroutines of its own, so that the
 // watcher can report a disk that hangs.
-type watcher struct {
+type diskWatcher struct {
 	*Repairer
 	Replica
-	probeError atomic.Pointer[error] // the error of the last test write
-	requested  atomic.Bool           // 'troupe repair' has asked for a rewrite
+	probeError       atomic.Pointer[error] // the error of the last test write
+	rewriteRequested atomic.Bool           // 'troupe repair' has asked for a rewrite
 
-	running       chan rewriteResult // not nil while a rewrite is in progress
-	notBefore     time.Time          // the earliest time of the next rewrite
-	backoff       time.Duration
-	obstacle      error // why the last rewrite failed
-	lost, damaged bool  // whether these faults have been logged
-	stalled       bool
+	running                  chan rewriteResult // not nil while a rewrite is in progress
+	notBefore                time.Time          // the earliest time of the next rewrite
+	backoff                  time.Duration
+	lastRewriteErr           error // why the last rewrite failed
+	lossLogged, damageLogged bool  // whether these faults have been logged
+	stalled                  bool
 }
 
 type rewriteResult struct {
@@ -70,7 +70,7 @@ type rewriteResult struct {
 func (r *Repairer) Watch(ctx context.Context, replica Replica) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	w := &watcher{Repairer: r, Replica: replica, backoff: minRewriteBackoff}
+	w := &diskWatcher{Repairer: r, Replica: replica, backoff: minRewriteBackoff}
 	go r.scrub(ctx, replica.Store)
 	go w.probe(ctx)
 	ticker := time.NewTicker(watchInterval)
@@ -79,7 +79,7 @@ func (r *Repairer) Watch(ctx context.Context, replica Replica) {
 		changed, c := w.Store.Changed(), w.Store.Condition()
 		w.logFaults(c)
 		w.startRewriteIfDue(c)
-		w.publish(w.describe(c))
+		w.publish(w.describeFault(c))
 		select {
 		case <-ctx.Done():
 			return
@@ -94,12 +94,12 @@ func (r *Repairer) Watch(ctx context.Context, replica Replica) {
 }
 
 // probe does the periodic checks that wait for the disk.
-func (w *watcher) probe(ctx context.Context) {
+func (w *diskWatcher) probe(ctx context.Context) {
 	nextProbe, nextTrim := time.Now().Add(probeInterval), time.Now()
 	for sleep(ctx, watchInterval) == nil {
 		w.Store.CheckPresence()
 		if damage := persistence.TakeRewriteRequest(w.Config.DataDir); damage != nil {
-			w.requested.Store(true)
+			w.rewriteRequested.Store(true)
 			w.Store.ReportDamage(damage)
 		}
 		if time.Now().After(nextProbe) {
@@ -114,12 +114,12 @@ func (w *watcher) probe(ctx context.Context) {
 	}
 }
 
-func (w *watcher) logFaults(c persistence.Condition) {
-	if c.Lost != nil && !w.lost {
+func (w *diskWatcher) logFaults(c persistence.Condition) {
+	if c.Lost != nil && !w.lossLogged {
 		w.notBefore = time.Now().Add(lostDelay)
 		w.Log.Error().Str("code", "disk_lost").Err(c.Lost).Msg("data files are gone; this server acknowledges no write until they are back, so do not restart it")
 	}
-	if c.Damage != nil && !w.damaged {
+	if c.Damage != nil && !w.damageLogged {
 		w.Log.Error().Str("code", "latent_damage").Str("damage", DescribeDamage(c.Damage)).
 			Msg("data files are damaged; this server keeps serving from memory, so do not restart it until they are repaired")
 	}
@@ -127,10 +127,10 @@ func (w *watcher) logFaults(c persistence.Condition) {
 	if stall > stallTimeout && !w.stalled {
 		w.Log.Error().Str("code", "disk_stalled").Dur("waited_ms", stall).Msg("a write to the disk hangs; this server does not count as healthy until it completes")
 	}
-	w.lost, w.damaged, w.stalled = c.Lost != nil, c.Damage != nil, stall > stallTimeout
+	w.lossLogged, w.damageLogged, w.stalled = c.Lost != nil, c.Damage != nil, stall > stallTimeout
 }
 
-func (w *watcher) startRewriteIfDue(c persistence.Condition) {
+func (w *diskWatcher) startRewriteIfDue(c persistence.Condition) {
 	cause := c.Lost
 	if cause == nil {
 		cause = c.Damage
@@ -138,13 +138,13 @@ func (w *watcher) startRewriteIfDue(c persistence.Condition) {
 	if cause == nil || w.running != nil {
 		return
 	}
-	if !w.requested.Swap(false) && (!w.Config.AutoRepair || time.Now().Before(w.notBefore)) {
+	if !w.rewriteRequested.Swap(false) && (!w.Config.AutoRepair || time.Now().Before(w.notBefore)) {
 		return
 	}
 	done := make(chan rewriteResult, 1)
 	w.running = done
-	if !errors.Is(w.obstacle, persistence.ErrNoDirectory) {
-		w.obstacle = nil
+	if !errors.Is(w.lastRewriteErr, persistence.ErrNoDirectory) {
+		w.lastRewriteErr = nil
 	}
 	go func() {
 		result, began := rewriteResult{cause: cause, err: w.Store.CheckRewritable()}, time.Now()
@@ -159,10 +159,10 @@ func (w *watcher) startRewriteIfDue(c persistence.Condition) {
 	}()
 }
 
-func (w *watcher) onRewritten(r rewriteResult) {
-	w.running, w.obstacle = nil, nil
+func (w *diskWatcher) onRewritten(r rewriteResult) {
+	w.running, w.lastRewriteErr = nil, nil
 	if errors.Is(r.err, persistence.ErrNoDirectory) { // nothing was written, so there is no need to back off
-		w.obstacle, w.notBefore = r.err, time.Now().Add(watchInterval)
+		w.lastRewriteErr, w.notBefore = r.err, time.Now().Add(watchInterval)
 		return
 	}
 	if time.Since(w.notBefore) > maxRewriteBackoff {
@@ -172,25 +172,25 @@ func (w *watcher) onRewritten(r rewriteResult) {
 	w.backoff = min(2*w.backoff, maxRewriteBackoff)
 	switch {
 	case r.switched:
-		w.lost, w.damaged = false, false
+		w.lossLogged, w.damageLogged = false, false
 		w.Log.Warn().Str("code", "disk_repair").Str("damage", DescribeDamage(r.cause)).Str("source", "memory").Str("quarantine", r.quarantine).
 			AnErr("quarantine_error", r.err).Int64("repairs", w.Metrics.Disk.Repairs.Load()).Dur("took_ms", r.took).
 			Msg("automatic repair: the data files are rewritten from memory, and no write is lost; check this server's disk")
 	case !errors.Is(r.err, persistence.ErrClosed):
-		w.obstacle = r.err
+		w.lastRewriteErr = r.err
 		w.Log.Error().Str("code", "disk_repair_failed").Err(r.err).Dur("retry_ms", time.Until(w.notBefore)).
 			Msg("cannot rewrite the data files from memory; this server keeps running")
 	}
 }
 
-// describe returns the disk's fault for the ensemble's health, and the warning for operators.
-func (w *watcher) describe(c persistence.Condition) (peermsg.DiskFault, health.Reason) {
+// describeFault returns the disk's fault for the ensemble's health, and the warning for operators.
+func (w *diskWatcher) describeFault(c persistence.Condition) (peermsg.DiskFault, health.Reason) {
 	next := "they are being rewritten from memory"
 	switch {
-	case errors.Is(w.obstacle, persistence.ErrNoDirectory):
-		next = w.obstacle.Error() + ", and the server rewrites its files from memory"
-	case w.obstacle != nil:
-		next = fmt.Sprintf("%s: %v", RewriteFailedText, w.obstacle)
+	case errors.Is(w.lastRewriteErr, persistence.ErrNoDirectory):
+		next = w.lastRewriteErr.Error() + ", and the server rewrites its files from memory"
+	case w.lastRewriteErr != nil:
+		next = fmt.Sprintf("%s: %v", RewriteFailedText, w.lastRewriteErr)
 	case !w.Config.AutoRepair && w.running == nil:
 		next = fmt.Sprintf("to rewrite them from memory, run '%s'", RepairCommand(w.Config))
 	}

@@ -47,7 +47,7 @@ func (r *Resolver) load() {
 		r.o.Log.Warn().Str("code", "dns_cache_unreadable").Err(err).Msg("the last known addresses of the other servers cannot be read from disk, so this server depends on DNS to find its peers")
 		return
 	}
-	r.saved = text
+	r.savedText = text
 	for line := range strings.Lines(text) {
 		if fields := strings.Fields(line); len(fields) > 2 {
 			e := r.entry(query{fields[1], fields[0] == kindSRV})
@@ -58,20 +58,20 @@ func (r *Resolver) load() {
 
 // save stores the answers if they have changed.
 func (r *Resolver) save() {
-	r.saving.Lock()
-	defer r.saving.Unlock()
+	r.saveMu.Lock()
+	defer r.saveMu.Unlock()
 	if r.o.CacheStore == nil || r.ctx.Err() != nil {
 		return
 	}
 	text := r.text()
-	if text == r.saved {
+	if text == r.savedText {
 		return
 	}
 	err := r.o.CacheStore.Save(text)
 	if errors.Is(err, fs.ErrNotExist) {
 		return // the data directory does not exist yet; the next lookup tries to save again
 	}
-	if r.saved = text; err != nil {
+	if r.savedText = text; err != nil {
 		r.o.Log.Warn().Str("code", "dns_cache_unwritable").Err(err).Msg("the addresses of the other servers cannot be stored on disk; after a restart, this server may not find its peers while DNS is down")
 	}
 }
@@ -82,7 +82,7 @@ func (r *Resolver) text() string {
 	var lines []string
 	for q, e := range r.entries {
 		kind := kindHost
-		if q.srv {
+		if q.isSRV {
 			kind = kindSRV
 		} else if e.absolute {
 			kind = kindTarget

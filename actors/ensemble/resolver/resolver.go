@@ -24,7 +24,7 @@ import (
 )
 
 const (
-	freshFor      = time.Second            // how long an answer is used without asking again
+	answerTTL     = time.Second            // how long an answer is used without asking again
 	staleAfter    = 200 * time.Millisecond // how long callers wait for a lookup before they get the cached answer
 	lookupTimeout = 2 * time.Minute        // allows for every name server, attempt and search domain of resolv.conf
 	minBackoff    = 250 * time.Millisecond
@@ -52,14 +52,14 @@ type Resolver struct {
 	mu      sync.Mutex
 	entries map[query]*entry
 
-	saving sync.Mutex
-	saved  string // the text that was last loaded from or saved to the CacheStore
+	saveMu    sync.Mutex
+	savedText string // the text that was last loaded from or saved to the CacheStore
 }
 
 // query is the cache key of a DNS query: for a host's IP addresses or, if srv is set, for SRV records.
 type query struct {
-	name string
-	srv  bool
+	name  string
+	isSRV bool
 }
 
 // entry is the state of one DNS query. Invariant: at most one of answers and err is set.
@@ -69,11 +69,11 @@ type entry struct {
 	absolute bool // the name is an SRV target, to which no search domain applies
 	stale    bool // the last lookup got no response
 
-	pending chan struct{} // closed when the lookup in progress ends; nil if there is none
-	began   time.Time     // when the lookup in flight began
-	due     time.Time     // when the next lookup may start
-	backoff time.Duration
-	used    time.Time
+	lookupDone      chan struct{} // closed when the lookup in progress ends; nil if there is none
+	lookupStartedAt time.Time     // when the lookup in flight began
+	nextLookupAt    time.Time     // when the next lookup may start
+	backoff         time.Duration
+	lastUsedAt      time.Time
 }
 
 // New returns a Resolver whose cache is preloaded from Options.CacheStore.
@@ -94,8 +94,8 @@ func New(o Options) *Resolver {
 
 // Close ends all lookups. Nothing is stored after it has returned.
 func (r *Resolver) Close() {
-	r.saving.Lock()
-	defer r.saving.Unlock()
+	r.saveMu.Lock()
+	defer r.saveMu.Unlock()
 	r.cancel()
 }
 
@@ -195,14 +195,14 @@ func (r *Resolver) Dial(ctx context.Context, address string) (net.Conn, error) {
 func (r *Resolver) resolve(ctx context.Context, q query) ([]string, error) {
 	r.mu.Lock()
 	e := r.entry(q)
-	if e.used = time.Now(); e.pending == nil && !e.used.Before(e.due) {
-		e.pending, e.began = make(chan struct{}), e.used
+	if e.lastUsedAt = time.Now(); e.lookupDone == nil && !e.lastUsedAt.Before(e.nextLookupAt) {
+		e.lookupDone, e.lookupStartedAt = make(chan struct{}), e.lastUsedAt
 		go r.refresh(q, e, e.absolute)
 	}
-	pending := e.pending
+	pending := e.lookupDone
 	var giveUp <-chan time.Time
 	if pending != nil && (e.answers != nil || e.err != nil) {
-		giveUp = time.After(time.Until(e.began.Add(staleAfter)))
+		giveUp = time.After(time.Until(e.lookupStartedAt.Add(staleAfter)))
 	}
 	r.mu.Unlock()
 	if pending != nil {
@@ -229,13 +229,13 @@ func (r *Resolver) entry(q query) *entry {
 	if len(r.entries) >= maxEntries {
 		var oldest query
 		for other, e := range r.entries {
-			if o := r.entries[oldest]; o == nil || e.used.Before(o.used) {
+			if o := r.entries[oldest]; o == nil || e.lastUsedAt.Before(o.lastUsedAt) {
 				oldest = other
 			}
 		}
 		delete(r.entries, oldest)
 	}
-	r.entries[q] = &entry{used: time.Now()}
+	r.entries[q] = &entry{lastUsedAt: time.Now()}
 	return r.entries[q]
 }
 
@@ -251,16 +251,16 @@ func (r *Resolver) refresh(q query, e *entry, absolute bool) {
 		e.answers, e.err = answers, err
 	}
 	if err == nil {
-		e.due, e.backoff = time.Now().Add(freshFor), 0
+		e.nextLookupAt, e.backoff = time.Now().Add(answerTTL), 0
 	} else {
 		e.backoff = min(max(minBackoff, 2*e.backoff), maxBackoff)
-		e.due = time.Now().Add(e.backoff)
+		e.nextLookupAt = time.Now().Add(e.backoff)
 	}
-	if q.srv {
+	if q.isSRV {
 		r.markAbsolute(answers)
 	}
-	pending, last, warn := e.pending, e.answers, e.stale && !wasStale
-	e.pending = nil
+	pending, last, warn := e.lookupDone, e.answers, e.stale && !wasStale
+	e.lookupDone = nil
 	r.mu.Unlock()
 	close(pending)
 	if warn && r.ctx.Err() == nil {
@@ -287,7 +287,7 @@ func (r *Resolver) lookup(q query, absolute bool) (answers []string, err error) 
 	if absolute {
 		name += "."
 	}
-	if q.srv {
+	if q.isSRV {
 		var records []*net.SRV
 		_, records, err = r.dns.LookupSRV(ctx, "", "", name)
 		for _, s := range records {

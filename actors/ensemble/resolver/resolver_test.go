@@ -84,13 +84,13 @@ func (r *Resolver) refreshNow(host string) *entry {
 	q := query{name: host}
 	r.mu.Lock()
 	e := r.entry(q)
-	for e.pending != nil {
-		pending := e.pending
+	for e.lookupDone != nil {
+		pending := e.lookupDone
 		r.mu.Unlock()
 		<-pending
 		r.mu.Lock()
 	}
-	e.pending = make(chan struct{})
+	e.lookupDone = make(chan struct{})
 	absolute := e.absolute
 	r.mu.Unlock()
 	r.refresh(q, e, absolute)
@@ -125,7 +125,7 @@ func TestLookupHost_ContinuesAfterCallerCancels(t *testing.T) {
 	cancel()
 	_, err := r.LookupHost(expired, "zk-0.zk.test.")
 	r.mu.Lock()
-	pending := r.entries[query{name: "zk-0.zk.test."}].pending
+	pending := r.entries[query{name: "zk-0.zk.test."}].lookupDone
 	r.mu.Unlock()
 	close(gate)
 	if !errors.As(err, new(*net.DNSError)) {
@@ -146,7 +146,7 @@ func TestLookupHost_BacksOffOnNXDOMAIN(t *testing.T) {
 			t.Errorf("backoff = %v, want %v", e.backoff, want)
 		}
 	}
-	e.due = e.due.Add(time.Hour) // so that the outcome does not depend on the machine's speed
+	e.nextLookupAt = e.nextLookupAt.Add(time.Hour) // so that the outcome does not depend on the machine's speed
 	n.set(func() { n.asked = nil })
 	for range 100 {
 		if _, err := r.LookupHost(t.Context(), "gone.test."); err == nil {

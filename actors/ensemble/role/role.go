@@ -82,11 +82,11 @@ type Send struct{ Messages [][]byte }
 // Outbox encodes an actor's messages to other servers. It buffers them until the actor has handled the current batch of
 // its mailbox (see supervise.BatchFlusher), and then sends them together.
 type Outbox struct {
-	senders *Senders
-	packer  *peermsg.Packer
-	waiting map[wire.ServerID]*Send
-	bytes   int // total size of the buffered messages
-	turn    *supervise.BatchFlusher
+	senders       *Senders
+	packer        *peermsg.Packer
+	buffered      map[wire.ServerID]*Send
+	bufferedBytes int // total size of the buffered messages
+	flusher       *supervise.BatchFlusher
 }
 
 // flushThreshold is the buffered size at which an Outbox flushes early, so that a lagging server can process the first
@@ -95,13 +95,13 @@ const flushThreshold = 256 << 10
 
 // NewOutbox makes an Outbox.
 func NewOutbox(s *Senders) *Outbox {
-	return &Outbox{senders: s, packer: peermsg.NewPacker(), waiting: make(map[wire.ServerID]*Send)}
+	return &Outbox{senders: s, packer: peermsg.NewPacker(), buffered: make(map[wire.ServerID]*Send)}
 }
 
 // WithBatchFlusher sets the BatchFlusher that schedules the flush of buffered messages, and returns o. Send requires a
 // flusher; SendNow does not.
 func (o *Outbox) WithBatchFlusher(t *supervise.BatchFlusher) *Outbox {
-	o.turn = t
+	o.flusher = t
 	return o
 }
 
@@ -111,30 +111,30 @@ func (o *Outbox) Send(c actor.Context, to wire.ServerID, msg peermsg.PeerMessage
 	if o.senders.Get(to) == nil {
 		return
 	}
-	s := o.waiting[to]
+	s := o.buffered[to]
 	if s == nil {
 		s = &Send{}
-		o.waiting[to] = s
+		o.buffered[to] = s
 	}
 	packed := o.packer.PackMessage(nil, msg)
 	s.Messages = append(s.Messages, packed)
-	if o.bytes += len(packed); o.bytes >= flushThreshold {
+	if o.bufferedBytes += len(packed); o.bufferedBytes >= flushThreshold {
 		o.Flush(c)
 	} else {
-		o.turn.Schedule(c)
+		o.flusher.Schedule(c)
 	}
 }
 
 // Flush sends all buffered messages.
 func (o *Outbox) Flush(c actor.SenderContext) {
-	for to, s := range o.waiting {
+	for to, s := range o.buffered {
 		// The sender is missing if the server was removed after the message was buffered.
 		if pid := o.senders.Get(to); pid != nil {
 			c.Send(pid, s)
 		}
 	}
-	clear(o.waiting)
-	o.bytes = 0
+	clear(o.buffered)
+	o.bufferedBytes = 0
 }
 
 // SendNow sends a message at once.

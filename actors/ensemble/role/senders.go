@@ -12,12 +12,12 @@ import (
 // Senders maps each other server's id to the actor that transmits messages to that server. Only one goroutine may call
 // Set; any goroutine may call Get concurrently.
 type Senders struct {
-	all atomic.Pointer[map[wire.ServerID]*actor.PID] // copy-on-write, so that Get needs no lock
+	byServer atomic.Pointer[map[wire.ServerID]*actor.PID] // copy-on-write, so that Get needs no lock
 }
 
 // Get returns the actor that transmits Send messages to the given server, or nil if there is none.
 func (s *Senders) Get(id wire.ServerID) *actor.PID {
-	if all := s.all.Load(); all != nil {
+	if all := s.byServer.Load(); all != nil {
 		return (*all)[id]
 	}
 	return nil
@@ -26,11 +26,11 @@ func (s *Senders) Get(id wire.ServerID) *actor.PID {
 // Set sets the actor for a server, or removes it if to is nil.
 func (s *Senders) Set(id wire.ServerID, to *actor.PID) {
 	next := make(map[wire.ServerID]*actor.PID)
-	if all := s.all.Load(); all != nil {
+	if all := s.byServer.Load(); all != nil {
 		maps.Copy(next, *all)
 	}
 	if next[id] = to; to == nil {
 		delete(next, id)
 	}
-	s.all.Store(&next)
+	s.byServer.Store(&next)
 }

@@ -25,24 +25,24 @@ const progressEvery = 2 * time.Second
 // Import imports the Apache ZooKeeper files in the data directories, unless this server has data of its own. It returns
 // the tree, or nil if there was nothing to import.
 func Import(cfg *config.Config, o persistence.Options, log zerolog.Logger) (*znode.Tree, error) {
-	files, err := find(cfg, o, log)
+	files, err := findZooKeeperFiles(cfg, o, log)
 	if err != nil {
 		return nil, err
 	}
 	if files == nil {
 		return nil, ensureReadme(cfg, o, log)
 	}
-	t := &takeover{cfg: cfg, log: log, files: files, began: time.Now()}
+	t := &importRun{cfg: cfg, log: log, files: files, startedAt: time.Now()}
 	return t.run(o)
 }
 
 // CheckImport is a dry run of Import: it reads ZooKeeper's files and returns the tree, but stores nothing.
 func CheckImport(cfg *config.Config, o persistence.Options, log zerolog.Logger) (*znode.Tree, error) {
-	files, err := find(cfg, o, log)
+	files, err := findZooKeeperFiles(cfg, o, log)
 	if files == nil || err != nil {
 		return nil, err
 	}
-	t := &takeover{cfg: cfg, log: log, files: files, began: time.Now()}
+	t := &importRun{cfg: cfg, log: log, files: files, startedAt: time.Now()}
 	found, err := t.read()
 	if err != nil {
 		return nil, err
@@ -50,8 +50,8 @@ func CheckImport(cfg *config.Config, o persistence.Options, log zerolog.Logger) 
 	return t.restorer.Tree(found.Zxid, nil), nil
 }
 
-// find looks for ZooKeeper data files to import.
-func find(cfg *config.Config, o persistence.Options, log zerolog.Logger) (*zookeeper.Files, error) {
+// findZooKeeperFiles looks for ZooKeeper data files to import.
+func findZooKeeperFiles(cfg *config.Config, o persistence.Options, log zerolog.Logger) (*zookeeper.Files, error) {
 	files, err := zookeeper.FindFiles(cfg.DataDir, cfg.DataLogDir)
 	if files == nil && err == nil {
 		return nil, nil
@@ -84,30 +84,30 @@ func checkNoLaterWrites(files *zookeeper.Files, adopted wire.Zxid, cfg *config.C
 		"To keep ZooKeeper's data, move %s away (and %s). To keep this server's data, move the ZooKeeper log away", later, adopted, cfg.StateDir(), cfg.LogDir())
 }
 
-// takeover is an import in progress.
-type takeover struct {
-	cfg      *config.Config
-	log      zerolog.Logger
-	files    *zookeeper.Files
-	began    time.Time
-	reported time.Time
-	restorer *znode.Restorer
+// importRun is an import in progress.
+type importRun struct {
+	cfg          *config.Config
+	log          zerolog.Logger
+	files        *zookeeper.Files
+	startedAt    time.Time
+	lastReportAt time.Time
+	restorer     *znode.Restorer
 }
 
 // read rebuilds the tree from the old server's files.
-func (t *takeover) read() (*zookeeper.LoadResult, error) {
-	t.reported, t.files.LimitReader = time.Now(), NewMemoryLimitedReader
+func (t *importRun) read() (*zookeeper.LoadResult, error) {
+	t.lastReportAt, t.files.LimitReader = time.Now(), NewMemoryLimitedReader
 	found, err := t.files.Load(func() zookeeper.Tree {
 		t.restorer = znode.NewRestorer(zookeeper.SessionPassword)
 		return t.restorer
-	}, t.progress)
+	}, t.logProgress)
 	if err == nil {
 		t.logFindings(found)
 	}
 	return found, err
 }
 
-func (t *takeover) run(o persistence.Options) (*znode.Tree, error) {
+func (t *importRun) run(o persistence.Options) (*znode.Tree, error) {
 	t.log.Info().Str("code", "import_started").Str("files", t.files.NewestFile()).Msg("importing Apache ZooKeeper's data; its files are not changed")
 	found, err := t.read()
 	if err != nil {
@@ -120,7 +120,7 @@ func (t *takeover) run(o persistence.Options) (*znode.Tree, error) {
 	}
 	zxid, accepted, current := initialPosition(t.cfg, last, highest, max(t.files.CurrentEpoch, last.Epoch()))
 	tree := t.restorer.Tree(zxid, zookeeper.ConfigAfterMigration(t.restorer.Lookup(znode.ConfigPath).Data, found.Zxid))
-	read := time.Since(t.began)
+	read := time.Since(t.startedAt)
 	a := &persistence.ImportedData{Checkpoint: checkpoint(tree), SourceZxid: found.Zxid, AcceptedEpoch: accepted, CurrentEpoch: current, History: standaloneHistory(t.cfg, current), UnverifiedImport: found.ComparedDigests == 0 || found.FirstDigestMismatch != 0}
 	if err := persistence.Import(t.cfg.DataDir, t.cfg.DataLogDir, o, a); err != nil {
 		return nil, fmt.Errorf("the data of Apache ZooKeeper was read but could not be stored; its files are unchanged: %w", err)
@@ -132,7 +132,7 @@ func (t *takeover) run(o persistence.Options) (*znode.Tree, error) {
 	t.log.Info().Str("code", "import_finished").Stringer("old_zxid", found.Zxid).Stringer("zxid", zxid).Uint32("accepted_epoch", uint32(accepted)).
 		Int("znodes", counts.Nodes).Int("ephemerals", counts.Ephemerals).Int("sessions", counts.Sessions).
 		Int("replayed", found.Transactions).Int("digests_compared", found.ComparedDigests).
-		Dur("read_ms", read).Dur("took_ms", time.Since(t.began)).
+		Dur("read_ms", read).Dur("took_ms", time.Since(t.startedAt)).
 		Msg("imported Apache ZooKeeper's data")
 	t.log.Warn().Str("code", "import_old_files_stale").AnErr("text_file", writeReadme(t.cfg)).Msg(StaleDataWarning)
 	return tree, nil
@@ -163,11 +163,11 @@ func initialPosition(cfg *config.Config, last wire.Zxid, accepted, current wire.
 	return wire.MakeZxid(accepted+1, 0), accepted + 1, accepted + 1
 }
 
-func (t *takeover) progress(p zookeeper.Progress) {
-	if time.Since(t.reported) < progressEvery {
+func (t *importRun) logProgress(p zookeeper.Progress) {
+	if time.Since(t.lastReportAt) < progressEvery {
 		return
 	}
-	t.reported = time.Now()
+	t.lastReportAt = time.Now()
 	e := t.log.Info().Str("code", "import_progress").Str("file", p.File)
 	if p.Nodes > 0 {
 		e.Int("znodes", p.Nodes).Int64("percent", 100*p.Bytes/max(p.TotalBytes, 1))
@@ -178,7 +178,7 @@ func (t *takeover) progress(p zookeeper.Progress) {
 }
 
 // logFindings logs what the operator should know about the imported data.
-func (t *takeover) logFindings(f *zookeeper.LoadResult) {
+func (t *importRun) logFindings(f *zookeeper.LoadResult) {
 	if len(f.SkippedSnapshots) > 0 {
 		t.log.Warn().Str("code", "import_snapshots_skipped").Err(errors.Join(f.SkippedSnapshots...)).Str("used", f.Snapshot).Msg("ZooKeeper's newest snapshots are incomplete, so the import used an older snapshot and the transaction logs after it")
 	}
@@ -201,7 +201,7 @@ func (t *takeover) logFindings(f *zookeeper.LoadResult) {
 
 // checkpoint returns a checkpoint with the whole tree.
 func checkpoint(t *znode.Tree) *snapshot.Checkpoint {
-	c := &snapshot.Checkpoint{Zxid: t.AppliedZxid(), Digest: t.Digest(), Nodes: packed(t)}
+	c := &snapshot.Checkpoint{Zxid: t.AppliedZxid(), Digest: t.Digest(), Nodes: encodedZnodes(t)}
 	packer := schema.NewPacker()
 	t.Sessions(func(id wire.SessionID, s schema.Session, _ int) {
 		c.Sessions = append(c.Sessions, snapshot.SessionValue{ID: int64(id), Value: packer.PackSession(nil, &s)})
@@ -209,7 +209,7 @@ func checkpoint(t *znode.Tree) *snapshot.Checkpoint {
 	return c
 }
 
-func packed(t *znode.Tree) iter.Seq2[string, []byte] {
+func encodedZnodes(t *znode.Tree) iter.Seq2[string, []byte] {
 	return func(yield func(string, []byte) bool) {
 		packer, b := schema.NewPacker(), []byte(nil)
 		for path, z := range t.All() {

@@ -20,10 +20,10 @@ const (
 // NewMemoryLimitedReader wraps the reader of a snapshot's content, and fails with zookeeper.ErrOutOfMemory before the process
 // would be killed for lack of memory. The size of a compressed snapshot does not reveal that in advance.
 func NewMemoryLimitedReader(in io.Reader) io.Reader {
-	return &bounded{in: in, freeMemory: memory.Headroom}
+	return &memoryLimitedReader{in: in, freeMemory: memory.Headroom}
 }
 
-type bounded struct {
+type memoryLimitedReader struct {
 	in         io.Reader
 	freeMemory func() int64
 	read       int64
@@ -31,7 +31,7 @@ type bounded struct {
 }
 
 // Read implements io.Reader.
-func (b *bounded) Read(p []byte) (int, error) {
+func (b *memoryLimitedReader) Read(p []byte) (int, error) {
 	if b.read >= b.next {
 		if b.next > 0 || b.freeMemory() < minFreeMemory {
 			runtime.GC() // collect first, because free memory is measured as of the last garbage collection

@@ -17,7 +17,7 @@ func (zeros) Read(b []byte) (int, error) { clear(b); return len(b), nil }
 // TestLimitByMemory_FailsBeforeMemoryRunsOut: endless data are refused when the memory is nearly full.
 func TestLimitByMemory_FailsBeforeMemoryRunsOut(t *testing.T) {
 	const all = 200 << 20
-	b := &bounded{in: zeros{}}
+	b := &memoryLimitedReader{in: zeros{}}
 	b.freeMemory = func() int64 { return all - 2*b.read } // simulate two bytes of memory per byte read
 	n, err := io.Copy(io.Discard, b)
 	if !errors.Is(err, zookeeper.ErrOutOfMemory) || n < all/4 || n > all/2 {
@@ -34,7 +34,7 @@ func TestLimitByMemory_UncollectedGarbageDoesNotFailNextSnapshot(t *testing.T) {
 		return m.NumGC
 	}
 	before := collections()
-	b := &bounded{in: zeros{}, freeMemory: func() int64 { return int64(collections()-before) * minFreeMemory }}
+	b := &memoryLimitedReader{in: zeros{}, freeMemory: func() int64 { return int64(collections()-before) * minFreeMemory }}
 	if _, err := b.Read(make([]byte, 1)); err != nil {
 		t.Error(err)
 	}

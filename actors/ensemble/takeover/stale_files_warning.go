@@ -19,7 +19,7 @@ const StaleDataWarning = "version-2 is no longer updated, so backup jobs that co
 // readmeName is the name of the warning file next to ZooKeeper's version-2 directory.
 const readmeName = "version-2.is-old.txt"
 
-const note = `The files in version-2 are those of an Apache ZooKeeper whose data Troupe has taken over. The server neither
+const staleDataNotice = `The files in version-2 are those of an Apache ZooKeeper whose data Troupe has taken over. The server neither
 reads nor changes them any more: whoever copies them for a backup copies the data of the time of this file.
 
 To back up the data, use 'troupe backup'. 'troupe help backups' says how, and 'troupe help migration' how to go back.
@@ -35,7 +35,7 @@ func HasStaleDataWarningFile(cfg *config.Config) bool {
 func writeReadme(cfg *config.Config) (err error) {
 	for _, dir := range []string{cfg.DataDir, cfg.DataLogDir} {
 		if _, missing := os.Stat(filepath.Join(dir, "version-2")); missing == nil {
-			err = errors.Join(err, os.WriteFile(filepath.Join(dir, readmeName), []byte(note), 0o644))
+			err = errors.Join(err, os.WriteFile(filepath.Join(dir, readmeName), []byte(staleDataNotice), 0o644))
 		}
 	}
 	return err

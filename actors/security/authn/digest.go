@@ -10,11 +10,11 @@ import (
 	"troupe/wire"
 )
 
-// digest is the scheme that identifies a client by a user name and a password hash.
-type digest struct{}
+// digestScheme is the scheme that identifies a client by a user name and a password hash.
+type digestScheme struct{}
 
 // Authenticate accepts any password: a wrong one yields an identity that matches no ACL.
-func (digest) Authenticate(s *Settings, credentials []byte) ([]wire.ID, Outcome) {
+func (digestScheme) Authenticate(s *Settings, credentials []byte) ([]wire.ID, Outcome) {
 	if credentials == nil || s.DigestDisabled {
 		return nil, Failed
 	}
@@ -28,13 +28,13 @@ func (digest) Authenticate(s *Settings, credentials []byte) ([]wire.ID, Outcome)
 
 // IsValidID reports whether id has the form user:hash. It splits as Java does: empty parts at the end
 // do not count.
-func (digest) IsValidID(id string) bool {
+func (digestScheme) IsValidID(id string) bool {
 	return len(strings.Split(strings.TrimRight(id, ":"), ":")) == 2
 }
 
-func (digest) Matches(acl, id string) bool { return acl == id }
+func (digestScheme) Matches(acl, id string) bool { return acl == id }
 
-func (digest) UserName(id string) string {
+func (digestScheme) UserName(id string) string {
 	user, _, _ := strings.Cut(id, ":")
 	return user
 }

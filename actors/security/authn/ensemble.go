@@ -6,10 +6,10 @@ import (
 	"troupe/wire"
 )
 
-// ensemble is the scheme by which a client verifies that it has reached the intended ensemble. It grants no identity.
-type ensemble struct{ none }
+// ensembleScheme is the scheme by which a client verifies that it has reached the intended ensemble. It grants no identity.
+type ensembleScheme struct{ rejectAllScheme }
 
-func (ensemble) Authenticate(s *Settings, name []byte) ([]wire.ID, Outcome) {
+func (ensembleScheme) Authenticate(s *Settings, name []byte) ([]wire.ID, Outcome) {
 	switch {
 	case !s.EnsembleSchemeEnabled && len(s.EnsembleNames) == 0:
 		return nil, Failed

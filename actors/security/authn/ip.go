@@ -8,18 +8,18 @@ import (
 	"troupe/wire"
 )
 
-// ip is the scheme that identifies a client by its IP address.
-type ip struct{ none }
+// ipScheme is the scheme that identifies a client by its IP address.
+type ipScheme struct{ rejectAllScheme }
 
 // Authenticate adds no identity: the address is already known from the connection.
-func (ip) Authenticate(*Settings, []byte) ([]wire.ID, Outcome) { return nil, Authenticated }
+func (ipScheme) Authenticate(*Settings, []byte) ([]wire.ID, Outcome) { return nil, Authenticated }
 
-func (ip) IsValidID(id string) bool {
+func (ipScheme) IsValidID(id string) bool {
 	_, ok := parseRange(id)
 	return ok
 }
 
-func (ip) Matches(acl, id string) bool {
+func (ipScheme) Matches(acl, id string) bool {
 	want, ok := parseRange(acl)
 	have, ok2 := parseIP(id)
 	return ok && ok2 && want.Contains(have)

@@ -2,14 +2,14 @@ package authn
 
 import "strings"
 
-// sasl is the scheme that identifies a client by its SASL user; see package sasl.
-type sasl struct{ none }
+// saslScheme is the scheme that identifies a client by its SASL user; see package sasl.
+type saslScheme struct{ rejectAllScheme }
 
-func (sasl) Matches(acl, id string) bool { return acl == id || id == "super" }
+func (saslScheme) Matches(acl, id string) bool { return acl == id || id == "super" }
 
 // IsValidID reports whether an id that contains an @ has the form of a Kerberos principal:
 // name@REALM or name/host@REALM.
-func (sasl) IsValidID(id string) bool {
+func (saslScheme) IsValidID(id string) bool {
 	name, realm, found := strings.Cut(id, "@")
 	return !found || !strings.ContainsAny(realm, "/@") && strings.Count(name, "/") <= 1
 }

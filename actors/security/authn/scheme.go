@@ -18,14 +18,14 @@ type Scheme interface {
 	UserName(id string) string
 }
 
-var schemes = map[string]Scheme{"digest": digest{}, "ip": ip{}, "sasl": sasl{}, "x509": x509{}, "ensemble": ensemble{}}
+var schemes = map[string]Scheme{"digest": digestScheme{}, "ip": ipScheme{}, "sasl": saslScheme{}, "x509": x509Scheme{}, "ensemble": ensembleScheme{}}
 
 // LookupScheme returns the named authentication scheme. For an unknown name, it returns one that rejects everything.
 func LookupScheme(name string) Scheme {
 	if s, known := schemes[name]; known {
 		return s
 	}
-	return none{}
+	return rejectAllScheme{}
 }
 
 // UserName returns the name of an identity for logs.
@@ -56,10 +56,10 @@ const (
 	Disconnect            // the connection is closed without an answer
 )
 
-// none is the scheme that rejects everything. Other schemes embed it for default behaviour.
-type none struct{}
+// rejectAllScheme is the scheme that rejects everything. Other schemes embed it for default behaviour.
+type rejectAllScheme struct{}
 
-func (none) Authenticate(*Settings, []byte) ([]wire.ID, Outcome) { return nil, Failed }
-func (none) IsValidID(string) bool                               { return false }
-func (none) Matches(_, _ string) bool                            { return false }
-func (none) UserName(id string) string                           { return id }
+func (rejectAllScheme) Authenticate(*Settings, []byte) ([]wire.ID, Outcome) { return nil, Failed }
+func (rejectAllScheme) IsValidID(string) bool                               { return false }
+func (rejectAllScheme) Matches(_, _ string) bool                            { return false }
+func (rejectAllScheme) UserName(id string) string                           { return id }

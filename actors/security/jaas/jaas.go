@@ -48,10 +48,10 @@ func Parse(file string, property func(name string) (string, bool)) (sections map
 			sections, err = nil, refused
 		}
 	}()
-	p := &parser{scanner: scanner{rest: lineEnds.Replace(file), line: 1, last: 1}, property: property, sections: map[string]Section{}}
+	p := &parser{scanner: scanner{rest: lineEnds.Replace(file), line: 1, previousLine: 1}, property: property, sections: map[string]Section{}}
 	p.next()
-	for p.kind != end {
-		p.section()
+	for p.kind != tokenEOF {
+		p.parseSection()
 	}
 	return p.sections, nil
 }
@@ -65,14 +65,14 @@ type parser struct {
 	sections map[string]Section
 }
 
-// want consumes a required punctuation character.
-func (p *parser) want(sign rune, where string) {
-	if !p.skip(sign) {
-		p.failBefore("want %c %s, not %s", sign, where, p.token())
+// expect consumes a required punctuation character.
+func (p *parser) expect(sign rune, where string) {
+	if !p.accept(sign) {
+		p.failBefore("want %c %s, not %s", sign, where, p.describeToken())
 	}
 }
 
-func (p *parser) skip(sign rune) bool {
+func (p *parser) accept(sign rune) bool {
 	if p.kind != sign {
 		return false
 	}
@@ -80,10 +80,10 @@ func (p *parser) skip(sign rune) bool {
 	return true
 }
 
-// word reads a name or a value.
-func (p *parser) word(what string) string {
-	if p.kind != word && p.kind != quoted {
-		p.fail("want %s, not %s", what, p.token())
+// parseWord reads a name or a value.
+func (p *parser) parseWord(what string) string {
+	if p.kind != tokenWord && p.kind != tokenQuoted {
+		p.fail("want %s, not %s", what, p.describeToken())
 	}
 	w := p.text
 	p.next()
@@ -92,43 +92,43 @@ func (p *parser) word(what string) string {
 
 // value reads a token that must follow the previous one. If it is missing, the error names the previous token's line.
 func (p *parser) value(what string) string {
-	if p.kind != word && p.kind != quoted {
-		p.failBefore("want %s, not %s", what, p.token())
+	if p.kind != tokenWord && p.kind != tokenQuoted {
+		p.failBefore("want %s, not %s", what, p.describeToken())
 	}
-	return p.word(what)
+	return p.parseWord(what)
 }
 
-func (p *parser) section() {
-	name := p.word("the name of a section")
+func (p *parser) parseSection() {
+	name := p.parseWord("the name of a section")
 	if _, twice := p.sections[name]; twice {
 		p.failBefore("the section %q is defined twice", name)
 	}
-	p.want('{', "after the name of a section")
+	p.expect('{', "after the name of a section")
 	p.sections[name] = nil
-	for !p.skip('}') {
-		p.sections[name] = append(p.sections[name], p.module())
+	for !p.accept('}') {
+		p.sections[name] = append(p.sections[name], p.parseModule())
 	}
-	p.skip(';')
+	p.accept(';')
 }
 
-var controls = []string{"required", "requisite", "sufficient", "optional"}
+var controlFlags = []string{"required", "requisite", "sufficient", "optional"}
 
-func (p *parser) module() Module {
+func (p *parser) parseModule() Module {
 	m := Module{Line: p.line, Options: map[string]string{}}
-	m.Class = p.word("the class of a login module")
+	m.Class = p.parseWord("the class of a login module")
 	m.Class = m.Class[strings.LastIndexByte(m.Class, '.')+1:]
-	if control := p.value("required after the class"); !slices.Contains(controls, strings.ToLower(control)) {
+	if control := p.value("required after the class"); !slices.Contains(controlFlags, strings.ToLower(control)) {
 		p.failBefore("want required, requisite, sufficient or optional after the class")
 	}
-	for !p.skip(';') {
+	for !p.accept(';') {
 		if p.kind == '}' {
 			return m
 		}
 		if p.kind == ',' {
 			p.fail("JAAS options are separated by spaces, not commas")
 		}
-		name := p.word("the name of an option, or ;")
-		p.want('=', "after the name of an option")
+		name := p.parseWord("the name of an option, or ;")
+		p.expect('=', "after the name of an option")
 		if _, twice := m.Options[name]; twice {
 			m.DuplicateOptions = append(m.DuplicateOptions, name)
 		}

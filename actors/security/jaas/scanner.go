@@ -9,47 +9,47 @@ import (
 
 // Token kinds. The kind of a punctuation token is its character.
 const (
-	end    rune = -1 - iota // end of the file
-	word                    // an unquoted word
-	quoted                  // a quoted string
+	tokenEOF    rune = -1 - iota // end of the file
+	tokenWord                    // an unquoted word
+	tokenQuoted                  // a quoted string
 )
 
-// signs are the punctuation characters that end a word.
-const signs = "{};=,"
+// punctuation are the punctuation characters that end a word.
+const punctuation = "{};=,"
 
 // smartQuotes are the typographic quotes that word processors insert.
 const smartQuotes = "“”„‟‘’‚«»"
 
 // scanner splits a file into tokens.
 type scanner struct {
-	rest  string
-	line  int    // line number of the current token
-	last  int    // line number of the previous token
-	began bool   // a token has already been read on the current line
-	kind  rune   // kind of the current token
-	text  string // text of the current token, without quotes
+	rest         string
+	line         int    // line number of the current token
+	previousLine int    // line number of the previous token
+	lineHasToken bool   // a token has already been read on the current line
+	kind         rune   // kind of the current token
+	text         string // text of the current token, without quotes
 }
 
 // fail aborts parsing with an error at the current token.
 func (s *scanner) fail(format string, args ...any) {
-	if s.kind == end {
-		s.line = s.last
+	if s.kind == tokenEOF {
+		s.line = s.previousLine
 	}
 	panic(&Error{s.line, fmt.Sprintf(format, args...)})
 }
 
 // failBefore aborts parsing with an error at the previous token.
 func (s *scanner) failBefore(format string, args ...any) {
-	s.line = s.last
+	s.line = s.previousLine
 	s.fail(format, args...)
 }
 
-// token describes the current token in messages. It does not show values, which may be secret.
-func (s *scanner) token() string {
+// describeToken describes the current token in messages. It does not show values, which may be secret.
+func (s *scanner) describeToken() string {
 	switch s.kind {
-	case end:
+	case tokenEOF:
 		return "the end of the file"
-	case word, quoted:
+	case tokenWord, tokenQuoted:
 		return "a word or value"
 	}
 	return string(s.kind)
@@ -57,28 +57,28 @@ func (s *scanner) token() string {
 
 // next reads the next token.
 func (s *scanner) next() {
-	s.last, s.kind = s.line, 0
+	s.previousLine, s.kind = s.line, 0
 	s.skipSpace()
 	if s.rest == "" {
-		s.kind = end
+		s.kind = tokenEOF
 		return
 	}
-	s.began = true
+	s.lineHasToken = true
 	r, size := utf8.DecodeRuneInString(s.rest)
 	switch {
-	case strings.ContainsRune(signs, r):
+	case strings.ContainsRune(punctuation, r):
 		s.kind, s.rest = r, s.rest[size:]
 	case r == '"' || r == '\'':
-		s.kind, s.rest = quoted, s.rest[size:]
-		s.quote(byte(r))
+		s.kind, s.rest = tokenQuoted, s.rest[size:]
+		s.readQuoted(byte(r))
 	case strings.ContainsRune(smartQuotes, r):
 		s.fail(`%c is not a valid quotation mark in a JAAS file; want "`, r)
 	default:
-		s.kind = word
+		s.kind = tokenWord
 		n := s.wordLength()
 		s.text, s.rest = s.rest[:n], s.rest[n:]
 	}
-	if s.kind < end && strings.ContainsRune(s.text, utf8.RuneError) {
+	if s.kind < tokenEOF && strings.ContainsRune(s.text, utf8.RuneError) {
 		s.fail("the file is not valid UTF-8; save the file as UTF-8")
 	}
 }
@@ -87,7 +87,7 @@ func (s *scanner) next() {
 // comments end a word.
 func (s *scanner) wordLength() int {
 	for i, r := range s.rest {
-		if isBlank(r) || strings.ContainsRune(signs+`"`, r) || isComment(s.rest[i:]) {
+		if isBlank(r) || strings.ContainsRune(punctuation+`"`, r) || isComment(s.rest[i:]) {
 			return i
 		}
 	}
@@ -106,18 +106,18 @@ func (s *scanner) skipSpace() {
 		r, size := utf8.DecodeRuneInString(s.rest)
 		switch {
 		case r == '\n':
-			s.began = false
-			s.pass(size)
+			s.lineHasToken = false
+			s.advance(size)
 		case isBlank(r):
-			s.pass(size)
-		case strings.HasPrefix(s.rest, "//"), r == '#' && !s.began:
-			s.pass(s.find("\n"))
+			s.advance(size)
+		case strings.HasPrefix(s.rest, "//"), r == '#' && !s.lineHasToken:
+			s.advance(s.find("\n"))
 		case strings.HasPrefix(s.rest, "/*"):
 			n := s.find("*/")
 			if n == len(s.rest) {
 				s.fail("a /* comment is not closed with */")
 			}
-			s.pass(n + 2)
+			s.advance(n + 2)
 		default:
 			return
 		}
@@ -132,7 +132,7 @@ func (s *scanner) find(what string) int {
 	return len(s.rest)
 }
 
-func (s *scanner) pass(n int) {
+func (s *scanner) advance(n int) {
 	s.line += strings.Count(s.rest[:n], "\n")
 	s.rest = s.rest[n:]
 }
@@ -140,8 +140,8 @@ func (s *scanner) pass(n int) {
 // escapes are Java's escape sequences, except for octal numbers.
 var escapes = map[byte]byte{'a': '\a', 'b': '\b', 'f': '\f', 'n': '\n', 'r': '\r', 't': '\t', 'v': '\v'}
 
-// quote reads the text up to the closing quote.
-func (s *scanner) quote(mark byte) {
+// readQuoted reads the text up to the closing quote.
+func (s *scanner) readQuoted(mark byte) {
 	var b strings.Builder
 	for i := 0; i < len(s.rest); i++ {
 		c := s.rest[i]

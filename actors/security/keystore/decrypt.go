@@ -25,8 +25,8 @@ var (
 	oidRC2With40 = asn1.ObjectIdentifier{1, 2, 840, 113549, 1, 12, 1, 6} // key derived with SHA-1
 )
 
-// hashes are the supported hash functions of PBKDF2.
-var hashes = map[string]func() hash.Hash{
+// pbkdf2Hashes are the supported hash functions of PBKDF2.
+var pbkdf2Hashes = map[string]func() hash.Hash{
 	"1.2.840.113549.2.7": sha1.New, "1.2.840.113549.2.9": sha256.New, "1.2.840.113549.2.10": sha512.New384, "1.2.840.113549.2.11": sha512.New,
 }
 
@@ -95,7 +95,7 @@ func pbes2(parameters []byte, password string) (cipher.Block, []byte, error) {
 	if err := errors.Join(decode(p.Key.Parameters.FullBytes, &k), decode(p.Cipher.Parameters.FullBytes, &start)); err != nil {
 		return nil, nil, err
 	}
-	by, length := hashes[k.Hash.Algorithm.String()], keyLengths[p.Cipher.Algorithm.String()]
+	by, length := pbkdf2Hashes[k.Hash.Algorithm.String()], keyLengths[p.Cipher.Algorithm.String()]
 	if k.Hash.Algorithm == nil {
 		by = sha1.New
 	}
@@ -117,7 +117,7 @@ func pkcs12KDF(salt []byte, password string, iterations int, purpose byte, lengt
 	for _, c := range append(utf16.Encode([]rune(password)), 0) {
 		text = append(text, byte(c>>8), byte(c))
 	}
-	mixed := append(fill(salt, v), fill(text, v)...)
+	mixed := append(repeatToMultiple(salt, v), repeatToMultiple(text, v)...)
 	for {
 		a := sha1.Sum(append(bytes.Repeat([]byte{purpose}, v), mixed...))
 		for range iterations - 1 {
@@ -126,7 +126,7 @@ func pkcs12KDF(salt []byte, password string, iterations int, purpose byte, lengt
 		if key = append(key, a[:]...); len(key) >= length {
 			return key[:length]
 		}
-		b := fill(a[:], v)
+		b := repeatToMultiple(a[:], v)
 		for i := 0; i < len(mixed); i += v { // add b + 1 to each block, as the RFC specifies
 			carry := 1
 			for j := v - 1; j >= 0; j-- {
@@ -138,8 +138,8 @@ func pkcs12KDF(salt []byte, password string, iterations int, purpose byte, lengt
 	}
 }
 
-// fill repeats b until its length is a multiple of size.
-func fill(b []byte, size int) (filled []byte) {
+// repeatToMultiple repeats b until its length is a multiple of size.
+func repeatToMultiple(b []byte, size int) (filled []byte) {
 	if len(b) == 0 {
 		return nil
 	}

@@ -43,7 +43,7 @@ func jksKeys(data []byte, password string) ([]tls.Certificate, error) {
 			}
 			list = append(list, parsed)
 		}
-		c, err := pair(key, list)
+		c, err := buildKeyPair(key, list)
 		if err != nil {
 			return nil, fmt.Errorf("key store entry %q: %w", alias, err)
 		}

@@ -84,8 +84,8 @@ func kind(data []byte) format {
 	return isUnknown
 }
 
-// pair returns a key with its certificate chain, which it builds from a list in any order.
-func pair(key any, list []*x509.Certificate) (tls.Certificate, error) {
+// buildKeyPair returns a key with its certificate chain, which it builds from a list in any order.
+func buildKeyPair(key any, list []*x509.Certificate) (tls.Certificate, error) {
 	signer, ok := key.(crypto.Signer)
 	if !ok {
 		return tls.Certificate{}, fmt.Errorf("the private key has the unsupported type %T, which cannot sign", key)
@@ -100,7 +100,7 @@ func pair(key any, list []*x509.Certificate) (tls.Certificate, error) {
 		}
 		c := tls.Certificate{PrivateKey: key, Leaf: leaf, Certificate: [][]byte{leaf.Raw}}
 		for last := leaf; ; {
-			next := issuer(last, list)
+			next := findIssuer(last, list)
 			if next == nil || len(c.Certificate) > len(list) {
 				return c, nil
 			}
@@ -111,9 +111,9 @@ func pair(key any, list []*x509.Certificate) (tls.Certificate, error) {
 	return tls.Certificate{}, errors.New("the key store has no certificate for its private key")
 }
 
-// issuer returns the certificate in list that signed the given one. It returns nil if there is none, or if the given
+// findIssuer returns the certificate in list that signed the given one. It returns nil if there is none, or if the given
 // certificate is self-signed.
-func issuer(of *x509.Certificate, list []*x509.Certificate) *x509.Certificate {
+func findIssuer(of *x509.Certificate, list []*x509.Certificate) *x509.Certificate {
 	if bytes.Equal(of.RawIssuer, of.RawSubject) {
 		return nil
 	}

@@ -27,7 +27,7 @@ func pemKeys(data []byte, password string) ([]tls.Certificate, error) {
 		if err != nil {
 			return nil, err
 		}
-		c, err := pair(key, list)
+		c, err := buildKeyPair(key, list)
 		if err != nil {
 			return nil, err
 		}

@@ -16,7 +16,7 @@ import (
 func pkcs12Keys(data []byte, password string) ([]tls.Certificate, error) {
 	key, leaf, others, err := pkcs12.DecodeChain(data, password)
 	if err == nil {
-		c, err := pair(key, append([]*x509.Certificate{leaf}, others...))
+		c, err := buildKeyPair(key, append([]*x509.Certificate{leaf}, others...))
 		return []tls.Certificate{c}, err
 	}
 	s, err := openPKCS12(data, password, err)
@@ -52,16 +52,16 @@ func pkcs12TrustedCertificates(data []byte, password string) ([]*x509.Certificat
 	return list, nil
 }
 
-// safe is the decoded content of a PKCS12 store.
-type safe struct {
+// pkcs12Contents is the decoded content of a PKCS12 store.
+type pkcs12Contents struct {
 	keys         []any
 	certificates []*x509.Certificate
 	trusted      []*x509.Certificate // the certificates that Java has marked as trusted
 }
 
-func (s *safe) pairs() (all []tls.Certificate, err error) {
+func (s *pkcs12Contents) pairs() (all []tls.Certificate, err error) {
 	for _, key := range s.keys {
-		c, err := pair(key, s.certificates)
+		c, err := buildKeyPair(key, s.certificates)
 		if err != nil {
 			return nil, err
 		}
@@ -79,14 +79,14 @@ var (
 	oidTrustedByJava = asn1.ObjectIdentifier{2, 16, 840, 1, 113894, 746875, 1, 1}
 )
 
-// content is RFC 7292's ContentInfo.
-type content struct {
+// contentInfo is RFC 7292's ContentInfo.
+type contentInfo struct {
 	Type  asn1.ObjectIdentifier
 	Value asn1.RawValue `asn1:"tag:0,explicit,optional"`
 }
 
-// bag is RFC 7292's SafeBag.
-type bag struct {
+// safeBag is RFC 7292's SafeBag.
+type safeBag struct {
 	ID         asn1.ObjectIdentifier
 	Value      asn1.RawValue `asn1:"tag:0,explicit"`
 	Attributes []attribute   `asn1:"set,optional"`
@@ -99,7 +99,7 @@ type attribute struct {
 
 // openPKCS12 parses a store that the pkcs12 library has failed to read. The last argument is the library's error; if it
 // indicates a wrong password, openPKCS12 returns errPassword.
-func openPKCS12(data []byte, password string, refused error) (*safe, error) {
+func openPKCS12(data []byte, password string, refused error) (*pkcs12Contents, error) {
 	if errors.Is(refused, pkcs12.ErrIncorrectPassword) || errors.Is(refused, pkcs12.ErrDecryption) {
 		return nil, errPassword
 	}
@@ -110,14 +110,14 @@ func openPKCS12(data []byte, password string, refused error) (*safe, error) {
 	return s, nil
 }
 
-func readSafe(data []byte, password string) (*safe, error) {
+func readSafe(data []byte, password string) (*pkcs12Contents, error) {
 	var store struct {
 		Version int
-		Safe    content
+		Safe    contentInfo
 		MAC     asn1.RawValue `asn1:"optional"`
 	}
 	var inside []byte
-	var parts []content
+	var parts []contentInfo
 	if err := decode(data, &store); err != nil {
 		return nil, err
 	}
@@ -127,13 +127,13 @@ func readSafe(data []byte, password string) (*safe, error) {
 	if err := decode(inside, &parts); err != nil {
 		return nil, err
 	}
-	s := new(safe)
+	s := new(pkcs12Contents)
 	for _, p := range parts {
 		plain, err := p.open(password)
 		if err != nil {
 			return nil, err
 		}
-		var bags []bag
+		var bags []safeBag
 		if err := decode(plain, &bags); err != nil {
 			return nil, err
 		}
@@ -155,7 +155,7 @@ func decode(b []byte, into any) error {
 }
 
 // open returns the encoded PKCS#12 SafeBags of c, decrypted if necessary.
-func (c *content) open(password string) (plain []byte, err error) {
+func (c *contentInfo) open(password string) (plain []byte, err error) {
 	switch {
 	case c.Type.Equal(oidData):
 		return plain, decode(c.Value.Bytes, &plain)
@@ -177,7 +177,7 @@ func (c *content) open(password string) (plain []byte, err error) {
 }
 
 // add stores the key or certificate in a PKCS12 SafeBag. It ignores other kinds of bags, such as passwords.
-func (s *safe) add(b *bag, password string) error {
+func (s *pkcs12Contents) add(b *safeBag, password string) error {
 	switch {
 	case b.ID.Equal(oidKeyBag):
 		return s.addKey(b.Value.Bytes)
@@ -216,7 +216,7 @@ func (s *safe) add(b *bag, password string) error {
 	return nil
 }
 
-func (s *safe) addKey(der []byte) error {
+func (s *pkcs12Contents) addKey(der []byte) error {
 	key, err := x509.ParsePKCS8PrivateKey(der)
 	if err != nil {
 		return err

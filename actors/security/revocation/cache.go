@@ -8,11 +8,11 @@ import (
 )
 
 const (
-	fresh      = time.Minute     // cache lifetime of a result
+	cacheTTL   = time.Minute     // cache lifetime of a result
 	failureTTL = 5 * time.Second // cache lifetime of a failure
 
-	mostAnswers = 10_000
-	mostLists   = 100
+	mostAnswers   = 10_000
+	maxCachedCRLs = 100
 )
 
 // cache caches lookups. Concurrent lookups of the same key share one request (single flight).
@@ -27,12 +27,12 @@ type cache[T any] struct {
 
 // entry is a cached result. It is immutable once ready is closed.
 type entry[T any] struct {
-	ready chan struct{}
-	value T
-	err   error
-	since time.Time // when the lookup succeeded or failed
-	until time.Time // when the value becomes invalid
-	old   bool      // the refresh has failed, and the value is stale
+	ready     chan struct{}
+	value     T
+	err       error
+	fetchedAt time.Time // when the lookup succeeded or failed
+	expiresAt time.Time // when the value becomes invalid
+	stale     bool      // the refresh has failed, and the value is stale
 }
 
 func newCache[T any](capacity int) *cache[T] {
@@ -45,7 +45,7 @@ func newCache[T any](capacity int) *cache[T] {
 func (m *cache[T]) get(ctx context.Context, question string, find func(last T) (T, time.Time, error)) (value T, old bool, err error) {
 	m.mu.Lock()
 	e := m.inFlight[question]
-	if last := m.entries[question]; e == nil && last != nil && last.fresh(m.now()) {
+	if last := m.entries[question]; e == nil && last != nil && last.isFresh(m.now()) {
 		e = last
 	}
 	if e == nil {
@@ -56,17 +56,17 @@ func (m *cache[T]) get(ctx context.Context, question string, find func(last T) (
 	m.mu.Unlock()
 	select {
 	case <-e.ready:
-		return e.value, e.old, e.err
+		return e.value, e.stale, e.err
 	case <-ctx.Done():
 		return value, false, fmt.Errorf("the certificate revocation check (CRL or OCSP) got no answer in time: %w", ctx.Err())
 	}
 }
 
-func (e *entry[T]) fresh(now time.Time) bool {
+func (e *entry[T]) isFresh(now time.Time) bool {
 	if e.err != nil {
-		return now.Sub(e.since) < failureTTL
+		return now.Sub(e.fetchedAt) < failureTTL
 	}
-	return now.Sub(e.since) < fresh && now.Before(e.until)
+	return now.Sub(e.fetchedAt) < cacheTTL && now.Before(e.expiresAt)
 }
 
 func (m *cache[T]) find(question string, e *entry[T], find func(T) (T, time.Time, error)) {
@@ -77,12 +77,12 @@ func (m *cache[T]) find(question string, e *entry[T], find func(T) (T, time.Time
 	if last != nil {
 		before = last.value
 	}
-	e.value, e.until, e.err = find(before)
+	e.value, e.expiresAt, e.err = find(before)
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	e.since = m.now()
-	if e.err != nil && last != nil && last.err == nil && e.since.Before(last.until) {
-		e.value, e.until, e.err, e.old = last.value, last.until, nil, true
+	e.fetchedAt = m.now()
+	if e.err != nil && last != nil && last.err == nil && e.fetchedAt.Before(last.expiresAt) {
+		e.value, e.expiresAt, e.err, e.stale = last.value, last.expiresAt, nil, true
 	}
 	delete(m.inFlight, question)
 	if _, is := m.entries[question]; !is && len(m.entries) >= m.capacity {

@@ -19,14 +19,14 @@ const maxCRL = 16 << 20
 
 // revocationList is a certificate revocation list whose signature is verified.
 type revocationList struct {
-	revoked  map[string]struct{} // serial numbers
-	scope    scope
-	until    time.Time // nextUpdate: when the CRL expires
-	modified string    // the Last-Modified header of the CRL's download
+	revoked    map[string]struct{} // serial numbers
+	scope      crlScope
+	nextUpdate time.Time // nextUpdate: when the CRL expires
+	modified   string    // the Last-Modified header of the CRL's download
 }
 
-// scope is a CRL's issuingDistributionPoint extension: which certificates it covers.
-type scope struct {
+// crlScope is a CRL's issuingDistributionPoint extension: which certificates it covers.
+type crlScope struct {
 	Point struct {
 		Names    []asn1.RawValue  `asn1:"optional,tag:0"`
 		Relative pkix.RDNSequence `asn1:"optional,tag:1"`
@@ -49,7 +49,7 @@ func (c *Checker) checkCRLs(ctx context.Context, cert, issuer *x509.Certificate)
 	by := sha256.Sum256(issuer.RawSubjectPublicKeyInfo)
 	var failed []error
 	for _, place := range places {
-		l, _, err := c.lists.get(ctx, string(by[:])+place, func(last *revocationList) (*revocationList, time.Time, error) { return c.read(place, issuer, last) })
+		l, _, err := c.crlCache.get(ctx, string(by[:])+place, func(last *revocationList) (*revocationList, time.Time, error) { return c.read(place, issuer, last) })
 		if err == nil {
 			err = l.scope.covers(cert)
 		}
@@ -65,8 +65,8 @@ func (c *Checker) checkCRLs(ctx context.Context, cert, issuer *x509.Certificate)
 	return errors.Join(failed...)
 }
 
-// decoding serializes the parsing of CRLs, since a large one needs much memory.
-var decoding sync.Mutex
+// crlParseMu serializes the parsing of CRLs, since a large one needs much memory.
+var crlParseMu sync.Mutex
 
 // read downloads and parses the CRL at a URL. If the server answers 304 Not Modified, it returns the previous CRL.
 func (c *Checker) read(place string, issuer *x509.Certificate, last *revocationList) (*revocationList, time.Time, error) {
@@ -88,16 +88,16 @@ func (c *Checker) read(place string, issuer *x509.Certificate, last *revocationL
 		}
 		next.modified = header.Get("Last-Modified")
 	}
-	if next == nil || !time.Now().Before(next.until) {
+	if next == nil || !time.Now().Before(next.nextUpdate) {
 		return nil, time.Time{}, errors.New("the CRL has expired")
 	}
-	return next, next.until, nil
+	return next, next.nextUpdate, nil
 }
 
 // parse decodes a CRL, and verifies that issuer has signed it.
 func parse(data []byte, issuer *x509.Certificate) (*revocationList, error) {
-	decoding.Lock()
-	defer decoding.Unlock()
+	crlParseMu.Lock()
+	defer crlParseMu.Unlock()
 	crl, err := x509.ParseRevocationList(fromPEM(data))
 	if err != nil {
 		return nil, err
@@ -105,10 +105,10 @@ func parse(data []byte, issuer *x509.Certificate) (*revocationList, error) {
 	if err := crl.CheckSignatureFrom(issuer); err != nil {
 		return nil, fmt.Errorf("the CRL is not signed by the certificate's issuer: %w", err)
 	}
-	if time.Now().Add(skew).Before(crl.ThisUpdate) {
+	if time.Now().Add(maxClockSkew).Before(crl.ThisUpdate) {
 		return nil, errors.New("the CRL is not valid yet")
 	}
-	l := &revocationList{revoked: make(map[string]struct{}, len(crl.RevokedCertificateEntries)), until: crl.NextUpdate.Add(skew)}
+	l := &revocationList{revoked: make(map[string]struct{}, len(crl.RevokedCertificateEntries)), nextUpdate: crl.NextUpdate.Add(maxClockSkew)}
 	for _, e := range crl.Extensions {
 		switch {
 		case e.Id.Equal(scopeExtension):
@@ -127,7 +127,7 @@ func parse(data []byte, issuer *x509.Certificate) (*revocationList, error) {
 
 // covers returns an error unless the certificate is within the CRL's scope. Without this check, an attacker could
 // substitute one partition of a CRL for another.
-func (s *scope) covers(cert *x509.Certificate) error {
+func (s *crlScope) covers(cert *x509.Certificate) error {
 	named := func(n asn1.RawValue) bool {
 		const uri = 6
 		return n.Class == asn1.ClassContextSpecific && n.Tag == uri && slices.Contains(cert.CRLDistributionPoints, string(n.Bytes))

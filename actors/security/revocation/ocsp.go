@@ -17,10 +17,10 @@ import (
 // maxOCSPResponse is the maximum size of an OCSP response, in bytes.
 const maxOCSPResponse = 64 << 10
 
-// answer is a verified OCSP response.
-type answer struct {
-	status int    // ocsp.Good, ocsp.Revoked or ocsp.Unknown
-	from   string // URL of the responder
+// ocspResponse is a verified OCSP response.
+type ocspResponse struct {
+	status       int    // ocsp.Good, ocsp.Revoked or ocsp.Unknown
+	responderURL string // URL of the responder
 }
 
 // errStale means that the responder is unreachable, but its last response is still valid and says good.
@@ -33,11 +33,11 @@ func (c *Checker) checkOCSP(ctx context.Context, cert, issuer *x509.Certificate)
 		return errors.New("the certificate names no OCSP responder")
 	}
 	by := sha256.Sum256(issuer.RawSubjectPublicKeyInfo)
-	a, old, err := c.answers.get(ctx, string(by[:])+string(cert.SerialNumber.Bytes()), func(answer) (answer, time.Time, error) {
-		unknown, valid := answer{}, time.Time{}
+	a, old, err := c.ocspCache.get(ctx, string(by[:])+string(cert.SerialNumber.Bytes()), func(ocspResponse) (ocspResponse, time.Time, error) {
+		unknown, valid := ocspResponse{}, time.Time{}
 		var failed []error
 		for _, r := range responders {
-			a, until, err := c.askOne(r, cert, issuer)
+			a, until, err := c.queryResponder(r, cert, issuer)
 			switch {
 			case err != nil:
 				failed = append(failed, err)
@@ -50,7 +50,7 @@ func (c *Checker) checkOCSP(ctx context.Context, cert, issuer *x509.Certificate)
 		if unknown.status == ocsp.Unknown {
 			return unknown, valid, nil
 		}
-		return answer{}, time.Time{}, errors.Join(failed...)
+		return ocspResponse{}, time.Time{}, errors.Join(failed...)
 	})
 	switch {
 	case err != nil:
@@ -58,14 +58,14 @@ func (c *Checker) checkOCSP(ctx context.Context, cert, issuer *x509.Certificate)
 	case a.status == ocsp.Revoked:
 		return ErrRevoked
 	case a.status == ocsp.Unknown:
-		return fmt.Errorf("OCSP responder %s answers \"unknown\": it does not know the certificate", a.from)
+		return fmt.Errorf("OCSP responder %s answers \"unknown\": it does not know the certificate", a.responderURL)
 	case old:
 		return errStale
 	}
 	return nil
 }
 
-func (c *Checker) askOne(responder string, cert, issuer *x509.Certificate) (a answer, until time.Time, err error) {
+func (c *Checker) queryResponder(responder string, cert, issuer *x509.Certificate) (a ocspResponse, until time.Time, err error) {
 	question, err := ocsp.CreateRequest(cert, issuer, nil)
 	if err != nil {
 		return a, until, err
@@ -81,25 +81,25 @@ func (c *Checker) askOne(responder string, cert, issuer *x509.Certificate) (a an
 	}
 	r, err := ocsp.ParseResponseForCert(data, cert, issuer)
 	if err == nil {
-		until, err = trusted(r, issuer, time.Now())
+		until, err = checkOCSPResponse(r, issuer, time.Now())
 	}
 	if err != nil {
 		return a, until, fmt.Errorf("OCSP responder %s: %w", q.URL.Redacted(), err)
 	}
-	return answer{r.Status, q.URL.Redacted()}, until, nil
+	return ocspResponse{r.Status, q.URL.Redacted()}, until, nil
 }
 
-// trusted does the checks that ParseResponseForCert omits: the validity period, and that the CA has authorized the
+// checkOCSPResponse does the checks that ParseResponseForCert omits: the validity period, and that the CA has authorized the
 // signer. It returns when the response expires.
-func trusted(r *ocsp.Response, issuer *x509.Certificate, now time.Time) (time.Time, error) {
+func checkOCSPResponse(r *ocsp.Response, issuer *x509.Certificate, now time.Time) (time.Time, error) {
 	until := r.NextUpdate
 	if until.IsZero() {
 		until = r.ThisUpdate
 	}
-	until = until.Add(skew)
+	until = until.Add(maxClockSkew)
 	signer := r.Certificate
 	switch {
-	case now.Add(skew).Before(r.ThisUpdate) || !now.Before(until):
+	case now.Add(maxClockSkew).Before(r.ThisUpdate) || !now.Before(until):
 		return until, fmt.Errorf("the OCSP response is not current: it is valid from %s to %s", r.ThisUpdate.Format(time.RFC3339), r.NextUpdate.Format(time.RFC3339))
 	case signer == nil || signer.Equal(issuer):
 		return until, nil

@@ -27,16 +27,16 @@ const (
 	ocspTimeout, crlTimeout = 3 * time.Second, time.Minute
 	// crlGrace is how long a handshake waits for a CRL while a stale OCSP response is still valid.
 	crlGrace = time.Second
-	// skew is the largest difference between the clocks of this machine and of a responder. Java allows the same.
-	skew = 15 * time.Minute
+	// maxClockSkew is the largest difference between the clocks of this machine and of a responder. Java allows the same.
+	maxClockSkew = 15 * time.Minute
 )
 
 // Checker checks certificates for revocation. It is safe for concurrent use. A nil Checker accepts all certificates.
 type Checker struct {
-	methods Methods
-	client  *http.Client
-	lists   *cache[*revocationList]
-	answers *cache[answer]
+	methods   Methods
+	client    *http.Client
+	crlCache  *cache[*revocationList]
+	ocspCache *cache[ocspResponse]
 }
 
 // New returns a Checker, or nil if neither CRL nor OCSP checks are enabled.
@@ -45,7 +45,7 @@ func New(m Methods) *Checker {
 		return nil
 	}
 	return &Checker{methods: m, client: &http.Client{CheckRedirect: limitRedirects},
-		lists: newCache[*revocationList](mostLists), answers: newCache[answer](mostAnswers)}
+		crlCache: newCache[*revocationList](maxCachedCRLs), ocspCache: newCache[ocspResponse](mostAnswers)}
 }
 
 // ErrRevoked is returned for a certificate that has been revoked.
@@ -69,7 +69,7 @@ func (c *Checker) CheckAnyChain(ctx context.Context, chains [][]*x509.Certificat
 func (c *Checker) check(ctx context.Context, chain []*x509.Certificate) error {
 	for i := 0; i+1 < len(chain); i++ {
 		if err := c.checkCertificate(ctx, chain[i], chain[i+1]); err != nil {
-			return fmt.Errorf("certificate %s: %w", number(chain[i].SerialNumber), err)
+			return fmt.Errorf("certificate %s: %w", formatSerial(chain[i].SerialNumber), err)
 		}
 	}
 	return nil
@@ -100,5 +100,5 @@ func (c *Checker) checkCertificate(ctx context.Context, cert, issuer *x509.Certi
 	return fmt.Errorf("the certificate's revocation status cannot be determined: %w", errors.Join(append(unknown, err)...))
 }
 
-// number returns a serial number as openssl and keytool print it.
-func number(n *big.Int) string { return fmt.Sprintf("%X", n) }
+// formatSerial returns a serial number as openssl and keytool print it.
+func formatSerial(n *big.Int) string { return fmt.Sprintf("%X", n) }

@@ -174,7 +174,7 @@ func TestCache_CoalescesLookupsAndServesStale(t *testing.T) {
 	c := New(Methods{CRL: true})
 	now := time.Now()
 	var late atomic.Int64
-	c.lists.now = func() time.Time { return now.Add(time.Duration(late.Load())) }
+	c.crlCache.now = func() time.Time { return now.Add(time.Duration(late.Load())) }
 	var all sync.WaitGroup
 	for range 50 {
 		all.Go(func() {
@@ -190,10 +190,10 @@ func TestCache_CoalescesLookupsAndServesStale(t *testing.T) {
 	r.mu.Lock()
 	r.crl = r.ca.CRL(t, r.until, client)
 	r.mu.Unlock()
-	late.Store(int64(fresh))
+	late.Store(int64(cacheTTL))
 	expect(t, "it has been revoked meanwhile", c.CheckAnyChain(t.Context(), chains), "revoked")
 	r.Close()
-	late.Add(int64(fresh))
+	late.Add(int64(cacheTTL))
 	expect(t, "the server does not answer", c.CheckAnyChain(t.Context(), chains), "revoked")
 	late.Add(int64(2 * time.Hour))
 	expect(t, "the last list is out of date", c.CheckAnyChain(t.Context(), chains), "cannot be determined")
@@ -206,18 +206,18 @@ func TestCheck_UsesStaleResponseWhileResponderIsDown(t *testing.T) {
 	c := New(Methods{OCSP: true})
 	now := time.Now()
 	late := time.Duration(0)
-	c.answers.now = func() time.Time { return now.Add(late) }
-	c.lists.now = c.answers.now
+	c.ocspCache.now = func() time.Time { return now.Add(late) }
+	c.crlCache.now = c.ocspCache.now
 	check := func(of *certtest.Identity) error {
 		return c.CheckAnyChain(t.Context(), [][]*x509.Certificate{{of.Certificate, r.ca.Certificate}})
 	}
 	expect(t, "a good certificate", check(good), "")
 	expect(t, "another", check(bad), "")
-	r.away, r.crl, late = true, r.ca.CRL(t, r.until, bad), fresh
+	r.away, r.crl, late = true, r.ca.CRL(t, r.until, bad), cacheTTL
 	expect(t, "good by the last answer", check(good), "")
 	expect(t, "revoked since", check(bad), "revoked")
 	r.Close()
-	late += fresh
+	late += cacheTTL
 	expect(t, "neither server answers", check(good), "")
 	expect(t, "the last list has it", check(bad), "revoked")
 	late += 2 * time.Hour
@@ -232,18 +232,18 @@ func TestCheck_UnknownStatusFallsBackToCRL(t *testing.T) {
 	c := New(Methods{OCSP: true})
 	now := time.Now()
 	late := time.Duration(0)
-	c.answers.now = func() time.Time { return now.Add(late) }
-	c.lists.now = c.answers.now
+	c.ocspCache.now = func() time.Time { return now.Add(late) }
+	c.crlCache.now = c.ocspCache.now
 	check := func() error {
 		return c.CheckAnyChain(t.Context(), [][]*x509.Certificate{{client.Certificate, r.ca.Certificate}})
 	}
 	expect(t, "known", check(), "")
 	crl := r.crl
-	r.status, r.crl, late = ocsp.Unknown, nil, fresh
+	r.status, r.crl, late = ocsp.Unknown, nil, cacheTTL
 	expect(t, "not known any more, and no list", check(), r.URL+`/ocsp answers "unknown"`)
-	r.away, late = true, late+fresh
+	r.away, late = true, late+cacheTTL
 	expect(t, "the responder is away since", check(), `answers "unknown"`)
-	r.crl, late = crl, late+fresh
+	r.crl, late = crl, late+cacheTTL
 	expect(t, "a list without it", check(), "")
 }
 
@@ -265,17 +265,17 @@ func TestScope_CRLForOtherCertificatesIsIgnored(t *testing.T) {
 	name := asn1.RawValue{Class: asn1.ClassContextSpecific, Tag: 6, Bytes: []byte(client.Certificate.CRLDistributionPoints[0])}
 	other := asn1.RawValue{Class: asn1.ClassContextSpecific, Tag: 6, Bytes: []byte(r.URL + "/other")}
 	for what, c := range map[string]struct {
-		scope    scope
+		scope    crlScope
 		critical asn1.ObjectIdentifier
 		want     string
 	}{
 		"its own part":      {scope: named(name)},
 		"another part":      {scope: named(other), want: "distribution point does not match"},
-		"users":             {scope: scope{Users: true}},
-		"issuers":           {scope: scope{Issuers: true}, want: "other certificates"},
-		"indirect":          {scope: scope{Indirect: true}, want: "supported"},
+		"users":             {scope: crlScope{Users: true}},
+		"issuers":           {scope: crlScope{Issuers: true}, want: "other certificates"},
+		"indirect":          {scope: crlScope{Indirect: true}, want: "supported"},
 		"changes only":      {critical: asn1.ObjectIdentifier{2, 5, 29, 27}, want: "supported"},
-		"some reasons only": {scope: scope{Reasons: asn1.BitString{Bytes: []byte{0x40}, BitLength: 2}}, want: "supported"},
+		"some reasons only": {scope: crlScope{Reasons: asn1.BitString{Bytes: []byte{0x40}, BitLength: 2}}, want: "supported"},
 	} {
 		extension := pkix.Extension{Id: scopeExtension, Critical: true}
 		var err error
@@ -294,7 +294,7 @@ func TestScope_CRLForOtherCertificatesIsIgnored(t *testing.T) {
 	}
 }
 
-func named(n asn1.RawValue) (s scope) {
+func named(n asn1.RawValue) (s crlScope) {
 	s.Point.Names = []asn1.RawValue{n}
 	return s
 }

@@ -17,11 +17,11 @@ type Names struct {
 // Rule is one of Hadoop's auth_to_local rules: DEFAULT, or RULE:[n:format](match)s/from/to/g. DEFAULT is for
 // principals of the default realm, whose short name is the first component.
 type Rule struct {
-	components  int    // 0 for DEFAULT
-	format      string // $0 is the realm, $1 the first component, $2 the host
-	match, from *regexp.Regexp
-	to          string // the replacement; $1 refers to a capture group of the pattern
-	all         bool   // replace every match, not only the first (the g flag)
+	components     int    // 0 for DEFAULT
+	format         string // $0 is the realm, $1 the first component, $2 the host
+	match, pattern *regexp.Regexp
+	replacement    string // the replacement; $1 refers to a capture group of the pattern
+	replaceAll     bool   // replace every match, not only the first (the g flag)
 }
 
 // ID returns the id of a principal in ACLs: its short name, with the host and the realm unless these are removed.
@@ -32,7 +32,7 @@ func (n *Names) ID(principal string) string {
 	if strings.ContainsAny(host, "/") || strings.ContainsAny(realm, "/@") {
 		return principal
 	}
-	id, ok := n.short(service, host, realm, hasHost, hasRealm)
+	id, ok := n.shortName(service, host, realm, hasHost, hasRealm)
 	if !ok {
 		return principal
 	}
@@ -45,8 +45,8 @@ func (n *Names) ID(principal string) string {
 	return id
 }
 
-// short returns the short name of a principal, and false if no rule fits.
-func (n *Names) short(service, host, realm string, hasHost, hasRealm bool) (string, bool) {
+// shortName returns the short name of a principal, and false if no rule fits.
+func (n *Names) shortName(service, host, realm string, hasHost, hasRealm bool) (string, bool) {
 	if !hasRealm {
 		return service, !hasHost
 	}
@@ -75,36 +75,36 @@ func (r *Rule) apply(parts []string, realm string) (string, bool) {
 	if len(parts)-1 != r.components {
 		return "", false
 	}
-	base := parameter.ReplaceAllStringFunc(r.format, func(p string) string {
+	base := parameterPattern.ReplaceAllStringFunc(r.format, func(p string) string {
 		n, _ := strconv.Atoi(p[1:]) // cannot fail: ParseRules has validated the format
 		return parts[n]
 	})
 	if r.match != nil && !r.match.MatchString(base) {
 		return "", false
 	}
-	if r.from == nil {
+	if r.pattern == nil {
 		return base, true
 	}
-	if r.all {
-		return r.from.ReplaceAllString(base, r.to), true
+	if r.replaceAll {
+		return r.pattern.ReplaceAllString(base, r.replacement), true
 	}
-	at := r.from.FindStringSubmatchIndex(base)
+	at := r.pattern.FindStringSubmatchIndex(base)
 	if at == nil {
 		return base, true
 	}
-	return base[:at[0]] + string(r.from.ExpandString(nil, r.to, base, at)) + base[at[1]:], true
+	return base[:at[0]] + string(r.pattern.ExpandString(nil, r.replacement, base, at)) + base[at[1]:], true
 }
 
 var (
-	parameter = regexp.MustCompile(`\$\d+`)
-	ruleForm  = regexp.MustCompile(`^\s*(?:(DEFAULT)|RULE:\[(\d+):([^\]]*)\](?:\(([^)]*)\))?(?:s/([^/]*)/([^/]*)/(g)?)?)`)
+	parameterPattern = regexp.MustCompile(`\$\d+`)
+	rulePattern      = regexp.MustCompile(`^\s*(?:(DEFAULT)|RULE:\[(\d+):([^\]]*)\](?:\(([^)]*)\))?(?:s/([^/]*)/([^/]*)/(g)?)?)`)
 )
 
 // ParseRules parses a string of rules.
 func ParseRules(s string) ([]Rule, error) {
 	var rules []Rule
 	for rest := s; strings.TrimSpace(rest) != ""; {
-		m := ruleForm.FindStringSubmatch(rest)
+		m := rulePattern.FindStringSubmatch(rest)
 		if m == nil {
 			return nil, fmt.Errorf("invalid auth_to_local rule: want DEFAULT or RULE:[n:format](match)s/from/to/ at %q", strings.TrimSpace(rest))
 		}
@@ -118,16 +118,16 @@ func ParseRules(s string) ([]Rule, error) {
 	return rules, nil
 }
 
-// newRule builds a Rule from the submatches of the regular expression ruleForm.
+// newRule builds a Rule from the submatches of the regular expression rulePattern.
 func newRule(m []string) (r Rule, err error) {
 	if m[1] != "" {
 		return Rule{}, nil
 	}
-	r = Rule{format: m[3], to: parameter.ReplaceAllStringFunc(m[6], func(p string) string { return "${" + p[1:] + "}" }), all: m[7] != ""}
+	r = Rule{format: m[3], replacement: parameterPattern.ReplaceAllStringFunc(m[6], func(p string) string { return "${" + p[1:] + "}" }), replaceAll: m[7] != ""}
 	if r.components, err = strconv.Atoi(m[2]); err != nil || r.components < 1 || r.components > 2 {
 		return r, fmt.Errorf("invalid auth_to_local rule: the number of principal components (the n in RULE:[n:format]) is %s, but must be 1 or 2", m[2])
 	}
-	for _, p := range parameter.FindAllString(r.format, -1) {
+	for _, p := range parameterPattern.FindAllString(r.format, -1) {
 		if n, err := strconv.Atoi(p[1:]); err != nil || n > r.components {
 			return r, fmt.Errorf("invalid auth_to_local rule: its format refers to component %s, but the rule applies to principals with only %d components", p, r.components)
 		}
@@ -138,7 +138,7 @@ func newRule(m []string) (r Rule, err error) {
 		}
 	}
 	if m[5] != "" {
-		r.from, err = regexp.Compile(m[5])
+		r.pattern, err = regexp.Compile(m[5])
 	}
 	return r, err
 }

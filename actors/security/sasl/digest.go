@@ -104,10 +104,10 @@ func NewDigestClient(user string, password Password) Client {
 }
 
 type digestClient struct {
-	user     string
-	password Password
-	want     string // the expected rspauth, by which the server authenticates itself; "" until the response is sent
-	begun    bool
+	user            string
+	password        Password
+	expectedRspauth string // the expected rspauth, by which the server authenticates itself; "" until the response is sent
+	started         bool
 }
 
 // Refused returns the likely reason why the server rejected the authentication, since the server gives none.
@@ -116,11 +116,11 @@ func (c *digestClient) Refused() string { return "wrong user or password" }
 // Step implements Client.
 func (c *digestClient) Step(token []byte) (next []byte, done bool, err error) {
 	switch {
-	case !c.begun:
-		c.begun = true
+	case !c.started:
+		c.started = true
 		return []byte{}, false, nil
-	case c.want != "":
-		if string(token) != c.want {
+	case c.expectedRspauth != "":
+		if string(token) != c.expectedRspauth {
 			return nil, false, fmt.Errorf("%w: DIGEST-MD5 mutual authentication failed: the server's response (rspauth) does not match the password", ErrMalformed)
 		}
 		return nil, true, nil
@@ -131,7 +131,7 @@ func (c *digestClient) Step(token []byte) (next []byte, done bool, err error) {
 	}
 	d := directives{"nonce": challenge["nonce"], "cnonce": newNonce(), "nc": "00000001", "realm": challenge["realm"], "digest-uri": digestURI}
 	secret := d.secret(latin1(c.user), latin1(string(c.password)))
-	c.want = "rspauth=" + d.response(secret, ":")
+	c.expectedRspauth = "rspauth=" + d.response(secret, ":")
 	return fmt.Appendf(nil, `charset=utf-8,username="%s",realm="%s",nonce="%s",nc=%s,cnonce="%s",digest-uri="%s",response=%s,qop=auth`,
 		quote(c.user), quote(d["realm"]), quote(d["nonce"]), d["nc"], d["cnonce"], digestURI, d.response(secret, "AUTHENTICATE:")), false, nil
 }

@@ -37,18 +37,18 @@ func alertFor(err error) byte {
 	return alertBadCertificate
 }
 
-// refusal replaces the TLS alert for a rejected client certificate with a specific one. crypto/tls always sends "bad
+// rejectionAlert replaces the TLS alert for a rejected client certificate with a specific one. crypto/tls always sends "bad
 // certificate" when a callback rejects, and its own verification rejects certificates that Java accepts.
 //
 // In TLS 1.2 the alert is plaintext. In TLS 1.3 it is the first record under the server's traffic secret, which refusal
 // learns by acting as the KeyLogWriter.
-type refusal struct {
+type rejectionAlert struct {
 	secret []byte
 	record []byte // the TLS record to send instead of the generic alert; nil sends the generic one
 }
 
 // Write implements io.Writer for tls.Config.KeyLogWriter. A line has a label, the client's random number and a secret.
-func (r *refusal) Write(line []byte) (int, error) {
+func (r *rejectionAlert) Write(line []byte) (int, error) {
 	words := bytes.Fields(line)
 	if len(words) != 3 || string(words[0]) != "SERVER_TRAFFIC_SECRET_0" {
 		return len(line), nil
@@ -65,29 +65,29 @@ const (
 )
 
 // prepare builds the alert for a verification error.
-func (r *refusal) prepare(err error, cs tls.ConnectionState) {
+func (r *rejectionAlert) prepare(err error, cs tls.ConnectionState) {
 	alert := alertFor(err)
 	switch {
 	case cs.DidResume: // keep the generic alert: in a resumed session, it may not be the first encrypted record
 	case cs.Version == tls.VersionTLS12:
 		r.record = []byte{recordAlert, 3, 3, 0, 2, levelFatal, alert}
 	case cs.CipherSuite == tls.TLS_AES_128_GCM_SHA256: // the suite that crypto/tls prefers
-		r.record = seal(r.secret, alert)
+		r.record = encryptAlert(r.secret, alert)
 	}
 }
 
 // substitute returns the prepared specific alert if b is crypto/tls's generic one, which it recognizes by its length.
 // Otherwise it returns b.
-func (r *refusal) substitute(b []byte) []byte {
+func (r *rejectionAlert) substitute(b []byte) []byte {
 	if r == nil || len(b) != len(r.record) {
 		return b
 	}
 	return r.record
 }
 
-// seal encrypts a fatal alert as the first TLS 1.3 record under a TLS_AES_128_GCM_SHA256 traffic secret (RFC 8446,
+// encryptAlert encrypts a fatal alert as the first TLS 1.3 record under a TLS_AES_128_GCM_SHA256 traffic secret (RFC 8446,
 // section 5.2). It returns nil on failure.
-func seal(secret []byte, alert byte) []byte {
+func encryptAlert(secret []byte, alert byte) []byte {
 	derive := func(label string, length int) []byte {
 		label = "tls13 " + label
 		key, err := hkdf.Expand(sha256.New, secret, string([]byte{0, byte(length), byte(len(label))})+label+"\x00", length)

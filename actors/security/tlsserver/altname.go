@@ -12,18 +12,18 @@ import (
 
 // Types of subject alternative names, by their X.509 tags.
 const (
-	altMail      = 1
+	sanEmail     = 1
 	altDNS       = 2
 	altDirectory = 4
 	altURI       = 6
 	altAddress   = 7
-	altObject    = 8
+	sanObjectID  = 8
 )
 
 // altTypeNames names the supported types of subject alternative names in messages.
 var altTypeNames = map[int]string{
-	altMail: "email address", altDNS: "DNS name", altDirectory: "directory name",
-	altURI: "URI", altAddress: "IP address", altObject: "object identifier",
+	sanEmail: "email address", altDNS: "DNS name", altDirectory: "directory name",
+	altURI: "URI", altAddress: "IP address", sanObjectID: "object identifier",
 }
 
 var altExtension = asn1.ObjectIdentifier{2, 5, 29, 17}
@@ -54,19 +54,19 @@ func altNames(c *x509.Certificate, kind int) (names []string, err error) {
 
 func altText(n asn1.RawValue) (string, error) {
 	switch n.Tag {
-	case altMail, altDNS, altURI:
+	case sanEmail, altDNS, altURI:
 		return string(n.Bytes), nil
 	case altDirectory:
-		return nameText(n.Bytes)
+		return formatDN(n.Bytes)
 	case altAddress:
 		a, ok := netip.AddrFromSlice(n.Bytes)
 		if !ok {
 			return "", errors.New("a subject alternative name in the client's certificate is not a valid IP address")
 		}
 		return FormatIPLikeJava(a.Unmap()), nil
-	case altObject:
+	case sanObjectID:
 		var id asn1.ObjectIdentifier
-		_, err := asn1.UnmarshalWithParams(n.FullBytes, &id, "tag:"+strconv.Itoa(altObject))
+		_, err := asn1.UnmarshalWithParams(n.FullBytes, &id, "tag:"+strconv.Itoa(sanObjectID))
 		return id.String(), err
 	}
 	return "", fmt.Errorf("ssl.x509.clientCertIdSanMatchType=%d is not a supported type of subject alternative name; "+

@@ -37,7 +37,7 @@ func TestAltNames_MatchJava(t *testing.T) {
 			want = append(want, strings.TrimSpace(line[2:]))
 		}
 	}
-	for _, kind := range []int{altMail, altDNS, altURI, altAddress, altObject, altDirectory} {
+	for _, kind := range []int{sanEmail, altDNS, altURI, altAddress, sanObjectID, altDirectory} {
 		names, err := altNames(c, kind)
 		if err != nil {
 			t.Error(err)

@@ -16,10 +16,10 @@ import (
 // socket in a poller. Writes never block: Encrypt only encrypts, and the caller writes the result.
 type Conn struct {
 	*tls.Conn
-	transport *recordConn
-	ids       []wire.ID
-	more      bool        // crypto/tls may hold unread data from the last record
-	busy      atomic.Bool // a write is in progress, so Close must not send close_notify
+	transport           *recordConn
+	ids                 []wire.ID
+	mayHaveBufferedData bool        // crypto/tls may hold unread data from the last record
+	writing             atomic.Bool // a write is in progress, so Close must not send close_notify
 }
 
 // newConn prepares the server's side of a handshake.
@@ -47,7 +47,7 @@ func (c *Conn) Read(b []byte) (int, error) {
 		n += more
 	}
 	c.transport.nonBlocking = false
-	c.more = n == len(b)
+	c.mayHaveBufferedData = n == len(b)
 	if errors.Is(err, errWouldBlock) {
 		err = nil
 	}
@@ -55,7 +55,7 @@ func (c *Conn) Read(b []byte) (int, error) {
 }
 
 // HasNoBufferedData reports whether all received data has been read.
-func (c *Conn) HasNoBufferedData() bool { return !c.more && c.transport.isDrained() }
+func (c *Conn) HasNoBufferedData() bool { return !c.mayHaveBufferedData && c.transport.isDrained() }
 
 // WaitReadable waits until there is data to read. It needs no buffer meanwhile.
 func (c *Conn) WaitReadable() error {
@@ -75,13 +75,13 @@ func (c *Conn) Encrypt(b []byte, pass func([]byte) error) error {
 }
 
 // SetWriteInProgress records whether a write is in progress or incomplete, in which case Close sends no close_notify.
-func (c *Conn) SetWriteInProgress(is bool) { c.busy.Store(is) }
+func (c *Conn) SetWriteInProgress(is bool) { c.writing.Store(is) }
 
 // Close closes the connection. It sends close_notify if that does not block.
 func (c *Conn) Close() error {
-	if !c.busy.Swap(true) {
+	if !c.writing.Swap(true) {
 		_ = errors.Join(c.Conn.CloseWrite(), c.transport.SetWriteDeadline(time.Time{}), // CloseWrite leaves an expired write deadline, which is cleared here
-			c.transport.release(c.transport.try)) // best effort: the connection closes with or without close_notify
+			c.transport.release(c.transport.writeNonBlocking)) // best effort: the connection closes with or without close_notify
 	}
 	return c.transport.Conn.Close()
 }

@@ -25,9 +25,9 @@ const httpsDetectTimeout = 5 * time.Second
 
 // AdminTLS has the admin server's TLS configuration, and verifies its callers' certificates.
 type AdminTLS struct {
-	TLS     *tls.Config
-	need    bool    // callers must present a certificate that the admin server trusts
-	clients *Policy // the client port's policy, whose certificates are ACL identities; nil if it has no TLS
+	TLS               *tls.Config
+	requireClientCert bool    // callers must present a certificate that the admin server trusts
+	clients           *Policy // the client port's policy, whose certificates are ACL identities; nil if it has no TLS
 }
 
 // NewAdminTLS opens the admin server's stores. As on the client port, private key operations are limited, to bound
@@ -45,7 +45,7 @@ func NewAdminTLS(h *HTTPS, clients *Settings, log zerolog.Logger) (*AdminTLS, er
 	if err != nil {
 		return nil, fmt.Errorf("cannot set up TLS of the admin server: %w", err)
 	}
-	o := &AdminTLS{TLS: policy.tls, need: h.NeedCert}
+	o := &AdminTLS{TLS: policy.tls, requireClientCert: h.NeedCert}
 	if clients == nil || clients.TrustStore.Path == "" {
 		return o, nil
 	}
@@ -56,7 +56,7 @@ func NewAdminTLS(h *HTTPS, clients *Settings, log zerolog.Logger) (*AdminTLS, er
 		o.TLS.GetConfigForClient = func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
 			c, err := forClient(hello)
 			if err == nil {
-				c.ClientAuth, c.ClientCAs, c.VerifyConnection = tls.RequestClientCert, o.clients.own.Current().Trust.Pool(), nil // AdminTLS.Identities verifies the certificate later
+				c.ClientAuth, c.ClientCAs, c.VerifyConnection = tls.RequestClientCert, o.clients.credentials.Current().Trust.Pool(), nil // AdminTLS.Identities verifies the certificate later
 			}
 			return c, err
 		}
@@ -71,9 +71,9 @@ func (o *AdminTLS) Identities(ctx context.Context, cs tls.ConnectionState, remot
 	case o == nil || len(cs.PeerCertificates) == 0:
 		return nil, false
 	case o.clients == nil: // the handshake has already verified the certificate
-		return []wire.ID{{Scheme: "x509", ID: FormatSubject(cs.PeerCertificates[0])}}, o.need
-	case o.clients.verify(ctx, cs, o.clients.own.Current(), remote) != nil:
-		return nil, o.need
+		return []wire.ID{{Scheme: "x509", ID: FormatSubject(cs.PeerCertificates[0])}}, o.requireClientCert
+	case o.clients.verify(ctx, cs, o.clients.credentials.Current(), remote) != nil:
+		return nil, o.requireClientCert
 	}
 	ids, _ = o.clients.identities(cs) // the error is informational: it says why the subject is used instead of an alternative name
 	return ids, true

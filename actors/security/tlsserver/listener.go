@@ -16,11 +16,11 @@ import (
 
 // Reasons for refusing clients, or for a warning about them.
 const (
-	failedHandshake disconnects.Reason = "connection refused: the TLS handshake failed"
-	tooMany         disconnects.Reason = "connection refused: too many TLS handshakes in progress (netty.server.outstandingHandshake.limit)"
-	silent          disconnects.Reason = "connection closed: the client sent nothing in time (ssl.handshakeDetectionTimeoutMillis)"
-	noAltName       disconnects.Reason = "the client is identified by its certificate's subject, because no alternative name matches (ssl.x509.clientCertIdType)"
-	noTLS           disconnects.Reason = "connection refused: the client does not speak TLS, which this port requires"
+	failedHandshake         disconnects.Reason = "connection refused: the TLS handshake failed"
+	reasonTooManyHandshakes disconnects.Reason = "connection refused: too many TLS handshakes in progress (netty.server.outstandingHandshake.limit)"
+	reasonSilentClient      disconnects.Reason = "connection closed: the client sent nothing in time (ssl.handshakeDetectionTimeoutMillis)"
+	noAltName               disconnects.Reason = "the client is identified by its certificate's subject, because no alternative name matches (ssl.x509.clientCertIdType)"
+	noTLS                   disconnects.Reason = "connection refused: the client does not speak TLS, which this port requires"
 )
 
 // Listener is a net.Listener whose Accept returns connections only after their TLS handshake.
@@ -29,8 +29,8 @@ type Listener struct {
 	policy  *Policy
 	unified bool // port unification: accept plaintext clients, too
 	log     *disconnects.Log
-	counts  *metrics.Traffic
-	pending *pending
+	traffic *metrics.Traffic
+	pending *pendingHandshakes
 	ready   chan accepted
 	closed  chan struct{}
 	once    sync.Once
@@ -44,7 +44,7 @@ type accepted struct {
 // Listen wraps ln in a TLS Listener, whose Close also closes ln. The boolean argument enables port unification, which
 // accepts plaintext clients, too.
 func (t *Policy) Listen(ln net.Listener, both bool, log *disconnects.Log, counts *metrics.Traffic) *Listener {
-	l := &Listener{Listener: ln, policy: t, unified: both, log: log, counts: counts, pending: newPending(t.settings.Handshakes),
+	l := &Listener{Listener: ln, policy: t, unified: both, log: log, traffic: counts, pending: newPending(t.settings.Handshakes),
 		ready: make(chan accepted), closed: make(chan struct{})}
 	go l.run()
 	return l
@@ -60,7 +60,7 @@ func (l *Listener) run() {
 			}
 			continue
 		}
-		h := l.pending.enter(conn)
+		h := l.pending.register(conn)
 		go l.serveHandshake(h)
 	}
 }
@@ -77,11 +77,11 @@ func (l *Listener) deliver(a accepted) bool {
 
 // serveHandshake runs a client's handshake, and passes the connection to Accept or closes it.
 func (l *Listener) serveHandshake(h *handshake) {
-	l.counts.Handshakes.Add(1)
+	l.traffic.Handshakes.Add(1)
 	conn, err := l.handshake(h)
-	l.counts.Handshakes.Add(-1)
-	if l.pending.leave(h) {
-		err = disconnects.NewError(tooMany, "limit", l.pending.most)
+	l.traffic.Handshakes.Add(-1)
+	if l.pending.unregister(h) {
+		err = disconnects.NewError(reasonTooManyHandshakes, "limit", l.pending.limit)
 	}
 	if err == nil && l.deliver(accepted{conn: conn}) {
 		return
@@ -92,10 +92,10 @@ func (l *Listener) serveHandshake(h *handshake) {
 		return
 	}
 	switch cut.Reason {
-	case tooMany:
-		l.counts.HandshakesRefused.Add(1)
+	case reasonTooManyHandshakes:
+		l.traffic.HandshakesRefused.Add(1)
 	case failedHandshake:
-		l.counts.HandshakesFailed.Add(1)
+		l.traffic.HandshakesFailed.Add(1)
 	}
 	l.log.Add(RemoteAddr(h.conn), cut)
 }
@@ -110,7 +110,7 @@ func (l *Listener) handshake(h *handshake) (net.Conn, error) {
 	encrypted, err := SniffTLS(tcp)
 	switch {
 	case errors.Is(err, os.ErrDeadlineExceeded):
-		return nil, disconnects.NewError(silent, "waited", settings.DetectTimeout.String())
+		return nil, disconnects.NewError(reasonSilentClient, "waited", settings.DetectTimeout.String())
 	case err != nil:
 		return nil, err // the client has closed the connection, as a port check does
 	case !encrypted && l.unified:
@@ -128,17 +128,17 @@ func (l *Listener) handshake(h *handshake) (net.Conn, error) {
 	late, cancel := context.WithTimeout(h.context, handshakeTimeoutFactor*settings.DetectTimeout)
 	defer cancel()
 	if err := conn.HandshakeContext(late); err != nil {
-		return nil, disconnects.NewError(failedHandshake, "error", explain(err))
+		return nil, disconnects.NewError(failedHandshake, "error", explainHandshakeError(err))
 	}
-	conn.transport.hold()
+	conn.transport.startBuffering()
 	if conn.ids, err = l.policy.identities(conn.ConnectionState()); err != nil {
 		l.log.Add(RemoteAddr(tcp), disconnects.NewError(noAltName, "error", err.Error()))
 	}
 	return conn, tcp.SetDeadline(time.Time{})
 }
 
-// explain formats a handshake error for the log. It truncates the text, which may contain input from the client.
-func explain(err error) string {
+// explainHandshakeError formats a handshake error for the log. It truncates the text, which may contain input from the client.
+func explainHandshakeError(err error) string {
 	if errors.Is(err, io.EOF) {
 		return "the client closed the connection; it may not trust this server's certificate"
 	}

@@ -272,8 +272,8 @@ func TestListener_EvictedHandshakeStopsWaitingForThePrivateKey(t *testing.T) {
 	p := open(t, false, func(s *Settings) { s.Handshakes = limit })
 	key, local := p.ln.policy.signQueue, netip.AddrFrom4([4]byte{127, 0, 0, 1})
 	key.mu.Lock()
-	free := key.free
-	key.free = 0
+	free := key.freeSlots
+	key.freeSlots = 0
 	key.mu.Unlock()
 	until := func(what string, holds func() bool) {
 		t.Helper()
@@ -303,13 +303,13 @@ func TestListener_EvictedHandshakeStopsWaitingForThePrivateKey(t *testing.T) {
 // more addresses. A waiting address keeps its count.
 func TestSignQueue_MemoryIsBoundedWithManyAddresses(t *testing.T) {
 	key, waits := newSignQueue(), netip.MustParseAddr("10.0.0.1")
-	key.free, key.waiting, key.requests[waits] = 0, []*turn{{address: waits}}, 7
+	key.freeSlots, key.waiting, key.requests[waits] = 0, []*signTurn{{address: waits}}, 7
 	over, end := context.WithCancel(t.Context())
 	end()
 	address := netip.MustParseAddr("2001:db8::")
 	for range 3 * maxAddresses {
 		address = address.Next()
-		if key.take(over, address) == nil {
+		if key.acquire(over, address) == nil {
 			t.Fatal("a canceled handshake got a slot in the signing queue")
 		}
 	}
@@ -351,7 +351,7 @@ func TestOpen_ReloadsCertificatesAndKeepsOldOnError(t *testing.T) {
 		if err := os.WriteFile(filepath.Join(p.dir, "key.pem"), data, 0o600); err != nil {
 			t.Fatal(err)
 		}
-		p.ln.policy.own.ForceReloadCheck()
+		p.ln.policy.credentials.ForceReloadCheck()
 	}
 	write([]byte("rubbish"))
 	if serial() != first {

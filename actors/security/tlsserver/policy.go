@@ -19,12 +19,12 @@ import (
 
 // Policy is a port's TLS configuration, and verifies client certificates.
 type Policy struct {
-	settings  Settings
-	own       *tlsstore.Credentials
-	signQueue *signQueue
-	revoked   *revocation.Checker
-	resolver  *net.Resolver
-	tls       *tls.Config
+	settings    Settings
+	credentials *tlsstore.Credentials
+	signQueue   *signQueue
+	revocation  *revocation.Checker
+	resolver    *net.Resolver
+	tls         *tls.Config
 }
 
 // Open loads the key store and the trust store, and returns a Policy. The string describes the certificates in log
@@ -35,7 +35,7 @@ func Open(s Settings, what string, log zerolog.Logger) (*Policy, error) {
 		return nil, err
 	}
 	own.Register(what, s.Reload, NewReloadLogger(log, what))
-	t := &Policy{settings: s, own: own, signQueue: newSignQueue(), revoked: revocation.New(s.TrustStore.Revocation), resolver: net.DefaultResolver}
+	t := &Policy{settings: s, credentials: own, signQueue: newSignQueue(), revocation: revocation.New(s.TrustStore.Revocation), resolver: net.DefaultResolver}
 	t.tls = &tls.Config{MinVersion: s.Protocols[0], MaxVersion: s.Protocols[1], CipherSuites: tls12Suites(s.Suites),
 		GetConfigForClient: t.forClient, DynamicRecordSizingDisabled: true}
 	return t, nil
@@ -62,15 +62,15 @@ func tls12Suites(suites []uint16) []uint16 {
 
 // forClient returns the TLS configuration for a new client, with the present certificates.
 func (t *Policy) forClient(hello *tls.ClientHelloInfo) (*tls.Config, error) {
-	now, address := t.own.Current(), addressOf(hello.Conn)
+	now, address := t.credentials.Current(), addressOf(hello.Conn)
 	c := t.tls.Clone()
 	c.GetConfigForClient = nil
-	c.ClientAuth, c.ClientCAs = unverified(t.settings.ClientAuth), now.Trust.Pool()
+	c.ClientAuth, c.ClientCAs = withoutVerification(t.settings.ClientAuth), now.Trust.Pool()
 	for _, key := range now.Keys {
 		key.PrivateKey = t.signQueue.wrap(hello.Context(), key.PrivateKey, address)
 		c.Certificates = append(c.Certificates, key)
 	}
-	refusal := &refusal{}
+	refusal := &rejectionAlert{}
 	if l, ok := hello.Conn.(*recordConn); ok && c.ClientAuth != tls.NoClientCert {
 		c.KeyLogWriter, l.alerts = refusal, refusal
 	}
@@ -84,9 +84,9 @@ func (t *Policy) forClient(hello *tls.ClientHelloInfo) (*tls.Config, error) {
 	return c, nil
 }
 
-// unverified returns a ClientAuthType that requests client certificates like the given one, but does not verify them.
+// withoutVerification returns a ClientAuthType that requests client certificates like the given one, but does not verify them.
 // Policy.verify does that instead, because crypto/tls rejects some certificates that Java accepts.
-func unverified(a tls.ClientAuthType) tls.ClientAuthType {
+func withoutVerification(a tls.ClientAuthType) tls.ClientAuthType {
 	switch a {
 	case tls.RequireAndVerifyClientCert:
 		return tls.RequireAnyClientCert
@@ -113,7 +113,7 @@ func (t *Policy) verify(handshake context.Context, cs tls.ConnectionState, own t
 	// names the one that hung.
 	late, cancel := context.WithTimeout(handshake, handshakeTimeoutFactor*t.settings.DetectTimeout*3/4)
 	defer cancel()
-	if err := t.revoked.CheckAnyChain(late, chains); err != nil {
+	if err := t.revocation.CheckAnyChain(late, chains); err != nil {
 		return err
 	}
 	if t.settings.ClientNames {

@@ -14,53 +14,53 @@ import (
 // signQueue limits concurrent private key operations, which dominate the CPU cost of a handshake. It is a fair queue:
 // the address with the fewest requests goes next.
 type signQueue struct {
-	mu       sync.Mutex
-	free     int
-	waiting  []*turn            // waiting handshakes, in arrival order
-	requests map[netip.Addr]int // requests per address since the queue was last empty
+	mu        sync.Mutex
+	freeSlots int
+	waiting   []*signTurn        // waiting handshakes, in arrival order
+	requests  map[netip.Addr]int // requests per address since the queue was last empty
 }
 
 // maxAddresses bounds the per-address counts. During a flood from many addresses the queue never empties, so they would
 // never be reset.
 const maxAddresses = 10_000
 
-type turn struct {
+type signTurn struct {
 	address netip.Addr
-	comes   chan struct{} // closed when it is this handshake's turn
+	granted chan struct{} // closed when it is this handshake's turn
 }
 
 func newSignQueue() *signQueue {
-	return &signQueue{free: max(1, runtime.GOMAXPROCS(0)/2), requests: make(map[netip.Addr]int)}
+	return &signQueue{freeSlots: max(1, runtime.GOMAXPROCS(0)/2), requests: make(map[netip.Addr]int)}
 }
 
-// take waits for a slot, which done releases. It returns an error if the handshake ends first.
-func (t *signQueue) take(handshake context.Context, address netip.Addr) error {
+// acquire waits for a slot, which done releases. It returns an error if the handshake ends first.
+func (t *signQueue) acquire(handshake context.Context, address netip.Addr) error {
 	t.mu.Lock()
 	if len(t.requests) > maxAddresses {
-		t.forget()
+		t.pruneCounts()
 	}
 	t.requests[address]++
-	if t.free > 0 {
-		t.free--
+	if t.freeSlots > 0 {
+		t.freeSlots--
 		t.mu.Unlock()
 		return nil
 	}
-	own := &turn{address, make(chan struct{})}
+	own := &signTurn{address, make(chan struct{})}
 	t.waiting = append(t.waiting, own)
 	t.mu.Unlock()
 	select {
-	case <-own.comes:
+	case <-own.granted:
 		return nil
 	case <-handshake.Done():
 	}
-	if !t.leave(own) {
+	if !t.dequeue(own) {
 		t.done() // a slot was granted concurrently, and must be released
 	}
 	return handshake.Err()
 }
 
-// forget drops the request counts of all addresses that have no waiting handshake.
-func (t *signQueue) forget() {
+// pruneCounts drops the request counts of all addresses that have no waiting handshake.
+func (t *signQueue) pruneCounts() {
 	kept := make(map[netip.Addr]int)
 	for _, w := range t.waiting {
 		kept[w.address] = t.requests[w.address]
@@ -68,8 +68,8 @@ func (t *signQueue) forget() {
 	t.requests = kept
 }
 
-// leave removes a handshake from the queue. It returns false if the handshake has already been granted a slot.
-func (t *signQueue) leave(own *turn) bool {
+// dequeue removes a handshake from the queue. It returns false if the handshake has already been granted a slot.
+func (t *signQueue) dequeue(own *signTurn) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	i := slices.Index(t.waiting, own)
@@ -84,7 +84,7 @@ func (t *signQueue) done() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if len(t.waiting) == 0 {
-		t.free++
+		t.freeSlots++
 		clear(t.requests)
 		return
 	}
@@ -94,7 +94,7 @@ func (t *signQueue) done() {
 			next = i
 		}
 	}
-	close(t.waiting[next].comes)
+	close(t.waiting[next].granted)
 	t.waiting = append(t.waiting[:next], t.waiting[next+1:]...)
 }
 
@@ -104,7 +104,7 @@ func (t *signQueue) wrap(handshake context.Context, key crypto.PrivateKey, addre
 	if !ok {
 		return key
 	}
-	p := &queuedSigner{Signer: signer, take: func() error { return t.take(handshake, address) }, done: t.done}
+	p := &queuedSigner{Signer: signer, acquireSlot: func() error { return t.acquire(handshake, address) }, done: t.done}
 	if d, ok := key.(crypto.Decrypter); ok {
 		return &decrypter{p, d}
 	}
@@ -114,13 +114,13 @@ func (t *signQueue) wrap(handshake context.Context, key crypto.PrivateKey, addre
 // queuedSigner is a private key that waits for a slot before each use.
 type queuedSigner struct {
 	crypto.Signer
-	take func() error
-	done func()
+	acquireSlot func() error
+	done        func()
 }
 
 // Sign implements crypto.Signer.
 func (p *queuedSigner) Sign(rand io.Reader, digest []byte, opts crypto.SignerOpts) ([]byte, error) {
-	if err := p.take(); err != nil {
+	if err := p.acquireSlot(); err != nil {
 		return nil, err
 	}
 	defer p.done()
@@ -135,7 +135,7 @@ type decrypter struct {
 
 // Decrypt implements crypto.Decrypter.
 func (d *decrypter) Decrypt(rand io.Reader, msg []byte, opts crypto.DecrypterOpts) ([]byte, error) {
-	if err := d.take(); err != nil {
+	if err := d.acquireSlot(); err != nil {
 		return nil, err
 	}
 	defer d.done()

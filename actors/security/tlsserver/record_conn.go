@@ -21,21 +21,21 @@ const (
 // handshake, it buffers the ciphertext that crypto/tls writes, for the caller to send.
 type recordConn struct {
 	net.Conn
-	raw         syscall.RawConn
-	in          *[]byte
-	start, end  int  // bounds of the unread data in the buffer
-	left        int  // bytes of the current TLS record that crypto/tls has not read yet
-	nonBlocking bool // non-blocking mode: Read returns only buffered data
-	alerts      *refusal
+	raw             syscall.RawConn
+	in              *[]byte
+	start, end      int  // bounds of the unread data in the buffer
+	recordRemaining int  // bytes of the current TLS record that crypto/tls has not read yet
+	nonBlocking     bool // non-blocking mode: Read returns only buffered data
+	alerts          *rejectionAlert
 
-	mu      sync.Mutex
-	holding bool    // buffer what crypto/tls writes, instead of sending it
-	out     *[]byte // the buffered output
+	mu        sync.Mutex
+	buffering bool    // buffer what crypto/tls writes, instead of sending it
+	out       *[]byte // the buffered output
 }
 
 var (
-	chunks = sync.Pool{New: func() any { b := make([]byte, chunkSize); return &b }}
-	sealed = sync.Pool{New: func() any { return new([]byte) }}
+	readBufferPool  = sync.Pool{New: func() any { b := make([]byte, chunkSize); return &b }}
+	writeBufferPool = sync.Pool{New: func() any { return new([]byte) }}
 )
 
 func newLine(c net.Conn) (*recordConn, error) {
@@ -49,7 +49,7 @@ func newLine(c net.Conn) (*recordConn, error) {
 
 // Read implements net.Conn for TLS.
 func (l *recordConn) Read(b []byte) (int, error) {
-	for l.left == 0 && l.end-l.start < recordHeader || l.start == l.end {
+	for l.recordRemaining == 0 && l.end-l.start < recordHeader || l.start == l.end {
 		if l.nonBlocking {
 			return 0, errWouldBlock
 		}
@@ -57,24 +57,24 @@ func (l *recordConn) Read(b []byte) (int, error) {
 			return 0, err
 		}
 	}
-	if l.left == 0 {
-		l.left = recordHeader + int(binary.BigEndian.Uint16((*l.in)[l.start+3:]))
+	if l.recordRemaining == 0 {
+		l.recordRemaining = recordHeader + int(binary.BigEndian.Uint16((*l.in)[l.start+3:]))
 	}
-	n := copy(b, (*l.in)[l.start:min(l.end, l.start+l.left)])
+	n := copy(b, (*l.in)[l.start:min(l.end, l.start+l.recordRemaining)])
 	l.start += n
-	l.left -= n
+	l.recordRemaining -= n
 	if l.start == l.end {
-		l.letGo()
+		l.releaseReadBuffer()
 	}
 	return n, nil
 }
 
 // isDrained reports whether TLS has consumed everything that was read from the socket.
-func (l *recordConn) isDrained() bool { return l.left == 0 && l.start == l.end }
+func (l *recordConn) isDrained() bool { return l.recordRemaining == 0 && l.start == l.end }
 
-func (l *recordConn) letGo() {
+func (l *recordConn) releaseReadBuffer() {
 	if l.in != nil {
-		chunks.Put(l.in)
+		readBufferPool.Put(l.in)
 	}
 	l.in, l.start, l.end = nil, 0, 0
 }
@@ -89,14 +89,14 @@ func (l *recordConn) fill() error {
 	var failed error
 	waited := l.raw.Read(func(fd uintptr) bool {
 		if l.in == nil {
-			l.in = chunks.Get().(*[]byte)
+			l.in = readBufferPool.Get().(*[]byte)
 		}
-		n, failed = readNow(fd, (*l.in)[l.end:])
+		n, failed = readNonBlocking(fd, (*l.in)[l.end:])
 		if !errors.Is(failed, syscall.EAGAIN) {
 			return true
 		}
 		if l.end == 0 {
-			l.letGo()
+			l.releaseReadBuffer()
 		}
 		return false
 	})
@@ -112,7 +112,7 @@ func (l *recordConn) fill() error {
 	return nil
 }
 
-func readNow(fd uintptr, b []byte) (n int, err error) {
+func readNonBlocking(fd uintptr, b []byte) (n int, err error) {
 	for {
 		if n, err = syscall.Read(int(fd), b); !errors.Is(err, syscall.EINTR) {
 			return n, err
@@ -120,8 +120,8 @@ func readNow(fd uintptr, b []byte) (n int, err error) {
 	}
 }
 
-// try makes one non-blocking write to the socket, and drops whatever does not fit.
-func (l *recordConn) try(b []byte) error {
+// writeNonBlocking makes one non-blocking write to the socket, and drops whatever does not fit.
+func (l *recordConn) writeNonBlocking(b []byte) error {
 	var failed error
 	waited := l.raw.Write(func(fd uintptr) bool {
 		_, failed = syscall.Write(int(fd), b)
@@ -133,23 +133,23 @@ func (l *recordConn) try(b []byte) error {
 // Write implements net.Conn for TLS.
 func (l *recordConn) Write(b []byte) (int, error) {
 	l.mu.Lock()
-	if !l.holding {
+	if !l.buffering {
 		l.mu.Unlock()
 		return l.Conn.Write(l.alerts.substitute(b))
 	}
 	defer l.mu.Unlock()
 	if l.out == nil {
-		l.out = sealed.Get().(*[]byte)
+		l.out = writeBufferPool.Get().(*[]byte)
 	}
 	*l.out = append(*l.out, b...)
 	return len(b), nil
 }
 
-// hold makes recordConn buffer what TLS writes from now on.
-func (l *recordConn) hold() {
+// startBuffering makes recordConn buffer what TLS writes from now on.
+func (l *recordConn) startBuffering() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.holding = true
+	l.buffering = true
 	l.alerts = nil // the handshake is over, so forget the TLS secret that was kept for alerts
 }
 
@@ -164,7 +164,7 @@ func (l *recordConn) release(pass func([]byte) error) error {
 	}
 	err := pass(*out)
 	if *out = (*out)[:0]; cap(*out) <= maxPooledBuffer {
-		sealed.Put(out)
+		writeBufferPool.Put(out)
 	}
 	return err
 }

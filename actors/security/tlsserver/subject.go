@@ -8,8 +8,8 @@ import (
 	"unicode/utf16"
 )
 
-// keywords maps the OIDs of distinguished name attributes to Java's keywords. Java writes other attributes as OIDs.
-var keywords = map[string]string{
+// dnKeywords maps the OIDs of distinguished name attributes to Java's keywords. Java writes other attributes as OIDs.
+var dnKeywords = map[string]string{
 	"2.5.4.3": "CN", "2.5.4.6": "C", "2.5.4.7": "L", "2.5.4.8": "ST", "2.5.4.10": "O", "2.5.4.11": "OU", "2.5.4.9": "STREET",
 	"0.9.2342.19200300.100.1.25": "DC", "0.9.2342.19200300.100.1.1": "UID",
 }
@@ -24,15 +24,15 @@ type attributeSET []attribute
 
 // FormatSubject returns the subject of a certificate in the form that Java uses (RFC 2253), as it is in ACLs.
 func FormatSubject(c *x509.Certificate) string {
-	name, err := nameText(c.RawSubject)
+	name, err := formatDN(c.RawSubject)
 	if err != nil {
 		return c.Subject.String() // fallback that should not occur, since the certificate has been parsed before
 	}
 	return name
 }
 
-// nameText formats a DER-encoded distinguished name as Java does (RFC 2253).
-func nameText(der []byte) (string, error) {
+// formatDN formats a DER-encoded distinguished name as Java does (RFC 2253).
+func formatDN(der []byte) (string, error) {
 	var name []attributeSET
 	if _, err := asn1.Unmarshal(der, &name); err != nil {
 		return "", err
@@ -49,7 +49,7 @@ func nameText(der []byte) (string, error) {
 }
 
 func (a attribute) String() string {
-	keyword, known := keywords[a.Type.String()]
+	keyword, known := dnKeywords[a.Type.String()]
 	text, isText := textOf(a.Value)
 	if !known || !isText {
 		if !known {

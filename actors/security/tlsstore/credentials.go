@@ -23,11 +23,11 @@ type Credentials struct {
 	onReread   func(error)
 	autoReload bool // Current reads the files again when they have changed
 
-	mu        sync.Mutex
-	checked   time.Time   // when the files were last checked for changes
-	states    []fileState // size and modification time of the files when they were read
-	current   KeyMaterial
-	reloadErr error // why the last reload failed
+	mu            sync.Mutex
+	lastCheckedAt time.Time   // when the files were last checked for changes
+	states        []fileState // size and modification time of the files when they were read
+	current       KeyMaterial
+	reloadErr     error // why the last reload failed
 }
 
 // KeyMaterial is the content of a key store and a trust store.
@@ -55,7 +55,7 @@ func Open(key, trust Store) (*Credentials, error) {
 // ReloadOnChange makes Credentials read the files again when they have changed. If that fails, the earlier keys and
 // certificates stay in use. onReread is called each time, with the error or nil.
 func (c *Credentials) ReloadOnChange(onReread func(error)) {
-	c.onReread, c.autoReload, c.checked = onReread, true, time.Now()
+	c.onReread, c.autoReload, c.lastCheckedAt = onReread, true, time.Now()
 }
 
 // Register adds the credentials to the server's InUse registry under a name, for expiry monitoring and reloads on
@@ -71,8 +71,8 @@ func (c *Credentials) Register(what string, follow bool, onReread func(error)) {
 func (c *Credentials) Current() KeyMaterial {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if now := time.Now(); c.autoReload && now.Sub(c.checked) >= reloadCheckInterval {
-		c.checked = now
+	if now := time.Now(); c.autoReload && now.Sub(c.lastCheckedAt) >= reloadCheckInterval {
+		c.lastCheckedAt = now
 		c.refresh(errors.Is(c.reloadErr, fs.ErrPermission)) // chmod and chown change neither size nor modification time
 	}
 	return c.current
@@ -134,5 +134,5 @@ func (c *Credentials) read() (KeyMaterial, error) {
 func (c *Credentials) ForceReloadCheck() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.checked = time.Time{}
+	c.lastCheckedAt = time.Time{}
 }

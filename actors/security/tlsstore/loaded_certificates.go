@@ -13,24 +13,24 @@ import (
 // InUse tracks the key and trust stores that a running server has loaded. They can differ from the files on disk if
 // these were replaced without a reload, or if the reload failed. It is safe for concurrent use.
 type InUse struct {
-	mu  sync.Mutex
-	all map[string]*Credentials // credentials by purpose
+	mu        sync.Mutex
+	byPurpose map[string]*Credentials // credentials by purpose
 }
 
 func (u *InUse) add(what string, c *Credentials) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	if u.all == nil {
-		u.all = make(map[string]*Credentials)
+	if u.byPurpose == nil {
+		u.byPurpose = make(map[string]*Credentials)
 	}
-	u.all[what] = c
+	u.byPurpose[what] = c
 }
 
 func (u *InUse) list() (all []*Credentials) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	for _, what := range slices.Sorted(maps.Keys(u.all)) {
-		all = append(all, u.all[what])
+	for _, what := range slices.Sorted(maps.Keys(u.byPurpose)) {
+		all = append(all, u.byPurpose[what])
 	}
 	return all
 }

@@ -35,7 +35,7 @@ func checkPEM(data []byte) error {
 
 // HasTruncatedPEM reports whether a file of the store has an incomplete PEM block.
 func (s Store) HasTruncatedPEM() bool {
-	for _, path := range s.parts("tls.key", "tls.crt", "ca.crt") {
+	for _, path := range s.partPaths("tls.key", "tls.crt", "ca.crt") {
 		if data, err := ReadPEM(path); err == nil && checkPEM(data) != nil {
 			return true
 		}

@@ -62,7 +62,7 @@ func openStore[T any](s Store, read func(data []byte, password string) ([]T, err
 		}
 	}
 	var data []byte
-	for _, path := range s.parts(inFolder...) {
+	for _, path := range s.partPaths(inFolder...) {
 		part, err := ReadPEM(path)
 		if err == nil && s.strict {
 			err = checkPEM(part)
@@ -80,9 +80,9 @@ func isFolder(path string) bool {
 	return err == nil && info.IsDir()
 }
 
-// parts returns the paths of the files that make up the store. The arguments are the file names to use if the store is
+// partPaths returns the paths of the files that make up the store. The arguments are the file names to use if the store is
 // a directory.
-func (s Store) parts(inFolder ...string) (paths []string) {
+func (s Store) partPaths(inFolder ...string) (paths []string) {
 	if s.KeyPath != "" {
 		paths = append(paths, s.KeyPath)
 	}
@@ -97,7 +97,7 @@ func (s Store) parts(inFolder ...string) (paths []string) {
 
 // files returns the paths of the files that have to be read for the store.
 func (s Store) files() []string {
-	files := s.parts("tls.key", "tls.crt", "ca.crt")
+	files := s.partPaths("tls.key", "tls.crt", "ca.crt")
 	if s.PasswordPath != "" {
 		files = append(files, s.PasswordPath)
 	}

@@ -63,7 +63,7 @@ func (a *Anchors) VerifyChains(shown []*x509.Certificate, use x509.ExtKeyUsage) 
 	if _, unknown := errors.AsType[x509.UnknownAuthorityError](err); unknown {
 		return nil, a.explainUnknown(err, shown)
 	}
-	return nil, explain(err, leaf)
+	return nil, explainVerifyError(err, leaf)
 }
 
 // explainUnknown explains an unknown-authority error. crypto/x509 also reports that for a SHA-1 signature, which may
@@ -71,11 +71,11 @@ func (a *Anchors) VerifyChains(shown []*x509.Certificate, use x509.ExtKeyUsage) 
 func (a *Anchors) explainUnknown(err error, shown []*x509.Certificate) error {
 	leaf := shown[0]
 	if a.chainWithSHA1(shown, x509.ExtKeyUsageAny) != nil {
-		return explain(x509.CertificateInvalidError{Cert: leaf, Reason: x509.IncompatibleUsage}, leaf)
+		return explainVerifyError(x509.CertificateInvalidError{Cert: leaf, Reason: x509.IncompatibleUsage}, leaf)
 	}
 	for _, c := range shown {
 		if !validAt(c, time.Now()) && !bytes.Equal(c.RawIssuer, c.RawSubject) {
-			return explain(x509.CertificateInvalidError{Cert: c, Reason: x509.Expired, Detail: "it is in the chain"}, leaf)
+			return explainVerifyError(x509.CertificateInvalidError{Cert: c, Reason: x509.Expired, Detail: "it is in the chain"}, leaf)
 		}
 	}
 	for _, c := range shown {
@@ -99,12 +99,12 @@ func (a *Anchors) explainUnknown(err error, shown []*x509.Certificate) error {
 	return fmt.Errorf("%w: the trust store has neither the certificate of %q nor that of its issuer %q", err, leaf.Subject, leaf.Issuer)
 }
 
-// explain adds the dates or the key usage to a verification error.
-func explain(err error, leaf *x509.Certificate) error {
+// explainVerifyError adds the dates or the key usage to a verification error.
+func explainVerifyError(err error, leaf *x509.Certificate) error {
 	if invalid, ok := errors.AsType[x509.CertificateInvalidError](err); ok {
 		switch invalid.Reason {
 		case x509.Expired:
-			return fmt.Errorf("%w: the certificate of %q is valid from %s to %s only", err, invalid.Cert.Subject, day(invalid.Cert.NotBefore), day(invalid.Cert.NotAfter))
+			return fmt.Errorf("%w: the certificate of %q is valid from %s to %s only", err, invalid.Cert.Subject, formatDate(invalid.Cert.NotBefore), formatDate(invalid.Cert.NotAfter))
 		case x509.IncompatibleUsage:
 			return fmt.Errorf("%w: the extended key usage of the certificate of %q does not allow this use (TLS client or server authentication)", err, leaf.Subject)
 		}
@@ -112,7 +112,7 @@ func explain(err error, leaf *x509.Certificate) error {
 	return err
 }
 
-func day(t time.Time) string { return t.UTC().Format(time.DateOnly) }
+func formatDate(t time.Time) string { return t.UTC().Format(time.DateOnly) }
 
 // Certificates returns the certificates of the trust store. The caller must not change them.
 func (a *Anchors) Certificates() []*x509.Certificate {

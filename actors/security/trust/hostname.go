@@ -45,7 +45,7 @@ func VerifyHostOrAddress(ctx context.Context, dns Resolver, c *x509.Certificate,
 		}
 		var names []string
 		names, err = dns.LookupAddr(ctx, address)
-		if slices.ContainsFunc(names, func(name string) bool { return VerifyHost(c, name) == nil && leadsTo(ctx, dns, name, address) }) {
+		if slices.ContainsFunc(names, func(name string) bool { return VerifyHost(c, name) == nil && resolvesTo(ctx, dns, name, address) }) {
 			return nil
 		}
 	}
@@ -55,7 +55,7 @@ func VerifyHostOrAddress(ctx context.Context, dns Resolver, c *x509.Certificate,
 	return errors.Join(mismatch, err)
 }
 
-func leadsTo(ctx context.Context, dns Resolver, name, address string) bool {
+func resolvesTo(ctx context.Context, dns Resolver, name, address string) bool {
 	addresses, err := dns.LookupHost(ctx, name)
 	return err == nil && slices.Contains(addresses, address)
 }

@@ -13,7 +13,7 @@ func SortKeysByPreference(keys []tls.Certificate, use x509.ExtKeyUsage) []tls.Ce
 	now := time.Now()
 	rank := func(c *x509.Certificate) int {
 		switch {
-		case !allows(c, use), c.KeyUsage != 0 && c.KeyUsage&(x509.KeyUsageDigitalSignature|x509.KeyUsageKeyEncipherment) == 0:
+		case !allowsKeyUsage(c, use), c.KeyUsage != 0 && c.KeyUsage&(x509.KeyUsageDigitalSignature|x509.KeyUsageKeyEncipherment) == 0:
 			return 2
 		case !validAt(c, now):
 			return 1

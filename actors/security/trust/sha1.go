@@ -13,7 +13,7 @@ const maxChain = 10
 // chainWithSHA1 builds a chain to an anchor that may have SHA-1 signatures. crypto/x509 rejects those, but private CAs
 // still use them.
 func (a *Anchors) chainWithSHA1(shown []*x509.Certificate, use x509.ExtKeyUsage) []*x509.Certificate {
-	if !allows(shown[0], use) || len(shown[0].UnhandledCriticalExtensions) > 0 {
+	if !allowsKeyUsage(shown[0], use) || len(shown[0].UnhandledCriticalExtensions) > 0 {
 		return nil
 	}
 	now := time.Now()
@@ -22,7 +22,7 @@ func (a *Anchors) chainWithSHA1(shown []*x509.Certificate, use x509.ExtKeyUsage)
 		if !validAt(last, now) {
 			return nil
 		}
-		signed := func(by *x509.Certificate) bool { return signs(by, last) }
+		signed := func(by *x509.Certificate) bool { return isSignedBy(by, last) }
 		if i := slices.IndexFunc(a.list, signed); i >= 0 {
 			return append(chain, a.list[i])
 		}
@@ -35,14 +35,14 @@ func (a *Anchors) chainWithSHA1(shown []*x509.Certificate, use x509.ExtKeyUsage)
 	return nil
 }
 
-// allows reports whether a certificate's extended key usage permits the given use.
-func allows(c *x509.Certificate, use x509.ExtKeyUsage) bool {
+// allowsKeyUsage reports whether a certificate's extended key usage permits the given use.
+func allowsKeyUsage(c *x509.Certificate, use x509.ExtKeyUsage) bool {
 	return use == x509.ExtKeyUsageAny || len(c.ExtKeyUsage)+len(c.UnknownExtKeyUsage) == 0 ||
 		slices.Contains(c.ExtKeyUsage, use) || slices.Contains(c.ExtKeyUsage, x509.ExtKeyUsageAny)
 }
 
-// signs reports whether the first certificate is a CA that has signed the second.
-func signs(by, c *x509.Certificate) bool {
+// isSignedBy reports whether the first certificate is a CA that has signed the second.
+func isSignedBy(by, c *x509.Certificate) bool {
 	return isAuthority(by) && bytes.Equal(by.RawSubject, c.RawIssuer) && by.CheckSignature(c.SignatureAlgorithm, c.RawTBSCertificate, c.Signature) == nil
 }
 

@@ -28,7 +28,7 @@ func NewError(r Reason, fields ...any) *Error { return &Error{r, fields} }
 func (e *Error) Error() string { return string(e.Reason) }
 
 const (
-	interval = time.Minute
+	logInterval = time.Minute
 	// maxTracked limits the (address, reason) pairs that are tracked per minute. Further addresses share one line per
 	// reason, so that a flood cannot fill memory or disk.
 	maxTracked = 1000
@@ -36,12 +36,12 @@ const (
 
 // Log is the rate-limited logger. It is safe for concurrent use.
 type Log struct {
-	log      zerolog.Logger
-	interval time.Duration
-	max      int
+	log        zerolog.Logger
+	interval   time.Duration
+	maxTracked int
 
 	mu      sync.Mutex
-	tracked map[key]*tally
+	tracked map[key]*suppressedCount
 	closed  bool
 }
 
@@ -52,8 +52,8 @@ type key struct {
 	reason  Reason
 }
 
-// tally counts the disconnects that were suppressed since the last log line for one address and reason.
-type tally struct {
+// suppressedCount counts the disconnects that were suppressed since the last log line for one address and reason.
+type suppressedCount struct {
 	count  int // suppressed events
 	last   event
 	expiry *time.Timer
@@ -67,7 +67,7 @@ type event struct {
 
 // New returns a Log that writes to a logger.
 func New(log zerolog.Logger) *Log {
-	return &Log{log: log, interval: interval, max: maxTracked, tracked: make(map[key]*tally)}
+	return &Log{log: log, interval: logInterval, maxTracked: maxTracked, tracked: make(map[key]*suppressedCount)}
 }
 
 // Add records a refused or closed connection; client is zero if unknown. It is logged at once, or counted in the next
@@ -88,7 +88,7 @@ func (l *Log) count(k key, now event) bool {
 		return true // after Close, log at once: the server is stopping, and few events follow
 	}
 	t := l.tracked[k]
-	if t == nil && len(l.tracked) >= l.max {
+	if t == nil && len(l.tracked) >= l.maxTracked {
 		k.address = netip.Addr{}
 		t = l.tracked[k]
 	}
@@ -97,7 +97,7 @@ func (l *Log) count(k key, now event) bool {
 		t.last = now
 		return false
 	}
-	l.tracked[k] = &tally{expiry: time.AfterFunc(l.interval, func() { l.expire(k) })}
+	l.tracked[k] = &suppressedCount{expiry: time.AfterFunc(l.interval, func() { l.expire(k) })}
 	return true
 }
 

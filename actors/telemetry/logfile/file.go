@@ -25,17 +25,17 @@ const (
 
 // File is an open log file. Each Write is one line.
 type File struct {
-	mu      sync.Mutex
-	path    string
-	file    *os.File
-	old     lumberjack.Logger // rotates the log: renames the full file, and compresses and removes older ones
-	maxSize int64             // size limit in bytes
-	lost    int               // number of lines lost to write errors since the last successful write
+	mu        sync.Mutex
+	path      string
+	file      *os.File
+	rotator   lumberjack.Logger // rotates the log: renames the full file, and compresses and removes older ones
+	maxSize   int64             // size limit in bytes
+	lostLines int               // number of lines lost to write errors since the last successful write
 }
 
 // Open opens the file at path, or creates it.
 func Open(path string) (*File, error) {
-	f := &File{path: path, maxSize: MaxSize, old: lumberjack.Logger{Filename: path, MaxBackups: MaxBackups, Compress: true}}
+	f := &File{path: path, maxSize: MaxSize, rotator: lumberjack.Logger{Filename: path, MaxBackups: MaxBackups, Compress: true}}
 	if err := f.open(); err != nil {
 		return nil, fmt.Errorf("log file: %w", err)
 	}
@@ -81,7 +81,7 @@ func (f *File) Reopen() error {
 func (f *File) Write(line []byte) (int, error) {
 	if err := f.WriteUncounted(line); err != nil {
 		f.mu.Lock()
-		f.lost++
+		f.lostLines++
 		f.mu.Unlock()
 		return 0, err
 	}
@@ -95,14 +95,14 @@ func (f *File) WriteUncounted(line []byte) error {
 	if err := f.rotateIfNeeded(len(line)); err != nil {
 		return err
 	}
-	if f.lost > 0 {
+	if f.lostLines > 0 {
 		var b bytes.Buffer
 		log := zerolog.New(&b).With().Timestamp().Logger()
-		log.Warn().Str("code", "log_lines_lost").Int("lines", f.lost).Msg("log lines are missing here, because they could not be written")
+		log.Warn().Str("code", "log_lines_lost").Int("lines", f.lostLines).Msg("log lines are missing here, because they could not be written")
 		if err := f.append(b.Bytes()); err != nil {
 			return err
 		}
-		f.lost = 0
+		f.lostLines = 0
 	}
 	return f.append(line)
 }
@@ -133,10 +133,10 @@ func (f *File) rotateIfNeeded(n int) error {
 	case !there.Mode().IsRegular() || there.Size() == 0 || there.Size()+int64(n) <= f.maxSize:
 		return nil
 	}
-	if f.old.Rotate() != nil {
+	if f.rotator.Rotate() != nil {
 		return nil // keep writing to the current file
 	}
-	_ = f.old.Close() // lumberjack has opened the new file, but not in append mode
+	_ = f.rotator.Close() // lumberjack has opened the new file, but not in append mode
 	return f.open()
 }
 

@@ -15,10 +15,10 @@ import (
 )
 
 const (
-	// maxRecent is how many bytes of the log are kept.
-	maxRecent = 1 << 20
-	// maxLine keeps one huge line, such as a goroutine dump, from displacing all others.
-	maxLine = maxRecent / 16
+	// maxRecentBytes is how many bytes of the log are kept.
+	maxRecentBytes = 1 << 20
+	// maxLineBytes keeps one huge line, such as a goroutine dump, from displacing all others.
+	maxLineBytes = maxRecentBytes / 16
 )
 
 // Control changes a logger's level at run time, and keeps its most recent lines. It is safe for concurrent use.
@@ -26,17 +26,17 @@ type Control struct {
 	level    atomic.Int32
 	observer observer
 
-	mu     sync.Mutex
-	base   zerolog.Level // the permanent level, restored when a temporary level expires
-	revert *time.Timer   // nil unless the level is temporary
-	until  time.Time
-	recent [][]byte
-	bytes  int // total size of the recent lines
+	mu             sync.Mutex
+	permanentLevel zerolog.Level // the permanent level, restored when a temporary level expires
+	revertTimer    *time.Timer   // nil unless the level is temporary
+	revertAt       time.Time
+	recent         [][]byte
+	recentBytes    int // total size of the recent lines
 }
 
 // New returns a logger that writes to w, and its Control.
 func New(w io.Writer, level zerolog.Level) (zerolog.Logger, *Control) {
-	c := &Control{base: level}
+	c := &Control{permanentLevel: level}
 	c.level.Store(int32(level))
 	// zerolog copies a logger's level into derived loggers, but shares its sampler. Filtering by level in the sampler
 	// therefore lets a change of level reach all derived loggers.
@@ -60,7 +60,7 @@ func (c *Control) Sample(level zerolog.Level) bool { return int32(level) >= c.le
 func (c *Control) Level() (level zerolog.Level, until time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return zerolog.Level(c.level.Load()), c.until
+	return zerolog.Level(c.level.Load()), c.revertAt
 }
 
 // SetLevel sets the log level. If duration is positive, the change is temporary: the last permanent level is restored
@@ -69,35 +69,35 @@ func (c *Control) SetLevel(level zerolog.Level, duration time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.level.Store(int32(level))
-	if c.revert != nil {
-		c.revert.Stop()
+	if c.revertTimer != nil {
+		c.revertTimer.Stop()
 	}
-	if c.revert, c.until = nil, (time.Time{}); duration <= 0 {
-		c.base = level
+	if c.revertTimer, c.revertAt = nil, (time.Time{}); duration <= 0 {
+		c.permanentLevel = level
 		return
 	}
 	var timer *time.Timer
 	timer = time.AfterFunc(duration, func() {
 		c.mu.Lock()
 		defer c.mu.Unlock()
-		if c.revert == timer { // do nothing if a later SetLevel has replaced this timer
-			c.level.Store(int32(c.base))
-			c.revert, c.until = nil, time.Time{}
+		if c.revertTimer == timer { // do nothing if a later SetLevel has replaced this timer
+			c.level.Store(int32(c.permanentLevel))
+			c.revertTimer, c.revertAt = nil, time.Time{}
 		}
 	})
-	c.revert, c.until = timer, time.Now().Add(duration)
+	c.revertTimer, c.revertAt = timer, time.Now().Add(duration)
 }
 
 // Write implements io.Writer. Each call has one line.
 func (c *Control) Write(line []byte) (int, error) {
-	if len(line) > maxLine {
+	if len(line) > maxLineBytes {
 		return len(line), nil
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.recent, c.bytes = append(c.recent, slices.Clone(line)), c.bytes+len(line)
-	for c.bytes > maxRecent {
-		c.bytes -= len(c.recent[0])
+	c.recent, c.recentBytes = append(c.recent, slices.Clone(line)), c.recentBytes+len(line)
+	for c.recentBytes > maxRecentBytes {
+		c.recentBytes -= len(c.recent[0])
 		c.recent[0], c.recent = nil, c.recent[1:]
 	}
 	return len(line), nil

@@ -33,7 +33,7 @@ func TestRecent_LogBufferKeepsNewestCompleteLines(t *testing.T) {
 		log.Info().Int("n", i).Msg("a line")
 	}
 	got := c.RecentLines()
-	if len(got) > maxRecent || got[0] != '{' || !bytes.HasSuffix(got, []byte(`"n":49999,"message":"a line"}`+"\n")) {
-		t.Errorf("%d bytes, from %.40q; want at most %d, whole lines, up to the last", len(got), got, maxRecent)
+	if len(got) > maxRecentBytes || got[0] != '{' || !bytes.HasSuffix(got, []byte(`"n":49999,"message":"a line"}`+"\n")) {
+		t.Errorf("%d bytes, from %.40q; want at most %d, whole lines, up to the last", len(got), got, maxRecentBytes)
 	}
 }

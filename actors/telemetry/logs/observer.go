@@ -13,17 +13,17 @@ import (
 const maxBacklog = 256
 
 // observerSampler lets lines from level info on reach the observer even if the log's level is higher.
-type observerSampler struct{ c *Control }
+type observerSampler struct{ control *Control }
 
 // Sample implements zerolog.Sampler.
 func (s observerSampler) Sample(level zerolog.Level) bool {
-	return level >= zerolog.InfoLevel || s.c.Sample(level)
+	return level >= zerolog.InfoLevel || s.control.Sample(level)
 }
 
 // splitter passes each line to the observer and, if the log's level includes it, to the log.
 type splitter struct {
-	c   *Control
-	log zerolog.LevelWriter
+	control *Control
+	log     zerolog.LevelWriter
 }
 
 // Write implements io.Writer.
@@ -31,10 +31,10 @@ func (s splitter) Write(line []byte) (int, error) { return s.WriteLevel(zerolog.
 
 // WriteLevel implements zerolog.LevelWriter.
 func (s splitter) WriteLevel(level zerolog.Level, line []byte) (int, error) {
-	if level >= zerolog.InfoLevel && len(line) <= maxLine {
-		s.c.observer.pass(line)
+	if level >= zerolog.InfoLevel && len(line) <= maxLineBytes {
+		s.control.observer.pass(line)
 	}
-	if !s.c.Sample(level) {
+	if !s.control.Sample(level) {
 		return len(line), nil
 	}
 	return s.log.WriteLevel(level, line)

@@ -71,16 +71,16 @@ func (s *SizeStats) Reset() {
 // Checkpoint tracks the zxid and time of the last checkpoint (incremental snapshot), and counts failed checkpoints.
 type Checkpoint struct {
 	Failed atomic.Int64 // checkpoints that could not be written
-	last   atomic.Pointer[written]
+	last   atomic.Pointer[checkpointInfo]
 }
 
-type written struct {
+type checkpointInfo struct {
 	zxid wire.Zxid
 	at   time.Time
 }
 
 // RecordWritten records the zxid and the time of a checkpoint that has just been written.
-func (c *Checkpoint) RecordWritten(z wire.Zxid, at time.Time) { c.last.Store(&written{z, at}) }
+func (c *Checkpoint) RecordWritten(z wire.Zxid, at time.Time) { c.last.Store(&checkpointInfo{z, at}) }
 
 // Last returns the zxid of the last checkpoint, and when it was written. ok is false if there is none.
 func (c *Checkpoint) Last() (z wire.Zxid, at time.Time, ok bool) {
@@ -92,9 +92,9 @@ func (c *Checkpoint) Last() (z wire.Zxid, at time.Time, ok bool) {
 
 // roleState is the server's current role.
 type roleState struct {
-	role  string
-	since time.Time
-	why   health.Reason // why the server is unavailable or read-only
+	role   string
+	since  time.Time
+	reason health.Reason // why the server is unavailable or read-only
 }
 
 // SetRole sets the server's role: standalone, leader, follower, observer, or "" while it is unavailable.
@@ -124,7 +124,7 @@ func (r *Registry) SetLeader(leader wire.ServerID) {
 // SetUnavailableReason sets why the server is unavailable or read-only. It is ignored in any other role.
 func (r *Registry) SetUnavailableReason(why health.Reason) {
 	if p := r.roleState.Load(); p == nil || p.role == "" || p.role == RoleReadOnly {
-		r.roleState.CompareAndSwap(p, &roleState{role: r.Role(), since: r.RoleSince(), why: why}) // compare-and-swap, because the role may have changed meanwhile
+		r.roleState.CompareAndSwap(p, &roleState{role: r.Role(), since: r.RoleSince(), reason: why}) // compare-and-swap, because the role may have changed meanwhile
 	}
 }
 
@@ -132,7 +132,7 @@ func (r *Registry) SetUnavailableReason(why health.Reason) {
 // yet.
 func (r *Registry) UnavailableReason() health.Reason {
 	if p := r.roleState.Load(); p != nil {
-		return p.why
+		return p.reason
 	}
 	return health.Reason{}
 }

@@ -5,11 +5,11 @@ import "math"
 // IntervalQuantiles computes quantiles over only the values that were added to some Summaries since its previous call.
 // It is not safe for concurrent use.
 type IntervalQuantiles struct {
-	last map[*Summary]*seen
+	last map[*Summary]*bucketBaseline
 }
 
-// seen is a copy of a histogram's bucket counts at the previous call, from which the new values are derived.
-type seen struct {
+// bucketBaseline is a copy of a histogram's bucket counts at the previous call, from which the new values are derived.
+type bucketBaseline struct {
 	window *buckets
 	counts [len(buckets{})]uint32
 }
@@ -35,9 +35,9 @@ func (in *IntervalQuantiles) addNew(s *Summary, counts *[len(buckets{})]uint64) 
 		return
 	}
 	if in.last == nil {
-		in.last = make(map[*Summary]*seen)
+		in.last = make(map[*Summary]*bucketBaseline)
 	}
-	last, now := in.last[s], &seen{window: p.now.Load()}
+	last, now := in.last[s], &bucketBaseline{window: p.current.Load()}
 	in.last[s] = now
 	for i := range now.counts {
 		if now.counts[i] = now.window[i].Load(); last == nil {

@@ -20,7 +20,7 @@ func TestQuantileInterval_CountsOnlyValuesSinceLastCall(t *testing.T) {
 		t.Errorf("median = %v, want 5", got)
 	}
 	s.Add(7, 3)
-	s.histogram.Load().quantiles(nil, nil, time.Now().Add(window)) // reading the quantiles one window later rotates the histogram
+	s.histogram.Load().quantiles(nil, nil, time.Now().Add(histogramWindow)) // reading the quantiles one window later rotates the histogram
 	s.Add(9, 1)
 	if got := median(); got != 7 {
 		t.Errorf("median across windows = %v, want 7", got)

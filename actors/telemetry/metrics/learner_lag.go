@@ -12,9 +12,9 @@ import (
 type LearnerReports struct{ current, last atomic.Pointer[learnerReport] }
 
 type learnerReport struct {
-	at  time.Time
-	by  wire.ServerID
-	all []peermsg.LearnerProgress
+	at       time.Time
+	leader   wire.ServerID
+	learners []peermsg.LearnerProgress
 }
 
 // SetLearnerProgress stores the leader's latest report; nil until the current leader has sent one.
@@ -29,7 +29,7 @@ func (r *Registry) SetLearnerProgress(all []peermsg.LearnerProgress) {
 // Load returns the current report, and when it was stored. The caller must not change it.
 func (s *LearnerReports) Load() ([]peermsg.LearnerProgress, time.Time) {
 	if present := s.current.Load(); present != nil {
-		return present.all, present.at
+		return present.learners, present.at
 	}
 	return nil, time.Time{}
 }
@@ -37,7 +37,7 @@ func (s *LearnerReports) Load() ([]peermsg.LearnerProgress, time.Time) {
 // LastFromAnyLeader returns the most recent lag report from any leader, even a former one, with its time and that leader's id.
 func (s *LearnerReports) LastFromAnyLeader() (all []peermsg.LearnerProgress, at time.Time, by wire.ServerID) {
 	if told := s.last.Load(); told != nil {
-		return told.all, told.at, told.by
+		return told.learners, told.at, told.leader
 	}
 	return nil, time.Time{}, wire.Nobody
 }

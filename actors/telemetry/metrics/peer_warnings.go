@@ -20,19 +20,19 @@ const SplitBrainWarningKey wire.ServerID = math.MinInt64
 // PeerWarnings are warnings that are shown even while this server serves clients. The key is the id of the server that a
 // warning is about, SplitBrainWarningKey, or DiskWarningKey.
 type PeerWarnings struct {
-	mu sync.Mutex
-	of map[wire.ServerID]health.Reason
+	mu       sync.Mutex
+	byServer map[wire.ServerID]health.Reason
 }
 
 // Set replaces the warning about the given server. The zero Reason clears it.
 func (n *PeerWarnings) Set(about wire.ServerID, what health.Reason) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if n.of == nil {
-		n.of = make(map[wire.ServerID]health.Reason)
+	if n.byServer == nil {
+		n.byServer = make(map[wire.ServerID]health.Reason)
 	}
-	if n.of[about] = what; what.Text == "" {
-		delete(n.of, about)
+	if n.byServer[about] = what; what.Text == "" {
+		delete(n.byServer, about)
 	}
 }
 
@@ -40,15 +40,15 @@ func (n *PeerWarnings) Set(about wire.ServerID, what health.Reason) {
 func (n *PeerWarnings) Get(about wire.ServerID) health.Reason {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return n.of[about]
+	return n.byServer[about]
 }
 
 // All returns the warnings, in the order of their keys.
 func (n *PeerWarnings) All() (all []health.Reason) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	for _, id := range slices.Sorted(maps.Keys(n.of)) {
-		all = append(all, n.of[id])
+	for _, id := range slices.Sorted(maps.Keys(n.byServer)) {
+		all = append(all, n.byServer[id])
 	}
 	return all
 }

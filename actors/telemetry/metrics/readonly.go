@@ -7,5 +7,5 @@ const RoleReadOnly = "read-only"
 
 // SetReadOnly sets the role RoleReadOnly until the next SetRole. Unlike SetRole, it leaves the election timer running.
 func (r *Registry) SetReadOnly() {
-	r.roleState.Store(&roleState{role: RoleReadOnly, since: time.Now(), why: r.UnavailableReason()})
+	r.roleState.Store(&roleState{role: RoleReadOnly, since: time.Now(), reason: r.UnavailableReason()})
 }

@@ -11,10 +11,10 @@ type SlowRequests struct {
 	ThresholdNanos   atomic.Int64 // threshold in nanoseconds; 0 disables slow request logging
 	MaxLogsPerMinute atomic.Int64
 
-	mu         sync.Mutex
-	since      time.Time // start of the current one-minute window
-	logged     int64     // number of slow requests logged in the current window
-	suppressed int       // number of slow requests suppressed since the last log line
+	mu          sync.Mutex
+	windowStart time.Time // start of the current one-minute window
+	logged      int64     // number of slow requests logged in the current window
+	suppressed  int       // number of slow requests suppressed since the last log line
 }
 
 // IsSlow reports whether a request that took this long is slow.
@@ -27,8 +27,8 @@ func (s *SlowRequests) IsSlow(took time.Duration) bool {
 func (s *SlowRequests) ShouldLog(now time.Time) (tell bool, leftOut int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if now.Sub(s.since) >= time.Minute {
-		s.since, s.logged = now, 0
+	if now.Sub(s.windowStart) >= time.Minute {
+		s.windowStart, s.logged = now, 0
 	}
 	if s.logged >= s.MaxLogsPerMinute.Load() {
 		s.suppressed++

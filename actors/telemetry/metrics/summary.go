@@ -31,7 +31,7 @@ func (s *Summary) Add(v int64, n int) {
 	for old := s.maximum.Load(); v > old && !s.maximum.CompareAndSwap(old, v); old = s.maximum.Load() {
 	}
 	if p := s.histogram.Load(); p != nil {
-		p.now.Load()[bucket(v)].Add(uint32(n))
+		p.current.Load()[bucketIndex(v)].Add(uint32(n))
 	}
 }
 
@@ -73,9 +73,9 @@ func (s *Summary) Reset() {
 const (
 	// bucketsPerDoubling is the number of histogram buckets per power of two. With 16, a quantile's relative error is at most 1/16.
 	bucketsPerDoubling = 16
-	// window is the length of a histogram window. A value counts for one to two windows, if quantiles are read
+	// histogramWindow is the length of a histogram window. A value counts for one to two windows, if quantiles are read
 	// regularly.
-	window = 5 * time.Minute
+	histogramWindow = 5 * time.Minute
 )
 
 // buckets holds a histogram's counts. In microseconds, its range is about twelve days.
@@ -83,20 +83,20 @@ type buckets [bucketsPerDoubling * 38]atomic.Uint32
 
 // histogram is a histogram over two windows, which rotate when it is read.
 type histogram struct {
-	now    atomic.Pointer[buckets] // values of the present window
-	mu     sync.Mutex
-	before *buckets // values of the window before
-	since  time.Time
+	current     atomic.Pointer[buckets] // values of the present window
+	mu          sync.Mutex
+	previous    *buckets // values of the window before
+	windowStart time.Time
 }
 
 func newHistogram() *histogram {
-	p := &histogram{since: time.Now(), before: new(buckets)}
-	p.now.Store(new(buckets))
+	p := &histogram{windowStart: time.Now(), previous: new(buckets)}
+	p.current.Store(new(buckets))
 	return p
 }
 
-// bucket returns the index of the bucket for a value.
-func bucket(v int64) int {
+// bucketIndex returns the index of the bucket for a value.
+func bucketIndex(v int64) int {
 	if v < bucketsPerDoubling {
 		return int(v)
 	}
@@ -104,8 +104,8 @@ func bucket(v int64) int {
 	return min(shift*bucketsPerDoubling+int(v>>shift), len(buckets{})-1)
 }
 
-// middle returns the value in the middle of a bucket.
-func middle(i int) float64 {
+// bucketMidpoint returns the value in the middle of a bucket.
+func bucketMidpoint(i int) float64 {
 	if i < 2*bucketsPerDoubling {
 		return float64(i)
 	}
@@ -118,13 +118,13 @@ func middle(i int) float64 {
 func (p *histogram) quantiles(shares, out []float64, now time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if now.Sub(p.since) >= window {
-		p.before, p.since = p.now.Swap(new(buckets)), now
+	if now.Sub(p.windowStart) >= histogramWindow {
+		p.previous, p.windowStart = p.current.Swap(new(buckets)), now
 	}
 	var counts [len(buckets{})]uint64
-	latest := p.now.Load()
+	latest := p.current.Load()
 	for i := range counts {
-		counts[i] = uint64(latest[i].Load()) + uint64(p.before[i].Load())
+		counts[i] = uint64(latest[i].Load()) + uint64(p.previous[i].Load())
 	}
 	quantilesOf(&counts, shares, out)
 }
@@ -143,7 +143,7 @@ func quantilesOf(counts *[len(buckets{})]uint64, shares, out []float64) {
 		rank, seen := uint64(math.Ceil(share*float64(total))), uint64(0)
 		for b, n := range counts {
 			if seen += n; seen >= max(rank, 1) {
-				out[i] = middle(b)
+				out[i] = bucketMidpoint(b)
 				break
 			}
 		}

@@ -32,13 +32,13 @@ func TestSummary_ComputesTotalsAndQuantiles(t *testing.T) {
 func TestBucket_IsMonotonicWithBoundedError(t *testing.T) {
 	last := 0
 	for v := int64(0); v < 1<<40; v += 1 + v/7 {
-		b := bucket(v)
-		if b < last || math.Abs(middle(b)-float64(v)) > float64(v)/bucketsPerDoubling {
-			t.Fatalf("value %d is in bucket %d with midpoint %v, want a midpoint near the value and a bucket from %d on", v, b, middle(b), last)
+		b := bucketIndex(v)
+		if b < last || math.Abs(bucketMidpoint(b)-float64(v)) > float64(v)/bucketsPerDoubling {
+			t.Fatalf("value %d is in bucket %d with midpoint %v, want a midpoint near the value and a bucket from %d on", v, b, bucketMidpoint(b), last)
 		}
 		last = b
 	}
-	if b := bucket(math.MaxInt64); b != len(buckets{})-1 {
+	if b := bucketIndex(math.MaxInt64); b != len(buckets{})-1 {
 		t.Errorf("MaxInt64 is in bucket %d, want the last one", b)
 	}
 }
@@ -49,14 +49,14 @@ func TestQuantiles_IgnoreValuesOlderThanTwoTimeWindows(t *testing.T) {
 	p, out := newHistogram(), []float64{0}
 	at := func(later time.Duration) float64 {
 		out[0] = math.NaN()
-		p.quantiles([]float64{1}, out, p.since.Add(later))
+		p.quantiles([]float64{1}, out, p.windowStart.Add(later))
 		return out[0]
 	}
-	p.now.Load()[bucket(9)].Add(1)
-	if at(0) != 9 || at(window) != 9 || at(window-1) != 9 {
+	p.current.Load()[bucketIndex(9)].Add(1)
+	if at(0) != 9 || at(histogramWindow) != 9 || at(histogramWindow-1) != 9 {
 		t.Error("a value was dropped from the quantiles before two windows had passed")
 	}
-	if got := at(window); !math.IsNaN(got) {
+	if got := at(histogramWindow); !math.IsNaN(got) {
 		t.Errorf("quantile after two windows = %v, want NaN", got)
 	}
 }

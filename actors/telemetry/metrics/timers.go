@@ -82,32 +82,32 @@ type Election struct {
 	UnavailableTime       Timer        // from the start of an election until clients are served again
 	LeaderUnavailableTime Timer        // like UnavailableTime, if this server becomes the leader
 	Enabled               atomic.Bool  // false for a server that is not in an ensemble
-	began                 atomic.Int64 // start of the election in Unix nanoseconds; 0 if none is running
-	found                 atomic.Bool  // a leader is elected, but clients are not served yet
+	startedAt             atomic.Int64 // start of the election in Unix nanoseconds; 0 if none is running
+	leaderElected         atomic.Bool  // a leader is elected, but clients are not served yet
 }
 
 // Started records the start of an election.
 func (e *Election) Started(now time.Time) {
-	if e.Enabled.Load() && e.began.CompareAndSwap(0, now.UnixNano()) {
-		e.found.Store(false)
+	if e.Enabled.Load() && e.startedAt.CompareAndSwap(0, now.UnixNano()) {
+		e.leaderElected.Store(false)
 	}
 }
 
 // LeaderElected records that a leader is elected.
 func (e *Election) LeaderElected(now time.Time) {
-	if at := e.began.Load(); at != 0 && e.found.CompareAndSwap(false, true) {
+	if at := e.startedAt.Load(); at != 0 && e.leaderElected.CompareAndSwap(false, true) {
 		e.Time.Observe(now.Sub(time.Unix(0, at)), 1)
 	}
 }
 
 // ServingResumed records that clients are served again. leads reports whether this server is the leader.
 func (e *Election) ServingResumed(now time.Time, leads bool) {
-	at := e.began.Swap(0)
+	at := e.startedAt.Swap(0)
 	if at == 0 {
 		return
 	}
 	took := now.Sub(time.Unix(0, at))
-	if !e.found.Load() {
+	if !e.leaderElected.Load() {
 		e.Time.Observe(took, 1)
 	}
 	e.UnavailableTime.Observe(took, 1)

@@ -37,25 +37,25 @@ const (
 
 // TraceSampler decides which requests are exported as traces: a random sample, and the slow ones.
 type TraceSampler struct {
-	one    atomic.Int64 // sampling ratio N: one in N requests is exported; 0 disables tracing
-	export atomic.Pointer[func(TracedRequest)]
+	sampleOneIn atomic.Int64 // sampling ratio N: one in N requests is exported; 0 disables tracing
+	export      atomic.Pointer[func(TracedRequest)]
 
-	mu     sync.Mutex
-	second int64 // the current rate limit window, in Unix seconds
-	slow   int   // slow requests exported in the current second
-	traced int   // requests of clients' traces exported in the current second
+	mu             sync.Mutex
+	windowSecond   int64 // the current rate limit window, in Unix seconds
+	slowExported   int   // slow requests exported in the current second
+	tracedExported int   // requests of clients' traces exported in the current second
 }
 
 // Start enables tracing. Slow requests are exported, and so is a random 1/N of all requests, where N is the first
 // argument.
 func (t *TraceSampler) Start(one int, export func(TracedRequest)) {
 	t.export.Store(&export)
-	t.one.Store(int64(one))
+	t.sampleOneIn.Store(int64(one))
 }
 
 // ShouldExport reports whether a request should be exported.
 func (t *TraceSampler) ShouldExport(now time.Time, slow bool) bool {
-	one := t.one.Load()
+	one := t.sampleOneIn.Load()
 	if one == 0 {
 		return false
 	}
@@ -68,20 +68,20 @@ func (t *TraceSampler) ShouldExport(now time.Time, slow bool) bool {
 // ShouldExportClientTrace reports whether a request within a client's trace should be exported, which requires that the client
 // samples that trace.
 func (t *TraceSampler) ShouldExportClientTrace(now time.Time, p *wire.TraceParent) bool {
-	if t.one.Load() == 0 || !p.Sampled {
+	if t.sampleOneIn.Load() == 0 || !p.Sampled {
 		return false
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.begin(now)
-	t.traced++
-	return t.traced <= maxClientTracesPerSecond
+	t.startWindow(now)
+	t.tracedExported++
+	return t.tracedExported <= maxClientTracesPerSecond
 }
 
-// begin resets the limits at the start of each second.
-func (t *TraceSampler) begin(now time.Time) {
-	if s := now.Unix(); s != t.second {
-		t.second, t.slow, t.traced = s, 0, 0
+// startWindow resets the limits at the start of each second.
+func (t *TraceSampler) startWindow(now time.Time) {
+	if s := now.Unix(); s != t.windowSecond {
+		t.windowSecond, t.slowExported, t.tracedExported = s, 0, 0
 	}
 }
 
@@ -89,9 +89,9 @@ func (t *TraceSampler) begin(now time.Time) {
 func (t *TraceSampler) allowSlow(now time.Time) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.begin(now)
-	t.slow++
-	return t.slow <= maxSlowTracesPerSecond
+	t.startWindow(now)
+	t.slowExported++
+	return t.slowExported <= maxSlowTracesPerSecond
 }
 
 // Export exports the trace of a request that was selected by sampling.

@@ -15,7 +15,7 @@ const (
 	StageOrdered WriteStage = iota // assigned a zxid; on the leader only
 	StageLogged                    // the write is durable in this server's WAL
 	StageApplied                   // the write is committed, and applied to this server's tree
-	stages
+	numStages
 )
 
 // String returns the stage's name.
@@ -28,14 +28,14 @@ const ringSize = 1 << 10
 // WriteStages records when recent batches of writes were proposed, logged and applied. The latency of a slow write can
 // then be broken down by its zxid, and requests need not carry timestamps.
 type WriteStages struct {
-	mu   sync.Mutex
-	kept [stages]struct {
-		notes [ringSize]note // ring buffer of the most recent batches
+	mu    sync.Mutex
+	rings [numStages]struct {
+		notes [ringSize]stageTimestamp // ring buffer of the most recent batches
 		next  int
 	}
 }
 
-type note struct {
+type stageTimestamp struct {
 	zxid wire.Zxid // the last zxid of the batch
 	at   int64     // nanoseconds since 1970
 }
@@ -44,8 +44,8 @@ type note struct {
 func (s *WriteStages) Record(what WriteStage, z wire.Zxid, at time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	k := &s.kept[what]
-	k.notes[k.next%ringSize] = note{z, at.UnixNano()}
+	k := &s.rings[what]
+	k.notes[k.next%ringSize] = stageTimestamp{z, at.UnixNano()}
 	k.next++
 }
 
@@ -53,8 +53,8 @@ func (s *WriteStages) Record(what WriteStage, z wire.Zxid, at time.Time) {
 func (s *WriteStages) ReachedAt(what WriteStage, z wire.Zxid) (time.Time, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	k := &s.kept[what]
-	var found note
+	k := &s.rings[what]
+	var found stageTimestamp
 	for i := k.next - 1; i >= max(k.next-ringSize, 0); i-- {
 		n := k.notes[i%ringSize]
 		if n.zxid < z {

@@ -72,7 +72,7 @@ func (e *Exporter) Export(r metrics.TracedRequest) {
 	if r.Write {
 		about = append(about, attribute.Stringer("zookeeper.zxid", r.Zxid))
 	}
-	ctx, request := e.tracer.Start(within(r.Parent), r.Op, trace.WithTimestamp(r.Began), trace.WithSpanKind(trace.SpanKindServer),
+	ctx, request := e.tracer.Start(contextWithParent(r.Parent), r.Op, trace.WithTimestamp(r.Began), trace.WithSpanKind(trace.SpanKindServer),
 		trace.WithAttributes(about...))
 	last := r.Began
 	stage := func(name string, at time.Time) {
@@ -89,8 +89,8 @@ func (e *Exporter) Export(r metrics.TracedRequest) {
 	request.End(trace.WithTimestamp(r.Ended))
 }
 
-// within returns a context whose parent span is the client's span p, or a context without a parent if p is nil.
-func within(p *wire.TraceParent) context.Context {
+// contextWithParent returns a context whose parent span is the client's span p, or a context without a parent if p is nil.
+func contextWithParent(p *wire.TraceParent) context.Context {
 	if p == nil {
 		return context.Background()
 	}

@@ -44,15 +44,15 @@ type Result struct {
 type checker struct {
 	*CrashRound
 	Result
-	sharedWrites []sharedWrite                        // applied writes to the subtree that all workers share
-	visible      map[string]bool                      // the set of data values found in that shared subtree
-	taken        map[wire.Zxid]*clients.LoggedRequest // the request that was assigned each zxid
+	sharedWrites  []sharedWrite                        // applied writes to the subtree that all workers share
+	visible       map[string]bool                      // the set of data values found in that shared subtree
+	requestByZxid map[wire.Zxid]*clients.LoggedRequest // the request that was assigned each zxid
 }
 
 // Check compares the tree with the requests and their replies. The result has no violations if the requests explain the
 // whole tree.
 func (r *CrashRound) Check() Result {
-	j := &checker{CrashRound: r, taken: map[wire.Zxid]*clients.LoggedRequest{}, visible: r.visible()}
+	j := &checker{CrashRound: r, requestByZxid: map[wire.Zxid]*clients.LoggedRequest{}, visible: r.visible()}
 	for _, h := range r.Histories {
 		j.checkReplyOrder(h)
 	}
@@ -118,10 +118,10 @@ func (j *checker) checkReplyOrder(h *WorkerHistory) {
 
 // claimZxid records that a request has the given zxid, and reports a violation if another request has it too.
 func (j *checker) claimZxid(h *WorkerHistory, zxid wire.Zxid, o *clients.LoggedRequest) {
-	if other, found := j.taken[zxid]; found {
+	if other, found := j.requestByZxid[zxid]; found {
 		j.report("%s: two requests have zxid %v: %v, %v", h.Root, zxid, o, other)
 	}
-	j.taken[zxid] = o
+	j.requestByZxid[zxid] = o
 }
 
 // checkSequential checks the sequential nodes below the shared parent: each belongs to one request and has the path of

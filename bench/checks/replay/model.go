@@ -25,15 +25,15 @@ func isShared(path string) bool { return strings.HasPrefix(path, SharedWritesRoo
 
 // Model is the expected state of one worker's subtree. It does not predict timestamps: ctime and mtime are always 0.
 type Model struct {
-	nodes  clients.Tree
-	closed wire.SessionID // the last session that was closed
-	plain  bool           // a create2 in a multi is answered like a create
+	nodes             clients.Tree
+	sessionClosed     wire.SessionID // the last session that was closed
+	create2LikeCreate bool           // a create2 in a multi is answered like a create
 }
 
 // NewModel returns a model that starts from the given subtree. Set plainInMulti if the server answers a create2 in a
 // multi like a create, as Debian's ZooKeeper 3.8 does.
 func NewModel(subtree clients.Tree, plainInMulti bool) *Model {
-	s := &Model{nodes: clients.Tree{}, plain: plainInMulti}
+	s := &Model{nodes: clients.Tree{}, create2LikeCreate: plainInMulti}
 	for path, n := range subtree {
 		n.Stat = withoutTimes(n.Stat)
 		s.nodes[path] = n
@@ -41,7 +41,9 @@ func NewModel(subtree clients.Tree, plainInMulti bool) *Model {
 	return s
 }
 
-func (s *Model) clone() *Model { return &Model{maps.Clone(s.nodes), s.closed, s.plain} }
+func (s *Model) clone() *Model {
+	return &Model{maps.Clone(s.nodes), s.sessionClosed, s.create2LikeCreate}
+}
 
 // anyBody stands for the body of a reply that the model cannot predict.
 type anyBody struct{ wire.Body }
@@ -109,26 +111,26 @@ func (s *Model) create(r *wire.Create, zxid wire.Zxid, session wire.SessionID) (
 	if parent.Stat.EphemeralOwner != 0 {
 		return nil, wire.NoChildrenForEphemerals
 	}
-	n := created(r, zxid)
+	n := createdZnode(r, zxid)
 	if r.Mode.Ephemeral() {
 		n.Stat.EphemeralOwner = session
 	}
 	s.nodes[path] = n
-	s.touch(parentPath, 1, zxid)
+	s.updateParentStat(parentPath, 1, zxid)
 	if r.Kind == wire.OpCreate2 {
 		return &wire.PathStatReply{Path: path, Stat: n.Stat}, wire.OK
 	}
 	return &wire.PathReply{Path: path}, wire.OK
 }
 
-// created returns the znode that a create request produces, without its ephemeral owner.
-func created(r *wire.Create, zxid wire.Zxid) clients.Node {
+// createdZnode returns the znode that a create request produces, without its ephemeral owner.
+func createdZnode(r *wire.Create, zxid wire.Zxid) clients.Node {
 	return clients.Node{Data: string(r.Data), DataIsNull: r.Data == nil, ACL: fmt.Sprint(r.ACL),
 		Stat: wire.Stat{Czxid: zxid, Mzxid: zxid, Pzxid: zxid, DataLength: int32(len(r.Data))}}
 }
 
-// touch updates a parent's stat when a child is created (1) or deleted (-1).
-func (s *Model) touch(path string, children int32, zxid wire.Zxid) {
+// updateParentStat updates a parent's stat when a child is created (1) or deleted (-1).
+func (s *Model) updateParentStat(path string, children int32, zxid wire.Zxid) {
 	parent := s.nodes[path]
 	parent.Stat.NumChildren += children
 	parent.Stat.Cversion++
@@ -146,7 +148,7 @@ func (s *Model) delete(r *wire.Delete, zxid wire.Zxid) wire.ErrorCode {
 	}
 	delete(s.nodes, r.Path)
 	parent, _ := wire.SplitPath(r.Path)
-	s.touch(parent, -1, zxid)
+	s.updateParentStat(parent, -1, zxid)
 	return wire.OK
 }
 
@@ -175,18 +177,18 @@ func (s *Model) multi(r *wire.Multi, zxid wire.Zxid, session wire.SessionID) *wi
 		if code != wire.OK {
 			return failedMulti(len(r.Ops), i, code)
 		}
-		reply.Results = append(reply.Results, s.inMulti(op.Op(), body))
+		reply.Results = append(reply.Results, s.toMultiResult(op.Op(), body))
 	}
 	*s = *scratch
 	return reply
 }
 
-// inMulti converts an operation's reply to its result within a multi reply.
-func (s *Model) inMulti(op wire.OpCode, body wire.Body) wire.Result {
-	if made, ok := body.(*wire.PathStatReply); ok && s.plain {
+// toMultiResult converts an operation's reply to its result within a multi reply.
+func (s *Model) toMultiResult(op wire.OpCode, body wire.Body) wire.Result {
+	if made, ok := body.(*wire.PathStatReply); ok && s.create2LikeCreate {
 		return wire.Result{Op: wire.OpCreate, Body: &wire.PathReply{Path: made.Path}}
 	}
-	if op == wire.OpCreate2 && s.plain {
+	if op == wire.OpCreate2 && s.create2LikeCreate {
 		op = wire.OpCreate
 	}
 	return wire.Result{Op: op, Body: body}
@@ -219,10 +221,10 @@ func (s *Model) closeSession(zxid wire.Zxid, session wire.SessionID) {
 		if n.Stat.EphemeralOwner == session {
 			delete(s.nodes, path)
 			parent, _ := wire.SplitPath(path)
-			s.touch(parent, -1, zxid)
+			s.updateParentStat(parent, -1, zxid)
 		}
 	}
-	s.closed = session
+	s.sessionClosed = session
 }
 
 func (s *Model) children(path string) []string {

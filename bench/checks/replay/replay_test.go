@@ -53,7 +53,7 @@ func (w *simulation) replaceSubtree(h *WorkerHistory, s *Model) bool {
 	for path, n := range s.nodes {
 		w.round.TreeAfter.Tree[path] = n
 	}
-	h.SessionResumed = s.closed != h.Session
+	h.SessionResumed = s.sessionClosed != h.Session
 	return !w.isPossible(h)
 }
 
@@ -63,7 +63,7 @@ func (w *simulation) isPossible(h *WorkerHistory) bool {
 	actual := withoutZxids(w.round.TreeAfter.Tree.Subtree(h.Root))
 	for end := h.answeredCount(); end <= len(h.RequestLog); end++ {
 		s := play(w, h, h.except(end, -1))
-		if reflect.DeepEqual(withoutZxids(s.nodes), actual) && (s.closed != h.Session) == h.SessionResumed {
+		if reflect.DeepEqual(withoutZxids(s.nodes), actual) && (s.sessionClosed != h.Session) == h.SessionResumed {
 			return true
 		}
 	}

@@ -18,11 +18,11 @@ const (
 // RequestGenerator generates a worker's random requests. It tracks the expected subtree in a Model, so that most requests name
 // existing znodes and succeed.
 type RequestGenerator struct {
-	rng      *rand.Rand
-	root     string // the worker's part of the tree
-	parent   string // parent of the shared sequential znodes
-	expected *Model // the expected subtree if all requests so far are applied
-	made     int    // number of unique data values generated so far
+	rng             *rand.Rand
+	root            string // the worker's part of the tree
+	parent          string // parent of the shared sequential znodes
+	expected        *Model // the expected subtree if all requests so far are applied
+	valuesGenerated int    // number of unique data values generated so far
 }
 
 // NewRequestGenerator returns a worker's request generator for one round. root is the worker's subtree, base is the initial
@@ -72,9 +72,9 @@ func (g *RequestGenerator) write() wire.Request {
 		path := g.deletePath()
 		return &wire.Delete{Path: path, Version: g.version(path)}
 	case n < 96:
-		return g.create(g.parent+"/s-", []byte(g.token()), wire.ModePersistentSequential)
+		return g.create(g.parent+"/s-", []byte(g.uniqueValue()), wire.ModePersistentSequential)
 	}
-	return &wire.SetData{Path: SharedSetDataPath, Data: []byte(g.token()), Version: -1}
+	return &wire.SetData{Path: SharedSetDataPath, Data: []byte(g.uniqueValue()), Version: -1}
 }
 
 func (g *RequestGenerator) multi() wire.Request {
@@ -133,10 +133,10 @@ func (g *RequestGenerator) version(path string) int32 {
 	return g.expected.nodes[path].Stat.Version + 1
 }
 
-// token returns a data value that no other request of the test uses, even across server restarts.
-func (g *RequestGenerator) token() string {
-	g.made++
-	return fmt.Sprintf("%s%s#%d", g.parent, g.root, g.made)
+// uniqueValue returns a data value that no other request of the test uses, even across server restarts.
+func (g *RequestGenerator) uniqueValue() string {
+	g.valuesGenerated++
+	return fmt.Sprintf("%s%s#%d", g.parent, g.root, g.valuesGenerated)
 }
 
 func (g *RequestGenerator) data() []byte {
@@ -146,5 +146,5 @@ func (g *RequestGenerator) data() []byte {
 	case 1:
 		return []byte{}
 	}
-	return []byte(g.token() + strings.Repeat(".", g.rng.IntN(maxPadding)))
+	return []byte(g.uniqueValue() + strings.Repeat(".", g.rng.IntN(maxPadding)))
 }

@@ -51,7 +51,7 @@ func simulate(seed uint64) *simulation {
 		left[i]--
 	}
 	for i, h := range w.round.Histories {
-		h.SessionResumed = w.truth[i].closed != h.Session
+		h.SessionResumed = w.truth[i].sessionClosed != h.Session
 	}
 	w.round.TreeAfter = w.observation()
 	return w
@@ -99,13 +99,13 @@ func (w *simulation) share(req wire.Request, body wire.Body) wire.Body {
 	case *wire.Multi:
 		reply := body.(*wire.MultiReply)
 		for i, inner := range r.Ops {
-			reply.Results[i] = new(Model).inMulti(inner.Op(), w.share(inner, reply.Results[i].Body))
+			reply.Results[i] = new(Model).toMultiResult(inner.Op(), w.share(inner, reply.Results[i].Body))
 		}
 	case *wire.Create:
 		if isShared(r.Path) {
 			parent := w.shared[simulatedParent]
 			path := fmt.Sprintf("%s%010d", r.Path, parent.Stat.NumChildren)
-			n := created(r, w.zxid)
+			n := createdZnode(r, w.zxid)
 			parent.Stat.NumChildren++
 			parent.Stat.Cversion++
 			parent.Stat.Pzxid = w.zxid

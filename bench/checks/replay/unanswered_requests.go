@@ -39,7 +39,7 @@ func (j *checker) resolve(h *WorkerHistory) (found *Model) {
 	var least []difference   // the differences from the tree for the closest match so far
 	var hidden []sharedWrite // shared writes that may have been applied and then overwritten
 	for k := 0; ; k++ {
-		t := &hypothesis{checker: j, WorkerHistory: h, model: s, unknown: unknown, k: k}
+		t := &hypothesis{checker: j, WorkerHistory: h, model: s, unanswered: unknown, appliedCount: k}
 		switch differences := t.compare(); {
 		case len(differences) == 0 && found == nil:
 			found = t.adopt()
@@ -59,25 +59,25 @@ func (j *checker) resolve(h *WorkerHistory) (found *Model) {
 		}
 	}
 	if found == nil {
-		j.unresolved(h, unknown, least)
+		j.reportUnexplained(h, unknown, least)
 	}
 	return found
 }
 
-// unresolved reports the violation that no prefix of a worker's unanswered requests explains the tree. least holds the
+// reportUnexplained reports the violation that no prefix of a worker's unanswered requests explains the tree. least holds the
 // differences of the closest match.
-func (j *checker) unresolved(h *WorkerHistory, unknown clients.RequestLog, least []difference) {
+func (j *checker) reportUnexplained(h *WorkerHistory, unknown clients.RequestLog, least []difference) {
 	const most = 10
 	var lines strings.Builder
 	for _, d := range least[:min(most, len(least))] {
 		fmt.Fprintf(&lines, "\t"+d.format+"\n", d.args...)
 	}
 	j.report("%s: no prefix of the %d unanswered requests explains the tree. The closest has %d differences:\n%s%s", h.Root, len(unknown),
-		len(least), &lines, h.tail())
+		len(least), &lines, h.formatLastRequests())
 }
 
-// tail formats a worker's last requests and their outcomes, for violation messages.
-func (h *WorkerHistory) tail() string {
+// formatLastRequests formats a worker's last requests and their outcomes, for violation messages.
+func (h *WorkerHistory) formatLastRequests() string {
 	const most = 40
 	var b strings.Builder
 	for _, o := range h.RequestLog[max(0, len(h.RequestLog)-most):] {
@@ -100,7 +100,7 @@ func (j *checker) applyAcknowledged(h *WorkerHistory, s *Model) (unknown clients
 		}
 		body, code := s.apply(o.Request, o.Zxid, o.Session)
 		if code != o.Code || (code == wire.OK && o.DecodeErr == nil && !sameReply(body, o.Body)) {
-			j.report("%s: the reply to %v at %v is %v %s, want %v %s", h.Root, o, o.Zxid, o.Code, show(o.Body), code, show(body))
+			j.report("%s: the reply to %v at %v is %v %s, want %v %s", h.Root, o, o.Zxid, o.Code, formatReply(o.Body), code, formatReply(body))
 		}
 		if succeeded(o.Body, o.Code) {
 			j.sharedWrites = append(j.sharedWrites, sharedWrites(o)...)
@@ -109,15 +109,15 @@ func (j *checker) applyAcknowledged(h *WorkerHistory, s *Model) (unknown clients
 	return nil
 }
 
-// show formats a reply for violation messages.
-func show(body wire.Body) string {
+// formatReply formats a reply for violation messages.
+func formatReply(body wire.Body) string {
 	multi, ok := body.(*wire.MultiReply)
 	if !ok {
 		return fmt.Sprintf("%+v", body)
 	}
 	var all []string
 	for _, r := range multi.Results {
-		all = append(all, fmt.Sprintf("%v %v %s", r.Op, r.Err, show(r.Body)))
+		all = append(all, fmt.Sprintf("%v %v %s", r.Op, r.Err, formatReply(r.Body)))
 	}
 	return fmt.Sprint(all)
 }
@@ -126,11 +126,11 @@ func show(body wire.Body) string {
 type hypothesis struct {
 	*checker
 	*WorkerHistory
-	model   *Model // model of the worker's subtree after the first k unanswered requests
-	unknown clients.RequestLog
-	k       int
-	zxids   []wire.Zxid // zxids of the first k unanswered requests, as found in the tree; 0 if not found yet
-	all     []difference
+	model        *Model // model of the worker's subtree after the first k unanswered requests
+	unanswered   clients.RequestLog
+	appliedCount int
+	zxids        []wire.Zxid // zxids of the first k unanswered requests, as found in the tree; 0 if not found yet
+	differences  []difference
 }
 
 // difference is a mismatch between the server's tree and the model. It is formatted lazily, because most mismatches
@@ -140,49 +140,49 @@ type difference struct {
 	args   []any
 }
 
-func (t *hypothesis) differ(format string, args ...any) {
-	t.all = append(t.all, difference{format, args})
+func (t *hypothesis) addDifference(format string, args ...any) {
+	t.differences = append(t.differences, difference{format, args})
 }
 
 // compare returns the differences between the server's tree and the model. If there are none, the server may
 // have applied exactly the first k unanswered requests.
 func (t *hypothesis) compare() []difference {
-	t.zxids = make([]wire.Zxid, t.k)
+	t.zxids = make([]wire.Zxid, t.appliedCount)
 	there := t.TreeAfter.Tree.Subtree(t.Root)
 	for path, want := range t.model.nodes {
 		got, found := there[path]
 		if !found {
-			t.differ("%s is missing, want %+v", path, want.Stat)
+			t.addDifference("%s is missing, want %+v", path, want.Stat)
 			continue
 		}
 		if got.Data != want.Data || got.DataIsNull != want.DataIsNull || got.ACL != want.ACL {
-			t.differ("%s is %+v, want %+v", path, got, want)
+			t.addDifference("%s is %+v, want %+v", path, got, want)
 		}
 		stat := withoutTimes(got.Stat)
-		t.bind(path, want.Stat.Czxid, &stat.Czxid)
-		t.bind(path, want.Stat.Mzxid, &stat.Mzxid)
-		t.bind(path, want.Stat.Pzxid, &stat.Pzxid)
+		t.resolveZxid(path, want.Stat.Czxid, &stat.Czxid)
+		t.resolveZxid(path, want.Stat.Mzxid, &stat.Mzxid)
+		t.resolveZxid(path, want.Stat.Pzxid, &stat.Pzxid)
 		if stat != want.Stat {
-			t.differ("%s has stat %+v, want %+v", path, stat, want.Stat)
+			t.addDifference("%s has stat %+v, want %+v", path, stat, want.Stat)
 		}
 	}
 	for path, got := range there {
 		if _, wanted := t.model.nodes[path]; !wanted {
-			t.differ("%s should not exist: %+v", path, got.Stat)
+			t.addDifference("%s should not exist: %+v", path, got.Stat)
 		}
 	}
-	if alive := t.Session != 0 && t.model.closed != t.Session; alive != t.SessionResumed {
-		t.differ("session %v: want alive %v, but resumable is %v", t.Session, alive, t.SessionResumed)
+	if alive := t.Session != 0 && t.model.sessionClosed != t.Session; alive != t.SessionResumed {
+		t.addDifference("session %v: want alive %v, but resumable is %v", t.Session, alive, t.SessionResumed)
 	}
 	t.checkShared()
 	t.checkZxids()
-	return t.all
+	return t.differences
 }
 
-// bind resolves a placeholder zxid, which the model uses for an unanswered request, to the real zxid in the tree. want
+// resolveZxid resolves a placeholder zxid, which the model uses for an unanswered request, to the real zxid in the tree. want
 // is the model's zxid and *got is the tree's. Every occurrence of a placeholder must resolve to the same zxid. bind
 // then sets *got to the placeholder, so that the caller can compare whole stats.
-func (t *hypothesis) bind(path string, want wire.Zxid, got *wire.Zxid) {
+func (t *hypothesis) resolveZxid(path string, want wire.Zxid, got *wire.Zxid) {
 	if want < unknownZxid {
 		return
 	}
@@ -191,7 +191,7 @@ func (t *hypothesis) bind(path string, want wire.Zxid, got *wire.Zxid) {
 		t.zxids[i] = *got
 	}
 	if t.zxids[i] != *got {
-		t.differ("%s: %v has zxid %v here and %v elsewhere", path, &t.unknown[i], *got, t.zxids[i])
+		t.addDifference("%s: %v has zxid %v here and %v elsewhere", path, &t.unanswered[i], *got, t.zxids[i])
 	}
 	*got = want
 }
@@ -206,9 +206,9 @@ func (t *hypothesis) checkShared() {
 		}
 	}
 	last := t.TreeAfter.Tree[SharedSetDataPath]
-	for i := range t.unknown {
-		o := &t.unknown[i]
-		done := i < t.k && succeeded(o.Body, o.Code)
+	for i := range t.unanswered {
+		o := &t.unanswered[i]
+		done := i < t.appliedCount && succeeded(o.Body, o.Code)
 		for _, m := range sharedWrites(o) {
 			zxid, there := children[m.data], t.visible[m.data]
 			if m.set {
@@ -216,11 +216,11 @@ func (t *hypothesis) checkShared() {
 			}
 			switch {
 			case there && !done:
-				t.differ("%v was not applied, but its write is in the tree", o)
+				t.addDifference("%v was not applied, but its write is in the tree", o)
 			case !there && done && !m.set:
-				t.differ("%v was applied, but its write is missing", o)
+				t.addDifference("%v was applied, but its write is missing", o)
 			case there:
-				t.bind(m.data, unknownZxid+wire.Zxid(i), &zxid)
+				t.resolveZxid(m.data, unknownZxid+wire.Zxid(i), &zxid)
 			}
 		}
 	}
@@ -239,10 +239,10 @@ func (t *hypothesis) checkZxids() {
 			continue
 		}
 		if zxid <= last || zxid > t.TreeAfter.Zxid {
-			t.differ("%v has zxid %v, want one after %v and up to the server's %v", &t.unknown[i], zxid, last, t.TreeAfter.Zxid)
+			t.addDifference("%v has zxid %v, want one after %v and up to the server's %v", &t.unanswered[i], zxid, last, t.TreeAfter.Zxid)
 		}
-		if other := t.taken[zxid]; other != nil && other != &t.unknown[i] {
-			t.differ("%v has zxid %v, which belongs to %v", &t.unknown[i], zxid, other)
+		if other := t.requestByZxid[zxid]; other != nil && other != &t.unanswered[i] {
+			t.addDifference("%v has zxid %v, which belongs to %v", &t.unanswered[i], zxid, other)
 		}
 		last = zxid
 	}
@@ -251,8 +251,8 @@ func (t *hypothesis) checkZxids() {
 // adopt accepts the hypothesis that the server applied exactly the first k unanswered requests. It records their zxids
 // and their writes to shared znodes, and returns the worker's resulting subtree.
 func (t *hypothesis) adopt() *Model {
-	for i := range t.k {
-		o := &t.unknown[i]
+	for i := range t.appliedCount {
+		o := &t.unanswered[i]
 		t.UnansweredWritesApplied++
 		if t.zxids[i] != 0 {
 			t.claimZxid(t.WorkerHistory, t.zxids[i], o)

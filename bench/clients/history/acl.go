@@ -18,7 +18,7 @@ var NamedACLs = map[string][]wire.ACL{
 // setACLOp returns an operation that sets a random ACL on one of the worker's own znodes. If it picks no znode, it
 // returns a plain read instead.
 func (w *worker) setACLOp() Op {
-	for _, path := range slices.Backward(w.own) {
+	for _, path := range slices.Backward(w.ownPaths) {
 		if strings.HasPrefix(path, Root+"/made/") && w.rnd.IntN(3) == 0 {
 			names := slices.Sorted(maps.Keys(NamedACLs))
 			return Op{Kind: SetACL, Path: path, Value: names[w.rnd.IntN(len(names))]}

@@ -2,9 +2,9 @@ package history
 
 import "strings"
 
-// kept is how many of the znodes that it has created a session keeps. The session deletes older ones, so that the tree
+// znodesKeptPerSession is how many of the znodes that it has created a session keeps. The session deletes older ones, so that the tree
 // and the disk usage stay bounded in a long run.
-const kept = 200
+const znodesKeptPerSession = 200
 
 // CleanupPath returns the path by which a later cleanup deletes the znodes that this operation creates, or "" if it
 // creates none.

@@ -68,10 +68,10 @@ const (
 	SessionExpired Kind = "dead"  // the session has learned that it has expired
 )
 
-// reads lists the kinds of operations that change nothing, and notes lists the kinds of client-side events.
+// readKinds lists the kinds of operations that change nothing, and notes lists the kinds of client-side events.
 var (
-	reads = []Kind{Read, StaleRead, ReadGroupMember, ReadWholeGroup, ReadLists, QuotaList, ReadTTL, ReadEphemeral, AddWatch, Watch, ReadWatched}
-	notes = []Kind{LockAcquired, WatchFired, ConnectionLost, DropConnection, SessionExpired}
+	readKinds         = []Kind{Read, StaleRead, ReadGroupMember, ReadWholeGroup, ReadLists, QuotaList, ReadTTL, ReadEphemeral, AddWatch, Watch, ReadWatched}
+	nonOperationKinds = []Kind{LockAcquired, WatchFired, ConnectionLost, DropConnection, SessionExpired}
 )
 
 // RegisterOpKinds are the kinds of operations on registers and counters.
@@ -111,13 +111,13 @@ type Op struct {
 }
 
 // IsWrite reports whether the operation is a write.
-func (o *Op) IsWrite() bool { return !slices.Contains(reads, o.Kind) && !o.IsEvent() }
+func (o *Op) IsWrite() bool { return !slices.Contains(readKinds, o.Kind) && !o.IsEvent() }
 
 // Succeeded reports whether the operation is an acknowledged write.
 func (o *Op) Succeeded() bool { return o.Outcome == Succeeded && o.IsWrite() }
 
 // IsEvent reports whether the operation is a client-side event.
-func (o *Op) IsEvent() bool { return slices.Contains(notes, o.Kind) }
+func (o *Op) IsEvent() bool { return slices.Contains(nonOperationKinds, o.Kind) }
 
 // setOutcome sets the outcome from a call's error.
 func (o *Op) setOutcome(err error) {
@@ -138,22 +138,22 @@ func (o *Op) setOutcome(err error) {
 // History holds the operations of all sessions, in fixed-size chunks. Growing a single slice would copy gigabytes and
 // stall this process, which also forwards the servers' network traffic.
 type History struct {
-	began time.Time
-	mu    sync.Mutex
-	parts [][]Op // each chunk has partSize operations, except the last
+	startedAt time.Time
+	mu        sync.Mutex
+	chunks    [][]Op // each chunk has opsPerChunk operations, except the last
 }
 
-const partSize = 1 << 16
+const opsPerChunk = 1 << 16
 
 // add adds an operation that has just ended.
 func (h *History) add(o *Op) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	o.End = time.Since(h.began)
-	if k := len(h.parts); k == 0 || len(h.parts[k-1]) == partSize {
-		h.parts = append(h.parts, make([]Op, 0, partSize))
+	o.End = time.Since(h.startedAt)
+	if k := len(h.chunks); k == 0 || len(h.chunks[k-1]) == opsPerChunk {
+		h.chunks = append(h.chunks, make([]Op, 0, opsPerChunk))
 	}
-	last := &h.parts[len(h.parts)-1]
+	last := &h.chunks[len(h.chunks)-1]
 	*last = append(*last, *o)
 }
 
@@ -161,7 +161,7 @@ func (h *History) add(o *Op) {
 func (h *History) Ops() []Op {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	return slices.Concat(h.parts...)
+	return slices.Concat(h.chunks...)
 }
 
 // Since returns the operations that completed at or after time t, possibly preceded by some earlier ones. It also
@@ -170,10 +170,10 @@ func (h *History) Since(t time.Duration) (recent []Op, total int) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	from := 0
-	for i, p := range h.parts {
+	for i, p := range h.chunks {
 		if total += len(p); p[0].End < t {
 			from = i
 		}
 	}
-	return slices.Concat(h.parts[max(from-1, 0):]...), total
+	return slices.Concat(h.chunks[max(from-1, 0):]...), total
 }

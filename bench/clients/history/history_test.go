@@ -35,12 +35,12 @@ func TestOp_OutcomeIsUnknownAfterConnectionLoss(t *testing.T) {
 }
 
 func TestHistory_SinceReturnsRecentOperations(t *testing.T) {
-	h := History{began: time.Now()}
+	h := History{startedAt: time.Now()}
 	if ops, all := h.Since(0); len(ops) != 0 || all != 0 {
 		t.Errorf("an empty history returned %d of %d operations, want none", len(ops), all)
 	}
 	var times []time.Duration
-	for range 5*partSize + 7 {
+	for range 5*opsPerChunk + 7 {
 		o := Op{Kind: Write}
 		h.add(&o)
 		times = append(times, o.End)
@@ -48,10 +48,10 @@ func TestHistory_SinceReturnsRecentOperations(t *testing.T) {
 	if got := h.Ops(); len(got) != len(times) || got[len(got)-1].End != times[len(times)-1] {
 		t.Errorf("got %d operations, want %d in order", len(got), len(times))
 	}
-	for _, since := range []int{0, 1, partSize, 3*partSize + 5, 5 * partSize, len(times) - 1} {
+	for _, since := range []int{0, 1, opsPerChunk, 3*opsPerChunk + 5, 5 * opsPerChunk, len(times) - 1} {
 		ops, all := h.Since(times[since])
 		before := len(ops) - (len(times) - since)
-		if all != len(times) || ops[before].End != times[since] || before < min(since, partSize) || before > 3*partSize {
+		if all != len(times) || ops[before].End != times[since] || before < min(since, opsPerChunk) || before > 3*opsPerChunk {
 			t.Errorf("Since(%d) returned %d of %d operations, which is the wrong range", since, len(ops), all)
 		}
 	}

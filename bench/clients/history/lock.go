@@ -17,16 +17,16 @@ import (
 // token.
 
 const (
-	locks            = Root + "/lock"
-	elections        = Root + "/election"
+	lockRoot         = Root + "/lock"
+	electionRoot     = Root + "/election"
 	guardName        = "/guarded"
 	queueName        = "/queue"
 	maxGuardedWrites = 8               // maximum writes of the guarded znode by one holder
-	waitAgain        = 3 * time.Second // a waiting session rereads the lock queue after this time, even without a watch event
+	rereadInterval   = 3 * time.Second // a waiting session rereads the lock queue after this time, even without a watch event
 )
 
 func lockPaths() (paths []string) {
-	for _, dir := range []string{locks, elections} {
+	for _, dir := range []string{lockRoot, electionRoot} {
 		paths = append(paths, dir, dir+guardName, dir+queueName)
 	}
 	return paths
@@ -35,7 +35,7 @@ func lockPaths() (paths []string) {
 // lock acquires the lock and holds it for a while. It usually releases the lock by deleting its ephemeral znode, and
 // sometimes by closing the session.
 func (w *worker) lock(ctx context.Context) error {
-	mine, err := w.hold(ctx, locks)
+	mine, err := w.holdLock(ctx, lockRoot)
 	if err != nil || w.rnd.IntN(5) == 0 {
 		return cmp.Or(err, errClose)
 	}
@@ -45,10 +45,10 @@ func (w *worker) lock(ctx context.Context) error {
 	return nil
 }
 
-// candidate takes part in a leader election among the sessions: it waits until it wins, acts as leader for a while, and
+// runForLeader takes part in a leader election among the sessions: it waits until it wins, acts as leader for a while, and
 // ends its session.
-func (w *worker) candidate(ctx context.Context) error {
-	if _, err := w.hold(ctx, elections); err != nil {
+func (w *worker) runForLeader(ctx context.Context) error {
+	if _, err := w.holdLock(ctx, electionRoot); err != nil {
 		return err
 	}
 	if w.rnd.IntN(3) == 0 {
@@ -57,9 +57,9 @@ func (w *worker) candidate(ctx context.Context) error {
 	return errDrop
 }
 
-// hold waits until the session holds the lock, and writes the guarded znode several times. It returns the path of the
+// holdLock waits until the session holds the lock, and writes the guarded znode several times. It returns the path of the
 // session's ephemeral.
-func (w *worker) hold(ctx context.Context, dir string) (string, error) {
+func (w *worker) holdLock(ctx context.Context, dir string) (string, error) {
 	mine, stat, err := w.session.Create2(ctx, dir+queueName+"/n-", nil, wire.OpenACL, wire.ModeEphemeralSequential)
 	if err != nil {
 		if client.OutcomeUnknown(err) {
@@ -104,7 +104,7 @@ func (w *worker) awaitTurn(ctx context.Context, dir, mine string) (bool, error) 
 		if _, err = w.session.Exists(ctx, dir+"/"+names[at-1], true); err == nil {
 			select {
 			case <-w.fired:
-			case <-time.After(waitAgain):
+			case <-time.After(rereadInterval):
 			case <-ctx.Done():
 			}
 		}

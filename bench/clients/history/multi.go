@@ -13,7 +13,7 @@ import (
 
 const (
 	MultiCreatesRoot = Root + "/pairs"
-	groups           = 3
+	numGroups        = 3
 )
 
 // GroupZnodeNames are the names of the znodes that one multi updates together.
@@ -22,7 +22,7 @@ var GroupZnodeNames = []string{"/a", "/b", "/c"}
 func groupPath(g int) string { return fmt.Sprintf("%s/group%d", Root, g) }
 
 func groupPaths() (paths []string) {
-	for g := range groups {
+	for g := range numGroups {
 		paths = append(paths, groupPath(g))
 		for _, m := range GroupZnodeNames {
 			paths = append(paths, groupPath(g)+m)
@@ -34,7 +34,7 @@ func groupPaths() (paths []string) {
 // groupOp returns a random operation on a group of znodes that are updated together: a multi, a multi that must fail, or
 // a read of one of the znodes.
 func (w *worker) groupOp() Op {
-	path := groupPath(w.rnd.IntN(groups))
+	path := groupPath(w.rnd.IntN(numGroups))
 	switch n := w.rnd.IntN(8); n {
 	case 0:
 		return Op{Kind: FailingMulti, Path: path, Value: w.newText()}

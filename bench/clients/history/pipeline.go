@@ -16,15 +16,15 @@ import (
 // they were sent, and none may be skipped.
 
 const (
-	ordered         = Root + "/ordered"
-	batch           = 8  // number of requests that a session pipelines at once
+	orderedRoot     = Root + "/ordered"
+	pipelineDepth   = 8  // number of requests that a session pipelines at once
 	disconnectEvery = 25 // on average, one in this many batches loses its connection
 	setDataEvery    = 4  // one in this many pipelined requests is a setData; the others are creates
 )
 
 // pipeline sends a batch of requests and waits for all replies, or for the loss of the connection.
 func (w *worker) pipeline(ctx context.Context) error {
-	home := fmt.Sprintf("%s/%d", ordered, w.number)
+	home := fmt.Sprintf("%s/%d", orderedRoot, w.number)
 	if !w.ready {
 		_, err := w.session.Create(ctx, home, nil, wire.OpenACL, wire.ModePersistent)
 		w.ready = err == nil || errors.Is(err, wire.NodeExists)
@@ -38,7 +38,7 @@ func (w *worker) pipeline(ctx context.Context) error {
 		w.conn, w.conns = conn, w.conns+1
 	}
 	var outstanding sync.WaitGroup
-	for range batch {
+	for range pipelineDepth {
 		w.sent++
 		o := &Op{Session: w.number, Server: conn.Server(), Kind: PipelinedCreate, Path: home + "/" + strconv.Itoa(w.sent),
 			ConnNumber: w.conns, SendOrder: w.sent, Start: time.Since(w.StartTime)}
@@ -48,7 +48,7 @@ func (w *worker) pipeline(ctx context.Context) error {
 		if !w.send(conn, o, &outstanding) {
 			break
 		}
-		if old := w.sent - kept; old > 0 && old%setDataEvery != 0 &&
+		if old := w.sent - znodesKeptPerSession; old > 0 && old%setDataEvery != 0 &&
 			!w.send(conn, &Op{Session: w.number, Server: conn.Server(), Kind: CleanupDelete, Path: home + "/" + strconv.Itoa(old), Start: time.Since(w.StartTime)}, &outstanding) {
 			break
 		}
@@ -65,7 +65,7 @@ func (w *worker) send(conn *client.Conn, o *Op, outstanding *sync.WaitGroup) boo
 	outstanding.Add(1)
 	err := conn.Go(o.request(), func(r client.Reply) {
 		defer outstanding.Done()
-		_ = w.answered(o, &r) // the error is recorded in the history
+		_ = w.onReply(o, &r) // the error is recorded in the history
 	})
 	if err != nil {
 		outstanding.Done()

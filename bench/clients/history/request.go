@@ -53,7 +53,7 @@ func (o *Op) request() wire.Request {
 	case LockGuardedWrite:
 		return o.guardedWriteRequest()
 	case AddWatch:
-		return &wire.AddWatch{Path: o.Path, Mode: follows[o.Value]}
+		return &wire.AddWatch{Path: o.Path, Mode: persistentWatchModes[o.Value]}
 	case Watch, ReadWatched:
 		if o.Value == WatchChildren {
 			return &wire.GetChildren{Path: o.Path, WithStat: true, Watch: o.Kind == Watch}
@@ -128,8 +128,8 @@ func (o *Op) recordMultiResults(results []wire.Result) error {
 	return nil
 }
 
-// synced lists the kinds of reads before which a worker sends a sync.
-var synced = []Kind{Read, ReadLists, ReadEphemeral}
+// readsAfterSync lists the kinds of reads before which a worker sends a sync.
+var readsAfterSync = []Kind{Read, ReadLists, ReadEphemeral}
 
 // call sends an operation's request and waits for the reply. The connection's reader goroutine records the operation, so
 // the history has a session's replies and events in arrival order.
@@ -139,12 +139,12 @@ func (w *worker) call(ctx context.Context, o Op) (Op, error) {
 	if err == nil {
 		o.Server = conn.Server()
 	}
-	if o.Start = time.Since(w.StartTime); err == nil && !w.noSync && slices.Contains(synced, o.Kind) {
+	if o.Start = time.Since(w.StartTime); err == nil && !w.noSync && slices.Contains(readsAfterSync, o.Kind) {
 		err = w.session.Sync(ctx, Root)
 	}
 	if err == nil {
 		ended := make(chan error, 1)
-		err = w.session.Go(o.request(), func(r client.Reply) { ended <- w.answered(&o, &r) })
+		err = w.session.Go(o.request(), func(r client.Reply) { ended <- w.onReply(&o, &r) })
 		if err == nil {
 			err = <-ended // the callback also runs if the connection is lost
 			return o, err
@@ -155,8 +155,8 @@ func (w *worker) call(ctx context.Context, o Op) (Op, error) {
 	return o, err
 }
 
-// answered handles a reply and adds the operation to the history.
-func (w *worker) answered(o *Op, r *client.Reply) error {
+// onReply handles a reply and adds the operation to the history.
+func (w *worker) onReply(o *Op, r *client.Reply) error {
 	err := o.recordReply(r)
 	w.History.add(o)
 	return err

@@ -21,7 +21,7 @@ func listPath(period, k int) string { return fmt.Sprintf("%s/list%d-%d", Root, p
 
 // transact reads two list znodes atomically and, three times out of four, appends to both in one multi.
 func (w *worker) transact(ctx context.Context) error {
-	period, first := w.period(), w.rnd.IntN(ConcurrentListZnodes)
+	period, first := w.currentPeriod(), w.rnd.IntN(ConcurrentListZnodes)
 	o, err := w.call(ctx, Op{Kind: ReadLists, Path: listPath(period, first) + " " + listPath(period, (first+1)%ConcurrentListZnodes)})
 	if o.Outcome != Succeeded || w.rnd.IntN(4) == 0 {
 		return err

@@ -11,12 +11,12 @@ import (
 // it can read that change.
 
 const (
-	watched  = Root + "/watched"
-	once     = watched + "/once"     // parent of znodes with one-time watches
-	parent   = watched + "/parent"   // a znode that gets child watches, and whose children get one-time watches
-	followed = watched + "/followed" // parent of znodes with persistent watches
-	below    = watched + "/below"    // root of a persistent recursive watch
-	subjects = 3                     // number of watched znodes below each of these parents
+	watchedRoot         = Root + "/watched"
+	once                = watchedRoot + "/once"     // parent of znodes with one-time watches
+	parent              = watchedRoot + "/parent"   // a znode that gets child watches, and whose children get one-time watches
+	persistentWatchRoot = watchedRoot + "/followed" // parent of znodes with persistent watches
+	recursiveWatchRoot  = watchedRoot + "/below"    // root of a persistent recursive watch
+	watchedPerParent    = 3                         // number of watched znodes below each of these parents
 )
 
 // Kinds of watches on a znode.
@@ -25,41 +25,41 @@ const (
 	WatchChildren = "children"
 )
 
-// follows are the modes of persistent watches, by name.
-var follows = map[string]wire.AddWatchMode{"persistent": wire.WatchPersistent, "recursive": wire.WatchPersistentRecursive}
+// persistentWatchModes are the modes of persistent watches, by name.
+var persistentWatchModes = map[string]wire.AddWatchMode{"persistent": wire.WatchPersistent, "recursive": wire.WatchPersistentRecursive}
 
 // WatchEventNames are the names of watch events in the history.
 var WatchEventNames = map[wire.EventType]string{wire.EventNodeCreated: "created", wire.EventNodeDeleted: "deleted",
 	wire.EventNodeDataChanged: "changed", wire.EventNodeChildrenChanged: "children"}
 
 func watchedPaths() []string {
-	paths := []string{watched, once, parent, followed, below}
-	for i := range subjects {
-		paths = append(paths, subject(followed, i)) // znodes with persistent watches are created up front
+	paths := []string{watchedRoot, once, parent, persistentWatchRoot, recursiveWatchRoot}
+	for i := range watchedPerParent {
+		paths = append(paths, watchedPath(persistentWatchRoot, i)) // znodes with persistent watches are created up front
 	}
 	return paths
 }
 
-func subject(dir string, i int) string { return fmt.Sprintf("%s/%d", dir, i) }
+func watchedPath(dir string, i int) string { return fmt.Sprintf("%s/%d", dir, i) }
 
 // watch changes a watched znode, or reads one.
 func (w *worker) watch(ctx context.Context) error {
 	if !w.ready {
-		for i := range subjects {
-			if _, err := w.call(ctx, Op{Kind: AddWatch, Path: subject(followed, i), Value: "persistent"}); err != nil {
+		for i := range watchedPerParent {
+			if _, err := w.call(ctx, Op{Kind: AddWatch, Path: watchedPath(persistentWatchRoot, i), Value: "persistent"}); err != nil {
 				return err
 			}
 		}
-		_, err := w.call(ctx, Op{Kind: AddWatch, Path: below, Value: "recursive"})
+		_, err := w.call(ctx, Op{Kind: AddWatch, Path: recursiveWatchRoot, Value: "recursive"})
 		w.ready = err == nil
 		return err
 	}
-	dir := []string{once, parent, followed, below}[w.rnd.IntN(4)]
-	o := Op{Kind: ReadWatched, Path: subject(dir, w.rnd.IntN(subjects)), Value: WatchData}
+	dir := []string{once, parent, persistentWatchRoot, recursiveWatchRoot}[w.rnd.IntN(4)]
+	o := Op{Kind: ReadWatched, Path: watchedPath(dir, w.rnd.IntN(watchedPerParent)), Value: WatchData}
 	switch n := w.rnd.IntN(3); {
 	case n == 0:
 		o.Kind, o.Value = []Kind{CreateWatched, DeleteWatched, WriteWatched, WriteWatched}[w.rnd.IntN(4)], w.newText()
-		if dir == followed {
+		if dir == persistentWatchRoot {
 			o.Kind = WriteWatched
 		}
 	case dir == parent:

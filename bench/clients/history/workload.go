@@ -22,10 +22,10 @@ const (
 	shortTimeout          = 4 * time.Second        // timeout of the sessions that often expire: two ticks, the minimum
 	connectTimeout        = 200 * time.Millisecond // timeout for connecting to one server, after which the session tries the next
 	retryPause            = 10 * time.Millisecond
-	closeTime             = 20 * time.Second // the longest wait for the reply to a close
+	closeTimeout          = 20 * time.Second // the longest wait for the reply to a close
 	// The workload uses this many register znodes at a time, and switches to new registers and lists every
 	// registerPeriod, because checking a long history of one register takes too long.
-	registers      = 4
+	numRegisters   = 4
 	registerPeriod = 5 * time.Second
 	// changeServerEvery is the average number of operations after which a session voluntarily moves to another server.
 	changeServerEvery = 400
@@ -39,12 +39,12 @@ type workerRole struct {
 	step           func(*worker, context.Context) error
 }
 
-var duties = []workerRole{
-	{0, SessionTimeout, 1, (*worker).operate},
+var workerRoles = []workerRole{
+	{0, SessionTimeout, 1, (*worker).randomOperation},
 	{2, shortTimeout, 1, (*worker).operateOrEndSession},
 	{2, SessionTimeout, 10, (*worker).pipeline},
 	{3, shortTimeout, 5, (*worker).lock},
-	{3, shortTimeout, 5, (*worker).candidate},
+	{3, shortTimeout, 5, (*worker).runForLeader},
 	{3, SessionTimeout, 5, (*worker).watch},
 	{3, SessionTimeout, 20, (*worker).transact},
 }
@@ -57,19 +57,19 @@ var (
 
 // Workload is the client load of a chaos run: all its workers, and the history of their operations.
 type Workload struct {
-	StartTime time.Time // times in the history count from here
-	addrs     []string
-	pace      time.Duration
-	passes    bool
-	noSync    bool // reads are sent without a sync: see Options.LinearizableReads
-	periods   int  // number of time periods in the run; each period uses its own register and list znodes
-	History   History
-	numbers   atomic.Int64 // number of the most recently opened session
+	StartTime         time.Time // times in the history count from here
+	addrs             []string
+	pace              time.Duration
+	passes            bool
+	noSync            bool // reads are sent without a sync: see Options.LinearizableReads
+	numPeriods        int  // number of time periods in the run; each period uses its own register and list znodes
+	History           History
+	lastSessionNumber atomic.Int64 // number of the most recently opened session
 
-	cancel context.CancelFunc
-	works  sync.WaitGroup
-	mu     sync.Mutex
-	failed error // the errors of all workers; guarded by mu
+	cancel       context.CancelFunc
+	workers      sync.WaitGroup
+	mu           sync.Mutex
+	workerErrors error // the errors of all workers; guarded by mu
 }
 
 // Options configure the client load of a chaos run.
@@ -86,22 +86,22 @@ type Options struct {
 
 // Start creates the znodes that sessions need, and starts all workers.
 func Start(ctx context.Context, addrs []string, o Options) (*Workload, error) {
-	c := &Workload{addrs: addrs, pace: o.OpInterval, passes: o.UseTTLAndContainers, noSync: o.LinearizableReads, periods: int(2*o.Duration/registerPeriod) + 1}
+	c := &Workload{addrs: addrs, pace: o.OpInterval, passes: o.UseTTLAndContainers, noSync: o.LinearizableReads, numPeriods: int(2*o.Duration/registerPeriod) + 1}
 	if err := c.prepare(ctx); err != nil {
 		return nil, fmt.Errorf("prepare the tree: %w", err)
 	}
 	ctx, c.cancel = context.WithCancel(ctx)
 	c.StartTime = time.Now()
-	c.History.began = c.StartTime
+	c.History.startedAt = c.StartTime
 	place := 0
-	for i := range duties {
-		d := duties[i]
+	for i := range workerRoles {
+		d := workerRoles[i]
 		if i == 0 {
 			d.count = o.Sessions
 		}
 		for range d.count {
 			w := &worker{Workload: c, workerRole: d, index: place, pinned: i == 0 && place < len(addrs), rnd: rand.New(rand.NewPCG(o.Seed, uint64(place)+1))}
-			c.works.Go(func() { c.fail(w.work(ctx)) })
+			c.workers.Go(func() { c.fail(w.work(ctx)) })
 			place++
 		}
 	}
@@ -114,7 +114,7 @@ func (c *Workload) prepare(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	paths := []string{Root, Root + "/made", SequentialZnodeParent, lives, ordered, MultiCreatesRoot, QuotaLimitedPath, CounterPath, TTLAndContainerRoot}
+	paths := []string{Root, Root + "/made", SequentialZnodeParent, liveSessionsPath, orderedRoot, MultiCreatesRoot, QuotaLimitedPath, CounterPath, TTLAndContainerRoot}
 	paths = slices.Concat(paths, groupPaths(), lockPaths(), watchedPaths(), quotaPaths())
 	for _, p := range paths {
 		var data []byte
@@ -125,9 +125,9 @@ func (c *Workload) prepare(ctx context.Context) error {
 			return errors.Join(err, conn.Close(ctx))
 		}
 	}
-	for period := range c.periods {
+	for period := range c.numPeriods {
 		m := &wire.Multi{}
-		for k := range registers {
+		for k := range numRegisters {
 			m.Ops = append(m.Ops, &wire.Create{Kind: wire.OpCreate, Path: registerPath(period, k), ACL: wire.OpenACL})
 		}
 		for k := range ConcurrentListZnodes {
@@ -150,33 +150,33 @@ func registerPath(period, k int) string { return fmt.Sprintf("%s/register%d-%d",
 func (c *Workload) fail(err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.failed = errors.Join(c.failed, err)
+	c.workerErrors = errors.Join(c.workerErrors, err)
 }
 
 // Stop ends all workers and their sessions, and returns all operations and the workers' errors.
 func (c *Workload) Stop() ([]Op, error) {
 	c.cancel()
-	c.works.Wait()
-	return c.History.Ops(), c.failed
+	c.workers.Wait()
+	return c.History.Ops(), c.workerErrors
 }
 
 // worker performs one kind of operations (its workerRole), with one session at a time. When a session ends, the worker
 // opens a new one.
 type worker struct {
 	*Workload
-	workerRole workerRole
-	index      int  // number of the worker, from 0
-	pinned     bool // the worker's sessions always connect to the same server
-	rnd        *rand.Rand
-	made       int      // number of unique values that newText has returned
-	own        []string // paths that the worker has created and will delete, the oldest first
+	workerRole      workerRole
+	index           int  // number of the worker, from 0
+	pinned          bool // the worker's sessions always connect to the same server
+	rnd             *rand.Rand
+	valuesGenerated int      // number of unique values that newText has returned
+	ownPaths        []string // paths that the worker has created and will delete, the oldest first
 
 	// State of the current session.
 	session         *client.Session
 	number          int
 	lastTTLCreate   Op               // the create of the session's latest TTL znode
 	lastContainerOp Op               // the latest operation on the session's current container
-	seen            map[string]int32 // last known versions of registers and the counter
+	knownVersions   map[string]int32 // last known versions of registers and the counter
 	fired           chan struct{}    // gets a value when a watch fires
 	conn            *client.Conn     // the connection of the last pipelined requests
 	conns           int              // number of connections on which the session has pipelined requests
@@ -195,7 +195,7 @@ func (w *worker) work(ctx context.Context) error {
 
 // runSession opens a session, performs the role's steps with it, and ends it.
 func (w *worker) runSession(ctx context.Context) error {
-	w.number, w.seen, w.fired = int(w.numbers.Add(1)), make(map[string]int32), make(chan struct{}, 1)
+	w.number, w.knownVersions, w.fired = int(w.lastSessionNumber.Add(1)), make(map[string]int32), make(chan struct{}, 1)
 	w.conn, w.conns, w.sent, w.ready, w.lastTTLCreate, w.lastContainerOp = nil, 0, 0, false, Op{}, Op{}
 	options := client.Options{Servers: w.servers(), SessionTimeout: w.workerRole.timeout, ConnectTimeout: connectTimeout,
 		RetryPause: retryPause, OnEvent: w.event}
@@ -209,14 +209,14 @@ func (w *worker) runSession(ctx context.Context) error {
 	}
 	w.session = session
 	if conn, err := session.Wait(ctx); err == nil {
-		_, err = w.call(ctx, Op{Kind: CreateEphemeral, Path: fmt.Sprintf("%s/%d", lives, w.number), Timeout: conn.SessionTimeout()})
+		_, err = w.call(ctx, Op{Kind: CreateEphemeral, Path: fmt.Sprintf("%s/%d", liveSessionsPath, w.number), Timeout: conn.SessionTimeout()})
 		for tick := time.NewTicker(time.Duration(w.workerRole.intervalFactor) * w.pace); ctx.Err() == nil && !endsSession(err); <-tick.C {
 			if w.rnd.IntN(changeServerEvery) == 0 {
 				w.changeServer(ctx)
 			}
 			err = w.workerRole.step(w, ctx)
 		}
-		return w.leave(ctx, err)
+		return w.endSession(ctx, err)
 	}
 	session.Abandon()
 	return nil
@@ -234,9 +234,9 @@ func (w *worker) changeServer(ctx context.Context) {
 	}
 }
 
-// leave ends the session according to the error of the worker's last step: it records an expiry, drops the connection,
+// endSession ends the session according to the error of the worker's last step: it records an expiry, drops the connection,
 // or closes the session.
-func (w *worker) leave(ctx context.Context, last error) error {
+func (w *worker) endSession(ctx context.Context, last error) error {
 	defer w.session.Abandon()
 	switch {
 	case errors.Is(last, client.ErrSessionExpired):
@@ -247,7 +247,7 @@ func (w *worker) leave(ctx context.Context, last error) error {
 		w.recordEvent(Op{Kind: DropConnection})
 		return nil
 	}
-	late, cancel := context.WithTimeout(context.WithoutCancel(ctx), closeTime)
+	late, cancel := context.WithTimeout(context.WithoutCancel(ctx), closeTimeout)
 	defer cancel()
 	// If the close fails because the connection is lost, the session expires later.
 	_, err := w.call(late, Op{Kind: Close})
@@ -277,14 +277,14 @@ func (w *worker) event(e wire.WatchEvent) {
 	}
 }
 
-// mix lists the operations from which operate chooses at random, each with its probability in percent.
-var mix = []struct {
+// operationMix lists the operations from which operate chooses at random, each with its probability in percent.
+var operationMix = []struct {
 	often int
 	plan  func(*worker) Op
 }{
-	{16, func(w *worker) Op { return Op{Kind: Read, Path: w.register()} }},
+	{16, func(w *worker) Op { return Op{Kind: Read, Path: w.randomRegister()} }},
 	{14, (*worker).staleReadOp},
-	{15, func(w *worker) Op { return Op{Kind: Write, Path: w.register(), Value: w.newText()} }},
+	{15, func(w *worker) Op { return Op{Kind: Write, Path: w.randomRegister(), Value: w.newText()} }},
 	{15, (*worker).compareAndSetOp},
 	{6, func(w *worker) Op { return Op{Kind: Create, Path: Root + "/made/" + w.newText()} }},
 	{4, func(w *worker) Op {
@@ -298,46 +298,50 @@ var mix = []struct {
 	{2, (*worker).nextExpiring},
 }
 
-// operate performs one random operation from the table mix. If the worker owns too many znodes, it deletes its oldest
+// randomOperation performs one random operation from the table mix. If the worker owns too many znodes, it deletes its oldest
 // one instead.
-func (w *worker) operate(ctx context.Context) error {
-	if len(w.own) > kept {
-		oldest := w.own[0]
-		w.own = w.own[1:]
+func (w *worker) randomOperation(ctx context.Context) error {
+	if len(w.ownPaths) > znodesKeptPerSession {
+		oldest := w.ownPaths[0]
+		w.ownPaths = w.ownPaths[1:]
 		_, err := w.call(ctx, Op{Kind: CleanupDelete, Path: oldest})
 		return err
 	}
 	n, i := w.rnd.IntN(100), 0
-	for ; n >= mix[i].often; i++ {
-		n -= mix[i].often
+	for ; n >= operationMix[i].often; i++ {
+		n -= operationMix[i].often
 	}
-	o, err := w.call(ctx, mix[i].plan(w))
+	o, err := w.call(ctx, operationMix[i].plan(w))
 	if o.Outcome == Succeeded && slices.Contains(RegisterOpKinds, o.Kind) {
-		w.seen[o.Path] = o.Version
+		w.knownVersions[o.Path] = o.Version
 	}
 	w.recordExpiring(&o)
 	if path := o.CleanupPath(); path != "" && (o.Outcome == Succeeded || o.Outcome == Unknown) {
-		w.own = append(w.own, path)
+		w.ownPaths = append(w.ownPaths, path)
 	}
 	return err
 }
 
-func (w *worker) staleReadOp() Op { return Op{Kind: StaleRead, Path: w.register()} }
+func (w *worker) staleReadOp() Op { return Op{Kind: StaleRead, Path: w.randomRegister()} }
 
-// period returns the index of the current time period. Each period has its own registers and lists.
-func (w *worker) period() int { return min(int(time.Since(w.StartTime)/registerPeriod), w.periods-1) }
+// currentPeriod returns the index of the current time period. Each period has its own registers and lists.
+func (w *worker) currentPeriod() int {
+	return min(int(time.Since(w.StartTime)/registerPeriod), w.numPeriods-1)
+}
 
-// register returns the path of a random register znode among those currently in use.
-func (w *worker) register() string { return registerPath(w.period(), w.rnd.IntN(registers)) }
+// randomRegister returns the path of a random register znode among those currently in use.
+func (w *worker) randomRegister() string {
+	return registerPath(w.currentPeriod(), w.rnd.IntN(numRegisters))
+}
 
 // compareAndSetOp returns a compare-and-set of a register, conditional on this session's last read.
 func (w *worker) compareAndSetOp() Op {
-	path := w.register()
-	return Op{Kind: CompareAndSet, Path: path, Value: w.newText(), ExpectedVersion: w.seen[path]}
+	path := w.randomRegister()
+	return Op{Kind: CompareAndSet, Path: path, Value: w.newText(), ExpectedVersion: w.knownVersions[path]}
 }
 
 // newText returns a unique value for a write.
 func (w *worker) newText() string {
-	w.made++
-	return fmt.Sprintf("%d.%d", w.number, w.made)
+	w.valuesGenerated++
+	return fmt.Sprintf("%d.%d", w.number, w.valuesGenerated)
 }

@@ -123,7 +123,7 @@ func check(servers []string) error {
 	err := retry(func() error {
 		text, err := os.ReadFile(*journal)
 		names = strings.Fields(string(text[:strings.LastIndexByte(string(text), '\n')+1]))
-		if len(names) == 0 || millis(names[len(names)-1]) < began {
+		if len(names) == 0 || nameToMillis(names[len(names)-1]) < began {
 			return errors.Join(errors.New("no write is acknowledged"), err)
 		}
 		return nil
@@ -144,8 +144,8 @@ func check(servers []string) error {
 	}
 	var pause, from int64
 	for i := 1; i < len(names); i++ {
-		if gap := millis(names[i]) - millis(names[i-1]); gap > pause {
-			pause, from = gap, millis(names[i-1])
+		if gap := nameToMillis(names[i]) - nameToMillis(names[i-1]); gap > pause {
+			pause, from = gap, nameToMillis(names[i-1])
 		}
 	}
 	fmt.Printf("%d acknowledged writes on %d servers; longest pause %d ms, from %s\n", len(names), len(servers), pause,
@@ -153,8 +153,8 @@ func check(servers []string) error {
 	return nil
 }
 
-// millis parses a znode's name, which is the Unix time in milliseconds at which the znode was written.
-func millis(name string) (t int64) {
+// nameToMillis parses a znode's name, which is the Unix time in milliseconds at which the znode was written.
+func nameToMillis(name string) (t int64) {
 	_, _ = fmt.Sscan(name, &t) // cannot fail: this program formatted the name as a number
 	return t
 }

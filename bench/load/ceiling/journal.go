@@ -16,27 +16,27 @@ const JournalSize = 64 << 20
 // journal appends to a file with group commit: commits that arrive during an fsync wait for it, and one of them then
 // syncs for all. The file is preallocated with zeros and reused circularly, so that an fsync never writes metadata.
 type journal struct {
-	file  *os.File
-	size  int64  // file size in bytes
-	end   int64  // offset of the next write; only the goroutine that syncs uses it
-	peers *peers // replicas of the journal; nil for a standalone server
+	file       *os.File
+	size       int64  // file size in bytes
+	nextOffset int64  // offset of the next write; only the goroutine that syncs uses it
+	peers      *peers // replicas of the journal; nil for a standalone server
 
-	mu      sync.Mutex
-	waiting *batch // the batch of the next sync
-	spare   []byte // the previous batch's buffer, for reuse
-	syncing bool
+	mu          sync.Mutex
+	nextBatch   *batch // the batch of the next sync
+	spareBuffer []byte // the previous batch's buffer, for reuse
+	syncing     bool
 }
 
 // batch holds the writes that one fsync makes durable (group commit).
 type batch struct {
-	buf  []byte
-	lead chan struct{} // receives a value to make one of the waiting goroutines do the sync
-	done chan struct{} // closed when the batch is durable or has failed with err
-	err  error
+	buf          []byte
+	becomeSyncer chan struct{} // receives a value to make one of the waiting goroutines do the sync
+	done         chan struct{} // closed when the batch is durable or has failed with err
+	err          error
 }
 
 func newBatch(buf []byte) *batch {
-	return &batch{buf: buf[:0], lead: make(chan struct{}, 1), done: make(chan struct{})}
+	return &batch{buf: buf[:0], becomeSyncer: make(chan struct{}, 1), done: make(chan struct{})}
 }
 
 func openJournal(dir string, size int64) (*journal, error) {
@@ -50,13 +50,13 @@ func openJournal(dir string, size int64) (*journal, error) {
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("fill journal: %w", err), f.Close())
 	}
-	return &journal{file: f, size: size, waiting: newBatch(nil)}, nil
+	return &journal{file: f, size: size, nextBatch: newBatch(nil)}, nil
 }
 
 // commit returns when p is durable.
 func (j *journal) commit(p []byte) error {
 	j.mu.Lock()
-	b := j.waiting
+	b := j.nextBatch
 	b.buf = append(b.buf, p...)
 	leads := !j.syncing
 	j.syncing = true
@@ -65,7 +65,7 @@ func (j *journal) commit(p []byte) error {
 		select {
 		case <-b.done:
 			return b.err
-		case <-b.lead:
+		case <-b.becomeSyncer:
 		}
 	}
 	j.sync(b)
@@ -76,15 +76,15 @@ func (j *journal) commit(p []byte) error {
 // batch.
 func (j *journal) sync(b *batch) {
 	j.mu.Lock()
-	j.waiting, j.spare = newBatch(j.spare), nil
+	j.nextBatch, j.spareBuffer = newBatch(j.spareBuffer), nil
 	j.mu.Unlock()
 	b.err = j.replicate(b.buf)
 	close(b.done)
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	j.spare = b.buf
-	if len(j.waiting.buf) > 0 {
-		j.waiting.lead <- struct{}{}
+	j.spareBuffer = b.buf
+	if len(j.nextBatch.buf) > 0 {
+		j.nextBatch.becomeSyncer <- struct{}{}
 	} else {
 		j.syncing = false
 	}
@@ -101,15 +101,15 @@ func (j *journal) replicate(p []byte) error {
 	if err := j.write(p); err != nil {
 		return err
 	}
-	return j.peers.wait()
+	return j.peers.awaitQuorum()
 }
 
 func (j *journal) write(p []byte) error {
-	if j.end+int64(len(p)) > j.size {
-		j.end = 0
+	if j.nextOffset+int64(len(p)) > j.size {
+		j.nextOffset = 0
 	}
-	n, err := j.file.WriteAt(p, j.end)
-	j.end += int64(n)
+	n, err := j.file.WriteAt(p, j.nextOffset)
+	j.nextOffset += int64(n)
 	if err == nil {
 		err = datasync(j.file)
 	}

@@ -14,10 +14,10 @@ import (
 // The baseline's replication protocol, big-endian: the server sends each batch as a 4-byte length and its bytes, and a
 // peer answers with the 8-byte count of the batches that it has synced so far.
 const (
-	batchHead = 4
-	batchMax  = 64 << 20 // maximum batch size in bytes; more than all clients together have outstanding
-	ackSize   = 8
-	peerInput = 1 << 20 // bytes of a peer's input buffer
+	batchHeaderSize = 4
+	maxBatchBytes   = 64 << 20 // maximum batch size in bytes; more than all clients together have outstanding
+	ackSize         = 8
+	peerBufferBytes = 1 << 20 // bytes of a peer's input buffer
 )
 
 // ServePeer runs a replica of the baseline server's journal. It accepts one server at a time, and writes that server's
@@ -43,11 +43,11 @@ func ServePeer(dir string, journalBytes int64, l net.Listener) error {
 
 // follow appends the batches that arrive on a connection to the journal, until the sender closes the connection.
 func (j *journal) follow(socket net.Conn) error {
-	in := bufio.NewReaderSize(socket, peerInput)
+	in := bufio.NewReaderSize(socket, peerBufferBytes)
 	var pending []byte
 	for received := uint64(0); ; {
 		pending = pending[:0]
-		for more := true; more; more = in.Buffered() >= batchHead {
+		for more := true; more; more = in.Buffered() >= batchHeaderSize {
 			var err error
 			if pending, err = readBatch(in, pending); err != nil {
 				return err
@@ -65,12 +65,12 @@ func (j *journal) follow(socket net.Conn) error {
 
 // readBatch waits for a whole batch and appends its bytes to those of earlier batches.
 func readBatch(in *bufio.Reader, to []byte) ([]byte, error) {
-	var head [batchHead]byte
+	var head [batchHeaderSize]byte
 	if _, err := io.ReadFull(in, head[:]); err != nil {
 		return to, err
 	}
 	size := int(binary.BigEndian.Uint32(head[:]))
-	if size > batchMax {
+	if size > maxBatchBytes {
 		return to, fmt.Errorf("batch of %d bytes", size)
 	}
 	at := len(to)
@@ -104,7 +104,7 @@ func connect(addrs []string) (*peers, error) {
 		p.sockets = append(p.sockets, socket)
 	}
 	for i := range p.sockets {
-		go p.listen(i)
+		go p.readAcks(i)
 	}
 	return p, nil
 }
@@ -117,8 +117,8 @@ func (p *peers) close() error {
 	return errors.Join(errs...)
 }
 
-// listen reads a peer's acknowledgements.
-func (p *peers) listen(i int) {
+// readAcks reads a peer's acknowledgements.
+func (p *peers) readAcks(i int) {
 	in := bufio.NewReader(p.sockets[i])
 	var ack [ackSize]byte
 	for {
@@ -149,8 +149,8 @@ func (p *peers) send(batch []byte) error {
 	return nil
 }
 
-// wait returns when the last batch is durable on a majority, this server included.
-func (p *peers) wait() error {
+// awaitQuorum returns when the last batch is durable on a majority, this server included.
+func (p *peers) awaitQuorum() error {
 	needed := (len(p.sockets) + 1) / 2
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -14,8 +14,8 @@ import (
 )
 
 const (
-	inputSize = 256 << 10 // size of a connection's input buffer in bytes, which also limits the frame size
-	outputMax = 1 << 20   // maximum bytes of replies in one socket write
+	inputSize     = 256 << 10 // size of a connection's input buffer in bytes, which also limits the frame size
+	maxWriteBytes = 1 << 20   // maximum bytes of replies in one socket write
 )
 
 // Server answers every request with a canned reply.
@@ -67,7 +67,7 @@ func (s *Server) Serve(l net.Listener) error {
 			}
 			go func() {
 				defer socket.Close()
-				if err := s.converse(socket); errors.Is(err, errJournal) {
+				if err := s.serveConn(socket); errors.Is(err, errJournal) {
 					select {
 					case broken <- err:
 					default:
@@ -86,24 +86,24 @@ var errJournal = errors.New("journal failed")
 // requestBatch holds the state of one batch of a connection's requests: the frames of one socket read, which are answered
 // together.
 type requestBatch struct {
-	socket net.Conn
-	writes []byte        // the frames of writes
-	set    []string      // paths of the setData requests; not recorded while there are no watches
-	out    *wire.Encoder // the replies
-	last   bool          // the client has closed its session
+	socket        net.Conn
+	writes        []byte        // the frames of writes
+	set           []string      // paths of the setData requests; not recorded while there are no watches
+	replies       *wire.Encoder // the replies
+	sessionClosed bool          // the client has closed its session
 }
 
-func (s *Server) converse(socket net.Conn) error {
+func (s *Server) serveConn(socket net.Conn) error {
 	in := bufio.NewReaderSize(socket, inputSize)
-	if err := s.hello(socket, in); err != nil {
+	if err := s.answerConnect(socket, in); err != nil {
 		return err
 	}
-	defer s.watches.forget(socket)
-	t := requestBatch{socket: socket, out: wire.NewEncoder(nil)}
-	for !t.last {
+	defer s.watches.removeConn(socket)
+	t := requestBatch{socket: socket, replies: wire.NewEncoder(nil)}
+	for !t.sessionClosed {
 		t.writes, t.set = t.writes[:0], t.set[:0]
-		t.out.Reset()
-		for more := true; more; more = !t.last && t.out.Len() < outputMax && buffered(in) {
+		t.replies.Reset()
+		for more := true; more; more = !t.sessionClosed && t.replies.Len() < maxWriteBytes && hasWholeFrame(in) {
 			if err := s.next(in, &t); err != nil {
 				return err
 			}
@@ -116,15 +116,15 @@ func (s *Server) converse(socket net.Conn) error {
 				s.watches.fire(path)
 			}
 		}
-		if _, err := socket.Write(t.out.Bytes()); err != nil {
+		if _, err := socket.Write(t.replies.Bytes()); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// hello answers the connect request with a session.
-func (s *Server) hello(socket net.Conn, in *bufio.Reader) error {
+// answerConnect answers the connect request with a session.
+func (s *Server) answerConnect(socket net.Conn, in *bufio.Reader) error {
 	frame, err := peekFrame(in)
 	if err != nil {
 		return err
@@ -162,18 +162,18 @@ func (s *Server) next(in *bufio.Reader, t *requestBatch) error {
 	} else {
 		reply.Zxid = wire.Zxid(s.zxid.Load())
 	}
-	if reply.Body, err = s.body(op, d); err != nil {
+	if reply.Body, err = s.replyBody(op, d); err != nil {
 		return err
 	}
 	s.watch(op, frame, t)
-	t.out.ReplyFrame(&reply)
-	t.last = op == wire.OpCloseSession
+	t.replies.ReplyFrame(&reply)
+	t.sessionClosed = op == wire.OpCloseSession
 	_, err = in.Discard(len(frame))
 	return err
 }
 
-// body returns a reply body for op of the same size as a real server's.
-func (s *Server) body(op wire.OpCode, d *wire.Decoder) (wire.Body, error) {
+// replyBody returns a reply body for op of the same size as a real server's.
+func (s *Server) replyBody(op wire.OpCode, d *wire.Decoder) (wire.Body, error) {
 	switch op {
 	case wire.OpGetData:
 		return &wire.DataReply{Data: s.value, Stat: wire.Stat{DataLength: int32(len(s.value))}}, nil
@@ -201,7 +201,7 @@ func (s *Server) watch(op wire.OpCode, frame []byte, t *requestBatch) {
 	switch {
 	case op == wire.OpGetData && frame[len(frame)-1] != 0:
 		s.watches.add(d.String(), t.socket)
-	case op == wire.OpSetData && s.watches.any():
+	case op == wire.OpSetData && s.watches.hasAny():
 		t.set = append(t.set, d.String())
 	}
 }
@@ -236,8 +236,8 @@ func peekFrame(in *bufio.Reader) ([]byte, error) {
 	return frame, err
 }
 
-// buffered reports whether the buffer holds a whole frame.
-func buffered(in *bufio.Reader) bool {
+// hasWholeFrame reports whether the buffer holds a whole frame.
+func hasWholeFrame(in *bufio.Reader) bool {
 	if in.Buffered() < 4 {
 		return false
 	}

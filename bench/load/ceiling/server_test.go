@@ -204,7 +204,7 @@ func TestJournal_ContainsEveryCommittedWrite(t *testing.T) {
 	if got := bytes.TrimRight(content(t, dir), "\x00"); !bytes.Equal(got, bytes.Repeat([]byte("12345"), writers*each)) {
 		t.Fatalf("the journal has %d bytes that end in %q, want all committed writes", len(got), got[max(0, len(got)-20):])
 	}
-	j.end = journalSize - 3
+	j.nextOffset = journalSize - 3
 	if err := j.commit([]byte("again")); err != nil || !bytes.HasPrefix(content(t, dir), []byte("again12345")) {
 		t.Fatalf("a write to a full journal did not wrap around to its start (error %v)", err)
 	}

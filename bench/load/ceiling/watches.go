@@ -28,15 +28,15 @@ func (w *watches) add(path string, c net.Conn) {
 	w.set[path][c] = true
 }
 
-// any reports whether any connection has a watch.
-func (w *watches) any() bool {
+// hasAny reports whether any connection has a watch.
+func (w *watches) hasAny() bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return len(w.set) > 0
 }
 
-// forget removes a connection's watches.
-func (w *watches) forget(c net.Conn) {
+// removeConn removes a connection's watches.
+func (w *watches) removeConn(c net.Conn) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for path, conns := range w.set {

@@ -53,8 +53,8 @@ func (c *conn) reset() {
 	_ = c.Close()      // the error is irrelevant: nothing is left to send
 }
 
-// frame encodes a request. Servers only echo the xid, so all requests can have the same one.
-func frame(q wire.Request) []byte {
+// encodeFrame encodes a request. Servers only echo the xid, so all requests can have the same one.
+func encodeFrame(q wire.Request) []byte {
 	var e wire.Encoder
 	e.RequestFrame(1, q)
 	return e.Bytes()
@@ -72,7 +72,7 @@ func (c *conn) reply() (wire.Xid, wire.ErrorCode, error) {
 
 // call sends a request and waits for its reply.
 func (c *conn) call(q wire.Request) error {
-	if _, err := c.Write(frame(q)); err != nil {
+	if _, err := c.Write(encodeFrame(q)); err != nil {
 		return err
 	}
 	for {

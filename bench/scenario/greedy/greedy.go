@@ -31,9 +31,9 @@ var Workloads = []Workload{
 	{"big-writes", 50, pipeline(1, func(int) wire.Request { return set("/greedy/big", 1_000_000) })},
 	{"many-reads", 200, pipeline(200, func(int) wire.Request { return &wire.GetData{Path: "/greedy/empty"} })},
 	{"many-writes", 500, pipeline(30, func(int) wire.Request { return set("/greedy/small", 1000) })},
-	{"multis", 30, pipeline(1, multi)},
-	{"sessions", 300, churn},
-	{"herd", 2000, herd},
+	{"multis", 30, pipeline(1, largeNeutralMulti)},
+	{"sessions", 300, churnSessions},
+	{"herd", 2000, runHerdSession},
 }
 
 // SaturatingWorkloads are loads with which even ten sessions can saturate a server.
@@ -68,8 +68,8 @@ func SetupRequests() []wire.Request {
 	return all
 }
 
-// multi returns a transaction of 4,000 operations that leaves the tree as it was.
-func multi(session int) wire.Request {
+// largeNeutralMulti returns a transaction of 4,000 operations that leaves the tree as it was.
+func largeNeutralMulti(session int) wire.Request {
 	m := &wire.Multi{}
 	for i := range 2000 {
 		path := fmt.Sprintf("/greedy/multi/%d-%d", session, i)
@@ -79,15 +79,15 @@ func multi(session int) wire.Request {
 }
 
 type runner struct {
-	from    string
-	servers []string
-	started chan struct{} // receives a value from each session that has connected
-	begin   chan struct{} // closed when all sessions have connected
-	done    atomic.Int64  // successful operations
+	sourceAddress string
+	servers       []string
+	started       chan struct{} // receives a value from each session that has connected
+	allConnected  chan struct{} // closed when all sessions have connected
+	done          atomic.Int64  // successful operations
 }
 
 func (r *runner) dial(session int) (*conn, error) {
-	return dial(r.from, r.servers[session%len(r.servers)])
+	return dial(r.sourceAddress, r.servers[session%len(r.servers)])
 }
 
 // open connects a session, and waits until the load begins.
@@ -95,7 +95,7 @@ func (r *runner) open(session int) (*conn, error) {
 	c, err := r.dial(session)
 	if err == nil {
 		r.started <- struct{}{}
-		<-r.begin
+		<-r.allConnected
 	}
 	return c, err
 }
@@ -113,7 +113,7 @@ func RunWorkload(name string, sessions int, localAddr string, servers []string, 
 	if load == nil || len(servers) == 0 {
 		return fmt.Errorf("want servers and a known load, not %q", name)
 	}
-	r := &runner{from: localAddr, servers: servers, started: make(chan struct{}), begin: make(chan struct{})}
+	r := &runner{sourceAddress: localAddr, servers: servers, started: make(chan struct{}), allConnected: make(chan struct{})}
 	ended := make(chan error, sessions+1)
 	for i := range sessions {
 		go func() { ended <- load.run(r, i) }()
@@ -123,7 +123,7 @@ func RunWorkload(name string, sessions int, localAddr string, servers []string, 
 			return err
 		}
 	}
-	close(r.begin)
+	close(r.allConnected)
 	go func() {
 		_, err := fmt.Fprintln(out, 0)
 		for lines := bufio.NewScanner(in); err == nil && lines.Scan(); {
@@ -141,7 +141,7 @@ func pipeline(depth int, request func(session int) wire.Request) func(*runner, i
 		if err != nil {
 			return err
 		}
-		one := frame(request(session))
+		one := encodeFrame(request(session))
 		all, free := bytes.Repeat(one, depth), make(chan int, depth)
 		free <- depth
 		go func() { // write in a separate goroutine: if writes and reads waited for each other, full socket buffers would deadlock
@@ -170,8 +170,8 @@ func pipeline(depth int, request func(session int) wire.Request) func(*runner, i
 	}
 }
 
-// churn opens and closes sessions.
-func churn(r *runner, session int) error {
+// churnSessions opens and closes sessions.
+func churnSessions(r *runner, session int) error {
 	c, err := r.open(session)
 	for err == nil {
 		if c.call(&wire.CloseSession{}) == nil {
@@ -185,9 +185,9 @@ func churn(r *runner, session int) error {
 	return err
 }
 
-// herd runs one session of a thundering herd: it lists a watched directory again after every change. Session 0 makes
+// runHerdSession runs one session of a thundering herd: it lists a watched directory again after every change. Session 0 makes
 // the changes, 20 per second.
-func herd(r *runner, session int) error {
+func runHerdSession(r *runner, session int) error {
 	c, err := r.open(session)
 	if path := fmt.Sprint("/greedy/herd/x", os.Getpid()); session == 0 {
 		changes := []wire.Request{create(path, 0), &wire.Delete{Path: path, Version: -1}}
@@ -196,7 +196,7 @@ func herd(r *runner, session int) error {
 			err = c.call(changes[i%2])
 		}
 	}
-	list := frame(&wire.GetChildren{Path: "/greedy/herd", Watch: true})
+	list := encodeFrame(&wire.GetChildren{Path: "/greedy/herd", Watch: true})
 	for xid := wire.XidWatchEvent; err == nil; {
 		if xid == wire.XidWatchEvent {
 			_, err = c.Write(list)

@@ -16,14 +16,14 @@ const Subcommand = "swarm"
 // all sessions would dial seconds before the first sends its connect request, which real clients never do.
 const startBatch = 128
 
-// fleet is what the sessions of one process share.
-type fleet struct {
+// sharedState is what the sessions of one process share.
+type sharedState struct {
 	Plan
 	mu     sync.Mutex
 	status Status
 }
 
-func (f *fleet) update(change func(*Status)) {
+func (f *sharedState) update(change func(*Status)) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	change(&f.status)
@@ -33,7 +33,7 @@ func (f *fleet) update(change func(*Status)) {
 // Status at startup, and another for each line of input. The sessions connect when the first line arrives, and run
 // until the process exits.
 func Serve(plan string, in io.Reader, out io.Writer) error {
-	f := new(fleet)
+	f := new(sharedState)
 	if err := json.Unmarshal([]byte(plan), &f.Plan); err != nil {
 		return fmt.Errorf("the plan: %w", err)
 	}

@@ -30,20 +30,20 @@ var encoders = sync.Pool{New: func() any { return new(wire.Encoder) }}
 
 // session is one client session. Its goroutine does all reading and writing.
 type session struct {
-	*fleet
-	number int
-	group  []byte // the parent path of the session's watched znodes
-	fired  []bool // which of the session's watches have fired; nil until the first event
-	hello  wire.ConnectRequest
+	*sharedState
+	number         int
+	parentPath     []byte // the parent path of the session's watched znodes
+	fired          []bool // which of the session's watches have fired; nil until the first event
+	connectRequest wire.ConnectRequest
 
-	conn        net.Conn
-	in          *bufio.Reader
-	sent, heard time.Time
+	conn                       net.Conn
+	in                         *bufio.Reader
+	lastSentAt, lastReceivedAt time.Time
 }
 
-func newSession(f *fleet, number int) *session {
-	return &session{fleet: f, number: number, group: []byte(WatchGroupPath(number % max(f.WatchGroups, 1))), in: bufio.NewReaderSize(nil, readBuffer),
-		hello: wire.ConnectRequest{Timeout: int32(f.Timeout.Milliseconds()), Password: make([]byte, wire.PasswordSize)}}
+func newSession(f *sharedState, number int) *session {
+	return &session{sharedState: f, number: number, parentPath: []byte(WatchGroupPath(number % max(f.WatchGroups, 1))), in: bufio.NewReaderSize(nil, readBuffer),
+		connectRequest: wire.ConnectRequest{Timeout: int32(f.Timeout.Milliseconds()), Password: make([]byte, wire.PasswordSize)}}
 }
 
 // run keeps the session connected until it expires. Like the Java client, it tries the servers in turn, in a random order.
@@ -63,7 +63,7 @@ func (s *session) run() {
 // serve runs one connection, and returns why it has ended.
 func (s *session) serve(server int) (err error) {
 	deadline := time.Now().Add(s.Timeout / time.Duration(len(s.Servers)))
-	d := net.Dialer{LocalAddr: source(s.number), Deadline: deadline, KeepAlive: -1}
+	d := net.Dialer{LocalAddr: sourceAddress(s.number), Deadline: deadline, KeepAlive: -1}
 	if s.conn, err = d.Dial("tcp", s.Servers[server]); err != nil {
 		return err
 	}
@@ -72,7 +72,7 @@ func (s *session) serve(server int) (err error) {
 	if err := s.handshake(deadline); err != nil {
 		return err
 	}
-	if err := s.register(); err != nil {
+	if err := s.setWatches(); err != nil {
 		return err
 	}
 	s.update(func(st *Status) { st.ReadyByServer[server]++; st.LastReady = time.Now() })
@@ -85,10 +85,10 @@ func (s *session) serve(server int) (err error) {
 
 // handshake creates or resumes the session.
 func (s *session) handshake(deadline time.Time) error {
-	if err := s.send(func(e *wire.Encoder) { e.ConnectRequestFrame(&s.hello) }); err != nil {
+	if err := s.send(func(e *wire.Encoder) { e.ConnectRequestFrame(&s.connectRequest) }); err != nil {
 		return err
 	}
-	frame, err := s.frame(deadline)
+	frame, err := s.readFrame(deadline)
 	if err != nil {
 		return err
 	}
@@ -98,25 +98,25 @@ func (s *session) handshake(deadline time.Time) error {
 		return err
 	case r.Timeout == 0:
 		return errExpired
-	case s.hello.Session != 0:
+	case s.connectRequest.Session != 0:
 		s.update(func(st *Status) { st.Reconnects++ })
 	}
-	s.hello.Session, s.hello.Password, s.heard = r.Session, bytes.Clone(r.Password), time.Now()
+	s.connectRequest.Session, s.connectRequest.Password, s.lastReceivedAt = r.Session, bytes.Clone(r.Password), time.Now()
 	return nil
 }
 
-// register sets the watches that have not fired. A new session first reads, which gives it a zxid.
-func (s *session) register() error {
-	if s.hello.LastZxidSeen == 0 {
+// setWatches sets the watches that have not fired. A new session first reads, which gives it a zxid.
+func (s *session) setWatches() error {
+	if s.connectRequest.LastZxidSeen == 0 {
 		if err := s.call(func(e *wire.Encoder) { e.RequestFrame(1, &wire.Exists{Path: "/"}) }); err != nil {
 			return err
 		}
 	}
-	since := s.hello.LastZxidSeen
+	since := s.connectRequest.LastZxidSeen
 	for from := 0; from < s.WatchesPerSession; from += setWatchesBytes / WatchedPathLength {
 		count := 0
 		if err := s.call(func(e *wire.Encoder) { count = s.encodeWatches(e, since, from) }); err != nil {
-			s.hello.LastZxidSeen = since // if the connection breaks now, the next one must register the watches relative to the old zxid
+			s.connectRequest.LastZxidSeen = since // if the connection breaks now, the next one must register the watches relative to the old zxid
 			return err
 		}
 		s.update(func(st *Status) { st.RegisteredWatches += count })
@@ -133,7 +133,7 @@ func (s *session) encodeWatches(e *wire.Encoder, since wire.Zxid, from int) (cou
 	if s.ExistsWatches {
 		e.Strings([]string{})
 	}
-	countAt, path := e.Len(), append(make([]byte, 0, WatchedPathLength), s.group...)
+	countAt, path := e.Len(), append(make([]byte, 0, WatchedPathLength), s.parentPath...)
 	e.Int32(0)
 	for i := from; i < min(from+setWatchesBytes/WatchedPathLength, s.WatchesPerSession); i++ {
 		if s.fired == nil || !s.fired[i] {
@@ -156,7 +156,7 @@ func (s *session) send(encode func(*wire.Encoder)) error {
 	e.Reset()
 	encode(e)
 	_, err := s.conn.Write(e.Bytes())
-	s.sent = time.Now()
+	s.lastSentAt = time.Now()
 	return err
 }
 
@@ -175,8 +175,8 @@ func (s *session) awaitReply() error {
 			s.update(func(st *Status) { st.FiredWatches += events })
 			events = 0
 		}
-		frame, err := s.frame(s.sent.Add(s.Timeout / 3))
-		if errors.Is(err, os.ErrDeadlineExceeded) && time.Since(s.heard) < s.Timeout*2/3 {
+		frame, err := s.readFrame(s.lastSentAt.Add(s.Timeout / 3))
+		if errors.Is(err, os.ErrDeadlineExceeded) && time.Since(s.lastReceivedAt) < s.Timeout*2/3 {
 			if err = s.send(func(e *wire.Encoder) { e.RequestFrame(wire.XidPing, &wire.Ping{}) }); err == nil {
 				continue
 			}
@@ -192,7 +192,7 @@ func (s *session) awaitReply() error {
 			case wire.XidPing:
 				continue
 			}
-			s.hello.LastZxidSeen = max(s.hello.LastZxidSeen, wire.Zxid(binary.BigEndian.Uint64(frame[4:])))
+			s.connectRequest.LastZxidSeen = max(s.connectRequest.LastZxidSeen, wire.Zxid(binary.BigEndian.Uint64(frame[4:])))
 			if code := wire.ErrorCode(binary.BigEndian.Uint32(frame[12:])); code != wire.OK {
 				err = code
 			}
@@ -209,7 +209,7 @@ func (s *session) event(body []byte) int {
 	if s.fired == nil {
 		s.fired = make([]bool, s.WatchesPerSession)
 	}
-	if len(body) == pathAt+WatchedPathLength && wire.EventType(binary.BigEndian.Uint32(body)) == wire.EventNodeDataChanged && bytes.HasPrefix(body[pathAt:], s.group) {
+	if len(body) == pathAt+WatchedPathLength && wire.EventType(binary.BigEndian.Uint32(body)) == wire.EventNodeDataChanged && bytes.HasPrefix(body[pathAt:], s.parentPath) {
 		if i, err := strconv.Atoi(string(body[len(body)-digits:])); err == nil && i >= 0 && i < s.WatchesPerSession && !s.fired[i] {
 			s.fired[i] = true
 			return 1
@@ -219,8 +219,8 @@ func (s *session) event(body []byte) int {
 	return 0
 }
 
-// frame returns the next frame, which is valid until the next call. After a timeout nothing has been consumed.
-func (s *session) frame(deadline time.Time) ([]byte, error) {
+// readFrame returns the next frame, which is valid until the next call. After a timeout nothing has been consumed.
+func (s *session) readFrame(deadline time.Time) ([]byte, error) {
 	head, err := s.peek(4, deadline)
 	if err != nil {
 		return nil, err
@@ -242,7 +242,7 @@ func (s *session) peek(n int, deadline time.Time) ([]byte, error) {
 	}
 	b, err := s.in.Peek(n)
 	if err == nil {
-		s.heard = time.Now()
+		s.lastReceivedAt = time.Now()
 	}
 	return b, err
 }

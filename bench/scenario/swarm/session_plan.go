@@ -44,8 +44,8 @@ func appendNumber(b []byte, n int) []byte {
 // sessionsPerHost is how many sessions share a source address. The server's fair queuing treats them as one client.
 const sessionsPerHost = 250
 
-// source returns the loopback address that a session connects from.
-func source(session int) *net.TCPAddr {
+// sourceAddress returns the loopback address that a session connects from.
+func sourceAddress(session int) *net.TCPAddr {
 	host := session / sessionsPerHost
 	return &net.TCPAddr{IP: net.IPv4(127, 1, byte(host/250), byte(1+host%250))}
 }

@@ -21,8 +21,8 @@ type File struct {
 	Data []byte
 }
 
-// image returns the files that are reachable from the root directory.
-func (all files) image() Image {
+// reachableFiles returns the files that are reachable from the root directory.
+func (all inodeTable) reachableFiles() Image {
 	image := Image{}
 	var visit func(dir inode, at string)
 	visit = func(dir inode, at string) {

@@ -106,8 +106,8 @@ func TestPowerLoss_TearsWritesAtSectors(t *testing.T) {
 		if !bytes.HasPrefix(data, []byte("was")) {
 			t.Fatalf("seed %d: data = %q, want the synced prefix \"was\"", seed, data)
 		}
-		for from := len("was"); from < len(data); from = (from/sector + 1) * sector {
-			switch to := (from/sector + 1) * sector; {
+		for from := len("was"); from < len(data); from = (from/sectorSize + 1) * sectorSize {
+			switch to := (from/sectorSize + 1) * sectorSize; {
 			case bytes.Equal(data[from:to], whole[from:to]):
 				shape += "x"
 			case bytes.Count(data[from:to], []byte{0}) == to-from:

@@ -16,15 +16,15 @@ type inode uint64
 
 const root inode = 1
 
-// slot is a directory entry: a name in a directory.
-type slot struct {
+// dirEntry is a directory entry: a name in a directory.
+type dirEntry struct {
 	dir  inode
 	name string
 }
 
 // link points a directory entry at an inode, or removes the entry.
 type link struct {
-	slot
+	dirEntry
 	to inode
 }
 
@@ -73,15 +73,15 @@ type file struct {
 	names map[string]inode
 }
 
-// files maps inode numbers to all files that have ever existed.
-type files map[inode]*file
+// inodeTable maps inode numbers to all files that have ever existed.
+type inodeTable map[inode]*file
 
-func newFiles() files { return files{root: newFile(fs.ModeDir | 0o755)} }
+func newFiles() inodeTable { return inodeTable{root: newFile(fs.ModeDir | 0o755)} }
 
 func newFile(mode fs.FileMode) *file { return &file{mode: mode, names: map[string]inode{}} }
 
 // apply applies a recorded file system operation to the files.
-func (all files) apply(s *Step) {
+func (all inodeTable) apply(s *Step) {
 	if s.op == opCreate && all[s.file] == nil {
 		all[s.file] = newFile(s.mode)
 	}

@@ -15,14 +15,14 @@ import (
 	"troupe/actors/supervise/thread"
 )
 
-const largest = 1 << 20 // maximum bytes in one FUSE read or write
+const maxIOBytes = 1 << 20 // maximum bytes in one FUSE read or write
 
 // Disk is a mounted FUSE file system that records all operations, to simulate a power loss.
 type Disk struct {
-	dir       string
-	system    *fileSystem
-	found     int // number of initial steps that create the preexisting files
-	namespace *os.File
+	dir          string
+	system       *fileSystem
+	initialSteps int // number of initial steps that create the preexisting files
+	namespace    *os.File
 }
 
 // Mount mounts a recording FUSE file system over dir, an absolute path. The file system starts with a copy of the
@@ -50,13 +50,13 @@ func (d *Disk) load() error {
 		if err != nil {
 			return err
 		}
-		inodes[name] = d.system.create(slot{inodes[path.Dir(name)], e.Name()}, info.Mode())
+		inodes[name] = d.system.create(dirEntry{inodes[path.Dir(name)], e.Name()}, info.Mode())
 		if !e.IsDir() {
 			var data []byte
 			data, err = os.ReadFile(filepath.Join(d.dir, name))
-			d.system.do(&Step{op: opWrite, file: inodes[name], data: data})
+			d.system.applyAndRecord(&Step{op: opWrite, file: inodes[name], data: data})
 		}
-		d.found = len(d.system.steps)
+		d.initialSteps = len(d.system.steps)
 		return err
 	})
 }
@@ -85,11 +85,11 @@ func (d *Disk) serve() error {
 	if err != nil {
 		return fmt.Errorf("open /dev/fuse: %w", err)
 	}
-	options := fmt.Sprintf("fd=%d,rootmode=%o,user_id=%d,group_id=%d,max_read=%d", device, unix.S_IFDIR, os.Geteuid(), os.Getegid(), largest)
+	options := fmt.Sprintf("fd=%d,rootmode=%o,user_id=%d,group_id=%d,max_read=%d", device, unix.S_IFDIR, os.Geteuid(), os.Getegid(), maxIOBytes)
 	if err := unix.Mount("disk", d.dir, "fuse", unix.MS_NOSUID|unix.MS_NODEV, options); err != nil {
 		return errors.Join(fmt.Errorf("mount /dev/fuse: %w", err), unix.Close(device))
 	}
-	server, err := fuse.NewServer(d.system, fmt.Sprint("/dev/fd/", device), &fuse.MountOptions{MaxWrite: largest, DisableXAttrs: true,
+	server, err := fuse.NewServer(d.system, fmt.Sprint("/dev/fd/", device), &fuse.MountOptions{MaxWrite: maxIOBytes, DisableXAttrs: true,
 		DisableReadDirPlus: true, DisableSplice: true})
 	if err == nil {
 		go server.Serve() // Serve closes the device when it returns
@@ -112,14 +112,14 @@ func (d *Disk) Enter() error {
 func (d *Disk) StallSyncs(prefix string) (release func()) {
 	defer d.system.lock()()
 	released := make(chan struct{})
-	d.system.stalled, d.system.released = prefix, released
+	d.system.stalledPrefix, d.system.released = prefix, released
 	return sync.OnceFunc(func() { close(released) })
 }
 
 // Steps returns the file system operations recorded since the disk was mounted.
 func (d *Disk) Steps() []*Step {
 	defer d.system.lock()()
-	return d.system.steps[d.found:]
+	return d.system.steps[d.initialSteps:]
 }
 
 // Unmount unmounts the disk, and returns the recorded operations. Processes that still use the disk get errors.
@@ -131,5 +131,5 @@ func (d *Disk) Unmount() (*Recording, error) {
 		return os.NewSyscallError("umount", unix.Unmount(d.dir, unix.MNT_FORCE|unix.MNT_DETACH))
 	})
 	defer d.system.lock()()
-	return &Recording{Steps: d.system.steps[d.found:], found: d.system.steps[:d.found]}, errors.Join(err, d.namespace.Close())
+	return &Recording{Steps: d.system.steps[d.initialSteps:], initialSteps: d.system.steps[:d.initialSteps]}, errors.Join(err, d.namespace.Close())
 }

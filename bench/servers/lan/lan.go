@@ -20,12 +20,12 @@ var Blackhole = LinkQuality{Loss: 1}
 
 // LAN is a set of network namespaces and the user-space switch between them.
 type LAN struct {
-	hosts  []*host
-	mu     sync.Mutex      // guards paths and healed
-	paths  [][]LinkQuality // indexed by source and destination host
-	healed chan struct{}   // closed and replaced by Heal, which releases all delayed packets
-	queues [][]*queue      // indexed by source and destination host
-	work   sync.WaitGroup
+	hosts         []*host
+	mu            sync.Mutex      // guards paths and healed
+	linkQualities [][]LinkQuality // indexed by source and destination host
+	healed        chan struct{}   // closed and replaced by Heal, which releases all delayed packets
+	queues        [][]*queue      // indexed by source and destination host
+	goroutines    sync.WaitGroup
 }
 
 // host is a network namespace with one interface.
@@ -36,14 +36,14 @@ type host struct {
 
 // queue has the delayed packets from one host to another.
 type queue struct {
-	packets chan delayed
+	packets chan delayedPacket
 	// When the last queued packet is due, and the channel whose closing releases it early.
 	due    time.Time
 	healed <-chan struct{}
 }
 
-// delayed is a queued packet. It is delivered at its due time, or as soon as LAN.Heal is called.
-type delayed struct {
+// delayedPacket is a queued packet. It is delivered at its due time, or as soon as LAN.Heal is called.
+type delayedPacket struct {
 	packet []byte
 	due    time.Time
 	healed <-chan struct{}
@@ -58,23 +58,23 @@ func New(n int, seed uint64) (*LAN, error) {
 	if n < 1 || n > 200 {
 		return nil, fmt.Errorf("a network of %d hosts", n)
 	}
-	l := &LAN{paths: make([][]LinkQuality, n+1), healed: make(chan struct{}), queues: make([][]*queue, n+1)}
+	l := &LAN{linkQualities: make([][]LinkQuality, n+1), healed: make(chan struct{}), queues: make([][]*queue, n+1)}
 	for i := range n + 1 {
 		h, err := newHost(i)
 		if err != nil {
 			return nil, errors.Join(fmt.Errorf("network for server.%d: %w", i, err), l.Close())
 		}
 		l.hosts = append(l.hosts, h)
-		l.paths[i], l.queues[i] = make([]LinkQuality, n+1), make([]*queue, n+1)
+		l.linkQualities[i], l.queues[i] = make([]LinkQuality, n+1), make([]*queue, n+1)
 	}
 	for i := range n + 1 {
 		for to := range n + 1 {
-			l.queues[i][to] = &queue{packets: make(chan delayed, queueLength)}
-			l.work.Go(func() { l.deliver(l.queues[i][to], l.hosts[to]) })
+			l.queues[i][to] = &queue{packets: make(chan delayedPacket, queueLength)}
+			l.goroutines.Go(func() { l.deliver(l.queues[i][to], l.hosts[to]) })
 		}
 	}
 	for i := range n + 1 {
-		l.work.Go(func() { l.forward(i, rand.New(rand.NewPCG(seed, uint64(i)))) })
+		l.goroutines.Go(func() { l.forward(i, rand.New(rand.NewPCG(seed, uint64(i)))) })
 	}
 	return l, nil
 }
@@ -86,14 +86,14 @@ func IP(host int) string { return fmt.Sprintf("10.77.0.%d", host+1) }
 func (l *LAN) SetQuality(from, to int, p LinkQuality) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.paths[from][to] = p
+	l.linkQualities[from][to] = p
 }
 
 // Heal ends all loss and delay. It also delivers the packets that are delayed at that moment.
 func (l *LAN) Heal() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for _, row := range l.paths {
+	for _, row := range l.linkQualities {
 		clear(row)
 	}
 	close(l.healed)
@@ -107,7 +107,7 @@ func (l *LAN) Close() error {
 	for _, h := range l.hosts {
 		err = errors.Join(err, h.close())
 	}
-	l.work.Wait()
+	l.goroutines.Wait()
 	return err
 }
 
@@ -129,15 +129,15 @@ func (l *LAN) forward(from int, rnd *rand.Rand) {
 			continue
 		}
 		if to := int(buf[destination]) - 1; to >= 0 && to < len(l.hosts) && int(buf[source])-1 == from {
-			l.pass(from, to, buf[:n], rnd)
+			l.routePacket(from, to, buf[:n], rnd)
 		}
 	}
 }
 
-// pass delivers, delays or drops a packet, according to its LinkQuality.
-func (l *LAN) pass(from, to int, packet []byte, rnd *rand.Rand) {
+// routePacket delivers, delays or drops a packet, according to its LinkQuality.
+func (l *LAN) routePacket(from, to int, packet []byte, rnd *rand.Rand) {
 	l.mu.Lock()
-	p, healed := l.paths[from][to], l.healed
+	p, healed := l.linkQualities[from][to], l.healed
 	l.mu.Unlock()
 	if p.Loss > 0 && rnd.Float64() < p.Loss {
 		return
@@ -148,7 +148,7 @@ func (l *LAN) pass(from, to int, packet []byte, rnd *rand.Rand) {
 		due = due.Add(time.Duration(rnd.Int64N(int64(p.Jitter))))
 	}
 	if p.Delay == 0 && p.Jitter == 0 && len(q.packets) == 0 {
-		l.hosts[to].take(packet)
+		l.hosts[to].deliver(packet)
 		return
 	}
 	if due.Before(q.due) && q.healed == healed { // the packet before this one is still delayed
@@ -156,7 +156,7 @@ func (l *LAN) pass(from, to int, packet []byte, rnd *rand.Rand) {
 	}
 	q.due, q.healed = due, healed
 	select {
-	case q.packets <- delayed{append([]byte(nil), packet...), due, healed}:
+	case q.packets <- delayedPacket{append([]byte(nil), packet...), due, healed}:
 	default: // the queue is full, so the packet is lost
 	}
 }
@@ -168,9 +168,9 @@ func (l *LAN) deliver(q *queue, to *host) {
 		case <-time.After(time.Until(p.due)):
 		case <-p.healed:
 		}
-		to.take(p.packet)
+		to.deliver(p.packet)
 	}
 }
 
-// take delivers a packet to the host. It is lost if the host cannot receive it.
-func (h *host) take(packet []byte) { _, _ = h.tun.Write(packet) }
+// deliver delivers a packet to the host. It is lost if the host cannot receive it.
+func (h *host) deliver(packet []byte) { _, _ = h.tun.Write(packet) }

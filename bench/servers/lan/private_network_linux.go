@@ -10,14 +10,14 @@ import (
 	"syscall"
 )
 
-// private is an environment variable that Private sets for the process in the new network.
-const private = "TROUPE_PRIVATE_NETWORK"
+// privateNetworkEnv is an environment variable that Private sets for the process in the new network.
+const privateNetworkEnv = "TROUPE_PRIVATE_NETWORK"
 
 // Private re-executes this program, with the same arguments, in a new network namespace. It waits for that child
 // process and returns its exit status. In the child, Private returns at once, and its first result is true. It returns
 // an error if this machine does not allow such a namespace.
 func Private() (inside bool, status int, err error) {
-	if os.Getenv(private) != "" {
+	if os.Getenv(privateNetworkEnv) != "" {
 		return true, 0, nil
 	}
 	tun, err := os.OpenFile(tunDevice, os.O_RDWR, 0)
@@ -33,7 +33,7 @@ func Private() (inside bool, status int, err error) {
 	}
 	cmd := exec.Command(self, os.Args[1:]...)
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, os.Stdout, os.Stderr
-	cmd.Env = append(os.Environ(), private+"=1")
+	cmd.Env = append(os.Environ(), privateNetworkEnv+"=1")
 	cmd.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWNET, Pdeathsig: syscall.SIGTERM}
 	if os.Geteuid() != 0 {
 		cmd.SysProcAttr.Cloneflags |= syscall.CLONE_NEWUSER

@@ -13,7 +13,7 @@ import (
 // can lose replies.
 type ClientNetwork struct {
 	listeners []net.Listener
-	gates     []*gate
+	gates     []*partitionGate
 	loseReply atomic.Pointer[func() bool]
 
 	open    context.Context // ends with Close
@@ -46,9 +46,9 @@ func (e *Ensemble) NewClientNetwork() (*ClientNetwork, error) {
 }
 
 // proxy forwards one connection until either side has closed it. It ignores errors, which both sides notice themselves.
-func (n *ClientNetwork) proxy(client net.Conn, address string, g *gate) {
+func (n *ClientNetwork) proxy(client net.Conn, address string, g *partitionGate) {
 	defer client.Close()
-	if !g.pass(n.open.Done()) {
+	if !g.awaitOpen(n.open.Done()) {
 		return
 	}
 	server, err := new(net.Dialer).DialContext(n.open, "tcp", address)
@@ -62,7 +62,7 @@ func (n *ClientNetwork) proxy(client net.Conn, address string, g *gate) {
 		buf := make([]byte, 64<<10)
 		for {
 			size, err := from.Read(buf)
-			if !g.pass(n.open.Done()) || err != nil {
+			if !g.awaitOpen(n.open.Done()) || err != nil {
 				return
 			}
 			beforeWrite()

@@ -12,13 +12,13 @@ import (
 const maxDelayedChunks = 1024
 
 // pumpDelayed is like pump, but delivers each chunk l.delay after it has arrived. The delay does not limit throughput.
-func (l *link) pumpDelayed(to, from *net.TCPConn, g *gate) {
+func (l *proxyLink) pumpDelayed(to, from *net.TCPConn, g *partitionGate) {
 	type chunk struct {
 		data []byte
 		due  time.Time
 	}
 	inFlight := make(chan chunk, maxDelayedChunks)
-	l.work.Go(func() {
+	l.goroutines.Go(func() {
 		defer close(inFlight)
 		for buf := make([]byte, 64<<10); ; {
 			n, err := from.Read(buf)
@@ -30,7 +30,7 @@ func (l *link) pumpDelayed(to, from *net.TCPConn, g *gate) {
 	})
 	for c := range inFlight {
 		sleepUntil(c.due)
-		if !g.pass(l.quit) {
+		if !g.awaitOpen(l.quit) {
 			continue
 		}
 		if _, err := to.Write(c.data); err != nil {

@@ -38,8 +38,8 @@ type Ensemble struct {
 	*servers.Ensemble
 	spec    Spec
 	members []servers.Member
-	gates   [][]*gate
-	links   [][][2]*link // proxies by source and destination server: one for the quorum port, one for the election port
+	gates   [][]*partitionGate
+	links   [][][2]*proxyLink // proxies by source and destination server: one for the quorum port, one for the election port
 }
 
 // New chooses ports, writes the myid files and starts the proxies, but no server.
@@ -48,9 +48,9 @@ func New(spec Spec) (_ *Ensemble, err error) {
 	if e.members, err = spec.members(); err != nil {
 		return nil, err
 	}
-	layout := servers.EnsembleLayout{Members: e.members, AdjustSpec: e.adapt}
+	layout := servers.EnsembleLayout{Members: e.members, AdjustSpec: e.configureServer}
 	if spec.Partitionable && spec.LAN == nil {
-		layout.PeerAddress, err = e.route, e.connect()
+		layout.PeerAddress, err = e.proxiedEntry, e.startProxies()
 	}
 	if err == nil {
 		e.Ensemble, err = servers.NewEnsemble(spec.EnsembleSpec, layout)
@@ -83,8 +83,8 @@ func (spec *Spec) members() (all []servers.Member, err error) {
 	return all, err
 }
 
-// adapt gives a server its individual zoo.cfg lines and, on a LAN, its network namespace.
-func (e *Ensemble) adapt(server int, spec *servers.ServerSpec) {
+// configureServer gives a server its individual zoo.cfg lines and, on a LAN, its network namespace.
+func (e *Ensemble) configureServer(server int, spec *servers.ServerSpec) {
 	if e.spec.PerServerConfig != nil {
 		spec.Config = servers.MergeConfig(spec.Config, e.spec.PerServerConfig(server))
 	}
@@ -93,9 +93,9 @@ func (e *Ensemble) adapt(server int, spec *servers.ServerSpec) {
 	}
 }
 
-// route returns a server's entry with the ports replaced by those of the proxies through which another server reaches
+// proxiedEntry returns a server's entry with the ports replaced by those of the proxies through which another server reaches
 // it.
-func (e *Ensemble) route(from, to int) servers.Member {
+func (e *Ensemble) proxiedEntry(from, to int) servers.Member {
 	m := e.members[to]
 	m.QuorumPort, m.ElectionPort = e.links[from][to][0].port(), e.links[from][to][1].port()
 	return m

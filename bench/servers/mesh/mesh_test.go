@@ -61,7 +61,7 @@ func TestLink_PartitionDelaysTrafficWithoutLoss(t *testing.T) {
 	if err := servertest.Echo(c, "one", long); err != nil {
 		t.Fatal(err)
 	}
-	for _, g := range []*gate{forward, back} {
+	for _, g := range []*partitionGate{forward, back} {
 		g.set(false)
 		if err := servertest.Echo(c, "two", soon); !errors.Is(err, os.ErrDeadlineExceeded) {
 			t.Fatalf("echo during a partition = %v, want a timeout", err)

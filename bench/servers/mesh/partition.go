@@ -6,18 +6,18 @@ import (
 	"troupe/bench/servers/lan"
 )
 
-// connect starts the proxies between all servers.
-func (e *Ensemble) connect() error {
+// startProxies starts the proxies between all servers.
+func (e *Ensemble) startProxies() error {
 	n := len(e.members)
 	for range n {
-		row := make([]*gate, n)
+		row := make([]*partitionGate, n)
 		for to := range row {
 			row[to] = newGate()
 		}
 		e.gates = append(e.gates, row)
 	}
 	for from := range n {
-		e.links = append(e.links, make([][2]*link, n))
+		e.links = append(e.links, make([][2]*proxyLink, n))
 		for to := range n {
 			for k, port := range []int{e.members[to].QuorumPort, e.members[to].ElectionPort} {
 				if from == to {

@@ -7,55 +7,55 @@ import (
 	"time"
 )
 
-// link is a proxy for the connections from one server to another.
-type link struct {
+// proxyLink is a proxy for the connections from one server to another.
+type proxyLink struct {
 	listener      net.Listener
 	target        string // address of the other server
 	dialer        net.Dialer
-	forward, back *gate         // block the traffic to and from the target during a partition
-	delay         time.Duration // one-way delay of the data
+	forward, back *partitionGate // block the traffic to and from the target during a partition
+	delay         time.Duration  // one-way delay of the data
 	quit          chan struct{}
-	work          sync.WaitGroup
+	goroutines    sync.WaitGroup
 }
 
-func newLink(target, from string, forward, back *gate, delay time.Duration) (*link, error) {
+func newLink(target, from string, forward, back *partitionGate, delay time.Duration) (*proxyLink, error) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		return nil, fmt.Errorf("link to %s: %w", target, err)
 	}
-	l := &link{listener: listener, target: target, forward: forward, back: back, delay: delay, quit: make(chan struct{})}
+	l := &proxyLink{listener: listener, target: target, forward: forward, back: back, delay: delay, quit: make(chan struct{})}
 	if from != "" {
 		l.dialer.LocalAddr = &net.TCPAddr{IP: net.ParseIP(from)}
 	}
-	l.work.Go(l.accept)
+	l.goroutines.Go(l.accept)
 	return l, nil
 }
 
-func (l *link) port() int { return l.listener.Addr().(*net.TCPAddr).Port }
+func (l *proxyLink) port() int { return l.listener.Addr().(*net.TCPAddr).Port }
 
 // close ends the proxy and all its connections.
-func (l *link) close() error {
+func (l *proxyLink) close() error {
 	close(l.quit)
 	err := l.listener.Close()
-	l.work.Wait()
+	l.goroutines.Wait()
 	return err
 }
 
-func (l *link) accept() {
+func (l *proxyLink) accept() {
 	for {
 		conn, err := l.listener.Accept()
 		if err != nil {
 			return // the listener is closed
 		}
-		l.work.Go(func() { l.carry(conn.(*net.TCPConn)) })
+		l.goroutines.Go(func() { l.forwardConn(conn.(*net.TCPConn)) })
 	}
 }
 
-// carry forwards one connection. It first waits until neither direction is partitioned, since a TCP handshake needs
+// forwardConn forwards one connection. It first waits until neither direction is partitioned, since a TCP handshake needs
 // packets in both.
-func (l *link) carry(near *net.TCPConn) {
+func (l *proxyLink) forwardConn(near *net.TCPConn) {
 	defer near.Close()
-	if !l.forward.pass(l.quit) || !l.back.pass(l.quit) {
+	if !l.forward.awaitOpen(l.quit) || !l.back.awaitOpen(l.quit) {
 		return
 	}
 	conn, err := l.dialer.Dial("tcp", l.target)
@@ -66,7 +66,7 @@ func (l *link) carry(near *net.TCPConn) {
 	defer far.Close()
 	carried := make(chan struct{})
 	defer close(carried)
-	l.work.Go(func() {
+	l.goroutines.Go(func() {
 		select {
 		case <-carried:
 		case <-l.quit: // closing the connections makes the pump goroutines fail
@@ -75,7 +75,7 @@ func (l *link) carry(near *net.TCPConn) {
 		}
 	})
 	var both sync.WaitGroup
-	pump := l.pump
+	pump := l.copyOneWay
 	if l.delay > 0 {
 		pump = l.pumpDelayed
 	}
@@ -84,12 +84,12 @@ func (l *link) carry(near *net.TCPConn) {
 	both.Wait()
 }
 
-// pump copies the data and the EOF of one direction. It ignores errors, which the servers notice themselves.
-func (l *link) pump(to, from *net.TCPConn, g *gate) {
+// copyOneWay copies the data and the EOF of one direction. It ignores errors, which the servers notice themselves.
+func (l *proxyLink) copyOneWay(to, from *net.TCPConn, g *partitionGate) {
 	buf := make([]byte, 64<<10)
 	for {
 		n, err := from.Read(buf)
-		if !g.pass(l.quit) {
+		if !g.awaitOpen(l.quit) {
 			return
 		}
 		if n > 0 {

@@ -2,20 +2,20 @@ package mesh
 
 import "sync"
 
-// gate simulates a one-way partition: while it is closed, it holds back the data from one server to another.
-type gate struct {
+// partitionGate simulates a one-way partition: while it is closed, it holds back the data from one server to another.
+type partitionGate struct {
 	mu   sync.Mutex
 	open chan struct{} // this channel is closed while traffic may pass, so that receives do not block
 }
 
-func newGate() *gate {
-	g := &gate{open: make(chan struct{})}
+func newGate() *partitionGate {
+	g := &partitionGate{open: make(chan struct{})}
 	close(g.open)
 	return g
 }
 
 // set opens or closes the gate.
-func (g *gate) set(open bool) {
+func (g *partitionGate) set(open bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	select {
@@ -30,8 +30,8 @@ func (g *gate) set(open bool) {
 	}
 }
 
-// pass waits until the gate is open. It returns false if quit is closed before.
-func (g *gate) pass(quit <-chan struct{}) bool {
+// awaitOpen waits until the gate is open. It returns false if quit is closed before.
+func (g *partitionGate) awaitOpen(quit <-chan struct{}) bool {
 	g.mu.Lock()
 	open := g.open
 	g.mu.Unlock()

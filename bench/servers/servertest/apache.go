@@ -16,8 +16,8 @@ import (
 // ApacheVersion is the release of Apache ZooKeeper that serves as the reference.
 const ApacheVersion = "3.9.6"
 
-// zookeeper lists the Maven artifacts of ZooKeeper and of the "provided" libraries that its server and shell need.
-var zookeeper = []string{
+// zooKeeperArtifacts lists the Maven artifacts of ZooKeeper and of the "provided" libraries that its server and shell need.
+var zooKeeperArtifacts = []string{
 	"org.apache.zookeeper:zookeeper:" + ApacheVersion,
 	"commons-cli:commons-cli:1.5.0",
 	"io.dropwizard.metrics:metrics-core:4.1.12.1",
@@ -31,7 +31,7 @@ const curatorVersion = "5.9.0"
 // skipped or fails: see RequireDependency.
 func ClassPath(t testing.TB) string {
 	t.Helper()
-	found, err := apache()
+	found, err := apacheClassPath()
 	RequireDependency(t, err)
 	return found
 }
@@ -40,19 +40,19 @@ func ClassPath(t testing.TB) string {
 // test is skipped or fails: see RequireDependency.
 func CuratorClassPath(t testing.TB) string {
 	t.Helper()
-	found, err := curator()
+	found, err := curatorClassPath()
 	RequireDependency(t, err)
 	return found
 }
 
 // The class paths of ZooKeeper and of Curator are resolved once per test binary.
 var (
-	apache = sync.OnceValues(func() (string, error) {
-		return fromMaven(context.Background(), shared.dir, "zookeeper-"+ApacheVersion, zookeeper)
+	apacheClassPath = sync.OnceValues(func() (string, error) {
+		return fromMaven(context.Background(), shared.dir, "zookeeper-"+ApacheVersion, zooKeeperArtifacts)
 	})
-	curator = sync.OnceValues(func() (string, error) {
+	curatorClassPath = sync.OnceValues(func() (string, error) {
 		return fromMaven(context.Background(), shared.dir, "curator-recipes-"+curatorVersion+"-zookeeper-"+ApacheVersion,
-			append(slices.Clone(zookeeper), "org.apache.curator:curator-recipes:"+curatorVersion))
+			append(slices.Clone(zooKeeperArtifacts), "org.apache.curator:curator-recipes:"+curatorVersion))
 	})
 )
 
@@ -74,7 +74,7 @@ func fromMaven(ctx context.Context, dir, library string, artifacts []string) (cl
 		return "", err
 	}
 	kept := filepath.Join(cache, "troupe-stock", library+".classpath")
-	if b, err := os.ReadFile(kept); err == nil && complete(string(b)) {
+	if b, err := os.ReadFile(kept); err == nil && allJarsExist(string(b)) {
 		return string(b), nil
 	}
 	if _, err := exec.LookPath("mvn"); err != nil {
@@ -108,8 +108,8 @@ func fromMaven(ctx context.Context, dir, library string, artifacts []string) (cl
 	return string(b), os.Rename(whole, kept)
 }
 
-// complete reports whether all jars of a class path are there.
-func complete(classPath string) bool {
+// allJarsExist reports whether all jars of a class path are there.
+func allJarsExist(classPath string) bool {
 	for jar := range strings.SplitSeq(classPath, ":") {
 		if _, err := os.Stat(jar); err != nil {
 			return false

@@ -21,9 +21,9 @@ var shared struct {
 	built map[string]func() (string, error)
 }
 
-// common returns a directory shared by all packages of one "go test" run: its temporary build directory. A test binary
+// sharedBuildDir returns a directory shared by all packages of one "go test" run: its temporary build directory. A test binary
 // that was started directly gets its own.
-func common() string {
+func sharedBuildDir() string {
 	program, err := os.Executable()
 	if work := filepath.Dir(filepath.Dir(program)); err == nil && strings.HasPrefix(filepath.Base(work), "go-build") {
 		return work
@@ -37,7 +37,7 @@ func once(t testing.TB, name string, build func(ctx context.Context, dir string)
 	shared.Lock()
 	get := shared.built[name]
 	if get == nil {
-		get = sync.OnceValues(func() (string, error) { return first(filepath.Join(common(), "troupe-"+name), build) })
+		get = sync.OnceValues(func() (string, error) { return buildOncePerRun(filepath.Join(sharedBuildDir(), "troupe-"+name), build) })
 		shared.built[name] = get
 	}
 	shared.Unlock()
@@ -48,9 +48,9 @@ func once(t testing.TB, name string, build func(ctx context.Context, dir string)
 	return made
 }
 
-// first calls the build function in dir, unless the tests of another package have already done so, and returns the
+// buildOncePerRun calls the build function in dir, unless the tests of another package have already done so, and returns the
 // result. A file next to dir stores that result, and serves as the lock.
-func first(dir string, build func(ctx context.Context, dir string) (string, error)) (made string, err error) {
+func buildOncePerRun(dir string, build func(ctx context.Context, dir string) (string, error)) (made string, err error) {
 	list, err := os.OpenFile(dir+".path", os.O_RDWR|os.O_CREATE, 0o644)
 	if err != nil {
 		return "", err

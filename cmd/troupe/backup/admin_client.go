@@ -22,15 +22,15 @@ import (
 	"troupe/wire"
 )
 
-// source is a client of one server's admin API, from which a backup is copied.
-type source struct {
+// backupSource is a client of one server's admin API, from which a backup is copied.
+type backupSource struct {
 	cfg    *config.Config
 	url    string
 	host   string // without the port
 	auth   string
 	client http.Client
-	// remote means that the server runs on another machine, where its dataDir may have another path.
-	remote bool
+	// isRemote means that the server runs on another machine, where its dataDir may have another path.
+	isRemote bool
 	// quorumAddress is where another member can be reached if its admin port cannot; "" for the zoo.cfg's own server.
 	quorumAddress string
 	tunneled      bool // requests go through the quorum port
@@ -61,19 +61,19 @@ const (
 	responseTimeout = 10 * time.Minute
 	// dialTimeout limits establishing a connection.
 	dialTimeout = 5 * time.Second
-	// maxAnswer limits the size of JSON responses.
-	maxAnswer = 1 << 20
+	// maxResponseBytes limits the size of JSON responses.
+	maxResponseBytes = 1 << 20
 )
 
 // newSource returns a client for the admin server of cfg. The last argument builds the TLS client settings from the
 // server's own key and trust stores.
-func newSource(cfg *config.Config, o *Options, encrypted func(*tlsserver.HTTPS) (*tls.Config, error)) (*source, error) {
+func newSource(cfg *config.Config, o *Options, encrypted func(*tlsserver.HTTPS) (*tls.Config, error)) (*backupSource, error) {
 	a := &cfg.Admin
 	if !a.Enabled || a.Port == 0 || !a.Snapshot {
 		return nil, errors.New("a backup needs the admin server: set admin.enableServer=true, admin.snapshot.enabled=true and admin.serverPort in zoo.cfg")
 	}
 	scheme, credential, _ := strings.Cut(cmp.Or(o.Auth, "ip"), ":")
-	s := &source{cfg: cfg, host: a.Address, auth: strings.TrimSpace(scheme + " " + credential), kerberosHeader: o.KerberosHeader, certificate: o.TLS}
+	s := &backupSource{cfg: cfg, host: a.Address, auth: strings.TrimSpace(scheme + " " + credential), kerberosHeader: o.KerberosHeader, certificate: o.TLS}
 	if o.Interval > 0 {
 		s.checkTimeout = dialTimeout
 	}
@@ -81,12 +81,12 @@ func newSource(cfg *config.Config, o *Options, encrypted func(*tlsserver.HTTPS) 
 		s.host = "localhost"
 	}
 	if a.HTTPS == nil || !a.HTTPS.Only {
-		s.usePort(nil)
+		s.useTCPPort(nil)
 		return s, nil
 	}
 	settings, unread := encrypted(a.HTTPS)
 	if unread == nil {
-		s.usePort(settings)
+		s.useTCPPort(settings)
 		return s, nil
 	}
 	if shown, err := s.useClientCert(); shown || err != nil {
@@ -95,9 +95,9 @@ func newSource(cfg *config.Config, o *Options, encrypted func(*tlsserver.HTTPS) 
 	return nil, fmt.Errorf("cannot connect to the admin server over HTTPS without a certificate: pass --tls-ca and --tls-cert, or name the trust store and keystore in CLIENT_JVMFLAGS. Reading the server's own certificate failed: %w", unread)
 }
 
-// usePort directs later requests to the admin server's TCP port, over HTTPS if settings is not nil and otherwise over
+// useTCPPort directs later requests to the admin server's TCP port, over HTTPS if settings is not nil and otherwise over
 // HTTP.
-func (s *source) usePort(settings *tls.Config) {
+func (s *backupSource) useTCPPort(settings *tls.Config) {
 	scheme := "http://"
 	if settings != nil {
 		scheme = "https://"
@@ -109,7 +109,7 @@ func (s *source) usePort(settings *tls.Config) {
 
 // useClientCert presents the user's certificate in later requests. It returns false if there is none, it is already in
 // use, or the admin server has no HTTPS.
-func (s *source) useClientCert() (bool, error) {
+func (s *backupSource) useClientCert() (bool, error) {
 	if s.usesClientCert || s.certificate == nil || s.cfg.Admin.HTTPS == nil {
 		return false, nil
 	}
@@ -117,16 +117,16 @@ func (s *source) useClientCert() (bool, error) {
 	if settings == nil || err != nil {
 		return false, err
 	}
-	s.usePort(settings)
+	s.useTCPPort(settings)
 	s.usesClientCert, s.verified = true, true
 	return true, nil
 }
 
 // verifyServer ensures that no impostor receives the password. A local server is reached through its Unix socket; a
 // remote one must present a certificate.
-func (s *source) verifyServer(ctx context.Context) error {
+func (s *backupSource) verifyServer(ctx context.Context) error {
 	s.verified = strings.HasPrefix(s.url, "https:")
-	if s.remote || s.usesClientCert || s.cfg.DataDir == "" {
+	if s.isRemote || s.usesClientCert || s.cfg.DataDir == "" {
 		return nil
 	}
 	transport, err := local.NewTransport(ctx, s.cfg.DataDir, responseTimeout)
@@ -143,9 +143,9 @@ func (s *source) verifyServer(ctx context.Context) error {
 }
 
 // authHeader returns the Authorization header for one request. Kerberos needs a new ticket each time.
-func (s *source) authHeader() (string, error) {
+func (s *backupSource) authHeader() (string, error) {
 	if s.secretsTried > 0 {
-		return s.response(), nil
+		return s.challengeResponse(), nil
 	}
 	if !s.usesKerberos {
 		return s.auth, nil
@@ -154,7 +154,7 @@ func (s *source) authHeader() (string, error) {
 }
 
 // nextAuthMethod switches to an authentication method that was not tried yet, and returns false if none is left.
-func (s *source) nextAuthMethod() (bool, error) {
+func (s *backupSource) nextAuthMethod() (bool, error) {
 	if s.verified && s.kerberosHeader != nil && !s.usesKerberos {
 		s.usesKerberos = true
 		if header, err := s.authHeader(); header != "" || err != nil {
@@ -169,7 +169,7 @@ func (s *source) nextAuthMethod() (bool, error) {
 }
 
 // getWhenFree sends an admin command, and retries while the server is busy running the same command for another client.
-func (s *source) getWhenFree(ctx context.Context, command string) (*http.Response, error) {
+func (s *backupSource) getWhenFree(ctx context.Context, command string) (*http.Response, error) {
 	const maxAttempts, retryDelay = 25, 200 * time.Millisecond
 	for attempt := 1; ; attempt++ {
 		r, err := s.get(ctx, command)
@@ -189,7 +189,7 @@ type busyError struct{ error }
 
 // get sends a command. The caller closes the answer's body. If the server wants authentication, and no credentials were given, get
 // tries Kerberos, the user's certificate, and the secrets of the zoo.cfg.
-func (s *source) get(ctx context.Context, command string) (r *http.Response, err error) {
+func (s *backupSource) get(ctx context.Context, command string) (r *http.Response, err error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	if command != "snapshot" {
 		defer time.AfterFunc(stallTimeout, func() { cancel(errStalled) }).Stop()
@@ -202,7 +202,7 @@ func (s *source) get(ctx context.Context, command string) (r *http.Response, err
 	return r, nil
 }
 
-func (s *source) authenticated(ctx context.Context, command string) (*http.Response, error) {
+func (s *backupSource) authenticated(ctx context.Context, command string) (*http.Response, error) {
 	q, err := http.NewRequestWithContext(ctx, http.MethodGet, s.url+"/"+command, nil)
 	if err != nil {
 		return nil, err
@@ -266,15 +266,15 @@ func (s *source) authenticated(ctx context.Context, command string) (*http.Respo
 	return nil, fmt.Errorf("%s: %s", q.URL, why)
 }
 
-// ask sends an admin command, and decodes the JSON response.
-func (s *source) ask(ctx context.Context, command string, answer any) error {
+// callJSON sends an admin command, and decodes the JSON response.
+func (s *backupSource) callJSON(ctx context.Context, command string, answer any) error {
 	r, err := s.get(ctx, command)
 	if err != nil {
 		return err
 	}
 	defer r.Body.Close()
 	var failed struct{ Error string }
-	b, err := io.ReadAll(io.LimitReader(r.Body, maxAnswer))
+	b, err := io.ReadAll(io.LimitReader(r.Body, maxResponseBytes))
 	if err == nil {
 		err = errors.Join(json.Unmarshal(b, &failed), json.Unmarshal(b, answer))
 	}
@@ -288,31 +288,31 @@ func (s *source) ask(ctx context.Context, command string, answer any) error {
 }
 
 // check returns an error if another server answers on the admin port, as happens when servers on one machine share it.
-func (s *source) check(ctx context.Context) error {
+func (s *backupSource) check(ctx context.Context) error {
 	var its struct {
 		ID   wire.ServerID `json:"server_id"`
 		Port int           `json:"client_port"`
 		Data string        `json:"data_dir"`
 	}
-	if err := s.ask(ctx, "configuration", &its); err != nil {
+	if err := s.callJSON(ctx, "configuration", &its); err != nil {
 		return err
 	}
 	s.learnID(its.ID)
 	otherPort := its.Port != s.cfg.ClientPort && !s.tunneled // the membership need not have the other members' client ports
-	if otherPort || its.Port == 0 && !s.remote && its.Data != s.cfg.StateDir() || s.cfg.Ensemble() && its.ID != s.cfg.MyID {
+	if otherPort || its.Port == 0 && !s.isRemote && its.Data != s.cfg.StateDir() || s.cfg.Ensemble() && its.ID != s.cfg.MyID {
 		return fmt.Errorf("the admin server at %s belongs to a different server (clientPort=%d, data in %s), not to the one to back up: give each server its own admin.serverPort", s.url, its.Port, its.Data)
 	}
 	return nil
 }
 
 // voters returns the addresses of the ensemble's voters, by server id.
-func (s *source) voters(ctx context.Context) (map[string]string, error) {
+func (s *backupSource) voters(ctx context.Context) (map[string]string, error) {
 	var view struct {
 		Servers map[string]struct {
 			Addresses []string `json:"server_addresses"`
 		} `json:"current_config"`
 	}
-	err := s.ask(ctx, "voting_view", &view)
+	err := s.callJSON(ctx, "voting_view", &view)
 	all := make(map[string]string)
 	for id, one := range view.Servers {
 		all[id] = strings.Join(one.Addresses, "|")

@@ -16,24 +16,24 @@ var (
 	errGapPostponed = errors.New("waiting for another backup process to copy the missing transactions")
 )
 
-// advance adds the transactions since the last backup to the timeline, and a snapshot if one is needed. It ends with
+// addIncrement adds the transactions since the last backup to the timeline, and a snapshot if one is needed. It ends with
 // publish, whose results it returns.
-func (t *run) advance(ctx context.Context) (mergeSuffix string, err error) {
+func (t *run) addIncrement(ctx context.Context) (mergeSuffix string, err error) {
 	if err := t.reviewSnapshot(); err != nil {
 		return "", err
 	}
-	if t.m.State == statePending {
+	if t.manifest.State == statePending {
 		return t.start(ctx)
 	}
-	damage := t.m.checkSizes(t.dir, t.m.Zxid)
+	damage := t.manifest.checkSizes(t.dir, t.manifest.Zxid)
 	switch {
-	case unreachable(t.dir, damage):
+	case isStoreUnreachable(t.dir, damage):
 		return "", damage
-	case damage != nil && t.m.superseded(t.dir):
+	case damage != nil && t.manifest.isSuperseded(t.dir):
 		return "", errConflict // the files were merged meanwhile
 	}
-	due := t.snapshotDue(t.retentionTime()) && (t.snapshot != nil || !t.m.isReserved(workSnapshot))
-	needsSnapshot := t.ensemble.Unconfirmed == "" && (t.ForceSnapshot || damage != nil || due)
+	due := t.snapshotDue(t.retentionTime()) && (t.snapshot != nil || !t.manifest.isReserved(workSnapshot))
+	needsSnapshot := t.firstBarrier.Unconfirmed == "" && (t.ForceSnapshot || damage != nil || due)
 	if needsSnapshot && t.snapshot == nil { // before the log, so that the log includes the snapshot's zxid
 		if err := t.reserveAndCopySnapshot(ctx); err != nil {
 			return "", err
@@ -49,8 +49,8 @@ func (t *run) advance(ctx context.Context) (mergeSuffix string, err error) {
 	}
 	if needsSnapshot {
 		t.addSnapshot()
-	} else if t.reserved != "" { // another writer has copied the snapshot that was needed
-		t.m.release(t.reserved)
+	} else if t.reservationSuffix != "" { // another writer has copied the snapshot that was needed
+		t.manifest.release(t.reservationSuffix)
 	}
 	if damage != nil && t.done.CopiedSnapshot {
 		t.done.LogGapReason = fmt.Sprintf("%v, so some earlier states cannot be restored", damage)
@@ -60,11 +60,11 @@ func (t *run) advance(ctx context.Context) (mergeSuffix string, err error) {
 
 // start copies the first snapshot of a timeline.
 func (t *run) start(ctx context.Context) (mergeSuffix string, err error) {
-	if t.m.Generation == 0 { // claim the timeline before any file is uploaded to it
-		t.m.Time = t.ensemble.coveredUntil(nil)
-		t.m.recordEnsemble(t.ensemble)
-		if t.dir.exclusive() && t.number > 1 {
-			if err := t.m.store(t.dir); err != nil {
+	if t.manifest.Generation == 0 { // claim the timeline before any file is uploaded to it
+		t.manifest.Time = t.firstBarrier.coveredUntil(nil)
+		t.manifest.recordEnsemble(t.firstBarrier)
+		if t.dir.exclusive() && t.timelineNumber > 1 {
+			if err := t.manifest.store(t.dir); err != nil {
 				return "", err
 			}
 		}
@@ -74,13 +74,13 @@ func (t *run) start(ctx context.Context) (mergeSuffix string, err error) {
 			return "", err
 		}
 	}
-	t.m.State, t.m.Began = stateActive, t.snapshot.Time
-	if t.number == 1 { // an earlier attempt may have come from another ensemble
-		t.m.ClusterID, t.m.Ancestors = "", nil
+	t.manifest.State, t.manifest.Began = stateActive, t.snapshot.Time
+	if t.timelineNumber == 1 { // an earlier attempt may have come from another ensemble
+		t.manifest.ClusterID, t.manifest.Ancestors = "", nil
 	} else {
 		t.done.StartedTimeline = true
-		if oldest := time.UnixMilli(t.ensemble.OldestMillis).UTC(); t.ensemble.OldestMillis > 0 && oldest.Before(t.m.Began) {
-			t.m.Began = oldest
+		if oldest := time.UnixMilli(t.firstBarrier.OldestMillis).UTC(); t.firstBarrier.OldestMillis > 0 && oldest.Before(t.manifest.Began) {
+			t.manifest.Began = oldest
 		}
 	}
 	t.addSnapshot()
@@ -91,10 +91,10 @@ func (t *run) start(ctx context.Context) (mergeSuffix string, err error) {
 // since its end. The last argument has the errors of all servers.
 func (t *run) bridgeGap(ctx context.Context, gap *logGapError, tried error) error {
 	switch {
-	case t.ensemble.Unconfirmed != "":
-		return t.ensemble.errUnconfirmed()
-	case gap.diverged && !t.diverged[t.number]:
-		t.diverged[t.number] = true
+	case t.firstBarrier.Unconfirmed != "":
+		return t.firstBarrier.errUnconfirmed()
+	case gap.diverged && !t.diverged[t.timelineNumber]:
+		t.diverged[t.timelineNumber] = true
 		return errBranched
 	case !allLackLog(tried) && t.gapGrace() > 0:
 		if t.gapSeen.IsZero() {
@@ -104,13 +104,13 @@ func (t *run) bridgeGap(ctx context.Context, gap *logGapError, tried error) erro
 			return errGapPostponed
 		}
 	}
-	if t.m.ClusterID == "" || t.m.ClusterID != t.ensemble.ClusterID {
-		related, err := t.sharesZnodesWith(ctx, timeline{t.number, t.Store.timelineStore(t.number), t.m})
+	if t.manifest.ClusterID == "" || t.manifest.ClusterID != t.firstBarrier.ClusterID {
+		related, err := t.sharesZnodesWith(ctx, timeline{t.timelineNumber, t.Store.timelineStore(t.timelineNumber), t.manifest})
 		if err != nil || !related {
-			return cmp.Or(err, t.errOtherEnsemble(t.m))
+			return cmp.Or(err, t.errOtherEnsemble(t.manifest))
 		}
 	}
-	if t.snapshot == nil || t.snapshot.Zxid < t.m.Zxid {
+	if t.snapshot == nil || t.snapshot.Zxid < t.manifest.Zxid {
 		if err := t.reserveAndCopySnapshot(ctx); err != nil {
 			return err
 		}
@@ -125,7 +125,7 @@ func (t *run) bridgeGap(ctx context.Context, gap *logGapError, tried error) erro
 // backups on the unreachable servers, which may still have the log, have two turns in that time.
 func (t *run) gapGrace() time.Duration {
 	const margin, longest = 10 * time.Second, 5 * time.Minute
-	interval := max(t.Interval, time.Duration(t.m.IntervalMillis)*time.Millisecond)
+	interval := max(t.Interval, time.Duration(t.manifest.IntervalMillis)*time.Millisecond)
 	if interval <= 0 {
 		return 0
 	}
@@ -148,15 +148,15 @@ func (t *run) reserveAndCopySnapshot(ctx context.Context) error {
 		return fmt.Errorf("other backups to %s kept this one from publishing its snapshot: try again", t.Store)
 	}
 	if !t.dir.exclusive() {
-		if t.reserved != "" {
-			t.m.release(t.reserved)
+		if t.reservationSuffix != "" {
+			t.manifest.release(t.reservationSuffix)
 		}
-		t.snapshot, t.reservedIn = nil, timeline{t.number, t.Store.timelineStore(t.number), nil}
-		t.reserved = t.m.reserve(workSnapshot, t.ensemble.leaderNow(), t.lease(workSnapshot))
-		if err := t.m.store(t.dir); err != nil {
+		t.snapshot, t.reservedIn = nil, timeline{t.timelineNumber, t.Store.timelineStore(t.timelineNumber), nil}
+		t.reservationSuffix = t.manifest.reserve(workSnapshot, t.firstBarrier.leaderNow(), t.leaseDuration(workSnapshot))
+		if err := t.manifest.store(t.dir); err != nil {
 			return err
 		}
-		t.done.CleanupErr = t.m.clear(t.dir) // the reservation may have replaced that of a killed backup
+		t.done.CleanupErr = t.manifest.removeUnlisted(t.dir) // the reservation may have replaced that of a killed backup
 	}
 	t.snapshotsCopied++
 	return t.tryEachServer(ctx, t.copySnapshot)
@@ -165,23 +165,23 @@ func (t *run) reserveAndCopySnapshot(ctx context.Context) error {
 // reviewSnapshot decides, at the start of an attempt, whether the snapshot of an earlier attempt can still be published.
 func (t *run) reviewSnapshot() error {
 	switch s := t.snapshot; {
-	case t.reserved == "":
+	case t.reservationSuffix == "":
 		t.snapshot = nil
-	case t.reservedIn.number != t.number || s != nil && s.clusterID != t.ensemble.ClusterID:
+	case t.reservedIn.number != t.timelineNumber || s != nil && s.clusterID != t.firstBarrier.ClusterID:
 		return cmp.Or(t.dropSnapshot(), errConflict)
-	case s != nil && t.m.fileNames()[s.File]: // the publication succeeded, and only its response was lost
-		t.snapshot, t.reserved, t.ForceSnapshot = nil, "", false
+	case s != nil && t.manifest.fileNames()[s.File]: // the publication succeeded, and only its response was lost
+		t.snapshot, t.reservationSuffix, t.ForceSnapshot = nil, "", false
 		t.done.CopiedSnapshot = true
-	case !t.m.protects(t.reserved):
-		t.snapshot, t.reserved = nil, ""
+	case !t.manifest.protects(t.reservationSuffix):
+		t.snapshot, t.reservationSuffix = nil, ""
 	}
 	return nil
 }
 
 // dropSnapshot gives up a snapshot that was reserved and not published.
 func (t *run) dropSnapshot() error {
-	suffix := t.reserved
-	t.snapshot, t.reserved = nil, ""
+	suffix := t.reservationSuffix
+	t.snapshot, t.reservationSuffix = nil, ""
 	if suffix == "" {
 		return nil
 	}
@@ -190,19 +190,19 @@ func (t *run) dropSnapshot() error {
 
 // addSnapshot lists the copied snapshot in the manifest. Other writers may have added later logs meanwhile.
 func (t *run) addSnapshot() {
-	m, s := t.m, t.snapshot
-	if t.reserved != "" {
-		m.complete(workSnapshot, t.reserved)
+	m, s := t.manifest, t.snapshot
+	if t.reservationSuffix != "" {
+		m.complete(workSnapshot, t.reservationSuffix)
 	}
-	if len(m.Snapshots) == 0 || s.Zxid > m.last() {
+	if len(m.Snapshots) == 0 || s.Zxid > m.lastZxid() {
 		m.Time, m.LastTxn = s.Time, s.lastTxn
-	} else if s.Zxid == m.last() && s.Time.After(m.Time) {
+	} else if s.Zxid == m.lastZxid() && s.Time.After(m.Time) {
 		m.markIdleUntil(s.Time)
 	}
 	if s.exists {
 		return
 	}
-	if m.LastTxn == nil && len(m.Snapshots) > 0 && s.Zxid == m.last() {
+	if m.LastTxn == nil && len(m.Snapshots) > 0 && s.Zxid == m.lastZxid() {
 		m.LastTxn = s.lastTxn
 	}
 	i, replaces := slices.BinarySearchFunc(m.Snapshots, s.Zxid, func(s SnapshotFile, z Zxid) int { return cmp.Compare(s.Zxid, z) })

@@ -24,12 +24,12 @@ func TestRead_RestoresBackupsOfEarlierFormats(t *testing.T) {
 		"format3": {5: "/old", 8: "/old /old/a", 0xb: "/b /old /old/a", 0x11: "/b /c /new /old /old/a"},
 	} {
 		dir = filepath.Join("testdata", dir)
-		m, err := read(directory(dir))
+		m, err := read(dirStorage(dir))
 		if err != nil {
 			t.Fatal(err)
 		}
 		for z, want := range paths {
-			r, _, err := m.rebuild(directory(dir), z)
+			r, _, err := m.rebuild(dirStorage(dir), z)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -53,7 +53,7 @@ func sampleBackup(t *testing.T) (dir string, m *Manifest) {
 	if err := os.CopyFS(dir, os.DirFS("testdata/format2")); err != nil {
 		t.Fatal(err)
 	}
-	m, err := read(directory(dir))
+	m, err := read(dirStorage(dir))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -74,7 +74,7 @@ func TestRebuild_ErrorNamesDamagedFile(t *testing.T) {
 			if err := os.WriteFile(path, whole, 0o600); err != nil {
 				t.Fatal(err)
 			}
-			if _, _, err := m.rebuild(directory(dir), 12); err == nil || !strings.Contains(err.Error(), name) {
+			if _, _, err := m.rebuild(dirStorage(dir), 12); err == nil || !strings.Contains(err.Error(), name) {
 				t.Fatalf("%s with byte %d changed: got %v, want an error that names the file", name, i, err)
 			}
 			whole[i] ^= 1
@@ -82,7 +82,7 @@ func TestRebuild_ErrorNamesDamagedFile(t *testing.T) {
 		if err := os.Remove(path); err != nil {
 			t.Fatal(err)
 		}
-		if _, _, err := m.rebuild(directory(dir), 12); err == nil || !strings.Contains(err.Error(), name+" is missing") {
+		if _, _, err := m.rebuild(dirStorage(dir), 12); err == nil || !strings.Contains(err.Error(), name+" is missing") {
 			t.Errorf("without %s: got %v, want an error that says it is missing", name, err)
 		}
 	}
@@ -101,7 +101,7 @@ func gapped() *Manifest {
 // A restore starts from the nearest snapshot before the target zxid. A zxid in a gap of the log is refused.
 func TestBaseSnapshot_RestoreStartsFromNearestSnapshotWithGaplessLog(t *testing.T) {
 	for z, want := range map[Zxid]string{0xf: "begins at 0x10", 0x10: "0x10", 0x20: "0x10", 0x21: "between 0x20 and 0x40", 0x40: "0x40", 0x4f: "0x40", 0x50: "0x50", 0x60: "0x50", 0x61: "ends at 0x60"} {
-		s, err := gapped().base(z)
+		s, err := gapped().baseSnapshot(z)
 		if err != nil && !strings.Contains(err.Error(), want) || err == nil && s.Zxid.String() != want {
 			t.Errorf("%v: %v, %v; want %s", z, s, err, want)
 		}
@@ -115,9 +115,9 @@ func TestResolve_FindsLastTransactionUpToTime(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		f, err := gapped().resolve(nil, RecoveryTarget{Time: when})
+		f, err := gapped().resolveTarget(nil, RecoveryTarget{Time: when})
 		got := f.zxid.String()
-		if f.late {
+		if f.afterEnd {
 			got += " late"
 		}
 		if err != nil && !strings.Contains(err.Error(), want) || err == nil && got != want {
@@ -126,12 +126,12 @@ func TestResolve_FindsLastTransactionUpToTime(t *testing.T) {
 	}
 	dir, m := sampleBackup(t)
 	var at []*schema.Record
-	if err := m.Logs[0].each(directory(dir), 0, func(r *schema.Record) error { at = append(at, r); return nil }); err != nil || len(at) != 3 {
+	if err := m.Logs[0].forEachRecord(dirStorage(dir), 0, func(r *schema.Record) error { at = append(at, r); return nil }); err != nil || len(at) != 3 {
 		t.Fatalf("got %v, %v, want three records", at, err)
 	}
 	for _, r := range at[1:] {
-		f, err := m.resolve(directory(dir), RecoveryTarget{Time: time.UnixMilli(r.Time - 1)})
-		if err != nil || f.late || f.zxid >= Zxid(r.Zxid) || f.zxid < 9 {
+		f, err := m.resolveTarget(dirStorage(dir), RecoveryTarget{Time: time.UnixMilli(r.Time - 1)})
+		if err != nil || f.afterEnd || f.zxid >= Zxid(r.Zxid) || f.zxid < 9 {
 			t.Errorf("time just before %v resolved to %+v, %v; want an earlier zxid", r.Zxid, f, err)
 		}
 	}
@@ -140,7 +140,7 @@ func TestResolve_FindsLastTransactionUpToTime(t *testing.T) {
 // Replay passes each transaction to the callback once, together with the tree as it was before the transaction.
 func TestReplay_VisitsEachTransactionOnce(t *testing.T) {
 	var seen []wire.Zxid
-	gaps, err := (&Store{storage: directory("testdata/format2")}).Replay(func(tree *znode.Tree, r *schema.Record) error {
+	gaps, err := (&Store{storage: dirStorage("testdata/format2")}).Replay(func(tree *znode.Tree, r *schema.Record) error {
 		txn, out := znode.Evaluate(tree, r)
 		if out.Err != wire.OK {
 			return errors.New("a transaction that succeeded on the server fails")
@@ -187,7 +187,7 @@ func TestSource_ErrorSaysThatAnotherSnapshotIsRunning(t *testing.T) {
 		_, _ = w.Write([]byte(`{"command": "snapshot", "error": null}`)) // a failed write makes the test's request fail
 	}))
 	defer server.Close()
-	s := &source{url: server.URL}
+	s := &backupSource{url: server.URL}
 	r, err := s.get(t.Context(), "snapshot")
 	if err == nil {
 		_ = r.Body.Close()
@@ -207,7 +207,7 @@ func TestSource_HonoursRetryAfter(t *testing.T) {
 		}
 	}))
 	defer server.Close()
-	r, err := (&source{url: server.URL}).get(t.Context(), "snapshot")
+	r, err := (&backupSource{url: server.URL}).get(t.Context(), "snapshot")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -222,7 +222,7 @@ func TestSource_HonoursRetryAfter(t *testing.T) {
 func TestFindTxnID_IgnoresSnapshotsAfterGivenZxid(t *testing.T) {
 	dir, m := sampleBackup(t)
 	m.Snapshots = append(m.Snapshots, SnapshotFile{FileEntry: FileEntry{File: snapshotName(0x20)}, Zxid: 0x20})
-	if mark, err := m.findTxnID(directory(dir), 9); err != nil || mark.Zxid == 0 || mark.Zxid > 9 {
+	if mark, err := m.findTxnID(dirStorage(dir), 9); err != nil || mark.Zxid == 0 || mark.Zxid > 9 {
 		t.Errorf("got %+v, %v, want a zxid from 1 to 9", mark, err)
 	}
 }
@@ -235,18 +235,18 @@ func (allFilesExist) size(string) (int64, error) { return 0, nil }
 // With a retention of 20 minutes, pruning keeps the files needed to restore that period, and a new snapshot is due
 // after 10 minutes.
 func TestPrune_KeepsFilesWithinRetention(t *testing.T) {
-	k := &run{Options: Options{Retention: 20 * time.Minute}, m: gapped(), dir: allFilesExist{}}
+	k := &run{Options: Options{Retention: 20 * time.Minute}, manifest: gapped(), dir: allFilesExist{}}
 	now := time.Date(2026, 3, 1, 13, 3, 0, 0, time.UTC)
 	if !k.snapshotDue(now) || k.snapshotDue(now.Add(-10*time.Minute)) {
 		t.Error("another snapshot is not due after half of the time")
 	}
 	k.prune(now)
-	if k.m.Snapshots[0].Zxid != 0x40 || len(k.m.Logs) != 1 || k.done.PrunedFiles != 2 {
-		t.Errorf("manifest = %+v, want it to begin at 0x40, with one log", k.m)
+	if k.manifest.Snapshots[0].Zxid != 0x40 || len(k.manifest.Logs) != 1 || k.done.PrunedFiles != 2 {
+		t.Errorf("manifest = %+v, want it to begin at 0x40, with one log", k.manifest)
 	}
 	k.prune(now.Add(time.Hour))
-	if len(k.m.Snapshots) != 1 || k.m.Snapshots[0].Zxid != 0x50 || len(k.m.Logs) != 1 {
-		t.Errorf("manifest = %+v, want the snapshot at 0x50 and one log", k.m)
+	if len(k.manifest.Snapshots) != 1 || k.manifest.Snapshots[0].Zxid != 0x50 || len(k.manifest.Logs) != 1 {
+		t.Errorf("manifest = %+v, want the snapshot at 0x50 and one log", k.manifest)
 	}
 }
 
@@ -256,7 +256,7 @@ func TestSource_ReportsUnavailableServer(t *testing.T) {
 		_, _ = w.Write([]byte(`{"command": "configuration", "error": "This ZooKeeper instance is not currently serving requests"}`))
 	}))
 	defer server.Close()
-	err := (&source{url: server.URL, cfg: &config.Config{ClientPort: 2181}}).check(t.Context())
+	err := (&backupSource{url: server.URL, cfg: &config.Config{ClientPort: 2181}}).check(t.Context())
 	if err == nil || !strings.Contains(err.Error(), "not currently serving requests; run 'troupe status'") {
 		t.Error(err)
 	}

@@ -83,9 +83,9 @@ func (b *barrier) errUnconfirmed() error { return fmt.Errorf("%w: %s", errUnconf
 const clockTolerance = time.Minute
 
 // commitBarrier has the server commit a barrier. A server of an earlier release is synced through its client port.
-func (s *source) commitBarrier(ctx context.Context, o *Options) (*barrier, error) {
+func (s *backupSource) commitBarrier(ctx context.Context, o *Options) (*barrier, error) {
 	b, before := new(barrier), o.localTime()
-	err := s.ask(ctx, "backup_barrier", b)
+	err := s.callJSON(ctx, "backup_barrier", b)
 	if err != nil && strings.Contains(err.Error(), "Unknown command") {
 		b, err = s.syncLegacyServer(ctx, o), nil
 	}
@@ -107,7 +107,7 @@ func (s *source) commitBarrier(ctx context.Context, o *Options) (*barrier, error
 
 // syncLegacyServer does the work of a barrier for a server that lacks the command. The session that it opens is a
 // transaction, and gives the backup the leader's time.
-func (s *source) syncLegacyServer(ctx context.Context, o *Options) *barrier {
+func (s *backupSource) syncLegacyServer(ctx context.Context, o *Options) *barrier {
 	b := &barrier{legacy: true}
 	if !s.cfg.Ensemble() {
 		b.TimeMillis = s.serverTime.UnixMilli()

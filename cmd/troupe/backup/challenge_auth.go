@@ -35,7 +35,7 @@ func secretsOf(cfg *config.Config) (all []secret) {
 
 // nextSecret selects the next untried secret for authentication. It returns false if none is left, or if the server has
 // sent no challenge.
-func (s *source) nextSecret() bool {
+func (s *backupSource) nextSecret() bool {
 	if s.nonce == "" || s.secretsTried == len(secretsOf(s.cfg)) {
 		return false
 	}
@@ -43,9 +43,9 @@ func (s *source) nextSecret() bool {
 	return true
 }
 
-// response returns the Authorization header that answers the server's latest challenge. If the challenge may have
+// challengeResponse returns the Authorization header that answers the server's latest challenge. If the challenge may have
 // expired, it returns a header without a proof, so that the server refuses the request and sends a new challenge.
-func (s *source) response() string {
+func (s *backupSource) challengeResponse() string {
 	const maxAge = 10 * time.Second
 	if time.Since(s.nonceTime) > maxAge {
 		return s.auth

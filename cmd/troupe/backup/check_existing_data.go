@@ -21,12 +21,12 @@ import (
 
 // existingData describes what a server's data directories hold before a restore.
 type existingData struct {
-	cfg     *config.Config
-	hasData bool  // the directories hold data
-	readErr error // why the existing data cannot be read; nil if they are readable
-	at      wire.Zxid
-	epoch   wire.Epoch // the highest epoch that the server has taken part in
-	znodes  fingerprints
+	cfg      *config.Config
+	hasData  bool  // the directories hold data
+	readErr  error // why the existing data cannot be read; nil if they are readable
+	lastZxid wire.Zxid
+	epoch    wire.Epoch // the highest epoch that the server has taken part in
+	znodes   fingerprints
 
 	clusterIDs []string // cluster ids of the ensembles that the server has belonged to
 	lineage    []string // see lineageOf
@@ -62,12 +62,12 @@ func readExisting(cfg *config.Config, log zerolog.Logger) (*existingData, error)
 			break
 		}
 		p.lineage, p.readErr = lineageOf(cfg, s.ClusterIDs)
-		p.at = s.Tree.AppliedZxid()
+		p.lastZxid = s.Tree.AppliedZxid()
 		p.membership, p.version = s.Tree.Membership()
 		node, _ := s.Tree.Lookup(znode.ConfigPath)
 		p.configVersion = znode.MembershipVersion(string(node.Data))
 		p.clusterIDs, p.unusedRestore = s.ClusterIDs, s.UnservedRestore
-		p.epoch = max(s.AcceptedEpoch, s.CurrentEpoch, p.at.Epoch())
+		p.epoch = max(s.AcceptedEpoch, s.CurrentEpoch, p.lastZxid.Epoch())
 		for path, z := range s.Tree.All() {
 			p.znodes.add(path, z)
 		}
@@ -93,7 +93,7 @@ func lineageOf(cfg *config.Config, clusterIDs []string) ([]string, error) {
 
 // checkReplaceable returns an error if the restore must not replace the server's data: they belong to another ensemble,
 // or the user has not passed --replace.
-func (r *restore) checkReplaceable(rebuilt *takeover.RestoredTree, replace bool) error {
+func (r *restoreRun) checkReplaceable(rebuilt *takeover.RestoredTree, replace bool) error {
 	p, zxid, at := r.existingData, rebuilt.Zxid, r.done.Time
 	if !p.hasData {
 		return nil
@@ -108,8 +108,8 @@ func (r *restore) checkReplaceable(rebuilt *takeover.RestoredTree, replace bool)
 			return fmt.Errorf("the backup belongs to a different ensemble than the data in %s: neither descends from the other, "+
 				"and they have no znode in common. To restore the backup anyway, move the existing data away first", p.cfg.DataDir)
 		}
-		what = fmt.Sprintf("%s has data, at zxid %v", p.cfg.DataDir, p.at)
-		if zxid < p.at {
+		what = fmt.Sprintf("%s has data, at zxid %v", p.cfg.DataDir, p.lastZxid)
+		if zxid < p.lastZxid {
 			what += fmt.Sprintf(", and the backup is older (zxid %v, %s)", zxid, at.Local().Format(time.RFC3339))
 		}
 	}
@@ -121,7 +121,7 @@ func (r *restore) checkReplaceable(rebuilt *takeover.RestoredTree, replace bool)
 
 // isUnrelated reports whether the server has client-created znodes, and nothing shows that the restored tree comes from
 // the same ensemble: neither a cluster id, nor a znode that both have, nor a transaction in the server's WAL.
-func (r *restore) isUnrelated(restored *znode.Tree) (bool, error) {
+func (r *restoreRun) isUnrelated(restored *znode.Tree) (bool, error) {
 	p := r.existingData
 	if r.fromOwnData() || len(p.znodes) == 0 || sharesID(p.lineage, r.lineage) {
 		return false, nil

@@ -23,9 +23,9 @@ func (t *run) chooseTimeline(ctx context.Context, all []timeline) (timeline, err
 		return all[0], nil // the location has no data yet, so any ensemble may use it
 	}
 	active := withData(all)
-	candidates := slices.DeleteFunc(slices.Clone(active), func(l timeline) bool { return t.diverged[l.number] || t.ensemble.hasDivergedFrom(l.m) })
+	candidates := slices.DeleteFunc(slices.Clone(active), func(l timeline) bool { return t.diverged[l.number] || t.firstBarrier.hasDivergedFrom(l.m) })
 	slices.Reverse(candidates)
-	sameID := func(l timeline) bool { return l.m.ClusterID == t.ensemble.ClusterID }
+	sameID := func(l timeline) bool { return l.m.ClusterID == t.firstBarrier.ClusterID }
 	own := slices.IndexFunc(candidates, sameID)
 	if own >= 0 && slices.IndexFunc(active, func(l timeline) bool { return sameID(l) && l.number != candidates[own].number }) < 0 {
 		return candidates[own], nil
@@ -40,14 +40,14 @@ func (t *run) chooseTimeline(ctx context.Context, all []timeline) (timeline, err
 	if own >= 0 && !t.diverged[candidates[own].number] {
 		return candidates[own], nil
 	}
-	if t.ensemble.Unconfirmed != "" {
-		return timeline{}, t.ensemble.errUnconfirmed()
+	if t.firstBarrier.Unconfirmed != "" {
+		return timeline{}, t.firstBarrier.errUnconfirmed()
 	}
 	if i := slices.IndexFunc(all, func(l timeline) bool { return l.m.State == statePending && sameID(l) }); i >= 0 {
 		return all[i], nil
 	}
 	for _, l := range candidates {
-		if l.m.ClusterID == "" && !t.ensemble.Imported && !t.diverged[l.number] {
+		if l.m.ClusterID == "" && !t.firstBarrier.Imported && !t.diverged[l.number] {
 			return l, nil // never restored, so it cannot be a branch; bridgeGap checks that it is the same ensemble
 		}
 	}
@@ -85,7 +85,7 @@ func (t *run) continuesByLog(ctx context.Context, l timeline) (bool, error) {
 				return err
 			}
 			defer body.Close()
-			if body.upto < l.m.Zxid {
+			if body.lastZxid < l.m.Zxid {
 				return &logGapError{why: divergedHistory, diverged: t.barrier.Unconfirmed == ""}
 			}
 			return newLogReader(body, *mark, l.m.Zxid).skipKnown()
@@ -101,7 +101,7 @@ func (t *run) continuesByLog(ctx context.Context, l timeline) (bool, error) {
 // findParent returns the timeline from which the ensemble has branched off. If the cluster ids show no relation, as for
 // data that an earlier release has restored, it compares znodes.
 func (t *run) findParent(ctx context.Context, active []timeline) (timeline, error) {
-	lineage := slices.DeleteFunc(append(slices.Clone(t.ensemble.Ancestors), t.ensemble.ClusterID), func(id string) bool { return id == "" })
+	lineage := slices.DeleteFunc(append(slices.Clone(t.firstBarrier.Ancestors), t.firstBarrier.ClusterID), func(id string) bool { return id == "" })
 	for _, id := range slices.Backward(lineage) {
 		for _, l := range slices.Backward(active) {
 			if l.m.ClusterID == id {
@@ -131,8 +131,8 @@ func sharesID(a, b []string) bool {
 
 func (t *run) errOtherEnsemble(m *Manifest) error {
 	ids := ""
-	if m.ClusterID != "" && t.ensemble.ClusterID != "" {
-		ids = fmt.Sprintf(" (cluster id %s, and this ensemble has %s)", m.ClusterID, t.ensemble.ClusterID)
+	if m.ClusterID != "" && t.firstBarrier.ClusterID != "" {
+		ids = fmt.Sprintf(" (cluster id %s, and this ensemble has %s)", m.ClusterID, t.firstBarrier.ClusterID)
 	}
 	return fmt.Errorf("the backup in %s belongs to another ensemble%s: this ensemble was not restored from it, and has no znode in common with it. "+
 		"Back up to another location", t.Store, ids)
@@ -145,7 +145,7 @@ const unrelatedRecheck = 10 * time.Minute
 // sharesZnodesWith reports whether the ensemble has a znode that is also in a timeline's newest readable snapshot, or
 // that the timeline's logs have created. A timeline that has neither a cluster id nor znodes to compare is accepted.
 func (t *run) sharesZnodesWith(ctx context.Context, l timeline) (related bool, err error) {
-	pair := fmt.Sprint(t.ensemble.ClusterID, " ", l.number, " ", l.m.ClusterID)
+	pair := fmt.Sprint(t.firstBarrier.ClusterID, " ", l.number, " ", l.m.ClusterID)
 	if at, known := t.Store.writer.unrelated[pair]; known && time.Since(at) < unrelatedRecheck {
 		return false, nil
 	}
@@ -160,7 +160,7 @@ func (t *run) sharesZnodesWith(ctx context.Context, l timeline) (related bool, e
 			return err
 		}
 		defer r.Body.Close()
-		_, err = zookeeper.ReadSnapshot(r.Body, &scan{do: func(path string, z *schema.Znode) {
+		_, err = zookeeper.ReadSnapshot(r.Body, &snapshotScanner{do: func(path string, z *schema.Znode) {
 			if !isClientZnode(path, z) {
 				return
 			}
@@ -174,7 +174,7 @@ func (t *run) sharesZnodesWith(ctx context.Context, l timeline) (related bool, e
 	if err == nil && !related {
 		related, err = l.m.hasTxn(l.dir, newest)
 	}
-	if err == nil && !related && t.ensemble.ClusterID != "" {
+	if err == nil && !related && t.firstBarrier.ClusterID != "" {
 		t.Store.writer.rememberUnrelated(pair)
 	}
 	return related, err
@@ -184,7 +184,7 @@ func (t *run) sharesZnodesWith(ctx context.Context, l timeline) (related bool, e
 func (m *Manifest) logsCreateZnodes(dir storage) (found bool) {
 	creates := []wire.OpCode{wire.OpCreate, wire.OpCreate2, wire.OpCreateContainer, wire.OpCreateTTL, wire.OpMulti}
 	for i := 0; i < len(m.Logs) && !found; i++ {
-		err := m.Logs[i].each(dir, 0, func(r *schema.Record) error {
+		err := m.Logs[i].forEachRecord(dir, 0, func(r *schema.Record) error {
 			if slices.Contains(creates, r.Op) {
 				found = true
 				return errStopReading
@@ -202,7 +202,7 @@ func (m *Manifest) hasTxn(dir storage, id TxnID) (found bool, err error) {
 	if i < 0 {
 		return false, nil
 	}
-	err = m.Logs[i].each(dir, wire.Zxid(id.Zxid)-1, func(r *schema.Record) error {
+	err = m.Logs[i].forEachRecord(dir, wire.Zxid(id.Zxid)-1, func(r *schema.Record) error {
 		found = id == TxnID{Zxid(r.Zxid), r.Time}
 		return errStopReading
 	})

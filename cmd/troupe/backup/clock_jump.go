@@ -14,8 +14,8 @@ const (
 	toleratedJump = 1000
 )
 
-// point is the zxid of a transaction and its timestamp in Unix milliseconds.
-type point struct {
+// logPoint is the zxid of a transaction and its timestamp in Unix milliseconds.
+type logPoint struct {
 	zxid Zxid
 	time int64
 }
@@ -28,12 +28,12 @@ type point struct {
 // Either the clock was ahead during group 2, or behind during group 3. A clock that was wrong for a while jumps twice,
 // away and back. So group 3 is excluded only if the clock jumped forward after group 3, and not before group 2.
 type timeSearch struct {
-	until int64
-	kept  point // the last transaction up to the target time; zxid 0 if there is none
+	until            int64
+	lastBeforeTarget logPoint // the last transaction up to the target time; zxid 0 if there is none
 
-	begun, end  point // first and last transaction of the run that is later than the target time; zxid 0 if there is none
-	forwardJump int64 // how far the clock advanced just before the first transaction that is later than the target time
-	back, last  point // first and last transaction of the run whose timestamps fall back before the target time
+	begun, end  logPoint // first and last transaction of the run that is later than the target time; zxid 0 if there is none
+	forwardJump int64    // how far the clock advanced just before the first transaction that is later than the target time
+	back, last  logPoint // first and last transaction of the run whose timestamps fall back before the target time
 
 	jump ClockJump // the largest jump seen
 }
@@ -53,40 +53,40 @@ func (j *ClockJump) String() string {
 		than, are = "later than those after them", "in the restored state"
 	}
 	return fmt.Sprintf("the leader's clock had jumped: the transactions from %v to %v have timestamps such as %s, which are %s. These transactions are %s; use --zxid to choose another restore point",
-		j.FirstZxid, j.LastZxid, form(j.LastTxnTime), than, are)
+		j.FirstZxid, j.LastZxid, formatTime(j.LastTxnTime), than, are)
 }
 
 // begin starts the search at a snapshot whose last transaction is p.
-func (c *timeSearch) begin(p point) {
+func (c *timeSearch) begin(p logPoint) {
 	if p.time <= c.until {
-		c.kept = p
+		c.lastBeforeTarget = p
 		return
 	}
 	c.begun, c.end = p, p
 }
 
 // add passes the next transaction in zxid order to the search.
-func (c *timeSearch) add(p point) {
+func (c *timeSearch) add(p logPoint) {
 	switch later := p.time > c.until; {
 	case !later && c.end.zxid == 0:
-		c.kept = p
+		c.lastBeforeTarget = p
 	case !later && c.back.zxid == 0:
 		c.back, c.last = p, p
 	case !later:
 		c.last = p
 	case c.end.zxid == 0:
-		c.begun, c.end, c.forwardJump = p, p, p.time-c.kept.time
+		c.begun, c.end, c.forwardJump = p, p, p.time-c.lastBeforeTarget.time
 	default:
-		if c.settle(p.time); c.end.zxid == 0 {
-			c.begun, c.forwardJump = p, p.time-c.kept.time
+		if c.resolveClockJump(p.time); c.end.zxid == 0 {
+			c.begun, c.forwardJump = p, p.time-c.lastBeforeTarget.time
 		}
 		c.end = p
 	}
 }
 
-// settle resolves a backward clock jump: it decides whether the clock was ahead before the jump or behind after it. The
+// resolveClockJump resolves a backward clock jump: it decides whether the clock was ahead before the jump or behind after it. The
 // next argument is the timestamp of the first transaction after the affected ones.
-func (c *timeSearch) settle(next int64) {
+func (c *timeSearch) resolveClockJump(next int64) {
 	if c.back.zxid == 0 {
 		return
 	}
@@ -95,12 +95,12 @@ func (c *timeSearch) settle(next int64) {
 		c.note(c.back, c.last, false, down)
 	} else {
 		c.note(c.begun, c.end, true, down)
-		c.kept, c.begun, c.end = c.last, point{}, point{}
+		c.lastBeforeTarget, c.begun, c.end = c.last, logPoint{}, logPoint{}
 	}
-	c.back, c.last = point{}, point{}
+	c.back, c.last = logPoint{}, logPoint{}
 }
 
-func (c *timeSearch) note(first, last point, ahead bool, by int64) {
+func (c *timeSearch) note(first, last logPoint, ahead bool, by int64) {
 	if by > max(c.jump.jumpMillis, toleratedJump) {
 		c.jump = ClockJump{wire.Zxid(first.zxid), wire.Zxid(last.zxid), time.UnixMilli(last.time), ahead, by}
 	}
@@ -110,7 +110,7 @@ func (c *timeSearch) note(first, last point, ahead bool, by int64) {
 // the transactions have ended according to another clock. The result is uncertain if the leader's clock has jumped
 // forward right after the transaction found, and was still that far ahead of the other clock at the end.
 func (c *timeSearch) finish(next int64) (later, uncertain bool) {
-	c.settle(next)
+	c.resolveClockJump(next)
 	ahead := c.end.time - next
 	return c.end.zxid != 0, c.end.zxid != 0 && ahead > clockTolerance.Milliseconds() && c.forwardJump >= ahead/2
 }
@@ -119,9 +119,9 @@ func (c *timeSearch) finish(next int64) (later, uncertain bool) {
 // longer. A longer gap may be a clock jump.
 const maxBackupInterval = 7 * 24 * time.Hour
 
-// ages returns the age of each snapshot. Retention deletes by age, so a clock jump must never increase it: timestamps
+// snapshotAges returns the age of each snapshot. Retention deletes by age, so a clock jump must never increase it: timestamps
 // out of order, and very long gaps, do not count.
-func (m *Manifest) ages(now time.Time, keep time.Duration) []time.Duration {
+func (m *Manifest) snapshotAges(now time.Time, keep time.Duration) []time.Duration {
 	ages := make([]time.Duration, len(m.Snapshots))
 	age, log := time.Duration(0), len(m.Logs)-1
 	back := func(to time.Time) {

@@ -42,7 +42,7 @@ func TestTimeSearch_ToleratesClockJumps(t *testing.T) {
 			if _, err := fmt.Sscan(text, &minute); err != nil {
 				t.Fatal(err)
 			}
-			if p := (point{Zxid(i + 1), minute * 60_000}); i == 0 {
+			if p := (logPoint{Zxid(i + 1), minute * 60_000}); i == 0 {
 				f.begin(p)
 			} else {
 				f.add(p)
@@ -53,8 +53,8 @@ func TestTimeSearch_ToleratesClockJumps(t *testing.T) {
 		if f.jump.jumpMillis > 0 {
 			jump = fmt.Sprintf("%v-%v %s", f.jump.FirstZxid, f.jump.LastZxid, map[bool]string{true: "ahead", false: "behind"}[f.jump.ClockWasAhead])
 		}
-		if f.kept.zxid != c.want || later != c.later || jump != c.jump {
-			t.Errorf("%s: got zxid %v, later %t, jump %q; want %v, %t, %q", name, f.kept.zxid, later, jump, c.want, c.later, c.jump)
+		if f.lastBeforeTarget.zxid != c.want || later != c.later || jump != c.jump {
+			t.Errorf("%s: got zxid %v, later %t, jump %q; want %v, %t, %q", name, f.lastBeforeTarget.zxid, later, jump, c.want, c.later, c.jump)
 		}
 	}
 }
@@ -77,7 +77,7 @@ func TestRetention_ClockJumpDoesNotExpireSnapshots(t *testing.T) {
 		for i, days := range c.taken {
 			m.Snapshots = append(m.Snapshots, SnapshotFile{Zxid: Zxid(10 * i), Time: now.Add(-time.Duration(days) * day)})
 		}
-		for i, age := range m.ages(now, 30*day) {
+		for i, age := range m.snapshotAges(now, 30*day) {
 			if want := time.Duration(c.want[i]) * day; age != want {
 				t.Errorf("%s: snapshot %d is %v old, not %v", name, i, age, want)
 			}

@@ -22,8 +22,8 @@ func TestCompaction_ThirtyDaysOfBackupsLeaveFewFiles(t *testing.T) {
 	const every, keep, logBytes = 20 * time.Second, 30 * 24 * time.Hour, 20 << 10
 	now := time.Date(2026, 3, 1, 0, 0, 0, 0, time.UTC)
 	k := &run{Options: Options{Retention: keep, Interval: every}, dir: allFilesExist{},
-		m: &Manifest{Zxid: 1, Snapshots: []SnapshotFile{{Zxid: 1, Time: now}}}}
-	m, limit, written, rewritten := k.m, 0, int64(0), int64(0)
+		manifest: &Manifest{Zxid: 1, Snapshots: []SnapshotFile{{Zxid: 1, Time: now}}}}
+	m, limit, written, rewritten := k.manifest, 0, int64(0), int64(0)
 	for range 40 * 24 * time.Hour / every {
 		now, written = now.Add(every), written+logBytes
 		if k.snapshotDue(now) {
@@ -31,7 +31,7 @@ func TestCompaction_ThirtyDaysOfBackupsLeaveFewFiles(t *testing.T) {
 		}
 		m.Logs, m.Zxid = append(m.Logs, LogFile{FileEntry: FileEntry{Bytes: logBytes}, AfterZxid: m.Zxid, LastZxid: m.Zxid + 2, Time: now}), m.Zxid+2
 		k.prune(now)
-		if first, end := m.mergeable(); first < end {
+		if first, end := m.mergeableRun(); first < end {
 			merged := mergedLog(m.Logs[first:end])
 			m.Logs, rewritten = slices.Replace(m.Logs, first, end, merged), rewritten+merged.Bytes
 		}
@@ -60,15 +60,15 @@ func emptyTransactionLog(t *testing.T, dir storage, zxid Zxid, at time.Time) Log
 }
 
 // manyLogs returns a copy of the sample backup, extended with enough one-transaction log files to trigger a merge.
-func manyLogs(t *testing.T) (directory, *Manifest) {
+func manyLogs(t *testing.T) (dirStorage, *Manifest) {
 	path, m := sampleBackup(t)
 	for range mergeFiles {
-		m.Logs = append(m.Logs, emptyTransactionLog(t, directory(path), m.last()+1, m.Time))
+		m.Logs = append(m.Logs, emptyTransactionLog(t, dirStorage(path), m.lastZxid()+1, m.Time))
 	}
-	if err := m.store(directory(path)); err != nil {
+	if err := m.store(dirStorage(path)); err != nil {
 		t.Fatal(err)
 	}
-	return directory(path), m
+	return dirStorage(path), m
 }
 
 func TestCompaction_DoesNotDisturbAReader(t *testing.T) {
@@ -78,7 +78,7 @@ func TestCompaction_DoesNotDisturbAReader(t *testing.T) {
 		t.Fatal(err)
 	}
 	m, n, err := m.compact(dir, m.uniqueName(""))
-	if n != mergeFiles || err != nil || m.clear(dir) != nil {
+	if n != mergeFiles || err != nil || m.removeUnlisted(dir) != nil {
 		t.Fatalf("merged %d files, %v; want %d", n, err, mergeFiles)
 	}
 	if files, _ := dir.list(logDir + "/"); len(files) != 2 || m.Format != format {
@@ -114,13 +114,13 @@ func TestVerify_FindsDamageAndWrongDigests(t *testing.T) {
 		"":                            func(string, *Manifest) error { return nil },
 		"is missing":                  func(dir string, m *Manifest) error { return os.Remove(filepath.Join(dir, m.Logs[0].File)) },
 		"does not match its checksum": func(dir string, m *Manifest) error { return corruptFile(filepath.Join(dir, m.Logs[0].File)) },
-		"but the server had 1234":     func(dir string, m *Manifest) error { m.Logs[0].Digest = "1234"; return m.store(directory(dir)) },
+		"but the server had 1234":     func(dir string, m *Manifest) error { m.Logs[0].Digest = "1234"; return m.store(dirStorage(dir)) },
 	} {
 		dir, m := sampleBackup(t)
 		if err := harm(dir, m); err != nil {
 			t.Fatal(err)
 		}
-		r, err := (&Store{storage: directory(dir)}).Verify()
+		r, err := (&Store{storage: dirStorage(dir)}).Verify()
 		switch {
 		case err != nil:
 			t.Errorf("%q: %v", want, err)
@@ -145,10 +145,10 @@ func (h openHook) open(name string) (io.ReadCloser, error) {
 
 func TestVerify_FileRemovedByConcurrentRetentionIsNotDamage(t *testing.T) {
 	path, m := sampleBackup(t)
-	dir := directory(path)
+	dir := dirStorage(path)
 	prune := sync.OnceFunc(func() {
 		m.Logs = nil
-		if err := errors.Join(m.store(dir), m.clear(dir)); err != nil {
+		if err := errors.Join(m.store(dir), m.removeUnlisted(dir)); err != nil {
 			t.Fatal(err)
 		}
 	})
@@ -164,7 +164,7 @@ func TestOpen_RefusesS3URLWithOneSlash(t *testing.T) {
 }
 
 func TestReport_ListsGapsBetweenRestorableRanges(t *testing.T) {
-	r := gapped().report(directory("d"), nil)
+	r := gapped().report(dirStorage("d"), nil)
 	if len(r.RestorableRanges) != 2 || r.RestorableRanges[1].To.Zxid != 0x60 || len(r.Gaps) != 1 || r.Gaps[0].From != r.RestorableRanges[0].To || r.Gaps[0].To != r.RestorableRanges[1].From {
 		t.Errorf("got %+v, want two ranges and the gap between 0x20 and 0x40", r)
 	}

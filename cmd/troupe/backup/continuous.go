@@ -14,9 +14,9 @@ import (
 
 // Scheduler takes a backup at a fixed interval, and retries failed backups indefinitely.
 type Scheduler struct {
-	every time.Duration
-	log   zerolog.Logger
-	store *Store // nil until it has been opened
+	interval time.Duration
+	log      zerolog.Logger
+	store    *Store // nil until it has been opened
 
 	registry       *prometheus.Registry
 	lastSuccess    prometheus.Gauge
@@ -26,7 +26,7 @@ type Scheduler struct {
 
 // NewScheduler returns a Scheduler with the given interval. Call Run to start it.
 func NewScheduler(every time.Duration, log zerolog.Logger) *Scheduler {
-	c := &Scheduler{every: every, log: log, registry: prometheus.NewRegistry(),
+	c := &Scheduler{interval: every, log: log, registry: prometheus.NewRegistry(),
 		lastSuccess: prometheus.NewGauge(prometheus.GaugeOpts{Name: "troupe_backup_last_success_timestamp_seconds",
 			Help: "The backup has all writes that were acknowledged before this time; 0 if no backup is known."}),
 		failures: prometheus.NewCounter(prometheus.CounterOpts{Name: "troupe_backup_failures_total", Help: "Backups that have failed."}),
@@ -53,7 +53,7 @@ const startGrace = 2 * time.Minute
 // Run takes a backup once per interval until ctx ends. After a failure it retries sooner, with an exponential backoff up to
 // the interval. It calls open until that succeeds, so that a wrong setting raises an alert like any other failure.
 func (c *Scheduler) Run(ctx context.Context, location string, open func() (*Store, error), take func(context.Context, *Store) (*Result, error)) {
-	c.log.Info().Str("code", "backup_started").Str("to", location).Dur("every_ms", c.every).Msg("continuous backup started")
+	c.log.Info().Str("code", "backup_started").Str("to", location).Dur("every_ms", c.interval).Msg("continuous backup started")
 	defer func() { c.log.Info().Str("code", "backup_stopped").Msg("continuous backup stopped") }()
 	graceEnds, backoff := time.Now().Add(startGrace), time.Second
 	for {
@@ -63,14 +63,14 @@ func (c *Scheduler) Run(ctx context.Context, location string, open func() (*Stor
 			return
 		}
 		took := time.Since(began)
-		wait := c.every - rand.N(c.every/10+1) - took // random jitter keeps concurrent backup processes from colliding repeatedly
+		wait := c.interval - rand.N(c.interval/10+1) - took // random jitter keeps concurrent backup processes from colliding repeatedly
 		if err == nil {
 			graceEnds, backoff = time.Time{}, time.Second
 			c.report(done, took)
 		} else {
 			// Wait at least as long as the failed attempt took, so that repeated snapshot copies do not keep a server
 			// busy.
-			wait, backoff = min(max(backoff, took), c.every), min(2*backoff, c.every)
+			wait, backoff = min(max(backoff, took), c.interval), min(2*backoff, c.interval)
 			c.reportFailure(err, wait, began.Before(graceEnds))
 		}
 		select {

@@ -30,7 +30,7 @@ func TestScheduler_ReportsFailuresButNotAStartingServer(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), 2*startGrace)
 			defer cancel()
 			started := time.Now()
-			open := func() (*Store, error) { return &Store{storage: directory(t.TempDir())}, c.openErr }
+			open := func() (*Store, error) { return &Store{storage: dirStorage(t.TempDir())}, c.openErr }
 			NewScheduler(20*time.Second, zerolog.New(&log)).Run(ctx, "there", open, func(context.Context, *Store) (*Result, error) {
 				if age := time.Since(started); c.downFrom <= age && age < c.downUntil {
 					return nil, down

@@ -26,42 +26,42 @@ func (e *logGapError) Error() string { return e.why }
 
 // copySnapshot copies a snapshot to t.snapshot. It uploads nothing if the backup has an intact one at the same zxid.
 func (t *run) copySnapshot(ctx context.Context) error {
-	if t.barrier.Unconfirmed != "" && (t.m.State == stateActive || t.number > 1 || t.barrier.TimeMillis == 0 && !t.barrier.legacy) {
+	if t.barrier.Unconfirmed != "" && (t.manifest.State == stateActive || t.timelineNumber > 1 || t.barrier.TimeMillis == 0 && !t.barrier.legacy) {
 		return t.barrier.errUnconfirmed()
 	}
 	voters, err := t.voters(ctx)
 	if err != nil {
 		return err
 	}
-	meter(t.dir).Start("Waiting for the server's snapshot", 0, "")
+	progressOf(t.dir).Start("Waiting for the server's snapshot", 0, "")
 	r, err := t.getWhenFree(ctx, "snapshot")
 	if err != nil {
 		return err
 	}
 	defer r.Body.Close()
-	s := &copiedSnapshot{SnapshotFile: SnapshotFile{Digest: digestIn(r)}, voters: voters, clusterID: t.ensemble.ClusterID}
+	s := &copiedSnapshot{SnapshotFile: SnapshotFile{Digest: digestHeader(r)}, voters: voters, clusterID: t.firstBarrier.ClusterID}
 	if err := s.Zxid.UnmarshalText([]byte(r.Header.Get("last_zxid"))); err != nil {
 		return fmt.Errorf("the response from %s/snapshot has no valid last_zxid header: %w", t.url, err)
 	}
-	if n := len(t.m.Snapshots); n > 0 {
-		if s.Zxid < t.m.last() {
+	if n := len(t.manifest.Snapshots); n > 0 {
+		if s.Zxid < t.manifest.lastZxid() {
 			return t.errBehind(s.Zxid)
 		}
-		s.exists = t.m.Snapshots[n-1].Zxid == s.Zxid && t.m.Snapshots[n-1].intact(t.dir)
+		s.exists = t.manifest.Snapshots[n-1].Zxid == s.Zxid && t.manifest.Snapshots[n-1].intact(t.dir)
 	}
 	s.lastTxn = t.fetchTxnID(ctx, s.Zxid) // before the download, during which the server may purge that transaction
 	if s.lastTxn != nil {
 		s.LastTxnMillis = s.lastTxn.Time
 	}
 	s.Time = t.barrier.coveredUntil(s.lastTxn)
-	meter(t.dir).Start("Copying the snapshot", r.ContentLength, progress.UnitBytes)
+	progressOf(t.dir).Start("Copying the snapshot", r.ContentLength, progress.UnitBytes)
 	if s.exists {
 		_, err = io.Copy(io.Discard, r.Body)
 	} else {
-		s.FileEntry, err = putFile(t.dir, snapshotName(s.Zxid)+t.reserved, r.Body)
+		s.FileEntry, err = putFile(t.dir, snapshotName(s.Zxid)+t.reservationSuffix, r.Body)
 	}
 	if err != nil {
-		return incomplete("the data", err)
+		return incompleteError("the data", err)
 	}
 	t.snapshot = s
 	return nil
@@ -72,14 +72,14 @@ func (s *SnapshotFile) intact(dir storage) bool {
 	return s.read(dir, func(io.Reader) error { return nil }) == nil
 }
 
-// digestIn returns the data digest that a server reports with a snapshot or a log; "" if there is none.
-func digestIn(r *http.Response) string {
+// digestHeader returns the data digest that a server reports with a snapshot or a log; "" if there is none.
+func digestHeader(r *http.Response) string {
 	return strings.TrimPrefix(r.Header.Get("Troupe-Data-Digest"), "0")
 }
 
 func (t *run) errBehind(at Zxid) error {
 	return fmt.Errorf("the server is at zxid %v, but the backup in %s is already at %v: the server is behind the backup, or belongs to another ensemble. "+
-		"If you rolled the server's data back manually, back up to a new location", at, t.dir, t.m.last())
+		"If you rolled the server's data back manually, back up to a new location", at, t.dir, t.manifest.lastZxid())
 }
 
 // fetchTxnID returns the TxnID of the transaction with a zxid, or nil if the server no longer has it or cannot serve
@@ -97,15 +97,15 @@ func (t *run) fetchTxnID(ctx context.Context, at Zxid) *TxnID {
 	return &TxnID{at, r.Time}
 }
 
-// serverLog is a server's response with a part of its WAL.
-type serverLog struct {
+// logResponse is a server's response with a part of its WAL.
+type logResponse struct {
 	io.ReadCloser
-	upto   Zxid   // zxid of the last transaction in the response
-	digest string // data digest after that transaction
+	lastZxid Zxid   // zxid of the last transaction in the response
+	digest   string // data digest after that transaction
 }
 
 // transactions requests the log from one zxid to another, or to its end if to is 0.
-func (t *run) transactions(ctx context.Context, from, to Zxid) (*serverLog, error) {
+func (t *run) transactions(ctx context.Context, from, to Zxid) (*logResponse, error) {
 	command := "transactions?from=" + from.String()
 	if to > 0 {
 		command += "&to=" + to.String()
@@ -117,8 +117,8 @@ func (t *run) transactions(ctx context.Context, from, to Zxid) (*serverLog, erro
 	if strings.HasPrefix(r.Header.Get("Content-Type"), "application/json") {
 		return nil, errors.Join(&logGapError{why: "the server's release is too old to send its transaction log"}, r.Body.Close())
 	}
-	l := &serverLog{ReadCloser: r.Body, digest: digestIn(r)}
-	if err := l.upto.UnmarshalText([]byte(r.Header.Get("last_zxid"))); err != nil {
+	l := &logResponse{ReadCloser: r.Body, digest: digestHeader(r)}
+	if err := l.lastZxid.UnmarshalText([]byte(r.Header.Get("last_zxid"))); err != nil {
 		return nil, errors.Join(fmt.Errorf("the response from %s/transactions has no valid last_zxid header: %w", t.url, err), r.Body.Close())
 	}
 	return l, nil
@@ -134,7 +134,7 @@ func (m *Manifest) continuationMark(dir storage) (*TxnID, error) {
 
 // extend copies all transactions after the backup's last zxid from a server whose WAL still has them.
 func (t *run) extend(ctx context.Context) error {
-	mark, err := t.m.continuationMark(t.dir)
+	mark, err := t.manifest.continuationMark(t.dir)
 	if err != nil {
 		return err
 	}
@@ -145,45 +145,45 @@ func (t *run) extend(ctx context.Context) error {
 // one history, it requests the WAL from a transaction that the backup already has. For example, if the mark is 5 and the
 // backup ends at 7, the server must send 5, 6 and 7, and the backup stores what follows.
 func (t *run) copyLog(ctx context.Context, mark *TxnID) error {
-	meter(t.dir).Start("Copying the log", 0, progress.UnitBytes)
+	progressOf(t.dir).Start("Copying the log", 0, progress.UnitBytes)
 	body, err := t.transactions(ctx, mark.Zxid, 0)
 	if err != nil {
 		return err
 	}
 	defer body.Close()
-	known := t.m.Zxid
-	if body.upto < known || t.snapshot != nil && body.upto < t.snapshot.Zxid {
-		return t.errBehind(body.upto)
+	known := t.manifest.Zxid
+	if body.lastZxid < known || t.snapshot != nil && body.lastZxid < t.snapshot.Zxid {
+		return t.errBehind(body.lastZxid)
 	}
 	c := newLogReader(body, *mark, known)
 	if err := c.skipKnown(); err != nil {
 		return err
 	}
-	if s := &t.m.Snapshots[len(t.m.Snapshots)-1]; s.Zxid == known && s.LastTxnMillis == 0 {
-		s.LastTxnMillis = c.mark.Time
+	if s := &t.manifest.Snapshots[len(t.manifest.Snapshots)-1]; s.Zxid == known && s.LastTxnMillis == 0 {
+		s.LastTxnMillis = c.lastTimestamped.Time
 	}
-	if body.upto > known {
+	if body.lastZxid > known {
 		return t.storeLog(c, body)
 	}
 	if t.barrier.Unconfirmed == "" {
-		t.m.markIdleUntil(t.barrier.coveredUntil(&c.mark))
+		t.manifest.markIdleUntil(t.barrier.coveredUntil(&c.lastTimestamped))
 	}
 	return nil
 }
 
 // storeLog writes the rest of a server's log to a new file of the backup.
-func (t *run) storeLog(c *logReader, body *serverLog) error {
+func (t *run) storeLog(c *logReader, body *logResponse) error {
 	name := logName(c.log.AfterZxid)
 	if !t.dir.exclusive() {
-		name = t.m.uniqueName(name)
+		name = t.manifest.uniqueName(name)
 	}
-	c.upto = body.upto
+	c.upto = body.lastZxid
 	entry, err := putFile(t.dir, name, c)
 	if err != nil {
-		return incomplete("the log", err)
+		return incompleteError("the log", err)
 	}
-	c.log.FileEntry, c.log.Digest, c.log.Time = entry, body.digest, t.barrier.coveredUntil(&c.mark)
-	t.m.Time, t.m.LastTxn, t.m.Logs = c.log.Time, &c.mark, append(t.m.Logs, c.log)
+	c.log.FileEntry, c.log.Digest, c.log.Time = entry, body.digest, t.barrier.coveredUntil(&c.lastTimestamped)
+	t.manifest.Time, t.manifest.LastTxn, t.manifest.Logs = c.log.Time, &c.lastTimestamped, append(t.manifest.Logs, c.log)
 	t.done.AddedTransactions, t.done.Bytes = c.records, t.done.Bytes+entry.Bytes
 	return nil
 }
@@ -216,25 +216,25 @@ func (m *Manifest) findTxnID(dir storage, known Zxid) (*TxnID, error) {
 // and the given time.
 func (m *Manifest) markIdleUntil(now time.Time) {
 	m.Time = now
-	if n := len(m.Logs); n > 0 && m.Logs[n-1].LastZxid == m.last() {
+	if n := len(m.Logs); n > 0 && m.Logs[n-1].LastZxid == m.lastZxid() {
 		m.Logs[n-1].Time = now
 	}
 }
 
 // logReader validates a WAL that a server sends, and yields the bytes to store.
 type logReader struct {
-	in      *bufio.Reader
-	log     LogFile   // the manifest entry for the records read so far
-	mark    TxnID     // the last record with a timestamp; initially the record that the log must start with
-	at      wire.Zxid // zxid of the last record read
-	upto    Zxid      // the zxid with which the log must end
-	records int
-	rest    []byte // the part of the last record that Read has not returned yet
+	in              *bufio.Reader
+	log             LogFile   // the manifest entry for the records read so far
+	lastTimestamped TxnID     // the last record with a timestamp; initially the record that the log must start with
+	lastZxid        wire.Zxid // zxid of the last record read
+	upto            Zxid      // the zxid with which the log must end
+	records         int
+	unread          []byte // the part of the last record that Read has not returned yet
 }
 
 // newLogReader returns a reader for a log that starts with the mark, for a backup that ends at the known zxid.
 func newLogReader(from io.Reader, mark TxnID, known Zxid) *logReader {
-	return &logReader{in: bufio.NewReaderSize(from, 64<<10), mark: mark, log: LogFile{AfterZxid: known, LastZxid: known}}
+	return &logReader{in: bufio.NewReaderSize(from, 64<<10), lastTimestamped: mark, log: LogFile{AfterZxid: known, LastZxid: known}}
 }
 
 // divergedHistory explains a gap in the backup when a server's WAL reaches back far enough, but has diverged from the
@@ -245,17 +245,17 @@ const divergedHistory = "the ensemble does not have the last transactions of thi
 // expected transaction, or lacks the backup's last transaction.
 func (c *logReader) skipKnown() error {
 	known := wire.Zxid(c.log.LastZxid)
-	for c.at < known {
-		r, _, err := readRecord(c.in, c.at)
+	for c.lastZxid < known {
+		r, _, err := readRecord(c.in, c.lastZxid)
 		if err != nil && !errors.Is(err, io.EOF) {
 			return err
 		}
-		if err != nil || r.Zxid > known || c.at == 0 && c.mark != (TxnID{Zxid(r.Zxid), r.Time}) {
+		if err != nil || r.Zxid > known || c.lastZxid == 0 && c.lastTimestamped != (TxnID{Zxid(r.Zxid), r.Time}) {
 			return &logGapError{why: divergedHistory, diverged: true}
 		}
-		c.at = r.Zxid
+		c.lastZxid = r.Zxid
 		if r.Time > 0 {
-			c.mark = TxnID{Zxid(r.Zxid), r.Time}
+			c.lastTimestamped = TxnID{Zxid(r.Zxid), r.Time}
 		}
 	}
 	return nil
@@ -263,8 +263,8 @@ func (c *logReader) skipKnown() error {
 
 // Read implements io.Reader.
 func (c *logReader) Read(b []byte) (int, error) {
-	if len(c.rest) == 0 {
-		r, raw, err := readRecord(c.in, c.at)
+	if len(c.unread) == 0 {
+		r, raw, err := readRecord(c.in, c.lastZxid)
 		if errors.Is(err, io.EOF) && c.log.LastZxid != c.upto {
 			err = io.ErrUnexpectedEOF
 		}
@@ -272,13 +272,13 @@ func (c *logReader) Read(b []byte) (int, error) {
 			return 0, err
 		}
 		c.log.add(r)
-		c.at, c.records = r.Zxid, c.records+1
+		c.lastZxid, c.records = r.Zxid, c.records+1
 		if r.Time > 0 {
-			c.mark = TxnID{c.log.LastZxid, r.Time}
+			c.lastTimestamped = TxnID{c.log.LastZxid, r.Time}
 		}
-		c.rest = wal.AppendBackupRecord(c.rest[:0], schema.Entry{Zxid: r.Zxid, Data: raw})
+		c.unread = wal.AppendBackupRecord(c.unread[:0], schema.Entry{Zxid: r.Zxid, Data: raw})
 	}
-	n := copy(b, c.rest)
-	c.rest = c.rest[n:]
+	n := copy(b, c.unread)
+	c.unread = c.unread[n:]
 	return n, nil
 }

@@ -13,10 +13,10 @@ import (
 )
 
 // inProgressFile marks a directory in which a first backup is being written.
-const inProgressFile = "backup" + unfinished
+const inProgressFile = "backup" + unfinishedSuffix
 
 // checkFree returns an error unless a directory is missing, is empty, or holds only an interrupted first backup.
-func (d directory) checkFree() error {
+func (d dirStorage) checkFree() error {
 	there, err := os.ReadDir(string(d))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -45,7 +45,7 @@ func (t *run) createDirectory(ctx context.Context) error {
 		}
 		dir = filepath.Join(parent, unfinishedName(name))
 	}
-	t.number, t.dir, t.m = 1, &Store{storage: directory(dir), Progress: t.Store.Progress}, &Manifest{State: statePending}
+	t.timelineNumber, t.dir, t.manifest = 1, &Store{storage: dirStorage(dir), Progress: t.Store.Progress}, &Manifest{State: statePending}
 	unlock, err := t.dir.lock()
 	if err != nil {
 		return err
@@ -58,11 +58,11 @@ func (t *run) createDirectory(ctx context.Context) error {
 		return errConflict
 	}
 	mark := filepath.Join(dir, inProgressFile)
-	if err = errors.Join(os.WriteFile(mark, nil, 0o600), t.m.clear(t.dir)); err == nil {
+	if err = errors.Join(os.WriteFile(mark, nil, 0o600), t.manifest.removeUnlisted(t.dir)); err == nil {
 		_, err = t.start(ctx)
 	}
 	if err == nil {
-		err = errors.Join(t.m.storeCopy(t.dir), t.m.clear(t.dir)) // a server that failed may have left a partial file
+		err = errors.Join(t.manifest.storeCopy(t.dir), t.manifest.removeUnlisted(t.dir)) // a server that failed may have left a partial file
 	}
 	if err == nil && dir != final {
 		err = os.Rename(dir, final)
@@ -90,5 +90,5 @@ func abandonDirectory(dir, final string) (err error) {
 // unfinishedName returns the temporary name of a new backup directory, within the file system's length limit.
 func unfinishedName(name string) string {
 	const limit = 200
-	return "." + name[:min(len(name), limit)] + unfinished
+	return "." + name[:min(len(name), limit)] + unfinishedSuffix
 }

@@ -27,7 +27,7 @@ import (
 func fakeServer(t *testing.T, logged bool) *config.Config {
 	t.Helper()
 	dir, m := sampleBackup(t)
-	r, _, err := m.rebuild(directory(dir), m.Zxid)
+	r, _, err := m.rebuild(dirStorage(dir), m.Zxid)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -92,11 +92,11 @@ func TestTake_TruncatedBackupFileForcesNewSnapshot(t *testing.T) {
 			if done, err = TakeBackup(t.Context(), cfg, Options{Destination: dir}); err != nil || done.CopiedSnapshot || done.LogGapReason != "" {
 				t.Errorf("the following backup: got %+v, %v; want an incremental one without a gap", done, err)
 			}
-			m, err := read(directory(dir))
+			m, err := read(dirStorage(dir))
 			if err != nil {
 				t.Fatal(err)
 			}
-			if r, _, err := m.rebuild(directory(dir), m.Zxid); err != nil || r.Zxid != 12 {
+			if r, _, err := m.rebuild(dirStorage(dir), m.Zxid); err != nil || r.Zxid != 12 {
 				t.Errorf("%s %s: got %v, want the state at zxid 12", name, what, err)
 			}
 		}
@@ -111,17 +111,17 @@ func TestTake_ReplacesDamagedSnapshotAfterServerPurgedItsLog(t *testing.T) {
 		dir, m := sampleBackup(t)
 		for _, name := range []string{"version-2/snapshot.9", "version-2/snapshot.c"} { // the backup after the first damage writes the second file
 			m.LastTxn = nil
-			if err := errors.Join(m.store(directory(dir)), harm(filepath.Join(dir, name))); err != nil {
+			if err := errors.Join(m.store(dirStorage(dir)), harm(filepath.Join(dir, name))); err != nil {
 				t.Fatal(err)
 			}
 			done, err := TakeBackup(t.Context(), cfg, Options{Destination: dir})
 			if err != nil || !done.CopiedSnapshot || !strings.Contains(done.LogGapReason, name) {
 				t.Fatalf("%s %s: got %+v, %v, want a new snapshot and that reason", name, what, done, err)
 			}
-			if m, err = read(directory(dir)); err != nil {
+			if m, err = read(dirStorage(dir)); err != nil {
 				t.Fatal(err)
 			}
-			if r, _, err := m.rebuild(directory(dir), m.Zxid); err != nil || r.Zxid != 12 {
+			if r, _, err := m.rebuild(dirStorage(dir), m.Zxid); err != nil || r.Zxid != 12 {
 				t.Errorf("%s %s: got %v, want the state at zxid 12", name, what, err)
 			}
 		}
@@ -135,11 +135,11 @@ func TestRestore_WarnsAboutUnneededDamagedFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	at := t.TempDir()
-	done, err := Restore(&config.Config{DataDir: at, DataLogDir: at}, &Store{storage: directory(dir)}, RecoveryTarget{Zxid: 9}, false, zerolog.Nop())
+	done, err := Restore(&config.Config{DataDir: at, DataLogDir: at}, &Store{storage: dirStorage(dir)}, RecoveryTarget{Zxid: 9}, false, zerolog.Nop())
 	if err != nil || done.DamagedFileErr == nil || !strings.Contains(done.DamagedFileErr.Error(), m.Logs[0].File) {
 		t.Errorf("got %+v, %v, want a restore that names the damaged log", done, err)
 	}
-	if _, err = Restore(&config.Config{DataDir: at, DataLogDir: at}, &Store{storage: directory(dir)}, RecoveryTarget{}, true, zerolog.Nop()); err == nil || !strings.Contains(err.Error(), "is damaged") {
+	if _, err = Restore(&config.Config{DataDir: at, DataLogDir: at}, &Store{storage: dirStorage(dir)}, RecoveryTarget{}, true, zerolog.Nop()); err == nil || !strings.Contains(err.Error(), "is damaged") {
 		t.Error(err)
 	}
 }
@@ -155,7 +155,7 @@ func TestRestore_FallsBackToEarlierSnapshot(t *testing.T) {
 			t.Fatal(err)
 		}
 		at := t.TempDir()
-		done, err := Restore(&config.Config{DataDir: at, DataLogDir: at}, &Store{storage: directory(dir)}, RecoveryTarget{}, false, zerolog.Nop())
+		done, err := Restore(&config.Config{DataDir: at, DataLogDir: at}, &Store{storage: dirStorage(dir)}, RecoveryTarget{}, false, zerolog.Nop())
 		if err != nil || done.Zxid != 12 || done.DamagedFileErr == nil || !strings.Contains(done.DamagedFileErr.Error(), "version-2/snapshot.c") {
 			t.Errorf("got %+v, %v, want a restore to zxid 12 that names the damaged snapshot", done, err)
 		}
@@ -184,7 +184,7 @@ func TestReplay_ReportsDamageAsGaps(t *testing.T) {
 		if err := corruptFile(filepath.Join(dir, c.harm)); err != nil {
 			t.Fatal(err)
 		}
-		gaps, err := (&Store{storage: directory(dir)}).Replay(func(tree *znode.Tree, r *schema.Record) error {
+		gaps, err := (&Store{storage: dirStorage(dir)}).Replay(func(tree *znode.Tree, r *schema.Record) error {
 			txn, _ := znode.Evaluate(tree, r)
 			tree.ApplyTxn(r, &txn, nil)
 			return nil
@@ -227,7 +227,7 @@ func TestExtractSubtree_TreatsDamageAfterRestorePointAsGap(t *testing.T) {
 			t.Fatal(err)
 		}
 		extract := func(at RecoveryTarget) (*ExtractedSubtree, error) {
-			return (&Store{storage: directory(dir)}).ExtractSubtree(t.Context(), SubtreeSelection{Target: at, Path: "/", RestorePath: "/"}, cfg, Options{})
+			return (&Store{storage: dirStorage(dir)}).ExtractSubtree(t.Context(), SubtreeSelection{Target: at, Path: "/", RestorePath: "/"}, cfg, Options{})
 		}
 		for _, at := range []RecoveryTarget{{Zxid: 9}, {Time: m.Snapshots[0].Time}} {
 			x, err := extract(at)

@@ -14,25 +14,25 @@ import (
 	"troupe/persistence/durable"
 )
 
-// unfinished is the suffix of files and directories that are still being written.
-const unfinished = ".unfinished"
+// unfinishedSuffix is the suffix of files and directories that are still being written.
+const unfinishedSuffix = ".unfinished"
 
-// directory implements storage on the local file system.
-type directory string
+// dirStorage implements storage on the local file system.
+type dirStorage string
 
-func (d directory) String() string { return string(d) }
+func (d dirStorage) String() string { return string(d) }
 
-func (d directory) path(name string) string { return filepath.Join(string(d), name) }
+func (d dirStorage) path(name string) string { return filepath.Join(string(d), name) }
 
-func (d directory) exclusive() bool { return true }
+func (d dirStorage) exclusive() bool { return true }
 
-func (d directory) prepareWriting() error { return nil }
+func (d dirStorage) prepareWriting() error { return nil }
 
-func (d directory) abortUploads(func(string) bool) error { return nil }
+func (d dirStorage) abortUploads(func(string) bool) error { return nil }
 
-func (d directory) sub(name string) storage { return directory(d.path(name)) }
+func (d dirStorage) sub(name string) storage { return dirStorage(d.path(name)) }
 
-func (d directory) laterTimelines() ([]int, error) {
+func (d dirStorage) laterTimelines() ([]int, error) {
 	entries, err := os.ReadDir(d.path(timelinesDir))
 	if isMissing(err) {
 		return nil, nil
@@ -44,14 +44,14 @@ func (d directory) laterTimelines() ([]int, error) {
 	return timelineNumbers(names), err
 }
 
-func (d directory) manifest() ([]byte, string, error) {
+func (d dirStorage) manifest() ([]byte, string, error) {
 	content, err := d.readManifest(manifestFile)
 	return content, "", err
 }
 
-func (d directory) manifestCopy() ([]byte, error) { return d.readManifest(manifestCopyFile) }
+func (d dirStorage) manifestCopy() ([]byte, error) { return d.readManifest(manifestCopyFile) }
 
-func (d directory) readManifest(name string) ([]byte, error) {
+func (d dirStorage) readManifest(name string) ([]byte, error) {
 	f, size, err := d.openRegular(name)
 	if err != nil {
 		return nil, err
@@ -61,7 +61,7 @@ func (d directory) readManifest(name string) ([]byte, error) {
 }
 
 // openRegular opens a file, and refuses a pipe or a device, from which reading might never end.
-func (d directory) openRegular(name string) (f *os.File, size int64, err error) {
+func (d dirStorage) openRegular(name string) (f *os.File, size int64, err error) {
 	if f, err = os.OpenFile(d.path(name), os.O_RDONLY|unix.O_NONBLOCK, 0); err != nil {
 		return nil, 0, err
 	}
@@ -75,15 +75,17 @@ func (d directory) openRegular(name string) (f *os.File, size int64, err error) 
 	return f, info.Size(), nil
 }
 
-func (d directory) putManifestCopy(content []byte) error { return d.replace(manifestCopyFile, content) }
+func (d dirStorage) putManifestCopy(content []byte) error {
+	return d.replace(manifestCopyFile, content)
+}
 
-func (d directory) removeManifest() error { return os.RemoveAll(string(d)) }
+func (d dirStorage) removeManifest() error { return os.RemoveAll(string(d)) }
 
-func (d directory) publish(content []byte, _ string) (string, error) {
+func (d dirStorage) publish(content []byte, _ string) (string, error) {
 	return "", d.replace(manifestFile, content)
 }
 
-func (d directory) open(name string) (io.ReadCloser, error) {
+func (d dirStorage) open(name string) (io.ReadCloser, error) {
 	f, _, err := d.openRegular(name)
 	if err != nil {
 		return nil, err
@@ -91,7 +93,7 @@ func (d directory) open(name string) (io.ReadCloser, error) {
 	return f, nil
 }
 
-func (d directory) size(name string) (int64, error) {
+func (d dirStorage) size(name string) (int64, error) {
 	at, err := os.Stat(d.path(name))
 	if err != nil {
 		return 0, err
@@ -99,7 +101,7 @@ func (d directory) size(name string) (int64, error) {
 	return at.Size(), nil
 }
 
-func (d directory) put(name string, from io.Reader) error {
+func (d dirStorage) put(name string, from io.Reader) error {
 	parent := filepath.Dir(d.path(name))
 	if err := os.MkdirAll(parent, 0o700); err != nil {
 		return err
@@ -110,22 +112,22 @@ func (d directory) put(name string, from io.Reader) error {
 	return errors.Join(durable.SyncDir(parent), durable.SyncDir(string(d)))
 }
 
-func (d directory) replace(name string, content []byte) error {
+func (d dirStorage) replace(name string, content []byte) error {
 	path := d.path(name)
-	if err := write(path+unfinished, bytes.NewReader(content)); err != nil {
-		return errors.Join(err, os.RemoveAll(path+unfinished))
+	if err := write(path+unfinishedSuffix, bytes.NewReader(content)); err != nil {
+		return errors.Join(err, os.RemoveAll(path+unfinishedSuffix))
 	}
-	if err := os.Rename(path+unfinished, path); err != nil {
+	if err := os.Rename(path+unfinishedSuffix, path); err != nil {
 		return err
 	}
 	return durable.SyncDir(string(d))
 }
 
-func (d directory) list(prefix string) ([]string, error) {
+func (d dirStorage) list(prefix string) ([]string, error) {
 	return fs.Glob(os.DirFS(string(d)), prefix+"*")
 }
 
-func (d directory) remove(name string) error { return os.Remove(d.path(name)) }
+func (d dirStorage) remove(name string) error { return os.Remove(d.path(name)) }
 
 // write writes a file, and syncs it.
 func write(path string, from io.Reader) error {
@@ -147,7 +149,7 @@ var errLocked = errors.New("is in progress")
 
 // lock creates the directory, and locks it against other backups. NFS passes only the lock of a regular file on to its
 // server. Releases before 0.3.0 lock the directory itself, so lock takes both.
-func (d directory) lock() (unlock func(), err error) {
+func (d dirStorage) lock() (unlock func(), err error) {
 	if err := durable.MkdirAll(string(d), 0o700); err != nil {
 		return nil, err
 	}
@@ -166,7 +168,7 @@ func (d directory) lock() (unlock func(), err error) {
 }
 
 // flock opens and locks a file. On a file system that has no locks at all, it only opens it.
-func (d directory) flock(path string, flags int) (*os.File, error) {
+func (d dirStorage) flock(path string, flags int) (*os.File, error) {
 	f, err := os.OpenFile(path, flags, 0o600)
 	if err != nil {
 		return nil, err

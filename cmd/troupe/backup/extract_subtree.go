@@ -47,15 +47,15 @@ type ExtractedSubtree struct {
 	ChangedPathsIncomplete bool
 }
 
-// extraction replays the ensemble's history from a snapshot to the present. At the recovery target it copies the
+// subtreeExtraction replays the ensemble's history from a snapshot to the present. At the recovery target it copies the
 // subtree, and from then on it tracks the highest versions and sequence counters of the copied znodes.
-type extraction struct {
+type subtreeExtraction struct {
 	SubtreeSelection
 	ExtractedSubtree
-	tree    *znode.Tree
-	reached func(next *schema.Record) bool // reports whether a record is after the recovery target
-	index   map[string]int                 // index into Nodes, by source and destination path; nil until capture
-	damage  error                          // why the replay stopped between the recovery target and the end of the backup
+	tree       *znode.Tree
+	pastTarget func(next *schema.Record) bool // reports whether a record is after the recovery target
+	index      map[string]int                 // index into Nodes, by source and destination path; nil until capture
+	damage     error                          // why the replay stopped between the recovery target and the end of the backup
 }
 
 // ExtractSubtree reads a subtree from a backup. If cfg is not nil, ExtractSubtree continues with the WAL of cfg's running ensemble,
@@ -66,14 +66,14 @@ func (s *Store) ExtractSubtree(ctx context.Context, q SubtreeSelection, cfg *con
 	if err != nil {
 		return nil, err
 	}
-	moment, err := m.resolve(s, q.Target)
+	moment, err := m.resolveTarget(s, q.Target)
 	if err != nil {
 		return nil, err
 	}
-	x := &extraction{SubtreeSelection: q, ExtractedSubtree: ExtractedSubtree{ClockJump: moment.jump, ChangedPaths: make(map[string]bool)}}
-	x.reached = func(r *schema.Record) bool { return Zxid(r.Zxid) > moment.zxid }
-	if moment.late {
-		x.reached = func(r *schema.Record) bool { return Zxid(r.Zxid) > moment.zxid && r.Time > q.Target.Time.UnixMilli() }
+	x := &subtreeExtraction{SubtreeSelection: q, ExtractedSubtree: ExtractedSubtree{ClockJump: moment.jump, ChangedPaths: make(map[string]bool)}}
+	x.pastTarget = func(r *schema.Record) bool { return Zxid(r.Zxid) > moment.zxid }
+	if moment.afterEnd {
+		x.pastTarget = func(r *schema.Record) bool { return Zxid(r.Zxid) > moment.zxid && r.Time > q.Target.Time.UnixMilli() }
 	}
 	if err := x.replay(s, m, min(moment.zxid, m.Zxid)); err != nil {
 		return nil, err
@@ -81,38 +81,38 @@ func (s *Store) ExtractSubtree(ctx context.Context, q SubtreeSelection, cfg *con
 	unread := errors.New("cannot fetch transactions newer than the backup from the running servers: pass a zoo.cfg, which has the admin server's address")
 	if cfg != nil && x.damage == nil { // the servers' log applies only to the tree at the end of the backup
 		s.Progress.Start("Reading the servers' log", 0, "")
-		unread = tail(ctx, s, m, cfg, o, x.step)
+		unread = fetchLogTail(ctx, s, m, cfg, o, x.step)
 	}
 	if x.index == nil && Zxid(x.tree.AppliedZxid()) < moment.zxid {
 		return nil, errors.Join(fmt.Errorf("cannot restore to zxid %v: the backup ends at %v, and the requested zxid was not found in the running servers' transaction log either", moment.zxid, m.Zxid), unread)
 	}
 	if x.index == nil {
-		x.BackupEndsBeforeTarget = moment.late && unread != nil
+		x.BackupEndsBeforeTarget = moment.afterEnd && unread != nil
 		x.capture()
 	}
 	if len(x.Nodes) == 0 {
 		return nil, fmt.Errorf("%w: %s did not exist at zxid %v (time %s). Run 'troupe log' to see when the znode was deleted, then choose an earlier restore point with --zxid or --time",
-			wire.NoNode, subtree.QuotePath(q.Path), x.Zxid, form(x.Time))
+			wire.NoNode, subtree.QuotePath(q.Path), x.Zxid, formatTime(x.Time))
 	}
 	if x.damage != nil {
-		x.gap(nil, fmt.Sprintf("the log after %v could not be read: %v", x.tree.AppliedZxid(), x.damage))
+		x.recordGap(nil, fmt.Sprintf("the log after %v could not be read: %v", x.tree.AppliedZxid(), x.damage))
 	} else if unread != nil {
-		x.gap(nil, fmt.Sprintf("the servers' log after %v could not be read: %v", x.tree.AppliedZxid(), unread))
+		x.recordGap(nil, fmt.Sprintf("the servers' log after %v could not be read: %v", x.tree.AppliedZxid(), unread))
 	}
 	return &x.ExtractedSubtree, ctx.Err()
 }
 
 // replay loads the latest snapshot at or before the given zxid, and applies all later transactions of the backup to it.
 // Damage after that zxid is no error: the replay continues with the next intact snapshot, or sets x.damage and stops.
-func (x *extraction) replay(s *Store, m *Manifest, from Zxid) error {
-	if base, err := m.base(from); err == nil {
+func (x *subtreeExtraction) replay(s *Store, m *Manifest, from Zxid) error {
+	if base, err := m.baseSnapshot(from); err == nil {
 		s.Progress.Start("Reading the backup", m.bytes(base.Zxid, m.Zxid), progress.UnitBytes)
 	}
 	base, restorer, err := m.loadBase(s, from)
 	if err != nil {
 		return err
 	}
-	x.tree, x.Time = restorer.TreeAt(wire.Zxid(base.Zxid)), base.newest()
+	x.tree, x.Time = restorer.TreeAt(wire.Zxid(base.Zxid)), base.lastWriteTime()
 	for {
 		_, harm, err := m.replayFrom(s, base, x.tree, func(_ *znode.Tree, r *schema.Record) error { return x.step(r) })
 		at := Zxid(x.tree.AppliedZxid())
@@ -144,15 +144,15 @@ func (x *extraction) replay(s *Store, m *Manifest, from Zxid) error {
 			return nil
 		}
 		x.tree = restorer.TreeAt(wire.Zxid(base.Zxid))
-		x.gap(x.tree, fmt.Sprintf("the backup has no log between %v and %v", at, base.Zxid))
+		x.recordGap(x.tree, fmt.Sprintf("the backup has no log between %v and %v", at, base.Zxid))
 	}
 }
 
-func (x *extraction) step(r *schema.Record) error {
+func (x *subtreeExtraction) step(r *schema.Record) error {
 	if r.Zxid <= x.tree.AppliedZxid() {
 		return nil // already applied: after a failover, the next server resends the log
 	}
-	if x.index == nil && x.reached(r) {
+	if x.index == nil && x.pastTarget(r) {
 		x.capture()
 	}
 	if x.index == nil && r.Time > 0 {
@@ -164,7 +164,7 @@ func (x *extraction) step(r *schema.Record) error {
 		if !tracked {
 			continue
 		}
-		raise(&x.Nodes[i], c.Node)
+		raiseVersions(&x.Nodes[i], c.Node)
 		if x.ChangedSince != 0 && r.Zxid > x.ChangedSince {
 			if was, _ := x.tree.Lookup(c.Path); c.Kind == znode.ChangeDelete || was != nil && was.Aversion != c.Node.Aversion {
 				x.ChangedPaths[c.Path] = true
@@ -175,14 +175,14 @@ func (x *extraction) step(r *schema.Record) error {
 	return nil
 }
 
-// raise raises n's data version and ACL version above those of z, and its sequence counter to at least that of z.
-func raise(n *subtree.Node, z *schema.Znode) {
+// raiseVersions raises n's data version and ACL version above those of z, and its sequence counter to at least that of z.
+func raiseVersions(n *subtree.Node, z *schema.Znode) {
 	n.Version, n.Aversion, n.NextSequence = znode.MaxVersionCounter(n.Version, z.Version+1), znode.MaxVersionCounter(n.Aversion, z.Aversion+1), znode.MaxVersionCounter(n.NextSequence, z.ChildrenCreated)
 }
 
 // capture copies the selected subtree from x.tree into x.Nodes. For a restore in place it includes the ancestors, which
 // may have been deleted together with the subtree.
-func (x *extraction) capture() {
+func (x *subtreeExtraction) capture() {
 	x.Zxid, x.index = x.tree.AppliedZxid(), make(map[string]int)
 	if z, _ := x.tree.Lookup(x.Path); z == nil {
 		return
@@ -193,7 +193,7 @@ func (x *extraction) capture() {
 		if z.Kind == wire.TTL {
 			n.TTL = z.OwnerOrTTL
 		}
-		if raise(&n, z); to == path {
+		if raiseVersions(&n, z); to == path {
 			n.Czxid = z.Czxid
 		}
 		if _, taken := x.index[path]; !taken { // do not overwrite an entry: the destination path may lie inside the source subtree
@@ -217,9 +217,9 @@ func (x *extraction) capture() {
 	}
 }
 
-// gap records a gap in the log, and raises the nodes' counters to cover the missing transactions. The first argument is
+// recordGap records a gap in the log, and raises the nodes' counters to cover the missing transactions. The first argument is
 // the tree at the end of the gap, or nil if that is unknown.
-func (x *extraction) gap(after *znode.Tree, what string) {
+func (x *subtreeExtraction) recordGap(after *znode.Tree, what string) {
 	x.LogGaps = append(x.LogGaps, what)
 	if after == nil || after.AppliedZxid() > x.ChangedSince {
 		x.ChangedPathsIncomplete = true
@@ -236,7 +236,7 @@ func (x *extraction) gap(after *znode.Tree, what string) {
 			}
 		}
 		if z != nil {
-			raise(n, z)
+			raiseVersions(n, z)
 		}
 	}
 }

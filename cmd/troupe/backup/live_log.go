@@ -8,13 +8,13 @@ import (
 	"troupe/wire/schema"
 )
 
-// tail fetches the transactions after the end of the backup from the running servers, and calls the callback for each.
-func tail(ctx context.Context, dir storage, m *Manifest, cfg *config.Config, o Options, do func(*schema.Record) error) error {
+// fetchLogTail fetches the transactions after the end of the backup from the running servers, and calls the callback for each.
+func fetchLogTail(ctx context.Context, dir storage, m *Manifest, cfg *config.Config, o Options, do func(*schema.Record) error) error {
 	servers, err := newSources(cfg, &o)
 	if err != nil {
 		return err
 	}
-	t := &run{Options: o, servers: servers, dir: dir, m: m}
+	t := &run{Options: o, servers: servers, dir: dir, manifest: m}
 	defer t.close()
 	mark, err := m.continuationMark(dir)
 	if err != nil {
@@ -27,10 +27,10 @@ func tail(ctx context.Context, dir storage, m *Manifest, cfg *config.Config, o O
 		}
 		defer log.Close()
 		c := newLogReader(log, *mark, m.Zxid)
-		for err = c.skipKnown(); err == nil && Zxid(c.at) < log.upto; {
+		for err = c.skipKnown(); err == nil && Zxid(c.lastZxid) < log.lastZxid; {
 			var r *schema.Record
-			if r, _, err = readRecord(c.in, c.at); err == nil {
-				c.at, err = r.Zxid, do(r)
+			if r, _, err = readRecord(c.in, c.lastZxid); err == nil {
+				c.lastZxid, err = r.Zxid, do(r)
 			}
 		}
 		if err == io.EOF {
@@ -40,7 +40,7 @@ func tail(ctx context.Context, dir storage, m *Manifest, cfg *config.Config, o O
 	})
 	if IsAuthError(err) && o.Auth != "" {
 		o.Auth = "" // retry without the user's credentials, as the server's own OS user
-		return tail(ctx, dir, m, cfg, o, do)
+		return fetchLogTail(ctx, dir, m, cfg, o, do)
 	}
 	return err
 }

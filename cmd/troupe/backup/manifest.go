@@ -180,8 +180,8 @@ func isBackupFile(name string) bool {
 	return strings.HasPrefix(name, snapshotDir+"/snapshot.") || strings.HasPrefix(name, logDir+"/after.")
 }
 
-// last returns the newest zxid in the backup.
-func (m *Manifest) last() Zxid {
+// lastZxid returns the newest zxid in the backup.
+func (m *Manifest) lastZxid() Zxid {
 	z := m.Snapshots[len(m.Snapshots)-1].Zxid
 	if len(m.Logs) > 0 {
 		z = max(z, m.Logs[len(m.Logs)-1].LastZxid)
@@ -244,9 +244,9 @@ func (m *Manifest) store(dir storage) error {
 	case m.State != stateActive:
 		next.Format = emptyFormat
 	case slices.ContainsFunc(m.files(), func(p *FileEntry) bool { return generationOf(p.File) > 0 }):
-		next.Format, next.Zxid = format, m.last()
+		next.Format, next.Zxid = format, m.lastZxid()
 	default:
-		next.Format, next.Zxid = listFormat, m.last()
+		next.Format, next.Zxid = listFormat, m.lastZxid()
 	}
 	if dir.exclusive() {
 		next.Reservations = nil
@@ -290,11 +290,11 @@ func (m *Manifest) isGarbage(dir storage) func(name string) bool {
 	}
 }
 
-// clear removes the garbage of a published manifest: leftovers of a killed backup, and pruned or merged files.
-func (m *Manifest) clear(dir storage) error {
+// removeUnlisted removes the garbage of a published manifest: leftovers of a killed backup, and pruned or merged files.
+func (m *Manifest) removeUnlisted(dir storage) error {
 	names, err := backupFiles(dir)
 	if dir.exclusive() && m.State == stateActive {
-		for _, name := range []string{manifestFile + unfinished, manifestCopyFile + unfinished, inProgressFile} {
+		for _, name := range []string{manifestFile + unfinishedSuffix, manifestCopyFile + unfinishedSuffix, inProgressFile} {
 			if _, missing := dir.size(name); missing == nil {
 				names = append(names, name)
 			}
@@ -322,6 +322,6 @@ func (e *damageError) Error() string {
 }
 func (e *damageError) Unwrap() error { return errDamaged }
 
-func damaged(dir storage, format string, args ...any) error {
+func damagedError(dir storage, format string, args ...any) error {
 	return &damageError{dir.String(), fmt.Sprintf(format, args...)}
 }

@@ -18,7 +18,7 @@ func TestRead_ErrorExplainsThatPathHasNoBackup(t *testing.T) {
 		filepath.Dir(dir):                  "; did you mean " + dir + "?",
 		filepath.Join(dir, logDir, "none"): "no such file",
 	} {
-		if _, err := read(directory(path)); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := read(dirStorage(path)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v; want %q", path, err, want)
 		}
 	}
@@ -35,7 +35,7 @@ func TestRead_AcceptsManifestWithBOMAndCRLF(t *testing.T) {
 	if err := os.WriteFile(path, []byte("\ufeff"+strings.ReplaceAll(string(text), "\n", "\r\n")), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if m, err := read(directory(dir)); err != nil || m.Zxid != 12 {
+	if m, err := read(dirStorage(dir)); err != nil || m.Zxid != 12 {
 		t.Errorf("got %+v, %v, want the manifest at zxid 12", m, err)
 	}
 }

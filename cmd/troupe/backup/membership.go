@@ -20,7 +20,7 @@ type MembershipDiff struct {
 // or the backup. A server without data may be a new machine, so its zoo.cfg wins if that lists servers which the
 // ensemble did not have.
 func (p *existingData) chooseMembership(t *takeover.RestoredTree) (s MembershipDiff, err error) {
-	if p.version > t.MembershipVersion || p.version != 0 && disjoint(p.membership, t.Membership) {
+	if p.version > t.MembershipVersion || p.version != 0 && shareNoAddress(p.membership, t.Membership) {
 		t.Membership, t.MembershipVersion = p.membership, p.version
 	}
 	if t.Membership == "" || !p.cfg.Ensemble() {
@@ -37,9 +37,9 @@ func (p *existingData) chooseMembership(t *takeover.RestoredTree) (s MembershipD
 	return s, nil
 }
 
-// disjoint reports whether two memberships share no address, which means that the backup is being restored on different
+// shareNoAddress reports whether two memberships share no address, which means that the backup is being restored on different
 // machines.
-func disjoint(a, b string) bool {
+func shareNoAddress(a, b string) bool {
 	one, errOne := serverlist.Parse(a)
 	other, errOther := serverlist.Parse(b)
 	return errOne == nil && errOther == nil && !slices.ContainsFunc(one.Servers, func(s serverlist.Server) bool {

@@ -16,12 +16,12 @@ const (
 	maxMergeBytes = 256 << 20
 )
 
-// mergeable returns the bounds of the oldest run of logs that is due to be merged; they are equal if there is none.
+// mergeableRun returns the bounds of the oldest run of logs that is due to be merged; they are equal if there is none.
 // A run does not span a snapshot, so that retention can remove everything before it.
-func (m *Manifest) mergeable() (first, end int) {
+func (m *Manifest) mergeableRun() (first, end int) {
 	for first < len(m.Logs) {
 		bytes := m.Logs[first].Bytes
-		for end = first + 1; end < len(m.Logs) && end-first < mergeFiles && m.continues(end); end++ {
+		for end = first + 1; end < len(m.Logs) && end-first < mergeFiles && m.continuesPrevious(end); end++ {
 			if bytes += m.Logs[end].Bytes; bytes > maxMergeBytes {
 				break
 			}
@@ -35,8 +35,8 @@ func (m *Manifest) mergeable() (first, end int) {
 	return 0, 0
 }
 
-// continues reports whether log i may be merged with log i-1.
-func (m *Manifest) continues(i int) bool {
+// continuesPrevious reports whether log i may be merged with log i-1.
+func (m *Manifest) continuesPrevious(i int) bool {
 	before, l := &m.Logs[i-1], &m.Logs[i]
 	return l.AfterZxid == before.LastZxid && l.MergeLevel == before.MergeLevel && !before.Damaged && !l.Damaged &&
 		!slices.ContainsFunc(m.Snapshots, func(s SnapshotFile) bool { return before.AfterZxid < s.Zxid && s.Zxid <= before.LastZxid })
@@ -57,7 +57,7 @@ func mergedLog(logs []LogFile) LogFile {
 // writers may publish meanwhile, so compact applies the result to the latest manifest. It returns that manifest, or nil if
 // it is unknown, and the number of files that it has replaced.
 func (m *Manifest) compact(dir storage, suffix string) (current *Manifest, replaced int, err error) {
-	first, end := m.mergeable()
+	first, end := m.mergeableRun()
 	logs := m.Logs[first:end]
 	entry, failed, err := concatenate(dir, logs, logName(logs[0].AfterZxid)+suffix)
 	current, unpublished := updateManifest(dir, func(now *Manifest) bool {
@@ -92,7 +92,7 @@ func (m *Manifest) compact(dir storage, suffix string) (current *Manifest, repla
 
 // concatenate copies logs into one new file. If one cannot be read, it returns its index with the error.
 func concatenate(dir storage, logs []LogFile, name string) (entry FileEntry, failed int, err error) {
-	meter(dir).Start("Merging logs", 0, progress.UnitBytes)
+	progressOf(dir).Start("Merging logs", 0, progress.UnitBytes)
 	from, to := io.Pipe()
 	stopped := make(chan struct{})
 	go func() {

@@ -31,7 +31,7 @@ type modelBucket struct {
 func (b modelBucket) String() string { return "s3://model" }
 
 func (b modelBucket) store() *Store {
-	return &Store{storage: &bucket{bucketClient: &bucketClient{objects: b, ctx: context.Background()}}}
+	return &Store{storage: &bucketStorage{bucketClient: &bucketClient{objects: b, ctx: context.Background()}}}
 }
 
 func (b modelBucket) request(name string, latency time.Duration, do func() error) (err error) {

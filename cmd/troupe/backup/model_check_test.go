@@ -42,7 +42,7 @@ func (w *world) checkSuccess(e *modelEnsemble, began time.Time, done *Result) {
 // ownerOf returns the ensemble whose files a timeline lists, or nil if they are all lost.
 func (w *world) ownerOf(l timeline) (owner *modelEnsemble) {
 	for name := range l.m.fileNames() {
-		o, exists := w.objects[l.dir.storage.(*bucket).prefix+name]
+		o, exists := w.objects[l.dir.storage.(*bucketStorage).prefix+name]
 		if !exists {
 			continue
 		}
@@ -122,7 +122,7 @@ func (w *world) checkTimeline(l timeline, owner *modelEnsemble) {
 				w.violate(errWrongCoverage, "%v", err)
 				return
 			}
-			restored, err := (&restore{cfg: new(config.Config), from: line, dir: line.String(), existingData: new(existingData)}).read(at)
+			restored, err := (&restoreRun{cfg: new(config.Config), from: line, dir: line.String(), existingData: new(existingData)}).read(at)
 			n := owner.acknowledgedBy(moment)
 			if err != nil || n == 0 || moment.After(time.Now().Add(time.Second)) {
 				w.violate(errWrongCoverage, "timeline %d at %v, in %+v: %v", l.number, moment, r, err)

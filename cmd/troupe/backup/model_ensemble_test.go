@@ -65,7 +65,7 @@ func (w *world) newEnsemble(name string, inherited []modelTxn) *modelEnsemble {
 func replayed(history []modelTxn) *znode.Tree {
 	tree := znode.New()
 	for _, txn := range history {
-		perform(tree, txn.record)
+		applyRecord(tree, txn.record)
 	}
 	return tree
 }
@@ -84,7 +84,7 @@ func (e *modelEnsemble) commit(q wire.Request) {
 		frame.RequestFrame(1, q)
 		r.Op, r.Body = q.Op(), frame.Bytes()[frameHeader:]
 	}
-	perform(e.tree, r)
+	applyRecord(e.tree, r)
 	packed := wal.AppendBackupRecord(nil, schema.Entry{Zxid: r.Zxid, Data: schema.NewPacker().PackRecord(nil, r)})
 	e.history = append(e.history, modelTxn{r, packed, digestOf(e.tree)})
 }

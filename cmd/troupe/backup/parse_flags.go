@@ -48,7 +48,7 @@ func ParseTime(s string) (time.Time, error) {
 			return t, nil
 		}
 	}
-	return time.Time{}, fmt.Errorf("%q is not a time: want %s", s, timeForms)
+	return time.Time{}, fmt.Errorf("%q is not a time: want %s", s, timeFormatsHelp)
 }
 
 // checkLocalZone returns an error if $TZ names a zone that cannot be loaded. Go would silently use UTC, and restore the
@@ -68,8 +68,8 @@ func checkLocalZone(text string) error {
 	return nil
 }
 
-// timeForms lists the accepted formats, for error messages.
-const timeForms = "2026-03-01 14:30:05 in this machine's time zone, 2026-03-01T14:30:05Z or 2026-03-01T14:30:05+09:00"
+// timeFormatsHelp lists the accepted formats, for error messages.
+const timeFormatsHelp = "2026-03-01 14:30:05 in this machine's time zone, 2026-03-01T14:30:05Z or 2026-03-01T14:30:05+09:00"
 
 // ParseDuration is time.ParseDuration for positive values, and also accepts days (d) and weeks (w).
 func ParseDuration(s string) (time.Duration, error) {

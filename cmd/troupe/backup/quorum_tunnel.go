@@ -14,7 +14,7 @@ import (
 )
 
 // useQuorumPort directs later requests through the server's quorum port, for a server whose admin port is unreachable.
-func (s *source) useQuorumPort() error {
+func (s *backupSource) useQuorumPort() error {
 	security, err := quorumSecurity(s.cfg)
 	if err != nil {
 		return err

@@ -17,48 +17,48 @@ import (
 // load reads a snapshot of the backup in dir.
 func (s *SnapshotFile) load(dir storage) (*znode.Restorer, error) {
 	r := znode.NewRestorer(zookeeper.SessionPassword)
-	return r, s.into(dir, r)
+	return r, s.loadInto(dir, r)
 }
 
 // scan calls do for each znode of a snapshot, in the order of the file.
 func (s *SnapshotFile) scan(dir storage, do func(path string, z *schema.Znode)) error {
-	return s.into(dir, &scan{do: do})
+	return s.loadInto(dir, &snapshotScanner{do: do})
 }
 
-func (s *SnapshotFile) into(dir storage, t zookeeper.Tree) error {
+func (s *SnapshotFile) loadInto(dir storage, t zookeeper.Tree) error {
 	return s.read(dir, func(in io.Reader) error {
 		found, err := zookeeper.ReadSnapshot(in, t)
 		if err == nil && !found.ConsistentAtZxid {
 			err = errors.New("the znodes in the snapshot do not match the snapshot's checksum")
 		}
 		if err != nil {
-			return damaged(dir, "%s: %v", s.File, err)
+			return damagedError(dir, "%s: %v", s.File, err)
 		}
 		return nil
 	})
 }
 
-// scan is a zookeeper.Tree that passes each znode of a snapshot to a callback instead of storing it. It implements only
+// snapshotScanner is a zookeeper.Tree that passes each znode of a snapshot to a callback instead of storing it. It implements only
 // the methods that zookeeper.ReadSnapshot calls.
-type scan struct {
+type snapshotScanner struct {
 	zookeeper.Tree
 	do func(path string, z *schema.Znode)
 }
 
 // Insert implements zookeeper.Tree.
-func (s *scan) Insert(path string, z *schema.Znode) bool {
+func (s *snapshotScanner) Insert(path string, z *schema.Znode) bool {
 	s.do(path, z)
 	return true
 }
 
 // OpenSession implements zookeeper.Tree.
-func (s *scan) OpenSession(wire.SessionID, int32) {}
+func (s *snapshotScanner) OpenSession(wire.SessionID, int32) {}
 
-// each calls the callback for every record of the log file after the given zxid. To stop early, the callback returns
+// forEachRecord calls the callback for every record of the log file after the given zxid. To stop early, the callback returns
 // errStopReading.
-func (l *LogFile) each(dir storage, after wire.Zxid, do func(*schema.Record) error) error {
+func (l *LogFile) forEachRecord(dir storage, after wire.Zxid, do func(*schema.Record) error) error {
 	err := l.read(dir, func(in io.Reader) error { return l.parse(dir, in, after, do) })
-	if _, gone := errors.AsType[*missing](err); !gone {
+	if _, gone := errors.AsType[*missingFileError](err); !gone {
 		return err
 	}
 	now, unread := read(dir) // a running backup may have merged the file since the manifest was read
@@ -67,7 +67,7 @@ func (l *LogFile) each(dir storage, after wire.Zxid, do func(*schema.Record) err
 	}
 	for _, merged := range now.Logs {
 		if merged.MergeLevel > l.MergeLevel && merged.AfterZxid <= l.AfterZxid && merged.LastZxid >= l.LastZxid {
-			return merged.each(dir, max(after, wire.Zxid(l.AfterZxid)), func(r *schema.Record) error {
+			return merged.forEachRecord(dir, max(after, wire.Zxid(l.AfterZxid)), func(r *schema.Record) error {
 				if Zxid(r.Zxid) > l.LastZxid {
 					return errStopReading
 				}
@@ -86,9 +86,9 @@ func (l *LogFile) parse(dir storage, from io.Reader, after wire.Zxid, do func(*s
 		case errors.Is(err, io.EOF) && last == wire.Zxid(l.LastZxid):
 			return nil
 		case errors.Is(err, io.EOF):
-			return damaged(dir, "%s ends at %v", l.File, last)
+			return damagedError(dir, "%s ends at %v", l.File, last)
 		case errors.Is(err, persistence.ErrDamaged):
-			return damaged(dir, "%s: %v", l.File, err)
+			return damagedError(dir, "%s: %v", l.File, err)
 		case err != nil:
 			return err
 		}

@@ -44,8 +44,8 @@ func IsBackupDir(dir string) bool {
 	if exists(filepath.Join(dir, manifestFile)) || exists(filepath.Join(dir, manifestCopyFile)) {
 		return true
 	}
-	names, _ := backupFiles(directory(dir)) // a directory that cannot be listed is not known to be a backup
-	later, _ := directory(dir).laterTimelines()
+	names, _ := backupFiles(dirStorage(dir)) // a directory that cannot be listed is not known to be a backup
+	later, _ := dirStorage(dir).laterTimelines()
 	return showBackup(names) || len(later) > 0
 }
 
@@ -118,13 +118,13 @@ func parseManifest(dir storage, content []byte) (*Manifest, error) {
 		return nil, fmt.Errorf("backup %s was written by a newer version: restore it with that release or a later one", dir)
 	case err != nil:
 		quoted := strconv.QuoteToASCII(fmt.Sprintf("%.200s", err)) // the error may quote the file's text
-		return nil, damaged(dir, "%s cannot be read: %s", manifestFile, quoted[1:len(quoted)-1])
+		return nil, damagedError(dir, "%s cannot be read: %s", manifestFile, quoted[1:len(quoted)-1])
 	}
 	if m.Format == firstFormat && m.FileEntry != nil {
 		m.Snapshots = []SnapshotFile{{FileEntry: *m.FileEntry, Zxid: m.Zxid, Time: m.Time, LastTxnMillis: m.LastTxnMillis, Digest: m.Digest}}
 	}
 	if m.Format < firstFormat || m.Time.IsZero() || !m.valid() || !m.isPrintable() {
-		return nil, damaged(dir, "%s was changed after it was written", manifestFile)
+		return nil, damagedError(dir, "%s was changed after it was written", manifestFile)
 	}
 	if m.State == stateActive && m.ClusterID == "" && len(m.Voters) > 0 {
 		m.useTransactionTimes()
@@ -170,7 +170,7 @@ func (m *Manifest) valid() bool {
 	if m.State == statePending || m.State == stateExpired {
 		return len(m.Snapshots)+len(m.Logs) == 0
 	}
-	return m.State == stateActive && len(m.Snapshots) > 0 && m.Zxid == m.last()
+	return m.State == stateActive && len(m.Snapshots) > 0 && m.Zxid == m.lastZxid()
 }
 
 // isPrintable reports whether the manifest's texts are short and safe to show on a terminal, as those that a backup
@@ -189,8 +189,8 @@ func (m *Manifest) isPrintable() bool {
 	})
 }
 
-// superseded reports whether a later manifest has been published.
-func (m *Manifest) superseded(dir storage) bool {
+// isSuperseded reports whether a later manifest has been published.
+func (m *Manifest) isSuperseded(dir storage) bool {
 	now, err := load(dir)
 	return err == nil && now.Generation != m.Generation
 }
@@ -202,7 +202,7 @@ func errMissingBackup(dir storage) error {
 	m, err := load(dir)
 	switch {
 	case err == nil && m.rebuiltBecause != "":
-		return damaged(dir, "%s, and no snapshot can be read", m.rebuiltBecause)
+		return damagedError(dir, "%s, and no snapshot can be read", m.rebuiltBecause)
 	case err == nil && m.State == stateExpired:
 		return fmt.Errorf("%s %w: this timeline has expired", dir, errNoBackup)
 	case err == nil:

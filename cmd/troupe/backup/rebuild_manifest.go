@@ -46,8 +46,8 @@ func rebuildManifest(dir storage) (*Manifest, error) {
 	if m.State == stateExpired {
 		return &m, nil
 	}
-	meter(dir).Start("Rebuilding the manifest", 0, progress.UnitBytes)
-	defer meter(dir).Stop()
+	progressOf(dir).Start("Rebuilding the manifest", 0, progress.UnitBytes)
+	defer progressOf(dir).Stop()
 	if err := m.addFiles(dir, names, outdated); err != nil {
 		return nil, err
 	}
@@ -91,7 +91,7 @@ func (m *Manifest) addFiles(dir storage, names []string, outdated *Manifest) err
 	m.Snapshots = slices.CompactFunc(m.Snapshots, func(a, b SnapshotFile) bool { return a.Zxid == b.Zxid })
 	m.Logs = longestChain(m.Logs)
 	for _, l := range outdated.Logs { // keep lost files at the end listed, so that a restore does not silently stop before them
-		if len(m.Snapshots) > 0 && l.AfterZxid >= m.last() {
+		if len(m.Snapshots) > 0 && l.AfterZxid >= m.lastZxid() {
 			m.Logs = append(m.Logs, l)
 		}
 	}
@@ -103,20 +103,20 @@ func (m *Manifest) examineFile(dir storage, name string) (err error) {
 	var zxid Zxid
 	plain := plainName(name)
 	if zxid.UnmarshalText([]byte(plain[strings.LastIndexByte(plain, '.')+1:])) != nil || plain != logName(zxid) && plain != snapshotName(zxid) {
-		return damaged(dir, "a file has an invalid name")
+		return damagedError(dir, "a file has an invalid name")
 	}
 	f, err := dir.open(name)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, f.Close()) }()
-	in := &checksumReader{from: io.TeeReader(f, meter(dir)), hash: sha256.New()}
+	in := &checksumReader{source: io.TeeReader(f, progressOf(dir)), hash: sha256.New()}
 	l, s := LogFile{AfterZxid: zxid, LastZxid: zxid}, SnapshotFile{Zxid: zxid}
 	var usable bool
 	if plain == logName(zxid) {
-		usable, err = l.examine(in)
+		usable, err = l.fillFromContent(in)
 	} else {
-		usable = s.examine(in)
+		usable = s.fillFromContent(in)
 	}
 	if _, unread := io.Copy(io.Discard, in); err != nil || unread != nil || in.failed != nil {
 		return cmp.Or(in.failed, unread, err)
@@ -125,7 +125,7 @@ func (m *Manifest) examineFile(dir storage, name string) (err error) {
 	l.FileEntry, s.FileEntry = entry, entry
 	switch {
 	case !usable:
-		return damaged(dir, "%s cannot be read", name)
+		return damagedError(dir, "%s cannot be read", name)
 	case plain == logName(zxid):
 		m.Logs = append(m.Logs, l)
 	default:
@@ -134,8 +134,8 @@ func (m *Manifest) examineFile(dir storage, name string) (err error) {
 	return nil
 }
 
-// examine fills in a log's entry from its content, and reports whether that is intact.
-func (l *LogFile) examine(content io.Reader) (intact bool, err error) {
+// fillFromContent fills in a log's entry from its content, and reports whether that is intact.
+func (l *LogFile) fillFromContent(content io.Reader) (intact bool, err error) {
 	for in := bufio.NewReaderSize(content, 64<<10); ; {
 		r, _, err := readRecord(in, wire.Zxid(l.LastZxid))
 		switch {
@@ -150,10 +150,10 @@ func (l *LogFile) examine(content io.Reader) (intact bool, err error) {
 	}
 }
 
-// examine sets a snapshot's time to that of its newest znode, and reports whether the content is intact.
-func (s *SnapshotFile) examine(content io.Reader) (intact bool) {
+// fillFromContent sets a snapshot's time to that of its newest znode, and reports whether the content is intact.
+func (s *SnapshotFile) fillFromContent(content io.Reader) (intact bool) {
 	var newest int64
-	found, err := zookeeper.ReadSnapshot(content, &scan{do: func(_ string, z *schema.Znode) { newest = max(newest, z.Mtime) }})
+	found, err := zookeeper.ReadSnapshot(content, &snapshotScanner{do: func(_ string, z *schema.Znode) { newest = max(newest, z.Mtime) }})
 	s.Time = time.UnixMilli(newest).UTC()
 	return err == nil && found.ConsistentAtZxid
 }
@@ -197,14 +197,14 @@ func (m *Manifest) deriveTimes(dir storage, outdated *Manifest) error {
 			}
 		}
 	}
-	m.Zxid = m.last()
+	m.Zxid = m.lastZxid()
 	if m.Zxid == outdated.Zxid && !outdated.Time.IsZero() {
 		return nil
 	}
 	m.Time, m.LastTxn = m.Snapshots[len(m.Snapshots)-1].Time, nil
 	if n := len(m.Logs); n > 0 && m.Logs[n-1].LastZxid == m.Zxid {
 		m.Time = m.Logs[n-1].Time
-		err := m.Logs[n-1].each(dir, 0, func(r *schema.Record) error {
+		err := m.Logs[n-1].forEachRecord(dir, 0, func(r *schema.Record) error {
 			if r.Time > 0 {
 				m.LastTxn = &TxnID{Zxid(r.Zxid), r.Time}
 			}
@@ -223,7 +223,7 @@ func (m *Manifest) dateSnapshot(dir storage, s *SnapshotFile) error {
 	if i < 0 {
 		return nil
 	}
-	return m.Logs[i].each(dir, wire.Zxid(max(s.Zxid, 1)-1), func(r *schema.Record) error {
+	return m.Logs[i].forEachRecord(dir, wire.Zxid(max(s.Zxid, 1)-1), func(r *schema.Record) error {
 		if r.Time == 0 {
 			return nil
 		}

@@ -30,7 +30,7 @@ func TestRebuildManifest_LostOrDamagedManifestIsRestorableAndRewritten(t *testin
 		if err := harm(filepath.Join(dir, manifestFile)); err != nil {
 			t.Fatal(err)
 		}
-		store := &Store{storage: directory(dir)}
+		store := &Store{storage: dirStorage(dir)}
 		done, err := DryRunRestore(nil, store, RecoveryTarget{}, zerolog.Nop())
 		if err != nil || Zxid(done.Zxid) != original.Zxid || done.DamagedFileErr == nil {
 			t.Fatalf("%s: restore = %+v, %v; want zxid %v and a warning", name, done, err, original.Zxid)
@@ -42,7 +42,7 @@ func TestRebuildManifest_LostOrDamagedManifestIsRestorableAndRewritten(t *testin
 		if err != nil || taken.RebuiltBecause == "" || taken.CopiedSnapshot {
 			t.Fatalf("%s: backup = %+v, %v; want an incremental one that reports the rebuild", name, taken, err)
 		}
-		m, err := read(directory(dir))
+		m, err := read(dirStorage(dir))
 		if err != nil || m.rebuiltBecause != "" || m.Logs[0].FileEntry != original.Logs[0].FileEntry || *m.LastTxn != *original.LastTxn {
 			t.Errorf("%s: rewritten manifest = %+v, %v; want the files of %+v", name, m, err, original)
 		}
@@ -70,11 +70,11 @@ func TestRebuildManifest_LeavesApacheDataDirectoryAlone(t *testing.T) {
 	if err := errors.Join(os.RemoveAll(filepath.Join(dir, logDir)), os.Remove(filepath.Join(dir, manifestFile))); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := read(directory(dir)); !errors.Is(err, errNoBackup) {
+	if _, err := read(dirStorage(dir)); !errors.Is(err, errNoBackup) {
 		t.Errorf("read = %v, want that it is not a backup", err)
 	}
 	_, err := TakeBackup(t.Context(), fakeServer(t, true), Options{Destination: dir})
-	if err == nil || !strings.Contains(err.Error(), "refusing to write") || !m.Snapshots[0].intact(directory(dir)) {
+	if err == nil || !strings.Contains(err.Error(), "refusing to write") || !m.Snapshots[0].intact(dirStorage(dir)) {
 		t.Errorf("backup = %v, want a refusal that leaves the snapshot", err)
 	}
 }
@@ -91,7 +91,7 @@ func TestReadManifest_RefusesHugeAndEndlessFiles(t *testing.T) {
 		if err := create(filepath.Join(dir, manifestFile)); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := read(directory(dir)); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := read(dirStorage(dir)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
 		}
 	}
@@ -113,7 +113,7 @@ func TestReadManifest_ControlCharactersReachNoMessage(t *testing.T) {
 	} {
 		dir := t.TempDir()
 		writeFile(t, filepath.Join(dir, manifestFile), []byte(strings.Replace(string(sample), old, replacement, 1)))
-		if _, err := read(directory(dir)); !errors.Is(err, errDamaged) || strings.ContainsAny(err.Error(), "\x1b\a") {
+		if _, err := read(dirStorage(dir)); !errors.Is(err, errDamaged) || strings.ContainsAny(err.Error(), "\x1b\a") {
 			t.Errorf("%s: got %q, want damage without control characters", replacement, err)
 		}
 	}
@@ -121,7 +121,7 @@ func TestReadManifest_ControlCharactersReachNoMessage(t *testing.T) {
 
 // On NFS, only the lock of a regular file excludes other machines.
 func TestDirectoryLock_ExcludesByFileAndByDirectory(t *testing.T) {
-	dir := directory(t.TempDir())
+	dir := dirStorage(t.TempDir())
 	for path, flags := range map[string]int{dir.path(lockFile): os.O_RDWR | os.O_CREATE, string(dir): os.O_RDONLY} {
 		held, err := dir.flock(path, flags)
 		if err != nil {

@@ -17,8 +17,8 @@ type RecoveryTarget struct {
 	Time time.Time
 }
 
-// newest returns the time of a snapshot's last transaction or, if that is not known, of the snapshot.
-func (s *SnapshotFile) newest() time.Time {
+// lastWriteTime returns the time of a snapshot's last transaction or, if that is not known, of the snapshot.
+func (s *SnapshotFile) lastWriteTime() time.Time {
 	if s.LastTxnMillis > 0 {
 		return time.UnixMilli(s.LastTxnMillis)
 	}
@@ -37,8 +37,8 @@ func (m *Manifest) contiguousEnd(s *SnapshotFile) (end Zxid, until time.Time) {
 	return end, until
 }
 
-// base returns the latest snapshot from which the backup's logs reach the given zxid without a gap.
-func (m *Manifest) base(z Zxid) (*SnapshotFile, error) {
+// baseSnapshot returns the latest snapshot from which the backup's logs reach the given zxid without a gap.
+func (m *Manifest) baseSnapshot(z Zxid) (*SnapshotFile, error) {
 	for i := len(m.Snapshots) - 1; i >= 0; i-- {
 		s := &m.Snapshots[i]
 		if s.Zxid > z {
@@ -83,13 +83,13 @@ func (m *Manifest) restorableRanges() (all []restorableRange) {
 
 // resolvedTarget is the zxid that a RecoveryTarget selects.
 type resolvedTarget struct {
-	zxid Zxid
-	late bool       // the target time is after the end of the backup
-	jump *ClockJump // a clock jump that affected the choice; may be nil
+	zxid     Zxid
+	afterEnd bool       // the target time is after the end of the backup
+	jump     *ClockJump // a clock jump that affected the choice; may be nil
 }
 
-// resolve finds the zxid for a RecoveryTarget.
-func (m *Manifest) resolve(dir storage, at RecoveryTarget) (resolvedTarget, error) {
+// resolveTarget finds the zxid for a RecoveryTarget.
+func (m *Manifest) resolveTarget(dir storage, at RecoveryTarget) (resolvedTarget, error) {
 	switch {
 	case at.Zxid != 0:
 		return resolvedTarget{zxid: Zxid(at.Zxid)}, nil
@@ -109,16 +109,16 @@ func (m *Manifest) findTime(dir storage, t time.Time) (f resolvedTarget, err err
 		// next is a second opinion on when the range has ended, which helps to tell which way the leader's clock has jumped.
 		next := r.until.UnixMilli() - m.LeaderAheadMillis
 		if i+1 < len(all) {
-			next = min(r.until.UnixMilli(), all[i+1].newest().UnixMilli())
+			next = min(r.until.UnixMilli(), all[i+1].lastWriteTime().UnixMilli())
 		}
 		c := &timeSearch{until: t.UnixMilli()}
-		c.begin(point{r.Zxid, r.newest().UnixMilli()})
+		c.begin(logPoint{r.Zxid, r.lastWriteTime().UnixMilli()})
 		if err := m.search(dir, r, c); err != nil {
 			return f, err
 		}
 		later, uncertain := c.finish(next)
 		switch {
-		case c.kept.zxid == 0:
+		case c.lastBeforeTarget.zxid == 0:
 			continue
 		case !later && t.After(r.until) && found:
 			continue
@@ -126,11 +126,11 @@ func (m *Manifest) findTime(dir storage, t time.Time) (f resolvedTarget, err err
 			before = r
 		case found || uncertain:
 			return f, fmt.Errorf("cannot tell which transactions precede %s, because the leader's clock has jumped after zxid %v: "+
-				"find the restore point with 'troupe log', and pass --zxid", form(t), cmp.Or(f.zxid, c.kept.zxid))
+				"find the restore point with 'troupe log', and pass --zxid", formatTime(t), cmp.Or(f.zxid, c.lastBeforeTarget.zxid))
 		default:
 			found = true
 		}
-		f.zxid, f.jump = c.kept.zxid, nil
+		f.zxid, f.jump = c.lastBeforeTarget.zxid, nil
 		if c.jump.jumpMillis > 0 {
 			f.jump = &c.jump
 		}
@@ -139,14 +139,14 @@ func (m *Manifest) findTime(dir storage, t time.Time) (f resolvedTarget, err err
 	case found:
 		return f, nil
 	case before == nil:
-		return f, fmt.Errorf("the backup begins at %s, after the requested restore time %s", form(all[0].newest()), form(t))
+		return f, fmt.Errorf("the backup begins at %s, after the requested restore time %s", formatTime(all[0].lastWriteTime()), formatTime(t))
 	case before == &all[len(all)-1]:
-		f.late = true
+		f.afterEnd = true
 		return f, nil
 	}
 	after := all[slices.IndexFunc(all, func(r restorableRange) bool { return r.Zxid > before.end })]
 	return f, fmt.Errorf("cannot restore to a time between %s and %s: the backup has a gap there, because the server purged that part "+
-		"of its transaction log before it was backed up", form(before.until), form(after.newest()))
+		"of its transaction log before it was backed up", formatTime(before.until), formatTime(after.lastWriteTime()))
 }
 
 // search passes the transactions of a range to the time search c. It reads only the logs that have transactions on both
@@ -164,14 +164,14 @@ func (m *Manifest) search(dir storage, r *restorableRange, c *timeSearch) error 
 		}
 		switch {
 		case l.MaxTxnMillis <= c.until && c.end.zxid == 0:
-			c.kept = point{l.LastZxid, cmp.Or(l.MaxTxnMillis, c.kept.time)}
+			c.lastBeforeTarget = logPoint{l.LastZxid, cmp.Or(l.MaxTxnMillis, c.lastBeforeTarget.time)}
 		case oldest > c.until:
-			c.add(point{max(l.AfterZxid, r.Zxid) + 1, oldest})
-			c.add(point{l.LastZxid, l.MaxTxnMillis})
+			c.add(logPoint{max(l.AfterZxid, r.Zxid) + 1, oldest})
+			c.add(logPoint{l.LastZxid, l.MaxTxnMillis})
 		default:
-			err := l.each(dir, wire.Zxid(r.Zxid), func(r *schema.Record) error {
+			err := l.forEachRecord(dir, wire.Zxid(r.Zxid), func(r *schema.Record) error {
 				if r.Time > 0 {
-					c.add(point{Zxid(r.Zxid), r.Time})
+					c.add(logPoint{Zxid(r.Zxid), r.Time})
 				}
 				return nil
 			})
@@ -191,7 +191,7 @@ func (m *Manifest) search(dir storage, r *restorableRange, c *timeSearch) error 
 func (m *Manifest) errBeyondEnd(t time.Time) error {
 	all := m.restorableRanges()
 	return fmt.Errorf("cannot restore to %s: the backup has the writes only until %s. To restore that state, pass --zxid %v instead of --time",
-		form(t), form(all[len(all)-1].until), m.Zxid)
+		formatTime(t), formatTime(all[len(all)-1].until), m.Zxid)
 }
 
-func form(t time.Time) string { return t.Local().Format("2006-01-02T15:04:05.000Z07:00") }
+func formatTime(t time.Time) string { return t.Local().Format("2006-01-02T15:04:05.000Z07:00") }

@@ -71,17 +71,17 @@ func SymlinkDataDirs(dirs ...string) (parent, dataDir, dataLogDir string, err er
 	return parent, filepath.Join(parent, "state"), filepath.Join(parent, "log"), nil
 }
 
-// movedData is a server's data that a restore has moved aside.
-type movedData struct {
+// quarantinedData is a server's data that a restore has moved aside.
+type quarantinedData struct {
 	*takeover.RestoredTree
-	made     time.Time // time of the last write
-	point    peermsg.RestorePoint
-	identity metadata.Membership
-	lineage  []string // see lineageOf
+	lastWriteAt time.Time // time of the last write
+	point       peermsg.RestorePoint
+	identity    metadata.Membership
+	lineage     []string // see lineageOf
 }
 
-// readMoved reads the data that an earlier restore has moved aside to dir, up to the last request that the server has logged.
-func readMoved(cfg *config.Config, dir string, log zerolog.Logger) (_ *movedData, err error) {
+// readQuarantined reads the data that an earlier restore has moved aside to dir, up to the last request that the server has logged.
+func readQuarantined(cfg *config.Config, dir string, log zerolog.Logger) (_ *quarantinedData, err error) {
 	parent, state, logs, err := SymlinkDataDirs(dir, filepath.Join(cfg.DataLogDir, filepath.Base(filepath.Clean(dir))))
 	if errors.Is(err, errPartialData) {
 		return nil, fmt.Errorf("%s %w: the matching directory in dataLogDir (%s) is missing or incomplete", dir, errPartialData, cfg.DataLogDir)
@@ -118,7 +118,7 @@ func readMoved(cfg *config.Config, dir string, log zerolog.Logger) (_ *movedData
 	}
 	t := &takeover.RestoredTree{Restorer: r, Zxid: old.Tree.AppliedZxid(), MaxClientSeenZxid: old.Tree.AppliedZxid(), AcceptedEpoch: max(old.AcceptedEpoch, old.CurrentEpoch)}
 	t.Membership, t.MembershipVersion = old.Tree.Membership()
-	m := &movedData{RestoredTree: t, made: made, point: old.UnservedRestore.RestorePoint, identity: identity, lineage: lineage}
+	m := &quarantinedData{RestoredTree: t, lastWriteAt: made, point: old.UnservedRestore.RestorePoint, identity: identity, lineage: lineage}
 	if m.point.ID == "" {
 		// The servers' moved data end at different zxids of one history. So all get the same restore point id, and the
 		// election picks the server with the longest log.

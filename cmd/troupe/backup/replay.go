@@ -97,7 +97,7 @@ func (m *Manifest) replayFrom(dir storage, s *SnapshotFile, tree *znode.Tree, do
 		if Zxid(tree.AppliedZxid()) >= l.LastZxid || l.AfterZxid >= end {
 			continue
 		}
-		err := l.each(dir, tree.AppliedZxid(), func(r *schema.Record) error { return do(tree, r) })
+		err := l.forEachRecord(dir, tree.AppliedZxid(), func(r *schema.Record) error { return do(tree, r) })
 		if errors.Is(err, errDamaged) {
 			return Zxid(tree.AppliedZxid()), err, nil
 		}

@@ -80,8 +80,8 @@ func (m *Manifest) expireReservations(now time.Time, own string) {
 	})
 }
 
-// lease returns how long other writers wait for this one to finish a kind of work.
-func (t *run) lease(work slowWork) time.Duration {
+// leaseDuration returns how long other writers wait for this one to finish a kind of work.
+func (t *run) leaseDuration(work slowWork) time.Duration {
 	const shortest, usual = 10 * time.Second, 10 * time.Minute
 	switch paced := max(shortest, 4*t.Interval); {
 	case t.Interval == 0:
@@ -119,7 +119,7 @@ func abandonReservation(dir storage, suffix string) error {
 	if err != nil {
 		return err
 	}
-	return m.clear(dir)
+	return m.removeUnlisted(dir)
 }
 
 // removeLeftovers removes uploads that were never published, if there are at least so many. Such an upload may still be
@@ -138,7 +138,7 @@ func (m *Manifest) removeLeftovers(dir storage, atLeast int) error {
 			return err
 		}
 	}
-	if err := m.clear(dir); err != nil {
+	if err := m.removeUnlisted(dir); err != nil {
 		return fmt.Errorf("%w: %w", errCleanup, err)
 	}
 	return nil

@@ -51,16 +51,16 @@ type RestoreResult struct {
 	RevertedEarlierRestore bool
 }
 
-// restore holds the state of one call of Restore.
-type restore struct {
+// restoreRun holds the state of one call of Restore.
+type restoreRun struct {
 	cfg          *config.Config
 	staged       config.Config // a copy of the configuration that points to the staging directories
 	from         *Store
 	dir          string // the source's directory or URL
 	existingData *existingData
-	movedData    *movedData // the source, if it is data that an earlier restore moved aside; nil for a backup
-	lineage      []string   // cluster ids of the ensemble that the restored data come from, and of its ancestors
-	lastTxn      *TxnID     // the last transaction of the backup; nil if it is unknown
+	movedData    *quarantinedData // the source, if it is data that an earlier restore moved aside; nil for a backup
+	lineage      []string         // cluster ids of the ensemble that the restored data come from, and of its ancestors
+	lastTxn      *TxnID           // the last transaction of the backup; nil if it is unknown
 	log          zerolog.Logger
 	done         RestoreResult
 }
@@ -78,7 +78,7 @@ func Restore(cfg *config.Config, from *Store, at RecoveryTarget, replace bool, l
 	if from, err = from.selectSource(at); err != nil { // fail fast: reading the existing data may take long
 		return nil, err
 	}
-	r := &restore{cfg: cfg, staged: *cfg, from: from, dir: from.String(), log: log}
+	r := &restoreRun{cfg: cfg, staged: *cfg, from: from, dir: from.String(), log: log}
 	r.staged.DataDir, r.staged.DataLogDir = filepath.Join(cfg.DataDir, datadir.StagingDir), filepath.Join(cfg.DataLogDir, datadir.StagingDir)
 	if _, err := datadir.FinishRestoreActivation(cfg); err != nil {
 		return nil, err
@@ -130,7 +130,7 @@ func DryRunRestore(cfg *config.Config, from *Store, at RecoveryTarget, log zerol
 	if from, err = from.selectSource(at); err != nil {
 		return nil, err
 	}
-	r := &restore{cfg: cfg, from: from, dir: from.String(), existingData: new(existingData), log: log}
+	r := &restoreRun{cfg: cfg, from: from, dir: from.String(), existingData: new(existingData), log: log}
 	if cfg == nil {
 		r.cfg = new(config.Config)
 	} else if r.existingData, err = readExisting(cfg, zerolog.Nop()); err != nil {
@@ -157,15 +157,15 @@ func (s *Store) selectSource(at RecoveryTarget) (*Store, error) {
 }
 
 // read rebuilds the state to restore, from a backup or from data that an earlier restore has moved aside.
-func (r *restore) read(at RecoveryTarget) (rebuilt *takeover.RestoredTree, err error) {
+func (r *restoreRun) read(at RecoveryTarget) (rebuilt *takeover.RestoredTree, err error) {
 	if !IsBackupDir(r.dir) && HasServerFiles(r.dir) {
 		if at != (RecoveryTarget{}) {
 			return nil, fmt.Errorf("--zxid and --time do not apply to %s: it is a server's data directory, and point-in-time restore needs a backup", r.dir)
 		}
-		if r.movedData, err = readMoved(r.cfg, r.dir, r.log); err != nil {
+		if r.movedData, err = readQuarantined(r.cfg, r.dir, r.log); err != nil {
 			return nil, err
 		}
-		rebuilt, r.done.Time, r.lineage = r.movedData.RestoredTree, r.movedData.made, r.movedData.lineage
+		rebuilt, r.done.Time, r.lineage = r.movedData.RestoredTree, r.movedData.lastWriteAt, r.movedData.lineage
 		// NewestSeenZxid ignores the existing data's last zxid, which differs between servers: all servers that restore
 		// the same data must get identical trees.
 		rebuilt.AcceptedEpoch, rebuilt.MaxClientSeenZxid = max(rebuilt.AcceptedEpoch, r.existingData.epoch), max(rebuilt.MaxClientSeenZxid, r.existingData.configVersion)
@@ -180,18 +180,18 @@ func (r *restore) read(at RecoveryTarget) (rebuilt *takeover.RestoredTree, err e
 	r.done.Timeline, r.done.ClusterID = from.selected, m.ClusterID
 	if m.rebuiltBecause != "" {
 		r.done.DamagedFileErr = fmt.Errorf("%s, and was rebuilt from the other files", m.rebuiltBecause)
-	} else if torn := m.checkSizes(from, 0); torn != nil && !unreachable(from, torn) && !m.superseded(from) {
+	} else if torn := m.checkSizes(from, 0); torn != nil && !isStoreUnreachable(from, torn) && !m.isSuperseded(from) {
 		r.done.DamagedFileErr = torn
 	}
-	wanted, err := m.resolve(from, at)
+	wanted, err := m.resolveTarget(from, at)
 	if err != nil {
 		return nil, err
 	}
-	if wanted.late {
+	if wanted.afterEnd {
 		return nil, m.errBeyondEnd(at.Time)
 	}
 	r.done.ClockJump = wanted.jump
-	if base, err := m.base(wanted.zxid); err == nil {
+	if base, err := m.baseSnapshot(wanted.zxid); err == nil {
 		from.Progress.Start("Reading the backup", m.bytes(base.Zxid, wanted.zxid), progress.UnitBytes)
 	}
 	if rebuilt, r.done.Time, err = m.rebuild(from, wanted.zxid); err != nil {
@@ -207,7 +207,7 @@ func (r *restore) read(at RecoveryTarget) (rebuilt *takeover.RestoredTree, err e
 }
 
 // fromOwnData reports whether the source is data that were moved aside in this server's dataDir.
-func (r *restore) fromOwnData() bool {
+func (r *restoreRun) fromOwnData() bool {
 	dir, err := filepath.Abs(r.dir)
 	return err == nil && r.movedData != nil && filepath.Dir(dir) == filepath.Clean(r.cfg.DataDir)
 }
@@ -219,20 +219,20 @@ func (m *Manifest) rebuild(dir storage, z Zxid) (done *takeover.RestoredTree, ma
 		return nil, made, err
 	}
 	tree := restorer.TreeAt(wire.Zxid(s.Zxid))
-	made = s.newest()
+	made = s.lastWriteTime()
 	for i := range m.Logs {
 		l := &m.Logs[i]
 		if l.LastZxid <= Zxid(tree.AppliedZxid()) || l.AfterZxid >= z {
 			continue
 		}
-		err := l.each(dir, tree.AppliedZxid(), func(r *schema.Record) error {
+		err := l.forEachRecord(dir, tree.AppliedZxid(), func(r *schema.Record) error {
 			if Zxid(r.Zxid) > z {
 				return errStopReading
 			}
 			if r.Time > 0 {
 				made = time.UnixMilli(r.Time)
 			}
-			perform(tree, r)
+			applyRecord(tree, r)
 			return nil
 		})
 		if err != nil {
@@ -250,14 +250,14 @@ func (m *Manifest) rebuild(dir storage, z Zxid) (done *takeover.RestoredTree, ma
 // loadBase loads the latest snapshot from which the logs reach a zxid. If that snapshot is damaged, it falls back to an
 // earlier one.
 func (m *Manifest) loadBase(dir storage, z Zxid) (s *SnapshotFile, r *znode.Restorer, err error) {
-	s, err = m.base(z)
+	s, err = m.baseSnapshot(z)
 	if err != nil {
 		return nil, nil, err
 	}
 	if r, err = s.load(dir); err == nil {
 		return s, r, nil
 	}
-	if unreachable(dir, err) {
+	if isStoreUnreachable(dir, err) {
 		return nil, nil, err
 	}
 	for i := len(m.Snapshots) - 1; i >= 0; i-- {
@@ -276,7 +276,7 @@ func (m *Manifest) loadBase(dir storage, z Zxid) (s *SnapshotFile, r *znode.Rest
 // epoch returns an epoch at least as high as any that the ensemble has used. If all data were lost, the epochs since
 // the backup are unknown, so it adds one per second since the backup: elections are rarer than that. The restored zxid
 // remains that of the backup, so a server with newer data still wins an election.
-func (r *restore) epoch(m *Manifest) wire.Epoch {
+func (r *restoreRun) epoch(m *Manifest) wire.Epoch {
 	since := max(0, int64(time.Since(m.Time)/time.Second))
 	return max(wire.Zxid(max(m.Zxid, r.from.newestZxid)).Epoch()+wire.Epoch(since)+1, r.existingData.epoch)
 }

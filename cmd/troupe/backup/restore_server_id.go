@@ -25,7 +25,7 @@ import (
 
 // stage writes the restored tree and the server's identity to the staging directories. The aside argument is the name
 // of the directory to which the existing data will be moved.
-func (r *restore) stage(rebuilt *takeover.RestoredTree, aside string) (err error) {
+func (r *restoreRun) stage(rebuilt *takeover.RestoredTree, aside string) (err error) {
 	var o persistence.Options
 	var identity metadata.Membership
 	if r.cfg.Gather.Enabled() {
@@ -40,7 +40,7 @@ func (r *restore) stage(rebuilt *takeover.RestoredTree, aside string) (err error
 		return err
 	}
 	r.done.Znodes, r.done.ServerID = tree.Counts().Nodes, identity.ServerID
-	record := metadata.RestoreRecord{RestorePoint: r.point(tree, rebuilt.Zxid), ReplacedDataDir: r.existingData.unusedRestore.ReplacedDataDir,
+	record := metadata.RestoreRecord{RestorePoint: r.restorePoint(tree, rebuilt.Zxid), ReplacedDataDir: r.existingData.unusedRestore.ReplacedDataDir,
 		Ancestors: r.lineage}
 	if r.existingData.hasData && r.existingData.unusedRestore.ID == "" {
 		record.ReplacedDataDir = aside
@@ -52,9 +52,9 @@ func (r *restore) stage(rebuilt *takeover.RestoredTree, aside string) (err error
 	return err
 }
 
-// point returns the restore point, by which servers recognize that they have restored the same state. Its digest
+// restorePoint returns the restore point, by which servers recognize that they have restored the same state. Its digest
 // excludes /zookeeper/config, which differs between servers.
-func (r *restore) point(tree *znode.Tree, at wire.Zxid) peermsg.RestorePoint {
+func (r *restoreRun) restorePoint(tree *znode.Tree, at wire.Zxid) peermsg.RestorePoint {
 	if r.movedData != nil {
 		return r.movedData.point
 	}
@@ -64,7 +64,7 @@ func (r *restore) point(tree *znode.Tree, at wire.Zxid) peermsg.RestorePoint {
 
 // identity returns the server id and membership that a self-managed server keeps across the restore. When a restore is
 // undone, they come from the data that were moved aside.
-func (r *restore) identity() metadata.Membership {
+func (r *restoreRun) identity() metadata.Membership {
 	m, logged := r.existingData.identity, r.existingData.membership
 	if r.fromOwnData() && r.movedData.identity.ServerID != 0 {
 		m, logged = r.movedData.identity, r.movedData.Membership

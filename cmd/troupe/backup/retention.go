@@ -13,19 +13,19 @@ const minReplayBytes = 512 << 20
 // retentionTime returns the current time for retention. It is the earlier of two clocks, so that one wrong clock
 // cannot make retention remove too much.
 func (t *run) retentionTime() time.Time {
-	return slices.MinFunc([]time.Time{t.ensemble.leaderNow(), t.localTime()}, time.Time.Compare)
+	return slices.MinFunc([]time.Time{t.firstBarrier.leaderNow(), t.localTime()}, time.Time.Compare)
 }
 
 // snapshotDue reports whether the backup needs a new snapshot, either so that retention can remove old files or to keep
 // restores fast.
 func (t *run) snapshotDue(now time.Time) bool {
-	newest := len(t.m.Snapshots) - 1
-	if s := &t.m.Snapshots[newest]; t.Interval > 0 {
-		if logged := t.m.bytes(s.Zxid, t.m.Zxid) - s.Bytes; logged == 0 || logged > max(minReplayBytes, 2*s.Bytes) {
+	newest := len(t.manifest.Snapshots) - 1
+	if s := &t.manifest.Snapshots[newest]; t.Interval > 0 {
+		if logged := t.manifest.bytes(s.Zxid, t.manifest.Zxid) - s.Bytes; logged == 0 || logged > max(minReplayBytes, 2*s.Bytes) {
 			return logged > 0
 		}
 	}
-	return t.Retention > 0 && t.m.ages(now, t.Retention)[newest] >= t.Retention/2
+	return t.Retention > 0 && t.manifest.snapshotAges(now, t.Retention)[newest] >= t.Retention/2
 }
 
 // prune removes files from the manifest that are only needed for states older than Options.Retention.
@@ -33,8 +33,8 @@ func (t *run) prune(now time.Time) {
 	if t.Retention <= 0 {
 		return
 	}
-	m, first := t.m, 0
-	for i, age := range m.ages(now, t.Retention) {
+	m, first := t.manifest, 0
+	for i, age := range m.snapshotAges(now, t.Retention) {
 		if age >= t.Retention && m.Snapshots[i].checkSize(t.dir) == nil { // a lost snapshot cannot replace the files before it
 			first = i
 		}
@@ -62,23 +62,23 @@ func (t *run) tidyOtherTimelines(all []timeline) (err error) {
 		every = min(every, t.Retention/4)
 	}
 	w := &t.Store.writer
-	if time.Since(w.tidied) < every {
+	if time.Since(w.lastMaintenanceAt) < every {
 		return nil
 	}
 	for i, l := range all {
-		if l.number != t.number {
-			err = errors.Join(err, t.tidy(l, i == len(all)-1 && l.number > t.number))
+		if l.number != t.timelineNumber {
+			err = errors.Join(err, t.maintainOtherTimeline(l, i == len(all)-1 && l.number > t.timelineNumber))
 		}
 	}
 	if err == nil {
-		w.tidied = time.Now()
+		w.lastMaintenanceAt = time.Now()
 	}
 	return err
 }
 
-// tidy looks after one other timeline. The manifests of the first and of the newest timeline outlive their files, so that
+// maintainOtherTimeline looks after one other timeline. The manifests of the first and of the newest timeline outlive their files, so that
 // the location stays a backup and no number is used twice.
-func (t *run) tidy(l timeline, isNewest bool) error {
+func (t *run) maintainOtherTimeline(l timeline, isNewest bool) error {
 	now := t.retentionTime()
 	abandoned := now.Sub(l.m.Time) > abandonedAfter
 	expired := l.m.State == stateExpired || l.m.State == statePending && abandoned || t.hasExpired(l.m, now)
@@ -131,5 +131,5 @@ func (t *run) hasExpired(other *Manifest, now time.Time) bool {
 		interval = maxBackupInterval
 	}
 	keep := max(t.Retention, theirs, 3*interval)
-	return other.State == stateActive && t.Retention > 0 && theirs > 0 && now.Sub(other.Time) > keep && now.Sub(t.m.began()) > keep
+	return other.State == stateActive && t.Retention > 0 && theirs > 0 && now.Sub(other.Time) > keep && now.Sub(t.manifest.earliestAliveAt()) > keep
 }

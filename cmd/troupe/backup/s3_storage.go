@@ -33,30 +33,32 @@ type bucketClient struct {
 	objects objectStore
 	ctx     context.Context
 	probed  bool
-	// published is when the current backup last wrote a manifest. Its next write keeps s3.WriteSpacing.
-	published time.Time
+	// lastPublishedAt is when the current backup last wrote a manifest. Its next write keeps s3.WriteSpacing.
+	lastPublishedAt time.Time
 }
 
-// bucket implements storage on an S3 bucket. There is no lock: concurrent writers are serialized by a conditional write
+// bucketStorage implements storage on an S3 bucket. There is no lock: concurrent writers are serialized by a conditional write
 // of the manifest.
-type bucket struct {
+type bucketStorage struct {
 	*bucketClient
 	prefix string // "" or the timeline's directory with a slash
 	// sizes caches one listing of the snapshots and logs, made after the manifest was last read; nil if there is none.
 	sizes map[string]int64
 }
 
-func (b *bucket) String() string { return strings.TrimSuffix(b.objects.String()+"/"+b.prefix, "/") }
-
-func (b *bucket) exclusive() bool { return false }
-
-func (b *bucket) lock() (func(), error) { return func() {}, nil }
-
-func (b *bucket) sub(name string) storage {
-	return &bucket{bucketClient: b.bucketClient, prefix: b.prefix + name + "/"}
+func (b *bucketStorage) String() string {
+	return strings.TrimSuffix(b.objects.String()+"/"+b.prefix, "/")
 }
 
-func (b *bucket) laterTimelines() ([]int, error) {
+func (b *bucketStorage) exclusive() bool { return false }
+
+func (b *bucketStorage) lock() (func(), error) { return func() {}, nil }
+
+func (b *bucketStorage) sub(name string) storage {
+	return &bucketStorage{bucketClient: b.bucketClient, prefix: b.prefix + name + "/"}
+}
+
+func (b *bucketStorage) laterTimelines() ([]int, error) {
 	var names []string
 	prefix := b.prefix + timelinesDir + "/"
 	err := b.objects.List(b.ctx, prefix, func(name string, _ int64) bool {
@@ -68,8 +70,8 @@ func (b *bucket) laterTimelines() ([]int, error) {
 }
 
 // prepareWriting checks, once, that the object store enforces conditional writes, on which concurrent writers rely.
-func (b *bucket) prepareWriting() error {
-	b.published = time.Time{}
+func (b *bucketStorage) prepareWriting() error {
+	b.lastPublishedAt = time.Time{}
 	if b.probed {
 		return nil
 	}
@@ -79,8 +81,8 @@ func (b *bucket) prepareWriting() error {
 }
 
 // awaitWriteSpacing waits until the manifest may be written again.
-func (b *bucket) awaitWriteSpacing() {
-	if wait := s3.WriteSpacing - time.Since(b.published); wait > 0 {
+func (b *bucketStorage) awaitWriteSpacing() {
+	if wait := s3.WriteSpacing - time.Since(b.lastPublishedAt); wait > 0 {
 		select {
 		case <-b.ctx.Done():
 		case <-time.After(wait):
@@ -88,18 +90,18 @@ func (b *bucket) awaitWriteSpacing() {
 	}
 }
 
-func (b *bucket) manifest() (content []byte, version string, err error) {
+func (b *bucketStorage) manifest() (content []byte, version string, err error) {
 	b.awaitWriteSpacing() // waiting after the read would only give other writers time to publish
 	b.sizes = nil
 	return b.download(manifestFile)
 }
 
-func (b *bucket) manifestCopy() ([]byte, error) {
+func (b *bucketStorage) manifestCopy() ([]byte, error) {
 	content, _, err := b.download(manifestCopyFile)
 	return content, err
 }
 
-func (b *bucket) download(name string) (content []byte, version string, err error) {
+func (b *bucketStorage) download(name string) (content []byte, version string, err error) {
 	for range 3 {
 		var o *s3.Object
 		if o, err = b.objects.Get(b.ctx, b.prefix+name); err != nil {
@@ -114,7 +116,7 @@ func (b *bucket) download(name string) (content []byte, version string, err erro
 	return content, version, err
 }
 
-func (b *bucket) publish(content []byte, version string) (string, error) {
+func (b *bucketStorage) publish(content []byte, version string) (string, error) {
 	b.awaitWriteSpacing()
 	next, err := b.objects.CompareAndSwap(b.ctx, b.prefix+manifestFile, content, version)
 	if err != nil {
@@ -128,22 +130,22 @@ func (b *bucket) publish(content []byte, version string) (string, error) {
 			return "", err
 		}
 	}
-	b.published = time.Now()
+	b.lastPublishedAt = time.Now()
 	return next, nil
 }
 
-func (b *bucket) putManifestCopy(content []byte) error {
+func (b *bucketStorage) putManifestCopy(content []byte) error {
 	return b.objects.Put(b.ctx, b.prefix+manifestCopyFile, bytes.NewReader(content))
 }
 
-func (b *bucket) removeManifest() error {
+func (b *bucketStorage) removeManifest() error {
 	if err := b.remove(manifestCopyFile); err != nil {
 		return err
 	}
 	return b.remove(manifestFile)
 }
 
-func (b *bucket) open(name string) (io.ReadCloser, error) {
+func (b *bucketStorage) open(name string) (io.ReadCloser, error) {
 	o, err := b.objects.Get(b.ctx, b.prefix+name)
 	if err != nil {
 		return nil, err
@@ -151,7 +153,7 @@ func (b *bucket) open(name string) (io.ReadCloser, error) {
 	return o, nil
 }
 
-func (b *bucket) listing() (map[string]int64, error) {
+func (b *bucketStorage) listing() (map[string]int64, error) {
 	if b.sizes != nil {
 		return b.sizes, nil
 	}
@@ -169,7 +171,7 @@ func (b *bucket) listing() (map[string]int64, error) {
 	return sizes, nil
 }
 
-func (b *bucket) size(name string) (int64, error) {
+func (b *bucketStorage) size(name string) (int64, error) {
 	sizes, err := b.listing()
 	size, found := sizes[name]
 	if err == nil && !found {
@@ -178,12 +180,12 @@ func (b *bucket) size(name string) (int64, error) {
 	return size, err
 }
 
-func (b *bucket) put(name string, from io.Reader) error {
+func (b *bucketStorage) put(name string, from io.Reader) error {
 	b.sizes = nil
 	return b.objects.Put(b.ctx, b.prefix+name, from)
 }
 
-func (b *bucket) list(prefix string) (names []string, err error) {
+func (b *bucketStorage) list(prefix string) (names []string, err error) {
 	sizes, err := b.listing()
 	for name := range sizes {
 		if strings.HasPrefix(name, prefix) {
@@ -193,27 +195,27 @@ func (b *bucket) list(prefix string) (names []string, err error) {
 	return names, err
 }
 
-func (b *bucket) remove(name string) error {
+func (b *bucketStorage) remove(name string) error {
 	delete(b.sizes, name)
 	return b.objects.Remove(b.ctx, b.prefix+name)
 }
 
-func (b *bucket) abortUploads(abandoned func(name string) bool) error {
+func (b *bucketStorage) abortUploads(abandoned func(name string) bool) error {
 	return b.objects.AbortUploads(b.ctx, func(name string) bool {
 		name, inTimeline := strings.CutPrefix(name, b.prefix)
 		return inTimeline && isBackupFile(name) && abandoned(name)
 	})
 }
 
-// unreachable reports whether an error is a failed request to an object store, which says nothing about the files.
-func unreachable(dir storage, err error) bool {
+// isStoreUnreachable reports whether an error is a failed request to an object store, which says nothing about the files.
+func isStoreUnreachable(dir storage, err error) bool {
 	_, failed := errors.AsType[*fs.PathError](err)
 	return failed && !dir.exclusive()
 }
 
 // checkFree checks that a new backup may be created below the prefix, which must be empty except for uploads of
 // unfinished first backups.
-func (b *bucket) checkFree() error {
+func (b *bucketStorage) checkFree() error {
 	other := ""
 	err := b.objects.List(b.ctx, b.prefix, func(name string, _ int64) bool {
 		if name != probeFile && !(isBackupFile(name) && generationOf(name) == 1) {

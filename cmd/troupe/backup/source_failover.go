@@ -20,9 +20,9 @@ import (
 
 // newSources lists the servers to back up from: that of cfg, those of o.OtherServers, then the remaining members. It
 // assumes that the remaining members run on their own machines with the same zoo.cfg.
-func newSources(cfg *config.Config, o *Options) (all []*source, err error) {
+func newSources(cfg *config.Config, o *Options) (all []*backupSource, err error) {
 	has := func(id wire.ServerID) bool {
-		return slices.ContainsFunc(all, func(s *source) bool { return s.cfg.MyID == id })
+		return slices.ContainsFunc(all, func(s *backupSource) bool { return s.cfg.MyID == id })
 	}
 	for _, c := range append([]*config.Config{cfg}, o.OtherServers...) {
 		listed := slices.ContainsFunc(cfg.Servers, func(s serverlist.Server) bool { return s.ID == c.MyID && s.QuorumPort == c.Self().QuorumPort })
@@ -33,7 +33,7 @@ func newSources(cfg *config.Config, o *Options) (all []*source, err error) {
 		if err != nil {
 			return nil, err
 		}
-		s.remote = c != cfg && onAnotherMachine(c.Admin.Address)
+		s.isRemote = c != cfg && onAnotherMachine(c.Admin.Address)
 		all = append(all, s)
 	}
 	if !cfg.Ensemble() {
@@ -49,8 +49,8 @@ func newSources(cfg *config.Config, o *Options) (all []*source, err error) {
 		if err != nil {
 			return nil, err
 		}
-		s.remote, s.quorumAddress = true, one.QuorumAddress()
-		s.sharesPort = slices.ContainsFunc(all, func(other *source) bool { return other.url == s.url })
+		s.isRemote, s.quorumAddress = true, one.QuorumAddress()
+		s.sharesPort = slices.ContainsFunc(all, func(other *backupSource) bool { return other.url == s.url })
 		if !s.sharesPort || knowsOwnID(cfg) { // otherwise it may be one of the servers whose zoo.cfg was given
 			all = append(all, s)
 		}
@@ -110,7 +110,7 @@ func knowsOwnID(cfg *config.Config) bool {
 
 // learnID takes the server id from the admin server's response if this user cannot read the myid file. It also takes
 // the client ports from that id's server.N line.
-func (s *source) learnID(told wire.ServerID) {
+func (s *backupSource) learnID(told wire.ServerID) {
 	if knowsOwnID(s.cfg) {
 		return
 	}
@@ -123,10 +123,10 @@ func (s *source) learnID(told wire.ServerID) {
 }
 
 // name returns the server's name for messages.
-func (s *source) name() string { return fmt.Sprintf("server %d", s.cfg.MyID) }
+func (s *backupSource) name() string { return fmt.Sprintf("server %d", s.cfg.MyID) }
 
 // exposesPassword reports whether a password would be sent in clear text to an unverified listener.
-func (s *source) exposesPassword() bool {
+func (s *backupSource) exposesPassword() bool {
 	_, password, _ := strings.Cut(s.auth, " ")
 	return password != "" && !strings.HasPrefix(s.url, "https:")
 }
@@ -136,27 +136,27 @@ const checkTimeout = 30 * time.Second
 
 // connect verifies that the right server answers, and has it commit a barrier. Until close, later calls return the same
 // result at once.
-func (s *source) connect(ctx context.Context, o *Options) error {
+func (s *backupSource) connect(ctx context.Context, o *Options) error {
 	if s.barrier != nil || s.connectErr != nil {
 		return s.connectErr
 	}
-	s.connectErr = s.reach(ctx)
+	s.connectErr = s.connectAdmin(ctx)
 	if s.connectErr == nil {
 		s.barrier, s.connectErr = s.commitBarrier(ctx, o)
 	}
 	return s.connectErr
 }
 
-// reach verifies that the right server answers on the admin port or, failing that, on the quorum port.
-func (s *source) reach(ctx context.Context) (err error) {
+// connectAdmin verifies that the right server answers on the admin port or, failing that, on the quorum port.
+func (s *backupSource) connectAdmin(ctx context.Context) (err error) {
 	if s.tunneled || !s.sharesPort {
-		if err = s.identify(ctx); err == nil || s.tunneled || s.quorumAddress == "" || ctx.Err() != nil {
+		if err = s.verifyIdentity(ctx); err == nil || s.tunneled || s.quorumAddress == "" || ctx.Err() != nil {
 			return err
 		}
 	}
 	tunnelErr := s.useQuorumPort()
 	if tunnelErr == nil {
-		tunnelErr = s.identify(ctx)
+		tunnelErr = s.verifyIdentity(ctx)
 	}
 	if tunnelErr != nil && err != nil {
 		return fmt.Errorf("%w; through the quorum port: %w", err, tunnelErr)
@@ -164,9 +164,9 @@ func (s *source) reach(ctx context.Context) (err error) {
 	return tunnelErr
 }
 
-// identify verifies that the right server answers at the current URL.
-func (s *source) identify(ctx context.Context) error {
-	if s.remote && s.exposesPassword() {
+// verifyIdentity verifies that the right server answers at the current URL.
+func (s *backupSource) verifyIdentity(ctx context.Context) error {
+	if s.isRemote && s.exposesPassword() {
 		return errors.New("not backing up from this server, because the admin password would be sent in clear text: " +
 			"set admin.forceHttps=true on the server")
 	}
@@ -178,7 +178,7 @@ func (s *source) identify(ctx context.Context) error {
 	return s.verifyServer(ctx)
 }
 
-func (s *source) close() {
+func (s *backupSource) close() {
 	if s.closeSession != nil {
 		s.closeSession()
 	}
@@ -189,28 +189,28 @@ func (s *source) close() {
 // tryEachServer runs the callback against one server after another, starting with that of the zoo.cfg, until it
 // succeeds. Servers whose barrier no quorum has confirmed are used only if there is no other.
 func (t *run) tryEachServer(ctx context.Context, do func(context.Context) error) error {
-	var tried failures
-	var unconfirmed []*source
-	try := func(s *source, err error) (done bool, _ error) {
+	var tried sourceFailures
+	var unconfirmed []*backupSource
+	try := func(s *backupSource, err error) (done bool, _ error) {
 		if err == nil {
-			err = t.use(ctx, s, do)
+			err = t.withServer(ctx, s, do)
 		}
 		if err == nil && len(tried) > 0 {
 			t.done.Source, t.done.FailedSources = s.name(), tried.Error()
 		}
-		tried = append(tried, failure{s, err})
+		tried = append(tried, sourceFailure{s, err})
 		return err == nil || ctx.Err() != nil || isPermanent(err), err
 	}
 	for _, s := range t.servers {
 		err := s.connect(ctx, &t.Options)
 		if err == nil && s.barrier.Unconfirmed != "" {
-			unconfirmed, tried = append(unconfirmed, s), append(tried, failure{s, s.barrier.errUnconfirmed()})
+			unconfirmed, tried = append(unconfirmed, s), append(tried, sourceFailure{s, s.barrier.errUnconfirmed()})
 		} else if done, err := try(s, err); done {
 			return err
 		}
 	}
-	if t.ensemble == nil || t.ensemble.Unconfirmed != "" {
-		slices.SortStableFunc(unconfirmed, func(a, b *source) int { return cmp.Compare(b.barrier.Zxid, a.barrier.Zxid) })
+	if t.firstBarrier == nil || t.firstBarrier.Unconfirmed != "" {
+		slices.SortStableFunc(unconfirmed, func(a, b *backupSource) int { return cmp.Compare(b.barrier.Zxid, a.barrier.Zxid) })
 		for _, s := range unconfirmed {
 			if done, err := try(s, nil); done {
 				return err
@@ -223,15 +223,15 @@ func (t *run) tryEachServer(ctx context.Context, do func(context.Context) error)
 	return tried
 }
 
-// use runs the callback against a server, unless it belongs to another ensemble than the server that responded first.
-func (t *run) use(ctx context.Context, s *source, do func(context.Context) error) error {
-	if t.ensemble == nil {
-		t.ensemble = s.barrier
+// withServer runs the callback against a server, unless it belongs to another ensemble than the server that responded first.
+func (t *run) withServer(ctx context.Context, s *backupSource, do func(context.Context) error) error {
+	if t.firstBarrier == nil {
+		t.firstBarrier = s.barrier
 	}
-	if first, its := t.ensemble.ClusterID, s.barrier.ClusterID; first != its && first != "" && its != "" {
+	if first, its := t.firstBarrier.ClusterID, s.barrier.ClusterID; first != its && first != "" && its != "" {
 		return fmt.Errorf("the server belongs to another ensemble: its cluster id is %s, and not %s", its, first)
 	}
-	t.source = s
+	t.backupSource = s
 	return do(ctx)
 }
 
@@ -244,8 +244,8 @@ func isPermanent(err error) bool {
 
 // allLackLog reports whether an error of tryEachServer says of every server that it lacks the log.
 func allLackLog(err error) bool {
-	tried, _ := errors.AsType[failures](err)
-	return !slices.ContainsFunc(tried, func(f failure) bool {
+	tried, _ := errors.AsType[sourceFailures](err)
+	return !slices.ContainsFunc(tried, func(f sourceFailure) bool {
 		_, lacks := errors.AsType[*logGapError](f.err)
 		return !lacks
 	})
@@ -267,16 +267,16 @@ func IsAuthError(err error) bool {
 
 func (e *authError) Unwrap() error { return e.error }
 
-// failure is the error with which one server failed as a backup source.
-type failure struct {
-	*source
+// sourceFailure is the error with which one server failed as a backup source.
+type sourceFailure struct {
+	*backupSource
 	err error
 }
 
-// failures are the errors of all servers that were asked.
-type failures []failure
+// sourceFailures are the errors of all servers that were asked.
+type sourceFailures []sourceFailure
 
-func (f failures) Error() string {
+func (f sourceFailures) Error() string {
 	all := make([]string, len(f))
 	for i, one := range f {
 		all[i] = one.name() + ": " + one.err.Error()
@@ -285,7 +285,7 @@ func (f failures) Error() string {
 }
 
 // Unwrap is for errors.Is and errors.As.
-func (f failures) Unwrap() []error {
+func (f sourceFailures) Unwrap() []error {
 	all := make([]error, len(f))
 	for i := range f {
 		all[i] = f[i].err

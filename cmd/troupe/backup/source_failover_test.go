@@ -17,7 +17,7 @@ import (
 
 // fakeSource returns a backup source whose fake admin server gives the given answers. An answer "ZXID has DATA" is a
 // snapshot; with " and more" appended, the connection breaks before the snapshot is complete.
-func fakeSource(t *testing.T, answers map[string]string) *source {
+func fakeSource(t *testing.T, answers map[string]string) *backupSource {
 	t.Helper()
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		answer, there := answers[strings.TrimPrefix(r.URL.Path, "/")]
@@ -33,7 +33,7 @@ func fakeSource(t *testing.T, answers map[string]string) *source {
 		fmt.Fprint(w, answer)
 	}))
 	t.Cleanup(server.Close)
-	return &source{cfg: &config.Config{ClientPort: 2181}, url: server.URL, auth: "ip"}
+	return &backupSource{cfg: &config.Config{ClientPort: 2181}, url: server.URL, auth: "ip"}
 }
 
 const confirmedBarrier, unconfirmedBarrier = `{"zxid":"0x7","time_ms":1}`, `{"zxid":"0x5","time_ms":1,"unconfirmed":"no leader"}`
@@ -43,18 +43,18 @@ const confirmedBarrier, unconfirmedBarrier = `{"zxid":"0x7","time_ms":1}`, `{"zx
 func TestFailover_UsesUnconfirmedServerOnlyIfThereIsNoOther(t *testing.T) {
 	behind := fakeSource(t, map[string]string{"configuration": `{"client_port":2181}`, "backup_barrier": unconfirmedBarrier})
 	current := fakeSource(t, map[string]string{"configuration": `{"client_port":2181}`, "backup_barrier": confirmedBarrier})
-	k := &run{servers: []*source{behind, current}}
-	var asked []*source
+	k := &run{servers: []*backupSource{behind, current}}
+	var asked []*backupSource
 	log := func(context.Context) error {
-		asked = append(asked, k.source)
+		asked = append(asked, k.backupSource)
 		return &logGapError{why: "it is gone"}
 	}
 	err := k.tryEachServer(t.Context(), log)
-	if _, gone := errors.AsType[*logGapError](err); !gone || allLackLog(err) || !slices.Equal(asked, []*source{current}) {
+	if _, gone := errors.AsType[*logGapError](err); !gone || allLackLog(err) || !slices.Equal(asked, []*backupSource{current}) {
 		t.Errorf("got %v after asking %d servers; want a gap that is not certain, from the confirmed server alone", err, len(asked))
 	}
-	k = &run{servers: []*source{behind, fakeSource(t, nil)}}
-	if err := k.tryEachServer(t.Context(), func(context.Context) error { return nil }); err != nil || k.source != behind {
+	k = &run{servers: []*backupSource{behind, fakeSource(t, nil)}}
+	if err := k.tryEachServer(t.Context(), func(context.Context) error { return nil }); err != nil || k.backupSource != behind {
 		t.Errorf("without a confirmed server: got %v, want the unconfirmed one to be used", err)
 	}
 }
@@ -67,7 +67,7 @@ func TestNewBackup_RemovesPartialSnapshot(t *testing.T) {
 	answers = map[string]string{"configuration": answers["configuration"], "voting_view": answers["voting_view"],
 		"backup_barrier": confirmedBarrier, "snapshot": "0x8 has all"}
 	to := filepath.Join(t.TempDir(), "backup")
-	if _, err := takeFrom(t.Context(), []*source{broken, fakeSource(t, answers)}, Options{Store: &Store{storage: directory(to)}}); err != nil {
+	if _, err := takeFrom(t.Context(), []*backupSource{broken, fakeSource(t, answers)}, Options{Store: &Store{storage: dirStorage(to)}}); err != nil {
 		t.Fatal(err)
 	}
 	files, err := filepath.Glob(filepath.Join(to, snapshotDir, "*"))
@@ -79,11 +79,11 @@ func TestNewBackup_RemovesPartialSnapshot(t *testing.T) {
 // Two first backups to one directory race. The slower one must leave the finished backup unchanged.
 func TestNewBackup_KeepsConcurrentlyCompletedBackup(t *testing.T) {
 	to, m := sampleBackup(t)
-	k := &run{Options: Options{Store: &Store{storage: directory(to)}}, servers: []*source{fakeSource(t, nil)}}
+	k := &run{Options: Options{Store: &Store{storage: dirStorage(to)}}, servers: []*backupSource{fakeSource(t, nil)}}
 	if err := k.createDirectory(t.Context()); !errors.Is(err, errConflict) {
 		t.Errorf("got %v, want a conflict", err)
 	}
-	if _, _, err := m.rebuild(directory(to), m.Zxid); err != nil {
+	if _, _, err := m.rebuild(dirStorage(to), m.Zxid); err != nil {
 		t.Error(err)
 	}
 }
@@ -133,16 +133,16 @@ func TestFailover_SendsNoCleartextPasswordToRemoteServer(t *testing.T) {
 		fmt.Fprint(w, `{"server_id":1,"client_port":2181,"unconfirmed":"no leader"}`)
 	}))
 	defer server.Close()
-	at := func(host string) *source {
-		return &source{cfg: &config.Config{ClientPort: 2181, Admin: config.Admin{Address: host}}, url: server.URL, auth: "digest super:secret"}
+	at := func(host string) *backupSource {
+		return &backupSource{cfg: &config.Config{ClientPort: 2181, Admin: config.Admin{Address: host}}, url: server.URL, auth: "digest super:secret"}
 	}
 	own, other := at("zk1.example"), at("zk2.example")
-	other.remote = true
-	for _, servers := range [][]*source{{own}, {own, other}} {
+	other.isRemote = true
+	for _, servers := range [][]*backupSource{{own}, {own, other}} {
 		own.close()
 		k := &run{servers: servers}
-		var asked []*source
-		err := k.tryEachServer(t.Context(), func(context.Context) error { asked = append(asked, k.source); return nil })
+		var asked []*backupSource
+		err := k.tryEachServer(t.Context(), func(context.Context) error { asked = append(asked, k.backupSource); return nil })
 		if err != nil || len(asked) != 1 || asked[0] != own || other.barrier != nil {
 			t.Errorf("with %d servers: error %v, asked %v; want only the zoo.cfg's own server asked", len(servers), err, asked)
 		}
@@ -161,7 +161,7 @@ func TestNewSources_RemoteServersGetNoCleartextPassword(t *testing.T) {
 		t.Fatalf("got %v, %v, want three sources", all, err)
 	}
 	for i, want := range []bool{false, true, false} {
-		if got := all[i].remote && all[i].exposesPassword(); got != want {
+		if got := all[i].isRemote && all[i].exposesPassword(); got != want {
 			t.Errorf("server %d: does not get the password: %v", i+1, got)
 		}
 	}

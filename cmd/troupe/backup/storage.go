@@ -97,17 +97,17 @@ func Open(ctx context.Context, location string, o s3.Options) (*Store, error) {
 		return nil, err
 	}
 	if !IsURL(location) {
-		return &Store{storage: directory(location)}, nil
+		return &Store{storage: dirStorage(location)}, nil
 	}
 	b, err := s3.Open(location, o)
 	if err != nil {
 		return nil, err
 	}
-	return &Store{storage: &bucket{bucketClient: &bucketClient{objects: b, ctx: ctx}}}, nil
+	return &Store{storage: &bucketStorage{bucketClient: &bucketClient{objects: b, ctx: ctx}}}, nil
 }
 
-// meter returns the progress meter of a storage; it may be nil.
-func meter(p storage) *progress.Meter {
+// progressOf returns the progress meter of a storage; it may be nil.
+func progressOf(p storage) *progress.Meter {
 	if s, ok := p.(*Store); ok {
 		return s.Progress
 	}
@@ -117,12 +117,12 @@ func meter(p storage) *progress.Meter {
 // putFile writes a file of a backup, and returns its manifest entry.
 func putFile(to storage, name string, from io.Reader) (FileEntry, error) {
 	h, all := sha256.New(), &io.LimitedReader{R: from, N: math.MaxInt64} // N counts down from MaxInt64, which yields the number of bytes copied
-	err := to.put(name, io.TeeReader(all, io.MultiWriter(h, meter(to))))
+	err := to.put(name, io.TeeReader(all, io.MultiWriter(h, progressOf(to))))
 	return FileEntry{File: name, Bytes: math.MaxInt64 - all.N, SHA256: hex.EncodeToString(h.Sum(nil))}, err
 }
 
-// incomplete returns the error for a copy that ended early. An error of the backup's own storage is returned as it is.
-func incomplete(what string, err error) error {
+// incompleteError returns the error for a copy that ended early. An error of the backup's own storage is returned as it is.
+func incompleteError(what string, err error) error {
 	if disk := new(fs.PathError); errors.As(err, &disk) {
 		return err
 	}
@@ -135,13 +135,13 @@ func incomplete(what string, err error) error {
 func (p *FileEntry) read(dir storage, use func(io.Reader) error) (err error) {
 	f, err := dir.open(p.File)
 	if errors.Is(err, fs.ErrNotExist) {
-		return &missing{damaged(dir, "%s is missing", p.File)}
+		return &missingFileError{damagedError(dir, "%s is missing", p.File)}
 	}
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, f.Close()) }()
-	in := &checksumReader{from: f, hash: sha256.New()}
+	in := &checksumReader{source: f, hash: sha256.New()}
 	if local, ok := f.(io.Seeker); ok {
 		if err := p.check(dir, in); err != nil {
 			return err
@@ -149,9 +149,9 @@ func (p *FileEntry) read(dir storage, use func(io.Reader) error) (err error) {
 		if _, err := local.Seek(0, io.SeekStart); err != nil {
 			return err
 		}
-		return use(io.TeeReader(f, meter(dir)))
+		return use(io.TeeReader(f, progressOf(dir)))
 	}
-	if err = use(io.TeeReader(in, meter(dir))); in.failed != nil {
+	if err = use(io.TeeReader(in, progressOf(dir))); in.failed != nil {
 		return in.failed // the callback may have mistaken the I/O error for damage
 	}
 	if bad := p.check(dir, in); bad != nil {
@@ -160,10 +160,10 @@ func (p *FileEntry) read(dir storage, use func(io.Reader) error) (err error) {
 	return err
 }
 
-// missing is the error for a file that the manifest lists, and that does not exist.
-type missing struct{ error }
+// missingFileError is the error for a file that the manifest lists, and that does not exist.
+type missingFileError struct{ error }
 
-func (e *missing) Unwrap() error { return e.error }
+func (e *missingFileError) Unwrap() error { return e.error }
 
 // check reads the rest of a file, and compares it with the manifest.
 func (p *FileEntry) check(dir storage, in *checksumReader) error {
@@ -171,23 +171,23 @@ func (p *FileEntry) check(dir storage, in *checksumReader) error {
 	case err != nil:
 		return err
 	case in.bytes != p.Bytes:
-		return damaged(dir, "%s has %d bytes, but the backup's manifest lists %d", p.File, in.bytes, p.Bytes)
+		return damagedError(dir, "%s has %d bytes, but the backup's manifest lists %d", p.File, in.bytes, p.Bytes)
 	case hex.EncodeToString(in.hash.Sum(nil)) != p.SHA256:
-		return damaged(dir, "%s does not match its checksum", p.File)
+		return damagedError(dir, "%s does not match its checksum", p.File)
 	}
 	return nil
 }
 
 // checksumReader computes the size and SHA-256 of what is read through it.
 type checksumReader struct {
-	from   io.Reader
+	source io.Reader
 	hash   hash.Hash
 	bytes  int64
 	failed error
 }
 
 func (c *checksumReader) Read(b []byte) (int, error) {
-	n, err := c.from.Read(b)
+	n, err := c.source.Read(b)
 	c.hash.Write(b[:n])
 	c.bytes += int64(n)
 	if err != nil && err != io.EOF {

@@ -76,9 +76,9 @@ type Result struct {
 
 // writerState is what a continuous backup remembers from one backup to the next.
 type writerState struct {
-	coveredUntil time.Time            // the end of the ensemble's timeline when it was last read
-	tidied       time.Time            // when the other timelines were last looked after
-	unrelated    map[string]time.Time // see unrelatedRecheck
+	coveredUntil      time.Time            // the end of the ensemble's timeline when it was last read
+	lastMaintenanceAt time.Time            // when the other timelines were last looked after
+	unrelated         map[string]time.Time // see unrelatedRecheck
 }
 
 func (w *writerState) rememberUnrelated(pair string) {
@@ -91,21 +91,21 @@ func (w *writerState) rememberUnrelated(pair string) {
 // run holds the state of one call of TakeBackup.
 type run struct {
 	Options
-	servers  []*source
-	*source               // the server from which data are being copied
-	ensemble *barrier     // the barrier of the first server that has responded in this attempt
-	diverged map[int]bool // the timelines whose last transaction the servers' WAL contradicts
-	gapSeen  time.Time    // when this run first found that the reachable servers lack the log
+	servers       []*backupSource
+	*backupSource              // the server from which data are being copied
+	firstBarrier  *barrier     // the barrier of the first server that has responded in this attempt
+	diverged      map[int]bool // the timelines whose last transaction the servers' WAL contradicts
+	gapSeen       time.Time    // when this run first found that the reachable servers lack the log
 
-	number int       // the timeline that is being written
-	dir    storage   // its files
-	m      *Manifest // its manifest
+	timelineNumber int       // the timeline that is being written
+	dir            storage   // its files
+	manifest       *Manifest // its manifest
 
-	snapshot        *copiedSnapshot // copied but not published yet; kept from one attempt to the next
-	snapshotsCopied int
-	reserved        string   // suffix of this run's reservation for a snapshot; "" if it has none
-	reservedIn      timeline // the timeline of that reservation
-	done            Result
+	snapshot          *copiedSnapshot // copied but not published yet; kept from one attempt to the next
+	snapshotsCopied   int
+	reservationSuffix string   // suffix of this run's reservation for a snapshot; "" if it has none
+	reservedIn        timeline // the timeline of that reservation
+	done              Result
 }
 
 // TakeBackup backs up the ensemble of cfg. The first backup to a location copies a snapshot, and later ones add the
@@ -113,14 +113,14 @@ type run struct {
 // existing backup intact.
 func TakeBackup(ctx context.Context, cfg *config.Config, o Options) (*Result, error) {
 	if o.Store == nil {
-		o.Store = &Store{storage: directory(o.Destination)}
+		o.Store = &Store{storage: dirStorage(o.Destination)}
 	}
-	if d, ok := o.Store.storage.(directory); ok {
+	if d, ok := o.Store.storage.(dirStorage); ok {
 		path, err := filepath.Abs(string(d))
 		if err != nil {
 			return nil, err
 		}
-		o.Store.storage = directory(path)
+		o.Store.storage = dirStorage(path)
 	}
 	servers, err := newSources(cfg, &o)
 	if err != nil {
@@ -129,7 +129,7 @@ func TakeBackup(ctx context.Context, cfg *config.Config, o Options) (*Result, er
 	return takeFrom(ctx, servers, o)
 }
 
-func takeFrom(ctx context.Context, servers []*source, o Options) (*Result, error) {
+func takeFrom(ctx context.Context, servers []*backupSource, o Options) (*Result, error) {
 	t := &run{Options: o, servers: servers, diverged: make(map[int]bool)}
 	defer t.close()
 	defer o.Store.Progress.Stop()
@@ -147,7 +147,7 @@ func takeFrom(ctx context.Context, servers []*source, o Options) (*Result, error
 }
 
 func (t *run) close() {
-	t.ensemble = nil
+	t.firstBarrier = nil
 	for _, s := range t.servers {
 		s.close()
 	}
@@ -215,14 +215,14 @@ func (t *run) attempt(ctx context.Context) error {
 		return err
 	}
 	defer unlock()
-	t.number, t.dir, t.m = line.number, line.dir, line.m
-	if t.m.State == stateActive {
-		t.Store.writer.coveredUntil = t.m.Time
+	t.timelineNumber, t.dir, t.manifest = line.number, line.dir, line.m
+	if t.manifest.State == stateActive {
+		t.Store.writer.coveredUntil = t.manifest.Time
 	}
 	if err := t.prepareTimeline(); err != nil {
 		return err
 	}
-	mergeSuffix, err := t.advance(ctx)
+	mergeSuffix, err := t.addIncrement(ctx)
 	if err != nil {
 		return t.cleanUpAfter(err)
 	}
@@ -241,7 +241,7 @@ func (t *run) errIncomplete() error {
 		others = ". The servers that were tried: " + t.done.FailedSources
 	}
 	return fmt.Errorf("the backup is not current: %w. It has the writes until %s, zxid %v%s",
-		t.barrier.errUnconfirmed(), form(t.done.Time), t.done.Zxid, others)
+		t.barrier.errUnconfirmed(), formatTime(t.done.Time), t.done.Zxid, others)
 }
 
 // lock excludes other writers from a timeline in a directory, and returns errConflict if one has changed the manifest
@@ -267,21 +267,21 @@ func (l timeline) lock() (unlock func(), err error) {
 
 // prepareTimeline publishes a rebuilt manifest, and removes what earlier backups have left behind.
 func (t *run) prepareTimeline() error {
-	if why := t.m.rebuiltBecause; why != "" {
-		if err := t.m.store(t.dir); err != nil {
+	if why := t.manifest.rebuiltBecause; why != "" {
+		if err := t.manifest.store(t.dir); err != nil {
 			return err
 		}
 		t.done.RebuiltBecause = why
 	}
 	if t.dir.exclusive() {
-		return t.m.clear(t.dir)
+		return t.manifest.removeUnlisted(t.dir)
 	}
-	if t.m.Generation > 0 || t.m.State == stateActive {
-		if err := t.m.removeLeftovers(t.dir, maxLeftovers); err != nil && !errors.Is(err, errCleanup) { // compactAndClean reports that
+	if t.manifest.Generation > 0 || t.manifest.State == stateActive {
+		if err := t.manifest.removeLeftovers(t.dir, maxLeftovers); err != nil && !errors.Is(err, errCleanup) { // compactAndClean reports that
 			return err
 		}
 	}
-	t.m.expireReservations(t.ensemble.leaderNow(), t.reserved)
+	t.manifest.expireReservations(t.firstBarrier.leaderNow(), t.reservationSuffix)
 	return nil
 }
 
@@ -298,7 +298,7 @@ func (t *run) cleanUpAfter(err error) error {
 	if m.State == stateActive {
 		err = fmt.Errorf("%w; the existing backup is unchanged, and ends at zxid %v", err, m.Zxid)
 	}
-	return errors.Join(err, m.clear(t.dir))
+	return errors.Join(err, m.removeUnlisted(t.dir))
 }
 
 // maxUnmergedLogs is the number of logs from which even one-off backups to a directory are merged. Up to that, the
@@ -308,7 +308,7 @@ const maxUnmergedLogs = 10_000
 // publish applies retention, and publishes the manifest. If logs are due to be merged, it reserves that work, and
 // returns the suffix for the merged file's name.
 func (t *run) publish() (mergeSuffix string, err error) {
-	m, b := t.m, t.barrier
+	m, b := t.manifest, t.barrier
 	if b.Unconfirmed == "" {
 		t.prune(t.retentionTime())
 		m.LeaderAheadMillis = b.leaderAhead.Milliseconds()
@@ -318,14 +318,14 @@ func (t *run) publish() (mergeSuffix string, err error) {
 		m.IntervalMillis, m.RetentionMillis = t.Interval.Milliseconds(), t.Retention.Milliseconds()
 	}
 	merges := t.Interval > 0 || !t.dir.exclusive() || len(m.Logs) > maxUnmergedLogs
-	if first, end := m.mergeable(); merges && first < end && (t.dir.exclusive() || !m.isReserved(workMerge)) {
-		mergeSuffix = m.reserve(workMerge, b.leaderNow(), t.lease(workMerge))
+	if first, end := m.mergeableRun(); merges && first < end && (t.dir.exclusive() || !m.isReserved(workMerge)) {
+		mergeSuffix = m.reserve(workMerge, b.leaderNow(), t.leaseDuration(workMerge))
 	}
 	if err := m.store(t.dir); err != nil {
 		return "", err
 	}
-	t.snapshot, t.reserved = nil, ""
-	t.done.Zxid, t.done.Time, t.done.Timeline, t.done.LocalClockAhead = m.Zxid, m.Time, t.number, -b.leaderAhead
+	t.snapshot, t.reservationSuffix = nil, ""
+	t.done.Zxid, t.done.Time, t.done.Timeline, t.done.LocalClockAhead = m.Zxid, m.Time, t.timelineNumber, -b.leaderAhead
 	return mergeSuffix, nil
 }
 
@@ -334,16 +334,16 @@ func (t *run) compactAndClean(mergeSuffix string) {
 	var mergeErr error
 	if mergeSuffix != "" {
 		var current *Manifest
-		current, t.done.MergedLogs, mergeErr = t.m.compact(t.dir, mergeSuffix)
+		current, t.done.MergedLogs, mergeErr = t.manifest.compact(t.dir, mergeSuffix)
 		if current == nil { // the merged file may have been published, so t.m must not decide what is garbage
 			t.done.CleanupErr = mergeErr
 			return
 		}
-		t.m = current
+		t.manifest = current
 	}
-	err := errors.Join(t.m.storeCopy(t.dir), t.m.clear(t.dir))
+	err := errors.Join(t.manifest.storeCopy(t.dir), t.manifest.removeUnlisted(t.dir))
 	if t.done.CopiedSnapshot || mergeSuffix != "" {
-		err = errors.Join(err, t.dir.abortUploads(t.m.isGarbage(t.dir)))
+		err = errors.Join(err, t.dir.abortUploads(t.manifest.isGarbage(t.dir)))
 	}
 	t.done.CleanupErr = errors.Join(mergeErr, err)
 }

@@ -146,10 +146,10 @@ func (m *Manifest) spans(at RecoveryTarget) bool {
 }
 
 // firstTime returns the time of the oldest state in a timeline.
-func (m *Manifest) firstTime() time.Time { return m.Snapshots[0].newest() }
+func (m *Manifest) firstTime() time.Time { return m.Snapshots[0].lastWriteTime() }
 
-// began returns the earliest time at which a timeline's ensemble is known to have served.
-func (m *Manifest) began() time.Time {
+// earliestAliveAt returns the earliest time at which a timeline's ensemble is known to have served.
+func (m *Manifest) earliestAliveAt() time.Time {
 	if m.Began.IsZero() {
 		return m.firstTime()
 	}
@@ -157,7 +157,9 @@ func (m *Manifest) began() time.Time {
 }
 
 // aliveTogether reports whether the ensembles of two timelines have served at the same time.
-func aliveTogether(a, b *Manifest) bool { return a.began().Before(b.Time) && b.began().Before(a.Time) }
+func aliveTogether(a, b *Manifest) bool {
+	return a.earliestAliveAt().Before(b.Time) && b.earliestAliveAt().Before(a.Time)
+}
 
 // anyAliveTogether reports whether a timeline was alive together with one of the others.
 func anyAliveTogether(l timeline, all []timeline) bool {
@@ -201,7 +203,7 @@ func (l timeline) summary() TimelineSummary {
 }
 
 func (s TimelineSummary) String() string {
-	text := fmt.Sprintf("%s to %s", form(s.From.Time), form(s.To.Time))
+	text := fmt.Sprintf("%s to %s", formatTime(s.From.Time), formatTime(s.To.Time))
 	if s.Parent != 0 {
 		text += fmt.Sprintf(", descends from timeline %d", s.Parent)
 	}

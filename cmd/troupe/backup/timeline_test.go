@@ -60,7 +60,7 @@ func TestRetention_OtherTimelineExpiresByTheLongerPeriod(t *testing.T) {
 		"this one keeps everything":        {0, 90 * day, 2 * day, 90 * day, false},
 		"the other one has ended recently": {2 * day, 90 * day, 2 * day, day, false},
 	} {
-		k := &run{Options: Options{Retention: c.ownKeep}, m: &Manifest{Began: now.Add(-c.ownAge)}}
+		k := &run{Options: Options{Retention: c.ownKeep}, manifest: &Manifest{Began: now.Add(-c.ownAge)}}
 		other := &Manifest{ClusterID: "other", Time: now.Add(-c.otherEnded), RetentionMillis: c.otherKeep.Milliseconds(), IntervalMillis: 20_000}
 		if got := k.hasExpired(other, now); got != c.want {
 			t.Errorf("%s: expired = %t, want %t", name, got, c.want)
@@ -82,7 +82,7 @@ func TestFindTime_LeadersClockJumpCutsNoRestoreShort(t *testing.T) {
 		"nine hours ahead before a gap":  {[]int{1, 2, 543, 0, 20, 21}, 0, 10, "clock has jumped"},
 		"only the writer's clock is off": {[]int{1, 2, 3, 4}, 540, 2, "0x3"},
 	} {
-		dir := directory(t.TempDir())
+		dir := dirStorage(t.TempDir())
 		m := &Manifest{Snapshots: []SnapshotFile{{Zxid: 1, Time: atMinute(0)}}, LeaderAheadMillis: int64(c.leaderAhead) * 60_000}
 		for i, minute := range c.minutes {
 			m.Zxid, m.Time = Zxid(i+2), atMinute(minute)
@@ -103,7 +103,7 @@ func TestFindTime_LeadersClockJumpCutsNoRestoreShort(t *testing.T) {
 
 // The sample has a timeline that has expired, two with data, and one whose first snapshot was never completed.
 func TestTimelines_SampleIsRead(t *testing.T) {
-	store := &Store{storage: directory("testdata/format4")}
+	store := &Store{storage: dirStorage("testdata/format4")}
 	r, err := store.Verify()
 	if err != nil || len(r.Timelines) != 2 || r.Timelines[1].Parent != 2 || len(r.DamagedFiles) > 0 || r.Replay.MatchedDigests != r.Snapshots+r.Logs {
 		t.Fatalf("got %+v, %v; want timelines 2 and 3 with matching digests", r, err)

@@ -20,7 +20,7 @@ import (
 
 // undoesUnserved reports whether this restore reverts an earlier one whose data this ensemble member has never served.
 // The source must be the directory that the earlier restore moved aside.
-func (r *restore) undoesUnserved() bool {
+func (r *restoreRun) undoesUnserved() bool {
 	name := r.existingData.unusedRestore.ReplacedDataDir
 	return r.cfg.Ensemble() && r.fromOwnData() && name == filepath.Base(filepath.Clean(r.dir)) &&
 		!slices.ContainsFunc(datadir.Dirs(r.cfg), func(dir string) bool { return !exists(filepath.Join(dir, name)) })
@@ -28,7 +28,7 @@ func (r *restore) undoesUnserved() bool {
 
 // stageCopy copies the files that an earlier restore moved aside to the staging directories. It must not move them,
 // because the staging directories are deleted after a crash.
-func (r *restore) stageCopy(previous *takeover.RestoredTree) error {
+func (r *restoreRun) stageCopy(previous *takeover.RestoredTree) error {
 	r.done.Znodes, r.done.ServerID = previous.Restorer.TreeAt(previous.Zxid).Counts().Nodes, r.movedData.identity.ServerID
 	for _, dir := range datadir.Dirs(r.cfg) {
 		if err := copyTree(filepath.Join(dir, r.existingData.unusedRestore.ReplacedDataDir), filepath.Join(dir, datadir.StagingDir, "troupe")); err != nil {

@@ -56,8 +56,8 @@ type ReplayStats struct {
 	Digest string `json:"digest"`
 }
 
-// damage maps the name of each unusable backup file to the reason.
-type damage map[string]string
+// damagedFiles maps the name of each unusable backup file to the reason.
+type damagedFiles map[string]string
 
 // listTimeline is ListRanges for one timeline.
 func (s *Store) listTimeline() (*Report, error) {
@@ -69,12 +69,12 @@ func (s *Store) listTimeline() (*Report, error) {
 }
 
 // survey returns the manifest, and the files that are missing or have the wrong size.
-func (s *Store) survey() (m *Manifest, bad damage, err error) {
+func (s *Store) survey() (m *Manifest, bad damagedFiles, err error) {
 	for range 5 {
 		if m, err = read(s); err != nil {
 			return nil, nil, err
 		}
-		bad = make(damage)
+		bad = make(damagedFiles)
 		for _, p := range m.files() {
 			err := p.checkSize(s)
 			if _, failed := errors.AsType[*fs.PathError](err); failed {
@@ -89,14 +89,14 @@ func (s *Store) survey() (m *Manifest, bad damage, err error) {
 				bad[l.File] = l.File + " does not match its checksum"
 			}
 		}
-		if len(bad) == 0 || !m.superseded(s) { // otherwise retry: a concurrent backup may have merged and removed the missing files
+		if len(bad) == 0 || !m.isSuperseded(s) { // otherwise retry: a concurrent backup may have merged and removed the missing files
 			break
 		}
 	}
 	return m, bad, nil
 }
 
-func (m *Manifest) report(dir storage, bad damage) *Report {
+func (m *Manifest) report(dir storage, bad damagedFiles) *Report {
 	r := &Report{Location: dir.String(), Format: m.Format, Snapshots: len(m.Snapshots), Logs: len(m.Logs), Bytes: m.bytes(0, m.Zxid),
 		RestorableRanges: []ZxidRange{}, Gaps: []ZxidRange{}, DamagedFiles: []string{}}
 	if m.rebuiltBecause != "" {
@@ -110,14 +110,14 @@ func (m *Manifest) report(dir storage, bad damage) *Report {
 	usable := &Manifest{Zxid: m.Zxid, Time: m.Time,
 		Snapshots: slices.DeleteFunc(slices.Clone(m.Snapshots), func(s SnapshotFile) bool { return bad[s.File] != "" }),
 		Logs:      slices.DeleteFunc(slices.Clone(m.Logs), func(l LogFile) bool { return bad[l.File] != "" })}
-	at := RestorePoint{m.Snapshots[0].Zxid, m.Snapshots[0].newest().UTC()}
+	at := RestorePoint{m.Snapshots[0].Zxid, m.Snapshots[0].lastWriteTime().UTC()}
 	gap := func(to RestorePoint) {
 		if to.Zxid > at.Zxid {
-			r.Gaps = append(r.Gaps, ZxidRange{From: at, To: to, GapReason: m.whyGap(at.Zxid, to.Zxid, bad)})
+			r.Gaps = append(r.Gaps, ZxidRange{From: at, To: to, GapReason: m.gapCause(at.Zxid, to.Zxid, bad)})
 		}
 	}
 	for _, s := range usable.restorableRanges() {
-		from := RestorePoint{s.Zxid, s.newest().UTC()}
+		from := RestorePoint{s.Zxid, s.lastWriteTime().UTC()}
 		gap(from)
 		at = RestorePoint{s.end, slices.MaxFunc([]time.Time{s.until, from.Time}, time.Time.Compare).UTC()}
 		r.RestorableRanges = append(r.RestorableRanges, ZxidRange{From: from, To: at})
@@ -126,7 +126,7 @@ func (m *Manifest) report(dir storage, bad damage) *Report {
 	return r
 }
 
-func (m *Manifest) whyGap(after, before Zxid, bad damage) string {
+func (m *Manifest) gapCause(after, before Zxid, bad damagedFiles) string {
 	for _, s := range m.Snapshots {
 		if bad[s.File] != "" && after == s.Zxid {
 			return bad[s.File]
@@ -156,7 +156,7 @@ func (s *Store) verifyTimeline() (*Report, error) {
 
 // outdated reports whether the current manifest no longer lists one of the files. That happens when a concurrent
 // backup's retention removes a file during the replay, which is not damage.
-func (d damage) outdated(dir storage) bool {
+func (d damagedFiles) outdated(dir storage) bool {
 	if len(d) == 0 {
 		return false
 	}
@@ -165,10 +165,10 @@ func (d damage) outdated(dir storage) bool {
 }
 
 // verify replays the files of one manifest, and adds the damaged ones to bad.
-func (s *Store) verify(m *Manifest, bad damage) (*Report, error) {
+func (s *Store) verify(m *Manifest, bad damagedFiles) (*Report, error) {
 	s.Progress.Start("Verifying", m.bytes(0, m.Zxid), progress.UnitBytes)
 	defer s.Progress.Stop()
-	v := &verifier{dir: s, bad: bad}
+	v := &verifier{dir: s, damaged: bad}
 	for i := range m.Snapshots {
 		upto := m.Zxid
 		if i+1 < len(m.Snapshots) {
@@ -192,9 +192,9 @@ func (s *Store) verify(m *Manifest, bad damage) (*Report, error) {
 
 type verifier struct {
 	ReplayStats
-	dir  storage
-	bad  damage
-	tree *znode.Tree // nil after damage, until the next snapshot
+	dir     storage
+	damaged damagedFiles
+	tree    *znode.Tree // nil after damage, until the next snapshot
 }
 
 // snapshot verifies a snapshot, and continues the replay from its tree. If the snapshot is damaged, the replay
@@ -210,18 +210,18 @@ func (v *verifier) snapshot(s *SnapshotFile) error {
 			v.tree = tree
 		}
 	}
-	return v.note(s.File, err)
+	return v.recordDamage(s.File, err)
 }
 
 func (v *verifier) log(l *LogFile, upto Zxid) error {
 	if v.tree == nil || Zxid(v.tree.AppliedZxid()) < l.AfterZxid {
-		return v.note(l.File, l.each(v.dir, 0, func(*schema.Record) error { return nil }))
+		return v.recordDamage(l.File, l.forEachRecord(v.dir, 0, func(*schema.Record) error { return nil }))
 	}
-	err := l.each(v.dir, v.tree.AppliedZxid(), func(r *schema.Record) error {
+	err := l.forEachRecord(v.dir, v.tree.AppliedZxid(), func(r *schema.Record) error {
 		if Zxid(r.Zxid) > upto {
 			return errStopReading
 		}
-		perform(v.tree, r)
+		applyRecord(v.tree, r)
 		v.Transactions++
 		return nil
 	})
@@ -231,7 +231,7 @@ func (v *verifier) log(l *LogFile, upto Zxid) error {
 	if err != nil {
 		v.tree = nil
 	}
-	return v.note(l.File, err)
+	return v.recordDamage(l.File, err)
 }
 
 func (v *verifier) compare(tree *znode.Tree, file, recorded string) error {
@@ -248,20 +248,20 @@ func (v *verifier) compare(tree *znode.Tree, file, recorded string) error {
 	return nil
 }
 
-// note records a file as damaged if err is a damageError, and returns any other error.
-func (v *verifier) note(file string, err error) error {
+// recordDamage records a file as damaged if err is a damageError, and returns any other error.
+func (v *verifier) recordDamage(file string, err error) error {
 	d, ok := errors.AsType[*damageError](err)
 	if !ok {
 		return err
 	}
-	v.bad[file] = d.detail
+	v.damaged[file] = d.detail
 	return nil
 }
 
 func digestOf(tree *znode.Tree) string { return strconv.FormatUint(tree.DataDigest(), 16) }
 
 func errDigest(dir storage, tree *znode.Tree, file, recorded string) error {
-	return damaged(dir, "replaying %s gives the digest %s at zxid %v, but the server had %s", file, digestOf(tree), tree.AppliedZxid(), recorded)
+	return damagedError(dir, "replaying %s gives the digest %s at zxid %v, but the server had %s", file, digestOf(tree), tree.AppliedZxid(), recorded)
 }
 
 // checkDigest compares a tree with the digest that was recorded for its zxid, and reports whether there is one.
@@ -283,7 +283,7 @@ func (m *Manifest) checkDigest(dir storage, tree *znode.Tree) (verified bool, er
 	return false, errDigest(dir, tree, file, recorded)
 }
 
-func perform(tree *znode.Tree, r *schema.Record) {
+func applyRecord(tree *znode.Tree, r *schema.Record) {
 	txn, _ := znode.Evaluate(tree, r)
 	tree.ApplyTxn(r, &txn, nil)
 }

@@ -12,11 +12,11 @@ import (
 // fingerprints are hashes of client-created znodes. They show whether two trees share a znode, at 8 bytes per znode.
 type fingerprints []uint64
 
-var seed = maphash.MakeSeed()
+var fingerprintSeed = maphash.MakeSeed()
 
 // fingerprint returns the hash of a path and of the transaction that created the znode there.
 func fingerprint(path string, z *schema.Znode) uint64 {
-	return maphash.Comparable(seed, struct {
+	return maphash.Comparable(fingerprintSeed, struct {
 		path  string
 		czxid wire.Zxid
 		ctime int64

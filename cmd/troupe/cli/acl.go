@@ -8,7 +8,7 @@ import (
 )
 
 // parseACL parses an ACL of the form scheme:id:perms[,...]. Like zkCli, it skips an invalid entry with a warning.
-func (c *call) parseACL(s string) (acl []wire.ACL) {
+func (c *invocation) parseACL(s string) (acl []wire.ACL) {
 	for part := range strings.SplitSeq(s, ",") {
 		first, last := strings.IndexByte(part, ':'), strings.LastIndexByte(part, ':')
 		if first == last {

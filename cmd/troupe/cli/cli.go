@@ -21,7 +21,7 @@ import (
 // maxLineBytes limits a line of a script, which may contain a znode's data.
 const maxLineBytes = 64 << 20
 
-const long = `A shell for Troupe and every other server that speaks the ZooKeeper protocol,
+const shellHelp = `A shell for Troupe and every other server that speaks the ZooKeeper protocol,
 with the commands, flags and output of zkCli.
 
   troupe cli                                  an interactive shell
@@ -95,14 +95,14 @@ Commands:
 // New returns the command "troupe cli", which reports the root command's version as its own. If the command returns
 // ErrFailed, it has already printed the reason.
 func New() *cobra.Command {
-	var s settings
+	var s shellOptions
 	var timeout int
 	var file string
 	var login remote.Flags
 	cmd := &cobra.Command{
 		Use:   "cli [flags] [command [args...]]",
 		Short: "Run zkCli's commands, on a terminal or in a script",
-		Long:  long + usages(),
+		Long:  shellHelp + usages(),
 		Args:  cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if timeout <= 0 {
@@ -166,14 +166,14 @@ func NormalizeFlags(args []string) []string {
 
 func usages() string {
 	text := ""
-	for _, name := range names() {
+	for _, name := range commandNames() {
 		text += "  " + name + " " + commands[name].usage + "\n"
 	}
 	return text
 }
 
 // run runs the shell: interactively if input and output are a terminal, otherwise for a single command or a script.
-func run(ctx context.Context, s settings, args []string, in io.Reader, out, errs io.Writer) error {
+func run(ctx context.Context, s shellOptions, args []string, in io.Reader, out, errs io.Writer) error {
 	if ctx == nil {
 		ctx = context.Background()
 	}
@@ -183,7 +183,7 @@ func run(ctx context.Context, s settings, args []string, in io.Reader, out, errs
 	ctx, stop := signal.NotifyContext(ctx, os.Interrupt)
 	defer stop()
 	sh := newShell(s, newPrinter(out, errs), false)
-	if err := sh.begin(ctx); err != nil {
+	if err := sh.openFirstSession(ctx); err != nil {
 		return err
 	}
 	var err error
@@ -192,7 +192,7 @@ func run(ctx context.Context, s settings, args []string, in io.Reader, out, errs
 			sh.out.printError("warning: the watch ends with this command; 'troupe cli watch PATH' waits for events")
 		}
 	} else {
-		err = sh.script(ctx, in)
+		err = sh.runScript(ctx, in)
 	}
 	if end := sh.disconnect(context.WithoutCancel(ctx)); err == nil {
 		sh.warnUnclosed(end)
@@ -203,9 +203,9 @@ func run(ctx context.Context, s settings, args []string, in io.Reader, out, errs
 	return err
 }
 
-// script executes commands from the input line by line, until EOF, quit, an interrupt, or a fatal error such as an
+// runScript executes commands from the input line by line, until EOF, quit, an interrupt, or a fatal error such as an
 // unreachable server. A failed command does not stop it.
-func (s *shell) script(ctx context.Context, in io.Reader) error {
+func (s *shell) runScript(ctx context.Context, in io.Reader) error {
 	reading, cancel := context.WithCancel(ctx)
 	defer cancel()
 	input := bufio.NewScanner(in)

@@ -16,28 +16,28 @@ type command struct {
 	min, max int  // number of arguments; a max of -1 means any number
 	offline  bool // works without a connection
 	streams  bool // the command runs until it is interrupted, like watch
-	run      func(*call) error
+	run      func(*invocation) error
 }
 
-// call is one execution of a command. Session is nil for offline commands.
-type call struct {
+// invocation is one execution of a command. Session is nil for offline commands.
+type invocation struct {
 	ctx   context.Context
 	shell *shell
 	*client.Session
 	*result
-	*parsed
+	*parsedArgs
 	usage error // the error if the arguments are wrong
 }
 
 // path returns the command's first argument, and an error if that is not a valid znode path. It also sets "path" in the
 // JSON result.
-func (c *call) path() (string, error) {
-	c.field("path", c.args[0])
+func (c *invocation) path() (string, error) {
+	c.setField("path", c.args[0])
 	return c.args[0], checkPath(c.args[0])
 }
 
 // warn prints a warning on the standard error.
-func (c *call) warn(s string) { c.out.printError(s) }
+func (c *invocation) warn(s string) { c.out.printError(s) }
 
 // commands maps each name to its shell command. It is set in init, because the help command refers to it, which would
 // be an initialization cycle.
@@ -50,5 +50,5 @@ func init() {
 	}
 }
 
-// names returns the names of all commands, sorted.
-func names() []string { return slices.Sorted(maps.Keys(commands)) }
+// commandNames returns the names of all commands, sorted.
+func commandNames() []string { return slices.Sorted(maps.Keys(commands)) }

@@ -8,20 +8,20 @@ import (
 
 // decodeData returns the znode data given in a command's argument. With -b the argument is base64, which may contain
 // line breaks and may lack padding.
-func (c *call) decodeData(text string) ([]byte, error) {
-	if !c.flag('b') {
+func (c *invocation) decodeData(text string) ([]byte, error) {
+	if !c.hasFlag('b') {
 		return []byte(text), nil
 	}
 	data, err := base64.RawStdEncoding.DecodeString(strings.TrimRight(strings.Join(strings.Fields(text), ""), "="))
 	if err != nil {
-		return nil, failed("The data is not in base64: %v", err)
+		return nil, usageErrorf("The data is not in base64: %v", err)
 	}
 	return data, nil
 }
 
 // printEncoded prints a znode's data in an encoding that shows all bytes. For a znode without data it
 // encodes the text null, as zkCli does.
-func (c *call) printEncoded(b []byte, encode func([]byte) string) {
+func (c *invocation) printEncoded(b []byte, encode func([]byte) string) {
 	shown := b
 	if b == nil {
 		shown = []byte("null")
@@ -31,9 +31,9 @@ func (c *call) printEncoded(b []byte, encode func([]byte) string) {
 }
 
 const (
-	hexHead = "         +-------------------------------------------------+\n" +
-		"         |  0  1  2  3  4  5  6  7  8  9  a  b  c  d  e  f |\n" + hexRule
-	hexRule = "+--------+-------------------------------------------------+----------------+"
+	hexDumpHeader = "         +-------------------------------------------------+\n" +
+		"         |  0  1  2  3  4  5  6  7  8  9  a  b  c  d  e  f |\n" + hexDumpRule
+	hexDumpRule = "+--------+-------------------------------------------------+----------------+"
 )
 
 // hexDump formats b as zkCli does with -x: sixteen bytes a line, in hexadecimal and as text.
@@ -42,7 +42,7 @@ func hexDump(b []byte) string {
 		return ""
 	}
 	var out strings.Builder
-	out.WriteString(hexHead)
+	out.WriteString(hexDumpHeader)
 	for at := 0; at < len(b); at += 16 {
 		row := b[at:min(at+16, len(b))]
 		text := strings.Map(func(r rune) rune {
@@ -53,7 +53,7 @@ func hexDump(b []byte) string {
 		}, latin1(row))
 		fmt.Fprintf(&out, "\n|%08x| %-48s|%-16s|", at, strings.TrimSpace(fmt.Sprintf("% x", row)), text)
 	}
-	out.WriteString("\n" + hexRule)
+	out.WriteString("\n" + hexDumpRule)
 	return out.String()
 }
 

@@ -12,7 +12,7 @@ func TestBatches_DeleteallSplitsMultisByCountAndSize(t *testing.T) {
 		want                       []int
 	}{{5, 10, 2, []int{2, 2, 1}}, {4, 10, 2, []int{2, 2}}, {1000, 2000, 1000, []int{456, 456, 88}}, {2, batchBytes, 1000, []int{1, 1}}} {
 		var got []int
-		for _, b := range batches(slices.Repeat([]string{strings.Repeat("p", c.length)}, c.paths), c.maxRequests) {
+		for _, b := range deleteBatches(slices.Repeat([]string{strings.Repeat("p", c.length)}, c.paths), c.maxRequests) {
 			got = append(got, len(b))
 		}
 		if !slices.Equal(got, c.want) {

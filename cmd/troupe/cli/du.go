@@ -14,8 +14,8 @@ import (
 // duInFlight is the maximum number of outstanding reads of the du command.
 const duInFlight = 32
 
-// usage is the size of a subtree.
-type usage struct {
+// subtreeSize is the size of a subtree.
+type subtreeSize struct {
 	Path   string `json:"path"`
 	Bytes  int64  `json:"bytes"`
 	Znodes int64  `json:"znodes"`
@@ -23,7 +23,7 @@ type usage struct {
 
 // duZnode is what the du command has read of a znode.
 type duZnode struct {
-	subtree *usage // the total to which its size is added; nil for the root
+	subtree *subtreeSize // the total to which its size is added; nil for the root
 	stat    wire.Stat
 	err     error
 }
@@ -32,37 +32,37 @@ type duEntry = treewalk.Entry[duZnode]
 
 // du implements the du command, which prints the sizes of subtrees from the znodes' stats. Like du(1), it reports each
 // znode that it lacks permission to read, prints the rest, and then fails.
-func du(c *call) error {
+func du(c *invocation) error {
 	path, err := c.path()
 	if err != nil {
 		return err
 	}
-	total, subtrees, denied, err := c.measure(path)
+	total, subtrees, denied, err := c.addSubtreeSizes(path)
 	if err != nil {
 		return err
 	}
-	slices.SortFunc(subtrees, func(a, b *usage) int {
+	slices.SortFunc(subtrees, func(a, b *subtreeSize) int {
 		return cmp.Or(cmp.Compare(b.Bytes, a.Bytes), cmp.Compare(b.Znodes, a.Znodes), cmp.Compare(a.Path, b.Path))
 	})
-	if !c.flag('s') {
+	if !c.hasFlag('s') {
 		for _, u := range subtrees {
 			c.line("%d\t%d\t%s", u.Bytes, u.Znodes, u.Path)
 		}
-		c.field("subtrees", subtrees)
+		c.setField("subtrees", subtrees)
 	}
 	c.line("%d\t%d\t%s", total.Bytes, total.Znodes, total.Path)
-	c.field("bytes", total.Bytes)
-	c.field("znodes", total.Znodes)
+	c.setField("bytes", total.Bytes)
+	c.setField("znodes", total.Znodes)
 	if denied > 0 {
-		return explain(wire.NoAuth, fmt.Sprintf("%d subtree(s), which are not counted", denied))
+		return zkCliError(wire.NoAuth, fmt.Sprintf("%d subtree(s), which are not counted", denied))
 	}
 	return nil
 }
 
-// measure returns the size of the subtree at root, and those of its children's subtrees. It also counts the znodes that
+// addSubtreeSizes returns the size of the subtree at root, and those of its children's subtrees. It also counts the znodes that
 // it lacks permission to read.
-func (c *call) measure(root string) (total usage, subtrees []*usage, denied int, err error) {
-	total, subtrees = usage{Path: root}, []*usage{}
+func (c *invocation) addSubtreeSizes(root string) (total subtreeSize, subtrees []*subtreeSize, denied int, err error) {
+	total, subtrees = subtreeSize{Path: root}, []*subtreeSize{}
 	err = treewalk.Walk(&duEntry{Path: root}, duInFlight, c.readSizes, func(e *duEntry) error {
 		z := e.Value
 		if z.subtree != nil && z.subtree.Path == e.Path {
@@ -77,21 +77,21 @@ func (c *call) measure(root string) (total usage, subtrees []*usage, denied int,
 		case e.Path != root && errors.Is(z.err, wire.NoNode): // deleted meanwhile
 		case e.Path != root && errors.Is(z.err, wire.NoAuth):
 			denied++
-			c.warn(explain(z.err, e.Path).Error())
+			c.warn(zkCliError(z.err, e.Path).Error())
 		default:
-			return explain(z.err, e.Path)
+			return zkCliError(z.err, e.Path)
 		}
 		return nil
 	})
 	return total, subtrees, denied, err
 }
 
-func (u *usage) add(znode wire.Stat) {
+func (u *subtreeSize) add(znode wire.Stat) {
 	u.Bytes += int64(znode.DataLength)
 	u.Znodes++
 }
 
-func (c *call) readSizes(batch []*duEntry) error {
+func (c *invocation) readSizes(batch []*duEntry) error {
 	var reads sync.WaitGroup
 	for _, e := range batch {
 		reads.Go(func() {
@@ -101,7 +101,7 @@ func (c *call) readSizes(batch []*duEntry) error {
 				child := e.AddChild(name)
 				child.Value.subtree = e.Value.subtree
 				if child.Value.subtree == nil {
-					child.Value.subtree = &usage{Path: child.Path}
+					child.Value.subtree = &subtreeSize{Path: child.Path}
 				}
 			}
 		})

@@ -26,8 +26,8 @@ type commandError struct {
 
 func (f *commandError) Error() string { return f.text }
 
-// failed returns a usage error for a command that the shell rejects without sending it.
-func failed(format string, args ...any) error {
+// usageErrorf returns a usage error for a command that the shell rejects without sending it.
+func usageErrorf(format string, args ...any) error {
 	return &commandError{fmt.Sprintf(format, args...), remote.Usage}
 }
 
@@ -63,8 +63,8 @@ func outcomeNote(err error) string {
 
 func oneLine(err error) string { return strings.ReplaceAll(err.Error(), "\n", "; ") }
 
-// explain turns the error of a request for path into one with zkCli's text.
-func explain(err error, path string) error {
+// zkCliError turns the error of a request for path into one with zkCli's text.
+func zkCliError(err error, path string) error {
 	if err == nil {
 		return nil
 	}

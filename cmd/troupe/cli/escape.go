@@ -9,10 +9,10 @@ import (
 	"unicode/utf8"
 )
 
-// plain returns s in a form that is safe to show on a terminal, since data, names and errors may contain
+// escapeControls returns s in a form that is safe to show on a terminal, since data, names and errors may contain
 // anything. It escapes control characters, bytes that are not valid UTF-8, and characters that change the
 // direction of text.
-func plain(s string) string {
+func escapeControls(s string) string {
 	if utf8.ValidString(s) && strings.IndexFunc(s, isUnsafe) < 0 {
 		return s
 	}
@@ -76,5 +76,5 @@ func isUnsafe(r rune) bool {
 
 // EscapeForTerminal returns a server's text in a form that is safe to show on a terminal, in one line.
 func EscapeForTerminal(s string) string {
-	return plain(strings.NewReplacer("\n", "; ", "\t", " ").Replace(s))
+	return escapeControls(strings.NewReplacer("\n", "; ", "\t", " ").Replace(s))
 }

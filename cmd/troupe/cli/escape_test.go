@@ -18,11 +18,11 @@ const hostile = "a\x1b[31mb\x07\rc\x9b31md\u009b31m\u202ee\u2066f\x7f\xff"
 
 func TestEscapeForTerminal_EscapesControlCharacters(t *testing.T) {
 	const want = `a\x1b[31mb\x07\x0dc\x9b31md\x9b31m\u202ee\u2066f\x7f\xff`
-	if got := plain(hostile); got != want {
+	if got := escapeControls(hostile); got != want {
 		t.Errorf("%q, want %q", got, want)
 	}
 	for _, s := range []string{"", "two\nlines\tand a tab", "한국어 e\u0301 👩‍👩‍👧 \ufffd"} {
-		if got := plain(s); got != s {
+		if got := escapeControls(s); got != s {
 			t.Errorf("plain(%q) = %q, want it unchanged", s, got)
 		}
 	}
@@ -31,10 +31,10 @@ func TestEscapeForTerminal_EscapesControlCharacters(t *testing.T) {
 // TestPrinter_JSONIsSafeForTerminals: the output is valid JSON without characters that control a terminal.
 func TestPrinter_JSONIsSafeForTerminals(t *testing.T) {
 	var out bytes.Buffer
-	if err := newPrinter(&out, &out).object(map[string]string{"data": hostile}); err != nil {
+	if err := newPrinter(&out, &out).printJSON(map[string]string{"data": hostile}); err != nil {
 		t.Fatal(err)
 	}
-	if s := strings.TrimSuffix(out.String(), "\n"); plain(s) != s {
+	if s := strings.TrimSuffix(out.String(), "\n"); escapeControls(s) != s {
 		t.Errorf("the JSON %q has characters that control a terminal", s)
 	}
 	var back map[string]string

@@ -8,44 +8,44 @@ import (
 // flagSet describes the flags of a command.
 type flagSet struct {
 	letters   string   // one-letter flags: "sv:" means -s, and -v with a value
-	names     []string // flags with longer names, all of which have a value
+	longNames []string // flags with longer names, all of which have a value
 	exclusive bool     // at most one flag may be given
 	required  string   // if not "", at least one flag must be given; the error message quotes this text
 }
 
 func (f flagSet) has(c byte) bool { return c != ':' && strings.IndexByte(f.letters, c) >= 0 }
 
-func (f flagSet) valued(c byte) bool {
+func (f flagSet) takesValue(c byte) bool {
 	i := strings.IndexByte(f.letters, c)
 	return i >= 0 && i+1 < len(f.letters) && f.letters[i+1] == ':'
 }
 
-// parsed has the flags and the other arguments of a command.
-type parsed struct {
-	flags map[byte]string
-	named map[string]string
-	args  []string
-	last  []byte // the letters of the flags, in the order in which they were given
+// parsedArgs has the flags and the other arguments of a command.
+type parsedArgs struct {
+	flags     map[byte]string
+	longFlags map[string]string
+	args      []string
+	flagOrder []byte // the letters of the flags, in the order in which they were given
 }
 
-func (p *parsed) flag(c byte) bool { _, ok := p.flags[c]; return ok }
+func (p *parsedArgs) hasFlag(c byte) bool { _, ok := p.flags[c]; return ok }
 
 // parse parses flags as zkCli does. They may be anywhere among the arguments, and several in one
 // word. A value is in the same word or the next one. "--" ends the flags.
-func (f flagSet) parse(words []string) (*parsed, error) {
-	p := &parsed{flags: map[byte]string{}, named: map[string]string{}}
+func (f flagSet) parse(words []string) (*parsedArgs, error) {
+	p := &parsedArgs{flags: map[byte]string{}, longFlags: map[string]string{}}
 	for i := 0; i < len(words); i++ {
 		w := words[i]
 		name, value, attached := strings.Cut(strings.TrimPrefix(strings.TrimPrefix(w, "-"), "-"), "=")
 		switch {
-		case len(w) > 1 && w[0] == '-' && slices.Contains(f.names, name):
+		case len(w) > 1 && w[0] == '-' && slices.Contains(f.longNames, name):
 			if !attached {
 				if i++; i == len(words) {
-					return nil, failed("Missing argument for option: %s", name)
+					return nil, usageErrorf("Missing argument for option: %s", name)
 				}
 				value = words[i]
 			}
-			p.named[name] = value
+			p.longFlags[name] = value
 		case w == "--":
 			p.args = append(p.args, words[i+1:]...)
 			i = len(words)
@@ -60,13 +60,13 @@ func (f flagSet) parse(words []string) (*parsed, error) {
 				continue
 			}
 			if i++; i == len(words) || f.isFlag(words[i]) {
-				return nil, failed("Missing argument for option: %c", open)
+				return nil, usageErrorf("Missing argument for option: %c", open)
 			}
 			p.flags[open] = words[i]
 		}
 	}
 	if f.required != "" && len(p.flags) == 0 {
-		return nil, failed("Missing required option: %s", f.required)
+		return nil, usageErrorf("Missing required option: %s", f.required)
 	}
 	return p, nil
 }
@@ -76,18 +76,18 @@ func (f flagSet) isFlag(w string) bool { return len(w) > 1 && w[0] == '-' && f.h
 
 // parseCombined parses one word of combined flags, such as -sw. It returns the letter of a flag that takes the next
 // word as its value, or 0.
-func (f flagSet) parseCombined(p *parsed, w string) (open byte, err error) {
+func (f flagSet) parseCombined(p *parsedArgs, w string) (open byte, err error) {
 	for i := 1; i < len(w); i++ {
 		c := w[i]
 		if !f.has(c) {
-			return 0, failed("Unrecognized option: %s", w)
+			return 0, usageErrorf("Unrecognized option: %s", w)
 		}
-		if f.exclusive && len(p.last) > 0 && !slices.Contains(p.last, c) {
-			return 0, failed("The option '%c' was specified but an option from this group has already been selected: '%c'", c, p.last[0])
+		if f.exclusive && len(p.flagOrder) > 0 && !slices.Contains(p.flagOrder, c) {
+			return 0, usageErrorf("The option '%c' was specified but an option from this group has already been selected: '%c'", c, p.flagOrder[0])
 		}
-		p.last = append(p.last, c)
+		p.flagOrder = append(p.flagOrder, c)
 		p.flags[c] = ""
-		if !f.valued(c) {
+		if !f.takesValue(c) {
 			continue
 		}
 		if i+1 == len(w) {

@@ -96,7 +96,7 @@ func runOurs(t *testing.T, server, script string) printed {
 	}
 	defer in.Close()
 	var out, errs bytes.Buffer
-	s := settings{server: server, timeout: 30 * time.Second, version: "3.9.6-test"}
+	s := shellOptions{server: server, timeout: 30 * time.Second, version: "3.9.6-test"}
 	if err := run(t.Context(), s, nil, in, &out, &errs); err != nil && !errors.Is(err, ErrFailed) {
 		t.Fatal(err)
 	}

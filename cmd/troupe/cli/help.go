@@ -119,12 +119,12 @@ whoami`,
 }
 
 // help lists all commands, or explains the one that is its argument.
-func help(c *call) error {
+func help(c *invocation) error {
 	if len(c.args) > 0 {
 		return explainCommand(c, c.args[0])
 	}
 	c.line("troupe cli [--server host:port[,host:port]/chroot] [command [args]]")
-	for _, name := range names() {
+	for _, name := range commandNames() {
 		usage := strings.TrimSpace(name + " " + commands[name].usage)
 		c.line("\t%s", usage)
 		c.add("commands", usage)
@@ -132,10 +132,10 @@ func help(c *call) error {
 	return nil
 }
 
-func explainCommand(c *call, name string) error {
+func explainCommand(c *invocation, name string) error {
 	text, ok := helpTexts[name]
 	if !ok {
-		return unknown(name)
+		return unknownCommandError(name)
 	}
 	usage := strings.TrimSpace(name + " " + commands[name].usage)
 	last := strings.LastIndexByte(text, '\n')

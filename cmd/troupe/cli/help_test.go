@@ -19,7 +19,7 @@ func TestHelp_CoversEveryCommandAndFlag(t *testing.T) {
 				t.Errorf("help %s does not explain -%c", name, letter)
 			}
 		}
-		for _, long := range command.flags.names {
+		for _, long := range command.flags.longNames {
 			if !strings.Contains(text, " -"+long+" ") {
 				t.Errorf("help %s does not explain -%s", name, long)
 			}
@@ -42,7 +42,7 @@ func TestHelp_ExplainsOneCommand(t *testing.T) {
 		"help creat":  "Command not found: creat; did you mean create?\n",
 	} {
 		var out, errs bytes.Buffer
-		s := settings{server: startSmallServer(t).Addr().String(), timeout: 30 * time.Second, version: "1"}
+		s := shellOptions{server: startSmallServer(t).Addr().String(), timeout: 30 * time.Second, version: "1"}
 		err := run(t.Context(), s, strings.Fields(args), strings.NewReader(""), &out, &errs)
 		if !strings.HasSuffix(out.String()+errs.String(), want) || (err != nil) != (errs.Len() > 0) {
 			t.Errorf("%s: got stdout %q, stderr %q, error %v; want output that ends with %q", args, out.String(), errs.String(), err, want)

@@ -9,14 +9,14 @@ import (
 )
 
 // homoglyphs are Unicode characters that many fonts draw like ASCII. Each resembles the character at the same index in
-// lookLike.
+// latinLookalikes.
 const (
-	homoglyphs = "аеорсухіјѕԁԛԝһӏАВЕКМНОРСТХУІЈЅαορνικυτΑΒΕΖΗΙΚΜΝΟΡΤΥΧօսոհՕՍ−"
-	lookLike   = "aeopcyxijsdqwhlABEKMHOPCTXYIJSaopvikutABEZHIKMNOPTYXounhOU-"
+	homoglyphs      = "аеорсухіјѕԁԛԝһӏАВЕКМНОРСТХУІЈЅαορνικυτΑΒΕΖΗΙΚΜΝΟΡΤΥΧօսոհՕՍ−"
+	latinLookalikes = "aeopcyxijsdqwhlABEKMHOPCTXYIJSaopvikutABEZHIKMNOPTYXounhOU-"
 )
 
-var letters = func() map[rune]rune {
-	below, all := []rune(lookLike), map[rune]rune{}
+var homoglyphToLatin = func() map[rune]rune {
+	below, all := []rune(latinLookalikes), map[rune]rune{}
 	for i, r := range []rune(homoglyphs) {
 		all[r] = below[i]
 	}
@@ -27,8 +27,8 @@ var letters = func() map[rune]rune {
 func skeleton(name string) string {
 	return strings.TrimSpace(strings.Map(func(r rune) rune {
 		switch {
-		case letters[r] != 0:
-			return letters[r]
+		case homoglyphToLatin[r] != 0:
+			return homoglyphToLatin[r]
 		case unicode.IsSpace(r):
 			return ' '
 		case unicode.Is(unicode.Pd, r):
@@ -45,12 +45,12 @@ func skeleton(name string) string {
 func disambiguate(names []string) []string {
 	alike := map[string]int{}
 	for _, name := range names {
-		alike[skeleton(plain(name))]++
+		alike[skeleton(escapeControls(name))]++
 	}
 	shown := make([]string, len(names))
 	for i, name := range names {
 		quoted := strconv.QuoteToASCII(name)
-		if shown[i] = name; strings.Contains(name, ", ") || alike[skeleton(plain(name))] > 1 && (quoted != `"`+name+`"` || strings.TrimSpace(name) != name) {
+		if shown[i] = name; strings.Contains(name, ", ") || alike[skeleton(escapeControls(name))] > 1 && (quoted != `"`+name+`"` || strings.TrimSpace(name) != name) {
 			shown[i] = quoted
 		}
 	}

@@ -23,7 +23,7 @@ func TestHomoglyphs_OnlyAmbiguousNamesAreEscaped(t *testing.T) {
 			t.Errorf("%q is shown as %q, want %q", c.names, got, c.want)
 		}
 	}
-	if len([]rune(homoglyphs)) != len(lookLike) {
-		t.Errorf("the table has %d homoglyphs and %d ASCII counterparts, want equal numbers", len([]rune(homoglyphs)), len(lookLike))
+	if len([]rune(homoglyphs)) != len(latinLookalikes) {
+		t.Errorf("the table has %d homoglyphs and %d ASCII counterparts, want equal numbers", len([]rune(homoglyphs)), len(latinLookalikes))
 	}
 }

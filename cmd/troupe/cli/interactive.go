@@ -10,10 +10,10 @@ import (
 )
 
 // runTerminal runs the shell on a terminal.
-func runTerminal(ctx context.Context, s settings, in, out *os.File) error {
+func runTerminal(ctx context.Context, s shellOptions, in, out *os.File) error {
 	history, err := openHistory()
 	if err != nil {
-		fmt.Fprintf(out, "No history is kept: %s\n", plain(err.Error()))
+		fmt.Fprintf(out, "No history is kept: %s\n", escapeControls(err.Error()))
 	}
 	t := &terminal{in: in, out: out, history: history}
 	p := newPrinter(t, t)
@@ -21,17 +21,17 @@ func runTerminal(ctx context.Context, s settings, in, out *os.File) error {
 	sh.onState = t.redraw
 	t.complete = func(l line) line { return sh.complete(ctx, l) }
 	p.text("Connecting to " + s.server + "\nWelcome! help lists the commands, and help create explains one. Tab completes commands and paths, Ctrl-R searches the history.\n")
-	if err := sh.begin(ctx); err != nil {
+	if err := sh.openFirstSession(ctx); err != nil {
 		return errors.Join(p.flush(), err)
 	}
-	err = sh.loop(ctx, t)
+	err = sh.runInteractive(ctx, t)
 	sh.printEvents.Store(false)
 	sh.warnUnclosed(sh.disconnect(context.WithoutCancel(ctx)))
 	return err
 }
 
-// loop reads and executes lines until quit or Ctrl-D.
-func (s *shell) loop(ctx context.Context, t *terminal) error {
+// runInteractive reads and executes lines until quit or Ctrl-D.
+func (s *shell) runInteractive(ctx context.Context, t *terminal) error {
 	for !s.quit {
 		if err := s.out.flush(); err != nil {
 			return err
@@ -44,15 +44,15 @@ func (s *shell) loop(ctx context.Context, t *terminal) error {
 		if err != nil {
 			return fmt.Errorf("cannot read from the terminal: %w", err)
 		}
-		if err := s.interruptible(ctx, line); err != nil && !errors.Is(err, ErrFailed) {
+		if err := s.executeCancelable(ctx, line); err != nil && !errors.Is(err, ErrFailed) {
 			return err
 		}
 	}
 	return nil
 }
 
-// interruptible executes a line, which Ctrl-C cancels.
-func (s *shell) interruptible(ctx context.Context, line string) error {
+// executeCancelable executes a line, which Ctrl-C cancels.
+func (s *shell) executeCancelable(ctx context.Context, line string) error {
 	ctx, stop := signal.NotifyContext(ctx, os.Interrupt)
 	defer stop()
 	return s.executeLine(ctx, line)

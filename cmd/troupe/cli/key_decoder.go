@@ -13,7 +13,7 @@ const (
 	keyNone key = iota // a key that the line editor ignores
 	keyEnter
 	keyInterrupt // Ctrl-C
-	keyEnd       // Ctrl-D: deletes a character, or ends the input if the line is empty
+	keyEOF       // Ctrl-D: deletes a character, or ends the input if the line is empty
 	keyTab
 	keyLeft
 	keyRight
@@ -36,7 +36,7 @@ const (
 // controlKeys are the keys that terminals send as one control character.
 var controlKeys = map[byte]key{
 	'\r': keyEnter, '\n': keyEnter, '\t': keyTab, 0x7f: keyBackspace,
-	'A' - '@': keyHome, 'B' - '@': keyLeft, 'C' - '@': keyInterrupt, 'D' - '@': keyEnd, 'E' - '@': keyToEnd,
+	'A' - '@': keyHome, 'B' - '@': keyLeft, 'C' - '@': keyInterrupt, 'D' - '@': keyEOF, 'E' - '@': keyToEnd,
 	'F' - '@': keyRight, 'G' - '@': keyCancel, 'H' - '@': keyBackspace, 'K' - '@': keyCutAfter, 'L' - '@': keyClear,
 	'N' - '@': keyDown, 'P' - '@': keyUp, 'R' - '@': keySearch, 'U' - '@': keyCutBefore, 'W' - '@': keyCutWord,
 }
@@ -59,7 +59,7 @@ func decodeKey(typed []byte) (text string, k key, n int) {
 	}
 	switch {
 	case n > 0:
-		return typeable(string(typed[:n])), keyNone, n
+		return stripUntypeable(string(typed[:n])), keyNone, n
 	case len(typed) == 0 || typed[0] >= ' ' && typed[0] != 0x7f:
 		return "", keyNone, 0
 	case typed[0] != '\x1b':
@@ -93,8 +93,8 @@ func escapeLength(typed []byte) int {
 	return 0
 }
 
-// typeable returns s without control characters and invalid UTF-8.
-func typeable(s string) string {
+// stripUntypeable returns s without control characters and invalid UTF-8.
+func stripUntypeable(s string) string {
 	return strings.Map(func(r rune) rune {
 		if r == utf8.RuneError || unicode.IsControl(r) {
 			return -1

@@ -44,32 +44,32 @@ func firstWord(s string) string {
 	return s
 }
 
-// left moves the cursor left across the given text, which must be a suffix of l.before.
-func (l *line) left(over string) {
+// moveLeft moves the cursor left across the given text, which must be a suffix of l.before.
+func (l *line) moveLeft(over string) {
 	l.before, l.after = strings.TrimSuffix(l.before, over), over+l.after
 }
 
-// right moves the cursor right across the given text, which must be a prefix of l.after.
-func (l *line) right(over string) { l.before, l.after = l.before+over, l.after[len(over):] }
+// moveRight moves the cursor right across the given text, which must be a prefix of l.after.
+func (l *line) moveRight(over string) { l.before, l.after = l.before+over, l.after[len(over):] }
 
-// press handles a key that moves the cursor or deletes text.
-func (l *line) press(k key) {
+// handleKey handles a key that moves the cursor or deletes text.
+func (l *line) handleKey(k key) {
 	switch k {
 	case keyLeft:
-		l.left(lastCharacter(l.before))
+		l.moveLeft(lastCharacter(l.before))
 	case keyRight:
-		l.right(firstCharacter(l.after))
+		l.moveRight(firstCharacter(l.after))
 	case keyWordLeft:
-		l.left(lastWord(l.before))
+		l.moveLeft(lastWord(l.before))
 	case keyWordRight:
-		l.right(firstWord(l.after))
+		l.moveRight(firstWord(l.after))
 	case keyHome:
-		l.left(l.before)
+		l.moveLeft(l.before)
 	case keyToEnd:
-		l.right(l.after)
+		l.moveRight(l.after)
 	case keyBackspace:
 		l.before = strings.TrimSuffix(l.before, lastCharacter(l.before))
-	case keyDelete, keyEnd:
+	case keyDelete, keyEOF:
 		l.after = l.after[len(firstCharacter(l.after)):]
 	case keyCutWord:
 		l.before = strings.TrimSuffix(l.before, lastWord(l.before))

@@ -14,17 +14,17 @@ const maxPrefetch = 1 << 21
 // lister lists children for commands that walk a tree. If the server supports recursive lists, it prefetches whole
 // subtrees. Its results, errors included, equal those of one getChildren per znode.
 type lister struct {
-	*call
-	watch      bool
-	conn       *client.Conn        // the connection whose server features are cached in the next field
-	features   wire.Features       // without recursive lists, each znode is listed separately
-	prefetched map[string][]string // prefetched child names, by parent path
+	*invocation
+	setsWatches bool
+	conn        *client.Conn        // the connection whose server features are cached in the next field
+	features    wire.Features       // without recursive lists, each znode is listed separately
+	prefetched  map[string][]string // prefetched child names, by parent path
 }
 
 // newLister returns a lister, and asks the server whether it supports recursive lists. If the caller wants watches,
 // recursive lists are not used, because they set none.
-func (c *call) newLister(watch bool) *lister {
-	l := &lister{call: c, watch: watch, prefetched: map[string][]string{}}
+func (c *invocation) newLister(watch bool) *lister {
+	l := &lister{invocation: c, setsWatches: watch, prefetched: map[string][]string{}}
 	if watch {
 		return l
 	}
@@ -46,7 +46,7 @@ func (l *lister) children(path string) ([]string, error) {
 		delete(l.prefetched, path)
 		return names, nil
 	}
-	names, _, err := l.Children(l.ctx, path, l.watch)
+	names, _, err := l.Children(l.ctx, path, l.setsWatches)
 	return names, err
 }
 
@@ -78,10 +78,10 @@ func (l *lister) breadthFirst(path string) ([]string, error) {
 	for i := 0; i < len(tree); i++ {
 		names, err := l.children(tree[i])
 		if err != nil {
-			return nil, explain(err, tree[i])
+			return nil, zkCliError(err, tree[i])
 		}
 		for _, name := range names {
-			tree = append(tree, child(tree[i], name))
+			tree = append(tree, childPath(tree[i], name))
 		}
 	}
 	return tree, nil

@@ -44,7 +44,7 @@ func serveTrees(t *testing.T, features string) string {
 }
 
 // runCounted runs a script, and returns its output and its number of requests, without connect and close.
-func runCounted(t *testing.T, s settings, addr, chroot, script string) (printed string, requests int) {
+func runCounted(t *testing.T, s shellOptions, addr, chroot, script string) (printed string, requests int) {
 	t.Helper()
 	proxy := record(t, addr)
 	s.server, s.timeout = proxy.addr()+chroot, time.Hour // a long session timeout, so that no pings are counted as requests
@@ -60,10 +60,10 @@ func runCounted(t *testing.T, s settings, addr, chroot, script string) (printed 
 // TestLister_RecursiveRequestsGiveSameOutputWithFewerRoundTrips compares the output and the resulting tree with and
 // without ClickHouse Keeper's extensions.
 func TestLister_RecursiveRequestsGiveSameOutputWithFewerRoundTrips(t *testing.T) {
-	asJSON, shortFrames := settings{json: true}, settings{client: javaConfig{maxFrame: 4000}}
+	asJSON, shortFrames := shellOptions{json: true}, shellOptions{client: javaConfig{maxFrame: 4000}}
 	with, without := serveTrees(t, "all"), serveTrees(t, "none")
 	for _, c := range []struct {
-		settings
+		shellOptions
 		chroot, script, want string
 		maxRequests          int // request limit with Keeper's extensions
 	}{
@@ -72,17 +72,17 @@ func TestLister_RecursiveRequestsGiveSameOutputWithFewerRoundTrips(t *testing.T)
 		{script: "ls -R /none", want: "Node does not exist: /none", maxRequests: 3},
 		{script: "ls -R /keeper\ngetAllChildrenNumber /keeper", want: "/keeper\n/keeper/mine\n1\n", maxRequests: 6},
 		{script: "ls -R /", chroot: "/wide", want: "\n/9/98\n", maxRequests: 5},
-		{script: "ls -R /wide", settings: shortFrames, want: "/wide/9/98\n", maxRequests: 31},
+		{script: "ls -R /wide", shellOptions: shortFrames, want: "/wide/9/98\n", maxRequests: 31},
 		{script: "ls -R /secret", want: "Insufficient permission : /secret/1/5/unreadable", maxRequests: 71},
 		{script: "ls -R -w /wide/2\ncreate /wide/2/7/new", want: "NodeChildrenChanged path:/wide/2/7 ", maxRequests: 102},
 		{script: "deleteall /secret\ngetAllChildrenNumber /secret", want: "Insufficient permission : /secret/1/5/unreadable\n301\n", maxRequests: 121},
-		{script: "deleteall /fixed -b 50\nls -R /fixed", settings: asJSON, want: `"/fixed/1/parent/child"`, maxRequests: 16},
-		{script: "deleteall /leaf -b 5000\nls /leaf", settings: asJSON, want: `"deleted":1202,"ok":true`, maxRequests: 7},
-		{script: "deleteall /wide/0\nls /wide/0", settings: asJSON, want: `"deleted":100,"ok":true`, maxRequests: 6},
-		{script: "deleteall /wide -b 5000\nls /wide", settings: asJSON, want: `"deleted":1102,"ok":true`, maxRequests: 6},
+		{script: "deleteall /fixed -b 50\nls -R /fixed", shellOptions: asJSON, want: `"/fixed/1/parent/child"`, maxRequests: 16},
+		{script: "deleteall /leaf -b 5000\nls /leaf", shellOptions: asJSON, want: `"deleted":1202,"ok":true`, maxRequests: 7},
+		{script: "deleteall /wide/0\nls /wide/0", shellOptions: asJSON, want: `"deleted":100,"ok":true`, maxRequests: 6},
+		{script: "deleteall /wide -b 5000\nls /wide", shellOptions: asJSON, want: `"deleted":1102,"ok":true`, maxRequests: 6},
 	} {
-		got, few := runCounted(t, c.settings, with, c.chroot, c.script)
-		want, many := runCounted(t, c.settings, without, c.chroot, c.script)
+		got, few := runCounted(t, c.shellOptions, with, c.chroot, c.script)
+		want, many := runCounted(t, c.shellOptions, without, c.chroot, c.script)
 		t.Logf("%q: %d requests, and %d without Keeper's", c.script, few, many)
 		if a, b := sortOut(got, ""), sortOut(want, ""); a != b {
 			t.Errorf("%q prints something else with Keeper's requests:\n%s", c.script, diff(want, got))

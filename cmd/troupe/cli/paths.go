@@ -13,23 +13,23 @@ func checkPath(path string) error {
 	case wire.ValidPath(path):
 		return nil
 	case path == "":
-		return failed("Path length must be > 0")
+		return usageErrorf("Path length must be > 0")
 	case path[0] != '/':
-		return failed("Path must start with / character")
+		return usageErrorf("Path must start with / character")
 	case path[len(path)-1] == '/':
-		return failed("Path must not end with / character")
+		return usageErrorf("Path must not end with / character")
 	}
 	units := utf16.Encode([]rune(path))
 	for i := 1; i < len(units); i++ {
-		if reason := badUnit(units, i); reason != "" {
-			return failed("Invalid path string \"%s\" caused by %s @%d", path, reason, i)
+		if reason := invalidUnitReason(units, i); reason != "" {
+			return usageErrorf("Invalid path string \"%s\" caused by %s @%d", path, reason, i)
 		}
 	}
-	return failed("Invalid path string \"%s\"", path)
+	return usageErrorf("Invalid path string \"%s\"", path)
 }
 
-// badUnit returns why the UTF-16 code unit at index i makes a path invalid, or "" if it is valid.
-func badUnit(units []uint16, i int) string {
+// invalidUnitReason returns why the UTF-16 code unit at index i makes a path invalid, or "" if it is valid.
+func invalidUnitReason(units []uint16, i int) string {
 	at := func(j int) uint16 {
 		if j >= len(units) {
 			return '/'
@@ -49,8 +49,8 @@ func badUnit(units []uint16, i int) string {
 	return ""
 }
 
-// child returns the path of a znode's child.
-func child(path, name string) string {
+// childPath returns the path of a znode's child.
+func childPath(path, name string) string {
 	if path == "/" {
 		return path + name
 	}

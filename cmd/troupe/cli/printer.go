@@ -14,16 +14,16 @@ type printer struct {
 	mu         sync.Mutex
 	out        *bufio.Writer
 	printError func(string)        // prints an error or a warning
-	clean      func(string) string // escapes text if out is a terminal
-	terminal   bool                // out is a terminal
+	escape     func(string) string // escapes text if out is a terminal
+	isTerminal bool                // out is a terminal
 	err        error               // the first failure to write
 }
 
 // newPrinter returns a printer that writes results to out, and errors to errs.
 func newPrinter(out, errs io.Writer) *printer {
 	_, shell := out.(*terminal)
-	p := &printer{out: bufio.NewWriter(out), clean: cleaner(out), terminal: shell || isTerminal(out)}
-	clean := cleaner(errs)
+	p := &printer{out: bufio.NewWriter(out), escape: escaperFor(out), isTerminal: shell || isTerminal(out)}
+	clean := escaperFor(errs)
 	p.printError = func(s string) {
 		p.mu.Lock()
 		defer p.mu.Unlock()
@@ -34,18 +34,18 @@ func newPrinter(out, errs io.Writer) *printer {
 	return p
 }
 
-// cleaner returns a function that escapes control characters if w is a terminal, and otherwise returns its text
+// escaperFor returns a function that escapes control characters if w is a terminal, and otherwise returns its text
 // unchanged.
-func cleaner(w io.Writer) func(string) string {
+func escaperFor(w io.Writer) func(string) string {
 	if _, shell := w.(*terminal); shell || isTerminal(w) {
-		return plain
+		return escapeControls
 	}
 	return func(s string) string { return s }
 }
 
-// names prepares a list of names for printing. On a terminal, lookalikes are disambiguated.
-func (p *printer) names(all []string) []string {
-	if !p.terminal {
+// formatNames prepares a list of names for printing. On a terminal, lookalikes are disambiguated.
+func (p *printer) formatNames(all []string) []string {
+	if !p.isTerminal {
 		return all
 	}
 	return disambiguate(all)
@@ -62,12 +62,12 @@ func (p *printer) recordError(err error) {
 func (p *printer) text(s string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	_, err := p.out.WriteString(p.clean(s))
+	_, err := p.out.WriteString(p.escape(s))
 	p.recordError(err)
 }
 
-// object prints v as one line of JSON that is safe to show on a terminal.
-func (p *printer) object(v any) error {
+// printJSON prints v as one line of JSON that is safe to show on a terminal.
+func (p *printer) printJSON(v any) error {
 	b, err := json.Marshal(v)
 	if err != nil {
 		return fmt.Errorf("print result: %w", err)

@@ -73,7 +73,7 @@ func (q quota) String() string {
 	return s
 }
 
-func readQuota(c *call, path string) (quota, error) {
+func readQuota(c *invocation, path string) (quota, error) {
 	b, _, err := c.Absolute().Get(c.ctx, path, false)
 	if err != nil {
 		return nil, err
@@ -82,14 +82,16 @@ func readQuota(c *call, path string) (quota, error) {
 }
 
 // quotaPath returns the path below which the quota of path is stored.
-func (c *call) quotaPath(path string) string { return quotaRoot + c.shell.chroot + path }
+func (c *invocation) quotaPath(path string) string { return quotaRoot + c.shell.chroot + path }
 
 // pathOfQuota returns the path whose quota is stored below p.
-func (c *call) pathOfQuota(p string) string { return strings.TrimPrefix(p, quotaRoot+c.shell.chroot) }
+func (c *invocation) pathOfQuota(p string) string {
+	return strings.TrimPrefix(p, quotaRoot+c.shell.chroot)
+}
 
-func listQuota(c *call) error {
+func listQuota(c *invocation) error {
 	path := c.args[0]
-	c.field("path", path)
+	c.setField("path", path)
 	at := c.quotaPath(path)
 	c.warn(fmt.Sprintf("absolute path is %s/%s", at, limitsName))
 	if err := checkPath(at + "/" + limitsName); err != nil {
@@ -104,35 +106,35 @@ func listQuota(c *call) error {
 		return &commandError{fmt.Sprintf("quota for %s does not exist.", path), "NoNode"}
 	}
 	if err != nil {
-		return explain(err, path)
+		return zkCliError(err, path)
 	}
 	c.line("Output quota for %s %v", path, limits)
 	c.line("Output stat for %s %v", path, used)
-	c.field("quota", limits)
-	c.field("stat", used)
+	c.setField("quota", limits)
+	c.setField("stat", used)
 	return nil
 }
 
 // limitFlag returns the limit that setquota is to set: its key and its value.
-func (c *call) limitFlag() (key string, value int64, err error) {
-	flag := c.last[0]
+func (c *invocation) limitFlag() (key string, value int64, err error) {
+	flag := c.flagOrder[0]
 	value, err = strconv.ParseInt(c.flags[flag], 10, 64)
 	switch counts := flag == 'n' || flag == 'N'; {
 	case err != nil, counts && value != int64(int32(value)):
-		return "", 0, failed("NumberFormatException happens when parsing the option value")
+		return "", 0, usageErrorf("NumberFormatException happens when parsing the option value")
 	case counts && value <= 0:
-		return "", 0, failed("the num quota must be greater than zero")
+		return "", 0, usageErrorf("the num quota must be greater than zero")
 	case value < 0:
-		return "", 0, failed("the bytes quota must be greater than or equal to zero")
+		return "", 0, usageErrorf("the bytes quota must be greater than or equal to zero")
 	}
 	return quotaKeys[flag], value, nil
 }
 
-func setQuota(c *call) error {
+func setQuota(c *invocation) error {
 	path := c.args[0]
-	c.field("path", path)
+	c.setField("path", path)
 	if strings.HasPrefix(path, quotaRoot) {
-		return failed("cannot set a quota under the path: %s", quotaRoot)
+		return usageErrorf("cannot set a quota under the path: %s", quotaRoot)
 	}
 	key, value, err := c.limitFlag()
 	if err != nil {
@@ -144,7 +146,7 @@ func setQuota(c *call) error {
 	if _, err := c.Exists(c.ctx, path, false); errors.Is(err, wire.NoNode) {
 		return &commandError{path + " does not exist.", "NoNode"}
 	} else if err != nil {
-		return explain(err, path)
+		return zkCliError(err, path)
 	}
 	at := c.quotaPath(path)
 	if err := checkPath(at + "/" + limitsName); err != nil {
@@ -158,12 +160,12 @@ func setQuota(c *call) error {
 	}
 	limits, err := c.storeLimit(at, key, value)
 	if err != nil {
-		return explain(err, path)
+		return zkCliError(err, path)
 	}
-	c.field("quota", limits)
+	c.setField("quota", limits)
 	used, err := readQuota(c, at+"/"+statsName)
 	if err != nil {
-		return explain(err, path)
+		return zkCliError(err, path)
 	}
 	c.warnIfExceeded("count", limits, "count", "countHardLimit", used)
 	c.warnIfExceeded("bytes", limits, "bytes", "byteHardLimit", used)
@@ -171,7 +173,7 @@ func setQuota(c *call) error {
 }
 
 // warnIfExceeded prints a warning if the current usage already exceeds the soft or the hard limit.
-func (c *call) warnIfExceeded(what string, limits quota, soft, hard string, used quota) {
+func (c *invocation) warnIfExceeded(what string, limits quota, soft, hard string, used quota) {
 	have := used.get(what)
 	for _, limit := range []int64{limits.get(soft), limits.get(hard)} {
 		if limit > -1 && limit < have {
@@ -182,7 +184,7 @@ func (c *call) warnIfExceeded(what string, limits quota, soft, hard string, used
 }
 
 // noQuotaBelow returns an error if a znode below path has a quota.
-func (c *call) noQuotaBelow(path, at string) error {
+func (c *invocation) noQuotaBelow(path, at string) error {
 	paths := []string{at}
 	for i := 0; i < len(paths); i++ {
 		names, _, err := c.Absolute().Children(c.ctx, paths[i], false)
@@ -190,27 +192,27 @@ func (c *call) noQuotaBelow(path, at string) error {
 			continue
 		}
 		if err != nil {
-			return explain(err, paths[i])
+			return zkCliError(err, paths[i])
 		}
 		if i > 0 && slices.Contains(names, limitsName) {
 			return failedAtServer("%s has a child %s which has a quota", path, c.pathOfQuota(paths[i]))
 		}
 		for _, name := range names {
-			paths = append(paths, child(paths[i], name))
+			paths = append(paths, childPath(paths[i], name))
 		}
 	}
 	return nil
 }
 
 // noQuotaAbove returns an error if a znode above path has a quota.
-func (c *call) noQuotaAbove(path, at string) error {
+func (c *invocation) noQuotaAbove(path, at string) error {
 	for p, _ := wire.SplitPath(at); len(p) > len(quotaRoot); p, _ = wire.SplitPath(p) {
 		_, err := c.Absolute().Exists(c.ctx, p+"/"+limitsName, false)
 		if err == nil {
 			return failedAtServer("%s has a parent %s which has a quota", path, c.pathOfQuota(p))
 		}
 		if !errors.Is(err, wire.NoNode) {
-			return explain(err, p)
+			return zkCliError(err, p)
 		}
 	}
 	return nil
@@ -218,7 +220,7 @@ func (c *call) noQuotaAbove(path, at string) error {
 
 // storeLimit sets one limit of a quota, and returns all its limits. The first argument is the quota's path below
 // /zookeeper/quota. Missing quota znodes are created.
-func (c *call) storeLimit(at, key string, value int64) (quota, error) {
+func (c *invocation) storeLimit(at, key string, value int64) (quota, error) {
 	limits, err := readQuota(c, at+"/"+limitsName)
 	if err == nil {
 		limits[key] = value
@@ -244,7 +246,7 @@ func (c *call) storeLimit(at, key string, value int64) (quota, error) {
 	return limits, c.createMissing(at+"/"+statsName, []byte(quota{"count": 0, "bytes": 0}.String()))
 }
 
-func (c *call) createMissing(path string, data []byte) error {
+func (c *invocation) createMissing(path string, data []byte) error {
 	_, err := c.Absolute().Create(c.ctx, path, data, wire.OpenACL, wire.ModePersistent)
 	if errors.Is(err, wire.NodeExists) {
 		return nil
@@ -252,9 +254,9 @@ func (c *call) createMissing(path string, data []byte) error {
 	return err
 }
 
-func delQuota(c *call) error {
+func delQuota(c *invocation) error {
 	path := c.args[0]
-	c.field("path", path)
+	c.setField("path", path)
 	at := c.quotaPath(path)
 	if err := checkPath(at); err != nil {
 		return err
@@ -265,30 +267,30 @@ func delQuota(c *call) error {
 		return nil
 	}
 	if err != nil {
-		return explain(err, path)
+		return zkCliError(err, path)
 	}
-	if len(c.last) > 0 {
-		limits[quotaKeys[c.last[0]]] = -1
+	if len(c.flagOrder) > 0 {
+		limits[quotaKeys[c.flagOrder[0]]] = -1
 		_, err = c.Absolute().Set(c.ctx, at+"/"+limitsName, []byte(limits.String()), client.AnyVersion)
-		return explain(err, path)
+		return zkCliError(err, path)
 	}
 	for _, name := range []string{limitsName, statsName} {
 		if err := c.Absolute().Delete(c.ctx, at+"/"+name, client.AnyVersion); err != nil && !errors.Is(err, wire.NoNode) {
-			return explain(err, path)
+			return zkCliError(err, path)
 		}
 	}
 	return c.trimQuotas(at)
 }
 
 // trimQuotas deletes p, and each ancestor that has no other children.
-func (c *call) trimQuotas(p string) error {
+func (c *invocation) trimQuotas(p string) error {
 	for ; len(p) > len(quotaRoot); p, _ = wire.SplitPath(p) {
 		err := c.Absolute().Delete(c.ctx, p, client.AnyVersion)
 		if errors.Is(err, wire.NotEmpty) {
 			return nil
 		}
 		if err != nil {
-			return explain(err, p)
+			return zkCliError(err, p)
 		}
 	}
 	return nil

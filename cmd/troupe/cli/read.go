@@ -28,15 +28,15 @@ const getOptions = `
 `
 
 // acceptOldWatch accepts zkCli's deprecated syntax "path watch" as "-w path", and prints a warning.
-func (c *call) acceptOldWatch(name, now string) {
+func (c *invocation) acceptOldWatch(name, now string) {
 	if len(c.args) > 1 {
 		c.warn(fmt.Sprintf("'%s path [watch]' has been deprecated. Please use '%s' instead.", name, now))
 		c.flags['w'] = ""
 	}
 }
 
-func ls(c *call) error {
-	if c.flag('?') {
+func ls(c *invocation) error {
+	if c.hasFlag('?') {
 		c.line("usage: ls [options] path\n -?   help\n -R   recurse\n -s   stat\n -w   watch")
 	}
 	if len(c.args) == 0 {
@@ -47,32 +47,32 @@ func ls(c *call) error {
 	if err != nil {
 		return err
 	}
-	if c.flag('R') {
-		c.field("paths", []any{})
-		return c.visit(path, c.newLister(c.flag('w')), func(p, shown string) error {
+	if c.hasFlag('R') {
+		c.setField("paths", []any{})
+		return c.visit(path, c.newLister(c.hasFlag('w')), func(p, shown string) error {
 			c.line("%s", shown)
 			c.add("paths", p)
 			return nil
 		})
 	}
-	children, st, err := c.Children(c.ctx, path, c.flag('w'))
+	children, st, err := c.Children(c.ctx, path, c.hasFlag('w'))
 	if err != nil {
-		return explain(err, path)
+		return zkCliError(err, path)
 	}
 	slices.Sort(children)
-	c.line("[%s]", strings.Join(c.out.names(children), ", "))
-	c.field("children", append([]string{}, children...))
-	if c.flag('s') {
-		c.stat(st)
+	c.line("[%s]", strings.Join(c.out.formatNames(children), ", "))
+	c.setField("children", append([]string{}, children...))
+	if c.hasFlag('s') {
+		c.printStat(st)
 	}
 	return nil
 }
 
 // visit calls the callback for a znode and each descendant, children before grandchildren. The callback gets each path
 // and its printable form. Znodes that are deleted concurrently may be skipped.
-func (c *call) visit(path string, l *lister, see func(path, shown string) error) error {
-	if _, _, err := c.Get(c.ctx, path, l.watch); err != nil {
-		return explain(err, path)
+func (c *invocation) visit(path string, l *lister, see func(path, shown string) error) error {
+	if _, _, err := c.Get(c.ctx, path, l.setsWatches); err != nil {
+		return zkCliError(err, path)
 	}
 	if err := see(path, path); err != nil {
 		return err
@@ -80,91 +80,91 @@ func (c *call) visit(path string, l *lister, see func(path, shown string) error)
 	return c.descend(path, path, l, see)
 }
 
-func (c *call) descend(path, shown string, l *lister, see func(path, shown string) error) error {
+func (c *invocation) descend(path, shown string, l *lister, see func(path, shown string) error) error {
 	names, err := l.children(path)
 	if errors.Is(err, wire.NoNode) {
 		return nil
 	}
 	if err != nil {
-		return explain(err, path)
+		return zkCliError(err, path)
 	}
 	slices.Sort(names)
-	texts := c.out.names(names)
+	texts := c.out.formatNames(names)
 	for i, name := range names {
-		if err := see(child(path, name), child(shown, texts[i])); err != nil {
+		if err := see(childPath(path, name), childPath(shown, texts[i])); err != nil {
 			return err
 		}
 	}
 	for i, name := range names {
-		if err := c.descend(child(path, name), child(shown, texts[i]), l, see); err != nil {
+		if err := c.descend(childPath(path, name), childPath(shown, texts[i]), l, see); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func get(c *call) error {
+func get(c *invocation) error {
 	c.acceptOldWatch("get", "get [-s] [-w] path")
 	path, err := c.path()
 	if err != nil {
 		return err
 	}
-	b, st, err := c.Get(c.ctx, path, c.flag('w'))
+	b, st, err := c.Get(c.ctx, path, c.hasFlag('w'))
 	if err != nil {
-		return explain(err, path)
+		return zkCliError(err, path)
 	}
 	switch {
-	case c.flag('x'):
+	case c.hasFlag('x'):
 		c.printEncoded(b, hexDump)
-	case c.flag('b'):
+	case c.hasFlag('b'):
 		c.printEncoded(b, base64.StdEncoding.EncodeToString)
 	default:
 		c.data(b)
 	}
-	if c.flag('s') {
-		c.stat(st)
+	if c.hasFlag('s') {
+		c.printStat(st)
 	}
 	return nil
 }
 
-func stat(c *call) error {
+func stat(c *invocation) error {
 	c.acceptOldWatch("stat", "stat [-w] path")
 	path, err := c.path()
 	if err != nil {
 		return err
 	}
-	st, err := c.Exists(c.ctx, path, c.flag('w'))
+	st, err := c.Exists(c.ctx, path, c.hasFlag('w'))
 	if err != nil {
-		return explain(err, path)
+		return zkCliError(err, path)
 	}
-	c.stat(st)
+	c.printStat(st)
 	return nil
 }
 
-func getACL(c *call) error {
+func getACL(c *invocation) error {
 	path, err := c.path()
 	if err != nil {
 		return err
 	}
 	acl, st, err := c.GetACL(c.ctx, path)
 	if err != nil {
-		return explain(err, path)
+		return zkCliError(err, path)
 	}
-	c.field("acl", []any{})
+	c.setField("acl", []any{})
 	for _, a := range acl {
-		c.line("'%s,'%s\n: %s", csv(a.ID.Scheme), csv(a.ID.ID), a.Perms.Letters())
+		c.line("'%s,'%s\n: %s", aclEscaper(a.ID.Scheme), aclEscaper(a.ID.ID), a.Perms.Letters())
 		c.add("acl", map[string]string{"scheme": a.ID.Scheme, "id": a.ID.ID, "perms": a.Perms.Letters()})
 	}
-	if c.flag('s') {
-		c.stat(st)
+	if c.hasFlag('s') {
+		c.printStat(st)
 	}
 	return nil
 }
 
-// csv escapes the characters that are special in zkCli's output format for ACLs.
-var csv = strings.NewReplacer("\x00", "%00", "\n", "%0A", "\r", "%0D", ",", "%2C", "}", "%7D", "%", "%25").Replace
+// aclEscaper escapes the characters that are special in zkCli's output format for ACLs.
+var aclEscaper = strings.NewReplacer("\x00", "%00", "\n", "%0A", "\r", "%0D", ",", "%2C", "}", "%7D", "%", "%25").Replace
 
-func getEphemerals(c *call) error {
+func getEphemerals(c *invocation) error {
 	prefix := "/"
 	if len(c.args) > 0 {
 		prefix = c.args[0]
@@ -174,23 +174,23 @@ func getEphemerals(c *call) error {
 	}
 	paths, err := c.Ephemerals(c.ctx, prefix)
 	if err != nil {
-		return explain(err, prefix)
+		return zkCliError(err, prefix)
 	}
 	c.line("[%s]", strings.Join(paths, ", "))
-	c.field("paths", append([]string{}, paths...))
+	c.setField("paths", append([]string{}, paths...))
 	return nil
 }
 
-func getAllChildrenNumber(c *call) error {
+func getAllChildrenNumber(c *invocation) error {
 	path, err := c.path()
 	if err != nil {
 		return err
 	}
 	n, err := c.AllChildrenNumber(c.ctx, path)
 	if err != nil {
-		return explain(err, path)
+		return zkCliError(err, path)
 	}
 	c.line("%d", n)
-	c.field("number", n)
+	c.setField("number", n)
 	return nil
 }

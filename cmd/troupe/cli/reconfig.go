@@ -12,62 +12,62 @@ import (
 var reconfigCommands = map[string]command{
 	"reconfig": {usage: "[-s] [-v version] [[-file path] | [-members serverID=host:port1:port2;port3[,...]*]] | " +
 		"[-add serverId=host:port1:port2;port3[,...]]* [-remove serverId[,...]*]",
-		flags: flagSet{letters: "sv:", names: []string{"file", "members", "add", "remove"}}, max: -1, run: reconfig},
+		flags: flagSet{letters: "sv:", longNames: []string{"file", "members", "add", "remove"}}, max: -1, run: reconfig},
 }
 
 // reconfig changes the ensemble's membership.
-func reconfig(c *call) error {
+func reconfig(c *invocation) error {
 	req, err := c.reconfigRequest()
 	if err != nil {
 		return err
 	}
 	reply, err := c.Do(c.ctx, req)
 	if err != nil {
-		return explain(err, "")
+		return zkCliError(err, "")
 	}
 	body, err := reply.Body()
 	if err != nil {
-		return explain(err, "")
+		return zkCliError(err, "")
 	}
 	data, ok := body.(*wire.DataReply)
 	if !ok {
 		return failedAtServer("the server answered reconfig with an unexpected %T", body)
 	}
 	c.line("Committed new configuration:\n%s", data.Data)
-	c.field("config", string(data.Data))
-	if c.flag('s') {
-		c.stat(data.Stat)
+	c.setField("config", string(data.Data))
+	if c.hasFlag('s') {
+		c.printStat(data.Stat)
 	}
 	return nil
 }
 
 // reconfigRequest makes the request from the flags.
-func (c *call) reconfigRequest() (*wire.Reconfig, error) {
-	file, whole := c.named["file"]
-	members, listed := c.named["members"]
-	added, adds := c.named["add"]
-	removed, removes := c.named["remove"]
+func (c *invocation) reconfigRequest() (*wire.Reconfig, error) {
+	file, whole := c.longFlags["file"]
+	members, listed := c.longFlags["members"]
+	added, adds := c.longFlags["add"]
+	removed, removes := c.longFlags["remove"]
 	switch {
 	case !whole && !listed && !adds && !removes:
 		return nil, c.usage
 	case (whole || listed) && (adds || removes):
-		return nil, failed("Can't use -file or -members together with -add or -remove (mixing incremental" +
+		return nil, usageErrorf("Can't use -file or -members together with -add or -remove (mixing incremental" +
 			" and non-incremental modes is not allowed)")
 	case whole && listed:
-		return nil, failed("Can't use -file and -members together (conflicting non-incremental modes)")
+		return nil, usageErrorf("Can't use -file and -members together (conflicting non-incremental modes)")
 	}
 	req := &wire.Reconfig{Joining: strings.ToLower(added), Leaving: strings.ToLower(removed), NewMembers: strings.ToLower(members), ConfigID: -1}
-	if c.flag('v') {
+	if c.hasFlag('v') {
 		version, err := strconv.ParseInt(c.flags['v'], 16, 64)
 		if err != nil {
-			return nil, failed("-v must be followed by a long (configuration version)")
+			return nil, usageErrorf("-v must be followed by a long (configuration version)")
 		}
 		req.ConfigID = version
 	}
 	if whole {
 		var err error
 		if req.NewMembers, err = readMembers(file); err != nil {
-			return nil, failed("Error processing %s: %v", file, err)
+			return nil, usageErrorf("Error processing %s: %v", file, err)
 		}
 	}
 	return req, nil

@@ -33,8 +33,8 @@ func (a *result) line(format string, args ...any) {
 	}
 }
 
-// field sets a field of the command's JSON result. It does nothing without --json.
-func (a *result) field(name string, value any) {
+// setField sets a field of the command's JSON result. It does nothing without --json.
+func (a *result) setField(name string, value any) {
 	if a.fields != nil {
 		a.fields[name] = value
 	}
@@ -48,8 +48,8 @@ func (a *result) add(name string, element any) {
 	}
 }
 
-// stat prints a Stat.
-func (a *result) stat(s wire.Stat) {
+// printStat prints a Stat.
+func (a *result) printStat(s wire.Stat) {
 	for _, f := range []struct {
 		name, member string
 		value        any
@@ -91,16 +91,16 @@ func (a *result) data(b []byte) {
 func (a *result) fieldData(b []byte) {
 	switch {
 	case b == nil:
-		a.field("data", nil)
+		a.setField("data", nil)
 	case utf8.Valid(b):
-		a.field("data", string(b))
+		a.setField("data", string(b))
 	default:
-		a.field("dataBase64", base64.StdEncoding.EncodeToString(b))
+		a.setField("dataBase64", base64.StdEncoding.EncodeToString(b))
 	}
 }
 
-// end prints the command's error, or the complete JSON object.
-func (a *result) end(command string, err error) error {
+// finish prints the command's error, or the complete JSON object.
+func (a *result) finish(command string, err error) error {
 	if a.fields == nil {
 		if err != nil {
 			a.out.printError(err.Error())
@@ -116,5 +116,5 @@ func (a *result) end(command string, err error) error {
 			a.fields["code"] = f.code
 		}
 	}
-	return a.out.object(a.fields)
+	return a.out.printJSON(a.fields)
 }

@@ -171,9 +171,9 @@ func TestPrinter_EscapesOnlyOnATerminal(t *testing.T) {
 	var out bytes.Buffer
 	printer := newPrinter(&out, p.device)
 	printer.text(hostile + "\n")
-	printer.printError(explain(wire.NoNode, "/"+hostile).Error())
+	printer.printError(zkCliError(wire.NoNode, "/"+hostile).Error())
 	if err := printer.flush(); err != nil || out.String() != hostile+"\n" {
 		t.Errorf("printed %q, error %v; want the text unescaped", out.String(), err)
 	}
-	p.expect(plain("Node does not exist: /" + hostile))
+	p.expect(escapeControls("Node does not exist: /" + hostile))
 }

@@ -18,28 +18,28 @@ var sessionCommands = map[string]command{
 	"exit":    {max: -1, offline: true, run: quit},
 	"help":    {usage: "[command]", max: -1, offline: true, run: help},
 	"history": {max: -1, offline: true, run: history},
-	"redo":    {usage: "cmdno", max: -1, offline: true, run: func(*call) error { return nil }},
+	"redo":    {usage: "cmdno", max: -1, offline: true, run: func(*invocation) error { return nil }},
 }
 
-func addAuth(c *call) error {
+func addAuth(c *invocation) error {
 	var auth []byte
 	if len(c.args) > 1 {
 		auth = []byte(c.args[1])
 	}
-	c.field("scheme", c.args[0])
+	c.setField("scheme", c.args[0])
 	if c.args[0] == "digest" && auth != nil && c.shell.client.tls == nil {
 		c.warn(remote.CleartextWarning)
 	}
-	return explain(c.AddAuth(c.ctx, c.args[0], auth), c.args[0])
+	return zkCliError(c.AddAuth(c.ctx, c.args[0], auth), c.args[0])
 }
 
-func whoAmI(c *call) error {
+func whoAmI(c *invocation) error {
 	ids, err := c.WhoAmI(c.ctx)
 	if err != nil {
-		return explain(err, "")
+		return zkCliError(err, "")
 	}
 	c.line("Auth scheme: User")
-	c.field("ids", []any{})
+	c.setField("ids", []any{})
 	for _, id := range ids {
 		c.line("%s: %s", id.Scheme, id.ID)
 		c.add("ids", map[string]string{"scheme": id.Scheme, "user": id.ID})
@@ -47,13 +47,13 @@ func whoAmI(c *call) error {
 	return nil
 }
 
-func syncPath(c *call) error {
+func syncPath(c *invocation) error {
 	path, err := c.path()
 	if err != nil {
 		return err
 	}
 	if err := c.Sync(c.ctx, path); err != nil {
-		return explain(err, path)
+		return zkCliError(err, path)
 	}
 	c.line("Sync is OK")
 	return nil
@@ -61,22 +61,22 @@ func syncPath(c *call) error {
 
 const configPath = "/zookeeper/config"
 
-func showConfig(c *call) error {
-	b, st, err := c.Absolute().Get(c.ctx, configPath, c.flag('w'))
+func showConfig(c *invocation) error {
+	b, st, err := c.Absolute().Get(c.ctx, configPath, c.hasFlag('w'))
 	if err != nil {
-		return explain(err, configPath)
+		return zkCliError(err, configPath)
 	}
 	shown := string(b)
 	if b == nil {
 		shown = "null"
 	}
-	if c.flag('c') {
+	if c.hasFlag('c') {
 		shown = clientConfig(shown)
 	}
 	c.line("%s", shown)
-	c.field("config", shown)
-	if c.flag('s') {
-		c.stat(st)
+	c.setField("config", shown)
+	if c.hasFlag('s') {
+		c.printStat(st)
 	}
 	return nil
 }
@@ -106,27 +106,27 @@ func clientConfig(text string) string {
 	return version + " " + strings.Join(addresses, ",")
 }
 
-func version(c *call) error {
+func version(c *invocation) error {
 	c.line("ZooKeeper CLI version: %s", c.shell.version)
-	c.field("version", c.shell.version)
+	c.setField("version", c.shell.version)
 	return nil
 }
 
-func connect(c *call) error {
+func connect(c *invocation) error {
 	server := c.shell.server
 	if len(c.args) > 0 {
 		server = c.args[0]
 	}
-	c.field("server", server)
+	c.setField("server", server)
 	if err := c.shell.connect(c.ctx, server); err != nil {
-		return failed("%v", err)
+		return usageErrorf("%v", err)
 	}
 	return nil
 }
 
-func closeSession(c *call) error { return explain(c.shell.disconnect(c.ctx), "") }
+func closeSession(c *invocation) error { return zkCliError(c.shell.disconnect(c.ctx), "") }
 
-func quit(c *call) error {
+func quit(c *invocation) error {
 	c.shell.quit = true
 	return nil
 }
@@ -134,7 +134,7 @@ func quit(c *call) error {
 // historyLines is the number of lines that the history command prints, including that command itself.
 const historyLines = 11
 
-func history(c *call) error {
+func history(c *invocation) error {
 	lines := c.shell.lines
 	for i := max(0, len(lines)-historyLines); i < len(lines); i++ {
 		c.line("%d - %s", i, lines[i])

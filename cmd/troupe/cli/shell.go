@@ -17,8 +17,8 @@ import (
 // connectTimeout is how long a command waits for a connection.
 const connectTimeout = 5 * time.Second
 
-// settings are the options of the command line.
-type settings struct {
+// shellOptions are the options of the command line.
+type shellOptions struct {
 	server   string
 	timeout  time.Duration
 	readOnly bool
@@ -31,7 +31,7 @@ type settings struct {
 // shell executes commands on one goroutine. Other goroutines may call only its handlers for watch events and session
 // state changes.
 type shell struct {
-	settings
+	shellOptions
 	out         *printer
 	interactive bool
 	session     *client.Session // nil after the close command
@@ -42,21 +42,21 @@ type shell struct {
 	lines       []string
 	quit        bool
 
-	authenticated bool                   // the session has the credentials of --auth
-	hasWatch      bool                   // a command has left a watch on the session
-	expired       chan struct{}          // receives a value when the session expires
-	stream        atomic.Pointer[stream] // the stream of the watch command, while that runs
+	authenticated bool                        // the session has the credentials of --auth
+	hasWatch      bool                        // a command has left a watch on the session
+	expired       chan struct{}               // receives a value when the session expires
+	stream        atomic.Pointer[watchStream] // the stream of the watch command, while that runs
 }
 
-func newShell(s settings, out *printer, interactive bool) *shell {
-	sh := &shell{settings: s, out: out, interactive: interactive, onState: func() {}, expired: make(chan struct{}, 1)}
+func newShell(s shellOptions, out *printer, interactive bool) *shell {
+	sh := &shell{shellOptions: s, out: out, interactive: interactive, onState: func() {}, expired: make(chan struct{}, 1)}
 	sh.printEvents.Store(true)
 	return sh
 }
 
-// begin prints configuration warnings and opens the shell's first session. With --waitforconnection it waits until the
+// openFirstSession prints configuration warnings and opens the shell's first session. With --waitforconnection it waits until the
 // session is connected.
-func (s *shell) begin(ctx context.Context) error {
+func (s *shell) openFirstSession(ctx context.Context) error {
 	for _, text := range s.client.warnings {
 		s.out.printError(text)
 	}
@@ -69,15 +69,15 @@ func (s *shell) begin(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, s.timeout)
 	defer cancel()
 	if _, err := s.session.Wait(ctx); err != nil {
-		why := s.noServer(err)
+		why := s.explainNoConnection(err)
 		return errors.Join(remote.Errorf(whyNoServer(err, why), "no connection to %s within %v: %s", s.server, s.timeout, why),
 			s.disconnect(context.WithoutCancel(ctx)))
 	}
 	return nil
 }
 
-// noServer explains why there is no connection, given the error of waiting for one.
-func (s *shell) noServer(err error) string {
+// explainNoConnection explains why there is no connection, given the error of waiting for one.
+func (s *shell) explainNoConnection(err error) string {
 	if last := s.session.Failure(); last != nil {
 		err = last
 	}
@@ -94,7 +94,7 @@ func (s *shell) connect(ctx context.Context, server string) error {
 	s.server, s.chroot, s.authenticated, s.hasWatch = server, chroot, false, false
 	s.state.Store(int32(client.Connecting))
 	s.session, err = client.Open(client.Options{Servers: servers, Chroot: chroot, SessionTimeout: s.timeout,
-		ReadOnly: s.readOnly, MaxFrame: s.client.maxFrame, Login: s.client.login, TLS: s.client.tls, OnEvent: s.event}, s.changed)
+		ReadOnly: s.readOnly, MaxFrame: s.client.maxFrame, Login: s.client.login, TLS: s.client.tls, OnEvent: s.event}, s.onStateChange)
 	return err
 }
 
@@ -153,9 +153,9 @@ func (s *shell) execute(ctx context.Context, words []string) error {
 
 func (s *shell) finish(a *result, name string, err error) error {
 	if errors.Is(err, errNoServer) || err == nil {
-		return errors.Join(err, a.end(name, err))
+		return errors.Join(err, a.finish(name, err))
 	}
-	if err := a.end(name, err); err != nil {
+	if err := a.finish(name, err); err != nil {
 		return err
 	}
 	return ErrFailed
@@ -165,18 +165,18 @@ func (s *shell) finish(a *result, name string, err error) error {
 func (s *shell) perform(ctx context.Context, a *result, words []string) error {
 	cmd, ok := commands[words[0]]
 	if !ok {
-		return unknown(words[0])
+		return unknownCommandError(words[0])
 	}
 	p, err := cmd.flags.parse(words[1:])
 	if err != nil {
 		return err
 	}
-	c := &call{ctx: ctx, shell: s, result: a, parsed: p, usage: failed("%s %s%s", words[0], cmd.usage, cmd.options)}
+	c := &invocation{ctx: ctx, shell: s, result: a, parsedArgs: p, usage: usageErrorf("%s %s%s", words[0], cmd.usage, cmd.options)}
 	if len(p.args) < cmd.min || cmd.max >= 0 && len(p.args) > cmd.max {
 		return c.usage
 	}
 	if !cmd.offline {
-		if err := s.await(ctx); err != nil {
+		if err := s.awaitConnection(ctx); err != nil {
 			return err
 		}
 		c.Session = s.session
@@ -186,14 +186,14 @@ func (s *shell) perform(ctx context.Context, a *result, words []string) error {
 		c.ctx, cancel = context.WithTimeout(ctx, limit)
 		defer cancel()
 	}
-	if err = cmd.run(c); err == nil && (p.flag('w') || words[0] == "addWatch") {
+	if err = cmd.run(c); err == nil && (p.hasFlag('w') || words[0] == "addWatch") {
 		s.hasWatch = true
 	}
 	return err
 }
 
-// await waits for a connection.
-func (s *shell) await(ctx context.Context) error {
+// awaitConnection waits for a connection.
+func (s *shell) awaitConnection(ctx context.Context) error {
 	if s.session == nil || s.session.State() == client.Expired {
 		return &commandError{"Not connected", remote.CodeOf(wire.SessionExpired)}
 	}
@@ -201,13 +201,13 @@ func (s *shell) await(ctx context.Context) error {
 	defer cancel()
 	_, err := s.session.Wait(ctx)
 	if err != nil && !s.interactive {
-		why := s.noServer(err)
+		why := s.explainNoConnection(err)
 		return remote.Errorf(whyNoServer(err, why), "%w: %s", errNoServer, why)
 	}
 	if errors.Is(err, client.ErrLogin) {
-		return &commandError{"No connection: " + s.noServer(err), remote.AuthFailed}
+		return &commandError{"No connection: " + s.explainNoConnection(err), remote.AuthFailed}
 	}
-	if f, ok := errors.AsType[*commandError](explain(err, "")); ok {
+	if f, ok := errors.AsType[*commandError](zkCliError(err, "")); ok {
 		return &commandError{f.text + s.silentPort(err), f.code}
 	}
 	return s.authenticate(ctx)
@@ -221,7 +221,7 @@ func (s *shell) authenticate(ctx context.Context) error {
 	for _, auth := range s.client.addAuth {
 		scheme, credential, _ := strings.Cut(auth, ":")
 		if err := s.session.AddAuth(ctx, scheme, []byte(credential)); err != nil {
-			return explain(err, "--auth")
+			return zkCliError(err, "--auth")
 		}
 	}
 	s.authenticated = true
@@ -241,17 +241,17 @@ func whyNoServer(err error, why string) remote.ErrorCode {
 func (s *shell) redo(number string) ([]string, error) {
 	n, err := strconv.Atoi(number)
 	if err != nil {
-		return nil, failed("%s is not the number of a command", number)
+		return nil, usageErrorf("%s is not the number of a command", number)
 	}
 	if n < 0 || n >= len(s.lines)-1 {
-		return nil, failed("Command index out of range")
+		return nil, usageErrorf("Command index out of range")
 	}
 	words, err := splitWords(s.lines[n])
 	if err != nil {
 		return nil, err
 	}
 	if words[0] == "redo" {
-		return nil, failed("No redoing redos")
+		return nil, usageErrorf("No redoing redos")
 	}
 	s.lines[len(s.lines)-1] = s.lines[n]
 	return words, nil
@@ -273,11 +273,11 @@ func (s *shell) event(e wire.WatchEvent) {
 		w.event(name, e)
 		return
 	}
-	s.notice("SyncConnected", name, e.Path, e.Zxid)
+	s.printNotice("SyncConnected", name, e.Path, e.Zxid)
 }
 
-// changed handles a change of the session's state. An interactive shell prints it.
-func (s *shell) changed(state client.State) {
+// onStateChange handles a change of the session's state. An interactive shell prints it.
+func (s *shell) onStateChange(state client.State) {
 	s.state.Store(int32(state))
 	s.onState()
 	if state == client.Expired {
@@ -287,20 +287,20 @@ func (s *shell) changed(state client.State) {
 		}
 	}
 	if w := s.stream.Load(); w != nil {
-		w.changed(state)
+		w.onStateChange(state)
 	} else if s.interactive {
 		names := map[client.State]string{client.Connected: "SyncConnected", client.ConnectedReadOnly: "ConnectedReadOnly",
 			client.Connecting: "Disconnected", client.Expired: "Expired", client.Closed: "Closed",
 			client.AuthFailed: "AuthFailed"}
-		s.notice(names[state], "None", "null", noZxid)
+		s.printNotice(names[state], "None", "null", noZxid)
 	}
 }
 
 // noZxid is the zxid of events that were not caused by a change of a znode.
 const noZxid = ^wire.Zxid(0)
 
-// notice prints an event, unless printwatches is off.
-func (s *shell) notice(state, kind, path string, zxid wire.Zxid) {
+// printNotice prints an event, unless printwatches is off.
+func (s *shell) printNotice(state, kind, path string, zxid wire.Zxid) {
 	if s.printEvents.Load() {
 		s.printEvent(state, kind, path, zxid)
 	}
@@ -312,7 +312,7 @@ func (s *shell) printEvent(state, kind, path string, zxid wire.Zxid) {
 		if zxid != noZxid {
 			event["zxid"] = zxid.String()
 		}
-		_ = s.out.object(event) // the next command reports any write error when it flushes its output
+		_ = s.out.printJSON(event) // the next command reports any write error when it flushes its output
 		return
 	}
 	s.out.text(fmt.Sprintf("\nWATCHER::\n\nWatchedEvent state:%s type:%s path:%s zxid: %d\n", state, kind, path, int64(zxid)))

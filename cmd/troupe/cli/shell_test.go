@@ -28,7 +28,7 @@ func TestShell_JSONMatchesGoldenFiles(t *testing.T) {
 			}
 			defer in.Close()
 			var out, errs bytes.Buffer
-			s := settings{server: replay(t, transcriptOf(script)), timeout: 30 * time.Second, json: true, version: "3.9.6-test"}
+			s := shellOptions{server: replay(t, transcriptOf(script)), timeout: 30 * time.Second, json: true, version: "3.9.6-test"}
 			if err := run(t.Context(), s, nil, in, &out, &errs); !errors.Is(err, ErrFailed) {
 				t.Fatalf("a script with failing commands returned %v, want ErrFailed", err)
 			}
@@ -80,7 +80,7 @@ func TestShell_SeparatesStdoutStderrAndStatus(t *testing.T) {
 		{"set /x", "", "set path data [-s] [-v version] [-b]" + setOptions + "\n"},
 	} {
 		var out, errs bytes.Buffer
-		s := settings{server: startSmallServer(t).Addr().String(), timeout: 30 * time.Second, version: "1"}
+		s := shellOptions{server: startSmallServer(t).Addr().String(), timeout: 30 * time.Second, version: "1"}
 		err := run(t.Context(), s, strings.Fields(c.args), strings.NewReader(""), &out, &errs)
 		if out.String() != c.out || errs.String() != c.errs || (err != nil) != (c.errs != "") {
 			t.Errorf("%s: got stdout %q, stderr %q, error %v; want stdout %q, stderr %q", c.args, out.String(), errs.String(), err, c.out, c.errs)
@@ -92,7 +92,7 @@ func TestShell_FailureToCloseTheSessionIsOnlyAWarning(t *testing.T) {
 	server := startSmallServer(t)
 	server.dropsClose.Store(true)
 	var out, errs bytes.Buffer
-	err := run(t.Context(), settings{server: server.Addr().String(), timeout: 30 * time.Second}, []string{"create", "/x"}, strings.NewReader(""), &out, &errs)
+	err := run(t.Context(), shellOptions{server: server.Addr().String(), timeout: 30 * time.Second}, []string{"create", "/x"}, strings.NewReader(""), &out, &errs)
 	if err != nil || out.String() != "Created /x\n" || !strings.HasPrefix(errs.String(), "warning: cannot close the session") {
 		t.Errorf("got stdout %q, stderr %q, error %v; want the result, a warning and no error", out.String(), errs.String(), err)
 	}
@@ -104,7 +104,7 @@ func runWithoutServer(t *testing.T, server, text, input string, args ...string) 
 	t.Helper()
 	for timeout := 50 * time.Millisecond; ; timeout *= 3 {
 		var out, errs bytes.Buffer
-		if err := run(t.Context(), settings{server: server, timeout: timeout}, args, strings.NewReader(input), &out, &errs); !errors.Is(err, ErrFailed) {
+		if err := run(t.Context(), shellOptions{server: server, timeout: timeout}, args, strings.NewReader(input), &out, &errs); !errors.Is(err, ErrFailed) {
 			t.Fatalf("got stdout %q, stderr %q, error %v; want ErrFailed", out.String(), errs.String(), err)
 		}
 		if strings.Contains(errs.String(), text) {
@@ -160,7 +160,7 @@ func TestShell_InterruptWhileWaitingForInputExitsWithFailure(t *testing.T) {
 	ctx, interrupt := context.WithCancel(t.Context())
 	ended := make(chan error, 1)
 	var errs bytes.Buffer
-	s := settings{server: startSmallServer(t).Addr().String(), timeout: 30 * time.Second, version: "1"}
+	s := shellOptions{server: startSmallServer(t).Addr().String(), timeout: 30 * time.Second, version: "1"}
 	go func() { ended <- run(ctx, s, nil, in, out, &errs) }()
 	if _, err := io.WriteString(feed, "version\n"); err != nil {
 		t.Fatal(err)
@@ -239,7 +239,7 @@ func TestExplain_UsesZkCliMessages(t *testing.T) {
 		client.ErrNotSent:        "KeeperErrorCode = ConnectionLoss for /x (not sent: no connection)",
 		client.ErrSessionExpired: "KeeperErrorCode = Session expired for /x",
 	} {
-		if got := explain(err, "/x"); got.Error() != want {
+		if got := zkCliError(err, "/x"); got.Error() != want {
 			t.Errorf("%v: %v, want %s", err, got, want)
 		}
 	}

@@ -8,31 +8,31 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// renamed maps commands that zkCli has removed to their replacements.
-var renamed = map[string]string{"rmr": "deleteall", "ls2": "ls -s"}
+// removedCommands maps commands that zkCli has removed to their replacements.
+var removedCommands = map[string]string{"rmr": "deleteall", "ls2": "ls -s"}
 
-// unknown returns the error for an unknown command. It names similar ones.
-func unknown(name string) error {
+// unknownCommandError returns the error for an unknown command. It names similar ones.
+func unknownCommandError(name string) error {
 	const text = "Command not found: %s"
-	if now, ok := renamed[name]; ok {
-		return failed(text+"; use %s", name, now)
+	if now, ok := removedCommands[name]; ok {
+		return usageErrorf(text+"; use %s", name, now)
 	}
 	if isAddress(name) {
-		return failed(text+"; to name a server, use --server %s, or connect %s in the shell", name, name, name)
+		return usageErrorf(text+"; to name a server, use --server %s, or connect %s in the shell", name, name, name)
 	}
 	all := &cobra.Command{}
-	for _, command := range names() {
+	for _, command := range commandNames() {
 		if strings.EqualFold(command, name) {
-			return failed(text+"; did you mean %s?", name, command)
+			return usageErrorf(text+"; did you mean %s?", name, command)
 		}
 		all.AddCommand(&cobra.Command{Use: command, Run: func(*cobra.Command, []string) {}})
 	}
 	for all.SuggestionsMinimumDistance = 1; all.SuggestionsMinimumDistance <= min(2, len(name)/2); all.SuggestionsMinimumDistance++ {
 		if similar := all.SuggestionsFor(name); len(similar) > 0 {
-			return failed(text+"; did you mean %s?", name, strings.Join(similar, " or "))
+			return usageErrorf(text+"; did you mean %s?", name, strings.Join(similar, " or "))
 		}
 	}
-	return failed(text, name)
+	return usageErrorf(text, name)
 }
 
 // isAddress reports whether a word looks like a server's address, or a list of them.

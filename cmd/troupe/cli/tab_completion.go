@@ -24,7 +24,7 @@ func (s *shell) complete(ctx context.Context, l line) line {
 	var found []string
 	switch {
 	case command:
-		stem, found = "", withPrefix(names(), w.text)
+		stem, found = "", withPrefix(commandNames(), w.text)
 	case strings.HasPrefix(w.text, "/"):
 		found = withPrefix(s.childrenOf(ctx, stem), w.text[len(stem):])
 	}
@@ -36,7 +36,7 @@ func (s *shell) complete(ctx context.Context, l line) line {
 	w.text = completed
 	switch {
 	case certain && len(found) > 1:
-		s.list(found)
+		s.printCompletions(found)
 	case certain && !command && len(s.childrenOf(ctx, completed+"/")) > 0:
 		w.text += "/"
 	case certain:
@@ -49,8 +49,8 @@ func (s *shell) complete(ctx context.Context, l line) line {
 	return l
 }
 
-// list prints the possible completions. It ignores write errors, which the next redraw of the line would hit, too.
-func (s *shell) list(found []string) {
+// printCompletions prints the possible completions. It ignores write errors, which the next redraw of the line would hit, too.
+func (s *shell) printCompletions(found []string) {
 	more := ""
 	if n := len(found) - maxCompletions; n > 0 {
 		found, more = found[:maxCompletions], fmt.Sprintf("  and %d more", n)

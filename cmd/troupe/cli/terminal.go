@@ -18,10 +18,10 @@ import (
 // To position the cursor, the editor draws the whole line, and then draws it again up to the cursor. So it needs
 // character widths only to find the row in which a long line ends, never to find a column.
 type terminal struct {
-	in, out  *os.File
-	history  *historyFile
-	complete func(line) line
-	typed    []byte // keys that were read, but not handled yet
+	in, out     *os.File
+	history     *historyFile
+	complete    func(line) line
+	pendingKeys []byte // keys that were read, but not handled yet
 
 	mu            sync.Mutex
 	raw           bool // raw mode: a newline does not return to column 0
@@ -29,8 +29,8 @@ type terminal struct {
 	prompt        func() string
 	line          line
 	unsubmitted   line // the line before the user went back in the history
-	search        search
-	entry         int // which line of the history is shown; 1 is the newest, 0 is none
+	search        historySearch
+	historyIndex  int // which line of the history is shown; 1 is the newest, 0 is none
 	row           int // row of the cursor; 0 is where the prompt begins
 	width, height int
 }
@@ -49,10 +49,10 @@ func (t *terminal) readLine(prompt func() string) (string, error) {
 		return "", fmt.Errorf("cannot set up the terminal: %w", err)
 	}
 	stop := onResize(t.resize)
-	t.begin(prompt)
+	t.beginLine(prompt)
 	text, err := t.edit()
 	for errors.Is(err, errInterrupted) {
-		t.begin(prompt)
+		t.beginLine(prompt)
 		text, err = t.edit()
 	}
 	stop()
@@ -62,12 +62,12 @@ func (t *terminal) readLine(prompt func() string) (string, error) {
 	return text, errors.Join(err, term.Restore(int(t.in.Fd()), old))
 }
 
-// begin starts editing a new, empty line.
-func (t *terminal) begin(prompt func() string) {
+// beginLine starts editing a new, empty line.
+func (t *terminal) beginLine(prompt func() string) {
 	t.mu.Lock()
 	t.editing, t.prompt = true, prompt
-	t.line, t.unsubmitted, t.entry, t.row = line{}, line{}, 0, 0
-	t.search = search{}
+	t.line, t.unsubmitted, t.historyIndex, t.row = line{}, line{}, 0, 0
+	t.search = historySearch{}
 	t.mu.Unlock()
 	t.resize()
 }
@@ -77,12 +77,12 @@ func (t *terminal) edit() (string, error) {
 	buf := make([]byte, 4096)
 	for {
 		for {
-			text, k, n := decodeKey(t.typed)
+			text, k, n := decodeKey(t.pendingKeys)
 			if n == 0 {
 				break
 			}
-			t.typed = t.typed[n:]
-			if done, err := t.press(text, k); done {
+			t.pendingKeys = t.pendingKeys[n:]
+			if done, err := t.handleKey(text, k); done {
 				return t.line.String(), err
 			}
 		}
@@ -91,15 +91,15 @@ func (t *terminal) edit() (string, error) {
 		if err != nil {
 			return "", err
 		}
-		t.typed = append(t.typed, buf[:n]...)
+		t.pendingKeys = append(t.pendingKeys, buf[:n]...)
 	}
 }
 
-// press handles text or a key. done means that the key has ended the line.
-func (t *terminal) press(text string, k key) (done bool, err error) {
+// handleKey handles text or a key. done means that the key has ended the line.
+func (t *terminal) handleKey(text string, k key) (done bool, err error) {
 	if k == keyTab {
 		t.mu.Lock()
-		t.search.on = false
+		t.search.active = false
 		t.mu.Unlock()
 		t.redraw()
 		completed := t.complete(t.line) // call this without holding the mutex, since tab completion may call Write
@@ -117,39 +117,39 @@ func (t *terminal) press(text string, k key) (done bool, err error) {
 	switch {
 	case k == keyEnter:
 		t.history.Add(t.line.String())
-		return true, t.end("\r\n")
+		return true, t.endLine("\r\n")
 	case k == keyInterrupt:
-		return true, errors.Join(t.end("^C\r\n"), errInterrupted)
-	case k == keyEnd && t.line == line{}:
-		return true, errors.Join(t.end(""), io.EOF)
-	case k == keyUp && t.entry < t.history.Len():
-		t.recall(t.entry + 1)
-	case k == keyDown && t.entry > 0:
-		t.recall(t.entry - 1)
+		return true, errors.Join(t.endLine("^C\r\n"), errInterrupted)
+	case k == keyEOF && t.line == line{}:
+		return true, errors.Join(t.endLine(""), io.EOF)
+	case k == keyUp && t.historyIndex < t.history.Len():
+		t.recall(t.historyIndex + 1)
+	case k == keyDown && t.historyIndex > 0:
+		t.recall(t.historyIndex - 1)
 	case k == keyClear:
 		t.row = 0
 		_, err = t.out.WriteString("\x1b[H\x1b[2J")
 		return err != nil, err
 	default:
-		t.line.press(k)
+		t.line.handleKey(k)
 	}
 	return false, nil
 }
 
 // recall shows a line of the history or, for 0, the line that the user had typed before.
 func (t *terminal) recall(entry int) {
-	if t.entry == 0 {
+	if t.historyIndex == 0 {
 		t.unsubmitted = t.line
 	}
-	t.line, t.entry = t.unsubmitted, entry
+	t.line, t.historyIndex = t.unsubmitted, entry
 	if entry > 0 {
-		t.line = line{before: typeable(t.history.At(entry - 1))}
+		t.line = line{before: stripUntypeable(t.history.At(entry - 1))}
 	}
 }
 
-// end finishes editing the line. It moves the cursor to the end, and prints the given suffix there, such as "^C".
-func (t *terminal) end(mark string) error {
-	t.line.press(keyToEnd)
+// endLine finishes editing the line. It moves the cursor to the end, and prints the given suffix there, such as "^C".
+func (t *terminal) endLine(mark string) error {
+	t.line.handleKey(keyToEnd)
 	err := t.draw("", mark)
 	t.editing = false
 	return err
@@ -165,7 +165,7 @@ func (t *terminal) resize() {
 	}
 	if width != t.width && t.width > 0 { // the terminal has wrapped the line for its new width
 		t.width = width
-		t.row, _ = t.extent(t.head() + t.line.before)
+		t.row, _ = t.extent(t.activePrompt() + t.line.before)
 	}
 	t.width, t.height = width, height
 	if t.editing {
@@ -201,12 +201,12 @@ func (t *terminal) Write(text []byte) (int, error) {
 // cursor.
 func (t *terminal) draw(above, mark string) error {
 	var b strings.Builder
-	b.WriteString(up(t.row) + "\r\x1b[J" + above)
+	b.WriteString(cursorUp(t.row) + "\r\x1b[J" + above)
 	before, after := t.visible()
-	row := t.put(&b, before+after)
+	row := t.writeText(&b, before+after)
 	if after != "" {
-		b.WriteString(up(row) + "\r")
-		row = t.put(&b, before)
+		b.WriteString(cursorUp(row) + "\r")
+		row = t.writeText(&b, before)
 	}
 	t.row = row
 	b.WriteString(mark)
@@ -214,15 +214,15 @@ func (t *terminal) draw(above, mark string) error {
 	return err
 }
 
-func up(rows int) string {
+func cursorUp(rows int) string {
 	if rows == 0 {
 		return ""
 	}
 	return fmt.Sprintf("\x1b[%dA", rows)
 }
 
-// put writes text that begins at the left edge, and returns how many rows lower the cursor is afterwards.
-func (t *terminal) put(b *strings.Builder, text string) (row int) {
+// writeText writes text that begins at the left edge, and returns how many rows lower the cursor is afterwards.
+func (t *terminal) writeText(b *strings.Builder, text string) (row int) {
 	b.WriteString(text)
 	row, column := t.extent(text)
 	if column == t.width { // a terminal wraps only when the next character arrives, so force the line break now
@@ -243,9 +243,9 @@ func (t *terminal) extent(text string) (row, column int) {
 	return row, column
 }
 
-// head returns the prompt, or the search prompt during a search.
-func (t *terminal) head() string {
-	if t.search.on {
+// activePrompt returns the prompt, or the search prompt during a search.
+func (t *terminal) activePrompt() string {
+	if t.search.active {
 		return t.search.prompt()
 	}
 	return t.prompt()
@@ -255,7 +255,7 @@ func (t *terminal) head() string {
 // not fit on the screen, it returns the part around the cursor, since rows that have scrolled away can't be
 // drawn again.
 func (t *terminal) visible() (before, after string) {
-	before, after = plain(t.head()+t.line.before), plain(t.line.after)
+	before, after = escapeControls(t.activePrompt()+t.line.before), escapeControls(t.line.after)
 	if row, _ := t.extent(before + after); row < t.height-1 {
 		return before, after
 	}

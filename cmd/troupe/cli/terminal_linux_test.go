@@ -202,7 +202,7 @@ func TestTerminal_SupportsLineEditingTabCompletionAndHistory(t *testing.T) {
 	before := p.modes()
 	ended := make(chan error, 1)
 	go func() {
-		ended <- run(t.Context(), settings{server: server.Addr().String(), timeout: 30 * time.Second}, nil, p.device, p.device, p.device)
+		ended <- run(t.Context(), shellOptions{server: server.Addr().String(), timeout: 30 * time.Second}, nil, p.device, p.device, p.device)
 	}()
 	p.expect("(CONNECTED) 0] ")
 

@@ -32,7 +32,7 @@ func splitWords(line string) (words []string, err error) {
 	for line = strings.TrimLeft(line, blanks); line != ""; line = strings.TrimLeft(line, blanks) {
 		var w word
 		if w, line = cutWord(line); w.open {
-			return nil, failed("The closing quote is missing: %s%s", w.quote, w.text)
+			return nil, usageErrorf("The closing quote is missing: %s%s", w.quote, w.text)
 		}
 		words = append(words, w.text)
 	}

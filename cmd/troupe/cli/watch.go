@@ -16,9 +16,9 @@ var watchCommands = map[string]command{
 	"printwatches":  {usage: "on|off", max: -1, offline: true, run: printWatches},
 }
 
-func addWatch(c *call) error {
+func addWatch(c *invocation) error {
 	mode := wire.WatchPersistentRecursive
-	if c.flag('m') {
+	if c.hasFlag('m') {
 		switch strings.ToUpper(c.flags['m']) {
 		case "PERSISTENT":
 			mode = wire.WatchPersistent
@@ -31,36 +31,36 @@ func addWatch(c *call) error {
 	if err != nil {
 		return err
 	}
-	return explain(c.AddWatch(c.ctx, path, mode), path)
+	return zkCliError(c.AddWatch(c.ctx, path, mode), path)
 }
 
-func removeWatches(c *call) error {
+func removeWatches(c *invocation) error {
 	path, err := c.path()
 	if err != nil {
 		return err
 	}
 	kind := wire.WatcherAny
 	switch {
-	case c.flag('c'):
+	case c.hasFlag('c'):
 		kind = wire.WatcherChildren
-	case c.flag('d'):
+	case c.hasFlag('d'):
 		kind = wire.WatcherData
 	}
 	before := c.Watching(path)
 	removed := eventsOfRemoval(before, kind)
 	if len(removed) == 0 {
-		return explain(wire.NoWatcher, path)
+		return zkCliError(wire.NoWatcher, path)
 	}
 	err = c.RemoveWatches(c.ctx, path, kind)
-	if err != nil && c.flag('l') && (errors.Is(err, client.ErrNotSent) || errors.Is(err, client.ErrConnectionLost)) {
+	if err != nil && c.hasFlag('l') && (errors.Is(err, client.ErrNotSent) || errors.Is(err, client.ErrConnectionLost)) {
 		c.ForgetWatches(path, kind)
 		err = nil
 	}
 	if err != nil {
-		return explain(err, path)
+		return zkCliError(err, path)
 	}
 	for _, event := range removed {
-		c.shell.notice("SyncConnected", event, path, noZxid)
+		c.shell.printNotice("SyncConnected", event, path, noZxid)
 	}
 	return nil
 }
@@ -79,14 +79,14 @@ func eventsOfRemoval(w client.WatchSet, kind wire.WatcherType) (events []string)
 	return events
 }
 
-func printWatches(c *call) error {
+func printWatches(c *invocation) error {
 	if len(c.args) > 0 {
 		c.shell.printEvents.Store(c.args[0] == "on")
-		c.field("on", c.args[0] == "on")
+		c.setField("on", c.args[0] == "on")
 		return nil
 	}
 	on := c.shell.printEvents.Load()
 	c.line("printwatches is %s", map[bool]string{true: "on", false: "off"}[on])
-	c.field("on", on)
+	c.setField("on", on)
 	return nil
 }

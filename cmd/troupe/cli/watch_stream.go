@@ -14,23 +14,23 @@ import (
 	"troupe/wire/client"
 )
 
-// stream prints the events of the watch command. Its handlers for events and session state changes run on the client
+// watchStream prints the events of the watch command. Its handlers for events and session state changes run on the client
 // library's goroutines.
-type stream struct {
-	shell *shell
-	left  atomic.Int64  // number of events to print before the command ends; negative for no limit
-	wake  chan struct{} // signals that the command has to check its state
+type watchStream struct {
+	shell           *shell
+	eventsRemaining atomic.Int64  // number of events to print before the command ends; negative for no limit
+	wake            chan struct{} // signals that the command has to check its state
 }
 
-func (w *stream) signal() {
+func (w *watchStream) signal() {
 	select {
 	case w.wake <- struct{}{}:
 	default:
 	}
 }
 
-func (w *stream) event(name string, e wire.WatchEvent) {
-	if w.left.Load() == 0 {
+func (w *watchStream) event(name string, e wire.WatchEvent) {
+	if w.eventsRemaining.Load() == 0 {
 		return
 	}
 	if out := w.shell.out; w.shell.json {
@@ -38,14 +38,14 @@ func (w *stream) event(name string, e wire.WatchEvent) {
 	} else {
 		out.text(name + " " + e.Path + "\n")
 	}
-	if failed := w.shell.out.flush(); w.left.Add(-1) == 0 || failed != nil {
+	if failed := w.shell.out.flush(); w.eventsRemaining.Add(-1) == 0 || failed != nil {
 		w.signal()
 	}
 }
 
-// changed handles a change of the session's state. It tells the user about disconnects and reconnects, because a
+// onStateChange handles a change of the session's state. It tells the user about disconnects and reconnects, because a
 // persistent watch does not replay the events missed in between.
-func (w *stream) changed(state client.State) {
+func (w *watchStream) onStateChange(state client.State) {
 	switch state {
 	case client.Connecting:
 		w.report("Disconnected", "null", "Disconnected: changes are not reported until the shell has reconnected")
@@ -56,7 +56,7 @@ func (w *stream) changed(state client.State) {
 }
 
 // report prints a change of the stream's state: as an event with --json, otherwise on the standard error.
-func (w *stream) report(state, path, text string) {
+func (w *watchStream) report(state, path, text string) {
 	if w.shell.json {
 		w.shell.printEvent(state, "None", path, noZxid)
 	} else {
@@ -64,51 +64,51 @@ func (w *stream) report(state, path, text string) {
 	}
 }
 
-func watch(c *call) error {
+func watch(c *invocation) error {
 	path, err := c.path()
 	if err != nil {
 		return err
 	}
-	w := &stream{shell: c.shell, wake: make(chan struct{}, 1)}
-	if w.left.Store(-1); c.flag('n') {
+	w := &watchStream{shell: c.shell, wake: make(chan struct{}, 1)}
+	if w.eventsRemaining.Store(-1); c.hasFlag('n') {
 		n, err := strconv.ParseInt(c.flags['n'], 10, 64)
 		if err != nil || n < 1 {
-			return failed("-n argument must be a positive number")
+			return usageErrorf("-n argument must be a positive number")
 		}
-		w.left.Store(n)
+		w.eventsRemaining.Store(n)
 	}
 	mode := wire.WatchPersistent
-	if c.flag('R') {
+	if c.hasFlag('R') {
 		mode = wire.WatchPersistentRecursive
 	}
 	conn, err := c.Wait(c.ctx)
 	if err != nil {
-		return explain(err, path)
+		return zkCliError(err, path)
 	}
 	if _, _, err := c.Get(c.ctx, path, false); err != nil && !errors.Is(err, wire.NoNode) { // without read permission, no events would arrive
-		return explain(err, path)
+		return zkCliError(err, path)
 	}
 	ctx, stop := signal.NotifyContext(c.ctx, syscall.SIGTERM)
 	defer stop()
 	c.shell.stream.Store(w)
 	defer c.shell.stream.Store(nil)
 	if err := c.AddWatch(ctx, path, mode); err != nil {
-		return explain(err, path)
+		return zkCliError(err, path)
 	}
 	w.report("SyncConnected", path, "Watching "+path)
-	err = w.follow(c, ctx.Done(), conn.SessionTimeout())
+	err = w.awaitEnd(c, ctx.Done(), conn.SessionTimeout())
 	c.shell.quit = c.shell.quit || ctx.Err() != nil && c.ctx.Err() == nil // SIGTERM ends the whole shell
 	c.endWatch(path)
 	return err
 }
 
-// follow waits until the watch command ends. Only a server can report a session's expiry, so the session also counts as
+// awaitEnd waits until the watch command ends. Only a server can report a session's expiry, so the session also counts as
 // lost once it has been disconnected for its whole timeout.
-func (w *stream) follow(c *call, stopped <-chan struct{}, timeout time.Duration) error {
+func (w *watchStream) awaitEnd(c *invocation, stopped <-chan struct{}, timeout time.Duration) error {
 	var lost <-chan time.Time
 	for {
 		switch state := c.State(); {
-		case w.left.Load() == 0 || c.out.flush() != nil: // the caller reports the failure to print
+		case w.eventsRemaining.Load() == 0 || c.out.flush() != nil: // the caller reports the failure to print
 			return nil
 		case state == client.Expired:
 			return &commandError{"The session has expired, and the watch is lost", remote.CodeOf(wire.SessionExpired)}
@@ -130,7 +130,7 @@ func (w *stream) follow(c *call, stopped <-chan struct{}, timeout time.Duration)
 }
 
 // endWatch removes the stream's watch, so that later commands of the session do not print its events.
-func (c *call) endWatch(path string) {
+func (c *invocation) endWatch(path string) {
 	c.ForgetWatches(path, wire.WatcherAny)
 	_ = c.Go(&wire.Watches{Kind: wire.OpRemoveWatches, Path: path, Type: wire.WatcherAny}, func(client.Reply) {}) // ignore errors: if the connection is lost, the server has already dropped the watch
 }

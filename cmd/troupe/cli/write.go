@@ -31,22 +31,22 @@ const setOptions = `
 const maxTTL = 1<<40 - 1
 
 // createMode returns the mode and the time to live from the flags of create.
-func (c *call) createMode() (mode wire.CreateMode, ttl time.Duration, err error) {
-	ephemeral, sequential, container := c.flag('e'), c.flag('s'), c.flag('c')
+func (c *invocation) createMode() (mode wire.CreateMode, ttl time.Duration, err error) {
+	ephemeral, sequential, container := c.hasFlag('e'), c.hasFlag('s'), c.hasFlag('c')
 	if container && (ephemeral || sequential) {
-		return 0, 0, failed("-c cannot be combined with -s or -e. Containers cannot be ephemeral or sequential.")
+		return 0, 0, usageErrorf("-c cannot be combined with -s or -e. Containers cannot be ephemeral or sequential.")
 	}
-	if c.flag('t') {
+	if c.hasFlag('t') {
 		ms, err := strconv.ParseInt(c.flags['t'], 10, 64)
 		switch {
 		case err != nil:
-			return 0, 0, failed("-t argument must be a long value")
+			return 0, 0, usageErrorf("-t argument must be a long value")
 		case ephemeral:
-			return 0, 0, failed("TTLs cannot be used with Ephemeral znodes")
+			return 0, 0, usageErrorf("TTLs cannot be used with Ephemeral znodes")
 		case container:
-			return 0, 0, failed("TTLs cannot be used with Container znodes")
+			return 0, 0, usageErrorf("TTLs cannot be used with Container znodes")
 		case ms <= 0 || ms > maxTTL:
-			return 0, 0, failed("ttl must be positive and cannot be larger than: %d", int64(maxTTL))
+			return 0, 0, usageErrorf("ttl must be positive and cannot be larger than: %d", int64(maxTTL))
 		case sequential:
 			return wire.ModeTTLSequential, time.Duration(ms) * time.Millisecond, nil
 		}
@@ -65,13 +65,13 @@ func (c *call) createMode() (mode wire.CreateMode, ttl time.Duration, err error)
 	return wire.ModePersistent, 0, nil
 }
 
-func create(c *call) error {
+func create(c *invocation) error {
 	mode, ttl, err := c.createMode()
 	if err != nil {
 		return err
 	}
 	path, data, acl := c.args[0], []byte(nil), wire.OpenACL
-	c.field("path", path)
+	c.setField("path", path)
 	if len(c.args) > 1 {
 		if data, err = c.decodeData(c.args[1]); err != nil {
 			return err
@@ -89,30 +89,30 @@ func create(c *call) error {
 		return err
 	}
 	if len(acl) == 0 {
-		return explain(wire.InvalidACL, path)
+		return zkCliError(wire.InvalidACL, path)
 	}
 	made, err := c.createOne(path, data, acl, mode, ttl)
-	if errors.Is(err, wire.NoNode) && c.flag('p') {
+	if errors.Is(err, wire.NoNode) && c.hasFlag('p') {
 		if err := c.createParents(path); err != nil {
 			return err
 		}
 		made, err = c.createOne(path, data, acl, mode, ttl)
 	}
-	if errors.Is(err, wire.NodeExists) && c.flag('p') && len(c.args) == 1 && mode == wire.ModePersistent {
+	if errors.Is(err, wire.NodeExists) && c.hasFlag('p') && len(c.args) == 1 && mode == wire.ModePersistent {
 		return nil // like mkdir -p, succeed if the znode exists
 	}
 	if errors.Is(err, wire.NoNode) {
-		return c.noParent(path)
+		return c.noParentError(path)
 	}
 	if err != nil {
-		return explain(err, path)
+		return zkCliError(err, path)
 	}
 	c.line("Created %s", made)
-	c.field("path", made)
+	c.setField("path", made)
 	return nil
 }
 
-func (c *call) createOne(path string, data []byte, acl []wire.ACL, mode wire.CreateMode, ttl time.Duration) (made string, err error) {
+func (c *invocation) createOne(path string, data []byte, acl []wire.ACL, mode wire.CreateMode, ttl time.Duration) (made string, err error) {
 	if mode.TTL() {
 		made, _, err = c.CreateTTL(c.ctx, path, data, acl, mode, ttl)
 		return made, err
@@ -122,10 +122,10 @@ func (c *call) createOne(path string, data []byte, acl []wire.ACL, mode wire.Cre
 
 // createParents creates the missing ancestors of a path. It works upwards, since creating an ancestor that exists
 // may be refused with NoAuth.
-func (c *call) createParents(path string) error {
+func (c *invocation) createParents(path string) error {
 	parent := path[:strings.LastIndexByte(path, '/')]
 	if parent == "" {
-		return c.noParent(path)
+		return c.noParentError(path)
 	}
 	_, err := c.Create(c.ctx, parent, nil, wire.OpenACL, wire.ModePersistent)
 	if errors.Is(err, wire.NoNode) {
@@ -137,11 +137,11 @@ func (c *call) createParents(path string) error {
 	if errors.Is(err, wire.NodeExists) { // another client was faster
 		return nil
 	}
-	return explain(err, parent)
+	return zkCliError(err, parent)
 }
 
-// noParent returns the error for a path whose parent does not exist.
-func (c *call) noParent(path string) error {
+// noParentError returns the error for a path whose parent does not exist.
+func (c *invocation) noParentError(path string) error {
 	missing := "create its parent " + path[:strings.LastIndexByte(path, '/')] + " first"
 	if strings.LastIndexByte(path, '/') == 0 { // the parent is the root, which can be missing only if the chroot znode does not exist
 		missing = "create " + c.shell.chroot + " first, which --server names"
@@ -150,37 +150,37 @@ func (c *call) noParent(path string) error {
 }
 
 // version returns the value of -v, or AnyVersion without that flag.
-func (c *call) version() (int32, error) {
-	if !c.flag('v') {
+func (c *invocation) version() (int32, error) {
+	if !c.hasFlag('v') {
 		return client.AnyVersion, nil
 	}
 	v, err := strconv.ParseInt(c.flags['v'], 10, 32)
 	if err != nil {
-		return 0, failed("-v argument must be an int value")
+		return 0, usageErrorf("-v argument must be an int value")
 	}
 	return int32(v), nil
 }
 
 // pathAndVersion returns the path and the expected version of a znode to change.
-func (c *call) pathAndVersion() (path string, version int32, err error) {
+func (c *invocation) pathAndVersion() (path string, version int32, err error) {
 	if version, err = c.version(); err == nil {
 		path, err = c.path()
 	}
 	return path, version, err
 }
 
-// changed prints the result of the commands set and setAcl.
-func (c *call) changed(path string, st wire.Stat, err error) error {
+// printChanged prints the result of the commands set and setAcl.
+func (c *invocation) printChanged(path string, st wire.Stat, err error) error {
 	if err != nil {
-		return explain(err, path)
+		return zkCliError(err, path)
 	}
-	if c.flag('s') {
-		c.stat(st)
+	if c.hasFlag('s') {
+		c.printStat(st)
 	}
 	return nil
 }
 
-func set(c *call) error {
+func set(c *invocation) error {
 	path, version, err := c.pathAndVersion()
 	if err != nil {
 		return err
@@ -190,10 +190,10 @@ func set(c *call) error {
 		return err
 	}
 	st, err := c.Set(c.ctx, path, data, version)
-	return c.changed(path, st, err)
+	return c.printChanged(path, st, err)
 }
 
-func deleteNode(c *call) error {
+func deleteNode(c *invocation) error {
 	if len(c.args) > 1 {
 		c.warn("'delete path [version]' has been deprecated. Please use 'delete [-v version] path' instead.")
 		c.flags['v'] = c.args[1]
@@ -202,7 +202,7 @@ func deleteNode(c *call) error {
 	if err != nil {
 		return err
 	}
-	return explain(c.Delete(c.ctx, path, version), path)
+	return zkCliError(c.Delete(c.ctx, path, version), path)
 }
 
 // defaultBatch is the number of znodes that deleteall deletes per multi request. Other clients' writes can run between
@@ -210,12 +210,12 @@ func deleteNode(c *call) error {
 // the user asks for larger batches.
 const defaultBatch = 1000
 
-func deleteAll(c *call) error {
+func deleteAll(c *invocation) error {
 	batch := defaultBatch
-	if c.flag('b') {
+	if c.hasFlag('b') {
 		n, err := strconv.ParseInt(c.flags['b'], 10, 32)
 		if err != nil {
-			return failed("-b argument must be an int value")
+			return usageErrorf("-b argument must be an int value")
 		}
 		batch = max(int(n), 1)
 	}
@@ -233,16 +233,16 @@ func deleteAll(c *call) error {
 		// single deletes follow.
 		_, err := l.conn.Do(c.ctx, &wire.RemoveRecursive{Path: path, Limit: uint32(len(tree))})
 		if err == nil {
-			c.field("deleted", len(tree))
+			c.setField("deleted", len(tree))
 			return nil
 		}
 		if client.OutcomeUnknown(err) {
-			return explain(err, path)
+			return zkCliError(err, path)
 		}
 	}
 	slices.Reverse(tree)
 	deleted, whole := 0, true
-	for _, some := range batches(tree, batch) {
+	for _, some := range deleteBatches(tree, batch) {
 		ops := make([]wire.Request, len(some))
 		for i, p := range some {
 			ops[i] = &wire.Delete{Path: p, Version: client.AnyVersion}
@@ -253,7 +253,7 @@ func deleteAll(c *call) error {
 		}
 		deleted += len(some)
 	}
-	c.field("deleted", deleted)
+	c.setField("deleted", deleted)
 	if !whole {
 		return failedAtServer("Failed to delete some node(s) in the subtree!")
 	}
@@ -264,8 +264,8 @@ func deleteAll(c *call) error {
 // exceeds jute.maxbuffer, 1 MiB by default.
 const batchBytes = 900 << 10
 
-// batches splits paths into transactions of a limited number of deletes.
-func batches(paths []string, maxDeletes int) (all [][]string) {
+// deleteBatches splits paths into transactions of a limited number of deletes.
+func deleteBatches(paths []string, maxDeletes int) (all [][]string) {
 	const header = 17 // bytes that a delete in a multi takes besides its path
 	begin, bytes := 0, 0
 	for i, p := range paths {
@@ -276,7 +276,7 @@ func batches(paths []string, maxDeletes int) (all [][]string) {
 	return append(all, paths[begin:])
 }
 
-func setACL(c *call) error {
+func setACL(c *invocation) error {
 	path, err := c.path()
 	if err != nil {
 		return err
@@ -287,17 +287,17 @@ func setACL(c *call) error {
 		return err
 	}
 	if len(acl) == 0 {
-		return explain(wire.InvalidACL, path)
+		return zkCliError(wire.InvalidACL, path)
 	}
-	if !c.flag('R') {
+	if !c.hasFlag('R') {
 		st, err := c.SetACL(c.ctx, path, acl, version)
-		return c.changed(path, st, err)
+		return c.printChanged(path, st, err)
 	}
 	refused := 0
 	// Use a lister without prefetching, because each new ACL decides whether the znode's children can be listed.
-	err = c.visit(path, &lister{call: c}, func(p, _ string) error {
+	err = c.visit(path, &lister{invocation: c}, func(p, _ string) error {
 		if _, err := c.SetACL(c.ctx, p, acl, version); err != nil {
-			c.warn(fmt.Sprint(explain(err, p)))
+			c.warn(fmt.Sprint(zkCliError(err, p)))
 			refused++
 		}
 		return nil

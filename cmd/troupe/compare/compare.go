@@ -26,11 +26,11 @@ type Tree struct {
 	ChangedDuringRead bool
 }
 
-// ignored are znodes that differ from server to server.
-var ignored = map[string]bool{"/zookeeper": true, "/zookeeper/config": true}
+// ignoredPaths are znodes that differ from server to server.
+var ignoredPaths = map[string]bool{"/zookeeper": true, "/zookeeper/config": true}
 
 func (t *Tree) add(path string, data []byte, acl []wire.ACL, stat wire.Stat) {
-	if !ignored[path] {
+	if !ignoredPaths[path] {
 		t.Nodes[path] = Node{sha256.Sum256(data), fmt.Sprint(acl), stat}
 	}
 }
@@ -72,9 +72,9 @@ func DiffTrees(a, b *Tree, limit int) (found []Difference) {
 		two, inB := b.Nodes[path]
 		switch {
 		case !inA || !inB:
-			found = append(found, Difference{path, "znode", presence(inA), presence(inB)})
+			found = append(found, Difference{path, "znode", describePresence(inA), describePresence(inB)})
 		case one != two:
-			found = append(found, fields(path, &one, &two)...)
+			found = append(found, differingFields(path, &one, &two)...)
 		}
 		if limit > 0 && len(found) >= limit {
 			return found[:limit]
@@ -83,15 +83,15 @@ func DiffTrees(a, b *Tree, limit int) (found []Difference) {
 	return found
 }
 
-func presence(there bool) string {
+func describePresence(there bool) string {
 	if there {
 		return "there"
 	}
 	return "missing"
 }
 
-// fields lists the fields in which two znodes differ.
-func fields(path string, a, b *Node) (found []Difference) {
+// differingFields lists the fields in which two znodes differ.
+func differingFields(path string, a, b *Node) (found []Difference) {
 	note := func(field string, a, b any) {
 		if a != b {
 			found = append(found, Difference{path, field, fmt.Sprint(a), fmt.Sprint(b)})

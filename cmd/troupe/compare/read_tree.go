@@ -32,16 +32,16 @@ func ReadTree(ctx context.Context, source string, o Options) (*Tree, error) {
 	info, err := os.Stat(source)
 	switch {
 	case err != nil && !strings.Contains(source, "/"):
-		err = t.live(ctx, o)
+		err = t.readLive(ctx, o)
 	case err != nil:
 	case info.IsDir():
 		cfg := config.Default()
 		cfg.DataDir, cfg.DataLogDir = source, source
-		err = t.stored(&cfg, o)
+		err = t.readStored(&cfg, o)
 	default:
 		var cfg config.Config
 		if cfg, err = config.LoadPartial(source); err == nil {
-			err = t.stored(&cfg, o)
+			err = t.readStored(&cfg, o)
 		}
 	}
 	if err != nil {
@@ -51,8 +51,8 @@ func ReadTree(ctx context.Context, source string, o Options) (*Tree, error) {
 	return t, nil
 }
 
-// stored reads the data directories of a stopped server.
-func (t *Tree) stored(cfg *config.Config, o Options) error {
+// readStored reads the data directories of a stopped server.
+func (t *Tree) readStored(cfg *config.Config, o Options) error {
 	standing, err := persistence.InspectDataDirs(cfg.DataDir, cfg.DataLogDir, persistence.Options{})
 	if err != nil {
 		return err
@@ -77,11 +77,11 @@ func (t *Tree) stored(cfg *config.Config, o Options) error {
 	return nil
 }
 
-// attempts is the maximum number of times that a tree is read if clients keep writing to it during the read.
-const attempts = 3
+// maxReadAttempts is the maximum number of times that a tree is read if clients keep writing to it during the read.
+const maxReadAttempts = 3
 
-// live reads the tree of running servers.
-func (t *Tree) live(ctx context.Context, o Options) error {
+// readLive reads the tree of running servers.
+func (t *Tree) readLive(ctx context.Context, o Options) error {
 	servers, _, err := client.ParseServers(t.Name)
 	if err != nil {
 		return err
@@ -102,7 +102,7 @@ func (t *Tree) live(ctx context.Context, o Options) error {
 	if err != nil {
 		return err
 	}
-	for range attempts {
+	for range maxReadAttempts {
 		if err := conn.Sync(ctx, "/"); err != nil {
 			return err
 		}

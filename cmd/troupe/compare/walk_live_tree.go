@@ -35,7 +35,7 @@ func (t *Tree) readAll(ctx context.Context, conn *client.Conn, features wire.Fea
 			return fmt.Errorf("%s: %w; authenticate as a user who may read it, with --auth digest:USER:PASSWORD", e.Path, err)
 		case err != nil:
 			return fmt.Errorf("%s: %w", e.Path, err)
-		case !ignored[e.Path]:
+		case !ignoredPaths[e.Path]:
 			t.Nodes[e.Path] = e.Value.node
 		}
 		return nil

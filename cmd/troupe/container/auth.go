@@ -37,13 +37,13 @@ func (s *Setup) clientAuth(v *variables) {
 	}
 	jaas := "Server {\n" + loginModule
 	for _, name := range names {
-		jaas += fmt.Sprintf("    %s=%s\n", quote("user_"+name), quote(users[name]))
+		jaas += fmt.Sprintf("    %s=%s\n", quoteJAAS("user_"+name), quoteJAAS(users[name]))
 	}
 	if len(v.list("ZOO_SERVER_OLD_USERS")) > 0 { // a password rotation is in progress
 		oldPasswords, oldNames := s.users(v, "ZOO_SERVER_OLD_USERS", "ZOO_SERVER_OLD_PASSWORDS")
 		for _, name := range oldNames {
 			if password, exists := users[name]; exists && password != oldPasswords[name] {
-				jaas += fmt.Sprintf("    %s=%s\n", quote("old_user_"+name), quote(oldPasswords[name]))
+				jaas += fmt.Sprintf("    %s=%s\n", quoteJAAS("old_user_"+name), quoteJAAS(oldPasswords[name]))
 			}
 		}
 	}
@@ -55,7 +55,7 @@ func (s *Setup) clientAuth(v *variables) {
 		user = cmp.Or(user, v.list("ZOO_SERVER_USERS")[0])
 		password = users[user]
 	}
-	jaas += "Client {\n" + loginModule + fmt.Sprintf("    username=%s\n    password=%s;\n};\n", quote(user), quote(password))
+	jaas += "Client {\n" + loginModule + fmt.Sprintf("    username=%s\n    password=%s;\n};\n", quoteJAAS(user), quoteJAAS(password))
 	s.line("authProvider.1", "org.apache.zookeeper.server.auth.SASLAuthenticationProvider")
 	path := s.file("zoo_jaas.conf", jaas)
 	s.CredentialFiles["java.env"] = fmt.Sprintf("export JVMFLAGS=\"$JVMFLAGS -Djava.security.auth.login.config=%s\"\n", path)
@@ -93,7 +93,7 @@ func (s *Setup) users(v *variables, nameList, passwordList string) (passwords ma
 	return passwords, slices.Compact(names)
 }
 
-// quote quotes a value for a JAAS file.
-func quote(value string) string {
+// quoteJAAS quotes a value for a JAAS file.
+func quoteJAAS(value string) string {
 	return `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(value) + `"`
 }

@@ -2,16 +2,16 @@ package container
 
 import "strings"
 
-// certificates configures TLS from the ZOO_TLS_CLIENT_* or ZOO_TLS_QUORUM_* variables. Its arguments are "CLIENT" or
+// configureTLS configures TLS from the ZOO_TLS_CLIENT_* or ZOO_TLS_QUORUM_* variables. Its arguments are "CLIENT" or
 // "QUORUM", and the prefix of the zoo.cfg keys for the key and trust stores.
-func (s *Setup) certificates(v *variables, whom, prefix string) {
+func (s *Setup) configureTLS(v *variables, whom, prefix string) {
 	name := "ZOO_TLS_" + whom + "_"
 	if !v.enabled(name + "ENABLE") {
 		return
 	}
 	if whom == "CLIENT" {
-		s.line("secureClientPort", v.or("ZOO_TLS_PORT_NUMBER", "3181"))
-		s.line(prefix+"clientAuth", v.or(name+"AUTH", "need"))
+		s.line("secureClientPort", v.valueOr("ZOO_TLS_PORT_NUMBER", "3181"))
+		s.line(prefix+"clientAuth", v.valueOr(name+"AUTH", "need"))
 	} else {
 		s.line("sslQuorum", "true") // ZOO_TLS_QUORUM_CLIENT_AUTH needs no zoo.cfg setting, because peers always present certificates
 	}

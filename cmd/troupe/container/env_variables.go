@@ -12,8 +12,8 @@ import (
 // variables reads the environment of a container.
 type variables struct {
 	get func(string) string
-	// refused collects the errors about invalid or unsupported variables, which prevent the server from starting.
-	refused []error
+	// problems collects the errors about invalid or unsupported variables, which prevent the server from starting.
+	problems []error
 }
 
 // value returns a trimmed variable, or "" if it is not set. As in Bitnami's image, the file named by NAME_FILE takes
@@ -44,8 +44,8 @@ func (v *variables) singleLine(name, value string) string {
 	return value
 }
 
-// first returns the value of the first named variable that is set, or "".
-func (v *variables) first(names ...string) string {
+// firstSet returns the value of the first named variable that is set, or "".
+func (v *variables) firstSet(names ...string) string {
 	for _, name := range names {
 		if value := v.value(name); value != "" {
 			return value
@@ -54,8 +54,8 @@ func (v *variables) first(names ...string) string {
 	return ""
 }
 
-// or returns the value of a variable, or the given default if the variable is not set.
-func (v *variables) or(name, other string) string { return cmp.Or(v.value(name), other) }
+// valueOr returns the value of a variable, or the given default if the variable is not set.
+func (v *variables) valueOr(name, other string) string { return cmp.Or(v.value(name), other) }
 
 // enabled reports whether a boolean variable is true.
 func (v *variables) enabled(name string) bool {
@@ -75,9 +75,9 @@ func (v *variables) list(name string) []string {
 }
 
 func (v *variables) refuse(format string, args ...any) {
-	if err := fmt.Errorf(format, args...); !slices.ContainsFunc(v.refused, func(e error) bool { return e.Error() == err.Error() }) {
-		v.refused = append(v.refused, err)
+	if err := fmt.Errorf(format, args...); !slices.ContainsFunc(v.problems, func(e error) bool { return e.Error() == err.Error() }) {
+		v.problems = append(v.problems, err)
 	}
 }
 
-func (v *variables) err() error { return errors.Join(v.refused...) }
+func (v *variables) err() error { return errors.Join(v.problems...) }

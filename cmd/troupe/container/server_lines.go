@@ -24,20 +24,20 @@ func (s *Setup) selfManaged(v *variables, hostname string) {
 		}
 	}
 	s.set(v, discoverySettings)
-	size := v.or("TROUPE_ENSEMBLE_SIZE", "1")
+	size := v.valueOr("TROUPE_ENSEMBLE_SIZE", "1")
 	first, err := strconv.Atoi(size)
 	if err != nil {
 		v.refuse("TROUPE_ENSEMBLE_SIZE is %q; want a number", size)
 	}
-	if pod, is := ordinal(hostname); is && pod >= first && v.get("KUBERNETES_SERVICE_HOST") != "" {
+	if pod, is := podOrdinal(hostname); is && pod >= first && v.get("KUBERNETES_SERVICE_HOST") != "" {
 		size = "0" // a pod added after the installation only joins, and never bootstraps
 	}
 	s.line("ensemble.size", size)
 	s.line("clientPort", s.ClientPort)
 }
 
-// ordinal returns the ordinal at the end of a StatefulSet pod's name.
-func ordinal(hostname string) (int, bool) {
+// podOrdinal returns the ordinal at the end of a StatefulSet pod's name.
+func podOrdinal(hostname string) (int, bool) {
 	name, _, _ := strings.Cut(hostname, ".")
 	n, err := strconv.Atoi(name[strings.LastIndexByte(name, '-')+1:])
 	return n, err == nil && strings.Contains(name, "-")
@@ -45,8 +45,8 @@ func ordinal(hostname string) (int, bool) {
 
 // servers writes the server.N lines, and determines this server's id.
 func (s *Setup) servers(v *variables, hostname string) {
-	s.ClientPort = v.or("ZOO_PORT_NUMBER", "2181")
-	written, own := v.text("ZOO_SERVERS"), v.first("ZOO_MY_ID", "ZOO_SERVER_ID")
+	s.ClientPort = v.valueOr("ZOO_PORT_NUMBER", "2181")
+	written, own := v.text("ZOO_SERVERS"), v.firstSet("ZOO_MY_ID", "ZOO_SERVER_ID")
 	if v.value("TROUPE_ENSEMBLE_SERVERS") != "" {
 		s.selfManaged(v, hostname)
 		return
@@ -58,7 +58,7 @@ func (s *Setup) servers(v *variables, hostname string) {
 	}
 	list := s.serverLines(v, written)
 	s.lines = append(s.lines, list...)
-	if extra := v.get(prefix + "EXTRA"); !strings.Contains(strings.Join(list, " "), ";") && !strings.Contains(extra, "lientPort=") {
+	if extra := v.get(extraKeyPrefix + "EXTRA"); !strings.Contains(strings.Join(list, " "), ";") && !strings.Contains(extra, "lientPort=") {
 		s.line("clientPort", s.ClientPort)
 	}
 	if s.MyID = own; own == "" {

@@ -27,8 +27,8 @@ type Setup struct {
 	// RegenerateConfig makes WriteFilesAndDropRoot replace a zoo.cfg that it wrote at an earlier start of the container.
 	RegenerateConfig bool
 
-	lines []string
-	at    map[string]int // the index of each key in lines
+	lines     []string
+	lineIndex map[string]int // the index of each key in lines
 }
 
 // Environment is the input of Read: the container's variables, host name and file system.
@@ -53,15 +53,15 @@ func Read(e Environment) (*Setup, error) {
 		all[name] = value
 	}
 	v := &variables{get: func(name string) string { return all[name] }}
-	s := &Setup{CredentialFiles: map[string]string{}, at: map[string]int{}}
+	s := &Setup{CredentialFiles: map[string]string{}, lineIndex: map[string]int{}}
 	s.BitnamiLayout = e.StartedAsBitnami || v.value("ALLOW_ANONYMOUS_LOGIN") != "" || v.value("ZOO_ENABLE_AUTH") != "" // Bitnami's image requires one of these variables, so they identify a Bitnami setup
-	s.directories(v, e.PathExists)
+	s.resolveDirectories(v, e.PathExists)
 	s.set(v, leadingSettings)
 	s.servers(v, e.Hostname)
 	s.set(v, trailingSettings)
 	s.metrics(v)
-	s.certificates(v, "CLIENT", "ssl.")
-	s.certificates(v, "QUORUM", "ssl.quorum.")
+	s.configureTLS(v, "CLIENT", "ssl.")
+	s.configureTLS(v, "QUORUM", "ssl.quorum.")
 	s.configureAuth(v)
 	s.log(v)
 	s.customKeys(v, e.Variables)
@@ -74,10 +74,10 @@ func (s *Setup) ZooCfg() string { return strings.Join(s.lines, "\n") + "\n" }
 
 // line sets a zoo.cfg key, replacing an earlier value.
 func (s *Setup) line(key, value string) {
-	at, there := s.at[key]
+	at, there := s.lineIndex[key]
 	if !there {
 		at = len(s.lines)
-		s.at[key], s.lines = at, append(s.lines, "")
+		s.lineIndex[key], s.lines = at, append(s.lines, "")
 	}
 	s.lines[at] = key + "=" + value
 }
@@ -88,9 +88,9 @@ const (
 	bitnamiData   = "/bitnami/zookeeper/data"
 )
 
-// directories determines the data, WAL and configuration directories. If an earlier release has put data in another
+// resolveDirectories determines the data, WAL and configuration directories. If an earlier release has put data in another
 // directory, that directory stays in use.
-func (s *Setup) directories(v *variables, exists func(path string) bool) {
+func (s *Setup) resolveDirectories(v *variables, exists func(path string) bool) {
 	data, log := "/data", "/datalog"
 	if s.BitnamiLayout && exists(bitnamiVolume) && !exists("/data/myid") {
 		data = bitnamiData
@@ -98,10 +98,10 @@ func (s *Setup) directories(v *variables, exists func(path string) bool) {
 	if s.BitnamiLayout && !exists("/datalog/troupe") {
 		log = ""
 	}
-	s.DataDir = v.or("ZOO_DATA_DIR", data)
-	log = v.or("ZOO_DATA_LOG_DIR", log)
-	s.ConfDir = v.or("ZOO_CONF_DIR", "/conf")
-	s.OwnedDirs = []string{s.DataDir, v.or("ZOO_LOG_DIR", "/logs")}
+	s.DataDir = v.valueOr("ZOO_DATA_DIR", data)
+	log = v.valueOr("ZOO_DATA_LOG_DIR", log)
+	s.ConfDir = v.valueOr("ZOO_CONF_DIR", "/conf")
+	s.OwnedDirs = []string{s.DataDir, v.valueOr("ZOO_LOG_DIR", "/logs")}
 	s.line("dataDir", s.DataDir)
 	if log != "" {
 		s.OwnedDirs = append(s.OwnedDirs, log)
@@ -118,16 +118,16 @@ func exists(path string) bool {
 func (s *Setup) metrics(v *variables) {
 	if v.enabled("ZOO_ENABLE_PROMETHEUS_METRICS") {
 		s.line("metricsProvider.className", "org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider")
-		s.line("metricsProvider.httpPort", v.or("ZOO_PROMETHEUS_METRICS_PORT_NUMBER", "7000"))
+		s.line("metricsProvider.httpPort", v.valueOr("ZOO_PROMETHEUS_METRICS_PORT_NUMBER", "7000"))
 	}
 }
 
-// levels maps Java's log levels to this server's.
-var levels = map[string]string{"ALL": "trace", "TRACE": "trace", "DEBUG": "debug", "INFO": "info", "WARN": "warn", "ERROR": "error", "FATAL": "error", "OFF": "error"}
+// logLevels maps Java's log levels to this server's.
+var logLevels = map[string]string{"ALL": "trace", "TRACE": "trace", "DEBUG": "debug", "INFO": "info", "WARN": "warn", "ERROR": "error", "FATAL": "error", "OFF": "error"}
 
 func (s *Setup) log(v *variables) {
 	name := strings.ToUpper(v.value("ZOO_LOG_LEVEL"))
-	level, known := levels[name]
+	level, known := logLevels[name]
 	if name != "" && !known {
 		v.refuse("ZOO_LOG_LEVEL is %q; want TRACE, DEBUG, INFO, WARN or ERROR", name)
 	}

@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// known lists the ZOO_* environment variables that Read recognizes. Other ZOO_* variables cause a warning.
-var known = append(variablesOf(leadingSettings, trailingSettings), strings.Fields(`
+// knownVariables lists the ZOO_* environment variables that Read recognizes. Other ZOO_* variables cause a warning.
+var knownVariables = append(variablesOf(leadingSettings, trailingSettings), strings.Fields(`
 	ZOO_SERVERS ZOO_MY_ID ZOO_SERVER_ID ZOO_PORT_NUMBER
 	ZOO_DATA_DIR ZOO_DATA_LOG_DIR ZOO_LOG_DIR ZOO_CONF_DIR ZOO_LOG_FILE
 	ZOO_ENABLE_PROMETHEUS_METRICS ZOO_PROMETHEUS_METRICS_PORT_NUMBER
@@ -29,18 +29,18 @@ func variablesOf(lists ...[]setting) (names []string) {
 	return names
 }
 
-// service matches the variables that Kubernetes injects for each Service. A Service named zoo-… yields ZOO_* variables,
+// serviceVariablePattern matches the variables that Kubernetes injects for each Service. A Service named zoo-… yields ZOO_* variables,
 // which must not cause a warning.
-var service = regexp.MustCompile(`_SERVICE_(HOST|PORT)(_\w+)?$|_PORT(_\d+_(TCP|UDP|SCTP)(_\w+)?)?$`)
+var serviceVariablePattern = regexp.MustCompile(`_SERVICE_(HOST|PORT)(_\w+)?$|_PORT(_\d+_(TCP|UDP|SCTP)(_\w+)?)?$`)
 
 // warnUnknown warns about ZOO_ variables that neither ZooKeeper image defines.
 func (s *Setup) warnUnknown(environment []string) {
 	for _, pair := range environment {
 		name, _, _ := strings.Cut(pair, "=")
-		if !strings.HasPrefix(name, "ZOO_") || strings.HasPrefix(name, prefix) || service.MatchString(name) {
+		if !strings.HasPrefix(name, "ZOO_") || strings.HasPrefix(name, extraKeyPrefix) || serviceVariablePattern.MatchString(name) {
 			continue
 		}
-		if !slices.Contains(known, strings.TrimSuffix(name, "_FILE")) {
+		if !slices.Contains(knownVariables, strings.TrimSuffix(name, "_FILE")) {
 			s.Warnings = append(s.Warnings, name+" has no effect: neither ZooKeeper's official image nor Bitnami's defines this variable")
 		}
 	}

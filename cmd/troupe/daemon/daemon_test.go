@@ -246,8 +246,8 @@ func TestLaunch_HandlesEveryStartupNotification(t *testing.T) {
 		"refuses later":   {`{"holds":true}{"failed":"no room"}`, long, false, "no room"},
 		"another runs":    {`{"failed":"long story","running":{"DataDir":"/d","Pid":7}}`, long, false, "/d, process 7: "},
 		"another, unseen": {`{"failed":"long story","running":{}}`, long, false, "another container"},
-		"crashes":         {`{"holds":true}`, long, false, errSilent.Error()},
-		"crashes at once": {``, 0, false, errSilent.Error()},
+		"crashes":         {`{"holds":true}`, long, false, errExitedSilently.Error()},
+		"crashes at once": {``, 0, false, errExitedSilently.Error()},
 	} {
 		r, w := io.Pipe()
 		go func() {
@@ -257,7 +257,7 @@ func TestLaunch_HandlesEveryStartupNotification(t *testing.T) {
 				w.Close()
 			}
 		}()
-		holds, ready, err := await(readNotices(r), c.wait, new(string))
+		holds, ready, err := awaitReady(readNotices(r), c.wait, new(string))
 		if holds != strings.Contains(c.told, "holds") || ready != c.ready || (err == nil) != (c.err == "") || err != nil && !strings.Contains(err.Error(), c.err) {
 			t.Errorf("%s: got %t, %v, want %t, %q", name, ready, err, c.ready, c.err)
 		}

@@ -15,8 +15,8 @@ import (
 )
 
 const (
-	pollEvery = 20 * time.Millisecond
-	quoted    = 4 << 10 // maximum bytes of a crashed server's output to include in an error
+	pollInterval   = 20 * time.Millisecond
+	maxQuotedBytes = 4 << 10 // maximum bytes of a crashed server's output to include in an error
 )
 
 // LaunchResult describes a server process that Launch has started.
@@ -68,8 +68,8 @@ func Launch(logPath string, wait time.Duration, args ...string) (LaunchResult, e
 	}
 	s := LaunchResult{Pid: cmd.Process.Pid}
 	holds := false
-	holds, s.Ready, err = await(readNotices(r), wait, &s.Warning)
-	if !errors.Is(err, errSilent) {
+	holds, s.Ready, err = awaitReady(readNotices(r), wait, &s.Warning)
+	if !errors.Is(err, errExitedSilently) {
 		return s, err
 	}
 	if holds {
@@ -81,16 +81,16 @@ func Launch(logPath string, wait time.Duration, args ...string) (LaunchResult, e
 	return s, fmt.Errorf("the server crashed (%w), see %s:\n%s", err, out.Name(), outputHead(out, printed))
 }
 
-// errSilent means that the server exited without reporting a reason.
-var errSilent = errors.New("the server exited without reporting a reason")
+// errExitedSilently means that the server exited without reporting a reason.
+var errExitedSilently = errors.New("the server exited without reporting a reason")
 
 // readNotices decodes a server's notices. The channel closes with the pipe.
-func readNotices(r io.Reader) <-chan notice {
-	c := make(chan notice, 8) // buffers all notices of a start, so that the goroutine ends even if nobody reads them
+func readNotices(r io.Reader) <-chan startupNotice {
+	c := make(chan startupNotice, 8) // buffers all notices of a start, so that the goroutine ends even if nobody reads them
 	go func() {
 		defer close(c)
 		for d := json.NewDecoder(r); ; {
-			var n notice
+			var n startupNotice
 			if d.Decode(&n) != nil {
 				return
 			}
@@ -100,17 +100,17 @@ func readNotices(r io.Reader) <-chan notice {
 	return c
 }
 
-// await reads the server's startup notices until the server is ready. After the wait duration, it returns as soon as
+// awaitReady reads the server's startup notices until the server is ready. After the wait duration, it returns as soon as
 // the server has locked the data directory. The first result reports whether the server has that lock. Any warning from
 // the server is stored in *warning.
-func await(told <-chan notice, wait time.Duration, warning *string) (holds, ready bool, err error) {
+func awaitReady(told <-chan startupNotice, wait time.Duration, warning *string) (holds, ready bool, err error) {
 	late, stuck := time.After(wait), time.After(wait+2*killedTimeout)
 	for {
 		select {
 		case n, more := <-told:
 			switch {
 			case !more:
-				return holds, false, errSilent
+				return holds, false, errExitedSilently
 			case n.Running != nil:
 				return holds, false, n.Running
 			case n.Failed != "":
@@ -136,7 +136,7 @@ func await(told <-chan notice, wait time.Duration, warning *string) (holds, read
 
 // outputHead returns the start of a process's output from an offset on, indented. After a crash it contains the panic.
 func outputHead(out io.ReaderAt, begin int64) string {
-	b, err := io.ReadAll(io.NewSectionReader(out, begin, quoted))
+	b, err := io.ReadAll(io.NewSectionReader(out, begin, maxQuotedBytes))
 	if err != nil {
 		return err.Error()
 	}

@@ -40,14 +40,14 @@ func WaitAndLock(ctx context.Context, dataDir string, waits func(pid int)) (*dat
 		select {
 		case <-ctx.Done():
 			return nil, err
-		case <-time.After(pollEvery):
+		case <-time.After(pollInterval):
 		}
 	}
 }
 
 // LockHolderIgnoringKilled is LockHolder, but first waits for a killed process to exit.
 func LockHolderIgnoringKilled(dataDir string) (pid int, running bool, err error) {
-	for begun := time.Now(); ; time.Sleep(pollEvery) {
+	for begun := time.Now(); ; time.Sleep(pollInterval) {
 		pid, running, err = datadir.LockHolder(dataDir)
 		if !running || !isExiting(pid) || time.Since(begun) > killedTimeout {
 			return pid, running, err

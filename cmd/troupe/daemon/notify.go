@@ -15,8 +15,8 @@ import (
 	"troupe/actors/data/datadir"
 )
 
-// notice is a JSON line that a starting server sends to 'troupe start'. The last notice has Ready or Failed set.
-type notice struct {
+// startupNotice is a JSON line that a starting server sends to 'troupe start'. The last notice has Ready or Failed set.
+type startupNotice struct {
 	Locked  bool                         `json:"holds,omitempty"`   // the server has locked the data directory
 	Warning string                       `json:"warning,omitempty"` // a feature that failed to start
 	Ready   bool                         `json:"ready,omitempty"`   // the server is ready
@@ -27,7 +27,7 @@ type notice struct {
 // Notifier reports this server's state to its parent: to 'troupe start' through a pipe, and to systemd through
 // sd_notify. Without either it does nothing.
 type Notifier struct {
-	starter *os.File // the pipe to 'troupe start'; nil if there is none, or after the last notice
+	startPipe *os.File // the pipe to 'troupe start'; nil if there is none, or after the last notice
 }
 
 // NewNotifier returns this process's Notifier. A descriptor above 0 is the pipe to 'troupe start'.
@@ -40,36 +40,36 @@ func NewNotifier(descriptor int) (*Notifier, error) {
 		return nil, fmt.Errorf("cannot report readiness to 'troupe start': file descriptor %d is not a pipe", descriptor)
 	}
 	unix.CloseOnExec(descriptor)
-	return &Notifier{starter: os.NewFile(uintptr(descriptor), "starter")}, nil
+	return &Notifier{startPipe: os.NewFile(uintptr(descriptor), "starter")}, nil
 }
 
-func (n *Notifier) send(what notice) {
-	if n.starter == nil {
+func (n *Notifier) send(what startupNotice) {
+	if n.startPipe == nil {
 		return
 	}
-	_ = json.NewEncoder(n.starter).Encode(what) // fails if 'troupe start' has exited, which is harmless
+	_ = json.NewEncoder(n.startPipe).Encode(what) // fails if 'troupe start' has exited, which is harmless
 	if !what.Locked && what.Warning == "" {
-		_ = n.starter.Close()
-		n.starter = nil
+		_ = n.startPipe.Close()
+		n.startPipe = nil
 	}
 }
 
 // DataDirLocked reports that this process has locked the data directory, so that 'troupe stop' can find it.
-func (n *Notifier) DataDirLocked() { n.send(notice{Locked: true}) }
+func (n *Notifier) DataDirLocked() { n.send(startupNotice{Locked: true}) }
 
 // Warn reports a feature that failed to start while the server continues.
-func (n *Notifier) Warn(why error) { n.send(notice{Warning: why.Error()}) }
+func (n *Notifier) Warn(why error) { n.send(startupNotice{Warning: why.Error()}) }
 
 // Ready reports that the server is ready. A member of an ensemble may still have to wait
 // for others before it serves clients; see Status.
 func (n *Notifier) Ready() {
-	n.send(notice{Ready: true})
+	n.send(startupNotice{Ready: true})
 	sdNotify(systemd.SdNotifyReady)
 }
 
 // Failed reports why this server exits.
 func (n *Notifier) Failed(err error) {
-	what := notice{Failed: err.Error()}
+	what := startupNotice{Failed: err.Error()}
 	errors.As(err, &what.Running)
 	n.send(what)
 	n.Status(err.Error())

@@ -21,8 +21,8 @@ const (
 	maxConnectReply = 256      // size limit for a connect response, which has at most 41 bytes
 )
 
-// noSession is a session id that cannot exist: its top byte, the server id, is 255, which no server has.
-const noSession = wire.SessionID(-1)
+// impossibleSessionID is a session id that cannot exist: its top byte, the server id, is 255, which no server has.
+const impossibleSessionID = wire.SessionID(-1)
 
 // notWhitelisted is part of ZooKeeper's answer to a four-letter word that the configuration does not allow.
 const notWhitelisted = "is not in the whitelist"
@@ -60,7 +60,7 @@ func ServerMode(ctx context.Context, cfg *config.Config) (string, error) {
 	if !bytes.Contains(answer, []byte(notWhitelisted)) {
 		return "", errNotServing
 	}
-	if err := serves(ctx, cfg); err != nil {
+	if err := checkServing(ctx, cfg); err != nil {
 		return "", err
 	}
 	if cfg.Ensemble() {
@@ -69,11 +69,11 @@ func ServerMode(ctx context.Context, cfg *config.Config) (string, error) {
 	return "standalone", nil
 }
 
-// serves returns an error unless the server answers a connect request for a nonexistent session. Only a server that
+// checkServing returns an error unless the server answers a connect request for a nonexistent session. Only a server that
 // serves clients answers it.
-func serves(ctx context.Context, cfg *config.Config) error {
+func checkServing(ctx context.Context, cfg *config.Config) error {
 	var e wire.Encoder
-	e.ConnectRequestFrame(&wire.ConnectRequest{Session: noSession, Password: make([]byte, wire.PasswordSize)})
+	e.ConnectRequestFrame(&wire.ConnectRequest{Session: impossibleSessionID, Password: make([]byte, wire.PasswordSize)})
 	answer, err := exchange(ctx, cfg, e.Bytes(), maxConnectReply)
 	if err != nil {
 		return err

@@ -10,8 +10,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// exiting is the kernel's flag PF_EXITING.
-const exiting = 0x4
+// pfExiting is the kernel's flag PF_EXITING.
+const pfExiting = 0x4
 
 // isExiting reports whether a process was killed or is exiting, and the kernel has not finished tearing it down.
 func isExiting(pid int) bool {
@@ -26,11 +26,11 @@ func isExiting(pid int) bool {
 		return false
 	}
 	flags, err := strconv.ParseUint(fields[6], 10, 64)
-	return err == nil && flags&exiting != 0 || fields[0] == "Z" || fields[0] == "X" || killed(pid)
+	return err == nil && flags&pfExiting != 0 || fields[0] == "Z" || fields[0] == "X" || hasPendingSIGKILL(pid)
 }
 
-// killed reports whether SIGKILL is pending for a process.
-func killed(pid int) bool {
+// hasPendingSIGKILL reports whether SIGKILL is pending for a process.
+func hasPendingSIGKILL(pid int) bool {
 	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
 	if err != nil {
 		return false

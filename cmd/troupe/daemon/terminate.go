@@ -22,7 +22,7 @@ func Terminate(ctx context.Context, dataDir string) (pid int, err error) {
 	if err := syscall.Kill(pid, syscall.SIGTERM); err != nil && !errors.Is(err, syscall.ESRCH) {
 		return pid, fmt.Errorf("cannot send SIGTERM to the server (process %d): %w", pid, err)
 	}
-	ticker := time.NewTicker(pollEvery)
+	ticker := time.NewTicker(pollInterval)
 	defer ticker.Stop()
 	for {
 		if holder, running, err := datadir.LockHolder(dataDir); err != nil || !running || holder != pid {

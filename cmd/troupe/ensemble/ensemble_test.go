@@ -262,7 +262,7 @@ func TestRun_KeepsExistingFiles(t *testing.T) {
 		}
 		return b.String()
 	}
-	if err := prepare(all); err != nil {
+	if err := writeMissingFiles(all); err != nil {
 		t.Fatal(err)
 	}
 	cfg, warnings, err := config.Load(all[2].config())
@@ -283,7 +283,7 @@ func TestRun_KeepsExistingFiles(t *testing.T) {
 		t.Fatal(err)
 	}
 	before := read()
-	if err := prepare(all); err != nil || read() != before {
+	if err := writeMissingFiles(all); err != nil || read() != before {
 		t.Fatalf("a second prepare returned %v or changed the files; before\n%s\nafter\n%s", err, before, read())
 	}
 	for name, other := range map[string]Plan{
@@ -295,14 +295,14 @@ func TestRun_KeepsExistingFiles(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := prepare(list); err == nil || !strings.Contains(err.Error(), "belongs to a different ensemble") {
+		if err := writeMissingFiles(list); err == nil || !strings.Contains(err.Error(), "belongs to a different ensemble") {
 			t.Errorf("plan with other %s: got %v, want an error about a different ensemble", name, err)
 		}
 	}
 	if err := os.WriteFile(all[1].myIDFile(), []byte("1\n"), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	if err := prepare(all); err == nil {
+	if err := writeMissingFiles(all); err == nil {
 		t.Error("prepare accepted an existing myid with another id, want an error")
 	}
 }
@@ -353,7 +353,7 @@ func TestTail_ReadsOnlyEndOfLargeLog(t *testing.T) {
 	}
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
-	got := tail(path)
+	got := lastLogLines(path)
 	runtime.ReadMemStats(&after)
 	if !strings.HasSuffix(got, "\n  first\n  last") || after.TotalAlloc-before.TotalAlloc > size/10 {
 		t.Errorf("tail allocated %d bytes and returned %d that end with %q; want the last lines without reading the whole file", after.TotalAlloc-before.TotalAlloc, len(got), got[max(0, len(got)-50):])

@@ -20,9 +20,9 @@ import (
 // servers authenticate each other.
 const secretName = "quorum.secret"
 
-// prepare writes the files that do not exist yet. It returns an error if existing
+// writeMissingFiles writes the files that do not exist yet. It returns an error if existing
 // ones do not match the plan.
-func prepare(all []member) error {
+func writeMissingFiles(all []member) error {
 	dir := filepath.Dir(all[0].dir)
 	if err := durable.MkdirAll(dir, 0o755); err != nil {
 		return fmt.Errorf("cannot create the directory for the local ensemble: %w", err)

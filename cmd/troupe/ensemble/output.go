@@ -32,24 +32,24 @@ func (l *syncWriter) Write(p []byte) (int, error) {
 	return l.w.Write(p)
 }
 
-// output is the writer for a server's stdout and stderr. It writes everything to the server's log file, and shows
+// serverOutput is the writer for a server's stdout and stderr. It writes everything to the server's log file, and shows
 // warnings and errors to the user.
-type output struct {
+type serverOutput struct {
 	log      io.Writer
 	console  zerolog.ConsoleWriter
 	stopping *atomic.Bool // while set, only errors are shown, because servers warn when their peers stop
 	line     []byte       // the incomplete last line, buffered until its newline arrives
 }
 
-func newOutput(name string, log, console io.Writer, plain bool, stopping *atomic.Bool) *output {
-	return &output{log: log, stopping: stopping, console: zerolog.ConsoleWriter{Out: console, NoColor: plain, TimeFormat: "15:04:05.000",
+func newOutput(name string, log, console io.Writer, plain bool, stopping *atomic.Bool) *serverOutput {
+	return &serverOutput{log: log, stopping: stopping, console: zerolog.ConsoleWriter{Out: console, NoColor: plain, TimeFormat: "15:04:05.000",
 		FormatPrepare: func(fields map[string]any) error {
 			fields[zerolog.MessageFieldName] = fmt.Sprintf("%s: %v", name, fields[zerolog.MessageFieldName])
 			return nil
 		}}}
 }
 
-func (o *output) Write(p []byte) (int, error) {
+func (o *serverOutput) Write(p []byte) (int, error) {
 	for rest := p; len(rest) > 0; {
 		part, after, ended := bytes.Cut(rest, []byte("\n"))
 		rest = after
@@ -65,7 +65,7 @@ func (o *output) Write(p []byte) (int, error) {
 }
 
 // show shows a line of the log if it is a warning or an error.
-func (o *output) show(line []byte) {
+func (o *serverOutput) show(line []byte) {
 	var said struct{ Level zerolog.Level }
 	least := zerolog.WarnLevel
 	if o.stopping.Load() {
@@ -77,8 +77,8 @@ func (o *output) show(line []byte) {
 	_, _ = o.console.Write(line) // fails if the user has closed the output
 }
 
-// tail returns the last lines of a log file, without reading the whole file.
-func tail(path string) string {
+// lastLogLines returns the last lines of a log file, without reading the whole file.
+func lastLogLines(path string) string {
 	f, err := os.Open(path)
 	if err != nil {
 		return err.Error()

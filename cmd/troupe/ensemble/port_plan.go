@@ -98,8 +98,8 @@ func (m member) zooCfg(all []member, secretFile string) string {
 	return strings.Join(lines, "\n") + "\n"
 }
 
-// portsFree returns an error with the ports that the servers need and that are in use.
-func portsFree(all []member) error {
+// checkPortsFree returns an error with the ports that the servers need and that are in use.
+func checkPortsFree(all []member) error {
 	var taken []string
 	for _, m := range all {
 		for _, port := range []int{m.client, m.quorum} {

@@ -33,22 +33,22 @@ type Options struct {
 	NoColor        bool // disables colored output
 }
 
-// child is a server that was started.
-type child struct {
+// serverProcess is a server that was started.
+type serverProcess struct {
 	member
 	process *subprocess.Child
 	log     *os.File
 	role    string // the mode that srvr reports; "" if the server does not serve clients
-	ended   bool   // the process has exited; the user may have restarted the server as another process
+	exited  bool   // the process has exited; the user may have restarted the server as another process
 }
 
 // ensemble is a running ensemble.
 type ensemble struct {
-	o        Options
-	children []*child
-	complete bool // all servers were serving at the same time, at some point since the start or since all were stopped
-	paused   bool // the user has stopped all servers, and may start them again
-	stopping atomic.Bool
+	o                Options
+	children         []*serverProcess
+	wasFullyServing  bool // all servers were serving at the same time, at some point since the start or since all were stopped
+	allStoppedByUser bool // the user has stopped all servers, and may start them again
+	stopping         atomic.Bool
 }
 
 // Run writes the configuration files, starts all servers, reports their roles, and stops them when the context ends. If
@@ -63,10 +63,10 @@ func Run(ctx context.Context, o Options) error {
 	if err != nil {
 		return err
 	}
-	if err := portsFree(all); err != nil {
+	if err := checkPortsFree(all); err != nil {
 		return err
 	}
-	if err := prepare(all); err != nil {
+	if err := writeMissingFiles(all); err != nil {
 		return err
 	}
 	o.Stderr = &syncWriter{w: o.Stderr}
@@ -85,7 +85,7 @@ func Run(ctx context.Context, o Options) error {
 	return e.stop()
 }
 
-func (e *ensemble) start(m member) (*child, error) {
+func (e *ensemble) start(m member) (*serverProcess, error) {
 	log, err := os.OpenFile(m.logFile(), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644)
 	if err != nil {
 		return nil, fmt.Errorf("cannot open the log file of %s: %w", m.name(), err)
@@ -99,7 +99,7 @@ func (e *ensemble) start(m member) (*child, error) {
 		return nil, errors.Join(fmt.Errorf("start %s: %w", m.name(), err), log.Close())
 	}
 	fmt.Fprintf(e.o.Stdout, "%s  process %d: clients %s, servers port %d, log %s\n", m.name(), p.Pid(), m.addr(), m.quorum, m.logFile())
-	return &child{member: m, process: p, log: log}, nil
+	return &serverProcess{member: m, process: p, log: log}, nil
 }
 
 // watch reports changes of the servers until the context ends, or no server is left.
@@ -117,22 +117,22 @@ func (e *ensemble) watch(ctx context.Context) error {
 			return nil
 		}
 		if left := e.report(roles); left > 0 {
-			e.paused = false
-		} else if err := e.pause(); err != nil {
+			e.allStoppedByUser = false
+		} else if err := e.reportAllStopped(); err != nil {
 			return err
 		}
 	}
 }
 
-// pause tells the user once that no server is running. It returns an error unless all were stopped deliberately.
-func (e *ensemble) pause() error {
+// reportAllStopped tells the user once that no server is running. It returns an error unless all were stopped deliberately.
+func (e *ensemble) reportAllStopped() error {
 	for _, c := range e.children {
 		if c.process.ExitCode() != 0 {
 			return errors.New("no server is left running in the local ensemble, and at least one exited with an error")
 		}
 	}
-	if !e.paused {
-		e.paused, e.complete = true, false
+	if !e.allStoppedByUser {
+		e.allStoppedByUser, e.wasFullyServing = true, false
 		fmt.Fprintln(e.o.Stdout, "All servers are stopped. They rejoin this ensemble when you start them with 'troupe start'; press Ctrl-C to exit")
 	}
 	return nil
@@ -159,12 +159,12 @@ func (e *ensemble) pollRoles(ctx context.Context) []string {
 func (e *ensemble) report(roles []string) (left int) {
 	serving := 0
 	for i, c := range e.children {
-		if !c.ended && !c.process.Running() {
-			c.ended, c.role = true, ""
+		if !c.exited && !c.process.Running() {
+			c.exited, c.role = true, ""
 			e.reportExit(c)
 			continue
 		}
-		if c.ended && c.role == "" && roles[i] == "" {
+		if c.exited && c.role == "" && roles[i] == "" {
 			continue
 		}
 		left++
@@ -176,21 +176,21 @@ func (e *ensemble) report(roles []string) (left int) {
 			serving++
 		}
 	}
-	if serving == len(e.children) && !e.complete {
-		e.complete = true
+	if serving == len(e.children) && !e.wasFullyServing {
+		e.wasFullyServing = true
 		fmt.Fprintf(e.o.Stdout, "All serve: troupe cli --server %s\n", e.addrs())
 	}
 	return left
 }
 
 // reportExit reports that a server has exited, and how to restart it.
-func (e *ensemble) reportExit(c *child) {
+func (e *ensemble) reportExit(c *serverProcess) {
 	if c.process.ExitCode() == 0 {
 		fmt.Fprintf(e.o.Stderr, "%s was stopped. To start it again: troupe start %s\n", c.name(), c.config())
 		return
 	}
 	fmt.Fprintf(e.o.Stderr, "%s exited unexpectedly with status %d. Its log %s ends with\n%s\nTo start it again: troupe start %s\n",
-		c.name(), c.process.ExitCode(), c.logFile(), tail(c.logFile()), c.config())
+		c.name(), c.process.ExitCode(), c.logFile(), lastLogLines(c.logFile()), c.config())
 }
 
 func describe(role string) string {
@@ -211,7 +211,7 @@ func (e *ensemble) addrs() string {
 // stop stops all servers: the leader last, so that the others do not elect a new one.
 func (e *ensemble) stop() error {
 	e.stopping.Store(true)
-	var leaders, others []*child
+	var leaders, others []*serverProcess
 	for _, c := range e.children {
 		if c.role == "leader" {
 			leaders = append(leaders, c)
@@ -227,12 +227,12 @@ func (e *ensemble) stop() error {
 }
 
 // stopChildren asks servers to stop and waits for them. It kills those that exceed stopTimeout.
-func stopChildren(children []*child) error {
+func stopChildren(children []*serverProcess) error {
 	errs := make([]error, len(children))
 	var ending sync.WaitGroup
 	for i, c := range children {
 		ending.Go(func() {
-			if c.ended {
+			if c.exited {
 				errs[i] = c.stopRestarted()
 				return
 			}
@@ -252,7 +252,7 @@ func stopChildren(children []*child) error {
 }
 
 // stopRestarted stops the server if the user has restarted it as another process.
-func (c *child) stopRestarted() error {
+func (c *serverProcess) stopRestarted() error {
 	ctx, cancel := context.WithTimeout(context.Background(), stopTimeout)
 	defer cancel()
 	if _, err := daemon.Terminate(ctx, c.dataDir()); err != nil {

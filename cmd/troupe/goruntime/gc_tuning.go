@@ -18,7 +18,7 @@ const (
 	smallGC, largeGC = 100, 10
 	largeHeap        = 32 << 20
 	// Under load, GOGC is raised until it allows 96 MiB of garbage, but not above 300.
-	burst, burstGC = 96 << 20, 300
+	burstGarbageBytes, burstGC = 96 << 20, 300
 	// During startup, and for 50 GOGC adjustments afterwards, garbage is limited to 12 MiB: a server that was
 	// OOM-killed must not need more memory to restart.
 	startBurst, settleChecks = 12 << 20, 50
@@ -27,9 +27,9 @@ const (
 	// gcCheckInterval is how often GOGC is adjusted. It is short enough to keep up with a tree that grows at full
 	// speed.
 	gcCheckInterval = 100 * time.Millisecond
-	// decay smooths the peak allocation rate: at each check, the peak moves 1/decay of the way down to the current
+	// peakDecay smooths the peak allocation rate: at each check, the peak moves 1/decay of the way down to the current
 	// rate.
-	decay = 20
+	peakDecay = 20
 	// When load has ended, free memory is returned to the OS after 15 idle checks. The next release is at least 100
 	// checks later, unless the heap has doubled.
 	releaseAfter, releaseAgain = 15, 100
@@ -59,12 +59,12 @@ func TuneGC(ctx context.Context, serves *atomic.Bool) {
 		return
 	}
 	samples := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/heap/allocs:bytes"}}
-	s, served := gcPercent{percent: smallGC, burst: startBurst}, 0
+	s, served := gcPercent{percent: smallGC, burstBytes: startBurst}, 0
 	for tick := time.NewTicker(gcCheckInterval); ; {
 		metrics.Read(samples)
 		if serves.Load() {
 			if served++; served > settleChecks {
-				s.burst = burst
+				s.burstBytes = burstGarbageBytes
 			}
 		}
 		if s.sample(samples[0].Value.Uint64(), samples[1].Value.Uint64()) {
@@ -85,11 +85,11 @@ func TuneGC(ctx context.Context, serves *atomic.Bool) {
 // gcPercent computes GOGC from heap samples.
 type gcPercent struct {
 	percent            int
-	burst              int     // bytes of garbage allowed under load
+	burstBytes         int     // bytes of garbage allowed under load
 	allocated          uint64  // bytes allocated up to the last check
 	peakRate           float64 // recent peak allocation rate, in bytes per second
 	currentRate        float64 // allocation rate between the last two checks
-	live               uint64  // bytes in use after the last collection
+	liveBytes          uint64  // bytes in use after the last collection
 	allocatedAtRelease uint64  // total bytes allocated when memory was last released to the OS
 	liveAtRelease      uint64  // live heap size when memory was last released to the OS
 	idleChecks         int     // consecutive checks without load; negative during the cooldown after memory was released
@@ -98,7 +98,7 @@ type gcPercent struct {
 // shouldRelease returns true once after each period of load, when free memory should be returned to the OS.
 func (s *gcPercent) shouldRelease() bool {
 	if s.currentRate >= largeGC*perPercent {
-		if s.idleChecks = min(s.idleChecks, 0); s.live > 2*s.liveAtRelease {
+		if s.idleChecks = min(s.idleChecks, 0); s.liveBytes > 2*s.liveAtRelease {
 			s.idleChecks = 0
 		}
 		return false
@@ -107,7 +107,7 @@ func (s *gcPercent) shouldRelease() bool {
 	if s.idleChecks < releaseAfter || s.allocated-s.allocatedAtRelease < largeHeap {
 		return false
 	}
-	s.allocatedAtRelease, s.liveAtRelease, s.idleChecks = s.allocated, s.live, -releaseAgain
+	s.allocatedAtRelease, s.liveAtRelease, s.idleChecks = s.allocated, s.liveBytes, -releaseAgain
 	return true
 }
 
@@ -115,13 +115,13 @@ func (s *gcPercent) shouldRelease() bool {
 // skipped, because setting GOGC stops the world.
 func (s *gcPercent) sample(live, allocated uint64) bool {
 	s.currentRate = float64(allocated-s.allocated) / gcCheckInterval.Seconds()
-	s.allocated, s.live = allocated, live
-	s.peakRate = max(s.currentRate, s.peakRate-(s.peakRate-s.currentRate)/decay)
+	s.allocated, s.liveBytes = allocated, live
+	s.peakRate = max(s.currentRate, s.peakRate-(s.peakRate-s.currentRate)/peakDecay)
 	least := smallGC
 	if live > largeHeap {
 		least = largeGC
 	}
-	limit := min(s.burst*100/int(max(live, 1)), burstGC)
+	limit := min(s.burstBytes*100/int(max(live, 1)), burstGC)
 	want := max(min(int(s.peakRate/perPercent), limit), least)
 	if near := s.percent * 2 / 3; want > near && want < s.percent && want != least || want == s.percent {
 		return false

@@ -26,7 +26,7 @@ func TestTuneGC_RereadsMemoryLimitEvenIfGOGCIsSet(t *testing.T) {
 
 // The test simulates the heap of a server that is filled with data, goes idle, and gets busy again.
 func TestGCPercent_FollowsHeapAndAllocationRate(t *testing.T) {
-	s := gcPercent{percent: smallGC, burst: burst}
+	s := gcPercent{percent: smallGC, burstBytes: burstGarbageBytes}
 	allocated := uint64(0)
 	look := func(looks int, live, each uint64) (changes int) {
 		for range looks {
@@ -69,7 +69,7 @@ func TestGCPercent_FollowsHeapAndAllocationRate(t *testing.T) {
 	if n := look(1, 0, 0); n != 1 || s.percent != smallGC {
 		t.Errorf("emptied tree: %d changes, GOGC %d; want 1 and %d", n, s.percent, smallGC)
 	}
-	s.burst = startBurst
+	s.burstBytes = startBurst
 	if look(1, 60<<20, busy); s.percent != 20 {
 		t.Errorf("during startup: GOGC = %d, want 20", s.percent)
 	}
@@ -78,7 +78,7 @@ func TestGCPercent_FollowsHeapAndAllocationRate(t *testing.T) {
 // Free memory is returned to the OS once after each period of load, and not every few seconds unless the heap has grown
 // much.
 func TestGCPercent_ReleasesMemoryOnceAfterLoad(t *testing.T) {
-	s := gcPercent{percent: smallGC, burst: burst}
+	s := gcPercent{percent: smallGC, burstBytes: burstGarbageBytes}
 	allocated, live := uint64(0), uint64(100<<20)
 	look := func(looks int, each uint64) (rests int) {
 		for range looks {

@@ -10,7 +10,7 @@ import (
 // A goroutine blocked in fsync holds its P until sysmon retakes it, up to 10 ms later. With one more P than CPUs, no
 // CPU idles meanwhile.
 const (
-	spare = 1
+	spareProcs = 1
 	// maxProcsInterval is how often the CPU count is reread: a container's limit can change at run time.
 	maxProcsInterval = time.Minute
 )
@@ -22,7 +22,7 @@ func KeepGOMAXPROCSAboveCPUs(ctx context.Context) {
 	}
 	for tick := time.NewTicker(maxProcsInterval); ; {
 		runtime.SetDefaultGOMAXPROCS()
-		runtime.GOMAXPROCS(runtime.GOMAXPROCS(0) + spare)
+		runtime.GOMAXPROCS(runtime.GOMAXPROCS(0) + spareProcs)
 		select {
 		case <-ctx.Done():
 			tick.Stop()

@@ -36,8 +36,8 @@ func TestSpareProcs_GOMAXPROCSExceedsCPUsByOne(t *testing.T) {
 	processors := runtime.GOMAXPROCS(0)
 	for range 2 { // repeating the adjustment must not raise GOMAXPROCS again
 		setMaxProcs(t, "")
-		if n := runtime.GOMAXPROCS(0); n != processors+spare {
-			t.Errorf("GOMAXPROCS = %d on %d CPUs, want %d more than the CPUs", n, processors, spare)
+		if n := runtime.GOMAXPROCS(0); n != processors+spareProcs {
+			t.Errorf("GOMAXPROCS = %d on %d CPUs, want %d more than the CPUs", n, processors, spareProcs)
 		}
 	}
 	runtime.GOMAXPROCS(1)
@@ -87,7 +87,7 @@ func TestSpareProcs_GoroutinesRunDuringFsync(t *testing.T) {
 	served := make(map[int]int) // number of syncs during which the other goroutine ran, by GOMAXPROCS
 	z := wire.Zxid(0)
 	for range rounds {
-		for _, places := range []int{1, 1 + spare} {
+		for _, places := range []int{1, 1 + spareProcs} {
 			runtime.GOMAXPROCS(places)
 			for range syncs {
 				before := turns.Load()
@@ -101,7 +101,7 @@ func TestSpareProcs_GoroutinesRunDuringFsync(t *testing.T) {
 				runtime.Gosched()
 			}
 		}
-		if served[1+spare] >= served[1]+enough {
+		if served[1+spareProcs] >= served[1]+enough {
 			return
 		}
 	}

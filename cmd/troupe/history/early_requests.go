@@ -50,7 +50,7 @@ func (e *earlyRequests) add(r *schema.Record) {
 		ops = m.Ops
 	}
 	for _, op := range ops {
-		path, writes := target(op)
+		path, writes := changedPath(op)
 		_, reaps := op.(*wire.DeleteContainer)
 		_, recursive := op.(*wire.RemoveRecursive)
 		if reaps {

@@ -50,8 +50,8 @@ type History struct {
 	// ReplayableFrom is the earliest zxid whose znodes a server's own files have completely.
 	ReplayableFrom wire.Zxid `json:"-"`
 
-	bounded bool // the query has --since or --until
-	values  bool
+	hasTimeRange bool // the query has --since or --until
+	values       bool
 }
 
 // Query selects the changes to read.
@@ -74,14 +74,14 @@ func (q Query) hasPath(path string) bool {
 	return q.Recursive && (q.Path == "/" || len(path) > len(q.Path) && path[len(q.Path)] == '/' && path[:len(q.Path)] == q.Path)
 }
 
-// change builds a Change from a WAL record.
-func change(r *schema.Record, operation, path, result string) Change {
+// changeOf builds a Change from a WAL record.
+func changeOf(r *schema.Record, operation, path, result string) Change {
 	c := Change{Time: time.UnixMilli(r.Time).UTC(), Zxid: r.Zxid.String(), Identity: []string{}, Operation: operation, Path: path, Result: result}
 	if r.Session != 0 {
 		c.Session = r.Session.String()
 	}
 	for _, id := range r.Auth {
-		c.Identity = append(c.Identity, identity(id))
+		c.Identity = append(c.Identity, redactedIdentity(id))
 	}
 	return c
 }

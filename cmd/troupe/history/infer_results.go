@@ -12,19 +12,19 @@ import (
 type inferrer struct {
 	Query
 	node func(path string) *schema.Znode // returns a znode of the checkpoint, or nil
-	// owned has the paths of the ephemeral znodes that each session tried to create within the available log.
-	owned map[wire.SessionID][]string
+	// ephemeralsBySession has the paths of the ephemeral znodes that each session tried to create within the available log.
+	ephemeralsBySession map[wire.SessionID][]string
 }
 
 // infer lists the changes of a record that match the query.
 func (j *inferrer) infer(r *schema.Record) (list []Change) {
 	if r.Op == wire.OpCloseSession {
-		for _, path := range j.owned[r.Session] {
+		for _, path := range j.ephemeralsBySession[r.Session] {
 			if z := j.node(path); z == nil || z.Czxid > r.Zxid {
-				list = append(list, change(r, operation(r), path, ResultUnknown))
+				list = append(list, changeOf(r, operationName(r), path, ResultUnknown))
 			}
 		}
-		delete(j.owned, r.Session)
+		delete(j.ephemeralsBySession, r.Session)
 		return list
 	}
 	ops, prefix := []wire.Request{r.Request}, ""
@@ -32,7 +32,7 @@ func (j *inferrer) infer(r *schema.Record) (list []Change) {
 		ops, prefix = m.Ops, "multi "
 	}
 	for _, op := range ops {
-		path, changes := target(op)
+		path, changes := changedPath(op)
 		if _, is := op.(*wire.DeleteContainer); is {
 			path, changes = wire.PathOf(op), true
 		}
@@ -43,9 +43,9 @@ func (j *inferrer) infer(r *schema.Record) (list []Change) {
 		if q, ok := op.(*wire.Create); ok && q.Mode.Sequential() {
 			continue // skip it: the log has only the prefix of a sequential znode's name
 		} else if ok && q.Mode.Ephemeral() {
-			j.owned[r.Session] = append(j.owned[r.Session], path)
+			j.ephemeralsBySession[r.Session] = append(j.ephemeralsBySession[r.Session], path)
 		}
-		list = append(list, change(r, prefix+op.Op().String(), path, resultFrom(op, r.Zxid, j.node(path))))
+		list = append(list, changeOf(r, prefix+op.Op().String(), path, resultFrom(op, r.Zxid, j.node(path))))
 	}
 	return list
 }

@@ -11,24 +11,24 @@ import (
 	"github.com/clipperhouse/displaywidth"
 )
 
-const timeForm = "2006-01-02T15:04:05.000Z07:00"
+const timeLayout = "2006-01-02T15:04:05.000Z07:00"
 
 // Print writes the history as text.
 func (h *History) Print(out io.Writer) error {
 	if len(h.Changes) == 0 {
 		during := ""
-		if h.bounded {
+		if h.hasTimeRange {
 			during = " in that time"
 		}
 		fmt.Fprintf(out, "Nothing in the log is about %s%s.\n", quoteIfNeeded(h.Path), during)
-	} else if err := h.table(out); err != nil {
+	} else if err := h.writeTable(out); err != nil {
 		return err
 	}
 	switch {
 	case h.FirstZxid == "":
 		fmt.Fprintln(out, "The log is empty: earlier changes are in a checkpoint, which has only their result.")
 	case !h.ReachesFirstTxn:
-		fmt.Fprintf(out, "The log begins at %s (written %s). Earlier changes are not in the log.\n", h.FirstZxid, h.Since.Local().Format(timeForm))
+		fmt.Fprintf(out, "The log begins at %s (written %s). Earlier changes are not in the log.\n", h.FirstZxid, h.Since.Local().Format(timeLayout))
 	}
 	for _, gap := range h.Gaps {
 		fmt.Fprintf(out, "What was written between zxids %s and %s is not in the backup.\n", gap.AfterZxid, gap.BeforeZxid)
@@ -42,7 +42,7 @@ func (h *History) Print(out io.Writer) error {
 	return nil
 }
 
-func (h *History) table(out io.Writer) error {
+func (h *History) writeTable(out io.Writer) error {
 	rows := [][]string{{"TIME", "ZXID", "SESSION", "OPERATION", "RESULT", "PATH", "IDENTITY"}}
 	unknown, open, valueless := false, false, false
 	for _, c := range h.Changes {
@@ -54,7 +54,7 @@ func (h *History) table(out io.Writer) error {
 		for _, id := range c.Identity {
 			who = append(who, quoteIfNeeded(id))
 		}
-		rows = append(rows, []string{c.Time.Local().Format(timeForm), c.Zxid, cmp.Or(c.Session, "server"), c.Operation, result, quoteIfNeeded(c.Path), strings.Join(who, " ")})
+		rows = append(rows, []string{c.Time.Local().Format(timeLayout), c.Zxid, cmp.Or(c.Session, "server"), c.Operation, result, quoteIfNeeded(c.Path), strings.Join(who, " ")})
 		if c.Old != nil {
 			rows = append(rows, []string{"    old: " + c.Old.String()})
 		}
@@ -63,7 +63,7 @@ func (h *History) table(out io.Writer) error {
 		}
 		valueless = valueless || h.values && c.Old == nil && c.New == nil && (c.Result == "ok" || c.Result == ResultUnknown)
 	}
-	if err := align(out, rows); err != nil {
+	if err := writeTable(out, rows); err != nil {
 		return err
 	}
 	if open {
@@ -81,8 +81,8 @@ func (h *History) table(out io.Writer) error {
 // maxColumnWidth caps a column's width. Longer cells, such as very long paths, overflow instead of widening every row.
 const maxColumnWidth = 100
 
-// align writes rows as a table. It measures the width on a terminal, where a Korean letter, for instance, takes two columns.
-func align(out io.Writer, rows [][]string) error {
+// writeTable writes rows as a table. It measures the width on a terminal, where a Korean letter, for instance, takes two columns.
+func writeTable(out io.Writer, rows [][]string) error {
 	widths := make([]int, len(rows[0]))
 	for _, row := range rows {
 		for i, cell := range row {

@@ -33,7 +33,7 @@ func TestPrint_AlignsWideCharacters(t *testing.T) {
 // has no match.
 func TestPrint_EmptyResultMentionsQueriedTimeRange(t *testing.T) {
 	for want, asked := range map[string]Query{"is about /a.": {Path: "/a"}, "is about /a in that time.": {Path: "/a", Since: time.Unix(1, 0)}} {
-		h := newScan(asked).h
+		h := newScan(asked).history
 		var out strings.Builder
 		if err := h.Print(&out); err != nil || !strings.Contains(out.String(), want) {
 			t.Errorf("got %v, %s, want %q", err, out.String(), want)

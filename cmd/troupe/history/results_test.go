@@ -33,7 +33,7 @@ func TestResults_AttributeEachChangeToItsOperation(t *testing.T) {
 		for _, q := range []wire.Request{create("/a"), create("/a/x"), c.request} {
 			r := &schema.Record{Zxid: tree.AppliedZxid() + 1, ClusterVersion: schema.MaxClusterVersion, Op: q.Op(), Request: q}
 			txn, out := znode.Evaluate(tree, r)
-			got = lines(Query{Path: "/", Recursive: true}.results(r, &txn, &out))
+			got = lines(Query{Path: "/", Recursive: true}.matchingChanges(r, &txn, &out))
 			tree.ApplyTxn(r, &txn, nil)
 		}
 		if !slices.Equal(got, c.want) {

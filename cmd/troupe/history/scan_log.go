@@ -19,28 +19,28 @@ import (
 	"troupe/wire/schema"
 )
 
-// attempts is the maximum number of times that ReadDataDir reads the files, which a running server may change meanwhile.
-const attempts = 5
+// maxReadAttempts is the maximum number of times that ReadDataDir reads the files, which a running server may change meanwhile.
+const maxReadAttempts = 5
 
 // ReadBackup reads the changes that match a query from a backup.
 func ReadBackup(store *backup.Store, q Query) (h *History, err error) {
 	s := newScan(q)
 	s.committed = math.MaxInt64
-	s.h.Gaps, err = store.Replay(func(t *znode.Tree, r *schema.Record) error {
+	s.history.Gaps, err = store.Replay(func(t *znode.Tree, r *schema.Record) error {
 		s.tree, s.previous = t, t.AppliedZxid()
 		r.Request, r.DecodeErr = wire.DecodeRequest(r.Op, r.Body)
 		s.record(r)
 		return nil
 	})
-	return s.h, err
+	return s.history, err
 }
 
 // ReadDataDir reads the changes that match a query from a server's data directories. The server may be running.
 func ReadDataDir(dataDir, dataLogDir string, q Query) (h *History, err error) {
 	err = withServerLog(dataDir, dataLogDir, func(log *serverLog) error {
 		s := newScan(q)
-		s.tree, s.committed, s.h.ReachesFirstTxn = log.tree, log.committed, log.trimmed == 0
-		h, s.h.ReplayableFrom = s.h, log.tree.AppliedZxid()
+		s.tree, s.committed, s.history.ReachesFirstTxn = log.tree, log.committed, log.trimmed == 0
+		h, s.history.ReplayableFrom = s.history, log.tree.AppliedZxid()
 		return log.scan(func(r *schema.Record) error {
 			s.record(r)
 			return nil
@@ -66,7 +66,7 @@ func withServerLog(dataDir, dataLogDir string, use func(*serverLog) error) (err 
 		defer func() { _ = os.RemoveAll(parent) }() // the temporary directory holds only symlinks, so no data are removed
 		dataDir, dataLogDir = state, log
 	}
-	for range attempts {
+	for range maxReadAttempts {
 		err = openServerLog(dataDir, dataLogDir, use)
 		if !errors.Is(err, persistence.ErrDamaged) && !errors.Is(err, fs.ErrNotExist) {
 			break
@@ -93,11 +93,11 @@ func openServerLog(dataDir, dataLogDir string, use func(*serverLog) error) (err 
 	if log.ClusterID() == "" {
 		l.committed = log.LastZxid() // in the log of a standalone server, everything is committed
 	}
-	if err := log.CheckSnapshotZxid(applied(state)); err != nil {
+	if err := log.CheckSnapshotZxid(snapshotZxid(state)); err != nil {
 		return err
 	}
 	if l.trimmed != 0 {
-		if l.tree, err = load(state); err != nil {
+		if l.tree, err = loadSnapshotTree(state); err != nil {
 			return err
 		}
 	}
@@ -114,13 +114,13 @@ func openServerLog(dataDir, dataLogDir string, use func(*serverLog) error) (err 
 	return use(l)
 }
 
-func applied(s *snapshot.Snapshot) wire.Zxid {
+func snapshotZxid(s *snapshot.Snapshot) wire.Zxid {
 	z, _ := s.ZxidAndDigest()
 	return z
 }
 
-// load builds the tree of the last checkpoint.
-func load(state *snapshot.Snapshot) (*znode.Tree, error) {
+// loadSnapshotTree builds the tree of the last checkpoint.
+func loadSnapshotTree(state *snapshot.Snapshot) (*znode.Tree, error) {
 	l := znode.NewLoader()
 	sessions := make(map[wire.SessionID]*schema.Session)
 	err := state.Load(func(path string, value []byte) error {
@@ -142,14 +142,14 @@ func load(state *snapshot.Snapshot) (*znode.Tree, error) {
 	for id, s := range sessions {
 		l.AddSession(id, *s)
 	}
-	return l.Tree(applied(state), state.ClusterVersion()), nil
+	return l.Tree(snapshotZxid(state), state.ClusterVersion()), nil
 }
 
-// scan collects the matching changes while it replays a log.
-type scan struct {
+// logScan collects the matching changes while it replays a log.
+type logScan struct {
 	Query
 	inferrer  inferrer
-	h         *History
+	history   *History
 	tree      *znode.Tree
 	committed wire.Zxid
 	events    []znode.Event
@@ -157,41 +157,41 @@ type scan struct {
 	deletions deletions
 }
 
-func newScan(q Query) *scan {
-	s := &scan{Query: q, h: &History{Path: q.Path, Changes: []Change{}, bounded: !q.Since.IsZero() || !q.Until.IsZero(), values: q.IncludeValues}}
-	s.deletions.open = make(map[string]*deletion)
-	s.inferrer = inferrer{Query: s.subtree(), node: s.node, owned: make(map[wire.SessionID][]string)}
+func newScan(q Query) *logScan {
+	s := &logScan{Query: q, history: &History{Path: q.Path, Changes: []Change{}, hasTimeRange: !q.Since.IsZero() || !q.Until.IsZero(), values: q.IncludeValues}}
+	s.deletions.open = make(map[string]*deleteSeries)
+	s.inferrer = inferrer{Query: s.subtreeQuery(), node: s.node, ephemeralsBySession: make(map[wire.SessionID][]string)}
 	return s
 }
 
-// subtree returns the query widened to all descendants of its path, whose deletes may belong to a recursive deletion.
-func (s *scan) subtree() Query {
+// subtreeQuery returns the query widened to all descendants of its path, whose deletes may belong to a recursive deletion.
+func (s *logScan) subtreeQuery() Query {
 	q := s.Query
 	q.Recursive = true
 	return q
 }
 
-func (s *scan) node(path string) *schema.Znode {
+func (s *logScan) node(path string) *schema.Znode {
 	z, _ := s.tree.Lookup(path)
 	return z
 }
 
 // record adds a record's matching changes to the history. It applies the record to the tree, unless the checkpoint
 // already contains it.
-func (s *scan) record(r *schema.Record) {
-	if s.h.FirstZxid == "" {
-		s.h.FirstZxid = r.Zxid.String()
+func (s *logScan) record(r *schema.Record) {
+	if s.history.FirstZxid == "" {
+		s.history.FirstZxid = r.Zxid.String()
 	}
-	if s.h.Since.IsZero() && r.Time > 0 { // a new leader's first record has no timestamp
-		s.h.Since = time.UnixMilli(r.Time).UTC()
+	if s.history.Since.IsZero() && r.Time > 0 { // a new leader's first record has no timestamp
+		s.history.Since = time.UnixMilli(r.Time).UTC()
 	}
-	s.h.LastZxid = r.Zxid.String()
+	s.history.LastZxid = r.Zxid.String()
 	var found []Change
 	if r.Zxid <= s.tree.AppliedZxid() {
 		found = s.inferrer.infer(r)
 	} else {
 		txn, out := znode.Evaluate(s.tree, r)
-		found = s.subtree().results(r, &txn, &out)
+		found = s.subtreeQuery().matchingChanges(r, &txn, &out)
 		for i := range found {
 			z := s.node(found[i].Path)
 			found[i].ephemeral = z != nil && z.Kind == wire.Ephemeral
@@ -211,15 +211,15 @@ func (s *scan) record(r *schema.Record) {
 		above := !subtree.IsWithin(c.Path, s.Path) // the change is a recursive removal of an ancestor of the queried path
 		c.Committed = r.Zxid <= s.committed
 		if s.hasTime(c.Time) && (above || s.hasPath(c.Path)) {
-			s.h.Changes = append(s.h.Changes, c)
+			s.history.Changes = append(s.history.Changes, c)
 		}
 	}
-	s.previous, s.h.UndoHint = r.Zxid, s.deletions.latest
+	s.previous, s.history.UndoHint = r.Zxid, s.deletions.latest
 	if r.Op == wire.OpCloseSession {
 		delete(s.deletions.open, r.Session.String())
 	}
 }
 
-func (s *scan) showsValues(c *Change) bool {
+func (s *logScan) showsValues(c *Change) bool {
 	return s.IncludeValues && c.Result == "ok" && s.hasPath(c.Path)
 }

@@ -9,8 +9,8 @@ import (
 	"troupe/wire/schema"
 )
 
-// identity returns a client's identity without the hash of its password.
-func identity(id wire.ID) string {
+// redactedIdentity returns a client's identity without the hash of its password.
+func redactedIdentity(id wire.ID) string {
 	name := authn.UserName(id)
 	if name == "" {
 		return id.Scheme
@@ -18,48 +18,48 @@ func identity(id wire.ID) string {
 	return id.Scheme + ":" + name
 }
 
-// results lists the changes of an evaluated record that match the query.
-func (q Query) results(r *schema.Record, txn *znode.Txn, out *znode.Outcome) (list []Change) {
+// matchingChanges lists the changes of an evaluated record that match the query.
+func (q Query) matchingChanges(r *schema.Record, txn *znode.Txn, out *znode.Outcome) (list []Change) {
 	switch m := r.Request.(type) {
 	case *wire.Multi:
-		return q.multi(r, m, txn, out)
+		return q.matchingMultiOps(r, m, txn, out)
 	case nil, *wire.DeleteContainer:
-		return q.removed(r, txn)
+		return q.implicitDeletions(r, txn)
 	}
-	if path, wrote := target(r.Request); wrote && (out.Err != wire.OK || !isOptionalRemove(r.Request)) {
+	if path, wrote := changedPath(r.Request); wrote && (out.Err != wire.OK || !isOptionalRemove(r.Request)) {
 		if path = wire.CreatedPath(path, out.Body); q.hasPath(path) {
-			list = append(list, change(r, r.Op.String(), path, result(out.Err)))
+			list = append(list, changeOf(r, r.Op.String(), path, result(out.Err)))
 		}
 		return list
 	}
-	return q.removed(r, txn)
+	return q.implicitDeletions(r, txn)
 }
 
-// removed lists the deletions of znodes that the request does not name, such as ephemerals deleted with their session.
-func (q Query) removed(r *schema.Record, txn *znode.Txn) (list []Change) {
+// implicitDeletions lists the deletions of znodes that the request does not name, such as ephemerals deleted with their session.
+func (q Query) implicitDeletions(r *schema.Record, txn *znode.Txn) (list []Change) {
 	for _, c := range txn.Changes {
 		if (c.Kind == znode.ChangeDelete || c.Kind == znode.ChangeSetData) && q.hasPath(c.Path) {
-			list = append(list, change(r, operation(r), c.Path, "ok"))
+			list = append(list, changeOf(r, operationName(r), c.Path, "ok"))
 		}
 	}
 	return list
 }
 
-// operation returns the name of a record's operation. A closeSession that the client did not request is named
+// operationName returns the name of a record's operation. A closeSession that the client did not request is named
 // "expireSession".
-func operation(r *schema.Record) string {
+func operationName(r *schema.Record) string {
 	if r.Op == wire.OpCloseSession && r.SessionGeneration == 0 {
 		return "expireSession"
 	}
 	return r.Op.String()
 }
 
-// multi lists the operations of a multi that match the query.
-func (q Query) multi(r *schema.Record, m *wire.Multi, txn *znode.Txn, out *znode.Outcome) (list []Change) {
+// matchingMultiOps lists the operations of a multi that match the query.
+func (q Query) matchingMultiOps(r *schema.Record, m *wire.Multi, txn *znode.Txn, out *znode.Outcome) (list []Change) {
 	reply, _ := out.Body.(*wire.MultiReply)
 	changes := txn.Changes
 	for i, op := range m.Ops {
-		path, wrote := target(op)
+		path, wrote := changedPath(op)
 		paths, res := []string{path}, result(out.Err)
 		_, idle := slices.BinarySearch(txn.NoOps, i)
 		switch {
@@ -77,7 +77,7 @@ func (q Query) multi(r *schema.Record, m *wire.Multi, txn *znode.Txn, out *znode
 		}
 		for _, path := range paths {
 			if q.hasPath(path) {
-				list = append(list, change(r, "multi "+op.Op().String(), path, res))
+				list = append(list, changeOf(r, "multi "+op.Op().String(), path, res))
 			}
 		}
 	}
@@ -110,8 +110,8 @@ func result(err wire.ErrorCode) string {
 	return err.Error()
 }
 
-// target returns the path that a request changes, if it changes one.
-func target(req wire.Request) (path string, changes bool) {
+// changedPath returns the path that a request changes, if it changes one.
+func changedPath(req wire.Request) (path string, changes bool) {
 	switch req.(type) {
 	case *wire.Create, *wire.Delete, *wire.SetData, *wire.SetACL, *wire.TryRemove, *wire.RemoveRecursive, *wire.RaiseVersions:
 		return wire.PathOf(req), true

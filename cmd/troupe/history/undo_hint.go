@@ -17,21 +17,21 @@ type UndoHint struct {
 	Command string `json:"command"`
 }
 
-// maxPause is the longest time between two deletes of a session that count as one recursive deletion.
-const maxPause = time.Minute
+// maxDeleteGap is the longest time between two deletes of a session that count as one recursive deletion.
+const maxDeleteGap = time.Minute
 
-// deletion is a series of deletes by one session. Clients delete a subtree leaf by leaf, so it must be restored from
+// deleteSeries is a series of deletes by one session. Clients delete a subtree leaf by leaf, so it must be restored from
 // before the first delete of the series, not from before the delete of its root.
-type deletion struct {
+type deleteSeries struct {
 	UndoHint
 	last time.Time
 }
 
 // deletions groups deletes into series, to find the latest deletion that a query can offer to undo.
 type deletions struct {
-	open   map[string]*deletion // the unfinished series of deletes of each session
-	latest *UndoHint
-	whole  bool // the latest deletion includes the queried path itself, not only descendants
+	open                map[string]*deleteSeries // the unfinished series of deletes of each session
+	latest              *UndoHint
+	includesQueriedPath bool // the latest deletion includes the queried path itself, not only descendants
 }
 
 // add records a change at or below the query's path. The last argument is the zxid of the preceding transaction.
@@ -45,16 +45,16 @@ func (d *deletions) add(q Query, c *Change, before wire.Zxid) {
 		return
 	}
 	one := d.open[c.Session]
-	if one == nil || c.Time.Sub(one.last) > maxPause {
-		one = &deletion{UndoHint: UndoHint{Path: c.Path, Zxid: before.String()}}
+	if one == nil || c.Time.Sub(one.last) > maxDeleteGap {
+		one = &deleteSeries{UndoHint: UndoHint{Path: c.Path, Zxid: before.String()}}
 		d.open[c.Session] = one
 	}
 	for one.last = c.Time; !subtree.IsWithin(c.Path, one.Path); {
 		one.Path, _ = wire.SplitPath(one.Path)
 	}
-	if whole := subtree.IsWithin(q.Path, c.Path); q.hasTime(c.Time) && (whole || q.Recursive && !d.whole) {
+	if whole := subtree.IsWithin(q.Path, c.Path); q.hasTime(c.Time) && (whole || q.Recursive && !d.includesQueriedPath) {
 		undo := one.UndoHint
-		d.latest, d.whole = &undo, whole
+		d.latest, d.includesQueriedPath = &undo, whole
 	}
 	if subtree.IsWithin(q.Path, c.Path) {
 		delete(d.open, c.Session) // the queried znode is gone, so any later delete concerns a recreated znode and starts a new series

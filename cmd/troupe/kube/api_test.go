@@ -58,13 +58,13 @@ func TestPreStop_APIFailureNeverStopsANeededVoter(t *testing.T) {
 		status        int
 		lasts         time.Duration
 		hadAccess     bool
-		want          action // wait: still waiting after two minutes
+		want          preStopAction // wait: still waiting after two minutes
 	}{
-		{"throttled briefly, a voter is down", "Vvv", "u1r", http.StatusTooManyRequests, 4 * time.Second, true, wait},
-		{"down for long, a voter is down", "Vvv", "u1r", http.StatusServiceUnavailable, forever, true, wait},
-		{"refused briefly, a voter is down", "Vvv", "u1r", http.StatusForbidden, 5 * time.Second, true, wait},
-		{"no permission, a voter is down", "Vvv", "u1r", http.StatusForbidden, forever, false, wait},
-		{"throttled briefly, another pod stops first", "vvv", "01r", http.StatusTooManyRequests, 10 * time.Second, true, wait},
+		{"throttled briefly, a voter is down", "Vvv", "u1r", http.StatusTooManyRequests, 4 * time.Second, true, actionWait},
+		{"down for long, a voter is down", "Vvv", "u1r", http.StatusServiceUnavailable, forever, true, actionWait},
+		{"refused briefly, a voter is down", "Vvv", "u1r", http.StatusForbidden, 5 * time.Second, true, actionWait},
+		{"no permission, a voter is down", "Vvv", "u1r", http.StatusForbidden, forever, false, actionWait},
+		{"throttled briefly, another pod stops first", "vvv", "01r", http.StatusTooManyRequests, 10 * time.Second, true, actionWait},
 		{"down for long, all are healthy", "vvv", "r1r", http.StatusServiceUnavailable, forever, true, stop},
 		{"no permission, all are healthy", "vvv", "r1r", http.StatusForbidden, forever, false, stop},
 		{"Role uninstalled", "Vvv", "u1r", http.StatusForbidden, forever, true, stop},
@@ -87,7 +87,7 @@ func TestPreStop_APIFailureNeverStopsANeededVoter(t *testing.T) {
 			err := PreStop(ctx, client, PreStopServer{Hostname: "zk-1", GracePeriod: 5 * time.Minute, HadAPIAccess: c.hadAccess, Log: &log,
 				Health:        func(context.Context) (*health.Report, error) { return state.health, nil },
 				LeaveEnsemble: func(context.Context) error { return errors.New("the server has left") }})
-			if c.want == stop && err != nil || c.want == wait && !errors.Is(err, context.DeadlineExceeded) {
+			if c.want == stop && err != nil || c.want == actionWait && !errors.Is(err, context.DeadlineExceeded) {
 				t.Errorf("%s: error = %v, want the hook to be %s:\n%s", c.name, err, c.want, &log)
 			}
 		})

@@ -22,7 +22,7 @@ const ServiceAccountDir = "/var/run/secrets/kubernetes.io/serviceaccount"
 
 const (
 	requestTimeout = 5 * time.Second
-	attempts       = 3
+	maxAttempts    = 3
 	pollInterval   = time.Second
 )
 
@@ -73,14 +73,14 @@ func statusOf(err error) int {
 	return 0
 }
 
-// transient reports whether a retry may succeed.
-func transient(err error) bool {
+// isTransient reports whether a retry may succeed.
+func isTransient(err error) bool {
 	status := statusOf(err)
 	return err != nil && (status == 0 || status == http.StatusTooManyRequests || status >= http.StatusInternalServerError)
 }
 
-// refused reports whether the API has rejected the pod's credentials or permissions.
-func refused(err error) bool {
+// isAccessDenied reports whether the API has rejected the pod's credentials or permissions.
+func isAccessDenied(err error) bool {
 	return statusOf(err) == http.StatusUnauthorized || statusOf(err) == http.StatusForbidden
 }
 
@@ -91,7 +91,7 @@ const methodApply = "APPLY"
 func (c *Client) call(ctx context.Context, method, resource string, in, out any) error {
 	for attempt := 1; ; attempt++ {
 		err := c.callOnce(ctx, method, resource, in, out)
-		if !transient(err) || attempt == attempts || sleep(ctx, pollInterval) != nil {
+		if !isTransient(err) || attempt == maxAttempts || sleep(ctx, pollInterval) != nil {
 			return err
 		}
 	}

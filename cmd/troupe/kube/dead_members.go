@@ -31,7 +31,7 @@ func (c *Client) DeadMembers(ctx context.Context, name string, report *health.Re
 			continue
 		}
 		p, err := c.pod(ctx, podName)
-		if err != nil && !refused(err) { // the Role lists only so many pods
+		if err != nil && !isAccessDenied(err) { // the Role lists only so many pods
 			return nil, err
 		}
 		if p == nil || err != nil {

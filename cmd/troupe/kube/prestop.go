@@ -29,14 +29,14 @@ const (
 	revocationTimeout = 15 * time.Second
 )
 
-// action is what a terminating server does next.
-type action string
+// preStopAction is what a terminating server does next.
+type preStopAction string
 
 const (
-	stop     action = "stopping"
-	wait     action = "waiting"                 // keep running, because the quorum needs this server
-	leave    action = "leaving the ensemble"    // hand over the vote by a reconfiguration, then stop
-	transfer action = "transferring leadership" // transfer leadership, then decide again as a follower
+	stop           preStopAction = "stopping"
+	actionWait     preStopAction = "waiting"                 // keep running, because the quorum needs this server
+	actionLeave    preStopAction = "leaving the ensemble"    // hand over the vote by a reconfiguration, then stop
+	actionTransfer preStopAction = "transferring leadership" // transfer leadership, then decide again as a follower
 )
 
 // termination is the state of the StatefulSet and the ensemble from which a terminating server decides its next action.
@@ -44,14 +44,14 @@ type termination struct {
 	self string
 	set  *StatefulSet // as last read; nil if it never was
 	// pods has the StatefulSet's pods by name. A pod that does not exist is nil, and one that cannot be read has no entry.
-	pods        map[string]*pod
-	health      *health.Report // nil if the server does not answer
-	leaderless  time.Duration  // time since a leader was last seen
-	overdue     bool           // half of the grace period has passed
-	rollback    bool           // the pod is terminating because of a Helm rollback
-	transferred bool           // a leadership transfer was attempted
-	awaitingAPI bool           // the API has been failing for less than apiOutageTimeout
-	uninstalled bool           // the StatefulSet is gone, or the pod's access to it was revoked
+	pods             map[string]*pod
+	health           *health.Report // nil if the server does not answer
+	leaderlessFor    time.Duration  // time since a leader was last seen
+	halfGraceElapsed bool           // half of the grace period has passed
+	rollback         bool           // the pod is terminating because of a Helm rollback
+	transferred      bool           // a leadership transfer was attempted
+	awaitingAPI      bool           // the API has been failing for less than apiOutageTimeout
+	uninstalled      bool           // the StatefulSet is gone, or the pod's access to it was revoked
 }
 
 // decide returns the next action and its reason.
@@ -60,7 +60,7 @@ type termination struct {
 // with a lower ordinal is down. So only this function protects the quorum.
 //
 // Invariant: a voter stops only if the voters that stay are a quorum, or if the operator stops the whole ensemble.
-func (t termination) decide() (action, string) {
+func (t termination) decide() (preStopAction, string) {
 	own := t.pods[t.self]
 	switch {
 	case t.uninstalled || t.set != nil && (t.set.Metadata.terminating() || t.set.Spec.Replicas == 0):
@@ -73,37 +73,37 @@ func (t termination) decide() (action, string) {
 	case !member:
 		return stop, "the server is not a member"
 	case t.awaitingAPI:
-		return wait, "the Kubernetes API is unavailable"
+		return actionWait, "the Kubernetes API is unavailable"
 	case t.scaledAway(t.self):
-		return leave, "the StatefulSet was scaled down"
+		return actionLeave, "the StatefulSet was scaled down"
 	case own != nil && !own.Metadata.terminating():
 		return stop, "only the container is restarting"
 	case !t.rollback && t.allTerminating():
 		return stop, "all pods were deleted"
 	}
-	voters, standbys := t.staying()
+	voters, standbys := t.remainingVoters()
 	switch {
 	case !self.Voter:
 		return stop, "the server does not vote"
 	case t.health.Voters == 1 && (len(t.health.Members) == 1 || t.set != nil && t.set.Spec.Replicas == 1):
 		return stop, "it is the only server"
-	case t.health.Status == health.Unavailable && t.leaderless < electionTimeout:
-		return wait, "there is no leader"
+	case t.health.Status == health.Unavailable && t.leaderlessFor < electionTimeout:
+		return actionWait, "there is no leader"
 	case t.health.Status == health.Unavailable:
 		return stop, "the server is not part of a quorum"
 	case len(voters) > t.health.Voters/2 && self.Leader && !t.transferred:
 		// The leader's health report shows only that the followers reach the leader. They may not reach each other, for
 		// example while a DNS cache has a restarted pod's old address. So transfer leadership before stopping: the next
 		// leader's report reveals such a problem.
-		return transfer, "the server is the leader"
+		return actionTransfer, "the server is the leader"
 	case len(voters) > t.health.Voters/2:
 		return stop, "the other voters are a quorum"
 	case t.health.Voters == 1 && standbys > 0:
-		return leave, "it is the only voter"
-	case t.overdue:
-		return leave, "the other voters are still not a quorum"
+		return actionLeave, "it is the only voter"
+	case t.halfGraceElapsed:
+		return actionLeave, "the other voters are still not a quorum"
 	}
-	return wait, fmt.Sprintf("only %d of %d voters would remain", len(voters), t.health.Voters)
+	return actionWait, fmt.Sprintf("only %d of %d voters would remain", len(voters), t.health.Voters)
 }
 
 // scaledAway reports whether a pod belongs to the StatefulSet, and lies outside its current range of ordinals.
@@ -116,12 +116,12 @@ func (t termination) allTerminating() bool {
 	})
 }
 
-// staying returns the other voters that are serving and will not stop before this server, and the number of such
+// remainingVoters returns the other voters that are serving and will not stop before this server, and the number of such
 // observers.
-func (t termination) staying() (voters []health.Member, standbys int) {
+func (t termination) remainingVoters() (voters []health.Member, standbys int) {
 	for _, m := range t.health.Members {
 		switch {
-		case m.ID == t.health.ReportedBy || m.State != health.Serving || !t.stays(m.Host):
+		case m.ID == t.health.ReportedBy || m.State != health.Serving || !t.outlivesThisPod(m.Host):
 		case m.Voter:
 			voters = append(voters, m)
 		default:
@@ -138,13 +138,13 @@ func (t termination) successor() wire.ServerID {
 		_, ordinal, _ := splitPodName(m.Host)
 		return ordinal
 	}
-	voters, _ := t.staying()
+	voters, _ := t.remainingVoters()
 	return slices.MaxFunc(voters, func(a, b health.Member) int { return ordinal(a) - ordinal(b) }).ID
 }
 
-// stays reports whether the pod of a host outlives this one. Terminating pods stop in the order of their deletion, and within one
+// outlivesThisPod reports whether the pod of a host outlives this one. Terminating pods stop in the order of their deletion, and within one
 // second from the highest ordinal down.
-func (t termination) stays(host string) bool {
+func (t termination) outlivesThisPod(host string) bool {
 	name, _, _ := strings.Cut(host, ".")
 	if t.scaledAway(name) {
 		return false
@@ -180,7 +180,7 @@ type PreStopServer struct {
 // health returns the server's health report, or nil if several attempts fail. A single timeout must not stop a voter
 // that the quorum needs.
 func (s PreStopServer) health(ctx context.Context) *health.Report {
-	for range attempts {
+	for range maxAttempts {
 		if report, err := s.Health(ctx); err == nil {
 			return report
 		} else if sleep(ctx, pollInterval/2) != nil {
@@ -215,7 +215,7 @@ func PreStop(ctx context.Context, c *Client, s PreStopServer) error {
 			sawLeader = time.Now()
 		}
 		grace := t.gracePeriod(s.GracePeriod)
-		t.leaderless, t.overdue = time.Since(sawLeader), time.Since(began) > grace/2
+		t.leaderlessFor, t.halfGraceElapsed = time.Since(sawLeader), time.Since(began) > grace/2
 		t.uninstalled, t.awaitingAPI = api.uninstalled(), api.mayRecover() && time.Since(began) < grace/4
 		pause := settleTime - time.Since(began)
 		if settled {
@@ -227,10 +227,10 @@ func PreStop(ctx context.Context, c *Client, s PreStopServer) error {
 			switch next {
 			case stop:
 				return nil
-			case transfer:
+			case actionTransfer:
 				s.TransferLeadership(t.successor())
 				t.transferred, sawLeader = true, time.Now()
-			case leave:
+			case actionLeave:
 				ctx, cancel := context.WithDeadline(ctx, began.Add(grace*9/10))
 				defer cancel()
 				return s.LeaveEnsemble(ctx)
@@ -267,7 +267,7 @@ func (a *apiStatus) record(err error) {
 	switch {
 	case err == nil:
 		a.hadAccess, a.lastSuccess, a.refusedSince = true, time.Now(), time.Time{}
-	case !refused(err):
+	case !isAccessDenied(err):
 		a.refusedSince = time.Time{}
 	case a.refusedSince.IsZero():
 		a.refusedSince = time.Now()
@@ -276,12 +276,12 @@ func (a *apiStatus) record(err error) {
 
 // uninstalled reports whether the release was removed. Helm deletes the pods' Role together with the StatefulSet.
 func (a *apiStatus) uninstalled() bool {
-	return statusOf(a.err) == http.StatusNotFound || a.hadAccess && refused(a.err) && time.Since(a.refusedSince) > revocationTimeout
+	return statusOf(a.err) == http.StatusNotFound || a.hadAccess && isAccessDenied(a.err) && time.Since(a.refusedSince) > revocationTimeout
 }
 
 // mayRecover reports whether the API is failing, and still worth waiting for.
 func (a *apiStatus) mayRecover() bool {
-	return a.err != nil && (a.hadAccess || !refused(a.err)) && time.Since(a.lastSuccess) < apiOutageTimeout
+	return a.err != nil && (a.hadAccess || !isAccessDenied(a.err)) && time.Since(a.lastSuccess) < apiOutageTimeout
 }
 
 // observe reads the StatefulSet and its pods. It undoes the scale-down that a Helm rollback causes.
@@ -304,7 +304,7 @@ func (c *Client) observe(ctx context.Context, name string, t *termination) error
 	pods := map[string]*pod{}
 	for _, name := range set.podNames() {
 		p, err := c.pod(ctx, name)
-		if transient(err) {
+		if isTransient(err) {
 			return err
 		} else if err == nil { // for a pod that the Role does not list, rely on the ensemble's health report
 			pods[name] = p

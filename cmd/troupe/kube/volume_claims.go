@@ -19,8 +19,8 @@ const optionalClaim = "backups"
 // dryRunSuffix forms the unused name under which a StatefulSet's replacement is validated. The hook's Role lists it.
 const dryRunSuffix = "-dry-run"
 
-// bytes returns the requested size, which is a quantity such as 8Gi or 1500M.
-func (c claim) bytes() float64 {
+// requestedBytes returns the requested size, which is a quantity such as 8Gi or 1500M.
+func (c claim) requestedBytes() float64 {
 	quantity := c.Spec.Resources.Requests.Storage
 	number := strings.TrimRight(quantity, "kKMGTPEim")
 	value, _ := strconv.ParseFloat(number, 64) // the API server and the chart's schema have validated it
@@ -57,7 +57,7 @@ func compareClaims(live, want []claim) (differ bool, err error) {
 		case had && has && before.Spec.StorageClassName != after.Spec.StorageClassName:
 			return false, fmt.Errorf("the storage class of the volume %s cannot be changed: restore a backup into a new Helm release", name)
 		}
-		differ = differ || had != has || before.bytes() != after.bytes()
+		differ = differ || had != has || before.requestedBytes() != after.requestedBytes()
 	}
 	return differ, nil
 }
@@ -100,7 +100,7 @@ func (c *Client) expandClaims(ctx context.Context, set *StatefulSet, templates [
 			resource := "persistentvolumeclaims/" + template.Metadata.Name + "-" + pod
 			var existing claim
 			err := c.call(ctx, http.MethodGet, resource, nil, &existing)
-			if statusOf(err) == http.StatusNotFound || err == nil && existing.bytes() >= template.bytes() {
+			if statusOf(err) == http.StatusNotFound || err == nil && existing.requestedBytes() >= template.requestedBytes() {
 				continue
 			}
 			size := template.Spec.Resources.Requests.Storage
@@ -128,7 +128,7 @@ func (c *Client) recreate(ctx context.Context, r HelmRevision, want []claim) err
 		delete(set.Metadata, field)
 	}
 	set.Spec["volumeClaimTemplates"] = r.Claims
-	if _, kept := findClaim(want, optionalClaim); !kept && unmount(set.Spec, optionalClaim) {
+	if _, kept := findClaim(want, optionalClaim); !kept && removeVolumeMounts(set.Spec, optionalClaim) {
 		// The OnDelete strategy keeps pods from restarting for this temporary pod template. Helm then applies the final
 		// template, with the usual strategy.
 		set.Spec["updateStrategy"] = object{"type": "OnDelete"}
@@ -154,7 +154,7 @@ func (c *Client) recreate(ctx context.Context, r HelmRevision, want []claim) err
 		case statusOf(err) == http.StatusNotFound:
 			err = create(r.Name, "")
 		}
-		if transient(err) {
+		if isTransient(err) {
 			return false, nil
 		}
 		return true, err
@@ -166,9 +166,9 @@ func (c *Client) recreate(ctx context.Context, r HelmRevision, want []claim) err
 	return c.call(ctx, http.MethodPatch, resource, object{"metadata": object{"managedFields": managers}}, nil)
 }
 
-// unmount removes a volume's mounts from the pod template in a StatefulSet's spec, and reports whether there were any. The API server
+// removeVolumeMounts removes a volume's mounts from the pod template in a StatefulSet's spec, and reports whether there were any. The API server
 // refuses a mount whose claim template is gone.
-func unmount(spec object, volume string) (found bool) {
+func removeVolumeMounts(spec object, volume string) (found bool) {
 	template, _ := spec["template"].(map[string]any)
 	pod, _ := template["spec"].(map[string]any)
 	for _, key := range []string{"initContainers", "containers"} {

@@ -10,23 +10,23 @@ import (
 	"io"
 )
 
-// project is Troupe's own licence and project address, which are stated nowhere else.
+// projectLicense is Troupe's own licence and project address, which are stated nowhere else.
 //
 //go:embed project.txt
-var project string
+var projectLicense string
 
 //go:embed modules.txt.gz
-var modules []byte
+var moduleLicensesGzip []byte
 
 // Text returns all licences.
 func Text() (string, error) {
-	others, err := linked()
-	return project + "\n" + others, err
+	others, err := linkedLicenses()
+	return projectLicense + "\n" + others, err
 }
 
-// linked returns the licences of the modules that are linked into the binary.
-func linked() (string, error) {
-	z, err := gzip.NewReader(bytes.NewReader(modules))
+// linkedLicenses returns the licences of the modules that are linked into the binary.
+func linkedLicenses() (string, error) {
+	z, err := gzip.NewReader(bytes.NewReader(moduleLicensesGzip))
 	if err != nil {
 		return "", fmt.Errorf("licences: %w", err)
 	}

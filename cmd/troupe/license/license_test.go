@@ -45,7 +45,7 @@ func TestText_IncludesLicenseOfEveryLinkedModule(t *testing.T) {
 		}
 		return
 	}
-	got, err := linked()
+	got, err := linkedLicenses()
 	if err != nil {
 		t.Fatal(err)
 	}

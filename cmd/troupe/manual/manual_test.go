@@ -63,7 +63,7 @@ func TestPages_HaveNoBrokenLinks(t *testing.T) {
 			t.Error(err)
 			continue
 		}
-		for _, m := range append(link.FindAllStringSubmatch(string(text), -1), picture.FindAllStringSubmatch(string(text), -1)...) {
+		for _, m := range append(linkPattern.FindAllStringSubmatch(string(text), -1), picture.FindAllStringSubmatch(string(text), -1)...) {
 			target, heading, _ := strings.Cut(m[2], "#")
 			if strings.Contains(target, "://") {
 				continue

@@ -38,8 +38,8 @@ func Search(query string) (hits []SearchHit, unknown []string) {
 		terms []string
 		idf   []float64
 	)
-	for _, word := range significant(query) {
-		term := resolve(word, all)
+	for _, word := range significantWords(query) {
+		term := indexedTerm(word, all)
 		n := 0
 		for _, s := range all {
 			if s.has(term) {
@@ -65,9 +65,9 @@ func Search(query string) (hits []SearchHit, unknown []string) {
 	return hits, unknown
 }
 
-// resolve returns the term under which a word is indexed. A word that is not indexed stands for the shortest term that it is a
+// indexedTerm returns the term under which a word is indexed. A word that is not indexed stands for the shortest term that it is a
 // prefix of, so that "replic" finds replication.
-func resolve(word string, all []*section) string {
+func indexedTerm(word string, all []*section) string {
 	term, best := stem(word), ""
 	for _, s := range all {
 		if s.has(term) {
@@ -94,20 +94,20 @@ type section struct {
 	keywords                 [][]string
 }
 
-// keywords matches the comment under a heading that lists other names for its topic. Readers do not see it.
-var keywords = regexp.MustCompile(`^<!-- keywords: (.*) -->$`)
+// keywordsPattern matches the comment under a heading that lists other names for its topic. Readers do not see it.
+var keywordsPattern = regexp.MustCompile(`^<!-- keywords: (.*) -->$`)
 
 var sections = sync.OnceValue(func() (all []*section) {
 	for _, p := range Pages {
 		if p.Group != Contributing {
-			all = append(all, split(p)...)
+			all = append(all, splitSections(p)...)
 		}
 	}
 	return all
 })
 
-// split divides a page into sections.
-func split(p Page) (all []*section) {
+// splitSections divides a page into sections.
+func splitSections(p Page) (all []*section) {
 	code := false
 	for line := range strings.Lines(p.Text()) {
 		line = strings.TrimSpace(line)
@@ -116,14 +116,14 @@ func split(p Page) (all []*section) {
 			continue
 		}
 		if title := strings.TrimLeft(line, "#"); !code && title != line && strings.HasPrefix(title, " ") {
-			all = append(all, &section{page: p, title: title[1:], heading: index(title)})
+			all = append(all, &section{page: p, title: title[1:], heading: searchTerms(title)})
 			all[len(all)-1].inherited = all[0].heading
 			continue
 		}
 		s := all[len(all)-1] // a test checks that every page begins with a heading
-		if m := keywords.FindStringSubmatch(line); m != nil {
+		if m := keywordsPattern.FindStringSubmatch(line); m != nil {
 			for phrase := range strings.SplitSeq(m[1], ",") {
-				s.keywords = append(s.keywords, index(phrase))
+				s.keywords = append(s.keywords, searchTerms(phrase))
 			}
 			continue
 		}
@@ -131,7 +131,7 @@ func split(p Page) (all []*section) {
 		if p.Name == ContentsPage || p.Name == "keys" && len(all) > 1 {
 			continue
 		}
-		s.body = append(s.body, index(link.ReplaceAllString(line, "$1"))...)
+		s.body = append(s.body, searchTerms(linkPattern.ReplaceAllString(line, "$1"))...)
 		if code {
 			s.code = append(s.code, line)
 		} else if line != "" {
@@ -212,23 +212,23 @@ var (
 func (s *section) excerpt(terms []string) string {
 	var candidates []string
 	for i, line := range s.lines {
-		header := i+1 < len(s.lines) && rule.MatchString(s.lines[i+1])
+		header := i+1 < len(s.lines) && tableRulePattern.MatchString(s.lines[i+1])
 		switch {
-		case header, rule.MatchString(line), hidden(line):
+		case header, tableRulePattern.MatchString(line), isHiddenLine(line):
 		case strings.HasPrefix(line, "|"):
-			candidates = append(candidates, strings.Join(slices.DeleteFunc(cells(line), func(c string) bool { return c == "" }), " - "))
+			candidates = append(candidates, strings.Join(slices.DeleteFunc(splitCells(line), func(c string) bool { return c == "" }), " - "))
 		default:
 			candidates = append(candidates, strings.Split(sentenceEnd.ReplaceAllString(listMarker.ReplaceAllString(line, ""), "$1\n$2"), "\n")...)
 		}
 	}
 	// A section that is named after the query is best summarized by its first sentence.
 	if len(candidates) > 0 && count(s.heading, terms) > 0 {
-		return link.ReplaceAllString(candidates[0], "$1")
+		return linkPattern.ReplaceAllString(candidates[0], "$1")
 	}
 	best, most := "", -1
 	for _, c := range append(candidates, s.code...) {
-		c = link.ReplaceAllString(c, "$1")
-		have, n := index(c), 0
+		c = linkPattern.ReplaceAllString(c, "$1")
+		have, n := searchTerms(c), 0
 		for _, term := range terms {
 			if slices.Contains(have, term) {
 				n++

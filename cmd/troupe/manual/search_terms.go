@@ -30,8 +30,8 @@ func setOf(words string) map[string]bool {
 	return set
 }
 
-// significant returns the words of a text in lower case, without stop words.
-func significant(text string) (words []string) {
+// significantWords returns the words of a text in lower case, without stop words.
+func significantWords(text string) (words []string) {
 	for _, word := range wordPattern.FindAllString(strings.ToLower(text), -1) {
 		if !stopWords[word] {
 			words = append(words, word)
@@ -50,9 +50,9 @@ func stem(word string) string {
 	return env.Current()
 }
 
-// index returns the terms of a text, in order.
-func index(text string) []string {
-	terms := significant(text)
+// searchTerms returns the terms of a text, in order.
+func searchTerms(text string) []string {
+	terms := significantWords(text)
 	for i, word := range terms {
 		terms[i] = stem(word)
 	}

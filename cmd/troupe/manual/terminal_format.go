@@ -10,25 +10,25 @@ import (
 
 // printer turns Markdown into plain text.
 type printer struct {
-	width     int
-	out       strings.Builder
-	paragraph []string // the source lines of the current paragraph
-	indent    string   // indentation of the current paragraph, if it is nested in a list item
-	head      []string // the column names of the current table
-	code      bool     // inside a fenced code block
+	width       int
+	out         strings.Builder
+	paragraph   []string // the source lines of the current paragraph
+	indent      string   // indentation of the current paragraph, if it is nested in a list item
+	columnNames []string // the column names of the current table
+	inCodeBlock bool     // inside a fenced code block
 }
 
 var (
-	link     = regexp.MustCompile(`\[([^\]]+)\]\(([^)]+)\)`)
-	emphasis = regexp.MustCompile(`\*\*([^*]+)\*\*`)
-	rule     = regexp.MustCompile(`^\|[-:| ]+\|$`)
+	linkPattern      = regexp.MustCompile(`\[([^\]]+)\]\(([^)]+)\)`)
+	emphasisPattern  = regexp.MustCompile(`\*\*([^*]+)\*\*`)
+	tableRulePattern = regexp.MustCompile(`^\|[-:| ]+\|$`)
 )
 
-// explains is the header of a table's description column. On a terminal, its cells are printed without a label.
-const explains = "what it does"
+// descriptionHeader is the header of a table's description column. On a terminal, its cells are printed without a label.
+const descriptionHeader = "what it does"
 
-// hidden reports whether a line is an image or a comment, which a terminal does not show.
-func hidden(line string) bool {
+// isHiddenLine reports whether a line is an image or a comment, which a terminal does not show.
+func isHiddenLine(line string) bool {
 	return strings.HasPrefix(line, "![") || strings.HasPrefix(line, "<!--")
 }
 
@@ -36,18 +36,18 @@ func (p *printer) line(source string) {
 	s := strings.TrimLeft(source, " ")
 	if strings.HasPrefix(s, "```") {
 		p.flush()
-		p.code = !p.code
+		p.inCodeBlock = !p.inCodeBlock
 		return
 	}
 	switch {
-	case p.code:
+	case p.inCodeBlock:
 		p.out.WriteString("    " + source + "\n")
 	case strings.HasPrefix(s, "|"):
 		p.row(s)
-	case hidden(s):
+	case isHiddenLine(s):
 	case s == "":
 		p.flush()
-		p.head = nil
+		p.columnNames = nil
 		p.out.WriteString("\n")
 	case strings.HasPrefix(s, "#"):
 		p.flush()
@@ -66,13 +66,13 @@ func (p *printer) flush() {
 	if len(p.paragraph) == 0 {
 		return
 	}
-	text := inline(strings.Join(p.paragraph, " "))
+	text := stripInlineMarkup(strings.Join(p.paragraph, " "))
 	p.wrap(text, p.indent, p.indent+strings.Repeat(" ", len(listMarker.FindString(text))))
 	p.paragraph = nil
 }
 
-// cells splits a table row.
-func cells(row string) (all []string) {
+// splitCells splits a table row.
+func splitCells(row string) (all []string) {
 	for c := range strings.SplitSeq(strings.Trim(strings.ReplaceAll(row, `\|`, "\x00"), "|"), "|") {
 		all = append(all, strings.TrimSpace(strings.ReplaceAll(c, "\x00", "|")))
 	}
@@ -82,12 +82,12 @@ func cells(row string) (all []string) {
 // row writes the first cell of a table row, and the other cells below it. If there are several, each is labeled with its column's name.
 func (p *printer) row(s string) {
 	p.flush()
-	if rule.MatchString(s) {
+	if tableRulePattern.MatchString(s) {
 		return
 	}
-	cells := cells(inline(s))
-	if p.head == nil {
-		p.head = cells
+	cells := splitCells(stripInlineMarkup(s))
+	if p.columnNames == nil {
+		p.columnNames = cells
 		return
 	}
 	p.wrap(cells[0], "  ", "  ")
@@ -95,8 +95,8 @@ func (p *printer) row(s string) {
 		if c == "" {
 			continue
 		}
-		if len(cells) > 2 && i+1 < len(p.head) && p.head[i+1] != "" && p.head[i+1] != explains {
-			c = p.head[i+1] + ": " + c
+		if len(cells) > 2 && i+1 < len(p.columnNames) && p.columnNames[i+1] != "" && p.columnNames[i+1] != descriptionHeader {
+			c = p.columnNames[i+1] + ": " + c
 		}
 		p.wrap(c, "      ", "      ")
 	}
@@ -120,16 +120,16 @@ func (p *printer) wrap(text, first, others string) {
 	p.out.WriteString(line + "\n")
 }
 
-// inline removes Markdown's inline markup. A link to another page becomes the command that shows the page.
-func inline(s string) string {
-	s = link.ReplaceAllStringFunc(s, func(l string) string {
-		m := link.FindStringSubmatch(l)
+// stripInlineMarkup removes Markdown's inline markup. A link to another page becomes the command that shows the page.
+func stripInlineMarkup(s string) string {
+	s = linkPattern.ReplaceAllStringFunc(s, func(l string) string {
+		m := linkPattern.FindStringSubmatch(l)
 		page, _, _ := strings.Cut(m[2], "#")
 		if name, ok := strings.CutSuffix(path.Base(page), ".md"); ok && slices.ContainsFunc(Pages, func(p Page) bool { return p.Name == name }) {
 			return m[1] + " (troupe help " + name + ")"
 		}
 		return m[1]
 	})
-	s = emphasis.ReplaceAllString(s, "$1")
+	s = emphasisPattern.ReplaceAllString(s, "$1")
 	return strings.ReplaceAll(s, "`", "")
 }

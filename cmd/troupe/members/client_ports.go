@@ -15,8 +15,8 @@ import (
 // findPorts asks each address given in --server for its server id, to learn the members' client ports. It is needed
 // only if the server.N lines lack client ports.
 func (e *Ensemble) findPorts(ctx context.Context) {
-	e.found = make(map[wire.ServerID]string)
-	if !slices.ContainsFunc(e.list.Servers, func(s serverlist.Server) bool { return s.ClientPort == 0 }) {
+	e.clientAddresses = make(map[wire.ServerID]string)
+	if !slices.ContainsFunc(e.membership.Servers, func(s serverlist.Server) bool { return s.ClientPort == 0 }) {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
@@ -29,20 +29,20 @@ func (e *Ensemble) findPorts(ctx context.Context) {
 	all.Wait()
 	for i, id := range ids {
 		if id != wire.Nobody {
-			e.found[id] = e.options.Servers[i]
+			e.clientAddresses[id] = e.options.Servers[i]
 		}
 	}
 }
 
 // LacksClientPorts reports whether some member's client port is neither in its server.N line, nor can be assumed.
 func (e *Ensemble) LacksClientPorts() bool {
-	return slices.ContainsFunc(e.list.Servers, func(s serverlist.Server) bool { return e.withClientPort(s).ClientPort == 0 })
+	return slices.ContainsFunc(e.membership.Servers, func(s serverlist.Server) bool { return e.withClientPort(s).ClientPort == 0 })
 }
 
 // SetClientPort records the plaintext client port that a member has reported. A session with TLS cannot use it.
 func (e *Ensemble) SetClientPort(id wire.ServerID, port int) {
-	if s, isMember := e.member(id); isMember && e.found[id] == "" && e.options.TLS == nil {
-		e.found[id] = net.JoinHostPort(s.Host, strconv.Itoa(port))
+	if s, isMember := e.member(id); isMember && e.clientAddresses[id] == "" && e.options.TLS == nil {
+		e.clientAddresses[id] = net.JoinHostPort(s.Host, strconv.Itoa(port))
 	}
 }
 
@@ -71,9 +71,9 @@ func (e *Ensemble) withClientPort(s serverlist.Server) serverlist.Server {
 	if s.ClientPort != 0 || len(e.options.Servers) == 0 {
 		return s
 	}
-	addr, found := e.found[s.ID]
+	addr, found := e.clientAddresses[s.ID]
 	if !found {
-		if slices.ContainsFunc(e.list.Servers, func(o serverlist.Server) bool { return o.ID != s.ID && o.Host == s.Host }) {
+		if slices.ContainsFunc(e.membership.Servers, func(o serverlist.Server) bool { return o.ID != s.ID && o.Host == s.Host }) {
 			return s
 		}
 		addr = e.options.Servers[0]

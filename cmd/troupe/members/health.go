@@ -72,7 +72,7 @@ func askHealth(ctx context.Context, settings func(host string) *tls.Config, addr
 // FromMembership returns an Ensemble for a known membership, without opening a session. Only its ServerStates and Health
 // methods may be used.
 func FromMembership(list serverlist.Membership, o client.Options) *Ensemble {
-	return &Ensemble{list: list, options: o}
+	return &Ensemble{membership: list, options: o}
 }
 
 // Health returns the ensemble's health. If no server answers the four-letter word hlth, as in earlier releases, the
@@ -86,7 +86,7 @@ func (e *Ensemble) Health(ctx context.Context, states []ServerState) health.Repo
 	}
 	r, err := FetchHealth(ctx, e.options.TLS, addrs)
 	if err != nil || r.LeaderID == wire.Nobody {
-		if derived := e.derive(ctx, states); err != nil || derived.LeaderID != wire.Nobody {
+		if derived := e.deriveHealth(ctx, states); err != nil || derived.LeaderID != wire.Nobody {
 			r = derived
 		}
 	}
@@ -102,8 +102,8 @@ func (e *Ensemble) Health(ctx context.Context, states []ServerState) health.Repo
 
 var clusterVersionLine = regexp.MustCompile(`(?m)^zk_evaluation_version\t(\d+)$`)
 
-func (e *Ensemble) derive(ctx context.Context, states []ServerState) health.Report {
-	v := health.View{Self: wire.Nobody, Leader: wire.Nobody, LeaderlessReason: "none of the reachable servers is the leader", Quorum: e.list.QuorumConfig().Quorum(), HasProgressReport: true}
+func (e *Ensemble) deriveHealth(ctx context.Context, states []ServerState) health.Report {
+	v := health.View{Self: wire.Nobody, Leader: wire.Nobody, LeaderlessReason: "none of the reachable servers is the leader", Quorum: e.membership.QuorumConfig().Quorum(), HasProgressReport: true}
 	for _, s := range states {
 		m := health.Member{ID: s.ID, Host: s.Host, Voter: s.Role == serverlist.Participant}
 		if s.ClientPort != 0 {

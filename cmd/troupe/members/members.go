@@ -28,12 +28,12 @@ type Ensemble struct {
 	// ErrNotOwner, the session requests the change.
 	ReconfigAsOwner func(context.Context, *wire.Reconfig) error
 
-	conn    *client.Conn
-	options client.Options
-	auth    []string
-	list    serverlist.Membership
-	version int64
-	found   map[wire.ServerID]string // client addresses by server id, discovered by findPorts
+	conn            *client.Conn
+	options         client.Options
+	auth            []string
+	membership      serverlist.Membership
+	version         int64
+	clientAddresses map[wire.ServerID]string // client addresses by server id, discovered by findPorts
 }
 
 // ServerState is a server's state as it reports it.
@@ -114,14 +114,14 @@ func (e *Ensemble) read(ctx context.Context) error {
 		return fmt.Errorf("cannot read the membership from /zookeeper/config: %w", err)
 	}
 	list, version, _ := strings.Cut(string(data), "version=")
-	e.list, err = serverlist.Parse(list)
+	e.membership, err = serverlist.Parse(list)
 	if err == nil && version != "" {
 		e.version, err = strconv.ParseInt(strings.TrimSpace(version), 16, 64)
 	}
 	if err != nil {
 		return fmt.Errorf("cannot parse the membership in /zookeeper/config: %w", err)
 	}
-	if len(e.list.Servers) == 0 {
+	if len(e.membership.Servers) == 0 {
 		return errors.New("this server is standalone: to add more servers, first restart it with standaloneEnabled=false, reconfigEnabled=true and a server.N line of its own")
 	}
 	return nil
@@ -131,10 +131,12 @@ func (e *Ensemble) read(ctx context.Context) error {
 func (e *Ensemble) ConfigVersion() int64 { return e.version }
 
 // Membership returns the membership.
-func (e *Ensemble) Membership() serverlist.Membership { return e.list }
+func (e *Ensemble) Membership() serverlist.Membership { return e.membership }
 
 // ServerStates asks all members for their states.
-func (e *Ensemble) ServerStates(ctx context.Context) []ServerState { return e.ask(ctx, e.list.Servers) }
+func (e *Ensemble) ServerStates(ctx context.Context) []ServerState {
+	return e.ask(ctx, e.membership.Servers)
+}
 
 func (e *Ensemble) ask(ctx context.Context, servers []serverlist.Server) []ServerState {
 	states := make([]ServerState, len(servers))
@@ -155,7 +157,7 @@ var ErrNoClientPort = errors.New("cannot query this member, because its server.N
 
 func (e *Ensemble) askOne(ctx context.Context, s serverlist.Server) ServerState {
 	st := ServerState{Server: s}
-	if s.ClientPort == 0 || e.list.HasAmbiguousLoopbackAddress(s) {
+	if s.ClientPort == 0 || e.membership.HasAmbiguousLoopbackAddress(s) {
 		st.Err = ErrNoClientPort
 		return st
 	}

@@ -35,7 +35,7 @@ func (e *Ensemble) Add(ctx context.Context, line string) (serverlist.Server, err
 	if _, isMember := e.member(s.ID); isMember {
 		return s, fmt.Errorf("server %d is already a member: to change its address, role or disk, use 'troupe ensemble replace'", s.ID)
 	}
-	if _, listed := e.list.Groups.Of[s.ID]; e.list.Groups.IsHierarchical() && !listed && s.Role == serverlist.Participant {
+	if _, listed := e.membership.Groups.Of[s.ID]; e.membership.Groups.IsHierarchical() && !listed && s.Role == serverlist.Participant {
 		return s, fmt.Errorf("the ensemble uses hierarchical quorum groups, and server %d is not in any group: "+
 			"give the complete membership, including the groups, with 'reconfig -members' in 'troupe cli'", s.ID)
 	}
@@ -44,7 +44,7 @@ func (e *Ensemble) Add(ctx context.Context, line string) (serverlist.Server, err
 	case err != nil:
 		return s, err
 	case follows:
-		return s, e.put(ctx, s)
+		return s, e.addOrUpdate(ctx, s)
 	}
 	return s, e.addAsObserverFirst(ctx, s)
 }
@@ -54,12 +54,12 @@ func (e *Ensemble) Add(ctx context.Context, line string) (serverlist.Server, err
 func (e *Ensemble) addAsObserverFirst(ctx context.Context, s serverlist.Server) error {
 	observer := s
 	observer.Role = serverlist.Observer
-	if err := e.put(ctx, observer); err != nil {
+	if err := e.addOrUpdate(ctx, observer); err != nil {
 		return err
 	}
 	err := e.awaitFollower(ctx, e.withClientPort(s))
 	if err == nil && s.Role == serverlist.Participant {
-		return e.put(ctx, s)
+		return e.addOrUpdate(ctx, s)
 	}
 	if err != nil {
 		undo, cancel := context.WithTimeout(context.WithoutCancel(ctx), undoTimeout)
@@ -71,10 +71,10 @@ func (e *Ensemble) addAsObserverFirst(ctx context.Context, s serverlist.Server) 
 	return err
 }
 
-// put adds a server to the membership or changes its line, and removes the given other servers in the same step.
-func (e *Ensemble) put(ctx context.Context, s serverlist.Server, leaving ...wire.ServerID) error {
-	others := slices.DeleteFunc(slices.Clone(e.list.Servers), func(o serverlist.Server) bool { return o.ID == s.ID || slices.Contains(leaving, o.ID) })
-	next := serverlist.Membership{Servers: append(others, s), Groups: e.list.Groups.Without(leaving)}
+// addOrUpdate adds a server to the membership or changes its line, and removes the given other servers in the same step.
+func (e *Ensemble) addOrUpdate(ctx context.Context, s serverlist.Server, leaving ...wire.ServerID) error {
+	others := slices.DeleteFunc(slices.Clone(e.membership.Servers), func(o serverlist.Server) bool { return o.ID == s.ID || slices.Contains(leaving, o.ID) })
+	next := serverlist.Membership{Servers: append(others, s), Groups: e.membership.Groups.Without(leaving)}
 	if err := e.checkQuorum(ctx, next, wire.Nobody); err != nil {
 		return err
 	}
@@ -89,16 +89,16 @@ func joinIDs(ids []wire.ServerID) string {
 }
 
 func (e *Ensemble) member(id wire.ServerID) (s serverlist.Server, isMember bool) {
-	i := slices.IndexFunc(e.list.Servers, func(o serverlist.Server) bool { return o.ID == id })
+	i := slices.IndexFunc(e.membership.Servers, func(o serverlist.Server) bool { return o.ID == id })
 	if i < 0 {
 		return s, false
 	}
-	return e.list.Servers[i], true
+	return e.membership.Servers[i], true
 }
 
 // Remove removes servers.
 func (e *Ensemble) Remove(ctx context.Context, ids []wire.ServerID) error {
-	rest := slices.Clone(e.list.Servers)
+	rest := slices.Clone(e.membership.Servers)
 	for _, id := range ids {
 		before := len(rest)
 		rest = slices.DeleteFunc(rest, func(s serverlist.Server) bool { return s.ID == id })
@@ -106,7 +106,7 @@ func (e *Ensemble) Remove(ctx context.Context, ids []wire.ServerID) error {
 			return fmt.Errorf("server %d is not a member of the ensemble", id)
 		}
 	}
-	next := serverlist.Membership{Servers: rest, Groups: e.list.Groups.Without(ids)}
+	next := serverlist.Membership{Servers: rest, Groups: e.membership.Groups.Without(ids)}
 	if err := e.checkQuorum(ctx, next, wire.Nobody); err != nil {
 		return err
 	}
@@ -133,7 +133,7 @@ func (e *Ensemble) Replace(ctx context.Context, line string) (r Replacement, err
 	if notID == nil {
 		r.New = r.Old
 	}
-	if err := e.checkQuorum(ctx, e.list, r.Old.ID); err != nil {
+	if err := e.checkQuorum(ctx, e.membership, r.Old.ID); err != nil {
 		return r, err
 	}
 	if !r.New.Equal(r.Old) {
@@ -158,7 +158,7 @@ func (e *Ensemble) Replace(ctx context.Context, line string) (r Replacement, err
 	if _, remains := e.member(r.Old.ID); !remains && r.New.Role == successor.Role {
 		return r, nil
 	}
-	return r, e.put(ctx, r.New, r.Old.ID)
+	return r, e.addOrUpdate(ctx, r.New, r.Old.ID)
 }
 
 // changeLine puts a new server's line in the place of the old one's, unless the new server joins by itself.
@@ -171,7 +171,7 @@ func (e *Ensemble) changeLine(ctx context.Context, old, s serverlist.Server) err
 	if _, taken := e.otherMemberAt(s); taken && !e.isSelfManaged() {
 		return fmt.Errorf("another member has the address %s: give the new server's address", s.QuorumAddress())
 	}
-	delete(e.found, s.ID) // that was the old server's address
+	delete(e.clientAddresses, s.ID) // that was the old server's address
 	state, err := e.awaitState(ctx, e.withClientPort(s), func(st ServerState) bool { return st.Err == nil })
 	if err != nil {
 		return err
@@ -184,11 +184,11 @@ func (e *Ensemble) changeLine(ctx context.Context, old, s serverlist.Server) err
 			return err
 		}
 	}
-	return e.put(ctx, s)
+	return e.addOrUpdate(ctx, s)
 }
 
 // isSelfManaged reports whether an autopilot has written the membership.
-func (e *Ensemble) isSelfManaged() bool { return e.list.LastID != 0 }
+func (e *Ensemble) isSelfManaged() bool { return e.membership.LastID != 0 }
 
 // successorOf reads the membership again, and returns the member that has joined a self-managed ensemble at a server's
 // address, under another id.
@@ -201,11 +201,11 @@ func (e *Ensemble) successorOf(ctx context.Context, s serverlist.Server) (succes
 }
 
 func (e *Ensemble) otherMemberAt(s serverlist.Server) (other serverlist.Server, found bool) {
-	i := slices.IndexFunc(e.list.Servers, func(o serverlist.Server) bool { return o.ID != s.ID && o.QuorumAddress() == s.QuorumAddress() })
+	i := slices.IndexFunc(e.membership.Servers, func(o serverlist.Server) bool { return o.ID != s.ID && o.QuorumAddress() == s.QuorumAddress() })
 	if i < 0 {
 		return other, false
 	}
-	return e.list.Servers[i], true
+	return e.membership.Servers[i], true
 }
 
 // refresh reads the membership, including every change that the leader has committed.
@@ -302,7 +302,7 @@ func (e *Ensemble) reconfig(ctx context.Context, next serverlist.Membership, q *
 		q = &wire.Reconfig{NewMembers: strings.TrimSpace(next.String())}
 	}
 	q.ConfigID = e.version
-	err := e.request(ctx, q)
+	err := e.sendReconfig(ctx, q)
 	if err == nil {
 		return e.followChange(ctx, next)
 	}
@@ -310,14 +310,14 @@ func (e *Ensemble) reconfig(ctx context.Context, next serverlist.Membership, q *
 	if !errors.As(err, &code) {
 		return err
 	}
-	if _, why := serverlist.Reconfigure(e.list.String(), q, serverlist.Rules{StandaloneEnabled: true}); code == wire.BadArguments && why != nil {
+	if _, why := serverlist.Reconfigure(e.membership.String(), q, serverlist.Rules{StandaloneEnabled: true}); code == wire.BadArguments && why != nil {
 		return fmt.Errorf("%w: %w", err, why) // the leader's reply has only the error code, so the local check supplies the reason
 	}
-	return fmt.Errorf("%w: %s", err, advice[code])
+	return fmt.Errorf("%w: %s", err, reconfigAdvice[code])
 }
 
-// request sends a reconfig as the server's OS user if that is possible, and otherwise in the session.
-func (e *Ensemble) request(ctx context.Context, q *wire.Reconfig) error {
+// sendReconfig sends a reconfig as the server's OS user if that is possible, and otherwise in the session.
+func (e *Ensemble) sendReconfig(ctx context.Context, q *wire.Reconfig) error {
 	if e.ReconfigAsOwner != nil {
 		err := e.ReconfigAsOwner(ctx, q)
 		if !errors.Is(err, ErrNotOwner) && !errors.Is(err, wire.NoAuth) && !errors.Is(err, wire.ReconfigDisabled) {
@@ -334,7 +334,7 @@ func (e *Ensemble) request(ctx context.Context, q *wire.Reconfig) error {
 // followChange reads the membership after a change, for the version on which a further change is conditional. A
 // removal ends the command, and may have removed the session's server or the leader, so it is not followed.
 func (e *Ensemble) followChange(ctx context.Context, next serverlist.Membership) error {
-	if len(next.Servers) < len(e.list.Servers) {
+	if len(next.Servers) < len(e.membership.Servers) {
 		return nil
 	}
 	if err := e.refresh(ctx); err != nil {
@@ -345,8 +345,8 @@ func (e *Ensemble) followChange(ctx context.Context, next serverlist.Membership)
 
 const becomeSuper = "run the command on a server as its user or root, with its zoo.cfg, or authenticate with --auth-file or --auth digest:super"
 
-// advice explains the error codes of a reconfig.
-var advice = map[wire.ErrorCode]string{
+// reconfigAdvice explains the error codes of a reconfig.
+var reconfigAdvice = map[wire.ErrorCode]string{
 	wire.ReconfigDisabled:   "without reconfigEnabled=true, only a super user can change the membership, and the leader must run Troupe 0.3.0 or later: " + becomeSuper,
 	wire.NoAuth:             "this needs write permission on /zookeeper/config: " + becomeSuper,
 	wire.BadVersion:         "the membership was changed concurrently: see 'troupe ensemble members', and try again",

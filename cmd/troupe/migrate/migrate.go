@@ -75,20 +75,20 @@ func Run(ctx context.Context, keeper, troupe *subtree.Conn, o Options) (r Result
 		return r, fmt.Errorf("%w; run the command again to continue the migration", err)
 	}
 	if err := source.verifyCopy(ctx, troupe, o.Progress); err != nil {
-		return r, fmt.Errorf("verification failed: %w; %s", err, startOver)
+		return r, fmt.Errorf("verification failed: %w; %s", err, startOverAdvice)
 	}
 	again, err := read(ctx, keeper, "Reading Keeper again", o.Progress)
 	if err != nil {
 		return r, fmt.Errorf("cannot re-read ClickHouse Keeper to verify the copy: %w", err)
 	}
 	if path := source.firstChange(again); path != "" {
-		return r, fmt.Errorf("verification failed: %s has changed in Keeper during the copy. Stop all writers; %s", subtree.QuotePath(path), startOver)
+		return r, fmt.Errorf("verification failed: %s has changed in Keeper during the copy. Stop all writers; %s", subtree.QuotePath(path), startOverAdvice)
 	}
 	r.Verified = true
 	return r, nil
 }
 
-const startOver = "do not use this copy: start Troupe with empty data directories, and migrate again"
+const startOverAdvice = "do not use this copy: start Troupe with empty data directories, and migrate again"
 
 // read reads a Keeper's whole tree.
 func read(ctx context.Context, keeper *subtree.Conn, stage string, meter *progress.Meter) (*tree, error) {
@@ -208,7 +208,7 @@ func (t *tree) verifyCopy(ctx context.Context, troupe *subtree.Conn, meter *prog
 			return fmt.Errorf("znode %s exists in Troupe but is not in Keeper", subtree.QuotePath(got.Path))
 		}
 		found++
-		if what := difference(&got, &t.nodes[i]); what != "" {
+		if what := describeDifference(&got, &t.nodes[i]); what != "" {
 			return fmt.Errorf("%s: %s", subtree.QuotePath(got.Path), what)
 		}
 		return nil
@@ -219,8 +219,8 @@ func (t *tree) verifyCopy(ctx context.Context, troupe *subtree.Conn, meter *prog
 	return err
 }
 
-// difference says how a copy differs from the original, "" if it does not.
-func difference(got, want *subtree.Node) string {
+// describeDifference says how a copy differs from the original, "" if it does not.
+func describeDifference(got, want *subtree.Node) string {
 	missing := func(from []wire.ACL) func(wire.ACL) bool {
 		return func(a wire.ACL) bool { return !slices.Contains(from, a) }
 	}

@@ -97,14 +97,14 @@ func (l *lockCommand) run(cmd *cobra.Command, args []string) error {
 		}
 		return l.exitAfter(err)
 	}
-	result, err := l.runUnder(lock, cmd)
+	result, err := l.runWhileHolding(lock, cmd)
 	lost := context.Cause(lock.Context())
 	if err := release(client, lock); err != nil && lost == nil {
 		notef(cmd, "no server has confirmed the release of %s; the lock is free when the session has expired", l.path)
 	}
 	switch {
 	case err != nil:
-		return failed(err)
+		return wrapperFailure(err)
 	case result.DeadlinePassed && lost == nil:
 		lost = fmt.Errorf("%w: this process was paused, and has not renewed it in time", recipe.ErrLost)
 		fallthrough
@@ -145,16 +145,16 @@ func (l *lockCommand) acquire(ctx context.Context, cmd *cobra.Command) (*recipe.
 	lock, err := acquire(ctx, l.path, options...)
 	switch {
 	case errors.Is(err, recipe.ErrLocked):
-		err = l.gaveUp(fmt.Errorf("%s is held; 'troupe locks' shows by whom", l.path))
+		err = l.timeoutError(fmt.Errorf("%s is held; 'troupe locks' shows by whom", l.path))
 	case errors.Is(err, context.DeadlineExceeded):
-		err = l.gaveUp(fmt.Errorf("%s was not acquired within %v; 'troupe locks' shows who holds it", l.path, &l.wait))
+		err = l.timeoutError(fmt.Errorf("%s was not acquired within %v; 'troupe locks' shows who holds it", l.path, &l.wait))
 	case err == nil && l.verbose:
 		notef(cmd, "acquired %s with the fencing token %d", l.path, lock.Token())
 	}
 	return client, lock, err
 }
 
-func (l *lockCommand) gaveUp(reason error) error {
+func (l *lockCommand) timeoutError(reason error) error {
 	if l.conflictStatus == 0 {
 		reason = nil
 	}
@@ -168,8 +168,8 @@ func deadlineOf(lock *recipe.Lock) supervisor.Deadline {
 	return supervisor.Deadline{TerminateAt: end.Add(-timeout / 4), KillAt: end.Add(-timeout / 10)}
 }
 
-// runUnder runs the command, and returns when all of its processes have ended.
-func (l *lockCommand) runUnder(lock *recipe.Lock, cmd *cobra.Command) (supervisor.Result, error) {
+// runWhileHolding runs the command, and returns when all of its processes have ended.
+func (l *lockCommand) runWhileHolding(lock *recipe.Lock, cmd *cobra.Command) (supervisor.Result, error) {
 	deadline := deadlineOf(lock)
 	l.command.Deadline, l.command.Foreground = &deadline, true
 	l.command.Env = append(l.command.Env, "TROUPE_FENCING_TOKEN="+strconv.FormatInt(lock.Token(), 10))

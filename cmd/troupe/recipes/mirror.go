@@ -117,7 +117,7 @@ func (m *mirrorCommand) run(cmd *cobra.Command, args []string) error {
 	client, err := m.connect(ctx, cmd)
 	if err == nil {
 		defer closeSession(client, closeTimeout/4) // the session holds nothing, and may as well expire
-		err = m.follow(ctx, cmd, client)
+		err = m.keepCurrent(ctx, cmd, client)
 	}
 	if ctx.Err() != nil && !m.once {
 		return nil // a signal is the usual way to end this command
@@ -128,22 +128,22 @@ func (m *mirrorCommand) run(cmd *cobra.Command, args []string) error {
 // errNoZnode is the state of a mirrored znode that does not exist.
 var errNoZnode = errors.New("the znode does not exist")
 
-// update is the content that the file should have, or why it is unknown.
-type update struct {
+// fileUpdate is the content that the file should have, or why it is unknown.
+type fileUpdate struct {
 	content []byte
 	err     error
 }
 
-// follow keeps the file current until ctx ends. A failure at the start is its error, because it probably needs a
+// keepCurrent keeps the file current until ctx ends. A failure at the start is its error, because it probably needs a
 // correction of the command line; a later one is reported and retried.
-func (m *mirrorCommand) follow(ctx context.Context, cmd *cobra.Command, client *recipe.Client) error {
+func (m *mirrorCommand) keepCurrent(ctx context.Context, cmd *cobra.Command, client *recipe.Client) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	updates := make(chan update, 1)
+	updates := make(chan fileUpdate, 1)
 	go m.watch(ctx, cmd, client, updates)
 	recheck := time.NewTicker(recheckInterval)
 	defer recheck.Stop()
-	var latest update
+	var latest fileUpdate
 	var rechecks <-chan time.Time // nil until the first update
 	reported := ""
 	for {
@@ -179,7 +179,7 @@ func (m *mirrorCommand) follow(ctx context.Context, cmd *cobra.Command, client *
 }
 
 // watch sends updates until ctx ends. An update replaces one that has not been received, so a slow reload builds no backlog.
-func (m *mirrorCommand) watch(ctx context.Context, cmd *cobra.Command, client *recipe.Client, updates chan update) {
+func (m *mirrorCommand) watch(ctx context.Context, cmd *cobra.Command, client *recipe.Client, updates chan fileUpdate) {
 	for {
 		for content, err := range m.contents(ctx, cmd, client) {
 			if ctx.Err() != nil {
@@ -189,7 +189,7 @@ func (m *mirrorCommand) watch(ctx context.Context, cmd *cobra.Command, client *r
 			case <-updates:
 			default:
 			}
-			updates <- update{content, err}
+			updates <- fileUpdate{content, err}
 		}
 		select { // a server has refused the read
 		case <-ctx.Done():

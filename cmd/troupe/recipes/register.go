@@ -59,7 +59,7 @@ func (r *registerCommand) run(cmd *cobra.Command, args []string) (err error) {
 	}
 	if !cmd.Flags().Changed("data") {
 		if r.data, err = os.Hostname(); err != nil {
-			return failed(err)
+			return wrapperFailure(err)
 		}
 	}
 	err = r.interruptible(func(ctx context.Context) (err error) {

@@ -54,7 +54,7 @@ func (w *wrapper) prepare(cmd *cobra.Command, args []string) (err error) {
 	}
 	w.command = supervisor.Command{Path: executable, Args: command, Env: os.Environ(), KillAfter: time.Duration(w.killAfter)}
 	if err := w.resolve(cmd); err != nil {
-		return failed(err)
+		return wrapperFailure(err)
 	}
 	w.signals = make(chan os.Signal, 16)
 	signal.Notify(w.signals, supervisor.CatchableSignals(stopSignals...)...)
@@ -70,8 +70,8 @@ func cannotStart(name string, cause error) error {
 	return &ExitError{status, fmt.Errorf("cannot run %q: %w", name, cause)}
 }
 
-// failed gives the wrapper's own failure a status that tells it from a failure of the wrapped command.
-func failed(err error) error {
+// wrapperFailure gives the wrapper's own failure a status that tells it from a failure of the wrapped command.
+func wrapperFailure(err error) error {
 	if exit, ok := errors.AsType[*ExitError](err); ok {
 		return exit
 	}
@@ -132,7 +132,7 @@ func (w *wrapper) exitAfter(err error) error {
 	if exit, ok := errors.AsType[*ExitError](err); ok && exit.Err == nil && exit.Status == 128+int(syscall.SIGINT) {
 		dieOfCtrlC(false)
 	}
-	return failed(err)
+	return wrapperFailure(err)
 }
 
 // dieOfCtrlC ends this process by SIGINT if it runs in a terminal, because a shell leaves a loop or a script only if its

@@ -22,8 +22,8 @@ import (
 )
 
 const (
-	// maxAnswer is the maximum size of an admin API response that is read into memory.
-	maxAnswer = 16 << 20
+	// maxResponseBytes is the maximum size of an admin API response that is read into memory.
+	maxResponseBytes = 16 << 20
 	// dialTimeout limits establishing a connection.
 	dialTimeout = 5 * time.Second
 	// A request is sent up to maxAttempts times while the server answers with a Retry-After of at most maxRetryAfter.
@@ -35,16 +35,16 @@ const (
 // AdminClient is the client of the admin API that all commands use. It follows no redirect, honours Retry-After, and
 // maps HTTP statuses to error codes. The caller's context bounds each request.
 type AdminClient struct {
-	id       *Identity
-	root     string // scheme and host
-	prefix   string // the route of another member, such as /members/2; "" for the server itself
-	commands string // URL path of the admin commands, such as /commands
-	verified bool   // the server is authenticated, by TLS or by its local socket
-	client   *http.Client
+	id           *Identity
+	root         string // scheme and host
+	memberRoute  string // the route of another member, such as /members/2; "" for the server itself
+	commandsPath string // URL path of the admin commands, such as /commands
+	verified     bool   // the server is authenticated, by TLS or by its local socket
+	client       *http.Client
 }
 
 func (id *Identity) newAdminClient(root, commands string, verified bool, transport http.RoundTripper) *AdminClient {
-	return &AdminClient{id: id, root: root, commands: commands, verified: verified, client: &http.Client{Transport: transport}}
+	return &AdminClient{id: id, root: root, commandsPath: commands, verified: verified, client: &http.Client{Transport: transport}}
 }
 
 // LocalAdminClient connects to the server of a configuration through its local socket. The server's user and root need no credentials.
@@ -84,7 +84,7 @@ func tcpTransport(settings *tls.Config) *http.Transport {
 // shares this client's connections. Snapshots and the WAL cannot be transferred that way.
 func (a *AdminClient) Member(id wire.ServerID) *AdminClient {
 	member := *a
-	member.prefix, member.commands = fmt.Sprint("/members/", id), defaultCommandsPath
+	member.memberRoute, member.commandsPath = fmt.Sprint("/members/", id), defaultCommandsPath
 	return &member
 }
 
@@ -92,10 +92,10 @@ func (a *AdminClient) Member(id wire.ServerID) *AdminClient {
 func (a *AdminClient) Close() { a.client.CloseIdleConnections() }
 
 // URL returns the URL of a path, for messages.
-func (a *AdminClient) URL(path string) string { return a.root + a.prefix + path }
+func (a *AdminClient) URL(path string) string { return a.root + a.memberRoute + path }
 
 // CommandPath returns the path of a command, which may have a query.
-func (a *AdminClient) CommandPath(command string) string { return a.commands + "/" + command }
+func (a *AdminClient) CommandPath(command string) string { return a.commandsPath + "/" + command }
 
 // do calls authorization for each attempt, because a Kerberos ticket can be presented only once.
 func (a *AdminClient) do(ctx context.Context, method, path string, authorization func() (string, error)) (*http.Response, error) {
@@ -160,12 +160,12 @@ func (a *AdminClient) GetUnauthenticated(ctx context.Context, path string) (stat
 	if a.relayFailed(r) {
 		return 0, nil, a.StatusError(r)
 	}
-	body, err = io.ReadAll(io.LimitReader(r.Body, maxAnswer))
+	body, err = io.ReadAll(io.LimitReader(r.Body, maxResponseBytes))
 	return r.StatusCode, body, err
 }
 
 func (a *AdminClient) relayFailed(r *http.Response) bool {
-	return a.prefix != "" && (r.StatusCode == http.StatusBadGateway || r.StatusCode == http.StatusNotFound)
+	return a.memberRoute != "" && (r.StatusCode == http.StatusBadGateway || r.StatusCode == http.StatusNotFound)
 }
 
 // Health returns the ensemble's health as the server sees it.
@@ -187,9 +187,9 @@ func (a *AdminClient) Fetch(ctx context.Context, method, path string) ([]byte, e
 	if r.StatusCode != http.StatusOK {
 		return nil, a.StatusError(r)
 	}
-	body, err := io.ReadAll(io.LimitReader(r.Body, maxAnswer+1))
-	if err == nil && len(body) > maxAnswer {
-		err = fmt.Errorf("the admin server's response to %s is larger than %d MiB", path, maxAnswer>>20)
+	body, err := io.ReadAll(io.LimitReader(r.Body, maxResponseBytes+1))
+	if err == nil && len(body) > maxResponseBytes {
+		err = fmt.Errorf("the admin server's response to %s is larger than %d MiB", path, maxResponseBytes>>20)
 	}
 	return body, err
 }
@@ -197,9 +197,9 @@ func (a *AdminClient) Fetch(ctx context.Context, method, path string) ([]byte, e
 // StatusError reads a response whose status is not 200, and returns the server's reason with the matching error code.
 func (a *AdminClient) StatusError(r *http.Response) error {
 	body, _ := io.ReadAll(io.LimitReader(r.Body, 1<<16)) // without a body, the status is the reason
-	why := cmp.Or(errorIn(body), r.Status)
+	why := cmp.Or(errorField(body), r.Status)
 	switch {
-	case a.relayFailed(r) && errorIn(body) == "":
+	case a.relayFailed(r) && errorField(body) == "":
 		return Errorf(Unreachable, "the server cannot relay requests to other members, because it runs an earlier release")
 	case a.relayFailed(r):
 		return Errorf(Unreachable, "%s", why)
@@ -223,7 +223,7 @@ func (a *AdminClient) Command(ctx context.Context, method, command string, answe
 	if err != nil {
 		return err
 	}
-	switch why := errorIn(body); { // as in ZooKeeper, these errors have status 200
+	switch why := errorField(body); { // as in ZooKeeper, these errors have status 200
 	case strings.HasPrefix(why, "Unknown command"):
 		return Errorf(PreconditionFailed, "%s: the server runs an earlier release, which lacks this command; upgrade the server", why)
 	case strings.Contains(why, "not currently serving"):
@@ -237,8 +237,8 @@ func (a *AdminClient) Command(ctx context.Context, method, command string, answe
 	return nil
 }
 
-// errorIn returns the "error" field of a JSON object, or "" if there is none.
-func errorIn(body []byte) string {
+// errorField returns the "error" field of a JSON object, or "" if there is none.
+func errorField(body []byte) string {
 	var answer struct{ Error string }
 	if json.Unmarshal(body, &answer) != nil {
 		return ""

@@ -32,19 +32,19 @@ const (
 	Failed             ErrorCode = "Failed"        // any other cause
 )
 
-type coded struct {
+type codedError struct {
 	error
 	code ErrorCode
 }
 
-func (c *coded) Unwrap() error { return c.error }
+func (c *codedError) Unwrap() error { return c.error }
 
 // WithCode returns err with a code, or nil if err is nil.
 func WithCode(code ErrorCode, err error) error {
 	if err == nil {
 		return nil
 	}
-	return &coded{err, code}
+	return &codedError{err, code}
 }
 
 // Errorf is fmt.Errorf with a code.
@@ -62,7 +62,7 @@ var zooKeeperNames = map[wire.ErrorCode]ErrorCode{
 
 // CodeOf returns the code of an error: the outermost one that WithCode attached, or else a code derived from its cause.
 func CodeOf(err error) ErrorCode {
-	if c, ok := errors.AsType[*coded](err); ok {
+	if c, ok := errors.AsType[*codedError](err); ok {
 		return c.code
 	}
 	if errors.Is(err, client.ErrLogin) {
@@ -81,7 +81,7 @@ func CodeOf(err error) ErrorCode {
 		return CodeOf(wire.ConnectionLoss)
 	case errors.Is(err, context.Canceled):
 		return Interrupted
-	case errors.Is(err, client.ErrNotSent), is[*net.OpError](err), is[*net.DNSError](err), is[*tls.CertificateVerificationError](err), is[x509.UnknownAuthorityError](err):
+	case errors.Is(err, client.ErrNotSent), isErrorType[*net.OpError](err), isErrorType[*net.DNSError](err), isErrorType[*tls.CertificateVerificationError](err), isErrorType[x509.UnknownAuthorityError](err):
 		return Unreachable
 	case errors.Is(err, context.DeadlineExceeded):
 		return Timeout
@@ -89,7 +89,7 @@ func CodeOf(err error) ErrorCode {
 	return Failed
 }
 
-func is[E error](err error) bool {
+func isErrorType[E error](err error) bool {
 	_, found := errors.AsType[E](err)
 	return found
 }

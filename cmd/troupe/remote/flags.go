@@ -54,9 +54,9 @@ type Identity struct {
 	// TLS returns the settings for a connection to a host. It is nil without TLS.
 	TLS func(host string) *tls.Config
 
-	jaas   config.SASLClientFactory // nil without a JAAS file
-	errs   io.Writer
-	warned sync.Once
+	jaas     config.SASLClientFactory // nil without a JAAS file
+	errs     io.Writer
+	warnOnce sync.Once
 }
 
 // Resolve reads the files that the flags name, and prompts for missing passwords. Warnings go to errs. Without
@@ -181,5 +181,5 @@ func hasPassword(auth string) bool {
 const CleartextWarning = "warning: the password is sent in clear text, to an unauthenticated server; use TLS (--tls-ca)"
 
 func (id *Identity) warnCleartext() {
-	id.warned.Do(func() { fmt.Fprintln(id.errs, CleartextWarning) })
+	id.warnOnce.Do(func() { fmt.Fprintln(id.errs, CleartextWarning) })
 }

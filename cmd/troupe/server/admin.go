@@ -12,12 +12,12 @@ import (
 // serveAdmin starts the admin server, with the reloader of the configuration file if there is one, and returns a
 // function that stops both. auditAdmin is nil without an audit log.
 func (p *Process) serveAdmin(loaded *config.Config, info *monitor.ServerInfo, s *actors.Server, auditAdmin func(audit.AdminEvent)) (stop func()) {
-	o := actors.AdminOptions{Info: info, Log: p.log.Logger, Audit: auditAdmin, OnPortUnavailable: p.notices.Warn,
+	o := actors.AdminOptions{Info: info, Log: p.log.Logger, Audit: auditAdmin, OnPortUnavailable: p.notifier.Warn,
 		LogControl: p.log.LevelControl, SlowSync: new(atomic.Int64)}
 	if p.ConfigPath == "" {
 		return s.ServeAdmin(o)
 	}
-	r := &reloader{path: p.ConfigPath, facts: info, server: s, slowSync: o.SlowSync, log: o.Log}
+	r := &reloader{path: p.ConfigPath, serverInfo: info, server: s, slowSyncThreshold: o.SlowSync, log: o.Log}
 	o.ReloadConfig = func() ([]string, []string, error) { return r.reload("reload") }
 	var err error
 	o.RedactedConfig, err = config.RedactedText(p.ConfigPath)

@@ -129,7 +129,7 @@ func (f *faults) execute(words []string, then *func()) error {
 		*then = func() { f.server.Crash(at(1), "a fault was injected") } // does nothing for an unknown kind
 		return inject.CheckKind(at(1))
 	case "delay":
-		by, err := milliseconds(at(2))
+		by, err := parseMillis(at(2))
 		if err != nil {
 			return err
 		}
@@ -144,8 +144,8 @@ func (f *faults) execute(words []string, then *func()) error {
 	return fmt.Errorf("unknown fault injection command %q: want disk, clock, panic, delay or drop", at(0))
 }
 
-// milliseconds parses a number of milliseconds. It returns 0 if there is an error.
-func milliseconds(s string) (time.Duration, error) {
+// parseMillis parses a number of milliseconds. It returns 0 if there is an error.
+func parseMillis(s string) (time.Duration, error) {
 	n, err := strconv.ParseUint(s, 10, 31)
 	if err != nil {
 		return 0, err
@@ -156,7 +156,7 @@ func milliseconds(s string) (time.Duration, error) {
 func (f *faults) injectDiskFault(how, much string) error {
 	switch how {
 	case "slow":
-		by, err := milliseconds(much)
+		by, err := parseMillis(much)
 		f.device.SlowSync(by)
 		return err
 	case "full":

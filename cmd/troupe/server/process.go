@@ -39,14 +39,14 @@ type Process struct {
 	LogLevel   zerolog.Level
 	NotifyFD   int // the file descriptor of the pipe to 'troupe start'; 0 in the foreground
 
-	notices *daemon.Notifier
-	log     serverlog.Log
+	notifier *daemon.Notifier
+	log      serverlog.Log
 }
 
 // Run runs the server until it is signalled or fails. A background server reports errors to 'troupe start', because
 // nobody reads its output.
 func (p *Process) Run(ctx context.Context, errs io.Writer) (err error) {
-	if p.notices, err = daemon.NewNotifier(p.NotifyFD); err != nil {
+	if p.notifier, err = daemon.NewNotifier(p.NotifyFD); err != nil {
 		return remote.WithCode(remote.Usage, err)
 	}
 	ctx, restore := signal.NotifyContext(ctx, syscall.SIGTERM, syscall.SIGINT)
@@ -54,7 +54,7 @@ func (p *Process) Run(ctx context.Context, errs io.Writer) (err error) {
 	if p.log, err = serverlog.Open(p.LogPath, errs, p.LogLevel); err == nil {
 		defer p.log.HandleSignals()()
 		reapOrphans()
-		err = p.load(ctx, errs, restore)
+		err = p.loadAndServe(ctx, errs, restore)
 	}
 	if err == nil {
 		return nil
@@ -67,15 +67,15 @@ func (p *Process) Run(ctx context.Context, errs io.Writer) (err error) {
 	default:
 		p.log.Error().Str("code", "server_failed").Err(err).Msg("the server has exited with an error")
 	}
-	p.notices.Failed(err)
+	p.notifier.Failed(err)
 	if p.NotifyFD != 0 {
 		return cli.ErrFailed
 	}
 	return err
 }
 
-// load reads the configuration, and runs the server.
-func (p *Process) load(ctx context.Context, errs io.Writer, restore func()) error {
+// loadAndServe reads the configuration, and runs the server.
+func (p *Process) loadAndServe(ctx context.Context, errs io.Writer, restore func()) error {
 	cfg, warnings, err := p.LoadConfig()
 	if p.NotifyFD == 0 && (err != nil || p.LogPath != "" || p.log.HidesWarnings()) {
 		serverlog.PrintWarnings(errs, warnings) // otherwise the warnings reach the terminal through the log
@@ -98,7 +98,7 @@ func (p *Process) load(ctx context.Context, errs io.Writer, restore func()) erro
 	if err != nil {
 		return err
 	}
-	p.notices.DataDirLocked()
+	p.notifier.DataDirLocked()
 	p.log.LogCrashOutput(p.LogPath)
 	defer p.log.LogCrashOutput(p.LogPath) // after this, the stdout/stderr file stays empty unless this server crashes
 	logStartup(p.log.Logger, p.ConfigPath, cfg, warnings)
@@ -141,9 +141,9 @@ func (p *Process) serve(ctx context.Context, cfg *config.Config, restore func())
 		return err
 	}
 	defer func() { err = errors.Join(err, closeAudit()) }()
-	status := statusReporter{notices: p.notices, dataDir: cfg.DataDir}
+	status := statusReporter{notifier: p.notifier, dataDir: cfg.DataDir}
 	status.clear() // a killed server leaves its status file behind
-	defer func() { status.end(err) }()
+	defer func() { status.recordExit(err) }()
 	var facts *monitor.ServerInfo
 	s, err := start(ctx, p.ConfigPath, cfg.Reloadable(), actors.Options{Log: log, Persistence: disk, Audit: auditWrites, Words: func(cfg *config.Config, m *metrics.Registry) session.FourLetterWords {
 		status.metrics, facts = m, monitor.New(cfg, m)
@@ -161,12 +161,12 @@ func (p *Process) serve(ctx context.Context, cfg *config.Config, restore func())
 	defer dead()
 	go p.feedWatchdog(alive, s)
 	go avoidLeadership(ctx, facts, s, log)
-	if !p.watch(ctx, cfg, s, &status, started, &serves) {
+	if !p.reportState(ctx, cfg, s, &status, started, &serves) {
 		return s.Err()
 	}
 	restore()
 	log.Info().Str("code", "stopping").Msg("stopping")
-	p.notices.Stopping()
+	p.notifier.Stopping()
 	s.Stop()
 	select {
 	case <-s.Done():
@@ -179,14 +179,14 @@ func (p *Process) serve(ctx context.Context, cfg *config.Config, restore func())
 
 // feedWatchdog sends keep-alives to systemd's watchdog, if the unit has one.
 func (p *Process) feedWatchdog(ctx context.Context, s *actors.Server) {
-	if err := p.notices.Watchdog(ctx, s.Lives); err != nil {
+	if err := p.notifier.Watchdog(ctx, s.Lives); err != nil {
 		p.log.Warn().Str("code", "watchdog_settings_invalid").Err(err).Msg("cannot read systemd's watchdog settings from the environment")
 	}
 }
 
-// watch reports changes of the server's state. It returns true if the server was asked to stop, and false if it has
+// reportState reports changes of the server's state. It returns true if the server was asked to stop, and false if it has
 // failed.
-func (p *Process) watch(ctx context.Context, cfg *config.Config, s *actors.Server, status *statusReporter, started time.Time, serves *atomic.Bool) (asked bool) {
+func (p *Process) reportState(ctx context.Context, cfg *config.Config, s *actors.Server, status *statusReporter, started time.Time, serves *atomic.Bool) (asked bool) {
 	more, look := time.NewTicker(daemon.StartTimeoutExtension/3), time.NewTicker(statusPollInterval)
 	defer more.Stop()
 	defer look.Stop()
@@ -195,18 +195,18 @@ func (p *Process) watch(ctx context.Context, cfg *config.Config, s *actors.Serve
 		ready = s.Recovered() // do not wait for a quorum: the other members may be started later
 	}
 	if cfg.NeedsBootstrap() {
-		p.notices.Ready()
+		p.notifier.Ready()
 	}
 	for {
 		select {
 		case <-more.C:
-			p.notices.ExtendStartTimeout()
+			p.notifier.ExtendStartTimeout()
 		case <-look.C:
 			status.report()
 		case <-ready:
 			ready = nil
 			more.Stop()
-			p.notices.Ready()
+			p.notifier.Ready()
 		case <-serving:
 			serving = nil
 			line := p.log.Info().Str("code", "serving").Stringer("address", s.Addr()).Dur("took_ms", time.Since(started))

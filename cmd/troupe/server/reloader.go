@@ -31,28 +31,28 @@ const (
 // reloader applies configuration changes to a running server. SIGHUP reloads all settings that need no restart;
 // credentials are also reloaded when their files change. An invalid configuration changes nothing.
 type reloader struct {
-	path     string
-	facts    *monitor.ServerInfo
-	server   *actors.Server
-	slowSync *atomic.Int64 // threshold above which a WAL write is logged as slow
-	log      zerolog.Logger
+	path              string
+	serverInfo        *monitor.ServerInfo
+	server            *actors.Server
+	slowSyncThreshold *atomic.Int64 // threshold above which a WAL write is logged as slow
+	log               zerolog.Logger
 
-	mu      sync.Mutex        // held during a reload
-	active  config.Config     // the configuration in effect, including reloaded settings
-	atStart map[string]string // the values in the zoo.cfg when the server started
-	files   []string          // the credential files to watch
-	loaded  string            // the result of fileStates when the credential files were last loaded
-	seen    string            // the result of fileStates at the last check
-	refused error             // why the last reload failed
+	mu                sync.Mutex        // held during a reload
+	active            config.Config     // the configuration in effect, including reloaded settings
+	valuesAtStart     map[string]string // the values in the zoo.cfg when the server started
+	watchedFiles      []string          // the credential files to watch
+	statesAtLoad      string            // the result of fileStates when the credential files were last loaded
+	statesAtLastCheck string            // the result of fileStates at the last check
+	lastRefusal       error             // why the last reload failed
 	// reloadPending is set while a requested reload has been refused. Correcting the files then completes that reload.
-	reloadPending bool
-	reported      map[string]time.Time
+	reloadPending  bool
+	lastReportedAt map[string]time.Time
 }
 
 // start watches for SIGHUP and for changed credential files until the returned function is called. Its argument is the
 // configuration that the server started with.
 func (r *reloader) start(loaded *config.Config) (end func()) {
-	r.active, r.atStart, r.files = *loaded, valuesIn(r.path), loaded.CredentialFiles
+	r.active, r.valuesAtStart, r.watchedFiles = *loaded, restartOnlyValues(r.path), loaded.CredentialFiles
 	asked, over := make(chan os.Signal, 1), make(chan struct{})
 	signal.Notify(asked, syscall.SIGHUP)
 	r.checkCertificates(time.Now())
@@ -86,12 +86,12 @@ func (r *reloader) load(cause string) (next config.Config, changed []string, ok 
 	if err == nil {
 		changed, err = r.server.ReloadCredentials(&next)
 	}
-	if r.refused = err; err != nil {
-		r.loaded = r.fileStates()
+	if r.lastRefusal = err; err != nil {
+		r.statesAtLoad = r.fileStates()
 		r.log.Error().Str("code", "reload_refused").Err(err).Msg(cause + ": the configuration has errors; the server keeps the previous configuration")
 		return next, nil, false
 	}
-	r.files = next.CredentialFiles
+	r.watchedFiles = next.CredentialFiles
 	if r.active.UpdateCredentials(&next); len(changed) > 0 {
 		for _, w := range warnings {
 			if config.IsCredentialKey(w.Key) {
@@ -112,24 +112,24 @@ func (r *reloader) reload(cause string) (changed, waiting []string, err error) {
 }
 
 func (r *reloader) reloadLocked(cause string) (changed, waiting []string, err error) {
-	r.facts.Config.LoadedCertificates().Reload()
+	r.serverInfo.Config.LoadedCertificates().Reload()
 	next, changed, ok := r.load(cause)
 	r.reloadPending = !ok
 	r.checkCertificates(time.Now())
 	if !ok {
-		return nil, nil, r.refused
+		return nil, nil, r.lastRefusal
 	}
-	f := r.facts
+	f := r.serverInfo
 	next.CopyRuntimeState(&r.active, f.ActiveConfig().List())
 	f.SetWhitelist(next.FourLetterWords)
 	f.SetReloadedConfig(next)
 	f.Metrics.SlowRequests.ThresholdNanos.Store(int64(next.Admin.Slow.Request))
 	f.Metrics.SlowRequests.MaxLogsPerMinute.Store(int64(next.Admin.Slow.PerMinute))
-	r.slowSync.Store(int64(next.Admin.Slow.Sync))
+	r.slowSyncThreshold.Store(int64(next.Admin.Slow.Sync))
 	r.server.ReloadLimits(&next)
 	r.active.FourLetterWords, r.active.Admin.Slow = next.FourLetterWords, next.Admin.Slow
 	r.active.Fairness, r.active.MaxClientCnxns, r.active.MaxCnxns = next.Fairness, next.MaxClientCnxns, next.MaxCnxns
-	if waiting = needRestart(r.active, next, r.atStart, valuesIn(r.path)); len(waiting) > 0 {
+	if waiting = needRestart(r.active, next, r.valuesAtStart, restartOnlyValues(r.path)); len(waiting) > 0 {
 		r.log.Warn().Str("code", "restart_required").Strs("after_a_restart", waiting).Msg(cause + ": configuration reloaded; some changes need a restart")
 	} else {
 		r.log.Info().Str("code", "config_reloaded").Msg(cause + ": configuration reloaded")
@@ -141,12 +141,12 @@ func (r *reloader) reloadLocked(cause string) (changed, waiting []string, err er
 // a half-written file may look valid. Its first check always reloads, to catch changes made since the server started.
 func (r *reloader) watchFiles() {
 	now := r.fileStates()
-	settled := now == r.seen
-	r.seen = now
-	if !settled || now == r.loaded {
+	settled := now == r.statesAtLastCheck
+	r.statesAtLastCheck = now
+	if !settled || now == r.statesAtLoad {
 		return
 	}
-	r.loaded = now
+	r.statesAtLoad = now
 	if r.reloadPending {
 		_, _, _ = r.reloadLocked("the files have changed after a refused reload") // it logs its own outcome
 	} else {
@@ -158,8 +158,8 @@ func (r *reloader) watchFiles() {
 // matter because chmod or chown may make a refused file readable. After a failed reload the fingerprint also covers the
 // zoo.cfg, because the error may be in that file.
 func (r *reloader) fileStates() string {
-	files := r.files
-	if r.refused != nil {
+	files := r.watchedFiles
+	if r.lastRefusal != nil {
 		files = append(slices.Clip(files), r.path)
 	}
 	var b strings.Builder
@@ -178,14 +178,14 @@ func (r *reloader) fileStates() string {
 
 // checkCertificates publishes the status of the credentials, and logs the certificates that have expired or will soon.
 func (r *reloader) checkCertificates(now time.Time) {
-	all, refused := r.facts.Config.LoadedCertificates().LoadedCertificates()
+	all, refused := r.serverInfo.Config.LoadedCertificates().LoadedCertificates()
 	state := monitor.CheckCertificateExpiry(all, now)
-	state.ReloadErr = errors.Join(r.refused, refused)
-	r.facts.CredentialStatus.Store(&state)
+	state.ReloadErr = errors.Join(r.lastRefusal, refused)
+	r.serverInfo.CredentialStatus.Store(&state)
 	reported := make(map[string]time.Time)
 	for _, e := range state.Expiring {
 		text := e.String()
-		if reported[text] = r.reported[text]; now.Sub(reported[text]) < repeatExpiry {
+		if reported[text] = r.lastReportedAt[text]; now.Sub(reported[text]) < repeatExpiry {
 			continue
 		}
 		reported[text] = now
@@ -195,7 +195,7 @@ func (r *reloader) checkCertificates(now time.Time) {
 		}
 		r.log.WithLevel(level).Str("code", code).Str("file", e.Path).Time("not_after", e.NotAfter).Msg(text + ": see 'troupe help rotation'")
 	}
-	r.reported = reported
+	r.lastReportedAt = reported
 }
 
 // reloadedKeys are the keys besides credentials and fairness.* that reload applies.
@@ -243,9 +243,9 @@ func needRestart(active, next config.Config, before, after map[string]string) (n
 	return names
 }
 
-// valuesIn returns, by key, the values in a configuration file that cannot be reloaded. The map is empty if the file is
+// restartOnlyValues returns, by key, the values in a configuration file that cannot be reloaded. The map is empty if the file is
 // unreadable.
-func valuesIn(path string) map[string]string {
+func restartOnlyValues(path string) map[string]string {
 	values := make(map[string]string)
 	all, err := config.ReadFileSettings(path)
 	if err != nil {

@@ -26,7 +26,7 @@ func TestNeedRestart_NamesSettingsThatCannotBeReloaded(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		return cfg, valuesIn(path)
+		return cfg, restartOnlyValues(path)
 	}
 	for _, c := range []struct{ before, after, want []string }{
 		{nil, nil, nil},
@@ -60,7 +60,7 @@ func TestWatchFiles_RetriesRefusedCredentialsAfterChmod(t *testing.T) {
 		t.Fatal(err)
 	}
 	var log strings.Builder
-	r := &reloader{path: filepath.Join(dir, "zoo.cfg"), files: []string{secret}, log: zerolog.New(&log)}
+	r := &reloader{path: filepath.Join(dir, "zoo.cfg"), watchedFiles: []string{secret}, log: zerolog.New(&log)}
 	check := func(event string, want int) {
 		t.Helper()
 		for range 5 {

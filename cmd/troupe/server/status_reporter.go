@@ -12,10 +12,10 @@ const statusPollInterval = 200 * time.Millisecond
 
 // statusReporter reports the server's state to 'troupe status' and to systemd.
 type statusReporter struct {
-	metrics *metrics.Registry
-	notices *daemon.Notifier
-	dataDir string
-	last    string // the state that was reported last
+	metrics      *metrics.Registry
+	notifier     *daemon.Notifier
+	dataDir      string
+	lastReported string // the state that was reported last
 }
 
 // report reports the state, if it has changed.
@@ -32,19 +32,19 @@ func (s *statusReporter) report() {
 	case metrics.RoleReadOnly:
 		now = "serves only reads: " + told
 	}
-	if now == s.last || role == "" && told == "" {
+	if now == s.lastReported || role == "" && told == "" {
 		return
 	}
-	s.last = now
-	s.notices.Status(now)
+	s.lastReported = now
+	s.notifier.Status(now)
 	_ = daemon.SetStatus(s.dataDir, status) // this fails only on a disk error, which the server logs elsewhere
 }
 
 // clear removes the status file, which would otherwise outlive the server.
 func (s *statusReporter) clear() { _ = daemon.SetUnavailableReason(s.dataDir, "") }
 
-// end records why the server has failed. err is nil after a requested stop.
-func (s *statusReporter) end(err error) {
+// recordExit records why the server has failed. err is nil after a requested stop.
+func (s *statusReporter) recordExit(err error) {
 	if s.clear(); err != nil {
 		_ = daemon.SetExitReason(s.dataDir, err.Error()) // ignore the error: a disk failure may be the very reason for the exit
 	}

@@ -18,7 +18,7 @@ type keeperNames struct {
 	cfg atomic.Pointer[config.Config] // nil with a zoo.cfg
 }
 
-func (k *keeperNames) use(cfg *config.Config) {
+func (k *keeperNames) setConfig(cfg *config.Config) {
 	if cfg.Keeper.File {
 		k.cfg.Store(cfg)
 	}

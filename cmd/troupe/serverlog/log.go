@@ -75,7 +75,7 @@ func (j *Log) HidesWarnings() bool {
 }
 
 // SetConfigFormat makes later messages name settings as cfg's file does, which matters for a Keeper configuration.
-func (j *Log) SetConfigFormat(cfg *config.Config) { j.keeperNames.use(cfg) }
+func (j *Log) SetConfigFormat(cfg *config.Config) { j.keeperNames.setConfig(cfg) }
 
 // TranslateConfigKeys rewords an error with ClickHouse Keeper's key names, if the server has a Keeper configuration.
 func (j *Log) TranslateConfigKeys(err error) error {

@@ -26,16 +26,16 @@ type Result struct {
 
 type applier struct {
 	*Plan
-	operator    wire.ID
-	result      Result
-	gone        map[string]bool // paths below which nothing can be created, because a client has deleted them
-	overwritten map[string]bool
-	staged      []*Node // znodes created with a temporary ACL that lets the operator create their children
+	operator         wire.ID
+	result           Result
+	deletedParents   map[string]bool // paths below which nothing can be created, because a client has deleted them
+	overwritten      map[string]bool
+	withTemporaryACL []*Node // znodes created with a temporary ACL that lets the operator create their children
 }
 
 // Apply carries out the plan, once. It continues after a lost connection and after conflicts, and stops at any other error.
 func (p *Plan) Apply(ctx context.Context) (Result, error) {
-	a := &applier{Plan: p, gone: make(map[string]bool), overwritten: make(map[string]bool), result: Result{Conflicts: []string{}}}
+	a := &applier{Plan: p, deletedParents: make(map[string]bool), overwritten: make(map[string]bool), result: Result{Conflicts: []string{}}}
 	err := a.run(ctx)
 	a.result.Overwritten = len(a.overwritten)
 	slices.SortFunc(a.result.Conflicts, comparePaths)
@@ -44,8 +44,8 @@ func (p *Plan) Apply(ctx context.Context) (Result, error) {
 }
 
 func (a *applier) run(ctx context.Context) (err error) {
-	if slices.ContainsFunc(a.writes, (*step).staged) {
-		if a.operator, err = a.conn.operator(ctx); err != nil {
+	if slices.ContainsFunc(a.writes, (*planStep).staged) {
+		if a.operator, err = a.conn.ownACLID(ctx); err != nil {
 			return err
 		}
 	}
@@ -53,19 +53,19 @@ func (a *applier) run(ctx context.Context) (err error) {
 	if err := a.write(ctx, "Writing", a.writes); err != nil {
 		return err
 	}
-	acls := slices.Clone(a.aclLast)
-	for nodes := range slices.Chunk(a.staged, readBatch) {
+	acls := slices.Clone(a.finalACLChanges)
+	for nodes := range slices.Chunk(a.withTemporaryACL, readBatch) {
 		paths := make([]string, len(nodes))
 		for i, n := range nodes {
 			paths[i] = n.Path
 		}
-		states, err := a.conn.inspect(ctx, paths)
+		states, err := a.conn.readZnodes(ctx, paths)
 		if err != nil {
 			return err
 		}
 		for i, n := range nodes {
 			if isStaging(states[i].acl, n.ACL) {
-				acls = append(acls, &step{Node: n, kind: finishACL, seen: states[i].stat})
+				acls = append(acls, &planStep{Node: n, kind: finishACL, plannedStat: states[i].stat})
 			} else if !sameACL(states[i].acl, n.ACL) {
 				a.result.Conflicts = append(a.result.Conflicts, n.Path)
 			}
@@ -74,7 +74,7 @@ func (a *applier) run(ctx context.Context) (err error) {
 	return a.write(ctx, "Setting ACLs", acls)
 }
 
-func (a *applier) write(ctx context.Context, stage string, steps []*step) error {
+func (a *applier) write(ctx context.Context, stage string, steps []*planStep) error {
 	a.opts.Progress.Start(stage, int64(len(steps)), "znodes")
 	for len(steps) > 0 {
 		n := a.batchLength(steps)
@@ -88,7 +88,7 @@ func (a *applier) write(ctx context.Context, stage string, steps []*step) error 
 }
 
 // batchLength returns how many of the next steps go into one multi.
-func (a *applier) batchLength(steps []*step) int {
+func (a *applier) batchLength(steps []*planStep) int {
 	if steps[0].writesACL() && !a.PreservesVersions {
 		return 1 // ZooKeeper has no setACL in a multi
 	}
@@ -111,9 +111,9 @@ func (a *applier) batchLength(steps []*step) int {
 }
 
 // commit sends a batch until each of its steps is done or in conflict.
-func (a *applier) commit(ctx context.Context, batch []*step) (err error) {
+func (a *applier) commit(ctx context.Context, batch []*planStep) (err error) {
 	replyLost := false // a multi whose reply was lost may have been committed
-	if !a.PreservesVersions && slices.ContainsFunc(batch, func(s *step) bool { return s.kind != createNode }) {
+	if !a.PreservesVersions && slices.ContainsFunc(batch, func(s *planStep) bool { return s.kind != createNode }) {
 		if batch, err = a.recheck(ctx, batch, nil, false); err != nil { // this server cannot check for conflicts inside the multi, so read the znodes first
 			return err
 		}
@@ -129,7 +129,7 @@ func (a *applier) commit(ctx context.Context, batch []*step) (err error) {
 				a.done(s)
 			}
 			return nil
-		case lost(err):
+		case needsResend(err):
 			if attempts++; attempts == maxAttempts {
 				return fmt.Errorf("cannot write %s: %w; check whether the znode exceeds the server's jute.maxbuffer", QuotePath(batch[0].Path), err)
 			}
@@ -138,9 +138,9 @@ func (a *applier) commit(ctx context.Context, batch []*step) (err error) {
 			}
 			failed, replyLost = nil, true
 		case failed == nil || !isConflict(err):
-			return explain(err, failed, batch)
+			return explainBatchError(err, failed, batch)
 		case failed.kind == createNode && !errors.Is(err, wire.NodeExists):
-			a.gone[parentOf(failed.Path)] = true
+			a.deletedParents[parentOf(failed.Path)] = true
 		}
 		if batch, err = a.recheck(ctx, batch, failed, replyLost); err != nil {
 			return err
@@ -152,15 +152,15 @@ func isConflict(err error) bool {
 	return errors.Is(err, wire.NodeExists) || errors.Is(err, wire.NoNode) || errors.Is(err, wire.BadVersion) || errors.Is(err, wire.NoChildrenForEphemerals)
 }
 
-// explain adds the path and the usual remedy to the error of a batch.
-func explain(err error, failed *step, batch []*step) error {
+// explainBatchError adds the path and the usual remedy to the error of a batch.
+func explainBatchError(err error, failed *planStep, batch []*planStep) error {
 	if failed == nil {
 		failed = batch[0]
 	}
 	return fmt.Errorf("write %s: %w", QuotePath(failed.Path), withHint(err, failed))
 }
 
-func withHint(err error, failed *step) error {
+func withHint(err error, failed *planStep) error {
 	hint := ""
 	switch {
 	case errors.Is(err, wire.NoAuth) && failed.oversized:
@@ -179,10 +179,10 @@ func withHint(err error, failed *step) error {
 
 // send sends a batch as one request, and then any data that are too large for a multi. If the server's reply identifies
 // the step that it has refused, send returns that step.
-func (a *applier) send(ctx context.Context, batch []*step) (failed *step, err error) {
+func (a *applier) send(ctx context.Context, batch []*planStep) (failed *planStep, err error) {
 	var ops []wire.Request
-	var of []*step
-	after := make(map[*step]*wire.SetData)
+	var of []*planStep
+	after := make(map[*planStep]*wire.SetData)
 	for _, s := range batch {
 		own, data := a.requests(s)
 		for _, op := range own {
@@ -221,32 +221,32 @@ func (a *applier) send(ctx context.Context, batch []*step) (failed *step, err er
 
 // recheck reads the znodes of a batch again, and returns the steps that still have to be sent. The step that has failed
 // is never among them: it counts as done or as a conflict.
-func (a *applier) recheck(ctx context.Context, batch []*step, failed *step, replyLost bool) (rest []*step, err error) {
+func (a *applier) recheck(ctx context.Context, batch []*planStep, failed *planStep, replyLost bool) (rest []*planStep, err error) {
 	paths := make([]string, len(batch))
 	for i, s := range batch {
 		paths[i] = s.Path
 	}
-	states, err := a.conn.inspect(ctx, paths)
+	states, err := a.conn.readZnodes(ctx, paths)
 	if err != nil {
 		return nil, err
 	}
 	for i, s := range batch {
 		switch live := &states[i]; {
-		case replyLost && s.applied(live):
+		case replyLost && s.looksApplied(live):
 			a.done(s)
-		case s != failed && !s.outdated(live):
+		case s != failed && !s.isOutdated(live):
 			rest = append(rest, s)
 		default:
 			if !s.createdAlready(live) {
 				a.result.Conflicts = append(a.result.Conflicts, s.Path)
 			} else if isStaging(live.acl, s.ACL) {
-				a.staged = append(a.staged, s.Node)
+				a.withTemporaryACL = append(a.withTemporaryACL, s.Node)
 			}
 			if live.code == wire.NoNode {
-				a.gone[s.Path] = true
+				a.deletedParents[s.Path] = true
 			} else if s.kind == createNode && s.children > 0 && s.NextSequence > 0 && a.PreservesVersions {
 				// Somebody else has created the parent. New sequential children must not collide with the restored ones.
-				rest = append(rest, &step{Node: s.Node, kind: raiseSequence, children: s.children})
+				rest = append(rest, &planStep{Node: s.Node, kind: raiseSequence, children: s.children})
 			}
 		}
 	}
@@ -254,10 +254,10 @@ func (a *applier) recheck(ctx context.Context, batch []*step, failed *step, repl
 }
 
 // withoutOrphans drops the creates whose parent a client has deleted since the plan was made.
-func (a *applier) withoutOrphans(batch []*step) (rest []*step) {
+func (a *applier) withoutOrphans(batch []*planStep) (rest []*planStep) {
 	for _, s := range batch {
-		if s.kind == createNode && a.gone[parentOf(s.Path)] {
-			a.gone[s.Path], a.result.Conflicts = true, append(a.result.Conflicts, s.Path)
+		if s.kind == createNode && a.deletedParents[parentOf(s.Path)] {
+			a.deletedParents[s.Path], a.result.Conflicts = true, append(a.result.Conflicts, s.Path)
 		} else {
 			rest = append(rest, s)
 		}
@@ -265,11 +265,11 @@ func (a *applier) withoutOrphans(batch []*step) (rest []*step) {
 	return rest
 }
 
-func (a *applier) done(s *step) {
+func (a *applier) done(s *planStep) {
 	switch s.kind {
 	case createNode:
 		if a.result.Created++; s.staged() {
-			a.staged = append(a.staged, s.Node)
+			a.withTemporaryACL = append(a.withTemporaryACL, s.Node)
 		}
 	case setData, setACL:
 		a.overwritten[s.Path] = true

@@ -9,7 +9,7 @@ import (
 
 // DialKeeper is like Dial for a server that is known to be a ClickHouse Keeper. It sends only requests that every release of Keeper has.
 func DialKeeper(ctx context.Context, opts client.Options, auth []string) (*Conn, error) {
-	c := &Conn{opts: opts, auth: auth, keeper: true}
+	c := &Conn{opts: opts, auth: auth, serverIsKeeper: true}
 	if err := c.connect(ctx); err != nil {
 		return nil, err
 	}
@@ -28,5 +28,5 @@ func keeperACL(r reply) (*wire.ACLReply, bool) {
 
 // validPath reports whether the server accepts a path.
 func (c *Conn) validPath(path string) bool {
-	return wire.ValidPath(path) || (c.troupe || c.keeper) && wire.ValidKeeperPath(path)
+	return wire.ValidPath(path) || (c.serverIsTroupe || c.serverIsKeeper) && wire.ValidKeeperPath(path)
 }

@@ -30,8 +30,8 @@ type Conn struct {
 	auth []string
 	conn *client.Conn
 
-	troupe, keeper bool // the kind of server; both false for Apache ZooKeeper, and if it is not known
-	kinds          bool // the server supports Troupe's getKind request
+	serverIsTroupe, serverIsKeeper bool // the kind of server; both false for Apache ZooKeeper, and if it is not known
+	supportsGetKind                bool // the server supports Troupe's getKind request
 }
 
 // Dial connects to the first of opts.Servers that answers. auth has credentials, each as scheme:credential.
@@ -40,7 +40,7 @@ func Dial(ctx context.Context, opts client.Options, auth []string) (*Conn, error
 	if err := c.connect(ctx); err != nil {
 		return nil, err
 	}
-	if err := c.identify(ctx); err != nil {
+	if err := c.detectServerKind(ctx); err != nil {
 		c.Close()
 		return nil, err
 	}
@@ -58,7 +58,7 @@ func (c *Conn) connect(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if !c.keeper { // ClickHouse Keeper cannot resume sessions
+	if !c.serverIsKeeper { // ClickHouse Keeper cannot resume sessions
 		c.opts.Session, c.opts.Password = conn.SessionID(), conn.Password()
 	}
 	for _, one := range c.auth {
@@ -67,7 +67,7 @@ func (c *Conn) connect(ctx context.Context) error {
 			err = conn.AddAuth(ctx, scheme, []byte(credential))
 		}
 	}
-	if err == nil && c.troupe { // Troupe enables ClickHouse Keeper's operations and paths per connection
+	if err == nil && c.serverIsTroupe { // Troupe enables ClickHouse Keeper's operations and paths per connection
 		_, err = conn.Features(ctx)
 	}
 	if err == nil {
@@ -97,22 +97,22 @@ func (c *Conn) reconnect(ctx context.Context) error {
 	}
 }
 
-// identify detects whether the server is Troupe, ClickHouse Keeper or Apache ZooKeeper. It sends no request that Keeper
+// detectServerKind detects whether the server is Troupe, ClickHouse Keeper or Apache ZooKeeper. It sends no request that Keeper
 // or ZooKeeper would treat as an error.
-func (c *Conn) identify(ctx context.Context) error {
+func (c *Conn) detectServerKind(ctx context.Context) error {
 	features, err := c.conn.Features(ctx)
 	if err != nil {
 		return err
 	}
-	if c.troupe = features != 0; c.troupe {
+	if c.serverIsTroupe = features != 0; c.serverIsTroupe {
 		_, err := c.conn.Do(ctx, &wire.GetNodeKind{Path: "/"})
-		if c.kinds = !errors.Is(err, wire.Unimplemented) && !lost(err); !c.kinds {
+		if c.supportsGetKind = !errors.Is(err, wire.Unimplemented) && !needsResend(err); !c.supportsGetKind {
 			return c.reconnect(ctx) // earlier Troupe releases close the connection when they receive getKind
 		}
 		return nil
 	}
 	stat, err := c.conn.Absolute().Exists(ctx, znode.APIVersionPath, false)
-	if c.keeper = err == nil && stat.Czxid == 0; errors.Is(err, wire.NoNode) || errors.Is(err, wire.NoAuth) {
+	if c.serverIsKeeper = err == nil && stat.Czxid == 0; errors.Is(err, wire.NoNode) || errors.Is(err, wire.NoAuth) {
 		return nil
 	}
 	return err
@@ -129,22 +129,22 @@ func (c *Conn) Close() {
 func (c *Conn) LastZxid() wire.Zxid { return c.conn.LastZxid() }
 
 // DetectsContainerAndTTLNodes reports whether Walk can tell containers and TTL znodes from persistent ones. ZooKeeper's protocol does not show that.
-func (c *Conn) DetectsContainerAndTTLNodes() bool { return c.kinds }
+func (c *Conn) DetectsContainerAndTTLNodes() bool { return c.supportsGetKind }
 
 // SupportsSettingVersions reports whether the ensemble supports Troupe's request that raises a znode's versions and sequence
 // counter. It probes with a multi that changes nothing.
 func (c *Conn) SupportsSettingVersions(ctx context.Context) (bool, error) {
-	if c.keeper { // Keeper closes the connection on an unknown operation
+	if c.serverIsKeeper { // Keeper closes the connection on an unknown operation
 		return false, nil
 	}
-	code, err := c.probe(ctx, &wire.RaiseVersions{Path: "/"})
+	code, err := c.probeWithMulti(ctx, &wire.RaiseVersions{Path: "/"})
 	return code == wire.OK || code == wire.NoAuth || code == wire.NoNode, err
 }
 
-// operator returns the ACL id that matches this client: "auth" if it is authenticated, and otherwise its IP address.
-func (c *Conn) operator(ctx context.Context) (wire.ID, error) {
+// ownACLID returns the ACL id that matches this client: "auth" if it is authenticated, and otherwise its IP address.
+func (c *Conn) ownACLID(ctx context.Context) (wire.ID, error) {
 	self := wire.ID{Scheme: "auth"}
-	code, err := c.probe(ctx, &wire.Create{Kind: wire.OpCreate, Path: missingParent, ACL: []wire.ACL{{Perms: wire.PermAll, ID: self}}})
+	code, err := c.probeWithMulti(ctx, &wire.Create{Kind: wire.OpCreate, Path: missingParent, ACL: []wire.ACL{{Perms: wire.PermAll, ID: self}}})
 	if code != wire.InvalidACL || err != nil {
 		return self, err
 	}
@@ -152,8 +152,8 @@ func (c *Conn) operator(ctx context.Context) (wire.ID, error) {
 	return wire.ID{Scheme: "ip", ID: host}, err
 }
 
-// probe sends a multi that changes nothing, and returns its result.
-func (c *Conn) probe(ctx context.Context, op wire.Request) (wire.ErrorCode, error) {
+// probeWithMulti sends a multi that changes nothing, and returns its result.
+func (c *Conn) probeWithMulti(ctx context.Context, op wire.Request) (wire.ErrorCode, error) {
 	replies, err := c.read(ctx, []wire.Request{&wire.Multi{Ops: []wire.Request{op}}})
 	if err != nil {
 		return wire.ConnectionLoss, err
@@ -174,8 +174,8 @@ func (r reply) result() wire.ErrorCode {
 	return r.code
 }
 
-// lost reports whether a request has to be sent again on a new connection.
-func lost(err error) bool {
+// needsResend reports whether a request has to be sent again on a new connection.
+func needsResend(err error) bool {
 	return errors.Is(err, client.ErrConnectionLost) || errors.Is(err, client.ErrNotSent) || errors.Is(err, wire.ConnectionLoss) ||
 		errors.Is(err, wire.SessionExpired) || errors.Is(err, wire.SessionMoved)
 }
@@ -187,7 +187,7 @@ func (c *Conn) read(ctx context.Context, requests []wire.Request) ([]reply, erro
 		switch {
 		case ctx.Err() != nil:
 			return nil, context.Cause(ctx)
-		case !lost(err) || attempt == maxAttempts:
+		case !needsResend(err) || attempt == maxAttempts:
 			return replies, err
 		}
 		if err := c.reconnect(ctx); err != nil {
@@ -208,7 +208,7 @@ func (c *Conn) pipeline(ctx context.Context, requests []wire.Request) ([]reply, 
 			r = r.Keep()
 			body, err := r.Body()
 			code, answered := errors.AsType[wire.ErrorCode](err)
-			if replies[i] = (reply{body, code}); err != nil && (!answered || lost(err)) && failed == nil {
+			if replies[i] = (reply{body, code}); err != nil && (!answered || needsResend(err)) && failed == nil {
 				failed = err
 			}
 		})
@@ -230,8 +230,8 @@ type state struct {
 	stat wire.Stat
 }
 
-// inspect reads the data and ACLs of znodes.
-func (c *Conn) inspect(ctx context.Context, paths []string) ([]state, error) {
+// readZnodes reads the data and ACLs of znodes.
+func (c *Conn) readZnodes(ctx context.Context, paths []string) ([]state, error) {
 	requests := make([]wire.Request, 0, 2*len(paths))
 	for _, path := range paths {
 		requests = append(requests, &wire.GetData{Path: path}, &wire.GetACL{Path: path})
@@ -245,7 +245,7 @@ func (c *Conn) inspect(ctx context.Context, paths []string) ([]state, error) {
 		s := &states[i]
 		data, hasData := replies[2*i].body.(*wire.DataReply)
 		acl, hasACL := replies[2*i+1].body.(*wire.ACLReply)
-		if c.keeper {
+		if c.serverIsKeeper {
 			acl, hasACL = keeperACL(replies[2*i+1])
 		}
 		switch {
@@ -263,18 +263,18 @@ func (c *Conn) inspect(ctx context.Context, paths []string) ([]state, error) {
 	return states, nil
 }
 
-// sequence returns the number of a znode's next sequential child, or on Keeper an upper bound of it.
-func (c *Conn) sequence(s wire.Stat) int32 {
-	if c.keeper {
+// nextSequence returns the number of a znode's next sequential child, or on Keeper an upper bound of it.
+func (c *Conn) nextSequence(s wire.Stat) int32 {
+	if c.serverIsKeeper {
 		return s.Cversion
 	}
 	return int32((uint32(s.Cversion) + uint32(s.NumChildren)) / 2) // cversion counts creates and deletes
 }
 
-// reserved reports whether a path is one of the server's system znodes, which are never copied.
-func (c *Conn) reserved(path string) bool {
+// isSystemPath reports whether a path is one of the server's system znodes, which are never copied.
+func (c *Conn) isSystemPath(path string) bool {
 	if c.opts.Chroot != "" {
 		path = Rebase(path, "/", c.opts.Chroot)
 	}
-	return IsSystemPath(path) || c.keeper && IsWithin(path, "/keeper")
+	return IsSystemPath(path) || c.serverIsKeeper && IsWithin(path, "/keeper")
 }

@@ -105,7 +105,7 @@ func TestRead_ErrorHasLineNumber(t *testing.T) {
 		"/a:\n  acl: world:anyone:rx\n":           "line 2: unknown permission",
 		"/a:\n  acl:\n  - digest:joe:x:r\n":       "line 3: the password hash",
 		"/a:\n  acl: world:anyone:r,ip:1.1.1.1:r": "line 2: invalid ACL id",
-		firstLine + "\n" + good:                   "line 3: the file is truncated",
+		exportHeader + "\n" + good:                "line 3: the file is truncated",
 	} {
 		if _, err := ParseExport([]byte(text)); err == nil || !strings.HasPrefix(err.Error(), want) {
 			t.Errorf("%q: got %v, want %q", text, err, want)

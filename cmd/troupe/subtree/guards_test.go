@@ -64,7 +64,7 @@ func TestImport_NeverJamsAQueue(t *testing.T) {
 	c := connect(t, client.Options{Servers: []string{zktest.Start(t).Addr()}})
 	plan := func(nodes []Node, o Options) error { // as for a server that cannot set counters
 		p := &Plan{conn: c, opts: o}
-		all := must(p.order(nodes))
+		all := must(p.sortDepthFirst(nodes))
 		inferSequenceCounters(all)
 		return p.compareAll(t.Context(), all)
 	}

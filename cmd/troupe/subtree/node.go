@@ -89,14 +89,16 @@ func QuotePath(path string) string {
 	return path
 }
 
-// masked reports whether a server has hidden the password hash of an ACL entry, as it does from users without the ADMIN
+// isPasswordMasked reports whether a server has hidden the password hash of an ACL entry, as it does from users without the ADMIN
 // permission.
-func masked(a wire.ACL) bool { return a.ID.Scheme == "digest" && strings.HasSuffix(a.ID.ID, ":x") }
+func isPasswordMasked(a wire.ACL) bool {
+	return a.ID.Scheme == "digest" && strings.HasSuffix(a.ID.ID, ":x")
+}
 
 // sameACL reports whether the live ACL equals the wanted one, ignoring order and any password hashes that the server
 // has masked.
 func sameACL(live, want []wire.ACL) bool {
-	if slices.ContainsFunc(live, masked) {
+	if slices.ContainsFunc(live, isPasswordMasked) {
 		want = znode.MaskACL(want)
 	}
 	within := func(a, b []wire.ACL) bool {
@@ -112,7 +114,7 @@ const stagingCreate, stagingAdmin = wire.PermCreate, wire.PermRead | wire.PermAd
 
 func needsStaging(acl []wire.ACL) bool { return !znode.Permitted(acl, wire.PermCreate, nil) }
 
-func staging(acl []wire.ACL, operator wire.ID) []wire.ACL {
+func temporaryACL(acl []wire.ACL, operator wire.ID) []wire.ACL {
 	return append(slices.Clip(acl), wire.ACL{Perms: stagingCreate, ID: operator}, wire.ACL{Perms: stagingAdmin, ID: operator})
 }
 

@@ -79,14 +79,14 @@ func ParseExport(content []byte) ([]Node, error) {
 		if i := strings.Index(rest[min(chunkBytes, end):], "\n/"); i >= 0 {
 			end = chunkBytes + i + 1
 		}
-		if err := r.chunk(rest[:end]); err != nil {
+		if err := r.parseChunk(rest[:end]); err != nil {
 			return nil, err
 		}
 		r.offset, rest = r.offset+strings.Count(rest[:end], "\n"), rest[end:]
 	}
-	if lines := "\n" + text; strings.Contains(lines, "\n"+firstLine) && !strings.Contains(lines, "\n"+lastLine) {
+	if lines := "\n" + text; strings.Contains(lines, "\n"+exportHeader) && !strings.Contains(lines, "\n"+exportFooter) {
 		return nil, &LineError{strings.Count(strings.TrimSuffix(text, "\n"), "\n") + 1,
-			fmt.Sprintf("the file is truncated: it begins with %q and lacks %q. If you shortened it on purpose, add that line", firstLine, lastLine)}
+			fmt.Sprintf("the file is truncated: it begins with %q and lacks %q. If you shortened it on purpose, add that line", exportHeader, exportFooter)}
 	}
 	if err := r.checkDataAnchors(); err != nil {
 		return nil, err
@@ -122,7 +122,7 @@ func decode(content []byte) (string, error) {
 
 var yamlError = regexp.MustCompile(`^yaml: (?:line (\d+): )?`)
 
-func (r *reader) chunk(text string) error {
+func (r *reader) parseChunk(text string) error {
 	if len(text) > maxChunkTokens && countTokens(text) > maxChunkTokens {
 		return &LineError{r.offset + 1, "this part of the file is too large to parse at once: start each znode's path, unquoted, on a line of its own"}
 	}
@@ -155,7 +155,7 @@ func (r *reader) chunk(text string) error {
 			if err := r.checkLiteral(pair[1], lines); err != nil {
 				return err
 			}
-			if err := r.znode(pair[0], resolve(pair[1])); err != nil {
+			if err := r.parseZnode(pair[0], resolveAlias(pair[1])); err != nil {
 				return err
 			}
 		}
@@ -174,7 +174,7 @@ func pasteHint(text string) string {
 	return ""
 }
 
-func resolve(n *yaml.Node) *yaml.Node {
+func resolveAlias(n *yaml.Node) *yaml.Node {
 	if n.Kind == yaml.AliasNode {
 		return n.Alias
 	}
@@ -183,7 +183,7 @@ func resolve(n *yaml.Node) *yaml.Node {
 
 func isNull(n *yaml.Node) bool { return n.Kind == yaml.ScalarNode && n.Tag == "!!null" }
 
-func (r *reader) znode(key, fields *yaml.Node) error {
+func (r *reader) parseZnode(key, fields *yaml.Node) error {
 	n := Node{Path: key.Value, Line: key.Line}
 	switch first := r.lines[n.Path]; {
 	case key.Kind != yaml.ScalarNode || !wire.ValidKeeperPath(n.Path):
@@ -202,7 +202,7 @@ func (r *reader) znode(key, fields *yaml.Node) error {
 			return r.errorf(pair[0], "%s is given twice", name)
 		}
 		seen[name] = true
-		if err := r.field(&n, pair[0], resolve(pair[1])); err != nil {
+		if err := r.parseField(&n, pair[0], resolveAlias(pair[1])); err != nil {
 			return err
 		}
 	}
@@ -228,7 +228,7 @@ func (r *reader) znode(key, fields *yaml.Node) error {
 	return nil
 }
 
-func (r *reader) field(n *Node, key, value *yaml.Node) error {
+func (r *reader) parseField(n *Node, key, value *yaml.Node) error {
 	name, text := key.Value, value.Value
 	var counter *int32
 	switch name {
@@ -241,7 +241,7 @@ func (r *reader) field(n *Node, key, value *yaml.Node) error {
 	}
 	switch {
 	case name == "acl":
-		return r.acl(n, value)
+		return r.parseACL(n, value)
 	case counter == nil && !slices.Contains([]string{"data", "base64", "kind", "ttl"}, name):
 		return r.errorf(key, "unknown field %q: want data, base64, acl, kind, ttl, sequence, version or aversion", name)
 	case value.Kind != yaml.ScalarNode:
@@ -293,7 +293,7 @@ func (r *reader) field(n *Node, key, value *yaml.Node) error {
 	return nil
 }
 
-func (r *reader) acl(n *Node, value *yaml.Node) error {
+func (r *reader) parseACL(n *Node, value *yaml.Node) error {
 	if acl, parsed := r.acls[value]; parsed {
 		n.ACL = acl
 		return nil
@@ -303,7 +303,7 @@ func (r *reader) acl(n *Node, value *yaml.Node) error {
 		entries = value.Content
 	}
 	for _, entry := range entries {
-		text := resolve(entry).Value
+		text := resolveAlias(entry).Value
 		first, last := strings.Index(text, ":"), strings.LastIndex(text, ":")
 		if first <= 0 || first == last {
 			return r.errorf(entry, "invalid ACL entry: want SCHEME:ID:PERMISSIONS, such as world:anyone:cdrwa")
@@ -317,7 +317,7 @@ func (r *reader) acl(n *Node, value *yaml.Node) error {
 		switch scheme := a.ID.Scheme; {
 		case scheme != strings.ToLower(scheme), scheme == "auth", scheme == "world" && a.ID.ID != "anyone", (scheme == "ip" || scheme == "digest") && !authn.LookupScheme(scheme).IsValidID(a.ID.ID):
 			return r.errorf(entry, "invalid ACL id for the scheme %q: want world:anyone, ip:ADDRESS, digest:USER:HASH, sasl:USER or x509:SUBJECT, and one entry per list item", scheme)
-		case masked(a):
+		case isPasswordMasked(a):
 			return r.errorf(entry, "the password hash of this ACL entry is masked, so it cannot be imported: export the znode again as a user with the ADMIN permission")
 		}
 		n.ACL = append(n.ACL, a)

@@ -76,17 +76,17 @@ type Plan struct {
 
 	distrustMissing, distrustACLs bool // the ID shows, or cannot rule out, that znodes were deleted, or ACLs set
 
-	conn    *Conn
-	opts    Options
-	writes  []*step // creates and data writes, parents before children
-	aclLast []*step // ACL changes, which run last because a new ACL may forbid creates
+	conn            *Conn
+	opts            Options
+	writes          []*planStep // creates and data writes, parents before children
+	finalACLChanges []*planStep // ACL changes, which run last because a new ACL may forbid creates
 }
 
 // NewPlan compares nodes with the server's znodes, and changes nothing. It sorts the nodes. Ancestors that neither side has are
 // planned without data, and with the ACL of the first node below them.
 func NewPlan(ctx context.Context, conn *Conn, nodes []Node, o Options) (*Plan, error) {
 	p := &Plan{conn: conn, opts: o}
-	all, err := p.order(nodes)
+	all, err := p.sortDepthFirst(nodes)
 	if err != nil {
 		return nil, err
 	}
@@ -108,12 +108,12 @@ func NewPlan(ctx context.Context, conn *Conn, nodes []Node, o Options) (*Plan, e
 // compareAll plans the writes for all nodes, and discards those of an earlier call.
 func (p *Plan) compareAll(ctx context.Context, all []*Node) error {
 	conn, o := p.conn, p.opts
-	p.Changes, p.writes, p.aclLast, p.UnchangedCount, p.UnverifiedCount, p.ID = nil, nil, nil, 0, 0, emptyPlanID
+	p.Changes, p.writes, p.finalACLChanges, p.UnchangedCount, p.UnverifiedCount, p.ID = nil, nil, nil, 0, 0, emptyPlanID
 	if _, err := conn.read(ctx, []wire.Request{&wire.Sync{Path: "/"}}); err != nil {
 		return err
 	}
 	p.Zxid = conn.LastZxid()
-	root, err := conn.inspect(ctx, []string{"/"})
+	root, err := conn.readZnodes(ctx, []string{"/"})
 	if err != nil {
 		return err
 	}
@@ -127,7 +127,7 @@ func (p *Plan) compareAll(ctx context.Context, all []*Node) error {
 				paths = append(paths, n.Path)
 			}
 		}
-		states, err := conn.inspect(ctx, paths)
+		states, err := conn.readZnodes(ctx, paths)
 		if err != nil {
 			return err
 		}
@@ -144,8 +144,8 @@ func (p *Plan) compareAll(ctx context.Context, all []*Node) error {
 	return p.checkSequenceCounters(all, parents)
 }
 
-// order returns the nodes depth first, with all their ancestors.
-func (p *Plan) order(nodes []Node) (all []*Node, err error) {
+// sortDepthFirst returns the nodes depth first, with all their ancestors.
+func (p *Plan) sortDepthFirst(nodes []Node) (all []*Node, err error) {
 	slices.SortFunc(nodes, func(a, b Node) int { return comparePaths(a.Path, b.Path) })
 	last := "" // the previous node's path; in depth-first order, only its ancestors can be shared with later nodes
 	for i := range nodes {
@@ -153,7 +153,7 @@ func (p *Plan) order(nodes []Node) (all []*Node, err error) {
 		switch {
 		case !p.conn.validPath(n.Path):
 			return nil, fmt.Errorf("%q is not a valid path for a znode", n.Path)
-		case p.conn.reserved(n.Path):
+		case p.conn.isSystemPath(n.Path):
 			return nil, fmt.Errorf("%s is reserved for the server and cannot be written", QuotePath(n.Path))
 		case n.Path == last:
 			return nil, fmt.Errorf("the znode %s is listed twice", QuotePath(n.Path))
@@ -169,7 +169,7 @@ func (p *Plan) order(nodes []Node) (all []*Node, err error) {
 
 // parent is the result of planning a znode, as far as the planning of its children needs it.
 type parent struct {
-	step    *step // the step that creates the znode or raises its counter; may be nil
+	step    *planStep // the step that creates the znode or raises its counter; may be nil
 	missing bool
 	blocked bool // the znode will not exist, or cannot have children
 	// pzxid is that of the last create or delete of a live child. A missing znode inherits it.
@@ -201,13 +201,13 @@ func (p *Plan) add(n *Node, live *state, up *parent) *parent {
 			note(Skip, "it exists, and its ACL forbids reading it")
 		}
 		return parentAt(live)
-	case missing && p.protected(n, live, false):
+	case missing && p.isProtected(n, live, false):
 		note(Skip, "deleted after the plan")
 	case missing && p.distrustMissing && up.pzxid > p.opts.UnchangedSince:
 		note(Skip, "it may have been deleted after the plan")
 		p.UnverifiedCount++
 	case missing:
-		s := &step{Node: n, kind: createNode}
+		s := &planStep{Node: n, kind: createNode}
 		p.writes = append(p.writes, s)
 		if up.step != nil {
 			up.step.children++
@@ -216,15 +216,15 @@ func (p *Plan) add(n *Node, live *state, up *parent) *parent {
 		note(Create, "")
 		return &parent{step: s, missing: true, pzxid: up.pzxid}
 	default:
-		return p.compare(n, live, note)
+		return p.planExisting(n, live, note)
 	}
 	return &parent{missing: missing, blocked: true}
 }
 
-// protected reports whether a znode must be left alone: a client has written it after Options.UnchangedSince, or
+// isProtected reports whether a znode must be left alone: a client has written it after Options.UnchangedSince, or
 // Options.SkipPath forbids writing it. A later write that stored the wanted data does not count, because it came from
 // an interrupted run, which may not have set the ACL yet. Nor does that run's create of a very large znode.
-func (p *Plan) protected(n *Node, live *state, dataDiffer bool) bool {
+func (p *Plan) isProtected(n *Node, live *state, dataDiffer bool) bool {
 	since := p.opts.UnchangedSince
 	written := since != 0 && (live.stat.Czxid > since || dataDiffer && live.stat.Mzxid > since)
 	return written && !awaitsData(n, live) || p.opts.SkipPath != nil && p.opts.SkipPath(n.Path)
@@ -237,10 +237,10 @@ func awaitsData(n *Node, live *state) bool {
 		n.Aversion > 0 && live.stat.Aversion > 0 && (sameACL(live.acl, n.ACL) || isStaging(live.acl, n.ACL))
 }
 
-// compare plans the writes for a znode that already exists on the server.
-func (p *Plan) compare(n *Node, live *state, note func(Action, string)) *parent {
+// planExisting plans the writes for a znode that already exists on the server.
+func (p *Plan) planExisting(n *Node, live *state, note func(Action, string)) *parent {
 	before, self := len(p.Changes), parentAt(live)
-	self.sequence = p.conn.sequence(live.stat)
+	self.sequence = p.conn.nextSequence(live.stat)
 	staged := isStaging(live.acl, n.ACL)
 	data, acl := !n.IsAboveSubtree && !bytes.Equal(live.data, n.Data), !n.IsAboveSubtree && !staged && !sameACL(live.acl, n.ACL)
 	var what []string
@@ -254,7 +254,7 @@ func (p *Plan) compare(n *Node, live *state, note func(Action, string)) *parent 
 	case detail == "":
 	case !p.opts.Overwrite:
 		note(DiffersButKept, detail)
-	case p.protected(n, live, data):
+	case p.isProtected(n, live, data):
 		note(Skip, "changed after the plan")
 	case acl && p.distrustACLs && live.stat.Aversion != 0:
 		note(Skip, "its ACL may have been set after the plan")
@@ -262,19 +262,19 @@ func (p *Plan) compare(n *Node, live *state, note func(Action, string)) *parent 
 	default:
 		note(Overwrite, detail)
 		if data {
-			p.writes = append(p.writes, &step{Node: n, kind: setData, seen: live.stat})
+			p.writes = append(p.writes, &planStep{Node: n, kind: setData, plannedStat: live.stat})
 		}
 		if acl {
-			p.aclLast = append(p.aclLast, &step{Node: n, kind: setACL, seen: live.stat})
+			p.finalACLChanges = append(p.finalACLChanges, &planStep{Node: n, kind: setACL, plannedStat: live.stat})
 		}
 	}
 	if staged {
 		note(AdjustVersionsOrACL, "finish the ACL of an interrupted run")
-		p.aclLast = append(p.aclLast, &step{Node: n, kind: finishACL, seen: live.stat})
+		p.finalACLChanges = append(p.finalACLChanges, &planStep{Node: n, kind: finishACL, plannedStat: live.stat})
 	}
 	if now := self.sequence; p.PreservesVersions && !n.isEarlierStateOf(live.stat) && n.NextSequence > 0 && znode.MaxVersionCounter(now, n.NextSequence) != now {
 		note(AdjustVersionsOrACL, fmt.Sprintf("raise the sequence counter from %d to %d", now, n.NextSequence))
-		self.step = &step{Node: n, kind: raiseSequence}
+		self.step = &planStep{Node: n, kind: raiseSequence}
 		p.writes = append(p.writes, self.step)
 	}
 	if len(p.Changes) == before && !n.IsAboveSubtree {
@@ -294,7 +294,7 @@ func (p *Plan) Count(a Action) (n int) {
 }
 
 // Empty reports whether Apply would write nothing.
-func (p *Plan) Empty() bool { return len(p.writes)+len(p.aclLast) == 0 }
+func (p *Plan) Empty() bool { return len(p.writes)+len(p.finalACLChanges) == 0 }
 
 // maxListed is how many znodes Print lists for each action, unless Options.Verbose is set.
 const maxListed = 20

@@ -17,25 +17,27 @@ const (
 	finishACL // replace the temporary ACL of a created znode with its final ACL
 )
 
-// step is one conditional write of a plan.
-type step struct {
+// planStep is one conditional write of a plan.
+type planStep struct {
 	*Node
-	kind     stepKind
-	seen     wire.Stat // the existing znode's Stat at planning time
-	children int32     // number of children that the plan creates
+	kind        stepKind
+	plannedStat wire.Stat // the existing znode's Stat at planning time
+	children    int32     // number of children that the plan creates
 	// oversized means that the data fit a plain setData, but perhaps not a create or a multi. They are written after the
 	// step's other operations.
 	oversized bool
 }
 
-func (s *step) staged() bool { return s.kind == createNode && s.children > 0 && needsStaging(s.ACL) }
+func (s *planStep) staged() bool {
+	return s.kind == createNode && s.children > 0 && needsStaging(s.ACL)
+}
 
-func (s *step) writesData() bool { return s.kind == createNode || s.kind == setData }
+func (s *planStep) writesData() bool { return s.kind == createNode || s.kind == setData }
 
-func (s *step) writesACL() bool { return s.kind == setACL || s.kind == finishACL }
+func (s *planStep) writesACL() bool { return s.kind == setACL || s.kind == finishACL }
 
 // size estimates the bytes that the step adds to a multi.
-func (s *step) size() int {
+func (s *planStep) size() int {
 	n := 2*len(s.Path) + 128
 	if s.writesData() && !s.oversized {
 		n += len(s.Data)
@@ -47,7 +49,7 @@ func (s *step) size() int {
 }
 
 // requests returns the operations of a step for a multi and, if it is oversized, the write that has to follow the multi.
-func (a *applier) requests(s *step) (ops []wire.Request, after *wire.SetData) {
+func (a *applier) requests(s *planStep) (ops []wire.Request, after *wire.SetData) {
 	raise := wire.RaiseVersions{Path: s.Path}
 	sequence := s.NextSequence
 	if a.opts.ExactSequenceCounters && sequence > 0 {
@@ -57,7 +59,7 @@ func (a *applier) requests(s *step) (ops []wire.Request, after *wire.SetData) {
 	case createNode:
 		create := s.createRequest(s.Path)
 		if s.staged() {
-			create.ACL = staging(s.ACL, a.operator)
+			create.ACL = temporaryACL(s.ACL, a.operator)
 		}
 		if ops = append(ops, create); !s.oversized {
 			create.Data = s.Data
@@ -66,18 +68,18 @@ func (a *applier) requests(s *step) (ops []wire.Request, after *wire.SetData) {
 	case raiseSequence:
 		raise.NextSequence = max(sequence, 0)
 	case setData:
-		if ops = a.guard(s, s.seen.Mzxid); !s.oversized {
-			ops = append(ops, &wire.SetData{Path: s.Path, Data: s.Data, Version: s.seen.Version})
+		if ops = a.identityCheck(s, s.plannedStat.Mzxid); !s.oversized {
+			ops = append(ops, &wire.SetData{Path: s.Path, Data: s.Data, Version: s.plannedStat.Version})
 		}
 		raise.Version = max(s.Version, 0)
-		if raise.Version <= s.seen.Version+1 || s.isEarlierStateOf(s.seen) { // no need to raise the version, which would require the ADMIN permission
+		if raise.Version <= s.plannedStat.Version+1 || s.isEarlierStateOf(s.plannedStat) { // no need to raise the version, which would require the ADMIN permission
 			raise.Version = 0
 		}
 	case setACL, finishACL:
-		ops = append(a.guard(s, anyZxid), &wire.SetACL{Path: s.Path, ACL: s.ACL, Version: s.seen.Aversion, InMulti: a.PreservesVersions})
+		ops = append(a.identityCheck(s, anyZxid), &wire.SetACL{Path: s.Path, ACL: s.ACL, Version: s.plannedStat.Aversion, InMulti: a.PreservesVersions})
 	}
 	if s.oversized {
-		after = &wire.SetData{Path: s.Path, Data: s.Data, Version: s.seen.Version}
+		after = &wire.SetData{Path: s.Path, Data: s.Data, Version: s.plannedStat.Version}
 		if raise.Version = max(raise.Version-1, 0); a.PreservesVersions && raise.Version > 0 { // the setData that follows increments the version by 1
 			after.Version = znode.MaxVersionCounter(after.Version, raise.Version)
 		}
@@ -89,7 +91,7 @@ func (a *applier) requests(s *step) (ops []wire.Request, after *wire.SetData) {
 }
 
 // createRequest returns a create with the znode's kind and ACL, and no data.
-func (s *step) createRequest(path string) *wire.Create {
+func (s *planStep) createRequest(path string) *wire.Create {
 	q := &wire.Create{Kind: wire.OpCreate, Path: path, ACL: s.ACL}
 	switch s.Kind {
 	case wire.Container:
@@ -102,18 +104,18 @@ func (s *step) createRequest(path string) *wire.Create {
 
 const anyZxid = ^wire.Zxid(0)
 
-// guard returns a check that fails the multi if the znode was deleted and recreated since planning, which its version
+// identityCheck returns a check that fails the multi if the znode was deleted and recreated since planning, which its version
 // may not show. It returns nil if the server does not support the check.
-func (a *applier) guard(s *step, mzxid wire.Zxid) []wire.Request {
+func (a *applier) identityCheck(s *planStep, mzxid wire.Zxid) []wire.Request {
 	if !a.PreservesVersions {
 		return nil
 	}
-	return []wire.Request{&wire.CheckStat{Path: s.Path, Version: -1, Stat: wire.Stat{Czxid: s.seen.Czxid, Mzxid: mzxid, Pzxid: anyZxid,
+	return []wire.Request{&wire.CheckStat{Path: s.Path, Version: -1, Stat: wire.Stat{Czxid: s.plannedStat.Czxid, Mzxid: mzxid, Pzxid: anyZxid,
 		Ctime: -1, Mtime: -1, Version: -1, Cversion: -1, Aversion: -1, EphemeralOwner: -1, DataLength: -1, NumChildren: -1}}}
 }
 
-// applied reports whether a znode looks as if the step had been carried out.
-func (s *step) applied(live *state) bool {
+// looksApplied reports whether a znode looks as if the step had been carried out.
+func (s *planStep) looksApplied(live *state) bool {
 	switch {
 	case live.code == wire.NoNode, s.kind == raiseSequence:
 		return false
@@ -127,20 +129,20 @@ func (s *step) applied(live *state) bool {
 
 // createdAlready reports whether the znode of a create exists with the wanted data and ACL, or with the staging ACL.
 // That is no conflict: the last multi of an interrupted run can be committed after the rerun has made its plan.
-func (s *step) createdAlready(live *state) bool {
+func (s *planStep) createdAlready(live *state) bool {
 	return s.kind == createNode && live.code == wire.OK && live.stat.EphemeralOwner == 0 && bytes.Equal(live.data, s.Data) &&
 		(sameACL(live.acl, s.ACL) || isStaging(live.acl, s.ACL))
 }
 
-// outdated reports whether a concurrent write has invalidated the step's precondition.
-func (s *step) outdated(live *state) bool {
+// isOutdated reports whether a concurrent write has invalidated the step's precondition.
+func (s *planStep) isOutdated(live *state) bool {
 	switch s.kind {
 	case createNode:
 		return live.code != wire.NoNode
 	case raiseSequence:
 		return live.code == wire.NoNode
 	case setData:
-		return live.code != wire.OK || live.stat.Czxid != s.seen.Czxid || live.stat.Mzxid != s.seen.Mzxid
+		return live.code != wire.OK || live.stat.Czxid != s.plannedStat.Czxid || live.stat.Mzxid != s.plannedStat.Mzxid
 	}
-	return live.code != wire.OK || live.stat.Czxid != s.seen.Czxid || live.stat.Aversion != s.seen.Aversion
+	return live.code != wire.OK || live.stat.Czxid != s.plannedStat.Czxid || live.stat.Aversion != s.plannedStat.Aversion
 }

@@ -19,16 +19,16 @@ const missingParent = "/zookeeper/none/none"
 // size, kind or ACL. Permissions and quotas are not checked.
 func (p *Plan) preflight(ctx context.Context) error {
 	const maxProbes = readBatch // limits the probes, since each one adds a failed write to the server's WAL
-	if p.conn.keeper || p.Empty() {
+	if p.conn.serverIsKeeper || p.Empty() {
 		return nil
 	}
 	if err := p.checkSizes(ctx); err != nil {
 		return err
 	}
 	var probes []wire.Request
-	var of []*step
+	var of []*planStep
 	seen := make(map[string]bool)
-	for _, steps := range [][]*step{p.writes, p.aclLast} {
+	for _, steps := range [][]*planStep{p.writes, p.finalACLChanges} {
 		for _, s := range steps {
 			if s.kind != createNode && s.kind != setACL || len(probes) == maxProbes {
 				continue
@@ -42,7 +42,7 @@ func (p *Plan) preflight(ctx context.Context) error {
 	replies, err := p.conn.read(ctx, probes)
 	for i, r := range replies {
 		if code := r.result(); err == nil && (code == wire.InvalidACL || code == wire.Unimplemented) {
-			return of[i].refused(withHint(code, of[i]))
+			return of[i].refusalError(withHint(code, of[i]))
 		}
 	}
 	return err
@@ -65,7 +65,7 @@ func (p *Plan) checkSizes(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	var largest *step
+	var largest *planStep
 	for _, s := range p.writes {
 		s.oversized = s.writesData() && len(s.Data) > multiMargin && s.size()+multiMargin > cmp.Or(limit, defaultMaxRequest)
 		if s.writesData() && (largest == nil || len(s.Path)+len(s.Data) > len(largest.Path)+len(largest.Data)) {
@@ -77,18 +77,18 @@ func (p *Plan) checkSizes(ctx context.Context) error {
 	}
 	size := len(largest.Path) + len(largest.Data)
 	if limit > 0 && size+setDataOverhead > limit {
-		return largest.refused(fmt.Errorf("the znode's %d bytes exceed the server's jute.maxbuffer of %d", len(largest.Data), limit))
+		return largest.refusalError(fmt.Errorf("the znode's %d bytes exceed the server's jute.maxbuffer of %d", len(largest.Data), limit))
 	}
 	if limit == 0 && largest.oversized { // a server closes the connection after a request that is too large
 		probe := &wire.SetData{Path: missingParent, Data: make([]byte, size-len(missingParent))}
-		if _, err = p.conn.read(ctx, []wire.Request{probe}); lost(err) {
-			return largest.refused(fmt.Errorf("the znode's %d bytes exceed the server's jute.maxbuffer", len(largest.Data)))
+		if _, err = p.conn.read(ctx, []wire.Request{probe}); needsResend(err) {
+			return largest.refusalError(fmt.Errorf("the znode's %d bytes exceed the server's jute.maxbuffer", len(largest.Data)))
 		}
 	}
 	return err
 }
 
-func (s *step) refused(why error) error {
+func (s *planStep) refusalError(why error) error {
 	text := fmt.Sprintf("the server would refuse %s: %v. Nothing was written", QuotePath(s.Path), why)
 	if s.Line > 0 {
 		return &LineError{s.Line, text}
@@ -98,10 +98,10 @@ func (s *step) refused(why error) error {
 
 // maxRequest returns the size of the largest request that the server accepts, or 0 if the server does not publish it.
 func (c *Conn) maxRequest(ctx context.Context) (int, error) {
-	if !c.troupe || c.opts.Chroot != "" {
+	if !c.serverIsTroupe || c.opts.Chroot != "" {
 		return 0, nil
 	}
-	states, err := c.inspect(ctx, []string{znode.MaxRequestSizePath})
+	states, err := c.readZnodes(ctx, []string{znode.MaxRequestSizePath})
 	if err != nil {
 		return 0, err
 	}

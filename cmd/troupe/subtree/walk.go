@@ -10,24 +10,24 @@ import (
 	"troupe/wire/treewalk"
 )
 
-// walked is what Walk has read of a znode.
-type walked struct {
+// visitedZnode is what Walk has read of a znode.
+type visitedZnode struct {
 	Node
 	stat    wire.Stat
 	deleted bool
 }
 
-type entry = treewalk.Entry[walked]
+type walkEntry = treewalk.Entry[visitedZnode]
 
 // Walk visits root and its descendants depth first, with children sorted by name. It skips system znodes, and subtrees
 // for which the optional skip returns true. It fails if a znode or its ACL cannot be read. The result is not a
 // consistent snapshot: it may contain concurrent writes.
 func (c *Conn) Walk(ctx context.Context, root string, skip func(path string) bool, visit func(Node, wire.Stat) error) error {
-	if c.reserved(root) {
+	if c.isSystemPath(root) {
 		return fmt.Errorf("%s is reserved for the server and cannot be copied", QuotePath(root))
 	}
-	read := func(batch []*entry) error { return c.fetch(ctx, batch, skip) }
-	return treewalk.Walk(&entry{Path: root}, readBatch, read, func(e *entry) error {
+	read := func(batch []*walkEntry) error { return c.fetch(ctx, batch, skip) }
+	return treewalk.Walk(&walkEntry{Path: root}, readBatch, read, func(e *walkEntry) error {
 		switch {
 		case !e.Value.deleted:
 			return visit(e.Value.Node, e.Value.stat)
@@ -38,35 +38,35 @@ func (c *Conn) Walk(ctx context.Context, root string, skip func(path string) boo
 	})
 }
 
-func (c *Conn) fetch(ctx context.Context, batch []*entry, skip func(string) bool) error {
+func (c *Conn) fetch(ctx context.Context, batch []*walkEntry, skip func(string) bool) error {
 	paths := make([]string, len(batch))
 	for i, e := range batch {
 		paths[i] = e.Path
 	}
-	states, err := c.inspect(ctx, paths)
+	states, err := c.readZnodes(ctx, paths)
 	if err != nil {
 		return err
 	}
 	var requests []wire.Request
-	var of []*entry
+	var of []*walkEntry
 	for i, e := range batch {
 		s, n := &states[i], &e.Value
 		n.Path, n.deleted = e.Path, s.code == wire.NoNode
 		if n.deleted {
 			continue
 		}
-		if s.code == wire.NoAuth || slices.ContainsFunc(s.acl, masked) {
+		if s.code == wire.NoAuth || slices.ContainsFunc(s.acl, isPasswordMasked) {
 			return fmt.Errorf("%s: %w: copying a znode needs the READ permission, and also ADMIN if its ACL has password hashes. "+
 				"Authenticate with --auth, for example as the super user", QuotePath(e.Path), wire.NoAuth)
 		}
 		n.Data, n.ACL, n.stat = s.data, s.acl, s.stat
-		n.Version, n.Aversion, n.NextSequence = s.stat.Version, s.stat.Aversion, c.sequence(s.stat)
+		n.Version, n.Aversion, n.NextSequence = s.stat.Version, s.stat.Aversion, c.nextSequence(s.stat)
 		if s.stat.EphemeralOwner != 0 {
 			n.Kind = wire.Ephemeral
-		} else if c.kinds {
+		} else if c.supportsGetKind {
 			requests, of = append(requests, &wire.GetNodeKind{Path: e.Path}), append(of, e)
 		}
-		if s.stat.NumChildren > 0 || c.keeper { // some releases of Keeper miscount children
+		if s.stat.NumChildren > 0 || c.serverIsKeeper { // some releases of Keeper miscount children
 			requests, of = append(requests, &wire.GetChildren{Path: e.Path}), append(of, e)
 		}
 	}
@@ -82,7 +82,7 @@ func (c *Conn) fetch(ctx context.Context, batch []*entry, skip func(string) bool
 			slices.Sort(body.Names)
 			e.Value.HasSequentialChild = slices.ContainsFunc(body.Names, hasSequenceSuffix)
 			for _, name := range body.Names {
-				if path := ChildPath(e.Path, name); !c.reserved(path) && (skip == nil || !skip(path)) {
+				if path := ChildPath(e.Path, name); !c.isSystemPath(path) && (skip == nil || !skip(path)) {
 					e.AddChild(name)
 				}
 			}

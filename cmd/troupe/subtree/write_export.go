@@ -16,8 +16,8 @@ import (
 
 // An export is a YAML mapping from paths to znodes. These comments enclose it, so that a truncated file is noticed.
 const (
-	firstLine = "# Troupe subtree export"
-	lastLine  = "# End of export"
+	exportHeader = "# Troupe subtree export"
+	exportFooter = "# End of export"
 )
 
 var kindNames = map[wire.NodeKind]string{wire.Persistent: "persistent", wire.Ephemeral: "ephemeral", wire.Container: "container", wire.TTL: "ttl"}
@@ -33,14 +33,14 @@ type Writer struct {
 // NewWriter begins an export.
 func NewWriter(w io.Writer) *Writer {
 	out := bufio.NewWriter(w)
-	fmt.Fprintln(out, firstLine)
+	fmt.Fprintln(out, exportHeader)
 	return &Writer{out: out}
 }
 
 // Write adds a znode to the export. The second argument is the znode's number of children.
 func (w *Writer) Write(n Node, children int32) error {
 	const maxImplicitKey = 1000 // YAML limits a key without "? " to 1,024 characters
-	if key := scalar(n.Path); len(key) > maxImplicitKey {
+	if key := yamlScalar(n.Path); len(key) > maxImplicitKey {
 		fmt.Fprintf(w.out, "? %s\n:\n", key)
 	} else {
 		fmt.Fprintf(w.out, "%s:\n", key)
@@ -52,11 +52,11 @@ func (w *Writer) Write(n Node, children int32) error {
 		fmt.Fprintf(w.out, "  ttl: %v\n", time.Duration(n.TTL)*time.Millisecond)
 	}
 	if len(n.ACL) == 1 {
-		fmt.Fprintf(w.out, "  acl: %s\n", scalar(formatACL(n.ACL[0])))
+		fmt.Fprintf(w.out, "  acl: %s\n", yamlScalar(formatACL(n.ACL[0])))
 	} else {
 		fmt.Fprintln(w.out, "  acl:")
 		for _, a := range n.ACL {
-			fmt.Fprintf(w.out, "    - %s\n", scalar(formatACL(a)))
+			fmt.Fprintf(w.out, "    - %s\n", yamlScalar(formatACL(a)))
 		}
 	}
 	// Creating the children restores a counter that equals their number. But an import skips ephemerals, and a person
@@ -76,7 +76,7 @@ func (w *Writer) Write(n Node, children int32) error {
 
 // Close ends the export.
 func (w *Writer) Close() error {
-	fmt.Fprintln(w.out, lastLine)
+	fmt.Fprintln(w.out, exportFooter)
 	return w.out.Flush()
 }
 
@@ -89,9 +89,9 @@ func formatData(data []byte) string {
 	case data == nil:
 		return ""
 	case !IsText(data):
-		return "  base64: " + scalar(base64.StdEncoding.EncodeToString(data)) + "\n"
+		return "  base64: " + yamlScalar(base64.StdEncoding.EncodeToString(data)) + "\n"
 	case !fitsBlock(text):
-		return "  data: " + scalar(text) + "\n"
+		return "  data: " + yamlScalar(text) + "\n"
 	}
 	var b strings.Builder
 	text, newline := strings.CutSuffix(text, "\n")
@@ -123,15 +123,15 @@ func fitsBlock(text string) bool {
 		!strings.Contains(text+"\n", " \n") && !strings.Contains(text+"\n", "\t\n")
 }
 
-// plain matches texts that every YAML parser takes for a string without quotes, unless they match notString.
+// plainScalarPattern matches texts that every YAML parser takes for a string without quotes, unless they match nonStringPattern.
 var (
-	plain     = regexp.MustCompile(`^[/A-Za-z_]([-\w./:=@+]*[-\w./=@+])?$`)
-	notString = regexp.MustCompile(`(?i)^(null|true|false|yes|no|on|off|y|n)$`)
+	plainScalarPattern = regexp.MustCompile(`^[/A-Za-z_]([-\w./:=@+]*[-\w./=@+])?$`)
+	nonStringPattern   = regexp.MustCompile(`(?i)^(null|true|false|yes|no|on|off|y|n)$`)
 )
 
-func scalar(text string) string {
+func yamlScalar(text string) string {
 	switch {
-	case plain.MatchString(text) && !notString.MatchString(text):
+	case plainScalarPattern.MatchString(text) && !nonStringPattern.MatchString(text):
 		return text
 	case printable(text, "") && strings.ContainsAny(text, `"\`):
 		return "'" + strings.ReplaceAll(text, "'", "''") + "'"

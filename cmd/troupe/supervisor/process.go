@@ -62,7 +62,7 @@ func Start(c Command) (*Process, error) {
 		defer close(p.done)
 		defer socket.Close()
 		reports := json.NewDecoder(socket)
-		var last report
+		var last statusReport
 		err := reports.Decode(&last)
 		close(p.exited)
 		if err == nil && last.Result == nil {

@@ -46,8 +46,8 @@ func (d *Deadline) toMonotonic() *deadline {
 	return &deadline{TerminateAt: now + time.Until(d.TerminateAt), KillAt: now + time.Until(d.KillAt)}
 }
 
-// report is a message from the supervisor. The first may have no Result, and says that the command's own process has exited.
-type report struct{ Result *Result }
+// statusReport is a message from the supervisor. The first may have no Result, and says that the command's own process has exited.
+type statusReport struct{ Result *Result }
 
 // Result says how a command has ended.
 type Result struct {

@@ -40,7 +40,7 @@ func supervise(descriptor string, args []string) error {
 	if err := errors.Join(becomeSubreaper(), messages.Decode(&start)); err != nil {
 		return err
 	}
-	s := &supervision{reports: json.NewEncoder(socket), terminal: openTerminal(), killAfter: start.KillAfter, lease: never, leftovers: never}
+	s := &supervision{reports: json.NewEncoder(socket), terminal: openTerminal(), killAfter: start.KillAfter, lease: noDeadline, leftoverDeadline: noDeadline}
 	if start.Deadline != nil {
 		s.lease = *start.Deadline
 	}
@@ -49,7 +49,7 @@ func supervise(descriptor string, args []string) error {
 	} else if err := s.startCommand(start, args); err != nil {
 		return err
 	}
-	if s.command != 0 {
+	if s.commandPID != 0 {
 		s.run(readRequests(messages))
 	}
 	s.report(&s.result)
@@ -82,18 +82,18 @@ func readRequests(messages *json.Decoder) <-chan request {
 	return requests
 }
 
-var never = deadline{TerminateAt: math.MaxInt64, KillAt: math.MaxInt64}
+var noDeadline = deadline{TerminateAt: math.MaxInt64, KillAt: math.MaxInt64}
 
 // supervision is the state of the supervisor process.
 type supervision struct {
-	command   int // the command's process id, which is also the id of its process group
-	reports   *json.Encoder
-	terminal  *terminal
-	killAfter time.Duration
-	result    Result
+	commandPID int // the command's process id, which is also the id of its process group
+	reports    *json.Encoder
+	terminal   *terminal
+	killAfter  time.Duration
+	result     Result
 
-	lease     deadline // set by the wrapper
-	leftovers deadline // set when the command has exited
+	lease            deadline // set by the wrapper
+	leftoverDeadline deadline // set when the command has exited
 
 	exited          bool // the command's own process has ended
 	groupTerminated bool // its process group was sent SIGTERM
@@ -101,7 +101,7 @@ type supervision struct {
 }
 
 // report ignores an error, which means that the wrapper is gone.
-func (s *supervision) report(result *Result) { _ = s.reports.Encode(report{result}) }
+func (s *supervision) report(result *Result) { _ = s.reports.Encode(statusReport{result}) }
 
 // startCommand starts the command. If the system refuses that, it sets result.StartError.
 func (s *supervision) startCommand(start startRequest, args []string) error {
@@ -122,7 +122,7 @@ func (s *supervision) startCommand(start startRequest, args []string) error {
 	if err != nil {
 		return err
 	}
-	s.command = pid
+	s.commandPID = pid
 	killGroupOnExit(pid)
 	return nil
 }
@@ -159,7 +159,7 @@ const pollInterval = 20 * time.Millisecond
 func (s *supervision) run(requests <-chan request) {
 	children := reapChildren()
 	timer := time.NewTimer(0)
-	for children != nil || syscall.Kill(-s.command, 0) == nil { // without a subreaper, the group outlives the children
+	for children != nil || syscall.Kill(-s.commandPID, 0) == nil { // without a subreaper, the group outlives the children
 		select {
 		case event, open := <-children:
 			if open {
@@ -172,7 +172,7 @@ func (s *supervision) run(requests <-chan request) {
 				s.onRequest(r)
 			} else {
 				requests, s.lease = nil, deadline{}
-				s.terminal.takeBack(s.command)
+				s.terminal.reclaimForeground(s.commandPID)
 			}
 		case <-timer.C:
 			timer.Reset(s.enforceDeadlines())
@@ -180,23 +180,23 @@ func (s *supervision) run(requests <-chan request) {
 		}
 		timer.Reset(0)
 	}
-	s.terminal.takeBack(s.command)
+	s.terminal.reclaimForeground(s.commandPID)
 }
 
 func (s *supervision) onChildEvent(event childEvent) {
 	switch {
-	case event.pid != s.command:
+	case event.pid != s.commandPID:
 	case event.status.Stopped():
-		s.terminal.onCommandStopped(s.command, event.status.StopSignal())
+		s.terminal.onCommandStopped(s.commandPID, event.status.StopSignal())
 	default:
 		s.exited = true
 		s.report(nil)
-		s.result.ExitCode, s.result.HadTerminal = event.status.ExitStatus(), s.terminal.inForeground(s.command)
+		s.result.ExitCode, s.result.HadTerminal = event.status.ExitStatus(), s.terminal.inForeground(s.commandPID)
 		if event.status.Signaled() {
 			s.result.Signal = event.status.Signal()
 		}
 		now := monotonicNow()
-		s.leftovers = deadline{TerminateAt: now, KillAt: now + s.killAfter}
+		s.leftoverDeadline = deadline{TerminateAt: now, KillAt: now + s.killAfter}
 	}
 }
 
@@ -208,23 +208,23 @@ func (s *supervision) onRequest(r request) {
 		s.lease = *r.Deadline
 	case r.Signal == syscall.SIGHUP || r.Signal == syscall.SIGUSR1 || r.Signal == syscall.SIGUSR2:
 		if !s.exited {
-			sendSignal(s.command, r.Signal)
+			sendSignal(s.commandPID, r.Signal)
 		}
 	case r.Signal == syscall.SIGCONT:
-		s.terminal.onWrapperContinued(s.command)
+		s.terminal.onWrapperContinued(s.commandPID)
 		if monotonicNow() < s.lease.KillAt {
-			sendSignal(-s.command, r.Signal)
+			sendSignal(-s.commandPID, r.Signal)
 		}
 	default:
 		s.groupTerminated = s.groupTerminated || r.Signal == syscall.SIGTERM
-		sendSignal(-s.command, r.Signal)
+		sendSignal(-s.commandPID, r.Signal)
 	}
 }
 
 // enforceDeadlines sends the signals that are due, and returns the time until it has to be called again.
 func (s *supervision) enforceDeadlines() time.Duration {
 	now := monotonicNow()
-	terminateAt, killAt := min(s.lease.TerminateAt, s.leftovers.TerminateAt), min(s.lease.KillAt, s.leftovers.KillAt)
+	terminateAt, killAt := min(s.lease.TerminateAt, s.leftoverDeadline.TerminateAt), min(s.lease.KillAt, s.leftoverDeadline.KillAt)
 	if now >= s.lease.TerminateAt && !s.exited {
 		s.result.DeadlinePassed = true
 	}
@@ -245,13 +245,13 @@ func (s *supervision) enforceDeadlines() time.Duration {
 // signalAll signals the descendants outside of the command's process group, and optionally that group.
 func (s *supervision) signalAll(sig syscall.Signal, includeGroup bool) {
 	if includeGroup {
-		sendSignal(-s.command, sig)
+		sendSignal(-s.commandPID, sig)
 	}
 	if !hasChildren() { // spares the usual end of a command the scan of all processes
 		return
 	}
 	for _, p := range descendants(nil) {
-		if p.group != s.command {
+		if p.group != s.commandPID {
 			sendSignal(p.pid, sig)
 		}
 	}

@@ -48,8 +48,8 @@ func (t *terminal) startInForeground(attributes *syscall.SysProcAttr) {
 	attributes.Foreground, attributes.Ctty = t.inForeground(t.wrapperGroup), t.fd
 }
 
-// takeBack returns the terminal to the wrapper's group, and reports whether the command had it.
-func (t *terminal) takeBack(command int) bool {
+// reclaimForeground returns the terminal to the wrapper's group, and reports whether the command had it.
+func (t *terminal) reclaimForeground(command int) bool {
 	if !t.inForeground(command) {
 		return false
 	}
@@ -81,7 +81,7 @@ func (t *terminal) onCommandStopped(command int, sig syscall.Signal) {
 		if !needsTerminal {
 			sendSignal(-command, syscall.SIGCONT)
 		}
-	case t.takeBack(command) || needsTerminal:
+	case t.reclaimForeground(command) || needsTerminal:
 		sendSignal(-t.wrapperGroup, syscall.SIGSTOP)
 	default:
 		sendSignal(t.wrapper, syscall.SIGSTOP)

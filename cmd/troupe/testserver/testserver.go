@@ -25,14 +25,14 @@ type Options struct {
 
 // Run starts the servers, prints their ports to out, and executes the commands from in until EOF.
 func Run(o Options, in io.Reader, out, errs io.Writer) (err error) {
-	t := &test{errs: errs}
-	defer func() { err = errors.Join(err, t.end()) }()
+	t := &standaloneTB{errs: errs}
+	defer func() { err = errors.Join(err, t.runCleanups()) }()
 	options := []zktest.Option{zktest.Config(o.Config...)}
 	if o.Log {
 		options = append(options, zktest.Log(errs))
 	}
 	var c *zktest.Cluster
-	if err := t.do(func() { c = zktest.Ensemble(t, o.Servers, options...) }); err != nil {
+	if err := t.catchFatal(func() { c = zktest.Ensemble(t, o.Servers, options...) }); err != nil {
 		return err
 	}
 	var ports []string
@@ -47,18 +47,18 @@ func Run(o Options, in io.Reader, out, errs io.Writer) (err error) {
 		if len(words) == 0 {
 			continue
 		}
-		if _, err := fmt.Fprintln(out, answer(t, c, words)); err != nil {
+		if _, err := fmt.Fprintln(out, replyTo(t, c, words)); err != nil {
 			return fmt.Errorf("cannot print a command's reply to standard output: %w", err)
 		}
 	}
 	return nil // a read error also means that the test has exited
 }
 
-// answer executes a command and returns its reply line.
-func answer(t *test, c *zktest.Cluster, words []string) string {
+// replyTo executes a command and returns its reply line.
+func replyTo(t *standaloneTB, c *zktest.Cluster, words []string) string {
 	said := "ok"
-	err := t.do(func() {
-		if more := command(t, c, words[0], words[1:]); more != "" {
+	err := t.catchFatal(func() {
+		if more := runControlCommand(t, c, words[0], words[1:]); more != "" {
 			said += " " + more
 		}
 	})
@@ -68,8 +68,8 @@ func answer(t *test, c *zktest.Cluster, words []string) string {
 	return said
 }
 
-// command executes one control command, and returns the text that follows "ok" in the reply.
-func command(t *test, c *zktest.Cluster, name string, args []string) (more string) {
+// runControlCommand executes one control command, and returns the text that follows "ok" in the reply.
+func runControlCommand(t *standaloneTB, c *zktest.Cluster, name string, args []string) (more string) {
 	servers := map[string]func(*zktest.Server){"kill": (*zktest.Server).Kill, "pause": (*zktest.Server).Pause,
 		"cut-off": (*zktest.Server).CutOff, "restore": (*zktest.Server).Restore}
 	one := func(what string) string {
@@ -115,20 +115,20 @@ func parseSession(s string) (int64, error) {
 	return int64(id), err
 }
 
-// test implements zktest.TB, which zktest needs in place of a *testing.T.
-type test struct {
+// standaloneTB implements zktest.TB, which zktest needs in place of a *testing.T.
+type standaloneTB struct {
 	errs     io.Writer
 	cleanups []func()
 }
 
-// failure is the value with which Fatalf panics.
-type failure struct{ error }
+// fatalPanic is the value with which Fatalf panics.
+type fatalPanic struct{ error }
 
-// do calls f, and returns the error if f calls Fatalf.
-func (*test) do(f func()) (err error) {
+// catchFatal calls f, and returns the error if f calls Fatalf.
+func (*standaloneTB) catchFatal(f func()) (err error) {
 	defer func() {
 		if p := recover(); p != nil {
-			why, ok := p.(failure)
+			why, ok := p.(fatalPanic)
 			if !ok {
 				panic(p)
 			}
@@ -139,23 +139,25 @@ func (*test) do(f func()) (err error) {
 	return nil
 }
 
-// end calls the functions given to Cleanup.
-func (t *test) end() error {
+// runCleanups calls the functions given to Cleanup.
+func (t *standaloneTB) runCleanups() error {
 	var all []error
 	for _, f := range slices.Backward(t.cleanups) {
-		all = append(all, t.do(f))
+		all = append(all, t.catchFatal(f))
 	}
 	return errors.Join(all...)
 }
 
 // Helper implements zktest.TB.
-func (*test) Helper() {}
+func (*standaloneTB) Helper() {}
 
 // Cleanup implements zktest.TB.
-func (t *test) Cleanup(f func()) { t.cleanups = append(t.cleanups, f) }
+func (t *standaloneTB) Cleanup(f func()) { t.cleanups = append(t.cleanups, f) }
 
 // Logf implements zktest.TB.
-func (t *test) Logf(format string, args ...any) { fmt.Fprintf(t.errs, format+"\n", args...) }
+func (t *standaloneTB) Logf(format string, args ...any) { fmt.Fprintf(t.errs, format+"\n", args...) }
 
 // Fatalf implements zktest.TB.
-func (t *test) Fatalf(format string, args ...any) { panic(failure{fmt.Errorf(format, args...)}) }
+func (t *standaloneTB) Fatalf(format string, args ...any) {
+	panic(fatalPanic{fmt.Errorf(format, args...)})
+}

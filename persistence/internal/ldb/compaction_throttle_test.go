@@ -40,12 +40,12 @@ func TestDisk_ThrottlesCompactions(t *testing.T) {
 		if c.urgent {
 			done = d.SuspendThrottling()
 		}
-		w.since = time.Now().Add(-time.Millisecond) // as if the writer had worked for a millisecond
-		began := w.since
-		if _, err := w.Write(make([]byte, syncEvery)); err != nil {
+		w.workStartedAt = time.Now().Add(-time.Millisecond) // as if the writer had worked for a millisecond
+		began := w.workStartedAt
+		if _, err := w.Write(make([]byte, maxUnsyncedBytes)); err != nil {
 			t.Fatal(err)
 		}
-		if paused := w.since != began; paused != c.pauses {
+		if paused := w.workStartedAt != began; paused != c.pauses {
 			t.Errorf("%s: paused = %t, want %t", c.name, paused, c.pauses)
 		}
 		done()

@@ -44,8 +44,8 @@ const LatestFormat = 4
 const FirstFormat = 1
 
 const (
-	blockCache = 1 << 20
-	openFiles  = 64
+	blockCache   = 1 << 20
+	maxOpenFiles = 64
 	// A batch's buffer is reused only up to this size.
 	MaxReusedBatchBytes = 1 << 20
 )
@@ -60,7 +60,7 @@ func (o Options) LevelDBOptions(buffer int) *opt.Options {
 		WriteBuffer:                  buffer,
 		CompactionTableSize:          buffer,
 		BlockCacheCapacity:           blockCache,
-		OpenFilesCacheCapacity:       openFiles,
+		OpenFilesCacheCapacity:       maxOpenFiles,
 		DisableLargeBatchTransaction: true,
 		DisableSeeksCompaction:       true,
 		NoWriteMerge:                 true,
@@ -93,7 +93,7 @@ type DB struct {
 
 	mu        sync.Mutex
 	idle      sync.Cond // signaled when the last operation in progress ends
-	users     int       // operations in progress, which may hold iterators
+	activeOps int       // operations in progress, which may hold iterators
 	snapshots int       // open LevelDB snapshots
 	closed    bool
 	stuck     bool // a failed transaction holds LevelDB's locks, so its Close would block
@@ -172,7 +172,7 @@ func (d *DB) start(s storage.Storage, kind byte, failed *WriteFailure, lo *opt.O
 func (d *DB) RewriteManifest() error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	for d.users > 0 {
+	for d.activeOps > 0 {
 		d.idle.Wait()
 	}
 	if d.closed {
@@ -324,7 +324,7 @@ func (d *DB) BeginOp() error {
 	if d.closed {
 		return diskerr.ErrClosed
 	}
-	d.users++
+	d.activeOps++
 	return nil
 }
 
@@ -332,7 +332,7 @@ func (d *DB) BeginOp() error {
 func (d *DB) EndOp() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.users--; d.users == 0 {
+	if d.activeOps--; d.activeOps == 0 {
 		d.idle.Broadcast()
 	}
 }
@@ -360,7 +360,7 @@ func (d *DB) WaitForPendingOps() error {
 		return diskerr.ErrClosed
 	}
 	d.closed = true
-	for d.users > 0 {
+	for d.activeOps > 0 {
 		d.idle.Wait()
 	}
 	return nil

@@ -58,7 +58,7 @@ var EmptyDatabase = sync.OnceValues(func() (b emptyFiles, err error) {
 	if err != nil {
 		return b, err
 	}
-	b.Journal = storage.FileDesc{Type: storage.TypeJournal, Num: int64(m.journal)}
+	b.Journal = storage.FileDesc{Type: storage.TypeJournal, Num: int64(m.oldestJournal)}
 	r, err := s.Open(b.Manifest)
 	if err != nil {
 		return b, err

@@ -76,13 +76,13 @@ func inspectJournals(d *Disk, m *manifest) (last JournalTail, err error) {
 	if err != nil {
 		return JournalTail{}, err
 	}
-	journals = slices.DeleteFunc(journals, func(fd storage.FileDesc) bool { return uint64(fd.Num) < m.journal })
+	journals = slices.DeleteFunc(journals, func(fd storage.FileDesc) bool { return uint64(fd.Num) < m.oldestJournal })
 	slices.SortFunc(journals, func(a, b storage.FileDesc) int { return cmp.Compare(a.Num, b.Num) })
-	order := &batchOrder{next: m.last + 1}
+	order := &batchOrder{next: m.lastSequence + 1}
 	var at storage.FileDesc // the journal file that the tail to be returned belongs to
 	for _, fd := range journals {
 		var e JournalTail
-		if err := walkFile(d, fd, &e, order.visit, order.begins); err != nil {
+		if err := walkFile(d, fd, &e, order.visit, order.mayStartLaterBatch); err != nil {
 			return JournalTail{}, err
 		}
 		d.journalSizes[fd] = e.Size
@@ -96,8 +96,8 @@ func inspectJournals(d *Disk, m *manifest) (last JournalTail, err error) {
 	}
 	// If the journals have no batch, sequence numbers cannot reveal a missing journal, and LevelDB would not notice it.
 	// So check the journal number in the manifest.
-	if m.journal > 0 && !order.seen && (len(journals) == 0 || uint64(journals[0].Num) != m.journal) {
-		return JournalTail{}, diskerr.Corruptf("file %s is missing", storage.FileDesc{Type: storage.TypeJournal, Num: int64(m.journal)})
+	if m.oldestJournal > 0 && !order.hasBatch && (len(journals) == 0 || uint64(journals[0].Num) != m.oldestJournal) {
+		return JournalTail{}, diskerr.Corruptf("file %s is missing", storage.FileDesc{Type: storage.TypeJournal, Num: int64(m.oldestJournal)})
 	}
 	return last, nil
 }
@@ -122,9 +122,9 @@ func walkFile(s storage.Storage, fd storage.FileDesc, e *JournalTail, visit func
 // batchOrder checks the sequence numbers in the headers of the batches. A header has the sequence
 // number of the first operation (8 bytes, little endian) and the number of operations (4).
 type batchOrder struct {
-	next   uint64
-	seen   bool // at least one batch was visited
-	header []byte
+	next     uint64
+	hasBatch bool // at least one batch was visited
+	header   []byte
 }
 
 // BatchHeaderSize is the size of a batch's header in a journal.
@@ -150,10 +150,10 @@ func (o *batchOrder) follow() error {
 	seq, count := ParseBatchHeader(o.header)
 	// Accept an off-by-one for the first batch: after replaying journals, LevelDB stores the next sequence number in
 	// the manifest rather than the last one.
-	if seq != o.next && (o.seen || seq != o.next-1) {
+	if seq != o.next && (o.hasBatch || seq != o.next-1) {
 		return diskerr.Corruptf("batch has sequence number %d, expected %d", seq, o.next)
 	}
-	o.next, o.seen = seq+count, true
+	o.next, o.hasBatch = seq+count, true
 	return nil
 }
 
@@ -161,8 +161,8 @@ func (o *batchOrder) follow() error {
 // write batch, rather than for garbage. It is far above what one journal can hold.
 const maxBatchJump = 1 << 32
 
-// begins reports whether payload could be the start of a batch later than those read so far.
-func (o *batchOrder) begins(payload []byte) bool {
+// mayStartLaterBatch reports whether payload could be the start of a batch later than those read so far.
+func (o *batchOrder) mayStartLaterBatch(payload []byte) bool {
 	if len(payload) < BatchHeaderSize {
 		return false
 	}

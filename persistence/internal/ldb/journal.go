@@ -77,7 +77,7 @@ func (j *JournalReader) Next() (JournalFragment, error) {
 			}
 			return JournalFragment{}, io.EOF
 		}
-		if err := j.fill(); err != nil {
+		if err := j.readBlock(); err != nil {
 			return JournalFragment{}, err
 		}
 	}
@@ -92,8 +92,8 @@ func (j *JournalReader) Next() (JournalFragment, error) {
 // Offset is where in the file the next fragment may start.
 func (j *JournalReader) Offset() int64 { return j.BlockOffset + int64(j.pos) }
 
-// fill reads the next block.
-func (j *JournalReader) fill() error {
+// readBlock reads the next block.
+func (j *JournalReader) readBlock() error {
 	j.BlockOffset += int64(len(j.block))
 	j.pos = 0
 	n, err := io.ReadFull(j.R, j.buf[:])
@@ -145,56 +145,56 @@ func WalkJournal(r io.Reader, visit func(JournalFragment) error, begins func([]b
 				good = j.BlockOffset + int64(j.pos)
 			}
 		case errors.Is(err, io.EOF):
-			return cleanEnd(j.BlockOffset+int64(len(j.block)), good, open), nil
+			return cleanJournalEnd(j.BlockOffset+int64(len(j.block)), good, open), nil
 		case errors.Is(err, diskerr.ErrCorrupt):
-			return j.badEnd(good, open, begins)
+			return j.classifyInvalidEnd(good, open, begins)
 		default:
 			return JournalTail{}, err
 		}
 	}
 }
 
-// cleanEnd describes a journal whose fragments are all valid. Its last record may still be incomplete.
-func cleanEnd(size, good int64, open bool) JournalTail {
+// cleanJournalEnd describes a journal whose fragments are all valid. Its last record may still be incomplete.
+func cleanJournalEnd(size, good int64, open bool) JournalTail {
 	if open {
 		return JournalTail{TailState: TailTorn, Size: size, DroppedBytes: size - good}
 	}
 	return JournalTail{Size: size}
 }
 
-// badEnd classifies the invalid bytes at block[pos:]. If a record begins after them, the journal is corrupt
+// classifyInvalidEnd classifies the invalid bytes at block[pos:]. If a record begins after them, the journal is corrupt
 // (ErrCorrupt); otherwise they are a torn or corrupt tail. Zeros up to the end of the file are preallocation
 // (preallocate.go).
-func (j *JournalReader) badEnd(good int64, open bool, begins func([]byte) bool) (JournalTail, error) {
+func (j *JournalReader) classifyInvalidEnd(good int64, open bool, begins func([]byte) bool) (JournalTail, error) {
 	bad := j.BlockOffset + int64(j.pos)
-	due := bad + announced(j.block[j.pos:])
-	var z zeros
+	due := bad + declaredFragmentSize(j.block[j.pos:])
+	var z zeroSectors
 	for {
 		rest := j.block[j.pos:]
-		if z.look(rest, j.Offset()); !allZero(rest) && recordIn(rest, begins) {
+		if z.scan(rest, j.Offset()); !allZero(rest) && containsRecord(rest, begins) {
 			return JournalTail{}, diskerr.Corruptf("unreadable bytes at offset %d, followed by records", bad)
 		}
-		if err := j.fill(); errors.Is(err, io.EOF) {
+		if err := j.readBlock(); errors.Is(err, io.EOF) {
 			break
 		} else if err != nil {
 			return JournalTail{}, err
 		}
 	}
 	size := j.BlockOffset + int64(len(j.block))
-	end := max(bad, min(z.end, size)) // end of the dropped record, excluding preallocated zeros
+	end := max(bad, min(z.dataEnd, size)) // end of the dropped record, excluding preallocated zeros
 	switch {
-	case z.end == 0 && !open: // only preallocated zeros follow the last complete record
+	case z.dataEnd == 0 && !open: // only preallocated zeros follow the last complete record
 		return JournalTail{Size: good}, nil
-	case z.end == 0, z.inside, due > end:
+	case z.dataEnd == 0, z.hasZeroHole, due > end:
 		return JournalTail{TailState: TailTorn, Size: size, DroppedBytes: end - good}, nil
 	}
 	return JournalTail{TailState: TailCorrupt, Size: size, DroppedBytes: end - good}, nil
 }
 
-// recordIn reports whether a journal record begins anywhere in b, the rest of a block. Client data inside a damaged
+// containsRecord reports whether a journal record begins anywhere in b, the rest of a block. Client data inside a damaged
 // fragment may look like a record, so a match there counts only if all fragments after it are valid.
-func recordIn(b []byte, begins func([]byte) bool) bool {
-	own := announced(b)
+func containsRecord(b []byte, begins func([]byte) bool) bool {
+	own := declaredFragmentSize(b)
 	if allZero(b[:min(FragmentHeaderSize, len(b))]) {
 		own = int64(len(b)) // a zeroed header has no length, so the fragment may span all of b
 	}
@@ -203,7 +203,7 @@ func recordIn(b []byte, begins func([]byte) bool) bool {
 		switch {
 		case !ok:
 			at++
-		case c.IsFirst() && begins(c.Payload) && (at == 0 || int64(at) >= own || endsWell(b[at:])):
+		case c.IsFirst() && begins(c.Payload) && (at == 0 || int64(at) >= own || endsCleanly(b[at:])):
 			return true
 		default:
 			at += FragmentHeaderSize + len(c.Payload)
@@ -212,37 +212,37 @@ func recordIn(b []byte, begins func([]byte) bool) bool {
 	return false
 }
 
-// endsWell reports whether b consists of valid fragments followed only by zeros.
-func endsWell(b []byte) bool {
+// endsCleanly reports whether b consists of valid fragments followed only by zeros.
+func endsCleanly(b []byte) bool {
 	for c, ok := parseFragment(b); ok; c, ok = parseFragment(b) {
 		b = b[FragmentHeaderSize+len(c.Payload):]
 	}
 	return allZero(b)
 }
 
-// announced returns the fragment size, including the header, that the header at the start of b declares.
-func announced(b []byte) int64 {
+// declaredFragmentSize returns the fragment size, including the header, that the header at the start of b declares.
+func declaredFragmentSize(b []byte) int64 {
 	if len(b) < FragmentHeaderSize {
 		return FragmentHeaderSize
 	}
 	return FragmentHeaderSize + int64(binary.LittleEndian.Uint16(b[4:]))
 }
 
-// zeros tracks the all-zero sectors of a file. Sectors that a torn write never reached read as zeros.
-type zeros struct {
-	end    int64 // offset after the last non-zero sector
-	inside bool  // an all-zero sector precedes the last non-zero sector
-	some   bool  // an all-zero sector follows the last non-zero sector
+// zeroSectors tracks the all-zero sectors of a file. Sectors that a torn write never reached read as zeros.
+type zeroSectors struct {
+	dataEnd          int64 // offset after the last non-zero sector
+	hasZeroHole      bool  // an all-zero sector precedes the last non-zero sector
+	hasTrailingZeros bool  // an all-zero sector follows the last non-zero sector
 }
 
-// look scans b for all-zero sectors, given its offset in the file. Call it with consecutive parts of the file.
-func (z *zeros) look(b []byte, at int64) {
+// scan scans b for all-zero sectors, given its offset in the file. Call it with consecutive parts of the file.
+func (z *zeroSectors) scan(b []byte, at int64) {
 	for len(b) > 0 {
 		n := min(SectorSize-int(at%SectorSize), len(b))
 		if allZero(b[:n]) {
-			z.some = true
+			z.hasTrailingZeros = true
 		} else {
-			z.end, z.inside = (at/SectorSize+1)*SectorSize, z.inside || z.some
+			z.dataEnd, z.hasZeroHole = (at/SectorSize+1)*SectorSize, z.hasZeroHole || z.hasTrailingZeros
 		}
 		b, at = b[n:], at+int64(n)
 	}

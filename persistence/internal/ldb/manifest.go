@@ -10,9 +10,9 @@ import (
 
 // manifest is the parsed content of LevelDB's MANIFEST file, which lists a database's live files.
 type manifest struct {
-	journal uint64           // number of the oldest journal to replay; 0: none yet
-	last    uint64           // sequence number of the last operation in a table
-	tables  map[uint64]int64 // table sizes in bytes, by file number
+	oldestJournal uint64           // number of the oldest journal to replay; 0: none yet
+	lastSequence  uint64           // sequence number of the last operation in a table
+	tables        map[uint64]int64 // table sizes in bytes, by file number
 }
 
 // readManifest replays a manifest. It ignores a torn last record, which never took effect.
@@ -95,9 +95,9 @@ func (m *manifest) apply(record []byte) error {
 		}
 		switch tag {
 		case manifestJournal:
-			m.journal = x[0]
+			m.oldestJournal = x[0]
 		case manifestLast:
-			m.last = x[0]
+			m.lastSequence = x[0]
 		case manifestDrop:
 			delete(m.tables, x[1])
 		case manifestAdd:

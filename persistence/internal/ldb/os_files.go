@@ -13,8 +13,8 @@ import (
 	"troupe/persistence/internal/diskerr"
 )
 
-// files is a LevelDB storage in a directory of the operating system.
-type files struct {
+// osStorage is a LevelDB storage in a directory of the operating system.
+type osStorage struct {
 	storage.Storage
 	dir string
 }
@@ -29,7 +29,7 @@ func OpenFiles(dir string) (storage.Storage, error) {
 	if err != nil {
 		return nil, err
 	}
-	f := &files{Storage: s, dir: dir}
+	f := &osStorage{Storage: s, dir: dir}
 	if err := f.removeHalfCreated(); err != nil {
 		return nil, errors.Join(err, s.Close())
 	}
@@ -37,7 +37,7 @@ func OpenFiles(dir string) (storage.Storage, error) {
 }
 
 // Create implements storage.Storage.
-func (f *files) Create(fd storage.FileDesc) (storage.Writer, error) {
+func (f *osStorage) Create(fd storage.FileDesc) (storage.Writer, error) {
 	w, err := f.Storage.Create(fd)
 	if file, ok := w.(osFile); ok && err == nil && fd.Type == storage.TypeJournal {
 		return dataFile{file}, nil
@@ -46,7 +46,7 @@ func (f *files) Create(fd storage.FileDesc) (storage.Writer, error) {
 }
 
 // Reopen implements Reopener.
-func (f *files) Reopen(fd storage.FileDesc) (storage.Writer, error) {
+func (f *osStorage) Reopen(fd storage.FileDesc) (storage.Writer, error) {
 	w, err := os.OpenFile(filepath.Join(f.dir, fmt.Sprintf("%06d.log", fd.Num)), os.O_WRONLY, 0)
 	if err != nil {
 		return nil, err
@@ -56,7 +56,7 @@ func (f *files) Reopen(fd storage.FileDesc) (storage.Writer, error) {
 
 // osFile is the method set of the *os.File that LevelDB's storage returns for a new file.
 type osFile interface {
-	fillable
+	randomAccessFile
 	Fd() uintptr
 }
 
@@ -64,12 +64,12 @@ type osFile interface {
 type dataFile struct{ osFile }
 
 // SyncDir makes the entries of the directory durable.
-func (f *files) SyncDir() error { return durable.SyncDir(f.dir) }
+func (f *osStorage) SyncDir() error { return durable.SyncDir(f.dir) }
 
 // removeHalfCreated removes the half-written CURRENT.<n> that a crash during the creation of a database leaves: LevelDB
 // would refuse the directory forever. It removes nothing if there is a CURRENT, a journal or a table, since the
 // database may then have data.
-func (f *files) removeHalfCreated() error {
+func (f *osStorage) removeHalfCreated() error {
 	if _, err := f.GetMeta(); !diskerr.IsCorrupted(err) {
 		return nil
 	}

@@ -21,8 +21,8 @@ const (
 
 var zeroBytes [2 * PreallocateBytes]byte
 
-// fillable is a file that can be written at any offset, also after its end.
-type fillable interface {
+// randomAccessFile is a file that can be written at any offset, also after its end.
+type randomAccessFile interface {
 	storage.Writer
 	io.WriterAt
 	Truncate(size int64) error
@@ -36,44 +36,44 @@ type Reopener interface {
 
 // PreallocatedWriter writes a journal whose file is extended with zeros ahead of the data.
 type PreallocatedWriter struct {
-	fillable
-	by     int64 // bytes of zeros to keep ahead of the writes
-	end    int64 // offset after the last write
-	filled int64 // the file's length
+	randomAccessFile
+	preallocateBytes int64 // bytes of zeros to keep ahead of the writes
+	writeOffset      int64 // offset after the last write
+	fileLength       int64 // the file's length
 }
 
 // Write implements storage.Writer.
 func (a *PreallocatedWriter) Write(p []byte) (int, error) {
-	n, err := a.WriteAt(p, a.end)
-	a.end += int64(n)
-	if a.end <= a.filled {
+	n, err := a.WriteAt(p, a.writeOffset)
+	a.writeOffset += int64(n)
+	if a.writeOffset <= a.fileLength {
 		return n, err
 	}
-	if a.filled = a.end; err != nil || int64(len(p)) > a.by/smallWritePart {
+	if a.fileLength = a.writeOffset; err != nil || int64(len(p)) > a.preallocateBytes/smallWritePart {
 		return n, err
 	}
-	fill, err := a.WriteAt(zeroBytes[:2*a.by-a.end%a.by], a.end)
-	a.filled += int64(fill)
+	fill, err := a.WriteAt(zeroBytes[:2*a.preallocateBytes-a.writeOffset%a.preallocateBytes], a.writeOffset)
+	a.fileLength += int64(fill)
 	if diskerr.IsDiskFull(err) {
 		err = nil // the record was written, and only the preallocation after it found the disk full
 	}
 	return n, err
 }
 
-// fill preallocates the file with zeros up to size, and syncs it. If the disk is full, fill removes the zeros again, to
+// preallocate preallocates the file with zeros up to size, and syncs it. If the disk is full, fill removes the zeros again, to
 // leave the space for data.
-func (a *PreallocatedWriter) fill(size int64) (err error) {
-	for a.filled < size && err == nil {
+func (a *PreallocatedWriter) preallocate(size int64) (err error) {
+	for a.fileLength < size && err == nil {
 		var n int
-		n, err = a.WriteAt(zeroBytes[:min(size-a.filled, int64(len(zeroBytes)))], a.filled)
-		a.filled += int64(n)
+		n, err = a.WriteAt(zeroBytes[:min(size-a.fileLength, int64(len(zeroBytes)))], a.fileLength)
+		a.fileLength += int64(n)
 	}
 	if err == nil {
 		err = a.Sync() // some file systems report a full disk only at the sync
 	}
 	if diskerr.IsDiskFull(err) {
-		a.filled = a.end
-		err = a.Truncate(a.end)
+		a.fileLength = a.writeOffset
+		err = a.Truncate(a.writeOffset)
 	}
 	return err
 }
@@ -81,8 +81,8 @@ func (a *PreallocatedWriter) fill(size int64) (err error) {
 // Close implements storage.Writer. It truncates the preallocated zeros.
 func (a *PreallocatedWriter) Close() error {
 	var err error
-	if a.filled > a.end {
-		err = a.Truncate(a.end)
+	if a.fileLength > a.writeOffset {
+		err = a.Truncate(a.writeOffset)
 	}
-	return errors.Join(err, a.fillable.Close())
+	return errors.Join(err, a.randomAccessFile.Close())
 }

@@ -85,7 +85,7 @@ func (t *ScrubTarget) verifyFiles() error {
 			return err
 		}
 		err := t.verifyFragments(t.journal.fd, t.journal.size)
-		if _, now, unread := t.manifest(); errors.Is(err, fs.ErrNotExist) && unread == nil && now.journal > uint64(t.journal.fd.Num) {
+		if _, now, unread := t.manifest(); errors.Is(err, fs.ErrNotExist) && unread == nil && now.oldestJournal > uint64(t.journal.fd.Num) {
 			return nil // LevelDB has flushed the journal to a table
 		}
 		return err

@@ -33,8 +33,8 @@ type Disk struct {
 	storage.Storage
 	dir dirSyncer // syncs the directory; nil if the storage needs no directory sync
 
-	failed              *WriteFailure
-	ahead               int64                      // bytes of zeros to preallocate ahead of journal writes
+	failure             *WriteFailure
+	preallocateBytes    int64                      // bytes of zeros to preallocate ahead of journal writes
 	NoSync              bool                       // fsync is disabled
 	ThrottleCompactions atomic.Bool                // throttle compactions after each sync, unless CompactionWaiters > 0
 	CompactionWaiters   atomic.Int32               // number of operations that wait for a table to be written
@@ -42,7 +42,7 @@ type Disk struct {
 
 	mu               sync.Mutex
 	sizes            map[storage.FileDesc]int64
-	total            int64
+	totalBytes       int64
 	journal          journalEnd // the journal being written
 	unsyncedManifest bool       // a manifest has unsynced writes: the next start may or may not use the files they name
 }
@@ -61,8 +61,8 @@ type WriteFailure struct {
 	failed chan struct{} // closed when err is set; nil until somebody waits for it
 }
 
-// happened returns a channel that is closed at the first write error.
-func (f *WriteFailure) happened() <-chan struct{} {
+// done returns a channel that is closed at the first write error.
+func (f *WriteFailure) done() <-chan struct{} {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.failed == nil {
@@ -92,7 +92,7 @@ func NewDisk(s storage.Storage, failed *WriteFailure, journal int) (*Disk, error
 	if failed == nil {
 		failed = new(WriteFailure)
 	}
-	d := &Disk{Storage: s, failed: failed, ahead: min(PreallocateBytes, int64(journal)/journalPart),
+	d := &Disk{Storage: s, failure: failed, preallocateBytes: min(PreallocateBytes, int64(journal)/journalPart),
 		sizes: make(map[storage.FileDesc]int64), journalSizes: make(map[storage.FileDesc]int64)}
 	d.dir, _ = s.(dirSyncer)
 	fds, err := s.List(storage.TypeAll)
@@ -138,13 +138,13 @@ func (d *Disk) CreateFile(fd storage.FileDesc) (*DiskWriter, error) {
 	if err != nil {
 		return nil, d.StopWrites(err)
 	}
-	d.forget(fd)
+	d.removeSize(fd)
 	if err := d.SyncDir(); err != nil {
 		return nil, errors.Join(err, w.Close())
 	}
-	if f, ok := w.(fillable); ok && fd.Type == storage.TypeJournal {
+	if f, ok := w.(randomAccessFile); ok && fd.Type == storage.TypeJournal {
 		d.wroteJournal(fd, 0, 0)
-		return &DiskWriter{Writer: &PreallocatedWriter{fillable: f, by: d.ahead}, disk: d, fd: fd}, nil
+		return &DiskWriter{Writer: &PreallocatedWriter{randomAccessFile: f, preallocateBytes: d.preallocateBytes}, disk: d, fd: fd}, nil
 	}
 	return &DiskWriter{Writer: w, disk: d, fd: fd}, nil
 }
@@ -155,7 +155,7 @@ func (d *Disk) Reopen(fd storage.FileDesc, end int64) (*DiskWriter, error) {
 	if err != nil {
 		return nil, d.StopWrites(err)
 	}
-	a := &PreallocatedWriter{fillable: w.(fillable), by: d.ahead, end: end, filled: d.sizes[fd]}
+	a := &PreallocatedWriter{randomAccessFile: w.(randomAccessFile), preallocateBytes: d.preallocateBytes, writeOffset: end, fileLength: d.sizes[fd]}
 	d.wroteJournal(fd, end, 0)
 	return &DiskWriter{Writer: a, disk: d, fd: fd}, nil
 }
@@ -165,18 +165,18 @@ func (d *Disk) Reopen(fd storage.FileDesc, end int64) (*DiskWriter, error) {
 func (d *Disk) Open(fd storage.FileDesc) (storage.Reader, error) {
 	r, err := d.Storage.Open(fd)
 	if size, cut := d.journalSizes[fd]; cut && err == nil {
-		r = &cutReader{r, io.LimitReader(r, size)}
+		r = &trimmedJournalReader{r, io.LimitReader(r, size)}
 	}
 	return r, err
 }
 
-// cutReader reads a journal without the zeros at its end.
-type cutReader struct {
+// trimmedJournalReader reads a journal without the zeros at its end.
+type trimmedJournalReader struct {
 	storage.Reader
 	data io.Reader
 }
 
-func (f *cutReader) Read(p []byte) (int, error) { return f.data.Read(p) }
+func (f *trimmedJournalReader) Read(p []byte) (int, error) { return f.data.Read(p) }
 
 func (d *Disk) SetMeta(fd storage.FileDesc) error {
 	if err := d.WriteFailure(); err != nil {
@@ -198,7 +198,7 @@ func (d *Disk) Remove(fd storage.FileDesc) error {
 	}
 	err := d.Storage.Remove(fd)
 	if err == nil {
-		d.forget(fd)
+		d.removeSize(fd)
 	}
 	return err
 }
@@ -213,8 +213,8 @@ func (d *Disk) Rename(from, to storage.FileDesc) error {
 	d.mu.Lock()
 	n := d.sizes[from]
 	d.mu.Unlock()
-	d.forget(from)
-	d.forget(to)
+	d.removeSize(from)
+	d.removeSize(to)
 	d.grow(to, n)
 	return d.SyncDir()
 }
@@ -229,9 +229,9 @@ func (d *Disk) SyncDir() error {
 
 // WriteFailure returns the first write error, or nil.
 func (d *Disk) WriteFailure() error {
-	d.failed.mu.Lock()
-	defer d.failed.mu.Unlock()
-	return d.failed.err
+	d.failure.mu.Lock()
+	defer d.failure.mu.Unlock()
+	return d.failure.err
 }
 
 // StopWrites records err, if it is not nil, as the error that stops all writes, and returns it.
@@ -239,7 +239,7 @@ func (d *Disk) StopWrites(err error) error {
 	if err == nil {
 		return nil
 	}
-	d.failed.Record(err)
+	d.failure.Record(err)
 	return err
 }
 
@@ -247,7 +247,7 @@ func (d *Disk) StopWrites(err error) error {
 func (d *Disk) Size() int64 {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	return d.total
+	return d.totalBytes
 }
 
 func (d *Disk) manifestUnsynced() bool {
@@ -281,7 +281,7 @@ func (d *Disk) grow(fd storage.FileDesc, n int64) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.sizes[fd] += n
-	d.total += n
+	d.totalBytes += n
 }
 
 // wroteJournal records a journal's new end offset, and that its file has grown by n bytes.
@@ -290,19 +290,19 @@ func (d *Disk) wroteJournal(fd storage.FileDesc, end, n int64) {
 	defer d.mu.Unlock()
 	d.journal = journalEnd{fd, end}
 	d.sizes[fd] += n
-	d.total += n
+	d.totalBytes += n
 }
 
-func (d *Disk) forget(fd storage.FileDesc) {
+func (d *Disk) removeSize(fd storage.FileDesc) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.total -= d.sizes[fd]
+	d.totalBytes -= d.sizes[fd]
 	delete(d.sizes, fd)
 }
 
-// syncEvery is the maximum number of unsynced bytes in a file. One large checkpoint sync would delay the log's syncs on
+// maxUnsyncedBytes is the maximum number of unsynced bytes in a file. One large checkpoint sync would delay the log's syncs on
 // the same disk, which clients wait for.
-const syncEvery = 1 << 20
+const maxUnsyncedBytes = 1 << 20
 
 // Compactions are throttled, because they share the disk with the log's syncs: after each sync, a compaction sleeps
 // pauseFactor times as long as it has worked, but at most maxPause.
@@ -314,18 +314,18 @@ const (
 // DiskWriter writes one file of a Disk.
 type DiskWriter struct {
 	storage.Writer
-	disk   *Disk
-	fd     storage.FileDesc
-	behind int       // bytes written since the last sync
-	synced bool      // nothing was written since the last sync
-	since  time.Time // start of the current work period, which determines the length of the next throttling pause
+	disk          *Disk
+	fd            storage.FileDesc
+	unsyncedBytes int       // bytes written since the last sync
+	synced        bool      // nothing was written since the last sync
+	workStartedAt time.Time // start of the current work period, which determines the length of the next throttling pause
 }
 
-// pause sleeps to throttle a compaction's writing of a table, unless an operation is waiting for that table.
-func (w *DiskWriter) pause() {
+// throttle sleeps to throttle a compaction's writing of a table, unless an operation is waiting for that table.
+func (w *DiskWriter) throttle() {
 	if w.disk.ThrottleCompactions.Load() && w.fd.Type == storage.TypeTable && w.disk.CompactionWaiters.Load() == 0 {
-		time.Sleep(min(pauseFactor*time.Since(w.since), maxPause))
-		w.since = time.Now()
+		time.Sleep(min(pauseFactor*time.Since(w.workStartedAt), maxPause))
+		w.workStartedAt = time.Now()
 	}
 }
 
@@ -339,14 +339,14 @@ func (w *DiskWriter) Write(p []byte) (int, error) {
 	if err := w.disk.WriteFailure(); err != nil {
 		return 0, err
 	}
-	n, err := w.put(p)
+	n, err := w.writeCounted(p)
 	w.disk.noteManifest(w.fd, err == nil) // a partly written manifest record is ignored at the next start, so only a complete one counts
-	if w.synced = false; w.since.IsZero() {
-		w.since = time.Now()
+	if w.synced = false; w.workStartedAt.IsZero() {
+		w.workStartedAt = time.Now()
 	}
-	if w.behind += n; err == nil && w.behind >= syncEvery && !w.disk.NoSync {
+	if w.unsyncedBytes += n; err == nil && w.unsyncedBytes >= maxUnsyncedBytes && !w.disk.NoSync {
 		err = w.Sync()
-		w.pause()
+		w.throttle()
 		return n, err
 	}
 	return n, w.disk.StopWrites(err)
@@ -359,39 +359,39 @@ func (w *DiskWriter) Preallocate(size int64, wanted <-chan struct{}) error {
 	if !ok || w.disk.NoSync {
 		return nil
 	}
-	for before := a.filled; before < size; before = a.filled {
+	for before := a.fileLength; before < size; before = a.fileLength {
 		select {
 		case <-wanted:
 			return nil
 		default:
 		}
-		err := a.fill(min(before+syncEvery, size))
-		w.disk.grow(w.fd, a.filled-before)
-		if err != nil || a.filled <= before { // the disk is full
+		err := a.preallocate(min(before+maxUnsyncedBytes, size))
+		w.disk.grow(w.fd, a.fileLength-before)
+		if err != nil || a.fileLength <= before { // the disk is full
 			return w.disk.StopWrites(err)
 		}
 	}
 	return nil
 }
 
-// put writes p, and accounts for the growth of the file.
-func (w *DiskWriter) put(p []byte) (int, error) {
+// writeCounted writes p, and accounts for the growth of the file.
+func (w *DiskWriter) writeCounted(p []byte) (int, error) {
 	a, ok := w.Writer.(*PreallocatedWriter)
 	if !ok {
 		n, err := w.Writer.Write(p)
 		w.disk.grow(w.fd, int64(n))
 		return n, err
 	}
-	before := a.filled
+	before := a.fileLength
 	n, err := a.Write(p)
-	w.disk.wroteJournal(w.fd, a.end, a.filled-before)
+	w.disk.wroteJournal(w.fd, a.writeOffset, a.fileLength-before)
 	return n, err
 }
 
 func (w *DiskWriter) Close() error {
 	err := w.Writer.Close()
 	if a, ok := w.Writer.(*PreallocatedWriter); ok && err == nil {
-		w.disk.grow(w.fd, a.end-a.filled)
+		w.disk.grow(w.fd, a.writeOffset-a.fileLength)
 	}
 	return err
 }
@@ -403,7 +403,7 @@ func (w *DiskWriter) Sync() error {
 	if w.synced { // Write has already synced the end of a large write
 		return nil
 	}
-	w.behind = 0
+	w.unsyncedBytes = 0
 	err := w.Writer.Sync()
 	if w.synced = err == nil; w.synced {
 		w.disk.noteManifest(w.fd, false)
@@ -428,7 +428,7 @@ func (d *Disk) CheckNoFileMissing() error {
 	if err != nil {
 		return err
 	}
-	due := storage.FileDesc{Type: storage.TypeJournal, Num: int64(m.journal)}
+	due := storage.FileDesc{Type: storage.TypeJournal, Num: int64(m.oldestJournal)}
 	older := func(a, b storage.FileDesc) int { return cmp.Compare(a.Num, b.Num) }
 	if due.Num > 0 && (len(journals) == 0 || older(slices.MaxFunc(journals, older), due) < 0) {
 		return diskerr.Corruptf("file %s is missing", due)

@@ -10,29 +10,29 @@ import (
 	"troupe/persistence/internal/diskerr"
 )
 
-// merge is a k-way merge of LevelDB tables. It yields puts and deletes in key order, and for one key from newest to
+// tableMerge is a k-way merge of LevelDB tables. It yields puts and deletes in key order, and for one key from newest to
 // oldest.
-type merge struct {
+type tableMerge struct {
 	db      *DB
 	buffers *util.BufferPool
 	// heap is a binary min-heap of the table cursors, ordered by their next key.
-	heap []*source
-	// second is the cursor with the second smallest key. As long as the top cursor's key stays below that key, the heap
+	heap []*tableCursor
+	// secondSmallest is the cursor with the second smallest key. As long as the top cursor's key stays below that key, the heap
 	// needs no reordering.
-	second *source
+	secondSmallest *tableCursor
 }
 
-// source is a cursor over one table, or over a run of tables that do not overlap.
-type source struct {
-	It   iterator.Iterator
-	Key  []byte
-	Seq  uint64      // LevelDB's key trailer: the sequence number, and a low byte that is 0 for a delete
-	more []tableFile // the tables after the one that is being read
+// tableCursor is a cursor over one table, or over a run of tables that do not overlap.
+type tableCursor struct {
+	It              iterator.Iterator
+	Key             []byte
+	Seq             uint64      // LevelDB's key trailer: the sequence number, and a low byte that is 0 for a delete
+	remainingTables []tableFile // the tables after the one that is being read
 }
 
 // NewTableMerge returns a k-way merge over the tables that PinTables has listed.
-func NewTableMerge(d *DB, levels [][]tableFile) (*merge, error) {
-	m := &merge{db: d, buffers: util.NewBufferPool(tableBlock)}
+func NewTableMerge(d *DB, levels [][]tableFile) (*tableMerge, error) {
+	m := &tableMerge{db: d, buffers: util.NewBufferPool(tableBlock)}
 	for level, tables := range levels {
 		if level > 0 {
 			if err := m.add(tables); err != nil {
@@ -47,7 +47,7 @@ func NewTableMerge(d *DB, levels [][]tableFile) (*merge, error) {
 		}
 	}
 	for i := len(m.heap)/2 - 1; i >= 0; i-- {
-		m.down(i)
+		m.siftDown(i)
 	}
 	m.findSecond()
 	return m, nil
@@ -57,8 +57,8 @@ func NewTableMerge(d *DB, levels [][]tableFile) (*merge, error) {
 const tableBlock = 4<<10 + 5
 
 // add adds a run of non-overlapping tables to the merge, as one source.
-func (m *merge) add(tables []tableFile) error {
-	c := &source{more: tables}
+func (m *tableMerge) add(tables []tableFile) error {
+	c := &tableCursor{remainingTables: tables}
 	there, err := m.advance(c)
 	if there {
 		m.heap = append(m.heap, c)
@@ -67,7 +67,7 @@ func (m *merge) add(tables []tableFile) error {
 }
 
 // advance moves a table cursor to its next entry. It returns false at the end, and after an error.
-func (m *merge) advance(c *source) (there bool, err error) {
+func (m *tableMerge) advance(c *tableCursor) (there bool, err error) {
 	for {
 		if c.It != nil {
 			if c.It.Next() {
@@ -79,18 +79,18 @@ func (m *merge) advance(c *source) (there bool, err error) {
 				return false, err
 			}
 		}
-		if len(c.more) == 0 {
+		if len(c.remainingTables) == 0 {
 			return false, nil
 		}
-		if c.It, err = m.db.openTable(c.more[0], m.buffers); err != nil {
+		if c.It, err = m.db.openTable(c.remainingTables[0], m.buffers); err != nil {
 			return false, err
 		}
-		c.more = c.more[1:]
+		c.remainingTables = c.remainingTables[1:]
 	}
 }
 
 // read splits LevelDB's internal key into the user key and the trailer with sequence number and kind.
-func (s *source) read() error {
+func (s *tableCursor) read() error {
 	key := s.It.Key()
 	end := len(key) - 8
 	if end < 1 {
@@ -100,7 +100,7 @@ func (s *source) read() error {
 	return nil
 }
 
-func (s *source) before(o *source) bool {
+func (s *tableCursor) before(o *tableCursor) bool {
 	if order := bytes.Compare(s.Key, o.Key); order != 0 {
 		return order < 0
 	}
@@ -108,7 +108,7 @@ func (s *source) before(o *source) bool {
 }
 
 // First returns the table cursor that has the merge's next entry, or nil at the end.
-func (m *merge) First() *source {
+func (m *tableMerge) First() *tableCursor {
 	if len(m.heap) == 0 {
 		return nil
 	}
@@ -116,12 +116,12 @@ func (m *merge) First() *source {
 }
 
 // Next advances the merge to its next entry.
-func (m *merge) Next() error {
+func (m *tableMerge) Next() error {
 	there, err := m.advance(m.heap[0])
 	if err != nil {
 		return err
 	}
-	if there && (m.second == nil || m.heap[0].before(m.second)) {
+	if there && (m.secondSmallest == nil || m.heap[0].before(m.secondSmallest)) {
 		return nil
 	}
 	if !there {
@@ -129,13 +129,13 @@ func (m *merge) Next() error {
 		m.heap[0] = m.heap[last]
 		m.heap = m.heap[:last]
 	}
-	m.down(0)
+	m.siftDown(0)
 	m.findSecond()
 	return nil
 }
 
-// down sifts the source at index i down the heap.
-func (m *merge) down(i int) {
+// siftDown sifts the source at index i down the heap.
+func (m *tableMerge) siftDown(i int) {
 	for {
 		least := i
 		for c := 2*i + 1; c <= 2*i+2 && c < len(m.heap); c++ {
@@ -151,19 +151,19 @@ func (m *merge) down(i int) {
 	}
 }
 
-func (m *merge) findSecond() {
+func (m *tableMerge) findSecond() {
 	switch {
 	case len(m.heap) < 2:
-		m.second = nil
+		m.secondSmallest = nil
 	case len(m.heap) > 2 && m.heap[2].before(m.heap[1]):
-		m.second = m.heap[2]
+		m.secondSmallest = m.heap[2]
 	default:
-		m.second = m.heap[1]
+		m.secondSmallest = m.heap[1]
 	}
 }
 
 // Release closes all tables.
-func (m *merge) Release() {
+func (m *tableMerge) Release() {
 	for _, c := range m.heap {
 		if c.It != nil {
 			c.It.Release()

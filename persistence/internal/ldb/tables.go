@@ -79,27 +79,27 @@ const readAhead = 32 << 10
 // aheadReader adds read-ahead to a file that is read sequentially.
 type aheadReader struct {
 	storage.Reader
-	b  []byte
-	at int64 // file offset of the buffered bytes
+	buffer       []byte
+	bufferOffset int64 // file offset of the buffered bytes
 }
 
 func (r *aheadReader) ReadAt(p []byte, off int64) (int, error) {
-	if from := off - r.at; from >= 0 && from+int64(len(p)) <= int64(len(r.b)) {
-		return copy(p, r.b[from:]), nil
+	if from := off - r.bufferOffset; from >= 0 && from+int64(len(p)) <= int64(len(r.buffer)) {
+		return copy(p, r.buffer[from:]), nil
 	}
 	if len(p) > readAhead/2 {
 		return r.Reader.ReadAt(p, off)
 	}
-	if r.b == nil {
-		r.b = make([]byte, readAhead)
+	if r.buffer == nil {
+		r.buffer = make([]byte, readAhead)
 	}
-	n, err := r.Reader.ReadAt(r.b[:readAhead], off)
-	r.b, r.at = r.b[:n], off
+	n, err := r.Reader.ReadAt(r.buffer[:readAhead], off)
+	r.buffer, r.bufferOffset = r.buffer[:n], off
 	if n < len(p) {
-		return copy(p, r.b), err
+		return copy(p, r.buffer), err
 	}
 	if err == io.EOF {
 		err = nil // EOF hit only the read-ahead; the caller's buffer is full
 	}
-	return copy(p, r.b), err
+	return copy(p, r.buffer), err
 }

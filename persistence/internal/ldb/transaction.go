@@ -5,9 +5,9 @@ import "github.com/syndtr/goleveldb/leveldb"
 // transaction atomically writes data that may be too large for memory. It blocks all other writes to the database until
 // Commit or Discard.
 type transaction struct {
-	d    *DB
-	tr   *leveldb.Transaction
-	over bool
+	db    *DB
+	tr    *leveldb.Transaction
+	ended bool
 }
 
 // Begin opens a transaction. It fails after any earlier write error.
@@ -19,18 +19,18 @@ func (d *DB) Begin() (*transaction, error) {
 	if err == nil {
 		var tr *leveldb.Transaction
 		if tr, err = d.LevelDB.OpenTransaction(); err == nil {
-			return &transaction{d: d, tr: tr}, nil
+			return &transaction{db: d, tr: tr}, nil
 		}
-		d.abandon(err)
+		d.stopWrites(err)
 		err = d.WriteFailure()
 	}
 	d.EndOp()
 	return nil, err
 }
 
-// abandon stops all writes after a transaction has failed to begin or commit. LevelDB then still holds locks on which
+// stopWrites stops all writes after a transaction has failed to begin or commit. LevelDB then still holds locks on which
 // its Close would block forever, after it has stopped the compactions. So Close runs in a background goroutine.
-func (d *DB) abandon(err error) {
+func (d *DB) stopWrites(err error) {
 	d.Disk.StopWrites(err)
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -42,8 +42,8 @@ func (d *DB) abandon(err error) {
 
 func (t *transaction) Write(b *leveldb.Batch) error {
 	if err := t.tr.Write(b, nil); err != nil {
-		t.d.Disk.StopWrites(err)
-		return t.d.WriteFailure()
+		t.db.Disk.StopWrites(err)
+		return t.db.WriteFailure()
 	}
 	return nil
 }
@@ -56,22 +56,22 @@ func (t *transaction) Commit() error {
 	var err error
 	select {
 	case err = <-done:
-	case <-t.d.Disk.failed.happened():
-		err = t.d.Disk.WriteFailure()
+	case <-t.db.Disk.failure.done():
+		err = t.db.Disk.WriteFailure()
 	}
-	if t.over = true; err != nil {
-		t.d.abandon(err)
-		err = t.d.WriteFailure()
+	if t.ended = true; err != nil {
+		t.db.stopWrites(err)
+		err = t.db.WriteFailure()
 	}
-	t.d.EndOp()
+	t.db.EndOp()
 	return err
 }
 
 // Discard drops the transaction, unless it has ended.
 func (t *transaction) Discard() {
-	if !t.over {
-		t.over = true
+	if !t.ended {
+		t.ended = true
 		t.tr.Discard()
-		t.d.EndOp()
+		t.db.EndOp()
 	}
 }

@@ -28,25 +28,25 @@ func NewWriter() *Writer {
 }
 
 // appender is a growing buffer with the two methods that the encoder needs.
-type appender struct{ b []byte }
+type appender struct{ bytes []byte }
 
-func (a *appender) Write(p []byte) (int, error) { a.b = append(a.b, p...); return len(p), nil }
-func (a *appender) WriteByte(c byte) error      { a.b = append(a.b, c); return nil }
+func (a *appender) Write(p []byte) (int, error) { a.bytes = append(a.bytes, p...); return len(p), nil }
+func (a *appender) WriteByte(c byte) error      { a.bytes = append(a.bytes, c); return nil }
 
 // BeginArray appends the header of an array with n elements to dst. Writing to an appender cannot fail, so
 // the encoder's errors need no check.
 func (p *Writer) BeginArray(dst []byte, n int) {
-	p.out.b = dst
+	p.out.bytes = dst
 	_ = p.enc.EncodeArrayLen(n)
 }
 
 // Reset makes the Writer append to dst.
-func (p *Writer) Reset(dst []byte) { p.out.b = dst }
+func (p *Writer) Reset(dst []byte) { p.out.bytes = dst }
 
 // End returns the buffer, and drops the reference to it.
 func (p *Writer) End() []byte {
-	b := p.out.b
-	p.out.b = nil
+	b := p.out.bytes
+	p.out.bytes = nil
 	return b
 }
 
@@ -68,10 +68,10 @@ func (p *Writer) Array(n int) { _ = p.enc.EncodeArrayLen(n) }
 // Reader decodes what a Writer has written. It compares lengths with the number of bytes left before
 // it allocates anything. After the first error, every read returns a zero value.
 type Reader struct {
-	all []byte
-	in  bytes.Reader // the input, which the decoder reads without buffering ahead
-	dec *msgpack.Decoder
-	err error
+	input []byte
+	in    bytes.Reader // the input, which the decoder reads without buffering ahead
+	dec   *msgpack.Decoder
+	err   error
 
 	IDCache  Cache[[]wire.ID] // caches the client identities of the last decoded record
 	ACLCache Cache[*[]wire.ACL]
@@ -89,14 +89,14 @@ const maxCachedSize = 256
 // ReadCached returns the cached value if the next input bytes equal that value's encoding. Otherwise it decodes a new
 // value with the callback.
 func ReadCached[T any](u *Reader, last *Cache[T], read func() T) T {
-	at := len(u.all) - u.in.Len()
-	if len(last.Encoded) > 0 && u.err == nil && bytes.HasPrefix(u.all[at:], last.Encoded) {
+	at := len(u.input) - u.in.Len()
+	if len(last.Encoded) > 0 && u.err == nil && bytes.HasPrefix(u.input[at:], last.Encoded) {
 		u.take(len(last.Encoded))
 		return last.Value
 	}
 	v := read()
-	if end := len(u.all) - u.in.Len(); u.err == nil && end-at < maxCachedSize {
-		last.Value, last.Encoded = v, append(last.Encoded[:0], u.all[at:end]...)
+	if end := len(u.input) - u.in.Len(); u.err == nil && end-at < maxCachedSize {
+		last.Value, last.Encoded = v, append(last.Encoded[:0], u.input[at:end]...)
 	}
 	return v
 }
@@ -121,7 +121,7 @@ func GetReader() *Reader { return readerPool.Get().(*Reader) }
 
 // Reset makes the Reader decode b from its start.
 func (u *Reader) Reset(b []byte) {
-	u.err, u.all = nil, b
+	u.err, u.input = nil, b
 	u.in.Reset(b)
 	u.dec.Reset(&u.in)
 }
@@ -140,7 +140,7 @@ const maxFixint, codeUint8 = 0x7f, 0xcc
 // number reads a non-negative integer, and returns false for any other value. It bypasses the msgpack decoder, because
 // most values are such integers.
 func (u *Reader) number() (v uint64, ok bool) {
-	v, size := DecodeUint(u.all[len(u.all)-u.in.Len():])
+	v, size := DecodeUint(u.input[len(u.input)-u.in.Len():])
 	if size > 0 {
 		u.take(size)
 	}
@@ -249,14 +249,14 @@ func (u *Reader) BytesView() []byte {
 
 // take skips n bytes, which must be there, and returns them.
 func (u *Reader) take(n int) []byte {
-	at := len(u.all) - u.in.Len()
+	at := len(u.input) - u.in.Len()
 	_, err := u.in.Seek(int64(n), io.SeekCurrent)
 	u.Fail(err)
-	return u.all[at : at+n : at+n]
+	return u.input[at : at+n : at+n]
 }
 
-// interned has the ACL strings that nearly every znode contains, so that they are allocated only once.
-var interned = map[string]string{"world": "world", "anyone": "anyone", "ip": "ip", "digest": "digest", "auth": "auth", "x509": "x509", "sasl": "sasl"}
+// internedStrings has the ACL strings that nearly every znode contains, so that they are allocated only once.
+var internedStrings = map[string]string{"world": "world", "anyone": "anyone", "ip": "ip", "digest": "digest", "auth": "auth", "x509": "x509", "sasl": "sasl"}
 
 // String reads a string.
 func (u *Reader) String() string {
@@ -268,7 +268,7 @@ func (u *Reader) String() string {
 		return ""
 	}
 	b := u.take(n)
-	if s, is := interned[string(b)]; is {
+	if s, is := internedStrings[string(b)]; is {
 		return s
 	}
 	return string(b)
@@ -307,7 +307,7 @@ func (u *Reader) End() error {
 // Release returns the Reader to the pool without checking for unread bytes. It must not be used afterwards.
 func (u *Reader) Release() {
 	u.in.Reset(nil)
-	u.all = nil
+	u.input = nil
 	readerPool.Put(u)
 }
 

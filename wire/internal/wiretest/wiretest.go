@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// allocated returns how many bytes f allocates, or a little more.
-func allocated(f func()) uint64 {
+// bytesAllocatedBy returns how many bytes f allocates, or a little more.
+func bytesAllocatedBy(f func()) uint64 {
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
 	f()
@@ -28,9 +28,9 @@ const (
 func CheckAllocation(t *testing.T, name string, decode func([]byte), frame []byte) {
 	t.Helper()
 	limit := uint64(len(frame)*allocFactor + allocBase)
-	if n := allocated(func() { decode(frame) }); n > limit {
+	if n := bytesAllocatedBy(func() { decode(frame) }); n > limit {
 		// Another goroutine may have allocated memory meanwhile, so the lower of two measurements counts.
-		if n = min(n, allocated(func() { decode(frame) })); n > limit {
+		if n = min(n, bytesAllocatedBy(func() { decode(frame) })); n > limit {
 			t.Errorf("%s: %d bytes allocated for a frame of %d, want at most %d: %.80x", name, n, len(frame), limit, frame)
 		}
 	}

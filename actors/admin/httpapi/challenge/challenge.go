@@ -21,12 +21,12 @@ const (
 	NonceHeader = "Troupe-Challenge"
 	// AuthScheme is the scheme in the Authorization header that answers a challenge.
 	AuthScheme = "Troupe-Response"
-	// lifetime is how long a nonce is valid, and so how long a response to it can be replayed.
-	lifetime = 30 * time.Second
+	// nonceLifetime is how long a nonce is valid, and so how long a response to it can be replayed.
+	nonceLifetime = 30 * time.Second
 )
 
 // nonceKey is a random key that signs this process's nonces, so that the server can verify them without storing them.
-var nonceKey, started = []byte(rand.Text()), time.Now()
+var nonceKey, processStart = []byte(rand.Text()), time.Now()
 
 func sign(key []byte, text string) string {
 	h := hmac.New(sha256.New, key)
@@ -35,7 +35,7 @@ func sign(key []byte, text string) string {
 }
 
 // NewNonce returns a new challenge.
-func NewNonce() string { return nonceAt(time.Since(started)) }
+func NewNonce() string { return nonceAt(time.Since(processStart)) }
 
 func nonceAt(uptime time.Duration) string {
 	at := strconv.FormatInt(int64(uptime), 10)
@@ -68,7 +68,7 @@ func Parse(credential string) (r Response, ok bool) {
 	r.User = string(user)
 	at, _, _ := strings.Cut(r.nonce, "-")
 	issued, bad := strconv.ParseInt(at, 10, 64)
-	fresh := time.Since(started)-time.Duration(issued) <= lifetime
+	fresh := time.Since(processStart)-time.Duration(issued) <= nonceLifetime
 	return r, err == nil && bad == nil && fresh && hmac.Equal([]byte(r.nonce), []byte(nonceAt(time.Duration(issued))))
 }
 

@@ -17,7 +17,7 @@ func TestResponse_IsRejectedWithWrongKeyOrServerID(t *testing.T) {
 		"other key":     {NewResponse(NewNonce(), 2, "", []byte("guess")), key, false},
 		"other server":  {NewResponse(NewNonce(), 3, "", key), key, false},
 		"no key":        {NewResponse(NewNonce(), 2, "", nil), nil, false},
-		"expired nonce": {NewResponse(nonceAt(time.Since(started)-2*lifetime), 2, "", key), key, false},
+		"expired nonce": {NewResponse(nonceAt(time.Since(processStart)-2*nonceLifetime), 2, "", key), key, false},
 		"made-up nonce": {NewResponse("1-00", 2, "", key), key, false},
 	} {
 		r, ok := Parse(strings.TrimPrefix(c.response.String(), AuthScheme+" "))

@@ -21,14 +21,14 @@ import (
 // Path is the path of the console.
 const Path = "/console"
 
-// policy is the Content-Security-Policy: same-origin files and requests only.
-const policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; " +
+// contentSecurityPolicy is the Content-Security-Policy: same-origin files and requests only.
+const contentSecurityPolicy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; " +
 	"base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'"
 
 //go:embed *.html *.css *.js *.svg
-var embedded embed.FS
+var staticFiles embed.FS
 
-var types = map[string]string{
+var contentTypes = map[string]string{
 	".html": "text/html; charset=utf-8",
 	".css":  "text/css; charset=utf-8",
 	".js":   "text/javascript; charset=utf-8",
@@ -37,13 +37,13 @@ var types = map[string]string{
 
 // New returns the handler for Path and all paths below it. commandURL is the path of the commands on the same server.
 func New(commandURL string) http.Handler {
-	files, err := embedded.ReadDir(".")
+	files, err := staticFiles.ReadDir(".")
 	if err != nil {
 		panic(err) // unreachable: the files are embedded
 	}
 	pages := make(map[string][]byte, len(files))
 	for _, f := range files {
-		if pages[f.Name()], err = embedded.ReadFile(f.Name()); err != nil {
+		if pages[f.Name()], err = staticFiles.ReadFile(f.Name()); err != nil {
 			panic(err)
 		}
 	}
@@ -75,13 +75,13 @@ func (h handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		http.NotFound(w, r)
 		return
 	}
-	kind := types[path.Ext(name)]
+	kind := contentTypes[path.Ext(name)]
 	if name == "" {
-		kind = types[".html"]
+		kind = contentTypes[".html"]
 	}
 	header.Set("Content-Type", kind)
 	header.Set("Content-Length", strconv.Itoa(len(body)))
-	header.Set("Content-Security-Policy", policy)
+	header.Set("Content-Security-Policy", contentSecurityPolicy)
 	header.Set("X-Content-Type-Options", "nosniff")
 	header.Set("Referrer-Policy", "no-referrer")
 	header.Set("Cross-Origin-Resource-Policy", "same-origin")

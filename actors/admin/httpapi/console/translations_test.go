@@ -37,7 +37,7 @@ func source(t *testing.T, folders ...string) string {
 // Every translated message must still be produced by the server, and every unavailability reason must have a
 // translation.
 func TestTranslations_CoverServerMessages(t *testing.T) {
-	words, err := embedded.ReadFile("translations.js")
+	words, err := staticFiles.ReadFile("translations.js")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -70,7 +70,7 @@ func TestTranslations_CoverServerMessages(t *testing.T) {
 // TestTranslations_KeepEveryArgument: translate in page.js fills in only numbered placeholders, so a bare {} would be
 // shown in place of the address or the error.
 func TestTranslations_KeepEveryArgument(t *testing.T) {
-	words, err := embedded.ReadFile("translations.js")
+	words, err := staticFiles.ReadFile("translations.js")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -10,9 +10,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// socketOf returns the name of the Unix socket of the server that uses dataDir. The name is in Linux's abstract
+// socketPath returns the name of the Unix socket of the server that uses dataDir. The name is in Linux's abstract
 // namespace, so that a killed server leaves no file behind.
-func socketOf(dataDir string, _ bool) (string, error) {
+func socketPath(dataDir string, _ bool) (string, error) {
 	info, err := os.Stat(dataDir)
 	if err != nil {
 		return "", err
@@ -21,8 +21,8 @@ func socketOf(dataDir string, _ bool) (string, error) {
 	return fmt.Sprintf("@troupe/%x/%x", at.Dev, at.Ino), nil
 }
 
-// userOf returns the user of the process at the other end.
-func userOf(c *net.UnixConn) (uid uint32, err error) {
+// peerUID returns the user of the process at the other end.
+func peerUID(c *net.UnixConn) (uid uint32, err error) {
 	raw, err := c.SyscallConn()
 	if err != nil {
 		return 0, err
@@ -37,9 +37,9 @@ func userOf(c *net.UnixConn) (uid uint32, err error) {
 	return who.Uid, nil
 }
 
-// known reports whether a uid identifies exactly one user. A user namespace shows all unmapped users as the overflow
+// isUniqueUID reports whether a uid identifies exactly one user. A user namespace shows all unmapped users as the overflow
 // uid, which is also the uid of the user nobody.
-func known(uid uint32) bool {
+func isUniqueUID(uid uint32) bool {
 	if ids, err := os.ReadFile("/proc/self/uid_map"); err == nil && strings.Join(strings.Fields(string(ids)), " ") == "0 0 4294967295" {
 		return true // no user namespace hides any uid
 	}

@@ -12,8 +12,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// socketOf returns the socket path for a data directory. For a server, it first removes a stale socket.
-func socketOf(dataDir string, listen bool) (string, error) {
+// socketPath returns the socket path for a data directory. For a server, it first removes a stale socket.
+func socketPath(dataDir string, listen bool) (string, error) {
 	path := filepath.Join(dataDir, "troupe", "admin.sock")
 	if !listen {
 		return path, nil
@@ -24,8 +24,8 @@ func socketOf(dataDir string, listen bool) (string, error) {
 	return path, nil
 }
 
-// userOf returns the user of the process at the other end.
-func userOf(c *net.UnixConn) (uid uint32, err error) {
+// peerUID returns the user of the process at the other end.
+func peerUID(c *net.UnixConn) (uid uint32, err error) {
 	raw, err := c.SyscallConn()
 	if err != nil {
 		return 0, err
@@ -40,5 +40,5 @@ func userOf(c *net.UnixConn) (uid uint32, err error) {
 	return who.Uid, nil
 }
 
-// known reports whether a uid identifies exactly one user.
-func known(uint32) bool { return true }
+// isUniqueUID reports whether a uid identifies exactly one user.
+func isUniqueUID(uint32) bool { return true }

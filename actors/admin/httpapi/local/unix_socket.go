@@ -48,7 +48,7 @@ type listener struct {
 
 // Listen opens the Unix socket whose name is derived from dataDir. The socket stops accepting when the process ends.
 func Listen(dataDir string) (net.Listener, error) {
-	name, err := socketOf(dataDir, true)
+	name, err := socketPath(dataDir, true)
 	if err != nil {
 		return nil, err
 	}
@@ -69,7 +69,7 @@ func (l *listener) Accept() (net.Conn, error) {
 		if len(l.key) == 0 {
 			l.key, _ = newKey(l.dataDir) // if the key cannot be written, this client is not trusted as the owner; the next Accept retries
 		}
-		if uid, err := userOf(c); err == nil {
+		if uid, err := peerUID(c); err == nil {
 			return &conn{c, &Peer{UID: uid, sameUser: uid == 0 || uid == uint32(os.Getuid()), key: l.key}}, nil
 		}
 		_ = c.Close() // the peer process has exited
@@ -91,7 +91,7 @@ func (c *conn) RemoteAddr() net.Addr { return &net.TCPAddr{IP: net.IPv4(127, 0, 
 // Dial connects to the server of a data directory. It fails unless the listener runs as the directory's owner, as root
 // or as the caller's own user; in Kubernetes, root owns the volume and the server accesses it by group.
 func Dial(ctx context.Context, dataDir string) (net.Conn, error) {
-	name, err := socketOf(dataDir, false)
+	name, err := socketPath(dataDir, false)
 	if err != nil {
 		return nil, err
 	}
@@ -100,8 +100,8 @@ func Dial(ctx context.Context, dataDir string) (net.Conn, error) {
 		return nil, err
 	}
 	info, err := os.Stat(dataDir)
-	uid, failed := userOf(c.(*net.UnixConn))
-	if err = errors.Join(err, failed); err == nil && !((known(uid) || canReadKey(dataDir)) && (uid == 0 || uid == info.Sys().(*syscall.Stat_t).Uid || uid == uint32(os.Getuid()))) {
+	uid, failed := peerUID(c.(*net.UnixConn))
+	if err = errors.Join(err, failed); err == nil && !((isUniqueUID(uid) || canReadKey(dataDir)) && (uid == 0 || uid == info.Sys().(*syscall.Stat_t).Uid || uid == uint32(os.Getuid()))) {
 		err = fmt.Errorf("refusing to use the local admin socket: the socket belongs to user %d, who does not own the data directory %s", uid, dataDir)
 	}
 	if err != nil {

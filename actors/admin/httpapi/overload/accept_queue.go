@@ -17,7 +17,7 @@ const (
 	// ZooKeeper clients.
 	descriptorDivisor = 8
 	// To leave CPU time for ZooKeeper clients, Accept sleeps for 1 ms after every 8 queued connections.
-	batch, pause = 8, time.Millisecond
+	acceptsBetweenPauses, acceptPause = 8, time.Millisecond
 	// rejectTimeout is the timeout for writing the 503 response to a rejected connection.
 	rejectTimeout = time.Second
 )
@@ -30,8 +30,8 @@ const overloadedResponse = "HTTP/1.1 503 Service Unavailable\r\nRetry-After: 1\r
 // in LIFO order, since earlier probes may have timed out. A full queue rejects its oldest connection.
 type acceptQueue struct {
 	net.Listener
-	conns *connLimiter
-	max   int // how many connections may wait
+	conns    *connLimiter
+	capacity int // how many connections may wait
 
 	healthPaths []string // see Server.HealthPaths
 
@@ -40,21 +40,21 @@ type acceptQueue struct {
 	closed chan struct{}
 	once   sync.Once
 
-	mu      sync.Mutex
-	waiting []net.Conn // queued connections, in arrival order
-	checks  []net.Conn // health checks, in order of arrival
-	taken   int        // number of connections dequeued so far
+	mu           sync.Mutex
+	waiting      []net.Conn // queued connections, in arrival order
+	healthChecks []net.Conn // health checks, in order of arrival
+	dequeued     int        // number of connections dequeued so far
 }
 
 func newAcceptQueue(ln net.Listener, c *connLimiter, max int, healthPaths []string) *acceptQueue {
-	q := &acceptQueue{Listener: ln, conns: c, max: max, healthPaths: healthPaths, failed: make(chan error), wakeup: make(chan struct{}, 1), closed: make(chan struct{})}
+	q := &acceptQueue{Listener: ln, conns: c, capacity: max, healthPaths: healthPaths, failed: make(chan error), wakeup: make(chan struct{}, 1), closed: make(chan struct{})}
 	go q.run()
 	return q
 }
 
 // maxWaiting returns how many connections may wait at a port.
 func (s *Server) maxWaiting() int {
-	if files := s.files(); files > 0 {
+	if files := s.maxOpenFiles(); files > 0 {
 		return int(min(files/descriptorDivisor, maxWaiting))
 	}
 	return maxWaiting
@@ -81,7 +81,7 @@ func (q *acceptQueue) run() {
 func (q *acceptQueue) enqueue(conn net.Conn) (over net.Conn) {
 	list := &q.waiting
 	if isHealthCheck(conn, q.healthPaths) {
-		list = &q.checks
+		list = &q.healthChecks
 	}
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -91,7 +91,7 @@ func (q *acceptQueue) enqueue(conn net.Conn) (over net.Conn) {
 	default:
 	}
 	*list = append(*list, conn)
-	if len(q.waiting)+len(q.checks) > q.max {
+	if len(q.waiting)+len(q.healthChecks) > q.capacity {
 		if len(q.waiting) > 0 {
 			list = &q.waiting
 		}
@@ -112,20 +112,20 @@ func (q *acceptQueue) wake() {
 func (q *acceptQueue) next() (conn net.Conn, rest bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if last := len(q.checks) - 1; last >= 0 {
-		conn, q.checks[last] = q.checks[last], nil
-		q.checks = q.checks[:last]
+	if last := len(q.healthChecks) - 1; last >= 0 {
+		conn, q.healthChecks[last] = q.healthChecks[last], nil
+		q.healthChecks = q.healthChecks[:last]
 	} else if len(q.waiting) > 0 {
 		conn, q.waiting[0] = q.waiting[0], nil
 		q.waiting = q.waiting[1:]
 	}
-	if len(q.waiting)+len(q.checks) == 0 {
-		q.waiting, q.checks = nil, nil
+	if len(q.waiting)+len(q.healthChecks) == 0 {
+		q.waiting, q.healthChecks = nil, nil
 		return conn, false
 	}
 	q.wake()
-	q.taken++
-	return conn, q.taken%batch == 0
+	q.dequeued++
+	return conn, q.dequeued%acceptsBetweenPauses == 0
 }
 
 // Accept implements net.Listener.
@@ -143,7 +143,7 @@ func (q *acceptQueue) Accept() (net.Conn, error) {
 		}
 		conn, rest := q.next()
 		if rest {
-			time.Sleep(pause)
+			time.Sleep(acceptPause)
 		}
 		if conn != nil {
 			return conn, nil
@@ -157,10 +157,10 @@ func (q *acceptQueue) Close() error {
 	err := q.Listener.Close()
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	for _, conn := range append(q.waiting, q.checks...) {
+	for _, conn := range append(q.waiting, q.healthChecks...) {
 		_ = conn.Close() // the server is shutting down
 	}
-	q.waiting, q.checks = nil, nil
+	q.waiting, q.healthChecks = nil, nil
 	return err
 }
 

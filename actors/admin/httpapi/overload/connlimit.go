@@ -19,25 +19,25 @@ type connLimiter struct {
 	maxConns int
 	maxBytes int // limit for all buffered responses
 
-	mu      sync.Mutex
-	waiting []net.Conn             // connections that are waiting for their client to read or write, oldest first
-	all     map[net.Conn]connState // the state of every open connection
-	bytes   int                    // total size of the responses that are being sent
-	left    chan struct{}          // closed when any connection ends; nil unless waitForSlot is blocked
+	mu            sync.Mutex
+	waiting       []net.Conn             // connections that are waiting for their client to read or write, oldest first
+	states        map[net.Conn]connState // the state of every open connection
+	bufferedBytes int                    // total size of the responses that are being sent
+	slotFreed     chan struct{}          // closed when any connection ends; nil unless waitForSlot is blocked
 }
 
 // connState is what connLimiter knows about one open HTTP connection.
 type connState struct {
-	bytes int       // size of the response being sent, or -1 while the handler runs
-	since time.Time // when the server began to wait for this client; zero while the connection is idle
-	fresh bool      // the connection has not sent a request yet
+	bytes              int       // size of the response being sent, or -1 while the handler runs
+	waitingSince       time.Time // when the server began to wait for this client; zero while the connection is idle
+	awaitsFirstRequest bool      // the connection has not sent a request yet
 }
 
 // handlerRunning is the value of served.bytes for a connection whose response is still being computed.
 const handlerRunning = -1
 
 func newConnLimiter(maxConns, maxBytes int) *connLimiter {
-	return &connLimiter{maxConns: maxConns, maxBytes: maxBytes, all: make(map[net.Conn]connState)}
+	return &connLimiter{maxConns: maxConns, maxBytes: maxBytes, states: make(map[net.Conn]connState)}
 }
 
 type connKey struct{}
@@ -53,15 +53,15 @@ func (c *connLimiter) onStateChange(conn net.Conn, state http.ConnState) {
 	defer c.mu.Unlock()
 	switch state {
 	case http.StateNew:
-		c.all[conn] = connState{since: time.Now(), fresh: true}
+		c.states[conn] = connState{waitingSince: time.Now(), awaitsFirstRequest: true}
 		c.waiting = append(c.waiting, conn)
 	case http.StateIdle:
-		if one, there := c.all[conn]; there {
-			one.since = time.Time{}
-			c.all[conn] = one
+		if one, there := c.states[conn]; there {
+			one.waitingSince = time.Time{}
+			c.states[conn] = one
 		}
 	case http.StateClosed, http.StateHijacked:
-		c.forget(conn)
+		c.remove(conn)
 	}
 }
 
@@ -93,35 +93,35 @@ func (c *connLimiter) waitForSlot(stop <-chan struct{}) bool {
 func (c *connLimiter) evictable() (over net.Conn, fresh bool, left <-chan struct{}) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if len(c.all) < c.maxConns {
+	if len(c.states) < c.maxConns {
 		return nil, false, nil
 	}
-	i := slices.IndexFunc(c.waiting, func(conn net.Conn) bool { return c.all[conn].since.IsZero() })
+	i := slices.IndexFunc(c.waiting, func(conn net.Conn) bool { return c.states[conn].waitingSince.IsZero() })
 	if i < 0 {
-		i = slices.IndexFunc(c.waiting, func(conn net.Conn) bool { return c.all[conn].slow() })
+		i = slices.IndexFunc(c.waiting, func(conn net.Conn) bool { return c.states[conn].isSlow() })
 	}
 	if i >= 0 {
 		over = c.waiting[i]
-		fresh = c.all[over].fresh
-		c.forget(over)
+		fresh = c.states[over].awaitsFirstRequest
+		c.remove(over)
 		return over, fresh, nil
 	}
-	if c.left == nil {
-		c.left = make(chan struct{})
+	if c.slotFreed == nil {
+		c.slotFreed = make(chan struct{})
 	}
-	return nil, false, c.left
+	return nil, false, c.slotFreed
 }
 
-// slow reports whether the connection has waited too long for its client.
-func (s connState) slow() bool {
+// isSlow reports whether the connection has waited too long for its client.
+func (s connState) isSlow() bool {
 	if s.bytes > 0 {
-		return time.Since(s.since) > readingGrace
+		return time.Since(s.waitingSince) > readingGrace
 	}
-	return time.Since(s.since) > requestGrace
+	return time.Since(s.waitingSince) > requestGrace
 }
 
-// work runs a handler, and protects its connection from eviction meanwhile.
-func (c *connLimiter) work(r *http.Request, run func()) {
+// runProtected runs a handler, and protects its connection from eviction meanwhile.
+func (c *connLimiter) runProtected(r *http.Request, run func()) {
 	c.set(r, handlerRunning)
 	defer c.set(r, 0)
 	run()
@@ -142,32 +142,32 @@ func (c *connLimiter) set(r *http.Request, bytes int) (over []net.Conn) {
 	conn, _ := r.Context().Value(connKey{}).(net.Conn)
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if _, there := c.all[conn]; !there {
+	if _, there := c.states[conn]; !there {
 		return nil
 	}
-	c.forget(conn)
-	c.bytes += max(bytes, 0)
-	for c.bytes > c.maxBytes {
-		i := slices.IndexFunc(c.waiting, func(other net.Conn) bool { return c.all[other].bytes > 0 })
+	c.remove(conn)
+	c.bufferedBytes += max(bytes, 0)
+	for c.bufferedBytes > c.maxBytes {
+		i := slices.IndexFunc(c.waiting, func(other net.Conn) bool { return c.states[other].bytes > 0 })
 		if i < 0 {
 			break // nothing is left to evict: this response alone exceeds the limit
 		}
 		over = append(over, c.waiting[i])
-		c.forget(c.waiting[i])
+		c.remove(c.waiting[i])
 	}
-	if c.all[conn] = (connState{bytes: bytes, since: time.Now()}); bytes != handlerRunning {
+	if c.states[conn] = (connState{bytes: bytes, waitingSince: time.Now()}); bytes != handlerRunning {
 		c.waiting = append(c.waiting, conn)
 	}
 	return over
 }
 
-// forget removes a connection.
-func (c *connLimiter) forget(conn net.Conn) {
-	c.bytes -= max(c.all[conn].bytes, 0)
-	delete(c.all, conn)
-	if c.left != nil {
-		close(c.left)
-		c.left = nil
+// remove removes a connection.
+func (c *connLimiter) remove(conn net.Conn) {
+	c.bufferedBytes -= max(c.states[conn].bytes, 0)
+	delete(c.states, conn)
+	if c.slotFreed != nil {
+		close(c.slotFreed)
+		c.slotFreed = nil
 	}
 	if i := slices.Index(c.waiting, conn); i >= 0 {
 		c.waiting = slices.Delete(c.waiting, i, i+1)

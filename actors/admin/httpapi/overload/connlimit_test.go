@@ -79,7 +79,7 @@ func TestConnLimiter_EvictsSlowestReaderAtMemoryLimit(t *testing.T) {
 	}
 	open := func() (all string) {
 		for i, conn := range ends {
-			if _, there := c.all[conn]; there {
+			if _, there := c.states[conn]; there {
 				all += fmt.Sprint(i)
 			}
 		}
@@ -88,8 +88,8 @@ func TestConnLimiter_EvictsSlowestReaderAtMemoryLimit(t *testing.T) {
 	c.send(ask(0), 60, func() {
 		c.send(ask(1), 30, func() {
 			c.send(ask(2), 50, func() {
-				if got := open(); got != "123" || c.bytes != 80 {
-					t.Errorf("open connections = %s with %d bytes buffered, want 123 with 80", got, c.bytes)
+				if got := open(); got != "123" || c.bufferedBytes != 80 {
+					t.Errorf("open connections = %s with %d bytes buffered, want 123 with 80", got, c.bufferedBytes)
 				}
 				c.send(ask(3), 1000, func() {
 					if got := open(); got != "3" {
@@ -99,8 +99,8 @@ func TestConnLimiter_EvictsSlowestReaderAtMemoryLimit(t *testing.T) {
 			})
 		})
 	})
-	if c.bytes != 0 {
-		t.Errorf("buffered bytes = %d after all responses, want 0", c.bytes)
+	if c.bufferedBytes != 0 {
+		t.Errorf("buffered bytes = %d after all responses, want 0", c.bufferedBytes)
 	}
 	if err := ends[0].SetDeadline(time.Now()); err == nil {
 		t.Error("the slowest client's connection is still open, want it evicted")

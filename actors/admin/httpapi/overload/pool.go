@@ -26,8 +26,8 @@ type WorkerPool struct {
 }
 
 type job struct {
-	done   chan struct{}
-	answer *answer // set before done is closed; nil if the handler panicked
+	done     chan struct{}
+	response *bufferedResponse // set before done is closed; nil if the handler panicked
 }
 
 // NewWorkerPool returns a pool with the given number of workers.
@@ -37,32 +37,32 @@ func NewWorkerPool(atOnce int) *WorkerPool {
 
 // run runs a handler on one of the pool's workers, and returns its buffered response. Concurrent requests with the
 // same key share one response, unless the key is "".
-func (a *WorkerPool) run(key string, make func(http.ResponseWriter)) *answer {
-	j, mine := a.join(key)
+func (a *WorkerPool) run(key string, make func(http.ResponseWriter)) *bufferedResponse {
+	j, mine := a.joinOrCreateJob(key)
 	if !mine {
 		<-j.done
-		if j.answer == nil {
+		if j.response == nil {
 			panic(http.ErrAbortHandler) // the shared handler has panicked; the request that ran it logs the panic
 		}
-		return j.answer
+		return j.response
 	}
 	defer close(j.done)
 	free := a.acquire()
-	a.begin(key, j)
+	a.markStarted(key, j)
 	if !free {
-		j.answer = busyResponse()
-		return j.answer
+		j.response = busyResponse()
+		return j.response
 	}
 	defer a.release(time.Now())
-	made := &answer{header: http.Header{}}
+	made := &bufferedResponse{header: http.Header{}}
 	make(made)
-	j.answer = made
+	j.response = made
 	return made
 }
 
-// join returns the job that has not started yet for a key, or creates one. It also reports whether the job is new, in
+// joinOrCreateJob returns the job that has not started yet for a key, or creates one. It also reports whether the job is new, in
 // which case the caller must run it.
-func (a *WorkerPool) join(key string) (j *job, mine bool) {
+func (a *WorkerPool) joinOrCreateJob(key string) (j *job, mine bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if j = a.next[key]; j != nil {
@@ -75,8 +75,8 @@ func (a *WorkerPool) join(key string) (j *job, mine bool) {
 	return j, true
 }
 
-// begin marks a job as begun: no more requests share it.
-func (a *WorkerPool) begin(key string, j *job) {
+// markStarted marks a job as begun: no more requests share it.
+func (a *WorkerPool) markStarted(key string, j *job) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if a.next[key] == j {
@@ -106,8 +106,8 @@ func (a *WorkerPool) release(began time.Time) {
 }
 
 // busyResponse returns a response that asks the client to retry later.
-func busyResponse() *answer {
-	a := &answer{header: http.Header{}}
+func busyResponse() *bufferedResponse {
+	a := &bufferedResponse{header: http.Header{}}
 	a.header.Set("Retry-After", "1")
 	http.Error(a, "too many concurrent requests; try again", http.StatusServiceUnavailable)
 	return a

@@ -7,33 +7,33 @@ import (
 	"time"
 )
 
-// answer is a fully buffered response, so that a slow reader holds only its connection and memory, never a worker. It
+// bufferedResponse is a fully buffered response, so that a slow reader holds only its connection and memory, never a worker. It
 // implements http.ResponseWriter.
-type answer struct {
+type bufferedResponse struct {
 	header http.Header
 	status int
 	body   []byte
 }
 
 // Header implements http.ResponseWriter.
-func (a *answer) Header() http.Header { return a.header }
+func (a *bufferedResponse) Header() http.Header { return a.header }
 
 // WriteHeader implements http.ResponseWriter.
-func (a *answer) WriteHeader(status int) {
+func (a *bufferedResponse) WriteHeader(status int) {
 	if a.status == 0 {
 		a.status = status
 	}
 }
 
 // Write implements http.ResponseWriter.
-func (a *answer) Write(b []byte) (int, error) {
+func (a *bufferedResponse) Write(b []byte) (int, error) {
 	a.WriteHeader(http.StatusOK)
 	a.body = append(a.body, b...)
 	return len(b), nil
 }
 
 // send writes the buffered response. It may be called concurrently for several clients.
-func (a *answer) send(w http.ResponseWriter) {
+func (a *bufferedResponse) send(w http.ResponseWriter) {
 	to := w.Header()
 	maps.Copy(to, a.header)
 	if to.Get("Content-Length") == "" {

@@ -36,11 +36,11 @@ type Server struct {
 	// HealthPaths are the URL paths of health checks, whose connections are accepted first. Set it before Listen.
 	HealthPaths []string
 
-	log     zerolog.Logger
-	idle    time.Duration // how long a connection may be idle
-	files   func() uint64 // how many files the process may have open; 0 if that is not known
-	conns   *connLimiter
-	servers []*http.Server
+	log          zerolog.Logger
+	idleTimeout  time.Duration // how long a connection may be idle
+	maxOpenFiles func() uint64 // how many files the process may have open; 0 if that is not known
+	conns        *connLimiter
+	servers      []*http.Server
 }
 
 // New returns a server that does not listen yet.
@@ -49,7 +49,7 @@ func New(log zerolog.Logger, idle time.Duration, files func() uint64) *Server {
 	if n := files(); n > 0 { // use at most 1/16 of the file descriptors, so that storage does not run out
 		conns = min(conns, max(n/16, 1))
 	}
-	return &Server{log: log, idle: idle, files: files, conns: newConnLimiter(int(conns), maxResponseBytes)}
+	return &Server{log: log, idleTimeout: idle, maxOpenFiles: files, conns: newConnLimiter(int(conns), maxResponseBytes)}
 }
 
 // Listen opens a port, and passes its requests to h. settings is nil for a port without TLS.
@@ -58,14 +58,14 @@ func (s *Server) Listen(at config.Binding, settings *TLS, h http.HandlerFunc) (n
 	if err != nil {
 		return nil, err
 	}
-	s.ServeListener(settings.over(ln), h)
+	s.ServeListener(settings.wrapListener(ln), h)
 	return ln.Addr(), nil
 }
 
 // ServeListener serves a listener's requests with h, in the background.
 func (s *Server) ServeListener(ln net.Listener, h http.HandlerFunc) {
 	server := &http.Server{Handler: s.logPanics(h), ReadHeaderTimeout: headerTimeout, ReadTimeout: IOTimeout, WriteTimeout: IOTimeout,
-		IdleTimeout: s.idle, MaxHeaderBytes: 16 << 10, ConnState: s.conns.onStateChange, ConnContext: s.conns.connContext,
+		IdleTimeout: s.idleTimeout, MaxHeaderBytes: 16 << 10, ConnState: s.conns.onStateChange, ConnContext: s.conns.connContext,
 		ErrorLog: stdlog.New(io.Discard, "", 0)} // discard client errors
 	s.servers = append(s.servers, server)
 	waiting := newAcceptQueue(ln, s.conns, s.maxWaiting(), s.HealthPaths)
@@ -121,7 +121,7 @@ func (s *Server) ServeInPool(w http.ResponseWriter, r *http.Request, maxBody int
 }
 
 // RunProtectedFromEviction runs a long handler, and protects its connection from eviction meanwhile.
-func (s *Server) RunProtectedFromEviction(r *http.Request, run func()) { s.conns.work(r, run) }
+func (s *Server) RunProtectedFromEviction(r *http.Request, run func()) { s.conns.runProtected(r, run) }
 
 // RunEvictable runs a handler that only writes a ready response. Its connection may be evicted if the client reads slowly.
 func (s *Server) RunEvictable(r *http.Request, run func()) { s.conns.send(r, 0, run) }
@@ -134,7 +134,7 @@ func (s *Server) RunEvictableWithBody(r *http.Request, bytes int, run func()) {
 // Record runs a handler for a request that has no HTTP connection, and returns its response. A panic is logged, and
 // answered with status 500.
 func (s *Server) Record(r *http.Request, h http.HandlerFunc) (status int, header http.Header, body []byte) {
-	a := &answer{header: http.Header{}}
+	a := &bufferedResponse{header: http.Header{}}
 	defer func() {
 		if recover() != nil { // logPanics has logged it
 			status, header, body = http.StatusInternalServerError, http.Header{}, nil

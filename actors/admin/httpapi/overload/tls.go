@@ -16,37 +16,37 @@ type TLS struct {
 	RejectPlaintext bool // the port does not accept HTTP without TLS
 }
 
-// over wraps a listener for these TLS settings. A nil TLS means plain HTTP.
-func (t *TLS) over(ln net.Listener) net.Listener {
+// wrapListener wraps a listener for these TLS settings. A nil TLS means plain HTTP.
+func (t *TLS) wrapListener(ln net.Listener) net.Listener {
 	switch {
 	case t == nil:
 		return ln
 	case t.RejectPlaintext:
 		return tls.NewListener(ln, t.Config)
 	}
-	return unify(ln, t.Config)
+	return listenTLSOrPlain(ln, t.Config)
 }
 
 // sniffingListener is a listener for clients with and without TLS. It returns a connection once the client has sent the first
 // byte, which shows whether it uses TLS.
 type sniffingListener struct {
 	net.Listener
-	tls    *tls.Config
-	silent *connLimiter // limits connections whose first byte has not arrived
-	ready  chan net.Conn
-	failed chan error
-	closed chan struct{}
-	once   sync.Once
+	tls           *tls.Config
+	silentLimiter *connLimiter // limits connections whose first byte has not arrived
+	ready         chan net.Conn
+	failed        chan error
+	closed        chan struct{}
+	once          sync.Once
 }
 
-func unify(ln net.Listener, with *tls.Config) *sniffingListener {
-	u := &sniffingListener{Listener: ln, tls: with, silent: newConnLimiter(maxConnections, 0), ready: make(chan net.Conn), failed: make(chan error), closed: make(chan struct{})}
+func listenTLSOrPlain(ln net.Listener, with *tls.Config) *sniffingListener {
+	u := &sniffingListener{Listener: ln, tls: with, silentLimiter: newConnLimiter(maxConnections, 0), ready: make(chan net.Conn), failed: make(chan error), closed: make(chan struct{})}
 	go u.run()
 	return u
 }
 
 func (u *sniffingListener) run() {
-	for u.silent.waitForSlot(u.closed) {
+	for u.silentLimiter.waitForSlot(u.closed) {
 		conn, err := u.Listener.Accept()
 		if err != nil {
 			select {
@@ -56,14 +56,14 @@ func (u *sniffingListener) run() {
 				return
 			}
 		}
-		u.silent.onStateChange(conn, http.StateNew)
-		go u.await(conn)
+		u.silentLimiter.onStateChange(conn, http.StateNew)
+		go u.sniffFirstByte(conn)
 	}
 }
 
-// await waits for a connection's first byte, wraps the connection in TLS if that byte starts a handshake, and hands it
+// sniffFirstByte waits for a connection's first byte, wraps the connection in TLS if that byte starts a handshake, and hands it
 // to Accept.
-func (u *sniffingListener) await(conn net.Conn) {
+func (u *sniffingListener) sniffFirstByte(conn net.Conn) {
 	var encrypted bool
 	err := conn.SetReadDeadline(time.Now().Add(headerTimeout))
 	if err == nil {
@@ -72,7 +72,7 @@ func (u *sniffingListener) await(conn net.Conn) {
 	if err == nil {
 		err = conn.SetReadDeadline(time.Time{})
 	}
-	u.silent.onStateChange(conn, http.StateClosed)
+	u.silentLimiter.onStateChange(conn, http.StateClosed)
 	if err != nil {
 		_ = conn.Close() // the client has disconnected, or is too slow
 		return

@@ -14,10 +14,10 @@ import (
 // A block starts with a 16-byte checksum over the rest: the compression method, the compressed size, the uncompressed
 // size, and the data. Integers are little-endian.
 const (
-	sumSize    = 16
-	headSize   = 9
-	methodLZ4  = 0x82
-	methodNone = 0x02
+	checksumSize = 16
+	headerSize   = 9
+	methodLZ4    = 0x82
+	methodNone   = 0x02
 )
 
 // MaxBlockSize is the largest accepted block, compressed or not. ClickHouse sends blocks of 1 MiB.
@@ -26,22 +26,22 @@ const MaxBlockSize = 1<<20 + 1<<16
 // AppendBlock appends data as one block.
 func AppendBlock(to, data []byte) []byte {
 	from := len(to)
-	room := sumSize + headSize + lz4.CompressBlockBound(len(data))
+	room := checksumSize + headerSize + lz4.CompressBlockBound(len(data))
 	to = append(to, make([]byte, room)...)
 	block := to[from:]
-	n, err := lz4.CompressBlock(data, block[sumSize+headSize:], nil)
+	n, err := lz4.CompressBlock(data, block[checksumSize+headerSize:], nil)
 	if err != nil {
 		panic(err) // unreachable: the buffer is sized for the worst case
 	}
-	n += headSize
-	block[sumSize] = methodLZ4
-	binary.LittleEndian.PutUint32(block[sumSize+1:], uint32(n))
-	binary.LittleEndian.PutUint32(block[sumSize+5:], uint32(len(data)))
-	putSum(block, block[sumSize:sumSize+n])
-	return to[:from+sumSize+n]
+	n += headerSize
+	block[checksumSize] = methodLZ4
+	binary.LittleEndian.PutUint32(block[checksumSize+1:], uint32(n))
+	binary.LittleEndian.PutUint32(block[checksumSize+5:], uint32(len(data)))
+	putChecksum(block, block[checksumSize:checksumSize+n])
+	return to[:from+checksumSize+n]
 }
 
-func putSum(to, data []byte) {
+func putChecksum(to, data []byte) {
 	sum := city.CH128(data)
 	binary.LittleEndian.PutUint64(to, sum.Low)
 	binary.LittleEndian.PutUint64(to[8:], sum.High)
@@ -52,48 +52,48 @@ var ErrCorrupt = errors.New("damaged compressed data")
 
 // Reader decompresses a stream.
 type Reader struct {
-	from io.Reader
-	left []byte // unread data of the current block
+	source io.Reader
+	unread []byte // unread data of the current block
 }
 
 // NewReader returns a Reader for a stream. It has no buffer between two blocks.
-func NewReader(from io.Reader) *Reader { return &Reader{from: from} }
+func NewReader(from io.Reader) *Reader { return &Reader{source: from} }
 
 // Read implements io.Reader.
 func (r *Reader) Read(p []byte) (int, error) {
-	for len(r.left) == 0 {
+	for len(r.unread) == 0 {
 		block, err := r.next()
 		if err != nil {
 			return 0, err
 		}
-		r.left = block
+		r.unread = block
 	}
-	n := copy(p, r.left)
-	if r.left = r.left[n:]; len(r.left) == 0 {
-		r.left = nil
+	n := copy(p, r.unread)
+	if r.unread = r.unread[n:]; len(r.unread) == 0 {
+		r.unread = nil
 	}
 	return n, nil
 }
 
 func (r *Reader) next() ([]byte, error) {
-	var head [sumSize + headSize]byte
-	if _, err := io.ReadFull(r.from, head[:]); err != nil {
+	var head [checksumSize + headerSize]byte
+	if _, err := io.ReadFull(r.source, head[:]); err != nil {
 		return nil, err
 	}
-	method := head[sumSize]
-	packed, size := binary.LittleEndian.Uint32(head[sumSize+1:]), binary.LittleEndian.Uint32(head[sumSize+5:])
-	if packed < headSize || packed > MaxBlockSize || size > MaxBlockSize || method != methodLZ4 && method != methodNone {
+	method := head[checksumSize]
+	packed, size := binary.LittleEndian.Uint32(head[checksumSize+1:]), binary.LittleEndian.Uint32(head[checksumSize+5:])
+	if packed < headerSize || packed > MaxBlockSize || size > MaxBlockSize || method != methodLZ4 && method != methodNone {
 		return nil, fmt.Errorf("%w: invalid block header (compression method %d, compressed size %d bytes, uncompressed size %d bytes)", ErrCorrupt, method, packed, size)
 	}
-	body, err := readGrowing(r.from, head[sumSize:], int(packed))
+	body, err := readGrowing(r.source, head[checksumSize:], int(packed))
 	if err != nil {
 		return nil, err
 	}
-	var sum [sumSize]byte
-	if putSum(sum[:], body); sum != [sumSize]byte(head[:sumSize]) {
+	var sum [checksumSize]byte
+	if putChecksum(sum[:], body); sum != [checksumSize]byte(head[:checksumSize]) {
 		return nil, fmt.Errorf("%w: a block has a wrong checksum", ErrCorrupt)
 	}
-	if body = body[headSize:]; method == methodNone {
+	if body = body[headerSize:]; method == methodNone {
 		return body, nil
 	}
 	data := make([]byte, size)

@@ -26,7 +26,7 @@ func TestStream_RoundTripsCompressedBlocks(t *testing.T) {
 			t.Errorf("%s: read %d of %d bytes, error %v", name, len(got), len(want), err)
 		}
 	}
-	for _, at := range []int{0, 5, sumSize, sumSize + 1, sumSize + 4, sumSize + 5, sumSize + 8, sumSize + headSize, 200} {
+	for _, at := range []int{0, 5, checksumSize, checksumSize + 1, checksumSize + 4, checksumSize + 5, checksumSize + 8, checksumSize + headerSize, 200} {
 		damaged := bytes.Clone(stream[:5000])
 		damaged[at] ^= 0xff
 		if _, err := io.ReadAll(NewReader(bytes.NewReader(damaged))); !errors.Is(err, ErrCorrupt) {

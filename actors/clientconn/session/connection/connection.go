@@ -62,31 +62,31 @@ type Limits struct {
 
 // Conn is the state machine of one client connection.
 type Conn struct {
-	id            watch.ConnID
-	state         State
-	limits        *Limits
-	authenticator Authenticator
-	identities    []wire.ID
-	request       *wire.ConnectRequest // the connect request; nil once it has been answered
-	timeout       time.Duration
-	session       wire.SessionID
-	generation    schema.SessionGeneration
-	touched       time.Time    // when the leader was last told that the client is alive
-	forwarded     uint64       // number of requests sent to the leader
-	pending       []any        // syncs, or one dry run, that are at the leader and block later requests
-	queue         []Frame      // requests that wait for pending ones, for the session, or for a leader
-	authResult    *AuthResult  // the result of the authentication at the head of the queue, while its reply is delayed
-	leaderLosses  int          // number of times that a leader was lost
-	paused        bool         // writes wait for the next leader: see PauseWrites
-	readOnly      bool         // the connection was opened in read-only mode, so its session is local
-	local         bool         // no other server knows the session
-	forKeeper     bool         // the client has asked for the features of ClickHouse Keeper, and may use its operations
-	keeperFlag    bool         // when the client connected, the cluster version allowed schema.FlagKeeperClient on forwarded writes
-	end           *CloseReason // why the connection ends, in the state Ending
+	id             watch.ConnID
+	state          State
+	limits         *Limits
+	authenticator  Authenticator
+	identities     []wire.ID
+	connectRequest *wire.ConnectRequest // the connect request; nil once it has been answered
+	timeout        time.Duration
+	session        wire.SessionID
+	generation     schema.SessionGeneration
+	lastTouchAt    time.Time    // when the leader was last told that the client is alive
+	forwarded      uint64       // number of requests sent to the leader
+	pending        []any        // syncs, or one dry run, that are at the leader and block later requests
+	queue          []Frame      // requests that wait for pending ones, for the session, or for a leader
+	authResult     *AuthResult  // the result of the authentication at the head of the queue, while its reply is delayed
+	leaderLosses   int          // number of times that a leader was lost
+	writesPaused   bool         // writes wait for the next leader: see PauseWrites
+	readOnly       bool         // the connection was opened in read-only mode, so its session is local
+	isLocalSession bool         // no other server knows the session
+	isKeeperClient bool         // the client has asked for the features of ClickHouse Keeper, and may use its operations
+	keeperFlag     bool         // when the client connected, the cluster version allowed schema.FlagKeeperClient on forwarded writes
+	endReason      *CloseReason // why the connection ends, in the state Ending
 
-	leader   sessions.LeaderInfo
-	retained *retainedWrites // nil if there are none
-	counting int             // number of CountAnswered that the tree has not answered
+	leader               sessions.LeaderInfo
+	retained             *retainedWrites // nil if there are none
+	pendingCountRequests int             // number of CountAnswered that the tree has not answered
 }
 
 // New returns a connection with its initial identities: its address and any client certificate.
@@ -107,14 +107,14 @@ func (c *Conn) IsServing() bool { return c.state == Serving }
 func (c *Conn) Session() wire.SessionID { return c.session }
 
 // UsesKeeperProtocol reports whether the client uses the protocol of ClickHouse Keeper.
-func (c *Conn) UsesKeeperProtocol() bool { return c.forKeeper }
+func (c *Conn) UsesKeeperProtocol() bool { return c.isKeeperClient }
 
 // Timeout returns the session's timeout.
 func (c *Conn) Timeout() time.Duration { return c.timeout }
 
 // LastSessionTouch returns when the leader was last told that the client is alive. Initially it is the time of the connect
 // request.
-func (c *Conn) LastSessionTouch() time.Time { return c.touched }
+func (c *Conn) LastSessionTouch() time.Time { return c.lastTouchAt }
 
 // HasForwardedRequests reports whether any request has been sent to the leader.
 func (c *Conn) HasForwardedRequests() bool { return c.forwarded > 0 }
@@ -125,14 +125,14 @@ func (c *Conn) Connect(q *wire.ConnectRequest, has ServiceLevel, now time.Time, 
 	switch {
 	case has != ServeAll && q.Dialect != (wire.Dialect{}): // an explicit refusal makes a ClickHouse client try another server at once
 		do = append(do, &wire.ConnectResponse{Protocol: wire.ProtocolRefused, Password: make([]byte, wire.PasswordSize)})
-		return c.finish(because(NotServing), do)
+		return c.closeAfterFlush(closeWithReason(NotServing), do)
 	case has == ServeNothing:
-		return c.stop(because(NotServing), do)
+		return c.stop(closeWithReason(NotServing), do)
 	case has == ServeReadOnly && !q.ReadOnly:
-		return c.stop(because(ReadOnlyNotAccepted), do)
+		return c.stop(closeWithReason(ReadOnlyNotAccepted), do)
 	}
 	c.readOnly = has == ServeReadOnly
-	c.request, c.state, c.touched = q, VerifyingSession, now
+	c.connectRequest, c.state, c.lastTouchAt = q, VerifyingSession, now
 	asked := time.Duration(q.Timeout) * time.Millisecond
 	c.timeout = min(max(asked, c.limits.MinSessionTimeout), c.limits.MaxSessionTimeout)
 	ask := c.validationRequest()
@@ -141,7 +141,7 @@ func (c *Conn) Connect(q *wire.ConnectRequest, has ServiceLevel, now time.Time, 
 
 // validationRequest builds the request to the tree to validate the client's session.
 func (c *Conn) validationRequest() responder.Connect {
-	return responder.Connect{Conn: c.id, Session: c.request.Session, Password: c.request.Password, LastZxidSeen: c.request.LastZxidSeen}
+	return responder.Connect{Conn: c.id, Session: c.connectRequest.Session, Password: c.connectRequest.Password, LastZxidSeen: c.connectRequest.LastZxidSeen}
 }
 
 // OnSessionVerified handles the tree's verdict on the connect request. This server may lag behind the client's previous one, so
@@ -156,47 +156,47 @@ func (c *Conn) OnSessionVerified(v *responder.ConnectResult, do []Effect) []Effe
 	case c.readOnly:
 		return c.onVerifiedReadOnly(v, do)
 	case v.ConnectVerdict == responder.Accepted:
-		return c.admit(false, do)
+		return c.requestSession(false, do)
 	case c.state == VerifyingSession && v.ConnectVerdict == responder.SessionNotFound && c.limits.LocalSessions:
-		return c.admit(true, do)
+		return c.requestSession(true, do)
 	case c.state == VerifyingSession:
-		return c.recheck(ReverifyingAfterSync, do)
+		return c.revalidate(ReverifyingAfterSync, do)
 	case c.state == RecheckingExpiry && v.ConnectVerdict == responder.SessionNotFound && c.limits.LocalSessions:
-		return c.reclaim(do)
+		return c.resumeLocalSession(do)
 	case v.ConnectVerdict == responder.ClientAhead:
-		return c.stop(because(ClientSeenLaterZxid, "zxid", c.request.LastZxidSeen.String(), "last_zxid", v.AppliedZxid.String()), do)
+		return c.stop(closeWithReason(ClientSeenLaterZxid, "zxid", c.connectRequest.LastZxidSeen.String(), "last_zxid", v.AppliedZxid.String()), do)
 	case v.ConnectVerdict == responder.WrongPassword:
-		return c.refuse(WrongPassword, do)
+		return c.replySessionExpired(WrongPassword, do)
 	}
-	return c.refuse(SessionExpired, do) // this includes sessions that the ensemble has lost along with its data
+	return c.replySessionExpired(SessionExpired, do) // this includes sessions that the ensemble has lost along with its data
 }
 
-// recheck sends a sync through the leader, after which the tree actor validates the client's session again.
-func (c *Conn) recheck(as State, do []Effect) []Effect {
+// revalidate sends a sync through the leader, after which the tree actor validates the client's session again.
+func (c *Conn) revalidate(as State, do []Effect) []Effect {
 	c.state = as
 	return append(do, &responder.Revalidate{Connect: c.validationRequest()})
 }
 
-// admit asks the leader to attach the connection to its session, or to create one. For a local session, which only this
+// requestSession asks the leader to attach the connection to its session, or to create one. For a local session, which only this
 // server knows, the request carries the password, because the tree actor could not check it.
-func (c *Conn) admit(local bool, do []Effect) []Effect {
+func (c *Conn) requestSession(local bool, do []Effect) []Effect {
 	if c.state == RecheckingExpiry {
 		c.state = RetryingOpenSession
 	} else {
 		c.state = OpeningSession
 	}
-	q := &sessions.Admit{Conn: uint64(c.id), Session: c.request.Session,
+	q := &sessions.Admit{Conn: uint64(c.id), Session: c.connectRequest.Session,
 		TimeoutMillis: int32(c.timeout / time.Millisecond), Auth: c.identities}
 	if local {
-		q.Password, q.PasswordUnverified = c.request.Password, c.request.Session != 0
+		q.Password, q.PasswordUnverified = c.connectRequest.Password, c.connectRequest.Session != 0
 	}
 	return append(do, q)
 }
 
-// reclaim tries to resume a session as a local one. Its upgrade to a global session was in flight when the leader was
+// resumeLocalSession tries to resume a session as a local one. Its upgrade to a global session was in flight when the leader was
 // lost, and a sync has shown that the upgrade was not committed.
-func (c *Conn) reclaim(do []Effect) []Effect {
-	do = c.admit(true, do)
+func (c *Conn) resumeLocalSession(do []Effect) []Effect {
+	do = c.requestSession(true, do)
 	do[len(do)-1].(*sessions.Admit).NotFoundAfterSync = true
 	c.state = ReclaimingLocalSession
 	return do
@@ -207,19 +207,19 @@ func (c *Conn) reclaim(do []Effect) []Effect {
 func (c *Conn) OnSessionRefused(do []Effect) []Effect {
 	switch {
 	case c.readOnly && c.state == OpeningSession, c.state == ReclaimingLocalSession:
-		return c.refuse(SessionExpired, do)
+		return c.replySessionExpired(SessionExpired, do)
 	case c.state == OpeningSession:
-		return c.recheck(RecheckingExpiry, do)
+		return c.revalidate(RecheckingExpiry, do)
 	case c.state == RetryingOpenSession: // the session is being expired, and a retry will not help under this leader
-		return c.stop(because(SessionExpired, "session", c.request.Session.String()), do)
+		return c.stop(closeWithReason(SessionExpired, "session", c.connectRequest.Session.String()), do)
 	}
 	return do
 }
 
-// refuse tells the client that its session has expired.
-func (c *Conn) refuse(why Reason, do []Effect) []Effect {
-	do = append(do, &wire.ConnectResponse{Protocol: c.protocol(), Password: make([]byte, wire.PasswordSize), ReadOnly: c.readOnly, HasReadOnly: c.request.HasReadOnly})
-	return c.finish(because(why, "session", c.request.Session.String()), do)
+// replySessionExpired tells the client that its session has expired.
+func (c *Conn) replySessionExpired(why Reason, do []Effect) []Effect {
+	do = append(do, &wire.ConnectResponse{Protocol: c.protocol(), Password: make([]byte, wire.PasswordSize), ReadOnly: c.readOnly, HasReadOnly: c.connectRequest.HasReadOnly})
+	return c.closeAfterFlush(closeWithReason(why, "session", c.connectRequest.Session.String()), do)
 }
 
 // AttachSession attaches the client to its session.
@@ -227,20 +227,20 @@ func (c *Conn) AttachSession(m *responder.Attached, do []Effect) []Effect {
 	if c.state != OpeningSession && c.state != RetryingOpenSession && c.state != ReclaimingLocalSession {
 		return do
 	}
-	c.state, c.session, c.generation, c.local = Serving, m.Session, m.Generation, m.IsLocalSession
+	c.state, c.session, c.generation, c.isLocalSession = Serving, m.Session, m.Generation, m.IsLocalSession
 	c.keeperFlag = m.ClusterVersion >= schema.ClusterVersionKeeperOps
 	do = append(do, &wire.ConnectResponse{Protocol: c.protocol(), Timeout: int32(c.timeout / time.Millisecond), Session: m.Session,
-		Password: m.Password, ReadOnly: c.readOnly, HasReadOnly: c.request.HasReadOnly})
-	c.request = nil // release the connect request, to save memory on idle connections
+		Password: m.Password, ReadOnly: c.readOnly, HasReadOnly: c.connectRequest.HasReadOnly})
+	c.connectRequest = nil // release the connect request, to save memory on idle connections
 	return c.routeQueued(do)
 }
 
 // protocol returns the protocol version of the connection.
 func (c *Conn) protocol() int32 {
-	if c.request.Dialect == (wire.Dialect{}) {
+	if c.connectRequest.Dialect == (wire.Dialect{}) {
 		return 0
 	}
-	return c.request.Protocol
+	return c.connectRequest.Protocol
 }
 
 // OnSessionEnded handles the tree's message that the session has ended, or has moved to another connection.
@@ -249,19 +249,19 @@ func (c *Conn) OnSessionEnded(m *responder.Ended, do []Effect) []Effect {
 	case c.state == Ended:
 		return do
 	case c.state == Ending: // the client has closed its session, or has sent something that ends the connection
-		return c.finish(c.end, do)
+		return c.closeAfterFlush(c.endReason, do)
 	case m.Expired:
-		return c.refuse(SessionExpired, do)
+		return c.replySessionExpired(SessionExpired, do)
 	}
-	return c.finish(because(Reason("connection closed: "+m.Reason), "timeout", c.timeout.String()), do)
+	return c.closeAfterFlush(closeWithReason(Reason("connection closed: "+m.Reason), "timeout", c.timeout.String()), do)
 }
 
 // KeepAlive records that the client is alive, and touches its session at the leader when that is due.
 func (c *Conn) KeepAlive(now time.Time, do []Effect) []Effect {
-	if c.state != Serving || now.Sub(c.touched) < sessions.TouchInterval(c.timeout) {
+	if c.state != Serving || now.Sub(c.lastTouchAt) < sessions.TouchInterval(c.timeout) {
 		return do
 	}
-	c.touched = now
+	c.lastTouchAt = now
 	return append(do, &sessions.Touch{Session: c.session})
 }
 
@@ -282,11 +282,11 @@ func (c *Conn) OnClientClosed(do []Effect) []Effect {
 		c.state = ClientClosed
 		return do
 	}
-	return c.stop(c.end, do) // the close reason is nil unless an earlier request had already ended the connection
+	return c.stop(c.endReason, do) // the close reason is nil unless an earlier request had already ended the connection
 }
 
-// finish closes the connection once all output has been sent.
-func (c *Conn) finish(why *CloseReason, do []Effect) []Effect {
+// closeAfterFlush closes the connection once all output has been sent.
+func (c *Conn) closeAfterFlush(why *CloseReason, do []Effect) []Effect {
 	c.state, c.queue = Ended, nil
 	return append(do, FlushAndClose{why})
 }

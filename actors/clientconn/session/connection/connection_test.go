@@ -27,13 +27,13 @@ type password struct{}
 func (password) Authenticate(q wire.Request) AuthResult {
 	switch auth := string(q.(*wire.Auth).Auth); auth {
 	case "wrong":
-		return AuthResult{Reply: &responder.PrecomputedReply{Err: wire.AuthFailed}, CloseReason: because("closed: wrong password")}
+		return AuthResult{Reply: &responder.PrecomputedReply{Err: wire.AuthFailed}, CloseReason: closeWithReason("closed: wrong password")}
 	case "slow":
-		return AuthResult{Reply: &responder.PrecomputedReply{Err: wire.AuthFailed}, CloseReason: because("closed: slow"), Delay: time.Second}
+		return AuthResult{Reply: &responder.PrecomputedReply{Err: wire.AuthFailed}, CloseReason: closeWithReason("closed: slow"), Delay: time.Second}
 	case "slow, and may stay":
 		return AuthResult{Reply: &responder.PrecomputedReply{}, Delay: time.Second}
 	case "stranger":
-		return AuthResult{CloseReason: because("closed: stranger")}
+		return AuthResult{CloseReason: closeWithReason("closed: stranger")}
 	default:
 		return AuthResult{IDs: []wire.ID{{Scheme: "digest", ID: auth}}, Reply: &responder.PrecomputedReply{}}
 	}

@@ -75,7 +75,7 @@ const (
 	NoLeader                    Reason = "connection closed: no leader was elected in time"
 )
 
-func because(r Reason, fields ...any) *CloseReason { return &CloseReason{r, fields} }
+func closeWithReason(r Reason, fields ...any) *CloseReason { return &CloseReason{r, fields} }
 
 // Authenticator authenticates clients.
 type Authenticator interface {

@@ -8,25 +8,25 @@ import (
 
 // PauseWrites holds new writes, and the requests behind them, for the next leader, because the current one is about to
 // step down. LeaderLost must follow: it ends the pause, and bounds the wait.
-func (c *Conn) PauseWrites() { c.paused = true }
+func (c *Conn) PauseWrites() { c.writesPaused = true }
 
 // LeaderLost makes the client's requests wait for the next leader, for a limited time, since another server may have
 // one. A client with an unanswered write is disconnected, because the write's outcome is unknown, unless the write is
 // retained (resubmit.go). Syncs and dry runs change nothing, and are sent again.
 func (c *Conn) LeaderLost(do []Effect) []Effect {
-	c.paused = false
+	c.writesPaused = false
 	if c.readOnly && c.state < Ending {
-		return c.stop(because(NotServing), do)
+		return c.stop(closeWithReason(NotServing), do)
 	}
 	switch c.state {
 	case Connecting, Ended:
 		return do
 	case VerifyingSession, ReverifyingAfterSync, OpeningSession, RecheckingExpiry, RetryingOpenSession, ReclaimingLocalSession:
-		return c.stop(because(LostLeader), do)
+		return c.stop(closeWithReason(LostLeader), do)
 	case ClientClosed:
 		return c.stop(nil, do)
 	case Ending:
-		return c.finish(because(LostLeader), do)
+		return c.closeAfterFlush(closeWithReason(LostLeader), do)
 	}
 	c.state = LeaderLost
 	c.leaderLosses++
@@ -34,7 +34,7 @@ func (c *Conn) LeaderLost(do []Effect) []Effect {
 }
 
 func (c *Conn) countAnswered(do []Effect) []Effect {
-	c.counting++
+	c.pendingCountRequests++
 	return append(do, CountAnswered{})
 }
 
@@ -53,13 +53,13 @@ func (c *Conn) leaderWait() time.Duration {
 // OnAnsweredRequestCount is called after a leader loss, with the number of forwarded requests that were answered. If a write
 // is still unanswered, the connection is closed, unless the write can be resubmitted. Only the latest count matters.
 func (c *Conn) OnAnsweredRequestCount(answered uint64, do []Effect) []Effect {
-	if c.counting--; c.counting > 0 || c.state != LeaderLost && c.state != Resuming {
+	if c.pendingCountRequests--; c.pendingCountRequests > 0 || c.state != LeaderLost && c.state != Resuming {
 		return do
 	}
 	writes := int(c.forwarded-answered) - len(c.pending) // unanswered
 	switch {
-	case writes > 0 && !c.retains(writes):
-		return c.stop(because(WriteOutcomeUnknown), do)
+	case writes > 0 && !c.areWritesRetained(writes):
+		return c.stop(closeWithReason(WriteOutcomeUnknown), do)
 	case c.state == LeaderLost:
 		c.state = AwaitingLeader
 		return do
@@ -67,7 +67,7 @@ func (c *Conn) OnAnsweredRequestCount(answered uint64, do []Effect) []Effect {
 		c.retained = nil
 		return c.resume(do)
 	case c.retained.leader == c.leader.ID:
-		return c.stop(because(WriteOutcomeUnknown), do)
+		return c.stop(closeWithReason(WriteOutcomeUnknown), do)
 	}
 	return c.resume(c.resubmit(writes, do))
 }
@@ -76,7 +76,7 @@ func (c *Conn) OnAnsweredRequestCount(answered uint64, do []Effect) []Effect {
 func (c *Conn) LeaderFound(do []Effect) []Effect {
 	switch {
 	case c.readOnly && c.state < Ending:
-		return c.finish(because(ReadOnlyModeEnded), do)
+		return c.closeAfterFlush(closeWithReason(ReadOnlyModeEnded), do)
 	case c.state != LeaderLost && c.state != AwaitingLeader:
 	case c.retained != nil: // the new leader may have committed some of these writes
 		c.state = Resuming
@@ -101,7 +101,7 @@ func (c *Conn) resume(do []Effect) []Effect {
 // LeaderWaitElapsed handles the end of a WaitForLeader. If a new leader is already known, the client stays connected.
 func (c *Conn) LeaderWaitElapsed(number int, do []Effect) []Effect {
 	if (c.state == LeaderLost || c.state == AwaitingLeader) && number == c.leaderLosses {
-		return c.stop(because(NoLeader), do)
+		return c.stop(closeWithReason(NoLeader), do)
 	}
 	return do
 }
@@ -120,7 +120,7 @@ func (c *Conn) OnSyncsAnswered(syncs int, do []Effect) []Effect {
 // DryRunPassed proposes a large write whose dry run has shown that it changes the tree.
 func (c *Conn) DryRunPassed(do []Effect) []Effect {
 	switch {
-	case c.state == Serving && !c.paused, c.state == ClientClosed:
+	case c.state == Serving && !c.writesPaused, c.state == ClientClosed:
 		var b batch
 		c.propose(c.pending[0].(*responder.DryRun).Record, &b)
 		c.pending = nil

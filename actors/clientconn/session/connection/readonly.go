@@ -7,11 +7,11 @@ import "troupe/actors/data/tree/responder"
 func (c *Conn) onVerifiedReadOnly(v *responder.ConnectResult, do []Effect) []Effect {
 	switch {
 	case v.ConnectVerdict == responder.ClientAhead || v.ConnectVerdict == responder.ClientAheadNoSession:
-		return c.stop(because(ClientSeenLaterZxid, "zxid", c.request.LastZxidSeen.String(), "last_zxid", v.AppliedZxid.String()), do)
-	case c.request.Session != 0 && v.ConnectVerdict != responder.SessionNotFound:
-		return c.stop(because(GlobalSessionInReadOnlyMode, "session", c.request.Session.String()), do)
+		return c.stop(closeWithReason(ClientSeenLaterZxid, "zxid", c.connectRequest.LastZxidSeen.String(), "last_zxid", v.AppliedZxid.String()), do)
+	case c.connectRequest.Session != 0 && v.ConnectVerdict != responder.SessionNotFound:
+		return c.stop(closeWithReason(GlobalSessionInReadOnlyMode, "session", c.connectRequest.Session.String()), do)
 	}
-	return c.admit(true, do)
+	return c.requestSession(true, do)
 }
 
 // OnRedirectToOtherServer disconnects a client of a read-only server whose session may have become global.
@@ -19,7 +19,7 @@ func (c *Conn) OnRedirectToOtherServer(do []Effect) []Effect {
 	if c.state != OpeningSession {
 		return do
 	}
-	return c.stop(because(GlobalSessionInReadOnlyMode, "session", c.request.Session.String()), do)
+	return c.stop(closeWithReason(GlobalSessionInReadOnlyMode, "session", c.connectRequest.Session.String()), do)
 }
 
 // closeLocal closes a session that only this server knows.

@@ -15,15 +15,15 @@ import (
 
 // Frame is one request. If it is malformed, only its header is decoded.
 type Frame struct {
-	Xid             wire.Xid
-	Op              wire.OpCode
-	NeedsDryRun     bool // a large write gets a dry run before it is proposed
-	OverMemoryLimit bool // the write would create an ephemeral, and the client is leaking them
-	Body            []byte
-	Request         wire.Request      // nil if the request is malformed
-	Err             error             // why it is malformed
-	Trace           *wire.TraceParent // the client's trace context; nil if it sent none
-	synced          bool              // a read barrier was sent after the request arrived
+	Xid              wire.Xid
+	Op               wire.OpCode
+	NeedsDryRun      bool // a large write gets a dry run before it is proposed
+	OverMemoryLimit  bool // the write would create an ephemeral, and the client is leaking them
+	Body             []byte
+	Request          wire.Request      // nil if the request is malformed
+	Err              error             // why it is malformed
+	Trace            *wire.TraceParent // the client's trace context; nil if it sent none
+	coveredByBarrier bool              // a read barrier was sent after the request arrived
 }
 
 // maxPreallocatedReads caps the capacity that is preallocated for a batch's reads, since only a small part of a long queue may
@@ -33,15 +33,15 @@ const maxPreallocatedReads = 64
 // batch collects the effects of requests that arrived together. Reads can be sent first, because each carries the
 // number of writes that precede it.
 type batch struct {
-	items  []responder.QueuedRequest // requests for the tree
-	writes []schema.Record           // writes for the leader
-	syncs  []any                     // syncs or a dry run for the leader
+	treeRequests []responder.QueuedRequest // requests for the tree
+	writes       []schema.Record           // writes for the leader
+	syncs        []any                     // syncs or a dry run for the leader
 }
 
 // send appends the batch's effects to do, and resets the batch.
 func (b *batch) send(c *Conn, do []Effect) []Effect {
-	if len(b.items) > 0 {
-		do = append(do, &responder.Requests{Conn: c.id, Auth: c.identities, Items: b.items})
+	if len(b.treeRequests) > 0 {
+		do = append(do, &responder.Requests{Conn: c.id, Auth: c.identities, Items: b.treeRequests})
 	}
 	if len(b.writes) > 0 {
 		do = append(do, &sessions.Submit{Requests: b.writes})
@@ -85,7 +85,7 @@ func (c *Conn) routeQueued(do []Effect) []Effect {
 func (c *Conn) advance(all []Frame, do []Effect) []Effect {
 	var b batch
 	if len(all) > 1 && !all[0].Op.IsWrite() { // preallocate: a batch that starts with a read probably has only reads
-		b.items = make([]responder.QueuedRequest, 0, min(len(all), maxPreallocatedReads))
+		b.treeRequests = make([]responder.QueuedRequest, 0, min(len(all), maxPreallocatedReads))
 	}
 	for i := range all {
 		if c.mustWait(&all[i]) {
@@ -93,7 +93,7 @@ func (c *Conn) advance(all []Frame, do []Effect) []Effect {
 			break
 		}
 		if c.needsBarrier(&all[i]) {
-			c.barrier(all[i:], &b)
+			c.startReadBarrier(all[i:], &b)
 			break
 		}
 		if wait := c.authenticate(&all[i]); wait > 0 {
@@ -116,7 +116,7 @@ func (c *Conn) mustWait(f *Frame) bool {
 	if c.authResult != nil && c.authResult.Delay > 0 {
 		return true
 	}
-	if c.paused && (f.Op.IsWrite() || f.Op == wire.OpCloseSession) {
+	if c.writesPaused && (f.Op.IsWrite() || f.Op == wire.OpCloseSession) {
 		return true
 	}
 	return len(c.pending) > 0 && (f.Op != wire.OpSync || c.inDryRun())
@@ -135,14 +135,14 @@ func (c *Conn) inDryRun() bool {
 func (c *Conn) route(f *Frame, b *batch, do []Effect) []Effect {
 	switch {
 	case f.Op == wire.OpAuth || f.Op == wire.OpSasl:
-		return c.identify(f, b, do)
+		return c.applyAuthResult(f, b, do)
 	case len(c.limits.RequiredAuthSchemes) > 0 && !c.authenticated():
-		c.replyAndClose(f, b, &responder.PrecomputedReply{Err: wire.SessionClosedSasl}, because(AuthRequired, "by", strings.Join(c.limits.RequiredAuthSchemes, ", ")))
-	case f.Op.Access() == wire.AccessRefused, f.Op.OfKeeper() && !c.forKeeper:
-		c.replyAndClose(f, b, &responder.PrecomputedReply{Zxid: ^wire.Zxid(0), Err: wire.Unimplemented}, because(UnknownOperation, "operation", int(f.Op)))
+		c.replyAndClose(f, b, &responder.PrecomputedReply{Err: wire.SessionClosedSasl}, closeWithReason(AuthRequired, "by", strings.Join(c.limits.RequiredAuthSchemes, ", ")))
+	case f.Op.Access() == wire.AccessRefused, f.Op.OfKeeper() && !c.isKeeperClient:
+		c.replyAndClose(f, b, &responder.PrecomputedReply{Zxid: ^wire.Zxid(0), Err: wire.Unimplemented}, closeWithReason(UnknownOperation, "operation", int(f.Op)))
 	case f.Op.Access() == wire.AccessDisconnect:
-		return c.stop(because(UnknownOperation, "operation", int(f.Op)), b.send(c, do))
-	case f.Op == wire.OpCloseSession && c.local:
+		return c.stop(closeWithReason(UnknownOperation, "operation", int(f.Op)), b.send(c, do))
+	case f.Op == wire.OpCloseSession && c.isLocalSession:
 		c.closeLocal(f, b)
 	case c.readOnly && (f.Op == wire.OpSync || f.Op.IsWrite()): // syncs and writes need a leader
 		c.replyPreset(f, b, &responder.PrecomputedReply{Zxid: responder.UseLastAppliedZxid, Err: wire.NotReadOnly})
@@ -156,14 +156,14 @@ func (c *Conn) route(f *Frame, b *batch, do []Effect) []Effect {
 	case f.Op.IsWrite():
 		c.write(f, b)
 	case f.Op == wire.OpSync:
-		c.await(&responder.Sync{Conn: c.id, Xid: f.Xid, Path: f.Request.(*wire.Sync).Path}, b)
+		c.awaitLeader(&responder.Sync{Conn: c.id, Xid: f.Xid, Path: f.Request.(*wire.Sync).Path}, b)
 	case f.Op == wire.OpPing:
-		b.items = append(b.items, responder.QueuedRequest{Xid: wire.XidPing, PrecedingWrites: c.forwarded, Request: f.Request})
+		b.treeRequests = append(b.treeRequests, responder.QueuedRequest{Xid: wire.XidPing, PrecedingWrites: c.forwarded, Request: f.Request})
 	default:
 		if q, ok := f.Request.(*wire.GetData); ok && q.Path == znode.KeeperFeatureFlagsPath {
-			c.forKeeper = true
+			c.isKeeperClient = true
 		}
-		b.items = append(b.items, responder.QueuedRequest{Xid: f.Xid, PrecedingWrites: c.forwarded, Request: f.Request})
+		b.treeRequests = append(b.treeRequests, responder.QueuedRequest{Xid: f.Xid, PrecedingWrites: c.forwarded, Request: f.Request})
 	}
 	return do
 }
@@ -175,23 +175,23 @@ func spendsZxid(f *Frame) bool {
 
 // replyPreset answers a request with a preset reply. It still passes through the tree, to keep its place in the reply order.
 func (c *Conn) replyPreset(f *Frame, b *batch, r *responder.PrecomputedReply) {
-	b.items = append(b.items, responder.QueuedRequest{Xid: f.Xid, PrecedingWrites: c.forwarded, Precomputed: r})
+	b.treeRequests = append(b.treeRequests, responder.QueuedRequest{Xid: f.Xid, PrecedingWrites: c.forwarded, Precomputed: r})
 }
 
 // replyAndClose answers a request, and then closes the connection.
 func (c *Conn) replyAndClose(f *Frame, b *batch, r *responder.PrecomputedReply, why *CloseReason) {
 	r.Close = true
 	c.replyPreset(f, b, r)
-	c.state, c.end = Ending, why
+	c.state, c.endReason = Ending, why
 }
 
 // newRecord returns the log record for a write. The leader assigns its zxid.
 func (c *Conn) newRecord(f *Frame) schema.Record {
 	flags := schema.RecordFlags(0)
-	if c.local {
+	if c.isLocalSession {
 		flags = schema.FlagLocalSession
 	}
-	if c.forKeeper && c.keeperFlag {
+	if c.isKeeperClient && c.keeperFlag {
 		flags |= schema.FlagKeeperClient
 	}
 	return schema.Record{Op: f.Op, Session: c.session, SessionGeneration: c.generation, Cxid: f.Xid, Flags: flags,
@@ -202,12 +202,12 @@ func (c *Conn) newRecord(f *Frame) schema.Record {
 // upgrades the session, and gets no dry run.
 func (c *Conn) write(f *Frame, b *batch) {
 	switch {
-	case c.local && c.limits.UpgradeSessions && wire.CreatesEphemeral(f.Request):
-		c.local = false
+	case c.isLocalSession && c.limits.UpgradeSessions && wire.CreatesEphemeral(f.Request):
+		c.isLocalSession = false
 		c.propose(c.newRecord(f), b)
 		c.retained = nil // the next role would not repeat the upgrade
 	case f.NeedsDryRun:
-		c.await(&responder.DryRun{Conn: c.id, Record: c.newRecord(f)}, b)
+		c.awaitLeader(&responder.DryRun{Conn: c.id, Record: c.newRecord(f)}, b)
 	default:
 		c.propose(c.newRecord(f), b)
 	}
@@ -220,8 +220,8 @@ func (c *Conn) propose(r schema.Record, b *batch) {
 	b.writes = append(b.writes, r)
 }
 
-// await adds a sync or a dry run for the leader to the batch. Later requests wait for it.
-func (c *Conn) await(y any, b *batch) {
+// awaitLeader adds a sync or a dry run for the leader to the batch. Later requests wait for it.
+func (c *Conn) awaitLeader(y any, b *batch) {
 	c.forwarded++
 	b.syncs, c.pending = append(b.syncs, y), append(c.pending, y)
 }
@@ -254,11 +254,11 @@ func (c *Conn) authenticated() bool {
 	return slices.ContainsFunc(c.identities, func(id wire.ID) bool { return slices.Contains(c.limits.RequiredAuthSchemes, id.Scheme) })
 }
 
-// identify answers an authentication request, and adds the new identities. Earlier requests keep the identities that
+// applyAuthResult answers an authentication request, and adds the new identities. Earlier requests keep the identities that
 // the client had before.
-func (c *Conn) identify(f *Frame, b *batch, do []Effect) []Effect {
+func (c *Conn) applyAuthResult(f *Frame, b *batch, do []Effect) []Effect {
 	if f.Err != nil {
-		return c.stop(because(BadRequest, "error", f.Err.Error()), b.send(c, do))
+		return c.stop(closeWithReason(BadRequest, "error", f.Err.Error()), b.send(c, do))
 	}
 	p := *c.authResult
 	c.authResult = nil
@@ -267,7 +267,7 @@ func (c *Conn) identify(f *Frame, b *batch, do []Effect) []Effect {
 	}
 	all := c.withIdentities(p.IDs)
 	if n := size(all); n > maxIdentities {
-		p = AuthResult{Reply: &responder.PrecomputedReply{Err: wire.AuthFailed}, CloseReason: because(TooManyIdentities, "bytes", n, "limit", maxIdentities)}
+		p = AuthResult{Reply: &responder.PrecomputedReply{Err: wire.AuthFailed}, CloseReason: closeWithReason(TooManyIdentities, "bytes", n, "limit", maxIdentities)}
 	}
 	if p.CloseReason != nil {
 		c.replyAndClose(f, b, p.Reply, p.CloseReason)

@@ -58,8 +58,10 @@ func (c *Conn) OnReplies(replies []wire.Reply) {
 	}
 }
 
-// retains reports whether the last n writes are retained.
-func (c *Conn) retains(n int) bool { return c.retained != nil && len(c.retained.records) >= n }
+// areWritesRetained reports whether the last n writes are retained.
+func (c *Conn) areWritesRetained(n int) bool {
+	return c.retained != nil && len(c.retained.records) >= n
+}
 
 // resubmit sends the last n writes, which the lost leader has not committed, to the new leader.
 func (c *Conn) resubmit(n int, do []Effect) []Effect {

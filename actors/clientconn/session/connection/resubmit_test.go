@@ -99,7 +99,7 @@ func TestResubmit_DisconnectsIfAReusedXidReleasedAWrite(t *testing.T) {
 
 func TestResubmit_DisconnectsDuringTheUpgradeOfALocalSession(t *testing.T) {
 	r := underEarlierRelease(t)
-	r.local, r.limits.UpgradeSessions = true, true
+	r.isLocalSession, r.limits.UpgradeSessions = true, true
 	r.ask(1, Frame{Request: &wire.Create{Kind: wire.OpCreate, Path: "/e", Mode: wire.ModeEphemeral}}, write)
 	r.losesLeader(0)
 	r.expect(outcomeUnknown)

@@ -20,7 +20,7 @@ func (ins *inspector) summarizeChildren(m *Inspect) []ChildSummary {
 	for i, name := range m.Summarize {
 		var z schema.Znode
 		path := strings.TrimSuffix(m.Path, "/") + "/" + name
-		children, code := ins.view.stored(path, wire.PermRead, m.Auth, &z)
+		children, code := ins.view.lookupStored(path, wire.PermRead, m.Auth, &z)
 		all[i].Code = code
 		if code == wire.OK {
 			all[i].Kind, all[i].Stat = z.Kind, ins.view.stat(path, &z, children)

@@ -13,14 +13,14 @@ import (
 
 // inspector answers the queries of operators and of the leader. It changes neither the tree nor a connection.
 type inspector struct {
-	tree       *znode.Tree
-	watches    *watch.Table
-	view       *view
-	table      *connTable
-	chunker    *chunker
-	opCounters *opCounters
-	audit      *auditor // nil if records are not audited
-	since      int64    // the earliest time from which an unused container's age counts
+	tree              *znode.Tree
+	watches           *watch.Table
+	view              *clientView
+	table             *connTable
+	chunker           *chunker
+	opCounters        *opCounters
+	audit             *auditor // nil if records are not audited
+	containerAgeStart int64    // the earliest time from which an unused container's age counts
 }
 
 type (
@@ -68,7 +68,7 @@ func (ins *inspector) Inspect(m *Inspect) *InspectResult {
 	}
 	var z schema.Znode
 	var children int
-	if children, f.Code = ins.view.stored(m.Path, wire.PermRead, m.Auth, &z); f.Code != wire.OK {
+	if children, f.Code = ins.view.lookupStored(m.Path, wire.PermRead, m.Auth, &z); f.Code != wire.OK {
 		return f
 	}
 	f.Data, f.Stat, f.ACL = bytes.Clone(z.Data), ins.view.stat(m.Path, &z, children), *z.ACL
@@ -91,12 +91,12 @@ func (ins *inspector) Inspect(m *Inspect) *InspectResult {
 func (ins *inspector) permissionsOf(path string, auth []wire.ID) (all wire.Perm) {
 	var z schema.Znode
 	for _, perm := range []wire.Perm{wire.PermRead, wire.PermWrite, wire.PermCreate, wire.PermAdmin} {
-		if _, code := ins.view.stored(path, perm, auth, &z); code == wire.OK {
+		if _, code := ins.view.lookupStored(path, perm, auth, &z); code == wire.OK {
 			all |= perm
 		}
 	}
 	parent, _ := wire.SplitPath(path)
-	if _, code := ins.view.stored(parent, wire.PermDelete, auth, &z); code == wire.OK && !znode.IsBuiltIn(path) {
+	if _, code := ins.view.lookupStored(parent, wire.PermDelete, auth, &z); code == wire.OK && !znode.IsBuiltIn(path) {
 		all |= wire.PermDelete
 	}
 	return all

@@ -15,9 +15,9 @@ import (
 func (c *Responder) Apply(r *schema.Record) znode.Outcome {
 	txn, out := znode.Evaluate(c.tree, r)
 	c.view.adoptFlags(r)
-	c.sum.subtractOld(c.tree, &txn)
+	c.apacheDigest.subtractOld(c.tree, &txn)
 	c.events = c.tree.ApplyTxn(r, &txn, c.events[:0])
-	c.sum.addNew(c.tree)
+	c.apacheDigest.addNew(c.tree)
 	for i := range c.events {
 		e := &c.events[i]
 		c.notifier.fire(e, func(cn *conn) { c.notifier.notify(cn, e.Type, e.Path, r.Zxid) })
@@ -32,11 +32,11 @@ func (c *Responder) Apply(r *schema.Record) znode.Outcome {
 // afterApply does the bookkeeping after a record is applied: it updates the digest history and the audit log, replies to
 // the client, and answers the requests that waited for this zxid. The caller fires the record's own watch events.
 func (c *Responder) afterApply(r *schema.Record, txn *znode.Txn, out *znode.Outcome) {
-	c.notifier.announce(r)
+	c.notifier.fireKeeperFeatureWatches(r)
 	c.reader.dropSharedList(txn)
-	c.digests.note(r.Zxid, c.tree.Digest())
-	c.audit.note(c.audited(r), txn, out)
-	if cn := c.table.attach[r.Session]; cn != nil {
+	c.digests.record(r.Zxid, c.tree.Digest())
+	c.audit.recordTxn(c.recordForAudit(r), txn, out)
+	if cn := c.table.connBySession[r.Session]; cn != nil {
 		c.answerWrite(cn, r, *out)
 	}
 	c.answerAwaiting()
@@ -50,8 +50,8 @@ const maxReusedEvents = 1 << 10
 func (c *Responder) answerWrite(cn *conn, r *schema.Record, out znode.Outcome) {
 	mine := cn.generation == r.SessionGeneration
 	switch {
-	case r.Op == wire.OpCreateSession && cn.local && mine: // the local session has been upgraded to a global one
-		cn.local = false
+	case r.Op == wire.OpCreateSession && cn.isLocalSession && mine: // the local session has been upgraded to a global one
+		cn.isLocalSession = false
 		return
 	case r.Op == wire.OpCreateSession && mine:
 		s, _ := c.tree.Session(r.Session)
@@ -65,11 +65,11 @@ func (c *Responder) answerWrite(cn *conn, r *schema.Record, out znode.Outcome) {
 		c.onWriteAnswered(cn)
 	}
 	switch {
-	case c.table.attach[r.Session] != cn:
+	case c.table.connBySession[r.Session] != cn:
 	case r.Op == wire.OpCloseSession:
-		c.table.end(cn, closed(mine))
+		c.table.endConn(cn, closed(mine))
 	case r.SessionGeneration > cn.generation:
-		c.table.end(cn, "session moved to another server")
+		c.table.endConn(cn, "session moved to another server")
 	}
 }
 
@@ -97,14 +97,14 @@ func (c *Responder) answerAwaiting() {
 		case *Sync:
 			if cn := c.table.conns[w.Conn]; cn != nil && w.Barrier {
 				cn.syncs++
-				c.table.touch(cn)
+				c.table.markHasOutput(cn)
 				c.onWriteAnswered(cn)
 			} else if cn != nil {
 				c.answerSync(cn, w.Xid, znode.Outcome{Body: &wire.PathReply{Path: w.Path}})
 			}
 		case *DryRun:
 			if c.chunkSize > 0 && c.EstimateChanges(&w.Record) > c.chunkSize {
-				c.trials = append(c.trials, IncrementalDryRun{w})
+				c.dryRuns = append(c.dryRuns, IncrementalDryRun{w})
 			} else {
 				c.dryRun(w, nil)
 			}
@@ -136,12 +136,12 @@ func (c *Responder) dryRun(w *DryRun, pause znode.YieldFunc) {
 	txn, out := c.tree.EvaluateIncrementally(&r, pause)
 	final := out.Err == wire.OK || r.ClusterVersion >= schema.MaxClusterVersion
 	if len(txn.Changes)+len(txn.DeferredRemovals) == 0 && out.Panic == nil && final {
-		c.audit.note(&r, &txn, &out)
+		c.audit.recordTxn(&r, &txn, &out)
 		c.answerSync(cn, r.Cxid, out)
 		return
 	}
-	cn.tried = true
-	c.table.touch(cn)
+	cn.needsProposal = true
+	c.table.markHasOutput(cn)
 	c.onWriteAnswered(cn)
 }
 

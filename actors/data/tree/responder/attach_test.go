@@ -32,8 +32,8 @@ func TestAttach_ResumeMovesTheSession(t *testing.T) {
 	r.Attach(&Attach{Conn: 4, Session: 0x10, Generation: 1}) // an Attach with a superseded generation
 	r.expect(4, "ended: session moved to another connection")
 	r.expect(3)
-	if r.table.attach[0x10].id != 3 || len(r.table.conns) != 2 {
-		t.Errorf("the session is attached to connection %d, and there are %d connections; want connection 3 and 2 connections", r.table.attach[0x10].id, len(r.table.conns))
+	if r.table.connBySession[0x10].id != 3 || len(r.table.conns) != 2 {
+		t.Errorf("the session is attached to connection %d, and there are %d connections; want connection 3 and 2 connections", r.table.connBySession[0x10].id, len(r.table.conns))
 	}
 }
 
@@ -41,7 +41,7 @@ func TestAttach_ToAnEndedSessionReportsExpiry(t *testing.T) {
 	r := newHarness(t)
 	r.Attach(&Attach{Conn: 1, Session: 0x10, Generation: 1})
 	r.expect(1, "expired: session expired while it was being resumed")
-	if len(r.table.conns) != 0 || len(r.table.attach) != 0 {
+	if len(r.table.conns) != 0 || len(r.table.connBySession) != 0 {
 		t.Error("the connection was not removed")
 	}
 }

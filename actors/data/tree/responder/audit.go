@@ -17,9 +17,9 @@ type Audit func(r *schema.Record, txn *znode.Txn, out *znode.Outcome, here bool)
 // auditor calls the Audit callback and counts quota refusals. It remembers which sessions were attached to this server
 // even after they disconnect, so that their last requests are audited too.
 type auditor struct {
-	callback    Audit                                       // the audit callback; nil if only quota refusals are counted
-	generations map[wire.SessionID]schema.SessionGeneration // each session's generation when it last attached to this server
-	refused     namespaceStats                              // writes of this server's clients that a quota has refused
+	callback      Audit                                       // the audit callback; nil if only quota refusals are counted
+	generations   map[wire.SessionID]schema.SessionGeneration // each session's generation when it last attached to this server
+	quotaRefusals namespaceStats                              // writes of this server's clients that a quota has refused
 }
 
 // SetAudit sets the audit callback, which may be nil, and starts counting quota refusals. Call it before any other
@@ -32,14 +32,14 @@ func (c *Responder) SetAudit(a Audit) {
 // refusals returns how many writes a quota has refused in a namespace. Only the server that the client is connected to
 // counts a refusal.
 func (a *auditor) refusals(namespace string) int64 {
-	if a == nil || a.refused.all[namespace] == nil {
+	if a == nil || a.quotaRefusals.byName[namespace] == nil {
 		return 0
 	}
-	return a.refused.all[namespace].Count
+	return a.quotaRefusals.byName[namespace].Count
 }
 
-// attached notes that a session has a connection to this server.
-func (a *auditor) attached(id wire.SessionID, g schema.SessionGeneration) {
+// markAttached notes that a session has a connection to this server.
+func (a *auditor) markAttached(id wire.SessionID, g schema.SessionGeneration) {
 	if a != nil {
 		a.generations[id] = g
 	}
@@ -63,9 +63,9 @@ func (a *auditor) prune(exists func(wire.SessionID) bool) {
 // digest scheme, a client can claim any name.
 const UnverifiedUserSuffix = "(unproven)"
 
-// audited returns a record as the audit log should see it. In a reconfiguration, digest names that no ACL contains are
+// recordForAudit returns a record as the audit log should see it. In a reconfiguration, digest names that no ACL contains are
 // marked as unverified.
-func (c *Responder) audited(r *schema.Record) *schema.Record {
+func (c *Responder) recordForAudit(r *schema.Record) *schema.Record {
 	if r.Op != wire.OpReconfigured || c.audit == nil || c.audit.callback == nil {
 		return r
 	}
@@ -81,12 +81,12 @@ func (c *Responder) audited(r *schema.Record) *schema.Record {
 	return &marked
 }
 
-func (a *auditor) note(r *schema.Record, txn *znode.Txn, out *znode.Outcome) {
+func (a *auditor) recordTxn(r *schema.Record, txn *znode.Txn, out *znode.Outcome) {
 	if a == nil {
 		return
 	}
 	if out.OverQuotaPath != "" && a.ofClientHere(r) {
-		a.refused.add(out.OverQuotaPath, 0)
+		a.quotaRefusals.add(out.OverQuotaPath, 0)
 	}
 	if a.callback != nil {
 		t, o := *txn, *out // pass copies, so that txn and out do not escape to the heap when auditing is off

@@ -13,28 +13,28 @@ import (
 // chunker decides which records, dry runs and reads are too large for one step, and runs them in chunks, one at a time.
 type chunker struct {
 	tree        *znode.Tree
-	chunkSize   int          // chunk size, in znodes; 0 disables chunking
-	incremental *incremental // the work in progress; nil if there is none
-	trials      []IncrementalDryRun
-	long        []LongRead // reads of many znodes that are waiting to start
+	chunkSize   int               // chunk size, in znodes; 0 disables chunking
+	incremental *incrementalApply // the work in progress; nil if there is none
+	dryRuns     []IncrementalDryRun
+	longReads   []LongRead // reads of many znodes that are waiting to start
 }
 
-// incremental is a large record that is being applied in chunks, so that reads are not blocked. Between chunks, reads
+// incrementalApply is a large record that is being applied in chunks, so that reads are not blocked. Between chunks, reads
 // see the tree as it was before the record. Its watch events are held back until it is complete.
-type incremental struct {
-	record     *schema.Record
-	digest     uint64 // the tree's digest before the record
-	out        znode.Outcome
-	next       func() (struct{}, bool) // runs the next chunk; returns false when the record is complete
-	stop       func()                  // aborts applying the record
-	withEvents []*conn                 // connections whose watch events are held back until the record is complete
-	held       []*conn                 // connections whose requests wait for the end of the record; see waitsForRecord
+type incrementalApply struct {
+	record       *schema.Record
+	digestBefore uint64 // the tree's digest before the record
+	outcome      znode.Outcome
+	next         func() (struct{}, bool) // runs the next chunk; returns false when the record is complete
+	stop         func()                  // aborts applying the record
+	withEvents   []*conn                 // connections whose watch events are held back until the record is complete
+	blockedConns []*conn                 // connections whose requests wait for the end of the record; see waitsForRecord
 }
 
 // LongRead is a read that visits so many znodes that it runs in chunks. Later requests of its connection wait for it.
 type LongRead struct {
-	cn *conn
-	pending
+	conn *conn
+	pendingRead
 }
 
 // IncrementalDryRun is a DryRun that is evaluated in chunks, because its write may change many znodes.
@@ -62,7 +62,7 @@ func (ch *chunker) SetChunkSize(znodes int) { ch.chunkSize = znodes }
 // TakeDryRuns removes and returns the queued dry runs that are large enough to be evaluated in chunks. For each, call
 // BeginDryRun, and then RunNextChunk until it is done.
 func (ch *chunker) TakeDryRuns() (due []IncrementalDryRun) {
-	due, ch.trials = ch.trials, nil
+	due, ch.dryRuns = ch.dryRuns, nil
 	return due
 }
 
@@ -72,12 +72,12 @@ func (ch *chunker) TakeLongReads() (due []LongRead) {
 	if ch.incremental != nil {
 		return nil
 	}
-	due, ch.long = ch.long, nil
+	due, ch.longReads = ch.longReads, nil
 	return due
 }
 
 // HasPendingLongReads reports whether a read of many znodes is queued, and must run before the next record is applied.
-func (ch *chunker) HasPendingLongReads() bool { return len(ch.long) > 0 && ch.incremental == nil }
+func (ch *chunker) HasPendingLongReads() bool { return len(ch.longReads) > 0 && ch.incremental == nil }
 
 // HasLongRead reports whether any of these reads visits so many znodes that it would run in chunks.
 func (ch *chunker) HasLongRead(m *Requests) bool {
@@ -141,8 +141,8 @@ func (ch *chunker) countRemovals(r *schema.Record) (znodes int) {
 	return znodes
 }
 
-func (ch *chunker) begin(r *schema.Record, slice int, do func(znode.YieldFunc) znode.Outcome) {
-	s := &incremental{record: r, digest: ch.tree.Digest()}
+func (ch *chunker) startIncremental(r *schema.Record, slice int, do func(znode.YieldFunc) znode.Outcome) {
+	s := &incrementalApply{record: r, digestBefore: ch.tree.Digest()}
 	s.next, s.stop = iter.Pull(func(yield func(struct{}) bool) {
 		defer func() {
 			if p := recover(); p != nil && p != (znode.EvaluationAborted{}) {
@@ -150,7 +150,7 @@ func (ch *chunker) begin(r *schema.Record, slice int, do func(znode.YieldFunc) z
 			}
 		}()
 		left := slice
-		s.out = do(func(work int) {
+		s.outcome = do(func(work int) {
 			if left -= work; left > 0 {
 				return
 			}
@@ -169,7 +169,7 @@ func (ch *chunker) RunNextChunk() (out znode.Outcome, done bool) {
 	if _, more := s.next(); more {
 		return out, false
 	}
-	return s.out, true
+	return s.outcome, true
 }
 
 // InProgress reports whether a record is being applied in chunks.
@@ -185,12 +185,12 @@ func (ch *chunker) AbortChunkedApply() {
 // mustWait reports whether a read must wait for an earlier request of its connection, or for a record that is being
 // applied in chunks. In the second case, it registers the connection to be resumed afterwards.
 func (ch *chunker) mustWait(cn *conn, it *QueuedRequest) bool {
-	if it.PrecedingWrites > cn.done || cn.listing {
+	if it.PrecedingWrites > cn.done || cn.longReadInProgress {
 		return true
 	}
 	if ch.incremental == nil || !waitsForRecord(it.Request) {
 		return false
 	}
-	ch.incremental.held = append(ch.incremental.held, cn)
+	ch.incremental.blockedConns = append(ch.incremental.blockedConns, cn)
 	return true
 }

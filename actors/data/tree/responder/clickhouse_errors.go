@@ -24,7 +24,7 @@ var clickHouseCodes = map[wire.ErrorCode]wire.ErrorCode{
 
 // clickHouse reports whether the client is ClickHouse. Troupe's own tools use Keeper's operations too, but keep
 // ZooKeeper's error codes.
-func (cn *conn) clickHouse() bool { return cn.forKeeper && !cn.allCodes }
+func (cn *conn) clickHouse() bool { return cn.isKeeperClient && !cn.knowsAllErrorCodes }
 
 // translateErrors replaces the error codes in a reply that ClickHouse does not know; see clickHouseCodes.
 func translateErrors(r *wire.Reply) {
@@ -57,7 +57,7 @@ func failedOperation(body wire.Body) (*wire.MultiReply, int) {
 }
 
 // outcomeForClickHouse returns the answer that Keeper gives to a write, where that differs from ZooKeeper's.
-func (vw *view) outcomeForClickHouse(r *schema.Record, out znode.Outcome) znode.Outcome {
+func (vw *clientView) outcomeForClickHouse(r *schema.Record, out znode.Outcome) znode.Outcome {
 	if list, ok := out.Body.(*wire.DataReply); ok && r.Op == wire.OpReconfigured {
 		members := &wire.DataReply{Data: []byte(vw.members()), Stat: list.Stat}
 		members.Stat.DataLength = int32(len(members.Data))

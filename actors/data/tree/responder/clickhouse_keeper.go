@@ -24,12 +24,12 @@ type KeeperInfo struct {
 // method.
 func (c *Responder) SetKeeperInfo(k KeeperInfo) {
 	c.view.keeper = k
-	c.notifier.announced = c.view.features()
+	c.notifier.announcedFeatures = c.view.features()
 }
 
 // features returns the ClickHouse Keeper feature flags that this server currently announces. It announces none until
 // all servers can decode Keeper's operations, and none while it follows an Apache ZooKeeper leader.
-func (vw *view) features() wire.Features {
+func (vw *clientView) features() wire.Features {
 	all := vw.keeper.Features
 	if vw.tree.ClusterVersion() < schema.ClusterVersionKeeperOps || vw.flags&schema.FlagFromZooKeeper != 0 {
 		return 0
@@ -42,7 +42,7 @@ func (vw *view) features() wire.Features {
 
 // virtualData returns the content of one of ClickHouse Keeper's virtual znodes under /keeper, and reports whether it
 // exists.
-func (vw *view) virtualData(path string) (data string, there bool) {
+func (vw *clientView) virtualData(path string) (data string, there bool) {
 	all := vw.features()
 	switch path {
 	case znode.KeeperFeatureFlagsPath:
@@ -61,7 +61,7 @@ func (vw *view) virtualData(path string) (data string, there bool) {
 
 // members returns the membership in ClickHouse Keeper's format: one line per server, with its quorum address, role and
 // priority.
-func (vw *view) members() string {
+func (vw *clientView) members() string {
 	list := cmp.Or(vw.config, vw.keeper.StandaloneServerLine)
 	if z, _ := vw.tree.Lookup(znode.ConfigPath); z != nil && vw.keeper.StandaloneServerLine == "" && !vw.showsStaticConfig(znode.ConfigPath, z) {
 		list = string(z.Data)
@@ -88,7 +88,7 @@ func (vw *view) members() string {
 }
 
 // lookup returns a znode as clients see it, including the virtual znodes under /keeper, or nil if it does not exist.
-func (vw *view) lookup(path string) *schema.Znode {
+func (vw *clientView) lookup(path string) *schema.Znode {
 	if !znode.IsKeeperVirtualPath(path) {
 		z, _ := vw.tree.Lookup(path)
 		return z
@@ -97,11 +97,11 @@ func (vw *view) lookup(path string) *schema.Znode {
 	if !there {
 		return nil
 	}
-	return &schema.Znode{Data: []byte(data), ACL: &wire.ReadACL, Ctime: vw.began, Mtime: vw.began}
+	return &schema.Znode{Data: []byte(data), ACL: &wire.ReadACL, Ctime: vw.servingSince, Mtime: vw.servingSince}
 }
 
 // children lists a znode's children as clients see them.
-func (vw *view) children(path string) (names []string, bytes int) {
+func (vw *clientView) children(path string) (names []string, bytes int) {
 	if znode.IsKeeperVirtualPath(path) {
 		return nil, 0
 	}

@@ -18,7 +18,7 @@ func TestCloseSession_RepliesThenClosesTheConnection(t *testing.T) {
 	r.commit(1, 3, &wire.CloseSession{})
 	r.expect(1, `2@3 "" v0`, "3@4", "ended: closed by the client")
 	r.expect(2, "1@3 v0", "event 2 /e")
-	if len(r.table.conns) != 1 || len(r.table.attach) != 1 {
+	if len(r.table.conns) != 1 || len(r.table.connBySession) != 1 {
 		t.Error("the connection was not removed")
 	}
 }

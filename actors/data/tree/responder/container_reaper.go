@@ -7,10 +7,10 @@ import (
 
 // FindExpiredNodes lists up to m.Max containers and TTL nodes that have to be deleted.
 func (ins *inspector) FindExpiredNodes(m *FindExpiredNodes) ExpiredNodes {
-	m.ContainerAgeBase = ins.since
+	m.ContainerAgeBase = ins.containerAgeStart
 	var out ExpiredNodes
 	ins.tree.EachContainerOrTTLNode(func(path string, z *schema.Znode, children int) bool {
-		if due(z, children, m) {
+		if isExpired(z, children, m) {
 			out.Nodes = append(out.Nodes, wire.DeleteContainer{Path: path, Czxid: z.Czxid, Mtime: z.Mtime})
 		}
 		return len(out.Nodes) < m.Max
@@ -20,12 +20,12 @@ func (ins *inspector) FindExpiredNodes(m *FindExpiredNodes) ExpiredNodes {
 
 // SetContainerAgeBase sets the earliest time, in Unix milliseconds, from which the age of a container that never had
 // children is measured. Call it before any other method.
-func (ins *inspector) SetContainerAgeBase(since int64) { ins.since = since }
+func (ins *inspector) SetContainerAgeBase(since int64) { ins.containerAgeStart = since }
 
-// due reports whether a childless znode must be deleted: a TTL node that was not modified within its TTL, a container
+// isExpired reports whether a childless znode must be deleted: a TTL node that was not modified within its TTL, a container
 // that once had children, or a container that never had any and is older than m.NeverUsedMillis, counting from
 // m.ContainerAgeBase at the earliest.
-func due(z *schema.Znode, children int, m *FindExpiredNodes) bool {
+func isExpired(z *schema.Znode, children int, m *FindExpiredNodes) bool {
 	if children > 0 {
 		return false
 	}

@@ -5,16 +5,16 @@ import "troupe/wire"
 // digestHistorySize is the number of recent records for which the tree's digest is remembered.
 const digestHistorySize = 1 << 13
 
-// digests is a ring buffer of the tree's digest after each of the most recent records.
-type digests struct {
+// digestHistory is a ring buffer of the tree's digest after each of the most recent records.
+type digestHistory struct {
 	ring [digestHistorySize]Digest
 }
 
-func (d *digests) note(z wire.Zxid, value uint64) {
+func (d *digestHistory) record(z wire.Zxid, value uint64) {
 	d.ring[uint64(z)%digestHistorySize] = Digest{z, value}
 }
 
-func (d *digests) at(z wire.Zxid) (Digest, bool) {
+func (d *digestHistory) at(z wire.Zxid) (Digest, bool) {
 	e := d.ring[uint64(z)%digestHistorySize]
 	return e, e.Zxid == z && z != 0
 }

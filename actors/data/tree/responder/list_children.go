@@ -15,8 +15,8 @@ import (
 const (
 	// maxReplyBytes is the maximum size of a reply. It is a little below the limit of a frame's 31-bit length field.
 	maxReplyBytes = math.MaxInt32 - 64<<20
-	// longList is the minimum number of children for which a reply is a PackedList, and is cached as a sharedList.
-	longList = 1000
+	// minPackedListLength is the minimum number of children for which a reply is a PackedList, and is cached as a sharedList.
+	minPackedListLength = 1000
 )
 
 // sharedList caches the most recent large list of children with Stats or data. Replies to identical requests, whether
@@ -34,7 +34,7 @@ type sharedList struct {
 // dropSharedList invalidates the cached sharedList if a transaction has changed any znode.
 func (rd *reader) dropSharedList(applied *znode.Txn) {
 	if len(applied.Changes)+len(applied.DeferredRemovals) > 0 {
-		rd.shared = nil
+		rd.cachedList = nil
 	}
 }
 
@@ -42,7 +42,7 @@ func (rd *reader) dropSharedList(applied *znode.Txn) {
 // optionally with their Stats and data. Filtering, Stats and data require READ permission on every child.
 func (rd *reader) listChildren(cn *conn, q *wire.ListChildren, auth []wire.ID, pause znode.YieldFunc) (wire.Body, wire.ErrorCode) {
 	var z schema.Znode
-	count, code := rd.view.readable(q.Path, wire.PermRead, auth, &z)
+	count, code := rd.view.lookupReadable(q.Path, wire.PermRead, auth, &z)
 	if code != wire.OK {
 		return nil, code
 	}
@@ -52,7 +52,7 @@ func (rd *reader) listChildren(cn *conn, q *wire.ListChildren, auth []wire.ID, p
 	if code != wire.OK {
 		return nil, code
 	}
-	rd.notifier.watch(cn, q.Watch, q.Path, watch.ChildWatch)
+	rd.notifier.addOneShotWatch(cn, q.Watch, q.Path, watch.ChildWatch)
 	rd.opCounters.reads.add(q.Path, bytes)
 	return reply, wire.OK
 }
@@ -61,10 +61,10 @@ func (rd *reader) listChildren(cn *conn, q *wire.ListChildren, auth []wire.ID, p
 // if that matches the request.
 func (rd *reader) describeCached(q wire.ListChildren, r wire.NamesStatReply, auth []wire.ID, pause znode.YieldFunc) (reply wire.ChunkedBody, bytes int, code wire.ErrorCode) {
 	q.Watch = false
-	if s := rd.shared; s != nil && s.query == q && s.skipACL == rd.view.skipACL && slices.Equal(s.auth, auth) {
+	if s := rd.cachedList; s != nil && s.query == q && s.skipACL == rd.view.skipACL && slices.Equal(s.auth, auth) {
 		return s.reply, s.bytes, wire.OK
 	}
-	long := len(r.Names) >= longList
+	long := len(r.Names) >= minPackedListLength
 	switch {
 	case !q.More:
 		reply, code = &r, rd.visitChildren(&q, &r, auth, pause, func(string, *schema.Znode, int) {})
@@ -79,7 +79,7 @@ func (rd *reader) describeCached(q wire.ListChildren, r wire.NamesStatReply, aut
 	case reply.Size() > maxReplyBytes:
 		return nil, 0, wire.BadArguments // ClickHouse would keep retrying after most other errors
 	case long && readsChildren(&q):
-		rd.shared = &sharedList{q, auth, rd.view.skipACL, reply, r.Bytes}
+		rd.cachedList = &sharedList{q, auth, rd.view.skipACL, reply, r.Bytes}
 	}
 	return reply, r.Bytes, wire.OK
 }
@@ -141,7 +141,7 @@ func (rd *reader) visitChildren(q *wire.ListChildren, r *wire.NamesStatReply, au
 			pause(1)
 		}
 		path := below + name
-		count, code := rd.view.readable(path, wire.PermRead, auth, &z)
+		count, code := rd.view.lookupReadable(path, wire.PermRead, auth, &z)
 		if code != wire.OK {
 			return code
 		}
@@ -163,7 +163,7 @@ const readsPerWorkUnit = 4
 // read, and their subtrees.
 func (rd *reader) listRecursive(q *wire.ListRecursive, auth []wire.ID, pause znode.YieldFunc) (wire.Body, wire.ErrorCode) {
 	var z schema.Znode
-	if _, code := rd.view.readable(q.Path, wire.PermRead, auth, &z); code != wire.OK {
+	if _, code := rd.view.lookupReadable(q.Path, wire.PermRead, auth, &z); code != wire.OK {
 		return nil, code
 	}
 	r := &wire.PathsReply{}

@@ -29,8 +29,8 @@ const otherNamespaces = "."
 
 // namespaceStats holds statistics by namespace. A namespace is a child of the root with its subtree.
 type namespaceStats struct {
-	all  map[string]*namespace
-	last *namespace // cache: the namespace of the previous operation, which the next one often shares
+	byName   map[string]*namespace
+	lastUsed *namespace // cache: the namespace of the previous operation, which the next one often shares
 }
 
 type namespace struct {
@@ -47,27 +47,27 @@ func (v *namespaceStats) add(path string, bytes int) {
 	if i := strings.IndexByte(name, '/'); i >= 0 {
 		name = name[:i]
 	}
-	if v.last == nil || name != v.last.name {
-		v.last = v.find(name)
+	if v.lastUsed == nil || name != v.lastUsed.name {
+		v.lastUsed = v.find(name)
 	}
-	v.last.add(len(path) + bytes)
+	v.lastUsed.add(len(path) + bytes)
 }
 
 func (v *namespaceStats) find(name string) *namespace {
-	if found := v.all[name]; found != nil {
+	if found := v.byName[name]; found != nil {
 		return found
 	}
-	if v.all == nil {
-		v.all = make(map[string]*namespace)
+	if v.byName == nil {
+		v.byName = make(map[string]*namespace)
 	}
-	if len(v.all) >= maxNamespaces {
+	if len(v.byName) >= maxNamespaces {
 		name = otherNamespaces
 	}
-	if v.all[name] == nil {
+	if v.byName[name] == nil {
 		name = strings.Clone(name) // a substring would keep the whole request buffer alive
-		v.all[name] = &namespace{name: name}
+		v.byName[name] = &namespace{name: name}
 	}
-	return v.all[name]
+	return v.byName[name]
 }
 
 // opCounters counts reads, writes and watch events since the Responder was created.
@@ -77,8 +77,8 @@ type opCounters struct {
 	watchBytes    int64
 }
 
-// event updates the write and watch statistics for one znode change that has fired the given number of watches.
-func (t *opCounters) event(e *znode.Event, watches int) {
+// countEvent updates the write and watch statistics for one znode change that has fired the given number of watches.
+func (t *opCounters) countEvent(e *znode.Event, watches int) {
 	if e.Type == wire.EventNodeCreated || e.Type == wire.EventNodeDataChanged {
 		t.writes.add(e.Path, e.Bytes)
 	}
@@ -96,8 +96,8 @@ func (t *opCounters) event(e *znode.Event, watches int) {
 
 // snapshot returns a copy of the per-namespace statistics that is safe to pass to other goroutines.
 func (v *namespaceStats) snapshot() map[string]SizeStats {
-	all := make(map[string]SizeStats, len(v.all))
-	for name, one := range v.all {
+	all := make(map[string]SizeStats, len(v.byName))
+	for name, one := range v.byName {
 		all[name] = one.SizeStats
 	}
 	return all

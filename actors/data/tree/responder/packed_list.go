@@ -17,12 +17,12 @@ import (
 // Old data that a pending reply retains counts toward the server's memory, and is charged to no client.
 type PackedList struct {
 	wire.NamesStatReply
-	stats  [][]byte // blocks of up to statsPerBlock packed Stats
-	count  int      // number of Stats
-	values []valueRef
-	pages  [][]byte
-	bytes  int // total length of the values
-	packed int // total length of the blocks
+	stats           [][]byte // blocks of up to statsPerBlock packed Stats
+	count           int      // number of Stats
+	values          []valueRef
+	pages           [][]byte
+	valueBytes      int // total length of the values
+	packedStatBytes int // total length of the blocks
 }
 
 // statsPerBlock makes a block of Stats encode to about one chunk.
@@ -44,13 +44,13 @@ func (l *PackedList) value(i int) []byte {
 
 // Size implements wire.ChunkedBody.
 func (l *PackedList) Size() int {
-	return l.NamesStatReply.Size() + 4 + wire.StatSize*l.count + 4 + 4*len(l.values) + l.bytes
+	return l.NamesStatReply.Size() + 4 + wire.StatSize*l.count + 4 + 4*len(l.values) + l.valueBytes
 }
 
 // Weight implements wire.ChunkedBody.
 func (l *PackedList) Weight() int {
 	const sliceHeader, ref = 24, 8
-	return l.NamesStatReply.Weight() + l.packed + ref*cap(l.values) + sliceHeader*(cap(l.stats)+cap(l.pages))
+	return l.NamesStatReply.Weight() + l.packedStatBytes + ref*cap(l.values) + sliceHeader*(cap(l.stats)+cap(l.pages))
 }
 
 // Encode implements wire.Body.
@@ -144,7 +144,7 @@ func (p *listPacker) closeBlock() {
 		return
 	}
 	block := append([]byte(nil), p.block...)
-	p.list.stats, p.list.packed = append(p.list.stats, block), p.list.packed+cap(block)
+	p.list.stats, p.list.packedStatBytes = append(p.list.stats, block), p.list.packedStatBytes+cap(block)
 	p.block, p.previous = p.block[:0], statFields{}
 }
 
@@ -165,7 +165,7 @@ func (p *listPacker) addValue(data, page []byte, offset int) {
 		}
 		ref = valueRef{id, uint16(offset), uint16(len(data))}
 	}
-	l.values, l.bytes = append(l.values, ref), l.bytes+len(data)
+	l.values, l.valueBytes = append(l.values, ref), l.valueBytes+len(data)
 }
 
 // finish returns the list of the children with these names.

@@ -12,11 +12,11 @@ import (
 // reader computes the replies to read requests.
 type reader struct {
 	tree           *znode.Tree
-	view           *view
+	view           *clientView
 	notifier       *notifier
 	opCounters     *opCounters
 	multiReadLimit int         // maxMultiRead, or more if jute.maxbuffer is raised
-	shared         *sharedList // the cached reply to the last large list request, or nil
+	cachedList     *sharedList // the cached reply to the last large list request, or nil
 }
 
 // read answers a read-only request. A requested watch is set in the same step, so that the client misses no change.
@@ -33,7 +33,7 @@ func (rd *reader) answer(cn *conn, req wire.Request, auth []wire.ID, pause znode
 		return rd.exists(cn, q, auth)
 	case *wire.GetData:
 		body, code := rd.getData(cn, q, auth)
-		cn.forKeeper = cn.forKeeper || code == wire.OK && q.Path == znode.KeeperFeatureFlagsPath
+		cn.isKeeperClient = cn.isKeeperClient || code == wire.OK && q.Path == znode.KeeperFeatureFlagsPath
 		return body, code
 	case *wire.GetChildren:
 		return rd.getChildren(cn, q, auth)
@@ -50,7 +50,7 @@ func (rd *reader) answer(cn *conn, req wire.Request, auth []wire.ID, pause znode
 	case *wire.GetEphemerals:
 		return rd.getEphemerals(cn, q), wire.OK
 	case *wire.MultiRead:
-		if cn.forKeeper {
+		if cn.isKeeperClient {
 			return rd.multiReadForKeeper(cn, q, auth, pause)
 		}
 		return rd.multiRead(q, auth)
@@ -62,7 +62,7 @@ func (rd *reader) answer(cn *conn, req wire.Request, auth []wire.ID, pause znode
 	case *wire.Watches:
 		return rd.notifier.checkWatches(cn, q)
 	case *wire.WhoAmI:
-		cn.allCodes = true
+		cn.knowsAllErrorCodes = true
 		return whoAmI(auth), wire.OK
 	}
 	return nil, wire.Unimplemented
@@ -75,9 +75,9 @@ func (rd *reader) exists(cn *conn, q *wire.Exists, auth []wire.ID) (wire.Body, w
 		return nil, wire.BadArguments
 	}
 	var z schema.Znode
-	children, code := rd.view.readable(q.Path, wire.PermRead, auth, &z)
+	children, code := rd.view.lookupReadable(q.Path, wire.PermRead, auth, &z)
 	if code != wire.NoAuth {
-		rd.notifier.watch(cn, q.Watch, q.Path, watch.DataWatch)
+		rd.notifier.addOneShotWatch(cn, q.Watch, q.Path, watch.DataWatch)
 	}
 	if code != wire.OK {
 		return nil, code
@@ -87,22 +87,22 @@ func (rd *reader) exists(cn *conn, q *wire.Exists, auth []wire.ID) (wire.Body, w
 
 func (rd *reader) getData(cn *conn, q *wire.GetData, auth []wire.ID) (wire.Body, wire.ErrorCode) {
 	var z schema.Znode
-	children, code := rd.view.readable(q.Path, wire.PermRead, auth, &z)
+	children, code := rd.view.lookupReadable(q.Path, wire.PermRead, auth, &z)
 	if code != wire.OK {
 		return nil, code
 	}
-	rd.notifier.watch(cn, q.Watch, q.Path, watch.DataWatch)
+	rd.notifier.addOneShotWatch(cn, q.Watch, q.Path, watch.DataWatch)
 	rd.opCounters.reads.add(q.Path, len(z.Data))
 	return &wire.DataReply{Data: rd.view.data(q.Path, &z), Stat: rd.view.stat(q.Path, &z, children)}, wire.OK
 }
 
 func (rd *reader) getChildren(cn *conn, q *wire.GetChildren, auth []wire.ID) (wire.Body, wire.ErrorCode) {
 	var z schema.Znode
-	children, code := rd.view.readable(q.Path, wire.PermRead, auth, &z)
+	children, code := rd.view.lookupReadable(q.Path, wire.PermRead, auth, &z)
 	if code != wire.OK {
 		return nil, code
 	}
-	rd.notifier.watch(cn, q.Watch, q.Path, watch.ChildWatch)
+	rd.notifier.addOneShotWatch(cn, q.Watch, q.Path, watch.ChildWatch)
 	names, bytes := rd.view.children(q.Path)
 	rd.opCounters.reads.add(q.Path, bytes)
 	if q.WithStat {
@@ -115,7 +115,7 @@ func (rd *reader) getChildren(cn *conn, q *wire.GetChildren, auth []wire.ID) (wi
 // hashes of digest ids.
 func (rd *reader) getACL(q *wire.GetACL, auth []wire.ID) (wire.Body, wire.ErrorCode) {
 	var z schema.Znode
-	children, code := rd.view.readable(q.Path, wire.PermRead|wire.PermAdmin, auth, &z)
+	children, code := rd.view.lookupReadable(q.Path, wire.PermRead|wire.PermAdmin, auth, &z)
 	if code != wire.OK {
 		return nil, code
 	}
@@ -127,7 +127,7 @@ func (rd *reader) getACL(q *wire.GetACL, auth []wire.ID) (wire.Body, wire.ErrorC
 }
 
 func (rd *reader) getAllChildrenNumber(q *wire.GetAllChildrenNumber, auth []wire.ID, pause znode.YieldFunc) (wire.Body, wire.ErrorCode) {
-	if _, code := rd.view.readable(q.Path, wire.PermRead, auth, new(schema.Znode)); code != wire.OK {
+	if _, code := rd.view.lookupReadable(q.Path, wire.PermRead, auth, new(schema.Znode)); code != wire.OK {
 		return nil, code
 	}
 	if znode.IsKeeperVirtualPath(q.Path) {

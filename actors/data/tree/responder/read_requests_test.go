@@ -169,7 +169,7 @@ func TestWatch_EventCarriesItsTransactionsZxid(t *testing.T) {
 	r.commit(0, 0, &wire.Multi{Ops: []wire.Request{set("/a", "x"), set("/a", "y")}})
 	r.ask(1, read(-8, 0, &wire.SetWatches{Kind: wire.OpSetWatches, Data: []string{"/a"}, Child: []string{"/none"}}))
 	var got []int64
-	for _, p := range r.table.conns[1].out {
+	for _, p := range r.table.conns[1].queue {
 		if p.Xid == wire.XidWatchEvent {
 			got = append(got, int64(p.Zxid))
 		}
@@ -332,7 +332,7 @@ func TestReaper_SelectsExpiredContainersAndTTLNodes(t *testing.T) {
 		"a TTL node that was written again":     {schema.Znode{Kind: wire.TTL, Ctime: 1, Mtime: 140, OwnerOrTTL: 50}, 0, FindExpiredNodes{NowMillis: 151}, false},
 		"an expired TTL node with a child":      {schema.Znode{Kind: wire.TTL, Mtime: 100, OwnerOrTTL: 50, ChildrenCreated: 1}, 1, FindExpiredNodes{NowMillis: 999}, false},
 	} {
-		if got := due(&c.z, c.children, &c.m); got != c.want {
+		if got := isExpired(&c.z, c.children, &c.m); got != c.want {
 			t.Errorf("%s: got %v; want the opposite", name, got)
 		}
 	}
@@ -380,7 +380,7 @@ func TestStats_CountZnodesSessionsAndWatches(t *testing.T) {
 // the length of the membership text.
 func TestRead_ConfigZnodeStatMatchesTheMembership(t *testing.T) {
 	r := newHarness(t)
-	r.view.config, r.view.began = "server.1=a:1:2\nversion=100000000", 1_700_000_000_000
+	r.view.config, r.view.servingSince = "server.1=a:1:2\nversion=100000000", 1_700_000_000_000
 	r.connect(1, 1, wire.ID{Scheme: "super"})
 	stats := func() (all []wire.Stat) {
 		for _, q := range []wire.Request{&wire.Exists{Path: znode.ConfigPath}, &wire.GetData{Path: znode.ConfigPath},
@@ -403,7 +403,7 @@ func TestRead_ConfigZnodeStatMatchesTheMembership(t *testing.T) {
 		return all
 	}
 	for i, s := range stats() {
-		if s.Version != -1 || int(s.DataLength) != len(r.view.config) || s.Mzxid != 1<<32 || s.Mtime != r.view.began {
+		if s.Version != -1 || int(s.DataLength) != len(r.view.config) || s.Mzxid != 1<<32 || s.Mtime != r.view.servingSince {
 			t.Errorf("read %d: %+v; want version -1 and the configuration's length, zxid and time", i, s)
 		}
 	}

@@ -8,41 +8,41 @@ import (
 	"troupe/wire/schema"
 )
 
-// view is the tree as clients see it: with ACL checks, the virtual znodes under /keeper, and /zookeeper/config.
-type view struct {
+// clientView is the tree as clients see it: with ACL checks, the virtual znodes under /keeper, and /zookeeper/config.
+type clientView struct {
 	tree           *znode.Tree
 	flags          schema.RecordFlags // flags of the last record, which come from the leader's configuration
 	configSkipsACL bool               // zoo.cfg has skipACL, which applies only if the leader has it too
 	skipACL        bool               // this server does not check ACLs
 	config         string             // data of /zookeeper/config until a client writes it; "" to use the tree's data
-	began          int64              // when this server started serving, in Unix milliseconds
+	servingSince   int64              // when this server started serving, in Unix milliseconds
 	keeper         KeeperInfo
 }
 
-// smallData is the length up to which data is copied for a reply. Small data shares a page of memory
+// maxCopiedDataBytes is the length up to which data is copied for a reply. Small data shares a page of memory
 // with other znodes, and a client that is slow to read would keep the whole page in memory.
-const smallData = 256
+const maxCopiedDataBytes = 256
 
-// ownCopy returns a copy of data if it has at most smallData bytes, and otherwise data itself.
-func ownCopy(data []byte) []byte {
-	if len(data) > smallData {
+// copyIfSmall returns a copy of data if it has at most maxCopiedDataBytes bytes, and otherwise data itself.
+func copyIfSmall(data []byte) []byte {
+	if len(data) > maxCopiedDataBytes {
 		return data
 	}
 	return bytes.Clone(data)
 }
 
 // adoptFlags updates the view with the leader's configuration flags, which each record carries.
-func (vw *view) adoptFlags(r *schema.Record) {
+func (vw *clientView) adoptFlags(r *schema.Record) {
 	vw.flags = r.Flags &^ schema.PerConnectionFlags(r.ClusterVersion)
 	vw.skipACL = vw.configSkipsACL && r.Flags&(schema.FlagSkipACL|schema.FlagFromZooKeeper) != 0
 }
 
-func (vw *view) mayRead(acl *[]wire.ACL, auth []wire.ID) bool {
+func (vw *clientView) mayRead(acl *[]wire.ACL, auth []wire.ID) bool {
 	return vw.skipACL || znode.Permitted(*acl, wire.PermRead, auth)
 }
 
-// readable looks up a znode, checks that auth has at least one of the permissions in perms, and stores the value in z.
-func (vw *view) readable(path string, perms wire.Perm, auth []wire.ID, z *schema.Znode) (children int, code wire.ErrorCode) {
+// lookupReadable looks up a znode, checks that auth has at least one of the permissions in perms, and stores the value in z.
+func (vw *clientView) lookupReadable(path string, perms wire.Perm, auth []wire.ID, z *schema.Znode) (children int, code wire.ErrorCode) {
 	if znode.IsKeeperVirtualPath(path) {
 		own := vw.lookup(path)
 		if own == nil {
@@ -51,7 +51,7 @@ func (vw *view) readable(path string, perms wire.Perm, auth []wire.ID, z *schema
 		*z = *own
 		return 0, wire.OK
 	}
-	children, code = vw.stored(path, perms, auth, z)
+	children, code = vw.lookupStored(path, perms, auth, z)
 	if code == wire.OK && children > 0 {
 		_, covered := vw.tree.CountHiddenByVirtualPaths(path)
 		children -= covered
@@ -59,8 +59,8 @@ func (vw *view) readable(path string, perms wire.Perm, auth []wire.ID, z *schema
 	return children, code
 }
 
-// stored is like readable, but returns what the tree stores even at the paths of Keeper's virtual znodes.
-func (vw *view) stored(path string, perms wire.Perm, auth []wire.ID, z *schema.Znode) (children int, code wire.ErrorCode) {
+// lookupStored is like readable, but returns what the tree stores even at the paths of Keeper's virtual znodes.
+func (vw *clientView) lookupStored(path string, perms wire.Perm, auth []wire.ID, z *schema.Znode) (children int, code wire.ErrorCode) {
 	children, there := vw.tree.Read(path, z)
 	if !there {
 		return 0, wire.NoNode
@@ -72,25 +72,25 @@ func (vw *view) stored(path string, perms wire.Perm, auth []wire.ID, z *schema.Z
 }
 
 // data returns a znode's data as clients see it.
-func (vw *view) data(path string, z *schema.Znode) []byte {
+func (vw *clientView) data(path string, z *schema.Znode) []byte {
 	if vw.showsStaticConfig(path, z) {
 		return []byte(vw.config)
 	}
-	return ownCopy(z.Data)
+	return copyIfSmall(z.Data)
 }
 
 // showsStaticConfig reports whether the znode is /zookeeper/config and has never been written. Clients then see the membership from
 // this server's configuration file, whose addresses may differ between servers.
-func (vw *view) showsStaticConfig(path string, z *schema.Znode) bool {
+func (vw *clientView) showsStaticConfig(path string, z *schema.Znode) bool {
 	return vw.config != "" && path == znode.ConfigPath && z.Mzxid == 0
 }
 
 // stat returns the Stat of a node as clients see it.
-func (vw *view) stat(path string, z *schema.Znode, children int) wire.Stat {
+func (vw *clientView) stat(path string, z *schema.Znode, children int) wire.Stat {
 	s := z.Stat(children)
 	if vw.showsStaticConfig(path, z) {
 		s.DataLength, s.Version = int32(len(vw.config)), -1
-		s.Mzxid, s.Mtime = znode.MembershipVersion(vw.config), vw.began
+		s.Mzxid, s.Mtime = znode.MembershipVersion(vw.config), vw.servingSince
 	}
 	return s
 }

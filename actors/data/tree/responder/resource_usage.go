@@ -48,5 +48,5 @@ type (
 
 // FindSession checks whether a session is in the tree, or attached to this server as a local session.
 func (ins *inspector) FindSession(m *FindSession) *SessionFound {
-	return &SessionFound{ins.tree.HasSession(m.Session) || ins.table.attach[m.Session] != nil}
+	return &SessionFound{ins.tree.HasSession(m.Session) || ins.table.connBySession[m.Session] != nil}
 }

@@ -19,16 +19,16 @@ type Responder struct {
 	*inspector // answers queries of operators and of the leader
 
 	tree     *znode.Tree
-	view     *view
+	view     *clientView
 	table    *connTable
 	notifier *notifier
 	reader   *reader
 
-	waiting []AwaitZxid   // requests whose zxid has not been applied, in order
-	events  []znode.Event // scratch buffer for the watch events of each record
-	digests digests
-	audit   *auditor      // nil if records are not audited
-	sum     *ApacheDigest // nil unless the Apache-compatible digest is tracked
+	waiting      []AwaitZxid   // requests whose zxid has not been applied, in order
+	events       []znode.Event // scratch buffer for the watch events of each record
+	digests      digestHistory
+	audit        *auditor      // nil if records are not audited
+	apacheDigest *ApacheDigest // nil unless the Apache-compatible digest is tracked
 }
 
 // New returns a Responder for a tree. config is shown as the data of /zookeeper/config until a client or a
@@ -37,8 +37,8 @@ func New(t *znode.Tree, flags schema.RecordFlags, config string) *Responder {
 	skipACL := flags&schema.FlagSkipACL != 0
 	watches, counts := watch.NewTable(), new(opCounters)
 	c := &Responder{tree: t, chunker: &chunker{tree: t}}
-	c.view = &view{tree: t, flags: flags, configSkipsACL: skipACL, skipACL: skipACL, config: config}
-	c.table = &connTable{tree: t, watches: watches, conns: make(map[watch.ConnID]*conn), attach: make(map[wire.SessionID]*conn)}
+	c.view = &clientView{tree: t, flags: flags, configSkipsACL: skipACL, skipACL: skipACL, config: config}
+	c.table = &connTable{tree: t, watches: watches, conns: make(map[watch.ConnID]*conn), connBySession: make(map[wire.SessionID]*conn)}
 	c.notifier = &notifier{tree: t, watches: watches, view: c.view, table: c.table, chunker: c.chunker, opCounters: counts}
 	c.reader = &reader{tree: t, view: c.view, notifier: c.notifier, opCounters: counts, multiReadLimit: maxMultiRead}
 	c.inspector = &inspector{tree: t, watches: watches, view: c.view, table: c.table, chunker: c.chunker, opCounters: counts}
@@ -47,26 +47,26 @@ func New(t *znode.Tree, flags schema.RecordFlags, config string) *Responder {
 
 // TrackApacheDigest computes the Apache-compatible digest, and updates it with each record. s may be nil.
 func (c *Responder) TrackApacheDigest(s *ApacheDigest) {
-	if c.sum = s; s != nil {
+	if c.apacheDigest = s; s != nil {
 		s.Init(c.tree)
 	}
 }
 
 // SetServingSince sets when this server began to serve, in Unix milliseconds. It is the mtime of /zookeeper/config
 // while that shows the configuration file's membership. Call it before any other method.
-func (c *Responder) SetServingSince(at int64) { c.view.began = at }
+func (c *Responder) SetServingSince(at int64) { c.view.servingSince = at }
 
 // Tree returns this server's copy of the znode tree.
 func (c *Responder) Tree() *znode.Tree { return c.tree }
 
 // Connect validates a client's connect request: its last seen zxid, its session and its password.
 func (c *Responder) Connect(m *Connect) ConnectResult {
-	return ConnectResult{c.verdict(m), c.tree.AppliedZxid()}
+	return ConnectResult{c.connectVerdict(m), c.tree.AppliedZxid()}
 }
 
-func (c *Responder) verdict(m *Connect) ConnectVerdict {
+func (c *Responder) connectVerdict(m *Connect) ConnectVerdict {
 	s, known := c.tree.Session(m.Session)
-	switch ahead := after(m.LastZxidSeen, c.tree.AppliedZxid()); {
+	switch ahead := zxidAfter(m.LastZxidSeen, c.tree.AppliedZxid()); {
 	case ahead && m.Session != 0 && !known:
 		return ClientAheadNoSession
 	case ahead:
@@ -84,26 +84,26 @@ func (c *Responder) verdict(m *Connect) ConnectVerdict {
 // Attach binds a connection to a session. The session's former connection ends.
 func (c *Responder) Attach(m *Attach) {
 	s, ok := c.tree.Session(m.Session)
-	cn := &conn{id: m.Conn, session: m.Session, generation: m.Generation, timeout: m.TimeoutMillis, auth: m.Auth, local: m.Password != nil}
-	if cn.local {
+	cn := &conn{id: m.Conn, session: m.Session, generation: m.Generation, timeout: m.TimeoutMillis, auth: m.Auth, isLocalSession: m.Password != nil}
+	if cn.isLocalSession {
 		s, ok = schema.Session{Timeout: m.TimeoutMillis, Password: m.Password}, true
 	}
-	if old := c.table.attach[m.Session]; old != nil {
+	if old := c.table.connBySession[m.Session]; old != nil {
 		if old.generation > m.Generation {
-			c.table.end(cn, "session moved to another connection")
+			c.table.endConn(cn, "session moved to another connection")
 			return
 		}
-		c.table.end(old, "session moved to another connection")
+		c.table.endConn(old, "session moved to another connection")
 	}
-	c.table.conns[m.Conn], c.table.attach[m.Session] = cn, cn
+	c.table.conns[m.Conn], c.table.connBySession[m.Session] = cn, cn
 	if ok || m.IsNew {
-		c.audit.attached(m.Session, m.Generation)
+		c.audit.markAttached(m.Session, m.Generation)
 	}
 	switch {
 	case ok:
 		c.table.markAttached(cn, s)
 	case !m.IsNew:
-		c.table.end(cn, "session expired while it was being resumed")
+		c.table.endConn(cn, "session expired while it was being resumed")
 		cn.ended.Expired = true
 	}
 }
@@ -111,7 +111,7 @@ func (c *Responder) Attach(m *Attach) {
 // Detach forgets a connection that has been closed.
 func (c *Responder) Detach(id watch.ConnID) {
 	if cn := c.table.conns[id]; cn != nil {
-		c.table.drop(cn)
+		c.table.removeConn(cn)
 	}
 }
 
@@ -130,28 +130,28 @@ func (c *Responder) HandleRequests(m *Requests) {
 	if cn == nil {
 		return
 	}
-	if len(m.Items) > 1 && len(cn.waiting) == 0 && m.Items[0].PrecedingWrites <= cn.done {
-		cn.out = slices.Grow(cn.out, len(m.Items))
+	if len(m.Items) > 1 && len(cn.queuedReads) == 0 && m.Items[0].PrecedingWrites <= cn.done {
+		cn.queue = slices.Grow(cn.queue, len(m.Items))
 	}
 	for _, it := range m.Items {
-		if cn.state == over {
+		if cn.state == connEnded {
 			return // an earlier request has ended the connection
 		}
-		if len(cn.waiting) > 0 || c.mustWait(cn, &it) {
-			cn.waiting = append(cn.waiting, pending{it, m.Auth})
+		if len(cn.queuedReads) > 0 || c.mustWait(cn, &it) {
+			cn.queuedReads = append(cn.queuedReads, pendingRead{it, m.Auth})
 			continue
 		}
-		c.serve(cn, it, m.Auth)
+		c.answerRead(cn, it, m.Auth)
 	}
 }
 
-// serve answers a read whose earlier writes and syncs have completed. A read of many znodes is queued as a LongRead
+// answerRead answers a read whose earlier writes and syncs have completed. A read of many znodes is queued as a LongRead
 // instead.
-func (c *Responder) serve(cn *conn, it QueuedRequest, auth []wire.ID) {
+func (c *Responder) answerRead(cn *conn, it QueuedRequest, auth []wire.ID) {
 	if it.Precomputed == nil {
 		if c.chunkSize > 0 && c.estimateVisits(it.Request) > c.chunkSize {
-			cn.listing = true
-			c.long = append(c.long, LongRead{cn, pending{it, auth}})
+			cn.longReadInProgress = true
+			c.longReads = append(c.longReads, LongRead{cn, pendingRead{it, auth}})
 			return
 		}
 		c.table.reply(cn, c.reader.read(cn, it, auth))
@@ -163,7 +163,7 @@ func (c *Responder) serve(cn *conn, it QueuedRequest, auth []wire.ID) {
 	}
 	c.table.reply(cn, wire.Reply{ReplyHeader: wire.ReplyHeader{Xid: it.Xid, Zxid: zxid, Err: it.Precomputed.Err}, Body: it.Precomputed.Body})
 	if it.Precomputed.Close {
-		if c.table.end(cn, it.Precomputed.Err.Error()); cn.local {
+		if c.table.endConn(cn, it.Precomputed.Err.Error()); cn.isLocalSession {
 			c.audit.forgetLocalSession(cn.session)
 		}
 	}
@@ -178,30 +178,30 @@ func (c *Responder) onWriteAnswered(cn *conn) {
 // serveWaiting answers the waiting reads that are no longer blocked.
 func (c *Responder) serveWaiting(cn *conn) {
 	n := 0
-	for n < len(cn.waiting) && cn.waiting[n].PrecedingWrites <= cn.done && !cn.listing {
-		w := cn.waiting[n]
+	for n < len(cn.queuedReads) && cn.queuedReads[n].PrecedingWrites <= cn.done && !cn.longReadInProgress {
+		w := cn.queuedReads[n]
 		n++
-		c.serve(cn, w.QueuedRequest, w.auth)
-		if cn.state == over {
+		c.answerRead(cn, w.QueuedRequest, w.auth)
+		if cn.state == connEnded {
 			return // that request has ended the connection
 		}
 	}
-	if cn.waiting = cn.waiting[n:]; len(cn.waiting) == 0 {
-		cn.waiting = nil
+	if cn.queuedReads = cn.queuedReads[n:]; len(cn.queuedReads) == 0 {
+		cn.queuedReads = nil
 	}
 }
 
 // SessionMoved ends the connection of a session that has moved to another server.
 func (c *Responder) SessionMoved(m *SessionMoved) {
-	if cn := c.table.attach[m.Session]; cn != nil && cn.generation < m.Generation {
-		c.table.end(cn, "session moved to another server")
+	if cn := c.table.connBySession[m.Session]; cn != nil && cn.generation < m.Generation {
+		c.table.endConn(cn, "session moved to another server")
 	}
 }
 
 // ExpireLocalSession ends the connection of a local session that has expired.
 func (c *Responder) ExpireLocalSession(m *ExpireLocalSession) {
-	if cn := c.table.attach[m.Session]; cn != nil && cn.local {
-		c.table.end(cn, closed(false))
+	if cn := c.table.connBySession[m.Session]; cn != nil && cn.isLocalSession {
+		c.table.endConn(cn, closed(false))
 	}
 	c.audit.forgetLocalSession(m.Session)
 }
@@ -210,11 +210,11 @@ func (c *Responder) ExpireLocalSession(m *ExpireLocalSession) {
 // begins, and discards the requests that wait for a zxid of the previous leader; their connections send them again.
 func (c *Responder) Sessions() *SessionList {
 	c.waiting = nil
-	c.audit.prune(func(id wire.SessionID) bool { return c.table.attach[id] != nil || c.tree.HasSession(id) })
-	p := &SessionList{Sessions: make(map[wire.SessionID]int32), AttachedSessions: make([]peermsg.AttachedSession, 0, len(c.table.attach))}
+	c.audit.prune(func(id wire.SessionID) bool { return c.table.connBySession[id] != nil || c.tree.HasSession(id) })
+	p := &SessionList{Sessions: make(map[wire.SessionID]int32), AttachedSessions: make([]peermsg.AttachedSession, 0, len(c.table.connBySession))}
 	c.tree.Sessions(func(id wire.SessionID, s schema.Session, _ int) { p.Sessions[id] = s.Timeout })
-	for id, cn := range c.table.attach {
-		if cn.local {
+	for id, cn := range c.table.connBySession {
+		if cn.isLocalSession {
 			continue
 		}
 		p.AttachedSessions = append(p.AttachedSessions, peermsg.AttachedSession{Session: id, Generation: cn.generation, Timeout: cn.timeout})

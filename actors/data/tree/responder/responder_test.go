@@ -248,7 +248,7 @@ func TestDetach_ForgetsTheConnection(t *testing.T) {
 	r.Apply(&schema.Record{Zxid: r.zxid, Op: wire.OpSetData, Session: 0x10, SessionGeneration: gone.generation, Cxid: 4, Request: set("/a", "x")})
 	r.ask(1, read(5, 0, get("/a")))
 	r.expect(1)
-	if _, _, n := r.table.watches.Counts(); n != 0 || len(r.table.conns) != 0 || len(r.table.attach) != 0 {
+	if _, _, n := r.table.watches.Counts(); n != 0 || len(r.table.conns) != 0 || len(r.table.connBySession) != 0 {
 		t.Error("a watch or a connection was not removed")
 	}
 	if _, ok := r.tree.Session(0x10); !ok {

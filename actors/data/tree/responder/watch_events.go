@@ -11,22 +11,22 @@ import (
 
 // notifier sets and fires watches, and queues their events for the connections that may read the znode.
 type notifier struct {
-	tree       *znode.Tree
-	watches    *watch.Table
-	view       *view
-	table      *connTable
-	chunker    *chunker
-	opCounters *opCounters
-	fired      []watch.ConnID   // scratch buffer for the connections that an event notifies
-	last       *wire.WatchEvent // the most recent event's body, shared by all its watchers
-	announced  wire.Features    // the Keeper feature flags that were last announced to ClickHouse clients
+	tree              *znode.Tree
+	watches           *watch.Table
+	view              *clientView
+	table             *connTable
+	chunker           *chunker
+	opCounters        *opCounters
+	fired             []watch.ConnID   // scratch buffer for the connections that an event notifies
+	lastEvent         *wire.WatchEvent // the most recent event's body, shared by all its watchers
+	announcedFeatures wire.Features    // the Keeper feature flags that were last announced to ClickHouse clients
 }
 
 // heldEvents buffers a connection's watch events while a record is applied in chunks. at[i] is the position of events[i]
 // among all events of the record, and is sorted.
 type heldEvents struct {
-	at     []int32
-	events []wire.Reply
+	positions []int32
+	events    []wire.Reply
 }
 
 // noZxid is the zxid of an event that setWatches triggers, since the transaction that caused it is unknown.
@@ -44,7 +44,7 @@ func (nt *notifier) fire(e *znode.Event, notify func(*conn)) {
 
 func (nt *notifier) tellWatchers(e *znode.Event, notify func(*conn)) {
 	nt.fired = nt.watches.Fire(e.Type, e.Path, nt.fired[:0])
-	nt.opCounters.event(e, len(nt.fired))
+	nt.opCounters.countEvent(e, len(nt.fired))
 	for _, id := range nt.fired {
 		if cn := nt.table.conns[id]; nt.view.mayRead(e.ACL, cn.auth) {
 			notify(cn)
@@ -53,31 +53,31 @@ func (nt *notifier) tellWatchers(e *znode.Event, notify func(*conn)) {
 }
 
 func (nt *notifier) notify(cn *conn, t wire.EventType, path string, z wire.Zxid) {
-	nt.table.sendEvent(cn, nt.event(t, path, z))
+	nt.table.sendEvent(cn, nt.buildEvent(t, path, z))
 }
 
-// event builds the notification for a watch event, and counts its bytes. All watchers of an event share one body.
-func (nt *notifier) event(t wire.EventType, path string, z wire.Zxid) wire.Reply {
+// buildEvent builds the notification for a watch event, and counts its bytes. All watchers of an event share one body.
+func (nt *notifier) buildEvent(t wire.EventType, path string, z wire.Zxid) wire.Reply {
 	nt.opCounters.watchBytes += int64(eventBytes + len(path))
-	if nt.last == nil || nt.last.Type != t || nt.last.Path != path {
-		nt.last = &wire.WatchEvent{Type: t, State: wire.StateSyncConnected, Path: path}
+	if nt.lastEvent == nil || nt.lastEvent.Type != t || nt.lastEvent.Path != path {
+		nt.lastEvent = &wire.WatchEvent{Type: t, State: wire.StateSyncConnected, Path: path}
 	}
-	return wire.Reply{ReplyHeader: wire.ReplyHeader{Xid: wire.XidWatchEvent, Zxid: z}, Body: nt.last}
+	return wire.Reply{ReplyHeader: wire.ReplyHeader{Xid: wire.XidWatchEvent, Zxid: z}, Body: nt.lastEvent}
 }
 
 // setWatches restores the watches of a client that has reconnected. If a znode has changed since the client's last seen
 // zxid, the watch is not set; instead the client gets the event at once, provided that it may read the znode.
 func (nt *notifier) setWatches(cn *conn, q *wire.SetWatches, auth []wire.ID) {
 	_, bytesBefore := nt.watches.ConnUsage(cn.id)
-	nt.rearm(cn, q.Data, watch.DataWatch, q.Relative, auth)
+	nt.restoreWatches(cn, q.Data, watch.DataWatch, q.Relative, auth)
 	for _, path := range q.Exist {
 		if z := nt.view.lookup(path); z != nil {
-			nt.catchUp(cn, wire.EventNodeCreated, path, z, auth)
+			nt.sendMissedEvent(cn, wire.EventNodeCreated, path, z, auth)
 		} else {
 			nt.watches.Add(cn.id, path, watch.DataWatch)
 		}
 	}
-	nt.rearm(cn, q.Child, watch.ChildWatch, q.Relative, auth)
+	nt.restoreWatches(cn, q.Child, watch.ChildWatch, q.Relative, auth)
 	for _, path := range q.Persistent {
 		nt.watches.Add(cn.id, path, watch.PersistentWatch)
 	}
@@ -88,9 +88,9 @@ func (nt *notifier) setWatches(cn *conn, q *wire.SetWatches, auth []wire.ID) {
 	cn.restoredWatchBytes += bytes - bytesBefore
 }
 
-// rearm restores the watches on the znodes that have not changed after zxid since, and sends events for the others.
+// restoreWatches restores the watches on the znodes that have not changed after zxid since, and sends events for the others.
 // After a failover it runs for millions of paths, so it allocates nothing per path.
-func (nt *notifier) rearm(cn *conn, paths []string, k watch.Kind, since wire.Zxid, auth []wire.ID) {
+func (nt *notifier) restoreWatches(cn *conn, paths []string, k watch.Kind, since wire.Zxid, auth []wire.ID) {
 	siblings, unchanged := nt.tree.SiblingReader(), make([]string, 0, len(paths))
 	var stored schema.Znode
 	for _, path := range paths {
@@ -103,10 +103,10 @@ func (nt *notifier) rearm(cn *conn, paths []string, k watch.Kind, since wire.Zxi
 		switch {
 		case z == nil:
 			nt.notify(cn, wire.EventNodeDeleted, path, noZxid)
-		case k == watch.DataWatch && after(z.Mzxid, since):
-			nt.catchUp(cn, wire.EventNodeDataChanged, path, z, auth)
-		case k == watch.ChildWatch && after(z.Pzxid, since):
-			nt.catchUp(cn, wire.EventNodeChildrenChanged, path, z, auth)
+		case k == watch.DataWatch && zxidAfter(z.Mzxid, since):
+			nt.sendMissedEvent(cn, wire.EventNodeDataChanged, path, z, auth)
+		case k == watch.ChildWatch && zxidAfter(z.Pzxid, since):
+			nt.sendMissedEvent(cn, wire.EventNodeChildrenChanged, path, z, auth)
 		default:
 			unchanged = append(unchanged, path)
 		}
@@ -114,11 +114,11 @@ func (nt *notifier) rearm(cn *conn, paths []string, k watch.Kind, since wire.Zxi
 	nt.watches.AddAll(cn.id, unchanged, k)
 }
 
-// after reports whether zxid a is greater than b. It compares them as signed numbers, as Java does, because clients may
+// zxidAfter reports whether zxid a is greater than b. It compares them as signed numbers, as Java does, because clients may
 // send -1.
-func after(a, b wire.Zxid) bool { return int64(a) > int64(b) }
+func zxidAfter(a, b wire.Zxid) bool { return int64(a) > int64(b) }
 
-func (nt *notifier) catchUp(cn *conn, t wire.EventType, path string, z *schema.Znode, auth []wire.ID) {
+func (nt *notifier) sendMissedEvent(cn *conn, t wire.EventType, path string, z *schema.Znode, auth []wire.ID) {
 	if nt.view.mayRead(z.ACL, auth) {
 		nt.notify(cn, t, path, noZxid)
 	}
@@ -127,35 +127,35 @@ func (nt *notifier) catchUp(cn *conn, t wire.EventType, path string, z *schema.Z
 // holdEvent buffers a watch event for a connection until the record that is being applied in chunks is complete.
 func (nt *notifier) holdEvent(cn *conn, at int32, event wire.Reply) {
 	k := &cn.heldEvents
-	if len(k.at) == 0 {
+	if len(k.positions) == 0 {
 		nt.chunker.incremental.withEvents = append(nt.chunker.incremental.withEvents, cn)
 	}
-	if i, known := slices.BinarySearch(k.at, at); !known {
-		k.at, k.events = slices.Insert(k.at, i, at), slices.Insert(k.events, i, event)
+	if i, known := slices.BinarySearch(k.positions, at); !known {
+		k.positions, k.events = slices.Insert(k.positions, i, at), slices.Insert(k.events, i, event)
 	}
 }
 
-// missed reports whether the record that is being applied in chunks has already fired the event that a new watch would
+// alreadyFired reports whether the record that is being applied in chunks has already fired the event that a new watch would
 // wait for. If so, it buffers that event for the connection, and the caller must not set the watch.
-func (nt *notifier) missed(cn *conn, path string, k watch.Kind) bool {
+func (nt *notifier) alreadyFired(cn *conn, path string, k watch.Kind) bool {
 	p, missed := nt.tree.MissedEvent(path, k == watch.ChildWatch)
 	if missed && nt.view.mayRead(p.ACL, cn.auth) {
-		nt.holdEvent(cn, p.Position, nt.event(p.Type, path, nt.chunker.incremental.record.Zxid))
+		nt.holdEvent(cn, p.Position, nt.buildEvent(p.Type, path, nt.chunker.incremental.record.Zxid))
 	}
 	return missed
 }
 
-// announce fires the watches on ClickHouse Keeper's virtual znodes, such as /keeper/feature_flags, if a record has
+// fireKeeperFeatureWatches fires the watches on ClickHouse Keeper's virtual znodes, such as /keeper/feature_flags, if a record has
 // changed their content.
-func (nt *notifier) announce(r *schema.Record) {
-	now, before := nt.view.features(), nt.announced
+func (nt *notifier) fireKeeperFeatureWatches(r *schema.Record) {
+	now, before := nt.view.features(), nt.announcedFeatures
 	if r.Op == wire.OpChangeServers && now != 0 {
 		nt.tellOf(wire.EventNodeDataChanged, znode.KeeperConfigPath)
 	}
 	if now == before {
 		return
 	}
-	nt.announced = now
+	nt.announcedFeatures = now
 	event := wire.EventNodeDataChanged
 	switch {
 	case before == 0:
@@ -174,8 +174,8 @@ func (nt *notifier) tellOf(event wire.EventType, path string) {
 	nt.tellWatchers(&znode.Event{Type: event, Path: path, ACL: &wire.ReadACL}, func(cn *conn) { nt.notify(cn, event, path, nt.tree.AppliedZxid()) })
 }
 
-func (nt *notifier) watch(cn *conn, wanted bool, path string, k watch.Kind) {
-	if wanted && !(nt.chunker.incremental != nil && nt.missed(cn, path, k)) {
+func (nt *notifier) addOneShotWatch(cn *conn, wanted bool, path string, k watch.Kind) {
+	if wanted && !(nt.chunker.incremental != nil && nt.alreadyFired(cn, path, k)) {
 		nt.watches.Add(cn.id, path, k)
 	}
 }

@@ -7,7 +7,7 @@ import (
 
 func (rd *reader) getKind(q *wire.GetNodeKind, auth []wire.ID) (wire.Body, wire.ErrorCode) {
 	var z schema.Znode
-	if _, code := rd.view.readable(q.Path, wire.PermRead, auth, &z); code != wire.OK {
+	if _, code := rd.view.lookupReadable(q.Path, wire.PermRead, auth, &z); code != wire.OK {
 		return nil, code
 	}
 	reply := &wire.NodeKindReply{Kind: z.Kind}

@@ -6,60 +6,60 @@ import (
 	"troupe/wire"
 )
 
-// acls interns the ACLs that many nodes share. The table is bounded, so that a tree with a distinct ACL per node does
+// aclTable interns the ACLs that many nodes share. The table is bounded, so that a tree with a distinct ACL per node does
 // not hold a pointer per node. An ACL that does not fit is packed into its node's record.
-type acls struct {
-	lists   []shared
-	spare   []uint16
-	byKey   map[string]uint16
-	bytes   int // total size of all keys
-	key     []byte
-	maxACLs int // maximum number of interned ACLs: maxLists, or fewer in tests
-	// last and lastList cache the most recently interned ACL and its slot, because consecutive znodes often have the
+type aclTable struct {
+	lists     []internedACL
+	freeSlots []uint16
+	byKey     map[string]uint16
+	bytes     int // total size of all keys
+	key       []byte
+	maxACLs   int // maximum number of interned ACLs: maxInternedACLs, or fewer in tests
+	// lastSlot and lastList cache the most recently interned ACL and its slot, because consecutive znodes often have the
 	// same ACL.
-	last     uint16
-	lastList *[]wire.ACL
-	full     bool // the table has overflowed at least once
+	lastSlot   uint16
+	lastList   *[]wire.ACL
+	overflowed bool // the table has overflowed at least once
 }
 
-type shared struct {
-	list *[]wire.ACL
-	key  string
-	uses int
+type internedACL struct {
+	list     *[]wire.ACL
+	key      string
+	refCount int
 }
 
 const (
-	maxLists     = 4096
-	maxListBytes = 4 << 20
+	maxInternedACLs = 4096
+	maxListBytes    = 4 << 20
 )
 
 // intern interns an ACL, increments its reference count, and returns its slot; drop undoes that. If the table is full,
 // it returns the encoded ACL instead, which is valid until the next call. The second argument is a hint: the slot to
 // try first.
-func (a *acls) intern(list *[]wire.ACL, of uint16) (place uint16, packed []byte) {
+func (a *aclTable) intern(list *[]wire.ACL, of uint16) (place uint16, packed []byte) {
 	if int(of) < len(a.lists) && a.lists[of].list == list {
-		a.lists[of].uses++
+		a.lists[of].refCount++
 		return of, nil
 	}
 	if list == a.lastList {
-		a.lists[a.last].uses++
-		return a.last, nil
+		a.lists[a.lastSlot].refCount++
+		return a.lastSlot, nil
 	}
 	a.key = packACL(a.key[:0], *list)
 	if place, ok := a.byKey[string(a.key)]; ok {
-		a.last, a.lastList = place, list
-		a.lists[place].uses++
+		a.lastSlot, a.lastList = place, list
+		a.lists[place].refCount++
 		return place, nil
 	}
 	if len(a.byKey) >= a.maxACLs || a.bytes+len(a.key) > maxListBytes {
-		a.full = true
+		a.overflowed = true
 		return 0, a.key
 	}
-	entry := shared{list, string(a.key), 1}
+	entry := internedACL{list, string(a.key), 1}
 	a.bytes += len(a.key)
-	if last := len(a.spare) - 1; last >= 0 {
-		place = a.spare[last]
-		a.spare, a.lists[place] = a.spare[:last], entry
+	if last := len(a.freeSlots) - 1; last >= 0 {
+		place = a.freeSlots[last]
+		a.freeSlots, a.lists[place] = a.freeSlots[:last], entry
 	} else {
 		place = uint16(len(a.lists))
 		a.lists = append(a.lists, entry)
@@ -68,8 +68,8 @@ func (a *acls) intern(list *[]wire.ACL, of uint16) (place uint16, packed []byte)
 	return place, nil
 }
 
-// of returns the ACL of the znode that is stored in r.
-func (a *acls) of(r record) *[]wire.ACL {
+// aclOf returns the ACL of the znode that is stored in r.
+func (a *aclTable) aclOf(r record) *[]wire.ACL {
 	if r.flags()&ownACL == 0 {
 		return a.lists[r.acl()].list
 	}
@@ -77,18 +77,18 @@ func (a *acls) of(r record) *[]wire.ACL {
 	return unpackACL(packed)
 }
 
-func (a *acls) drop(place uint16) {
+func (a *aclTable) release(place uint16) {
 	l := &a.lists[place]
-	if l.uses--; l.uses > 0 {
+	if l.refCount--; l.refCount > 0 {
 		return
 	}
-	if place == a.last {
+	if place == a.lastSlot {
 		a.lastList = nil
 	}
 	delete(a.byKey, l.key)
 	a.bytes -= len(l.key)
-	*l = shared{}
-	a.spare = append(a.spare, place)
+	*l = internedACL{}
+	a.freeSlots = append(a.freeSlots, place)
 }
 
 func packACL(b []byte, list []wire.ACL) []byte {

@@ -8,17 +8,17 @@ import (
 
 // AnyACLMentions reports whether any interned ACL has an entry for an identity.
 func (s *Store) AnyACLMentions(id wire.ID) bool {
-	return slices.ContainsFunc(s.acls.lists, func(l shared) bool { return l.list != nil && names(*l.list, id) })
+	return slices.ContainsFunc(s.acls.lists, func(l internedACL) bool { return l.list != nil && aclNamesID(*l.list, id) })
 }
 
-func names(list []wire.ACL, id wire.ID) bool {
+func aclNamesID(list []wire.ACL, id wire.ID) bool {
 	return slices.ContainsFunc(list, func(a wire.ACL) bool { return a.ID == id })
 }
 
 // HasPrivateACL reports whether any node is not world-readable. If the table of interned ACLs has ever overflowed, it
 // conservatively returns true.
 func (s *Store) HasPrivateACL() bool {
-	return s.acls.full || slices.ContainsFunc(s.acls.lists, func(l shared) bool { return l.list != nil && !isWorldReadable(*l.list) })
+	return s.acls.overflowed || slices.ContainsFunc(s.acls.lists, func(l internedACL) bool { return l.list != nil && !isWorldReadable(*l.list) })
 }
 
 // isWorldReadable reports whether an ACL lets everybody read.
@@ -31,5 +31,5 @@ func isWorldReadable(list []wire.ACL) bool {
 // AllACLsSatisfy reports whether a predicate holds for the ACL of every node. If the table of interned ACLs has ever
 // overflowed, it conservatively returns false.
 func (s *Store) AllACLsSatisfy(predicate func(acl []wire.ACL) bool) bool {
-	return !s.acls.full && !slices.ContainsFunc(s.acls.lists, func(l shared) bool { return l.list != nil && !predicate(*l.list) })
+	return !s.acls.overflowed && !slices.ContainsFunc(s.acls.lists, func(l internedACL) bool { return l.list != nil && !predicate(*l.list) })
 }

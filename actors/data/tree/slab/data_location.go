@@ -4,6 +4,6 @@ package slab
 // caller must not access the rest of the page.
 func (s *Store) LocateData(n NodeID) (page []byte, offset int) {
 	e := s.entry(n)
-	r, page := s.record(e), s.pages.all[e.page].b
+	r, page := s.record(e), s.pages.all[e.page].data
 	return page[:cap(page)], int(e.offset) + len(r) - len(r.data())
 }

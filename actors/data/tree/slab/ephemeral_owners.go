@@ -20,8 +20,8 @@ func SessionOwner(id wire.SessionID) Owner { return Owner{session: id} }
 // ContainerAndTTLOwner is the owner of all containers and TTL nodes.
 var ContainerAndTTLOwner = Owner{reapable: true}
 
-// owned is the linked list of an owner's nodes. The links are in the nodes' records.
-type owned struct {
+// ownerList is the linked list of an owner's nodes. The links are in the nodes' records.
+type ownerList struct {
 	first NodeID
 	count uint32
 }
@@ -34,7 +34,7 @@ func ownerOf(kind wire.NodeKind, owner int64) Owner {
 }
 
 func (r record) owner() Owner {
-	return ownerOf(wire.NodeKind(r.flags()&kindMask), int64(order.Uint64(r[r.rareAt()+4:])))
+	return ownerOf(wire.NodeKind(r.flags()&kindMask), int64(byteOrder.Uint64(r[r.rareFieldsOffset()+4:])))
 }
 
 // OwnedCount returns the number of an owner's nodes.
@@ -44,7 +44,7 @@ func (s *Store) OwnedCount(owner Owner) int { return int(s.owners[owner].count) 
 func (s *Store) OwnedNodes(owner Owner) iter.Seq[NodeID] {
 	return func(yield func(NodeID) bool) {
 		for n := s.owners[owner].first; n != 0 && yield(n); {
-			_, n = s.record(s.entry(n)).links()
+			_, n = s.record(s.entry(n)).ownerLinks()
 		}
 	}
 }
@@ -60,27 +60,27 @@ func (s *Store) EphemeralOwners() iter.Seq[wire.SessionID] {
 	}
 }
 
-func (s *Store) own(n NodeID, z *schema.Znode) {
+func (s *Store) linkToOwner(n NodeID, z *schema.Znode) {
 	by := ownerOf(z.Kind, z.OwnerOrTTL)
 	list := s.owners[by]
 	if list.first != 0 {
-		s.record(s.entry(list.first)).setBefore(n)
+		s.record(s.entry(list.first)).setPrevOfOwner(n)
 	}
-	s.record(s.entry(n)).setBehind(list.first)
-	s.owners[by] = owned{n, list.count + 1}
+	s.record(s.entry(n)).setNextOfOwner(list.first)
+	s.owners[by] = ownerList{n, list.count + 1}
 }
 
 func (s *Store) unlinkOwner(r record) {
 	by := r.owner()
 	list := s.owners[by]
-	before, behind := r.links()
+	before, behind := r.ownerLinks()
 	if before != 0 {
-		s.record(s.entry(before)).setBehind(behind)
+		s.record(s.entry(before)).setNextOfOwner(behind)
 	} else {
 		list.first = behind
 	}
 	if behind != 0 {
-		s.record(s.entry(behind)).setBefore(before)
+		s.record(s.entry(behind)).setPrevOfOwner(before)
 	}
 	if list.count--; list.count == 0 {
 		delete(s.owners, by)
@@ -89,16 +89,16 @@ func (s *Store) unlinkOwner(r record) {
 	s.owners[by] = list
 }
 
-// renumber updates the links to a node in its owner's list after its NodeID has changed.
-func (s *Store) renumber(r record, to NodeID) {
-	before, behind := r.links()
+// relinkOwnerList updates the links to a node in its owner's list after its NodeID has changed.
+func (s *Store) relinkOwnerList(r record, to NodeID) {
+	before, behind := r.ownerLinks()
 	if before != 0 {
-		s.record(s.entry(before)).setBehind(to)
+		s.record(s.entry(before)).setNextOfOwner(to)
 	} else {
 		by := r.owner()
-		s.owners[by] = owned{to, s.owners[by].count}
+		s.owners[by] = ownerList{to, s.owners[by].count}
 	}
 	if behind != 0 {
-		s.record(s.entry(behind)).setBefore(to)
+		s.record(s.entry(behind)).setPrevOfOwner(to)
 	}
 }

@@ -10,9 +10,9 @@ import (
 //
 // Invariant: classes has exactly the nodes whose larger reply reaches thresholds[0].
 type largeNodes struct {
-	thresholds []int          // ascending reply sizes, in bytes; empty while nothing is tracked
-	classes    map[NodeID]int // the number of thresholds that each node has reached
-	risen      []string       // the paths of the nodes that have reached a further threshold since TakeRisen
+	thresholds        []int          // ascending reply sizes, in bytes; empty while nothing is tracked
+	thresholdsReached map[NodeID]int // the number of thresholds that each node has reached
+	newlyLarge        []string       // the paths of the nodes that have reached a further threshold since TakeRisen
 }
 
 // maxRisen bounds largeNodes.risen.
@@ -33,8 +33,8 @@ func (s *Store) ReplyBytes(n NodeID) (value, children int) {
 
 // TrackLargeNodes begins to track the nodes whose replies reach one of the ascending thresholds.
 func (s *Store) TrackLargeNodes(thresholds ...int) {
-	s.large = largeNodes{thresholds: thresholds, classes: make(map[NodeID]int)}
-	for n := Root; uint32(n) < s.nodes.n; n++ {
+	s.large = largeNodes{thresholds: thresholds, thresholdsReached: make(map[NodeID]int)}
+	for n := Root; uint32(n) < s.nodes.length; n++ {
 		s.classify(n)
 	}
 }
@@ -42,7 +42,7 @@ func (s *Store) TrackLargeNodes(thresholds ...int) {
 // LargeNodes iterates over the nodes that have reached the first threshold, in no order.
 func (s *Store) LargeNodes() iter.Seq[NodeID] {
 	return func(yield func(NodeID) bool) {
-		for n := range s.large.classes {
+		for n := range s.large.thresholdsReached {
 			if !yield(n) {
 				return
 			}
@@ -52,8 +52,8 @@ func (s *Store) LargeNodes() iter.Seq[NodeID] {
 
 // TakeRisen returns the paths of the nodes that have reached a threshold other than the first since its last call.
 func (s *Store) TakeRisen() []string {
-	risen := s.large.risen
-	s.large.risen = nil
+	risen := s.large.newlyLarge
+	s.large.newlyLarge = nil
 	return risen
 }
 
@@ -65,7 +65,7 @@ func (s *Store) classify(n NodeID) {
 	}
 	// The length of the page bounds that of the value, and saves reading the record of an ordinary node.
 	e := s.entry(n)
-	size := replyOverhead + len(s.pages.all[e.page].b)
+	size := replyOverhead + len(s.pages.all[e.page].data)
 	if e.dir != 0 {
 		d := s.dirs.At(e.dir)
 		size += 4*int(d.count) + int(d.nameBytes)
@@ -79,19 +79,19 @@ func (s *Store) classify(n NodeID) {
 		class++
 	}
 	if class == 0 {
-		delete(l.classes, n)
+		delete(l.thresholdsReached, n)
 		return
 	}
-	if class > max(l.classes[n], 1) && len(l.risen) < maxRisen {
-		l.risen = append(l.risen, s.Path(n))
+	if class > max(l.thresholdsReached[n], 1) && len(l.newlyLarge) < maxRisen {
+		l.newlyLarge = append(l.newlyLarge, s.Path(n))
 	}
-	l.classes[n] = class
+	l.thresholdsReached[n] = class
 }
 
 // renumber follows a change of a node's NodeID.
 func (l *largeNodes) renumber(from, to NodeID) {
-	if class, ok := l.classes[from]; ok {
-		delete(l.classes, from)
-		l.classes[to] = class
+	if class, ok := l.thresholdsReached[from]; ok {
+		delete(l.thresholdsReached, from)
+		l.thresholdsReached[to] = class
 	}
 }

@@ -31,7 +31,7 @@ type model struct {
 func newModel(rnd *rand.Rand) *model {
 	root := schema.Znode{ACL: &wire.OpenACL}
 	m := &model{Store: New(&root, 7), rnd: rnd, nodes: map[string]*schema.Znode{"/": &root}, marks: map[string]uint8{}, kids: map[string]int{}}
-	m.acls.maxACLs, m.pages.idle, m.names.long = 3, 10<<10, 5
+	m.acls.maxACLs, m.pages.toleratedGarbage, m.childLists.minLength = 3, 10<<10, 5
 	return m
 }
 
@@ -213,7 +213,7 @@ func TestStore_MatchesAMapModel(t *testing.T) {
 			}
 		}
 		m.compare(t)
-		if m.pages.size > pageSize+dedicatedPageBytes+2*m.pages.idle || len(m.nodes) != 1 {
+		if m.pages.size > pageSize+dedicatedPageBytes+2*m.pages.toleratedGarbage || len(m.nodes) != 1 {
 			t.Errorf("seed %d: the pages have %d bytes after deleting all nodes, want about one page for the root", seed, m.pages.size)
 		}
 	}

@@ -32,11 +32,11 @@ func TestChildNames_LongListsAreCachedAndImmutable(t *testing.T) {
 		}
 		return got
 	}
-	for _, n := range []int{0, 1, longList, 1, 500} {
+	for _, n := range []int{0, 1, minCachedListLength, 1, 500} {
 		add(n)
 		first := list()
 		was := slices.Clone(first)
-		if second := list(); len(names) >= longList && &first[0] != &second[0] {
+		if second := list(); len(names) >= minCachedListLength && &first[0] != &second[0] {
 			t.Error("the same list was built twice instead of being cached")
 		}
 		add(3)
@@ -52,11 +52,11 @@ func TestChildNames_LongListsAreCachedAndImmutable(t *testing.T) {
 	}
 	for i := range 2 * maxCachedLists {
 		parent := s.Insert(Root, fmt.Sprint("p", i), plain(), 0)
-		for k := range longList {
+		for k := range minCachedListLength {
 			s.Insert(parent, fmt.Sprint(k), plain(), 0)
 		}
-		if got, _ := s.ChildNames(parent); len(got) != longList || len(s.names.cached) > maxCachedLists {
-			t.Fatalf("got %d names and %d cached lists, want %d names and at most %d lists", len(got), len(s.names.cached), longList, maxCachedLists)
+		if got, _ := s.ChildNames(parent); len(got) != minCachedListLength || len(s.childLists.cached) > maxCachedLists {
+			t.Fatalf("got %d names and %d cached lists, want %d names and at most %d lists", len(got), len(s.childLists.cached), minCachedListLength, maxCachedLists)
 		}
 	}
 }
@@ -67,7 +67,7 @@ func TestInternedACLs_AreBounded(t *testing.T) {
 	for _, id := range []string{"%d", strings.Repeat("b", 900<<10) + "%d"} {
 		s, last := New(plain(), 0), 0
 		if len(id) == 2 {
-			last = maxLists + 100
+			last = maxInternedACLs + 100
 		} else {
 			last = 20
 		}
@@ -82,8 +82,8 @@ func TestInternedACLs_AreBounded(t *testing.T) {
 				t.Fatalf("got %d has %.99v; want the ACL that was stored", i, *got)
 			}
 		}
-		if len(s.acls.lists) > maxLists || s.acls.bytes > maxListBytes {
-			t.Errorf("%d ACLs with %d bytes are interned, want at most %d with %d bytes", len(s.acls.lists), s.acls.bytes, maxLists, maxListBytes)
+		if len(s.acls.lists) > maxInternedACLs || s.acls.bytes > maxListBytes {
+			t.Errorf("%d ACLs with %d bytes are interned, want at most %d with %d bytes", len(s.acls.lists), s.acls.bytes, maxInternedACLs, maxListBytes)
 		}
 		check(t, s)
 	}
@@ -100,7 +100,7 @@ func TestStore_FreesMemory(t *testing.T) {
 		}
 		s.Insert(Root, fmt.Sprint(i), z, 0)
 	}
-	if waste := s.pages.size - s.pages.live; waste > 2*pageSize {
+	if waste := s.pages.size - s.pages.liveBytes; waste > 2*pageSize {
 		t.Errorf("%d bytes are wasted, although no node was deleted", waste)
 	}
 	for i := range nodes {
@@ -108,12 +108,12 @@ func TestStore_FreesMemory(t *testing.T) {
 			s.Remove(s.Child(Root, fmt.Sprint(i)))
 		}
 	}
-	if most := s.pages.live*2 + minGarbage; s.pages.size > most {
-		t.Errorf("the pages have %d bytes for %d bytes of live records, want at most %d", s.pages.size, s.pages.live, most)
+	if most := s.pages.liveBytes*2 + minGarbage; s.pages.size > most {
+		t.Errorf("the pages have %d bytes for %d bytes of live records, want at most %d", s.pages.size, s.pages.liveBytes, most)
 	}
-	for _, pages := range []int{len(s.nodes.pages), len(s.index.heads.pages)} {
-		if pages > s.Len()/listPage+3 {
-			t.Errorf("%d pages remain for %d nodes, want at most %d", pages, s.Len(), s.Len()/listPage+3)
+	for _, pages := range []int{len(s.nodes.pages), len(s.index.buckets.pages)} {
+		if pages > s.Len()/listPageLength+3 {
+			t.Errorf("%d pages remain for %d nodes, want at most %d", pages, s.Len(), s.Len()/listPageLength+3)
 		}
 	}
 }

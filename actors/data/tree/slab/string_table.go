@@ -5,19 +5,19 @@ import "hash/maphash"
 // StringTable interns strings and gives each a numeric id, starting at 1. It stores them in memory that the garbage
 // collector does not scan. The zero value is an empty table.
 type StringTable struct {
-	all    PagedList[text] // indexed by id
-	unused uint32          // head of the free list of ids
-	// heads holds the id of the first string in each hash bucket. The table uses linear hashing, so it grows one bucket
+	byID     PagedList[internedString] // indexed by id
+	freeHead uint32                    // head of the free list of ids
+	// buckets holds the id of the first string in each hash bucket. The table uses linear hashing, so it grows one bucket
 	// at a time (four bytes per string), without a rehashing pause.
-	heads           PagedList[uint32]
-	pages           pages
+	buckets         PagedList[uint32]
+	pages           pageAllocator
 	seed            maphash.Seed
 	count           int
 	ignoredHashBits uint32 // mask of hash bits to ignore, with which tests force collisions
 }
 
-type text struct {
-	place
+type internedString struct {
+	recordLocation
 	hash  uint32
 	next  uint32 // the next string in the same hash chain, or the next free id
 	value uint32
@@ -37,9 +37,9 @@ func (t *StringTable) Find(s string) uint32 {
 		return 0
 	}
 	hash := t.hash(s)
-	n := *t.head(hash)
-	for n != 0 && (t.all.At(n).hash != hash || string(t.bytes(n)) != s) {
-		n = t.all.At(n).next
+	n := *t.bucketHead(hash)
+	for n != 0 && (t.byID.At(n).hash != hash || string(t.bytes(n)) != s) {
+		n = t.byID.At(n).next
 	}
 	return n
 }
@@ -48,32 +48,34 @@ func (t *StringTable) hash(s string) uint32 {
 	return uint32(maphash.String(t.seed, s)) &^ t.ignoredHashBits
 }
 
-func (t *StringTable) head(hash uint32) *uint32 { return t.heads.At(chainOf(hash, t.heads.n)) }
+func (t *StringTable) bucketHead(hash uint32) *uint32 {
+	return t.buckets.At(bucketOf(hash, t.buckets.length))
+}
 
 // rehashChain reinserts string n and the rest of its hash chain, each into the bucket of its hash.
 func (t *StringTable) rehashChain(n uint32) {
 	for n != 0 {
-		e := t.all.At(n)
-		next, head := e.next, t.head(e.hash)
+		e := t.byID.At(n)
+		next, head := e.next, t.bucketHead(e.hash)
 		e.next, *head = *head, n
 		n = next
 	}
 }
 
-// split grows the hash table by one bucket, and redistributes the strings of one existing bucket (linear hashing).
-func (t *StringTable) split() {
-	chains := t.heads.n
-	from := t.heads.At(chainOf(chains, chains))
+// splitBucket grows the hash table by one bucket, and redistributes the strings of one existing bucket (linear hashing).
+func (t *StringTable) splitBucket() {
+	chains := t.buckets.length
+	from := t.buckets.At(bucketOf(chains, chains))
 	moved := *from
 	*from = 0
-	t.heads.Add(0)
+	t.buckets.Add(0)
 	t.rehashChain(moved)
 }
 
 func (t *StringTable) bytes(n uint32) []byte {
-	e := t.all.At(n)
-	r := t.pages.all[e.page].b[e.offset:]
-	return r[textHeader:order.Uint32(r[atSize:])]
+	e := t.byID.At(n)
+	r := t.pages.all[e.page].data[e.offset:]
+	return r[textHeader:byteOrder.Uint32(r[offsetSize:])]
 }
 
 // Text returns the string with id n.
@@ -81,27 +83,27 @@ func (t *StringTable) Text(n uint32) string { return string(t.bytes(n)) }
 
 // UserValue returns a pointer to a caller-defined value that is stored with string n, and is initially 0. The pointer is
 // valid until the next Add.
-func (t *StringTable) UserValue(n uint32) *uint32 { return &t.all.At(n).value }
+func (t *StringTable) UserValue(n uint32) *uint32 { return &t.byID.At(n).value }
 
 // Add inserts a string, which must not be in the table yet, and returns its id.
 func (t *StringTable) Add(s string) (n uint32) {
 	if t.count == 0 {
 		t.seed = maphash.MakeSeed()
-		t.heads.Add(0)
-		t.all.Add(text{})
-		t.pages.all, t.pages.idle = append(t.pages.all, page{}), minGarbage
+		t.buckets.Add(0)
+		t.byID.Add(internedString{})
+		t.pages.all, t.pages.toleratedGarbage = append(t.pages.all, page{}), minGarbage
 	}
-	if n = t.unused; n != 0 {
-		t.unused = t.all.At(n).next
+	if n = t.freeHead; n != 0 {
+		t.freeHead = t.byID.At(n).next
 	} else {
-		n = t.all.Add(text{})
-		t.split()
+		n = t.byID.Add(internedString{})
+		t.splitBucket()
 	}
 	page, offset, r := t.pages.reserve(textHeader + len(s))
-	order.PutUint32(r[atNumber:], n)
-	order.PutUint32(r[atSize:], uint32(textHeader+len(s)))
+	byteOrder.PutUint32(r[offsetID:], n)
+	byteOrder.PutUint32(r[offsetSize:], uint32(textHeader+len(s)))
 	copy(r[textHeader:], s)
-	*t.all.At(n) = text{place: place{page: page, offset: offset}, hash: t.hash(s)}
+	*t.byID.At(n) = internedString{recordLocation: recordLocation{page: page, offset: offset}, hash: t.hash(s)}
 	t.rehashChain(n)
 	t.count++
 	return n
@@ -113,19 +115,19 @@ func (t *StringTable) Remove(n uint32) {
 		*t = StringTable{ignoredHashBits: t.ignoredHashBits}
 		return
 	}
-	e := t.all.At(n)
-	link := t.head(e.hash)
+	e := t.byID.At(n)
+	link := t.bucketHead(e.hash)
 	for *link != n {
-		link = &t.all.At(*link).next
+		link = &t.byID.At(*link).next
 	}
 	*link = e.next
 	size := textHeader + len(t.bytes(n))
 	page := e.page
-	*e = text{place: place{page: freePage}, next: t.unused}
-	t.unused = n
+	*e = internedString{recordLocation: recordLocation{page: freePage}, next: t.freeHead}
+	t.freeHead = n
 	t.count--
 	t.pages.release(page, size)
-	t.pages.compact(t.placeOf)
+	t.pages.compact(t.locationOf)
 }
 
-func (t *StringTable) placeOf(n uint32) *place { return &t.all.At(n).place }
+func (t *StringTable) locationOf(n uint32) *recordLocation { return &t.byID.At(n).recordLocation }

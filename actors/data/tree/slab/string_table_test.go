@@ -20,7 +20,7 @@ func TestStringTable_MatchesAMapDespiteCollisions(t *testing.T) {
 			if n == 0 {
 				n = texts.Add(s)
 				*texts.UserValue(n), want[s] = uint32(len(s)), n
-				texts.pages.idle = 4 << 10
+				texts.pages.toleratedGarbage = 4 << 10
 				continue
 			}
 			if texts.Text(n) != s || *texts.UserValue(n) != uint32(len(s)) {
@@ -31,8 +31,8 @@ func TestStringTable_MatchesAMapDespiteCollisions(t *testing.T) {
 				delete(want, s)
 			}
 		}
-		if texts.pages.size > 2*texts.pages.live+pageSize+texts.pages.idle {
-			t.Errorf("the pages have %d bytes for %d bytes of live strings, want at most about twice that", texts.pages.size, texts.pages.live)
+		if texts.pages.size > 2*texts.pages.liveBytes+pageSize+texts.pages.toleratedGarbage {
+			t.Errorf("the pages have %d bytes for %d bytes of live strings, want at most about twice that", texts.pages.size, texts.pages.liveBytes)
 		}
 		for _, n := range want {
 			texts.Remove(n)

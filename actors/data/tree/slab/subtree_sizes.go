@@ -5,10 +5,10 @@ package slab
 // the tree changes between calls, nodes may be skipped or repeated.
 func (s *Store) VisitSizes(from NodeID, limit int, f func(dir uint32, bytes int)) (next NodeID) {
 	n := max(from, Root)
-	for ; uint32(n) < s.nodes.n && limit > 0; n, limit = n+1, limit-1 {
+	for ; uint32(n) < s.nodes.length && limit > 0; n, limit = n+1, limit-1 {
 		f(s.entry(n).parent, len(s.nameOf(n))+len(s.Data(n)))
 	}
-	if uint32(n) >= s.nodes.n {
+	if uint32(n) >= s.nodes.length {
 		return 0
 	}
 	return n

@@ -2,13 +2,13 @@ package watch
 
 import "troupe/actors/data/tree/slab"
 
-// index holds the watches of one kind, in a doubly linked list for each path. The zero value is empty.
-type index struct {
-	paths   slab.StringTable      // interned paths; the value of each is the id of its first watch
-	watches slab.PagedList[watch] // indexed by watch id, starting at 1
-	slots   uint32                // the highest watch id allocated so far
-	free    uint32                // head of the free list, which is linked through next
-	count   int
+// pathIndex holds the watches of one kind, in a doubly linked list for each path. The zero value is empty.
+type pathIndex struct {
+	paths     slab.StringTable      // interned paths; the value of each is the id of its first watch
+	watches   slab.PagedList[watch] // indexed by watch id, starting at 1
+	highestID uint32                // the highest watch id allocated so far
+	freeHead  uint32                // head of the free list, which is linked through next
+	count     int
 }
 
 // watch is one connection's watch on one path, and an element of that path's linked list. In a free slot, path is 0.
@@ -17,8 +17,8 @@ type watch struct {
 	prev, next    uint32
 }
 
-// first returns the id of the first watch on a path, or 0 if there is none.
-func (x *index) first(path string) uint32 {
+// firstWatch returns the id of the first watch on a path, or 0 if there is none.
+func (x *pathIndex) firstWatch(path string) uint32 {
 	if p := x.paths.Find(path); p != 0 {
 		return *x.paths.UserValue(p)
 	}
@@ -26,15 +26,15 @@ func (x *index) first(path string) uint32 {
 }
 
 // link adds a watch on the path with id p, and returns the id of the watch.
-func (x *index) link(watcher, p uint32) (n uint32) {
-	if x.slots == 0 {
+func (x *pathIndex) link(watcher, p uint32) (n uint32) {
+	if x.highestID == 0 {
 		x.watches.Add(watch{})
 	}
-	if n = x.free; n != 0 {
-		x.free = x.watches.At(n).next
+	if n = x.freeHead; n != 0 {
+		x.freeHead = x.watches.At(n).next
 	} else {
 		n = x.watches.Add(watch{})
-		x.slots = n
+		x.highestID = n
 	}
 	first := x.paths.UserValue(p)
 	*x.watches.At(n) = watch{watcher: watcher, path: p, next: *first}
@@ -48,9 +48,9 @@ func (x *index) link(watcher, p uint32) (n uint32) {
 
 // unlink removes a watch, and also its path if no other watch is on that path. Removing the last watch frees all memory
 // of the index.
-func (x *index) unlink(n uint32) {
+func (x *pathIndex) unlink(n uint32) {
 	if x.count--; x.count == 0 {
-		*x = index{}
+		*x = pathIndex{}
 		return
 	}
 	at := x.watches.At(n)
@@ -65,6 +65,6 @@ func (x *index) unlink(n uint32) {
 	default:
 		x.paths.Remove(at.path)
 	}
-	*at = watch{next: x.free}
-	x.free = n
+	*at = watch{next: x.freeHead}
+	x.freeHead = n
 }

@@ -17,22 +17,22 @@ func (t *Table) RemoveConn(c ConnID) {
 		return
 	}
 	delete(t.byConn, c)
-	t.count(w, -w.nodes, -w.children)
-	w.dropped = true
-	t.live -= w.len()
+	t.count(w, -w.nodeWatches, -w.children)
+	w.closed = true
+	t.liveWatches -= w.len()
 	switch slots := t.slots(); {
-	case slots >= minRebuild && t.live < slots/8 && t.live <= maxRebuild:
+	case slots >= minRebuild && t.liveWatches < slots/8 && t.liveWatches <= maxRebuild:
 		t.rebuild()
 	case w.len() <= reclaimStep:
 		t.reclaim(w, reclaimStep)
 	default:
-		t.dropped = append(t.dropped, w)
+		t.closedWatchers = append(t.closedWatchers, w)
 	}
 }
 
 func (t *Table) slots() (n int) {
 	for k := range t.indexes {
-		n += int(t.indexes[k].slots)
+		n += int(t.indexes[k].highestID)
 	}
 	return n
 }
@@ -41,7 +41,7 @@ func (t *Table) slots() (n int) {
 func (t *Table) rebuild() {
 	rest := NewTable()
 	for c, w := range t.byConn {
-		for k := range kinds {
+		for k := range numKinds {
 			for p := range w.byKind[k].paths {
 				rest.Add(c, t.indexes[k].paths.Text(p), k)
 			}
@@ -51,24 +51,24 @@ func (t *Table) rebuild() {
 }
 
 // HasDroppedWatches reports whether watches of dropped connections still take memory.
-func (t *Table) HasDroppedWatches() bool { return len(t.dropped) > 0 }
+func (t *Table) HasDroppedWatches() bool { return len(t.closedWatchers) > 0 }
 
 // Reclaim frees a batch of the watches of closed connections. The batch is larger than the number of watches added
 // since the last call, so that reclaiming keeps up with any client.
 func (t *Table) Reclaim() {
-	for budget := reclaimStep + t.added; budget > 0 && len(t.dropped) > 0; {
-		last := len(t.dropped) - 1
-		if budget -= t.reclaim(t.dropped[last], budget); t.dropped[last].len() == 0 {
-			t.dropped[last], t.dropped = nil, t.dropped[:last]
+	for budget := reclaimStep + t.addedSinceReclaim; budget > 0 && len(t.closedWatchers) > 0; {
+		last := len(t.closedWatchers) - 1
+		if budget -= t.reclaim(t.closedWatchers[last], budget); t.closedWatchers[last].len() == 0 {
+			t.closedWatchers[last], t.closedWatchers = nil, t.closedWatchers[:last]
 		}
 	}
-	t.added = 0
+	t.addedSinceReclaim = 0
 }
 
 // reclaim removes up to limit watches of a closed connection, and returns how many it removed. Once all are removed,
 // the watcher's id is freed for reuse.
 func (t *Table) reclaim(w *watcher, limit int) (removed int) {
-	for k := range kinds {
+	for k := range numKinds {
 		for p, n := range w.byKind[k].paths {
 			if removed == limit {
 				return removed
@@ -78,7 +78,7 @@ func (t *Table) reclaim(w *watcher, limit int) (removed int) {
 			removed++
 		}
 	}
-	t.byID[w.number] = nil
-	t.freeIDs = append(t.freeIDs, w.number)
+	t.byID[w.index] = nil
+	t.freeIDs = append(t.freeIDs, w.index)
 	return removed
 }

@@ -18,7 +18,7 @@ const (
 	ChildWatch
 	PersistentWatch
 	RecursiveWatch
-	kinds
+	numKinds
 )
 
 // nodeKinds are the kinds of watches that fire when the znode itself changes, and childKinds are those that fire on
@@ -36,17 +36,17 @@ const watchBytes = 72
 //
 // Invariant: a watch is in the index of its kind if and only if it is in its watcher's set of that kind.
 type Table struct {
-	indexes [kinds]index
-	byConn  map[ConnID]*watcher
-	byID    []*watcher // indexed by watcher id, including closed connections; nil for free ids
-	freeIDs []uint32
-	dropped []*watcher // watchers of closed connections that wait for Reclaim
-	added   int        // watches added since the last Reclaim; sizes the next batch
-	live    int        // number of watches in all indexes, excluding those of closed connections
+	indexes           [numKinds]pathIndex
+	byConn            map[ConnID]*watcher
+	byID              []*watcher // indexed by watcher id, including closed connections; nil for free ids
+	freeIDs           []uint32
+	closedWatchers    []*watcher // watchers of closed connections that wait for Reclaim
+	addedSinceReclaim int        // watches added since the last Reclaim; sizes the next batch
+	liveWatches       int        // number of watches in all indexes, excluding those of closed connections
 
-	nodes, children int // totals of data and child watches over all open connections
-	nodeWatchers    int // number of connections with at least one data or persistent watch
-	nodePaths       int // number of distinct paths with a data or persistent watch
+	nodeWatches, children int // totals of data and child watches over all open connections
+	nodeWatchers          int // number of connections with at least one data or persistent watch
+	nodePaths             int // number of distinct paths with a data or persistent watch
 }
 
 // NewTable returns an empty table.
@@ -64,10 +64,10 @@ func (t *Table) Add(c ConnID, path string, k Kind) {
 	} else if w.byKind[k].paths[p] != 0 {
 		return
 	}
-	t.account(w, path, k, 1)
-	w.byKind[k].put(p, x.link(w.number, p))
+	t.updateCounters(w, path, k, 1)
+	w.byKind[k].put(p, x.link(w.index, p))
 	if t.HasDroppedWatches() {
-		t.added++
+		t.addedSinceReclaim++
 	}
 }
 
@@ -77,13 +77,13 @@ func (t *Table) watcherOf(c ConnID) *watcher {
 	if w != nil {
 		return w
 	}
-	w = &watcher{conn: c, number: uint32(len(t.byID))}
+	w = &watcher{conn: c, index: uint32(len(t.byID))}
 	if last := len(t.freeIDs) - 1; last >= 0 {
-		w.number, t.freeIDs = t.freeIDs[last], t.freeIDs[:last]
+		w.index, t.freeIDs = t.freeIDs[last], t.freeIDs[:last]
 	} else {
 		t.byID = append(t.byID, nil)
 	}
-	t.byConn[c], t.byID[w.number] = w, w
+	t.byConn[c], t.byID[w.index] = w, w
 	return w
 }
 
@@ -106,8 +106,8 @@ func (t *Table) watchedByOtherKind(path string, k Kind) bool {
 	return slices.ContainsFunc(nodeKinds, func(other Kind) bool { return other != k && t.indexes[other].paths.Find(path) != 0 })
 }
 
-// account updates the watch counters for a watch that is about to be added (sign 1), or has been removed (sign -1).
-func (t *Table) account(w *watcher, path string, k Kind, sign int) {
+// updateCounters updates the watch counters for a watch that is about to be added (sign 1), or has been removed (sign -1).
+func (t *Table) updateCounters(w *watcher, path string, k Kind, sign int) {
 	change := func(group []Kind) int {
 		others := func(other Kind) bool { return other != k && t.find(w, path, other) != 0 }
 		if slices.Contains(group, k) && !slices.ContainsFunc(group, others) {
@@ -117,13 +117,13 @@ func (t *Table) account(w *watcher, path string, k Kind, sign int) {
 	}
 	t.count(w, change(nodeKinds), change(childKinds))
 	w.bytes += int64(sign * (watchBytes + len(path)))
-	t.live += sign
+	t.liveWatches += sign
 }
 
 func (t *Table) count(w *watcher, nodes, children int) {
-	t.nodeWatchers += min(w.nodes+nodes, 1) - min(w.nodes, 1)
-	w.nodes, w.children = w.nodes+nodes, w.children+children
-	t.nodes, t.children = t.nodes+nodes, t.children+children
+	t.nodeWatchers += min(w.nodeWatches+nodes, 1) - min(w.nodeWatches, 1)
+	w.nodeWatches, w.children = w.nodeWatches+nodes, w.children+children
+	t.nodeWatches, t.children = t.nodeWatches+nodes, t.children+children
 }
 
 // remove removes watch n, which is w's watch of kind k on path.
@@ -132,7 +132,7 @@ func (t *Table) remove(w *watcher, path string, k Kind, n uint32) {
 	delete(set.paths, t.indexes[k].watches.At(n).path)
 	set.shrink()
 	t.unlink(k, n)
-	t.account(w, path, k, -1)
+	t.updateCounters(w, path, k, -1)
 }
 
 // unlink takes a watch out of its index.
@@ -147,7 +147,7 @@ func (t *Table) unlink(k Kind, n uint32) {
 // Fire appends to out the connections to notify of an event on path, without duplicates, and removes the one-shot
 // watches that fired. NodeDeleted also fires the child watches on path.
 func (t *Table) Fire(e wire.EventType, path string, out []ConnID) []ConnID {
-	if t.live == 0 {
+	if t.liveWatches == 0 {
 		return out
 	}
 	start := len(out)
@@ -169,9 +169,9 @@ func (t *Table) Fire(e wire.EventType, path string, out []ConnID) []ConnID {
 // fire appends the connections that have a watch of kind k on path, and removes the watches if they are one-shot.
 func (t *Table) fire(k Kind, path string, out []ConnID) []ConnID {
 	x := &t.indexes[k]
-	for n := x.first(path); n != 0; {
+	for n := x.firstWatch(path); n != 0; {
 		at := *x.watches.At(n)
-		if w := t.byID[at.watcher]; !w.dropped {
+		if w := t.byID[at.watcher]; !w.closed {
 			if out = append(out, w.conn); k == DataWatch || k == ChildWatch {
 				t.remove(w, path, k, n)
 			}
@@ -221,10 +221,12 @@ func (t *Table) Remove(c ConnID, path string, wt wire.WatcherType) (found bool) 
 
 // Counts returns the number of connections with watches, of watched paths, and of watches. Like ZooKeeper's wchs, it
 // excludes child watches. A closed connection's paths count until they are reclaimed.
-func (t *Table) Counts() (watchers, paths, watches int) { return t.nodeWatchers, t.nodePaths, t.nodes }
+func (t *Table) Counts() (watchers, paths, watches int) {
+	return t.nodeWatchers, t.nodePaths, t.nodeWatches
+}
 
 // TotalWatches returns the number of watches on nodes and on children. A persistent watch counts as both.
-func (t *Table) TotalWatches() int { return t.nodes + t.children }
+func (t *Table) TotalWatches() int { return t.nodeWatches + t.children }
 
 // EachDataWatch calls f for every connection and every path that it watches, in no order. Child watches are excluded.
 func (t *Table) EachDataWatch(f func(c ConnID, path string)) {
@@ -243,7 +245,7 @@ func (t *Table) EachDataWatch(f func(c ConnID, path string)) {
 // that no other connection watches the same paths.
 func (t *Table) ConnUsage(c ConnID) (watches int, bytes int64) {
 	if w := t.byConn[c]; w != nil {
-		return w.nodes + w.children, w.bytes
+		return w.nodeWatches + w.children, w.bytes
 	}
 	return 0, 0
 }
@@ -251,16 +253,16 @@ func (t *Table) ConnUsage(c ConnID) (watches int, bytes int64) {
 // Sample calls f for a sample of the watches, whose size is at most a small multiple of limit. n is the number of
 // watches that the sampled one represents. A persistent watch counts twice, as in TotalWatches.
 func (t *Table) Sample(limit int, f func(path string, n int)) {
-	for k := range kinds {
+	for k := range numKinds {
 		x, weight := &t.indexes[k], 1
 		if k == PersistentWatch {
 			weight = 2
 		}
 		// The stride is odd, so that the sample is not biased by a client that alternates between two paths. It also
 		// grows with the number of slots, because there may be millions of free slots to skip.
-		stride := max(uint32(x.count/limit), x.slots/uint32(256*limit)) | 1
-		for n := uint32(1); n <= x.slots; n += stride {
-			if at := x.watches.At(n); at.path != 0 && !t.byID[at.watcher].dropped {
+		stride := max(uint32(x.count/limit), x.highestID/uint32(256*limit)) | 1
+		for n := uint32(1); n <= x.highestID; n += stride {
+			if at := x.watches.At(n); at.path != 0 && !t.byID[at.watcher].closed {
 				f(x.paths.Text(at.path), weight*int(stride))
 			}
 		}

@@ -221,7 +221,7 @@ func TestTable_MatchesAModelOfZooKeeper(t *testing.T) {
 func checkEmpty(t *testing.T, table *Table) {
 	t.Helper()
 	watchers, paths, _ := table.Counts()
-	if table.slots() != 0 || table.live != 0 || table.TotalWatches() != 0 || watchers != 0 || paths != 0 ||
+	if table.slots() != 0 || table.liveWatches != 0 || table.TotalWatches() != 0 || watchers != 0 || paths != 0 ||
 		len(table.byConn) != 0 || len(table.freeIDs) != len(table.byID) {
 		t.Errorf("got %+v, want an empty table", table)
 	}

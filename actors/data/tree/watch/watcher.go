@@ -4,14 +4,14 @@ import "maps"
 
 // watcher holds the watches of one connection.
 type watcher struct {
-	conn    ConnID
-	number  uint32
-	dropped bool // the connection has ended; its watches no longer fire or count, and wait for Reclaim
-	byKind  [kinds]watchSet
-	// nodes and children count the paths on which the connection watches the znode itself, and its children. A
+	conn   ConnID
+	index  uint32
+	closed bool // the connection has ended; its watches no longer fire or count, and wait for Reclaim
+	byKind [numKinds]watchSet
+	// nodeWatches and children count the paths on which the connection watches the znode itself, and its children. A
 	// persistent watch counts in both.
-	nodes, children int
-	bytes           int64
+	nodeWatches, children int
+	bytes                 int64
 }
 
 // watchSet is a connection's watches of one kind.

@@ -43,7 +43,7 @@ func (e *evaluation) fixACL(acl []wire.ACL) ([]wire.ACL, wire.ErrorCode) {
 	if e.rec.Flags&schema.FlagFromZooKeeper != 0 {
 		return acl, wire.OK
 	}
-	fixed, code := fixACL(acl, e.auth(), e.schemes())
+	fixed, code := fixACL(acl, e.auth(), e.allowedSchemes())
 	if e.rec.ClusterVersion < versionZooKeeper39 && slices.ContainsFunc(fixed, isIPv6) {
 		return nil, wire.InvalidACL
 	}
@@ -54,7 +54,7 @@ func isIPv6(a wire.ACL) bool { return a.ID.Scheme == "ip" && strings.Contains(a.
 
 // fixACL validates a client's ACL, expands the auth scheme to the client's identities, and drops duplicates, like
 // ZooKeeper's fixupACL.
-func fixACL(acl []wire.ACL, auth []wire.ID, allowed schemes) ([]wire.ACL, wire.ErrorCode) {
+func fixACL(acl []wire.ACL, auth []wire.ID, allowed schemeSet) ([]wire.ACL, wire.ErrorCode) {
 	if len(acl) == 0 {
 		return nil, wire.InvalidACL
 	}
@@ -80,7 +80,7 @@ func fixACL(acl []wire.ACL, auth []wire.ID, allowed schemes) ([]wire.ACL, wire.E
 				return nil, wire.InvalidACL
 			}
 		default:
-			if !allowed.valid(a.ID) {
+			if !allowed.allowsID(a.ID) {
 				return nil, wire.InvalidACL
 			}
 			fixed = append(fixed, a)

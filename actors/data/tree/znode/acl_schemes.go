@@ -28,50 +28,50 @@ func (e *evaluation) auth() []wire.ID {
 	return slices.DeleteFunc(slices.Clone(e.rec.Auth), later)
 }
 
-// schemes is the set of ACL schemes allowed besides world and ip. Its bits are the record flags FlagSASL, FlagX509 and
-// FlagNoDigestACL, and altNames.
-type schemes uint16
+// schemeSet is the set of ACL schemes allowed besides world and ip. Its bits are the record flags FlagSASL, FlagX509 and
+// FlagNoDigestACL, and schemeBitSANs.
+type schemeSet uint16
 
-// altNames is the bit in schemes that allows subject alternative names as x509 ids in ACLs. It is derived from the
+// schemeBitSANs is the bit in schemes that allows subject alternative names as x509 ids in ACLs. It is derived from the
 // client's identities, and is never stored in a record's flags.
-const altNames schemes = 1 << 8
+const schemeBitSANs schemeSet = 1 << 8
 
-func (e *evaluation) schemes() schemes {
+func (e *evaluation) allowedSchemes() schemeSet {
 	if e.rec.ClusterVersion < versionSASLAndX509 {
 		return 0
 	}
-	s := schemes(e.rec.Flags)
+	s := schemeSet(e.rec.Flags)
 	if e.rec.ClusterVersion < versionNoDigest {
-		s &^= schemes(schema.FlagNoDigestACL)
+		s &^= schemeSet(schema.FlagNoDigestACL)
 	}
 	if slices.ContainsFunc(e.rec.Auth, func(id wire.ID) bool { return id.Scheme == "sasl" }) {
-		s |= schemes(schema.FlagSASL) // the client has a SASL identity, so the servers have SASL enabled
+		s |= schemeSet(schema.FlagSASL) // the client has a SASL identity, so the servers have SASL enabled
 	}
 	if e.rec.ClusterVersion >= versionAltNames && slices.ContainsFunc(e.rec.Auth, func(id wire.ID) bool { return id.Scheme == "x509" && !authn.LookupScheme(id.Scheme).IsValidID(id.ID) }) {
-		s |= altNames
+		s |= schemeBitSANs
 	}
 	return s
 }
 
-func (s schemes) has(scheme string) bool {
+func (s schemeSet) has(scheme string) bool {
 	switch scheme {
 	case "digest":
-		return s&schemes(schema.FlagNoDigestACL) == 0
+		return s&schemeSet(schema.FlagNoDigestACL) == 0
 	case "sasl":
-		return s&schemes(schema.FlagSASL) != 0
+		return s&schemeSet(schema.FlagSASL) != 0
 	case "x509":
-		return s&schemes(schema.FlagX509) != 0
+		return s&schemeSet(schema.FlagX509) != 0
 	}
 	return false
 }
 
-// valid reports whether an ACL may contain this id.
-func (s schemes) valid(id wire.ID) bool {
+// allowsID reports whether an ACL may contain this id.
+func (s schemeSet) allowsID(id wire.ID) bool {
 	if id.Scheme != "ip" && !s.has(id.Scheme) {
 		return false
 	}
-	return authn.LookupScheme(id.Scheme).IsValidID(id.ID) || id.Scheme == "x509" && s&altNames != 0
+	return authn.LookupScheme(id.Scheme).IsValidID(id.ID) || id.Scheme == "x509" && s&schemeBitSANs != 0
 }
 
 // knownScheme reports whether ACLs may use a scheme under the default configuration.
-func knownScheme(s string) bool { return s == "world" || s == "ip" || schemes(0).has(s) }
+func knownScheme(s string) bool { return s == "world" || s == "ip" || schemeSet(0).has(s) }

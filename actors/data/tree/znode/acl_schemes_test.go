@@ -8,7 +8,7 @@ import (
 )
 
 func TestSchemes_ValidateIDsPerScheme(t *testing.T) {
-	both := schemes(schema.FlagSASL | schema.FlagX509)
+	both := schemeSet(schema.FlagSASL | schema.FlagX509)
 	for _, c := range []struct {
 		scheme, id string
 		want       bool
@@ -19,10 +19,10 @@ func TestSchemes_ValidateIDsPerScheme(t *testing.T) {
 		{"x509", "app one", false}, {"x509", "CN=a,b", false}, {"x509", "NIX=a", false}, {"x509", `CN="a`, false}, {"x509", `CN=a\`, false}, {"x509", "CN=a,", false},
 		{"digest", "a:b", true}, {"digest", "a", false},
 	} {
-		if got := both.valid(id(c.scheme, c.id)); got != c.want {
+		if got := both.allowsID(id(c.scheme, c.id)); got != c.want {
 			t.Errorf("valid(%s:%s) = %t, want %t", c.scheme, c.id, got, c.want)
 		}
-		if schemes(schema.FlagNoDigestACL).valid(id(c.scheme, c.id)) {
+		if schemeSet(schema.FlagNoDigestACL).allowsID(id(c.scheme, c.id)) {
 			t.Errorf("%s:%s is valid without the scheme", c.scheme, c.id)
 		}
 	}

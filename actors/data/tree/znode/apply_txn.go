@@ -51,38 +51,38 @@ type Event struct {
 // ApplyTxn applies a Txn at the record's zxid, and appends the watch events that it causes to events. It cannot fail: a
 // Txn that is inconsistent with the tree is a bug, and causes a panic.
 func (t *Tree) ApplyTxn(r *schema.Record, txn *Txn, events []Event) []Event {
-	if r.Zxid <= t.applied {
-		panic("znode: " + r.Zxid.String() + " performed after " + t.applied.String())
+	if r.Zxid <= t.appliedZxid {
+		panic("znode: " + r.Zxid.String() + " performed after " + t.appliedZxid.String())
 	}
 	for i := range txn.Changes {
-		events = t.perform(&txn.Changes[i], events)
+		events = t.applyChange(&txn.Changes[i], events)
 	}
-	t.finish(r, txn)
+	t.finishTxn(r, txn)
 	return events
 }
 
-// finish applies a Txn's session changes, and advances the applied zxid.
-func (t *Tree) finish(r *schema.Record, txn *Txn) {
+// finishTxn applies a Txn's session changes, and advances the applied zxid.
+func (t *Tree) finishTxn(r *schema.Record, txn *Txn) {
 	if txn.OpenedSession != nil {
 		t.openSession(r.Session, *txn.OpenedSession)
 	}
 	if txn.ClosesSession {
 		t.closeSession(r.Session)
 	}
-	t.applied, t.clusterVersion = r.Zxid, r.ClusterVersion
+	t.appliedZxid, t.clusterVersion = r.Zxid, r.ClusterVersion
 }
 
-func (t *Tree) perform(c *Change, events []Event) []Event {
+func (t *Tree) applyChange(c *Change, events []Event) []Event {
 	switch c.Kind {
 	case ChangeMetadata, ChangeSetData:
 		n := t.find(c.Path)
-		t.touch(n, c.Path)
+		t.markDirty(n, c.Path)
 		t.replace(n, c.Path, c.Node)
 		if c.Kind == ChangeSetData {
 			events = append(events, Event{wire.EventNodeDataChanged, c.Path, c.Node.ACL, len(c.Node.Data)})
 		}
 	case ChangeCreate:
-		t.touch(t.insert(c.Path, c.Node), c.Path)
+		t.markDirty(t.insert(c.Path, c.Node), c.Path)
 		events = append(events, Event{wire.EventNodeCreated, c.Path, c.Node.ACL, len(c.Node.Data)}, t.childrenChanged(c.Path))
 	case ChangeDelete:
 		t.remove(c.Path)
@@ -98,7 +98,7 @@ func (t *Tree) childrenChanged(path string) Event {
 
 // replace changes a node's value, and updates the tree's size and digest.
 func (t *Tree) replace(n slab.NodeID, path string, z *schema.Znode) {
-	t.bytes += int64(len(z.Data) - len(t.nodes.Data(n)))
+	t.dataBytes += int64(len(z.Data) - len(t.nodes.Data(n)))
 	digest := Digest(path, z)
 	t.digest += digest - t.nodes.Digest(n)
 	t.nodes.Replace(n, z, digest)
@@ -125,7 +125,7 @@ func (t *Tree) remove(path string) {
 	if t.nodes.NumChildren(n) > 0 {
 		panic("znode: " + path + " is removed with children")
 	}
-	t.touch(n, path)
+	t.markDirty(n, path)
 	t.digest -= t.nodes.Digest(n)
 	t.count(path, t.value(n), -1)
 	t.nodes.Remove(n)
@@ -133,12 +133,12 @@ func (t *Tree) remove(path string) {
 
 // count updates the tree's counts after a node was added (by is 1) or removed (-1).
 func (t *Tree) count(path string, z *schema.Znode, by int) {
-	t.bytes += int64(by * (len(path) + len(z.Data)))
+	t.dataBytes += int64(by * (len(path) + len(z.Data)))
 	if z.Kind == wire.Ephemeral {
-		t.ephem += by
+		t.ephemeralCount += by
 	}
 	if isLimits(path) {
-		t.limits += by
+		t.quotaLimitCount += by
 	}
 }
 

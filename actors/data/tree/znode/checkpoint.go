@@ -14,12 +14,12 @@ import (
 // dirtySet tracks the nodes and sessions changed since the last checkpoint began, and those that a running checkpoint
 // has yet to capture. Each node's mark says which list it is in, so marking it dirty needs no search.
 type dirtySet struct {
-	mark                 uint8    // the dirty mark (1 or 2) of znodes changed since the last checkpoint began
-	nodes, pending       []change // changed znodes, in order: for the next checkpoint, and for the running one
-	captured             int      // how many of the pending znodes the running checkpoint has captured
+	mark                 uint8       // the dirty mark (1 or 2) of znodes changed since the last checkpoint began
+	nodes, pending       []dirtyNode // changed znodes, in order: for the next checkpoint, and for the running one
+	captured             int         // how many of the pending znodes the running checkpoint has captured
 	sessions, pendingSes map[wire.SessionID]struct{}
-	taking               *Snapshot
-	values               []capture // the values captured so far for the snapshot in progress
+	snapshotInProgress   *Snapshot
+	values               []capturedNode // the values captured so far for the snapshot in progress
 }
 
 // markSum is the sum of the two dirty marks, 1 and 2, so that subtracting one mark gives the other. One mark means that a
@@ -41,30 +41,30 @@ type Snapshot struct {
 // storedOverhead is the approximate size on disk of a session, or of a znode excluding its name and data, in bytes.
 const storedOverhead = 100
 
-// change identifies a node that has changed since the last checkpoint. n is only a hint, because the NodeID may have
+// dirtyNode identifies a node that has changed since the last checkpoint. n is only a hint, because the NodeID may have
 // been reassigned to another node.
-type change struct {
+type dirtyNode struct {
 	path string
-	n    slab.NodeID
+	node slab.NodeID
 }
 
-// capture is the value of a node in a snapshot, or nil if the node did not exist.
-type capture struct {
-	path string
-	z    *schema.Znode
+// capturedNode is the value of a node in a snapshot, or nil if the node did not exist.
+type capturedNode struct {
+	path  string
+	znode *schema.Znode
 }
 
 // byPath iterates over the captured nodes in path order. A node that was removed or recreated is captured more than
 // once, with at most one non-nil value, which wins.
-func byPath(values []capture) iter.Seq2[string, *schema.Znode] {
+func byPath(values []capturedNode) iter.Seq2[string, *schema.Znode] {
 	return func(yield func(string, *schema.Znode) bool) {
-		slices.SortFunc(values, func(a, b capture) int { return strings.Compare(a.path, b.path) })
+		slices.SortFunc(values, func(a, b capturedNode) int { return strings.Compare(a.path, b.path) })
 		for i, v := range values {
 			if i+1 < len(values) && values[i+1].path == v.path {
-				values[i+1].z = cmp.Or(v.z, values[i+1].z)
+				values[i+1].znode = cmp.Or(v.znode, values[i+1].znode)
 				continue
 			}
-			if !yield(v.path, v.z) {
+			if !yield(v.path, v.znode) {
 				return
 			}
 		}
@@ -77,22 +77,22 @@ func (d *dirtySet) reset() {
 	d.sessions = make(map[wire.SessionID]struct{})
 }
 
-// touch marks a node dirty before it changes, or after it was created. If a running checkpoint has not captured the
+// markDirty marks a node dirty before it changes, or after it was created. If a running checkpoint has not captured the
 // node yet, its old value is captured now (copy on write).
-func (t *Tree) touch(n slab.NodeID, path string) {
+func (t *Tree) markDirty(n slab.NodeID, path string) {
 	d := &t.dirty
 	switch t.nodes.DirtyMark(n) {
 	case d.mark:
 		return
 	case markSum - d.mark:
-		d.values = append(d.values, capture{path, t.value(n)})
+		d.values = append(d.values, capturedNode{path, t.value(n)})
 	}
 	t.nodes.SetDirtyMark(n, d.mark)
-	d.nodes = append(d.nodes, change{path, n})
+	d.nodes = append(d.nodes, dirtyNode{path, n})
 }
 
 func (t *Tree) touchSession(id wire.SessionID) {
-	if t.dirty.taking != nil {
+	if t.dirty.snapshotInProgress != nil {
 		if _, ok := t.dirty.pendingSes[id]; ok {
 			t.captureSession(id)
 		}
@@ -107,12 +107,12 @@ func (t *Tree) DirtyCount() int { return len(t.dirty.nodes) }
 // progress.
 func (t *Tree) BeginSnapshot() {
 	d := &t.dirty
-	if d.taking != nil {
+	if d.snapshotInProgress != nil {
 		panic("znode: a snapshot is in progress")
 	}
 	d.pending, d.captured, d.pendingSes = d.nodes, 0, d.sessions
-	d.values = make([]capture, 0, len(d.pending))
-	d.taking = &Snapshot{Zxid: t.applied, Digest: t.digest, ClusterVersion: t.clusterVersion, LiveBytes: t.liveBytes(),
+	d.values = make([]capturedNode, 0, len(d.pending))
+	d.snapshotInProgress = &Snapshot{Zxid: t.appliedZxid, Digest: t.digest, ClusterVersion: t.clusterVersion, LiveBytes: t.liveBytes(),
 		Sessions: make(map[wire.SessionID]*schema.Session, len(d.sessions))}
 	d.reset()
 	for id := range d.pendingSes {
@@ -129,19 +129,19 @@ func (t *Tree) ContinueSnapshot(n int) *Snapshot {
 			return nil
 		}
 		p := d.pending[d.captured]
-		if !t.nodes.HasPath(p.n, p.path) {
-			p.n = t.find(p.path)
+		if !t.nodes.HasPath(p.node, p.path) {
+			p.node = t.find(p.path)
 		}
-		c := capture{path: p.path}
-		if p.n != 0 && t.nodes.DirtyMark(p.n) == markSum-d.mark {
-			c.z = t.value(p.n)
-			t.nodes.SetDirtyMark(p.n, 0)
+		c := capturedNode{path: p.path}
+		if p.node != 0 && t.nodes.DirtyMark(p.node) == markSum-d.mark {
+			c.znode = t.value(p.node)
+			t.nodes.SetDirtyMark(p.node, 0)
 		}
 		d.values = append(d.values, c)
 	}
-	s := d.taking
+	s := d.snapshotInProgress
 	s.Nodes = byPath(d.values)
-	d.taking, d.pending, d.values = nil, nil, nil
+	d.snapshotInProgress, d.pending, d.values = nil, nil, nil
 	return s
 }
 
@@ -150,20 +150,20 @@ func (t *Tree) captureSession(id wire.SessionID) {
 	if s, ok := t.sessions.get(id); ok {
 		v = &s
 	}
-	t.dirty.taking.Sessions[id] = v
+	t.dirty.snapshotInProgress.Sessions[id] = v
 	delete(t.dirty.pendingSes, id)
 }
 
 // Loader rebuilds a tree from a checkpoint. Nodes must be added in byte order of their paths, or depth first.
 type Loader struct {
-	t *Tree
-	// prefixes holds the added nodes whose paths are prefixes of the last path, shortest first. With either input
+	tree *Tree
+	// ancestors holds the added nodes whose paths are prefixes of the last path, shortest first. With either input
 	// order, it includes the parent of the next node.
-	prefixes []change
+	ancestors []dirtyNode
 }
 
 // NewLoader returns a Loader whose tree has only the built-in nodes.
-func NewLoader() *Loader { return &Loader{t: New()} }
+func NewLoader() *Loader { return &Loader{tree: New()} }
 
 // AddNode adds a node. It returns false if the parent does not exist.
 func (l *Loader) AddNode(path string, z *schema.Znode) bool {
@@ -173,7 +173,7 @@ func (l *Loader) AddNode(path string, z *schema.Znode) bool {
 // AddNodeWithDigest is AddNode for callers that have already computed the node's Digest.
 func (l *Loader) AddNodeWithDigest(path string, z *schema.Znode, digest uint64) bool {
 	if IsBuiltIn(path) { // the new tree already has the built-in nodes
-		l.t.replace(l.t.find(path), path, z)
+		l.tree.replace(l.tree.find(path), path, z)
 		return true
 	}
 	parentPath, name := wire.SplitPath(path)
@@ -181,35 +181,35 @@ func (l *Loader) AddNodeWithDigest(path string, z *schema.Znode, digest uint64) 
 	if parent == 0 {
 		return false
 	}
-	l.t.noteInsert(path, z, digest)
-	l.prefixes = append(l.prefixes, change{path, l.t.nodes.InsertUnindexed(parent, name, z, digest)})
+	l.tree.noteInsert(path, z, digest)
+	l.ancestors = append(l.ancestors, dirtyNode{path, l.tree.nodes.InsertUnindexed(parent, name, z, digest)})
 	return true
 }
 
 // parent returns the parent of the node at path, or 0 if it has not been added. parentPath is the parent's path.
 func (l *Loader) parent(path, parentPath string) slab.NodeID {
-	last := len(l.prefixes) - 1
-	for last >= 0 && !strings.HasPrefix(path, l.prefixes[last].path) {
+	last := len(l.ancestors) - 1
+	for last >= 0 && !strings.HasPrefix(path, l.ancestors[last].path) {
 		last--
 	}
-	l.prefixes = l.prefixes[:last+1]
-	if last >= 0 && len(l.prefixes[last].path) != len(parentPath) {
-		last, _ = slices.BinarySearchFunc(l.prefixes, len(parentPath), func(c change, size int) int { return cmp.Compare(len(c.path), size) })
+	l.ancestors = l.ancestors[:last+1]
+	if last >= 0 && len(l.ancestors[last].path) != len(parentPath) {
+		last, _ = slices.BinarySearchFunc(l.ancestors, len(parentPath), func(c dirtyNode, size int) int { return cmp.Compare(len(c.path), size) })
 	}
-	if last >= 0 && last < len(l.prefixes) && len(l.prefixes[last].path) == len(parentPath) {
-		return l.prefixes[last].n
+	if last >= 0 && last < len(l.ancestors) && len(l.ancestors[last].path) == len(parentPath) {
+		return l.ancestors[last].node
 	}
-	return l.t.find(parentPath) // the parent was not loaded, so it can only be a built-in znode
+	return l.tree.find(parentPath) // the parent was not loaded, so it can only be a built-in znode
 }
 
 // AddSession adds a session.
-func (l *Loader) AddSession(id wire.SessionID, s schema.Session) { l.t.openSession(id, s) }
+func (l *Loader) AddSession(id wire.SessionID, s schema.Session) { l.tree.openSession(id, s) }
 
 // Tree returns the loaded tree at the checkpoint's zxid. clusterVersion is the version at that zxid. The caller should
 // compare the tree's digest with the checkpoint's.
 func (l *Loader) Tree(zxid wire.Zxid, clusterVersion uint8) *Tree {
-	l.t.nodes.RebuildIndex()
-	l.t.applied, l.t.clusterVersion = zxid, clusterVersion
-	l.t.dirty.reset()
-	return l.t
+	l.tree.nodes.RebuildIndex()
+	l.tree.appliedZxid, l.tree.clusterVersion = zxid, clusterVersion
+	l.tree.dirty.reset()
+	return l.tree
 }

@@ -65,8 +65,8 @@ func (e *evaluation) validPath(path string) bool {
 	return wire.ValidPath(path)
 }
 
-// reserved reports whether a path is virtual, so that clients cannot write it.
-func (e *evaluation) reserved(path string) bool {
+// isReservedPath reports whether a path is virtual, so that clients cannot write it.
+func (e *evaluation) isReservedPath(path string) bool {
 	return IsKeeperVirtualPath(path) && e.rec.ClusterVersion >= schema.ClusterVersionKeeperOps && e.rec.Flags&schema.FlagFromZooKeeper == 0
 }
 
@@ -119,14 +119,14 @@ func (e *evaluation) recordNoOp(op wire.Request, position, before int) {
 }
 
 func (e *evaluation) checkNotExists(q *wire.CheckNotExists) wire.ErrorCode {
-	if !e.validPath(q.Path) || e.reserved(q.Path) {
+	if !e.validPath(q.Path) || e.isReservedPath(q.Path) {
 		return wire.BadArguments
 	}
 	z, _ := e.lookup(q.Path)
 	if z == nil {
 		return wire.OK
 	}
-	if code := e.permit(z, wire.PermRead); code != wire.OK {
+	if code := e.checkACL(z, wire.PermRead); code != wire.OK {
 		return code
 	}
 	if versionFits(z.Version, q.Version) {

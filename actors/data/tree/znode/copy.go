@@ -59,16 +59,16 @@ func (t *Tree) Copy(from CopyCursor, maxNodes, maxBytes int) *CopyPart {
 }
 
 // IsCapturing reports whether a snapshot is in progress.
-func (t *Tree) IsCapturing() bool { return t.dirty.taking != nil }
+func (t *Tree) IsCapturing() bool { return t.dirty.snapshotInProgress != nil }
 
 // MarkUnsaved makes the next snapshot include the nodes and sessions of one that was not stored. No snapshot may be in
 // progress.
 func (t *Tree) MarkUnsaved(s *Snapshot) {
 	for path := range s.Nodes {
 		if n := t.find(path); n != 0 {
-			t.touch(n, path)
+			t.markDirty(n, path)
 		} else {
-			t.dirty.nodes = append(t.dirty.nodes, change{path: path})
+			t.dirty.nodes = append(t.dirty.nodes, dirtyNode{path: path})
 		}
 	}
 	for id := range s.Sessions {
@@ -77,5 +77,5 @@ func (t *Tree) MarkUnsaved(s *Snapshot) {
 }
 
 func (t *Tree) liveBytes() int64 {
-	return t.bytes + storedOverhead*int64(t.nodes.Len()+t.sessions.len())
+	return t.dataBytes + storedOverhead*int64(t.nodes.Len()+t.sessions.len())
 }

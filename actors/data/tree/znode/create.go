@@ -26,7 +26,7 @@ func (e *evaluation) create(q *wire.Create) (wire.Body, wire.ErrorCode) {
 		return nil, wire.MarshallingError
 	}
 	slash := strings.LastIndexByte(q.Path, '/')
-	if slash < 0 || strings.IndexByte(q.Path, 0) >= 0 || e.reserved(q.Path) && !q.Mode.Sequential() {
+	if slash < 0 || strings.IndexByte(q.Path, 0) >= 0 || e.isReservedPath(q.Path) && !q.Mode.Sequential() {
 		return nil, wire.BadArguments
 	}
 	acl, code := e.fixACL(q.ACL)
@@ -38,7 +38,7 @@ func (e *evaluation) create(q *wire.Create) (wire.Body, wire.ErrorCode) {
 	if parent == nil {
 		return nil, wire.NoNode
 	}
-	if code := e.permit(parent, wire.PermCreate); code != wire.OK {
+	if code := e.checkACL(parent, wire.PermCreate); code != wire.OK {
 		return nil, code
 	}
 	path := q.Path
@@ -60,11 +60,11 @@ func (e *evaluation) create(q *wire.Create) (wire.Body, wire.ErrorCode) {
 	if code := e.checkQuota(path, int64(len(q.Data)), 1); code != wire.OK {
 		return nil, code
 	}
-	if code := e.grow(nodeCost + len(path[slash+1:]) + len(q.Data)); code != wire.OK {
+	if code := e.accountGrowth(nodeOverheadBytes + len(path[slash+1:]) + len(q.Data)); code != wire.OK {
 		return nil, code
 	}
 	z := e.newNode(q, acl)
-	e.fillStats(path, z)
+	e.initQuotaStats(path, z)
 	grown := *parent
 	grown.ChildrenCreated++
 	grown.Pzxid = e.rec.Zxid

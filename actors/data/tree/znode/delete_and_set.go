@@ -25,7 +25,7 @@ func (e *evaluation) delete(q *wire.Delete) (wire.Body, wire.ErrorCode) {
 	if parent == nil {
 		return nil, wire.NoNode
 	}
-	if code := e.permit(parent, wire.PermDelete); code != wire.OK {
+	if code := e.checkACL(parent, wire.PermDelete); code != wire.OK {
 		return nil, code
 	}
 	z, children := e.lookup(q.Path)
@@ -44,11 +44,11 @@ func (e *evaluation) delete(q *wire.Delete) (wire.Body, wire.ErrorCode) {
 // removeNode emits the removal of a node without children.
 func (e *evaluation) removeNode(path string, z *schema.Znode) {
 	parentPath, name := wire.SplitPath(path)
-	e.grownBytes -= nodeCost + len(name) + len(z.Data)
+	e.grownBytes -= nodeOverheadBytes + len(name) + len(z.Data)
 	parent, children := e.lookup(parentPath)
 	quota := e.quotaOf(path)
 	if parent.Pzxid == e.rec.Zxid && e.overlay != nil { // an earlier operation has already updated the parent's pzxid
-		e.overlay[parentPath] = overlaid{parent, children - 1}
+		e.overlay[parentPath] = overlayNode{parent, children - 1}
 	} else {
 		shrunk := *parent
 		shrunk.Pzxid = e.rec.Zxid
@@ -59,14 +59,14 @@ func (e *evaluation) removeNode(path string, z *schema.Znode) {
 }
 
 func (e *evaluation) setData(q *wire.SetData) (wire.Body, wire.ErrorCode) {
-	if !e.validPath(q.Path) || e.reserved(q.Path) {
+	if !e.validPath(q.Path) || e.isReservedPath(q.Path) {
 		return nil, wire.BadArguments
 	}
 	z, children := e.lookup(q.Path)
 	if z == nil {
 		return nil, wire.NoNode
 	}
-	if code := e.permit(z, wire.PermWrite); code != wire.OK {
+	if code := e.checkACL(z, wire.PermWrite); code != wire.OK {
 		return nil, code
 	}
 	if q.Path == ConfigPath && isMembership(z) {
@@ -79,7 +79,7 @@ func (e *evaluation) setData(q *wire.SetData) (wire.Body, wire.ErrorCode) {
 	if !versionFits(z.Version, q.Version) {
 		return nil, wire.BadVersion
 	}
-	if code := e.grow(int(grown)); code != wire.OK {
+	if code := e.accountGrowth(int(grown)); code != wire.OK {
 		return nil, code
 	}
 	next := *z
@@ -91,7 +91,7 @@ func (e *evaluation) setData(q *wire.SetData) (wire.Body, wire.ErrorCode) {
 }
 
 func (e *evaluation) setACL(q *wire.SetACL) (wire.Body, wire.ErrorCode) {
-	if !e.validPath(q.Path) || e.reserved(q.Path) {
+	if !e.validPath(q.Path) || e.isReservedPath(q.Path) {
 		return nil, wire.BadArguments
 	}
 	acl, code := e.fixACL(q.ACL)
@@ -102,13 +102,13 @@ func (e *evaluation) setACL(q *wire.SetACL) (wire.Body, wire.ErrorCode) {
 	if z == nil {
 		return nil, wire.NoNode
 	}
-	if code := e.permit(z, wire.PermAdmin); code != wire.OK {
+	if code := e.checkACL(z, wire.PermAdmin); code != wire.OK {
 		return nil, code
 	}
 	if !versionFits(z.Aversion, q.Version) {
 		return nil, wire.BadVersion
 	}
-	if code := e.grow(aclSize(acl) - aclSize(*z.ACL)); code != wire.OK {
+	if code := e.accountGrowth(aclSize(acl) - aclSize(*z.ACL)); code != wire.OK {
 		return nil, code
 	}
 	next := *z
@@ -118,14 +118,14 @@ func (e *evaluation) setACL(q *wire.SetACL) (wire.Body, wire.ErrorCode) {
 }
 
 func (e *evaluation) check(q *wire.Check) (wire.Body, wire.ErrorCode) {
-	if !e.validPath(q.Path) || e.reserved(q.Path) {
+	if !e.validPath(q.Path) || e.isReservedPath(q.Path) {
 		return nil, wire.BadArguments
 	}
 	z, _ := e.lookup(q.Path)
 	if z == nil {
 		return nil, wire.NoNode
 	}
-	if code := e.permit(z, wire.PermRead); code != wire.OK {
+	if code := e.checkACL(z, wire.PermRead); code != wire.OK {
 		return nil, code
 	}
 	if !versionFits(z.Version, q.Version) {

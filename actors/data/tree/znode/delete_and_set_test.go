@@ -292,7 +292,7 @@ func TestVersions_SkipMinusOneOnOverflow(t *testing.T) {
 			z, _ := w.tree.Lookup("/a")
 			next := *z
 			next.Version, next.Aversion = c.from, c.from
-			w.tree.perform(&Change{ChangeMetadata, "/a", &next}, nil)
+			w.tree.applyChange(&Change{ChangeMetadata, "/a", &next}, nil)
 			w.ok(&wire.SetData{Path: "/a", Version: c.from}, &wire.SetACL{Path: "/a", ACL: wire.OpenACL, Version: c.from})
 			if s := w.stat("/a"); s.Version != c.to || s.Aversion != c.to {
 				t.Errorf("cluster version %d: %d is followed by %d and %d, want %d", clusterVersion, c.from, s.Version, s.Aversion, c.to)

@@ -45,22 +45,22 @@ type evaluation struct {
 	view             View
 	rec              *schema.Record
 	changes          []Change
-	overQuotaPath    string              // the path whose write exceeded a quota
-	grownBytes       int                 // net memory in bytes that the record's operations have added so far
-	removalBytes     int                 // temporary memory in bytes that its recursive removals need
-	overlay          map[string]overlaid // znodes as changed so far; nil for a single operation without quotas
-	added            map[string]names    // names of the created znodes by parent path; nil unless a removeRecursive needs them
-	deferredRemovals []string            // paths to remove later; becomes Txn.DeferredRemovals
-	noOps            []int               // operations that changed nothing; becomes Txn.NoOps
-	addsQuota        bool                // an earlier operation of the record has created a quota
-	pause            YieldFunc           // lets reads run between steps; nil to evaluate in one step
+	overQuotaPath    string                 // the path whose write exceeded a quota
+	grownBytes       int                    // net memory in bytes that the record's operations have added so far
+	removalBytes     int                    // temporary memory in bytes that its recursive removals need
+	overlay          map[string]overlayNode // znodes as changed so far; nil for a single operation without quotas
+	added            map[string]names       // names of the created znodes by parent path; nil unless a removeRecursive needs them
+	deferredRemovals []string               // paths to remove later; becomes Txn.DeferredRemovals
+	noOps            []int                  // operations that changed nothing; becomes Txn.NoOps
+	addsQuota        bool                   // an earlier operation of the record has created a quota
+	yield            YieldFunc              // lets reads run between steps; nil to evaluate in one step
 }
 
 type names map[string]struct{}
 
-// overlaid is the state of a znode after the operations of the record that have been evaluated so far.
-type overlaid struct {
-	z        *schema.Znode // nil if removed
+// overlayNode is the state of a znode after the operations of the record that have been evaluated so far.
+type overlayNode struct {
+	znode    *schema.Znode // nil if removed
 	children int
 }
 
@@ -86,7 +86,7 @@ func evaluate(v View, r *schema.Record, pause YieldFunc) (txn Txn, out Outcome) 
 			txn, out = Txn{}, Outcome{Err: wire.SystemError, Panic: p}
 		}
 	}()
-	e := &evaluation{view: v, rec: r, pause: pause}
+	e := &evaluation{view: v, rec: r, yield: pause}
 	switch r.Op {
 	case wire.OpCloseSession:
 		return e.closeSession()
@@ -97,7 +97,7 @@ func evaluate(v View, r *schema.Record, pause YieldFunc) (txn Txn, out Outcome) 
 	case wire.OpChangeServers:
 		return changeServers(v, r)
 	case wire.OpReconfigured:
-		return Txn{}, reconfigured(v, r)
+		return Txn{}, reconfigReply(v, r)
 	case wire.OpDeleteContainer:
 		if r.Session != 0 {
 			return Txn{}, Outcome{Err: wire.BadArguments} // only the server itself may send this, to delete empty containers
@@ -119,9 +119,9 @@ func evaluate(v View, r *schema.Record, pause YieldFunc) (txn Txn, out Outcome) 
 		return e.multi(m)
 	}
 	if v.HasQuotas() {
-		e.overlay = make(map[string]overlaid) // needed because the operation may change the quota's own stats znode
+		e.overlay = make(map[string]overlayNode) // needed because the operation may change the quota's own stats znode
 	}
-	body, code := e.operation(req)
+	body, code := e.evaluateOp(req)
 	if code != wire.OK {
 		return Txn{}, Outcome{Err: code, OverQuotaPath: e.overQuotaPath}
 	}
@@ -137,8 +137,8 @@ func request(r *schema.Record) (wire.Request, error) {
 	return wire.DecodeRequest(r.Op, r.Body)
 }
 
-// operation evaluates one write operation, either on its own or as part of a multi.
-func (e *evaluation) operation(req wire.Request) (wire.Body, wire.ErrorCode) {
+// evaluateOp evaluates one write operation, either on its own or as part of a multi.
+func (e *evaluation) evaluateOp(req wire.Request) (wire.Body, wire.ErrorCode) {
 	switch q := req.(type) {
 	case *wire.Create:
 		return e.create(q)
@@ -165,7 +165,7 @@ func (e *evaluation) operation(req wire.Request) (wire.Body, wire.ErrorCode) {
 // multi evaluates a multi, which is atomic. If an operation fails, the reply has an error code for each operation: OK
 // for those before the failed one, and RuntimeInconsistency for those after it.
 func (e *evaluation) multi(m *wire.Multi) (Txn, Outcome) {
-	e.overlay, e.changes = make(map[string]overlaid, len(m.Ops)), make([]Change, 0, 2*len(m.Ops))
+	e.overlay, e.changes = make(map[string]overlayNode, len(m.Ops)), make([]Change, 0, 2*len(m.Ops))
 	malformed := Outcome{Err: wire.MarshallingError}
 	if slices.ContainsFunc(m.Ops, isRead) || e.rec.ClusterVersion >= versionZooKeeper39 && slices.ContainsFunc(m.Ops, isMalformed) {
 		return Txn{}, malformed
@@ -183,7 +183,7 @@ func (e *evaluation) multi(m *wire.Multi) (Txn, Outcome) {
 			return Txn{}, malformed
 		}
 		before := len(e.changes)
-		body, code := e.operation(op)
+		body, code := e.evaluateOp(op)
 		if code == wire.MarshallingError {
 			return Txn{}, malformed
 		}
@@ -273,9 +273,9 @@ func resultType(op wire.OpCode) wire.OpCode {
 }
 
 func (e *evaluation) closeSession() (Txn, Outcome) {
-	e.overlay = make(map[string]overlaid) // needed because several ephemerals may update the same parent
+	e.overlay = make(map[string]overlayNode) // needed because several ephemerals may update the same parent
 	paths := e.ephemerals()
-	if e.pause != nil && !e.view.HasQuotas() {
+	if e.yield != nil && !e.view.HasQuotas() {
 		return Txn{DeferredRemovals: paths, ClosesSession: true}, Outcome{}
 	}
 	e.changes = make([]Change, 0, len(paths)+1)
@@ -289,8 +289,8 @@ func (e *evaluation) closeSession() (Txn, Outcome) {
 
 // ephemerals lists the ephemerals of the record's session, sorted.
 func (e *evaluation) ephemerals() []string {
-	if t, ok := e.view.(*Tree); ok && e.pause != nil && t.HasSession(e.rec.Session) {
-		return t.ownedIncrementally(e.rec.Session, e.pause)
+	if t, ok := e.view.(*Tree); ok && e.yield != nil && t.HasSession(e.rec.Session) {
+		return t.ownedIncrementally(e.rec.Session, e.yield)
 	}
 	return e.view.Ephemerals(e.rec.Session)
 }
@@ -298,14 +298,14 @@ func (e *evaluation) ephemerals() []string {
 // yieldOnce reports one unit of work to the YieldFunc, if there is one, so that reads can be served during a long
 // evaluation.
 func (e *evaluation) yieldOnce() {
-	if e.pause != nil {
-		e.pause(1)
+	if e.yield != nil {
+		e.yield(1)
 	}
 }
 
 func (e *evaluation) lookup(path string) (*schema.Znode, int) {
 	if o, ok := e.overlay[path]; ok {
-		return o.z, o.children
+		return o.znode, o.children
 	}
 	return e.view.Lookup(path)
 }
@@ -319,19 +319,19 @@ func (e *evaluation) emit(c Change, children int) {
 	}
 	if c.Kind == ChangeDelete {
 		delete(e.added, c.Path)
-		e.overlay[c.Path] = overlaid{}
+		e.overlay[c.Path] = overlayNode{}
 		return
 	}
-	e.overlay[c.Path] = overlaid{c.Node, children}
+	e.overlay[c.Path] = overlayNode{c.Node, children}
 	if c.Kind == ChangeCreate {
 		e.addsQuota = e.addsQuota || isLimits(c.Path)
-		e.noteAdded(c.Path)
+		e.recordCreated(c.Path)
 	}
 }
 
-// noteAdded records a created znode, so that a later removeRecursive in the same multi finds it among its parent's
+// recordCreated records a created znode, so that a later removeRecursive in the same multi finds it among its parent's
 // children.
-func (e *evaluation) noteAdded(path string) {
+func (e *evaluation) recordCreated(path string) {
 	if e.added == nil {
 		return
 	}
@@ -342,8 +342,8 @@ func (e *evaluation) noteAdded(path string) {
 	e.added[parent][name] = struct{}{}
 }
 
-// permit checks a node's ACL, unless the record's flags say that ACLs are not checked.
-func (e *evaluation) permit(z *schema.Znode, perm wire.Perm) wire.ErrorCode {
+// checkACL checks a node's ACL, unless the record's flags say that ACLs are not checked.
+func (e *evaluation) checkACL(z *schema.Znode, perm wire.Perm) wire.ErrorCode {
 	if e.rec.Flags&schema.FlagSkipACL != 0 || Permitted(*z.ACL, perm, e.auth()) {
 		return wire.OK
 	}

@@ -11,6 +11,6 @@ func (t *Tree) Corrupt(path string, data []byte) bool {
 	}
 	z := t.nodes.Value(n)
 	z.Data = data
-	t.perform(&Change{Kind: ChangeMetadata, Path: path, Node: &z}, nil)
+	t.applyChange(&Change{Kind: ChangeMetadata, Path: path, Node: &z}, nil)
 	return true
 }

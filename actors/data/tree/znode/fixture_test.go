@@ -206,7 +206,7 @@ type flat struct {
 }
 
 func flatten(t *Tree) flat {
-	f := flat{applied: t.applied, digest: t.digest, counts: t.Counts(), limits: t.limits, reapable: map[string]struct{}{},
+	f := flat{applied: t.appliedZxid, digest: t.digest, counts: t.Counts(), limits: t.quotaLimitCount, reapable: map[string]struct{}{},
 		nodes: map[string]schema.Znode{}, acls: map[string][]wire.ACL{}, children: map[string][]string{},
 		sessions: map[wire.SessionID]schema.Session{}, ephemerals: map[wire.SessionID][]string{}}
 	t.EachContainerOrTTLNode(func(path string, _ *schema.Znode, _ int) bool {

@@ -15,7 +15,7 @@ import (
 // Restorer rebuilds a tree from Apache ZooKeeper's snapshot and log files, change by change, without evaluating
 // records.
 type Restorer struct {
-	t        *Tree
+	tree     *Tree
 	password func(wire.SessionID) []byte
 
 	parent     slab.NodeID // cache: the parent of the last znode passed to Insert
@@ -24,12 +24,12 @@ type Restorer struct {
 
 // NewRestorer returns a Restorer whose tree has only the built-in nodes. password derives a session's password.
 func NewRestorer(password func(wire.SessionID) []byte) *Restorer {
-	return &Restorer{t: New(), password: password}
+	return &Restorer{tree: New(), password: password}
 }
 
 // Lookup returns a znode's value, or nil if it does not exist.
 func (r *Restorer) Lookup(path string) *schema.Znode {
-	z, _ := r.t.Lookup(path)
+	z, _ := r.tree.Lookup(path)
 	return z
 }
 
@@ -41,22 +41,22 @@ func (r *Restorer) Insert(path string, z *schema.Znode) bool {
 	}
 	parentPath, name := wire.SplitPath(path)
 	if r.parent == 0 || parentPath != r.parentPath { // consecutive znodes are usually siblings
-		r.parent, r.parentPath = r.t.find(parentPath), parentPath
+		r.parent, r.parentPath = r.tree.find(parentPath), parentPath
 	}
 	if r.parent == 0 {
 		return false
 	}
-	if r.t.nodes.Child(r.parent, name) != 0 {
+	if r.tree.nodes.Child(r.parent, name) != 0 {
 		r.RemoveSubtree(path, func(string, *schema.Znode) {})
 		return r.Insert(path, z)
 	}
-	r.t.insertBelow(r.parent, path, name, z, Digest(path, z))
+	r.tree.insertBelow(r.parent, path, name, z, Digest(path, z))
 	return true
 }
 
 // Replace changes the value of an existing znode.
 func (r *Restorer) Replace(path string, z *schema.Znode) {
-	r.t.replace(r.t.find(path), path, z)
+	r.tree.replace(r.tree.find(path), path, z)
 }
 
 // RemoveSubtree deletes a subtree, and passes each deleted znode to the callback. Built-in znodes are kept.
@@ -65,29 +65,29 @@ func (r *Restorer) RemoveSubtree(path string, onRemoved func(path string, z *sch
 		return
 	}
 	r.parent = 0
-	names, _ := r.t.Children(path) // a fuzzy snapshot may be ahead of the transaction that removes the node
+	names, _ := r.tree.Children(path) // a fuzzy snapshot may be ahead of the transaction that removes the node
 	for _, name := range slices.Clone(names) {
 		r.RemoveSubtree(path+"/"+name, onRemoved)
 	}
 	onRemoved(path, r.Lookup(path))
-	r.t.remove(path)
+	r.tree.remove(path)
 }
 
 // OpenSession creates a session, or changes its timeout.
 func (r *Restorer) OpenSession(id wire.SessionID, timeout int32) {
-	r.t.openSession(id, schema.Session{Timeout: timeout, Password: r.password(id)})
+	r.tree.openSession(id, schema.Session{Timeout: timeout, Password: r.password(id)})
 }
 
 // CloseSession deletes a session, but not its ephemerals.
-func (r *Restorer) CloseSession(id wire.SessionID) { r.t.closeSession(id) }
+func (r *Restorer) CloseSession(id wire.SessionID) { r.tree.closeSession(id) }
 
 // Ephemerals lists the paths of the ephemerals that a session owns. The session need not exist.
-func (r *Restorer) Ephemerals(id wire.SessionID) []string { return r.t.ownedBy(id) }
+func (r *Restorer) Ephemerals(id wire.SessionID) []string { return r.tree.ephemeralsOf(id) }
 
 // MissingEphemeralOwners lists the sessions that own ephemerals but do not exist.
 func (r *Restorer) MissingEphemeralOwners() (missing []wire.SessionID) {
-	for id := range r.t.nodes.EphemeralOwners() {
-		if !r.t.sessions.has(id) {
+	for id := range r.tree.nodes.EphemeralOwners() {
+		if !r.tree.sessions.has(id) {
 			missing = append(missing, id)
 		}
 	}
@@ -99,33 +99,33 @@ func (r *Restorer) MissingEphemeralOwners() (missing []wire.SessionID) {
 // Tree, it does not recount quotas.
 func (r *Restorer) TreeAt(zxid wire.Zxid) *Tree {
 	r.parent = 0
-	r.t.applied = zxid
-	return r.t
+	r.tree.appliedZxid = zxid
+	return r.tree
 }
 
 // CloseAllSessions closes all sessions, and deletes their ephemerals.
 func (r *Restorer) CloseAllSessions() {
 	r.parent = 0
-	for _, id := range slices.Sorted(maps.Keys(r.t.sessions.table)) {
-		txn, _ := Evaluate(r.t, &schema.Record{Zxid: r.t.applied, Op: wire.OpCloseSession, Session: id})
+	for _, id := range slices.Sorted(maps.Keys(r.tree.sessions.table)) {
+		txn, _ := Evaluate(r.tree, &schema.Record{Zxid: r.tree.appliedZxid, Op: wire.OpCloseSession, Session: id})
 		for i := range txn.Changes {
-			r.t.perform(&txn.Changes[i], nil)
+			r.tree.applyChange(&txn.Changes[i], nil)
 		}
-		r.t.closeSession(id)
+		r.tree.closeSession(id)
 	}
 }
 
 // Tree returns the finished tree at zxid. It recounts all quota usage, because Apache ZooKeeper may count a transaction
 // twice when it replays its log. config is the data of /zookeeper/config.
 func (r *Restorer) Tree(zxid wire.Zxid, config []byte) *Tree {
-	t := r.t
+	t := r.tree
 	for _, path := range t.quotaPaths() {
-		t.recount(path)
+		t.recomputeQuotaUsage(path)
 	}
 	// Keep the ACL of /zookeeper/config, which unlike its data is the same on all servers.
 	was, _ := t.Lookup(ConfigPath)
 	r.Replace(ConfigPath, &schema.Znode{Data: config, ACL: was.ACL, Aversion: was.Aversion})
-	t.applied = zxid
+	t.appliedZxid = zxid
 	t.dirty.reset()
 	return t
 }
@@ -133,7 +133,7 @@ func (r *Restorer) Tree(zxid wire.Zxid, config []byte) *Tree {
 // quotaPaths lists the paths that have a quota, parents first: one quota's stats node may lie below another quota's
 // path.
 func (t *Tree) quotaPaths() (paths []string) {
-	if t.limits == 0 {
+	if t.quotaLimitCount == 0 {
 		return nil
 	}
 	t.walk(t.find(quotaPath), quotaPath, func(path string, _ *schema.Znode) bool {
@@ -145,8 +145,8 @@ func (t *Tree) quotaPaths() (paths []string) {
 	return paths
 }
 
-// recount recomputes the quota usage of a path, and writes it to the quota's zookeeper_stats znode.
-func (t *Tree) recount(path string) {
+// recomputeQuotaUsage recomputes the quota usage of a path, and writes it to the quota's zookeeper_stats znode.
+func (t *Tree) recomputeQuotaUsage(path string) {
 	statsPath := quotaPath + path + statsName
 	n := t.find(statsPath)
 	if n == 0 {
@@ -155,7 +155,7 @@ func (t *Tree) recount(path string) {
 	u := newUsage()
 	u.count, u.bytes = 0, 0
 	if of := t.find(path); of != 0 {
-		count, bytes := t.sum(of)
+		count, bytes := t.subtreeUsage(of)
 		u.count, u.bytes = int64(count)+1, bytes
 	}
 	next := t.nodes.Value(n)
@@ -175,9 +175,9 @@ func (t *Tree) All() iter.Seq2[string, *schema.Znode] {
 
 // walkItem is an item that walk sorts and visits: either a child, or all descendants of that child.
 type walkItem struct {
-	name  string
-	n     slab.NodeID
-	below bool
+	name        string
+	node        slab.NodeID
+	descendants bool
 }
 
 // walk visits the descendants of n in byte order of their paths. A sibling may sort between a child and that child's
@@ -194,7 +194,7 @@ func (t *Tree) walk(n slab.NodeID, path string, yield func(string, *schema.Znode
 	slices.SortFunc(stops, (walkItem).compare)
 	for _, s := range stops {
 		full := path + "/" + s.name
-		if s.below && !t.walk(s.n, full, yield) || !s.below && !yield(full, t.value(s.n)) {
+		if s.descendants && !t.walk(s.node, full, yield) || !s.descendants && !yield(full, t.value(s.node)) {
 			return false
 		}
 	}
@@ -203,16 +203,16 @@ func (t *Tree) walk(n slab.NodeID, path string, yield func(string, *schema.Znode
 
 func (s walkItem) compare(o walkItem) int {
 	both := min(len(s.name), len(o.name))
-	return cmp.Or(strings.Compare(s.name[:both], o.name[:both]), cmp.Compare(s.at(both), o.at(both)))
+	return cmp.Or(strings.Compare(s.name[:both], o.name[:both]), cmp.Compare(s.sortKeyByte(both), o.sortKeyByte(both)))
 }
 
-// at returns byte i of the item's sort key: its name, followed by a slash if it stands for the descendants. Past the
+// sortKeyByte returns byte i of the item's sort key: its name, followed by a slash if it stands for the descendants. Past the
 // end it returns -1.
-func (s walkItem) at(i int) int {
+func (s walkItem) sortKeyByte(i int) int {
 	switch {
 	case i < len(s.name):
 		return int(s.name[i])
-	case s.below:
+	case s.descendants:
 		return '/'
 	}
 	return -1

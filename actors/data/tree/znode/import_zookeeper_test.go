@@ -42,7 +42,7 @@ func TestRestorer_BuildsSameTreeAsRecords(t *testing.T) {
 			r.OpenSession(id, s.Timeout)
 		})
 		for _, path := range tree.quotaPaths() {
-			tree.recount(path)
+			tree.recomputeQuotaUsage(path)
 		}
 		was, _ := tree.Lookup(ConfigPath)
 		config := schema.Znode{Data: was.Data, ACL: was.ACL, Aversion: was.Aversion}
@@ -63,17 +63,17 @@ func TestTree_AllIteratesInByteOrder(t *testing.T) {
 	for _, p := range paths {
 		put(t, r, p, schema.Znode{})
 	}
-	if got := slices.Collect(maps.Keys(maps.Collect(r.t.All()))); len(got) != len(paths) {
+	if got := slices.Collect(maps.Keys(maps.Collect(r.tree.All()))); len(got) != len(paths) {
 		t.Errorf("got %d paths, want %d", len(got), len(paths))
 	}
 	var got []string
-	for p := range r.t.All() {
+	for p := range r.tree.All() {
 		got = append(got, p)
 	}
 	if !slices.Equal(got, paths) {
 		t.Errorf("paths = %q, want %q", got, paths)
 	}
-	for range r.t.All() {
+	for range r.tree.All() {
 		break // checks that the iterator supports stopping early
 	}
 }

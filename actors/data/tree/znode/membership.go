@@ -67,8 +67,8 @@ func changeServers(v View, r *schema.Record) (Txn, Outcome) {
 	return Txn{Changes: []Change{{Kind: ChangeSetData, Path: ConfigPath, Node: &next}}}, Outcome{}
 }
 
-// reconfigured returns the reply to the client that requested a reconfig.
-func reconfigured(v View, r *schema.Record) Outcome {
+// reconfigReply returns the reply to the client that requested a reconfig.
+func reconfigReply(v View, r *schema.Record) Outcome {
 	answer, err := schema.DecodeReconfigResult(r.Body)
 	switch {
 	case err != nil:

@@ -5,13 +5,13 @@ import (
 	"troupe/wire/schema"
 )
 
-// nodeCost is the approximate memory of a znode, excluding its name and data.
-const nodeCost = 80
+// nodeOverheadBytes is the approximate memory of a znode, excluding its name and data.
+const nodeOverheadBytes = 80
 
-// grow accounts for the memory that the record's operations add, or free if bytes is negative. While the memory is full
+// accountGrowth accounts for the memory that the record's operations add, or free if bytes is negative. While the memory is full
 // (schema.FlagMemoryFull), it refuses net growth. The error is SystemError, because some clients disconnect on codes
 // that they do not know, such as QuotaExceeded.
-func (e *evaluation) grow(bytes int) wire.ErrorCode {
+func (e *evaluation) accountGrowth(bytes int) wire.ErrorCode {
 	if e.grownBytes += bytes; e.grownBytes > 0 && e.rec.Flags&schema.FlagMemoryFull != 0 {
 		return wire.SystemError
 	}

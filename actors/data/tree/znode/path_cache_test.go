@@ -10,7 +10,7 @@ import (
 func TestFind_PathCacheNeverReturnsStaleNode(t *testing.T) {
 	for seed := range *seeds {
 		g, tree, found := &workload{Rand: rand.New(rand.NewSource(int64(seed)))}, New(), 0
-		tree.pathCache.from = 0
+		tree.pathCache.minTreeSize = 0
 		for range *records {
 			apply(tree, g.next(tree))
 			for range 5 {
@@ -18,9 +18,9 @@ func TestFind_PathCacheNeverReturnsStaleNode(t *testing.T) {
 				if len(p) < 2 || p[0] != '/' {
 					continue
 				}
-				n := tree.descend(p)
+				n := tree.findUncached(p)
 				if got := tree.find(p); got != n {
-					t.Fatalf("seed %d, %v: %s is found at %d instead of %d", seed, tree.applied, p, got, n)
+					t.Fatalf("seed %d, %v: %s is found at %d instead of %d", seed, tree.appliedZxid, p, got, n)
 				}
 				if n != 0 {
 					found++

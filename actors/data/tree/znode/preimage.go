@@ -15,17 +15,17 @@ type YieldFunc func(work int)
 // preImage holds the old values of the znodes that a partly applied record has changed. Until the record is complete,
 // readers use these values, and so see the tree as it was before the record.
 type preImage struct {
-	nodes map[string]oldNode       // the znodes changed so far, by path
-	lists map[string]*childChanges // the changed lists of children, by the parent's path
-	fired int32                    // number of watch events that the record has fired so far
+	nodes       map[string]oldNode       // the znodes changed so far, by path
+	lists       map[string]*childChanges // the changed lists of children, by the parent's path
+	eventsFired int32                    // number of watch events that the record has fired so far
 }
 
 // oldNode is a znode as it was before the record.
 type oldNode struct {
-	z        *schema.Znode // nil if the znode did not exist before the record
-	children int32
-	data     MissedEvent // the record's first event that fires data watches on the znode
-	child    MissedEvent // the record's first event that fires child watches on the znode
+	znode             *schema.Znode // nil if the znode did not exist before the record
+	children          int32
+	data              MissedEvent // the record's first event that fires data watches on the znode
+	firesChildWatches MissedEvent // the record's first event that fires child watches on the znode
 }
 
 // MissedEvent is a watch event that a partly applied record has already fired. At is its position among the record's
@@ -59,9 +59,9 @@ func (t *Tree) savePreImage(c *Change) {
 	if _, ok := b.nodes[c.Path]; !ok {
 		w := oldNode{}
 		if c.Kind == ChangeDelete {
-			w.z = c.Node
+			w.znode = c.Node
 		} else if n := t.find(c.Path); n != 0 {
-			w.z, w.children = t.value(n), int32(t.nodes.NumChildren(n))
+			w.znode, w.children = t.value(n), int32(t.nodes.NumChildren(n))
 		}
 		b.nodes[c.Path] = w
 	}
@@ -86,14 +86,14 @@ func (t *Tree) savePreImage(c *Change) {
 
 // recordEvent remembers the first data event and the first child event of each znode.
 func (b *preImage) recordEvent(e *Event) {
-	b.fired++
+	b.eventsFired++
 	w := b.nodes[e.Path]
 	known := w
 	if w.data.Position == 0 && e.Type != wire.EventNodeChildrenChanged {
-		w.data = MissedEvent{b.fired, e.Type, e.ACL}
+		w.data = MissedEvent{b.eventsFired, e.Type, e.ACL}
 	}
-	if w.child.Position == 0 && (e.Type == wire.EventNodeChildrenChanged || e.Type == wire.EventNodeDeleted) {
-		w.child = MissedEvent{b.fired, e.Type, e.ACL}
+	if w.firesChildWatches.Position == 0 && (e.Type == wire.EventNodeChildrenChanged || e.Type == wire.EventNodeDeleted) {
+		w.firesChildWatches = MissedEvent{b.eventsFired, e.Type, e.ACL}
 	}
 	if w != known {
 		b.nodes[e.Path] = w
@@ -108,7 +108,7 @@ func (t *Tree) MissedEvent(path string, children bool) (p MissedEvent, missed bo
 	}
 	w := t.preImage.nodes[normalizeRoot(path)]
 	if p = w.data; children {
-		p = w.child
+		p = w.firesChildWatches
 	}
 	return p, p.Position > 0
 }
@@ -129,7 +129,7 @@ func (b *preImage) children(t *Tree, path string) (names []string, bytes int, ok
 }
 
 func (l *childChanges) list(b *preImage, t *Tree, path string) {
-	if w, ok := b.nodes[path]; ok && w.z == nil {
+	if w, ok := b.nodes[path]; ok && w.znode == nil {
 		return // the znode did not exist before the record, so it had no children
 	}
 	if n := t.find(path); n != 0 {
@@ -149,7 +149,7 @@ func (l *childChanges) list(b *preImage, t *Tree, path string) {
 		}
 		slices.Sort(back)
 		back = slices.DeleteFunc(slices.Compact(back), func(name string) bool {
-			return b.nodes[strings.TrimSuffix(path, "/")+"/"+name].z == nil
+			return b.nodes[strings.TrimSuffix(path, "/")+"/"+name].znode == nil
 		})
 	}
 	l.names = slices.Concat(l.names, back)
@@ -162,7 +162,7 @@ func (l *childChanges) list(b *preImage, t *Tree, path string) {
 func (b *preImage) ephemerals(id wire.SessionID, paths []string) []string {
 	paths = slices.DeleteFunc(paths, func(p string) bool { _, changed := b.nodes[p]; return changed })
 	for p, w := range b.nodes {
-		if w.z != nil && w.z.Kind == wire.Ephemeral && w.z.OwnerOrTTL == int64(id) {
+		if w.znode != nil && w.znode.Kind == wire.Ephemeral && w.znode.OwnerOrTTL == int64(id) {
 			paths = append(paths, p)
 		}
 	}
@@ -174,7 +174,7 @@ func (b *preImage) ephemerals(id wire.SessionID, paths []string) []string {
 func (t *Tree) applyWithPreImage(c *Change, onEvent func(*Event)) {
 	t.savePreImage(c)
 	var buf [2]Event
-	for _, e := range t.perform(c, buf[:0]) {
+	for _, e := range t.applyChange(c, buf[:0]) {
 		t.preImage.recordEvent(&e)
 		onEvent(&e)
 	}
@@ -198,5 +198,5 @@ func (t *Tree) ApplyTxnIncrementally(r *schema.Record, txn *Txn, pause YieldFunc
 		pause(1)
 	}
 	t.preImage = nil
-	t.finish(r, txn)
+	t.finishTxn(r, txn)
 }

@@ -97,9 +97,9 @@ func (e *evaluation) countQuota(quota string, bytes, count int64) {
 	e.emit(Change{ChangeMetadata, path, &next}, children)
 }
 
-// fillStats initializes a new zookeeper_stats znode with the current usage of its quota's path, replacing the data that
+// initQuotaStats initializes a new zookeeper_stats znode with the current usage of its quota's path, replacing the data that
 // the client sent. It does nothing for other znodes.
-func (e *evaluation) fillStats(path string, z *schema.Znode) {
+func (e *evaluation) initQuotaStats(path string, z *schema.Znode) {
 	if !strings.HasPrefix(path, quotaPath+"/") || !strings.HasSuffix(path, statsName) {
 		return
 	}
@@ -127,21 +127,21 @@ func (e *evaluation) currentUsage(path string) (count, bytes int64) {
 		if z, _ := e.view.Lookup(p); z != nil {
 			count, bytes = count-1, bytes-int64(len(z.Data))
 		}
-		if o.z != nil {
-			count, bytes = count+1, bytes+int64(len(o.z.Data))
+		if o.znode != nil {
+			count, bytes = count+1, bytes+int64(len(o.znode.Data))
 		}
 	}
 	return count, bytes
 }
 
-// usage is the parsed data of a quota znode, such as "count=4,bytes=9". In zookeeper_limits, hard limits may follow, as
+// quotaUsage is the parsed data of a quota znode, such as "count=4,bytes=9". In zookeeper_limits, hard limits may follow, as
 // in "=;byteHardLimit=15;countHardLimit=4". A missing value is -1.
-type usage struct{ count, bytes, bytesHard, countHard int64 }
+type quotaUsage struct{ count, bytes, bytesHard, countHard int64 }
 
-func newUsage() usage { return usage{-1, -1, -1, -1} }
+func newUsage() quotaUsage { return quotaUsage{-1, -1, -1, -1} }
 
 // parseUsage parses the data of a quota znode. ok is false for data that ZooKeeper cannot parse either.
-func parseUsage(data []byte) (u usage, ok bool) {
+func parseUsage(data []byte) (u quotaUsage, ok bool) {
 	u = newUsage()
 	if data == nil || strings.IndexAny(string(data), ",;") == 0 {
 		return u, false
@@ -172,7 +172,7 @@ func parseUsage(data []byte) (u usage, ok bool) {
 	return u, true
 }
 
-func (u usage) encode() []byte {
+func (u quotaUsage) encode() []byte {
 	s := fmt.Sprintf("count=%d,bytes=%d", u.count, u.bytes)
 	if u.bytesHard > -1 || u.countHard > -1 {
 		s += fmt.Sprintf("=;byteHardLimit=%d;countHardLimit=%d", u.bytesHard, u.countHard)

@@ -59,14 +59,14 @@ func (t *Tree) addQuota(path string, to map[string]Quota) {
 		return
 	}
 	q := to[namespace]
-	q.CountLimit += either(limit.countHard, limit.count)
-	q.BytesLimit += either(limit.bytesHard, limit.bytes)
+	q.CountLimit += hardOrSoftLimit(limit.countHard, limit.count)
+	q.BytesLimit += hardOrSoftLimit(limit.bytesHard, limit.bytes)
 	q.Count += used.count
 	q.Bytes += used.bytes
 	to[namespace] = q
 }
 
-func either(hard, soft int64) int64 {
+func hardOrSoftLimit(hard, soft int64) int64 {
 	if hard > -1 {
 		return hard
 	}

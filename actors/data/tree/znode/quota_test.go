@@ -177,7 +177,7 @@ func TestQuota_OnRootHasNoEffect(t *testing.T) {
 }
 
 func TestParseUsage_MatchesZooKeeperFormat(t *testing.T) {
-	for data, want := range map[string]usage{
+	for data, want := range map[string]quotaUsage{
 		"":                        {-1, -1, -1, -1},
 		"count=4,bytes=9":         {4, 9, -1, -1},
 		"count=1":                 {1, -1, -1, -1},

@@ -21,7 +21,7 @@ func (e *evaluation) removeRecursive(q *wire.RemoveRecursive) wire.ErrorCode {
 	if parent == nil {
 		return wire.OK
 	}
-	if code := e.permit(parent, wire.PermDelete); code != wire.OK {
+	if code := e.checkACL(parent, wire.PermDelete); code != wire.OK {
 		return code
 	}
 	if z, _ := e.lookup(q.Path); z == nil {
@@ -32,12 +32,12 @@ func (e *evaluation) removeRecursive(q *wire.RemoveRecursive) wire.ErrorCode {
 		return code
 	}
 	// Outside a multi and without quotas, the removals can be deferred to the apply step.
-	if e.pause != nil && e.overlay == nil {
+	if e.yield != nil && e.overlay == nil {
 		e.deferredRemovals = paths
 		return wire.OK
 	}
 	if e.overlay == nil {
-		e.overlay = make(map[string]overlaid)
+		e.overlay = make(map[string]overlayNode)
 	}
 	for _, path := range paths {
 		z, _ := e.lookup(path)
@@ -61,7 +61,7 @@ func (e *evaluation) subtreePaths(path string, limit int) (paths []string, code 
 		if len(paths)+children > limit || e.rec.Flags&schema.FlagMemoryLow != 0 && e.removalBytes > maxRemovalBytes {
 			return nil, wire.NotEmpty
 		}
-		if code := e.permit(z, wire.PermDelete); code != wire.OK {
+		if code := e.checkACL(z, wire.PermDelete); code != wire.OK {
 			return nil, code
 		}
 		if children > 0 {
@@ -76,17 +76,17 @@ func (e *evaluation) subtreePaths(path string, limit int) (paths []string, code 
 // children appends the paths of a znode's children to paths, taking the record's earlier operations into account.
 func (e *evaluation) children(of string, paths []string) []string {
 	below := strings.TrimSuffix(of, "/") + "/"
-	fresh := e.overlay[of].z != nil && e.overlay[of].z.Czxid == e.rec.Zxid // recreated by this record, so the stored children are obsolete
+	fresh := e.overlay[of].znode != nil && e.overlay[of].znode.Czxid == e.rec.Zxid // recreated by this record, so the stored children are obsolete
 	if !fresh {
-		for name := range e.names(of) {
-			if o, changed := e.overlay[below+name]; !changed || o.z != nil {
+		for name := range e.storedChildNames(of) {
+			if o, changed := e.overlay[below+name]; !changed || o.znode != nil {
 				paths = append(paths, below+name)
 			}
 			e.yieldOnce()
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(e.added[of])) {
-		if e.overlay[below+name].z == nil {
+		if e.overlay[below+name].znode == nil {
 			continue
 		}
 		if stored, _ := e.view.Lookup(below + name); stored == nil || fresh {
@@ -96,11 +96,11 @@ func (e *evaluation) children(of string, paths []string) []string {
 	return paths
 }
 
-// names iterates over the names of a znode's stored children. An incremental evaluation does not build the list first,
+// storedChildNames iterates over the names of a znode's stored children. An incremental evaluation does not build the list first,
 // because it could not yield while doing so.
-func (e *evaluation) names(of string) iter.Seq[string] {
+func (e *evaluation) storedChildNames(of string) iter.Seq[string] {
 	t, ok := e.view.(*Tree)
-	if !ok || e.pause == nil {
+	if !ok || e.yield == nil {
 		names, _ := e.view.Children(of)
 		return slices.Values(names)
 	}

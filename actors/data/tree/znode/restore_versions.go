@@ -10,7 +10,7 @@ func isRestoreOp(op wire.Request) bool {
 // raiseCounters raises a znode's version, ACL version and sequence counter, so that a znode restored from a backup
 // continues from the values that it had before it was deleted.
 func (e *evaluation) raiseCounters(q *wire.RaiseVersions) wire.ErrorCode {
-	if !e.validPath(q.Path) || e.reserved(q.Path) || q.Path == ConfigPath || min(q.Version, q.Aversion, q.NextSequence) < 0 {
+	if !e.validPath(q.Path) || e.isReservedPath(q.Path) || q.Path == ConfigPath || min(q.Version, q.Aversion, q.NextSequence) < 0 {
 		return wire.BadArguments
 	}
 	z, children := e.lookup(q.Path)
@@ -18,7 +18,7 @@ func (e *evaluation) raiseCounters(q *wire.RaiseVersions) wire.ErrorCode {
 		return wire.NoNode
 	}
 	if z.Czxid != e.rec.Zxid { // no ADMIN permission is needed in the multi that creates the znode
-		if code := e.permit(z, wire.PermAdmin); code != wire.OK {
+		if code := e.checkACL(z, wire.PermAdmin); code != wire.OK {
 			return code
 		}
 	}

@@ -21,28 +21,28 @@ const (
 //
 // Invariant: digest is the sum of the digests of all nodes and sessions, and applied only increases.
 type Tree struct {
-	nodes          *slab.Store
-	sessions       sessions
-	applied        wire.Zxid
-	clusterVersion uint8 // cluster version of the last record
-	digest         uint64
-	bytes          int64 // length of all paths and data
-	ephem          int
-	limits         int // number of zookeeper_limits znodes; if 0, writes skip the quota lookup
-	maxBuffer      int // see TrackLargeZnodes
-	dirty          dirtySet
-	pathCache      pathCache
-	preImage       *preImage // old values for readers while a large record is partly applied, or nil
+	nodes           *slab.Store
+	sessions        sessions
+	appliedZxid     wire.Zxid
+	clusterVersion  uint8 // cluster version of the last record
+	digest          uint64
+	dataBytes       int64 // length of all paths and data
+	ephemeralCount  int
+	quotaLimitCount int // number of zookeeper_limits znodes; if 0, writes skip the quota lookup
+	maxBuffer       int // see TrackLargeZnodes
+	dirty           dirtySet
+	pathCache       pathCache
+	preImage        *preImage // old values for readers while a large record is partly applied, or nil
 }
 
 // New returns an empty tree, which has only the root and the built-in znodes under /zookeeper.
 func New() *Tree {
 	empty, open, read := []byte{}, wire.OpenACL, wire.ReadACL
 	root := &schema.Znode{Data: empty, ACL: &open}
-	t := &Tree{digest: Digest("/", root), bytes: 1} // the initial size is that of the path "/"
+	t := &Tree{digest: Digest("/", root), dataBytes: 1} // the initial size is that of the path "/"
 	t.nodes = slab.New(root, t.digest)
 	t.dirty.reset()
-	t.pathCache.from = minCachedTree
+	t.pathCache.minTreeSize = minCachedTree
 	t.insert(systemPath, &schema.Znode{Data: empty, ACL: &open})
 	t.insert(quotaPath, &schema.Znode{Data: empty, ACL: &open})
 	t.insert(ConfigPath, &schema.Znode{Data: empty, ACL: &read, Aversion: -1})
@@ -50,7 +50,7 @@ func New() *Tree {
 }
 
 // AppliedZxid returns the zxid of the last applied record.
-func (t *Tree) AppliedZxid() wire.Zxid { return t.applied }
+func (t *Tree) AppliedZxid() wire.Zxid { return t.appliedZxid }
 
 // ClusterVersion returns the cluster version of the last applied record, or 0 if there was none.
 func (t *Tree) ClusterVersion() uint8 { return t.clusterVersion }
@@ -65,7 +65,9 @@ type Counts struct {
 }
 
 // Counts returns the tree's statistics.
-func (t *Tree) Counts() Counts { return Counts{t.nodes.Len(), t.ephem, t.sessions.len(), t.bytes} }
+func (t *Tree) Counts() Counts {
+	return Counts{t.nodes.Len(), t.ephemeralCount, t.sessions.len(), t.dataBytes}
+}
 
 // find returns the node at a path, or 0 if there is none. As in ZooKeeper, "" is the root.
 func (t *Tree) find(path string) slab.NodeID {
@@ -75,18 +77,18 @@ func (t *Tree) find(path string) slab.NodeID {
 	if path[0] != '/' {
 		return 0
 	}
-	if t.nodes.Len() < t.pathCache.from {
-		return t.descend(path)
+	if t.nodes.Len() < t.pathCache.minTreeSize {
+		return t.findUncached(path)
 	}
 	slot, hash := t.pathCache.slot(path)
-	if slot.hash != hash || !t.nodes.HasPath(slot.n, path) {
-		*slot = found{hash, t.descend(path)}
+	if slot.hash != hash || !t.nodes.HasPath(slot.node, path) {
+		*slot = pathCacheEntry{hash, t.findUncached(path)}
 	}
-	return slot.n
+	return slot.node
 }
 
-// descend finds a node by walking its path from the root, without the path cache. It returns 0 if there is none.
-func (t *Tree) descend(path string) slab.NodeID {
+// findUncached finds a node by walking its path from the root, without the path cache. It returns 0 if there is none.
+func (t *Tree) findUncached(path string) slab.NodeID {
 	n, rest := slab.Root, path[1:]
 	for n != 0 {
 		i := strings.IndexByte(rest, '/')
@@ -102,7 +104,7 @@ func (t *Tree) descend(path string) slab.NodeID {
 func (t *Tree) Lookup(path string) (z *schema.Znode, children int) {
 	if t.preImage != nil {
 		if w, ok := t.preImage.nodes[normalizeRoot(path)]; ok {
-			return w.z, int(w.children)
+			return w.znode, int(w.children)
 		}
 	}
 	n := t.find(path)
@@ -117,10 +119,10 @@ func (t *Tree) Lookup(path string) (z *schema.Znode, children int) {
 func (t *Tree) Read(path string, z *schema.Znode) (children int, exists bool) {
 	if t.preImage != nil {
 		if w, ok := t.preImage.nodes[normalizeRoot(path)]; ok {
-			if w.z != nil {
-				*z = *w.z
+			if w.znode != nil {
+				*z = *w.znode
 			}
-			return int(w.children), w.z != nil
+			return int(w.children), w.znode != nil
 		}
 	}
 	n := t.find(path)
@@ -154,22 +156,22 @@ func (t *Tree) Children(path string) (names []string, bytes int) {
 // during ApplyTxnIncrementally.
 func (t *Tree) Descendants(path string) (count int, bytes int64) {
 	if n := t.find(path); n != 0 {
-		count, bytes = t.sum(n)
+		count, bytes = t.subtreeUsage(n)
 	}
 	return count, bytes
 }
 
-func (t *Tree) sum(n slab.NodeID) (count int, bytes int64) {
+func (t *Tree) subtreeUsage(n slab.NodeID) (count int, bytes int64) {
 	bytes = int64(len(t.nodes.Data(n)))
 	for c := range t.nodes.ChildNodes(n) {
-		cc, cb := t.sum(c)
+		cc, cb := t.subtreeUsage(c)
 		count, bytes = count+cc+1, bytes+cb
 	}
 	return count, bytes
 }
 
 // HasQuotas reports whether any quota is set.
-func (t *Tree) HasQuotas() bool { return t.limits > 0 }
+func (t *Tree) HasQuotas() bool { return t.quotaLimitCount > 0 }
 
 // HasSession reports whether a session is in the replicated session table.
 func (t *Tree) HasSession(id wire.SessionID) bool { return t.sessions.has(id) }
@@ -189,7 +191,7 @@ func (t *Tree) Ephemerals(id wire.SessionID) []string {
 	if !t.sessions.has(id) {
 		return nil
 	}
-	paths := t.ownedBy(id)
+	paths := t.ephemeralsOf(id)
 	if t.preImage != nil {
 		paths = t.preImage.ephemerals(id, paths)
 	}
@@ -201,8 +203,8 @@ func (t *Tree) EphemeralCount(id wire.SessionID) int {
 	return t.nodes.OwnedCount(slab.SessionOwner(id))
 }
 
-// ownedBy lists the paths of a session's ephemerals, sorted. The session need not exist.
-func (t *Tree) ownedBy(id wire.SessionID) []string {
+// ephemeralsOf lists the paths of a session's ephemerals, sorted. The session need not exist.
+func (t *Tree) ephemeralsOf(id wire.SessionID) []string {
 	owner := slab.SessionOwner(id)
 	paths := make([]string, 0, t.nodes.OwnedCount(owner))
 	for n := range t.nodes.OwnedNodes(owner) {

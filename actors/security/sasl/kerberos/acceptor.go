@@ -30,21 +30,21 @@ type acceptor struct {
 	viaHTTP bool // the ticket came by HTTP (SPNEGO), not by SASL
 	state   int
 	user    string
-	context context
+	context securityContext
 }
 
 // States of an acceptor: the token that it expects next.
 const (
 	ticketNext = iota
-	emptyNext
+	awaitingEmptyToken
 	choiceNext
 )
 
 // noLayer is the GSSAPI security layer "none": messages after authentication are neither signed nor encrypted.
 const noLayer = 1
 
-// offer is the security layer offer: no layer, and ZooKeeper's maximum message size of 65536.
-var offer = []byte{noLayer, 1, 0, 0}
+// securityLayerOffer is the security layer offer: no layer, and ZooKeeper's maximum message size of 65536.
+var securityLayerOffer = []byte{noLayer, 1, 0, 0}
 
 // Step implements sasl.Server.
 func (a *acceptor) Step(token []byte) (answer sasl.StepResult, err error) {
@@ -56,21 +56,21 @@ func (a *acceptor) Step(token []byte) (answer sasl.StepResult, err error) {
 	switch a.state {
 	case ticketNext:
 		return a.onTicket(token)
-	case emptyNext:
+	case awaitingEmptyToken:
 		return a.offer()
 	}
 	choice, err := a.context.unwrap(token)
 	if err != nil {
 		return sasl.StepResult{}, err
 	}
-	if len(choice) < len(offer) || choice[0] != noLayer {
+	if len(choice) < len(securityLayerOffer) || choice[0] != noLayer {
 		return sasl.StepResult{}, fmt.Errorf("%w: the client asks for signed or encrypted traffic (SASL qop auth-int or auth-conf), but Troupe supports only qop auth", sasl.ErrMalformed)
 	}
 	return sasl.StepResult{Done: true, User: a.service.names.ID(a.user)}, nil
 }
 
 func (a *acceptor) offer() (sasl.StepResult, error) {
-	token, err := a.context.wrap(offer)
+	token, err := a.context.wrap(securityLayerOffer)
 	a.state = choiceNext
 	return sasl.StepResult{Token: token}, err
 }
@@ -84,13 +84,13 @@ func (a *acceptor) onTicket(token []byte) (sasl.StepResult, error) {
 		return a.offer()
 	}
 	proof, err := a.newAPRep(req)
-	a.state = emptyNext
+	a.state = awaitingEmptyToken
 	return sasl.StepResult{Token: proof}, err
 }
 
 // accept verifies the Kerberos ticket in a token, and records the authenticated user and the security context.
 func (a *acceptor) accept(token []byte) (*messages.APReq, error) {
-	body, err := unframe(token, apReq)
+	body, err := stripTokenHeader(token, apReq)
 	if err != nil {
 		return nil, err
 	}
@@ -102,7 +102,7 @@ func (a *acceptor) accept(token []byte) (*messages.APReq, error) {
 		return nil, err
 	}
 	proved := &req.Authenticator
-	a.context = context{acceptor: true, key: proved.SubKey, sent: uint64(proved.SeqNumber)}
+	a.context = securityContext{isAcceptor: true, key: proved.SubKey, sendSeq: uint64(proved.SeqNumber)}
 	if len(proved.SubKey.KeyValue) == 0 {
 		a.context.key = req.Ticket.DecryptedEncPart.Key
 	}
@@ -126,9 +126,9 @@ func asksForProof(req *messages.APReq) bool {
 
 // newAPRep returns the AP-REP token for mutual authentication.
 func (a *acceptor) newAPRep(req *messages.APReq) ([]byte, error) {
-	a.context.sent = uint64(rand.Uint32() >> 2)
+	a.context.sendSeq = uint64(rand.Uint32() >> 2)
 	part, err := asn1.Marshal(messages.EncAPRepPart{CTime: req.Authenticator.CTime.UTC(), Cusec: req.Authenticator.Cusec,
-		SequenceNumber: int64(a.context.sent)})
+		SequenceNumber: int64(a.context.sendSeq)})
 	if err != nil {
 		return nil, err
 	}
@@ -141,5 +141,5 @@ func (a *acceptor) newAPRep(req *messages.APReq) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return frame(asn1tools.AddASNAppTag(rep, asnAppTag.APREP), apRep), nil
+	return addTokenHeader(asn1tools.AddASNAppTag(rep, asnAppTag.APREP), apRep), nil
 }

@@ -20,25 +20,25 @@ type initiator struct {
 	key     types.EncryptionKey // session key of the ticket
 	client  types.PrincipalName
 	realm   string
-	context context
+	context securityContext
 	state   int
 }
 
 // States of an initiator: the token that it expects next.
 const (
 	nothingNext = iota
-	offerNext
-	endNext
+	awaitingLayerOffer
+	awaitingCompletion
 )
 
 // Step implements sasl.Client.
 func (i *initiator) Step(token []byte) (next []byte, done bool, err error) {
 	switch i.state {
 	case nothingNext:
-		i.state = offerNext
+		i.state = awaitingLayerOffer
 		next, err = i.newAPReq()
 		return next, false, err
-	case offerNext:
+	case awaitingLayerOffer:
 		offer, err := i.context.unwrap(token)
 		if err != nil {
 			return nil, false, err
@@ -46,7 +46,7 @@ func (i *initiator) Step(token []byte) (next []byte, done bool, err error) {
 		if len(offer) == 0 || offer[0]&noLayer == 0 {
 			return nil, false, fmt.Errorf("%w: the server asks for signed or encrypted traffic (SASL qop auth-int or auth-conf), but this client supports only qop auth", sasl.ErrMalformed)
 		}
-		i.state = endNext
+		i.state = awaitingCompletion
 		next, err = i.context.wrap(append([]byte{noLayer, 0, 0, 0}, name(i.client, i.realm)...))
 		return next, false, err
 	}
@@ -77,6 +77,6 @@ func (i *initiator) newAPReq() ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	i.context = context{key: proof.SubKey, sent: uint64(proof.SeqNumber)}
-	return frame(body, apReq), nil
+	i.context = securityContext{key: proof.SubKey, sendSeq: uint64(proof.SeqNumber)}
+	return addTokenHeader(body, apReq), nil
 }

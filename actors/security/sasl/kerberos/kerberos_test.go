@@ -182,11 +182,11 @@ func TestOpen_RejectsUnusableKeytab(t *testing.T) {
 
 func FuzzAcceptor(f *testing.F) {
 	f.Add([]byte{}, []byte{})
-	f.Add(frame([]byte("x"), apReq), []byte{5, 4, 0, 0xff, 0, 12, 0, 0})
+	f.Add(addTokenHeader([]byte("x"), apReq), []byte{5, 4, 0, 0xff, 0, 12, 0, 0})
 	s := &Service{principal: service + "@" + realm, keys: keytab.New()}
 	f.Fuzz(func(t *testing.T, first, second []byte) {
-		for _, state := range []int{ticketNext, emptyNext, choiceNext} {
-			a := &acceptor{service: s, state: state, context: context{acceptor: true, key: types.EncryptionKey{KeyType: 18, KeyValue: make([]byte, 32)}}}
+		for _, state := range []int{ticketNext, awaitingEmptyToken, choiceNext} {
+			a := &acceptor{service: s, state: state, context: securityContext{isAcceptor: true, key: types.EncryptionKey{KeyType: 18, KeyValue: make([]byte, 32)}}}
 			for _, token := range [][]byte{first, second} {
 				if answer, err := a.Step(token); err == nil && answer.Done {
 					t.Fatalf("the invalid tokens %x and %x were accepted", first, second)
@@ -205,7 +205,7 @@ func TestLogin_SupportsMutualAuthentication(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	body, err := unframe(token, apReq)
+	body, err := stripTokenHeader(token, apReq)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -218,11 +218,11 @@ func TestLogin_SupportsMutualAuthentication(t *testing.T) {
 		t.Fatal(err)
 	}
 	server := open(t, path).NewSASLServer()
-	proof, err := server.Step(frame(body, apReq))
+	proof, err := server.Step(addTokenHeader(body, apReq))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if body, err = unframe(proof.Token, apRep); err != nil {
+	if body, err = stripTokenHeader(proof.Token, apRep); err != nil {
 		t.Fatal(err)
 	}
 	var rep messages.APRep

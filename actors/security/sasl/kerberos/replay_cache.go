@@ -14,8 +14,8 @@ type replayCache struct {
 	since    time.Time         // when the current generation began
 }
 
-// has reports whether an authenticator was seen before, and records it.
-func (r *replayCache) has(proof []byte, now time.Time) bool {
+// seenBefore reports whether an authenticator was seen before, and records it.
+func (r *replayCache) seenBefore(proof []byte, now time.Time) bool {
 	key := sha256.Sum256(proof)
 	r.mu.Lock()
 	defer r.mu.Unlock()

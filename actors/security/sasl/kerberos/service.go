@@ -86,9 +86,9 @@ func unchanged(before, now fs.FileInfo) bool {
 // NewSASLServer starts the server side of an authentication.
 func (s *Service) NewSASLServer() sasl.Server { return &acceptor{service: s} }
 
-// seen is the replay cache. All services of the process share it, so that an authenticator from the client port cannot
+// seenAuthenticators is the replay cache. All services of the process share it, so that an authenticator from the client port cannot
 // be replayed at the admin server.
-var seen replayCache
+var seenAuthenticators replayCache
 
 // verify decrypts a client's Kerberos ticket, and returns the client's principal. The boolean argument is true for an
 // HTTP client.
@@ -111,7 +111,7 @@ func (s *Service) verify(req *messages.APReq, web bool) (string, error) {
 	if a := &req.Authenticator; a.CRealm != req.Ticket.DecryptedEncPart.CRealm {
 		return "", fmt.Errorf("%w: the client's realm in the Kerberos ticket differs from the realm in the authenticator", errTicket)
 	}
-	if seen.has(req.EncryptedAuthenticator.Cipher, time.Now()) {
+	if seenAuthenticators.seenBefore(req.EncryptedAuthenticator.Cipher, time.Now()) {
 		return "", fmt.Errorf("%w: the Kerberos ticket is a replay of one that this server has already accepted", errTicket)
 	}
 	return name(req.Authenticator.CName, req.Authenticator.CRealm), nil

@@ -70,7 +70,7 @@ func Open(location string, o Options) (*Bucket, error) {
 	if err != nil {
 		return nil, err
 	}
-	transport, err := newTransport(cmp.Or(env("AWS_CA_BUNDLE"), p.caBundle))
+	transport, err := newTransport(cmp.Or(firstEnv("AWS_CA_BUNDLE"), p.caBundle))
 	if err != nil {
 		return nil, err
 	}
@@ -87,7 +87,7 @@ func Open(location string, o Options) (*Bucket, error) {
 	// The client would otherwise replace any endpoint of Amazon's with the dual-stack one, which VPC endpoints do not serve.
 	if given, _ := givenEndpoint(p); given != "" {
 		b.core.SetS3EnableDualstack(strings.Contains(endpoint.Host, ".dualstack."))
-	} else if strings.EqualFold(cmp.Or(env("AWS_USE_DUALSTACK_ENDPOINT"), p.dualStack), "false") {
+	} else if strings.EqualFold(cmp.Or(firstEnv("AWS_USE_DUALSTACK_ENDPOINT"), p.dualStack), "false") {
 		b.core.SetS3EnableDualstack(false)
 	}
 	return b, nil
@@ -95,13 +95,13 @@ func Open(location string, o Options) (*Bucket, error) {
 
 // givenEndpoint returns the endpoint that the user has configured, or "", and the name of that setting.
 func givenEndpoint(p profile) (endpoint, setting string) {
-	if endpoint = env("AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"); endpoint != "" {
+	if endpoint = firstEnv("AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"); endpoint != "" {
 		return endpoint, "AWS_ENDPOINT_URL"
 	}
 	return p.endpoint, "endpoint_url in " + p.file
 }
 
-func env(names ...string) string {
+func firstEnv(names ...string) string {
 	for _, name := range names {
 		if value := strings.TrimSpace(os.Getenv(name)); value != "" {
 			return value
@@ -111,7 +111,7 @@ func env(names ...string) string {
 }
 
 func endpointOf(o Options, p profile) (endpoint *url.URL, region string, err error) {
-	region = cmp.Or(env("AWS_REGION", "AWS_DEFAULT_REGION"), p.region)
+	region = cmp.Or(firstEnv("AWS_REGION", "AWS_DEFAULT_REGION"), p.region)
 	given, setting := givenEndpoint(p)
 	if given == "" {
 		host := "s3.amazonaws.com" // the library finds the bucket's regional endpoint
@@ -175,24 +175,24 @@ func credentialsOf(o Options, p profile, transport *http.Transport) (credentials
 	direct.Proxy = nil // metadata services are link-local
 	file := awsFile("AWS_SHARED_CREDENTIALS_FILE", "credentials")
 	_, missing := os.Stat(file)
-	hasContainerCredentials := env("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI", "AWS_CONTAINER_CREDENTIALS_FULL_URI") != ""
-	switch id, secret := env("AWS_ACCESS_KEY_ID"), env("AWS_SECRET_ACCESS_KEY"); {
+	hasContainerCredentials := firstEnv("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI", "AWS_CONTAINER_CREDENTIALS_FULL_URI") != ""
+	switch id, secret := firstEnv("AWS_ACCESS_KEY_ID"), firstEnv("AWS_SECRET_ACCESS_KEY"); {
 	case id != "" && secret != "":
-		return &credentials.Static{Value: credentials.Value{AccessKeyID: id, SecretAccessKey: secret, SessionToken: env("AWS_SESSION_TOKEN"), SignerType: credentials.SignatureV4}}, nil
+		return &credentials.Static{Value: credentials.Value{AccessKeyID: id, SecretAccessKey: secret, SessionToken: firstEnv("AWS_SESSION_TOKEN"), SignerType: credentials.SignatureV4}}, nil
 	case id != "" || secret != "":
 		return nil, errors.New("set both AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or neither")
-	case env("AWS_WEB_IDENTITY_TOKEN_FILE") != "":
-		return &credentials.IAM{Endpoint: env("AWS_ENDPOINT_URL_STS", "AWS_ENDPOINT_URL"), Client: &http.Client{Transport: transport}}, nil
+	case firstEnv("AWS_WEB_IDENTITY_TOKEN_FILE") != "":
+		return &credentials.IAM{Endpoint: firstEnv("AWS_ENDPOINT_URL_STS", "AWS_ENDPOINT_URL"), Client: &http.Client{Transport: transport}}, nil
 	case p.assumesRole && missing != nil && !o.AllowInstanceMetadata && !hasContainerCredentials:
 		return nil, fmt.Errorf("the AWS profile %q assumes a role, which is not supported: set credential_process in the profile", p.name)
 	case p.hasCredentials: // the client merges both files, as AWS's SDKs do
 		return sharedFile{&credentials.FileAWSCredentials{}, p.file}, nil
-	case missing == nil || env("AWS_SHARED_CREDENTIALS_FILE") != "" || env("AWS_PROFILE") != "" && !p.isConfigured():
+	case missing == nil || firstEnv("AWS_SHARED_CREDENTIALS_FILE") != "" || firstEnv("AWS_PROFILE") != "" && !p.isConfigured():
 		return sharedFile{&credentials.FileAWSCredentials{Filename: file}, file}, nil
 	case hasContainerCredentials:
 		return &credentials.IAM{Client: &http.Client{Transport: direct}}, nil
 	case o.AllowInstanceMetadata:
-		return &credentials.IAM{Endpoint: strings.TrimRight(env("AWS_EC2_METADATA_SERVICE_ENDPOINT"), "/"), Client: &http.Client{Transport: direct}}, nil
+		return &credentials.IAM{Endpoint: strings.TrimRight(firstEnv("AWS_EC2_METADATA_SERVICE_ENDPOINT"), "/"), Client: &http.Client{Transport: direct}}, nil
 	}
 	return nil, errors.New("no credentials for S3: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, AWS_WEB_IDENTITY_TOKEN_FILE or AWS_PROFILE, or pass --s3-instance-metadata on EC2")
 }
@@ -208,7 +208,7 @@ type sharedFile struct {
 func (f sharedFile) RetrieveWithCredContext(c *credentials.CredContext) (credentials.Value, error) {
 	v, err := f.FileAWSCredentials.RetrieveWithCredContext(c)
 	if _, unreadable := errors.AsType[*os.PathError](err); !unreadable && (err != nil || v.AccessKeyID == "" || v.SecretAccessKey == "") {
-		err = fmt.Errorf("the AWS credentials file %s is malformed, or has no keys for the profile %q", f.path, cmp.Or(env("AWS_PROFILE"), "default"))
+		err = fmt.Errorf("the AWS credentials file %s is malformed, or has no keys for the profile %q", f.path, cmp.Or(firstEnv("AWS_PROFILE"), "default"))
 	}
 	return v, err
 }
@@ -226,6 +226,6 @@ func (r recordingProvider) RetrieveWithCredContext(c *credentials.CredContext) (
 	if err != nil {
 		return v, fmt.Errorf("cannot get credentials for S3: %w", err)
 	}
-	r.bucket.used.Store(&v)
+	r.bucket.lastCredentials.Store(&v)
 	return v, nil
 }

@@ -33,7 +33,7 @@ func (p profile) isConfigured() bool { return p.region != "" || p.endpoint != ""
 // awsFile returns the path of one of AWS's shared files, which the environment variable overrides.
 func awsFile(variable, name string) string {
 	home, err := os.UserHomeDir()
-	if path := env(variable); path != "" || err != nil {
+	if path := firstEnv(variable); path != "" || err != nil {
 		return path
 	}
 	return filepath.Join(home, ".aws", name)
@@ -41,10 +41,10 @@ func awsFile(variable, name string) string {
 
 // loadProfile reads the profile that AWS_PROFILE selects. As for AWS's SDKs, a missing file or profile is no error.
 func loadProfile() (p profile, err error) {
-	p.file, p.name = awsFile("AWS_CONFIG_FILE", "config"), cmp.Or(env("AWS_PROFILE"), "default")
+	p.file, p.name = awsFile("AWS_CONFIG_FILE", "config"), cmp.Or(firstEnv("AWS_PROFILE"), "default")
 	config, err := readConfig(p.file)
 	// A service may run with the HOME of another user.
-	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) && env("AWS_CONFIG_FILE", "AWS_PROFILE") == "" {
+	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) && firstEnv("AWS_CONFIG_FILE", "AWS_PROFILE") == "" {
 		return p, nil
 	}
 	if err != nil {
@@ -60,7 +60,7 @@ func loadProfile() (p profile, err error) {
 	p.region, p.caBundle, p.dualStack = value("region"), value("ca_bundle"), value("use_dualstack_endpoint")
 	p.hasCredentials = value("aws_access_key_id")+value("credential_process")+value("sso_role_name") != ""
 	p.assumesRole = value("role_arn") != ""
-	if strings.EqualFold(cmp.Or(env("AWS_IGNORE_CONFIGURED_ENDPOINT_URLS"), value("ignore_configured_endpoint_urls")), "true") {
+	if strings.EqualFold(cmp.Or(firstEnv("AWS_IGNORE_CONFIGURED_ENDPOINT_URLS"), value("ignore_configured_endpoint_urls")), "true") {
 		return p, nil
 	}
 	p.endpoint = value("endpoint_url")
