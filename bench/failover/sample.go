@@ -15,7 +15,7 @@ type Sample struct {
 	// in the window before the fault, as a measure of the machine's noise.
 	WriteOutageMillis    float64 `json:"gapMs"`
 	BaselineOutageMillis float64 `json:"gapBeforeMs"`
-	// P99BeforeFault is the p99 latency of the writes that ended in the window before the fault. P99After is that of the
+	// P99BeforeFault is the p99 latency of the writes that ended in the window before the fault. P99AfterFault is that of the
 	// writes that began in the window after it.
 	P99BeforeFault float64 `json:"p99BeforeMs"`
 	P99AfterFault  float64 `json:"p99AfterMs"`

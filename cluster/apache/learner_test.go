@@ -265,7 +265,7 @@ func TestLearner_ReconnectsAsVoterWhenTheTakeoverAsksForIt(t *testing.T) {
 func TestMarkerSessionID_EncodesServerAndKind(t *testing.T) {
 	for id, want := range map[wire.SessionID]bool{MarkerSessionID(1, MarkerCutover): true, MarkerSessionID(254, MarkerCutover): true, MarkerSessionID(1, MarkerBecomeVoter): false, 0x100005295a90000: false, 0: false} {
 		if IsMarkerSession(id, MarkerCutover) != want {
-			t.Errorf("IsMarker(%v) = %v, want %v", id, !want, want)
+			t.Errorf("IsMarkerSession(%v) = %v, want %v", id, !want, want)
 		}
 	}
 }

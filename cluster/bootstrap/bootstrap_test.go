@@ -160,7 +160,7 @@ func TestBootstrapper_ReportsWhyItWaits(t *testing.T) {
 	w.start(w.servers[3])
 	w.rounds(100)
 	if got := w.round(w.servers[0]); got.(Wait).Cause != EnsembleSizeMismatch || got.(Wait).Count != 3 {
-		t.Errorf("step = %+v, want to wait for SizeMismatch among 3", got)
+		t.Errorf("step = %+v, want to wait for EnsembleSizeMismatch among 3", got)
 	}
 	w.servers[3].size = 4
 	w.start(w.servers[3])

@@ -100,7 +100,7 @@ func TestNewServer_WaitsForDNSBeforeAdvertisingAnIP(t *testing.T) {
 		"member is gone":         {other: ProbeResult{Address: "zk2:2888", Unresolved: true}, waited: DNSGracePeriod, want: "10.0.0.9:2888"},
 	} {
 		if got := (AddressSelector{ProcessID: 9, SeedsFromSRV: c.srv, Port: "2888"}).FallbackAddress([]ProbeResult{first, c.other}, c.waited); got != c.want {
-			t.Errorf("%s: NonSeedAddress = %q, want %q", name, got, c.want)
+			t.Errorf("%s: FallbackAddress = %q, want %q", name, got, c.want)
 		}
 	}
 }

@@ -91,7 +91,7 @@ func TestBootstrap_WaitsLongerForVoterWhoseQuorumPortIsOpen(t *testing.T) {
 		out := e.Step(TimerExpired{await}, nil)
 		if elected(out) == 2 {
 			if n != maxWaitPeriods {
-				t.Errorf("elected after %d periods, want maxAwaits", n)
+				t.Errorf("elected after %d periods, want maxWaitPeriods", n)
 			}
 			return
 		}

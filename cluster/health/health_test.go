@@ -101,7 +101,7 @@ func TestCanFinalize_NamesTheBlockingServer(t *testing.T) {
 	earlier := with(view(3, 0, 2, 3), func(v *View) { v.Members[1].MaxClusterVersion = schema.ClusterVersionOfPreviousRelease })
 	for want, v := range map[string]View{"server 4 is down": view(3, 1, 2, 3), "server 2 runs an earlier release": earlier} {
 		if err := Assess(v).CanFinalizeUpgrade(schema.MaxClusterVersion); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("CanFinalize = %v, want %q", err, want)
+			t.Errorf("CanFinalizeUpgrade = %v, want %q", err, want)
 		}
 	}
 }
@@ -110,7 +110,7 @@ func TestTransferTarget_IsAHealthyVoter(t *testing.T) {
 	r := Assess(view(3, 1, 3, 4))
 	for asked, want := range map[wire.ServerID]wire.ServerID{wire.Nobody: 3, 1: 1, 2: wire.Nobody, 3: 3, 4: wire.Nobody, 5: wire.Nobody} {
 		if got, err := r.LeadershipTransferTarget(asked); got != want || (err != nil) != (want == wire.Nobody) {
-			t.Errorf("TransferTarget(%d) = %d, %v; want %d", asked, got, err, want)
+			t.Errorf("LeadershipTransferTarget(%d) = %d, %v; want %d", asked, got, err, want)
 		}
 	}
 }

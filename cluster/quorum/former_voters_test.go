@@ -78,7 +78,7 @@ func TestConfig_FormerQuorumIsRequiredUntilItsRuleIsDropped(t *testing.T) {
 		t.Errorf("config = %+v, want the former quorum rule to count besides the new one", c)
 	}
 	if !c.WithoutFormerConfigs().Quorum().IsQuorum(alone) {
-		t.Error("the former rule still applies after WithoutFormer")
+		t.Error("the former rule still applies after WithoutFormerConfigs")
 	}
 	if one := same.WithFormerConfigs([]Config{{Voters: []wire.ServerID{1, 2, 3, 4}}}); one.Former != nil {
 		t.Errorf("Former = %+v, want none, since all majorities intersect", one)
@@ -101,11 +101,11 @@ func TestConfig_EditedZooCfgNeedsOldAndNewQuorum(t *testing.T) {
 		"the new file again": {[]string{same.QuorumRuleText(), heavy.QuorumRuleText()}, []string{same.QuorumRuleText(), heavy.QuorumRuleText()}, 1},
 	} {
 		if counted, store, err := heavy.WithPersistedRules(c.used); err != nil || len(counted.Former) != c.former || !slices.Equal(store, c.store) {
-			t.Errorf("%s: CountBy = %+v, %q, %v; want %d former configurations and %q", name, counted, store, err, c.former, c.store)
+			t.Errorf("%s: WithPersistedRules = %+v, %q, %v; want %d former configurations and %q", name, counted, store, err, c.former, c.store)
 		}
 	}
 	if _, _, err := heavy.WithPersistedRules([]string{"group.1=x"}); err == nil {
-		t.Error("CountBy accepted a malformed rule")
+		t.Error("WithPersistedRules accepted a malformed rule")
 	}
 }
 

@@ -153,7 +153,7 @@ func TestForwarder_MatchesRepliesToRequests(t *testing.T) {
 	a.Touch(6)
 	a.Touch(8)
 	if m := a.TakeTouchedSessions(); !reflect.DeepEqual(m, &peermsg.TouchSessions{JoinAttemptID: 20, Sessions: []wire.SessionID{8, 6}}) || a.TakeTouchedSessions() != nil {
-		t.Errorf("TakeTouched() = %+v, want sessions 8 and 6, and nil on the next call", m)
+		t.Errorf("TakeTouchedSessions() = %+v, want sessions 8 and 6, and nil on the next call", m)
 	}
 }
 

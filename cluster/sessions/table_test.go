@@ -56,10 +56,10 @@ func TestTable_EachReconnectGetsAHigherSessionGeneration(t *testing.T) {
 		t.Error("FilterWrites passed an earlier connection's write, or dropped the current one's")
 	}
 	if g, ok := table.RegisterConnection(peermsg.AttachedSession{Session: 7, Generation: first}, 0); ok || g != second {
-		t.Errorf("RecordAttachment of an old generation = %x, %v; want %x, false", g, ok, second)
+		t.Errorf("RegisterConnection of an old generation = %x, %v; want %x, false", g, ok, second)
 	}
 	if _, ok := table.RegisterConnection(peermsg.AttachedSession{Session: 8, Generation: 1}, 0); !ok || len(table.generations) != 1 {
-		t.Errorf("RecordAttachment of an ended session = %v with %d attached sessions, want true and 1", ok, len(table.generations))
+		t.Errorf("RegisterConnection of an ended session = %v with %d attached sessions, want true and 1", ok, len(table.generations))
 	}
 	table.EnterEpoch(9)
 	if _, g := table.Admit(1, 7, 4000, 0, 0); uint64(g)>>32 != 9 {

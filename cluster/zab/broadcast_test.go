@@ -124,13 +124,13 @@ func TestLeader_BatchesRequestsWhileOneIsInFlight(t *testing.T) {
 		t.Fatalf("%d records were proposed after the first commit, want 6", n)
 	}
 	if r.step(submit(mediumBatchRecords)); proposed() != mediumBatchRecords {
-		t.Fatal("someRecords records waited for one batch in flight")
+		t.Fatal("mediumBatchRecords records waited for one batch in flight")
 	}
 	if r.step(submit(largeBatchRecords - 1)); proposed() != 0 {
-		t.Fatal("fewer than manyRecords records did not wait for two batches in flight")
+		t.Fatal("fewer than largeBatchRecords records did not wait for two batches in flight")
 	}
 	if r.step(submit(1)); proposed() != largeBatchRecords {
-		t.Fatal("manyRecords records were not proposed at once")
+		t.Fatal("largeBatchRecords records were not proposed at once")
 	}
 	r.step(submit(1)).step(Shutdown{})
 	z = r.l.LastProposed()

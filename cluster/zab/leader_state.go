@@ -108,7 +108,7 @@ func (t *tenure) hasQuorum(self bool, test func(*learner) bool) bool {
 // while it sends a snapshot to a learner that is needed for the quorum.
 func (t *tenure) QuorumIsServing() bool { return t.quorumServesWithout(nil) }
 
-// quorumServesWithout is like QuorumServes, but ignores the given learner.
+// quorumServesWithout is like QuorumIsServing, but ignores the given learner.
 func (t *tenure) quorumServesWithout(without *learner) bool {
 	return t.phase >= broadcasting && t.hasQuorum(true, func(n *learner) bool { return n.stage == stageServing && n != without })
 }

@@ -24,7 +24,7 @@ func TestPosition_DetectsWhenServerMayHoldTheOnlyCopyOfWrites(t *testing.T) {
 		"was never alone, and differs": {Position{EpochEnds: []wire.Zxid{later}, ClusterID: "e", NeedSnapshot: true}, true},
 	} {
 		if got := c.MayHoldOnlyCopyOfWrites(); got != c.want {
-			t.Errorf("MayHoldOnlyCopy() of a server that %s = %t, want %t", name, got, c.want)
+			t.Errorf("MayHoldOnlyCopyOfWrites() of a server that %s = %t, want %t", name, got, c.want)
 		}
 	}
 }

@@ -44,7 +44,7 @@ func TestCgroupLimit_ReadsHierarchicalLimitOfCgroupV1(t *testing.T) {
 		{"memory.max", "1048576\n", 1 << 20},
 	} {
 		if got, ok := cgroupLimit(c.name, c.text); got != c.want || ok != (c.want > 0) {
-			t.Errorf("groupLimit(%s, %q) = %d, %v, want %d", c.name, c.text, got, ok, c.want)
+			t.Errorf("cgroupLimit(%s, %q) = %d, %v, want %d", c.name, c.text, got, ok, c.want)
 		}
 	}
 }

@@ -121,7 +121,7 @@ func TestTakeoverRequest_ResumesAfterActorRestart(t *testing.T) {
 	}
 	end()
 	if _, err := TakeoverResult(o.dir); !errors.Is(err, ErrTakeoverInProgress) {
-		t.Errorf("got %v, want ErrAtWork", err)
+		t.Errorf("got %v, want ErrTakeoverInProgress", err)
 	}
 	end = o.open()
 	defer end()
@@ -130,7 +130,7 @@ func TestTakeoverRequest_ResumesAfterActorRestart(t *testing.T) {
 		t.Errorf("request after the restart = %+v, want a resumed reconfiguration", m)
 	}
 	if r := <-o.ask(nil, time.Minute); !errors.Is(r.err, ErrTakeoverInProgress) {
-		t.Errorf("a second takeover request got %+v, want ErrInProgress", r)
+		t.Errorf("a second takeover request got %+v, want ErrTakeoverInProgress", r)
 	}
 	m.Result <- takeoverResult{FailureReason: "lost"}
 	if err := o.outcome(); err == nil || err.Error() != "lost" {

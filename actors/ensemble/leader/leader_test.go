@@ -326,7 +326,7 @@ func TestLeader_SweepsExpiredContainersRepeatedly(t *testing.T) {
 	})
 	m := receive[*responder.FindExpiredNodes](t, b.tree)
 	if m.Max != 7 || m.NeverUsedMillis != 60000 || m.NowMillis < time.Now().Add(-time.Minute).UnixMilli() {
-		t.Errorf("got %+v; want Max 7, NeverUsed 60000 and the current time", m)
+		t.Errorf("got %+v; want Max 7, NeverUsedMillis 60000 and the current time", m)
 	}
 	for range 2 {
 		r, _ := b.records()

@@ -166,7 +166,7 @@ func (r *restoreRun) read(at RecoveryTarget) (rebuilt *takeover.RestoredTree, er
 			return nil, err
 		}
 		rebuilt, r.done.Time, r.lineage = r.movedData.RestoredTree, r.movedData.lastWriteAt, r.movedData.lineage
-		// NewestSeenZxid ignores the existing data's last zxid, which differs between servers: all servers that restore
+		// MaxClientSeenZxid ignores the existing data's last zxid, which differs between servers: all servers that restore
 		// the same data must get identical trees.
 		rebuilt.AcceptedEpoch, rebuilt.MaxClientSeenZxid = max(rebuilt.AcceptedEpoch, r.existingData.epoch), max(rebuilt.MaxClientSeenZxid, r.existingData.configVersion)
 		return rebuilt, nil

@@ -114,7 +114,7 @@ type PrecomputedReply struct {
 	Close bool // the connection ends after this reply
 }
 
-// UseLastAppliedZxid is a placeholder for PresetReply.Zxid. It is replaced by the last applied zxid when the reply is sent.
+// UseLastAppliedZxid is a placeholder for PrecomputedReply.Zxid. It is replaced by the last applied zxid when the reply is sent.
 const UseLastAppliedZxid = ^wire.Zxid(0) - 1
 
 // Messages to a connection.

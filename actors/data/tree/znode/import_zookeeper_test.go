@@ -87,7 +87,7 @@ func TestRestorer_ToleratesFuzzySnapshot(t *testing.T) {
 	put(t, r, "/a/b", schema.Znode{Kind: wire.Ephemeral, OwnerOrTTL: 8})
 	put(t, r, "/a/c", schema.Znode{Kind: wire.Ephemeral, OwnerOrTTL: 7})
 	if missing := r.MissingEphemeralOwners(); !slices.Equal(missing, []wire.SessionID{7, 8}) {
-		t.Errorf("OrphanedEphemeralOwners() = %v, want 7 and 8", missing)
+		t.Errorf("MissingEphemeralOwners() = %v, want 7 and 8", missing)
 	}
 	r.OpenSession(7, 4000)
 	r.OpenSession(8, 4000)
