@@ -124,7 +124,8 @@ func TestArch_SupervisionTreeMatchesDoc(t *testing.T) {
 			continue
 		}
 		depth := len(m[1]) / 3
-		if path = append(path[:min(depth, len(path))], m[2]); len(path) != depth+1 {
+		path = append(path[:min(depth, len(path))], m[2])
+		if len(path) != depth+1 {
 			t.Fatalf("doc.go: %q has no parent in the supervision tree", line)
 		}
 		drawn[strings.Join(path, "/")] = true

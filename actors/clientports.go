@@ -30,17 +30,20 @@ func openClientPorts(cfg *config.Config, log zerolog.Logger) (d clientPorts, err
 	}()
 	s := &cfg.Secure
 	if s.TLSEnabled() {
-		if d.tlsPolicy, err = tlsserver.Open(s.Settings, "certificates for clients", log); err != nil {
+		d.tlsPolicy, err = tlsserver.Open(s.Settings, "certificates for clients", log)
+		if err != nil {
 			return d, fmt.Errorf("cannot set up TLS for clients: %w", err)
 		}
 	}
 	if !s.Only {
-		if d.plain, cfg.ClientPort, err = listenAt(cfg.ClientPortBinding(), cfg.TCPKeepAlive, log); err != nil {
+		d.plain, cfg.ClientPort, err = listenAt(cfg.ClientPortBinding(), cfg.TCPKeepAlive, log)
+		if err != nil {
 			return d, fmt.Errorf("client port: %w", err)
 		}
 	}
 	if s.Port != 0 {
-		if d.secure, s.Port, err = listenAt(cfg.TLSClientBinding(), cfg.TCPKeepAlive, log); err != nil {
+		d.secure, s.Port, err = listenAt(cfg.TLSClientBinding(), cfg.TCPKeepAlive, log)
+		if err != nil {
 			return d, fmt.Errorf("secure client port: %w", err)
 		}
 	}

@@ -248,7 +248,8 @@ func writesOfEveryKind(n int) []wire.Request {
 	at := func(name string) string { return fmt.Sprintf("/%s-%d", name, n) }
 	make := func(kind wire.OpCode, name string, mode wire.CreateMode) *wire.Create {
 		q := rawCreate(at(name), []byte(name))
-		if q.Kind, q.Mode = kind, mode; mode == wire.ModeTTL {
+		q.Kind, q.Mode = kind, mode
+		if mode == wire.ModeTTL {
 			q.TTL = 1 << 39
 		}
 		return q

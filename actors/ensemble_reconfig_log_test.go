@@ -80,7 +80,8 @@ func withWipedSeed(t *testing.T) *ensemble {
 	for i := range all {
 		e.configs[i].Servers = slices.Clone(all[:i+1]) // cloned, because the server keeps reading the slice
 		e.start(i)
-		if e.leader(); i > 0 {
+		e.leader()
+		if i > 0 {
 			all[i].ClientPort = 1
 			e.reconfig(ctx, &wire.Reconfig{Joining: strings.TrimSpace(serverlist.FormatServers(all[i : i+1])), ConfigID: -1})
 		}

@@ -41,7 +41,8 @@ func startNeighbour(t *testing.T, s *Server, path string) *wellBehavedClient {
 				last = true
 			default:
 			}
-			if _, n.err = c.Set(ctx, path, []byte("x"), int32(n.ops)); n.err != nil {
+			_, n.err = c.Set(ctx, path, []byte("x"), int32(n.ops))
+			if n.err != nil {
 				return
 			}
 			n.ops++

@@ -85,7 +85,8 @@ func (s *Server) Reap(now time.Time, neverUsed time.Duration) error {
 		}
 		l.current().system.Root.Send(l.leader, due)
 		for after := before; after.AppliedZxid == before.AppliedZxid; time.Sleep(time.Millisecond) {
-			if after, err = requestActor[*responder.TreeStats](l, l.tree, &tree.GetStats{}); err != nil {
+			after, err = requestActor[*responder.TreeStats](l, l.tree, &tree.GetStats{})
+			if err != nil {
 				return err
 			}
 		}

@@ -36,7 +36,8 @@ func (s *Server) ReloadCredentials(next *config.Config) (changed []string, err e
 			return nil, err
 		}
 	}
-	if changed = s.current().config.ReloadCredentials(next); s.current().config.Ensemble() {
+	changed = s.current().config.ReloadCredentials(next)
+	if s.current().config.Ensemble() {
 		s.current().config.CurrentSharedSettings()
 	}
 	return changed, nil

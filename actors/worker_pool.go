@@ -19,7 +19,8 @@ type serverCount struct {
 func (s *serverCount) serverStarted() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.count++; s.count == 1 {
+	s.count++
+	if s.count == 1 {
 		supervise.PoolIdleWorkers(true)
 		session.KeepPoller(true)
 	}
@@ -28,7 +29,8 @@ func (s *serverCount) serverStarted() {
 func (s *serverCount) serverStopped() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.count--; s.count == 0 {
+	s.count--
+	if s.count == 0 {
 		supervise.PoolIdleWorkers(false)
 		session.KeepPoller(false)
 	}

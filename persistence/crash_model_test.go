@@ -78,7 +78,8 @@ func (p *program) live(o Options) error {
 func (p *program) open(o Options) (err error) {
 	var r wal.Recovery
 	p.o = o
-	if p.state, p.log, r, err = Open("data", "logs", o); err != nil {
+	p.state, p.log, r, err = Open("data", "logs", o)
+	if err != nil {
 		return err
 	}
 	if r.Tail == ldb.TailCorrupt {
@@ -325,7 +326,8 @@ func (p *program) receive() error {
 	}
 	for done := false; !done; {
 		var chunk []byte
-		if chunk, done, err = e.NextChunk(p.rnd.Intn(8000)); err != nil {
+		chunk, done, err = e.NextChunk(p.rnd.Intn(8000))
+		if err != nil {
 			return wrong("%v", err)
 		}
 		if err := in.PutChunk(chunk); err != nil {

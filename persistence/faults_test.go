@@ -20,7 +20,8 @@ func TestOpen_RefusesLockedDirectory(t *testing.T) {
 		}
 		disktest.MustAppend(t, l, []schema.Entry{{Zxid: 1}}, 0)
 		l.Close()
-		if l, _ = mustOpenLog(t, dir, o); l.LastZxid() != 1 {
+		l, _ = mustOpenLog(t, dir, o)
+		if l.LastZxid() != 1 {
 			t.Errorf("last zxid = %s, want 0x1", l.LastZxid())
 		}
 	})

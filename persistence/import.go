@@ -48,7 +48,8 @@ type DirContents struct {
 // InspectDataDirs reports what a server's data directories contain. It changes nothing.
 func InspectDataDirs(dataDir, dataLogDir string, o Options) (s DirContents, err error) {
 	h := dataDirsOf(dataDir, dataLogDir, o.Files)
-	if s.HasData, err = h.hasData(); err != nil || !s.HasData {
+	s.HasData, err = h.hasData()
+	if err != nil || !s.HasData {
 		return s, err
 	}
 	s.ImportedZxid, err = h.importedZxid()

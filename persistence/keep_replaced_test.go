@@ -32,7 +32,8 @@ func keep(t *testing.T, dataDir, logDir string) (dir string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if dir, err = in.KeepReplacedData(); err != nil {
+	dir, err = in.KeepReplacedData()
+	if err != nil {
 		t.Fatal(err)
 	}
 	for _, c := range chunksOf(t, 10, 300) {

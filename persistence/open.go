@@ -54,10 +54,12 @@ func (h dataDirs) open(p generation, o Options) (s *snapshot.Snapshot, l *wal.Lo
 	if err := metadata.Verify(h.meta(), metadata.RequiredFiles); err != nil {
 		return nil, nil, wal.Recovery{}, err
 	}
-	if l, r, err = h.openLog(p, o); err != nil {
+	l, r, err = h.openLog(p, o)
+	if err != nil {
 		return nil, nil, wal.Recovery{}, err
 	}
-	if s, err = OpenSnapshot(h.directories(p).Snapshot, o); err != nil {
+	s, err = OpenSnapshot(h.directories(p).Snapshot, o)
+	if err != nil {
 		return nil, nil, wal.Recovery{}, errors.Join(err, l.Close())
 	}
 	if err := h.removeUnused(p); err != nil {

@@ -61,7 +61,8 @@ func TestRepair_ResumesAfterAKillAtAnyStep(t *testing.T) {
 				plan := planSalvage(t, m.dir)
 				plan.dirs.files = dyingFiles{changesLeft: new(step)}
 				_, err := repair(plan, o)
-				if killed = errors.Is(err, errKilled); !killed {
+				killed = errors.Is(err, errKilled)
+				if !killed {
 					require.NoError(t, err)
 				}
 				if err := m.open(); err != nil {

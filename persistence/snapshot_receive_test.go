@@ -57,7 +57,8 @@ func exportAll(t testing.TB, s *snapshot.Snapshot, maxBytes int) (chunks [][]byt
 	defer e.Close()
 	for done := false; !done; {
 		var chunk []byte
-		if chunk, done, err = e.NextChunk(maxBytes); err != nil {
+		chunk, done, err = e.NextChunk(maxBytes)
+		if err != nil {
 			t.Fatal(err)
 		}
 		chunks = append(chunks, chunk)

@@ -86,7 +86,8 @@ func (s *Store) Append(entries []schema.Entry, committed wire.Zxid) error {
 	return s.writeLog(func(p *openPair) error {
 		// The tree can be ahead of the log, so the snapshot of a Rewrite may cover some of the records.
 		rest := entriesAfter(entries, p.initialZxid)
-		if attempts++; attempts > 1 {
+		attempts++
+		if attempts > 1 {
 			rest = entriesAfter(rest, p.log.LastZxid())
 		}
 		if err := p.log.Append(rest, committed); err != nil {

@@ -70,14 +70,17 @@ func (r *Rewrite) create(treeBytes int64) error {
 	if need := treeBytes + rewriteHeadroom; free < need {
 		return fmt.Errorf("%w: %s has %d MiB free, and a new snapshot needs %d MiB", diskerr.ErrDiskFull, filepath.Dir(h.data), free>>20, need>>20)
 	}
-	if r.generation, err = h.generationAfter(s.generation()); err != nil {
+	r.generation, err = h.generationAfter(s.generation())
+	if err != nil {
 		return err
 	}
 	d := h.directories(r.generation)
-	if r.Snapshot, err = snapshot.Open(d.Snapshot, s.o.storage()); err != nil {
+	r.Snapshot, err = snapshot.Open(d.Snapshot, s.o.storage())
+	if err != nil {
 		return err
 	}
-	if r.log, _, err = wal.Open(d.Log, s.o.storage()); err != nil {
+	r.log, _, err = wal.Open(d.Log, s.o.storage())
+	if err != nil {
 		return err
 	}
 	return r.Snapshot.SetPairID(s.Log().PairID())

@@ -220,7 +220,8 @@ func TestQuarantine_LimitsKeptCopiesAndCountsRepairs(t *testing.T) {
 	_, err = TrimQuarantine(m.dir, "", "ours", now.Add(2*QuarantineRetention))
 	require.NoError(m, err)
 	kept(byOperator)
-	if require.NoError(m, m.open()); m.log.LastZxid() != 0 || m.log.IsIntact() || !m.log.WasEmptied() {
+	require.NoError(m, m.open())
+	if m.log.LastZxid() != 0 || m.log.IsIntact() || !m.log.WasEmptied() {
 		t.Errorf("last zxid = %v, intact = %v; want an empty log that is not intact", m.log.LastZxid(), m.log.IsIntact())
 	}
 }

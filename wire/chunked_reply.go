@@ -131,7 +131,8 @@ func (r *ChildrenReply) EncodeChunk(e *Encoder, at int) int {
 			return next
 		}
 		e.Int32(int32(len(r.Stats)))
-		if at = stats; at < all {
+		at = stats
+		if at < all {
 			return at
 		}
 	}
@@ -250,7 +251,8 @@ func (r *MultiReadReply) EncodeChunk(e *Encoder, at int) int {
 			if within == 0 {
 				e.multiHeader(one.Op, false, OK)
 			}
-			if within = max(body.EncodeChunk(e, within), 0); within > 0 {
+			within = max(body.EncodeChunk(e, within), 0)
+			if within > 0 {
 				return within*stride + i
 			}
 		default:

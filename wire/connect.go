@@ -76,7 +76,8 @@ func DecodeConnectRequest(frame []byte) (*ConnectRequest, error) {
 	if d.err != nil {
 		return nil, fmt.Errorf("connect: %w", d.err)
 	}
-	if r.HasReadOnly = d.Left() > 0; r.HasReadOnly {
+	r.HasReadOnly = d.Left() > 0
+	if r.HasReadOnly {
 		r.ReadOnly = d.Bool()
 	}
 	return r, nil
@@ -113,7 +114,8 @@ func DecodeConnectResponse(frame []byte) (*ConnectResponse, error) {
 	if d.err != nil {
 		return nil, fmt.Errorf("connect response: %w", d.err)
 	}
-	if r.HasReadOnly = d.Left() > 0; r.HasReadOnly {
+	r.HasReadOnly = d.Left() > 0
+	if r.HasReadOnly {
 		r.ReadOnly = d.Bool()
 	}
 	return r, nil

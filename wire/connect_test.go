@@ -64,7 +64,8 @@ func TestConnect_BytesOnTheWire(t *testing.T) {
 		t.Errorf("got %x, want %+v", old.Bytes(), want)
 	}
 	want[3]++
-	if want = append(want, 0); !bytes.Equal(today.Bytes(), want) {
+	want = append(want, 0)
+	if !bytes.Equal(today.Bytes(), want) {
 		t.Errorf("got %x, want %+v", today.Bytes(), want)
 	}
 	traced := unhex(t, `0000000c 00 00 0000000000000000 00007530 0000000000000000 00000010 00000000000000000000000000000000 01`) // a connect request as ClickHouse 26.11 sends it

@@ -306,7 +306,8 @@ func TestEncoder_PrefixesFramesWithLength(t *testing.T) {
 	if !bytes.Equal(e.Bytes(), unhex(t, want)) || e.Len() != 28 {
 		t.Errorf("frames = %x, want %s", e.Bytes(), want)
 	}
-	if e.Reset(); e.Len() != 0 {
+	e.Reset()
+	if e.Len() != 0 {
 		t.Errorf("Len after Reset = %d, want 0", e.Len())
 	}
 }

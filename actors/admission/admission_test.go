@@ -36,7 +36,8 @@ func compete(c *Controller, b Batch, connections map[string]int, d time.Duration
 					time.Sleep(time.Duration(b.Operations) * 10 * time.Microsecond)
 					<-cpu
 					conn.Release(a.Grant)
-					if mu.Lock(); time.Now().Before(end) {
+					mu.Lock()
+					if time.Now().Before(end) {
 						done[address] += b.Operations
 					}
 					mu.Unlock()
@@ -162,7 +163,8 @@ func TestController_StuckReadsDoNotBlockOtherClients(t *testing.T) {
 			}
 			other.Release(a.Grant)
 		}
-		if stuck.Close(); c.staleGrantCost != 0 || c.LaneUsage(LaneCPU) != 0 {
+		stuck.Close()
+		if c.staleGrantCost != 0 || c.LaneUsage(LaneCPU) != 0 {
 			t.Errorf("%d stale units of %d are left, want none", c.staleGrantCost, c.LaneUsage(LaneCPU))
 		}
 		time.Sleep(2 * stallTimeout) // let the stall timer expire
@@ -182,7 +184,8 @@ func TestController_ChargesUserInsteadOfAddressAfterAuthentication(t *testing.T)
 	}
 	conn.Release(a.Grant)
 	conn.Close()
-	if c.tick(time.Hour); c.LaneUsage(LaneWrites) != 0 || len(c.clients) != 0 || c.guard.total != 0 {
+	c.tick(time.Hour)
+	if c.LaneUsage(LaneWrites) != 0 || len(c.clients) != 0 || c.guard.total != 0 {
 		t.Errorf("%d units, %d clients and %d bytes are left, want none", c.LaneUsage(LaneWrites), len(c.clients), c.guard.total)
 	}
 }

@@ -109,7 +109,8 @@ const rateSmoothing = 0.5
 
 func (r *movingRate) update(total float64, elapsed time.Duration) {
 	r.perSecond += rateSmoothing * ((total-r.lastTotal)/elapsed.Seconds() - r.perSecond)
-	if r.lastTotal = total; r.perSecond < 1e-6 {
+	r.lastTotal = total
+	if r.perSecond < 1e-6 {
 		r.perSecond = 0
 	}
 }

@@ -131,7 +131,8 @@ func (c *Controller) Start() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	var err error
-	if c.gate, err = newPollGate(c.resumeCPU); err != nil {
+	c.gate, err = newPollGate(c.resumeCPU)
+	if err != nil {
 		c.o.Log.Warn().Str("code", "admission_pipe_failed").Err(err).Msg("cannot create the OS pipe that is used to schedule clients fairly; the server keeps running, but under overload, clients that send few requests will see a higher latency")
 	}
 	c.ticker = time.AfterFunc(tickInterval, func() {
@@ -225,7 +226,8 @@ func (c *Controller) watchStall() {
 	c.stallTimer = time.AfterFunc(stallTimeout, func() {
 		c.mu.Lock()
 		defer c.mu.Unlock()
-		if c.stallTimer = nil; !c.releasedSinceStallCheck {
+		c.stallTimer = nil
+		if !c.releasedSinceStallCheck {
 			c.epoch, c.staleGrantCost = c.epoch+1, c.lanes[LaneCPU].InFlight()
 		}
 		c.resizeCPU()
@@ -271,7 +273,8 @@ func (c *Controller) resumeCPU() {
 func (c *Controller) release(g Grant) {
 	c.lanes[g.lane].Release(&g.owner.flows[g.lane], g.cost)
 	if g.lane == LaneCPU {
-		if c.releasedSinceStallCheck = true; g.epoch != c.epoch {
+		c.releasedSinceStallCheck = true
+		if g.epoch != c.epoch {
 			c.staleGrantCost -= g.cost
 			c.resizeCPU()
 		}
@@ -291,7 +294,8 @@ func (c *Controller) tick(now time.Duration) {
 	for id, cl := range c.clients {
 		cl.updateRates(elapsed)
 		t.MaxCost, t.MaxMemory = max(t.MaxCost, int64(cl.rates[counterCost].perSecond)), max(t.MaxMemory, cl.held.bytes())
-		if c.expireDetached(cl, now); cl.isIdle(now) {
+		c.expireDetached(cl, now)
+		if cl.isIdle(now) {
 			delete(c.clients, id)
 		}
 	}

@@ -32,7 +32,8 @@ func newPollGate(then func()) (*pollGate, error) {
 		defer w.Close()
 		b, written := make([]byte, 1), false
 		pass := func(fd uintptr) (done bool) { // raw.Read calls this before and after waiting for the poller
-			if written = !written; written {
+			written = !written
+			if written {
 				_, err := w.Write(b)
 				return err != nil
 			}

@@ -86,7 +86,8 @@ func (t PathUsageTable) CollapseToMaxRows(n int) {
 		}
 		for _, u := range minor {
 			const maxRounds = 8 // bounds the work for deep paths
-			if u.Path, u.Subtree = parent(u.Path), true; round >= maxRounds {
+			u.Path, u.Subtree = parent(u.Path), true
+			if round >= maxRounds {
 				u.Path = "/"
 			}
 			t.Add(u)
@@ -132,7 +133,8 @@ func (c *Controller) RecordPath(path string, stride, bytes int, latency time.Dur
 	if len(s.currentInterval) > maxPaths {
 		s.currentInterval.CollapseToMaxRows(maxPaths / 4)
 	}
-	if s.samples++; s.samples > 2*samplesPerSecond { // the load has jumped, so sample less often
+	s.samples++
+	if s.samples > 2*samplesPerSecond { // the load has jumped, so sample less often
 		s.skip.Store(8*s.skip.Load() + 7)
 		s.samples = 0
 	}
@@ -143,7 +145,8 @@ func (s *pathSampler) rotate(elapsed time.Duration) {
 	next, perSecond := PathUsageTable{}, 0.0
 	scaled := func(t PathUsageTable, f float64) {
 		for _, u := range t {
-			if u.Requests, u.Bytes, u.MeanOutstanding = f*u.Requests, f*u.Bytes, f*u.MeanOutstanding; u.Requests >= negligible {
+			u.Requests, u.Bytes, u.MeanOutstanding = f*u.Requests, f*u.Bytes, f*u.MeanOutstanding
+			if u.Requests >= negligible {
 				next.Add(u)
 			}
 		}

@@ -56,7 +56,8 @@ func (n *Conn) release(g Grant) {
 	if i < 0 {
 		return
 	}
-	if n.grants[i].cost -= g.cost; n.grants[i].cost == 0 {
+	n.grants[i].cost -= g.cost
+	if n.grants[i].cost == 0 {
 		n.grants = slices.Delete(n.grants, i, i+1)
 	}
 	n.controller.release(g)

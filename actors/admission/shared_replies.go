@@ -59,7 +59,8 @@ func (n *Conn) releaseAllShared() {
 func (c *Controller) changeHolders(key any, remove func([]*Conn) []*Conn) {
 	r := c.guard.sharedReplies[key]
 	charged := r.holders[0]
-	switch r.holders = remove(r.holders); {
+	r.holders = remove(r.holders)
+	switch {
 	case len(r.holders) == 0:
 		delete(c.guard.sharedReplies, key)
 		charged.chargeShared(-r.bytes)
@@ -70,7 +71,8 @@ func (c *Controller) changeHolders(key any, remove func([]*Conn) []*Conn) {
 }
 
 func (n *Conn) chargeShared(bytes int64) {
-	if n.sharedReplyBytes += bytes; n.closed || n.evicted {
+	n.sharedReplyBytes += bytes
+	if n.closed || n.evicted {
 		return
 	}
 	h := n.held

@@ -28,7 +28,8 @@ func TestSharedReply_MemoryIsChargedOnlyToTheOldestConnection(t *testing.T) {
 	b.Close()
 	check("the second is closed", [3]int64{1, 0, size})
 	last.ReleaseSharedReply("list")
-	if check("all have read the list", [3]int64{1, 0, 0}); len(c.guard.sharedReplies) != 0 {
+	check("all have read the list", [3]int64{1, 0, 0})
+	if len(c.guard.sharedReplies) != 0 {
 		t.Errorf("%d shared replies are left, want none", len(c.guard.sharedReplies))
 	}
 }
@@ -40,7 +41,8 @@ func TestSharedReply_OnlyDistinctUnreadChildListsCauseEviction(t *testing.T) {
 			for i := range 40 {
 				n, key := open(c, "10.0.0.1"), 0
 				n.SetHooks(Hooks{Evict: func(error, bool) { evicted = true }})
-				if time.Sleep(checkInterval); distinct {
+				time.Sleep(checkInterval)
+				if distinct {
 					key = i
 				}
 				n.HoldSharedReply(key, 5e6)
@@ -58,11 +60,13 @@ func TestSharedReply_AllowsOneLargeGetChildrenWhenZnodesFillMemory(t *testing.T)
 		n := open(c, "10.0.0.1")
 		n.SetHooks(Hooks{Evict: func(error, bool) { evicted = true }})
 		time.Sleep(checkInterval)
-		if n.HoldSharedReply("first", 12e6); evicted {
+		n.HoldSharedReply("first", 12e6)
+		if evicted {
 			t.Fatal("evicted for one list, want the client to be able to read it")
 		}
 		time.Sleep(checkInterval)
-		if n.HoldSharedReply("second", 12e6); !evicted {
+		n.HoldSharedReply("second", 12e6)
+		if !evicted {
 			t.Error("not evicted for a second unread list, want an eviction")
 		}
 	})

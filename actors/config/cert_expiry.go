@@ -43,7 +43,8 @@ func (p *parser) warnOfExpiry(e entry, own bool, list []*x509.Certificate) {
 		if left > expiryWarningPeriod {
 			continue
 		}
-		if late++; late > most {
+		late++
+		if late > most {
 			continue
 		}
 		on := c.NotAfter.UTC().Format(time.DateOnly)

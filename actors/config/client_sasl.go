@@ -97,7 +97,8 @@ func kerberosLogin(m jaas.Module, java map[string]string) (SASLClientFactory, er
 	c := kerberos.Credentials{Krb5ConfPath: cmp.Or(java["java.security.krb5.conf"], "/etc/krb5.conf"),
 		Principal: m.Options["principal"], TicketCachePath: m.Options["ticketCache"]}
 	if strings.EqualFold(m.Options["useKeyTab"], "true") {
-		if c.KeyTabPath = kerberos.KeyTabPath(m.Options["keyTab"]); c.KeyTabPath == "" || c.Principal == "" {
+		c.KeyTabPath = kerberos.KeyTabPath(m.Options["keyTab"])
+		if c.KeyTabPath == "" || c.Principal == "" {
 			return nil, fmt.Errorf("line %d: useKeyTab=true requires keyTab and principal", m.Line)
 		}
 	}

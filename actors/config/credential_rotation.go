@@ -99,7 +99,8 @@ func MemoizePerCredentials[T any](c *Config, build func(*Config) T) func() T {
 // must come from Reloadable, and only one goroutine may call this method.
 func (c *Config) ReloadCredentials(next *Config) (changed []string) {
 	now := *c.WithCurrentCredentials()
-	if changed = now.UpdateCredentials(next); len(changed) > 0 {
+	changed = now.UpdateCredentials(next)
+	if len(changed) > 0 {
 		c.live.current.Store(&now)
 	}
 	return changed
@@ -202,7 +203,8 @@ func (p *parser) readAcceptedSecrets() {
 	p.warnIfWorldReadable(e, e.value)
 	p.cfg.AcceptedSecrets = []Secret{Secret(whole)}
 	for line := range strings.Lines(whole) {
-		if line = trim(strings.TrimRight(line, "\r\n")); len(line) >= minSecretBytes && line != whole && !strings.HasPrefix(line, "#") {
+		line = trim(strings.TrimRight(line, "\r\n"))
+		if len(line) >= minSecretBytes && line != whole && !strings.HasPrefix(line, "#") {
 			p.cfg.AcceptedSecrets = append(p.cfg.AcceptedSecrets, Secret(line))
 		}
 	}

@@ -141,7 +141,8 @@ func TestParse_MultipleServerAddressesRequireMultiAddressEnabled(t *testing.T) {
 	if got, want := s.QuorumAddress(), "b:2888|a:2889"; got != want {
 		t.Errorf("it is reached at %s, not %s", got, want)
 	}
-	if s, err = serverlist.ParseServer("127.0.0.9:2888:3888|[::1]:2888:3888"); err != nil || s.Line() != "[0:0:0:0:0:0:0:1]:2888:3888|127.0.0.9:2888:3888:participant" {
+	s, err = serverlist.ParseServer("127.0.0.9:2888:3888|[::1]:2888:3888")
+	if err != nil || s.Line() != "[0:0:0:0:0:0:0:1]:2888:3888|127.0.0.9:2888:3888:participant" {
 		t.Errorf("line = %s, %v; want the addresses sorted by host", s.Line(), err)
 	}
 	for what, text := range map[string]string{

@@ -41,7 +41,8 @@ func (p *parser) readJAAS(e entry) {
 	}
 	p.warnIfWorldReadable(e, e.value)
 	name, named := serverSection, false
-	if e, named = p.entries[sectionKey]; named {
+	e, named = p.entries[sectionKey]
+	if named {
 		name = e.value
 	} else {
 		e = p.entries[jaasKey]
@@ -101,7 +102,8 @@ func (p *parser) addSASLUsers(e entry, m jaas.Module) {
 		into := l.Users
 		user, is := strings.CutPrefix(name, userPrefix)
 		if !is {
-			if user, is = strings.CutPrefix(name, oldUserPrefix); !is {
+			user, is = strings.CutPrefix(name, oldUserPrefix)
+			if !is {
 				continue // a client-side or unknown option
 			}
 			if l.OldPasswords == nil {

@@ -66,7 +66,8 @@ func (p *parser) useKeeperNames() {
 		m := &p.problems[i]
 		for _, e := range p.translated {
 			if e.Value != e.KeeperValue && e.KeeperKey == m.Key && e.Line == m.Line && properties.TruncateAndEscape(e.Value) == m.Value {
-				if m.Value = ""; e.KeeperValue != "" {
+				m.Value = ""
+				if e.KeeperValue != "" {
 					m.Value = properties.TruncateAndEscape(e.KeeperValue)
 				}
 			}

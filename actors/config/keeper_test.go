@@ -234,7 +234,8 @@ func TestKeeperFile_TranslatesOpenSSLSections(t *testing.T) {
 			t.Errorf("%s: got %+v, %s; want %s trusted", client, c.QuorumTLS, refused, trusted)
 		}
 	}
-	if c, refused = load("", ""); refused != "" || c.Secure.ClientAuth != tls.NoClientCert || c.QuorumTLS != nil {
+	c, refused = load("", "")
+	if refused != "" || c.Secure.ClientAuth != tls.NoClientCert || c.QuorumTLS != nil {
 		t.Errorf("without CAs: got %s%+v, want no client authentication and no quorum TLS", refused, c)
 	}
 	for _, c := range [][3]string{{strict, "", "caConfig: not set"}, {"", "<secure>1</secure>", "caConfig: not set"}, {"<cipherList>HIGH</cipherList>", "", "cipherList: Troupe does not support"}} {

@@ -79,7 +79,8 @@ const hostNamesKey = "admin.hostNames"
 
 func parseHostNames(p *parser, e entry) {
 	for name := range strings.SplitSeq(e.value, ",") {
-		if name = strings.ToLower(trim(name)); name == "" || strings.ContainsAny(name, "/:*") {
+		name = strings.ToLower(trim(name))
+		if name == "" || strings.ContainsAny(name, "/:*") {
 			p.invalidValue(e, "want host names without ports, such as zookeeper.example.com")
 			return
 		}

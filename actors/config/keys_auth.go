@@ -179,7 +179,8 @@ func (p *parser) checkRequired() {
 	}
 	schemes := p.entries[requiredKey]
 	for scheme := range strings.SplitSeq(schemes.value, ",") {
-		if scheme = trim(scheme); scheme != "" {
+		scheme = trim(scheme)
+		if scheme != "" {
 			p.requireScheme(schemes, scheme)
 		}
 	}

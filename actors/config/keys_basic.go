@@ -141,7 +141,8 @@ func listenBacklog(p *parser, e entry) {
 
 func ensembleAuthName(p *parser, e entry) {
 	for name := range strings.SplitSeq(e.value, ",") {
-		if name = trim(name); name != "" {
+		name = trim(name)
+		if name != "" {
 			p.cfg.EnsembleAuthNames = append(p.cfg.EnsembleAuthNames, name)
 		}
 	}

@@ -98,7 +98,8 @@ func hostAndPort(s string, usual int) (string, error) {
 	}
 	port := usual
 	if len(fields) > 1 && fields[1] != "" {
-		if port, err = serverlist.ParsePort(fields[1]); err != nil {
+		port, err = serverlist.ParsePort(fields[1])
+		if err != nil {
 			return "", err
 		}
 	}

@@ -30,7 +30,8 @@ func parseFollow(p *parser, e entry) {
 		if strings.Contains(name, ":") {
 			name = "[" + name + "]"
 		}
-		if name, err = serverlist.ParseHost(name); err != nil {
+		name, err = serverlist.ParseHost(name)
+		if err != nil {
 			p.invalidValue(e, fmt.Sprintf("%q: %v", address, err))
 			return
 		}

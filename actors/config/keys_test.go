@@ -72,7 +72,8 @@ func TestKeys_IncludeEveryApacheKey(t *testing.T) {
 	}
 	known, n := newKeyIndex(Keys()), 0
 	for name := range strings.Lines(string(data)) {
-		if name = strings.TrimSpace(name); strings.HasPrefix(name, "#") {
+		name = strings.TrimSpace(name)
+		if strings.HasPrefix(name, "#") {
 			continue
 		}
 		n++

@@ -43,7 +43,8 @@ func Load(path string) (Config, []Warning, error) {
 		paths = append(paths, &c.VersionedList, &c.DynamicFile)
 	}
 	for _, relative := range paths {
-		if *relative, err = filepath.Abs(*relative); err != nil {
+		*relative, err = filepath.Abs(*relative)
+		if err != nil {
 			return Config{}, warnings, fmt.Errorf("cannot resolve the absolute paths of the directories and files named in %s: %w", path, err)
 		}
 	}
@@ -63,7 +64,8 @@ func LoadPartial(path string) (Config, error) {
 	if c.DataDir == "" {
 		return Config{}, p.problems
 	}
-	if c.DataDir, err = filepath.Abs(c.DataDir); err != nil {
+	c.DataDir, err = filepath.Abs(c.DataDir)
+	if err != nil {
 		return Config{}, fmt.Errorf("cannot resolve the absolute paths of the directories and files named in %s: %w", path, err)
 	}
 	return c, nil

@@ -32,7 +32,8 @@ func TestCopyRuntimeState_LeavesOnlyOperatorsEdits(t *testing.T) {
 	check := func(event string, active serverlist.Membership, wantEqual bool) {
 		t.Helper()
 		next := load()
-		if next.CopyRuntimeState(&running, active); reflect.DeepEqual(next, running) != wantEqual {
+		next.CopyRuntimeState(&running, active)
+		if reflect.DeepEqual(next, running) != wantEqual {
 			t.Errorf("after %s: got %+v, running %+v; want equal = %v", event, next, running, wantEqual)
 		}
 	}

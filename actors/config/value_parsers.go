@@ -65,7 +65,8 @@ func address(field *string) rule {
 // consequence while the key is true.
 func oneTimeOverride(field *bool, consequence string) rule {
 	return func(p *parser, e entry) {
-		if *field, _ = p.parseBool(e); *field {
+		*field, _ = p.parseBool(e)
+		if *field {
 			p.warn(e, consequence+"; remove the line now: it is meant for one start only")
 		}
 	}

@@ -75,7 +75,8 @@ func (f *faults) apply(message any) (lost bool) {
 		return false
 	}
 	f.mu.Lock()
-	if lost = f.dropCount > 0; lost {
+	lost = f.dropCount > 0
+	if lost {
 		f.dropCount--
 	}
 	wait := f.delay

@@ -60,7 +60,8 @@ func TestDelayMessages_FaultEndsAfterOneSecond(t *testing.T) {
 		}
 		time.Sleep(delayFaultDuration)
 		begun = time.Now()
-		if received(t, "tree", "a"); time.Since(begun) != 0 {
+		received(t, "tree", "a")
+		if time.Since(begun) != 0 {
 			t.Error("a message was delayed after the fault's one second had passed")
 		}
 	})

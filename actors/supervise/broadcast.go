@@ -26,13 +26,15 @@ type Broadcast struct {
 // Send puts a message into an actor's mailbox. An idle receiver is not guaranteed to run until Flush is called.
 func (b *Broadcast) Send(c actor.SenderContext, to *actor.PID, message any) {
 	d := &inlineMessage{message: message}
-	if c.Send(to, d); d.senderMustRun == nil {
+	c.Send(to, d)
+	if d.senderMustRun == nil {
 		return
 	}
 	if b.batch == nil {
 		b.batch = make([]*mailbox, 0, broadcastBatch)
 	}
-	if b.batch = append(b.batch, d.senderMustRun); len(b.batch) == broadcastBatch {
+	b.batch = append(b.batch, d.senderMustRun)
+	if len(b.batch) == broadcastBatch {
 		b.Flush()
 	}
 }

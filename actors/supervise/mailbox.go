@@ -103,7 +103,8 @@ type inlineMessage struct {
 // That saves a goroutine wake-up, which costs as much as answering a read. The sender should have little else to do.
 func SendInline(c actor.SenderContext, to *actor.PID, message any) {
 	d := &inlineMessage{message: message}
-	if c.Send(to, d); d.senderMustRun != nil && d.senderMustRun.handle(maxInlineMessages) {
+	c.Send(to, d)
+	if d.senderMustRun != nil && d.senderMustRun.handle(maxInlineMessages) {
 		d.senderMustRun.dispatcher.Schedule(d.senderMustRun.runFunc)
 	}
 }
@@ -138,7 +139,8 @@ func (m *mailbox) handle(limit int) (more bool) {
 	for range limit {
 		m.testControl.WaitWhileHalted()
 		var what kind
-		switch message, what = m.next(); what {
+		message, what = m.next()
+		switch what {
 		case none:
 			return false
 		case system:

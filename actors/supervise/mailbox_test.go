@@ -143,7 +143,8 @@ func (c *counting) InvokeUserMessage(m any) {
 		c.t.Errorf("message %d of %d, want %d", from[1], from[0], c.next[from[0]])
 	}
 	c.next[from[0]]++
-	if c.left--; c.left == 0 {
+	c.left--
+	if c.left == 0 {
 		close(c.done)
 	}
 }
@@ -198,7 +199,8 @@ func TestSendInline_RunsIdleActorOnSendersGoroutine(t *testing.T) {
 	send("3")
 	expect("about to run", 1)
 	s.on["4"] = func() {
-		if send("5"); len(s.handled) != 1 {
+		send("5")
+		if len(s.handled) != 1 {
 			t.Errorf("handled %v while another message was being handled", s.handled)
 		}
 	}
@@ -207,7 +209,8 @@ func TestSendInline_RunsIdleActorOnSendersGoroutine(t *testing.T) {
 
 	left := 2 * maxInlineMessages
 	s.on["again"] = func() {
-		if left--; left > 0 {
+		left--
+		if left > 0 {
 			m.PostUserMessage("again")
 		}
 	}

@@ -114,7 +114,8 @@ const autoNetwork = "auto"
 // selectNetwork sets the network between the servers. For network namespaces it re-executes this binary in a network
 // namespace, and exits with that process's status.
 func selectNetwork(cmd *cobra.Command, o *Options, n Network) error {
-	switch o.Network = n; n {
+	o.Network = n
+	switch n {
 	case ProxyNetwork, LoopbackNetwork:
 		return nil
 	case NamespaceNetwork, autoNetwork:
@@ -154,13 +155,16 @@ func printList(w io.Writer) error {
 }
 
 func runAll(cmd *cobra.Command, o Options, targets []string, rounds int) (err error) {
-	if o.Binary, err = binaryPath(o.Binary); err != nil {
+	o.Binary, err = binaryPath(o.Binary)
+	if err != nil {
 		return err
 	}
-	if o.Dir, err = os.MkdirTemp(o.Dir, "troupe-chaos-"); err != nil { // kept after the run, since it holds the report
+	o.Dir, err = os.MkdirTemp(o.Dir, "troupe-chaos-")
+	if err != nil { // kept after the run, since it holds the report
 		return err
 	}
-	if o.Dir, err = filepath.Abs(o.Dir); err != nil {
+	o.Dir, err = filepath.Abs(o.Dir)
+	if err != nil {
 		return err
 	}
 	ctx, stop := signal.NotifyContext(cmd.Context(), os.Interrupt, syscall.SIGTERM)
@@ -175,7 +179,8 @@ func runAll(cmd *cobra.Command, o Options, targets []string, rounds int) (err er
 			if rounds*len(targets) > 1 {
 				run.Dir = filepath.Join(o.Dir, fmt.Sprintf("%s-%d", target, run.Seed))
 			}
-			if run.Faults, err = run.injectableFaults(); err != nil {
+			run.Faults, err = run.injectableFaults()
+			if err != nil {
 				return err
 			}
 			if o.Workload == RecipesWorkload {

@@ -38,10 +38,12 @@ func collectTrees(ctx context.Context, e *checks.RunRecord, addrs []string) (err
 		}
 		conns = append(conns, conn)
 	}
-	if e.FinalSessions, err = awaitSessions(ctx, addrs, len(conns)); err != nil {
+	e.FinalSessions, err = awaitSessions(ctx, addrs, len(conns))
+	if err != nil {
 		return err
 	}
-	if e.UndeletedExpiredZnodes, err = awaitExpiry(ctx, conns[0], e.Ops); err != nil {
+	e.UndeletedExpiredZnodes, err = awaitExpiry(ctx, conns[0], e.Ops)
+	if err != nil {
 		return fmt.Errorf("wait for TTL nodes: %w", err)
 	}
 	all := make(map[string]clients.Tree)
@@ -69,7 +71,8 @@ func awaitSessions(ctx context.Context, addrs []string, want int) (all map[strin
 		all = make(map[string][]string)
 		done := true
 		for _, addr := range addrs {
-			if all[addr], err = sessions(ctx, addr); err != nil {
+			all[addr], err = sessions(ctx, addr)
+			if err != nil {
 				return nil, err
 			}
 			done = done && len(all[addr]) == want && slices.Equal(all[addr], all[addrs[0]])

@@ -105,10 +105,12 @@ func (w *recipeWorkload) startMachine(m *machine, e *mesh.Ensemble) (err error) 
 	if err := os.MkdirAll(m.dir, 0o755); err != nil {
 		return err
 	}
-	if m.log, err = os.Create(filepath.Join(m.dir, "commands.log")); err != nil {
+	m.log, err = os.Create(filepath.Join(m.dir, "commands.log"))
+	if err != nil {
 		return err
 	}
-	if m.network, err = e.NewClientNetwork(); err != nil {
+	m.network, err = e.NewClientNetwork()
+	if err != nil {
 		return err
 	}
 	for _, args := range [][]string{

@@ -117,7 +117,8 @@ func longestWriteGap(ops []history.Op, from, to time.Duration) (longest time.Dur
 		if last >= 0 {
 			longest = max(longest, ended-last)
 		}
-		if last = ended; ended > to {
+		last = ended
+		if ended > to {
 			return longest
 		}
 	}

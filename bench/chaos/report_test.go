@@ -145,7 +145,8 @@ func TestComparison_ShowsMedianAndMaxOutageAcrossRuns(t *testing.T) {
 	if c.HasViolations() {
 		t.Error("HasViolations() = true, want false: no run has a violation")
 	}
-	if c.Reports[3].Violations = []checks.Violation{{}}; !c.HasViolations() {
+	c.Reports[3].Violations = []checks.Violation{{}}
+	if !c.HasViolations() {
 		t.Error("HasViolations() = false, want true: a run has a violation")
 	}
 }
@@ -161,7 +162,8 @@ func TestOptions_CheckRejectsInvalidValues(t *testing.T) {
 		"time":          func(o *Options) { o.Duration = 0 },
 	} {
 		o := Defaults()
-		if spoil(&o); o.check() == nil {
+		spoil(&o)
+		if o.check() == nil {
 			t.Errorf("%s: the invalid options were accepted", name)
 		}
 	}

@@ -138,7 +138,8 @@ func (o *Options) withEnsemble(ctx context.Context, test func(*mesh.Ensemble) er
 	}
 	spec.Partitionable = o.Network != LoopbackNetwork
 	if o.Network == NamespaceNetwork {
-		if spec.LAN, err = lan.New(o.Voters+o.Observers, o.Seed); err != nil {
+		spec.LAN, err = lan.New(o.Voters+o.Observers, o.Seed)
+		if err != nil {
 			return err
 		}
 	}
@@ -148,7 +149,8 @@ func (o *Options) withEnsemble(ctx context.Context, test func(*mesh.Ensemble) er
 	}
 	defer func() { err = errors.Join(err, e.Kill()) }()
 	if o.TLS {
-		if o.ca, err = issueInitialCerts(e); err != nil {
+		o.ca, err = issueInitialCerts(e)
+		if err != nil {
 			return err
 		}
 	}
@@ -189,7 +191,8 @@ func (o *Options) runAndCheck(ctx context.Context, e *mesh.Ensemble) (*Report, e
 	if evidence.RecoveryErr == nil {
 		evidence.RecoveryErr = collectTrees(ctx, evidence, addrs)
 	}
-	if evidence.PanicsAndRaces, err = readLogs(e); err != nil {
+	evidence.PanicsAndRaces, err = readLogs(e)
+	if err != nil {
 		return nil, err
 	}
 	return newReport(o, events, usage, evidence), nil

@@ -73,7 +73,8 @@ func operations(t *testing.T, e *RunRecord, file string) (ops []porcupine.Operat
 		}
 		delete(began, p)
 		o := porcupine.Operation{ClientId: p, Input: e, Call: int64(first[":index"].(int)), Return: int64(i)}
-		if crashed[p] = kind == ":info"; crashed[p] {
+		crashed[p] = kind == ":info"
+		if crashed[p] {
 			o.Return = math.MaxInt64
 		}
 		if kind != ":fail" {

@@ -50,7 +50,8 @@ func (e *LoggedRequest) recordOutcome(r client.Reply) {
 		return
 	}
 	r = r.Keep()
-	if e.Answered, e.Zxid, e.Code = true, r.Zxid, r.ReplyHeader.Err; e.Code == wire.OK {
+	e.Answered, e.Zxid, e.Code = true, r.Zxid, r.ReplyHeader.Err
+	if e.Code == wire.OK {
 		e.Body, e.DecodeErr = r.Body()
 	}
 }

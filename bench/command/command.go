@@ -188,14 +188,16 @@ func measure(cmd *cobra.Command, o *runner.Options, out output, run func(context
 	if err != nil {
 		return fmt.Errorf("find the troupe binary: %w", err)
 	}
-	if o.ClassPath, err = cmd.Flags().GetString(classPathFlag); err != nil {
+	o.ClassPath, err = cmd.Flags().GetString(classPathFlag)
+	if err != nil {
 		return err
 	}
 	made, err := os.MkdirTemp(o.Dir, "troupe-bench-")
 	if err != nil {
 		return err
 	}
-	if o.Dir, err = filepath.Abs(made); err != nil {
+	o.Dir, err = filepath.Abs(made)
+	if err != nil {
 		return err
 	}
 	defer func() {

@@ -32,7 +32,8 @@ func newModel() *cobra.Command {
 		Args:         cobra.ExactArgs(1),
 		SilenceUsage: true,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if m.BytesPerSecond = gbit * bits; m.BytesPerSecond <= 0 || m.Cores <= 0 || outstanding < 1 || m.FsyncTime < 0 || m.RoundTrip < 0 {
+			m.BytesPerSecond = gbit * bits
+			if m.BytesPerSecond <= 0 || m.Cores <= 0 || outstanding < 1 || m.FsyncTime < 0 || m.RoundTrip < 0 {
 				return errors.New("want --cores, --gbit and --outstanding above 0, and --sync and --round-trip not negative")
 			}
 			file, err := os.Open(args[0])

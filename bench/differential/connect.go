@@ -81,7 +81,8 @@ func (s *Target) connect(step *ScriptStep, behind []ScriptStep) ([]string, error
 	if err != nil {
 		return nil, err
 	}
-	if out, err = s.enqueueAll(c, out, behind); err != nil {
+	out, err = s.enqueueAll(c, out, behind)
+	if err != nil {
 		return nil, err
 	}
 	if err := c.write(out); err != nil {
@@ -132,7 +133,8 @@ func (s *Target) connected(r *wire.ConnectResponse, raw []byte) string {
 	line := fmt.Sprintf("connected version=%d timeout=%d session=%s password=%s readOnly=%s",
 		r.Protocol, r.Timeout, s.session(r.Session), password, readOnly)
 	var e wire.Encoder
-	if e.ConnectResponseFrame(r); !bytes.Equal(e.Bytes()[4:], raw) {
+	e.ConnectResponseFrame(r)
+	if !bytes.Equal(e.Bytes()[4:], raw) {
 		line += fmt.Sprintf(" in %d bytes", len(raw))
 	}
 	return line

@@ -136,7 +136,8 @@ var totalWeight = func() (sum int) {
 func (g *RequestGenerator) request(conn string) *ScriptStep {
 	n := g.rng.IntN(totalWeight)
 	for _, c := range requestGenerators {
-		if n -= c.weight; n >= 0 {
+		n -= c.weight
+		if n >= 0 {
 			continue
 		}
 		op, args := c.make(g)

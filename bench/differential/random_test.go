@@ -50,7 +50,8 @@ func TestRandom_RepliesMatchApache(t *testing.T) {
 	total := *ops
 	if env := os.Getenv("TROUPE_DIFF_OPS"); env != "" {
 		var err error
-		if total, err = strconv.Atoi(env); err != nil {
+		total, err = strconv.Atoi(env)
+		if err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -103,7 +104,8 @@ func shrink(t *testing.T, v variant, steps []ScriptStep) {
 			pair := startPair(t, v)
 			for i := range steps {
 				difference, err := pair.Run(&steps[i])
-				if failed = difference != nil; failed || err != nil {
+				failed = difference != nil
+				if failed || err != nil {
 					return
 				}
 			}

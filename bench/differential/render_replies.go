@@ -69,7 +69,8 @@ func (m *masks) formatBody(op wire.OpCode, raw []byte) string {
 		return shown
 	}
 	var e wire.Encoder
-	if b.Encode(&e); !bytes.Equal(e.Bytes(), raw) {
+	b.Encode(&e)
+	if !bytes.Equal(e.Bytes(), raw) {
 		return shown
 	}
 	return " " + m.show(b)

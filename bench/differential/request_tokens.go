@@ -84,7 +84,8 @@ func encodeBody(tokens []RequestToken, zxid int64) ([]byte, error) {
 	var b []byte
 	for _, t := range tokens {
 		var err error
-		if b, err = appendToken(b, string(t), zxid); err != nil {
+		b, err = appendToken(b, string(t), zxid)
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -182,7 +183,8 @@ func appendVector(b []byte, list string) ([]byte, error) {
 	}
 	b = appendInt(b, int32(len(items)))
 	for _, item := range items {
-		if b, err = appendQuoted(b, string(item)); err != nil {
+		b, err = appendQuoted(b, string(item))
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -200,11 +202,13 @@ func appendACL(b []byte, list string) ([]byte, error) {
 		if len(parts) != 3 {
 			return nil, fmt.Errorf("ACL %q is not perms:scheme:id", entry)
 		}
-		if b, err = appendNumber(b, parts[0]); err != nil {
+		b, err = appendNumber(b, parts[0])
+		if err != nil {
 			return nil, err
 		}
 		for _, part := range parts[1:] {
-			if b, err = appendQuoted(b, part); err != nil {
+			b, err = appendQuoted(b, part)
+			if err != nil {
 				return nil, err
 			}
 		}

@@ -211,7 +211,8 @@ func scripts(t *testing.T) []*Script {
 	}
 	list := make([]*Script, len(paths))
 	for i, path := range paths {
-		if list[i], err = LoadScript(path); err != nil {
+		list[i], err = LoadScript(path)
+		if err != nil {
 			t.Fatal(err)
 		}
 	}

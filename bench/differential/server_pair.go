@@ -57,7 +57,8 @@ func Shrink(steps []ScriptStep, maxAttempts int, fails func([]ScriptStep) bool) 
 		for end := len(steps); end > 0 && maxAttempts > 0; end -= size {
 			start := max(0, end-size)
 			less := slices.Concat(steps[:start], steps[end:])
-			if maxAttempts--; fails(less) {
+			maxAttempts--
+			if fails(less) {
 				steps = less
 			}
 		}
@@ -66,7 +67,8 @@ func Shrink(steps []ScriptStep, maxAttempts int, fails func([]ScriptStep) bool) 
 		for j := len(steps[i].PipelinedSteps) - 1; j >= 0 && maxAttempts > 0; j-- {
 			less := slices.Clone(steps)
 			less[i].PipelinedSteps = slices.Delete(slices.Clone(steps[i].PipelinedSteps), j, j+1)
-			if maxAttempts--; len(less[i].PipelinedSteps) > 0 && fails(less) {
+			maxAttempts--
+			if len(less[i].PipelinedSteps) > 0 && fails(less) {
 				steps = less
 			}
 		}

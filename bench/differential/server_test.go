@@ -73,7 +73,8 @@ func startEnsemble(t *testing.T, ctx context.Context, spec servers.EnsembleSpec)
 	var leading int
 	var following []int
 	for len(following) != 2 || slices.Contains(following, leading) {
-		if leading, err = e.Leader(ctx); err != nil {
+		leading, err = e.Leader(ctx)
+		if err != nil {
 			t.Fatalf("the followers are %v, want two and a leader: %v", following, err)
 		}
 		following = e.Followers(ctx)

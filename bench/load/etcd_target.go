@@ -94,7 +94,8 @@ func (t *target) runEtcd(ctx context.Context, r run) (sample Sample, err error) 
 func (t *target) withEtcdClients(n int, use func([]*etcd.Client) error) (err error) {
 	clients := make([]*etcd.Client, n)
 	for i := range clients {
-		if clients[i], err = etcd.Dial(t.addrs[i%len(t.addrs)]); err != nil {
+		clients[i], err = etcd.Dial(t.addrs[i%len(t.addrs)])
+		if err != nil {
 			return err
 		}
 		defer func() { err = errors.Join(err, clients[i].Close()) }()

@@ -37,7 +37,8 @@ func (o *Options) measure(ctx context.Context, r *Report) (err error) {
 	}
 	defer func() { err = errors.Join(err, undo()) }()
 	o.applyCPULimit = enter
-	if r.Rows, err = o.measureThroughput(ctx, &r.Machine); err != nil {
+	r.Rows, err = o.measureThroughput(ctx, &r.Machine)
+	if err != nil {
 		return err
 	}
 	if o.Znodes > 0 && o.ExternalServers == "" && o.Servers == 1 {

@@ -63,7 +63,8 @@ func (t *target) slowRequests() (*SlowRequestStats, error) {
 	found := &SlowRequestStats{}
 	for i, s := range t.servers {
 		n, err := found.read(s.LogPath, t.logOffsets[i])
-		if t.logOffsets[i] += n; err != nil {
+		t.logOffsets[i] += n
+		if err != nil {
 			return nil, err
 		}
 	}

@@ -91,7 +91,8 @@ func checkRows(t *testing.T, report *load.Report, o load.Options) {
 			}
 			// On a busy machine, one short run may complete no operation, so only the total over all runs must be
 			// positive.
-			if total += m.Ops; m.Ops > 0 && (m.P50 <= 0 || m.ClientCPU <= 0 || m.OpsPerSecond <= 0) {
+			total += m.Ops
+			if m.Ops > 0 && (m.P50 <= 0 || m.ClientCPU <= 0 || m.OpsPerSecond <= 0) {
 				t.Errorf("%s %s: %+v; want positive latency, CPU time and rate", row.Workload, row.Concurrency, s)
 			}
 		}

@@ -126,7 +126,8 @@ func ExecuteInMultis(ctx context.Context, addr string, writes iter.Seq[wire.Requ
 		return c.Go(multi, func(r client.Reply) { replies <- errors.Join(r.Err(), multiError(&r)) })
 	}
 	for q := range writes {
-		if ops = append(ops, q); len(ops) < perMulti {
+		ops = append(ops, q)
+		if len(ops) < perMulti {
 			continue
 		}
 		if err := errors.Join(send(), await(outstanding-1)); err != nil {

@@ -140,7 +140,8 @@ func (s *session) nextDueRequest() (*requestSlot, wire.Request) {
 	slot := p.idleSlots[last]
 	p.idleSlots = p.idleSlots[:last]
 	slot.sentAt, slot.multi = p.nextDue, req.Op() == wire.OpMulti
-	if p.sent++; p.sent%p.requestsPerTick == 0 {
+	p.sent++
+	if p.sent%p.requestsPerTick == 0 {
 		p.nextDue = p.nextDue.Add(p.interval)
 	}
 	p.overdue--

@@ -45,7 +45,8 @@ func (r Measurement) Measure(ctx context.Context, o client.Options, addrs []stri
 	if err != nil {
 		return Latencies{}, err
 	}
-	if w.errors = r.ErrorCount; r.BurstInterval > 0 {
+	w.errors = r.ErrorCount
+	if r.BurstInterval > 0 {
 		w.beginBursts(r.BurstInterval, r.Outstanding)
 	} else if r.Rate > 0 {
 		w.beginPaced(r.Rate, r.Outstanding)
@@ -237,7 +238,8 @@ func (s *requestSlot) end(err error) {
 	if s.session.open <= 0 {
 		return // an earlier error has already ended the session
 	}
-	if s.session.open--; err != nil {
+	s.session.open--
+	if err != nil {
 		s.session.open = 0
 	}
 	if s.session.open == 0 {
@@ -252,7 +254,8 @@ func (c *workers) runPhases(ctx context.Context, r Measurement, mark func() (tim
 			return cmp.Or(err, errors.New("a session's requests ran out before the measured part began"))
 		}
 	}
-	if c.measuringSince, err = mark(); err != nil {
+	c.measuringSince, err = mark()
+	if err != nil {
 		return err
 	}
 	c.phase.Store(phaseMeasuring)
@@ -283,7 +286,8 @@ func (c *workers) runFor(ctx context.Context, d time.Duration) (exhausted bool, 
 		case <-timer.C:
 			return false, nil
 		case err := <-c.ended:
-			if c.sessionsEnded++; err == nil || c.count(err) != nil {
+			c.sessionsEnded++
+			if err == nil || c.count(err) != nil {
 				return true, err
 			}
 		case <-ctx.Done():

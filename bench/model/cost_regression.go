@@ -81,7 +81,8 @@ func (l *line) fit() (at0, slope float64) {
 	if xx > 0 {
 		slope = max(xy/xx, 0)
 	}
-	if at0 = y - slope*x; at0 >= 0 {
+	at0 = y - slope*x
+	if at0 >= 0 {
 		return at0, slope
 	}
 	var through, square float64 // the intercept would be negative, so fit a line through the origin

@@ -10,7 +10,8 @@ func TestInterleave_AlternatesTargetOrderAndStopsOnError(t *testing.T) {
 	o, failed := Defaults(nil, 4), errors.New("failed")
 	var got []int
 	err := o.AlternateTargets(3, func(round, target int) error {
-		if got = append(got, target); round == 2 && target == 1 {
+		got = append(got, target)
+		if round == 2 && target == 1 {
 			return failed
 		}
 		return nil

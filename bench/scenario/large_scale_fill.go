@@ -64,7 +64,8 @@ func importTree(ctx context.Context, dataDir string, nodes iter.Seq2[string, []b
 			zxid++
 			z := schema.Znode{Data: data, ACL: &wire.OpenACL, Czxid: zxid, Mzxid: zxid, Pzxid: zxid, Ctime: created.UnixMilli(), Mtime: created.UnixMilli()}
 			c.Digest += znode.Digest(path, &z)
-			if packed = packer.PackZnode(packed[:0], &z); ctx.Err() != nil || !yield(path, packed) {
+			packed = packer.PackZnode(packed[:0], &z)
+			if ctx.Err() != nil || !yield(path, packed) {
 				return
 			}
 		}

@@ -42,7 +42,8 @@ func runLargeTree(ctx context.Context, w *RunEnv) (results []Result, err error) 
 	}
 	for _, n := range w.TreeZnodes {
 		more, err := w.measureTree(ctx, tree, n, empty, small)
-		if results = append(results, more...); err != nil {
+		results = append(results, more...)
+		if err != nil {
 			return results, fmt.Errorf("%d znodes: %w", n, err)
 		}
 	}
@@ -107,7 +108,8 @@ var treeWrites = []struct {
 		prefix, n := fmt.Sprintf("%s/%016x-", loadgen.WideParentPath, rng.Uint64()), 0
 		return func() wire.Request {
 			path := fmt.Sprint(prefix, n/2)
-			if n++; n%2 == 1 {
+			n++
+			if n%2 == 1 {
 				return loadgen.CreateRequest(path, t.Next(rng))
 			}
 			return &wire.Delete{Path: path, Version: -1}

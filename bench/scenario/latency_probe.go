@@ -42,7 +42,8 @@ func startProbe(ctx context.Context, addrs []string, rate int) (p *latencyProbe,
 	if err := errors.Join(loadgen.Execute(ctx, addrs, loadgen.SourceOf(creates)), syncAll(ctx, addrs)); err != nil {
 		return nil, err
 	}
-	if p.conns, err = loadgen.Connect(ctx, 2*len(addrs), addrs, client.Options{SessionTimeout: loadgen.SessionTimeout}); err != nil {
+	p.conns, err = loadgen.Connect(ctx, 2*len(addrs), addrs, client.Options{SessionTimeout: loadgen.SessionTimeout})
+	if err != nil {
 		return nil, errors.Join(err, loadgen.CloseAll(ctx, p.conns))
 	}
 	context.AfterFunc(ctx, p.abandon) // on cancellation, drop the connections, so that stop does not wait for replies
@@ -76,7 +77,8 @@ func (p *latencyProbe) record(s probeSample, err error) {
 	s.took = time.Since(s.sent)
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.samples = append(p.samples, s); p.err == nil && err != nil {
+	p.samples = append(p.samples, s)
+	if p.err == nil && err != nil {
 		p.err = fmt.Errorf("an established client: %w", err)
 	}
 }

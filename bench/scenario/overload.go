@@ -115,7 +115,8 @@ func (w *RunEnv) latencyUnderLoad(ctx context.Context, l greedy.Workload) (resul
 	conns := make([]*client.Conn, len(requests))
 	for i := range conns {
 		o := client.Options{Servers: w.Addrs[:1], Dial: greedy.Dialer(quietAddress), SessionTimeout: 30 * time.Second}
-		if conns[i], err = client.Dial(ctx, o); err != nil {
+		conns[i], err = client.Dial(ctx, o)
+		if err != nil {
 			return nil, err
 		}
 		defer conns[i].Abandon()
@@ -210,7 +211,8 @@ collect:
 	for i := range took {
 		select {
 		case r := <-results:
-			if took[i] = min(r.took, quietTimeout); r.err != nil {
+			took[i] = min(r.took, quietTimeout)
+			if r.err != nil {
 				return 0, fmt.Errorf("the quiet client: %w", r.err)
 			}
 		case <-late:

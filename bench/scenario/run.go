@@ -31,7 +31,8 @@ func Run(ctx context.Context, o Options) (*Report, error) {
 // measure adds the results of all scenarios to a report.
 func (o *Options) measure(ctx context.Context, r *Report) (err error) {
 	if o.needsFixedRate() && o.Rate == 0 {
-		if o.Rate, err = o.halfOfApache(ctx); err != nil {
+		o.Rate, err = o.halfOfApache(ctx)
+		if err != nil {
 			return fmt.Errorf("the highest rate of Apache's server: %w", err)
 		}
 	}

@@ -34,7 +34,8 @@ func forEachTreeSize(ctx context.Context, w *RunEnv) (results []Result, err erro
 		if err != nil {
 			return nil, err
 		}
-		if took, err = w.restart(ctx, s); err != nil {
+		took, err = w.restart(ctx, s)
+		if err != nil {
 			return nil, err
 		}
 		again, err := w.residentBytes(ctx)

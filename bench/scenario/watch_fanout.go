@@ -98,7 +98,8 @@ func (c *countdown) reset(n int) <-chan time.Time {
 func (c *countdown) done() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.remaining--; c.remaining == 0 {
+	c.remaining--
+	if c.remaining == 0 {
 		c.finished <- time.Now()
 	}
 }

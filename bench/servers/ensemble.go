@@ -74,7 +74,8 @@ func StartEnsemble(ctx context.Context, spec EnsembleSpec) (*Ensemble, error) {
 		return nil, err
 	}
 	for i := range e.Servers {
-		if e.Servers[i], err = prepare(e.ServerSpec(i)); err != nil {
+		e.Servers[i], err = prepare(e.ServerSpec(i))
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -146,7 +147,8 @@ func (e *Ensemble) launch(ctx context.Context, servers []*Server) error {
 	for i, s := range servers {
 		starting.Go(func() {
 			err := s.launch(ctx)
-			if serving[i] = err == nil; !serving[i] {
+			serving[i] = err == nil
+			if !serving[i] {
 				failing.Do(func() { first = fmt.Errorf("%s: %w", filepath.Base(s.Dir), err) })
 				cancel()
 			}
@@ -188,7 +190,8 @@ func (e *Ensemble) Addrs() string {
 func (e *Ensemble) Leader(ctx context.Context) (int, error) {
 	var leading []int
 	err := poll(ctx, nil, func(context.Context) error {
-		if leading = e.ResponsiveServersInMode(ctx, "leader"); len(leading) != 1 {
+		leading = e.ResponsiveServersInMode(ctx, "leader")
+		if len(leading) != 1 {
 			return fmt.Errorf("%d servers lead", len(leading))
 		}
 		return nil

@@ -25,7 +25,8 @@ var goroutinesLine = regexp.MustCompile(`(?m)^zk_goroutines\t(\d+)$`)
 // ResourceUsage measures the server's resources. Linux only. It is an error if the server does not run, or if troupe does
 // not serve clients.
 func (s *Server) ResourceUsage(ctx context.Context) (u ResourceUsage, err error) {
-	if u.MemoryBytes, err = s.RSS(); err != nil {
+	u.MemoryBytes, err = s.RSS()
+	if err != nil {
 		return u, err
 	}
 	open, err := os.ReadDir(fmt.Sprintf("/proc/%d/fd", s.Pid()))
@@ -33,7 +34,8 @@ func (s *Server) ResourceUsage(ctx context.Context) (u ResourceUsage, err error)
 		return u, fmt.Errorf("open files: %w", err)
 	}
 	u.OpenFiles = int64(len(open))
-	if u.Threads, err = s.taskCount(ctx); err != nil {
+	u.Threads, err = s.taskCount(ctx)
+	if err != nil {
 		return u, err
 	}
 	u.DiskBytes, err = size(filepath.Join(s.Dir, "data"))

@@ -41,7 +41,8 @@ func (w *world) planImport(members []*node) {
 	w.backup = backupOf(t.Tree(wire.MakeZxid(1, 30), nil))
 	w.restoreBackup(members[:p.ServersWithData], true)
 	for i, n := range members {
-		if w.configure(n); !p.FromBackup {
+		w.configure(n)
+		if !p.FromBackup {
 			n.disk.unverified, n.disk.restore, n.disk.history = false, peermsg.RestorePoint{}, nil
 		}
 		if !p.LastServerStartsLate || i < len(members)-1 {

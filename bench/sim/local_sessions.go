@@ -35,7 +35,8 @@ func (n *node) startServing() {
 			n.clients.OwnLocalSessions(n.localSessions, n.now())
 		}
 		n.serving = true
-		if n.w.checkSameTree(n); n.w.operatorState != nil {
+		n.w.checkSameTree(n)
+		if n.w.operatorState != nil {
 			n.trustsEmptyServers = false // trustEmptyServers applies to one start only
 			n.w.restoring = slices.DeleteFunc(n.w.restoring, func(o *node) bool { return o == n })
 		}

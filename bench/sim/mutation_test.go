@@ -197,7 +197,8 @@ func TestChecks_EachDetectsAPlantedBug(t *testing.T) {
 // soonest.
 func runFor(m PlantedBug, seed int) Options {
 	o := Options{Seed: uint64(seed), Scenario: scenarioFor[m], PlantedBug: m}
-	if o.OperatorPlan = detectedBy[m].OperatorPlan; o.OperatorPlan != nil {
+	o.OperatorPlan = detectedBy[m].OperatorPlan
+	if o.OperatorPlan != nil {
 		o.Scenario = OperatorMistakes
 	}
 	return o

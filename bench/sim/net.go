@@ -153,7 +153,8 @@ func (p *serverPair) block(side int, d, late time.Duration) {
 		})
 	}
 	w.after(d, func() {
-		if p.blocked[side]--; p.blocked[side] > 0 {
+		p.blocked[side]--
+		if p.blocked[side] > 0 {
 			return
 		}
 		if s := p.stream; s != nil {

@@ -172,7 +172,8 @@ func (n *node) pause(d time.Duration) {
 	n.tracef("pauses for %v", d)
 	n.w.timeOutLinks(n, func() bool { return n.incarnation == inc && n.pauseCount > 0 })
 	n.w.after(d, func() {
-		if n.pauseCount--; n.pauseCount > 0 {
+		n.pauseCount--
+		if n.pauseCount > 0 {
 			return
 		}
 		n.tracef("goes on")
@@ -374,7 +375,8 @@ func (n *node) forwardToRole(from wire.ServerID, m peermsg.PeerMessage) {
 }
 
 func (n *node) send(to wire.ServerID, m peermsg.PeerMessage) {
-	if m = n.w.o.PlantedBug.alterMessage(n, to, n.w.o.Scenario.alterMessage(n, to, m)); m == nil {
+	m = n.w.o.PlantedBug.alterMessage(n, to, n.w.o.Scenario.alterMessage(n, to, m))
+	if m == nil {
 		return
 	}
 	if n.w.tracing() {

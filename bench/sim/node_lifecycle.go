@@ -113,7 +113,8 @@ func (n *node) ReportSplitBrain(f lifecycle.ReportSplitBrain) {
 // splitBrain is called when the server reports a split brain, which must not happen without an operator's mistake.
 func (n *node) splitBrain(what string, peer peermsg.SplitBrainInfo) {
 	n.tracef("%s %+v; it is %+v", what, peer, n.lineage())
-	if n.w.summarize("%v %s server %d at %s", n, what, peer.Server, peer.Address); n.w.o.Scenario != OperatorMistakes && n.w.o.PlantedBug == NoPlantedBug {
+	n.w.summarize("%v %s server %d at %s", n, what, peer.Server, peer.Address)
+	if n.w.o.Scenario != OperatorMistakes && n.w.o.PlantedBug == NoPlantedBug {
 		n.w.fail(NoSplitBrain, "%v %s server %d, although no operator has made a mistake", n, what, peer.Server)
 	}
 }

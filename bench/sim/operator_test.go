@@ -42,7 +42,8 @@ func TestOperator_EnsembleSurvivesEverySingleOperatorError(t *testing.T) {
 			operate(t, &sum, seed, &OperatorPlan{setup, 3, []OperatorError{m}})
 		}
 	}
-	if t.Logf("%d runs: %+v", seed, sum); sum.FencedServers == 0 || sum.OperatorRepairs == 0 || sum.DiscardedStandaloneDirs == 0 {
+	t.Logf("%d runs: %+v", seed, sum)
+	if sum.FencedServers == 0 || sum.OperatorRepairs == 0 || sum.DiscardedStandaloneDirs == 0 {
 		t.Errorf("%d servers fenced, %d remedies, %d unused disks; want some of each", sum.FencedServers, sum.OperatorRepairs, sum.DiscardedStandaloneDirs)
 	}
 }
@@ -75,7 +76,8 @@ func TestOperator_EnsembleSurvivesEveryPairOfOperatorErrors(t *testing.T) {
 			seed, runs := int(setup)*len(all)*len(all), 0
 			for _, first := range all {
 				for _, second := range all {
-					if seed++; seed%every == offset%every && distinct(setup, first) && distinct(setup, second) {
+					seed++
+					if seed%every == offset%every && distinct(setup, first) && distinct(setup, second) {
 						runs++
 						operate(t, &sum, seed, &OperatorPlan{setup, 3, []OperatorError{first, second}})
 					}

@@ -51,7 +51,8 @@ func (n *node) schedule(r forwardedRequest) {
 
 func (n *node) proceed(s *scheduledWrites, r forwardedRequest) {
 	before := n.leader.LastProposed()
-	if n.performSessionEffects(n.sessions.Received(r.from, r.message, n.now(), nil)); n.roleID == s.term && n.leader.LastProposed() != before {
+	n.performSessionEffects(n.sessions.Received(r.from, r.message, n.now(), nil))
+	if n.roleID == s.term && n.leader.LastProposed() != before {
 		s.OnProposed(n.leader.LastProposed())
 	} else {
 		s.OnProposed(0)

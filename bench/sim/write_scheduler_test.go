@@ -14,7 +14,8 @@ func TestSim_FairlyScheduledWritesKeepAllGuarantees(t *testing.T) {
 		}
 		queued += r.QueuedWrites
 	}
-	if t.Logf("%d requests were queued", queued); queued == 0 {
+	t.Logf("%d requests were queued", queued)
+	if queued == 0 {
 		t.Error("no request was queued, want some")
 	}
 }

@@ -279,7 +279,8 @@ func TestStart_FailsTheTestWithAReason(t *testing.T) {
 		done := make(chan struct{})
 		go func() { defer close(done); do(f) }()
 		<-done
-		if want, _, _ = strings.Cut(want, ":80"); !strings.Contains(f.why, want) {
+		want, _, _ = strings.Cut(want, ":80")
+		if !strings.Contains(f.why, want) {
 			t.Errorf("the failure is %q, want %q", f.why, want)
 		}
 	}

@@ -159,7 +159,8 @@ func (l *Learner) revalidated(data []byte) {
 	switch {
 	case r == nil:
 	case r.isRevalidation:
-		if l.revalidations--; !valid {
+		l.revalidations--
+		if !valid {
 			l.closeMoved(id)
 		}
 		l.serve()

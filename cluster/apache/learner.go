@@ -269,7 +269,8 @@ func (l *Learner) advance() {
 			break
 		}
 		l.queue = l.queue[1:]
-		if l.apply(t); isCutoverMarker(t) {
+		l.apply(t)
+		if isCutoverMarker(t) {
 			l.phase = over
 			l.do(Cutover{Zxid: t.Zxid, UnansweredRequests: l.unanswered(), Sessions: l.sessions})
 			return

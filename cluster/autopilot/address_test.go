@@ -82,7 +82,8 @@ func TestScaleDown_DemotesTwoUnreachableVoters(t *testing.T) {
 		if step.back {
 			clear(e.away)
 		}
-		if e.pass(step.pass); voters() != step.want {
+		e.pass(step.pass)
+		if voters() != step.want {
 			t.Errorf("after %v: %d voters, want %d", e.now, voters(), step.want)
 		}
 	}
@@ -91,11 +92,13 @@ func TestScaleDown_DemotesTwoUnreachableVoters(t *testing.T) {
 func TestRestore_MembershipIsWrittenToTheWALOnlyIfAMemberIsUnreachable(t *testing.T) {
 	e := begin(t, 3, 0)
 	e.v.MembershipNotLogged = true
-	if e.pass(time.Minute); len(e.why) != 0 {
+	e.pass(time.Minute)
+	if len(e.why) != 0 {
 		t.Fatalf("changes = %q, want none while all serve", e.why)
 	}
 	e.away[3] = true
-	if e.pass(RetryTimeout + 2*time.Second); len(e.why) != 1 {
+	e.pass(RetryTimeout + 2*time.Second)
+	if len(e.why) != 1 {
 		t.Errorf("changes = %q, want one", e.why)
 	}
 }

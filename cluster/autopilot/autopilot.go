@@ -278,7 +278,8 @@ func (a *Autopilot) applyRequests(v LeaderView) *MembershipChange {
 			c.Members, why = slices.Delete(c.Members, i, i+1), append(why, fmt.Sprintf("server %d leaves the ensemble", q.ID))
 		}
 	}
-	if a.pendingReason = ""; len(why) > 0 && !(a.balanceVoters(c.Members) && hasQuorum(c.Members)) {
+	a.pendingReason = ""
+	if len(why) > 0 && !(a.balanceVoters(c.Members) && hasQuorum(c.Members)) {
 		c.Members, why = slices.Clone(v.Members), nil
 		a.pendingReason = "too few of the other servers are up to date to form a quorum without this one"
 	}
@@ -287,7 +288,8 @@ func (a *Autopilot) applyRequests(v LeaderView) *MembershipChange {
 			why = append(why, a.addObserver(&c, q.Request))
 		}
 	}
-	if a.requests = nil; len(why) == 0 {
+	a.requests = nil
+	if len(why) == 0 {
 		return nil
 	}
 	c.Reason = strings.Join(why, "; ")

@@ -141,10 +141,12 @@ func TestAutopilot_RemovesLeavingServers(t *testing.T) {
 	}
 	e.pass(2 * time.Second)
 	e.is("2")
-	if e.v.NeedsRemovedServers = true; e.leave(1) {
+	e.v.NeedsRemovedServers = true
+	if e.leave(1) {
 		t.Error("the leave was confirmed before the configuration was final")
 	}
-	if e.v.NeedsRemovedServers = false; len(e.why) != 1 || !e.leave(1) || !e.leave(3) {
+	e.v.NeedsRemovedServers = false
+	if len(e.why) != 1 || !e.leave(1) || !e.leave(3) {
 		t.Errorf("membership changes = %q, want one, after which servers 1 and 3 have left", e.why)
 	}
 	e.lead(2)

@@ -219,7 +219,8 @@ func (f *Bootstrapper) joinExisting(servers []ProbeResult, allAnswered bool) Ste
 		} else if listed && f.trustEmpty && owner == nil {
 			return BecomeMember{number, s.NodeInfo.Membership, ""}
 		}
-		if leader = s.NodeInfo.Leader; leader != "" {
+		leader = s.NodeInfo.Leader
+		if leader != "" {
 			break
 		}
 		leaderless = append(leaderless, s.Address)

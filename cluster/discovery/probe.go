@@ -41,7 +41,8 @@ func DropUnreachableIPFamily(probes []ProbeResult) []ProbeResult {
 		return 0
 	}
 	for _, p := range probes {
-		if total[family(p)]++; p.Info != nil {
+		total[family(p)]++
+		if p.Info != nil {
 			answered[family(p)]++
 		}
 	}

@@ -39,7 +39,8 @@ func elected(out []Effect) wire.ServerID {
 
 func find[E Effect](out []Effect) (e E, ok bool) {
 	for _, f := range out {
-		if e, ok = f.(E); ok {
+		e, ok = f.(E)
+		if ok {
 			return e, true
 		}
 	}
@@ -133,10 +134,12 @@ func TestElector_DecidesAtOnceWhenAllHaveVoted(t *testing.T) {
 	if elected(out) != wire.Nobody || !waits {
 		t.Fatalf("effects before server 1 has voted = %v, want a finalize timer and no decision", out)
 	}
-	if out = e.Step(Received{1, looking(3, has(1, 5))}, nil); elected(out) != 3 {
+	out = e.Step(Received{1, looking(3, has(1, 5))}, nil)
+	if elected(out) != 3 {
 		t.Fatalf("effects after all have voted = %v, want server 3 elected", out)
 	}
-	if out = e.Step(TimerExpired(wait), nil); len(out) != 0 {
+	out = e.Step(TimerExpired(wait), nil)
+	if len(out) != 0 {
 		t.Fatalf("the election was decided a second time: %v", out)
 	}
 }

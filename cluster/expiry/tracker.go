@@ -124,7 +124,8 @@ func (t *Tracker) Tick(now time.Duration) []wire.SessionID {
 			}
 		}
 	}
-	if t.lastTickSkipped = late > t.tick/4 && !t.lastTickSkipped; t.lastTickSkipped {
+	t.lastTickSkipped = late > t.tick/4 && !t.lastTickSkipped
+	if t.lastTickSkipped {
 		return nil
 	}
 	return t.expire(t.now - t.totalStall)

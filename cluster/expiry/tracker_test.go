@@ -127,7 +127,8 @@ func TestTracker_ExpiresEvenIfEveryTickIsLate(t *testing.T) {
 	ticks := 0
 	for clock := time.Duration(0); tr.Len() > 0; clock += 3 * tick {
 		tr.Tick(clock)
-		if ticks++; ticks > int(timeout/tick)+3 {
+		ticks++
+		if ticks > int(timeout/tick)+3 {
 			t.Fatalf("the session has not expired after %d ticks, %v", ticks, clock)
 		}
 	}
@@ -141,7 +142,8 @@ func TestTracker_ExpiresDespiteRepeatedPauses(t *testing.T) {
 	tr.Add(1, timeout, 0)
 	tr.Add(2, timeout, 0)
 	for n, clock := 0, time.Duration(0); n < 200; n++ {
-		if clock += tick; n%20 == 19 {
+		clock += tick
+		if n%20 == 19 {
 			clock += 2 * longPause
 			tr.Touch(2, clock)
 		}

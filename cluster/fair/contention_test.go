@@ -28,7 +28,8 @@ func TestContention_ArisesBetweenUnequalConnectionsOfOneClient(t *testing.T) {
 			}
 		}
 		now += imbalanceMemory
-		if contention.Observe(Client{"ip", "10.0.0.1"}, new(Usage), 1, now); contention.Contended(now) {
+		contention.Observe(Client{"ip", "10.0.0.1"}, new(Usage), 1, now)
+		if contention.Contended(now) {
 			t.Errorf("%s: a new connection contends with idle ones", c.name)
 		}
 	}

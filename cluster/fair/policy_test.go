@@ -51,7 +51,8 @@ func TestBucket_EnforcesTheRateAfterAnIdleHour(t *testing.T) {
 		t.Errorf("spent %d in 10 s, want 10,000 and a burst of 100", spent)
 	}
 	b.Spend(1e6, 2*time.Hour)
-	if b.SetRate(0, 2*time.Hour); b.Delay(2*time.Hour) != 0 {
+	b.SetRate(0, 2*time.Hour)
+	if b.Delay(2*time.Hour) != 0 {
 		t.Error("the bucket still delays requests after its limit was removed")
 	}
 }
@@ -64,7 +65,8 @@ func TestContention_NeedsTwoActiveClients(t *testing.T) {
 		at     time.Duration
 		want   bool
 	}{{a, 0, false}, {a, 1, false}, {b, 2, true}, {a, 3, true}, {a, 11, true}, {a, 13, false}, {b, 30, false}} {
-		if c.Observe(step.client, new(Usage), 1, step.at*time.Second); c.Contended(step.at*time.Second) != step.want {
+		c.Observe(step.client, new(Usage), 1, step.at*time.Second)
+		if c.Contended(step.at*time.Second) != step.want {
 			t.Errorf("contended after %v at second %d = %v, want %v", step.client, step.at, !step.want, step.want)
 		}
 	}

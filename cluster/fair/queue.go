@@ -117,7 +117,8 @@ func (q *Queue[T]) Enqueue(f *Flow[T], cost int, after VirtualTime, item T) Virt
 	// Charge only part of the cost here; Next adds the rest to the flow's virtual time.
 	turn := max(f.virtualTime, after) + VirtualTime(cost)*others/(others+1)
 	f.arrivals++
-	if f.waiting.push(waitingRequest[T]{turn, f.arrivals, cost, item}); len(f.waiting) == 1 {
+	f.waiting.push(waitingRequest[T]{turn, f.arrivals, cost, item})
+	if len(f.waiting) == 1 {
 		heap.Push(&q.backlog, f)
 	}
 	q.update(f)
@@ -135,7 +136,8 @@ func (q *Queue[T]) Next() (item T, ok bool) {
 		return item, false
 	}
 	f.virtualTime += VirtualTime(w.cost) / VirtualTime(len(f.waiting))
-	if f.waiting.pop(); len(f.waiting) == 0 {
+	f.waiting.pop()
+	if len(f.waiting) == 0 {
 		f.waiting, f.virtualTime = nil, 0
 		heap.Pop(&q.backlog)
 	}

@@ -123,7 +123,8 @@ func TestQueue_InvariantsHoldUnderRandomOperations(t *testing.T) {
 			switch f, dice := rnd.IntN(len(flows)), rnd.IntN(10); {
 			case step < 1000 && dice < 5:
 				r := request{f, asked[f], 1 + rnd.IntN(maxCost)}
-				if asked[f]++; q.TryAcquire(&flows[f], r.cost) {
+				asked[f]++
+				if q.TryAcquire(&flows[f], r.cost) {
 					admit(r)
 				} else {
 					last[f] = q.Enqueue(&flows[f], r.cost, last[f], r)
@@ -165,7 +166,8 @@ func TestQueue_ConnectionsOfOneClientGetEqualShares(t *testing.T) {
 		for total < 100*128*len(conns) {
 			c, _ := q.Next()
 			c.served, c.maxWait, total = c.served+c.cost, max(c.maxWait, total-c.since), total+c.cost
-			if c.since = total; total < 3*128*len(conns) {
+			c.since = total
+			if total < 3*128*len(conns) {
 				c.maxWait = 0 // ignore the start, when the first connection has no competitors yet
 			}
 			q.Enqueue(&flow, c.cost, 0, c)

@@ -22,7 +22,8 @@ func (b *TokenBucket) SetRate(perSecond int, now time.Duration) {
 
 // Delay returns how long the next request has to wait; 0 if it may go now.
 func (b *TokenBucket) Delay(now time.Duration) time.Duration {
-	if b.refill(now); b.tokens >= 0 {
+	b.refill(now)
+	if b.tokens >= 0 {
 		return 0
 	}
 	return time.Duration(-b.tokens/b.rate*float64(time.Second)) + 1

@@ -130,7 +130,8 @@ func (s *WriteScheduler[T]) flowOf(client Client, p *Policy, now time.Duration) 
 		w = new(clientWriter[T])
 		s.clients[client] = w
 	}
-	if w.lastSeenAt = now; w.policy != p {
+	w.lastSeenAt = now
+	if w.policy != p {
 		w.policy = p
 		s.queue.SetWeight(&w.flow, p.Weight(client))
 	}
@@ -154,7 +155,8 @@ func (s *WriteScheduler[T]) HasQueued() bool { return len(s.readyBarriers) > 0 |
 func (s *WriteScheduler[T]) Next(now time.Duration) (item T, ok bool) {
 	if len(s.readyBarriers) > 0 {
 		item = s.readyBarriers[0]
-		if s.readyBarriers = s.readyBarriers[1:]; len(s.readyBarriers) == 0 {
+		s.readyBarriers = s.readyBarriers[1:]
+		if len(s.readyBarriers) == 0 {
 			s.readyBarriers = nil
 		}
 		return item, true
@@ -164,7 +166,8 @@ func (s *WriteScheduler[T]) Next(now time.Duration) (item T, ok bool) {
 		return item, false
 	}
 	s.justAdmitted = proposal[T]{flow: q.flow, cost: q.cost, pipelineCost: s.queue.InFlight(), start: now}
-	if q.session.queued--; q.session.queued == 0 {
+	q.session.queued--
+	if q.session.queued == 0 {
 		q.session.flow, q.session.lastVirtualFinish = nil, 0
 	}
 	item, q.item, q.admitted = q.item, item, true
@@ -180,7 +183,8 @@ func (s *WriteScheduler[T]) releaseBarriers(origin wire.ServerID) {
 		}
 		list[0] = nil
 	}
-	if s.queuesByServer[origin] = list; len(list) == 0 {
+	s.queuesByServer[origin] = list
+	if len(list) == 0 {
 		delete(s.queuesByServer, origin)
 	}
 }
@@ -228,7 +232,8 @@ func (s *WriteScheduler[T]) OnApplied(zxid wire.Zxid, now time.Duration) (retryA
 	}
 	last := s.pipeline[n-1]
 	s.pipeline = append(s.pipeline[:0], s.pipeline[n:]...)
-	if s.window.observe(last.start, now, last.pipelineCost, s.queue.Backlogged()); !s.flushing {
+	s.window.observe(last.start, now, last.pipelineCost, s.queue.Backlogged())
+	if !s.flushing {
 		s.queue.SetLimit(s.window.size)
 	}
 	return retryAfter

@@ -53,7 +53,8 @@ func TestWrites_KeepSessionOrderAndBarriers(t *testing.T) {
 				}
 			case dice < 6:
 				it.session = 0
-				if pending = append(pending, it); s.Barrier(it.origin, it) {
+				pending = append(pending, it)
+				if s.Barrier(it.origin, it) {
 					proceed(it)
 				}
 			default:
@@ -156,7 +157,8 @@ func TestWrites_SingleClientIsNeverQueued(t *testing.T) {
 		if !s.Submit(Write{Session: wire.SessionID(i % 10), Auth: from("a"), Cost: 100}, i, &Policy{}, 0) {
 			t.Fatalf("write %d of the only client was queued, want it admitted at once", i)
 		}
-		if s.OnProposed(wire.Zxid(i + 1)); s.HasWritesInFlight() {
+		s.OnProposed(wire.Zxid(i + 1))
+		if s.HasWritesInFlight() {
 			t.Fatalf("write %d of the only client is tracked, want no tracking without contention", i)
 		}
 	}

@@ -102,7 +102,8 @@ func CheckQuorumRule(own, peer peermsg.Hello) error {
 // quorumRule returns the voters, groups and weights that a Hello announces.
 func quorumRule(h peermsg.Hello) (c quorum.Config, err error) {
 	if h.QuorumGroups != peermsg.QuorumGroupsUnknown {
-		if c, err = quorum.ParseConfig(h.QuorumGroups); err != nil {
+		c, err = quorum.ParseConfig(h.QuorumGroups)
+		if err != nil {
 			return c, fmt.Errorf("cannot parse the quorum groups and weights that server %d sent: %w", h.Server, err)
 		}
 	}

@@ -80,7 +80,8 @@ type weighted struct {
 func (w weighted) IsQuorum(votes map[wire.ServerID]bool) bool {
 	balance := 0
 	for id, weight := range w.weights {
-		if balance -= weight; votes[id] {
+		balance -= weight
+		if votes[id] {
 			balance += 2 * weight
 		}
 	}

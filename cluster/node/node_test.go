@@ -190,11 +190,13 @@ func TestReadOnlyMode_NeedsCompleteCommittedData(t *testing.T) {
 		"it serves reads already":    {func(s server) { s.OnLogFlushed(whole); s.EnterReadOnly(time.Hour) }, false},
 	} {
 		s := start(t, time.Second)
-		if c.do(s); s.EnterReadOnly(time.Second-1) || s.EnterReadOnly(time.Second) != c.want {
+		c.do(s)
+		if s.EnterReadOnly(time.Second-1) || s.EnterReadOnly(time.Second) != c.want {
 			t.Errorf("%s: reads are served: %t", name, !c.want)
 		}
 		never := start(t, 0)
-		if c.do(never); never.EnterReadOnly(time.Hour) {
+		c.do(never)
+		if never.EnterReadOnly(time.Hour) {
 			t.Errorf("%s: reads are served although they are not allowed", name)
 		}
 	}

@@ -170,7 +170,8 @@ func TestStandaloneData_AreReplacedUnlessTheyMatchTheLeader(t *testing.T) {
 			m.OnPeerLineage(f, peermsg.SplitBrainInfo{Server: other, StandaloneLog: f.StandaloneLog}, false)
 		}
 		m.OnLogFlushed(zab.DiskState{LastZxid: 3, LogIntact: true})
-		if m.Elected(1, other); m.NeedSnapshot() == identical {
+		m.Elected(1, other)
+		if m.NeedSnapshot() == identical {
 			t.Errorf("identical data: %t; NeedSnapshot = %t, want %t", identical, identical, !identical)
 		}
 	}

@@ -181,7 +181,8 @@ func (g group) majorityZxid(acked map[wire.ServerID]wire.Zxid) wire.Zxid {
 	slices.SortFunc(newest, func(a, b weightedVoter) int { return cmp.Compare(acked[b.id], acked[a.id]) })
 	sum := int64(0)
 	for _, m := range newest {
-		if sum += m.weight; sum > g.totalWeight/2 {
+		sum += m.weight
+		if sum > g.totalWeight/2 {
 			return acked[m.id]
 		}
 	}

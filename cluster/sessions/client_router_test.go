@@ -136,7 +136,8 @@ func TestLeader_RaisesClusterVersionWhenIdle(t *testing.T) {
 		return l, l.Initialize(SessionList{Epoch: 1, TickInterval: time.Second}, 0, nil)
 	}
 	l, out := begin(true)
-	if out = l.RaiseClusterVersion(out); len(out) != 0 {
+	out = l.RaiseClusterVersion(out)
+	if len(out) != 0 {
 		t.Errorf("effects before all servers support the version = %+v, want none", out)
 	}
 	supportedVersion++

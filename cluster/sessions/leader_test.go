@@ -146,7 +146,8 @@ func TestForwarder_MatchesRepliesToRequests(t *testing.T) {
 			t.Errorf("%s: answer = %+v, want %+v", c.name, got, c.want)
 		}
 	}
-	if a.End(); a.Received(&peermsg.SyncReply{JoinAttemptID: 20, RequestID: later.RequestID}) != nil {
+	a.End()
+	if a.Received(&peermsg.SyncReply{JoinAttemptID: 20, RequestID: later.RequestID}) != nil {
 		t.Error("a reply was accepted after End")
 	}
 	a.Touch(8)

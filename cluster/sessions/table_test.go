@@ -98,7 +98,8 @@ func TestTable_RefusesEndedSessions(t *testing.T) {
 			t.Errorf("ended session %v was resumed as %v, %x", id, got, g)
 		}
 	}
-	if over = table.Tick(time.Second); len(over) != 0 {
+	over = table.Tick(time.Second)
+	if len(over) != 0 {
 		t.Errorf("sessions %v expired a second time", over)
 	}
 }

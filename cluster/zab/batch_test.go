@@ -79,10 +79,12 @@ func TestQueue_TakesAndDropsByZxid(t *testing.T) {
 	if taken := q.takeUpTo(first + 3); len(taken) != 2 || taken[1].Last() != first+3 || q[0].Entries[0].Zxid != first+4 {
 		t.Fatalf("took %v and left %v, want the queue split after its fourth record", taken, q)
 	}
-	if q.dropAfter(first + 4); len(q) != 1 || q[0].Last() != first+4 {
+	q.dropAfter(first + 4)
+	if len(q) != 1 || q[0].Last() != first+4 {
 		t.Fatalf("queue = %v, want one batch that ends at the given zxid", q)
 	}
-	if q.dropAfter(first); len(q) != 0 {
+	q.dropAfter(first)
+	if len(q) != 0 {
 		t.Fatalf("queue = %v, want it empty", q)
 	}
 }

@@ -18,14 +18,16 @@ func TestLeader_Sync_WaitsForEarlierRequests(t *testing.T) {
 		t.Fatalf("the sync was not answered at once: %v", r.out)
 	}
 	r.step(submit(1)).step(submit(9))
-	if r.step(Sync{}); firstEffect[SyncPoint](r.out) != nil {
+	r.step(Sync{})
+	if firstEffect[SyncPoint](r.out) != nil {
 		t.Fatalf("the sync was answered before the stalled requests had their zxids: %v", r.out)
 	}
 	if p := firstEffect[SyncPoint](r.step(AcceptedEpochStored{2}).out); p == nil || p.Zxid != wire.MakeZxid(2, 9) {
 		t.Fatalf("effects = %v, want a sync point at 0x200000009", r.out)
 	}
 	r.step(Shutdown{}).step(submit(1))
-	if r.step(Sync{}); firstEffect[SyncPoint](r.out) != nil {
+	r.step(Sync{})
+	if firstEffect[SyncPoint](r.out) != nil {
 		t.Errorf("the sync was answered although an earlier request was not proposed: %v", r.out)
 	}
 }
@@ -39,7 +41,8 @@ func TestLeader_KeepsRequestOrderDuringEpochRollover(t *testing.T) {
 	if r.l.pipeline.proposed != last+1 {
 		t.Fatalf("%v is proposed before the nine requests that came earlier", r.l.pipeline.proposed)
 	}
-	if r.step(AcceptedEpochStored{2}); r.l.pipeline.proposed != wire.MakeZxid(2, 10) {
+	r.step(AcceptedEpochStored{2})
+	if r.l.pipeline.proposed != wire.MakeZxid(2, 10) {
 		t.Errorf("proposed up to %v in the next epoch, want 0x20000000a", r.l.pipeline.proposed)
 	}
 }
@@ -53,10 +56,12 @@ func TestLeader_Ack_CommitsWithoutItsOwnDisk(t *testing.T) {
 	if firstEffect[Commit](r.out) == nil || r.l.LastCommitted() != z {
 		t.Fatalf("committed %v with effects %v, want %v committed and applied", r.l.LastCommitted(), r.out, z)
 	}
-	if r.step(Flush{}); func() bool { c, ok := told[*peermsg.Commit](r.out, 2); return !ok || c.Zxid != z }() {
+	r.step(Flush{})
+	if func() bool { c, ok := told[*peermsg.Commit](r.out, 2); return !ok || c.Zxid != z }() {
 		t.Fatalf("the follower was sent no Commit: %v", r.out)
 	}
-	if r.step(Logged{z}); firstEffect[Commit](r.out) != nil {
+	r.step(Logged{z})
+	if firstEffect[Commit](r.out) != nil {
 		t.Fatalf("the record was committed twice: %v", r.out)
 	}
 }
@@ -80,7 +85,8 @@ func TestLeader_SendsCommitEarlyIfOnlyThatFollowersAckIsMissing(t *testing.T) {
 			m, ok := told[*peermsg.Commit](r.step(Flush{}).out, id)
 			return ok && m.Zxid == z
 		}
-		if r.step(Logged{z}); knows(2) != (voters == 3) {
+		r.step(Logged{z})
+		if knows(2) != (voters == 3) {
 			t.Fatalf("%d voters, record logged only by the leader: %v; want an early Commit only with 3 voters", voters, r.out)
 		}
 		if voters == 5 {
@@ -110,11 +116,13 @@ func TestLeader_BatchesRequestsWhileOneIsInFlight(t *testing.T) {
 		}
 		return 0
 	}
-	if r.step(submit(1)); proposed() != 1 {
+	r.step(submit(1))
+	if proposed() != 1 {
 		t.Fatal("a request at an idle leader was not proposed at once")
 	}
 	for range 3 {
-		if r.step(submit(2)); proposed() != 0 {
+		r.step(submit(2))
+		if proposed() != 0 {
 			t.Fatal("a small batch did not wait for the batch in flight")
 		}
 	}
@@ -123,22 +131,27 @@ func TestLeader_BatchesRequestsWhileOneIsInFlight(t *testing.T) {
 	if n := proposed(); n != 6 {
 		t.Fatalf("%d records were proposed after the first commit, want 6", n)
 	}
-	if r.step(submit(mediumBatchRecords)); proposed() != mediumBatchRecords {
+	r.step(submit(mediumBatchRecords))
+	if proposed() != mediumBatchRecords {
 		t.Fatal("mediumBatchRecords records waited for one batch in flight")
 	}
-	if r.step(submit(largeBatchRecords - 1)); proposed() != 0 {
+	r.step(submit(largeBatchRecords - 1))
+	if proposed() != 0 {
 		t.Fatal("fewer than largeBatchRecords records did not wait for two batches in flight")
 	}
-	if r.step(submit(1)); proposed() != largeBatchRecords {
+	r.step(submit(1))
+	if proposed() != largeBatchRecords {
 		t.Fatal("largeBatchRecords records were not proposed at once")
 	}
 	r.step(submit(1)).step(Shutdown{})
 	z = r.l.LastProposed()
 	r.step(Logged{z}).heard(2, &peermsg.Ack{JoinAttemptID: 2, Zxid: z - 1})
-	if r.step(Flush{}); firstEffect[Append](r.out) == nil {
+	r.step(Flush{})
+	if firstEffect[Append](r.out) == nil {
 		t.Fatal("the pending batch was not proposed before the leader shut down")
 	}
-	if r.heard(2, &peermsg.Ack{JoinAttemptID: 2, Zxid: z}).step(Flush{}); firstEffect[RoleEnded](r.out) == nil {
+	r.heard(2, &peermsg.Ack{JoinAttemptID: 2, Zxid: z}).step(Flush{})
+	if firstEffect[RoleEnded](r.out) == nil {
 		t.Fatalf("the role did not end: %v", r.out)
 	}
 }
@@ -155,7 +168,8 @@ func TestLeader_SyncAsksARejoinedLearnerToConfirmLeadership(t *testing.T) {
 	if !ok {
 		t.Fatalf("no new VerifyLeader was sent: %v", r.out)
 	}
-	if r.heard(2, &peermsg.VerifyLeaderAck{JoinAttemptID: 2, Round: c.Round}); firstEffect[SyncPoint](r.out) == nil {
+	r.heard(2, &peermsg.VerifyLeaderAck{JoinAttemptID: 2, Round: c.Round})
+	if firstEffect[SyncPoint](r.out) == nil {
 		t.Fatalf("the sync was not answered after a quorum confirmed the leader: %v", r.out)
 	}
 }
@@ -166,7 +180,8 @@ func TestLeader_ShutdownCompletesOnceProposalsAreCommitted(t *testing.T) {
 	r.follow(3, p).step(submit(1)).step(Shutdown{}).heard(2, info(2, p)) // server 3 rejoins
 	r.step(Flush{})
 	z := wire.MakeZxid(2, 1)
-	if r.step(Logged{z}).heard(3, &peermsg.Ack{JoinAttemptID: 3, Zxid: z}).step(Flush{}); firstEffect[RoleEnded](r.out) == nil {
+	r.step(Logged{z}).heard(3, &peermsg.Ack{JoinAttemptID: 3, Zxid: z}).step(Flush{})
+	if firstEffect[RoleEnded](r.out) == nil {
 		t.Fatalf("the role did not end after all proposals were committed: %v", r.out)
 	}
 	if _, ok := told[*peermsg.Leave](r.out, 3); !ok {

@@ -71,7 +71,8 @@ func TestHold_FinalizeHasNoEffectUnlessAllMembersAreUpgraded(t *testing.T) {
 
 func TestHold_NewEnsembleStartsAtThePreviousReleasesVersion(t *testing.T) {
 	l := NewLeader(Options{Self: 1, PinClusterVersion: true}, Position{Config: lead(t, 1, history(5, 5)).l.config})
-	if l.version.raise(); l.version.active != schema.ClusterVersionOfPreviousRelease {
+	l.version.raise()
+	if l.version.active != schema.ClusterVersionOfPreviousRelease {
 		t.Errorf("cluster version = %d, want %d", l.version.active, schema.ClusterVersionOfPreviousRelease)
 	}
 }

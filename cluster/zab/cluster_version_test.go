@@ -118,7 +118,8 @@ func TestVersion_DoesNotWaitForNonMembers(t *testing.T) {
 	r.joins(infoWithVersion(2, p, true, 2), p)
 	r.joins(infoWithVersion(4, p, false, 1), p)
 	r.proposes()
-	if r.logged(); r.l.learners[4].stage != stageServing {
+	r.logged()
+	if r.l.learners[4].stage != stageServing {
 		t.Fatal("server 4 is not serving although it can read all records")
 	}
 	r.joins(infoWithVersion(3, p, true, 2), p)

@@ -54,7 +54,8 @@ func (l *commitDelay) remainingDelay(n int, now time.Duration) time.Duration {
 	case l.wasUseful(n, now):
 		l.backoffScore = max(l.backoffScore-1, 0)
 	case !full:
-		if l.backoffScore = min(l.backoffScore+uselessPenalty, maxBackoffScore); l.backoffScore >= backoffThreshold {
+		l.backoffScore = min(l.backoffScore+uselessPenalty, maxBackoffScore)
+		if l.backoffScore >= backoffThreshold {
 			l.skipBatches = 1 << (l.backoffScore - backoffThreshold)
 		}
 	}

@@ -103,10 +103,12 @@ func TestLeader_DelaysFlushForGroupCommit(t *testing.T) {
 	if e == nil || firstEffect[Append](r.out) != nil {
 		t.Fatalf("the first write was not delayed for the other writers: %v", r.out)
 	}
-	if r.step(submit(1)).step(Flush{now + e.Delay/2}); firstEffect[FlushWithin](r.out) != nil || firstEffect[Append](r.out) != nil {
+	r.step(submit(1)).step(Flush{now + e.Delay/2})
+	if firstEffect[FlushWithin](r.out) != nil || firstEffect[Append](r.out) != nil {
 		t.Fatalf("the second write caused %v, want it to wait for the pending flush", r.out)
 	}
-	if r.step(Flush{now + e.Delay}); firstEffect[Append](r.out) == nil {
+	r.step(Flush{now + e.Delay})
+	if firstEffect[Append](r.out) == nil {
 		t.Fatalf("the batch was not sent when FlushWithin expired: %v", r.out)
 	}
 }

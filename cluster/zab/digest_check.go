@@ -31,7 +31,8 @@ func (d *digestChecker) onOwnDigest(e OwnDigest, out []Effect) []Effect {
 	d.comparison = &digestComparison{e.Zxid, e.Value}
 	for _, id := range d.joinOrder {
 		n := d.learners[id]
-		if n.digest = nil; n.stage == stageServing {
+		n.digest = nil
+		if n.stage == stageServing {
 			out = append(out, Send{id, &peermsg.DigestRequest{JoinAttemptID: n.joinAttempt, Zxid: e.Zxid}})
 		}
 	}

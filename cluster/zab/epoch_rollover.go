@@ -24,7 +24,8 @@ func (r *epochRollover) start(out []Effect) []Effect {
 	out = append(out, SetAcceptedEpoch{r.nextEpoch})
 	for _, id := range r.joinOrder {
 		n := r.learners[id]
-		if n.acceptedNext = false; n.stage == stageServing {
+		n.acceptedNext = false
+		if n.stage == stageServing {
 			out = append(out, Send{id, &peermsg.EpochRollover{JoinAttemptID: n.joinAttempt, Epoch: r.nextEpoch}})
 		}
 	}

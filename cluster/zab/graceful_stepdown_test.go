@@ -29,7 +29,8 @@ func TestHandover_ProposesUntilEveryServerHasPausedOrLeft(t *testing.T) {
 			t.Errorf("effects = %v, want PauseWrites to server %d", r.out, id)
 		}
 	}
-	if r.step(TransferLeadership{2}); len(r.out) > 0 {
+	r.step(TransferLeadership{2})
+	if len(r.out) > 0 {
 		t.Errorf("effects of a transfer during the handover = %v, want none", r.out)
 	}
 	if !r.confirmsPause(2).confirmsPause(3).acceptsWrites() || !r.step(PeerDisconnected{4}).acceptsWrites() {
@@ -62,13 +63,16 @@ func TestHandover_WaitsForASilentServerUntilTheTimeout(t *testing.T) {
 		t.Errorf("timer = %v, want one of %v", got, pauseTimeout)
 	}
 	r.step(ClientsPaused{}).confirmsPause(2).confirmsPause(3)
-	if r.step(Shutdown{Handover: true, Now: start + pauseTimeout - 1}); r.l.phase != broadcasting {
+	r.step(Shutdown{Handover: true, Now: start + pauseTimeout - 1})
+	if r.l.phase != broadcasting {
 		t.Fatal("the leader retired before the timeout, without the observer's confirmation")
 	}
-	if r.step(Flush{Now: start + pauseTimeout}); r.l.phase != steppingDown {
+	r.step(Flush{Now: start + pauseTimeout})
+	if r.l.phase != steppingDown {
 		t.Fatal("the leader still accepts writes after the timeout")
 	}
-	if r.step(Tick{start + pauseTimeout + drainTimeout + 1}); firstEffect[RoleEnded](r.out) == nil {
+	r.step(Tick{start + pauseTimeout + drainTimeout + 1})
+	if firstEffect[RoleEnded](r.out) == nil {
 		t.Errorf("effects = %v, want RoleEnded", r.out)
 	}
 }
@@ -98,7 +102,8 @@ func TestHandover_BelowClusterVersion7PausesOnlyUpgradedLearners(t *testing.T) {
 func TestHandover_FollowsTheLeadersRemoval(t *testing.T) {
 	const withoutLeader = "server.2=b:1:2:participant\nserver.3=c:1:2:participant\n"
 	r := leaderInReconfig(t).step(ReconfigValidated{MembershipChange: schema.MembershipChange{OldMembership: oldList, NewMembership: withoutLeader}}).answers(2, 3)
-	if r.acks(r.l.LastProposed(), 2, 3); firstEffect[PauseClients](r.out) == nil {
+	r.acks(r.l.LastProposed(), 2, 3)
+	if firstEffect[PauseClients](r.out) == nil {
 		t.Fatalf("effects = %v, want PauseClients", r.out)
 	}
 	if !r.acceptsWrites() {

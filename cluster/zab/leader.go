@@ -328,7 +328,8 @@ func (l *Leader) onTick(now time.Duration, out []Effect) []Effect {
 			continue
 		}
 		out = append(out, Send{id, &peermsg.Leave{JoinAttemptID: l.learners[id].joinAttempt, Reason: why}})
-		if out = l.onDisconnected(id, out); l.phase == ended {
+		out = l.onDisconnected(id, out)
+		if l.phase == ended {
 			return out
 		}
 	}

@@ -20,7 +20,8 @@ func TestLeader_DoesNotCountLearnerWithLostLog(t *testing.T) {
 		t.Error("a server that may have lost records counts for the quorum")
 	}
 	r := lead(t, 3, full).heard(3, info(3, full)).follow(2, full)
-	if r.follow(3, empty).confirm(2).heard(3, &peermsg.AckNewLeader{JoinAttemptID: 3, Zxid: r.l.pipeline.proposed}); r.l.learners[3].stage != stageServing {
+	r.follow(3, empty).confirm(2).heard(3, &peermsg.AckNewLeader{JoinAttemptID: 3, Zxid: r.l.pipeline.proposed})
+	if r.l.learners[3].stage != stageServing {
 		t.Error("a server that has lost its log does not serve although a quorum has confirmed the leader")
 	}
 	if r := lead(t, 3, Position{AcceptedEpoch: 1, CurrentEpoch: 1, LogIntact: true}).heard(2, info(2, empty)); r.l.phase != awaitingQuorum {
@@ -55,10 +56,12 @@ func TestLeader_WipedLearnerServesOnceLeadershipIsConfirmed(t *testing.T) {
 			t.Errorf("%s: %d syncs are pending, and no client asked for one", name, n)
 		}
 		r.step(submit(1)).step(Flush{}).step(Logged{r.l.LastProposed()})
-		if r.heard(3, &peermsg.Ack{JoinAttemptID: 3, Zxid: r.l.LastProposed()}); r.l.LastCommitted() == r.l.LastProposed() {
+		r.heard(3, &peermsg.Ack{JoinAttemptID: 3, Zxid: r.l.LastProposed()})
+		if r.l.LastCommitted() == r.l.LastProposed() {
 			t.Errorf("%s: a record was committed with the wiped server's Ack", name)
 		}
-		if r.step(PeerDisconnected{2}); firstEffect[RoleEnded](r.out) == nil {
+		r.step(PeerDisconnected{2})
+		if firstEffect[RoleEnded](r.out) == nil {
 			t.Errorf("%s: the leader kept its role with only the wiped server", name)
 		}
 		r = joined()
@@ -66,7 +69,8 @@ func TestLeader_WipedLearnerServesOnceLeadershipIsConfirmed(t *testing.T) {
 		if _, serves := told[*peermsg.UpToDate](r.out, 3); !serves {
 			t.Errorf("%s: the wiped server is not serving: %v", name, r.out)
 		}
-		if r.step(PeerDisconnected{2}); firstEffect[RoleEnded](r.out) != nil {
+		r.step(PeerDisconnected{2})
+		if firstEffect[RoleEnded](r.out) != nil {
 			t.Errorf("%s: the server does not count although a quorum has confirmed the leader: %v", name, r.out)
 		}
 	}
@@ -82,7 +86,8 @@ func TestLeader_SynchronizesWipedVoterDuringEpochRollover(t *testing.T) {
 	if r.l.Epoch() != 2 {
 		t.Errorf("epoch = %d, want 2: a wiped server was counted for the rollover", r.l.Epoch())
 	}
-	if r.heard(2, &peermsg.VerifyLeaderAck{JoinAttemptID: 2, Round: r.l.readIndex.round}); r.l.Epoch() != 3 || firstEffect[RoleEnded](r.out) != nil {
+	r.heard(2, &peermsg.VerifyLeaderAck{JoinAttemptID: 2, Round: r.l.readIndex.round})
+	if r.l.Epoch() != 3 || firstEffect[RoleEnded](r.out) != nil {
 		t.Errorf("got epoch %d and %v, want the leader to continue in epoch 3", r.l.Epoch(), r.out)
 	}
 }
@@ -93,7 +98,8 @@ func TestLeader_SurvivesWipedVoterDisconnectingDuringEpochRollover(t *testing.T)
 	r := lead(t, 3, full).heard(3, info(3, full)).follow(2, full)
 	r.l.o.RolloverCounter = 1
 	r.step(submit(1)).heard(3, info(3, empty)).heard(3, &peermsg.AckEpoch{JoinAttemptID: 3, Epoch: 3, NewlyAccepted: true})
-	if r.step(PeerDisconnected{3}).step(AcceptedEpochStored{3}); r.l.Epoch() != 2 {
+	r.step(PeerDisconnected{3}).step(AcceptedEpochStored{3})
+	if r.l.Epoch() != 2 {
 		t.Errorf("epoch = %d, want 2: a wiped server was counted for the rollover", r.l.Epoch())
 	}
 }
@@ -133,13 +139,16 @@ func TestLeader_BootstrapWaitsForQuorumOfIntactLogs(t *testing.T) {
 		_, ok := told[*peermsg.Propose](r.out, 2)
 		return ok
 	}
-	if r.step(submit(1)); proposed() {
+	r.step(submit(1))
+	if proposed() {
 		t.Fatal("proposed although no log is intact")
 	}
-	if r.step(CurrentEpochStored{1}); proposed() {
+	r.step(CurrentEpochStored{1})
+	if proposed() {
 		t.Fatal("proposed although only the leader's log is intact")
 	}
-	if r.heard(2, &peermsg.AckNewLeader{JoinAttemptID: 2, LogIntact: true}); !proposed() || r.l.LastProposed() != wire.MakeZxid(1, 1) {
+	r.heard(2, &peermsg.AckNewLeader{JoinAttemptID: 2, LogIntact: true})
+	if !proposed() || r.l.LastProposed() != wire.MakeZxid(1, 1) {
 		t.Fatal("nothing proposed although a quorum has intact logs")
 	}
 }

@@ -181,7 +181,8 @@ func TestLeader_StandaloneServesAtOnceAndRollsOverTheEpoch(t *testing.T) {
 	if firstEffect[Serve](r.out) == nil {
 		t.Fatalf("the leader is not serving: %v", r.out)
 	}
-	if r.step(submit(1)); firstEffect[SetAcceptedEpoch](r.out) == nil {
+	r.step(submit(1))
+	if firstEffect[SetAcceptedEpoch](r.out) == nil {
 		t.Fatalf("no rollover started although the zxid counter is nearly exhausted: %v", r.out)
 	}
 	r.step(submit(9)) // epoch 1 has too few zxids left for these
@@ -192,7 +193,8 @@ func TestLeader_StandaloneServesAtOnceAndRollsOverTheEpoch(t *testing.T) {
 	if want := wire.MakeZxid(2, 9); r.l.pipeline.proposed != want || firstEffect[Serve](r.out) == nil {
 		t.Fatalf("proposed %v, want %v: %v", r.l.pipeline.proposed, want, r.out)
 	}
-	if r.step(Logged{last + 1}).step(Flush{}); r.l.pipeline.pendingBatch != nil || firstEffect[Append](r.out).Batch.Records[0].Op != wire.OpNewEpoch {
+	r.step(Logged{last + 1}).step(Flush{})
+	if r.l.pipeline.pendingBatch != nil || firstEffect[Append](r.out).Batch.Records[0].Op != wire.OpNewEpoch {
 		t.Fatalf("the new epoch does not begin with OpNewEpoch: %v", r.out)
 	}
 }
@@ -246,7 +248,8 @@ func TestLeader_StepsDownIfLearnerWithLongerLogIsNeeded(t *testing.T) {
 	p := history(5, 5)
 	r := lead(t, 3, p).heard(2, info(2, p)).heard(3, info(3, p))
 	r.heard(2, &peermsg.AckEpoch{JoinAttemptID: 2, Epoch: 2, NewlyAccepted: true, LogPosition: peermsg.LogPosition{CurrentEpoch: 1, LastZxid: wire.MakeZxid(1, 6)}})
-	if r.step(PeerDisconnected{Peer: 3}); firstEffect[RoleEnded](r.out) == nil {
+	r.step(PeerDisconnected{Peer: 3})
+	if firstEffect[RoleEnded](r.out) == nil {
 		t.Fatalf("the leader did not step down for server 2: %v", r.out)
 	}
 }
@@ -305,16 +308,19 @@ func TestLeader_StepsDownIfAVoterHasAcceptedALaterEpoch(t *testing.T) {
 	r := lead(t, 5, p).heard(2, info(2, p)).follow(3, p)
 	r.follow(2, p).heard(3, &peermsg.AckNewLeader{JoinAttemptID: 3, Zxid: p.LastZxid, LogIntact: true})
 	r.l.o.RolloverCounter = 1
-	if r.step(submit(1)); firstEffect[SetAcceptedEpoch](r.out) == nil {
+	r.step(submit(1))
+	if firstEffect[SetAcceptedEpoch](r.out) == nil {
 		t.Fatalf("no rollover to epoch 3 started: %v", r.out)
 	}
 	p.AcceptedEpoch = 3
 	observer := info(9, p)
 	observer.Voter = false
-	if r.heard(9, observer); firstEffect[RoleEnded](r.out) != nil {
+	r.heard(9, observer)
+	if firstEffect[RoleEnded](r.out) != nil {
 		t.Fatalf("the role ended because observer 9 had accepted the rollover epoch: %v", r.out)
 	}
-	if r.heard(4, info(4, p)); firstEffect[RoleEnded](r.out) == nil {
+	r.heard(4, info(4, p))
+	if firstEffect[RoleEnded](r.out) == nil {
 		t.Fatalf("the role continued although server 4 may have accepted epoch 3 from another leader: %v", r.out)
 	}
 }
@@ -328,7 +334,8 @@ func TestLeader_StepsDownForLearnerOfLaterEpoch(t *testing.T) {
 	p.AcceptedEpoch, p.CurrentEpoch = 3, 3
 	observer := info(9, p)
 	observer.Voter = false
-	if r.heard(9, observer); firstEffect[RoleEnded](r.out) == nil {
+	r.heard(9, observer)
+	if firstEffect[RoleEnded](r.out) == nil {
 		t.Fatalf("the role continued although observer 9 had entered epoch 3 with another leader: %v", r.out)
 	}
 }
@@ -336,10 +343,12 @@ func TestLeader_StepsDownForLearnerOfLaterEpoch(t *testing.T) {
 func TestLeader_IgnoresAckNewLeaderBeforeTheSyncPoint(t *testing.T) {
 	r := lead(t, 3, history(5, 3)).heard(2, info(2, history(3, 3))).step(AcceptedEpochStored{2})
 	r.heard(2, &peermsg.AckEpoch{JoinAttemptID: 2, Epoch: 2, NewlyAccepted: true}).step(CurrentEpochStored{2})
-	if r.heard(2, &peermsg.AckNewLeader{JoinAttemptID: 2, Zxid: wire.MakeZxid(1, 3)}); r.l.Serving() {
+	r.heard(2, &peermsg.AckNewLeader{JoinAttemptID: 2, Zxid: wire.MakeZxid(1, 3)})
+	if r.l.Serving() {
 		t.Fatal("the leader is serving before a quorum has its history")
 	}
-	if r.heard(2, &peermsg.AckNewLeader{JoinAttemptID: 2, Zxid: wire.MakeZxid(1, 5)}); !r.l.Serving() {
+	r.heard(2, &peermsg.AckNewLeader{JoinAttemptID: 2, Zxid: wire.MakeZxid(1, 5)})
+	if !r.l.Serving() {
 		t.Fatal("the leader is not serving")
 	}
 }

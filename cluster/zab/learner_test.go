@@ -46,7 +46,8 @@ func TestLeader_SendsSnapshotToLearnerFarBehind(t *testing.T) {
 	if _, cut := told[*peermsg.Truncate](r.out, 2); cut || read == nil || read.After != wire.MakeZxid(1, 3) {
 		t.Fatalf("effects = %v, want a log read after 0x100000003, and no Truncate", r.out)
 	}
-	if r.step(LogRead{Peer: 2, JoinID: 2, Trimmed: true}); firstEffect[SendSnapshot](r.out) == nil {
+	r.step(LogRead{Peer: 2, JoinID: 2, Trimmed: true})
+	if firstEffect[SendSnapshot](r.out) == nil {
 		t.Fatalf("effects = %v, want SendSnapshot", r.out)
 	}
 }
@@ -150,7 +151,8 @@ func TestLeader_EmptyLeaderRefusesDivergedLearner(t *testing.T) {
 			m = info(4, full)
 		}
 		id := wire.ServerID(m.JoinAttemptID)
-		if r.heard(id, m); voter {
+		r.heard(id, m)
+		if voter {
 			if firstEffect[RoleEnded](r.out) == nil {
 				t.Errorf("the empty leader did not step down: %v", r.out)
 			}
@@ -233,10 +235,12 @@ func TestLeader_DoesNotCountLearnerReceivingASnapshotAsServing(t *testing.T) {
 	p, old := history(9, 9), history(3, 2)
 	r := lead(t, 3, p).follow(2, p).heard(3, info(3, old))
 	r.heard(3, &peermsg.AckEpoch{JoinAttemptID: 3, Epoch: 2, NewlyAccepted: true, LogPosition: old.LogPosition()})
-	if r.step(LogRead{Peer: 3, JoinID: 3, Trimmed: true}); firstEffect[SendSnapshot](r.out) == nil || !r.l.QuorumIsServing() {
+	r.step(LogRead{Peer: 3, JoinID: 3, Trimmed: true})
+	if firstEffect[SendSnapshot](r.out) == nil || !r.l.QuorumIsServing() {
 		t.Fatalf("server 3 got no snapshot, or server 2 was not counted: %v", r.out)
 	}
-	if r.step(PeerDisconnected{Peer: 2}); firstEffect[RoleEnded](r.out) != nil || r.l.QuorumIsServing() {
+	r.step(PeerDisconnected{Peer: 2})
+	if firstEffect[RoleEnded](r.out) != nil || r.l.QuorumIsServing() {
 		t.Fatalf("the leader counted server 3 as serving, or stepped down: %v", r.out)
 	}
 }

@@ -141,7 +141,8 @@ func (r *reconfigurer) requestCheck(out []Effect) []Effect {
 		return out
 	}
 	r.version.raise()
-	if r.change.clusterVersion = r.version.active; r.version.active < schema.ClusterVersionReconfig {
+	r.change.clusterVersion = r.version.active
+	if r.version.active < schema.ClusterVersionReconfig {
 		if r.now-r.change.requestedAt <= reconfigTimeout {
 			return out
 		}
@@ -232,10 +233,12 @@ func (r *reconfigurer) leaveJointIfCommitted(out []Effect) []Effect {
 		return r.requestCheck(out)
 	}
 	r.configure(*r.config.Next)
-	if out = r.rollover.finishIfQuorum(r.proposeResult(wire.OK, out)); r.isLeaderRemoved() {
+	out = r.rollover.finishIfQuorum(r.proposeResult(wire.OK, out))
+	if r.isLeaderRemoved() {
 		out = r.startHandover(out)
 	}
-	if out = r.keepQuorum(out); r.phase == ended {
+	out = r.keepQuorum(out)
+	if r.phase == ended {
 		return out
 	}
 	return r.pipeline.advanceCommit(r.readIndex.continueRound(out))

@@ -76,7 +76,8 @@ func TestReconfig_NeedsOldAndNewMajority(t *testing.T) {
 	if r.l.pipeline.committed != z {
 		t.Fatal("removed servers still count towards the quorum")
 	}
-	if r.acks(z+2, 5); r.l.pipeline.committed != z+2 {
+	r.acks(z+2, 5)
+	if r.l.pipeline.committed != z+2 {
 		t.Fatal("a quorum of the new voters did not commit the records")
 	}
 }
@@ -91,7 +92,8 @@ func TestReconfig_WaitsUntilNewVotersHaveCompleteLogs(t *testing.T) {
 		t.Fatalf("got config %+v, want the change still pending: neither refused nor proposed", r.l.config)
 	}
 	r.heard(4, &peermsg.AckNewLeader{JoinAttemptID: 4, LogIntact: true})
-	if r.step(Tick{r.l.now}); r.l.config.Next == nil {
+	r.step(Tick{r.l.now})
+	if r.l.config.Next == nil {
 		t.Fatal("reconfiguration not proposed although a quorum of the new voters is reachable with intact logs")
 	}
 }
@@ -117,7 +119,8 @@ func TestReconfig_WaitsBrieflyForServerThatNeverServed(t *testing.T) {
 			return m
 		}
 		r.joins(able(2), p)
-		if r.step(Submit{Requests: []schema.Record{{Op: wire.OpReconfig, Session: 7, Cxid: 9}}}); r.l.reconfig.change == nil || r.l.reconfig.change.validationRequested {
+		r.step(Submit{Requests: []schema.Record{{Op: wire.OpReconfig, Session: 7, Cxid: 9}}})
+		if r.l.reconfig.change == nil || r.l.reconfig.change.validationRequested {
 			t.Fatalf("%s: the request does not wait: %v", name, r.out)
 		}
 		r.step(submit(1))
@@ -199,7 +202,8 @@ func TestLeader_SoleVoterAfterReconfigStartsNewEpoch(t *testing.T) {
 // epoch, because the other voters may have one more record of the last epoch.
 func TestLeader_StartsNewEpochEvenIfItsOwnWeightIsAQuorum(t *testing.T) {
 	p, err := history(3, 3), error(nil)
-	if p.Config, err = quorum.ParseConfig(oldList + "group.1=1:2:3\nweight.1=3"); err != nil {
+	p.Config, err = quorum.ParseConfig(oldList + "group.1=1:2:3\nweight.1=3")
+	if err != nil {
 		t.Fatal(err)
 	}
 	r := &leaderFixture{t: t, l: NewLeader(Options{Self: 1}, p)}
@@ -229,7 +233,8 @@ func TestReconfig_PendingSyncAsksNewVoters(t *testing.T) {
 	if r.l.config.Next != nil || r.l.readIndex.round == round || !r.l.readIndex.inProgress || !asked[4] || !asked[5] {
 		t.Fatalf("asked %v in round %d (in progress: %v), want a new round that asks servers 4 and 5", asked, r.l.readIndex.round, r.l.readIndex.inProgress)
 	}
-	if r.answers(5); r.l.readIndex.inProgress {
+	r.answers(5)
+	if r.l.readIndex.inProgress {
 		t.Error("two of the three voters have confirmed the leader, and the sync still waits")
 	}
 }

@@ -165,7 +165,8 @@ func TestLeader_StepsDownWithoutWaitingForItsSlowDisksBacklog(t *testing.T) {
 	r := servingThree(t, schema.MaxClusterVersion)
 	r.l.o.CacheBytes, r.l.o.WindowBytes = 0, 1000
 	r.step(submit(100)).step(Flush{}).acks(r.l.pipeline.proposed, 2, 3)
-	if r.step(submit(1)).step(Flush{}); firstEffect[Append](r.out) != nil {
+	r.step(submit(1)).step(Flush{})
+	if firstEffect[Append](r.out) != nil {
 		t.Fatalf("effects = %v, want no Append while the log lags by more than the bound", r.out)
 	}
 	r.step(Shutdown{}).acks(r.l.pipeline.proposed, 2, 3).step(Flush{Now: 2 * drainTimeout})

@@ -26,7 +26,8 @@ type synchronizer struct {
 // starts sending. It saves the epoch for NewLeader, because a rollover may happen meanwhile. An observer is sent
 // nothing until the leader is established, since it may only receive committed records.
 func (s *synchronizer) start(n *learner, out []Effect) []Effect {
-	if n.diverged = s.pipeline.hasDiverged(n); n.diverged {
+	n.diverged = s.pipeline.hasDiverged(n)
+	if n.diverged {
 		if s.phase < broadcasting {
 			return s.keepQuorum(out)
 		}

@@ -15,7 +15,8 @@ func TestAlerts_PassPromtoolTests(t *testing.T) {
 	tool := filepath.Join(filepath.Dir(os.Getenv("TROUPE_PROMETHEUS")), "promtool")
 	if os.Getenv("TROUPE_PROMETHEUS") == "" {
 		var err error
-		if tool, err = exec.LookPath("promtool"); err != nil {
+		tool, err = exec.LookPath("promtool")
+		if err != nil {
 			t.Skip(err)
 		}
 	}

@@ -28,7 +28,8 @@ func (t *tree) add(h tar.Header, content []byte) {
 		return
 	}
 	h.ModTime, h.Size, h.Format = t.at, int64(len(content)), tar.FormatPAX
-	if t.err = t.w.WriteHeader(&h); t.err == nil {
+	t.err = t.w.WriteHeader(&h)
+	if t.err == nil {
 		_, t.err = t.w.Write(content)
 	}
 }

@@ -106,7 +106,8 @@ func (r *release) image(w io.Writer, arch, binary string) error {
 	}
 	file = file.DeepCopy()
 	file.OS, file.Architecture, file.Created, file.Config = "linux", arch, v1.Time{Time: r.at}, r.imageConfig()
-	if image, err = mutate.ConfigFile(image, file); err != nil {
+	image, err = mutate.ConfigFile(image, file)
+	if err != nil {
 		return err
 	}
 	tag, err := name.NewTag("troupe:" + r.version)

@@ -82,7 +82,8 @@ func (c *container) start(t *testing.T) (stop func()) {
 			t.Fatal(err)
 		}
 		err := <-ended
-		if ended <- err; err != nil {
+		ended <- err
+		if err != nil {
 			t.Errorf("the container's end: %v", err)
 		}
 	}

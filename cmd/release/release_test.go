@@ -33,7 +33,8 @@ func TestMain(m *testing.M) {
 func released(t *testing.T, name string) string {
 	t.Helper()
 	made.once.Do(func() {
-		if made.dir, made.err = os.MkdirTemp("", "troupe-released-"); made.err == nil {
+		made.dir, made.err = os.MkdirTemp("", "troupe-released-")
+		if made.err == nil {
 			made.out, made.err = exec.Command("go", "run", ".", "-only", "linux/"+runtime.GOARCH, "-out", made.dir).CombinedOutput()
 		}
 	})

@@ -182,7 +182,8 @@ func TestScripts_StartForegroundKeepsPidAndShowsZooCfgInCommandLine(t *testing.T
 		t.Fatal(err)
 	}
 	for status, deadline := 1, time.Now().Add(testTimeout); status != 0; {
-		if status, _ = runScript(t, home, "zkServer.sh status"); time.Now().After(deadline) {
+		status, _ = runScript(t, home, "zkServer.sh status")
+		if time.Now().After(deadline) {
 			t.Fatal("the server does not run")
 		}
 	}

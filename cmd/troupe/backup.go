@@ -75,7 +75,8 @@ func newBackup() *cobra.Command {
 	f.file.bind(cmd)
 	cmd.Use += "..."
 	cmd.Args = func(_ *cobra.Command, args []string) error {
-		if f.otherConfigs = args; f.file.path == "" && len(args) > 0 {
+		f.otherConfigs = args
+		if f.file.path == "" && len(args) > 0 {
 			f.file.path, f.otherConfigs = args[0], args[1:]
 		}
 		return nil
@@ -100,7 +101,8 @@ func (f *backupFlags) run(cmd *cobra.Command) (err error) {
 		return &usageError{errors.New("--to is missing: give the directory or s3://BUCKET/PREFIX to back up to")}
 	}
 	if f.keep != "" {
-		if f.options.Retention, err = backup.ParseDuration(f.keep); err != nil {
+		f.options.Retention, err = backup.ParseDuration(f.keep)
+		if err != nil {
 			return &usageError{fmt.Errorf("--keep: %w", err)}
 		}
 	}
@@ -124,7 +126,8 @@ func (f *backupFlags) run(cmd *cobra.Command) (err error) {
 	if every > 0 {
 		return f.runContinuously(cmd, every, id)
 	}
-	if f.options.Store, err = f.store.open(cmd.Context(), f.options.Destination, cmd.ErrOrStderr()); err != nil {
+	f.options.Store, err = f.store.open(cmd.Context(), f.options.Destination, cmd.ErrOrStderr())
+	if err != nil {
 		return err
 	}
 	done, err := f.takeBackup(cmd.Context(), id)
@@ -211,7 +214,8 @@ func loadAsAnyUser(path string) (cfg *config.Config, unread, err error) {
 	if unread == nil {
 		return &found, nil, nil
 	}
-	if found, err = config.LoadPartial(path); err != nil {
+	found, err = config.LoadPartial(path)
+	if err != nil {
 		return nil, nil, remote.WithCode(remote.InvalidConfig, unread)
 	}
 	return &found, unread, nil

@@ -86,7 +86,8 @@ func startWriter(t *testing.T, url, log string, args ...string) *writer {
 	defer f.Close()
 	cmd := exec.Command(binary(t), append([]string{"backup", "--every", "200ms", "--metrics-address", w.metrics}, args...)...)
 	cmd.Env, cmd.Stderr = append(os.Environ(), s3test.Env(url)...), f
-	if w.Child, err = subprocess.Spawn(cmd); err != nil {
+	w.Child, err = subprocess.Spawn(cmd)
+	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = w.Kill() }) // the process may have exited already
@@ -190,7 +191,8 @@ func competingWriters(t *testing.T, store *s3test.Server) {
 	if err := last.Signal(syscall.SIGTERM); err != nil {
 		t.Fatal(err)
 	}
-	if <-last.Exited(); last.ExitCode() != 0 {
+	<-last.Exited()
+	if last.ExitCode() != 0 {
 		t.Errorf("exit status after SIGTERM = %d, want 0", last.ExitCode())
 	}
 	expectS3(t, store.URL, 0, "has all data", "backup", configOf(e.Servers[(leader+1)%3]), "--to", location)

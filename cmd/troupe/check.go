@@ -198,7 +198,8 @@ const dataDamaged remote.ErrorCode = "DataDamaged"
 func splitMessages(text string) []string {
 	all := []string{}
 	for line := range strings.Lines(text) {
-		if line = strings.TrimSuffix(line, "\n"); strings.HasPrefix(line, " ") && len(all) > 0 {
+		line = strings.TrimSuffix(line, "\n")
+		if strings.HasPrefix(line, " ") && len(all) > 0 {
 			all[len(all)-1] += "\n" + line
 		} else {
 			all = append(all, strings.TrimPrefix(line, "warning: "))

@@ -47,7 +47,8 @@ func streaming(t *testing.T, stdin io.Reader, args ...string) (cmd *exec.Cmd, aw
 	t.Helper()
 	cmd = exec.CommandContext(wait.WithTimeout(t, testTimeout), binary(t), args...)
 	out, err := cmd.StdoutPipe()
-	if cmd.Stderr, cmd.Stdin = cmd.Stdout, stdin; err == nil {
+	cmd.Stderr, cmd.Stdin = cmd.Stdout, stdin
+	if err == nil {
 		err = cmd.Start()
 	}
 	if err != nil {
@@ -115,7 +116,8 @@ func TestCredentials_InterruptAtThePromptRestoresEcho(t *testing.T) {
 		return nil
 	})
 	signalTo(t, cmd.Process.Pid, syscall.SIGINT)
-	if wantExit(t, cmd, 130); !echoes() {
+	wantExit(t, cmd, 130)
+	if !echoes() {
 		t.Error("echo is off after the interrupt, want it restored")
 	}
 }

@@ -68,13 +68,15 @@ func compareTrees(ctx context.Context, out io.Writer, sources []string, o compar
 	var trees [2]*compare.Tree
 	for i, source := range sources {
 		var err error
-		if trees[i], err = compare.ReadTree(ctx, source, o); err != nil {
+		trees[i], err = compare.ReadTree(ctx, source, o)
+		if err != nil {
 			return err
 		}
 	}
 	a, b := trees[0], trees[1]
 	c := compareResult{Znodes: [2]int{len(a.Nodes), len(b.Nodes)}, ChangedDuringRead: [2]bool{a.ChangedDuringRead, b.ChangedDuringRead}, Differences: compare.DiffTrees(a, b, limit)}
-	if c.Equal = len(c.Differences) == 0 && !a.ChangedDuringRead && !b.ChangedDuringRead; c.Differences == nil {
+	c.Equal = len(c.Differences) == 0 && !a.ChangedDuringRead && !b.ChangedDuringRead
+	if c.Differences == nil {
 		c.Differences = []compare.Difference{}
 	}
 	if asJSON {

@@ -75,10 +75,12 @@ func TestRotation_QuorumSecretChangesWithoutDowntime(t *testing.T) {
 	}
 	for step, files := range [][2]string{{old, next + "\n"}, {next, old}, {next, ""}} {
 		for i, s := range e.Servers {
-			if set(s, files[0], files[1]); step == 0 {
+			set(s, files[0], files[1])
+			if step == 0 {
 				appendConfig(t, s, "quorumSecretFile="+filepath.Join(s.Dir, "secret"), "quorumSecretAcceptFile="+filepath.Join(s.Dir, "accept"))
 			}
-			if expect(t, 0, "reloaded: ", "reload", configOf(s)); i == 0 {
+			expect(t, 0, "reloaded: ", "reload", configOf(s))
+			if i == 0 {
 				restart(t, e.Servers[1])
 				expect(t, 0, "healthy", "ensemble", "health", configOf(s), "--wait", testTimeout.String())
 			}

@@ -244,7 +244,8 @@ func (t *target) addFourLetterWords(ctx context.Context, b *supportBundle, dir, 
 		ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 		answer, err := probe.FourLetterWordTLS(ctx, t.peerTLS(), addr, word)
 		cancel()
-		if b.add(dir+word+".txt", []byte(answer), err); err != nil {
+		b.add(dir+word+".txt", []byte(answer), err)
+		if err != nil {
 			return
 		}
 	}

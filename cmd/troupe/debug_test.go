@@ -50,7 +50,8 @@ func readBundle(t *testing.T, path string) map[string][]byte {
 			t.Fatal(err, failed)
 		}
 		_, name, _ := strings.Cut(h.Name, "/")
-		if files[name] = content; strings.HasSuffix(name, ".pprof") {
+		files[name] = content
+		if strings.HasSuffix(name, ".pprof") {
 			files[name] = gunzip(t, content)
 		}
 	}
@@ -89,7 +90,8 @@ func TestDebug_BundleHasAllServersAndNoSecretOrData(t *testing.T) {
 	for id := 1; id <= 3; id++ {
 		for name, want := range map[string]string{"zoo.cfg": "quorumSecret", "health.json": "members", "metrics.txt": "znode_count", "recent.log": "client authenticated by SASL",
 			"goroutines.txt": "goroutine profile", "heap.pprof": "inuse_space", "cpu.pprof": "nanoseconds"} {
-			if name = fmt.Sprintf("server-%d/%s", id, name); !bytes.Contains(files[name], []byte(want)) {
+			name = fmt.Sprintf("server-%d/%s", id, name)
+			if !bytes.Contains(files[name], []byte(want)) {
 				t.Errorf("%s lacks %q; errors: %s", name, want, files["errors.txt"])
 			}
 		}

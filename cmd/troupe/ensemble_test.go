@@ -58,7 +58,8 @@ func startLocal(t *testing.T) *localEnsemble {
 		t.Fatal(err)
 	}
 	cmd.Stdout, cmd.Stderr = w, os.Stderr
-	if e.child, err = subprocess.Spawn(cmd); err != nil {
+	e.child, err = subprocess.Spawn(cmd)
+	if err != nil {
 		t.Fatal(err)
 	}
 	if err := w.Close(); err != nil {
@@ -78,7 +79,8 @@ func startLocal(t *testing.T) *localEnsemble {
 	})
 	for i := range e.pids {
 		m := e.wait(fmt.Sprintf(`^server\.%d  process (\d+): clients 127\.0\.0\.1:%d, servers port %d, `, i+1, e.base+i, e.base+100+i))
-		if e.pids[i], err = strconv.Atoi(m[1]); err != nil {
+		e.pids[i], err = strconv.Atoi(m[1])
+		if err != nil {
 			t.Fatal(err)
 		}
 	}

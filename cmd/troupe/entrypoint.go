@@ -66,7 +66,8 @@ func (s *scriptRun) setUpContainer(serves bool) (*container.Setup, error) {
 	}
 	var pod *chartPod
 	if serves {
-		if pod, err = s.openChartPod(&here); err != nil {
+		pod, err = s.openChartPod(&here)
+		if err != nil {
 			return nil, err
 		}
 	}

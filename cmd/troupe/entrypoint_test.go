@@ -138,7 +138,8 @@ func (p *pod) start(name string, args ...string) (stop func()) {
 			p.t.Fatal(err)
 		}
 		err := <-ended
-		if ended <- err; err != nil {
+		ended <- err
+		if err != nil {
 			p.t.Errorf("the container's end: %v", err)
 		}
 	}

@@ -46,7 +46,8 @@ func newExport() *cobra.Command {
 		Example: exportExample,
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {
 			if cmd.Flags().Changed("path") {
-				if path, err = znodeFlag("path", path); err != nil {
+				path, err = znodeFlag("path", path)
+				if err != nil {
 					return err
 				}
 				conn, err := servers.dial(cmd.Context(), c.path, cmd.ErrOrStderr())

@@ -28,7 +28,8 @@ func exportSubtree(ctx context.Context, conn *subtree.Conn, root, file string, v
 		w := subtree.NewWriter(to)
 		w.IncludeVersions = versions
 		err := conn.Walk(ctx, root, nil, func(n subtree.Node, stat wire.Stat) error {
-			if count++; max(stat.Mzxid, stat.Pzxid) > began {
+			count++
+			if max(stat.Mzxid, stat.Pzxid) > began {
 				changed++
 			}
 			meter.Add(1)

@@ -38,7 +38,8 @@ func startHurt(t *testing.T) *faultyEnsemble {
 		t.Fatal(err)
 	}
 	e := &faultyEnsemble{T: t, Ensemble: startEnsemble(t, servers.EnsembleSpec{Binary: binary, Servers: 3})}
-	if e.writer, err = clients.Open(client.Options{Servers: strings.Split(e.Addrs(), ","), SessionTimeout: longSession}); err != nil {
+	e.writer, err = clients.Open(client.Options{Servers: strings.Split(e.Addrs(), ","), SessionTimeout: longSession})
+	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = e.writer.Session.Close(context.WithoutCancel(t.Context())) })
@@ -82,7 +83,8 @@ func (e *faultyEnsemble) inject(server int, command string) {
 func (e *faultyEnsemble) writeUntil(until func() bool, what string) {
 	e.Helper()
 	for deadline := time.Now().Add(testTimeout); !until(); {
-		if e.write(); time.Now().After(deadline) {
+		e.write()
+		if time.Now().After(deadline) {
 			e.Fatalf("timed out waiting until %s", what)
 		}
 	}
@@ -181,7 +183,8 @@ func TestInjectedFaults_AreSurvivedByTheEnsemble(t *testing.T) {
 				e.inject(v, "disk slow 200")
 			}
 			begun := time.Now()
-			if e.write(); time.Since(begun) < 200*time.Millisecond {
+			e.write()
+			if time.Since(begun) < 200*time.Millisecond {
 				e.Errorf("the write was acknowledged after %v, want at least 200ms", time.Since(begun))
 			}
 			for _, v := range []int{leader, a, b} {

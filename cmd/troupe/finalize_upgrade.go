@@ -93,7 +93,8 @@ func finalize(ctx context.Context, admin *remote.AdminClient) (string, any, erro
 		if err != nil && !requested {
 			return "", nil, err
 		}
-		if answer.OK = answer.Done; answer.Done { // keep polling even after an error: the request may still commit
+		answer.OK = answer.Done
+		if answer.Done { // keep polling even after an error: the request may still commit
 			return fmt.Sprintf("the upgrade is finalized: cluster version %d", answer.ClusterVersion), answer, nil
 		}
 		if !sleepPollInterval(ctx) {

@@ -150,7 +150,8 @@ func abandon(t *testing.T, c *client.Conn, timeout time.Duration) {
 func caughtUp(t *testing.T, args ...string) (status int, out, errs string) {
 	t.Helper()
 	wait.NoError(t, func() error {
-		if status, out, errs = command(t, append([]string{"backup"}, args...)...); strings.Contains(errs, "no quorum has confirmed") {
+		status, out, errs = command(t, append([]string{"backup"}, args...)...)
+		if strings.Contains(errs, "no quorum has confirmed") {
 			return errors.New(errs)
 		}
 		return nil

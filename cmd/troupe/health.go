@@ -127,7 +127,8 @@ func (t *target) checkHealth(ctx context.Context, canStop string) (r healthResul
 	switch {
 	case err != nil:
 		r.Report = health.Assess(health.View{Self: wire.Nobody, Leader: wire.Nobody, LeaderlessReason: err.Error()})
-		if r.err = err; remote.CodeOf(err) == remote.Failed {
+		r.err = err
+		if remote.CodeOf(err) == remote.Failed {
 			r.err = remote.WithCode(remote.Unreachable, err)
 		}
 	case canStop != "" && r.canStopID == wire.Nobody:
@@ -141,7 +142,8 @@ func (t *target) checkHealth(ctx context.Context, canStop string) (r healthResul
 	case report.Status == health.Unavailable:
 		r.err = remote.Errorf(remote.Unavailable, "the ensemble is unavailable")
 	}
-	if r.Result = remote.ResultOf(r.err); canStop != "" {
+	r.Result = remote.ResultOf(r.err)
+	if canStop != "" {
 		r.SafeToStop = new(r.OK)
 	}
 	return r

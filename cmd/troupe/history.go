@@ -88,10 +88,12 @@ func newHistory() *cobra.Command {
 		if !strings.HasPrefix(args[0], "/") {
 			return &usageError{fmt.Errorf("the first argument must be the path of a znode, beginning with /, not %q", args[0])}
 		}
-		if query.Path = strings.TrimRight(args[0], "/"); query.Path == "" {
+		query.Path = strings.TrimRight(args[0], "/")
+		if query.Path == "" {
 			query.Path = "/"
 		}
-		if dirs = slices.DeleteFunc(dirs, func(dir string) bool { return dir == "" }); len(dirs) > 0 && (len(args) > 1 || c.path != "") {
+		dirs = slices.DeleteFunc(dirs, func(dir string) bool { return dir == "" })
+		if len(dirs) > 0 && (len(args) > 1 || c.path != "") {
 			return &usageError{errors.New("give either --data or a zoo.cfg, not both")}
 		}
 		if len(dirs) > 2 {

@@ -108,7 +108,8 @@ func readExport(file string, stdin io.Reader, meter *progress.Meter) (nodes []su
 	}
 	meter.Start("Validating the file", 0, "")
 	defer meter.Stop()
-	if nodes, err = subtree.ParseExport(content); err != nil {
+	nodes, err = subtree.ParseExport(content)
+	if err != nil {
 		return nil, fmt.Errorf("cannot import %s: %w. Nothing was written", file, err)
 	}
 	return nodes, nil

@@ -56,7 +56,8 @@ func (s *scriptRun) openChartPod(env *container.Environment) (*chartPod, error) 
 	env.Variables = append([]string{"ZOO_CFG_ensemble_rejoin=true"}, env.Variables...)
 	ctx, size := context.Background(), os.Getenv(sizeVariable)
 	var api *kube.Client
-	if api, p.apiErr = kube.InCluster(kube.ServiceAccountDir); p.apiErr == nil {
+	api, p.apiErr = kube.InCluster(kube.ServiceAccountDir)
+	if p.apiErr == nil {
 		// If the chart's size of 1 is stale, an empty server would bootstrap a separate ensemble. So wait for the API,
 		// which may not be reachable yet on a node that has just booted.
 		var timeout time.Duration

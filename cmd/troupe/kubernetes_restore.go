@@ -48,14 +48,16 @@ func (s *scriptRun) stageRestore(args []string) int {
 		err = podStagingDir().Clear()
 	case slices.Equal(args, []string{"status"}):
 		var plan *kube.RestorePlan
-		if plan, err = podStagingDir().RestorePlan(); plan != nil {
+		plan, err = podStagingDir().RestorePlan()
+		if plan != nil {
 			fmt.Fprintln(s.out, plan.ID)
 		} else if err == nil {
 			err = errors.New("no restore is staged on this pod")
 		}
 	case slices.Equal(args, []string{"status", "--json"}):
 		var status kube.RestoreStatus
-		if status, err = podStagingDir().Status(); err == nil {
+		status, err = podStagingDir().Status()
+		if err == nil {
 			err = cli.PrintJSON(s.out, status)
 		}
 	case slices.Equal(args, []string{"apply"}):
@@ -117,7 +119,8 @@ func (s *scriptRun) stage(dir kube.RestoreStagingDir, args []string, archive io.
 	sum := sha256.Sum256([]byte(*from))
 	hash := sum[:]
 	if *from == "" {
-		if hash, err = dir.Unpack(archive); err != nil {
+		hash, err = dir.Unpack(archive)
+		if err != nil {
 			return err
 		}
 		*from = dir.BackupDir()

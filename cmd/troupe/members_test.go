@@ -60,7 +60,8 @@ func TestMembers_CanBeListedRemovedAddedAndReplaced(t *testing.T) {
 	delay := time.Second
 	wait.NoError(t, func() error { // retry with a longer --wait, which may expire before the command has probed the new server
 		status, out, errs := command(t, "ensemble", "replace", fmt.Sprintf("2=127.0.0.1:%d:%d;%d", ports[0], ports[1], ports[2]), "--server", one, "--wait", delay.String())
-		if delay += time.Second; status != 1 || !strings.Contains(errs, "server 2 cannot be reached") {
+		delay += time.Second
+		if status != 1 || !strings.Contains(errs, "server 2 cannot be reached") {
 			return fmt.Errorf("status %d, %s%s", status, out, errs)
 		}
 		return nil

@@ -146,7 +146,8 @@ func repairClosedFiles(ctx context.Context, cfg *config.Config, found error, req
 	}
 	var peers repair.PeerClient
 	if repair.HasPeers(cfg) {
-		if peers, err = actors.NewPeerClient(cfg); err != nil {
+		peers, err = actors.NewPeerClient(cfg)
+		if err != nil {
 			return err
 		}
 		defer peers.Resolver().Close()

@@ -42,7 +42,8 @@ func TestReleasedBinary_AppliesRecordsIdentically(t *testing.T) {
 	}
 	var programs [2]string
 	for i, in := range []string{dir, filepath.Join(here, "testdata", "apply")} {
-		if programs[i], err = servertest.Compile(t.Context(), in, ".", filepath.Join(t.TempDir(), "apply")); err != nil {
+		programs[i], err = servertest.Compile(t.Context(), in, ".", filepath.Join(t.TempDir(), "apply"))
+		if err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -99,14 +99,16 @@ func newRestore() *cobra.Command {
 				return err
 			}
 			if ofSubtree {
-				if store, err = store.SelectTimeline(at); err != nil {
+				store, err = store.SelectTimeline(at)
+				if err != nil {
 					return err
 				}
 				return partial.run(cmd, c.path, store, at)
 			}
 			var cfg *config.Config
 			if !dryRun || c.path != "" {
-				if cfg, _, err = c.load(); err != nil {
+				cfg, _, err = c.load()
+				if err != nil {
 					return err
 				}
 			}

@@ -66,7 +66,8 @@ func (r *subtreeRestore) run(cmd *cobra.Command, zooCfg string, store *backup.St
 
 func (r *subtreeRestore) restore(cmd *cobra.Command, zooCfg string, at backup.RecoveryTarget, extract subtreeSource) (err error) {
 	ctx, out, errs := cmd.Context(), cmd.OutOrStdout(), cmd.ErrOrStderr()
-	if r.path, err = znodeFlag("path", r.path); err != nil {
+	r.path, err = znodeFlag("path", r.path)
+	if err != nil {
 		return err
 	}
 	if err := r.plan.parse(); err != nil {

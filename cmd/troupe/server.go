@@ -42,7 +42,8 @@ func newServer() *cobra.Command {
 		Long:    serverLong,
 		Example: serverExample,
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {
-			if p.LogLevel, err = log.resolveLevel(); err != nil {
+			p.LogLevel, err = log.resolveLevel()
+			if err != nil {
 				return err
 			}
 			p.ConfigPath, p.LoadConfig = file.path, file.load

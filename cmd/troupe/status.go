@@ -88,7 +88,8 @@ func status(ctx context.Context, cfg *config.Config, out io.Writer) error {
 // read determines the status and prints it as text. It returns an error unless the server serves clients.
 func (s *serverStatus) read(ctx context.Context, cfg *config.Config, out io.Writer) error {
 	pid, running, err := daemon.LockHolderIgnoringKilled(cfg.DataDir)
-	if s.Running, s.Warnings = running, []string{}; running {
+	s.Running, s.Warnings = running, []string{}
+	if running {
 		s.PID = pid
 	}
 	what := fmt.Sprintf("process %d runs, but", pid)
@@ -123,7 +124,8 @@ func (s *serverStatus) read(ctx context.Context, cfg *config.Config, out io.Writ
 		s.Ensemble = &r
 	}
 	why := daemon.Status(cfg.DataDir)
-	if s.ReasonCode = why.Code; err != nil && why.Text != "" {
+	s.ReasonCode = why.Code
+	if err != nil && why.Text != "" {
 		fmt.Fprintf(out, "Code: %s\n", cmp.Or(why.Code, reason.Unknown))
 		return remote.Errorf(remote.Unavailable, "%s does not serve clients: %s", what, why.Text)
 	}
@@ -136,7 +138,8 @@ func (s *serverStatus) read(ctx context.Context, cfg *config.Config, out io.Writ
 		fmt.Fprintf(out, "Servers: %d. Voters: %d. If all voters run, %d may fail.\n", len(cfg.Servers), voters, (voters-1)/2)
 	}
 	s.Running, s.Serving, s.Mode = true, true, mode
-	if s.printHealth(out, cfg, why.Text); why.Code != "" {
+	s.printHealth(out, cfg, why.Text)
+	if why.Code != "" {
 		fmt.Fprintf(out, "Code: %s\n", why.Code)
 	}
 	return nil

@@ -45,18 +45,21 @@ func (f *clientFlags) bind(cmd *cobra.Command) {
 // dial connects to the ensemble. The path argument names a zoo.cfg, and may be empty.
 func (f *clientFlags) dial(ctx context.Context, path string, errs io.Writer) (_ *subtree.Conn, err error) {
 	if f.server == "" || path != "" {
-		if f.cfg, _, err = loadAsAnyUser(path); err != nil {
+		f.cfg, _, err = loadAsAnyUser(path)
+		if err != nil {
 			return nil, err
 		}
 	}
-	if f.id, err = f.connection.Resolve(errs); err != nil {
+	f.id, err = f.connection.Resolve(errs)
+	if err != nil {
 		return nil, err
 	}
 	var o client.Options
 	var auth []string
 	if f.server != "" {
 		o, auth = f.id.ClientOptions()
-		if o.Servers, o.Chroot, err = client.ParseServers(f.server); err != nil {
+		o.Servers, o.Chroot, err = client.ParseServers(f.server)
+		if err != nil {
 			return nil, &usageError{err}
 		}
 	} else if o, auth, err = f.memberClientOptions(); err != nil {
@@ -145,7 +148,8 @@ func (f *planFlags) bind(cmd *cobra.Command) {
 
 func (f *planFlags) parse() (err error) {
 	if f.since != "" {
-		if f.UnchangedSince, err = backup.ParseZxid(f.since); err != nil {
+		f.UnchangedSince, err = backup.ParseZxid(f.since)
+		if err != nil {
 			return &usageError{fmt.Errorf("--unchanged-since: %w", err)}
 		}
 	}
@@ -153,7 +157,8 @@ func (f *planFlags) parse() (err error) {
 		if f.since == "" {
 			return &usageError{errors.New("--plan-id needs --unchanged-since")}
 		}
-		if f.ExpectedID, err = subtree.ParsePlanID(f.id); err != nil {
+		f.ExpectedID, err = subtree.ParsePlanID(f.id)
+		if err != nil {
 			return &usageError{fmt.Errorf("--plan-id: %w", err)}
 		}
 	}

@@ -52,7 +52,8 @@ func (t *target) reachMember(ctx context.Context, entry *remote.AdminClient, m h
 		ctx, cancel := context.WithTimeout(ctx, 2*probeTimeout)
 		defer cancel()
 		relayed := entry.Member(m.ID)
-		if _, _, relayErr = relayed.GetUnauthenticated(ctx, relayed.CommandPath("log_level")); relayErr == nil {
+		_, _, relayErr = relayed.GetUnauthenticated(ctx, relayed.CommandPath("log_level"))
+		if relayErr == nil {
 			return relayed, nil
 		}
 	}

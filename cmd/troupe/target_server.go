@@ -66,11 +66,13 @@ func (t *target) open(cmd *cobra.Command) (err error) {
 	case t.server != "" && t.adminURL != "", (t.server != "" || t.adminURL != "") && t.file.path != "":
 		return &usageError{errors.New("select the server in only one way: with a zoo.cfg, --server or --admin")}
 	case t.server != "":
-		if t.servers, _, err = client.ParseServers(t.server); err != nil {
+		t.servers, _, err = client.ParseServers(t.server)
+		if err != nil {
 			return &usageError{err}
 		}
 	case t.file.path != "":
-		if t.cfg, err = t.file.loadFullOrPartial(); err != nil {
+		t.cfg, err = t.file.loadFullOrPartial()
+		if err != nil {
 			return err
 		}
 	}
@@ -224,7 +226,8 @@ func (t *target) healthByList(ctx context.Context, why error) (r health.Report, 
 		o, auth := t.id.ClientOptions()
 		o.Servers = t.servers
 		var err error
-		if e, err = members.Open(dial, o, auth); err != nil {
+		e, err = members.Open(dial, o, auth)
+		if err != nil {
 			return r, false
 		}
 		_ = e.Close(dial) // only the membership was needed; an unclosed session expires
@@ -241,7 +244,8 @@ func (t *target) healthByList(ctx context.Context, why error) (r health.Report, 
 // listWithClientPorts returns the members of a configuration, each with its client address if that is known.
 func listWithClientPorts(cfg *config.Config) serverlist.Membership {
 	list := cfg.List()
-	if list.Servers = slices.Clone(list.Servers); !cfg.Ensemble() {
+	list.Servers = slices.Clone(list.Servers)
+	if !cfg.Ensemble() {
 		host, port := daemon.ClientAddress(cfg)
 		self := serverlist.Server{ID: max(cfg.MyID, 1), Role: serverlist.Participant, ClientAddress: host, ClientPort: port}
 		self.Host = host

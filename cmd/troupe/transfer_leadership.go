@@ -42,7 +42,8 @@ func transferLeadership(ctx context.Context, admin *remote.AdminClient, to strin
 	if err := postWithRetry(ctx, admin, "transfer_leadership?to="+url.QueryEscape(to), &answer); err != nil {
 		return "", nil, err
 	}
-	if answer.OK = true; answer.From == answer.To {
+	answer.OK = true
+	if answer.From == answer.To {
 		return fmt.Sprintf("server %d is the leader already", answer.To), answer, nil
 	}
 	for sleepPollInterval(ctx) {

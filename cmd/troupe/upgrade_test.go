@@ -126,7 +126,8 @@ func (u *upgrade) equal() {
 		same := true
 		for i := range u.Servers[1:] {
 			z, d := u.applied(i + 1)
-			if same = same && z == zxid && d == digest; z == zxid && d != digest {
+			same = same && z == zxid && d == digest
+			if z == zxid && d != digest {
 				u.Fatalf("at %v server.1 has digest %d, server.%d has %d", z, digest, i+2, d)
 			}
 		}
@@ -161,7 +162,8 @@ func (u *upgrade) checkVersions(server int, before wire.Zxid) {
 		if r.ClusterVersion < last || e.Zxid <= before && r.ClusterVersion != schema.ClusterVersionFirst {
 			return fmt.Errorf("record %v of version %d comes after one of %d, with the released program in use up to %v", e.Zxid, r.ClusterVersion, last, before)
 		}
-		if last = r.ClusterVersion; last == schema.ClusterVersionFirst {
+		last = r.ClusterVersion
+		if last == schema.ClusterVersionFirst {
 			early++
 		}
 		return nil

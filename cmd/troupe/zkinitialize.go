@@ -25,7 +25,8 @@ func (s *scriptRun) initialize(args []string) int {
 	path, myID, force := zooCfg(s.confDir(), ""), "", false
 	for len(args) > 0 {
 		name, value, given := strings.Cut(args[0], "=")
-		if args = args[1:]; !given && (name == "--configfile" || name == "--myid") && len(args) > 0 {
+		args = args[1:]
+		if !given && (name == "--configfile" || name == "--myid") && len(args) > 0 {
 			value, args = args[0], args[1:]
 		}
 		switch name {

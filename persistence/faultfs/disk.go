@@ -199,7 +199,8 @@ func (d *Disk) countOp(op Op) (half bool, err error) {
 	err = d.permanentErrors[op]
 	for i := range d.faults {
 		if f := &d.faults[i]; f.op == op && f.countdown > 0 {
-			if f.countdown--; f.countdown == 0 && err == nil {
+			f.countdown--
+			if f.countdown == 0 && err == nil {
 				err = f.err
 			}
 		}

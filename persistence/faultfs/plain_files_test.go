@@ -26,7 +26,8 @@ func leaves(t *testing.T, run func(d *faultfs.Disk), kill bool) map[string]int {
 			d, err = d.KillProcess()
 			require.NoError(t, err)
 		}
-		if d, err = d.AfterPowerLoss(); err != nil {
+		d, err = d.AfterPowerLoss()
+		if err != nil {
 			t.Fatal(err)
 		}
 		names, err := d.ReadDir("dir")

@@ -243,7 +243,8 @@ func (w *writer) write(p []byte, at func() int64, put func([]byte) (int, error))
 	}
 	n, err = put(p)
 	to := from + int64(n)
-	if w.file.markOverwritten(byteRange{from, to}); !again && from < w.file.syncedLength {
+	w.file.markOverwritten(byteRange{from, to})
+	if !again && from < w.file.syncedLength {
 		w.file.dirty = append(w.file.dirty, byteRange{from, min(to, w.file.syncedLength)})
 	}
 	d.used += max(to-w.file.length, 0)

@@ -81,7 +81,8 @@ func chunkEntries(entries []byte) iter.Seq2[[]byte, []byte] {
 
 // cutEntry splits the first entry off b; ok is false if it is not complete.
 func cutEntry(b []byte) (key, value, rest []byte, ok bool) {
-	if key, b, ok = cutBytes(b); !ok {
+	key, b, ok = cutBytes(b)
+	if !ok {
 		return nil, nil, nil, false
 	}
 	value, b, ok = cutBytes(b)
@@ -94,7 +95,8 @@ func cutBytes(b []byte) (front, rest []byte, ok bool) {
 		return nil, nil, false
 	}
 	n := binary.BigEndian.Uint32(b)
-	if b = b[4:]; uint64(n) > uint64(len(b)) {
+	b = b[4:]
+	if uint64(n) > uint64(len(b)) {
 		return nil, nil, false
 	}
 	return b[:n:n], b[n:], true

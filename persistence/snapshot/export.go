@@ -72,10 +72,12 @@ func (e *Export) readApplied() error {
 		return diskerr.NewDamageError(e.db.Dir, err)
 	}
 	e.zxid, e.digest = wire.Zxid(zxid), digest
-	if v, err = e.snap.Get(keyClusterVersion, nil); err != nil && !errors.Is(err, leveldb.ErrNotFound) {
+	v, err = e.snap.Get(keyClusterVersion, nil)
+	if err != nil && !errors.Is(err, leveldb.ErrNotFound) {
 		return diskerr.WrapRead(e.db.Dir, err)
 	}
-	if e.clusterVersion, err = decodeClusterVersion(v); err != nil {
+	e.clusterVersion, err = decodeClusterVersion(v)
+	if err != nil {
 		return diskerr.NewDamageError(e.db.Dir, err)
 	}
 	return nil

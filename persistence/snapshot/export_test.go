@@ -58,7 +58,8 @@ func TestExport_IsConsistentDuringCheckpoints(t *testing.T) {
 		got := make(map[string]string)
 		for end := false; !end; {
 			var chunk []byte
-			if chunk, end, err = e.NextChunk(200); err != nil {
+			chunk, end, err = e.NextChunk(200)
+			if err != nil {
 				t.Fatal(err)
 			}
 			p, err := decodeChunk(chunk)

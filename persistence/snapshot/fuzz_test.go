@@ -42,7 +42,8 @@ func FuzzChunk(f *testing.F) {
 			}
 			again, rest = appendChunkEntry(again, key, value), behind
 		}
-		if sealChunk(again, p.last); !bytes.Equal(again, b) {
+		sealChunk(again, p.last)
+		if !bytes.Equal(again, b) {
 			t.Fatalf("%x is re-encoded as %x, want the same bytes", b, again)
 		}
 	})

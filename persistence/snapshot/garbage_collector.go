@@ -88,7 +88,8 @@ func (w *garbageCollector) compact(done chan struct{}) {
 		w.mu.Lock()
 		w.afterLastCompaction = sizeAfterCompaction{w.liveBytes, w.db.TableBytes()}
 		w.tableBytesPerLiveByte = min(float64(w.afterLastCompaction.tables)/float64(max(w.liveBytes, w.toleratedGarbage)), maxTableBytesPerLiveByte)
-		if again = err == nil && !w.db.IsClosed() && w.excessGarbage() > 0; !again {
+		again = err == nil && !w.db.IsClosed() && w.excessGarbage() > 0
+		if !again {
 			w.running = nil
 		}
 		w.mu.Unlock()

@@ -42,7 +42,8 @@ func exportAll(t testing.TB, s *Snapshot, maxBytes int) (chunks [][]byte) {
 	defer e.Close()
 	for done := false; !done; {
 		var chunk []byte
-		if chunk, done, err = e.NextChunk(maxBytes); err != nil {
+		chunk, done, err = e.NextChunk(maxBytes)
+		if err != nil {
 			t.Fatal(err)
 		}
 		chunks = append(chunks, chunk)

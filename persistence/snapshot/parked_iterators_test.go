@@ -39,7 +39,8 @@ func TestExport_ReleasesIdleLevelDBIterator(t *testing.T) {
 		}
 		next("value 0")
 		first := parked()[e].Iterator
-		if next("value 1"); first == nil || parked()[e].Iterator != first {
+		next("value 1")
+		if first == nil || parked()[e].Iterator != first {
 			t.Error("the second chunk was read with a new iterator, want that of the first")
 		}
 		time.Sleep(2 * maxIteratorIdle)

@@ -81,7 +81,8 @@ func open(dir string, o ldb.Options, level0Trigger int) (*Snapshot, error) {
 	v, err := db.Get(keyApplied)
 	if err == nil {
 		var zxid uint64
-		if zxid, s.digest, err = ldb.DecodeUint64Pair(v); err != nil {
+		zxid, s.digest, err = ldb.DecodeUint64Pair(v)
+		if err != nil {
 			err = diskerr.NewDamageError(dir, err)
 		}
 		s.zxid = wire.Zxid(zxid)
@@ -248,13 +249,15 @@ func (s *Snapshot) entries(c *Checkpoint) iter.Seq2[[]byte, []byte] {
 		var key []byte
 		if c.Nodes != nil {
 			for path, value := range c.Nodes {
-				if key = append(append(key[:0], prefixNode), path...); !yield(key, value) {
+				key = append(append(key[:0], prefixNode), path...)
+				if !yield(key, value) {
 					return
 				}
 			}
 		}
 		for _, v := range c.Sessions {
-			if key = binary.BigEndian.AppendUint64(append(key[:0], prefixSession), uint64(v.ID)); !yield(key, v.Value) {
+			key = binary.BigEndian.AppendUint64(append(key[:0], prefixSession), uint64(v.ID))
+			if !yield(key, v.Value) {
 				return
 			}
 		}

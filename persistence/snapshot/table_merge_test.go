@@ -30,7 +30,8 @@ func TestSnapshot_LoadMatchesLevelDBIterator(t *testing.T) {
 			changes := make(map[string][]byte)
 			for range rng.Intn(60) {
 				path := fmt.Sprintf("/%d/%d", rng.Intn(4), rng.Intn(200))
-				if changes[path] = nil; rng.Intn(4) > 0 {
+				changes[path] = nil
+				if rng.Intn(4) > 0 {
 					changes[path] = make([]byte, rng.Intn(200))
 					rng.Read(changes[path])
 				}

@@ -81,7 +81,8 @@ func BenchmarkScan(b *testing.B) {
 	b.SetBytes(benchRecord)
 	n := 0
 	for b.Loop() {
-		if n--; n > 0 {
+		n--
+		if n > 0 {
 			continue
 		}
 		n = records
@@ -114,7 +115,8 @@ func BenchmarkOpen(b *testing.B) {
 		if err := s.Close(); err != nil {
 			b.Fatal(err)
 		}
-		if s, err = snapshot.Open(dir, ldb.Options{}); err != nil {
+		s, err = snapshot.Open(dir, ldb.Options{})
+		if err != nil {
 			b.Fatal(err)
 		}
 		nodes := 0

@@ -95,7 +95,8 @@ func TestDamage_TornTailIsDroppedAndReported(t *testing.T) {
 			}
 			disktest.MustAppend(t, l, []schema.Entry{{Zxid: 2000}}, 0)
 			l.Close()
-			if l, r = mustOpenLog(t, dir, disktest.NoSyncOptions()); r.Tail != ldb.TailClean || l.LastZxid() != 2000 {
+			l, r = mustOpenLog(t, dir, disktest.NoSyncOptions())
+			if r.Tail != ldb.TailClean || l.LastZxid() != 2000 {
 				t.Errorf("recovery at the second open = %+v, want a clean tail at zxid 2000", r)
 			}
 		})

@@ -60,7 +60,8 @@ func FuzzMeta(f *testing.F) {
 func walkAll(b []byte) (records [][]byte, e ldb.JournalTail, err error) {
 	var open []byte
 	e, err = ldb.WalkJournal(bytes.NewReader(b), func(c ldb.JournalFragment) error {
-		if open = append(open, c.Payload...); c.IsLast() {
+		open = append(open, c.Payload...)
+		if c.IsLast() {
 			records = append(records, open)
 			open = nil
 		}

@@ -39,7 +39,8 @@ func (j *journalWriter) load(s storage.Storage, o ldb.Options, visit func(record
 	if err != nil {
 		return false, err
 	}
-	if j.disk, err = ldb.NewDisk(s, o.FirstWriteError, int(cmp.Or(o.SegmentBytes, segmentBytes))); err != nil {
+	j.disk, err = ldb.NewDisk(s, o.FirstWriteError, int(cmp.Or(o.SegmentBytes, segmentBytes)))
+	if err != nil {
 		return false, err
 	}
 	j.disk.NoSync, j.fd = o.NoSync, b.Journal
@@ -74,7 +75,8 @@ func (j *journalWriter) resume() (err error) {
 	if err = j.continueAt(j.syncedBytes); err != nil {
 		return err
 	}
-	if j.file, err = j.disk.Reopen(j.fd, j.syncedBytes); err != nil {
+	j.file, err = j.disk.Reopen(j.fd, j.syncedBytes)
+	if err != nil {
 		return err
 	}
 	return j.rewriteLast()

@@ -41,7 +41,8 @@ func TestJournalWriter_ResumesAfterRestart(t *testing.T) {
 			disk, o.Open, o.Files = killed, killed.Open, killed
 		}
 		var r Recovery
-		if l, r = mustOpenLog(t, "log", o); r.Tail != ldb.TailClean || r.LastZxid != all[len(all)-1].Zxid || l.segments.newest().journal == nil {
+		l, r = mustOpenLog(t, "log", o)
+		if r.Tail != ldb.TailClean || r.LastZxid != all[len(all)-1].Zxid || l.segments.newest().journal == nil {
 			t.Fatalf("start %d: recovery = %+v, want a clean tail, all records and a resumed journal", i, r)
 		}
 		if l.CommittedZxid() != all[len(all)-len(more)-1].Zxid {
@@ -154,7 +155,8 @@ func afterFailedSync(t *testing.T, disk *faultfs.Disk, o ldb.Options, l *Log, rn
 		t.Fatal(err)
 	}
 	o.Open, o.Files = left.Open, left
-	if l, _, err = Open("log", o); err != nil {
+	l, _, err = Open("log", o)
+	if err != nil {
 		return want, 0, err
 	}
 	t.Cleanup(func() { l.Close() })
@@ -186,7 +188,8 @@ func TestJournalWriter_RemembersDroppedCorruptTailAfterCrash(t *testing.T) {
 	if err = errors.Join(err, w.Close(), l.Close()); err != nil {
 		t.Fatal(err)
 	}
-	if l, _ = mustOpenLog(t, l.db.Dir, o); l.IsIntact() {
+	l, _ = mustOpenLog(t, l.db.Dir, o)
+	if l.IsIntact() {
 		t.Error("the log is intact, want it not to be")
 	}
 }

@@ -78,7 +78,8 @@ func (j *journalWriter) begin(s storage.Storage, o ldb.Options, wanted <-chan st
 	if err != nil {
 		return err
 	}
-	if j.disk, err = ldb.NewDisk(s, o.FirstWriteError, int(cmp.Or(o.SegmentBytes, segmentBytes))); err != nil {
+	j.disk, err = ldb.NewDisk(s, o.FirstWriteError, int(cmp.Or(o.SegmentBytes, segmentBytes)))
+	if err != nil {
 		return err
 	}
 	j.disk.NoSync, j.fd = o.NoSync, b.Journal
@@ -95,7 +96,8 @@ func (j *journalWriter) begin(s storage.Storage, o ldb.Options, wanted <-chan st
 	if err := j.disk.SetMeta(b.Manifest); err != nil {
 		return err
 	}
-	if j.file, err = j.disk.CreateFile(b.Journal); err != nil {
+	j.file, err = j.disk.CreateFile(b.Journal)
+	if err != nil {
 		return err
 	}
 	format := new(leveldb.Batch)
@@ -174,7 +176,8 @@ func (j *journalWriter) write(b *leveldb.Batch) error {
 	if err == nil && !j.disk.NoSync {
 		err = j.file.Sync()
 	}
-	if j.out.Reset(); j.out.Cap() > ldb.MaxReusedBatchBytes {
+	j.out.Reset()
+	if j.out.Cap() > ldb.MaxReusedBatchBytes {
 		j.out = bytes.Buffer{}
 	}
 	return j.disk.StopWrites(err)
@@ -254,7 +257,8 @@ func (p *journalCursor) read() bool {
 		if !begun {
 			begun, p.batchOffset = true, p.in.Offset()-int64(ldb.FragmentHeaderSize+len(c.Payload))
 		}
-		if p.bytes = append(p.bytes, c.Payload...); c.IsLast() {
+		p.bytes = append(p.bytes, c.Payload...)
+		if c.IsLast() {
 			break
 		}
 	}
@@ -269,7 +273,8 @@ func (p *journalCursor) read() bool {
 			p.limit = c.limit
 		}
 	}
-	if p.err = p.batch.Load(p.bytes[ldb.BatchHeaderSize:]); p.err == nil {
+	p.err = p.batch.Load(p.bytes[ldb.BatchHeaderSize:])
+	if p.err == nil {
 		p.err = p.batch.Replay(p)
 	}
 	p.next = seq + uint64(p.batch.Len())

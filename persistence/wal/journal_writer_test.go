@@ -120,11 +120,13 @@ func TestJournalWriter_ContinuesAfterTruncation(t *testing.T) {
 		}
 		seen := 0
 		for _, ok, err := beside.next(); ok || err != nil; _, ok, err = beside.next() {
-			if seen++; err != nil {
+			seen++
+			if err != nil {
 				t.Fatal(err)
 			}
 		}
-		if beside.release(); seen != len(all) {
+		beside.release()
+		if seen != len(all) {
 			t.Errorf("a reader that started before the truncation saw %d records, want %d", seen, len(all))
 		}
 		more := disktest.RandomEntries(rnd, all[keep-1].Zxid+1, 1+rnd.Intn(60), rnd.Intn(300))
@@ -132,7 +134,8 @@ func TestJournalWriter_ContinuesAfterTruncation(t *testing.T) {
 			more = disktest.RandomEntries(rnd, wire.MakeZxid(wire.Epoch(10+i), 1), 30, 300)
 		}
 		all = append(all[:keep:keep], more...)
-		if disktest.MustAppend(t, l, more[:len(more)/2], 0); len(more) > 1 {
+		disktest.MustAppend(t, l, more[:len(more)/2], 0)
+		if len(more) > 1 {
 			disktest.MustAppend(t, l, more[len(more)/2:], 0)
 		}
 		from := low + rnd.Intn(len(all)-low)
@@ -233,7 +236,8 @@ func TestJournalWriter_SkipsPreallocationOnFullDisk(t *testing.T) {
 		t.Errorf("%d bytes are used and %d counted, want equal numbers and only a small preallocation", used, tp.disk.Size())
 	}
 	disk.SetQuota(2 * size)
-	if tp, err = newJournalWriter("segment.2", o, nil); err != nil {
+	tp, err = newJournalWriter("segment.2", o, nil)
+	if err != nil {
 		t.Fatal(err)
 	}
 	if n := tp.disk.Size(); n < size || n > size+1<<10 {

@@ -190,7 +190,8 @@ func (l *Log) loadMeta() (err error) {
 			return
 		}
 		var v []byte
-		if v, err = l.db.Get(key); err == nil {
+		v, err = l.db.Get(key)
+		if err == nil {
 			if err = decode(v); err != nil {
 				err = diskerr.NewDamageError(l.db.Dir, fmt.Errorf("%s: %w", key[1:], err))
 			}

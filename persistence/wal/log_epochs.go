@@ -23,7 +23,8 @@ func (l *Log) LastZxidPerEpoch(above wire.Zxid) ([]wire.Zxid, error) {
 	}
 	defer l.db.EndOp()
 	e := l.bounds()
-	if above = max(above, e.lastTrimmed.zxid); above >= e.last.zxid {
+	above = max(above, e.lastTrimmed.zxid)
+	if above >= e.last.zxid {
 		return nil, nil
 	}
 	v, err := l.newView(above + 1)
@@ -33,7 +34,8 @@ func (l *Log) LastZxidPerEpoch(above wire.Zxid) ([]wire.Zxid, error) {
 	defer v.release()
 	var ends []wire.Zxid
 	for i := len(v.segments) - 1; i >= 0 && len(ends) < MaxListedEpochs; i-- {
-		if ends, err = v.segments[i].epochEnds(ends); err != nil {
+		ends, err = v.segments[i].epochEnds(ends)
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -77,7 +79,8 @@ func (p *segmentView) findEpochs() error {
 	if err != nil {
 		return err
 	}
-	if p.knownEpochEnds = ended; p.from <= p.predecessor.zxid+1 {
+	p.knownEpochEnds = ended
+	if p.from <= p.predecessor.zxid+1 {
 		p.cacheEpochEnds(ended, p.end)
 	}
 	return nil

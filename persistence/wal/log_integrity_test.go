@@ -125,10 +125,12 @@ func TestLog_CorruptTailMarksLogNotIntact(t *testing.T) {
 				t.Fatal(err)
 			}
 			l.Close()
-			if left, err = left.AfterPowerLoss(); err != nil {
+			left, err = left.AfterPowerLoss()
+			if err != nil {
 				t.Fatal(err)
 			}
-			if l, _ = mustOpenLog(t, "log", ldb.Options{Open: left.Open, WriteBuffer: disktest.SmallWriteBuffer}); !l.IsIntact() {
+			l, _ = mustOpenLog(t, "log", ldb.Options{Open: left.Open, WriteBuffer: disktest.SmallWriteBuffer})
+			if !l.IsIntact() {
 				t.Fatalf("step %d: the log is not intact, although it has entered an epoch", step)
 			}
 			l.Close()

@@ -185,7 +185,8 @@ func TestLog_ReadIsConsistentDuringAppendTruncateAndTrim(t *testing.T) {
 				return fmt.Errorf("record %s differs from what was appended", e.Zxid)
 			}
 		}
-		if at = l.CommittedZxid() + 1; len(es) > 0 {
+		at = l.CommittedZxid() + 1
+		if len(es) > 0 {
 			at = es[len(es)-1].Zxid + 1
 		}
 		if errors.Is(err, diskerr.ErrLogTrimmed) {

@@ -46,7 +46,8 @@ func (l *Log) TrimLimit(keepBytes int64) wire.Zxid {
 	list := l.segments.list
 	l.mu.RUnlock()
 	for i := len(list) - 2; i > 0; i-- {
-		if keepBytes -= list[i].bytes(); keepBytes <= 0 {
+		keepBytes -= list[i].bytes()
+		if keepBytes <= 0 {
 			return list[i].predecessor.zxid + 1
 		}
 	}

@@ -82,7 +82,8 @@ func (l *Log) dropSegmentsAfter(z, committed wire.Zxid) (dropped []segment, err 
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.segments = kept; len(dropped) > 0 {
+	l.segments = kept
+	if len(dropped) > 0 {
 		l.last = dropped[0].predecessor
 	}
 	return dropped, nil

@@ -123,7 +123,8 @@ func (r *salvagedData) readTable(f *os.File) {
 	for it.Next() {
 		if n := len(it.Key()) - 8; n > 0 { // LevelDB's internal key ends with 8 bytes: the sequence number, and a type that is 0 for a deletion
 			trailer := binary.LittleEndian.Uint64(it.Key()[n:])
-			if r.seq = trailer >> 8; trailer&0xff == 0 {
+			r.seq = trailer >> 8
+			if trailer&0xff == 0 {
 				r.Delete(it.Key()[:n])
 			} else {
 				r.Put(it.Key()[:n], it.Value())

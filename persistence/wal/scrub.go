@@ -64,7 +64,8 @@ func verifyEnd(t *ldb.ScrubTarget, last, end wire.Zxid) error {
 		for c.in.R = f; last < end && c.Next(); {
 			last = max(last, zxidOfKey(c.Key()))
 		}
-		if c.Release(); errors.Is(c.Error(), diskerr.ErrCorrupt) {
+		c.Release()
+		if errors.Is(c.Error(), diskerr.ErrCorrupt) {
 			return diskerr.Corruptf("file %s fails its checksum at offset %d", fd, c.in.Offset())
 		} else if c.Error() != nil {
 			return c.Error()

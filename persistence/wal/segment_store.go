@@ -118,7 +118,8 @@ func (s *segmentStore) openSorted() (*ldb.DB, error) {
 	defer it.Release()
 	var last record
 	if it.Last() {
-		if last, err = decodeRecord(it.Key(), it.Value()); err != nil {
+		last, err = decodeRecord(it.Key(), it.Value())
+		if err != nil {
 			err = diskerr.NewDamageError(s.dir, err)
 		}
 	} else if err = it.Error(); err != nil {
@@ -254,7 +255,8 @@ func (s *segmentStore) reopen() (err error) {
 // repairs damage when it opens for writing, and damage must be reported instead.
 func (s *segmentStore) openByLevelDB() (err error) {
 	s.epochEndsComplete = false
-	if s.db, err = s.openSorted(); err == nil {
+	s.db, err = s.openSorted()
+	if err == nil {
 		err = s.close()
 	}
 	if err == nil {

@@ -163,7 +163,8 @@ func (l *Log) loadSegment(all segments, i int) error {
 // openNewest opens the newest segment for writing.
 func (l *Log) openNewest(s segment) (err error) {
 	c := continuityCheck{last: l.last, committed: l.committed}
-	if s.journal, err = resumeJournal(s.dir, s.o, c.add); err != nil {
+	s.journal, err = resumeJournal(s.dir, s.o, c.add)
+	if err != nil {
 		return err
 	}
 	if s.journal != nil {

@@ -174,7 +174,8 @@ func TestSegments_TrimDeletesWholeSegments(t *testing.T) {
 		}
 	}
 	// Each Trim writes one batch, and removes the files of the segments.
-	if ops = disk.OpCount() - ops; len(l.segments.list) > 3 || l.Size() > size/3 || ops > 10*segments {
+	ops = disk.OpCount() - ops
+	if len(l.segments.list) > 3 || l.Size() > size/3 || ops > 10*segments {
 		t.Errorf("after the trim: %d segments, %d of %d bytes, %d disk operations; want at most 3 segments, a third of the bytes, and 10 operations per segment", len(l.segments.list), l.Size(), size, ops)
 	}
 	counts(t, disk, l)

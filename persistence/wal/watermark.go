@@ -59,7 +59,8 @@ func (w *Watermark) encode(b []byte) []byte {
 	b = be.AppendUint64(be.AppendUint32(append(b[:0], watermarkMagic[:]...), w.Generation), uint64(w.ObsoleteFromManifest))
 	b = be.AppendUint64(be.AppendUint64(b, w.File.Inode), uint64(w.File.Birth))
 	for _, flag := range [...]bool{w.CleanShutdown, w.HadMembershipFile} {
-		if b = append(b, 0); flag {
+		b = append(b, 0)
+		if flag {
 			b[len(b)-1] = 1
 		}
 	}
@@ -139,10 +140,12 @@ func (m *WatermarkTracker) open() (err error) {
 	if m.file != nil {
 		return nil
 	}
-	if m.file, err = os.OpenFile(m.path, os.O_WRONLY|os.O_CREATE, 0o640); err != nil {
+	m.file, err = os.OpenFile(m.path, os.O_WRONLY|os.O_CREATE, 0o640)
+	if err != nil {
 		return err
 	}
-	if m.current.File, err = fileIdentity(m.path); err != nil {
+	m.current.File, err = fileIdentity(m.path)
+	if err != nil {
 		return err
 	}
 	return m.file.Truncate(int64(len(m.current.encode(nil))))
@@ -166,7 +169,8 @@ func (l *Log) verifyWatermark() error {
 	if !l.isLiveCopy() {
 		return diskerr.NewDamageError(l.db.Dir, lost)
 	}
-	if l.copiedUpTo = l.watermark.stored.LastZxid; l.ensemble == "" {
+	l.copiedUpTo = l.watermark.stored.LastZxid
+	if l.ensemble == "" {
 		return nil
 	}
 	b := new(leveldb.Batch) // the original server has acknowledged more than this copy has, so the copy must not vote

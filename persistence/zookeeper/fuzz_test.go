@@ -51,7 +51,8 @@ func FuzzTxn(f *testing.F) {
 		tree.Insert("/a", &schema.Znode{ACL: &wire.ReadACL})
 		r := newReplay(tree)
 		r.digest = digestOf(tree)
-		if r.apply(txn); r.digest != digestOf(tree) {
+		r.apply(txn)
+		if r.digest != digestOf(tree) {
 			t.Errorf("after %+v: incremental digest = %x, want the tree's %x", txn, r.digest, digestOf(tree))
 		}
 	})

@@ -206,7 +206,8 @@ func (l *loadState) log(f file) error {
 		l.apply(t)
 		l.result.Zxid = t.Zxid
 		l.compareDigest(t)
-		if l.result.Transactions++; l.result.Transactions%progressEvery == 0 {
+		l.result.Transactions++
+		if l.result.Transactions%progressEvery == 0 {
 			l.progress(Progress{File: f.path, Bytes: in.offset, TotalBytes: f.size, Transactions: l.result.Transactions})
 		}
 		l.lastFile = f.path
@@ -239,7 +240,8 @@ func (l *loadState) compareDigest(t *Txn) {
 }
 
 func (l *loadState) check(z wire.Zxid, digest uint64) {
-	if l.result.ComparedDigests++; digest != l.digest && l.result.FirstDigestMismatch == 0 {
+	l.result.ComparedDigests++
+	if digest != l.digest && l.result.FirstDigestMismatch == 0 {
 		l.result.FirstDigestMismatch = z
 	}
 }

@@ -41,7 +41,8 @@ func TestLoad_FuzzySnapshotPlusLogsReproducesTree(t *testing.T) {
 		if l.Zxid != a.last && l.Zxid.Epoch() == a.last.Epoch() || l.FirstDigestMismatch != 0 || len(l.PathsWithoutACL) > 0 || l.RemovedEphemerals > 0 {
 			t.Errorf("seed %d: Load = %+v; want zxid %v, and no digest mismatch, missing ACL or removed ephemeral", seed, l, a.last)
 		}
-		if sameTree(t, tree, a.tree, a.old); t.Failed() {
+		sameTree(t, tree, a.tree, a.old)
+		if t.Failed() {
 			t.Fatalf("seed %d: the loaded tree differs from the model", seed)
 		}
 	}

@@ -69,7 +69,8 @@ func (r *txnReplay) readContent(s *juteStream, progress func(offset int64, nodes
 		if s.err != nil || string(path) == treeEndMarker {
 			break
 		}
-		if r.readNode(s, text(path), acls); s.err == nil {
+		r.readNode(s, text(path), acls)
+		if s.err == nil {
 			nodes++
 		}
 		if nodes%progressEvery == 0 {
@@ -117,7 +118,8 @@ func (r *txnReplay) readNode(s *juteStream, path string, acls map[int64]*[]wire.
 	if isLegacyTTLOwner(owner) {
 		r.legacyOwners[path] = owner
 	}
-	if z.ACL = acl; acl == nil {
+	z.ACL = acl
+	if acl == nil {
 		z.ACL, r.missingACLs[path] = &denyAllACL, struct{}{}
 	}
 	if !r.insert(path, z) {
@@ -151,7 +153,8 @@ func (s *juteStream) readTrailers(found *snapshot) {
 	}
 	if rest == digestPart || rest == digestPart+trailerBytes+8 {
 		zxid, version, digest := s.int64(), s.int32(), s.int64()
-		if rest -= digestPart; s.err == nil && version == digestVersion {
+		rest -= digestPart
+		if s.err == nil && version == digestVersion {
 			found.fuzzyUntil, found.digest = wire.Zxid(zxid), uint64(digest)
 		}
 	}

@@ -49,7 +49,8 @@ func (t *plainTree) RemoveSubtree(path string, gone func(string, *schema.Znode))
 			gone(p, z)
 			delete(t.nodes, p)
 			if owned := t.owned[wire.SessionID(z.OwnerOrTTL)]; z.Kind == wire.Ephemeral {
-				if delete(owned, p); len(owned) == 0 {
+				delete(owned, p)
+				if len(owned) == 0 {
 					delete(t.owned, wire.SessionID(z.OwnerOrTTL))
 				}
 			}

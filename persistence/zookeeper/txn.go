@@ -135,7 +135,8 @@ func decodeOp(kind wire.OpCode, session wire.SessionID, d *wire.Decoder) (op Op,
 		if d.Bool() {
 			op.EphemeralOwner = int64(session)
 		}
-		if op.Version = unknownVersion; d.Left() > 0 || kind != wire.OpCreate {
+		op.Version = unknownVersion
+		if d.Left() > 0 || kind != wire.OpCreate {
 			op.Version = d.Int32()
 		}
 	case wire.OpCreateContainer:

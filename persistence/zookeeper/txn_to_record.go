@@ -38,7 +38,8 @@ func TxnToRecord(b []byte) (*peermsg.ApacheTxn, error) {
 		r.set(&wire.CloseSession{})
 	default:
 		var q wire.Request
-		if q, err = relayedOp(t.Type, d); err == nil {
+		q, err = relayedOp(t.Type, d)
+		if err == nil {
 			r.set(q)
 		}
 	}

@@ -169,7 +169,8 @@ func TestStream_ReadsPacketsAndFuzzySnapshot(t *testing.T) {
 	if err != nil || state.Nodes != 3 || tree.sessions[7] != 4000 {
 		t.Fatalf("snapshot = %+v, %v; want 3 nodes, and session 7 with a timeout of 4000", state, err)
 	}
-	if p, err = s.Next(); err != nil || p.Kind != peermsg.PacketInform {
+	p, err = s.Next()
+	if err != nil || p.Kind != peermsg.PacketInform {
 		t.Fatalf("packet = %+v, %v; want INFORM", p, err)
 	}
 	for range 2 { // applying the same transaction twice must change nothing

@@ -416,7 +416,8 @@ func sameTree(t *testing.T, got, want *plainTree, old bool) {
 			t.Errorf("%s: %q %v, want %q %v", path, g.Data, *g.ACL, w.Data, *w.ACL)
 		}
 		a, b := *g, *w
-		if a.Data, a.ACL, b.Data, b.ACL = nil, nil, nil, nil; old {
+		a.Data, a.ACL, b.Data, b.ACL = nil, nil, nil, nil
+		if old {
 			a.Pzxid = min(a.Pzxid, b.Pzxid)
 			b.Pzxid = a.Pzxid
 		}

@@ -71,7 +71,8 @@ func TestChroot_IsStrippedFromEveryReply(t *testing.T) {
 			continue
 		}
 		path.SetString("/r/a")
-		if stripBody("/r", op, body); path.String() != "/a" {
+		stripBody("/r", op, body)
+		if path.String() != "/a" {
 			t.Errorf("the reply to %v has the path %s, want /a", op, path)
 		}
 	}

@@ -71,7 +71,8 @@ func dialOne(ctx context.Context, server string, opts Options) (*Conn, error) {
 	raw := socket
 	stop := context.AfterFunc(ctx, func() { raw.Close() })
 	if opts.TLS != nil {
-		if socket, err = startTLS(ctx, socket, server, opts.TLS); err != nil {
+		socket, err = startTLS(ctx, socket, server, opts.TLS)
+		if err != nil {
 			return nil, err
 		}
 	}

@@ -155,7 +155,8 @@ func (s *fakeServer) serveOne(c *fakeConn) error {
 	}
 	d := wire.NewDecoder(frame)
 	r := request{xid: wire.Xid(d.Int32()), op: wire.OpCode(d.Int32())}
-	if r.req, err = wire.DecodeRequest(r.op, d.Rest()); err != nil {
+	r.req, err = wire.DecodeRequest(r.op, d.Rest())
+	if err != nil {
 		s.t.Error(err)
 		return err
 	}

@@ -66,14 +66,16 @@ type Options struct {
 // ParseServers parses a connect string, "host:port,host:port/chroot". Ports may be left out.
 func ParseServers(connect string) (servers []string, chroot string, err error) {
 	hosts, path, found := strings.Cut(connect, "/")
-	if chroot = strings.TrimRight(path, "/"); found && chroot != "" {
+	chroot = strings.TrimRight(path, "/")
+	if found && chroot != "" {
 		chroot = "/" + chroot
 		if !wire.ValidPath(chroot) {
 			return nil, "", fmt.Errorf("connect string %q: invalid chroot %q", connect, chroot)
 		}
 	}
 	for host := range strings.SplitSeq(hosts, ",") {
-		if host = strings.TrimSpace(host); host == "" {
+		host = strings.TrimSpace(host)
+		if host == "" {
 			continue
 		}
 		if _, _, err := net.SplitHostPort(host); err != nil {

@@ -59,7 +59,8 @@ func takesWrites(ctx context.Context, server string, opts Options) bool {
 	raw := socket
 	defer context.AfterFunc(ctx, func() { raw.Close() })()
 	if opts.TLS != nil {
-		if socket, err = startTLS(ctx, socket, server, opts.TLS); err != nil {
+		socket, err = startTLS(ctx, socket, server, opts.TLS)
+		if err != nil {
 			return false
 		}
 	}

@@ -319,7 +319,8 @@ func TestSession_FixedRetryPauseDoesNotBackOff(t *testing.T) {
 	s := mustOpen(t, Options{Servers: []string{l.Addr().String()}, RetryPause: time.Millisecond}, nil)
 	passed := wait.Stopwatch(t)
 	for n := range attempts {
-		if wait.Receive(t, tried); passed() > 4*time.Second {
+		wait.Receive(t, tried)
+		if passed() > 4*time.Second {
 			t.Fatalf("made only %d connection attempts in 4s; last failure: %v", n, s.Failure())
 		}
 	}

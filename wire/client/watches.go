@@ -108,7 +108,8 @@ func (w *watchRegistry) setWatchesRequests(seen wire.Zxid) []wire.Request {
 	size := setWatchesBytes
 	add := func(set pathSet, list func() *[]string) {
 		for _, path := range slices.Sorted(maps.Keys(set)) {
-			if size += 4 + len(path); size > setWatchesBytes {
+			size += 4 + len(path)
+			if size > setWatchesBytes {
 				req = &wire.SetWatches{Kind: wire.OpSetWatches2, Relative: seen}
 				all = append(all, req)
 				size = 4 + len(path)

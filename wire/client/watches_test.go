@@ -40,7 +40,8 @@ func TestWatches_TracksEveryWatchRequest(t *testing.T) {
 		if wants := reflect.ValueOf(q).Elem().FieldByName("Watch"); wants.IsValid() {
 			wants.SetBool(true)
 			w := newWatches()
-			if w.onReply(q, nil); len(w.data)+len(w.child) == 0 {
+			w.onReply(q, nil)
+			if len(w.data)+len(w.child) == 0 {
 				t.Errorf("a watch that %v sets is not noted", op)
 			}
 		}

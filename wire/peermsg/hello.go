@@ -187,7 +187,8 @@ func UnpackHello(b []byte) (Hello, error) {
 	if n >= helloWithAddress {
 		h.Address, h.ConfigVersion = u.String(), u.Uint64()
 	}
-	if h.QuorumGroups = QuorumGroupsUnknown; n >= helloGroups {
+	h.QuorumGroups = QuorumGroupsUnknown
+	if n >= helloGroups {
 		h.QuorumGroups = u.String()
 	}
 	if n >= helloWithSettings {

@@ -57,7 +57,8 @@ func TestHello_DecodesEarlierReleases(t *testing.T) {
 	b = b[:len(b)-3] // drop QuorumGroups, SharedSettings and DataImported, encoded in one byte each
 	b[2] = helloWithAddress
 	got, err := UnpackHello(b)
-	if h.QuorumGroups = QuorumGroupsUnknown; err != nil || !reflect.DeepEqual(got, h) {
+	h.QuorumGroups = QuorumGroupsUnknown
+	if err != nil || !reflect.DeepEqual(got, h) {
 		t.Errorf("got %+v, %v, want no error and %+v", got, err, h)
 	}
 }

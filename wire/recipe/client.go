@@ -67,7 +67,8 @@ type Client struct {
 func Connect(ctx context.Context, servers string, options ...Option) (*Client, error) {
 	c := &Client{acl: wire.OpenACL, onRetry: func(error) {}, stopped: make(chan struct{}), attemptFinished: make(chan struct{})}
 	var err error
-	if c.options.Servers, c.options.Chroot, err = client.ParseServers(servers); err != nil {
+	c.options.Servers, c.options.Chroot, err = client.ParseServers(servers)
+	if err != nil {
 		return nil, err
 	}
 	for _, apply := range options {

@@ -37,7 +37,8 @@ const pingsPerTimeout = 20
 func dial(lifetime context.Context, options client.Options, resumed *session) (*connection, error) {
 	conn := &connection{session: resumed, dialedAt: time.Now()}
 	var err error
-	if conn.Conn, err = client.Dial(lifetime, options); err != nil {
+	conn.Conn, err = client.Dial(lifetime, options)
+	if err != nil {
 		return nil, err
 	}
 	// The server may lag behind what this client has seen or written, even by a write whose reply was lost.

@@ -79,7 +79,8 @@ func watch[T any](ctx context.Context, c *Client, root string, depth int, same f
 					}
 				}
 				for changed = nil; len(changed) == 0; {
-					if changed, err = changes.next(ctx, conn); err != nil {
+					changed, err = changes.next(ctx, conn)
+					if err != nil {
 						return err
 					}
 				}

@@ -84,7 +84,8 @@ func readGolden(t *testing.T, file string) map[string][]byte {
 	lines := make(map[string][]byte)
 	for line := range strings.Lines(string(text)) {
 		name, digits, _ := strings.Cut(strings.TrimSpace(line), ": ")
-		if lines[name], err = hex.DecodeString(digits); err != nil {
+		lines[name], err = hex.DecodeString(digits)
+		if err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -55,7 +55,8 @@ func (s *authService) authorize(q *commandRequest) (status int, why string) {
 	if q.requiredRight == access.RightReadAll {
 		q.out.Header().Set(challenge.NonceHeader, challenge.NewNonce())
 	}
-	if status, why = s.authenticateCaller(q); why != "" {
+	status, why = s.authenticateCaller(q)
+	if why != "" {
 		if status == http.StatusUnauthorized {
 			s.sendNegotiateChallenge(q.out)
 		}
@@ -188,7 +189,8 @@ func (s *authService) needsAuthentication(q *commandRequest) bool {
 func (s *authService) authenticateBasic(q *commandRequest, credential string) (status int, why string) {
 	c := s.o.Info.Config.WithCurrentCredentials()
 	if user, _, _ := strings.Cut(credential, ":"); strings.HasPrefix(c.SuperDigest, user+":") && len(c.Secure.Login.Passwords(user)) == 0 {
-		if status, why = s.authenticateDigest(q, credential); why == "" && q.caller.UnverifiedDigest != "" {
+		status, why = s.authenticateDigest(q, credential)
+		if why == "" && q.caller.UnverifiedDigest != "" {
 			return http.StatusUnauthorized, "Not authenticated"
 		}
 		return status, why

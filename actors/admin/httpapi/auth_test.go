@@ -95,7 +95,8 @@ func TestAuthorize_TrustedClientIsExemptFromBackoff(t *testing.T) {
 		}
 	}
 	for range 3 {
-		if guess(); ask("test") == 200 {
+		guess()
+		if ask("test") == 200 {
 			t.Error("an untrusted client at the guessing address got status 200, want it to be throttled")
 		}
 		if got := ask("test", jar[0]); got != 200 {

@@ -124,7 +124,8 @@ func (s *commandService) runFourLetterWord(w http.ResponseWriter, r *http.Reques
 	}
 	if needsStats, lists := fourletter.TreeStatsNeeded(name); needsStats || lists || right.IsAudited() {
 		var err error
-		if q.tree, err = s.tree.describe(lists); err != nil {
+		q.tree, err = s.tree.describe(lists)
+		if err != nil {
 			return http.StatusServiceUnavailable, err.Error()
 		}
 	}

@@ -188,11 +188,13 @@ func (s *commandService) serveCommand(w http.ResponseWriter, r *http.Request) {
 func (s *commandService) command(w http.ResponseWriter, r *http.Request, c *command) {
 	q, o := &commandRequest{Request: r, out: w, status: http.StatusOK, requiredRight: c.requiredRight}, orderedObject{}
 	if c.requiredRight == access.RightResetStats {
-		if q.resetWord = c.aliases[0]; q.resetWord == "orst" { // orst is not a four-letter word, so the whitelist entry of crst applies
+		q.resetWord = c.aliases[0]
+		if q.resetWord == "orst" { // orst is not a four-letter word, so the whitelist entry of crst applies
 			q.resetWord = "crst"
 		}
 	}
-	if s.run(c, q, &o); !q.responseWritten {
+	s.run(c, q, &o)
+	if !q.responseWritten {
 		replyJSON(w, q.status, o)
 	}
 }
@@ -206,7 +208,8 @@ func replyJSON(w http.ResponseWriter, status int, o orderedObject) {
 func (s *commandService) run(c *command, q *commandRequest, o *orderedObject) {
 	defer func() {
 		failed := slices.ContainsFunc(*o, func(f objectField) bool { return f.name == "error" })
-		if o.put("command", c.name); !failed {
+		o.put("command", c.name)
+		if !failed {
 			o.put("error", nil)
 		}
 	}()
@@ -221,7 +224,8 @@ func (s *commandService) run(c *command, q *commandRequest, o *orderedObject) {
 	}
 	if c.needs != needsNothing {
 		var err error
-		if q.tree, err = s.tree.describe(c.needs == needsLists); err != nil {
+		q.tree, err = s.tree.describe(c.needs == needsLists)
+		if err != nil {
 			q.fail(o, http.StatusServiceUnavailable, err.Error())
 			return
 		}
@@ -240,7 +244,8 @@ func (s *commandService) run(c *command, q *commandRequest, o *orderedObject) {
 		}
 	}
 	if why := s.disabledBy(c.requiredRight); why != "" {
-		if q.status = http.StatusServiceUnavailable; c.name != "snapshot" && c.name != "restore" { // ZooKeeper gives no error text when snapshot or restore is disabled
+		q.status = http.StatusServiceUnavailable
+		if c.name != "snapshot" && c.name != "restore" { // ZooKeeper gives no error text when snapshot or restore is disabled
 			o.put("error", why)
 		}
 		return

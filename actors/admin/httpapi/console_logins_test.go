@@ -21,7 +21,8 @@ func TestLogins_ExpireWhenIdleOrOld(t *testing.T) {
 	l.now = func() time.Time { return now }
 	idle, busy := l.create("a", []wire.ID{{Scheme: "digest", ID: "a:x"}}), l.create("b", nil)
 	for range int(maxLoginAge/loginIdleTimeout) * 2 {
-		if now = now.Add(loginIdleTimeout/2 + 1); l.lookup(with(busy)) == nil {
+		now = now.Add(loginIdleTimeout/2 + 1)
+		if l.lookup(with(busy)) == nil {
 			break
 		}
 	}
@@ -32,7 +33,8 @@ func TestLogins_ExpireWhenIdleOrOld(t *testing.T) {
 	if got := l.lookup(with(third)); got == nil || got.user != "c" {
 		t.Errorf("login = %+v, want that of user c", got)
 	}
-	if l.logOut(with(third)); l.lookup(with(third)) != nil {
+	l.logOut(with(third))
+	if l.lookup(with(third)) != nil {
 		t.Error("the login token is still accepted after logout")
 	}
 	first := l.create("", nil)

@@ -83,7 +83,8 @@ func (s *commandService) reload(q *commandRequest, o *orderedObject) {
 		return
 	}
 	changed, needRestart, err := s.o.ReloadConfig()
-	if s.audit(q.Request, q.caller, "reload", err != nil); err != nil {
+	s.audit(q.Request, q.caller, "reload", err != nil)
+	if err != nil {
 		q.fail(o, http.StatusConflict, "reload refused, and the previous configuration stays in use: "+err.Error())
 		return
 	}

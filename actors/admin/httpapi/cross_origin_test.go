@@ -71,7 +71,8 @@ func TestCrossOrigin_HealthChecksAreExempt(t *testing.T) {
 		if why := s.origins.crossOriginError(r); why != "" {
 			t.Errorf("%s is refused (%s), want it allowed", path, why)
 		}
-		if r.Header.Set("Origin", "https://other.example"); s.origins.crossOriginError(r) == "" {
+		r.Header.Set("Origin", "https://other.example")
+		if s.origins.crossOriginError(r) == "" {
 			t.Errorf("a cross-origin request for %s is allowed, want it refused", path)
 		}
 	}
@@ -88,7 +89,8 @@ func TestCrossSite_RequestsCannotResetStatistics(t *testing.T) {
 		if c.requiredRight != access.RightResetStats {
 			continue
 		}
-		if s.route(w, r); w.Code != http.StatusForbidden {
+		s.route(w, r)
+		if w.Code != http.StatusForbidden {
 			t.Errorf("%s = %d %s, want 403", c.name, w.Code, w.Body)
 		}
 	}

@@ -145,7 +145,8 @@ func (s *commandService) logLevel(_ *commandRequest, o *orderedObject) {
 	if s.o.LogControl != nil {
 		level, until = s.o.LogControl.Level()
 	}
-	if o.put("level", level.String()); !until.IsZero() {
+	o.put("level", level.String())
+	if !until.IsZero() {
 		o.put("until", until.UTC().Format(time.RFC3339))
 	}
 }

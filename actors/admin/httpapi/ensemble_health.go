@@ -72,7 +72,8 @@ func (a *healthAnswer) satisfies(query url.Values) (bool, error) {
 			id := a.ReportedBy
 			if value != "self" {
 				var err error
-				if id, err = parseServerID(value); err != nil {
+				id, err = parseServerID(value)
+				if err != nil {
 					return false, fmt.Errorf("invalid URL parameter can_stop: %w; to ask about this server, use can_stop=self", err)
 				}
 			}
@@ -80,7 +81,8 @@ func (a *healthAnswer) satisfies(query url.Values) (bool, error) {
 			if id == a.ReportedBy {
 				why = a.CanStopSelf(id)
 			}
-			if a.SafeToStop = new(why == nil); why != nil {
+			a.SafeToStop = new(why == nil)
+			if why != nil {
 				ok, a.Reason = false, why.Error()
 			}
 		default:
@@ -128,7 +130,8 @@ func (s *commandService) transferLeadership(q *commandRequest, o *orderedObject)
 	r, to := s.o.Info.Health(q.tree), wire.Nobody
 	if text := q.URL.Query().Get("to"); text != "" {
 		var err error
-		if to, err = parseServerID(text); err != nil {
+		to, err = parseServerID(text)
+		if err != nil {
 			q.fail(o, http.StatusBadRequest, "to: "+err.Error())
 			return
 		}

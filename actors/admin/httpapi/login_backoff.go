@@ -37,7 +37,8 @@ type loginSource struct {
 // clientNetwork returns the network whose addresses count as one client. With IPv6, a single client has a whole network.
 func clientNetwork(a netip.Addr) netip.Prefix {
 	bits := 64
-	if a = a.Unmap().WithZone(""); a.Is4() {
+	a = a.Unmap().WithZone("")
+	if a.Is4() {
 		bits = 32
 	}
 	p, _ := a.Prefix(bits) // yields the zero prefix for an invalid address
@@ -70,14 +71,16 @@ func (d *loginBackoff) attempt(from loginSource, now time.Time) (wait time.Durat
 		f = &loginFailures{}
 		d.failuresBySource[from] = f
 	}
-	if wait = f.remainingDelay(now); wait > 0 {
+	wait = f.remainingDelay(now)
+	if wait > 0 {
 		return wait
 	}
 	if now.Sub(f.lastAttempt) > backoffResetAfter {
 		f.count, f.delay = 0, 0
 	}
 	f.lastAttempt = now
-	if f.count++; f.count > freeAttempts {
+	f.count++
+	if f.count > freeAttempts {
 		f.delay = min(max(2*f.delay, firstDelay), longestDelay)
 	}
 	return 0
@@ -90,11 +93,13 @@ func (d *loginBackoff) succeeded(from loginSource, now time.Time) {
 	if f == nil {
 		return // the attempt was counted for a whole network, not for this source
 	}
-	if f.count--; f.count <= 0 {
+	f.count--
+	if f.count <= 0 {
 		delete(d.failuresBySource, from)
 		return
 	}
-	if f.delay /= 2; f.delay < firstDelay { // restore the delay from before the attempt
+	f.delay /= 2
+	if f.delay < firstDelay { // restore the delay from before the attempt
 		f.delay = 0
 	}
 	f.lastAttempt = now.Add(-f.delay) // so that the next login does not wait
@@ -108,7 +113,8 @@ func (d *loginBackoff) recordFailure(from loginSource, id string, now time.Time)
 	if known || d.attempt(from, now) > 0 {
 		return false
 	}
-	if f = d.failuresBySource[d.throttleKey(from)]; f != nil {
+	f = d.failuresBySource[d.throttleKey(from)]
+	if f != nil {
 		f.lastWrongCredentials = append(f.lastWrongCredentials[max(len(f.lastWrongCredentials)+1-maxWrongCredentials, 0):], id)
 	}
 	return true

@@ -105,7 +105,8 @@ func (s *Server) Listen() (net.Addr, error) {
 		return s.httpServer.Listen(s.o.Info.Config.AdminBinding(), nil, s.route)
 	}
 	var err error
-	if s.auth.clientCertVerifier, err = tlsserver.NewAdminTLS(c.HTTPS, s.o.Info.Config.Secure.TLSSettings(), s.o.Log); err != nil {
+	s.auth.clientCertVerifier, err = tlsserver.NewAdminTLS(c.HTTPS, s.o.Info.Config.Secure.TLSSettings(), s.o.Log)
+	if err != nil {
 		return nil, err
 	}
 	return s.httpServer.Listen(s.o.Info.Config.AdminBinding(), &overload.TLS{Config: s.auth.clientCertVerifier.TLS, RejectPlaintext: c.HTTPS.Only}, s.route)
@@ -153,7 +154,8 @@ func (s *Server) route(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Strict-Transport-Security", hstsPolicy)
 	}
 	if p, is := r.Context().Value(http.LocalAddrContextKey).(*local.Peer); is {
-		if p.AnswerChallenge(w, r); !s.o.Info.Config.Admin.Enabled && !p.IsServerOwner(r) {
+		p.AnswerChallenge(w, r)
+		if !s.o.Info.Config.Admin.Enabled && !p.IsServerOwner(r) {
 			http.Error(w, "admin.enableServer=false: only the server's own user and root may use its local socket", http.StatusForbidden)
 			return
 		}

@@ -48,7 +48,8 @@ func TestMetricsPort_ServesHealthChecksButNoCommands(t *testing.T) {
 	s := New(Options{Info: monitor.New(&config.Config{}, metrics.NewRegistry()), IsLive: func(time.Duration) bool { return true }})
 	for path, want := range map[string]int{"/livez": http.StatusOK, "/readyz": http.StatusServiceUnavailable, "/ruok": http.StatusNotFound, "/commands/ruok": http.StatusNotFound} {
 		w := httptest.NewRecorder()
-		if s.serveMetricsPort(w, httptest.NewRequest(http.MethodGet, path, nil)); w.Code != want {
+		s.serveMetricsPort(w, httptest.NewRequest(http.MethodGet, path, nil))
+		if w.Code != want {
 			t.Errorf("%s: %d, want %d", path, w.Code, want)
 		}
 	}
@@ -60,7 +61,8 @@ func TestRoute_RootRedirectsOnlyBrowsersToConsole(t *testing.T) {
 	for accept, want := range map[string]int{"text/html,application/xhtml+xml,*/*;q=0.8": http.StatusFound, "*/*": http.StatusNotFound, "": http.StatusNotFound} {
 		w, r := httptest.NewRecorder(), httptest.NewRequest(http.MethodGet, "/", nil)
 		r.Header.Set("Accept", accept)
-		if s.route(w, r); w.Code != want || want == http.StatusFound && w.Header().Get("Location") != "console/" {
+		s.route(w, r)
+		if w.Code != want || want == http.StatusFound && w.Header().Get("Location") != "console/" {
 			t.Errorf("Accept %q: status %d, headers %v; want %d", accept, w.Code, w.Header(), want)
 		}
 	}

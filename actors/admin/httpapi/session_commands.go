@@ -25,7 +25,8 @@ const (
 // has not started or the parameter is invalid, it puts an error into the response and returns nil.
 func (s *commandService) clientControl(q *commandRequest, o *orderedObject, defaultLimit int) (c monitor.ClientControl, limit int) {
 	limit, err := strconv.Atoi(cmp.Or(q.URL.Query().Get("limit"), strconv.Itoa(defaultLimit)))
-	switch c = s.o.Info.ClientControl(); {
+	c = s.o.Info.ClientControl()
+	switch {
 	case err != nil || limit < 1:
 		q.fail(o, http.StatusBadRequest, "the URL parameter limit must be a positive number")
 	case c == nil:
@@ -56,7 +57,8 @@ func (s *commandService) sessions(q *commandRequest, o *orderedObject) {
 	all, named := c.Admission().Sessions(), s.canSeeUserNames(q)
 	for i := range all {
 		if u := &all[i]; !named && len(u.Users) > 0 {
-			if u.Users = []string{hiddenUsers}; !isAddress(u.Client) {
+			u.Users = []string{hiddenUsers}
+			if !isAddress(u.Client) {
 				u.Client = hiddenUsers
 			}
 		}

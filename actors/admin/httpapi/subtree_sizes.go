@@ -78,7 +78,8 @@ func (s *sizeScanner) run(w *sizeScan) {
 	found, err := s.scan()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if w.err = err; err == nil {
+	w.err = err
+	if err == nil {
 		s.lastResult = found
 	}
 	s.running = nil
@@ -98,7 +99,8 @@ func (s *sizeScanner) scan() (*subtreeSizes, error) {
 		for path, size := range p.ByParent {
 			v.add(path, size)
 		}
-		if from = p.NextCursor; from == 0 {
+		from = p.NextCursor
+		if from == 0 {
 			break
 		}
 		time.Sleep(pauseFactor * min(took, 10*time.Millisecond))

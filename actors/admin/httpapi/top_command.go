@@ -48,10 +48,12 @@ func (p *peerUsage) get(c monitor.ClientControl, r health.Report) []memberUsage 
 	members := make([]memberUsage, len(r.Members))
 	var all sync.WaitGroup
 	for i, m := range r.Members {
-		if members[i].ID = m.ID; m.ID != r.ReportedBy && !r.Standalone {
+		members[i].ID = m.ID
+		if m.ID != r.ReportedBy && !r.Standalone {
 			all.Go(func() {
 				var err error
-				if members[i].usage, err = c.PeerUsage(ctx, m.ID); err != nil {
+				members[i].usage, err = c.PeerUsage(ctx, m.ID)
+				if err != nil {
 					members[i].Error = err.Error()
 				}
 			})
@@ -134,7 +136,8 @@ func (s *commandService) topPaths(q *commandRequest, c monitor.ClientControl, ro
 			hidden.Add(u)
 		}
 	}
-	if table.CollapseToMaxRows(limit); hidden.Requests > 0 || hidden.Watches > 0 {
+	table.CollapseToMaxRows(limit)
+	if hidden.Requests > 0 || hidden.Watches > 0 {
 		table.Add(hidden)
 	}
 	return table.Rows(), nil

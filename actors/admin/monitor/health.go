@@ -91,7 +91,8 @@ func ClientAddress(cfg *config.Config, s serverlist.Server) string {
 		host, port = s.SecureAddress, s.SecurePort
 	}
 	if port == 0 && (s.ID == cfg.MyID || s.Host != cfg.Self().Host) {
-		if port = cfg.ClientPort; cfg.Secure.Only {
+		port = cfg.ClientPort
+		if cfg.Secure.Only {
 			port = cfg.Secure.Port
 		}
 	}

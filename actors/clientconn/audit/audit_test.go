@@ -70,7 +70,8 @@ func TestAuditEvents_MatchZooKeeperFormat(t *testing.T) {
 		if fmt.Sprintf("%q", got) != fmt.Sprintf("%q", c.want) {
 			t.Errorf("%T is logged as\n\t%q, not\n\t%q", c.r.Request, got, c.want)
 		}
-		if c.r.clientIsLocal = false; len(eventsOfTxn(c.r, "zk")) > 0 {
+		c.r.clientIsLocal = false
+		if len(eventsOfTxn(c.r, "zk")) > 0 {
 			t.Errorf("a %T request from another server's client was audited, want no event", c.r.Request)
 		}
 	}

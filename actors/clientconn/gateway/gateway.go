@@ -157,7 +157,8 @@ func (g *Gateway) Receive(c actor.Context) {
 	case *AcceptInProcess:
 		g.onAcceptInProcess(c, m)
 	case *Serve:
-		if g.serve = m; m.Service != connection.ServeAll {
+		g.serve = m
+		if m.Service != connection.ServeAll {
 			break
 		}
 		for _, s := range g.sessions {

@@ -96,7 +96,8 @@ func (l *connLimits) release(ip netip.Addr) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.open--
-	if l.byIP[ip]--; l.byIP[ip] == 0 {
+	l.byIP[ip]--
+	if l.byIP[ip] == 0 {
 		delete(l.byIP, ip)
 	}
 }

@@ -35,7 +35,8 @@ func (g *Gateway) paceAccepts(root *actor.RootContext, self *actor.PID) {
 // runtime.Gosched, sleeping lets this P poll the network and steal goroutines from other Ps.
 func pauseWhile(busy func() bool) {
 	for began := time.Now(); ; {
-		if time.Sleep(time.Millisecond); time.Since(began) >= maxAcceptPause || !busy() {
+		time.Sleep(time.Millisecond)
+		if time.Since(began) >= maxAcceptPause || !busy() {
 			return
 		}
 	}

@@ -32,7 +32,8 @@ func (g *Gateway) confirmPause(c actor.Context, who *actor.PID) {
 	if g.pause == nil || !g.pause.unconfirmed[who.Id] {
 		return
 	}
-	if delete(g.pause.unconfirmed, who.Id); len(g.pause.unconfirmed) == 0 {
+	delete(g.pause.unconfirmed, who.Id)
+	if len(g.pause.unconfirmed) == 0 {
 		c.Send(g.pause.RolePID, g.pause.Reply)
 	}
 }

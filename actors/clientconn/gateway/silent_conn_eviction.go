@@ -39,7 +39,8 @@ func (s *silentConns) fromAddress(ip netip.Addr) []*client {
 		list[0] = nil
 		list = list[1:]
 	}
-	if s.byIP[ip] = list; len(list) == 0 {
+	s.byIP[ip] = list
+	if len(list) == 0 {
 		delete(s.byIP, ip)
 	}
 	return list

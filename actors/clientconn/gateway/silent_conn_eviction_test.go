@@ -41,7 +41,8 @@ func TestSilentConnections_OldestIsEvictedFirst(t *testing.T) {
 		}
 	}
 	for _, ip := range []netip.Addr{a, b} {
-		if s.prune(ip); len(s.byIP[ip]) > 0 {
+		s.prune(ip)
+		if len(s.byIP[ip]) > 0 {
 			t.Errorf("connections of %v that have ended are not forgotten", ip)
 		}
 	}

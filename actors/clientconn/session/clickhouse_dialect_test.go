@@ -55,7 +55,8 @@ func TestReader_DecodesEveryClickHouseDialect(t *testing.T) {
 					t.Fatalf("%+v: 64-bit xid %d was mapped to %d, which does not map back", hello.Dialect, full, f.Xid)
 				}
 				if f.Trace != nil {
-					if traced--; f.Trace.Span != 7 || len(got)%3 != 0 {
+					traced--
+					if f.Trace.Span != 7 || len(got)%3 != 0 {
 						t.Errorf("%+v: request %d has trace context %+v, want span 7, and only on every third request", hello.Dialect, len(got), f.Trace)
 					}
 				}

@@ -48,7 +48,8 @@ func (c *Credits) Release(n int) {
 	c.available += n
 	for c.available > 0 && len(c.waiting) > 0 {
 		w := c.waiting[0]
-		if c.waiting = c.waiting[1:]; len(c.waiting) == 0 {
+		c.waiting = c.waiting[1:]
+		if len(c.waiting) == 0 {
 			c.waiting = nil
 		}
 		c.available -= w.credits

@@ -67,7 +67,8 @@ func (g requestBatch) split(all []connection.Frame) []requestBatch {
 		}
 	}
 	last := &each[len(each)-1]
-	if last.grants, last.extraOperations = g.grants, g.extraOperations; g.first == nil {
+	last.grants, last.extraOperations = g.grants, g.extraOperations
+	if g.first == nil {
 		last.first = nil
 	}
 	sampled := &each[g.sample.index]
@@ -145,7 +146,8 @@ func nthReply(all []wire.Reply, index int) *wire.Reply {
 		if isEvent(&all[i]) {
 			continue
 		}
-		if index--; index < 0 {
+		index--
+		if index < 0 {
 			return &all[i]
 		}
 	}

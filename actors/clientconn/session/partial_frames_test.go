@@ -27,7 +27,8 @@ func TestSlowUploads_SlowestClientIsDisconnectedFirst(t *testing.T) {
 		s.progress(trickle, second, now)
 		now = now.Add(time.Millisecond)
 		if second < 3 {
-			if s.reclaimMemory(&s.slow, now); cut != "" {
+			s.reclaimMemory(&s.slow, now)
+			if cut != "" {
 				t.Fatalf("%sdisconnected after %d seconds, want no disconnection before 3", cut, second)
 			}
 		}
@@ -39,7 +40,8 @@ func TestSlowUploads_SlowestClientIsDisconnectedFirst(t *testing.T) {
 		t.Errorf("disconnected uploads = %q, want silent, then trickle", cut)
 	}
 	s.untrack(slow)
-	if s.reclaimMemory(&s.slow, now.Add(time.Hour)); cut != "silent trickle " {
+	s.reclaimMemory(&s.slow, now.Add(time.Hour))
+	if cut != "silent trickle " {
 		t.Errorf("disconnected uploads = %q, want the completed upload to be kept", cut)
 	}
 }
@@ -64,7 +66,8 @@ func TestSlowUploads_YieldTheirMemoryToFastUploads(t *testing.T) {
 	now = now.Add(stallTimeout + time.Second)
 	s.progress(first, 1, now)
 	now = now.Add(time.Second)
-	if s.reclaimMemory(&s.fast, now); cut != "" || first.pool != &s.slow || all.LaneUsage(s.fast.lane) != 0 || all.LaneUsage(s.slow.lane) != 2000 {
+	s.reclaimMemory(&s.fast, now)
+	if cut != "" || first.pool != &s.slow || all.LaneUsage(s.fast.lane) != 0 || all.LaneUsage(s.slow.lane) != 2000 {
 		t.Fatalf("%q is cut off; %d and %d bytes are held, want 0 and 2000", cut, all.LaneUsage(s.fast.lane), all.LaneUsage(s.slow.lane))
 	}
 	enter("last ", &s.slow, 2000) // now the slow pool is full
@@ -73,12 +76,14 @@ func TestSlowUploads_YieldTheirMemoryToFastUploads(t *testing.T) {
 	s.progress(first, 1_000_000, now)
 	s.progress(second, 1, now)
 	now = now.Add(2 * time.Second)
-	if s.reclaimMemory(&s.fast, now); cut != "last " {
+	s.reclaimMemory(&s.fast, now)
+	if cut != "last " {
 		t.Errorf("disconnected uploads = %q, want only the last, to make room in the slow pool", cut)
 	}
 	now = now.Add(stallTimeout)
 	s.progress(first, 2_000_000, now)
-	if s.reclaimMemory(&s.fast, now); cut != "last second " {
+	s.reclaimMemory(&s.fast, now)
+	if cut != "last second " {
 		t.Errorf("disconnected uploads = %q, want the last and the stalled second one", cut)
 	}
 }

@@ -49,7 +49,8 @@ func dialed(t *testing.T, listener net.Listener) *testConn {
 func (p *testConn) accept(t *testing.T, listener net.Listener) {
 	t.Helper()
 	var err error
-	if p.server, err = listener.Accept(); err != nil {
+	p.server, err = listener.Accept()
+	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { p.server.Close() })

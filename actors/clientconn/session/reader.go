@@ -195,7 +195,8 @@ func (r *reader) finishUpload() error {
 	r.window.sharedLimits.uploads.untrack(a)
 	grant, ok := r.window.Acquire(admission.LaneLargeRequests, a.size, nil)
 	r.window.Release(a.grant)
-	if a.grant = grant; !ok {
+	a.grant = grant
+	if !ok {
 		return net.ErrClosed
 	}
 	return r.conn.SetReadDeadline(time.Time{}) // clear the expired deadline in case the upload was aborted just as it completed

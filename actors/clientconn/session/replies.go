@@ -108,7 +108,8 @@ func (s *Session) send(c actor.Context, budget int, done ...admission.Grant) {
 	s.window.ChargeBytesAndRelease(written, done...)
 	s.returnCredits()
 	s.reportMemoryUsage()
-	if e.Xid64 = nil; cap(e.Bytes()) <= 2*maxPooledBuffer {
+	e.Xid64 = nil
+	if cap(e.Bytes()) <= 2*maxPooledBuffer {
 		encoders.Put(e)
 	}
 }

@@ -59,7 +59,8 @@ func (s *Session) failedSASL(why error) connection.AuthResult {
 		return connection.AuthResult{Reply: &responder.PrecomputedReply{Body: saslToken{}}, Delay: s.authDelay()}
 	}
 	p := s.rejectAuth(saslToken{}, authFailed, "scheme", "sasl", "error", truncate(why.Error()))
-	if p.Delay = s.authDelay(); required {
+	p.Delay = s.authDelay()
+	if required {
 		p.Reply.Err = wire.SessionClosedSasl
 	}
 	return p

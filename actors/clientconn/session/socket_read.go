@@ -71,7 +71,8 @@ func (r *reader) waitAndRead() error {
 // readOnce does one non-blocking read into a pooled buffer. It returns false if no data has arrived yet.
 func (r *reader) readOnce(fd uintptr) (done bool) {
 	b := getBuffer(r.size)
-	if r.filled, done, r.lastReadErr = readNonBlocking(fd, b.bytes); r.filled == 0 {
+	r.filled, done, r.lastReadErr = readNonBlocking(fd, b.bytes)
+	if r.filled == 0 {
 		putBuffer(b)
 		return done
 	}
@@ -113,7 +114,8 @@ func (r *reader) grow(size int) {
 
 // consume removes the first n bytes from the buffer, and returns the buffer to its pool if that leaves it empty.
 func (r *reader) consume(n int) {
-	if r.filled = copy(r.buf, r.buf[n:r.filled]); r.filled == 0 && r.pooledBuffer != nil {
+	r.filled = copy(r.buf, r.buf[n:r.filled])
+	if r.filled == 0 && r.pooledBuffer != nil {
 		putBuffer(r.pooledBuffer)
 		r.pooledBuffer, r.buf = nil, nil
 	}

@@ -207,7 +207,8 @@ func (o *outbox) writeAll(parts [][]byte, timeout time.Duration) error {
 // writeSome blocks until the socket accepts part of b, which shows that the client is reading.
 func (o *outbox) writeSome(b []byte) (n int, err error) {
 	if o.raw == nil {
-		if n, err = o.conn.Write(b[:min(len(b), 1<<20)]); n > 0 && errors.Is(err, os.ErrDeadlineExceeded) {
+		n, err = o.conn.Write(b[:min(len(b), 1<<20)])
+		if n > 0 && errors.Is(err, os.ErrDeadlineExceeded) {
 			err = nil // the client reads, but slowly
 		}
 		return n, err

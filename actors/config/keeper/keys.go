@@ -47,7 +47,8 @@ func (t *translator) servers() {
 		n, host, ok := t.raftServer(server, numbers)
 		t.startAsFollower(server, ok && n == own)
 		t.RejectedKeys[AnyServerKey] = t.RejectedKeys[AnyServerKey] || !ok
-		if numbers = append(numbers, n); ok && n == own {
+		numbers = append(numbers, n)
+		if ok && n == own {
 			ownHost = host
 		}
 	}
@@ -152,7 +153,8 @@ func (t *translator) translateTuning() {
 		t.setKey("forceSync", "no", s)
 	}
 	size := t.get(coordinationSettingsPath + "max_request_size")
-	if t.setKey("jute.maxbuffer", strconv.Itoa(defaultMaxRequest), size); size.textOr("0") != "0" {
+	t.setKey("jute.maxbuffer", strconv.Itoa(defaultMaxRequest), size)
+	if size.textOr("0") != "0" {
 		t.copyQuantity("jute.maxbuffer", size)
 	}
 	if s := t.get(keeperServer + "max_memory_usage_soft_limit_ratio"); s.exists() {
@@ -164,7 +166,8 @@ func (t *translator) translateTuning() {
 	}
 	if s := t.get(keeperServer + "max_memory_usage_soft_limit"); s.exists() {
 		var err error
-		if t.Settings.MemorySoftLimit, err = strconv.ParseInt(s.Text, 10, 64); err != nil || t.Settings.MemorySoftLimit < 0 {
+		t.Settings.MemorySoftLimit, err = strconv.ParseInt(s.Text, 10, 64)
+		if err != nil || t.Settings.MemorySoftLimit < 0 {
 			t.invalidValue(t.entry(s), "want a number of bytes")
 		} else if t.Settings.MemorySoftLimit > 0 { // an absolute soft limit replaces the ratio
 			t.setKey("memory.fullAt", "90", s)
@@ -208,7 +211,8 @@ func (t *translator) translateAccessControl() {
 	}
 	if s := t.get("umask"); s.exists() {
 		mask, err := strconv.ParseUint(s.Text, 8, 9)
-		if t.Settings.Umask = int(mask); err != nil {
+		t.Settings.Umask = int(mask)
+		if err != nil {
 			t.invalidValue(t.entry(s), "want an octal number, such as 077")
 		}
 	}

@@ -174,7 +174,8 @@ func (t *translator) parseBool(s setting, usual bool) bool {
 
 // troupeKeys copies the zoo.cfg keys that are written inside the <troupe> element. They override translated values.
 func (t *translator) troupeKeys(s setting) {
-	if s = t.markRead(s); !s.exists() {
+	s = t.markRead(s)
+	if !s.exists() {
 		return
 	}
 	if name, is := strings.CutPrefix(s.path, "troupe."); is && len(s.Children) == 0 {

@@ -48,7 +48,8 @@ func parseXML(file, text string) (*Element, error) {
 		last := len(open) - 1
 		switch t := token.(type) {
 		case xml.StartElement:
-			if count++; count > maxElements || len(open) > maxDepth {
+			count++
+			if count > maxElements || len(open) > maxDepth {
 				return nil, errTooLarge
 			}
 			e := &Element{Name: t.Name.Local, File: file, Line: line}
@@ -103,7 +104,8 @@ type yamlFile struct {
 
 // fillElement converts a YAML node into the content of an element.
 func (y *yamlFile) fillElement(e *Element, n *yaml.Node, depth int) {
-	if y.count++; depth > maxDepth || y.count > maxElements {
+	y.count++
+	if depth > maxDepth || y.count > maxElements {
 		y.count = maxElements + 1
 		return
 	}

@@ -66,11 +66,13 @@ func Read(path string, read func(path string) (string, error)) (*Element, error)
 	}
 	if from != nil {
 		s.apply(from, 0)
-		if s.source, err = load(from.Text); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		s.source, err = load(from.Text)
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return nil, err
 		}
 	}
-	if s.apply(root, 0); s.count > maxElements {
+	s.apply(root, 0)
+	if s.count > maxElements {
 		return nil, fmt.Errorf("read %s: %w", path, errTooLarge)
 	}
 	return root, nil
@@ -151,7 +153,8 @@ type substitution struct {
 
 // apply resolves the substitution attributes of e and of all its descendants.
 func (s *substitution) apply(e *Element, depth int) {
-	if s.count++; depth > maxDepth || s.count > maxElements {
+	s.count++
+	if depth > maxDepth || s.count > maxElements {
 		s.count = maxElements + 1
 		return
 	}

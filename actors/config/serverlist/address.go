@@ -95,10 +95,12 @@ func parseAddress(value string) (a Address, role string, err error) {
 		return a, "", errors.New(serverForm)
 	}
 	a.Host = fields[0]
-	if a.QuorumPort, err = ParsePort(fields[1]); err != nil {
+	a.QuorumPort, err = ParsePort(fields[1])
+	if err != nil {
 		return a, "", fmt.Errorf("quorum port: %w", err)
 	}
-	if a.ElectionPort, err = ParsePort(fields[2]); err != nil {
+	a.ElectionPort, err = ParsePort(fields[2])
+	if err != nil {
 		return a, "", fmt.Errorf("election port: %w", err)
 	}
 	if a.QuorumPort == a.ElectionPort {

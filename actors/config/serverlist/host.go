@@ -16,7 +16,8 @@ func ParseHost(s string) (string, error) {
 	inner, bracketed := strings.CutPrefix(s, "[")
 	if bracketed {
 		var ok bool
-		if inner, ok = strings.CutSuffix(inner, "]"); !ok {
+		inner, ok = strings.CutSuffix(inner, "]")
+		if !ok {
 			return "", errors.New("the IPv6 address lacks its closing bracket ]")
 		}
 	}

@@ -34,7 +34,8 @@ const (
 func Parse(list string) (l Membership, err error) {
 	for line := range strings.Lines(list) {
 		key, value, _ := strings.Cut(properties.TrimSpace(line), "=")
-		if key = properties.TrimSpace(key); key == "" {
+		key = properties.TrimSpace(key)
+		if key == "" {
 			continue
 		}
 		if err := l.set(key, properties.TrimSpace(value)); err != nil {

@@ -132,7 +132,8 @@ func parseJoiningServer(line string) (Server, error) {
 // splitList splits a list, and leaves out white space and empty parts.
 func splitList(list, separator string) (all []string) {
 	for part := range strings.SplitSeq(list, separator) {
-		if part = properties.TrimSpace(part); part != "" {
+		part = properties.TrimSpace(part)
+		if part != "" {
 			all = append(all, part)
 		}
 	}

@@ -77,10 +77,12 @@ func ParseServer(value string) (Server, error) {
 	if err != nil {
 		return Server{}, err
 	}
-	if s.ClientAddress, s.ClientPort, err = parseClient(client); err != nil {
+	s.ClientAddress, s.ClientPort, err = parseClient(client)
+	if err != nil {
 		return s, fmt.Errorf("client port: %w", err)
 	}
-	if s.SecureAddress, s.SecurePort, err = parseClient(secure); err != nil {
+	s.SecureAddress, s.SecurePort, err = parseClient(secure)
+	if err != nil {
 		return s, fmt.Errorf("secure client port: %w", err)
 	}
 	return s, nil

@@ -23,7 +23,8 @@ func TestMemoryPressure_LevelsHaveHysteresis(t *testing.T) {
 			t.Errorf("%d %%: level %d, want %d", c.percent, g.level, c.level)
 		}
 	}
-	if g.FullPercent = 0; !g.updateLevel(120) || g.level != pressureHigh {
+	g.FullPercent = 0
+	if !g.updateLevel(120) || g.level != pressureHigh {
 		t.Errorf("with FullPercent disabled: level = %d, want a change to %d", g.level, pressureHigh)
 	}
 	defer debug.SetMemoryLimit(debug.SetMemoryLimit(liveBytes()))

@@ -39,7 +39,8 @@ var requestedLimit = debug.SetMemoryLimit(-1)
 // returns the result. Call it before loading any data.
 func SetGoMemoryLimit() Limit {
 	l := SystemLimit()
-	if l.Bytes -= reservedBytes(l.Bytes); requestedLimit < l.Bytes {
+	l.Bytes -= reservedBytes(l.Bytes)
+	if requestedLimit < l.Bytes {
 		l = Limit{requestedLimit, memLimitEnv}
 	}
 	debug.SetMemoryLimit(l.Bytes)

@@ -79,7 +79,8 @@ func benchmarkReads(b *testing.B, batch int) {
 						c.Send(pid, batches[sent%len(batches)])
 						sent++
 					}
-					if left--; left == 0 {
+					left--
+					if left == 0 {
 						all.Done()
 					}
 				}

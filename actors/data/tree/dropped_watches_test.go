@@ -35,7 +35,8 @@ func TestTree_ReclaimsTheWatchesOfAClosedConnection(t *testing.T) {
 	var got *responder.TreeStats
 	for range 100 {
 		answer, err := system.Root.RequestFuture(pid, &GetStats{}, time.Minute).Result()
-		if got, _ = answer.(*responder.TreeStats); got == nil || got.Watches != each {
+		got, _ = answer.(*responder.TreeStats)
+		if got == nil || got.Watches != each {
 			t.Fatalf("got %+v, %v; want %d watches", answer, err, each)
 		}
 		if got.WatchedPaths == each {

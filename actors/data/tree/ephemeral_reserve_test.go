@@ -40,7 +40,8 @@ func TestLargestSession_ReservesMemoryForDeletingItsEphemerals(t *testing.T) {
 		t.Errorf("with few ephemerals left: largest = %+v, want none", tree.largest)
 	}
 	before := memory.UsedBytes()
-	if memory.ReserveForEphemerals(1 << 30); memory.UsedBytes()-before < 1<<36 {
+	memory.ReserveForEphemerals(1 << 30)
+	if memory.UsedBytes()-before < 1<<36 {
 		t.Error("no memory is reserved for closing the largest session")
 	}
 }

@@ -24,7 +24,8 @@ func (t *Tree) handleInOrder(c actor.Context, l envelope) {
 		t.deferred = append(t.deferred, l)
 		return
 	}
-	if t.chunkBudget = changesPerChunk; !t.receiveInOrder(c, &l) {
+	t.chunkBudget = changesPerChunk
+	if !t.receiveInOrder(c, &l) {
 		t.deferred = append(t.deferred, l)
 		c.Send(c.Self(), &resumeDeferred{})
 	}
@@ -44,7 +45,8 @@ func (t *Tree) onRequests(c actor.Context, m *responder.Requests) {
 
 // onDeferredReads answers a batch of reads that had to wait in the queue of deferred messages.
 func (t *Tree) onDeferredReads(m *responder.Requests) {
-	if t.deferredByConn[m.Conn]--; t.deferredByConn[m.Conn] == 0 {
+	t.deferredByConn[m.Conn]--
+	if t.deferredByConn[m.Conn] == 0 {
 		delete(t.deferredByConn, m.Conn)
 	}
 	t.HandleRequests(m)

@@ -220,7 +220,8 @@ func (t *Tree) onCommit(c actor.Context, m *Commit, l *envelope) (done bool) {
 	if n := l.applied - first; n > 0 {
 		t.onApplied(c, n)
 	}
-	if done = l.applied == len(m.Records); done && m.ReplyTo != nil {
+	done = l.applied == len(m.Records)
+	if done && m.ReplyTo != nil {
 		c.Send(m.ReplyTo, &Applied{t.o.Tree.AppliedZxid()})
 	}
 	return done

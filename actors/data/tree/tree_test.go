@@ -58,7 +58,8 @@ func TestTree_ManyChangedZnodesTriggerACheckpoint(t *testing.T) {
 		for i := range 30 {
 			m.Ops = append(m.Ops, &wire.Create{Kind: wire.OpCreate, Path: fmt.Sprint("/", round, "-", i), ACL: wire.OpenACL})
 		}
-		if apply(1, m); tree.checkpointDue() != due {
+		apply(1, m)
+		if tree.checkpointDue() != due {
 			t.Errorf("after %d multis checkpoint due = %v, want the opposite", round+1, !due)
 		}
 	}

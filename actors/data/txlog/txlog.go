@@ -140,7 +140,8 @@ func (l *Log) write(c actor.Context) {
 	last := l.queue[len(l.queue)-1].Zxid
 	clear(l.queue)
 	l.queuedBytes = 0
-	if l.queue = l.queue[:0]; cap(l.queue) > maxReusedQueue {
+	l.queue = l.queue[:0]
+	if cap(l.queue) > maxReusedQueue {
 		l.queue = nil
 	}
 	supervise.SendInline(c, l.notifyPID, &Durable{last}) // the role answers with an Ack or a Commit, which a client waits for

@@ -312,7 +312,8 @@ func TestLog_TrimRunsConcurrentlyWithWrites(t *testing.T) {
 		t.Fatalf("trimmed below %v, want 10; %d more trims are pending", trim.order, len(b.disk.trims))
 	}
 	trim.done <- nil
-	if trim = wait.Receive(t, b.disk.trims); trim.order != 40 {
+	trim = wait.Receive(t, b.disk.trims)
+	if trim.order != 40 {
 		t.Errorf("second trim below %v, want 40", trim.order)
 	}
 	trim.done <- nil

@@ -32,7 +32,8 @@ func (l *digestChecker) compare(at wire.Zxid, digest uint64) {
 		return
 	}
 	delete(l.expected, at)
-	if l.compared++; want == digest || l.firstMismatch != 0 {
+	l.compared++
+	if want == digest || l.firstMismatch != 0 {
 		return
 	}
 	l.firstMismatch = at

@@ -46,7 +46,8 @@ func fakeVoter(t *testing.T, list string) (address string, votes <-chan int64) {
 			if err != nil {
 				return
 			}
-			if got <- v.Leader; v.ElectionEpoch > 0 {
+			got <- v.Leader
+			if v.ElectionEpoch > 0 {
 				continue
 			}
 			var e wire.Encoder

@@ -289,7 +289,8 @@ func (f *Follower) onLost(c actor.Context, m *leaderLost) {
 	}
 	f.o.OldEnsemble.log.Warn().Str("code", "takeover_leader_lost").Err(m.err).Stringer("zxid", f.learner.AppliedZxid()).Msg("lost the leader of the old ensemble; looking for the next one")
 	f.disconnect()
-	if f.backoff = min(2*f.backoff+minBackoff, maxBackoff); time.Since(f.since) > maxBackoff {
+	f.backoff = min(2*f.backoff+minBackoff, maxBackoff)
+	if time.Since(f.since) > maxBackoff {
 		f.backoff = 0
 	}
 	f.since = time.Now()
@@ -300,7 +301,8 @@ func (f *Follower) onLost(c actor.Context, m *leaderLost) {
 // suspend stops serving while there is no leader. It drops buffered requests, since each session tracks its own
 // unanswered ones.
 func (f *Follower) suspend(c actor.Context) {
-	if f.rejoining, f.buffered = false, nil; f.serving {
+	f.rejoining, f.buffered = false, nil
+	if f.serving {
 		f.serving = false
 		f.o.SetRole("")
 		c.Send(c.Parent(), &peer.Suspended{})

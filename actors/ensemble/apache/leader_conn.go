@@ -36,7 +36,8 @@ func (l *leaderConn) next() (h apache.Received, err error) {
 	if err := l.conn.SetReadDeadline(time.Now().Add(l.readTimeout)); err != nil {
 		return h, err
 	}
-	if h.Packet, err = l.in.Next(); err != nil {
+	h.Packet, err = l.in.Next()
+	if err != nil {
 		return h, err
 	}
 	switch h.Kind {

@@ -57,7 +57,8 @@ func (e *OldEnsemble) WatchForSplitBrain(ctx context.Context, cutover wire.Zxid,
 				continue // that old server is down, or is not the leader
 			}
 			var seen apache.OldClientWrite
-			if seen, at = e.watchForWrites(ctx, j, at, sessions); seen.Zxid != 0 {
+			seen, at = e.watchForWrites(ctx, j, at, sessions)
+			if seen.Zxid != 0 {
 				return fmt.Sprintf("%v; the old ensemble's leader is at %s", seen, address)
 			}
 		}

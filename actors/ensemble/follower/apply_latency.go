@@ -23,7 +23,8 @@ func (f *Follower) commit(c actor.Context, records []schema.Record) {
 // onApplied reports the latency of the oldest heavy commit to the leader.
 func (f *Follower) onApplied(c actor.Context) {
 	m := &peermsg.ApplyLatency{Nanos: uint64(f.now() - f.heavyCommitTimes[0])}
-	if f.heavyCommitTimes = f.heavyCommitTimes[1:]; f.clusterVersion() >= peermsg.MinClusterVersion(m) {
+	f.heavyCommitTimes = f.heavyCommitTimes[1:]
+	if f.clusterVersion() >= peermsg.MinClusterVersion(m) {
 		f.send(c, m)
 	}
 }

@@ -84,7 +84,8 @@ func (f *Follower) storeSnapshot(r *snapshotReceipt, tell func(*snapshotStored))
 		if chunk.Last {
 			m.finish = in.Finish
 		}
-		if tell(m); err != nil {
+		tell(m)
+		if err != nil {
 			_ = in.Abort() // if the cleanup fails, the next start deletes the partial snapshot
 			return
 		}

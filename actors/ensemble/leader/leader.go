@@ -236,7 +236,8 @@ func (l *Leader) onBatchEnd(c actor.Context) {
 	l.needsFlush = false
 	l.step(c, zab.Flush{Now: l.now()})
 	l.outbox.Flush(c)
-	if l.flusher.Flushed(); l.needsFlush {
+	l.flusher.Flushed()
+	if l.needsFlush {
 		l.flusher.Schedule(c)
 	}
 }

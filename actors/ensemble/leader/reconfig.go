@@ -48,7 +48,8 @@ func (l *Leader) onMembershipInfo(c actor.Context, m *tree.MembershipInfo) {
 	case !asKeeper && wire.HasEmptyMembership(l.reconfig.Body):
 		v.Err = wire.BadArguments
 	default:
-		if v.NewMembership, err = reconfigure(from, q, l.o.ReconfigRules); err != nil {
+		v.NewMembership, err = reconfigure(from, q, l.o.ReconfigRules)
+		if err != nil {
 			l.o.Logger.Warn().Str("code", "reconfig_refused").Err(err).Msg("a client's reconfiguration was refused")
 			if !errors.As(err, &v.Err) {
 				v.Err = wire.BadArguments

@@ -74,7 +74,8 @@ func (l *Leader) sendSnapshot(f zab.SendSnapshot, t *snapshotTransfer, send func
 		return nil, err
 	}
 	defer func() {
-		if e.Close(); release == nil {
+		e.Close()
+		if release == nil {
 			unpin()
 		}
 	}()

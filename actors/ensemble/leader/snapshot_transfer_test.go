@@ -25,7 +25,8 @@ func (*twoChunks) EstimatedBytes() int64 { return 0 }
 func (*twoChunks) Close()                {}
 
 func (e *twoChunks) NextChunk(int) (chunk []byte, done bool, err error) {
-	if e.read++; e.read == 2 {
+	e.read++
+	if e.read == 2 {
 		return nil, true, e.err
 	}
 	return nil, false, nil

@@ -198,7 +198,8 @@ func TestNetwork_CloseReturnsPromptlyAndFreesPort(t *testing.T) {
 	_ = l.Close()
 	p := a.net.peers.get(2)
 	wait.Until(t, "the stream has ended", func() bool { return p.current() == streamIdle })
-	if p.dial(1, []byte{kindHello}); p.current() != streamIdle {
+	p.dial(1, []byte{kindHello})
+	if p.current() != streamIdle {
 		t.Error("a link dials after Close")
 	}
 }

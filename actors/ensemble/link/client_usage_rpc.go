@@ -33,7 +33,8 @@ func (n *Network) FetchClientUsage(ctx context.Context, id wire.ServerID) (_ jso
 		var answer peermsg.NodeInfo
 		// Older releases ignore UsageRequest. HealthCheck is set so that they do not mistake the message for a request
 		// to join.
-		if answer, err = n.ExchangeNodeInfo(ctx, address, peermsg.NodeInfo{HealthCheck: true, UsageRequest: true}); err != nil {
+		answer, err = n.ExchangeNodeInfo(ctx, address, peermsg.NodeInfo{HealthCheck: true, UsageRequest: true})
+		if err != nil {
 			continue
 		}
 		if answer.Usage == nil {

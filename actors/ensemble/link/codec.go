@@ -146,7 +146,8 @@ func (c codec) readBatch(b []byte) *remote.MessageBatch {
 	m := &remote.MessageBatch{TypeNames: names.decoded.TypeNames, Targets: names.decoded.Targets, Senders: names.decoded.Senders}
 	for len(envelopes) > 0 {
 		var content []byte
-		if content, envelopes = leadingField(fieldEnvelope, envelopes); content == nil {
+		content, envelopes = leadingField(fieldEnvelope, envelopes)
+		if content == nil {
 			return nil
 		}
 		e := new(remote.MessageEnvelope)
@@ -155,7 +156,8 @@ func (c codec) readBatch(b []byte) *remote.MessageBatch {
 			return nil
 		}
 		if len(data) > 0 {
-			if e.MessageData, data = leadingField(fieldData, data); e.MessageData == nil || len(data) > 0 {
+			e.MessageData, data = leadingField(fieldData, data)
+			if e.MessageData == nil || len(data) > 0 {
 				return nil
 			}
 		}

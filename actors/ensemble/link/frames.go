@@ -101,10 +101,12 @@ func (h heartbeat) append(b []byte) []byte {
 
 func readHeartbeat(payload []byte) (h heartbeat, err error) {
 	var used, more int
-	if h.received, used = binary.Uvarint(payload); used <= 0 {
+	h.received, used = binary.Uvarint(payload)
+	if used <= 0 {
 		return heartbeat{}, errBadFrame
 	}
-	if h.sentAtMillis, more = binary.Uvarint(payload[used:]); more <= 0 {
+	h.sentAtMillis, more = binary.Uvarint(payload[used:])
+	if more <= 0 {
 		return heartbeat{}, errBadFrame
 	}
 	if rest := payload[used+more:]; len(rest) != 1 || rest[0] > 1 {
@@ -121,7 +123,8 @@ type reassembly struct {
 }
 
 func (p *reassembly) add(part []byte, limit uint64) error {
-	if p.size += uint64(len(part)); p.size > limit {
+	p.size += uint64(len(part))
+	if p.size > limit {
 		return fmt.Errorf("a message from the peer exceeds the size limit of %d bytes", limit)
 	}
 	if len(part) == 0 {

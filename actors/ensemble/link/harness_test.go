@@ -299,7 +299,8 @@ func (f *testNetwork) listen(t testing.TB, id wire.ServerID, peers []wire.Server
 		o.change(&options)
 	}
 	var err error
-	if s.net, err = Listen(options); err != nil {
+	s.net, err = Listen(options)
+	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(s.close)

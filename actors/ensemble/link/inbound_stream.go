@@ -40,7 +40,8 @@ func (n *Network) interceptInbound(srv any, ss grpc.ServerStream, _ *grpc.Stream
 		return status.Error(codes.PermissionDenied, "closed")
 	}
 	var fresh bool
-	if in.pid, fresh = n.o.System.ProcessRegistry.Add(in, "stream$"+strconv.FormatUint(n.streamCounter.Add(1), 10)); !fresh {
+	in.pid, fresh = n.o.System.ProcessRegistry.Add(in, "stream$"+strconv.FormatUint(n.streamCounter.Add(1), 10))
+	if !fresh {
 		return status.Error(codes.Internal, "closed")
 	}
 	defer func() {
@@ -207,7 +208,8 @@ func (in *inboundStream) onHello(b []byte) {
 		in.network.logRefusal(in.conn, "stream refused", err)
 		return
 	}
-	if in.peerConn = in.network.peers.get(h.Server); in.peerConn == nil {
+	in.peerConn = in.network.peers.get(h.Server)
+	if in.peerConn == nil {
 		in.refuse(fmt.Errorf("server %d has just been removed from the membership", h.Server))
 		return
 	}

@@ -82,7 +82,8 @@ func (h *memberHosts) resolve(done chan struct{}) {
 	found := h.resolveAll()
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if h.known, h.lookupDone = found, nil; h.invalidations == changes {
+	h.known, h.lookupDone = found, nil
+	if h.invalidations == changes {
 		h.resolvedAt = time.Now()
 	}
 	close(done)

@@ -130,7 +130,8 @@ func (l *Link) Receive(c actor.Context) {
 }
 
 func (l *Link) onStarted(c actor.Context) {
-	if l.peerConn = l.o.Network.peers.get(l.o.Peer); l.peerConn == nil {
+	l.peerConn = l.o.Network.peers.get(l.o.Peer)
+	if l.peerConn == nil {
 		return // the peer was removed after this actor was spawned, and a stop message is on its way
 	}
 	l.clock.start(min(l.o.PeerTimeout/heartbeatsPerTimeout, maxHeartbeatInterval))

@@ -139,7 +139,8 @@ func TestLink_BreaksWhenDeliverFails(t *testing.T) {
 	_, a, b := pair(t, setup{})
 	taken := 0
 	reject := func(m []byte) error {
-		if taken++; taken == 3 {
+		taken++
+		if taken == 3 {
 			return errors.New("refused by the owner")
 		}
 		return nil

@@ -78,7 +78,8 @@ func (n *Network) network() string {
 func listenOnFirst(network string, all []string) (l net.Listener, others []string, err error) {
 	var failures []error
 	for i, address := range all {
-		if l, err = net.Listen(network, address); err == nil {
+		l, err = net.Listen(network, address)
+		if err == nil {
 			return l, append(all[:i:i], all[i+1:]...), nil
 		}
 		failures = append(failures, err)
@@ -108,7 +109,8 @@ func (n *Network) serve(first net.Listener, others []string) {
 					return
 				case <-time.After(listenRetryInterval):
 				}
-				if l, err = net.Listen(n.network(), address); err == nil {
+				l, err = net.Listen(n.network(), address)
+				if err == nil {
 					n.o.Log.Info().Str("code", "quorum_listen_recovered").Str("address", address).Msg("now listening on the quorum address")
 				}
 			}

@@ -56,7 +56,8 @@ func (c *sharedFilter) isNew(text string) bool {
 				kept[text] = at
 			}
 		}
-		if c.lastLogged = kept; len(kept) >= maxLines {
+		c.lastLogged = kept
+		if len(kept) >= maxLines {
 			return false
 		}
 	}

@@ -61,7 +61,8 @@ func AuthBySecret(secret []byte, accepted ...[]byte) (Security, error) {
 			return Security{}, err
 		}
 		public := private.Public().(ed25519.PublicKey)
-		if keys.accepted = append(keys.accepted, public); i > 0 {
+		keys.accepted = append(keys.accepted, public)
+		if i > 0 {
 			continue
 		}
 		// TLS needs a certificate to carry the key in; nothing else in it is checked.

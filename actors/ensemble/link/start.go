@@ -68,7 +68,8 @@ func startOnLoopback(system *actor.ActorSystem, c *remote.Config) (r *remote.Rem
 	for range 10 {
 		l, failed := net.Listen("tcp4", "127.0.0.1:0")
 		if failed != nil {
-			if l, err = net.Listen("tcp6", "[::1]:0"); err != nil {
+			l, err = net.Listen("tcp6", "[::1]:0")
+			if err != nil {
 				return nil, errors.Join(failed, err)
 			}
 		}
@@ -80,7 +81,8 @@ func startOnLoopback(system *actor.ActorSystem, c *remote.Config) (r *remote.Rem
 		if err = l.Close(); err != nil {
 			return nil, err
 		}
-		if r, err = start(system, c); err == nil {
+		r, err = start(system, c)
+		if err == nil {
 			return r, nil
 		}
 	}

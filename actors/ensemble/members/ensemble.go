@@ -113,7 +113,8 @@ func (e *Ensemble) loadMembership() error {
 	servers := e.o.Config.List()
 	if list != "" {
 		var err error
-		if servers, err = serverlist.Parse(list); err != nil {
+		servers, err = serverlist.Parse(list)
+		if err != nil {
 			return fmt.Errorf("%w: /zookeeper/config: %w", persistence.ErrDamaged, err)
 		}
 	}

@@ -72,7 +72,8 @@ func (e *Ensemble) askLeader(ctx context.Context, request peermsg.MembershipRequ
 		ctx, cancel := context.WithTimeout(ctx, 2*requestTimeout)
 		defer cancel()
 		var err error
-		if answer, err = e.o.Network.ExchangeNodeInfo(ctx, address, e.nodeInfo()); err != nil {
+		answer, err = e.o.Network.ExchangeNodeInfo(ctx, address, e.nodeInfo())
+		if err != nil {
 			return "the leader does not answer: " + err.Error()
 		}
 	}

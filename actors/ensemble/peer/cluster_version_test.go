@@ -21,7 +21,8 @@ func TestPeer_DisconnectsOutdatedNonMembers(t *testing.T) {
 	}
 	for clusterVersion, want := range map[uint8][]wire.ServerID{schema.ClusterVersionFirst: nil, 4: {6}, 5: {5, 6}} {
 		got := p.outdatedServers(clusterVersion)
-		if slices.Sort(got); !slices.Equal(got, want) {
+		slices.Sort(got)
+		if !slices.Equal(got, want) {
 			t.Errorf("outdated(%d) = %v, want %v", clusterVersion, got, want)
 		}
 	}

@@ -24,7 +24,8 @@ func (r *Data) ComputeFingerprint() (err error) {
 		}
 		return xxhash.Sum64(entries[0].Data), nil
 	}
-	if f.FirstRecordHash, err = hash(1); err == nil {
+	f.FirstRecordHash, err = hash(1)
+	if err == nil {
 		f.LastRecordHash, err = hash(f.Zxid)
 	}
 	return err

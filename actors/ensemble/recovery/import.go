@@ -30,7 +30,8 @@ func OpenOrImport(cfg *config.Config, o persistence.Options, log zerolog.Logger)
 		return nil, err
 	}
 	r := &Data{Store: store, Tree: tree, CheckpointZxid: tree.AppliedZxid(), Imported: true, ImportedZxid: tree.AppliedZxid()}
-	if r.ContainerAgeBase, err = r.Log().ContainerReapBaseTime(inject.Wall().UnixMilli()); err != nil {
+	r.ContainerAgeBase, err = r.Log().ContainerReapBaseTime(inject.Wall().UnixMilli())
+	if err != nil {
 		return nil, errors.Join(err, r.Close())
 	}
 	if err := r.checkImported(tree); err != nil {

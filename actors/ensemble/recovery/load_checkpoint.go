@@ -40,7 +40,8 @@ func pipeline[T any](read func(hand func(item T, bytes int) error) error, use fu
 			}
 		}
 		unread = read(func(v T, bytes int) error {
-			if batch, size = append(batch, v), size+bytes; len(batch) < batchSize && size < batchBytes {
+			batch, size = append(batch, v), size+bytes
+			if len(batch) < batchSize && size < batchBytes {
 				return nil
 			}
 			return give()

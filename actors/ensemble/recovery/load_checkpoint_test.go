@@ -19,7 +19,8 @@ func TestLoadPipeline_BoundsReadAhead(t *testing.T) {
 			return nil
 		}, func(*int) error {
 			synctest.Wait()
-			if used++; len(read)-used > batchesAhead+1 {
+			used++
+			if len(read)-used > batchesAhead+1 {
 				t.Fatalf("read-ahead is too large: %d records of 1 MiB were read, but only %d consumed", len(read), used)
 			}
 			return nil

@@ -67,7 +67,8 @@ func loadNodes(state *snapshot.Snapshot, l *znode.Loader, sessions map[wire.Sess
 		}
 	}()
 	for chunk := range p.read {
-		if <-chunk.decoded; chunk.err != nil {
+		<-chunk.decoded
+		if chunk.err != nil {
 			return chunk.err
 		}
 		for i := range chunk.nodes {

@@ -26,7 +26,8 @@ func DescribeNonMemberData(cfg *config.Config, o persistence.Options, left bool)
 		files, err := zookeeper.FindFiles(cfg.DataDir, cfg.DataLogDir)
 		return peermsg.NodeInfo{DataImported: files != nil}, err
 	}
-	if c.DataImported = held.ImportedZxid != 0; left {
+	c.DataImported = held.ImportedZxid != 0
+	if left {
 		return c, nil
 	}
 	if err := checkStandaloneOnDisk(cfg, o); IsEnsembleData(err) {
@@ -39,7 +40,8 @@ func DescribeNonMemberData(cfg *config.Config, o persistence.Options, left bool)
 		return c, err
 	}
 	// Anything beyond an unmodified import means that the server has served standalone.
-	if c.HasData = !c.DataImported || LogEnd(log) != held.ImportedZxid; c.HasData {
+	c.HasData = !c.DataImported || LogEnd(log) != held.ImportedZxid
+	if c.HasData {
 		return c, log.Close()
 	}
 	record, err := metadata.LoadRestoreRecord(cfg.DataDir, o.Files)

@@ -53,10 +53,12 @@ func Open(cfg *config.Config, o persistence.Options, log zerolog.Logger) (*Data,
 	}
 	taken, _ := r.Log().ImportStatus()
 	r.Imported, r.ImportedZxid = taken || info.ImportedZxid != 0, info.ImportedZxid
-	if r.ContainerAgeBase, err = r.Log().ContainerReapBaseTime(inject.Wall().UnixMilli()); err != nil {
+	r.ContainerAgeBase, err = r.Log().ContainerReapBaseTime(inject.Wall().UnixMilli())
+	if err != nil {
 		return nil, errors.Join(err, r.Close())
 	}
-	if r.Replayed, err = r.loadAndReplay(); err != nil {
+	r.Replayed, err = r.loadAndReplay()
+	if err != nil {
 		return nil, errors.Join(err, r.Close())
 	}
 	r.Imported = r.Imported || IsImported(r.Tree)

@@ -40,7 +40,8 @@ func (r *Data) CheckStandalone(cfg *config.Config, o persistence.Options) error 
 		last = next[len(next)-1]
 	}
 	stored := node.StoredIdentity{ClusterID: r.Log().ClusterID(), Members: last.QuorumConfig().AllServers()}
-	if stored.QuorumRules, err = metadata.QuorumRules(cfg.DataDir, o.Files); err != nil {
+	stored.QuorumRules, err = metadata.QuorumRules(cfg.DataDir, o.Files)
+	if err != nil {
 		return err
 	}
 	switch ok, voters, err := stored.MayRunStandalone(self); {

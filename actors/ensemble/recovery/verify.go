@@ -66,7 +66,8 @@ func verify(cfg *config.Config, o persistence.Options, full bool) (v VerifyResul
 		return v, nil // nothing to verify: startup would import ZooKeeper's data, which takeover.CheckImport checks
 	}
 	recoverData := Open
-	if full = full || persistence.SnapshotBytes(cfg.DataDir, cfg.DataLogDir) <= maxQuickSnapshotBytes; !full {
+	full = full || persistence.SnapshotBytes(cfg.DataDir, cfg.DataLogDir) <= maxQuickSnapshotBytes
+	if !full {
 		recoverData, v.NotVerified = recoverWithoutTree, []string{"the tree's digest", "the log before the last checkpoint"}
 	}
 	r, err := recoverData(cfg, o, zerolog.Nop())

@@ -43,7 +43,8 @@ func (r Replica) Rewrite() (switched bool, quarantine string, err error) {
 	if err != nil {
 		return false, "", err
 	}
-	if w.files, err = r.Store.BeginRewrite(first.LiveBytes); err != nil {
+	w.files, err = r.Store.BeginRewrite(first.LiveBytes)
+	if err != nil {
 		return false, "", err
 	}
 	err = w.write(first)
@@ -83,7 +84,8 @@ func (w *rewriter) copyTree(part *znode.CopyPart) (err error) {
 			}
 			batch, sessions, size = nil, nil, 0
 		}
-		if part, err = ask[*znode.CopyPart](w.Replica, &tree.CopyNodes{From: part.Next}); err != nil {
+		part, err = ask[*znode.CopyPart](w.Replica, &tree.CopyNodes{From: part.Next})
+		if err != nil {
 			return err
 		}
 	}

@@ -89,7 +89,8 @@ func TestRecover_RemembersThatDataWasImported(t *testing.T) {
 	if err := errors.Join(in.PutChunk(stateAt(t, r.Tree.AppliedZxid())), incoming{in, r.Store, r.Tree.AppliedZxid()}.Finish(), r.Close()); err != nil {
 		t.Fatal(err)
 	}
-	if r, err = recovery.Open(&cfg, o, zerolog.Nop()); err != nil {
+	r, err = recovery.Open(&cfg, o, zerolog.Nop())
+	if err != nil {
 		t.Fatal(err)
 	}
 	defer r.Close()
@@ -133,7 +134,8 @@ func TestRecover_SnapshotOfImportedDataCountsAsImported(t *testing.T) {
 	if err := errors.Join(err, in.PutChunk(chunk), incoming{in, r.Store, state.Zxid()}.Finish(), r.Close()); err != nil || !done {
 		t.Fatalf("snapshot transfer: done = %v, error = %v; want it to complete", done, err)
 	}
-	if r, err = recovery.Open(&cfg, o, zerolog.Nop()); err != nil {
+	r, err = recovery.Open(&cfg, o, zerolog.Nop())
+	if err != nil {
 		t.Fatal(err)
 	}
 	defer r.Close()

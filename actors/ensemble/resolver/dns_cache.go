@@ -71,7 +71,8 @@ func (r *Resolver) save() {
 	if errors.Is(err, fs.ErrNotExist) {
 		return // the data directory does not exist yet; the next lookup tries to save again
 	}
-	if r.savedText = text; err != nil {
+	r.savedText = text
+	if err != nil {
 		r.o.Log.Warn().Str("code", "dns_cache_unwritable").Err(err).Msg("the addresses of the other servers cannot be stored on disk; after a restart, this server may not find its peers while DNS is down")
 	}
 }

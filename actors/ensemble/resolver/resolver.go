@@ -181,7 +181,8 @@ func (r *Resolver) Dial(ctx context.Context, address string) (net.Conn, error) {
 		case c := <-connected:
 			return c, nil
 		case err := <-failed:
-			if failures++; first == nil {
+			failures++
+			if first == nil {
 				first = err
 			}
 		case <-next:
@@ -195,7 +196,8 @@ func (r *Resolver) Dial(ctx context.Context, address string) (net.Conn, error) {
 func (r *Resolver) resolve(ctx context.Context, q query) ([]string, error) {
 	r.mu.Lock()
 	e := r.entry(q)
-	if e.lastUsedAt = time.Now(); e.lookupDone == nil && !e.lastUsedAt.Before(e.nextLookupAt) {
+	e.lastUsedAt = time.Now()
+	if e.lookupDone == nil && !e.lastUsedAt.Before(e.nextLookupAt) {
 		e.lookupDone, e.lookupStartedAt = make(chan struct{}), e.lastUsedAt
 		go r.refresh(q, e, e.absolute)
 	}
@@ -302,7 +304,8 @@ func (r *Resolver) lookup(q query, absolute bool) (answers []string, err error) 
 			answers = append(answers, ip.Unmap().String())
 		}
 	}
-	if slices.Sort(answers); len(answers) > 0 {
+	slices.Sort(answers)
+	if len(answers) > 0 {
 		return slices.Compact(answers), nil
 	}
 	failure := net.DNSError{Err: "no such host", IsNotFound: true}
@@ -312,7 +315,8 @@ func (r *Resolver) lookup(q query, absolute bool) (answers []string, err error) 
 		return nil, err
 	}
 	// Go's error always names the system's name server, even if another one was asked.
-	if failure.Name = q.name; r.o.NameServer != "" {
+	failure.Name = q.name
+	if r.o.NameServer != "" {
 		failure.Server = r.o.NameServer
 	}
 	return nil, &failure

@@ -52,7 +52,8 @@ func (n *nameServer) ServeDNS(w dns.ResponseWriter, q *dns.Msg) {
 	n.asked = append(n.asked, query.Name)
 	for _, rr := range n.records {
 		if h := rr.Header(); h.Name == query.Name {
-			if m.Rcode, m.Authoritative = dns.RcodeSuccess, true; h.Rrtype == query.Qtype {
+			m.Rcode, m.Authoritative = dns.RcodeSuccess, true
+			if h.Rrtype == query.Qtype {
 				m.Answer = append(m.Answer, rr)
 			}
 		}
@@ -142,7 +143,8 @@ func TestLookupHost_BacksOffOnNXDOMAIN(t *testing.T) {
 	r := n.resolver(t, nil)
 	var e *entry
 	for _, want := range []time.Duration{minBackoff, 2 * minBackoff, 4 * minBackoff, 8 * minBackoff, maxBackoff, maxBackoff} {
-		if e = r.refreshNow("gone.test."); e.backoff != want {
+		e = r.refreshNow("gone.test.")
+		if e.backoff != want {
 			t.Errorf("backoff = %v, want %v", e.backoff, want)
 		}
 	}

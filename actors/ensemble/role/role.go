@@ -118,7 +118,8 @@ func (o *Outbox) Send(c actor.Context, to wire.ServerID, msg peermsg.PeerMessage
 	}
 	packed := o.packer.PackMessage(nil, msg)
 	s.Messages = append(s.Messages, packed)
-	if o.bufferedBytes += len(packed); o.bufferedBytes >= flushThreshold {
+	o.bufferedBytes += len(packed)
+	if o.bufferedBytes >= flushThreshold {
 		o.Flush(c)
 	} else {
 		o.flusher.Schedule(c)

@@ -29,7 +29,8 @@ func (s *Senders) Set(id wire.ServerID, to *actor.PID) {
 	if all := s.byServer.Load(); all != nil {
 		maps.Copy(next, *all)
 	}
-	if next[id] = to; to == nil {
+	next[id] = to
+	if to == nil {
 		delete(next, id)
 	}
 	s.byServer.Store(&next)

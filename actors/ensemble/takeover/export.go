@@ -30,7 +30,8 @@ func Export(dir string, t *znode.Tree, accepted, current wire.Epoch) (*ExportRes
 	c := &zookeeper.SnapshotContent{Zxid: t.AppliedZxid(), Sessions: make(map[wire.SessionID]int32), Nodes: exportedZnodes(t)}
 	t.Sessions(func(id wire.SessionID, s schema.Session, _ int) {
 		c.Sessions[id] = s.Timeout
-		if e.Sessions++; !bytes.Equal(s.Password, zookeeper.SessionPassword(id)) {
+		e.Sessions++
+		if !bytes.Equal(s.Password, zookeeper.SessionPassword(id)) {
 			e.UnresumableSessions++
 		}
 	})

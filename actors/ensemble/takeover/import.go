@@ -213,7 +213,8 @@ func encodedZnodes(t *znode.Tree) iter.Seq2[string, []byte] {
 	return func(yield func(string, []byte) bool) {
 		packer, b := schema.NewPacker(), []byte(nil)
 		for path, z := range t.All() {
-			if b = packer.PackZnode(b[:0], z); !yield(path, b) {
+			b = packer.PackZnode(b[:0], z)
+			if !yield(path, b) {
 				return
 			}
 		}

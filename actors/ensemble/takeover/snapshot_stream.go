@@ -51,7 +51,8 @@ func snapshotZnodes(e *snapshot.Export, unread *error) iter.Seq2[string, *schema
 				}
 				last = lists[key]
 			}
-			if z.ACL = last; path == znode.ConfigPath {
+			z.ACL = last
+			if path == znode.ConfigPath {
 				z.Data = []byte{}
 			}
 			if !yield(path, z) {

@@ -22,7 +22,8 @@ func (x509Scheme) IsValidID(id string) bool {
 	for i := 0; i <= len(id); i++ {
 		switch {
 		case i < len(id) && id[i] == '\\':
-			if i++; i == len(id) {
+			i++
+			if i == len(id) {
 				return false
 			}
 		case i < len(id) && id[i] == '"':

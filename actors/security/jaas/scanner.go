@@ -153,7 +153,8 @@ func (s *scanner) readQuoted(mark byte) {
 			s.fail("a quoted value has no closing quote")
 		case c == '\\' && i+1 < len(s.rest):
 			i++
-			if c = s.rest[i]; c >= '0' && c <= '7' {
+			c = s.rest[i]
+			if c >= '0' && c <= '7' {
 				var r rune
 				r, i = octal(s.rest, i)
 				b.WriteRune(r)

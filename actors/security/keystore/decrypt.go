@@ -123,7 +123,8 @@ func pkcs12KDF(salt []byte, password string, iterations int, purpose byte, lengt
 		for range iterations - 1 {
 			a = sha1.Sum(a[:])
 		}
-		if key = append(key, a[:]...); len(key) >= length {
+		key = append(key, a[:]...)
+		if len(key) >= length {
 			return key[:length]
 		}
 		b := repeatToMultiple(a[:], v)

@@ -83,7 +83,8 @@ func (c *Checker) read(place string, issuer *x509.Certificate, last *revocationL
 	}
 	next := last
 	if data != nil {
-		if next, err = parse(data, issuer); err != nil {
+		next, err = parse(data, issuer)
+		if err != nil {
 			return nil, time.Time{}, err
 		}
 		next.modified = header.Get("Last-Modified")

@@ -279,7 +279,8 @@ func TestScope_CRLForOtherCertificatesIsIgnored(t *testing.T) {
 	} {
 		extension := pkix.Extension{Id: scopeExtension, Critical: true}
 		var err error
-		if extension.Value, err = asn1.Marshal(c.scope); err != nil {
+		extension.Value, err = asn1.Marshal(c.scope)
+		if err != nil {
 			t.Fatal(err)
 		}
 		if c.critical != nil {

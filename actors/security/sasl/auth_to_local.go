@@ -124,7 +124,8 @@ func newRule(m []string) (r Rule, err error) {
 		return Rule{}, nil
 	}
 	r = Rule{format: m[3], replacement: parameterPattern.ReplaceAllStringFunc(m[6], func(p string) string { return "${" + p[1:] + "}" }), replaceAll: m[7] != ""}
-	if r.components, err = strconv.Atoi(m[2]); err != nil || r.components < 1 || r.components > 2 {
+	r.components, err = strconv.Atoi(m[2])
+	if err != nil || r.components < 1 || r.components > 2 {
 		return r, fmt.Errorf("invalid auth_to_local rule: the number of principal components (the n in RULE:[n:format]) is %s, but must be 1 or 2", m[2])
 	}
 	for _, p := range parameterPattern.FindAllString(r.format, -1) {
@@ -133,7 +134,8 @@ func newRule(m []string) (r Rule, err error) {
 		}
 	}
 	if m[4] != "" {
-		if r.match, err = regexp.Compile(`^(?:` + m[4] + `)$`); err != nil {
+		r.match, err = regexp.Compile(`^(?:` + m[4] + `)$`)
+		if err != nil {
 			return r, err
 		}
 	}

@@ -185,7 +185,8 @@ func parseDirectives(token []byte) (directives, error) {
 		if _, twice := d[name]; twice {
 			return nil, fmt.Errorf("%w: a DIGEST-MD5 directive is repeated", ErrMalformed)
 		}
-		if d[name], rest, ok = parseValue(strings.TrimLeft(after, " \t\r\n")); !ok {
+		d[name], rest, ok = parseValue(strings.TrimLeft(after, " \t\r\n"))
+		if !ok {
 			return nil, fmt.Errorf("%w: a quote is not closed in a DIGEST-MD5 directive", ErrMalformed)
 		}
 	}
@@ -205,7 +206,8 @@ func parseValue(s string) (value, rest string, ok bool) {
 		case '"':
 			return b.String(), s[i+1:], true
 		case '\\':
-			if i++; i == len(s) {
+			i++
+			if i == len(s) {
 				return "", "", false
 			}
 		}

@@ -49,7 +49,8 @@ func NewAdminTLS(h *HTTPS, clients *Settings, log zerolog.Logger) (*AdminTLS, er
 	if clients == nil || clients.TrustStore.Path == "" {
 		return o, nil
 	}
-	if o.clients, err = Open(*clients, "client certificates for the admin server", log); err != nil {
+	o.clients, err = Open(*clients, "client certificates for the admin server", log)
+	if err != nil {
 		return nil, fmt.Errorf("cannot load the client TLS key store and trust store for the admin server: %w", err)
 	}
 	if forClient := o.TLS.GetConfigForClient; !h.NeedCert {

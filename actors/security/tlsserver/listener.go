@@ -131,7 +131,8 @@ func (l *Listener) handshake(h *handshake) (net.Conn, error) {
 		return nil, disconnects.NewError(failedHandshake, "error", explainHandshakeError(err))
 	}
 	conn.transport.startBuffering()
-	if conn.ids, err = l.policy.identities(conn.ConnectionState()); err != nil {
+	conn.ids, err = l.policy.identities(conn.ConnectionState())
+	if err != nil {
 		l.log.Add(RemoteAddr(tcp), disconnects.NewError(noAltName, "error", err.Error()))
 	}
 	return conn, tcp.SetDeadline(time.Time{})

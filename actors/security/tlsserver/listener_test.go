@@ -142,7 +142,8 @@ func TestConn_TransfersDataOfAnySize(t *testing.T) {
 			}
 			_ = server.Close()
 		}()
-		if got, err = io.ReadAll(client); err != nil || !bytes.Equal(got, sent) {
+		got, err = io.ReadAll(client)
+		if err != nil || !bytes.Equal(got, sent) {
 			t.Errorf("%s: the echo has %d bytes, error %v; want what was sent", tls.VersionName(version), len(got), err)
 		}
 	}

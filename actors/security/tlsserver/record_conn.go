@@ -114,7 +114,8 @@ func (l *recordConn) fill() error {
 
 func readNonBlocking(fd uintptr, b []byte) (n int, err error) {
 	for {
-		if n, err = syscall.Read(int(fd), b); !errors.Is(err, syscall.EINTR) {
+		n, err = syscall.Read(int(fd), b)
+		if !errors.Is(err, syscall.EINTR) {
 			return n, err
 		}
 	}
@@ -163,7 +164,8 @@ func (l *recordConn) release(pass func([]byte) error) error {
 		return nil
 	}
 	err := pass(*out)
-	if *out = (*out)[:0]; cap(*out) <= maxPooledBuffer {
+	*out = (*out)[:0]
+	if cap(*out) <= maxPooledBuffer {
 		writeBufferPool.Put(out)
 	}
 	return err

@@ -62,7 +62,8 @@ func (c *Credentials) ReloadOnChange(onReread func(error)) {
 // request. If follow is true, they are also reloaded when their files change, as with ReloadOnChange.
 func (c *Credentials) Register(what string, follow bool, onReread func(error)) {
 	c.ReloadOnChange(onReread)
-	if c.autoReload = follow; c.key.InUse != nil {
+	c.autoReload = follow
+	if c.key.InUse != nil {
 		c.key.InUse.add(what+" "+c.key.Path+" "+c.trust.Path, c)
 	}
 }
@@ -114,7 +115,8 @@ func (c *Credentials) read() (KeyMaterial, error) {
 	var p KeyMaterial
 	var err error
 	if c.key.Path != "" {
-		if p.Keys, err = c.key.Keys(); err != nil {
+		p.Keys, err = c.key.Keys()
+		if err != nil {
 			return p, fmt.Errorf("key store %s: %w", c.key.Path, err)
 		}
 		p.Keys = trust.SortKeysByPreference(p.Keys, x509.ExtKeyUsageServerAuth)

@@ -19,7 +19,8 @@ func checkPEM(data []byte) error {
 		if bytes.HasPrefix(line, []byte(begin)) {
 			begun++
 		}
-		if line = bytes.TrimSpace(line); len(line) > 0 {
+		line = bytes.TrimSpace(line)
+		if len(line) > 0 {
 			last = line
 		}
 	}

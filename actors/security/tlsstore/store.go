@@ -57,7 +57,8 @@ func openStore[T any](s Store, read func(data []byte, password string) ([]T, err
 	password := string(s.Password)
 	if s.PasswordPath != "" {
 		var err error
-		if password, err = ReadSecret(s.PasswordPath); err != nil {
+		password, err = ReadSecret(s.PasswordPath)
+		if err != nil {
 			return nil, fmt.Errorf("cannot read the store's password: %w", err)
 		}
 	}

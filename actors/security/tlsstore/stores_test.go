@@ -110,7 +110,8 @@ func TestReload_RetriesStoreAfterItsPermissionsAreFixed(t *testing.T) {
 		c.Register("clients", automatic, func(err error) { reported = append(reported, err) })
 		renew("new")
 		c.states, c.reloadErr = c.fileStates(), fs.ErrPermission
-		if c.ForceReloadCheck(); !automatic {
+		c.ForceReloadCheck()
+		if !automatic {
 			inUse.Reload()
 		}
 		all, refused := inUse.LoadedCertificates()

@@ -111,7 +111,8 @@ func (l *Log) expire(k key) {
 		return
 	}
 	count, last := t.count, t.last
-	if t.count, t.last = 0, (event{}); count > 0 {
+	t.count, t.last = 0, (event{})
+	if count > 0 {
 		t.expiry.Reset(l.interval)
 	} else {
 		delete(l.tracked, k)

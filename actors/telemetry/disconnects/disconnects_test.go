@@ -38,14 +38,17 @@ func TestLog_RateLimitsToOneLinePerAddressAndReason(t *testing.T) {
 		t.Fatalf("lines = %v, want a fourth that counts 3 more events", got)
 	}
 	l.Add(from("10.0.0.1", 300), NewError("too long"))
-	if l.expire(one); len(out.Entries(t)) != 5 || l.tracked[one] == nil {
+	l.expire(one)
+	if len(out.Entries(t)) != 5 || l.tracked[one] == nil {
 		t.Errorf("log after an interval with one event = %v, want one new line, and the address still tracked", out.Entries(t)[4:])
 	}
-	if l.expire(one); len(out.Entries(t)) != 5 || l.tracked[one] != nil {
+	l.expire(one)
+	if len(out.Entries(t)) != 5 || l.tracked[one] != nil {
 		t.Error("after an interval without events, want no new line, and the address forgotten")
 	}
 	l.Close()
-	if got = out.Entries(t); len(got) != 6 || got[5]["client"] != "10.0.0.2:104" {
+	got = out.Entries(t)
+	if len(got) != 6 || got[5]["client"] != "10.0.0.2:104" {
 		t.Errorf("log after Close = %v, want one line for 10.0.0.2:104", got[5:])
 	}
 }

@@ -72,7 +72,8 @@ func (c *Control) SetLevel(level zerolog.Level, duration time.Duration) {
 	if c.revertTimer != nil {
 		c.revertTimer.Stop()
 	}
-	if c.revertTimer, c.revertAt = nil, (time.Time{}); duration <= 0 {
+	c.revertTimer, c.revertAt = nil, (time.Time{})
+	if duration <= 0 {
 		c.permanentLevel = level
 		return
 	}

@@ -40,7 +40,8 @@ func (in *IntervalQuantiles) addNew(s *Summary, counts *[len(buckets{})]uint64) 
 	last, now := in.last[s], &bucketBaseline{window: p.current.Load()}
 	in.last[s] = now
 	for i := range now.counts {
-		if now.counts[i] = now.window[i].Load(); last == nil {
+		now.counts[i] = now.window[i].Load()
+		if last == nil {
 			continue
 		}
 		if now.window == last.window {

@@ -25,7 +25,8 @@ func TestLatency_TracksMinAvgMax(t *testing.T) {
 	if f := l.Stats(); f.Min != 0 || f.Max != 9*time.Millisecond {
 		t.Errorf("statistics = %+v, want min 0 and max 9ms", f)
 	}
-	if l.Reset(); l.Stats() != (LatencyStats{}) {
+	l.Reset()
+	if l.Stats() != (LatencyStats{}) {
 		t.Errorf("Stats() after Reset = %+v, want zero", l.Stats())
 	}
 }
@@ -74,7 +75,8 @@ func TestRegistry_TracksOpenConnections(t *testing.T) {
 		t.Error("ResetServer must reset packet counts and latency, and not outstanding requests")
 	}
 	r.ObserveApplied(wire.MakeZxid(1, 2), 3)
-	if r.ObserveApplied(wire.MakeZxid(1, 4), 2); r.RecordsApplied.Load() != 5 || wire.Zxid(r.AppliedZxid.Load()) != wire.MakeZxid(1, 4) {
+	r.ObserveApplied(wire.MakeZxid(1, 4), 2)
+	if r.RecordsApplied.Load() != 5 || wire.Zxid(r.AppliedZxid.Load()) != wire.MakeZxid(1, 4) {
 		t.Error("after ObserveApplied, want RecordsApplied = 5 and AppliedZxid = 0x100000004")
 	}
 }
@@ -108,7 +110,8 @@ func TestSize_TracksLastMinMax(t *testing.T) {
 	}
 	r := NewRegistry()
 	r.Ensemble.ProposalSize.Observe(5)
-	if r.ResetServer(); stats(&r.Ensemble.ProposalSize) != [3]int64{-1, -1, -1} {
+	r.ResetServer()
+	if stats(&r.Ensemble.ProposalSize) != [3]int64{-1, -1, -1} {
 		t.Error("ResetServer did not reset ProposalSize to -1")
 	}
 }

@@ -31,7 +31,8 @@ func (n *PeerWarnings) Set(about wire.ServerID, what health.Reason) {
 	if n.byServer == nil {
 		n.byServer = make(map[wire.ServerID]health.Reason)
 	}
-	if n.byServer[about] = what; what.Text == "" {
+	n.byServer[about] = what
+	if what.Text == "" {
 		delete(n.byServer, about)
 	}
 }
@@ -62,7 +63,8 @@ func (n *PeerWarnings) String() string { return n.Summary().Text }
 // appendTo returns r with all warnings appended to its text, except those that the text contains already.
 func (n *PeerWarnings) appendTo(r health.Reason) health.Reason {
 	for _, w := range n.All() {
-		switch r.Code = cmp.Or(r.Code, w.Code); {
+		r.Code = cmp.Or(r.Code, w.Code)
+		switch {
 		case r.Text == "":
 			r.Text = w.Text
 		case !strings.Contains(r.Text, w.Text):

@@ -142,7 +142,8 @@ func quantilesOf(counts *[len(buckets{})]uint64, shares, out []float64) {
 	for i, share := range shares {
 		rank, seen := uint64(math.Ceil(share*float64(total))), uint64(0)
 		for b, n := range counts {
-			if seen += n; seen >= max(rank, 1) {
+			seen += n
+			if seen >= max(rank, 1) {
 				out[i] = bucketMidpoint(b)
 				break
 			}

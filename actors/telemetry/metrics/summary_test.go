@@ -23,7 +23,8 @@ func TestSummary_ComputesTotalsAndQuantiles(t *testing.T) {
 			t.Errorf("quantile %d: %v, want about %v", i, got, want)
 		}
 	}
-	if s.Reset(); s.Totals() != (Totals{}) || !math.IsNaN(s.Quantiles(0.5)[0]) {
+	s.Reset()
+	if s.Totals() != (Totals{}) || !math.IsNaN(s.Quantiles(0.5)[0]) {
 		t.Errorf("after Reset: got %+v, %v; want zero and NaN quantiles", s.Totals(), s.Quantiles(0.5))
 	}
 }

@@ -171,7 +171,8 @@ func (h *History) Since(t time.Duration) (recent []Op, total int) {
 	defer h.mu.Unlock()
 	from := 0
 	for i, p := range h.chunks {
-		if total += len(p); p[0].End < t {
+		total += len(p)
+		if p[0].End < t {
 			from = i
 		}
 	}

@@ -28,7 +28,8 @@ func TestOp_OutcomeIsUnknownAfterConnectionLoss(t *testing.T) {
 		{StaleRead, wire.NoNode, NotApplied},
 	} {
 		o := Op{Kind: c.kind}
-		if o.setOutcome(c.err); o.Outcome != c.want {
+		o.setOutcome(c.err)
+		if o.Outcome != c.want {
 			t.Errorf("%s, %v: %s, not %s", c.kind, c.err, o.Outcome, c.want)
 		}
 	}

@@ -68,7 +68,8 @@ func (w *worker) holdLock(ctx context.Context, dir string) (string, error) {
 		return "", err
 	}
 	for first := false; !first; {
-		if first, err = w.awaitTurn(ctx, dir+queueName, mine); err != nil {
+		first, err = w.awaitTurn(ctx, dir+queueName, mine)
+		if err != nil {
 			return "", err
 		}
 	}

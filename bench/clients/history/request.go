@@ -139,7 +139,8 @@ func (w *worker) call(ctx context.Context, o Op) (Op, error) {
 	if err == nil {
 		o.Server = conn.Server()
 	}
-	if o.Start = time.Since(w.StartTime); err == nil && !w.noSync && slices.Contains(readsAfterSync, o.Kind) {
+	o.Start = time.Since(w.StartTime)
+	if err == nil && !w.noSync && slices.Contains(readsAfterSync, o.Kind) {
 		err = w.session.Sync(ctx, Root)
 	}
 	if err == nil {

@@ -80,7 +80,8 @@ func write(server string) error {
 		ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
 		defer cancel()
 		if conn == nil {
-			if conn, err = dial(ctx, server); err != nil {
+			conn, err = dial(ctx, server)
+			if err != nil {
 				return err
 			}
 		}

@@ -49,7 +49,8 @@ func (j *journal) follow(socket net.Conn) error {
 		pending = pending[:0]
 		for more := true; more; more = in.Buffered() >= batchHeaderSize {
 			var err error
-			if pending, err = readBatch(in, pending); err != nil {
+			pending, err = readBatch(in, pending)
+			if err != nil {
 				return err
 			}
 			received++

@@ -102,7 +102,8 @@ func TestServer_AcknowledgesWritesOnceReplicated(t *testing.T) {
 	go func() { _ = s.Serve(l) }() // Serve returns when the listener is closed
 	var conns [2]*client.Conn
 	for i := range conns {
-		if conns[i], err = client.Dial(t.Context(), client.Options{Servers: []string{l.Addr().String()}, SessionTimeout: time.Minute}); err != nil {
+		conns[i], err = client.Dial(t.Context(), client.Options{Servers: []string{l.Addr().String()}, SessionTimeout: time.Minute})
+		if err != nil {
 			t.Fatal(err)
 		}
 		t.Cleanup(conns[i].Abandon)

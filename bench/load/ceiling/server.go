@@ -36,7 +36,8 @@ func Open(dir string, journalBytes int64, valueBytes int, peers ...string) (*Ser
 		return nil, err
 	}
 	if len(peers) > 0 {
-		if j.peers, err = connect(peers); err != nil {
+		j.peers, err = connect(peers)
+		if err != nil {
 			return nil, errors.Join(err, j.file.Close())
 		}
 	}
@@ -162,7 +163,8 @@ func (s *Server) next(in *bufio.Reader, t *requestBatch) error {
 	} else {
 		reply.Zxid = wire.Zxid(s.zxid.Load())
 	}
-	if reply.Body, err = s.replyBody(op, d); err != nil {
+	reply.Body, err = s.replyBody(op, d)
+	if err != nil {
 		return err
 	}
 	s.watch(op, frame, t)

@@ -40,7 +40,8 @@ func (w *watches) removeConn(c net.Conn) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for path, conns := range w.set {
-		if delete(conns, c); len(conns) == 0 {
+		delete(conns, c)
+		if len(conns) == 0 {
 			delete(w.set, path)
 		}
 	}

@@ -49,7 +49,8 @@ func Start(ctx context.Context, dir string, n int, enter func() error) (_ *Clust
 			err = errors.Join(fmt.Errorf("start etcd: %w", err), c.Kill())
 		}
 	}()
-	if c.ports, err = servers.ReserveFreePorts(2 * n); err != nil {
+	c.ports, err = servers.ReserveFreePorts(2 * n)
+	if err != nil {
 		return nil, err
 	}
 	var initial []string

@@ -51,7 +51,8 @@ func Serve(plan string, in io.Reader, out io.Writer) error {
 	})
 	for lines, statuses := bufio.NewScanner(in), json.NewEncoder(out); ; {
 		var err error
-		if f.update(func(s *Status) { err = statuses.Encode(s) }); err != nil {
+		f.update(func(s *Status) { err = statuses.Encode(s) })
+		if err != nil {
 			return err
 		}
 		if !lines.Scan() {

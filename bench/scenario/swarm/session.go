@@ -64,7 +64,8 @@ func (s *session) run() {
 func (s *session) serve(server int) (err error) {
 	deadline := time.Now().Add(s.Timeout / time.Duration(len(s.Servers)))
 	d := net.Dialer{LocalAddr: sourceAddress(s.number), Deadline: deadline, KeepAlive: -1}
-	if s.conn, err = d.Dial("tcp", s.Servers[server]); err != nil {
+	s.conn, err = d.Dial("tcp", s.Servers[server])
+	if err != nil {
 		return err
 	}
 	defer s.conn.Close() // ignore Close's error, in favor of the error that ended the connection

@@ -86,7 +86,8 @@ func (all inodeTable) apply(s *Step) {
 		all[s.file] = newFile(s.mode)
 	}
 	for _, l := range s.links {
-		if all[l.dir].names[l.name] = l.to; l.to == 0 {
+		all[l.dir].names[l.name] = l.to
+		if l.to == 0 {
 			delete(all[l.dir].names, l.name)
 		}
 	}

@@ -69,7 +69,8 @@ func (d *Disk) mount() (err error) {
 	if err := unix.Mount("", "/", "", unix.MS_REC|unix.MS_PRIVATE, ""); err != nil {
 		return fmt.Errorf("keep mounts within the namespace: %w", err)
 	}
-	if d.namespace, err = os.Open("/proc/thread-self/ns/mnt"); err != nil {
+	d.namespace, err = os.Open("/proc/thread-self/ns/mnt")
+	if err != nil {
 		return err
 	}
 	if err := d.serve(); err != nil {

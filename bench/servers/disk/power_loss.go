@@ -139,7 +139,8 @@ func applyTornWrites(f *file, writes []*Step, random *rand.Rand) {
 		for at := s.offset; at < end; {
 			n := at / sectorSize
 			next := min(end, (n+1)*sectorSize)
-			if stuck[n] = stuck[n] || holes && random.IntN(3) == 0; !stuck[n] {
+			stuck[n] = stuck[n] || holes && random.IntN(3) == 0
+			if !stuck[n] {
 				f.write(at, s.data[at-s.offset:next-s.offset])
 			}
 			at = next

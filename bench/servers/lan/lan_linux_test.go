@@ -239,7 +239,8 @@ func TestLAN_DropsConfiguredShareOfPackets(t *testing.T) {
 	received, buf := 0, make([]byte, 100)
 	for n := 0; string(buf[:n]) != last; received++ {
 		var err error
-		if n, _, err = in.ReadFrom(buf); err != nil {
+		n, _, err = in.ReadFrom(buf)
+		if err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -45,7 +45,8 @@ type Ensemble struct {
 // New chooses ports, writes the myid files and starts the proxies, but no server.
 func New(spec Spec) (_ *Ensemble, err error) {
 	e := &Ensemble{spec: spec}
-	if e.members, err = spec.members(); err != nil {
+	e.members, err = spec.members()
+	if err != nil {
 		return nil, err
 	}
 	layout := servers.EnsembleLayout{Members: e.members, AdjustSpec: e.configureServer}

@@ -52,7 +52,8 @@ func (s *Server) StartFaultyProxy(t testing.TB) *FaultyProxy {
 			return
 		}
 		answer := httptest.NewRecorder()
-		if forward.ServeHTTP(answer, r); fault == 1 && r.Method == http.MethodGet {
+		forward.ServeHTTP(answer, r)
+		if fault == 1 && r.Method == http.MethodGet {
 			for name, values := range answer.Header() {
 				w.Header()[name] = values
 			}

@@ -82,8 +82,9 @@ func Start(t testing.TB) *Server {
 		}
 	})
 	s := &Server{URL: fmt.Sprintf("http://127.0.0.1:%d", ports[0])}
-	if s.Client, err = minio.New(strings.TrimPrefix(s.URL, "http://"), &minio.Options{Creds: credentials.NewStaticV4(AccessKey, SecretKey, ""),
-		Region: "us-east-1", MaxRetries: 1, Transport: &http.Transport{}}); err == nil {
+	s.Client, err = minio.New(strings.TrimPrefix(s.URL, "http://"), &minio.Options{Creds: credentials.NewStaticV4(AccessKey, SecretKey, ""),
+		Region: "us-east-1", MaxRetries: 1, Transport: &http.Transport{}})
+	if err == nil {
 		err = s.await(t.Context(), child.Exited())
 	}
 	if err != nil {

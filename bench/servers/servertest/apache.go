@@ -80,7 +80,8 @@ func fromMaven(ctx context.Context, dir, library string, artifacts []string) (cl
 	if _, err := exec.LookPath("mvn"); err != nil {
 		return "", fmt.Errorf("%s comes by Maven: %w", library, err)
 	}
-	if dir, err = os.MkdirTemp(dir, "maven-"); err != nil {
+	dir, err = os.MkdirTemp(dir, "maven-")
+	if err != nil {
 		return "", err
 	}
 	if err := os.WriteFile(filepath.Join(dir, "pom.xml"), pom(artifacts), 0o644); err != nil {

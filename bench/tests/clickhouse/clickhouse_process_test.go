@@ -122,7 +122,8 @@ func (p *program) play(script string) {
 
 func (p *program) expect(statement, want string) error {
 	got, err := p.ask(statement)
-	if got = strings.Join(strings.Fields(got), " "); err != nil || got != want {
+	got = strings.Join(strings.Fields(got), " ")
+	if err != nil || got != want {
 		return fmt.Errorf("%s\n got %q, %v\nwant %q", statement, got, err, want)
 	}
 	return nil

@@ -57,7 +57,8 @@ func TestReload_AppliesAllowListAndUsesKeeperKeyNames(t *testing.T) {
 	for word, want := range map[string]int{"conf": http.StatusForbidden, "mntr": http.StatusOK} {
 		r, err := http.Get(fmt.Sprintf("http://127.0.0.1:%d/api/v1/commands/%s", k.http, word))
 		require.NoError(t, err)
-		if require.NoError(t, r.Body.Close()); r.StatusCode != want {
+		require.NoError(t, r.Body.Close())
+		if r.StatusCode != want {
 			t.Errorf("%s after the reload: status %d, want %d", word, r.StatusCode, want)
 		}
 	}
@@ -80,7 +81,8 @@ func TestAllowList_AlsoKeepsAnonymousCallersFromTransferringLeadership(t *testin
 			if err != nil {
 				return err
 			}
-			if require.NoError(t, r.Body.Close()); r.StatusCode != want {
+			require.NoError(t, r.Body.Close())
+			if r.StatusCode != want {
 				return fmt.Errorf("status %d, want %d", r.StatusCode, want)
 			}
 			return nil

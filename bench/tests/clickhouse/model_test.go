@@ -74,7 +74,8 @@ func (m *model) request(req wire.Request) (wire.ErrorCode, wire.Body) {
 	case *wire.MultiRead:
 		for _, op := range q.Ops {
 			result := wire.Result{Op: op.Op()}
-			if result.Err, result.Body = m.do(op); result.Err != wire.OK {
+			result.Err, result.Body = m.do(op)
+			if result.Err != wire.OK {
 				result.Op = wire.OpError
 			}
 			r.Results = append(r.Results, result)
@@ -217,7 +218,8 @@ func (m *model) list(q *wire.ListChildren) (wire.ErrorCode, wire.Body) {
 		if q.Kind != wire.AllChildren && m.nodes[p].ephemeral != (q.Kind == wire.EphemeralChildren) {
 			continue
 		}
-		if r.Names = append(r.Names, path.Base(p)); q.Stats {
+		r.Names = append(r.Names, path.Base(p))
+		if q.Stats {
 			r.Stats = append(r.Stats, m.stat(p))
 		}
 		if q.Data {

@@ -166,7 +166,8 @@ func answerOf(t *testing.T, c *client.Conn, req wire.Request) string {
 	r, err := c.Do(t.Context(), req)
 	if err == nil {
 		var body wire.Body
-		if body, err = r.Body(); err == nil {
+		body, err = r.Body()
+		if err == nil {
 			return formatReply(wire.OK, body)
 		}
 	}
@@ -206,7 +207,8 @@ func checkUsageAndEvents(t *testing.T, admin *client.Conn, m *model, events chan
 		got = append(got, <-events)
 	}
 	slices.Sort(got)
-	if slices.Sort(m.events); !slices.Equal(got, m.events) {
+	slices.Sort(m.events)
+	if !slices.Equal(got, m.events) {
 		t.Fatalf("the watch tells %q, want %q", got, m.events)
 	}
 	m.events = nil

@@ -120,7 +120,8 @@ func TestClickHouse_WorksWithDefaultOptions(t *testing.T) {
 		create table d.last (a UInt64) engine=ReplicatedMergeTree('/clickhouse/last', 'r1') order by a
 		drop table d.last sync`)
 	all := r.exchanges(t)
-	if checkStoredZnodes(t, s.Addr); !*record || t.Failed() {
+	checkStoredZnodes(t, s.Addr)
+	if !*record || t.Failed() {
 		return
 	}
 	var packed bytes.Buffer

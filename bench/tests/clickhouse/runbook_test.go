@@ -86,7 +86,8 @@ func keeperReconfig(addr, joining, leaving string) (members string, err error) {
 	} {
 		var request []byte
 		for _, f := range fields {
-			if request, err = binary.Append(request, binary.BigEndian, f); err != nil {
+			request, err = binary.Append(request, binary.BigEndian, f)
+			if err != nil {
 				return "", err
 			}
 		}
@@ -119,7 +120,8 @@ func TestRunbook_StandaloneServerAnswersKeeperHealthProbes(t *testing.T) {
 		for _, form := range []string{"/", "?command="} {
 			r, err := http.Get(fmt.Sprintf("http://127.0.0.1:%d/api/v1/commands%s%s", k.http, form, word))
 			require.NoError(t, err)
-			if require.NoError(t, r.Body.Close()); r.StatusCode != http.StatusForbidden {
+			require.NoError(t, r.Body.Close())
+			if r.StatusCode != http.StatusForbidden {
 				t.Errorf("%s%s: status %d, want 403", form, word, r.StatusCode)
 			}
 		}

@@ -87,7 +87,8 @@ func TestClickHouse_KeeperExtensionsReduceRequestCount(t *testing.T) {
 	r := newRecorder(t, startStandalone(t).Addr)
 	startEngine(t, r.addr).play(requestCountSQL)
 	n := len(r.exchanges(t))
-	if t.Logf("%d requests", n); n > 650 || n < 10 {
+	t.Logf("%d requests", n)
+	if n > 650 || n < 10 {
 		t.Error("want at most 650")
 	}
 }

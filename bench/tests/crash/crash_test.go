@@ -36,7 +36,8 @@ func TestKill_LosesNoWriteOrSession(t *testing.T) {
 	kills := plainKills
 	if env := os.Getenv("TROUPE_CRASH_KILLS"); env != "" {
 		var err error
-		if kills, err = strconv.Atoi(env); err != nil {
+		kills, err = strconv.Atoi(env)
+		if err != nil {
 			t.Fatal(err)
 		}
 	}

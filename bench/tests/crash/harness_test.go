@@ -219,7 +219,8 @@ func (s *harness) examine() (*replay.CrashRound, error) {
 	for _, w := range s.workers {
 		h := &replay.WorkerHistory{Root: w.root, InitialState: w.base, RequestLog: w.client.RequestLog(), Session: w.id}
 		var err error
-		if h.SessionResumed, err = w.resume(ctx); err != nil {
+		h.SessionResumed, err = w.resume(ctx)
+		if err != nil {
 			return nil, fmt.Errorf("resume session %v: %w", h.Session, err)
 		}
 		r.Histories = append(r.Histories, h)

@@ -58,7 +58,8 @@ func (w *worker) load(ctx context.Context) {
 			continue
 		}
 		closed := <-answered
-		if w.conn.Abandon(); !closed {
+		w.conn.Abandon()
+		if !closed {
 			return
 		}
 		w.id = 0

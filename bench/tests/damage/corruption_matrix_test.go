@@ -149,7 +149,8 @@ func (c *cluster) damage(s *servers.Server, f file, fault fault, versions ...[]b
 	}
 	h := fnv.New64()
 	h.Write([]byte(c.Name()))
-	if b = fault.change(rand.New(rand.NewPCG(*seed, h.Sum64())), b, max(1, len(bytes.TrimRight(b, "\x00"))), older); b == nil {
+	b = fault.change(rand.New(rand.NewPCG(*seed, h.Sum64())), b, max(1, len(bytes.TrimRight(b, "\x00"))), older)
+	if b == nil {
 		require.NoError(c.T, os.Remove(path))
 	} else {
 		require.NoError(c.T, os.WriteFile(path, b, 0o640))

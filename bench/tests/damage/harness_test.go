@@ -105,7 +105,8 @@ func (c *cluster) with(s *servers.Server, do func(*client.Conn) error) {
 	var err error
 	for c.ctx.Err() == nil && s.Running() {
 		var conn *client.Conn
-		if conn, err = client.Dial(c.ctx, client.Options{Servers: []string{s.Addr}, SessionTimeout: 30 * time.Second}); err == nil {
+		conn, err = client.Dial(c.ctx, client.Options{Servers: []string{s.Addr}, SessionTimeout: 30 * time.Second})
+		if err == nil {
 			err = do(conn)
 			conn.Abandon()
 		}

@@ -160,7 +160,8 @@ func (o *outcome) read(ctx context.Context, conn net.Conn, begun time.Time) {
 		o.mu.Lock()
 		switch {
 		case err != nil && ctx.Err() == nil && !errors.Is(err, net.ErrClosed):
-			if o.closed++; time.Since(begun) < grace {
+			o.closed++
+			if time.Since(begun) < grace {
 				o.early++
 			}
 		case err != nil: // the attacking client closed the connection, not the server
@@ -173,7 +174,8 @@ func (o *outcome) read(ctx context.Context, conn net.Conn, begun time.Time) {
 			o.large = max(o.large, n)
 		}
 		o.mu.Unlock()
-		if first = false; err != nil {
+		first = false
+		if err != nil {
 			return
 		}
 	}

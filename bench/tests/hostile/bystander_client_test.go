@@ -91,7 +91,8 @@ func runBystander(addr string) {
 	defer cancel()
 	var l bystanderProcess
 	var err error
-	if l.conn, err = dial(ctx, addr); err == nil {
+	l.conn, err = dial(ctx, addr)
+	if err == nil {
 		l.now.Session = l.conn.SessionID()
 		_, err = l.conn.Create(ctx, "/neighbour", nil, wire.OpenACL, wire.ModePersistent)
 	}

@@ -149,7 +149,8 @@ func usage(t *testing.T, s *servers.Server) (u servers.ResourceUsage) {
 func leakedResources(t *testing.T, s *servers.Server, before servers.ResourceUsage) error {
 	t.Helper()
 	now, err := s.ResourceUsage(wait.Context(t))
-	if now.OpenFiles = sockets(t, s.Pid()); err == nil && (now.OpenFiles > before.OpenFiles || now.Threads > before.Threads+slack+idleWorkers) {
+	now.OpenFiles = sockets(t, s.Pid())
+	if err == nil && (now.OpenFiles > before.OpenFiles || now.Threads > before.Threads+slack+idleWorkers) {
 		err = fmt.Errorf("%d sockets and %d goroutines are left, and there were %d and %d", now.OpenFiles, now.Threads, before.OpenFiles, before.Threads)
 	}
 	return err

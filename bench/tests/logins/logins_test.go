@@ -170,7 +170,8 @@ func loginsBesideGuesses(t *testing.T, s *servers.Server, file string) (others i
 	for left := guessers; left > 0; {
 		select {
 		case took := <-done:
-			if left--; took < time.Second {
+			left--
+			if took < time.Second {
 				t.Errorf("a wrong password was answered after %v, want a delay of at least 1s", took)
 			}
 		default:

@@ -333,7 +333,8 @@ func (p *securitySetup) fetch(t *testing.T, v principal, method, path, body stri
 	if v.auth == "" && v.certificate == nil {
 		v.auth = "ip"
 	}
-	if r.Header.Set("Content-Type", "application/json"); jar == nil && v.auth != "" {
+	r.Header.Set("Content-Type", "application/json")
+	if jar == nil && v.auth != "" {
 		r.Header.Set("Authorization", strings.Replace(v.auth, ":", " ", 1))
 	}
 	transport := &http.Transport{TLSClientConfig: p.tls(v)}

@@ -71,7 +71,8 @@ func TestFlood_DoesNotStarveClientsOrProbes(t *testing.T) {
 		took = append(took, measureClientLatency(t, s, 20*time.Millisecond)...)
 	}
 	ends := map[string]int{}
-	if failed = errors.Join(failed, json.Unmarshal(said, &ends)); failed != nil {
+	failed = errors.Join(failed, json.Unmarshal(said, &ends))
+	if failed != nil {
 		t.Fatal(failed)
 	}
 	slices.Sort(took)

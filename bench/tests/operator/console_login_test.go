@@ -40,7 +40,8 @@ func (u *user) ask(method, path, body string) (status int, answer map[string]any
 		u.t.Fatal(err)
 	}
 	if given, _, ok := strings.Cut(a.Header.Get("Set-Cookie"), ";"); ok {
-		if u.cookie = given; !strings.Contains(a.Header.Get("Set-Cookie"), "; HttpOnly; SameSite=Strict") {
+		u.cookie = given
+		if !strings.Contains(a.Header.Get("Set-Cookie"), "; HttpOnly; SameSite=Strict") {
 			u.t.Errorf("got cookie %s, want HttpOnly and SameSite=Strict", a.Header.Get("Set-Cookie"))
 		}
 	}

@@ -144,7 +144,8 @@ func begin(t *testing.T, cfg *config.Config) *server {
 		t.Fatal(err)
 	}
 	s.commands = "http://" + at.String()
-	if at, err = a.ListenMetrics(); err != nil {
+	at, err = a.ListenMetrics()
+	if err != nil {
 		t.Fatal(err)
 	}
 	s.export = "http://" + at.String() + "/metrics"

@@ -62,7 +62,8 @@ func newSite(t *testing.T, size int, config ...string) *site {
 		s.set(i, config...)
 	}
 	t.Cleanup(func() {
-		if s.halt(); t.Failed() {
+		s.halt()
+		if t.Failed() {
 			s.Log(s.logs())
 		}
 		if s.disk != nil {
@@ -195,7 +196,8 @@ func (s *site) troupe(args ...string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if <-child.Exited(); child.ExitCode() != 0 {
+	<-child.Exited()
+	if child.ExitCode() != 0 {
 		err = fmt.Errorf("troupe %s has ended with status %d: %s", args[0], child.ExitCode(), &out)
 	}
 	return out.String(), err

@@ -128,7 +128,8 @@ func (s *site) simulateLosses(t powerLossPlan) {
 			continue
 		}
 		s.Errorf("the power fails after step %d (%v), with %v: %v", c.steps, r.Steps[c.steps-1], c.loss, err)
-		if failed++; failed == 1 {
+		failed++
+		if failed == 1 {
 			s.Logf("the last steps:\n%sthe files that are left:\n%v%s", lastSteps(r, c.steps), image, s.logs())
 		} else if failed == 10 {
 			s.FailNow()
@@ -168,7 +169,8 @@ func (s *site) awaitDiskOp(from int, pattern string) {
 	want := regexp.MustCompile(pattern)
 	require.NoError(s.T, wait.Retry(s.T, func(context.Context) error {
 		for _, step := range s.disk.Steps()[from:] {
-			if from++; want.MatchString(step.String()) {
+			from++
+			if want.MatchString(step.String()) {
 				return nil
 			}
 		}

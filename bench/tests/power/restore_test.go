@@ -59,7 +59,8 @@ func TestBackup_SurvivesPowerLoss(t *testing.T) {
 	for i, more := range [][]string{nil, nil, {"--whole"}} {
 		s.awaitWrites(3)
 		least = append(least, s.load.Writers[0].RequestLog().LastAckedZxid())
-		if s.backUp(to, more...); i == 0 {
+		s.backUp(to, more...)
+		if i == 0 {
 			from = s.steps()
 		}
 		ended = append(ended, time.Now())

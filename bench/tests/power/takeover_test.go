@@ -204,7 +204,8 @@ func (o *old) restartWithCopiedData() error {
 // result waits until the takeover has ended, and returns an error unless it has succeeded.
 func (o *old) result() (result error) {
 	late := wait.Retry(o.T, func(context.Context) error {
-		if _, result = o.troupe("takeover", o.zooCfg(0), "--result"); result != nil && strings.Contains(result.Error(), "still at work") {
+		_, result = o.troupe("takeover", o.zooCfg(0), "--result")
+		if result != nil && strings.Contains(result.Error(), "still at work") {
 			return result
 		}
 		return nil

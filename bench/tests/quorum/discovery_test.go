@@ -51,7 +51,8 @@ func manage(t *testing.T, n int) *managed {
 func (m *managed) config(i int) []string {
 	lines := []string{tick, "quorumSecret=a secret of these servers", "admin.serverAddress=127.0.0.1", fmt.Sprintf("admin.serverPort=%d", m.admin[i])}
 	for j, host := range m.at {
-		if lines = append(lines, fmt.Sprintf("server.%d=", j+1)); m.static[i] && j < 3 {
+		lines = append(lines, fmt.Sprintf("server.%d=", j+1))
+		if m.static[i] && j < 3 {
 			lines[len(lines)-1] += fmt.Sprintf("%s:%d:%d", host, m.quorum[0], m.quorum[1])
 		}
 	}

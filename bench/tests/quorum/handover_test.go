@@ -71,7 +71,8 @@ func (e *ensemble) demoteLeader(leader int) (remaining []int) {
 	wait.Within(e.T, waitTimeout, "the reconfig is accepted", func() (accepted bool) {
 		e.use(leader, func(conn *client.Conn) error {
 			_, _, err := conn.Reconfig(wait.WithTimeout(e.T, waitTimeout), &wire.Reconfig{NewMembers: members, ConfigID: -1})
-			if accepted = err == nil; errors.Is(err, wire.NewConfigNoQuorum) { // a stalled server has missed the leader's probe
+			accepted = err == nil
+			if errors.Is(err, wire.NewConfigNoQuorum) { // a stalled server has missed the leader's probe
 				return nil
 			}
 			return err

@@ -283,7 +283,8 @@ func (e *ensemble) creating(path string, mode wire.CreateMode) func(client.API) 
 	tries := 0
 	return func(c client.API) error {
 		_, err := c.Create(wait.WithTimeout(e.T, waitTimeout), path, []byte(path), wire.OpenACL, mode)
-		if tries++; tries > 1 && errors.Is(err, wire.NodeExists) {
+		tries++
+		if tries > 1 && errors.Is(err, wire.NodeExists) {
 			return nil
 		}
 		return err

@@ -126,7 +126,8 @@ func TestRestore_RestoredCloneNeverContactsOriginalEnsemble(t *testing.T) {
 	drill.setAddresses(drill.at...)
 	drill.startWithoutWaiting() // start the test copy once, only to write its configuration files
 	for round := range 2 {
-		if drill.kill(0, 1, 2); round == 0 {
+		drill.kill(0, 1, 2)
+		if round == 0 {
 			drill.empty(0, 1, 2)
 		}
 		drill.restore(backup, 0, 1, 2)

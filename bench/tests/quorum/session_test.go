@@ -44,7 +44,8 @@ func (e *ensemble) exists(server int, path string) (there bool) {
 		if err == nil {
 			_, err = conn.Exists(wait.WithTimeout(e.T, waitTimeout), path, false)
 		}
-		if there = err == nil; errors.Is(err, wire.NoNode) {
+		there = err == nil
+		if errors.Is(err, wire.NoNode) {
 			return nil
 		}
 		return err

@@ -86,7 +86,8 @@ func TestSplitBrain_RolledBackSoleVoterRejoinsItsEnsemble(t *testing.T) {
 			// On a stalled machine the others' probes may come too late, and the server is fenced instead.
 			fenced := func() bool { return strings.Contains(g.log(0), "this server is fenced") }
 			wait.Within(g.T, waitTimeout, "the first server has rejoined, or is fenced", func() bool { return fenced() || g.rejoined(0) })
-			if g.put(1, "/later"); !fenced() {
+			g.put(1, "/later")
+			if !fenced() {
 				g.wantEqualTrees()
 			}
 		})
@@ -166,7 +167,8 @@ func TestBootstrap_ServerWithStandaloneDataWaitsForAllPeers(t *testing.T) {
 			g.stop(0, 1, 2)
 			g.empty(2)
 			g.runStandalone(2, func() {
-				if g.exists(2, "/"); written {
+				g.exists(2, "/")
+				if written {
 					g.put(2, "/own")
 				}
 			})
@@ -194,7 +196,8 @@ func TestBootstrap_DifferentStandaloneTreesAreNotMerged(t *testing.T) {
 	}
 	e.startWithoutWaiting(0, 1, 2)
 	for i := range e.Servers {
-		if e.awaitLog(i, "each ran standalone, and their data differ"); e.serves(i) {
+		e.awaitLog(i, "each ran standalone, and their data differ")
+		if e.serves(i) {
 			t.Errorf("server %d serves, want it to wait", i+1)
 		}
 	}
@@ -212,7 +215,8 @@ func TestBootstrap_StartAsFollowerJoinsButNeverBootstraps(t *testing.T) {
 	e := plan(t, mesh.Spec{PerServerConfig: func(i int) []string { return []string{fmt.Sprint("startAsFollower=", i > 0), tick, "initLimit=2"} }})
 	e.startWithoutWaiting(1, 2)
 	for _, i := range []int{1, 2} {
-		if e.awaitLog(i, `"code":"join_only"`); e.serves(i) { // this is logged only after initLimit has passed, by when the server would have bootstrapped
+		e.awaitLog(i, `"code":"join_only"`)
+		if e.serves(i) { // this is logged only after initLimit has passed, by when the server would have bootstrapped
 			t.Errorf("server %d serves, want it to wait", i+1)
 		}
 	}

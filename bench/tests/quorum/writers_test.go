@@ -59,7 +59,8 @@ func (l *load) checkAckedWrites(tree clients.Tree) {
 	for _, c := range checks.CheckWrites(l.RequestLogs(), tree) {
 		l.e.Error(c)
 	}
-	if l.e.Log(l.Load); l.AckedWrites() == 0 {
+	l.e.Log(l.Load)
+	if l.AckedWrites() == 0 {
 		l.e.Error("the load made no progress")
 	}
 }

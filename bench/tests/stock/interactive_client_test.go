@@ -60,7 +60,8 @@ func open(t *testing.T, cmd *exec.Cmd, d outputFormat) *console {
 		lines: make(chan string, consoleBacklog), events: make(chan string, consoleBacklog),
 	}
 	go c.routeOutput(output, d)
-	if c.child, err = subprocess.Spawn(cmd); err != nil {
+	c.child, err = subprocess.Spawn(cmd)
+	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
@@ -78,7 +79,8 @@ func (c *console) routeOutput(output io.Reader, d outputFormat) {
 	begun := "" // first part of a line that a log line has interrupted
 	for s := bufio.NewScanner(output); s.Scan(); {
 		line := begun + s.Text()
-		if begun = ""; d.log != nil {
+		begun = ""
+		if d.log != nil {
 			if at := d.log.FindStringIndex(line); at != nil {
 				begun = line[:at[0]]
 				continue
@@ -296,7 +298,8 @@ func (c *console) runScript(script string) {
 	lines := strings.Split(string(text), "\n")
 	for i, line := range lines {
 		if only, rest, ok := strings.Cut(line, ": "); ok && (only == string(standalone) || only == string(ensemble)) {
-			if line = rest; only != string(c.deployment) {
+			line = rest
+			if only != string(c.deployment) {
 				continue
 			}
 		}

@@ -35,7 +35,8 @@ func newGrowing(t *testing.T, most int) *growing {
 		g.spec.Config = append(g.spec.Config, "skipACL=yes", "readonlymode.enabled=true")
 	}
 	var err error
-	if g.ports, err = servers.ReserveFreePorts(3 * most); err != nil {
+	g.ports, err = servers.ReserveFreePorts(3 * most)
+	if err != nil {
 		t.Fatal(err)
 	}
 	for i := range most {

@@ -123,7 +123,8 @@ func (c *cluster) wantNotServing(why string, which ...int) {
 		for _, i := range which {
 			ctx, cancel := context.WithTimeout(c.Context(), 100*time.Millisecond)
 			err := c.sites[i].WaitServing(ctx)
-			if cancel(); err == nil {
+			cancel()
+			if err == nil {
 				c.Fatalf("server %d serves, though %s", i+1, why)
 			}
 		}
@@ -291,7 +292,8 @@ func (c *cluster) exists(server int, path string) (there bool) {
 	c.Helper()
 	c.sites[server].use(func(conn *client.Conn) error {
 		_, err := conn.Exists(c.Context(), path, false)
-		if there = err == nil; errors.Is(err, wire.NoNode) {
+		there = err == nil
+		if errors.Is(err, wire.NoNode) {
 			return nil
 		}
 		return err

@@ -79,7 +79,8 @@ func (o *oldEnsemble) start(i int, openClientPort bool) {
 	cmd := exec.Command("java", "-Xmx192m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Dzookeeper.extendedTypesEnabled=true", "-cp", o.classes,
 		"org.apache.zookeeper.server.quorum.QuorumPeerMain", cfg)
 	cmd.Stdout, cmd.Stderr = out, out
-	if o.running[i], err = subprocess.Spawn(cmd); err != nil {
+	o.running[i], err = subprocess.Spawn(cmd)
+	if err != nil {
 		o.Fatal(err)
 	}
 }

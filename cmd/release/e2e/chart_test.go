@@ -15,7 +15,8 @@ func TestChart_PodTemplateDoesNotDependOnReplicas(t *testing.T) {
 	templates := map[string]bool{}
 	for _, values := range []string{"replicas: 0", "replicas: 1", "replicas: 5"} {
 		_, template, found := strings.Cut(n.must(n.render(values, "--skip-tests")), "\n  template:\n")
-		if templates[template] = true; !found {
+		templates[template] = true
+		if !found {
 			t.Fatalf("%s: the rendered manifests have no pod template", values)
 		}
 	}

@@ -344,7 +344,8 @@ var memberLine = regexp.MustCompile(`(?m)^server\.\d+=([^:]+):\d+:\d+:(participa
 func (n *namespace) members() (hosts []string, voters int, err error) {
 	config, err := n.tryExec("zk-0", "zkCli.sh", "get", "/zookeeper/config")
 	for _, m := range memberLine.FindAllStringSubmatch(config, -1) {
-		if hosts = append(hosts, m[1]); m[2] == "participant" {
+		hosts = append(hosts, m[1])
+		if m[2] == "participant" {
 			voters++
 		}
 	}

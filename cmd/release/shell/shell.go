@@ -80,7 +80,8 @@ func start(ctx context.Context, i invocation) error {
 		return errors.New("-c needs a script")
 	case i.command:
 		script = strings.NewReader(i.args[0])
-		if i.args = i.args[1:]; len(i.args) > 0 {
+		i.args = i.args[1:]
+		if len(i.args) > 0 {
 			name, i.args = i.args[0], i.args[1:]
 		}
 	case len(i.args) > 0:

@@ -69,7 +69,8 @@ func addFile(w *tar.Writer, path string) error {
 	if err != nil {
 		return err
 	}
-	if h.Name = strings.TrimLeft(path, "/"); info.IsDir() {
+	h.Name = strings.TrimLeft(path, "/")
+	if info.IsDir() {
 		h.Name = filepath.Clean(h.Name) + "/"
 	}
 	if err := w.WriteHeader(h); err != nil || !info.Mode().IsRegular() {

@@ -194,7 +194,8 @@ func (s *backupSource) get(ctx context.Context, command string) (r *http.Respons
 	if command != "snapshot" {
 		defer time.AfterFunc(stallTimeout, func() { cancel(errStalled) }).Stop()
 	}
-	if r, err = s.authenticated(ctx, command); err != nil {
+	r, err = s.authenticated(ctx, command)
+	if err != nil {
 		cancel(nil)
 		return nil, err
 	}

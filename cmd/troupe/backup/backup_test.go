@@ -201,7 +201,8 @@ func TestSource_ErrorSaysThatAnotherSnapshotIsRunning(t *testing.T) {
 func TestSource_HonoursRetryAfter(t *testing.T) {
 	asked := 0
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		if asked++; asked == 1 {
+		asked++
+		if asked == 1 {
 			w.Header().Set("Retry-After", "1")
 			w.WriteHeader(http.StatusTooManyRequests)
 		}

@@ -44,7 +44,8 @@ type existingData struct {
 func readExisting(cfg *config.Config, log zerolog.Logger) (*existingData, error) {
 	p := &existingData{cfg: cfg}
 	var err error
-	if p.identity, err = identityOf(cfg); err != nil {
+	p.identity, err = identityOf(cfg)
+	if err != nil {
 		return nil, err
 	}
 	foreign := persistence.CheckNoZooKeeperData(cfg.DataDir, cfg.DataLogDir)

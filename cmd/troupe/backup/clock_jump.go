@@ -77,7 +77,8 @@ func (c *timeSearch) add(p logPoint) {
 	case c.end.zxid == 0:
 		c.begun, c.end, c.forwardJump = p, p, p.time-c.lastBeforeTarget.time
 	default:
-		if c.resolveClockJump(p.time); c.end.zxid == 0 {
+		c.resolveClockJump(p.time)
+		if c.end.zxid == 0 {
 			c.begun, c.forwardJump = p, p.time-c.lastBeforeTarget.time
 		}
 		c.end = p
@@ -129,7 +130,8 @@ func (m *Manifest) snapshotAges(now time.Time, keep time.Duration) []time.Durati
 		if gap <= 0 {
 			return
 		}
-		if now = to; gap <= max(keep, maxBackupInterval) {
+		now = to
+		if gap <= max(keep, maxBackupInterval) {
 			age += gap
 		}
 	}

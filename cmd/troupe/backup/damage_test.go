@@ -89,7 +89,8 @@ func TestTake_TruncatedBackupFileForcesNewSnapshot(t *testing.T) {
 			if err != nil || !done.CopiedSnapshot || !strings.HasPrefix(done.LogGapReason, name+" "+what) {
 				t.Fatalf("%s %s: got %+v, %v, want a new snapshot and that reason", name, what, done, err)
 			}
-			if done, err = TakeBackup(t.Context(), cfg, Options{Destination: dir}); err != nil || done.CopiedSnapshot || done.LogGapReason != "" {
+			done, err = TakeBackup(t.Context(), cfg, Options{Destination: dir})
+			if err != nil || done.CopiedSnapshot || done.LogGapReason != "" {
 				t.Errorf("the following backup: got %+v, %v; want an incremental one without a gap", done, err)
 			}
 			m, err := read(dirStorage(dir))
@@ -118,7 +119,8 @@ func TestTake_ReplacesDamagedSnapshotAfterServerPurgedItsLog(t *testing.T) {
 			if err != nil || !done.CopiedSnapshot || !strings.Contains(done.LogGapReason, name) {
 				t.Fatalf("%s %s: got %+v, %v, want a new snapshot and that reason", name, what, done, err)
 			}
-			if m, err = read(dirStorage(dir)); err != nil {
+			m, err = read(dirStorage(dir))
+			if err != nil {
 				t.Fatal(err)
 			}
 			if r, _, err := m.rebuild(dirStorage(dir), m.Zxid); err != nil || r.Zxid != 12 {
@@ -191,7 +193,8 @@ func TestReplay_ReportsDamageAsGaps(t *testing.T) {
 		})
 		got := ""
 		for _, g := range gaps {
-			if got += g.AfterZxid + "-" + g.BeforeZxid; !strings.Contains(g.Reason, c.harm) {
+			got += g.AfterZxid + "-" + g.BeforeZxid
+			if !strings.Contains(g.Reason, c.harm) {
 				t.Errorf("%+v: gap = %+v, want it to name the damaged file", c, g)
 			}
 		}

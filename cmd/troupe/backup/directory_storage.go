@@ -62,7 +62,8 @@ func (d dirStorage) readManifest(name string) ([]byte, error) {
 
 // openRegular opens a file, and refuses a pipe or a device, from which reading might never end.
 func (d dirStorage) openRegular(name string) (f *os.File, size int64, err error) {
-	if f, err = os.OpenFile(d.path(name), os.O_RDONLY|unix.O_NONBLOCK, 0); err != nil {
+	f, err = os.OpenFile(d.path(name), os.O_RDONLY|unix.O_NONBLOCK, 0)
+	if err != nil {
 		return nil, 0, err
 	}
 	info, err := f.Stat()

@@ -130,7 +130,8 @@ func (x *subtreeExtraction) replay(s *Store, m *Manifest, from Zxid) error {
 			if next.Zxid <= at {
 				continue
 			}
-			switch restorer, err = next.load(s); {
+			restorer, err = next.load(s)
+			switch {
 			case err == nil:
 				base = next
 			case errors.Is(err, errDamaged):
@@ -193,7 +194,8 @@ func (x *subtreeExtraction) capture() {
 		if z.Kind == wire.TTL {
 			n.TTL = z.OwnerOrTTL
 		}
-		if raiseVersions(&n, z); to == path {
+		raiseVersions(&n, z)
+		if to == path {
 			n.Czxid = z.Czxid
 		}
 		if _, taken := x.index[path]; !taken { // do not overwrite an entry: the destination path may lie inside the source subtree

@@ -29,7 +29,8 @@ func fetchLogTail(ctx context.Context, dir storage, m *Manifest, cfg *config.Con
 		c := newLogReader(log, *mark, m.Zxid)
 		for err = c.skipKnown(); err == nil && Zxid(c.lastZxid) < log.lastZxid; {
 			var r *schema.Record
-			if r, _, err = readRecord(c.in, c.lastZxid); err == nil {
+			r, _, err = readRecord(c.in, c.lastZxid)
+			if err == nil {
 				c.lastZxid, err = r.Zxid, do(r)
 			}
 		}

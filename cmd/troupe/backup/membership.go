@@ -31,7 +31,8 @@ func (p *existingData) chooseMembership(t *takeover.RestoredTree) (s MembershipD
 		return s, fmt.Errorf("cannot parse the ensemble membership to restore: %w", err)
 	}
 	s.MissingInConfig, s.OnlyInConfig = last.ServersNotIn(p.cfg.List()), p.cfg.List().ServersNotIn(last)
-	if s.UsesStoredMembership = p.version != 0 || len(s.OnlyInConfig) == 0; !s.UsesStoredMembership {
+	s.UsesStoredMembership = p.version != 0 || len(s.OnlyInConfig) == 0
+	if !s.UsesStoredMembership {
 		t.Membership = ""
 	}
 	return s, nil

@@ -22,7 +22,8 @@ func (m *Manifest) mergeableRun() (first, end int) {
 	for first < len(m.Logs) {
 		bytes := m.Logs[first].Bytes
 		for end = first + 1; end < len(m.Logs) && end-first < mergeFiles && m.continuesPrevious(end); end++ {
-			if bytes += m.Logs[end].Bytes; bytes > maxMergeBytes {
+			bytes += m.Logs[end].Bytes
+			if bytes > maxMergeBytes {
 				break
 			}
 		}

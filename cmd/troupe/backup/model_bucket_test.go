@@ -98,7 +98,8 @@ func (b modelBucket) CompareAndSwap(_ context.Context, name string, content []by
 			return "", err
 		}
 		m.Reservations = slices.DeleteFunc(m.Reservations, func(r Reservation) bool { return r.Work == workMerge })
-		if content, err = json.Marshal(m); err != nil {
+		content, err = json.Marshal(m)
+		if err != nil {
 			return "", err
 		}
 	}

@@ -58,7 +58,8 @@ func checkLocalZone(text string) error {
 	_, err := time.LoadLocation(zone)
 	if strings.HasPrefix(zone, "/") {
 		var data []byte
-		if data, err = os.ReadFile(zone); err == nil {
+		data, err = os.ReadFile(zone)
+		if err == nil {
 			_, err = time.LoadLocationFromTZData(zone, data)
 		}
 	}

@@ -92,7 +92,8 @@ func (l *LogFile) parse(dir storage, from io.Reader, after wire.Zxid, do func(*s
 		case err != nil:
 			return err
 		}
-		if last = r.Zxid; last > after {
+		last = r.Zxid
+		if last > after {
 			if err := do(r); errors.Is(err, errStopReading) {
 				return nil
 			} else if err != nil {

@@ -100,7 +100,8 @@ func rebuildOnce(dir storage) (m *Manifest, err error) {
 		return rebuildManifest(dir)
 	}
 	if s.rebuilt == nil {
-		if m, err = rebuildManifest(dir); m == nil || err != nil {
+		m, err = rebuildManifest(dir)
+		if m == nil || err != nil {
 			return nil, err
 		}
 		s.rebuilt = m

@@ -44,7 +44,8 @@ var errPartialData = errors.New("is an incomplete copy of a server's data")
 // so that data moved aside by a restore can be opened. The directories may be given in any order; see HasServerFiles.
 // The caller must remove the returned parent directory.
 func SymlinkDataDirs(dirs ...string) (parent, dataDir, dataLogDir string, err error) {
-	if parent, err = os.MkdirTemp("", "troupe-data-"); err != nil {
+	parent, err = os.MkdirTemp("", "troupe-data-")
+	if err != nil {
 		return "", "", "", err
 	}
 	defer func() {

@@ -75,7 +75,8 @@ func (s *Store) replayTimeline(do func(*znode.Tree, *schema.Record) error) (gaps
 		if snapshot.Zxid > at {
 			gap(snapshot.Zxid)
 		}
-		if at, harm, err = m.replayFrom(s, snapshot, r.TreeAt(wire.Zxid(snapshot.Zxid)), do); err != nil {
+		at, harm, err = m.replayFrom(s, snapshot, r.TreeAt(wire.Zxid(snapshot.Zxid)), do)
+		if err != nil {
 			return nil, err
 		}
 	}

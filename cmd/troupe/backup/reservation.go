@@ -130,7 +130,8 @@ func (m *Manifest) removeLeftovers(dir storage, atLeast int) error {
 		return err
 	}
 	listed := m.fileNames()
-	if names = slices.DeleteFunc(names, func(name string) bool { return listed[name] || m.protects(name) }); len(names) < atLeast {
+	names = slices.DeleteFunc(names, func(name string) bool { return listed[name] || m.protects(name) })
+	if len(names) < atLeast {
 		return nil
 	}
 	if slices.ContainsFunc(names, func(name string) bool { return generationOf(name) > m.Generation }) {

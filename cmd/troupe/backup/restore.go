@@ -75,7 +75,8 @@ func Restore(cfg *config.Config, from *Store, at RecoveryTarget, replace bool, l
 			err = fmt.Errorf("%w. The backup is damaged, so nothing was restored", err)
 		}
 	}()
-	if from, err = from.selectSource(at); err != nil { // fail fast: reading the existing data may take long
+	from, err = from.selectSource(at)
+	if err != nil { // fail fast: reading the existing data may take long
 		return nil, err
 	}
 	r := &restoreRun{cfg: cfg, staged: *cfg, from: from, dir: from.String(), log: log}
@@ -84,7 +85,8 @@ func Restore(cfg *config.Config, from *Store, at RecoveryTarget, replace bool, l
 		return nil, err
 	}
 	from.Progress.Start("Reading the server's data", 0, "")
-	if r.existingData, err = readExisting(cfg, log); err != nil {
+	r.existingData, err = readExisting(cfg, log)
+	if err != nil {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, datadir.RemoveStagedRestore(cfg)) }()
@@ -127,7 +129,8 @@ func Restore(cfg *config.Config, from *Store, at RecoveryTarget, replace bool, l
 // be read, a backup of another ensemble is refused.
 func DryRunRestore(cfg *config.Config, from *Store, at RecoveryTarget, log zerolog.Logger) (_ *RestoreResult, err error) {
 	defer from.Progress.Stop()
-	if from, err = from.selectSource(at); err != nil {
+	from, err = from.selectSource(at)
+	if err != nil {
 		return nil, err
 	}
 	r := &restoreRun{cfg: cfg, from: from, dir: from.String(), existingData: new(existingData), log: log}
@@ -162,7 +165,8 @@ func (r *restoreRun) read(at RecoveryTarget) (rebuilt *takeover.RestoredTree, er
 		if at != (RecoveryTarget{}) {
 			return nil, fmt.Errorf("--zxid and --time do not apply to %s: it is a server's data directory, and point-in-time restore needs a backup", r.dir)
 		}
-		if r.movedData, err = readQuarantined(r.cfg, r.dir, r.log); err != nil {
+		r.movedData, err = readQuarantined(r.cfg, r.dir, r.log)
+		if err != nil {
 			return nil, err
 		}
 		rebuilt, r.done.Time, r.lineage = r.movedData.RestoredTree, r.movedData.lastWriteAt, r.movedData.lineage
@@ -194,7 +198,8 @@ func (r *restoreRun) read(at RecoveryTarget) (rebuilt *takeover.RestoredTree, er
 	if base, err := m.baseSnapshot(wanted.zxid); err == nil {
 		from.Progress.Start("Reading the backup", m.bytes(base.Zxid, wanted.zxid), progress.UnitBytes)
 	}
-	if rebuilt, r.done.Time, err = m.rebuild(from, wanted.zxid); err != nil {
+	rebuilt, r.done.Time, err = m.rebuild(from, wanted.zxid)
+	if err != nil {
 		return nil, err
 	}
 	if r.done.DamagedFileErr == nil {
@@ -254,7 +259,8 @@ func (m *Manifest) loadBase(dir storage, z Zxid) (s *SnapshotFile, r *znode.Rest
 	if err != nil {
 		return nil, nil, err
 	}
-	if r, err = s.load(dir); err == nil {
+	r, err = s.load(dir)
+	if err == nil {
 		return s, r, nil
 	}
 	if isStoreUnreachable(dir, err) {

@@ -104,7 +104,8 @@ func (b *bucketStorage) manifestCopy() ([]byte, error) {
 func (b *bucketStorage) download(name string) (content []byte, version string, err error) {
 	for range 3 {
 		var o *s3.Object
-		if o, err = b.objects.Get(b.ctx, b.prefix+name); err != nil {
+		o, err = b.objects.Get(b.ctx, b.prefix+name)
+		if err != nil {
 			return nil, "", err
 		}
 		content, err = readManifestText(b.String()+"/"+name, o, o.Size)

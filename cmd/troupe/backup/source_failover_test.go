@@ -26,7 +26,8 @@ func fakeSource(t *testing.T, answers map[string]string) *backupSource {
 		}
 		if zxid, data, whole := strings.Cut(answer, " has "); whole {
 			w.Header().Set("last_zxid", zxid)
-			if answer = strings.TrimSuffix(data, " and more"); answer != data {
+			answer = strings.TrimSuffix(data, " and more")
+			if answer != data {
 				w.Header().Set("Content-Length", fmt.Sprint(len(data)))
 			}
 		}

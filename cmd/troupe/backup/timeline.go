@@ -72,7 +72,8 @@ func (s *Store) readableTimelines() (chosen, all []timeline, err error) {
 		m, err := read(s)
 		return []timeline{{s.selected, s, m}}, nil, err
 	}
-	if all, err = s.timelines(); err != nil {
+	all, err = s.timelines()
+	if err != nil {
 		return nil, nil, err
 	}
 	all = withData(all)

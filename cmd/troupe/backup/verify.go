@@ -71,7 +71,8 @@ func (s *Store) listTimeline() (*Report, error) {
 // survey returns the manifest, and the files that are missing or have the wrong size.
 func (s *Store) survey() (m *Manifest, bad damagedFiles, err error) {
 	for range 5 {
-		if m, err = read(s); err != nil {
+		m, err = read(s)
+		if err != nil {
 			return nil, nil, err
 		}
 		bad = make(damagedFiles)

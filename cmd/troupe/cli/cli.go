@@ -112,7 +112,8 @@ func New() *cobra.Command {
 			s.version = cmd.Root().Version
 			if file != "" {
 				var err error
-				if s.client, err = readJavaConfig(file); err != nil {
+				s.client, err = readJavaConfig(file)
+				if err != nil {
 					return remote.WithCode(remote.InvalidConfig, err)
 				}
 			}
@@ -247,7 +248,8 @@ func (s *shell) runScript(ctx context.Context, in io.Reader) error {
 			return result
 		}
 		if err := s.executeLine(ctx, line); err != nil {
-			if result = err; !errors.Is(err, ErrFailed) || ctx.Err() != nil {
+			result = err
+			if !errors.Is(err, ErrFailed) || ctx.Err() != nil {
 				return err
 			}
 		}

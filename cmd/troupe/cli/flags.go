@@ -40,7 +40,8 @@ func (f flagSet) parse(words []string) (*parsedArgs, error) {
 		switch {
 		case len(w) > 1 && w[0] == '-' && slices.Contains(f.longNames, name):
 			if !attached {
-				if i++; i == len(words) {
+				i++
+				if i == len(words) {
 					return nil, usageErrorf("Missing argument for option: %s", name)
 				}
 				value = words[i]
@@ -59,7 +60,8 @@ func (f flagSet) parse(words []string) (*parsedArgs, error) {
 			if open == 0 {
 				continue
 			}
-			if i++; i == len(words) || f.isFlag(words[i]) {
+			i++
+			if i == len(words) || f.isFlag(words[i]) {
 				return nil, usageErrorf("Missing argument for option: %c", open)
 			}
 			p.flags[open] = words[i]

@@ -43,7 +43,8 @@ func sortOut(stdout, stderr string) printed {
 	var p printed
 	stdout = preamble.ReplaceAllString(stdout, "")
 	p.stdout = eventPart.ReplaceAllStringFunc(stdout, func(s string) string {
-		if s = strings.TrimPrefix(s, "\n"); s != "WATCHER::\n" {
+		s = strings.TrimPrefix(s, "\n")
+		if s != "WATCHER::\n" {
 			p.events += s
 		}
 		return ""

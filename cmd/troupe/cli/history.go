@@ -38,7 +38,8 @@ func openHistoryAt(name string) (*historyFile, error) {
 		return h, fmt.Errorf("read history: %w", err)
 	}
 	for line := range strings.Lines(string(bytes.ToValidUTF8(old, nil))) {
-		if line = strings.TrimRight(line, "\r\n"); line != "" {
+		line = strings.TrimRight(line, "\r\n")
+		if line != "" {
 			h.lines = append(h.lines, line)
 		}
 	}

@@ -50,7 +50,8 @@ func disambiguate(names []string) []string {
 	shown := make([]string, len(names))
 	for i, name := range names {
 		quoted := strconv.QuoteToASCII(name)
-		if shown[i] = name; strings.Contains(name, ", ") || alike[skeleton(escapeControls(name))] > 1 && (quoted != `"`+name+`"` || strings.TrimSpace(name) != name) {
+		shown[i] = name
+		if strings.Contains(name, ", ") || alike[skeleton(escapeControls(name))] > 1 && (quoted != `"`+name+`"` || strings.TrimSpace(name) != name) {
 			shown[i] = quoted
 		}
 	}

@@ -60,7 +60,8 @@ func (l *lister) prefetch(path string) error {
 	}
 	var below []string
 	if count > 0 {
-		if below, err = l.conn.ListRecursive(l.ctx, path, count+1); err != nil || len(below) != count {
+		below, err = l.conn.ListRecursive(l.ctx, path, count+1)
+		if err != nil || len(below) != count {
 			return err
 		}
 	}

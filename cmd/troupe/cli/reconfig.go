@@ -66,7 +66,8 @@ func (c *invocation) reconfigRequest() (*wire.Reconfig, error) {
 	}
 	if whole {
 		var err error
-		if req.NewMembers, err = readMembers(file); err != nil {
+		req.NewMembers, err = readMembers(file)
+		if err != nil {
 			return nil, usageErrorf("Error processing %s: %v", file, err)
 		}
 	}

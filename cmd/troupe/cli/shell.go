@@ -143,7 +143,8 @@ func (s *shell) execute(ctx context.Context, words []string) error {
 	name := words[0]
 	if name == "redo" && len(words) > 1 {
 		var err error
-		if words, err = s.redo(words[1]); err != nil {
+		words, err = s.redo(words[1])
+		if err != nil {
 			return s.finish(a, name, err)
 		}
 		name = words[0]

@@ -31,7 +31,8 @@ func cutWord(line string) (w word, rest string) {
 func splitWords(line string) (words []string, err error) {
 	for line = strings.TrimLeft(line, blanks); line != ""; line = strings.TrimLeft(line, blanks) {
 		var w word
-		if w, line = cutWord(line); w.open {
+		w, line = cutWord(line)
+		if w.open {
 			return nil, usageErrorf("The closing quote is missing: %s%s", w.quote, w.text)
 		}
 		words = append(words, w.text)
@@ -48,7 +49,8 @@ func wordAtEnd(line string) (before string, w word) {
 			return line, word{}
 		}
 		start := len(line) - len(rest)
-		if w, rest = cutWord(rest); rest == "" && (w.open || w.quote == "") {
+		w, rest = cutWord(rest)
+		if rest == "" && (w.open || w.quote == "") {
 			return line[:start], w
 		}
 	}

@@ -70,7 +70,8 @@ func watch(c *invocation) error {
 		return err
 	}
 	w := &watchStream{shell: c.shell, wake: make(chan struct{}, 1)}
-	if w.eventsRemaining.Store(-1); c.hasFlag('n') {
+	w.eventsRemaining.Store(-1)
+	if c.hasFlag('n') {
 		n, err := strconv.ParseInt(c.flags['n'], 10, 64)
 		if err != nil || n < 1 {
 			return usageErrorf("-n argument must be a positive number")

@@ -73,7 +73,8 @@ func create(c *invocation) error {
 	path, data, acl := c.args[0], []byte(nil), wire.OpenACL
 	c.setField("path", path)
 	if len(c.args) > 1 {
-		if data, err = c.decodeData(c.args[1]); err != nil {
+		data, err = c.decodeData(c.args[1])
+		if err != nil {
 			return err
 		}
 	}
@@ -163,7 +164,8 @@ func (c *invocation) version() (int32, error) {
 
 // pathAndVersion returns the path and the expected version of a znode to change.
 func (c *invocation) pathAndVersion() (path string, version int32, err error) {
-	if version, err = c.version(); err == nil {
+	version, err = c.version()
+	if err == nil {
 		path, err = c.path()
 	}
 	return path, version, err
@@ -269,7 +271,8 @@ func deleteBatches(paths []string, maxDeletes int) (all [][]string) {
 	const header = 17 // bytes that a delete in a multi takes besides its path
 	begin, bytes := 0, 0
 	for i, p := range paths {
-		if bytes += header + len(p); i > begin && (i-begin == maxDeletes || bytes > batchBytes) {
+		bytes += header + len(p)
+		if i > begin && (i-begin == maxDeletes || bytes > batchBytes) {
 			all, begin, bytes = append(all, paths[begin:i]), i, header+len(p)
 		}
 	}

@@ -40,7 +40,8 @@ func ReadTree(ctx context.Context, source string, o Options) (*Tree, error) {
 		err = t.readStored(&cfg, o)
 	default:
 		var cfg config.Config
-		if cfg, err = config.LoadPartial(source); err == nil {
+		cfg, err = config.LoadPartial(source)
+		if err == nil {
 			err = t.readStored(&cfg, o)
 		}
 	}
@@ -60,7 +61,8 @@ func (t *Tree) readStored(cfg *config.Config, o Options) error {
 	var tree *znode.Tree
 	if standing.HasData {
 		var s *recovery.OfflineData
-		if s, err = recovery.ReadOfflineData(cfg, persistence.Options{}, o.Log); err == nil {
+		s, err = recovery.ReadOfflineData(cfg, persistence.Options{}, o.Log)
+		if err == nil {
 			tree = s.Tree
 		}
 		err = errors.Join(err, datadir.ReturnToOwner(cfg))
@@ -111,7 +113,8 @@ func (t *Tree) readLive(ctx context.Context, o Options) error {
 		if err := t.readAll(ctx, conn, features); err != nil {
 			return err
 		}
-		if t.ChangedDuringRead = conn.LastZxid() != before; !t.ChangedDuringRead {
+		t.ChangedDuringRead = conn.LastZxid() != before
+		if !t.ChangedDuringRead {
 			return nil
 		}
 	}

@@ -61,7 +61,8 @@ func (s *Setup) servers(v *variables, hostname string) {
 	if extra := v.get(extraKeyPrefix + "EXTRA"); !strings.Contains(strings.Join(list, " "), ";") && !strings.Contains(extra, "lientPort=") {
 		s.line("clientPort", s.ClientPort)
 	}
-	if s.MyID = own; own == "" {
+	s.MyID = own
+	if own == "" {
 		s.MyID = ownID(list, hostname)
 	}
 }
@@ -104,7 +105,8 @@ func ownID(servers []string, hostname string) string {
 	for _, line := range servers {
 		number, address, _ := strings.Cut(strings.TrimPrefix(line, "server."), "=")
 		host, _, _ := strings.Cut(address, ":")
-		if host, _, _ = strings.Cut(host, "."); host == hostname && host != "" {
+		host, _, _ = strings.Cut(host, ".")
+		if host == hostname && host != "" {
 			return number
 		}
 	}

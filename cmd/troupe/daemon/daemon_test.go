@@ -377,7 +377,8 @@ func TestNotifier_SendsStateToSystemd(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	asked := 0
 	err = n.Watchdog(ctx, func(within time.Duration) bool {
-		if asked++; asked == 3 {
+		asked++
+		if asked == 3 {
 			cancel()
 		}
 		return asked == 2 && within == 10*time.Millisecond

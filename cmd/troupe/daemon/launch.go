@@ -121,11 +121,13 @@ func awaitReady(told <-chan startupNotice, wait time.Duration, warning *string) 
 				*warning = n.Warning
 				continue
 			}
-			if holds = true; late == nil {
+			holds = true
+			if late == nil {
 				return holds, false, nil
 			}
 		case <-late:
-			if late = nil; holds {
+			late = nil
+			if holds {
 				return holds, false, nil
 			}
 		case <-stuck:

@@ -63,7 +63,8 @@ func TuneGC(ctx context.Context, serves *atomic.Bool) {
 	for tick := time.NewTicker(gcCheckInterval); ; {
 		metrics.Read(samples)
 		if serves.Load() {
-			if served++; served > settleChecks {
+			served++
+			if served > settleChecks {
 				s.burstBytes = burstGarbageBytes
 			}
 		}
@@ -98,7 +99,8 @@ type gcPercent struct {
 // shouldRelease returns true once after each period of load, when free memory should be returned to the OS.
 func (s *gcPercent) shouldRelease() bool {
 	if s.currentRate >= largeGC*perPercent {
-		if s.idleChecks = min(s.idleChecks, 0); s.liveBytes > 2*s.liveAtRelease {
+		s.idleChecks = min(s.idleChecks, 0)
+		if s.liveBytes > 2*s.liveAtRelease {
 			s.idleChecks = 0
 		}
 		return false

@@ -63,14 +63,16 @@ func TestGCPercent_FollowsHeapAndAllocationRate(t *testing.T) {
 	if n := look(1, large, busy); n != 1 || s.percent != 24 {
 		t.Errorf("load after idleness: %d changes, GOGC %d; want 1 and 24", n, s.percent)
 	}
-	if look(300, 50<<20, 20*perPercent/10); s.percent < 20 || s.percent > 30 {
+	look(300, 50<<20, 20*perPercent/10)
+	if s.percent < 20 || s.percent > 30 {
 		t.Errorf("with the allocation rate of many sessions' pings: GOGC %d, want 20 to 30", s.percent)
 	}
 	if n := look(1, 0, 0); n != 1 || s.percent != smallGC {
 		t.Errorf("emptied tree: %d changes, GOGC %d; want 1 and %d", n, s.percent, smallGC)
 	}
 	s.burstBytes = startBurst
-	if look(1, 60<<20, busy); s.percent != 20 {
+	look(1, 60<<20, busy)
+	if s.percent != 20 {
 		t.Errorf("during startup: GOGC = %d, want 20", s.percent)
 	}
 }

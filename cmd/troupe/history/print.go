@@ -47,7 +47,8 @@ func (h *History) writeTable(out io.Writer) error {
 	unknown, open, valueless := false, false, false
 	for _, c := range h.Changes {
 		result := c.Result
-		if unknown = unknown || result == ResultUnknown; !c.Committed {
+		unknown = unknown || result == ResultUnknown
+		if !c.Committed {
 			result, open = result+"*", true
 		}
 		var who []string

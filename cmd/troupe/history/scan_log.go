@@ -97,7 +97,8 @@ func openServerLog(dataDir, dataLogDir string, use func(*serverLog) error) (err 
 		return err
 	}
 	if l.trimmed != 0 {
-		if l.tree, err = loadSnapshotTree(state); err != nil {
+		l.tree, err = loadSnapshotTree(state)
+		if err != nil {
 			return err
 		}
 	}

@@ -27,7 +27,8 @@ func (q Query) matchingChanges(r *schema.Record, txn *znode.Txn, out *znode.Outc
 		return q.implicitDeletions(r, txn)
 	}
 	if path, wrote := changedPath(r.Request); wrote && (out.Err != wire.OK || !isOptionalRemove(r.Request)) {
-		if path = wire.CreatedPath(path, out.Body); q.hasPath(path) {
+		path = wire.CreatedPath(path, out.Body)
+		if q.hasPath(path) {
 			list = append(list, changeOf(r, r.Op.String(), path, result(out.Err)))
 		}
 		return list
@@ -67,7 +68,8 @@ func (q Query) matchingMultiOps(r *schema.Record, m *wire.Multi, txn *znode.Txn,
 			continue
 		case reply == nil:
 		case reply.Results[i].Op == wire.OpError:
-			if res = result(reply.Results[i].Err); reply.Results[i].Err == wire.OK { // this operation was rolled back because a later one in the multi failed
+			res = result(reply.Results[i].Err)
+			if reply.Results[i].Err == wire.OK { // this operation was rolled back because a later one in the multi failed
 				res = ResultRolledBack
 			}
 		case op.Op() == wire.OpDelete || isOptionalRemove(op):
@@ -91,7 +93,8 @@ func removedUpTo(changes []znode.Change, path string) (paths []string, rest []zn
 		if c.Kind != znode.ChangeDelete {
 			continue
 		}
-		if paths = append(paths, c.Path); c.Path == path {
+		paths = append(paths, c.Path)
+		if c.Path == path {
 			return paths, changes[i+1:]
 		}
 	}

@@ -80,7 +80,8 @@ func (c *Client) releaseReplicas(ctx context.Context, r HelmRevision, rollback b
 		for _, entry := range set.Metadata.ManagedFields {
 			fields, _ := entry["fieldsV1"].(map[string]any)
 			if spec, ok := fields["f:spec"].(map[string]any); ok && (entry["manager"] != "helm" || entry["operation"] != "Apply") {
-				if delete(spec, "f:replicas"); len(spec) == 0 {
+				delete(spec, "f:replicas")
+				if len(spec) == 0 {
 					delete(fields, "f:spec")
 				}
 			}

@@ -88,7 +88,8 @@ func TestMonitoring_PageNamesOnlyMetricsThatExist(t *testing.T) {
 		t.Fatalf("found %d names in the manual, want at least 10", len(names))
 	}
 	for _, name := range names {
-		if name = strings.TrimSuffix(name, "_count"); !strings.Contains(there, `"`+name) {
+		name = strings.TrimSuffix(name, "_count")
+		if !strings.Contains(there, `"`+name) {
 			t.Errorf("there is no metric %s", name)
 		}
 	}

@@ -96,7 +96,8 @@ func eventsIn(file *ast.File) (events []logEvent) {
 			case name == "Msg" || name == "Msgf":
 				e.message = literal(call.Args[0])
 			case name == "Str" && literal(call.Args[0]) == "code":
-				if e.code = literal(call.Args[1]); strings.Contains(e.code, "…") {
+				e.code = literal(call.Args[1])
+				if strings.Contains(e.code, "…") {
 					e.code, e.computedCode = "", true
 				}
 			case levels[name] != "" && len(call.Args) == 0 && calls > 0:

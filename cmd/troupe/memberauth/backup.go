@@ -65,7 +65,8 @@ func SyncWithLeader(ctx context.Context, cfg *config.Config, own bool, auth stri
 		settings, err = tlsserver.PeerClientConfig(cfg.Secure.KeyStore, cfg.Secure.TrustStore, host)
 	}
 	if err != nil { // only the server's user can read its key and trust stores
-		if settings = UserTLS(id, cfg, own, host); settings == nil {
+		settings = UserTLS(id, cfg, own, host)
+		if settings == nil {
 			return "", nil, err
 		}
 	}

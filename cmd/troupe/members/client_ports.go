@@ -82,7 +82,8 @@ func (e *Ensemble) withClientPort(s serverlist.Server) serverlist.Server {
 	if err != nil {
 		return s
 	}
-	if s.ClientPort, err = strconv.Atoi(port); err == nil && found {
+	s.ClientPort, err = strconv.Atoi(port)
+	if err == nil && found {
 		s.ClientAddress = host
 	}
 	return s

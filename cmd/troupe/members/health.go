@@ -30,7 +30,8 @@ func FetchHealth(ctx context.Context, settings func(host string) *tls.Config, ad
 	var all sync.WaitGroup
 	for i, addr := range addrs {
 		all.Go(func() {
-			if reports[i], errs[i] = askHealth(ctx, settings, addr); errs[i] == nil && reports[i].LeaderID == reports[i].ReportedBy {
+			reports[i], errs[i] = askHealth(ctx, settings, addr)
+			if errs[i] == nil && reports[i].LeaderID == reports[i].ReportedBy {
 				cancel() // the leader has answered, so stop the other requests
 			}
 		})

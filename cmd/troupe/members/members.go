@@ -54,7 +54,8 @@ func Open(ctx context.Context, o client.Options, auth []string) (*Ensemble, erro
 	o.SessionTimeout = 30 * time.Second
 	e := &Ensemble{auth: auth, options: o}
 	var err error
-	if e.conn, err = dial(ctx, o); err != nil {
+	e.conn, err = dial(ctx, o)
+	if err != nil {
 		err = fmt.Errorf("%w%s", err, cli.ExplainDisconnect(err, o))
 		if !errors.Is(err, client.ErrLogin) {
 			err = remote.WithCode(remote.Unreachable, err)
@@ -164,7 +165,8 @@ func (e *Ensemble) askOne(ctx context.Context, s serverlist.Server) ServerState 
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
 	var answer string
-	if answer, st.Err = e.askFirst(ctx, clientAddresses(s), "srvr"); st.Err != nil {
+	answer, st.Err = e.askFirst(ctx, clientAddresses(s), "srvr")
+	if st.Err != nil {
 		return st
 	}
 	for line := range strings.Lines(answer) {

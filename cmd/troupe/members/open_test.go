@@ -15,7 +15,8 @@ func TestOpen_DoesNotRetryFailedAuthentication(t *testing.T) {
 	defer cancel()
 	attempts := 0
 	dial := func(context.Context, string) (net.Conn, error) {
-		switch attempts++; attempts {
+		attempts++
+		switch attempts {
 		case 1:
 			return nil, errors.New("connection refused")
 		case 3:

@@ -121,13 +121,15 @@ type Replacement struct{ Old, New serverlist.Server }
 func (e *Ensemble) Replace(ctx context.Context, line string) (r Replacement, err error) {
 	id, notID := strconv.ParseInt(line, 10, 64)
 	if notID != nil {
-		if r.New, err = e.parse(line); err != nil {
+		r.New, err = e.parse(line)
+		if err != nil {
 			return r, err
 		}
 		id = int64(r.New.ID)
 	}
 	var isMember bool
-	if r.Old, isMember = e.member(wire.ServerID(id)); !isMember {
+	r.Old, isMember = e.member(wire.ServerID(id))
+	if !isMember {
 		return r, fmt.Errorf("no member matches %q: see 'troupe ensemble members' for the server ids", line)
 	}
 	if notID == nil {

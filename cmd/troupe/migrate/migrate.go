@@ -71,7 +71,8 @@ func Run(ctx context.Context, keeper, troupe *subtree.Conn, o Options) (r Result
 		return r, err
 	}
 	done, err := plan.Apply(ctx)
-	if r.Created = done.Created; err != nil {
+	r.Created = done.Created
+	if err != nil {
 		return r, fmt.Errorf("%w; run the command again to continue the migration", err)
 	}
 	if err := source.verifyCopy(ctx, troupe, o.Progress); err != nil {

@@ -81,13 +81,15 @@ func (m *mirrorCommand) prepare(cmd *cobra.Command, args []string) (err error) {
 	if len(own) != 2 {
 		return remote.Errorf(remote.Usage, "want a path, a file, and optionally two dashes and a reload command, as in: %s", cmd.Example)
 	}
-	if m.path, err = znodePath(own[0]); err != nil {
+	m.path, err = znodePath(own[0])
+	if err != nil {
 		return err
 	}
 	if cmd.Flags().Changed("template") && !m.instances {
 		return remote.Errorf(remote.Usage, "--template needs --instances")
 	}
-	if m.template, err = template.New("--template").Parse(m.templateText); err == nil {
+	m.template, err = template.New("--template").Parse(m.templateText)
+	if err == nil {
 		err = m.template.Execute(io.Discard, instanceFields{Name: recipe.InstancePrefix + "host-1-00000000", Data: "192.0.2.1:8080"})
 	}
 	if err != nil {

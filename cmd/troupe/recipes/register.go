@@ -58,12 +58,14 @@ func (r *registerCommand) run(cmd *cobra.Command, args []string) (err error) {
 		return err
 	}
 	if !cmd.Flags().Changed("data") {
-		if r.data, err = os.Hostname(); err != nil {
+		r.data, err = os.Hostname()
+		if err != nil {
 			return wrapperFailure(err)
 		}
 	}
 	err = r.interruptible(func(ctx context.Context) (err error) {
-		if r.client, err = r.connect(ctx, cmd); err != nil {
+		r.client, err = r.connect(ctx, cmd)
+		if err != nil {
 			return err
 		}
 		r.registration, err = r.client.Register(ctx, r.path, []byte(r.data))

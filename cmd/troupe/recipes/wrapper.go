@@ -45,7 +45,8 @@ func (w *wrapper) prepare(cmd *cobra.Command, args []string) (err error) {
 	if len(own) != 1 || len(command) == 0 {
 		return remote.Errorf(remote.Usage, "want a path, two dashes and a command, as in: %s", cmd.Example)
 	}
-	if w.path, err = znodePath(own[0]); err != nil {
+	w.path, err = znodePath(own[0])
+	if err != nil {
 		return err
 	}
 	executable, err := exec.LookPath(command[0])

@@ -40,7 +40,8 @@ func (a *AuthFlags) Read(errs io.Writer) (all []string, err error) {
 		return nil, Errorf(Usage, "--auth: %w", errNoScheme)
 	}
 	if len(all) == 0 && a.file == "" {
-		if all, err = parseCredentials(os.Getenv(AuthEnvVar)); err != nil {
+		all, err = parseCredentials(os.Getenv(AuthEnvVar))
+		if err != nil {
 			return nil, Errorf(Usage, "$%s: %w", AuthEnvVar, err)
 		}
 	}
@@ -104,7 +105,8 @@ var errNoScheme = errors.New("invalid credential: want a scheme and a user befor
 // parseCredentials returns the lines of a text that are not blank. Blanks at the end of a line belong to its password.
 func parseCredentials(text string) (all []string, err error) {
 	for line := range strings.Lines(text) {
-		switch line = strings.TrimRight(strings.TrimLeft(line, " \t"), "\r\n"); {
+		line = strings.TrimRight(strings.TrimLeft(line, " \t"), "\r\n")
+		switch {
 		case strings.Contains(line, ":") && len(all) == maxCredentials:
 			return nil, fmt.Errorf("more than %d credentials", maxCredentials)
 		case strings.ContainsFunc(withoutPassword(line), func(r rune) bool { return !unicode.IsGraphic(r) }):

@@ -66,13 +66,16 @@ func (f *Flags) Resolve(errs io.Writer) (*Identity, error) {
 	maps.Copy(java, f.JavaProperties)
 	id := &Identity{errs: errs}
 	var err error
-	if id.TLS, err = f.openTLS(java); err != nil {
+	id.TLS, err = f.openTLS(java)
+	if err != nil {
 		return nil, err
 	}
-	if id.jaas, err = config.ClientSASL(java); err != nil {
+	id.jaas, err = config.ClientSASL(java)
+	if err != nil {
 		return nil, WithCode(InvalidConfig, err)
 	}
-	if id.Auth, err = f.Read(errs); err != nil {
+	id.Auth, err = f.Read(errs)
+	if err != nil {
 		return nil, err
 	}
 	return id, nil

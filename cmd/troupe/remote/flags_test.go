@@ -44,7 +44,8 @@ func TestReload_RereadsFilesAndKeepsOtherPasswords(t *testing.T) {
 			t.Fatalf("%s: %v", name, err)
 		}
 		renewed := rotate(after)
-		if id, err = f.Reload(id); err != nil {
+		id, err = f.Reload(id)
+		if err != nil {
 			t.Fatalf("%s: %v", name, err)
 		}
 		if !slices.Equal(id.Auth, []string{c.want}) {

@@ -40,7 +40,8 @@ func avoidLeadership(ctx context.Context, f *monitor.ServerInfo, s *actors.Serve
 			return
 		case <-time.After(wait):
 		}
-		if wait = leadershipCheckInterval; f.Mode() != monitor.ModeLeader {
+		wait = leadershipCheckInterval
+		if f.Mode() != monitor.ModeLeader {
 			continue
 		}
 		r := f.Health(nil)

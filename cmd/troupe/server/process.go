@@ -46,12 +46,14 @@ type Process struct {
 // Run runs the server until it is signalled or fails. A background server reports errors to 'troupe start', because
 // nobody reads its output.
 func (p *Process) Run(ctx context.Context, errs io.Writer) (err error) {
-	if p.notifier, err = daemon.NewNotifier(p.NotifyFD); err != nil {
+	p.notifier, err = daemon.NewNotifier(p.NotifyFD)
+	if err != nil {
 		return remote.WithCode(remote.Usage, err)
 	}
 	ctx, restore := signal.NotifyContext(ctx, syscall.SIGTERM, syscall.SIGINT)
 	defer restore()
-	if p.log, err = serverlog.Open(p.LogPath, errs, p.LogLevel); err == nil {
+	p.log, err = serverlog.Open(p.LogPath, errs, p.LogLevel)
+	if err == nil {
 		defer p.log.HandleSignals()()
 		reapOrphans()
 		err = p.loadAndServe(ctx, errs, restore)
@@ -114,7 +116,8 @@ func (p *Process) loadAndServe(ctx context.Context, errs io.Writer, restore func
 		if !errors.Is(err, replica.ErrRestartAsMember) {
 			return errors.Join(err, pid.Release())
 		}
-		if cfg, _, err = p.LoadConfig(); err != nil {
+		cfg, _, err = p.LoadConfig()
+		if err != nil {
 			return errors.Join(err, pid.Release())
 		}
 	}

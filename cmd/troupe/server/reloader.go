@@ -86,13 +86,15 @@ func (r *reloader) load(cause string) (next config.Config, changed []string, ok 
 	if err == nil {
 		changed, err = r.server.ReloadCredentials(&next)
 	}
-	if r.lastRefusal = err; err != nil {
+	r.lastRefusal = err
+	if err != nil {
 		r.statesAtLoad = r.fileStates()
 		r.log.Error().Str("code", "reload_refused").Err(err).Msg(cause + ": the configuration has errors; the server keeps the previous configuration")
 		return next, nil, false
 	}
 	r.watchedFiles = next.CredentialFiles
-	if r.active.UpdateCredentials(&next); len(changed) > 0 {
+	r.active.UpdateCredentials(&next)
+	if len(changed) > 0 {
 		for _, w := range warnings {
 			if config.IsCredentialKey(w.Key) {
 				r.log.Warn().Str("code", "config_warning").Str("file", w.File).Int("line", w.Line).Str("key", w.Key).Str("reason", w.Reason).Msg("configuration")
@@ -129,7 +131,8 @@ func (r *reloader) reloadLocked(cause string) (changed, waiting []string, err er
 	r.server.ReloadLimits(&next)
 	r.active.FourLetterWords, r.active.Admin.Slow = next.FourLetterWords, next.Admin.Slow
 	r.active.Fairness, r.active.MaxClientCnxns, r.active.MaxCnxns = next.Fairness, next.MaxClientCnxns, next.MaxCnxns
-	if waiting = needRestart(r.active, next, r.valuesAtStart, restartOnlyValues(r.path)); len(waiting) > 0 {
+	waiting = needRestart(r.active, next, r.valuesAtStart, restartOnlyValues(r.path))
+	if len(waiting) > 0 {
 		r.log.Warn().Str("code", "restart_required").Strs("after_a_restart", waiting).Msg(cause + ": configuration reloaded; some changes need a restart")
 	} else {
 		r.log.Info().Str("code", "config_reloaded").Msg(cause + ": configuration reloaded")
@@ -185,7 +188,8 @@ func (r *reloader) checkCertificates(now time.Time) {
 	reported := make(map[string]time.Time)
 	for _, e := range state.Expiring {
 		text := e.String()
-		if reported[text] = r.lastReportedAt[text]; now.Sub(reported[text]) < repeatExpiry {
+		reported[text] = r.lastReportedAt[text]
+		if now.Sub(reported[text]) < repeatExpiry {
 			continue
 		}
 		reported[text] = now

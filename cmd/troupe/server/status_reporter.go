@@ -45,7 +45,8 @@ func (s *statusReporter) clear() { _ = daemon.SetUnavailableReason(s.dataDir, ""
 
 // recordExit records why the server has failed. err is nil after a requested stop.
 func (s *statusReporter) recordExit(err error) {
-	if s.clear(); err != nil {
+	s.clear()
+	if err != nil {
 		_ = daemon.SetExitReason(s.dataDir, err.Error()) // ignore the error: a disk failure may be the very reason for the exit
 	}
 }

@@ -32,7 +32,8 @@ func Open(path string, w io.Writer, level zerolog.Level) (Log, error) {
 	var err error
 	zerolog.TimeFieldFormat = "2006-01-02T15:04:05.000Z07:00"
 	if path != "" {
-		if j.file, err = logfile.Open(path); err != nil {
+		j.file, err = logfile.Open(path)
+		if err != nil {
 			return j, err
 		}
 		w = j.file

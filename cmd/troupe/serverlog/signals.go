@@ -85,7 +85,8 @@ func (j *Log) LogCrashOutput(logPath string) {
 	if err != nil {
 		j.Warn().Str("code", "previous_output_unreadable").Err(err).Msg("cannot copy the stdout and stderr output of the previous server process into the log")
 	}
-	if text = strings.TrimSpace(text); text != "" {
+	text = strings.TrimSpace(text)
+	if text != "" {
 		j.Error().Str("code", "previous_output_found").Str("file", daemon.StdoutFilePath(logPath)).Msg("the previous server process wrote to stdout or stderr, probably because it crashed")
 		j.logParagraphs(text, "output of a server")
 	}

@@ -45,7 +45,8 @@ func (p *Plan) Apply(ctx context.Context) (Result, error) {
 
 func (a *applier) run(ctx context.Context) (err error) {
 	if slices.ContainsFunc(a.writes, (*planStep).staged) {
-		if a.operator, err = a.conn.ownACLID(ctx); err != nil {
+		a.operator, err = a.conn.ownACLID(ctx)
+		if err != nil {
 			return err
 		}
 	}
@@ -114,12 +115,14 @@ func (a *applier) batchLength(steps []*planStep) int {
 func (a *applier) commit(ctx context.Context, batch []*planStep) (err error) {
 	replyLost := false // a multi whose reply was lost may have been committed
 	if !a.PreservesVersions && slices.ContainsFunc(batch, func(s *planStep) bool { return s.kind != createNode }) {
-		if batch, err = a.recheck(ctx, batch, nil, false); err != nil { // this server cannot check for conflicts inside the multi, so read the znodes first
+		batch, err = a.recheck(ctx, batch, nil, false)
+		if err != nil { // this server cannot check for conflicts inside the multi, so read the znodes first
 			return err
 		}
 	}
 	for attempts := 0; ; {
-		if batch = a.withoutOrphans(batch); len(batch) == 0 {
+		batch = a.withoutOrphans(batch)
+		if len(batch) == 0 {
 			return nil
 		}
 		failed, err := a.send(ctx, batch)
@@ -130,7 +133,8 @@ func (a *applier) commit(ctx context.Context, batch []*planStep) (err error) {
 			}
 			return nil
 		case needsResend(err):
-			if attempts++; attempts == maxAttempts {
+			attempts++
+			if attempts == maxAttempts {
 				return fmt.Errorf("cannot write %s: %w; check whether the znode exceeds the server's jute.maxbuffer", QuotePath(batch[0].Path), err)
 			}
 			if err := a.conn.reconnect(ctx); err != nil {
@@ -142,7 +146,8 @@ func (a *applier) commit(ctx context.Context, batch []*planStep) (err error) {
 		case failed.kind == createNode && !errors.Is(err, wire.NodeExists):
 			a.deletedParents[parentOf(failed.Path)] = true
 		}
-		if batch, err = a.recheck(ctx, batch, failed, replyLost); err != nil {
+		batch, err = a.recheck(ctx, batch, failed, replyLost)
+		if err != nil {
 			return err
 		}
 	}
@@ -268,7 +273,8 @@ func (a *applier) withoutOrphans(batch []*planStep) (rest []*planStep) {
 func (a *applier) done(s *planStep) {
 	switch s.kind {
 	case createNode:
-		if a.result.Created++; s.staged() {
+		a.result.Created++
+		if s.staged() {
 			a.withTemporaryACL = append(a.withTemporaryACL, s.Node)
 		}
 	case setData, setACL:

@@ -104,15 +104,18 @@ func (c *Conn) detectServerKind(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if c.serverIsTroupe = features != 0; c.serverIsTroupe {
+	c.serverIsTroupe = features != 0
+	if c.serverIsTroupe {
 		_, err := c.conn.Do(ctx, &wire.GetNodeKind{Path: "/"})
-		if c.supportsGetKind = !errors.Is(err, wire.Unimplemented) && !needsResend(err); !c.supportsGetKind {
+		c.supportsGetKind = !errors.Is(err, wire.Unimplemented) && !needsResend(err)
+		if !c.supportsGetKind {
 			return c.reconnect(ctx) // earlier Troupe releases close the connection when they receive getKind
 		}
 		return nil
 	}
 	stat, err := c.conn.Absolute().Exists(ctx, znode.APIVersionPath, false)
-	if c.serverIsKeeper = err == nil && stat.Czxid == 0; errors.Is(err, wire.NoNode) || errors.Is(err, wire.NoAuth) {
+	c.serverIsKeeper = err == nil && stat.Czxid == 0
+	if errors.Is(err, wire.NoNode) || errors.Is(err, wire.NoAuth) {
 		return nil
 	}
 	return err
@@ -208,7 +211,8 @@ func (c *Conn) pipeline(ctx context.Context, requests []wire.Request) ([]reply, 
 			r = r.Keep()
 			body, err := r.Body()
 			code, answered := errors.AsType[wire.ErrorCode](err)
-			if replies[i] = (reply{body, code}); err != nil && (!answered || needsResend(err)) && failed == nil {
+			replies[i] = (reply{body, code})
+			if err != nil && (!answered || needsResend(err)) && failed == nil {
 				failed = err
 			}
 		})

@@ -91,7 +91,8 @@ func NewPlan(ctx context.Context, conn *Conn, nodes []Node, o Options) (*Plan, e
 		return nil, err
 	}
 	inferSequenceCounters(all)
-	if p.PreservesVersions, err = conn.SupportsSettingVersions(ctx); err != nil {
+	p.PreservesVersions, err = conn.SupportsSettingVersions(ctx)
+	if err != nil {
 		return nil, err
 	}
 	if err := p.compareAll(ctx, all); err != nil {

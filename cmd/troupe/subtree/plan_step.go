@@ -61,14 +61,16 @@ func (a *applier) requests(s *planStep) (ops []wire.Request, after *wire.SetData
 		if s.staged() {
 			create.ACL = temporaryACL(s.ACL, a.operator)
 		}
-		if ops = append(ops, create); !s.oversized {
+		ops = append(ops, create)
+		if !s.oversized {
 			create.Data = s.Data
 		}
 		raise.Version, raise.Aversion, raise.NextSequence = max(s.Version, 0), max(s.Aversion, 0), max(sequence, 0)
 	case raiseSequence:
 		raise.NextSequence = max(sequence, 0)
 	case setData:
-		if ops = a.identityCheck(s, s.plannedStat.Mzxid); !s.oversized {
+		ops = a.identityCheck(s, s.plannedStat.Mzxid)
+		if !s.oversized {
 			ops = append(ops, &wire.SetData{Path: s.Path, Data: s.Data, Version: s.plannedStat.Version})
 		}
 		raise.Version = max(s.Version, 0)
@@ -80,7 +82,8 @@ func (a *applier) requests(s *planStep) (ops []wire.Request, after *wire.SetData
 	}
 	if s.oversized {
 		after = &wire.SetData{Path: s.Path, Data: s.Data, Version: s.plannedStat.Version}
-		if raise.Version = max(raise.Version-1, 0); a.PreservesVersions && raise.Version > 0 { // the setData that follows increments the version by 1
+		raise.Version = max(raise.Version-1, 0)
+		if a.PreservesVersions && raise.Version > 0 { // the setData that follows increments the version by 1
 			after.Version = znode.MaxVersionCounter(after.Version, raise.Version)
 		}
 	}

@@ -95,11 +95,13 @@ func formatData(data []byte) string {
 	}
 	var b strings.Builder
 	text, newline := strings.CutSuffix(text, "\n")
-	if b.WriteString("  data: |"); !newline {
+	b.WriteString("  data: |")
+	if !newline {
 		b.WriteString("-")
 	}
 	for line := range strings.SplitSeq(text, "\n") {
-		if b.WriteString("\n"); line != "" {
+		b.WriteString("\n")
+		if line != "" {
 			b.WriteString("    " + line)
 		}
 	}

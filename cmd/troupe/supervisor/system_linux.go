@@ -70,7 +70,8 @@ func descendants(excluded []process) (found []process) {
 // readProcess reads an entry of /proc. A zombie is alive only if it has other threads.
 func readProcess(name string) (p process, alive bool) {
 	var err error
-	if p.pid, err = strconv.Atoi(name); err != nil {
+	p.pid, err = strconv.Atoi(name)
+	if err != nil {
 		return p, false
 	}
 	stat, err := os.ReadFile("/proc/" + name + "/stat")

@@ -46,7 +46,8 @@ func ReadDir(t *testing.T, dir string) map[string][]byte {
 		if e.Name() == "LOCK" || strings.HasPrefix(e.Name(), "LOG") {
 			continue
 		}
-		if all[e.Name()], err = os.ReadFile(filepath.Join(dir, e.Name())); err != nil {
+		all[e.Name()], err = os.ReadFile(filepath.Join(dir, e.Name()))
+		if err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -178,7 +179,8 @@ func Znodes(list ...Node) iter.Seq2[string, []byte] {
 		var value []byte
 		for _, n := range list {
 			clear(value)
-			if value = append(value[:0], n.Value...); n.Value == nil {
+			value = append(value[:0], n.Value...)
+			if n.Value == nil {
 				value = nil
 			} else if value == nil {
 				value = []byte{}

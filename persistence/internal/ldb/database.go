@@ -132,7 +132,8 @@ func OpenStorage(dir string, o Options) (storage.Storage, error) {
 }
 
 func (d *DB) start(s storage.Storage, kind byte, failed *WriteFailure, lo *opt.Options) (err error) {
-	if d.Disk, err = NewDisk(s, failed, lo.WriteBuffer); err != nil {
+	d.Disk, err = NewDisk(s, failed, lo.WriteBuffer)
+	if err != nil {
 		return err
 	}
 	d.Disk.NoSync = !d.WriteOptions.Sync
@@ -141,7 +142,8 @@ func (d *DB) start(s storage.Storage, kind byte, failed *WriteFailure, lo *opt.O
 			return err
 		}
 	}
-	if d.JournalTail, err = InspectJournals(d.Disk); err != nil {
+	d.JournalTail, err = InspectJournals(d.Disk)
+	if err != nil {
 		return err
 	}
 	if lo.ReadOnly && d.JournalTail.TailState != TailClean {
@@ -160,7 +162,8 @@ func (d *DB) start(s storage.Storage, kind byte, failed *WriteFailure, lo *opt.O
 		lo.ReadOnly = false // LevelDB replays several journals only in writable mode
 	}
 	d.options = lo
-	if d.LevelDB, err = leveldb.Open(d.Disk, lo); err != nil && d.Disk.WriteFailure() != nil {
+	d.LevelDB, err = leveldb.Open(d.Disk, lo)
+	if err != nil && d.Disk.WriteFailure() != nil {
 		return d.WriteFailure() // LevelDB's own error may no longer wrap the cause
 	}
 	return err
@@ -280,7 +283,8 @@ func (d *DB) Iterate(r *util.Range) iterator.Iterator {
 func (d *DB) Snapshot() (snap *leveldb.Snapshot, release func(), err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if snap, err = d.LevelDB.GetSnapshot(); err != nil {
+	snap, err = d.LevelDB.GetSnapshot()
+	if err != nil {
 		return nil, nil, err
 	}
 	d.snapshots++
@@ -332,7 +336,8 @@ func (d *DB) BeginOp() error {
 func (d *DB) EndOp() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.activeOps--; d.activeOps == 0 {
+	d.activeOps--
+	if d.activeOps == 0 {
 		d.idle.Broadcast()
 	}
 }

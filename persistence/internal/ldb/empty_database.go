@@ -51,7 +51,8 @@ var EmptyDatabase = sync.OnceValues(func() (b emptyFiles, err error) {
 	if err := db.Close(); err != nil {
 		return b, err
 	}
-	if b.Manifest, err = s.GetMeta(); err != nil {
+	b.Manifest, err = s.GetMeta()
+	if err != nil {
 		return b, err
 	}
 	m, err := readManifest(s, b.Manifest)

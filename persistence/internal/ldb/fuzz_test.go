@@ -17,7 +17,8 @@ import (
 func walkAll(b []byte) (records [][]byte, e JournalTail, err error) {
 	var open []byte
 	e, err = WalkJournal(bytes.NewReader(b), func(c JournalFragment) error {
-		if open = append(open, c.Payload...); c.IsLast() {
+		open = append(open, c.Payload...)
+		if c.IsLast() {
 			records = append(records, open)
 			open = nil
 		}

@@ -141,7 +141,8 @@ func WalkJournal(r io.Reader, visit func(JournalFragment) error, begins func([]b
 			if err := visit(c); err != nil {
 				return JournalTail{}, err
 			}
-			if open = !c.IsLast(); !open {
+			open = !c.IsLast()
+			if !open {
 				good = j.BlockOffset + int64(j.pos)
 			}
 		case errors.Is(err, io.EOF):
@@ -171,7 +172,8 @@ func (j *JournalReader) classifyInvalidEnd(good int64, open bool, begins func([]
 	var z zeroSectors
 	for {
 		rest := j.block[j.pos:]
-		if z.scan(rest, j.Offset()); !allZero(rest) && containsRecord(rest, begins) {
+		z.scan(rest, j.Offset())
+		if !allZero(rest) && containsRecord(rest, begins) {
 			return JournalTail{}, diskerr.Corruptf("unreadable bytes at offset %d, followed by records", bad)
 		}
 		if err := j.readBlock(); errors.Is(err, io.EOF) {

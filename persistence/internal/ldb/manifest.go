@@ -20,7 +20,8 @@ func readManifest(s storage.Storage, fd storage.FileDesc) (*manifest, error) {
 	m := &manifest{tables: make(map[uint64]int64)}
 	var record []byte
 	visit := func(c JournalFragment) error {
-		if record = append(record, c.Payload...); !c.IsLast() {
+		record = append(record, c.Payload...)
+		if !c.IsLast() {
 			return nil
 		}
 		err := m.apply(record)
@@ -82,7 +83,8 @@ func (m *manifest) apply(record []byte) error {
 		record = record[n:]
 		var x [5]uint64
 		for i, f := range fields {
-			if x[i], n = binary.Uvarint(record); n <= 0 {
+			x[i], n = binary.Uvarint(record)
+			if n <= 0 {
 				return diskerr.Corruptf("manifest record cut short")
 			}
 			record = record[n:]

@@ -49,7 +49,8 @@ func (a *PreallocatedWriter) Write(p []byte) (int, error) {
 	if a.writeOffset <= a.fileLength {
 		return n, err
 	}
-	if a.fileLength = a.writeOffset; err != nil || int64(len(p)) > a.preallocateBytes/smallWritePart {
+	a.fileLength = a.writeOffset
+	if err != nil || int64(len(p)) > a.preallocateBytes/smallWritePart {
 		return n, err
 	}
 	fill, err := a.WriteAt(zeroBytes[:2*a.preallocateBytes-a.writeOffset%a.preallocateBytes], a.writeOffset)

@@ -341,10 +341,12 @@ func (w *DiskWriter) Write(p []byte) (int, error) {
 	}
 	n, err := w.writeCounted(p)
 	w.disk.noteManifest(w.fd, err == nil) // a partly written manifest record is ignored at the next start, so only a complete one counts
-	if w.synced = false; w.workStartedAt.IsZero() {
+	w.synced = false
+	if w.workStartedAt.IsZero() {
 		w.workStartedAt = time.Now()
 	}
-	if w.unsyncedBytes += n; err == nil && w.unsyncedBytes >= maxUnsyncedBytes && !w.disk.NoSync {
+	w.unsyncedBytes += n
+	if err == nil && w.unsyncedBytes >= maxUnsyncedBytes && !w.disk.NoSync {
 		err = w.Sync()
 		w.throttle()
 		return n, err
@@ -405,7 +407,8 @@ func (w *DiskWriter) Sync() error {
 	}
 	w.unsyncedBytes = 0
 	err := w.Writer.Sync()
-	if w.synced = err == nil; w.synced {
+	w.synced = err == nil
+	if w.synced {
 		w.disk.noteManifest(w.fd, false)
 	}
 	return w.disk.StopWrites(err)

@@ -75,14 +75,16 @@ func (m *tableMerge) advance(c *tableCursor) (there bool, err error) {
 			}
 			err := c.It.Error()
 			c.It.Release()
-			if c.It = nil; err != nil {
+			c.It = nil
+			if err != nil {
 				return false, err
 			}
 		}
 		if len(c.remainingTables) == 0 {
 			return false, nil
 		}
-		if c.It, err = m.db.openTable(c.remainingTables[0], m.buffers); err != nil {
+		c.It, err = m.db.openTable(c.remainingTables[0], m.buffers)
+		if err != nil {
 			return false, err
 		}
 		c.remainingTables = c.remainingTables[1:]

@@ -28,7 +28,8 @@ func (d *DB) PinTables() (levels [][]tableFile, release func(), err error) {
 	for err == nil {
 		pin := d.Iterate(&util.Range{Start: []byte{0}, Limit: []byte{0}})
 		var now string
-		if now, err = d.LevelDB.GetProperty(list); err == nil && now == before {
+		now, err = d.LevelDB.GetProperty(list)
+		if err == nil && now == before {
 			levels, err = parseTables(now)
 			return levels, pin.Release, err
 		}

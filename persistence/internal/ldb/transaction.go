@@ -18,7 +18,8 @@ func (d *DB) Begin() (*transaction, error) {
 	err := d.WriteFailure()
 	if err == nil {
 		var tr *leveldb.Transaction
-		if tr, err = d.LevelDB.OpenTransaction(); err == nil {
+		tr, err = d.LevelDB.OpenTransaction()
+		if err == nil {
 			return &transaction{db: d, tr: tr}, nil
 		}
 		d.stopWrites(err)
@@ -59,7 +60,8 @@ func (t *transaction) Commit() error {
 	case <-t.db.Disk.failure.done():
 		err = t.db.Disk.WriteFailure()
 	}
-	if t.ended = true; err != nil {
+	t.ended = true
+	if err != nil {
 		t.db.stopWrites(err)
 		err = t.db.WriteFailure()
 	}

@@ -162,7 +162,8 @@ func DecodeUint(b []byte) (v uint64, size int) {
 	if len(b) < size {
 		return 0, 0
 	}
-	switch b = b[1:]; size {
+	b = b[1:]
+	switch size {
 	case 1 + 8:
 		return binary.BigEndian.Uint64(b), size
 	case 1 + 4:
@@ -241,7 +242,8 @@ func (u *Reader) BytesView() []byte {
 		return nil
 	}
 	n, err := u.dec.DecodeBytesLen()
-	if n = u.length(n, err, 1); n < 0 || u.err != nil {
+	n = u.length(n, err, 1)
+	if n < 0 || u.err != nil {
 		return nil
 	}
 	return u.take(n)
@@ -264,7 +266,8 @@ func (u *Reader) String() string {
 		return ""
 	}
 	n, err := u.dec.DecodeBytesLen()
-	if n = u.length(n, err, 1); n <= 0 || u.err != nil {
+	n = u.length(n, err, 1)
+	if n <= 0 || u.err != nil {
 		return ""
 	}
 	b := u.take(n)

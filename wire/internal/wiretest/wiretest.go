@@ -30,7 +30,8 @@ func CheckAllocation(t *testing.T, name string, decode func([]byte), frame []byt
 	limit := uint64(len(frame)*allocFactor + allocBase)
 	if n := bytesAllocatedBy(func() { decode(frame) }); n > limit {
 		// Another goroutine may have allocated memory meanwhile, so the lower of two measurements counts.
-		if n = min(n, bytesAllocatedBy(func() { decode(frame) })); n > limit {
+		n = min(n, bytesAllocatedBy(func() { decode(frame) }))
+		if n > limit {
 			t.Errorf("%s: %d bytes allocated for a frame of %d, want at most %d: %.80x", name, n, len(frame), limit, frame)
 		}
 	}

@@ -43,7 +43,8 @@ func New(commandURL string) http.Handler {
 	}
 	pages := make(map[string][]byte, len(files))
 	for _, f := range files {
-		if pages[f.Name()], err = staticFiles.ReadFile(f.Name()); err != nil {
+		pages[f.Name()], err = staticFiles.ReadFile(f.Name())
+		if err != nil {
 			panic(err)
 		}
 	}

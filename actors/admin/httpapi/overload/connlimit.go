@@ -155,7 +155,8 @@ func (c *connLimiter) set(r *http.Request, bytes int) (over []net.Conn) {
 		over = append(over, c.waiting[i])
 		c.remove(c.waiting[i])
 	}
-	if c.states[conn] = (connState{bytes: bytes, waitingSince: time.Now()}); bytes != handlerRunning {
+	c.states[conn] = (connState{bytes: bytes, waitingSince: time.Now()})
+	if bytes != handlerRunning {
 		c.waiting = append(c.waiting, conn)
 	}
 	return over

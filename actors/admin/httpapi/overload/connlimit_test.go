@@ -55,7 +55,8 @@ func TestSlowClients_DoNotBlockOtherRequests(t *testing.T) {
 	if err != nil {
 		t.Fatalf("a fast client got no response while slow clients were connected: %v", err)
 	}
-	if answer.Body.Close(); answer.StatusCode != http.StatusOK { // a request that gets no worker is rejected with an error status
+	answer.Body.Close()
+	if answer.StatusCode != http.StatusOK { // a request that gets no worker is rejected with an error status
 		t.Errorf("fast client: status = %s, want 200", answer.Status)
 	}
 }

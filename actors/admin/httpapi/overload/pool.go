@@ -65,7 +65,8 @@ func (a *WorkerPool) run(key string, make func(http.ResponseWriter)) *bufferedRe
 func (a *WorkerPool) joinOrCreateJob(key string) (j *job, mine bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if j = a.next[key]; j != nil {
+	j = a.next[key]
+	if j != nil {
 		return j, false
 	}
 	j = &job{done: make(chan struct{})}

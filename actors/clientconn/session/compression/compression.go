@@ -69,7 +69,8 @@ func (r *Reader) Read(p []byte) (int, error) {
 		r.unread = block
 	}
 	n := copy(p, r.unread)
-	if r.unread = r.unread[n:]; len(r.unread) == 0 {
+	r.unread = r.unread[n:]
+	if len(r.unread) == 0 {
 		r.unread = nil
 	}
 	return n, nil
@@ -90,10 +91,12 @@ func (r *Reader) next() ([]byte, error) {
 		return nil, err
 	}
 	var sum [checksumSize]byte
-	if putChecksum(sum[:], body); sum != [checksumSize]byte(head[:checksumSize]) {
+	putChecksum(sum[:], body)
+	if sum != [checksumSize]byte(head[:checksumSize]) {
 		return nil, fmt.Errorf("%w: a block has a wrong checksum", ErrCorrupt)
 	}
-	if body = body[headerSize:]; method == methodNone {
+	body = body[headerSize:]
+	if method == methodNone {
 		return body, nil
 	}
 	data := make([]byte, size)

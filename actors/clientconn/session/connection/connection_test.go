@@ -82,7 +82,8 @@ func show(f Effect) string {
 	case *responder.Requests:
 		s := "tree"
 		for _, it := range f.Items {
-			if s += fmt.Sprintf(" %d after %d", it.Xid, it.PrecedingWrites); it.Precomputed != nil {
+			s += fmt.Sprintf(" %d after %d", it.Xid, it.PrecedingWrites)
+			if it.Precomputed != nil {
 				s += fmt.Sprintf(" (%v)", it.Precomputed.Err)
 			}
 		}
@@ -116,7 +117,8 @@ func reason(e *CloseReason) string {
 // ask sends a batch of requests to the connection, with consecutive xids that start at xid.
 func (r *harness) ask(xid wire.Xid, all ...Frame) {
 	for i := range all {
-		if all[i].Xid = xid + wire.Xid(i); all[i].Request != nil {
+		all[i].Xid = xid + wire.Xid(i)
+		if all[i].Request != nil {
 			all[i].Op = all[i].Request.Op()
 		}
 	}

@@ -53,7 +53,8 @@ func (c *Conn) leaderWait() time.Duration {
 // OnAnsweredRequestCount is called after a leader loss, with the number of forwarded requests that were answered. If a write
 // is still unanswered, the connection is closed, unless the write can be resubmitted. Only the latest count matters.
 func (c *Conn) OnAnsweredRequestCount(answered uint64, do []Effect) []Effect {
-	if c.pendingCountRequests--; c.pendingCountRequests > 0 || c.state != LeaderLost && c.state != Resuming {
+	c.pendingCountRequests--
+	if c.pendingCountRequests > 0 || c.state != LeaderLost && c.state != Resuming {
 		return do
 	}
 	writes := int(c.forwarded-answered) - len(c.pending) // unanswered
@@ -111,7 +112,8 @@ func (c *Conn) OnSyncsAnswered(syncs int, do []Effect) []Effect {
 	if syncs == 0 {
 		return do
 	}
-	if c.pending = c.pending[syncs:]; len(c.pending) == 0 {
+	c.pending = c.pending[syncs:]
+	if len(c.pending) == 0 {
 		c.pending = nil
 	}
 	return c.routeQueued(do)

@@ -100,8 +100,10 @@ func (c *Conn) advance(all []Frame, do []Effect) []Effect {
 			c.queue = all[i:]
 			return append(b.send(c, do), DelayAuthReply{wait})
 		}
-		if do = c.route(&all[i], &b, do); c.state >= Ending {
-			if do = b.send(c, do); c.state == Ending && i+1 < len(all) {
+		do = c.route(&all[i], &b, do)
+		if c.state >= Ending {
+			do = b.send(c, do)
+			if c.state == Ending && i+1 < len(all) {
 				do = append(do, DroppedRequests(len(all)-i-1))
 			}
 			return do

@@ -62,7 +62,8 @@ func TestResubmit_RepeatsWithEachLeaderOfAnEarlierRelease(t *testing.T) {
 		r.findsLeader(sessions.LeaderInfo{ID: id, SkipsPause: true}, 0)
 		r.expect("order 1")
 	}
-	if r.replies(1); r.retained != nil {
+	r.replies(1)
+	if r.retained != nil {
 		t.Errorf("retained writes after the reply = %+v, want none", r.retained)
 	}
 }

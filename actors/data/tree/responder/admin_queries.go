@@ -68,7 +68,8 @@ func (ins *inspector) Inspect(m *Inspect) *InspectResult {
 	}
 	var z schema.Znode
 	var children int
-	if children, f.Code = ins.view.lookupStored(m.Path, wire.PermRead, m.Auth, &z); f.Code != wire.OK {
+	children, f.Code = ins.view.lookupStored(m.Path, wire.PermRead, m.Auth, &z)
+	if f.Code != wire.OK {
 		return f
 	}
 	f.Data, f.Stat, f.ACL = bytes.Clone(z.Data), ins.view.stat(m.Path, &z, children), *z.ACL

@@ -18,7 +18,8 @@ func TestApacheDigest_MatchesAFullRecomputation(t *testing.T) {
 	r.TrackApacheDigest(&ApacheDigest{NodeDigest: of, OnDigest: func(at wire.Zxid, total uint64) {
 		told++
 		whole := &ApacheDigest{NodeDigest: of}
-		if whole.Init(r.Tree()); at != r.Tree().AppliedZxid() || total != whole.total {
+		whole.Init(r.Tree())
+		if at != r.Tree().AppliedZxid() || total != whole.total {
 			t.Errorf("%v: got %d, not %d; want the incremental checksum to equal a full recomputation", at, total, whole.total)
 		}
 	}})

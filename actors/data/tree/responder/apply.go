@@ -22,7 +22,8 @@ func (c *Responder) Apply(r *schema.Record) znode.Outcome {
 		e := &c.events[i]
 		c.notifier.fire(e, func(cn *conn) { c.notifier.notify(cn, e.Type, e.Path, r.Zxid) })
 	}
-	if clear(c.events); cap(c.events) > maxReusedEvents {
+	clear(c.events)
+	if cap(c.events) > maxReusedEvents {
 		c.events = nil
 	}
 	c.afterApply(r, &txn, &out)
@@ -111,7 +112,8 @@ func (c *Responder) answerAwaiting() {
 		}
 	}
 	clear(c.waiting[:n])
-	if c.waiting = c.waiting[n:]; len(c.waiting) == 0 {
+	c.waiting = c.waiting[n:]
+	if len(c.waiting) == 0 {
 		c.waiting = nil
 	}
 }

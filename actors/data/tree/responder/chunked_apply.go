@@ -36,7 +36,8 @@ func (c *Responder) BeginRead(l LongRead, chunkSize int) {
 		}
 		body, code := c.reader.answer(cn, l.Request, l.auth, pause)
 		c.finishChunked()
-		if cn.longReadInProgress = false; cn.state != connEnded {
+		cn.longReadInProgress = false
+		if cn.state != connEnded {
 			c.table.reply(cn, wire.Reply{ReplyHeader: wire.ReplyHeader{Xid: l.Xid, Zxid: c.tree.AppliedZxid(), Err: code}, Body: body})
 			c.serveWaiting(cn)
 		}

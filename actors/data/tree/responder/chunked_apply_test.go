@@ -80,7 +80,8 @@ func (r *harness) applyChunked(rnd *rand.Rand, rec *schema.Record, xid wire.Xid)
 		for range rnd.Intn(3) {
 			a := ask{watch.ConnID(1 + rnd.Intn(4)), read(1000*xid+wire.Xid(len(first)+len(later)), 0, randomRead(rnd))}
 			r.ask(a.conn, a.item)
-			if held[a.conn] = held[a.conn] || waitsForRecord(a.item.Request); held[a.conn] {
+			held[a.conn] = held[a.conn] || waitsForRecord(a.item.Request)
+			if held[a.conn] {
 				later = append(later, a)
 			} else {
 				first = append(first, a)
@@ -151,7 +152,8 @@ func randomRecord(rnd *rand.Rand, r *harness, xid wire.Xid) *schema.Record {
 		rec.Request = &wire.RemoveRecursive{Path: randomPath(rnd), Limit: uint32(rnd.Intn(10))}
 	case 0:
 		rec.Session = silent
-		if rec.Request = (&wire.CreateSession{Timeout: 4000}); r.tree.HasSession(silent) {
+		rec.Request = (&wire.CreateSession{Timeout: 4000})
+		if r.tree.HasSession(silent) {
 			rec.Request = &wire.CloseSession{}
 		}
 	case 1:

@@ -98,7 +98,8 @@ func (ch *chunker) estimateVisits(q wire.Request) (znodes int) {
 		}
 	case *wire.MultiRead:
 		for _, op := range q.Ops {
-			if znodes += ch.estimateVisits(op); znodes > ch.chunkSize {
+			znodes += ch.estimateVisits(op)
+			if znodes > ch.chunkSize {
 				break
 			}
 		}
@@ -151,10 +152,12 @@ func (ch *chunker) startIncremental(r *schema.Record, slice int, do func(znode.Y
 		}()
 		left := slice
 		s.outcome = do(func(work int) {
-			if left -= work; left > 0 {
+			left -= work
+			if left > 0 {
 				return
 			}
-			if left = slice; !yield(struct{}{}) {
+			left = slice
+			if !yield(struct{}{}) {
 				panic(znode.EvaluationAborted{})
 			}
 		})

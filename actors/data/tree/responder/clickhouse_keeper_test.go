@@ -141,7 +141,8 @@ func TestKeeper_LongReadsDoNotBlockOtherClients(t *testing.T) {
 		for done := false; !done; rounds++ {
 			_, done = r.RunNextChunk()
 			r.ask(2, read(wire.Xid(rounds), 0, get("/p")))
-			if r.collect(); len(r.sent[2]) != rounds+1 || !done && len(r.sent[1]) > 0 {
+			r.collect()
+			if len(r.sent[2]) != rounds+1 || !done && len(r.sent[1]) > 0 {
 				t.Fatalf("round %d: %q, %q; want connection 2 served in every round while connection 1 waits", rounds, r.sent[1], r.sent[2])
 			}
 		}

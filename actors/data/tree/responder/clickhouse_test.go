@@ -90,7 +90,8 @@ func TestClickHouse_LargeChildListIsCachedAndStreamed(t *testing.T) {
 		var e wire.Encoder
 		total := 0
 		for at := 0; at >= 0; e.Reset() {
-			if at = body.EncodeChunk(&e, at); e.Len() > 4*wire.ChunkSize {
+			at = body.EncodeChunk(&e, at)
+			if e.Len() > 4*wire.ChunkSize {
 				t.Fatalf("%T: a piece has %d bytes, want about %d", body, e.Len(), wire.ChunkSize)
 			}
 			total += e.Len()

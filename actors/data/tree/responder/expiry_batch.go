@@ -19,7 +19,8 @@ type (
 func (ins *inspector) SizeExpiryBatch(m *SizeExpiryBatch) *ExpiryBatch {
 	work := 0
 	for i, id := range m.Sessions {
-		if work += 1 + ins.tree.EphemeralCount(id); work > maxBatchEphemerals {
+		work += 1 + ins.tree.EphemeralCount(id)
+		if work > maxBatchEphemerals {
 			return &ExpiryBatch{max(1, i)}
 		}
 	}

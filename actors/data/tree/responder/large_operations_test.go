@@ -37,7 +37,8 @@ func (r *harness) readBetween() (slices int, most uint64) {
 		most = max(most, after.Mallocs-before.Mallocs)
 		r.sent[2] = nil
 		r.ask(2, read(1, 0, &wire.Exists{Path: "/p/0"}))
-		if r.collect(); len(r.sent[2]) != 1 || !done && strings.Contains(r.sent[2][0], "NoNode") {
+		r.collect()
+		if len(r.sent[2]) != 1 || !done && strings.Contains(r.sent[2][0], "NoNode") {
 			r.Fatalf("a read after chunk %d got %q", slices, r.sent[2])
 		}
 	}

@@ -134,7 +134,8 @@ func (p *listPacker) addStat(s wire.Stat) {
 		p.block = binary.AppendVarint(p.block, f[i]-p.previous[i])
 	}
 	p.previous = f
-	if p.list.count++; p.list.count%statsPerBlock == 0 {
+	p.list.count++
+	if p.list.count%statsPerBlock == 0 {
 		p.closeBlock()
 	}
 }

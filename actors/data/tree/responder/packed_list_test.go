@@ -22,13 +22,15 @@ func TestPackedList_EncodesLikeACopyMadeAtTheSameTime(t *testing.T) {
 	sizes := []int{0, 1, 300, 2047, 2048, math.MaxUint16, math.MaxUint16 + 1}
 	for i := range 3 * statsPerBlock {
 		q := create(fmt.Sprint("/p/", i), "")
-		if q.Data = nil; i%2 == 0 {
+		q.Data = nil
+		if i%2 == 0 {
 			q.Data = bytes.Repeat([]byte{byte(i)}, sizes[i%len(sizes)]>>(i/100))
 		}
 		if i%5 == 0 {
 			q.Mode = wire.ModeEphemeral
 		}
-		if r.commit(1, 1, q); i%7 == 0 {
+		r.commit(1, 1, q)
+		if i%7 == 0 {
 			r.commit(0, 0, set(fmt.Sprint("/p/", i/2), "changed"))
 		}
 	}

@@ -135,7 +135,8 @@ func (rd *reader) getAllChildrenNumber(q *wire.GetAllChildrenNumber, auth []wire
 	}
 	n := rd.tree.CountDescendants(q.Path, pause)
 	covered, _ := rd.tree.CountHiddenByVirtualPaths(q.Path)
-	if n -= covered; q.Path == "" {
+	n -= covered
+	if q.Path == "" {
 		n++ // as in ZooKeeper, the root counts itself if the path is ""
 	}
 	return &wire.CountReply{Count: int32(n)}, wire.OK

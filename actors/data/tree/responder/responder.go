@@ -47,7 +47,8 @@ func New(t *znode.Tree, flags schema.RecordFlags, config string) *Responder {
 
 // TrackApacheDigest computes the Apache-compatible digest, and updates it with each record. s may be nil.
 func (c *Responder) TrackApacheDigest(s *ApacheDigest) {
-	if c.apacheDigest = s; s != nil {
+	c.apacheDigest = s
+	if s != nil {
 		s.Init(c.tree)
 	}
 }
@@ -163,7 +164,8 @@ func (c *Responder) answerRead(cn *conn, it QueuedRequest, auth []wire.ID) {
 	}
 	c.table.reply(cn, wire.Reply{ReplyHeader: wire.ReplyHeader{Xid: it.Xid, Zxid: zxid, Err: it.Precomputed.Err}, Body: it.Precomputed.Body})
 	if it.Precomputed.Close {
-		if c.table.endConn(cn, it.Precomputed.Err.Error()); cn.isLocalSession {
+		c.table.endConn(cn, it.Precomputed.Err.Error())
+		if cn.isLocalSession {
 			c.audit.forgetLocalSession(cn.session)
 		}
 	}
@@ -186,7 +188,8 @@ func (c *Responder) serveWaiting(cn *conn) {
 			return // that request has ended the connection
 		}
 	}
-	if cn.queuedReads = cn.queuedReads[n:]; len(cn.queuedReads) == 0 {
+	cn.queuedReads = cn.queuedReads[n:]
+	if len(cn.queuedReads) == 0 {
 		cn.queuedReads = nil
 	}
 }

@@ -92,7 +92,8 @@ func TestPipeline_AnyInterleavingKeepsReplyOrder(t *testing.T) {
 		}
 		r.ask(1, items...)
 		pump(len(flight))
-		if r.expect(1, want...); t.Failed() {
+		r.expect(1, want...)
+		if t.Failed() {
 			t.Fatalf("seed %d; want the replies in request order", seed)
 		}
 	}
@@ -140,7 +141,8 @@ func TestDryRun_AnswersANoOpWriteAtOnce(t *testing.T) {
 	try(4, &wire.Create{Kind: wire.OpCreateTTL, Path: "/ttl", ACL: wire.OpenACL, Mode: wire.ModeTTL, TTL: 1000}, 2)
 	r.expect(1, "tried") // "tried" means that the write must be proposed; without the flag, it would have been refused
 	try(5, &wire.Multi{Ops: []wire.Request{create("/a/b", "x"), create("/a", "x")}}, 2)
-	if r.collect(); len(r.sent[1]) != 1 || r.sent[1][0] == "tried" {
+	r.collect()
+	if len(r.sent[1]) != 1 || r.sent[1][0] == "tried" {
 		t.Errorf("a failing multi got %q, want one direct reply without a proposal", r.sent[1])
 	}
 	if done := r.CountAnswered(1); done != 5 {

@@ -79,7 +79,8 @@ func (a *aclTable) aclOf(r record) *[]wire.ACL {
 
 func (a *aclTable) release(place uint16) {
 	l := &a.lists[place]
-	if l.refCount--; l.refCount > 0 {
+	l.refCount--
+	if l.refCount > 0 {
 		return
 	}
 	if place == a.lastSlot {

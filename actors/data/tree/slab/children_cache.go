@@ -38,7 +38,8 @@ func (s *Store) ChildNames(n NodeID) (names []string, bytes int) {
 	}
 	made := s.childLists.cached[dir]
 	if made == nil {
-		if made = s.buildChildList(n); len(made.names) >= s.childLists.minLength {
+		made = s.buildChildList(n)
+		if len(made.names) >= s.childLists.minLength {
 			s.childLists.cache(dir, made)
 		}
 	}

@@ -82,7 +82,8 @@ func (s *Store) unlinkOwner(r record) {
 	if behind != 0 {
 		s.record(s.entry(behind)).setPrevOfOwner(before)
 	}
-	if list.count--; list.count == 0 {
+	list.count--
+	if list.count == 0 {
 		delete(s.owners, by)
 		return
 	}

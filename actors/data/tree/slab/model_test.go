@@ -112,7 +112,8 @@ func (m *model) replace() {
 	path := m.randomPath()
 	n := m.find(path)
 	next := m.Value(n)
-	if m.held = append(m.held, [2][]byte{next.Data, bytes.Clone(next.Data)}); m.rnd.IntN(3) > 0 {
+	m.held = append(m.held, [2][]byte{next.Data, bytes.Clone(next.Data)})
+	if m.rnd.IntN(3) > 0 {
 		next.Data = m.data()
 	}
 	if m.rnd.IntN(5) == 0 {

@@ -96,7 +96,8 @@ func (p *pageAllocator) needsCompaction() bool {
 func (p *pageAllocator) compactionCandidate() (at uint32) {
 	most := uint32(0)
 	for range min(compactCandidates, len(p.all)) {
-		if p.next++; p.next >= uint32(len(p.all)) {
+		p.next++
+		if p.next >= uint32(len(p.all)) {
 			p.next = 0
 		}
 		if c := &p.all[p.next]; p.next != p.open && uint32(cap(c.data))-c.liveBytes > most {

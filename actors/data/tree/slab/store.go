@@ -105,7 +105,8 @@ func (s *Store) Value(n NodeID) (z schema.Znode) {
 	r := s.record(e)
 	r.value(&z)
 	z.ACL = s.acls.aclOf(r)
-	if z.Pzxid = z.Czxid; e.dir != 0 {
+	z.Pzxid = z.Czxid
+	if e.dir != 0 {
 		d := s.dirs.At(e.dir)
 		z.Pzxid, z.ChildrenCreated = d.pzxid, d.childrenCreated
 	}
@@ -218,7 +219,8 @@ func (s *Store) InsertUnindexed(parent NodeID, name string, z *schema.Znode, dig
 // attachToDirectory appends a node to a directory's child list.
 func (s *Store) attachToDirectory(n NodeID, d *directory) {
 	e := s.entry(n)
-	if d.count++; d.firstChild == 0 {
+	d.count++
+	if d.firstChild == 0 {
 		d.firstChild, e.prevSibling = n, n
 		return
 	}
@@ -230,7 +232,8 @@ func (s *Store) attachToDirectory(n NodeID, d *directory) {
 // detachFromDirectory removes a node from its directory.
 func (s *Store) detachFromDirectory(n NodeID, d *directory) {
 	e := s.entry(n)
-	if d.count--; d.firstChild == n {
+	d.count--
+	if d.firstChild == n {
 		d.firstChild = e.next
 	} else {
 		s.entry(e.prevSibling).next = e.next
@@ -247,7 +250,8 @@ func (s *Store) directoryOf(n NodeID) (dir uint32) {
 		return e.dir
 	}
 	d := directory{node: n, pzxid: wire.Zxid(byteOrder.Uint64(s.record(e)[offsetCzxid:]))}
-	if dir = s.freeDirHead; dir != 0 {
+	dir = s.freeDirHead
+	if dir != 0 {
 		s.freeDirHead = uint32(s.dirs.At(dir).firstChild)
 		*s.dirs.At(dir) = d
 	} else {

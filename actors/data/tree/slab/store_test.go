@@ -95,7 +95,8 @@ func TestStore_FreesMemory(t *testing.T) {
 	s := New(plain(), 0)
 	for i := range nodes {
 		z := plain()
-		if z.Data = make([]byte, 100); i%10_000 == 0 {
+		z.Data = make([]byte, 100)
+		if i%10_000 == 0 {
 			z.Data = make([]byte, 1<<20)
 		}
 		s.Insert(Root, fmt.Sprint(i), z, 0)

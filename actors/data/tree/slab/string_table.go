@@ -93,7 +93,8 @@ func (t *StringTable) Add(s string) (n uint32) {
 		t.byID.Add(internedString{})
 		t.pages.all, t.pages.toleratedGarbage = append(t.pages.all, page{}), minGarbage
 	}
-	if n = t.freeHead; n != 0 {
+	n = t.freeHead
+	if n != 0 {
 		t.freeHead = t.byID.At(n).next
 	} else {
 		n = t.byID.Add(internedString{})

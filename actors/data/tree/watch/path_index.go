@@ -30,7 +30,8 @@ func (x *pathIndex) link(watcher, p uint32) (n uint32) {
 	if x.highestID == 0 {
 		x.watches.Add(watch{})
 	}
-	if n = x.freeHead; n != 0 {
+	n = x.freeHead
+	if n != 0 {
 		x.freeHead = x.watches.At(n).next
 	} else {
 		n = x.watches.Add(watch{})
@@ -49,7 +50,8 @@ func (x *pathIndex) link(watcher, p uint32) (n uint32) {
 // unlink removes a watch, and also its path if no other watch is on that path. Removing the last watch frees all memory
 // of the index.
 func (x *pathIndex) unlink(n uint32) {
-	if x.count--; x.count == 0 {
+	x.count--
+	if x.count == 0 {
 		*x = pathIndex{}
 		return
 	}

@@ -58,7 +58,8 @@ func (t *Table) HasDroppedWatches() bool { return len(t.closedWatchers) > 0 }
 func (t *Table) Reclaim() {
 	for budget := reclaimStep + t.addedSinceReclaim; budget > 0 && len(t.closedWatchers) > 0; {
 		last := len(t.closedWatchers) - 1
-		if budget -= t.reclaim(t.closedWatchers[last], budget); t.closedWatchers[last].len() == 0 {
+		budget -= t.reclaim(t.closedWatchers[last], budget)
+		if t.closedWatchers[last].len() == 0 {
 			t.closedWatchers[last], t.closedWatchers = nil, t.closedWatchers[:last]
 		}
 	}

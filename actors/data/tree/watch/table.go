@@ -172,7 +172,8 @@ func (t *Table) fire(k Kind, path string, out []ConnID) []ConnID {
 	for n := x.firstWatch(path); n != 0; {
 		at := *x.watches.At(n)
 		if w := t.byID[at.watcher]; !w.closed {
-			if out = append(out, w.conn); k == DataWatch || k == ChildWatch {
+			out = append(out, w.conn)
+			if k == DataWatch || k == ChildWatch {
 				t.remove(w, path, k, n)
 			}
 		}

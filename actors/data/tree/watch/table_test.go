@@ -46,7 +46,8 @@ func (m model) fire(e wire.EventType, path string) []ConnID {
 	told := map[ConnID]bool{}
 	for k := range maps.Clone(m) {
 		if k.firesOn(e, path) {
-			if told[k.w] = true; k.k == DataWatch || k.k == ChildWatch {
+			told[k.w] = true
+			if k.k == DataWatch || k.k == ChildWatch {
 				delete(m, k)
 			}
 		}
@@ -119,7 +120,8 @@ func step(rnd *rand.Rand, t *Table, m model) (what, difference string) {
 		got := t.Fire(e, path, []ConnID{99, 1, 2})
 		slices.Sort(got[3:])
 		want := m.fire(e, path)
-		if what = fmt.Sprintf("event %d on %q", e, path); !slices.Equal(got[:3], []ConnID{99, 1, 2}) || !slices.Equal(got[3:], want) {
+		what = fmt.Sprintf("event %d on %q", e, path)
+		if !slices.Equal(got[:3], []ConnID{99, 1, 2}) || !slices.Equal(got[3:], want) {
 			difference = fmt.Sprintf("tells %v, the model %v", got, want)
 		}
 	case n < 18:

@@ -32,7 +32,8 @@ func (t *Tree) RestrictingACLs(path string) (acls [][]wire.ACL) {
 				acls = append(acls, acl)
 			}
 		}
-		if path, _ = wire.SplitPath(path); path == "" {
+		path, _ = wire.SplitPath(path)
+		if path == "" {
 			return acls
 		}
 	}

@@ -125,7 +125,8 @@ func (t *Tree) BeginSnapshot() {
 func (t *Tree) ContinueSnapshot(n int) *Snapshot {
 	d := &t.dirty
 	for ; d.captured < len(d.pending); d.captured++ {
-		if n--; n < 0 {
+		n--
+		if n < 0 {
 			return nil
 		}
 		p := d.pending[d.captured]

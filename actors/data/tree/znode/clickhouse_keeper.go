@@ -39,7 +39,8 @@ func IsKeeperVirtualPath(path string) bool {
 // CountHiddenByVirtualPaths counts the stored znodes that Keeper's virtual paths hide from clients. It returns how many are
 // descendants of the given path, and how many are its direct children.
 func (t *Tree) CountHiddenByVirtualPaths(parent string) (all, children int) {
-	if parent = normalizeRoot(parent); parent != "/" && parent != virtualRoot {
+	parent = normalizeRoot(parent)
+	if parent != "/" && parent != virtualRoot {
 		return 0, 0
 	}
 	if z, _ := t.Lookup(virtualRoot); z == nil {

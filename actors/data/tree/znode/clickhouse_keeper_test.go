@@ -96,7 +96,8 @@ func TestKeeper_RemoveRecursiveDeletesSubtree(t *testing.T) {
 			deleted++
 		}
 	}
-	if w.gone("/a"); deleted != 4 || len(w.tree.Ephemerals(testSession)) != 0 {
+	w.gone("/a")
+	if deleted != 4 || len(w.tree.Ephemerals(testSession)) != 0 {
 		t.Errorf("got %d NodeDeleted events, want 4 and no ephemerals left", deleted)
 	}
 	w.stat("/ab")
@@ -113,7 +114,8 @@ func TestKeeper_RemoveRecursiveSeesEarlierMultiOperations(t *testing.T) {
 	w := newFixture(t)
 	w.ok(create("/a"), create("/a/old"), create("/a/old/x"), create("/a/gone"))
 	w.ok(multi(create("/a/new"), create("/a/new/x"), del("/a/gone"), create("/a/gone"), del("/a/gone"), del("/a/old/x"), removeAll("/a", 4), create("/a"), create("/a/again")))
-	if w.gone("/a/old"); w.stat("/a").NumChildren != 1 {
+	w.gone("/a/old")
+	if w.stat("/a").NumChildren != 1 {
 		t.Errorf("stat = %+v, want one child", w.stat("/a"))
 	}
 	got := w.results(create("/a/more"), removeAll("/a", 2))
@@ -206,7 +208,8 @@ func TestKeeper_ListRecursiveChunksAreBounded(t *testing.T) {
 	}
 	names := 0
 	w.tree.ListRecursive(parent, nil, func(*[]wire.ACL) bool { return true }, func(l wire.PathList) bool {
-		if names += len(l.Names); len(l.Names)*4000 > 2*wire.ChunkSize {
+		names += len(l.Names)
+		if len(l.Names)*4000 > 2*wire.ChunkSize {
 			t.Errorf("one batch has %d paths of 4,000 bytes, want at most two chunks' worth", len(l.Names))
 		}
 		return true

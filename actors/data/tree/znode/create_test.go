@@ -180,11 +180,13 @@ func TestCreate_ModeSelectsZnodeKind(t *testing.T) {
 		var path string
 		switch b := w.ok(q).(type) {
 		case *wire.PathReply:
-			if path = b.Path; c.op != wire.OpCreate {
+			path = b.Path
+			if c.op != wire.OpCreate {
 				t.Errorf("%v answers without a stat", c.op)
 			}
 		case *wire.PathStatReply:
-			if path = b.Path; c.op == wire.OpCreate || b.Stat != w.stat(path) {
+			path = b.Path
+			if c.op == wire.OpCreate || b.Stat != w.stat(path) {
 				t.Errorf("%v got the wrong kind of reply, or a wrong Stat: %+v", c.op, b)
 			}
 		}

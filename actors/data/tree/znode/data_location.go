@@ -5,7 +5,8 @@ package znode
 // page is data itself. The caller must not access the rest of the page.
 func (t *Tree) LocateData(path string, data []byte) (page []byte, offset int) {
 	if n := t.find(path); n != 0 && len(data) > 0 {
-		if page, offset = t.nodes.LocateData(n); offset < len(page) && &page[offset] == &data[0] {
+		page, offset = t.nodes.LocateData(n)
+		if offset < len(page) && &page[offset] == &data[0] {
 			return page, offset
 		}
 	}

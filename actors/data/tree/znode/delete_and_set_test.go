@@ -217,7 +217,8 @@ type faultyView struct {
 }
 
 func (v *faultyView) Lookup(path string) (*schema.Znode, int) {
-	if v.left--; v.left < 0 {
+	v.left--
+	if v.left < 0 {
 		panic("faulty view")
 	}
 	return v.Tree.Lookup(path)

@@ -243,7 +243,8 @@ func normalizeOp38(q *wire.Create) (wire.Request, bool) {
 		return q, q.Kind == wire.OpCreateTTL
 	}
 	c := *q
-	if c.Kind = wire.OpCreate; c.Mode == wire.ModeContainer {
+	c.Kind = wire.OpCreate
+	if c.Mode == wire.ModeContainer {
 		c.Kind = wire.OpCreateContainer
 	}
 	return &c, true
@@ -353,7 +354,8 @@ func (e *evaluation) checkACL(z *schema.Znode, perm wire.Perm) wire.ErrorCode {
 // nextVersion returns the version after v. As in ZooKeeper 3.10, it skips -1 after an overflow, because -1 in a request
 // means any version. Records of cluster versions before rules39 do not skip it.
 func (e *evaluation) nextVersion(v int32) int32 {
-	if v++; v == -1 && e.rec.ClusterVersion >= versionZooKeeper39 {
+	v++
+	if v == -1 && e.rec.ClusterVersion >= versionZooKeeper39 {
 		return 0
 	}
 	return v

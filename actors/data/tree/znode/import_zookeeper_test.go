@@ -101,10 +101,12 @@ func TestRestorer_ToleratesFuzzySnapshot(t *testing.T) {
 	}
 	var gone []string
 	r.RemoveSubtree("/a", func(path string, _ *schema.Znode) { gone = append(gone, path) })
-	if slices.Sort(gone); !slices.Equal(gone, []string{"/a", "/a/b", "/a/c"}) || r.MissingEphemeralOwners() != nil || r.Lookup("/a") != nil {
+	slices.Sort(gone)
+	if !slices.Equal(gone, []string{"/a", "/a/b", "/a/c"}) || r.MissingEphemeralOwners() != nil || r.Lookup("/a") != nil {
 		t.Errorf("removed %q, missing owners %v, want the whole subtree and none", gone, r.MissingEphemeralOwners())
 	}
-	if r.RemoveSubtree(systemPath, nil); r.Lookup(systemPath) == nil || r.Insert("/a/b", &schema.Znode{ACL: &wire.OpenACL}) {
+	r.RemoveSubtree(systemPath, nil)
+	if r.Lookup(systemPath) == nil || r.Insert("/a/b", &schema.Znode{ACL: &wire.OpenACL}) {
 		t.Error("a built-in znode was deleted, or a znode was created without a parent")
 	}
 }

@@ -12,7 +12,8 @@ const nodeOverheadBytes = 80
 // (schema.FlagMemoryFull), it refuses net growth. The error is SystemError, because some clients disconnect on codes
 // that they do not know, such as QuotaExceeded.
 func (e *evaluation) accountGrowth(bytes int) wire.ErrorCode {
-	if e.grownBytes += bytes; e.grownBytes > 0 && e.rec.Flags&schema.FlagMemoryFull != 0 {
+	e.grownBytes += bytes
+	if e.grownBytes > 0 && e.rec.Flags&schema.FlagMemoryFull != 0 {
 		return wire.SystemError
 	}
 	return wire.OK

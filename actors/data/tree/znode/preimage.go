@@ -107,7 +107,8 @@ func (t *Tree) MissedEvent(path string, children bool) (p MissedEvent, missed bo
 		return p, false
 	}
 	w := t.preImage.nodes[normalizeRoot(path)]
-	if p = w.data; children {
+	p = w.data
+	if children {
 		p = w.firesChildWatches
 	}
 	return p, p.Position > 0

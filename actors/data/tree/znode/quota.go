@@ -154,7 +154,8 @@ func parseUsage(data []byte) (u quotaUsage, ok bool) {
 		n := int64(-1)
 		if parts[1] != "" {
 			var err error
-			if n, err = strconv.ParseInt(parts[1], 10, 64); err != nil {
+			n, err = strconv.ParseInt(parts[1], 10, 64)
+			if err != nil {
 				return u, false
 			}
 		}

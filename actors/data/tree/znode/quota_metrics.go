@@ -32,7 +32,8 @@ func (t *Tree) Quotas() map[string]Quota {
 // under /zookeeper/quota, and left is the number of nodes that may still be visited.
 func (t *Tree) addQuotas(n slab.NodeID, path string, to map[string]Quota, left *int) {
 	for c := range t.nodes.ChildNodes(n) {
-		if *left--; *left < 0 {
+		*left--
+		if *left < 0 {
 			return
 		}
 		switch name := "/" + t.nodes.Name(c); name {

@@ -176,7 +176,8 @@ func TestRandom_SameTransactionsProduceIdenticalTrees(t *testing.T) {
 				t.Fatalf("seed %d, %v %v: one tree gives %x, %+v, %v and the other %x, %+v, %v; want equal digests, outcomes and events", seed, r.Zxid, r.Op, a.Digest(), out, eventNames(events),
 					b.Digest(), out2, eventNames(events2))
 			}
-			if checkTree(t, a); t.Failed() {
+			checkTree(t, a)
+			if t.Failed() {
 				t.Fatalf("seed %d: the tree is inconsistent after record %v (%v)", seed, r.Zxid, r.Op)
 			}
 			if !failed(out) {
@@ -246,12 +247,14 @@ func (m *image) add(s *Snapshot) {
 	p := schema.NewPacker()
 	m.zxid, m.digest = s.Zxid, s.Digest
 	for path, z := range s.Nodes {
-		if delete(m.nodes, path); z != nil {
+		delete(m.nodes, path)
+		if z != nil {
 			m.nodes[path] = p.PackZnode(nil, z)
 		}
 	}
 	for id, ses := range s.Sessions {
-		if delete(m.sessions, id); ses != nil {
+		delete(m.sessions, id)
+		if ses != nil {
 			m.sessions[id] = p.PackSession(nil, ses)
 		}
 	}
@@ -307,7 +310,8 @@ func TestRandom_SnapshotsAreConsistentDespiteConcurrentWrites(t *testing.T) {
 			if _, out := apply(tree, g.next(tree)); out.Panic != nil {
 				t.Fatalf("seed %d: a record panicked: %v", seed, out.Panic)
 			}
-			if checkTree(t, tree); t.Failed() {
+			checkTree(t, tree)
+			if t.Failed() {
 				t.Fatalf("seed %d: the tree is inconsistent", seed)
 			}
 		}

@@ -121,7 +121,8 @@ func (t *Tree) CountDescendants(path string, pause YieldFunc) (count int) {
 	var below func(slab.NodeID)
 	below = func(n slab.NodeID) {
 		for c := range t.nodes.ChildNodes(n) {
-			if count++; count%readsPerWorkUnit == 0 && pause != nil {
+			count++
+			if count%readsPerWorkUnit == 0 && pause != nil {
 				pause(1)
 			}
 			below(c)
@@ -175,7 +176,8 @@ func (t *Tree) ListRecursive(path string, pause YieldFunc, canRead func(*[]wire.
 	for next := []parent{{t.find(path), strings.TrimSuffix(path, "/") + "/"}}; len(next) > 0; next = next[1:] {
 		l, bytes := wire.PathList{Below: next[0].path}, 0
 		for c := range t.nodes.ChildNodes(next[0].n) {
-			if steps++; steps%readsPerWorkUnit == 0 && pause != nil {
+			steps++
+			if steps%readsPerWorkUnit == 0 && pause != nil {
 				pause(1)
 			}
 			if !canRead(t.nodes.ACL(c)) {
@@ -185,11 +187,13 @@ func (t *Tree) ListRecursive(path string, pause YieldFunc, canRead func(*[]wire.
 			if IsKeeperVirtualPath(l.Below + name) {
 				continue
 			}
-			if l.Names = append(l.Names, name); t.nodes.NumChildren(c) > 0 {
+			l.Names = append(l.Names, name)
+			if t.nodes.NumChildren(c) > 0 {
 				next = append(next, parent{c, l.Below + name + "/"})
 			}
 			// Limit the batch, because each is encoded in one step.
-			if bytes += len(l.Below) + len(name); bytes >= wire.ChunkSize {
+			bytes += len(l.Below) + len(name)
+			if bytes >= wire.ChunkSize {
 				if !emit(l) {
 					return
 				}

@@ -55,10 +55,12 @@ func TestRestoreOps_AreRejectedUntilTheClusterVersionSupportsThem(t *testing.T) 
 func TestDataDigest_IgnoresSessions(t *testing.T) {
 	w := newFixture(t)
 	before := w.tree.DataDigest()
-	if w.open(testSession + 1); w.tree.DataDigest() != before {
+	w.open(testSession + 1)
+	if w.tree.DataDigest() != before {
 		t.Errorf("digest after a new session = %x, want %x", w.tree.DataDigest(), before)
 	}
-	if w.ok(create("/a")); w.tree.DataDigest() == before {
+	w.ok(create("/a"))
+	if w.tree.DataDigest() == before {
 		t.Errorf("digest after a create = %x, want another one", before)
 	}
 }

@@ -52,7 +52,8 @@ func (s *sessions) put(id wire.SessionID, v *schema.Session) {
 		s.table, s.oddLengthPasswords = make(map[wire.SessionID]session), make(map[wire.SessionID][]byte)
 	}
 	e := session{timeout: v.Timeout, odd: len(v.Password) != passwordLength}
-	if copy(e.password[:], v.Password); e.odd {
+	copy(e.password[:], v.Password)
+	if e.odd {
 		s.oddLengthPasswords[id] = v.Password
 	}
 	s.table[id] = e

@@ -220,7 +220,8 @@ func (t *Tree) ownedIncrementally(id wire.SessionID, pause YieldFunc) []string {
 	const stepsPerWorkUnit = 16 // loop iterations that cost about as much as one znode change
 	owner, steps := slab.SessionOwner(id), 0
 	step := func() {
-		if steps++; steps%stepsPerWorkUnit == 0 {
+		steps++
+		if steps%stepsPerWorkUnit == 0 {
 			pause(1)
 		}
 	}

@@ -98,7 +98,8 @@ func (a *acceptor) accept(token []byte) (*messages.APReq, error) {
 	if err := req.Unmarshal(body); err != nil {
 		return nil, fmt.Errorf("%w: %v", sasl.ErrMalformed, err)
 	}
-	if a.user, err = a.service.verify(&req, a.viaHTTP); err != nil {
+	a.user, err = a.service.verify(&req, a.viaHTTP)
+	if err != nil {
 		return nil, err
 	}
 	proved := &req.Authenticator

@@ -54,7 +54,8 @@ func (c Credentials) Open() (*TicketSource, error) {
 	}
 	path := c.TicketCachePath
 	if path == "" {
-		if path = os.Getenv("KRB5CCNAME"); path == "" {
+		path = os.Getenv("KRB5CCNAME")
+		if path == "" {
 			path = fmt.Sprintf("/tmp/krb5cc_%d", os.Getuid())
 		}
 	}

@@ -34,7 +34,8 @@ var wrapTokenID = []byte{5, 4}
 func (c *securityContext) wrap(message []byte) ([]byte, error) {
 	header := make([]byte, headerSize)
 	copy(header, wrapTokenID)
-	if header[3] = 0xff; c.isAcceptor {
+	header[3] = 0xff
+	if c.isAcceptor {
 		header[2] = fromAcceptor
 	}
 	binary.BigEndian.PutUint64(header[8:], c.sendSeq)

@@ -214,7 +214,8 @@ func TestLogin_SupportsMutualAuthentication(t *testing.T) {
 		t.Fatal(err)
 	}
 	types.SetFlag(&req.APOptions, mutualOption)
-	if body, err = req.Marshal(); err != nil {
+	body, err = req.Marshal()
+	if err != nil {
 		t.Fatal(err)
 	}
 	server := open(t, path).NewSASLServer()
@@ -222,7 +223,8 @@ func TestLogin_SupportsMutualAuthentication(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if body, err = stripTokenHeader(proof.Token, apRep); err != nil {
+	body, err = stripTokenHeader(proof.Token, apRep)
+	if err != nil {
 		t.Fatal(err)
 	}
 	var rep messages.APRep

@@ -33,7 +33,8 @@ func (s *Service) SelfTest() error {
 			now, now, now.Add(time.Hour), now.Add(time.Hour))
 		if err == nil {
 			var token []byte
-			if token, _, err = (&initiator{ticket: ticket, key: key, client: client, realm: e.Principal.Realm}).Step(nil); err == nil {
+			token, _, err = (&initiator{ticket: ticket, key: key, client: client, realm: e.Principal.Realm}).Step(nil)
+			if err == nil {
 				_, err = s.NewSASLServer().Step(token)
 			}
 		}

@@ -37,7 +37,8 @@ func (s *Service) Negotiate(token []byte) (user string, answer []byte, err error
 			return "", nil, err
 		}
 		done := spnego.NegTokenResp{NegState: asn1.Enumerated(spnego.NegStateAcceptCompleted), SupportedMech: offered.NegTokenInit.MechTypes[0], ResponseToken: proof}
-		if answer, err = done.Marshal(); err != nil {
+		answer, err = done.Marshal()
+		if err != nil {
 			return "", nil, err
 		}
 	}

@@ -95,7 +95,8 @@ func Open(location string, o Options) (*Bucket, error) {
 
 // givenEndpoint returns the endpoint that the user has configured, or "", and the name of that setting.
 func givenEndpoint(p profile) (endpoint, setting string) {
-	if endpoint = firstEnv("AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"); endpoint != "" {
+	endpoint = firstEnv("AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL")
+	if endpoint != "" {
 		return endpoint, "AWS_ENDPOINT_URL"
 	}
 	return p.endpoint, "endpoint_url in " + p.file
