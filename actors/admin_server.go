@@ -52,20 +52,26 @@ func (s *Server) ServeAdmin(o AdminOptions) (stop func()) {
 		FinalizeUpgrade: s.Finalize, TransferLeadership: s.TransferLeadership,
 	})
 	if err := a.ListenUnixSocket(); err != nil { // opened even if the admin server is disabled: 'troupe stop' and 'troupe ensemble finalize' use it
-		log.Warn().Str("code", "local_socket_unavailable").Err(err).Msg("cannot open the local admin socket: troupe commands on this machine must use the admin port instead, and 'troupe backup' sends a password to that port only over HTTPS")
+		log.Warn().Str("code", "local_socket_unavailable").Err(err).
+			Msg("cannot open the local admin socket: " +
+				"troupe commands on this machine must use the admin port instead, and 'troupe backup' sends a password to that port only over HTTPS")
 	}
 	if f.Config.Admin.Enabled {
 		if addr, err := a.Listen(); err != nil {
-			log.Warn().Str("code", "admin_port_unavailable").Err(err).Msg("the admin server is not running, because it cannot listen on its port: set another port with admin.serverPort, or set admin.enableServer=false")
+			log.Warn().Str("code", "admin_port_unavailable").Err(err).
+				Msg("the admin server is not running, because it cannot listen on its port: " +
+					"set another port with admin.serverPort, or set admin.enableServer=false")
 			if o.OnPortUnavailable != nil {
-				o.OnPortUnavailable(fmt.Errorf("the admin server is not running: %w. Another process may be listening on its port, so do not send passwords there. Set another port with admin.serverPort, or set admin.enableServer=false", err))
+				o.OnPortUnavailable(fmt.Errorf("the admin server is not running: %w. Another process may be listening on its port, "+
+					"so do not send passwords there. Set another port with admin.serverPort, or set admin.enableServer=false", err))
 			}
 		} else {
 			scheme := "http://"
 			if h := f.Config.Admin.HTTPS; h != nil && h.Only {
 				scheme = "https://"
 			}
-			log.Info().Str("code", "admin_listening").Stringer("address", addr).Str("url", f.Config.Admin.CommandURL).Str("console", scheme+LocalAddress(addr)+console.Path+"/").Msg("the admin server is listening")
+			log.Info().Str("code", "admin_listening").Stringer("address", addr).Str("url", f.Config.Admin.CommandURL).
+				Str("console", scheme+LocalAddress(addr)+console.Path+"/").Msg("the admin server is listening")
 			in := s.current()
 			go func() {
 				select {
@@ -93,7 +99,8 @@ func (s *Server) ServeAdmin(o AdminOptions) (stop func()) {
 func openKeeperHTTPS(a *httpapi.Server, log zerolog.Logger) {
 	addr, err := a.ListenHTTPS()
 	if err != nil {
-		log.Warn().Str("code", "https_port_unavailable").Err(err).Msg("the admin server cannot listen on its HTTPS port: check keeper_server.http_control.secure_port")
+		log.Warn().Str("code", "https_port_unavailable").Err(err).
+			Msg("the admin server cannot listen on its HTTPS port: check keeper_server.http_control.secure_port")
 		return
 	}
 	log.Info().Str("code", "admin_https_listening").Stringer("address", addr).Msg("the admin server is listening for HTTPS")

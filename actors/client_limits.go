@@ -30,8 +30,9 @@ const (
 )
 
 func newAdmission(cfg *config.Config, log zerolog.Logger) *admission.Controller {
-	return admission.New(admission.Options{MaxOutstanding: cfg.GlobalOutstandingLimit, MaxLargeRequestBytes: maxLargeRequestBytes, MaxUploadBytes: maxUploadBytes,
-		Policy: cfg.Fairness, MemoryFullPercent: cfg.MemoryFullAt, Log: log,
+	return admission.New(admission.Options{MaxOutstanding: cfg.GlobalOutstandingLimit, MaxLargeRequestBytes: maxLargeRequestBytes,
+		MaxUploadBytes: maxUploadBytes,
+		Policy:         cfg.Fairness, MemoryFullPercent: cfg.MemoryFullAt, Log: log,
 		SampleMemory: func() admission.Memory {
 			return admission.Memory{GCCycles: memory.GCCycles(), UsedBytes: memory.UsedBytes(), LimitBytes: memory.GoMemoryLimit()}
 		}})

@@ -23,8 +23,9 @@ func TestEnsemble_EachConfigVersionGetsADynamicConfigFile(t *testing.T) {
 		c.DynamicFile = filepath.Join(dir, fmt.Sprint(c.MyID, ".list"))
 		data := filepath.Join(dir, fmt.Sprint("data", c.MyID))
 		for path, text := range map[string]string{
-			strings.TrimSuffix(c.VersionedList, ".dynamic"): fmt.Sprint("clientPort=", c.ClientPort, "\ninitLimit=10\nsyncLimit=5\nreconfigEnabled=true\ndataDir="+data+"\ndynamicConfigFile="+c.DynamicFile),
-			filepath.Join(data, "myid"):                     fmt.Sprint(c.MyID), c.DynamicFile: c.List().String(),
+			strings.TrimSuffix(c.VersionedList, ".dynamic"): fmt.Sprint("clientPort=", c.ClientPort,
+				"\ninitLimit=10\nsyncLimit=5\nreconfigEnabled=true\ndataDir="+data+"\ndynamicConfigFile="+c.DynamicFile),
+			filepath.Join(data, "myid"): fmt.Sprint(c.MyID), c.DynamicFile: c.List().String(),
 		} {
 			if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, []byte(text), 0o640)); err != nil {
 				t.Fatal(err)
@@ -46,7 +47,8 @@ func TestEnsemble_EachConfigVersionGetsADynamicConfigFile(t *testing.T) {
 	has(1)
 	has(2)
 	e.stop(0)
-	if err := errors.Join(os.Remove(filepath.Join(dir, "1.dynamic."+version)), os.WriteFile(filepath.Join(dir, "1.list"), []byte("server.1=a:1:2"), 0o640)); err != nil {
+	if err := errors.Join(os.Remove(filepath.Join(dir, "1.dynamic."+version)),
+		os.WriteFile(filepath.Join(dir, "1.list"), []byte("server.1=a:1:2"), 0o640)); err != nil {
 		t.Fatal(err)
 	}
 	e.start(0)

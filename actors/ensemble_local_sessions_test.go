@@ -95,7 +95,8 @@ func TestEnsemble_LocalSessionsSurviveReadOnlyMode(t *testing.T) {
 		}
 		return d
 	}
-	unknownSession := client.Options{Servers: []string{e.servers[i].Addr().String()}, ReadOnly: true, Session: reader.SessionID(), Password: make([]byte, wire.PasswordSize)}
+	unknownSession := client.Options{Servers: []string{e.servers[i].Addr().String()}, ReadOnly: true, Session: reader.SessionID(),
+		Password: make([]byte, wire.PasswordSize)}
 	reader = again(reader, true) // reconnects until the server accepts clients
 	if _, err := client.Dial(ctx, unknownSession); !errors.Is(err, client.ErrSessionExpired) {
 		t.Errorf("resuming without the session's password: %v, want ErrSessionExpired", err)

@@ -58,7 +58,8 @@ func TestEnsemble_WritingConfigZnodeDoesNotReconfigure(t *testing.T) {
 	if err := write(); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := e.dial(0).Create(ctx, "/a", nil, wire.OpenACL, wire.ModePersistent); err != nil { // this extra write persists the commit of the previous one in the WALs
+	// this extra write persists the commit of the previous one in the WALs
+	if _, err := e.dial(0).Create(ctx, "/a", nil, wire.OpenACL, wire.ModePersistent); err != nil {
 		t.Fatal(err)
 	}
 	for i := range e.servers {

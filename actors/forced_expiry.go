@@ -75,7 +75,8 @@ func (s *Server) Reap(now time.Time, neverUsed time.Duration) error {
 		return err
 	}
 	for {
-		due, err := requestActor[*responder.ExpiredNodes](l, l.tree, &responder.FindExpiredNodes{NowMillis: now.UnixMilli(), Max: 1 << 20, NeverUsedMillis: neverUsed.Milliseconds()})
+		due, err := requestActor[*responder.ExpiredNodes](l,
+			l.tree, &responder.FindExpiredNodes{NowMillis: now.UnixMilli(), Max: 1 << 20, NeverUsedMillis: neverUsed.Milliseconds()})
 		if err != nil || len(due.Nodes) == 0 {
 			return err
 		}

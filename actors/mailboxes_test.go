@@ -53,7 +53,8 @@ func TestServer_InProcessClientHasItsGivenIdentity(t *testing.T) {
 	if who, err := c.WhoAmI(wait.Context(t)); err != nil || !slices.ContainsFunc(who, func(id wire.ID) bool { return id.ID == "10.0.0.7" }) {
 		t.Errorf("whoAmI = %v, %v, want the address 10.0.0.7", who, err)
 	}
-	if found, err := s.Look("/a", []wire.ID{alice}, stopTimeout); err != nil || string(found.Data) != "x" || found.ACL[0].ID != alice || found.Permissions != wire.PermAll {
+	if found, err := s.Look("/a", []wire.ID{alice}, stopTimeout); err != nil || string(found.Data) != "x" || found.ACL[0].ID != alice ||
+		found.Permissions != wire.PermAll {
 		t.Errorf("/a = %+v, %v, want it owned by alice", found, err)
 	}
 	if known, err := s.Known("/", []wire.ID{alice}, stopTimeout); err != nil || !known {

@@ -40,7 +40,8 @@ func (h dataDirs) checkMounted() error {
 		case isMountPoint(volume):
 			continue
 		}
-		return diskerr.New(fmt.Sprintf("%s %s is missing its part of this server's data, the rest of which is in %s (is that disk mounted?): %s", v.key, volume, v.other, remedy),
+		return diskerr.New(fmt.Sprintf("%s %s is missing its part of this server's data, the rest of which is in %s (is that disk mounted?): %s",
+			v.key, volume, v.other, remedy),
 			diskerr.ErrUnmounted, diskerr.ErrDamaged)
 	}
 	return nil

@@ -146,10 +146,13 @@ func writeGolden(t *testing.T, to string) {
 	l.Close()
 
 	s := mustOpenState(t, stateDir, Options{})
-	mustCommit(t, s, &snapshot.Checkpoint{Zxid: records[30].Zxid, Nodes: disktest.Znodes(disktest.Node{Path: "/gone", Value: []byte("x")}, disktest.Node{Path: "/a", Value: []byte("old")})})
+	mustCommit(t, s,
+		&snapshot.Checkpoint{Zxid: records[30].Zxid,
+			Nodes: disktest.Znodes(disktest.Node{Path: "/gone", Value: []byte("x")}, disktest.Node{Path: "/a", Value: []byte("old")})})
 	s.Close()
 	s = mustOpenState(t, stateDir, Options{})
-	c := &snapshot.Checkpoint{Zxid: records[35].Zxid, Digest: 0x0123456789abcdef, ClusterVersion: 7} // this cluster version makes the snapshot use disk format 4
+	// this cluster version makes the snapshot use disk format 4
+	c := &snapshot.Checkpoint{Zxid: records[35].Zxid, Digest: 0x0123456789abcdef, ClusterVersion: 7}
 	list := []disktest.Node{{Path: "/gone", Value: nil}}
 	for path, v := range nodes {
 		list = append(list, disktest.Node{Path: path, Value: []byte(v)})

@@ -179,7 +179,8 @@ func (h dataDirs) writeImport(o Options, a *ImportedData) error {
 	if err := errors.Join(s.Fill(a.Checkpoint), s.Close()); err != nil {
 		return err
 	}
-	begin := wal.InitialState{SnapshotZxid: a.Zxid, AcceptedEpoch: a.AcceptedEpoch, CurrentEpoch: a.CurrentEpoch, Integrity: wal.LogIntact, ImportState: wal.ImportVerified, History: a.History}
+	begin := wal.InitialState{SnapshotZxid: a.Zxid, AcceptedEpoch: a.AcceptedEpoch, CurrentEpoch: a.CurrentEpoch,
+		Integrity: wal.LogIntact, ImportState: wal.ImportVerified, History: a.History}
 	if a.UnverifiedImport {
 		begin.ImportState = wal.ImportUnverified
 	}

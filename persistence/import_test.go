@@ -23,7 +23,8 @@ func adopt(o Options) error {
 		list = append(list, disktest.Node{Path: fmt.Sprintf("/%d", i), Value: []byte("value")})
 	}
 	return Import("data", "logs", o, &ImportedData{SourceZxid: adopted, AcceptedEpoch: 6, CurrentEpoch: 5,
-		Checkpoint: &snapshot.Checkpoint{Zxid: here, Digest: 7, Nodes: disktest.Znodes(list...), Sessions: []snapshot.SessionValue{{ID: 3, Value: []byte("session")}}}})
+		Checkpoint: &snapshot.Checkpoint{Zxid: here, Digest: 7, Nodes: disktest.Znodes(list...),
+			Sessions: []snapshot.SessionValue{{ID: 3, Value: []byte("session")}}}})
 }
 
 // allImported opens the active generation, and reports whether the import is complete or absent. A partial import is an
@@ -96,7 +97,8 @@ func TestImport_IsAtomicUnderIOErrors(t *testing.T) {
 			disk.ClearFaults()
 			there, err := allImported(o)
 			if err != nil || failed == nil && !there {
-				t.Fatalf("failing %s %d: Import = %v, then data present = %v, error %v; want all data if Import succeeded, and no error", op, n, failed, there, err)
+				t.Fatalf("failing %s %d: Import = %v, then data present = %v, error %v; want all data if Import succeeded, and no error",
+					op, n, failed, there, err)
 			}
 		}
 	}

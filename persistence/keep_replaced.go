@@ -93,7 +93,8 @@ func (h dataDirs) finishQuarantine(p generation) error {
 	}
 	var old generation
 	var suffix string
-	if n, err := fmt.Sscanf(text, quarantineRecordFormat, &old, &suffix); err == nil && n == 2 && old != p && strings.HasPrefix(suffix, replacedSuffixPrefix) && !strings.Contains(suffix, "/") {
+	if n, err := fmt.Sscanf(text, quarantineRecordFormat, &old, &suffix); err == nil && n == 2 && old != p &&
+		strings.HasPrefix(suffix, replacedSuffixPrefix) && !strings.Contains(suffix, "/") {
 		if err := h.move(old, suffix); err != nil {
 			return fmt.Errorf("cannot move the replaced data aside: %w", err)
 		}

@@ -92,7 +92,8 @@ func TestKeepReplacedData_SnapshotTransferMovesOldDataAside(t *testing.T) {
 			suffix := strings.TrimPrefix(filepath.Base(dir), metadata.DirName)
 			if c.halfMoved {
 				to := filepath.Join(logDir, metadata.DirName+suffix)
-				if err := errors.Join(os.Mkdir(to, 0o750), os.Rename(filepath.Join(logDir, metadata.DirName, logName), filepath.Join(to, logName))); err != nil {
+				if err := errors.Join(os.Mkdir(to, 0o750),
+					os.Rename(filepath.Join(logDir, metadata.DirName, logName), filepath.Join(to, logName))); err != nil {
 					t.Fatal(err)
 				}
 			}

@@ -85,7 +85,8 @@ func (h dataDirs) checkNamed(p generation) error {
 			if kind == logName && len(found) == 0 {
 				hint = " " + missingLogHint
 			}
-			return diskerr.NewDamageError(dir, diskerr.Corruptf("%s is missing, although file %s names it as active%s", p.name(kind), h.currentFilePath(), hint))
+			return diskerr.NewDamageError(dir,
+				diskerr.Corruptf("%s is missing, although file %s names it as active%s", p.name(kind), h.currentFilePath(), hint))
 		}
 		return nil
 	})
@@ -200,7 +201,8 @@ func CheckNoZooKeeperData(dataDir, dataLogDir string) error {
 }
 
 func errZooKeeperData(name string) error {
-	return diskerr.New(fmt.Sprintf("%s is Apache ZooKeeper data that has not been imported yet: start a server on it first, which imports it", name), diskerr.ErrUnimportedZooKeeperData)
+	return diskerr.New(fmt.Sprintf("%s is Apache ZooKeeper data that has not been imported yet: start a server on it first, which imports it", name),
+		diskerr.ErrUnimportedZooKeeperData)
 }
 
 // zookeeperFile returns the path of one of ZooKeeper's logs or snapshots in

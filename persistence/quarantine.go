@@ -170,7 +170,8 @@ func (h dataDirs) likelyGeneration() generation {
 	if w, _ := h.readWatermark(0); w != nil {
 		return generation(w.Generation)
 	}
-	oldest := generation(0)                                                        // pick the oldest generation, since a later one may be a partly received snapshot
+	// pick the oldest generation, since a later one may be a partly received snapshot
+	oldest := generation(0)
 	_ = h.forSnapshotsAndLogs(func(_, _ string, found map[generation]bool) error { // if the directories cannot be listed, assume the first generation
 		for p := range found {
 			if oldest == 0 || p < oldest {
@@ -219,7 +220,8 @@ func copyFile(from, to string) error {
 	if err != nil {
 		return err
 	}
-	if _, err = io.Copy(struct{ io.Writer }{w}, struct{ io.Reader }{r}); diskerr.IsCorrupted(err) { // the wrappers force plain reads, to tell read errors from write errors
+	// the wrappers force plain reads, to tell read errors from write errors
+	if _, err = io.Copy(struct{ io.Writer }{w}, struct{ io.Reader }{r}); diskerr.IsCorrupted(err) {
 		err = nil
 	}
 	return errors.Join(err, w.Sync(), w.Close())

@@ -105,7 +105,8 @@ func (in *IncomingSnapshot) Finish(accepted, current wire.Epoch, ensemble string
 	if !in.complete {
 		return errors.New("cannot switch to a received snapshot: its last chunk is missing")
 	}
-	begin := wal.InitialState{SnapshotZxid: in.zxid, Committed: in.zxid, AcceptedEpoch: accepted, CurrentEpoch: current, ClusterID: ensemble, Integrity: wal.LogIncomplete, History: in.history}
+	begin := wal.InitialState{SnapshotZxid: in.zxid, Committed: in.zxid, AcceptedEpoch: accepted, CurrentEpoch: current,
+		ClusterID: ensemble, Integrity: wal.LogIncomplete, History: in.history}
 	if intact {
 		begin.Integrity = wal.LogIntact
 	}

@@ -41,7 +41,8 @@ func chunksOf(t testing.TB, n, maxBytes int) [][]byte {
 	for i := range n {
 		list = append(list, disktest.Node{Path: fmt.Sprintf("/new/%04d", i), Value: fmt.Appendf(nil, "value %d", i)})
 	}
-	c := &snapshot.Checkpoint{Zxid: received, Digest: 77, Nodes: disktest.Znodes(list...), Sessions: []snapshot.SessionValue{{ID: -3, Value: []byte("session")}}}
+	c := &snapshot.Checkpoint{Zxid: received, Digest: 77, Nodes: disktest.Znodes(list...),
+		Sessions: []snapshot.SessionValue{{ID: -3, Value: []byte("session")}}}
 	if err := s.Commit(c); err != nil {
 		t.Fatal(err)
 	}
@@ -73,7 +74,8 @@ func oldPair(t testing.TB, dataDir, dataLogDir string, o Options) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	err = errors.Join(l.SetAcceptedEpoch(2), l.EnterEpoch(2, "old"), s.Commit(&snapshot.Checkpoint{Zxid: 3, Nodes: disktest.Znodes(disktest.Node{Path: "/old", Value: []byte("old")})}))
+	err = errors.Join(l.SetAcceptedEpoch(2), l.EnterEpoch(2, "old"),
+		s.Commit(&snapshot.Checkpoint{Zxid: 3, Nodes: disktest.Znodes(disktest.Node{Path: "/old", Value: []byte("old")})}))
 	for z := wire.Zxid(1); z <= 8; z++ {
 		err = errors.Join(err, l.Append([]schema.Entry{{Zxid: z, Data: []byte("old")}}, 3))
 	}
@@ -173,7 +175,8 @@ func TestReceive_ReplacesSnapshotAndLog(t *testing.T) {
 			t.Fatal(err)
 		}
 		state, log, _ := strings.Cut(want, " ")
-		if d, err := LocateActiveDirs(data, logs, Options{}); err != nil || d != (Directories{filepath.Join(data, metadata.DirName, state), filepath.Join(logs, metadata.DirName, log)}) {
+		if d, err := LocateActiveDirs(data, logs, Options{}); err != nil ||
+			d != (Directories{filepath.Join(data, metadata.DirName, state), filepath.Join(logs, metadata.DirName, log)}) {
 			t.Errorf("LocateActiveDirs = %v, %v; want the directories %s and %s", d, err, state, log)
 		}
 		check(true)
@@ -296,7 +299,8 @@ func TestReceive_IsAtomicUnderIOErrors(t *testing.T) {
 			}
 			renewed, lerr := whichPair("data", "logs", onDisk(left), nil)
 			if lerr != nil || err == nil && !renewed {
-				t.Errorf("failing %s %d: receiving = %v, reopening = %v, new snapshot active = %v; want a clean reopening, with the new snapshot if receiving succeeded", op, n, err, lerr, renewed)
+				t.Errorf("failing %s %d: receiving = %v, reopening = %v, new snapshot active = %v; "+
+					"want a clean reopening, with the new snapshot if receiving succeeded", op, n, err, lerr, renewed)
 			}
 		}
 		if failed == 0 && op != faultfs.Remove {

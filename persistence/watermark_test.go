@@ -34,7 +34,8 @@ type marked struct {
 // newMarked writes a data directory with 60 log records, and leaves its log open. If the boolean argument is true, the
 // last records are in a segment that follows a full one.
 func newMarked(t *testing.T, segments bool) *marked {
-	m := &marked{T: t, dir: t.TempDir(), o: Options{writeBuffer: disktest.SmallWriteBuffer}, records: disktest.RandomEntries(rand.New(rand.NewSource(1)), wire.MakeZxid(1, 1), 60, 200)}
+	m := &marked{T: t, dir: t.TempDir(), o: Options{writeBuffer: disktest.SmallWriteBuffer},
+		records: disktest.RandomEntries(rand.New(rand.NewSource(1)), wire.MakeZxid(1, 1), 60, 200)}
 	if segments {
 		m.o.segmentBytes = 8 << 10
 	}
@@ -188,7 +189,8 @@ func TestSalvage_KeepsTheRecordsBeforeTheDamage(t *testing.T) {
 	kept, err := s.Apply(RepairOptions{Member: true, Now: time.Now()})
 	require.NoError(m, err)
 	require.NoError(m, m.open())
-	if got, want := disktest.Scan(t, m.log, 0), m.records[:s.LastRecoveredZxid.Counter()]; !disktest.SameEntries(got, want) || m.log.ClusterID() != "ours" || !m.log.IsIntact() {
+	if got, want := disktest.Scan(t, m.log, 0),
+		m.records[:s.LastRecoveredZxid.Counter()]; !disktest.SameEntries(got, want) || m.log.ClusterID() != "ours" || !m.log.IsIntact() {
 		t.Errorf("got %d records of cluster %q, want an intact log with %d records of \"ours\"", len(got), m.log.ClusterID(), len(want))
 	}
 	disktest.LastFile(t, filepath.Join(kept, logName), "segment.*")
@@ -233,10 +235,12 @@ func TestScrub_FindsDamageInEveryFile(t *testing.T) {
 	mustCommit(t, m.state, &snapshot.Checkpoint{Zxid: m.records[0].Zxid, Nodes: disktest.Znodes(disktest.Node{Path: "/", Value: []byte("root")})})
 	scrub := func() error { return Scrub(m.dir, m.state, m.log, func(int) error { return nil }) }
 	require.NoError(m, scrub())
-	for _, pattern := range []string{"restored", "state/*.ldb", "state/MANIFEST-*", "state/CURRENT", "log/*.ldb", "log/MANIFEST-*", "log/segment.1/*.log", "log/segment.2/*.log"} {
+	for _, pattern := range []string{"restored", "state/*.ldb", "state/MANIFEST-*", "state/CURRENT", "log/*.ldb", "log/MANIFEST-*",
+		"log/segment.1/*.log", "log/segment.2/*.log"} {
 		file := disktest.LastFile(t, filepath.Join(m.dir, metadata.DirName), pattern)
 		intact := m.read(file)
-		for name, fault := range map[string]func([]byte) []byte{"flipped": disktest.FlipBit(func(int) int { return 12 }), "cut": func(b []byte) []byte { return b[:10] }} {
+		for name, fault := range map[string]func([]byte) []byte{"flipped": disktest.FlipBit(func(int) int { return 12 }),
+			"cut": func(b []byte) []byte { return b[:10] }} {
 			disktest.EditFile(t, file, fault)
 			if err := scrub(); !errors.Is(err, diskerr.ErrDamaged) {
 				t.Errorf("%s %s: %v, want ErrDamaged", pattern, name, err)
@@ -254,7 +258,8 @@ func TestScrub_ToleratesConcurrentFileCreationAndDeletion(t *testing.T) {
 		var err error
 		for i, e := range disktest.RandomEntries(rand.New(rand.NewSource(2)), wire.MakeZxid(2, 1), 300, 1000) {
 			if err = errors.Join(err, m.log.Append([]schema.Entry{e}, e.Zxid-1)); i%20 == 19 {
-				err = errors.Join(err, m.state.Commit(&snapshot.Checkpoint{Zxid: e.Zxid, Nodes: disktest.Znodes(disktest.Node{Path: "/", Value: e.Data})}), m.log.Trim(e.Zxid))
+				err = errors.Join(err,
+					m.state.Commit(&snapshot.Checkpoint{Zxid: e.Zxid, Nodes: disktest.Znodes(disktest.Node{Path: "/", Value: e.Data})}), m.log.Trim(e.Zxid))
 			}
 		}
 		done <- err

@@ -29,9 +29,11 @@ func TestChunkedBody_ChunksConcatenateToWholeBody(t *testing.T) {
 		{Op: OpGetChildren, Body: &NamesReply{Names: names(100)}}, {Op: OpError, Err: NoAuth}}
 	for _, p := range []ChunkedBody{
 		&DataReply{nil, sampleStat}, &DataReply{[]byte{}, sampleStat}, &DataReply{long[:ChunkSize], sampleStat}, &DataReply{long, sampleStat},
-		&NamesReply{}, &NamesReply{Names: names(1)}, &NamesReply{Names: names(5000)}, &NamesStatReply{Names: nil, Stat: sampleStat}, &NamesStatReply{Names: names(5000), Stat: sampleStat},
+		&NamesReply{}, &NamesReply{Names: names(1)}, &NamesReply{Names: names(5000)}, &NamesStatReply{Names: nil, Stat: sampleStat},
+		&NamesStatReply{Names: names(5000), Stat: sampleStat},
 		&MultiReadReply{}, &MultiReadReply{MultiReply: MultiReply{results}}, &MultiReadReply{MultiReply: MultiReply{append(results, results...)}},
-		&MultiReadReply{MultiReply: MultiReply{results[:3]}, ForKeeper: true}, &ChildrenReply{}, &ChildrenReply{NamesStatReply: NamesStatReply{Names: names(5000)}},
+		&MultiReadReply{MultiReply: MultiReply{results[:3]}, ForKeeper: true}, &ChildrenReply{},
+		&ChildrenReply{NamesStatReply: NamesStatReply{Names: names(5000)}},
 		&ChildrenReply{NamesStatReply: NamesStatReply{Names: names(3000), Stat: sampleStat}, Stats: make([]Stat, 3000)},
 		&ChildrenReply{NamesStatReply: NamesStatReply{Names: names(3000)}, Data: slices.Repeat([][]byte{nil, {}, []byte("data"), long[:1000]}, 750)},
 		&ChildrenReply{NamesStatReply: NamesStatReply{Names: names(2)}, Stats: make([]Stat, 2), Data: [][]byte{{1}, {2}}},

@@ -68,8 +68,10 @@ func TestConnect_BytesOnTheWire(t *testing.T) {
 	if !bytes.Equal(today.Bytes(), want) {
 		t.Errorf("got %x, want %+v", today.Bytes(), want)
 	}
-	traced := unhex(t, `0000000c 00 00 0000000000000000 00007530 0000000000000000 00000010 00000000000000000000000000000000 01`) // a connect request as ClickHouse 26.11 sends it
-	if q, err := DecodeConnectRequest(traced); err != nil || q.Timeout != 30000 || q.Dialect != (Dialect{Traced: true}) || !q.ReadOnly || ConnectBytesBeyondLength(traced) != 2 || len(traced) != 47 {
+	// a connect request as ClickHouse 26.11 sends it
+	traced := unhex(t, `0000000c 00 00 0000000000000000 00007530 0000000000000000 00000010 00000000000000000000000000000000 01`)
+	if q, err := DecodeConnectRequest(traced); err != nil || q.Timeout != 30000 || q.Dialect != (Dialect{Traced: true}) ||
+		!q.ReadOnly || ConnectBytesBeyondLength(traced) != 2 || len(traced) != 47 {
 		t.Errorf("connect request = %+v, %v; want a traced, read-only one with a timeout of 30000 and 2 excess bytes", q, err)
 	}
 	req, err := DecodeConnectRequest(unhex(t, `00000001 ffffffffffffffff 00007530 0000000000000000 ffffffff 02 aabb`))

@@ -31,7 +31,8 @@ func TestOpCode_HasNameAndWriteFlag(t *testing.T) {
 // TestOpCode_TableRowsAreComplete: every operation that clients may send has a request and a cost, and every write is
 // in the audit log.
 func TestOpCode_TableRowsAreComplete(t *testing.T) {
-	unaudited := map[OpCode]string{OpCloseSession: "the audit log has the ephemerals that it deletes", OpCheckNotExists: "it changes nothing", OpCheckStat: "it changes nothing"}
+	unaudited := map[OpCode]string{OpCloseSession: "the audit log has the ephemerals that it deletes",
+		OpCheckNotExists: "it changes nothing", OpCheckStat: "it changes nothing"}
 	allOps(func(op OpCode) {
 		q := NewRequest(op)
 		if q == nil {

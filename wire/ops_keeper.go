@@ -14,12 +14,15 @@ const (
 )
 
 var keeperOps = []opSpec{
-	{OpFilteredList, "filteredList", "GETC", readsForKeeper, AccessGranted, costPlain, "", func() Request { return &ListChildren{} }, newReplyOf[NamesStatReply]},
-	{OpListWithData, "listWithStatsAndData", "GETC", readsForKeeper, AccessGranted, costLongReply, "", func() Request { return &ListChildren{More: true} }, newReplyOf[ChildrenReply]},
+	{OpFilteredList, "filteredList", "GETC", readsForKeeper, AccessGranted, costPlain, "", func() Request { return &ListChildren{} },
+		newReplyOf[NamesStatReply]},
+	{OpListWithData, "listWithStatsAndData", "GETC", readsForKeeper, AccessGranted, costLongReply, "",
+		func() Request { return &ListChildren{More: true} }, newReplyOf[ChildrenReply]},
 	{OpListRecursive, "listRecursive", "GETC", kindRead, AccessGranted, costTreeSearch, "", newRequestOf[ListRecursive], newReplyOf[NamesReply]},
 	{OpCheckNotExists, "checkNotExists", "CHEC", writesInMulti, AccessGranted, costPlain, "", newRequestOf[CheckNotExists], noBody},
 	{OpCheckStat, "checkStat", "CHEC", writesInMulti, AccessGranted, costPlain, "", newRequestOf[CheckStat], noBody},
-	{OpCreateIfNotExists, "createIfNotExists", "CREA", writesInMulti, AccessGranted, costPlain, "create", func() Request { return &Create{Kind: OpCreateIfNotExists} }, newReplyOf[PathReply]},
+	{OpCreateIfNotExists, "createIfNotExists", "CREA", writesInMulti, AccessGranted, costPlain, "create",
+		func() Request { return &Create{Kind: OpCreateIfNotExists} }, newReplyOf[PathReply]},
 	{OpTryRemove, "tryRemove", "DELE", writesInMulti, AccessGranted, costPlain, "delete", newRequestOf[TryRemove], noBody},
 	{OpRemoveRecursive, "removeRecursive", "DELE", writesInMulti, AccessGranted, costLongReply, "deleteRecursive", newRequestOf[RemoveRecursive], noBody},
 }

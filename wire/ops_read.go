@@ -16,8 +16,10 @@ var readOps = []opSpec{
 	{OpGetData, "getData", "GETD", readsInMulti, AccessGranted, costPlain, "", newRequestOf[GetData], newReplyOf[DataReply]},
 	{OpGetACL, "getACL", "GETA", kindRead, AccessGranted, costLongReply, "", newRequestOf[GetACL], newReplyOf[ACLReply]},
 	{OpGetChildren, "getChildren", "GETC", readsInMulti, AccessGranted, costPlain, "", newRequestOf[GetChildren], newReplyOf[NamesReply]},
-	{OpGetChildren2, "getChildren2", "GETC", readsForKeeper, AccessGranted, costPlain, "", func() Request { return &GetChildren{WithStat: true} }, newReplyOf[NamesStatReply]},
-	{OpGetAllChildrenNumber, "getAllChildrenNumber", "GETACN", kindRead, AccessGranted, costTreeSearch, "", newRequestOf[GetAllChildrenNumber], newReplyOf[CountReply]},
+	{OpGetChildren2, "getChildren2", "GETC", readsForKeeper, AccessGranted, costPlain, "",
+		func() Request { return &GetChildren{WithStat: true} }, newReplyOf[NamesStatReply]},
+	{OpGetAllChildrenNumber, "getAllChildrenNumber", "GETACN", kindRead, AccessGranted, costTreeSearch,
+		"", newRequestOf[GetAllChildrenNumber], newReplyOf[CountReply]},
 	{OpGetEphemerals, "getEphemerals", "GETE", kindRead, AccessGranted, costTreeSearch, "", newRequestOf[GetEphemerals], newReplyOf[NamesReply]},
 }
 

@@ -11,7 +11,8 @@ const (
 
 var restoreOps = []opSpec{
 	{OpRaiseVersions, "raiseCounters", "", writesInMulti, AccessRefused, costPlain, "raiseCounters", newRequestOf[RaiseVersions], noBody},
-	{OpMultiSetACL, "multiSetACL", "SETA", writesInMulti, AccessRefused, costPlain, "setAcl", func() Request { return &SetACL{InMulti: true} }, newReplyOf[StatReply]},
+	{OpMultiSetACL, "multiSetACL", "SETA", writesInMulti, AccessRefused, costPlain, "setAcl",
+		func() Request { return &SetACL{InMulti: true} }, newReplyOf[StatReply]},
 	{OpGetNodeKind, "getKind", "", kindRead, AccessGranted, costPlain, "", newRequestOf[GetNodeKind], newReplyOf[NodeKindReply]},
 }
 

@@ -18,9 +18,12 @@ const (
 
 var writeOps = []opSpec{
 	{OpCreate, "create", "CREA", writesInMulti, AccessGranted, costPlain, "create", func() Request { return &Create{Kind: OpCreate} }, newReplyOf[PathReply]},
-	{OpCreate2, "create2", "CREA", writesInMulti, AccessGranted, costPlain, "create", func() Request { return &Create{Kind: OpCreate2} }, newReplyOf[PathStatReply]},
-	{OpCreateContainer, "createContainer", "CREA", writesInMulti, AccessGranted, costPlain, "create", func() Request { return &Create{Kind: OpCreateContainer} }, newReplyOf[PathStatReply]},
-	{OpCreateTTL, "createTTL", "CREA", writesInMulti, AccessGranted, costPlain, "create", func() Request { return &Create{Kind: OpCreateTTL} }, newReplyOf[PathStatReply]},
+	{OpCreate2, "create2", "CREA", writesInMulti, AccessGranted, costPlain, "create",
+		func() Request { return &Create{Kind: OpCreate2} }, newReplyOf[PathStatReply]},
+	{OpCreateContainer, "createContainer", "CREA", writesInMulti, AccessGranted, costPlain, "create",
+		func() Request { return &Create{Kind: OpCreateContainer} }, newReplyOf[PathStatReply]},
+	{OpCreateTTL, "createTTL", "CREA", writesInMulti, AccessGranted, costPlain, "create",
+		func() Request { return &Create{Kind: OpCreateTTL} }, newReplyOf[PathStatReply]},
 	{OpDelete, "delete", "DELE", writesInMulti, AccessGranted, costPlain, "delete", newRequestOf[Delete], noBody},
 	{OpSetData, "setData", "SETD", writesInMulti, AccessGranted, costPlain, "setData", newRequestOf[SetData], newReplyOf[StatReply]},
 	{OpSetACL, "setACL", "SETA", kindWrite, AccessGranted, costPlain, "setAcl", newRequestOf[SetACL], newReplyOf[StatReply]},

@@ -84,7 +84,8 @@ func TestController_FairShareIgnoresConnectionCount(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			control := New(Options{MaxOutstanding: 400, Policy: c.policy})
-			done := compete(control, Batch{Requests: 50, Operations: 50, AnsweredLocally: c.local}, map[string]int{"10.0.0.1": 10, "10.0.0.2": 200}, 2*time.Second, func() {})
+			done := compete(control, Batch{Requests: 50, Operations: 50, AnsweredLocally: c.local},
+				map[string]int{"10.0.0.1": 10, "10.0.0.2": 200}, 2*time.Second, func() {})
 			if got := float64(done["10.0.0.1"]) / float64(done["10.0.0.1"]+done["10.0.0.2"]); got < c.want-0.05 || got > c.want+0.05 {
 				t.Errorf("%s: share of 10 connections beside 200 = %.2f, want %.2f", c.name, got, c.want)
 			}

@@ -101,8 +101,9 @@ func New(o Options) *Controller {
 		contendedCPUCapacity: min(o.MaxOutstanding, MaxBatchCost*min(runtime.NumCPU(), runtime.GOMAXPROCS(0)))}
 	c.policy.Store(&o.Policy)
 	for lane, options := range [numLanes]fair.Options{
-		LaneCPU:           {Discipline: fair.ShareByWorkServed, Limit: o.MaxOutstanding, Overcommit: true, Burst: 32 * MaxBatchCost},
-		LaneWrites:        {Discipline: fair.ShareByWorkInFlight, Limit: o.MaxOutstanding, Overcommit: true, SharedLimit: sharedWritesFactor * o.MaxOutstanding},
+		LaneCPU: {Discipline: fair.ShareByWorkServed, Limit: o.MaxOutstanding, Overcommit: true, Burst: 32 * MaxBatchCost},
+		LaneWrites: {Discipline: fair.ShareByWorkInFlight, Limit: o.MaxOutstanding, Overcommit: true,
+			SharedLimit: sharedWritesFactor * o.MaxOutstanding},
 		LaneConnects:      {Discipline: fair.ShareByWorkInFlight, Limit: maxConnects},
 		LaneLargeRequests: {Discipline: fair.ShareByWorkInFlight, Limit: o.MaxLargeRequestBytes},
 		LaneFastUploads:   {Discipline: fair.ShareByWorkInFlight, Limit: o.MaxUploadBytes / 4},
@@ -133,7 +134,9 @@ func (c *Controller) Start() {
 	var err error
 	c.gate, err = newPollGate(c.resumeCPU)
 	if err != nil {
-		c.o.Log.Warn().Str("code", "admission_pipe_failed").Err(err).Msg("cannot create the OS pipe that is used to schedule clients fairly; the server keeps running, but under overload, clients that send few requests will see a higher latency")
+		c.o.Log.Warn().Str("code", "admission_pipe_failed").Err(err).
+			Msg("cannot create the OS pipe that is used to schedule clients fairly; " +
+				"the server keeps running, but under overload, clients that send few requests will see a higher latency")
 	}
 	c.ticker = time.AfterFunc(tickInterval, func() {
 		c.mu.Lock()

@@ -118,8 +118,9 @@ func (c *Controller) Clients() []ClientUsage {
 	for _, cl := range c.clients {
 		r, h := &cl.rates, &cl.held
 		all = append(all, ClientUsage{Client: cl.id.String(), Requests: r[counterRequests].perSecond, Writes: r[counterWrites].perSecond,
-			Cost: r[counterCost].perSecond, BytesIn: r[counterBytesIn].perSecond, BytesOut: r[counterBytesOut].perSecond, MeanQueuedConns: r[waitSeconds].perSecond,
-			Connections: int64(cl.conns), DetachedSessions: h[Sessions].Count, Watches: h[Watches].Count, Ephemerals: h[Ephemerals].Count,
+			Cost: r[counterCost].perSecond, BytesIn: r[counterBytesIn].perSecond, BytesOut: r[counterBytesOut].perSecond,
+			MeanQueuedConns: r[waitSeconds].perSecond,
+			Connections:     int64(cl.conns), DetachedSessions: h[Sessions].Count, Watches: h[Watches].Count, Ephemerals: h[Ephemerals].Count,
 			QueuedBytes: h[Replies].Bytes, Memory: h.bytes(), Weight: cl.flows[LaneCPU].Weight(), RateLimit: int(cl.limit.Load()),
 			RefusedForMemory: slices.Contains(cl.refusedResources[:], true)})
 	}

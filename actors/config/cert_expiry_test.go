@@ -17,8 +17,12 @@ func TestLoad_WarnsOfExpiredIntermediateCA(t *testing.T) {
 	root := certtest.NewCA(t, "root")
 	middle := root.Issue(t, soon)
 	stores := t.TempDir()
-	certtest.Write(t, stores, map[string][]byte{"own.pem": append(middle.Issue(t, certtest.NamedTemplate("own")).PEM(t), middle.CertificatePEM()...), "ca.pem": root.CertificatePEM()})
-	dir := write(t, map[string]string{"zoo.cfg": smallest + "secureClientPort=2281\nssl.keyStore.location=" + stores + "/own.pem\nssl.trustStore.location=" + stores + "/ca.pem\n"})
+	certtest.Write(t, stores,
+		map[string][]byte{"own.pem": append(middle.Issue(t, certtest.NamedTemplate("own")).PEM(t), middle.CertificatePEM()...),
+			"ca.pem": root.CertificatePEM()})
+	dir := write(t,
+		map[string]string{"zoo.cfg": smallest + "secureClientPort=2281\nssl.keyStore.location=" + stores +
+			"/own.pem\nssl.trustStore.location=" + stores + "/ca.pem\n"})
 	c, warnings, err := Load(filepath.Join(dir, "zoo.cfg"))
 	if err != nil {
 		t.Fatal(err)

@@ -45,10 +45,12 @@ func (p *parser) warnOfDisabledAccessControl(c *Config) {
 		p.warn(p.entries["skipACL"], "ACLs are not checked: anyone who can reach a port may read, change and delete everything")
 	}
 	if slices.Contains(c.Secure.Login.Required, "digest") {
-		p.warn(p.entries[requiredKey], "the digest scheme rejects nobody, because it accepts any name and password. Require only sasl or x509, or protect the znodes with ACLs")
+		p.warn(p.entries[requiredKey],
+			"the digest scheme rejects nobody, because it accepts any name and password. Require only sasl or x509, or protect the znodes with ACLs")
 	}
 	if slices.Contains(c.Secure.Login.Required, "ip") {
-		p.warn(p.entries[requiredKey], "the ip scheme rejects nobody, because every client has an address. Require only sasl or x509, or protect the znodes with ACLs")
+		p.warn(p.entries[requiredKey],
+			"the ip scheme rejects nobody, because every client has an address. Require only sasl or x509, or protect the znodes with ACLs")
 	}
 }
 
@@ -63,10 +65,13 @@ func (p *parser) warnOfAdminAuthChanges(c *Config) {
 		if !there {
 			e = entry{key: key, file: p.file}
 		}
-		p.warn(e, "because of this setting, admin commands that export data, restore data or control the server also require authentication: see 'troupe help access-control'")
+		p.warn(e, "because of this setting, admin commands that export data, restore data or control the server also require authentication: "+
+			"see 'troupe help access-control'")
 	}
 	if !c.Admin.Snapshot {
-		p.warn(p.entries["admin.snapshot.enabled"], "this setting also disables the admin commands transactions and znode, the console's znode browser, troupe backup and, unless admin.restore.enabled=true, restore")
+		p.warn(p.entries["admin.snapshot.enabled"],
+			"this setting also disables the admin commands transactions and znode, the console's znode browser, troupe backup and, "+
+				"unless admin.restore.enabled=true, restore")
 	}
 	if e, ok := p.entries[fourLetterWordsKey]; ok && !c.AllowsAnonymousStatsReset() {
 		p.warn(e, "only authenticated users can reset statistics through the admin server; to let anybody do so, add srst, crst and stmk to this whitelist")
@@ -77,7 +82,8 @@ func (p *parser) warnOfAdminAuthChanges(c *Config) {
 // since earlier Troupe releases.
 func (p *parser) warnOfKeeperACLChanges(c *Config) {
 	if c.Reconfig && !c.Keeper.ReconfigNeedsACL {
-		p.warn(p.entries["reconfigEnabled"], "as with Keeper, every client may add and remove servers; keeper.reconfigNeedsACL=true restricts that to the superuser")
+		p.warn(p.entries["reconfigEnabled"],
+			"as with Keeper, every client may add and remove servers; keeper.reconfigNeedsACL=true restricts that to the superuser")
 	}
 	if e := p.entries[fourLetterWordsKey]; e.line != 0 && e.value != "*" && c.Admin.Enabled {
 		p.warn(e, "this allow list also applies over HTTP: /api/v1/commands returns 403 for four-letter words that are not listed, and "+

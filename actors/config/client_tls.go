@@ -38,7 +38,8 @@ func ClientTLS(java map[string]string) (func(host string) *tls.Config, error) {
 		return nil, err
 	}
 	s, now := p.tls.secure, stores.Current()
-	c := &tls.Config{Certificates: trust.SortKeysByPreference(now.Keys, x509.ExtKeyUsageClientAuth), MinVersion: s.Protocols[0], MaxVersion: s.Protocols[1], CipherSuites: s.Suites}
+	c := &tls.Config{Certificates: trust.SortKeysByPreference(now.Keys, x509.ExtKeyUsageClientAuth), MinVersion: s.Protocols[0],
+		MaxVersion: s.Protocols[1], CipherSuites: s.Suites}
 	revoked := revocation.New(p.tls.clients.trust.Revocation)
 	unrevoked := func(chains [][]*x509.Certificate) error { return revoked.CheckAnyChain(context.Background(), chains) }
 	return func(host string) *tls.Config {

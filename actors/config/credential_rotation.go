@@ -124,7 +124,8 @@ func (c *Config) UpdateCredentials(next *Config) (changed []string) {
 		group("Kerberos key", assignIfChanged(&k.KeyTab, n.Kerberos.KeyTab), assignIfChanged(&k.Principal, n.Kerberos.Principal))
 		l.Kerberos = &k
 	}
-	group("super users", assignIfChanged(&c.SuperDigest, next.SuperDigest), assignIfChanged(&l.OldSuperDigest, n.OldSuperDigest), assignIfChanged(&l.SuperUsers, n.SuperUsers),
+	group("super users", assignIfChanged(&c.SuperDigest, next.SuperDigest), assignIfChanged(&l.OldSuperDigest, n.OldSuperDigest),
+		assignIfChanged(&l.SuperUsers, n.SuperUsers),
 		assignIfChanged(&c.Secure.SuperUser, next.Secure.SuperUser))
 	if len(c.QuorumSecret) > 0 && len(next.QuorumSecret) > 0 {
 		group("quorum secret", assignIfChanged(&c.QuorumSecret, next.QuorumSecret))

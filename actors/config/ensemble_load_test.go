@@ -59,7 +59,8 @@ func TestLoad_DataDirThatIsAFileIsReportedOnce(t *testing.T) {
 // start.
 func TestLoad_SingleServerLineWithDifferentMyIDRunsStandalone(t *testing.T) {
 	const (
-		absent   = "@/data/myid: myid: there is no such file; write 1 into it if this is that server, or add a server line for this one; if dataDir had data before, check that its volume is mounted"
+		absent = "@/data/myid: myid: there is no such file; write 1 into it if this is that server, or add a server line for this one; " +
+			"if dataDir had data before, check that its volume is mounted"
 		unlisted = "@/data/myid:1: myid=2: there is no line server.2; write 1 into it if this is that server, or add a server line for this one"
 		noPort   = "@/data/myid:1: myid=2: there is no line server.2, and the only client port is in the line of server.1; " +
 			"write 1 into it if this is that server, or add a server line for this one"

@@ -129,7 +129,8 @@ func TestMatchesConfigVersion_AcceptsVersionOfStaticMembership(t *testing.T) {
 // TestParse_MultipleServerAddressesRequireMultiAddressEnabled: several addresses of a server are sorted by host, as in
 // Apache ZooKeeper, and refused without multiAddress.enabled=true.
 func TestParse_MultipleServerAddressesRequireMultiAddressEnabled(t *testing.T) {
-	const lines = "initLimit=10\nsyncLimit=5\nquorumSecret=correct horse battery staple\nserver.1=b:2888:3888|a:2889:3889:participant;2181\nserver.2=c:2888:3888\nserver.3=d:2888:3888\n"
+	const lines = "initLimit=10\nsyncLimit=5\nquorumSecret=correct horse battery staple\n" +
+		"server.1=b:2888:3888|a:2889:3889:participant;2181\nserver.2=c:2888:3888\nserver.3=d:2888:3888\n"
 	c, _, err := Parse(strings.NewReader(defaultConfigText+"multiAddress.enabled=true\n"+lines), "zoo.cfg")
 	if err != nil {
 		t.Fatal(err)

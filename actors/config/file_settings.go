@@ -60,7 +60,8 @@ func redactedKeeperValues(path string) (string, error) {
 	var b strings.Builder
 	for _, v := range t.LeafElements {
 		key, ownKey := strings.CutPrefix(v.Path, "troupe.")
-		if !v.Translated && !strings.HasPrefix(v.Path, "keeper_server.coordination_settings.") || mentionsSecret(key) && !ownKey || ownKey && isSecret(key, v.Text) {
+		if !v.Translated && !strings.HasPrefix(v.Path, "keeper_server.coordination_settings.") || mentionsSecret(key) && !ownKey ||
+			ownKey && isSecret(key, v.Text) {
 			v.Text = "<hidden>"
 		}
 		fmt.Fprintf(&b, "%s=%s\n", v.Path, strings.Join(strings.Fields(v.Text), " "))

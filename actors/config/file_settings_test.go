@@ -24,7 +24,8 @@ func TestRedactedText_HidesTheSecretsOfAKeeperFile(t *testing.T) {
 			t.Fatal(err)
 		}
 		got, err := RedactedText(path)
-		if err != nil || strings.Contains(got, "canary") || !strings.Contains(got, "keeper_server.tcp_port=9181\n") || !strings.Contains(got, "troupe.quorumSecret=<hidden>\n") {
+		if err != nil || strings.Contains(got, "canary") || !strings.Contains(got, "keeper_server.tcp_port=9181\n") ||
+			!strings.Contains(got, "troupe.quorumSecret=<hidden>\n") {
 			t.Errorf("%s: got %v and\n%s\nwant the port, and no secret", name, err, got)
 		}
 	}

@@ -63,7 +63,8 @@ func (p *parser) readJAAS(e entry) {
 		case "Krb5LoginModule":
 			p.takeKerberos(e, m)
 		default:
-			p.invalidValue(e, fmt.Sprintf("line %d: unknown login module %s; want DigestLoginModule or Krb5LoginModule", m.Line, properties.TruncateAndEscape(m.Class)))
+			p.invalidValue(e,
+				fmt.Sprintf("line %d: unknown login module %s; want DigestLoginModule or Krb5LoginModule", m.Line, properties.TruncateAndEscape(m.Class)))
 		}
 	}
 	p.checkMechanism(e)
@@ -130,17 +131,20 @@ func (p *parser) checkMechanism(e entry) {
 	switch {
 	case l.Kerberos != nil:
 		if len(l.Users) > 0 {
-			p.warn(e, "the DIGEST-MD5 users in the JAAS file cannot authenticate: their section also has a Kerberos login module, and a server offers only one SASL mechanism")
+			p.warn(e, "the DIGEST-MD5 users in the JAAS file cannot authenticate: "+
+				"their section also has a Kerberos login module, and a server offers only one SASL mechanism")
 		}
 		l.Users = nil
 	case fips && l.Users != nil:
-		p.invalidValue(p.entries["fips-mode"], "FIPS mode forbids DIGEST-MD5, but "+jaasKey+" has users who can authenticate only with DIGEST-MD5; remove one of the two")
+		p.invalidValue(p.entries["fips-mode"],
+			"FIPS mode forbids DIGEST-MD5, but "+jaasKey+" has users who can authenticate only with DIGEST-MD5; remove one of the two")
 	case l.Users != nil && given && super.value != "":
 		l.Users["super"] = sasl.Password(super.value)
 	}
 	for _, user := range slices.Sorted(maps.Keys(l.OldPasswords)) {
 		if _, known := l.Users[user]; !known && l.Users != nil {
-			p.warn(e, fmt.Sprintf("%s has no effect without %s", properties.TruncateAndEscape(oldUserPrefix+user), properties.TruncateAndEscape(userPrefix+user)))
+			p.warn(e, fmt.Sprintf("%s has no effect without %s", properties.TruncateAndEscape(oldUserPrefix+user),
+				properties.TruncateAndEscape(userPrefix+user)))
 		}
 	}
 	if l.Users != nil && len(l.Users) == 0 {

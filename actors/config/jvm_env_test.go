@@ -22,7 +22,8 @@ func TestLoad_AppliesFlagsFromGenericJavaEnvironmentVariables(t *testing.T) {
 			if c.JuteMaxBuffer != 9000000 || c.Secure.Login.Users["bob"] != "pw" {
 				t.Errorf("jute.maxbuffer = %d, users = %v; want 9000000, and bob with his password", c.JuteMaxBuffer, c.Secure.Login.Users)
 			}
-			if said := describeWarnings(warnings); !strings.Contains(said, "-Djute.maxbuffer: this flag from the environment is applied") || strings.Contains(said, "log4j") {
+			if said := describeWarnings(warnings); !strings.Contains(said, "-Djute.maxbuffer: this flag from the environment is applied") ||
+				strings.Contains(said, "log4j") {
 				t.Errorf("warnings = %q, want one about jute.maxbuffer and none about log4j", said)
 			}
 		})

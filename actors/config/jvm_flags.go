@@ -136,7 +136,8 @@ func (p *parser) applyFlags(flags []jvmFlag) {
 			p.warn(e, "ignored: "+position{winner.file, winner.line}.String()+" sets it, too")
 		case strings.HasPrefix(e.key, "-Dzookeeper."), e.key == "-D"+systemProperty(e.name), isKnown && strings.HasPrefix(e.key, "-Djava.security."):
 			if f.sharedVariable != "" {
-				p.warn(e, "this flag from the environment is applied, for compatibility with Kafka's ZooKeeper start scripts; unset "+f.sharedVariable+" if the flag is not meant for this server")
+				p.warn(e, "this flag from the environment is applied, for compatibility with Kafka's ZooKeeper start scripts; unset "+
+					f.sharedVariable+" if the flag is not meant for this server")
 			}
 			p.applyEntry(e, p.ruleFor(e.name))
 		case isKnown && !strings.HasSuffix(known.Name, "*"):
@@ -168,7 +169,8 @@ func (p *parser) reportSkipped(f jvmFlag) {
 	case f.word == restOfFile:
 		p.warn(e, "the file is not a valid shell script")
 	case known && k.KeySupport == Refused || slices.Contains(accessControlKeys, e.name):
-		p.refuse(e, "the server cannot start, because this flag may restrict access and Troupe cannot evaluate its shell syntax; set the value directly in zoo.cfg")
+		p.refuse(e, "the server cannot start, because this flag may restrict access and Troupe cannot evaluate its shell syntax; "+
+			"set the value directly in zoo.cfg")
 	default:
 		p.warn(e, "ignored: Troupe cannot evaluate this shell syntax; put the resulting setting directly in zoo.cfg")
 	}

@@ -24,10 +24,13 @@ func TestLoad_AppliesJVMFlagsLikeApache(t *testing.T) {
 		{name: "JVMFLAGS come later", env: map[string]string{"SERVER_JVMFLAGS": "-Dzookeeper.snapCount=5", "JVMFLAGS": "-Dzookeeper.snapCount=6"},
 			want: "SnapCount: 6\nwarning: SERVER_JVMFLAGS in the environment: -Dzookeeper.snapCount: ignored: JVMFLAGS in the environment sets it, too\n"},
 		{name: "the arguments of Kafka's script", env: map[string]string{"EXTRA_ARGS": "-name zookeeper -loggc -Dzookeeper.snapCount=5"},
-			want: "SnapCount: 5\nwarning: EXTRA_ARGS in the environment: -Dzookeeper.snapCount: this flag from the environment is applied, for compatibility with Kafka's ZooKeeper start scripts; unset EXTRA_ARGS if the flag is not meant for this server\n"},
-		{name: "those of Kafka's scripts", env: map[string]string{"KAFKA_OPTS": "-Dzookeeper.snapCount=5 -Dkafka.logs.dir=/x", "JAVA_TOOL_OPTIONS": "-Dzookeeper.snapCount=6"},
+			want: "SnapCount: 5\nwarning: EXTRA_ARGS in the environment: -Dzookeeper.snapCount: this flag from the environment is applied, " +
+				"for compatibility with Kafka's ZooKeeper start scripts; unset EXTRA_ARGS if the flag is not meant for this server\n"},
+		{name: "those of Kafka's scripts",
+			env: map[string]string{"KAFKA_OPTS": "-Dzookeeper.snapCount=5 -Dkafka.logs.dir=/x", "JAVA_TOOL_OPTIONS": "-Dzookeeper.snapCount=6"},
 			want: "SnapCount: 5\nwarning: JAVA_TOOL_OPTIONS in the environment: -Dzookeeper.snapCount: ignored: KAFKA_OPTS in the environment sets it, too\n" +
-				"warning: KAFKA_OPTS in the environment: -Dzookeeper.snapCount: this flag from the environment is applied, for compatibility with Kafka's ZooKeeper start scripts; unset KAFKA_OPTS if the flag is not meant for this server\n"},
+				"warning: KAFKA_OPTS in the environment: -Dzookeeper.snapCount: this flag from the environment is applied, " +
+				"for compatibility with Kafka's ZooKeeper start scripts; unset KAFKA_OPTS if the flag is not meant for this server\n"},
 		{name: "the file wins", env: map[string]string{"JVMFLAGS": "-Dzookeeper.snapCount=5 -Dzookeeper.maxCnxns=7"}, cfg: "snapCount=100000\nmaxCnxns=7\n",
 			want: "MaxCnxns: 7\nwarning: JVMFLAGS in the environment: -Dzookeeper.snapCount: ignored: @/zoo.cfg:3 sets it, too\n"},
 		{name: "java.env behind zookeeper-env.sh", files: map[string]string{
@@ -60,7 +63,8 @@ export SERVER_JVMFLAGS="${HEAP} \
 			want: "warning: JVMFLAGS in the environment: -Dzookeeper.enforce.auth.enabled: ignored: @/zoo.cfg:3 sets it, too\n"},
 		{name: "no effect", env: map[string]string{"JVMFLAGS": "-Dzookeeper.nonsense=1 -Dzookeeper.preAllocSize=1 -Dlog4j.debug -DskipACL=yes"},
 			want: "warning: JVMFLAGS in the environment: -Dzookeeper.nonsense: unknown key, ignored\n" +
-				"warning: JVMFLAGS in the environment: -Dzookeeper.preAllocSize: ignored: the setting tunes ZooKeeper's storage, and Troupe has its own file format\n" +
+				"warning: JVMFLAGS in the environment: -Dzookeeper.preAllocSize: " +
+				"ignored: the setting tunes ZooKeeper's storage, and Troupe has its own file format\n" +
 				"warning: JVMFLAGS in the environment: -Dlog4j.debug: ignored: this flag is meant for a JVM, and Troupe does not run on one\n" +
 				"warning: JVMFLAGS in the environment: -DskipACL: ignored: as in Apache ZooKeeper, this flag must be written as -Dzookeeper.skipACL\n"},
 		{name: "dashes and quotes of a word processor", env: map[string]string{"JVMFLAGS": "\u2013Dzookeeper.enforce.auth.enabled=true"},
@@ -74,13 +78,19 @@ fi
 ulimit -n 4096
 `}, want: "MaxCnxns: 7\n" +
 			"warning: @/java.env:1: -Dzookeeper.snapCount: ignored: Troupe cannot evaluate this shell syntax; put the resulting setting directly in zoo.cfg\n" +
-			"warning: @/java.env:3: -Dzookeeper.enforceQuota: ignored: Troupe cannot evaluate this shell syntax; put the resulting setting directly in zoo.cfg\n" +
-			"warning: @/java.env:5: \". /etc/default/zookeeper\": ignored: Troupe cannot evaluate this shell syntax; put the resulting setting directly in zoo.cfg\n"},
+			"warning: @/java.env:3: -Dzookeeper.enforceQuota: ignored: Troupe cannot evaluate this shell syntax; " +
+			"put the resulting setting directly in zoo.cfg\n" +
+			"warning: @/java.env:5: \". /etc/default/zookeeper\": ignored: Troupe cannot evaluate this shell syntax; " +
+			"put the resulting setting directly in zoo.cfg\n"},
 		{name: "what protects and needs a shell", files: map[string]string{"java.env": "test -e /x && JVMFLAGS=-Dzookeeper.enforce.auth.enabled=true\n"},
-			problems: "@/java.env:1: -Dzookeeper.enforce.auth.enabled: the server cannot start, because this flag may restrict access and Troupe cannot evaluate its shell syntax; set the value directly in zoo.cfg"},
+			problems: "@/java.env:1: -Dzookeeper.enforce.auth.enabled: " +
+				"the server cannot start, because this flag may restrict access and Troupe cannot evaluate its shell syntax; " +
+				"set the value directly in zoo.cfg"},
 		{name: "what protects, needs a shell and contradicts a flag", env: map[string]string{"JVMFLAGS": "-Dzookeeper.enforce.auth.enabled=false"},
-			files:    map[string]string{"java.env": "if a; then\n  JVMFLAGS=-Dzookeeper.enforce.auth.enabled=true\nfi\n"},
-			problems: "@/java.env:2: -Dzookeeper.enforce.auth.enabled: the server cannot start, because this flag may restrict access and Troupe cannot evaluate its shell syntax; set the value directly in zoo.cfg"},
+			files: map[string]string{"java.env": "if a; then\n  JVMFLAGS=-Dzookeeper.enforce.auth.enabled=true\nfi\n"},
+			problems: "@/java.env:2: -Dzookeeper.enforce.auth.enabled: " +
+				"the server cannot start, because this flag may restrict access and Troupe cannot evaluate its shell syntax; " +
+				"set the value directly in zoo.cfg"},
 		{name: "what is for clients", files: map[string]string{"java.env": "if a; then CLIENT_JVMFLAGS=-Dzookeeper.client.secure=true; fi\n"}},
 		{name: "no script", files: map[string]string{"java.env": "JVMFLAGS=-Dzookeeper.snapCount=5\n)\n"},
 			want: "SnapCount: 5\nwarning: @/java.env:2: \"the rest of the file\": the file is not a valid shell script\n"},

@@ -14,8 +14,10 @@ func TestKeeperFile_HTTPSPortObeysOpenSSLSection(t *testing.T) {
 	certificate, key := keeperCertificate(t)
 	for _, clientPort := range []string{"", "<tcp_port_secure>9281</tcp_port_secure>"} {
 		load := func(more string) (c Config, warned, refused string) {
-			return loadKeeperFiles(t, "k.xml", keeperXML("<openSSL><server><certificateFile>$DIR/c.crt</certificateFile><privateKeyFile>$DIR/c.key</privateKeyFile>"+more+"</server></openSSL>",
-				clientPort+"<http_control><secure_port>9183</secure_port></http_control>", ""), "c.crt", certificate, "c.key", key)
+			return loadKeeperFiles(t, "k.xml",
+				keeperXML("<openSSL><server><certificateFile>$DIR/c.crt</certificateFile><privateKeyFile>$DIR/c.key</privateKeyFile>"+
+					more+"</server></openSSL>",
+					clientPort+"<http_control><secure_port>9183</secure_port></http_control>", ""), "c.crt", certificate, "c.key", key)
 		}
 		for more, want := range map[string][2]uint16{
 			"":                                      {tls.VersionTLS12, tls.VersionTLS13},

@@ -47,7 +47,8 @@ func (k *Keeper) renameKeys(message string) string {
 		_, known := keysByName().exact[word]
 		switch {
 		case after == "/":
-		case k.keeperKeyNames[word] != "" && (after == "" || keeper.KeeperKeysByZooCfgKey()[word] != ""): // rename a key that is followed by a value only if Keeper's key takes the same values
+		case k.keeperKeyNames[word] != "" && (after == "" || keeper.KeeperKeysByZooCfgKey()[word] != ""):
+			// rename a key that is followed by a value only if Keeper's key takes the same values
 			return before + k.keeperKeyNames[word] + after
 		case serverKey.MatchString(word) && after == "":
 			return before + strings.Replace(word, ".", " ", 1)

@@ -73,7 +73,8 @@ func (p *parser) refuseKeeperData() {
 		return
 	}
 	for _, d := range []struct{ key, dir, prefix string }{{"dataDir", p.cfg.DataDir, "snapshot_"}, {"dataLogDir", p.cfg.DataLogDir, "changelog_"}} {
-		within := filepath.Join(filepath.Dir(d.dir), "coordination", filepath.Base(d.dir)) // where a Keeper that is embedded in a ClickHouse server keeps its files
+		// where a Keeper that is embedded in a ClickHouse server keeps its files
+		within := filepath.Join(filepath.Dir(d.dir), "coordination", filepath.Base(d.dir))
 		for _, dir := range []string{d.dir, within} {
 			files, _ := os.ReadDir(dir) // an unreadable directory is reported at startup
 			if slices.ContainsFunc(files, func(f os.DirEntry) bool {

@@ -43,19 +43,33 @@ func adminKeys(c *Config, t *tlsKeys) []Key {
 	a := &c.Admin
 	return append(append(httpsKeys(&t.https), exporterKeys(c, t)...),
 		supportedKey("admin.enableServer", "true", "whether the admin HTTP server runs", boolRule(&a.Enabled)),
-		supportedKey("admin.serverAddress", "", "the address on which the admin server listens. The default is 127.0.0.1 if zoo.cfg has no admin.* key other than admin.hostNames, and otherwise all interfaces", listenAddress(&a.Address)),
-		supportedKey("admin.serverPort", "8080", "the admin server's port; if the port is already in use, Troupe starts without the admin server", intRule(&a.Port, 0, 65535, "a port")),
+		supportedKey("admin.serverAddress", "",
+			"the address on which the admin server listens. "+
+				"The default is 127.0.0.1 if zoo.cfg has no admin.* key other than admin.hostNames, and otherwise all interfaces", listenAddress(&a.Address)),
+		supportedKey("admin.serverPort", "8080",
+			"the admin server's port; if the port is already in use, Troupe starts without the admin server", intRule(&a.Port, 0, 65535, "a port")),
 		supportedKey("admin.idleTimeout", "30000", "the idle timeout of admin connections, in milliseconds", millisRule(&a.IdleTimeout, 0, most, "a time")),
 		supportedKey("admin.commandURL", "/commands", "the URL path of the admin commands", commandURL),
-		supportedKey(hostNamesKey, "", "additional host names under which browsers may reach the admin server, such as a proxy's; comma-separated", parseHostNames),
-		supportedKey("admin.snapshot.enabled", "true", "whether data can be read through the admin server; false disables the admin commands `snapshot`, `transactions` and `znode`, the console's znode browser, and `troupe backup`", boolRule(&a.Snapshot)),
-		supportedKey("admin.restore.enabled", "true", "whether the admin command `restore` is enabled; false by default if admin.snapshot.enabled=false", boolRule(&a.Restore)),
-		supportedKey("admin.rateLimiterIntervalInMS", "300000", "the minimum time between two restores over HTTP, in milliseconds. Snapshots are not rate-limited, but only one runs at a time", millisRule(&a.RestoreEvery, 0, most, "a time")),
+		supportedKey(hostNamesKey, "",
+			"additional host names under which browsers may reach the admin server, such as a proxy's; comma-separated", parseHostNames),
+		supportedKey("admin.snapshot.enabled", "true",
+			"whether data can be read through the admin server; false disables the admin commands `snapshot`, "+
+				"`transactions` and `znode`, the console's znode browser, and `troupe backup`", boolRule(&a.Snapshot)),
+		supportedKey("admin.restore.enabled", "true",
+			"whether the admin command `restore` is enabled; false by default if admin.snapshot.enabled=false", boolRule(&a.Restore)),
+		supportedKey("admin.rateLimiterIntervalInMS", "300000",
+			"the minimum time between two restores over HTTP, in milliseconds. Snapshots are not rate-limited, but only one runs at a time",
+			millisRule(&a.RestoreEvery, 0, most, "a time")),
 		ignoredKey("admin.httpVersion", "the admin server always uses HTTP/1.1", "11"),
 
-		supportedKey("request.warningthresholdms", "1000", "the latency in milliseconds at or above which a request is logged as slow, with the time spent in each stage; 0 disables these warnings", millisRule(&a.Slow.Request, 0, most, "a time")),
-		supportedKey("request.warningsPerMinute", "10", "the maximum number of slow requests logged per minute", intRule(&a.Slow.PerMinute, 1, most, "a number of lines")),
-		supportedKey("fsync.warningthresholdms", "1000", "the duration in milliseconds at or above which a write to the transaction log is logged as slow; 0 disables these warnings", millisRule(&a.Slow.Sync, -1, most, "a time")),
+		supportedKey("request.warningthresholdms", "1000",
+			"the latency in milliseconds at or above which a request is logged as slow, with the time spent in each stage; 0 disables these warnings",
+			millisRule(&a.Slow.Request, 0, most, "a time")),
+		supportedKey("request.warningsPerMinute", "10", "the maximum number of slow requests logged per minute",
+			intRule(&a.Slow.PerMinute, 1, most, "a number of lines")),
+		supportedKey("fsync.warningthresholdms", "1000",
+			"the duration in milliseconds at or above which a write to the transaction log is logged as slow; 0 disables these warnings",
+			millisRule(&a.Slow.Sync, -1, most, "a time")),
 	)
 }
 

@@ -19,19 +19,22 @@ func TestAdmin_HTTPSUsesQuorumStores(t *testing.T) {
 		problem  string           // "" if the server starts
 		warnings int
 	}{
-		"admin.forceHttps=true" + key:                                         {&tlsserver.HTTPS{Only: true, KeyStore: tlsstore.Store{Path: "/k"}}, "", 0},
-		"admin.portUnification=true" + key + trust:                            {&tlsserver.HTTPS{KeyStore: tlsstore.Store{Path: "/k"}, TrustStore: tlsstore.Store{Path: "/t"}}, "", 0},
-		"admin.forceHttps=true\nadmin.needClientAuth=true" + key + trust:      {&tlsserver.HTTPS{Only: true, NeedCert: true, KeyStore: tlsstore.Store{Path: "/k"}, TrustStore: tlsstore.Store{Path: "/t"}}, "", 0},
-		"admin.portUnification=true\nadmin.needClientAuth=true" + key + trust: {&tlsserver.HTTPS{NeedCert: true, KeyStore: tlsstore.Store{Path: "/k"}, TrustStore: tlsstore.Store{Path: "/t"}}, "", 1},
-		"admin.portUnification=true":                                          {nil, "", 1},
-		"admin.portUnification=true\nadmin.needClientAuth=true":               {nil, "admin.forceHttps=true", 0},
-		"admin.portUnification=true\nadmin.enableServer=false":                {nil, "", 0},
-		"admin.forceHttps=true":                                               {nil, "keyStore.location", 0},
-		"admin.forceHttps=true\nadmin.needClientAuth=true" + key:              {nil, "trustStore.location", 0},
-		"admin.needClientAuth=true":                                           {nil, "admin.forceHttps=true", 0},
-		"admin.forceHttps=true\nadmin.enableServer=false":                     {nil, "", 0},
-		"admin.enableServer=false\nadmin.needClientAuth=true":                 {nil, "", 0},
-		"admin.forceHttps=false\nadmin.portUnification=false":                 {nil, "", 0},
+		"admin.forceHttps=true" + key: {&tlsserver.HTTPS{Only: true, KeyStore: tlsstore.Store{Path: "/k"}}, "", 0},
+		"admin.portUnification=true" + key +
+			trust: {&tlsserver.HTTPS{KeyStore: tlsstore.Store{Path: "/k"}, TrustStore: tlsstore.Store{Path: "/t"}}, "", 0},
+		"admin.forceHttps=true\nadmin.needClientAuth=true" + key +
+			trust: {&tlsserver.HTTPS{Only: true, NeedCert: true, KeyStore: tlsstore.Store{Path: "/k"}, TrustStore: tlsstore.Store{Path: "/t"}}, "", 0},
+		"admin.portUnification=true\nadmin.needClientAuth=true" + key +
+			trust: {&tlsserver.HTTPS{NeedCert: true, KeyStore: tlsstore.Store{Path: "/k"}, TrustStore: tlsstore.Store{Path: "/t"}}, "", 1},
+		"admin.portUnification=true":                             {nil, "", 1},
+		"admin.portUnification=true\nadmin.needClientAuth=true":  {nil, "admin.forceHttps=true", 0},
+		"admin.portUnification=true\nadmin.enableServer=false":   {nil, "", 0},
+		"admin.forceHttps=true":                                  {nil, "keyStore.location", 0},
+		"admin.forceHttps=true\nadmin.needClientAuth=true" + key: {nil, "trustStore.location", 0},
+		"admin.needClientAuth=true":                              {nil, "admin.forceHttps=true", 0},
+		"admin.forceHttps=true\nadmin.enableServer=false":        {nil, "", 0},
+		"admin.enableServer=false\nadmin.needClientAuth=true":    {nil, "", 0},
+		"admin.forceHttps=false\nadmin.portUnification=false":    {nil, "", 0},
 	} {
 		cfg, warnings, err := Parse(strings.NewReader("dataDir=/d\nclientPort=2181\n"+lines), "zoo.cfg")
 		if (err == nil) != (want.problem == "") || err != nil && !strings.Contains(err.Error(), want.problem) {

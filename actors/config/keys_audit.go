@@ -42,10 +42,13 @@ func parseLogDir(p *parser, e entry) {
 func auditKeys(c *Config) []Key {
 	return []Key{
 		supportedKey("audit.enable", "false", "whether changes are written to an audit log, with the user who made them", boolRule(&c.Secure.Audit.Enabled)),
-		supportedKey("audit.complete", "false", "whether the server stops answering clients while it cannot write the audit log; with false, it keeps serving and drops the audit events",
+		supportedKey("audit.complete", "false",
+			"whether the server stops answering clients while it cannot write the audit log; with false, it keeps serving and drops the audit events",
 			boolRule(&c.Secure.Audit.Complete)),
 		supportedKey("auditlog.file", auditName, "the file name or path of the audit log", parseAuditFile),
-		supportedKey("log.dir", "", "the directory of the audit log. The default is the directory of the server's log file; without a log file it is $ZOO_LOG_DIR if that is set, and otherwise dataDir", parseLogDir),
+		supportedKey("log.dir", "",
+			"the directory of the audit log. The default is the directory of the server's log file; "+
+				"without a log file it is $ZOO_LOG_DIR if that is set, and otherwise dataDir", parseLogDir),
 		ignoredKey("audit.impl.class", "Troupe has only one audit log implementation", "org.apache.zookeeper.audit.slf4jauditlogger"),
 	}
 }

@@ -51,13 +51,15 @@ func (c *Config) HasACLScheme(scheme string) bool {
 
 // AuthSettings returns the settings of the authentication providers.
 func (c *Config) AuthSettings() *authn.Settings {
-	return &authn.Settings{DigestDisabled: c.Secure.Login.NoDigest, SuperDigest: c.SuperDigest, OldSuperDigest: c.Secure.Login.OldSuperDigest, DigestAlg: c.DigestAlg,
+	return &authn.Settings{DigestDisabled: c.Secure.Login.NoDigest, SuperDigest: c.SuperDigest,
+		OldSuperDigest: c.Secure.Login.OldSuperDigest, DigestAlg: c.DigestAlg,
 		EnsembleSchemeEnabled: slices.Contains(c.Secure.Login.Schemes, "ensemble"), EnsembleNames: c.EnsembleAuthNames}
 }
 
 // accessControlKeys are the keys that require authentication. If a JVM flag sets one of them to a value that only a
 // shell could evaluate, the server refuses to start.
-var accessControlKeys = []string{mustSASLKey, enforceKey, requiredKey, "quorum.auth.enableSasl", "quorum.auth.learnerRequireSasl", "quorum.auth.serverRequireSasl"}
+var accessControlKeys = []string{mustSASLKey, enforceKey, requiredKey, "quorum.auth.enableSasl", "quorum.auth.learnerRequireSasl",
+	"quorum.auth.serverRequireSasl"}
 
 // serverSection is the name of the section for servers in a JAAS file.
 const serverSection = "Server"
@@ -82,25 +84,37 @@ func authKeys(c *Config) []Key {
 		supportedKey(jaasKey, "", "the JAAS file with the SASL users and their passwords, or with this server's Kerberos principal and keytab",
 			func(p *parser, e entry) { p.path(e) }),
 		supportedKey(sectionKey, serverSection, "the name of the JAAS file's section that the server reads", func(*parser, entry) {}).requires(needJAAS),
-		supportedKey(superPassKey, "", "the password of the SASL user super; it overrides the one in the JAAS file", func(*parser, entry) {}).requires(needJAAS),
-		supportedKey(oldSuperDigestKey, "", "the previous superuser digest, which is accepted in addition to DigestAuthenticationProvider.superDigest while you rotate the password",
+		supportedKey(superPassKey, "", "the password of the SASL user super; it overrides the one in the JAAS file",
+			func(*parser, entry) {}).requires(needJAAS),
+		supportedKey(oldSuperDigestKey, "",
+			"the previous superuser digest, which is accepted in addition to DigestAuthenticationProvider.superDigest while you rotate the password",
 			func(_ *parser, e entry) { l.OldSuperDigest = e.value }).requires(needDigest),
 		supportedKey("superUser", "", "a SASL user with all permissions", parseSuperUser),
 		supportedKey("superUser.*", "", "additional SASL super users, one per key, as in `superUser.1=alice`", parseSuperUser),
-		supportedKey("allowSaslFailedClients", "false", "whether a client stays connected, unauthenticated, after its SASL authentication has failed", boolRule(&l.AllowFailed)),
+		supportedKey("allowSaslFailedClients", "false",
+			"whether a client stays connected, unauthenticated, after its SASL authentication has failed", boolRule(&l.AllowFailed)),
 		supportedKey("fips-mode", "false", "whether the SASL mechanism DIGEST-MD5 is forbidden", checked),
 		supportedKey(mustSASLKey, "false", "whether clients must authenticate with SASL before any other request", checked),
 		supportedKey(enforceKey, "false", "whether clients must authenticate with one of enforce.auth.schemes before any other request", checked),
-		supportedKey(requiredKey, "", "the authentication schemes that satisfy enforce.auth.enabled=true, comma-separated: any of digest, sasl, x509 and ip", func(*parser, entry) {}).requires(needEnforce),
-		supportedKey("authProvider*", "", "enables an authentication provider, given by its full Apache ZooKeeper class name: SASLAuthenticationProvider, X509AuthenticationProvider or EnsembleAuthenticationProvider. A custom provider class prevents the server from starting", authProvider),
-		supportedKey("kerberos.removeHostFromPrincipal", "false", "whether the host is removed from a Kerberos principal: service rather than service/host", checked),
-		supportedKey("kerberos.removeRealmFromPrincipal", "false", "whether the realm is removed from a Kerberos principal: name rather than name@REALM", checked),
+		supportedKey(requiredKey, "",
+			"the authentication schemes that satisfy enforce.auth.enabled=true, comma-separated: any of digest, sasl, x509 and ip",
+			func(*parser, entry) {}).requires(needEnforce),
+		supportedKey("authProvider*", "",
+			"enables an authentication provider, given by its full Apache ZooKeeper class name: SASLAuthenticationProvider, "+
+				"X509AuthenticationProvider or EnsembleAuthenticationProvider. A custom provider class prevents the server from starting", authProvider),
+		supportedKey("kerberos.removeHostFromPrincipal", "false",
+			"whether the host is removed from a Kerberos principal: service rather than service/host", checked),
+		supportedKey("kerberos.removeRealmFromPrincipal", "false",
+			"whether the realm is removed from a Kerberos principal: name rather than name@REALM", checked),
 		supportedKey(rulesKey, "DEFAULT", "rules that map Kerberos principals to SASL user names", authToLocal),
 		supportedKey(krbConfKey, "/etc/krb5.conf", "the krb5.conf file that names the default realm", func(p *parser, e entry) { p.path(e) }),
 		supportedKey(krbRealmKey, "", "the default Kerberos realm; it overrides the one in krb5.conf", func(*parser, entry) {}),
 	}
 	for _, name := range []string{"enableSasl", "learnerRequireSasl", "serverRequireSasl"} {
-		list = append(list, supportedKey("quorum.auth."+name, "false", "Troupe does not use SASL between servers. With true, an ensemble member starts only if a quorum secret (quorumSecretFile) or quorum TLS (sslQuorum) is configured instead", checked))
+		list = append(list,
+			supportedKey("quorum.auth."+name, "false",
+				"Troupe does not use SASL between servers. "+
+					"With true, an ensemble member starts only if a quorum secret (quorumSecretFile) or quorum TLS (sslQuorum) is configured instead", checked))
 	}
 	return list
 }

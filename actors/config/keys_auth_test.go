@@ -23,7 +23,8 @@ Cache { com.sun.security.auth.module.Krb5LoginModule required useTicketCache=tru
 		{"a URL", plain + "java.security.auth.login.config=file://@/jaas.conf\n", users, "bob super"},
 		{"a short URL", plain + "java.security.auth.login.config=file:@/jaas.conf\n", users, "bob super"},
 		{"another section", named + "sasl.serverconfig=Other\n", users, "ann"},
-		{"a section that is not there", named + "sasl.serverconfig=Mine\n", users, "sasl.serverconfig=Mine: there is no such section in the JAAS file @/jaas.conf"},
+		{"a section that is not there", named + "sasl.serverconfig=Mine\n", users,
+			"sasl.serverconfig=Mine: there is no such section in the JAAS file @/jaas.conf"},
 		{"no section", named, "Client { DigestLoginModule required; };", "warning: the JAAS file has no section named Server"},
 		{"no users", named + "sasl.serverconfig=Nobody\n", users, "warning: the JAAS file's server section defines no user"},
 		{"a damaged file", named, "Server { DigestLoginModule required user_bob=\"hunter2 };", "@/jaas.conf: line 1: a quoted value has no closing quote"},
@@ -65,7 +66,8 @@ func TestLoad_QuorumSASLNeedsSecretOrTLS(t *testing.T) {
 		t.Errorf("problems = %q, want two that ask for a quorum secret", problems)
 	}
 	files["zoo.cfg"] += "quorumSecret=0123456789abcdef\n"
-	if _, warnings, problems := load(t, files); problems != "" || strings.Count(warnings, "is already configured: servers authenticate each other with a quorum secret") != 2 {
+	if _, warnings, problems := load(t, files); problems != "" ||
+		strings.Count(warnings, "is already configured: servers authenticate each other with a quorum secret") != 2 {
 		t.Errorf("got %q, %q; want two warnings and no problem", warnings, problems)
 	}
 }

@@ -48,15 +48,25 @@ func (c Config) NeedsBootstrap() bool { return c.Gather.Enabled() && len(c.Serve
 
 func discoveryKeys(c *Config) []Key {
 	return []Key{
-		supportedKey(discoveryKey, "", "replaces `server.N` lines and `myid`: a DNS name that resolves to all servers, or a list of seed addresses, as in `zk.example` or `zk1.example:2888,zk2.example:2888`. "+
-			"A name that begins with `_` is looked up as an SRV record", discoveryNames),
-		supportedKey(sizeKey, "", "the number of servers that bootstrap a new ensemble; changing it does not resize an existing ensemble. With 0, this server never bootstraps an ensemble, and only joins an existing one", intRule(&c.Gather.Size, 0, 1000, "a number of servers")).requires(needDiscovery),
-		supportedKey("ensemble.address", "", "the address (host or host:port) that this server advertises to its peers; set it if that address differs from those in ensemble.servers", hostPortRule(&c.Gather.Own, defaultQuorumPort)),
-		supportedKey("ensemble.replaceAfter", "", "how long a voter may be unreachable before a standby server, if there is one, replaces it, in milliseconds. The default is 600000; 0 disables automatic replacement",
+		supportedKey(discoveryKey, "",
+			"replaces `server.N` lines and `myid`: "+
+				"a DNS name that resolves to all servers, or a list of seed addresses, as in `zk.example` or `zk1.example:2888,zk2.example:2888`. "+
+				"A name that begins with `_` is looked up as an SRV record", discoveryNames),
+		supportedKey(sizeKey, "",
+			"the number of servers that bootstrap a new ensemble; changing it does not resize an existing ensemble. "+
+				"With 0, this server never bootstraps an ensemble, and only joins an existing one",
+			intRule(&c.Gather.Size, 0, 1000, "a number of servers")).requires(needDiscovery),
+		supportedKey("ensemble.address", "",
+			"the address (host or host:port) that this server advertises to its peers; set it if that address differs from those in ensemble.servers",
+			hostPortRule(&c.Gather.Own, defaultQuorumPort)),
+		supportedKey("ensemble.replaceAfter", "",
+			"how long a voter may be unreachable before a standby server, if there is one, replaces it, in milliseconds. "+
+				"The default is 600000; 0 disables automatic replacement",
 			millisRule(&c.Gather.ReplaceAfter, 0, 1<<31-1, "a time")),
 		supportedKey("ensemble.rejoin", "", "with true, a server that an operator has removed joins again as soon as it runs. The Helm chart's pods set it",
 			boolRule(&c.Gather.Rejoin)),
-		supportedKey("ensemble.dns", "", "the DNS server for peer discovery, such as 127.0.0.1:8600; by default the system's resolver", hostPortRule(&c.Gather.DNS, 53)),
+		supportedKey("ensemble.dns", "", "the DNS server for peer discovery, such as 127.0.0.1:8600; by default the system's resolver",
+			hostPortRule(&c.Gather.DNS, 53)),
 	}
 }
 
@@ -251,6 +261,7 @@ func (c Config) ServerLine(address string) (string, error) {
 	if election > 65535 {
 		election = n - electionPortOffset
 	}
-	s := serverlist.Server{Host: host, QuorumPort: n, ElectionPort: election, ClientAddress: c.ClientAddress, ClientPort: c.ClientPort, SecureAddress: c.Secure.Address, SecurePort: c.Secure.Port}
+	s := serverlist.Server{Host: host, QuorumPort: n, ElectionPort: election, ClientAddress: c.ClientAddress, ClientPort: c.ClientPort,
+		SecureAddress: c.Secure.Address, SecurePort: c.Secure.Port}
 	return s.Endpoints(), nil
 }

@@ -25,7 +25,8 @@ func TestDiscovery_NeedsNoServerLinesOrMyID(t *testing.T) {
 	if err != nil || line != "zk1.example:2888:3888;0.0.0.0:2181" {
 		t.Errorf("line = %q, %v; want zk1.example:2888:3888;0.0.0.0:2181", line, err)
 	}
-	if err := c.SetMembership(metadata.Membership{ServerID: 4, Config: "server.4=" + strings.Replace(line, ";", ":participant;", 1)}); err != nil || c.NeedsBootstrap() || c.Self().ID != 4 || !c.Ensemble() {
+	if err := c.SetMembership(metadata.Membership{ServerID: 4, Config: "server.4=" + strings.Replace(line, ";", ":participant;", 1)}); err != nil ||
+		c.NeedsBootstrap() || c.Self().ID != 4 || !c.Ensemble() {
 		t.Errorf("got %v, %+v; want member 4", err, c)
 	}
 }

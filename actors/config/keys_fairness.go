@@ -15,15 +15,21 @@ const (
 
 func fairnessKeys(c *Config) []Key {
 	return []Key{
-		supportedKey("fairness.enabled", "true", "whether an overloaded server divides its capacity equally among clients (fair queuing); with false, requests are served in order of arrival",
+		supportedKey("fairness.enabled", "true",
+			"whether an overloaded server divides its capacity equally among clients (fair queuing); with false, requests are served in order of arrival",
 			func(p *parser, e entry) {
 				if on, ok := p.parseBool(e); ok {
 					c.Fairness.Disabled = !on
 				}
 			}),
-		supportedKey(weightPrefix+"*", "", "a client's weight in fair queuing, 1 by default, as in `fairness.weight.kafka=4`. The last part of the key names the client: a user, an IP address, a CIDR range, or `*` for all other clients",
+		supportedKey(weightPrefix+"*", "",
+			"a client's weight in fair queuing, 1 by default, as in `fairness.weight.kafka=4`. "+
+				"The last part of the key names the client: a user, an IP address, a CIDR range, or `*` for all other clients",
 			clientRule(&c.Fairness.Weights, weightPrefix, 1, maxWeight, "a weight")),
-		supportedKey(limitPrefix+"*", "", "a client's rate limit on this server, in operations per second; 0 for no limit. Each 4 KiB of a request or reply counts as one extra operation. The last part of the key names the client, as in `fairness.limit.10.1.7.21=2000`",
+		supportedKey(limitPrefix+"*", "",
+			"a client's rate limit on this server, in operations per second; 0 for no limit. "+
+				"Each 4 KiB of a request or reply counts as one extra operation. "+
+				"The last part of the key names the client, as in `fairness.limit.10.1.7.21=2000`",
 			clientRule(&c.Fairness.Limits, limitPrefix, 0, math.MaxInt32, "a number of operations per second")),
 	}
 }

@@ -41,7 +41,8 @@ func TestFairness_InvalidKeysAreRefusedWithReason(t *testing.T) {
 }
 
 func TestFairness_YAMLOverrideNamesClientsThatXMLCannot(t *testing.T) {
-	c, warned, refused := loadKeeperFiles(t, "keeper_config.xml", keeperXML("<troupe><fairness.limit.10.1.7.21>2000</fairness.limit.10.1.7.21></troupe>", "", ""),
+	c, warned, refused := loadKeeperFiles(t, "keeper_config.xml",
+		keeperXML("<troupe><fairness.limit.10.1.7.21>2000</fairness.limit.10.1.7.21></troupe>", "", ""),
 		"keeper_config.d/limits.yaml", `troupe:
   "fairness.limit.10.9.0.0/16": 500
   "fairness.limit.sasl:reports": 100

@@ -14,10 +14,11 @@ const (
 	reasonDebugOnly          = "the setting enables a debugging feature that Troupe does not have"
 	reasonOwnStorage         = "the setting tunes ZooKeeper's storage, and Troupe has its own file format"
 	reasonOwnPeerProtocol    = "Troupe has its own protocol between servers, with one connection in each direction; peerTimeout sets its timeout"
-	reasonOwnSynchronization = "the leader decides by itself whether a follower catches up from the log or from a snapshot, and limits the load that this causes"
-	reasonNoPing             = "a server's other addresses are tried when the first one does not answer, without an ICMP check"
-	clientOnly               = "this is a client setting, which servers do not read"
-	readByNobody             = "Apache ZooKeeper does not read this setting either"
+	reasonOwnSynchronization = "the leader decides by itself whether a follower catches up from the log or from a snapshot, " +
+		"and limits the load that this causes"
+	reasonNoPing = "a server's other addresses are tried when the first one does not answer, without an ICMP check"
+	clientOnly   = "this is a client setting, which servers do not read"
+	readByNobody = "Apache ZooKeeper does not read this setting either"
 )
 
 // ignoredKey returns a Key that has no effect, and causes a warning with the given reason. The optional lower-case values

@@ -24,9 +24,15 @@ type Keeper struct {
 
 func keeperKeys(c *Config) []Key {
 	return []Key{
-		supportedKey("keeper.features", "all", "the ClickHouse Keeper extensions that this server announces: all, none, or comma-separated names as in Keeper's feature_flags", keeperFeatures(&c.Keeper.Hidden)),
-		supportedKey("keeper.availabilityZone", "", "this server's availability zone, which ClickHouse servers can use to prefer a server in their own zone", keeperZone(&c.Keeper.Zone)),
-		supportedKey("keeper.reconfigNeedsACL", "false", "whether the Keeper-style requests `reconfig add` and `reconfig remove` need write permission on /zookeeper/config; with false, any client may send them, as in ClickHouse Keeper. It applies only to a server started from a Keeper configuration file", boolRule(&c.Keeper.ReconfigNeedsACL)),
+		supportedKey("keeper.features", "all",
+			"the ClickHouse Keeper extensions that this server announces: all, none, or comma-separated names as in Keeper's feature_flags",
+			keeperFeatures(&c.Keeper.Hidden)),
+		supportedKey("keeper.availabilityZone", "",
+			"this server's availability zone, which ClickHouse servers can use to prefer a server in their own zone", keeperZone(&c.Keeper.Zone)),
+		supportedKey("keeper.reconfigNeedsACL", "false",
+			"whether the Keeper-style requests `reconfig add` and `reconfig remove` need write permission on /zookeeper/config; "+
+				"with false, any client may send them, as in ClickHouse Keeper. It applies only to a server started from a Keeper configuration file",
+			boolRule(&c.Keeper.ReconfigNeedsACL)),
 	}
 }
 

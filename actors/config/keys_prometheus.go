@@ -30,9 +30,13 @@ const (
 func exporterKeys(c *Config, t *tlsKeys) []Key {
 	m := &c.Exporter
 	list := []Key{
-		supportedKey("metricsProvider.className", "", "the metrics provider, given as an Apache ZooKeeper class name; a name that ends in "+prometheusProvider+" enables the Prometheus metrics port", metricsProvider),
+		supportedKey("metricsProvider.className", "",
+			"the metrics provider, given as an Apache ZooKeeper class name; a name that ends in "+prometheusProvider+
+				" enables the Prometheus metrics port", metricsProvider),
 		supportedKey("metricsProvider.httpHost", "0.0.0.0", "the address on which the Prometheus metrics port listens", listenAddress(&m.Address)),
-		supportedKey("metricsProvider.httpPort", "7000", "the HTTP port for Prometheus metrics; if you set metricsProvider.httpsPort but not this key, no plain HTTP port is opened", intRule(&m.Port, 0, 65535, "a port")),
+		supportedKey("metricsProvider.httpPort", "7000",
+			"the HTTP port for Prometheus metrics; if you set metricsProvider.httpsPort but not this key, no plain HTTP port is opened",
+			intRule(&m.Port, 0, 65535, "a port")),
 		supportedKey("metricsProvider.exportJvmInfo", "true", "whether process and memory metrics are exported too", boolRule(&m.Runtime)),
 		supportedKey(exporterHTTPS, "", "the HTTPS port for Prometheus metrics", intRule(&m.HTTPSPort, 0, 65535, "a port")),
 		supportedKey(exporterCerts+"need.client.auth", "true", "whether Prometheus must present a client certificate that the trust store accepts",

@@ -33,7 +33,8 @@ func TestLoad_OpensConfiguredMetricsPorts(t *testing.T) {
 	} {
 		got, warnings, problems := load(t, map[string]string{"zoo.cfg": c.cfg, "key": string(own.PKCS12(t)), "trust": string(ca.CertificatePEM())})
 		m := got.Exporter
-		if problems != "" || m.Plain != c.plain || m.HTTPS != nil != c.encrypted || !strings.Contains(warnings, c.warning) || c.warning == "" && strings.Contains(warnings, "cannot open the HTTPS metrics port") {
+		if problems != "" || m.Plain != c.plain || m.HTTPS != nil != c.encrypted || !strings.Contains(warnings, c.warning) ||
+			c.warning == "" && strings.Contains(warnings, "cannot open the HTTPS metrics port") {
 			t.Errorf("%s: exporter = %+v, want %+v\n%s%s", c.name, m, c, problems, warnings)
 		}
 	}

@@ -13,7 +13,8 @@ const maxTicks = 1<<16 - 1
 // quorumKeys returns the keys about the links between servers.
 func quorumKeys(c *Config) []Key {
 	return []Key{
-		supportedKey("initLimit", "10", "how many ticks a server may take to connect to the leader and synchronize", intRule(&c.InitLimit, 1, maxTicks, "a number of ticks")),
+		supportedKey("initLimit", "10", "how many ticks a server may take to connect to the leader and synchronize",
+			intRule(&c.InitLimit, 1, maxTicks, "a number of ticks")),
 		supportedKey("syncLimit", "5", "how many ticks a follower may lag behind the leader", intRule(&c.SyncLimit, 1, maxTicks, "a number of ticks")),
 		supportedKey("peerTimeout", "1000", "the time in milliseconds after which a silent peer is considered down; at most syncLimit ticks",
 			millisRule(&c.PeerTimeout, 50, math.MaxInt32, "a time")),
@@ -23,16 +24,23 @@ func quorumKeys(c *Config) []Key {
 			boolRule(&c.MultiAddress)),
 		supportedKey("readonlymode.enabled", "false", "whether a server that has no leader keeps serving reads to clients that allow read-only mode",
 			boolRule(&c.ReadOnlyMode)),
-		supportedKey("startAsFollower", "false", "with true, this server never bootstraps a new ensemble while it has no data, and only joins an existing one; the equivalent of `start_as_follower` in ClickHouse Keeper",
+		supportedKey("startAsFollower", "false",
+			"with true, this server never bootstraps a new ensemble while it has no data, and only joins an existing one; "+
+				"the equivalent of `start_as_follower` in ClickHouse Keeper",
 			boolRule(&c.StartAsFollower)),
-		supportedKey("trustEmptyServers", "false", "whether a server that has lost its data may vote before it has caught up, which can lose acknowledged writes. Remove the key after one start",
+		supportedKey("trustEmptyServers", "false",
+			"whether a server that has lost its data may vote before it has caught up, which can lose acknowledged writes. Remove the key after one start",
 			oneTimeOverride(&c.TrustEmpty, "a server that has lost its data may vote, so writes that only such servers had acknowledged are lost")),
-		supportedKey(autoFinalizeKey, "true", "whether an upgrade is finalized as soon as all servers run the new release; with false, you can roll the upgrade back until you run `troupe ensemble finalize`", autoFinalize),
+		supportedKey(autoFinalizeKey, "true",
+			"whether an upgrade is finalized as soon as all servers run the new release; "+
+				"with false, you can roll the upgrade back until you run `troupe ensemble finalize`", autoFinalize),
 		supportedKey("sslQuorum", "false", "whether connections between servers use mutual TLS", func(p *parser, e entry) { p.sslQuorum, _ = p.parseBool(e) }),
 		supportedKey("quorumSecret", "", "the secret with which the servers of an ensemble authenticate each other",
 			func(p *parser, e entry) { p.secrets = append(p.secrets, secretSource{e, e.value}) }),
 		supportedKey("quorumSecretFile", "", "the file that contains the quorum secret", func(p *parser, e entry) { p.path(e) }),
-		supportedKey(acceptFileKey, "", "a file with additional quorum secrets, one per line, that this server accepts from its peers while you rotate the secret; the file may be empty", func(p *parser, e entry) { p.path(e) }),
+		supportedKey(acceptFileKey, "",
+			"a file with additional quorum secrets, one per line, "+
+				"that this server accepts from its peers while you rotate the secret; the file may be empty", func(p *parser, e entry) { p.path(e) }),
 	}
 }
 

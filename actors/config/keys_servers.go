@@ -33,10 +33,18 @@ func (c Config) acceptsJoiners() bool { return c.Reconfig && c.NeverAlone && len
 // serverKeys returns the keys that define the servers.
 func serverKeys() []Key {
 	return []Key{
-		supportedKey("server.*", "", "one line per member of the ensemble, as in `server.1=zk1:2888:3888`: the key ends in the server id, and the value has the host, the ports and optionally the role", (*parser).server),
-		supportedKey("dynamicConfigFile", "", "a separate file that holds the `server.N` lines. The server rewrites the file after each `reconfig`, provided that the server is still a member and the file is writable. The server also saves the membership next to `zoo.cfg`, as `zoo.cfg.dynamic.VERSION`", func(p *parser, e entry) { p.path(e) }),
-		supportedKey("peerType", "participant", "this server's role: participant or observer. If this server's `server.N` line gives a different role, that line takes precedence", parsePeerType),
-		supportedKey("standaloneEnabled", "true", "with false, a server whose id is missing from the `server.N` lines refuses to start. If reconfigEnabled=true is set too, `reconfig` can grow a single server into an ensemble", standaloneEnabled),
+		supportedKey("server.*", "",
+			"one line per member of the ensemble, as in `server.1=zk1:2888:3888`: "+
+				"the key ends in the server id, and the value has the host, the ports and optionally the role", (*parser).server),
+		supportedKey("dynamicConfigFile", "",
+			"a separate file that holds the `server.N` lines. "+
+				"The server rewrites the file after each `reconfig`, provided that the server is still a member and the file is writable. "+
+				"The server also saves the membership next to `zoo.cfg`, as `zoo.cfg.dynamic.VERSION`", func(p *parser, e entry) { p.path(e) }),
+		supportedKey("peerType", "participant",
+			"this server's role: participant or observer. If this server's `server.N` line gives a different role, that line takes precedence", parsePeerType),
+		supportedKey("standaloneEnabled", "true",
+			"with false, a server whose id is missing from the `server.N` lines refuses to start. "+
+				"If reconfigEnabled=true is set too, `reconfig` can grow a single server into an ensemble", standaloneEnabled),
 		supportedKey("electionAlg", "3", "the election algorithm; only 3 is supported", electionAlg),
 	}
 }
@@ -91,8 +99,10 @@ func groupKeys(c *Config) []Key {
 		}
 	}
 	return []Key{
-		supportedKey("group*", "", "defines a group for hierarchical quorums: `group.N=1:2:3` puts servers 1, 2 and 3 into group N. A quorum needs a majority of the groups", set),
-		supportedKey("weight*", "", "`weight.N` is the voting weight of server N in its group, 1 by default; a server with weight 0 never becomes the leader", set),
+		supportedKey("group*", "",
+			"defines a group for hierarchical quorums: `group.N=1:2:3` puts servers 1, 2 and 3 into group N. A quorum needs a majority of the groups", set),
+		supportedKey("weight*", "",
+			"`weight.N` is the voting weight of server N in its group, 1 by default; a server with weight 0 never becomes the leader", set),
 	}
 }
 

@@ -16,11 +16,15 @@ func (c Config) UsesLocalSessions() bool {
 
 func sessionKeys(c *Config) []Key {
 	return []Key{
-		supportedKey("localSessionsEnabled", "false", "whether sessions are local: known only to the client's server, and not replicated. A standalone server ignores this key",
+		supportedKey("localSessionsEnabled", "false",
+			"whether sessions are local: known only to the client's server, and not replicated. A standalone server ignores this key",
 			boolRule(&c.LocalSessions)),
-		supportedKey("localSessionsUpgradingEnabled", "false", "whether a local session becomes global when it creates an ephemeral znode; with false, the create request fails",
+		supportedKey("localSessionsUpgradingEnabled", "false",
+			"whether a local session becomes global when it creates an ephemeral znode; with false, the create request fails",
 			boolRule(&c.UpgradeSessions)),
-		supportedKey(linearizableKey, "false", "whether reads on this server are linearizable: a read sees every write that was acknowledged before the read was sent. Each read then waits for a round trip to a quorum", boolRule(&c.LinearizableReads)),
+		supportedKey(linearizableKey, "false",
+			"whether reads on this server are linearizable: a read sees every write that was acknowledged before the read was sent. "+
+				"Each read then waits for a round trip to a quorum", boolRule(&c.LinearizableReads)),
 	}
 }
 

@@ -34,14 +34,20 @@ type tlsKeys struct {
 func storeKeys(in *storePair, whom string) []Key {
 	key, trust := &in.key, &in.trust
 	return []Key{
-		supportedKey("keyStore.location", "", "the key store: a JKS, PKCS12 or PEM file with this server's private key and certificate chain", storeLocationRule(key)),
-		supportedKey("keyStore.type", "", "the key store's format: JKS, PKCS12 or PEM; optional, because the format is detected from the file's content", parseStoreType),
+		supportedKey("keyStore.location", "",
+			"the key store: a JKS, PKCS12 or PEM file with this server's private key and certificate chain", storeLocationRule(key)),
+		supportedKey("keyStore.type", "",
+			"the key store's format: JKS, PKCS12 or PEM; optional, because the format is detected from the file's content", parseStoreType),
 		supportedKey("keyStore.password", "", "the password of the key store", password(key)),
-		supportedKey("keyStore.passwordPath", "", "a file that contains the key store's password; it takes precedence over keyStore.password", passwordPath(key)),
-		supportedKey("trustStore.location", "", "the trust store: a JKS, PKCS12 or PEM file with the CA certificates that are used to verify "+whom, storeLocationRule(trust)),
-		supportedKey("trustStore.type", "", "the trust store's format: JKS, PKCS12 or PEM; optional, because the format is detected from the file's content", parseStoreType),
+		supportedKey("keyStore.passwordPath", "",
+			"a file that contains the key store's password; it takes precedence over keyStore.password", passwordPath(key)),
+		supportedKey("trustStore.location", "",
+			"the trust store: a JKS, PKCS12 or PEM file with the CA certificates that are used to verify "+whom, storeLocationRule(trust)),
+		supportedKey("trustStore.type", "",
+			"the trust store's format: JKS, PKCS12 or PEM; optional, because the format is detected from the file's content", parseStoreType),
 		supportedKey("trustStore.password", "", "the password of the trust store", password(trust)),
-		supportedKey("trustStore.passwordPath", "", "a file that contains the trust store's password; it takes precedence over trustStore.password", passwordPath(trust)),
+		supportedKey("trustStore.passwordPath", "",
+			"a file that contains the trust store's password; it takes precedence over trustStore.password", passwordPath(trust)),
 	}
 }
 
@@ -81,9 +87,12 @@ func parseStoreType(p *parser, e entry) {
 // revocationKeys returns the keys that enable certificate revocation checks (CRL and OCSP).
 func revocationKeys(in *storePair, whom string) []Key {
 	return []Key{
-		supportedKey("crl", "false", "whether the certificates of "+whom+" are checked against the revocation lists (CRLs) that they name; a certificate that names no CRL is rejected",
+		supportedKey("crl", "false",
+			"whether the certificates of "+whom+" are checked against the revocation lists (CRLs) that they name; a certificate that names no CRL is rejected",
 			boolRule(&in.trust.Revocation.CRL)),
-		supportedKey("ocsp", "false", "whether each certificate is checked for revocation with the OCSP responder that it names; if the responder does not answer, the certificate's CRL is checked instead",
+		supportedKey("ocsp", "false",
+			"whether each certificate is checked for revocation with the OCSP responder that it names; "+
+				"if the responder does not answer, the certificate's CRL is checked instead",
 			boolRule(&in.trust.Revocation.OCSP)),
 		refusedKey("context.supplier.class", "a custom Java class", "ignoring it could admit clients that it is meant to reject"),
 	}

@@ -4,7 +4,8 @@ import "troupe/actors/security/tlsserver"
 
 func httpsKeys(h *httpsLines) []Key {
 	return []Key{
-		supportedKey("admin.portUnification", "false", "whether the admin port accepts both HTTP and HTTPS; HTTPS uses the certificate in ssl.quorum.keyStore.location",
+		supportedKey("admin.portUnification", "false",
+			"whether the admin port accepts both HTTP and HTTPS; HTTPS uses the certificate in ssl.quorum.keyStore.location",
 			boolRule(&h.unified)),
 		supportedKey("admin.forceHttps", "false", "whether the admin port accepts only HTTPS, using the certificate in ssl.quorum.keyStore.location",
 			boolRule(&h.only)),

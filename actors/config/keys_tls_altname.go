@@ -25,20 +25,30 @@ const (
 // altNameKeys returns the keys that select which certificate name identifies a client in ACLs.
 func altNameKeys(name *tlsserver.AltName) []Key {
 	return []Key{
-		supportedKey(altTypeKey, "SDN", "the part of a client's certificate that identifies the client in ACLs: SDN (the subject's distinguished name) or SAN (a subject alternative name)", parseSANType),
-		supportedKey(altKindKey, "", "with clientCertIdType=SAN, the type of subject alternative name to use: 1 (e-mail address), 2 (DNS name), 4 (directory name), 6 (URI), 7 (IP address) or 8 (object identifier)",
+		supportedKey(altTypeKey, "SDN",
+			"the part of a client's certificate that identifies the client in ACLs: "+
+				"SDN (the subject's distinguished name) or SAN (a subject alternative name)", parseSANType),
+		supportedKey(altKindKey, "",
+			"with clientCertIdType=SAN, the type of subject alternative name to use: "+
+				"1 (e-mail address), 2 (DNS name), 4 (directory name), 6 (URI), 7 (IP address) or 8 (object identifier)",
 			func(p *parser, e entry) {
 				v, ok := p.parseInt(e, 0, 8, "the number of a SAN type")
 				if _, known := sanTypeNames[v]; ok && !known {
-					p.invalidValue(e, "this type of subject alternative name is not supported; want 1 (e-mail address), 2 (DNS name), 4 (directory name), 6 (URI), 7 (IP address) or 8 (object identifier)")
+					p.invalidValue(e,
+						"this type of subject alternative name is not supported; "+
+							"want 1 (e-mail address), 2 (DNS name), 4 (directory name), 6 (URI), 7 (IP address) or 8 (object identifier)")
 				}
 				name.Kind = v
 			}).requires(needAltName),
-		supportedKey(altMatchKey, ".*", "with clientCertIdType=SAN, a regular expression that selects the subject alternative name to use; exactly one name of the type clientCertIdSanMatchType must match",
+		supportedKey(altMatchKey, ".*",
+			"with clientCertIdType=SAN, a regular expression that selects the subject alternative name to use; "+
+				"exactly one name of the type clientCertIdSanMatchType must match",
 			func(p *parser, e entry) { name.Match = p.javaPattern(e) }).requires(needAltName),
-		supportedKey(altExtractKey, ".*", "with clientCertIdType=SAN, a regular expression that extracts the client's identity from the selected subject alternative name",
+		supportedKey(altExtractKey, ".*",
+			"with clientCertIdType=SAN, a regular expression that extracts the client's identity from the selected subject alternative name",
 			func(p *parser, e entry) { name.Extract = p.javaPattern(e) }).requires(needAltName),
-		supportedKey(altGroupKey, "0", "the number of the capture group in clientCertIdSanExtractRegex that contains the client's identity; 0 means the whole match",
+		supportedKey(altGroupKey, "0",
+			"the number of the capture group in clientCertIdSanExtractRegex that contains the client's identity; 0 means the whole match",
 			func(p *parser, e entry) { name.Group, _ = p.parseInt(e, 0, 100, "the number of a capture group") }).requires(needAltName),
 	}
 }

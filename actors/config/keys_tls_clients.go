@@ -46,15 +46,20 @@ func secureKeys(t *tlsKeys) []Key {
 	s := &t.secure
 	list := slices.Concat(storeKeys(&t.clients, "clients"), revocationKeys(&t.clients, "clients"), altNameKeys(&t.sanRule))
 	list = append(list,
-		supportedKey("clientAuth", "need", "whether TLS clients must present a certificate: need (required), want (optional) or none (not requested)", clientAuth),
+		supportedKey("clientAuth", "need",
+			"whether TLS clients must present a certificate: need (required), want (optional) or none (not requested)", clientAuth),
 		supportedKey("enabledProtocols", "TLSv1.2,TLSv1.3", "the TLS versions that are accepted", enabledProtocols),
 		ignoredKey("protocol", "ssl.enabledProtocols selects the TLS versions, as in Apache ZooKeeper", "tlsv1.3", "tls"),
 		supportedKey("ciphersuites", "", "the allowed cipher suites, comma-separated, by their Java names, such as TLS_AES_128_GCM_SHA256", cipherSuites),
-		supportedKey("hostnameVerification", "true", "whether a client verifies the server's host name. On a server, false turns off the verification of clients' host names, even if ssl.clientHostnameVerification=true",
+		supportedKey("hostnameVerification", "true",
+			"whether a client verifies the server's host name. "+
+				"On a server, false turns off the verification of clients' host names, even if ssl.clientHostnameVerification=true",
 			func(p *parser, e entry) { p.tls.skipClientHostnameCheck = isFalse(p, e) }),
-		supportedKey("clientHostnameVerification", "false", "whether the server requires a client's certificate to match the address from which the client connects",
+		supportedKey("clientHostnameVerification", "false",
+			"whether the server requires a client's certificate to match the address from which the client connects",
 			boolRule(&s.ClientNames)),
-		supportedKey("allowReverseDnsLookup", "false", "whether hostname verification also accepts a certificate that matches the reverse DNS name of the client's IP address",
+		supportedKey("allowReverseDnsLookup", "false",
+			"whether hostname verification also accepts a certificate that matches the reverse DNS name of the client's IP address",
 			boolRule(&s.ReverseLookup)),
 		supportedKey("handshakeDetectionTimeoutMillis", "5000", "how long a client may take to begin the TLS handshake, in milliseconds",
 			millisRule(&s.DetectTimeout, 1, math.MaxInt32, "a time")),
@@ -71,7 +76,8 @@ func secureKeys(t *tlsKeys) []Key {
 			boolRule(&s.Reload)),
 		supportedKey("netty.server.outstandingHandshake.limit", fmt.Sprint(defaultMaxHandshakes), "the maximum number of concurrent TLS handshakes",
 			intRule(&s.Handshakes, -1, math.MaxInt32, "a number of handshakes")),
-		supportedKey("X509AuthenticationProvider.superUser", "", "the certificate subject of a client that has all permissions, written as `whoami` prints it in `troupe cli`",
+		supportedKey("X509AuthenticationProvider.superUser", "",
+			"the certificate subject of a client that has all permissions, written as `whoami` prints it in `troupe cli`",
 			func(p *parser, e entry) { p.tls.secure.SuperUser = e.value }),
 	)
 }
@@ -115,7 +121,8 @@ func enabledProtocols(p *parser, e entry) {
 		v, known := tlsVersions[strings.ToLower(trim(name))]
 		switch {
 		case !known:
-			p.invalidValue(e, fmt.Sprintf("%s is not a TLS version; want TLSv1.2, TLSv1.3 or both, separated by a comma", properties.TruncateAndEscape(trim(name))))
+			p.invalidValue(e,
+				fmt.Sprintf("%s is not a TLS version; want TLSv1.2, TLSv1.3 or both, separated by a comma", properties.TruncateAndEscape(trim(name))))
 			return
 		case v != 0:
 			spoken = append(spoken, v)
@@ -145,7 +152,8 @@ func cipherSuites(p *parser, e entry) {
 	}
 	switch {
 	case len(p.tls.secure.Suites) == 0:
-		p.invalidValue(e, "none of these cipher suites is supported; want a supported suite, such as TLS_AES_128_GCM_SHA256 or TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256")
+		p.invalidValue(e,
+			"none of these cipher suites is supported; want a supported suite, such as TLS_AES_128_GCM_SHA256 or TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256")
 	case len(unknown) > 0:
 		p.warn(e, "these cipher suites are not supported, and are ignored: "+strings.Join(unknown, ", "))
 	}
@@ -211,7 +219,8 @@ func (p *parser) checkSecurePort(port entry, hasPort bool) {
 	case !hasPort && hasAddress:
 		p.invalidValue(address, "secureClientPortAddress is set but secureClientPort is not")
 	}
-	if s.Port != 0 && s.Port == p.cfg.ClientPort && (serverlist.SameHost(s.Address, p.cfg.ClientAddress) || serverlist.IsWildcard(s.Address) || serverlist.IsWildcard(p.cfg.ClientAddress)) {
+	if s.Port != 0 && s.Port == p.cfg.ClientPort &&
+		(serverlist.SameHost(s.Address, p.cfg.ClientAddress) || serverlist.IsWildcard(s.Address) || serverlist.IsWildcard(p.cfg.ClientAddress)) {
 		p.invalidValue(port, "the TLS port must differ from clientPort; choose another port, or use client.portUnification=true instead")
 	}
 }

@@ -32,8 +32,11 @@ func TestSecure_ValidatesClientTLSKeys(t *testing.T) {
 		{port + stores + "ssl.enabledProtocols=TLSv1.2", func(s Secure) bool { return s.Protocols == [2]uint16{tls.VersionTLS12, tls.VersionTLS12} }, ""},
 		{port + stores + "ssl.enabledProtocols=TLSv1.1,TLSv1.2", func(s Secure) bool { return s.Protocols[0] == tls.VersionTLS12 }, "TLSv1.1 is not accepted"},
 		{port + stores + "ssl.ciphersuites=TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384,TLS_DHE_RSA_WITH_AES_256_GCM_SHA384",
-			func(s Secure) bool { return s.Protocols[1] == tls.VersionTLS12 && len(s.Suites) == 1 }, "these cipher suites are not supported, and are ignored: TLS_DHE"},
-		{port + stores + "ssl.ciphersuites=TLS_AES_256_GCM_SHA384,TLS_AES_128_GCM_SHA256", func(s Secure) bool { return s.Protocols[0] == tls.VersionTLS13 }, ""},
+			func(s Secure) bool {
+				return s.Protocols[1] == tls.VersionTLS12 && len(s.Suites) == 1
+			}, "these cipher suites are not supported, and are ignored: TLS_DHE"},
+		{port + stores + "ssl.ciphersuites=TLS_AES_256_GCM_SHA384,TLS_AES_128_GCM_SHA256",
+			func(s Secure) bool { return s.Protocols[0] == tls.VersionTLS13 }, ""},
 		{port + stores + "X509AuthenticationProvider.superUser=CN=root,O=x", func(s Secure) bool { return s.SuperUser == "CN=root,O=x" }, ""},
 		{port + stores + "ssl.clientHostnameVerification=true", func(s Secure) bool { return s.ClientNames }, ""},
 		{port + stores + "ssl.clientHostnameVerification=true\nssl.hostnameVerification=false", func(s Secure) bool { return !s.ClientNames }, ""},
@@ -42,7 +45,9 @@ func TestSecure_ValidatesClientTLSKeys(t *testing.T) {
 		{port + "ssl.keyStore.location=/k.pem", nil, "no client certificate could be verified"},
 		{port + stores + "ssl.clientAuth=maybe", nil, `want one of "need", "want" or "none"`},
 		{port + stores + "ssl.ocsp=true", func(s Secure) bool { return s.TrustStore.Revocation == revocation.Methods{OCSP: true} }, ""},
-		{port + stores + san + "ssl.x509.clientCertIdSanMatchType=6", func(s Secure) bool { return s.AltName.Kind == 6 && s.AltName.Match.String() == ".*" }, ""},
+		{port + stores + san + "ssl.x509.clientCertIdSanMatchType=6", func(s Secure) bool {
+			return s.AltName.Kind == 6 && s.AltName.Match.String() == ".*"
+		}, ""},
 		{port + stores + san + "ssl.x509.clientCertIdSanMatchType=2\nssl.x509.clientCertIdSanMatchRegex=.*\\\\.com\n" +
 			"ssl.x509.clientCertIdSanExtractRegex=^([^.]*)\nssl.x509.clientCertIdSanExtractMatcherGroupIndex=1",
 			func(s Secure) bool { return s.AltName.Match.String() == `.*\.com` && s.AltName.Group == 1 }, ""},
@@ -116,7 +121,8 @@ func TestClientTLS_UsesJavaSystemProperties(t *testing.T) {
 	}
 	properties["zookeeper.client.secure"] = "true"
 	server := tls.ConnectionState{PeerCertificates: []*x509.Certificate{ca.Issue(t, certtest.NamedTemplate("one", "localhost")).Certificate}}
-	untrusted := tls.ConnectionState{PeerCertificates: []*x509.Certificate{certtest.NewCA(t, "other").Issue(t, certtest.NamedTemplate("one", "localhost")).Certificate}}
+	untrusted := tls.ConnectionState{PeerCertificates: []*x509.Certificate{certtest.NewCA(t, "other").
+		Issue(t, certtest.NamedTemplate("one", "localhost")).Certificate}}
 	check := func(host string, shown tls.ConnectionState) error {
 		c, err := ClientTLS(properties)
 		if err != nil || len(c(host).Certificates) != 1 {
@@ -125,11 +131,13 @@ func TestClientTLS_UsesJavaSystemProperties(t *testing.T) {
 		return c(host).VerifyConnection(shown)
 	}
 	if check("localhost", server) != nil || check("elsewhere", server) == nil || check("localhost", untrusted) == nil {
-		t.Errorf("right host, wrong host and untrusted certificate gave %v, %v, %v; want only the first accepted", check("localhost", server), check("elsewhere", server), check("localhost", untrusted))
+		t.Errorf("right host, wrong host and untrusted certificate gave %v, %v, %v; want only the first accepted",
+			check("localhost", server), check("elsewhere", server), check("localhost", untrusted))
 	}
 	properties["zookeeper.ssl.hostnameVerification"] = "false"
 	if check("elsewhere", server) != nil || check("elsewhere", untrusted) == nil {
-		t.Errorf("without host verification, trusted and untrusted certificates gave %v, %v; want only the first accepted", check("elsewhere", server), check("elsewhere", untrusted))
+		t.Errorf("without host verification, trusted and untrusted certificates gave %v, %v; want only the first accepted",
+			check("elsewhere", server), check("elsewhere", untrusted))
 	}
 	properties["zookeeper.ssl.keyStore.password"] = "hunter2"
 	if _, err := ClientTLS(properties); err == nil || strings.Contains(err.Error(), "hunter2") {

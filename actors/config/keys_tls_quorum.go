@@ -7,9 +7,11 @@ const quorumPrefix = "ssl.quorum."
 func quorumTLSKeys(t *tlsKeys) []Key {
 	list := append(storeKeys(&t.quorum, "servers"), revocationKeys(&t.quorum, "servers")...)
 	list = append(list,
-		supportedKey("hostnameVerification", "true", "whether a peer's certificate must match the host name in the peer's `server.N` line or the peer's IP address", hostnameVerification),
+		supportedKey("hostnameVerification", "true",
+			"whether a peer's certificate must match the host name in the peer's `server.N` line or the peer's IP address", hostnameVerification),
 		ignoredKey("clientHostnameVerification", "ssl.quorum.hostnameVerification applies to both incoming and outgoing quorum connections", "true"),
-		supportedKey("allowReverseDnsLookup", "true", "whether hostname verification also accepts a certificate that matches the reverse DNS name of the peer's IP address",
+		supportedKey("allowReverseDnsLookup", "true",
+			"whether hostname verification also accepts a certificate that matches the reverse DNS name of the peer's IP address",
 			func(p *parser, e entry) { p.tls.noReverseDNS = isFalse(p, e) }),
 		ignoredKey("clientAuth", "every server must present a certificate", "need"),
 		ignoredKey("protocol", onlyTLS13, "tlsv1.3"),
@@ -56,5 +58,6 @@ func (p *parser) checkQuorumTLS() {
 	if !between {
 		return
 	}
-	p.cfg.QuorumTLS = &QuorumTLS{KeyStore: t.key, TrustStore: t.trust, AnyName: p.tls.skipPeerHostnameCheck, NoReverseLookup: p.tls.noReverseDNS, Reload: p.tls.reloadQuorumCerts}
+	p.cfg.QuorumTLS = &QuorumTLS{KeyStore: t.key, TrustStore: t.trust, AnyName: p.tls.skipPeerHostnameCheck,
+		NoReverseLookup: p.tls.noReverseDNS, Reload: p.tls.reloadQuorumCerts}
 }

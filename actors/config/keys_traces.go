@@ -13,8 +13,11 @@ type Traces struct {
 
 func traceKeys(c *Config) []Key {
 	return []Key{
-		supportedKey("traces.endpoint", "", "the URL of an OpenTelemetry collector, such as http://127.0.0.1:4318; the server sends it traces of slow requests and of a random sample of other requests", traceEndpoint),
-		supportedKey("traces.oneOf", "1000", "the trace sampling rate: with N, one in N requests is traced", intRule(&c.Traces.OneOf, 1, math.MaxInt32, "a number of requests")),
+		supportedKey("traces.endpoint", "",
+			"the URL of an OpenTelemetry collector, such as http://127.0.0.1:4318; "+
+				"the server sends it traces of slow requests and of a random sample of other requests", traceEndpoint),
+		supportedKey("traces.oneOf", "1000", "the trace sampling rate: with N, one in N requests is traced",
+			intRule(&c.Traces.OneOf, 1, math.MaxInt32, "a number of requests")),
 	}
 }
 

@@ -183,7 +183,8 @@ func (p *parser) readMyID() {
 	if errors.Is(err, fs.ErrNotExist) {
 		return
 	}
-	p.rejected["myid"] = errors.Is(err, syscall.ENOTDIR) || errors.Is(err, fs.ErrPermission) // after these errors the file may well exist, so do not also report it as missing
+	// after these errors the file may well exist, so do not also report it as missing
+	p.rejected["myid"] = errors.Is(err, syscall.ENOTDIR) || errors.Is(err, fs.ErrPermission)
 	if errors.Is(err, syscall.ENOTDIR) {
 		p.invalidValue(p.entries["dataDir"], "want a directory, but this path or one of its parents is a file")
 		return

@@ -67,9 +67,11 @@ func TestLoad_ReadsMyIDAndDynamicFile(t *testing.T) {
 			"Servers: [{ID:5 Host:localhost QuorumPort:2888 ElectionPort:3888 Role:participant ClientAddress: ClientPort:2182}]\n" +
 			"warning: @/zoo.cfg:3: server.5: myid says that this server is 7, which is not listed\n"},
 		{name: "dynamic", cfg: dynamic, myid: "5", other: members + "version=100000000\n", want: "ClientPort: 2182\nMyID: 5\n" +
-			"Servers: [{ID:5 Host:localhost QuorumPort:2888 ElectionPort:3888 Role:participant ClientAddress: ClientPort:2182}]\nVersionedList: @/zoo.cfg.dynamic\nDynamicFile: @/zoo.dynamic\n"},
+			"Servers: [{ID:5 Host:localhost QuorumPort:2888 ElectionPort:3888 Role:participant ClientAddress: ClientPort:2182}]\n" +
+			"VersionedList: @/zoo.cfg.dynamic\nDynamicFile: @/zoo.dynamic\n"},
 		{name: "dynamic and static", cfg: dynamic + members, other: members,
-			err: "@/zoo.cfg:2: dynamicConfigFile=@/zoo.dynamic: server, group and weight lines belong either in this file or in the dynamic configuration file, not in both"},
+			err: "@/zoo.cfg:2: dynamicConfigFile=@/zoo.dynamic: " +
+				"server, group and weight lines belong either in this file or in the dynamic configuration file, not in both"},
 		{name: "dynamic with more than members", cfg: base + dynamic[len("dataDir=@/data\n"):], other: "tickTime=1\nweight.1=2\n",
 			err: "@/zoo.dynamic:1: tickTime: a dynamic configuration file may contain only server, group and weight lines\n" +
 				"@/zoo.dynamic:2: weight.1=2: there are no server.N lines"},

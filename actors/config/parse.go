@@ -112,7 +112,8 @@ func (p *parser) read(t properties.Text, file string, find func(name string) rul
 		last[keyName(l.Key)] = i
 	}
 	for i, l := range lines {
-		e := entry{key: l.Key, value: l.Value, file: file, line: l.Line, name: keyName(l.Key), lossy: l.HasSuspectEscape, badEscape: l.HasBadEscape, encodingIssue: l.Encoding}
+		e := entry{key: l.Key, value: l.Value, file: file, line: l.Line, name: keyName(l.Key), lossy: l.HasSuspectEscape,
+			badEscape: l.HasBadEscape, encodingIssue: l.Encoding}
 		if last[e.name] != i {
 			p.warn(e, fmt.Sprintf("ignored: line %d sets it again", lines[last[e.name]].Line))
 			continue

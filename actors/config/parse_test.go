@@ -90,7 +90,9 @@ func TestParse_ValidFilesMatchGolden(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		golden(t, path, describe(c, Config{Admin: adminDefaults(), Exporter: defaults().Exporter, Traces: defaults().Traces, FourLetterWords: defaultWords()})+describeWarnings(warnings))
+		golden(t, path,
+			describe(c, Config{Admin: adminDefaults(), Exporter: defaults().Exporter, Traces: defaults().Traces, FourLetterWords: defaultWords()})+
+				describeWarnings(warnings))
 	})
 }
 
@@ -142,7 +144,9 @@ func TestParse_EachKeySetsItsField(t *testing.T) {
 		{"enforceQuota=TRUE", "EnforceQuota: true\n"},
 		{"sessionPasswords=random", ""},
 		{"sessionPasswords=zookeeper", "OldPasswords: true\n" +
-			"warning: zoo.cfg:3: sessionPasswords: with this setting, as in Apache ZooKeeper, anybody who sees a session id (such as a znode's ephemeralOwner) can hijack the session; remove the line once you no longer need to roll back to ZooKeeper\n"},
+			"warning: zoo.cfg:3: sessionPasswords: with this setting, as in Apache ZooKeeper, " +
+			"anybody who sees a session id (such as a znode's ephemeralOwner) can hijack the session; " +
+			"remove the line once you no longer need to roll back to ZooKeeper\n"},
 		{"skipACL=yes", "SkipACL: true\n"},
 		{"skipACL=false", ""},
 		{"forceSync=no", "ForceSync: false\n"},
@@ -167,7 +171,8 @@ func TestParse_EachKeySetsItsField(t *testing.T) {
 		{"quorumListenOnAllIPs=true", "QuorumListenOnAllIPs: true\n"},
 		{"trustEmptyServers=false", ""},
 		{"quorumSecret=short", ""},
-		{"ssl.quorum.keyStore.location=/x", "warning: zoo.cfg:3: ssl.quorum.keyStore.location: ignored: it takes effect only in an ensemble with sslQuorum=true\n"},
+		{"ssl.quorum.keyStore.location=/x",
+			"warning: zoo.cfg:3: ssl.quorum.keyStore.location: ignored: it takes effect only in an ensemble with sslQuorum=true\n"},
 		{"ssl.quorum.crl=true", "warning: zoo.cfg:3: ssl.quorum.crl: ignored: it takes effect only in an ensemble with sslQuorum=true\n"},
 		{"ssl.quorum.nonsense=1", "warning: zoo.cfg:3: ssl.quorum.nonsense: unknown key, ignored\n"},
 		{"leaderServes=no", "warning: zoo.cfg:3: leaderServes: ignored: the leader always serves clients\n"},
@@ -184,7 +189,8 @@ func TestParse_EachKeySetsItsField(t *testing.T) {
 		{"autopruge.snapRetianCount=3", "warning: zoo.cfg:3: autopruge.snapRetianCount: unknown key, ignored; did you mean autopurge.snapRetainCount?\n"},
 		{"sever.1=a:1:2", "warning: zoo.cfg:3: sever.1: unknown key, ignored; did you mean server.1?\n"},
 		{"wieght.2=1", "warning: zoo.cfg:3: wieght.2: unknown key, ignored; did you mean weight.2?\n"},
-		{"zookeeper.superdigest=a", "warning: zoo.cfg:3: zookeeper.superdigest: unknown key, ignored; did you mean DigestAuthenticationProvider.superDigest?\n"},
+		{"zookeeper.superdigest=a",
+			"warning: zoo.cfg:3: zookeeper.superdigest: unknown key, ignored; did you mean DigestAuthenticationProvider.superDigest?\n"},
 		{"snapRetainCount=3", "warning: zoo.cfg:3: snapRetainCount: unknown key, ignored; did you mean autopurge.snapRetainCount?\n"},
 		{"enabled=true", "warning: zoo.cfg:3: enabled: unknown key, ignored\n"},
 		{"Initlimt=3", "warning: zoo.cfg:3: Initlimt: unknown key, ignored; did you mean initLimit?\n"},
@@ -216,7 +222,8 @@ func TestParse_RefusesAccessControlKeysThatCannotBeEnforced(t *testing.T) {
 		pair + "quorum.auth.enableSasl=true", pair + "quorum.auth.learnerRequireSasl=true", pair + "quorum.auth.serverRequireSasl=true",
 		"authProvider.1=x", "authProvider.key=org.apache.zookeeper.server.auth.KeyAuthenticationProvider", "java.security.auth.login.config=/x",
 		"security.auth_to_local=RULE:[3:$1]",
-		"group.1=1:2", "weight.1=2", pair + "group.1=1", pair + "group.1=1:2\ngroup.2=2", pair + "group.1=1:2\nweight.1=0\nweight.2=0", "oraclePath=/x", "DigestAuthenticationProvider.enabled=false\nenforce.auth.enabled=true\nenforce.auth.schemes=digest", "peerType=observer",
+		"group.1=1:2", "weight.1=2", pair + "group.1=1", pair + "group.1=1:2\ngroup.2=2", pair + "group.1=1:2\nweight.1=0\nweight.2=0",
+		"oraclePath=/x", "DigestAuthenticationProvider.enabled=false\nenforce.auth.enabled=true\nenforce.auth.schemes=digest", "peerType=observer",
 		"server.1=a:1:2:observer", pair + "sslQuorum=true",
 		pair + certificates + "ssl.quorum.context.supplier.class=x",
 		pair + certificates + "ssl.quorum.keyStore.type=BCFKS", pair + certificates + "quorumSecret=0123456789abcdef",

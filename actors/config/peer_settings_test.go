@@ -35,12 +35,14 @@ func TestSharedSettings_RevealNoPassword(t *testing.T) {
 // TestDiffShared_HidesSecretsAndSkipsUnknownKeys: the comparison with a peer's settings shows no secret values, and
 // skips settings that the peer's release does not send.
 func TestDiffShared_HidesSecretsAndSkipsUnknownKeys(t *testing.T) {
-	mine := []peermsg.Setting{{Key: skipACLKey, Value: "yes"}, {Key: superDigestKey, Value: "0a"}, {Key: "enforceQuota", Value: "true"}, {Key: "superUser", Value: ""}, {Key: "tickTime", Value: "2000"}}
+	mine := []peermsg.Setting{{Key: skipACLKey, Value: "yes"}, {Key: superDigestKey, Value: "0a"}, {Key: "enforceQuota", Value: "true"},
+		{Key: "superUser", Value: ""}, {Key: "tickTime", Value: "2000"}}
 	for want, theirs := range map[string][]peermsg.Setting{
 		"": {{Key: skipACLKey, Value: "yes"}, {Key: "later", Value: "1"}},
-		"skipACL is yes here and no on the peer, and yes takes effect only when all servers have it":          {{Key: skipACLKey, Value: "no"}},
-		superDigestKey + " has a different value on the peer":                                                 {{Key: superDigestKey, Value: "0b"}},
-		superDigestKey + " is set here and not set on the peer; superUser is not set here and jo on the peer": {{Key: superDigestKey}, {Key: "superUser", Value: "jo"}},
+		"skipACL is yes here and no on the peer, and yes takes effect only when all servers have it": {{Key: skipACLKey, Value: "no"}},
+		superDigestKey + " has a different value on the peer":                                        {{Key: superDigestKey, Value: "0b"}},
+		superDigestKey +
+			" is set here and not set on the peer; superUser is not set here and jo on the peer": {{Key: superDigestKey}, {Key: "superUser", Value: "jo"}},
 	} {
 		if got := strings.Join(DiffSharedSettings(mine, theirs), "; "); got != want {
 			t.Errorf("%q, want %q", got, want)

@@ -50,7 +50,8 @@ func TestLoad_AcceptFileWithOnlyCommentsHasNoSecret(t *testing.T) {
 			"secret": aSecret, "accept": c.content, "data/myid": "1"})
 		cfg, warnings, err := Load(filepath.Join(dir, "zoo.cfg"))
 		if warned := strings.Contains(describeWarnings(warnings), "begins with #"); err != nil || len(cfg.AcceptedSecrets) != c.secrets || warned != c.warn {
-			t.Errorf("%q: got %d secrets, warning = %t, error %v; want %d secrets, warning = %t", c.content, len(cfg.AcceptedSecrets), warned, err, c.secrets, c.warn)
+			t.Errorf("%q: got %d secrets, warning = %t, error %v; want %d secrets, warning = %t",
+				c.content, len(cfg.AcceptedSecrets), warned, err, c.secrets, c.warn)
 		}
 	}
 }

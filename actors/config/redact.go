@@ -33,7 +33,8 @@ func isSecret(key, value string) bool {
 	if k, known := keysByName().find(keyName(key)); mentionsSecret(name) || known && k.KeySupport == Supported {
 		return mentionsSecret(name)
 	}
-	return mentions(name, "pass", "pwd", "token", "credential", "auth", "private", "apikey", "api.key", "api_key", "accesskey", "access.key", "digest", "signature", "jwt", "bearer") ||
+	return mentions(name, "pass", "pwd", "token", "credential", "auth", "private", "apikey", "api.key", "api_key", "accesskey",
+		"access.key", "digest", "signature", "jwt", "bearer") ||
 		endsInKey.MatchString(key) || assignsSecret.MatchString(value) || looksSecret(value) ||
 		mentionsSecret(keysByName().suggest(keyName(key)))
 }

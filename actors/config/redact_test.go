@@ -27,9 +27,11 @@ func TestRedactedText_HidesSecrets(t *testing.T) {
 		"":                           "",
 		"my.token=abc\nbackup.pwd=x": "my.token=<hidden>\nbackup.pwd=<hidden>",
 		"proxy=http://u:p@host/":     "proxy=<hidden>",
-		"DigestAuthenticationProvider.superDigset=super:D/InIHSb7yEEbrWz8b9l71RjZJU=":                                          "DigestAuthenticationProvider.superDigset=<hidden>",
-		"my.id=0a1b2c3d4e5f60718293\nmy.host=zk-1.example.com:2181\nmy.dir=/var/lib/zookeeper-3.9.6/data":                      "my.id=<hidden>\nmy.host=zk-1.example.com:2181\nmy.dir=/var/lib/zookeeper-3.9.6/data",
-		"server.1=zookeeper-0-headless1:2888:3888\nauthProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider": "server.1=zookeeper-0-headless1:2888:3888\nauthProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider",
+		"DigestAuthenticationProvider.superDigset=super:D/InIHSb7yEEbrWz8b9l71RjZJU=":                     "DigestAuthenticationProvider.superDigset=<hidden>",
+		"my.id=0a1b2c3d4e5f60718293\nmy.host=zk-1.example.com:2181\nmy.dir=/var/lib/zookeeper-3.9.6/data": "my.id=<hidden>\nmy.host=zk-1.example.com:2181\nmy.dir=/var/lib/zookeeper-3.9.6/data",
+		"server.1=zookeeper-0-headless1:2888:3888\n" +
+			"authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider": "server.1=zookeeper-0-headless1:2888:3888\n" +
+			"authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider",
 	} {
 		if got := properties.Redact(properties.Text{Content: text}, isSecret, isSecretComment); got != want {
 			t.Errorf("%q is shown as %q, want %q", text, got, want)
@@ -40,7 +42,8 @@ func TestRedactedText_HidesSecrets(t *testing.T) {
 // TestRedactedText_HidesSecretsOfUnknownKeys covers secrets that are embedded in a value, have an abbreviated or
 // misspelled key, or are commented out.
 func TestRedactedText_HidesSecretsOfUnknownKeys(t *testing.T) {
-	const open = "# the port, as in clientPort=2181\n#maxClientCnxns=60\n#authProvider.1=x\nmy.keyStoreType=JKS\nmy.monkey=x\nssl.keyStore.passwordPath=/secret/p\n"
+	const open = "# the port, as in clientPort=2181\n#maxClientCnxns=60\n#authProvider.1=x\nmy.keyStoreType=JKS\nmy.monkey=x\n" +
+		"ssl.keyStore.passwordPath=/secret/p\n"
 	shown, err := RedactedText(write(t, map[string]string{"zoo.cfg": open + `sasl.jaas.config=PlainLoginModule required username="a" password="hunter2";
 java.opts=-Dmy.token=hunter2
 my.url=https://example.com/hook?token=hunter2

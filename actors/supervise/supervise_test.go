@@ -73,7 +73,8 @@ func TestProps_PanicStopsTheActorAndNotifiesItsParent(t *testing.T) {
 		t.Errorf("handled %q and %d more messages after %d starts, want only \"before\" and 2 starts", m, len(handled), starts.Load())
 	}
 	given, bug, _ := strings.Cut(strings.TrimSpace(out.String()), "\n")
-	for line, want := range map[string][]string{given: {`"actor":"one"`, "a full disk", "errorString"}, bug: {`"actor":"two"`, "a test", "supervise.bug", `"stack":"goroutine`}} {
+	for line, want := range map[string][]string{given: {`"actor":"one"`, "a full disk", "errorString"},
+		bug: {`"actor":"two"`, "a test", "supervise.bug", `"stack":"goroutine`}} {
 		for _, w := range append(want, `"message":"actor failed"`) {
 			if !strings.Contains(line, w) || strings.Count(line, `"message"`) != 1 {
 				t.Errorf("got log\n%s\nwant one line that contains %s", line, w)
@@ -131,7 +132,8 @@ func TestDispatcher_RunsEachFunctionOnce(t *testing.T) {
 	if ran.Load() != 3*n {
 		t.Errorf("got %d of %d; want every function to have run", ran.Load(), 3*n)
 	}
-	wait.Until(t, "no more workers are kept than may be", func() bool { return dispatcher.idle.Load() <= maxIdle }) // a worker is counted as idle just before it exits
+	// a worker is counted as idle just before it exits
+	wait.Until(t, "no more workers are kept than may be", func() bool { return dispatcher.idle.Load() <= maxIdle })
 }
 
 // TestWithInlineRemote_AppliesToChildActors: the children of actors that are spawned inside WithInlineRemote run on

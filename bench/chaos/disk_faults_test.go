@@ -15,7 +15,8 @@ func TestNewestJournal_FindsLatestWALFile(t *testing.T) {
 		t.Errorf("found the journal %s in an empty directory, want an error", name)
 	}
 	now := time.Now()
-	for i, name := range []string{"log/000009.log", "log/segment.2/000003.log", "log.2/000001.log", "log.2/segment.1/000002.log", "state.2/000004.log", "log.2/000005.ldb"} {
+	for i, name := range []string{"log/000009.log", "log/segment.2/000003.log", "log.2/000001.log", "log.2/segment.1/000002.log",
+		"state.2/000004.log", "log.2/000005.ldb"} {
 		path := filepath.Join(dir, name)
 		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 			t.Fatal(err)

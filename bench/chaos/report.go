@@ -50,7 +50,8 @@ type FaultStats struct {
 
 // newReport runs all checks on the run record, and summarizes the fault events by kind of fault.
 func newReport(o *Options, events []FaultEvent, usage []ResourceSample, e *checks.RunRecord) *Report {
-	r := &Report{LeaderObservations: e.LeaderObservations, ResourceSamples: usage, Target: o.Target, Servers: o.Voters + o.Observers, Seed: o.Seed, FaultEvents: events, OpCounts: make(map[string]int),
+	r := &Report{LeaderObservations: e.LeaderObservations, ResourceSamples: usage, Target: o.Target, Servers: o.Voters + o.Observers,
+		Seed: o.Seed, FaultEvents: events, OpCounts: make(map[string]int),
 		Violations: checks.CheckAll(e), ops: e.Ops, allServedAtEnd: e.FinalTrees != nil}
 	for i := range e.Ops {
 		r.OpCounts[string(e.Ops[i].Outcome)]++
@@ -89,7 +90,8 @@ func (e *FaultEvent) writeOutage(ops []history.Op) time.Duration {
 	if !e.Fault.info().has(traitFullOutage) {
 		return longestWriteGap(ops, e.InjectedAt, e.RecoveredAt)
 	}
-	after := slices.Concat([]history.Op{{Kind: history.Write, End: e.RepairedAt, Outcome: history.Succeeded}}, ops[firstEndedAt(ops, e.RepairedAt):firstEndedAt(ops, e.RecoveredAt+time.Minute)])
+	after := slices.Concat([]history.Op{{Kind: history.Write, End: e.RepairedAt, Outcome: history.Succeeded}},
+		ops[firstEndedAt(ops, e.RepairedAt):firstEndedAt(ops, e.RecoveredAt+time.Minute)])
 	return longestWriteGap(after, e.RepairedAt, e.RecoveredAt)
 }
 

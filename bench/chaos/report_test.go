@@ -33,7 +33,8 @@ func TestPlan_IsDeterministicPerSeed(t *testing.T) {
 				t.Errorf("step %+v combines faults that must not overlap", s)
 			}
 		}
-		if s.PauseBefore < shortestCalm || s.PauseBefore > longestCalm || s.Duration < minFaultDuration || s.Duration > maxPause || s.Duration > maxFaultDuration && !s.Fault.info().has(traitPauses|traitSilencesPeers) {
+		if s.PauseBefore < shortestCalm || s.PauseBefore > longestCalm || s.Duration < minFaultDuration || s.Duration > maxPause ||
+			s.Duration > maxFaultDuration && !s.Fault.info().has(traitPauses|traitSilencesPeers) {
 			t.Errorf("step %+v, want its durations within the bounds", s)
 		}
 	}
@@ -131,7 +132,8 @@ func TestReport_SaveWritesHistoryAndViolations(t *testing.T) {
 // run's longest outage and recovery time.
 func TestComparison_ShowsMedianAndMaxOutageAcrossRuns(t *testing.T) {
 	run := func(target string, gap float64) *Report {
-		return &Report{Target: target, StatsByFault: []FaultStats{{Fault: KillLeader, MedianOutage: 1, MaxOutage: gap, MedianRecovery: 1, MaxRecovery: 10 * gap}}}
+		return &Report{Target: target,
+			StatsByFault: []FaultStats{{Fault: KillLeader, MedianOutage: 1, MaxOutage: gap, MedianRecovery: 1, MaxRecovery: 10 * gap}}}
 	}
 	c := RunComparison{[]*Report{run("troupe", 30), run("apache", 500), run("troupe", 10), run("apache", 700), run("troupe", 20)}}
 	var text strings.Builder

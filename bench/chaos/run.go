@@ -169,7 +169,9 @@ const cooldown = 2 * time.Second
 // runAndCheck executes the fault plan while the workload runs, and checks the recorded history.
 func (o *Options) runAndCheck(ctx context.Context, e *mesh.Ensemble) (*Report, error) {
 	addrs := e.Addrs(0)
-	c, err := history.Start(ctx, addrs, history.Options{Seed: o.Seed, Sessions: o.Sessions, OpInterval: o.OpInterval, Duration: o.Duration, UseTTLAndContainers: o.checksExpiry(), LinearizableReads: o.LinearizableReads})
+	c, err := history.Start(ctx, addrs,
+		history.Options{Seed: o.Seed, Sessions: o.Sessions, OpInterval: o.OpInterval, Duration: o.Duration,
+			UseTTLAndContainers: o.checksExpiry(), LinearizableReads: o.LinearizableReads})
 	if err != nil {
 		return nil, err
 	}
@@ -220,8 +222,10 @@ func (o *Options) runSteps(ctx context.Context, e *mesh.Ensemble, c *history.Wor
 			leader = leaders[len(leaders)-1].LeaderID
 		}
 		ops, done := c.History.Since(event.InjectedAt)
-		if err := report.Progressf(o.Progress, "%7.1f s  %-16s server %v, for %.1f s: no write for %.0f ms, all served %.0f ms after its end; server %d leads; %d operations",
-			event.InjectedAt.Seconds(), name(s.Fault, s.ConcurrentFault), event.AffectedServers, (event.RepairedAt - event.InjectedAt).Seconds(), report.Millis(event.writeOutage(ops)),
+		if err := report.Progressf(o.Progress,
+			"%7.1f s  %-16s server %v, for %.1f s: no write for %.0f ms, all served %.0f ms after its end; server %d leads; %d operations",
+			event.InjectedAt.Seconds(), name(s.Fault, s.ConcurrentFault), event.AffectedServers,
+			(event.RepairedAt - event.InjectedAt).Seconds(), report.Millis(event.writeOutage(ops)),
 			report.Millis(event.RecoveredAt-event.RepairedAt), leader, done); err != nil {
 			return events, all, err
 		}

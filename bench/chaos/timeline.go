@@ -91,7 +91,8 @@ func newTimeline(r *Report) *timeline {
 	t.Height = top + float64(r.Servers)*(laneHeight+4) + 30
 	for _, e := range r.FaultEvents {
 		t.Faults = append(t.Faults, bar{x(e.InjectedAt), 20, max(x(e.RecoveredAt)-x(e.InjectedAt), 1), t.Height - 40, name(e.Fault, e.ConcurrentFault),
-			fmt.Sprintf("%s, server %v, %.1f s to %.1f s, all served at %.1f s", name(e.Fault, e.ConcurrentFault), e.AffectedServers, e.InjectedAt.Seconds(), e.RepairedAt.Seconds(), e.RecoveredAt.Seconds()),
+			fmt.Sprintf("%s, server %v, %.1f s to %.1f s, all served at %.1f s",
+				name(e.Fault, e.ConcurrentFault), e.AffectedServers, e.InjectedAt.Seconds(), e.RepairedAt.Seconds(), e.RecoveredAt.Seconds()),
 			fmt.Sprintf("hsl(%d 70%% 60%%)", slices.IndexFunc(Faults, func(f FaultInfo) bool { return f.Fault == e.Fault })*360/len(Faults))})
 	}
 	for s := time.Duration(0); s <= r.Duration; s += max((r.Duration / 12).Round(5*time.Second), time.Second) {

@@ -26,7 +26,8 @@ func syntheticReport(targets []string, sizes, reads []int) *sweep.Report {
 				rate := float64(10000+900*percent) / float64(1+3*i) * (1 + float64(servers)*float64(percent-40)/300)
 				cpu := 1e6 / rate
 				row.Targets = append(row.Targets, load.TargetSamples{Target: target, MinRate: 0.9 * rate, MaxRate: 1.05 * rate,
-					Median: load.Sample{OpsPerSecond: rate, ServerCPU: cpu, LeaderCPU: cpu / 2, NetworkBytesPerOp: 1200 * float64(servers), P50: 300 * cpu, P90: 500 * cpu, P99: 900 * cpu, P999: 4000 * cpu, Max: 5000 * cpu}})
+					Median: load.Sample{OpsPerSecond: rate, ServerCPU: cpu, LeaderCPU: cpu / 2,
+						NetworkBytesPerOp: 1200 * float64(servers), P50: 300 * cpu, P90: 500 * cpu, P99: 900 * cpu, P999: 4000 * cpu, Max: 5000 * cpu}})
 			}
 			size.Rows = append(size.Rows, row)
 		}

@@ -50,7 +50,8 @@ func byVoters(all []model.OperationCosts, percent int) Chart {
 
 // byObservers charts throughput by number of observers, with a line per target and read ratio.
 func byObservers(all []model.OperationCosts) Chart {
-	c := Chart{Name: "model-observers", XLabel: fmt.Sprintf("observers beside %d voters, each a machine of its own", model.VotersInObserverEnsembles), LogScale: true,
+	c := Chart{Name: "model-observers",
+		XLabel: fmt.Sprintf("observers beside %d voters, each a machine of its own", model.VotersInObserverEnsembles), LogScale: true,
 		YLabel: "operations per second, predicted", Title: "Predicted throughput against the number of observers"}
 	for _, n := range model.ObserverCounts {
 		c.XTicks = append(c.XTicks, XTick{float64(n), fmt.Sprint(n)})
@@ -59,7 +60,8 @@ func byObservers(all []model.OperationCosts) Chart {
 		for j, percent := range []int{100, 0} {
 			l := Line{Name: fmt.Sprintf("%s, %s", targetNames[all[i].Target], readShareLabel(percent)), Color: palette[j], Style: lineStyles[all[i].Target]}
 			for _, n := range model.ObserverCounts {
-				l.Points = append(l.Points, predictedPoint(&all[i], n, model.Ensemble{Voters: model.VotersInObserverEnsembles, Observers: n, ReadFraction: float64(percent) / 100}))
+				l.Points = append(l.Points,
+					predictedPoint(&all[i], n, model.Ensemble{Voters: model.VotersInObserverEnsembles, Observers: n, ReadFraction: float64(percent) / 100}))
 			}
 			c.add(l)
 		}

@@ -22,7 +22,8 @@ var lineStyles = map[string]LineStyle{load.Troupe: Solid, load.ExternalTarget: S
 // ensemble size.
 var colors = map[string]color.Color{load.Troupe: palette[0], load.ExternalTarget: palette[0], load.Apache: palette[1], load.NoOpBaseline: palette[2]}
 
-var targetNames = map[string]string{load.Troupe: "Troupe", load.Apache: "Apache ZooKeeper", load.NoOpBaseline: "echo server", load.ExternalTarget: "this ensemble"}
+var targetNames = map[string]string{load.Troupe: "Troupe", load.Apache: "Apache ZooKeeper", load.NoOpBaseline: "echo server",
+	load.ExternalTarget: "this ensemble"}
 
 // FromSweep returns the charts of a sweep. It omits throughput for fixed-rate runs, the chart by ensemble size if there
 // is only one size, and CPU time for servers that the sweep did not start.

@@ -145,7 +145,8 @@ func (j *logChecker) checkZnode(path string, writes []write) {
 		j.report("%s is %s, which no write explains", path, formatZnode(n, there))
 		return
 	case len(fitting) == 0:
-		j.report("%s was acknowledged at %v, and %s is %s", clients.FormatRequest(writes[sure].req), j.log[writes[sure].entry].Zxid, path, formatZnode(n, there))
+		j.report("%s was acknowledged at %v, and %s is %s",
+			clients.FormatRequest(writes[sure].req), j.log[writes[sure].entry].Zxid, path, formatZnode(n, there))
 		return
 	case len(fitting) == 1 && fitting[0] >= 0:
 		f := &j.outcomes[writes[fitting[0]].entry]
@@ -196,7 +197,8 @@ func (j *logChecker) checkOrder() {
 			continue
 		}
 		if zxid <= lastZxid {
-			j.report("%v (connection %d) was applied at %v, but %v (connection %d), sent before it, at %v", e, e.ConnIndex, zxid, last, last.ConnIndex, lastZxid)
+			j.report("%v (connection %d) was applied at %v, but %v (connection %d), sent before it, at %v",
+				e, e.ConnIndex, zxid, last, last.ConnIndex, lastZxid)
 		}
 		last, lastZxid = e, zxid
 	}

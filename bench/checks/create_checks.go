@@ -43,11 +43,14 @@ func checkPresent(e *RunRecord) (found []Violation) {
 			deleted := cleared[path]
 			switch {
 			case there && deleted == history.Succeeded:
-				found = append(found, Violation{Description: fmt.Sprintf("%s (created by session %d at %v, and deleted later) still exists on %s", path, o.Session, o.End, server)})
+				found = append(found,
+					Violation{Description: fmt.Sprintf("%s (created by session %d at %v, and deleted later) still exists on %s",
+						path, o.Session, o.End, server)})
 			case o.Outcome == history.Succeeded && !there && (deleted == "" || deleted == history.Refused):
 				found = append(found, Violation{Description: fmt.Sprintf("%s (created by session %d at %v) is missing on %s", path, o.Session, o.End, server)})
 			case o.Outcome == history.NotApplied && o.Kind == history.Create && there:
-				found = append(found, Violation{Description: fmt.Sprintf("%s (whose create by session %d failed at %v) exists on %s", path, o.Session, o.End, server)})
+				found = append(found,
+					Violation{Description: fmt.Sprintf("%s (whose create by session %d failed at %v) exists on %s", path, o.Session, o.End, server)})
 			}
 		}
 	}
@@ -81,7 +84,9 @@ func checkSequenceNumbers(e *RunRecord) (found []Violation) {
 				found = append(found, Violation{Description: fmt.Sprintf("%s: two znodes have the sequence number %d", path, g.number)})
 			}
 			if g.op.End < latestStart {
-				found = append(found, Violation{Description: fmt.Sprintf("%s: sequence number %d was assigned by %v, but a create that started later got a lower number", path, g.number, g.op.End)})
+				found = append(found,
+					Violation{Description: fmt.Sprintf("%s: sequence number %d was assigned by %v, but a create that started later got a lower number",
+						path, g.number, g.op.End)})
 			}
 			latestStart = max(latestStart, g.op.Start)
 		}
@@ -105,7 +110,8 @@ func checkCreatedOnce(e *RunRecord) (found []Violation) {
 		}
 		for i := range e.Ops {
 			o := &e.Ops[i]
-			if path := by[o.Value]; o.Kind == history.CreateSequential && o.Result != "" && path != "" && path != o.Result && e.FinalTrees[server][o.Result] == (clients.Node{}) {
+			if path := by[o.Value]; o.Kind == history.CreateSequential && o.Result != "" && path != "" && path != o.Result &&
+				e.FinalTrees[server][o.Result] == (clients.Node{}) {
 				found = append(found, Violation{Description: fmt.Sprintf("%s on %s is a duplicate from the create of %s", path, server, o.Result)})
 			}
 		}
@@ -150,8 +156,9 @@ func checkCommitOrder(e *RunRecord) (found []Violation) {
 			}
 			for j := i - 1; j >= 0 && ops[j].Outcome != history.Succeeded && ops[j].ConnNumber == o.ConnNumber; j-- {
 				if skipped(&ops[j]) {
-					found = append(found, Violation{Description: fmt.Sprintf("session %d: request %d on connection %d was applied, but the earlier request %d was not (%s)",
-						session, o.SendOrder, o.ConnNumber, ops[j].SendOrder, ops[j].Error)})
+					found = append(found,
+						Violation{Description: fmt.Sprintf("session %d: request %d on connection %d was applied, but the earlier request %d was not (%s)",
+							session, o.SendOrder, o.ConnNumber, ops[j].SendOrder, ops[j].Error)})
 				}
 			}
 		}

@@ -25,21 +25,27 @@ func correctRun() *RunRecord {
 		Ops: []history.Op{
 			{Session: 1, Kind: history.Write, Path: "/r", Value: "x", Start: 1, End: 5, Outcome: history.Succeeded, Version: 1, Zxid: 1},
 			{Session: 2, Kind: history.Read, Path: "/r", Start: 2, End: 6, Outcome: history.Succeeded, Result: "x", Version: 1, Zxid: 1},
-			{Session: 3, Kind: history.CompareAndSet, Path: "/r", Value: "y", ExpectedVersion: 1, Start: 7, End: 9, Outcome: history.Succeeded, Version: 2, Zxid: 2},
-			{Session: 1, Kind: history.StaleRead, Path: "/r", Start: 10, End: 11, Outcome: history.Succeeded, Result: "x", Version: 1, Zxid: 1}, // an older state, which a read without a sync may return
+			{Session: 3, Kind: history.CompareAndSet, Path: "/r", Value: "y", ExpectedVersion: 1, Start: 7, End: 9,
+				Outcome: history.Succeeded, Version: 2, Zxid: 2},
+			// an older state, which a read without a sync may return
+			{Session: 1, Kind: history.StaleRead, Path: "/r", Start: 10, End: 11, Outcome: history.Succeeded, Result: "x", Version: 1, Zxid: 1},
 			{Session: 2, Kind: history.CompareAndSet, Path: "/r", Value: "z", ExpectedVersion: 1, Start: 10, End: 12, Outcome: history.Refused},
 			{Session: 1, Kind: history.Write, Path: "/r", Value: "lost", Start: 12, End: 20, Outcome: history.Unknown},
 			{Session: 2, Kind: history.Read, Path: "/r", Start: 21, End: 22, Outcome: history.Succeeded, Result: "y", Version: 2, Zxid: 2},
-			{Session: 3, Kind: history.Read, Path: "/r", Start: 23, End: 24, Outcome: history.Succeeded, Result: "lost", Version: 3, Zxid: 3}, // the write with the unknown outcome becomes visible only now
+			// the write with the unknown outcome becomes visible only now
+			{Session: 3, Kind: history.Read, Path: "/r", Start: 23, End: 24, Outcome: history.Succeeded, Result: "lost", Version: 3, Zxid: 3},
 			{Session: 3, Kind: history.Write, Path: "/r", Value: "never", Start: 25, End: 26, Outcome: history.NotApplied},
 			{Session: 1, Kind: history.Create, Path: "/chaos/made/1.1", Start: 30, End: 31, Outcome: history.Succeeded, Zxid: 7},
 			{Session: 1, Kind: history.Create, Path: "/chaos/made/of unknown end", Start: 32, End: 33, Outcome: history.Unknown},
 			{Session: 1, Kind: history.Create, Path: "/chaos/made/not made", Start: 32, End: 33, Outcome: history.NotApplied},
-			{Session: 1, Kind: history.CreateSequential, Path: "/chaos/numbered/n-", Value: "one", Result: "/chaos/numbered/n-0000000000", Start: 40, End: 41, Outcome: history.Succeeded, Zxid: 8},
-			{Session: 2, Kind: history.CreateSequential, Path: "/chaos/numbered/n-", Value: "two", Result: "/chaos/numbered/n-0000000001", Start: 42, End: 43, Outcome: history.Succeeded, Zxid: 9},
+			{Session: 1, Kind: history.CreateSequential, Path: "/chaos/numbered/n-", Value: "one",
+				Result: "/chaos/numbered/n-0000000000", Start: 40, End: 41, Outcome: history.Succeeded, Zxid: 8},
+			{Session: 2, Kind: history.CreateSequential, Path: "/chaos/numbered/n-", Value: "two",
+				Result: "/chaos/numbered/n-0000000001", Start: 42, End: 43, Outcome: history.Succeeded, Zxid: 9},
 		},
 	}
-	for _, add := range []func(*RunRecord, clients.Tree){addPipelinedWrites, addMultis, addLockHolders, addWatches, addUnreadWatch, addMissedWatch, addIncrements, addSessionLifetimes, addEarlyExpiry, addCleanupDeletes, addChildListing, addExpiringZnodes, addSetACLs, addConflictingAppends} {
+	for _, add := range []func(*RunRecord, clients.Tree){addPipelinedWrites, addMultis, addLockHolders, addWatches, addUnreadWatch, addMissedWatch,
+		addIncrements, addSessionLifetimes, addEarlyExpiry, addCleanupDeletes, addChildListing, addExpiringZnodes, addSetACLs, addConflictingAppends} {
 		add(e, tree)
 	}
 	fillStatCounts(tree)
@@ -74,25 +80,35 @@ func (e *RunRecord) op(note string) *history.Op {
 // first was applied.
 func addPipelinedWrites(e *RunRecord, tree clients.Tree) {
 	e.Ops = append(e.Ops,
-		history.Op{Session: 10, Kind: history.PipelinedCreate, Path: "/o/1", ConnNumber: 1, SendOrder: 1, Start: 50, End: 60, Outcome: history.Succeeded, Zxid: 20, Error: "push 1"},
-		history.Op{Session: 10, Kind: history.PipelinedWrite, Path: "/o", ConnNumber: 1, SendOrder: 2, Start: 50, End: 61, Outcome: history.Succeeded, Zxid: 21, Error: "stamp 2"},
-		history.Op{Session: 10, Kind: history.PipelinedCreate, Path: "/o/3", ConnNumber: 1, SendOrder: 3, Start: 50, End: 62, Outcome: history.Unknown, Error: "push 3"},
-		history.Op{Session: 10, Kind: history.PipelinedCreate, Path: "/o/4", ConnNumber: 1, SendOrder: 4, Start: 50, End: 62, Outcome: history.Unknown, Error: "push 4"},
-		history.Op{Session: 10, Kind: history.PipelinedCreate, Path: "/o/5", ConnNumber: 2, SendOrder: 5, Start: 63, End: 64, Outcome: history.Succeeded, Zxid: 23, Error: "push 5"})
-	tree["/o/1"], tree["/o/3"], tree["/o/5"] = clients.Node{Stat: wire.Stat{Czxid: 20}}, clients.Node{Stat: wire.Stat{Czxid: 22}}, clients.Node{Stat: wire.Stat{Czxid: 23}}
+		history.Op{Session: 10, Kind: history.PipelinedCreate, Path: "/o/1", ConnNumber: 1, SendOrder: 1, Start: 50, End: 60,
+			Outcome: history.Succeeded, Zxid: 20, Error: "push 1"},
+		history.Op{Session: 10, Kind: history.PipelinedWrite, Path: "/o", ConnNumber: 1, SendOrder: 2, Start: 50, End: 61,
+			Outcome: history.Succeeded, Zxid: 21, Error: "stamp 2"},
+		history.Op{Session: 10, Kind: history.PipelinedCreate, Path: "/o/3", ConnNumber: 1, SendOrder: 3, Start: 50, End: 62,
+			Outcome: history.Unknown, Error: "push 3"},
+		history.Op{Session: 10, Kind: history.PipelinedCreate, Path: "/o/4", ConnNumber: 1, SendOrder: 4, Start: 50, End: 62,
+			Outcome: history.Unknown, Error: "push 4"},
+		history.Op{Session: 10, Kind: history.PipelinedCreate, Path: "/o/5", ConnNumber: 2, SendOrder: 5, Start: 63, End: 64,
+			Outcome: history.Succeeded, Zxid: 23, Error: "push 5"})
+	tree["/o/1"], tree["/o/3"], tree["/o/5"] = clients.Node{Stat: wire.Stat{Czxid: 20}}, clients.Node{Stat: wire.Stat{Czxid: 22}},
+		clients.Node{Stat: wire.Stat{Czxid: 23}}
 }
 
 // addMultis extends the fixture with four multis: one is acknowledged, one is refused, and two have an unknown
 // outcome, of which one was applied.
 func addMultis(e *RunRecord, tree clients.Tree) {
 	e.Ops = append(e.Ops,
-		history.Op{Session: 20, Kind: history.AtomicGroupWrite, Path: "/g", Value: "first", Start: 70, End: 71, Outcome: history.Succeeded, Version: 1, Zxid: 30, Error: "group 1"},
+		history.Op{Session: 20, Kind: history.AtomicGroupWrite, Path: "/g", Value: "first", Start: 70, End: 71,
+			Outcome: history.Succeeded, Version: 1, Zxid: 30, Error: "group 1"},
 		history.Op{Session: 20, Kind: history.FailingMulti, Path: "/g", Value: "doomed", Start: 72, End: 73, Outcome: history.Refused, Error: "doomed"},
 		history.Op{Session: 21, Kind: history.AtomicGroupWrite, Path: "/g", Value: "second", Start: 74, End: 75, Outcome: history.Unknown, Error: "group 2"},
 		history.Op{Session: 21, Kind: history.AtomicGroupWrite, Path: "/g", Value: "third", Start: 75, End: 76, Outcome: history.Unknown},
-		history.Op{Session: 20, Kind: history.ReadGroupMember, Path: "/g/a", Start: 77, End: 78, Outcome: history.Succeeded, Result: "second", Version: 2, Zxid: 31, Error: "member a"},
-		history.Op{Session: 20, Kind: history.ReadGroupMember, Path: "/g/b", Start: 79, End: 80, Outcome: history.Succeeded, Result: "second", Version: 2, Zxid: 31, Error: "member b"},
-		history.Op{Session: 20, Kind: history.ReadWholeGroup, Path: "/g", Start: 80, End: 81, Outcome: history.Succeeded, Result: "second second second", Version: 2, Zxid: 31, Error: "all"})
+		history.Op{Session: 20, Kind: history.ReadGroupMember, Path: "/g/a", Start: 77, End: 78, Outcome: history.Succeeded,
+			Result: "second", Version: 2, Zxid: 31, Error: "member a"},
+		history.Op{Session: 20, Kind: history.ReadGroupMember, Path: "/g/b", Start: 79, End: 80, Outcome: history.Succeeded,
+			Result: "second", Version: 2, Zxid: 31, Error: "member b"},
+		history.Op{Session: 20, Kind: history.ReadWholeGroup, Path: "/g", Start: 80, End: 81, Outcome: history.Succeeded,
+			Result: "second second second", Version: 2, Zxid: 31, Error: "all"})
 	for value, zxid := range map[string]wire.Zxid{"first": 30, "second": 31} {
 		for _, p := range history.MultiCreatedPaths(&history.Op{Value: value}) {
 			tree[p] = clients.Node{Stat: wire.Stat{Czxid: zxid}}
@@ -104,10 +120,14 @@ func addMultis(e *RunRecord, tree clients.Tree) {
 func addLockHolders(e *RunRecord, _ clients.Tree) {
 	e.Ops = append(e.Ops,
 		history.Op{Session: 30, Kind: history.LockAcquired, Path: "/lock", Start: 90, End: 90, Outcome: history.Succeeded, Czxid: 40, Error: "hold 1"},
-		history.Op{Session: 30, Kind: history.LockGuardedWrite, Path: "/lock", Start: 91, End: 92, Outcome: history.Succeeded, Czxid: 40, Zxid: 41, Error: "guard 1"},
-		history.Op{Session: 30, Kind: history.LockGuardedWrite, Path: "/lock", Start: 93, End: 99, Outcome: history.Succeeded, Czxid: 40, Zxid: 42, Error: "guard 2"},
-		history.Op{Session: 31, Kind: history.LockAcquired, Path: "/lock", Start: 95, End: 95, Outcome: history.Succeeded, Czxid: 43, Error: "hold 2"}, // session 31 gets the lock before the delayed reply to session 30's last write arrives
-		history.Op{Session: 31, Kind: history.LockGuardedWrite, Path: "/lock", Start: 96, End: 97, Outcome: history.Succeeded, Czxid: 43, Zxid: 44, Error: "guard 3"},
+		history.Op{Session: 30, Kind: history.LockGuardedWrite, Path: "/lock", Start: 91, End: 92, Outcome: history.Succeeded,
+			Czxid: 40, Zxid: 41, Error: "guard 1"},
+		history.Op{Session: 30, Kind: history.LockGuardedWrite, Path: "/lock", Start: 93, End: 99, Outcome: history.Succeeded,
+			Czxid: 40, Zxid: 42, Error: "guard 2"},
+		// session 31 gets the lock before the delayed reply to session 30's last write arrives
+		history.Op{Session: 31, Kind: history.LockAcquired, Path: "/lock", Start: 95, End: 95, Outcome: history.Succeeded, Czxid: 43, Error: "hold 2"},
+		history.Op{Session: 31, Kind: history.LockGuardedWrite, Path: "/lock", Start: 96, End: 97, Outcome: history.Succeeded,
+			Czxid: 43, Zxid: 44, Error: "guard 3"},
 		history.Op{Session: 30, Kind: history.LockGuardedWrite, Path: "/lock", Start: 100, End: 101, Outcome: history.Refused, Czxid: 40, Error: "guard 4"})
 }
 
@@ -149,10 +169,14 @@ func addWatches(e *RunRecord, _ clients.Tree) {
 // outcome.
 func addIncrements(e *RunRecord, tree clients.Tree) {
 	e.Ops = append(e.Ops,
-		history.Op{Session: 50, Kind: history.Increment, Path: history.CounterPath, Value: "1", Start: 140, End: 141, Outcome: history.Succeeded, Version: 1, Zxid: 70, Error: "count 1"},
-		history.Op{Session: 51, Kind: history.Increment, Path: history.CounterPath, Value: "2", ExpectedVersion: 1, Start: 142, End: 143, Outcome: history.Succeeded, Version: 2, Zxid: 71},
-		history.Op{Session: 51, Kind: history.Increment, Path: history.CounterPath, Value: "2", ExpectedVersion: 1, Start: 144, End: 145, Outcome: history.Refused},
-		history.Op{Session: 51, Kind: history.Increment, Path: history.CounterPath, Value: "3", ExpectedVersion: 2, Start: 146, End: 147, Outcome: history.Unknown, Error: "count 3"})
+		history.Op{Session: 50, Kind: history.Increment, Path: history.CounterPath, Value: "1", Start: 140, End: 141,
+			Outcome: history.Succeeded, Version: 1, Zxid: 70, Error: "count 1"},
+		history.Op{Session: 51, Kind: history.Increment, Path: history.CounterPath, Value: "2", ExpectedVersion: 1, Start: 142,
+			End: 143, Outcome: history.Succeeded, Version: 2, Zxid: 71},
+		history.Op{Session: 51, Kind: history.Increment, Path: history.CounterPath, Value: "2", ExpectedVersion: 1, Start: 144,
+			End: 145, Outcome: history.Refused},
+		history.Op{Session: 51, Kind: history.Increment, Path: history.CounterPath, Value: "3", ExpectedVersion: 2, Start: 146,
+			End: 147, Outcome: history.Unknown, Error: "count 3"})
 	tree[history.CounterPath] = clients.Node{Data: "3", Stat: wire.Stat{Version: 3}}
 	tree[history.QuotaLimitedPath] = clients.Node{}
 	tree[history.QuotaLimitedPath+"/1"] = clients.Node{Data: "xxx"}
@@ -166,7 +190,8 @@ func addSessionLifetimes(e *RunRecord, _ clients.Tree) {
 	const s = time.Second
 	e.LeaderObservations = append(e.LeaderObservations, LeaderObservation{20 * s, 0}, LeaderObservation{21 * s, 2})
 	see := func(path string, at time.Duration, made wire.Zxid, note string) history.Op {
-		return history.Op{Session: 63, Server: "b", Kind: history.ReadEphemeral, Path: path, Start: at, End: at + s/10, Outcome: history.Succeeded, Czxid: made, Error: note}
+		return history.Op{Session: 63, Server: "b", Kind: history.ReadEphemeral, Path: path, Start: at, End: at + s/10,
+			Outcome: history.Succeeded, Czxid: made, Error: note}
 	}
 	e.Ops = append(e.Ops,
 		history.Op{Session: 60, Kind: history.CreateEphemeral, Path: "/l/60", Timeout: 4 * s, Start: 10 * s, End: 11 * s, Outcome: history.Succeeded, Zxid: 80},
@@ -193,10 +218,13 @@ func addCleanupDeletes(e *RunRecord, _ clients.Tree) {
 		history.Op{Session: 70, Kind: history.CleanupDelete, Path: "/chaos/made/old", Start: 152, End: 153, Outcome: history.Succeeded, Error: "clear"},
 		history.Op{Session: 70, Kind: history.Create, Path: "/chaos/made/never", Start: 150, End: 151, Outcome: history.Unknown},
 		history.Op{Session: 70, Kind: history.CleanupDelete, Path: "/chaos/made/never", Start: 154, End: 155, Outcome: history.Refused},
-		history.Op{Session: 70, Kind: history.AtomicGroupWrite, Path: "/h", Value: "old", Start: 156, End: 157, Outcome: history.Succeeded, Version: 1, Zxid: 91},
-		history.Op{Session: 70, Kind: history.CleanupDelete, Path: history.MultiCreatesRoot + "/old", Start: 158, End: 159, Outcome: history.Succeeded, Error: "clear pair"},
+		history.Op{Session: 70, Kind: history.AtomicGroupWrite, Path: "/h", Value: "old", Start: 156, End: 157,
+			Outcome: history.Succeeded, Version: 1, Zxid: 91},
+		history.Op{Session: 70, Kind: history.CleanupDelete, Path: history.MultiCreatesRoot + "/old", Start: 158, End: 159,
+			Outcome: history.Succeeded, Error: "clear pair"},
 		history.Op{Session: 71, Kind: history.PipelinedCreate, Path: "/o/a", ConnNumber: 1, SendOrder: 1, Start: 160, End: 161, Outcome: history.Unknown},
-		history.Op{Session: 71, Kind: history.PipelinedCreate, Path: "/o/b", ConnNumber: 1, SendOrder: 2, Start: 160, End: 161, Outcome: history.Succeeded, Zxid: 92},
+		history.Op{Session: 71, Kind: history.PipelinedCreate, Path: "/o/b", ConnNumber: 1, SendOrder: 2, Start: 160, End: 161,
+			Outcome: history.Succeeded, Zxid: 92},
 		history.Op{Session: 71, Kind: history.CleanupDelete, Path: "/o/a", Start: 162, End: 163, Outcome: history.Succeeded, Error: "clear push"},
 		history.Op{Session: 71, Kind: history.CleanupDelete, Path: "/o/b", Start: 162, End: 163, Outcome: history.Unknown})
 }
@@ -204,11 +232,15 @@ func addCleanupDeletes(e *RunRecord, _ clients.Tree) {
 // addUnreadWatch extends the fixture with a session that receives its watch event, and never reads the znode again.
 func addUnreadWatch(e *RunRecord, _ clients.Tree) {
 	e.Ops = append(e.Ops,
-		history.Op{Session: 42, Kind: history.CreateWatched, Path: "/w/late", Start: 170, End: 171, Outcome: history.Succeeded, Zxid: 100, Czxid: 100, ReplyZxid: 100},
-		history.Op{Session: 41, Kind: history.Watch, Path: "/w/late", Value: history.WatchData, Start: 172, End: 173, Outcome: history.Succeeded, Zxid: 100, ReplyZxid: 101},
+		history.Op{Session: 42, Kind: history.CreateWatched, Path: "/w/late", Start: 170, End: 171, Outcome: history.Succeeded,
+			Zxid: 100, Czxid: 100, ReplyZxid: 100},
+		history.Op{Session: 41, Kind: history.Watch, Path: "/w/late", Value: history.WatchData, Start: 172, End: 173,
+			Outcome: history.Succeeded, Zxid: 100, ReplyZxid: 101},
 		history.Op{Session: 42, Kind: history.DeleteWatched, Path: "/w/late", Start: 173, End: 174, Outcome: history.Succeeded, ReplyZxid: 102},
-		history.Op{Session: 41, Kind: history.WatchFired, Path: "/w/late", Value: "deleted", Start: 175, End: 175, Outcome: history.Succeeded, Error: "late event"},
-		history.Op{Session: 41, Kind: history.ReadWatched, Path: "/w/other", Value: history.WatchData, Start: 176, End: 177, Outcome: history.Succeeded, ReplyZxid: 103})
+		history.Op{Session: 41, Kind: history.WatchFired, Path: "/w/late", Value: "deleted", Start: 175, End: 175,
+			Outcome: history.Succeeded, Error: "late event"},
+		history.Op{Session: 41, Kind: history.ReadWatched, Path: "/w/other", Value: history.WatchData, Start: 176, End: 177,
+			Outcome: history.Succeeded, ReplyZxid: 103})
 }
 
 // addMissedWatch extends the fixture with a znode that is created and deleted while the watching session is disconnected, so that
@@ -249,10 +281,13 @@ func addChildListing(e *RunRecord, _ clients.Tree) {
 	e.Ops = append(e.Ops,
 		history.Op{Session: 80, Kind: history.QuotaCreate, Path: at("7"), Start: 180, End: 181, Outcome: history.Succeeded, ReplyZxid: 110},
 		history.Op{Session: 80, Kind: history.QuotaCreate, Path: at("8"), Start: 182, End: 183, Outcome: history.Unknown},
-		history.Op{Session: 80, Kind: history.QuotaList, Path: history.QuotaLimitedPath, Start: 184, End: 185, Outcome: history.Succeeded, Result: "1 7", Zxid: 110, ReplyZxid: 111, Error: "list"},
+		history.Op{Session: 80, Kind: history.QuotaList, Path: history.QuotaLimitedPath, Start: 184, End: 185,
+			Outcome: history.Succeeded, Result: "1 7", Zxid: 110, ReplyZxid: 111, Error: "list"},
 		history.Op{Session: 80, Kind: history.QuotaDelete, Path: at("7"), Start: 186, End: 187, Outcome: history.Succeeded, ReplyZxid: 112},
-		history.Op{Session: 81, Kind: history.QuotaList, Path: history.QuotaLimitedPath, Start: 188, End: 189, Outcome: history.Succeeded, Result: "7 1 8", Zxid: 111, ReplyZxid: 111, Error: "old list"},
-		history.Op{Session: 80, Kind: history.QuotaList, Path: history.QuotaLimitedPath, Start: 190, End: 191, Outcome: history.Succeeded, Result: "1 8", Zxid: 112, ReplyZxid: 113, Error: "last list"})
+		history.Op{Session: 81, Kind: history.QuotaList, Path: history.QuotaLimitedPath, Start: 188, End: 189,
+			Outcome: history.Succeeded, Result: "7 1 8", Zxid: 111, ReplyZxid: 111, Error: "old list"},
+		history.Op{Session: 80, Kind: history.QuotaList, Path: history.QuotaLimitedPath, Start: 190, End: 191,
+			Outcome: history.Succeeded, Result: "1 8", Zxid: 112, ReplyZxid: 113, Error: "last list"})
 }
 
 // addExpiringZnodes extends the fixture with a TTL znode that exists until its TTL ends, and a container that exists until its
@@ -260,19 +295,26 @@ func addChildListing(e *RunRecord, _ clients.Tree) {
 func addExpiringZnodes(e *RunRecord, _ clients.Tree) {
 	const s = time.Second
 	e.Ops = append(e.Ops,
-		history.Op{Session: 90, Kind: history.CreateTTL, Path: history.TTLAndContainerRoot + "/brief", Start: 50 * s, End: 51 * s, Outcome: history.Succeeded, ReplyZxid: 120},
-		history.Op{Session: 90, Kind: history.ReadTTL, Path: history.TTLAndContainerRoot + "/brief", Start: 52 * s, End: 52 * s, Outcome: history.Succeeded, Czxid: 120, Error: "glance"},
+		history.Op{Session: 90, Kind: history.CreateTTL, Path: history.TTLAndContainerRoot + "/brief", Start: 50 * s, End: 51 * s,
+			Outcome: history.Succeeded, ReplyZxid: 120},
+		history.Op{Session: 90, Kind: history.ReadTTL, Path: history.TTLAndContainerRoot + "/brief", Start: 52 * s, End: 52 * s,
+			Outcome: history.Succeeded, Czxid: 120, Error: "glance"},
 		history.Op{Session: 90, Kind: history.ReadTTL, Path: history.TTLAndContainerRoot + "/brief", Start: 54 * s, End: 54 * s, Outcome: history.Succeeded},
-		history.Op{Session: 90, Kind: history.CreateContainer, Path: history.TTLAndContainerRoot + "/box", Start: 54 * s, End: 54 * s, Outcome: history.Succeeded, ReplyZxid: 121},
-		history.Op{Session: 90, Kind: history.CreateInContainer, Path: history.TTLAndContainerRoot + "/box" + history.ContainerChildName, Start: 55 * s, End: 55 * s, Outcome: history.Succeeded, ReplyZxid: 122, Error: "pack"},
-		history.Op{Session: 90, Kind: history.DeleteInContainer, Path: history.TTLAndContainerRoot + "/box" + history.ContainerChildName, Start: 56 * s, End: 56 * s, Outcome: history.Succeeded, ReplyZxid: 123})
+		history.Op{Session: 90, Kind: history.CreateContainer, Path: history.TTLAndContainerRoot + "/box", Start: 54 * s, End: 54 * s,
+			Outcome: history.Succeeded, ReplyZxid: 121},
+		history.Op{Session: 90, Kind: history.CreateInContainer, Path: history.TTLAndContainerRoot + "/box" + history.ContainerChildName,
+			Start: 55 * s, End: 55 * s, Outcome: history.Succeeded, ReplyZxid: 122, Error: "pack"},
+		history.Op{Session: 90, Kind: history.DeleteInContainer, Path: history.TTLAndContainerRoot + "/box" + history.ContainerChildName,
+			Start: 56 * s, End: 56 * s, Outcome: history.Succeeded, ReplyZxid: 123})
 }
 
 // addSetACLs extends the fixture with two setACL operations on one znode.
 func addSetACLs(e *RunRecord, tree clients.Tree) {
 	e.Ops = append(e.Ops,
-		history.Op{Session: 95, Kind: history.SetACL, Path: "/chaos/made/of unknown end", Value: "open", Start: 200, End: 201, Outcome: history.Succeeded, Version: 1},
-		history.Op{Session: 95, Kind: history.SetACL, Path: "/chaos/made/of unknown end", Value: "auth", Start: 202, End: 203, Outcome: history.Succeeded, Version: 2})
+		history.Op{Session: 95, Kind: history.SetACL, Path: "/chaos/made/of unknown end", Value: "open", Start: 200, End: 201,
+			Outcome: history.Succeeded, Version: 1},
+		history.Op{Session: 95, Kind: history.SetACL, Path: "/chaos/made/of unknown end", Value: "auth", Start: 202, End: 203,
+			Outcome: history.Succeeded, Version: 2})
 	tree["/chaos/made/of unknown end"] = clients.Node{ACL: fmt.Sprint(history.NamedACLs["auth"]), Stat: wire.Stat{Aversion: 2}}
 }
 
@@ -283,8 +325,10 @@ func addConflictingAppends(e *RunRecord, _ clients.Tree) {
 	e.Ops = append(e.Ops,
 		history.Op{Session: 61, Kind: history.ReadLists, Path: ab, Start: 300, End: 301, Outcome: history.Succeeded, Result: "[] []"},
 		history.Op{Session: 61, Kind: history.ListAppend, Path: ab, Value: "a", Start: 302, End: 304, Outcome: history.Succeeded, Result: "[] []"},
-		history.Op{Session: 62, Kind: history.ListAppend, Path: bc, Value: "b", Start: 305, End: 306, Outcome: history.Refused, Result: "[] []", Error: "late append"},
+		history.Op{Session: 62, Kind: history.ListAppend, Path: bc, Value: "b", Start: 305, End: 306, Outcome: history.Refused,
+			Result: "[] []", Error: "late append"},
 		history.Op{Session: 62, Kind: history.ListAppend, Path: bc, Value: "c", Start: 307, End: 310, Outcome: history.Unknown, Result: `["a"] []`},
 		history.Op{Session: 61, Kind: history.ReadLists, Path: bc, Start: 311, End: 312, Outcome: history.Succeeded, Result: `["a"] []`, Error: "gather"},
-		history.Op{Session: 62, Kind: history.ReadLists, Path: bc, Start: 313, End: 314, Outcome: history.Succeeded, Result: `["a","c"] ["c"]`, Error: "last gather"})
+		history.Op{Session: 62, Kind: history.ReadLists, Path: bc, Start: 313, End: 314, Outcome: history.Succeeded,
+			Result: `["a","c"] ["c"]`, Error: "last gather"})
 }

@@ -112,8 +112,9 @@ func checkMonotonicReads(e *RunRecord) (found []Violation) {
 			versions[v] = max(versions[v], o.Version)
 			zxids := written[o.Path]
 			if i, _ := slices.BinarySearch(zxids, o.Zxid+1); i < len(zxids) && zxids[i] <= newest[o.Session] {
-				found = append(found, Violation{Description: fmt.Sprintf("session %d read %s as of zxid %v (%s at %v), although it had seen zxid %v and the znode was written at %v",
-					o.Session, o.Path, o.Zxid, o.Kind, o.Start, newest[o.Session], zxids[i])})
+				found = append(found,
+					Violation{Description: fmt.Sprintf("session %d read %s as of zxid %v (%s at %v), although it had seen zxid %v and the znode was written at %v",
+						o.Session, o.Path, o.Zxid, o.Kind, o.Start, newest[o.Session], zxids[i])})
 			}
 		}
 		newest[o.Session] = max(newest[o.Session], o.Zxid)

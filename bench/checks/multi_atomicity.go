@@ -36,14 +36,16 @@ func checkMultiAtomic(e *RunRecord) (found []Violation) {
 		value, group := o.Value, o.Path
 		switch {
 		case o.Kind == history.FailingMulti && o.Outcome == history.Succeeded:
-			found = append(found, Violation{Description: fmt.Sprintf("the multi %s of session %d succeeded, though one of its operations must fail", o.Value, o.Session)})
+			found = append(found,
+				Violation{Description: fmt.Sprintf("the multi %s of session %d succeeded, though one of its operations must fail", o.Value, o.Session)})
 			continue
 		case o.Outcome != history.Succeeded || o.Kind != history.AtomicGroupWrite && o.Kind != history.ReadGroupMember && o.Kind != history.ReadWholeGroup:
 			continue
 		case o.Kind == history.ReadWholeGroup:
 			texts := strings.Fields(o.Result)
 			if k := len(slices.Compact(slices.Clone(texts))); k > 1 || k == 1 && len(texts) != len(history.GroupZnodeNames) {
-				found = append(found, Violation{Description: fmt.Sprintf("session %d read the inconsistent values %q from %s in one atomic read", o.Session, o.Result, o.Path)})
+				found = append(found,
+					Violation{Description: fmt.Sprintf("session %d read the inconsistent values %q from %s in one atomic read", o.Session, o.Result, o.Path)})
 				continue
 			}
 			value = strings.Join(texts[:min(1, len(texts))], "")
@@ -52,15 +54,19 @@ func checkMultiAtomic(e *RunRecord) (found []Violation) {
 		}
 		at, now := state{group, o.Version}, content{o.Zxid, value}
 		if was, known := is[at]; o.Version > 0 && known && was != now {
-			found = append(found, Violation{Description: fmt.Sprintf("%s at version %d is %v for session %d, and %v for another", o.Path, o.Version, now, o.Session, was)})
+			found = append(found,
+				Violation{Description: fmt.Sprintf("%s at version %d is %v for session %d, and %v for another", o.Path, o.Version, now, o.Session, was)})
 		}
 		is[at] = now
 		if value != "" && !meant[value] {
-			found = append(found, Violation{Description: fmt.Sprintf("session %d read %q from %s, a value that only a failed multi wrote", o.Session, value, o.Path)})
+			found = append(found,
+				Violation{Description: fmt.Sprintf("session %d read %q from %s, a value that only a failed multi wrote", o.Session, value, o.Path)})
 		}
 		v := view{o.Session, group}
 		if o.Version < seen[v] {
-			found = append(found, Violation{Description: fmt.Sprintf("session %d read %s at version %d, after another znode of the same multi at version %d", o.Session, o.Path, o.Version, seen[v])})
+			found = append(found,
+				Violation{Description: fmt.Sprintf("session %d read %s at version %d, after another znode of the same multi at version %d",
+					o.Session, o.Path, o.Version, seen[v])})
 		}
 		seen[v] = max(seen[v], o.Version)
 	}
@@ -85,8 +91,9 @@ func checkMultiComplete(e *RunRecord) (found []Violation) {
 			case first != second || a.Stat.Czxid != b.Stat.Czxid,
 				first && (o.Kind == history.FailingMulti || o.Outcome == history.Refused || o.Outcome == history.NotApplied || deleted == history.Succeeded),
 				!first && o.Kind == history.AtomicGroupWrite && o.Outcome == history.Succeeded && (deleted == "" || deleted == history.Refused):
-				found = append(found, Violation{Description: fmt.Sprintf("multi %s of session %d, %s at %v: on %s, the first znode exists = %v (zxid %v), the second = %v (zxid %v)",
-					o.Value, o.Session, o.Outcome, o.End, server, first, a.Stat.Czxid, second, b.Stat.Czxid)})
+				found = append(found,
+					Violation{Description: fmt.Sprintf("multi %s of session %d, %s at %v: on %s, the first znode exists = %v (zxid %v), the second = %v (zxid %v)",
+						o.Value, o.Session, o.Outcome, o.End, server, first, a.Stat.Czxid, second, b.Stat.Czxid)})
 			}
 		}
 	}

@@ -49,8 +49,9 @@ func checkMutualExclusion(e *RunRecord) (found []Violation) {
 		slices.SortFunc(guards[path], func(a, b history.Op) int { return cmp.Compare(a.Zxid, b.Zxid) })
 		for i, o := range guards[path] {
 			if i > 0 && o.Czxid < guards[path][i-1].Czxid {
-				found = append(found, Violation{Description: fmt.Sprintf("%s: session %d wrote with fencing token %v at %v, after a write with the newer token %v",
-					path, o.Session, o.Czxid, o.Zxid, guards[path][i-1].Czxid)})
+				found = append(found,
+					Violation{Description: fmt.Sprintf("%s: session %d wrote with fencing token %v at %v, after a write with the newer token %v",
+						path, o.Session, o.Czxid, o.Zxid, guards[path][i-1].Czxid)})
 			}
 		}
 	}

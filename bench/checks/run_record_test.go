@@ -90,7 +90,8 @@ var spoilings = []mutation{
 	{"a transaction succeeds though a list has changed", "serializable", onOp("late append", func(o *history.Op) { o.Outcome = history.Succeeded })},
 
 	{"a session reads an older version", "monotonic", func(e *RunRecord) {
-		e.Ops = slices.Insert(e.Ops, 3, history.Op{Session: 1, Kind: history.StaleRead, Path: "/r", Start: 9, End: 10, Outcome: history.Succeeded, Result: "y", Version: 2, Zxid: 2})
+		e.Ops = slices.Insert(e.Ops, 3,
+			history.Op{Session: 1, Kind: history.StaleRead, Path: "/r", Start: 9, End: 10, Outcome: history.Succeeded, Result: "y", Version: 2, Zxid: 2})
 	}},
 	{"a session reads an older state of another register", "monotonic", func(e *RunRecord) {
 		e.Ops = slices.Insert(e.Ops, 3, history.Op{Session: 1, Kind: history.StaleRead, Path: "/s", Start: 9, End: 10, Outcome: history.Succeeded, Zxid: 4})
@@ -102,7 +103,9 @@ var spoilings = []mutation{
 
 	{"a sequential create is applied twice", "once", onAllTrees(func(t clients.Tree) { t["/chaos/numbered/n-0000000002"] = clients.Node{Data: "who"} })},
 	{"the first of two znodes of a create is deleted", "once", func(e *RunRecord) {
-		e.Ops = append(e.Ops, history.Op{Session: 2, Kind: history.CreateSequential, Path: "/chaos/numbered/n-", Value: "three", Result: "/chaos/numbered/n-0000000003", Start: 204, End: 205, Outcome: history.Succeeded},
+		e.Ops = append(e.Ops,
+			history.Op{Session: 2, Kind: history.CreateSequential, Path: "/chaos/numbered/n-", Value: "three",
+				Result: "/chaos/numbered/n-0000000003", Start: 204, End: 205, Outcome: history.Succeeded},
 			history.Op{Session: 2, Kind: history.CleanupDelete, Path: "/chaos/numbered/n-0000000003", Start: 206, End: 207, Outcome: history.Succeeded})
 		onAllTrees(func(t clients.Tree) { t["/chaos/numbered/n-0000000004"] = clients.Node{Data: "three"} })(e)
 	}},
@@ -110,7 +113,8 @@ var spoilings = []mutation{
 	{"requests are committed in another order", "order", func(e *RunRecord) {
 		e.op("push 1").Zxid, e.op("stamp 2").Zxid = e.op("stamp 2").Zxid, e.op("push 1").Zxid
 	}},
-	{"a request is overtaken by one from a later connection", "order", onAllTrees(func(t clients.Tree) { t["/o/3"] = clients.Node{Stat: wire.Stat{Czxid: 24}} })},
+	{"a request is overtaken by one from a later connection",
+		"order", onAllTrees(func(t clients.Tree) { t["/o/3"] = clients.Node{Stat: wire.Stat{Czxid: 24}} })},
 	{"a request is skipped", "order", onAllTrees(func(t clients.Tree) { delete(t, "/o/3"); t["/o/4"] = clients.Node{Stat: wire.Stat{Czxid: 22}} })},
 	{"a request is refused, but later ones are applied", "order", onOp("push 1", func(o *history.Op) { o.Outcome = history.NotApplied })},
 
@@ -125,7 +129,9 @@ var spoilings = []mutation{
 	{"a session expires half a second early, without a fault", "lifetimes", func(e *RunRecord) { e.Outages = nil }},
 
 	{"a second holder before the first has left", "exclusive", onOp("hold 2", func(o *history.Op) { o.Start, o.End = 92, 92 })},
-	{"an earlier holder writes after a later one", "exclusive", onOp("guard 4", func(o *history.Op) { o.Start, o.End, o.Outcome, o.Zxid = 94, 101, history.Succeeded, 45 })},
+	{"an earlier holder writes after a later one", "exclusive", onOp("guard 4", func(o *history.Op) {
+		o.Start, o.End, o.Outcome, o.Zxid = 94, 101, history.Succeeded, 45
+	})},
 	{"the writes of two lock holders interleave", "exclusive", onOp("guard 2", func(o *history.Op) { o.Zxid = 45 })},
 
 	{"a one-time watch is missed", "told", withoutOp("once")},
@@ -185,8 +191,12 @@ var spoilings = []mutation{
 	{"a deleted znode reappears", "present", onAllTrees(func(t clients.Tree) { t["/chaos/made/old"] = clients.Node{} })},
 
 	{"an increment is lost", "counters", onAllTrees(func(t clients.Tree) { t[history.CounterPath] = clients.Node{Data: "1", Stat: wire.Stat{Version: 1}} })},
-	{"an increment is applied twice", "counters", onAllTrees(func(t clients.Tree) { t[history.CounterPath] = clients.Node{Data: "4", Stat: wire.Stat{Version: 4}} })},
-	{"two increments produce the same value", "counters", onOp("count 3", func(o *history.Op) { o.Outcome, o.Version, o.Value, o.Zxid = history.Succeeded, 2, "2", 71 })},
+	{"an increment is applied twice", "counters", onAllTrees(func(t clients.Tree) {
+		t[history.CounterPath] = clients.Node{Data: "4", Stat: wire.Stat{Version: 4}}
+	})},
+	{"two increments produce the same value", "counters", onOp("count 3", func(o *history.Op) {
+		o.Outcome, o.Version, o.Value, o.Zxid = history.Succeeded, 2, "2", 71
+	})},
 	{"a stat counts one child too many", "counters", func(e *RunRecord) {
 		for s := range e.FinalTrees {
 			node(e, s, history.QuotaLimitedPath, func(n *clients.Node) { n.Stat.NumChildren++ })

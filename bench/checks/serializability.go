@@ -47,5 +47,6 @@ var transactionModel = porcupine.Model{
 // checkSerializable checks that the list-append transactions are strictly serializable. Each period of the workload uses its
 // own lists, and is checked separately.
 func checkSerializable(e *RunRecord) []Violation {
-	return findLinearization(e, transactionModel, []history.Kind{history.ReadLists, history.ListAppend}, func(o *history.Op) string { path, _, _ := strings.Cut(o.Path, "-"); return path })
+	return findLinearization(e, transactionModel, []history.Kind{history.ReadLists, history.ListAppend},
+		func(o *history.Op) string { path, _, _ := strings.Cut(o.Path, "-"); return path })
 }

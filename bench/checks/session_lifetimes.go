@@ -80,13 +80,16 @@ func checkSessionLifetimes(e *RunRecord) (found []Violation) {
 		due := max(l.endedAt, lastAtOrBefore(changes, o.Start)) + l.timeout*3/2 + TickTime
 		switch there := o.Czxid != 0; {
 		case there && l.closed && o.Start > l.endedAt:
-			found = append(found, Violation{Description: fmt.Sprintf("%s exists on %s at %v, but its session was closed at %v", o.Path, o.Server, o.Start, l.endedAt)})
+			found = append(found,
+				Violation{Description: fmt.Sprintf("%s exists on %s at %v, but its session was closed at %v", o.Path, o.Server, o.Start, l.endedAt)})
 		case there && l.endedAt > 0 && o.Start > due:
-			found = append(found, Violation{Description: fmt.Sprintf("%s exists on %s at %v, but its session was last heard from at %v and should have expired by %v",
-				o.Path, o.Server, o.Start, l.endedAt, due)})
+			found = append(found,
+				Violation{Description: fmt.Sprintf("%s exists on %s at %v, but its session was last heard from at %v and should have expired by %v",
+					o.Path, o.Server, o.Start, l.endedAt, due)})
 		case !there && o.Start > l.createdAt && (l.closeSentAt == 0 || o.End < l.closeSentAt) && o.End < l.lastHeardAt+l.timeout-e.expirySlack(l.lastHeardAt):
-			found = append(found, Violation{Description: fmt.Sprintf("%s is missing on %s at %v, but its session was heard from at %v or later and has a timeout of %v",
-				o.Path, o.Server, o.End, l.lastHeardAt, l.timeout)})
+			found = append(found,
+				Violation{Description: fmt.Sprintf("%s is missing on %s at %v, but its session was heard from at %v or later and has a timeout of %v",
+					o.Path, o.Server, o.End, l.lastHeardAt, l.timeout)})
 		}
 	}
 	return found

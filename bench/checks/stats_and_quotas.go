@@ -47,7 +47,9 @@ func checkCounters(e *RunRecord) (found []Violation) {
 		switch o.Outcome {
 		case history.Succeeded:
 			if other, counted := by[o.Version]; counted || strconv.Itoa(int(o.Version)) != o.Value {
-				found = append(found, Violation{Description: fmt.Sprintf("session %d incremented the counter to %s at version %d, and so did session %d", o.Session, o.Value, o.Version, other)})
+				found = append(found,
+					Violation{Description: fmt.Sprintf("session %d incremented the counter to %s at version %d, and so did session %d",
+						o.Session, o.Value, o.Version, other)})
 			}
 			by[o.Version] = o.Session
 			done++
@@ -60,7 +62,8 @@ func checkCounters(e *RunRecord) (found []Violation) {
 		if z, there := tree[history.CounterPath]; there {
 			n := int(z.Stat.Version)
 			if n < done || n > done+maybe || n > 0 && z.Data != strconv.Itoa(n) {
-				found = append(found, Violation{Description: fmt.Sprintf("the counter is %q at version %d on %s; it was increased %d times, and %d times with an unknown outcome", z.Data, n, server, done, maybe)})
+				found = append(found,
+					Violation{Description: fmt.Sprintf("the counter is %q at version %d on %s; it was increased %d times, and %d times with an unknown outcome", z.Data, n, server, done, maybe)})
 			}
 		}
 		children := make(map[string]int32)
@@ -70,7 +73,9 @@ func checkCounters(e *RunRecord) (found []Violation) {
 		}
 		for p, z := range tree {
 			if z.Stat.NumChildren != children[p] || int(z.Stat.DataLength) != len(z.Data) {
-				found = append(found, Violation{Description: fmt.Sprintf("%s has %d children and %d bytes on %s, but its stat says %d and %d", p, children[p], len(z.Data), server, z.Stat.NumChildren, z.Stat.DataLength)})
+				found = append(found,
+					Violation{Description: fmt.Sprintf("%s has %d children and %d bytes on %s, but its stat says %d and %d",
+						p, children[p], len(z.Data), server, z.Stat.NumChildren, z.Stat.DataLength)})
 			}
 		}
 	}
@@ -90,7 +95,9 @@ func checkACLs(e *RunRecord) (found []Violation) {
 			o := last[path]
 			n, there := e.FinalTrees[server][path]
 			if want := fmt.Sprint(history.NamedACLs[o.Value]); there && o.Outcome == history.Succeeded && (n.ACL != want || n.Stat.Aversion != o.Version) {
-				found = append(found, Violation{Description: fmt.Sprintf("%s has the ACL %s of version %d on %s, and %s of version %d was set at %v", path, n.ACL, n.Stat.Aversion, server, want, o.Version, o.End)})
+				found = append(found,
+					Violation{Description: fmt.Sprintf("%s has the ACL %s of version %d on %s, and %s of version %d was set at %v",
+						path, n.ACL, n.Stat.Aversion, server, want, o.Version, o.End)})
 			}
 		}
 	}

@@ -20,9 +20,11 @@ func checkExpiry(e *RunRecord) (found []Violation) {
 		case o.Kind == history.CreateTTL && o.Outcome == history.Succeeded:
 			until[o.Path] = o.Start + history.TTL
 		case o.Kind == history.ReadTTL && o.Outcome == history.Succeeded && o.Czxid == 0 && o.End < until[o.Path]:
-			found = append(found, Violation{Description: fmt.Sprintf("%s is missing on %s at %v, but does not expire until %v", o.Path, o.Server, o.End, until[o.Path])})
+			found = append(found,
+				Violation{Description: fmt.Sprintf("%s is missing on %s at %v, but does not expire until %v", o.Path, o.Server, o.End, until[o.Path])})
 		case o.Kind == history.CreateInContainer && o.Outcome == history.Refused:
-			found = append(found, Violation{Description: fmt.Sprintf("the container of %s never had a child, but is missing on %s at %v", o.Path, o.Server, o.End)})
+			found = append(found,
+				Violation{Description: fmt.Sprintf("the container of %s never had a child, but is missing on %s at %v", o.Path, o.Server, o.End)})
 		}
 	}
 	for _, path := range e.UndeletedExpiredZnodes {

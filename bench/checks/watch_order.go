@@ -108,7 +108,8 @@ func (y *watcher) findMissedEvent(o *history.Op) (wrong string) {
 	for key, since := range y.armedAtZxid {
 		zxids := y.changed[key]
 		if i, _ := slices.BinarySearch(zxids, since+1); i < len(zxids) && zxids[i] <= o.ReplyZxid {
-			wrong = fmt.Sprintf("the server was at zxid %v, and the watch for %s, set at %v, has not fired for the change at %v", o.ReplyZxid, key, since, zxids[i])
+			wrong = fmt.Sprintf("the server was at zxid %v, and the watch for %s, set at %v, has not fired for the change at %v",
+				o.ReplyZxid, key, since, zxids[i])
 			delete(y.armedAtZxid, key)
 			delete(y.watchesOnMissing, key)
 		}
@@ -188,7 +189,8 @@ func (y *watcher) observe(o *history.Op) (wrong string) {
 			changes = 1 // the znode was deleted or recreated, which is at least one change
 		}
 		if g.events < changes {
-			wrong = fmt.Sprintf("%s went from version %d (created at %v) to %d (%v) with only %d events", o.Path, g.version, g.createdZxid, now.version, now.createdZxid, g.events)
+			wrong = fmt.Sprintf("%s went from version %d (created at %v) to %d (%v) with only %d events",
+				o.Path, g.version, g.createdZxid, now.version, now.createdZxid, g.events)
 		}
 	}
 	y.lastRead[o.Path] = now

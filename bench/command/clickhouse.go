@@ -50,7 +50,8 @@ func newClickHouse() *cobra.Command {
 	fs.IntVar(&o.Servers, "servers", o.Servers, "servers of each target")
 	fs.StringSliceVar(&workloads, "workloads", workloads, "workloads to measure")
 	fs.StringVar(&shape, "shape", shape, "concurrency of the stress test: sessions x outstanding requests")
-	fs.Float64Var(&o.ClickHouseProductionScale, "scale", o.ClickHouseProductionScale, "the size of the production workload, relative to the original: znodes, sessions and rate")
+	fs.Float64Var(&o.ClickHouseProductionScale, "scale", o.ClickHouseProductionScale,
+		"the size of the production workload, relative to the original: znodes, sessions and rate")
 	f.bindTimes(cmd, &o)
 	f.bindLastFlags(cmd, &o)
 	return cmd

@@ -173,7 +173,8 @@ func TestShrink_MinimizesFailingSteps(t *testing.T) {
 	for range 100 {
 		steps = append(steps, *requestStep("a", "ping"))
 	}
-	steps[30] = ScriptStep{ConnName: "b", Action: "burst", PipelinedSteps: []ScriptStep{*requestStep("b", "ping"), *requestStep("b", "sync", "/"), *requestStep("b", "ping")}}
+	steps[30] = ScriptStep{ConnName: "b", Action: "burst",
+		PipelinedSteps: []ScriptStep{*requestStep("b", "ping"), *requestStep("b", "sync", "/"), *requestStep("b", "ping")}}
 	steps[70] = *requestStep("c", "whoAmI")
 	fails := func(steps []ScriptStep) bool {
 		sync, who := false, false

@@ -35,7 +35,8 @@ func TestMeasure_ComputesGapsAndFailedWrites(t *testing.T) {
 		write("b", 2500, 2600, true),
 		write("b", 2600, 2610, true),
 	}, at(0), "a", time.Second)
-	want := Sample{WriteOutageMillis: 2295, BaselineOutageMillis: 4100, P99BeforeFault: 20, P99AfterFault: 303, WritesPerSecond: 2, IndeterminateWrites: 1, FailedWrites: 1}
+	want := Sample{WriteOutageMillis: 2295, BaselineOutageMillis: 4100, P99BeforeFault: 20, P99AfterFault: 303, WritesPerSecond: 2,
+		IndeterminateWrites: 1, FailedWrites: 1}
 	if s != want {
 		t.Errorf("got  %+v\nwant %+v", s, want)
 	}
@@ -77,7 +78,8 @@ func TestRun_MeasuresFaultsOnARealEnsemble(t *testing.T) {
 	if servertest.LongTestsEnabled() {
 		o.Faults = []Fault{KillLeader, RestartFollower, IsolateLeader} // IsolateLeader needs an ensemble with proxies
 	}
-	o.LatencyWindow, o.Warmup, o.LoadAfterFault, o.FollowerDowntime, o.Progress = 100*time.Millisecond, 100*time.Millisecond, 100*time.Millisecond, 50*time.Millisecond, io.Discard
+	o.LatencyWindow, o.Warmup, o.LoadAfterFault, o.FollowerDowntime, o.Progress = 100*time.Millisecond, 100*time.Millisecond,
+		100*time.Millisecond, 50*time.Millisecond, io.Discard
 	o.ExtraConfig = []string{"peerTimeout=5000"} // long timeouts: a pause while the tree is filled must not cause an election
 	o.Binary, o.Dir = servertest.TroupeBinary(t), t.TempDir()
 	r, err := Run(t.Context(), o)

@@ -105,14 +105,17 @@ func (t *target) deleteSubtree(ctx context.Context, parents []string) (err error
 func (r ClickHouseReport) WriteMarkdown(w io.Writer) error {
 	var b report.Markdown
 	s := &r.Settings
-	fmt.Fprintf(&b, "%s\n\nServers of each kind: %d. Every write is synced. Runs of each row: %d, of %v s after %v s unmeasured. A multi counts as one request.",
+	fmt.Fprintf(&b,
+		"%s\n\nServers of each kind: %d. Every write is synced. Runs of each row: %d, of %v s after %v s unmeasured. A multi counts as one request.",
 		r.Summary(s.JVMHeap), s.Servers, s.Rounds, s.Seconds, s.WarmupSeconds)
-	if shape, rate := productionShape(s.ClickHouseProductionScale); slices.ContainsFunc(r.Rows, func(row WorkloadResults) bool { return row.Workload == ClickHouseProduction }) {
+	if shape, rate := productionShape(s.ClickHouseProductionScale); slices.ContainsFunc(r.Rows,
+		func(row WorkloadResults) bool { return row.Workload == ClickHouseProduction }) {
 		fmt.Fprintf(&b, " In the row %s, %.0f requests a second are due, of %s, on %d znodes.", ClickHouseProduction, rate, shape,
 			scaled(productionGroups, s.ClickHouseProductionScale)*(1+groupLists*(1+listLength)+groupOthers))
 	}
 	b.WriteString("\n\n")
-	b.Header("load", "sessions", "requests/s: Troupe", "Apache", "ratio", "p99 ms: Troupe", "Apache", "server CPU us/request: Troupe", "Apache", "errors: Troupe", "Apache")
+	b.Header("load", "sessions", "requests/s: Troupe", "Apache", "ratio", "p99 ms: Troupe", "Apache", "server CPU us/request: Troupe",
+		"Apache", "errors: Troupe", "Apache")
 	for i := range r.Rows {
 		row := &r.Rows[i]
 		both := func(format string, figure func(*TargetSamples) float64) []string {

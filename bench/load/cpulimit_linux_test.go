@@ -66,7 +66,8 @@ func TestLimit_QuotaUsesATemporaryCgroup(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	quota := outputOf(t, enter, "sh", "-c", `cat "/sys/fs/cgroup/cpu$(sed -n 's/^[0-9]*:cpu[^:]*://p' /proc/self/cgroup | grep troupe-bench-)/cpu.cfs_quota_us"`)
+	quota := outputOf(t, enter, "sh", "-c",
+		`cat "/sys/fs/cgroup/cpu$(sed -n 's/^[0-9]*:cpu[^:]*://p' /proc/self/cgroup | grep troupe-bench-)/cpu.cfs_quota_us"`)
 	if quota != "50000\n" {
 		t.Errorf("cpu.cfs_quota_us = %q, want 50000", quota)
 	}

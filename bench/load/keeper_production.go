@@ -68,7 +68,8 @@ func (t *target) fillProduction(ctx context.Context, scale float64) error {
 
 // productionScript returns one session's request generator for the ClickHouseProduction workload.
 func productionScript(groups int) loadgen.RequestSource {
-	values, rng := loadgen.NewValueGenerator(productionValue), rand.New(rand.NewPCG(rand.Uint64(), 0)) // a random seed, so that each run creates znodes with different names
+	// a random seed, so that each run creates znodes with different names
+	values, rng := loadgen.NewValueGenerator(productionValue), rand.New(rand.NewPCG(rand.Uint64(), 0))
 	return func() wire.Request {
 		list := listPath(rng.IntN(groups), rng.IntN(groupLists))
 		part := func() string { return fmt.Sprintf("%s/part-%d", list, rng.IntN(listLength)) }

@@ -47,7 +47,8 @@ type stressTree struct {
 
 func newStressTree(s stressWorkload) *stressTree {
 	root, rng := loadgen.UniqueRoot(), rand.New(rand.NewPCG(0, 1))
-	t := &stressTree{stressWorkload: s, values: loadgen.NewValueGenerator(s.bytes.high), root: root, hot: root + "/hot", churn: root + "/churn", pool: root + "/pool"}
+	t := &stressTree{stressWorkload: s, values: loadgen.NewValueGenerator(s.bytes.high), root: root, hot: root + "/hot",
+		churn: root + "/churn", pool: root + "/pool"}
 	for range 64 {
 		t.pooled = append(t.pooled, t.pool+"/"+name(rng, 12))
 	}

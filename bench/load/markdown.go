@@ -30,7 +30,8 @@ func (r *Report) writeHeading(b *report.Markdown) {
 func (s *Settings) Describe() string {
 	return fmt.Sprintf("Median of %d interleaved runs of %.1f s each, after %.1f s unmeasured and %.0f s of warming up; "+
 		"values of %d bytes, %d keys%s, fsync on. Spread is lowest to highest rate.%s%s%s%s",
-		s.Rounds, s.Seconds, s.WarmupSeconds, s.InitialWarmupSeconds, s.ValueBytes, s.Keys, s.describeSkew(), s.describeLoop(), s.describeCPUs(), s.describeSecurity(), s.placement())
+		s.Rounds, s.Seconds, s.WarmupSeconds, s.InitialWarmupSeconds, s.ValueBytes, s.Keys, s.describeSkew(), s.describeLoop(),
+		s.describeCPUs(), s.describeSecurity(), s.placement())
 }
 
 func (s *Settings) describeSkew() string {

@@ -222,7 +222,9 @@ func TestRun_SupportsBursts(t *testing.T) {
 		}
 		checkRows(t, report, o)
 		checkFormats(t, report)
-		told = slices.ContainsFunc(report.Rows[0].Targets[0].Samples, func(s load.Sample) bool { return s.SlowRequestStats != nil && s.SlowRequestStats.Requests > 0 })
+		told = slices.ContainsFunc(report.Rows[0].Targets[0].Samples, func(s load.Sample) bool {
+			return s.SlowRequestStats != nil && s.SlowRequestStats.Requests > 0
+		})
 	}
 }
 

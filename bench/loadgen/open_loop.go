@@ -40,7 +40,8 @@ func (c *workers) beginPaced(rate float64, outstanding int) {
 	interval := time.Duration(float64(time.Second) / rate)
 	start := time.Now()
 	for i, s := range c.sessions {
-		s.schedule(&sendSchedule{nextDue: start.Add(time.Duration(i) * interval), interval: time.Duration(len(c.sessions)) * interval, requestsPerTick: 1, slots: outstanding})
+		s.schedule(&sendSchedule{nextDue: start.Add(time.Duration(i) * interval), interval: time.Duration(len(c.sessions)) * interval,
+			requestsPerTick: 1, slots: outstanding})
 	}
 	c.pacer = &pacer{done: make(chan struct{})}
 	go c.runPacer(start, interval, func(k int) { c.sessions[k%len(c.sessions)].tick() })

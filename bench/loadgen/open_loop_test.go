@@ -158,7 +158,8 @@ func TestOpenLoop_SessionEndsWhenItsRequestsRunOut(t *testing.T) {
 	}(); err != nil {
 		t.Fatal(err)
 	}
-	c, err := openSessions(ctx, client.Options{SessionTimeout: SessionTimeout}, addrs, []RequestSource{func() wire.Request { return &wire.GetACL{Path: "/not-known-to-the-ceiling"} }})
+	c, err := openSessions(ctx, client.Options{SessionTimeout: SessionTimeout}, addrs,
+		[]RequestSource{func() wire.Request { return &wire.GetACL{Path: "/not-known-to-the-ceiling"} }})
 	if err != nil {
 		t.Fatal(err)
 	}

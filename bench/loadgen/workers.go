@@ -40,7 +40,9 @@ type Measurement struct {
 // Measure opens a session per script, and returns the latencies of the requests that complete during the measurement
 // or, in an open loop, are scheduled in it. It invokes the callback at the start and at the end of the measurement; the
 // callback returns the current time.
-func (r Measurement) Measure(ctx context.Context, o client.Options, addrs []string, scripts []RequestSource, onPhaseChange func() (time.Time, error)) (Latencies, error) {
+func (r Measurement) Measure(
+	ctx context.Context, o client.Options, addrs []string, scripts []RequestSource, onPhaseChange func() (time.Time, error),
+) (Latencies, error) {
 	w, err := openSessions(ctx, o, addrs, scripts)
 	if err != nil {
 		return Latencies{}, err

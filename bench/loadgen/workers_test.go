@@ -36,13 +36,14 @@ func TestMeasure_CountsLostSessions(t *testing.T) {
 	server := zktest.Start(t)
 	get := func() wire.Request { return &wire.GetData{Path: "/"} }
 	r, killed := Measurement{Outstanding: 2, Duration: time.Millisecond, ErrorCount: new(atomic.Int64)}, false
-	_, err := r.Measure(t.Context(), client.Options{SessionTimeout: SessionTimeout}, []string{server.Addr()}, []RequestSource{get, get, get}, func() (time.Time, error) {
-		if !killed {
-			killed = true
-			server.Kill()
-		}
-		return time.Now(), nil
-	})
+	_, err := r.Measure(t.Context(), client.Options{SessionTimeout: SessionTimeout}, []string{server.Addr()},
+		[]RequestSource{get, get, get}, func() (time.Time, error) {
+			if !killed {
+				killed = true
+				server.Kill()
+			}
+			return time.Now(), nil
+		})
 	if n := r.ErrorCount.Load(); err != nil || n < 1 || n > 4 { // a session lost during shutdown counts as an error, too
 		t.Errorf("counted %d errors for three lost sessions, want 1 to 4 (error %v)", n, err)
 	}

@@ -42,7 +42,8 @@ func FitCosts(r *sweep.Report, target string, readPercent int) (OperationCosts, 
 			continue
 		}
 		m := &mixed.Median
-		of := func(all, read float64) float64 { return (all - share*read) / (1 - share) } // cost of a write, from the mean cost of an operation and the cost of a read
+		// cost of a write, from the mean cost of an operation and the cost of a read
+		of := func(all, read float64) float64 { return (all - share*read) / (1 - share) }
 		wires.add(others, of(m.NetworkBytesPerOp, c.ReadBytes))
 		if size.Servers == 1 {
 			leaders.add(0, of(m.ServerCPU, c.ReadCPU))

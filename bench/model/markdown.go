@@ -102,7 +102,8 @@ func writeValidationTable(b *report.Markdown, r *sweep.Report, target string) {
 	fmt.Fprintf(b, "%s on the machine of the sweep, by the model and as measured; the rate is off by %.0f %% (median).\n\n", target, 100*MedianError(all))
 	b.Header("servers", "reads", "us per operation", "measured", "ops/s", "measured", "off")
 	for _, x := range all {
-		b.Rowf("%d | %d %% | %.1f | %.1f | %.0f | %.0f | %+.0f %%", x.Servers, x.ReadPercent, x.PredictedCPU, x.MeasuredCPU, x.PredictedRate, x.MeasuredRate, 100*x.RelativeError())
+		b.Rowf("%d | %d %% | %.1f | %.1f | %.0f | %.0f | %+.0f %%",
+			x.Servers, x.ReadPercent, x.PredictedCPU, x.MeasuredCPU, x.PredictedRate, x.MeasuredRate, 100*x.RelativeError())
 	}
 	b.WriteByte('\n')
 }

@@ -29,7 +29,8 @@ func syntheticSweep(c OperationCosts, sizes ...int) *sweep.Report {
 			if n > 1 {
 				m.LeaderCPU = w*(c.LeaderWriteCPU+c.LeaderCPUPerFollower*others) + (1-w)/float64(n)*c.ReadCPU
 			}
-			size.Rows = append(size.Rows, load.WorkloadResults{Workload: load.MixedWorkload(percent), Targets: []load.TargetSamples{{Target: c.Target, Median: m}}})
+			size.Rows = append(size.Rows,
+				load.WorkloadResults{Workload: load.MixedWorkload(percent), Targets: []load.TargetSamples{{Target: c.Target, Median: m}}})
 		}
 		r.Sizes = append(r.Sizes, size)
 	}
@@ -44,13 +45,15 @@ func TestFit_RecoversPerOperationCosts(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, pair := range [][2]float64{{c.ReadCPU, truth.ReadCPU}, {c.LeaderWriteCPU, truth.LeaderWriteCPU}, {c.LeaderCPUPerFollower, truth.LeaderCPUPerFollower}, {c.FollowerWriteCPU, truth.FollowerWriteCPU},
+	for _, pair := range [][2]float64{{c.ReadCPU, truth.ReadCPU}, {c.LeaderWriteCPU, truth.LeaderWriteCPU},
+		{c.LeaderCPUPerFollower, truth.LeaderCPUPerFollower}, {c.FollowerWriteCPU, truth.FollowerWriteCPU},
 		{c.ForwardingCPU, truth.ForwardingCPU}, {c.ReadBytes, truth.ReadBytes}, {c.WriteBytes, truth.WriteBytes}, {c.PeerBytes, truth.PeerBytes}} {
 		if !near(pair[0], pair[1]) {
 			t.Errorf("got %+v, not %+v; want the fit to recover the true costs", c, truth)
 		}
 	}
-	if half, err := FitCosts(r, load.Troupe, 50); err != nil || !near(half.LeaderWriteCPU, truth.LeaderWriteCPU) || !near(half.FollowerWriteCPU, truth.FollowerWriteCPU) || !near(half.PeerBytes, truth.PeerBytes) {
+	if half, err := FitCosts(r, load.Troupe, 50); err != nil || !near(half.LeaderWriteCPU, truth.LeaderWriteCPU) ||
+		!near(half.FollowerWriteCPU, truth.FollowerWriteCPU) || !near(half.PeerBytes, truth.PeerBytes) {
 		t.Errorf("Fit at 50 percent reads = %+v, %v; want the costs that generated the sweep", half, err)
 	}
 	all := CompareWithSweep(r, load.Troupe)
@@ -64,7 +67,8 @@ func TestFit_RecoversPerOperationCosts(t *testing.T) {
 }
 
 func TestFit_RefusesIncompleteBenchmarkResults(t *testing.T) {
-	for name, r := range map[string]*sweep.Report{"one size": syntheticSweep(truth, 3), "no leader": syntheticSweep(truth, 1, 3), "no ensemble": syntheticSweep(truth, 1)} {
+	for name, r := range map[string]*sweep.Report{"one size": syntheticSweep(truth, 3), "no leader": syntheticSweep(truth, 1, 3),
+		"no ensemble": syntheticSweep(truth, 1)} {
 		if name == "no leader" {
 			r.Sizes[1].Rows[0].Targets[0].Median.LeaderCPU = 0
 		}
@@ -78,7 +82,8 @@ func TestFit_RefusesIncompleteBenchmarkResults(t *testing.T) {
 }
 
 func TestLinearFit_NeverReturnsNegativeSlopeOrIntercept(t *testing.T) {
-	for name, l := range map[string]line{"falling": {[]float64{1, 2}, []float64{4, 2}}, "from below 0": {[]float64{1, 2}, []float64{1, 4}}, "one point": {[]float64{1}, []float64{7}}} {
+	for name, l := range map[string]line{"falling": {[]float64{1, 2}, []float64{4, 2}},
+		"from below 0": {[]float64{1, 2}, []float64{1, 4}}, "one point": {[]float64{1}, []float64{7}}} {
 		if at0, slope := l.fit(); at0 < 0 || slope < 0 || at0+slope == 0 {
 			t.Errorf("%s: got %v, %v; want a non-negative, non-zero line", name, at0, slope)
 		}

@@ -53,7 +53,8 @@ func (c *OperationCosts) Predict(e Ensemble, m Machine) (rate float64, by Bottle
 		least(m.Cores*micros/(w*(c.FollowerWriteCPU+c.ForwardingCPU/servers)+r*c.ReadCPU), FollowerBound)
 	}
 	least(m.BytesPerSecond/(w*(c.WriteBytes/servers+c.PeerBytes*others)+r*c.ReadBytes), NetworkBound)
-	if wait := w * (m.FsyncTime + 2*m.RoundTrip).Seconds(); wait > 0 && others > 0 { // a write takes one fsync and two round trips: follower to leader, and leader to quorum
+	// a write takes one fsync and two round trips: follower to leader, and leader to quorum
+	if wait := w * (m.FsyncTime + 2*m.RoundTrip).Seconds(); wait > 0 && others > 0 {
 		least(float64(e.Outstanding)/wait, LatencyBound)
 	} else if wait := w * m.FsyncTime.Seconds(); wait > 0 {
 		least(float64(e.Outstanding)/wait, LatencyBound)

@@ -17,7 +17,8 @@ var sizeScenarios = []Scenario{
 	{Name: "failover", Description: "the leader is killed under many sessions with many watches", minServers: 3, maxServers: maxServers, run: runFailover},
 	{Name: "storm", Description: "many sessions connect at once, beside established clients", minServers: 1, maxServers: maxServers, run: runConnectionStorm},
 	{Name: "watches", Description: "memory and CPU time of a watch, by the number of watches", minServers: 1, maxServers: 1, run: runWatches},
-	{Name: "large-tree", Description: "memory, restart time and CPU time of a write, up to tens of millions of znodes", minServers: 1, maxServers: 1, run: runLargeTree},
+	{Name: "large-tree", Description: "memory, restart time and CPU time of a write, up to tens of millions of znodes", minServers: 1,
+		maxServers: 1, run: runLargeTree},
 	{Name: "join", Description: "latency of clients while an empty server gets a large tree", minServers: 3, maxServers: maxServers, run: runJoin},
 }
 
@@ -39,7 +40,8 @@ type LargeScaleSizes struct {
 
 // defaultSizes returns the sizes with which the published results are measured.
 func defaultSizes() LargeScaleSizes {
-	return LargeScaleSizes{FailoverSessions: 36_000, FailoverWatches: 10_000_000, ConnectStormSessions: 50_000, Watches: []int{5_000_000, 20_000_000, 50_000_000},
+	return LargeScaleSizes{FailoverSessions: 36_000, FailoverWatches: 10_000_000, ConnectStormSessions: 50_000,
+		Watches:    []int{5_000_000, 20_000_000, 50_000_000},
 		TreeZnodes: []int{5_000_000, 50_000_000}, FollowerJoinZnodes: 10_000_000, FollowerJoinRequestRate: 2000, SessionTimeout: 30 * time.Second}
 }
 

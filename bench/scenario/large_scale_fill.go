@@ -70,6 +70,7 @@ func importTree(ctx context.Context, dataDir string, nodes iter.Seq2[string, []b
 			}
 		}
 	}
-	err := persistence.Import(dataDir, "", persistence.Options{}, &persistence.ImportedData{Checkpoint: c, SourceZxid: c.Zxid, AcceptedEpoch: epoch, CurrentEpoch: epoch})
+	err := persistence.Import(dataDir, "", persistence.Options{},
+		&persistence.ImportedData{Checkpoint: c, SourceZxid: c.Zxid, AcceptedEpoch: epoch, CurrentEpoch: epoch})
 	return errors.Join(err, ctx.Err())
 }

@@ -64,7 +64,8 @@ func runConnectionStorm(ctx context.Context, w *RunEnv) (results []Result, err e
 // sessions are back.
 func runFailover(ctx context.Context, w *RunEnv) (results []Result, err error) {
 	n := w.FailoverSessions
-	plan := swarm.Plan{Servers: w.Addrs, Sessions: n, Timeout: w.SessionTimeout, WatchesPerSession: (w.FailoverWatches + n - 1) / n, WatchGroups: max(n/sessionsInGroup, 1)}
+	plan := swarm.Plan{Servers: w.Addrs, Sessions: n, Timeout: w.SessionTimeout, WatchesPerSession: (w.FailoverWatches + n - 1) / n,
+		WatchGroups: max(n/sessionsInGroup, 1)}
 	if err := createWatched(ctx, &plan); err != nil {
 		return nil, err
 	}

@@ -19,7 +19,8 @@ func TestSizeScenarios_LargeScaleBenchmarksRunWhenScaledDown(t *testing.T) {
 	tiny := Defaults()
 	tiny.Targets, tiny.Rounds, tiny.Binary, tiny.ChildProcessBinary = []string{"troupe"}, 1, binary, binary
 	tiny.Duration, tiny.StableMemoryTimeout, tiny.ExtraConfig = 300*time.Millisecond, 100*time.Millisecond, []string{"peerTimeout=10000"}
-	tiny.LargeScaleSizes = LargeScaleSizes{FailoverSessions: 300, FailoverWatches: 6000, ConnectStormSessions: 300, Watches: []int{1000, 20_000}, TreeZnodes: []int{12_000},
+	tiny.LargeScaleSizes = LargeScaleSizes{FailoverSessions: 300, FailoverWatches: 6000, ConnectStormSessions: 300,
+		Watches: []int{1000, 20_000}, TreeZnodes: []int{12_000},
 		FollowerJoinZnodes: 2000, FollowerJoinRequestRate: 200, SessionTimeout: 40 * time.Second}
 	for name, wantRows := range map[string]int{"failover": 7, "storm": 8, "watches": 4, "large-tree": 13, "join": 8,
 		"large-tree offline": 12, "join offline": 8} {

@@ -114,7 +114,8 @@ func (o *apacheEnsemble) elect() {
 		o.done = len(o.log)
 	}
 	if !o.hasCutOver() { // until the cutover, the invariant checks treat an Apache leader like any Zab primary
-		o.w.history.primaries = append(o.w.history.primaries, primary{name: "an Apache leader", id: wire.Nobody, epoch: o.epoch, deliveredBeforeBroadcast: o.recordsAtElection})
+		o.w.history.primaries = append(o.w.history.primaries,
+			primary{name: "an Apache leader", id: wire.Nobody, epoch: o.epoch, deliveredBeforeBroadcast: o.recordsAtElection})
 	}
 	o.w.tracef("OLD leader of epoch %d, %d records, pending %d", o.epoch, len(o.log), o.pendingReconfig())
 }

@@ -81,7 +81,9 @@ func (w *world) takeOver(mark apache.MarkerKind) {
 		n.takeoverRequested = mark == apache.MarkerBecomeVoter
 		n.stepApacheFollower(apache.CreateMarkerSession{MarkerKind: mark})
 		if w.now < w.params.faultsUntil && w.oneIn(2) {
-			w.after(w.randUpTo(20*(w.params.networkLatency+w.params.fsyncLatency)), func() { w.inject(fault{"power loss on all servers", time.Second, 0, powerCutOfAll}, n) })
+			w.after(w.randUpTo(20*(w.params.networkLatency+w.params.fsyncLatency)), func() {
+				w.inject(fault{"power loss on all servers", time.Second, 0, powerCutOfAll}, n)
+			})
 		}
 	}
 	w.after(w.randBetween(time.Second, 3*time.Second), func() { w.takeOver(mark) })

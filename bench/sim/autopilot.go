@@ -46,7 +46,8 @@ func (n *node) runAutopilot() {
 	}
 	if !n.runsAutopilot() {
 		n.autopilotTerm, n.lastProposal = n.roleID, serverlist.Membership{}
-		n.autopilot = autopilot.New(autopilot.Options{Self: n.id, StabilizationTime: time.Second, BatchWindow: 200 * time.Millisecond, ReplaceAfter: 2 * time.Second})
+		n.autopilot = autopilot.New(autopilot.Options{Self: n.id, StabilizationTime: time.Second, BatchWindow: 200 * time.Millisecond,
+			ReplaceAfter: 2 * time.Second})
 	}
 	c := n.autopilot.Reconcile(n.autopilotView())
 	if c == nil {
@@ -67,7 +68,8 @@ func (n *node) autopilotView() autopilot.LeaderView {
 	v, progress := autopilot.LeaderView{Now: n.now(), Members: make([]membership.Member, 0, len(c.endpoints)), HighestAssignedID: c.list.LastID,
 		NeedsRemovedServers: !n.w.o.PlantedBug.isConfigFinal(version, n.leader.LastCommitted())}, n.leader.Stats().Progress
 	for i, s := range c.list.Servers {
-		v.Members = append(v.Members, membership.Member{ID: s.ID, Voter: s.Role == serverlist.Participant, ServerLine: c.endpoints[i]}.WithProgress(n.id, progress))
+		v.Members = append(v.Members,
+			membership.Member{ID: s.ID, Voter: s.Role == serverlist.Participant, ServerLine: c.endpoints[i]}.WithProgress(n.id, progress))
 		v.HighestAssignedID = max(v.HighestAssignedID, s.ID)
 	}
 	v.AddressChanges, v.MembershipNotLogged = n.moves, n.disk.restore.ID != "" && version == 0

@@ -181,7 +181,8 @@ func (n *node) nodeInfo(q peermsg.NodeInfo, confirmed bool) peermsg.NodeInfo {
 	}
 	c := n.memberInfo()
 	if q.Request != "" && confirmed && n.runsAutopilot() {
-		c.AssignedID, c.PendingReason = n.autopilot.HandleRequest(membership.Request{Kind: q.Request, DiskID: q.DiskID, ServerLine: q.ServerLine, ID: q.ID}, n.autopilotView())
+		c.AssignedID, c.PendingReason = n.autopilot.HandleRequest(membership.Request{Kind: q.Request, DiskID: q.DiskID,
+			ServerLine: q.ServerLine, ID: q.ID}, n.autopilotView())
 	}
 	return c
 }

@@ -66,7 +66,8 @@ var Invariants = []struct {
 	{SessionSemantics, "a session does not expire while its client is alive, and expires soon after its timeout"},
 	{WatchSemantics, "a client gets the watch event before any reply that shows the change"},
 	{MixedVersionCompatibility, "servers of different versions interoperate, and apply each record with the same result"},
-	{MembershipSafety, "in a self-managed ensemble, a server id belongs to one disk permanently; eventually all servers are members, and the number of voters is odd"},
+	{MembershipSafety,
+		"in a self-managed ensemble, a server id belongs to one disk permanently; eventually all servers are members, and the number of voters is odd"},
 	{Liveness, "after the last fault, all servers serve and converge to equal trees"},
 	{NoPanicOrDecodeError, "nothing panics, and everything that a server encodes can be decoded"},
 

@@ -225,7 +225,8 @@ func (d *disk) makeDurable(o *diskOp) {
 	case diskReplace:
 		old := d.node.diskState()
 		next := old.AfterSnapshot(o.state.zxid)
-		d.accepted, d.current, d.ensemble, d.logIntact, d.imported, d.unverified = next.AcceptedEpoch, next.CurrentEpoch, next.ClusterID, next.LogIntact, false, false
+		d.accepted, d.current, d.ensemble, d.logIntact, d.imported, d.unverified = next.AcceptedEpoch, next.CurrentEpoch,
+			next.ClusterID, next.LogIntact, false, false
 		d.state, d.committed = o.state, o.state.zxid
 		d.log = simLog{trimmedZxid: o.state.zxid, trimmedHash: o.state.last.cumulativeHash}
 		d.history, d.node.diverged = o.history, false

@@ -138,7 +138,8 @@ func (w *world) committed(n *node, r *schema.Record, out znode.Outcome) {
 		s, _ := n.tree.Session(r.Session)
 		w.history.sessions[r.Session] = &sessionState{timeout: time.Duration(s.Timeout) * time.Millisecond, alive: true, createdAt: w.now,
 			timeoutByConn: make(map[schema.SessionGeneration]int32),
-			lastHeardAt:   make([]time.Duration, len(w.nodes)+1), granted: make([]time.Duration, len(w.nodes)+1), ownerGeneration: make([]schema.SessionGeneration, len(w.nodes)+1)}
+			lastHeardAt:   make([]time.Duration, len(w.nodes)+1), granted: make([]time.Duration, len(w.nodes)+1),
+			ownerGeneration: make([]schema.SessionGeneration, len(w.nodes)+1)}
 		for _, n := range w.nodes {
 			w.history.onTimeoutGranted(n, r.Session, s.Timeout)
 		}
@@ -236,7 +237,8 @@ func (w *world) checkExpired(n *node, id wire.SessionID) {
 	w.result.ExpiredSessions++
 	n.tracef("session %v is over", id)
 	if l := w.history.sessions[id]; l != nil && l.alive && w.now-l.lastHeardAt[n.slot] < l.granted[n.slot]*95/100 {
-		w.fail(SessionSemantics, "%v expires session %v early: its timeout is %v, and its last heartbeat was at %v", n, id, l.granted[n.slot], l.lastHeardAt[n.slot])
+		w.fail(SessionSemantics, "%v expires session %v early: its timeout is %v, and its last heartbeat was at %v",
+			n, id, l.granted[n.slot], l.lastHeardAt[n.slot])
 	}
 }
 

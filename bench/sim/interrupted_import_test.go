@@ -37,7 +37,8 @@ func TestImport_SurvivesPowerLossAtEveryDiskWrite(t *testing.T) {
 				if c.servers > 3 && setup != Static {
 					continue // only the servers with data are initial voters, so more servers add nothing
 				}
-				failAtEveryDiskWrite(t, setup, c.servers, ImportFailurePlan{ServersWithData: c.withData, FromBackup: backup, FailingServer: PowerLossOnAllServers})
+				failAtEveryDiskWrite(t, setup, c.servers,
+					ImportFailurePlan{ServersWithData: c.withData, FromBackup: backup, FailingServer: PowerLossOnAllServers})
 			}
 		}
 	}

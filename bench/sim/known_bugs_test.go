@@ -41,7 +41,8 @@ var knownBugs = []knownBug{
 	{"ZOOKEEPER-4925", "a leader's cache of recent records had a gap, and synchronizing servers inherited it",
 		"recent records are kept in a contiguous queue, a server rejects a gap within an epoch, and trees are compared", HistoryWithGap, LogGaps},
 	{"ZOOKEEPER-5010", "ephemeral znodes of a closed session remained on some servers",
-		"each server determines a closed session's ephemeral znodes itself, and the servers compare their trees every second", KeepEphemeralsDuringSync, RandomFaults},
+		"each server determines a closed session's ephemeral znodes itself, and the servers compare their trees every second",
+		KeepEphemeralsDuringSync, RandomFaults},
 	{"ZOOKEEPER-5094", "a connection was lost while a server truncated its log, which left its memory ahead of its disk",
 		"each election starts from what is on disk after the truncation", VoteWithTruncatedZxid, InterruptedSyncs},
 	{"etcd-12227", "two empty servers bootstrapped a new cluster, and the third, which had all data, was overwritten",
@@ -64,7 +65,8 @@ var knownBugs = []knownBug{
 
 // seedsIn is the number of seeds that CI runs for each scenario that has its own test. TestSim spreads a thousand seeds
 // over the other scenarios.
-var seedsIn = map[Scenario]int{InterruptedBootstrap: 60, AllWiped: 20, MajorityWiped: 20, StaleDisk: 40, Upgrading: 40, Reconfiguring: 40, ChangedQuorumWeights: 40, LogGaps: 20}
+var seedsIn = map[Scenario]int{InterruptedBootstrap: 60, AllWiped: 20, MajorityWiped: 20, StaleDisk: 40, Upgrading: 40,
+	Reconfiguring: 40, ChangedQuorumWeights: 40, LogGaps: 20}
 
 // inCI returns the seeds that CI runs in a scenario.
 func inCI(s Scenario) (seeds []uint64) {
@@ -137,9 +139,12 @@ func rewrite(text, exampleSummary, rows string) []byte {
 	head, rest, _ := strings.Cut(text, "```text\n")
 	_, rest, _ = strings.Cut(rest, "```\n")
 	middle, _, _ := strings.Cut(rest, "\n| bug |")
-	text = head + "```text\n" + exampleSummary + "```\n" + strings.TrimRight(middle, "\n") + "\n\n| bug | the original bug | why Troupe is not affected | found by | runs |\n|---|---|---|---|---|\n" + rows +
-		"\n`go test ./persistence/wal -run TestKnown -v` plants ZOOKEEPER-4882: after a transient disk error, a server continued with records that the disk had lost. Troupe rewrites its last records after such an error.\n" +
-		"\n## The checks\n\nThe first seven are the properties of Zab, ZooKeeper's protocol. To deliver a record is to apply it to the tree.\n\n| check | invariant |\n|---|---|\n"
+	text = head + "```text\n" + exampleSummary + "```\n" + strings.TrimRight(middle, "\n") +
+		"\n\n| bug | the original bug | why Troupe is not affected | found by | runs |\n|---|---|---|---|---|\n" + rows +
+		"\n`go test ./persistence/wal -run TestKnown -v` plants ZOOKEEPER-4882: " +
+		"after a transient disk error, a server continued with records that the disk had lost. Troupe rewrites its last records after such an error.\n" +
+		"\n## The checks\n\nThe first seven are the properties of Zab, ZooKeeper's protocol. " +
+		"To deliver a record is to apply it to the tree.\n\n| check | invariant |\n|---|---|\n"
 	for _, h := range Invariants {
 		text += fmt.Sprintf("| %s | %s |\n", h.Invariant, h.What)
 	}

@@ -14,7 +14,8 @@ import (
 // position returns the state of the server's log and tree.
 func (n *node) position() zab.Position {
 	p := zab.Position{NeedSnapshot: n.machine.NeedSnapshot()}
-	p.RestoreRetainedState(zab.RetainedState{UnappliedBatches: n.tail, AppliedZxid: n.tree.AppliedZxid(), ClusterVersion: n.tree.ClusterVersion(), Config: n.servers()})
+	p.RestoreRetainedState(zab.RetainedState{UnappliedBatches: n.tail, AppliedZxid: n.tree.AppliedZxid(),
+		ClusterVersion: n.tree.ClusterVersion(), Config: n.servers()})
 	p.Load(n.diskState())
 	n.w.o.PlantedBug.alterPosition(n, &p)
 	return p
@@ -24,7 +25,8 @@ func (n *node) position() zab.Position {
 func (n *node) diskState() zab.DiskState {
 	d := n.disk
 	last, _ := d.log.last()
-	return zab.DiskState{Imported: d.imported, UnverifiedImport: d.unverified, AcceptedEpoch: d.accepted, CurrentEpoch: d.current, LastZxid: last, EpochEnds: d.epochEnds(), History: d.history.ValidUpToEpoch(max(d.current, last.Epoch())),
+	return zab.DiskState{Imported: d.imported, UnverifiedImport: d.unverified, AcceptedEpoch: d.accepted, CurrentEpoch: d.current,
+		LastZxid: last, EpochEnds: d.epochEnds(), History: d.history.ValidUpToEpoch(max(d.current, last.Epoch())),
 		ClusterID: d.ensemble, LogIntact: d.logIntact, TrustEmptyServers: n.trustsEmptyServers}
 }
 

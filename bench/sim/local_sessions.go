@@ -16,7 +16,8 @@ import (
 
 // connLimits returns the server's settings for connections.
 func (n *node) connLimits() *connection.Limits {
-	return &connection.Limits{MaxSessionTimeout: time.Minute, MaxLeaderWait: 2 * time.Second, LocalSessions: n.localSessions != nil, UpgradeSessions: n.upgradingEnabled}
+	return &connection.Limits{MaxSessionTimeout: time.Minute, MaxLeaderWait: 2 * time.Second, LocalSessions: n.localSessions != nil,
+		UpgradeSessions: n.upgradingEnabled}
 }
 
 // startServing passes the local sessions to the leader or follower, and starts serving clients after a short delay. The
@@ -151,7 +152,8 @@ func (l localSessionModel) onExpired(n *node, id wire.SessionID) {
 	s.ended = true
 	for _, c := range n.w.clients {
 		if c.session == id && n.w.now-s.lastHeardAt < c.limit()*95/100 {
-			n.w.fail(SessionSemantics, "%v expires local session %v early: its timeout is %v, and its last heartbeat was at %v", n, id, c.limit(), s.lastHeardAt)
+			n.w.fail(SessionSemantics, "%v expires local session %v early: its timeout is %v, and its last heartbeat was at %v",
+				n, id, c.limit(), s.lastHeardAt)
 		}
 	}
 }

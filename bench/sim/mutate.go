@@ -133,9 +133,10 @@ var bugDescriptions = [NumPlantedBugs]string{
 	VoteBeforeWALFlush:     "a server joins an election before its WAL has synced the records that it has applied",
 
 	// Bugs in hierarchical quorums and cluster versions.
-	IgnoreQuorumGroups:          "a majority of the servers is a quorum, whatever their groups and weights",
-	ForgetOldQuorumRules:        "a server with new groups or weights forgets the former quorum rules, which other servers still use",
-	LeadBeforeCutover:           "servers that follow an Apache ensemble elect a leader before the cutover, once their configuration no longer names that ensemble",
+	IgnoreQuorumGroups:   "a majority of the servers is a quorum, whatever their groups and weights",
+	ForgetOldQuorumRules: "a server with new groups or weights forgets the former quorum rules, which other servers still use",
+	LeadBeforeCutover: "servers that follow an Apache ensemble elect a leader before the cutover, " +
+		"once their configuration no longer names that ensemble",
 	ForgetApacheVoterRole:       "after a restart, a server forgets that the Apache ensemble needs its vote to finish the takeover",
 	MemberRunsStandalone:        "a member of an ensemble runs standalone if its configuration lists no other server",
 	LinkDespiteDisjointQuorums:  "servers connect although their quorums do not intersect",

@@ -295,7 +295,8 @@ func (w *world) checkSplitBrains() {
 				w.fail(SplitBrainReported, "%s and %s both lead, and do not both report it: %s", a.address(), b.address(), w.describeAll())
 			}
 			group, sole := a.lineage(), b.lineage()
-			if sole.IsSoleVoter && sole.ConfigVersion == 0 && group.Voters > 1 && group.ClusterID == sole.ClusterID && slices.Contains(group.Members, sole.Address) {
+			if sole.IsSoleVoter && sole.ConfigVersion == 0 && group.Voters > 1 && group.ClusterID == sole.ClusterID &&
+				slices.Contains(group.Members, sole.Address) {
 				w.fail(NoSplitBrain, "the stale sole voter %s still accepts writes: %s", b.address(), w.describeAll())
 			}
 		}

@@ -302,7 +302,8 @@ func (n *node) needsExport() bool {
 		}
 		newest := o.lineage()
 		hasConfig := func(v *node) bool {
-			return v != n && v.isRunningMember() && o.servers().IsVoter(v.id) && v.disk.ensemble == o.disk.ensemble && v.lineage().LastZxid >= newest.ConfigVersion
+			return v != n && v.isRunningMember() && o.servers().IsVoter(v.id) && v.disk.ensemble == o.disk.ensemble &&
+				v.lineage().LastZxid >= newest.ConfigVersion
 		}
 		if !slices.ContainsFunc(n.w.nodes, hasConfig) {
 			n.w.result.UnsimulatedRepairs, n.w.finish = 1, done
@@ -350,7 +351,8 @@ func (n *node) resolveRefusal() bool {
 // server's id. That happens when a leader restored from a volume snapshot assigns an id a second time.
 func (n *node) refusedAsDuplicate() bool {
 	for id, address := range n.addresses() {
-		if o := n.w.nodeAt(address); n.selfManaged && o != nil && o != n && o.isRunningMember() && o.id == id && o.streams[n.id] != nil && n.streams[id] == nil {
+		if o := n.w.nodeAt(address); n.selfManaged && o != nil && o != n && o.isRunningMember() && o.id == id &&
+			o.streams[n.id] != nil && n.streams[id] == nil {
 			return true
 		}
 	}

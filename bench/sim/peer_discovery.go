@@ -72,7 +72,9 @@ func (n *node) locate() {
 	n.moves = nil
 	if listed != "" && listed != n.address() {
 		n.moves = []membership.AddressChange{{ID: n.id, OldAddress: listed, ServerLine: n.serverLine()}}
-	} else if !n.searchRequested && !slices.ContainsFunc(peers, func(p discovery.Peer) bool { return p.ProcessID == 0 || p.DialedAddress != p.ConfiguredAddress }) {
+	} else if !n.searchRequested && !slices.ContainsFunc(peers, func(p discovery.Peer) bool {
+		return p.ProcessID == 0 || p.DialedAddress != p.ConfiguredAddress
+	}) {
 		return
 	}
 	n.searchRequested = false

@@ -165,7 +165,8 @@ func (s Scenario) planAccident(w *world) {
 	case OneVoterPaused:
 		w.injectIntoLeader(fault{"halt", 100 * time.Millisecond, 0, func(_ *world, n *node, d time.Duration) { n.pause(time.Second + d) }})
 	case LeadershipTransfers:
-		w.injectIntoLeader(fault{"succession", 0, 2500 * time.Millisecond, func(w *world, _ *node, _ time.Duration) { pick(w, w.nodes).stepRole(zab.RequestLeadership{}) }})
+		w.injectIntoLeader(fault{"succession", 0, 2500 * time.Millisecond,
+			func(w *world, _ *node, _ time.Duration) { pick(w, w.nodes).stepRole(zab.RequestLeadership{}) }})
 	case SlowDisks:
 		w.planSlowDisks()
 	case SlowLeader:

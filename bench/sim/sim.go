@@ -125,7 +125,8 @@ const runDeadline = 90 * time.Second
 
 // Run simulates one run. The error says which check has failed.
 func Run(o Options) (r Result, err error) {
-	w := &world{o: o, rnd: rand.New(rand.NewPCG(o.Seed, 0x5eed)), configs: make(map[string]*parsedConfig), packer: schema.NewPacker(), peerPacker: peermsg.NewPacker()}
+	w := &world{o: o, rnd: rand.New(rand.NewPCG(o.Seed, 0x5eed)), configs: make(map[string]*parsedConfig), packer: schema.NewPacker(),
+		peerPacker: peermsg.NewPacker()}
 	defer func() {
 		if p := recover(); p != nil {
 			w.summarize("panic: %v", p)

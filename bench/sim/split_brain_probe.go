@@ -21,7 +21,8 @@ var systemZnodes = znode.New().Counts().Nodes
 
 // options returns the settings of the server's state machine.
 func (n *node) options() lifecycle.Options {
-	o := lifecycle.Options{Self: n.id, ReadOnlyDelay: n.w.params.readOnlyAfter, InitTimeout: initTimeout, Reconfig: n.canReconfigure(), SelfManaged: n.selfManaged, CompareLineage: n.w.o.PlantedBug.compareLineage}
+	o := lifecycle.Options{Self: n.id, ReadOnlyDelay: n.w.params.readOnlyAfter, InitTimeout: initTimeout, Reconfig: n.canReconfigure(),
+		SelfManaged: n.selfManaged, CompareLineage: n.w.o.PlantedBug.compareLineage}
 	o.WasEmptied = n.disk.emptied && !n.trustsEmptyServers
 	if n.w.o.PlantedBug == LeadFromStaleSnapshot {
 		o.Reconfig = false // planted bug: the server then leads without first probing for a newer membership
@@ -43,7 +44,8 @@ func (n *node) canReconfigure() bool {
 // LocalState implements lifecycle.Host.
 func (n *node) LocalState() lifecycle.LocalState {
 	d := n.disk
-	f := lifecycle.LocalState{AppliedZxid: n.tree.AppliedZxid(), CurrentEpoch: d.current, History: d.history, StoredClusterID: d.ensemble, LogIntact: d.logIntact, Imported: n.hasImportedID(),
+	f := lifecycle.LocalState{AppliedZxid: n.tree.AppliedZxid(), CurrentEpoch: d.current, History: d.history,
+		StoredClusterID: d.ensemble, LogIntact: d.logIntact, Imported: n.hasImportedID(),
 		Znodes: int64(n.tree.Counts().Nodes - systemZnodes), Config: n.servers(), Addresses: n.addresses()}
 	f.LastZxid, _ = d.log.last()
 	_, f.ConfigVersion = n.treeMembership()

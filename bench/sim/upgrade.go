@@ -88,7 +88,8 @@ func (n *node) asSeenByBinary(r *schema.Record) *schema.Record {
 		return r
 	}
 	if n.w.o.PlantedBug != RaiseClusterVersionEarly { // under this planted bug, leave the detection to the comparison of trees
-		n.w.fail(MixedVersionCompatibility, "%v applies %v of cluster version %d, but supports only up to version %d", n, r.Zxid, r.ClusterVersion, n.maxVersion)
+		n.w.fail(MixedVersionCompatibility, "%v applies %v of cluster version %d, but supports only up to version %d",
+			n, r.Zxid, r.ClusterVersion, n.maxVersion)
 	}
 	seen := *r
 	seen.ClusterVersion = n.maxVersion

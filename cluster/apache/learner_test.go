@@ -163,7 +163,8 @@ func TestLearner_ServesClients(t *testing.T) {
 	s.tell(Received{Packet: &peermsg.Packet{Kind: peermsg.PacketRevalidate, Data: valid.Bytes()}})
 	s.want("Attach")
 	now := s.attached[7]
-	s.tell(Submit{[]schema.Record{{Op: wire.OpSetData, Session: 7, Cxid: 5, SessionGeneration: now}, {Op: wire.OpSetData, Session: 7, Cxid: 4, SessionGeneration: now - 1}}})
+	s.tell(Submit{[]schema.Record{{Op: wire.OpSetData, Session: 7, Cxid: 5, SessionGeneration: now},
+		{Op: wire.OpSetData, Session: 7, Cxid: 4, SessionGeneration: now - 1}}})
 	s.want("send 1 0xffffffffffffffff") // only one write is forwarded; the other is from a superseded connection
 	s.tell(Sync{"a sync"}, txn(peermsg.PacketInform, sets(z+7, 8, 5)), txn(peermsg.PacketInform, sets(z+8, 7, 5)), packet(peermsg.PacketSync, 0), Logged{z + 8})
 	s.want("send 1 0xffffffffffffffff", "append 0x200000007/0x200000007", "append 0x200000008/0x200000008", "AwaitZxid",
@@ -177,7 +178,8 @@ func TestLearner_ServesClients(t *testing.T) {
 // connections stayed open.
 func TestLearner_RevalidatesOpenSessions(t *testing.T) {
 	for _, valid := range []bool{true, false} {
-		s := begin(t, Options{LastZxid: 5, CommittedZxid: 5, Sessions: map[wire.SessionID]int32{7: 4000}, AttachedSessions: []peermsg.AttachedSession{{Session: 7, Generation: 3}}})
+		s := begin(t, Options{LastZxid: 5, CommittedZxid: 5, Sessions: map[wire.SessionID]int32{7: 4000},
+			AttachedSessions: []peermsg.AttachedSession{{Session: 7, Generation: 3}}})
 		s.tell(packet(peermsg.PacketLeaderInfo, 1<<32), packet(peermsg.PacketDiff, 5), packet(peermsg.PacketNewLeader, 1<<32))
 		s.done = nil
 		s.tell(packet(peermsg.PacketUpToDate, 0))
@@ -199,10 +201,13 @@ func TestLearner_RevalidatesOpenSessions(t *testing.T) {
 func TestLearner_CutoverHandsOverUnansweredRequests(t *testing.T) {
 	s := servingLearner(t, Options{Sessions: map[wire.SessionID]int32{7: 4000}, AttachedSessions: nil})
 	s.attached[7] = 1
-	s.tell(CreateMarkerSession{MarkerCutover}, Submit{[]schema.Record{{Op: wire.OpSetData, Session: 7, Cxid: 5, SessionGeneration: 1}, {Op: wire.OpSetData, Session: 7, Cxid: 6, SessionGeneration: 1}}},
+	s.tell(CreateMarkerSession{MarkerCutover},
+		Submit{[]schema.Record{{Op: wire.OpSetData, Session: 7, Cxid: 5, SessionGeneration: 1},
+			{Op: wire.OpSetData, Session: 7, Cxid: 6, SessionGeneration: 1}}},
 		Sync{"a sync"}, OpenSession{&sessions.Admit{Conn: 3, TimeoutMillis: 4000}})
 	s.done = nil
-	s.tell(txn(peermsg.PacketInform, sets(z+6, 7, 5)), txn(peermsg.PacketInform, opens(z+7, MarkerSessionID(202, MarkerCutover))), txn(peermsg.PacketInform, sets(z+8, 7, 6)))
+	s.tell(txn(peermsg.PacketInform, sets(z+6, 7, 5)), txn(peermsg.PacketInform, opens(z+7, MarkerSessionID(202, MarkerCutover))),
+		txn(peermsg.PacketInform, sets(z+8, 7, 6)))
 	s.want("append 0x200000006/0x200000006", "append 0x200000007/0x200000007")
 	s.tell(Logged{z + 7})
 	s.want("commit 0x200000006 0x7 1", "commit 0x200000007 "+MarkerSessionID(202, MarkerCutover).String()+" 0", "cut 0x200000007 3")
@@ -246,7 +251,8 @@ func TestLearner_CutoverWaitsForAQuorum(t *testing.T) {
 func TestLearner_ReconnectsAsVoterWhenTheTakeoverAsksForIt(t *testing.T) {
 	s := servingLearner(t, Options{})
 	s.tell(CreateMarkerSession{MarkerBecomeVoter}, txn(peermsg.PacketInform, opens(z+6, MarkerSessionID(202, MarkerBecomeVoter))), Logged{z + 6})
-	s.want("send 1 0xffffffffffffffff", "append 0x200000006/0x200000006", "commit 0x200000006 "+MarkerSessionID(202, MarkerBecomeVoter).String()+" 0", "RejoinAsVoter")
+	s.want("send 1 0xffffffffffffffff", "append 0x200000006/0x200000006",
+		"commit 0x200000006 "+MarkerSessionID(202, MarkerBecomeVoter).String()+" 0", "RejoinAsVoter")
 	mine := MarkerSessionID(me, MarkerBecomeVoter)
 	s = servingLearner(t, Options{IsVoter: true, Sessions: map[wire.SessionID]int32{mine: MarkerSessionTimeoutMillis}})
 	s.tell(txn(peermsg.PacketInform, opens(z+6, mine)), Logged{z + 6})
@@ -254,7 +260,8 @@ func TestLearner_ReconnectsAsVoterWhenTheTakeoverAsksForIt(t *testing.T) {
 	s.tell(Reconfigure{"server.201=a:1:2:participant;3"})
 	s.want("send 6 0x0", "send 1 0xffffffffffffffff")
 	for at, code := range []wire.ErrorCode{wire.OK, wire.ReconfigDisabled} {
-		r := schema.Record{Zxid: z + 7 + wire.Zxid(at), Op: wire.OpError, Session: mine, Cxid: 1, Body: schema.FailedWrite{Codes: []wire.ErrorCode{code}}.Bytes()}
+		r := schema.Record{Zxid: z + 7 + wire.Zxid(at), Op: wire.OpError, Session: mine, Cxid: 1,
+			Body: schema.FailedWrite{Codes: []wire.ErrorCode{code}}.Bytes()}
 		s.tell(txn(peermsg.PacketProposal, r), packet(peermsg.PacketCommit, r.Zxid))
 		s.done = nil
 		s.tell(Logged{r.Zxid})
@@ -263,7 +270,8 @@ func TestLearner_ReconnectsAsVoterWhenTheTakeoverAsksForIt(t *testing.T) {
 }
 
 func TestMarkerSessionID_EncodesServerAndKind(t *testing.T) {
-	for id, want := range map[wire.SessionID]bool{MarkerSessionID(1, MarkerCutover): true, MarkerSessionID(254, MarkerCutover): true, MarkerSessionID(1, MarkerBecomeVoter): false, 0x100005295a90000: false, 0: false} {
+	for id, want := range map[wire.SessionID]bool{MarkerSessionID(1, MarkerCutover): true, MarkerSessionID(254, MarkerCutover): true,
+		MarkerSessionID(1, MarkerBecomeVoter): false, 0x100005295a90000: false, 0: false} {
 		if IsMarkerSession(id, MarkerCutover) != want {
 			t.Errorf("IsMarkerSession(%v) = %v, want %v", id, !want, want)
 		}
@@ -281,7 +289,8 @@ func TestLearner_DetectsWritesAtOldServers(t *testing.T) {
 		foreignWrite bool
 	}{
 		{"a write at an old server", sets(0, client, 5), true},
-		{"a write that fails there", schema.Record{Op: wire.OpError, Session: client, Cxid: 5, Body: schema.FailedWrite{Codes: []wire.ErrorCode{wire.NoNode}}.Bytes()}, true},
+		{"a write that fails there",
+			schema.Record{Op: wire.OpError, Session: client, Cxid: 5, Body: schema.FailedWrite{Codes: []wire.ErrorCode{wire.NoNode}}.Bytes()}, true},
 		{"a new session there", opens(0, client), true},
 		{"a write at a new server", sets(0, client, 5|forwardedBit), false},
 		{"a new session at a new server", opens(0, own), false},
@@ -293,7 +302,8 @@ func TestLearner_DetectsWritesAtOldServers(t *testing.T) {
 			s := servingLearner(t, Options{})
 			c.Zxid = z + 6
 			s.tell(txn(peermsg.PacketInform, c.Record), Logged{z + 6})
-			if o := s.OldClientWrite(); (o.Zxid != 0) != c.foreignWrite || c.foreignWrite && (o.Session != client || !strings.Contains(o.String(), "server 1")) {
+			if o := s.OldClientWrite(); (o.Zxid != 0) != c.foreignWrite ||
+				c.foreignWrite && (o.Session != client || !strings.Contains(o.String(), "server 1")) {
 				t.Errorf("foreign write = %v, want detected = %v, with the client's session at server 1", o, c.foreignWrite)
 			}
 		})
@@ -328,9 +338,14 @@ func TestLearner_MarksForwardedWritesInTheirXid(t *testing.T) {
 func TestLearner_DropsPendingWritesOfAMovedSession(t *testing.T) {
 	s := servingLearner(t, Options{Sessions: map[wire.SessionID]int32{7: 4000}})
 	s.attached[7] = 1
-	s.tell(Submit{[]schema.Record{{Op: wire.OpSetData, Session: 7, Cxid: 5, SessionGeneration: 1}, {Op: wire.OpSetData, Session: 7, Cxid: 6, SessionGeneration: 1}}},
-		txn(peermsg.PacketInform, schema.Record{Zxid: z + 6, Op: wire.OpError, Session: 7, Cxid: 5 | forwardedBit, Body: schema.FailedWrite{Codes: []wire.ErrorCode{wire.SessionMoved}}.Bytes()}),
-		txn(peermsg.PacketInform, schema.Record{Zxid: z + 7, Op: wire.OpError, Session: 7, Cxid: 6 | forwardedBit, Body: schema.FailedWrite{Codes: []wire.ErrorCode{wire.SessionMoved}}.Bytes()}),
+	s.tell(Submit{[]schema.Record{{Op: wire.OpSetData, Session: 7, Cxid: 5, SessionGeneration: 1},
+		{Op: wire.OpSetData, Session: 7, Cxid: 6, SessionGeneration: 1}}},
+		txn(peermsg.PacketInform,
+			schema.Record{Zxid: z + 6, Op: wire.OpError, Session: 7, Cxid: 5 | forwardedBit,
+				Body: schema.FailedWrite{Codes: []wire.ErrorCode{wire.SessionMoved}}.Bytes()}),
+		txn(peermsg.PacketInform,
+			schema.Record{Zxid: z + 7, Op: wire.OpError, Session: 7, Cxid: 6 | forwardedBit,
+				Body: schema.FailedWrite{Codes: []wire.ErrorCode{wire.SessionMoved}}.Bytes()}),
 		Logged{z + 7})
 	if !s.Idle() {
 		t.Error("a write is still pending after its session moved")
@@ -344,7 +359,8 @@ func TestBallot_FollowsServerWithLatestWrites(t *testing.T) {
 	if v := b.CurrentVote(); v.ElectionEpoch != 0 || v.Zxid != noZxid {
 		t.Errorf("vote before any was received = %+v, want the round 0 placeholder", v)
 	}
-	first, later, again := ElectionVote{Leader: 2, Zxid: 5, ElectionEpoch: 1, PeerEpoch: 1}, ElectionVote{Leader: 1, Zxid: 6, ElectionEpoch: 1, PeerEpoch: 1}, ElectionVote{Leader: 3, Zxid: 4, ElectionEpoch: 2, PeerEpoch: 1}
+	first, later, again := ElectionVote{Leader: 2, Zxid: 5, ElectionEpoch: 1, PeerEpoch: 1},
+		ElectionVote{Leader: 1, Zxid: 6, ElectionEpoch: 1, PeerEpoch: 1}, ElectionVote{Leader: 3, Zxid: 4, ElectionEpoch: 2, PeerEpoch: 1}
 	for i, c := range []struct {
 		heard   ElectionVote
 		changed bool

@@ -32,8 +32,9 @@ func TestRelocate_CommitsOnlyMovesThatKeepAddressesUnique(t *testing.T) {
 	}{
 		"swap":              {moves: []membership.AddressChange{move(1, 2), move(2, 1)}, want: "[1@zk-2:2888/true 2@zk-1:2888/true 3@zk-3:2888/true]"},
 		"chain to absentee": {moves: []membership.AddressChange{move(1, 2), move(2, 3)}, away: 3, want: "[1@zk-2:2888/true 2@zk-3:2888/true 3@zk-1:2888/true]"},
-		"one is blocked":    {moves: []membership.AddressChange{move(1, 9), move(2, 3)}, away: -1, want: "[1@zk-9:2888/true 2@zk-2:2888/true 3@zk-3:2888/true]"},
-		"does not serve":    {moves: []membership.AddressChange{move(3, 9)}, away: 3, want: "[1@zk-1:2888/true 2@zk-2:2888/true 3@zk-3:2888/true]"},
+		"one is blocked": {moves: []membership.AddressChange{move(1, 9), move(2, 3)}, away: -1,
+			want: "[1@zk-9:2888/true 2@zk-2:2888/true 3@zk-3:2888/true]"},
+		"does not serve": {moves: []membership.AddressChange{move(3, 9)}, away: 3, want: "[1@zk-1:2888/true 2@zk-2:2888/true 3@zk-3:2888/true]"},
 	} {
 		e := begin(t, 3, 0)
 		e.v.AddressChanges, e.away[c.away] = c.moves, true

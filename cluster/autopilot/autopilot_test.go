@@ -127,7 +127,8 @@ func TestAutopilot_PromotesNewServersToAnOddCount(t *testing.T) {
 			t.Fatalf("joining server %d was assigned id %d, want the same number", n, got)
 		}
 		e.pass(time.Minute)
-		e.is(map[wire.ServerID]string{2: "1 / 2", 3: "1 2 3", 4: "1 2 3 / 4", 5: "1 2 3 4 5", 6: "1 2 3 4 5 / 6", 7: "1 2 3 4 5 6 7", 8: "1 2 3 4 5 6 7 / 8", 9: "1 2 3 4 5 6 7 / 8 9"}[n])
+		e.is(map[wire.ServerID]string{2: "1 / 2", 3: "1 2 3", 4: "1 2 3 / 4", 5: "1 2 3 4 5", 6: "1 2 3 4 5 / 6", 7: "1 2 3 4 5 6 7",
+			8: "1 2 3 4 5 6 7 / 8", 9: "1 2 3 4 5 6 7 / 8 9"}[n])
 	}
 }
 
@@ -191,7 +192,8 @@ func TestAutopilot_ReplacesDeadVoterWithStandby(t *testing.T) {
 func TestAutopilot_GivesWipedServerANewID(t *testing.T) {
 	e := begin(t, 3, 0)
 	e.pass(time.Minute)
-	if _, why := e.k.HandleRequest(membership.Request{Kind: peermsg.RequestJoin, DiskID: "new", ServerLine: lineOf(2)}, e.v); !strings.Contains(why, "server 2 has this address") {
+	if _, why := e.k.HandleRequest(membership.Request{Kind: peermsg.RequestJoin, DiskID: "new", ServerLine: lineOf(2)},
+		e.v); !strings.Contains(why, "server 2 has this address") {
 		t.Errorf("a join at a serving member's address was not refused: %q", why)
 	}
 	e.away[2] = true

@@ -136,8 +136,9 @@ func TestUsableProbes_DropOnlyTheUnreachableIPFamily(t *testing.T) {
 		"no IPv4 route": {[]ProbeResult{{Address: "10.0.0.1:1"}, answer("[2001:db8::1]:1", up)}, nil},
 		"server is down": {[]ProbeResult{answer("10.0.0.1:1", up), {Address: "10.0.0.2:1"}, {Address: "[2001:db8::1]:1"},
 			{Address: "[2001:db8::2]:1"}}, []string{"10.0.0.2:1"}},
-		"only own IPv6 works": {[]ProbeResult{answer("10.0.0.1:1", up), answer("10.0.0.2:1", up), answer("[2001:db8::1]:1", up), {Address: "[2001:db8::2]:1"}}, nil},
-		"nobody answers":      {[]ProbeResult{{Address: "10.0.0.1:1"}, {Address: "[2001:db8::1]:1"}}, []string{"10.0.0.1:1", "[2001:db8::1]:1"}},
+		"only own IPv6 works": {[]ProbeResult{answer("10.0.0.1:1", up), answer("10.0.0.2:1", up), answer("[2001:db8::1]:1", up),
+			{Address: "[2001:db8::2]:1"}}, nil},
+		"nobody answers": {[]ProbeResult{{Address: "10.0.0.1:1"}, {Address: "[2001:db8::1]:1"}}, []string{"10.0.0.1:1", "[2001:db8::1]:1"}},
 	} {
 		var silent []string
 		for _, p := range DropUnreachableIPFamily(c.probes) {

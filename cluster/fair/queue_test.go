@@ -146,7 +146,8 @@ func TestQueue_InvariantsHoldUnderRandomOperations(t *testing.T) {
 			}
 		}
 		if asked != admitted || q.activeFlows != 0 || q.activeWeight != 0 {
-			t.Errorf("seed %d: admitted %v of %v, and %d flows of weight %d stay active; want all admitted and none active", seed, admitted, asked, q.activeFlows, q.activeWeight)
+			t.Errorf("seed %d: admitted %v of %v, and %d flows of weight %d stay active; want all admitted and none active",
+				seed, admitted, asked, q.activeFlows, q.activeWeight)
 		}
 	}
 }

@@ -313,7 +313,8 @@ func (r Report) CanFinalizeUpgrade(version uint8) error {
 		case m.State != Serving && m.State != Lagging:
 			return fmt.Errorf("%s: start it, or remove it from the ensemble", m.problem())
 		case m.MaxClusterVersion < version:
-			return fmt.Errorf("server %d runs an earlier release, which supports cluster version %d but not %d: upgrade it first", m.ID, m.MaxClusterVersion, version)
+			return fmt.Errorf("server %d runs an earlier release, which supports cluster version %d but not %d: upgrade it first",
+				m.ID, m.MaxClusterVersion, version)
 		}
 	}
 	return nil

@@ -66,7 +66,8 @@ func TestAssess_ReportsStatusFailureToleranceAndSafeToStop(t *testing.T) {
 			}
 		}
 		if r.Status != c.status || r.FailureTolerance != c.tolerance || !slices.Equal(safe, c.safe) || (len(r.Problems) == 0) != (c.status == Healthy) {
-			t.Errorf("%s: got %s, tolerance %d, safe to stop %v, problems %q; want %s, %d, %v", c.name, r.Status, r.FailureTolerance, safe, r.Problems, c.status, c.tolerance, c.safe)
+			t.Errorf("%s: got %s, tolerance %d, safe to stop %v, problems %q; want %s, %d, %v",
+				c.name, r.Status, r.FailureTolerance, safe, r.Problems, c.status, c.tolerance, c.safe)
 		}
 	}
 }

@@ -34,7 +34,8 @@ func (r Report) LeadershipTransferTarget(want wire.ServerID) (wire.ServerID, err
 	case leader.MaxClusterVersion < schema.ClusterVersionLeaderTransfer:
 		return wire.Nobody, errors.New("the leader's release does not support leadership transfer: restart the leader instead")
 	case leader.MaxClusterVersion < schema.ClusterVersionLeaderTransferTarget && want != r.ReportedBy:
-		return wire.Nobody, fmt.Errorf("the leader runs an earlier release, which cannot transfer leadership to a named server: send the request to server %d itself", want)
+		return wire.Nobody, fmt.Errorf("the leader runs an earlier release, which cannot transfer leadership to a named server: "+
+			"send the request to server %d itself", want)
 	}
 	return want, nil
 }

@@ -57,12 +57,14 @@ func TestQuorumsIntersect_HandlesManyVoters(t *testing.T) {
 	for id := range wire.ServerID(40) {
 		many.Voters = append(many.Voters, id)
 	}
-	fewer, weighted := Config{Voters: many.Voters[1:]}, Config{Voters: many.Voters, Groups: Groups{Of: map[wire.ServerID]int64{}, Weights: map[wire.ServerID]int64{}}}
+	fewer, weighted := Config{Voters: many.Voters[1:]},
+		Config{Voters: many.Voters, Groups: Groups{Of: map[wire.ServerID]int64{}, Weights: map[wire.ServerID]int64{}}}
 	for _, id := range many.Voters {
 		weighted.Groups.Of[id] = 1
 	}
 	if !QuorumsIntersect(many, fewer) || !QuorumsIntersect(weighted, weighted) || QuorumsIntersect(many, weighted) {
-		t.Errorf("Intersect(many, fewer) = %v, (weighted, weighted) = %v, (many, weighted) = %v; want true, true, false", QuorumsIntersect(many, fewer), QuorumsIntersect(weighted, weighted), QuorumsIntersect(many, weighted))
+		t.Errorf("Intersect(many, fewer) = %v, (weighted, weighted) = %v, (many, weighted) = %v; want true, true, false",
+			QuorumsIntersect(many, fewer), QuorumsIntersect(weighted, weighted), QuorumsIntersect(many, weighted))
 	}
 }
 

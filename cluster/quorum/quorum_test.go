@@ -66,8 +66,10 @@ func TestMayBootstrap_OnlyIfNoServerHasServed(t *testing.T) {
 	for _, c := range []struct {
 		servers        []peermsg.LogPosition
 		some, allThere bool
-	}{{[]peermsg.LogPosition{lostLog, lostLog}, true, true}, {[]peermsg.LogPosition{lostLog, empty}, false, true}, {[]peermsg.LogPosition{lostLog, data}, false, false},
-		{[]peermsg.LogPosition{lostLog, imported}, false, true}, {[]peermsg.LogPosition{imported, data, lostLog}, false, true}, {[]peermsg.LogPosition{imported, written, lostLog}, false, false},
+	}{{[]peermsg.LogPosition{lostLog, lostLog}, true, true}, {[]peermsg.LogPosition{lostLog, empty}, false, true},
+		{[]peermsg.LogPosition{lostLog, data}, false, false},
+		{[]peermsg.LogPosition{lostLog, imported}, false, true}, {[]peermsg.LogPosition{imported, data, lostLog}, false, true},
+		{[]peermsg.LogPosition{imported, written, lostLog}, false, false},
 		{[]peermsg.LogPosition{copied, imported, lostLog}, false, true}, {[]peermsg.LogPosition{damaged, damaged, damaged}, false, false},
 		{[]peermsg.LogPosition{damaged, lostLog}, false, false}, {[]peermsg.LogPosition{damaged, imported}, false, false}} {
 		if some, all := MayBootstrap(false, c.servers...), MayBootstrap(true, c.servers...); some != c.some || all != c.allThere {

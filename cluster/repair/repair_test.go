@@ -12,7 +12,8 @@ import (
 func TestDecide_AllowsRepairOnlyIfAQuorumHasTheData(t *testing.T) {
 	z := wire.MakeZxid
 	peer := func(id wire.ServerID, change ...func(*PeerHealth)) PeerHealth {
-		p := PeerHealth{peermsg.Health{Server: id, ClusterID: "a", Serving: true, LastZxidPerEpoch: []wire.Zxid{z(3, 5), z(2, 9)}}, quorum.Config{Voters: []wire.ServerID{1, 2, 3}}}
+		p := PeerHealth{peermsg.Health{Server: id, ClusterID: "a", Serving: true, LastZxidPerEpoch: []wire.Zxid{z(3, 5), z(2, 9)}},
+			quorum.Config{Voters: []wire.ServerID{1, 2, 3}}}
 		for _, f := range change {
 			f(&p)
 		}

@@ -35,7 +35,8 @@ func TestRestoredServer_RefusesPeersWithOtherData(t *testing.T) {
 		"other backup is served": {own: hello(1, "zookeeper-b", monday, true), other: hello(2, node.ImportedClusterID, tuesday, false),
 			want: "To keep the data of server 1, restore its backup on server 2"},
 		"seen by live server": {own: hello(1, "a", none, true), other: hello(2, node.ImportedClusterID, monday, false),
-			want: "server 1 has live data and is serving with a quorum. No data has been overwritten. To keep the data of server 1, undo the restore on server 2"},
+			want: "server 1 has live data and is serving with a quorum. No data has been overwritten. " +
+				"To keep the data of server 1, undo the restore on server 2"},
 		"restored a second time": {own: hello(1, node.ImportedClusterID, monday, false), other: hello(2, "zookeeper-b", monday, true),
 			replaced: []string{"zookeeper-b"}, want: "server 2 still has the data from before that restore and is serving with a quorum"},
 	} {

@@ -32,7 +32,8 @@ func TestClients_RouteLocalAndGlobalSessions(t *testing.T) {
 		"of the ensemble":                         {c, Admit{Session: 8}, inForce, true, nil},
 		"unknown everywhere":                      {c, Admit{Conn: 4, Session: 8, PasswordUnverified: true}, inForce, false, RefuseSession{4}},
 		"new, without local sessions":             {NewClients(7, false), Admit{}, inForce, true, nil},
-		"unknown, without local sessions":         {NewClients(7, false), Admit{Conn: 4, Session: 8, PasswordUnverified: true}, inForce, false, RefuseSession{4}},
+		"unknown, without local sessions": {NewClients(7, false), Admit{Conn: 4, Session: 8, PasswordUnverified: true},
+			inForce, false, RefuseSession{4}},
 	} {
 		if a, ask := x.clients.Admit(&x.q, x.inForce, 0); a != x.answer || (ask != nil) != x.asks || ask != nil && ask.JoinAttemptID != 7 {
 			t.Errorf("%s: got answer %+v and forwarded request %+v, want answer %+v and forwarded = %t", name, a, ask, x.answer, x.asks)

@@ -62,7 +62,8 @@ func TestLeader_KeepsOrderOfRequestsQueuedDuringStartup(t *testing.T) {
 	for _, m := range []peermsg.PeerMessage{first, &peermsg.SyncRequest{JoinAttemptID: 20, RequestID: 9}, left} {
 		check(t, "early", l.Received(2, m, 0, nil))
 	}
-	check(t, "early", l.OnLearnerJoined(zab.LearnerJoined{Peer: 2, JoinID: 20, AttachedSessions: []peermsg.AttachedSession{{Session: 7, Generation: 5}}}, 0, nil))
+	check(t, "early",
+		l.OnLearnerJoined(zab.LearnerJoined{Peer: 2, JoinID: 20, AttachedSessions: []peermsg.AttachedSession{{Session: 7, Generation: 5}}}, 0, nil))
 	check(t, "then", l.Initialize(SessionList{Epoch: 1, Sessions: map[wire.SessionID]int32{7: 4000}, TickInterval: time.Second}, 0, nil),
 		Propose{first}, VerifyLeader{&PendingRequest{from: 2, join: 20, syncID: 9}}, Propose{left})
 	if len(first.Requests) != 1 || len(left.Requests) != 0 {
@@ -101,7 +102,8 @@ func TestLeader_RefusesToResumeEndedSession(t *testing.T) {
 	l := initializedLeader(true, map[wire.SessionID]int32{7: 4000})
 	ask := &peermsg.OpenSessionRequest{JoinAttemptID: 20, RequestID: 5, Session: 7}
 	l.FilterWrites([]schema.Record{{Op: wire.OpCloseSession, Session: 7}}, 0)
-	check(t, "a session that has ended", l.OnLeaderVerified(&PendingRequest{from: 2, join: 20, openRequest: ask}, 0, 0, nil), Send{2, &peermsg.OpenSessionReply{JoinAttemptID: 20, RequestID: 5}})
+	check(t, "a session that has ended", l.OnLeaderVerified(&PendingRequest{from: 2, join: 20, openRequest: ask}, 0, 0, nil),
+		Send{2, &peermsg.OpenSessionReply{JoinAttemptID: 20, RequestID: 5}})
 }
 
 // TestLeader_ExpiresNothingWithoutAQuorum: no session expires while no quorum is serving, because its client may be
@@ -153,7 +155,8 @@ func TestForwarder_MatchesRepliesToRequests(t *testing.T) {
 	a.Touch(8)
 	a.Touch(6)
 	a.Touch(8)
-	if m := a.TakeTouchedSessions(); !reflect.DeepEqual(m, &peermsg.TouchSessions{JoinAttemptID: 20, Sessions: []wire.SessionID{8, 6}}) || a.TakeTouchedSessions() != nil {
+	if m := a.TakeTouchedSessions(); !reflect.DeepEqual(m, &peermsg.TouchSessions{JoinAttemptID: 20, Sessions: []wire.SessionID{8, 6}}) ||
+		a.TakeTouchedSessions() != nil {
 		t.Errorf("TakeTouchedSessions() = %+v, want sessions 8 and 6, and nil on the next call", m)
 	}
 }

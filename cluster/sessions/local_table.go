@@ -23,7 +23,8 @@ type LocalTable struct {
 // NewLocalTable returns a LocalTable without sessions. Tick will be called every tick. wall is the present
 // wall-clock time in milliseconds since 1970.
 func NewLocalTable(self wire.ServerID, tick, now time.Duration, wall int64) *LocalTable {
-	return &LocalTable{self: self, table: New(0, nil, tick, now, TimeoutSlack), known: make(map[wire.SessionID]schema.Session), wallClockBase: wall - now.Milliseconds()}
+	return &LocalTable{self: self, table: New(0, nil, tick, now, TimeoutSlack), known: make(map[wire.SessionID]schema.Session),
+		wallClockBase: wall - now.Milliseconds()}
 }
 
 // Admit attaches a connection to a new session, or to a known one if the password is right.

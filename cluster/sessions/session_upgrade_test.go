@@ -20,7 +20,8 @@ func TestLocal_UncommittedUpgradeLeavesSessionLocal(t *testing.T) {
 	id := a.Session
 	give := func(a Attach) {
 		t.Helper()
-		if n := len(l.FilterWrites([]schema.Record{{Op: wire.OpCreate, Session: id, SessionGeneration: a.Generation}})); n != 2 || l.Len() != 0 || len(l.ExpiryTimes(0, 0)) != 0 {
+		if n := len(l.FilterWrites([]schema.Record{{Op: wire.OpCreate, Session: id, SessionGeneration: a.Generation}})); n != 2 ||
+			l.Len() != 0 || len(l.ExpiryTimes(0, 0)) != 0 {
 			t.Fatalf("after the upgrade: %d records, %d local sessions, expiry times %v; want 2 records and no local session", n, l.Len(), l.ExpiryTimes(0, 0))
 		}
 	}
@@ -66,7 +67,8 @@ func TestLocal_SessionUpgradedToGlobalNeverBecomesLocalAgain(t *testing.T) {
 func TestLocal_SessionClosedDuringUpgradeStaysClosed(t *testing.T) {
 	l := NewLocal(3, 100*time.Millisecond, 0, 1_700_000_000_000)
 	a := l.Admit(&Admit{TimeoutMillis: 10_000, Password: []byte("a")}, true, 0).(Attach)
-	l.FilterWrites([]schema.Record{{Op: wire.OpCreate, Session: a.Session, SessionGeneration: a.Generation}, {Op: wire.OpCloseSession, Session: a.Session, SessionGeneration: a.Generation}})
+	l.FilterWrites([]schema.Record{{Op: wire.OpCreate, Session: a.Session, SessionGeneration: a.Generation},
+		{Op: wire.OpCloseSession, Session: a.Session, SessionGeneration: a.Generation}})
 	back := &Admit{Session: a.Session, TimeoutMillis: 10_000, Password: []byte("a"), PasswordUnverified: true, NotFoundAfterSync: true}
 	if got, attached := l.Admit(back, true, 0).(Attach); attached {
 		t.Errorf("the closed session was attached again: %+v", got)

@@ -14,7 +14,8 @@ func (p *pipeline) onSubmit(e Submit, out []Effect) []Effect {
 	if len(e.Requests) == 0 || p.phase != broadcasting {
 		return out
 	}
-	if p.synchronizer.initializing || p.reconfig.change != nil || p.config.Next != nil || len(p.stalled) > 0 { // queue behind earlier requests to keep FIFO order
+	// queue behind earlier requests to keep FIFO order
+	if p.synchronizer.initializing || p.reconfig.change != nil || p.config.Next != nil || len(p.stalled) > 0 {
 		p.stalled = append(p.stalled, e)
 		return out
 	}

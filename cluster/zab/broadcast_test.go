@@ -163,7 +163,8 @@ func TestLeader_SyncAsksARejoinedLearnerToConfirmLeadership(t *testing.T) {
 		t.Fatal("the sync was answered without a VerifyLeader round")
 	}
 	p.AcceptedEpoch, p.CurrentEpoch = 2, 2
-	r.heard(2, info(2, p)).heard(2, &peermsg.AckEpoch{JoinAttemptID: 2, Epoch: 2}).heard(2, &peermsg.AckNewLeader{JoinAttemptID: 2, Zxid: r.l.pipeline.proposed})
+	r.heard(2, info(2, p)).heard(2, &peermsg.AckEpoch{JoinAttemptID: 2, Epoch: 2}).
+		heard(2, &peermsg.AckNewLeader{JoinAttemptID: 2, Zxid: r.l.pipeline.proposed})
 	c, ok := told[*peermsg.VerifyLeader](r.out, 2)
 	if !ok {
 		t.Fatalf("no new VerifyLeader was sent: %v", r.out)

@@ -62,7 +62,8 @@ func TestVersion_IsRaisedWhenAllMembersSupportIt(t *testing.T) {
 		r.logged()
 	}
 	r.heard(3, infoWithVersion(3, p, true, 1))
-	if m, refused := told[*peermsg.Leave](r.out, 3); !refused || !strings.Contains(m.Reason, "server 3 runs an earlier release of Troupe") || r.l.learners[3] != nil {
+	if m, refused := told[*peermsg.Leave](r.out, 3); !refused ||
+		!strings.Contains(m.Reason, "server 3 runs an earlier release of Troupe") || r.l.learners[3] != nil {
 		t.Errorf("a server with an earlier release was not rejected: %v", r.out)
 	}
 }
@@ -142,7 +143,8 @@ func TestVersion_IsRaisedOnStandaloneServer(t *testing.T) {
 		t.Errorf("cluster version = %d, want the latest", got)
 	}
 	r.step(Logged{r.l.pipeline.proposed})
-	if m := firstEffect[ClusterVersionChanged](r.out); m == nil || m.To != schema.MaxClusterVersion || r.l.RetainedState().ClusterVersion != schema.MaxClusterVersion {
+	if m := firstEffect[ClusterVersionChanged](r.out); m == nil || m.To != schema.MaxClusterVersion ||
+		r.l.RetainedState().ClusterVersion != schema.MaxClusterVersion {
 		t.Errorf("got %v and carry-over %+v, want the latest cluster version in both", r.out, r.l.RetainedState())
 	}
 }

@@ -25,7 +25,8 @@ func TestCommitDelay_AppliesOnlyWhileItRaisesThroughput(t *testing.T) {
 		records, with := c.clients.run(&commitDelay{minWriters: fewWriters})
 		before, without := c.clients.run(nil)
 		if with < c.fewest || with > c.most || c.helps != (2*with > 3*without) || 10*records < 9*before {
-			t.Errorf("%s: %d records in batches of %d; without the delay %d and %d; want batches of %d to %d, helps = %t, and 90%% of the records", c.name, records, with, before, without, c.fewest, c.most, c.helps)
+			t.Errorf("%s: %d records in batches of %d; without the delay %d and %d; want batches of %d to %d, helps = %t, and 90%% of the records",
+				c.name, records, with, before, without, c.fewest, c.most, c.helps)
 		}
 	}
 }

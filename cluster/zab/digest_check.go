@@ -74,9 +74,11 @@ func (d *digestChecker) findQuorumDigest(out []Effect) []Effect {
 		return out
 	}
 	for _, id := range d.joinOrder {
-		out = append(out, Send{id, &peermsg.DigestMismatch{JoinAttemptID: d.learners[id].joinAttempt, Zxid: d.comparison.zxid, Value: d.comparison.value, NoQuorum: true}})
+		out = append(out,
+			Send{id, &peermsg.DigestMismatch{JoinAttemptID: d.learners[id].joinAttempt, Zxid: d.comparison.zxid, Value: d.comparison.value, NoQuorum: true}})
 	}
-	return d.end(RoleEnded{Reason: fmt.Sprintf("at %v the trees' digests differ and none has a quorum: %x here", d.comparison.zxid, d.comparison.value), Halt: true}, out)
+	return d.end(RoleEnded{Reason: fmt.Sprintf("at %v the trees' digests differ and none has a quorum: %x here",
+		d.comparison.zxid, d.comparison.value), Halt: true}, out)
 }
 
 // disconnectMismatched disconnects the servers whose digest differs from the quorum's; they rejoin and get a snapshot. If the leader's

@@ -32,8 +32,10 @@ func (d *discovery) onFollowerInfo(from wire.ServerID, m *peermsg.FollowerInfo, 
 		return d.onDisconnected(from, append(out, Send{from, &peermsg.Leave{JoinAttemptID: m.JoinAttemptID, Reason: why}}))
 	}
 	if d.isForeign(m) {
-		return d.onDisconnected(from, append(out, Send{from, &peermsg.Leave{JoinAttemptID: m.JoinAttemptID, Reason: fmt.Sprintf("server %d has different data, from when it was standalone; "+
-			"to have it join, move the directory troupe in its dataDir and dataLogDir to a safe place, and start it again", from)}}))
+		return d.onDisconnected(from,
+			append(out, Send{from,
+				&peermsg.Leave{JoinAttemptID: m.JoinAttemptID, Reason: fmt.Sprintf("server %d has different data, from when it was standalone; "+
+					"to have it join, move the directory troupe in its dataDir and dataLogDir to a safe place, and start it again", from)}}))
 	}
 	if d.learners[from] == nil {
 		d.joinOrder = append(d.joinOrder, from)

@@ -50,7 +50,8 @@ func (d *DiskState) AfterSnapshot(z wire.Zxid) DiskState {
 // Load copies the persistent state into p and derives LostLog. A server that may have lost acknowledged records does
 // not count towards quorums.
 func (p *Position) Load(d DiskState) {
-	p.AcceptedEpoch, p.CurrentEpoch, p.LastZxid, p.EpochEnds, p.History, p.ClusterID = d.AcceptedEpoch, d.CurrentEpoch, d.LastZxid, d.EpochEnds, d.History, d.ClusterID
+	p.AcceptedEpoch, p.CurrentEpoch, p.LastZxid, p.EpochEnds, p.History, p.ClusterID = d.AcceptedEpoch, d.CurrentEpoch, d.LastZxid,
+		d.EpochEnds, d.History, d.ClusterID
 	p.LogIntact, p.Imported, p.UnverifiedImport = d.LogIntact && !d.Imported, d.Imported, d.UnverifiedImport
 	p.LostLog = !d.LogIntact && !HasEpochButEmptyLog(d.CurrentEpoch, d.LastZxid) && !d.TrustEmptyServers
 }

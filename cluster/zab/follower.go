@@ -60,7 +60,8 @@ type Follower struct {
 
 // NewFollower returns a learner that has not joined yet. attached lists this server's client connections.
 func NewFollower(m FollowerOptions, pos Position, attached []peermsg.AttachedSession) *Follower {
-	return &Follower{options: m, state: appliedState{pos.ClusterVersion, pos.Config}, pos: pos, attached: attached, accepted: max(pos.AcceptedEpoch, pos.CurrentEpoch, pos.LastZxid.Epoch()), last: pos.LastZxid, logged: pos.LastZxid,
+	return &Follower{options: m, state: appliedState{pos.ClusterVersion, pos.Config}, pos: pos, attached: attached,
+		accepted: max(pos.AcceptedEpoch, pos.CurrentEpoch, pos.LastZxid.Epoch()), last: pos.LastZxid, logged: pos.LastZxid,
 		committed: pos.CommittedZxid, applied: pos.CommittedZxid, unapplied: slices.Clone(pos.UnappliedBatches)}
 }
 
@@ -137,8 +138,11 @@ const joinRetryInterval = 500 * time.Millisecond
 // join asks the leader to accept this server as a learner.
 func (f *Follower) join(out []Effect) []Effect {
 	f.followerInfoSentAt = f.now
-	return append(out, Send{f.options.Leader, &peermsg.FollowerInfo{JoinAttemptID: f.options.JoinID, Voter: f.options.Voter, NeedSnapshot: f.pos.NeedSnapshot || f.pos.UnverifiedImport,
-		AcceptedEpoch: f.accepted, LogPosition: f.pos.LogPosition(), ClusterID: f.pos.ClusterID, CommittedZxid: f.pos.reportedCommit(), LastZxidPerEpoch: f.pos.EpochEnds, AttachedSessions: f.attached}})
+	return append(out,
+		Send{f.options.Leader,
+			&peermsg.FollowerInfo{JoinAttemptID: f.options.JoinID, Voter: f.options.Voter, NeedSnapshot: f.pos.NeedSnapshot || f.pos.UnverifiedImport,
+				AcceptedEpoch: f.accepted, LogPosition: f.pos.LogPosition(), ClusterID: f.pos.ClusterID, CommittedZxid: f.pos.reportedCommit(),
+				LastZxidPerEpoch: f.pos.EpochEnds, AttachedSessions: f.attached}})
 }
 
 func (f *Follower) endRole(why string, out []Effect) []Effect {
@@ -284,10 +288,13 @@ func (f *Follower) onAcceptedEpochStored(e wire.Epoch, out []Effect) []Effect {
 }
 
 func (f *Follower) ackEpoch(out []Effect) []Effect {
-	if m := (&peermsg.TenureHistory{JoinAttemptID: f.options.JoinID, EpochHistory: f.pos.History}); f.options.LeaderClusterVersion >= peermsg.MinClusterVersion(m) {
+	if m := (&peermsg.TenureHistory{JoinAttemptID: f.options.JoinID,
+		EpochHistory: f.pos.History}); f.options.LeaderClusterVersion >= peermsg.MinClusterVersion(m) {
 		out = append(out, Send{f.options.Leader, m})
 	}
-	return append(out, Send{f.options.Leader, &peermsg.AckEpoch{JoinAttemptID: f.options.JoinID, Epoch: f.epoch, NewlyAccepted: f.epochIsNew, LogPosition: f.pos.LogPosition()}})
+	return append(out,
+		Send{f.options.Leader,
+			&peermsg.AckEpoch{JoinAttemptID: f.options.JoinID, Epoch: f.epoch, NewlyAccepted: f.epochIsNew, LogPosition: f.pos.LogPosition()}})
 }
 
 func (f *Follower) onEpochRollover(m *peermsg.EpochRollover, out []Effect) []Effect {
@@ -302,7 +309,8 @@ func (f *Follower) onEpochRollover(m *peermsg.EpochRollover, out []Effect) []Eff
 func (f *Follower) onTruncate(m *peermsg.Truncate, out []Effect) []Effect {
 	if m.After < f.applied {
 		f.ended = true
-		return append(out, RoleEnded{NeedSnapshot: true, Reason: fmt.Sprintf("the leader's history ends at %v, but this server has applied %v", m.After, f.applied)})
+		return append(out,
+			RoleEnded{NeedSnapshot: true, Reason: fmt.Sprintf("the leader's history ends at %v, but this server has applied %v", m.After, f.applied)})
 	}
 	f.unapplied.dropAfter(m.After)
 	f.last, f.logged = min(f.last, m.After), min(f.logged, m.After)

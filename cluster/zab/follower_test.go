@@ -85,7 +85,8 @@ func TestFollower_TruncatesOnlyUncommittedRecords(t *testing.T) {
 	if tail := f.RetainedState().UnappliedBatches; len(tail) != 1 || tail[0].Last() != wire.MakeZxid(1, 7) {
 		t.Fatalf("unapplied batches = %v, want one that ends at 0x100000007", tail)
 	}
-	if out := step(fromLeader(&peermsg.Truncate{JoinAttemptID: 9, After: wire.MakeZxid(1, 4)})); firstEffect[RoleEnded](out) == nil || !firstEffect[RoleEnded](out).NeedSnapshot {
+	if out := step(fromLeader(&peermsg.Truncate{JoinAttemptID: 9, After: wire.MakeZxid(1, 4)})); firstEffect[RoleEnded](out) == nil ||
+		!firstEffect[RoleEnded](out).NeedSnapshot {
 		t.Fatalf("effects = %v, want the role to end with NeedSnapshot when an applied record is truncated", out)
 	}
 }

@@ -101,7 +101,8 @@ func TestHandover_BelowClusterVersion7PausesOnlyUpgradedLearners(t *testing.T) {
 
 func TestHandover_FollowsTheLeadersRemoval(t *testing.T) {
 	const withoutLeader = "server.2=b:1:2:participant\nserver.3=c:1:2:participant\n"
-	r := leaderInReconfig(t).step(ReconfigValidated{MembershipChange: schema.MembershipChange{OldMembership: oldList, NewMembership: withoutLeader}}).answers(2, 3)
+	r := leaderInReconfig(t).
+		step(ReconfigValidated{MembershipChange: schema.MembershipChange{OldMembership: oldList, NewMembership: withoutLeader}}).answers(2, 3)
 	r.acks(r.l.LastProposed(), 2, 3)
 	if firstEffect[PauseClients](r.out) == nil {
 		t.Fatalf("effects = %v, want PauseClients", r.out)

@@ -43,7 +43,8 @@ func TestLeader_WipedLearnerServesOnceLeadershipIsConfirmed(t *testing.T) {
 			return lead(t, 3, full).heard(3, info(3, full)).follow(2, full).follow(3, empty)
 		},
 		"in a first term": func() *leaderFixture {
-			r := lead(t, 3, empty).follow(2, empty).follow(3, empty).step(CurrentEpochStored{1}).heard(2, &peermsg.AckNewLeader{JoinAttemptID: 2, LogIntact: true})
+			r := lead(t, 3, empty).follow(2, empty).follow(3, empty).step(CurrentEpochStored{1}).
+				heard(2, &peermsg.AckNewLeader{JoinAttemptID: 2, LogIntact: true})
 			r.step(submit(1)).step(Flush{}).step(Logged{wire.MakeZxid(1, 1)}).heard(2, &peermsg.Ack{JoinAttemptID: 2, Zxid: wire.MakeZxid(1, 1)})
 			return r.follow(3, empty)
 		},

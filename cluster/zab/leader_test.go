@@ -19,7 +19,8 @@ type leaderFixture struct {
 
 // history returns a position with a log of n records of epoch 1, k of them committed.
 func history(n, k uint32) Position {
-	p := Position{AcceptedEpoch: 1, CurrentEpoch: 1, LogIntact: true, LastZxid: wire.MakeZxid(1, n), CommittedZxid: wire.MakeZxid(1, k), EpochEnds: []wire.Zxid{wire.MakeZxid(1, n)}}
+	p := Position{AcceptedEpoch: 1, CurrentEpoch: 1, LogIntact: true, LastZxid: wire.MakeZxid(1, n),
+		CommittedZxid: wire.MakeZxid(1, k), EpochEnds: []wire.Zxid{wire.MakeZxid(1, n)}}
 	if k == 0 {
 		p.CommittedZxid = 0
 	}
@@ -41,7 +42,8 @@ func records(first wire.Zxid, n int) *Batch {
 }
 
 func lead(t *testing.T, voters int, p Position) *leaderFixture {
-	o := Options{Self: 1, InitTimeout: time.Second, QuorumTimeout: time.Second, SyncTimeout: time.Second, WindowBytes: 1 << 20, CacheBytes: 1 << 20, ClusterID: "e"}
+	o := Options{Self: 1, InitTimeout: time.Second, QuorumTimeout: time.Second, SyncTimeout: time.Second, WindowBytes: 1 << 20,
+		CacheBytes: 1 << 20, ClusterID: "e"}
 	for id := range voters {
 		p.Config.Voters = append(p.Config.Voters, wire.ServerID(id+1))
 	}
@@ -64,7 +66,8 @@ func (r *leaderFixture) heard(from wire.ServerID, m peermsg.PeerMessage) *leader
 
 // info returns a server's FollowerInfo. The server id doubles as the JoinID.
 func info(id wire.ServerID, p Position) *peermsg.FollowerInfo {
-	return &peermsg.FollowerInfo{JoinAttemptID: peermsg.JoinAttemptID(id), Voter: true, NeedSnapshot: p.NeedSnapshot, AcceptedEpoch: p.AcceptedEpoch, LogPosition: p.LogPosition(),
+	return &peermsg.FollowerInfo{JoinAttemptID: peermsg.JoinAttemptID(id), Voter: true, NeedSnapshot: p.NeedSnapshot,
+		AcceptedEpoch: p.AcceptedEpoch, LogPosition: p.LogPosition(),
 		CommittedZxid: p.CommittedZxid, LastZxidPerEpoch: p.EpochEnds}
 }
 
@@ -119,7 +122,8 @@ func (r *leaderFixture) joins(m *peermsg.FollowerInfo, p Position) *leaderFixtur
 	id := wire.ServerID(m.JoinAttemptID)
 	r.heard(id, m)
 	r.step(AcceptedEpochStored{r.l.Epoch()})
-	r.heard(id, &peermsg.AckEpoch{JoinAttemptID: peermsg.JoinAttemptID(id), Epoch: r.l.discovery.epochToAccept(), NewlyAccepted: true, LogPosition: p.LogPosition()})
+	r.heard(id, &peermsg.AckEpoch{JoinAttemptID: peermsg.JoinAttemptID(id), Epoch: r.l.discovery.epochToAccept(), NewlyAccepted: true,
+		LogPosition: p.LogPosition()})
 	r.step(CurrentEpochStored{r.l.Epoch()})
 	return r.heard(id, &peermsg.AckNewLeader{JoinAttemptID: peermsg.JoinAttemptID(id), Zxid: r.l.pipeline.proposed, LogIntact: p.LogIntact})
 }
@@ -247,7 +251,8 @@ func TestLeader_DoesNotCountLearnerWithLongerLog(t *testing.T) {
 func TestLeader_StepsDownIfLearnerWithLongerLogIsNeeded(t *testing.T) {
 	p := history(5, 5)
 	r := lead(t, 3, p).heard(2, info(2, p)).heard(3, info(3, p))
-	r.heard(2, &peermsg.AckEpoch{JoinAttemptID: 2, Epoch: 2, NewlyAccepted: true, LogPosition: peermsg.LogPosition{CurrentEpoch: 1, LastZxid: wire.MakeZxid(1, 6)}})
+	r.heard(2, &peermsg.AckEpoch{JoinAttemptID: 2, Epoch: 2, NewlyAccepted: true,
+		LogPosition: peermsg.LogPosition{CurrentEpoch: 1, LastZxid: wire.MakeZxid(1, 6)}})
 	r.step(PeerDisconnected{Peer: 3})
 	if firstEffect[RoleEnded](r.out) == nil {
 		t.Fatalf("the leader did not step down for server 2: %v", r.out)

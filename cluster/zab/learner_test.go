@@ -56,8 +56,10 @@ func TestLeader_SendsSnapshotToLearnerFarBehind(t *testing.T) {
 // receives new ones.
 func TestLeader_TruncatesLearnerWithExtraRecords(t *testing.T) {
 	p := Position{AcceptedEpoch: 3, CurrentEpoch: 3, LastZxid: wire.MakeZxid(3, 1), CommittedZxid: wire.MakeZxid(1, 4),
-		EpochEnds: []wire.Zxid{wire.MakeZxid(3, 1), wire.MakeZxid(1, 5)}, UnappliedBatches: []*Batch{records(wire.MakeZxid(1, 5), 1), records(wire.MakeZxid(3, 1), 1)}}
-	other := Position{AcceptedEpoch: 2, CurrentEpoch: 2, LastZxid: wire.MakeZxid(2, 7), CommittedZxid: wire.MakeZxid(1, 4), EpochEnds: []wire.Zxid{wire.MakeZxid(2, 7), wire.MakeZxid(1, 5)}}
+		EpochEnds:        []wire.Zxid{wire.MakeZxid(3, 1), wire.MakeZxid(1, 5)},
+		UnappliedBatches: []*Batch{records(wire.MakeZxid(1, 5), 1), records(wire.MakeZxid(3, 1), 1)}}
+	other := Position{AcceptedEpoch: 2, CurrentEpoch: 2, LastZxid: wire.MakeZxid(2, 7), CommittedZxid: wire.MakeZxid(1, 4),
+		EpochEnds: []wire.Zxid{wire.MakeZxid(2, 7), wire.MakeZxid(1, 5)}}
 	r := lead(t, 3, p).heard(2, info(2, other)).step(AcceptedEpochStored{4})
 	r.heard(2, &peermsg.AckEpoch{JoinAttemptID: 2, Epoch: 4, NewlyAccepted: true, LogPosition: other.LogPosition()})
 	cut, ok := told[*peermsg.Truncate](r.out, 2)
@@ -108,7 +110,8 @@ func TestLeader_SendsSnapshotToDivergedLearner(t *testing.T) {
 		r.heard(3, m).heard(3, &peermsg.TenureHistory{JoinAttemptID: m.JoinAttemptID, EpochHistory: c.history})
 		r.heard(3, &peermsg.AckEpoch{JoinAttemptID: m.JoinAttemptID, Epoch: r.l.Epoch(), LogPosition: own.LogPosition()})
 		f, told := told[*peermsg.LogDiverged](r.out, 3)
-		if told != c.forked || (firstEffect[SendSnapshot](r.out) != nil) != c.forked || told && (f.LearnerZxid != own.CommittedZxid || f.LeaderZxid != r.l.pipeline.proposed) {
+		if told != c.forked || (firstEffect[SendSnapshot](r.out) != nil) != c.forked ||
+			told && (f.LearnerZxid != own.CommittedZxid || f.LeaderZxid != r.l.pipeline.proposed) {
 			t.Errorf("%s: got %v, want LogDiverged and a snapshot: %t", name, r.out, c.forked)
 		}
 	}

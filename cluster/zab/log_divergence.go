@@ -51,7 +51,9 @@ func continuesFrom(h peermsg.EpochHistory, z wire.Zxid) bool {
 // stepDownDiverged ends the tenure because there is no quorum without a diverged learner. The remaining servers may
 // agree with either history, so this server yields and lets another one try to lead.
 func (d *discovery) stepDownDiverged(n *learner, out []Effect) []Effect {
-	return d.end(RoleEnded{SuspendCandidacy: true, Reason: fmt.Sprintf("server %d has committed records that server %d lacks, up to %v, and there is no quorum without it", n.id, d.o.Self, n.info.CommittedZxid)}, out)
+	return d.end(RoleEnded{SuspendCandidacy: true,
+		Reason: fmt.Sprintf("server %d has committed records that server %d lacks, up to %v, and there is no quorum without it",
+			n.id, d.o.Self, n.info.CommittedZxid)}, out)
 }
 
 // replaceDiverged sends a snapshot to a diverged learner. An empty leader rejects the learner instead of erasing its
@@ -62,7 +64,8 @@ func (s *synchronizer) replaceDiverged(n *learner, out []Effect) []Effect {
 		return s.onDisconnected(n.id, append(out, Send{n.id, &peermsg.Leave{JoinAttemptID: n.joinAttempt, Reason: why}}))
 	}
 	n.stage, n.lastAckAt = stageSyncing, s.now
-	if m := (&peermsg.LogDiverged{JoinAttemptID: n.joinAttempt, LearnerZxid: n.info.CommittedZxid, LeaderZxid: s.pipeline.proposed}); min(s.o.ClusterVersion, n.info.ClusterVersion) >= peermsg.MinClusterVersion(m) {
+	if m := (&peermsg.LogDiverged{JoinAttemptID: n.joinAttempt, LearnerZxid: n.info.CommittedZxid,
+		LeaderZxid: s.pipeline.proposed}); min(s.o.ClusterVersion, n.info.ClusterVersion) >= peermsg.MinClusterVersion(m) {
 		out = append(out, Send{n.id, m})
 	}
 	return s.sendSnapshot(n, out)

@@ -45,8 +45,10 @@ type pipeline struct {
 // newPipeline returns the pipeline of a leader that has just been elected.
 func newPipeline(t *tenure) *pipeline {
 	pos := t.pos
-	p := &pipeline{tenure: t, state: appliedState{pos.ClusterVersion, pos.Config}, proposed: pos.LastZxid, committed: pos.CommittedZxid, applied: pos.CommittedZxid, durable: pos.LastZxid, unapplied: slices.Clone(pos.UnappliedBatches),
-		window: recordCache{baseZxid: pos.CommittedZxid}, epochEnds: slices.Clone(pos.EpochEnds), history: pos.History, packer: schema.NewPacker(), ackScratch: make(map[wire.ServerID]wire.Zxid)}
+	p := &pipeline{tenure: t, state: appliedState{pos.ClusterVersion, pos.Config}, proposed: pos.LastZxid,
+		committed: pos.CommittedZxid, applied: pos.CommittedZxid, durable: pos.LastZxid, unapplied: slices.Clone(pos.UnappliedBatches),
+		window: recordCache{baseZxid: pos.CommittedZxid}, epochEnds: slices.Clone(pos.EpochEnds), history: pos.History,
+		packer: schema.NewPacker(), ackScratch: make(map[wire.ServerID]wire.Zxid)}
 	p.delay.minWriters = cmp.Or(t.o.CommitDelayMinWriters, fewWriters)
 	p.recordEpochEnd(pos.LastZxid)
 	for _, b := range pos.UnappliedBatches {

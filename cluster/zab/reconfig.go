@@ -171,7 +171,8 @@ func (r *reconfigurer) onValidated(e ReconfigValidated, out []Effect) []Effect {
 	r.change.memberships, r.change.newConfig, r.change.requestedAt, r.change.probeRound = e.MembershipChange, to, r.now, 0
 	switch {
 	case e.Err != wire.OK:
-	case err != nil || len(to.Voters) == 0 || r.change.clusterVersion < schema.ClusterVersionQuorumGroups && (to.Groups.IsHierarchical() || r.config.Groups.IsHierarchical()),
+	case err != nil || len(to.Voters) == 0 ||
+		r.change.clusterVersion < schema.ClusterVersionQuorumGroups && (to.Groups.IsHierarchical() || r.config.Groups.IsHierarchical()),
 		r.change.clusterVersion < schema.ClusterVersionMultiAddress && strings.Contains(e.OldMembership+e.NewMembership, "|"),
 		r.change.clusterVersion < schema.ClusterVersionSelfManaged && strings.Contains(e.NewMembership, "\nlast="):
 		e.Err = wire.BadArguments

@@ -70,7 +70,8 @@ func TestReconfig_NeedsOldAndNewMajority(t *testing.T) {
 	}
 	r.acks(z, 4)
 	if r.l.pipeline.committed != z || r.l.config.Next != nil || r.l.isVoter(2) || !r.l.isVoter(5) || r.l.pipeline.proposed != z+2 {
-		t.Fatalf("committed %v (the change is %v), proposed %v, config %+v; want the change committed, two more records and the new voters", r.l.pipeline.committed, z, r.l.pipeline.proposed, r.l.config)
+		t.Fatalf("committed %v (the change is %v), proposed %v, config %+v; want the change committed, two more records and the new voters",
+			r.l.pipeline.committed, z, r.l.pipeline.proposed, r.l.config)
 	}
 	r.step(Flush{}).step(Logged{z + 2}).acks(z+2, 2, 3)
 	if r.l.pipeline.committed != z {
@@ -179,7 +180,8 @@ func TestConfig_FollowsLoggedReconfigurations(t *testing.T) {
 	if c := config(base, []*Batch{{Records: []schema.Record{change}}}); !c.IsVoter(2) || !c.IsVoter(4) || c.Next == nil {
 		t.Errorf("config with the change as the last record = %+v, want a joint configuration", c)
 	}
-	if c := config(base, []*Batch{{Records: []schema.Record{change}}, {Records: []schema.Record{answer}}}); c.IsVoter(2) || !c.IsVoter(4) || !c.CommitMayBeUnknown {
+	if c := config(base, []*Batch{{Records: []schema.Record{change}}, {Records: []schema.Record{answer}}}); c.IsVoter(2) ||
+		!c.IsVoter(4) || !c.CommitMayBeUnknown {
 		t.Errorf("config after the reply record = %+v, want the new configuration, unconfirmed", c)
 	}
 }
@@ -217,7 +219,8 @@ func TestLeader_StartsNewEpochEvenIfItsOwnWeightIsAQuorum(t *testing.T) {
 // new voters too.
 func TestReconfig_PendingSyncAsksNewVoters(t *testing.T) {
 	r := leaderInReconfig(t)
-	r.l.readIndex.inProgress, r.l.readIndex.inCurrentRound, r.l.readIndex.awaitingNextRound = true, []verifyRequest{{requestContext: "first"}}, []verifyRequest{{requestContext: "second"}}
+	r.l.readIndex.inProgress, r.l.readIndex.inCurrentRound, r.l.readIndex.awaitingNextRound = true,
+		[]verifyRequest{{requestContext: "first"}}, []verifyRequest{{requestContext: "second"}}
 	r.step(ReconfigValidated{MembershipChange: schema.MembershipChange{OldMembership: oldList, NewMembership: newList}})
 	round := r.l.readIndex.round
 	r.heard(2, &peermsg.VerifyLeaderAck{JoinAttemptID: 2, Round: round}) // the second sync's round begins, among servers 1 to 3

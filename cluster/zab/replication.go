@@ -41,7 +41,8 @@ func (r *replicator) replicate(n *learner, out []Effect) []Effect {
 	if n.stage < stageSyncing || n.source == fromSnapshot {
 		return out
 	}
-	if why := UnsupportedVersionReason(n.id, n.info.ClusterVersion, r.version.active); why != "" { // only a non-member can be outdated: a member would have blocked the upgrade
+	// only a non-member can be outdated: a member would have blocked the upgrade
+	if why := UnsupportedVersionReason(n.id, n.info.ClusterVersion, r.version.active); why != "" {
 		n.stage = stageJoined
 		return append(out, Send{n.id, &peermsg.Leave{JoinAttemptID: n.joinAttempt, Reason: why}})
 	}

@@ -172,7 +172,8 @@ func (s *synchronizer) sendUpToDate(n *learner, out []Effect) []Effect {
 		return s.sendSnapshot(n, out)
 	}
 	n.stage, n.commitSent = stageServing, s.pipeline.committed
-	out = append(out, LearnerJoined{n.id, n.joinAttempt, n.info.AttachedSessions}, Send{n.id, &peermsg.UpToDate{JoinAttemptID: n.joinAttempt, Committed: s.pipeline.committed}})
+	out = append(out, LearnerJoined{n.id, n.joinAttempt, n.info.AttachedSessions},
+		Send{n.id, &peermsg.UpToDate{JoinAttemptID: n.joinAttempt, Committed: s.pipeline.committed}})
 	if s.readIndex.inProgress && n.isVoter {
 		out = append(out, Send{n.id, &peermsg.VerifyLeader{JoinAttemptID: n.joinAttempt, Round: s.readIndex.round}})
 	}

@@ -27,7 +27,8 @@ printf '# mine\ndataDir=/var/lib/troupe\nclientPort=2181\nclientPortAddress=127.
 /mnt/oldest stop /etc/troupe/zoo.cfg`)
 
 	m.run(`dpkg --install /mnt/troupe.deb </dev/null`)
-	if got := m.run(`head -1 /etc/troupe/zoo.cfg; ls /etc/troupe; stat -c %U:%G /var/lib/troupe/*; troupe version`); !strings.HasPrefix(got, "# mine\nzoo.cfg\ntroupe:troupe\n") ||
+	if got := m.run(`head -1 /etc/troupe/zoo.cfg; ls /etc/troupe; stat -c %U:%G /var/lib/troupe/*; troupe version`); !strings.HasPrefix(got,
+		"# mine\nzoo.cfg\ntroupe:troupe\n") ||
 		strings.Contains(got, "root") || !strings.Contains(got, lastCommit(t)) {
 		t.Errorf("after the installation: got\n%s\nwant the existing zoo.cfg kept, the data owned by troupe, and the last commit's version", got)
 	}
@@ -46,7 +47,8 @@ printf '# mine\ndataDir=/var/lib/troupe\nclientPort=2181\nclientPortAddress=127.
 	case <-time.After(testTimeout):
 		t.Fatal("the unit's server does not report that it is ready:\n" + m.run("cat /var/log/troupe/troupe.log"))
 	}
-	if got := m.run(`zkCli.sh get /kept; zkServer.sh status; ` + askSrvr); !strings.Contains(got, "\nvalue\n") || !strings.Contains(got, "Mode: standalone") || !strings.Contains(got, ", built on 20") {
+	if got := m.run(`zkCli.sh get /kept; zkServer.sh status; ` + askSrvr); !strings.Contains(got, "\nvalue\n") ||
+		!strings.Contains(got, "Mode: standalone") || !strings.Contains(got, ", built on 20") {
 		t.Errorf("server on the old release's data: got %s, want the old znode, standalone mode and a build date", got)
 	}
 	if owner := m.run(`stat -c %U /proc/$(cat /var/lib/troupe/troupe_server.pid)`); owner != "troupe\n" {
@@ -54,7 +56,8 @@ printf '# mine\ndataDir=/var/lib/troupe\nclientPort=2181\nclientPortAddress=127.
 	}
 	m.run(`logrotate --force /etc/logrotate.d/troupe; zkServer.sh stop; test -s /var/log/troupe/troupe.log.1`)
 
-	m.run(`dpkg --install /mnt/troupe.deb </dev/null; test "$(head -1 /etc/troupe/zoo.cfg)" = '# mine'`) // installing again is an upgrade, which must keep the edited zoo.cfg
+	// installing again is an upgrade, which must keep the edited zoo.cfg
+	m.run(`dpkg --install /mnt/troupe.deb </dev/null; test "$(head -1 /etc/troupe/zoo.cfg)" = '# mine'`)
 	m.run(`dpkg --remove troupe; test -e /var/lib/troupe/myid -o -d /var/lib/troupe/troupe; test -e /etc/troupe/zoo.cfg; ! test -e /usr/bin/zkServer.sh`)
 	m.run(`dpkg --purge troupe; ! getent passwd troupe; ! getent group troupe`)
 	if left := m.run(`find /etc /usr /var -xdev -name '*troupe*'`); left != "" {

@@ -45,7 +45,8 @@ func newContainer(t *testing.T, n *network, env ...string) *container {
 
 // command returns a command that runs in the container, as its first process.
 func (c *container) command(name string, args ...string) *exec.Cmd {
-	inside := append([]string{"--net=" + c.network.namespace, "unshare", "--mount", "--uts", "--pid", "--fork", "--kill-child", "/usr/sbin/chroot", c.root, name}, args...)
+	inside := append([]string{"--net=" + c.network.namespace, "unshare", "--mount", "--uts", "--pid", "--fork", "--kill-child",
+		"/usr/sbin/chroot", c.root, name}, args...)
 	cmd := exec.Command("nsenter", inside...)
 	cmd.Env = append([]string{"PATH=" + os.Getenv("PATH")}, c.env...)
 	return cmd
@@ -145,7 +146,8 @@ func TestImage_ContainersFormAnEnsemble(t *testing.T) {
 		t.Errorf("modes = %v, want one leader and two followers", modes)
 	}
 	output(t, all[0].command("/usr/bin/zkCli.sh", "-server", "127.0.0.1:2181", "create", "/shared", "value"))
-	if got := output(t, all[2].command("/usr/bin/zkCli.sh", "-server", "127.0.0.3:2181", "-waitforconnection", "get", "/shared")); !strings.HasSuffix(got, "value") {
+	if got := output(t,
+		all[2].command("/usr/bin/zkCli.sh", "-server", "127.0.0.3:2181", "-waitforconnection", "get", "/shared")); !strings.HasSuffix(got, "value") {
 		t.Errorf("/shared = %q, want value", got)
 	}
 }

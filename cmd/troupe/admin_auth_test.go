@@ -41,7 +41,8 @@ func jaasLines(t *testing.T, more ...string) []string {
 func TestAdminServer_RequiresRealUserWhenAuthIsEnforced(t *testing.T) {
 	t.Parallel()
 	port := adminPort(t)
-	s := foreground(t, jaasLines(t, "admin.serverAddress=127.0.0.1", port, "sessionRequireClientSASLAuth=true", "superUser=super", testSuper, "audit.enable=true")...)
+	s := foreground(t,
+		jaasLines(t, "admin.serverAddress=127.0.0.1", port, "sessionRequireClientSASLAuth=true", "superUser=super", testSuper, "audit.enable=true")...)
 	login, err := memberauth.SASLLogin(loaded(t, s), true, "sasl:bob:bobsecret")
 	if err != nil {
 		t.Fatal(err)
@@ -56,7 +57,8 @@ func TestAdminServer_RequiresRealUserWhenAuthIsEnforced(t *testing.T) {
 		method, command, auth string
 		want                  int
 	}{
-		{"GET", "snapshot", "ip", 403}, {"GET", "snapshot", "digest eve:x", 403}, {"GET", "snapshot", "sasl bob:wrong", 401}, {"GET", "snapshot", "sasl eve:x", 401},
+		{"GET", "snapshot", "ip", 403}, {"GET", "snapshot", "digest eve:x", 403}, {"GET", "snapshot", "sasl bob:wrong", 401},
+		{"GET", "snapshot", "sasl eve:x", 401},
 		{"GET", "snapshot", basic, 200}, {"GET", "snapshot", "sasl bob:bobsecret", 200}, {"GET", "snapshot", "digest super:test", 200},
 		{"GET", "transactions?from=1", "digest eve:x", 403}, {"GET", "transactions?from=1", "sasl super:adminsecret", 200},
 		{"GET", "znode?path=/secret", "ip", 403}, {"GET", "znode?path=/secret", basic, 200}, {"GET", "znode?path=/secret", "sasl super:adminsecret", 200},
@@ -76,8 +78,10 @@ func TestAdminServer_RequiresRealUserWhenAuthIsEnforced(t *testing.T) {
 		t.Errorf("got %d %s, want 200", status, answer)
 	}
 	editInConsole(t, port)
-	for _, want := range []string{"user=127.0.0.1,eve(unproven)\tip=127.0.0.1\toperation=restore\tresult=failure\n", "user=127.0.0.1,bob\tip=127.0.0.1\toperation=shedConnections\tresult=success\n",
-		"user=127.0.0.1,eve(unproven)\tip=127.0.0.1\toperation=shedConnections\tresult=failure\n", "user=127.0.0.1,bob\tip=127.0.0.1\toperation=setData\tznode=/secret\tresult=success\n"} {
+	for _, want := range []string{"user=127.0.0.1,eve(unproven)\tip=127.0.0.1\toperation=restore\tresult=failure\n",
+		"user=127.0.0.1,bob\tip=127.0.0.1\toperation=shedConnections\tresult=success\n",
+		"user=127.0.0.1,eve(unproven)\tip=127.0.0.1\toperation=shedConnections\tresult=failure\n",
+		"user=127.0.0.1,bob\tip=127.0.0.1\toperation=setData\tznode=/secret\tresult=success\n"} {
 		wait.NoError(t, func() error { // the server replies without waiting for the audit log
 			log, err := os.ReadFile(filepath.Join(s.Dir, "data", "zookeeper_audit.log"))
 			if err == nil && !strings.Contains(string(log), want) {
@@ -101,7 +105,8 @@ func editInConsole(t *testing.T, port string) {
 		t.Fatal(err)
 	}
 	c := http.Client{Jar: jar, Timeout: time.Minute}
-	for _, one := range [][2]string{{"login", `{"user":"bob","password":"bobsecret","path":"/"}`}, {"znode", `{"do":"set","path":"/secret","data":"eA==","version":-1}`}} {
+	for _, one := range [][2]string{{"login", `{"user":"bob","password":"bobsecret","path":"/"}`},
+		{"znode", `{"do":"set","path":"/secret","data":"eA==","version":-1}`}} {
 		a, err := c.Post("http://127.0.0.1:"+strings.TrimPrefix(port, "admin.serverPort=")+"/console/"+one[0], "application/json", strings.NewReader(one[1]))
 		if err != nil {
 			t.Fatal(err)

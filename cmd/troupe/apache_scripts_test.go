@@ -45,7 +45,8 @@ func TestScripts_MatchApacheOutputAndExitStatus(t *testing.T) {
 		{"zkServer.sh status " + home + "/conf/zoo.cfg", 0, found + "Mode: standalone\n$"},
 		{"zkServer.sh status none.cfg", 1, "Unable to find either secure or unsecure client port in any configs. Terminating.\n$"},
 		{"zkServer.sh start none.cfg", 1, "^Starting zookeeper ... FAILED TO START\n$"},
-		{"zkCli.sh -server SERVER ls /", 0, "^Connecting to SERVER\n\nWATCHER::\n\nWatchedEvent state:SyncConnected type:None path:null zxid: -1\n\\[zookeeper\\]\n$"},
+		{"zkCli.sh -server SERVER ls /", 0,
+			"^Connecting to SERVER\n\nWATCHER::\n\nWatchedEvent state:SyncConnected type:None path:null zxid: -1\n\\[zookeeper\\]\n$"},
 		{"zkCli.sh -server SERVER get /none", 1, "^Connecting to SERVER\n"},
 		{"zkServer.sh restart", 0, "^Stopping zookeeper ... STOPPED\nStarting zookeeper ... STARTED\n$"},
 		{"zkServer.sh stop", 0, "^Stopping zookeeper ... STOPPED\n$"},
@@ -177,7 +178,8 @@ func TestScripts_RestartWithBadConfigKeepsServerRunning(t *testing.T) {
 func TestScripts_StartForegroundKeepsPidAndShowsZooCfgInCommandLine(t *testing.T) {
 	t.Parallel()
 	home := install(t)
-	cmd := exec.CommandContext(wait.WithTimeout(t, testTimeout), filepath.Join(home, "bin", "zkServer.sh"), "--config", filepath.Join(home, "conf"), "start-foreground")
+	cmd := exec.CommandContext(wait.WithTimeout(t, testTimeout), filepath.Join(home, "bin", "zkServer.sh"), "--config",
+		filepath.Join(home, "conf"), "start-foreground")
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}

@@ -105,10 +105,12 @@ func printBackupReport(out io.Writer, r *backup.Report) error {
 		fmt.Fprintf(out, "Damaged: %s.\n", why)
 	}
 	if p := r.Replay; p != nil && p.Digest != "" {
-		fmt.Fprintf(out, "Replayed %s to zxid %v: %d znodes, digest %s. %s.\n", pluralize(p.Transactions, "transaction", "transactions"), p.Zxid, p.Znodes, p.Digest,
+		fmt.Fprintf(out, "Replayed %s to zxid %v: %d znodes, digest %s. %s.\n",
+			pluralize(p.Transactions, "transaction", "transactions"), p.Zxid, p.Znodes, p.Digest,
 			pluralize(p.MatchedDigests, "recorded digest matches", "recorded digests match"))
 		if p.FilesWithoutDigest > 0 {
-			fmt.Fprintf(out, "Only checksums were verified for %s from an earlier release, which recorded no digests.\n", pluralize(p.FilesWithoutDigest, "file", "files"))
+			fmt.Fprintf(out, "Only checksums were verified for %s from an earlier release, which recorded no digests.\n",
+				pluralize(p.FilesWithoutDigest, "file", "files"))
 		}
 	}
 	return err

@@ -230,7 +230,8 @@ func largeBackup(t *testing.T, store *s3test.Server) {
 	s := foreground(t, adminPort(t), "admin.serverAddress=127.0.0.1")
 	c, proxy := dial(t, optionsOf(s.Addr)), store.StartFaultyProxy(t)
 	for i := range 18 {
-		if _, err := c.Create(wait.WithTimeout(t, testTimeout), fmt.Sprint("/n", i), bytes.Repeat([]byte{byte(i)}, 1e6), wire.OpenACL, wire.ModePersistent); err != nil {
+		if _, err := c.Create(wait.WithTimeout(t, testTimeout), fmt.Sprint("/n", i), bytes.Repeat([]byte{byte(i)}, 1e6), wire.OpenACL,
+			wire.ModePersistent); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -259,7 +260,8 @@ func largeBackup(t *testing.T, store *s3test.Server) {
 	undo := regexp.MustCompile(`--path /n3 --zxid (\S+)`).FindStringSubmatch(expectS3(t, store.URL, 0, "To undo", "log", "/n3", "--data", location))
 	expectS3(t, store.URL, 0, "Applied: 1 created", "restore", configOf(s), "--from", location, "--path", "/n3", "--zxid", undo[1], "--apply")
 	for o := range store.Client.ListObjects(t.Context(), s3test.Bucket, minio.ListObjectsOptions{Prefix: "large/백업 1/transactions/"}) {
-		if _, err := store.Client.PutObject(t.Context(), s3test.Bucket, o.Key, bytes.NewReader(make([]byte, o.Size)), o.Size, minio.PutObjectOptions{}); err != nil {
+		if _, err := store.Client.PutObject(t.Context(), s3test.Bucket, o.Key, bytes.NewReader(make([]byte, o.Size)), o.Size,
+			minio.PutObjectOptions{}); err != nil {
 			t.Fatal(err)
 		}
 	}

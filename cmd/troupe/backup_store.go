@@ -27,7 +27,8 @@ func (f *storeFlags) bind(cmd *cobra.Command) {
 
 func (f *storeFlags) bindS3(cmd *cobra.Command) {
 	cmd.Flags().BoolVar(&f.AllowHTTP, "s3-allow-http", false, "allow plain HTTP to a remote $AWS_ENDPOINT_URL")
-	cmd.Flags().BoolVar(&f.AllowInstanceMetadata, "s3-instance-metadata", false, "take credentials from EC2's instance metadata service if the environment has none")
+	cmd.Flags().BoolVar(&f.AllowInstanceMetadata, "s3-instance-metadata", false,
+		"take credentials from EC2's instance metadata service if the environment has none")
 }
 
 // open opens the backup in a directory or at an S3 URL. If errs is a terminal, the store shows its progress there.

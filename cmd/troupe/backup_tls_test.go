@@ -18,9 +18,11 @@ func TestBackup_AuthenticatesWithClientCertificate(t *testing.T) {
 	t.Parallel()
 	ca, dir := certtest.NewCA(t, "ca"), t.TempDir()
 	certtest.Write(t, dir, map[string][]byte{"ca.pem": ca.CertificatePEM(), "server.pem": ca.Issue(t, certtest.NamedTemplate("server", "127.0.0.1")).PEM(t),
-		"user.pem": ca.Issue(t, certtest.NamedTemplate("user")).PEM(t), "stranger.pem": certtest.NewCA(t, "other").Issue(t, certtest.NamedTemplate("user")).PEM(t)})
+		"user.pem":     ca.Issue(t, certtest.NamedTemplate("user")).PEM(t),
+		"stranger.pem": certtest.NewCA(t, "other").Issue(t, certtest.NamedTemplate("user")).PEM(t)})
 	for _, https := range []string{"admin.forceHttps=true", "admin.portUnification=true"} {
-		lines := []string{"admin.serverAddress=127.0.0.1", adminPort(t), https, "client.portUnification=true", "enforce.auth.enabled=true", "enforce.auth.schemes=x509"}
+		lines := []string{"admin.serverAddress=127.0.0.1", adminPort(t), https, "client.portUnification=true",
+			"enforce.auth.enabled=true", "enforce.auth.schemes=x509"}
 		for _, prefix := range []string{"ssl.quorum.", "ssl."} {
 			lines = append(lines, prefix+"keyStore.location="+dir+"/server.pem", prefix+"trustStore.location="+dir+"/ca.pem")
 		}
@@ -28,7 +30,8 @@ func TestBackup_AuthenticatesWithClientCertificate(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		closed := regexp.MustCompile(`(?m)^(dataDir|.*keyStore.location)=.*`).ReplaceAllString(string(text), "$0.closed") // point the zoo.cfg at missing paths, since root could read the files regardless of their modes
+		// point the zoo.cfg at missing paths, since root could read the files regardless of their modes
+		closed := regexp.MustCompile(`(?m)^(dataDir|.*keyStore.location)=.*`).ReplaceAllString(string(text), "$0.closed")
 		for _, c := range []struct{ key, trusted, want string }{
 			{"user.pem", "ca.pem", "has all data"}, {"stranger.pem", "ca.pem", "Not authorized"}, {"user.pem", "stranger.pem", "does not answer"},
 		} {

@@ -100,9 +100,11 @@ func newCheck() *cobra.Command {
 			}
 			switch {
 			case r.unbindable:
-				fmt.Fprintln(r.out, "A server would not start on this machine as this user, because it cannot listen at its address. Nothing else prevents a start.")
+				fmt.Fprintln(r.out,
+					"A server would not start on this machine as this user, because it cannot listen at its address. Nothing else prevents a start.")
 			case r.Outcome == wouldRepair:
-				fmt.Fprintln(r.out, "A server would repair itself before it serves: from its own files if every write can be read, or else from a healthy quorum.")
+				fmt.Fprintln(r.out,
+					"A server would repair itself before it serves: from its own files if every write can be read, or else from a healthy quorum.")
 			default:
 				fmt.Fprintln(r.out, "A server would start with it.")
 			}
@@ -162,7 +164,8 @@ func (r *checkReport) checkConfig(ctx context.Context, c *configFlag, cfg *confi
 	if connectivity.Check(ctx, c.path, cfg, net.DefaultResolver.LookupHost, r.errs) {
 		r.unbindable = true
 	}
-	if cfg.Admin.Enabled && !cfg.Keeper.File && !cfg.AllowsAnonymousStatsReset() && !isNew(cfg) && !slices.ContainsFunc(advice, func(w config.Warning) bool { return w.Key == "4lw.commands.whitelist" }) {
+	if cfg.Admin.Enabled && !cfg.Keeper.File && !cfg.AllowsAnonymousStatsReset() && !isNew(cfg) &&
+		!slices.ContainsFunc(advice, func(w config.Warning) bool { return w.Key == "4lw.commands.whitelist" }) {
 		fmt.Fprintln(r.out, "The admin server resets counters only for authenticated users: 4lw.commands.whitelist lacks srst, crst and stmk.")
 	}
 	return nil
@@ -219,7 +222,9 @@ func isNew(cfg *config.Config) bool {
 func checkDescriptors(cfg *config.Config, sockets int, errs io.Writer) {
 	const usual = 1000
 	if sockets > 0 && sockets < cmp.Or(cfg.MaxCnxns, usual) {
-		fmt.Fprintf(errs, "warning: with this shell's ulimit -n, a server accepts only %d client connections; it reserves the other descriptors for storage and peers\n", sockets)
+		fmt.Fprintf(errs,
+			"warning: with this shell's ulimit -n, a server accepts only %d client connections; it reserves the other descriptors for storage and peers\n",
+			sockets)
 	}
 }
 

@@ -39,7 +39,9 @@ func (r *checkReport) checkData(cfg *config.Config, full bool) error {
 	r.NotVerified = append(r.NotVerified, v.NotVerified...)
 	if v.LatentCorruption != nil {
 		r.Damage = repair.DescribeDamage(v.LatentCorruption)
-		fmt.Fprintf(r.errs, "warning: %s. The server does not read that file at startup, but its background scrub will find the damage; to repair it now, stop the server and run '%s'\n", r.Damage, repair.RepairCommand(cfg))
+		fmt.Fprintf(r.errs,
+			"warning: %s. The server does not read that file at startup, but its background scrub will find the damage; "+
+				"to repair it now, stop the server and run '%s'\n", r.Damage, repair.RepairCommand(cfg))
 	}
 	if v.LastZxid != 0 && cfg.MemoryFullAt > 0 {
 		refuseAt, evictAt := admission.MemoryThresholds(cfg.MemoryFullAt)
@@ -47,7 +49,8 @@ func (r *checkReport) checkData(cfg *config.Config, full bool) error {
 			"from %d %%, a client that leaks watches is disconnected: see 'troupe help limits'.\n", refuseAt, evictAt)
 	}
 	if v.IncompleteCopyZxid != 0 {
-		fmt.Fprintf(r.errs, "warning: the data files were copied from a running server: they end at zxid %v, and the original had reached %v\n", v.LastZxid, v.IncompleteCopyZxid)
+		fmt.Fprintf(r.errs, "warning: the data files were copied from a running server: they end at zxid %v, and the original had reached %v\n",
+			v.LastZxid, v.IncompleteCopyZxid)
 	}
 	if err := recovery.CheckStandaloneData(cfg); err != nil {
 		return err
@@ -86,7 +89,8 @@ func (r *checkReport) checkSpace(cfg *config.Config, written map[string]int64) e
 		case err != nil:
 			return fmt.Errorf("%s=%s: %w", key, dir, err)
 		case free+persistence.QuarantinedBytes(dir) < need:
-			return fmt.Errorf("%s=%s: no space is left for the server to start: %d KiB are free, and about %d KiB are needed; free some space, or enlarge the volume", key, dir, free>>10, need>>10)
+			return fmt.Errorf("%s=%s: no space is left for the server to start: %d KiB are free, and about %d KiB are needed; "+
+				"free some space, or enlarge the volume", key, dir, free>>10, need>>10)
 		case free < lowDiskBytes:
 			fmt.Fprintf(r.errs, "warning: %s=%s: only %d KiB are free, and a server exits when the disk is full\n", key, dir, free>>10)
 		}

@@ -76,7 +76,8 @@ func (r *checkReport) checkPorts(ctx context.Context, cfg *config.Config) error 
 			// Only warn if the port's owner is unknown, or is an Apache ZooKeeper or ClickHouse, which will be stopped
 			// before Troupe replaces it.
 			certain = who != "" && !strings.Contains(who, "Apache ZooKeeper") && !strings.Contains(who, "clickhouse")
-			problem = fmt.Sprintf("%s %d is taken%s: stop that process before you start the server, or choose another port", a.name, a.port, strings.TrimSuffix(" by "+who, " by "))
+			problem = fmt.Sprintf("%s %d is taken%s: stop that process before you start the server, or choose another port",
+				a.name, a.port, strings.TrimSuffix(" by "+who, " by "))
 		}
 		switch {
 		case problem == "":

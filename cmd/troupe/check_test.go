@@ -49,8 +49,10 @@ func TestCheck_ReportsWarningsAndErrors(t *testing.T) {
 			"troupe: @:1: dataDir=" + plain + "/data: want a directory, but this path or one of its parents is a file\n"},
 		{"a dataLogDir that is a file", []string{"dataDir=" + dir, "dataLogDir=" + plain, "clientPort=2181"}, 1,
 			"troupe: dataLogDir=" + plain + ": open " + plain + ": not a directory\n"},
-		{"damaged data of an Apache ZooKeeper", []string{"dataDir=" + foreign, "clientPort=2181"}, 1, "troupe: " + foreign + "/version-2/log.1: there is no snapshot, and no complete transaction"},
-		{"a dataDir that is not mounted", []string{"dataDir=" + dir + "/mount", "clientPort=2181", "datadir.autocreate=false"}, 1, "troupe: cannot find the data directory, and datadir.autocreate=false"},
+		{"damaged data of an Apache ZooKeeper", []string{"dataDir=" + foreign, "clientPort=2181"}, 1,
+			"troupe: " + foreign + "/version-2/log.1: there is no snapshot, and no complete transaction"},
+		{"a dataDir that is not mounted", []string{"dataDir=" + dir + "/mount", "clientPort=2181", "datadir.autocreate=false"}, 1,
+			"troupe: cannot find the data directory, and datadir.autocreate=false"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			path := write(t, c.lines...)

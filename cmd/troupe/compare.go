@@ -74,7 +74,8 @@ func compareTrees(ctx context.Context, out io.Writer, sources []string, o compar
 		}
 	}
 	a, b := trees[0], trees[1]
-	c := compareResult{Znodes: [2]int{len(a.Nodes), len(b.Nodes)}, ChangedDuringRead: [2]bool{a.ChangedDuringRead, b.ChangedDuringRead}, Differences: compare.DiffTrees(a, b, limit)}
+	c := compareResult{Znodes: [2]int{len(a.Nodes), len(b.Nodes)}, ChangedDuringRead: [2]bool{a.ChangedDuringRead, b.ChangedDuringRead},
+		Differences: compare.DiffTrees(a, b, limit)}
 	c.Equal = len(c.Differences) == 0 && !a.ChangedDuringRead && !b.ChangedDuringRead
 	if c.Differences == nil {
 		c.Differences = []compare.Difference{}

@@ -29,7 +29,8 @@ func TestCompare_PipelinesReads(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if err = c.Go(&wire.Create{Kind: wire.OpCreate, Path: fmt.Sprintf("/%d/%d", p, k), Data: []byte("data"), ACL: wire.OpenACL}, func(client.Reply) {}); err != nil {
+			if err = c.Go(&wire.Create{Kind: wire.OpCreate, Path: fmt.Sprintf("/%d/%d", p, k), Data: []byte("data"), ACL: wire.OpenACL},
+				func(client.Reply) {}); err != nil {
 				t.Fatal(err)
 			}
 		}

@@ -51,7 +51,8 @@ func (c *configFlag) setPort(cfg *config.Config) {
 // bind makes cmd accept the path of a zoo.cfg, as --config or as an argument.
 func (c *configFlag) bind(cmd *cobra.Command) {
 	cmd.Use += " [zoo.cfg]"
-	cmd.Flags().StringVarP(&c.path, "config", "c", "", "path of the zoo.cfg (default $TROUPE_CONFIG); without one, the server uses 127.0.0.1:2181 and ./troupe-data")
+	cmd.Flags().StringVarP(&c.path, "config", "c", "",
+		"path of the zoo.cfg (default $TROUPE_CONFIG); without one, the server uses 127.0.0.1:2181 and ./troupe-data")
 	cmd.PreRun = func(cmd *cobra.Command, _ []string) {
 		if c.path == "" && !cmd.Flags().Changed("port") {
 			c.path, c.isDefault = os.Getenv("TROUPE_CONFIG"), true

@@ -67,7 +67,8 @@ func TestRotation_QuorumSecretChangesWithoutDowntime(t *testing.T) {
 	const old, next = "the old quorum secret", "the new quorum secret"
 	shared := filepath.Join(t.TempDir(), "secret")
 	writeAtomically(t, shared, old)
-	e := startEnsemble(t, servers.EnsembleSpec{Binary: binary(t), Servers: 3, Config: []string{"admin.enableServer=false", "quorumSecretFile=" + shared, testSuper}})
+	e := startEnsemble(t,
+		servers.EnsembleSpec{Binary: binary(t), Servers: 3, Config: []string{"admin.enableServer=false", "quorumSecretFile=" + shared, testSuper}})
 	load := startLoad(t, clients.Options{Servers: strings.Split(e.Addrs(), ","), Writers: 1})
 	set := func(s *servers.Server, use, accept string) {
 		writeAtomically(t, filepath.Join(s.Dir, "secret"), use)
@@ -124,7 +125,8 @@ func TestRotation_PasswordsAreReloaded(t *testing.T) {
 	}
 	expect(t, 0, "Created", "cli", "--server", s.Addr, "create", "/private", "x", "sasl:bob:r")
 
-	logsAfter(t, s, "credentials reloaded", func() { users(`user_bob="newsecret" old_user_bob="bobsecret" user_eve="e"`) }) // the server notices the changed file without SIGHUP
+	// the server notices the changed file without SIGHUP
+	logsAfter(t, s, "credentials reloaded", func() { users(`user_bob="newsecret" old_user_bob="bobsecret" user_eve="e"`) })
 	accepts("sasl:bob:bobsecret", true)
 	accepts("sasl:bob:newsecret", true)
 	accepts("sasl:eve:e", false)
@@ -136,7 +138,8 @@ func TestRotation_PasswordsAreReloaded(t *testing.T) {
 	_, oldDigest, _ := strings.Cut(testSuper, "=")
 	appendConfig(t, s, "superUser=eve", digestLine("super:next", ""), "DigestAuthenticationProvider.oldSuperDigest="+oldDigest)
 	hangUp(t, s)
-	for auth, want := range map[string]bool{"sasl:bob:bobsecret": false, "sasl:bob:newsecret": true, "sasl:eve:e": true, "digest:super:test": true, "digest:super:next": true} {
+	for auth, want := range map[string]bool{"sasl:bob:bobsecret": false, "sasl:bob:newsecret": true, "sasl:eve:e": true,
+		"digest:super:test": true, "digest:super:next": true} {
 		accepts(auth, want)
 	}
 	if countInLog(t, s, "user_bob is set more than once") == 0 || countInLog(t, s, "after_a_restart") > 0 {
@@ -177,7 +180,8 @@ func TestRotation_ChangedCertificateFilesAreReloaded(t *testing.T) {
 	}
 	s := foreground(t, "admin.enableServer=false", fmt.Sprint("secureClientPort=", ports[0]), "secureClientPortAddress=127.0.0.1",
 		"ssl.keyStore.location="+file("server.pem"), "ssl.trustStore.location="+file("trust.pem"), "client.certReload=true")
-	whoami := []string{"cli", "--server", fmt.Sprint("127.0.0.1:", ports[0]), "--tls-ca", file("ca.pem"), "--tls-cert", file("user.crt"), "--tls-key", file("user.key"), "whoami"}
+	whoami := []string{"cli", "--server", fmt.Sprint("127.0.0.1:", ports[0]), "--tls-ca", file("ca.pem"), "--tls-cert",
+		file("user.crt"), "--tls-key", file("user.key"), "whoami"}
 	expect(t, 0, "CN=user", whoami...)
 
 	logsAfter(t, s, "may be half written", func() { writeAtomically(t, file("trust.pem"), cas[:len(cas)-100]) })

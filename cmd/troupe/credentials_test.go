@@ -42,7 +42,8 @@ func TestCredentials_ComeFromFileEnvironmentOrPrompt(t *testing.T) {
 			cmd.Stdin = terminalWithInput(t, c.typed)
 		}
 		out, _ := cmd.CombinedOutput() // the output shows whether the command failed
-		if !strings.Contains(string(out), c.want) || strings.Contains(string(out), "adminsecret") || c.typed != "" && !strings.Contains(string(out), "Password of super: ") {
+		if !strings.Contains(string(out), c.want) || strings.Contains(string(out), "adminsecret") ||
+			c.typed != "" && !strings.Contains(string(out), "Password of super: ") {
 			t.Errorf("want %+v and no password in the output, got %s", c, out)
 		}
 	}

@@ -76,7 +76,8 @@ func newDebug() *cobra.Command {
 				return err
 			}
 			if asJSON {
-				return cli.PrintJSON(cmd.OutOrStdout(), map[string]any{"ok": true, "path": to, "files": slices.Sorted(maps.Keys(b.files)), "missing": b.missing})
+				return cli.PrintJSON(cmd.OutOrStdout(),
+					map[string]any{"ok": true, "path": to, "files": slices.Sorted(maps.Keys(b.files)), "missing": b.missing})
 			}
 			for _, m := range b.missing {
 				fmt.Fprintln(cmd.ErrOrStderr(), "warning:", m)

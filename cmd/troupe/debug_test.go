@@ -88,7 +88,8 @@ func TestDebug_BundleHasAllServersAndNoSecretOrData(t *testing.T) {
 	expect(t, 0, "files", "debug", configOf(e.Servers[0]), "--to", to, "--cpu-profile", "1s", "--auth", "digest:super:test")
 	files := readBundle(t, to)
 	for id := 1; id <= 3; id++ {
-		for name, want := range map[string]string{"zoo.cfg": "quorumSecret", "health.json": "members", "metrics.txt": "znode_count", "recent.log": "client authenticated by SASL",
+		for name, want := range map[string]string{"zoo.cfg": "quorumSecret", "health.json": "members", "metrics.txt": "znode_count",
+			"recent.log":     "client authenticated by SASL",
 			"goroutines.txt": "goroutine profile", "heap.pprof": "inuse_space", "cpu.pprof": "nanoseconds"} {
 			name = fmt.Sprintf("server-%d/%s", id, name)
 			if !bytes.Contains(files[name], []byte(want)) {

@@ -46,7 +46,8 @@ func newDigest() *cobra.Command {
 			for _, one := range all {
 				user, is := strings.CutPrefix(one, "digest:")
 				if !is {
-					return &usageError{fmt.Errorf("only the digest scheme has password hashes: want digest:NAME:PASSWORD, not %s:…", strings.SplitN(one, ":", 2)[0])}
+					return &usageError{fmt.Errorf("only the digest scheme has password hashes: want digest:NAME:PASSWORD, not %s:…",
+						strings.SplitN(one, ":", 2)[0])}
 				}
 				if _, password, _ := strings.Cut(user, ":"); password == "" {
 					return &usageError{errors.New("the password is empty: choose one, or anybody could authenticate as this user")}

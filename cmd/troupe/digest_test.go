@@ -45,7 +45,8 @@ func TestDigest_ReadsAuthFileInAnyEncoding(t *testing.T) {
 			t.Fatal(err)
 		}
 		status, out, errs := do("digest", "--auth-file", path)
-		if refusal == "" && (status != 0 || out != line) || refusal != "" && (status != 2 || out != "" || !strings.Contains(errs, refusal) || strings.Contains(errs, "hunter2")) {
+		if refusal == "" && (status != 0 || out != line) ||
+			refusal != "" && (status != 2 || out != "" || !strings.Contains(errs, refusal) || strings.Contains(errs, "hunter2")) {
 			t.Errorf("auth file %q: got status %d, %s%s; want refusal %q", text, status, out, errs, refusal)
 		}
 	}

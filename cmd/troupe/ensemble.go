@@ -66,7 +66,8 @@ func newEnsemble() *cobra.Command {
 	cmd.Flags().IntVar(&plan.BasePort, "base-port", 2181, "the client port of the first server")
 	l.bind(cmd)
 	cmd.AddCommand(newHealth(), newMembers(), newTransferLeadership(), newFinalize(), newAdd(), newRemove(), newReplace(), newForceLeave(),
-		newMembershipCommand(peermsg.RequestLeave, "Remove a server from its self-managed ensemble permanently", leaveHelp, "this server has left the ensemble; stop it now"),
+		newMembershipCommand(peermsg.RequestLeave, "Remove a server from its self-managed ensemble permanently",
+			leaveHelp, "this server has left the ensemble; stop it now"),
 		newMembershipCommand(peermsg.RequestPauseAutopilot, "Pause automatic membership changes", holdHelp, "automatic membership changes are paused"),
 		newMembershipCommand(peermsg.RequestResumeAutopilot, "Resume automatic membership changes", holdHelp, "automatic membership changes are resumed"))
 	return cmd

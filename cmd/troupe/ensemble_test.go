@@ -224,7 +224,8 @@ func TestStart_MemberDoesNotWaitForQuorum(t *testing.T) {
 	base, dir := freeBase(t), t.TempDir()
 	admin := adminPort(t)
 	cfg := write(t, "dataDir="+dir, fmt.Sprintf("clientPort=%d", base), "clientPortAddress=127.0.0.1", "initLimit=10", "syncLimit=5",
-		admin, "admin.serverAddress=127.0.0.1", fmt.Sprintf("server.1=127.0.0.1:%d:%d", base+100, base+102), fmt.Sprintf("server.2=127.0.0.1:%d:%d", base+101, base+2))
+		admin, "admin.serverAddress=127.0.0.1", fmt.Sprintf("server.1=127.0.0.1:%d:%d", base+100, base+102),
+		fmt.Sprintf("server.2=127.0.0.1:%d:%d", base+101, base+2))
 	if err := os.WriteFile(filepath.Join(dir, "myid"), []byte("1\n"), 0o644); err != nil {
 		t.Fatal(err)
 	}
@@ -233,7 +234,8 @@ func TestStart_MemberDoesNotWaitForQuorum(t *testing.T) {
 	wait.NoError(t, func() error { // retry, because 'troupe status' may lag slightly behind /readyz
 		_, _, errs := command(t, "status", cfg)
 		_, why, _ := strings.Cut(strings.TrimSpace(errs), "runs, but does not serve clients: ")
-		if !strings.HasPrefix(why, fmt.Sprintf("too few voters can be reached; server 2: connection refused at 127.0.0.1:%d; ", base+101)) || !strings.Contains(why, "(unreachable: 2; ") {
+		if !strings.HasPrefix(why, fmt.Sprintf("too few voters can be reached; server 2: connection refused at 127.0.0.1:%d; ", base+101)) ||
+			!strings.Contains(why, "(unreachable: 2; ") {
 			return fmt.Errorf("the status of a member that waits is %q", errs)
 		}
 		if ready := readiness(t, admin); !strings.Contains(ready, why) {

@@ -100,7 +100,8 @@ func TestEntrypoint_StartsWithBitnamiChartVariables(t *testing.T) {
 	}
 	p := newPod(t, "ZOO_DATA_LOG_DIR=", "ZOO_PORT_NUMBER="+port, "ZOO_TICK_TIME=2000", "ZOO_INIT_LIMIT=10", "ZOO_SYNC_LIMIT=5", "ZOO_PRE_ALLOC_SIZE=65536",
 		"ZOO_4LW_COMMANDS_WHITELIST=srvr, mntr, ruok", "ZOO_LISTEN_ALLIPS_ENABLED=no", "ZOO_SERVERS=zk-0.zk-headless.ns.svc.cluster.local:2888:3888::1 ",
-		"ZOO_ENABLE_AUTH=yes", "ZOO_CLIENT_USER=bob", "ZOO_CLIENT_PASSWORD_FILE="+secrets+"/client", "ZOO_SERVER_USERS=bob,eve", "ZOO_SERVER_PASSWORDS_FILE="+secrets+"/server",
+		"ZOO_ENABLE_AUTH=yes", "ZOO_CLIENT_USER=bob", "ZOO_CLIENT_PASSWORD_FILE="+secrets+"/client", "ZOO_SERVER_USERS=bob,eve",
+		"ZOO_SERVER_PASSWORDS_FILE="+secrets+"/server",
 		"ZOO_ENABLE_QUORUM_AUTH=no", "ZOO_HEAP_SIZE=1024", "ZOO_LOG_LEVEL=ERROR", "ALLOW_ANONYMOUS_LOGIN=no", "ZOO_SERVER_ID=1",
 		"ZOO_ADMIN_SERVER_PORT_NUMBER="+fmt.Sprint(ports[1]), "ZOO_CFG_clientPortAddress=127.0.0.1")
 	stopped := p.start("entrypoint.sh", "/run.sh")

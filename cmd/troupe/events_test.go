@@ -68,7 +68,8 @@ func TestExportOverHTTP_CanBeImported(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	q, _ := http.NewRequestWithContext(t.Context(), "GET", "http://127.0.0.1:"+strings.TrimPrefix(port, "admin.serverPort=")+"/commands/export_subtree?path=/app", nil)
+	q, _ := http.NewRequestWithContext(t.Context(),
+		"GET", "http://127.0.0.1:"+strings.TrimPrefix(port, "admin.serverPort=")+"/commands/export_subtree?path=/app", nil)
 	q.Header.Set("Authorization", "ip")
 	r, err := http.DefaultClient.Do(q)
 	if err != nil {

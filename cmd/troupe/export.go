@@ -61,7 +61,8 @@ func newExport() *cobra.Command {
 				return err
 			}
 			if to == "" {
-				return &usageError{errors.New("--to is missing: use --to DIR to write a data directory for Apache ZooKeeper, or --path ZNODE to export a subtree as text")}
+				return &usageError{errors.New("--to is missing: use --to DIR to write a data directory for Apache ZooKeeper, " +
+					"or --path ZNODE to export a subtree as text")}
 			}
 			cfg, _, err := c.load()
 			if err != nil {
@@ -99,7 +100,9 @@ func export(cfg *config.Config, to string, out, errs io.Writer) error {
 		fmt.Fprintf(out, "A server of an ensemble does not start from this export until you write its server id to %s.\n", filepath.Join(dir, "myid"))
 	}
 	if e.UnresumableSessions > 0 {
-		fmt.Fprintf(out, "%d sessions will not continue there, since Apache ZooKeeper derives passwords from session ids; their clients get new sessions.\n", e.UnresumableSessions)
+		fmt.Fprintf(out,
+			"%d sessions will not continue there, since Apache ZooKeeper derives passwords from session ids; their clients get new sessions.\n",
+			e.UnresumableSessions)
 	}
 	if e.TTLNodes > 0 {
 		fmt.Fprintf(out, "There are %d TTL nodes: start the server with -Dzookeeper.extendedTypesEnabled=true, or it deletes them.\n", e.TTLNodes)

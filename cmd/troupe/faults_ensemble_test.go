@@ -52,7 +52,8 @@ func startHurt(t *testing.T) *faultyEnsemble {
 // create sends a create request with unique data. The test fails if the server refuses it.
 func (e *faultyEnsemble) create(path string, mode wire.CreateMode) *clients.LoggedRequest {
 	e.Helper()
-	entry, err := e.writer.Do(wait.WithTimeout(e.T, testTimeout), &wire.Create{Kind: wire.OpCreate, Path: path, Data: []byte(rand.Text()), ACL: wire.OpenACL, Mode: mode})
+	entry, err := e.writer.Do(wait.WithTimeout(e.T, testTimeout),
+		&wire.Create{Kind: wire.OpCreate, Path: path, Data: []byte(rand.Text()), ACL: wire.OpenACL, Mode: mode})
 	if err != nil || entry.Answered && !entry.Acknowledged() {
 		e.Fatal(errors.Join(err, entry.Err()))
 	}

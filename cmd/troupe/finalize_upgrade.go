@@ -98,7 +98,8 @@ func finalize(ctx context.Context, admin *remote.AdminClient) (string, any, erro
 			return fmt.Sprintf("the upgrade is finalized: cluster version %d", answer.ClusterVersion), answer, nil
 		}
 		if !sleepPollInterval(ctx) {
-			return "", nil, remote.Errorf(remote.Timeout, "timed out, so the upgrade may or may not be finalized: check the cluster version with 'troupe ensemble health'")
+			return "", nil, remote.Errorf(remote.Timeout,
+				"timed out, so the upgrade may or may not be finalized: check the cluster version with 'troupe ensemble health'")
 		}
 	}
 }

@@ -38,8 +38,10 @@ func TestServer_AnswersEveryFourLetterWord(t *testing.T) {
 		"srvr": `^Zookeeper version: \d+\.\d+\.\d+-\S+, built on .*\nLatency min(.*\n){6}Mode: standalone\nNode count: 6\n$`,
 		"mntr": `^zk_version\t3\.9\.6-(.*\n)+zk_server_state\tstandalone\n(.*\n)*zk_num_alive_connections\t[2-9]\n`,
 		"conf": `^clientPort=` + port + `\n`,
-		"cons": `(?m)^ /127\.0\.0\.1:\d+\[1\]\(queued=0,recved=\d+,sent=\d+,sid=` + id + `,lop=GETD,est=\d+,to=600000,lcxid=0x2,lzxid=0x2,lresp=\d+,llat=\d+,minlat=\d+,avglat=\d+,maxlat=\d+\)\n(.*\n)*\n$`,
-		"dump": `^SessionTracker dump:\nSession Sets \(1\)/\(1\):\n1 expire at .*:\n\t` + id + `\nephemeral nodes dump:\nSessions with Ephemerals \(1\):\n` + id + `:\n\t/e\n`,
+		"cons": `(?m)^ /127\.0\.0\.1:\d+\[1\]\(queued=0,recved=\d+,sent=\d+,sid=` + id +
+			`,lop=GETD,est=\d+,to=600000,lcxid=0x2,lzxid=0x2,lresp=\d+,llat=\d+,minlat=\d+,avglat=\d+,maxlat=\d+\)\n(.*\n)*\n$`,
+		"dump": `^SessionTracker dump:\nSession Sets \(1\)/\(1\):\n1 expire at .*:\n\t` + id +
+			`\nephemeral nodes dump:\nSessions with Ephemerals \(1\):\n` + id + `:\n\t/e\n`,
 		"envi": `^Environment:\nzookeeper\.version=3\.9\.6-(.*\n)+java\.version=`,
 		"isro": `^rw$`,
 		"dirs": `^datadir_size: [1-9]\d*\nlogdir_size: [1-9]\d*\n$`,

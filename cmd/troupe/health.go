@@ -182,7 +182,8 @@ func (r healthResult) print(out io.Writer) error {
 		w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 		fmt.Fprintln(w, "\nSERVER\tHOST\tROLE\tSTATE\tLAG\tSAFE TO STOP\tVERSION")
 		for _, m := range r.Members {
-			fmt.Fprintf(w, "%d\t%s\t%s\t%s\t%s\t%s\t%s\n", m.ID, cli.EscapeForTerminal(m.Host), roleOf(m, r.Standalone), m.State, lagOf(m), yesNo(m.SafeToStop), versionOf(m))
+			fmt.Fprintf(w, "%d\t%s\t%s\t%s\t%s\t%s\t%s\n", m.ID, cli.EscapeForTerminal(m.Host), roleOf(m, r.Standalone),
+				m.State, lagOf(m), yesNo(m.SafeToStop), versionOf(m))
 		}
 		if err := w.Flush(); err != nil {
 			return err

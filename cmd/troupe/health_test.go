@@ -46,7 +46,8 @@ func TestHealth_TracksFailuresAndRefusesUnsafeStop(t *testing.T) {
 	third := 3 - followers[0] - next
 	expect(t, 0, "STOPPED", "stop", configOf(e.Servers[third]), "--keep-quorum")
 	wait.NoError(t, func() error {
-		if status, out, _ := command(t, "ensemble", "health", configOf(asked)); status != 3 || !strings.Contains(out, fmt.Sprintf("server %d is down", third+1)) {
+		if status, out, _ := command(t, "ensemble", "health", configOf(asked)); status != 3 ||
+			!strings.Contains(out, fmt.Sprintf("server %d is down", third+1)) {
 			return fmt.Errorf("status %d, output %q; want status 3 and a server that is down", status, out)
 		}
 		return nil
@@ -55,10 +56,12 @@ func TestHealth_TracksFailuresAndRefusesUnsafeStop(t *testing.T) {
 	if s := commandJSON[serverStatus](t, 0, "status", configOf(asked)); s.Mode != "follower" || s.Ensemble == nil || s.Ensemble.Status != health.Degraded {
 		t.Errorf("status = %+v, want a follower of a degraded ensemble", s)
 	}
-	if l := commandJSON[memberList](t, 0, "ensemble", "members", "--server", asked.Addr); l.Members[next].State != "leader" || l.Members[third].State != "unreachable" || l.Members[next].Version == "" {
+	if l := commandJSON[memberList](t, 0, "ensemble", "members", "--server", asked.Addr); l.Members[next].State != "leader" ||
+		l.Members[third].State != "unreachable" || l.Members[next].Version == "" {
 		t.Errorf("members = %+v, want leader %d with a version, and %d unreachable", l, next+1, third+1)
 	}
-	if r := commandJSON[healthResult](t, 1, "ensemble", "health", configOf(asked), "--can-stop", "self"); r.ErrorCode != remote.PreconditionFailed || *r.SafeToStop {
+	if r := commandJSON[healthResult](t, 1, "ensemble", "health", configOf(asked), "--can-stop",
+		"self"); r.ErrorCode != remote.PreconditionFailed || *r.SafeToStop {
 		t.Errorf("health --can-stop self = %+v, want a refusal", r)
 	}
 	expect(t, 0, "it is safe to stop", "ensemble", "health", "--server", asked.Addr, "--can-stop", fmt.Sprint(third+1))
@@ -89,7 +92,8 @@ func TestHealth_HTTPStatusReflectsEnsembleHealth(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer admin.Close()
-	for query, want := range map[string]int{"": 200, "?require=healthy": 200, "?can_stop=self": 503, "?can_stop=7": 503, "?can_stop=x": 400, "?canstop=1": 400} {
+	for query, want := range map[string]int{"": 200, "?require=healthy": 200, "?can_stop=self": 503, "?can_stop=7": 503,
+		"?can_stop=x": 400, "?canstop=1": 400} {
 		if got, body, err := admin.GetUnauthenticated(wait.WithTimeout(t, testTimeout), "/health"+query); got != want || !json.Valid(body) {
 			t.Errorf("/health%s = %d %s (%v), want status %d and JSON", query, got, body, err, want)
 		}

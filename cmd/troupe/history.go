@@ -101,7 +101,8 @@ func newHistory() *cobra.Command {
 		}
 		return zooCfg(cmd, args[1:])
 	}
-	cmd.Flags().StringArrayVar(&dirs, "data", nil, "a backup (a directory or s3://BUCKET/PREFIX) or a server's dataDir, instead of a zoo.cfg; a second --data names its dataLogDir, if it has one")
+	cmd.Flags().StringArrayVar(&dirs, "data", nil,
+		"a backup (a directory or s3://BUCKET/PREFIX) or a server's dataDir, instead of a zoo.cfg; a second --data names its dataLogDir, if it has one")
 	cmd.Flags().StringVar(&since, "since", "", "only requests since this time, as in '2026-03-01 14:30'")
 	cmd.Flags().StringVar(&until, "until", "", "only requests up to this time; a date alone means 00:00 of that day")
 	cmd.Flags().BoolVar(&query.Recursive, "below", false, "include requests for all znodes below the path")

@@ -68,12 +68,14 @@ func TestLog_ShowsWhoDeletedAZnode(t *testing.T) {
 	}
 	got, h := changes(t, "/a/b", configOf(s))
 	same(t, got, "create ok", "delete ok")
-	if last := h.Changes[len(h.Changes)-1]; !h.ReachesFirstTxn || last.Session != c.SessionID().String() || fmt.Sprintf("%q", last.Identity) != `["ip:127.0.0.1" "digest:bob" "digest:\x1b[31m\n"]` {
+	if last := h.Changes[len(h.Changes)-1]; !h.ReachesFirstTxn || last.Session != c.SessionID().String() ||
+		fmt.Sprintf("%q", last.Identity) != `["ip:127.0.0.1" "digest:bob" "digest:\x1b[31m\n"]` {
 		t.Errorf("history = %+v, want a complete one that ends with this client's session and identities", h)
 	}
 	got, _ = changes(t, "/a/e", configOf(s))
 	same(t, got, "create ok", "closeSession ok")
-	if status, out, _ := command(t, "log", "/a", configOf(s), "--below"); status != 0 || strings.Contains(out, "\x1b") || strings.Count(out, "\n") != 10 || !strings.HasSuffix(out, "--path /a/b --zxid 0x6\n") ||
+	if status, out, _ := command(t, "log", "/a", configOf(s), "--below"); status != 0 || strings.Contains(out, "\x1b") ||
+		strings.Count(out, "\n") != 10 || !strings.HasSuffix(out, "--path /a/b --zxid 0x6\n") ||
 		!strings.Contains(out, `"/a/\"한 글"`) || !strings.Contains(out, `digest:bob "digest:\x1b[31m\n"`) {
 		t.Errorf("got status %d and this output, want quoted paths and identities:\n%s", status, out)
 	}

@@ -64,8 +64,11 @@ func newImport() *cobra.Command {
 				return err
 			}
 			plan.Print(out)
-			if !plan.PreservesVersions && !plan.Empty() && slices.ContainsFunc(nodes, func(n subtree.Node) bool { return max(n.NextSequence, n.Version, n.Aversion) > 0 }) {
-				fmt.Fprintln(errs, "warning: this server cannot set sequence counters or versions, so sequential names may repeat. Setting them needs Troupe at cluster version 7")
+			if !plan.PreservesVersions && !plan.Empty() &&
+				slices.ContainsFunc(nodes, func(n subtree.Node) bool { return max(n.NextSequence, n.Version, n.Aversion) > 0 }) {
+				fmt.Fprintln(errs,
+					"warning: this server cannot set sequence counters or versions, so sequential names may repeat. "+
+						"Setting them needs Troupe at cluster version 7")
 			}
 			if dryRun {
 				fmt.Fprintf(out, "Dry run: nothing was changed. This plan is as of zxid %v.\n", plan.Zxid)
@@ -84,7 +87,8 @@ func newImport() *cobra.Command {
 		return zooCfg(cmd, args[1:])
 	}
 	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "validate the file and print the plan, and change nothing")
-	cmd.Flags().BoolVar(&flags.IgnoreSequenceCounters, "ignore-sequence-counters", false, "import sequential znodes even if the server cannot set their parents' counters")
+	cmd.Flags().BoolVar(&flags.IgnoreSequenceCounters, "ignore-sequence-counters", false,
+		"import sequential znodes even if the server cannot set their parents' counters")
 	flags.bind(cmd)
 	servers.bind(cmd)
 	return cmd

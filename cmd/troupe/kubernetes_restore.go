@@ -88,7 +88,8 @@ func (s *scriptRun) refuseWhileCommitted() error {
 	}
 	set, err := api.StatefulSet(context.Background(), name)
 	if err == nil && set.Metadata.Annotations[kube.RestoreAnnotation] != "" {
-		return fmt.Errorf("the StatefulSet still has the annotation of an earlier restore: remove it first with 'kubectl annotate statefulset/%s %s-'", name, kube.RestoreAnnotation)
+		return fmt.Errorf("the StatefulSet still has the annotation of an earlier restore: remove it first with 'kubectl annotate statefulset/%s %s-'",
+			name, kube.RestoreAnnotation)
 	}
 	return err
 }
@@ -177,7 +178,8 @@ func (p *chartPod) restoreStaged(setup *container.Setup) error {
 		return nil
 	}
 	if run(slices.Concat([]string{"restore", zooCfg(setup.ConfDir, ""), "--replace"}, plan.Args), p.out, p.errs) != 0 {
-		return fmt.Errorf("restore %s has failed. To cancel it and start the server with its existing data, remove the restore annotation: kubectl annotate statefulset/%s %s-", plan.ID, p.name, kube.RestoreAnnotation)
+		return fmt.Errorf("restore %s has failed. To cancel it and start the server with its existing data, remove the restore annotation: "+
+			"kubectl annotate statefulset/%s %s-", plan.ID, p.name, kube.RestoreAnnotation)
 	}
 	return dir.MarkApplied(plan.ID)
 }

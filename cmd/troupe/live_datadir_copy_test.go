@@ -55,7 +55,8 @@ func TestFileCopy_OfLiveDataDirStartsConsistentOrIsRefused(t *testing.T) {
 	if n, err := strconv.Atoi(os.Getenv("TROUPE_COPIES")); err == nil {
 		rounds = n
 	}
-	for name, size := range map[string]int{"small writes": 1, "large writes": 200_000} { // with large writes, the server creates and deletes files during a copy
+	// with large writes, the server creates and deletes files during a copy
+	for name, size := range map[string]int{"small writes": 1, "large writes": 200_000} {
 		t.Run(name, func(t *testing.T) { tryCopies(t, rounds, size) })
 	}
 }
@@ -109,7 +110,8 @@ func tryCopy(t *testing.T, program, data string) (served bool) {
 		}
 	}()
 	copyFiles(t, data, filepath.Join(dir, "data"))
-	copied, err := servers.Start(wait.WithTimeout(t, testTimeout), servers.ServerSpec{Kind: servers.Troupe, Binary: program, Dir: dir, Config: []string{"admin.enableServer=false"}})
+	copied, err := servers.Start(wait.WithTimeout(t, testTimeout),
+		servers.ServerSpec{Kind: servers.Troupe, Binary: program, Dir: dir, Config: []string{"admin.enableServer=false"}})
 	if err != nil {
 		if !strings.Contains(err.Error(), "troupe backup") {
 			t.Errorf("the refusal does not say what to do: %v", err)

@@ -139,7 +139,8 @@ func (l *logLevelCommand) selectedMembers(ctx context.Context) ([]memberAdmin, e
 	}
 	members = slices.DeleteFunc(members, func(m memberAdmin) bool { return !isSelected(l.member, m.ID, m.isTarget) })
 	if len(members) == 0 {
-		return nil, remote.Errorf(remote.PreconditionFailed, "--member %s matches no member: see 'troupe ensemble members' for the server ids", quoteIfUnprintable(l.member))
+		return nil, remote.Errorf(remote.PreconditionFailed,
+			"--member %s matches no member: see 'troupe ensemble members' for the server ids", quoteIfUnprintable(l.member))
 	}
 	return members, nil
 }

@@ -84,16 +84,19 @@ type listedMember struct {
 }
 
 // stateTexts maps JSON states to their wording in the text table, where that differs.
-var stateTexts = map[string]string{"unknown": "unknown: add its client address to --server", "unreachable": "cannot be reached", "not_serving": "does not serve"}
+var stateTexts = map[string]string{"unknown": "unknown: add its client address to --server", "unreachable": "cannot be reached",
+	"not_serving": "does not serve"}
 
 func listMembers(ctx context.Context, e *members.Ensemble) memberList {
 	states := e.ServerStates(ctx)
 	r := e.Health(ctx, states)
 	l := memberList{Result: remote.ResultOf(nil), ClusterVersion: r.ClusterVersion, ClusterVersionHeld: r.ClusterVersionHeld, report: r,
-		version: e.ConfigVersion(), ConfigVersion: strconv.FormatInt(e.ConfigVersion(), 16), AutopilotHeld: e.Membership().AutopilotPaused, LastChange: e.Membership().ChangeReason}
+		version: e.ConfigVersion(), ConfigVersion: strconv.FormatInt(e.ConfigVersion(), 16),
+		AutopilotHeld: e.Membership().AutopilotPaused, LastChange: e.Membership().ChangeReason}
 	for _, s := range states {
 		seen, _ := r.Member(s.ID)
-		m := listedMember{ID: s.ID, Role: s.Role.String(), ClientPort: cmp.Or(s.ClientPort, s.SecurePort), State: cmp.Or(s.Mode, "not_serving"), Zxid: s.Zxid, Release: seen.Release, server: s.Server}
+		m := listedMember{ID: s.ID, Role: s.Role.String(), ClientPort: cmp.Or(s.ClientPort, s.SecurePort),
+			State: cmp.Or(s.Mode, "not_serving"), Zxid: s.Zxid, Release: seen.Release, server: s.Server}
 		switch {
 		case s.Err == nil:
 		case seen.State == health.Serving || seen.State == health.Lagging: // the leader's health report says that the server is up

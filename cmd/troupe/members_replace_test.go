@@ -26,7 +26,8 @@ func startNewMember(t *testing.T, id int, serverLines string) (line string) {
 	config := filepath.Join(dir, "zoo.cfg")
 	for path, text := range map[string]string{
 		filepath.Join(dir, "myid"): fmt.Sprint(id),
-		config:                     strings.Join([]string{"dataDir=" + dir, "initLimit=10", "syncLimit=5", "admin.enableServer=false", longPeerTimeout, testSuper, others, "server." + line}, "\n"),
+		config: strings.Join([]string{"dataDir=" + dir, "initLimit=10", "syncLimit=5", "admin.enableServer=false",
+			longPeerTimeout, testSuper, others, "server." + line}, "\n"),
 	} {
 		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 			t.Fatal(err)

@@ -11,11 +11,13 @@ import (
 	"troupe/bench/servers"
 )
 
-// TestMembers_CanBeListedRemovedAddedAndReplaced lists, removes, adds and replaces servers. The server lines have no client ports: each zoo.cfg has a clientPort
+// TestMembers_CanBeListedRemovedAddedAndReplaced lists, removes, adds and replaces servers. The server lines have no
+// client ports: each zoo.cfg has a clientPort
 // of its own.
 func TestMembers_CanBeListedRemovedAddedAndReplaced(t *testing.T) {
 	t.Parallel()
-	e := startEnsemble(t, servers.EnsembleSpec{Binary: binary(t), Servers: 3, Config: []string{"reconfigEnabled=true", "skipACL=yes", "admin.enableServer=false"}})
+	e := startEnsemble(t,
+		servers.EnsembleSpec{Binary: binary(t), Servers: 3, Config: []string{"reconfigEnabled=true", "skipACL=yes", "admin.enableServer=false"}})
 	one := e.Servers[0].Addr
 	var all []string
 	for _, s := range e.Servers {
@@ -59,7 +61,8 @@ func TestMembers_CanBeListedRemovedAddedAndReplaced(t *testing.T) {
 	}
 	delay := time.Second
 	wait.NoError(t, func() error { // retry with a longer --wait, which may expire before the command has probed the new server
-		status, out, errs := command(t, "ensemble", "replace", fmt.Sprintf("2=127.0.0.1:%d:%d;%d", ports[0], ports[1], ports[2]), "--server", one, "--wait", delay.String())
+		status, out, errs := command(t, "ensemble", "replace", fmt.Sprintf("2=127.0.0.1:%d:%d;%d", ports[0], ports[1], ports[2]),
+			"--server", one, "--wait", delay.String())
 		delay += time.Second
 		if status != 1 || !strings.Contains(errs, "server 2 cannot be reached") {
 			return fmt.Errorf("status %d, %s%s", status, out, errs)

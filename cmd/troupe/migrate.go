@@ -120,6 +120,7 @@ func (m *migrateFlags) print(out io.Writer, r migrate.Result) error {
 		fmt.Fprintln(out, "The target is empty and can accept them. Nothing was written.")
 		return nil
 	}
-	fmt.Fprintf(out, "Created %d znodes.\nVerified: data, ACLs and versions are equal, no sequence counter went back, and Keeper did not change meanwhile.\n", r.Created)
+	fmt.Fprintf(out,
+		"Created %d znodes.\nVerified: data, ACLs and versions are equal, no sequence counter went back, and Keeper did not change meanwhile.\n", r.Created)
 	return nil
 }

@@ -17,7 +17,8 @@ func TestRepair_KeepsDataOfSoleServerWithDamagedMembershipFile(t *testing.T) {
 	ports, err := servers.ReserveFreePorts(1)
 	require.NoError(t, err)
 	own := fmt.Sprint("127.0.0.1:", ports[0])
-	s := foreground(t, "tickTime=200", "maxSessionTimeout=60000", "ensemble.size=1", "ensemble.address="+own, "ensemble.servers="+own, "quorumSecret="+strings.Repeat("s", 20))
+	s := foreground(t, "tickTime=200", "maxSessionTimeout=60000", "ensemble.size=1", "ensemble.address="+own, "ensemble.servers="+own,
+		"quorumSecret="+strings.Repeat("s", 20))
 	expect(t, 0, "Created /kept", "cli", "-server", s.Addr, "create", "/kept", "value")
 	require.NoError(t, s.Kill())
 	require.NoError(t, os.WriteFile(filepath.Join(s.Dir, "data", "troupe", "membership"), []byte("damaged"), 0o600))

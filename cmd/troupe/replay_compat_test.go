@@ -84,7 +84,8 @@ func choose[T any](g *requests, from ...T) T { return from[g.IntN(len(from))] }
 
 func (g *requests) path() string {
 	if g.IntN(12) == 0 {
-		return choose(g, "", "/", "a", "/a/", "//", "/a//b", "/a/.", "/a/..", "/a\x00b", "/\ufffe", "/\u0085", "/zookeeper", "/zookeeper/config", "/zookeeper/quota")
+		return choose(g, "", "/", "a", "/a/", "//", "/a//b", "/a/.", "/a/..", "/a\x00b", "/\ufffe", "/\u0085", "/zookeeper",
+			"/zookeeper/config", "/zookeeper/quota")
 	}
 	path := choose(g, "", "", "", "", "/zookeeper/quota")
 	for range choose(g, 1, 1, 1, 2, 2, 3) {
@@ -96,7 +97,8 @@ func (g *requests) path() string {
 func (g *requests) version() int32 { return choose[int32](g, -1, -1, -1, 0, 1, 2, -2) }
 
 func (g *requests) data() []byte {
-	return choose(g, nil, []byte{}, []byte("some data"), []byte("count=3,bytes=90"), []byte("count=-1,bytes=-1=;byteHardLimit=50;countHardLimit=4"), make([]byte, 60))
+	return choose(g, nil, []byte{}, []byte("some data"), []byte("count=3,bytes=90"),
+		[]byte("count=-1,bytes=-1=;byteHardLimit=50;countHardLimit=4"), make([]byte, 60))
 }
 
 func (g *requests) acl() []wire.ACL {
@@ -105,9 +107,11 @@ func (g *requests) acl() []wire.ACL {
 	}
 	var acl []wire.ACL
 	for range choose(g, 1, 1, 1, 1, 0, 2, 3) {
-		id := choose(g, [2]string{"world", "anyone"}, [2]string{"world", "anyone"}, [2]string{"world", "anyone"}, [2]string{"world", "x"}, [2]string{"auth", ""},
+		id := choose(g, [2]string{"world", "anyone"}, [2]string{"world", "anyone"}, [2]string{"world", "anyone"},
+			[2]string{"world", "x"}, [2]string{"auth", ""},
 			[2]string{"digest", "jo:1"}, [2]string{"digest", "jo"}, [2]string{"ip", "127.0.0.1"}, [2]string{"ip", "127.0.0.0/8"}, [2]string{"ip", "::1"},
-			[2]string{"ip", "0.0.0.0/0"}, [2]string{"ip", "fe80::/10"}, [2]string{"ip", "1.2.3"}, [2]string{"x509", "CN=jo"}, [2]string{"super", ""}, [2]string{"", ""})
+			[2]string{"ip", "0.0.0.0/0"}, [2]string{"ip", "fe80::/10"}, [2]string{"ip", "1.2.3"}, [2]string{"x509", "CN=jo"},
+			[2]string{"super", ""}, [2]string{"", ""})
 		acl = append(acl, wire.ACL{Perms: choose[wire.Perm](g, 31, 31, 31, 1, 0, 4, 63, -1), ID: wire.ID{Scheme: id[0], ID: id[1]}})
 	}
 	return acl
@@ -162,7 +166,8 @@ func (g *requests) history(n int) (records []*schema.Record, packed []byte) {
 		}
 		var e wire.Encoder
 		e.EncodeRequest(q)
-		r := &schema.Record{Zxid: wire.Zxid(i + 1), ClusterVersion: schema.ClusterVersionFirst, Op: q.Op(), Time: int64(i), Session: wire.SessionID(1 + g.IntN(3)), Cxid: wire.Xid(i),
+		r := &schema.Record{Zxid: wire.Zxid(i + 1), ClusterVersion: schema.ClusterVersionFirst, Op: q.Op(), Time: int64(i),
+			Session: wire.SessionID(1 + g.IntN(3)), Cxid: wire.Xid(i),
 			Flags: schema.RecordFlags(g.IntN(8)), Auth: []wire.ID{{Scheme: "ip", ID: choose(g, "127.0.0.1", "0:0:0:0:0:0:0:1")}}, Body: e.Bytes()}
 		if i < 3 {
 			r.Session = wire.SessionID(i + 1)

@@ -32,8 +32,9 @@ func newRestart() *cobra.Command {
 				return err
 			}
 			if unit := daemon.SystemdUnit(cfg.DataDir); unit != "" {
-				fmt.Fprintf(cmd.ErrOrStderr(), "warning: this server belongs to the systemd unit %s, but its new process will run outside systemd, as your user: "+
-					"use 'systemctl restart %[1]s' instead, and see 'troupe help operating' to undo this\n", unit)
+				fmt.Fprintf(cmd.ErrOrStderr(),
+					"warning: this server belongs to the systemd unit %s, but its new process will run outside systemd, as your user: "+
+						"use 'systemctl restart %[1]s' instead, and see 'troupe help operating' to undo this\n", unit)
 			}
 			ctx, cancel := context.WithTimeout(cmd.Context(), defaultStopWait)
 			defer cancel()

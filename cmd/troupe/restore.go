@@ -121,7 +121,8 @@ func newRestore() *cobra.Command {
 	c.bind(cmd)
 	cmd.Flags().StringVar(&from, "from", "", "the backup: a directory or s3://BUCKET/PREFIX")
 	cmd.Flags().StringVar(&zxid, "zxid", "", "the last transaction to restore")
-	cmd.Flags().StringVar(&when, "time", "", "restore the state at this time, as in '2026-03-01 14:30:05' or 2026-03-01T14:30:05Z; a date alone means 00:00 of that day")
+	cmd.Flags().StringVar(&when, "time", "",
+		"restore the state at this time, as in '2026-03-01 14:30:05' or 2026-03-01T14:30:05Z; a date alone means 00:00 of that day")
 	cmd.Flags().BoolVar(&replace, "replace", false, "move the server's existing data aside")
 	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "test the restore in memory and change nothing; works while the server is running")
 	cmd.Flags().BoolVar(&asJSON, "json", false, "with --dry-run: print one JSON object, whose timeline and zxid fix the restore point")
@@ -198,7 +199,8 @@ func restore(cfg *config.Config, path string, from *backup.Store, at backup.Reco
 	}
 	held, err := datadir.LockDataDir(cfg.DataDir) // keeps a server from starting meanwhile
 	if errors.Is(err, datadir.ErrAlreadyRunning) {
-		return fmt.Errorf("cannot restore while %w (%s): stop it first, with 'troupe stop%s'. Nothing was changed", datadir.ErrAlreadyRunning, cfg.DataDir, configArgument(path))
+		return fmt.Errorf("cannot restore while %w (%s): stop it first, with 'troupe stop%s'. Nothing was changed",
+			datadir.ErrAlreadyRunning, cfg.DataDir, configArgument(path))
 	}
 	if err != nil {
 		return err
@@ -236,7 +238,8 @@ func restore(cfg *config.Config, path string, from *backup.Store, at backup.Reco
 		fmt.Fprintln(out, "Restore the same backup on every server of the ensemble before you start them.")
 	}
 	if cfg.HoldVersion {
-		fmt.Fprintln(out, "A backup has no cluster version, and upgrade.autoFinalize is false: once all servers run, use 'troupe ensemble finalize' to enable all features.")
+		fmt.Fprintln(out,
+			"A backup has no cluster version, and upgrade.autoFinalize is false: once all servers run, use 'troupe ensemble finalize' to enable all features.")
 	}
 	return nil
 }

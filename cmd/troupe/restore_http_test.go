@@ -16,7 +16,8 @@ import (
 // ask sends an HTTP request to a server's admin port, and returns the status and the answer.
 func ask(t *testing.T, port, method, command, auth, body string) (status int, answer string) {
 	t.Helper()
-	q, err := http.NewRequestWithContext(wait.WithTimeout(t, testTimeout), method, "http://127.0.0.1:"+strings.TrimPrefix(port, "admin.serverPort=")+"/commands/"+command, strings.NewReader(body))
+	q, err := http.NewRequestWithContext(wait.WithTimeout(t, testTimeout), method,
+		"http://127.0.0.1:"+strings.TrimPrefix(port, "admin.serverPort=")+"/commands/"+command, strings.NewReader(body))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -90,7 +91,9 @@ func TestRestore_StandaloneAcceptsSnapshotOverHTTP(t *testing.T) {
 func TestRestore_MemberRefusesSnapshotOverHTTP(t *testing.T) {
 	t.Parallel()
 	port := adminPort(t)
-	startEnsemble(t, servers.EnsembleSpec{Servers: 1, Binary: binary(t), Config: []string{"standaloneEnabled=false", "reconfigEnabled=true", "admin.serverAddress=127.0.0.1", port}})
+	startEnsemble(t,
+		servers.EnsembleSpec{Servers: 1, Binary: binary(t),
+			Config: []string{"standaloneEnabled=false", "reconfigEnabled=true", "admin.serverAddress=127.0.0.1", port}})
 	if status, answer := ask(t, port, "POST", "restore", "ip", "ZKSN"); status != 409 || !strings.Contains(answer, "troupe restore") {
 		t.Errorf("got %d %s, want 409 and a pointer to 'troupe restore'", status, answer)
 	}

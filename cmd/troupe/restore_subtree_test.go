@@ -111,7 +111,8 @@ func TestImport_WritesNothingForInvalidFileOrDryRun(t *testing.T) {
 	expect(t, 1, "line 5: unknown permission", "import", write(t, append(good, "/b:", "  acl: world:anyone:all")...), "--server", s.Addr)
 	expect(t, 1, "line 4: the server would refuse /b: InvalidACL", "import", write(t, append(good, "/b:", "  acl: kerberos:joe:r")...), "--server", s.Addr)
 	expect(t, 1, "need extendedTypesEnabled", "import", write(t, append(good, "/b:", good[1], "  kind: ttl", "  ttl: 1h")...), "--server", s.Addr)
-	expect(t, 1, "exceed the server's jute.maxbuffer", "import", write(t, append(good, "/b:", good[1], "  data: "+strings.Repeat("x", 1<<20))...), "--server", s.Addr)
+	expect(t, 1, "exceed the server's jute.maxbuffer", "import",
+		write(t, append(good, "/b:", good[1], "  data: "+strings.Repeat("x", 1<<20))...), "--server", s.Addr)
 	expect(t, 0, "1 to create", "import", write(t, good...), "--server", s.Addr, "--dry-run")
 	expect(t, 1, "NoNode", "export", "--path", "/a", "--server", s.Addr)
 	expect(t, 0, "Applied: 1 created", "import", write(t, good...), "--server", s.Addr)
@@ -125,7 +126,8 @@ func TestImport_CopiesToAndFromApacheZooKeeper(t *testing.T) {
 	servertest.SkipUnlessLong(t)
 	servertest.RequireDependency(t, servers.CheckInstalled(servers.Apache))
 	t.Parallel()
-	apache, err := servers.Start(wait.WithTimeout(t, testTimeout), servers.ServerSpec{Kind: servers.Apache, Dir: t.TempDir(), Config: []string{testSuper, "extendedTypesEnabled=true"}})
+	apache, err := servers.Start(wait.WithTimeout(t, testTimeout),
+		servers.ServerSpec{Kind: servers.Apache, Dir: t.TempDir(), Config: []string{testSuper, "extendedTypesEnabled=true"}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -137,13 +139,15 @@ func TestImport_CopiesToAndFromApacheZooKeeper(t *testing.T) {
 	const super = "--auth=digest:super:test"
 	text := strings.Replace(string(sample), "sasl:app", "world:anyone", 1)
 	expect(t, 0, "cannot set sequence counters", "import", write(t, text), "--server", apache.Addr) // an imported znode's ACL excludes this user
-	expect(t, 0, "2 overwritten", "import", write(t, strings.NewReplacer("retries=5", "retries=6", "ip:10.0.0.0/8", "ip:10.0.0.0/16").Replace(text)), "--server", apache.Addr, "--overwrite", super)
+	expect(t, 0, "2 overwritten", "import",
+		write(t, strings.NewReplacer("retries=5", "retries=6", "ip:10.0.0.0/8", "ip:10.0.0.0/16").Replace(text)), "--server", apache.Addr, "--overwrite", super)
 	queue := write(t, "/q: {acl: 'world:anyone:cdrwa', sequence: 10}", "/q/n-0000000003: {acl: 'world:anyone:cdrwa'}")
 	expect(t, 1, "fail with NodeExists", "import", queue, "--server", apache.Addr)
 	expect(t, 0, "Applied: 2 created", "import", queue, "--server", apache.Addr, "--ignore-sequence-counters")
 	want, s := exported(t, "--server", apache.Addr, "--path", "/app", super), foreground(t, testSuper)
 	expect(t, 0, "Applied: 5 created", "import", write(t, want), "--server", s.Addr, super)
-	if got := exported(t, "--server", s.Addr, "--path", "/app", super); got != want || !strings.Contains(got, "    - world:anyone:r\n  data:") || !strings.Contains(got, "/16") {
+	if got := exported(t, "--server", s.Addr, "--path", "/app", super); got != want ||
+		!strings.Contains(got, "    - world:anyone:r\n  data:") || !strings.Contains(got, "/16") {
 		t.Errorf("copied:\n%s\nwant:\n%s", got, want)
 	}
 }
@@ -187,8 +191,10 @@ func TestBackup_WorksAsUnprivilegedUser(t *testing.T) {
 	dir := t.TempDir()
 	program, err := os.ReadFile(binary(t))
 	_, port, _ := strings.Cut(adminPort(t), "=")
-	cfg := fmt.Sprintf("dataDir=data\nclientPort=%s\nclientPortAddress=127.0.0.1\n%s\nadmin.serverAddress=127.0.0.1\nenforce.auth.enabled=true\nenforce.auth.schemes=digest\n", port, adminPort(t))
-	if err := errors.Join(err, os.Chmod(filepath.Dir(dir), 0o755), os.Chown(dir, nobody, nobody), os.WriteFile(dir+"/troupe", program, 0o755), os.WriteFile(dir+"/zoo.cfg", []byte(cfg), 0o644)); err != nil {
+	cfg := fmt.Sprintf("dataDir=data\nclientPort=%s\nclientPortAddress=127.0.0.1\n%s\nadmin.serverAddress=127.0.0.1\n"+
+		"enforce.auth.enabled=true\nenforce.auth.schemes=digest\n", port, adminPort(t))
+	if err := errors.Join(err, os.Chmod(filepath.Dir(dir), 0o755), os.Chown(dir, nobody, nobody),
+		os.WriteFile(dir+"/troupe", program, 0o755), os.WriteFile(dir+"/zoo.cfg", []byte(cfg), 0o644)); err != nil {
 		t.Fatal(err)
 	}
 	as := func(args ...string) *exec.Cmd {

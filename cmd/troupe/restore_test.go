@@ -86,7 +86,8 @@ func TestRestore_KeepsReconfiguredMembership(t *testing.T) {
 	line := regexp.MustCompile(`server\.(3=[^;\n]*)`).FindStringSubmatch(list)[1] + ";" + port
 	expect(t, 0, "removed: 3", "ensemble", "remove", "3", "--server", first.Addr)
 	settled(t, e)
-	expect(t, 0, "zoo.cfg of every server; a server needs the line if it ever starts with an empty disk:\nserver."+line[:2], "ensemble", "add", line, "--server", first.Addr)
+	expect(t, 0, "zoo.cfg of every server; a server needs the line if it ever starts with an empty disk:\nserver."+line[:2],
+		"ensemble", "add", line, "--server", first.Addr)
 	settled(t, e)
 	for _, s := range e.Servers[:2] {
 		text, err := os.ReadFile(configOf(s))
@@ -119,7 +120,8 @@ func TestRestore_KeepsReconfiguredMembership(t *testing.T) {
 		expect(t, 0, want, "cli", "--server", first.Addr, "ls", "/")
 		list, stat, err := dial(t, client.Options{Servers: []string{third.Addr}}).Get(wait.WithTimeout(t, testTimeout), "/zookeeper/config", false)
 		if err != nil || strings.Count(string(list), "server.") != 3 || time.Since(time.UnixMilli(stat.Mtime)) > time.Hour {
-			t.Errorf("/zookeeper/config after the restore has mtime %v and content\n%s\n(error %v), want a recent one with 3 servers", time.UnixMilli(stat.Mtime), list, err)
+			t.Errorf("/zookeeper/config after the restore has mtime %v and content\n%s\n(error %v), want a recent one with 3 servers",
+				time.UnixMilli(stat.Mtime), list, err)
 		}
 		expectBackup(t, "has all data", configOf(first), "--to", to)
 	}

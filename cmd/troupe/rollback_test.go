@@ -24,7 +24,8 @@ const holdVersion = "upgrade.autoFinalize=false"
 func (u *upgrade) rollAll(program string) {
 	u.Helper()
 	for i, s := range u.Servers {
-		expect(u.T, 0, fmt.Sprintf("it is safe to stop server %d", i+1), "ensemble", "health", "--server", u.Addrs(), "--can-stop", fmt.Sprint(i+1), "--wait", testTimeout.String())
+		expect(u.T, 0, fmt.Sprintf("it is safe to stop server %d", i+1), "ensemble", "health", "--server", u.Addrs(), "--can-stop",
+			fmt.Sprint(i+1), "--wait", testTimeout.String())
 		u.run(i, program, stopped)
 		ready(u.T, s)
 	}
@@ -46,7 +47,8 @@ func TestUpgrade_CanBeRolledBackUntilFinalized(t *testing.T) {
 	t.Parallel()
 	servertest.SkipUnlessLong(t)
 	u := &upgrade{T: t, old: servertest.ReleasedBinary(t, previousRelease), new: binary(t)}
-	u.Ensemble = startEnsemble(t, servers.EnsembleSpec{Binary: u.old, Servers: 3, Config: []string{"snapCount=500", "reconfigEnabled=true", "skipACL=yes", "admin.enableServer=false"}})
+	u.Ensemble = startEnsemble(t,
+		servers.EnsembleSpec{Binary: u.old, Servers: 3, Config: []string{"snapCount=500", "reconfigEnabled=true", "skipACL=yes", "admin.enableServer=false"}})
 	u.load = startLoad(t, clients.Options{Servers: strings.Split(u.Addrs(), ","), Writers: 2})
 	u.awaitProgress()
 	u.wantClusterVersion(schema.ClusterVersionOfPreviousRelease)

@@ -102,7 +102,8 @@ func listSessions(cmd *cobra.Command, t *target, filter url.Values, asJSON bool)
 	}
 	if wanted := filter.Get("session"); wanted != "" {
 		r.Sessions = slices.DeleteFunc(r.Sessions, func(s sessionRow) bool { return s.Session != wanted }) // earlier releases ignore this filter
-		if len(r.Sessions) == 0 && filter.Get("client") == "" {                                            // its client is gone, or its server has not answered, but it still owns the znode
+		// its client is gone, or its server has not answered, but it still owns the znode
+		if len(r.Sessions) == 0 && filter.Get("client") == "" {
 			r.Sessions = []sessionRow{{SessionUsage: admission.SessionUsage{Session: wanted, Remote: "disconnected", Client: "-"}}}
 		}
 		r.Total = len(r.Sessions)
@@ -118,7 +119,8 @@ func listSessions(cmd *cobra.Command, t *target, filter url.Values, asJSON bool)
 	w := tabwriter.NewWriter(cmd.OutOrStdout(), 0, 0, 2, ' ', 0)
 	fmt.Fprintln(w, "SESSION\tSERVER\tADDRESS\tCLIENT\tUSERS\tREQ/S\tWATCHES\tEPHEMERALS\tTIMEOUT")
 	for _, s := range r.Sessions {
-		fmt.Fprintf(w, "%s\t%d\t%s\t%s\t%s\t%.0f\t%d\t%d\t%v\n", quoteIfUnprintable(s.Session), s.Server, quoteIfUnprintable(s.Remote), quoteIfUnprintable(s.Client),
+		fmt.Fprintf(w, "%s\t%d\t%s\t%s\t%s\t%.0f\t%d\t%d\t%v\n", quoteIfUnprintable(s.Session), s.Server, quoteIfUnprintable(s.Remote),
+			quoteIfUnprintable(s.Client),
 			quoteIfUnprintable(cmp.Or(strings.Join(s.Users, ", "), "-")), s.Requests, s.Watches, s.Ephemerals, time.Duration(s.TimeoutMillis)*time.Millisecond)
 	}
 	return w.Flush()

@@ -43,7 +43,8 @@ func TestSnapshot_RefusedIfItExceedsMemory(t *testing.T) {
 	create(t, dial(t, client.Options{Servers: []string{s.Addr}}), "/a", wire.ModePersistent)
 	r, w := io.Pipe()
 	go func() { _ = w.CloseWithError(writeLarge(w, data)) }() // the server refuses the request before the whole snapshot is written
-	q, err := http.NewRequestWithContext(wait.WithTimeout(t, testTimeout), http.MethodPost, "http://127.0.0.1:"+strings.TrimPrefix(port, "admin.serverPort=")+"/commands/restore", r)
+	q, err := http.NewRequestWithContext(wait.WithTimeout(t, testTimeout), http.MethodPost,
+		"http://127.0.0.1:"+strings.TrimPrefix(port, "admin.serverPort=")+"/commands/restore", r)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -79,7 +79,8 @@ func (b *startOptions) check(errs io.Writer) (*config.Config, error) {
 		return nil, err
 	}
 	if _, port := daemon.ClientAddress(cfg); port == 0 {
-		return nil, errors.New("clientPort=0 (any free port) is not supported for a server that runs in the background, because clients could not find the port: set a fixed port")
+		return nil, errors.New("clientPort=0 (any free port) is not supported for a server that runs in the background, " +
+			"because clients could not find the port: set a fixed port")
 	}
 	return cfg, nil
 }

@@ -99,13 +99,16 @@ func (s *serverStatus) read(ctx context.Context, cfg *config.Config, out io.Writ
 	case err != nil:
 		return err
 	case !running && daemon.HasCrashOutput(daemon.LogFilePath(cfg.DataDir)):
-		return remote.Errorf(remote.NotRunning, "no server runs on %s: the last server process crashed; see %s", cfg.DataDir, daemon.StdoutFilePath(daemon.LogFilePath(cfg.DataDir)))
+		return remote.Errorf(remote.NotRunning, "no server runs on %s: the last server process crashed; see %s",
+			cfg.DataDir, daemon.StdoutFilePath(daemon.LogFilePath(cfg.DataDir)))
 	case !running:
 		if why := daemon.ExitReason(cfg.DataDir); why != "" {
 			return remote.Errorf(remote.NotRunning, "no server runs on %s: the last server process exited with this error: %s", cfg.DataDir, why)
 		}
 		if daemon.ExitReasonWriteFailed(cfg.DataDir) {
-			return remote.Errorf(remote.NotRunning, "no server runs on %s: the last server process exited without recording a reason; is the disk full? See 'troupe help troubleshooting'", cfg.DataDir)
+			return remote.Errorf(remote.NotRunning,
+				"no server runs on %s: the last server process exited without recording a reason; is the disk full? See 'troupe help troubleshooting'",
+				cfg.DataDir)
 		}
 		if _, err := os.Stat(datadir.PidFilePath(cfg.DataDir)); err == nil { // every exit that the server controls removes the file
 			return remote.Errorf(remote.NotRunning, "no server runs on %s: the last server process was killed (SIGKILL or the OOM killer: see dmesg), "+

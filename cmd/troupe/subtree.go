@@ -200,7 +200,8 @@ func applyPlan(ctx context.Context, plan *subtree.Plan, out io.Writer) error {
 	case err != nil:
 		return fmt.Errorf("%w\nThe subtree is incomplete. Run the same command again to finish it", err)
 	case len(done.Conflicts) > 0:
-		return fmt.Errorf("clients changed %d znodes while this command ran, and those znodes were not overwritten. Run the command with --dry-run to see what still differs", len(done.Conflicts))
+		return fmt.Errorf("clients changed %d znodes while this command ran, and those znodes were not overwritten. "+
+			"Run the command with --dry-run to see what still differs", len(done.Conflicts))
 	}
 	return unverifiedError(plan)
 }
@@ -208,9 +209,12 @@ func applyPlan(ctx context.Context, plan *subtree.Plan, out io.Writer) error {
 // warnOfClickHouse warns if a plan would restore the metadata of a ClickHouse replicated table.
 func warnOfClickHouse(plan *subtree.Plan, errs io.Writer) {
 	if slices.ContainsFunc(plan.Changes, func(c subtree.Change) bool {
-		return (c.Action == subtree.Create || c.Action == subtree.Overwrite) && strings.Contains(c.Path, "/replicas/") && strings.HasSuffix(c.Path, "/log_pointer")
+		return (c.Action == subtree.Create || c.Action == subtree.Overwrite) && strings.Contains(c.Path, "/replicas/") &&
+			strings.HasSuffix(c.Path, "/log_pointer")
 	}) {
-		fmt.Fprintln(errs, "warning: this is metadata of ClickHouse's replicated tables. If the tables have changed since, the restored metadata will not match their data on disk: use SYSTEM RESTORE REPLICA instead")
+		fmt.Fprintln(errs,
+			"warning: this is metadata of ClickHouse's replicated tables. "+
+				"If the tables have changed since, the restored metadata will not match their data on disk: use SYSTEM RESTORE REPLICA instead")
 	}
 }
 

@@ -73,7 +73,8 @@ func newTakeover() *cobra.Command {
 				return &usageError{errors.New("--result only reports the outcome of the last takeover, and cannot be combined with other flags")}
 			}
 			if !o.result && o.reconfigure == (len(o.closed) > 0) {
-				return &usageError{errors.New("a takeover needs exactly one of --closed and --reconfigure: use --reconfigure with ZooKeeper 3.5 or later, or close the old servers' client ports yourself and list their addresses with --closed")}
+				return &usageError{errors.New("a takeover needs exactly one of --closed and --reconfigure: " +
+					"use --reconfigure with ZooKeeper 3.5 or later, or close the old servers' client ports yourself and list their addresses with --closed")}
 			}
 			cfg, err := c.loadPartial()
 			if err != nil {
@@ -100,7 +101,8 @@ func newTakeover() *cobra.Command {
 		},
 	}
 	c.bind(cmd)
-	cmd.Flags().StringSliceVar(&o.closed, "closed", nil, "the client addresses of all old servers, TLS ports included; none of them may accept clients any more")
+	cmd.Flags().StringSliceVar(&o.closed, "closed", nil,
+		"the client addresses of all old servers, TLS ports included; none of them may accept clients any more")
 	cmd.Flags().BoolVar(&o.reconfigure, "reconfigure", false, "remove the old servers from the ensemble with a reconfiguration")
 	cmd.Flags().BoolVar(&o.result, "result", false, "report the outcome of the last takeover requested from this server")
 	return cmd
@@ -126,7 +128,8 @@ func reportOutcome(ctx context.Context, cfg *config.Config, last wire.Zxid, err 
 	}
 	if _, running, err := daemon.LockHolderIgnoringKilled(cfg.DataDir); running && err == nil && !awaitLeader(ctx, cfg) {
 		return fmt.Errorf("%w: the old ensemble has handed over, but the new one has no leader yet (see 'troupe status'). "+
-			"Leave the old servers running: a new server may still need their last writes. Check again with 'troupe takeover --result'", apache.ErrTakeoverInProgress)
+			"Leave the old servers running: a new server may still need their last writes. Check again with 'troupe takeover --result'",
+			apache.ErrTakeoverInProgress)
 	}
 	defer warnStaleFiles(out)
 	if last == 0 { // the old ensemble's last zxid is unknown to a server that was down during the handover
@@ -185,7 +188,8 @@ func takeOver(ctx context.Context, cfg *config.Config, o takeoverOptions, out io
 	}
 	ctx, cancel := context.WithTimeout(ctx, handoverTimeout+time.Second)
 	defer cancel()
-	return apache.RequestTakeover(ctx, interrupted.Done(), cfg.DataDir, apache.TakeoverRequest{Reconfigure: o.reconfigure, ClosedOldClientAddrs: o.closed, Deadline: time.Now().Add(handoverTimeout)})
+	return apache.RequestTakeover(ctx, interrupted.Done(), cfg.DataDir,
+		apache.TakeoverRequest{Reconfigure: o.reconfigure, ClosedOldClientAddrs: o.closed, Deadline: time.Now().Add(handoverTimeout)})
 }
 
 // verifyPortClosed returns an error if an old server's client port still accepts connections.
@@ -218,7 +222,8 @@ func verifyAllFollowing(ctx context.Context, cfg *config.Config, out io.Writer) 
 			return fmt.Errorf("cannot confirm that the new Troupe server at %s follows the old ZooKeeper ensemble: %w", address, err)
 		}
 		if mode != "observer" {
-			return fmt.Errorf("the new Troupe server at %s does not follow the old ensemble: its mode is %s, but must be observer before a takeover", address, mode)
+			return fmt.Errorf("the new Troupe server at %s does not follow the old ensemble: its mode is %s, but must be observer before a takeover",
+				address, mode)
 		}
 		fmt.Fprintf(out, "%s follows the old ensemble.\n", address)
 	}

@@ -121,7 +121,8 @@ func (t *target) admin(ctx context.Context) (*remote.AdminClient, error) {
 func (t *target) adminOf(m health.Member) (*remote.AdminClient, error) {
 	u, err := url.Parse(m.AdminURL)
 	if err != nil || u.Port() == "" || isLoopback(u.Hostname()) && !t.runsHere(m) {
-		return nil, remote.Errorf(remote.Unreachable, "the admin server of server %d is disabled, or listens on loopback only: run the command on any member's machine, for example through ssh", m.ID)
+		return nil, remote.Errorf(remote.Unreachable,
+			"the admin server of server %d is disabled, or listens on loopback only: run the command on any member's machine, for example through ssh", m.ID)
 	}
 	if u.Hostname() == "" {
 		u.Host = net.JoinHostPort(m.Host, u.Port())

@@ -151,8 +151,11 @@ func (t *topCommand) render(r topResult, width int) []byte {
 	fmt.Fprintf(&b, "%d of %d servers, sorted by %s\n%s\n", len(r.Servers)-len(missing), len(r.Servers), t.sort, strings.Join(missing, ""))
 	clients := table{{"CLIENT", "COST/S", "REQ/S", "WRITES/S", "IN/S", "OUT/S", "WAITING", "CONNS", "WATCHES", "EPHEMERALS", "MEMORY", "NOTES"}}
 	for _, u := range r.Clients {
-		clients = append(clients, []string{quoteIfUnprintable(u.Client), formatRounded(u.Cost), formatRounded(u.Requests), formatRounded(u.Writes), binarySize(u.BytesIn), binarySize(u.BytesOut),
-			fmt.Sprintf("%.1f", u.MeanQueuedConns), fmt.Sprint(u.Connections), fmt.Sprint(u.Watches), fmt.Sprint(u.Ephemerals), binarySize(float64(u.Memory)), clientNotes(u)})
+		clients = append(clients,
+			[]string{quoteIfUnprintable(u.Client), formatRounded(u.Cost), formatRounded(u.Requests), formatRounded(u.Writes),
+				binarySize(u.BytesIn), binarySize(u.BytesOut),
+				fmt.Sprintf("%.1f", u.MeanQueuedConns), fmt.Sprint(u.Connections), fmt.Sprint(u.Watches), fmt.Sprint(u.Ephemerals),
+				binarySize(float64(u.Memory)), clientNotes(u)})
 	}
 	dispensable := slices.DeleteFunc([]string{"EPHEMERALS", "IN/S", "WRITES/S", "CONNS", "OUT/S", "MEMORY", "WATCHES", "WAITING", "REQ/S", "NOTES"},
 		func(column string) bool { return slices.Contains(sortColumns[t.sort], column) })
@@ -163,7 +166,9 @@ func (t *topCommand) render(r topResult, width int) []byte {
 		if u.Subtree {
 			u.Path = strings.TrimSuffix(u.Path, "/") + "/*"
 		}
-		paths = append(paths, []string{quoteIfUnprintable(u.Path), formatRounded(u.Requests), binarySize(u.Bytes), fmt.Sprintf("%.1f", u.MeanOutstanding), formatRounded(u.Watches)})
+		paths = append(paths,
+			[]string{quoteIfUnprintable(u.Path), formatRounded(u.Requests), binarySize(u.Bytes), fmt.Sprintf("%.1f", u.MeanOutstanding),
+				formatRounded(u.Watches)})
 	}
 	paths.fitToWidth(width, []string{"WAITING", "BYTES/S", "WATCHES"}).write(&b)
 	if len(r.LargeZnodes) > 0 {

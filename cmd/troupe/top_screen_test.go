@@ -12,8 +12,9 @@ import (
 
 func TestTop_FitsTheTerminalWithoutCuttingNumbers(t *testing.T) {
 	r := topResult{
-		Clients: []admission.ClientUsage{{Client: "sasl:" + strings.Repeat("보고서", 20), Cost: 1234567, Requests: 7654321, Memory: 300 << 20, Watches: 987654, Weight: 1}},
-		Paths:   []admission.PathUsage{{Path: strings.Repeat("/deep", 30), Requests: 424242}},
+		Clients: []admission.ClientUsage{{Client: "sasl:" + strings.Repeat("보고서", 20), Cost: 1234567, Requests: 7654321,
+			Memory: 300 << 20, Watches: 987654, Weight: 1}},
+		Paths: []admission.PathUsage{{Path: strings.Repeat("/deep", 30), Requests: 424242}},
 	}
 	for _, width := range []int{50, 80, 120} {
 		view := string((&topCommand{sort: "memory"}).render(r, width))

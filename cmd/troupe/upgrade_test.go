@@ -160,7 +160,8 @@ func (u *upgrade) checkVersions(server int, before wire.Zxid) {
 			return err
 		}
 		if r.ClusterVersion < last || e.Zxid <= before && r.ClusterVersion != schema.ClusterVersionFirst {
-			return fmt.Errorf("record %v of version %d comes after one of %d, with the released program in use up to %v", e.Zxid, r.ClusterVersion, last, before)
+			return fmt.Errorf("record %v of version %d comes after one of %d, with the released program in use up to %v",
+				e.Zxid, r.ClusterVersion, last, before)
 		}
 		last = r.ClusterVersion
 		if last == schema.ClusterVersionFirst {
@@ -169,7 +170,8 @@ func (u *upgrade) checkVersions(server int, before wire.Zxid) {
 		return nil
 	})
 	if err != nil || last != schema.MaxClusterVersion || early == 0 && log.TrimmedZxid() == 0 {
-		u.Errorf("server.%d: %d records of the old cluster version, and the last has version %d (error %v); want some old ones, and the last of the new version", server+1, early, last, err)
+		u.Errorf("server.%d: %d records of the old cluster version, and the last has version %d (error %v); "+
+			"want some old ones, and the last of the new version", server+1, early, last, err)
 	}
 }
 
@@ -200,7 +202,8 @@ func TestUpgrade_RollingLosesNoWriteOrSession(t *testing.T) {
 				u.run((first+i)%n, u.new, killed)
 			}
 			for i := range u.Servers {
-				if m := u.monitor(i); strings.Contains(m, "zk_evaluation_version") && !strings.Contains(m, "zk_evaluation_version\t1\n") || u.has(i, finalizedLog) {
+				if m := u.monitor(i); strings.Contains(m, "zk_evaluation_version") && !strings.Contains(m, "zk_evaluation_version\t1\n") ||
+					u.has(i, finalizedLog) {
 					t.Errorf("server.%d has finalized the upgrade before the last server was upgraded: %s", i+1, m)
 				}
 			}
@@ -213,7 +216,8 @@ func TestUpgrade_RollingLosesNoWriteOrSession(t *testing.T) {
 			before, _ := u.applied(last)
 			u.run(last, u.new, killed)
 			for i := range u.Servers {
-				for ctx := wait.WithTimeout(t, testTimeout); !u.has(i, finalizedLog) || !strings.Contains(u.monitor(i), fmt.Sprintf("zk_evaluation_version\t%d\n", schema.MaxClusterVersion)); {
+				for ctx := wait.WithTimeout(t, testTimeout); !u.has(i, finalizedLog) ||
+					!strings.Contains(u.monitor(i), fmt.Sprintf("zk_evaluation_version\t%d\n", schema.MaxClusterVersion)); {
 					if err := servers.Sleep(ctx, 10*time.Millisecond); err != nil {
 						t.Fatalf("server.%d has not activated the new cluster version", i+1)
 					}

@@ -73,7 +73,8 @@ func (s *scriptRun) server(args []string) int {
 func (s *scriptRun) runInForeground(path string) int {
 	args := []string{"server", "--config", path}
 	if program, err := os.Executable(); err == nil {
-		_ = syscall.Exec(program, append([]string{"troupe"}, args...), os.Environ()) // returns only on failure; the server then runs without the new command line
+		// returns only on failure; the server then runs without the new command line
+		_ = syscall.Exec(program, append([]string{"troupe"}, args...), os.Environ())
 	}
 	return run(args, s.out, s.errs)
 }

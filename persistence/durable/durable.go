@@ -36,7 +36,8 @@ func MkdirAll(dir string, mode fs.FileMode) error {
 		return err
 	}
 	for _, parent := range parents {
-		if err := SyncDir(parent); err != nil && !errors.Is(err, fs.ErrPermission) { // ignore a permission error: a directory that cannot be opened cannot be synced
+		// ignore a permission error: a directory that cannot be opened cannot be synced
+		if err := SyncDir(parent); err != nil && !errors.Is(err, fs.ErrPermission) {
 			return err
 		}
 	}

@@ -19,7 +19,8 @@ func TestMigrationState_RoundTripsAndMatchesGoldenFile(t *testing.T) {
 	if err := os.Mkdir(filepath.Join(dir, DirName), 0o750); err != nil {
 		t.Fatal(err)
 	}
-	for _, f := range []MigrationState{{}, {OldElectionAddresses: []string{"old1:3888", "old2:3888"}, CutoverZxid: wire.MakeZxid(2, 9), SplitBrainReport: "server 3 has a write"}} {
+	for _, f := range []MigrationState{{},
+		{OldElectionAddresses: []string{"old1:3888", "old2:3888"}, CutoverZxid: wire.MakeZxid(2, 9), SplitBrainReport: "server 3 has a write"}} {
 		if err := SaveMigrationState(dir, nil, f); err != nil {
 			t.Fatal(err)
 		}

@@ -55,7 +55,8 @@ func TestSnapshot_NewClusterVersionRaisesDiskFormat(t *testing.T) {
 func TestSnapshot_LaterClusterVersionsAreRefusedByEarlierReleases(t *testing.T) {
 	dir := t.TempDir()
 	s := mustOpenState(t, dir, ldb.Options{})
-	for _, c := range [][2]uint8{{lastUncheckedVersion, clusterVersionFormat}, {lastUncheckedVersion + 1, checkedVersionFormat}, {schema.MaxClusterVersion + 1, checkedVersionFormat}} {
+	for _, c := range [][2]uint8{{lastUncheckedVersion, clusterVersionFormat}, {lastUncheckedVersion + 1, checkedVersionFormat},
+		{schema.MaxClusterVersion + 1, checkedVersionFormat}} {
 		mustCommit(t, s, &Checkpoint{Zxid: wire.Zxid(c[0]), ClusterVersion: c[0]})
 		if v, err := s.db.Get(ldb.KeyFormat); err != nil || v[4] != c[1] {
 			t.Errorf("version %d: format = %v, %v; want %d", c[0], v, err, c[1])

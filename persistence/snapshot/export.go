@@ -41,7 +41,8 @@ func (s *Snapshot) Export() (*Export, error) {
 	if err != nil {
 		return nil, diskerr.WrapRead(s.db.Dir, err)
 	}
-	e := &Export{db: s.db, snap: snap, release: release, parked: &s.parked, next: []byte{prefixNode}, clusterVersion: schema.ClusterVersionFirst, bytes: s.Size()}
+	e := &Export{db: s.db, snap: snap, release: release, parked: &s.parked, next: []byte{prefixNode},
+		clusterVersion: schema.ClusterVersionFirst, bytes: s.Size()}
 	e.onError = s.OnExportError
 	if err := e.readApplied(); err != nil {
 		release()

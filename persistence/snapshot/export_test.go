@@ -115,7 +115,8 @@ func TestExport_FailsAfterLastChunkOrClose(t *testing.T) {
 	if chunks := exportAll(t, s, 0); len(chunks) != 1 || len(chunks[0]) != chunkHeaderSize {
 		t.Errorf("an empty snapshot has %d chunks, want 1", len(chunks))
 	}
-	mustCommit(t, s, &Checkpoint{Zxid: 1, Nodes: disktest.Znodes(disktest.Node{Path: "/", Value: make([]byte, 1000)}, disktest.Node{Path: "/a", Value: []byte{}})})
+	mustCommit(t, s,
+		&Checkpoint{Zxid: 1, Nodes: disktest.Znodes(disktest.Node{Path: "/", Value: make([]byte, 1000)}, disktest.Node{Path: "/a", Value: []byte{}})})
 	if chunks := exportAll(t, s, 0); len(chunks) != 2 || len(chunks[0]) != chunkHeaderSize+chunkEntry+2+1000 {
 		t.Errorf("got %d chunks, want 2 with one entry each", len(chunks))
 	}

@@ -32,8 +32,9 @@ type sizeAfterCompaction struct{ live, tables int64 }
 const maxTableBytesPerLiveByte = 4
 
 func newGarbageCollector(db *ldb.DB, writeBuffer int) *garbageCollector {
-	return &garbageCollector{db: db, toleratedGarbage: int64(writeBuffer), liveBytes: db.TableBytes(), tableBytesPerLiveByte: 1, afterLastCompaction: sizeAfterCompaction{0, -int64(writeBuffer)},
-		canceled: make(chan struct{})}
+	return &garbageCollector{db: db, toleratedGarbage: int64(writeBuffer), liveBytes: db.TableBytes(), tableBytesPerLiveByte: 1,
+		afterLastCompaction: sizeAfterCompaction{0, -int64(writeBuffer)},
+		canceled:            make(chan struct{})}
 }
 
 // setLiveBytes sets the number of live bytes to what Load has counted. The first checkpoint replaces that number.

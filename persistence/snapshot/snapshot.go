@@ -265,7 +265,8 @@ func (s *Snapshot) entries(c *Checkpoint) iter.Seq2[[]byte, []byte] {
 		if c.ClusterVersion > lastUncheckedVersion {
 			format = checkedVersionFormat
 		}
-		if c.ClusterVersion > max(s.clusterVersion, schema.ClusterVersionFirst) && !(yield(keyClusterVersion, []byte{c.ClusterVersion}) && yield(ldb.KeyFormat, ldb.EncodeFormat(ldb.KindSnapshot, format))) {
+		if c.ClusterVersion > max(s.clusterVersion, schema.ClusterVersionFirst) &&
+			!(yield(keyClusterVersion, []byte{c.ClusterVersion}) && yield(ldb.KeyFormat, ldb.EncodeFormat(ldb.KindSnapshot, format))) {
 			return
 		}
 		yield(keyApplied, ldb.EncodeUint64Pair(uint64(c.Zxid), c.Digest))

@@ -74,12 +74,14 @@ func TestSnapshot_KeepsCommittedCheckpoints(t *testing.T) {
 		}
 		mustCommit(t, s, &Checkpoint{
 			Zxid: wire.MakeZxid(1, 7), Digest: 1 << 63,
-			Nodes:    disktest.Znodes(disktest.Node{Path: "/", Value: []byte{}}, disktest.Node{Path: "/a", Value: []byte("A")}, disktest.Node{Path: "/a/b", Value: []byte("B")}, disktest.Node{Path: "/c", Value: []byte("C")}),
+			Nodes: disktest.Znodes(disktest.Node{Path: "/", Value: []byte{}}, disktest.Node{Path: "/a", Value: []byte("A")},
+				disktest.Node{Path: "/a/b", Value: []byte("B")}, disktest.Node{Path: "/c", Value: []byte("C")}),
 			Sessions: []SessionValue{{-1, []byte("minus")}, {1 << 60, []byte("plus")}, {5, []byte("five")}},
 		})
 		mustCommit(t, s, &Checkpoint{
 			Zxid: wire.MakeZxid(1, 9), Digest: 42,
-			Nodes:    disktest.Znodes(disktest.Node{Path: "/a/b", Value: nil}, disktest.Node{Path: "/c", Value: []byte("CC")}, disktest.Node{Path: "/none", Value: nil}),
+			Nodes: disktest.Znodes(disktest.Node{Path: "/a/b", Value: nil}, disktest.Node{Path: "/c", Value: []byte("CC")},
+				disktest.Node{Path: "/none", Value: nil}),
 			Sessions: []SessionValue{{5, nil}, {6, []byte{}}},
 		})
 		if err := s.Commit(&Checkpoint{Zxid: wire.MakeZxid(1, 8)}); err == nil {

@@ -94,7 +94,8 @@ func ReadBackupRecord(r io.Reader, last wire.Zxid) (schema.Entry, error) {
 	e.Data = data.Bytes()
 	sum := crc32.Update(crc32.Checksum(head[:12], ldb.Castagnoli), ldb.Castagnoli, e.Data)
 	if err != nil || sum != binary.BigEndian.Uint32(head[12:]) || e.Zxid <= last {
-		return schema.Entry{}, fmt.Errorf("%w after %v: a record of %d bytes in the backup's transaction log does not match its checksum", diskerr.ErrDamaged, last, n)
+		return schema.Entry{}, fmt.Errorf("%w after %v: a record of %d bytes in the backup's transaction log does not match its checksum",
+			diskerr.ErrDamaged, last, n)
 	}
 	return e, nil
 }

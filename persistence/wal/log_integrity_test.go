@@ -45,7 +45,8 @@ func TestLog_EmptyMemberIsCompleteOnlyAfterSyncWithLeader(t *testing.T) {
 		for i := range 4 {
 			a, c := l.Epochs()
 			if l.IsIntact() != (i > 1) || a != 1 || i > 1 && (c != 1 || l.ClusterID() != "x") {
-				t.Errorf("intact = %v, epochs = %d, %d, cluster id = %q; want an intact log only once epoch 1 of cluster x is entered", l.IsIntact(), a, c, l.ClusterID())
+				t.Errorf("intact = %v, epochs = %d, %d, cluster id = %q; want an intact log only once epoch 1 of cluster x is entered",
+					l.IsIntact(), a, c, l.ClusterID())
 			}
 			if i == 1 {
 				if err := l.EnterEpoch(1, "x"); err != nil {

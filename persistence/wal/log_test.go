@@ -62,7 +62,8 @@ func TestLog_KeepsWhatWasAppended(t *testing.T) {
 				t.Fatalf("Scan after the end returned %d records, want 0", len(got))
 			}
 			if firstOf(l) != all[0].Zxid || l.LastZxid() != all[150].Zxid || l.CommittedZxid() != all[89].Zxid || l.RecordCount() != 151 {
-				t.Fatalf("first = %s, last = %s, committed = %s, records = %d; want %s, %s, %s, 151", firstOf(l), l.LastZxid(), l.CommittedZxid(), l.RecordCount(), all[0].Zxid, all[150].Zxid, all[89].Zxid)
+				t.Fatalf("first = %s, last = %s, committed = %s, records = %d; want %s, %s, %s, 151",
+					firstOf(l), l.LastZxid(), l.CommittedZxid(), l.RecordCount(), all[0].Zxid, all[150].Zxid, all[89].Zxid)
 			}
 		}
 		check()

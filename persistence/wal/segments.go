@@ -145,7 +145,8 @@ func (l *Log) loadSegment(all segments, i int) error {
 	s := all.list[i]
 	s.segmentStore = l.newStore(l.segmentDir(s.number), nil)
 	if i == 1 && s.predecessor != l.last {
-		return diskerr.NewDamageError(s.dir, diskerr.Corruptf("the segment begins after zxid %s, but the previous records end at %s", s.predecessor.zxid, l.last.zxid))
+		return diskerr.NewDamageError(s.dir,
+			diskerr.Corruptf("the segment begins after zxid %s, but the previous records end at %s", s.predecessor.zxid, l.last.zxid))
 	}
 	if err := s.checkFiles(); err != nil { // check the files first, because LevelDB would recreate a missing segment as an empty one
 		return err

@@ -176,7 +176,8 @@ func TestSegments_TrimDeletesWholeSegments(t *testing.T) {
 	// Each Trim writes one batch, and removes the files of the segments.
 	ops = disk.OpCount() - ops
 	if len(l.segments.list) > 3 || l.Size() > size/3 || ops > 10*segments {
-		t.Errorf("after the trim: %d segments, %d of %d bytes, %d disk operations; want at most 3 segments, a third of the bytes, and 10 operations per segment", len(l.segments.list), l.Size(), size, ops)
+		t.Errorf("after the trim: %d segments, %d of %d bytes, %d disk operations; "+
+			"want at most 3 segments, a third of the bytes, and 10 operations per segment", len(l.segments.list), l.Size(), size, ops)
 	}
 	counts(t, disk, l)
 	last := l.LastZxid()
@@ -259,7 +260,8 @@ func TestSegments_CorruptTailMarksLogNotIntact(t *testing.T) {
 	for i := range 2 {
 		l, r := mustOpenLog(t, dir, o)
 		if l.IsIntact() || l.LastZxid() != 200 || (r.Tail == ldb.TailCorrupt) != (i == 0) {
-			t.Errorf("intact = %v, last zxid = %s, recovery = %+v; want 200 records, not intact, and a corrupt tail only at the first open", l.IsIntact(), l.LastZxid(), r)
+			t.Errorf("intact = %v, last zxid = %s, recovery = %+v; want 200 records, not intact, and a corrupt tail only at the first open",
+				l.IsIntact(), l.LastZxid(), r)
 		}
 		if got := disktest.Scan(t, l, 0); !disktest.SameEntries(got, all) {
 			t.Errorf("got %d records; want all records before the corrupt tail", len(got))

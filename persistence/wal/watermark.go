@@ -159,7 +159,8 @@ func (l *Log) verifyWatermark() error {
 	var lost error
 	switch w := l.watermark.stored; {
 	case l.last.zxid < w.LastZxid:
-		lost = diskerr.Corruptf("the log is truncated: it ends at zxid %v, but was synced up to %v, so acknowledged writes are missing", l.last.zxid, w.LastZxid)
+		lost = diskerr.Corruptf("the log is truncated: it ends at zxid %v, but was synced up to %v, so acknowledged writes are missing",
+			l.last.zxid, w.LastZxid)
 	case l.accepted < w.AcceptedEpoch || l.current < w.CurrentEpoch:
 		lost = diskerr.Corruptf("the log is truncated: it has the accepted epoch %d and the current epoch %d, but %d and %d were synced",
 			l.accepted, l.current, w.AcceptedEpoch, w.CurrentEpoch)

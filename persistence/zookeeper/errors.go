@@ -59,9 +59,11 @@ func errBeginning(file, why string) error {
 }
 
 func errGap(before, file string, last, next wire.Zxid) error {
-	return &FileError{File: file, Offset: -1, Problem: fmt.Sprintf("the log continues with transaction %v, but the one before, in %s, is %v: the transactions between them are missing",
-		next, before, last), Remedy: "put the missing log." + fmt.Sprintf("%x", uint64(last)+1) + " back, which may lie in another dataLogDir; or, in an ensemble, " +
-		"move version-2 of this server away, so that it copies the data from its peers"}
+	return &FileError{File: file, Offset: -1,
+		Problem: fmt.Sprintf("the log continues with transaction %v, but the one before, in %s, is %v: the transactions between them are missing",
+			next, before, last),
+		Remedy: "put the missing log." + fmt.Sprintf("%x", uint64(last)+1) + " back, which may lie in another dataLogDir; or, in an ensemble, " +
+			"move version-2 of this server away, so that it copies the data from its peers"}
 }
 
 func errChanged(file string) error {

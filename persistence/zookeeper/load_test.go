@@ -111,7 +111,8 @@ func TestLoad_IgnoresTornLastTransaction(t *testing.T) {
 				t.Fatalf("log cut at byte %d of %d, with %d zeros: Load = %+v, %v; want the tree before the last transaction", n, len(longer), zeros, l, err)
 			}
 			if torn := strings.Trim(string(longer[len(whole):n]), "\x00") != ""; torn != (l.TornLog == log) || torn && l.TornLogOffset != int64(len(whole)) {
-				t.Errorf("log truncated to %d of %d bytes: torn log %q at %d; want torn = %t, at %d", n, len(longer), l.TornLog, l.TornLogOffset, torn, len(whole))
+				t.Errorf("log truncated to %d of %d bytes: torn log %q at %d; want torn = %t, at %d",
+					n, len(longer), l.TornLog, l.TornLogOffset, torn, len(whole))
 			}
 		}
 	}
@@ -395,7 +396,8 @@ func TestWriteFiles_SnapshotRoundTrips(t *testing.T) {
 	if err := WriteSnapshot(&b, c); err != nil {
 		t.Fatal(err)
 	}
-	if last := b.Bytes()[b.Len()-trailerBytes-8:]; wire.Zxid(binary.BigEndian.Uint64(last)) != a.last { // the snapshot must end with its zxid, or ZooKeeper 3.9 restarts at zxid 0 after a restore by HTTP
+	// the snapshot must end with its zxid, or ZooKeeper 3.9 restarts at zxid 0 after a restore by HTTP
+	if last := b.Bytes()[b.Len()-trailerBytes-8:]; wire.Zxid(binary.BigEndian.Uint64(last)) != a.last {
 		t.Errorf("the snapshot ends in % x, want zxid %v", last, a.last)
 	}
 	if err := WriteSnapshot(failing{}, c); err == nil {

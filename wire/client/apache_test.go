@@ -126,7 +126,8 @@ func resume(t *testing.T, server *servers.Server) {
 		t.Fatal(err)
 	}
 	first.Abandon()
-	again := Options{Servers: []string{server.Addr}, Session: first.SessionID(), Password: first.Password(), LastZxidSeen: first.LastZxid(), SessionTimeout: longSession}
+	again := Options{Servers: []string{server.Addr}, Session: first.SessionID(), Password: first.Password(),
+		LastZxidSeen: first.LastZxid(), SessionTimeout: longSession}
 	second := mustDial(t, again)
 	if mine, err := second.Ephemerals(ctx, "/"); err != nil || !slices.Equal(mine, []string{"/mine"}) {
 		t.Fatalf("Ephemerals = %q, %v; want /mine", mine, err)

@@ -214,7 +214,8 @@ func TestDial_NegotiatesSession(t *testing.T) {
 	}
 	c := mustDial(t, Options{Servers: []string{s.addr()}, SessionTimeout: 4 * time.Second})
 	if c.SessionID() != 0x77 || string(c.Password()) != "0123456789abcdef" || c.SessionTimeout() != 30*time.Second || c.Server() != s.addr() {
-		t.Errorf("got session %v, password %q, timeout %v at %s; want those of the connect response", c.SessionID(), c.Password(), c.SessionTimeout(), c.Server())
+		t.Errorf("got session %v, password %q, timeout %v at %s; want those of the connect response",
+			c.SessionID(), c.Password(), c.SessionTimeout(), c.Server())
 	}
 	if h := s.lastHello(); h.Timeout != 4000 || !h.HasReadOnly || h.ReadOnly || h.Session != 0 || len(h.Password) != wire.PasswordSize {
 		t.Errorf("sent the connect request %+v, want a new session with a timeout of 4000 ms", h)

@@ -29,8 +29,10 @@ func TestEpochHistory_DetectsDivergenceAndStaysBounded(t *testing.T) {
 }
 
 func TestHistory_DetectsZxidsDiscardedByLaterLeader(t *testing.T) {
-	h := EpochHistory{}.AppendAfter(0, LeaderTenure{1, 10}).AppendAfter(wire.MakeZxid(1, 50), LeaderTenure{2, 20}).AppendAfter(wire.MakeZxid(2, 7), LeaderTenure{4, 40})
-	for z, lacks := range map[wire.Zxid]bool{wire.MakeZxid(1, 50): false, wire.MakeZxid(1, 51): true, wire.MakeZxid(2, 7): false, wire.MakeZxid(2, 8): true, wire.MakeZxid(3, 1): true, wire.MakeZxid(4, 9): false} {
+	h := EpochHistory{}.AppendAfter(0, LeaderTenure{1, 10}).AppendAfter(wire.MakeZxid(1, 50), LeaderTenure{2, 20}).
+		AppendAfter(wire.MakeZxid(2, 7), LeaderTenure{4, 40})
+	for z, lacks := range map[wire.Zxid]bool{wire.MakeZxid(1, 50): false, wire.MakeZxid(1, 51): true, wire.MakeZxid(2, 7): false,
+		wire.MakeZxid(2, 8): true, wire.MakeZxid(3, 1): true, wire.MakeZxid(4, 9): false} {
 		if h.WasDiscardedByLaterLeader(z) != lacks {
 			t.Errorf("%v: want %v", z, lacks)
 		}

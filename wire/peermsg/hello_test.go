@@ -12,7 +12,8 @@ import (
 
 func sampleHello() Hello {
 	return Hello{Server: 3, ProcessID: 1 << 63, ClusterID: "e-1", Members: []Member{{1, true}, {2, true}, {254, false}},
-		LinkVersions: VersionRange{1, 2}, RecordVersions: VersionRange{3, 4}, ClusterVersions: VersionRange{5, 255}, MaxMessageBytes: 64 << 20, Nonce: 7, EchoedNonce: 1<<64 - 1, Address: "a:1", ConfigVersion: 9, QuorumGroups: "group.1=1:2\n",
+		LinkVersions: VersionRange{1, 2}, RecordVersions: VersionRange{3, 4}, ClusterVersions: VersionRange{5, 255},
+		MaxMessageBytes: 64 << 20, Nonce: 7, EchoedNonce: 1<<64 - 1, Address: "a:1", ConfigVersion: 9, QuorumGroups: "group.1=1:2\n",
 		SharedSettings: []Setting{{"a", "b"}, {"c", ""}}, DataImported: true,
 		StoredData: DataSummary{"e-2", 1<<33 + 5, 6, 1 << 41}, Leaderless: true, Restore: RestorePoint{"r-1", 1 << 40}, StaticMembership: true,
 		SplitBrainInfo: &SplitBrainInfo{Server: 3, ClusterID: "e-1", EpochHistory: EpochHistory{{1, 1<<64 - 1}}, Members: []string{"a:1"}}}

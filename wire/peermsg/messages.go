@@ -387,7 +387,8 @@ var newMessages = func() map[uint64]func() PeerMessage {
 	for _, f := range []func() PeerMessage{
 		newMessage[Notification], newMessage[FollowerInfo], newMessage[NewEpoch], newMessage[AckEpoch], newMessage[Truncate], newMessage[NewLeader],
 		newMessage[AckNewLeader], newMessage[UpToDate], newMessage[Leave], newMessage[Propose], newMessage[Ack], newMessage[ObserverAck], newMessage[Commit],
-		newMessage[VerifyLeader], newMessage[VerifyLeaderAck], newMessage[EpochRollover], newMessage[AckEpochRollover], newMessage[DigestRequest], newMessage[Digest], newMessage[DigestMismatch],
+		newMessage[VerifyLeader], newMessage[VerifyLeaderAck], newMessage[EpochRollover], newMessage[AckEpochRollover],
+		newMessage[DigestRequest], newMessage[Digest], newMessage[DigestMismatch],
 		newMessage[SubmitRequest], newMessage[OpenSessionRequest], newMessage[OpenSessionReply], newMessage[SyncRequest], newMessage[SyncReply],
 		newMessage[TouchSessions], newMessage[SessionMovedNotice], newMessage[SnapshotBegin], newMessage[SnapshotChunk], newMessage[SnapshotCredit],
 		newMessage[ProgressReport], newMessage[MemoryReport], newMessage[TenureHistory], newMessage[LogDiverged], newMessage[TransferLeadership],

@@ -5,7 +5,8 @@ import (
 	"troupe/wire/internal/wiretest"
 )
 
-var sampleACL = []wire.ACL{{Perms: wire.PermRead | wire.PermAdmin, ID: wire.ID{Scheme: "digest", ID: "jo:aGFzaA=="}}, {Perms: -1, ID: wire.ID{Scheme: "ip", ID: "10.0.0.0/8"}}}
+var sampleACL = []wire.ACL{{Perms: wire.PermRead | wire.PermAdmin, ID: wire.ID{Scheme: "digest", ID: "jo:aGFzaA=="}},
+	{Perms: -1, ID: wire.ID{Scheme: "ip", ID: "10.0.0.0/8"}}}
 
 // generator returns random records, znodes and sessions.
 type generator struct{ wiretest.Rand }

@@ -14,7 +14,8 @@ import (
 func TestZnode_FastPathMatchesGeneralDecoder(t *testing.T) {
 	acl := []wire.ACL{{Perms: 31, ID: wire.ID{Scheme: "world", ID: "anyone"}}}
 	usual := func(change func(*Znode)) *Znode {
-		z := &Znode{ACL: &acl, Czxid: 1 << 40, Mzxid: 300, Pzxid: 70000, Ctime: 1 << 41, Mtime: 127, Version: 128, Aversion: 3, ChildrenCreated: math.MaxInt32, Kind: wire.TTL, OwnerOrTTL: 5}
+		z := &Znode{ACL: &acl, Czxid: 1 << 40, Mzxid: 300, Pzxid: 70000, Ctime: 1 << 41, Mtime: 127, Version: 128, Aversion: 3,
+			ChildrenCreated: math.MaxInt32, Kind: wire.TTL, OwnerOrTTL: 5}
 		change(z)
 		return z
 	}

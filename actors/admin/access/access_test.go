@@ -31,10 +31,13 @@ func TestAuthorization_RequiresAuthenticationOnceDataIsProtected(t *testing.T) {
 		may   string // which callers are allowed: one letter per caller
 	}{
 		{"open", open, RightReadAll, "yyyy"}, {"open", open, RightControl, "yyyy"}, {"open", open, RightResetStats, "nnyy"},
-		{"closed root", closed, RightReadAll, "nnyy"}, {"closed root", closed, RightControl, "nnyy"}, {"closed root", closed, RightReadMetrics, "yyyy"}, {"closed root", closed, RightListPaths, "yyyy"},
-		{"logins", forced, RightReadAll, "nnyy"}, {"logins", forced, RightRestore, "nnyy"}, {"logins", forced, RightControl, "nnyy"}, {"logins", forced, RightReadZnode, "nnyy"},
+		{"closed root", closed, RightReadAll, "nnyy"}, {"closed root", closed, RightControl, "nnyy"},
+		{"closed root", closed, RightReadMetrics, "yyyy"}, {"closed root", closed, RightListPaths, "yyyy"},
+		{"logins", forced, RightReadAll, "nnyy"}, {"logins", forced, RightRestore, "nnyy"}, {"logins", forced, RightControl, "nnyy"},
+		{"logins", forced, RightReadZnode, "nnyy"},
 		{"logins", forced, RightResetStats, "nnyy"}, {"logins", words, RightResetStats, "yyyy"}, {"logins", forced, RightReadMetrics, "yyyy"},
-		{"hidden data", hiding, RightReadAll, "nnyy"}, {"hidden data", hiding, RightRestore, "nnyy"}, {"hidden data", hiding, RightControl, "yyyy"}, {"hidden data", hiding, RightReadZnode, "yyyy"},
+		{"hidden data", hiding, RightReadAll, "nnyy"}, {"hidden data", hiding, RightRestore, "nnyy"},
+		{"hidden data", hiding, RightControl, "yyyy"}, {"hidden data", hiding, RightReadZnode, "yyyy"},
 		{"skipACL", skipping, RightReadAll, "yyyy"},
 	} {
 		for i, caller := range callers {

@@ -41,7 +41,8 @@ func TestMerge_NamesTheCauseOfAnElection(t *testing.T) {
 		histories [][]Event
 		want      Cause
 	}{
-		{"the leader is killed", [][]Event{record(1, followsThree, roleEnded("the leader cannot be reached"), roleEnded("no quorum gathered"), leads)}, CauseLeaderUnreachable},
+		{"the leader is killed",
+			[][]Event{record(1, followsThree, roleEnded("the leader cannot be reached"), roleEnded("no quorum gathered"), leads)}, CauseLeaderUnreachable},
 		{"the leader is stopped", [][]Event{
 			record(1, followsThree, roleEnded("the leader says: handed over"), leads),
 			record(3, serving("leader", 3, 1), `{"code":"stopping"}`)}, CauseLeaderStopped},

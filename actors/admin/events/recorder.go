@@ -160,7 +160,8 @@ func (r *Recorder) onRoleEnded(now time.Time, why string) {
 	}
 	r.leadershipEnded = &leadershipEnd{cause: CauseOther, detail: why}
 	switch reason := strings.TrimPrefix(why, "the leader says: "); {
-	case strings.HasPrefix(reason, "handed over") && r.stepDownCause != "" && now.Sub(r.stepDownCauseAt) < intentWindow && (r.leader == r.self || r.stepDownCause == CauseOperator):
+	case strings.HasPrefix(reason, "handed over") && r.stepDownCause != "" && now.Sub(r.stepDownCauseAt) < intentWindow &&
+		(r.leader == r.self || r.stepDownCause == CauseOperator):
 		r.leadershipEnded = &leadershipEnd{cause: r.stepDownCause}
 	case strings.HasPrefix(reason, "handed over"):
 		r.leadershipEnded = &leadershipEnd{cause: CauseHandover}

@@ -48,7 +48,8 @@ func (w *Handler) logInfo(a *response) {
 		value uint64
 	}{
 		{"first_log_idx", uint64(first)}, {"first_log_term", uint64(first.Epoch())}, {"last_log_idx", uint64(last)}, {"last_log_term", uint64(last.Epoch())},
-		{"last_committed_log_idx", uint64(a.tree.AppliedZxid)}, {"leader_committed_log_idx", uint64(a.tree.AppliedZxid)}, {"target_committed_log_idx", uint64(a.tree.AppliedZxid)},
+		{"last_committed_log_idx", uint64(a.tree.AppliedZxid)}, {"leader_committed_log_idx", uint64(a.tree.AppliedZxid)},
+		{"target_committed_log_idx", uint64(a.tree.AppliedZxid)},
 		{"last_snapshot_idx", uint64(saved)},
 	} {
 		fmt.Fprintf(a, "%s\t%d\n", line.name, line.value)

@@ -87,7 +87,8 @@ func fixture(t *testing.T) (*Handler, *responder.TreeStats) {
 	w.Now = func() time.Time { return start.Add(90 * time.Second) }
 	w.Host = func() monitor.Host {
 		return monitor.Host{Name: "localhost", OS: "Linux", OSVersion: "6.1.0", User: "zk", HomeDir: "/home/zk", WorkingDir: "/srv",
-			TempDir: "/tmp", MemoryFree: 3 << 20, MemoryMax: 512 << 20, MemoryUsedPercent: 41, MemoryTotal: 17 << 20, OpenFiles: 21, MaxOpenFiles: 1024, Goroutines: 34,
+			TempDir: "/tmp", MemoryFree: 3 << 20, MemoryMax: 512 << 20, MemoryUsedPercent: 41, MemoryTotal: 17 << 20, OpenFiles: 21,
+			MaxOpenFiles: 1024, Goroutines: 34,
 			DataDirSize: 67109337, LogDirSize: 1234}
 	}
 	return w, &responder.TreeStats{Nodes: 152, Ephemerals: 1, Sessions: 1, DataSize: 1159, Watchers: 1, WatchedPaths: 3,

@@ -27,7 +27,8 @@ func readACL(entries []aclEntryJSON) (acl []wire.ACL, err error) {
 	for _, e := range entries {
 		perms, unknown := wire.ParsePerms(e.Perms)
 		if len(unknown) > 0 || perms == 0 {
-			return nil, fmt.Errorf("the ACL entry %s:%s has invalid permissions %q; want letters from cdrwa (create, delete, read, write, admin)", e.Scheme, e.ID, e.Perms)
+			return nil, fmt.Errorf("the ACL entry %s:%s has invalid permissions %q; want letters from cdrwa (create, delete, read, write, admin)",
+				e.Scheme, e.ID, e.Perms)
 		}
 		acl = append(acl, wire.ACL{Perms: perms, ID: wire.ID{Scheme: e.Scheme, ID: e.ID}})
 	}

@@ -35,7 +35,8 @@ type authService struct {
 func newAuthService(b *backend, origins *originPolicy) *authService {
 	s := &authService{backend: b, origins: origins, logins: newLogins()}
 	s.logins.credentials = b.o.Info.Config.WithCurrentCredentials
-	s.kerberos = config.MemoizePerCredentials(b.o.Info.Config, func(c *config.Config) *kerberos.Service { return openKerberos(c.Secure.Login.Kerberos, b.o.Log) })
+	s.kerberos = config.MemoizePerCredentials(b.o.Info.Config,
+		func(c *config.Config) *kerberos.Service { return openKerberos(c.Secure.Login.Kerberos, b.o.Log) })
 	return s
 }
 
@@ -70,7 +71,8 @@ func (s *authService) authorize(q *commandRequest) (status int, why string) {
 		if all, err := s.o.CanReadAll(q.caller.IDs, treeTimeout); err != nil {
 			return http.StatusServiceUnavailable, err.Error()
 		} else if !all {
-			return http.StatusForbidden, "Not authorized: ACLs hide part of the data from this user, so authenticate as a super user, or as a user with all permissions in the ACL of /"
+			return http.StatusForbidden, "Not authorized: ACLs hide part of the data from this user, so authenticate as a super user, " +
+				"or as a user with all permissions in the ACL of /"
 		}
 	}
 	if !q.caller.Authenticated && s.origins.maybeRebound(q.Request) && !q.requiredRight.IsPublic() {
@@ -83,7 +85,8 @@ func (s *authService) authorize(q *commandRequest) (status int, why string) {
 // is its equivalent four-letter word, such as srst; otherwise it is "".
 func (s *backend) accessRules(d *responder.TreeStats, resets string) access.Rules {
 	f := s.o.Info
-	return access.Rules{AuthRequiredByKey: f.Config.KeyRequiringAuth(), SkipACL: d.SkipACL, RootACL: d.RootACL, HasPrivateZnodes: d.HasPrivateZnodes, StatsResetIsPublic: resets != "" && f.IsWhitelisted(resets)}
+	return access.Rules{AuthRequiredByKey: f.Config.KeyRequiringAuth(), SkipACL: d.SkipACL, RootACL: d.RootACL,
+		HasPrivateZnodes: d.HasPrivateZnodes, StatsResetIsPublic: resets != "" && f.IsWhitelisted(resets)}
 }
 
 // identify authenticates the caller: by the connection, by a console login, or by the header "Authorization: SCHEME
@@ -248,7 +251,8 @@ func (s *authService) throttleLogin(q *commandRequest, user, id string, right bo
 	default:
 		s.o.Info.Metrics.AuthFailed.Add(1)
 		if s.logins.recordFailure(from, id) { // log each wrong password only once
-			s.o.Log.Warn().Str("code", "admin_auth_failed").Stringer("client", remoteAddress(q.Request).Addr()).Str("command", q.URL.Path).Msg("admin authentication failed: wrong password or unknown user")
+			s.o.Log.Warn().Str("code", "admin_auth_failed").Stringer("client", remoteAddress(q.Request).Addr()).Str("command", q.URL.Path).
+				Msg("admin authentication failed: wrong password or unknown user")
 		}
 	}
 	return http.StatusOK, ""

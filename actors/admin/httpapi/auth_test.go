@@ -57,8 +57,10 @@ func TestAuthorize_ThrottlesPasswordGuessingPerAddress(t *testing.T) {
 			t.Errorf("%s from %s: %d %s, want %d", c.header, c.from, got, why, c.want)
 		}
 	}
-	q := &commandRequest{Request: httptest.NewRequest("GET", "/commands/znode", nil), out: httptest.NewRecorder(), tree: &responder.TreeStats{RootACL: wire.OpenACL}}
-	for i, want := range []int{200, 200, 200, 200, 429} { // the fifth wrong password is throttled, even though the root ACL is open: a guess could unlock other znodes
+	q := &commandRequest{Request: httptest.NewRequest("GET", "/commands/znode", nil), out: httptest.NewRecorder(),
+		tree: &responder.TreeStats{RootACL: wire.OpenACL}}
+	// the fifth wrong password is throttled, even though the root ACL is open: a guess could unlock other znodes
+	for i, want := range []int{200, 200, 200, 200, 429} {
 		q.Header.Set("Authorization", fmt.Sprint("digest super:guess", i))
 		if got, why := s.auth.authorize(q); got != want {
 			t.Errorf("status = %d (%s), want %d", got, why, want)
@@ -131,7 +133,8 @@ func TestAuthorize_LogsRepeatedWrongPasswordOnce(t *testing.T) {
 	for range 100 {
 		r := httptest.NewRequest("GET", "/commands/snapshot", nil)
 		r.Header.Set("Authorization", "digest super:old")
-		if status, _ := s.auth.authorize(&commandRequest{Request: r, out: httptest.NewRecorder(), tree: &responder.TreeStats{RootACL: []wire.ACL{{}}}}); status != 403 && status != 429 {
+		if status, _ := s.auth.authorize(&commandRequest{Request: r, out: httptest.NewRecorder(),
+			tree: &responder.TreeStats{RootACL: []wire.ACL{{}}}}); status != 403 && status != 429 {
 			t.Fatalf("status = %d, want 403", status)
 		}
 		now = now.Add(firstDelay)

@@ -28,7 +28,8 @@ func TestAuthorize_AcceptsClientCertificate(t *testing.T) {
 	own := tlsstore.Store{Path: filepath.Join(dir, "own.pem")}
 	s := New(Options{Info: monitor.New(&config.Config{}, metrics.NewRegistry())})
 	var err error
-	s.auth.clientCertVerifier, err = tlsserver.NewAdminTLS(&tlsserver.HTTPS{KeyStore: own}, &tlsserver.Settings{KeyStore: own, TrustStore: tlsstore.Store{Path: filepath.Join(dir, "ca.pem")}}, zerolog.Nop())
+	s.auth.clientCertVerifier, err = tlsserver.NewAdminTLS(&tlsserver.HTTPS{KeyStore: own},
+		&tlsserver.Settings{KeyStore: own, TrustStore: tlsstore.Store{Path: filepath.Join(dir, "ca.pem")}}, zerolog.Nop())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -143,7 +143,8 @@ func (s *commandService) runFourLetterWord(w http.ResponseWriter, r *http.Reques
 	}
 	if right.IsAudited() {
 		s.audit(r, q.caller, name, false)
-		s.o.Log.Info().Str("code", "four_letter_word_executed").Str("word", name).Str("by", callerIP(r)).Strs("users", callerNames(q.caller)).Msg("four-letter word executed over HTTP")
+		s.o.Log.Info().Str("code", "four_letter_word_executed").Str("word", name).Str("by", callerIP(r)).Strs("users", callerNames(q.caller)).
+			Msg("four-letter word executed over HTTP")
 	}
 	return http.StatusOK, string(f.AnswerIgnoringWhitelist(name, nil, d))
 }

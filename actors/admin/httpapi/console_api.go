@@ -110,7 +110,8 @@ func writeConsoleError(w http.ResponseWriter, status int, reason, why string) {
 
 // refuseSize rejects a change that exceeds jute.maxbuffer.
 func (s *consoleService) refuseSize(w http.ResponseWriter) {
-	writeConsoleError(w, http.StatusRequestEntityTooLarge, "size", "the data is too large: jute.maxbuffer allows requests of "+strconv.Itoa(s.o.Info.Config.JuteMaxBuffer)+" bytes")
+	writeConsoleError(w, http.StatusRequestEntityTooLarge, "size",
+		"the data is too large: jute.maxbuffer allows requests of "+strconv.Itoa(s.o.Info.Config.JuteMaxBuffer)+" bytes")
 }
 
 func (s *consoleService) serveCurrentUser(w http.ResponseWriter, r *http.Request) {
@@ -174,7 +175,9 @@ func (s *consoleService) logIn(w http.ResponseWriter, r *http.Request) {
 
 // startLogin creates a console login, and sets its cookie.
 func (s *consoleService) startLogin(w http.ResponseWriter, r *http.Request, user string, ids []wire.ID) {
-	http.SetCookie(w, &http.Cookie{Name: loginCookie, Value: s.auth.logins.create(user, ids), Path: "/", HttpOnly: true, Secure: r.TLS != nil, SameSite: http.SameSiteStrictMode})
+	http.SetCookie(w,
+		&http.Cookie{Name: loginCookie, Value: s.auth.logins.create(user, ids), Path: "/", HttpOnly: true, Secure: r.TLS != nil,
+			SameSite: http.SameSiteStrictMode})
 }
 
 func (s *consoleService) logOut(w http.ResponseWriter, r *http.Request) {

@@ -51,7 +51,8 @@ type consoleLogin struct {
 }
 
 func newLogins() *loginSessions {
-	return &loginSessions{now: time.Now, credentials: func() *config.Config { return nil }, key: []byte(rand.Text()), byToken: make(map[string]*consoleLogin), backoff: loginBackoff{failuresBySource: make(map[loginSource]*loginFailures)}}
+	return &loginSessions{now: time.Now, credentials: func() *config.Config { return nil }, key: []byte(rand.Text()),
+		byToken: make(map[string]*consoleLogin), backoff: loginBackoff{failuresBySource: make(map[loginSource]*loginFailures)}}
 }
 
 func (l *consoleLogin) expired(now time.Time) bool {
@@ -155,7 +156,8 @@ func (l *loginSessions) sign(user string) string {
 // setTrustedCookie sets trustedCookie for a client that has authenticated as a user.
 func (l *loginSessions) setTrustedCookie(w http.ResponseWriter, r *http.Request, user string) {
 	if l.source(r, user).knownUser == "" {
-		http.SetCookie(w, &http.Cookie{Name: trustedCookie, Value: l.sign(user), Path: "/", MaxAge: int(trustedFor.Seconds()), HttpOnly: true, Secure: r.TLS != nil,
-			SameSite: http.SameSiteStrictMode})
+		http.SetCookie(w,
+			&http.Cookie{Name: trustedCookie, Value: l.sign(user), Path: "/", MaxAge: int(trustedFor.Seconds()), HttpOnly: true, Secure: r.TLS != nil,
+				SameSite: http.SameSiteStrictMode})
 	}
 }

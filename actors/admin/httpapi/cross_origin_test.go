@@ -133,7 +133,8 @@ func TestDNSRebinding_GrantsNoAnonymousAccess(t *testing.T) {
 		for i := 0; i < len(c.headers); i += 2 {
 			r.Header.Set(c.headers[i], c.headers[i+1])
 		}
-		if got, why := s.auth.authorize(&commandRequest{Request: r, out: httptest.NewRecorder(), tree: &responder.TreeStats{RootACL: wire.OpenACL}}); got != c.want {
+		if got, why := s.auth.authorize(&commandRequest{Request: r, out: httptest.NewRecorder(),
+			tree: &responder.TreeStats{RootACL: wire.OpenACL}}); got != c.want {
 			t.Errorf("Host %s, login %s, headers %v: authorize = %d %s, want %d", c.host, c.login, c.headers, got, why, c.want)
 		}
 	}
@@ -141,7 +142,8 @@ func TestDNSRebinding_GrantsNoAnonymousAccess(t *testing.T) {
 
 func TestSearchDomains_AreReadFromResolvConf(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "resolv.conf")
-	if err := os.WriteFile(file, []byte("# search no.example\nnameserver 10.0.0.53\nsearch Example.com\tsvc.cluster.local\noptions ndots:5\n"), 0o600); err != nil {
+	if err := os.WriteFile(file,
+		[]byte("# search no.example\nnameserver 10.0.0.53\nsearch Example.com\tsvc.cluster.local\noptions ndots:5\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	if got := searchDomains(file); !slices.Equal(got, []string{"example.com", "svc.cluster.local"}) {

@@ -111,7 +111,8 @@ func (s *commandService) finalize(q *commandRequest, o *orderedObject) {
 			return
 		}
 		s.audit(q.Request, q.caller, "finalize", false)
-		s.o.Log.Info().Str("code", "finalize_requested").Str("by", callerIP(q.Request)).Strs("users", callerNames(q.caller)).Msg("finalizing the upgrade at an operator's request")
+		s.o.Log.Info().Str("code", "finalize_requested").Str("by", callerIP(q.Request)).Strs("users", callerNames(q.caller)).
+			Msg("finalizing the upgrade at an operator's request")
 		s.o.FinalizeUpgrade()
 	}
 	o.put("done", done)
@@ -122,7 +123,8 @@ func (s *commandService) finalize(q *commandRequest, o *orderedObject) {
 // follower with the least lag. Any member accepts the command. The response field "done" is true if the target is the
 // leader already.
 func (s *commandService) transferLeadership(q *commandRequest, o *orderedObject) {
-	if !q.caller.Authenticated && (s.o.Info.DeniedByKeeperAllowList("rqld") || s.o.Info.DeniedByKeeperAllowList("ydld")) { // the command does what those words do
+	// the command does what those words do
+	if !q.caller.Authenticated && (s.o.Info.DeniedByKeeperAllowList("rqld") || s.o.Info.DeniedByKeeperAllowList("ydld")) {
 		s.audit(q.Request, q.caller, transferLeadershipOperation, true)
 		q.fail(o, http.StatusForbidden, "Not authorized to transfer leadership: authenticate, or add rqld and ydld to four_letter_word_allow_list")
 		return
@@ -143,7 +145,8 @@ func (s *commandService) transferLeadership(q *commandRequest, o *orderedObject)
 	}
 	if to != r.LeaderID {
 		s.audit(q.Request, q.caller, transferLeadershipOperation, false)
-		s.o.Log.Info().Str("code", "leadership_transfer_requested").Int64("to", int64(to)).Str("by", callerIP(q.Request)).Strs("users", callerNames(q.caller)).Msg("transferring leadership at an operator's request")
+		s.o.Log.Info().Str("code", "leadership_transfer_requested").Int64("to", int64(to)).Str("by", callerIP(q.Request)).
+			Strs("users", callerNames(q.caller)).Msg("transferring leadership at an operator's request")
 		s.o.TransferLeadership(to)
 	}
 	o.put("done", to == r.LeaderID)

@@ -15,5 +15,6 @@ func (s *Server) WarnIfUnprotected(at net.Addr) {
 		return // the root ACL cannot be read; /readyz reports the cause
 	}
 	s.o.Log.Warn().Str("code", "admin_server_open").Stringer("address", at).
-		Msg("anybody who reaches the admin server can read all data, since the root znode (/) is open to everybody: set an ACL on the root znode, or set admin.serverAddress=127.0.0.1")
+		Msg("anybody who reaches the admin server can read all data, since the root znode (/) is open to everybody: " +
+			"set an ACL on the root znode, or set admin.serverAddress=127.0.0.1")
 }

@@ -21,7 +21,8 @@ func openKerberos(k *config.Kerberos, log zerolog.Logger) *kerberos.Service {
 	}
 	service, err := kerberos.Open(k.KeyTab, k.Principal, k.Names)
 	if err != nil { // rare: the keytab was readable when the configuration was validated
-		log.Error().Str("code", "admin_keytab_unusable").Err(err).Msg("cannot load the keytab; Kerberos authentication to the admin server is disabled until a restart")
+		log.Error().Str("code", "admin_keytab_unusable").Err(err).
+			Msg("cannot load the keytab; Kerberos authentication to the admin server is disabled until a restart")
 		return nil
 	}
 	return service
@@ -54,7 +55,8 @@ func (s *authService) verifyTicket(w http.ResponseWriter, r *http.Request, token
 	}
 	user, answer, err := tickets.Negotiate(text)
 	if err != nil {
-		s.o.Log.Warn().Str("code", "admin_kerberos_failed").Err(err).Stringer("client", remoteAddress(r).Addr()).Msg("Kerberos authentication to the admin server failed")
+		s.o.Log.Warn().Str("code", "admin_kerberos_failed").Err(err).Stringer("client", remoteAddress(r).Addr()).
+			Msg("Kerberos authentication to the admin server failed")
 		return "", false
 	}
 	if answer != nil {

@@ -25,7 +25,8 @@ func (s *commandService) listServers(_ *commandRequest, o *orderedObject) {
 	if all, when, by := f.Metrics.LearnerReports.LastFromAnyLeader(); leader == wire.Nobody && led != f.Config.MyID && all != nil {
 		learners, at, led = all, when, by // use the last report received, which may be from an earlier leader
 	}
-	told := f.Mode() == monitor.ModeLeader || learners != nil || leader == wire.Nobody && led == f.Config.MyID // a leader always has a report, which is empty if it has no learners
+	// a leader always has a report, which is empty if it has no learners
+	told := f.Mode() == monitor.ModeLeader || learners != nil || leader == wire.Nobody && led == f.Config.MyID
 	if !f.Config.Ensemble() {
 		leader, led, told = wire.Nobody, wire.Nobody, false
 	}

@@ -14,7 +14,8 @@ import (
 
 // If a new leader fails before its first report on learner lag, the previous leader's report is shown.
 func TestListServers_ShowsLastKnownLagAfterTwoLeaderFailures(t *testing.T) {
-	cfg, _, err := config.Parse(strings.NewReader("dataDir=/d\nclientPort=1\ninitLimit=1\nsyncLimit=1\nserver.1=a:2:3\nserver.2=b:2:3\nserver.3=c:2:3\n"), "zoo.cfg")
+	cfg, _, err := config.Parse(strings.NewReader("dataDir=/d\nclientPort=1\ninitLimit=1\nsyncLimit=1\nserver.1=a:2:3\nserver.2=b:2:3\nserver.3=c:2:3\n"),
+		"zoo.cfg")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -71,7 +71,8 @@ func (s *consoleService) serveHistory(w http.ResponseWriter, _ *http.Request) {
 	defer s.history.mu.Unlock()
 	samples := []orderedObject{}
 	for _, l := range s.history.samples[max(0, len(s.history.samples)-recentSamples):] {
-		one := orderedObject{{"ago_ms", time.Since(l.at).Milliseconds()}, {"requests", l.requests}, {"took_ms", float64(l.totalLatencyMicros) / 1000}, {"writes", l.writes}}
+		one := orderedObject{{"ago_ms", time.Since(l.at).Milliseconds()}, {"requests", l.requests},
+			{"took_ms", float64(l.totalLatencyMicros) / 1000}, {"writes", l.writes}}
 		for i, name := range []string{"p50_ms", "p95_ms", "p99_ms"} {
 			if !math.IsNaN(l.latency[i]) {
 				one.put(name, l.latency[i]/1000)

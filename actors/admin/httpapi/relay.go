@@ -68,7 +68,8 @@ func (s *relayService) serveMember(w http.ResponseWriter, r *http.Request) {
 	id, err := parseServerID(idText)
 	switch {
 	case err != nil || !isRelayable(r.Method, "/"+route):
-		writeConsoleError(w, http.StatusNotFound, "request", "want /members/ID/ROUTE, where ROUTE is a probe, a debug route, or a command other than a bulk transfer")
+		writeConsoleError(w, http.StatusNotFound, "request",
+			"want /members/ID/ROUTE, where ROUTE is a probe, a debug route, or a command other than a bulk transfer")
 		return
 	case isCrossSite(r):
 		writeConsoleError(w, http.StatusForbidden, "request", fromElsewhere)
@@ -118,7 +119,8 @@ func isRelayable(method, path string) bool {
 		c := findCommand(name)
 		return !strings.Contains(name, "/") && (c == nil || !c.isBulkTransfer()) // with admin.commandURL=/, a slash would lead to any route
 	}
-	return method == http.MethodGet && (pathIsUnder(path, debugPath) || slices.Contains([]string{"/livez", "/readyz", healthPath, metricsPath, ownOverviewPath}, path))
+	return method == http.MethodGet &&
+		(pathIsUnder(path, debugPath) || slices.Contains([]string{"/livez", "/readyz", healthPath, metricsPath, ownOverviewPath}, path))
 }
 
 // send executes a request on a member, which may be this server.
@@ -173,7 +175,8 @@ func (s *relayService) IsMember(id wire.ServerID) bool {
 // ServeRelayed implements link.AdminHandler.
 func (s *relayService) ServeRelayed(ctx context.Context, request peermsg.AdminRequest) peermsg.AdminResponse {
 	if !s.o.Info.Config.Admin.Enabled && !slices.Contains(request.IDs, ownerID) {
-		return errorResponse(http.StatusForbidden, fmt.Sprintf("server %d has admin.enableServer=false: only a member's own user and root may reach it", s.ownID()))
+		return errorResponse(http.StatusForbidden,
+			fmt.Sprintf("server %d has admin.enableServer=false: only a member's own user and root may reach it", s.ownID()))
 	}
 	return s.execute(ctx, request)
 }

@@ -48,7 +48,8 @@ func (s *commandService) restore(q *commandRequest, o *orderedObject) {
 		return
 	}
 	count.Time.Observe(time.Since(began), 1)
-	log.Warn().Str("code", "snapshot_restored").Stringer("zxid", at).Dur("took_ms", time.Since(began)).Msg("restore completed: all data replaced by an uploaded snapshot")
+	log.Warn().Str("code", "snapshot_restored").Stringer("zxid", at).Dur("took_ms", time.Since(began)).
+		Msg("restore completed: all data replaced by an uploaded snapshot")
 	o.put("last_zxid", int64(at))
 }
 

@@ -14,7 +14,8 @@ import (
 func TestUpload_SlowBodyTimesOut(t *testing.T) {
 	ended := make(chan error, 1)
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		_, err := io.Copy(io.Discard, &timedRequestBody{Reader: r.Body, control: http.NewResponseController(w), startedAt: time.Now().Add(time.Second - overload.IOTimeout)})
+		_, err := io.Copy(io.Discard,
+			&timedRequestBody{Reader: r.Body, control: http.NewResponseController(w), startedAt: time.Now().Add(time.Second - overload.IOTimeout)})
 		ended <- err
 	}))
 	defer s.Close()

@@ -179,7 +179,8 @@ func (s *Server) route(w http.ResponseWriter, r *http.Request) {
 		s.httpServer.RunEvictable(r, func() { s.console.ServeHTTP(w, r) })
 	case commands == "": // admin.commandURL is "/", so every remaining path is a command
 		s.commands.serveCommand(w, r)
-	case path == "/" && r.Method == http.MethodGet && strings.Contains(r.Header.Get("Accept"), "text/html"): // redirect browsers to the console; other clients get ZooKeeper's 404
+	case path == "/" && r.Method == http.MethodGet && strings.Contains(r.Header.Get("Accept"), "text/html"):
+		// redirect browsers to the console; other clients get ZooKeeper's 404
 		w.Header().Set("Location", strings.TrimPrefix(console.Path, "/")+"/") // relative, since a proxy may add a path prefix
 		w.WriteHeader(http.StatusFound)
 	default:

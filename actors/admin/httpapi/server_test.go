@@ -22,7 +22,8 @@ func TestConnections_ListsTLSClientsSeparately(t *testing.T) {
 	var o orderedObject
 	New(Options{Info: monitor.New(&config.Config{}, r)}).commands.addConnections(&o, false)
 	got := strings.Join(strings.Fields(string(encode(o))), "")
-	if !strings.Contains(got, `"connections":[{"remote_socket_address":"127.0.0.1:1"`) || !strings.Contains(got, `"secure_connections":[{"remote_socket_address":"127.0.0.1:2"`) {
+	if !strings.Contains(got, `"connections":[{"remote_socket_address":"127.0.0.1:1"`) ||
+		!strings.Contains(got, `"secure_connections":[{"remote_socket_address":"127.0.0.1:2"`) {
 		t.Errorf("response = %s, want one plain and one secure connection", got)
 	}
 }
@@ -46,7 +47,8 @@ func TestRoute_ConsoleAndHealthPathsIgnoreCommandURL(t *testing.T) {
 // TestMetricsPort_ServesHealthChecksButNoCommands: Prometheus's port answers health checks, too, and no commands.
 func TestMetricsPort_ServesHealthChecksButNoCommands(t *testing.T) {
 	s := New(Options{Info: monitor.New(&config.Config{}, metrics.NewRegistry()), IsLive: func(time.Duration) bool { return true }})
-	for path, want := range map[string]int{"/livez": http.StatusOK, "/readyz": http.StatusServiceUnavailable, "/ruok": http.StatusNotFound, "/commands/ruok": http.StatusNotFound} {
+	for path, want := range map[string]int{"/livez": http.StatusOK, "/readyz": http.StatusServiceUnavailable,
+		"/ruok": http.StatusNotFound, "/commands/ruok": http.StatusNotFound} {
 		w := httptest.NewRecorder()
 		s.serveMetricsPort(w, httptest.NewRequest(http.MethodGet, path, nil))
 		if w.Code != want {
@@ -58,7 +60,8 @@ func TestMetricsPort_ServesHealthChecksButNoCommands(t *testing.T) {
 // TestRoute_RootRedirectsOnlyBrowsersToConsole: a browser gets the console at the root, and a program gets the same answer as from ZooKeeper.
 func TestRoute_RootRedirectsOnlyBrowsersToConsole(t *testing.T) {
 	s := New(Options{Info: monitor.New(&config.Config{Admin: config.Admin{CommandURL: "/commands"}}, metrics.NewRegistry())})
-	for accept, want := range map[string]int{"text/html,application/xhtml+xml,*/*;q=0.8": http.StatusFound, "*/*": http.StatusNotFound, "": http.StatusNotFound} {
+	for accept, want := range map[string]int{"text/html,application/xhtml+xml,*/*;q=0.8": http.StatusFound, "*/*": http.StatusNotFound,
+		"": http.StatusNotFound} {
 		w, r := httptest.NewRecorder(), httptest.NewRequest(http.MethodGet, "/", nil)
 		r.Header.Set("Accept", accept)
 		s.route(w, r)

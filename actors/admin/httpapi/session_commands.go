@@ -113,7 +113,8 @@ func (s *commandService) endSession(q *commandRequest, o *orderedObject) {
 	case !found:
 		q.fail(o, http.StatusConflict, "there is no session "+id.String()+": it has ended, or is a local session of another server")
 	default:
-		s.o.Log.Info().Str("code", "session_ended_by_operator").Stringer("session", id).Str("by", callerIP(q.Request)).Strs("users", callerNames(q.caller)).Msg("session ended at an operator's request")
+		s.o.Log.Info().Str("code", "session_ended_by_operator").Stringer("session", id).Str("by", callerIP(q.Request)).
+			Strs("users", callerNames(q.caller)).Msg("session ended at an operator's request")
 		o.put("session", id.String())
 	}
 }

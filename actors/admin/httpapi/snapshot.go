@@ -45,7 +45,8 @@ func (s *commandService) snapshot(q *commandRequest, o *orderedObject) {
 		return
 	}
 	h := q.out.Header()
-	h["last_zxid"], h["snapshot_size"] = []string{e.Zxid().String()}, []string{strconv.FormatInt(int64(size), 10)} // Header.Set would canonicalize the name to Last_zxid, which scripts do not find
+	// Header.Set would canonicalize the name to Last_zxid, which scripts do not find
+	h["last_zxid"], h["snapshot_size"] = []string{e.Zxid().String()}, []string{strconv.FormatInt(int64(size), 10)}
 	if q.URL.Query().Get("streaming") != "false" {
 		h.Set(digestHeader, strconv.FormatUint(digest, 16))
 		q.responseWritten = true

@@ -55,7 +55,8 @@ func (s *commandService) transactions(q *commandRequest, o *orderedObject) {
 	h.Set("last_zxid", log.LastZxid.String())
 	h.Set(digestHeader, strconv.FormatUint(log.Digest, 16))
 	if err := s.copyLog(q, log, entries); err != nil {
-		s.o.Log.Warn().Str("code", "backup_log_download_interrupted").Err(err).Str("to", callerIP(q.Request)).Msg("a backup's download of the transaction log was interrupted")
+		s.o.Log.Warn().Str("code", "backup_log_download_interrupted").Err(err).Str("to", callerIP(q.Request)).
+			Msg("a backup's download of the transaction log was interrupted")
 		panic(http.ErrAbortHandler) // abort the connection, so that the client notices the truncated stream
 	}
 }

@@ -77,9 +77,11 @@ func (f *ServerInfo) credentialWarnings() (all []string) {
 }
 
 var credentialMetrics = []Metric{
-	gauge("old_password_logins", "SASL authentications with a password of an old_user_ line, since the start", func(s *Sample) any { return s.Metrics.OldPasswordAuths.Load() }),
-	gauge("config_reload_ok", "0 if the last reload of the configuration, of credentials or of a certificate store was refused, otherwise 1", func(s *Sample) any {
-		c := s.CredentialStatus.Load()
-		return boolToInt(c == nil || c.ReloadErr == nil)
-	}),
+	gauge("old_password_logins", "SASL authentications with a password of an old_user_ line, since the start",
+		func(s *Sample) any { return s.Metrics.OldPasswordAuths.Load() }),
+	gauge("config_reload_ok", "0 if the last reload of the configuration, of credentials or of a certificate store was refused, otherwise 1",
+		func(s *Sample) any {
+			c := s.CredentialStatus.Load()
+			return boolToInt(c == nil || c.ReloadErr == nil)
+		}),
 }

@@ -27,7 +27,8 @@ func (f *ServerInfo) Health(tree *responder.TreeStats) health.Report {
 	}
 	r := health.Assess(v)
 	r.Standalone = !f.Config.Ensemble()
-	if notice := f.Metrics.PeerWarnings.String(); notice != "" && r.LeaderID != wire.Nobody { // without a leader, the peer warning is already reported as a problem
+	// without a leader, the peer warning is already reported as a problem
+	if notice := f.Metrics.PeerWarnings.String(); notice != "" && r.LeaderID != wire.Nobody {
 		r.Warnings = append(r.Warnings, notice)
 	}
 	r.Warnings = append(r.Warnings, f.credentialWarnings()...)
@@ -42,13 +43,15 @@ func (f *ServerInfo) healthView() health.View {
 	v := health.View{Self: cfg.MyID, Leader: wire.Nobody, LeaderlessReason: cmp.Or(f.Metrics.StatusText(), reason.Starting.Format())}
 	v.OwnDiskFault, v.DiskFaults = f.Metrics.Disk.Fault(), f.Metrics.Disk.EnsembleFaults()
 	own := health.Release{Version: version.Release(), MaxClusterVersion: schema.MaxClusterVersion, PinsClusterVersion: cfg.HoldVersion}
-	following := len(cfg.Follow) > 0 && f.Metrics.Role() == ModeObserver // during a live migration there is no Troupe leader to finalize an upgrade or transfer leadership
+	// during a live migration there is no Troupe leader to finalize an upgrade or transfer leadership
+	following := len(cfg.Follow) > 0 && f.Metrics.Role() == ModeObserver
 	if following {
 		v.LeaderlessReason = "this server still follows an Apache ZooKeeper ensemble, whose health it does not know: check that ensemble"
 	}
 	if !cfg.Ensemble() {
 		v.Self = max(v.Self, 1)
-		v.Members = []health.Member{{ID: v.Self, Host: cmp.Or(cfg.ClientAddress, "localhost"), AdminURL: cfg.AdminURLSetting().Value, Voter: true, Release: own}}
+		v.Members = []health.Member{{ID: v.Self, Host: cmp.Or(cfg.ClientAddress, "localhost"), AdminURL: cfg.AdminURLSetting().Value,
+			Voter: true, Release: own}}
 		v.Quorum = quorum.Majority{Voters: []wire.ServerID{v.Self}}
 		if f.HasQuorum() && !following {
 			v.Leader = v.Self
@@ -110,6 +113,8 @@ var healthMetrics = []Metric{
 	gauge("ensemble_health", "the ensemble as this server sees it: 2 healthy, 1 degraded, 0 unavailable", func(s *Sample) any {
 		return slices.Index([]health.Status{health.Unavailable, health.Degraded, health.Healthy}, health.Assess(s.healthView()).Status)
 	}),
-	gauge("failure_tolerance", "how many more voters may fail without an outage", func(s *Sample) any { return health.Assess(s.healthView()).FailureTolerance }),
-	gauge("cluster_version_max", "the latest cluster version that this server supports; evaluation_version is the active one", func(*Sample) any { return schema.MaxClusterVersion }),
+	gauge("failure_tolerance", "how many more voters may fail without an outage",
+		func(s *Sample) any { return health.Assess(s.healthView()).FailureTolerance }),
+	gauge("cluster_version_max", "the latest cluster version that this server supports; evaluation_version is the active one",
+		func(*Sample) any { return schema.MaxClusterVersion }),
 }

@@ -19,9 +19,10 @@ func jvmDesc(name, help string, labels ...string) *prometheus.Desc {
 }
 
 var (
-	memoryUsed         = jvmDesc("memory_bytes_used", "bytes in use by the Go heap and runtime", "area")
-	memoryHeld         = jvmDesc("memory_bytes_committed", "bytes that the Go runtime has obtained from the operating system", "area")
-	memoryMaxDesc      = jvmDesc("memory_bytes_max", "the Go memory limit in bytes: GOMEMLIMIT, or about 90 % of the limit of the container, ulimit or machine", "area")
+	memoryUsed    = jvmDesc("memory_bytes_used", "bytes in use by the Go heap and runtime", "area")
+	memoryHeld    = jvmDesc("memory_bytes_committed", "bytes that the Go runtime has obtained from the operating system", "area")
+	memoryMaxDesc = jvmDesc("memory_bytes_max",
+		"the Go memory limit in bytes: GOMEMLIMIT, or about 90 % of the limit of the container, ulimit or machine", "area")
 	poolUsedDesc       = jvmDesc("memory_pool_bytes_used", "bytes in use, by memory pool", "pool")
 	poolCommittedDesc  = jvmDesc("memory_pool_bytes_committed", "bytes obtained from the operating system, by memory pool", "pool")
 	poolAllocatedDesc  = jvmDesc("memory_pool_allocated_bytes_total", "bytes allocated since startup", "pool")
@@ -34,7 +35,8 @@ var (
 
 // Describe implements prometheus.Collector.
 func (jvmCollector) Describe(out chan<- *prometheus.Desc) {
-	for _, d := range []*prometheus.Desc{memoryUsed, memoryHeld, memoryMaxDesc, poolUsedDesc, poolCommittedDesc, poolAllocatedDesc, threadsDesc, threadsStartedDesc, threadStatesDesc, gcCollectionsDesc, jvmInfoDesc} {
+	for _, d := range []*prometheus.Desc{memoryUsed, memoryHeld, memoryMaxDesc, poolUsedDesc, poolCommittedDesc, poolAllocatedDesc,
+		threadsDesc, threadsStartedDesc, threadStatesDesc, gcCollectionsDesc, jvmInfoDesc} {
 		out <- d
 	}
 }

@@ -25,7 +25,8 @@ func TestJVMCollector_ExportsDashboardMetrics(t *testing.T) {
 		}
 	}
 	for _, name := range []string{"jvm_memory_bytes_used heap", "jvm_memory_bytes_used nonheap", "jvm_memory_bytes_committed heap", "jvm_memory_bytes_max heap",
-		"jvm_memory_pool_bytes_used heap", "jvm_memory_pool_bytes_used stacks", "jvm_memory_pool_bytes_committed runtime", "jvm_memory_pool_allocated_bytes_total heap",
+		"jvm_memory_pool_bytes_used heap", "jvm_memory_pool_bytes_used stacks", "jvm_memory_pool_bytes_committed runtime",
+		"jvm_memory_pool_allocated_bytes_total heap",
 		"jvm_threads_current", "jvm_threads_started_total", "jvm_threads_state RUNNABLE", "jvm_gc_collection_seconds go"} {
 		if !got[name] {
 			t.Errorf("JVM metric %s has no value; got %v", name, got)

@@ -64,8 +64,10 @@ type SummaryValue struct {
 }
 
 // allMetrics lists all metrics by kind, and within a kind by name.
-var allMetrics = sortedByName(slices.Concat(requestMetrics, treeMetrics, ensembleMetrics, diskMetrics, processMetrics, unsupportedMetrics, ownMetrics, actorMetrics, clientMetrics, learnerMetrics, healthMetrics, credentialMetrics,
-	perPeerPlaceholders(QuantileSummary, reasonPeerTrafficUnmeasured, "ack_latency", "learner_handler_qp_time_ms"), perPeerPlaceholders(Summary, reasonPeerTrafficUnmeasured, "learner_handler_qp_size")))
+var allMetrics = sortedByName(slices.Concat(requestMetrics, treeMetrics, ensembleMetrics, diskMetrics, processMetrics,
+	unsupportedMetrics, ownMetrics, actorMetrics, clientMetrics, learnerMetrics, healthMetrics, credentialMetrics,
+	perPeerPlaceholders(QuantileSummary, reasonPeerTrafficUnmeasured, "ack_latency", "learner_handler_qp_time_ms"),
+	perPeerPlaceholders(Summary, reasonPeerTrafficUnmeasured, "learner_handler_qp_size")))
 
 func sortedByName(list []Metric) []Metric {
 	slices.SortFunc(list, func(a, b Metric) int { return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Name, b.Name)) })

@@ -15,21 +15,27 @@ var (
 )
 
 var ensembleMetrics = []Metric{
-	gauge("has_quorum", "1 if this server is standalone or has a leader with a quorum, otherwise 0. If all servers report 0, the ensemble has no quorum", func(s *Sample) any {
-		return boolToInt(s.HasQuorum())
-	}),
-	gauge("split_brain", "1 on both sides of a split brain: another ensemble with this one's history or addresses has different data. Otherwise 0", func(s *Sample) any {
-		return boolToInt(slices.ContainsFunc(append(s.Metrics.PeerWarnings.All(), s.Metrics.UnavailableReason()), isSplitBrain))
-	}),
-	gauge("fenced", "1 if this server is fenced, because it has yielded to another ensemble or to another process with its id, otherwise 0", func(s *Sample) any {
-		why := s.Metrics.UnavailableReason()
-		return boolToInt(isSplitBrain(why) || why.Code == reason.DuplicateID.Code())
-	}),
+	gauge("has_quorum",
+		"1 if this server is standalone or has a leader with a quorum, otherwise 0. If all servers report 0, the ensemble has no quorum", func(s *Sample) any {
+			return boolToInt(s.HasQuorum())
+		}),
+	gauge("split_brain",
+		"1 on both sides of a split brain: another ensemble with this one's history or addresses has different data. Otherwise 0", func(s *Sample) any {
+			return boolToInt(slices.ContainsFunc(append(s.Metrics.PeerWarnings.All(), s.Metrics.UnavailableReason()), isSplitBrain))
+		}),
+	gauge("fenced", "1 if this server is fenced, because it has yielded to another ensemble or to another process with its id, otherwise 0",
+		func(s *Sample) any {
+			why := s.Metrics.UnavailableReason()
+			return boolToInt(isSplitBrain(why) || why.Code == reason.DuplicateID.Code())
+		}),
 	gaugeInModes(members, "quorum_size", "number of voters", func(s *Sample) any { return len(s.ActiveConfig().Voters()) }),
-	gaugeInModes([]string{ModeObserver}, "observer_master_id", "id of the server from which this observer gets its data", func(s *Sample) any { return s.Metrics.Ensemble.Leader.Load() }),
+	gaugeInModes([]string{ModeObserver}, "observer_master_id", "id of the server from which this observer gets its data",
+		func(s *Sample) any { return s.Metrics.Ensemble.Leader.Load() }),
 	gaugeInModes(leaderModes, "learners", "servers connected to this leader", func(s *Sample) any { return s.Metrics.Ensemble.Learners.Load() }),
-	gaugeInModes(leaderModes, "followers", "followers connected to this leader, as ClickHouse Keeper counts them", func(s *Sample) any { return s.Metrics.Ensemble.Learners.Load() }),
-	gaugeInModes(leaderModes, "synced_followers", "voting followers that are in sync with this leader", func(s *Sample) any { return s.Metrics.Ensemble.SyncedFollowers.Load() }),
+	gaugeInModes(leaderModes, "followers", "followers connected to this leader, as ClickHouse Keeper counts them",
+		func(s *Sample) any { return s.Metrics.Ensemble.Learners.Load() }),
+	gaugeInModes(leaderModes, "synced_followers", "voting followers that are in sync with this leader",
+		func(s *Sample) any { return s.Metrics.Ensemble.SyncedFollowers.Load() }),
 	gaugeInModes(leaderModes, "synced_non_voting_followers", "non-voting followers; always 0", func(*Sample) any { return 0 }),
 	{Name: "synced_observers", Kind: Gauge, Help: "observers that are in sync with this leader", read: func(s *Sample, give func(string, any)) {
 		switch s.Mode {
@@ -55,7 +61,8 @@ var ensembleMetrics = []Metric{
 	}},
 	unlabeledMetric(Counter, "proposal_count", "writes that this server has proposed as a leader", func(s *Sample) any { return s.proposals() }),
 	unlabeledMetric(Counter, "commit_count", "writes that this server has committed as a leader", func(s *Sample) any { return s.proposals() }),
-	durationSummary(Summary, "election_time", "duration of a leader election, in milliseconds", electionSummary(func(e *metrics.Election) *metrics.Timer { return &e.Time })),
+	durationSummary(Summary, "election_time", "duration of a leader election, in milliseconds",
+		electionSummary(func(e *metrics.Election) *metrics.Timer { return &e.Time })),
 	durationSummary(Summary, "unavailable_time", "time that this server was unavailable for lack of a leader, in milliseconds",
 		electionSummary(func(e *metrics.Election) *metrics.Timer { return &e.UnavailableTime })),
 	durationSummary(Summary, "leader_unavailable_time", "time that this server was unavailable before it became the leader, in milliseconds",
@@ -64,7 +71,8 @@ var ensembleMetrics = []Metric{
 		func(r *metrics.Registry) *metrics.Timer { return &r.CommitLatency }),
 	durationSummary(QuantileSummary, "propagation_latency", "time on the leader from a proposal until it is applied, in milliseconds",
 		func(r *metrics.Registry) *metrics.Timer { return &r.CommitLatency }),
-	counter("snap_count", "snapshots that this server has sent to learners as the leader", func(r *metrics.Registry) int64 { return r.Ensemble.SnapshotsSent.Load() }),
+	counter("snap_count", "snapshots that this server has sent to learners as the leader",
+		func(r *metrics.Registry) int64 { return r.Ensemble.SnapshotsSent.Load() }),
 	counter("learner_proposal_received_count", "proposals received from a leader", func(r *metrics.Registry) int64 {
 		return max(r.Disk.BatchSize.Totals().Sum-r.Proposals.Load(), 0)
 	}),
@@ -75,12 +83,14 @@ var ensembleMetrics = []Metric{
 	autopilotGauge("voters_to_spare", "how many more voters may fail", membership.Health.FailureTolerance),
 	autopilotGauge("spare_servers", "standby servers that are in sync, and can replace a voter", func(s membership.Health) int { return s.Standbys }),
 	autopilotGauge("list_held", "1 while automatic membership changes are paused", func(s membership.Health) int { return boolToInt(s.Paused) }),
-	{Name: "list_changes_count", Kind: Counter, Help: "automatic membership changes that this server has made as the leader", read: func(s *Sample, give func(string, any)) {
-		if s.Config.Gather.Enabled() {
-			give("", s.Metrics.Ensemble.MembershipChanges.Load())
-		}
-	}},
-	counter("digest_mismatches_count", "digest mismatches between this server's tree and the quorum's", func(r *metrics.Registry) int64 { return r.Ensemble.DigestMismatches.Load() }),
+	{Name: "list_changes_count", Kind: Counter, Help: "automatic membership changes that this server has made as the leader",
+		read: func(s *Sample, give func(string, any)) {
+			if s.Config.Gather.Enabled() {
+				give("", s.Metrics.Ensemble.MembershipChanges.Load())
+			}
+		}},
+	counter("digest_mismatches_count", "digest mismatches between this server's tree and the quorum's",
+		func(r *metrics.Registry) int64 { return r.Ensemble.DigestMismatches.Load() }),
 }
 
 // autopilotGauge returns a gauge about automatic membership, which only the leader reports.

@@ -19,7 +19,9 @@ var keeperMetrics = func() []Metric {
 	}
 	applied := func(d *responder.TreeStats) any { return uint64(d.AppliedZxid) }
 	return []Metric{
-		gauge(async+"IsLeader", "1 if the server leads or is standalone, otherwise 0", func(s *Sample) any { return boolToInt(s.Mode == ModeLeader || s.Mode == ModeStandalone) }),
+		gauge(async+"IsLeader", "1 if the server leads or is standalone, otherwise 0", func(s *Sample) any {
+			return boolToInt(s.Mode == ModeLeader || s.Mode == ModeStandalone)
+		}),
 		is("IsFollower", ModeFollower), is("IsObserver", ModeObserver), is("IsStandalone", ModeStandalone),
 		gauge(async+"IsExceedingMemorySoftLimitHit", "1 if the server's memory is full (memory.fullAt), otherwise 0", func(s *Sample) any {
 			soft := s.Config.Keeper.MemorySoftLimit
@@ -34,7 +36,8 @@ var keeperMetrics = func() []Metric {
 		gauge(async+"LastLogIdx", "the last zxid in the transaction log", func(s *Sample) any { return uint64(s.lastLogged()) }),
 		gauge(async+"LastLogTerm", "the epoch of the last zxid in the transaction log", func(s *Sample) any { return uint64(s.lastLogged().Epoch()) }),
 		counter(events+"SnapshotCreations", "checkpoints written", func(r *metrics.Registry) int64 { return r.Disk.SnapshotTime.Totals().Count }),
-		counter(events+"SnapshotCreationsFailed", "checkpoints that could not be written", func(r *metrics.Registry) int64 { return r.Checkpoint.Failed.Load() }),
+		counter(events+"SnapshotCreationsFailed", "checkpoints that could not be written",
+			func(r *metrics.Registry) int64 { return r.Checkpoint.Failed.Load() }),
 		counter(events+"Commits", "writes applied", func(r *metrics.Registry) int64 { return r.RecordsApplied.Load() }),
 		renamed(events+"CommitsFailed", "unrecoverable_error_count"),
 		renamed(async+"ZnodeCount", "znode_count"),

@@ -13,7 +13,8 @@ var learnerMetrics = []Metric{
 		func(s peermsg.LearnerProgress) any { return s.MissingRecords }),
 	learnerGauge("learner_behind_ms", "on the leader: a learner's replication lag in milliseconds",
 		func(s peermsg.LearnerProgress) any { return time.Duration(s.LagNanos).Milliseconds() }),
-	learnerGauge("learner_serving", "on the leader: 1 for a server that may serve clients, otherwise 0", func(s peermsg.LearnerProgress) any { return boolToInt(s.Serving) }),
+	learnerGauge("learner_serving", "on the leader: 1 for a server that may serve clients, otherwise 0",
+		func(s peermsg.LearnerProgress) any { return boolToInt(s.Serving) }),
 }
 
 func learnerGauge(name, help string, read func(peermsg.LearnerProgress) any) Metric {

@@ -39,15 +39,18 @@ var treeMetrics = []Metric{
 	quotaGauge("quota_bytes_limit_per_namespace", "the byte quota of a namespace, -1 for no limit", func(q znode.Quota) int64 { return q.BytesLimit }),
 	quotaGauge("quota_count_usage_per_namespace", "znodes that count toward the quota of a namespace", func(q znode.Quota) int64 { return q.Count }),
 	quotaGauge("quota_bytes_usage_per_namespace", "bytes that count toward the quota of a namespace", func(q znode.Quota) int64 { return q.Bytes }),
-	byNamespace(Counter, "quota_exceeded_error_per_namespace", "writes on this server that exceeded a quota, by namespace", func(d *responder.TreeStats, give func(string, any)) {
-		for _, namespace := range slices.Sorted(maps.Keys(d.Quotas)) {
-			if refused := d.Quotas[namespace].RefusedWrites; refused > 0 {
-				give(namespace, refused)
+	byNamespace(Counter, "quota_exceeded_error_per_namespace", "writes on this server that exceeded a quota, by namespace",
+		func(d *responder.TreeStats, give func(string, any)) {
+			for _, namespace := range slices.Sorted(maps.Keys(d.Quotas)) {
+				if refused := d.Quotas[namespace].RefusedWrites; refused > 0 {
+					give(namespace, refused)
+				}
 			}
-		}
-	}),
-	byNamespace(Summary, "read_per_namespace", "bytes of paths and data that were read in a namespace", perNamespaceSizes(func(d *responder.TreeStats) map[string]responder.SizeStats { return d.Reads })),
-	byNamespace(Summary, "write_per_namespace", "bytes of paths and data that were written in a namespace", perNamespaceSizes(func(d *responder.TreeStats) map[string]responder.SizeStats { return d.Writes })),
+		}),
+	byNamespace(Summary, "read_per_namespace", "bytes of paths and data that were read in a namespace",
+		perNamespaceSizes(func(d *responder.TreeStats) map[string]responder.SizeStats { return d.Reads })),
+	byNamespace(Summary, "write_per_namespace", "bytes of paths and data that were written in a namespace",
+		perNamespaceSizes(func(d *responder.TreeStats) map[string]responder.SizeStats { return d.Writes })),
 }
 
 // watchesFiredMetric returns a metric for the number of watches that each event of one type has fired.

@@ -90,7 +90,9 @@ func TestRegistry_ExportsKeeperMetricNames(t *testing.T) {
 	cfg := &config.Config{Servers: []serverlist.Server{{ID: 1}, {ID: 2}, {ID: 3}}}
 	gather := func(role string) map[string]float64 {
 		r.SetRole(role)
-		all, err := New(cfg, r).PrometheusRegistry(false, func() *responder.TreeStats { return &responder.TreeStats{Ephemerals: 7, AppliedZxid: 1<<32 + 5} }).Gather()
+		all, err := New(cfg, r).PrometheusRegistry(false, func() *responder.TreeStats {
+			return &responder.TreeStats{Ephemerals: 7, AppliedZxid: 1<<32 + 5}
+		}).Gather()
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -31,7 +31,8 @@ func (d AdminEvent) event() event {
 	if d.Session != 0 {
 		session = "session=" + d.Session.String() + "\t"
 	}
-	return event{failed: d.Failed, text: session + "user=" + strings.Join(users, ",") + "\tip=" + escape(d.IP) + "\toperation=" + escape(d.Operation) + "\tresult=" + result}
+	return event{failed: d.Failed,
+		text: session + "user=" + strings.Join(users, ",") + "\tip=" + escape(d.IP) + "\toperation=" + escape(d.Operation) + "\tresult=" + result}
 }
 
 // escapeListElement escapes a name for use in a comma-separated field.

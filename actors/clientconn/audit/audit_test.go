@@ -39,24 +39,31 @@ func TestAuditEvents_MatchZooKeeperFormat(t *testing.T) {
 	}{
 		{request(p, znode.Outcome{Body: &wire.PathReply{Path: "/p"}}), []string{user + "operation=create\tznode=/p\tznode_type=persistent\tresult=success"}},
 		{request(p, failed(wire.NodeExists)), []string{user + "operation=create\tznode=/p\tznode_type=persistent\tresult=failure"}},
-		{request(&wire.Create{Kind: wire.OpCreate2, Path: "/p/e-", Mode: wire.ModeEphemeralSequential}, znode.Outcome{Body: &wire.PathStatReply{Path: "/p/e-0000000001"}}),
+		{request(&wire.Create{Kind: wire.OpCreate2, Path: "/p/e-", Mode: wire.ModeEphemeralSequential},
+			znode.Outcome{Body: &wire.PathStatReply{Path: "/p/e-0000000001"}}),
 			[]string{user + "operation=create\tznode=/p/e-0000000001\tznode_type=ephemeral_sequential\tresult=success"}},
-		{request(&wire.Create{Kind: wire.OpCreateContainer, Path: "/c"}, znode.Outcome{}), []string{user + "operation=create\tznode=/c\tznode_type=container\tresult=success"}},
+		{request(&wire.Create{Kind: wire.OpCreateContainer, Path: "/c"}, znode.Outcome{}),
+			[]string{user + "operation=create\tznode=/c\tznode_type=container\tresult=success"}},
 		{request(&wire.Create{Kind: wire.OpCreateTTL, Path: "/t", Mode: wire.ModeTTL}, znode.Outcome{}),
 			[]string{user + "operation=create\tznode=/t\tznode_type=persistent_with_ttl\tresult=success"}},
 		{request(&wire.SetData{Path: "/p"}, failed(wire.BadVersion)), []string{user + "operation=setData\tznode=/p\tresult=failure"}},
 		{request(&wire.Delete{Path: "/p"}, znode.Outcome{}), []string{user + "operation=delete\tznode=/p\tresult=success"}},
-		{request(&wire.SetACL{Path: "/p", ACL: []wire.ACL{{Perms: wire.PermAll, ID: digest}, {Perms: wire.PermRead, ID: wire.ID{Scheme: "world", ID: "anyone"}}}},
+		{request(&wire.SetACL{Path: "/p",
+			ACL: []wire.ACL{{Perms: wire.PermAll, ID: digest}, {Perms: wire.PermRead, ID: wire.ID{Scheme: "world", ID: "anyone"}}}},
 			znode.Outcome{}, wire.ID{Scheme: "super"}, digest), []string{"session=0x100005e45ec0000\tuser=127.0.0.1,u\tip=127.0.0.1\t" +
 			"operation=setAcl\tznode=/p\tacl=digest:u:Jq7wMyA/w2Vd5WIDAKdu4OIIFEQ=:cdrwaworld:anyone:r\tresult=success"}},
-		{request(&wire.Multi{Ops: []wire.Request{p, &wire.SetData{Path: "/p"}, &wire.Check{Path: "/p"}, &wire.Delete{Path: "/p"}}}, znode.Outcome{Body: &wire.MultiReply{
-			Results: []wire.Result{{Op: wire.OpCreate, Body: &wire.PathReply{Path: "/p"}}, {Op: wire.OpSetData}, {Op: wire.OpCheck}, {Op: wire.OpDelete}}}}),
+		{request(&wire.Multi{Ops: []wire.Request{p, &wire.SetData{Path: "/p"}, &wire.Check{Path: "/p"}, &wire.Delete{Path: "/p"}}},
+			znode.Outcome{Body: &wire.MultiReply{
+				Results: []wire.Result{{Op: wire.OpCreate, Body: &wire.PathReply{Path: "/p"}}, {Op: wire.OpSetData},
+					{Op: wire.OpCheck}, {Op: wire.OpDelete}}}}),
 			[]string{user + "operation=create\tznode=/p\tznode_type=persistent\tresult=success", user + "operation=setData\tznode=/p\tresult=success",
 				user + "operation=delete\tznode=/p\tresult=success"}},
-		{request(&wire.Multi{Ops: []wire.Request{p, p}}, znode.Outcome{Body: &wire.MultiReply{Results: []wire.Result{{Op: wire.OpError}, {Op: wire.OpError, Err: wire.NodeExists}}}}),
+		{request(&wire.Multi{Ops: []wire.Request{p, p}},
+			znode.Outcome{Body: &wire.MultiReply{Results: []wire.Result{{Op: wire.OpError}, {Op: wire.OpError, Err: wire.NodeExists}}}}),
 			[]string{user + "operation=multiOperation\tresult=failure"}},
 		{request(&wire.Sync{Path: "/p"}, znode.Outcome{}), nil},
-		{request(&wire.Create{Kind: wire.OpCreate, Path: "/a\nINFO\tuser=root \u202e\\\"ä"}, failed(wire.BadArguments), wire.ID{Scheme: "sasl", ID: "bob,root\t"}),
+		{request(&wire.Create{Kind: wire.OpCreate, Path: "/a\nINFO\tuser=root \u202e\\\"ä"}, failed(wire.BadArguments),
+			wire.ID{Scheme: "sasl", ID: "bob,root\t"}),
 			[]string{"session=0x100005e45ec0000\tuser=127.0.0.1,bob\\x2croot\\t\tip=127.0.0.1\toperation=create\t" +
 				`znode=/a\nINFO\tuser=root \u202e\\"ä` + "\tznode_type=persistent\tresult=failure"}},
 	} {
@@ -108,7 +115,8 @@ func TestEvents_EphemeralsAreLoggedWhenTheirSessionEnds(t *testing.T) {
 			got = append(got, line...)
 		}
 	}
-	want := "0001-01-01 00:00:00,000 INFO" + logger + "session=0x100005e45ec0000\tuser=zk\toperation=ephemeralZNodeDeletionOnSessionCloseOrExpire\tznode=/p/e\tresult=success\n"
+	want := "0001-01-01 00:00:00,000 INFO" + logger +
+		"session=0x100005e45ec0000\tuser=zk\toperation=ephemeralZNodeDeletionOnSessionCloseOrExpire\tznode=/p/e\tresult=success\n"
 	if string(got) != want {
 		t.Errorf("got %q, want %q", got, want)
 	}

@@ -90,7 +90,8 @@ func ephemeralDeletionEvent(r *appliedTxn, self string) []event {
 	if len(paths) == 0 {
 		return nil
 	}
-	return []event{{text: "session=" + r.Session.String() + "\tuser=" + escape(self) + "\toperation=ephemeralZNodeDeletionOnSessionCloseOrExpire", deletedEphemerals: paths}}
+	return []event{{text: "session=" + r.Session.String() + "\tuser=" + escape(self) + "\toperation=ephemeralZNodeDeletionOnSessionCloseOrExpire",
+		deletedEphemerals: paths}}
 }
 
 // client formats the session, user and ip fields of a record.

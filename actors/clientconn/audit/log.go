@@ -86,7 +86,8 @@ func (l *Log) Close() {
 	select {
 	case <-l.done:
 	case <-time.After(closeTimeout):
-		l.o.Log.Error().Str("code", "audit_log_truncated").Msg("the last events are missing from the audit log: they could not be written in time while the server was shutting down")
+		l.o.Log.Error().Str("code", "audit_log_truncated").
+			Msg("the last events are missing from the audit log: they could not be written in time while the server was shutting down")
 	}
 }
 
@@ -103,7 +104,8 @@ func (l *Log) add(list ...event) {
 	if full() {
 		if now := time.Now(); now.Sub(l.warnedAt) > time.Minute {
 			l.warnedAt = now
-			l.o.Log.Error().Str("code", "audit_log_too_slow").Bool("server_waits", l.o.BlockWhenFull).Msg("the audit log cannot be written fast enough, and its buffer is full; check the disk that holds the audit log")
+			l.o.Log.Error().Str("code", "audit_log_too_slow").Bool("server_waits", l.o.BlockWhenFull).
+				Msg("the audit log cannot be written fast enough, and its buffer is full; check the disk that holds the audit log")
 		}
 		if !l.o.BlockWhenFull {
 			l.dropped += max(len(list), len(list[0].deletedEphemerals))

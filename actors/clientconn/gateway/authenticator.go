@@ -23,7 +23,8 @@ func authenticatorFor(c *config.Config, log zerolog.Logger) *session.Authenticat
 	case k != nil:
 		service, err := kerberos.Open(k.KeyTab, k.Principal, k.Names)
 		if err != nil { // rare: the keytab was readable when the configuration was validated
-			log.Error().Str("code", "keytab_unreadable").Err(err).Msg("cannot read the keytab: Kerberos authentication fails until it is fixed and the server is restarted")
+			log.Error().Str("code", "keytab_unreadable").Err(err).
+				Msg("cannot read the keytab: Kerberos authentication fails until it is fixed and the server is restarted")
 			a.NewSASLServer = func() sasl.Server { return failingSASL{err} }
 			break
 		}

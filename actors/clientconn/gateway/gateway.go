@@ -29,9 +29,10 @@ const maxOutstandingPerConn = 512
 
 // Reasons why the gateway refuses or disconnects clients.
 const (
-	reasonMaxClientCnxns    disconnects.Reason = "connection refused: too many connections from this address (maxClientCnxns)"
-	reasonMaxCnxns          disconnects.Reason = "connection refused: too many connections in total (maxCnxns)"
-	reasonSilentEvicted     disconnects.Reason = "connection closed: it was idle without a session, and another client needs its slot (maxClientCnxns, maxCnxns)"
+	reasonMaxClientCnxns disconnects.Reason = "connection refused: too many connections from this address (maxClientCnxns)"
+	reasonMaxCnxns       disconnects.Reason = "connection refused: too many connections in total (maxCnxns)"
+	reasonSilentEvicted  disconnects.Reason = "connection closed: it was idle without a session, " +
+		"and another client needs its slot (maxClientCnxns, maxCnxns)"
 	reasonNoDescriptors     disconnects.Reason = "connection refused: file descriptors are running out, and this address has the most connections (ulimit -n)"
 	reasonDescriptorEvicted disconnects.Reason = "connection closed: file descriptors are running out, and this address has the most connections (ulimit -n)"
 	reasonAcceptFailed      disconnects.Reason = "no client connections can be accepted at the moment"

@@ -16,7 +16,8 @@ func TestReader_DecodesEveryClickHouseDialect(t *testing.T) {
 	rnd := rand.New(rand.NewSource(1))
 	for _, hello := range []wire.ConnectRequest{
 		{Protocol: wire.ProtocolCompressed, Dialect: wire.Dialect{Compressed: true}}, {Protocol: wire.ProtocolXid64, Dialect: wire.Dialect{Xid64: true}},
-		{Protocol: wire.ProtocolXid64, Dialect: wire.Dialect{Xid64: true, Compressed: true}}, {Protocol: wire.ProtocolTraced, Dialect: wire.Dialect{Traced: true}},
+		{Protocol: wire.ProtocolXid64, Dialect: wire.Dialect{Xid64: true, Compressed: true}},
+		{Protocol: wire.ProtocolTraced, Dialect: wire.Dialect{Traced: true}},
 		{Protocol: wire.ProtocolTraced, Dialect: wire.Dialect{Traced: true, Xid64: true, Compressed: true}},
 	} {
 		var e wire.Encoder

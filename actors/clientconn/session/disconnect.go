@@ -26,7 +26,8 @@ const (
 	badRequest               disconnects.Reason = disconnects.Reason(connection.BadRequest)
 	reasonUploadTooSlow      disconnects.Reason = "connection closed: a large request arrived too slowly while others waited for its memory"
 	reasonRepliesUnread      disconnects.Reason = "connection closed: the client does not read its replies"
-	largeReply               disconnects.Reason = "large reply: clients reject replies that exceed their own jute.maxbuffer" // only a warning: the client stays connected
+	// only a warning: the client stays connected
+	largeReply disconnects.Reason = "large reply: clients reject replies that exceed their own jute.maxbuffer"
 )
 
 // errClosed is the reason for the end of a connection that its client has closed.
@@ -35,7 +36,9 @@ var errClosed = errors.New("closed by the client")
 // isProtocolViolation reports whether a connection ends because of what a client sent.
 func isProtocolViolation(err error) bool {
 	var cut *disconnects.Error
-	return errors.As(err, &cut) && slices.Contains([]disconnects.Reason{reasonFrameTooLarge, badRequest, reasonMalformedHandshake, reasonTLSOnPlainPort, reasonHTTPOnClientPort}, cut.Reason)
+	return errors.As(err, &cut) &&
+		slices.Contains([]disconnects.Reason{reasonFrameTooLarge, badRequest, reasonMalformedHandshake, reasonTLSOnPlainPort,
+			reasonHTTPOnClientPort}, cut.Reason)
 }
 
 // closeError returns the error that explains why the connection closes: the given reason or, if that is nil, the socket's

@@ -19,7 +19,8 @@ func listen(t *testing.T, all *SharedLimits) (client io.Writer, told chan any, w
 	t.Helper()
 	server, conn := pair(t)
 	told, w = make(chan any, 1000), testWindow(100, all)
-	r := newReader(&Options{Conn: server, Stats: new(metrics.Connection), Settings: &Settings{MaxFrameBytes: 1 << 20, ConnectTimeout: time.Minute}}, w, func(m any) { told <- m })
+	r := newReader(&Options{Conn: server, Stats: new(metrics.Connection), Settings: &Settings{MaxFrameBytes: 1 << 20, ConnectTimeout: time.Minute}},
+		w, func(m any) { told <- m })
 	w.SetHooks(admission.Hooks{OnWaiting: r.onWait})
 	go r.run()
 	t.Cleanup(func() { w.Close(); server.Close() })

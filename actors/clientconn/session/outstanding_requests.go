@@ -38,7 +38,8 @@ func (s *Session) count(m *Frames) {
 		}
 	}
 	s.o.Metrics.Traffic.BytesIn.Add(int64(bytes))
-	g := requestBatch{unanswered: n, unansweredWrites: updates, first: m.Frames[0].Request, op: m.Frames[0].Op, arrivedAt: m.ReceivedAt, extraOperations: m.ExtraOps, grants: m.Grants, sample: m.sample}
+	g := requestBatch{unanswered: n, unansweredWrites: updates, first: m.Frames[0].Request, op: m.Frames[0].Op,
+		arrivedAt: m.ReceivedAt, extraOperations: m.ExtraOps, grants: m.Grants, sample: m.sample}
 	if m.LargeBytes > 0 {
 		g.first = nil // do not retain a large request until its reply
 	}
@@ -112,7 +113,8 @@ func (s *Session) markReplied(m *responder.Deliver, n int, done []admission.Gran
 			g.arrivedAt = now
 		}
 		k := min(n, g.unanswered)
-		updates := (g.unansweredWrites*k + g.unanswered - 1) / g.unanswered // estimate how many of these k requests are writes; the estimates add up to the exact total
+		// estimate how many of these k requests are writes; the estimates add up to the exact total
+		updates := (g.unansweredWrites*k + g.unanswered - 1) / g.unanswered
 		s.observeLatency(now, g.arrivedAt, k, updates)
 		if p := &g.sample; p.stride > 0 && p.index >= 0 && int(p.index) < k {
 			s.o.SharedLimits.RecordPath(p.path, int(p.stride), int(p.bytes)+replySize(nthReply(m.Replies, all-n+int(p.index))), now.Sub(g.arrivedAt))
@@ -125,7 +127,8 @@ func (s *Session) markReplied(m *responder.Deliver, n int, done []admission.Gran
 		if slow {
 			s.logSlow(now, g, last.Zxid)
 		}
-		if g.trace != nil && s.o.Metrics.TraceSampler.ShouldExportClientTrace(now, g.trace) || g.trace == nil && s.o.Metrics.TraceSampler.ShouldExport(now, slow) {
+		if g.trace != nil && s.o.Metrics.TraceSampler.ShouldExportClientTrace(now, g.trace) ||
+			g.trace == nil && s.o.Metrics.TraceSampler.ShouldExport(now, slow) {
 			s.o.Metrics.TraceSampler.Export(s.traceOf(now, g, last.Zxid))
 		}
 		n, g.unanswered, g.unansweredWrites = n-k, g.unanswered-k, g.unansweredWrites-updates

@@ -65,7 +65,8 @@ func newPoller() *poller {
 	}
 	p.file = os.NewFile(uintptr(fd), "idle connections")
 	raw, err := p.file.SyscallConn()
-	if err := errors.Join(err, p.file.SetReadDeadline(time.Time{})); err != nil { // setting a deadline fails if Go's netpoller cannot wait on the epoll descriptor
+	// setting a deadline fails if Go's netpoller cannot wait on the epoll descriptor
+	if err := errors.Join(err, p.file.SetReadDeadline(time.Time{})); err != nil {
 		_ = p.file.Close() // nothing was registered with this epoll instance
 		return nil
 	}

@@ -35,7 +35,8 @@ const testFrame = 1 << 19
 
 // play feeds input to a reader, and returns its messages to the actor, without keepalives.
 func play(input []byte, piece func() int) (told []any) {
-	newReader(&Options{Conn: &scriptedConn{left: input, piece: piece}, Settings: &Settings{MaxFrameBytes: testFrame}}, testWindow(1<<40, testShared(1<<40, 1<<40, 1<<25)),
+	newReader(&Options{Conn: &scriptedConn{left: input, piece: piece}, Settings: &Settings{MaxFrameBytes: testFrame}},
+		testWindow(1<<40, testShared(1<<40, 1<<40, 1<<25)),
 		func(m any) {
 			if _, ok := m.(*ClientAlive); !ok { // the number of keepalives depends on timing
 				told = append(told, m)

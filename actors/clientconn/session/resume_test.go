@@ -49,7 +49,8 @@ func resumingWithLimits(t *testing.T, all *SharedLimits) (client io.ReadWriter, 
 	registry := metrics.NewRegistry()
 	s := New(Options{Conn: server, ReleaseSlot: func() {}, ID: 1, RemoteIP: "127.0.0.1", Gateway: note, Tree: note, Role: note,
 		Stats: registry.AddConnection(1, netip.MustParseAddrPort("127.0.0.1:1")), Settings: &Settings{SharedLimits: all, MaxOutstanding: 10,
-			MaxFrameBytes: 1 << 20, ConnectTimeout: time.Minute, Limits: connection.Limits{MinSessionTimeout: time.Second, MaxSessionTimeout: time.Minute, MaxLeaderWait: time.Minute}, Metrics: registry,
+			MaxFrameBytes: 1 << 20, ConnectTimeout: time.Minute,
+			Limits: connection.Limits{MinSessionTimeout: time.Second, MaxSessionTimeout: time.Minute, MaxLeaderWait: time.Minute}, Metrics: registry,
 			Log: zerolog.Nop(), DisconnectLog: disconnects.New(zerolog.Nop())}})
 	pid := spawn(s)
 	var e wire.Encoder

@@ -46,7 +46,8 @@ func (s *Session) handleSASLToken(q *wire.Sasl) connection.AuthResult {
 		if a.UsedOldPassword {
 			s.o.Metrics.OldPasswordAuths.Add(1)
 		}
-		s.o.Log.Debug().Stringer("session", s.conn.Session()).Stringer("client", s.o.Stats.Remote).Str("user", truncate(a.User)).Bool("old_password", a.UsedOldPassword).Msg("client authenticated by SASL")
+		s.o.Log.Debug().Stringer("session", s.conn.Session()).Stringer("client", s.o.Stats.Remote).Str("user", truncate(a.User)).
+			Bool("old_password", a.UsedOldPassword).Msg("client authenticated by SASL")
 	}
 	return p
 }

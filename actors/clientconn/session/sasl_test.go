@@ -34,10 +34,12 @@ func TestSASL_RepliesMatchApache(t *testing.T) {
 		{name: "a login is required", user: "bob", password: "no", required: "sasl", err: required, ends: true},
 		{name: "another login is required", user: "bob", password: "no", required: "digest", err: failed, ends: true},
 		{name: "a client that fails may stay", user: "bob", password: "no", auth: Authenticator{AllowFailedSASL: true}},
-		{name: "it may not stay if a login is required", user: "bob", password: "no", auth: Authenticator{AllowFailedSASL: true}, required: "sasl", err: required, ends: true},
+		{name: "it may not stay if a login is required", user: "bob", password: "no", auth: Authenticator{AllowFailedSASL: true},
+			required: "sasl", err: required, ends: true},
 	} {
 		c.auth.NewSASLServer = func() sasl.Server { return sasl.NewDigestServer(users) }
-		settings := &Settings{SharedLimits: testShared(1, 1, 4), Auth: &c.auth, Metrics: metrics.NewRegistry(), Log: zerolog.Nop(), Limits: connection.Limits{MinSessionTimeout: time.Second}}
+		settings := &Settings{SharedLimits: testShared(1, 1, 4), Auth: &c.auth, Metrics: metrics.NewRegistry(), Log: zerolog.Nop(),
+			Limits: connection.Limits{MinSessionTimeout: time.Second}}
 		if c.required != "" {
 			settings.RequiredAuthSchemes = []string{c.required}
 		}
@@ -57,7 +59,8 @@ func TestSASL_RepliesMatchApache(t *testing.T) {
 		p.Reply.Body.Encode(&e)
 		body := hex.EncodeToString(e.Bytes())
 		good := c.ids > 0
-		if p.Reply.Err != c.err || len(p.IDs) != c.ids || (p.CloseReason != nil) != c.ends || (body == null) == good || good && !strings.Contains(string(token), "rspauth=") {
+		if p.Reply.Err != c.err || len(p.IDs) != c.ids || (p.CloseReason != nil) != c.ends || (body == null) == good ||
+			good && !strings.Contains(string(token), "rspauth=") {
 			t.Errorf("%s: got %+v with %s, %v, %v; want the error code, identities and token of the test case", c.name, p.Reply, body, p.IDs, p.CloseReason)
 		}
 		if s.saslServer != nil {

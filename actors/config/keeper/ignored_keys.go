@@ -18,29 +18,41 @@ const trueSpellings, falseSpellings = "true 1 yes on", "false 0 no off"
 // ignoredKeys lists the Keeper keys that are not translated. A key is refused if ignoring it would admit a client that
 // Keeper rejects, or weaken the protection of the data. The first matching row applies.
 var ignoredKeys = []ignoredKeyGroup{
-	{SeverityRefused, "Troupe does not support a password in the handshake, so every client would be admitted: use ACLs, or require client certificates with verificationMode strict",
+	{SeverityRefused,
+		"Troupe does not support a password in the handshake, so every client would be admitted: " +
+			"use ACLs, or require client certificates with verificationMode strict",
 		"client_password* keeper_server.client_password*", ""},
-	{SeverityRefused, "a delete checks only the parent's ACL, as in ZooKeeper, so deletes that this key forbids would succeed", coordinationSettingsPath + "check_node_acl_on_remove", falseSpellings},
-	{SeverityRefused, "Troupe does not recover a lost quorum through a setting: remove this key, and see 'troupe help recovery'", keeperServer + "force_recovery", falseSpellings},
-	{SeverityRefused, "snapshots are not uploaded, so there would be no backups: remove it, and schedule 'troupe backup', which writes to S3", keeperServer + "s3_snapshot", ""},
-	{SeverityRefused, "Troupe cannot limit the length of certificate chains, so longer ones would be accepted: remove this key", openSSL + "verificationDepth " + openSSLClient + "verificationDepth", "9"},
+	{SeverityRefused, "a delete checks only the parent's ACL, as in ZooKeeper, so deletes that this key forbids would succeed",
+		coordinationSettingsPath + "check_node_acl_on_remove", falseSpellings},
+	{SeverityRefused, "Troupe does not recover a lost quorum through a setting: remove this key, and see 'troupe help recovery'",
+		keeperServer + "force_recovery", falseSpellings},
+	{SeverityRefused, "snapshots are not uploaded, so there would be no backups: remove it, and schedule 'troupe backup', which writes to S3",
+		keeperServer + "s3_snapshot", ""},
+	{SeverityRefused, "Troupe cannot limit the length of certificate chains, so longer ones would be accepted: remove this key",
+		openSSL + "verificationDepth " + openSSLClient + "verificationDepth", "9"},
 
-	{SeverityWarning, "Troupe logs to standard error or to --log-file, at the level of --log-level", "logger " + coordinationSettingsPath + "raft_logs_level", ""},
+	{SeverityWarning, "Troupe logs to standard error or to --log-file, at the level of --log-level",
+		"logger " + coordinationSettingsPath + "raft_logs_level", ""},
 	{SeverityWarning, "Troupe uses log_storage_path and snapshot_storage_path instead", "path keeper_server.storage_path", ""},
-	{SeverityWarning, "all data are in the directories for logs and snapshots", "storage_configuration keeper_server.state_storage_disk keeper_server.log_storage_disk " +
-		"keeper_server.snapshot_storage_disk keeper_server.latest_* keeper_server.old_* keeper_server.rocksdb*", ""},
-	{SeverityWarning, "Troupe keeps a single snapshot, which it updates in place, and always purges old logs", coordinationSettingsPath + "snapshots_to_keep " + coordinationSettingsPath + "reserved_log_items " +
-		coordinationSettingsPath + "rotate_log_storage_interval " + coordinationSettingsPath + "compress_* keeper_server.create_snapshot_on_exit", ""},
-	{SeverityWarning, "failure detection uses troupe.peerTimeout, in milliseconds", coordinationSettingsPath + "heart_beat_interval_ms " + coordinationSettingsPath + "election_timeout_* " +
-		coordinationSettingsPath + "leadership_expiry_ms", ""},
+	{SeverityWarning, "all data are in the directories for logs and snapshots",
+		"storage_configuration keeper_server.state_storage_disk keeper_server.log_storage_disk " +
+			"keeper_server.snapshot_storage_disk keeper_server.latest_* keeper_server.old_* keeper_server.rocksdb*", ""},
+	{SeverityWarning, "Troupe keeps a single snapshot, which it updates in place, and always purges old logs",
+		coordinationSettingsPath + "snapshots_to_keep " + coordinationSettingsPath + "reserved_log_items " +
+			coordinationSettingsPath + "rotate_log_storage_interval " + coordinationSettingsPath + "compress_* keeper_server.create_snapshot_on_exit", ""},
+	{SeverityWarning, "failure detection uses troupe.peerTimeout, in milliseconds",
+		coordinationSettingsPath + "heart_beat_interval_ms " + coordinationSettingsPath + "election_timeout_* " +
+			coordinationSettingsPath + "leadership_expiry_ms", ""},
 	{SeverityWarning, "the server does not time requests out; only the client's timeout applies", coordinationSettingsPath + "operation_timeout_ms", ""},
 	{SeverityWarning, "each client negotiates 32-bit or 64-bit xids", coordinationSettingsPath + "use_xid_64 keeper_server.use_xid_64", trueSpellings},
 	{SeverityWarning, "expired TTL nodes are removed together with containers, every container_gc_period_ms", coordinationSettingsPath + "ttl_gc_*", ""},
 	{SeverityWarning, "the setting tunes Keeper's Raft or storage engine", coordinationSettingsPath + "*", ""},
-	{SeverityWarning, "every voter with a priority above 0 is as likely to become the leader; the four-letter word rqld transfers leadership", keeperServer + "raft_configuration.server.priority", "1"},
+	{SeverityWarning, "every voter with a priority above 0 is as likely to become the leader; the four-letter word rqld transfers leadership",
+		keeperServer + "raft_configuration.server.priority", "1"},
 	{SeverityWarning, "the digest of the data tree is always computed", keeperServer + "digest_enabled", trueSpellings},
 	{SeverityWarning, "servers check each other's ids, so no server can vote twice under two names", keeperServer + "hostname_checks_enabled", falseSpellings},
-	{SeverityWarning, "the zone is not detected automatically: set keeper_server.availability_zone.value", keeperServer + "availability_zone.* placement.*", falseSpellings},
+	{SeverityWarning, "the zone is not detected automatically: set keeper_server.availability_zone.value",
+		keeperServer + "availability_zone.* placement.*", falseSpellings},
 	{SeverityWarning, "all metrics are always exported to Prometheus", "prometheus.*", trueSpellings},
 	{SeverityWarning, "Troupe does not have this feature", keeperServer + "feature_flags.*", falseSpellings},
 	{SeverityWarning, "only the CAs in caConfig are trusted", openSSL + "loadDefaultCAFile " + openSSLClient + "loadDefaultCAFile", falseSpellings},

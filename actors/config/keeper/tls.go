@@ -18,7 +18,8 @@ func (t *translator) translateTLS() {
 	servers := t.parseBool(raft, false) && (grows || len(raftServers(t.root.Find(keeperServer+"raft_configuration"))) > 1)
 	if !clients && !servers && !https {
 		if s := t.get("openSSL"); s.exists() {
-			t.warn(t.entry(s), "ignored: it takes effect with tcp_port_secure, http_control.secure_port, or between several servers with raft_configuration.secure")
+			t.warn(t.entry(s),
+				"ignored: it takes effect with tcp_port_secure, http_control.secure_port, or between several servers with raft_configuration.secure")
 			s.Children = nil
 		}
 		return
@@ -30,7 +31,8 @@ func (t *translator) translateTLS() {
 		applies bool
 	}{{openSSL + "cipherList", clients || https}, {openSSL + "cipherSuites", true}, {openSSLClient + "cipherSuites", servers}} {
 		if list.applies && t.root.Find(list.path) != nil {
-			t.refuse(t.entry(t.get(list.path)), "Troupe does not support OpenSSL cipher lists, so other ciphers would be accepted: remove this key, and use troupe.ssl.ciphersuites")
+			t.refuse(t.entry(t.get(list.path)),
+				"Troupe does not support OpenSSL cipher lists, so other ciphers would be accepted: remove this key, and use troupe.ssl.ciphersuites")
 		}
 	}
 	if https {
@@ -90,8 +92,9 @@ func (t *translator) raftCAs() setting {
 	if ca.exists() || !unverified {
 		return ca
 	}
-	t.warn(t.entry(t.get(openSSLClient+"verificationMode")), "Troupe's servers always verify each other's certificates. Without a caConfig, only this server's own certificateFile is trusted: "+
-		"all servers need the same one")
+	t.warn(t.entry(t.get(openSSLClient+"verificationMode")),
+		"Troupe's servers always verify each other's certificates. Without a caConfig, only this server's own certificateFile is trusted: "+
+			"all servers need the same one")
 	return t.firstPresent(CertificateFilePath, openSSL+"privateKeyFile")
 }
 
@@ -132,8 +135,9 @@ func (t *translator) translateStores(prefix string, authorities setting, proves 
 		t.reportMissing(own.path, prefix+"keyStore.location", "not set; for TLS it must name a file with this server's certificates")
 	}
 	if !authorities.exists() && proves {
-		t.reportMissing(authorities.path, prefix+"trustStore.location", "not set; other servers, and with verificationMode strict also clients, must present a certificate, "+
-			"so it must name a file with the CA certificates; the system's CAs are not trusted")
+		t.reportMissing(authorities.path, prefix+"trustStore.location",
+			"not set; other servers, and with verificationMode strict also clients, must present a certificate, "+
+				"so it must name a file with the CA certificates; the system's CAs are not trusted")
 	}
 }
 

@@ -15,7 +15,8 @@ import (
 // IsConfigFile reports whether a file is a ClickHouse Keeper configuration. A file that sets the property dataDir is
 // always a zoo.cfg, regardless of its name.
 func IsConfigFile(path string, t properties.Text) bool {
-	return keeperfile.IsKeeperFormat(path, t.Content) && !slices.ContainsFunc(properties.Parse(t), func(l properties.Property) bool { return l.Key == "dataDir" })
+	return keeperfile.IsKeeperFormat(path, t.Content) &&
+		!slices.ContainsFunc(properties.Parse(t), func(l properties.Property) bool { return l.Key == "dataDir" })
 }
 
 // translator builds a Translation.
@@ -41,7 +42,8 @@ func Translate(path string, readFile func(path string) (string, error)) (*Transl
 	if err != nil {
 		return nil, err
 	}
-	t := &translator{Translation: Translation{ServerID: wire.Nobody, RejectedKeys: map[string]bool{}}, file: path, root: root, read: map[*keeperfile.Element]bool{}}
+	t := &translator{Translation: Translation{ServerID: wire.Nobody, RejectedKeys: map[string]bool{}}, file: path, root: root,
+		read: map[*keeperfile.Element]bool{}}
 	if root.Find("keeper_server") == nil {
 		t.missingKey("keeper_server", "not set; a configuration of ClickHouse Keeper has this element, and a zoo.cfg has a line dataDir")
 		return &t.Translation, nil
@@ -204,7 +206,8 @@ func (t *translator) listValues(parent setting) {
 }
 
 // sections are the elements whose unread children are reported individually. Other elements are reported as a whole.
-var sections = []string{"keeper_server", keeperServer + "coordination_settings", keeperServer + "raft_configuration", keeperServer + "raft_configuration.server",
+var sections = []string{"keeper_server", keeperServer + "coordination_settings", keeperServer + "raft_configuration",
+	keeperServer + "raft_configuration.server",
 	keeperServer + "http_control", keeperServer + "http_control.readiness", keeperServer + "availability_zone", keeperServer + "feature_flags",
 	"prometheus", "placement", "openSSL", "openSSL.server", "openSSL.client"}
 

@@ -91,7 +91,8 @@ func KeeperKeysByZooCfgKey() map[string]string {
 	return map[string]string{
 		"myid": keeperServer + "server_id", "reconfigEnabled": keeperServer + "enable_reconfiguration", "sslQuorum": RaftConfigurationPath + ".secure",
 		"clientPort": keeperServer + "tcp_port", "secureClientPort": keeperServer + "tcp_port_secure", "admin.serverPort": keeperServer + "http_control.port",
-		"metricsProvider.httpPort": "prometheus.port", "linearizableReads": coordinationSettingsPath + "quorum_reads", "startAsFollower": RaftConfigurationPath + ".server.start_as_follower",
-		"dataDir": keeperServer + "snapshot_storage_path", "dataLogDir": keeperServer + "log_storage_path",
+		"metricsProvider.httpPort": "prometheus.port", "linearizableReads": coordinationSettingsPath + "quorum_reads",
+		"startAsFollower": RaftConfigurationPath + ".server.start_as_follower",
+		"dataDir":         keeperServer + "snapshot_storage_path", "dataLogDir": keeperServer + "log_storage_path",
 	}
 }

@@ -22,7 +22,8 @@ func TestRead_ResolvesInclFromMetrikaByDefault(t *testing.T) {
 		"unreadable, but not needed":    {config: "<port>3</port>", metrikaErr: fs.ErrPermission, want: "3"},
 	} {
 		path := filepath.Join(t.TempDir(), "keeper.xml")
-		files := map[string]string{path: "<clickhouse>" + c.config + "</clickhouse>", metrika: "<yandex><p>1</p></yandex>", "/other.xml": "<clickhouse><p>2</p></clickhouse>"}
+		files := map[string]string{path: "<clickhouse>" + c.config + "</clickhouse>", metrika: "<yandex><p>1</p></yandex>",
+			"/other.xml": "<clickhouse><p>2</p></clickhouse>"}
 		root, err := Read(path, func(path string) (string, error) {
 			if path == metrika && c.metrikaErr != nil {
 				return "", c.metrikaErr

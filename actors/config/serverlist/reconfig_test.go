@@ -35,7 +35,8 @@ func TestReconfigure_AppliesOrRefusesRequests(t *testing.T) {
 	if got, err := Reconfigure(one+two, &whole, Rules{StandaloneEnabled: true}); got != one+two+groups || err != nil {
 		t.Errorf("reconfig with groups = %q, %v; want the servers and their groups", got, err)
 	}
-	for name, q := range map[string]wire.Reconfig{"an increment with groups": {Joining: "server.3=c:1:2;3"}, "a voter without a group": {NewMembers: one + two + three + "group.1=1"},
+	for name, q := range map[string]wire.Reconfig{"an increment with groups": {Joining: "server.3=c:1:2;3"},
+		"a voter without a group":      {NewMembers: one + two + three + "group.1=1"},
 		"a taken port in a whole list": {NewMembers: one + "server.2=a:1:9;3"}} {
 		if got, err := Reconfigure(one+two+groups, &q, Rules{StandaloneEnabled: true}); err == nil {
 			t.Errorf("%s: got %q, want an error", name, got)
@@ -67,7 +68,8 @@ func TestReconfigure_AcceptsApacheRequestForms(t *testing.T) {
 		{q: wire.Reconfig{Joining: "server.3=c:1:2;70000"}, code: wire.MarshallingError},
 		{q: wire.Reconfig{Joining: "version=1"}, code: wire.MarshallingError},
 		{q: wire.Reconfig{Leaving: "server.2"}, code: wire.MarshallingError},
-		{q: wire.Reconfig{NewMembers: "# the new ones\r\nserver.1 a:1:2;3\r\n\r\nserver.2 : b:1:2;3, server.3=c:1:2:\\\n observer;3,version=1f"}, want: one + two + three},
+		{q: wire.Reconfig{NewMembers: "# the new ones\r\nserver.1 a:1:2;3\r\n\r\nserver.2 : b:1:2;3, server.3=c:1:2:\\\n observer;3,version=1f"},
+			want: one + two + three},
 		{q: wire.Reconfig{NewMembers: one + "server.2=x:1:2;3\n" + two}, want: one + two},
 		{q: wire.Reconfig{NewMembers: one + two + "version=x"}, code: wire.MarshallingError},
 		{q: wire.Reconfig{NewMembers: one + three}, code: wire.MarshallingError},

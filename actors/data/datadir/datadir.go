@@ -18,7 +18,8 @@ func Create(cfg *config.Config) error {
 		for _, dir := range []string{cfg.StateDir(), cfg.LogDir()} {
 			_, err := os.Stat(dir)
 			if _, old := os.Stat(filepath.Join(filepath.Dir(dir), apacheDir)); err != nil && old != nil && !RestoreActivationPending(cfg) {
-				return fmt.Errorf("cannot find the data directory, and datadir.autocreate=false forbids creating it: %w; mount the data volume or, for a new server, create the directory", err)
+				return fmt.Errorf("cannot find the data directory, and datadir.autocreate=false forbids creating it: %w; "+
+					"mount the data volume or, for a new server, create the directory", err)
 			}
 		}
 		return nil

@@ -15,7 +15,8 @@ import (
 func TestRestoreActivation_ResumesAfterDiskFailure(t *testing.T) {
 	cfg := &config.Config{DataDir: t.TempDir(), DataLogDir: t.TempDir()}
 	for _, dir := range Dirs(cfg) {
-		if err := errors.Join(os.MkdirAll(filepath.Join(dir, StagingDir, "troupe", "new"), 0o700), os.MkdirAll(filepath.Join(dir, "troupe", "old"), 0o700)); err != nil {
+		if err := errors.Join(os.MkdirAll(filepath.Join(dir, StagingDir, "troupe", "new"), 0o700),
+			os.MkdirAll(filepath.Join(dir, "troupe", "old"), 0o700)); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -83,8 +83,9 @@ func (g *PressureGauge) logLevel(percent int) {
 	}
 	log := g.Log.With().Int("percent", percent).Int64("limit", GoMemoryLimit()).Int("memory.fullAt", g.FullPercent).Logger()
 	if g.level == pressureFull {
-		log.Warn().Str("code", "memory_full").Msg("this server's memory is full: writes that add data are rejected unless a quorum of servers still has free memory. " +
-			"Give the servers more memory, or delete znodes. memory.fullAt sets the threshold (0 disables the check)")
+		log.Warn().Str("code", "memory_full").
+			Msg("this server's memory is full: writes that add data are rejected unless a quorum of servers still has free memory. " +
+				"Give the servers more memory, or delete znodes. memory.fullAt sets the threshold (0 disables the check)")
 		return
 	}
 	log.Warn().Str("code", "memory_high").Msg("this server's memory is nearly full: raise its memory limit, or delete znodes")

@@ -17,7 +17,8 @@ func TestMemoryPressure_LevelsHaveHysteresis(t *testing.T) {
 	for _, c := range []struct {
 		percent int
 		level   pressureLevel
-	}{{79, pressureNormal}, {80, pressureHigh}, {78, pressureHigh}, {77, pressureNormal}, {91, pressureFull}, {88, pressureFull}, {87, pressureHigh}, {89, pressureHigh}, {90, pressureFull}, {10, pressureNormal}} {
+	}{{79, pressureNormal}, {80, pressureHigh}, {78, pressureHigh}, {77, pressureNormal}, {91, pressureFull}, {88, pressureFull},
+		{87, pressureHigh}, {89, pressureHigh}, {90, pressureFull}, {10, pressureNormal}} {
 		was := g.level
 		if changed := g.updateLevel(c.percent); g.level != c.level || changed != (was != c.level) {
 			t.Errorf("%d %%: level %d, want %d", c.percent, g.level, c.level)

@@ -37,7 +37,8 @@ func benchmarkReads(b *testing.B, batch int) {
 	pid := system.Root.Spawn(props("tree", New(Options{Tree: znode.New(), Log: zerolog.Nop(), CheckpointRecords: math.MaxInt, CheckpointBytes: math.MaxInt64})))
 	var records []schema.Record
 	commit := func(session wire.SessionID, q wire.Request) {
-		records = append(records, schema.Record{Zxid: wire.Zxid(len(records) + 1), ClusterVersion: schema.MaxClusterVersion, Op: q.Op(), Session: session, Request: q})
+		records = append(records,
+			schema.Record{Zxid: wire.Zxid(len(records) + 1), ClusterVersion: schema.MaxClusterVersion, Op: q.Op(), Session: session, Request: q})
 	}
 	for s := range sessions {
 		commit(wire.SessionID(s+1), &wire.CreateSession{Timeout: 4000})

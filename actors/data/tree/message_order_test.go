@@ -56,7 +56,8 @@ func TestTree_ReadsDoNotWaitForALargeTransaction(t *testing.T) {
 	before := zxid
 	write := record(1, &wire.Create{Kind: wire.OpCreate, Path: "/after", ACL: wire.OpenACL})
 	write.Zxid, write.SessionGeneration, write.Cxid = before+2, 1, 7
-	system.Root.Send(pid, &Commit{Records: []schema.Record{{Zxid: before + 1, ClusterVersion: schema.MaxClusterVersion, Op: wire.OpCloseSession, Session: 2}, write}})
+	system.Root.Send(pid,
+		&Commit{Records: []schema.Record{{Zxid: before + 1, ClusterVersion: schema.MaxClusterVersion, Op: wire.OpCloseSession, Session: 2}, write}})
 	system.Root.RequestWithCustomSender(pid, &ListSessions{}, client)
 	system.Root.Send(pid, &responder.Requests{Conn: 1, Items: []responder.QueuedRequest{{Xid: 5, Request: &wire.Exists{Path: "/"}}}})
 
@@ -145,7 +146,9 @@ func TestTree_ReadsDoNotWaitForALargeDryRun(t *testing.T) {
 	m.Ops = append(m.Ops, &wire.Check{Path: "/none", Version: -1})
 	var e wire.Encoder
 	e.EncodeRequest(m)
-	system.Root.Send(pid, &responder.AwaitZxid{Request: &responder.DryRun{Conn: 1, Record: schema.Record{Op: m.Op(), Session: 1, Cxid: 1, Flags: schema.FlagLocalSession, Request: m, Body: e.Bytes()}}})
+	system.Root.Send(pid,
+		&responder.AwaitZxid{Request: &responder.DryRun{Conn: 1,
+			Record: schema.Record{Op: m.Op(), Session: 1, Cxid: 1, Flags: schema.FlagLocalSession, Request: m, Body: e.Bytes()}}})
 	system.Root.Send(pid, &responder.Requests{Conn: 2, Items: []responder.QueuedRequest{{Xid: 2, Request: &wire.GetData{Path: "/"}}}})
 	if first, second := wait.Receive(t, replies), wait.Receive(t, replies); first.Xid != 2 || second.Xid != 1 {
 		t.Errorf("got replies with xids %d and %d, want the read (2) before the dry run (1)", first.Xid, second.Xid)

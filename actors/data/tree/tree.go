@@ -211,7 +211,8 @@ func (t *Tree) onCommit(c actor.Context, m *Commit, l *envelope) (done bool) {
 			break
 		}
 		if bug := out.Panic; bug != nil {
-			t.o.Log.Error().Str("code", "record_evaluation_panicked").Stringer("zxid", r.Zxid).Stringer("op", r.Op).Hex("body", r.Body).Str("panic", fmt.Sprint(bug)).
+			t.o.Log.Error().Str("code", "record_evaluation_panicked").Stringer("zxid", r.Zxid).Stringer("op", r.Op).Hex("body", r.Body).
+				Str("panic", fmt.Sprint(bug)).
 				Msg("bug: a transaction could not be applied; its client received SystemError")
 		}
 		t.bytesSinceCheckpoint += int64(len(r.Body))
@@ -247,7 +248,8 @@ func (t *Tree) onApplied(c actor.Context, records int) {
 // checkpointDue reports whether a checkpoint is due. The number of changed znodes counts too, because a checkpoint holds each in
 // memory, and a few multis can change very many.
 func (t *Tree) checkpointDue() bool {
-	return t.recordsSinceCheckpoint >= t.o.CheckpointRecords || t.bytesSinceCheckpoint >= t.o.CheckpointBytes || t.o.CheckpointNodes > 0 && t.o.Tree.DirtyCount() >= t.o.CheckpointNodes
+	return t.recordsSinceCheckpoint >= t.o.CheckpointRecords || t.bytesSinceCheckpoint >= t.o.CheckpointBytes ||
+		t.o.CheckpointNodes > 0 && t.o.Tree.DirtyCount() >= t.o.CheckpointNodes
 }
 
 func (t *Tree) captureChunk(c actor.Context) {

@@ -378,7 +378,8 @@ func TestLog_ExecutesMessagesInOrder(t *testing.T) {
 			}
 		}
 	}
-	if f := wait.Receive(t, b.told).(*Flushed); f.LastZxid != 7 || f.AcceptedEpoch != 3 || f.CurrentEpoch != 2 || !f.LogIntact || f.ClusterID != "e" || len(f.EpochEnds) != 1 {
+	if f := wait.Receive(t, b.told).(*Flushed); f.LastZxid != 7 || f.AcceptedEpoch != 3 || f.CurrentEpoch != 2 || !f.LogIntact ||
+		f.ClusterID != "e" || len(f.EpochEnds) != 1 {
 		t.Errorf("got %+v, want an intact log of cluster e up to zxid 7, with accepted epoch 3, current epoch 2 and one epoch end", f)
 	}
 	send(&ReadEntries{Peer: 2, JoinID: 5, After: 2})

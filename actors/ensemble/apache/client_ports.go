@@ -64,7 +64,8 @@ func verifyOldClientPortsClosed(ctx context.Context, list string, closed []strin
 	}
 	closed = slices.Compact(slices.Sorted(slices.Values(closed)))
 	if len(closed) < len(old.Servers) {
-		return fmt.Errorf("the old ensemble has %d servers, but --closed lists only %d distinct addresses: list the client address of every old server in --closed, "+
+		return fmt.Errorf("the old ensemble has %d servers, but --closed lists only %d distinct addresses: "+
+			"list the client address of every old server in --closed, "+
 			"including observers. If a server is permanently lost, remove it from the old ensemble's configuration", len(old.Servers), len(closed))
 	}
 	return nil

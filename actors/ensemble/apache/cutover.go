@@ -58,7 +58,8 @@ func (f *Follower) onStartTakeover(c actor.Context, m *StartTakeover) {
 		m.Result <- takeoverResult{FailureReason: why}
 		return
 	}
-	f.o.OldEnsemble.log.Info().Str("code", "takeover_requested").Stringer("zxid", f.learner.AppliedZxid()).Int("digests_compared", compared).Bool("reconfigure", m.Reconfigure).
+	f.o.OldEnsemble.log.Info().Str("code", "takeover_requested").Stringer("zxid", f.learner.AppliedZxid()).
+		Int("digests_compared", compared).Bool("reconfigure", m.Reconfigure).
 		Msg("takeover requested; checking that this server is up to date with the old ensemble")
 	f.result, f.cutover.reconfigure, f.deadline, f.handoverRequested = m.Result, m.Reconfigure, m.Deadline, false
 	f.step(c, apache.Sync{Request: &caughtUp{time.Now()}})
@@ -77,7 +78,8 @@ func (f *Follower) onCaughtUp(c actor.Context, m *caughtUp) {
 	switch {
 	case f.result == nil: // the takeover was abandoned meanwhile: leader lost, or command interrupted
 	case behind > maxLag:
-		f.failTakeover(fmt.Sprintf("this server is %v behind the old ensemble; try again when there is less load on this server or on the old ensemble", behind.Round(time.Millisecond)))
+		f.failTakeover(fmt.Sprintf("this server is %v behind the old ensemble; try again when there is less load on this server or on the old ensemble",
+			behind.Round(time.Millisecond)))
 	case f.cutover.reconfigure:
 		f.since = time.Now()
 		f.step(c, apache.CreateMarkerSession{MarkerKind: apache.MarkerBecomeVoter})
@@ -128,7 +130,9 @@ func (f *Follower) rejoinAsVoter(c actor.Context) {
 // ZooKeeper leader as a voter in time.
 func (f *Follower) onRejoinTimeout(c actor.Context, m *rejoinTimeout) {
 	if f.rejoining && f.leaderConn == nil && !f.cutoverDone && m.since.Equal(f.since) {
-		f.o.OldEnsemble.log.Warn().Str("code", "takeover_rejoin_failed").Msg("takeover: the old ZooKeeper leader did not accept this server as a voter in time; this server's clients must wait until there is a leader again")
+		f.o.OldEnsemble.log.Warn().Str("code", "takeover_rejoin_failed").
+			Msg("takeover: the old ZooKeeper leader did not accept this server as a voter in time; " +
+				"this server's clients must wait until there is a leader again")
 		f.suspend(c)
 	}
 }
@@ -163,9 +167,11 @@ func (f *Follower) onDenied(c actor.Context, x apache.ReconfigDenied) {
 		self, root := c.Self(), c.ActorSystem().Root
 		time.AfterFunc(requestRetryInterval, func() { root.Send(self, &retryReconfig{}) })
 	case x.Err == wire.NewConfigNoQuorum:
-		f.failTakeover("too few servers of the new ensemble follow the old ensemble to form a quorum: start the other new servers, wait until they have caught up, and try again")
+		f.failTakeover("too few servers of the new ensemble follow the old ensemble to form a quorum: " +
+			"start the other new servers, wait until they have caught up, and try again")
 	case x.Err == wire.ReconfigDisabled:
-		f.failTakeover("the old ensemble cannot be reconfigured: set reconfigEnabled=true on its servers with a rolling restart, or use 'troupe takeover --closed'")
+		f.failTakeover("the old ensemble cannot be reconfigured: " +
+			"set reconfigEnabled=true on its servers with a rolling restart, or use 'troupe takeover --closed'")
 	case x.Err == wire.BadArguments:
 		f.failTakeover("the old ensemble rejects the new membership; a takeover by a single server requires standaloneEnabled=false on the old servers")
 	default:

@@ -37,8 +37,9 @@ func (l *digestChecker) compare(at wire.Zxid, digest uint64) {
 		return
 	}
 	l.firstMismatch = at
-	l.log.Error().Str("code", "takeover_digest_mismatch").Stringer("zxid", at).Msg("digest mismatch: this server's data differs from the old ZooKeeper leader's, so this server cannot take over. " +
-		"Stop it, empty its data directory, and start it again. Please report this as a bug")
+	l.log.Error().Str("code", "takeover_digest_mismatch").Stringer("zxid", at).
+		Msg("digest mismatch: this server's data differs from the old ZooKeeper leader's, so this server cannot take over. " +
+			"Stop it, empty its data directory, and start it again. Please report this as a bug")
 }
 
 // result returns the number of transactions that were compared, and the first one with a digest mismatch.

@@ -50,7 +50,8 @@ func (e *OldEnsemble) prepareToVote(ctx context.Context, votes bool) {
 			e.ElectionAddresses = addresses
 			return
 		}
-		e.log.Error().Str("code", "takeover_vote_not_stored").Err(err).Msg("this server cannot vote in the old ZooKeeper ensemble's leader election, because it cannot save the old servers' election addresses to disk")
+		e.log.Error().Str("code", "takeover_vote_not_stored").Err(err).
+			Msg("this server cannot vote in the old ZooKeeper ensemble's leader election, because it cannot save the old servers' election addresses to disk")
 		select {
 		case <-ctx.Done():
 		case <-time.After(pollInterval):
@@ -70,7 +71,8 @@ type election struct {
 // vote takes part in the old ensemble's elections until ctx ends.
 func (e *OldEnsemble) vote(ctx context.Context, addresses []string) *election {
 	p := &election{Options: e.options(), conns: make(map[net.Conn]struct{})}
-	e.log.Info().Str("code", "takeover_voting").Strs("servers", addresses).Msg("voting in the old ZooKeeper ensemble's leader election, because that ensemble may need this server's vote for a quorum")
+	e.log.Info().Str("code", "takeover_voting").Strs("servers", addresses).
+		Msg("voting in the old ZooKeeper ensemble's leader election, because that ensemble may need this server's vote for a quorum")
 	for _, address := range addresses {
 		go func() {
 			for ctx.Err() == nil {

@@ -262,14 +262,16 @@ func (f *Follower) onEpochAccepted(c actor.Context) {
 	f.serving = true
 	f.resolveOutcome(c)
 	f.o.SetRole("observer")
-	f.o.OldEnsemble.log.Info().Str("code", "takeover_following").Uint32("epoch", uint32(f.learner.Epoch())).Stringer("zxid", f.learner.AppliedZxid()).Dur("took_ms", time.Since(f.since)).
+	f.o.OldEnsemble.log.Info().Str("code", "takeover_following").Uint32("epoch", uint32(f.learner.Epoch())).
+		Stringer("zxid", f.learner.AppliedZxid()).Dur("took_ms", time.Since(f.since)).
 		Msg("following the old ensemble; this server serves clients, and forwards their writes to the old leader")
 	c.Send(c.Parent(), &peer.Serving{Role: c.Self()})
 }
 
 func (f *Follower) onOver(c actor.Context, x apache.RoleEnded) {
 	if x.NeedSnapshot {
-		f.o.OldEnsemble.log.Warn().Str("code", "takeover_resync").Str("why", x.Reason).Msg("this server must resynchronize with the old ZooKeeper ensemble, and fetches a new snapshot")
+		f.o.OldEnsemble.log.Warn().Str("code", "takeover_resync").Str("why", x.Reason).
+			Msg("this server must resynchronize with the old ZooKeeper ensemble, and fetches a new snapshot")
 		f.requestEmptyRestart(c)
 		return
 	}
@@ -287,7 +289,8 @@ func (f *Follower) onLost(c actor.Context, m *leaderLost) {
 	if f.leaderConn == nil || m.from != f.leaderConn {
 		return
 	}
-	f.o.OldEnsemble.log.Warn().Str("code", "takeover_leader_lost").Err(m.err).Stringer("zxid", f.learner.AppliedZxid()).Msg("lost the leader of the old ensemble; looking for the next one")
+	f.o.OldEnsemble.log.Warn().Str("code", "takeover_leader_lost").Err(m.err).Stringer("zxid", f.learner.AppliedZxid()).
+		Msg("lost the leader of the old ensemble; looking for the next one")
 	f.disconnect()
 	f.backoff = min(2*f.backoff+minBackoff, maxBackoff)
 	if time.Since(f.since) > maxBackoff {
@@ -314,7 +317,8 @@ func (f *Follower) suspend(c actor.Context) {
 
 // findLeader searches for the next leader in a goroutine, and joins it.
 func (f *Follower) findLeader(c actor.Context, m *responder.SessionList) {
-	o := apache.Options{IsVoter: f.isVoter, OldClientWrite: f.oldClientActivity.OldClientWrite, AcceptedEpoch: f.position.AcceptedEpoch, CurrentEpoch: f.position.LastZxid.Epoch(), LastZxid: f.position.LastZxid, CommittedZxid: f.learner.AppliedZxid(),
+	o := apache.Options{IsVoter: f.isVoter, OldClientWrite: f.oldClientActivity.OldClientWrite, AcceptedEpoch: f.position.AcceptedEpoch,
+		CurrentEpoch: f.position.LastZxid.Epoch(), LastZxid: f.position.LastZxid, CommittedZxid: f.learner.AppliedZxid(),
 		UnappliedTxns: f.learner.UnappliedTxns(), Sessions: m.Sessions, AttachedSessions: m.AttachedSessions}
 	ctx, cancel := context.WithCancel(context.Background())
 	f.stop = cancel

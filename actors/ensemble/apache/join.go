@@ -53,7 +53,8 @@ func (t *atomicString) Load() string {
 // NewOldEnsemble returns an OldEnsemble with the given quorum addresses. c is this server's configuration. The callback
 // gets the reason for being unavailable while there is no leader, and the zero Reason once there is one.
 func NewOldEnsemble(servers []string, c *config.Config, log zerolog.Logger, onUnavailable func(why health.Reason)) *OldEnsemble {
-	return &OldEnsemble{servers: servers, config: c, log: log, reportWaiting: onUnavailable, digestChecker: digestChecker{log: log, expected: make(map[wire.Zxid]uint64)}}
+	return &OldEnsemble{servers: servers, config: c, log: log, reportWaiting: onUnavailable,
+		digestChecker: digestChecker{log: log, expected: make(map[wire.Zxid]uint64)}}
 }
 
 // ApacheDigest returns the ZooKeeper-compatible digest that the tree must maintain, for comparison with the old
@@ -105,7 +106,8 @@ func (e *OldEnsemble) Join(ctx context.Context, o apache.Options) (*LeaderHandsh
 			}
 			if err == nil {
 				e.reportWaiting(health.Reason{})
-				e.log.Info().Str("code", "takeover_leader_found").Str("leader", address).Uint32("epoch", uint32(j.learner.Epoch())).Dur("took_ms", time.Since(began)).
+				e.log.Info().Str("code", "takeover_leader_found").Str("leader", address).Uint32("epoch", uint32(j.learner.Epoch())).
+					Dur("took_ms", time.Since(began)).
 					Msg("found the leader of the old ensemble")
 				return j, nil
 			}
@@ -274,7 +276,8 @@ func (j *LeaderHandshake) applyPending(state *zookeeper.FuzzySnapshot) error {
 			txn, proposed = proposed[0], proposed[1:]
 		case peermsg.PacketInform:
 		default:
-			return fmt.Errorf("protocol error: the old ZooKeeper leader sent an unexpected packet (type %d) before this server had finished synchronizing", p.Kind)
+			return fmt.Errorf("protocol error: the old ZooKeeper leader sent an unexpected packet (type %d) before this server had finished synchronizing",
+				p.Kind)
 		}
 		if err := state.ApplyTxn(txn); err != nil {
 			return err

@@ -98,7 +98,8 @@ func TestEnsemble_JoinFindsLeaderAndLoadsSnapshot(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if s, ok := tree.Session(7); !j.SendsSnapshot() && j.Epoch() == 3 && tree.AppliedZxid() == 2<<32+5 && ok && string(s.Password) == string(zookeeper.SessionPassword(7)) {
+	if s, ok := tree.Session(7); !j.SendsSnapshot() && j.Epoch() == 3 && tree.AppliedZxid() == 2<<32+5 && ok &&
+		string(s.Password) == string(zookeeper.SessionPassword(7)) {
 		return
 	}
 	t.Errorf("got epoch %d and a tree at zxid %v, want the leader's epoch and snapshot", j.Epoch(), tree.AppliedZxid())

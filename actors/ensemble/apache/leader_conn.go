@@ -25,7 +25,8 @@ type leaderConn struct {
 const maxUnlogged = 1 << 13
 
 func newLeaderConn(conn net.Conn, readTimeout time.Duration) *leaderConn {
-	l := &leaderConn{conn: conn, in: zookeeper.NewLearnerStream(conn), readTimeout: readTimeout, unsyncedSlots: make(chan struct{}, maxUnlogged), closed: make(chan struct{})}
+	l := &leaderConn{conn: conn, in: zookeeper.NewLearnerStream(conn), readTimeout: readTimeout,
+		unsyncedSlots: make(chan struct{}, maxUnlogged), closed: make(chan struct{})}
 	l.out.wake.L = &l.out.mu
 	go l.out.run(conn)
 	return l

@@ -33,7 +33,8 @@ type SessionTimeouts map[wire.SessionID]int32
 // connected to an old server.
 func (s SessionTimeouts) overdueSession(alone time.Duration) wire.SessionID {
 	for id, timeout := range s {
-		if !apache.IsMarkerSession(id, apache.MarkerCutover) && !apache.IsMarkerSession(id, apache.MarkerBecomeVoter) && alone > 2*time.Duration(timeout)*time.Millisecond+expirySlack {
+		if !apache.IsMarkerSession(id, apache.MarkerCutover) && !apache.IsMarkerSession(id, apache.MarkerBecomeVoter) &&
+			alone > 2*time.Duration(timeout)*time.Millisecond+expirySlack {
 			return id
 		}
 	}

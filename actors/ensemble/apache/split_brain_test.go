@@ -70,7 +70,8 @@ func TestEnsemble_IgnoresUnacknowledgedWriteAfterCutover(t *testing.T) {
 		address := fakeLeader(t, func(e *wire.Encoder) {
 			peermsg.EncodePacket(e, &peermsg.Packet{Kind: peermsg.PacketDiff, Zxid: cut + 1})
 			txn(e, cut+1, 2<<56|9, wire.OpCreateSession, func(b *wire.Encoder) { b.Int32(4000) })
-			peermsg.EncodePacket(e, &peermsg.Packet{Kind: peermsg.PacketNewLeader, Zxid: 4 << 32, Data: fmt.Appendf(nil, "server.%d=127.0.0.1:2888:3888:participant", id)})
+			peermsg.EncodePacket(e,
+				&peermsg.Packet{Kind: peermsg.PacketNewLeader, Zxid: 4 << 32, Data: fmt.Appendf(nil, "server.%d=127.0.0.1:2888:3888:participant", id)})
 			peermsg.EncodePacket(e, &peermsg.Packet{Kind: peermsg.PacketSnap}) // an unexpected packet, which makes the learner disconnect
 		})
 		e := NewOldEnsemble([]string{address}, &cfg, zerolog.Nop(), func(health.Reason) {})

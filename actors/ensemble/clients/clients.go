@@ -74,7 +74,8 @@ func (s *Clients) Tick(c actor.Context) {
 
 // ForwardStatsRequest forwards a request for statistics to the tree, with the sessions' expiry times added.
 func (s *Clients) ForwardStatsRequest(c actor.Context, m *tree.GetStats, expiryTimes map[wire.SessionID]int64) {
-	c.RequestWithCustomSender(s.tree, &tree.GetStats{IncludeLists: m.IncludeLists, SessionExpiry: expiryTimes, LocalSessionExpiry: s.localSessions.ExpiryTimes()}, c.Sender())
+	c.RequestWithCustomSender(s.tree,
+		&tree.GetStats{IncludeLists: m.IncludeLists, SessionExpiry: expiryTimes, LocalSessionExpiry: s.localSessions.ExpiryTimes()}, c.Sender())
 }
 
 // ForwardAnswer passes the leader's answer on to the tree.

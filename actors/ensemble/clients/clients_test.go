@@ -16,6 +16,7 @@ func TestOwnLocalSessions_IsIgnoredByAStoppedLeaderOrFollower(t *testing.T) {
 	ended.OwnLocalSessions(&OwnLocalSessions{Sessions: local})
 	next.OwnLocalSessions(&OwnLocalSessions{Sessions: local})
 	if ended.localSessions != nil || next.localSessions != local {
-		t.Errorf("local sessions owned by the ended role = %v, by the next role = %v; want false and true", ended.localSessions != nil, next.localSessions != nil)
+		t.Errorf("local sessions owned by the ended role = %v, by the next role = %v; want false and true",
+			ended.localSessions != nil, next.localSessions != nil)
 	}
 }

@@ -27,8 +27,9 @@ func TestFollower_ReportsApplyLatencyOfHeavyCommitsFromClusterVersion7(t *testin
 			senders, servers := s.FakePeerSenders(2)
 			applier := s.NewRecorder("the tree", nil)
 			f := New(Options{OnProgress: func([]peermsg.LearnerProgress) {}, SampleMemory: func() zab.MemoryUsage { return zab.MemoryUsage{} },
-				Zab: zab.FollowerOptions{Self: 1, Leader: 2, Voter: true, JoinID: join, InitTimeout: time.Hour}, Position: zab.Position{ClusterVersion: version},
-				Senders: senders, Log: s.NewRecorder("the log", nil).PID, Tree: applier.PID, DiskWaitGroup: new(sync.WaitGroup)})
+				Zab:      zab.FollowerOptions{Self: 1, Leader: 2, Voter: true, JoinID: join, InitTimeout: time.Hour},
+				Position: zab.Position{ClusterVersion: version},
+				Senders:  senders, Log: s.NewRecorder("the log", nil).PID, Tree: applier.PID, DiskWaitGroup: new(sync.WaitGroup)})
 			s.Start("follower", func() actor.Actor {
 				return actor.ReceiveFunc(func(c actor.Context) {
 					if r, ok := c.Message().(schema.Record); ok {

@@ -38,7 +38,8 @@ func newFixture(t *testing.T) *fixture {
 		}
 	})
 	s.Start("follower", func() actor.Actor {
-		return New(Options{OnProgress: func([]peermsg.LearnerProgress) {}, SampleMemory: func() zab.MemoryUsage { return zab.MemoryUsage{} }, Zab: zab.FollowerOptions{Self: 1, Leader: 2, Voter: true, JoinID: join, InitTimeout: time.Hour},
+		return New(Options{OnProgress: func([]peermsg.LearnerProgress) {}, SampleMemory: func() zab.MemoryUsage { return zab.MemoryUsage{} },
+			Zab:     zab.FollowerOptions{Self: 1, Leader: 2, Voter: true, JoinID: join, InitTimeout: time.Hour},
 			Senders: senders, Log: b.log.PID, Tree: b.tree.PID, DiskWaitGroup: new(sync.WaitGroup)})
 	})
 	actortest.NextMessage[*tree.ListSessions](b.tree)

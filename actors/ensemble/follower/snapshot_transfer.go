@@ -56,7 +56,8 @@ func (f *Follower) onTransferBegin(c actor.Context, m *peermsg.SnapshotBegin) {
 	}
 	f.o.Logger.Info().Str("code", "snapshot_receive_started").Int64("leader", int64(f.o.Zab.Leader)).Stringer("zxid", m.Zxid).Uint64("bytes", m.Bytes).
 		Msg("receiving a snapshot from the leader, which will replace this server's data")
-	r := &snapshotReceipt{zxid: m.Zxid, digest: m.Digest, history: f.zab.LeaderHistory(), totalBytes: m.Bytes, lastReportAt: time.Now(), quarantine: f.diverged || f.o.Position.MayHoldOnlyCopyOfWrites(), mustQuarantine: f.diverged || f.o.Position.WasStandalone(),
+	r := &snapshotReceipt{zxid: m.Zxid, digest: m.Digest, history: f.zab.LeaderHistory(), totalBytes: m.Bytes, lastReportAt: time.Now(),
+		quarantine: f.diverged || f.o.Position.MayHoldOnlyCopyOfWrites(), mustQuarantine: f.diverged || f.o.Position.WasStandalone(),
 		chunks: make(chan *peermsg.SnapshotChunk, chunkQueueSize)}
 	f.receiving = r
 	self, root := c.Self(), c.ActorSystem().Root
@@ -99,7 +100,8 @@ func (f *Follower) storeSnapshot(r *snapshotReceipt, tell func(*snapshotStored))
 func (f *Follower) onLogDiverged(c actor.Context, m zab.LogDiverged) {
 	f.diverged = true
 	why := reason.LogDiverged.Format(m.LearnerZxid)
-	f.o.Logger.Warn().Str("code", "log_diverged").Int64("leader", int64(f.o.Zab.Leader)).Stringer("own", m.LearnerZxid).Stringer("leaders", m.LeaderZxid).Msg(why)
+	f.o.Logger.Warn().Str("code", "log_diverged").Int64("leader", int64(f.o.Zab.Leader)).Stringer("own", m.LearnerZxid).
+		Stringer("leaders", m.LeaderZxid).Msg(why)
 	c.Send(c.Parent(), &role.LogDiverged{Role: c.Self(), Reason: why})
 }
 
@@ -108,11 +110,14 @@ func (f *Follower) onLogDiverged(c actor.Context, m zab.LogDiverged) {
 func (f *Follower) quarantine(in IncomingSnapshot, insist bool) error {
 	switch dir, err := in.KeepReplacedData(); {
 	case err == nil:
-		f.o.Logger.Warn().Str("code", "data_quarantined").Str("directory", dir).Msg("keeping a copy of this server's data before the leader's snapshot replaces it, because it may have writes that the ensemble lacks; delete the copy when you no longer need it")
+		f.o.Logger.Warn().Str("code", "data_quarantined").Str("directory", dir).
+			Msg("keeping a copy of this server's data before the leader's snapshot replaces it, " +
+				"because it may have writes that the ensemble lacks; delete the copy when you no longer need it")
 	case insist:
 		return err
 	default:
-		f.o.Logger.Warn().Str("code", "quarantine_failed").Err(err).Msg("cannot keep a copy of this server's data; the leader's snapshot replaces the data anyway")
+		f.o.Logger.Warn().Str("code", "quarantine_failed").Err(err).
+			Msg("cannot keep a copy of this server's data; the leader's snapshot replaces the data anyway")
 	}
 	return nil
 }
@@ -125,7 +130,8 @@ func (f *Follower) onTransferChunk(c actor.Context, m *peermsg.SnapshotChunk) {
 	r.bytesReceived += uint64(len(m.Data))
 	if time.Since(r.lastReportAt) > progressEvery {
 		r.lastReportAt = time.Now()
-		f.o.Logger.Info().Str("code", "snapshot_receive_progress").Stringer("zxid", r.zxid).Uint64("bytes", r.bytesReceived).Uint64("of_about", r.totalBytes).Msg("still receiving the leader's snapshot")
+		f.o.Logger.Info().Str("code", "snapshot_receive_progress").Stringer("zxid", r.zxid).Uint64("bytes", r.bytesReceived).
+			Uint64("of_about", r.totalBytes).Msg("still receiving the leader's snapshot")
 	}
 	select {
 	case r.chunks <- m:
@@ -140,7 +146,8 @@ func (f *Follower) onStored(c actor.Context, m *snapshotStored) {
 	case m.err != nil:
 		f.failTransfer(c, m.err)
 	case m.finish != nil:
-		f.o.Logger.Info().Str("code", "snapshot_received").Stringer("zxid", f.receiving.zxid).Uint64("bytes", f.receiving.bytesReceived).Msg("the leader's snapshot is on disk")
+		f.o.Logger.Info().Str("code", "snapshot_received").Stringer("zxid", f.receiving.zxid).Uint64("bytes", f.receiving.bytesReceived).
+			Msg("the leader's snapshot is on disk")
 		f.receiving.complete = true
 		f.abortTransfer()
 		c.Send(c.Parent(), &role.SnapshotReceived{Finish: m.finish})

@@ -39,10 +39,12 @@ type autopilotState struct {
 // changes are blocked.
 func (l *Leader) autopilotView() autopilot.LeaderView {
 	list, version := l.o.Autopilot.Membership()
-	v := autopilot.LeaderView{Now: l.now(), HighestAssignedID: list.LastID, Paused: list.AutopilotPaused, NeedsRemovedServers: !membership.ReconfigIsComplete(version, l.zab.LastCommitted())}
+	v := autopilot.LeaderView{Now: l.now(), HighestAssignedID: list.LastID, Paused: list.AutopilotPaused,
+		NeedsRemovedServers: !membership.ReconfigIsComplete(version, l.zab.LastCommitted())}
 	progress := l.zab.Stats().Progress
 	for _, s := range list.Servers {
-		v.Members = append(v.Members, membership.Member{ID: s.ID, Voter: s.Role == serverlist.Participant, ServerLine: s.Endpoints()}.WithProgress(l.o.Zab.Self, progress))
+		v.Members = append(v.Members,
+			membership.Member{ID: s.ID, Voter: s.Role == serverlist.Participant, ServerLine: s.Endpoints()}.WithProgress(l.o.Zab.Self, progress))
 		v.HighestAssignedID = max(v.HighestAssignedID, s.ID)
 	}
 	slices.SortFunc(v.Members, func(a, b membership.Member) int { return int(a.ID - b.ID) })
@@ -51,7 +53,8 @@ func (l *Leader) autopilotView() autopilot.LeaderView {
 	case !l.zab.Serving():
 		v.BlockedReason = "the leader is not serving yet"
 	case len(earlier) > 0:
-		v.BlockedReason = fmt.Sprintf("an upgrade is in progress: server %s runs an earlier version", strings.Trim(fmt.Sprint(role.ServerIDsForLog(earlier)), "[]"))
+		v.BlockedReason = fmt.Sprintf("an upgrade is in progress: server %s runs an earlier version",
+			strings.Trim(fmt.Sprint(role.ServerIDsForLog(earlier)), "[]"))
 	case list.Groups.IsHierarchical():
 		v.BlockedReason = "the membership has groups or weights, so only reconfig can change it"
 	}
@@ -84,7 +87,8 @@ func (l *Leader) proposeMembership(c actor.Context, change *autopilot.Membership
 	for _, m := range change.Members {
 		servers = append(servers, strings.TrimSpace(m.Line()))
 	}
-	l.o.Logger.Info().Str("code", "membership_change_proposed").Str("why", change.Reason).Strs("servers", servers).Msg("the leader proposes a membership change")
+	l.o.Logger.Info().Str("code", "membership_change_proposed").Str("why", change.Reason).Strs("servers", servers).
+		Msg("the leader proposes a membership change")
 	l.submit(c, []schema.Record{sessions.NewInternalRecord(0, 0, l.lastProposal)})
 }
 
@@ -101,7 +105,8 @@ func (l *Leader) receiveMembership(c actor.Context) {
 // onMembershipRequest answers a server's request to join or leave the ensemble, or to pause or resume the autopilot.
 func (l *Leader) onMembershipRequest(c actor.Context, m *MembershipRequest) {
 	if l.pilot == nil {
-		c.Respond(&MembershipReply{PendingReason: "this ensemble is not self-managed (it does not use ensemble.servers), so only reconfig can change its membership"})
+		c.Respond(&MembershipReply{PendingReason: "this ensemble is not self-managed (it does not use ensemble.servers), " +
+			"so only reconfig can change its membership"})
 		return
 	}
 	v := l.autopilotView()
@@ -110,7 +115,9 @@ func (l *Leader) onMembershipRequest(c actor.Context, m *MembershipRequest) {
 			c.Respond(&MembershipReply{ServerID: m.ID})
 			return
 		}
-		l.proposeMembership(c, &autopilot.MembershipChange{Members: v.Members, HighestAssignedID: v.HighestAssignedID, Paused: holds, Reason: "an operator wants to " + string(m.Kind) + " automatic membership changes"})
+		l.proposeMembership(c,
+			&autopilot.MembershipChange{Members: v.Members, HighestAssignedID: v.HighestAssignedID, Paused: holds,
+				Reason: "an operator wants to " + string(m.Kind) + " automatic membership changes"})
 		c.Respond(&MembershipReply{PendingReason: "a membership change is in progress"})
 		return
 	}

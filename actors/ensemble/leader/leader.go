@@ -303,7 +303,8 @@ func (l *Leader) onServe(c actor.Context, f zab.Serve) {
 }
 
 func (l *Leader) onSessionList(c actor.Context, m *responder.SessionList) {
-	effects := l.sessions.Initialize(sessions.SessionList{Epoch: l.zab.Epoch(), Sessions: m.Sessions, AttachedSessions: m.AttachedSessions, TickInterval: l.tickInterval,
+	effects := l.sessions.Initialize(sessions.SessionList{Epoch: l.zab.Epoch(), Sessions: m.Sessions,
+		AttachedSessions: m.AttachedSessions, TickInterval: l.tickInterval,
 		WallMillis: inject.ServerTime(c).UnixMilli()}, l.now(), nil)
 	l.sendAfter(c, digestCheckInterval, probeDue{})
 	if l.o.ContainerCheckInterval > 0 {

@@ -68,7 +68,8 @@ func newBench(t *testing.T, last wire.Zxid, sessions map[wire.SessionID]int32, c
 	b.treePID = record(b.tree)
 	o := Options{Log: record(b.log), Tree: b.treePID, Zab: zab.Options{Self: 3, Flags: schema.FlagEnforceQuota},
 		Position: zab.Position{Config: quorum.Config{Voters: []wire.ServerID{3}}, LastZxid: last, CommittedZxid: last, LogIntact: true}, TickTime: time.Hour,
-		OnProposed: func([]schema.Entry) {}, OnExpired: func(int) {}, OnStats: func(zab.LeaderStats) {}, SampleMemory: func() zab.MemoryUsage { return zab.MemoryUsage{} }}
+		OnProposed: func([]schema.Entry) {}, OnExpired: func(int) {}, OnStats: func(zab.LeaderStats) {},
+		SampleMemory: func() zab.MemoryUsage { return zab.MemoryUsage{} }}
 	if change != nil {
 		change(&o)
 	}
@@ -184,7 +185,8 @@ func TestLeader_LogsThenCommits(t *testing.T) {
 
 // TestLeader_ReleasesRetainedWALOnceTheLearnerJoins: WAL entries retained for a learner may be trimmed once it has joined.
 func TestLeader_ReleasesRetainedWALOnceTheLearnerJoins(t *testing.T) {
-	l := New(Options{TickTime: time.Second, Position: zab.Position{Config: quorum.Config{Voters: []wire.ServerID{1, 2, 3}}}, Zab: zab.Options{Self: 1}, OnStats: func(zab.LeaderStats) {}, SampleMemory: func() zab.MemoryUsage { return zab.MemoryUsage{} }})
+	l := New(Options{TickTime: time.Second, Position: zab.Position{Config: quorum.Config{Voters: []wire.ServerID{1, 2, 3}}},
+		Zab: zab.Options{Self: 1}, OnStats: func(zab.LeaderStats) {}, SampleMemory: func() zab.MemoryUsage { return zab.MemoryUsage{} }})
 	released := make(chan any, 10)
 	for _, id := range []wire.ServerID{2, 3, 2} {
 		l.onExported(nil, &snapshotSent{peer: id, release: func() { released <- id }})
@@ -250,7 +252,8 @@ func TestLeader_IgnoresWritesFromSupersededConnections(t *testing.T) {
 	if moved.IsNew || moved.Session != old.Session || moved.Generation <= old.Generation {
 		t.Fatalf("got %+v, then %+v; want the same session with a higher generation", old, moved)
 	}
-	b.send(&sessions.Submit{Requests: []schema.Record{newRequest(old.Session, old.Generation, 2), newRequest(77, 1, 3), newRequest(moved.Session, moved.Generation, 4)}})
+	b.send(&sessions.Submit{Requests: []schema.Record{newRequest(old.Session, old.Generation, 2), newRequest(77, 1, 3),
+		newRequest(moved.Session, moved.Generation, 4)}})
 	r, _ := b.written()
 	if len(r) != 2 || r[0].Cxid != 3 || r[1].Cxid != 4 {
 		t.Errorf("got %d records: %+v; want cxids 3 and 4", len(r), r)

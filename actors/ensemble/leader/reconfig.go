@@ -28,7 +28,8 @@ func (l *Leader) onMembershipInfo(c actor.Context, m *tree.MembershipInfo) {
 	from := cmp.Or(m.Membership, l.o.InitialMembership)
 	// The leader itself has requested this reconfig, not a client.
 	own := l.lastProposal != nil && l.reconfig.Request == l.lastProposal
-	v := zab.ReconfigValidated{MembershipChange: schema.MembershipChange{OldMembership: from}, Denied: !m.CanReconfigure && !own && l.o.Zab.Flags&schema.FlagSkipACL == 0}
+	v := zab.ReconfigValidated{MembershipChange: schema.MembershipChange{OldMembership: from},
+		Denied: !m.CanReconfigure && !own && l.o.Zab.Flags&schema.FlagSkipACL == 0}
 	req, err := wire.DecodeRequest(wire.OpReconfig, l.reconfig.Body)
 	q, ok := req.(*wire.Reconfig)
 	byOperator := ok && q.CutOperatorMark()

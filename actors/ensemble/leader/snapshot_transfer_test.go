@@ -56,7 +56,8 @@ func TestExport_RetainsWALOnlyAfterACompleteTransfer(t *testing.T) {
 		}()
 		release, err := l.sendSnapshot(zab.SendSnapshot{Peer: 2}, to, func(peermsg.PeerMessage) {})
 		if (release != nil) != c.keeps || (released == 0) != c.keeps || !errors.Is(err, c.err) {
-			t.Errorf("%s: WAL retained = %v, released %d times, error = %v; want retained = %v and error %v", name, release != nil, released, err, c.keeps, c.err)
+			t.Errorf("%s: WAL retained = %v, released %d times, error = %v; want retained = %v and error %v",
+				name, release != nil, released, err, c.keeps, c.err)
 		}
 	}
 }

@@ -28,7 +28,8 @@ func (l *Leader) watchUpgrade() {
 		held := clusterVersion < schema.MaxClusterVersion && l.zab.ClusterVersionPinned()
 		if held && !u.holdLogged {
 			l.o.Logger.Info().Str("code", "cluster_version_held").Uint8("evaluation_version", clusterVersion).Uint8("later", schema.MaxClusterVersion).
-				Msg("the upgrade is not finalized, because upgrade.autoFinalize=false: you can roll back to the previous release until you run 'troupe ensemble finalize'")
+				Msg("the upgrade is not finalized, because upgrade.autoFinalize=false: " +
+					"you can roll back to the previous release until you run 'troupe ensemble finalize'")
 		}
 		*u = upgradeBlockers{holdLogged: held}
 		return

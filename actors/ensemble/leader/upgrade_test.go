@@ -17,7 +17,8 @@ import (
 // take.
 func TestLeader_LogsWhichServersBlockAnUpgrade(t *testing.T) {
 	var log bytes.Buffer
-	l := New(Options{TickTime: time.Second, Logger: zerolog.New(&log), Position: zab.Position{Config: quorum.Config{Voters: []wire.ServerID{1, 2}, Observers: []wire.ServerID{300}}}, Zab: zab.Options{Self: 1}})
+	l := New(Options{TickTime: time.Second, Logger: zerolog.New(&log),
+		Position: zab.Position{Config: quorum.Config{Voters: []wire.ServerID{1, 2}, Observers: []wire.ServerID{300}}}, Zab: zab.Options{Self: 1}})
 	l.zab.Step(zab.Start{}, nil)
 	l.watchUpgrade()
 	if log.Len() > 0 {

@@ -277,7 +277,8 @@ func explainTLSError(err error) error {
 		return fmt.Errorf("the peer rejects this server's credentials: "+
 			"compare the quorum secrets of the two servers, or the CAs and host names of their certificates: %w", err)
 	case errors.Is(err, io.EOF), errors.Is(err, syscall.ECONNRESET):
-		return fmt.Errorf("the peer closed the connection during the TLS handshake: check that it has the same quorum secret or quorum TLS settings as this server: %w", err)
+		return fmt.Errorf("the peer closed the connection during the TLS handshake: "+
+			"check that it has the same quorum secret or quorum TLS settings as this server: %w", err)
 	}
 	return err
 }

@@ -156,7 +156,8 @@ func TestListen_ExplainsBindErrors(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer taken.Close()
-	for bind, want := range map[string]string{taken.Addr().String(): "address already in use", "127.0.0.1": "missing port", "192.0.2.1:0": "the myid files of two servers are not swapped", "127.0.0.1:99999": "invalid port"} {
+	for bind, want := range map[string]string{taken.Addr().String(): "address already in use", "127.0.0.1": "missing port",
+		"192.0.2.1:0": "the myid files of two servers are not swapped", "127.0.0.1:99999": "invalid port"} {
 		o := NetworkOptions{System: newSystem(), Self: 1, Bind: bind, Log: discard}
 		if n, err := Listen(o); err == nil || !strings.Contains(err.Error(), want) || !strings.Contains(err.Error(), "quorum port") {
 			t.Errorf("Listen(%s) = %v, %v; want an error that names the quorum port and %q", bind, n, err, want)

@@ -69,7 +69,8 @@ func (n *Network) BindAdvertisedPort(ctx context.Context, addresses []string) {
 		// A port that cannot be bound is assumed to belong to another server on this machine.
 		if l, err := net.Listen(n.network(), ":"+port); err == nil {
 			n.extraPort.Store(&port)
-			n.o.Log.Info().Str("code", "quorum_port_discovered").Str("port", port).Msg("listening on an additional quorum port, because peer discovery returned a different port for this machine")
+			n.o.Log.Info().Str("code", "quorum_port_discovered").Str("port", port).
+				Msg("listening on an additional quorum port, because peer discovery returned a different port for this machine")
 			go func() { _ = n.server.Serve(l) }() // Serve returns when the gRPC server stops
 			return
 		}

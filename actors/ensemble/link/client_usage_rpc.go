@@ -38,7 +38,8 @@ func (n *Network) FetchClientUsage(ctx context.Context, id wire.ServerID) (_ jso
 			continue
 		}
 		if answer.Usage == nil {
-			return nil, errors.New("the peer did not report its busiest clients: it does not serve clients, does not know this server's address, or runs an earlier release")
+			return nil, errors.New("the peer did not report its busiest clients: " +
+				"it does not serve clients, does not know this server's address, or runs an earlier release")
 		}
 		return answer.Usage, nil
 	}

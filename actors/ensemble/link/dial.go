@@ -99,7 +99,8 @@ func (p *peerConn) dialFailed(err error) {
 	p.mu.Unlock()
 	p.setLastError(p.dialError(err))
 	if why := errorWithoutPorts(err); time.Since(since) >= dialLogDelay && p.dialLogFilter.isNew(why) {
-		p.network.o.Log.Warn().Str("code", "peer_unreachable").Int64("peer", int64(p.peer)).Str("address", p.network.address(p.peer)).Time("since", since).Str("why", why).
+		p.network.o.Log.Warn().Str("code", "peer_unreachable").Int64("peer", int64(p.peer)).Str("address", p.network.address(p.peer)).
+			Time("since", since).Str("why", why).
 			Msg("a peer server cannot be reached")
 	}
 }

@@ -127,7 +127,8 @@ func (l *Link) checkHello(h *peermsg.Hello) error {
 	for _, v := range []struct {
 		what         string
 		here, theirs peermsg.VersionRange
-	}{{"link protocol version", mine.LinkVersions, h.LinkVersions}, {"log record version", mine.RecordVersions, h.RecordVersions}, {"cluster version", mine.ClusterVersions, h.ClusterVersions}} {
+	}{{"link protocol version", mine.LinkVersions, h.LinkVersions}, {"log record version", mine.RecordVersions, h.RecordVersions},
+		{"cluster version", mine.ClusterVersions, h.ClusterVersions}} {
 		if _, ok := v.here.HighestCommon(v.theirs); !ok {
 			return fmt.Errorf("server %d and server %d run incompatible releases: they have no %s in common (supported: %s and %s); upgrade the older server",
 				mine.Server, h.Server, v.what, v.here, v.theirs)
@@ -141,7 +142,8 @@ func (l *Link) checkHello(h *peermsg.Hello) error {
 			mine.Server, h.Server, voterIDs(mine.Members), voterIDs(h.Members), differences)
 	}
 	if differences != "" && !inLog && l.differenceLogFilter.isNew(differences) {
-		l.log.Warn().Str("code", "peer_membership_differs").Str("differences", differences).Msg("the peer's membership differs from this server's; the connection is allowed, because the quorums of the two memberships still overlap")
+		l.log.Warn().Str("code", "peer_membership_differs").Str("differences", differences).
+			Msg("the peer's membership differs from this server's; the connection is allowed, because the quorums of the two memberships still overlap")
 	}
 	if l.o.CheckHello == nil {
 		return nil
@@ -241,7 +243,8 @@ func (l *Link) onDisconnected(c actor.Context, why error) {
 		}
 		l.peerConn.setLastError(reason.PeerRefused.Format(l.o.Peer, l.o.Peer, refusal))
 		if l.rejectedLogFilter.isNew(why.Error()) {
-			l.log.Warn().Str("code", "rejected_by_peer").Str("address", l.o.Network.address(l.o.Peer)).Err(why).Msg("a server rejected this server's handshake; the connection will be retried")
+			l.log.Warn().Str("code", "rejected_by_peer").Str("address", l.o.Network.address(l.o.Peer)).Err(why).
+				Msg("a server rejected this server's handshake; the connection will be retried")
 		}
 	}
 	l.redials++

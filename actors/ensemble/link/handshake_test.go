@@ -38,7 +38,8 @@ func TestCompareMemberships_CountsDifferingVoters(t *testing.T) {
 		{list("123", ""), list("", "123"), 3, "server 1 is a voter here and an observer there"},
 		{nil, nil, 0, ""},
 	} {
-		if voters, got := CompareMemberships(c.mine, c.theirs); voters != c.voters || !strings.HasPrefix(got, c.differences) || c.differences == "" && got != "" {
+		if voters, got := CompareMemberships(c.mine, c.theirs); voters != c.voters || !strings.HasPrefix(got, c.differences) ||
+			c.differences == "" && got != "" {
 			t.Errorf("CompareMemberships(%v, %v) = %d, %q; want %d, %q", c.mine, c.theirs, voters, got, c.voters, c.differences)
 		}
 	}
@@ -65,9 +66,11 @@ func TestLink_RefusesIncompatibleServers(t *testing.T) {
 		wrong func(*peermsg.Hello)
 		words []string
 	}{
-		"link versions":   {func(h *peermsg.Hello) { h.LinkVersions = peermsg.VersionRange{Low: 7, High: 9} }, []string{"no link protocol version", "1", "7 to 9"}},
-		"record versions": {func(h *peermsg.Hello) { h.RecordVersions = peermsg.VersionRange{Low: 3, High: 3} }, []string{"no log record version", "1 to 2", "3"}},
-		"evaluation":      {func(h *peermsg.Hello) { h.ClusterVersions = peermsg.VersionRange{Low: 2, High: 3} }, []string{"no cluster version", "2 to 3"}},
+		"link versions": {func(h *peermsg.Hello) { h.LinkVersions = peermsg.VersionRange{Low: 7, High: 9} },
+			[]string{"no link protocol version", "1", "7 to 9"}},
+		"record versions": {func(h *peermsg.Hello) { h.RecordVersions = peermsg.VersionRange{Low: 3, High: 3} },
+			[]string{"no log record version", "1 to 2", "3"}},
+		"evaluation": {func(h *peermsg.Hello) { h.ClusterVersions = peermsg.VersionRange{Low: 2, High: 3} }, []string{"no cluster version", "2 to 3"}},
 		"members": {func(h *peermsg.Hello) {
 			h.Members = append(h.Members, peermsg.Member{ID: 3, Voter: true}, peermsg.Member{ID: 4, Voter: true})
 		}, []string{"server 1", "server 2", "[1 2]", "[1 2 3 4]"}},

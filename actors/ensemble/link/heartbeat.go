@@ -50,7 +50,8 @@ func (l *Link) onTick(c actor.Context, at time.Time) {
 	case l.connected && !l.leaving && now-l.stateChangedAt > max(2*limit, time.Second):
 		why := errors.New("the peer has not opened its own connection to this server: it cannot reach this server's quorum port, or is not ready yet")
 		if l.rejectionLogFilter.isNew(why.Error()) {
-			l.log.Info().Str("code", "peer_handshake_stalled").Str("address", l.o.Network.address(l.o.Peer)).AnErr("why", why).Msg("a peer is reachable, but the handshake does not complete")
+			l.log.Info().Str("code", "peer_handshake_stalled").Str("address", l.o.Network.address(l.o.Peer)).AnErr("why", why).
+				Msg("a peer is reachable, but the handshake does not complete")
 		}
 		l.fail(c, why)
 	}
@@ -94,7 +95,8 @@ func (l *Link) onHeartbeat(payload []byte) error {
 	case h.received > l.framesAcked || l.ackedAt == 0:
 		l.framesAcked, l.ackedAt = h.received, max(h.sentAtMillis, 1)
 	case h.sentAtMillis > l.ackedAt && h.sentAtMillis-l.ackedAt > uint64(l.o.PeerTimeout.Milliseconds()):
-		return fmt.Errorf("the peer has received nothing from this server for %d ms, although its own messages arrive; check the network from this server to the peer", h.sentAtMillis-l.ackedAt)
+		return fmt.Errorf("the peer has received nothing from this server for %d ms, although its own messages arrive; "+
+			"check the network from this server to the peer", h.sentAtMillis-l.ackedAt)
 	}
 	if h.wantsReply {
 		l.sendHeartbeat(false)

@@ -165,8 +165,10 @@ func (in *inboundStream) check(b *remote.MessageBatch) error {
 		case e.Target < 0 || int(e.Target) >= len(b.Targets) || b.Targets[e.Target].GetId() != receiverID:
 			return errors.New("protocol error: the peer's message is addressed to an unknown recipient")
 		case b.Targets[e.Target].Address != logicalAddress(in.network.o.Self):
-			return fmt.Errorf("wrong server at this address: the peer has reached %s, but expected %q; %s", logicalAddress(in.network.o.Self), truncateForLog(b.Targets[e.Target].Address),
-				in.network.myidHint("compare the addresses of the servers, and their myid files", "addresses have changed, and ensemble.servers must list the current ones"))
+			return fmt.Errorf("wrong server at this address: the peer has reached %s, but expected %q; %s",
+				logicalAddress(in.network.o.Self), truncateForLog(b.Targets[e.Target].Address),
+				in.network.myidHint("compare the addresses of the servers, and their myid files",
+					"addresses have changed, and ensemble.servers must list the current ones"))
 		case !in.accepted && len(e.MessageData) > peermsg.MaxHelloBytes+16:
 			return errors.New("the peer's first message exceeds the size limit for a handshake")
 		case !isBytesValue(e.MessageData):

@@ -41,7 +41,8 @@ func (n *Network) listen() (l net.Listener, others []string, err error) {
 		case n.o.SelfManaged && errors.Is(err, syscall.EADDRNOTAVAIL):
 			err = fmt.Errorf("%w: the address does not belong to this machine; set ensemble.address to one of this machine's addresses", err)
 		case errors.Is(err, syscall.EADDRNOTAVAIL):
-			err = fmt.Errorf("%w: this machine does not have the address of server.%d in zoo.cfg, although the myid file contains that id; check that myid is correct, "+
+			err = fmt.Errorf("%w: this machine does not have the address of server.%d in zoo.cfg, although the myid file contains that id; "+
+				"check that myid is correct, "+
 				"and that the myid files of two servers are not swapped", err, n.o.Self)
 		}
 		if !errors.Is(err, syscall.EADDRINUSE) || time.Now().After(end) {

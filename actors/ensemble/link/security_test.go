@@ -134,10 +134,11 @@ func TestSecurity_MismatchedCredentialsDoNotLink(t *testing.T) {
 		"two secrets": {secret(t, aSecret), secret(t, anotherSecret), []string{"secrets"}, []string{"secrets"}},
 		"secret and none": {secret(t, aSecret), AuthByAddress(), []string{"does not use TLS"},
 			[]string{"peer uses TLS", "this server has neither"}},
-		"PEM and none":        {ca.server("one", "127.0.0.1"), AuthByAddress(), []string{"does not use TLS"}, []string{"peer uses TLS"}},
-		"PEM and secret":      {ca.server("two", "127.0.0.1"), secret(t, aSecret), []string{"the CAs"}, []string{"secrets"}},
-		"two authorities":     {ca.server("three", "127.0.0.1"), other.server("three", "127.0.0.1"), []string{"the CAs"}, []string{"the CAs"}},
-		"another host's name": {ca.server("four", "127.0.0.1"), ca.server("five", "10.0.0.7"), []string{"not valid for its host"}, []string{"host names", "compare"}},
+		"PEM and none":    {ca.server("one", "127.0.0.1"), AuthByAddress(), []string{"does not use TLS"}, []string{"peer uses TLS"}},
+		"PEM and secret":  {ca.server("two", "127.0.0.1"), secret(t, aSecret), []string{"the CAs"}, []string{"secrets"}},
+		"two authorities": {ca.server("three", "127.0.0.1"), other.server("three", "127.0.0.1"), []string{"the CAs"}, []string{"the CAs"}},
+		"another host's name": {ca.server("four", "127.0.0.1"), ca.server("five", "10.0.0.7"), []string{"not valid for its host"},
+			[]string{"host names", "compare"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -58,7 +58,8 @@ func startRemote(system *actor.ActorSystem, c *remote.Config) (remote.RemotingSe
 	case s := <-services:
 		return s.(remote.RemotingServer), nil
 	default:
-		return nil, fmt.Errorf("cannot start the server-to-server transport: its library (Proto.Actor remote) does not answer on the loopback interface: %w", err)
+		return nil, fmt.Errorf("cannot start the server-to-server transport: "+
+			"its library (Proto.Actor remote) does not answer on the loopback interface: %w", err)
 	}
 }
 

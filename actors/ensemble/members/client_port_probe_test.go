@@ -95,7 +95,8 @@ func TestClientProbe_DetectsDataAtTheClientPort(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 			a := new(clientProbe)
 			if got := a.hasData(ctx, "127.0.0.1", port); got != c.has || a.foundMember != strings.Contains(c.port.srvr, "read-only") {
-				t.Errorf("%s, TLS %v: got hasData = %v, member = %v; want hasData = %v, and a member only if read-only", name, secured != nil, got, a.foundMember, c.has)
+				t.Errorf("%s, TLS %v: got hasData = %v, member = %v; want hasData = %v, and a member only if read-only",
+					name, secured != nil, got, a.foundMember, c.has)
 			}
 			if (&clientProbe{ownPorts: []int{port}}).hasData(ctx, "127.0.0.1", port) {
 				t.Errorf("%s: the server probed its own client port", name)

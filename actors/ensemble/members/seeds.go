@@ -71,7 +71,8 @@ func (g *bootstrapRun) probeSeeds(ctx context.Context, seeds, addresses []string
 		probes = discovery.DropUnreachableIPFamily(probes)
 	}
 	for _, p := range probes {
-		answers = append(answers, bootstrap.ProbeResult{Address: p.Address, NodeInfo: p.Info, Error: p.Error, LearnedFromProbe: !slices.Contains(seeds, p.Address)})
+		answers = append(answers,
+			bootstrap.ProbeResult{Address: p.Address, NodeInfo: p.Info, Error: p.Error, LearnedFromProbe: !slices.Contains(seeds, p.Address)})
 	}
 	ofSeeds := slices.DeleteFunc(slices.Clone(probes), func(p discovery.ProbeResult) bool { return !slices.Contains(seeds, p.Address) })
 	g.ownAddress = cmp.Or(self.ConfiguredAddress, self.OwnSeedAddress(ofSeeds, g.ownAddress), g.ownAddress)

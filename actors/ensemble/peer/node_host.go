@@ -55,8 +55,9 @@ func (h host) ResetEpochs() { h.actorContext.Send(h.o.Log, &txlog.ResetEpochs{})
 // StartElection implements node.Host.
 func (h host) StartElection(f node.StartElection) {
 	h.position.Load(f.Disk)
-	h.actorContext.Send(h.elector, &elector.StartElection{ElectionID: f.ElectionID, LogPosition: h.position.LogPosition(), Config: h.servers(), Ineligible: f.Ineligible,
-		UnverifiedImport: h.position.UnverifiedImport, HasServed: f.HasServed, WasEmptied: f.WasEmptied})
+	h.actorContext.Send(h.elector,
+		&elector.StartElection{ElectionID: f.ElectionID, LogPosition: h.position.LogPosition(), Config: h.servers(), Ineligible: f.Ineligible,
+			UnverifiedImport: h.position.UnverifiedImport, HasServed: f.HasServed, WasEmptied: f.WasEmptied})
 }
 
 // ReloadDiskState implements node.Host.

@@ -92,7 +92,8 @@ func (p *Peer) serve(c actor.Context, f node.Serve) {
 	mode := p.mode()
 	p.o.OnRoleChange(mode)
 	if f.FirstOfLeadership {
-		p.o.Logger.Info().Str("code", "serving").Str("mode", mode).Int64("leader", int64(p.node.Leader())).Uint32("epoch", uint32(p.servingPosition.CurrentEpoch)).
+		p.o.Logger.Info().Str("code", "serving").Str("mode", mode).Int64("leader", int64(p.node.Leader())).
+			Uint32("epoch", uint32(p.servingPosition.CurrentEpoch)).
 			Dur("took_ms", time.Since(p.unavailableSince)).Msg("the ensemble has a leader; serving clients")
 	}
 	p.unavailableSince = time.Time{}

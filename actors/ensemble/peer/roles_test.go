@@ -57,7 +57,8 @@ func standaloneOptions(s *actortest.Harness, log *actortest.Recorder) Options {
 	return Options{Self: 1, RecoveredLog: zab.RetainedState{Config: quorum.Config{Voters: []wire.ServerID{1}}}, Log: log.PID,
 		OnRoleChange: func(string) {}, OnElected: func(wire.ServerID) {}, OnDigestMismatch: func() {},
 		Leader: leader.Options{Log: log.PID, Tree: nodes.PID, Zab: zab.Options{Self: 1}, TickTime: time.Hour,
-			OnProposed: func([]schema.Entry) {}, OnExpired: func(int) {}, OnStats: func(zab.LeaderStats) {}, SampleMemory: func() zab.MemoryUsage { return zab.MemoryUsage{} }}}
+			OnProposed: func([]schema.Entry) {}, OnExpired: func(int) {}, OnStats: func(zab.LeaderStats) {},
+			SampleMemory: func() zab.MemoryUsage { return zab.MemoryUsage{} }}}
 }
 
 // next returns the next message to the replica, apart from Unavailable. The test fails unless it is a T.

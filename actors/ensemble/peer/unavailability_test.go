@@ -15,8 +15,9 @@ import (
 // weight. That third voter is a quorum by itself.
 func TestUnavailableReason_RespectsQuorumWeights(t *testing.T) {
 	for weights, want := range map[string]string{
-		"":                                "no leader has been elected yet (unreachable: 3; voters needed: 2)",
-		"group.1=1:2:3\nweight.3=3":       "too few voters can be reached; run 'troupe status' on the other voters, and start any that is stopped (unreachable: 3)",
+		"": "no leader has been elected yet (unreachable: 3; voters needed: 2)",
+		"group.1=1:2:3\nweight.3=3": "too few voters can be reached; run 'troupe status' on the other voters, " +
+			"and start any that is stopped (unreachable: 3)",
 		"group.1=1:2:3\nweight.1=3":       "no leader has been elected yet (unreachable: 3)",
 		"group.1=1\ngroup.2=2\ngroup.3=3": "no leader has been elected yet (unreachable: 3)",
 	} {

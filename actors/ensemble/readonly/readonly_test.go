@@ -14,7 +14,8 @@ import (
 // TestReadOnlyMode_PausesLocalSessionTimeouts: local sessions do not expire while the server has no leader, since a
 // client that refuses read-only servers cannot reconnect. Their timeouts resume with the next leader.
 func TestReadOnlyMode_PausesLocalSessionTimeouts(t *testing.T) {
-	local := clients.NewLocalSessions(clients.LocalOptions{Self: 1, TickTime: time.Second, ReportCount: func(int) {}, OnExpired: func(int) {}, Logger: zerolog.Nop()})
+	local := clients.NewLocalSessions(clients.LocalOptions{Self: 1, TickTime: time.Second, ReportCount: func(int) {},
+		OnExpired: func(int) {}, Logger: zerolog.Nop()})
 	if _, ok := local.Sessions().Admit(&sessions.Admit{TimeoutMillis: 1000}, true, local.Now()).(sessions.Attach); !ok {
 		t.Fatal("the local session was not created")
 	}

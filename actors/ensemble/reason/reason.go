@@ -164,7 +164,9 @@ var reasonTexts = [numKinds]reasonText{
 	QuorumDataLost: {"quorum_data_lost", "too few of the reachable voters have their data",
 		"the empty voters may have lost acknowledged writes. If a voter that has the data is stopped, start it. If the data of the " +
 			"empty voters is permanently lost, set trustEmptyServers=true on them for one start"},
-	FormerQuorumLost: {"membership_mismatch", "the server.N, group.N or weight.N lines of this server have changed, and the reachable voters are not a quorum of the previous configuration: server %v may have later writes",
+	FormerQuorumLost: {"membership_mismatch",
+		"the server.N, group.N or weight.N lines of this server have changed, " +
+			"and the reachable voters are not a quorum of the previous configuration: server %v may have later writes",
 		"give the other servers the same lines and restart them, or restore the previous lines and replace one server at a time. " +
 			"If the data of the unreachable voters is permanently lost, set trustEmptyServers=true on the remaining servers for one start"},
 	NoLeaderElected: {"electing", "no leader has been elected yet", ""},
@@ -182,10 +184,14 @@ var reasonTexts = [numKinds]reasonText{
 			"and set trustEmptyServers=true for one start. Then start all servers"},
 	OldEnsembleUnreachable: {"takeover_source_unreachable", "no leader of the old ensemble can be reached: %v",
 		"start the old servers. If they are permanently lost, replace the 'follow' setting with trustCopiedData=true on all new servers for one start"},
-	TakeoverIncomplete: {"takeover_incomplete", "this server has replicated the data of an Apache ZooKeeper ensemble, but that ensemble has not handed over: the takeover is incomplete",
-		"restore the 'follow' setting and run 'troupe takeover', or, if other servers have already taken over, start them. If the old ensemble is permanently lost, " +
+	TakeoverIncomplete: {"takeover_incomplete",
+		"this server has replicated the data of an Apache ZooKeeper ensemble, but that ensemble has not handed over: the takeover is incomplete",
+		"restore the 'follow' setting and run 'troupe takeover', or, if other servers have already taken over, start them. " +
+			"If the old ensemble is permanently lost, " +
 			"set trustCopiedData=true on all new servers for one start"},
-	TakeoverSplitBrain: {"split_brain", "split brain: each of two ensembles has writes that the other lacks. The old ensemble handed over at zxid %v, but accepted a write afterwards (%v). The new ensemble has reached zxid %v",
+	TakeoverSplitBrain: {"split_brain",
+		"split brain: each of two ensembles has writes that the other lacks. " +
+			"The old ensemble handed over at zxid %v, but accepted a write afterwards (%v). The new ensemble has reached zxid %v",
 		"to keep the new ensemble's writes, stop the old servers, remove the 'follow' setting from the new servers, and restart them. " +
 			"To keep the old ensemble's writes instead, stop the new servers, move %v to a safe place on each, and start them"},
 	AwaitingVoter: {"bootstrap_waiting", "all reachable servers are empty, and server %v, which may have data, is unreachable",
@@ -193,7 +199,8 @@ var reasonTexts = [numKinds]reasonText{
 	PeerHasData: {"peer_has_data", "%v may have data, but runs standalone or has not joined this ensemble",
 		"restart it with the membership configuration of this server. If both servers have data, see Start from a standalone server in " +
 			"'troupe help self-managed'"},
-	OnlyObserverHasData: {"only_observer_has_data", "no voter has data, but the observer %v has a copy", "see Only an observer has data in 'troupe help recovery'"},
+	OnlyObserverHasData: {"only_observer_has_data", "no voter has data, but the observer %v has a copy",
+		"see Only an observer has data in 'troupe help recovery'"},
 	BootstrappedWithoutVoters: {"bootstrapped_without_peer", "this ensemble bootstrapped empty while server %v, which may have data, was unreachable",
 		"start that server. If it has data, nothing is deleted, and both sides report the conflict"},
 	ClusterIDMismatch: {"cluster_id_mismatch", "cluster id mismatch: %v and %v have data of different ensembles; nothing is deleted",
@@ -207,7 +214,8 @@ var reasonTexts = [numKinds]reasonText{
 	OwnAddressUnknown: {"own_address_unknown", "ensemble.servers does not list any address of this server", "add its address, or set ensemble.address"},
 	BootstrapWaiting: {"bootstrap_waiting", "the bootstrap needs all %v servers, and %v does not answer (%v)",
 		"start it. If it is permanently gone, remove it from ensemble.servers and restart this server"},
-	EnsembleSizeMismatch: {"bootstrap_size_mismatch", "the bootstrap needs %v servers, but %v", "start the missing servers, or set the same ensemble.size on all servers"},
+	EnsembleSizeMismatch: {"bootstrap_size_mismatch", "the bootstrap needs %v servers, but %v",
+		"start the missing servers, or set the same ensemble.size on all servers"},
 	Bootstrapping: {"bootstrapping", "all servers have answered, and are about to bootstrap the ensemble",
 		"if this persists, set the same ensemble.servers on all servers"},
 	MembersUnreachable: {"members_unreachable", "an ensemble exists, but none of its members answers: %v",
@@ -236,10 +244,12 @@ var reasonTexts = [numKinds]reasonText{
 			"or are copies that should not run, stop them and restart this server. If only an observer has the newer membership, see A " +
 			"majority has lost its disks in 'troupe help self-managed'"},
 	ProbingForEnsemble: {"probing", "this server is checking whether it belongs to an ensemble that is already running", ""},
-	StartAsFollower: {"join_only", "this server has no data, and does not bootstrap an ensemble, because it is configured to start as a follower or a repair has emptied it",
+	StartAsFollower: {"join_only",
+		"this server has no data, and does not bootstrap an ensemble, because it is configured to start as a follower or a repair has emptied it",
 		"start the servers that have the data, or add it to the running ensemble. To bootstrap a new ensemble instead, " +
 			"remove startAsFollower (start_as_follower) on one server or, after a repair, set trustEmptyServers=true for one start"},
-	DiskDamaged:      {"disk_damaged", "this server has damaged data (%v), and cannot repair itself yet: %v", "see Repair a damaged server in 'troupe help recovery'"},
+	DiskDamaged: {"disk_damaged", "this server has damaged data (%v), and cannot repair itself yet: %v",
+		"see Repair a damaged server in 'troupe help recovery'"},
 	DiskLost:         {"disk_lost", "%v, so this server acknowledges no writes: %v", "do not restart it until then"},
 	LatentCorruption: {"latent_damage", "this server has damaged files (%v), and keeps serving from memory: %v", "do not restart it before they are repaired"},
 }

@@ -21,7 +21,8 @@ func DecodeRecord(e schema.Entry) (*schema.Record, error) {
 	case r.Zxid != e.Zxid:
 		return nil, fmt.Errorf("%w: the log record stored at zxid %v contains a different zxid, %v", persistence.ErrDamaged, e.Zxid, r.Zxid)
 	case r.ClusterVersion > schema.MaxClusterVersion:
-		return nil, fmt.Errorf("%w: the log record at zxid %v requires cluster version %d, which this release does not support", persistence.ErrNewerFormat, e.Zxid, r.ClusterVersion)
+		return nil, fmt.Errorf("%w: the log record at zxid %v requires cluster version %d, which this release does not support",
+			persistence.ErrNewerFormat, e.Zxid, r.ClusterVersion)
 	}
 	return r, nil
 }

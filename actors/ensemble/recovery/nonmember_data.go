@@ -11,7 +11,8 @@ import (
 	"troupe/wire/peermsg"
 )
 
-var errNoMembership = errors.New("cannot start with ensemble.servers: the data belongs to an ensemble of several servers, but this server has not stored its membership. " +
+var errNoMembership = errors.New("cannot start with ensemble.servers: " +
+	"the data belongs to an ensemble of several servers, but this server has not stored its membership. " +
 	"To convert that ensemble, first run this release with the previous zoo.cfg until it serves clients " +
 	"(see 'troupe help membership'). To join as a new server instead, empty dataDir and dataLogDir")
 

@@ -140,7 +140,8 @@ func (r *Data) loadCheckpoint() error {
 	}
 	r.Tree = l.Tree(zxid, r.Snapshot().ClusterVersion())
 	if zxid > 0 && r.Tree.Digest() != digest {
-		return fmt.Errorf("%w: the checkpoint at zxid %v records the digest %x, but the digest computed from its znodes is %x", persistence.ErrDamaged, zxid, digest, r.Tree.Digest())
+		return fmt.Errorf("%w: the checkpoint at zxid %v records the digest %x, but the digest computed from its znodes is %x",
+			persistence.ErrDamaged, zxid, digest, r.Tree.Digest())
 	}
 	return nil
 }
@@ -149,6 +150,7 @@ func (r *Data) loadCheckpoint() error {
 func warnOfCopy(found wal.Recovery, last wire.Zxid, log zerolog.Logger) {
 	if found.OriginalLastZxid != 0 {
 		log.Warn().Str("code", "incomplete_copy").Stringer("zxid", last).Stringer("original_zxid", found.OriginalLastZxid).
-			Msg("the data files were copied from a running server and lack its last writes; if this server is in an ensemble, it does not vote until it has synchronized with the leader")
+			Msg("the data files were copied from a running server and lack its last writes; " +
+				"if this server is in an ensemble, it does not vote until it has synchronized with the leader")
 	}
 }

@@ -61,7 +61,8 @@ func (r *Repairer) Repair(ctx context.Context, found error) error {
 	r.publish(peermsg.DiskDamaged, health.Reason{})
 	r.Metrics.SetRole("")
 	r.Metrics.SetUnavailableReason(reason.DiskDamaged.New(finding, "it is checking what can be recovered"))
-	r.Log.Error().Str("code", "disk_damaged").Str("damage", finding).Msg("data files are damaged; this server does not vote or serve until it has repaired them")
+	r.Log.Error().Str("code", "disk_damaged").Str("damage", finding).
+		Msg("data files are damaged; this server does not vote or serve until it has repaired them")
 	d, err := Inspect(r.Config, found)
 	if err != nil {
 		return errors.Join(found, err)

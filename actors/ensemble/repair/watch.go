@@ -117,7 +117,8 @@ func (w *diskWatcher) probe(ctx context.Context) {
 func (w *diskWatcher) logFaults(c persistence.Condition) {
 	if c.Lost != nil && !w.lossLogged {
 		w.notBefore = time.Now().Add(lostDelay)
-		w.Log.Error().Str("code", "disk_lost").Err(c.Lost).Msg("data files are gone; this server acknowledges no write until they are back, so do not restart it")
+		w.Log.Error().Str("code", "disk_lost").Err(c.Lost).
+			Msg("data files are gone; this server acknowledges no write until they are back, so do not restart it")
 	}
 	if c.Damage != nil && !w.damageLogged {
 		w.Log.Error().Str("code", "latent_damage").Str("damage", DescribeDamage(c.Damage)).
@@ -125,7 +126,8 @@ func (w *diskWatcher) logFaults(c persistence.Condition) {
 	}
 	stall := w.Store.Stall()
 	if stall > stallTimeout && !w.stalled {
-		w.Log.Error().Str("code", "disk_stalled").Dur("waited_ms", stall).Msg("a write to the disk hangs; this server does not count as healthy until it completes")
+		w.Log.Error().Str("code", "disk_stalled").Dur("waited_ms", stall).
+			Msg("a write to the disk hangs; this server does not count as healthy until it completes")
 	}
 	w.lossLogged, w.damageLogged, w.stalled = c.Lost != nil, c.Damage != nil, stall > stallTimeout
 }

@@ -62,7 +62,8 @@ func (r *Replica) newPeerOptions(m *recovery.Data, log *actor.PID) peer.Options 
 		Leader: leader.Options{InitialMembership: cfg.List().String(), ReconfigRules: cfg.ReconfigRules(), SessionPassword: passwords(cfg), Log: log,
 			Tree: r.tree, TickTime: cfg.TickTime, ContainerCheckInterval: cfg.ContainerCheckInterval,
 			MaxContainersPerCheck: perSweep(cfg.ContainerMaxPerMinute, cfg.ContainerCheckInterval),
-			MaxNeverUsedInterval:  cfg.ContainerMaxNeverUsedInterval, Logger: r.o.Log, ExportSnapshot: exporter(m, &counters.SnapshotsSent), Autopilot: autopilot,
+			MaxNeverUsedInterval:  cfg.ContainerMaxNeverUsedInterval, Logger: r.o.Log,
+			ExportSnapshot: exporter(m, &counters.SnapshotsSent), Autopilot: autopilot,
 			OnProposed: r.o.Metrics.ObserveProposed, SampleMemory: filled, DiskFault: r.o.Metrics.Disk.Fault,
 			OnExpired: func(n int) { r.o.Metrics.SessionsExpired.Add(int64(n)) },
 			OnStats: func(c zab.LeaderStats) {
@@ -74,7 +75,8 @@ func (r *Replica) newPeerOptions(m *recovery.Data, log *actor.PID) peer.Options 
 				r.o.Metrics.SetLearnerProgress(c.Progress)
 			},
 			Zab: zab.Options{Self: self, ReconfigEnabled: others != nil && cfg.Reconfig, Standalone: others == nil && cfg.Reconfig,
-				MembershipChanged: version != 0 || m.Log().ClusterID() != "", PinClusterVersion: cfg.HoldVersion, Flags: flags(cfg), ClusterID: newID(m.Imported),
+				MembershipChanged: version != 0 || m.Log().ClusterID() != "", PinClusterVersion: cfg.HoldVersion, Flags: flags(cfg),
+				ClusterID:   newID(m.Imported),
 				InitTimeout: ticks(cfg.InitLimit, cfg), QuorumTimeout: quorumTimeout, SyncTimeout: ticks(cfg.SyncLimit, cfg),
 				WindowBytes: windowBytes, CacheBytes: cacheBytes, RolloverCounter: r.o.RolloverCounter}},
 		Follower: follower.Options{OnProgress: r.o.Metrics.SetLearnerProgress, SampleMemory: filled, Log: log, Tree: r.tree, Logger: r.o.Log,

@@ -153,7 +153,8 @@ func TestTakeover_ServerKilledDuringCopyJoinsEmpty(t *testing.T) {
 	if err := takeover.StoreReplicatedTree(&cfg, o, znode.New(), 1); err != nil {
 		t.Fatal(err)
 	}
-	if err := errors.Join(os.WriteFile(filepath.Join(cfg.StateDir(), "adopting"), nil, 0o600), os.Remove(filepath.Join(cfg.StateDir(), "current"))); err != nil {
+	if err := errors.Join(os.WriteFile(filepath.Join(cfg.StateDir(), "adopting"), nil, 0o600),
+		os.Remove(filepath.Join(cfg.StateDir(), "current"))); err != nil {
 		t.Fatal(err)
 	}
 	f := &migrationStart{&Replica{o: Options{Config: &cfg, Persistence: o, Log: zerolog.Nop()}}}

@@ -44,7 +44,8 @@ func (r *Resolver) load() {
 	}
 	text, err := r.o.CacheStore.Load()
 	if err != nil {
-		r.o.Log.Warn().Str("code", "dns_cache_unreadable").Err(err).Msg("the last known addresses of the other servers cannot be read from disk, so this server depends on DNS to find its peers")
+		r.o.Log.Warn().Str("code", "dns_cache_unreadable").Err(err).
+			Msg("the last known addresses of the other servers cannot be read from disk, so this server depends on DNS to find its peers")
 		return
 	}
 	r.savedText = text
@@ -73,7 +74,8 @@ func (r *Resolver) save() {
 	}
 	r.savedText = text
 	if err != nil {
-		r.o.Log.Warn().Str("code", "dns_cache_unwritable").Err(err).Msg("the addresses of the other servers cannot be stored on disk; after a restart, this server may not find its peers while DNS is down")
+		r.o.Log.Warn().Str("code", "dns_cache_unwritable").Err(err).
+			Msg("the addresses of the other servers cannot be stored on disk; after a restart, this server may not find its peers while DNS is down")
 	}
 }
 

@@ -266,7 +266,8 @@ func (r *Resolver) refresh(q query, e *entry, absolute bool) {
 	r.mu.Unlock()
 	close(pending)
 	if warn && r.ctx.Err() == nil {
-		r.o.Log.Warn().Str("code", "dns_unavailable").Str("name", q.name).Strs("addresses", last).Err(err).Msg("DNS lookup failed; using the last known addresses")
+		r.o.Log.Warn().Str("code", "dns_unavailable").Str("name", q.name).Strs("addresses", last).Err(err).
+			Msg("DNS lookup failed; using the last known addresses")
 	}
 	r.save()
 }

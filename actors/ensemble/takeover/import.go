@@ -73,7 +73,8 @@ func findZooKeeperFiles(cfg *config.Config, o persistence.Options, log zerolog.L
 func checkNoLaterWrites(files *zookeeper.Files, adopted wire.Zxid, cfg *config.Config, log zerolog.Logger) error {
 	if adopted == 0 {
 		log.Warn().Str("code", "import_data_ignored").Str("files", files.NewestFile()).Str("own", cfg.StateDir()).
-			Msg("found Apache ZooKeeper data, which is ignored because this server already has Troupe data; to import the ZooKeeper data, stop this server and move the 'troupe' subdirectory of dataDir and dataLogDir to a safe place")
+			Msg("found Apache ZooKeeper data, which is ignored because this server already has Troupe data; " +
+				"to import the ZooKeeper data, stop this server and move the 'troupe' subdirectory of dataDir and dataLogDir to a safe place")
 		return nil
 	}
 	later, err := files.LogStartingAfter(adopted)
@@ -81,7 +82,8 @@ func checkNoLaterWrites(files *zookeeper.Files, adopted wire.Zxid, cfg *config.C
 		return err
 	}
 	return fmt.Errorf("ZooKeeper has run since this server imported its data, so the two copies have diverged: the ZooKeeper log %s has writes after zxid %v. "+
-		"To keep ZooKeeper's data, move %s away (and %s). To keep this server's data, move the ZooKeeper log away", later, adopted, cfg.StateDir(), cfg.LogDir())
+		"To keep ZooKeeper's data, move %s away (and %s). To keep this server's data, move the ZooKeeper log away", later, adopted,
+		cfg.StateDir(), cfg.LogDir())
 }
 
 // importRun is an import in progress.
@@ -121,13 +123,15 @@ func (t *importRun) run(o persistence.Options) (*znode.Tree, error) {
 	zxid, accepted, current := initialPosition(t.cfg, last, highest, max(t.files.CurrentEpoch, last.Epoch()))
 	tree := t.restorer.Tree(zxid, zookeeper.ConfigAfterMigration(t.restorer.Lookup(znode.ConfigPath).Data, found.Zxid))
 	read := time.Since(t.startedAt)
-	a := &persistence.ImportedData{Checkpoint: checkpoint(tree), SourceZxid: found.Zxid, AcceptedEpoch: accepted, CurrentEpoch: current, History: standaloneHistory(t.cfg, current), UnverifiedImport: found.ComparedDigests == 0 || found.FirstDigestMismatch != 0}
+	a := &persistence.ImportedData{Checkpoint: checkpoint(tree), SourceZxid: found.Zxid, AcceptedEpoch: accepted, CurrentEpoch: current,
+		History: standaloneHistory(t.cfg, current), UnverifiedImport: found.ComparedDigests == 0 || found.FirstDigestMismatch != 0}
 	if err := persistence.Import(t.cfg.DataDir, t.cfg.DataLogDir, o, a); err != nil {
 		return nil, fmt.Errorf("the data of Apache ZooKeeper was read but could not be stored; its files are unchanged: %w", err)
 	}
 	counts := tree.Counts()
 	if nodes, schemes := tree.UnknownACLSchemes(); nodes > 0 {
-		t.log.Warn().Str("code", "import_unknown_acl_schemes").Int("znodes", nodes).Strs("schemes", schemes).Msg("the imported data has ACLs with unknown schemes; these ACL entries are kept, but match no client")
+		t.log.Warn().Str("code", "import_unknown_acl_schemes").Int("znodes", nodes).Strs("schemes", schemes).
+			Msg("the imported data has ACLs with unknown schemes; these ACL entries are kept, but match no client")
 	}
 	t.log.Info().Str("code", "import_finished").Stringer("old_zxid", found.Zxid).Stringer("zxid", zxid).Uint32("accepted_epoch", uint32(accepted)).
 		Int("znodes", counts.Nodes).Int("ephemerals", counts.Ephemerals).Int("sessions", counts.Sessions).
@@ -180,22 +184,30 @@ func (t *importRun) logProgress(p zookeeper.Progress) {
 // logFindings logs what the operator should know about the imported data.
 func (t *importRun) logFindings(f *zookeeper.LoadResult) {
 	if len(f.SkippedSnapshots) > 0 {
-		t.log.Warn().Str("code", "import_snapshots_skipped").Err(errors.Join(f.SkippedSnapshots...)).Str("used", f.Snapshot).Msg("ZooKeeper's newest snapshots are incomplete, so the import used an older snapshot and the transaction logs after it")
+		t.log.Warn().Str("code", "import_snapshots_skipped").Err(errors.Join(f.SkippedSnapshots...)).Str("used", f.Snapshot).
+			Msg("ZooKeeper's newest snapshots are incomplete, so the import used an older snapshot and the transaction logs after it")
 	}
 	if f.TornLog != "" {
-		t.log.Warn().Str("code", "import_torn_transaction").Str("file", f.TornLog).Int64("offset", f.TornLogOffset).Msg("ignored a torn record at the end of ZooKeeper's log; that write was never acknowledged")
+		t.log.Warn().Str("code", "import_torn_transaction").Str("file", f.TornLog).Int64("offset", f.TornLogOffset).
+			Msg("ignored a torn record at the end of ZooKeeper's log; that write was never acknowledged")
 	}
 	if f.NoLog {
-		t.log.Warn().Str("code", "import_no_transaction_log").Str("file", f.Snapshot).Msg("ZooKeeper's data has a snapshot but no transaction log. If ZooKeeper kept its logs in another directory, stop this server, move the 'troupe' subdirectory of dataDir and dataLogDir to a safe place, and set dataLogDir to that directory")
+		t.log.Warn().Str("code", "import_no_transaction_log").Str("file", f.Snapshot).
+			Msg("ZooKeeper's data has a snapshot but no transaction log. If ZooKeeper kept its logs in another directory, " +
+				"stop this server, move the 'troupe' subdirectory of dataDir and dataLogDir to a safe place, and set dataLogDir to that directory")
 	}
 	if f.RemovedEphemerals > 0 {
-		t.log.Info().Str("code", "import_ephemerals_removed").Int("znodes", f.RemovedEphemerals).Msg("removed the ephemeral znodes of ended sessions, as Apache ZooKeeper does at startup")
+		t.log.Info().Str("code", "import_ephemerals_removed").Int("znodes", f.RemovedEphemerals).
+			Msg("removed the ephemeral znodes of ended sessions, as Apache ZooKeeper does at startup")
 	}
 	if f.FirstDigestMismatch != 0 {
-		t.log.Warn().Str("code", "import_digest_mismatch").Stringer("zxid", f.FirstDigestMismatch).Msg("digest mismatch: the imported data does not match the digest in ZooKeeper's transaction log; compare it with ZooKeeper's data before you remove the old files")
+		t.log.Warn().Str("code", "import_digest_mismatch").Stringer("zxid", f.FirstDigestMismatch).
+			Msg("digest mismatch: the imported data does not match the digest in ZooKeeper's transaction log; " +
+				"compare it with ZooKeeper's data before you remove the old files")
 	}
 	if len(f.PathsWithoutACL) > 0 {
-		t.log.Warn().Str("code", "import_acls_missing").Int("znodes", len(f.PathsWithoutACL)).Str("first", f.PathsWithoutACL[0]).Msg("the ACLs of some znodes are missing from ZooKeeper's files; only a super user can access those znodes")
+		t.log.Warn().Str("code", "import_acls_missing").Int("znodes", len(f.PathsWithoutACL)).Str("first", f.PathsWithoutACL[0]).
+			Msg("the ACLs of some znodes are missing from ZooKeeper's files; only a super user can access those znodes")
 	}
 }
 

@@ -56,7 +56,8 @@ func (r *RestoredTree) Store(cfg *config.Config, o persistence.Options) (*znode.
 		history = restore.History(current)
 	}
 	return t, persistence.Import(cfg.DataDir, cfg.DataLogDir, o,
-		&persistence.ImportedData{Checkpoint: checkpoint(t), SourceZxid: r.Zxid, AcceptedEpoch: r.AcceptedEpoch, CurrentEpoch: current, History: history, UnverifiedImport: true})
+		&persistence.ImportedData{Checkpoint: checkpoint(t), SourceZxid: r.Zxid, AcceptedEpoch: r.AcceptedEpoch, CurrentEpoch: current,
+			History: history, UnverifiedImport: true})
 }
 
 // Replace stores the restored tree in new directories while a standalone server keeps serving from its current ones.

@@ -28,6 +28,7 @@ func CheckNoWritesSinceExport(cfg *config.Config, o persistence.Options) error {
 	if cfg.LogDir() != ownDirs {
 		ownDirs += " and " + cfg.LogDir()
 	}
-	return fmt.Errorf("the export is out of date, because Apache ZooKeeper has run since then: the ZooKeeper log %s has writes after zxid %v, which this server lacks. "+
+	return fmt.Errorf("the export is out of date, because Apache ZooKeeper has run since then: "+
+		"the ZooKeeper log %s has writes after zxid %v, which this server lacks. "+
 		"To keep ZooKeeper's data, move %s away. To discard those writes, move the ZooKeeper log away", later, since, ownDirs)
 }

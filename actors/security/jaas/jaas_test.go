@@ -24,13 +24,16 @@ const unsetProperty = "a value refers with ${...} to a system property that is n
 func TestParse_AcceptsJavaSyntaxAndReportsErrorLines(t *testing.T) {
 	for _, c := range []struct{ name, file, want string }{
 		{"the manual's form", "Server {\n       org.apache.zookeeper.server.auth.DigestLoginModule required\n" +
-			"       user_super=\"adminsecret\"\n       user_bob=\"bobsecret\";\n};\n", "Server DigestLoginModulemap[user_bob:bobsecret user_super:adminsecret];"},
+			"       user_super=\"adminsecret\"\n       user_bob=\"bobsecret\";\n};\n",
+			"Server DigestLoginModulemap[user_bob:bobsecret user_super:adminsecret];"},
 		{"no quotes", `Server { DigestLoginModule required user_bob=bobsecret; };`, "Server DigestLoginModulemap[user_bob:bobsecret];"},
 		{"comments, Client beside Server", "// a line\n/* a\n   block */\nServer { DigestLoginModule required user_bob=\"b\"; };\n# another\n" +
-			"Client { DigestLoginModule required username=\"bob\" password=\"b\"; };", "Server DigestLoginModulemap[user_bob:b];Client DigestLoginModulemap[password:b username:bob];"},
+			"Client { DigestLoginModule required username=\"bob\" password=\"b\"; };",
+			"Server DigestLoginModulemap[user_bob:b];Client DigestLoginModulemap[password:b username:bob];"},
 		{"no last semicolon", `Server { DigestLoginModule required user_bob="b"; }`, "Server DigestLoginModulemap[user_bob:b];"},
 		{"no semicolon after the options", `Server { DigestLoginModule required user_bob="b" };`, "Server DigestLoginModulemap[user_bob:b];"},
-		{"escapes and signs", `Server { DigestLoginModule required user_bob="a \"b\" c\\d=#e;{}//\101"; };`, `Server DigestLoginModulemap[user_bob:a "b" c\d=#e;{}//A];`},
+		{"escapes and signs", `Server { DigestLoginModule required user_bob="a \"b\" c\\d=#e;{}//\101"; };`,
+			`Server DigestLoginModulemap[user_bob:a "b" c\d=#e;{}//A];`},
 		{"single quotes", `Server { DigestLoginModule required user_bob='b'; };`, "Server DigestLoginModulemap[user_bob:b];"},
 		{"names with signs", `Server { DigestLoginModule required user_bob.smith="1" user_bob-smith="2" user_bob@site="3" "user_a b"="4"; };`,
 			"Server DigestLoginModulemap[user_a b:4 user_bob-smith:2 user_bob.smith:1 user_bob@site:3];"},
@@ -41,7 +44,8 @@ func TestParse_AcceptsJavaSyntaxAndReportsErrorLines(t *testing.T) {
 		{"the same user twice", `Server { DigestLoginModule required user_a="1" user_a="2"; };`, "Server DigestLoginModulemap[user_a:2];"},
 		{"blanks round =", `Server{DigestLoginModule required user_a = "1";};`, "Server DigestLoginModulemap[user_a:1];"},
 		{"not ASCII", `Server { DigestLoginModule required user_bob="pässword"; };`, "Server DigestLoginModulemap[user_bob:pässword];"},
-		{"numbers and paths", `Server { Krb5LoginModule required keyTab=/etc/zk.keytab user_a=123; };`, "Server Krb5LoginModulemap[keyTab:/etc/zk.keytab user_a:123];"},
+		{"numbers and paths", `Server { Krb5LoginModule required keyTab=/etc/zk.keytab user_a=123; };`,
+			"Server Krb5LoginModulemap[keyTab:/etc/zk.keytab user_a:123];"},
 		{"a value that begins with #", `Server { DigestLoginModule required user_a=#1; };`, "Server DigestLoginModulemap[user_a:#1];"},
 		{"empty", "", ""},
 		{"a section without modules", "Server { };", ""},

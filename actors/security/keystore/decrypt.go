@@ -100,7 +100,8 @@ func pbes2(parameters []byte, password string) (cipher.Block, []byte, error) {
 		by = sha1.New
 	}
 	if !p.Key.Algorithm.Equal(oidPBKDF2) || by == nil || length == 0 || k.Iterations < 1 || k.Iterations > maxIterations {
-		return nil, nil, fmt.Errorf("the store is encrypted with unsupported settings (key derivation %s, hash %s, cipher %s)", p.Key.Algorithm, k.Hash.Algorithm, p.Cipher.Algorithm)
+		return nil, nil, fmt.Errorf("the store is encrypted with unsupported settings (key derivation %s, hash %s, cipher %s)",
+			p.Key.Algorithm, k.Hash.Algorithm, p.Cipher.Algorithm)
 	}
 	key, err := pbkdf2.Key(by, password, k.Salt, k.Iterations, length)
 	if err != nil {

@@ -118,7 +118,8 @@ func findIssuer(of *x509.Certificate, list []*x509.Certificate) *x509.Certificat
 		return nil
 	}
 	for _, c := range list {
-		if bytes.Equal(of.RawIssuer, c.RawSubject) && c.CheckSignature(of.SignatureAlgorithm, of.RawTBSCertificate, of.Signature) == nil { // CheckSignatureFrom is not used, because it rejects SHA-1
+		// CheckSignatureFrom is not used, because it rejects SHA-1
+		if bytes.Equal(of.RawIssuer, c.RawSubject) && c.CheckSignature(of.SignatureAlgorithm, of.RawTBSCertificate, of.Signature) == nil {
 			return c
 		}
 	}

@@ -40,7 +40,8 @@ func pemKeys(data []byte, password string) ([]tls.Certificate, error) {
 func parseKey(block *pem.Block, password string) (any, error) {
 	switch {
 	case block.Headers["DEK-Info"] != "":
-		return nil, errors.New("the private key is encrypted in OpenSSL's legacy PEM format, which is not supported; convert it with 'openssl pkcs8 -topk8 -in old.pem'")
+		return nil, errors.New("the private key is encrypted in OpenSSL's legacy PEM format, which is not supported; " +
+			"convert it with 'openssl pkcs8 -topk8 -in old.pem'")
 	case block.Type == "ENCRYPTED PRIVATE KEY" && password == "":
 		return nil, errNoPassword
 	case block.Type == "ENCRYPTED PRIVATE KEY":

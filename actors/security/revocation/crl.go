@@ -49,7 +49,8 @@ func (c *Checker) checkCRLs(ctx context.Context, cert, issuer *x509.Certificate)
 	by := sha256.Sum256(issuer.RawSubjectPublicKeyInfo)
 	var failed []error
 	for _, place := range places {
-		l, _, err := c.crlCache.get(ctx, string(by[:])+place, func(last *revocationList) (*revocationList, time.Time, error) { return c.read(place, issuer, last) })
+		l, _, err := c.crlCache.get(ctx, string(by[:])+place,
+			func(last *revocationList) (*revocationList, time.Time, error) { return c.read(place, issuer, last) })
 		if err == nil {
 			err = l.scope.covers(cert)
 		}

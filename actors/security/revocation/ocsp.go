@@ -100,7 +100,8 @@ func checkOCSPResponse(r *ocsp.Response, issuer *x509.Certificate, now time.Time
 	signer := r.Certificate
 	switch {
 	case now.Add(maxClockSkew).Before(r.ThisUpdate) || !now.Before(until):
-		return until, fmt.Errorf("the OCSP response is not current: it is valid from %s to %s", r.ThisUpdate.Format(time.RFC3339), r.NextUpdate.Format(time.RFC3339))
+		return until, fmt.Errorf("the OCSP response is not current: it is valid from %s to %s",
+			r.ThisUpdate.Format(time.RFC3339), r.NextUpdate.Format(time.RFC3339))
 	case signer == nil || signer.Equal(issuer):
 		return until, nil
 	case !slices.Contains(signer.ExtKeyUsage, x509.ExtKeyUsageOCSPSigning):

@@ -123,14 +123,16 @@ func newRule(m []string) (r Rule, err error) {
 	if m[1] != "" {
 		return Rule{}, nil
 	}
-	r = Rule{format: m[3], replacement: parameterPattern.ReplaceAllStringFunc(m[6], func(p string) string { return "${" + p[1:] + "}" }), replaceAll: m[7] != ""}
+	r = Rule{format: m[3], replacement: parameterPattern.ReplaceAllStringFunc(m[6], func(p string) string { return "${" + p[1:] + "}" }),
+		replaceAll: m[7] != ""}
 	r.components, err = strconv.Atoi(m[2])
 	if err != nil || r.components < 1 || r.components > 2 {
 		return r, fmt.Errorf("invalid auth_to_local rule: the number of principal components (the n in RULE:[n:format]) is %s, but must be 1 or 2", m[2])
 	}
 	for _, p := range parameterPattern.FindAllString(r.format, -1) {
 		if n, err := strconv.Atoi(p[1:]); err != nil || n > r.components {
-			return r, fmt.Errorf("invalid auth_to_local rule: its format refers to component %s, but the rule applies to principals with only %d components", p, r.components)
+			return r, fmt.Errorf("invalid auth_to_local rule: its format refers to component %s, "+
+				"but the rule applies to principals with only %d components", p, r.components)
 		}
 	}
 	if m[4] != "" {

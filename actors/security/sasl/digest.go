@@ -49,7 +49,8 @@ type digestServer struct {
 func (s *digestServer) Step(token []byte) (StepResult, error) {
 	if s.nonce == "" {
 		if len(token) > 0 {
-			return StepResult{}, fmt.Errorf("%w: this server uses DIGEST-MD5 and expects an empty first SASL token, but the client sent data; the client may be using Kerberos", ErrMalformed)
+			return StepResult{}, fmt.Errorf("%w: this server uses DIGEST-MD5 and expects an empty first SASL token, but the client sent data; "+
+				"the client may be using Kerberos", ErrMalformed)
 		}
 		s.nonce = newNonce()
 		return StepResult{Token: fmt.Appendf(nil, `realm="%s",nonce="%s",charset=utf-8,algorithm=md5-sess`, digestRealm, s.nonce)}, nil
@@ -121,7 +122,8 @@ func (c *digestClient) Step(token []byte) (next []byte, done bool, err error) {
 		return []byte{}, false, nil
 	case c.expectedRspauth != "":
 		if string(token) != c.expectedRspauth {
-			return nil, false, fmt.Errorf("%w: DIGEST-MD5 mutual authentication failed: the server's response (rspauth) does not match the password", ErrMalformed)
+			return nil, false, fmt.Errorf("%w: DIGEST-MD5 mutual authentication failed: the server's response (rspauth) does not match the password",
+				ErrMalformed)
 		}
 		return nil, true, nil
 	}

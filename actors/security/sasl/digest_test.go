@@ -85,7 +85,8 @@ func TestDigest_AuthenticatesOnlyWithCorrectPassword(t *testing.T) {
 		users := func(user string) (Password, bool) { return Password(c.password), user == c.user }
 		user, clientErr, serverErr := login(NewDigestClient(c.user, Password(c.typed)), NewDigestServer(users))
 		if clientErr != nil || !errors.Is(serverErr, c.want) || c.want == nil && user != c.user {
-			t.Errorf("user %s sends %s for the password %s: authenticated as %q, client error %v, server error %v; want server error %v", c.user, c.typed, c.password, user, clientErr, serverErr, c.want)
+			t.Errorf("user %s sends %s for the password %s: authenticated as %q, client error %v, server error %v; want server error %v",
+				c.user, c.typed, c.password, user, clientErr, serverErr, c.want)
 		}
 	}
 }

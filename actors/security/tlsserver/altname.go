@@ -91,7 +91,8 @@ func byAltName(c *x509.Certificate, rule *AltName) (string, error) {
 	}
 	found := rule.Extract.FindStringSubmatch(fitting[0])
 	if found == nil || found[rule.Group] == "" {
-		return "", fmt.Errorf("cannot derive the client's identity from its certificate: ssl.x509.clientCertIdSanExtractRegex extracts nothing from the subject alternative name %s", strings.ToValidUTF8(fitting[0], "?"))
+		return "", fmt.Errorf("cannot derive the client's identity from its certificate: "+
+			"ssl.x509.clientCertIdSanExtractRegex extracts nothing from the subject alternative name %s", strings.ToValidUTF8(fitting[0], "?"))
 	}
 	return found[rule.Group], nil
 }

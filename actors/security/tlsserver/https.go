@@ -57,7 +57,8 @@ func NewAdminTLS(h *HTTPS, clients *Settings, log zerolog.Logger) (*AdminTLS, er
 		o.TLS.GetConfigForClient = func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
 			c, err := forClient(hello)
 			if err == nil {
-				c.ClientAuth, c.ClientCAs, c.VerifyConnection = tls.RequestClientCert, o.clients.credentials.Current().Trust.Pool(), nil // AdminTLS.Identities verifies the certificate later
+				// AdminTLS.Identities verifies the certificate later
+				c.ClientAuth, c.ClientCAs, c.VerifyConnection = tls.RequestClientCert, o.clients.credentials.Current().Trust.Pool(), nil
 			}
 			return c, err
 		}
@@ -87,12 +88,13 @@ func LocalClientConfig(h *HTTPS) (*tls.Config, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &tls.Config{Certificates: trust.SortKeysByPreference(keys, x509.ExtKeyUsageClientAuth), InsecureSkipVerify: true, VerifyConnection: func(cs tls.ConnectionState) error {
-		if !slices.ContainsFunc(keys, func(k tls.Certificate) bool { return bytes.Equal(k.Certificate[0], cs.PeerCertificates[0].Raw) }) {
-			return errors.New("cannot verify the admin server: its certificate differs from the one in the key store configured in zoo.cfg")
-		}
-		return nil
-	}}, nil
+	return &tls.Config{Certificates: trust.SortKeysByPreference(keys, x509.ExtKeyUsageClientAuth), InsecureSkipVerify: true,
+		VerifyConnection: func(cs tls.ConnectionState) error {
+			if !slices.ContainsFunc(keys, func(k tls.Certificate) bool { return bytes.Equal(k.Certificate[0], cs.PeerCertificates[0].Raw) }) {
+				return errors.New("cannot verify the admin server: its certificate differs from the one in the key store configured in zoo.cfg")
+			}
+			return nil
+		}}, nil
 }
 
 // PeerClientConfig returns the TLS configuration with which a command connects to another member, with its own server's

@@ -19,8 +19,9 @@ const (
 	failedHandshake         disconnects.Reason = "connection refused: the TLS handshake failed"
 	reasonTooManyHandshakes disconnects.Reason = "connection refused: too many TLS handshakes in progress (netty.server.outstandingHandshake.limit)"
 	reasonSilentClient      disconnects.Reason = "connection closed: the client sent nothing in time (ssl.handshakeDetectionTimeoutMillis)"
-	noAltName               disconnects.Reason = "the client is identified by its certificate's subject, because no alternative name matches (ssl.x509.clientCertIdType)"
-	noTLS                   disconnects.Reason = "connection refused: the client does not speak TLS, which this port requires"
+	noAltName               disconnects.Reason = "the client is identified by its certificate's subject, " +
+		"because no alternative name matches (ssl.x509.clientCertIdType)"
+	noTLS disconnects.Reason = "connection refused: the client does not speak TLS, which this port requires"
 )
 
 // Listener is a net.Listener whose Accept returns connections only after their TLS handshake.

@@ -131,7 +131,8 @@ func TestConn_TransfersDataOfAnySize(t *testing.T) {
 			got = append(got, buf[:n]...)
 		}
 		if !bytes.Equal(got, sent) || !server.HasNoBufferedData() {
-			t.Errorf("%s: data intact = %t, HasNoBufferedData = %t; want both true", tls.VersionName(version), bytes.Equal(got, sent), server.HasNoBufferedData())
+			t.Errorf("%s: data intact = %t, HasNoBufferedData = %t; want both true",
+				tls.VersionName(version), bytes.Equal(got, sent), server.HasNoBufferedData())
 		}
 		go func() {
 			for rest := sent; len(rest) > 0; rest = rest[min(len(rest), 50_000):] {
@@ -173,8 +174,12 @@ func TestListener_AcceptsOnlyTrustedCertificates(t *testing.T) {
 		{"signed with SHA-1", nil, func(p *port) *certtest.Identity {
 			return p.ca.Issue(t, certtest.Template{Subject: certtest.NamedTemplate("weak").Subject, SHA1: true})
 		}, ""},
-		{"for its address", func(s *Settings) { s.ClientNames = true }, func(p *port) *certtest.Identity { return p.ca.Issue(t, certtest.NamedTemplate("one", "127.0.0.1")) }, ""},
-		{"for another", func(s *Settings) { s.ClientNames = true }, func(p *port) *certtest.Identity { return p.ca.Issue(t, certtest.NamedTemplate("one", "127.0.0.2")) }, "bad certificate"},
+		{"for its address", func(s *Settings) { s.ClientNames = true }, func(p *port) *certtest.Identity {
+			return p.ca.Issue(t, certtest.NamedTemplate("one", "127.0.0.1"))
+		}, ""},
+		{"for another", func(s *Settings) { s.ClientNames = true }, func(p *port) *certtest.Identity {
+			return p.ca.Issue(t, certtest.NamedTemplate("one", "127.0.0.2"))
+		}, "bad certificate"},
 		{"a suite that is not listed", func(s *Settings) { s.Suites = []uint16{tls.TLS_AES_256_GCM_SHA384} },
 			func(p *port) *certtest.Identity { return p.ca.Issue(t, certtest.NamedTemplate("one")) }, "bad certificate"},
 	} {
@@ -315,7 +320,8 @@ func TestSignQueue_MemoryIsBoundedWithManyAddresses(t *testing.T) {
 		}
 	}
 	if len(key.requests) > maxAddresses+1 || key.requests[waits] != 7 {
-		t.Errorf("the queue tracks %d addresses and %d requests of the waiting one, want at most %d and 7", len(key.requests), key.requests[waits], maxAddresses+1)
+		t.Errorf("the queue tracks %d addresses and %d requests of the waiting one, want at most %d and 7",
+			len(key.requests), key.requests[waits], maxAddresses+1)
 	}
 }
 

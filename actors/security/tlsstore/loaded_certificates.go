@@ -64,7 +64,8 @@ func (u *InUse) LoadedCertificates() (certificates []Certificate, refused error)
 		now := c.Current()
 		for _, key := range now.Keys {
 			for i, der := range key.Certificate {
-				if one, err := x509.ParseCertificate(der); err == nil && (i == 0 || !bytes.Equal(one.RawIssuer, one.RawSubject)) { // skip the chain's self-signed root, whose validity dates are not checked
+				// skip the chain's self-signed root, whose validity dates are not checked
+				if one, err := x509.ParseCertificate(der); err == nil && (i == 0 || !bytes.Equal(one.RawIssuer, one.RawSubject)) {
 					add(one, c.key.Path, false)
 				}
 			}

@@ -89,7 +89,8 @@ func (a *Anchors) explainUnknown(err error, shown []*x509.Certificate) error {
 			case insecure:
 				return fmt.Errorf("%w: the certificate of %q is signed with %v, an insecure signature algorithm", err, c.Subject, c.SignatureAlgorithm)
 			case failed != nil, bytes.Equal(c.RawIssuer, c.RawSubject) && !isAuthority(named):
-				return fmt.Errorf("%w: the trust store's certificate for %q does not match the peer's certificate chain; if that certificate was reissued, import the new one into the trust store", err, named.Subject)
+				return fmt.Errorf("%w: the trust store's certificate for %q does not match the peer's certificate chain; "+
+					"if that certificate was reissued, import the new one into the trust store", err, named.Subject)
 			case !isAuthority(named):
 				return fmt.Errorf("%w: the certificate of %q in the trust store is not marked as a CA (keytool -ext bc:c)", err, named.Subject)
 			}
@@ -104,9 +105,11 @@ func explainVerifyError(err error, leaf *x509.Certificate) error {
 	if invalid, ok := errors.AsType[x509.CertificateInvalidError](err); ok {
 		switch invalid.Reason {
 		case x509.Expired:
-			return fmt.Errorf("%w: the certificate of %q is valid from %s to %s only", err, invalid.Cert.Subject, formatDate(invalid.Cert.NotBefore), formatDate(invalid.Cert.NotAfter))
+			return fmt.Errorf("%w: the certificate of %q is valid from %s to %s only",
+				err, invalid.Cert.Subject, formatDate(invalid.Cert.NotBefore), formatDate(invalid.Cert.NotAfter))
 		case x509.IncompatibleUsage:
-			return fmt.Errorf("%w: the extended key usage of the certificate of %q does not allow this use (TLS client or server authentication)", err, leaf.Subject)
+			return fmt.Errorf("%w: the extended key usage of the certificate of %q does not allow this use (TLS client or server authentication)",
+				err, leaf.Subject)
 		}
 	}
 	return err

@@ -124,7 +124,8 @@ func (r *Registry) SetLeader(leader wire.ServerID) {
 // SetUnavailableReason sets why the server is unavailable or read-only. It is ignored in any other role.
 func (r *Registry) SetUnavailableReason(why health.Reason) {
 	if p := r.roleState.Load(); p == nil || p.role == "" || p.role == RoleReadOnly {
-		r.roleState.CompareAndSwap(p, &roleState{role: r.Role(), since: r.RoleSince(), reason: why}) // compare-and-swap, because the role may have changed meanwhile
+		// compare-and-swap, because the role may have changed meanwhile
+		r.roleState.CompareAndSwap(p, &roleState{role: r.Role(), since: r.RoleSince(), reason: why})
 	}
 }
 

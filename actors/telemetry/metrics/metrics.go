@@ -59,7 +59,8 @@ type Registry struct {
 func NewRegistry() *Registry {
 	r := &Registry{Started: time.Now(), conns: make(map[uint64]*Connection)}
 	r.Ensemble.LastLeader.Store(int64(wire.Nobody))
-	for _, t := range []*Timer{&r.Latency.Reads, &r.Latency.Updates, &r.CommitLatency, &r.Disk.SyncTime, &r.Disk.QueueTime, &r.Disk.QueueAndSyncTime, &r.Disk.SnapshotTime,
+	for _, t := range []*Timer{&r.Latency.Reads, &r.Latency.Updates, &r.CommitLatency, &r.Disk.SyncTime, &r.Disk.QueueTime,
+		&r.Disk.QueueAndSyncTime, &r.Disk.SnapshotTime,
 		&r.ApplyTime.Writes} {
 		t.EnableQuantiles()
 	}

@@ -54,7 +54,8 @@ func New(o Options) (*Exporter, error) {
 	if err != nil {
 		return nil, fmt.Errorf("export traces: %w", err)
 	}
-	about := resource.NewSchemaless(attribute.String("service.name", cmp.Or(os.Getenv("OTEL_SERVICE_NAME"), "troupe")), attribute.String("service.version", o.Version),
+	about := resource.NewSchemaless(attribute.String("service.name", cmp.Or(os.Getenv("OTEL_SERVICE_NAME"), "troupe")),
+		attribute.String("service.version", o.Version),
 		attribute.String("service.instance.id", o.ServerName))
 	p := sdk.NewTracerProvider(sdk.WithBatcher(client), sdk.WithResource(about), sdk.WithSampler(sdk.AlwaysSample()))
 	return &Exporter{provider: p, tracer: p.Tracer("troupe")}, nil

@@ -36,8 +36,11 @@ func TestExporter_SendsWriteSpanWithStages(t *testing.T) {
 		t.Fatal(err)
 	}
 	at := time.Unix(1_700_000_000, 0)
-	e.Export(metrics.TracedRequest{Op: "setData", Write: true, Path: "/a\n<b>\xff" + strings.Repeat("é", 1<<19), Session: "0x1", Client: "127.0.0.1:5", Zxid: 9, Began: at, Ended: at.Add(9 * time.Millisecond),
-		Parent: &wire.TraceParent{Trace: [16]byte{1, 2}, Span: 0x0300, Sampled: true}, WriteStages: []metrics.StageTime{{WriteStage: metrics.StageLogged, At: at.Add(5 * time.Millisecond)}, {WriteStage: metrics.StageApplied, At: at.Add(8 * time.Millisecond)}}})
+	e.Export(metrics.TracedRequest{Op: "setData", Write: true, Path: "/a\n<b>\xff" + strings.Repeat("é", 1<<19), Session: "0x1",
+		Client: "127.0.0.1:5", Zxid: 9, Began: at, Ended: at.Add(9 * time.Millisecond),
+		Parent: &wire.TraceParent{Trace: [16]byte{1, 2}, Span: 0x0300, Sampled: true},
+		WriteStages: []metrics.StageTime{{WriteStage: metrics.StageLogged, At: at.Add(5 * time.Millisecond)},
+			{WriteStage: metrics.StageApplied, At: at.Add(8 * time.Millisecond)}}})
 	if err := e.Close(); err != nil {
 		t.Fatal(err)
 	}
@@ -55,7 +58,8 @@ func TestExporter_SendsWriteSpanWithStages(t *testing.T) {
 			}
 		}
 		if within := string(s.ParentSpanId) == "\x00\x00\x00\x00\x00\x00\x03\x00"; within != (s.Name == "setData") || s.TraceId[0] != 1 || s.TraceId[1] != 2 {
-			t.Errorf("span %s has parent %x in trace %x, want the client's trace, and the client's span as the parent of setData only", s.Name, s.ParentSpanId, s.TraceId)
+			t.Errorf("span %s has parent %x in trace %x, want the client's trace, and the client's span as the parent of setData only",
+				s.Name, s.ParentSpanId, s.TraceId)
 		}
 	}
 	for name, want := range map[string]time.Duration{"setData": 9, "until logged": 5, "until applied": 3, "until answered": 1} {

@@ -183,7 +183,8 @@ func (j *checker) checkSharedSets() {
 	between := int32(len(unknown)) // number of unanswered sets, each of which may have increased the version
 	for _, m := range acked {
 		if m.version <= version || m.version > version+1+between || m.zxid < zxid || m.mzxid != m.zxid {
-			j.report("a set of %s was acknowledged with version %d at %v (mzxid %v), after version %d at %v", SharedSetDataPath, m.version, m.zxid, m.mzxid, version, zxid)
+			j.report("a set of %s was acknowledged with version %d at %v (mzxid %v), after version %d at %v",
+				SharedSetDataPath, m.version, m.zxid, m.mzxid, version, zxid)
 		}
 		between -= m.version - version - 1
 		version, zxid, last = m.version, m.zxid, m.data

@@ -1,5 +1,6 @@
 // Package replay checks a server that was killed under load and started again. Unlike checks.CheckWrites, it predicts
-// every reply and every field of every stat, also for requests that fail. In return, the requests must come from its request generator, and only a client's last requests may be unanswered.
+// every reply and every field of every stat, also for requests that fail. In return, the requests must come from its
+// request generator, and only a client's last requests may be unanswered.
 //
 // The load is several workers, each a session with pipelined creates, sets, deletes, multis and reads. Each writes in
 // its own subtree, so the order of its requests determines every reply and the content of that subtree. Model computes

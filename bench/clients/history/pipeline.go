@@ -49,7 +49,8 @@ func (w *worker) pipeline(ctx context.Context) error {
 			break
 		}
 		if old := w.sent - znodesKeptPerSession; old > 0 && old%setDataEvery != 0 &&
-			!w.send(conn, &Op{Session: w.number, Server: conn.Server(), Kind: CleanupDelete, Path: home + "/" + strconv.Itoa(old), Start: time.Since(w.StartTime)}, &outstanding) {
+			!w.send(conn, &Op{Session: w.number, Server: conn.Server(), Kind: CleanupDelete, Path: home + "/" + strconv.Itoa(old),
+				Start: time.Since(w.StartTime)}, &outstanding) {
 			break
 		}
 	}

@@ -86,7 +86,8 @@ type Options struct {
 
 // Start creates the znodes that sessions need, and starts all workers.
 func Start(ctx context.Context, addrs []string, o Options) (*Workload, error) {
-	c := &Workload{addrs: addrs, pace: o.OpInterval, passes: o.UseTTLAndContainers, noSync: o.LinearizableReads, numPeriods: int(2*o.Duration/registerPeriod) + 1}
+	c := &Workload{addrs: addrs, pace: o.OpInterval, passes: o.UseTTLAndContainers, noSync: o.LinearizableReads,
+		numPeriods: int(2*o.Duration/registerPeriod) + 1}
 	if err := c.prepare(ctx); err != nil {
 		return nil, fmt.Errorf("prepare the tree: %w", err)
 	}
@@ -114,7 +115,8 @@ func (c *Workload) prepare(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	paths := []string{Root, Root + "/made", SequentialZnodeParent, liveSessionsPath, orderedRoot, MultiCreatesRoot, QuotaLimitedPath, CounterPath, TTLAndContainerRoot}
+	paths := []string{Root, Root + "/made", SequentialZnodeParent, liveSessionsPath, orderedRoot, MultiCreatesRoot, QuotaLimitedPath,
+		CounterPath, TTLAndContainerRoot}
 	paths = slices.Concat(paths, groupPaths(), lockPaths(), watchedPaths(), quotaPaths())
 	for _, p := range paths {
 		var data []byte

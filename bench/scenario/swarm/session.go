@@ -42,7 +42,8 @@ type session struct {
 }
 
 func newSession(f *sharedState, number int) *session {
-	return &session{sharedState: f, number: number, parentPath: []byte(WatchGroupPath(number % max(f.WatchGroups, 1))), in: bufio.NewReaderSize(nil, readBuffer),
+	return &session{sharedState: f, number: number, parentPath: []byte(WatchGroupPath(number % max(f.WatchGroups, 1))),
+		in:             bufio.NewReaderSize(nil, readBuffer),
 		connectRequest: wire.ConnectRequest{Timeout: int32(f.Timeout.Milliseconds()), Password: make([]byte, wire.PasswordSize)}}
 }
 
@@ -210,7 +211,8 @@ func (s *session) event(body []byte) int {
 	if s.fired == nil {
 		s.fired = make([]bool, s.WatchesPerSession)
 	}
-	if len(body) == pathAt+WatchedPathLength && wire.EventType(binary.BigEndian.Uint32(body)) == wire.EventNodeDataChanged && bytes.HasPrefix(body[pathAt:], s.parentPath) {
+	if len(body) == pathAt+WatchedPathLength && wire.EventType(binary.BigEndian.Uint32(body)) == wire.EventNodeDataChanged &&
+		bytes.HasPrefix(body[pathAt:], s.parentPath) {
 		if i, err := strconv.Atoi(string(body[len(body)-digits:])); err == nil && i >= 0 && i < s.WatchesPerSession && !s.fired[i] {
 			s.fired[i] = true
 			return 1

@@ -81,6 +81,8 @@ func (s *Status) add(o *Status) {
 	if o.LastError != "" {
 		s.LastError = o.LastError
 	}
-	s.Reconnects, s.ConnectionFailures, s.ExpiredSessions = s.Reconnects+o.Reconnects, s.ConnectionFailures+o.ConnectionFailures, s.ExpiredSessions+o.ExpiredSessions
-	s.RegisteredWatches, s.FiredWatches, s.UnexpectedEvents = s.RegisteredWatches+o.RegisteredWatches, s.FiredWatches+o.FiredWatches, s.UnexpectedEvents+o.UnexpectedEvents
+	s.Reconnects, s.ConnectionFailures, s.ExpiredSessions = s.Reconnects+o.Reconnects, s.ConnectionFailures+o.ConnectionFailures,
+		s.ExpiredSessions+o.ExpiredSessions
+	s.RegisteredWatches, s.FiredWatches, s.UnexpectedEvents = s.RegisteredWatches+o.RegisteredWatches, s.FiredWatches+o.FiredWatches,
+		s.UnexpectedEvents+o.UnexpectedEvents
 }

@@ -35,7 +35,8 @@ type fileSystem struct {
 }
 
 func newFileSystem() *fileSystem {
-	return &fileSystem{RawFileSystem: fuse.NewDefaultRawFileSystem(), files: newFiles(), dirEntries: map[inode]dirEntry{}, listings: map[uint64][]fuse.DirEntry{}}
+	return &fileSystem{RawFileSystem: fuse.NewDefaultRawFileSystem(), files: newFiles(), dirEntries: map[inode]dirEntry{},
+		listings: map[uint64][]fuse.DirEntry{}}
 }
 
 func (f *fileSystem) lock() (unlock func()) {

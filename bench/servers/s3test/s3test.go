@@ -54,7 +54,8 @@ func Start(t testing.TB) *Server {
 	}
 	t.Cleanup(func() { servers.ReleasePorts(ports...) })
 	dir := t.TempDir()
-	users := fmt.Sprintf(`{"identities":[{"name":"test","credentials":[{"accessKey":%q,"secretKey":%q}],"actions":["Admin","Read","Write","List"]}]}`, AccessKey, SecretKey)
+	users := fmt.Sprintf(`{"identities":[{"name":"test","credentials":[{"accessKey":%q,"secretKey":%q}],"actions":["Admin","Read","Write","List"]}]}`,
+		AccessKey, SecretKey)
 	log, err := os.Create(filepath.Join(dir, "log"))
 	if err := errors.Join(err, os.WriteFile(filepath.Join(dir, "users.json"), []byte(users), 0o600)); err != nil {
 		t.Fatal(err)
@@ -117,5 +118,6 @@ func (s *Server) await(ctx context.Context, exited <-chan struct{}) error {
 
 // Env returns the environment variables of a client that reaches the server at a URL, which may be that of a proxy.
 func Env(url string) []string {
-	return []string{"AWS_ENDPOINT_URL=" + url, "AWS_ENDPOINT_URL_S3=" + url, "AWS_ACCESS_KEY_ID=" + AccessKey, "AWS_SECRET_ACCESS_KEY=" + SecretKey, "AWS_SESSION_TOKEN=", "AWS_REGION=us-east-1"}
+	return []string{"AWS_ENDPOINT_URL=" + url, "AWS_ENDPOINT_URL_S3=" + url, "AWS_ACCESS_KEY_ID=" + AccessKey,
+		"AWS_SECRET_ACCESS_KEY=" + SecretKey, "AWS_SESSION_TOKEN=", "AWS_REGION=us-east-1"}
 }

@@ -49,7 +49,8 @@ func TestReload_AppliesAllowListAndUsesKeeperKeyNames(t *testing.T) {
 	wait.Succeeds(t, "HTTP is served", func() error { return has(k.http, "/api/v1/commands/conf", "server_id") })
 	text, err := os.ReadFile(k.file)
 	require.NoError(t, err)
-	after := strings.Replace(before, "conf", "mntr", 1) + "<coordination_settings><quorum_reads>1</quorum_reads><stale_log_gap>5</stale_log_gap></coordination_settings>"
+	after := strings.Replace(before, "conf", "mntr", 1) +
+		"<coordination_settings><quorum_reads>1</quorum_reads><stale_log_gap>5</stale_log_gap></coordination_settings>"
 	require.NoError(t, os.WriteFile(k.file, bytes.Replace(text, []byte(before), []byte(after), 1), 0o644))
 	if got, want := k.troupe(t, "reload"), "reloaded, but these changes need a restart: keeper_server.coordination_settings.quorum_reads\n"; got != want {
 		t.Errorf("reload printed %q, want %q", got, want)
@@ -118,7 +119,8 @@ func TestPriorityZero_LeaderTransfersLeadership(t *testing.T) {
 	t.Parallel()
 	raft, err := servers.ReserveFreePorts(2)
 	require.NoError(t, err)
-	edit := strings.NewReplacer("</server2>", "<priority>0</priority></server2>") // server 2 gets priority 0; it would otherwise win the election by its higher id
+	// server 2 gets priority 0; it would otherwise win the election by its higher id
+	edit := strings.NewReplacer("</server2>", "<priority>0</priority></server2>")
 	first, second := startEditedKeeper(t, 1, raft, "", edit), startEditedKeeper(t, 2, raft, "", edit)
 	first.awaitOutput(t, "Mode: leader", "status")
 	second.awaitOutput(t, `"mode":"follower"`, "status", "--json")

@@ -45,13 +45,15 @@ func (c chooser) write(standalone bool) wire.Request {
 	case 1:
 		return &wire.CheckNotExists{Path: p, Version: c.version()}
 	case 2:
-		return &wire.CheckStat{Path: p, Version: c.version(), Stat: wire.Stat{Czxid: wire.Zxid(any64), Mzxid: wire.Zxid(any64), Pzxid: wire.Zxid(any64), Ctime: -1, Mtime: -1,
-			Version: -1, Cversion: -1, Aversion: -1, EphemeralOwner: wire.SessionID(any64), DataLength: -1, NumChildren: c.version()}}
+		return &wire.CheckStat{Path: p, Version: c.version(),
+			Stat: wire.Stat{Czxid: wire.Zxid(any64), Mzxid: wire.Zxid(any64), Pzxid: wire.Zxid(any64), Ctime: -1, Mtime: -1,
+				Version: -1, Cversion: -1, Aversion: -1, EphemeralOwner: wire.SessionID(any64), DataLength: -1, NumChildren: c.version()}}
 	case 3, 4:
 		return &wire.TryRemove{Path: p, Version: c.version()}
 	case 5:
 		q := &wire.RemoveRecursive{Path: p, Limit: 100}
-		if standalone && !c.m.forbids(append(c.m.below(p, true), p)) { // only if the ACLs allow the delete: with two possible errors, it is unspecified which is reported
+		// only if the ACLs allow the delete: with two possible errors, it is unspecified which is reported
+		if standalone && !c.m.forbids(append(c.m.below(p, true), p)) {
 			q.Limit = uint32(c.IntN(6))
 		}
 		return q
@@ -140,7 +142,8 @@ func TestRandomKeeperRequests_MatchTheModel(t *testing.T) {
 		codes[got]++
 		checkUsageAndEvents(t, admin, m, events)
 	}
-	for _, code := range []wire.ErrorCode{wire.NoAuth, wire.NoNode, wire.NotEmpty, wire.BadVersion, wire.NodeExists, wire.BadArguments, wire.NoChildrenForEphemerals} {
+	for _, code := range []wire.ErrorCode{wire.NoAuth, wire.NoNode, wire.NotEmpty, wire.BadVersion, wire.NodeExists, wire.BadArguments,
+		wire.NoChildrenForEphemerals} {
 		if codes[code.Error()] == 0 {
 			t.Errorf("no request failed with %v, want every error code covered", code)
 		}
@@ -155,7 +158,8 @@ func prepare(t *testing.T, admin *client.Conn) {
 	_, _, err := admin.Get(ctx, flagsPath, false)
 	require.NoError(t, errors.Join(err, admin.AddAuth(ctx, "digest", []byte("super:admin"))))
 	const limits = "/zookeeper/quota" + top
-	for _, z := range [][2]string{{top, ""}, {limits, ""}, {limits + "/zookeeper_limits", fmt.Sprintf("count=-1,bytes=-1=;countHardLimit=%d", quota)}, {limits + "/zookeeper_stats", ""}} {
+	for _, z := range [][2]string{{top, ""}, {limits, ""},
+		{limits + "/zookeeper_limits", fmt.Sprintf("count=-1,bytes=-1=;countHardLimit=%d", quota)}, {limits + "/zookeeper_stats", ""}} {
 		_, err := admin.Create(ctx, z[0], []byte(z[1]), wire.OpenACL, wire.ModePersistent)
 		require.NoError(t, err)
 	}

@@ -50,7 +50,9 @@ func startEditedKeeper(t *testing.T, id int, raft []int, settings string, edit *
 	}
 	dir := t.TempDir()
 	file := filepath.Join(dir, "keeper_config.xml")
-	require.NoError(t, os.WriteFile(file, []byte(edit.Replace(fmt.Sprintf(`<clickhouse><troupe><peerTimeout>10000</peerTimeout></troupe><keeper_server>%s<tcp_port>%d</tcp_port><server_id>%d</server_id>
+	require.NoError(t,
+		os.WriteFile(file,
+			[]byte(edit.Replace(fmt.Sprintf(`<clickhouse><troupe><peerTimeout>10000</peerTimeout></troupe><keeper_server>%s<tcp_port>%d</tcp_port><server_id>%d</server_id>
 		<storage_path>%s</storage_path><http_control><port>%d</port><readiness><endpoint>/up</endpoint></readiness></http_control>
 		<raft_configuration>%s</raft_configuration></keeper_server></clickhouse>`, settings, ports[0], id, dir, ports[1], list))), 0o644))
 	return keeper{fmt.Sprint("127.0.0.1:", ports[0]), ports[1], file, run(t, exec.Command(servertest.TroupeBinary(t), "server", file))}

@@ -28,7 +28,8 @@ func TestMain(m *testing.M) {
 func startStandalone(t *testing.T, config ...string) *servers.Server {
 	t.Helper()
 	program := servertest.TroupeBinary(t)
-	s, err := servers.Start(wait.Context(t), servers.ServerSpec{Kind: servers.Troupe, Binary: program, Dir: t.TempDir(), Config: append(config, "admin.enableServer=false")})
+	s, err := servers.Start(wait.Context(t),
+		servers.ServerSpec{Kind: servers.Troupe, Binary: program, Dir: t.TempDir(), Config: append(config, "admin.enableServer=false")})
 	require.NoError(t, err)
 	reap(t, s)
 	return s

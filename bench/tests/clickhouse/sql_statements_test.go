@@ -67,7 +67,8 @@ select * from d.m ~> 1`
 func checkStoredZnodes(t *testing.T, addr string) {
 	t.Helper()
 	c := connect(t, addr, nil)
-	for path, want := range map[string]string{"/maps": "k", "/clickhouse/t/replicas": "r1", "/clickhouse/functions": "function_next.sql", "/clickhouse/collections": "c.sql"} {
+	for path, want := range map[string]string{"/maps": "k", "/clickhouse/t/replicas": "r1",
+		"/clickhouse/functions": "function_next.sql", "/clickhouse/collections": "c.sql"} {
 		if names, _, err := c.Children(wait.Context(t), path, false); err != nil || strings.Join(names, " ") != want {
 			t.Errorf("%s has %q, %v; want %s", path, names, err, want)
 		}

@@ -53,7 +53,8 @@ func TestTrace_RequestBecomesSpanOfClientTrace(t *testing.T) {
 			t.Fatal("timed out waiting for a span in the client's trace")
 		}
 		for _, span := range export.ResourceSpans[0].ScopeSpans[0].Spans {
-			if span.Name == "create" && bytes.Equal(span.TraceId, []byte{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16}) && bytes.Equal(span.ParentSpanId, []byte{0, 0, 0, 0, 0, 0, 1, 2}) {
+			if span.Name == "create" && bytes.Equal(span.TraceId, []byte{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16}) &&
+				bytes.Equal(span.ParentSpanId, []byte{0, 0, 0, 0, 0, 0, 1, 2}) {
 				return
 			}
 		}

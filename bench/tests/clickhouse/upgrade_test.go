@@ -34,7 +34,9 @@ func TestUpgrade_KeeperFeaturesAppearOnceAllServersAreUpgraded(t *testing.T) {
 			for i, s := range all.Servers {
 				goesOn()
 				for _, s := range all.Servers {
-					wait.Succeeds(t, "there are no features yet", func() error { return missing(connect(t, s.Addr, nil).Exists(wait.Context(t), flagsPath, false)) })
+					wait.Succeeds(t, "there are no features yet", func() error {
+						return missing(connect(t, s.Addr, nil).Exists(wait.Context(t), flagsPath, false))
+					})
 				}
 				if len(events) > 0 {
 					t.Fatalf("with only %d servers upgraded, got the event %+v; want none", i, <-events)
@@ -58,7 +60,9 @@ func TestUpgrade_KeeperFeaturesAppearOnceAllServersAreUpgraded(t *testing.T) {
 			c := connect(t, all.Servers[0].Addr, nil)
 			_, _, err := c.Get(wait.Context(t), flagsPath, false)
 			require.NoError(t, err)
-			if got := answerOf(t, c, &wire.Multi{Ops: []wire.Request{&wire.RemoveRecursive{Path: "/old", Limit: 2}, &wire.CheckNotExists{Path: "/old/a", Version: -1}}}); strings.Contains(got, wire.OpError.String()) {
+			if got := answerOf(t, c,
+				&wire.Multi{Ops: []wire.Request{&wire.RemoveRecursive{Path: "/old", Limit: 2},
+					&wire.CheckNotExists{Path: "/old/a", Version: -1}}}); strings.Contains(got, wire.OpError.String()) {
 				t.Errorf("a multi of Keeper requests returned %s, want success", got)
 			}
 		})

@@ -125,7 +125,8 @@ func (c *cluster) write(s *servers.Server, n int) {
 	end := c.acked + n
 	c.with(s, func(conn *client.Conn) error {
 		for ; c.acked < end; c.acked++ {
-			if _, err := conn.Create(c.ctx, fmt.Sprint("/", c.acked), []byte(value(c.acked)), wire.OpenACL, wire.ModePersistent); err != nil && !isCode(err, wire.NodeExists) {
+			if _, err := conn.Create(c.ctx, fmt.Sprint("/", c.acked), []byte(value(c.acked)), wire.OpenACL, wire.ModePersistent); err != nil &&
+				!isCode(err, wire.NodeExists) {
 				return err
 			}
 		}

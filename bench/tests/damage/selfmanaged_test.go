@@ -28,8 +28,11 @@ func newSelfManaged(t *testing.T, config ...string) *cluster {
 		addresses = append(addresses, fmt.Sprint("127.0.0.1:", port))
 	}
 	for _, own := range addresses {
-		s, err := servers.Start(c.ctx, servers.ServerSpec{Kind: servers.Troupe, Binary: c.binary, Dir: t.TempDir(), WaitOnlyForPort: true, Config: append([]string{"tickTime=200", "maxSessionTimeout=60000",
-			"admin.enableServer=false", "ensemble.size=3", "ensemble.address=" + own, "ensemble.servers=" + strings.Join(addresses, ","), "quorumSecret=" + strings.Repeat("s", 20)}, config...)})
+		s, err := servers.Start(c.ctx,
+			servers.ServerSpec{Kind: servers.Troupe, Binary: c.binary, Dir: t.TempDir(), WaitOnlyForPort: true,
+				Config: append([]string{"tickTime=200", "maxSessionTimeout=60000",
+					"admin.enableServer=false", "ensemble.size=3", "ensemble.address=" + own,
+					"ensemble.servers=" + strings.Join(addresses, ","), "quorumSecret=" + strings.Repeat("s", 20)}, config...)})
 		require.NoError(c.T, err)
 		c.adopt(s)
 	}

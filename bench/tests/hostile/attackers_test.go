@@ -25,7 +25,8 @@ func malformedDataAttackers() []attacker {
 		{name: "half hellos, of a megabyte", conns: 500, send: bytesOf(length(1<<20-1), megabyte), closed: true, memory: 120},
 		{name: "no hello", conns: 1000, send: bytesOf(), closed: true, memory: 120},
 		{name: "half frames, of a megabyte", conns: 500, send: bytesOf(hello(), length(1<<20-1), megabyte), memory: 200},
-		{name: "frames of a megabyte, a byte at a time", conns: 200, send: endless(append(hello(), length(1<<20-1)...), []byte{0}, 1e9, 5*time.Millisecond), memory: 120},
+		{name: "frames of a megabyte, a byte at a time", conns: 200,
+			send: endless(append(hello(), length(1<<20-1)...), []byte{0}, 1e9, 5*time.Millisecond), memory: 120},
 		{name: "many connections", conns: 2000, send: bytesOf(session(&wire.Exists{Path: "/"})), wantCodes: []wire.ErrorCode{wire.OK}, memory: 200},
 	}
 }
@@ -34,11 +35,14 @@ func malformedDataAttackers() []attacker {
 func floodAttackers() []attacker {
 	huge := create("/none/child", megabyte)
 	return []attacker{
-		{name: "endless pings", conns: 4, send: endless(hello(), repeat(100, &wire.Ping{}), 1e9, 5*time.Millisecond), wantCodes: []wire.ErrorCode{wire.OK}, memory: 120},
+		{name: "endless pings", conns: 4, send: endless(hello(), repeat(100, &wire.Ping{}), 1e9, 5*time.Millisecond),
+			wantCodes: []wire.ErrorCode{wire.OK}, memory: 120},
 		{name: "endless refused writes", conns: 4, send: endless(hello(), repeat(20, create("/none/child", nil)), 1e9, 20*time.Millisecond),
 			wantCodes: []wire.ErrorCode{wire.NoNode}, memory: 120},
-		{name: "refused writes of a megabyte", conns: 100, send: bytesOf(hello(), repeat(3, huge)), wantCodes: []wire.ErrorCode{wire.NoNode}, duration: time.Second, memory: 220, maxSlowdown: 3},
-		{name: "large writes, and away", conns: 20, every: 50 * time.Millisecond, duration: time.Second, send: bytesOf(hello(), repeat(2, huge)), memory: 220, maxSlowdown: 3},
+		{name: "refused writes of a megabyte", conns: 100, send: bytesOf(hello(), repeat(3, huge)),
+			wantCodes: []wire.ErrorCode{wire.NoNode}, duration: time.Second, memory: 220, maxSlowdown: 3},
+		{name: "large writes, and away", conns: 20, every: 50 * time.Millisecond, duration: time.Second,
+			send: bytesOf(hello(), repeat(2, huge)), memory: 220, maxSlowdown: 3},
 		{name: "a word, and endless bytes", conns: 20, every: 200 * time.Millisecond, send: endless([]byte("ruok"), megabyte, 2, 0), closed: true, memory: 120},
 		{name: "identities of a megabyte", conns: 4, send: endless(hello(), append(request(1, &wire.Auth{Scheme: "digest", Auth: append(megabyte, ":x"...)}),
 			request(2, create("/none/child", nil))...), 20, 0), closed: true, wantCodes: []wire.ErrorCode{wire.AuthFailed}, memory: 200},
@@ -56,21 +60,26 @@ func nonReadingAttackers() []attacker {
 	}
 	names := children() * (4 + longName)
 	return []attacker{
-		{name: "never reads a megabyte", prepare: large(1), neverReads: true, conns: 60, send: bytesOf(hello(), repeat(500, &wire.GetData{Path: "/large0"})), memory: 150},
+		{name: "never reads a megabyte", prepare: large(1), neverReads: true, conns: 60,
+			send: bytesOf(hello(), repeat(500, &wire.GetData{Path: "/large0"})), memory: 150},
 		{name: "never reads what it has written", prepare: large(1), neverReads: true, conns: 20,
-			send: bytesOf(hello(), repeat(60, &wire.SetData{Path: "/large0", Data: megabyte, Version: -1}, &wire.GetData{Path: "/large0"})), duration: time.Second, memory: 300},
-		{name: "multiRead of gigabytes", prepare: large(1), conns: 2, send: bytesOf(session(&wire.MultiRead{Ops: read(5000)})), wantCodes: []wire.ErrorCode{wire.OK}, memory: 150},
+			send:     bytesOf(hello(), repeat(60, &wire.SetData{Path: "/large0", Data: megabyte, Version: -1}, &wire.GetData{Path: "/large0"})),
+			duration: time.Second, memory: 300},
+		{name: "multiRead of gigabytes", prepare: large(1), conns: 2, send: bytesOf(session(&wire.MultiRead{Ops: read(5000)})),
+			wantCodes: []wire.ErrorCode{wire.OK}, memory: 150},
 		{name: "children over the frame limit", prepare: createWideDir(children()), conns: 4, send: bytesOf(session(&wire.GetChildren{Path: "/crowd"})),
 			wantCodes: []wire.ErrorCode{wire.OK}, large: names, memory: 200, maxSlowdown: 3},
-		{name: "never reads children", prepare: createWideDir(children()), neverReads: true, conns: 60, send: bytesOf(hello(), repeat(300, &wire.GetChildren{Path: "/crowd"})), memory: 250, maxSlowdown: 3},
+		{name: "never reads children", prepare: createWideDir(children()), neverReads: true, conns: 60,
+			send: bytesOf(hello(), repeat(300, &wire.GetChildren{Path: "/crowd"})), memory: 250, maxSlowdown: 3},
 	}
 }
 
 // pathAttackers returns the attackers that use very many, very deep or unusual paths.
 func pathAttackers() []attacker {
 	return []attacker{
-		{name: "long paths", conns: 4, every: 500 * time.Millisecond, send: bytesOf(session(&wire.Exists{Path: "/" + strings.Repeat("x", 1_000_000), Watch: true},
-			&wire.Exists{Path: deep(500_000), Watch: true}, create("/"+strings.Repeat("x", 1_000_000), nil), create(deep(500_000), nil))),
+		{name: "long paths", conns: 4, every: 500 * time.Millisecond,
+			send: bytesOf(session(&wire.Exists{Path: "/" + strings.Repeat("x", 1_000_000), Watch: true},
+				&wire.Exists{Path: deep(500_000), Watch: true}, create("/"+strings.Repeat("x", 1_000_000), nil), create(deep(500_000), nil))),
 			wantCodes: []wire.ErrorCode{wire.NoNode, wire.OK}, memory: 400},
 		{name: "deep paths", conns: 1, send: func(w io.Writer, _ int) error {
 			_, err := w.Write(hello())

@@ -23,7 +23,8 @@ func TestFailedAuth_DoesNotAffectOtherClients(t *testing.T) {
 	all := []attacker{{name: "failed logins", conns: 300, send: bytesOf(wrong), wantCodes: []wire.ErrorCode{wire.AuthFailed}, closed: true, memory: 120}}
 	if long {
 		all[0].conns, all[0].duration, all[0].memory = 10_000, 8*time.Second, 500
-		all = append(all, attacker{name: "hellos, and silence", conns: 10_000, duration: 8 * time.Second, send: bytesOf(clientHello(t)), closed: true, memory: 500})
+		all = append(all,
+			attacker{name: "hellos, and silence", conns: 10_000, duration: 8 * time.Second, send: bytesOf(clientHello(t)), closed: true, memory: 500})
 	}
 	for _, a := range all {
 		t.Run(a.name, func(t *testing.T) {

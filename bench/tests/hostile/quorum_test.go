@@ -37,8 +37,9 @@ func quorumAttackers() []attacker {
 		}, closed: true},
 		{name: "huge frames", conns: 50, every: 500 * time.Millisecond, send: bytesOf(preface, frame(1<<24-1, headers), megabyte), closed: true},
 		{name: "half frames", conns: 100, send: bytesOf(preface, frame(1<<14, headers), megabyte[:1<<13]), closed: true},
-		{name: "endless data and settings", conns: 4, send: endless(preface, append(frame(0, settings)[:5], append(make([]byte, 4), append(frame(1<<14, data), megabyte[:1<<14]...)...)...),
-			1000, 0), closed: true},
+		{name: "endless data and settings", conns: 4,
+			send: endless(preface, append(frame(0, settings)[:5], append(make([]byte, 4), append(frame(1<<14, data), megabyte[:1<<14]...)...)...),
+				1000, 0), closed: true},
 	}
 }
 

@@ -25,7 +25,8 @@ func TestAbandonedTLSHandshakes_DoNotAffectOtherClients(t *testing.T) {
 		{name: "hellos, and silence", conns: 200, every: 200 * time.Millisecond, send: bytesOf(hello), closed: true, memory: 120},
 	} {
 		t.Run(a.name, func(t *testing.T) {
-			s := startServer(t, shortHandshakeTimeout, "client.portUnification=true", "netty.server.outstandingHandshake.limit=100", "ssl.handshakeDetectionTimeoutMillis=500",
+			s := startServer(t, shortHandshakeTimeout, "client.portUnification=true", "netty.server.outstandingHandshake.limit=100",
+				"ssl.handshakeDetectionTimeoutMillis=500",
 				"ssl.keyStore.location="+filepath.Join(dir, "key.pem"), "ssl.trustStore.location="+filepath.Join(dir, "ca.pem"))
 			attackWithBystander(t, &a, s, newBystander(t, s.Addr))
 		})

@@ -45,7 +45,8 @@ func (s *secured) connect(t *testing.T, trust, own *certtest.Identity) (c *clien
 		serial = cs.PeerCertificates[0].SerialNumber.String()
 		return nil
 	}
-	c, err = client.Dial(t.Context(), client.Options{Servers: []string{s.Addr}, SessionTimeout: 20 * time.Second, ConnectTimeout: 20 * time.Second, TLS: client.SameTLS(settings)})
+	c, err = client.Dial(t.Context(),
+		client.Options{Servers: []string{s.Addr}, SessionTimeout: 20 * time.Second, ConnectTimeout: 20 * time.Second, TLS: client.SameTLS(settings)})
 	return c, serial, err
 }
 

@@ -32,7 +32,8 @@ func TestKerberos_AuthenticatesToAdminServerAndBackup(t *testing.T) {
 	}
 	t.Cleanup(func() { servers.ReleasePorts(ports...) })
 	properties := []string{"-Djava.security.auth.login.config=" + file, "-Djava.security.krb5.conf=" + k.conf}
-	s := startWith(t, servers.Troupe, []string{"admin.serverAddress=127.0.0.1", fmt.Sprint("admin.serverPort=", ports[0]), "sessionRequireClientSASLAuth=true"}, properties...)
+	s := startWith(t, servers.Troupe,
+		[]string{"admin.serverAddress=127.0.0.1", fmt.Sprint("admin.serverPort=", ports[0]), "sessionRequireClientSASLAuth=true"}, properties...)
 	s.Addr = strings.Replace(s.Addr, "127.0.0.1", "localhost", 1)
 	c, err := client.Dial(t.Context(), options(t, s, file, "Alice", properties...))
 	if err != nil {
@@ -101,7 +102,8 @@ func (k *testKDC) backUp(t *testing.T, s *servers.Server) {
 	// Copy with install: a binary that this process wrote can't be executed (ETXTBSY) while another test's forked child
 	// still holds the descriptor.
 	k.run(t, "install", "-m", "755", servertest.TroupeBinary(t), program)
-	for to, from := range map[string]string{keys: k.keys(), cache: k.cache(t, "alice"), config: filepath.Join(s.Dir, "zoo.cfg"), filepath.Join(dir, "krb5.conf"): k.conf} {
+	for to, from := range map[string]string{keys: k.keys(), cache: k.cache(t, "alice"), config: filepath.Join(s.Dir, "zoo.cfg"),
+		filepath.Join(dir, "krb5.conf"): k.conf} {
 		data, err := os.ReadFile(from)
 		if to == config { // drop the SASL requirement, which would make the command read the server's JAAS file
 			data = bytes.Replace(data, []byte("sessionRequireClientSASLAuth=true"), nil, 1)
@@ -110,7 +112,8 @@ func (k *testKDC) backUp(t *testing.T, s *servers.Server) {
 			t.Fatal(err)
 		}
 	}
-	if err := errors.Join(os.Chown(dir, uid, uid), os.Chmod(filepath.Dir(dir), 0o755), os.Chmod(s.Dir, 0o755), os.Chmod(filepath.Dir(s.Dir), 0o755)); err != nil {
+	if err := errors.Join(os.Chown(dir, uid, uid), os.Chmod(filepath.Dir(dir), 0o755), os.Chmod(s.Dir, 0o755),
+		os.Chmod(filepath.Dir(s.Dir), 0o755)); err != nil {
 		t.Fatal(err)
 	}
 	const module = "Client { com.sun.security.auth.module.Krb5LoginModule required "
@@ -126,7 +129,8 @@ func (k *testKDC) backUp(t *testing.T, s *servers.Server) {
 		}
 		cmd := exec.Command(program, "backup", config, "--to", filepath.Join(dir, fmt.Sprint("backup", i)))
 		cmd.Dir, cmd.SysProcAttr = dir, &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: uid, Gid: uid}}
-		cmd.Env = append(os.Environ(), "CLIENT_JVMFLAGS=-Djava.security.auth.login.config="+file+" -Djava.security.krb5.conf="+filepath.Join(dir, "krb5.conf")+" -Dzookeeper.server.principal=zookeeper/localhost")
+		cmd.Env = append(os.Environ(), "CLIENT_JVMFLAGS=-Djava.security.auth.login.config="+file+" -Djava.security.krb5.conf="+
+			filepath.Join(dir, "krb5.conf")+" -Dzookeeper.server.principal=zookeeper/localhost")
 		if out, err := cmd.CombinedOutput(); !strings.Contains(string(out), c.want) || (err == nil) != (c.want == "has all data") {
 			t.Errorf("backup with %q: %v %s, want %q", c.section, err, out, c.want)
 		}

@@ -13,7 +13,8 @@ func TestAccessControl_CannotBeBypassed(t *testing.T) {
 	s := start(t, 1, withSuper)[0]
 	c := connect(t, s)
 	for _, path := range []string{"/mine", "/mine2"} { // create znodes whose ACLs name eve, so that she counts as a known user
-		if _, err := c.Create(t.Context(), path, nil, []wire.ACL{{Perms: wire.PermAll, ID: wire.ID{Scheme: "digest", ID: "eve:YiMbOj1WI9VYOgjU1K2LVfeDKEM="}}}, wire.ModeEphemeral); err != nil {
+		if _, err := c.Create(t.Context(), path, nil,
+			[]wire.ACL{{Perms: wire.PermAll, ID: wire.ID{Scheme: "digest", ID: "eve:YiMbOj1WI9VYOgjU1K2LVfeDKEM="}}}, wire.ModeEphemeral); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -30,10 +31,12 @@ func TestAccessControl_CannotBeBypassed(t *testing.T) {
 		method, path string
 		headers      []string
 	}{
-		{"GET", "/commands/snapshot", []string{"digest eve:x"}}, {"GET", "/commands/snap", []string{"digest eve:x"}}, {"GET", "/commands/transactions?from=1", []string{"digest eve:x"}},
+		{"GET", "/commands/snapshot", []string{"digest eve:x"}}, {"GET", "/commands/snap", []string{"digest eve:x"}},
+		{"GET", "/commands/transactions?from=1", []string{"digest eve:x"}},
 		{"HEAD", "/commands/snapshot", []string{"ip"}}, {"OPTIONS", "/commands/snapshot", []string{"ip"}}, {"GET", "/commands/%73napshot", []string{"ip"}},
 		{"GET", "/commands%2Fsnapshot", []string{"ip"}}, {"GET", "/commands/snapshot", []string{"ip", "digest super:test"}},
-		{"GET", "/commands/snapshot", []string{"", "digest super:test"}}, {"GET", "/commands/snapshot?streaming=false", []string{"digest eve:x"}}, {"POST", "/commands/restore", []string{"digest eve:x"}},
+		{"GET", "/commands/snapshot", []string{"", "digest super:test"}},
+		{"GET", "/commands/snapshot?streaming=false", []string{"digest eve:x"}}, {"POST", "/commands/restore", []string{"digest eve:x"}},
 		{"GET", "/commands/znode?path=/hidden", []string{"digest eve:x"}}, {"GET", "/console/znode?path=/hidden", []string{"digest eve:x"}},
 	} {
 		r, err := http.NewRequestWithContext(t.Context(), one.method, s.commands+one.path, nil)

@@ -314,7 +314,8 @@ func (p *securitySetup) tryWords(t *testing.T, rows *table, column int) {
 			if with := p.tls(v); with != nil {
 				conn = tls.Client(conn, with)
 			}
-			if _, err := io.WriteString(conn, word+strings.Repeat("x", 8*strings.Count(word, "stmk"))); err != nil { // the server waits for the trace mask that follows stmk
+			// the server waits for the trace mask that follows stmk
+			if _, err := io.WriteString(conn, word+strings.Repeat("x", 8*strings.Count(word, "stmk"))); err != nil {
 				return false
 			}
 			answer, err := io.ReadAll(conn)

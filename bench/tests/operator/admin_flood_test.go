@@ -80,7 +80,8 @@ func TestFlood_DoesNotStarveClientsOrProbes(t *testing.T) {
 	t.Logf("%d requests in %v: %v; the tree was asked %d times; a client's write and read took %v (median) and %v at most, %v without them",
 		many, time.Since(began).Round(time.Millisecond), ends, asked, took[len(took)/2], took[len(took)-1], calm[len(calm)/2])
 	if answered < (many-many/10)*99/100 || ends["200"] < answered/2 || asked > int64(many)/4 {
-		t.Errorf("%d requests ended as %v, with %d queries to the tree; want nearly all answered, half with 200, and at most one query per four requests", many, ends, asked)
+		t.Errorf("%d requests ended as %v, with %d queries to the tree; want nearly all answered, half with 200, and at most one query per four requests",
+			many, ends, asked)
 	}
 }
 

@@ -28,7 +28,8 @@ func TestAlerts_FireOnARealEnsemble(t *testing.T) {
 	address := prometheus(t, program, all)
 	want := expected(t)
 	quiet := firing(t, address)
-	for _, name := range []string{"ZooKeeper server is down", "create too many connections", "set too many watch", "create too many znodes", "JvmMemoryFillingUp"} {
+	for _, name := range []string{"ZooKeeper server is down", "create too many connections", "set too many watch",
+		"create too many znodes", "JvmMemoryFillingUp"} {
 		if slices.Contains(quiet, name) {
 			t.Errorf("the alert %q fires on a healthy ensemble", name)
 		}
@@ -78,7 +79,8 @@ func prometheus(t *testing.T, program string, all []*server) string {
 	for _, s := range all {
 		targets = append(targets, "'"+strings.TrimSuffix(strings.TrimPrefix(s.export, "http://"), "/metrics")+"'")
 	}
-	text := fmt.Sprintf("global: {scrape_interval: 500ms, scrape_timeout: 400ms, evaluation_interval: 500ms}\nrule_files: [%s]\nscrape_configs: [{job_name: zookeeper, static_configs: [{targets: [%s]}]}]\n",
+	text := fmt.Sprintf("global: {scrape_interval: 500ms, scrape_timeout: 400ms, evaluation_interval: 500ms}\nrule_files: [%s]\n"+
+		"scrape_configs: [{job_name: zookeeper, static_configs: [{targets: [%s]}]}]\n",
 		strings.Join(rules, ", "), strings.Join(targets, ", "))
 	if err := os.WriteFile(filepath.Join(dir, "prometheus.yml"), []byte(text), 0o600); err != nil {
 		t.Fatal(err)
@@ -92,7 +94,8 @@ func prometheus(t *testing.T, program string, all []*server) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	cmd := exec.Command(program, "--config.file="+filepath.Join(dir, "prometheus.yml"), "--storage.tsdb.path="+filepath.Join(dir, "data"), "--web.listen-address="+address)
+	cmd := exec.Command(program, "--config.file="+filepath.Join(dir, "prometheus.yml"),
+		"--storage.tsdb.path="+filepath.Join(dir, "data"), "--web.listen-address="+address)
 	cmd.Stdout, cmd.Stderr = log, log
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)

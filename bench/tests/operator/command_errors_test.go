@@ -73,7 +73,8 @@ func TestCommands_ErrorsMatchZooKeeper(t *testing.T) {
 func TestShed_ClosesConnectionsButKeepsSessions(t *testing.T) {
 	s := start(t, 1, nil)[0]
 	c := connect(t, s)
-	if status, text, _ := fetch(t, "POST", s.commands+"/commands/shed", "ip", `{"percentage": 100}`); status != 200 || !strings.Contains(text, `"connections_shed" : 1`) {
+	if status, text, _ := fetch(t, "POST", s.commands+"/commands/shed", "ip", `{"percentage": 100}`); status != 200 ||
+		!strings.Contains(text, `"connections_shed" : 1`) {
 		t.Fatalf("shed: status %d, body %s; want 200 with one connection shed", status, text)
 	}
 	select {

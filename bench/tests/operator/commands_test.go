@@ -54,7 +54,8 @@ func TestCommands_ReturnSameJSONFieldsAsZooKeeper(t *testing.T) {
 		t.Fatalf("only %d answers to compare", len(want))
 	}
 	alone, ensemble := start(t, 1, allowResetCommands), start(t, 3, allowResetCommands)
-	awaitPage(t, alone[0].commands+"/commands/last_snapshot", http.StatusOK, `"zxid" : "0",\s+"timestamp" : 1[0-9]{9},`) // wait for the snapshot that the server takes at startup
+	// wait for the snapshot that the server takes at startup
+	awaitPage(t, alone[0].commands+"/commands/last_snapshot", http.StatusOK, `"zxid" : "0",\s+"timestamp" : 1[0-9]{9},`)
 	load(t, alone)
 	load(t, ensemble)
 	end := time.Now().Add(time.Minute) // some fields appear only once the server has a first sample

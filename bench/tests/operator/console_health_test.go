@@ -152,7 +152,8 @@ func TestConsole_ShowsLockHolderAndWaiters(t *testing.T) {
 	b.await("document.getElementById('holder')")
 	b.picture("lock")
 	want := fmt.Sprintf("_c_z-lock-0000000000,_c_y-lock-0000000001,#sessions/0x%x", uint64(holder.SessionID()))
-	if got := b.run("[...[...document.querySelectorAll('#children a')].map((a) => a.textContent), document.getElementById('holder').hash].join()"); got != want {
+	if got := b.run("[...[...document.querySelectorAll('#children a')].map((a) => a.textContent), " +
+		"document.getElementById('holder').hash].join()"); got != want {
 		t.Errorf("children and holder = %s, want %s", got, want)
 	}
 }

@@ -34,7 +34,8 @@ func TestConsole_WorksInABrowser(t *testing.T) {
 	b.screen(1100, 900, false)
 	shows := func(text string) string { return fmt.Sprintf("document.body?.innerText.includes(%q)", text) }
 	b.open(s.commands + "/console/")
-	b.await(shows("Znodes") + "&&" + shows("A standalone server") + "&& /0x[1-9a-f]/.test(document.getElementById('figures').textContent)") // wait for the page to show the server's last zxid
+	// wait for the page to show the server's last zxid
+	b.await(shows("Znodes") + "&&" + shows("A standalone server") + "&& /0x[1-9a-f]/.test(document.getElementById('figures').textContent)")
 	b.picture("ensemble")
 	if lines := b.run(linesOf("#servers li")); lines != "1" {
 		t.Errorf("the entry of a standalone server takes %s lines, want 1", lines)
@@ -53,7 +54,8 @@ func TestConsole_WorksInABrowser(t *testing.T) {
 	b.await("!document.getElementById('may-not').hidden")
 	logIn := func(password string) {
 		b.run("document.getElementById('log-in').click()")
-		b.run(fmt.Sprintf("document.getElementById('user').value = 'alice'; document.getElementById('password').value = %q; document.querySelector('#dialog form').requestSubmit()", password))
+		b.run(fmt.Sprintf("document.getElementById('user').value = 'alice'; document.getElementById('password').value = %q; "+
+			"document.querySelector('#dialog form').requestSubmit()", password))
 	}
 	logIn("wrong")
 	b.await(shows("No ACL names this user"))
@@ -125,7 +127,8 @@ func checkChartHasHistory(t *testing.T, b *browser, address string) {
 
 // linesOf returns a script that counts the lines of the longest text that a selector matches.
 func linesOf(selector string) string {
-	return fmt.Sprintf("Math.max(...[...document.querySelectorAll(%q)].map((e) => { const r = document.createRange(); r.selectNodeContents(e); return r.getClientRects().length; }))", selector)
+	return fmt.Sprintf("Math.max(...[...document.querySelectorAll(%q)].map((e) => { const r = document.createRange(); "+
+		"r.selectNodeContents(e); return r.getClientRects().length; }))", selector)
 }
 
 // checkMobileLayout checks each page in both languages on the smallest screens: nothing overflows, and no number wraps.

@@ -12,7 +12,9 @@ func TestConsole_PagesFiltersAndFollowsChildren(t *testing.T) {
 	c := connect(t, s)
 	ops := []wire.Request{&wire.Create{Kind: wire.OpCreate, Path: "/services", ACL: wire.OpenACL}}
 	for i := range 1205 {
-		ops = append(ops, &wire.Create{Kind: wire.OpCreate, Path: fmt.Sprintf("/services/instance-%04d-", i), Data: []byte("10.0.0.1"), ACL: wire.OpenACL, Mode: wire.ModeEphemeralSequential})
+		ops = append(ops,
+			&wire.Create{Kind: wire.OpCreate, Path: fmt.Sprintf("/services/instance-%04d-", i), Data: []byte("10.0.0.1"),
+				ACL: wire.OpenACL, Mode: wire.ModeEphemeralSequential})
 	}
 	if _, err := c.Do(t.Context(), &wire.Multi{Ops: ops}); err != nil {
 		t.Fatal(err)
@@ -41,6 +43,7 @@ func TestConsole_PagesFiltersAndFollowsChildren(t *testing.T) {
 	}
 	b.picture("children")
 
-	b.run("URL.createObjectURL = (blob) => { blob.text().then((text) => { window.exported = text; }); return '#tree/services'; }; document.getElementById('export').click()")
+	b.run("URL.createObjectURL = (blob) => { blob.text().then((text) => { window.exported = text; }); return '#tree/services'; " +
+		"}; document.getElementById('export').click()")
 	b.await("window.exported?.includes('/services/instance-1204-') && window.exported.endsWith('# End of export\\n')")
 }

@@ -40,7 +40,8 @@ func TestSnapshot_IsAValidZooKeeperSnapshot(t *testing.T) {
 	if data, _, err := connect(t, copied).Get(t.Context(), "/n299", false); err != nil || string(data) != "data" {
 		t.Errorf("the last znode written before the snapshot = %q, %v; want \"data\"", data, err)
 	}
-	if status, text, header := fetch(t, "GET", s.commands+"/commands/snapshot?streaming=false", "ip", ""); status != 200 || header.Get("last_zxid") == "" || !strings.Contains(text, `"error" : null`) {
+	if status, text, header := fetch(t, "GET", s.commands+"/commands/snapshot?streaming=false", "ip", ""); status != 200 ||
+		header.Get("last_zxid") == "" || !strings.Contains(text, `"error" : null`) {
 		t.Errorf("without streaming: got %d %s, want 200 with last_zxid and no error", status, text)
 	}
 }

@@ -43,7 +43,8 @@ troupe cli delete /jobs
 `+commandsOf(t, "restore", "## Restore an ensemble")+`
 troupe cli get /jobs
 `+commandsOf(t, "troubleshooting", "## Who deleted my znode?"), map[string]string{"systemctl": systemctl})
-	wantInOrder(t, out, "systemd accepts troupe-nightly.timer", "data at zxid", "nothing was written since", "delete /jobs", "STOPPED", "STARTED", "get /jobs", "first")
+	wantInOrder(t, out, "systemd accepts troupe-nightly.timer", "data at zxid", "nothing was written since", "delete /jobs", "STOPPED",
+		"STARTED", "get /jobs", "first")
 }
 
 func TestBackups_DocumentedListAndVerifyWork(t *testing.T) {
@@ -109,5 +110,6 @@ troupe restore zoo.cfg --from /var/backups/troupe --replace
 clean
 ls /var/lib/troupe
 `, nil)
-	wantInOrder(t, out, "+ rm -r version-2\n", "first", "+ rm -r troupe_server-", "+ rm -r zookeeper_audit-", "+ rm -r troupe.before-", "+ rm -r version-2.before-", "first")
+	wantInOrder(t, out, "+ rm -r version-2\n", "first", "+ rm -r troupe_server-", "+ rm -r zookeeper_audit-", "+ rm -r troupe.before-",
+		"+ rm -r version-2.before-", "first")
 }

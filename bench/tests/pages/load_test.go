@@ -78,7 +78,8 @@ func serveLoad(addrs []string) error {
 	defer cancel()
 	var writers []*pinnedWriter
 	for i, addr := range addrs {
-		l, err := clients.Start(ctx, clients.Options{Servers: []string{addr}, ClientOptions: javaClient(), Root: fmt.Sprint("/load", i), Writers: 1, ThinkTime: 5 * time.Millisecond})
+		l, err := clients.Start(ctx,
+			clients.Options{Servers: []string{addr}, ClientOptions: javaClient(), Root: fmt.Sprint("/load", i), Writers: 1, ThinkTime: 5 * time.Millisecond})
 		if err != nil {
 			return err
 		}

@@ -29,9 +29,11 @@ load check zk1
 	script := threeMachines + "machine zk2b 12; machine zk4 4; machine zk5 5\n" + deploy + killLeader +
 		change("## Dynamic reconfiguration") + change("## Replace a failed server") + change("## Add a server") + change("## Remove a server") +
 		on(findHolder+commandsOf(t, "diagnostics", "## Find and end a session", "## Find out what happened", "## Collect a support bundle")+
-			"tar -tzf incident.tar.gz\ntroupe events --kind member\ntroupe ensemble remove 2\ntroupe ensemble add 2=zk2b:2888:3888 --wait 2m\ntroupe ensemble members\ntroupe sessions --owner-of /locks/report || echo released", "zk1") + finishLoad
+			"tar -tzf incident.tar.gz\ntroupe events --kind member\ntroupe ensemble remove 2\ntroupe ensemble add 2=zk2b:2888:3888 --wait 2m\n"+
+			"troupe ensemble members\ntroupe sessions --owner-of /locks/report || echo released", "zk1") + finishLoad
 	out := carryOutOnEnsemble(t, script, systemdPrograms(t))
 	wantInOrder(t, out, "the new server serves", "healthy: 3 of 3", "server 5 has been added", "healthy: 5 of 5", "removed: 4, 5", "healthy: 3 of 3",
 		"sasl:app", "has ended", "an operator moved the leadership", "the previous leader, server 2, became unreachable",
-		"server-1/recent.log", "server-2/recent.log", "server-3/recent.log", "+server.2=zk2b:2888", "-server.4; -server.5", "server 2 has been added", "\nreleased")
+		"server-1/recent.log", "server-2/recent.log", "server-3/recent.log", "+server.2=zk2b:2888", "-server.4; -server.5",
+		"server 2 has been added", "\nreleased")
 }

@@ -62,7 +62,8 @@ func TestRotation_DocumentedSecretAndPasswordRotationWorksUnderLoad(t *testing.T
 		onAll("umask 077\necho the first quorum secret > secret\necho 'Server { "+module+" user_kafka=\"the old password\"; };' > jaas.conf") +
 		clientUses("the old password") + "export CLIENT_JVMFLAGS=-Djava.security.auth.login.config=/run/client.conf\n" + startUnderLoad("troupe", port) +
 		"troupe cli --server zk1 create /kafka x sasl:kafka:r\ntroupe cli --server zk1 create /private x ip:192.0.2.1:r\n"
-	rotateSecret := on(secret[1], "zk1") + copyToOthers("secret.new") + withMixedCredentials(secret[2]) + withMixedCredentials(secret[3]) + withMixedCredentials(secret[4])
+	rotateSecret := on(secret[1], "zk1") + copyToOthers("secret.new") + withMixedCredentials(secret[2]) +
+		withMixedCredentials(secret[3]) + withMixedCredentials(secret[4])
 	rotatePassword := onAll("cat > jaas.conf <<END\n"+bothPasswords+"END\n"+password[1]) + authenticates("sasl:kafka:the old password", "/kafka", true) +
 		clientUses("the new password") + onAll(password[3]) + authenticates("sasl:kafka:the new password", "/kafka", true)
 	rotateSuper := on("export TROUPE_AUTH=digest:super:new\n"+super[1], "zk1") + copyToOthers("super.line") + onAll(super[2]) +
@@ -147,7 +148,8 @@ func TestRotation_DocumentedKeytabRotationWorksUnderLoad(t *testing.T) {
 		return script
 	}
 	setUp := configure("clientPort=2181\njava.security.auth.login.config=/etc/troupe/jaas.conf\nsessionRequireClientSASLAuth=true") + kdc +
-		withOwnPrincipal(`umask 077; echo 'Server { `+module+` useKeyTab=true keyTab="/etc/troupe/server.keytab" storeKey=true principal="zookeeper/zk1.example.com@EXAMPLE.COM"; };' > jaas.conf`) +
+		withOwnPrincipal(`umask 077; echo 'Server { `+module+
+			` useKeyTab=true keyTab="/etc/troupe/server.keytab" storeKey=true principal="zookeeper/zk1.example.com@EXAMPLE.COM"; };' > jaas.conf`) +
 		`echo 'Client { ` + module + ` useKeyTab=true keyTab="/run/app.keytab" principal="app@EXAMPLE.COM"; };' > new.conf
 echo 'Client { ` + module + ` useTicketCache=true ticketCache="/run/tickets"; };' > old.conf
 export CLIENT_JVMFLAGS=-Djava.security.auth.login.config=/run/new.conf
@@ -156,6 +158,7 @@ export CLIENT_JVMFLAGS=-Djava.security.auth.login.config=/run/new.conf
 	oldTickets := func(accepted bool) string {
 		return "(CLIENT_JVMFLAGS=-Djava.security.auth.login.config=/run/old.conf\n" + cliOnAll(port, "ls /", accepted) + ")\n"
 	}
-	wantCleanReloads(t, carryOutOnEnsemble(t, setUp+withOwnPrincipal(steps[1])+newTickets+oldTickets(true)+withOwnPrincipal(steps[3])+newTickets+finishLoad+oldTickets(false),
-		map[string]string{"kadmin": wrapper("kadmin.local")}))
+	wantCleanReloads(t,
+		carryOutOnEnsemble(t, setUp+withOwnPrincipal(steps[1])+newTickets+oldTickets(true)+withOwnPrincipal(steps[3])+newTickets+finishLoad+oldTickets(false),
+			map[string]string{"kadmin": wrapper("kadmin.local")}))
 }

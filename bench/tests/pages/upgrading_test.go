@@ -49,7 +49,8 @@ func TestUpgrading_UpgradeRollbackAndDowngradeRunAsPrintedUnderLoad(t *testing.T
 		onAll(upgrade[1])+leaderLast(upgrade[2]+upgrade[3])+
 		rollBack(rollback)+
 		leaderLast(upgrade[2]+upgrade[3])+on(upgrade[6], "zk2")+"load check\n"+
-		stopLeaderLast+on(downgrade[3], "$leader")+copyExport+onAll(downgrade[4])+onAll(downgrade[5])+on(downgrade[6], "zk1")+onAll(awaitHealthy)+"load verify\n"+
+		stopLeaderLast+on(downgrade[3], "$leader")+copyExport+onAll(downgrade[4])+onAll(downgrade[5])+on(downgrade[6], "zk1")+
+		onAll(awaitHealthy)+"load verify\n"+
 		undo+"load verify\n", programs)
 	restarts := slices.Repeat([]string{"it is safe to stop server", "STOPPED", "STARTED", "healthy: 3 of 3"}, 3)
 	const held = "cluster version: 7 (held; 'troupe ensemble finalize' raises it to 8"

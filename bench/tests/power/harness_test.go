@@ -53,7 +53,8 @@ func newSite(t *testing.T, size int, config ...string) *site {
 	for i := range size {
 		require.NoError(s.T, os.MkdirAll(s.path(i), 0o755))
 		s.config = append(s.config, []string{"dataDir=" + s.path(i, "data"), fmt.Sprint("clientPort=", s.ports[i][0]), "maxSessionTimeout=120000",
-			"admin.enableServer=false", "initLimit=10", "syncLimit=5", "peerTimeout=10000"}) // long limits, so that a server starved of CPU is not considered dead
+			// long limits, so that a server starved of CPU is not considered dead
+			"admin.enableServer=false", "initLimit=10", "syncLimit=5", "peerTimeout=10000"})
 		if size > 1 {
 			require.NoError(s.T, os.Mkdir(s.path(i, "data"), 0o755))
 			require.NoError(s.T, os.WriteFile(s.path(i, "data", "myid"), fmt.Appendln(nil, i+1), 0o644))
@@ -135,8 +136,9 @@ func (s *site) enter() error {
 // launch starts servers, and waits until each accepts connections.
 func (s *site) launch(which ...int) error {
 	for _, i := range which {
-		server, err := servers.Start(wait.WithTimeout(s.T, waitTimeout), servers.ServerSpec{Kind: servers.Troupe, Binary: s.program, Dir: s.home(i), Config: s.config[i],
-			WaitOnlyForPort: true, EnterNamespace: s.enter})
+		server, err := servers.Start(wait.WithTimeout(s.T, waitTimeout),
+			servers.ServerSpec{Kind: servers.Troupe, Binary: s.program, Dir: s.home(i), Config: s.config[i],
+				WaitOnlyForPort: true, EnterNamespace: s.enter})
 		if err != nil {
 			return fmt.Errorf("server.%d: %w", i+1, err)
 		}

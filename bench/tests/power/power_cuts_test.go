@@ -82,7 +82,8 @@ func (t *powerLossPlan) selectLosses(r *disk.Recording, budget int) []powerLoss 
 	var all []powerLoss
 	kinds, turn := map[string]int{}, map[powerLoss]int{}
 	for steps := t.from + 1; steps <= len(r.Steps); steps++ {
-		for _, loss := range []disk.LossMode{disk.LoseNothing, disk.LoseAll, disk.LoseData, disk.LoseDirEntries, disk.TornWrites, disk.TornWrites + 1, disk.TornWrites + 2} {
+		for _, loss := range []disk.LossMode{disk.LoseNothing, disk.LoseAll, disk.LoseData, disk.LoseDirEntries, disk.TornWrites,
+			disk.TornWrites + 1, disk.TornWrites + 2} {
 			all = append(all, cutAfter(r, steps, loss))
 		}
 	}

@@ -76,7 +76,8 @@ func newOld(s *site) *old {
 	require.NoError(s.T, os.Mkdir(o.file(""), 0o755))
 	require.NoError(s.T, os.WriteFile(o.file("myid"), []byte("1"), 0o644))
 	require.NoError(s.T, os.WriteFile(o.file("zoo.cfg"), fmt.Appendf(nil, "dataDir=%s\ntickTime=500\ninitLimit=20\nsyncLimit=10\nmaxSessionTimeout=120000\n"+
-		"admin.enableServer=false\nreconfigEnabled=true\nstandaloneEnabled=false\nserver.1=127.0.0.1:%d:%d;127.0.0.1:%d\n", o.file(""), ports[1], ports[2], ports[0]), 0o644))
+		"admin.enableServer=false\nreconfigEnabled=true\nstandaloneEnabled=false\nserver.1=127.0.0.1:%d:%d;127.0.0.1:%d\n", o.file(""),
+		ports[1], ports[2], ports[0]), 0o644))
 	return o
 }
 

@@ -107,7 +107,8 @@ func TestBootstrap_NewServersWaitForStandaloneData(t *testing.T) {
 		return lines
 	}})
 	_, port, _ := strings.Cut(e.Addr(0), ":")
-	alone, err := servers.Start(wait.WithTimeout(e.T, waitTimeout), servers.ServerSpec{Kind: servers.Troupe, Binary: binary(t), Dir: e.Dir(0), Config: []string{"clientPort=" + port}})
+	alone, err := servers.Start(wait.WithTimeout(e.T, waitTimeout),
+		servers.ServerSpec{Kind: servers.Troupe, Binary: binary(t), Dir: e.Dir(0), Config: []string{"clientPort=" + port}})
 	require.NoError(e.T, err)
 	e.put(0, mark)
 	e.startWithoutWaiting(1, 2)
@@ -136,7 +137,8 @@ func TestBootstrap_NewServersWaitForStandaloneData(t *testing.T) {
 	// One server loses its disk, and the stored membership with it.
 	e.stop(0)
 	e.wipe(0)
-	alone, err = servers.Start(wait.WithTimeout(e.T, waitTimeout), servers.ServerSpec{Kind: servers.Troupe, Binary: binary(t), Dir: e.Dir(0), Config: []string{"clientPort=" + port}})
+	alone, err = servers.Start(wait.WithTimeout(e.T, waitTimeout),
+		servers.ServerSpec{Kind: servers.Troupe, Binary: binary(t), Dir: e.Dir(0), Config: []string{"clientPort=" + port}})
 	require.NoError(e.T, err)
 	for _, i := range e.others(0) {
 		e.awaitLog(i, "server 1, which runs standalone")
@@ -170,7 +172,9 @@ func TestBootstrap_ServerKeepsItsDataIfWipedPeersBootstrapWithoutIt(t *testing.T
 	e.put(0, "/new")
 	e.stop(0, 1)
 	e.up(0, 1)
-	wait.Within(e.T, waitTimeout, "server 1 repeats its warning after a restart", func() bool { return strings.Count(e.log(0), "bootstrapped empty while server 3") >= 2 })
+	wait.Within(e.T, waitTimeout, "server 1 repeats its warning after a restart", func() bool {
+		return strings.Count(e.log(0), "bootstrapped empty while server 3") >= 2
+	})
 	e.startWithoutWaiting(2)
 	for i := range 3 {
 		e.awaitLog(i, clusterIDMismatch)

@@ -39,7 +39,8 @@ func manage(t *testing.T, n int) *managed {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { servers.ReleasePorts(ports...) })
-	m := &managed{selfManaged: &selfManaged{names: serveNames(t)}, quorum: ports[:n], admin: ports[n:], static: make([]bool, n), lines: func(int) []string { return nil }}
+	m := &managed{selfManaged: &selfManaged{names: serveNames(t)}, quorum: ports[:n], admin: ports[n:], static: make([]bool, n),
+		lines: func(int) []string { return nil }}
 	for i := range n {
 		m.at = append(m.at, fmt.Sprintf("127.0.0.%d", i+2))
 	}

@@ -63,7 +63,8 @@ func TestMergedStandaloneServer_KeepsCopyOfItsData(t *testing.T) {
 	e := plan(t, mesh.Spec{PerServerConfig: func(int) []string { return []string{"trustEmptyServers=true"} }})
 	for i, path := range []string{"/first", "/second"} {
 		_, port, _ := strings.Cut(e.Addr(i), ":")
-		alone, err := servers.Start(wait.WithTimeout(e.T, waitTimeout), servers.ServerSpec{Kind: servers.Troupe, Binary: binary(t), Dir: e.Dir(i), Config: []string{"clientPort=" + port}})
+		alone, err := servers.Start(wait.WithTimeout(e.T, waitTimeout),
+			servers.ServerSpec{Kind: servers.Troupe, Binary: binary(t), Dir: e.Dir(i), Config: []string{"clientPort=" + port}})
 		require.NoError(e.T, err)
 		t.Cleanup(func() { _ = alone.Kill() }) // the server may have been stopped already
 		e.puts(i, path, 50-48*i)

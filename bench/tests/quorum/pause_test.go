@@ -56,7 +56,8 @@ func (e *ensemble) flood(leader, bytes int) (sets *atomic.Int64) {
 		again = func(r client.Reply) {
 			if r.Err() == nil {
 				sets.Add(1)
-				_ = conn.Go(&wire.SetData{Path: path, Data: data, Version: client.AnyVersion}, again) // errors are ignored: the flood ends when the connection closes
+				// errors are ignored: the flood ends when the connection closes
+				_ = conn.Go(&wire.SetData{Path: path, Data: data, Version: client.AnyVersion}, again)
 			}
 		}
 		for range each {
@@ -83,7 +84,8 @@ func (e *ensemble) peakRSS(server int, d time.Duration, what string, done func()
 // serving, and the leader does not buffer the follower's backlog in memory.
 func TestPause_StalledFollowerDoesNotGrowLeaderMemory(t *testing.T) {
 	servertest.SkipUnlessLong(t)
-	e := start(t, mesh.Spec{EnsembleSpec: servers.EnsembleSpec{Config: []string{"peerTimeout=4000"}}}) // the quorum depends on the other follower, so the peer timeout is long
+	// the quorum depends on the other follower, so the peer timeout is long
+	e := start(t, mesh.Spec{EnsembleSpec: servers.EnsembleSpec{Config: []string{"peerTimeout=4000"}}})
 	const bytes, most = 10 << 10, 100 << 20
 	var pause, warm time.Duration
 	if minutes(t) > 0 {

@@ -44,7 +44,8 @@ var rollBacks = map[string]func(g *selfManaged, snapshot string){
 func (e *ensemble) runStandalone(server int, use func()) {
 	e.Helper()
 	_, port, _ := strings.Cut(e.Addr(server), ":")
-	alone, err := servers.Start(wait.WithTimeout(e.T, waitTimeout), servers.ServerSpec{Kind: servers.Troupe, Binary: binary(e.T), Dir: e.Dir(server), Config: []string{"clientPort=" + port}})
+	alone, err := servers.Start(wait.WithTimeout(e.T, waitTimeout),
+		servers.ServerSpec{Kind: servers.Troupe, Binary: binary(e.T), Dir: e.Dir(server), Config: []string{"clientPort=" + port}})
 	require.NoError(e.T, err)
 	e.Cleanup(func() { _ = alone.Kill() }) // the server may have been stopped already
 	use()
@@ -113,7 +114,8 @@ func TestSplitBrain_StaleOrUnusedSoleVoterIsFencedAndKeepsItsData(t *testing.T) 
 			t.Cleanup(func() { servers.ReleasePorts(ports...) })
 			admin := fmt.Sprintf("http://127.0.0.1:%d", ports[0])
 			g.more = []string{"admin.enableServer=true", fmt.Sprintf("admin.serverPort=%d", ports[0]),
-				"metricsProvider.className=org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider", fmt.Sprintf("metricsProvider.httpPort=%d", ports[1])}
+				"metricsProvider.className=org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider",
+				fmt.Sprintf("metricsProvider.httpPort=%d", ports[1])}
 			g.kill(0)
 			rollBack(g, snapshot)
 			g.signal(syscall.SIGSTOP, 1, 2)
@@ -138,7 +140,8 @@ func TestSplitBrain_StaleOrUnusedSoleVoterIsFencedAndKeepsItsData(t *testing.T) 
 
 			g.stop(0) // follow the repair advice in the server's status
 			require.NoError(g.T, os.Rename(filepath.Join(g.data(0), "troupe"), filepath.Join(g.data(0), "troupe.before-remedy")))
-			if out, err := g.troupe("log", "/split", "--below", "--data", g.movedDataDirs(0)[0]); written && (err != nil || !strings.Contains(out, "/split/2")) {
+			if out, err := g.troupe("log", "/split", "--below", "--data", g.movedDataDirs(0)[0]); written &&
+				(err != nil || !strings.Contains(out, "/split/2")) {
 				t.Errorf("the fenced server's data: %v, %s; want the creation of /split/2", err, out)
 			}
 			g.setAddresses(g.at...)

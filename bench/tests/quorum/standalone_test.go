@@ -42,7 +42,8 @@ func TestStandalone_RefusesEnsembleDataDirUnlessExported(t *testing.T) {
 		t.Errorf("troupe check with standaloneEnabled=false: %v, %s; want it to predict unavailability", err, out)
 	}
 	own := servers.ServerSpec{Kind: servers.Troupe, Binary: spec.Binary, Dir: t.TempDir()}
-	if out, err := exec.Command(spec.Binary, "export", filepath.Join(e.Dir(0), "zoo.cfg"), "--to", filepath.Join(own.Dir, "data")).CombinedOutput(); err != nil {
+	if out, err := exec.Command(spec.Binary, "export", filepath.Join(e.Dir(0), "zoo.cfg"), "--to", filepath.Join(own.Dir, "data")).
+		CombinedOutput(); err != nil {
 		t.Fatalf("%v: got %s, want no error", err, out)
 	}
 	alone, err := servers.Start(wait.WithTimeout(e.T, waitTimeout), own)

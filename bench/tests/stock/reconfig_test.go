@@ -59,7 +59,8 @@ func (g *growing) addrs(numbers ...int) string {
 func (g *growing) start() {
 	g.Helper()
 	n := len(g.servers) + 1
-	own := servers.ServerSpec{Kind: g.spec.Kind, Dir: filepath.Join(g.spec.Dir, fmt.Sprint(n)), Binary: g.spec.Binary, Args: g.spec.Args, ClassPath: g.spec.ClassPath,
+	own := servers.ServerSpec{Kind: g.spec.Kind, Dir: filepath.Join(g.spec.Dir, fmt.Sprint(n)), Binary: g.spec.Binary,
+		Args: g.spec.Args, ClassPath: g.spec.ClassPath,
 		JVMHeap: g.spec.JVMHeap, Config: append(slices.Clone(g.spec.Config), append(g.lines[:n:n], fmt.Sprintf("clientPort=%d", g.ports[3*n-1]))...)}
 	if err := os.MkdirAll(filepath.Join(own.Dir, "data"), 0o755); err != nil {
 		g.Fatal(err)
@@ -103,7 +104,8 @@ func followers(t *testing.T) []*follower {
 			if err != nil {
 				t.Fatal(err)
 			}
-			return exec.Command("java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Dorg.slf4j.simpleLogger.defaultLogLevel=off", "-cp", classes+":"+classPath, "Follower", addr)
+			return exec.Command("java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Dorg.slf4j.simpleLogger.defaultLogLevel=off",
+				"-cp", classes+":"+classPath, "Follower", addr)
 		}},
 	}
 	if !servertest.LongTestsEnabled() {

@@ -103,7 +103,8 @@ func TestTLS_ThirdPartyClientsConnect(t *testing.T) {
 	}
 	kazoo := func(store string) func(context.Context) *exec.Cmd {
 		return func(ctx context.Context) *exec.Cmd {
-			return exec.CommandContext(ctx, python, "testdata/kazoo/tls.py", "127.0.0.1:"+r.port, filepath.Join(r.dir, store), filepath.Join(r.dir, "trust.pem"))
+			return exec.CommandContext(ctx, python, "testdata/kazoo/tls.py", "127.0.0.1:"+r.port, filepath.Join(r.dir, store),
+				filepath.Join(r.dir, "trust.pem"))
 		}
 	}
 	for _, c := range []struct {

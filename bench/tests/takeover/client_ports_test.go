@@ -99,7 +99,8 @@ func TestLiveMigration_ServersRefuseToServeBeforeCutover(t *testing.T) {
 	h.kill(0, 1, 2)
 	h.unfollow()
 	h.startWithoutWaiting(servers.Troupe, 0, 1, 2)
-	if out, err := exec.Command(servertest.TroupeBinary(t), "check", filepath.Join(h.sites[0].dir, "zoo.cfg")).CombinedOutput(); err != nil || !strings.Contains(string(out), "trustCopiedData") {
+	if out, err := exec.Command(servertest.TroupeBinary(t), "check", filepath.Join(h.sites[0].dir, "zoo.cfg")).CombinedOutput(); err != nil ||
+		!strings.Contains(string(out), "trustCopiedData") {
 		t.Errorf("troupe check = %s, %v; want a mention of trustCopiedData", out, err)
 	}
 	for _, s := range h.sites {

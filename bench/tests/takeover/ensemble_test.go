@@ -53,7 +53,8 @@ func newCluster(t *testing.T, n int) *cluster {
 func (c *cluster) startWithoutWaiting(kind servers.Kind, which ...int) {
 	c.Helper()
 	for _, i := range which {
-		spec := servers.ServerSpec{Kind: kind, WaitOnlyForPort: true, JVMHeap: "192m", Args: []string{"-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Dzookeeper.extendedTypesEnabled=true"}}
+		spec := servers.ServerSpec{Kind: kind, WaitOnlyForPort: true, JVMHeap: "192m",
+			Args: []string{"-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Dzookeeper.extendedTypesEnabled=true"}}
 		if kind == servers.Troupe {
 			spec.Binary, spec.Args = servertest.TroupeBinary(c.T), nil
 		} else {
@@ -283,7 +284,8 @@ func TestEnsemble_ImportedServersAgreeOnUncommittedWrite(t *testing.T) {
 	c.startWithoutWaiting(servers.Troupe, l)
 	c.serve(l)
 	c.has(l, "/all", "/new")
-	if there := c.exists(l, "/lost"); there != c.exists(others[0], "/lost") { // either outcome is valid, since a follower may have logged the write while it was being stopped
+	// either outcome is valid, since a follower may have logged the write while it was being stopped
+	if there := c.exists(l, "/lost"); there != c.exists(others[0], "/lost") {
 		t.Errorf("the unacknowledged write exists = %v on the old leader, want the same as on the other servers", there)
 	}
 }

@@ -77,7 +77,8 @@ func TestExport_ReportsSessionsThatCannotResume(t *testing.T) {
 	c := s.dial(client.Options{SessionTimeout: 30 * time.Second})
 	_, err := c.Create(wait.WithTimeout(s.T, waitTimeout), "/e", nil, wire.OpenACL, wire.ModeEphemeral)
 	require.NoError(s.T, err)
-	if out, err := exec.Command(servertest.TroupeBinary(t), "export", filepath.Join(s.dir, "zoo.cfg"), "--to", back.dir).CombinedOutput(); err == nil || !strings.Contains(string(out), "stop it first") {
+	if out, err := exec.Command(servertest.TroupeBinary(t), "export", filepath.Join(s.dir, "zoo.cfg"), "--to", back.dir).CombinedOutput(); err == nil ||
+		!strings.Contains(string(out), "stop it first") {
 		t.Errorf("export of a running server = %v, %s; want a refusal", err, out)
 	}
 	require.NoError(s.T, s.Kill())

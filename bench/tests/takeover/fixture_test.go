@@ -59,10 +59,12 @@ func (s *site) fill(containers, ttl bool) *fixture {
 	create("/zookeeper/quota/quota/zookeeper_limits", []byte("count=5,bytes=1000"), wire.OpenACL, wire.ModePersistent)
 	create("/zookeeper/quota/quota/zookeeper_stats", []byte("count=0,bytes=0"), wire.OpenACL, wire.ModePersistent)
 	create("/quota/one", []byte("12345"), wire.OpenACL, wire.ModePersistent)
-	_, err = c.Multi(wait.WithTimeout(s.T, waitTimeout), &wire.Create{Kind: wire.OpCreate, Path: "/multi", ACL: wire.OpenACL}, &wire.Create{Kind: wire.OpCreate, Path: "/multi/a", ACL: wire.OpenACL},
+	_, err = c.Multi(wait.WithTimeout(s.T, waitTimeout), &wire.Create{Kind: wire.OpCreate, Path: "/multi", ACL: wire.OpenACL},
+		&wire.Create{Kind: wire.OpCreate, Path: "/multi/a", ACL: wire.OpenACL},
 		&wire.SetData{Path: "/multi", Data: []byte("set"), Version: 0}, &wire.Delete{Path: "/multi/a", Version: -1})
 	require.NoError(s.T, err)
-	if _, err := c.Multi(wait.WithTimeout(s.T, waitTimeout), &wire.Create{Kind: wire.OpCreate, Path: "/never", ACL: wire.OpenACL}, &wire.Delete{Path: "/none", Version: -1}); err == nil {
+	if _, err := c.Multi(wait.WithTimeout(s.T, waitTimeout), &wire.Create{Kind: wire.OpCreate, Path: "/never", ACL: wire.OpenACL},
+		&wire.Delete{Path: "/none", Version: -1}); err == nil {
 		s.Fatal("a multi that must fail has succeeded")
 	}
 	if containers {

@@ -64,7 +64,8 @@ func jars(t *testing.T, version string) string {
 	for _, name := range names {
 		jar := filepath.Join(home, ".m2/repository/org/apache/zookeeper", name, version, name+"-"+version+".jar")
 		if _, err := os.Stat(jar); err != nil {
-			out, failed := exec.Command("mvn", "-q", "-B", "dependency:get", "-Dtransitive=false", "-Dartifact=org.apache.zookeeper:"+name+":"+version).CombinedOutput()
+			out, failed := exec.Command("mvn", "-q", "-B", "dependency:get", "-Dtransitive=false",
+				"-Dartifact=org.apache.zookeeper:"+name+":"+version).CombinedOutput()
 			if failed != nil {
 				servertest.RequireDependency(t, fmt.Errorf("fetch ZooKeeper %s with Maven: %w\n%s", version, failed, out))
 			}

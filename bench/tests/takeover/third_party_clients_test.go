@@ -154,7 +154,8 @@ func checkThirdPartyClients(t *testing.T, all []thirdPartyClient, servers []stri
 		}
 		own, err := c.Exists(t.Context(), "/foreign/"+f.name+"-own", false)
 		if string(data) != fmt.Sprint(counted) || before != after || err != nil || int64(own.EphemeralOwner) != before {
-			t.Errorf("%s reports %q; the servers have the value %s and the ephemeral owner %v (error %v); want both to match", f.name, said, data, own.EphemeralOwner, err)
+			t.Errorf("%s reports %q; the servers have the value %s and the ephemeral owner %v (error %v); want both to match",
+				f.name, said, data, own.EphemeralOwner, err)
 		}
 	}
 }

@@ -36,7 +36,8 @@ func TestChart_HelmValuesAppearInManifests(t *testing.T) {
 		"logins: {users: {a: b, c: d}, client: c}":                                                                {"name: ZOO_CLIENT_USER"},
 		"{metrics: {rules: true, dashboard: true, podMonitor: true}, backup: {every: 20s}}": {
 			`has_quorum{namespace="` + n.name + `",job="zk"}`, `job="zk-backup"`, "replacement: zk-backup", `\"uid\": \"troupe\"`},
-		"{containerSpec: {env: [{name: TZ, value: UTC}], volumeMounts: [{name: more, mountPath: /more}]}, podSpec: {containers: [{name: beside, image: other}]}}": {
+		"{containerSpec: {env: [{name: TZ, value: UTC}], volumeMounts: [{name: more, mountPath: /more}]}, podSpec: {containers: " +
+			"[{name: beside, image: other}]}}": {
 			"name: TZ", "TROUPE_ENSEMBLE_SERVERS", "mountPath: /more", "mountPath: /data", "name: beside", "name: zookeeper"},
 	} {
 		manifests := n.must(n.render(values))

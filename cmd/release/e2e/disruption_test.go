@@ -18,7 +18,8 @@ func TestPods_ComeBackAfterDeletion(t *testing.T) {
 	n.contains("troupe status", n.exec("zk-0", "troupe", "status"), "Mode")
 	n.awaitOutput("healthy: 3 of 3 voters healthy, failure tolerance 1", "exec", "zk-0", "--", "troupe", "ensemble", "health")
 	n.exec("zk-1", "curl", "-fs", "localhost:7000/readyz?voting")
-	if log := n.kubectl("logs", "zk-0"); strings.Contains(log, "autopurge") || strings.Contains(log, "troupe: warning") || strings.Contains(log, `"code":"config_`) {
+	if log := n.kubectl("logs", "zk-0"); strings.Contains(log, "autopurge") || strings.Contains(log, "troupe: warning") ||
+		strings.Contains(log, `"code":"config_`) {
 		t.Errorf("the log warns about the configuration that the image has written:\n%s", log)
 	}
 	for _, pod := range podNames(3) {

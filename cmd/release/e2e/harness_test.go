@@ -272,9 +272,11 @@ func (n *namespace) awaitRollout(replicas int) {
 		}
 		for _, o := range list.Items {
 			switch {
-			case o.Kind == "Pod" && (o.Metadata.DeletionTimestamp != "" || !slices.Contains(o.Status.Conditions, struct{ Type, Status string }{"Ready", "True"})):
+			case o.Kind == "Pod" &&
+				(o.Metadata.DeletionTimestamp != "" || !slices.Contains(o.Status.Conditions, struct{ Type, Status string }{"Ready", "True"})):
 				return fmt.Errorf("pod %s is not ready", o.Metadata.Name)
-			case o.Kind != "Pod" && (o.Spec.Replicas != replicas || o.Status.UpdatedReplicas != replicas || o.Status.ObservedGeneration != o.Metadata.Generation):
+			case o.Kind != "Pod" &&
+				(o.Spec.Replicas != replicas || o.Status.UpdatedReplicas != replicas || o.Status.ObservedGeneration != o.Metadata.Generation):
 				return fmt.Errorf("StatefulSet = %+v, want %d updated replicas", o, replicas)
 			}
 		}

@@ -107,7 +107,8 @@ zookeeper:
 	n.startWriter()
 	n.awaitRollout(1)
 	n.checkWrites("zk-zookeeper-0")
-	n.contains("zoo.cfg", n.exec("zk-zookeeper-0", "cat", "/conf/zoo.cfg"), "fairness.limit.*=9000\nfairness.limit.10.9.0.0/16=500\nfairness.limit.sasl\\:daily_reports=100\n")
+	n.contains("zoo.cfg", n.exec("zk-zookeeper-0", "cat", "/conf/zoo.cfg"),
+		"fairness.limit.*=9000\nfairness.limit.10.9.0.0/16=500\nfairness.limit.sasl\\:daily_reports=100\n")
 	n.contains("the log of helm test", n.helm("test", "zk", "--logs"), "written")
 	n.helm("upgrade", "zk", parent, "--set", "zookeeper.replicas=3")
 	n.awaitRollout(3)
@@ -145,7 +146,8 @@ func TestPlatform_HookMayTouchOnlyItsOwnRelease(t *testing.T) {
 		n.kubectl("delete", "jobs", "--all")
 		n.eventually(func() error {
 			for request, allowed := range want {
-				out, _ := n.try(nil, "kubectl", append([]string{"auth", "can-i", "--as=system:serviceaccount:" + n.name + ":zk-hook"}, strings.Fields(request)...)...)
+				out, _ := n.try(nil, "kubectl",
+					append([]string{"auth", "can-i", "--as=system:serviceaccount:" + n.name + ":zk-hook"}, strings.Fields(request)...)...)
 				if strings.HasPrefix(out, "yes") != allowed {
 					return fmt.Errorf("%s: may the hook %s? %q, want %t", values, request, out, allowed)
 				}
@@ -157,7 +159,8 @@ func TestPlatform_HookMayTouchOnlyItsOwnRelease(t *testing.T) {
 		"delete pods/other-0": false, "patch pvc/data-other-0": false, "create statefulsets": false, "create statefulsets/other": false})
 	check("hooks: {changeVolumes: false}", map[string]bool{"patch statefulsets/zk": true,
 		"delete pods/zk-0": false, "patch pvc/data-zk-0": false, "delete statefulsets/zk": false})
-	if manifests := n.must(n.render("hooks: {enabled: false}", "--dry-run=server")); strings.Contains(manifests, "zk-hook") || strings.Contains(manifests, "/scale") {
+	if manifests := n.must(n.render("hooks: {enabled: false}", "--dry-run=server")); strings.Contains(manifests, "zk-hook") ||
+		strings.Contains(manifests, "/scale") {
 		t.Error("hooks.enabled=false leaves a hook, or the servers' permission to scale")
 	}
 }

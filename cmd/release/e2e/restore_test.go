@@ -87,7 +87,8 @@ func (n *namespace) commit(id string) {
 func (n *namespace) awaitBackup(flags ...string) {
 	n.Helper()
 	n.eventually(func() error {
-		_, err := n.try(nil, "kubectl", append([]string{"exec", "zk-0", "-c", "backup", "--", "troupe", "restore", "--from", "/backups/zk", "--dry-run"}, flags...)...)
+		_, err := n.try(nil, "kubectl",
+			append([]string{"exec", "zk-0", "-c", "backup", "--", "troupe", "restore", "--from", "/backups/zk", "--dry-run"}, flags...)...)
 		return err
 	})
 }
@@ -224,7 +225,8 @@ func TestRestore_FromALiveS3BackupAndAfterAllVolumesAreLost(t *testing.T) {
 	}
 	awaitBackupOf := func(path string) {
 		n.exec("zk-0", "zkCli.sh", "create", path, "value")
-		n.awaitOutput("create", "exec", "zk-0", "-c", "backup", "--", "bash", "-c", "troupe log "+path+" --s3-allow-http --data s3://backups/"+n.name+" | grep ' ok '")
+		n.awaitOutput("create", "exec", "zk-0", "-c", "backup", "--", "bash", "-c",
+			"troupe log "+path+" --s3-allow-http --data s3://backups/"+n.name+" | grep ' ok '")
 	}
 	awaitBackupOf("/precious")
 	for _, pod := range podNames(3) {

@@ -44,7 +44,8 @@ func (i *issuer) issue(expiry time.Time) {
 	if err != nil {
 		i.Fatal(err)
 	}
-	leaf := &x509.Certificate{Subject: pkix.Name{CommonName: "zk"}, DNSNames: []string{"zk", "*.zk-headless." + i.name + ".svc.cluster.local"}, NotBefore: i.ca.NotBefore, NotAfter: expiry,
+	leaf := &x509.Certificate{Subject: pkix.Name{CommonName: "zk"},
+		DNSNames: []string{"zk", "*.zk-headless." + i.name + ".svc.cluster.local"}, NotBefore: i.ca.NotBefore, NotAfter: expiry,
 		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth}}
 	i.apply(fmt.Sprintf("{apiVersion: v1, kind: Secret, type: kubernetes.io/tls, metadata: {name: zk-tls}, data: {tls.crt: %q, tls.key: %q, ca.crt: %q}}",
 		encode("CERTIFICATE")(x509.CreateCertificate(rand.Reader, leaf, i.ca, key.Public(), i.key)),

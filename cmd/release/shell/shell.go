@@ -95,7 +95,8 @@ func start(ctx context.Context, i invocation) error {
 	parser := syntax.NewParser(syntax.Variant(syntax.LangBash))
 	var replaces execSites
 	r, err := interp.New(interp.StdIO(os.Stdin, os.Stdout, os.Stderr), interp.Env(expand.ListEnviron(withPasswords(os.Environ())...)),
-		interp.Params(append(append(i.set, "--"), i.args...)...), interp.CallHandler(func(ctx context.Context, args []string) ([]string, error) { return replaces.call(ctx, args) }),
+		interp.Params(append(append(i.set, "--"), i.args...)...),
+		interp.CallHandler(func(ctx context.Context, args []string) ([]string, error) { return replaces.call(ctx, args) }),
 		interp.ExecHandlers(func(interp.ExecHandlerFunc) interp.ExecHandlerFunc { return interp.DefaultExecHandler(killTimeout) }))
 	if err != nil {
 		return err

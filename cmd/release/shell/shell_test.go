@@ -54,7 +54,8 @@ func run(t *testing.T, dir, input string, args ...string) (status int, said stri
 
 func TestShell_RunsChartScripts(t *testing.T) {
 	dir := shells(t)
-	if err := os.WriteFile(filepath.Join(dir, "script"), []byte("#!"+dir+"/bash\nNAME=\"$(cat name)\"\nif [[ $NAME =~ (.*)-([0-9]+)$ ]]; then echo \"$((BASH_REMATCH[2] + 1)) $1\"; fi\n"), 0o755); err != nil {
+	if err := os.WriteFile(filepath.Join(dir, "script"),
+		[]byte("#!"+dir+"/bash\nNAME=\"$(cat name)\"\nif [[ $NAME =~ (.*)-([0-9]+)$ ]]; then echo \"$((BASH_REMATCH[2] + 1)) $1\"; fi\n"), 0o755); err != nil {
 		t.Fatal(err)
 	}
 	if err := os.WriteFile(filepath.Join(dir, "name"), []byte("zk-2\n"), 0o644); err != nil {

@@ -92,7 +92,8 @@ func newSource(cfg *config.Config, o *Options, encrypted func(*tlsserver.HTTPS) 
 	if shown, err := s.useClientCert(); shown || err != nil {
 		return s, err
 	}
-	return nil, fmt.Errorf("cannot connect to the admin server over HTTPS without a certificate: pass --tls-ca and --tls-cert, or name the trust store and keystore in CLIENT_JVMFLAGS. Reading the server's own certificate failed: %w", unread)
+	return nil, fmt.Errorf("cannot connect to the admin server over HTTPS without a certificate: "+
+		"pass --tls-ca and --tls-cert, or name the trust store and keystore in CLIENT_JVMFLAGS. Reading the server's own certificate failed: %w", unread)
 }
 
 // useTCPPort directs later requests to the admin server's TCP port, over HTTPS if settings is not nil and otherwise over
@@ -133,7 +134,8 @@ func (s *backupSource) verifyServer(ctx context.Context) error {
 	if err != nil {
 		if s.exposesPassword() {
 			return fmt.Errorf("refusing to send the password in clear text to %s: set admin.forceHttps=true on the server, or run the backup on "+
-				"the server's machine with the same Troupe release, so that it can use the local admin socket. Connecting to that socket failed: %w", s.url, err)
+				"the server's machine with the same Troupe release, so that it can use the local admin socket. Connecting to that socket failed: %w",
+				s.url, err)
 		}
 		return nil // no password would be sent in clear text, so no verification is needed
 	}
@@ -224,7 +226,8 @@ func (s *backupSource) authenticated(ctx context.Context, command string) (*http
 		s.nonce, s.nonceTime = nonce, time.Now()
 	}
 	if refused && s.auth == "ip" {
-		again := s.secretsTried > 0 && header == s.auth && r.Header.Get(challenge.NonceHeader) != "" // the request had no proof, and only fetched a new challenge
+		// the request had no proof, and only fetched a new challenge
+		again := s.secretsTried > 0 && header == s.auth && r.Header.Get(challenge.NonceHeader) != ""
 		if !again {
 			again, err = s.nextAuthMethod()
 		}
@@ -301,7 +304,8 @@ func (s *backupSource) check(ctx context.Context) error {
 	s.learnID(its.ID)
 	otherPort := its.Port != s.cfg.ClientPort && !s.tunneled // the membership need not have the other members' client ports
 	if otherPort || its.Port == 0 && !s.isRemote && its.Data != s.cfg.StateDir() || s.cfg.Ensemble() && its.ID != s.cfg.MyID {
-		return fmt.Errorf("the admin server at %s belongs to a different server (clientPort=%d, data in %s), not to the one to back up: give each server its own admin.serverPort", s.url, its.Port, its.Data)
+		return fmt.Errorf("the admin server at %s belongs to a different server (clientPort=%d, data in %s), not to the one to back up: "+
+			"give each server its own admin.serverPort", s.url, its.Port, its.Data)
 	}
 	return nil
 }

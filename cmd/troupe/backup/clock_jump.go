@@ -52,7 +52,8 @@ func (j *ClockJump) String() string {
 	if j.ClockWasAhead {
 		than, are = "later than those after them", "in the restored state"
 	}
-	return fmt.Sprintf("the leader's clock had jumped: the transactions from %v to %v have timestamps such as %s, which are %s. These transactions are %s; use --zxid to choose another restore point",
+	return fmt.Sprintf("the leader's clock had jumped: the transactions from %v to %v have timestamps such as %s, which are %s. "+
+		"These transactions are %s; use --zxid to choose another restore point",
 		j.FirstZxid, j.LastZxid, formatTime(j.LastTxnTime), than, are)
 }
 

@@ -124,7 +124,8 @@ func TestVerify_FindsDamageAndWrongDigests(t *testing.T) {
 		switch {
 		case err != nil:
 			t.Errorf("%q: %v", want, err)
-		case want == "" && (len(r.DamagedFiles)+len(r.Gaps) > 0 || r.Replay.Transactions != 3 || r.Replay.FilesWithoutDigest != 2 || r.RestorableRanges[0].To.Zxid != 12):
+		case want == "" &&
+			(len(r.DamagedFiles)+len(r.Gaps) > 0 || r.Replay.Transactions != 3 || r.Replay.FilesWithoutDigest != 2 || r.RestorableRanges[0].To.Zxid != 12):
 			t.Errorf("intact backup: got %+v, %+v; want no damage, no gap, 3 transactions and 2 files without a digest", r, r.Replay)
 		case want != "" && (len(r.DamagedFiles) != 1 || len(r.Gaps) != 1 || !strings.Contains(r.Gaps[0].GapReason, want) || r.RestorableRanges[0].To.Zxid != 9):
 			t.Errorf("got %+v, want a gap after 0x9 by %q", r, want)
@@ -165,7 +166,8 @@ func TestOpen_RefusesS3URLWithOneSlash(t *testing.T) {
 
 func TestReport_ListsGapsBetweenRestorableRanges(t *testing.T) {
 	r := gapped().report(dirStorage("d"), nil)
-	if len(r.RestorableRanges) != 2 || r.RestorableRanges[1].To.Zxid != 0x60 || len(r.Gaps) != 1 || r.Gaps[0].From != r.RestorableRanges[0].To || r.Gaps[0].To != r.RestorableRanges[1].From {
+	if len(r.RestorableRanges) != 2 || r.RestorableRanges[1].To.Zxid != 0x60 || len(r.Gaps) != 1 ||
+		r.Gaps[0].From != r.RestorableRanges[0].To || r.Gaps[0].To != r.RestorableRanges[1].From {
 		t.Errorf("got %+v, want two ranges and the gap between 0x20 and 0x40", r)
 	}
 }

@@ -141,7 +141,8 @@ func TestRestore_WarnsAboutUnneededDamagedFile(t *testing.T) {
 	if err != nil || done.DamagedFileErr == nil || !strings.Contains(done.DamagedFileErr.Error(), m.Logs[0].File) {
 		t.Errorf("got %+v, %v, want a restore that names the damaged log", done, err)
 	}
-	if _, err = Restore(&config.Config{DataDir: at, DataLogDir: at}, &Store{storage: dirStorage(dir)}, RecoveryTarget{}, true, zerolog.Nop()); err == nil || !strings.Contains(err.Error(), "is damaged") {
+	if _, err = Restore(&config.Config{DataDir: at, DataLogDir: at}, &Store{storage: dirStorage(dir)}, RecoveryTarget{},
+		true, zerolog.Nop()); err == nil || !strings.Contains(err.Error(), "is damaged") {
 		t.Error(err)
 	}
 }
@@ -238,7 +239,8 @@ func TestExtractSubtree_TreatsDamageAfterRestorePointAsGap(t *testing.T) {
 				t.Fatalf("target %+v: got %v, want the subtree", at, err)
 			}
 			if last := x.Nodes[len(x.Nodes)-1]; x.Zxid != 9 || len(x.LogGaps) != 1 || !strings.Contains(x.LogGaps[0], log) || last.Version < gapMargin {
-				t.Errorf("target %+v: got zxid %v, gaps %q, version %d; want 0x9, a gap that names %s, and the margin", at, x.Zxid, x.LogGaps, last.Version, log)
+				t.Errorf("target %+v: got zxid %v, gaps %q, version %d; want 0x9, a gap that names %s, and the margin",
+					at, x.Zxid, x.LogGaps, last.Version, log)
 			}
 		}
 		for _, at := range []RecoveryTarget{{Zxid: 11}, {Time: time.UnixMilli(m.Logs[0].MaxTxnMillis - 1)}} {

@@ -84,14 +84,16 @@ func (s *Store) ExtractSubtree(ctx context.Context, q SubtreeSelection, cfg *con
 		unread = fetchLogTail(ctx, s, m, cfg, o, x.step)
 	}
 	if x.index == nil && Zxid(x.tree.AppliedZxid()) < moment.zxid {
-		return nil, errors.Join(fmt.Errorf("cannot restore to zxid %v: the backup ends at %v, and the requested zxid was not found in the running servers' transaction log either", moment.zxid, m.Zxid), unread)
+		return nil, errors.Join(fmt.Errorf("cannot restore to zxid %v: the backup ends at %v, "+
+			"and the requested zxid was not found in the running servers' transaction log either", moment.zxid, m.Zxid), unread)
 	}
 	if x.index == nil {
 		x.BackupEndsBeforeTarget = moment.afterEnd && unread != nil
 		x.capture()
 	}
 	if len(x.Nodes) == 0 {
-		return nil, fmt.Errorf("%w: %s did not exist at zxid %v (time %s). Run 'troupe log' to see when the znode was deleted, then choose an earlier restore point with --zxid or --time",
+		return nil, fmt.Errorf("%w: %s did not exist at zxid %v (time %s). "+
+			"Run 'troupe log' to see when the znode was deleted, then choose an earlier restore point with --zxid or --time",
 			wire.NoNode, subtree.QuotePath(q.Path), x.Zxid, formatTime(x.Time))
 	}
 	if x.damage != nil {
@@ -178,7 +180,8 @@ func (x *subtreeExtraction) step(r *schema.Record) error {
 
 // raiseVersions raises n's data version and ACL version above those of z, and its sequence counter to at least that of z.
 func raiseVersions(n *subtree.Node, z *schema.Znode) {
-	n.Version, n.Aversion, n.NextSequence = znode.MaxVersionCounter(n.Version, z.Version+1), znode.MaxVersionCounter(n.Aversion, z.Aversion+1), znode.MaxVersionCounter(n.NextSequence, z.ChildrenCreated)
+	n.Version, n.Aversion, n.NextSequence = znode.MaxVersionCounter(n.Version, z.Version+1),
+		znode.MaxVersionCounter(n.Aversion, z.Aversion+1), znode.MaxVersionCounter(n.NextSequence, z.ChildrenCreated)
 }
 
 // capture copies the selected subtree from x.tree into x.Nodes. For a restore in place it includes the ancestors, which

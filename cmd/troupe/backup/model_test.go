@@ -108,7 +108,8 @@ func (w *world) startWriter(e *modelEnsemble, home int, clockOff time.Duration) 
 			var servers []*backupSource
 			for i := range e.servers {
 				api := adminAPI{p, (home + i) % len(e.servers)}
-				servers = append(servers, &backupSource{cfg: &config.Config{ClientPort: 2181}, url: "http://model", auth: "ip", client: http.Client{Transport: api}})
+				servers = append(servers,
+					&backupSource{cfg: &config.Config{ClientPort: 2181}, url: "http://model", auth: "ip", client: http.Client{Transport: api}})
 			}
 			began := time.Now()
 			done, err := takeFrom(p.ctx, servers, o)

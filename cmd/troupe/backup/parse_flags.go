@@ -30,7 +30,8 @@ func ParseZxid(s string) (wire.Zxid, error) {
 // ParseTime parses a time. Without an offset it is in the local time zone.
 func ParseTime(s string) (time.Time, error) {
 	text := strings.ToUpper(strings.Join(strings.Fields(s), " "))
-	forms := []string{time.DateOnly, "Mon Jan 2 15:04:05 MST 2006", "Mon Jan 2 03:04:05 PM MST 2006"} // also the time formats that zkCli's stat command and date(1) print
+	// also the time formats that zkCli's stat command and date(1) print
+	forms := []string{time.DateOnly, "Mon Jan 2 15:04:05 MST 2006", "Mon Jan 2 03:04:05 PM MST 2006"}
 	for _, date := range []string{"2006-01-02T", "2006-01-02 "} {
 		for _, clock := range []string{"15:04:05", "15:04"} { // time.Parse also accepts fractional seconds
 			for _, zone := range []string{"", "Z07:00", "Z0700", " Z07:00", " Z0700", " MST"} {
@@ -64,7 +65,8 @@ func checkLocalZone(text string) error {
 		}
 	}
 	if err != nil {
-		return fmt.Errorf("%q has no UTC offset, and the time zone TZ=%q cannot be loaded: add the offset, as in 2026-03-01T14:30:05+09:00, or set TZ to a name such as Asia/Tokyo", text, zone)
+		return fmt.Errorf("%q has no UTC offset, and the time zone TZ=%q cannot be loaded: "+
+			"add the offset, as in 2026-03-01T14:30:05+09:00, or set TZ to a name such as Asia/Tokyo", text, zone)
 	}
 	return nil
 }

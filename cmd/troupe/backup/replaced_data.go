@@ -56,7 +56,8 @@ func SymlinkDataDirs(dirs ...string) (parent, dataDir, dataLogDir string, err er
 	for _, kind := range []string{"state", "log"} {
 		i := slices.IndexFunc(dirs, func(dir string) bool { return hasFiles(dir, kind) })
 		if i < 0 {
-			return "", "", "", fmt.Errorf("%s %w: the restore that saved it split the data between dataDir and dataLogDir. Each has a directory of this name: pass the other directory with a second --data", dirs[0], errPartialData)
+			return "", "", "", fmt.Errorf("%s %w: the restore that saved it split the data between dataDir and dataLogDir. "+
+				"Each has a directory of this name: pass the other directory with a second --data", dirs[0], errPartialData)
 		}
 		dir, err := filepath.Abs(dirs[i])
 		if err == nil {
@@ -117,7 +118,8 @@ func readQuarantined(cfg *config.Config, dir string, log zerolog.Logger) (_ *qua
 	if at, err := os.Stat(dir); made.IsZero() && err == nil {
 		made = at.ModTime()
 	}
-	t := &takeover.RestoredTree{Restorer: r, Zxid: old.Tree.AppliedZxid(), MaxClientSeenZxid: old.Tree.AppliedZxid(), AcceptedEpoch: max(old.AcceptedEpoch, old.CurrentEpoch)}
+	t := &takeover.RestoredTree{Restorer: r, Zxid: old.Tree.AppliedZxid(), MaxClientSeenZxid: old.Tree.AppliedZxid(),
+		AcceptedEpoch: max(old.AcceptedEpoch, old.CurrentEpoch)}
 	t.Membership, t.MembershipVersion = old.Tree.Membership()
 	m := &quarantinedData{RestoredTree: t, lastWriteAt: made, point: old.UnservedRestore.RestorePoint, identity: identity, lineage: lineage}
 	if m.point.ID == "" {

@@ -172,7 +172,8 @@ func (r *restoreRun) read(at RecoveryTarget) (rebuilt *takeover.RestoredTree, er
 		rebuilt, r.done.Time, r.lineage = r.movedData.RestoredTree, r.movedData.lastWriteAt, r.movedData.lineage
 		// MaxClientSeenZxid ignores the existing data's last zxid, which differs between servers: all servers that restore
 		// the same data must get identical trees.
-		rebuilt.AcceptedEpoch, rebuilt.MaxClientSeenZxid = max(rebuilt.AcceptedEpoch, r.existingData.epoch), max(rebuilt.MaxClientSeenZxid, r.existingData.configVersion)
+		rebuilt.AcceptedEpoch, rebuilt.MaxClientSeenZxid = max(rebuilt.AcceptedEpoch, r.existingData.epoch),
+			max(rebuilt.MaxClientSeenZxid, r.existingData.configVersion)
 		return rebuilt, nil
 	}
 	from := r.from
@@ -244,7 +245,8 @@ func (m *Manifest) rebuild(dir storage, z Zxid) (done *takeover.RestoredTree, ma
 			return nil, made, err
 		}
 	}
-	done = &takeover.RestoredTree{Restorer: restorer, Zxid: tree.AppliedZxid(), MaxClientSeenZxid: wire.Zxid(m.Zxid), MembershipVersion: znode.MembershipVersion(m.Membership)}
+	done = &takeover.RestoredTree{Restorer: restorer, Zxid: tree.AppliedZxid(), MaxClientSeenZxid: wire.Zxid(m.Zxid),
+		MembershipVersion: znode.MembershipVersion(m.Membership)}
 	done.Membership, _, _ = strings.Cut(m.Membership, "version=")
 	if list, version := tree.Membership(); list != "" && version > done.MembershipVersion { // older backups have the membership only in their log
 		done.Membership, done.MembershipVersion = list, version

@@ -45,7 +45,8 @@ func (r *restoreRun) stage(rebuilt *takeover.RestoredTree, aside string) (err er
 	if r.existingData.hasData && r.existingData.unusedRestore.ID == "" {
 		record.ReplacedDataDir = aside
 	}
-	err = errors.Join(metadata.SetRetiredClusterIDs(r.staged.DataDir, o.Files, r.existingData.clusterIDs), metadata.SaveRestoreRecord(r.staged.DataDir, o.Files, record))
+	err = errors.Join(metadata.SetRetiredClusterIDs(r.staged.DataDir, o.Files, r.existingData.clusterIDs),
+		metadata.SaveRestoreRecord(r.staged.DataDir, o.Files, record))
 	if err == nil && identity.ServerID != 0 {
 		err = metadata.SetMembership(r.staged.DataDir, o.Files, identity)
 	}

@@ -27,7 +27,8 @@ func newSources(cfg *config.Config, o *Options) (all []*backupSource, err error)
 	for _, c := range append([]*config.Config{cfg}, o.OtherServers...) {
 		listed := slices.ContainsFunc(cfg.Servers, func(s serverlist.Server) bool { return s.ID == c.MyID && s.QuorumPort == c.Self().QuorumPort })
 		if c != cfg && knowsOwnID(c) && (!c.Ensemble() || !listed || has(c.MyID)) {
-			return nil, fmt.Errorf("one of the zoo.cfg arguments (the one with clientPort=%d) is a duplicate or belongs to another ensemble: give one zoo.cfg per server, all from the same ensemble", c.ClientPort)
+			return nil, fmt.Errorf("one of the zoo.cfg arguments (the one with clientPort=%d) is a duplicate or belongs to another ensemble: "+
+				"give one zoo.cfg per server, all from the same ensemble", c.ClientPort)
 		}
 		s, err := newSource(c, o, tlsserver.LocalClientConfig)
 		if err != nil {

@@ -98,7 +98,8 @@ func TestCheck_RemoteServerMayHaveOtherDataDir(t *testing.T) {
 		t.Fatalf("got %v, %v, want two sources", all, err)
 	}
 	for i, want := range []string{"belongs to a different server", ""} {
-		all[i].url = fakeSource(t, map[string]string{"configuration": fmt.Sprintf(`{"server_id":%d,"client_port":0,"data_dir":"/data/other","error":null}`, i+1)}).url
+		all[i].url = fakeSource(t,
+			map[string]string{"configuration": fmt.Sprintf(`{"server_id":%d,"client_port":0,"data_dir":"/data/other","error":null}`, i+1)}).url
 		if err := all[i].check(t.Context()); (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
 			t.Errorf("server %d: check = %v, want %q", i+1, err, want)
 		}
@@ -120,7 +121,8 @@ func TestCheck_LearnsServerIDWithoutMyid(t *testing.T) {
 // A user who cannot read myid can still name the zoo.cfg files of several servers on one machine.
 func TestNewSources_AcceptsSeveralConfigsWithoutMyid(t *testing.T) {
 	at := func(port int) *config.Config {
-		return &config.Config{Servers: []serverlist.Server{{ID: 1, Host: "localhost"}, {ID: 2, Host: "localhost"}}, Admin: config.Admin{Enabled: true, Snapshot: true, Port: port}}
+		return &config.Config{Servers: []serverlist.Server{{ID: 1, Host: "localhost"}, {ID: 2, Host: "localhost"}},
+			Admin: config.Admin{Enabled: true, Snapshot: true, Port: port}}
 	}
 	if all, err := newSources(at(8081), &Options{OtherServers: []*config.Config{at(8082)}}); err != nil || len(all) != 2 {
 		t.Errorf("got %d sources, error %v; want 2", len(all), err)
@@ -157,7 +159,8 @@ func TestNewSources_RemoteServersGetNoCleartextPassword(t *testing.T) {
 	at := func(id int, address string) *config.Config {
 		return &config.Config{MyID: servers[id-1].ID, Servers: servers, Admin: config.Admin{Enabled: true, Snapshot: true, Port: 8080 + id, Address: address}}
 	}
-	all, err := newSources(at(1, "203.0.113.1"), &Options{Auth: "digest:super:secret", OtherServers: []*config.Config{at(2, "203.0.113.2"), at(3, "127.0.0.1")}})
+	all, err := newSources(at(1, "203.0.113.1"),
+		&Options{Auth: "digest:super:secret", OtherServers: []*config.Config{at(2, "203.0.113.2"), at(3, "127.0.0.1")}})
 	if err != nil || len(all) != 3 {
 		t.Fatalf("got %v, %v, want three sources", all, err)
 	}

@@ -20,7 +20,8 @@ func runTerminal(ctx context.Context, s shellOptions, in, out *os.File) error {
 	sh := newShell(s, p, true)
 	sh.onState = t.redraw
 	t.complete = func(l line) line { return sh.complete(ctx, l) }
-	p.text("Connecting to " + s.server + "\nWelcome! help lists the commands, and help create explains one. Tab completes commands and paths, Ctrl-R searches the history.\n")
+	p.text("Connecting to " + s.server +
+		"\nWelcome! help lists the commands, and help create explains one. Tab completes commands and paths, Ctrl-R searches the history.\n")
 	if err := sh.openFirstSession(ctx); err != nil {
 		return errors.Join(p.flush(), err)
 	}

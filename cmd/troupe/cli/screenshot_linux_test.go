@@ -28,9 +28,11 @@ func TestPicture_RendersShellScreenshotForTheManual(t *testing.T) {
 		t.Fatal(err)
 	}
 	go func() {
-		_ = run(t.Context(), shellOptions{server: server.Addr(), timeout: 30 * time.Second}, nil, p.device, p.device, p.device) // returns when the terminal is closed
+		// returns when the terminal is closed
+		_ = run(t.Context(), shellOptions{server: server.Addr(), timeout: 30 * time.Second}, nil, p.device, p.device, p.device)
 	}()
-	typed := []string{"create /jobs", `create -s /jobs/build- "make all"`, "create -e /jobs/lock worker-1", "ls -R /jobs", "get /jobs/l\t", "help delete", "delete /jobs", "create /tasks/first"}
+	typed := []string{"create /jobs", `create -s /jobs/build- "make all"`, "create -e /jobs/lock worker-1", "ls -R /jobs",
+		"get /jobs/l\t", "help delete", "delete /jobs", "create /tasks/first"}
 	for i, line := range typed {
 		p.drawn(width, fmt.Sprintf("(CONNECTED) %d] ", i))
 		p.typed(line + "\r")

@@ -92,7 +92,8 @@ func TestShell_FailureToCloseTheSessionIsOnlyAWarning(t *testing.T) {
 	server := startSmallServer(t)
 	server.dropsClose.Store(true)
 	var out, errs bytes.Buffer
-	err := run(t.Context(), shellOptions{server: server.Addr().String(), timeout: 30 * time.Second}, []string{"create", "/x"}, strings.NewReader(""), &out, &errs)
+	err := run(t.Context(), shellOptions{server: server.Addr().String(), timeout: 30 * time.Second}, []string{"create", "/x"},
+		strings.NewReader(""), &out, &errs)
 	if err != nil || out.String() != "Created /x\n" || !strings.HasPrefix(errs.String(), "warning: cannot close the session") {
 		t.Errorf("got stdout %q, stderr %q, error %v; want the result, a warning and no error", out.String(), errs.String(), err)
 	}

@@ -133,5 +133,6 @@ func (w *watchStream) awaitEnd(c *invocation, stopped <-chan struct{}, timeout t
 // endWatch removes the stream's watch, so that later commands of the session do not print its events.
 func (c *invocation) endWatch(path string) {
 	c.ForgetWatches(path, wire.WatcherAny)
-	_ = c.Go(&wire.Watches{Kind: wire.OpRemoveWatches, Path: path, Type: wire.WatcherAny}, func(client.Reply) {}) // ignore errors: if the connection is lost, the server has already dropped the watch
+	// ignore errors: if the connection is lost, the server has already dropped the watch
+	_ = c.Go(&wire.Watches{Kind: wire.OpRemoveWatches, Path: path, Type: wire.WatcherAny}, func(client.Reply) {})
 }

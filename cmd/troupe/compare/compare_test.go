@@ -40,7 +40,8 @@ func TestTrees_DiffListsDifferingZnodeFields(t *testing.T) {
 // too.
 func TestHideVirtual_ComparisonIgnoresClickHouseKeeperSystemZnodes(t *testing.T) {
 	keeper := schema.Znode{ChildrenCreated: 3}
-	stored := tree(map[string]wire.Stat{"/keeper": keeper.Stat(3), "/keeper/configs": {}, "/keeper/feature_flags": {}, "/keeper/config": {}, "/keeper/config/below": {}})
+	stored := tree(map[string]wire.Stat{"/keeper": keeper.Stat(3), "/keeper/configs": {}, "/keeper/feature_flags": {},
+		"/keeper/config": {}, "/keeper/config/below": {}})
 	stored.hideVirtual()
 	if found := DiffTrees(stored, tree(map[string]wire.Stat{"/keeper": keeper.Stat(1), "/keeper/configs": {}}), 0); found != nil {
 		t.Errorf("differences = %v, want none", found)

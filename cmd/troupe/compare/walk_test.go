@@ -52,10 +52,11 @@ func TestRead_ListWithDataGivesSameTreeAsSingleReads(t *testing.T) {
 		t.Fatal(err)
 	}
 	var requests atomic.Int32
-	o := Options{Client: client.Options{MaxFrame: 20_000, SessionTimeout: loadgen.SessionTimeout, Dial: func(ctx context.Context, address string) (net.Conn, error) {
-		c, err := new(net.Dialer).DialContext(ctx, "tcp", address)
-		return countingConn{c, &requests}, err
-	}}}
+	o := Options{Client: client.Options{MaxFrame: 20_000, SessionTimeout: loadgen.SessionTimeout,
+		Dial: func(ctx context.Context, address string) (net.Conn, error) {
+			c, err := new(net.Dialer).DialContext(ctx, "tcp", address)
+			return countingConn{c, &requests}, err
+		}}}
 	got, err := ReadTree(t.Context(), addr, o)
 	if err != nil {
 		t.Fatal(err)

@@ -31,10 +31,13 @@ const connectivityTimeout = 5 * time.Second
 // Check warns about clients and peers that would be refused although the server would start. It resolves host names,
 // and tests TLS handshakes in memory; it connects to no other server. It reports whether this machine lacks the address
 // of the server line that myid selects.
-func Check(ctx context.Context, path string, cfg *config.Config, lookup func(ctx context.Context, host string) ([]string, error), errs io.Writer) (foreignAddress bool) {
+func Check(
+	ctx context.Context, path string, cfg *config.Config, lookup func(ctx context.Context, host string) ([]string, error), errs io.Writer,
+) (foreignAddress bool) {
 	ctx, cancel := context.WithTimeout(ctx, connectivityTimeout)
 	defer cancel()
-	warnings := slices.Concat(checkCRLSources(cfg), checkPeerTLS(ctx, cfg), checkClientAuth(ctx, cfg), checkCLITLS(ctx, path, cfg), checkNamesResolve(ctx, cfg, lookup))
+	warnings := slices.Concat(checkCRLSources(cfg), checkPeerTLS(ctx, cfg), checkClientAuth(ctx, cfg), checkCLITLS(ctx, path, cfg),
+		checkNamesResolve(ctx, cfg, lookup))
 	foreign := checkOwnAddress(ctx, cfg, lookup)
 	for _, text := range append(warnings, foreign...) {
 		fmt.Fprintf(errs, "warning: %s\n", text)
@@ -56,9 +59,12 @@ func checkCRLSources(cfg *config.Config) (all []string) {
 		}
 		for _, k := range own.Current().Keys {
 			c, err := x509.ParseCertificate(k.Certificate[0])
-			if err == nil && len(c.CRLDistributionPoints) > 0 && !slices.ContainsFunc(c.CRLDistributionPoints, func(at string) bool { return strings.HasPrefix(at, "http") }) {
-				all = append(all, fmt.Sprintf("%s=true refuses certificates like this server's (%s): CRLs are fetched over HTTP only, but the certificate's CRL distribution points are %s",
-					key, c.Subject, strings.Join(c.CRLDistributionPoints, ", ")))
+			if err == nil && len(c.CRLDistributionPoints) > 0 &&
+				!slices.ContainsFunc(c.CRLDistributionPoints, func(at string) bool { return strings.HasPrefix(at, "http") }) {
+				all = append(all,
+					fmt.Sprintf("%s=true refuses certificates like this server's (%s): "+
+						"CRLs are fetched over HTTP only, but the certificate's CRL distribution points are %s",
+						key, c.Subject, strings.Join(c.CRLDistributionPoints, ", ")))
 			}
 		}
 	}
@@ -84,7 +90,8 @@ func checkPeerTLS(ctx context.Context, cfg *config.Config) []string {
 	if err == nil {
 		return nil
 	}
-	return []string{fmt.Sprintf("peers with the same keystore and truststore would reject this server (server.%d, %s): %v. ZooKeeper 3.9.0 to 3.9.5 did not verify host names between servers",
+	return []string{fmt.Sprintf("peers with the same keystore and truststore would reject this server (server.%d, %s): %v. "+
+		"ZooKeeper 3.9.0 to 3.9.5 did not verify host names between servers",
 		cfg.MyID, strings.Join(hosts, ", "), err)}
 }
 
@@ -93,7 +100,8 @@ func checkClientAuth(ctx context.Context, cfg *config.Config) (all []string) {
 	if cfg.Secure.TLSEnabled() {
 		for _, host := range append(hosts, "")[:max(len(hosts), 1)] { // check at least once: without a server.N line, the host name is ""
 			if err := tlsserver.VerifyOwnCertificate(ctx, cfg.Secure.Settings, host); err != nil {
-				all = append(all, fmt.Sprintf("TLS clients that trust the same CAs and connect to %s would reject this server: %v", cmp.Or(host, "any name"), err))
+				all = append(all,
+					fmt.Sprintf("TLS clients that trust the same CAs and connect to %s would reject this server: %v", cmp.Or(host, "any name"), err))
 			}
 		}
 	}
@@ -112,7 +120,8 @@ func checkClientAuth(ctx context.Context, cfg *config.Config) (all []string) {
 	named, _, _ = strings.Cut(named, "@")
 	for _, host := range hosts {
 		if net.ParseIP(host) == nil && named != "" && !strings.EqualFold(host, named) {
-			all = append(all, fmt.Sprintf("clients that connect to %s ask for a Kerberos ticket for that host, but this server's principal is %s", host, k.Principal))
+			all = append(all,
+				fmt.Sprintf("clients that connect to %s ask for a Kerberos ticket for that host, but this server's principal is %s", host, k.Principal))
 		}
 	}
 	return all

@@ -61,10 +61,13 @@ func TestCheck_WarnsAboutRefusedPeersAndClients(t *testing.T) {
 		{"any host", "elsewhere", "localhost", "ssl.quorum.hostnameVerification=false\n", "", "TLS clients"},
 		{"a list by LDAP", "localhost", "localhost", "ssl.quorum.crl=true\n", "", "ssl.quorum.crl=true refuses certificates like this server's (CN=localhost)"},
 		{"an unknown name", "localhost", "gone", "", "", "server.2 is unreachable from this server: no such host: gone"},
-		{"the shell's certificate", "localhost", "localhost", "", "stranger", `TLS clients with the settings in CLIENT_JVMFLAGS would be rejected: the client's certificate is not trusted`},
+		{"the shell's certificate", "localhost", "localhost", "", "stranger",
+			`TLS clients with the settings in CLIENT_JVMFLAGS would be rejected: the client's certificate is not trusted`},
 	} {
 		store, dir := selfSigned(t, c.host), t.TempDir()
-		text := "dataDir=" + dir + "\nclientPort=0\nsecureClientPort=2281\ninitLimit=10\nsyncLimit=5\nsslQuorum=true\nserver.1=localhost:2888:3888\nserver.2=" + c.second + ":2889:3889\n" + c.more
+		text := "dataDir=" + dir +
+			"\nclientPort=0\nsecureClientPort=2281\ninitLimit=10\nsyncLimit=5\nsslQuorum=true\nserver.1=localhost:2888:3888\nserver.2=" +
+			c.second + ":2889:3889\n" + c.more
 		for _, prefix := range []string{"ssl.quorum.", "ssl."} {
 			text += prefix + "keyStore.location=" + store + "\n" + prefix + "trustStore.location=" + store + "\n"
 		}
@@ -78,7 +81,8 @@ func TestCheck_WarnsAboutRefusedPeersAndClients(t *testing.T) {
 		}
 		if c.shell != "" {
 			own := selfSigned(t, c.shell)
-			flags := "CLIENT_JVMFLAGS='-Dzookeeper.client.secure=true -Dzookeeper.ssl.keyStore.location=" + own + " -Dzookeeper.ssl.trustStore.location=" + store + "'\n"
+			flags := "CLIENT_JVMFLAGS='-Dzookeeper.client.secure=true -Dzookeeper.ssl.keyStore.location=" + own +
+				" -Dzookeeper.ssl.trustStore.location=" + store + "'\n"
 			if err := os.WriteFile(filepath.Join(dir, "java.env"), []byte(flags), 0o600); err != nil {
 				t.Fatal(err)
 			}
@@ -86,7 +90,8 @@ func TestCheck_WarnsAboutRefusedPeersAndClients(t *testing.T) {
 		var out strings.Builder
 		Check(t.Context(), path, &cfg, lookup, &out)
 		lines := strings.Split(strings.TrimSpace(out.String()), "\n")
-		if want := strings.Split(c.want, "|"); len(lines) != len(want) || !strings.Contains(lines[0], want[0]) || !strings.Contains(lines[len(lines)-1], want[len(want)-1]) || c.want == "" && lines[0] != "" {
+		if want := strings.Split(c.want, "|"); len(lines) != len(want) || !strings.Contains(lines[0], want[0]) ||
+			!strings.Contains(lines[len(lines)-1], want[len(want)-1]) || c.want == "" && lines[0] != "" {
 			t.Errorf("%s: got %q, want %q", c.name, out.String(), c.want)
 		}
 	}

@@ -68,7 +68,8 @@ func (s *Setup) quorumAuth(v *variables) {
 	users, names := s.users(v, "ZOO_QUORUM_SERVER_USERS", "ZOO_QUORUM_SERVER_PASSWORDS")
 	learner, password := v.value("ZOO_QUORUM_LEARNER_USER"), v.value("ZOO_QUORUM_LEARNER_PASSWORD")
 	if known, is := users[learner]; !is || known != password {
-		v.refuse("ZOO_QUORUM_LEARNER_USER must be listed in ZOO_QUORUM_SERVER_USERS, and ZOO_QUORUM_LEARNER_PASSWORD must match that user's password in ZOO_QUORUM_SERVER_PASSWORDS")
+		v.refuse("ZOO_QUORUM_LEARNER_USER must be listed in ZOO_QUORUM_SERVER_USERS, " +
+			"and ZOO_QUORUM_LEARNER_PASSWORD must match that user's password in ZOO_QUORUM_SERVER_PASSWORDS")
 	}
 	h := sha256.New()
 	for _, name := range names {

@@ -83,7 +83,8 @@ func (s *Setup) serverLines(v *variables, written string) []string {
 	for i, one := range all {
 		m := bitnamiServer.FindStringSubmatch(one)
 		if m == nil || numbered != (m[2] != "") {
-			v.refuse("ZOO_SERVERS: %q is not a valid server entry; write all entries in the same form: host:2888:3888, host:2888:3888::ID or server.N=host:2888:3888;2181", one)
+			v.refuse("ZOO_SERVERS: %q is not a valid server entry; "+
+				"write all entries in the same form: host:2888:3888, host:2888:3888::ID or server.N=host:2888:3888;2181", one)
 			continue
 		}
 		number := m[2]

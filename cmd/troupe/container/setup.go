@@ -54,7 +54,8 @@ func Read(e Environment) (*Setup, error) {
 	}
 	v := &variables{get: func(name string) string { return all[name] }}
 	s := &Setup{CredentialFiles: map[string]string{}, lineIndex: map[string]int{}}
-	s.BitnamiLayout = e.StartedAsBitnami || v.value("ALLOW_ANONYMOUS_LOGIN") != "" || v.value("ZOO_ENABLE_AUTH") != "" // Bitnami's image requires one of these variables, so they identify a Bitnami setup
+	// Bitnami's image requires one of these variables, so they identify a Bitnami setup
+	s.BitnamiLayout = e.StartedAsBitnami || v.value("ALLOW_ANONYMOUS_LOGIN") != "" || v.value("ZOO_ENABLE_AUTH") != ""
 	s.resolveDirectories(v, e.PathExists)
 	s.set(v, leadingSettings)
 	s.servers(v, e.Hostname)
@@ -123,7 +124,8 @@ func (s *Setup) metrics(v *variables) {
 }
 
 // logLevels maps Java's log levels to this server's.
-var logLevels = map[string]string{"ALL": "trace", "TRACE": "trace", "DEBUG": "debug", "INFO": "info", "WARN": "warn", "ERROR": "error", "FATAL": "error", "OFF": "error"}
+var logLevels = map[string]string{"ALL": "trace", "TRACE": "trace", "DEBUG": "debug", "INFO": "info", "WARN": "warn", "ERROR": "error",
+	"FATAL": "error", "OFF": "error"}
 
 func (s *Setup) log(v *variables) {
 	name := strings.ToUpper(v.value("ZOO_LOG_LEVEL"))

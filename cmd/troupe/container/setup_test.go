@@ -72,7 +72,8 @@ metricsProvider.httpPort=7070
 	} {
 		got := read(t, c.env)
 		if got.ZooCfg() != c.zooCfg || got.MyID != c.myID || len(got.Warnings) > 0 {
-			t.Errorf("%s: got myid %s, warnings %q, zoo.cfg\n%s\nwant myid %s, no warnings, zoo.cfg\n%s", name, got.MyID, got.Warnings, got.ZooCfg(), c.myID, c.zooCfg)
+			t.Errorf("%s: got myid %s, warnings %q, zoo.cfg\n%s\nwant myid %s, no warnings, zoo.cfg\n%s",
+				name, got.MyID, got.Warnings, got.ZooCfg(), c.myID, c.zooCfg)
 		}
 	}
 }
@@ -109,23 +110,29 @@ func TestRead_HonorsBitnamiVariables(t *testing.T) {
 		{with("ZOO_SERVERS", ""), "clientPort=2181 initLimit=10 syncLimit=5 dataDir=/data"},
 		{with("ZOO_PORT_NUMBER", "2182"), "clientPort=2182"},
 		{with("ZOO_SERVERS", "a:2888:3888"), "clientPort=2181"},
-		{with("ZOO_SERVERS", "a:2888:3888,b:2888:3888;c:2888:3888:observer"), "server.1=a:2888:3888;2181 server.2=b:2888:3888;2181 server.3=c:2888:3888:observer;2181"},
-		{with("ZOO_SERVERS", "a:2888:3888::4 b:2888:3888:observer::7 ", "ZOO_PORT_NUMBER", "2182"), "server.4=a:2888:3888;2182 server.7=b:2888:3888:observer;2182"},
+		{with("ZOO_SERVERS", "a:2888:3888,b:2888:3888;c:2888:3888:observer"),
+			"server.1=a:2888:3888;2181 server.2=b:2888:3888;2181 server.3=c:2888:3888:observer;2181"},
+		{with("ZOO_SERVERS", "a:2888:3888::4 b:2888:3888:observer::7 ", "ZOO_PORT_NUMBER", "2182"),
+			"server.4=a:2888:3888;2182 server.7=b:2888:3888:observer;2182"},
 		{with("ZOO_DATA_LOG_DIR", "/bitnami/zookeeper/dataLog"), "dataLogDir=/bitnami/zookeeper/dataLog"},
 		{with("ZOO_TICK_TIME_FILE", secret), "tickTime=hidden"},
 		{with("ZOO_MAX_CNXNS", "7", "ZOO_MAX_SESSION_TIMEOUT", "50000", "ZOO_SNAPCOUNT", "9"), "maxCnxns=7 maxSessionTimeout=50000 snapCount=9"},
 		{with("ZOO_AUTOPURGE_INTERVAL", "1", "ZOO_AUTOPURGE_RETAIN_COUNT", "10"), "autopurge.purgeInterval=1 autopurge.snapRetainCount=10"},
 		{with("ZOO_ENABLE_ADMIN_SERVER", "no"), "admin.enableServer=false"},
-		{with("ZOO_ENABLE_ADMIN_SERVER", "yes", "ZOO_ADMIN_SERVER_PORT_NUMBER", "81", "ZOO_ADMIN_SERVER_ADDRESS", "::"), "admin.enableServer=true admin.serverPort=81 admin.serverAddress=::"},
-		{with("ZOO_RECONFIG_ENABLED", "yes", "ZOO_LISTEN_ALLIPS_ENABLED", "yes", "ZOO_PEER_TYPE", "observer"), "reconfigEnabled=true quorumListenOnAllIPs=true peerType=observer"},
+		{with("ZOO_ENABLE_ADMIN_SERVER", "yes", "ZOO_ADMIN_SERVER_PORT_NUMBER", "81", "ZOO_ADMIN_SERVER_ADDRESS", "::"),
+			"admin.enableServer=true admin.serverPort=81 admin.serverAddress=::"},
+		{with("ZOO_RECONFIG_ENABLED", "yes", "ZOO_LISTEN_ALLIPS_ENABLED", "yes", "ZOO_PEER_TYPE", "observer"),
+			"reconfigEnabled=true quorumListenOnAllIPs=true peerType=observer"},
 		{with("ZOO_ENABLE_PROMETHEUS_METRICS", "yes", "ZOO_PROMETHEUS_METRICS_PORT_NUMBER", "9141"),
 			"metricsProvider.className=org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider metricsProvider.httpPort=9141"},
-		{with("ZOO_TLS_CLIENT_ENABLE", "true", "ZOO_TLS_CLIENT_AUTH", "none", "ZOO_TLS_CLIENT_KEYSTORE_FILE", "/k.jks", "ZOO_TLS_CLIENT_KEYSTORE_PASSWORD_FILE", secret,
+		{with("ZOO_TLS_CLIENT_ENABLE", "true", "ZOO_TLS_CLIENT_AUTH", "none", "ZOO_TLS_CLIENT_KEYSTORE_FILE", "/k.jks",
+			"ZOO_TLS_CLIENT_KEYSTORE_PASSWORD_FILE", secret,
 			"ZOO_TLS_CLIENT_TRUSTSTORE_FILE", "/t.jks", "ZOO_TLS_CLIENT_TRUSTSTORE_TYPE", "JKS"),
 			"secureClientPort=3181 ssl.clientAuth=none ssl.keyStore.location=/k.jks ssl.keyStore.passwordPath=/conf/client-keystore ssl.trustStore.location=/t.jks ssl.trustStore.type=JKS"},
 		{with("ZOO_TLS_QUORUM_ENABLE", "true", "ZOO_TLS_QUORUM_KEYSTORE_FILE", "/k", "ZOO_TLS_QUORUM_TRUSTSTORE_FILE", "/t"),
 			"sslQuorum=true ssl.quorum.keyStore.location=/k ssl.quorum.trustStore.location=/t"},
-		{with("ZOO_ENABLE_QUORUM_AUTH", "yes", "ZOO_QUORUM_LEARNER_USER", "a", "ZOO_QUORUM_LEARNER_PASSWORD", "1", "ZOO_QUORUM_SERVER_USERS", "b,a", "ZOO_QUORUM_SERVER_PASSWORDS", "2,1"),
+		{with("ZOO_ENABLE_QUORUM_AUTH", "yes", "ZOO_QUORUM_LEARNER_USER", "a", "ZOO_QUORUM_LEARNER_PASSWORD", "1",
+			"ZOO_QUORUM_SERVER_USERS", "b,a", "ZOO_QUORUM_SERVER_PASSWORDS", "2,1"),
 			"quorumSecretFile=/conf/quorum-secret"},
 		{with("ZOO_CFG_sslQuorum", "false", "ZOO_CFG_ssl_crl", "true", "ZOO_CFG_tickTime", "99"), "sslQuorum=false ssl.crl=true tickTime=99"},
 	} {
@@ -156,7 +163,8 @@ func TestRead_PutsDataOnMountedVolumes(t *testing.T) {
 		{nil, []string{"/bitnami"}, "/data", "/datalog"},
 	} {
 		s := read(t, c.env, c.there...)
-		if got := s.ZooCfg(); s.DataDir != c.data || !strings.HasPrefix(got, "dataDir="+c.data+"\n") || strings.Contains(got, "dataLogDir="+c.log+"\n") == (c.log == "") {
+		if got := s.ZooCfg(); s.DataDir != c.data || !strings.HasPrefix(got, "dataDir="+c.data+"\n") ||
+			strings.Contains(got, "dataLogDir="+c.log+"\n") == (c.log == "") {
 			t.Errorf("%q with the paths %q: got zoo.cfg\n%s\nwant dataDir %q and dataLogDir %q", c.env, c.there, got, c.data, c.log)
 		}
 	}
@@ -202,7 +210,8 @@ func TestRead_SelfManagedEnsembleHasNoServerLines(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := s.ZooCfg(); s.MyID != "" || strings.Contains(got, "server.") || !strings.Contains(got, "\nensemble.servers=_quorum._tcp.zk.\nensemble.size="+size+"\nclientPort=2181\n") {
+		if got := s.ZooCfg(); s.MyID != "" || strings.Contains(got, "server.") ||
+			!strings.Contains(got, "\nensemble.servers=_quorum._tcp.zk.\nensemble.size="+size+"\nclientPort=2181\n") {
 			t.Errorf("%s: got myid %q and zoo.cfg\n%s\nwant no myid, no server.N lines, and ensemble.size=%s", host, s.MyID, got, size)
 		}
 	}
@@ -210,7 +219,8 @@ func TestRead_SelfManagedEnsembleHasNoServerLines(t *testing.T) {
 
 // Unknown ZOO_* variables cause a warning, except those that Kubernetes injects for Services.
 func TestRead_WarnsAboutUnknownVariables(t *testing.T) {
-	s := read(t, map[string]string{"ZOO_SEVERS": "a", "ZOO_KEEPER_SERVICE_HOST": "10.0.0.1", "ZOO_PORT_2181_TCP_ADDR": "10.0.0.1", "ZOO_PORT": "tcp://10.0.0.1:2181", "ZOO_HEAP_SIZE": "2048"})
+	s := read(t, map[string]string{"ZOO_SEVERS": "a", "ZOO_KEEPER_SERVICE_HOST": "10.0.0.1", "ZOO_PORT_2181_TCP_ADDR": "10.0.0.1",
+		"ZOO_PORT": "tcp://10.0.0.1:2181", "ZOO_HEAP_SIZE": "2048"})
 	if all := strings.Join(s.Warnings, "\n"); len(s.Warnings) != 2 || !strings.Contains(all, "ZOO_SEVERS") || !strings.Contains(all, "ZOO_HEAP_SIZE") {
 		t.Errorf("notes = %q, want one each for ZOO_SEVERS and ZOO_HEAP_SIZE", all)
 	}

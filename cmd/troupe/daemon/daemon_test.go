@@ -164,15 +164,16 @@ func TestMode_FallsBackToConnectRequestIfSrvrIsDisabled(t *testing.T) {
 		mode          string
 		err           string
 	}{
-		"srvr tells":                         {srvr: "Zookeeper version: x\nMode: leader\nNode count: 1\n", mode: "leader"},
-		"not whitelisted":                    {srvr: refused, connect: response, mode: "standalone"},
-		"does not serve":                     {srvr: "This ZooKeeper instance is not currently serving requests\n", err: "does not serve clients"},
-		"begins to serve between the probes": {srvr: "This ZooKeeper instance is not currently serving requests\n", connect: response, err: "does not serve clients"},
-		"closes the first connection":        {connect: response, err: "does not serve clients"},
-		"not whitelisted in an ensemble":     {srvr: refused, connect: response, servers: []serverlist.Server{{ID: 1}, {ID: 2}, {ID: 3}}, mode: "unknown"},
-		"neither":                            {srvr: refused, err: "does not serve clients"},
-		"another program":                    {srvr: "HTTP/1.1 400 Bad Request\r\n", connect: "HTTP/1.1 400 Bad Request\r\n", err: "does not serve clients"},
-		"a frame, no connect":                {srvr: refused, connect: "\x00\x00\x00\x02ab", err: "does not speak"},
+		"srvr tells":      {srvr: "Zookeeper version: x\nMode: leader\nNode count: 1\n", mode: "leader"},
+		"not whitelisted": {srvr: refused, connect: response, mode: "standalone"},
+		"does not serve":  {srvr: "This ZooKeeper instance is not currently serving requests\n", err: "does not serve clients"},
+		"begins to serve between the probes": {srvr: "This ZooKeeper instance is not currently serving requests\n", connect: response,
+			err: "does not serve clients"},
+		"closes the first connection":    {connect: response, err: "does not serve clients"},
+		"not whitelisted in an ensemble": {srvr: refused, connect: response, servers: []serverlist.Server{{ID: 1}, {ID: 2}, {ID: 3}}, mode: "unknown"},
+		"neither":                        {srvr: refused, err: "does not serve clients"},
+		"another program":                {srvr: "HTTP/1.1 400 Bad Request\r\n", connect: "HTTP/1.1 400 Bad Request\r\n", err: "does not serve clients"},
+		"a frame, no connect":            {srvr: refused, connect: "\x00\x00\x00\x02ab", err: "does not speak"},
 	} {
 		cfg := fakePort(t, func(request string) string {
 			if request == "srvr" {
@@ -258,7 +259,8 @@ func TestLaunch_HandlesEveryStartupNotification(t *testing.T) {
 			}
 		}()
 		holds, ready, err := awaitReady(readNotices(r), c.wait, new(string))
-		if holds != strings.Contains(c.told, "holds") || ready != c.ready || (err == nil) != (c.err == "") || err != nil && !strings.Contains(err.Error(), c.err) {
+		if holds != strings.Contains(c.told, "holds") || ready != c.ready || (err == nil) != (c.err == "") ||
+			err != nil && !strings.Contains(err.Error(), c.err) {
 			t.Errorf("%s: got %t, %v, want %t, %q", name, ready, err, c.ready, c.err)
 		}
 		r.Close()

@@ -131,7 +131,8 @@ func awaitReady(told <-chan startupNotice, wait time.Duration, warning *string) 
 				return holds, false, nil
 			}
 		case <-stuck:
-			return holds, false, errors.New("timed out waiting for the server to open its data directory; the server process is still running, so check its log")
+			return holds, false, errors.New("timed out waiting for the server to open its data directory; " +
+				"the server process is still running, so check its log")
 		}
 	}
 }

@@ -17,7 +17,8 @@ func Terminate(ctx context.Context, dataDir string) (pid int, err error) {
 		return 0, err
 	}
 	if pid == 0 {
-		return 0, fmt.Errorf("%w, but its process is not visible from here and may be in another container: stop the server from the container or host where it runs", datadir.ErrAlreadyRunning)
+		return 0, fmt.Errorf("%w, but its process is not visible from here and may be in another container: "+
+			"stop the server from the container or host where it runs", datadir.ErrAlreadyRunning)
 	}
 	if err := syscall.Kill(pid, syscall.SIGTERM); err != nil && !errors.Is(err, syscall.ESRCH) {
 		return pid, fmt.Errorf("cannot send SIGTERM to the server (process %d): %w", pid, err)

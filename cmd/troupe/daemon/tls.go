@@ -55,7 +55,8 @@ func pinnedTLS(own []tls.Certificate) *tls.Config {
 					return nil
 				}
 			}
-			return errors.New("the TLS certificate that the server presents differs from the one in the zoo.cfg: either another server answers, or the new certificate has not been reloaded yet")
+			return errors.New("the TLS certificate that the server presents differs from the one in the zoo.cfg: " +
+				"either another server answers, or the new certificate has not been reloaded yet")
 		},
 	}
 }

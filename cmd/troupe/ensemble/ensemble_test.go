@@ -183,7 +183,8 @@ func TestRun_ReportsRolesAndStopsLeaderLast(t *testing.T) {
 	out, errs := r.said()
 	for i, role := range []string{"follower", "leader", "follower", "observer"} {
 		addr := fmt.Sprintf("127.0.0.1:%d", plan.BasePort+i)
-		if !regexp.MustCompile(fmt.Sprintf(`(?m)^server\.%d  process \d+: clients %s, servers port %d, log /.*server\.log$`, i+1, addr, plan.BasePort+100+i)).MatchString(out) ||
+		if !regexp.MustCompile(fmt.Sprintf(`(?m)^server\.%d  process \d+: clients %s, servers port %d, log /.*server\.log$`,
+			i+1, addr, plan.BasePort+100+i)).MatchString(out) ||
 			!strings.Contains(out, fmt.Sprintf("server.%d  %s  %s\n", i+1, addr, role)) {
 			t.Errorf("the output does not list server.%d as %s:\n%s", i+1, role, out)
 		}
@@ -356,6 +357,7 @@ func TestTail_ReadsOnlyEndOfLargeLog(t *testing.T) {
 	got := lastLogLines(path)
 	runtime.ReadMemStats(&after)
 	if !strings.HasSuffix(got, "\n  first\n  last") || after.TotalAlloc-before.TotalAlloc > size/10 {
-		t.Errorf("tail allocated %d bytes and returned %d that end with %q; want the last lines without reading the whole file", after.TotalAlloc-before.TotalAlloc, len(got), got[max(0, len(got)-50):])
+		t.Errorf("tail allocated %d bytes and returned %d that end with %q; want the last lines without reading the whole file",
+			after.TotalAlloc-before.TotalAlloc, len(got), got[max(0, len(got)-50):])
 	}
 }

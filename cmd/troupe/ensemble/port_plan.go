@@ -40,7 +40,8 @@ func (p Plan) check() error {
 	case n > portStep:
 		return fmt.Errorf("%d servers are too many for one machine; want %d at most", n, portStep)
 	case p.BasePort < 1 || p.BasePort+4*portStep > 65535:
-		return fmt.Errorf("base port %d is out of range: want one from 1 to %d, because the ensemble also uses ports up to %d above the base port", p.BasePort, 65535-4*portStep, 4*portStep)
+		return fmt.Errorf("base port %d is out of range: want one from 1 to %d, because the ensemble also uses ports up to %d above the base port",
+			p.BasePort, 65535-4*portStep, 4*portStep)
 	}
 	return nil
 }
@@ -117,5 +118,6 @@ func checkPortsFree(all []member) error {
 	}
 	n := len(all) - 1
 	return fmt.Errorf("cannot start the local ensemble, because these ports are taken on %s: %s; "+
-		"choose another --base-port: with base port P, the servers listen on P to P+%d and P+%d to P+%d", host, strings.Join(taken, ", "), n, portStep, portStep+n)
+		"choose another --base-port: with base port P, the servers listen on P to P+%d and P+%d to P+%d", host,
+		strings.Join(taken, ", "), n, portStep, portStep+n)
 }

@@ -55,7 +55,9 @@ func (h *History) writeTable(out io.Writer) error {
 		for _, id := range c.Identity {
 			who = append(who, quoteIfNeeded(id))
 		}
-		rows = append(rows, []string{c.Time.Local().Format(timeLayout), c.Zxid, cmp.Or(c.Session, "server"), c.Operation, result, quoteIfNeeded(c.Path), strings.Join(who, " ")})
+		rows = append(rows,
+			[]string{c.Time.Local().Format(timeLayout), c.Zxid, cmp.Or(c.Session, "server"), c.Operation, result,
+				quoteIfNeeded(c.Path), strings.Join(who, " ")})
 		if c.Old != nil {
 			rows = append(rows, []string{"    old: " + c.Old.String()})
 		}

@@ -53,7 +53,8 @@ func compareClaims(live, want []claim) (differ bool, err error) {
 		after, has := findClaim(want, name)
 		switch {
 		case had != has && name != optionalClaim:
-			return false, fmt.Errorf("the volume %s cannot be added or removed by a Helm upgrade: install a new release with the volumes that you need, and restore a backup into it", name)
+			return false, fmt.Errorf("the volume %s cannot be added or removed by a Helm upgrade: "+
+				"install a new release with the volumes that you need, and restore a backup into it", name)
 		case had && has && before.Spec.StorageClassName != after.Spec.StorageClassName:
 			return false, fmt.Errorf("the storage class of the volume %s cannot be changed: restore a backup into a new Helm release", name)
 		}
@@ -160,7 +161,8 @@ func (c *Client) recreate(ctx context.Context, r HelmRevision, want []claim) err
 		return true, err
 	})
 	if err != nil {
-		return fmt.Errorf("cannot recreate the StatefulSet after deleting it to change its volumes. The pods are still running; run the Helm command again to recreate the StatefulSet: %w", err)
+		return fmt.Errorf("cannot recreate the StatefulSet after deleting it to change its volumes. "+
+			"The pods are still running; run the Helm command again to recreate the StatefulSet: %w", err)
 	}
 	// Restore the earlier field managers, or Helm's next apply would conflict.
 	return c.call(ctx, http.MethodPatch, resource, object{"metadata": object{"managedFields": managers}}, nil)

@@ -47,7 +47,8 @@ func textUnder(t *testing.T, page, heading string) string {
 
 func TestTroubleshooting_PageQuotesOnlyMessagesThatExistInSource(t *testing.T) {
 	said := sources(t, "actors", "persistence", "cluster", "cmd/troupe")
-	rows := regexp.MustCompile("(?m)^\\| `([^`]+)` \\|").FindAllStringSubmatch(textUnder(t, "troubleshooting", "The server does not start")+textUnder(t, "troubleshooting", "Backup failures"), -1)
+	rows := regexp.MustCompile("(?m)^\\| `([^`]+)` \\|").
+		FindAllStringSubmatch(textUnder(t, "troubleshooting", "The server does not start")+textUnder(t, "troubleshooting", "Backup failures"), -1)
 	if len(rows) < 5 {
 		t.Fatalf("found %d messages in the manual, want at least 5", len(rows))
 	}
@@ -96,7 +97,8 @@ func TestMonitoring_PageNamesOnlyMetricsThatExist(t *testing.T) {
 }
 
 func TestMessages_ReferOnlyToExistingManualPages(t *testing.T) {
-	named := regexp.MustCompile(`(?:see ([A-Z][a-z ]+) in )?'troupe help ([a-z-]+)'`).FindAllStringSubmatch(sources(t, "actors", "persistence", "cluster", "cmd/troupe"), -1)
+	named := regexp.MustCompile(`(?:see ([A-Z][a-z ]+) in )?'troupe help ([a-z-]+)'`).
+		FindAllStringSubmatch(sources(t, "actors", "persistence", "cluster", "cmd/troupe"), -1)
 	if len(named) < 3 {
 		t.Fatalf("found %d source locations in the manual, want at least 3", len(named))
 	}

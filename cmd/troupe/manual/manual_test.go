@@ -136,8 +136,11 @@ func keysTable() string {
 			fmt.Fprintf(&b, "| `%s` | %s | %s |\n", k.Name, k.Default, EscapeCell(k.Description))
 		}
 	}
-	together(&b, config.Refused, "## Refused settings\n\nIgnoring these settings would weaken security or safety. They prevent the start, unless their value matches what Troupe does anyway.", "the setting")
-	together(&b, config.Ignored, "## Ignored settings\n\nThese settings have no effect. The server warns at startup if a value asks for something that Troupe does not do.", "reason")
+	together(&b, config.Refused,
+		"## Refused settings\n\nIgnoring these settings would weaken security or safety. "+
+			"They prevent the start, unless their value matches what Troupe does anyway.", "the setting")
+	together(&b, config.Ignored,
+		"## Ignored settings\n\nThese settings have no effect. The server warns at startup if a value asks for something that Troupe does not do.", "reason")
 	return b.String()
 }
 

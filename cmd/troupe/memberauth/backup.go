@@ -74,8 +74,9 @@ func SyncWithLeader(ctx context.Context, cfg *config.Config, own bool, auth stri
 	if err != nil {
 		return "", nil, err
 	}
-	conn, err = client.Dial(ctx, client.Options{Servers: []string{net.JoinHostPort(host, strconv.Itoa(port))}, TLS: client.SameTLS(settings), SessionTimeout: sessionTimeout,
-		ConnectTimeout: syncTimeout, Login: login})
+	conn, err = client.Dial(ctx,
+		client.Options{Servers: []string{net.JoinHostPort(host, strconv.Itoa(port))}, TLS: client.SameTLS(settings), SessionTimeout: sessionTimeout,
+			ConnectTimeout: syncTimeout, Login: login})
 	if err != nil {
 		return "", nil, err
 	}

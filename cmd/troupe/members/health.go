@@ -19,7 +19,8 @@ import (
 )
 
 // ErrHealthUnsupported means that a server answers, but not with the ensemble's health.
-var ErrHealthUnsupported = errors.New("no answer to the four-letter word hlth: the server runs an earlier release, or hlth is not in its 4lw.commands.whitelist")
+var ErrHealthUnsupported = errors.New("no answer to the four-letter word hlth: " +
+	"the server runs an earlier release, or hlth is not in its 4lw.commands.whitelist")
 
 // FetchHealth asks the servers at these client addresses for the ensemble's health, all at once. It returns the best
 // informed report: the leader's, or else one from a server that has a leader, or else any.
@@ -104,7 +105,8 @@ func (e *Ensemble) Health(ctx context.Context, states []ServerState) health.Repo
 var clusterVersionLine = regexp.MustCompile(`(?m)^zk_evaluation_version\t(\d+)$`)
 
 func (e *Ensemble) deriveHealth(ctx context.Context, states []ServerState) health.Report {
-	v := health.View{Self: wire.Nobody, Leader: wire.Nobody, LeaderlessReason: "none of the reachable servers is the leader", Quorum: e.membership.QuorumConfig().Quorum(), HasProgressReport: true}
+	v := health.View{Self: wire.Nobody, Leader: wire.Nobody, LeaderlessReason: "none of the reachable servers is the leader",
+		Quorum: e.membership.QuorumConfig().Quorum(), HasProgressReport: true}
 	for _, s := range states {
 		m := health.Member{ID: s.ID, Host: s.Host, Voter: s.Role == serverlist.Participant}
 		if s.ClientPort != 0 {
@@ -124,6 +126,8 @@ func (e *Ensemble) deriveHealth(ctx context.Context, states []ServerState) healt
 	}
 	r := health.Assess(v)
 	r.Standalone = len(states) == 1 && states[0].Mode == "standalone"
-	r.Warnings = append(r.Warnings, "no server answers the four-letter word hlth, so this report is derived from srvr, and shows neither replication lag nor whether the cluster version is held")
+	r.Warnings = append(r.Warnings,
+		"no server answers the four-letter word hlth, so this report is derived from srvr, "+
+			"and shows neither replication lag nor whether the cluster version is held")
 	return r
 }

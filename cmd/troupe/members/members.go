@@ -81,7 +81,8 @@ func dial(ctx context.Context, o client.Options) (*client.Conn, error) {
 		if err == nil || errors.Is(err, client.ErrLogin) {
 			return conn, err
 		}
-		if end, limited := ctx.Deadline(); last == nil || !limited || time.Now().Before(end) { // the error of an attempt that hit the deadline is less informative
+		// the error of an attempt that hit the deadline is less informative
+		if end, limited := ctx.Deadline(); last == nil || !limited || time.Now().Before(end) {
 			last = err
 		}
 		select {
@@ -123,7 +124,8 @@ func (e *Ensemble) read(ctx context.Context) error {
 		return fmt.Errorf("cannot parse the membership in /zookeeper/config: %w", err)
 	}
 	if len(e.membership.Servers) == 0 {
-		return errors.New("this server is standalone: to add more servers, first restart it with standaloneEnabled=false, reconfigEnabled=true and a server.N line of its own")
+		return errors.New("this server is standalone: to add more servers, first restart it with standaloneEnabled=false, " +
+			"reconfigEnabled=true and a server.N line of its own")
 	}
 	return nil
 }
@@ -246,8 +248,10 @@ func (e *Ensemble) checkQuorum(ctx context.Context, l serverlist.Membership, wit
 	case l.QuorumConfig().Quorum().IsQuorum(serving):
 		return nil
 	case l.Groups.IsHierarchical():
-		return fmt.Errorf("after this change there would be %d voters, of which %d are running, which is not a quorum under the configured groups and weights. Start or replace these servers first: %s",
+		return fmt.Errorf("after this change there would be %d voters, of which %d are running, "+
+			"which is not a quorum under the configured groups and weights. Start or replace these servers first: %s",
 			voters, len(serving), strings.Join(missing, ", "))
 	}
-	return fmt.Errorf("after this change there would be %d voters, of which %d are running, which is not a majority. Start or replace these servers first: %s", voters, len(serving), strings.Join(missing, ", "))
+	return fmt.Errorf("after this change there would be %d voters, of which %d are running, which is not a majority. "+
+		"Start or replace these servers first: %s", voters, len(serving), strings.Join(missing, ", "))
 }

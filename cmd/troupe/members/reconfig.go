@@ -259,9 +259,11 @@ func (e *Ensemble) awaitState(ctx context.Context, s serverlist.Server, enough f
 		case <-time.After(200 * time.Millisecond):
 		case <-ctx.Done():
 			if state.Err != nil {
-				return state, fmt.Errorf("the new server %d cannot be reached: %w; start it first, with a zoo.cfg that lists the current members and the new server", s.ID, state.Err)
+				return state, fmt.Errorf("the new server %d cannot be reached: %w; "+
+					"start it first, with a zoo.cfg that lists the current members and the new server", s.ID, state.Err)
 			}
-			return state, fmt.Errorf("server %d is running at %s, but has not synced with the ensemble's leader yet: run 'troupe status' on that server for the reason", s.ID, strings.Join(clientAddresses(s), " and "))
+			return state, fmt.Errorf("server %d is running at %s, but has not synced with the ensemble's leader yet: "+
+				"run 'troupe status' on that server for the reason", s.ID, strings.Join(clientAddresses(s), " and "))
 		}
 	}
 }
@@ -276,13 +278,15 @@ func (e *Ensemble) awaitFollower(ctx context.Context, s serverlist.Server) error
 	o.Servers, o.Session, o.Password = clientAddresses(s), e.conn.SessionID(), e.conn.Password()
 	there, err := client.Dial(ctx, o)
 	if errors.Is(err, client.ErrSessionExpired) {
-		return fmt.Errorf("server %d is standalone or belongs to another ensemble: stop it, move its data away and start it with this ensemble's server.N lines in its zoo.cfg", s.ID)
+		return fmt.Errorf("server %d is standalone or belongs to another ensemble: "+
+			"stop it, move its data away and start it with this ensemble's server.N lines in its zoo.cfg", s.ID)
 	}
 	if err != nil {
 		return err
 	}
 	if id := e.serverIDAt(ctx, o.Servers); id != s.ID && id != wire.Nobody {
-		err = fmt.Errorf("the client address %s belongs to server %d, not to server %d: correct the host or client port in the server line", strings.Join(o.Servers, " and "), id, s.ID)
+		err = fmt.Errorf("the client address %s belongs to server %d, not to server %d: correct the host or client port in the server line",
+			strings.Join(o.Servers, " and "), id, s.ID)
 		return errors.Join(err, there.Close(ctx))
 	}
 	err = authenticate(ctx, there, e.auth)
@@ -349,7 +353,8 @@ const becomeSuper = "run the command on a server as its user or root, with its z
 
 // reconfigAdvice explains the error codes of a reconfig.
 var reconfigAdvice = map[wire.ErrorCode]string{
-	wire.ReconfigDisabled:   "without reconfigEnabled=true, only a super user can change the membership, and the leader must run Troupe 0.3.0 or later: " + becomeSuper,
+	wire.ReconfigDisabled: "without reconfigEnabled=true, only a super user can change the membership, and the leader must run Troupe 0.3.0 or later: " +
+		becomeSuper,
 	wire.NoAuth:             "this needs write permission on /zookeeper/config: " + becomeSuper,
 	wire.BadVersion:         "the membership was changed concurrently: see 'troupe ensemble members', and try again",
 	wire.NewConfigNoQuorum:  "a majority of the new voters must be running",

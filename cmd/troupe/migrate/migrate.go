@@ -60,8 +60,9 @@ func Run(ctx context.Context, keeper, troupe *subtree.Conn, o Options) (r Result
 		r.Bytes += int64(len(n.Data))
 	}
 	if r.Ephemeral > 0 && !o.SkipEphemeral {
-		return r, remote.Errorf(remote.PreconditionFailed, "Keeper still has clients: %d ephemeral znodes exist, such as %s. Stop all ClickHouse servers and wait for their sessions "+
-			"to expire, or pass --skip-ephemeral to migrate without these znodes", r.Ephemeral, subtree.QuotePath(source.ephemeral[0]))
+		return r, remote.Errorf(remote.PreconditionFailed,
+			"Keeper still has clients: %d ephemeral znodes exist, such as %s. Stop all ClickHouse servers and wait for their sessions "+
+				"to expire, or pass --skip-ephemeral to migrate without these znodes", r.Ephemeral, subtree.QuotePath(source.ephemeral[0]))
 	}
 	if err := source.setCounters(o.SequenceOverrides); err != nil {
 		return r, err
@@ -113,7 +114,8 @@ func read(ctx context.Context, keeper *subtree.Conn, stage string, meter *progre
 		return nil
 	})
 	if err == nil && invalid != "" {
-		err = remote.Errorf(remote.PreconditionFailed, "Troupe cannot store the path %q: it has a control character, a component . or .., or bytes that are not UTF-8", invalid)
+		err = remote.Errorf(remote.PreconditionFailed,
+			"Troupe cannot store the path %q: it has a control character, a component . or .., or bytes that are not UTF-8", invalid)
 	}
 	return t, err
 }
@@ -131,7 +133,8 @@ func (t *tree) setCounters(given map[string]int32) error {
 			return remote.Errorf(remote.PreconditionFailed, "--counter names the znode %s, which does not exist in ClickHouse Keeper", subtree.QuotePath(path))
 		}
 		if lowest := t.minCounter(&t.nodes[i]); int64(counter) < lowest {
-			return remote.Errorf(remote.PreconditionFailed, "--counter for %s is too low: with %d, sequence numbers could be reused. Pass a number that is above Keeper's current one, and at least %d",
+			return remote.Errorf(remote.PreconditionFailed,
+				"--counter for %s is too low: with %d, sequence numbers could be reused. Pass a number that is above Keeper's current one, and at least %d",
 				subtree.QuotePath(path), counter, lowest)
 		}
 		t.nodes[i].NextSequence = counter
@@ -139,7 +142,8 @@ func (t *tree) setCounters(given map[string]int32) error {
 	for _, n := range t.nodes {
 		if _, isGiven := given[n.Path]; !isGiven && (n.NextSequence < 0 || n.NextSequence > maxCounter) {
 			return remote.Errorf(remote.PreconditionFailed, "cannot derive the sequence counter of %s: its cversion, %d, has overflowed or is about to. "+
-				"Set the counter with --counter PATH=NUMBER, to a number above the current one. To see the current number, create a sequential child in Keeper, then delete it", subtree.QuotePath(n.Path), n.NextSequence)
+				"Set the counter with --counter PATH=NUMBER, to a number above the current one. "+
+				"To see the current number, create a sequential child in Keeper, then delete it", subtree.QuotePath(n.Path), n.NextSequence)
 		}
 	}
 	return nil
@@ -174,10 +178,14 @@ func (t *tree) minCounter(n *subtree.Node) (lowest int64) {
 // remaining writes.
 func (t *tree) plan(ctx context.Context, troupe *subtree.Conn, meter *progress.Meter) (*subtree.Plan, error) {
 	notEmpty := func(path string) error {
-		return remote.Errorf(remote.PreconditionFailed, "the target is not empty: Troupe already has a znode %s that was not copied from Keeper. Start Troupe with empty data directories", subtree.QuotePath(path))
+		return remote.Errorf(remote.PreconditionFailed,
+			"the target is not empty: Troupe already has a znode %s that was not copied from Keeper. Start Troupe with empty data directories",
+			subtree.QuotePath(path))
 	}
 	if !troupe.DetectsContainerAndTTLNodes() { // only Troupe supports getKind, so this also catches swapped arguments
-		return nil, remote.Errorf(remote.PreconditionFailed, "the target does not support the requests that a migration needs: check that --to is a Troupe ensemble of this version, and that its keeper.features setting enables the ClickHouse Keeper extensions")
+		return nil, remote.Errorf(remote.PreconditionFailed,
+			"the target does not support the requests that a migration needs: "+
+				"check that --to is a Troupe ensemble of this version, and that its keeper.features setting enables the ClickHouse Keeper extensions")
 	}
 	err := troupe.Walk(ctx, "/", nil, func(n subtree.Node, _ wire.Stat) error {
 		if i, known := t.index[n.Path]; !known || n.Path != "/" && (n.Version != t.nodes[i].Version || !bytes.Equal(n.Data, t.nodes[i].Data)) {
@@ -193,7 +201,9 @@ func (t *tree) plan(ctx context.Context, troupe *subtree.Conn, meter *progress.M
 		return nil, err
 	}
 	if !plan.PreservesVersions {
-		return nil, remote.Errorf(remote.PreconditionFailed, "the target ensemble needs cluster version %d to preserve the counters of sequential znodes: finish its upgrade first. See 'troupe help upgrading'", schema.ClusterVersionKeeperPaths)
+		return nil, remote.Errorf(remote.PreconditionFailed,
+			"the target ensemble needs cluster version %d to preserve the counters of sequential znodes: finish its upgrade first. "+
+				"See 'troupe help upgrading'", schema.ClusterVersionKeeperPaths)
 	}
 	return plan, nil
 }

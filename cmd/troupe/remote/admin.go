@@ -73,7 +73,8 @@ func (id *Identity) AdminClientAt(address string) (*AdminClient, error) {
 	if id.TLS != nil {
 		settings = id.TLS(u.Hostname())
 	}
-	return id.newAdminClient(u.Scheme+"://"+u.Host, cmp.Or(strings.TrimRight(u.Path, "/"), defaultCommandsPath), u.Scheme == "https", tcpTransport(settings)), nil
+	return id.newAdminClient(u.Scheme+"://"+u.Host, cmp.Or(strings.TrimRight(u.Path, "/"), defaultCommandsPath), u.Scheme == "https",
+		tcpTransport(settings)), nil
 }
 
 func tcpTransport(settings *tls.Config) *http.Transport {

@@ -133,7 +133,8 @@ func promptPassword(errs io.Writer, prompt string) (string, error) {
 	in := int(os.Stdin.Fd())
 	before, err := term.GetState(in)
 	if err != nil {
-		return "", fmt.Errorf("the password is missing, and there is no terminal to ask for it: use --auth-file, or set the environment variable %s", AuthEnvVar)
+		return "", fmt.Errorf("the password is missing, and there is no terminal to ask for it: use --auth-file, or set the environment variable %s",
+			AuthEnvVar)
 	}
 	signals, done := make(chan os.Signal, 1), make(chan struct{})
 	signal.Notify(signals, syscall.SIGINT, syscall.SIGTERM, syscall.SIGQUIT, syscall.SIGHUP)

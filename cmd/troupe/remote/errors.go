@@ -81,7 +81,8 @@ func CodeOf(err error) ErrorCode {
 		return CodeOf(wire.ConnectionLoss)
 	case errors.Is(err, context.Canceled):
 		return Interrupted
-	case errors.Is(err, client.ErrNotSent), isErrorType[*net.OpError](err), isErrorType[*net.DNSError](err), isErrorType[*tls.CertificateVerificationError](err), isErrorType[x509.UnknownAuthorityError](err):
+	case errors.Is(err, client.ErrNotSent), isErrorType[*net.OpError](err), isErrorType[*net.DNSError](err),
+		isErrorType[*tls.CertificateVerificationError](err), isErrorType[x509.UnknownAuthorityError](err):
 		return Unreachable
 	case errors.Is(err, context.DeadlineExceeded):
 		return Timeout

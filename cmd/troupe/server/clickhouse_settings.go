@@ -47,7 +47,8 @@ func avoidLeadership(ctx context.Context, f *monitor.ServerInfo, s *actors.Serve
 		r := f.Health(nil)
 		for _, m := range r.Members {
 			if _, err := r.LeadershipTransferTarget(m.ID); err == nil && !slices.Contains(never, m.ID) {
-				log.Info().Str("code", "leadership_transfer_by_priority").Int64("to", int64(m.ID)).Msg("transferring leadership, because this server has priority 0 in its ClickHouse Keeper configuration")
+				log.Info().Str("code", "leadership_transfer_by_priority").Int64("to", int64(m.ID)).
+					Msg("transferring leadership, because this server has priority 0 in its ClickHouse Keeper configuration")
 				s.TransferLeadership(m.ID)
 				wait = transferBackoff
 				break

@@ -72,7 +72,8 @@ func (f *faults) serve(s *actors.Server, log zerolog.Logger) {
 		return
 	}
 	f.server, f.log = s, log
-	log.Warn().Str("code", "fault_injection_enabled").Stringer("socket", f.listener.Addr()).Msg("fault injection is enabled on this server: use it for testing only")
+	log.Warn().Str("code", "fault_injection_enabled").Stringer("socket", f.listener.Addr()).
+		Msg("fault injection is enabled on this server: use it for testing only")
 	go func() {
 		for {
 			c, err := f.listener.Accept()

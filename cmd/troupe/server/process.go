@@ -148,10 +148,11 @@ func (p *Process) serve(ctx context.Context, cfg *config.Config, restore func())
 	status.clear() // a killed server leaves its status file behind
 	defer func() { status.recordExit(err) }()
 	var facts *monitor.ServerInfo
-	s, err := start(ctx, p.ConfigPath, cfg.Reloadable(), actors.Options{Log: log, Persistence: disk, Audit: auditWrites, Words: func(cfg *config.Config, m *metrics.Registry) session.FourLetterWords {
-		status.metrics, facts = m, monitor.New(cfg, m)
-		return &fourletter.Handler{ServerInfo: facts, Audit: auditAdmin}
-	}})
+	s, err := start(ctx, p.ConfigPath, cfg.Reloadable(),
+		actors.Options{Log: log, Persistence: disk, Audit: auditWrites, Words: func(cfg *config.Config, m *metrics.Registry) session.FourLetterWords {
+			status.metrics, facts = m, monitor.New(cfg, m)
+			return &fourletter.Handler{ServerInfo: facts, Audit: auditAdmin}
+		}})
 	switch {
 	case err != nil && ctx.Err() != nil:
 		return nil // a signal came before the server could start
@@ -189,7 +190,9 @@ func (p *Process) feedWatchdog(ctx context.Context, s *actors.Server) {
 
 // reportState reports changes of the server's state. It returns true if the server was asked to stop, and false if it has
 // failed.
-func (p *Process) reportState(ctx context.Context, cfg *config.Config, s *actors.Server, status *statusReporter, started time.Time, serves *atomic.Bool) (asked bool) {
+func (p *Process) reportState(
+	ctx context.Context, cfg *config.Config, s *actors.Server, status *statusReporter, started time.Time, serves *atomic.Bool,
+) (asked bool) {
 	more, look := time.NewTicker(daemon.StartTimeoutExtension/3), time.NewTicker(statusPollInterval)
 	defer more.Stop()
 	defer look.Stop()

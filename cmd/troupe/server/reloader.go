@@ -81,7 +81,8 @@ func (r *reloader) start(loaded *config.Config) (end func()) {
 func (r *reloader) load(cause string) (next config.Config, changed []string, ok bool) {
 	next, warnings, err := config.Load(r.path)
 	if err == nil && r.active.Secure.Login.SASL() && !next.Secure.Login.SASL() {
-		err = errors.New("cannot reload the configuration: the JAAS file or its server section is missing, which would disable SASL. Restore the file, or restart the server to disable SASL")
+		err = errors.New("cannot reload the configuration: the JAAS file or its server section is missing, which would disable SASL. " +
+			"Restore the file, or restart the server to disable SASL")
 	}
 	if err == nil {
 		changed, err = r.server.ReloadCredentials(&next)
@@ -97,7 +98,8 @@ func (r *reloader) load(cause string) (next config.Config, changed []string, ok 
 	if len(changed) > 0 {
 		for _, w := range warnings {
 			if config.IsCredentialKey(w.Key) {
-				r.log.Warn().Str("code", "config_warning").Str("file", w.File).Int("line", w.Line).Str("key", w.Key).Str("reason", w.Reason).Msg("configuration")
+				r.log.Warn().Str("code", "config_warning").Str("file", w.File).Int("line", w.Line).Str("key", w.Key).Str("reason", w.Reason).
+					Msg("configuration")
 			}
 		}
 		r.log.Info().Str("code", "credentials_reloaded").Strs("changed", changed).Msg(cause + ": credentials reloaded")
@@ -203,7 +205,8 @@ func (r *reloader) checkCertificates(now time.Time) {
 }
 
 // reloadedKeys are the keys besides credentials and fairness.* that reload applies.
-var reloadedKeys = []string{"4lw.commands.whitelist", "request.warningthresholdms", "request.warningsPerMinute", "fsync.warningthresholdms", "maxClientCnxns", "maxCnxns"}
+var reloadedKeys = []string{"4lw.commands.whitelist", "request.warningthresholdms", "request.warningsPerMinute",
+	"fsync.warningthresholdms", "maxClientCnxns", "maxCnxns"}
 
 func isReloaded(key string) bool {
 	return slices.Contains(reloadedKeys, key) || strings.HasPrefix(key, "fairness.") || config.IsCredentialKey(key)

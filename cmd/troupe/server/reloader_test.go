@@ -31,7 +31,8 @@ func TestNeedRestart_NamesSettingsThatCannotBeReloaded(t *testing.T) {
 	for _, c := range []struct{ before, after, want []string }{
 		{nil, nil, nil},
 		{nil, []string{"preAllocSize=7"}, nil},
-		{nil, []string{"reconfigEnabled=true", "admin.idleTimeout=5", "preAllocSize=7", "request.warningthresholdms=7"}, []string{"admin.idleTimeout", "reconfigEnabled"}},
+		{nil, []string{"reconfigEnabled=true", "admin.idleTimeout=5", "preAllocSize=7", "request.warningthresholdms=7"},
+			[]string{"admin.idleTimeout", "reconfigEnabled"}},
 		{[]string{"globalOutstandingLimit=5", "maxClientCnxns=5"}, nil, []string{"globalOutstandingLimit"}},
 		{nil, []string{"zookeeper.snapCount=7", "zookeeper.request.warningthresholdms=7", "zookeeper.preAllocSize=7"}, []string{"snapCount"}},
 	} {

@@ -87,7 +87,8 @@ func (j *Log) LogCrashOutput(logPath string) {
 	}
 	text = strings.TrimSpace(text)
 	if text != "" {
-		j.Error().Str("code", "previous_output_found").Str("file", daemon.StdoutFilePath(logPath)).Msg("the previous server process wrote to stdout or stderr, probably because it crashed")
+		j.Error().Str("code", "previous_output_found").Str("file", daemon.StdoutFilePath(logPath)).
+			Msg("the previous server process wrote to stdout or stderr, probably because it crashed")
 		j.logParagraphs(text, "output of a server")
 	}
 }

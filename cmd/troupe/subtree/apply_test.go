@@ -93,9 +93,11 @@ func TestApply_CopiesDataACLsKindsAndCounters(t *testing.T) {
 func TestApply_DoesNotOverwriteClientWritesMadeAfterPlanning(t *testing.T) {
 	for _, canRaise := range []bool{true, false} {
 		ctx, c := t.Context(), connect(t, server(t))
-		apply(t, c, []Node{open("/a/set", "old"), open("/a/recreated", "old"), open("/a/acl", "wanted"), open("/a/deleted", "wanted"), open("/a/plain", "old")}, Options{})
+		apply(t, c, []Node{open("/a/set", "old"), open("/a/recreated", "old"), open("/a/acl", "wanted"), open("/a/deleted", "wanted"),
+			open("/a/plain", "old")}, Options{})
 		p := must(NewPlan(ctx, c, []Node{open("/a/set", "wanted"), open("/a/recreated", "wanted"), {Path: "/a/acl", Data: []byte("wanted"), ACL: wire.ReadACL},
-			open("/a/deleted/x/y", "wanted"), open("/a/plain", "wanted"), open("/a/created", "wanted"), open("/a/created/x", "wanted")}, Options{Overwrite: true}))
+			open("/a/deleted/x/y", "wanted"), open("/a/plain", "wanted"), open("/a/created", "wanted"), open("/a/created/x", "wanted")},
+			Options{Overwrite: true}))
 		p.PreservesVersions = canRaise // without it, only ZooKeeper's operations are sent
 		must(c.conn.Multi(ctx, &wire.SetData{Path: "/a/set", Data: []byte("client"), Version: -1}, &wire.Delete{Path: "/a/deleted", Version: -1},
 			&wire.Delete{Path: "/a/recreated", Version: -1}, &wire.Delete{Path: "/a/acl", Version: -1}))

@@ -187,7 +187,8 @@ func (r *reader) parseZnode(key, fields *yaml.Node) error {
 	n := Node{Path: key.Value, Line: key.Line}
 	switch first := r.lines[n.Path]; {
 	case key.Kind != yaml.ScalarNode || !wire.ValidKeeperPath(n.Path):
-		return r.errorf(key, "%q is not a valid path: a znode path starts with / and has no trailing slash; if this is a field, indent it below its znode", n.Path)
+		return r.errorf(key,
+			"%q is not a valid path: a znode path starts with / and has no trailing slash; if this is a field, indent it below its znode", n.Path)
 	case IsSystemPath(n.Path):
 		return r.errorf(key, "%s is reserved for the server and cannot be imported", QuotePath(n.Path))
 	case first != 0:
@@ -256,7 +257,9 @@ func (r *reader) parseField(n *Node, key, value *yaml.Node) error {
 	switch name {
 	case "data":
 		if value.Style == 0 && (strings.HasPrefix(text, "“") || strings.HasPrefix(text, "‘")) {
-			return r.errorf(value, "the value starts with a typographic (curly) quote, which YAML treats as data: replace it with a straight quote. If the curly quote is part of the data, enclose the whole value in straight quotes")
+			return r.errorf(value,
+				"the value starts with a typographic (curly) quote, which YAML treats as data: replace it with a straight quote. "+
+					"If the curly quote is part of the data, enclose the whole value in straight quotes")
 		}
 		if !isNull(value) {
 			n.Data = append([]byte{}, text...) // keep the text as written, even if it looks like a number
@@ -315,10 +318,14 @@ func (r *reader) parseACL(n *Node, value *yaml.Node) error {
 			return r.errorf(entry, "unknown permission %q in an ACL entry: use the letters c, d, r, w and a", unknown[0])
 		}
 		switch scheme := a.ID.Scheme; {
-		case scheme != strings.ToLower(scheme), scheme == "auth", scheme == "world" && a.ID.ID != "anyone", (scheme == "ip" || scheme == "digest") && !authn.LookupScheme(scheme).IsValidID(a.ID.ID):
-			return r.errorf(entry, "invalid ACL id for the scheme %q: want world:anyone, ip:ADDRESS, digest:USER:HASH, sasl:USER or x509:SUBJECT, and one entry per list item", scheme)
+		case scheme != strings.ToLower(scheme), scheme == "auth", scheme == "world" && a.ID.ID != "anyone",
+			(scheme == "ip" || scheme == "digest") && !authn.LookupScheme(scheme).IsValidID(a.ID.ID):
+			return r.errorf(entry,
+				"invalid ACL id for the scheme %q: "+
+					"want world:anyone, ip:ADDRESS, digest:USER:HASH, sasl:USER or x509:SUBJECT, and one entry per list item", scheme)
 		case isPasswordMasked(a):
-			return r.errorf(entry, "the password hash of this ACL entry is masked, so it cannot be imported: export the znode again as a user with the ADMIN permission")
+			return r.errorf(entry,
+				"the password hash of this ACL entry is masked, so it cannot be imported: export the znode again as a user with the ADMIN permission")
 		}
 		n.ACL = append(n.ACL, a)
 	}

@@ -273,7 +273,8 @@ func (p *Plan) planExisting(n *Node, live *state, note func(Action, string)) *pa
 		note(AdjustVersionsOrACL, "finish the ACL of an interrupted run")
 		p.finalACLChanges = append(p.finalACLChanges, &planStep{Node: n, kind: finishACL, plannedStat: live.stat})
 	}
-	if now := self.sequence; p.PreservesVersions && !n.isEarlierStateOf(live.stat) && n.NextSequence > 0 && znode.MaxVersionCounter(now, n.NextSequence) != now {
+	if now := self.sequence; p.PreservesVersions && !n.isEarlierStateOf(live.stat) && n.NextSequence > 0 &&
+		znode.MaxVersionCounter(now, n.NextSequence) != now {
 		note(AdjustVersionsOrACL, fmt.Sprintf("raise the sequence counter from %d to %d", now, n.NextSequence))
 		self.step = &planStep{Node: n, kind: raiseSequence}
 		p.writes = append(p.writes, self.step)

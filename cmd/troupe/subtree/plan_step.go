@@ -74,7 +74,8 @@ func (a *applier) requests(s *planStep) (ops []wire.Request, after *wire.SetData
 			ops = append(ops, &wire.SetData{Path: s.Path, Data: s.Data, Version: s.plannedStat.Version})
 		}
 		raise.Version = max(s.Version, 0)
-		if raise.Version <= s.plannedStat.Version+1 || s.isEarlierStateOf(s.plannedStat) { // no need to raise the version, which would require the ADMIN permission
+		// no need to raise the version, which would require the ADMIN permission
+		if raise.Version <= s.plannedStat.Version+1 || s.isEarlierStateOf(s.plannedStat) {
 			raise.Version = 0
 		}
 	case setACL, finishACL:

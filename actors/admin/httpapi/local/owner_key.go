@@ -69,7 +69,8 @@ func NewTransport(ctx context.Context, dataDir string, timeout time.Duration) (h
 	}
 	if a.Header.Get(proofHeader) != key(k).proof("server "+nonce) {
 		t.CloseIdleConnections()
-		return nil, errors.New("refusing to use the local admin socket: the process that listens on it failed to authenticate as the Troupe server with the key file " + keyPath(dataDir))
+		return nil, errors.New("refusing to use the local admin socket: " +
+			"the process that listens on it failed to authenticate as the Troupe server with the key file " + keyPath(dataDir))
 	}
 	return &ownerTransport{t, key(k).proof("owner")}, nil
 }

@@ -101,7 +101,8 @@ func Dial(ctx context.Context, dataDir string) (net.Conn, error) {
 	}
 	info, err := os.Stat(dataDir)
 	uid, failed := peerUID(c.(*net.UnixConn))
-	if err = errors.Join(err, failed); err == nil && !((isUniqueUID(uid) || canReadKey(dataDir)) && (uid == 0 || uid == info.Sys().(*syscall.Stat_t).Uid || uid == uint32(os.Getuid()))) {
+	if err = errors.Join(err, failed); err == nil &&
+		!((isUniqueUID(uid) || canReadKey(dataDir)) && (uid == 0 || uid == info.Sys().(*syscall.Stat_t).Uid || uid == uint32(os.Getuid()))) {
 		err = fmt.Errorf("refusing to use the local admin socket: the socket belongs to user %d, who does not own the data directory %s", uid, dataDir)
 	}
 	if err != nil {

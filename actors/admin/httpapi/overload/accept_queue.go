@@ -47,7 +47,8 @@ type acceptQueue struct {
 }
 
 func newAcceptQueue(ln net.Listener, c *connLimiter, max int, healthPaths []string) *acceptQueue {
-	q := &acceptQueue{Listener: ln, conns: c, capacity: max, healthPaths: healthPaths, failed: make(chan error), wakeup: make(chan struct{}, 1), closed: make(chan struct{})}
+	q := &acceptQueue{Listener: ln, conns: c, capacity: max, healthPaths: healthPaths, failed: make(chan error),
+		wakeup: make(chan struct{}, 1), closed: make(chan struct{})}
 	go q.run()
 	return q
 }

@@ -15,7 +15,8 @@ func TestIsHealthCheck_MatchesWholeConfiguredPaths(t *testing.T) {
 	require.NoError(t, err)
 	defer ln.Close()
 	paths := []string{"/readyz", "/ready", "/keeper/health/readiness", ""}
-	for path, want := range map[string]bool{"/readyz?voting": true, "/ready": true, "/keeper/health/readiness": true, "/readyzz": false, "/metrics": false, "": false} {
+	for path, want := range map[string]bool{"/readyz?voting": true, "/ready": true, "/keeper/health/readiness": true,
+		"/readyzz": false, "/metrics": false, "": false} {
 		t.Run(path, func(t *testing.T) {
 			client, err := net.Dial("tcp", ln.Addr().String())
 			require.NoError(t, err)

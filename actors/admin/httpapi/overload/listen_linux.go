@@ -10,7 +10,8 @@ import (
 func listen(network, address string) (net.Listener, error) {
 	l := net.ListenConfig{Control: func(_, _ string, c syscall.RawConn) error {
 		return c.Control(func(fd uintptr) {
-			_ = syscall.SetsockoptInt(int(fd), syscall.IPPROTO_TCP, syscall.TCP_DEFER_ACCEPT, 1) // best effort: without the option, health checks may wait longer
+			// best effort: without the option, health checks may wait longer
+			_ = syscall.SetsockoptInt(int(fd), syscall.IPPROTO_TCP, syscall.TCP_DEFER_ACCEPT, 1)
 		})
 	}}
 	return l.Listen(context.Background(), network, address)

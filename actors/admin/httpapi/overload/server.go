@@ -71,7 +71,8 @@ func (s *Server) ServeListener(ln net.Listener, h http.HandlerFunc) {
 	waiting := newAcceptQueue(ln, s.conns, s.maxWaiting(), s.HealthPaths)
 	go func() {
 		if err := server.Serve(waiting); !errors.Is(err, http.ErrServerClosed) {
-			s.log.Error().Str("code", "admin_server_stopped").Err(err).Stringer("address", ln.Addr()).Msg("the admin HTTP server has stopped; ZooKeeper clients are still served")
+			s.log.Error().Str("code", "admin_server_stopped").Err(err).Stringer("address", ln.Addr()).
+				Msg("the admin HTTP server has stopped; ZooKeeper clients are still served")
 		}
 	}()
 }
@@ -85,7 +86,8 @@ func (s *Server) logPanics(h http.HandlerFunc) http.HandlerFunc {
 				return
 			}
 			if p != http.ErrAbortHandler {
-				s.log.Error().Str("code", "admin_handler_panic").Str("path", r.URL.Path).Str("panic", fmt.Sprint(p)).Bytes("stack", debug.Stack()).Msg("bug: panic in an admin HTTP handler")
+				s.log.Error().Str("code", "admin_handler_panic").Str("path", r.URL.Path).Str("panic", fmt.Sprint(p)).Bytes("stack", debug.Stack()).
+					Msg("bug: panic in an admin HTTP handler")
 			}
 			panic(http.ErrAbortHandler) // closes the connection
 		}()

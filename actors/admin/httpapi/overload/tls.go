@@ -40,7 +40,8 @@ type sniffingListener struct {
 }
 
 func listenTLSOrPlain(ln net.Listener, with *tls.Config) *sniffingListener {
-	u := &sniffingListener{Listener: ln, tls: with, silentLimiter: newConnLimiter(maxConnections, 0), ready: make(chan net.Conn), failed: make(chan error), closed: make(chan struct{})}
+	u := &sniffingListener{Listener: ln, tls: with, silentLimiter: newConnLimiter(maxConnections, 0), ready: make(chan net.Conn),
+		failed: make(chan error), closed: make(chan struct{})}
 	go u.run()
 	return u
 }

@@ -84,7 +84,8 @@ func (r *Reader) next() ([]byte, error) {
 	method := head[checksumSize]
 	packed, size := binary.LittleEndian.Uint32(head[checksumSize+1:]), binary.LittleEndian.Uint32(head[checksumSize+5:])
 	if packed < headerSize || packed > MaxBlockSize || size > MaxBlockSize || method != methodLZ4 && method != methodNone {
-		return nil, fmt.Errorf("%w: invalid block header (compression method %d, compressed size %d bytes, uncompressed size %d bytes)", ErrCorrupt, method, packed, size)
+		return nil, fmt.Errorf("%w: invalid block header (compression method %d, compressed size %d bytes, uncompressed size %d bytes)",
+			ErrCorrupt, method, packed, size)
 	}
 	body, err := readGrowing(r.source, head[checksumSize:], int(packed))
 	if err != nil {

@@ -218,7 +218,9 @@ func (c *Conn) OnSessionRefused(do []Effect) []Effect {
 
 // replySessionExpired tells the client that its session has expired.
 func (c *Conn) replySessionExpired(why Reason, do []Effect) []Effect {
-	do = append(do, &wire.ConnectResponse{Protocol: c.protocol(), Password: make([]byte, wire.PasswordSize), ReadOnly: c.readOnly, HasReadOnly: c.connectRequest.HasReadOnly})
+	do = append(do,
+		&wire.ConnectResponse{Protocol: c.protocol(), Password: make([]byte, wire.PasswordSize), ReadOnly: c.readOnly,
+			HasReadOnly: c.connectRequest.HasReadOnly})
 	return c.closeAfterFlush(closeWithReason(why, "session", c.connectRequest.Session.String()), do)
 }
 

@@ -41,7 +41,8 @@ func (password) Authenticate(q wire.Request) AuthResult {
 
 func newHarness(t testing.TB) *harness {
 	r := &harness{TB: t, now: time.Unix(1, 0)}
-	r.Conn = New(1, &Limits{MinSessionTimeout: 2 * time.Second, MaxSessionTimeout: 20 * time.Second, MaxLeaderWait: 5 * time.Second}, password{}, wire.ID{Scheme: "ip", ID: "::1"})
+	r.Conn = New(1, &Limits{MinSessionTimeout: 2 * time.Second, MaxSessionTimeout: 20 * time.Second, MaxLeaderWait: 5 * time.Second},
+		password{}, wire.ID{Scheme: "ip", ID: "::1"})
 	return r
 }
 
@@ -242,12 +243,16 @@ func TestConn_DropsRequestsPipelinedAfterOneThatClosesTheConnection(t *testing.T
 		{closeLocal, true, []string{"order 1 2", "DroppedRequests 2", "finish: by the client"}},
 		{Frame{Op: wire.OpCreateSession}, true, []string{"tree 2 after 1 (Unimplemented) as 1", "order 1", "DroppedRequests 2", "finish: unknown operation"}},
 		{Frame{Op: wire.OpCheck}, true, []string{"tree 2 after 1 (Unimplemented) as 1", "order 1", "DroppedRequests 2", "finish: unknown operation"}},
-		{Frame{Op: 999, Err: wire.UnknownOp(999)}, true, []string{"tree 2 after 1 (Unimplemented) as 1", "order 1", "DroppedRequests 2", "finish: unknown operation"}},
-		{Frame{Op: wire.OpRemoveRecursive, Request: &wire.RemoveRecursive{}}, true, []string{"tree 2 after 1 (Unimplemented) as 1", "order 1", "DroppedRequests 2", "finish: unknown operation"}},
+		{Frame{Op: 999, Err: wire.UnknownOp(999)},
+			true, []string{"tree 2 after 1 (Unimplemented) as 1", "order 1", "DroppedRequests 2", "finish: unknown operation"}},
+		{Frame{Op: wire.OpRemoveRecursive, Request: &wire.RemoveRecursive{}}, true,
+			[]string{"tree 2 after 1 (Unimplemented) as 1", "order 1", "DroppedRequests 2", "finish: unknown operation"}},
 		{Frame{Op: wire.OpDeleteContainer}, false, []string{"order 1", "stop: unknown operation"}},
 		{auth("wrong"), true, []string{"tree 2 after 1 (AuthFailed) as 1", "order 1", "DroppedRequests 2", "finish: wrong password"}},
 		{auth("stranger"), false, []string{"order 1", "stop: stranger"}},
-		{auth(strings.Repeat("a", maxIdentities)), true, []string{"tree 2 after 1 (AuthFailed) as 1", "order 1", "DroppedRequests 2", "finish: the client's authenticated identities exceed the size limit"}},
+		{auth(strings.Repeat("a", maxIdentities)), true,
+			[]string{"tree 2 after 1 (AuthFailed) as 1", "order 1", "DroppedRequests 2",
+				"finish: the client's authenticated identities exceed the size limit"}},
 		{Frame{Op: wire.OpAuth, Err: wire.ErrNullACL}, false, []string{"order 1", "stop: malformed request"}},
 	} {
 		r := serving(t)
@@ -326,7 +331,8 @@ func TestConn_DisconnectsAreStaggeredDuringLongElections(t *testing.T) {
 			wait := c.LeaderLost(nil)[1].(WaitForLeader).Timeout
 			const unnoticed = maxWait / 2 // the longest time that detecting the leader's loss may take
 			if silent := timeout / 3; wait < maxWait || silent+unnoticed+wait >= timeout+sessions.TimeoutSlack(timeout) {
-				t.Errorf("session timeout %v: the client waits %v for a leader, want at least MaxLeaderWait and less than would expire its session", timeout, wait)
+				t.Errorf("session timeout %v: the client waits %v for a leader, want at least MaxLeaderWait and less than would expire its session",
+					timeout, wait)
 			}
 			seconds[int(wait/time.Second)]++
 		}

@@ -59,8 +59,9 @@ type Reason string
 
 // Reasons why a connection is refused or closed.
 const (
-	NotServing                  Reason = "connection refused: this server is not serving clients"
-	ReadOnlyNotAccepted         Reason = "connection refused: this server has no leader and serves only reads, and the client does not accept a read-only server"
+	NotServing          Reason = "connection refused: this server is not serving clients"
+	ReadOnlyNotAccepted Reason = "connection refused: this server has no leader and serves only reads, " +
+		"and the client does not accept a read-only server"
 	GlobalSessionInReadOnlyMode Reason = "connection refused: this server has no leader and is read-only, so it cannot resume a global session"
 	ReadOnlyModeEnded           Reason = "connection closed: this server has left read-only mode"
 	ClientSeenLaterZxid         Reason = "connection refused: the client has seen a later zxid than this server"

@@ -14,7 +14,8 @@ func (c *Conn) needsBarrier(f *Frame) bool {
 	case wire.OpPing, wire.OpSync, wire.OpAuth, wire.OpSasl, wire.OpCloseSession, wire.OpWhoAmI:
 		return false
 	}
-	return len(c.limits.RequiredAuthSchemes) == 0 || c.authenticated() // an unauthenticated read will be refused anyway, so it must not cost a quorum round trip
+	// an unauthenticated read will be refused anyway, so it must not cost a quorum round trip
+	return len(c.limits.RequiredAuthSchemes) == 0 || c.authenticated()
 }
 
 // startReadBarrier issues an internal sync, and queues the reads behind it. This is Raft's ReadIndex: a quorum confirms the

@@ -139,9 +139,11 @@ func (c *Conn) route(f *Frame, b *batch, do []Effect) []Effect {
 	case f.Op == wire.OpAuth || f.Op == wire.OpSasl:
 		return c.applyAuthResult(f, b, do)
 	case len(c.limits.RequiredAuthSchemes) > 0 && !c.authenticated():
-		c.replyAndClose(f, b, &responder.PrecomputedReply{Err: wire.SessionClosedSasl}, closeWithReason(AuthRequired, "by", strings.Join(c.limits.RequiredAuthSchemes, ", ")))
+		c.replyAndClose(f, b, &responder.PrecomputedReply{Err: wire.SessionClosedSasl},
+			closeWithReason(AuthRequired, "by", strings.Join(c.limits.RequiredAuthSchemes, ", ")))
 	case f.Op.Access() == wire.AccessRefused, f.Op.OfKeeper() && !c.isKeeperClient:
-		c.replyAndClose(f, b, &responder.PrecomputedReply{Zxid: ^wire.Zxid(0), Err: wire.Unimplemented}, closeWithReason(UnknownOperation, "operation", int(f.Op)))
+		c.replyAndClose(f, b, &responder.PrecomputedReply{Zxid: ^wire.Zxid(0), Err: wire.Unimplemented},
+			closeWithReason(UnknownOperation, "operation", int(f.Op)))
 	case f.Op.Access() == wire.AccessDisconnect:
 		return c.stop(closeWithReason(UnknownOperation, "operation", int(f.Op)), b.send(c, do))
 	case f.Op == wire.OpCloseSession && c.isLocalSession:
@@ -269,7 +271,8 @@ func (c *Conn) applyAuthResult(f *Frame, b *batch, do []Effect) []Effect {
 	}
 	all := c.withIdentities(p.IDs)
 	if n := size(all); n > maxIdentities {
-		p = AuthResult{Reply: &responder.PrecomputedReply{Err: wire.AuthFailed}, CloseReason: closeWithReason(TooManyIdentities, "bytes", n, "limit", maxIdentities)}
+		p = AuthResult{Reply: &responder.PrecomputedReply{Err: wire.AuthFailed},
+			CloseReason: closeWithReason(TooManyIdentities, "bytes", n, "limit", maxIdentities)}
 	}
 	if p.CloseReason != nil {
 		c.replyAndClose(f, b, p.Reply, p.CloseReason)

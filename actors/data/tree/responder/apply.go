@@ -134,7 +134,8 @@ func (c *Responder) dryRun(w *DryRun, pause znode.YieldFunc) {
 		return
 	}
 	r := w.Record
-	r.Flags, r.ClusterVersion = c.view.flags&^schema.FlagMemoryFull|r.Flags&schema.PerConnectionFlags(c.tree.ClusterVersion()), c.tree.ClusterVersion() // set the flags and the version as the leader would
+	// set the flags and the version as the leader would
+	r.Flags, r.ClusterVersion = c.view.flags&^schema.FlagMemoryFull|r.Flags&schema.PerConnectionFlags(c.tree.ClusterVersion()), c.tree.ClusterVersion()
 	txn, out := c.tree.EvaluateIncrementally(&r, pause)
 	final := out.Err == wire.OK || r.ClusterVersion >= schema.MaxClusterVersion
 	if len(txn.Changes)+len(txn.DeferredRemovals) == 0 && out.Panic == nil && final {

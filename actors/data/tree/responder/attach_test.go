@@ -33,7 +33,8 @@ func TestAttach_ResumeMovesTheSession(t *testing.T) {
 	r.expect(4, "ended: session moved to another connection")
 	r.expect(3)
 	if r.table.connBySession[0x10].id != 3 || len(r.table.conns) != 2 {
-		t.Errorf("the session is attached to connection %d, and there are %d connections; want connection 3 and 2 connections", r.table.connBySession[0x10].id, len(r.table.conns))
+		t.Errorf("the session is attached to connection %d, and there are %d connections; want connection 3 and 2 connections",
+			r.table.connBySession[0x10].id, len(r.table.conns))
 	}
 }
 

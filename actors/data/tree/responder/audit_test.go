@@ -33,7 +33,8 @@ func TestAudit_MarksWritesOfLocalClients(t *testing.T) {
 	cn := *r.table.conns[1]
 	order := func(g schema.SessionGeneration, q wire.Request) {
 		r.zxid++
-		r.Apply(&schema.Record{Zxid: r.zxid, ClusterVersion: schema.MaxClusterVersion, Op: q.Op(), Session: 0x10, SessionGeneration: g, Auth: cn.auth, Request: q})
+		r.Apply(&schema.Record{Zxid: r.zxid, ClusterVersion: schema.MaxClusterVersion, Op: q.Op(), Session: 0x10, SessionGeneration: g,
+			Auth: cn.auth, Request: q})
 	}
 	r.Detach(1)
 	order(cn.generation, set("/a", "x"))
@@ -47,7 +48,8 @@ func TestAudit_MarksWritesOfLocalClients(t *testing.T) {
 	r.connect(2, 0x20)
 	told = nil
 	large := set("/none", "x")
-	r.AnswerWhenApplied(&AwaitZxid{&DryRun{Conn: 2, Record: schema.Record{Op: large.Op(), Session: 0x20, SessionGeneration: r.table.conns[2].generation, Cxid: 3, Request: large}}, r.tree.AppliedZxid()})
+	r.AnswerWhenApplied(&AwaitZxid{&DryRun{Conn: 2,
+		Record: schema.Record{Op: large.Op(), Session: 0x20, SessionGeneration: r.table.conns[2].generation, Cxid: 3, Request: large}}, r.tree.AppliedZxid()})
 	expect("setData NoNode true 0") // the dry run failed, so no transaction reached the WAL
 }
 
@@ -62,7 +64,8 @@ func TestAudit_ReconfigMarksUnverifiedDigestNames(t *testing.T) {
 	told = nil
 	for _, auth := range [][]wire.ID{{known, invented}, {{Scheme: "super"}, {Scheme: "digest", ID: "super:z"}, invented}} {
 		r.zxid++
-		r.Apply(&schema.Record{Zxid: r.zxid, ClusterVersion: schema.MaxClusterVersion, Op: wire.OpReconfigured, Auth: auth, Body: schema.ReconfigResult{Err: wire.NoAuth}.Encode()})
+		r.Apply(&schema.Record{Zxid: r.zxid, ClusterVersion: schema.MaxClusterVersion, Op: wire.OpReconfigured, Auth: auth,
+			Body: schema.ReconfigResult{Err: wire.NoAuth}.Encode()})
 	}
 	if want := "[[{digest bob:x} {digest eve(unproven)}] [{super } {digest super:z} {digest eve(unproven)}]]"; fmt.Sprint(told) != want {
 		t.Errorf("the audit gets %v, want %s", told, want)

@@ -123,7 +123,8 @@ func randomRead(rnd *rand.Rand) wire.Request {
 	case 12:
 		return &wire.ListRecursive{Path: path, Limit: 100}
 	case 13, 14, 15:
-		return &wire.ListChildren{Path: path, Watch: watch, Kind: wire.ChildKind(rnd.Intn(3)), More: rnd.Intn(2) == 0, Stats: rnd.Intn(2) == 0, Data: rnd.Intn(2) == 0}
+		return &wire.ListChildren{Path: path, Watch: watch, Kind: wire.ChildKind(rnd.Intn(3)), More: rnd.Intn(2) == 0,
+			Stats: rnd.Intn(2) == 0, Data: rnd.Intn(2) == 0}
 	case 0, 1, 2:
 		return &wire.GetData{Path: path, Watch: watch}
 	case 3, 4, 5:

@@ -25,11 +25,15 @@ func TestKeeper_VirtualZnodesAreReadableButNotListed(t *testing.T) {
 	r.view.config = "server.1=a:2888:3888:participant;0.0.0.0:2181\nserver.2=[::1]:2888:3888:observer|b:2888:3888:observer;2181\nserver.3=c:2888\nversion=0"
 	r.connect(1, 1)
 	r.commit(1, 1, create("/keeper", ""))
-	r.ask(1, read(2, 0, get(znode.KeeperFeatureFlagsPath)), read(3, 0, get(znode.APIVersionPath)), read(4, 0, get(znode.MaxRequestSizePath)), read(5, 0, get(znode.KeeperAvailabilityZonePath)),
-		read(6, 0, &wire.GetChildren{Path: "/keeper"}), read(7, 0, &wire.Exists{Path: znode.KeeperFeatureFlagsPath}), read(8, 0, &wire.GetChildren{Path: znode.KeeperFeatureFlagsPath}),
-		read(9, 0, &wire.GetAllChildrenNumber{Path: znode.KeeperFeatureFlagsPath}), read(10, 0, &wire.GetACL{Path: znode.KeeperFeatureFlagsPath}), read(11, 0, &wire.GetAllChildrenNumber{Path: "/"}),
+	r.ask(1, read(2, 0, get(znode.KeeperFeatureFlagsPath)), read(3, 0, get(znode.APIVersionPath)),
+		read(4, 0, get(znode.MaxRequestSizePath)), read(5, 0, get(znode.KeeperAvailabilityZonePath)),
+		read(6, 0, &wire.GetChildren{Path: "/keeper"}), read(7, 0, &wire.Exists{Path: znode.KeeperFeatureFlagsPath}),
+		read(8, 0, &wire.GetChildren{Path: znode.KeeperFeatureFlagsPath}),
+		read(9, 0, &wire.GetAllChildrenNumber{Path: znode.KeeperFeatureFlagsPath}),
+		read(10, 0, &wire.GetACL{Path: znode.KeeperFeatureFlagsPath}), read(11, 0, &wire.GetAllChildrenNumber{Path: "/"}),
 		read(12, 0, get("/keeper/other")), read(13, 0, get(znode.KeeperConfigPath)))
-	r.expect(1, "1@2 /keeper", `2@2 "\xff\xfe" v0`, `3@2 "3" v0`, `4@2 "1000" v0`, `5@2 "eu-1" v0`, "6@2 []", "7@2 v0", "8@2 []", "9@2 0", "10@2 [{1 {world anyone}}]",
+	r.expect(1, "1@2 /keeper", `2@2 "\xff\xfe" v0`, `3@2 "3" v0`, `4@2 "1000" v0`, `5@2 "eu-1" v0`, "6@2 []", "7@2 v0", "8@2 []",
+		"9@2 0", "10@2 [{1 {world anyone}}]",
 		"11@2 4", "12@2 NoNode", `13@2 "server.1=a:2888;participant;1\nserver.2=[::1]:2888;learner;1\nserver.3=c:2888;participant;1" v0`)
 }
 
@@ -51,8 +55,10 @@ func TestKeeper_FeaturesAppearWithTheClusterVersion(t *testing.T) {
 	old(create(znode.KeeperFeatureFlagsPath, "\xff\xff"))
 	old(create(znode.KeeperConfigPath, "other"))
 	old(create("/keeper/mine", ""))
-	r.ask(1, read(1, 0, &wire.Exists{Path: znode.KeeperFeatureFlagsPath, Watch: true}), read(2, 0, get(znode.KeeperFeatureFlagsPath)), read(3, 0, &wire.GetChildren{Path: "/keeper", WithStat: true}),
-		read(4, 0, &wire.GetAllChildrenNumber{Path: "/keeper"}), read(5, 0, &wire.ListRecursive{Path: "/keeper", Limit: 9}), read(6, 0, &wire.Exists{Path: znode.APIVersionPath, Watch: true}))
+	r.ask(1, read(1, 0, &wire.Exists{Path: znode.KeeperFeatureFlagsPath, Watch: true}), read(2, 0, get(znode.KeeperFeatureFlagsPath)),
+		read(3, 0, &wire.GetChildren{Path: "/keeper", WithStat: true}),
+		read(4, 0, &wire.GetAllChildrenNumber{Path: "/keeper"}), read(5, 0, &wire.ListRecursive{Path: "/keeper", Limit: 9}),
+		read(6, 0, &wire.Exists{Path: znode.APIVersionPath, Watch: true}))
 	r.expect(1, "1@4 NoNode", "2@4 NoNode", "3@4 [mine] 1", "4@4 1", "5@4 [/keeper/mine]", "6@4 NoNode")
 	if f := r.Inspect(&Inspect{Path: znode.KeeperFeatureFlagsPath, Auth: local}); string(f.Data) != "\xff\xff" {
 		t.Errorf("Inspect returned %+v, want the stored data ff ff", f)
@@ -106,12 +112,16 @@ func TestKeeper_FilteredListNeedsReadPermissionOnChildren(t *testing.T) {
 	r.collect()
 	r.sent = map[watch.ConnID][]string{}
 	all := &wire.ListChildren{Path: "/p", More: true, Stats: true, Data: true}
-	r.ask(1, read(4, 0, &wire.ListChildren{Path: "/p", Kind: wire.EphemeralChildren, Watch: true}), read(5, 0, &wire.ListChildren{Path: "/p", Kind: wire.PersistentChildren}),
-		read(6, 0, all), read(7, 0, listed("/p")), read(8, 0, listed("/none")), read(9, 0, &wire.ListRecursive{Path: "/", Limit: 1000}), read(10, 0, &wire.ListRecursive{Path: "/none"}))
-	r.expect(1, "4@4 [e] 2", "5@4 [a] 2", `6@4 [a v0 "1" e v0 ""] 2`, "7@4 [a e] 2", "8@4 NoNode", "9@4 [/p /p/a /p/e /zookeeper /zookeeper/config /zookeeper/quota]", "10@4 NoNode")
+	r.ask(1, read(4, 0, &wire.ListChildren{Path: "/p", Kind: wire.EphemeralChildren, Watch: true}),
+		read(5, 0, &wire.ListChildren{Path: "/p", Kind: wire.PersistentChildren}),
+		read(6, 0, all), read(7, 0, listed("/p")), read(8, 0, listed("/none")), read(9, 0, &wire.ListRecursive{Path: "/", Limit: 1000}),
+		read(10, 0, &wire.ListRecursive{Path: "/none"}))
+	r.expect(1, "4@4 [e] 2", "5@4 [a] 2", `6@4 [a v0 "1" e v0 ""] 2`, "7@4 [a e] 2", "8@4 NoNode",
+		"9@4 [/p /p/a /p/e /zookeeper /zookeeper/config /zookeeper/quota]", "10@4 NoNode")
 	r.commit(1, 11, &wire.Create{Kind: wire.OpCreate, Path: "/p/secret", ACL: []wire.ACL{{Perms: wire.PermWrite, ID: wire.ID{Scheme: "world", ID: "anyone"}}}})
 	r.commit(1, 12, create("/p/secret2", ""))
-	r.ask(1, read(13, 0, all), read(14, 0, listed("/p")), read(15, 0, &wire.ListRecursive{Path: "/p", Limit: 1000}), read(16, 0, &wire.ListRecursive{Path: "/p", Limit: 2}))
+	r.ask(1, read(13, 0, all), read(14, 0, listed("/p")), read(15, 0, &wire.ListRecursive{Path: "/p", Limit: 1000}),
+		read(16, 0, &wire.ListRecursive{Path: "/p", Limit: 2}))
 	r.collect()
 	got := r.sent[1]
 	if len(got) != 7 || got[0] != "event 4 /p" || got[3] != "13@6 NoAuth" || got[5] != "15@6 [/p/a /p/e /p/secret2]" {

@@ -39,7 +39,8 @@ func TestClickHouse_MemoryPressureReturnsOutOfMemory(t *testing.T) {
 func TestClickHouse_QuotaErrorUsesAKeeperErrorCode(t *testing.T) {
 	r := clients(t)
 	r.flags = schema.FlagEnforceQuota
-	for _, q := range []wire.Request{create("/q", ""), create("/zookeeper/quota/q", ""), create("/zookeeper/quota/q/zookeeper_limits", "count=-1,bytes=-1=;countHardLimit=1"),
+	for _, q := range []wire.Request{create("/q", ""), create("/zookeeper/quota/q", ""),
+		create("/zookeeper/quota/q/zookeeper_limits", "count=-1,bytes=-1=;countHardLimit=1"),
 		create("/zookeeper/quota/q/zookeeper_stats", "count=1,bytes=0")} {
 		r.commit(0, 0, q)
 	}

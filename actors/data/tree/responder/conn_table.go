@@ -119,7 +119,8 @@ func (ct *connTable) resourceUsage(cn *conn) (h ResourceUsage) {
 // markAttached marks a connection as attached to its session, and queues the Attached message for it.
 func (ct *connTable) markAttached(cn *conn, s schema.Session) {
 	cn.state = connAttached
-	cn.sendAttached = &Attached{Session: cn.session, Generation: cn.generation, Timeout: s.Timeout, Password: s.Password, IsLocalSession: cn.isLocalSession, ClusterVersion: ct.tree.ClusterVersion()}
+	cn.sendAttached = &Attached{Session: cn.session, Generation: cn.generation, Timeout: s.Timeout, Password: s.Password,
+		IsLocalSession: cn.isLocalSession, ClusterVersion: ct.tree.ClusterVersion()}
 	ct.markHasOutput(cn)
 }
 

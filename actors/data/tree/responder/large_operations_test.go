@@ -55,7 +55,8 @@ func TestLargeOperations_DoNotBlockReads(t *testing.T) {
 			r.SetChunkSize(slice)
 			check := func(q wire.Request) {
 				if slices, most := r.readBetween(); slices < znodes/slice/20 || most > znodes/4 {
-					t.Errorf("%v below %d parents: %d chunks with up to %d allocations each, want at least %d chunks and at most %d allocations", q.Op(), parents, slices, most, znodes/slice/20, znodes/4)
+					t.Errorf("%v below %d parents: %d chunks with up to %d allocations each, want at least %d chunks and at most %d allocations",
+						q.Op(), parents, slices, most, znodes/slice/20, znodes/4)
 				}
 			}
 			for _, q := range []wire.Request{&wire.ListRecursive{Path: "/p", Limit: znodes}, &wire.GetAllChildrenNumber{Path: "/p"}} {

@@ -59,7 +59,9 @@ func (rd *reader) listChildren(cn *conn, q *wire.ListChildren, auth []wire.ID, p
 
 // describeCached returns the reply to a list request, and the total length of its names. It reuses the cached sharedList
 // if that matches the request.
-func (rd *reader) describeCached(q wire.ListChildren, r wire.NamesStatReply, auth []wire.ID, pause znode.YieldFunc) (reply wire.ChunkedBody, bytes int, code wire.ErrorCode) {
+func (rd *reader) describeCached(
+	q wire.ListChildren, r wire.NamesStatReply, auth []wire.ID, pause znode.YieldFunc,
+) (reply wire.ChunkedBody, bytes int, code wire.ErrorCode) {
 	q.Watch = false
 	if s := rd.cachedList; s != nil && s.query == q && s.skipACL == rd.view.skipACL && slices.Equal(s.auth, auth) {
 		return s.reply, s.bytes, wire.OK
@@ -127,7 +129,9 @@ func (rd *reader) packChildren(q *wire.ListChildren, r *wire.NamesStatReply, aut
 }
 
 // visitChildren calls visit for each child in r that is of the requested kind, and removes the others from r.
-func (rd *reader) visitChildren(q *wire.ListChildren, r *wire.NamesStatReply, auth []wire.ID, pause znode.YieldFunc, visit func(path string, z *schema.Znode, children int)) wire.ErrorCode {
+func (rd *reader) visitChildren(
+	q *wire.ListChildren, r *wire.NamesStatReply, auth []wire.ID, pause znode.YieldFunc, visit func(path string, z *schema.Znode, children int),
+) wire.ErrorCode {
 	if !readsChildren(q) {
 		return wire.OK
 	}

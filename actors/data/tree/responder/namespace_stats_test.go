@@ -23,7 +23,8 @@ func TestSizeStats_AreKeptPerNamespace(t *testing.T) {
 		v.add(fmt.Sprintf("/n%d/x", i), 0)
 	}
 	if got := v.snapshot(); len(got) != maxNamespaces+1 || got[otherNamespaces].Count != 2*maxNamespaces+2 {
-		t.Errorf("got %d entries, and %+v in the shared one; want %d entries and a shared count of %d", len(got), got[otherNamespaces], maxNamespaces+1, 2*maxNamespaces+2)
+		t.Errorf("got %d entries, and %+v in the shared one; want %d entries and a shared count of %d",
+			len(got), got[otherNamespaces], maxNamespaces+1, 2*maxNamespaces+2)
 	}
 }
 
@@ -57,7 +58,9 @@ func TestQuotaRefusals_AreCountedOnceByTheClientsServer(t *testing.T) {
 	both(create("/app/b", ""))
 	both(&wire.Multi{Ops: []wire.Request{set("/free", "x"), set("/app/a", "too long")}})
 	large := set("/app", "much too long")
-	here.AnswerWhenApplied(&AwaitZxid{&DryRun{Conn: 1, Record: schema.Record{Op: large.Op(), Session: 0x10, SessionGeneration: here.table.conns[1].generation, Cxid: 3, Request: large}}, here.tree.AppliedZxid()})
+	here.AnswerWhenApplied(&AwaitZxid{&DryRun{Conn: 1,
+		Record: schema.Record{Op: large.Op(), Session: 0x10, SessionGeneration: here.table.conns[1].generation, Cxid: 3, Request: large}},
+		here.tree.AppliedZxid()})
 	for r, want := range map[*harness]int64{here: 3, elsewhere: 0} {
 		if got := r.Stats(false).Quotas["app"]; got.RefusedWrites != want {
 			t.Errorf("%d, want %d: %+v", got.RefusedWrites, want, got)
@@ -68,7 +71,8 @@ func TestQuotaRefusals_AreCountedOnceByTheClientsServer(t *testing.T) {
 // commitWithQuotas is like commit in an ensemble that enforces quotas.
 func (r *harness) commitWithQuotas(id watch.ConnID, q wire.Request) {
 	r.zxid++
-	rec := &schema.Record{Zxid: r.zxid, ClusterVersion: schema.MaxClusterVersion, Op: q.Op(), Request: q, Flags: schema.FlagExtendedTypes | schema.FlagEnforceQuota}
+	rec := &schema.Record{Zxid: r.zxid, ClusterVersion: schema.MaxClusterVersion, Op: q.Op(), Request: q,
+		Flags: schema.FlagExtendedTypes | schema.FlagEnforceQuota}
 	if cn := r.table.conns[id]; cn != nil {
 		rec.Session, rec.SessionGeneration, rec.Auth = cn.session, cn.generation, cn.auth
 	}

@@ -62,7 +62,8 @@ func TestPackedList_EncodesLikeACopyMadeAtTheSameTime(t *testing.T) {
 
 func TestPackedList_EncodesExtremeStatsAndNoChildren(t *testing.T) {
 	extreme := []wire.Stat{{Czxid: math.MaxInt64, Ctime: math.MinInt64, Version: math.MinInt32, EphemeralOwner: math.MinInt64},
-		{Ctime: math.MaxInt64, Version: math.MaxInt32, EphemeralOwner: math.MaxInt64, Pzxid: 1, Mzxid: 2, Mtime: 3, Cversion: 4, Aversion: 5, DataLength: 6, NumChildren: 7}}
+		{Ctime: math.MaxInt64, Version: math.MaxInt32, EphemeralOwner: math.MaxInt64, Pzxid: 1, Mzxid: 2, Mtime: 3, Cversion: 4,
+			Aversion: 5, DataLength: 6, NumChildren: 7}}
 	for _, stats := range [][]wire.Stat{nil, extreme} {
 		names, p := wire.NamesStatReply{Names: make([]string, len(stats))}, newListPacker(0)
 		for _, s := range stats {

@@ -325,12 +325,16 @@ func TestReaper_SelectsExpiredContainersAndTTLNodes(t *testing.T) {
 		"a container without children any more": {schema.Znode{Kind: wire.Container, ChildrenCreated: 1}, 0, FindExpiredNodes{NowMillis: 1}, true},
 		"a container with a child":              {schema.Znode{Kind: wire.Container, ChildrenCreated: 2}, 1, FindExpiredNodes{NowMillis: 1}, false},
 		"a container that never had a child":    {schema.Znode{Kind: wire.Container}, 0, FindExpiredNodes{NowMillis: 1 << 40}, false},
-		"the same, for longer than it may":      {schema.Znode{Kind: wire.Container, Ctime: 1, Mtime: 100}, 0, FindExpiredNodes{NowMillis: 201, NeverUsedMillis: 100}, true},
-		"the same, for as long as it may":       {schema.Znode{Kind: wire.Container, Ctime: 1, Mtime: 100}, 0, FindExpiredNodes{NowMillis: 200, NeverUsedMillis: 100}, false},
-		"an expired TTL node":                   {schema.Znode{Kind: wire.TTL, Mtime: 100, OwnerOrTTL: 50}, 0, FindExpiredNodes{NowMillis: 151}, true},
-		"a TTL node just before it expires":     {schema.Znode{Kind: wire.TTL, Mtime: 100, OwnerOrTTL: 50}, 0, FindExpiredNodes{NowMillis: 150}, false},
-		"a TTL node that was written again":     {schema.Znode{Kind: wire.TTL, Ctime: 1, Mtime: 140, OwnerOrTTL: 50}, 0, FindExpiredNodes{NowMillis: 151}, false},
-		"an expired TTL node with a child":      {schema.Znode{Kind: wire.TTL, Mtime: 100, OwnerOrTTL: 50, ChildrenCreated: 1}, 1, FindExpiredNodes{NowMillis: 999}, false},
+		"the same, for longer than it may": {schema.Znode{Kind: wire.Container, Ctime: 1, Mtime: 100}, 0,
+			FindExpiredNodes{NowMillis: 201, NeverUsedMillis: 100}, true},
+		"the same, for as long as it may": {schema.Znode{Kind: wire.Container, Ctime: 1, Mtime: 100}, 0,
+			FindExpiredNodes{NowMillis: 200, NeverUsedMillis: 100}, false},
+		"an expired TTL node":               {schema.Znode{Kind: wire.TTL, Mtime: 100, OwnerOrTTL: 50}, 0, FindExpiredNodes{NowMillis: 151}, true},
+		"a TTL node just before it expires": {schema.Znode{Kind: wire.TTL, Mtime: 100, OwnerOrTTL: 50}, 0, FindExpiredNodes{NowMillis: 150}, false},
+		"a TTL node that was written again": {schema.Znode{Kind: wire.TTL, Ctime: 1, Mtime: 140, OwnerOrTTL: 50}, 0,
+			FindExpiredNodes{NowMillis: 151}, false},
+		"an expired TTL node with a child": {schema.Znode{Kind: wire.TTL, Mtime: 100, OwnerOrTTL: 50, ChildrenCreated: 1}, 1,
+			FindExpiredNodes{NowMillis: 999}, false},
 	} {
 		if got := isExpired(&c.z, c.children, &c.m); got != c.want {
 			t.Errorf("%s: got %v; want the opposite", name, got)

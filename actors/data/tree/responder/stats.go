@@ -10,7 +10,8 @@ import (
 func (ins *inspector) Stats(lists bool) *TreeStats {
 	n := ins.tree.Counts()
 	d := &TreeStats{Nodes: n.Nodes, Ephemerals: n.Ephemerals, Sessions: n.Sessions, DataSize: n.Bytes,
-		AppliedZxid: ins.tree.AppliedZxid(), ClusterVersion: max(ins.tree.ClusterVersion(), schema.ClusterVersionFirst), Digest: ins.tree.Digest(), Features: ins.view.features()}
+		AppliedZxid: ins.tree.AppliedZxid(), ClusterVersion: max(ins.tree.ClusterVersion(), schema.ClusterVersionFirst),
+		Digest: ins.tree.Digest(), Features: ins.view.features()}
 	if ins.chunker.incremental != nil { // a record is partly applied, so report the digest from before it
 		d.Digest = ins.chunker.incremental.digestBefore
 	}

@@ -170,7 +170,8 @@ func (m *model) compare(t testing.TB) {
 			t.Fatalf("HasPath confuses %s with another path or node", path)
 		}
 		if m.Path(n) != path || m.DirtyMark(n) != m.marks[path] || m.NumChildren(n) != m.kids[path] {
-			t.Fatalf("%s: got path %s, mark %d and %d children, want mark %d and %d children", path, m.Path(n), m.DirtyMark(n), m.NumChildren(n), m.marks[path], m.kids[path])
+			t.Fatalf("%s: got path %s, mark %d and %d children, want mark %d and %d children",
+				path, m.Path(n), m.DirtyMark(n), m.NumChildren(n), m.marks[path], m.kids[path])
 		}
 		if slash := strings.LastIndexByte(path, '/'); path != "/" {
 			parent := path[:max(1, slash)]

@@ -56,7 +56,8 @@ func TestChildNames_LongListsAreCachedAndImmutable(t *testing.T) {
 			s.Insert(parent, fmt.Sprint(k), plain(), 0)
 		}
 		if got, _ := s.ChildNames(parent); len(got) != minCachedListLength || len(s.childLists.cached) > maxCachedLists {
-			t.Fatalf("got %d names and %d cached lists, want %d names and at most %d lists", len(got), len(s.childLists.cached), minCachedListLength, maxCachedLists)
+			t.Fatalf("got %d names and %d cached lists, want %d names and at most %d lists",
+				len(got), len(s.childLists.cached), minCachedListLength, maxCachedLists)
 		}
 	}
 }

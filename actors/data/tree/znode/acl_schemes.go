@@ -47,7 +47,9 @@ func (e *evaluation) allowedSchemes() schemeSet {
 	if slices.ContainsFunc(e.rec.Auth, func(id wire.ID) bool { return id.Scheme == "sasl" }) {
 		s |= schemeSet(schema.FlagSASL) // the client has a SASL identity, so the servers have SASL enabled
 	}
-	if e.rec.ClusterVersion >= versionAltNames && slices.ContainsFunc(e.rec.Auth, func(id wire.ID) bool { return id.Scheme == "x509" && !authn.LookupScheme(id.Scheme).IsValidID(id.ID) }) {
+	if e.rec.ClusterVersion >= versionAltNames && slices.ContainsFunc(e.rec.Auth, func(id wire.ID) bool {
+		return id.Scheme == "x509" && !authn.LookupScheme(id.Scheme).IsValidID(id.ID)
+	}) {
 		s |= schemeBitSANs
 	}
 	return s

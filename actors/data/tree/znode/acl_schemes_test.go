@@ -15,8 +15,10 @@ func TestSchemes_ValidateIDsPerScheme(t *testing.T) {
 	}{
 		{"sasl", "bob", true}, {"sasl", "", true}, {"sasl", "a/b/c", true}, {"sasl", "alice@EXAMPLE.COM", true}, {"sasl", "zk/host@EXAMPLE.COM", true},
 		{"sasl", "a/b/c@@", false}, {"sasl", "a/b/c@R", false}, {"sasl", "a@b@c", false}, {"sasl", "a@b/c", false},
-		{"x509", "CN=app one,OU=Ops,O=Example,C=DE", true}, {"x509", `CN="a,b"+UID=1, O=x\,y`, true}, {"x509", "1.2.3=x", true}, {"x509", "emailAddress=a@b", true},
-		{"x509", "app one", false}, {"x509", "CN=a,b", false}, {"x509", "NIX=a", false}, {"x509", `CN="a`, false}, {"x509", `CN=a\`, false}, {"x509", "CN=a,", false},
+		{"x509", "CN=app one,OU=Ops,O=Example,C=DE", true}, {"x509", `CN="a,b"+UID=1, O=x\,y`, true}, {"x509", "1.2.3=x", true},
+		{"x509", "emailAddress=a@b", true},
+		{"x509", "app one", false}, {"x509", "CN=a,b", false}, {"x509", "NIX=a", false}, {"x509", `CN="a`, false},
+		{"x509", `CN=a\`, false}, {"x509", "CN=a,", false},
 		{"digest", "a:b", true}, {"digest", "a", false},
 	} {
 		if got := both.allowsID(id(c.scheme, c.id)); got != c.want {

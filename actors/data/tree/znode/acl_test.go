@@ -119,10 +119,12 @@ func TestPermitted_MatchesIdentitiesByScheme(t *testing.T) {
 		{[]wire.ACL{ip(1, "127.0.0.1")}, []wire.ID{local}, true}, {[]wire.ACL{ip(1, "127.0.0.2")}, []wire.ID{local}, false},
 		{[]wire.ACL{ip(1, "127.0.0.2/31")}, []wire.ID{local}, false}, {[]wire.ACL{ip(1, "127.0.0.0/31")}, []wire.ID{local}, true},
 		{[]wire.ACL{ip(1, "255.0.0.0/0")}, []wire.ID{local}, true}, {[]wire.ACL{ip(1, "127.9.9.9/8")}, []wire.ID{local}, true},
-		{[]wire.ACL{ip(1, "127.0.0.1")}, []wire.ID{id("ip", "0:0:0:0:0:0:0:1")}, false}, {[]wire.ACL{ip(1, "0.0.0.0/0")}, []wire.ID{id("ip", "0:0:0:0:0:0:0:1")}, false},
+		{[]wire.ACL{ip(1, "127.0.0.1")}, []wire.ID{id("ip", "0:0:0:0:0:0:0:1")}, false},
+		{[]wire.ACL{ip(1, "0.0.0.0/0")}, []wire.ID{id("ip", "0:0:0:0:0:0:0:1")}, false},
 		{[]wire.ACL{ip(1, "::/0")}, []wire.ID{local}, false}, {[]wire.ACL{ip(1, "::1")}, []wire.ID{id("ip", "0:0:0:0:0:0:0:1")}, true},
 		{[]wire.ACL{ip(1, "::2")}, []wire.ID{id("ip", "0:0:0:0:0:0:0:1")}, false}, {[]wire.ACL{ip(1, "::2/126")}, []wire.ID{id("ip", "0:0:0:0:0:0:0:1")}, true},
-		{[]wire.ACL{ip(1, "fe80::/10")}, []wire.ID{id("ip", "fe80:0:0:0:a:b:c:d")}, true}, {[]wire.ACL{ip(1, "fe80::/10")}, []wire.ID{id("ip", "fec0:0:0:0:a:b:c:d")}, false},
+		{[]wire.ACL{ip(1, "fe80::/10")}, []wire.ID{id("ip", "fe80:0:0:0:a:b:c:d")}, true},
+		{[]wire.ACL{ip(1, "fe80::/10")}, []wire.ID{id("ip", "fec0:0:0:0:a:b:c:d")}, false},
 	} {
 		if got := Permitted(c.acl, wire.PermRead, c.auth); got != c.want {
 			t.Errorf("Permitted(%+v, %+v) = %v, want %v", c.acl, c.auth, got, c.want)

@@ -37,7 +37,8 @@ func TestKeeper_CheckNotExistsAndCheckStatGuardAMulti(t *testing.T) {
 	for name, change := range map[string]func(*wire.Stat){
 		"czxid": func(s *wire.Stat) { s.Czxid = 1 }, "mzxid": func(s *wire.Stat) { s.Mzxid = 1 }, "pzxid": func(s *wire.Stat) { s.Pzxid = 1 },
 		"ctime": func(s *wire.Stat) { s.Ctime = 1 }, "mtime": func(s *wire.Stat) { s.Mtime = 1 }, "version": func(s *wire.Stat) { s.Version = 0 },
-		"cversion": func(s *wire.Stat) { s.Cversion = 0 }, "aversion": func(s *wire.Stat) { s.Aversion = 1 }, "owner": func(s *wire.Stat) { s.EphemeralOwner = 1 },
+		"cversion": func(s *wire.Stat) { s.Cversion = 0 }, "aversion": func(s *wire.Stat) { s.Aversion = 1 },
+		"owner":  func(s *wire.Stat) { s.EphemeralOwner = 1 },
 		"length": func(s *wire.Stat) { s.DataLength = 0 }, "children": func(s *wire.Stat) { s.NumChildren = 0 },
 	} {
 		if out := w.do(check(change)); out.Err != wire.BadVersion {
@@ -113,7 +114,8 @@ func TestKeeper_RemoveRecursiveDeletesSubtree(t *testing.T) {
 func TestKeeper_RemoveRecursiveSeesEarlierMultiOperations(t *testing.T) {
 	w := newFixture(t)
 	w.ok(create("/a"), create("/a/old"), create("/a/old/x"), create("/a/gone"))
-	w.ok(multi(create("/a/new"), create("/a/new/x"), del("/a/gone"), create("/a/gone"), del("/a/gone"), del("/a/old/x"), removeAll("/a", 4), create("/a"), create("/a/again")))
+	w.ok(multi(create("/a/new"), create("/a/new/x"), del("/a/gone"), create("/a/gone"), del("/a/gone"), del("/a/old/x"),
+		removeAll("/a", 4), create("/a"), create("/a/again")))
 	w.gone("/a/old")
 	if w.stat("/a").NumChildren != 1 {
 		t.Errorf("stat = %+v, want one child", w.stat("/a"))
@@ -168,7 +170,8 @@ func (v *countingView) Children(path string) ([]string, int) {
 // TestKeeper_RemoveRecursiveReleasesQuota: recursively removed znodes no longer count against the quota.
 func TestKeeper_RemoveRecursiveReleasesQuota(t *testing.T) {
 	w := newFixture(t)
-	w.ok(create("/a"), create("/zookeeper/quota/a"), createData("/zookeeper/quota/a/zookeeper_limits", "count=9,bytes=-1"), create("/zookeeper/quota/a/zookeeper_stats"),
+	w.ok(create("/a"), create("/zookeeper/quota/a"), createData("/zookeeper/quota/a/zookeeper_limits", "count=9,bytes=-1"),
+		create("/zookeeper/quota/a/zookeeper_stats"),
 		create("/a/b"), createData("/a/b/c", "12345"), removeAll("/a/b", 9))
 	if got := w.data("/zookeeper/quota/a/zookeeper_stats"); got != "count=1,bytes=0" {
 		t.Errorf("usage = %s, want count=1,bytes=0", got)
@@ -184,7 +187,8 @@ func TestKeeper_VirtualPathsAreReadOnly(t *testing.T) {
 	w.fails(wire.Unimplemented, removeAll("/keeper", 9))
 	w.fails(wire.Unimplemented, createKind(wire.OpCreateIfNotExists, "/x"))
 	w.clusterVersion = schema.MaxClusterVersion
-	for _, q := range []wire.Request{create(APIVersionPath), create(KeeperFeatureFlagsPath), set(KeeperFeatureFlagsPath, ""), setACL(KeeperFeatureFlagsPath, wire.OpenACL...), notThere(MaxRequestSizePath, -1),
+	for _, q := range []wire.Request{create(APIVersionPath), create(KeeperFeatureFlagsPath), set(KeeperFeatureFlagsPath, ""),
+		setACL(KeeperFeatureFlagsPath, wire.OpenACL...), notThere(MaxRequestSizePath, -1),
 		createKind(wire.OpCreateIfNotExists, KeeperAvailabilityZonePath), &wire.CheckStat{Path: KeeperFeatureFlagsPath, Version: -1, Stat: anyStat}} {
 		w.fails(wire.BadArguments, q)
 	}

@@ -33,7 +33,8 @@ func TestEvaluate_FailedApacheTxnChangesNothing(t *testing.T) {
 // its scheme is unknown here.
 func TestEvaluate_ApacheTxnACLIsStoredUnchanged(t *testing.T) {
 	acl := []wire.ACL{{Perms: wire.PermRead, ID: wire.ID{Scheme: "ticket", ID: "7"}}}
-	for flags, want := range map[schema.RecordFlags]wire.ErrorCode{schema.FlagSkipACL: wire.InvalidACL, schema.FlagSkipACL | schema.FlagFromZooKeeper: wire.OK} {
+	for flags, want := range map[schema.RecordFlags]wire.ErrorCode{schema.FlagSkipACL: wire.InvalidACL,
+		schema.FlagSkipACL | schema.FlagFromZooKeeper: wire.OK} {
 		q := &wire.Create{Kind: wire.OpCreate, Path: "/a", ACL: acl}
 		if _, out := Evaluate(New(), &schema.Record{Zxid: 1, ClusterVersion: schema.MaxClusterVersion, Op: q.Op(), Request: q, Flags: flags}); out.Err != want {
 			t.Errorf("flags %v: got %v, want %v", flags, out.Err, want)

@@ -173,7 +173,8 @@ func TestRandom_SameTransactionsProduceIdenticalTrees(t *testing.T) {
 				t.Fatalf("seed %d: record %v (%v) panicked: %v", seed, r.Zxid, r.Op, out.Panic)
 			}
 			if a.Digest() != b.Digest() || !reflect.DeepEqual(out, out2) || eventNames(events) != eventNames(events2) {
-				t.Fatalf("seed %d, %v %v: one tree gives %x, %+v, %v and the other %x, %+v, %v; want equal digests, outcomes and events", seed, r.Zxid, r.Op, a.Digest(), out, eventNames(events),
+				t.Fatalf("seed %d, %v %v: one tree gives %x, %+v, %v and the other %x, %+v, %v; want equal digests, outcomes and events",
+					seed, r.Zxid, r.Op, a.Digest(), out, eventNames(events),
 					b.Digest(), out2, eventNames(events2))
 			}
 			checkTree(t, a)
@@ -324,7 +325,8 @@ func TestRandom_SnapshotsAreConsistentDespiteConcurrentWrites(t *testing.T) {
 func checkImage(t *testing.T, seed int, disk *image, begun *flat) {
 	t.Helper()
 	if disk.zxid != begun.applied || disk.digest != begun.digest {
-		t.Fatalf("seed %d: the snapshot has zxid %v and digest %x, want %v and %x as at BeginSnapshot", seed, disk.zxid, disk.digest, begun.applied, begun.digest)
+		t.Fatalf("seed %d: the snapshot has zxid %v and digest %x, want %v and %x as at BeginSnapshot",
+			seed, disk.zxid, disk.digest, begun.applied, begun.digest)
 	}
 	loaded := disk.load(t)
 	checkTree(t, loaded)

@@ -23,7 +23,8 @@ func (e *evaluation) raiseCounters(q *wire.RaiseVersions) wire.ErrorCode {
 		}
 	}
 	next := *z
-	next.Version, next.Aversion, next.ChildrenCreated = MaxVersionCounter(z.Version, q.Version), MaxVersionCounter(z.Aversion, q.Aversion), MaxVersionCounter(z.ChildrenCreated, q.NextSequence)
+	next.Version, next.Aversion, next.ChildrenCreated = MaxVersionCounter(z.Version, q.Version),
+		MaxVersionCounter(z.Aversion, q.Aversion), MaxVersionCounter(z.ChildrenCreated, q.NextSequence)
 	if next.Version != z.Version || next.Aversion != z.Aversion || next.ChildrenCreated != z.ChildrenCreated {
 		e.emit(Change{ChangeMetadata, q.Path, &next}, children)
 	}

@@ -64,7 +64,8 @@ func (a *acceptor) Step(token []byte) (answer sasl.StepResult, err error) {
 		return sasl.StepResult{}, err
 	}
 	if len(choice) < len(securityLayerOffer) || choice[0] != noLayer {
-		return sasl.StepResult{}, fmt.Errorf("%w: the client asks for signed or encrypted traffic (SASL qop auth-int or auth-conf), but Troupe supports only qop auth", sasl.ErrMalformed)
+		return sasl.StepResult{}, fmt.Errorf("%w: the client asks for signed or encrypted traffic (SASL qop auth-int or auth-conf), "+
+			"but Troupe supports only qop auth", sasl.ErrMalformed)
 	}
 	return sasl.StepResult{Done: true, User: a.service.names.ID(a.user)}, nil
 }

@@ -56,7 +56,8 @@ func (c *securityContext) unwrap(token []byte) ([]byte, error) {
 	header, rest := bytes.Clone(token[:headerSize]), token[headerSize:]
 	size, turned := int(binary.BigEndian.Uint16(header[4:])), int(binary.BigEndian.Uint16(header[6:]))
 	if header[2]&flagSealed != 0 || size > len(rest) || (header[2]&fromAcceptor != 0) == c.isAcceptor {
-		return nil, fmt.Errorf("%w: cannot accept a Kerberos GSS-API message: it is encrypted, is too short, or has the wrong direction flag", sasl.ErrMalformed)
+		return nil, fmt.Errorf("%w: cannot accept a Kerberos GSS-API message: it is encrypted, is too short, or has the wrong direction flag",
+			sasl.ErrMalformed)
 	}
 	if len(rest) > 0 {
 		turned %= len(rest)

@@ -44,7 +44,8 @@ func (i *initiator) Step(token []byte) (next []byte, done bool, err error) {
 			return nil, false, err
 		}
 		if len(offer) == 0 || offer[0]&noLayer == 0 {
-			return nil, false, fmt.Errorf("%w: the server asks for signed or encrypted traffic (SASL qop auth-int or auth-conf), but this client supports only qop auth", sasl.ErrMalformed)
+			return nil, false, fmt.Errorf("%w: the server asks for signed or encrypted traffic (SASL qop auth-int or auth-conf), "+
+				"but this client supports only qop auth", sasl.ErrMalformed)
 		}
 		i.state = awaitingCompletion
 		next, err = i.context.wrap(append([]byte{noLayer, 0, 0, 0}, name(i.client, i.realm)...))

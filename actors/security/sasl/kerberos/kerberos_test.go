@@ -143,7 +143,8 @@ func TestLogin_ReloadsChangedKeytab(t *testing.T) {
 	if err := errors.Join(os.WriteFile(newer, data, 0o600), os.Chtimes(newer, time.Time{}, time.Now().Add(time.Minute)), os.Rename(newer, path)); err != nil {
 		t.Fatal(err)
 	}
-	if user, err := login(clientWithTicket(t, keys, service, etypeID.AES256_CTS_HMAC_SHA1_96, time.Now().UTC()), s.NewSASLServer()); err != nil || user != "alice" {
+	if user, err := login(clientWithTicket(t, keys, service, etypeID.AES256_CTS_HMAC_SHA1_96, time.Now().UTC()),
+		s.NewSASLServer()); err != nil || user != "alice" {
 		t.Errorf("user = %q (%v), want alice", user, err)
 	}
 }
@@ -186,7 +187,8 @@ func FuzzAcceptor(f *testing.F) {
 	s := &Service{principal: service + "@" + realm, keys: keytab.New()}
 	f.Fuzz(func(t *testing.T, first, second []byte) {
 		for _, state := range []int{ticketNext, awaitingEmptyToken, choiceNext} {
-			a := &acceptor{service: s, state: state, context: securityContext{isAcceptor: true, key: types.EncryptionKey{KeyType: 18, KeyValue: make([]byte, 32)}}}
+			a := &acceptor{service: s, state: state,
+				context: securityContext{isAcceptor: true, key: types.EncryptionKey{KeyType: 18, KeyValue: make([]byte, 32)}}}
 			for _, token := range [][]byte{first, second} {
 				if answer, err := a.Step(token); err == nil && answer.Done {
 					t.Fatalf("the invalid tokens %x and %x were accepted", first, second)
@@ -265,7 +267,8 @@ func TestNegotiate_AcceptsEachTicketOnce(t *testing.T) {
 		}
 		return token
 	}
-	offer := spnego.SPNEGOToken{Init: true, NegTokenInit: spnego.NegTokenInit{MechTypes: []asn1.ObjectIdentifier{gssapi.OIDKRB5.OID()}, MechTokenBytes: ticket("HTTP/localhost")}}
+	offer := spnego.SPNEGOToken{Init: true,
+		NegTokenInit: spnego.NegTokenInit{MechTypes: []asn1.ObjectIdentifier{gssapi.OIDKRB5.OID()}, MechTokenBytes: ticket("HTTP/localhost")}}
 	offered, err := offer.Marshal()
 	if err != nil {
 		t.Fatal(err)
@@ -279,8 +282,10 @@ func TestNegotiate_AcceptsEachTicketOnce(t *testing.T) {
 		token []byte
 		want  string // part of the expected error; "" if authentication succeeds
 	}{
-		{"a bare ticket", ticket(service), ""}, {"an offer", offered, ""}, {"the same offer", offered, "a replay"}, {"overheard at the clients' port", overheard, "a replay"},
-		{"another service of the keytab", ticket("other/localhost"), "principal is zookeeper/localhost"}, {"nothing", nil, "no Kerberos ticket"}, {"NTLM", []byte("NTLMSSP\x00"), "no Kerberos ticket"},
+		{"a bare ticket", ticket(service), ""}, {"an offer", offered, ""}, {"the same offer", offered, "a replay"},
+		{"overheard at the clients' port", overheard, "a replay"},
+		{"another service of the keytab", ticket("other/localhost"), "principal is zookeeper/localhost"},
+		{"nothing", nil, "no Kerberos ticket"}, {"NTLM", []byte("NTLMSSP\x00"), "no Kerberos ticket"},
 	} {
 		user, _, err := s.Negotiate(c.token)
 		if c.want == "" && (err != nil || user != "alice") || c.want != "" && (err == nil || !strings.Contains(err.Error(), c.want)) {

@@ -25,7 +25,8 @@ func (s *Service) SelfTest() error {
 			continue
 		}
 		if e.Key.KeyType < etypeID.AES128_CTS_HMAC_SHA1_96 || e.Key.KeyType > etypeID.AES256_CTS_HMAC_SHA384_192 {
-			why = errors.New("the keytab has only RC4 or DES keys, so Kerberos authentication works only if the KDC issues AES session keys; configure the realm to use AES")
+			why = errors.New("the keytab has only RC4 or DES keys, so Kerberos authentication works only if the KDC issues AES session keys; " +
+				"configure the realm to use AES")
 			continue
 		}
 		to := types.PrincipalName{NameType: nametype.KRB_NT_SRV_INST, NameString: e.Principal.Components}

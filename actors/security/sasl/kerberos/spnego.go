@@ -36,7 +36,8 @@ func (s *Service) Negotiate(token []byte) (user string, answer []byte, err error
 		if err != nil {
 			return "", nil, err
 		}
-		done := spnego.NegTokenResp{NegState: asn1.Enumerated(spnego.NegStateAcceptCompleted), SupportedMech: offered.NegTokenInit.MechTypes[0], ResponseToken: proof}
+		done := spnego.NegTokenResp{NegState: asn1.Enumerated(spnego.NegStateAcceptCompleted),
+			SupportedMech: offered.NegTokenInit.MechTypes[0], ResponseToken: proof}
 		answer, err = done.Marshal()
 		if err != nil {
 			return "", nil, err

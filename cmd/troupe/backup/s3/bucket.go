@@ -59,7 +59,8 @@ func (b *Bucket) toPathError(op, name string, err error) error {
 
 // redact removes credentials from a text, which a store or a proxy may have echoed.
 func (b *Bucket) redact(text string) string {
-	secrets := []string{firstEnv("AWS_ACCESS_KEY_ID"), firstEnv("AWS_SECRET_ACCESS_KEY"), firstEnv("AWS_SESSION_TOKEN"), firstEnv("AWS_CONTAINER_AUTHORIZATION_TOKEN")}
+	secrets := []string{firstEnv("AWS_ACCESS_KEY_ID"), firstEnv("AWS_SECRET_ACCESS_KEY"), firstEnv("AWS_SESSION_TOKEN"),
+		firstEnv("AWS_CONTAINER_AUTHORIZATION_TOKEN")}
 	if last := b.lastCredentials.Load(); last != nil {
 		secrets = append(secrets, last.AccessKeyID, last.SecretAccessKey, last.SessionToken)
 	}

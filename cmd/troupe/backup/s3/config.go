@@ -179,7 +179,8 @@ func credentialsOf(o Options, p profile, transport *http.Transport) (credentials
 	hasContainerCredentials := firstEnv("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI", "AWS_CONTAINER_CREDENTIALS_FULL_URI") != ""
 	switch id, secret := firstEnv("AWS_ACCESS_KEY_ID"), firstEnv("AWS_SECRET_ACCESS_KEY"); {
 	case id != "" && secret != "":
-		return &credentials.Static{Value: credentials.Value{AccessKeyID: id, SecretAccessKey: secret, SessionToken: firstEnv("AWS_SESSION_TOKEN"), SignerType: credentials.SignatureV4}}, nil
+		return &credentials.Static{Value: credentials.Value{AccessKeyID: id, SecretAccessKey: secret,
+			SessionToken: firstEnv("AWS_SESSION_TOKEN"), SignerType: credentials.SignatureV4}}, nil
 	case id != "" || secret != "":
 		return nil, errors.New("set both AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or neither")
 	case firstEnv("AWS_WEB_IDENTITY_TOKEN_FILE") != "":
@@ -195,7 +196,8 @@ func credentialsOf(o Options, p profile, transport *http.Transport) (credentials
 	case o.AllowInstanceMetadata:
 		return &credentials.IAM{Endpoint: strings.TrimRight(firstEnv("AWS_EC2_METADATA_SERVICE_ENDPOINT"), "/"), Client: &http.Client{Transport: direct}}, nil
 	}
-	return nil, errors.New("no credentials for S3: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, AWS_WEB_IDENTITY_TOKEN_FILE or AWS_PROFILE, or pass --s3-instance-metadata on EC2")
+	return nil, errors.New("no credentials for S3: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, " +
+		"AWS_WEB_IDENTITY_TOKEN_FILE or AWS_PROFILE, or pass --s3-instance-metadata on EC2")
 }
 
 // sharedFile provides credentials from an AWS credentials file. It replaces parse errors with a generic one, because

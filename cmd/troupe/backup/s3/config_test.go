@@ -61,12 +61,14 @@ func TestCredentials_UseOneAWSProviderAndAreRedactedFromErrors(t *testing.T) {
 		metadata bool
 		want     string
 	}{
-		"none":         {want: "no credentials for S3"},
-		"half":         {env: map[string]string{"AWS_SECRET_ACCESS_KEY": secretKey}, want: "set both"},
-		"variables":    {env: map[string]string{"AWS_ACCESS_KEY_ID": keyID, "AWS_SECRET_ACCESS_KEY": secretKey + "\n", "AWS_SESSION_TOKEN": token}, want: "signed: true"},
+		"none": {want: "no credentials for S3"},
+		"half": {env: map[string]string{"AWS_SECRET_ACCESS_KEY": secretKey}, want: "set both"},
+		"variables": {env: map[string]string{"AWS_ACCESS_KEY_ID": keyID, "AWS_SECRET_ACCESS_KEY": secretKey + "\n", "AWS_SESSION_TOKEN": token},
+			want: "signed: true"},
 		"metadata":     {metadata: true, want: "signed: true"},
 		"web identity": {env: map[string]string{"AWS_WEB_IDENTITY_TOKEN_FILE": file(t, "jwt"), "AWS_ROLE_ARN": "arn:aws:iam::1:role/r"}, want: "signed: true"},
-		"profile":      {env: map[string]string{"AWS_PROFILE": "p", "AWS_SHARED_CREDENTIALS_FILE": file(t, "[p]\naws_access_key_id="+keyID+"\naws_secret_access_key="+secretKey)}, want: "signed: true"},
+		"profile": {env: map[string]string{"AWS_PROFILE": "p",
+			"AWS_SHARED_CREDENTIALS_FILE": file(t, "[p]\naws_access_key_id="+keyID+"\naws_secret_access_key="+secretKey)}, want: "signed: true"},
 		"config file": {env: map[string]string{"AWS_CONFIG_FILE": file(t, "[default]\naws_access_key_id="+keyID+"\naws_secret_access_key="+secretKey)},
 			want: "signed: true"},
 		"malformed config": {env: map[string]string{"AWS_CONFIG_FILE": file(t, "[default]\n"+secretKey+"\n")}, want: "is malformed"},
@@ -115,7 +117,8 @@ func TestOpen_RefusesUnsafeLocations(t *testing.T) {
 // The test only parses the endpoints, and contacts none of them.
 func TestEndpoint_DefaultRegionAppliesOnlyToOtherStoresThanAmazon(t *testing.T) {
 	mock(t)
-	for endpoint, want := range map[string]string{"https://s3.eu-west-1.amazonaws.com": "", "https://s3.amazonaws.com": "", "https://store.invalid": "us-east-1"} {
+	for endpoint, want := range map[string]string{"https://s3.eu-west-1.amazonaws.com": "", "https://s3.amazonaws.com": "",
+		"https://store.invalid": "us-east-1"} {
 		t.Setenv("AWS_ENDPOINT_URL", endpoint)
 		if _, region, err := endpointOf(Options{}, profile{}); err != nil || region != want {
 			t.Errorf("%s: region = %q, %v, want %q", endpoint, region, err, want)
