@@ -45,6 +45,7 @@ var variants = []variant{
 // TestRandom_RepliesMatchApache sends seeded random requests to fresh Apache ZooKeeper and Troupe servers, and compares
 // the replies. Each failure names the seed that reproduces it.
 func TestRandom_RepliesMatchApache(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	servertest.ClassPath(t)
 	t.Parallel()
 	total := *ops

@@ -76,6 +76,7 @@ const sharedAddress = "two servers would have the same address, and one of them 
 // TestReconfig_RepliesMatchApache compares the reply to each reconfig, and the resulting membership, with Apache
 // ZooKeeper's. With -record the expected replies are taken from Apache.
 func TestReconfig_RepliesMatchApache(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	file := filepath.Join("testdata", "reconfig", "answers")
 	if *record {

@@ -69,6 +69,7 @@ func TestOptions_CheckRejectsInvalidValues(t *testing.T) {
 
 // TestRun_MeasuresFaultsOnARealEnsemble injects some faults into a real ensemble once. It makes no assertion about timings.
 func TestRun_MeasuresFaultsOnARealEnsemble(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	if testing.Short() {
 		t.Skip("starts real servers")
 	}

@@ -51,6 +51,7 @@ func brief(t *testing.T, targets ...string) load.Options {
 // TestRun_MeasuresEveryWorkload runs every workload briefly, and reads the results back. It makes no assertion about
 // timings.
 func TestRun_MeasuresEveryWorkload(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	o := brief(t, load.Troupe, load.NoOpBaseline)
 	o.Binary, o.Workloads = servertest.TroupeBinary(t), all
@@ -169,6 +170,7 @@ func TestRun_LeavesNoZnodesOnAnExternalServer(t *testing.T) {
 
 // TestRunClickHouse_MeasuresKeeperWorkloads: no request of any of these loads fails, and each has its line in the table.
 func TestRunClickHouse_MeasuresKeeperWorkloads(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	o := brief(t, load.Troupe)
 	o.Binary, o.Workloads, o.ConcurrencyLevels = servertest.TroupeBinary(t), load.ClickHouseWorkloads, []load.Concurrency{{Sessions: 6, Outstanding: 2}}
@@ -190,6 +192,7 @@ func TestRunClickHouse_MeasuresKeeperWorkloads(t *testing.T) {
 }
 
 func TestRun_SupportsAFixedRate(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	o := brief(t, load.NoOpBaseline)
 	o.Rate, o.Workloads, o.Servers = 2000, all, 3

@@ -12,6 +12,7 @@ import (
 // TestSizeScenarios_LargeScaleBenchmarksRunWhenScaledDown runs the size scenarios with real servers and tiny sizes. It
 // checks counts, and no timings.
 func TestSizeScenarios_LargeScaleBenchmarksRunWhenScaledDown(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	if testing.Short() {
 		t.Skip("starts real servers")
 	}

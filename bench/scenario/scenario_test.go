@@ -75,6 +75,7 @@ func TestOptions_CheckRejectsInvalidValues(t *testing.T) {
 // TestRun_MeasuresScenariosOnRealServers runs some scenarios with real servers and small sizes. It makes no assertion
 // about timings.
 func TestRun_MeasuresScenariosOnRealServers(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	if testing.Short() {
 		t.Skip("starts real servers")
 	}

@@ -7,6 +7,8 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"troupe/bench/servers/servertest"
 )
 
 // knownBug is a bug that was reported against ZooKeeper, etcd or ClickHouse Keeper.
@@ -87,6 +89,7 @@ const (
 
 // TestKnown plants each known bug, and checks that CI's seeds find it. With -v it prints each summary.
 func TestKnown(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	rows, exampleSummary := "", ""
 	for _, b := range knownBugs {
 		t.Run(b.name, func(t *testing.T) {

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+
+	"troupe/bench/servers/servertest"
 )
 
 // detectedBy maps each planted bug to the options of a run that detects it. Seed 0 detects the bugs that are not listed.
@@ -121,6 +123,7 @@ var scenarioFor = map[PlantedBug]Scenario{
 // TestMutation_EveryPlantedBugIsDetected plants one bug at a time. The run that is known to find it must fail, and must
 // pass without it. TestKnown covers the bugs of other projects.
 func TestMutation_EveryPlantedBugIsDetected(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	for m := NoPlantedBug + 1; m < NumPlantedBugs; m++ {
 		if slices.ContainsFunc(knownBugs, func(b knownBug) bool { return b.put == m }) {
 			continue
@@ -176,6 +179,7 @@ var violatedBy = map[Invariant]PlantedBug{
 
 // TestChecks_EachDetectsAPlantedBug checks that every invariant detects at least one planted bug.
 func TestChecks_EachDetectsAPlantedBug(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	for _, h := range Invariants {
 		t.Run(string(h.Invariant), func(t *testing.T) {
 			m := violatedBy[h.Invariant]

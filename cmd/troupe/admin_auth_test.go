@@ -15,6 +15,7 @@ import (
 	"troupe/actors/actortest/wait"
 	"troupe/actors/config"
 	"troupe/bench/servers"
+	"troupe/bench/servers/servertest"
 	"troupe/cmd/troupe/memberauth"
 	"troupe/wire"
 	"troupe/wire/client"
@@ -169,6 +170,7 @@ func loaded(t *testing.T, s *servers.Server) *config.Config {
 // A client can still connect from an IP address that holds a thousand idle connections. It need not wait for those to
 // time out, which takes an hour in this test.
 func TestClients_ConnectDespiteIdleConnections(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	s := foreground(t, "admin.enableServer=false", "nio.sessionlessCnxnTimeout=3600000")
 	for range 1000 {

@@ -15,12 +15,14 @@ import (
 
 	"troupe/actors/actortest/wait"
 	"troupe/bench/servers"
+	"troupe/bench/servers/servertest"
 )
 
 const cleanupRefusal = "^Usage:\nPurgeTxnLog dataLogDir \\[snapDir\\] -n count\n(.*\n){3}$"
 
 // Standard output and exit status must match those of Apache ZooKeeper 3.9.6's scripts, except for the version.
 func TestScripts_MatchApacheOutputAndExitStatus(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	home := install(t)
 	data := filepath.Join(home, "data")

@@ -15,6 +15,7 @@ import (
 
 	"troupe/actors/actortest/wait"
 	"troupe/bench/servers"
+	"troupe/bench/servers/servertest"
 	"troupe/cmd/troupe/daemon"
 )
 
@@ -62,6 +63,7 @@ func signalTo(t *testing.T, pid int, sig syscall.Signal) {
 
 // 'troupe start' fails if another server already listens on the client port, although that server answers probes.
 func TestStart_FailsIfAnotherServerHasThePort(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	other := foreground(t)
 	dir := t.TempDir()
@@ -92,6 +94,7 @@ func TestStart_FailsIfAnotherServerHasThePort(t *testing.T) {
 
 // TestStart_SucceedsRightAfterKill: the kernel may not have released the files and ports of the killed server yet.
 func TestStart_SucceedsRightAfterKill(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	cfg, data := backgroundConfig(t)
 	expect(t, 0, "STARTED\n", "start", cfg)
@@ -104,6 +107,7 @@ func TestStart_SucceedsRightAfterKill(t *testing.T) {
 
 // TestStart_ServerCanBeStoppedImmediately: a server can be stopped as soon as 'troupe start' has returned.
 func TestStart_ServerCanBeStoppedImmediately(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	cfg, _ := backgroundConfig(t)
 	for range 5 {

@@ -5,12 +5,14 @@ import (
 	"testing"
 
 	"troupe/actors/actortest/wait"
+	"troupe/bench/servers/servertest"
 	"troupe/wire"
 )
 
 // Even if clients have replaced every znode in the backup's snapshot, the next backup recognizes the ensemble by the
 // backup's log.
 func TestBackup_RecognizesEnsembleAfterAllZnodesWereReplaced(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	s, to := foreground(t, "admin.serverAddress=127.0.0.1", adminPort(t)), filepath.Join(t.TempDir(), "backup")
 	c := dial(t, optionsOf(s.Addr))

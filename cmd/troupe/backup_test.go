@@ -45,6 +45,7 @@ func configOf(s *servers.Server) string { return filepath.Join(s.Dir, "zoo.cfg")
 // After all servers are killed and restored, they have every write acknowledged before the backup, and no later one.
 // Clients that have seen later zxids are served.
 func TestBackup_RestoresEnsembleToBackupTime(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	e := startEnsemble(t, servers.EnsembleSpec{Servers: 3, Binary: binary(t), Config: []string{"admin.serverAddress=127.0.0.1", adminPort(t)}})
 	kill := func() {
@@ -131,6 +132,7 @@ func reconnectWithZxid(t *testing.T, servers []string, seen wire.Zxid) *client.C
 
 // A refused restore leaves the server's data unchanged.
 func TestRestore_RefusalLeavesDataUnchanged(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	port := adminPort(t)
 	s := foreground(t, "admin.serverAddress=127.0.0.1", port)
@@ -196,6 +198,7 @@ func TestRestore_RefusalLeavesDataUnchanged(t *testing.T) {
 // A new snapshot is copied if the server's WAL no longer reaches back to the last backup, or the server was restored to
 // an earlier state. The gap is reported. Another ensemble's data are refused.
 func TestBackup_CopiesSnapshotAfterLogGap(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	port := adminPort(t)
 	s := foreground(t, "admin.serverAddress=127.0.0.1", port)

@@ -14,6 +14,7 @@ import (
 	"troupe/actors/security/certtest"
 	"troupe/bench/clients"
 	"troupe/bench/servers"
+	"troupe/bench/servers/servertest"
 )
 
 // writeAtomically replaces a file atomically, as the manual says.
@@ -63,6 +64,7 @@ func appendConfig(t *testing.T, s *servers.Server, lines ...string) {
 // The test restarts a server in the middle of each rotation step, so that servers with the new secrets must
 // authenticate with servers that still have the old ones.
 func TestRotation_QuorumSecretChangesWithoutDowntime(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	const old, next = "the old quorum secret", "the new quorum secret"
 	shared := filepath.Join(t.TempDir(), "secret")
@@ -108,6 +110,7 @@ func TestRotation_QuorumSecretChangesWithoutDowntime(t *testing.T) {
 }
 
 func TestRotation_PasswordsAreReloaded(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	port := adminPort(t)
 	lines := jaasLines(t, "admin.serverAddress=127.0.0.1", port, testSuper)

@@ -17,6 +17,7 @@ import (
 	"troupe/actors/actortest/wait"
 	"troupe/actors/security/certtest"
 	"troupe/bench/servers"
+	"troupe/bench/servers/servertest"
 	"troupe/cmd/troupe/remote"
 )
 
@@ -58,6 +59,7 @@ func readBundle(t *testing.T, path string) map[string][]byte {
 }
 
 func TestDebug_BundleHasAllServersAndNoSecretOrData(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	const data, quorumSecret, wrongPassword, storePassword, token = "znode-data-canary", "quorum-secret-canary", "mistyped-canary", "store-password-canary", "token-canary-12345678"
 	dir, ca := t.TempDir(), certtest.NewCA(t, "ca")

@@ -252,6 +252,7 @@ func TestInjectedFaults_AreSurvivedByTheEnsemble(t *testing.T) {
 
 // A binary built without -tags faults accepts no fault commands.
 func TestFaults_AbsentWithoutBuildTag(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	if err := servers.CheckFaultInjectionBuild(binary(t)); err == nil || !strings.Contains(err.Error(), "-tags faults") {
 		t.Errorf("got error %v, want one that mentions -tags faults", err)

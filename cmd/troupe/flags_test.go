@@ -3,6 +3,8 @@ package main
 import (
 	"strings"
 	"testing"
+
+	"troupe/bench/servers/servertest"
 )
 
 func TestLongFlags_MayHaveOneDash(t *testing.T) {
@@ -26,6 +28,7 @@ func TestLongFlags_MayHaveOneDash(t *testing.T) {
 }
 
 func TestWarnings_ArePrintedToStderr(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	cfg, _ := backgroundConfig(t, "nosuchkey=1")
 	const warning = ":6: nosuchkey: " // the unknown key is on line 6, after five lines that the test harness writes

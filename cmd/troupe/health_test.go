@@ -10,6 +10,7 @@ import (
 	"troupe/actors/actortest/wait"
 	"troupe/bench/clients"
 	"troupe/bench/servers"
+	"troupe/bench/servers/servertest"
 	"troupe/cluster/health"
 	"troupe/cmd/troupe/remote"
 )
@@ -25,6 +26,7 @@ func commandJSON[T any](t *testing.T, wantStatus int, args ...string) (result T)
 }
 
 func TestHealth_TracksFailuresAndRefusesUnsafeStop(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	e := startEnsemble(t, servers.EnsembleSpec{Binary: binary(t), Servers: 3, Config: []string{"admin.enableServer=false"}})
 	timeout := testTimeout.String()
@@ -101,6 +103,7 @@ func TestHealth_HTTPStatusReflectsEnsembleHealth(t *testing.T) {
 }
 
 func TestJSON_ErrorsHaveACode(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	missing := filepath.Join(t.TempDir(), "zoo.cfg")
 	for _, c := range []struct {

@@ -14,6 +14,7 @@ import (
 
 	"troupe/actors/actortest/wait"
 	"troupe/bench/servers"
+	"troupe/bench/servers/servertest"
 	"troupe/wire"
 	"troupe/wire/client"
 )
@@ -50,6 +51,7 @@ func copyFiles(t *testing.T, from, to string) {
 // A file-by-file copy of a running server's data either starts with a state that once existed, or is refused with a
 // pointer to 'troupe backup'.
 func TestFileCopy_OfLiveDataDirStartsConsistentOrIsRefused(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	rounds := 2
 	if n, err := strconv.Atoi(os.Getenv("TROUPE_COPIES")); err == nil {

@@ -9,12 +9,14 @@ import (
 
 	"troupe/actors/actortest/wait"
 	"troupe/bench/servers"
+	"troupe/bench/servers/servertest"
 )
 
 // TestMembers_CanBeListedRemovedAddedAndReplaced lists, removes, adds and replaces servers. The server lines have no
 // client ports: each zoo.cfg has a clientPort
 // of its own.
 func TestMembers_CanBeListedRemovedAddedAndReplaced(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	e := startEnsemble(t,
 		servers.EnsembleSpec{Binary: binary(t), Servers: 3, Config: []string{"reconfigEnabled=true", "skipACL=yes", "admin.enableServer=false"}})

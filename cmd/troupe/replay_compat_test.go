@@ -19,6 +19,7 @@ import (
 // Records written by a release must produce the same tree in every later release. The test applies the same random
 // records, some malformed, with the current and the released code, and compares the results.
 func TestReleasedBinary_AppliesRecordsIdentically(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	old := servertest.ReleasedSource(t, released)
 	source, err := os.ReadFile(filepath.Join("testdata", "apply", "main.go"))

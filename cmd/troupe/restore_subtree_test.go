@@ -47,6 +47,7 @@ const sampleExport = "subtree/testdata/sample.yaml"
 // The znodes are deleted after the last backup. So their last state and their highest counters are only in the server's
 // WAL, which the restore must read.
 func TestRestoreSubtree_CommandSuggestedByLogUndoesDeletion(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	s := foreground(t, jaasLines(t, adminPort(t), "admin.serverAddress=127.0.0.1", "extendedTypesEnabled=true", testSuper)...)
 	cfg, dir, ctx, c := configOf(s), filepath.Join(t.TempDir(), "backup"), wait.WithTimeout(t, testTimeout), dial(t, optionsOf(s.Addr))

@@ -21,6 +21,7 @@ import (
 // The server's clock is a day ahead during one write. A restore to a time after the last write has all writes, and a
 // restore to an earlier time has exactly the writes up to that time.
 func TestRestore_ToTimeToleratesClockJump(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	program := servertest.FaultInjectionBinary(t)
 	if err := servers.CheckFaultInjectionBuild(program); err != nil {
@@ -77,6 +78,7 @@ func TestRestore_ToTimeToleratesClockJump(t *testing.T) {
 // A server added by reconfig is in no other server's zoo.cfg. It stays a member after a restore, and after the restore
 // is undone.
 func TestRestore_KeepsReconfiguredMembership(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	e := startEnsemble(t, servers.EnsembleSpec{Servers: 3, Binary: binary(t), Config: []string{"reconfigEnabled=true", "skipACL=yes"}})
 	ownAdminPorts(t, e)
@@ -130,6 +132,7 @@ func TestRestore_KeepsReconfiguredMembership(t *testing.T) {
 // An ensemble is restored a second time, but one server with later writes is left out. In any start order, the backup
 // is served, and that server keeps its data and reports why it does not join.
 func TestRestore_UnrestoredServerCannotJoin(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	e := startEnsemble(t, servers.EnsembleSpec{Servers: 3, Binary: binary(t)})
 	ownAdminPorts(t, e)

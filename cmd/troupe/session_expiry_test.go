@@ -22,6 +22,7 @@ import (
 // replies and keep their connections. With TROUPE_LONG=1, one session has a million ephemerals: their removal delays
 // writes, but not reads.
 func TestExpiry_MassExpiryDoesNotStallOtherClients(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	const slowest = time.Second // maximum latency of a reply, measured in the server's CPU time
 	sessions, each, slowestWrite, longest := 20, 5000, slowest, 2*time.Minute
 	if servertest.LongTestsEnabled() {

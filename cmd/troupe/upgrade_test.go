@@ -282,6 +282,7 @@ func (u *upgrade) refusesReleased(server int) {
 
 // A standalone server finalizes the upgrade with its first write. Until then it can be rolled back.
 func TestUpgrade_StandaloneFinalizesAtFirstWrite(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	old := releasedBinary(t)
 	s := startServer(t, servers.ServerSpec{Binary: old})

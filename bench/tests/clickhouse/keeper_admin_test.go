@@ -66,6 +66,7 @@ func TestReload_AppliesAllowListAndUsesKeeperKeyNames(t *testing.T) {
 }
 
 func TestAllowList_AlsoKeepsAnonymousCallersFromTransferringLeadership(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	raft, err := servers.ReserveFreePorts(2)
 	require.NoError(t, err)
@@ -116,6 +117,7 @@ func TestCommands_ReportSettingsByKeeperKeyNames(t *testing.T) {
 }
 
 func TestPriorityZero_LeaderTransfersLeadership(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	raft, err := servers.ReserveFreePorts(2)
 	require.NoError(t, err)

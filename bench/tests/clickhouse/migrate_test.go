@@ -53,6 +53,7 @@ func add(t *testing.T, c *client.Conn, path string, mode wire.CreateMode, acl ..
 }
 
 func TestMigrate_PreservesZnodesAndSequenceCounters(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	from, to := startFakeKeeper(t), startStandalone(t, "DigestAuthenticationProvider.superDigest=super:D/InIHSb7yEEbrWz8b9l71RjZJU=").Addr
 	const auth = "--auth=digest:super:test"

@@ -101,6 +101,7 @@ func matrix() (all []cell) {
 }
 
 func TestMatrix_EveryCorruptedFileIsRepairedOrRefused(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	all, n := matrix(), *cells
 	rand.New(rand.NewPCG(*seed, 0)).Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
 	if n < 0 {

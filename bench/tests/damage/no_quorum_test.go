@@ -71,6 +71,7 @@ func (c *cluster) wantRepairRefused(s *servers.Server, text string, flags ...str
 }
 
 func TestStart_RefusesAnotherServersSnapshot(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	own, other := newCluster(t, 1, "dataLogDir="+t.TempDir()), newCluster(t, 1, "dataLogDir="+t.TempDir())
 	s := own.servers[0]

@@ -37,6 +37,7 @@ func (c *cluster) repairByHand(s *servers.Server, flags ...string) {
 }
 
 func TestRepair_GivesUpAfterThreeAttemptsAndKeepsLatestQuarantine(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	c := newCluster(t, 3)
 	s := c.servers[0]
@@ -99,6 +100,7 @@ func TestRepair_WaitsWhilePeersHaveAnotherClusterID(t *testing.T) {
 }
 
 func TestCheck_PredictsStartFailureForMissingDataDirOrPortInUse(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	logs := t.TempDir()
 	c := newCluster(t, 1, "dataLogDir="+logs)

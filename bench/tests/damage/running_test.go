@@ -139,6 +139,7 @@ func TestRewrite_LeaderWithUnreadableSnapshotStillFillsAnEmptyServer(t *testing.
 }
 
 func TestHealth_DamagedVotersDoNotCount(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	c := newCluster(t, 3, "autoRepair.enabled=false", "scrub.interval=100")
 	c.write(c.servers[0], 50)
@@ -162,6 +163,7 @@ func TestHealth_DamagedVotersDoNotCount(t *testing.T) {
 }
 
 func TestLostDirectory_NothingIsAcknowledgedUntilItIsBack(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	c := newCluster(t, 1)
 	s := c.servers[0]

@@ -68,6 +68,7 @@ func TestRepair_SelfManagedMemberRejoins(t *testing.T) {
 }
 
 func TestRepair_MemberThatLostItsIDRejoinsAfterManualRepair(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	c := newSelfManaged(t)
 	s := c.servers[0]

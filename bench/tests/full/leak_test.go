@@ -10,6 +10,7 @@ import (
 	"troupe/actors/actortest/require"
 	"troupe/actors/actortest/wait"
 	"troupe/bench/servers"
+	"troupe/bench/servers/servertest"
 	"troupe/wire"
 	"troupe/wire/client"
 )
@@ -67,6 +68,7 @@ func (f *leakFixture) leak(t *testing.T, c *client.Conn, request func(path strin
 }
 
 func TestLeak_RefusesOnlyTheClientThatLeaksEphemerals(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	f := newLeakFixture(t)
 	leaker := dial(t, f.addr)
 	for refused := 0; refused < 20_000; {
@@ -80,6 +82,7 @@ func TestLeak_RefusesOnlyTheClientThatLeaksEphemerals(t *testing.T) {
 
 // TestLeak_EvictsAWatchLeakAndEndsItsSessionIfItComesBack restores the watches after the eviction, as the Java client does.
 func TestLeak_EvictsAWatchLeakAndEndsItsSessionIfItComesBack(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	f := newLeakFixture(t)
 	leakUntilEvicted := func(c *client.Conn) (watched [][]string) {
 		for c.Err() == nil {

@@ -28,6 +28,7 @@ const waitTimeout = time.Minute
 // refuses new data. All other operations must keep working, even after all servers are killed under load. New data must
 // be accepted again after deletes.
 func TestMemoryFull_RefusesNewDataAndRecovers(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	limits, value := []int{88, 96, 400}, 4096
 	if servertest.LongTestsEnabled() {
 		limits, value = []int{230, 256, 600}, 100

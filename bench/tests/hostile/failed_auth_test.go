@@ -6,12 +6,14 @@ import (
 	"time"
 
 	"troupe/actors/security/certtest"
+	"troupe/bench/servers/servertest"
 	"troupe/wire"
 )
 
 // TestFailedAuth_DoesNotAffectOtherClients checks that clients that fail authentication do not slow down others on the same port. With
 // TROUPE_HOSTILE=long there are ten thousand of them, and as many half-open TLS handshakes.
 func TestFailedAuth_DoesNotAffectOtherClients(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	if measureApache {
 		t.Skip("Apache ZooKeeper has no bound for them")
 	}

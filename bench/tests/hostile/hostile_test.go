@@ -17,6 +17,7 @@ import (
 
 // TestClientPort_SurvivesEveryAttacker runs each attacker against its own server.
 func TestClientPort_SurvivesEveryAttacker(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	for _, a := range clientAttackers() {
 		if !servertest.LongTestsEnabled() && !slices.Contains(strongest, a.name) {

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"troupe/bench/servers/servertest"
 )
 
 const measurementPairs = 3 // number of pairs of measurements
@@ -15,6 +17,7 @@ const measurementPairs = 3 // number of pairs of measurements
 // alternately while a discarding server is attacked (the baseline) and while the client's own server is. It prints the
 // medians, and requires a slowdown below 2, or below the attacker's own limit.
 func TestLatency_OfNormalClientStaysBoundedUnderAttack(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	if !long {
 		t.Skip("takes minutes; TROUPE_HOSTILE=long")
 	}

@@ -12,6 +12,7 @@ import (
 
 	"troupe/actors/actortest/wait"
 	"troupe/bench/servers"
+	"troupe/bench/servers/servertest"
 )
 
 // preface is the start of an HTTP/2 connection, as peers use it: the client preface and an empty SETTINGS frame.
@@ -50,6 +51,7 @@ const quorumMemory = 150
 // members' address and from a non-member's. A well-behaved client's writes, which depend on that port, must keep
 // succeeding.
 func TestQuorumPort_SurvivesAllAttackersAtOnce(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	e, err := servers.StartEnsemble(wait.Context(t), servers.EnsembleSpec{Kind: servers.Troupe, Dir: t.TempDir(), Servers: 3,
 		Binary: program(t), Config: append([]string{"syncLimit=10", "peerTimeout=10000"}, config...)})

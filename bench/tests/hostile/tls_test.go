@@ -9,10 +9,12 @@ import (
 	"time"
 
 	"troupe/actors/security/certtest"
+	"troupe/bench/servers/servertest"
 )
 
 // TestAbandonedTLSHandshakes_DoNotAffectOtherClients checks that unfinished TLS handshakes do not slow down established clients on the same port.
 func TestAbandonedTLSHandshakes_DoNotAffectOtherClients(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	if measureApache {
 		t.Skip("Apache ZooKeeper has no bound for them")
 	}

@@ -125,6 +125,7 @@ func (k *testKDC) jaasText() (text string) {
 // TestKerberos_ClientsGetSameIdentityAsOnZooKeeper: the Java client and Troupe's own client get the same identity on
 // Troupe as on Apache ZooKeeper. A ticket for another host is refused.
 func TestKerberos_ClientsGetSameIdentityAsOnZooKeeper(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	if testing.Short() {
 		t.Skip("starts Java")
 	}
@@ -188,6 +189,7 @@ func TestKerberos_RejectsWrongRealmAndClockSkew(t *testing.T) {
 // whatever its key version, service name or client addresses. With TROUPE_LONG, the same is verified on Apache
 // ZooKeeper.
 func TestKerberos_AcceptsTicketWithOtherKeyVersionAliasOrAddress(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	k := startKDC(t, "EXAMPLE.COM", "zookeeper/localhost", "alice")
 	for _, p := range []string{"zookeeper/localhost", "zookeeper/alias"} { // with this salt type, both principals get the same key

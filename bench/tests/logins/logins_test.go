@@ -19,6 +19,7 @@ import (
 // TestDigest_JavaClientBehavesAsOnZooKeeper: the Java client gets the same results from Troupe as from Apache
 // ZooKeeper, with correct and with wrong passwords.
 func TestDigest_JavaClientBehavesAsOnZooKeeper(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	if testing.Short() {
 		t.Skip("starts Java")
 	}
@@ -77,6 +78,7 @@ func outcome(t *testing.T, o client.Options, auth string) string {
 
 // TestNoDigest_RejectsDigestACLs: if the digest scheme is disabled, ACLs that use it are rejected.
 func TestNoDigest_RejectsDigestACLs(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	if testing.Short() {
 		t.Skip("starts servers")
 	}
@@ -97,6 +99,7 @@ func TestNoDigest_RejectsDigestACLs(t *testing.T) {
 
 // TestAuthSettings_AdmitSameClientsAsZooKeeper: each setting admits the same clients as in Apache ZooKeeper 3.9.6.
 func TestAuthSettings_AdmitSameClientsAsZooKeeper(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	if testing.Short() {
 		t.Skip("starts servers")
 	}
@@ -134,6 +137,7 @@ func TestAuthSettings_AdmitSameClientsAsZooKeeper(t *testing.T) {
 
 // TestAuthFailures_DoNotDelayOtherClients: while many clients guess passwords, another one does not wait.
 func TestAuthFailures_DoNotDelayOtherClients(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	if testing.Short() {
 		t.Skip("starts servers")
 	}

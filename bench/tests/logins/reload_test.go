@@ -10,6 +10,7 @@ import (
 
 	"troupe/actors/security/certtest"
 	"troupe/bench/servers"
+	"troupe/bench/servers/servertest"
 	"troupe/wire/client"
 )
 
@@ -62,6 +63,7 @@ func (s *secured) dial(t *testing.T, trust, own *certtest.Identity) (serial stri
 // TestReload_ReplacesCertificatesWithoutDisconnecting: a running server loads new certificates and a new trust store.
 // It ignores a damaged or half-written file, and connected clients stay connected.
 func TestReload_ReplacesCertificatesWithoutDisconnecting(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	if testing.Short() {
 		t.Skip("starts a server")
 	}

@@ -20,6 +20,7 @@ import (
 // TestKerberos_AuthenticatesToAdminServerAndBackup: a user's Kerberos ticket for the client port also works for the
 // admin commands, the console and 'troupe backup', while ACLs hide all data from other users.
 func TestKerberos_AuthenticatesToAdminServerAndBackup(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	if testing.Short() {
 		t.Skip("starts a realm")
 	}

@@ -17,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"troupe/bench/servers/servertest"
 	"troupe/wire"
 )
 
@@ -42,6 +43,7 @@ func TestMain(m *testing.M) {
 // complete. Every complete request gets a response, if only "try again later", and ZooKeeper clients and health probes
 // are served meanwhile. TROUPE_FLOOD sets the number of requests.
 func TestFlood_DoesNotStarveClientsOrProbes(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	many := 1000
 	if _, err := fmt.Sscan(os.Getenv("TROUPE_FLOOD"), &many); err != nil && os.Getenv("TROUPE_FLOOD") != "" {
 		t.Fatal(err)

@@ -5,11 +5,13 @@ import (
 	"testing"
 
 	"troupe/actors/admin/monitor"
+	"troupe/bench/servers/servertest"
 )
 
 // TestAudit_RecordsRestoreAndLeadershipTransfer: the audit log records the user and the address of each restore and
 // leadership transfer.
 func TestAudit_RecordsRestoreAndLeadershipTransfer(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	alone, ensemble := start(t, 1, withSuper)[0], start(t, 3, withSuper)
 	leader := awaitMode(t, ensemble, monitor.ModeLeader)
 	_, snapshot, _ := fetch(t, "GET", alone.commands+"/commands/snapshot", "ip", "")

@@ -8,6 +8,7 @@ import (
 
 	"troupe/actors/actortest/wait"
 	"troupe/actors/config"
+	"troupe/bench/servers/servertest"
 	"troupe/cluster/fair"
 	"troupe/wire"
 )
@@ -70,6 +71,7 @@ func TestTop_HidesUsersAndPathsFromUnauthorizedCallers(t *testing.T) {
 }
 
 func TestConsole_SortsAndEndsSessions(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	s := start(t, 1, nil)[0]
 	idle, busy := connect(t, s), connect(t, s)
 	if err := busy.AddAuth(t.Context(), "digest", []byte("<b>alice:pw")); err != nil {

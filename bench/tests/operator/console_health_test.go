@@ -11,6 +11,7 @@ import (
 	"troupe/actors/config"
 	"troupe/actors/config/serverlist"
 	"troupe/bench/servers"
+	"troupe/bench/servers/servertest"
 	"troupe/wire"
 	"troupe/wire/client"
 )
@@ -18,6 +19,7 @@ import (
 // TestConsole_ShowsLastKnownStateWhenPartitioned: the web console of a partitioned server shows that there is no
 // leader, and the members' last known state.
 func TestConsole_ShowsLastKnownStateWhenPartitioned(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	all := start(t, 2, func(c *config.Config) { c.ReadOnlyMode = true })
 	b := browse(t, "en")
 	b.open(all[1].commands + "/console/")
@@ -30,6 +32,7 @@ func TestConsole_ShowsLastKnownStateWhenPartitioned(t *testing.T) {
 // TestConsole_ShowsHealthAndLinksToOtherMembers: the web console links to the other members' consoles, and tracks the
 // ensemble's health from healthy to degraded to unavailable.
 func TestConsole_ShowsHealthAndLinksToOtherMembers(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	var ports []int
 	t.Cleanup(func() { servers.ReleasePorts(ports...) })
 	all := start(t, 3, func(c *config.Config) {
@@ -77,6 +80,7 @@ func TestConsole_ShowsHealthAndLinksToOtherMembers(t *testing.T) {
 // TestConsole_ShowsLearnerOutsideTheMembership: every server's console shows a learner that follows the leader but is
 // not in the membership.
 func TestConsole_ShowsLearnerOutsideTheMembership(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	change := func(c *config.Config) { c.Reconfig, c.QuorumSecret = true, config.Secret("a secret of all servers") }
 	all := start(t, 3, change)
 	ports, err := servers.ReserveFreePorts(2)
@@ -137,6 +141,7 @@ func TestMembers_EveryServerReportsFollowerLag(t *testing.T) {
 }
 
 func TestConsole_ShowsLockHolderAndWaiters(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	s := start(t, 1, nil)[0]
 	holder, waiter := connect(t, s), connect(t, s)
 	if _, err := holder.Create(t.Context(), "/lock", nil, wire.OpenACL, wire.ModePersistent); err != nil {

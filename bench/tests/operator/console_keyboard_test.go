@@ -5,11 +5,13 @@ import (
 	"testing"
 
 	"troupe/actors/admin/monitor"
+	"troupe/bench/servers/servertest"
 	"troupe/wire"
 )
 
 // A follower's console can be used with the keyboard alone, and the focus is always visible.
 func TestConsole_WorksByKeyboardAlone(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	all := start(t, 3, nil)
 	s := awaitMode(t, all, monitor.ModeFollower)
 	c := connect(t, s)

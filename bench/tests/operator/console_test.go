@@ -10,11 +10,13 @@ import (
 	"testing"
 	"time"
 
+	"troupe/bench/servers/servertest"
 	"troupe/wire"
 )
 
 // The console shows the server's state, applies edits for a logged-in user, and never renders stored data as markup.
 func TestConsole_WorksInABrowser(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	s := start(t, 1, nil)[0]
 	c := connect(t, s)
 	if err := c.AddAuth(t.Context(), "digest", []byte("alice:pw")); err != nil {

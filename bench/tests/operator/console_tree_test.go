@@ -4,10 +4,12 @@ import (
 	"fmt"
 	"testing"
 
+	"troupe/bench/servers/servertest"
 	"troupe/wire"
 )
 
 func TestConsole_PagesFiltersAndFollowsChildren(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	s := start(t, 1, nil)[0]
 	c := connect(t, s)
 	ops := []wire.Request{&wire.Create{Kind: wire.OpCreate, Path: "/services", ACL: wire.OpenACL}}

@@ -4,6 +4,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"troupe/bench/servers/servertest"
 )
 
 // wantInOrder checks that the output has all of these texts, in their order.
@@ -36,6 +38,7 @@ su "$(sed -n 's/^User=//p' $service)" -s /bin/sh -c "$(sed -n 's/^ExecStart=//p'
 `
 
 func TestBackups_DocumentedNightlyBackupAndRestoreWork(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	out := carryOut(t, plain+commandsOf(t, "backups", "## Nightly backups")+`
 su troupe -s /bin/sh -c "$(sed -n 's/^[0-9 *]*troupe *//p' /etc/cron.d/troupe-backup | sed 's/>.*//')"
@@ -48,12 +51,14 @@ troupe cli get /jobs
 }
 
 func TestBackups_DocumentedListAndVerifyWork(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	out := carryOut(t, plain+"troupe backup zoo.cfg --to /var/backups/troupe\n"+commandsOf(t, "backups", "## List and verify"), nil)
 	wantInOrder(t, out, "recorded digest")
 }
 
 func TestSubtrees_DocumentedUndoAndImportWork(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	out := carryOut(t, plain+`
 troupe cli create -p /app/config kept
@@ -75,6 +80,7 @@ func TestTroubleshooting_DocumentedCommandsReportAHealthyServer(t *testing.T) {
 }
 
 func TestTroubleshooting_FilesDocumentedAsDeletableAreSafeToDelete(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	rows := regexp.MustCompile("(?m)^\\| (`.*`) \\|").FindAllStringSubmatch(sectionOf(t, "troubleshooting", "## The disk is full"), -1)
 	if len(rows) < 3 {

@@ -3,9 +3,12 @@ package pages
 import (
 	"strings"
 	"testing"
+
+	"troupe/bench/servers/servertest"
 )
 
 func TestDiagnostics_DocumentedCommandsWorkUnderLoad(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	profile := commandsOf(t, "diagnostics", "## Profile a server with pprof")
 	heap := profile[strings.LastIndex(profile, "curl"):]

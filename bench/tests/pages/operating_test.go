@@ -3,10 +3,13 @@ package pages
 import (
 	"strings"
 	"testing"
+
+	"troupe/bench/servers/servertest"
 )
 
 // The sandbox has a network of its own, so its server can have the default port.
 func TestOperating_CommandsFindTheDefaultServerAndReportTheTruth(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	const noServer = `troupe debug --to none.tar.gz || echo no bundle
 [ ! -e none.tar.gz ]

@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"troupe/bench/servers/servertest"
 )
 
 // threeMachines creates the machines zk1 to zk3 on a bridge, and defines the shell function machine for more. Each has
@@ -80,6 +82,7 @@ func systemdPrograms(t *testing.T) map[string]string {
 }
 
 func TestProduction_GuideDeploysThreeSecuredServers(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	deploy := commandsOf(t, "production", "## 1. Create the certificates", "## 2. Create the users", "## 3. Write the configuration",
 		"## 4. Start the servers", "## 5. Verify the ensemble", "## 6. Enable continuous backups") +

@@ -38,6 +38,7 @@ func TestConcepts_DocumentedCommandsWork(t *testing.T) {
 }
 
 func TestRecipes_DocumentedCommandsWork(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	_, unit, _ := strings.Cut(exampleIn(t, "## Active/standby failover", "ini"), "ExecStart=")
 	service, _, _ := strings.Cut(unit, "\n")
@@ -59,6 +60,7 @@ await test ! -e .app.conf.reload-pending
 }
 
 func TestRecipes_StuckLockRunbookFreesTheLock(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	steps := stepsOf(t, "recipes", "## A lock is stuck", 3)
 	out := carryOut(t, `printf 'dataDir=/var/lib/troupe\nclientPort=2181\n' >zoo.cfg

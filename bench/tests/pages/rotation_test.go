@@ -44,6 +44,7 @@ func wantCleanReloads(t *testing.T, out string) {
 }
 
 func TestRotation_DocumentedSecretAndPasswordRotationWorksUnderLoad(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	const port, passwords = ":2181", "## Rotate a SASL password"
 	secret, password := stepsOf(t, "rotation", "## Rotate the quorum secret", 4), stepsOf(t, "rotation", passwords, 3)
@@ -76,6 +77,7 @@ func TestRotation_DocumentedSecretAndPasswordRotationWorksUnderLoad(t *testing.T
 }
 
 func TestRotation_DocumentedCertificateAndCARotationWorksUnderLoad(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	const port = ":2281"
 	ca, renew := stepsOf(t, "rotation", "## Replace the CA", 5), commandsOf(t, "rotation", "## Renew a certificate")
@@ -133,6 +135,7 @@ kvno -c /run/tickets zookeeper/zk1.example.com zookeeper/zk2.example.com zookeep
 `
 
 func TestRotation_DocumentedKeytabRotationWorksUnderLoad(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	for _, program := range []string{"krb5kdc", "kadmin.local", "kinit"} {
 		if _, err := exec.LookPath(program); err != nil {

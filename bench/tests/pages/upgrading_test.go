@@ -36,6 +36,7 @@ func rollBack(steps []string) string {
 }
 
 func TestUpgrading_UpgradeRollbackAndDowngradeRunAsPrintedUnderLoad(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	programs := previousRelease(t)
 	upgrade, rollback := stepsOf(t, "upgrading", "## Rolling upgrade", 6), stepsOf(t, "upgrading", "## Roll back before finalization", 4)
@@ -59,6 +60,7 @@ func TestUpgrading_UpgradeRollbackAndDowngradeRunAsPrintedUnderLoad(t *testing.T
 }
 
 func TestUpgrading_StandaloneUpgradeRunsAsPrinted(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	programs := previousRelease(t)
 	upgrade := stepsOf(t, "upgrading", "## Rolling upgrade", 6)

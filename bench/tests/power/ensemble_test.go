@@ -13,6 +13,7 @@ import (
 	"troupe/actors/actortest/require"
 	"troupe/actors/actortest/wait"
 	"troupe/bench/servers/disk"
+	"troupe/bench/servers/servertest"
 	"troupe/wire"
 	"troupe/wire/client"
 )
@@ -21,6 +22,7 @@ const listPath = "/zookeeper/config"
 
 // TestBootstrap_SurvivesPowerLoss: power is lost while three servers without data bootstrap an ensemble.
 func TestBootstrap_SurvivesPowerLoss(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	s := newSite(t, 3)
 	s.mount()
 	require.NoError(s.T, s.start(0, 1, 2))
@@ -32,6 +34,7 @@ func TestBootstrap_SurvivesPowerLoss(t *testing.T) {
 // TestElection_SurvivesPowerLoss: the leader is killed, and comes back as a follower. After the power loss, any two
 // servers have all acknowledged writes, and the third joins them.
 func TestElection_SurvivesPowerLoss(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	s := newSite(t, 3, "snapCount=50")
 	s.mount()
 	require.NoError(s.T, s.start(0, 1, 2))
@@ -60,6 +63,7 @@ func TestElection_SurvivesPowerLoss(t *testing.T) {
 // in a dynamicConfigFile. After the power loss, the membership is the last acknowledged one or the next, and all of its
 // servers serve.
 func TestReconfig_SurvivesPowerLoss(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	s := newSite(t, 4, "reconfigEnabled=true", "skipACL=yes", "server.1=", "server.2=", "server.3=", "server.4=")
 	lists := [][]int{{0, 1, 2}, {0, 1, 2, 3}}
 	s.writeDynamicConfig(lists[0], 0, 1, 2)
@@ -101,6 +105,7 @@ func TestReconfig_SurvivesPowerLoss(t *testing.T) {
 // membership to their dynamicConfigFile before their logs record its commit. The test writes these files itself, as
 // soon as both servers have logged the change.
 func TestReconfig_RecoversWithDynamicFileAheadOfLog(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	s := newSite(t, 3, "reconfigEnabled=true", "skipACL=yes", "server.1=", "server.2=", "server.3=")
 	s.writeDynamicConfig(s.all(), s.all()...)
 	s.mount()

@@ -16,6 +16,7 @@ import (
 	"troupe/actors/actortest/require"
 	"troupe/actors/actortest/wait"
 	"troupe/bench/servers/disk"
+	"troupe/bench/servers/servertest"
 	"troupe/wire"
 )
 
@@ -49,6 +50,7 @@ func (s *site) restore(from string) (wire.Zxid, error) {
 // TestBackup_SurvivesPowerLoss takes a full backup, an incremental one, and another full one. After the power loss, the
 // directory holds the last completed backup, or the next.
 func TestBackup_SurvivesPowerLoss(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	s, to := withBackups(t)
 	s.mount()
 	require.NoError(s.T, s.start(0))

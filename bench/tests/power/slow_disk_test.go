@@ -10,6 +10,7 @@ import (
 
 	"troupe/actors/actortest/require"
 	"troupe/actors/actortest/wait"
+	"troupe/bench/servers/servertest"
 	"troupe/wire"
 	"troupe/wire/client"
 )
@@ -21,6 +22,7 @@ var slowDiskConfig = []string{"snapCount=10", "syncLimit=60", "autoRepair.enable
 // TestSlowDisk_FollowerServesWhileItsWALSyncIsStalled: a follower whose WAL completes no sync answers its clients'
 // writes. After a power loss, that follower and any one other server have them all.
 func TestSlowDisk_FollowerServesWhileItsWALSyncIsStalled(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	s, leader := startForSlowDisk(t)
 	slow := (leader + 1) % 3
 	s.write(slow)
@@ -35,6 +37,7 @@ func TestSlowDisk_FollowerServesWhileItsWALSyncIsStalled(t *testing.T) {
 // TestSlowDisk_LeaderWithStalledWALServesAndStepsDown: a leader whose WAL completes no sync answers its clients, and
 // then transfers leadership.
 func TestSlowDisk_LeaderWithStalledWALServesAndStepsDown(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	s, slow := startForSlowDisk(t)
 	conn, err := client.Dial(wait.WithTimeout(s.T, waitTimeout), client.Options{Servers: []string{s.addr(slow)}, SessionTimeout: waitTimeout})
 	require.NoError(s.T, err)

@@ -8,6 +8,7 @@ import (
 	"troupe/actors/actortest/wait"
 	"troupe/bench/clients"
 	"troupe/bench/servers/disk"
+	"troupe/bench/servers/servertest"
 )
 
 // checkpoint matches the recorded disk operation that makes a checkpoint durable.
@@ -28,6 +29,7 @@ func TestFirstStart_SurvivesPowerLoss(t *testing.T) {
 // TestCheckpoint_SurvivesPowerLoss: a server writes checkpoints, starts again after a kill and after a stop, and writes
 // more.
 func TestCheckpoint_SurvivesPowerLoss(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	s := newSite(t, 1, "snapCount=20")
 	s.mount()
 	require.NoError(s.T, s.start(0))
@@ -52,6 +54,7 @@ func TestCheckpoint_SurvivesPowerLoss(t *testing.T) {
 // TestSegmentRollover_SurvivesPowerLoss: the WAL outgrows its first LevelDB database and rolls over to a new segment,
 // both before and after a kill.
 func TestSegmentRollover_SurvivesPowerLoss(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	long(t)
 	s := newSite(t, 1)
 	s.mount()

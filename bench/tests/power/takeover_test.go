@@ -40,6 +40,7 @@ func (s *site) fillWithApache() {
 // TestTakeover_ImportOfZooKeeperFilesSurvivesPowerLoss: power is lost while a server imports Apache ZooKeeper's files,
 // and serves that ZooKeeper's clients.
 func TestTakeover_ImportOfZooKeeperFilesSurvivesPowerLoss(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	s := newSite(t, 1)
 	s.fillWithApache()
 	s.mount()
@@ -97,6 +98,7 @@ func (o *old) run() *subprocess.Child {
 // reconfig. At the power loss, the Apache server is killed but loses no data. After the restart, the server that ran
 // the takeover reports its outcome, and a takeover that changed nothing can be repeated.
 func TestTakeover_LiveMigrationSurvivesPowerLoss(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	long(t)
 	s := newSite(t, 3)
 	o := newOld(s)

@@ -14,6 +14,7 @@ import (
 	"troupe/actors/actortest/wait"
 	"troupe/bench/servers"
 	"troupe/bench/servers/mesh"
+	"troupe/bench/servers/servertest"
 )
 
 // rounds returns how often a test of a startup race is repeated.
@@ -48,6 +49,7 @@ func (e *ensemble) inAnyOrder(which ...int) {
 // TestBootstrap_WipedMajorityServesNoEmptyTree: two of three servers have lost their disks, and all start at once. No
 // server serves an empty tree. After trustEmptyServers, the third server's data are served.
 func TestBootstrap_WipedMajorityServesNoEmptyTree(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	trusting := map[int]bool{}
 	e := start(t, mesh.Spec{PerServerConfig: func(i int) []string { return []string{"trustEmptyServers=" + strconv.FormatBool(trusting[i])} }})
@@ -91,6 +93,7 @@ func withShortInitLimit(spec mesh.Spec) mesh.Spec {
 // TestBootstrap_NewServersWaitForStandaloneData: a standalone server is grown to three. The two new servers start
 // first, and have to wait for its data.
 func TestBootstrap_NewServersWaitForStandaloneData(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	ports, err := servers.ReserveFreePorts(3)
 	if err != nil {
@@ -153,6 +156,7 @@ const clusterIDMismatch = `cluster id mismatch: server \d \(serving with a quoru
 // is unreachable for initLimit, so they bootstrap again, and a client writes. When the third comes back, both sides
 // keep their data and give advice.
 func TestBootstrap_ServerKeepsItsDataIfWipedPeersBootstrapWithoutIt(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	trusting, limit := false, waiting
 	e := start(t, mesh.Spec{PerServerConfig: func(i int) []string {
@@ -194,6 +198,7 @@ func TestBootstrap_ServerKeepsItsDataIfWipedPeersBootstrapWithoutIt(t *testing.T
 // majority, alone or with a wiped server. The old servers still run with the previous membership, on client ports that
 // the new servers do not know. No second ensemble may be bootstrapped.
 func TestBootstrap_NewMajorityFormsNoSecondEnsemble(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	for name, c := range map[string]struct {
 		size        int

@@ -47,6 +47,7 @@ func (m *managed) wantNeverFenced(which ...int) {
 
 // TestSplitBrain_WrongAddressStopsNeitherEnsemble also lets a new release meet the last one, which fenced itself.
 func TestSplitBrain_WrongAddressStopsNeitherEnsemble(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	for name, c := range map[string]struct {
 		static   bool
@@ -89,6 +90,7 @@ func TestSplitBrain_WrongAddressStopsNeitherEnsemble(t *testing.T) {
 }
 
 func TestDuplicate_CopyOfARunningMemberNeverVotes(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	m := manage(t, 4)
 	m.setAddresses(m.at[:3]...)
@@ -116,6 +118,7 @@ func TestDuplicate_CopyOfARunningMemberNeverVotes(t *testing.T) {
 }
 
 func TestDuplicate_OldMachineYieldsAfterItsMemberHasMoved(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	thoroughOnly(t)
 	t.Parallel()
 	m := manage(t, 4)

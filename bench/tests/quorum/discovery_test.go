@@ -109,6 +109,7 @@ func (m *managed) wantNoStaticAdvice() {
 }
 
 func TestAddresses_ServersKeepIDsWhenAddressesChange(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	m := manage(t, 3)
 	m.up()
@@ -132,6 +133,7 @@ func TestAddresses_ServersKeepIDsWhenAddressesChange(t *testing.T) {
 // TestDiscovery_StoresHostNamesAndRestartsWithoutDNS uses discovery names with different ports, and no
 // ensemble.address.
 func TestDiscovery_StoresHostNamesAndRestartsWithoutDNS(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	m := manage(t, 4)
 	var names []string
@@ -161,6 +163,7 @@ func TestDiscovery_StoresHostNamesAndRestartsWithoutDNS(t *testing.T) {
 }
 
 func TestConvert_StaticToSelfManagedByRollingRestart(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	thoroughOnly(t)
 	t.Parallel()
 	m := manage(t, 4)
@@ -184,6 +187,7 @@ func TestConvert_StaticToSelfManagedByRollingRestart(t *testing.T) {
 // TestUpgrade_SelfManagedEnsembleUpgradesAndRollsBack upgrades an ensemble under load without finalizing the cluster
 // version, rolls back, and upgrades permanently. It then restores a backup that the earlier release has taken.
 func TestUpgrade_SelfManagedEnsembleUpgradesAndRollsBack(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	thoroughOnly(t)
 	t.Parallel()
 	m, released := manage(t, 3), servertest.ReleasedBinary(t, "a337e7b8")

@@ -32,6 +32,7 @@ func (e *ensemble) put(server int, path string) {
 
 // TestWipe_OneServerRejoins: a server that has lost its data comes back while the others serve, whoever leads.
 func TestWipe_OneServerRejoins(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	e := start(t, mesh.Spec{})
 	l := e.load(3, 10)
@@ -50,6 +51,7 @@ func TestWipe_OneServerRejoins(t *testing.T) {
 // TestWipe_WipedServerFormsNoQuorumWithStaleOne: with one server wiped and one with data down, the third must not form a quorum with the wiped one,
 // or writes that the other two acknowledged would be lost.
 func TestWipe_WipedServerFormsNoQuorumWithStaleOne(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	e := start(t, mesh.Spec{})
 	e.put(2, "/before")
@@ -117,6 +119,7 @@ func TestFirstStart_MajorityBootstraps(t *testing.T) {
 
 // TestBootstrap_MinorityIsUnavailable: a single server of three is unavailable, and logs why.
 func TestBootstrap_MinorityIsUnavailable(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	e := plan(t, mesh.Spec{})
 	e.startWithoutWaiting(0)
@@ -147,6 +150,7 @@ func TestClusterID_OtherEnsemblesServerIsRejected(t *testing.T) {
 
 // TestLaggingFollower_GetsSnapshot: a follower that lags by more than the leader's retained log gets a snapshot.
 func TestLaggingFollower_GetsSnapshot(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	long(t)
 	e := start(t, mesh.Spec{EnsembleSpec: servers.EnsembleSpec{Config: []string{"snapCount=500"}}})
 	victim := e.others(e.leader())[0]

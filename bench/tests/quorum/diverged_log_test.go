@@ -13,6 +13,7 @@ import (
 	"troupe/actors/actortest/wait"
 	"troupe/bench/servers"
 	"troupe/bench/servers/mesh"
+	"troupe/bench/servers/servertest"
 	"troupe/wire"
 )
 
@@ -59,6 +60,7 @@ func (e *ensemble) wantDataMovedAside(server int, path string, changes int) {
 // TestMergedStandaloneServer_KeepsCopyOfItsData: two standalone servers are put into one ensemble. The zxids of the one with fewer writes look
 // like a prefix of the other's. It keeps a copy of its data when it receives the ensemble's.
 func TestMergedStandaloneServer_KeepsCopyOfItsData(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	e := plan(t, mesh.Spec{PerServerConfig: func(int) []string { return []string{"trustEmptyServers=true"} }})
 	for i, path := range []string{"/first", "/second"} {
@@ -82,6 +84,7 @@ func TestMergedStandaloneServer_KeepsCopyOfItsData(t *testing.T) {
 // TestDivergedServer_KeepsCopyOfItsData: server 3 comes back with an old disk snapshot, and forms a quorum with server 2, which was down.
 // Only server 1 has the later writes. It reports the divergence, and keeps a copy when it rejoins.
 func TestDivergedServer_KeepsCopyOfItsData(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	for name, returns := range map[string]func(e *ensemble){
 		"after later writes":  func(e *ensemble) { e.puts(1, "/later", 5); e.up(0) },

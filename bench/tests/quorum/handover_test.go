@@ -22,6 +22,7 @@ import (
 // TestHandover_KeepsTheConnectionsOfWriters: a planned change of leader disconnects only the clients of a server that
 // stops.
 func TestHandover_KeepsTheConnectionsOfWriters(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	e := start(t, mesh.Spec{EnsembleSpec: servers.EnsembleSpec{Config: []string{"reconfigEnabled=true", "skipACL=yes", "upgrade.autoFinalize=false"}}})
 	e.handOver("stop before finalization", e.stopLeader)

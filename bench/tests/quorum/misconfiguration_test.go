@@ -111,6 +111,7 @@ func TestMembership_ServerListingOneExtraVoterWarnsAndServes(t *testing.T) {
 // TestMembership_ServerListingTwoExtraVotersIsRejected: a server whose membership has two more voters is rejected, with
 // both memberships in the log. It keeps running, and the others serve.
 func TestMembership_ServerListingTwoExtraVotersIsRejected(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	more := []string{"server.4=" + unused(t), "server.5=" + unused(t)}
 	e := plan(t, withShortInitLimit(mesh.Spec{PerServerConfig: func(server int) []string {
@@ -184,6 +185,7 @@ func TestSecret_MissingSecretIsRejected(t *testing.T) {
 // TestTLS_UntrustedCertificateIsRejected: peers authenticate by certificates, and one with a certificate of another CA
 // is rejected.
 func TestTLS_UntrustedCertificateIsRejected(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	dir := t.TempDir()
 	ours, theirs := newAuthority(t), newAuthority(t)
@@ -226,6 +228,7 @@ func TestTLS_AcceptsKeytoolSelfSignedCertificates(t *testing.T) {
 
 // TestObserver_ServesButDoesNotVote: an observer replicates and serves, but does not count towards the quorum.
 func TestObserver_ServesButDoesNotVote(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	e := start(t, mesh.Spec{EnsembleSpec: servers.EnsembleSpec{Observers: 1}})
 	const observer = 3

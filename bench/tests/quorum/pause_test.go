@@ -20,6 +20,7 @@ import (
 // TestPause_LeaderIsReplacedAndRejoins: a leader that resumes after SIGSTOP finds a new leader and catches up. Its
 // uncommitted proposals are discarded.
 func TestPause_LeaderIsReplacedAndRejoins(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	e := start(t, withDefaultPeerTimeout(mesh.Spec{}))
 	l := e.load(6, 10)
@@ -117,6 +118,7 @@ func TestPause_StalledFollowerDoesNotGrowLeaderMemory(t *testing.T) {
 // TestPartition_IsolatedLeaderStepsDown silently partitions the leader in one direction and, with TROUPE_LONG, in the
 // other and in both. The others elect a new leader, the old one stops serving, and it rejoins afterwards.
 func TestPartition_IsolatedLeaderStepsDown(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	e := start(t, withDefaultPeerTimeout(mesh.Spec{Partitionable: true}))
 	l := e.load(6, 10)

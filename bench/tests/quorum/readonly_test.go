@@ -8,6 +8,7 @@ import (
 	"troupe/actors/actortest/require"
 	"troupe/actors/actortest/wait"
 	"troupe/bench/servers/mesh"
+	"troupe/bench/servers/servertest"
 	"troupe/wire"
 	"troupe/wire/client"
 )
@@ -15,6 +16,7 @@ import (
 // TestReadOnly_PartitionedServerServesReads: a partitioned server serves reads to read-only clients, in local sessions only. A client that knows
 // other servers moves to a read-write one by itself.
 func TestReadOnly_PartitionedServerServesReads(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	spec := mesh.Spec{Partitionable: true}
 	spec.Config = []string{"readonlymode.enabled=true"}

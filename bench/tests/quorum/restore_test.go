@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"troupe/actors/actortest/wait"
+	"troupe/bench/servers/servertest"
 )
 
 // backup takes a backup at the first server, and returns its directory.
@@ -65,6 +66,7 @@ func withBackup(t *testing.T) (m *managed, backup string) {
 }
 
 func TestRestore_SelfManagedEnsembleRestoresInPlaceAndCanUndo(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	m, backup := withBackup(t)
 	m.stop(0, 1, 2)
@@ -82,6 +84,7 @@ func TestRestore_SelfManagedEnsembleRestoresInPlaceAndCanUndo(t *testing.T) {
 }
 
 func TestRestore_ServerRestoredAloneIsRejectedUntilUndone(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	m, backup := withBackup(t)
 	m.stop(0)
@@ -99,6 +102,7 @@ func TestRestore_ServerRestoredAloneIsRejectedUntilUndone(t *testing.T) {
 }
 
 func TestRestore_SelfManagedEnsembleRestoresOntoEmptyDisks(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	thoroughOnly(t)
 	t.Parallel()
 	m, backup := withBackup(t)
@@ -113,6 +117,7 @@ func TestRestore_SelfManagedEnsembleRestoresOntoEmptyDisks(t *testing.T) {
 }
 
 func TestRestore_RestoredCloneNeverContactsOriginalEnsemble(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	thoroughOnly(t)
 	t.Parallel()
 	production, _ := withBackup(t)
@@ -145,6 +150,7 @@ func TestRestore_RestoredCloneNeverContactsOriginalEnsemble(t *testing.T) {
 }
 
 func TestRestore_ServersRestoredFromDifferentBackupsKeepTheirData(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	thoroughOnly(t)
 	t.Parallel()
 	m, monday := withBackup(t)

@@ -25,6 +25,7 @@ import (
 // TestSelfManaged_NewServersWaitForTheOriginalServer: one server is scaled to three, and dies before the new ones have
 // reached it. They do not bootstrap without it, despite ensemble.size=1.
 func TestSelfManaged_NewServersWaitForTheOriginalServer(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	g := planSelfManaged(t, 3, 1)
 	g.up(0)
@@ -42,6 +43,7 @@ func TestSelfManaged_NewServersWaitForTheOriginalServer(t *testing.T) {
 // TestSelfManaged_ServersKilledWhileLeavingRejoin: two of three servers, including the leader, are killed while they
 // leave. The quorum may be lost, but the membership never forks. After a restart all three are members.
 func TestSelfManaged_ServersKilledWhileLeavingRejoin(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	g := planSelfManaged(t, 3, 3)
 	g.up()
@@ -71,6 +73,7 @@ func TestSelfManaged_ServersKilledWhileLeavingRejoin(t *testing.T) {
 // TestSelfManaged_FormerMembersFormNoQuorum: four of five servers have left, and come back with their old disks while
 // the fifth, which has later writes, is down. They do not form a quorum by their stale membership.
 func TestSelfManaged_FormerMembersFormNoQuorum(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	g := planSelfManaged(t, 5, 5)
 	g.up()
@@ -91,6 +94,7 @@ func TestSelfManaged_FormerMembersFormNoQuorum(t *testing.T) {
 // TestSelfManaged_WipedMajorityWaitsForOperator: two of three disks are wiped, and the third server starts last. The
 // ensemble is unavailable until the operator sets trustEmptyServers.
 func TestSelfManaged_WipedMajorityWaitsForOperator(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	g := planSelfManaged(t, 3, 3)
 	g.up()
@@ -114,6 +118,7 @@ func TestSelfManaged_WipedMajorityWaitsForOperator(t *testing.T) {
 // TestSelfManaged_WipedServerJoinsWithNewID: a server that has lost its disk comes back as a new one, while the others
 // serve.
 func TestSelfManaged_WipedServerJoinsWithNewID(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	g := planSelfManaged(t, 3, 3)
 	g.up()
@@ -137,6 +142,7 @@ func TestSelfManaged_WipedServerJoinsWithNewID(t *testing.T) {
 // TestSelfManaged_SplitDNSFormsOneEnsemble: DNS first returns two disjoint halves of the servers, then all. Only one
 // ensemble forms, with three voters and an observer.
 func TestSelfManaged_SplitDNSFormsOneEnsemble(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	g := planSelfManaged(t, 4, 4)
 	g.size[3] = 2 // this server still has an outdated ensemble.size
@@ -156,6 +162,7 @@ func TestSelfManaged_SplitDNSFormsOneEnsemble(t *testing.T) {
 // TestSelfManaged_InterruptedBootstrapFormsOneEnsemble: all servers are killed as soon as the first has stored the
 // membership, and that one's disk is lost. Exactly one ensemble forms.
 func TestSelfManaged_InterruptedBootstrapFormsOneEnsemble(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	g := planSelfManaged(t, 3, 3)
 	g.startWithoutWaiting()
@@ -179,6 +186,7 @@ func TestSelfManaged_InterruptedBootstrapFormsOneEnsemble(t *testing.T) {
 // TestSelfManaged_UnreachableVoterIsReplaced: a DNS outage demotes nobody. A voter that is unreachable for long is
 // demoted, and does not vote if it returns during the next replacement.
 func TestSelfManaged_UnreachableVoterIsReplaced(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	g := planSelfManaged(t, 4, 4)
 	g.more = []string{"ensemble.replaceAfter=3000", "peerTimeout=2000"}

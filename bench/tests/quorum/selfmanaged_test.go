@@ -12,10 +12,12 @@ import (
 
 	"troupe/actors/actortest/require"
 	"troupe/actors/actortest/wait"
+	"troupe/bench/servers/servertest"
 )
 
 // TestSelfManaged_BootstrapsOnceAllServersAnswer: self-managed servers bootstrap once all of them answer. A restart needs no DNS.
 func TestSelfManaged_BootstrapsOnceAllServersAnswer(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	g := planSelfManaged(t, 3, 3)
 	g.fail(dns.RcodeServerFailure)
@@ -91,6 +93,7 @@ func (g *selfManaged) leave(which ...int) {
 // TestSelfManaged_GrowsShrinksAndRejoins: a running ensemble of one admits two servers that also have ensemble.size=1, and its data win. Two of the
 // three then leave at the same time, and rejoin with their old disks.
 func TestSelfManaged_GrowsShrinksAndRejoins(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	g := planSelfManaged(t, 3, 1)
 	g.up(0)

@@ -93,6 +93,7 @@ func TestSession_ResumesOnAnotherServer(t *testing.T) {
 // TestSession_PartitionedServerDisconnectsClients: a partitioned server disconnects its idle clients soon, regardless
 // of their session timeout, and they resume elsewhere.
 func TestSession_PartitionedServerDisconnectsClients(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	e := start(t, withDefaultPeerTimeout(mesh.Spec{Partitionable: true}))
 	leader := e.leader()
@@ -210,6 +211,7 @@ func TestSession_SurvivesServerPauses(t *testing.T) {
 // TestSync_ReadSeesEarlierWrites: a read after a sync sees what another session wrote on another server before, every
 // time, also while leaders change.
 func TestSync_ReadSeesEarlierWrites(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	e := start(t, mesh.Spec{})
 	const rounds = 300
@@ -246,6 +248,7 @@ func TestSync_ReadSeesEarlierWrites(t *testing.T) {
 
 // TestReads_AreMonotonicAcrossServers: a server never serves a client older data than the client has already seen.
 func TestReads_AreMonotonicAcrossServers(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	e := start(t, mesh.Spec{EnsembleSpec: servers.EnsembleSpec{}, Partitionable: true})
 	leader := e.leader()

@@ -16,6 +16,7 @@ import (
 	"troupe/actors/actortest/wait"
 	"troupe/bench/servers"
 	"troupe/bench/servers/mesh"
+	"troupe/bench/servers/servertest"
 )
 
 // grown returns an ensemble that has grown from one server to three, and a volume snapshot taken while the first server
@@ -76,6 +77,7 @@ func (e *ensemble) awaitHTTPText(url, text string) {
 }
 
 func TestSplitBrain_RolledBackSoleVoterRejoinsItsEnsemble(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	for name, rollBack := range rollBacks {
 		t.Run(name, func(t *testing.T) {
@@ -104,6 +106,7 @@ func (g *selfManaged) rejoined(server int) bool {
 // TestSplitBrain_StaleOrUnusedSoleVoterIsFencedAndKeepsItsData: the server with the empty disk yields only because no
 // client has written to it.
 func TestSplitBrain_StaleOrUnusedSoleVoterIsFencedAndKeepsItsData(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	for name, rollBack := range rollBacks {
 		t.Run(name, func(t *testing.T) {
@@ -159,6 +162,7 @@ func (e *ensemble) troupe(args ...string) (string, error) {
 }
 
 func TestBootstrap_ServerWithStandaloneDataWaitsForAllPeers(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	for _, written := range []bool{false, true} {
 		t.Run(fmt.Sprint("written=", written), func(t *testing.T) {
@@ -191,6 +195,7 @@ func TestBootstrap_ServerWithStandaloneDataWaitsForAllPeers(t *testing.T) {
 }
 
 func TestBootstrap_DifferentStandaloneTreesAreNotMerged(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	var more []string
 	e := plan(t, mesh.Spec{PerServerConfig: func(int) []string { return more }})
@@ -214,6 +219,7 @@ func TestBootstrap_DifferentStandaloneTreesAreNotMerged(t *testing.T) {
 }
 
 func TestBootstrap_StartAsFollowerJoinsButNeverBootstraps(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	e := plan(t, mesh.Spec{PerServerConfig: func(i int) []string { return []string{fmt.Sprint("startAsFollower=", i > 0), tick, "initLimit=2"} }})
 	e.startWithoutWaiting(1, 2)

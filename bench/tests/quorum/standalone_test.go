@@ -11,12 +11,14 @@ import (
 	"troupe/actors/actortest/wait"
 	"troupe/bench/servers"
 	"troupe/bench/servers/mesh"
+	"troupe/bench/servers/servertest"
 	"troupe/wire/client"
 )
 
 // TestStandalone_RefusesEnsembleDataDirUnlessExported: a member whose zoo.cfg has lost the other servers' lines refuses
 // to run standalone. It can run standalone on an export of its data, and then uses an epoch far above the ensemble's.
 func TestStandalone_RefusesEnsembleDataDirUnlessExported(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	e := start(t, mesh.Spec{})
 	e.put(0, mark)

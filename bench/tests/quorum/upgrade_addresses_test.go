@@ -13,6 +13,7 @@ import (
 // TestUpgrade_ServersRestartAtNewAddresses upgrades from release a337e7b8, which stores some members by IP address,
 // while each server restarts at a new address, as pods do in a rolling update.
 func TestUpgrade_ServersRestartAtNewAddresses(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	thoroughOnly(t)
 	t.Parallel()
 	m, released := manage(t, 3), servertest.ReleasedBinary(t, "a337e7b8")

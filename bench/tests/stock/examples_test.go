@@ -13,6 +13,7 @@ import (
 
 // TestExamples_RunAgainstServer runs the manual's example programs for 'troupe test-server' verbatim.
 func TestExamples_RunAgainstServer(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	page, err := os.ReadFile("../../../cmd/troupe/manual/testservers.md")
 	if err != nil {

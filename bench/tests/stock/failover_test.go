@@ -13,6 +13,7 @@ import (
 // third-party clients are connected. Sessions, ephemerals and watches must survive. The Java clients, which start
 // slowly, take part only with TROUPE_LONG.
 func TestFailover_ClientsSurviveLossOfLeaderAndFollower(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	client(t)
 	servertest.RequireDependency(t, servers.CheckInstalled(kind()))
 	s := start(t, ensemble, survivorConfig...)

@@ -132,6 +132,7 @@ func (f *follower) does(command, answer string) {
 // first server is removed and stopped. The quorum is then lost, and the clients read from a read-only server until it
 // returns.
 func TestClients_FollowReconfiguration(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	client(t)
 	g := newGrowing(t, 3)
 	g.start()

@@ -91,6 +91,7 @@ func awaitOutput(t *testing.T, cancel context.CancelFunc, cmd *exec.Cmd, want ..
 // TestTLS_ThirdPartyClientsConnect: the Java client and kazoo connect with valid certificates, and get a TLS alert that
 // explains an invalid one.
 func TestTLS_ThirdPartyClientsConnect(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	client(t)
 	servertest.RequireDependency(t, kazooMissing())
 	r := startTLS(t)

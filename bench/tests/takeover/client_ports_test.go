@@ -18,6 +18,7 @@ import (
 // port stays open. While clients write there, the takeover is refused. If they write there only after the takeover, the
 // new servers stop and report the split brain.
 func TestTakeover_DetectsWritesOnOldClientPortLeftOpen(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	o := newOldEnsemble(t, "3.9.6", 1)
 	o.leader()
@@ -88,6 +89,7 @@ func (h *newServers) unfollow(instead ...string) {
 // TestLiveMigration_ServersRefuseToServeBeforeCutover: servers that have copied data but not taken over refuse to serve
 // once the key follow is removed.
 func TestLiveMigration_ServersRefuseToServeBeforeCutover(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	o := newOldEnsemble(t, "3.9.6", 1)
 	o.leader()

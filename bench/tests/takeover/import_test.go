@@ -19,6 +19,7 @@ import (
 // TestStart_ImportsAndRollsBackWithSessions: Troupe imports the files of a killed ZooKeeper with everything that clients rely on, and a connected
 // client keeps its session. After a rollback to ZooKeeper, the client still has it.
 func TestStart_ImportsAndRollsBackWithSessions(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	realServers(t)
 	for _, v := range []struct {
 		version                string

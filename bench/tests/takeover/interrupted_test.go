@@ -20,6 +20,7 @@ import (
 // TestTakeover_ReportsCorrectOutcomeAfterSIGINT sends SIGINT at different moments. The command's message must be
 // accurate: either the takeover has stopped, or the command reports that it continues.
 func TestTakeover_ReportsCorrectOutcomeAfterSIGINT(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	moments := []time.Duration{30}
 	if servertest.LongTestsEnabled() {

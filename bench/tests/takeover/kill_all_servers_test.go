@@ -17,6 +17,7 @@ import (
 // then cannot elect a leader without a majority of the new servers. After their restart, either the old or the new
 // ensemble serves, and the server that was asked to take over reports which.
 func TestTakeover_SurvivesKillOfAllNewServers(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	size, moments := 1, []time.Duration{20}
 	if servertest.LongTestsEnabled() {

@@ -254,6 +254,7 @@ func TestTakeover_MigratesLiveByClosedClientPorts(t *testing.T) {
 // TestTakeover_MigratesLiveByReconfiguringOldEnsemble migrates by a reconfiguration of the old ensemble, with clients
 // on both sides. The old ensemble has one server unless TROUPE_LONG is set.
 func TestTakeover_MigratesLiveByReconfiguringOldEnsemble(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	size := 1
 	if servertest.LongTestsEnabled() {
@@ -295,6 +296,7 @@ func TestTakeover_MigratesLiveByReconfiguringOldEnsemble(t *testing.T) {
 // TestTakeover_SurvivesSnapshotDuringRejoin: while a new server rejoins the old leader as a follower, so much is
 // written that it needs another snapshot. The takeover still completes.
 func TestTakeover_SurvivesSnapshotDuringRejoin(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	if !servertest.LongTestsEnabled() {
 		t.Skip("TROUPE_LONG=1 writes more than the old leader keeps for those who come back")
 	}
