@@ -118,7 +118,7 @@ func TestReader_DisconnectsAStalledLargeFrame(t *testing.T) {
 		if b, ok := wait.Receive(t, firstTold).(*ReadFailed); ok {
 			var cut *disconnects.Error
 			if !errors.As(b.Err, &cut) || cut.Reason != reasonUploadTooSlow {
-				t.Errorf("read error = %v, want the disconnect reason tooSlow", b.Err)
+				t.Errorf("read error = %v, want the disconnect reason reasonUploadTooSlow", b.Err)
 			}
 			break
 		}
