@@ -132,7 +132,14 @@ func TestRewrite_LeaderWithUnreadableSnapshotStillFillsAnEmptyServer(t *testing.
 	order := c.leaderFirst()
 	c.stop(false, order[2])
 	require.NoError(t, os.RemoveAll(dataOf(order[2])))
-	c.corruptInPlace(order[0], files[7])
+	// LevelDB may have cached any single block, so damage all of them.
+	tables, err := filepath.Glob(filepath.Join(dataOf(order[0]), "state*", "*.ldb"))
+	require.NoError(t, err)
+	for _, table := range tables {
+		info, err := os.Stat(table)
+		require.NoError(t, err)
+		require.NoError(t, os.WriteFile(table, make([]byte, info.Size()), 0o640))
+	}
 	c.start(order[2])
 	c.wantAllWrites(order[2])
 	c.awaitHealth(order[2], health.Degraded, health.DiskDamaged, 1)
