@@ -37,7 +37,7 @@ func sources(t *testing.T, folders ...string) string {
 func textUnder(t *testing.T, page, heading string) string {
 	t.Helper()
 	text := pageNamed(t, page).Text()
-	_, rest, found := strings.Cut(text, "\n## "+heading+"\n")
+	_, rest, found := strings.Cut(text, "## "+heading+"\n")
 	if !found {
 		t.Fatalf("%s has no heading %q", page, heading)
 	}
