@@ -112,3 +112,10 @@ func TestHistory_SurvivesARestartAndADamagedFile(t *testing.T) {
 		t.Errorf("events after damage = %+v, want only the new start", got)
 	}
 }
+
+func TestRecorder_NamesAServerThatGetsItsIDAfterItsStart(t *testing.T) {
+	got := NewRecorder(4, record(0, `{"code":"starting","version":"1.0"}`)).Events()
+	if want := "server 4 started (1.0)"; len(got) != 1 || got[0].Text != want {
+		t.Errorf("events = %+v, want only %q", got, want)
+	}
+}

@@ -75,6 +75,12 @@ type leadershipEnd struct {
 
 // NewRecorder returns a recorder that continues an earlier history.
 func NewRecorder(self wire.ServerID, earlier []Event) *Recorder {
+	for i := range earlier {
+		if e := &earlier[i]; e.Server == 0 && slices.Equal(e.ReportedBy, []wire.ServerID{0}) { // a self-managed server starts before it has an id
+			e.Server, e.ReportedBy = self, []wire.ServerID{self}
+			e.Text = describe(*e)
+		}
+	}
 	return &Recorder{self: self, events: earlier, linkErrors: make(map[wire.ServerID]string)}
 }
 

@@ -52,9 +52,9 @@ func TestMemberState_QueryFallsBackToSecondAddress(t *testing.T) {
 	}
 }
 
-// A replacement server at a new address may be read-only, since it cannot follow the leader until the membership has
-// that address.
-func TestCheckReplacement_AcceptsReadOnlyServer(t *testing.T) {
+// A new server may be read-only, since it cannot follow the leader until the membership has
+// its address.
+func TestCheckNewServer_AcceptsReadOnlyServer(t *testing.T) {
 	speaks, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -74,8 +74,8 @@ func TestCheckReplacement_AcceptsReadOnlyServer(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	s := serverlist.Server{ID: 2, Host: "127.0.0.1", ClientPort: speaks.Addr().(*net.TCPAddr).Port}
-	if err := new(Ensemble).checkReplacement(ctx, s); err != nil {
-		t.Error(err)
+	if follows, err := new(Ensemble).checkNewServer(ctx, s); follows || err != nil {
+		t.Errorf("follows = %v, %v; want false, and no error", follows, err)
 	}
 	if err := new(Ensemble).checkQuorum(ctx, serverlist.Membership{Servers: []serverlist.Server{s}}, 1); err == nil {
 		t.Error("a read-only server counts as a running voter")
