@@ -174,8 +174,14 @@ func splitAtDash(cmd *cobra.Command, args []string) (own, command []string) {
 // duration is a flag's value that may have a unit, as in 1m30s. A bare number is in seconds, as for flock and timeout.
 type duration time.Duration
 
-func (d *duration) Type() string   { return "duration" }
-func (d *duration) String() string { return time.Duration(*d).String() }
+func (d *duration) Type() string { return "duration" }
+
+func (d *duration) String() string {
+	if *d == 0 {
+		return "0" // --help does not print this as a default
+	}
+	return time.Duration(*d).String()
+}
 
 func (d *duration) Set(text string) error {
 	if _, err := strconv.ParseFloat(text, 64); err == nil {

@@ -58,7 +58,7 @@ func newLock() *cobra.Command {
 		Use:     "lock [flags] PATH -- COMMAND [ARG...]",
 		Short:   "Run a command while holding a distributed lock",
 		Long:    lockHelp,
-		Example: "troupe lock /locks/backup -- ./backup.sh",
+		Example: "  troupe lock /locks/backup -- ./backup.sh",
 		RunE:    l.run,
 	}
 	flags := cmd.Flags()

@@ -64,7 +64,7 @@ func newMirror() *cobra.Command {
 		Use:     "mirror [flags] PATH FILE [-- RELOAD-COMMAND [ARG...]]",
 		Short:   "Keep a file equal to a znode, or to a list of instances",
 		Long:    mirrorHelp,
-		Example: "troupe mirror /config/app app.conf -- systemctl reload app",
+		Example: "  troupe mirror /config/app app.conf -- systemctl reload app",
 		RunE:    m.run,
 	}
 	flags := cmd.Flags()
@@ -79,7 +79,7 @@ func newMirror() *cobra.Command {
 func (m *mirrorCommand) prepare(cmd *cobra.Command, args []string) (err error) {
 	own, reload := splitAtDash(cmd, args)
 	if len(own) != 2 {
-		return remote.Errorf(remote.Usage, "want a path, a file, and optionally two dashes and a reload command, as in: %s", cmd.Example)
+		return remote.Errorf(remote.Usage, "want a path, a file, and optionally two dashes and a reload command, as in: %s", strings.TrimSpace(cmd.Example))
 	}
 	m.path, err = znodePath(own[0])
 	if err != nil {

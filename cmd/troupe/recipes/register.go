@@ -44,7 +44,7 @@ func newRegister() *cobra.Command {
 		Use:     "register [flags] PATH -- COMMAND [ARG...]",
 		Short:   "Register an instance of a service while a command runs",
 		Long:    registerHelp,
-		Example: "troupe register /services/web --data 10.0.0.5:8080 -- ./server",
+		Example: "  troupe register /services/web --data 10.0.0.5:8080 -- ./server",
 		RunE:    r.run,
 	}
 	cmd.Flags().StringVar(&r.data, "data", "", "the entry's data, such as the instance's address; default: this machine's host name")

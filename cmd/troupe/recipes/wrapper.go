@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"os/signal"
 	"slices"
+	"strings"
 	"syscall"
 	"time"
 
@@ -43,7 +44,7 @@ func (w *wrapper) bind(cmd *cobra.Command) {
 func (w *wrapper) prepare(cmd *cobra.Command, args []string) (err error) {
 	own, command := splitAtDash(cmd, args)
 	if len(own) != 1 || len(command) == 0 {
-		return remote.Errorf(remote.Usage, "want a path, two dashes and a command, as in: %s", cmd.Example)
+		return remote.Errorf(remote.Usage, "want a path, two dashes and a command, as in: %s", strings.TrimSpace(cmd.Example))
 	}
 	w.path, err = znodePath(own[0])
 	if err != nil {
