@@ -33,7 +33,12 @@ spec:
         sleep 1
       done
       until zkCli.sh -server {{ $name }}-0.{{ $name }}-headless:{{ $port }} get $znode; do sleep 1; done
-      zkCli.sh -server {{ $name }}:{{ $port }} delete $znode
+      # After a lost connection, the delete may or may not have been applied.
+      until result=$(zkCli.sh -server {{ $name }}:{{ $port }} delete $znode 2>&1) || [[ $result == *"does not exist"* ]]; do
+        echo "$result"
+        ((++failures < 20))
+        sleep 1
+      done
     resources: {{ include "troupe.jobResources" . }}
     volumeMounts:
     - {name: conf, mountPath: /conf}
