@@ -21,7 +21,7 @@ import (
 )
 
 // Any client of an unprotected Proto.Actor remote could stop its actors, make it dial other hosts, or crash the process
-// with one message. So a gRPC interceptor, the guard, admits only batches of frames that are addressed to the receiver
+// with one message. So an interceptor, the guard, admits only batches of frames that are addressed to the receiver
 // actor (type quorum). It handles Hellos itself, and passes other frames to the remote only from a stream that a link
 // has accepted.
 
@@ -55,7 +55,7 @@ func (n *Network) interceptInbound(srv any, ss grpc.ServerStream, _ *grpc.Stream
 	return next(srv, &guardedStream{ss, in})
 }
 
-// inboundStream is a gRPC stream from a peer. It also implements actor.Process, so that it can appear as the sender of its
+// inboundStream is a stream from a peer. It also implements actor.Process, so that it can appear as the sender of its
 // frames and receive their acknowledgements. Only the goroutine that reads the stream may use the fields above
 // incoming.
 type inboundStream struct {
@@ -73,7 +73,7 @@ type inboundStream struct {
 	inboundState
 }
 
-// guardedStream wraps an inbound gRPC stream, so that Proto.Actor's remote reads only validated messages.
+// guardedStream wraps an inbound stream, so that Proto.Actor's remote reads only validated messages.
 type guardedStream struct {
 	grpc.ServerStream
 	in *inboundStream

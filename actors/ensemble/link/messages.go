@@ -12,7 +12,7 @@ type (
 	Goodbye struct{}
 )
 
-// Accepts these reports about the gRPC streams from the network's goroutines.
+// Accepts these reports about the streams from the network's goroutines.
 type (
 	// streamOpened reports that the stream to the peer is open.
 	streamOpened struct{}
@@ -49,7 +49,7 @@ type (
 
 // Accepts these messages from other servers. They go to the receiver actor that all links share.
 type (
-	// frame is a frame received from a peer. It aliases the buffer of the gRPC message that carried it, and the
+	// frame is a frame received from a peer. It aliases the buffer of the batch that carried it, and the
 	// message's sender is the inbound stream.
 	frame []byte
 )
