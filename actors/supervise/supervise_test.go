@@ -155,11 +155,11 @@ func TestWithInlineRemote_AppliesToChildActors(t *testing.T) {
 		}))
 	}
 	WithInlineRemote(sys.Root, spawn)
-	if s := wait.Receive(t, stacks); !strings.Contains(s, "(*workers).run") {
+	if s := wait.Receive(t, stacks); !strings.Contains(s, "(*workerPool).run") {
 		t.Errorf("the child runs on a goroutine of its own:\n%s", s)
 	}
 	spawn()
-	if s := wait.Receive(t, stacks); strings.Contains(s, "(*workers).run") {
+	if s := wait.Receive(t, stacks); strings.Contains(s, "(*workerPool).run") {
 		t.Errorf("a child that was spawned later, outside the wrapped call, runs on a shared worker:\n%s", s)
 	}
 }
