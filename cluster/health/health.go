@@ -121,6 +121,7 @@ type View struct {
 
 // Assess returns the health of the ensemble.
 func Assess(v View) Report {
+	v = v.withoutNonMembers()
 	r := Report{Problems: []string{}, Warnings: []string{}, LeaderID: v.Leader, ReportedBy: v.Self, ClusterVersion: v.ClusterVersion,
 		Members: append([]Member{}, v.Members...)}
 	if v.HasProgressReport && v.Leader != v.Self && v.Leader != wire.Nobody {
@@ -226,6 +227,19 @@ func stateOf(fault peermsg.DiskFault) State {
 		return DiskStalled
 	}
 	return DiskDamaged
+}
+
+// withoutNonMembers removes the servers that this server's configuration lists, but the leader's does not.
+func (v View) withoutNonMembers() View {
+	notAMember := func(id wire.ServerID) bool {
+		return v.Leader != wire.Nobody && slices.Contains(v.DiskFaults, peermsg.ServerDiskFault{Server: id, Fault: peermsg.NotAMember})
+	}
+	v.Members = slices.DeleteFunc(slices.Clone(v.Members), func(m Member) bool { return notAMember(m.ID) })
+	if majority, ok := v.Quorum.(quorum.Majority); ok {
+		majority.Voters = slices.DeleteFunc(slices.Clone(majority.Voters), notAMember)
+		v.Quorum = majority
+	}
+	return v
 }
 
 // nonMembers returns the servers that serve clients without being in the membership.

@@ -175,3 +175,12 @@ func TestAssess_ShowsAServerThatWasNeverAdded(t *testing.T) {
 		}
 	}
 }
+
+func TestAssess_BelievesTheLeaderRatherThanItsOwnConfiguration(t *testing.T) {
+	v := view(4, 0, 2, 4) // server 3 is down, and only its own zoo.cfg lists server 4
+	v.Self, v.DiskFaults = 4, []peermsg.ServerDiskFault{{Server: 4, Fault: peermsg.NotAMember}}
+	r := Assess(v)
+	if r.Status != Degraded || r.Voters != 3 || r.HealthyVoters != 2 || !slices.Equal(r.NonMembers, []wire.ServerID{4}) || r.CanStopSelf(4) != nil {
+		t.Errorf("got %+v; want degraded, 2 of 3 voters healthy, and server 4 as a non-member that may stop", r)
+	}
+}

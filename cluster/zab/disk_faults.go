@@ -1,6 +1,8 @@
 package zab
 
 import (
+	"slices"
+
 	"troupe/wire"
 	"troupe/wire/peermsg"
 )
@@ -41,8 +43,13 @@ func (p *progressReporter) diskFaults() (all []peermsg.ServerDiskFault) {
 		}
 	}
 	add(p.o.Self, p.diskFault)
+	members := p.config.AllServers()
 	for _, id := range p.joinOrder {
-		add(id, p.learners[id].diskFault)
+		if slices.Contains(members, id) {
+			add(id, p.learners[id].diskFault)
+		} else {
+			add(id, peermsg.NotAMember)
+		}
 	}
 	return all
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"troupe/actors/config"
+	"troupe/actors/data/datadir"
 	"troupe/cluster/health"
 	"troupe/cmd/troupe/cli"
 	"troupe/cmd/troupe/remote"
@@ -118,6 +119,10 @@ func (t *target) checkHealth(ctx context.Context, canStop string) (r healthResul
 	if t.cfg != nil {
 		report.Problems, report.Warnings = withFileKeyNames(t.cfg, report.Problems), withFileKeyNames(t.cfg, report.Warnings)
 	}
+	if err == nil && t.runsWithoutBeingAdded(report) {
+		report.Status, report.NonMembers = health.Degraded, append(report.NonMembers, t.cfg.MyID)
+		report.Problems = append(report.Problems, fmt.Sprintf("server %d is running, but is not a member of the ensemble: see 'troupe status'", t.cfg.MyID))
+	}
 	r.Report, r.canStopID = report, self
 	if id, notSelf := strconv.ParseInt(canStop, 10, 64); notSelf == nil {
 		r.canStopID = wire.ServerID(id)
@@ -147,6 +152,16 @@ func (t *target) checkHealth(ctx context.Context, canStop string) (r healthResul
 		r.SafeToStop = new(r.OK)
 	}
 	return r
+}
+
+// runsWithoutBeingAdded reports whether the server of the zoo.cfg is running, although a serving ensemble does not know it.
+func (t *target) runsWithoutBeingAdded(r health.Report) bool {
+	if t.cfg == nil || !t.cfg.Ensemble() || t.cfg.Gather.Enabled() || r.Status == health.Unavailable || slices.Contains(r.NonMembers, t.cfg.MyID) {
+		return false
+	}
+	_, member := r.Member(t.cfg.MyID)
+	_, running, err := datadir.LockHolder(t.cfg.DataDir)
+	return !member && running && err == nil
 }
 
 // withFileKeyNames rewrites messages to use the key names of cfg's file format, ZooKeeper's or ClickHouse Keeper's. See

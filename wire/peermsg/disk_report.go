@@ -11,6 +11,8 @@ const (
 	DiskDamaged           // a file is corrupt; the server still acknowledges writes
 	DiskLost              // the data directory or the log is gone
 	DiskStalled           // writes hang or fail
+	// NotAMember is set by the leader for a learner that its membership lacks. That server's own zoo.cfg may list it.
+	NotAMember
 )
 
 // ServerDiskFault is the fault of one server's disk.
