@@ -25,15 +25,14 @@ type Broadcast struct {
 
 // Send puts a message into an actor's mailbox. An idle receiver is not guaranteed to run until Flush is called.
 func (b *Broadcast) Send(c actor.SenderContext, to *actor.PID, message any) {
-	d := &inlineMessage{message: message}
-	c.Send(to, d)
-	if d.senderMustRun == nil {
+	idle := postWithoutScheduling(c, to, message)
+	if idle == nil {
 		return
 	}
 	if b.batch == nil {
 		b.batch = make([]*mailbox, 0, broadcastBatch)
 	}
-	b.batch = append(b.batch, d.senderMustRun)
+	b.batch = append(b.batch, idle)
 	if len(b.batch) == broadcastBatch {
 		b.Flush()
 	}

@@ -10,11 +10,9 @@ type Handoff struct {
 
 // Send puts a message into the mailbox of an actor made with Props. The caller must call Run soon afterwards.
 func (h *Handoff) Send(c actor.SenderContext, to *actor.PID, message any) {
-	d := &inlineMessage{message: message}
-	c.Send(to, d)
-	if d.senderMustRun != nil {
+	if idle := postWithoutScheduling(c, to, message); idle != nil {
 		h.Run()
-		h.idle = d.senderMustRun
+		h.idle = idle
 	}
 }
 

@@ -59,7 +59,7 @@ func (m *mailbox) PostUserMessage(message any) {
 			d.queueLength = m.UserMessageCount()
 			return
 		}
-		message = d.message
+		message, d.message = d.message, nil
 	}
 	m.mu.Lock()
 	m.testControl.CountMessage()
@@ -102,11 +102,24 @@ type inlineMessage struct {
 // SendInline sends a message to an actor made with Props, and runs the actor on the sender's goroutine if it is idle.
 // That saves a goroutine wake-up, which costs as much as answering a read. The sender should have little else to do.
 func SendInline(c actor.SenderContext, to *actor.PID, message any) {
-	d := &inlineMessage{message: message}
+	h := Handoff{postWithoutScheduling(c, to, message)}
+	h.Run()
+}
+
+var inlineMessages = sync.Pool{New: func() any { return new(inlineMessage) }}
+
+// postWithoutScheduling puts a message into the mailbox of an actor made with Props. If the actor was idle, it returns
+// that mailbox, which the caller must run or schedule.
+func postWithoutScheduling(c actor.SenderContext, to *actor.PID, message any) (idle *mailbox) {
+	d := inlineMessages.Get().(*inlineMessage)
+	d.message = message
 	c.Send(to, d)
-	if d.senderMustRun != nil && d.senderMustRun.handle(maxInlineMessages) {
-		d.senderMustRun.dispatcher.Schedule(d.senderMustRun.runFunc)
+	if d.message != nil { // no mailbox has unwrapped it, so a dead letter may still refer to it
+		return nil
 	}
+	idle, d.senderMustRun = d.senderMustRun, nil
+	inlineMessages.Put(d)
+	return idle
 }
 
 // WithInlineDelivery changes an actor's Props so that, if the actor is idle, it handles each message on the sender's
