@@ -42,8 +42,10 @@ func ReadTree(ctx context.Context, conn *client.Conn, root string, mayChange ...
 	t := Tree{}
 	err := conn.Sync(ctx, "/")
 	if err == nil {
-		read := func(batch []*treeEntry) error { return treewalk.Pipeline(ctx, conn, batch, readRequests, storeReply) }
-		err = treewalk.Walk(&treeEntry{Path: root}, readBatchSize, read, func(e *treeEntry) error {
+		read := func(batch []*treewalk.Entry[readResult]) error {
+			return treewalk.Pipeline(ctx, conn, batch, readRequests, storeReply)
+		}
+		err = treewalk.Walk(&treewalk.Entry[readResult]{Path: root}, readBatchSize, read, func(e *treewalk.Entry[readResult]) error {
 			mayBeDeleted := slices.ContainsFunc(mayChange, func(parent string) bool { return strings.HasPrefix(e.Path, parent+"/") })
 			switch err := e.Value.err; {
 			case err == nil:
@@ -69,13 +71,11 @@ type readResult struct {
 	err  error
 }
 
-type treeEntry = treewalk.Entry[readResult]
-
-func readRequests(e *treeEntry) []wire.Request {
+func readRequests(e *treewalk.Entry[readResult]) []wire.Request {
 	return []wire.Request{&wire.GetData{Path: e.Path}, &wire.GetACL{Path: e.Path}, &wire.GetChildren{Path: e.Path}}
 }
 
-func storeReply(e *treeEntry, r client.Reply) {
+func storeReply(e *treewalk.Entry[readResult], r client.Reply) {
 	body, err := r.Body()
 	e.Value.err = cmp.Or(e.Value.err, err)
 	switch b := body.(type) {

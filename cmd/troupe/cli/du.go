@@ -28,8 +28,6 @@ type duZnode struct {
 	err     error
 }
 
-type duEntry = treewalk.Entry[duZnode]
-
 // du implements the du command, which prints the sizes of subtrees from the znodes' stats. Like du(1), it reports each
 // znode that it lacks permission to read, prints the rest, and then fails.
 func du(c *invocation) error {
@@ -63,7 +61,7 @@ func du(c *invocation) error {
 // it lacks permission to read.
 func (c *invocation) addSubtreeSizes(root string) (total subtreeSize, subtrees []*subtreeSize, denied int, err error) {
 	total, subtrees = subtreeSize{Path: root}, []*subtreeSize{}
-	err = treewalk.Walk(&duEntry{Path: root}, duInFlight, c.readSizes, func(e *duEntry) error {
+	err = treewalk.Walk(&treewalk.Entry[duZnode]{Path: root}, duInFlight, c.readSizes, func(e *treewalk.Entry[duZnode]) error {
 		z := e.Value
 		if z.subtree != nil && z.subtree.Path == e.Path {
 			subtrees = append(subtrees, z.subtree)
@@ -91,7 +89,7 @@ func (u *subtreeSize) add(znode wire.Stat) {
 	u.Znodes++
 }
 
-func (c *invocation) readSizes(batch []*duEntry) error {
+func (c *invocation) readSizes(batch []*treewalk.Entry[duZnode]) error {
 	var reads sync.WaitGroup
 	for _, e := range batch {
 		reads.Go(func() {

@@ -23,12 +23,10 @@ type liveZnode struct {
 	err     error
 }
 
-type liveEntry = treewalk.Entry[liveZnode]
-
 // readAll reads all znodes of a running server.
 func (t *Tree) readAll(ctx context.Context, conn *client.Conn, features wire.Features) error {
-	read := func(batch []*liveEntry) error { return readNodes(ctx, conn, features, batch) }
-	return treewalk.Walk(&liveEntry{Path: "/"}, batchSize, read, func(e *liveEntry) error {
+	read := func(batch []*treewalk.Entry[liveZnode]) error { return readNodes(ctx, conn, features, batch) }
+	return treewalk.Walk(&treewalk.Entry[liveZnode]{Path: "/"}, batchSize, read, func(e *treewalk.Entry[liveZnode]) error {
 		switch err := e.Value.err; {
 		case errors.Is(err, wire.NoNode) && e.Path != "/": // the znode was deleted during the walk
 		case errors.Is(err, wire.NoAuth):
@@ -45,22 +43,22 @@ func (t *Tree) readAll(ctx context.Context, conn *client.Conn, features wire.Fea
 // readNodes reads znodes and lists their children. It pipelines all requests, so any number of znodes takes two or
 // three round trips. If the server supports it, a list includes the children's data; ACLs always need their own
 // request.
-func readNodes(ctx context.Context, conn *client.Conn, features wire.Features, batch []*liveEntry) error {
-	err := treewalk.Pipeline(ctx, conn, batch, func(e *liveEntry) []wire.Request {
+func readNodes(ctx context.Context, conn *client.Conn, features wire.Features, batch []*treewalk.Entry[liveZnode]) error {
+	err := treewalk.Pipeline(ctx, conn, batch, func(e *treewalk.Entry[liveZnode]) []wire.Request {
 		if e.Value.hasData {
 			return []wire.Request{&wire.GetACL{Path: e.Path}}
 		}
 		return []wire.Request{&wire.GetData{Path: e.Path}, &wire.GetACL{Path: e.Path}}
 	}, applyReply)
 	if err == nil && features&wire.FeatureListWithStatAndData != 0 {
-		err = treewalk.Pipeline(ctx, conn, batch, func(e *liveEntry) []wire.Request {
+		err = treewalk.Pipeline(ctx, conn, batch, func(e *treewalk.Entry[liveZnode]) []wire.Request {
 			return e.Value.ifUnlisted(&wire.ListChildren{Path: e.Path, More: true, Stats: true, Data: true})
 		}, applyListWithData)
 	}
 	if err != nil {
 		return err
 	}
-	return treewalk.Pipeline(ctx, conn, batch, func(e *liveEntry) []wire.Request {
+	return treewalk.Pipeline(ctx, conn, batch, func(e *treewalk.Entry[liveZnode]) []wire.Request {
 		return e.Value.ifUnlisted(&wire.GetChildren{Path: e.Path})
 	}, applyReply)
 }
@@ -74,7 +72,7 @@ func (z *liveZnode) ifUnlisted(list wire.Request) []wire.Request {
 }
 
 // applyReply stores a reply in the entry, keeping the first error.
-func applyReply(e *liveEntry, r client.Reply) {
+func applyReply(e *treewalk.Entry[liveZnode], r client.Reply) {
 	z := &e.Value
 	body, err := r.Body()
 	if z.err != nil || err != nil {
@@ -97,7 +95,7 @@ func applyReply(e *liveEntry, r client.Reply) {
 // applyListWithData stores the reply to ClickHouse Keeper's request that lists children with their Stats and data. That
 // request fails if the reply is too long or a child is unreadable; the getChildren that follows then reports any real
 // error.
-func applyListWithData(e *liveEntry, r client.Reply) {
+func applyListWithData(e *treewalk.Entry[liveZnode], r client.Reply) {
 	body, err := r.Body()
 	b, ok := body.(*wire.ChildrenReply)
 	if err != nil || !ok || len(b.Stats) != len(b.Names) || len(b.Data) != len(b.Names) {

@@ -17,8 +17,6 @@ type visitedZnode struct {
 	deleted bool
 }
 
-type walkEntry = treewalk.Entry[visitedZnode]
-
 // Walk visits root and its descendants depth first, with children sorted by name. It skips system znodes, and subtrees
 // for which the optional skip returns true. It fails if a znode or its ACL cannot be read. The result is not a
 // consistent snapshot: it may contain concurrent writes.
@@ -26,8 +24,8 @@ func (c *Conn) Walk(ctx context.Context, root string, skip func(path string) boo
 	if c.isSystemPath(root) {
 		return fmt.Errorf("%s is reserved for the server and cannot be copied", QuotePath(root))
 	}
-	read := func(batch []*walkEntry) error { return c.fetch(ctx, batch, skip) }
-	return treewalk.Walk(&walkEntry{Path: root}, readBatch, read, func(e *walkEntry) error {
+	read := func(batch []*treewalk.Entry[visitedZnode]) error { return c.fetch(ctx, batch, skip) }
+	return treewalk.Walk(&treewalk.Entry[visitedZnode]{Path: root}, readBatch, read, func(e *treewalk.Entry[visitedZnode]) error {
 		switch {
 		case !e.Value.deleted:
 			return visit(e.Value.Node, e.Value.stat)
@@ -38,7 +36,7 @@ func (c *Conn) Walk(ctx context.Context, root string, skip func(path string) boo
 	})
 }
 
-func (c *Conn) fetch(ctx context.Context, batch []*walkEntry, skip func(string) bool) error {
+func (c *Conn) fetch(ctx context.Context, batch []*treewalk.Entry[visitedZnode], skip func(string) bool) error {
 	paths := make([]string, len(batch))
 	for i, e := range batch {
 		paths[i] = e.Path
@@ -48,7 +46,7 @@ func (c *Conn) fetch(ctx context.Context, batch []*walkEntry, skip func(string) 
 		return err
 	}
 	var requests []wire.Request
-	var of []*walkEntry
+	var of []*treewalk.Entry[visitedZnode]
 	for i, e := range batch {
 		s, n := &states[i], &e.Value
 		n.Path, n.deleted = e.Path, s.code == wire.NoNode
