@@ -5,6 +5,7 @@
 //	|  |- txlog           owns the write-ahead log (WAL) in LevelDB; group commit
 //	|  |- checkpoint      writes incremental snapshots of the tree to disk
 //	|  |- tree            owns znodes, watches, the session table
+//	|  |- members         owns membership requests, address discovery and the metadata files; not in a standalone server
 //	|  '- peer            runs an election, leads or follows until that leadership ends, and repeats
 //	|     |- elector      votes, and tells servers in an election who the current leader is
 //	|     |- leader       while leading: orders writes, expires sessions, reaps containers and TTL nodes

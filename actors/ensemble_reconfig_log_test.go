@@ -114,9 +114,9 @@ func TestEnsemble_WipedSeedServerRejoinsInsteadOfRunningStandalone(t *testing.T)
 	wait.Until(t, "the wiped server no longer serves an empty tree", func() bool { return e.mode(0) == "" })
 }
 
-// TestEnsemble_WipedServerThatTookWritesAloneIsFenced checks that server 1 is fenced once the others serve again, and
-// that all report the split brain.
-func TestEnsemble_WipedServerThatTookWritesAloneIsFenced(t *testing.T) {
+// TestEnsemble_WipedServerThatTookWritesAloneIsReported checks that all servers report the split brain, and go on serving.
+// Server 1 cannot tell its former ensemble from one that lists its address by mistake.
+func TestEnsemble_WipedServerThatTookWritesAloneIsReported(t *testing.T) {
 	e, ctx := withWipedSeed(t), wait.Context(t)
 	var log [3]logtest.Buffer
 	for i := range log {
@@ -133,7 +133,9 @@ func TestEnsemble_WipedServerThatTookWritesAloneIsFenced(t *testing.T) {
 	for i := range log {
 		wait.Until(t, "the log reports the split brain", func() bool { return log[i].Contains(`"code":"split_brain"`) })
 	}
-	wait.Until(t, "the first server is fenced", func() bool { return e.mode(0) == "" })
+	if _, err := c.Create(ctx, "/later", nil, wire.OpenACL, wire.ModePersistent); err != nil {
+		t.Errorf("create on the first server: %v, want success", err)
+	}
 	if _, err := e.dial(1).Create(ctx, "/new", nil, wire.OpenACL, wire.ModePersistent); err != nil {
 		t.Errorf("create on the established ensemble: %v, want success", err)
 	}

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"troupe/actors/clientconn/session"
+	"troupe/actors/ensemble/members"
 	"troupe/actors/ensemble/peer"
-	"troupe/actors/ensemble/replica"
 	"troupe/actors/ensemble/role"
 	"troupe/actors/telemetry/disconnects"
 	"troupe/cluster/sessions"
@@ -61,19 +61,19 @@ func (s *Server) sendToPeerActor(m any) {
 // changes (hold, resume). It returns "" once the request is applied. Otherwise it returns the reason why the request is
 // still pending, and the caller retries.
 func (s *Server) Want(w peermsg.MembershipRequest, within time.Duration) (why string, err error) {
-	return s.requestMembership(&replica.MembershipRequest{Request: w}, within)
+	return s.requestMembership(&members.Request{Request: w}, within)
 }
 
 // forceLeave asks this server, as the leader, to remove a member that is down. Its results are those of Want.
 func (s *Server) forceLeave(member wire.ServerID, within time.Duration) (why string, err error) {
-	return s.requestMembership(&replica.MembershipRequest{Request: peermsg.RequestLeave, DeadMember: member}, within)
+	return s.requestMembership(&members.Request{Request: peermsg.RequestLeave, DeadMember: member}, within)
 }
 
-func (s *Server) requestMembership(request *replica.MembershipRequest, within time.Duration) (why string, err error) {
+func (s *Server) requestMembership(request *members.Request, within time.Duration) (why string, err error) {
 	answer, err := s.request(request, within).Result()
 	if err != nil {
 		return "", fmt.Errorf("the server has not answered the membership request within %v: %w", within, err)
 	}
-	a := answer.(*replica.MembershipReply)
+	a := answer.(*members.Reply)
 	return a.PendingReason, a.Err
 }

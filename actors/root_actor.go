@@ -10,6 +10,7 @@ import (
 	"troupe/actors/clientconn/session/connection"
 	"troupe/actors/data/tree"
 	"troupe/actors/data/tree/responder"
+	"troupe/actors/ensemble/members"
 	"troupe/actors/ensemble/repair"
 	"troupe/actors/ensemble/replica"
 	"troupe/actors/ensemble/role"
@@ -90,7 +91,7 @@ func (r *root) Receive(c actor.Context) {
 		if r.serving != nil && !r.readOnly {
 			c.Send(r.serving.Role, m)
 		}
-	case *replica.MembershipRequest:
+	case *members.Request:
 		c.Forward(r.replicaPID)
 	case *gateway.Ping, *gateway.AcceptInProcess, *gateway.SetLimits:
 		c.Forward(r.gatewayPID)

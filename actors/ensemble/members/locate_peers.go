@@ -44,6 +44,7 @@ type addressHint struct {
 	authenticated bool // the member that announced the address had authenticated
 }
 
+// Messages from the timer and the goroutines of address discovery.
 type (
 	// locateTick is the timer that starts a round when one is due.
 	locateTick struct{}
@@ -57,6 +58,8 @@ type (
 		changes      []membership.AddressChange
 		legacyLeader *discovery.ProbeResult // a leader of an old release that has not found this server; nil if there is none
 	}
+	// legacyJoinEnded says that a leader of an old release has answered a join request, or has failed to.
+	legacyJoinEnded struct{}
 )
 
 // startLocating starts the rounds of address discovery, if the ensemble is self-managed.

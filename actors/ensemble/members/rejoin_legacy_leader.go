@@ -7,9 +7,6 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// legacyJoinEnded says that a leader of an old release has answered a join request, or has failed to.
-type legacyJoinEnded struct{}
-
 // rejoinLegacyLeader reconnects a member whose address has changed to a leader that runs the old release a337e7b8. Such
 // a leader dials only the addresses in the membership, so a rolling upgrade would stall at the first server that
 // restarts with a new IP address. That leader does accept a join request from a member: it adds the member at the new

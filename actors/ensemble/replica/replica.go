@@ -66,19 +66,14 @@ type (
 	RemovedFromEnsemble struct{}
 	// Fatal says that the replica has given up, and why.
 	Fatal struct{ Err error }
-	// MembershipReply answers MembershipRequest. PendingReason says why the request is still pending, or is "" once it is done.
-	MembershipReply = members.Reply
 	// Closed reports that a graceful Close is complete, with any error from closing the files.
 	Closed struct{ Err error }
 )
 
-// Messages from the parent, the server's root actor.
+// Messages from the parent, the server's root actor. It also sends members.Request, which the replica passes on.
 type (
 	// Close asks for a graceful shutdown; answered by Closed.
 	Close struct{}
-	// MembershipRequest asks the leader's autopilot for a change; answered by MembershipReply. The sender repeats it
-	// until it is done.
-	MembershipRequest = members.Request
 )
 
 // Messages that the replica sends to itself.
@@ -179,9 +174,9 @@ func (r *Replica) Receive(c actor.Context) {
 		r.closeWhenStopped(c)
 	case *members.Removed:
 		r.notifyParent(c, &RemovedFromEnsemble{})
-	case *MembershipRequest:
+	case *members.Request:
 		if r.members == nil || r.disk == nil || r.ending {
-			c.Respond(&MembershipReply{PendingReason: "this server has not joined an ensemble yet"})
+			c.Respond(&members.Reply{PendingReason: "this server has not joined an ensemble yet"})
 		} else {
 			c.RequestWithCustomSender(r.members, m, c.Sender())
 		}
