@@ -130,7 +130,8 @@ func (s *Store) writeLog(write func(*openPair) error) error {
 	return s.untilRepaired(func() (*openPair, error) {
 		s.writing.Lock()
 		defer s.writing.Unlock()
-		defer s.logWrite.begin()()
+		s.logWrite.start()
+		defer s.logWrite.stop()
 		p := s.active.Load()
 		if err := s.Condition().Lost; err != nil {
 			return p, err

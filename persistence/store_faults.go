@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"troupe/persistence/internal/diskerr"
+	"troupe/persistence/internal/ldb"
 	"troupe/persistence/metadata"
 	"troupe/persistence/wal"
 )
@@ -179,6 +180,7 @@ func (s *Store) SuspectFile() string {
 
 // fileIdentity tells a file from another one that takes its name.
 type fileIdentity struct {
+	file  ldb.JournalFile
 	path  string
 	inode uint64
 }
@@ -186,21 +188,24 @@ type fileIdentity struct {
 // checkJournal returns an error if the file that the log writes to no longer has its name. Writes to such a file
 // succeed, and are gone after a restart. The caller holds s.writing.
 func (s *Store) checkJournal(log *wal.Log) error {
-	path := log.JournalPath()
-	if path == "" {
+	file, path := log.JournalFile(), s.journal.path
+	if file == (ldb.JournalFile{}) {
 		return nil
+	}
+	if file != s.journal.file { // otherwise the path is known, which saves allocations on every write
+		path = file.Path()
 	}
 	var found unix.Stat_t
 	err := unix.Stat(path, &found)
 	switch {
 	case errors.Is(err, unix.ENOENT), errors.Is(err, unix.ENOTDIR), errors.Is(err, unix.ESTALE):
-		if log.JournalPath() != path { // LevelDB has begun a new journal meanwhile
+		if log.JournalFile() != file { // LevelDB has begun a new journal meanwhile
 			return nil
 		}
 		return lostError(path)
 	case err != nil: // says nothing about the file; a failing disk fails the write itself
-	case s.journal.path != path:
-		s.journal = fileIdentity{path, found.Ino}
+	case s.journal.file != file:
+		s.journal = fileIdentity{file, path, found.Ino}
 	case s.journal.inode != found.Ino:
 		return lostError(path)
 	}
@@ -261,7 +266,8 @@ func (f *conditionTracker) checkRoots() error {
 // ProbeDisks writes and syncs one byte in dataDir and in dataLogDir, so that a hung or failing disk is noticed on an
 // idle server. It uses LevelDB's lock files, whose content means nothing.
 func (s *Store) ProbeDisks() error {
-	defer s.probeWrite.begin()()
+	s.probeWrite.start()
+	defer s.probeWrite.stop()
 	p := s.active.Load()
 	dirs := []string{p.log.Dir(), p.snapshot.Dir()}
 	for _, dir := range dirs[:len(s.home.roots())] {
@@ -293,10 +299,8 @@ type stopwatch struct {
 
 var processStart = time.Now()
 
-func (w *stopwatch) begin() (end func()) {
-	w.startedAt.Store(int64(max(time.Since(processStart), 1)))
-	return func() { w.startedAt.Store(0) }
-}
+func (w *stopwatch) start() { w.startedAt.Store(int64(max(time.Since(processStart), 1))) }
+func (w *stopwatch) stop()  { w.startedAt.Store(0) }
 
 func (w *stopwatch) elapsed() time.Duration {
 	if began := w.startedAt.Load(); began != 0 {

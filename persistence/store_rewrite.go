@@ -123,7 +123,8 @@ func (r *Rewrite) Switch() error {
 	}
 	s.writing.Lock()
 	defer s.writing.Unlock()
-	defer s.logWrite.begin()()
+	s.logWrite.start()
+	defer s.logWrite.stop()
 	old := s.active.Load()
 	at, _ := r.Snapshot.ZxidAndDigest()
 	if s.isInterrupted() {

@@ -14,6 +14,7 @@ import (
 	"troupe/persistence/snapshot"
 	"troupe/persistence/wal"
 	"troupe/wire"
+	"troupe/wire/schema"
 )
 
 // A write that finds the log gone waits for a rewrite. The tree may be behind the log at that time, or ahead of it.
@@ -72,5 +73,24 @@ func TestTrimQuarantine_KeepsTheDataOfAnotherCluster(t *testing.T) {
 	require.NoError(t, err)
 	if removed, err := TrimQuarantine(m.dir, "", "another", now.Add(2*QuarantineRetention)); len(removed) > 0 || err != nil {
 		t.Errorf("removed %v, error %v; want neither", removed, err)
+	}
+}
+
+func TestStore_WatchingCostsOneAllocationPerAppend(t *testing.T) {
+	s, _, err := OpenStore(t.TempDir(), "", Options{NoSync: true})
+	require.NoError(t, err)
+	defer func() { require.NoError(t, s.Close()) }()
+	_, err = s.Watch(true)
+	require.NoError(t, err)
+	entries := []schema.Entry{{Data: []byte("record")}}
+	measure := func(appendEntries func([]schema.Entry, wire.Zxid) error) float64 {
+		return testing.AllocsPerRun(500, func() {
+			s.SetApplied(entries[0].Zxid)
+			entries[0].Zxid++
+			require.NoError(t, appendEntries(entries, 0))
+		})
+	}
+	if direct, watched := measure(s.Log().Append), measure(s.Append); watched > direct+1 { // for the path that stat(2) gets
+		t.Errorf("an append takes %v allocations through the store and %v directly, want at most one more", watched, direct)
 	}
 }

@@ -1,6 +1,7 @@
 package wal
 
 import (
+	"troupe/persistence/internal/ldb"
 	"troupe/wire"
 	"troupe/wire/schema"
 )
@@ -43,8 +44,8 @@ func (l *Log) AttachWatermark(mark *WatermarkTracker) error {
 	return l.startWatermark()
 }
 
-// JournalPath returns the path of the file that receives the next record, or "" if it is not known.
-func (l *Log) JournalPath() string {
+// JournalFile returns the file that receives the next record, or the zero value if that is not known.
+func (l *Log) JournalFile() ldb.JournalFile {
 	l.mu.RLock()
 	s := l.segments.newest()
 	l.mu.RUnlock()
@@ -52,11 +53,11 @@ func (l *Log) JournalPath() string {
 	defer s.mu.Unlock()
 	switch {
 	case s.journal != nil:
-		return s.journal.disk.JournalPath(s.dir)
+		return s.journal.disk.JournalFile(s.dir)
 	case s.db != nil:
-		return s.db.Disk.JournalPath(s.dir)
+		return s.db.Disk.JournalFile(s.dir)
 	}
-	return ""
+	return ldb.JournalFile{}
 }
 
 // PairID returns the random id that the log shares with its snapshot, or "" if it has none yet.

@@ -190,16 +190,6 @@ func (f *pacedFile) Close() error {
 	return f.File.Close()
 }
 
-// JournalPath returns the path of the journal that is being written in dir, or "" if there is none.
-func (d *Disk) JournalPath(dir string) string {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	if d.journal.fd.Zero() {
-		return ""
-	}
-	return filepath.Join(dir, d.journal.fd.String())
-}
-
 // SuspectFile returns the path of a file that is missing, or shorter than what was written to it, or "".
 func (t *ScrubTarget) SuspectFile() string {
 	sizes := map[string]int64{"CURRENT": 1}
@@ -217,4 +207,23 @@ func (t *ScrubTarget) SuspectFile() string {
 		}
 	}
 	return ""
+}
+
+// JournalFile identifies a journal. The zero value means none.
+type JournalFile struct {
+	dir string
+	fd  storage.FileDesc
+}
+
+// Path returns the journal's path.
+func (j JournalFile) Path() string { return filepath.Join(j.dir, j.fd.String()) }
+
+// JournalFile returns the journal that is being written in dir.
+func (d *Disk) JournalFile(dir string) JournalFile {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.journal.fd.Zero() {
+		return JournalFile{}
+	}
+	return JournalFile{dir, d.journal.fd}
 }
