@@ -136,7 +136,10 @@ func TestMetrics_CountFailedSnapshots(t *testing.T) {
 	const metric = "\nClickHouseProfileEvents_KeeperSnapshotCreationsFailed "
 	wait.Succeeds(t, "HTTP is served", func() error { return has(k.http, "/metrics", metric+"0") })
 	for number := range 20 { // make the snapshot fail: put directories where LevelDB will create its next tables
-		require.NoError(t, os.Mkdir(filepath.Join(filepath.Dir(k.file), "snapshots", "troupe", "state", fmt.Sprintf("%06d.ldb", number)), 0o700))
+		err := os.Mkdir(filepath.Join(filepath.Dir(k.file), "snapshots", "troupe", "state", fmt.Sprintf("%06d.ldb", number)), 0o700)
+		if !os.IsExist(err) { // the first start has written a table
+			require.NoError(t, err)
+		}
 	}
 	_, _ = probe.FourLetterWord(wait.Context(t), k.addr, "csnp") // the failing snapshot may close the connection, so the error is ignored
 	wait.Succeeds(t, "the failure is counted", func() error { return has(k.http, "/metrics", metric+"1") })
