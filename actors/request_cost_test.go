@@ -24,7 +24,7 @@ type cost struct{ messages, allocations float64 }
 // measure repeats one request, and returns its mean cost.
 func (r *rawClient) measure(w *inject.TestControl, request []byte, answer int) cost {
 	r.Helper()
-	const times = 3000
+	const times = 200
 	if err := r.SetDeadline(time.Now().Add(5 * testTimeout)); err != nil {
 		r.Fatal(err)
 	}
@@ -67,14 +67,15 @@ func TestCost_MessagesAndAllocationsPerRequestAreBounded(t *testing.T) {
 		answer int
 		most   cost
 	}{
-		{"read", &wire.GetData{Path: "/a"}, header + 4 + len("value") + wire.StatSize, cost{3.1, 15.5}},
+		{"read", &wire.GetData{Path: "/a"}, header + 4 + len("value") + wire.StatSize, cost{3.1, 13.5}},
 		{"write", &wire.SetData{Path: "/a", Data: []byte("value"), Version: -1}, header + wire.StatSize, cost{9.2, 32.9}},
 	} {
-		// Allocations are counted for the whole process, so background work can only add to them. The lowest count is
-		// therefore the most accurate.
+		// Both are counted for the whole process, so background work can only add to them. The lowest count of many short
+		// measurements is therefore the most accurate.
 		got := r.measure(world, requestBytes(2, c.q), c.answer)
-		for try := 1; try < 10 && got.allocations > c.most.allocations; try++ {
-			got.allocations = min(got.allocations, r.measure(world, requestBytes(2, c.q), c.answer).allocations)
+		for try := 1; try < 100 && (got.allocations > c.most.allocations || got.messages > c.most.messages); try++ {
+			next := r.measure(world, requestBytes(2, c.q), c.answer)
+			got = cost{min(got.messages, next.messages), min(got.allocations, next.allocations)}
 		}
 		t.Logf("%s: %+v", c.name, got)
 		if got.messages > c.most.messages || got.allocations > c.most.allocations {
