@@ -114,6 +114,8 @@ const (
 	rewriteAcceptTimeout = 10 * time.Second
 	// electionTimeout is how long the command waits for intact peers to serve.
 	electionTimeout = 20 * time.Second
+	// resumeTimeout is how long the command waits for a running server to continue after the repair.
+	resumeTimeout = 30 * time.Second
 	// rewriteTimeout is how long the command waits for the rewrite.
 	rewriteTimeout = 10 * time.Minute
 )
@@ -166,6 +168,7 @@ func repairClosedFiles(ctx context.Context, cfg *config.Config, found error, req
 	if err != nil {
 		return err
 	}
+	awaitResume(ctx, cfg)
 	switch {
 	case decision.Action == rules.CopyFromPeers:
 		fmt.Fprintln(out, "The server is empty now. It copies the data from its leader, and does not vote until it has them.")
@@ -179,6 +182,20 @@ func repairClosedFiles(ctx context.Context, cfg *config.Config, found error, req
 		fmt.Fprintln(out, "An unreachable server may have later writes. Start the one with the highest zxid first, or the ensemble continues without them.")
 	}
 	return nil
+}
+
+// awaitResume gives a server that has been waiting for its repair some time to load the repaired data. Until it has, it
+// tells its peers that it is damaged, and a repair of the next server would be refused.
+func awaitResume(ctx context.Context, cfg *config.Config) {
+	stillWaiting := func() bool {
+		_, running, err := datadir.LockHolder(cfg.DataDir)
+		return err == nil && running && daemon.Status(cfg.DataDir).Code == reason.DiskDamaged.Code()
+	}
+	for began := time.Now(); stillWaiting() && time.Since(began) < resumeTimeout; {
+		if !sleepPollInterval(ctx) {
+			return
+		}
+	}
 }
 
 // printSurvey shows what each voter has or can recover, unless there is only one.
