@@ -142,6 +142,9 @@ func (n *Network) serveAdminOffer(handshake context.Context, a *inboundConn, c n
 		return
 	}
 	a.markAuthenticated()
+	if err := c.SetDeadline(time.Time{}); err != nil { // gRPC's deadline for the handshake would end a CPU profile
+		return // the connection is closed, which the relaying member reports
+	}
 	ctx, cancel := context.WithTimeout(n.done, maxRelayTime)
 	defer cancel()
 	defer context.AfterFunc(ctx, a.drop)()
