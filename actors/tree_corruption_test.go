@@ -17,7 +17,7 @@ import (
 
 // corrupt changes one server's tree without a transaction.
 func (e *ensemble) corrupt(i int, path string) {
-	e.servers[i].system.Root.Send(e.servers[i].find("tree"), &inject.RunOnActor{Do: func(a actor.Actor) { a.(*tree.Tree).Corrupt(path, []byte("wrong")) }})
+	e.servers[i].current().system.Root.Send(e.servers[i].find("tree"), &inject.RunOnActor{Do: func(a actor.Actor) { a.(*tree.Tree).Corrupt(path, []byte("wrong")) }})
 }
 
 // TestCorrupt_ADivergedTreeIsReplaced corrupts a follower's tree and the leader's. The other two servers agree, and are
