@@ -51,8 +51,8 @@ func (m *membershipCommand) bind(cmd *cobra.Command, check cobra.PositionalArgs)
 // isConfigArgument reports whether an argument names a file, as opposed to a server id or a server line.
 func isConfigArgument(arg string) bool {
 	_, notID := strconv.ParseInt(arg, 10, 64)
-	info, err := os.Stat(arg)
-	return notID != nil && err == nil && !info.IsDir()
+	_, err := os.Stat(arg)
+	return notID != nil && err == nil
 }
 
 // withEnsemble connects to the ensemble, calls f, and ends the session.
