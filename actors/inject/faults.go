@@ -29,7 +29,7 @@ type faults struct {
 var faultsByActorKind = func() map[string]*faults {
 	all := map[string]*faults{KindPeerMessage: {}}
 	for kind := range strings.FieldsSeq(
-		"server replica txlog checkpoint tree peer elector leader follower link gateway session") {
+		"server replica txlog checkpoint tree members peer elector leader follower link gateway session") {
 		all[kind] = &faults{}
 	}
 	return all
