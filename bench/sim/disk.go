@@ -296,16 +296,16 @@ func (d *disk) checkpoint(t *znode.Tree, index int, last deliveredRecord) {
 }
 
 // epochEnds returns the last record of each epoch in the log, newest first.
-func (d *disk) epochEnds() (isCutover []wire.Zxid) {
+func (d *disk) epochEnds() (ends []wire.Zxid) {
 	for i := len(d.log.entries) - 1; i >= 0; i-- {
-		if z := d.log.entries[i].zxid; len(isCutover) == 0 || isCutover[len(isCutover)-1].Epoch() != z.Epoch() {
-			isCutover = append(isCutover, z)
+		if z := d.log.entries[i].zxid; len(ends) == 0 || ends[len(ends)-1].Epoch() != z.Epoch() {
+			ends = append(ends, z)
 		}
 	}
-	if z := d.log.trimmedZxid; z > 0 && (len(isCutover) == 0 || isCutover[len(isCutover)-1].Epoch() != z.Epoch()) {
-		isCutover = append(isCutover, z)
+	if z := d.log.trimmedZxid; z > 0 && (len(ends) == 0 || ends[len(ends)-1].Epoch() != z.Epoch()) {
+		ends = append(ends, z)
 	}
-	return isCutover
+	return ends
 }
 
 // read returns a random number of records after a zxid, or reports that they have been trimmed from the log.

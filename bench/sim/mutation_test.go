@@ -13,13 +13,14 @@ import (
 var detectedBy = map[PlantedBug]Options{
 	VoteByCommitted:               {Seed: 1, Scenario: CrashAtEveryCrashPoint},
 	LearnerMissesFirstProposal:    {Seed: 1},
-	CommitOldEpochByMajority:      {Seed: 217, Scenario: CrashAtEveryCrashPoint},
-	ServeBeforeQuorumSync:         {Seed: 106},
+	LearnerSkipsTruncation:        {Seed: 4},
+	CommitOldEpochByMajority:      {Seed: 598, Scenario: CrashAtEveryCrashPoint},
+	ServeBeforeQuorumSync:         {Seed: 156},
 	ExpireSessionsAfterPause:      {Seed: 3, Scenario: LeaderPaused},
 	SyncWithoutQuorumCheck:        {Seed: 21, Scenario: DeposedLeader},
 	WipedServerVotes:              {Seed: 69, Scenario: OneDiskWiped},
-	ServeMovedSession:             {Seed: 23, Scenario: ReconnectingClients},
-	CommitWithoutAcks:             {Seed: 19, Scenario: TwoDisksWiped},
+	ServeMovedSession:             {Seed: 25, Scenario: ReconnectingClients},
+	CommitWithoutAcks:             {Seed: 26, Scenario: TwoDisksWiped},
 	RaiseClusterVersionEarly:      {Seed: 1, Scenario: Upgrading},
 	ResumeWithoutQuorumCheck:      {Seed: 127, Scenario: ReconnectingClients},
 	ResumeEndedSessions:           {Seed: 5, Scenario: ReconnectingClients},
@@ -29,12 +30,12 @@ var detectedBy = map[PlantedBug]Options{
 	ForgetOldQuorumRules:          {Seed: 1, Scenario: ChangedQuorumWeights},
 	LinkDespiteDisjointQuorums:    {Seed: 4, Scenario: ChangedQuorumWeights},
 	ServeReadsEarly:               {Seed: 17},
-	ForgetLocalSessions:           {Seed: 40},
-	IgnoreEpochHistory:            {Scenario: StaleDisk},
+	ForgetLocalSessions:           {Seed: 161},
+	IgnoreEpochHistory:            {Seed: 4, Scenario: StaleDisk},
 	BootstrapWithoutWaiting:       {Scenario: MajorityWiped},
 	VoteWithTruncatedLog:          {Seed: 7, Scenario: DiskCorruption},
 	RepairWithoutQuorum:           {Scenario: DamagedMajority},
-	AcceptLossOnAnyServer:         {Scenario: DamagedMajority},
+	AcceptLossOnAnyServer:         {Seed: 5, Scenario: DamagedMajority},
 	RepairComparesOnlyZxids:       {Scenario: RolledBackPeers},
 	DiscardIntactTree:             {Scenario: DamageWhileRunning},
 	HealthIgnoresDisks:            {Seed: 3, Scenario: DamageWhileRunning},
@@ -173,7 +174,7 @@ var violatedBy = map[Invariant]PlantedBug{
 	FollowerMatchesLeader:       AssumeEqualZxidsMeanEqualTrees,
 	LastCopyNeverDeleted:        DiscardDivergedData,
 	SafeToStop:                  HealthIgnoresDisks,
-	IntactMajorityServes:        FenceBothSides,
+	IntactMajorityServes:        DialOnlyConfiguredAddress,
 	RepairAdviceRestoresService: RemedyDiscardsData,
 }
 
@@ -225,7 +226,7 @@ func search(t *testing.T, m PlantedBug) (Options, error) {
 	for seed := range 3000 {
 		o := runFor(m, seed)
 		if _, err := Run(o); err != nil {
-			t.Logf("for shownBy, so that the next run is quicker: mutation %d, seed %d, scenario %d", m, seed, o.Scenario)
+			t.Logf("for detectedBy, so that the next run is quicker: mutation %d, seed %d, scenario %d", m, seed, o.Scenario)
 			return o, err
 		}
 	}

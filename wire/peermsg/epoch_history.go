@@ -41,12 +41,15 @@ func (h EpochHistory) AppendAfter(last wire.Zxid, t LeaderTenure) EpochHistory {
 	return h.Append(LeaderTenure{t.First, uint64(last)}).add(t)
 }
 
-// WasDiscardedByLaterLeader reports whether a later leader has discarded the record at z, because its tenure is known to continue
-// from an earlier zxid. The log itself cannot show that once it is trimmed.
+// WasDiscardedByLaterLeader reports whether a later leader has discarded the record at z, because its tenure is known
+// to continue from an earlier zxid. The log itself cannot show that once it is trimmed.
 func (h EpochHistory) WasDiscardedByLaterLeader(z wire.Zxid) bool {
 	for i := len(h) - 1; i > 0 && h[i].First > z.Epoch(); i-- {
-		if h[i-1].First != h[i].First { // skip a tenure without a marker entry: the zxid from which it continues is unknown
-			return false
+		if h[i-1].First != h[i].First { // no marker entry
+			if h[i].Number != 0 && h[i].Number == h[i-1].Number {
+				continue // the same leader has begun a new epoch after a counter overflow, which discards nothing
+			}
+			return false // the zxid from which this tenure continues is unknown
 		}
 		i--
 		if last := wire.Zxid(h[i].Number); last.Epoch() <= z.Epoch() {
