@@ -195,14 +195,20 @@ func competingWriters(t *testing.T, store *s3test.Server) {
 	if last.ExitCode() != 0 {
 		t.Errorf("exit status after SIGTERM = %d, want 0", last.ExitCode())
 	}
-	expectS3(t, store.URL, 0, "has all data", "backup", configOf(e.Servers[(leader+1)%3]), "--to", location)
-	r, objects := verified(t, store.URL, location), 0
-	for range store.Client.ListObjects(t.Context(), s3test.Bucket, minio.ListObjectsOptions{Prefix: "competing/", Recursive: true}) {
-		objects++
-	}
-	if want := r.Snapshots + r.Logs + 3; objects != want {
-		t.Errorf("objects = %d, want %d: the files, the manifest, its copy and the probe", objects, want)
-	}
+	// A killed writer's upload stays until its reservation has expired. The next backup then removes it.
+	var objects []string
+	wait.NoError(t, func() error {
+		expectS3(t, store.URL, 0, "has all data", "backup", configOf(e.Servers[(leader+1)%3]), "--to", location)
+		objects = nil
+		for o := range store.Client.ListObjects(t.Context(), s3test.Bucket, minio.ListObjectsOptions{Prefix: "competing/", Recursive: true}) {
+			objects = append(objects, o.Key)
+		}
+		if r := verified(t, store.URL, location); len(objects) != r.Snapshots+r.Logs+3 {
+			return fmt.Errorf("objects = %q, want %d snapshots, %d logs, the manifest, its copy and the probe", objects, r.Snapshots, r.Logs)
+		}
+		return nil
+	})
+	r := verified(t, store.URL, location)
 	if err := e.Kill(); err != nil {
 		t.Fatal(err)
 	}
@@ -221,7 +227,8 @@ func competingWriters(t *testing.T, store *s3test.Server) {
 	}
 	text, _ := os.ReadFile(log) // cannot fail: the log was read before
 	noCredentials(t, text)
-	t.Logf("%d kills, %d failed requests, %d backups, %d files", rounds, proxy.FailedRequests.Load(), bytes.Count(text, []byte("backup published")), objects)
+	t.Logf("%d kills, %d failed requests, %d backups, %d files", rounds, proxy.FailedRequests.Load(), bytes.Count(text, []byte("backup published")),
+		len(objects))
 }
 
 // largeBackup tests a backup that is large enough to need a multipart upload.
