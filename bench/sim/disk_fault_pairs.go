@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"troupe/cluster/health"
+	lifecycle "troupe/cluster/node"
 	"troupe/cluster/repair"
 	"troupe/wire"
 )
@@ -143,6 +144,7 @@ func (w *world) planRolledBackPeers() {
 func (w *world) followRepairAdvice() {
 	waiting := slices.DeleteFunc(w.shuffledNodes(), func(n *node) bool { return n.disk.damage == nil })
 	if len(waiting) == 0 {
+		w.after(time.Second, w.followDataLossAdvice)
 		return
 	}
 	// Without the other servers' answers, the message says to start them, which the operator does first.
@@ -157,4 +159,18 @@ func (w *world) followRepairAdvice() {
 	}
 	w.healed = max(w.healed, w.now+2*time.Second)
 	w.after(w.randUpTo(time.Second), w.followRepairAdvice)
+}
+
+// followDataLossAdvice trusts the empty voters if a server's status asks for that. It can, after the repair of a
+// majority that could recover nothing.
+func (w *world) followDataLossAdvice() {
+	for _, n := range w.nodes {
+		if !n.alive || n.serving {
+			continue
+		}
+		if d := n.diagnose(); d.UnavailableCause == lifecycle.QuorumDataLost && w.trustEmpty(n, d) {
+			w.healed = max(w.healed, w.now+2*time.Second)
+			return
+		}
+	}
 }
