@@ -205,7 +205,10 @@ func (p *parser) readMyID() {
 	value = trim(value)
 	if value == "" || strings.Trim(strings.TrimPrefix(value, "-"), "0123456789") != "" {
 		err = errors.New("the myid file must contain only this server's numeric id")
-	} else if p.cfg.MyID, err = serverlist.ParseID(value); err == nil {
+	} else {
+		p.cfg.MyID, err = serverlist.ParseID(value)
+	}
+	if err == nil {
 		return
 	}
 	if p.cfg.Ensemble() {

@@ -136,8 +136,11 @@ func DryRunRestore(cfg *config.Config, from *Store, at RecoveryTarget, log zerol
 	r := &restoreRun{cfg: cfg, from: from, dir: from.String(), existingData: new(existingData), log: log}
 	if cfg == nil {
 		r.cfg = new(config.Config)
-	} else if r.existingData, err = readExisting(cfg, zerolog.Nop()); err != nil {
-		return nil, err
+	} else {
+		r.existingData, err = readExisting(cfg, zerolog.Nop())
+		if err != nil {
+			return nil, err
+		}
 	}
 	rebuilt, err := r.read(at)
 	if err != nil {

@@ -32,8 +32,11 @@ func (r *restoreRun) stage(rebuilt *takeover.RestoredTree, aside string) (err er
 		// Keep the membership out of the restored tree. The tree must be identical on all servers, but only those that
 		// kept their disks know the membership.
 		identity, rebuilt.Membership = r.identity(), ""
-	} else if r.done.Membership, err = r.existingData.chooseMembership(rebuilt); err != nil {
-		return err
+	} else {
+		r.done.Membership, err = r.existingData.chooseMembership(rebuilt)
+		if err != nil {
+			return err
+		}
 	}
 	tree, err := rebuilt.Store(&r.staged, o)
 	if err != nil {
