@@ -134,7 +134,11 @@ func (d *Damage) explainNoQuorum(decision rules.Decision) string {
 		remedy = fmt.Sprintf("run 'troupe repair %s' on server %d, which can recover the most of the damaged ones", AcceptDataLossFlag, decision.Next)
 	}
 	if missing := decision.Survey.IDs(rules.Unreachable); len(missing) > 0 {
-		remedy = fmt.Sprintf("start server %s, or make it reachable, because it may have later writes. If that is impossible, %s", formatIDs(missing), remedy)
+		first := "start server %s, or make it reachable, because it may have later writes"
+		if len(missing) > 1 {
+			first = "start servers %s, or make them reachable, because they may have later writes"
+		}
+		remedy = fmt.Sprintf(first+". If that is impossible, %s", formatIDs(missing), remedy)
 	}
 	return fmt.Sprintf("the intact servers are not a quorum (%s); %s", formatSurvey(decision.Survey), remedy)
 }
