@@ -3,6 +3,7 @@ package unlocked
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -42,7 +43,7 @@ func (v *View) readDirectory(path string) (*directory, error) {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
-	if meta, ok := parse(strings.TrimSuffix(string(current), "\n")); ok && bytes.HasSuffix(current, []byte("\n")) {
+	if meta, ok := parseCurrent(string(current)); ok {
 		// As in LevelDB's own storage, a CURRENT that names a missing manifest counts as missing itself.
 		if err := d.read(meta); err == nil {
 			d.meta = meta
@@ -75,6 +76,16 @@ func (d *directory) read(fd storage.FileDesc) error {
 		d.files[fd] = &content{bytes: b}
 	}
 	return err
+}
+
+// parseCurrent returns the manifest that the content of the file CURRENT names. It accepts what LevelDB accepts, such as
+// a space for a leading zero, so that the view predicts the outcome of a start.
+func parseCurrent(content string) (fd storage.FileDesc, ok bool) {
+	name, complete := strings.CutSuffix(content, "\n")
+	var rest string
+	fd.Type = storage.TypeManifest
+	fields, _ := fmt.Sscanf(name, "MANIFEST-%d%s", &fd.Num, &rest) // a valid name has no rest, which is an error for Sscanf
+	return fd, complete && fields == 1
 }
 
 // parse converts the name of one of LevelDB's files. ok is false if the name is not one.
