@@ -177,6 +177,8 @@ func TestOperator_EnsembleSurvivesErrorSequencesThatFoundBugs(t *testing.T) {
 			&OperatorPlan{GrownFromOneServer, 3, []OperatorError{{RunStandalone, 0, false}, {MoveAllServers, 0, false}}}},
 		"a rolled-back leader assigns an id again": {9872,
 			&OperatorPlan{GrownFromOneServer, 3, []OperatorError{{RestoreAnyVolumeSnapshot, 0, true}, {RestoreAnyVolumeSnapshot, 1, true}}}},
+		"a stale sole voter has acknowledged one write": {22625,
+			&OperatorPlan{GrownFromOneServer, 3, []OperatorError{{ListOtherEnsemble, 0, true}, {RestoreAnyVolumeSnapshot, 0, false}}}},
 		"a third server relates two ensembles of one": {11083,
 			&OperatorPlan{GrownFromOneServer, 3, []OperatorError{{SetSelfAsOnlySeed, 1, false}, {RestoreOnEmptyDisks, 1, false}}}},
 	} {

@@ -65,7 +65,7 @@ func (s Status) Lineage(f LocalState) peermsg.SplitBrainInfo {
 		AppliedZxid: f.AppliedZxid, LastZxid: f.LastZxid, EpochHistory: f.History.ValidUpToEpoch(max(f.CurrentEpoch, f.LastZxid.Epoch())),
 		Znodes: f.Znodes, HasClientWrites: f.HasClientWrites, Restored: f.Restored,
 		ConfigVersion: f.ConfigVersion, Voters: len(f.Config.Voters), Seeds: s.seeds,
-		Serving: s.serving && !s.fenced, Leading: s.leading && !s.fenced, IsSoleVoter: isSoleQuorum(s.self, f.Config),
+		Serving: s.serving && !s.fenced, Leading: s.leading && !s.fenced, IsSoleVoter: f.Config.IsSoleQuorum(s.self),
 		Fenced: s.fenced, Duplicate: s.duplicate, RestartingMembers: s.restarting,
 		CommittedAddresses: make(map[wire.ServerID]string), LinkedProcesses: make(map[wire.ServerID]peermsg.LinkedProcess),
 	}
@@ -88,11 +88,6 @@ func (s Status) Lineage(f LocalState) peermsg.SplitBrainInfo {
 		l.StandaloneLog = f.StandaloneLog
 	}
 	return l
-}
-
-// isSoleQuorum reports whether a server's own vote is a quorum.
-func isSoleQuorum(self wire.ServerID, c quorum.Config) bool {
-	return len(c.Voters) > 0 && c.Quorum().IsQuorum(map[wire.ServerID]bool{self: true})
 }
 
 // historyUpTo returns the prefix of h that ends with the leader tenure in which z was written. Later tenures may have

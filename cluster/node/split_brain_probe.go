@@ -61,7 +61,7 @@ func (m *Machine) Start(f LocalState) []Effect {
 	}
 	// A sole voter waits for probes only if its disk has been in use, because only then can it be an outdated copy. An
 	// empty self-managed server has already waited before its bootstrap.
-	m.awaitingProbes = (m.o.Reconfig || f.ConfigVersion != 0) && isSoleQuorum(m.o.Self, f.Config) && f.LogIntact
+	m.awaitingProbes = (m.o.Reconfig || f.ConfigVersion != 0) && f.Config.IsSoleQuorum(m.o.Self) && f.LogIntact
 	m.beginDuplicateCheck(f)
 	return append([]Effect{FlushLog{}}, m.probe(f)...)
 }

@@ -22,6 +22,11 @@ type Config struct {
 	CommitMayBeUnknown bool
 }
 
+// IsSoleQuorum reports whether a server is a quorum by itself.
+func (c Config) IsSoleQuorum(id wire.ServerID) bool {
+	return len(c.Voters) > 0 && c.Quorum().IsQuorum(map[wire.ServerID]bool{id: true})
+}
+
 // Quorum returns the configuration's quorum rule. It requires a quorum of Next and of each of Former too (joint
 // consensus), so that any two quorums intersect, whichever of these configurations a server knows.
 func (c Config) Quorum() Quorum {

@@ -49,10 +49,14 @@ type Position struct {
 }
 
 // reportedCommit returns the commit point to report in FollowerInfo. It is 0 for imported data, whose commit point is
-// unknown.
-func (p *Position) reportedCommit() wire.Zxid {
-	if p.Imported {
+// unknown. A sole voter commits a record by logging it, so its whole log counts, although the stored commit point lags
+// by a batch. A leader that lacks that batch then has it saved, and does not just truncate it.
+func (p *Position) reportedCommit(self wire.ServerID) wire.Zxid {
+	switch {
+	case p.Imported:
 		return 0
+	case p.Config.IsSoleQuorum(self) && p.LatestConfig().IsSoleQuorum(self):
+		return p.LastZxid
 	}
 	return p.CommittedZxid
 }

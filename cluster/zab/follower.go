@@ -141,8 +141,8 @@ func (f *Follower) join(out []Effect) []Effect {
 	return append(out,
 		Send{f.options.Leader,
 			&peermsg.FollowerInfo{JoinAttemptID: f.options.JoinID, Voter: f.options.Voter, NeedSnapshot: f.pos.NeedSnapshot || f.pos.UnverifiedImport,
-				AcceptedEpoch: f.accepted, LogPosition: f.pos.LogPosition(), ClusterID: f.pos.ClusterID, CommittedZxid: f.pos.reportedCommit(),
-				LastZxidPerEpoch: f.pos.EpochEnds, AttachedSessions: f.attached}})
+				AcceptedEpoch: f.accepted, LogPosition: f.pos.LogPosition(), ClusterID: f.pos.ClusterID,
+				CommittedZxid: f.pos.reportedCommit(f.options.Self), LastZxidPerEpoch: f.pos.EpochEnds, AttachedSessions: f.attached}})
 }
 
 func (f *Follower) endRole(why string, out []Effect) []Effect {
