@@ -98,6 +98,9 @@ func (l *Lock) SessionTimeout() time.Duration {
 
 // Deadline returns the earliest time at which the session can expire, and somebody else can be granted the lock.
 func (l *Lock) Deadline() time.Time {
+	if planted(bugNoLease) { // otherwise the watchdog of 'troupe lock' would hide the bug
+		return time.Now().Add(time.Hour)
+	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.lease.end()
