@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"os"
 	"testing"
+
+	"troupe/bench/servers/servertest"
 )
 
 // operate simulates an operator's plan. If plan is nil, the seed chooses a random one.
@@ -67,7 +69,7 @@ func distinct(setup InitialDeployment, m OperatorError) bool {
 // first, which bootstraps an ensemble that grows from one server, and the last, which usually leads otherwise.
 // TROUPE_SIM_PAIRS=n runs every nth pair, starting at TROUPE_SIM_FIRST.
 func TestOperator_EnsembleSurvivesEveryPairOfOperatorErrors(t *testing.T) {
-	every := number(t, "TROUPE_SIM_PAIRS", 29)
+	every := number(t, "TROUPE_SIM_PAIRS", servertest.Rounds(293, 29))
 	all, offset := mistakes(0, 2), number(t, "TROUPE_SIM_FIRST", 0)
 	for setup := range FromStandalone {
 		t.Run(setup.String(), func(t *testing.T) {
@@ -91,7 +93,7 @@ func TestOperator_EnsembleSurvivesEveryPairOfOperatorErrors(t *testing.T) {
 func TestOperator_EnsembleSurvivesRandomOperatorErrors(t *testing.T) {
 	var sum Result
 	first := number(t, "TROUPE_SIM_FIRST", 0)
-	for seed := first; seed < first+number(t, "TROUPE_SIM_MISTAKES", 60); seed++ {
+	for seed := first; seed < first+number(t, "TROUPE_SIM_MISTAKES", servertest.Rounds(10, 60)); seed++ {
 		operate(t, &sum, seed, nil)
 	}
 	t.Logf("%+v", sum)

@@ -179,11 +179,9 @@ func (u *upgrade) checkVersions(server int, before wire.Zxid) {
 // last server is upgraded. With TROUPE_LONG=1, one server is also rolled back in between, and a second ensemble has an
 // observer.
 func TestUpgrade_RollingLosesNoWriteOrSession(t *testing.T) {
+	servertest.SkipUnlessLong(t) // building an earlier release takes minutes
 	t.Parallel()
 	for _, observers := range []int{0, 1} {
-		if observers > 0 && !servertest.LongTestsEnabled() {
-			break
-		}
 		t.Run(fmt.Sprintf("%d observers", observers), func(t *testing.T) {
 			t.Parallel()
 			u := startReleased(t, 3, observers)
@@ -194,10 +192,9 @@ func TestUpgrade_RollingLosesNoWriteOrSession(t *testing.T) {
 			n := 3 + observers
 			u.run(first, u.new, killed) // so that a server with the released binary leads
 			u.run((first+1)%n, u.new, stopped)
-			if servertest.LongTestsEnabled() {
-				u.run(first, u.old, emptied) // roll back and forward with an empty disk, so that snapshots are sent between releases in both directions
-				u.run(first, u.new, emptied)
-			}
+			// Roll back and forward with an empty disk, so that snapshots are sent between the releases in both directions.
+			u.run(first, u.old, emptied)
+			u.run(first, u.new, emptied)
 			for i := 2; i < n-1; i++ {
 				u.run((first+i)%n, u.new, killed)
 			}

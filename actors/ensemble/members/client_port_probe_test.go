@@ -7,6 +7,7 @@ import (
 	"crypto/rand"
 	"crypto/tls"
 	"crypto/x509"
+	"fmt"
 	"io"
 	"math/big"
 	"net"
@@ -75,36 +76,38 @@ func TestClientProbe_DetectsDataAtTheClientPort(t *testing.T) {
 		"data, hidden":               {clientPort{hidden, 31}, true}, "none, hidden": {clientPort{hidden, 0}, false},
 		"data after many epochs": {clientPort{strings.Replace(full, "0x1f", "0x500000000", 1), 5 << 32}, true}} {
 		for _, secured := range []*tls.Config{nil, certificate(t)} {
-			ln, err := net.Listen("tcp", "127.0.0.1:0")
-			if err != nil {
-				t.Fatal(err)
-			}
-			port := ln.Addr().(*net.TCPAddr).Port
-			if secured != nil {
-				ln = tls.NewListener(ln, secured)
-			}
-			go func() {
-				for {
-					conn, err := ln.Accept()
-					if err != nil {
-						return
-					}
-					go c.port.serve(conn)
+			t.Run(fmt.Sprintf("%s, TLS %v", name, secured != nil), func(t *testing.T) {
+				t.Parallel()
+				ln, err := net.Listen("tcp", "127.0.0.1:0")
+				if err != nil {
+					t.Fatal(err)
 				}
-			}()
-			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-			a := new(clientProbe)
-			if got := a.hasData(ctx, "127.0.0.1", port); got != c.has || a.foundMember != strings.Contains(c.port.srvr, "read-only") {
-				t.Errorf("%s, TLS %v: got hasData = %v, member = %v; want hasData = %v, and a member only if read-only",
-					name, secured != nil, got, a.foundMember, c.has)
-			}
-			if (&clientProbe{ownPorts: []int{port}}).hasData(ctx, "127.0.0.1", port) {
-				t.Errorf("%s: the server probed its own client port", name)
-			}
-			cancel()
-			if err := ln.Close(); err != nil {
-				t.Error(err)
-			}
+				port := ln.Addr().(*net.TCPAddr).Port
+				if secured != nil {
+					ln = tls.NewListener(ln, secured)
+				}
+				go func() {
+					for {
+						conn, err := ln.Accept()
+						if err != nil {
+							return
+						}
+						go c.port.serve(conn)
+					}
+				}()
+				ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+				a := new(clientProbe)
+				if got := a.hasData(ctx, "127.0.0.1", port); got != c.has || a.foundMember != strings.Contains(c.port.srvr, "read-only") {
+					t.Errorf("got hasData = %v, member = %v; want hasData = %v, and a member only if read-only", got, a.foundMember, c.has)
+				}
+				if (&clientProbe{ownPorts: []int{port}}).hasData(ctx, "127.0.0.1", port) {
+					t.Error("the server probed its own client port")
+				}
+				cancel()
+				if err := ln.Close(); err != nil {
+					t.Error(err)
+				}
+			})
 		}
 	}
 }

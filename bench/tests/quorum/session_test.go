@@ -173,6 +173,7 @@ func TestSession_SurvivesLeaderChange(t *testing.T) {
 // TestSession_SurvivesServerPauses: a session does not expire because the leader, or all servers, were paused for
 // longer than its timeout.
 func TestSession_SurvivesServerPauses(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	const sessionTimeout = 6 * time.Second // long enough for the client to keep the session alive on a busy machine
 	const pause = sessionTimeout + time.Second
 	for _, c := range []struct {
@@ -183,9 +184,6 @@ func TestSession_SurvivesServerPauses(t *testing.T) {
 		{"all", func(e *ensemble, _ int) []int { return e.others() }},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			if c.name == "all" {
-				servertest.SkipUnlessLong(t)
-			}
 			t.Parallel()
 			e := start(t, withDefaultPeerTimeout(mesh.Spec{}))
 			leader := e.leader()

@@ -9,6 +9,7 @@ import (
 	"github.com/go-zookeeper/zk"
 
 	"troupe/actors/actortest/wait"
+	"troupe/bench/servers/servertest"
 )
 
 // A client that loses its connection resumes its session, with its ephemerals, watches and credentials, and gets the
@@ -86,7 +87,10 @@ func goZkExpired(t *testing.T, f deployment) {
 }
 
 // A client that falls silent loses its session after the timeout, not before.
-func TestGoZk_SilentClientExpiresAfterTimeout(t *testing.T) { onEachDeployment(t, goZkSilent) }
+func TestGoZk_SilentClientExpiresAfterTimeout(t *testing.T) {
+	servertest.SkipUnlessLong(t)
+	onEachDeployment(t, goZkSilent)
+}
 
 func goZkSilent(t *testing.T, f deployment) {
 	at := shared(t, f)

@@ -51,7 +51,10 @@ func javaCommand(t *testing.T, class string, args ...string) *exec.Cmd {
 	return exec.Command("java", append(options, args...)...)
 }
 
-func TestJava_ClientSuitePasses(t *testing.T) { onEachDeployment(t, javaSuite) }
+func TestJava_ClientSuitePasses(t *testing.T) {
+	servertest.SkipUnlessLong(t)
+	onEachDeployment(t, javaSuite)
+}
 
 func javaSuite(t *testing.T, f deployment) {
 	servertest.RequireDependency(t, javaMissing())

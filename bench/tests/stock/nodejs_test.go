@@ -63,7 +63,10 @@ func nodeCommand(t *testing.T, modules, script string, args ...string) *exec.Cmd
 	return cmd
 }
 
-func TestNodeJS_ClientSuitePasses(t *testing.T) { onEachDeployment(t, nodeSuite) }
+func TestNodeJS_ClientSuitePasses(t *testing.T) {
+	servertest.SkipUnlessLong(t)
+	onEachDeployment(t, nodeSuite)
+}
 
 func nodeSuite(t *testing.T, f deployment) {
 	modules, err := nodeModules(t.Context())

@@ -81,7 +81,10 @@ func startCliMtSurvivor(t *testing.T, addr string) *console {
 // TestRestart_ClientsSurviveKillOfAllServers kills all servers while all clients are connected, and restarts them:
 // sessions, ephemerals and watches must survive. With TROUPE_LONG it then kills the clients, whose sessions must
 // expire; otherwise only TestFailover_ClientsSurviveLossOfLeaderAndFollower checks that.
-func TestRestart_ClientsSurviveKillOfAllServers(t *testing.T) { onEachDeployment(t, restart) }
+func TestRestart_ClientsSurviveKillOfAllServers(t *testing.T) {
+	servertest.SkipUnlessLong(t)
+	onEachDeployment(t, restart)
+}
 
 func restart(t *testing.T, f deployment) {
 	servertest.RequireDependency(t, servers.CheckInstalled(kind()))

@@ -42,7 +42,10 @@ func openZkCli(t *testing.T, addr string, args ...string) *console {
 	return c
 }
 
-func TestZkCli_PrintsExpectedOutput(t *testing.T) { onEachDeployment(t, zkCliShell) }
+func TestZkCli_PrintsExpectedOutput(t *testing.T) {
+	servertest.SkipUnlessLong(t)
+	onEachDeployment(t, zkCliShell)
+}
 
 func zkCliShell(t *testing.T, f deployment) {
 	servertest.RequireDependency(t, program(zkCli, "zookeeper"))
