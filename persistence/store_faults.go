@@ -195,8 +195,7 @@ func (s *Store) checkJournal(log *wal.Log) error {
 	if file != s.journal.file { // otherwise the path is known, which saves allocations on every write
 		path = file.Path()
 	}
-	var found unix.Stat_t
-	err := unix.Stat(path, &found)
+	inode, err := inodeOf(path)
 	switch {
 	case errors.Is(err, unix.ENOENT), errors.Is(err, unix.ENOTDIR), errors.Is(err, unix.ESTALE):
 		if log.JournalFile() != file { // LevelDB has begun a new journal meanwhile
@@ -205,8 +204,8 @@ func (s *Store) checkJournal(log *wal.Log) error {
 		return lostError(path)
 	case err != nil: // says nothing about the file; a failing disk fails the write itself
 	case s.journal.file != file:
-		s.journal = fileIdentity{file, path, found.Ino}
-	case s.journal.inode != found.Ino:
+		s.journal = fileIdentity{file, path, inode}
+	case s.journal.inode != inode:
 		return lostError(path)
 	}
 	return nil
