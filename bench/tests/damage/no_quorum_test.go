@@ -2,14 +2,20 @@ package damage
 
 import (
 	"bytes"
+	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
 	"troupe/actors/actortest/require"
 	"troupe/bench/servers"
 	"troupe/bench/servers/servertest"
+	"troupe/wire"
+	"troupe/wire/client"
 )
 
 // truncateLog cuts a stopped server's log off at the record that creates a znode.
@@ -34,6 +40,7 @@ func TestRepair_WithoutQuorumKeepsTheMostThatAnyServerCanRecover(t *testing.T) {
 			c := begin(t)
 			c.write(c.servers[0], 100)
 			c.wantAllWrites(c.servers...)
+			created := c.creationZxids(c.servers[0])
 			c.stop(true, c.servers...)
 			worst, middle, best := c.servers[0], c.servers[1], c.servers[2]
 			for s, znode := range map[*servers.Server]int{worst: 30, middle: 60, best: 90} {
@@ -44,7 +51,13 @@ func TestRepair_WithoutQuorumKeepsTheMostThatAnyServerCanRecover(t *testing.T) {
 			for _, s := range c.servers {
 				c.awaitStatus(s, "); run 'troupe repair --accept-data-loss")
 			}
-			c.wantRepairRefused(best, "(best)")
+			// A busy server logs several writes as one record, so the cut may cost more than the writes from znode 90 on.
+			recoverable, err := strconv.ParseInt(bestZxid.FindStringSubmatch(c.wantRepairRefused(best, "(best)"))[1], 0, 64)
+			require.NoError(t, err)
+			unreadable := len(slices.DeleteFunc(created, func(z wire.Zxid) bool { return z <= wire.Zxid(recoverable) }))
+			if unreadable < 10 || unreadable >= 40 {
+				t.Fatalf("the best server cannot read %d writes, want at least 10, and fewer than the second best", unreadable)
+			}
 			c.wantRepairRefused(worst, "can recover the most", "--accept-data-loss")
 			c.wantRepairRefused(middle, "can recover the most", "--accept-data-loss")
 			c.repairByHand(best, "--accept-data-loss")
@@ -52,22 +65,42 @@ func TestRepair_WithoutQuorumKeepsTheMostThatAnyServerCanRecover(t *testing.T) {
 			c.awaitStatus(worst, "the quorum lacks")
 			c.repairByHand(worst, "--accept-data-loss")
 			for _, s := range c.servers {
-				if n := c.missing(s); n != 10 {
-					t.Errorf("%s lacks %d writes, want the 10 that no server could read", s.Dir, n)
+				if n := c.missing(s); n != unreadable {
+					t.Errorf("%s lacks %d writes, want the %d that no server could read", s.Dir, n, unreadable)
 				}
 			}
 		})
 	}
 }
 
+var bestZxid = regexp.MustCompile(`(0x[0-9a-f]+) \(best\)`)
+
+// creationZxids returns the zxid of each acknowledged write.
+func (c *cluster) creationZxids(s *servers.Server) []wire.Zxid {
+	c.Helper()
+	created := make([]wire.Zxid, c.acked)
+	c.with(s, func(conn *client.Conn) error {
+		for i := range created {
+			_, stat, err := conn.Get(c.ctx, fmt.Sprint("/", i), false)
+			if err != nil {
+				return err
+			}
+			created[i] = stat.Czxid
+		}
+		return nil
+	})
+	return created
+}
+
 // wantRepairRefused runs 'troupe repair', which must fail with the given text and leave the files in place.
-func (c *cluster) wantRepairRefused(s *servers.Server, text string, flags ...string) {
+func (c *cluster) wantRepairRefused(s *servers.Server, text string, flags ...string) (output string) {
 	c.Helper()
 	out, err := c.troupe(append([]string{"repair", configOf(s)}, flags...)...)
 	moved, _ := filepath.Glob(dataOf(s) + ".*-*") // Glob fails only for a malformed pattern
 	if err == nil || !strings.Contains(out, text) || len(moved) > 0 {
 		c.Fatalf("troupe repair %v: %v, kept %v, output:\n%s\nwant a refusal with %q", flags, err, moved, out, text)
 	}
+	return out
 }
 
 func TestStart_RefusesAnotherServersSnapshot(t *testing.T) {
