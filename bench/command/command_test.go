@@ -19,6 +19,7 @@ func (noCredentials) Bind(cmd *cobra.Command) {
 func (noCredentials) ClientOptions(io.Writer) (client.Options, error) { return client.Options{}, nil }
 
 func TestNew_RefusesBadFlags(t *testing.T) {
+	t.Setenv("PATH", t.TempDir()) // with an etcd in the PATH, "--target etcd" would run a whole benchmark
 	for _, c := range []struct{ args, want string }{
 		{"--workloads get,put", `"put"`},
 		{"--shapes 10x40,50", `"50"`},
