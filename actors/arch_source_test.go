@@ -72,10 +72,14 @@ func TestArch_NoAccessToOtherModulesInternals(t *testing.T) {
 // internalAccess returns how a file could reach another module's unexported parts, or "". Reflection alone cannot
 // modify or call an unexported field: that needs its address.
 func internalAccess(f *ast.File) (how string) {
+	var imports []string
 	for _, i := range f.Imports {
-		if i.Path.Value == `"unsafe"` {
-			return "imports unsafe"
-		}
+		imports = append(imports, i.Path.Value)
+	}
+	// A raw system call needs the address of its buffer. Such a file imports no other module.
+	rawSyscalls := f.Name.Name == "nonblock" && slices.Equal(imports, []string{`"syscall"`, `"unsafe"`})
+	if slices.Contains(imports, `"unsafe"`) && !rawSyscalls {
+		return "imports unsafe"
 	}
 	for _, group := range f.Comments {
 		for _, c := range group.List {

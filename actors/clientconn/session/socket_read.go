@@ -82,6 +82,7 @@ func (r *reader) readOnce(fd uintptr) (done bool) {
 }
 
 // readNonBlocking reads from a socket without blocking. Its second result is false if no data has arrived yet.
+// Unlike nonblock.Read, it wakes Go's monitor thread, without which a flooding client would not be preempted.
 func readNonBlocking(fd uintptr, b []byte) (n int, done bool, err error) {
 	for {
 		n, err = syscall.Read(int(fd), b)

@@ -13,6 +13,7 @@ import (
 
 	"troupe/actors/clientconn/session/compression"
 	"troupe/actors/security/tlsserver"
+	"troupe/actors/supervise/nonblock"
 )
 
 // minDrainTimeout is how long a client may read nothing of its pending output before it is disconnected, unless its
@@ -143,17 +144,7 @@ var writeAttempts = sync.Pool{New: func() any {
 
 // write writes until the socket is full. It returns true, so that syscall.RawConn.Write does not wait.
 func (w *writeAttempt) write(fd uintptr) bool {
-	for len(w.unwritten) > 0 {
-		switch n, err := syscall.Write(int(fd), w.unwritten); {
-		case err == nil:
-			w.unwritten = w.unwritten[n:]
-		case errors.Is(err, syscall.EAGAIN):
-			return true
-		case !errors.Is(err, syscall.EINTR):
-			w.err = err
-			return true
-		}
-	}
+	w.unwritten, w.err = nonblock.Write(fd, w.unwritten)
 	return true
 }
 

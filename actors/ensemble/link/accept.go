@@ -172,7 +172,7 @@ func (a *inboundConn) Read(b []byte) (int, error) {
 		a.peeked = a.peeked[n:]
 		return n, nil
 	}
-	n, err := a.Conn.Read(b)
+	n, err := a.switchableConn.Read(b)
 	if err == nil && !a.trusted.Load() && a.read.Add(int64(n)) > maxUnauthenticatedBytes {
 		a.network.counters.RejectedConns.Add(1)
 		a.drop()

@@ -81,7 +81,7 @@ func (p *peerConn) openTCP(ctx context.Context, firstAddress int) (*tcpOutbound,
 	}
 	packets := newPacketConn(conn, socket)
 	defer context.AfterFunc(ctx, packets.cancel)()
-	socket.writer = newSocketWriter(socket.Conn)
+	socket.switchToTCPTransport()
 	_, _ = io.WriteString(conn, tcpPreface)                        // if this fails, so does the read
 	defer time.AfterFunc(4*p.dialTimeout(), packets.cancel).Stop() // the read deadline covers only the first byte
 	answer, err := readPreface(packets.reader)
@@ -160,10 +160,24 @@ func (d *outboundConn) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// switchableConn is a socket whose writes block, as TLS handshakes and gRPC expect, until the TCP transport sets writer.
+// switchableConn is a socket whose writes block, as TLS handshakes and gRPC expect, until switchToTCPTransport.
 type switchableConn struct {
 	net.Conn
+	reader io.Reader
 	writer *socketWriter
+}
+
+// switchToTCPTransport must not run concurrently with Read or Write.
+func (c *switchableConn) switchToTCPTransport() {
+	c.reader, c.writer = newSocketReader(c.Conn), newSocketWriter(c.Conn)
+}
+
+// Read implements net.Conn.
+func (c *switchableConn) Read(b []byte) (int, error) {
+	if c.reader != nil {
+		return c.reader.Read(b)
+	}
+	return c.Conn.Read(b)
 }
 
 // Write implements net.Conn.

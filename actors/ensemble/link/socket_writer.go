@@ -2,10 +2,11 @@ package link
 
 import (
 	"bytes"
-	"errors"
 	"net"
 	"sync"
 	"syscall"
+
+	"troupe/actors/supervise/nonblock"
 )
 
 // socketWriter is a connection whose Write never blocks. The caller's goroutine writes what the socket accepts at once.
@@ -24,13 +25,8 @@ type socketWriter struct {
 }
 
 func newSocketWriter(c net.Conn) *socketWriter {
-	w := &socketWriter{Conn: c}
+	w := &socketWriter{Conn: c, raw: rawConnOf(c)}
 	w.tryWriteFn = w.tryWrite
-	if socket, ok := c.(syscall.Conn); ok {
-		if raw, err := socket.SyscallConn(); err == nil {
-			w.raw = raw
-		}
-	}
 	return w
 }
 
@@ -61,16 +57,7 @@ func (w *socketWriter) Write(b []byte) (int, error) {
 
 // tryWrite writes w.unsent until the socket is full. It returns true, so that syscall.RawConn.Write does not wait.
 func (w *socketWriter) tryWrite(fd uintptr) bool {
-	for len(w.unsent) > 0 && w.err == nil {
-		switch n, err := syscall.Write(int(fd), w.unsent); {
-		case err == nil:
-			w.unsent = w.unsent[n:]
-		case errors.Is(err, syscall.EAGAIN):
-			return true
-		case !errors.Is(err, syscall.EINTR):
-			w.err = err
-		}
-	}
+	w.unsent, w.err = nonblock.Write(fd, w.unsent)
 	return true
 }
 

@@ -101,7 +101,7 @@ type tcpInbound struct {
 // serveTCP answers the preface of a connection, and passes its stream to Proto.Actor's remote. stream is a, or TLS on
 // top of it.
 func (n *Network) serveTCP(a *inboundConn, stream net.Conn) {
-	a.writer = newSocketWriter(a.Conn)
+	a.switchToTCPTransport()
 	s := &tcpInbound{socket: a, accepted: newPacketConn(stream, a)}
 	s.current = s.accepted
 	s.ctx, s.cancel = context.WithCancel(peer.NewContext(n.done, &peer.Peer{Addr: a.RemoteAddr(), AuthInfo: a}))
