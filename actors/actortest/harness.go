@@ -42,11 +42,16 @@ func New(t testing.TB) *Harness {
 	return s
 }
 
+// PropsFromFunc is like actor.PropsFromFunc, but the actor has the mailbox that supervise.SendNext and SendInline need.
+func PropsFromFunc(receive actor.ReceiveFunc) *actor.Props {
+	return supervise.Props(zerolog.Nop(), "test", func() actor.Actor { return receive })
+}
+
 // NewRecorder starts an actor that records the messages it receives. The name appears in failure messages. The callback,
 // if not nil, is called for each message, so that the actor can reply.
 func (s *Harness) NewRecorder(name string, answer func(actor.Context)) *Recorder {
 	r := &Recorder{t: s.t, name: name, received: make(chan any, 1000)}
-	r.PID = s.system.Root.Spawn(actor.PropsFromFunc(func(c actor.Context) { r.receive(c, answer) }))
+	r.PID = s.system.Root.Spawn(PropsFromFunc(func(c actor.Context) { r.receive(c, answer) }))
 	return r
 }
 

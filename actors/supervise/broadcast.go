@@ -57,7 +57,7 @@ func (b *Broadcast) work() {
 	for batch := b.nextBatch(); batch != nil; batch = b.nextBatch() {
 		for _, m := range batch {
 			if m.handle(2) { // two iterations: one handles the message, and one finds the mailbox empty
-				m.dispatcher.Schedule(m.runFunc)
+				m.schedule()
 			}
 		}
 	}

@@ -21,6 +21,6 @@ func (h *Handoff) Run() {
 	m := h.idle
 	h.idle = nil
 	if m != nil && m.handle(maxInlineMessages) {
-		m.dispatcher.Schedule(m.runFunc)
+		m.schedule()
 	}
 }

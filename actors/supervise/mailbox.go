@@ -23,6 +23,10 @@ type mailbox struct {
 	inline      bool                // an idle actor handles each message on the sender's goroutine
 	testControl *inject.TestControl // a test's control over the clock and pauses; nil in production
 
+	// Only for the goroutine that runs the actor.
+	onWorker  bool     // that goroutine is the dispatcher's, and not a sender's
+	successor *mailbox // the receiver of the actor's last SendNext, until it is run or scheduled
+
 	mu           sync.Mutex
 	system, user queue
 	running      bool // a goroutine is processing this mailbox, or is scheduled to
@@ -55,6 +59,11 @@ func (m *mailbox) UserMessageCount() int {
 func (m *mailbox) PostUserMessage(message any) {
 	d, here := message.(*inlineMessage)
 	if here {
+		if d.successor != nil {
+			m.setSuccessor(d.successor)
+			d.successor = nil
+			return
+		}
 		if d.message == nil {
 			d.queueLength = m.UserMessageCount()
 			return
@@ -68,7 +77,7 @@ func (m *mailbox) PostUserMessage(message any) {
 	case due && here:
 		d.senderMustRun = m
 	case due && (!m.inline || m.handle(maxInlineMessages)):
-		m.dispatcher.Schedule(m.runFunc)
+		m.schedule()
 	}
 }
 
@@ -77,7 +86,7 @@ func (m *mailbox) PostSystemMessage(message any) {
 	m.mu.Lock()
 	m.system.push(message)
 	if m.wake(true) {
-		m.dispatcher.Schedule(m.runFunc)
+		m.schedule()
 	}
 }
 
@@ -91,11 +100,12 @@ func (m *mailbox) wake(due bool) bool {
 	return due
 }
 
-// inlineMessage wraps a message for SendInline and Broadcast. The mailbox does not schedule an idle receiver for it, but
+// inlineMessage wraps a message for SendInline, SendNext and Broadcast. The mailbox does not schedule an idle receiver for it, but
 // leaves that to the sender.
 type inlineMessage struct {
 	message       any      // the message to deliver; nil to query the mailbox's length
 	senderMustRun *mailbox // set by the mailbox if the sender has to run it; nil if the actor is already running
+	successor     *mailbox // set instead of message by SendNext, for the sender's own mailbox, which clears it
 	queueLength   int      // the mailbox's length, set in reply to a length query
 }
 
@@ -132,37 +142,57 @@ func WithInlineDelivery(p *actor.Props) *actor.Props {
 // waits.
 const maxInlineMessages = 4
 
-// run handles messages until there are none.
+// schedule runs the mailbox, which must be marked as running, on one of the dispatcher's goroutines.
+func (m *mailbox) schedule() { m.dispatcher.Schedule(m.runFunc) }
+
+// run handles messages until there are none, and then does the same for the mailbox's successor.
 func (m *mailbox) run() {
-	for m.handle(m.dispatcher.Throughput()) {
-		runtime.Gosched()
+	for m != nil {
+		next := m.process(m.dispatcher.Throughput(), true)
+		if next == m {
+			runtime.Gosched()
+		}
+		m = next
 	}
 }
 
-// handle processes a bounded number of messages. It reports whether more may be waiting, which is the case after
-// reaching the bound and after a panic.
-func (m *mailbox) handle(limit int) (more bool) {
+// handle processes a bounded number of messages on a sender's goroutine. It reports whether more may be waiting.
+func (m *mailbox) handle(limit int) (more bool) { return m.process(limit, false) != nil }
+
+// process processes a bounded number of messages, and returns the mailbox that the caller must run or schedule next.
+// That is m if more may be waiting, which is the case after reaching the bound and after a panic. Otherwise it is m's
+// successor, or nil.
+func (m *mailbox) process(limit int, onWorker bool) (next *mailbox) {
 	var message any
 	defer func() {
 		if p := recover(); p != nil {
-			more = true
+			next = m
+			m.scheduleSuccessor()
 			m.invoker.EscalateFailure(p, message)
 		}
 	}()
+	m.onWorker = onWorker
 	for range limit {
 		m.testControl.WaitWhileHalted()
+		successor := m.successor
+		m.successor = nil // another goroutine may own the field as soon as the mailbox is found empty
 		var what kind
 		message, what = m.next()
-		switch what {
-		case none:
-			return false
-		case system:
+		if what == none {
+			return successor
+		}
+		m.successor = successor
+		if _, endsBatch := message.(FlushBatch); !endsBatch {
+			m.scheduleSuccessor()
+		}
+		if what == system {
 			m.invoker.InvokeSystemMessage(message)
-		case user:
+		} else {
 			m.invoker.InvokeUserMessage(message)
 		}
 	}
-	return true
+	m.scheduleSuccessor()
+	return m
 }
 
 // kind distinguishes system messages from user messages.

@@ -208,7 +208,7 @@ func (s *Session) performActions(c actor.Context, effects []connection.Effect) {
 			supervise.SendInline(c, s.o.Tree, f)
 		case *sessions.Submit, *sessions.Touch, *responder.Sync, *responder.Revalidate, *responder.DryRun:
 			s.markOvertaking(f)
-			c.Send(s.o.Role, f)
+			supervise.SendInline(c, s.o.Role, f)
 		case *responder.Connect:
 			c.Send(s.o.Tree, &tree.Connect{Actor: c.Self(), Connect: *f})
 		case *sessions.Admit:

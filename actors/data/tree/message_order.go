@@ -59,7 +59,7 @@ func (t *Tree) resume(c actor.Context) {
 		done = t.receiveInOrder(c, &t.deferred[0])
 		t.queueDryRuns()
 		if done {
-			t.flush(c)
+			t.flush(c, actor.Context.Send)
 			t.deferred[0] = envelope{}
 			t.deferred = t.deferred[1:]
 		}

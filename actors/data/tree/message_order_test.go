@@ -8,6 +8,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/rs/zerolog"
 
+	"troupe/actors/actortest"
 	"troupe/actors/actortest/wait"
 	"troupe/actors/data/tree/responder"
 	"troupe/actors/data/tree/watch"
@@ -42,7 +43,7 @@ func TestTree_ReadsDoNotWaitForALargeTransaction(t *testing.T) {
 		return New(Options{Tree: content, Log: zerolog.Nop(), CheckpointRecords: math.MaxInt, CheckpointBytes: math.MaxInt64})
 	}))
 	got := make(chan any, 100)
-	client := system.Root.Spawn(actor.PropsFromFunc(func(c actor.Context) {
+	client := system.Root.Spawn(actortest.PropsFromFunc(func(c actor.Context) {
 		switch m := c.Message().(type) {
 		case *responder.Attached, *responder.Deliver, *responder.SessionList:
 			got <- m
@@ -98,7 +99,7 @@ func TestTree_LongReadsDoNotStarveWrites(t *testing.T) {
 		return New(Options{Tree: content, Log: zerolog.Nop(), CheckpointRecords: math.MaxInt, CheckpointBytes: math.MaxInt64})
 	}))
 	replies := make(chan wire.Reply, 2*lists)
-	client := system.Root.Spawn(actor.PropsFromFunc(func(c actor.Context) {
+	client := system.Root.Spawn(actortest.PropsFromFunc(func(c actor.Context) {
 		if m, ok := c.Message().(*responder.Deliver); ok {
 			for _, r := range m.Replies {
 				replies <- r
@@ -128,7 +129,7 @@ func TestTree_ReadsDoNotWaitForALargeDryRun(t *testing.T) {
 		return New(Options{Tree: znode.New(), Log: zerolog.Nop(), CheckpointRecords: math.MaxInt, CheckpointBytes: math.MaxInt64})
 	}))
 	replies := make(chan wire.Reply, 100)
-	client := system.Root.Spawn(actor.PropsFromFunc(func(c actor.Context) {
+	client := system.Root.Spawn(actortest.PropsFromFunc(func(c actor.Context) {
 		if m, ok := c.Message().(*responder.Deliver); ok {
 			for _, r := range m.Replies {
 				replies <- r
@@ -164,7 +165,7 @@ func TestTree_DryRunIsAnsweredBeforeLeaderLossIsHandled(t *testing.T) {
 		return New(Options{Tree: znode.New(), Log: zerolog.Nop(), CheckpointRecords: math.MaxInt, CheckpointBytes: math.MaxInt64})
 	}))
 	got := make(chan any, 100)
-	client := system.Root.Spawn(actor.PropsFromFunc(func(c actor.Context) {
+	client := system.Root.Spawn(actortest.PropsFromFunc(func(c actor.Context) {
 		switch m := c.Message().(type) {
 		case *responder.Deliver, *responder.AnsweredCount:
 			got <- m

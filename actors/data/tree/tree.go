@@ -134,7 +134,7 @@ func (t *Tree) Receive(c actor.Context) {
 		t.reclaiming = true
 		c.Send(c.Self(), &reclaimWatches{})
 	}
-	t.flush(c)
+	t.flush(c, supervise.SendNext)
 }
 
 // receiveInOrder handles a message that must follow all earlier records. It returns false if the message is only partly
@@ -269,24 +269,22 @@ func (t *Tree) onDescribe(c actor.Context, m *GetStats) {
 	t.respond(c, d)
 }
 
-// flush sends the replies and events for each connection to its session actor.
-func (t *Tree) flush(c actor.Context) {
-	t.Flush(func(to watch.ConnID, m any) { t.sendToConn(c, to, m) })
+// flush sends the replies and events for each connection to its session actor, unless it has detached. Messages that are
+// not part of a watch fan-out go through send.
+func (t *Tree) flush(c actor.Context, send func(actor.Context, *actor.PID, any)) {
+	t.Flush(func(to watch.ConnID, m any) {
+		pid := t.sessions[to]
+		if d, ok := m.(*responder.Deliver); ok && d.FanOut && pid != nil {
+			t.fanOut.Send(c, pid, m)
+		} else if pid != nil {
+			send(c, pid, m)
+		}
+	})
 	t.fanOut.Flush()
 }
 
 // isConnected reports whether a connection is still open.
 func (t *Tree) isConnected(id watch.ConnID) bool { return t.sessions[id] != nil }
-
-// sendToConn sends a message to a connection's actor, unless it has detached.
-func (t *Tree) sendToConn(c actor.Context, to watch.ConnID, m any) {
-	pid := t.sessions[to]
-	if d, ok := m.(*responder.Deliver); ok && d.FanOut && pid != nil {
-		t.fanOut.Send(c, pid, m)
-	} else if pid != nil {
-		c.Send(pid, m)
-	}
-}
 
 func (t *Tree) onReached(c actor.Context, m *responder.AwaitZxid) {
 	if d, ok := m.Request.(*Drain); ok {

@@ -79,7 +79,9 @@ func (l *Log) Receive(c actor.Context) {
 		l.onAppend(c, m)
 	case supervise.FlushBatch:
 		l.flusher.Flushed()
-		l.write(c)
+		if durable := l.appendQueued(); durable != nil {
+			supervise.SendNext(c, l.notifyPID, durable) // the role answers with an Ack or a Commit, which a client waits for
+		}
 	case *SetAcceptedEpoch:
 		l.write(c)
 		must(l.disk.SetAcceptedEpoch(m.Epoch))
@@ -129,10 +131,17 @@ func (l *Log) onAppend(c actor.Context, m *Append) {
 	}
 }
 
-// write appends the queued entries to the WAL, syncs it, and sends Durable.
+// write appends the queued entries to the WAL, and sends Durable.
 func (l *Log) write(c actor.Context) {
+	if durable := l.appendQueued(); durable != nil {
+		c.Send(l.notifyPID, durable)
+	}
+}
+
+// appendQueued appends the queued entries to the WAL, and syncs it. It returns nil if there are none.
+func (l *Log) appendQueued() *Durable {
 	if len(l.queue) == 0 {
-		return
+		return nil
 	}
 	began := time.Now()
 	must(l.disk.Append(l.queue, l.committed))
@@ -144,7 +153,7 @@ func (l *Log) write(c actor.Context) {
 	if cap(l.queue) > maxReusedQueue {
 		l.queue = nil
 	}
-	supervise.SendInline(c, l.notifyPID, &Durable{last}) // the role answers with an Ack or a Commit, which a client waits for
+	return &Durable{last}
 }
 
 func (l *Log) setCurrentEpoch(m *SetCurrentEpoch) error {

@@ -8,6 +8,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/rs/zerolog"
 
+	"troupe/actors/actortest"
 	"troupe/actors/actortest/wait"
 	"troupe/actors/data/tree"
 	"troupe/actors/data/tree/responder"
@@ -46,7 +47,7 @@ func newBench(t *testing.T, last wire.Zxid, sessions map[wire.SessionID]int32, c
 	sys := actor.NewActorSystem(actor.WithLoggerFactory(supervise.LoggerFactory(zerolog.Nop())))
 	b := &fixture{T: t, root: sys.Root, log: make(chan any, 1000), tree: make(chan any, 1000)}
 	record := func(to chan any) *actor.PID {
-		return sys.Root.Spawn(actor.PropsFromFunc(func(c actor.Context) {
+		return sys.Root.Spawn(actortest.PropsFromFunc(func(c actor.Context) {
 			if closing(c) {
 				return
 			}

@@ -7,6 +7,7 @@ import (
 
 	"troupe/actors/data/tree"
 	"troupe/actors/data/tree/responder"
+	"troupe/actors/supervise"
 	"troupe/cluster/fair"
 	"troupe/cluster/sessions"
 	"troupe/cluster/zab"
@@ -99,5 +100,5 @@ func (l *Leader) commit(c actor.Context, records []schema.Record) {
 	if l.writes.HasWritesInFlight() {
 		m.ReplyTo = c.Self()
 	}
-	c.Send(l.o.Tree, m)
+	supervise.SendNext(c, l.o.Tree, m)
 }
