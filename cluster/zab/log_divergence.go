@@ -37,17 +37,6 @@ func (p *Position) WasStandalone() bool {
 	return !p.Imported && slices.ContainsFunc(p.EpochEnds, func(end wire.Zxid) bool { return end.Epoch() == 0 })
 }
 
-// continuesFrom reports whether a log with history h is known to have had the record z: a later tenure is marked as
-// continuing from z, or from a later record of the same epoch.
-func continuesFrom(h peermsg.EpochHistory, z wire.Zxid) bool {
-	for i := len(h) - 1; i > 0 && h[i].First > z.Epoch() && h[i-1].First == h[i].First; i -= 2 {
-		if last := wire.Zxid(h[i-1].Number); last.Epoch() <= z.Epoch() {
-			return last >= z
-		}
-	}
-	return false
-}
-
 // stepDownDiverged ends the tenure because there is no quorum without a diverged learner. The remaining servers may
 // agree with either history, so this server yields and lets another one try to lead.
 func (d *discovery) stepDownDiverged(n *learner, out []Effect) []Effect {

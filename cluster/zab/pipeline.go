@@ -125,7 +125,7 @@ func (p *pipeline) hasDiverged(n *learner) bool {
 // the learner are uncommitted.
 func (p *pipeline) lastCommon(n *learner) wire.Zxid {
 	// Imported data have no commit point, and the leader's log may no longer reach back to them.
-	if last := n.info.LastZxid; n.hasUnverifiedImport() && continuesFrom(p.history, last) && !p.history.DivergesAt(n.history, last.Epoch()) {
+	if last := n.info.LastZxid; n.hasUnverifiedImport() && p.history.WasKeptByLaterLeader(last) && !p.history.DivergesAt(n.history, last.Epoch()) {
 		return last
 	}
 	ends := slices.DeleteFunc(slices.Clone(n.info.LastZxidPerEpoch), func(end wire.Zxid) bool { return p.history.DivergesAt(n.history, end.Epoch()) })

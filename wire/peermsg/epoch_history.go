@@ -44,19 +44,32 @@ func (h EpochHistory) AppendAfter(last wire.Zxid, t LeaderTenure) EpochHistory {
 // WasDiscardedByLaterLeader reports whether a later leader has discarded the record at z, because its tenure is known
 // to continue from an earlier zxid. The log itself cannot show that once it is trimmed.
 func (h EpochHistory) WasDiscardedByLaterLeader(z wire.Zxid) bool {
-	for i := len(h) - 1; i > 0 && h[i].First > z.Epoch(); i-- {
+	last, known := h.lastKeptUpTo(z.Epoch())
+	return known && last < z
+}
+
+// WasKeptByLaterLeader reports whether a later tenure is known to continue from the record at z, or from a later record
+// of the same epoch.
+func (h EpochHistory) WasKeptByLaterLeader(z wire.Zxid) bool {
+	last, known := h.lastKeptUpTo(z.Epoch())
+	return known && last >= z
+}
+
+// lastKeptUpTo returns the last zxid of epoch e or an earlier one that the later tenures have kept.
+func (h EpochHistory) lastKeptUpTo(e wire.Epoch) (last wire.Zxid, known bool) {
+	for i := len(h) - 1; i > 0 && h[i].First > e; i-- {
 		if h[i-1].First != h[i].First { // no marker entry
 			if h[i].Number != 0 && h[i].Number == h[i-1].Number {
 				continue // the same leader has begun a new epoch after a counter overflow, which discards nothing
 			}
-			return false // the zxid from which this tenure continues is unknown
+			return 0, false // the zxid from which this tenure continues is unknown
 		}
 		i--
-		if last := wire.Zxid(h[i].Number); last.Epoch() <= z.Epoch() {
-			return last < z
+		if last := wire.Zxid(h[i].Number); last.Epoch() <= e {
+			return last, true
 		}
 	}
-	return false
+	return 0, false
 }
 
 // ValidUpToEpoch returns the reliable part of a stored history, given the server's current epoch or that of its last

@@ -39,6 +39,9 @@ func TestHistory_DetectsZxidsDiscardedByLaterLeader(t *testing.T) {
 		if got := h.Append(LeaderTenure{5, 40}).Append(LeaderTenure{6, 40}).WasDiscardedByLaterLeader(z); got != lacks {
 			t.Errorf("WasDiscardedByLaterLeader(%v) = %v after two counter overflows, want %v", z, got, lacks)
 		}
+		if got, want := h.Append(LeaderTenure{5, 40}).WasKeptByLaterLeader(z), !lacks && z.Epoch() < 4; got != want {
+			t.Errorf("WasKeptByLaterLeader(%v) = %v after a counter overflow, want %v", z, got, want)
+		}
 		if h.ValidUpToEpoch(5).AppendAfter(wire.MakeZxid(5, 1), LeaderTenure{6, 60}).WasDiscardedByLaterLeader(z) {
 			t.Errorf("WasDiscardedByLaterLeader(%v) = true, although a release that stores no tenures may have committed it", z)
 		}
