@@ -44,6 +44,8 @@ func (n *Network) interceptInbound(srv any, ss grpc.ServerStream, _ *grpc.Stream
 	if !fresh {
 		return status.Error(codes.Internal, "closed")
 	}
+	in.delivery.MessageBatch = &remote.MessageBatch{TypeNames: frameTypes, Targets: []*actor.PID{n.receiverActor},
+		Senders: []*actor.PID{in.pid}, Envelopes: make([]*remote.MessageEnvelope, 1)}
 	defer func() {
 		if p := recover(); p != nil { // gRPC does not recover, and the panic would end this process
 			in.closeAfterPanic(fmt.Errorf("panic: %v", p))
@@ -70,6 +72,9 @@ type inboundStream struct {
 	unread            []*remote.MessageEnvelope // frames of the last batch that have not been processed yet
 	awaitingAck       bool                      // the receiver actor has a frame that it has not acknowledged yet
 	answer            chan any
+	// delivery is the batch of one frame that the remote reads. It is reused, since the remote has finished with it when
+	// it asks for the next.
+	delivery remote.RemoteMessage_MessageBatch
 	inboundState
 }
 
@@ -137,8 +142,8 @@ func (in *inboundStream) deliverNextFrame(m *remote.RemoteMessage) bool {
 	default:
 		// Envelopes index into the batch's lists, and only Sender counts from 1.
 		e.TypeId, e.Target, e.Sender, e.SerializerId = 0, 0, 1, framesID
-		m.MessageType = &remote.RemoteMessage_MessageBatch{MessageBatch: &remote.MessageBatch{
-			TypeNames: frameTypes, Targets: []*actor.PID{in.network.receiverActor}, Senders: []*actor.PID{in.pid}, Envelopes: []*remote.MessageEnvelope{e}}}
+		in.delivery.MessageBatch.Envelopes[0] = e
+		m.MessageType = &in.delivery
 		in.awaitingAck = true
 	}
 	return in.awaitingAck
