@@ -348,8 +348,8 @@ func (l *Leader) onFlush(out []Effect) []Effect {
 		out = l.replicator.replicate(l.learners[id], out)
 	}
 	out = l.continueHandover(l.watchDisk(out))
-	// Report a lost learner at once, or a follower might still tell operators that stopping a server is safe.
-	if l.learnerLost {
+	// Otherwise a follower might still tell operators that stopping a server is safe, or leave out a new member.
+	if l.reportDue {
 		out = l.reporter.send(out)
 	}
 	if l.phase == steppingDown && l.pipeline.committed == l.pipeline.proposed && l.pipeline.applied == l.pipeline.proposed {

@@ -140,7 +140,7 @@ func (t *tenure) onDisconnected(id wire.ServerID, out []Effect) []Effect {
 	}
 	delete(t.learners, id)
 	t.joinOrder = slices.DeleteFunc(t.joinOrder, func(x wire.ServerID) bool { return x == id })
-	t.learnerLost = true
+	t.reportDue = true
 	return t.keepQuorum(out)
 }
 

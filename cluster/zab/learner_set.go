@@ -11,7 +11,7 @@ type learnerSet struct {
 	learners     map[wire.ServerID]*learner
 	joinOrder    []wire.ServerID // learners in join order; iterating over it keeps simulations deterministic
 
-	learnerLost bool // a learner has disconnected since the last ProgressReport
+	reportDue bool // a learner has disconnected, or the members have changed, since the last ProgressReport
 }
 
 func newLearnerSet() learnerSet {

@@ -46,10 +46,10 @@ func (p *progressReporter) allProgress() (all []peermsg.LearnerProgress) {
 // send sends every learner the progress of all learners, so that operators can see it on any server.
 // Learners whose release cannot read the message are skipped.
 func (p *progressReporter) send(out []Effect) []Effect {
-	if p.phase != broadcasting || p.now-p.sentAt < progressInterval && !p.learnerLost && !p.diskFaultChanged {
+	if p.phase != broadcasting || p.now-p.sentAt < progressInterval && !p.reportDue && !p.diskFaultChanged {
 		return out
 	}
-	p.sentAt, p.learnerLost, p.diskFaultChanged = p.now, false, false
+	p.sentAt, p.reportDue, p.diskFaultChanged = p.now, false, false
 	all, faults := p.allProgress(), p.diskFaults()
 	for _, id := range p.joinOrder {
 		if len(faults) > 0 && p.supportedVersion(id) >= schema.ClusterVersionDiskReport {

@@ -53,3 +53,30 @@ func TestProgress_IsReportedToLearners(t *testing.T) {
 		t.Errorf("the follower reported %+v, want two learners", s)
 	}
 }
+
+// A follower leaves a server out of its health report for as long as the leader's last report calls it a non-member.
+func TestProgress_IsReportedBeforeTheClientLearnsOfAnAddedServer(t *testing.T) {
+	r := leaderInReconfig(t)
+	reportTo2 := func() (reported bool, faults []peermsg.ServerDiskFault) {
+		for _, f := range r.out {
+			if s, ok := f.(Send); ok && s.To == 2 {
+				switch m := s.Message.(type) {
+				case *peermsg.DiskReport:
+					faults = m.Faults
+				case *peermsg.ProgressReport:
+					reported = true
+				}
+			}
+		}
+		return reported, faults
+	}
+	r.step(Tick{r.l.now + progressInterval})
+	if reported, faults := reportTo2(); !reported || len(faults) != 2 {
+		t.Fatalf("before the change: reported %v with faults %v, want servers 4 and 5 as non-members", reported, faults)
+	}
+	r.step(ReconfigValidated{MembershipChange: schema.MembershipChange{OldMembership: oldList, NewMembership: newList}}).answers(4)
+	r.step(Flush{Now: r.l.now})
+	if reported, faults := reportTo2(); !reported || len(faults) != 0 {
+		t.Errorf("with the proposal of the change: reported %v with faults %v, want a report without faults", reported, faults)
+	}
+}

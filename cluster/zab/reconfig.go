@@ -223,7 +223,7 @@ func (r *reconfigurer) proposeChange(out []Effect) []Effect {
 	r.version.active = max(r.version.active, r.change.clusterVersion)
 	r.pipeline.openBatch()
 	r.pipeline.assignZxid(schema.Record{Op: wire.OpChangeServers, Time: r.change.request.Time, Body: r.change.memberships.Encode()})
-	r.jointZxid = r.pipeline.proposed
+	r.jointZxid, r.reportDue = r.pipeline.proposed, true
 	r.configure(jointConfigOf(&r.pipeline.pendingBatch.Records[len(r.pipeline.pendingBatch.Records)-1]))
 	return r.pipeline.advanceCommit(r.readIndex.continueRound(r.pipeline.seal(out)))
 }
@@ -234,6 +234,7 @@ func (r *reconfigurer) leaveJointIfCommitted(out []Effect) []Effect {
 		return r.requestCheck(out)
 	}
 	r.configure(*r.config.Next)
+	r.reportDue = true
 	out = r.rollover.finishIfQuorum(r.proposeResult(wire.OK, out))
 	if r.isLeaderRemoved() {
 		out = r.startHandover(out)
