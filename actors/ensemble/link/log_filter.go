@@ -4,6 +4,7 @@ import (
 	"errors"
 	"net"
 	"regexp"
+	"strings"
 	"sync"
 	"time"
 )
@@ -88,7 +89,7 @@ func (n *Network) logRefusal(a *inboundConn, what string, why error) {
 func errorWithoutPorts(err error) string {
 	var op *net.OpError
 	if errors.As(err, &op) {
-		return op.Op + " " + op.Err.Error()
+		return op.Op + " " + strings.TrimPrefix(op.Err.Error(), op.Op+": ") // a system call's error names the operation again
 	}
 	return err.Error()
 }

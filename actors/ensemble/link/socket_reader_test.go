@@ -5,6 +5,7 @@ import (
 	"io"
 	"net"
 	"os"
+	"strings"
 	"testing"
 	"time"
 )
@@ -45,6 +46,9 @@ func TestSocketReader_FailsAsATCPConnDoes(t *testing.T) {
 		got, want := readError(newSocketReader), readError(func(c net.Conn) io.Reader { return c })
 		if got == nil || want == nil || errorWithoutPorts(got) != errorWithoutPorts(want) {
 			t.Fatalf("%s: error = %v, want %v", c.name, got, want)
+		}
+		if text := errorWithoutPorts(got); strings.Count(text, "read") > 1 {
+			t.Errorf("%s: %q repeats the operation", c.name, text)
 		}
 		for _, kind := range []error{io.EOF, net.ErrClosed, os.ErrDeadlineExceeded} {
 			if errors.Is(got, kind) != errors.Is(want, kind) {
