@@ -109,9 +109,9 @@ func (s *appliedState) commit(b *Batch, out []Effect) []Effect {
 	out = append(out, Commit{b.Records})
 	for i := range b.Records {
 		if b.Records[i].Op == wire.OpChangeServers {
-			c, list := jointConfigAndMembershipOf(&b.Records[i])
+			c, lists := jointConfigAndMembershipOf(&b.Records[i])
 			s.config = *c.Next
-			out = append(out, ConfigChanged{s.config, list, b.Records[i].Zxid})
+			out = append(out, ConfigChanged{s.config, lists.OldMembership, lists.NewMembership, b.Records[i].Zxid})
 		}
 	}
 	return out

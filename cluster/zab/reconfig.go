@@ -37,9 +37,10 @@ type (
 	}
 	// ConfigChanged says that a new membership is active. It follows the Commit of the reconfiguration's record.
 	ConfigChanged struct {
-		Config quorum.Config
-		Text   string    // in the format of /zookeeper/config, without the version
-		Zxid   wire.Zxid // the configuration's version
+		Config  quorum.Config
+		OldText string    // the membership that Text replaces
+		Text    string    // in the format of /zookeeper/config, without the version
+		Zxid    wire.Zxid // the configuration's version
 	}
 )
 
@@ -101,8 +102,8 @@ func jointConfigOf(r *schema.Record) quorum.Config {
 	return c
 }
 
-// jointConfigAndMembershipOf returns the joint configuration in an OpChangeServers record, and the new membership as text.
-func jointConfigAndMembershipOf(r *schema.Record) (c quorum.Config, list string) {
+// jointConfigAndMembershipOf returns the joint configuration in an OpChangeServers record, and its memberships as text.
+func jointConfigAndMembershipOf(r *schema.Record) (quorum.Config, schema.MembershipChange) {
 	lists, err := schema.DecodeMembershipChange(r.Body)
 	from, err1 := quorum.ParseConfig(lists.OldMembership)
 	to, err2 := quorum.ParseConfig(lists.NewMembership)
@@ -110,7 +111,7 @@ func jointConfigAndMembershipOf(r *schema.Record) (c quorum.Config, list string)
 		panic("zab: a membership change cannot be decoded")
 	}
 	from.Next = &to
-	return from, lists.NewMembership
+	return from, lists
 }
 
 // startsReconfig reports whether a request starts a reconfiguration. If reconfiguration is disabled, or a member is known

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"troupe/actors/config/serverlist"
 	"troupe/wire"
 )
 
@@ -80,31 +79,9 @@ func withServer(format string, id int64) string {
 	return strings.ReplaceAll(format, "%[1]d", fmt.Sprint(id))
 }
 
-// removesVoter reports whether a text of diffMembership removes or demotes a server.
+// removesVoter reports whether a text of serverlist.Diff removes or demotes a server.
 func removesVoter(diff string, id wire.ServerID) bool {
 	return slices.ContainsFunc(strings.Split(diff, "; "), func(change string) bool {
 		return change == fmt.Sprintf("-server.%d", id) || strings.HasPrefix(change, fmt.Sprintf("+server.%d=", id)) && strings.HasSuffix(change, ":observer")
 	})
-}
-
-// diffMembership describes a membership change with server.N lines: + for a new line, and - for a removed server.
-func diffMembership(before, after serverlist.Membership) string {
-	var changes []string
-	for _, s := range before.SortedByID() {
-		if !slices.ContainsFunc(after.Servers, func(o serverlist.Server) bool { return o.ID == s.ID }) {
-			changes = append(changes, fmt.Sprintf("-server.%d", s.ID))
-		}
-	}
-	for _, s := range after.SortedByID() {
-		same := func(o serverlist.Server) bool {
-			return o.ID == s.ID && o.Role == s.Role && o.QuorumAddress() == s.QuorumAddress()
-		}
-		if !slices.ContainsFunc(before.Servers, same) {
-			changes = append(changes, fmt.Sprintf("+server.%d=%s:%v", s.ID, s.QuorumAddress(), s.Role))
-		}
-	}
-	if after.ChangeReason != "" && after.ChangeReason != before.ChangeReason {
-		changes = append(changes, after.ChangeReason)
-	}
-	return strings.Join(changes, "; ")
 }

@@ -66,6 +66,14 @@ func TestMerge_NamesTheCauseOfAnElection(t *testing.T) {
 	}
 }
 
+func TestRecorder_KeepsEachOfSeveralQuickMembershipChanges(t *testing.T) {
+	const added = `{"code":"membership_changed","change":"+server.5=e:1:participant","membership_version":"0x100000005"}`
+	got := record(1, added, `{"code":"membership_changed","change":"-server.4; -server.5","membership_version":"0x100000007"}`, added)
+	if len(got) != 2 || got[0].Detail != "+server.5=e:1:participant" || got[1].Detail != "-server.4; -server.5" {
+		t.Errorf("events = %+v, want the addition and the removal, once each", got)
+	}
+}
+
 func TestRecorder_JoiningALeaderIsNoElection(t *testing.T) {
 	if got := record(1, serving("follower", 3, 5), roleEnded("the leader cannot be reached"), serving("follower", 3, 5)); len(got) != 0 {
 		t.Errorf("events = %+v, want none", got)

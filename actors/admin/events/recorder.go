@@ -8,7 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"troupe/actors/config/serverlist"
 	"troupe/wire"
 )
 
@@ -61,9 +60,7 @@ type Recorder struct {
 	linkErrors      map[wire.ServerID]string // why the links that are down were lost
 	pendingExpiries []time.Time              // the recent expiries that are in no event yet
 
-	membership        serverlist.Membership
 	membershipVersion wire.Zxid
-	membershipLogged  time.Time // when a change was logged that no observation has shown yet
 	leaderlessSince   time.Time
 	reportedOutage    bool
 }
@@ -94,6 +91,8 @@ type logLine struct {
 	Epoch                             uint32
 	Sessions                          int
 	ClusterVersion                    int `json:"evaluation_version"`
+	Change                            string
+	MembershipVersion                 string `json:"membership_version"`
 }
 
 // OnLogLine handles a line of the server's log, which is a JSON object.
@@ -118,7 +117,10 @@ func (r *Recorder) OnLogLine(now time.Time, line []byte) {
 	case "link_down", "link_up":
 		r.onLink(e, l)
 	case "membership_changed":
-		r.membershipLogged = now
+		if l.MembershipVersion != r.membershipVersion.String() { // a restarted server may apply the active change again
+			e.Detail, e.Key = l.Change, "membership "+l.MembershipVersion
+			r.addOnce(e)
+		}
 	case "cluster_version_raised":
 		e.Kind, e.Detail, e.Key = Upgrade, fmt.Sprint(l.ClusterVersion), fmt.Sprint("version ", l.ClusterVersion)
 		r.addOnce(e)
@@ -233,7 +235,6 @@ func (r *Recorder) onOtherLine(e Event, l logLine) {
 
 // Observation is the part of a server's state that its log does not have in a usable form.
 type Observation struct {
-	Membership        serverlist.Membership
 	MembershipVersion wire.Zxid
 	HasLeader         bool
 	LeaderlessReason  string
@@ -241,12 +242,7 @@ type Observation struct {
 
 // Observe handles a periodic observation.
 func (r *Recorder) Observe(now time.Time, o Observation) {
-	if !r.membershipLogged.IsZero() && o.MembershipVersion != r.membershipVersion { // recovery also changes the version, but logs no change
-		r.addOnce(Event{Time: r.membershipLogged, Kind: Member, Code: "membership_changed", Server: r.self,
-			Detail: diffMembership(r.membership, o.Membership), Key: fmt.Sprint("membership ", o.MembershipVersion)})
-		r.membershipLogged = time.Time{}
-	}
-	r.membership, r.membershipVersion = o.Membership, o.MembershipVersion
+	r.membershipVersion = o.MembershipVersion
 	switch {
 	case o.HasLeader:
 		if r.reportedOutage {

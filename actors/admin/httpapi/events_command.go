@@ -85,7 +85,7 @@ func (s *backend) openEventHistory() *events.History {
 	f := s.o.Info
 	o := events.Options{Self: s.ownID(), Log: s.o.Log, Observe: func() events.Observation {
 		cfg := f.ActiveConfig()
-		return events.Observation{Membership: s.activeMembership(), MembershipVersion: cfg.Version, HasLeader: f.HasQuorum(),
+		return events.Observation{MembershipVersion: cfg.Version, HasLeader: f.HasQuorum(),
 			LeaderlessReason: f.Metrics.StatusText()}
 	}}
 	if s.o.LogControl == nil { // the log belongs to an embedding program, so there is little to record

@@ -2,11 +2,13 @@ package peer
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"troupe/actors/config/serverlist"
 	"troupe/actors/ensemble/elector"
 	"troupe/actors/ensemble/link"
 	"troupe/actors/ensemble/role"
@@ -118,7 +120,7 @@ func (p *Peer) onConfigured(c actor.Context, m *role.ConfigChanged) {
 	p.position.Config, p.position.UnappliedBatches = m.Config, nil
 	p.o.Logger.Info().Str("code", "membership_changed").
 		Ints64("voters", role.ServerIDsForLog(m.Config.Voters)).Ints64("observers", role.ServerIDsForLog(m.Config.Observers)).
-		Msg("the membership has changed")
+		Str("change", describeChange(m)).Stringer("membership_version", m.Zxid).Msg("the membership has changed")
 	if p.o.Ensemble != nil {
 		p.o.Ensemble.ApplyMembership(m.Text, m.Zxid)
 	}
@@ -127,6 +129,16 @@ func (p *Peer) onConfigured(c actor.Context, m *role.ConfigChanged) {
 	if p.node.IsServing() {
 		p.o.OnRoleChange(p.mode())
 	}
+}
+
+// describeChange lists the servers that a reconfiguration has added, changed and removed.
+func describeChange(m *role.ConfigChanged) string {
+	before, badBefore := serverlist.Parse(m.OldText)
+	after, badAfter := serverlist.Parse(m.Text)
+	if err := errors.Join(badBefore, badAfter); err != nil {
+		return err.Error()
+	}
+	return serverlist.Diff(before, after)
 }
 
 // dropFormerVoters stops requiring a quorum of the previous static configurations, which is needed after zoo.cfg's voters
