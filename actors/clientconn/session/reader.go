@@ -9,6 +9,7 @@ import (
 
 	"troupe/actors/admission"
 	"troupe/actors/security/tlsserver"
+	"troupe/actors/supervise/nonblock"
 	"troupe/actors/telemetry/disconnects"
 	"troupe/actors/telemetry/metrics"
 	"troupe/wire"
@@ -66,11 +67,7 @@ func newReader(o *Options, window *FlowWindow, send func(any)) *reader {
 	if s, ok := o.Conn.(*tlsserver.Conn); ok {
 		r.tlsConn, socket = s, s.Socket()
 	}
-	if sc, ok := socket.(syscall.Conn); ok {
-		if raw, err := sc.SyscallConn(); err == nil {
-			r.raw = raw
-		}
-	}
+	r.raw = nonblock.RawConn(socket)
 	return r
 }
 

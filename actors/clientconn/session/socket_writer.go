@@ -47,11 +47,7 @@ func newOutbox(conn net.Conn, send func(any)) *outbox {
 	if s, ok := conn.(*tlsserver.Conn); ok {
 		o.tlsConn, o.conn = s, s.Socket()
 	}
-	if sc, ok := o.conn.(syscall.Conn); ok {
-		if raw, err := sc.SyscallConn(); err == nil {
-			o.raw = raw
-		}
-	}
+	o.raw = nonblock.RawConn(o.conn)
 	return o
 }
 

@@ -22,7 +22,7 @@ type socketReader struct {
 
 // newSocketReader returns c itself if it has no file descriptor.
 func newSocketReader(c net.Conn) io.Reader {
-	r := &socketReader{raw: rawConnOf(c)}
+	r := &socketReader{raw: nonblock.RawConn(c)}
 	if r.raw == nil {
 		return c
 	}
@@ -54,14 +54,4 @@ func (r *socketReader) Read(b []byte) (int, error) {
 func (r *socketReader) tryRead(fd uintptr) bool {
 	r.n, r.err = nonblock.Read(fd, r.buffer)
 	return r.n > 0 || r.err != nil
-}
-
-// rawConnOf returns nil if c has no file descriptor.
-func rawConnOf(c net.Conn) syscall.RawConn {
-	if socket, ok := c.(syscall.Conn); ok {
-		if raw, err := socket.SyscallConn(); err == nil {
-			return raw
-		}
-	}
-	return nil
 }

@@ -25,7 +25,7 @@ type socketWriter struct {
 }
 
 func newSocketWriter(c net.Conn) *socketWriter {
-	w := &socketWriter{Conn: c, raw: rawConnOf(c)}
+	w := &socketWriter{Conn: c, raw: nonblock.RawConn(c)}
 	w.tryWriteFn = w.tryWrite
 	return w
 }

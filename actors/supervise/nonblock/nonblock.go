@@ -11,9 +11,20 @@ package nonblock
 import (
 	"errors"
 	"io"
+	"net"
 	"os"
 	"syscall"
 )
+
+// RawConn returns the raw connection of c, or nil if c has no file descriptor.
+func RawConn(c net.Conn) syscall.RawConn {
+	if socket, ok := c.(syscall.Conn); ok {
+		if raw, err := socket.SyscallConn(); err == nil {
+			return raw
+		}
+	}
+	return nil
+}
 
 // Read reads the data that have arrived. It returns 0 and no error if there are none, and io.EOF at the end of the stream.
 func Read(fd uintptr, b []byte) (int, error) {
