@@ -137,7 +137,8 @@ func TestS3_BackupAndRestoreWork(t *testing.T) {
 // competingWriters runs concurrent backup processes, kills them and the leader while a tenth of the S3 requests fail,
 // and then destroys all servers. TROUPE_BACKUP_ROUNDS sets the number of kills.
 func competingWriters(t *testing.T, store *s3test.Server) {
-	const location = "s3://" + s3test.Bucket + "/competing"
+	const prefix = "competing"
+	const location = "s3://" + s3test.Bucket + "/" + prefix
 	rounds := 4
 	if _, err := fmt.Sscan(os.Getenv("TROUPE_BACKUP_ROUNDS"), &rounds); err != nil && os.Getenv("TROUPE_BACKUP_ROUNDS") != "" {
 		t.Fatal(err)
@@ -195,19 +196,7 @@ func competingWriters(t *testing.T, store *s3test.Server) {
 	if last.ExitCode() != 0 {
 		t.Errorf("exit status after SIGTERM = %d, want 0", last.ExitCode())
 	}
-	// A killed writer's upload stays until its reservation has expired. The next backup then removes it.
-	var objects []string
-	wait.NoError(t, func() error {
-		expectS3(t, store.URL, 0, "has all data", "backup", configOf(e.Servers[(leader+1)%3]), "--to", location)
-		objects = nil
-		for o := range store.Client.ListObjects(t.Context(), s3test.Bucket, minio.ListObjectsOptions{Prefix: "competing/", Recursive: true}) {
-			objects = append(objects, o.Key)
-		}
-		if r := verified(t, store.URL, location); len(objects) != r.Snapshots+r.Logs+3 {
-			return fmt.Errorf("objects = %q, want %d snapshots, %d logs, the manifest, its copy and the probe", objects, r.Snapshots, r.Logs)
-		}
-		return nil
-	})
+	killedUploadIsRemovedAfterItsLease(t, store, configOf(e.Servers[(leader+1)%3]), prefix)
 	r := verified(t, store.URL, location)
 	if err := e.Kill(); err != nil {
 		t.Fatal(err)
@@ -228,7 +217,7 @@ func competingWriters(t *testing.T, store *s3test.Server) {
 	text, _ := os.ReadFile(log) // cannot fail: the log was read before
 	noCredentials(t, text)
 	t.Logf("%d kills, %d failed requests, %d backups, %d files", rounds, proxy.FailedRequests.Load(), bytes.Count(text, []byte("backup published")),
-		len(objects))
+		r.Snapshots+r.Logs)
 }
 
 // largeBackup tests a backup that is large enough to need a multipart upload.

@@ -8,6 +8,7 @@ import (
 	"net/http/httptest"
 	"net/http/httputil"
 	"net/url"
+	"strings"
 	"sync/atomic"
 	"testing"
 )
@@ -20,7 +21,9 @@ type FaultyProxy struct {
 	FailPercent atomic.Int32
 	// StripPreconditions strips the preconditions from requests, to simulate a store without conditional writes.
 	StripPreconditions atomic.Bool
-	FailedRequests     atomic.Int32
+	// OutageAfterPut is a part of an object's name. Once such an object is stored, FailPercent becomes 100.
+	OutageAfterPut atomic.Pointer[string]
+	FailedRequests atomic.Int32
 }
 
 // StartFaultyProxy starts a proxy on loopback that ends with the test.
@@ -35,6 +38,13 @@ func (s *Server) StartFaultyProxy(t testing.TB) *FaultyProxy {
 			r.Out.Host = r.In.Host // the Host header is part of the request's signature
 		}}
 	p := new(FaultyProxy)
+	forward.ModifyResponse = func(r *http.Response) error {
+		stored := r.Request.Method == http.MethodPut && r.StatusCode == http.StatusOK
+		if part := p.OutageAfterPut.Load(); stored && part != nil && strings.Contains(r.Request.URL.Path, *part) {
+			p.FailPercent.Store(100)
+		}
+		return nil
+	}
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if p.StripPreconditions.Load() && r.Method == http.MethodPut && r.Header.Get("If-Match")+r.Header.Get("If-None-Match") != "" {
 			w.Header().Set("ETag", `"0"`)
