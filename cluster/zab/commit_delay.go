@@ -24,7 +24,8 @@ const (
 	// Group commit delays a batch only if the number of concurrent writers is in this range. With fewer, the gain is
 	// too small, and with more, batches fill up anyway.
 	fewWriters, manyWriters = 16, mediumBatchRecords
-	// A group commit delay lasts at most 2 ms, and at most three times the last commit latency.
+	// A group commit delay lasts at most 2 ms, and at most three times the last commit latency. A longer limit
+	// would make the quick clients wait for those that do other work between their writes.
 	maxCommitDelay, latencyFactor = 2 * time.Millisecond, 3
 	// Backoff for group commit delays that do not help. A useless delay adds 3 to the backoff score, up to 16, and a
 	// useful one subtracts 1. Once the score reaches 6, each useless delay disables delays for the next 2^(score-6)

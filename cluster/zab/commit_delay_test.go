@@ -18,6 +18,7 @@ func TestCommitDelay_AppliesOnlyWhileItRaisesThroughput(t *testing.T) {
 	}{
 		{"they write again once they are answered", load{back: time.Millisecond}, 40, 50, true},
 		{"they take their time", load{back: 10 * time.Millisecond}, 1, 15, false},
+		{"they take a few commits' time", load{back: 3 * time.Millisecond}, 1, 25, false},
 		{"they write at a rate", load{every: time.Millisecond}, 48, 55, false},
 		{"only some of them stay", load{back: time.Millisecond / 5, stay: fewWriters}, 16, 18, true},
 		{"half of them write at a rate", load{back: time.Millisecond / 10, every: 2 * time.Millisecond, steady: 25}, 45, 55, true},
