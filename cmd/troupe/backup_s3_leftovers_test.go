@@ -82,7 +82,8 @@ func endLeases(t *testing.T, store *s3test.Server, prefix string, m backup.Manif
 	}
 }
 
-// unlistedObjects returns the objects below a prefix that do not belong to the backup.
+// unlistedObjects returns the objects below a prefix that do not belong to the backup. The test fails if one that
+// does belong to it is missing.
 func unlistedObjects(t *testing.T, store *s3test.Server, prefix string, m backup.Manifest) (names []string) {
 	t.Helper()
 	belongs := map[string]bool{"manifest.json": true, "manifest.copy.json": true, "conditional-writes.probe": true}
@@ -96,9 +97,14 @@ func unlistedObjects(t *testing.T, store *s3test.Server, prefix string, m backup
 		if o.Err != nil {
 			t.Fatal(o.Err)
 		}
-		if name := strings.TrimPrefix(o.Key, prefix+"/"); !belongs[name] {
+		name := strings.TrimPrefix(o.Key, prefix+"/")
+		if !belongs[name] {
 			names = append(names, name)
 		}
+		delete(belongs, name)
+	}
+	for name := range belongs {
+		t.Errorf("%s is missing from the bucket", name)
 	}
 	return names
 }
