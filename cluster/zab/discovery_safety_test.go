@@ -102,6 +102,11 @@ func TestDiscovery_ClusterIDIsThatOfTheNewestIntactVoter(t *testing.T) {
 		"not intact":    {func(_ *Position, m *peermsg.FollowerInfo) { m.LogIntact = false }, "own"},
 		"without an id": {func(_ *Position, m *peermsg.FollowerInfo) { m.ClusterID = "" }, "own"},
 		"empty":         {func(_ *Position, m *peermsg.FollowerInfo) { m.LastZxid = 0 }, "own"},
+		"diverged":      {func(_ *Position, m *peermsg.FollowerInfo) { m.CommittedZxid = wire.MakeZxid(2, 1) }, "own"},
+		"leader without an id": {func(own *Position, m *peermsg.FollowerInfo) {
+			own.ClusterID = ""
+			m.CurrentEpoch = own.CurrentEpoch
+		}, "other"},
 	} {
 		p := history(5, 0)
 		p.AcceptedEpoch = 2
@@ -145,4 +150,12 @@ func TestDiscovery_ObserverWithALaterEpochEndsTheTenure(t *testing.T) {
 	r := lead(t, 3, p).follow(2, p)
 	p.AcceptedEpoch = 3
 	wantEffect[RoleEnded](t, r.heard(4, info(4, p)).out, true)
+}
+
+func TestDiscovery_LeaderWithoutAnIntactLogDropsItsClusterID(t *testing.T) {
+	r := lead(t, 3, Position{ClusterID: "of an interrupted bootstrap"})
+	r.l.discovery.chooseClusterID()
+	if got := r.l.discovery.pos.ClusterID; got != r.l.o.ClusterID {
+		t.Errorf("cluster id = %q, want the new one, %q", got, r.l.o.ClusterID)
+	}
 }

@@ -146,3 +146,17 @@ func TestFollower_AcksPauseWritesOnlyAfterItsClientsHavePaused(t *testing.T) {
 		t.Errorf("effects = %v, want PauseWritesAck", out)
 	}
 }
+
+func TestShutdown_EndsOnceEveryLearnerHasTheLastCommit(t *testing.T) {
+	draining := func() *leaderFixture {
+		r := servingThree(t, schema.MaxClusterVersion).step(submit(1)).step(Flush{})
+		z := r.l.LastProposed()
+		wantEffect[RoleEnded](t, r.step(Shutdown{}).out, false)
+		wantEffect[RoleEnded](t, r.step(Flush{}).out, false)
+		wantEffect[RoleEnded](t, r.step(Logged{z}).acks(z, 2, 3).step(Flush{Now: drainTimeout}).out, false)
+		return r
+	}
+	r := draining()
+	wantEffect[RoleEnded](t, r.acks(r.l.LastProposed(), 4).step(Flush{Now: drainTimeout}).out, true)
+	wantEffect[RoleEnded](t, draining().step(Flush{Now: drainTimeout + 1}).out, true)
+}

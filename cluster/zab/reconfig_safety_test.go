@@ -106,3 +106,36 @@ func TestReconfig_WaitsUntilTheLeadersOwnLogIsIntact(t *testing.T) {
 	wantEffect[Append](t, r.step(changeTo(newList)).answers(4).out, false)
 	wantEffect[Append](t, r.step(CurrentEpochStored{2}).step(Tick{}).out, true)
 }
+
+// A member that cannot decode a membership change must never find one in its log.
+func TestReconfig_StartsOnlyIfTheConnectedMembersSupportIt(t *testing.T) {
+	const supported = schema.ClusterVersionReconfig
+	request := Submit{Requests: []schema.Record{{Op: wire.OpReconfig}}}
+	p := history(5, 5)
+	join := func(r *leaderFixture, id wire.ServerID, version uint8) *leaderFixture {
+		m := info(id, p)
+		m.ClusterVersion = version
+		r.l.o.ReconfigEnabled = true
+		return r.joins(m, p).step(Flush{})
+	}
+	wantPlainRecord := func(r *leaderFixture) {
+		t.Helper()
+		if got := firstEffect[Append](r.step(Flush{}).out); got == nil || got.Batch.Records[0].Op != wire.OpReconfig {
+			t.Errorf("effects = %+v, want the request to be appended as it is, so that the tree rejects it", r.out)
+		}
+	}
+	withServer3Down := func() *leaderFixture { return join(lead(t, 3, p), 2, supported) }
+
+	wantEffect[ValidateReconfig](t, join(withServer3Down(), 3, supported).step(request).out, true)
+	wantPlainRecord(join(withServer3Down(), 3, supported-1).step(request))
+
+	r := withServer3Down()
+	wantEffect[ValidateReconfig](t, r.step(request).out, false)
+	r.l.now = reconfigTimeout + 1
+	wantEffect[ValidateReconfig](t, r.l.reconfig.proposeChange(nil), true)
+
+	r = join(withServer3Down().step(request), 3, supported-1)
+	r.l.now = reconfigTimeout + 1
+	wantEffect[ValidateReconfig](t, r.l.reconfig.proposeChange(nil), false)
+	wantPlainRecord(r)
+}

@@ -209,3 +209,29 @@ func TestSynchronization_WipedVoterNeedsConfirmationIfTheBootstrapTurnsOutToBeNo
 	wantSent[*peermsg.UpToDate](t, r.out, 2, false)
 	wantSent[*peermsg.UpToDate](t, r.answers(3).out, 2, true)
 }
+
+// An imported log has no commit point, so only the tenure history can show that it is a prefix of a trimmed log.
+func TestLastCommon_TrustsOnlyAnImportThatTheLeaderContinues(t *testing.T) {
+	imported := wire.MakeZxid(1, 5)
+	begun := peermsg.EpochHistory{{First: 1, Number: 10}}
+	p := &pipeline{epochEnds: []wire.Zxid{wire.MakeZxid(2, 1000)}, history: begun.AppendAfter(imported, peermsg.LeaderTenure{First: 2, Number: 20})}
+	for name, c := range map[string]struct {
+		change func(*learner)
+		want   wire.Zxid
+	}{
+		"the same files":   {func(*learner) {}, imported},
+		"older files":      {func(n *learner) { n.info.LastZxid-- }, imported - 1},
+		"a discarded tail": {func(n *learner) { n.info.LastZxid++ }, 0},
+		"another tenure":   {func(n *learner) { n.history = peermsg.EpochHistory{{First: 1, Number: 11}} }, 0},
+		"an intact log":    {func(n *learner) { n.info.LogIntact = true }, 0},
+		"a verified log":   {func(n *learner) { n.info.NeedSnapshot = false }, 0},
+		"a commit point":   {func(n *learner) { n.info.CommittedZxid = imported - 2 }, imported - 2},
+	} {
+		n := &learner{info: info(2, importedHistory(5)), history: begun}
+		n.info.NeedSnapshot = true
+		c.change(n)
+		if got := p.lastCommon(n); got != c.want {
+			t.Errorf("%s: lastCommon = %v, want %v", name, got, c.want)
+		}
+	}
+}
