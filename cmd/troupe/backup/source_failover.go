@@ -200,7 +200,7 @@ func (t *run) tryEachServer(ctx context.Context, do func(context.Context) error)
 			t.done.Source, t.done.FailedSources = s.name(), tried.Error()
 		}
 		tried = append(tried, sourceFailure{s, err})
-		return err == nil || ctx.Err() != nil || isPermanent(err), err
+		return err == nil || ctx.Err() != nil || t.isPermanent(s, err), err
 	}
 	for _, s := range t.servers {
 		err := s.connect(ctx, &t.Options)
@@ -236,11 +236,12 @@ func (t *run) withServer(ctx context.Context, s *backupSource, do func(context.C
 	return do(ctx)
 }
 
-// isPermanent reports whether trying another server is pointless: the backup's storage has failed, or the credentials
-// were refused.
-func isPermanent(err error) bool {
+// isPermanent reports whether trying another server is pointless: the backup's storage has failed, or the zoo.cfg's own
+// server has refused the credentials. Another member may refuse a backup that the own server accepts as its OS user.
+func (t *run) isPermanent(s *backupSource, err error) bool {
 	_, storageFailed := errors.AsType[*fs.PathError](err)
-	return storageFailed || IsAuthError(err)
+	ownServerRefused := s == t.servers[0] && IsAuthError(err)
+	return storageFailed || ownServerRefused
 }
 
 // allLackLog reports whether an error of tryEachServer says of every server that it lacks the log.

@@ -60,6 +60,28 @@ func TestFailover_UsesUnconfirmedServerOnlyIfThereIsNoOther(t *testing.T) {
 	}
 }
 
+// The own server may accept a backup that other members refuse. If their refusal hid that the own server lacks the log,
+// the backup would never take the snapshot from which it can continue.
+func TestFailover_OnlyTheOwnServersRefusalEndsTheSearch(t *testing.T) {
+	accepting := func() *backupSource {
+		return fakeSource(t, map[string]string{"configuration": `{"client_port":2181}`, "backup_barrier": confirmedBarrier})
+	}
+	refusing := &backupSource{cfg: new(config.Config), connectErr: &authError{errors.New("not authorized")}}
+	asked := 0
+	lacksLog := func(context.Context) error {
+		asked++
+		return &logGapError{why: "it is gone"}
+	}
+	err := (&run{servers: []*backupSource{refusing, accepting()}}).tryEachServer(t.Context(), lacksLog)
+	if !IsAuthError(err) || asked != 0 {
+		t.Errorf("the own server refuses: got %v after asking %d servers, want its refusal at once", err, asked)
+	}
+	err = (&run{servers: []*backupSource{accepting(), refusing, accepting()}}).tryEachServer(t.Context(), lacksLog)
+	if _, gone := errors.AsType[*logGapError](err); !gone || asked != 2 {
+		t.Errorf("another member refuses: got %v after asking %d servers, want a gap after asking 2", err, asked)
+	}
+}
+
 // TestNewBackup_RemovesPartialSnapshot: if one server fails in the middle of a snapshot and another sends its own, the backup has only the latter.
 func TestNewBackup_RemovesPartialSnapshot(t *testing.T) {
 	answers := map[string]string{"configuration": `{"client_port":2181,"error":null}`, "voting_view": `{"current_config":{},"error":null}`,
