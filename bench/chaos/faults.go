@@ -176,6 +176,9 @@ var Faults = []FaultInfo{
 	{RestoreDrill, "production: a random point of the backup is restored on a spare machine", needsNothing, procedureFault, nil},
 	{Restore, "production: all servers are stopped, and restored to a random point of the backup", needsNothing, procedureFault, nil},
 	{BulkLoad, "production: a client writes up to 48 MiB of the largest legal values, and a large multi", needsNothing, procedureFault, nil},
+	{RepairRunning, "production: a running server's file is damaged or deleted, and troupe repair is run", needsNothing, procedureFault, nil},
+	{Diagnose, "production: the diagnostic commands, the web console and the probes are used, and the backup is verified", needsNothing, procedureFault, nil},
+	{EndSession, "production: a client's session is ended with troupe sessions --end", needsNothing, procedureFault, nil},
 }
 
 // onlyWorkload returns the workload that a fault needs, or "" if it works with all.
@@ -252,6 +255,8 @@ func (o *Options) CheckInjectable(f Fault) error {
 		return fmt.Errorf("fault %s needs --workload %s", f, f.info().onlyWorkload())
 	case f == RollBack && o.PreviousBinary == "":
 		return fmt.Errorf("fault %s needs the binary of the previous release (--previous)", f)
+	case f == RepairRunning && servers.CheckFaultInjectionBuild(o.Binary) == nil:
+		return fmt.Errorf("fault %s needs a binary without fault injection, whose servers watch their files", f)
 	case f == RenewCertificates && o.Workload == ProductionWorkload:
 		return fmt.Errorf("fault %s: --workload production has %s instead", f, RotateCredentials)
 	case f.info().needs == sharedMembership && o.profile.SelfManaged:

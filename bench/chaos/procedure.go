@@ -27,6 +27,9 @@ const (
 	RestoreDrill       Fault = "restore-drill"
 	Restore            Fault = "restore"
 	BulkLoad           Fault = "bulk-load"
+	RepairRunning      Fault = "repair-running"
+	Diagnose           Fault = "diagnose"
+	EndSession         Fault = "end-session"
 )
 
 // procedure is one run of a procedure from the manual. It begins and ends with a healthy ensemble on the same machines.
@@ -53,6 +56,9 @@ var procedures = map[Fault]func(*procedure) error{
 	RestoreDrill:       (*procedure).restoreDrill,
 	Restore:            (*procedure).restoreEnsemble,
 	BulkLoad:           (*procedure).bulkLoad,
+	RepairRunning:      (*procedure).repairRunningServer,
+	Diagnose:           (*procedure).diagnose,
+	EndSession:         (*procedure).endSession,
 }
 
 // runProcedure is like Options.runStep for a procedure.

@@ -10,10 +10,11 @@ import (
 )
 
 const (
-	bulkPath = "/chaos-bulk"
-	// bulkBytes makes the servers trim their logs after three loads, since they retain 128 MiB.
+	bulkPath         = "/chaos-bulk"
 	bulkBytes        = 48 << 20
 	bulkMultiCreates = 2000
+	// bulkLoadsToTrim loads exceed the 128 MiB that a log retains by more than a segment.
+	bulkLoadsToTrim = 4
 )
 
 // bulkLoad writes legal extremes as fast as the ensemble takes them, and deletes them.
@@ -37,7 +38,34 @@ func (p *procedure) bulkLoad() error {
 				return err
 			}
 		}
-		return deleteSubtree(ctx, conn, bulkPath)
+		return listAndRemoveBulk(ctx, conn)
 	}
 	return p.duringFault(func() error { return p.withSession(p.ctx, load) })
+}
+
+// listAndRemoveBulk reads and deletes the loaded znodes with the requests of ClickHouse Keeper.
+func listAndRemoveBulk(ctx context.Context, conn *client.Conn) error {
+	switch features, err := conn.Features(ctx); {
+	case err != nil:
+		return err
+	case features != wire.AllFeatures: // at an early cluster version
+		return deleteSubtree(ctx, conn, bulkPath)
+	}
+	reply, err := conn.Do(ctx, &wire.ListChildren{Path: bulkPath, More: true, Stats: true, Data: true})
+	if err != nil {
+		return err
+	}
+	list, err := reply.Body()
+	if err != nil {
+		return err
+	}
+	descendants, err := conn.ListRecursive(ctx, bulkPath, 2*bulkMultiCreates)
+	if err != nil {
+		return err
+	}
+	if children := len(list.(*wire.ChildrenReply).Names); children != bulkMultiCreates || len(descendants) != bulkMultiCreates {
+		return fmt.Errorf("%s has %d children and %d descendants, want %d", bulkPath, children, len(descendants), bulkMultiCreates)
+	}
+	_, err = conn.Do(ctx, &wire.RemoveRecursive{Path: bulkPath, Limit: 2 * bulkMultiCreates})
+	return err
 }

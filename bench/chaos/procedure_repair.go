@@ -1,8 +1,11 @@
 package chaos
 
 import (
+	"context"
 	"errors"
+	"math/rand/v2"
 	"os"
+	"path/filepath"
 
 	"troupe/actors/telemetry/event"
 )
@@ -13,11 +16,7 @@ func (p *procedure) repairFollower() error {
 	if err := p.kill(machine); err != nil {
 		return err
 	}
-	journal, err := newestJournal(p.file(machine, "data/troupe"))
-	if err != nil {
-		return err
-	}
-	if err := os.Remove(journal); err != nil {
+	if err := removeNewestJournal(p.file(machine, "data"), p.rnd); err != nil {
 		return err
 	}
 	wasIntact, err := p.hasIntactFiles(machine) // the file may have held no write yet
@@ -27,11 +26,7 @@ func (p *procedure) repairFollower() error {
 	if err := p.perform(machine, "repair", "zoo.cfg"); err != nil {
 		return err
 	}
-	isIntact, err := p.hasIntactFiles(machine)
-	if err != nil {
-		return err
-	}
-	if err := p.verifyEffect(isIntact, "repair", "troupe check still finds damage on server.%d", machine+1); err != nil {
+	if err := p.verifyRepaired(machine); err != nil {
 		return err
 	}
 	if !wasIntact && !p.killedCommand { // the command records the event last
@@ -47,4 +42,49 @@ func (p *procedure) hasIntactFiles(machine int) (bool, error) {
 		return false, nil
 	}
 	return checked.Outcome == "start" && checked.Damage == "", err
+}
+
+// repairRunningServer damages the files of a running server, which rewrites them from memory. A restart then has to find
+// them intact.
+func (p *procedure) repairRunningServer() error {
+	machine := p.rnd.IntN(len(p.Servers))
+	p.touched = append(p.touched, machine)
+	damage := pick(p.rnd, flipBit, removeNewestJournal)
+	// The server may delete the chosen file first.
+	if err := p.eventually(p.ctx, func(context.Context) error { return damage(p.file(machine, "data"), p.rnd) }); err != nil {
+		return err
+	}
+	// The command runs after the fault: on a server that the fault has stopped, it would lock the files against the restart.
+	if err := p.duringFault(func() error { return nil }); err != nil {
+		return err
+	}
+	if err := p.runUntilSuccess(p.ctx, machine, "repair", "zoo.cfg"); err != nil {
+		return err
+	}
+	if _, err := p.awaitHealthy(p.ctx); err != nil {
+		return err
+	}
+	if err := p.kill(machine); err != nil {
+		return err
+	}
+	if err := p.verifyRepaired(machine); err != nil {
+		return err
+	}
+	return p.start(machine)
+}
+
+func (p *procedure) verifyRepaired(machine int) error {
+	isIntact, err := p.hasIntactFiles(machine)
+	if err != nil {
+		return err
+	}
+	return p.verifyEffect(isIntact, "repair", "troupe check still finds damage on server.%d", machine+1)
+}
+
+func removeNewestJournal(data string, _ *rand.Rand) error {
+	journal, err := newestJournal(filepath.Join(data, "troupe"))
+	if err != nil {
+		return err
+	}
+	return os.Remove(journal)
 }

@@ -138,6 +138,10 @@ func (d *deployment) configure(machine int, spec *servers.ServerSpec) {
 		fmt.Sprint("upgrade.autoFinalize=", d.options.PreviousBinary == ""),
 		// The sessions of killed commands must expire before the final trees are read.
 		fmt.Sprint("maxSessionTimeout=", history.SessionTimeout.Milliseconds()),
+		fmt.Sprint("audit.enable=", profile.Audit),
+		fmt.Sprint("readonlymode.enabled=", profile.ReadOnlyMode),
+		fmt.Sprint("localSessionsEnabled=", profile.LocalSessions),
+		fmt.Sprint("localSessionsUpgradingEnabled=", profile.LocalSessions),
 		"scrub.interval=20000",
 		d.connectionLimitLine(),
 	}

@@ -15,8 +15,15 @@ import (
 // maxLogBytes is the size above which a log is rotated between two segments.
 const maxLogBytes = 8 << 20
 
-// checkLogs checks what the servers have logged since the last call.
-func (r *productionRun) checkLogs() error { return r.onAllMachines(r.checkLog) }
+// checkLogs checks what the servers have logged since the last call, and that no command has crashed: the operator would
+// just run it again.
+func (r *productionRun) checkLogs() error {
+	crashes, err := findBugs(r.sharedFile(operatorLog))
+	if len(crashes) > 0 {
+		err = violated(checkSound, "a command has crashed: %s; see %s", crashes[0], operatorLog)
+	}
+	return errors.Join(err, r.onAllMachines(r.checkLog))
+}
 
 func (r *productionRun) checkLog(machine int) error {
 	text, err := r.readNewLines(machine)

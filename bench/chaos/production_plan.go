@@ -18,6 +18,10 @@ type Profile struct {
 	MemoryLimitMiB    int  `json:"memoryLimitMiB"`
 	MaxRequestBytes   int  `json:"maxRequestBytes"`
 	SnapCount         int  `json:"snapCount"`
+	Audit             bool `json:"audit"`
+	ReadOnlyMode      bool `json:"readOnlyMode"`
+	LocalSessions     bool `json:"localSessions"`
+	Aged              bool `json:"aged"` // the run begins with enough bulk loads to trim the logs
 }
 
 // Each use of a seed has a random stream of its own, so that a change to one leaves the others as they are.
@@ -51,6 +55,10 @@ func (o *Options) drawProfile(isSet func(flag string) bool) {
 		MemoryLimitMiB:    pick(rnd, 256, 512, 1024),
 		MaxRequestBytes:   pick(rnd, 1<<20-1, 1<<20-1, 4<<20),
 		SnapCount:         pick(rnd, 200, 1000, 10000),
+		Audit:             pick(rnd, false, true),
+		ReadOnlyMode:      pick(rnd, false, true),
+		LocalSessions:     pick(rnd, false, false, true),
+		Aged:              pick(rnd, false, true),
 	}
 }
 
@@ -96,6 +104,8 @@ func planProduction(seed uint64, faults []Fault, span time.Duration) (steps []Fa
 			candidates = steady
 		case step.Fault == Restore, rnd.IntN(4) == 0: // no server runs during a restore
 			candidates = nil
+		case step.Fault == RollBack: // the previous release has no fault injection
+			candidates = slices.DeleteFunc(slices.Clone(concurrent), func(f Fault) bool { return f.info().needs == needsFaultBinary })
 		}
 		if len(candidates) > 0 {
 			step.ConcurrentFault = pick(rnd, candidates...)

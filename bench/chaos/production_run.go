@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"troupe/actors/sys/subprocess"
@@ -82,7 +83,11 @@ func (r *productionRun) runPlan(ctx context.Context) error {
 	if err := errors.Join(report.Progressf(o.Progress, "%+v", o.profile), r.startBackup()); err != nil {
 		return err
 	}
-	for i, step := range planProduction(o.Seed, o.Faults, o.Duration) {
+	steps := planProduction(o.Seed, o.Faults, o.Duration)
+	if o.profile.Aged && slices.Contains(o.Faults, BulkLoad) {
+		steps = append(slices.Repeat([]FaultStep{{Fault: BulkLoad}}, bulkLoadsToTrim), steps...)
+	}
+	for i, step := range steps {
 		if err := r.runAndCheckStep(ctx, step); err != nil {
 			return fmt.Errorf("step %d, %s: %w", i+1, name(step.Fault, step.ConcurrentFault), err)
 		}

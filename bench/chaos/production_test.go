@@ -26,6 +26,8 @@ func TestPlanProduction_RunsEachProcedureDuringTolerableFaults(t *testing.T) {
 		switch with := step.ConcurrentFault; {
 		case step.Fault == SafeStop && !slices.Contains(steadyFaults, with):
 			t.Errorf("%s runs during %q, want a steady fault", step.Fault, with)
+		case step.Fault == RollBack && with != "" && with.info().needs == needsFaultBinary:
+			t.Errorf("%s runs during %s, which the previous release cannot inject", step.Fault, with)
 		case with != "" && with.info().has(traitExclusive):
 			t.Errorf("%s runs during the exclusive fault %s", step.Fault, with)
 		}

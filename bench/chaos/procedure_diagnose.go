@@ -1,0 +1,177 @@
+package chaos
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/http/cookiejar"
+	"os"
+	"strings"
+
+	"troupe/actors/sys/thread"
+	"troupe/wire"
+	"troupe/wire/client"
+)
+
+// diagnosticOutput is the file to which diagnosticCommands write, in the machine's directory.
+const diagnosticOutput = "diagnosis.out"
+
+// What operators and monitoring systems ask of a server.
+var (
+	diagnosticCommands = []string{
+		"status zoo.cfg",
+		"check zoo.cfg",
+		"top zoo.cfg --once",
+		"sessions zoo.cfg",
+		"log-level zoo.cfg --set debug --for 1s",
+		"log " + ledgerPath + " zoo.cfg",
+		"debug zoo.cfg --cpu-profile 0 --to " + diagnosticOutput,
+		"export zoo.cfg --path " + ledgerPath + " --auth digest:" + superuser + " --to " + diagnosticOutput,
+	}
+	diagnosticWords = []string{"mntr", "stat", "cons", "dump", "wchs", "wchc", "wchp", "dirs", "envi", "hash", "isro"}
+	diagnosticURLs  = []string{
+		"/metrics", "/livez", "/readyz", "/readyz?voting", "/health", "/ready",
+		"/commands/monitor", "/commands/stats", "/commands/connections", "/commands/dump", "/commands/watches",
+		"/commands/watches_by_path", "/commands/leader", "/commands/zabstate", "/commands/servers",
+		"/console/", "/console/overview?minutes=5", "/console/subtrees", "/console/course",
+		"/console/znode?path=" + ledgerPath, "/console/export_subtree?path=" + ledgerPath,
+	}
+)
+
+// diagnose inspects a server and the backup, as an operator would during an incident. Each request may fail while the fault
+// lasts, and must succeed afterwards.
+func (p *procedure) diagnose() error {
+	machine := p.rnd.IntN(len(p.Servers))
+	server := p.Servers[machine]
+	requests := []func(context.Context) error{
+		func(ctx context.Context) error { return p.browse(ctx, machine) },
+		func(ctx context.Context) (err error) {
+			for _, word := range diagnosticWords {
+				_, failed := server.FourLetterWord(ctx, word)
+				err = errors.Join(err, failed)
+			}
+			return err
+		},
+	}
+	for _, command := range diagnosticCommands {
+		requests = append(requests, func(ctx context.Context) error {
+			_, err := p.run(ctx, machine, strings.Fields(command)...)
+			return errors.Join(err, os.RemoveAll(p.file(machine, diagnosticOutput)))
+		})
+	}
+	order := p.rnd.Perm(len(requests))
+	err := p.duringFault(func() error {
+		for _, i := range order {
+			if err := p.eventually(p.ctx, requests[i]); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	return p.verifyBackupFiles()
+}
+
+// verifyBackupFiles runs "troupe backup verify" only once, because it must not mistake the running backup's merges for damage.
+func (p *procedure) verifyBackupFiles() error {
+	if _, err := p.awaitBackup(p.ctx); err != nil {
+		return err
+	}
+	p.report.Checked[checkBackup]++
+	if _, err := p.run(p.ctx, 0, "backup", "verify", p.backupDir()); err != nil {
+		return violated(checkBackup, "%v", err)
+	}
+	return nil
+}
+
+// browse logs in to a machine's web console, and gets all diagnosticURLs.
+func (p *procedure) browse(ctx context.Context, machine int) error {
+	jar, err := cookiejar.New(nil)
+	if err != nil {
+		return err
+	}
+	dial := func(ctx context.Context, network, address string) (conn net.Conn, err error) {
+		err = thread.RunOnLockedThread(func() (err error) { // the admin server listens on the machine's loopback address
+			if err := p.network.Enter(machine + 1); err != nil {
+				return err
+			}
+			conn, err = new(net.Dialer).DialContext(ctx, network, address)
+			return err
+		})
+		return conn, err
+	}
+	browser := &http.Client{Jar: jar, Transport: &http.Transport{DialContext: dial}}
+	defer browser.CloseIdleConnections()
+	user, password, _ := strings.Cut(superuser, ":")
+	err = adminRequest(ctx, browser, http.MethodPost, "/console/login", fmt.Sprintf(`{"user":%q,"password":%q,"path":"/"}`, user, password))
+	for _, path := range diagnosticURLs {
+		err = errors.Join(err, adminRequest(ctx, browser, http.MethodGet, path, ""))
+	}
+	return err
+}
+
+func adminRequest(ctx context.Context, browser *http.Client, method, path, body string) error {
+	request, err := http.NewRequestWithContext(ctx, method, "http://127.0.0.1:8080"+path, strings.NewReader(body))
+	if err != nil {
+		return err
+	}
+	request.Header.Set("Content-Type", "application/json")
+	request.Header.Set("Authorization", "digest "+superuser)
+	response, err := browser.Do(request)
+	if err != nil {
+		return err
+	}
+	defer response.Body.Close()
+	text, err := io.ReadAll(response.Body)
+	if err == nil && response.StatusCode != http.StatusOK {
+		return fmt.Errorf("%s %s: %s: %.300s", method, path, response.Status, text)
+	}
+	return err
+}
+
+// endSession ends the session that owns an ephemeral znode. The fault may end it first, and the command may then fail.
+func (p *procedure) endSession() error {
+	var owner *client.Conn
+	var path string
+	err := p.eventually(p.ctx, func(ctx context.Context) (err error) {
+		owner, err = dialAs(ctx, superuser, p.Addrs(p.rnd.IntN(len(p.Servers)))...)
+		if err != nil {
+			return err
+		}
+		path, err = owner.Create(ctx, fmt.Sprint("/chaos-owner-", owner.SessionID()), nil, creatorACL, wire.ModeEphemeral)
+		if err != nil {
+			closeSession(ctx, owner)
+		}
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	defer closeSession(p.ctx, owner)
+	machine := p.rnd.IntN(len(p.Servers))
+	var reportedSuccess, remains bool
+	err = p.duringFault(func() error {
+		return p.withSession(p.ctx, func(ctx context.Context, conn *client.Conn) error {
+			_, commandErr := p.run(ctx, machine, "sessions", "zoo.cfg", "--end", fmt.Sprint(owner.SessionID()))
+			reportedSuccess = reportedSuccess || commandErr == nil
+			if err := conn.Sync(ctx, "/"); err != nil {
+				return err
+			}
+			_, err := conn.Exists(ctx, path, false)
+			remains = err == nil
+			if errors.Is(err, wire.NoNode) {
+				return nil
+			}
+			return errors.Join(err, commandErr)
+		})
+	})
+	if err != nil || !reportedSuccess {
+		return err
+	}
+	return p.verifyEffect(!remains, "sessions --end", "the ephemeral znode %s remains", path)
+}
