@@ -14,6 +14,7 @@ import (
 	"troupe/bench/clients"
 	"troupe/bench/clients/history"
 	"troupe/bench/servers"
+	"troupe/wire"
 	"troupe/wire/client"
 	"troupe/wire/probe"
 )
@@ -37,6 +38,10 @@ func collectTrees(ctx context.Context, e *checks.RunRecord, addrs []string) (err
 			return err
 		}
 		conns = append(conns, conn)
+		// With localSessionsEnabled, the other servers learn of a session only with its first ephemeral znode.
+		if _, err := conn.Create(ctx, fmt.Sprint("/chaos-reader-", conn.SessionID()), nil, wire.OpenACL, wire.ModeEphemeral); err != nil {
+			return err
+		}
 	}
 	e.FinalSessions, err = awaitSessions(ctx, addrs, len(conns))
 	if err != nil {
