@@ -176,9 +176,30 @@ func (l *Link) accept(c actor.Context, g *helloReceived) {
 	}
 }
 
+// handshakeTimeout is how long the link may take to come up once the outbound stream is open.
+func (l *Link) handshakeTimeout() time.Duration {
+	return max(2*l.o.PeerTimeout, time.Second) << l.slowHandshakes
+}
+
+// onHandshakeTimeout starts the handshake again. If the peer was in the middle of it, the next attempt gets twice the
+// time: an overloaded peer would otherwise be interrupted at the same step each time.
+func (l *Link) onHandshakeTimeout(c actor.Context) {
+	why := errors.New("the peer has not opened its own connection to this server: it cannot reach this server's quorum port, or is not ready yet")
+	if l.in != nil {
+		why = fmt.Errorf("the peer has connected, but has not completed the handshake within %v: it may be overloaded", l.handshakeTimeout())
+		l.slowHandshakes = min(l.slowHandshakes+1, maxTimeoutDoublings)
+	}
+	if l.rejectionLogFilter.isNew("handshake timeout") { // one key, because the two causes may alternate
+		l.log.Info().Str("code", "peer_handshake_stalled").Str("address", l.o.Network.address(l.o.Peer)).AnErr("why", why).
+			Msg("a peer is reachable, but the handshake does not complete")
+	}
+	l.fail(c, why)
+}
+
 // markUp marks the link as up, enables sending and receiving, and calls Options.OnUp.
 func (l *Link) markUp(c actor.Context) {
 	l.up = true
+	l.slowHandshakes = 0
 	l.framesAtLastCheck = 0
 	l.framesAcked = 0
 	l.ackedAt = 0

@@ -1,10 +1,13 @@
 package link
 
 import (
+	"context"
 	"errors"
+	"net"
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"troupe/actors/actortest/wait"
 	"troupe/wire"
@@ -230,4 +233,27 @@ func TestLink_RejectsSelfAndNonMembers(t *testing.T) {
 	twin.link(2, setup{})
 	twin.log.has(t, "id 1 is in use")
 	exchange(t, a, b)
+}
+
+// slowConn delays each write, as a server does that gets little CPU time.
+type slowConn struct{ net.Conn }
+
+func (c slowConn) Write(b []byte) (int, error) {
+	time.Sleep(700 * time.Millisecond)
+	return c.Conn.Write(b)
+}
+
+// Each timeout makes both servers start again, so a peer that needs longer than a fixed timeout would never be linked.
+func TestLink_HandshakeWithASlowPeerCompletes(t *testing.T) {
+	t.Parallel()
+	f := newTestNetwork()
+	fast := f.start(t, 1, []wire.ServerID{2}, setup{timeout: 500 * time.Millisecond})
+	f.start(t, 2, []wire.ServerID{1}, setup{change: func(o *NetworkOptions) {
+		dial := o.Dial
+		o.Dial = func(ctx context.Context, to wire.ServerID, address string) (net.Conn, error) {
+			c, err := dial(ctx, to, address)
+			return slowConn{c}, err
+		}
+	}})
+	receive(t, "the link is up", fast.links[2].ups)
 }

@@ -1,7 +1,6 @@
 package link
 
 import (
-	"errors"
 	"fmt"
 	"time"
 
@@ -52,13 +51,8 @@ func (l *Link) onTick(c actor.Context, at time.Time) {
 		l.fail(c, fmt.Errorf("the peer timed out: nothing received for %v", limit))
 	case l.up:
 		l.sendHeartbeat(false)
-	case l.connected && !l.leaving && now-l.stateChangedAt > max(2*limit, time.Second):
-		why := errors.New("the peer has not opened its own connection to this server: it cannot reach this server's quorum port, or is not ready yet")
-		if l.rejectionLogFilter.isNew(why.Error()) {
-			l.log.Info().Str("code", "peer_handshake_stalled").Str("address", l.o.Network.address(l.o.Peer)).AnErr("why", why).
-				Msg("a peer is reachable, but the handshake does not complete")
-		}
-		l.fail(c, why)
+	case l.connected && !l.leaving && now-l.stateChangedAt > l.handshakeTimeout():
+		l.onHandshakeTimeout(c)
 	}
 }
 

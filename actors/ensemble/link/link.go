@@ -77,6 +77,7 @@ type Link struct {
 	stateChangedAt    time.Duration // when the stream or the link last went up or down
 	backoff           time.Duration
 	redials           uint64
+	slowHandshakes    int // handshakes that have timed out half-way since the link was last up
 }
 
 // New returns the actor for a link.
