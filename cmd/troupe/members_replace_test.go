@@ -88,3 +88,17 @@ func TestMembers_OperatorChangesAStaticEnsembleWhileClientsCannot(t *testing.T) 
 	}
 	expect(t, 0, "removed: 4", "ensemble", "remove", "4", first)
 }
+
+func TestMembers_ReplaceWorksWithLocalSessions(t *testing.T) {
+	t.Parallel()
+	const local = "localSessionsEnabled=true"
+	e := startEnsemble(t, servers.EnsembleSpec{Binary: binary(t), Servers: 3, Config: []string{testSuper, local}})
+	first := configOf(e.Servers[0])
+	_, membership, _ := command(t, "cli", "--server", e.Servers[0].Addr, "config")
+	expect(t, 1, "is standalone or belongs to another ensemble", "ensemble", "add", "4=127.0.0.1:1:2;"+foreground(t).Addr, first)
+	if err := e.Servers[1].Kill(); err != nil {
+		t.Fatal(err)
+	}
+	settled(t, e)
+	expect(t, 0, "the new server serves", "ensemble", "replace", startNewMember(t, 2, membership+"\n"+local), first)
+}

@@ -11,7 +11,6 @@ import (
 	"troupe/actors/config/serverlist"
 	"troupe/cluster/health"
 	"troupe/wire"
-	"troupe/wire/client"
 )
 
 // This file finds out who answers at an address that an operator has typed.
@@ -89,29 +88,20 @@ func (e *Ensemble) awaitFollower(ctx context.Context, s serverlist.Server) error
 	return e.verifyFollower(ctx, s)
 }
 
-// verifyFollower moves a new session of this ensemble to a server: another ensemble would not know the session.
+// verifyFollower returns an error unless a server follows this ensemble with the given id.
 func (e *Ensemble) verifyFollower(ctx context.Context, s serverlist.Server) error {
-	session, err := e.openSession(ctx)
+	addresses := clientAddresses(s)
+	where := strings.Join(addresses, " and ")
+	there, err := e.dialFollower(ctx, addresses)
+	if errors.Is(err, errOtherEnsemble) {
+		return fmt.Errorf("the server at %s is standalone or belongs to another ensemble: check the address. "+
+			"The new server %d needs an empty dataDir, and this ensemble's server.N lines in its zoo.cfg", where, s.ID)
+	}
 	if err != nil {
 		return err
 	}
-	o := e.options
-	o.Servers = clientAddresses(s)
-	o.Session = session.SessionID()
-	o.Password = session.Password()
-	where := strings.Join(o.Servers, " and ")
-	there, err := client.Dial(ctx, o)
-	if err != nil {
-		closeQuietly(ctx, session)
-		if errors.Is(err, client.ErrSessionExpired) {
-			return fmt.Errorf("the server at %s is standalone or belongs to another ensemble: check the address. "+
-				"The new server %d needs an empty dataDir, and this ensemble's server.N lines in its zoo.cfg", where, s.ID)
-		}
-		return err
-	}
-	session.Abandon()
 	defer closeQuietly(ctx, there)
-	if id := e.serverIDAt(ctx, o.Servers); id != s.ID && id != wire.Nobody {
+	if id := e.serverIDAt(ctx, addresses); id != s.ID && id != wire.Nobody {
 		return fmt.Errorf("the client address %s belongs to server %d, not to server %d: correct the host or client port in the server line",
 			where, id, s.ID)
 	}

@@ -1,0 +1,81 @@
+package members
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"troupe/actors/config/serverlist"
+	"troupe/wire"
+	"troupe/wire/client"
+)
+
+var errOtherEnsemble = errors.New("the server does not follow this ensemble")
+
+// dialFollower connects to a server, and returns errOtherEnsemble unless it follows this ensemble. The proof is that it
+// resumes a session of this ensemble or, since a local session cannot move, that it has the same history.
+func (e *Ensemble) dialFollower(ctx context.Context, addresses []string) (*client.Conn, error) {
+	here, err := e.openSession(ctx)
+	if err != nil {
+		return nil, err
+	}
+	fresh := e.options
+	fresh.Servers = addresses
+	resumed := fresh
+	resumed.Session = here.SessionID()
+	resumed.Password = here.Password()
+	there, err := client.Dial(ctx, resumed)
+	if err == nil {
+		here.Abandon()
+		return there, nil
+	}
+	defer closeQuietly(ctx, here)
+	if !errors.Is(err, client.ErrSessionExpired) {
+		return nil, err
+	}
+	there, err = client.Dial(ctx, fresh)
+	if err != nil {
+		return nil, err
+	}
+	if err := compareHistories(ctx, here, there); err != nil {
+		closeQuietly(ctx, there)
+		return nil, err
+	}
+	return there, nil
+}
+
+// compareHistories returns errOtherEnsemble unless two servers know a common member, and the second one's zxid lies between
+// those that the first has before and after. It sends no password, because the second may be a stranger.
+func compareHistories(ctx context.Context, here, there *client.Conn) error {
+	ours, before, err := syncedMembership(ctx, here)
+	if err != nil {
+		return err
+	}
+	theirs, between, err := syncedMembership(ctx, there)
+	if err != nil {
+		return err
+	}
+	_, after, err := syncedMembership(ctx, here)
+	if err != nil {
+		return err
+	}
+	// Until the first reconfig, each server lists the members of its own zoo.cfg, so the two lists may differ.
+	sharesMember := slices.ContainsFunc(ours, func(s serverlist.Server) bool { return slices.ContainsFunc(theirs, s.SharesAddress) })
+	if !sharesMember || between < before || between > after {
+		return errOtherEnsemble
+	}
+	return nil
+}
+
+// syncedMembership returns a server's membership and zxid after a sync. A standalone server has no members.
+func syncedMembership(ctx context.Context, conn *client.Conn) ([]serverlist.Server, wire.Zxid, error) {
+	if err := conn.Sync(ctx, "/"); err != nil {
+		return nil, 0, err
+	}
+	text, _, err := conn.Get(ctx, "/zookeeper/config", false)
+	if err != nil || len(text) == 0 {
+		return nil, conn.LastZxid(), err
+	}
+	members, err := serverlist.ParseServers(string(text))
+	return members, conn.LastZxid(), err
+}
