@@ -159,6 +159,24 @@ func TestVerify_FileRemovedByConcurrentRetentionIsNotDamage(t *testing.T) {
 	}
 }
 
+func (h openHook) sub(name string) storage { return openHook{h.storage.sub(name), h.before} }
+
+func TestVerify_TimelineThatExpiresMeanwhileIsNotDamage(t *testing.T) {
+	dir := dirStorage(t.TempDir())
+	if err := os.CopyFS(string(dir), os.DirFS("testdata/format4")); err != nil {
+		t.Fatal(err)
+	}
+	expire := sync.OnceFunc(func() {
+		if err := os.RemoveAll(dir.path(timelineDir(2))); err != nil {
+			t.Fatal(err)
+		}
+	})
+	r, err := (&Store{storage: openHook{dir, expire}}).Verify()
+	if err != nil || len(r.DamagedFiles) > 0 || len(r.Timelines) != 1 {
+		t.Errorf("got %+v, %v, want timeline 3 alone, and no damage", r, err)
+	}
+}
+
 func TestOpen_RefusesS3URLWithOneSlash(t *testing.T) {
 	if _, err := Open(t.Context(), "s3:/bucket/prefix", s3.Options{}); err == nil || !strings.Contains(err.Error(), "two slashes") {
 		t.Errorf("got %v, want an error that asks for two slashes", err)

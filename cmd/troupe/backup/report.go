@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -26,6 +27,10 @@ func (s *Store) reportTimelines(examine func(*Store) (*Report, error)) (*Report,
 		err := l.m.readErr
 		if err == nil {
 			r, err = examine(l.dir)
+			looksDamaged := err != nil || len(r.DamagedFiles) > 0
+			if looksDamaged && l.wasRemoved() {
+				continue
+			}
 			if err != nil && (len(lines) == 1 || isStoreUnreachable(s, err)) {
 				return nil, err
 			}
@@ -41,7 +46,19 @@ func (s *Store) reportTimelines(examine func(*Store) (*Report, error)) (*Report,
 		}
 		sum.add(r, summary)
 	}
+	if len(sum.Timelines) == 0 && len(sum.DamagedFiles) == 0 {
+		return nil, errMissingBackup(lines[0].dir)
+	}
 	return sum, nil
+}
+
+// wasRemoved reports whether a running backup's retention has removed the timeline since it was listed.
+func (l timeline) wasRemoved() bool {
+	now, err := load(l.dir)
+	if err != nil {
+		return errors.Is(err, errNoBackup)
+	}
+	return now.State == stateExpired
 }
 
 // add adds the report on one timeline.
