@@ -26,7 +26,7 @@ func TestRun_MeasuresAnEtcdCluster(t *testing.T) {
 
 	o := brief(t, load.Etcd)
 	o.Servers, o.Workloads, o.Duration = 3, []load.Workload{load.Get, load.Set, load.Create, load.Mixed}, 10*o.Duration
-	report, err := load.Run(t.Context(), o)
+	report, err := runUntilMeasured(t.Context(), o)
 	if err != nil {
 		t.Fatal(err)
 	}

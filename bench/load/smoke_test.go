@@ -2,6 +2,7 @@ package load_test
 
 import (
 	"bytes"
+	"context"
 	"fmt"
 	"math"
 	"os"
@@ -58,7 +59,7 @@ func TestRun_MeasuresEveryWorkload(t *testing.T) {
 	o.Binary, o.Workloads = servertest.TroupeBinary(t), all
 	var progress bytes.Buffer
 	o.Progress = &progress
-	report, err := load.Run(wait.WithTimeout(t, 5*time.Minute), o)
+	report, err := runUntilMeasured(wait.WithTimeout(t, 5*time.Minute), o)
 	if err != nil {
 		t.Fatalf("%v\n%s", err, &progress)
 	}
@@ -74,6 +75,24 @@ func TestRun_MeasuresEveryWorkload(t *testing.T) {
 		}
 	}
 	checkFormats(t, report)
+}
+
+// runUntilMeasured repeats a benchmark with longer runs until one has completed an operation, which on a busy machine can
+// take more than the few milliseconds of a brief run.
+func runUntilMeasured(ctx context.Context, o load.Options) (*load.Report, error) {
+	for ; ; o.Duration *= 4 {
+		report, err := load.Run(ctx, o)
+		if err != nil {
+			return nil, err
+		}
+		for _, row := range report.Rows {
+			for _, s := range row.Targets {
+				if s.Median.Ops > 0 {
+					return report, nil
+				}
+			}
+		}
+	}
 }
 
 // checkRows fails the test if the report lacks a workload, or has inconsistent results. All targets in these tests are
@@ -154,7 +173,7 @@ func TestRun_LeavesNoZnodesOnAnExternalServer(t *testing.T) {
 	})
 	o := brief(t)
 	o.ExternalServers, o.Rounds, o.Workloads, o.ZipfExponent = server.Addr, 1, all, 1
-	report, err := load.Run(wait.WithTimeout(t, 5*time.Minute), o)
+	report, err := runUntilMeasured(wait.WithTimeout(t, 5*time.Minute), o)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -197,7 +216,7 @@ func TestRun_SupportsAFixedRate(t *testing.T) {
 	t.Parallel()
 	o := brief(t, load.NoOpBaseline)
 	o.Rate, o.Workloads, o.Servers = 2000, all, 3
-	report, err := load.Run(wait.WithTimeout(t, 5*time.Minute), o)
+	report, err := runUntilMeasured(wait.WithTimeout(t, 5*time.Minute), o)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -220,7 +239,7 @@ func TestRun_SupportsBursts(t *testing.T) {
 	o.Duration, o.BurstInterval, o.SlowRequestMillis, o.Znodes = 100*time.Millisecond, 20*time.Millisecond, 1, 0
 	for ctx, told := wait.WithTimeout(t, 5*time.Minute), false; !told; o.ValueBytes *= 2 { // repeat with larger values until a set is slow enough to be logged
 		o.Dir = t.TempDir()
-		report, err := load.Run(ctx, o)
+		report, err := runUntilMeasured(ctx, o)
 		if err != nil {
 			t.Fatalf("with values of %d bytes: %v", o.ValueBytes, err)
 		}
