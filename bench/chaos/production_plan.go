@@ -56,7 +56,7 @@ func (o *Options) drawProfile(isSet func(flag string) bool) {
 		MaxRequestBytes:   pick(rnd, 1<<20-1, 1<<20-1, 4<<20),
 		SnapCount:         pick(rnd, 200, 1000, 10000),
 		Audit:             pick(rnd, false, true),
-		ReadOnlyMode:      pick(rnd, false, true),
+		ReadOnlyMode:      pick(rnd, false, true) && !o.LinearizableReads, // a server refuses both together
 		LocalSessions:     pick(rnd, false, false, true),
 		Aged:              pick(rnd, false, true),
 	}
