@@ -26,7 +26,7 @@ jobs:
           - name: one long run
             flags: --for 2h
           - name: no restarts # a restart hides a leak
-            flags: --for 2h --faults scale,transfer-leadership,undo-deletion,restore-drill,bulk-load,isolate-leader,pause-follower,flapping
+            flags: --for 2h --faults scale,transfer-leadership,undo-deletion,restore-drill,bulk-load,diagnose,end-session,isolate-leader,pause-follower,flapping
     runs-on: ubuntu-24.04
     timeout-minutes: 180
     steps:
