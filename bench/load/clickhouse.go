@@ -26,7 +26,9 @@ func ClickHouseDefaults() Options {
 	o := Defaults()
 	o.Targets, o.Workloads, o.ConcurrencyLevels = []string{Troupe, Apache}, slices.Clone(ClickHouseWorkloads), []Concurrency{{640, 1}}
 	o.Servers, o.ClickHouseProductionScale, o.Keys, o.Znodes = 3, 0.1, 1, 0
-	o.Rounds, o.Duration, o.Warmup, o.InitialWarmup, o.IdleWaitTimeout = 1, 4*time.Second, 500*time.Millisecond, 15*time.Second, 2*time.Second
+	o.Rounds = 1
+	o.InitialWarmup = 15 * time.Second
+	o.IdleWaitTimeout = 2 * time.Second
 	return o
 }
 

@@ -27,6 +27,27 @@ func NewLocalDriver(ctx context.Context, s *servers.Server, keys, valueBytes int
 	return r, err
 }
 
+// WarmUpZooKeeper sends reads and writes to local ZooKeeper servers until their CPU time per operation has levelled off. It
+// returns false if it has given up.
+func WarmUpZooKeeper(ctx context.Context, ensemble []*servers.Server) (level bool, err error) {
+	var addrs []string
+	var pids []int
+	for _, s := range ensemble {
+		addrs = append(addrs, s.Addr)
+		pids = append(pids, s.Pid())
+	}
+	defaults := Defaults()
+	r, err := NewDriver(ctx, addrs, defaults.Keys, defaults.ValueBytes)
+	if err != nil {
+		return false, err
+	}
+	r.t.name = Apache
+	r.t.pids = pids
+	r.t.leader = -1
+	_, level, err = r.t.warmUp(ctx, run{Workload: MixedWorkload(50), Concurrency: warmupConcurrency})
+	return level, err
+}
+
 // Measure performs one run with 10 sessions x 40 outstanding requests. The two durations are those of the warm-up and
 // of the measurement. rate is the requests per second of an open loop; 0 selects a closed loop.
 func (r *Driver) Measure(ctx context.Context, w Workload, rate float64, warmup, duration time.Duration) (Sample, error) {

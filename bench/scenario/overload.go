@@ -37,6 +37,9 @@ const (
 // the servers' throughput.
 func runOverload(ctx context.Context, w *RunEnv) (results []Result, err error) {
 	w.injectsFaults = true // a greedy client may be evicted
+	if err := w.warmUpJVM(ctx); err != nil {
+		return nil, err
+	}
 	c, err := client.Dial(ctx, client.Options{Servers: w.Addrs, Dial: greedy.Dialer(greedyAddress)})
 	if err != nil {
 		return nil, fmt.Errorf("connect from %s, which has to be an address of this machine: %w", greedyAddress, err)

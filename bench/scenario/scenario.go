@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"troupe/bench/load"
 	"troupe/bench/runner"
 	"troupe/bench/servers"
 )
@@ -75,6 +76,18 @@ type RunEnv struct {
 	// injectsFaults is set by a scenario whose servers have cause for an alarm. Otherwise an alarm fails the run.
 	injectsFaults bool
 	logsGC        bool // the servers log the work of their garbage collector
+}
+
+// warmUpJVM lets ZooKeeper compile its request path. Other targets need no warm-up.
+func (w *RunEnv) warmUpJVM(ctx context.Context) error {
+	if w.Target != string(servers.Apache) {
+		return nil
+	}
+	level, err := load.WarmUpZooKeeper(ctx, w.Servers)
+	if err != nil || level {
+		return err
+	}
+	return w.Progressf("ZooKeeper's CPU time per operation has not levelled off: its results may drift")
 }
 
 // HelpText returns the help text that lists all scenarios, one per line.
