@@ -45,7 +45,7 @@ func (e *Ensemble) dialFollower(ctx context.Context, addresses []string) (*clien
 }
 
 // compareHistories returns errOtherEnsemble unless two servers know a common member, and the second one's zxid lies between
-// those that the first has before and after. It sends no password, because the second may be a stranger.
+// those that the first has before and after. It sends no password, because the second is not verified yet.
 func compareHistories(ctx context.Context, here, there *client.Conn) error {
 	ours, before, err := syncedMembership(ctx, here)
 	if err != nil {
