@@ -10,6 +10,7 @@ import (
 
 	"troupe/actors/actortest/wait"
 	"troupe/bench/servers"
+	"troupe/bench/servers/servertest"
 )
 
 // startNewMember starts an empty server whose zoo.cfg has the given server.N lines, with its own in addition to or in
@@ -101,4 +102,30 @@ func TestMembers_ReplaceWorksWithLocalSessions(t *testing.T) {
 	}
 	settled(t, e)
 	expect(t, 0, "the new server serves", "ensemble", "replace", startNewMember(t, 2, membership+"\n"+local), first)
+}
+
+func TestMembers_AddWorksWithLocalSessionsThatMustAuthenticate(t *testing.T) {
+	servertest.SkipUnlessLong(t)
+	t.Parallel()
+	for name, test := range map[string]struct{ config, acl string }{
+		"enforced authentication": {"enforce.auth.enabled=true\nenforce.auth.schemes=digest", "world:anyone:r"},
+		"private membership":      {"", "auth::r"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			const super = "--auth=digest:super:test"
+			config := "localSessionsEnabled=true\n" + test.config
+			start := func() *servers.Server {
+				s := startEnsemble(t, servers.EnsembleSpec{Binary: binary(t), Servers: 3, Config: []string{testSuper, config}}).Servers[0]
+				expect(t, 0, "", "cli", super, "--server", s.Addr, "setAcl", "/zookeeper/config", test.acl)
+				return s
+			}
+			ours := start()
+			foreign := start()
+			_, membership, _ := command(t, "cli", super, "--server", ours.Addr, "config")
+			expect(t, 1, "belongs to another ensemble", "ensemble", "add", "4=127.0.0.1:1:2;"+foreign.Addr, super, "--server", ours.Addr)
+			expect(t, 0, "server 4", "ensemble", "add", startNewMember(t, 4, membership+"\n"+config), super, "--server", ours.Addr)
+			expect(t, 1, "pass --auth", "ensemble", "remove", "4", configOf(ours))
+		})
+	}
 }

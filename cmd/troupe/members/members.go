@@ -110,12 +110,20 @@ func authenticate(ctx context.Context, c *client.Conn, auth []string) error {
 	return nil
 }
 
+// needsAuth reports whether a server has refused a request because of an ACL, or because it enforces authentication.
+func needsAuth(err error) bool {
+	return errors.Is(err, wire.NoAuth) || errors.Is(err, wire.SessionClosedSasl)
+}
+
 // Close ends the session.
 func (e *Ensemble) Close(ctx context.Context) error { return e.conn.Close(ctx) }
 
 // read loads the membership from /zookeeper/config.
 func (e *Ensemble) read(ctx context.Context) error {
 	data, _, err := e.conn.Get(ctx, "/zookeeper/config", false)
+	if needsAuth(err) {
+		return fmt.Errorf("cannot read the membership from /zookeeper/config: %w; pass --auth with a user who may read it", err)
+	}
 	if err != nil {
 		return fmt.Errorf("cannot read the membership from /zookeeper/config: %w", err)
 	}

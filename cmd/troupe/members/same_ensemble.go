@@ -33,11 +33,23 @@ func (e *Ensemble) dialFollower(ctx context.Context, addresses []string) (*clien
 	if !errors.Is(err, client.ErrSessionExpired) {
 		return nil, err
 	}
-	there, err = client.Dial(ctx, fresh)
+	// The address may be mistyped, so the server gets the password only if it demands one.
+	there, err = dialSameHistory(ctx, here, fresh, nil)
+	if needsAuth(err) {
+		return dialSameHistory(ctx, here, fresh, e.auth)
+	}
+	return there, err
+}
+
+func dialSameHistory(ctx context.Context, here *client.Conn, o client.Options, auth []string) (*client.Conn, error) {
+	there, err := client.Dial(ctx, o)
 	if err != nil {
 		return nil, err
 	}
-	if err := compareHistories(ctx, here, there); err != nil {
+	if err = authenticate(ctx, there, auth); err == nil {
+		err = compareHistories(ctx, here, there)
+	}
+	if err != nil {
 		closeQuietly(ctx, there)
 		return nil, err
 	}
@@ -45,7 +57,7 @@ func (e *Ensemble) dialFollower(ctx context.Context, addresses []string) (*clien
 }
 
 // compareHistories returns errOtherEnsemble unless two servers know a common member, and the second one's zxid lies between
-// those that the first has before and after. It sends no password, because the second is not verified yet.
+// those that the first has before and after.
 func compareHistories(ctx context.Context, here, there *client.Conn) error {
 	ours, before, err := syncedMembership(ctx, here)
 	if err != nil {
