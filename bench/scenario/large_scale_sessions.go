@@ -20,6 +20,9 @@ const (
 
 // runConnectionStorm connects many sessions at once. A session is served once its first read has been answered.
 func runConnectionStorm(ctx context.Context, w *RunEnv) (results []Result, err error) {
+	if err := w.warmUpJVM(ctx); err != nil {
+		return nil, err
+	}
 	n := w.ConnectStormSessions
 	empty, err := w.residentBytes(ctx)
 	if err != nil {
@@ -63,6 +66,9 @@ func runConnectionStorm(ctx context.Context, w *RunEnv) (results []Result, err e
 // watched znodes are set as soon as there is a new leader, while sessions are still reconnecting, and the rest once all
 // sessions are back.
 func runFailover(ctx context.Context, w *RunEnv) (results []Result, err error) {
+	if err := w.warmUpJVM(ctx); err != nil {
+		return nil, err
+	}
 	n := w.FailoverSessions
 	plan := swarm.Plan{Servers: w.Addrs, Sessions: n, Timeout: w.SessionTimeout, WatchesPerSession: (w.FailoverWatches + n - 1) / n,
 		WatchGroups: max(n/sessionsInGroup, 1)}
