@@ -120,6 +120,23 @@ func TestRecorder_KeepsRareEventsWhenAKindIsFull(t *testing.T) {
 	}
 }
 
+// Each member that comes and goes has a new id, so none of its events is frequent.
+func TestRecorder_KeepsNewEventsAfterManyMembersHaveLeft(t *testing.T) {
+	var all []event.Event
+	for id := range wire.ServerID(maxPerKind) {
+		all = append(all, flaps(10+id, 1)...)
+	}
+	const changes = 5
+	for zxid := range wire.Zxid(changes) {
+		all = append(all, event.Event{Type: event.MembershipChanged, Key: event.MembershipKey(zxid + 1)})
+	}
+	got := recordEvery(repeatWindow, 1, slices.Concat(all, flaps(2, 3))...)
+	want := strings.Repeat(" membership_changed/1*1", changes) + strings.Repeat(" member_disconnected/2*1 member_reconnected/2*1", 3)
+	if len(got) != maxPerKind || !strings.HasSuffix(summary(got), want) {
+		t.Errorf("got %d events that end with %s, want %d that end with%s", len(got), summary(got[len(got)-11:]), maxPerKind, want)
+	}
+}
+
 func TestRecorder_KeepsTheActionsOfDifferentOperatorsApart(t *testing.T) {
 	by := func(user, path string) event.Event {
 		return event.Event{Type: event.SubtreeRestored, By: event.Operator{Users: []string{user}}, Path: path}

@@ -17,6 +17,9 @@ const (
 	overloadRepeatWindow = 5 * time.Minute
 	// maxPerKind bounds the history. Each kind has its own limit, so that a flapping link cannot displace the elections.
 	maxPerKind = 200
+	// recentPerKind is how many of a kind's latest events are never dropped. Otherwise, a history that is full of old
+	// events that occurred once would have no room for two of the same code.
+	recentPerKind = maxPerKind / 2
 )
 
 // incidentalDetails has the codes whose occurrences are repetitions even if their details differ.
@@ -90,27 +93,27 @@ func union(a, b []wire.ServerID) []wire.ServerID {
 	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(a, b))))
 }
 
-// trim keeps a kind within its limit. It drops the oldest of the most frequent events, so that nothing that keeps
-// happening erases something rare.
+// trim keeps a kind within its limit. Among the events that are not recent, it drops the oldest of the most frequent ones,
+// so that nothing that keeps happening erases something rare.
 func trim(history []Event, kind event.Kind) []Event {
 	type group struct {
 		code   string
 		server wire.ServerID
 		cause  event.Cause
 	}
+	var positions []int
 	sizes := make(map[group]int)
-	total, largest := 0, 0
-	for _, e := range history {
-		if e.Kind == kind {
-			g := group{e.Code, e.Server, e.Cause}
-			sizes[g]++
-			total++
-			largest = max(largest, sizes[g])
+	groupAt := func(i int) group { return group{history[i].Code, history[i].Server, history[i].Cause} }
+	for i := range history {
+		if history[i].Kind == kind {
+			positions = append(positions, i)
+			sizes[groupAt(i)]++
 		}
 	}
-	if total <= maxPerKind {
+	if len(positions) <= maxPerKind {
 		return history
 	}
-	oldest := slices.IndexFunc(history, func(e Event) bool { return e.Kind == kind && sizes[group{e.Code, e.Server, e.Cause}] == largest })
-	return trim(slices.Delete(history, oldest, oldest+1), kind)
+	older := positions[:len(positions)-recentPerKind]
+	dropped := slices.MaxFunc(older, func(a, b int) int { return sizes[groupAt(a)] - sizes[groupAt(b)] })
+	return trim(slices.Delete(history, dropped, dropped+1), kind)
 }
