@@ -7,6 +7,7 @@ import (
 	"math"
 	"os"
 	"slices"
+	"syscall"
 
 	"troupe/actors/telemetry/event"
 	"troupe/bench/servers/alarms"
@@ -67,6 +68,15 @@ func (r *productionRun) readNewLines(machine int) ([]byte, error) {
 	text = text[:bytes.LastIndexByte(text, '\n')+1]
 	r.logOffsets[machine] += int64(len(text))
 	return text, errors.Join(err, log.Close())
+}
+
+// dumpGoroutines makes the servers log their stacks, which tell a deadlock from a lack of CPU. The clients should still be
+// running, because a server may recover as soon as they stop.
+func (r *productionRun) dumpGoroutines() (err error) {
+	for _, s := range r.Servers {
+		err = errors.Join(err, s.Signal(syscall.SIGQUIT))
+	}
+	return err
 }
 
 // rotateLogs rotates the logs of the servers and of the commands.

@@ -54,6 +54,9 @@ func RunProduction(ctx context.Context, o Options) (*ProductionReport, error) {
 	err := o.withEnsemble(ctx, func(*mesh.Ensemble) error {
 		failure := r.runPlan(ctx)
 		r.record(failure)
+		if failure != nil {
+			r.record(r.dumpGoroutines())
+		}
 		r.record(r.endSegment(ctx, failure))
 		r.record(r.checkLogs())
 		return errors.Join(r.stopBackup(), r.killSpares(), context.Cause(ctx))

@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -72,7 +73,8 @@ func TestChaos_FindsPlantedBugs(t *testing.T) {
 			t.Parallel()
 			// A run ends at its first violation.
 			args := strings.Fields("chaos --workload production --seed 6 --servers 3 --observers 0 --for 5m --patience 30s --faults " + bug.faults)
-			cmd := exec.CommandContext(t.Context(), binary, append(args, "--dir", t.TempDir())...)
+			dir := t.TempDir()
+			cmd := exec.CommandContext(t.Context(), binary, append(args, "--dir", dir)...)
 			cmd.Env = append(os.Environ(), "TROUPE_PLANTED_BUG="+bug.check)
 			out, err := cmd.CombinedOutput()
 			violation := regexp.MustCompile(`(?m)^` + bug.check + `: .*`).Find(out)
@@ -80,6 +82,20 @@ func TestChaos_FindsPlantedBugs(t *testing.T) {
 				t.Errorf("%v, want the check %s violated:\n%s", err, bug.check, out)
 			}
 			t.Logf("%s", violation)
+			if !hasGoroutineDump(t, dir) {
+				t.Error("no server has logged its goroutines after the failed step")
+			}
 		})
 	}
+}
+
+func hasGoroutineDump(t *testing.T, dir string) bool {
+	t.Helper()
+	logs, err := filepath.Glob(filepath.Join(dir, "*", "servers", "*", "server.log"))
+	require.NoError(t, err)
+	return slices.ContainsFunc(logs, func(path string) bool {
+		text, err := os.ReadFile(path)
+		require.NoError(t, err)
+		return strings.Contains(string(text), "goroutine 1 [")
+	})
 }
