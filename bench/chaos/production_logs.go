@@ -76,6 +76,9 @@ func (r *productionRun) dumpGoroutines() (err error) {
 	for _, s := range r.Servers {
 		err = errors.Join(err, s.Signal(syscall.SIGQUIT))
 	}
+	for _, spare := range r.spares {
+		err = errors.Join(err, spare.Signal(syscall.SIGQUIT))
+	}
 	return err
 }
 
