@@ -26,7 +26,10 @@ func TestSim_PairsOfDiskFaultsLoseNothingRecoverable(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			reached := 0
-			for seed := range number(t, "TROUPE_SIM_DISKS", 6) {
+			seeds := number(t, "TROUPE_SIM_DISKS", 6)
+			// Any change to the protocol's messages changes which seeds reach the situation.
+			const searchLimit = 40
+			for seed := 0; seed < seeds || reached == 0 && seed < searchLimit; seed++ {
 				t.Run(fmt.Sprint(seed), func(t *testing.T) {
 					o := Options{Seed: uint64(seed), Scenario: c.scenario}
 					if os.Getenv("TROUPE_SIM_TRACE") != "" {
