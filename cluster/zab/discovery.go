@@ -43,6 +43,7 @@ func (d *discovery) onFollowerInfo(from wire.ServerID, m *peermsg.FollowerInfo, 
 	voter := d.isVoter(from)
 	n := &learner{id: from, joinAttempt: m.JoinAttemptID, isVoter: voter, lostLog: m.LostLog, info: m, lastHeardAt: d.now, lastAckAt: d.now}
 	d.learners[from] = n
+	d.reportDue = true
 	d.lastProgress = d.now
 	observesRollover := !n.isVoter && m.AcceptedEpoch <= d.rollover.nextEpoch && m.CurrentEpoch <= d.epoch
 	switch {

@@ -44,7 +44,7 @@ type ownFaults struct {
 
 // setDiskFault stores a fault in the given field of the leader or of a learner.
 func (p *progressReporter) setDiskFault(field *peermsg.DiskFault, fault peermsg.DiskFault) {
-	p.diskFaultChanged = p.diskFaultChanged || *field != fault
+	p.reportDue = p.reportDue || *field != fault
 	*field = fault
 }
 

@@ -174,7 +174,7 @@ type (
 	TruncateLog struct{ After wire.Zxid }
 	// SendDigest asks the driver to send the leader the digest of this server's tree at Zxid.
 	SendDigest struct{ Zxid wire.Zxid }
-	// ProgressReport reports the replication progress of all learners, as received from the leader.
+	// ProgressReport reports the replication progress of all learners, as the leader has sent it to them.
 	ProgressReport struct {
 		Learners   []peermsg.LearnerProgress
 		DiskFaults []peermsg.ServerDiskFault

@@ -360,7 +360,7 @@ func (l *Leader) onFlush(out []Effect) []Effect {
 		out = l.replicator.replicate(l.learners[id], out)
 	}
 	out = l.continueHandover(l.watchDisk(out))
-	// Otherwise a follower might still tell operators that stopping a server is safe, or leave out a new member.
+	// Otherwise the servers would disagree about the ensemble's health, and about which of them is safe to stop.
 	if l.reportDue {
 		out = l.reporter.send(out)
 	}

@@ -11,7 +11,7 @@ type learnerSet struct {
 	learners     map[wire.ServerID]*learner
 	joinOrder    []wire.ServerID // learners in join order; iterating over it keeps simulations deterministic
 
-	reportDue bool // a learner has disconnected, or the members have changed, since the last ProgressReport
+	reportDue bool // the membership, or a server's state or faults, have changed since the last ProgressReport
 }
 
 func newLearnerSet() learnerSet {

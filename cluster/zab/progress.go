@@ -7,7 +7,7 @@ import (
 	"troupe/wire/schema"
 )
 
-// progressInterval is how often the leader sends a ProgressReport.
+// progressInterval is how often the leader sends a ProgressReport while nothing but the lag changes.
 const progressInterval = time.Second
 
 // progressReporter tells operators how far each learner lags.
@@ -15,9 +15,8 @@ type progressReporter struct {
 	*tenure
 	pipeline *pipeline
 
-	sentAt           time.Duration     // when the last ProgressReport was sent
-	diskFault        peermsg.DiskFault // the fault of this server's disk
-	diskFaultChanged bool              // a fault has begun or ended since the last ProgressReport
+	sentAt    time.Duration     // when the last ProgressReport was sent
+	diskFault peermsg.DiskFault // the fault of this server's disk
 }
 
 // progressOf returns a learner's replication lag. MissingRecords is -1 if the lag spans epochs and cannot be counted.
@@ -43,18 +42,18 @@ func (p *progressReporter) allProgress() (all []peermsg.LearnerProgress) {
 	return all
 }
 
-// send sends every learner the progress of all learners, so that operators can see it on any server.
+// send gives the driver and every learner the progress of all learners, so that operators can see it on any server.
 // Learners whose release cannot read the message are skipped.
 func (p *progressReporter) send(out []Effect) []Effect {
-	due := p.now-p.sentAt >= progressInterval || p.reportDue || p.diskFaultChanged
+	due := p.now-p.sentAt >= progressInterval || p.reportDue
 	if p.phase != broadcasting || !due {
 		return out
 	}
 	p.sentAt = p.now
 	p.reportDue = false
-	p.diskFaultChanged = false
 	all := p.allProgress()
 	faults := p.diskFaults()
+	out = append(out, ProgressReport{all, faults})
 	for _, id := range p.joinOrder {
 		if len(faults) > 0 && p.supportedVersion(id) >= schema.ClusterVersionDiskReport {
 			out = append(out, Send{id, &peermsg.DiskReport{JoinAttemptID: p.learners[id].joinAttempt, Faults: faults}})

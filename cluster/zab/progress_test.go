@@ -1,6 +1,7 @@
 package zab
 
 import (
+	"slices"
 	"testing"
 
 	"troupe/wire"
@@ -78,5 +79,55 @@ func TestProgress_IsReportedBeforeTheClientLearnsOfAnAddedServer(t *testing.T) {
 	r.step(Flush{Now: r.l.now})
 	if reported, faults := reportTo2(); !reported || len(faults) != 0 {
 		t.Errorf("with the proposal of the change: reported %v with faults %v, want a report without faults", reported, faults)
+	}
+}
+
+// An operator may ask one server after another. None of them may go on showing an earlier state until the next tick.
+func TestProgress_ChangeOfAMemberIsReportedWithTheNextFlush(t *testing.T) {
+	p := history(5, 5)
+	joining := func(id wire.ServerID) *peermsg.FollowerInfo {
+		return infoWithVersion(id, p, true, schema.MaxClusterVersion)
+	}
+	reports := func(fault peermsg.ServerDiskFault) *peermsg.DiskReport {
+		return &peermsg.DiskReport{JoinAttemptID: 3, Faults: []peermsg.ServerDiskFault{fault}}
+	}
+	for name, change := range map[string]func(*leaderFixture){
+		"a learner disconnects": func(r *leaderFixture) { r.step(PeerDisconnected{Peer: 3}) },
+		"a learner leaves":      func(r *leaderFixture) { r.heard(3, &peermsg.Leave{JoinAttemptID: 3}) },
+		"a learner rejoins":     func(r *leaderFixture) { r.heard(3, joining(3)) },
+		"a learner begins to serve": func(r *leaderFixture) {
+			r.heard(3, joining(3))
+			r.heard(3, &peermsg.AckEpoch{JoinAttemptID: 3, Epoch: r.l.Epoch(), NewlyAccepted: true, LogPosition: p.LogPosition()})
+			r.step(Flush{})
+			r.heard(3, &peermsg.AckNewLeader{JoinAttemptID: 3, Zxid: p.LastZxid, LogIntact: true})
+		},
+		"a learner's disk stalls": func(r *leaderFixture) {
+			r.heard(3, reports(peermsg.ServerDiskFault{Server: 3, Fault: peermsg.DiskStalled}))
+		},
+		"a link breaks": func(r *leaderFixture) {
+			r.heard(3, reports(peermsg.ServerDiskFault{Server: 3, Fault: peermsg.LinkDown, Peer: 2}))
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := lead(t, 3, p).joins(joining(2), p).joins(joining(3), p).step(Flush{})
+			change(r)
+			r.step(Flush{})
+			want := r.l.Stats()
+			for _, learner := range want.Progress {
+				if !learner.Serving {
+					continue
+				}
+				if m, ok := told[*peermsg.ProgressReport](r.out, learner.Server); !ok || !slices.Equal(m.Learners, want.Progress) {
+					t.Errorf("server %d was sent %+v, want %+v", learner.Server, m, want.Progress)
+				}
+			}
+			own := firstEffect[ProgressReport](r.out)
+			if own == nil || !slices.Equal(own.Learners, want.Progress) || !slices.Equal(own.DiskFaults, want.DiskFaults) {
+				t.Errorf("the leader's driver got %+v, want %+v", own, want)
+			}
+			if _, again := told[*peermsg.ProgressReport](r.step(Flush{}).out, 2); again {
+				t.Error("a progress report was sent again without a change")
+			}
+		})
 	}
 }

@@ -179,6 +179,7 @@ func (s *synchronizer) sendUpToDate(n *learner, out []Effect) []Effect {
 		return s.sendSnapshot(n, out)
 	}
 	n.stage = stageServing
+	s.reportDue = true
 	n.commitSent = s.pipeline.committed
 	out = append(out, LearnerJoined{n.id, n.joinAttempt, n.info.AttachedSessions},
 		Send{n.id, &peermsg.UpToDate{JoinAttemptID: n.joinAttempt, Committed: s.pipeline.committed}})

@@ -44,7 +44,7 @@ type Options struct {
 	Logger                 zerolog.Logger
 	OnProposed             func(batch []schema.Entry) // called with each proposed batch, for metrics
 	OnExpired              func(sessions int)         // called with the number of sessions that have expired together
-	OnStats                func(zab.LeaderStats)      // called at each tick, for metrics
+	OnStats                func(zab.LeaderStats)      // called at each tick and when a server's state changes
 	SampleMemory           func() zab.MemoryUsage     // samples this server's memory pressure
 	DiskFault              func() peermsg.DiskFault   // returns the fault of this server's disk; may be nil
 	Autopilot              *AutopilotOptions          // nil if only reconfig changes the membership
@@ -112,9 +112,6 @@ func (l *Leader) Receive(c actor.Context) {
 		l.step(c, zab.Flush{Now: l.now()})
 	case *role.Received:
 		l.onReceived(c, m)
-		if _, changesHealth := m.Message.(*peermsg.DiskReport); changesHealth {
-			l.o.OnStats(l.zab.Stats())
-		}
 	case *txlog.Durable:
 		l.step(c, zab.Logged{Zxid: m.Zxid})
 	case *responder.Sync, *responder.Revalidate, *responder.DryRun, *tree.Drain:
@@ -280,6 +277,8 @@ func (l *Leader) perform(c actor.Context, f zab.Effect) {
 	case zab.LearnerJoined:
 		l.unpinWAL(f.Peer)
 		l.performSessions(c, l.sessions.OnLearnerJoined(f, l.now(), nil))
+		l.o.OnStats(l.zab.Stats())
+	case zab.ProgressReport:
 		l.o.OnStats(l.zab.Stats())
 	case zab.SlowDisk:
 		event.LeaderDiskSlow.Emit(l.o.Logger).Int64("server", int64(f.To)).Dur("write_ms", f.Latency).Dur("quorum_ms", f.QuorumLatency).
