@@ -76,7 +76,10 @@ func carryOut(t *testing.T, commands string, programs map[string]string) string 
 	var out bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &out
 	if err := cmd.Run(); err != nil {
-		t.Fatalf("%v:\n%s", err, &out)
+		// The end comes first: it has the failed command, and a CI system may truncate a long message.
+		lines := strings.SplitAfter(out.String(), "\n")
+		end := max(0, len(lines)-100)
+		t.Fatalf("%v; the output ends with:\n%s\nearlier output:\n%s", err, strings.Join(lines[end:], ""), strings.Join(lines[:end], ""))
 	}
 	return out.String()
 }
