@@ -24,7 +24,7 @@ type globalHistory struct {
 	terms               map[wire.Epoch]string
 	epochStarts         map[wire.Epoch]deliveredRecord   // for each epoch, the last record of the history that its leader started with
 	snapshotsInTransfer map[peermsg.JoinAttemptID]*state // snapshots in transfer
-	syncedBy            map[uint64]uint64                // for each log entry's cumulative hash, a bitmap of the servers that have ever fsynced it
+	syncedBy            map[uint64][]wire.ServerID       // for each log entry's cumulative hash, the servers that have ever fsynced it
 	registers           []*register
 	subtree             []subtreeAt // the expected values of the subtree that ClickHouse Keeper requests write
 }
@@ -53,7 +53,7 @@ type register struct {
 func (w *world) newGlobalHistory(registers int) globalHistory {
 	c := globalHistory{broadcast: make(map[uint64]broadcastOrigin), sessions: make(map[wire.SessionID]*sessionState),
 		epochProposers: make(map[wire.Epoch]string), terms: make(map[wire.Epoch]string), epochStarts: make(map[wire.Epoch]deliveredRecord),
-		snapshotsInTransfer: make(map[peermsg.JoinAttemptID]*state), syncedBy: make(map[uint64]uint64)}
+		snapshotsInTransfer: make(map[peermsg.JoinAttemptID]*state), syncedBy: make(map[uint64][]wire.ServerID)}
 	for i := range registers {
 		c.registers = append(c.registers, &register{path: fmt.Sprintf("/r%d", i), values: make(map[int32]string), done: -1})
 	}

@@ -60,8 +60,10 @@ func (w *world) planSlowLeader() {
 	})
 }
 
-// noteDurable records that a server has synced an entry.
-func (c *globalHistory) noteDurable(n *node, e *entry) { c.syncedBy[e.cumulativeHash] |= 1 << n.slot }
+// noteDurable records that a server has synced an entry, under its present id: a wiped server may get another.
+func (c *globalHistory) noteDurable(n *node, e *entry) {
+	c.syncedBy[e.cumulativeHash] = append(c.syncedBy[e.cumulativeHash], n.id)
+}
 
 // checkAhead is called before a server applies a record that is not durable in its own log.
 func (w *world) checkAhead(n *node, r *schema.Record) {
@@ -71,8 +73,8 @@ func (w *world) checkAhead(n *node, r *schema.Record) {
 		return
 	}
 	has := make(map[wire.ServerID]bool)
-	for _, o := range w.nodes {
-		has[o.id] = has[o.id] || w.history.syncedBy[e.cumulativeHash]&(1<<o.slot) != 0
+	for _, id := range w.history.syncedBy[e.cumulativeHash] {
+		has[id] = true
 	}
 	counter := n // servers may have different configurations, and the leader's decides
 	for _, o := range w.nodes {

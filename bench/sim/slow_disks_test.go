@@ -21,3 +21,10 @@ func TestSim_SlowDisksKeepEveryInvariant(t *testing.T) {
 		}
 	}
 }
+
+// In this run, a paused follower applies a record after one of the servers that synced it has been wiped and lost its id.
+func TestChecks_FsyncCountsAfterItsServerIsWiped(t *testing.T) {
+	if _, err := Run(Options{Seed: 16, Scenario: SelfManagedScaling}); err != nil {
+		t.Error(err)
+	}
+}
