@@ -34,7 +34,9 @@ func (t *run) addIncrement(ctx context.Context) (mergeSuffix string, err error) 
 	}
 	due := t.snapshotDue(t.retentionTime()) && (t.snapshot != nil || !t.manifest.isReserved(workSnapshot))
 	needsSnapshot := t.firstBarrier.Unconfirmed == "" && (t.ForceSnapshot || damage != nil || due)
-	if needsSnapshot && t.snapshot == nil { // before the log, so that the log includes the snapshot's zxid
+	// A directory keeps no snapshot from one attempt to the next, so each attempt of the grace period would copy one in vain.
+	awaitsMissingLog := t.dir.exclusive() && !t.gapSeen.IsZero()
+	if needsSnapshot && t.snapshot == nil && !awaitsMissingLog { // before the log, so that the log includes the snapshot's zxid
 		if err := t.reserveAndCopySnapshot(ctx); err != nil {
 			return "", err
 		}
@@ -46,6 +48,10 @@ func (t *run) addIncrement(ctx context.Context) (mergeSuffix string, err error) 
 	}
 	if err != nil {
 		return "", err
+	}
+	if needsSnapshot && t.snapshot == nil { // the missing log has turned up: start again, with the snapshot first
+		t.gapSeen = time.Time{}
+		return "", errConflict
 	}
 	if needsSnapshot {
 		t.addSnapshot()
