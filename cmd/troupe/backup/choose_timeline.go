@@ -30,24 +30,52 @@ func (t *run) chooseTimeline(ctx context.Context, all []timeline) (timeline, err
 	return l, nil
 }
 
-// checkUnreadable returns an error if the ensemble's own timeline may be one that a failed request has hidden, instead
+// checkUnreadable returns an error if the ensemble's own timeline may be one that a failed read has hidden, instead
 // of the chosen one. The next attempt will tell.
 func (t *run) checkUnreadable(ctx context.Context, chosen timeline, all []timeline) error {
 	hidden := keep(all, func(l timeline) bool {
-		return isStoreUnreachable(l.dir, l.m.readErr) && !errors.Is(l.m.readErr, fs.ErrPermission)
+		_, storageFailed := errors.AsType[*fs.PathError](l.m.readErr)
+		return storageFailed && !errors.Is(l.m.readErr, fs.ErrPermission)
 	})
 	switch {
 	case len(hidden) == 0:
 		return nil
 	case chosen.m.Generation == 0 && chosen.m.State == statePending:
-		return hidden[0].m.readErr
+		return t.errHidden(ctx, hidden)
 	case hidden[len(hidden)-1].number < chosen.number, chosen.m.Tenure != nil, chosen.m.State == statePending:
 		return nil
 	}
 	if continues, err := t.continuesByLog(ctx, chosen); continues || err != nil {
 		return err
 	}
-	return hidden[0].m.readErr
+	return t.errHidden(ctx, hidden)
+}
+
+// errHidden returns the error with which an attempt ends because timelines could not be read. In a directory, the same
+// errno can mean a brief NFS failure or a bad sector. The latter must not stop backups for good, so errHidden reads
+// again, and returns nil if the failure persists.
+func (t *run) errHidden(ctx context.Context, hidden []timeline) error {
+	if !t.Store.exclusive() {
+		return hidden[0].m.readErr
+	}
+	const retries, pause = 5, 200 * time.Millisecond
+	for range retries {
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-time.After(pause):
+		}
+		all, err := t.Store.timelines()
+		if err != nil {
+			return err
+		}
+		for _, h := range hidden {
+			if !slices.ContainsFunc(unreadable(all), func(l timeline) bool { return l.number == h.number }) {
+				return h.m.readErr
+			}
+		}
+	}
+	return nil
 }
 
 func (t *run) findOrStartTimeline(ctx context.Context, all []timeline) (timeline, error) {

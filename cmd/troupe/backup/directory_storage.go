@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"golang.org/x/sys/unix"
 
@@ -124,8 +125,20 @@ func (d dirStorage) replace(name string, content []byte) error {
 	return durable.SyncDir(string(d))
 }
 
-func (d dirStorage) list(prefix string) ([]string, error) {
-	return fs.Glob(os.DirFS(string(d)), prefix+"*")
+// list does not use fs.Glob, which ignores I/O errors: a manifest that was rebuilt from a partial listing would turn the
+// other files into garbage.
+func (d dirStorage) list(prefix string) (names []string, err error) {
+	parent, start := filepath.Split(prefix)
+	entries, err := os.ReadDir(d.path(parent))
+	if err != nil && !isMissing(err) {
+		return nil, err
+	}
+	for _, e := range entries {
+		if strings.HasPrefix(e.Name(), start) {
+			names = append(names, parent+e.Name())
+		}
+	}
+	return names, nil
 }
 
 func (d dirStorage) remove(name string) error { return os.Remove(d.path(name)) }

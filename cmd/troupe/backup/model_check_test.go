@@ -14,9 +14,10 @@ var (
 	errWrongCoverage = errors.New("a moment that is reported as covered does not restore to the writes acknowledged by then")
 	errMixedTimeline = errors.New("a timeline has files of two ensembles, or of an unrelated one")
 	errWrongTimeline = errors.New("a restore has chosen another history than the one that was meant")
+	errSplitHistory  = errors.New("an ensemble has left a timeline that it could continue")
 	errNeedlessGap   = errors.New("a timeline has a gap that some writer could have filled")
 	errTooManyLogs   = errors.New("logs are not merged")
-	errTooManyBytes  = errors.New("the bucket holds too much that the backup does not need")
+	errTooManyBytes  = errors.New("the location holds too much that the backup does not need")
 	errNotCurrent    = errors.New("backups do not succeed although all faults have ended")
 )
 
@@ -34,6 +35,10 @@ func (w *world) checkSuccess(e *modelEnsemble, began time.Time, done *Result) {
 	if done.Time.Before(began.Truncate(time.Millisecond)) || done.Time.After(time.Now().Add(time.Second)) || done.Zxid < Zxid(needed) {
 		w.violate(errWrongCoverage, "a backup of %s that began at %v reports %v at zxid %v, which needs zxid %v", e.id, began, done.Time, done.Zxid, needed)
 	}
+	if e.timeline != 0 && e.timeline != done.Timeline && !w.gapsAllowed {
+		w.violate(errSplitHistory, "%s (%s) went from timeline %d to %d", e.name, e.id, e.timeline, done.Timeline)
+	}
+	e.timeline = done.Timeline
 	if done.Time.After(e.lastSuccess) {
 		e.lastSuccess = done.Time
 	}
@@ -41,8 +46,12 @@ func (w *world) checkSuccess(e *modelEnsemble, began time.Time, done *Result) {
 
 // ownerOf returns the ensemble whose files a timeline lists, or nil if they are all lost.
 func (w *world) ownerOf(l timeline) (owner *modelEnsemble) {
+	prefix := ""
+	if l.number > 1 {
+		prefix = timelineDir(l.number) + "/"
+	}
 	for name := range l.m.fileNames() {
-		o, exists := w.objects[l.dir.storage.(*bucketStorage).prefix+name]
+		o, exists := w.objects[prefix+name]
 		if !exists {
 			continue
 		}
@@ -56,7 +65,8 @@ func (w *world) ownerOf(l timeline) (owner *modelEnsemble) {
 
 // check checks the invariants that always hold.
 func (w *world) check() {
-	store := modelBucket{world: w}.store()
+	w.scanDirectory()
+	store := w.store()
 	all, err := store.timelines()
 	if err != nil {
 		w.violate(errWrongCoverage, "%v", err)
@@ -93,7 +103,7 @@ func (w *world) checkDefaultTimeline(all []timeline, number int) {
 
 // checkTimeline restores the first, the last and a random moment of each range that a timeline lists.
 func (w *world) checkTimeline(l timeline, owner *modelEnsemble) {
-	store := modelBucket{world: w}.store()
+	store := w.store()
 	store.Timeline = l.number
 	report, err := store.ListRanges()
 	if err != nil {
@@ -128,7 +138,7 @@ func (w *world) checkTimeline(l timeline, owner *modelEnsemble) {
 	}
 }
 
-// bytes returns the size of the snapshots and logs that the manifests list, and of those in the bucket.
+// bytes returns the size of the snapshots and logs that the manifests list, and of those that are stored.
 func (w *world) bytes(all []timeline) (listed, stored int64) {
 	for _, l := range all {
 		listed += l.m.bytes(0, l.m.Zxid)
@@ -146,7 +156,7 @@ func (w *world) checkQuiet() {
 	if age := time.Since(w.production.lastSuccess); age > 3*modelInterval {
 		w.violate(errNotCurrent, "the last success is %v old", age)
 	}
-	all, err := modelBucket{world: w}.store().timelines()
+	all, err := w.store().timelines()
 	if err != nil {
 		w.violate(errNotCurrent, "%v", err)
 	}

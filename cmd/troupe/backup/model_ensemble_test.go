@@ -37,6 +37,7 @@ type modelEnsemble struct {
 	tenures   []Tenure
 	imported  bool
 	history   []modelTxn // including what it has inherited from its ancestors
+	inherited int        // the number of those transactions, which were never in its WAL
 	tree      *znode.Tree
 	servers   [3]modelServer
 	born      time.Time
@@ -44,6 +45,7 @@ type modelEnsemble struct {
 	clockOff  time.Duration // how far the leader's clock is ahead
 	// lastSuccess is the latest time that a successful backup of this ensemble has reported.
 	lastSuccess time.Time
+	timeline    int // that of its last successful backup
 }
 
 type modelServer struct {
@@ -58,6 +60,7 @@ type modelServer struct {
 func (w *world) newEnsemble(name string, inherited []modelTxn) *modelEnsemble {
 	w.epoch += 10
 	e := &modelEnsemble{name: name, id: fmt.Sprint(name, "-", w.epoch), history: slices.Clone(inherited), tree: replayed(inherited), born: time.Now()}
+	e.inherited = len(inherited)
 	e.tenures = []Tenure{{w.epoch, w.random.Uint64()}}
 	for i := range e.servers {
 		e.servers[i].walStart = len(inherited)

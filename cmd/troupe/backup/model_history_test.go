@@ -27,7 +27,6 @@ import (
 type historyWorld struct {
 	*world
 	t    *testing.T
-	dir  string                            // the backup's directory; "" for the bucket
 	past map[*modelEnsemble]*modelEnsemble // the ensemble that each has branched off
 	// writers has the ensemble that has last written each timeline, and own the timeline of each ensemble's last backup.
 	writers map[int]*modelEnsemble
@@ -36,13 +35,6 @@ type historyWorld struct {
 	// allRecorded means that every timeline but the newest has a recorded successor.
 	allRecorded bool
 	restores    int // that have succeeded
-}
-
-func (h *historyWorld) store() *Store {
-	if h.dir == "" {
-		return modelBucket{world: h.world}.store()
-	}
-	return &Store{storage: dirStorage(h.dir)}
 }
 
 func (h *historyWorld) fail(format string, args ...any) {

@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"net/http"
 	"os"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -21,7 +22,7 @@ import (
 )
 
 // The model test runs the real backup and restore code in simulated time, against simulated ensembles and a simulated
-// bucket. A seed determines the events. model_check_test.go has the invariants.
+// bucket or a directory. A seed determines the events. model_check_test.go has the invariants.
 
 // plantedFault is a fault of an earlier release, which the simulated servers or bucket bring back.
 type plantedFault string
@@ -39,6 +40,7 @@ const modelInterval = 20 * time.Second
 
 type world struct {
 	planted plantedFault
+	dir     string // the backup's directory; "" for the bucket
 	// These settings depend on the seed.
 	failover                    bool // writers reach all servers, and not only their own
 	retention                   time.Duration
@@ -91,13 +93,29 @@ func (p *process) travel(latency time.Duration) error {
 
 func (w *world) split() *rand.Rand { return rand.New(rand.NewPCG(w.random.Uint64(), 0)) }
 
+// storeOf returns the backup's location as a process sees it.
+func (w *world) storeOf(p *process) *Store {
+	if w.dir == "" {
+		return modelBucket{w, p}.store()
+	}
+	return &Store{storage: modelDirectory{dirStorage: dirStorage(w.dir), process: p}}
+}
+
+// store returns the backup's location without delays and failures.
+func (w *world) store() *Store {
+	if w.dir == "" {
+		return modelBucket{world: w}.store()
+	}
+	return &Store{storage: dirStorage(w.dir)}
+}
+
 // startWriter starts the backup process beside a server, in place of the one that runs there.
 func (w *world) startWriter(e *modelEnsemble, home int, clockOff time.Duration) {
 	w.killWriters(func(p *process) bool { return p.ensemble == e && p.home == home })
 	p := &process{world: w, ensemble: e, home: home, clockOff: clockOff, network: w.split()}
 	p.ctx, p.kill = context.WithCancel(context.Background())
 	w.processes = append(w.processes, p)
-	o := Options{Store: modelBucket{w, p}.store(), Interval: modelInterval, Retention: w.retention, clock: p.now, random: w.split()}
+	o := Options{Store: w.storeOf(p), Interval: modelInterval, Retention: w.retention, clock: p.now, random: w.split()}
 	w.running.Go(func() {
 		for wait := o.jitter(time.Second); ; {
 			select {
@@ -174,8 +192,15 @@ func (w *world) heal() {
 // loseObject removes a random object whose name contains a text.
 func (w *world) loseObject(text string) {
 	names := slices.DeleteFunc(slices.Sorted(maps.Keys(w.objects)), func(name string) bool { return !strings.Contains(name, text) })
-	if len(names) > 0 {
-		delete(w.objects, names[w.random.IntN(len(names))])
+	if len(names) == 0 {
+		return
+	}
+	name := names[w.random.IntN(len(names))]
+	delete(w.objects, name)
+	if w.dir != "" {
+		if err := dirStorage(w.dir).remove(name); err != nil {
+			w.violate(err, "losing a file")
+		}
 	}
 }
 
@@ -214,7 +239,10 @@ func (w *world) randomEvent(mayLoseLogs bool) string {
 		return "a drill begins"
 	case n < 63 && caughtUp:
 		e := w.newEnsemble("copy", p.history[:p.acknowledgedBy(p.lastSuccess)-1])
-		e.id, e.ancestors, e.imported, e.servers = p.id, p.ancestors, p.imported, [3]modelServer{}
+		e.id, e.ancestors, e.imported = p.id, p.ancestors, p.imported
+		for i := range e.servers {
+			e.servers[i].walStart = p.inherited
+		}
 		e.tenures = append(slices.Clone(p.tenures), e.tenures...)
 		w.startWriters(e, 1)
 		return "a copy of production's disks is started"
@@ -270,10 +298,10 @@ func (w *world) runClients(d time.Duration) {
 	}
 }
 
-// runModel runs one seed, and returns the first violation of an invariant.
-func runModel(t *testing.T, seed uint64, planted plantedFault) (violation error) {
+// runModel runs one seed against a directory or, given "", a bucket. It returns the first violation of an invariant.
+func runModel(t *testing.T, seed uint64, dir string, planted plantedFault) (violation error) {
 	synctest.Test(t, func(*testing.T) {
-		w := &world{planted: planted, random: rand.New(rand.NewPCG(seed, 0)), objects: make(map[string]modelObject), failPercent: 1}
+		w := &world{planted: planted, dir: dir, random: rand.New(rand.NewPCG(seed, 0)), objects: make(map[string]modelObject), failPercent: 1}
 		w.failover = seed%2 == 0
 		w.retention = []time.Duration{0, 10 * time.Minute, 30 * 24 * time.Hour}[seed%3]
 		w.logDownload = []time.Duration{800 * time.Millisecond, usualLatency}[w.random.IntN(2)]
@@ -337,7 +365,17 @@ func TestModel_EveryListedMomentRestoresExactly(t *testing.T) {
 	t.Parallel()
 	first, seeds := modelSeeds(t, 1, 6)
 	for seed := first; seed < first+seeds; seed++ {
-		if err := runModel(t, seed, ""); err != nil {
+		if err := runModel(t, seed, "", ""); err != nil {
+			t.Error(err)
+		}
+	}
+}
+
+func TestModel_EveryListedMomentOfADirectoryRestoresExactly(t *testing.T) {
+	t.Parallel()
+	first, seeds := modelSeeds(t, 1, 6)
+	for seed := first; seed < first+seeds; seed++ {
+		if err := runModel(t, seed, filepath.Join(t.TempDir(), "backup"), ""); err != nil {
 			t.Error(err)
 		}
 	}
@@ -361,7 +399,7 @@ func TestModel_FindsPlantedFaults(t *testing.T) {
 		var found error
 		want := c.want
 		for seed := c.firstSeed; seed < 40 && !errors.Is(found, want); seed += 2 { // odd seeds have no failover
-			found = runModel(t, seed, planted)
+			found = runModel(t, seed, "", planted)
 		}
 		if !errors.Is(found, want) {
 			t.Errorf("%s: the last seed gave %v, want %v", planted, found, want)
