@@ -52,7 +52,7 @@ func (t *run) checkUnreadable(ctx context.Context, chosen timeline, all []timeli
 }
 
 // errHidden returns the error with which an attempt ends because timelines could not be read. In a directory, the same
-// errno can mean a brief NFS failure or a bad sector. The latter must not stop backups for good, so errHidden reads
+// errno can mean a brief NFS failure or a bad sector. The latter must not stop backups permanently, so errHidden reads
 // again, and returns nil if the failure persists.
 func (t *run) errHidden(ctx context.Context, hidden []timeline) error {
 	if !t.Store.exclusive() {
