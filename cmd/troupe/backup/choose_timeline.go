@@ -40,9 +40,9 @@ func (t *run) checkUnreadable(ctx context.Context, chosen timeline, all []timeli
 	switch {
 	case len(hidden) == 0:
 		return nil
-	case chosen.m.Generation == 0 && chosen.m.State == statePending:
+	case chosen.m.State == statePending: // even with this cluster id, it may have been claimed by a copy of the disks
 		return t.errHidden(ctx, hidden)
-	case hidden[len(hidden)-1].number < chosen.number, chosen.m.Tenure != nil, chosen.m.State == statePending:
+	case hidden[len(hidden)-1].number < chosen.number, chosen.m.Tenure != nil:
 		return nil
 	}
 	if continues, err := t.continuesByLog(ctx, chosen); continues || err != nil {

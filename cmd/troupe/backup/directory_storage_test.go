@@ -1,11 +1,13 @@
 package backup
 
 import (
+	"context"
 	"errors"
 	"io/fs"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"sync"
 	"syscall"
 	"testing"
 	"testing/synctest"
@@ -39,32 +41,63 @@ func makeUnreadable(t *testing.T, path string) (undo func()) {
 	}
 }
 
-func TestDirectory_BriefReadErrorStartsNoTimeline(t *testing.T) {
-	withDirectoryBackup(t, func(t *testing.T, h *historyWorld) {
-		h.backUp(h.restoreProduction("drill"))
-		time.AfterFunc(500*time.Millisecond, makeUnreadable(t, filepath.Join(h.dir, manifestFile)))
-		done, err := takeFrom(t.Context(), h.sources(h.production), Options{Store: h.store()})
-		if !errors.Is(err, syscall.ELOOP) {
-			t.Fatalf("got %+v, %v; want the read error", done, err)
-		}
-		h.backUp(h.production)
-		if got := h.own[h.production]; got != 1 {
-			t.Errorf("production continues in timeline %d, want 1", got)
-		}
-	})
+// interruptFirstBackup kills an ensemble's backup while it copies its first snapshot, which leaves a pending timeline.
+func (h *historyWorld) interruptFirstBackup(e *modelEnsemble) {
+	h.snapshotUpload = time.Hour
+	ctx, cancel := context.WithTimeout(h.t.Context(), time.Minute)
+	defer cancel()
+	p := &process{world: h.world, ensemble: e, ctx: ctx, network: h.split()}
+	if done, err := takeFrom(ctx, h.sources(e), Options{Store: h.storeOf(p)}); err == nil {
+		h.fail("the backup was not interrupted: %+v", done)
+	}
+	all, err := h.store().timelines()
+	if err != nil || all[len(all)-1].m.State != statePending {
+		h.fail("no timeline is pending: %v", err)
+	}
+}
+
+func TestDirectory_BriefReadErrorKeepsAnEnsembleInItsTimeline(t *testing.T) {
+	for name, addTimeline := range map[string]func(h *historyWorld){
+		"drill":             func(h *historyWorld) { h.backUp(h.restoreProduction("drill")) },
+		"interrupted drill": func(h *historyWorld) { h.interruptFirstBackup(h.restoreProduction("drill")) },
+		"copy":              func(h *historyWorld) { h.backUp(h.fork("copy")) },
+		"interrupted copy":  func(h *historyWorld) { h.interruptFirstBackup(h.fork("copy")) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			withDirectoryBackup(t, func(t *testing.T, h *historyWorld) {
+				addTimeline(h)
+				undo := sync.OnceFunc(makeUnreadable(t, filepath.Join(h.dir, manifestFile)))
+				time.AfterFunc(500*time.Millisecond, undo)
+				done, err := takeFrom(t.Context(), h.sources(h.production), Options{Store: h.store()})
+				if !errors.Is(err, syscall.ELOOP) {
+					t.Fatalf("got %+v, %v; want the read error", done, err)
+				}
+				undo()
+				h.backUp(h.production)
+				if got := h.own[h.production]; got != 1 {
+					t.Errorf("production continues in timeline %d, want 1", got)
+				}
+			})
+		})
+	}
 }
 
 func TestDirectory_PersistentReadErrorDoesNotStopARestoredEnsemble(t *testing.T) {
-	withDirectoryBackup(t, func(t *testing.T, h *historyWorld) {
-		restored := h.restoreProduction("production")
-		makeUnreadable(t, filepath.Join(h.dir, manifestFile))
-		for range 2 {
-			h.backUp(restored)
-			if got := h.own[restored]; got != 2 {
-				t.Errorf("the restored ensemble writes timeline %d, want 2", got)
+	for _, interrupted := range []bool{false, true} {
+		withDirectoryBackup(t, func(t *testing.T, h *historyWorld) {
+			restored := h.restoreProduction("production")
+			if interrupted {
+				h.interruptFirstBackup(restored)
 			}
-		}
-	})
+			makeUnreadable(t, filepath.Join(h.dir, manifestFile))
+			for range 2 {
+				h.backUp(restored)
+				if got := h.own[restored]; got != 2 {
+					t.Errorf("interrupted=%v: the restored ensemble writes timeline %d, want 2", interrupted, got)
+				}
+			}
+		})
+	}
 }
 
 func TestDirectory_FailedListingDuringARebuildRemovesNoFile(t *testing.T) {
