@@ -123,8 +123,10 @@ func (h *historyWorld) step() {
 	case 4:
 		note("a forced recovery")
 		e := h.fork("production")
+		// Disks from before the previous forced recovery know nothing of its ensemble, and cannot record that they replace it.
+		knowsPrevious := e.servers[2].forced == p.servers[2].forced
 		e.servers[2].forced = metadata.ForcedRecovery{ID: fmt.Sprint(h.random.Uint64()), Epoch: e.tenures[len(e.tenures)-1].Epoch}
-		h.branch(e, true)
+		h.branch(e, knowsPrevious)
 	case 5:
 		note("all servers start from volume snapshots")
 		h.branch(h.fork("production"), false)
@@ -271,8 +273,14 @@ func TestModel_RestoreToATimeIsExactOrRefusedAfterClockSteps(t *testing.T) {
 	t.Parallel()
 	runHistories(t, func(h *historyWorld, began time.Time) {
 		p := h.production
+		h.runClients(time.Minute)
+		h.backUp(p)
+		covered := p.lastSuccess.Add(-30 * time.Second)
+		if got, err := h.restore(p, RecoveryTarget{Time: covered}); err != nil || got != h.digestAt(p, covered) {
+			h.fail("before any clock step, a restore to %v does not give the state at that time: %v", covered, err)
+		}
 		wrong := []time.Duration{90 * time.Second, -90 * time.Second, 9 * time.Hour, -9 * time.Hour}[h.random.IntN(4)]
-		for _, off := range []time.Duration{0, 0, 0, wrong, wrong, 0, 0, 0} {
+		for _, off := range []time.Duration{0, 0, wrong, wrong, 0, 0, 0} {
 			if off != p.clockOff && h.random.IntN(2) == 0 {
 				p.clockOff = off
 				h.elect(p)
