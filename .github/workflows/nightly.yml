@@ -55,3 +55,17 @@ jobs:
         with:
           name: chaos-${{ strategy.job-index }}
           path: chaos.tar.gz
+
+  backup-model:
+    name: backup model
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-go@v6
+        with:
+          go-version-file: go.mod
+      - name: Run # on tmpfs, because fsync would take most of the time
+        run: |
+          TROUPE_BACKUP_SEED=$((GITHUB_RUN_NUMBER * 10000)) TROUPE_BACKUP_SEEDS=500 TMPDIR=/dev/shm \
+            go test ./cmd/troupe/backup -run '^TestModel_' -timeout 80m
