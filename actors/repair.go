@@ -70,7 +70,7 @@ func (t *diskTask) stop() {
 // watchFiles looks after the files that the replica has just opened.
 func (r *root) watchFiles(c actor.Context, m *replica.Recovered) {
 	r.store = m.Store
-	if !m.Store.Watched() { // an in-memory or fault-injecting disk
+	if !m.Store.Watched() { // a simulated disk
 		return
 	}
 	watched := repair.Replica{Store: m.Store, Tree: m.Tree, Root: c.ActorSystem().Root}

@@ -17,6 +17,9 @@ type Options struct {
 	// Open opens the LevelDB storage of a directory; nil means OpenFiles. If the storage has a method SyncDir() error,
 	// that method is called after each file creation.
 	Open func(dir string) (storage.Storage, error)
+	// WrapsOSFiles means that the storages of Open write through to OpenFiles. The high watermark, the scrub and rewrites
+	// then work as they do without Open.
+	WrapsOSFiles bool
 	// Files accesses the metadata files and directory listings; nil means the operating system's file system. It must
 	// show the directories that Open creates.
 	Files durable.FileSystem
@@ -37,6 +40,9 @@ type Options struct {
 	writeBuffer  int
 	segmentBytes int64
 }
+
+// hasOSStorage reports whether the databases are in the operating system's file system.
+func (o Options) hasOSStorage() bool { return o.Open == nil || o.WrapsOSFiles }
 
 func (o Options) storage() ldb.Options {
 	return ldb.Options{Open: o.Open, Files: o.Files, NoSync: o.NoSync, WriteBuffer: o.writeBuffer, SegmentBytes: o.segmentBytes}

@@ -49,7 +49,7 @@ func lostError(path string) error {
 // caller must then call CheckPresence periodically and, if rewrites is set, answer damage with a Rewrite or with
 // ExpectRewrite(false).
 func (s *Store) Watch(rewrites bool) (bool, error) {
-	if s.home.files == nil || s.o.Open != nil || s.o.Files != nil {
+	if s.home.files == nil || !s.o.hasOSStorage() || s.o.Files != nil {
 		return false, nil
 	}
 	imported, err := os.ReadFile(filepath.Join(s.home.data, importedFile))

@@ -69,7 +69,7 @@ func (dd dataDirs) bindingWatermark(p generation) *wal.Watermark {
 // watermarkerFor returns the WatermarkTracker for the log of generation p. It reads the watermark before the log is opened,
 // so that the watermark is not ahead of the log even in a read-only view of a running server.
 func (dd dataDirs) watermarkerFor(p generation, o Options) (*wal.WatermarkTracker, error) {
-	if o.Open != nil && o.Files == nil {
+	if !o.hasOSStorage() && o.Files == nil {
 		return nil, nil // no watermark: the log is in a custom storage, not beside the watermark file
 	}
 	found, err := dd.readWatermark(p)

@@ -255,8 +255,6 @@ func (o *Options) CheckInjectable(f Fault) error {
 		return fmt.Errorf("fault %s needs --workload %s", f, f.info().onlyWorkload())
 	case f == RollBack && o.PreviousBinary == "":
 		return fmt.Errorf("fault %s needs the binary of the previous release (--previous)", f)
-	case f == RepairRunning && servers.CheckFaultInjectionBuild(o.Binary) == nil:
-		return fmt.Errorf("fault %s needs a binary without fault injection, whose servers watch their files", f)
 	case f == RenewCertificates && o.Workload == ProductionWorkload:
 		return fmt.Errorf("fault %s: --workload production has %s instead", f, RotateCredentials)
 	case f.info().needs == sharedMembership && o.profile.SelfManaged:

@@ -63,7 +63,7 @@ func (f *faults) open() (persistence.Options, error) {
 		return persistence.Options{}, fmt.Errorf("faults: %w", err)
 	}
 	f.listener, f.device = l, faultfs.New(rand.Int63(), persistence.OpenFiles)
-	return persistence.Options{Open: f.device.Open}, nil
+	return persistence.Options{Open: f.device.Open, WrapsOSFiles: true}, nil
 }
 
 // serve handles commands for as long as the process lives.

@@ -3,10 +3,15 @@
 package server
 
 import (
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
+	"troupe/actors/actortest/require"
+	"troupe/persistence"
 	"troupe/persistence/faultfs"
+	"troupe/persistence/metadata"
 )
 
 func TestFaults_RefuseUnknownCommands(t *testing.T) {
@@ -30,4 +35,23 @@ func TestFaults_RefuseUnknownCommands(t *testing.T) {
 			t.Errorf("%q: got %v, want %q", command, err, want)
 		}
 	}
+}
+
+// Faults that are injected into a server without a release's defenses say little about the release.
+func TestFaults_KeepTheScrubAndTheHighWatermark(t *testing.T) {
+	dir := t.TempDir()
+	t.Chdir(dir) // a socket's path must be short
+	t.Setenv(faultsVariable, "faults.sock")
+	var f faults
+	o, err := f.open()
+	require.NoError(t, err)
+	defer f.listener.Close()
+	store, _, err := persistence.OpenStore(dir, "", o)
+	require.NoError(t, err)
+	if watched, err := store.Watch(true); !watched || err != nil {
+		t.Errorf("Watch = %v, %v; want true", watched, err)
+	}
+	require.NoError(t, store.Close())
+	_, err = os.Stat(filepath.Join(dir, metadata.DirName, "high-watermark"))
+	require.NoError(t, err)
 }
