@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"strings"
@@ -39,6 +40,7 @@ func (w *world) checkSuccess(e *modelEnsemble, began time.Time, done *Result) {
 		w.violate(errSplitHistory, "%s (%s) went from timeline %d to %d", e.name, e.id, e.timeline, done.Timeline)
 	}
 	e.timeline = done.Timeline
+	e.firstZxid = cmp.Or(e.firstZxid, done.Zxid)
 	if done.Time.After(e.lastSuccess) {
 		e.lastSuccess = done.Time
 	}
@@ -110,8 +112,12 @@ func (w *world) checkTimeline(l timeline, owner *modelEnsemble) {
 		w.violate(errWrongCoverage, "%v", err)
 		return
 	}
-	if len(report.Gaps) > 0 && !w.gapsAllowed && l.m.rebuiltBecause == "" {
-		w.violate(errNeedlessGap, "%+v", report.Gaps)
+	for _, gap := range report.Gaps {
+		// A rebuilt manifest also lists the snapshot of a killed writer, which may be older than the first backup.
+		followsFirstBackup := gap.To.Zxid > owner.firstZxid
+		if followsFirstBackup && !w.gapsAllowed && l.m.rebuiltBecause == "" {
+			w.violate(errNeedlessGap, "%+v", gap)
+		}
 	}
 	if report.Logs > 4*mergeFiles {
 		w.violate(errTooManyLogs, "timeline %d has %d", l.number, report.Logs)

@@ -45,7 +45,8 @@ type modelEnsemble struct {
 	clockOff  time.Duration // how far the leader's clock is ahead
 	// lastSuccess is the latest time that a successful backup of this ensemble has reported.
 	lastSuccess time.Time
-	timeline    int // that of its last successful backup
+	timeline    int  // that of its last successful backup
+	firstZxid   Zxid // that of its first successful backup
 }
 
 type modelServer struct {
