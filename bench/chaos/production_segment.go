@@ -141,7 +141,8 @@ func (r *productionRun) endSegment(ctx context.Context, failure error) error {
 	err := s.stopRecipes(ctx)
 	ops, stopErr := s.requests.Stop()
 	s.background.Wait()
-	evidence := &checks.RunRecord{Ops: ops, LeaderObservations: s.leaders.observations(), RecoveryErr: cmp.Or(failure, stopErr)}
+	evidence := &checks.RunRecord{Ops: ops, LeaderObservations: s.leaders.observations(), RecoveryErr: cmp.Or(failure, stopErr),
+		LocalSessions: r.options.profile.LocalSessions}
 	offset := s.requests.StartTime.Sub(r.began)
 	var faults []FaultEvent
 	for _, f := range r.report.Events[s.firstEvent:] {

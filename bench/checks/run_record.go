@@ -22,6 +22,7 @@ type RunRecord struct {
 	FinalSessions  map[string][]string
 	RecoveryErr    error    // error that ended the run: a server did not serve again, or a session did not close
 	PanicsAndRaces []string // signs of bugs in the servers' logs
+	LocalSessions  bool     // the servers have localSessionsEnabled
 }
 
 // Outage is the time from the beginning of a fault until all servers served again.

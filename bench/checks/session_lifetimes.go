@@ -66,6 +66,9 @@ func checkSessionLifetimes(e *RunRecord) (found []Violation) {
 	for _, number := range slices.Sorted(maps.Keys(all)) {
 		l := all[number]
 		of[l.path] = l
+		if e.LocalSessions && l.createdAt == 0 {
+			continue // it may still have been local, and then it expires as soon as its client moves to another server
+		}
 		if l.expiryNoticedAt > 0 && l.timeout > 0 && l.expiryNoticedAt < l.lastHeardAt+l.timeout-e.expirySlack(l.lastHeardAt) {
 			found = append(found, Violation{Description: fmt.Sprintf("session %d, last heard from at %v or later, has expired by %v, before its timeout of %v",
 				number, l.lastHeardAt, l.expiryNoticedAt, l.timeout)})
