@@ -119,7 +119,9 @@ func (w *world) checkTimeline(l timeline, owner *modelEnsemble) {
 			w.violate(errNeedlessGap, "%+v", gap)
 		}
 	}
-	if report.Logs > 4*mergeFiles {
+	// Each interrupted merge doubles the time for which the next one holds up the other writers.
+	owner.expiredMerges = max(owner.expiredMerges, l.m.ExpiredLeases[workMerge])
+	if report.Logs > mergeFiles*(3+1<<owner.expiredMerges) {
 		w.violate(errTooManyLogs, "timeline %d has %d", l.number, report.Logs)
 	}
 	for _, r := range report.RestorableRanges {

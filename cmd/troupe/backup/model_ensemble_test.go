@@ -47,6 +47,8 @@ type modelEnsemble struct {
 	lastSuccess time.Time
 	timeline    int  // that of its last successful backup
 	firstZxid   Zxid // that of its first successful backup
+	// expiredMerges is the most merge leases of its timeline that have expired in a row.
+	expiredMerges int
 }
 
 type modelServer struct {
