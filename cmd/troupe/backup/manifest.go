@@ -130,6 +130,9 @@ type LogFile struct {
 	Steady       bool      `json:"steady,omitempty"`  // its timestamps are known not to step back by more than toleratedStep
 }
 
+// overlaps reports whether the file is needed to get from the state at one zxid to that at another.
+func (l *LogFile) overlaps(from, to Zxid) bool { return max(l.AfterZxid, from) < min(l.LastZxid, to) }
+
 // add extends the entry of a log by the next transaction.
 func (l *LogFile) add(r *schema.Record) {
 	l.LastZxid = Zxid(r.Zxid)
@@ -222,7 +225,7 @@ func (m *Manifest) bytes(from, to Zxid) (n int64) {
 		}
 	}
 	for _, l := range m.Logs {
-		if l.LastZxid > from && l.AfterZxid < to {
+		if l.overlaps(from, to) {
 			n += l.Bytes
 		}
 	}

@@ -168,7 +168,7 @@ func (m *Manifest) addRange(dir storage, r *restorableRange, s *TimeSearch, read
 	since := r.Time.UnixMilli() // the end of the previous file
 	for i := range m.Logs {
 		l := &m.Logs[i]
-		if l.LastZxid <= r.Zxid || l.AfterZxid >= r.end {
+		if !l.overlaps(r.Zxid, r.end) {
 			continue // this log file is outside the restorable range
 		}
 		oldest := l.MinTxnMillis
@@ -177,13 +177,17 @@ func (m *Manifest) addRange(dir storage, r *restorableRange, s *TimeSearch, read
 		}
 		spansTarget := oldest <= s.target && s.target < l.MaxTxnMillis
 		summarize := l.Steady && !spansTarget && !readAll
+		var atTarget *SnapshotFile // stands in for a damaged file, unless that may hide a clock step
+		if spansTarget && l.Steady {
+			atTarget = m.snapshotWithin(l, s.target)
+		}
 		if !summarize {
 			kept, last := len(s.points)-1, s.points[len(s.points)-1]
 			err := l.forEachRecord(dir, wire.Zxid(r.Zxid), func(r *schema.Record) error {
 				s.Add(r.Zxid, r.Time)
 				return nil
 			})
-			isNeeded := spansTarget && since != s.target // otherwise the file is read only to find steps
+			isNeeded := spansTarget && since != s.target && atTarget == nil // otherwise the file is read only to find steps
 			summarize = errors.Is(err, errDamaged) && !isNeeded
 			if err != nil && !summarize {
 				return err
@@ -193,13 +197,31 @@ func (m *Manifest) addRange(dir storage, r *restorableRange, s *TimeSearch, read
 			}
 		}
 		if summarize {
-			if spansTarget { // the file is damaged, and begins after the target
+			after := max(l.AfterZxid, r.Zxid)
+			if atTarget != nil && atTarget.Zxid > after {
+				s.Add(wire.Zxid(after+1), oldest)
+				s.Add(wire.Zxid(atTarget.Zxid), atTarget.lastWriteTime().UnixMilli())
+				after = atTarget.Zxid
+			}
+			if spansTarget { // the file is damaged, and the rest of it follows the target
 				oldest = s.target + 1
 			}
-			s.Add(wire.Zxid(max(l.AfterZxid, r.Zxid)+1), oldest)
+			s.Add(wire.Zxid(after+1), oldest)
 			s.Add(wire.Zxid(l.LastZxid), l.MaxTxnMillis)
 		}
 		since = l.Time.UnixMilli()
+	}
+	return nil
+}
+
+// snapshotWithin returns a snapshot whose state was current at a time, and that a log file continues, or nil.
+func (m *Manifest) snapshotWithin(l *LogFile, millis int64) *SnapshotFile {
+	for i, s := range slices.Backward(m.Snapshots) {
+		isContinued := l.AfterZxid <= s.Zxid && s.Zxid < l.LastZxid
+		wasCurrent := s.lastWriteTime().UnixMilli() <= millis && millis <= s.Time.UnixMilli()
+		if isContinued && wasCurrent {
+			return &m.Snapshots[i]
+		}
 	}
 	return nil
 }

@@ -102,7 +102,7 @@ func (m *Manifest) replayFrom(dir storage, s *SnapshotFile, tree *znode.Tree, do
 	end, _ := m.contiguousEnd(s)
 	for i := range m.Logs {
 		l := &m.Logs[i]
-		if Zxid(tree.AppliedZxid()) >= l.LastZxid || l.AfterZxid >= end {
+		if !l.overlaps(Zxid(tree.AppliedZxid()), end) {
 			continue
 		}
 		err := l.forEachRecord(dir, tree.AppliedZxid(), func(r *schema.Record) error { return do(tree, r) })

@@ -243,7 +243,7 @@ func (m *Manifest) rebuild(dir storage, z Zxid) (done *takeover.RestoredTree, ma
 	made = s.lastWriteTime()
 	for i := range m.Logs {
 		l := &m.Logs[i]
-		if l.LastZxid <= Zxid(tree.AppliedZxid()) || l.AfterZxid >= z {
+		if !l.overlaps(Zxid(tree.AppliedZxid()), z) {
 			continue
 		}
 		err := l.forEachRecord(dir, tree.AppliedZxid(), func(r *schema.Record) error {
