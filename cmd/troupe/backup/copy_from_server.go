@@ -3,6 +3,7 @@ package backup
 import (
 	"bufio"
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io"
@@ -49,7 +50,10 @@ func (t *run) copySnapshot(ctx context.Context) error {
 		}
 		s.exists = t.manifest.Snapshots[n-1].Zxid == s.Zxid && t.manifest.Snapshots[n-1].intact(t.dir)
 	}
-	s.lastTxn = t.fetchTxnID(ctx, s.Zxid) // before the download, during which the server may purge that transaction
+	s.lastTxn, err = t.fetchTxnID(ctx, s.Zxid) // before the download, during which the server may purge that transaction
+	if err != nil && s.Zxid > t.barrier.Zxid {
+		return err // dated by the barrier, the snapshot would give a restore to that time later writes
+	}
 	if s.lastTxn != nil {
 		s.LastTxnMillis = s.lastTxn.Time
 	}
@@ -83,18 +87,25 @@ func (t *run) errBehind(at Zxid) error {
 }
 
 // fetchTxnID returns the TxnID of the transaction with a zxid, or nil if the server no longer has it or cannot serve
-// its WAL.
-func (t *run) fetchTxnID(ctx context.Context, at Zxid) *TxnID {
+// its WAL: such a server's snapshot is needed all the more. It returns an error only if another attempt may succeed.
+func (t *run) fetchTxnID(ctx context.Context, at Zxid) (*TxnID, error) {
 	body, err := t.transactions(ctx, at, at)
+	if _, isTransient := errors.AsType[*unavailableError](err); isTransient {
+		return nil, err
+	}
 	if err != nil {
-		return nil
+		return nil, nil
 	}
 	defer body.Close()
-	r, _, err := readRecord(body, 0)
-	if err != nil || Zxid(r.Zxid) != at || r.Time == 0 {
-		return nil
+	in := &checksumReader{source: body, hash: sha256.New()}
+	r, _, err := readRecord(in, 0)
+	if in.failed != nil {
+		return nil, incompleteError("the log", in.failed)
 	}
-	return &TxnID{at, r.Time}
+	if err != nil || Zxid(r.Zxid) != at || r.Time == 0 {
+		return nil, nil
+	}
+	return &TxnID{at, r.Time}, nil
 }
 
 // logResponse is a server's response with a part of its WAL.
