@@ -31,7 +31,7 @@ func TestMain(m *testing.M) {
 type printed struct{ stdout, stderr, events, created string }
 
 var (
-	eventPart  = regexp.MustCompile(`(?m)^\n(WATCHER::|WatchedEvent .*)\n`)
+	eventPart  = regexp.MustCompile(`\n(WATCHER::|WatchedEvent .*)\n`)
 	preamble   = regexp.MustCompile(`(?m)^(Connecting to .*|Welcome to ZooKeeper!|JLine support is disabled)\n`)
 	stateEvent = regexp.MustCompile(`(?m)^WatchedEvent .* type:None .*\n`)
 	javaNoise  = regexp.MustCompile(`(?m)^SLF4J.*\n`)
@@ -56,6 +56,23 @@ func sortOut(stdout, stderr string) printed {
 	p.stdout = created.ReplaceAllString(p.stdout, "")
 	p.stderr = created.ReplaceAllString(p.stderr, "")
 	return p
+}
+
+// zkCli prints a list piece by piece, so its event thread can print either half of an event within a line.
+func TestSortOut_SeparatesEventsWithinLines(t *testing.T) {
+	const (
+		output = "[a, b]\n\n[]\n"
+		event  = "WatchedEvent state:SyncConnected type:NodeCreated path:/a zxid: 2\n"
+	)
+	want := printed{stdout: output, events: event}
+	for second := range len(output) + 1 {
+		for first := range second + 1 {
+			interleaved := output[:first] + "\nWATCHER::\n" + output[first:second] + "\n" + event + output[second:]
+			if got := sortOut(interleaved, ""); got != want {
+				t.Fatalf("sortOut(%q) = %q, want %q", interleaved, got, want)
+			}
+		}
+	}
 }
 
 // reworded lists the intended differences from zkCli on stderr, each with its reason.
