@@ -90,7 +90,9 @@ func (t *run) errBehind(at Zxid) error {
 // its WAL: such a server's snapshot is needed all the more. It returns an error only if another attempt may succeed.
 func (t *run) fetchTxnID(ctx context.Context, at Zxid) (*TxnID, error) {
 	body, err := t.transactions(ctx, at, at)
-	if _, isTransient := errors.AsType[*unavailableError](err); isTransient {
+	_, isUnavailable := errors.AsType[*unavailableError](err)
+	_, isBusy := errors.AsType[*busyError](err)
+	if isUnavailable || isBusy {
 		return nil, err
 	}
 	if err != nil {

@@ -29,12 +29,15 @@ func (a failingLogAPI) RoundTrip(q *http.Request) (*http.Response, error) {
 	return a.adminAPI.RoundTrip(q)
 }
 
-func TestSnapshot_IsDatedByAnotherServerAfterALostConnection(t *testing.T) {
+func TestSnapshot_IsDatedByAnotherServerAfterATransientError(t *testing.T) {
 	for name, fail := range map[string]func() (*http.Response, error){
-		"before the response": func() (*http.Response, error) { return nil, syscall.ECONNRESET },
-		"within the response": func() (*http.Response, error) {
+		"reset before the response": func() (*http.Response, error) { return nil, syscall.ECONNRESET },
+		"reset within the response": func() (*http.Response, error) {
 			return &http.Response{StatusCode: http.StatusOK, Header: http.Header{"Last_zxid": {"0x1"}},
 				Body: io.NopCloser(iotest.ErrReader(io.ErrUnexpectedEOF))}, nil
+		},
+		"busy with another backup": func() (*http.Response, error) {
+			return (&httptest.ResponseRecorder{Code: http.StatusTooManyRequests}).Result(), nil
 		},
 	} {
 		withDirectoryBackup(t, func(t *testing.T, h *historyWorld) {
