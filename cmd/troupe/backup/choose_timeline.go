@@ -37,16 +37,21 @@ func (t *run) checkUnreadable(ctx context.Context, chosen timeline, all []timeli
 		_, storageFailed := errors.AsType[*fs.PathError](l.m.readErr)
 		return storageFailed && !errors.Is(l.m.readErr, fs.ErrPermission)
 	})
-	switch {
-	case len(hidden) == 0:
+	if len(hidden) == 0 {
 		return nil
+	}
+	isNewestWithOwnID := chosen.m.ClusterID == t.firstBarrier.ClusterID && chosen.number > hidden[len(hidden)-1].number
+	switch {
 	case chosen.m.State == statePending: // even with this cluster id, it may have been claimed by a copy of the disks
 		return t.errHidden(ctx, hidden)
-	case hidden[len(hidden)-1].number < chosen.number, chosen.m.Tenure != nil:
+	case isNewestWithOwnID, chosen.m.Tenure != nil:
 		return nil
 	}
 	if continues, err := t.continuesByLog(ctx, chosen); continues || err != nil {
 		return err
+	}
+	if t.diverged[chosen.number] {
+		return errBranched
 	}
 	return t.errHidden(ctx, hidden)
 }

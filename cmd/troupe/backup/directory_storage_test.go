@@ -12,6 +12,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"troupe/actors/actortest/require"
 )
 
 // withDirectoryBackup runs a scenario in simulated time, on an ensemble that has a snapshot and a log in a directory.
@@ -62,6 +64,21 @@ func TestDirectory_BriefReadErrorKeepsAnEnsembleInItsTimeline(t *testing.T) {
 		"interrupted drill": func(h *historyWorld) { h.interruptFirstBackup(h.restoreProduction("drill")) },
 		"copy":              func(h *historyWorld) { h.backUp(h.fork("copy")) },
 		"interrupted copy":  func(h *historyWorld) { h.interruptFirstBackup(h.fork("copy")) },
+		"copy of unknown origin": func(h *historyWorld) {
+			e := h.fork("copy")
+			h.backUp(e)
+			h.runClients(time.Minute)
+			h.backUp(e)
+			require.NoError(h.t, os.Remove(filepath.Join(h.dir, timelineDir(2), manifestFile)))
+			require.NoError(h.t, os.Remove(filepath.Join(h.dir, timelineDir(2), manifestCopyFile)))
+			h.reportsNoTenures = true
+			for range 2 { // production's zxid passes the copy's
+				h.elect(h.production)
+			}
+			for i := range h.production.servers {
+				h.production.servers[i].walStart = len(h.production.history)
+			}
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			withDirectoryBackup(t, func(t *testing.T, h *historyWorld) {
@@ -98,6 +115,20 @@ func TestDirectory_PersistentReadErrorDoesNotStopARestoredEnsemble(t *testing.T)
 			}
 		})
 	}
+}
+
+func TestDirectory_PersistentReadErrorDoesNotHideADivergedLog(t *testing.T) {
+	withDirectoryBackup(t, func(t *testing.T, h *historyWorld) {
+		h.backUp(h.restoreProduction("drill"))
+		h.reportsNoTenures = true // so only the log shows that the histories differ
+		h.backUp(h.production)
+		rolledBack := h.fork("copy")
+		makeUnreadable(t, filepath.Join(h.dir, timelineDir(2), manifestFile))
+		h.backUp(rolledBack)
+		if got := h.own[rolledBack]; got != 3 {
+			t.Errorf("the diverged ensemble writes timeline %d, want 3", got)
+		}
+	})
 }
 
 func TestDirectory_FailedListingDuringARebuildRemovesNoFile(t *testing.T) {

@@ -164,6 +164,9 @@ func (a adminAPI) barrier(s *modelServer, last modelTxn) *barrier {
 	e := a.ensemble
 	b := &barrier{Zxid: Zxid(last.record.Zxid), TimeMillis: last.record.Time,
 		ClusterID: e.id, Ancestors: e.ancestors, Imported: e.imported, Tenures: e.tenures, Replaced: e.replaced, Forced: s.forced}
+	if a.world.reportsNoTenures {
+		b.Tenures = nil
+	}
 	if s.partitionedAt > 0 {
 		b.Unconfirmed = "no leader"
 	}

@@ -41,6 +41,8 @@ const modelInterval = 20 * time.Second
 type world struct {
 	planted plantedFault
 	dir     string // the backup's directory; "" for the bucket
+	// reportsNoTenures leaves the epoch history out of barriers, as a standalone server has none.
+	reportsNoTenures bool
 	// These settings depend on the seed.
 	failover                    bool // writers reach all servers, and not only their own
 	retention                   time.Duration
