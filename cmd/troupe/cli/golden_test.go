@@ -58,7 +58,8 @@ func sortOut(stdout, stderr string) printed {
 	return p
 }
 
-// zkCli prints a list piece by piece, so its event thread can print either half of an event within a line.
+// TestSortOut_SeparatesEventsWithinLines: zkCli prints a list piece by piece, so its event thread can print either half
+// of an event within a line.
 func TestSortOut_SeparatesEventsWithinLines(t *testing.T) {
 	const (
 		output = "[a, b]\n\n[]\n"
