@@ -43,7 +43,8 @@ func (r *reader) admit(frames []connection.Frame, large *upload, at time.Time) (
 	if b.Writes > 0 {
 		r.checkEphemerals(m.Frames)
 	}
-	if a.ThrottledFor > 0 || a.Overdue {
+	r.throttled = a.ThrottledFor > 0 || a.Overdue
+	if r.throttled {
 		m.ReceivedAt = time.Now() // time spent in a configured rate limit must not count as server latency
 	}
 	r.lastAdmitted = m.ReceivedAt

@@ -29,6 +29,7 @@ type liveness struct {
 	bytesAtLastCheck int64     // total bytes that had been read or were readable at the last check
 	lastReceived     time.Time // when new bytes last arrived
 	lastAdmitted     time.Time // when the connect request or the latest batch was admitted
+	throttled        bool      // the rate limit has delayed the latest batch
 	silent           bool      // the client has gone silent, and its backlog is admitted without throttling
 }
 
@@ -44,6 +45,10 @@ func (r *reader) onWait(now time.Time, rateLimited bool) admission.WaitDecision 
 		r.send(&ClientAlive{At: now})
 	}
 	timeout := r.sessionTimeout()
+	if isBetweenFrames := r.frameStartedAt.IsZero(); rateLimited && due && timeout > 0 && isBetweenFrames {
+		r.readAhead()
+		r.forwardPing(now)
+	}
 	switch {
 	case rateLimited && r.silent:
 		return admission.WaiveLimit

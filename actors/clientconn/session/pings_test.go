@@ -99,3 +99,33 @@ func TestSession_AdmitsOneRequestOfAThrottledClientInTime(t *testing.T) {
 	tell(deliverReplies(1))
 	expectReplies(t, client, 1)
 }
+
+// The backlog is longer than the first read, and is never answered, so a ping that waited for its turn would not arrive.
+func TestSession_PingOfAThrottledClientOvertakesItsBacklog(t *testing.T) {
+	t.Parallel()
+	all := testShared(100, 1<<20, 1<<25)
+	all.SetPolicy(fair.Policy{Limits: fair.Rules{fair.DefaultRuleKey: 1}})
+	client, asked, _ := resumedWithLimits(t, all)
+	readFrame(t, client)
+	debtor := all.OpenConn(netip.AddrPort{}, []wire.ID{{Scheme: "ip", ID: "127.0.0.1"}})
+	debtor.ChargeBytesAndRelease(1 << 30)
+	const backlog = 2000
+	var requests []byte
+	for xid := range wire.Xid(backlog) {
+		requests = append(requests, requestFrame(xid+1, &wire.Exists{Path: "/"})...)
+	}
+	write(t, client, append(requests, requestFrame(wire.XidPing, &wire.Ping{})...))
+	next := wire.Xid(1)
+	for hasPing := false; !hasPing || next == 1; {
+		for _, item := range must[*responder.Requests](t, asked).Items {
+			switch item.Xid {
+			case wire.XidPing:
+				hasPing = true
+			case next:
+				next++
+			default:
+				t.Fatalf("got xid %d, want %d", item.Xid, next)
+			}
+		}
+	}
+}

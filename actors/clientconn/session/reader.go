@@ -127,6 +127,9 @@ func (r *reader) readRequests() error {
 	at := time.Now()
 	r.wasIdle, r.lastRequestAt, r.frameStartedAt = at.Sub(r.lastRequestAt) > idleAfter, at, time.Time{}
 	for whole := true; whole; whole, _ = r.hasFrame() {
+		if r.throttled && large == nil { // once it is decoded, a ping waits for the requests before it
+			r.forwardPing(time.Now())
+		}
 		frames, err := r.decodeFrames(large != nil)
 		for len(frames) > 0 {
 			m, err := r.admit(frames, large, at)

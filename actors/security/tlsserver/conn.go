@@ -41,6 +41,14 @@ func (c *Conn) Socket() net.Conn { return c.transport.Conn }
 // Read reads the data that has arrived, from several records if they came together.
 func (c *Conn) Read(b []byte) (int, error) {
 	n, err := c.Conn.Read(b)
+	return c.readRest(b, n, err)
+}
+
+// ReadAvailable is like Read, but returns 0 instead of waiting for a record.
+func (c *Conn) ReadAvailable(b []byte) (int, error) { return c.readRest(b, 0, nil) }
+
+// readRest fills b[n:] with the records that have arrived, unless the read of b[:n] has failed.
+func (c *Conn) readRest(b []byte, n int, err error) (int, error) {
 	c.transport.nonBlocking = true
 	for err == nil && n < len(b) {
 		var more int

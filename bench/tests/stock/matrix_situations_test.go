@@ -76,12 +76,8 @@ func (m *matrix) rateLimited(t *testing.T) {
 	m.each(t, func(d *driver) error {
 		// At the limit, the second large write would wait for longer than some clients do, and so would a ping behind the backlog.
 		err := d.write(11*limit*unitBytes, 2)
-		backlogSeconds := 25
-		if d.name == currentKazoo { // clients.md states this limit: its ping must be answered within a third of the timeout
-			backlogSeconds = int(matrixTimeout.Seconds()) / 4
-		}
 		if err == nil && m.full {
-			err = d.write(100, backlogSeconds*limit)
+			err = d.write(100, 25*limit)
 		}
 		return err
 	})
