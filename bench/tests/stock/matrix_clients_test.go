@@ -63,7 +63,7 @@ var driverKinds = []driverKind{
 		return cmd
 	}},
 	{"aiozk", true, plaintext, pipDriver("aiozk", "aiozk", "0.32.0")},
-	{"rust", false, plaintext, rustDriver}, // the library has TLS and SASL, but the driver does not use them
+	{"rust", false, mTLSAndSASL, rustDriver},
 	{"node", false, plaintext, func(t *testing.T) *exec.Cmd {
 		modules, err := nodeModules(t.Context())
 		servertest.RequireDependency(t, err)

@@ -1,6 +1,8 @@
 //! Rust's zookeeper-client: driver ADDRESS TIMEOUT_MS. See matrix_clients_test.go.
 
 use std::collections::HashMap;
+use std::env::var;
+use std::fs::read_to_string;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -63,6 +65,19 @@ async fn write(client: &zk::Client, prefix: &str, size: usize, count: usize) -> 
     succeeded
 }
 
+async fn connect(address: &str, timeout: Duration) -> Result<zk::Client, zk::Error> {
+    let mut connector = zk::Client::connector().with_session_timeout(timeout);
+    if let (Ok(user), Ok(password)) = (var("DRIVER_USER"), var("DRIVER_PASSWORD")) {
+        connector = connector.with_sasl(zk::SaslOptions::digest_md5(user, password));
+    }
+    let (Ok(identity), Ok(ca)) = (var("DRIVER_IDENTITY"), var("DRIVER_CA")) else {
+        return connector.connect(address).await;
+    };
+    let (identity, ca) = (read_to_string(identity).unwrap(), read_to_string(ca).unwrap());
+    let tls = zk::TlsOptions::new().with_pem_ca(&ca)?.with_pem_identity(&identity, &identity)?;
+    connector.with_tls(tls).secure_connect(address).await
+}
+
 fn read_line() -> Option<String> {
     std::io::stdin().lines().next()?.ok()
 }
@@ -71,7 +86,7 @@ fn read_line() -> Option<String> {
 async fn main() {
     let args: Vec<_> = std::env::args().collect();
     let timeout = Duration::from_millis(args[2].parse().unwrap());
-    let client = zk::Client::connector().with_session_timeout(timeout).connect(&args[1]).await.unwrap();
+    let client = connect(&args[1], timeout).await.unwrap();
     let cache = Cache::default();
     tokio::spawn(follow_children(client.clone(), cache.clone()));
     while let Some(line) = tokio::task::spawn_blocking(read_line).await.unwrap() {
