@@ -36,12 +36,7 @@ func TestAssess_CountsOnlyVotersThatCouldElectTogether(t *testing.T) {
 			Degraded, 0, ids{2, 3, 4, 5}},
 	} {
 		r := Assess(c.view)
-		var safe ids
-		for _, m := range r.Members {
-			if r.CanStop(m.ID) == nil {
-				safe = append(safe, m.ID)
-			}
-		}
+		safe := safeToStop(r)
 		if r.Status != c.status || r.FailureTolerance != c.tolerance || !slices.Equal(safe, c.safe) {
 			t.Errorf("%s: %s, tolerance %d, safe to stop %v; want %s, %d, %v", name, r.Status, r.FailureTolerance, safe, c.status, c.tolerance, c.safe)
 		}

@@ -59,12 +59,7 @@ func TestAssess_ReportsStatusFailureToleranceAndSafeToStop(t *testing.T) {
 		{"fewer voters than wanted", with(view(1, 0), func(v *View) { v.WantVoters = 3 }), Healthy, 0, nil},
 	} {
 		r := Assess(c.view)
-		var safe ids
-		for _, m := range r.Members {
-			if r.CanStop(m.ID) == nil {
-				safe = append(safe, m.ID)
-			}
-		}
+		safe := safeToStop(r)
 		if r.Status != c.status || r.FailureTolerance != c.tolerance || !slices.Equal(safe, c.safe) || (len(r.Problems) == 0) != (c.status == Healthy) {
 			t.Errorf("%s: got %s, tolerance %d, safe to stop %v, problems %q; want %s, %d, %v",
 				c.name, r.Status, r.FailureTolerance, safe, r.Problems, c.status, c.tolerance, c.safe)
