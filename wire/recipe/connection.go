@@ -95,7 +95,11 @@ func (c *connection) dropIfSlower(limit time.Duration, request func() error) err
 // leaseStart returns a time at or after which the leader has restarted the session's timeout, given that a write which
 // was sent on this connection at writeSent was committed. The package documentation has the reasoning.
 func (c *connection) leaseStart(writeSent time.Time) time.Time {
-	reportedBy := writeSent.Add(-c.SessionTimeout() / 4)
+	return c.latestReported(writeSent.Add(-c.SessionTimeout() / 4))
+}
+
+// latestReported returns when the last ping was sent that was answered by a time, or else the handshake.
+func (c *connection) latestReported(reportedBy time.Time) time.Time {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, p := range slices.Backward(c.pings) {
