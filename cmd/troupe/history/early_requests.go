@@ -141,8 +141,11 @@ func (e *earlyRequests) rewind(atCheckpoint []subtree.Node, q UndoQuery) (nodes 
 		}
 		// The scheme auth stands for the creator's identities, and would now give the operator's.
 		rebuilt := n != nil && !slices.ContainsFunc(n.ACL, func(a wire.ACL) bool { return a.ID.Scheme == "auth" })
-		if rebuilt {
+		switch {
+		case rebuilt:
 			reason = "the log has its requests, but not their results"
+		case n != nil:
+			reason = "its ACL names its creator by the scheme auth, which a restore cannot repeat"
 		}
 		unproven = append(unproven, UnprovenZnode{path, reason, rebuilt})
 		if rebuilt && q.IncludeUnverified {
