@@ -36,6 +36,11 @@ jobs:
       - uses: actions/setup-go@v6
         with:
           go-version-file: go.mod
+      - name: Install the client libraries
+        run: |
+          sudo apt-get update -qq
+          sudo apt-get install -y -qq --no-install-recommends default-jdk-headless libzookeeper-java libslf4j-java \
+            python3-kazoo python3-pure-sasl
       - name: Build
         run: |
           go build -o troupe ./cmd/troupe

@@ -59,24 +59,24 @@ func tlsLines(dir string) []string {
 // issue gives every server a new key and certificate.
 func (a *ca) issue(e *mesh.Ensemble) error {
 	for i := range e.Servers {
-		if err := a.issueTo(i, keyStore(e.Dir(i))); err != nil {
+		if err := a.issueTo(i+1, keyStore(e.Dir(i))); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// issueTo writes a key store with a new key and certificate for the server with index i.
-func (a *ca) issueTo(i int, file string) error {
+// issueTo writes a key store with a new key and certificate for the server on a host of the LAN.
+func (a *ca) issueTo(host int, file string) error {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		return err
 	}
 	a.lastSerial++
-	template := &x509.Certificate{SerialNumber: big.NewInt(a.lastSerial), Subject: pkix.Name{CommonName: fmt.Sprintf("server.%d", i+1)},
+	template := &x509.Certificate{SerialNumber: big.NewInt(a.lastSerial), Subject: pkix.Name{CommonName: fmt.Sprintf("server.%d", host)},
 		NotBefore: time.Now().Add(-certValidity), NotAfter: time.Now().Add(certValidity),
-		IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1), net.ParseIP(lan.IP(i + 1))},
-		DNSNames:    []string{hostNameOf(i)},
+		IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1), net.ParseIP(lan.IP(host))},
+		DNSNames:    []string{hostName(host)},
 		KeyUsage:    x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth}}
 	der, err := x509.CreateCertificate(rand.Reader, template, a.cert, key.Public(), a.key)
 	private, err2 := x509.MarshalPKCS8PrivateKey(key)

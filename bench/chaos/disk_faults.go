@@ -55,10 +55,15 @@ func (s *injector) restartEmpty(v int) error {
 }
 
 // start starts the servers with the given indexes, or all servers if none is given. If a server refuses to start
-// because its files are corrupt, it is restarted with an empty disk, as an operator would do.
+// because its files are corrupt, and no operator repairs it, it is restarted with an empty disk.
 func (s *injector) start(which ...int) error {
 	err := s.Ensemble.Start(s.ctx, which...)
-	if err == nil || s.ctx.Err() != nil || !strings.Contains(err.Error(), "damaged") {
+	switch {
+	case err == nil || s.ctx.Err() != nil:
+		return err
+	case s.retryStart != nil:
+		return s.retryStart(s.ctx, err, which)
+	case !strings.Contains(err.Error(), "damaged"):
 		return err
 	}
 	for v := range s.damaged {

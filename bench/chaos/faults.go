@@ -174,9 +174,10 @@ var Faults = []FaultInfo{
 	{Repair, "production: a follower loses a file of its log, and troupe repair is run", needsNothing, procedureFault, nil},
 	{UndoDeletion, "production: a deleted subtree is restored from a log or from the backup", needsNothing, procedureFault, nil},
 	{RestoreDrill, "production: a random point of the backup is restored on a spare machine", needsNothing, procedureFault, nil},
-	{Restore, "production: all servers are stopped, and restored to a random point of the backup", needsNothing, procedureFault, nil},
+	{Restore, "production: all servers are stopped, and restored to a random point of the backup; sometimes the restore is undone", needsNothing, procedureFault, nil},
+	{FailOver, "production: the standby site takes over from the backup; the next failover goes back", needsNothing, procedureFault, nil},
 	{BulkLoad, "production: a client writes up to 48 MiB of the largest legal values, and a large multi", needsNothing, procedureFault, nil},
-	{RepairRunning, "production: a running server's file is damaged or deleted, and troupe repair is run", needsNothing, procedureFault, nil},
+	{RepairRunning, "production: a running server's file or data directory is damaged or deleted, and troupe repair is run", needsNothing, procedureFault, nil},
 	{Diagnose, "production: the diagnostic commands, the web console and the probes are used, and the backup is verified", needsNothing, procedureFault, nil},
 	{EndSession, "production: a client's session is ended with troupe sessions --end", needsNothing, procedureFault, nil},
 }
@@ -311,7 +312,8 @@ func anyServer(s *injector) []int {
 
 // randomSubset selects a random, non-empty subset of the servers.
 func randomSubset(s *injector) []int {
-	return s.rnd.Perm(len(s.Servers))[:1+s.rnd.IntN(len(s.Servers))]
+	all := slices.DeleteFunc(s.rnd.Perm(len(s.Servers)), func(i int) bool { return slices.Contains(s.offline, i) })
+	return all[:1+s.rnd.IntN(len(all))]
 }
 
 // dropBothWays, in and out are the directions in which a partition drops traffic.

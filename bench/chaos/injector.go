@@ -18,25 +18,31 @@ import (
 // from 0.
 type injector struct {
 	*mesh.Ensemble
-	ctx      context.Context
-	leader   int // the server that led when the step began
-	rnd      *rand.Rand
-	affected []int           // servers that a fault has hit
-	killed   []int           // servers that a fault has killed, and that the repair will restart
-	damaged  map[int]bool    // servers with damaged files, from this step or an earlier one
-	voters   int             // number of voters, which precede the observers
-	recipes  *recipeWorkload // nil for the workload "requests"
-	offline  []int           // servers that the operator has stopped, and that no fault selects
-	ca       **ca            // signs the servers' certificates; CA rotation replaces it
+	ctx        context.Context
+	leader     int // the server that led when the step began
+	rnd        *rand.Rand
+	affected   []int           // servers that a fault has hit
+	killed     []int           // servers that a fault has killed, and that the repair will restart
+	damaged    map[int]bool    // servers with damaged files, from this step or an earlier one
+	voters     int             // number of voters, which precede the observers
+	recipes    *recipeWorkload // nil for the workload "requests"
+	offline    []int           // servers that the operator has stopped, and that no fault selects
+	spares     int             // the number of machines beyond the ensemble's, which network faults hit too
+	retryStart startRetrier    // nil unless an operator takes care of servers that refuse to start
+	ca         **ca            // signs the servers' certificates; CA rotation replaces it
 	// Functions that repair the faults. undo runs first, in reverse order, and ends pauses and partitions. starts runs
 	// next, and restarts servers.
 	undo, starts []func() error
 }
 
+// startRetrier starts servers again after a start has failed with an error.
+type startRetrier func(ctx context.Context, failure error, which []int) error
+
 func (o *Options) newInjector(ctx context.Context, e *mesh.Ensemble, damaged map[int]bool, seed uint64) (*injector, error) {
 	leader, err := e.Leader(ctx)
 	return &injector{Ensemble: e, ctx: ctx, leader: leader, damaged: damaged, voters: o.Voters, ca: &o.ca, recipes: o.recipes,
-		rnd: rand.New(rand.NewPCG(seed, 0))}, err
+		retryStart: o.retryStart,
+		rnd:        rand.New(rand.NewPCG(seed, 0))}, err
 }
 
 // randomDuration returns a random duration in a range.
@@ -141,7 +147,7 @@ func (s *injector) healLater() { s.undo = append(s.undo, func() error { s.Heal()
 // eachCrossPair calls f for each pair of one server from the given list and one server outside it.
 func (s *injector) eachCrossPair(some []int, f func(one, other int)) {
 	for _, one := range some {
-		for other := range s.Servers {
+		for other := range len(s.Servers) + s.spares {
 			if !slices.Contains(some, other) {
 				f(one, other)
 			}
@@ -213,7 +219,7 @@ func degradeFault(w victimSelector, path func(*injector) lan.LinkQuality) func(*
 		s.healLater()
 		p := path(s)
 		for _, from := range s.victims(w) {
-			for to := range s.Servers {
+			for to := range len(s.Servers) + s.spares {
 				s.SetLinkQuality(from, to, p)
 			}
 		}
@@ -269,7 +275,7 @@ func restartOrder(olderFirst bool) func(*injector) error {
 			if olderFirst {
 				first = older
 			}
-			return errors.Join(s.StartWithoutWaitingForQuorum(s.ctx, first...), servers.Sleep(s.ctx, head), s.start())
+			return errors.Join(s.StartWithoutWaitingForQuorum(s.ctx, first...), servers.Sleep(s.ctx, head), s.start(allServers(s)...))
 		})
 		return s.terminate(syscall.SIGKILL, older...)
 	}

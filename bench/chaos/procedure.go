@@ -4,9 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"math"
 	"math/rand/v2"
 	"slices"
+	"syscall"
 	"time"
 
 	"troupe/bench/servers"
@@ -26,19 +28,21 @@ const (
 	UndoDeletion       Fault = "undo-deletion"
 	RestoreDrill       Fault = "restore-drill"
 	Restore            Fault = "restore"
+	FailOver           Fault = "fail-over"
 	BulkLoad           Fault = "bulk-load"
 	RepairRunning      Fault = "repair-running"
 	Diagnose           Fault = "diagnose"
 	EndSession         Fault = "end-session"
 )
 
-// procedure is one run of a procedure from the manual. It begins and ends with a healthy ensemble on the same machines.
+// procedure is one run of a procedure from the manual. It begins and ends with a healthy ensemble on the machines of a site.
 type procedure struct {
 	*productionRun
 	ctx           context.Context
 	rnd           *rand.Rand
-	before        health.Report         // the ensemble when the procedure began
-	fault         func(*injector) error // the concurrent fault; nil if the step has none
+	before        health.Report // the ensemble when the procedure began
+	fault         Fault         // the concurrent fault, if any
+	joining       []int         // the ensemble's machines whose servers wait to become members
 	faultDuration time.Duration
 	killedCommand bool
 	output        []byte // the standard output of the last command that perform has run
@@ -56,6 +60,7 @@ var procedures = map[Fault]func(*procedure) error{
 	UndoDeletion:       (*procedure).undoDeletion,
 	RestoreDrill:       (*procedure).restoreDrill,
 	Restore:            (*procedure).restoreEnsemble,
+	FailOver:           (*procedure).failOver,
 	BulkLoad:           (*procedure).bulkLoad,
 	RepairRunning:      (*procedure).repairRunningServer,
 	Diagnose:           (*procedure).diagnose,
@@ -65,10 +70,8 @@ var procedures = map[Fault]func(*procedure) error{
 // runProcedure is like Options.runStep for a procedure.
 func (r *productionRun) runProcedure(ctx context.Context, step FaultStep) (fault FaultEvent, err error) {
 	fault = FaultEvent{Fault: step.Fault, ConcurrentFault: step.ConcurrentFault, InjectedAt: time.Since(r.began)}
-	p := &procedure{productionRun: r, ctx: ctx, rnd: rand.New(rand.NewPCG(step.Seed, procedureStream)), faultDuration: step.Duration}
-	if step.ConcurrentFault != "" {
-		p.fault = step.ConcurrentFault.info().inject
-	}
+	p := &procedure{productionRun: r, ctx: ctx, rnd: rand.New(rand.NewPCG(step.Seed, procedureStream)),
+		fault: step.ConcurrentFault, faultDuration: step.Duration}
 	p.before, err = r.awaitHealthy(ctx)
 	if err == nil {
 		err = procedures[step.Fault](p)
@@ -82,7 +85,7 @@ func (r *productionRun) runProcedure(ctx context.Context, step FaultStep) (fault
 // member returns the member that a machine had when the procedure began.
 func (p *procedure) member(machine int) health.Member {
 	for _, m := range p.before.Members {
-		if isHostOf(machine, m.Host) {
+		if p.isHostOf(machine, m.Host) {
 			return m
 		}
 	}
@@ -114,9 +117,10 @@ func (p *procedure) start(machines ...int) error {
 func (p *procedure) withFault(seed uint64, hold func(*injector) error) error {
 	ctx, cancel := context.WithTimeout(p.ctx, 3*p.options.RecoveryTimeout)
 	defer cancel()
-	in := &injector{Ensemble: p.Ensemble, ctx: ctx, voters: p.options.Voters, rnd: rand.New(rand.NewPCG(seed, 0))}
+	in := &injector{Ensemble: p.Ensemble, ctx: ctx, voters: p.options.Voters, spares: spareMachines, damaged: p.damaged,
+		retryStart: p.retryStart, rnd: rand.New(rand.NewPCG(seed, 0))}
 	for machine, server := range p.Servers {
-		if !server.Running() {
+		if !server.Running() || slices.Contains(p.joining, machine) {
 			in.offline = append(in.offline, machine)
 		}
 	}
@@ -124,16 +128,42 @@ func (p *procedure) withFault(seed uint64, hold func(*injector) error) error {
 	if leaders := p.ResponsiveServersInMode(ctx, "leader"); len(leaders) > 0 {
 		in.leader = leaders[0]
 	}
-	var err error
-	if p.fault != nil {
-		err = p.fault(in)
-	}
+	err := p.inject(in)
 	p.touched = append(p.touched, in.affected...)
 	if err == nil {
 		err = hold(in)
 	}
 	// The servers that the operator is adding or removing need not serve, so this does not wait for all.
 	return errors.Join(err, in.undoFaults())
+}
+
+// inject injects the concurrent fault. Every other time, a fault for a follower hits a spare machine's server instead, which
+// is joining or leaving.
+func (p *procedure) inject(in *injector) error {
+	if p.fault == "" {
+		return nil
+	}
+	if len(p.spares) == 0 || in.rnd.IntN(2) == 0 {
+		return p.fault.info().inject(in)
+	}
+	machine := pick(in.rnd, slices.Sorted(maps.Keys(p.spares))...)
+	spare := p.spares[machine]
+	var err error
+	switch p.fault {
+	case KillFollower:
+		in.starts = append(in.starts, spare.StartWithoutWaiting)
+		err = spare.Kill()
+	case PauseFollower:
+		in.undo = append(in.undo, func() error { return spare.Signal(syscall.SIGCONT) })
+		err = spare.Signal(syscall.SIGSTOP)
+	case IsolateFollower:
+		in.healLater()
+		in.cut([]int{machine}, dropBothWays)
+	default:
+		return p.fault.info().inject(in)
+	}
+	in.affected = append(in.affected, machine)
+	return err
 }
 
 // commandDelay returns a time within the run of a command. Commands take milliseconds to seconds, so its logarithm is uniform.
@@ -143,7 +173,7 @@ func (p *procedure) commandDelay() time.Duration {
 
 // duringFault performs an action while the concurrent fault begins and ends. The action must not start or stop servers.
 func (p *procedure) duringFault(action func() error) error {
-	if p.fault == nil {
+	if p.fault == "" {
 		return action()
 	}
 	seed := p.rnd.Uint64()
@@ -160,23 +190,34 @@ func (p *procedure) duringFault(action func() error) error {
 
 // perform runs a command during the concurrent fault, until it succeeds. Every other time, the first attempt is killed.
 func (p *procedure) perform(machine int, args ...string) error {
+	return p.performAttempts(func(ctx context.Context) (err error) {
+		p.output, err = p.run(ctx, machine, args...)
+		return err
+	})
+}
+
+// performAttempts is perform for an operator who looks at the ensemble before each attempt.
+func (p *procedure) performAttempts(attempt func(context.Context) error) error {
 	killAfter := pick(p.rnd, p.commandDelay(), p.options.RecoveryTimeout)
 	return p.duringFault(func() error {
-		attempt, cancel := context.WithTimeout(p.ctx, killAfter)
+		first, cancel := context.WithTimeout(p.ctx, killAfter)
 		defer cancel()
-		run := func(ctx context.Context) (err error) {
-			p.output, err = p.run(ctx, machine, args...)
+		if err := attempt(first); !errors.Is(err, errCommandFailed) {
 			return err
 		}
-		if err := run(attempt); !errors.Is(err, errCommandFailed) {
-			return err
-		}
-		if attempt.Err() != nil {
+		if first.Err() != nil {
 			p.killedCommand = true
 			p.report.KilledCommands++
 		}
-		return p.eventually(p.ctx, run)
+		return p.eventually(p.ctx, attempt)
 	})
+}
+
+// withoutFault performs an action while the step's fault cannot hit, because no server runs.
+func (p *procedure) withoutFault(action func() error) error {
+	defer func(fault Fault) { p.fault = fault }(p.fault)
+	p.fault = ""
+	return action()
 }
 
 // verifyEffect checks a condition that must hold because a command has exited with status 0.

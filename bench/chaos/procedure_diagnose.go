@@ -97,7 +97,7 @@ func (p *procedure) browse(ctx context.Context, machine int) error {
 	}
 	dial := func(ctx context.Context, network, address string) (conn net.Conn, err error) {
 		err = thread.RunOnLockedThread(func() (err error) { // the admin server listens on the machine's loopback address
-			if err := p.network.Enter(machine + 1); err != nil {
+			if err := p.network.Enter(p.lanHost(machine)); err != nil {
 				return err
 			}
 			conn, err = new(net.Dialer).DialContext(ctx, network, address)

@@ -1,7 +1,9 @@
 package chaos
 
 import (
+	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -9,19 +11,39 @@ import (
 
 	"troupe/bench/checks"
 	"troupe/bench/servers"
+	"troupe/cluster/health"
 	"troupe/wire"
 	"troupe/wire/client"
 )
 
 // transferLeadership makes a follower the leader.
 func (p *procedure) transferLeadership() error {
-	target := p.pickMachine(isFollower)
 	before, err := p.commitWrite()
 	if err != nil {
 		return err
 	}
-	id := p.member(target).ID
-	if err := p.perform(p.rnd.IntN(len(p.Servers)), "ensemble", "transfer-leadership", "zoo.cfg", "--to", fmt.Sprint(id)); err != nil {
+	operatorAt := p.rnd.IntN(len(p.Servers))
+	choice := p.rnd.IntN(p.options.Voters - 1)
+	var id wire.ServerID
+	err = p.performAttempts(func(ctx context.Context) error {
+		listed := p.before
+		if isRetry := id != wire.Nobody; isRetry { // a self-managed server that has lost its disk returns under another id
+			listed = health.Report{}
+			if out, err := p.run(ctx, operatorAt, "ensemble", "health", "zoo.cfg", "--json"); json.Unmarshal(out, &listed) != nil {
+				return cmp.Or(err, fmt.Errorf("troupe ensemble health --json has printed %q", out))
+			}
+		}
+		if target, isMember := listed.Member(id); !isMember || !target.Voter {
+			followers := slices.DeleteFunc(slices.Clone(listed.Members), func(m health.Member) bool { return !isFollower(m) })
+			if len(followers) == 0 {
+				return errors.New("troupe ensemble health lists no follower")
+			}
+			id = followers[choice%len(followers)].ID
+		}
+		_, err := p.run(ctx, operatorAt, "ensemble", "transfer-leadership", "zoo.cfg", "--to", fmt.Sprint(id))
+		return err
+	})
+	if err != nil {
 		return err
 	}
 	now, err := p.awaitHealthy(p.ctx)
@@ -110,8 +132,18 @@ func (p *procedure) stop(machine int, flags ...string) error {
 
 // restart is one step of a rolling restart.
 func (p *procedure) restart(machine int) error {
+	if _, err := p.run(p.ctx, machine, "ensemble", "health", "zoo.cfg", "--can-stop", "self", "--wait", p.waitLimit()); err != nil {
+		return err
+	}
 	if err := p.stop(machine, "--keep-quorum"); err != nil {
 		return err
 	}
-	return p.start(machine)
+	if err := p.start(machine); err != nil {
+		return err
+	}
+	_, err := p.run(p.ctx, machine, "ensemble", "health", "zoo.cfg", "--wait", p.waitLimit())
+	return err
 }
+
+// waitLimit returns the value for a flag --wait.
+func (p *procedure) waitLimit() string { return p.options.RecoveryTimeout.String() }

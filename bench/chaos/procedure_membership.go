@@ -34,7 +34,7 @@ func (p *procedure) replaceMember() error {
 	if err := errors.Join(p.killSpares(), p.StartWithoutWaitingForQuorum(p.ctx, failed)); err != nil {
 		return err
 	}
-	p.fault = nil // it would wait for the restarted server, which cannot serve yet
+	p.joining = []int{failed}
 	return p.replace(operatorAt, old, failed)
 }
 
@@ -133,7 +133,7 @@ func (p *procedure) remove(machine, operatorAt int, args ...string) error {
 	if err != nil {
 		return err
 	}
-	remains := slices.ContainsFunc(members, func(s serverlist.Server) bool { return isHostOf(machine, s.Host) })
+	remains := slices.ContainsFunc(members, func(s serverlist.Server) bool { return p.isHostOf(machine, s.Host) })
 	command := strings.Join(args, " ")
 	return errors.Join(p.verifyEffect(!remains, command, "%s is still a member", p.hostOf(machine)), p.verifyAddresses(command, members))
 }
@@ -144,7 +144,7 @@ func (p *procedure) verifyMember(command string, machine int, id wire.ServerID, 
 		return err
 	}
 	found := slices.ContainsFunc(members, func(s serverlist.Server) bool {
-		return s.ID == id && isHostOf(machine, s.Host) && (s.Role == serverlist.Participant) == isVoter
+		return s.ID == id && p.isHostOf(machine, s.Host) && (s.Role == serverlist.Participant) == isVoter
 	})
 	return errors.Join(
 		p.verifyEffect(found, command, "the membership lacks %s%s: %q", p.memberLine(id, machine), roleSuffix(isVoter), serverlist.FormatLines(members)),

@@ -49,16 +49,19 @@ func (p *procedure) hasIntactFiles(machine int) (bool, error) {
 func (p *procedure) repairRunningServer() error {
 	machine := p.rnd.IntN(len(p.Servers))
 	p.touched = append(p.touched, machine)
-	damage := pick(p.rnd, flipBit, removeNewestJournal)
+	damage := pick(p.rnd, flipBit, removeNewestJournal, removeAllFiles)
 	// The server may delete the chosen file first.
 	if err := p.eventually(p.ctx, func(context.Context) error { return damage(p.file(machine, "data"), p.rnd) }); err != nil {
 		return err
 	}
-	// The command runs after the fault: on a server that the fault has stopped, it would lock the files against the restart.
-	if err := p.duringFault(func() error { return nil }); err != nil {
-		return err
+	var err error
+	// The status has no advice if the damage is latent, or if the server has begun to repair itself.
+	if status, _ := p.runOnTerminal(p.ctx, machine, "status", "zoo.cfg"); advisedCommand(status) != "" {
+		err = p.performAdvice(machine, status)
+	} else {
+		err = p.perform(machine, "repair", "zoo.cfg")
 	}
-	if err := p.runUntilSuccess(p.ctx, machine, "repair", "zoo.cfg"); err != nil {
+	if err != nil {
 		return err
 	}
 	if _, err := p.awaitHealthy(p.ctx); err != nil {
@@ -87,4 +90,8 @@ func removeNewestJournal(data string, _ *rand.Rand) error {
 		return err
 	}
 	return os.Remove(journal)
+}
+
+func removeAllFiles(data string, _ *rand.Rand) error {
+	return os.RemoveAll(filepath.Join(data, "troupe"))
 }

@@ -39,32 +39,46 @@ func (p *procedure) planRestore(machine int) (plan restorePlan, err error) {
 	position := p.rnd.Float64()
 	plan.toEnd = p.rnd.IntN(3) == 0 || len(earlier) == 0
 	plan.point = points[len(earlier)]
-	var at, timeline []string
+	var at []string
 	if !plan.toEnd {
 		plan.point = earlier[int(position*float64(len(earlier)))]
 		at = []string{"--time", plan.point.at.Format(time.RFC3339Nano)} // the next write is sent ledgerInterval later
-		// A clock that is wrong without a visible step gives another point.
-		if slices.Contains(p.options.Faults, ClockForward) || slices.Contains(p.options.Faults, ClockBack) {
-			at = []string{"--zxid", plan.point.zxid.String()}
-		}
 	}
-	err = p.eventually(p.ctx, func(ctx context.Context) error {
+	err = p.duringFault(func() error { return p.dryRun(machine, &plan, at, current.Timeline) })
+	return plan, err
+}
+
+// dryRun makes the dry run of a restore until it succeeds, answers its questions, and sets the plan's command.
+func (p *procedure) dryRun(machine int, plan *restorePlan, at []string, servingTimeline int) error {
+	var timeline []string
+	err := p.eventually(p.ctx, func(ctx context.Context) error {
 		command := slices.Concat([]string{"restore", "zoo.cfg", "--from", p.backupDir()}, timeline, at)
 		plan.command = append(slices.Clone(command), "--replace")
-		_, err := p.run(ctx, machine, append(command, "--dry-run")...)
+		output, err := p.runOnTerminal(ctx, machine, append(command, "--dry-run")...)
 		switch {
-		case err == nil:
-		case strings.Contains(err.Error(), "Choose one with --timeline"):
-			timeline = []string{"--timeline", fmt.Sprint(current.Timeline)}
-		case strings.Contains(err.Error(), "with --zxid instead of --time"):
+		case strings.Contains(output, fmt.Sprintf("  --timeline %d:", servingTimeline)):
+			timeline = []string{"--timeline", fmt.Sprint(servingTimeline)}
+		case slices.Contains(at, "--time") && asksForZxid(output):
 			at = []string{"--zxid", plan.point.zxid.String()}
+		default:
+			return err
 		}
-		return err
+		p.adviceFollowed.Add(1)
+		return fmt.Errorf("it asks: %s", output)
 	})
 	if err != nil {
-		return plan, violated(checkBackup, "the dry run of a restore fails: %v", err)
+		return violated(checkBackup, "the dry run of a restore fails: %v", err)
 	}
-	return plan, nil
+	// Only one ensemble has ever written at a time, and each restore has replaced it.
+	if timeline != nil {
+		return violated(checkBackup, "a restore asks for --timeline, although only timeline %d can be meant", servingTimeline)
+	}
+	return nil
+}
+
+// asksForZxid reports whether a restore has refused a time, or warned that it may be off, because a clock has stepped.
+func asksForZxid(output string) bool {
+	return strings.Contains(output, "with --zxid instead of --time") || strings.Contains(output, "and pass --zxid")
 }
 
 // verifyRestored checks that a server has the ledger's state that a plan asks for, and narrows the plan to that state.
@@ -125,26 +139,68 @@ func (p *procedure) restoreEnsemble() error {
 	if err != nil {
 		return err
 	}
+	if err := errors.Join(p.stopClients(), p.stopBackup()); err != nil {
+		return err
+	}
+	if err := p.stopAll(); err != nil {
+		return err
+	}
+	printed, err := p.restoreAll(plan)
+	if err != nil {
+		return err
+	}
+	if p.rnd.IntN(4) == 0 {
+		return p.undoRestore(printed)
+	}
+	if err := p.startRestored(plan, printed[0]); err != nil {
+		return err
+	}
+	return p.resumeService()
+}
+
+// stopClients ends the segment.
+func (p *procedure) stopClients() error {
 	if err := p.endSegment(p.ctx, nil); err != nil {
 		return err
 	}
 	if len(p.report.Violations) > 0 {
 		return errSegmentViolated
 	}
-	if err := p.stopBackup(); err != nil {
-		return err
-	}
+	return nil
+}
+
+func (p *procedure) stopAll() error {
 	for _, machine := range p.rnd.Perm(len(p.Servers)) {
 		if err := p.stop(machine); err != nil {
 			return err
 		}
 	}
-	for machine := range p.Servers {
-		if err := p.perform(machine, plan.command...); err != nil {
-			return err
+	return nil
+}
+
+// restoreAll restores each stopped server, and returns what the command has printed on each.
+func (p *procedure) restoreAll(plan restorePlan) (printed []string, err error) {
+	err = p.withoutFault(func() error {
+		for machine := range p.Servers {
+			if err := p.perform(machine, plan.command...); err != nil {
+				return err
+			}
+			printed = append(printed, string(p.output))
 		}
-	}
+		return nil
+	})
+	return printed, err
+}
+
+// startRestored starts the restored servers, lets the fault hit them, and checks their data. printed is the restore's output.
+func (p *procedure) startRestored(plan restorePlan, printed string) error {
 	if err := p.start(); err != nil {
+		return err
+	}
+	if p.fault == "" { // the servers record the restore when they start, and a fault may take all copies of the event
+		p.expectEvent(event.BackupRestored)
+	}
+	if err := p.perform(0, "ensemble", "health", "zoo.cfg", "--wait", p.waitLimit()); err != nil {
 		return err
 	}
 	for _, server := range p.Servers {
@@ -152,13 +208,36 @@ func (p *procedure) restoreEnsemble() error {
 			return err
 		}
 	}
-	if p.options.PreviousBinary != "" { // upgrade.autoFinalize is false, and a restore resets the cluster version
-		if err := p.finalize(); err != nil {
+	p.ledger.rewind(plan.point)
+	p.epoch = plan.point.zxid.Epoch()
+	if strings.Contains(printed, "use 'troupe ensemble finalize'") {
+		p.adviceFollowed.Add(1)
+		return p.finalize()
+	}
+	return nil
+}
+
+// undoRestore runs the command that each server's restore has printed, before any has started. No write may be lost.
+func (p *procedure) undoRestore(printed []string) error {
+	for machine, output := range printed {
+		if err := p.withoutFault(func() error { return p.performAdvice(machine, output) }); err != nil {
 			return err
 		}
 	}
-	p.ledger.rewind(plan.point)
-	p.expectEvent(event.BackupRestored)
+	if err := p.start(); err != nil {
+		return err
+	}
+	plan := restorePlan{command: []string{advisedCommand(printed[0])}, point: p.ledger.latest(), toEnd: true}
+	for _, server := range p.Servers {
+		if err := p.verifyRestored(server, &plan); err != nil {
+			return err
+		}
+	}
+	return p.resumeService()
+}
+
+// resumeService starts the continuous backup and the clients after an outage.
+func (p *procedure) resumeService() error {
 	if err := errors.Join(p.onAllMachines(p.removeReplacedData), p.startBackup()); err != nil {
 		return err
 	}

@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
+	"time"
 
 	"troupe/actors/telemetry/event"
 	"troupe/bench/checks"
@@ -24,15 +26,22 @@ func (p *procedure) undoDeletion() error {
 	if err != nil {
 		return err
 	}
+	intactAt := time.Now()
+	if _, err := p.awaitBackup(p.ctx); err != nil { // also so that the deletion has a later timestamp
+		return err
+	}
 	err = p.withSession(p.ctx, func(ctx context.Context, conn *client.Conn) error { return deleteSubtree(ctx, conn, undoPath) })
 	if err != nil {
 		return err
 	}
-	if err := p.restoreSubtree(want[undoPath].Stat.Czxid); err != nil {
+	if err := p.restoreSubtree(intactAt); err != nil {
 		return err
 	}
 	var got clients.Tree
 	err = p.withSession(p.ctx, func(ctx context.Context, conn *client.Conn) (err error) {
+		if err := conn.Sync(ctx, "/"); err != nil {
+			return err
+		}
 		got, err = clients.ReadTree(ctx, conn, undoPath)
 		if errors.Is(err, wire.NoNode) {
 			return nil
@@ -42,7 +51,7 @@ func (p *procedure) undoDeletion() error {
 	if err != nil {
 		return err
 	}
-	if p.fault == nil { // only one server records the event, and a fault may kill it before it has stored that
+	if p.fault == "" { // only one server records the event, and a fault may kill it before it has stored that
 		p.expectEvent(event.SubtreeRestored)
 	}
 	differences := checks.CompareTrees(withoutStats(want), withoutStats(got))
@@ -73,19 +82,57 @@ func (p *procedure) createRandomSubtree() (tree clients.Tree, err error) {
 	return tree, err
 }
 
-func (p *procedure) restoreSubtree(zxid wire.Zxid) error {
+// superAuth is the environment with which a command authenticates as the super user.
+const superAuth = "TROUPE_AUTH=digest:" + superuser
+
+// restoreSubtree prints a plan, and runs the command on its last line.
+func (p *procedure) restoreSubtree(intactAt time.Time) error {
 	machine := p.rnd.IntN(len(p.Servers))
-	command := []string{"restore", "zoo.cfg", "--path", undoPath, "--zxid", zxid.String(), "--auth", "digest:" + superuser, "--apply"}
-	if triesLog := p.rnd.IntN(3) == 0; triesLog {
-		if _, err := p.run(p.ctx, machine, command...); !errors.Is(err, errCommandFailed) {
-			return err
-		}
-		command = append(command, "--overwrite") // after a checkpoint, the log restores only a part
-	}
 	if _, err := p.awaitBackup(p.ctx); err != nil {
 		return err
 	}
-	return p.perform(machine, append(command, "--from", p.backupDir())...)
+	var plan string
+	var err error
+	if p.rnd.IntN(3) == 0 {
+		plan, err = p.planUndoByTime(machine, intactAt)
+	} else {
+		plan, err = p.planUndo(machine, "zoo.cfg")
+	}
+	if err != nil {
+		return err
+	}
+	return p.performAdvice(machine, plan, superAuth)
+}
+
+// planUndoByTime returns the plan for the subtree as the backup has it at a time.
+func (p *procedure) planUndoByTime(machine int, at time.Time) (plan string, err error) {
+	plan, err = p.runOnTerminal(p.ctx, machine, superAuth, "restore", "zoo.cfg", "--from", p.backupDir(), "--path", undoPath,
+		"--time", at.Format(time.RFC3339Nano))
+	if asksForZxid(plan) {
+		return p.planUndo(machine, "--data", p.backupDir())
+	}
+	return plan, err
+}
+
+// planUndo finds the deletion with "troupe log", and returns the plan of the command that it suggests. If a server's log
+// does not have enough, it turns to the backup.
+func (p *procedure) planUndo(machine int, source ...string) (plan string, err error) {
+	history, err := p.runOnTerminal(p.ctx, machine, append([]string{"log", undoPath}, source...)...)
+	if err != nil {
+		return "", err
+	}
+	suggested, err := p.adviceArgs(p.ctx, history)
+	if err != nil {
+		return "", err
+	}
+	if i := slices.Index(suggested, "BACKUP"); i >= 0 {
+		suggested[i] = p.backupDir()
+	}
+	plan, err = p.runOnTerminal(p.ctx, machine, append([]string{superAuth}, suggested...)...)
+	if checkpointCameFirst := errors.Is(err, errCommandFailed) && !slices.Contains(suggested, p.backupDir()); checkpointCameFirst {
+		return p.planUndo(machine, "--data", p.backupDir())
+	}
+	return plan, blameAdvice(err)
 }
 
 // withoutStats returns what a subtree restore preserves.

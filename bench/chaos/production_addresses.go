@@ -26,34 +26,37 @@ const (
 	whitelistKey = "4lw.commands.whitelist="
 )
 
-func ipOf(machine int) string { return lan.IP(machine + 1) }
+// lanHost returns the number of a machine's host on the LAN, which both sites share.
+func (d *deployment) lanHost(machine int) int { return d.hostOffset + machine + 1 }
 
-func hostNameOf(machine int) string { return fmt.Sprintf("zoo%d", machine+1) }
+func (d *deployment) ipOf(machine int) string { return lan.IP(d.lanHost(machine)) }
+
+func hostName(lanHost int) string { return fmt.Sprint("zoo", lanHost) }
 
 // hostOf returns a machine's host as the configuration files have it.
 func (d *deployment) hostOf(machine int) string {
 	if d.options.profile.HostNames {
-		return hostNameOf(machine)
+		return hostName(d.lanHost(machine))
 	}
-	return ipOf(machine)
+	return d.ipOf(machine)
 }
 
 // isHostOf reports whether a host in the membership is a machine's. A self-managed spare registers its IP address.
-func isHostOf(machine int, host string) bool {
-	return host == ipOf(machine) || host == hostNameOf(machine)
+func (d *deployment) isHostOf(machine int, host string) bool {
+	return host == d.ipOf(machine) || host == hostName(d.lanHost(machine))
 }
 
 func (d *deployment) installHostsFile() error {
 	text := "127.0.0.1 localhost\n"
-	for machine := range d.machineCount() {
-		text += ipOf(machine) + " " + hostNameOf(machine) + "\n"
+	for host := 1; host <= sites*d.machineCount(); host++ {
+		text += lan.IP(host) + " " + hostName(host) + "\n"
 	}
 	return installStore(d.sharedFile("hosts"), []byte(text))
 }
 
 // enter moves the calling thread to a machine.
 func (d *deployment) enter(machine int) error {
-	err := d.network.Enter(machine + 1)
+	err := d.network.Enter(d.lanHost(machine))
 	if err == nil && d.options.profile.HostNames {
 		err = lan.UseHostsFile(d.sharedFile("hosts"))
 	}
@@ -80,7 +83,7 @@ func (d *deployment) fileLine(id wire.ServerID, machine int, isVoter bool) strin
 // clientPortLines returns the keys for a machine's client ports and four-letter words.
 func (d *deployment) clientPortLines(machine int) []string {
 	profile := d.options.profile
-	lines := []string{fmt.Sprint("clientPort=", plainPort), "clientPortAddress=" + ipOf(machine)}
+	lines := []string{fmt.Sprint("clientPort=", plainPort), "clientPortAddress=" + d.ipOf(machine)}
 	if profile.TLSPortOnly {
 		lines = []string{"clientPort=", fmt.Sprint("secureClientPort=", tlsPort)}
 	}
@@ -181,7 +184,7 @@ func (d *deployment) editConfig(machine int, setting string) error {
 func (d *deployment) startTLSRelay(machine int, trusted *ca) error {
 	onMachine := func(do func() error) error {
 		return thread.RunOnLockedThread(func() error {
-			if err := d.network.Enter(machine + 1); err != nil {
+			if err := d.network.Enter(d.lanHost(machine)); err != nil {
 				return err
 			}
 			return do()
@@ -189,18 +192,18 @@ func (d *deployment) startTLSRelay(machine int, trusted *ca) error {
 	}
 	var listener net.Listener
 	err := onMachine(func() (err error) {
-		listener, err = net.Listen("tcp", fmt.Sprint(ipOf(machine), ":", plainPort))
+		listener, err = net.Listen("tcp", fmt.Sprint(d.ipOf(machine), ":", plainPort))
 		return err
 	})
 	if err != nil {
 		return err
 	}
 	d.relays = append(d.relays, listener)
-	settings := &tls.Config{ServerName: ipOf(machine), RootCAs: x509.NewCertPool(), ClientSessionCache: tls.NewLRUClientSessionCache(1)}
+	settings := &tls.Config{ServerName: d.ipOf(machine), RootCAs: x509.NewCertPool(), ClientSessionCache: tls.NewLRUClientSessionCache(1)}
 	settings.RootCAs.AppendCertsFromPEM(trusted.text)
 	dial := func() (server net.Conn, err error) {
 		err = onMachine(func() (err error) { // so that a network fault hits each request once
-			server, err = net.Dial("tcp", fmt.Sprint(ipOf(machine), ":", tlsPort))
+			server, err = net.Dial("tcp", fmt.Sprint(d.ipOf(machine), ":", tlsPort))
 			return err
 		})
 		return tls.Client(server, settings), err

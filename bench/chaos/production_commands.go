@@ -9,6 +9,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 	"time"
 
@@ -22,11 +23,12 @@ const (
 	backupLog   = "backup.log"
 )
 
-// spawn starts a troupe command on a machine.
+// spawn starts a troupe command on a machine. As in a shell, leading words of the form NAME=value set its environment.
 func (d *deployment) spawn(machine int, stdout, stderr io.Writer, args ...string) (*subprocess.Child, error) {
-	cmd := exec.Command(d.options.Binary, args...)
+	first := slices.IndexFunc(args, func(word string) bool { return !strings.Contains(word, "=") })
+	cmd := exec.Command(d.options.Binary, args[first:]...)
 	cmd.Dir = d.Dir(machine)
-	cmd.Env = append(os.Environ(), "TMPDIR="+d.options.Dir)
+	cmd.Env = slices.Concat(os.Environ(), []string{"TMPDIR=" + d.options.Dir}, args[:first])
 	cmd.Stdout = stdout
 	cmd.Stderr = stderr
 	return subprocess.SpawnWithThreadSetup(func() error { return d.enter(machine) }, cmd)
@@ -42,32 +44,44 @@ var errCommandFailed = errors.New("the command has failed")
 // run runs a troupe command in a machine's directory, logs it, and returns its standard output. It kills the command when ctx ends.
 func (d *deployment) run(ctx context.Context, machine int, args ...string) ([]byte, error) {
 	var stdout, stderr bytes.Buffer
+	err := d.runWithOutput(ctx, machine, &stdout, &stderr, args)
+	return stdout.Bytes(), err
+}
+
+// runOnTerminal is like run, but returns all that the operator sees: the standard output, and then the standard error.
+func (d *deployment) runOnTerminal(ctx context.Context, machine int, args ...string) (string, error) {
+	var stdout, stderr bytes.Buffer
+	err := d.runWithOutput(ctx, machine, &stdout, &stderr, args)
+	return stdout.String() + stderr.String(), err
+}
+
+func (d *deployment) runWithOutput(ctx context.Context, machine int, stdout, stderr *bytes.Buffer, args []string) error {
 	began := time.Now()
-	child, err := d.spawn(machine, &stdout, &stderr, args...)
+	child, err := d.spawn(machine, stdout, stderr, args...)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	select {
 	case <-child.Exited():
 	case <-ctx.Done():
 		if err := child.Kill(); err != nil {
-			return nil, err
+			return err
 		}
 	}
-	transcript := fmt.Sprintf("server.%d$ troupe %s: status %d after %.1f s\n%.1000s\n%.2000s", machine+1, strings.Join(args, " "),
-		child.ExitCode(), time.Since(began).Seconds(), bytes.TrimSpace(stdout.Bytes()), &stderr)
+	transcript := fmt.Sprintf("%s$ troupe %s: status %d after %.1f s\n%.1000s\n%.2000s", hostName(d.lanHost(machine)), strings.Join(args, " "),
+		child.ExitCode(), time.Since(began).Seconds(), bytes.TrimSpace(stdout.Bytes()), stderr)
 	log, err := d.openLog(operatorLog)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	_, err = fmt.Fprintln(log, began.Format(time.RFC3339Nano), transcript)
 	if err := errors.Join(err, log.Close()); err != nil {
-		return nil, err
+		return err
 	}
 	if child.ExitCode() != 0 {
-		return stdout.Bytes(), fmt.Errorf("%w: %s", errCommandFailed, strings.TrimSpace(transcript))
+		return fmt.Errorf("%w: %s", errCommandFailed, strings.TrimSpace(transcript))
 	}
-	return stdout.Bytes(), nil
+	return nil
 }
 
 // query runs a command with --json, and decodes its output.

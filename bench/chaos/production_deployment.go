@@ -24,28 +24,35 @@ import (
 const (
 	// spareMachines is the number of machines that run a server only during a procedure.
 	spareMachines = 2
+	// sites is the number of equal sets of machines. One serves, and the other is the standby.
+	sites = 2
 	// The application's user, for SASL and for the digest scheme.
 	appUser     = "app"
 	appPassword = "app-password"
 )
 
-// deployment has the machines of the workload "production", and their files. Machines are numbered from 0: first those of
-// the ensemble, then the spares. Between two steps, exactly the machines of the ensemble are members.
+// deployment has the machines of one site of the workload "production", and their files. Machines are numbered from 0: first
+// those of the ensemble, then the spares. Between two steps, exactly the machines of one site's ensemble run.
 type deployment struct {
 	*mesh.Ensemble
 	options        *Options
 	network        *lan.LAN
+	hostOffset     int // see lanHost
+	otherSite      *deployment
 	spares         map[int]*servers.Server  // the running servers of spare machines
 	rolledBack     map[int]bool             // the machines that have the previous release
 	secret         string                   // the quorum secret, unless there are certificates
+	quorumCA       *ca                      // nil if there is a quorum secret
 	maxClientCnxns int                      // changes with each reload, to show that the reload has had an effect
 	printedLines   map[wire.ServerID]string // the server.N lines that the membership commands have printed
 	relays         []net.Listener           // see startTLSRelay
+	logOffsets     map[int]int64            // how far each machine's log has been checked
+	growth         growthTracker
 }
 
 func newDeployment(o *Options) *deployment {
 	return &deployment{options: o, spares: make(map[int]*servers.Server), rolledBack: make(map[int]bool), maxClientCnxns: 1000,
-		printedLines: make(map[wire.ServerID]string)}
+		printedLines: make(map[wire.ServerID]string), logOffsets: make(map[int]int64), growth: make(growthTracker)}
 }
 
 func (d *deployment) machineCount() int { return len(d.Servers) + spareMachines }
@@ -61,10 +68,21 @@ func (d *deployment) zooCfg(machine int) string { return d.file(machine, "zoo.cf
 // sharedFile returns the path of a file that all machines can read.
 func (d *deployment) sharedFile(name string) string { return filepath.Join(d.options.Dir, name) }
 
-// install writes the credentials of all machines.
-func (d *deployment) install(e *mesh.Ensemble, network *lan.LAN) error {
+// installSites sets this site up with an ensemble, and a standby site like it.
+func (d *deployment) installSites(e *mesh.Ensemble, spec mesh.Spec) error {
 	d.Ensemble = e
-	d.network = network
+	standby := newDeployment(d.options)
+	standby.hostOffset = d.machineCount()
+	spec.Dir = d.sharedFile("standby")
+	spec.HostOffset = standby.hostOffset
+	spec.AdjustSpec = standby.configure
+	var err error
+	standby.Ensemble, err = mesh.New(spec)
+	if err != nil {
+		return err
+	}
+	d.otherSite = standby
+	standby.otherSite = d
 	clientCA, err := newCA()
 	if err != nil {
 		return err
@@ -72,13 +90,28 @@ func (d *deployment) install(e *mesh.Ensemble, network *lan.LAN) error {
 	// Without a quorum secret, the backup needs the super user to fail over to another member.
 	jaas := fmt.Sprintf("Server {\n org.apache.zookeeper.server.auth.DigestLoginModule required\n user_super=%q\n user_%s=%q;\n};\n",
 		crand.Text(), appUser, appPassword)
-	if d.options.profile.TLSPortOnly {
-		err = d.onAllMachines(func(machine int) error { return d.startTLSRelay(machine, clientCA) })
-	}
-	err = errors.Join(err, d.installHostsFile(),
+	return errors.Join(d.installHostsFile(),
 		installStore(d.sharedFile("jaas.conf"), []byte(jaas)),
 		installStore(d.sharedFile("client-ca.pem"), clientCA.text),
-		d.onAllMachines(func(machine int) error { return clientCA.issueTo(machine, d.file(machine, "server.pem")) }))
+		d.install(spec.LAN, clientCA),
+		standby.install(spec.LAN, clientCA))
+}
+
+// closeSites ends what installSites has started. The ensemble that it was given, and the LAN, belong to its caller.
+func (d *deployment) closeSites() error {
+	if d.otherSite == nil {
+		return nil
+	}
+	return errors.Join(d.closeRelays(), d.otherSite.closeRelays(), d.otherSite.Ensemble.Ensemble.Kill())
+}
+
+// install writes the credentials of this site's machines.
+func (d *deployment) install(network *lan.LAN, clientCA *ca) error {
+	d.network = network
+	err := d.onAllMachines(func(machine int) error { return clientCA.issueTo(d.lanHost(machine), d.file(machine, "server.pem")) })
+	if err == nil && d.options.profile.TLSPortOnly {
+		err = d.onAllMachines(func(machine int) error { return d.startTLSRelay(machine, clientCA) })
+	}
 	if err != nil {
 		return err
 	}
@@ -113,11 +146,11 @@ func (d *deployment) newQuorumCredentials() ([]func(machine int) error, error) {
 	if err != nil {
 		return nil, err
 	}
-	old := cmp.Or(d.options.ca, next)
-	d.options.ca = next
+	old := cmp.Or(d.quorumCA, next)
+	d.quorumCA = next
 	return []func(int) error{
 		func(m int) error { return installStore(trustStore(d.Dir(m)), slices.Concat(old.text, next.text)) },
-		func(m int) error { return next.issueTo(m, keyStore(d.Dir(m))) },
+		func(m int) error { return next.issueTo(d.lanHost(m), keyStore(d.Dir(m))) },
 		func(m int) error { return installStore(trustStore(d.Dir(m)), next.text) },
 	}, nil
 }
@@ -134,7 +167,7 @@ func (d *deployment) configure(machine int, spec *servers.ServerSpec) {
 func (d *deployment) configureMachine(machine int, spec *servers.ServerSpec) {
 	profile := d.options.profile
 	spec.Dir = d.Dir(machine)
-	spec.Host = ipOf(machine)
+	spec.Host = d.ipOf(machine)
 	spec.Port = plainPort
 	spec.EnterNamespace = func() error { return d.enter(machine) }
 	spec.Env = []string{fmt.Sprintf("GOMEMLIMIT=%dMiB", profile.MemoryLimitMiB)}

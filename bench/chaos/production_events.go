@@ -33,7 +33,7 @@ func (r *productionRun) expectEvent(t *event.Type) {
 func (r *productionRun) expectElections(step FaultStep) {
 	points := r.ledger.since(r.stepBegan)
 	// A server stores its events up to half a second late, so an election is lost if all its witnesses are killed at once.
-	if slices.Contains([]Fault{KillAll, LoseUnsynced, RestartStaleServerFirst, RestartStaleServerLast}, step.Fault) {
+	if killsAll(step.Fault) || killsAll(step.ConcurrentFault) {
 		points = []ledgerPoint{r.ledger.latest()}
 	}
 	for _, point := range points {
@@ -42,6 +42,10 @@ func (r *productionRun) expectElections(step FaultStep) {
 			r.expect(fmt.Sprint("the election of epoch ", epoch), func(e events.Event) bool { return coversElection(e, point) })
 		}
 	}
+}
+
+func killsAll(f Fault) bool {
+	return slices.Contains([]Fault{KillAll, LoseUnsynced, RestartStaleServerFirst, RestartStaleServerLast}, f)
 }
 
 // coversElection reports whether an event can stand for the election of a write's epoch. Repeated elections share one

@@ -90,7 +90,9 @@ func (r *productionRun) readNewLines(machine int) ([]byte, error) {
 // running, because a server may recover as soon as they stop.
 func (r *productionRun) dumpGoroutines() (err error) {
 	for _, s := range r.Servers {
-		err = errors.Join(err, s.Signal(syscall.SIGQUIT))
+		if s != nil { // a failover may have failed before the site's first start
+			err = errors.Join(err, s.Signal(syscall.SIGQUIT))
+		}
 	}
 	for _, spare := range r.spares {
 		err = errors.Join(err, spare.Signal(syscall.SIGQUIT))

@@ -85,26 +85,24 @@ func setUnless[T any](keep bool, option *T, value T) {
 	}
 }
 
-// steadyFaults do not change while they last, so a health report that is made during one stays true.
-var steadyFaults = []Fault{KillLeader, KillFollower, PauseLeader, PauseFollower, IsolateLeader, IsolateFollower, IsolateMinority,
-	BridgePartition, DropLeaderInbound, DropLeaderOutbound}
+// canOverlap reports whether a fault may hit during a procedure. Three voters tolerate the loss of one, so while a procedure
+// has taken a voter's data, no other may lose its data or its vote. The manual treats that as a disaster: see recovery.md.
+func canOverlap(procedure, fault Fault, voters int) bool {
+	takesVoter := procedure == ReplaceMember || procedure == Repair
+	takesAnother := slices.Contains([]Fault{WipeFollower, TruncateFollowerWAL, CorruptFollowerWAL, DemoteFollower, RemoveFollower}, fault)
+	return voters >= 5 || !takesVoter || !takesAnother
+}
 
 // planProduction alternates procedures and other faults, and gives most procedures a concurrent fault. The plan for a
 // longer span begins with the plan for a shorter one, so a slower machine can repeat a schedule.
-func planProduction(seed uint64, faults []Fault, span time.Duration) (steps []FaultStep) {
+func planProduction(seed uint64, faults []Fault, voters int, span time.Duration) (steps []FaultStep) {
 	span = max(2*span, 10*time.Minute) // planFaults leaves long faults out of shorter plans
-	var operated, others, concurrent, steady []Fault
+	var operated, others []Fault
 	for _, f := range faults {
 		if f.info().has(traitProcedure) {
 			operated = append(operated, f)
 		} else {
 			others = append(others, f)
-		}
-		if !f.info().has(traitExclusive) {
-			concurrent = append(concurrent, f)
-		}
-		if slices.Contains(steadyFaults, f) {
-			steady = append(steady, f)
 		}
 	}
 	if len(operated) == 0 || len(others) == 0 {
@@ -115,14 +113,9 @@ func planProduction(seed uint64, faults []Fault, span time.Duration) (steps []Fa
 	otherSteps := planFaults(seed, others, span)
 	for i := range min(len(procedureSteps), len(otherSteps)) {
 		step := procedureSteps[i]
-		candidates := concurrent
-		switch {
-		case step.Fault == SafeStop:
-			candidates = steady
-		case step.Fault == Restore, rnd.IntN(4) == 0: // no server runs during a restore
-			candidates = nil
-		}
-		if len(candidates) > 0 {
+		candidates := slices.DeleteFunc(slices.Clone(others), func(f Fault) bool { return !canOverlap(step.Fault, f, voters) })
+		needsFault := step.Fault == SafeStop
+		if hasFault := rnd.IntN(4) > 0 || needsFault; hasFault && len(candidates) > 0 {
 			step.ConcurrentFault = pick(rnd, candidates...)
 		}
 		steps = append(steps, step, otherSteps[i])

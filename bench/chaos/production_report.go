@@ -22,6 +22,8 @@ const (
 	checkEffect    = "effect"
 	checkNoAlarm   = "no-alarm"
 	checkLevelsOff = "levels-off"
+	checkAdvice    = "advice"
+	checkLibraries = "libraries"
 
 	// These are in checks.AllChecks.
 	checkReturns = "returns"
@@ -43,6 +45,10 @@ var productionChecks = []checks.Check{
 		Guarantee: "a server raises only the alarms that its own faults explain"},
 	{Name: checkLevelsOff, Summary: "no server leaks memory, descriptors or disk space",
 		Guarantee: "memory, goroutines, descriptors and disk use level off"},
+	{Name: checkAdvice, Summary: "the commands' advice works",
+		Guarantee: "what a command or troupe status tells the operator to run works, and no warning outlasts its cause"},
+	{Name: checkLibraries, Summary: "real client libraries keep working",
+		Guarantee: "kazoo and the Java client lose no write, watch, ephemeral znode or identity, and resume after every step"},
 }
 
 // violationError is an error that shows a check to be violated.

@@ -5,10 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"troupe/actors/sys/subprocess"
 	"troupe/bench/checks"
+	"troupe/bench/clients/library"
 	"troupe/bench/report"
 	"troupe/bench/servers"
 	"troupe/bench/servers/mesh"
@@ -20,12 +22,15 @@ const stepsPerSegment = 30
 
 // productionRun is a run of the workload "production".
 type productionRun struct {
-	*deployment
-	began   time.Time
-	report  *ProductionReport
-	ledger  *ledger
-	backup  *subprocess.Child // the continuous backup; nil while it is stopped
-	segment *segment          // nil while the clients are stopped
+	*deployment // the site that serves
+	began       time.Time
+	report      *ProductionReport
+	ledger      *ledger
+	backup      *subprocess.Child // the continuous backup; nil while it is stopped
+	segment     *segment          // nil while the clients are stopped
+
+	libraryKinds   []library.Kind
+	adviceFollowed atomic.Int64 // a procedure and its fault may follow advice concurrently
 
 	stepBegan      time.Time
 	damaged        map[int]bool // see injector.damaged
@@ -33,11 +38,9 @@ type productionRun struct {
 	touchedEarlier []int        // the machines that the previous step has hit, whose alarms may come late
 	// explained has the alarms that this step may cause on the machines that it hits.
 	explained, explainedEarlier []string
-	logOffsets                  map[int]int64 // how far each machine's log has been checked
 	expectedEvents              []expectedEvent
 	membership                  string     // the server.N lines when they were last read
 	epoch                       wire.Epoch // the latest epoch whose election has been expected
-	growth                      growthTracker
 }
 
 // RunProduction is like Run for the workload "production". It ends at the first step that violates a check.
@@ -50,8 +53,10 @@ func RunProduction(ctx context.Context, o Options) (*ProductionReport, error) {
 		report:     &ProductionReport{Seed: o.Seed, Profile: o.profile, Checked: make(map[string]int)},
 		ledger:     &ledger{maxValueBytes: o.profile.MaxRequestBytes - requestOverhead},
 		damaged:    make(map[int]bool),
-		logOffsets: make(map[int]int64),
-		growth:     make(growthTracker),
+	}
+	o.retryStart = r.retryStart
+	if err := r.installLibraries(); err != nil {
+		return nil, err
 	}
 	err := o.withEnsemble(ctx, func(*mesh.Ensemble) error {
 		failure := r.runPlan(ctx)
@@ -63,6 +68,7 @@ func RunProduction(ctx context.Context, o Options) (*ProductionReport, error) {
 		r.record(r.checkLogs())
 		return errors.Join(r.stopBackup(), r.killSpares(), context.Cause(ctx))
 	})
+	r.report.Checked[checkAdvice] += int(r.adviceFollowed.Load())
 	r.report.Duration = time.Since(r.began)
 	r.report.Repeat = o.repeatCommand(r.report.Duration)
 	return r.report, err
@@ -88,7 +94,7 @@ func (r *productionRun) runPlan(ctx context.Context) error {
 	if err := errors.Join(report.Progressf(o.Progress, "%+v", o.profile), r.startBackup()); err != nil {
 		return err
 	}
-	steps := planProduction(o.Seed, o.Faults, o.Duration)
+	steps := planProduction(o.Seed, o.Faults, o.Voters, o.Duration)
 	if o.profile.Aged && slices.Contains(o.Faults, BulkLoad) {
 		steps = append(slices.Repeat([]FaultStep{{Fault: BulkLoad}}, bulkLoadsToTrim), steps...)
 	}
@@ -160,6 +166,9 @@ func (r *productionRun) awaitRecovery(ctx context.Context) error {
 		return violated(checkBackup, "the continuous backup has exited with status %d; see %s", r.backup.ExitCode(), backupLog)
 	}
 	if _, err := r.awaitHealthy(ctx); err != nil {
+		return err
+	}
+	if err := r.checkStatus(ctx); err != nil {
 		return err
 	}
 	if _, err := r.readMembership(ctx); err != nil {

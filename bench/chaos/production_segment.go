@@ -15,6 +15,7 @@ import (
 	"troupe/bench/checks"
 	"troupe/bench/clients"
 	"troupe/bench/clients/history"
+	"troupe/bench/clients/library"
 	"troupe/wire"
 	"troupe/wire/client"
 	"troupe/wire/recipe"
@@ -25,6 +26,7 @@ import (
 type segment struct {
 	requests   *history.Workload
 	recipes    *recipeWorkload
+	libraries  []*library.Client
 	leaders    *leaderPoller
 	firstEvent int // the index of its first fault in the run's report
 
@@ -70,6 +72,9 @@ func (r *productionRun) ensureSegment(ctx context.Context) error {
 		close(s.ledgerErr)
 	})
 	r.segment = s
+	if err := r.startLibraries(s); err != nil {
+		return err
+	}
 	return r.awaitClients(ctx)
 }
 
@@ -94,10 +99,11 @@ func (s *segment) stopRecipes(ctx context.Context) error {
 	return s.recipes.close()
 }
 
-// awaitClients waits until the lock is granted, the mirrors have a new value, and the ledger has written.
+// awaitClients waits until the lock is granted, the mirrors have a new value, and the ledger and the libraries have written.
 func (r *productionRun) awaitClients(ctx context.Context) error {
 	s := r.segment
 	began := time.Now()
+	libraryRounds := s.libraryRounds()
 	s.recipes.unpin()
 	if err := r.eventually(ctx, s.recipes.operator.changeConfig); err != nil {
 		return fmt.Errorf("change the mirrored znode: %w", err)
@@ -116,7 +122,10 @@ func (r *productionRun) awaitClients(ctx context.Context) error {
 		}
 		return nil
 	})
-	return errors.Join(ledgerErr, err)
+	if err := errors.Join(ledgerErr, err); err != nil {
+		return err
+	}
+	return r.awaitLibraries(ctx, libraryRounds)
 }
 
 func (s *segment) takeRecipeViolations() (err error) {
@@ -138,7 +147,7 @@ func (r *productionRun) endSegment(ctx context.Context, failure error) error {
 	}
 	r.segment = nil
 	s.stop()
-	err := s.stopRecipes(ctx)
+	err := errors.Join(s.stopLibraries(failure), s.stopRecipes(ctx))
 	ops, stopErr := s.requests.Stop()
 	s.background.Wait()
 	if ctx.Err() != nil { // an interrupted run has no verdict, and the checks may take long

@@ -12,35 +12,52 @@ import (
 
 func TestPlanProduction_ALongerRunRepeatsAShorterOne(t *testing.T) {
 	faults := allFaultNames(ProductionWorkload)
-	short := planProduction(7, faults, time.Minute)
-	long := planProduction(7, faults, 2*time.Hour)
+	short := planProduction(7, faults, 3, time.Minute)
+	long := planProduction(7, faults, 3, 2*time.Hour)
 	if !slices.Equal(short, long[:len(short)]) {
 		t.Errorf("the long plan begins with %v, want %v", long[:len(short)], short)
 	}
 }
 
-func TestPlanProduction_RunsEachProcedureDuringTolerableFaults(t *testing.T) {
-	planned := make(map[Fault]bool)
-	for _, step := range planProduction(7, allFaultNames(ProductionWorkload), time.Hour) {
-		planned[step.Fault] = true
-		switch with := step.ConcurrentFault; {
-		case step.Fault == SafeStop && !slices.Contains(steadyFaults, with):
-			t.Errorf("%s runs during %q, want a steady fault", step.Fault, with)
-		case with != "" && with.info().has(traitExclusive):
-			t.Errorf("%s runs during the exclusive fault %s", step.Fault, with)
+func TestPlanProduction_RunsEachProcedureDuringEachFault(t *testing.T) {
+	faults := allFaultNames(ProductionWorkload)
+	for voters, wantOmitted := range map[int]int{3: 10, 5: 0} {
+		planned := make(map[[2]Fault]bool)
+		for _, step := range planProduction(7, faults, voters, 20*time.Hour) {
+			planned[[2]Fault{step.Fault, step.ConcurrentFault}] = true
+		}
+		var omitted []string
+		for procedure := range procedures {
+			for _, f := range faults {
+				if !f.info().has(traitProcedure) && !planned[[2]Fault{procedure, f}] {
+					omitted = append(omitted, name(procedure, f))
+				}
+			}
+		}
+		if len(omitted) != wantOmitted {
+			t.Errorf("with %d voters, the plan omits %q, want only the %d in which a majority loses its data or vote", voters, omitted, wantOmitted)
 		}
 	}
+}
+
+func TestProcedures_ImplementExactlyTheListedOnes(t *testing.T) {
 	for _, f := range Faults {
-		if runs := planned[f.Fault] && procedures[f.Fault] != nil; runs != f.has(traitProcedure) {
+		if runs := procedures[f.Fault] != nil; runs != f.has(traitProcedure) {
 			t.Errorf("%s runs as a procedure: %t, want %t", f.Fault, runs, !runs)
 		}
 	}
 }
 
-func TestPlanProduction_RollsBackDuringSlowDisks(t *testing.T) {
-	steps := planProduction(7, []Fault{RollBack, DiskSlow}, time.Hour)
-	if !slices.ContainsFunc(steps, func(s FaultStep) bool { return s.Fault == RollBack && s.ConcurrentFault == DiskSlow }) {
-		t.Errorf("no rollback has a slow disk: %v", steps)
+func TestAdvisedCommand(t *testing.T) {
+	for output, want := range map[string]string{
+		"troupe: the log is damaged; run 'troupe repair' with this server's zoo.cfg. Else use 'troupe backup'": "troupe repair",
+		"Warning: the address is wrong. Run 'troupe ensemble replace 1=zk1:2888:3888'":                         "troupe ensemble replace 1=zk1:2888:3888",
+		"Nothing was changed. To apply this plan:\n  troupe restore zoo.cfg --path '/a b' --apply\nBye":        "troupe restore zoo.cfg --path '/a b' --apply",
+		"troupe: see 'troupe help', or run 'troupe status' on the other voters":                                "",
+	} {
+		if got := advisedCommand(output); got != want {
+			t.Errorf("advisedCommand(%q) = %q, want %q", output, got, want)
+		}
 	}
 }
 

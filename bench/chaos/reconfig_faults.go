@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"syscall"
 	"time"
@@ -98,8 +99,12 @@ func reconfigureAt(ctx context.Context, addr string, change func([]string) []str
 	if err != nil {
 		return err
 	}
-	list, _, _ := strings.Cut(string(data), "version=")
+	list, version, _ := strings.Cut(string(data), "version=")
+	configID, err := strconv.ParseInt(strings.TrimSpace(version), 16, 64) // an operator may change the membership meanwhile
+	if err != nil {
+		return err
+	}
 	next := change(strings.Split(strings.TrimSpace(list), "\n"))
-	_, _, err = c.Reconfig(ctx, &wire.Reconfig{NewMembers: strings.Join(next, ","), ConfigID: -1})
+	_, _, err = c.Reconfig(ctx, &wire.Reconfig{NewMembers: strings.Join(next, ","), ConfigID: configID})
 	return errors.Join(err, c.Close(ctx))
 }

@@ -48,10 +48,11 @@ type Options struct {
 	recipeFlags    []string        // further flags of its commands
 	maxLockHold    time.Duration   // the longest time for which a holder keeps the lock, unless it is pinned
 
-	PreviousBinary string      // path of the previous release's binary, for the workload "production"
-	profile        Profile     // the configuration of that workload
-	deployment     *deployment // set while that workload runs
-	repeatFlags    []string    // the flags that the user has given, and that a repetition of the run needs
+	PreviousBinary string       // path of the previous release's binary, for the workload "production"
+	profile        Profile      // the configuration of that workload
+	deployment     *deployment  // set while that workload runs
+	retryStart     startRetrier // set while that workload runs
+	repeatFlags    []string     // the flags that the user has given, and that a repetition of the run needs
 }
 
 // Defaults returns the default options of "troupe chaos".
@@ -157,7 +158,7 @@ func (o *Options) withEnsemble(ctx context.Context, test func(*mesh.Ensemble) er
 	if o.Network == NamespaceNetwork {
 		hosts := o.Voters + o.Observers
 		if o.deployment != nil {
-			hosts += spareMachines
+			hosts = sites * (hosts + spareMachines)
 			spec.AdjustSpec = o.deployment.configure
 		}
 		spec.LAN, err = lan.New(hosts, o.Seed)
@@ -172,8 +173,8 @@ func (o *Options) withEnsemble(ctx context.Context, test func(*mesh.Ensemble) er
 	defer func() { err = errors.Join(err, e.Kill()) }()
 	switch {
 	case o.deployment != nil:
-		defer func() { err = errors.Join(err, o.deployment.closeRelays()) }()
-		err = o.deployment.install(e, spec.LAN)
+		defer func() { err = errors.Join(err, o.deployment.closeSites()) }()
+		err = o.deployment.installSites(e, spec)
 	case o.TLS:
 		o.ca, err = issueInitialCerts(e)
 	}

@@ -99,3 +99,9 @@ func prepare(spec ServerSpec) (*Server, error) {
 	}
 	return &Server{Addr: net.JoinHostPort(spec.host(), strconv.Itoa(port)), Dir: spec.Dir, LogPath: filepath.Join(spec.Dir, logName), spec: spec}, nil
 }
+
+// WriteConfig writes the zoo.cfg of a server with a fixed port, for commands that run before its first start.
+func WriteConfig(spec ServerSpec) error {
+	_, err := prepare(spec)
+	return err
+}

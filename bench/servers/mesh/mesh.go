@@ -22,6 +22,8 @@ type Spec struct {
 	// if LAN is not nil, over that network, where server.N is host N. Ensemble.Kill closes the LAN.
 	Partitionable bool
 	LAN           *lan.LAN
+	// HostOffset is added to the numbers of the servers' hosts, for a second ensemble on one LAN.
+	HostOffset int
 	// RoundTrip is the round-trip time that the proxies add between any two servers.
 	RoundTrip time.Duration
 	// ProxySourceAddr is the source address of the proxies' connections, to simulate a service mesh; 127.0.0.1 if
@@ -71,7 +73,7 @@ func (spec *Spec) members() (all []servers.Member, err error) {
 		all, err = servers.LoopbackMembers(n)
 	} else {
 		for i := range n { // each LAN host uses ZooKeeper's default ports
-			all = append(all, servers.Member{ID: int64(i) + 1, Host: lan.IP(i + 1), ClientPort: 2181, QuorumPort: 2888, ElectionPort: 3888})
+			all = append(all, servers.Member{ID: int64(i) + 1, Host: lan.IP(spec.hostOf(i)), ClientPort: 2181, QuorumPort: 2888, ElectionPort: 3888})
 		}
 	}
 	for i := range all {
@@ -86,13 +88,16 @@ func (spec *Spec) members() (all []servers.Member, err error) {
 	return all, err
 }
 
+// hostOf returns the number of a server's host on the LAN.
+func (spec *Spec) hostOf(server int) int { return spec.HostOffset + server + 1 }
+
 // configureServer gives a server its individual zoo.cfg lines and, on a LAN, its network namespace.
 func (e *Ensemble) configureServer(server int, spec *servers.ServerSpec) {
 	if e.spec.PerServerConfig != nil {
 		spec.Config = servers.MergeConfig(spec.Config, e.spec.PerServerConfig(server))
 	}
 	if e.spec.LAN != nil {
-		spec.EnterNamespace = func() error { return e.spec.LAN.Enter(server + 1) }
+		spec.EnterNamespace = func() error { return e.spec.LAN.Enter(e.spec.hostOf(server)) }
 	}
 	if e.spec.AdjustSpec != nil {
 		e.spec.AdjustSpec(server, spec)

@@ -38,7 +38,7 @@ func (e *Ensemble) startProxies() error {
 // packets are dropped.
 func (e *Ensemble) BlockTraffic(from, to int) {
 	if e.spec.LAN != nil {
-		e.spec.LAN.SetQuality(from+1, to+1, lan.Blackhole)
+		e.spec.LAN.SetQuality(e.spec.hostOf(from), e.spec.hostOf(to), lan.Blackhole)
 		return
 	}
 	e.gates[from][to].set(false)
@@ -46,7 +46,7 @@ func (e *Ensemble) BlockTraffic(from, to int) {
 
 // SetLinkQuality sets the packet loss and delay from one server to another. It needs a LAN.
 func (e *Ensemble) SetLinkQuality(from, to int, p lan.LinkQuality) {
-	e.spec.LAN.SetQuality(from+1, to+1, p)
+	e.spec.LAN.SetQuality(e.spec.hostOf(from), e.spec.hostOf(to), p)
 }
 
 // Isolate partitions a server from all others, in both directions.

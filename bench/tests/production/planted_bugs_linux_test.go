@@ -31,6 +31,10 @@ var plantedBugs = []struct{ check, faults, file, before, code string }{
 	{"effect", "transfer-leadership", "cmd/troupe/transfer_leadership.go", "if err := postWithRetry(", `return "done", answer, nil`},
 	// A server takes its files for damaged after a checkpoint.
 	{"no-alarm", "bulk-load", "actors/ensemble/recovery/log_retention.go", "below = min(below,", "l.ReportDamage(persistence.ErrDamaged)"},
+	// The suggested undo names a file that does not exist.
+	{"advice", "undo-deletion", "cmd/troupe/history.go", "h.UndoHint.Command = ", `c.path += ".old"`},
+	// A server forgets the watches that a client restores.
+	{"libraries", "kill-all", "actors/data/tree/responder/watch_events.go", "nt.restoreWatches(cn, q.Data,", "q.Data = nil"},
 	// A periodic task leaks goroutines.
 	{"levels-off", "transfer-leadership", "actors/admin/events/history.go", "r.Observe(time.Now(), observation)", "for range 10 { go func() { select {} }() }"},
 }
