@@ -22,7 +22,14 @@ func (p *procedure) failOver() error {
 			return err
 		}
 	}
-	plan := restorePlan{command: []string{"restore", "zoo.cfg", "--from", p.backupDir(), "--replace"}, point: mustHave, toEnd: true}
+	serving, err := p.latestRange(p.ctx)
+	if err != nil {
+		return err
+	}
+	plan := restorePlan{point: mustHave, toEnd: true}
+	if err := p.dryRun(0, &plan, nil, serving.Timeline); err != nil {
+		return err
+	}
 	printed, err := p.restoreAll(plan)
 	if err != nil {
 		return err

@@ -69,11 +69,16 @@ func (p *procedure) dryRun(machine int, plan *restorePlan, at []string, servingT
 	if err != nil {
 		return violated(checkBackup, "the dry run of a restore fails: %v", err)
 	}
-	// Only one ensemble has ever written at a time, and each restore has replaced it.
-	if timeline != nil {
+	// Only one ensemble has ever written at a time, but a wrong clock can make two sites seem to have overlapped.
+	if timeline != nil && !p.hasClockStepped() {
 		return violated(checkBackup, "a restore asks for --timeline, although only timeline %d can be meant", servingTimeline)
 	}
 	return nil
+}
+
+func (p *procedure) hasClockStepped() bool {
+	stepsClock := func(f Fault) bool { return f == ClockForward || f == ClockBack }
+	return stepsClock(p.fault) || slices.ContainsFunc(p.report.Events, func(e FaultEvent) bool { return stepsClock(e.Fault) || stepsClock(e.ConcurrentFault) })
 }
 
 // asksForZxid reports whether a restore has refused a time, or warned that it may be off, because a clock has stepped.

@@ -77,3 +77,15 @@ func (r *productionRun) awaitBackup(ctx context.Context) (current backupRange, e
 	}
 	return current, nil
 }
+
+// latestRange returns the last range of the newest timeline.
+func (r *productionRun) latestRange(ctx context.Context) (backupRange, error) {
+	var listed struct{ Ranges []backupRange }
+	if err := r.query(ctx, &listed, 0, "backup", "list", r.backupDir()); err != nil {
+		return backupRange{}, err
+	}
+	if len(listed.Ranges) == 0 {
+		return backupRange{}, violated(checkBackup, "the backup has no restorable range")
+	}
+	return listed.Ranges[len(listed.Ranges)-1], nil
+}
