@@ -33,7 +33,8 @@ func (r *productionRun) expectEvent(t *event.Type) {
 func (r *productionRun) expectElections(step FaultStep) {
 	points := r.ledger.since(r.stepBegan)
 	// A server stores its events up to half a second late, so an election is lost if all its witnesses are killed at once.
-	if killsAll(step.Fault) || killsAll(step.ConcurrentFault) {
+	// Its history is on its disk, and a fault that repeats during a procedure may erase the disks of all witnesses.
+	if killsAll(step.Fault) || killsAll(step.ConcurrentFault) || step.ConcurrentFault == WipeFollower {
 		points = []ledgerPoint{r.ledger.latest()}
 	}
 	for _, point := range points {
