@@ -205,6 +205,12 @@ func (p *procedure) startRestored(plan restorePlan, printed string) error {
 	if p.fault == "" { // the servers record the restore when they start, and a fault may take all copies of the event
 		p.expectEvent(event.BackupRestored)
 	}
+	if strings.Contains(printed, "use 'troupe ensemble finalize'") { // until then, the ensemble may refuse a reconfig
+		p.adviceFollowed.Add(1)
+		if err := p.finalize(); err != nil {
+			return err
+		}
+	}
 	if err := p.perform(0, "ensemble", "health", "zoo.cfg", "--wait", p.waitLimit()); err != nil {
 		return err
 	}
@@ -215,10 +221,6 @@ func (p *procedure) startRestored(plan restorePlan, printed string) error {
 	}
 	p.ledger.rewind(plan.point)
 	p.epoch = plan.point.zxid.Epoch()
-	if strings.Contains(printed, "use 'troupe ensemble finalize'") {
-		p.adviceFollowed.Add(1)
-		return p.finalize()
-	}
 	return nil
 }
 
