@@ -51,9 +51,13 @@ func (v *versionGate) ceiling() uint8 {
 
 // pinnedVersion returns the cluster version at which upgrade.autoFinalize=false pins the ensemble, which is the version of its
 // data. Empty or freshly imported data has no version, and starts at the previous release's.
+//
+// Records have the first version until all members have served, so an early change of leader leaves data that look like
+// the first release's. If they cannot be, they are not pinned there: that version has no reconfiguration, and an ensemble
+// that lost a member could neither replace it nor finalize.
 func (v *versionGate) pinnedVersion() uint8 {
-	freshlyImported := v.pos.Imported && v.pos.clusterVersion() == schema.ClusterVersionFirst
-	if v.pos.LastZxid == 0 || freshlyImported {
+	neverRaised := v.pos.clusterVersion() == schema.ClusterVersionFirst && (v.pos.Imported || v.o.PostdatesFirstRelease)
+	if v.pos.LastZxid == 0 || neverRaised {
 		return schema.ClusterVersionOfPreviousRelease
 	}
 	return v.pos.clusterVersion()

@@ -77,6 +77,23 @@ func TestHold_NewEnsembleStartsAtThePreviousReleasesVersion(t *testing.T) {
 	}
 }
 
+func TestHold_RestoredEnsembleIsNotPinnedAtTheFirstVersion(t *testing.T) {
+	for from, want := range map[uint8]uint8{schema.ClusterVersionFirst: schema.ClusterVersionOfPreviousRelease, 6: 6} {
+		p := history(5, 5)
+		p.ClusterVersion = from
+		r := lead(t, 3, p)
+		r.l.o.PostdatesFirstRelease = true
+		r.joins(pinningInfo(2, p), p)
+		if got := r.l.version.supportedByConnected(); got != want {
+			t.Errorf("data of version %d, and server 3 is lost: cluster version for a reconfig = %d, want %d", from, got, want)
+		}
+		r.joins(pinningInfo(3, p), p)
+		if got := r.proposes(); got != want {
+			t.Errorf("data of version %d: cluster version = %d, want %d", from, got, want)
+		}
+	}
+}
+
 func TestTransferLeadership_OnlyToAServingVoter(t *testing.T) {
 	p := history(5, 5)
 	r := lead(t, 3, p)

@@ -29,6 +29,9 @@ type Options struct {
 	ClusterVersion uint8
 	// PinClusterVersion pins the cluster version until an operator finalizes the upgrade: see FinalizeUpgradeRequest.
 	PinClusterVersion bool
+	// PostdatesFirstRelease says that the ensemble began in a way that the first release lacks: from a backup, or by a
+	// self-managed bootstrap.
+	PostdatesFirstRelease bool
 	// ClusterID is the cluster id to assign if the ensemble has none yet.
 	ClusterID string
 	// TenureID is a random number that identifies this period of leadership, which may span several epochs. See

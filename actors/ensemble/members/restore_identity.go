@@ -21,3 +21,8 @@ func (e *Ensemble) loadRestored() error {
 	e.restored = restoreOrigin{record.RestorePoint, replaced}
 	return err
 }
+
+// PostdatesFirstRelease reports whether this server was restored from a backup, or has bootstrapped a self-managed ensemble.
+func (e *Ensemble) PostdatesFirstRelease() bool {
+	return e.restored.point.ID != "" || e.stored.InitialCluster != ""
+}

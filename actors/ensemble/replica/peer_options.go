@@ -86,7 +86,7 @@ func (r *Replica) newPeerOptions(m *recovery.Data, log *actor.PID) peer.Options 
 			},
 			Zab: zab.Options{Self: self, ReconfigEnabled: others != nil && cfg.Reconfig, Standalone: others == nil && cfg.Reconfig,
 				MembershipChanged: version != 0 || m.Log().ClusterID() != "", PinClusterVersion: cfg.HoldVersion, Flags: flags(cfg),
-				ClusterID:   newID(m.Imported),
+				ClusterID: newID(m.Imported), PostdatesFirstRelease: r.ensemble != nil && r.ensemble.PostdatesFirstRelease(),
 				InitTimeout: ticks(cfg.InitLimit, cfg), QuorumTimeout: quorumTimeout, SyncTimeout: ticks(cfg.SyncLimit, cfg),
 				WindowBytes: windowBytes, CacheBytes: cacheBytes, RolloverCounter: r.o.RolloverCounter}},
 		Follower: follower.Options{OnProgress: r.o.Metrics.SetLearnerProgress, SampleMemory: filled, Log: log, Tree: r.tree, Logger: r.o.Log, Events: r.o.Events,

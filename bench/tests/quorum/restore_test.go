@@ -171,3 +171,19 @@ func TestRestore_ServersRestoredFromDifferentBackupsKeepTheirData(t *testing.T) 
 	m.up() // the third server still has the data restored from the other backup
 	m.wantPaths(live)
 }
+
+func TestRestore_PinnedEnsembleReplacesAMemberThatHasNeverServed(t *testing.T) {
+	servertest.SkipUnlessLong(t)
+	t.Parallel()
+	m, backup := withBackup(t)
+	m.stop(0, 1, 2)
+	m.lines = func(int) []string { return []string{"upgrade.autoFinalize=false"} }
+	m.restore(backup, 0, 1, 2)
+	m.up(0, 1)
+	m.put(0, "/written-without-the-third")
+	m.stop(0, 1)
+	m.up(0, 1)
+	m.wipe(2)
+	m.up(2)
+	m.wantPaths(backedUp)
+}
