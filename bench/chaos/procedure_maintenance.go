@@ -24,7 +24,7 @@ func (p *procedure) transferLeadership() error {
 	}
 	operatorAt := p.rnd.IntN(len(p.Servers))
 	choice := p.rnd.IntN(p.options.Voters - 1)
-	var id wire.ServerID
+	id := wire.Nobody
 	err = p.performAttempts(func(ctx context.Context) error {
 		listed := p.before
 		if isRetry := id != wire.Nobody; isRetry { // a self-managed server that has lost its disk returns under another id
