@@ -83,6 +83,23 @@ func TestRestore_SelfManagedEnsembleRestoresInPlaceAndCanUndo(t *testing.T) {
 	m.wantNoStaticAdvice()
 }
 
+// A command whose output was lost, or that a configuration tool repeats, runs twice.
+func TestRestore_RepeatedRestoreAndRepeatedUndoBringTheLiveDataBack(t *testing.T) {
+	servertest.SkipUnlessLong(t)
+	t.Parallel()
+	m, backup := withBackup(t)
+	m.stop(0, 1, 2)
+	m.restore(backup, 0, 1)
+	for i, from := range m.restore(backup, 0, 1, 2) {
+		m.restore(from, i)
+		if i == 2 {
+			m.restore(from, i)
+		}
+	}
+	m.up()
+	m.wantPaths(live)
+}
+
 func TestRestore_ServerRestoredAloneIsRejectedUntilUndone(t *testing.T) {
 	servertest.SkipUnlessLong(t)
 	t.Parallel()

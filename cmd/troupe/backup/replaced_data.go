@@ -76,7 +76,8 @@ func SymlinkDataDirs(dirs ...string) (parent, dataDir, dataLogDir string, err er
 // quarantinedData is a server's data that a restore has moved aside.
 type quarantinedData struct {
 	*takeover.RestoredTree
-	lastWriteAt time.Time // time of the last write
+	lastWriteAt time.Time  // time of the last write
+	epoch       wire.Epoch // the highest epoch that the server had taken part in
 	point       peermsg.RestorePoint
 	identity    metadata.Membership
 	lineage     []string // see lineageOf
@@ -121,7 +122,8 @@ func readQuarantined(cfg *config.Config, dir string, log zerolog.Logger) (_ *qua
 	t := &takeover.RestoredTree{Restorer: r, Zxid: old.Tree.AppliedZxid(), MaxClientSeenZxid: old.Tree.AppliedZxid(),
 		AcceptedEpoch: max(old.AcceptedEpoch, old.CurrentEpoch)}
 	t.Membership, t.MembershipVersion = old.Tree.Membership()
-	m := &quarantinedData{RestoredTree: t, lastWriteAt: made, point: old.UnservedRestore.RestorePoint, identity: identity, lineage: lineage}
+	m := &quarantinedData{RestoredTree: t, lastWriteAt: made, point: old.UnservedRestore.RestorePoint, identity: identity, lineage: lineage,
+		epoch: max(t.AcceptedEpoch, t.Zxid.Epoch())}
 	if m.point.ID == "" {
 		// The servers' moved data end at different zxids of one history. So all get the same restore point id, and the
 		// election picks the server with the longest log.

@@ -124,11 +124,7 @@ func Restore(cfg *config.Config, from *Store, at RecoveryTarget, replace bool, l
 	}
 	r.done.Zxid = rebuilt.Zxid
 	r.done.PreviousDataDirs, err = datadir.ActivateStagedRestore(cfg, suffix)
-	for _, dir := range r.done.PreviousDataDirs {
-		if r.existingData.readErr == nil && filepath.Dir(dir) == filepath.Clean(cfg.DataDir) && strings.HasPrefix(filepath.Base(dir), "troupe.") {
-			r.done.UndoDir = dir
-		}
-	}
+	r.done.UndoDir = r.undoDir()
 	return &r.done, err
 }
 

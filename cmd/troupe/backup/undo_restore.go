@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"troupe/actors/data/datadir"
 	"troupe/actors/ensemble/takeover"
@@ -18,12 +19,37 @@ import (
 // servers refused the only restored one, the previous files are put back unchanged instead. The server then rejoins its
 // ensemble as after a normal restart.
 
-// undoesUnserved reports whether this restore reverts an earlier one whose data this ensemble member has never served.
-// The source must be the directory that the earlier restore moved aside.
+// undoesUnserved reports whether this restore reverts an earlier one whose data this ensemble member has never served, or
+// repeats such an undo. The source must be the directory that the earlier restore moved aside.
 func (r *restoreRun) undoesUnserved() bool {
-	name := r.existingData.unusedRestore.ReplacedDataDir
-	return r.cfg.Ensemble() && r.fromOwnData() && name == filepath.Base(filepath.Clean(r.dir)) &&
-		!slices.ContainsFunc(datadir.Dirs(r.cfg), func(dir string) bool { return !exists(filepath.Join(dir, name)) })
+	if !r.cfg.Ensemble() || !r.fromOwnData() || !r.hasMovedData(r.sourceName()) {
+		return false
+	}
+	have := r.existingData
+	isUndoneAlready := have.hasData && have.readErr == nil && have.unusedRestore.ID == "" &&
+		have.lastZxid == r.movedData.Zxid && have.epoch == r.movedData.epoch && slices.Equal(have.lineage, r.movedData.lineage)
+	return isUndoneAlready || have.unusedRestore.ReplacedDataDir == r.sourceName()
+}
+
+func (r *restoreRun) sourceName() string { return filepath.Base(filepath.Clean(r.dir)) }
+
+// hasMovedData reports whether dataDir and dataLogDir both have the directory to which a restore has moved data.
+func (r *restoreRun) hasMovedData(name string) bool {
+	return name != "" && !slices.ContainsFunc(datadir.Dirs(r.cfg), func(dir string) bool { return !exists(filepath.Join(dir, name)) })
+}
+
+// undoDir returns the directory with the data that the server has served last, or "". If the restore has replaced an earlier
+// one that was never served, as when a command is run twice, these are the data from before both.
+func (r *restoreRun) undoDir() string {
+	if earlier := r.existingData.unusedRestore.ReplacedDataDir; !r.fromOwnData() && r.hasMovedData(earlier) {
+		return filepath.Join(r.cfg.DataDir, earlier)
+	}
+	for _, dir := range r.done.PreviousDataDirs {
+		if r.existingData.readErr == nil && filepath.Dir(dir) == filepath.Clean(r.cfg.DataDir) && strings.HasPrefix(filepath.Base(dir), "troupe.") {
+			return dir
+		}
+	}
+	return ""
 }
 
 // stageCopy copies the files that an earlier restore moved aside to the staging directories. It must not move them,
@@ -31,7 +57,7 @@ func (r *restoreRun) undoesUnserved() bool {
 func (r *restoreRun) stageCopy(previous *takeover.RestoredTree) error {
 	r.done.Znodes, r.done.ServerID = previous.Restorer.TreeAt(previous.Zxid).Counts().Nodes, r.movedData.identity.ServerID
 	for _, dir := range datadir.Dirs(r.cfg) {
-		if err := copyTree(filepath.Join(dir, r.existingData.unusedRestore.ReplacedDataDir), filepath.Join(dir, datadir.StagingDir, "troupe")); err != nil {
+		if err := copyTree(filepath.Join(dir, r.sourceName()), filepath.Join(dir, datadir.StagingDir, "troupe")); err != nil {
 			return err
 		}
 	}
