@@ -14,6 +14,8 @@ type SharedLimits struct {
 	*admission.Controller
 	uploads *uploads
 	lists   listCache
+
+	readAheadBytes atomic.Int64 // see reader.readAhead
 }
 
 // NewSharedLimits returns the limits that a Controller enforces.

@@ -45,7 +45,7 @@ func (r *reader) onWait(now time.Time, rateLimited bool) admission.WaitDecision 
 		r.send(&ClientAlive{At: now})
 	}
 	timeout := r.sessionTimeout()
-	if isBetweenFrames := r.frameStartedAt.IsZero(); rateLimited && due && timeout > 0 && isBetweenFrames {
+	if rateLimited && due && timeout > 0 {
 		r.readAhead()
 		r.forwardPing(now)
 	}
@@ -67,6 +67,7 @@ func (r *reader) sessionTimeout() time.Duration {
 
 func (r *reader) isSilent(now time.Time) bool {
 	unread, ok := unreadBytes(r.raw)
+	unread += int64(len(r.ahead))
 	if arrived := r.bytesRead + unread; !ok || arrived != r.bytesAtLastCheck || unread >= blockedBytes {
 		r.bytesAtLastCheck, r.lastReceived = arrived, now
 	}

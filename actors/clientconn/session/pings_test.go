@@ -100,7 +100,7 @@ func TestSession_AdmitsOneRequestOfAThrottledClientInTime(t *testing.T) {
 	expectReplies(t, client, 1)
 }
 
-// The backlog is longer than the first read, and is never answered, so a ping that waited for its turn would not arrive.
+// The backlog is longer than any read buffer, and is never answered, so a ping that waited for its turn would not arrive.
 func TestSession_PingOfAThrottledClientOvertakesItsBacklog(t *testing.T) {
 	t.Parallel()
 	all := testShared(100, 1<<20, 1<<25)
@@ -109,7 +109,7 @@ func TestSession_PingOfAThrottledClientOvertakesItsBacklog(t *testing.T) {
 	readFrame(t, client)
 	debtor := all.OpenConn(netip.AddrPort{}, []wire.ID{{Scheme: "ip", ID: "127.0.0.1"}})
 	debtor.ChargeBytesAndRelease(1 << 30)
-	const backlog = 2000
+	const backlog = 6000
 	var requests []byte
 	for xid := range wire.Xid(backlog) {
 		requests = append(requests, requestFrame(xid+1, &wire.Exists{Path: "/"})...)

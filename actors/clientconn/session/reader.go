@@ -42,6 +42,7 @@ type reader struct {
 	pooledBuffer   *buffer               // the pooled read buffer; nil while no data is buffered
 	buf            []byte                // the bytes of the read buffer; buf[:filled] is read but not yet decoded
 	filled         int
+	ahead          []byte    // what follows the buffer in the input: see readAhead
 	size           int       // size of the next buffer
 	upload         *upload   // the large frame at the beginning of the buffer; nil: there is none
 	lastReadErr    error     // the error of the last read attempt
@@ -82,11 +83,12 @@ func (r *reader) run() {
 // a goroutine's stack would be a third of an idle connection's memory.
 func (r *reader) readLoop(err error) {
 	for err == nil {
-		if r.wasIdle && r.filled == 0 && r.leaveToPoller() {
+		if r.wasIdle && r.filled == 0 && len(r.ahead) == 0 && r.leaveToPoller() {
 			return
 		}
 		err = r.readRequests()
 	}
+	r.setAhead(nil)
 	if r.upload != nil {
 		r.window.sharedLimits.uploads.untrack(r.upload)
 		r.window.Release(r.upload.grant)

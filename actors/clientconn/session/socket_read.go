@@ -22,6 +22,8 @@ func (r *reader) readAtLeast(n int) error {
 // bytes of the next frame are read into it.
 func (r *reader) read() error {
 	switch {
+	case r.pooledBuffer == nil && len(r.ahead) > 0:
+		r.setBuffer(getBuffer(r.size))
 	case r.pooledBuffer == nil && r.tlsConn != nil:
 		if err := r.tlsConn.WaitReadable(); err != nil {
 			return err
@@ -37,6 +39,12 @@ func (r *reader) read() error {
 		r.grow(2 * len(r.buf))
 	case len(r.buf) < r.size && r.upload == nil:
 		r.grow(r.size)
+	}
+	if len(r.ahead) > 0 {
+		n := copy(r.buf[r.filled:], r.ahead)
+		r.filled += n
+		r.setAhead(r.ahead[n:])
+		return nil
 	}
 	n, err := r.conn.Read(r.buf[r.filled:])
 	r.filled += n
