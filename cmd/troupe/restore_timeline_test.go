@@ -52,6 +52,7 @@ func wantTimeline(t *testing.T, want int, args ...string) restorePointJSON {
 
 // Production has nightly backups, so the drill's timeline ends last.
 func TestRestore_BesideADrillWarnsOrAsksWhateverTheTargetHas(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	production, drill, to := startWithAdminPort(t), startWithAdminPort(t), filepath.Join(t.TempDir(), "backup")
 	early := createNumbered(t, production, "/early", 2)
