@@ -45,7 +45,19 @@ func (c *Conn) Read(b []byte) (int, error) {
 }
 
 // ReadAvailable is like Read, but returns 0 instead of waiting for a record.
-func (c *Conn) ReadAvailable(b []byte) (int, error) { return c.readRest(b, 0, nil) }
+func (c *Conn) ReadAvailable(b []byte) (int, error) {
+	for {
+		if n, err := c.readRest(b, 0, nil); n > 0 || err != nil {
+			return n, err
+		}
+		switch err := c.transport.fillBuffer(false); {
+		case errors.Is(err, errWouldBlock):
+			return 0, nil
+		case err != nil:
+			return 0, err
+		}
+	}
+}
 
 // readRest fills b[n:] with the records that have arrived, unless the read of b[:n] has failed.
 func (c *Conn) readRest(b []byte, n int, err error) (int, error) {

@@ -81,7 +81,10 @@ func (l *recordConn) releaseReadBuffer() {
 }
 
 // fill reads from the socket, and waits for data.
-func (l *recordConn) fill() error {
+func (l *recordConn) fill() error { return l.fillBuffer(true) }
+
+// fillBuffer reads from the socket. If there is no data, it waits or returns errWouldBlock.
+func (l *recordConn) fillBuffer(mayWait bool) error {
 	if l.start > 0 {
 		l.end = copy(*l.in, (*l.in)[l.start:l.end])
 		l.start = 0
@@ -99,12 +102,14 @@ func (l *recordConn) fill() error {
 		if l.end == 0 {
 			l.releaseReadBuffer()
 		}
-		return false
+		return !mayWait
 	})
 	l.end += max(n, 0)
 	switch {
 	case waited != nil:
 		return waited
+	case errors.Is(failed, syscall.EAGAIN):
+		return errWouldBlock
 	case failed != nil:
 		return os.NewSyscallError("read", failed)
 	case n == 0:
