@@ -151,7 +151,14 @@ func (m *matrix) memoryNearlyFull(t *testing.T) {
 	for chunk := range slices.Chunk(creates, 400) {
 		m.apply(t, chunk)
 	}
-	wait.Until(t, "the caches watch all providers", func() bool { return m.metric(t, "watch_count") > 2*providers })
+	watches := 0
+	for _, d := range m.drivers {
+		if slices.Contains([]string{"TreeCache", "kazoo", currentKazoo}, d.name) { // they watch the data and the children of each znode
+			watches += 2 * providers
+		}
+	}
+	// A cache that still grows when the memory is nearly full is rightly evicted.
+	wait.Until(t, "the caches watch all providers", func() bool { return m.metric(t, "watch_count") > watches })
 
 	c := clienttest.Dial(t, m.credentials.clientOptions(m.here))
 	value := make([]byte, 500_000)

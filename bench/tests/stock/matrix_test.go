@@ -84,6 +84,9 @@ func (m *matrix) runSituations(t *testing.T) {
 		if !s.inGate && !m.full {
 			continue
 		}
+		if s.disconnects {
+			m.stopDriversThatCannotReconnect(t)
+		}
 		t.Run(s.name, func(t *testing.T) {
 			if s.troupeOnly != "" && kind() != servers.Troupe {
 				t.Skip("Apache ZooKeeper has no ", s.troupeOnly)
@@ -103,6 +106,15 @@ func (m *matrix) runSituations(t *testing.T) {
 				t.Errorf("a log line has the key %q twice: %s", key, line)
 			}
 		}
+	}
+}
+
+// stopDriversThatCannotReconnect stops Rust's client if the servers require SASL. It restores its watches before SASL has
+// completed, for which Apache ZooKeeper closes its session too.
+func (m *matrix) stopDriversThatCannotReconnect(t *testing.T) {
+	if i := slices.IndexFunc(m.drivers, func(d *driver) bool { return d.name == "rust" }); i >= 0 && m.credentials.sasl {
+		require.NoError(t, m.drivers[i].process.Kill())
+		m.drivers = slices.Delete(m.drivers, i, i+1)
 	}
 }
 

@@ -46,6 +46,7 @@ func TestMatrix_NoMessageWaitsForAPing(t *testing.T) {
 			m.changeCache(t, 10)
 			m.expectAllMessages(t, "large replies")
 
+			m.stopDriversThatCannotReconnect(t)
 			m.failover(t)
 			m.expectAllMessages(t, "failover")
 		})
