@@ -67,7 +67,7 @@ func TestPlantedBugs_FitTheSource(t *testing.T) { plantBugs(t) }
 
 func TestChaos_FindsPlantedBugs(t *testing.T) {
 	if !*runPlanted {
-		t.Skip("takes three minutes, and needs network namespaces; run it with -args -planted")
+		t.Skip("takes minutes, and needs network namespaces; run it with -args -planted")
 	}
 	binary := filepath.Join(t.TempDir(), "troupe")
 	if out, err := exec.CommandContext(t.Context(), "go", "build", plantBugs(t), "-o", binary, "troupe/cmd/troupe").CombinedOutput(); err != nil {
