@@ -2,6 +2,8 @@ package session
 
 import (
 	"bytes"
+	"errors"
+	"net"
 	"slices"
 	"testing"
 	"time"
@@ -32,5 +34,22 @@ func TestForwardPing_RemovesOnlyThePing(t *testing.T) {
 		if got := r.buf[:r.filled]; forwarded != 1 || left != 0 || !bytes.Equal(got, slices.Concat(before, after)) {
 			t.Fatalf("split at %d: %d pings forwarded, %d bytes still accounted, input %q", split, forwarded, left, got)
 		}
+	}
+}
+
+// Credits bound the replies that wait for a client that does not read, so pings alone must not get past them.
+func TestReader_PingsOfAOnceThrottledClientWaitForCredits(t *testing.T) {
+	server, client := pair(t)
+	window := testWindow(10, testShared(100, 1<<20, 1<<25))
+	r := newReader(&Options{Conn: server, Settings: &Settings{MaxFrameBytes: testFrame}}, window, func(m any) {
+		if _, is := m.(*Frames); is {
+			t.Error("the actor got a ping without a credit")
+		}
+	})
+	r.throttled = true
+	window.Shut()
+	write(t, client, pingFrame)
+	if err := r.readRequests(); !errors.Is(err, net.ErrClosed) {
+		t.Errorf("readRequests = %v, want it to ask for a credit", err)
 	}
 }

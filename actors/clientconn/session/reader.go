@@ -1,6 +1,7 @@
 package session
 
 import (
+	"bytes"
 	"errors"
 	"net"
 	"os"
@@ -129,7 +130,8 @@ func (r *reader) readRequests() error {
 	at := time.Now()
 	r.wasIdle, r.lastRequestAt, r.frameStartedAt = at.Sub(r.lastRequestAt) > idleAfter, at, time.Time{}
 	for whole := true; whole; whole, _ = r.hasFrame() {
-		if r.throttled && large == nil { // once it is decoded, a ping waits for the requests before it
+		// Once it is decoded, a ping waits for the requests before it. One without any must wait for a credit.
+		if r.throttled && large == nil && !bytes.HasPrefix(r.buf, pingFrame) {
 			r.forwardPing(time.Now())
 		}
 		frames, err := r.decodeFrames(large != nil)
