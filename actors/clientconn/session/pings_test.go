@@ -82,15 +82,22 @@ func TestSession_AnswersAPingDuringAnElectionOnlyOnce(t *testing.T) {
 	expectReplies(t, client, 1)
 }
 
-// TestSession_AdmitsOneRequestOfAThrottledClientInTime also checks that the client gets nothing else meanwhile.
-func TestSession_AdmitsOneRequestOfAThrottledClientInTime(t *testing.T) {
-	t.Parallel()
+// resumedInDebt is like resumed, for a client that has far exceeded a rate limit.
+func resumedInDebt(t *testing.T, limit int) (client io.ReadWriter, asked chan any, tell func(any)) {
+	t.Helper()
 	all := testShared(100, 1<<20, 1<<25)
-	all.SetPolicy(fair.Policy{Limits: fair.Rules{fair.DefaultRuleKey: 1000}})
-	client, asked, tell := resumedWithLimits(t, all)
+	all.SetPolicy(fair.Policy{Limits: fair.Rules{fair.DefaultRuleKey: limit}})
+	client, asked, tell = resumedWithLimits(t, all)
 	readFrame(t, client)
 	debtor := all.OpenConn(netip.AddrPort{}, []wire.ID{{Scheme: "ip", ID: "127.0.0.1"}})
 	debtor.ChargeBytesAndRelease(1 << 30)
+	return client, asked, tell
+}
+
+// TestSession_AdmitsOneRequestOfAThrottledClientInTime also checks that the client gets nothing else meanwhile.
+func TestSession_AdmitsOneRequestOfAThrottledClientInTime(t *testing.T) {
+	t.Parallel()
+	client, asked, tell := resumedInDebt(t, 1000)
 	write(t, client, append(requestFrame(1, &wire.Exists{Path: "/"}), requestFrame(2, &wire.Exists{Path: "/"})...))
 	first := must[*responder.Requests](t, asked)
 	if first.Items[0].Xid != 1 {
@@ -103,12 +110,7 @@ func TestSession_AdmitsOneRequestOfAThrottledClientInTime(t *testing.T) {
 // The backlog is longer than any read buffer, and is never answered, so a ping that waited for its turn would not arrive.
 func TestSession_PingOfAThrottledClientOvertakesItsBacklog(t *testing.T) {
 	t.Parallel()
-	all := testShared(100, 1<<20, 1<<25)
-	all.SetPolicy(fair.Policy{Limits: fair.Rules{fair.DefaultRuleKey: 1}})
-	client, asked, _ := resumedWithLimits(t, all)
-	readFrame(t, client)
-	debtor := all.OpenConn(netip.AddrPort{}, []wire.ID{{Scheme: "ip", ID: "127.0.0.1"}})
-	debtor.ChargeBytesAndRelease(1 << 30)
+	client, asked, _ := resumedInDebt(t, 1)
 	const backlog = 6000
 	var requests []byte
 	for xid := range wire.Xid(backlog) {

@@ -20,7 +20,7 @@ import (
 // ensemble as after a normal restart.
 
 // undoesUnserved reports whether this restore reverts an earlier one whose data this ensemble member has never served, or
-// repeats such an undo. The source must be the directory that the earlier restore moved aside.
+// repeats such an undo. The source must be the directory that the earlier restore has quarantined.
 func (r *restoreRun) undoesUnserved() bool {
 	if !r.cfg.Ensemble() || !r.fromOwnData() || !r.hasMovedData(r.sourceName()) {
 		return false
