@@ -39,9 +39,7 @@ func TestEvents_TellWhoDidWhatExceptToAnonymousCallers(t *testing.T) {
 	osUser := event.CommandLineOperator().OSUser
 	await := func(code string, matches func(events.Event) bool) {
 		t.Helper()
-		wait.Until(t, "the history has "+code, func() bool {
-			return slices.ContainsFunc(commandJSON[eventsResult](t, 0, "events", cfg).Events, func(e events.Event) bool { return e.Code == code && matches(e) })
-		})
+		awaitEvent(t, cfg, code, func(e events.Event) bool { return e.Code == code && matches(e) })
 	}
 	bySuperAt := func(path string) func(events.Event) bool {
 		return func(e events.Event) bool {

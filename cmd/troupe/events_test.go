@@ -16,16 +16,20 @@ import (
 	"troupe/wire"
 )
 
+// awaitEvent waits until 'troupe events' lists a matching event. A server finds what a command has done to its files, and
+// what has happened to its peers, only some time after the command has returned.
+func awaitEvent(t *testing.T, cfg, what string, matches func(events.Event) bool) {
+	t.Helper()
+	wait.Until(t, "the history has "+what, func() bool {
+		return slices.ContainsFunc(commandJSON[eventsResult](t, 0, "events", cfg).Events, matches)
+	})
+}
+
 func TestEvents_TellWhyTheLeaderChangedEvenAfterARestart(t *testing.T) {
 	t.Parallel()
 	e := startEnsemble(t, servers.EnsembleSpec{Binary: binary(t), Servers: 3, Config: []string{"admin.enableServer=false"}})
 	expect(t, 0, "warn", "log-level", configOf(e.Servers[0]), "--set", "warn", "--member", "1") // events do not depend on the log level
-	awaitEvent := func(what string, matches func(events.Event) bool) {
-		t.Helper()
-		wait.Until(t, what, func() bool {
-			return slices.ContainsFunc(commandJSON[eventsResult](t, 0, "events", configOf(e.Servers[0])).Events, matches)
-		})
-	}
+	cfg := configOf(e.Servers[0])
 	leadFrom := func(id string) {
 		t.Helper()
 		wait.Until(t, "server "+id+" leads", func() bool {
@@ -35,7 +39,7 @@ func TestEvents_TellWhyTheLeaderChangedEvenAfterARestart(t *testing.T) {
 	}
 	leadFrom("2")
 	leadFrom("3")
-	awaitEvent("the transfer is an operator's", func(v events.Event) bool {
+	awaitEvent(t, cfg, "the operator's transfer", func(v events.Event) bool {
 		return v.Server == 3 && v.PreviousLeader == 2 && v.Cause == event.CauseOperator
 	})
 
@@ -45,13 +49,13 @@ func TestEvents_TellWhyTheLeaderChangedEvenAfterARestart(t *testing.T) {
 	failover := func(v events.Event) bool {
 		return v.PreviousLeader == 3 && v.Cause == event.CauseLeaderUnreachable && slices.Equal(v.ReportedBy, []wire.ServerID{1, 2})
 	}
-	awaitEvent("both survivors report the failover", failover)
+	awaitEvent(t, cfg, "the failover, from both survivors", failover)
 	expect(t, 0, "", "stop", configOf(e.Servers[1]))
-	expect(t, 0, "the previous leader, server 3, became unreachable", "events", configOf(e.Servers[0]), "--kind", "election") // without a quorum
+	expect(t, 0, "the previous leader, server 3, became unreachable", "events", cfg, "--kind", "election") // without a quorum
 	wait.Until(t, "server 2 has exited", func() bool { return !e.Servers[1].Running() })
 	restartEnded(t, e)
-	awaitEvent("the restarted server still reports the failover", failover)
-	awaitEvent("the crash is noticed", func(v events.Event) bool { return v.Server == 3 && v.Code == "server_started_after_crash" })
+	awaitEvent(t, cfg, "the failover, also from the restarted server", failover)
+	awaitEvent(t, cfg, "the crash", func(v events.Event) bool { return v.Server == 3 && v.Code == "server_started_after_crash" })
 }
 
 func TestExportOverHTTP_CanBeImported(t *testing.T) {

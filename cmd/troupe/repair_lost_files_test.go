@@ -6,10 +6,13 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"strings"
 	"testing"
 
 	"troupe/actors/actortest/require"
 	"troupe/actors/actortest/wait"
+	"troupe/actors/admin/events"
+	"troupe/actors/telemetry/event"
 	"troupe/bench/servers"
 	"troupe/bench/servers/servertest"
 )
@@ -44,7 +47,9 @@ func TestLostFiles_CommandsFindTheServerAndKeepItsData(t *testing.T) {
 				if remedy == "repair" {
 					expect(t, 0, "No damage was found", "repair", cfg)
 					expect(t, 0, "Created /later", "cli", "-server", s.Addr, "create", "/later")
-					expect(t, 0, "rewritten", "events", cfg) // through the local socket
+					awaitEvent(t, cfg, "the operator's repair", func(e events.Event) bool { // through the local socket
+						return e.Code == event.DiskRepairedByOperator.Code && strings.Contains(e.Text, "rewritten")
+					})
 					expect(t, 0, "STOPPED", "stop", cfg)
 				}
 				exited(t, s)
