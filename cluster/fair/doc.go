@@ -13,15 +13,16 @@
 //
 // Fair queuing is active only under contention: when a server has seen requests of two clients in the last 10 s, writes
 // through other servers included, or when one connection of a client has more than eight times the load of another.
-// Otherwise requests are served in order of arrival, up to globalOutstandingLimit at a time. A request to resume a
-// session is never queued.
+// Otherwise requests are served in order of arrival, up to globalOutstandingLimit at a time. The leader goes on scheduling
+// until its queue is empty, because fair shares hide the imbalance that started it. A request to resume a session is
+// never queued.
 //
 // Each server schedules the reads, large replies and bursts of events of its own clients. The leader schedules the writes
 // of the whole ensemble, by its own weights. It limits the writes in flight to keep the commit latency below twice the
 // unloaded latency plus 3 ms. Competing writers share twice globalOutstandingLimit, and a client below its share may
 // exceed that.
 //
-// A stream of large multis, of about 1,000 operations or more, can build up a backlog on a slow learner. The leader
+// A stream of large multis, of about 500 operations or more, can build up a backlog on a slow learner. The leader
 // therefore pauses after each, for at most twice as long as it took to commit and apply. Light writers pass meanwhile.
 //
 // A sync, a linearizable read or a write over 64 KiB loses its fair place if it is pipelined behind a write on the same

@@ -14,7 +14,7 @@ import (
 // reports do not include network delay, so a distant learner slows nobody down.
 const (
 	// heavyWrite is the cost from which a write is paced.
-	heavyWrite = 1024
+	heavyWrite = 512
 	// A learner gets 1/headroom more time than it has reported, because a queue that is always busy never drains.
 	headroomDivisor = 4
 	// maxPauseFactor limits the pause, as a multiple of the write's latency at the leader. One very slow learner thus

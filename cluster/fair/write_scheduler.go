@@ -16,7 +16,7 @@ import (
 //
 //   - The writes of a session keep their order, even if the session authenticates as another client meanwhile.
 //   - A barrier (a sync) follows all writes that arrived earlier from the same server. Syncs do not name their session.
-//   - Without contention, nothing waits and no write is tracked.
+//   - Without contention or a backlog from it, nothing waits and no write is tracked.
 //
 // After a write has been admitted, by Submit or Next, the caller proposes it and reports its zxid. After reporting
 // applied records or lifting the limit, it calls Next until that returns false.
@@ -84,20 +84,24 @@ func NewWriteScheduler[T any]() *WriteScheduler[T] {
 		sessions: make(map[wire.SessionID]*writingSession[T]), queuesByServer: make(map[wire.ServerID][]*queuedWrite[T])}
 }
 
-// WriteCost returns the cost of records without decoding them.
-func WriteCost(records []schema.Record) (cost int) {
-	const multiOpBytes = 48 // size of a typical operation in a multi
+// WriteCost returns the cost of records: one unit for each operation, also inside a multi, and one for each UnitBytes.
+func WriteCost(records []schema.Record) int {
+	operations := 0
 	bytes := 0
 	for i := range records {
-		switch r := &records[i]; {
-		case r.Op == wire.OpMulti: // forwarded multis are not decoded, so all multis are charged by size
-			cost += 1 + len(r.Body)/multiOpBytes
-		default:
-			cost = cost + 1
-			bytes = bytes + len(r.Body)
-		}
+		operations += countOperations(&records[i])
+		bytes += len(records[i].Body)
 	}
-	return cost + bytes/UnitBytes
+	return operations + bytes/UnitBytes
+}
+
+// countOperations decodes a multi, because its size does not tell many operations from a few large values.
+func countOperations(r *schema.Record) int {
+	if r.Op != wire.OpMulti {
+		return 1
+	}
+	multi, _ := r.DecodedRequest() // a malformed multi counts as one operation
+	return max(1, wire.Cost(multi))
 }
 
 // Submit reports whether a write may be proposed now. Otherwise Next returns the item later.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"troupe/wire"
+	"troupe/wire/schema"
 )
 
 func from(address string) []wire.ID { return []wire.ID{{Scheme: "ip", ID: address}} }
@@ -160,6 +161,43 @@ func TestWrites_SingleClientIsNeverQueued(t *testing.T) {
 		s.OnProposed(wire.Zxid(i + 1))
 		if s.HasWritesInFlight() {
 			t.Fatalf("write %d of the only client is tracked, want no tracking without contention", i)
+		}
+	}
+}
+
+// recordOf returns a request as the leader gets it from another server: not decoded.
+func recordOf(q wire.Request) schema.Record {
+	var e wire.Encoder
+	e.EncodeRequest(q)
+	return schema.Record{Op: q.Op(), Body: e.Bytes()}
+}
+
+func TestWriteCost_MultiCostsAsMuchAsItsOperationsSentSingly(t *testing.T) {
+	for name, c := range map[string]struct {
+		op    wire.Request
+		times int
+	}{
+		"a large value":       {&wire.SetData{Path: "/a", Data: make([]byte, 900_000)}, 1},
+		"values of a few KiB": {&wire.Create{Kind: wire.OpCreate, Path: "/a", Data: make([]byte, 2500), ACL: wire.OpenACL}, 5},
+		"many tiny checks":    {&wire.Check{Path: "/"}, 1000},
+	} {
+		multi := &wire.Multi{Ops: slices.Repeat([]wire.Request{c.op}, c.times)}
+		forwarded := recordOf(multi)
+		local := forwarded
+		local.Request = multi
+		singly := WriteCost(slices.Repeat([]schema.Record{recordOf(c.op)}, c.times))
+		for _, r := range []schema.Record{forwarded, local} {
+			if got := WriteCost([]schema.Record{r}); got < singly || got > singly+singly/100 {
+				t.Errorf("%s: cost = %d, want %d and at most 1 %% for the headers", name, got, singly)
+			}
+		}
+	}
+}
+
+func TestWriteCost_NoMultiIsFree(t *testing.T) {
+	for name, r := range map[string]schema.Record{"empty": recordOf(&wire.Multi{}), "malformed": {Op: wire.OpMulti, Body: []byte{1}}} {
+		if got := WriteCost([]schema.Record{r}); got != 1 {
+			t.Errorf("%s: cost = %d, want 1", name, got)
 		}
 	}
 }

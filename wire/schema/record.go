@@ -65,6 +65,14 @@ type Record struct {
 	DecodeErr error
 }
 
+// DecodedRequest returns the cached Request or DecodeErr, or else decodes Body.
+func (r *Record) DecodedRequest() (wire.Request, error) {
+	if r.Request != nil || r.DecodeErr != nil {
+		return r.Request, r.DecodeErr
+	}
+	return wire.DecodeRequest(r.Op, r.Body)
+}
+
 // Packer encodes records, znodes and sessions. Only one goroutine may use it.
 type Packer struct{ w *pack.Writer }
 

@@ -65,10 +65,7 @@ func eventsOfTxn(r *appliedTxn, self string) []event {
 	if r.Op == wire.OpReconfigured { // the record with the outcome of a reconfig request
 		return []event{reconfigEvent(client(r.Record), r.outcome.Err)}
 	}
-	req := r.Request
-	if req == nil && r.DecodeErr == nil {
-		req, _ = wire.DecodeRequest(r.Op, r.Body) // a request that can't be decoded has changed nothing
-	}
+	req, _ := r.DecodedRequest() // a request that can't be decoded has changed nothing
 	who := client(r.Record)
 	if m, ok := req.(*wire.Multi); ok {
 		return multiEvents(who, m, r.outcome, r.txn.NoOps)

@@ -25,13 +25,7 @@ func (b *Backlog) Add(r *schema.Record) {
 	if !mayHaveLargeValue {
 		return
 	}
-	request := r.Request
-	if request == nil {
-		var err error
-		if request, err = wire.DecodeRequest(r.Op, r.Body); err != nil {
-			return // a malformed request sets no value
-		}
-	}
+	request, _ := r.DecodedRequest() // a malformed request sets no value
 	b.addValues(request)
 }
 

@@ -123,13 +123,10 @@ func (ch *chunker) EstimateChanges(r *schema.Record) int {
 
 // countRemovals counts the znodes that a record removes recursively. It stops counting just above the chunk size.
 func (ch *chunker) countRemovals(r *schema.Record) (znodes int) {
-	q := r.Request
-	if r.Op == wire.OpMulti && !bytes.Contains(r.Body, removeRecursiveHeader) || r.DecodeErr != nil {
+	if r.Op == wire.OpMulti && !bytes.Contains(r.Body, removeRecursiveHeader) {
 		return 0
 	}
-	if q == nil {
-		q, _ = wire.DecodeRequest(r.Op, r.Body)
-	}
+	q, _ := r.DecodedRequest() // a malformed request removes nothing
 	all := []wire.Request{q}
 	if m, ok := q.(*wire.Multi); ok {
 		all = m.Ops

@@ -103,7 +103,7 @@ func evaluate(v View, r *schema.Record, pause YieldFunc) (txn Txn, out Outcome) 
 			return Txn{}, Outcome{Err: wire.BadArguments} // only the server itself may send this, to delete empty containers
 		}
 	}
-	req, err := request(r)
+	req, err := r.DecodedRequest()
 	if err != nil {
 		return Txn{}, Outcome{Err: wire.MarshallingError}
 	}
@@ -127,14 +127,6 @@ func evaluate(v View, r *schema.Record, pause YieldFunc) (txn Txn, out Outcome) 
 	}
 	e.recordNoOp(req, 0, 0)
 	return Txn{Changes: e.changes, DeferredRemovals: e.deferredRemovals, NoOps: e.noOps}, Outcome{Body: body}
-}
-
-// request returns a record's request, decoding it from the body if necessary.
-func request(r *schema.Record) (wire.Request, error) {
-	if r.Request != nil || r.DecodeErr != nil {
-		return r.Request, r.DecodeErr
-	}
-	return wire.DecodeRequest(r.Op, r.Body)
 }
 
 // evaluateOp evaluates one write operation, either on its own or as part of a multi.
