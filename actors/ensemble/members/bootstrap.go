@@ -196,7 +196,7 @@ func explainWait(w bootstrap.Wait, size int) health.Reason {
 	case bootstrap.Leaderless:
 		return reason.Leaderless.New(who)
 	case bootstrap.JoinPending:
-		return reason.JoinPending.New(who, cmp.Or(w.Detail, "the request has just been sent"))
+		return reason.JoinPending.New(who, cmp.Or(w.Detail, "the request is queued; if that lasts, see 'troupe ensemble health' and the leader's log"))
 	case bootstrap.HasStandaloneData:
 		return reason.ClusterIDMismatch.New(who, reason.FormerlyStandalone)
 	case bootstrap.OnlyObserverHasData:

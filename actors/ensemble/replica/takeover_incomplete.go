@@ -41,8 +41,8 @@ func checkHasCopiedData(cfg *config.Config, o persistence.Options) error {
 		return err
 	}
 	return errors.New("trustCopiedData=true is set, but this server has not copied any data, and would serve an empty tree: " +
-		"remove trustCopiedData, and restore the 'follow' setting. If the old ensemble is lost and other new servers have a copy, " +
-		"start those first, and then this server without either setting")
+		"remove trustCopiedData. If the old ensemble still serves, restore the 'follow' setting. Otherwise start the new servers " +
+		"that have the data first, and this server copies the data from them")
 }
 
 // recoverWithoutFollow recovers a replica that has no follow= setting. If its data is from an unfinished migration, it waits
