@@ -42,8 +42,10 @@ func TestFollower_ReportsApplyLatencyOfHeavyCommitsFromClusterVersion7(t *testin
 			})
 			actortest.NextMessage[*tree.ListSessions](applier)
 			s.SendToActor(&responder.SessionList{})
-			for _, size := range []int{100, 100_000} {
-				s.SendToActor(schema.Record{Op: wire.OpMulti, Body: make([]byte, size)})
+			for _, operations := range []int{2, 2000} {
+				var multi wire.Encoder
+				multi.EncodeRequest(&wire.Multi{Ops: slices.Repeat([]wire.Request{&wire.SetData{Path: "/a"}}, operations)})
+				s.SendToActor(schema.Record{Op: wire.OpMulti, Body: multi.Bytes()})
 				if actortest.NextMessage[*tree.Commit](applier).ReplyTo != nil {
 					s.SendToActor(&tree.Applied{})
 				}
