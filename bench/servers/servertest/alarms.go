@@ -47,7 +47,7 @@ func isExpected(test, code string) bool {
 }
 
 // FailOnAlarm returns a log destination for an in-process server. The test fails at its end if the server has raised an
-// alarm that ExpectAlarms has not declared.
+// alarm that ExpectAlarms has not declared. A test that has failed shows the end of the log.
 func FailOnAlarm(t testing.TB) io.Writer {
 	w := new(alarmWriter)
 	t.Cleanup(func() {
@@ -57,21 +57,28 @@ func FailOnAlarm(t testing.TB) io.Writer {
 		if err := alarms.Error("a server", found); err != nil {
 			t.Error(err)
 		}
+		if t.Failed() {
+			t.Logf("the end of a server's log:\n%s", strings.Join(w.lastLines, ""))
+		}
 	})
 	return w
 }
 
-// alarmWriter keeps the first alarm of each code.
+// alarmWriter keeps the first alarm of each code, and the last lines.
 type alarmWriter struct {
-	mu    sync.Mutex
-	found []alarms.Alarm
+	mu        sync.Mutex
+	found     []alarms.Alarm
+	lastLines []string
 }
+
+const maxLastLines = 30
 
 // Write implements io.Writer. Each call has one line.
 func (w *alarmWriter) Write(line []byte) (int, error) {
 	alarm, is := alarms.Parse(line)
 	w.mu.Lock()
 	defer w.mu.Unlock()
+	w.lastLines = append(w.lastLines[max(0, len(w.lastLines)-maxLastLines+1):], string(line))
 	if is && !slices.ContainsFunc(w.found, func(a alarms.Alarm) bool { return a.Code == alarm.Code }) {
 		w.found = append(w.found, alarm)
 	}
