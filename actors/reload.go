@@ -79,7 +79,7 @@ func (s *Server) ReloadCredentials(next *config.Config) (changed []string, err e
 	}
 	changed = s.current().config.ReloadCredentials(next)
 	if s.current().config.Ensemble() {
-		s.current().config.CurrentSharedSettings()
+		s.current().config.CachedSharedSettings()
 	}
 	return changed, nil
 }

@@ -66,13 +66,16 @@ func (c *Config) WithCurrentCredentials() *Config {
 	return c.live.current.Load()
 }
 
-// CurrentSharedSettings returns SharedSettings, computed from the most recently reloaded credentials. The caller must not
-// modify the result.
-func (c *Config) CurrentSharedSettings() []peermsg.Setting {
-	if c.live == nil {
-		return c.SharedSettings()
+// CachedSharedSettings returns a function that returns SharedSettings for the most recently reloaded credentials. The
+// fingerprints of secrets are slow by design, so they are computed now, and again only after a reload. The caller must not
+// modify the settings.
+func (c *Config) CachedSharedSettings() func() []peermsg.Setting {
+	current := MemoizePerCredentials(c, (*Config).SharedSettings)
+	if c.live != nil {
+		current = c.live.sharedSettings // shared by all copies of the Config
 	}
-	return c.live.sharedSettings()
+	current()
+	return current
 }
 
 // LoadedCertificates returns the certificates that the server has loaded, nil unless the configuration is reloadable.

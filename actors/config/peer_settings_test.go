@@ -52,3 +52,23 @@ func TestDiffShared_HidesSecretsAndSkipsUnknownKeys(t *testing.T) {
 		t.Error("a peer must count as enforcing ACLs only if it sends skipACL=no")
 	}
 }
+
+// A handshake asks for the settings several times. If it derived the fingerprints each time, servers with little CPU time
+// would never finish one.
+func TestCachedSharedSettings_ComputesFingerprintsOnceUntilAReload(t *testing.T) {
+	plain := defaults()
+	plain.SuperDigest = "super:lK75jTNcA+U9vtVEw5vB51mj/w4="
+	reloadable := plain.Reloadable()
+	for name, c := range map[string]*Config{"plain": &plain, "reloadable": reloadable} {
+		settings := c.CachedSharedSettings()
+		if allocations := testing.AllocsPerRun(20, func() { settings() }); allocations > 0 {
+			t.Errorf("%s: %v allocations, want the settings from the cache", name, allocations)
+		}
+	}
+	settings := reloadable.CachedSharedSettings()
+	next := defaults()
+	reloadable.ReloadCredentials(&next)
+	if got := valueOf(settings(), superDigestKey); got != "" {
+		t.Errorf("fingerprint after the super user was removed = %q, want none", got)
+	}
+}

@@ -45,6 +45,8 @@ type Ensemble struct {
 	data     *recovery.Data
 	stored   metadata.Membership // the membership file, as of startup
 	restored restoreOrigin
+	// sharedSettings returns the settings that a handshake compares.
+	sharedSettings func() []peermsg.Setting
 
 	// These fields are set by Spawn and Connect.
 	root          *actor.RootContext
@@ -88,9 +90,8 @@ type publishedState struct {
 
 // Load reads a member's metadata files, and returns its ensemble with the membership from the tree, if that has one.
 func Load(o Options, data *recovery.Data) (e *Ensemble, err error) {
-	e = &Ensemble{o: o, data: data, importedZxid: data.ImportedZxid}
+	e = &Ensemble{o: o, data: data, importedZxid: data.ImportedZxid, sharedSettings: o.Config.CachedSharedSettings()}
 	e.published.Store(new(publishedState))
-	o.Config.CurrentSharedSettings() // warm the cache, so that no handshake waits for the slow first call
 	steps := []func() error{e.discardDamagedFiles, e.loadQuorumRules, data.ComputeFingerprint, e.loadMemberState, e.loadRestored, e.loadMembership,
 		e.loadLostWrites}
 	for _, step := range steps {

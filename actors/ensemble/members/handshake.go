@@ -35,7 +35,7 @@ func (e *Ensemble) LinkOptions(id wire.ServerID) link.Options {
 			h.Address = self.FirstQuorumAddress()
 			h.DataImported = e.hasOnlyImportedData()
 			h.StaticMembership = !cfg.Gather.Enabled()
-			h.SharedSettings = append(slices.Clip(cfg.CurrentSharedSettings()), cfg.AdminURLSetting(), cfg.ClientPortsSetting(), config.ReleaseSetting())
+			h.SharedSettings = append(slices.Clip(e.sharedSettings()), cfg.AdminURLSetting(), cfg.ClientPortsSetting(), config.ReleaseSetting())
 			h.RecordVersions = peermsg.VersionRange{Low: 1, High: 1}
 			h.ClusterVersions = peermsg.VersionRange{Low: 1, High: schema.MaxClusterVersion}
 			// Room for a full batch of records plus the largest client request.
@@ -89,7 +89,7 @@ func (e *Ensemble) compareSettings(h peermsg.Hello) {
 		Version: config.PeerRelease(h.SharedSettings), MaxClusterVersion: h.ClusterVersions.High,
 		PinsClusterVersion: config.PeerHoldsClusterVersion(h.SharedSettings),
 	})
-	e.send(&settingsCompared{h.Server, config.DiffSharedSettings(e.o.Config.CurrentSharedSettings(), h.SharedSettings)})
+	e.send(&settingsCompared{h.Server, config.DiffSharedSettings(e.sharedSettings(), h.SharedSettings)})
 }
 
 // ClusterID returns the cluster id that this server announces to its peers. It may differ from the stored id: see
