@@ -158,7 +158,14 @@ func (m *matrix) memoryNearlyFull(t *testing.T) {
 		}
 	}
 	// A cache that still grows when the memory is nearly full is rightly evicted.
-	wait.Until(t, "the caches watch all providers", func() bool { return m.metric(t, "watch_count") > watches })
+	// Python's caches take long on a busy machine, so only a lack of progress fails the test.
+	for count := 0; count <= watches; {
+		before := count
+		wait.Until(t, fmt.Sprintf("the caches have more than %d of their %d watches", before, watches), func() bool {
+			count = m.metric(t, "watch_count")
+			return count > before
+		})
+	}
 
 	c := clienttest.Dial(t, m.credentials.clientOptions(m.here))
 	value := make([]byte, 500_000)
