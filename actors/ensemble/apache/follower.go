@@ -47,7 +47,7 @@ type Follower struct {
 	packer                  *schema.Packer
 	unlogged                []wire.Zxid // zxids that are not durable yet; each holds a slot of the backpressure semaphore
 	entries                 []schema.Entry
-	committed               wire.Zxid // the commit point to store with the next append to the log
+	committed               wire.Zxid // the commit point in the log, which may be ahead of the tree
 	records                 []schema.Record
 	serving                 bool
 	since                   time.Time
@@ -225,7 +225,7 @@ func (f *Follower) perform(c actor.Context, x apache.Effect) {
 		return
 	case apache.Append:
 		f.entries = append(f.entries, schema.Entry{Zxid: x.Zxid, Data: f.packer.PackRecord(nil, &x.Record)})
-		f.committed = x.Committed
+		f.committed = max(f.committed, x.Committed)
 		return
 	case apache.Commit:
 		f.records = append(f.records, x.Record)
@@ -436,7 +436,7 @@ func (f *Follower) onJoined(c actor.Context, m *joinFinished) {
 	case errors.Is(m.err, ErrTakenOver):
 		f.requestEmptyRestart(c)
 	case m.err != nil || !m.keep(): // this actor has canceled the search for a leader
-	case m.NeedsSnapshot(f.learner.AppliedZxid()):
+	case m.NeedsSnapshot(max(f.learner.AppliedZxid(), f.committed)):
 		m.Close()
 		f.requestEmptyRestart(c)
 	default:

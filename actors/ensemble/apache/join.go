@@ -273,10 +273,11 @@ func (l *LeaderHandshake) handshake() error {
 	}
 }
 
-// NeedsSnapshot reports whether this server has to load the leader's snapshot. committed is its last applied zxid.
+// NeedsSnapshot reports whether this server has to load the leader's snapshot. committed is the last zxid that its
+// tree or its log has as committed.
 func (l *LeaderHandshake) NeedsSnapshot(committed wire.Zxid) bool {
-	truncatesApplied := l.syncPacket.Kind == peermsg.PacketTrunc && l.syncPacket.Zxid < committed
-	return l.SendsSnapshot() || truncatesApplied
+	truncatesCommitted := l.syncPacket.Kind == peermsg.PacketTrunc && l.syncPacket.Zxid < committed
+	return l.SendsSnapshot() || truncatesCommitted
 }
 
 // SendsSnapshot reports whether the leader sends a snapshot next.
