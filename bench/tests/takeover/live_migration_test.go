@@ -235,6 +235,6 @@ func TestTakeover_SurvivesSnapshotDuringRejoin(t *testing.T) {
 		t.Error(err)
 	}
 	for i, s := range h.sites {
-		t.Logf("server %d copied the state %d times", i+1, strings.Count(s.log(), "is copied"))
+		t.Logf("server %d received %d snapshots", i+1, strings.Count(s.log(), "takeover_copy_finished"))
 	}
 }
