@@ -281,12 +281,17 @@ func (d *Disk) survivingContent(f *file, b []byte) []byte {
 	return left[:length]
 }
 
-// unsyncedSectors returns the file's unsynced ranges, split at sector boundaries.
+// unsyncedSectors returns the file's unsynced ranges, split at sector boundaries. Adjacent ranges in one sector are
+// joined, because a disk writes a sector entirely or not at all.
 func (f *file) unsyncedSectors() (all []byteRange) {
 	for _, s := range f.unsynced() {
 		for s.from < s.to {
 			to := min((s.from/sectorSize+1)*sectorSize, s.to)
-			all = append(all, byteRange{s.from, to})
+			if last := len(all) - 1; last >= 0 && all[last].to == s.from && s.from%sectorSize != 0 {
+				all[last].to = to
+			} else {
+				all = append(all, byteRange{s.from, to})
+			}
 			s.from = to
 		}
 	}
