@@ -10,7 +10,7 @@ permissions:
   contents: read
 
 env:
-  PREVIOUS_RELEASE: "96a78913"
+  PREVIOUS_RELEASE: "747df6db"
 
 jobs:
   production:

@@ -30,9 +30,6 @@ const (
 // ContentsPage is the name of the page that links to all pages for operators.
 const ContentsPage = "contents"
 
-// archivePage is the name of the page about earlier releases. Search omits it, because it describes outdated behavior.
-const archivePage = "changelog-archive"
-
 // Page is a page of the manual.
 type Page struct {
 	Group   Group
@@ -90,8 +87,7 @@ var Pages = []Page{
 	{Reference, "testservers", "in-memory servers for application tests", nil},
 	{Reference, "reliability", "guarantees and failure modes", nil},
 	{Reference, "performance", "benchmark results", []string{"measurements", "scale"}},
-	{Reference, "changelog", "the changes in this release", []string{"changes"}},
-	{Reference, archivePage, "the changes in earlier releases, and the upgrade notes for 0.1", nil},
+	{Reference, "changelog", "the changes in this release", []string{"changes", "changelog-archive"}},
 
 	{Contributing, "architecture", "packages, actors, the write path, design decisions", []string{"inside", "actors"}},
 	{Contributing, "extending", "how to add features and change formats", nil},

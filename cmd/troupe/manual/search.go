@@ -99,7 +99,7 @@ var keywordsPattern = regexp.MustCompile(`^<!-- keywords: (.*) -->$`)
 
 var sections = sync.OnceValue(func() (all []*section) {
 	for _, p := range Pages {
-		if p.Group != Contributing && p.Name != archivePage {
+		if p.Group != Contributing {
 			all = append(all, splitSections(p)...)
 		}
 	}

@@ -67,17 +67,6 @@ func TestSearch_OmitsContributorPages(t *testing.T) {
 	}
 }
 
-func TestSearch_OmitsTheArchive(t *testing.T) {
-	const heading = "Stuck after a restore by 0.1"
-	if !strings.Contains(pageNamed(t, archivePage).Text(), heading) {
-		t.Fatalf("the archive has no section %q", heading)
-	}
-	hits, _ := Search(heading)
-	if slices.ContainsFunc(hits, func(h SearchHit) bool { return h.Page.Name == archivePage }) {
-		t.Errorf("hits = %+v, want none in the archive", hits)
-	}
-}
-
 func TestSearch_ReportsUnknownWords(t *testing.T) {
 	for query, want := range map[string]string{"disk xyzzy": "xyzzy", "": "", "the": "", "!?": ""} {
 		if _, unknown := Search(query); strings.Join(unknown, " ") != want {
