@@ -17,26 +17,6 @@ import (
 	"troupe/cluster/stall"
 )
 
-// duties says what depends on each kind of actor. A checkpoint may take any time, and no client waits for it. The sessions
-// count as one actor: a single one that is stuck answers no pings, and concerns only its own client.
-var duties = map[string]stall.Duty{
-	"members":  stall.Background,
-	"txlog":    stall.Storage,
-	"server":   stall.Control,
-	"gateway":  stall.Control,
-	"replica":  stall.Control,
-	"peer":     stall.Control,
-	"elector":  stall.Control,
-	"session":  stall.Control,
-	"reader":   stall.Control,
-	"apache":   stall.Control,
-	"leader":   stall.Replication,
-	"follower": stall.Replication,
-	"quorum":   stall.Replication,
-	"link":     stall.Replication,
-	"tree":     stall.Apply,
-}
-
 // stallMonitor drives a stall.Detector. It is a goroutine that waits for no actor and no file, since those may be what is
 // stuck.
 type stallMonitor struct {
@@ -84,13 +64,9 @@ func (m *stallMonitor) run() {
 func (m *stallMonitor) sample(now time.Duration) stall.Sample {
 	s := stall.Sample{Now: now}
 	if period, busy := m.connections.Sessions.Busy(); busy {
-		s.Busy = append(s.Busy, stall.Activity{Kind: "session", Duty: duties["session"], Message: period})
+		s.AddBusy("session", 0, period)
 	}
-	m.activities.EachBusy(func(kind string, actor, message uint64) {
-		if duty, monitored := duties[kind]; monitored {
-			s.Busy = append(s.Busy, stall.Activity{Actor: actor, Kind: kind, Duty: duty, Message: message})
-		}
-	})
+	m.activities.EachBusy(s.AddBusy)
 	if len(s.Busy) == 0 {
 		return s
 	}

@@ -25,18 +25,20 @@ const (
 	numParts
 )
 
-var parts = [numParts]stall.Activity{
-	rolePart:    {Kind: "role", Duty: stall.Replication},
-	electorPart: {Kind: "elector", Duty: stall.Control},
-	linksPart:   {Kind: "link", Duty: stall.Replication},
-	gatewayPart: {Kind: "gateway", Duty: stall.Control},
-	diskPart:    {Kind: "txlog", Duty: stall.Storage},
+// actorKind returns the kind of actor that runs a part in a real server.
+func (n *node) actorKind(p part) string {
+	if p == rolePart && n.leader != nil {
+		return "leader"
+	}
+	return [numParts]string{rolePart: "follower", electorPart: "elector", linksPart: "link", gatewayPart: "gateway", diskPart: "txlog"}[p]
 }
 
 const (
 	stuckFrom, stuckUntil = 4 * time.Second, 24 * time.Second
 	// maxWritePause is how long the healthy majority may go without a write.
 	maxWritePause = 7 * time.Second
+	// steadyWriteInterval is also how long the steady writer waits for a reply before it tries another server.
+	steadyWriteInterval = 250 * time.Millisecond
 )
 
 // stuckPart is the state of a server with a stuck part.
@@ -81,6 +83,7 @@ func (w *world) planStuckPart() {
 		holders = append(holders, c)
 	}
 	w.holders = holders
+	w.writeSteadily(nil)
 	w.at(stuckFrom, func() {
 		victim := pick(w, w.nodes)
 		if i := slices.IndexFunc(w.nodes, func(n *node) bool { return n.leader != nil }); i >= 0 && w.oneIn(2) {
@@ -100,11 +103,31 @@ func (w *world) planStuckPart() {
 	})
 }
 
+// writeSteadily runs a client that always has a write to make, until the part resumes. Without it, a pause in the writes would
+// prove nothing: the other clients may all be readers, or be silent.
+func (w *world) writeSteadily(c *client) {
+	if c == nil || c.finished {
+		c = newClient(w, len(w.clients))
+		c.windingDown = true // it takes no random actions
+		w.clients = append(w.clients, c)
+	}
+	switch {
+	case c.conn == nil || !c.hasSession:
+	case len(c.open) > 0:
+		c.abandon()
+	default:
+		c.write(pick(w, w.history.registers))
+	}
+	if w.now < stuckUntil {
+		w.after(steadyWriteInterval, func() { w.writeSteadily(c) })
+	}
+}
+
 // expectWrites checks that the ensemble takes writes after a delay.
 func (w *world) expectWrites(victim *node, within time.Duration) {
 	w.after(within, func() {
 		if w.now-w.written > 2*time.Second {
-			w.fail(Liveness, "no write since %v, while only the %s of %v is stuck: %s", w.written, parts[victim.stuck.part].Kind, victim, w.describe())
+			w.fail(Liveness, "no write since %v, while only the %s of %v is stuck: %s", w.written, victim.actorKind(victim.stuck.part), victim, w.describe())
 		}
 	})
 }
@@ -121,8 +144,8 @@ func (w *world) checkHolderWasTold(id wire.SessionID) {
 
 func (n *node) stick(p part) {
 	n.w.result.Faults++
-	n.w.summarize("fault: the %s of server %d is stuck", parts[p].Kind, n.id)
-	n.tracef("FAULT: the %s is stuck", parts[p].Kind)
+	n.w.summarize("fault: the %s of server %d is stuck", n.actorKind(p), n.id)
+	n.tracef("FAULT: the %s is stuck", n.actorKind(p))
 	n.stuck = &stuckPart{part: p}
 	if p == linksPart {
 		n.isStuck(p, func() {}) // the next heartbeat
@@ -143,7 +166,7 @@ func (n *node) monitorStalls(d *stall.Detector) {
 	}
 	s := stall.Sample{Now: n.now(), ProcessIdle: !n.w.oneIn(5), OthersAreQuorum: n.servers().Quorum().IsQuorum(linked)}
 	if len(n.stuck.held) > 0 {
-		s.Busy = []stall.Activity{parts[n.stuck.part]}
+		s.AddBusy(n.actorKind(n.stuck.part), 0, 0)
 	}
 	v := d.Step(s)
 	n.stuck.refusing = v.Unavailable

@@ -3,19 +3,21 @@ package sim
 import (
 	"slices"
 	"testing"
-
-	"troupe/bench/servers/servertest"
 )
 
 func TestSim_StuckPartStopsNeitherWritesNorLocks(t *testing.T) {
-	seeds := 10
-	if servertest.LongTestsEnabled() {
-		seeds = 60
-	}
-	for seed := range seeds {
+	first := number(t, "TROUPE_SIM_FIRST", 0)
+	for seed := first; seed < first+scenarioSeeds(t, 10, 60); seed++ {
 		if _, err := Run(Options{Seed: uint64(seed), Scenario: StuckPart}); err != nil {
 			t.Errorf("seed %d: %v", seed, err)
 		}
+	}
+}
+
+func TestChecks_ClientsThatOnlyReadAreNoWriteOutage(t *testing.T) {
+	const onlyReaders = 311
+	if _, err := Run(Options{Seed: onlyReaders, Scenario: StuckPart}); err != nil {
+		t.Error(err)
 	}
 }
 

@@ -16,24 +16,6 @@ package stall
 
 import "time"
 
-// Duty says what depends on an actor.
-type Duty int
-
-// The duties, by what a stall withdraws.
-const (
-	// Background work is only reported.
-	Background Duty = iota
-	// Storage may wait for its disk. Zab compares that wait with the other servers' disks, so it is only measured here.
-	Storage
-	// Control is needed by clients and by elections, but a running leader or follower replicates without it. The server
-	// keeps its links as long as the others need it for a quorum.
-	Control
-	// Replication is needed by clients and by the other servers.
-	Replication
-	// Apply is like Replication, except that sessions stay alive without it.
-	Apply
-)
-
 const (
 	// saturatedSlowdown is how many times longer an actor may take while the process has no idle moment. It may then be
 	// computing, collecting garbage or waiting for a CPU. In an idle process it is certainly blocked.
