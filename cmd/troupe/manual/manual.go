@@ -42,10 +42,9 @@ type Page struct {
 var Pages = []Page{
 	{GettingStarted, ContentsPage, "the table of contents of the manual", []string{"tasks"}},
 	{GettingStarted, "quickstart", "try locks, failover, registration and live configuration on your own machine", nil},
-	{GettingStarted, "concepts", "znodes, versions, sessions, watches and fencing tokens", nil},
+	{GettingStarted, "concepts", "znodes, sessions, watches, replication, and the equivalents of etcd's commands", []string{"overview"}},
 	{GettingStarted, "recipes", "locks, failover, service registration and live configuration", nil},
 	{GettingStarted, "wrapped-commands", "signals, background processes and cron jobs under troupe lock and register", nil},
-	{GettingStarted, "overview", "how Troupe works, and the equivalents of etcd's commands", nil},
 	{GettingStarted, "install", "source, Debian package, archive, container image", nil},
 	{GettingStarted, "production", "deploy three servers with mTLS, SASL, systemd, backups and alerts", []string{"secure"}},
 	{GettingStarted, "checklist", "production checklist, sizing and performance tuning", nil},
