@@ -98,7 +98,7 @@ func (s *site) makeMistake() {
 	}
 	kill(v)
 	v.edit(`^follow=.*`, "trustCopiedData=true")
-	if out, err := v.try("troupe check zoo.cfg"); err == nil || !strings.Contains(out, "empty tree") {
+	if out, err := v.try("troupe check"); err == nil || !strings.Contains(out, "empty tree") {
 		s.Errorf("trustCopiedData=true is not refused on a server without data: %s", out)
 	}
 	v.configure()
@@ -108,7 +108,7 @@ func (s *site) startNewServers() {
 	if s.Distance > 0 {
 		s.setLinks(s.lastNewVoter(), lan.LinkQuality{Delay: s.Distance})
 	}
-	s.new[0].must(s.snippet(liveMigration, "troupe check zoo.cfg"))
+	s.new[0].must(s.snippet(liveMigration, "troupe check"))
 	start(s.new...)
 	want := []string{"Mode: observer"}
 	if s.NewPeerTLS && !s.PeerTLS {
@@ -172,7 +172,7 @@ func (s *site) closeOldClientPorts() {
 	if out, err := s.new[0].try(s.takeoverCommand()); err == nil || !strings.Contains(out, "still accepts clients") {
 		s.Fatalf("a takeover with open client ports is not refused: %s", out)
 	}
-	closePort, _, _ := strings.Cut(s.snippet(liveMigration, "sed -i.open"), "systemctl")
+	closePort, _, _ := strings.Cut(s.snippet(liveMigration, "cfg=/etc/zookeeper"), "systemctl")
 	for _, v := range s.leaderLast(s.old) {
 		s.step("%s closes its client ports", v.name)
 		v.stop()

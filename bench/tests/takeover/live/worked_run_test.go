@@ -39,7 +39,11 @@ func migrateAsPrinted(t *testing.T, r run) {
 			hosts = s.leaderLast(hosts)
 		}
 		for _, v := range hosts {
-			v.carryOut(in)
+			if in.restartsOldServers() {
+				v.closeClientPortTwice(in)
+			} else {
+				v.carryOut(in)
+			}
 		}
 		w.awaitProgress()
 		s.wantNoStatusWarning()
@@ -130,6 +134,21 @@ func (v *server) carryOut(in instruction) {
 	}
 	if last != "" {
 		v.awaitPrintedOutput(last, in.output)
+	}
+}
+
+// closeClientPortTwice carries out the instruction that closes an old server's client port, and repeats its edit, as an
+// operator does who pastes it twice. The undo file must still be the original.
+func (v *server) closeClientPortTwice(in instruction) {
+	original := v.read(v.path("zoo.cfg"))
+	v.carryOut(in)
+	closed := v.read(v.path("zoo.cfg"))
+	edit, _, _ := strings.Cut(in.commands, "systemctl")
+	v.must(edit)
+	for file, want := range map[string]string{"zoo.cfg": closed, "zoo.cfg.open": original} {
+		if got := v.read(v.path(file)); got != want {
+			v.Errorf("after a second paste, %s on %s is\n%s\nwant\n%s", file, v.name, got, want)
+		}
 	}
 }
 
