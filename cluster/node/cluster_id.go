@@ -25,6 +25,15 @@ func (s LocalState) ClusterID() string {
 	return s.StoredClusterID
 }
 
+// SetImported sets Imported from the log's import flag and the last imported zxid. Until a record follows that zxid, the
+// stored cluster id is provisional even without the flag: the data may have arrived in a snapshot, or the first leader
+// may have failed before a quorum had the id.
+func (s *LocalState) SetImported(logImported bool, importedZxid wire.Zxid) {
+	s.Imported = false
+	beganWithImport := strings.HasPrefix(s.ClusterID(), ImportedClusterID+"-")
+	s.Imported = logImported || (beganWithImport && s.LastZxid == importedZxid)
+}
+
 // SameCluster reports whether servers with two cluster ids may belong together. Imported data match a cluster that
 // started from imported data, or that has no id yet.
 func SameCluster(a, b string) bool {

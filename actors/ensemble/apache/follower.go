@@ -18,6 +18,7 @@ import (
 	"troupe/actors/telemetry/event"
 	"troupe/cluster/apache"
 	"troupe/cluster/sessions"
+	"troupe/cluster/startup"
 	"troupe/wire"
 	"troupe/wire/peermsg"
 	"troupe/wire/schema"
@@ -444,7 +445,7 @@ func (f *Follower) onJoined(c actor.Context, m *joinFinished) {
 	case errors.Is(m.err, ErrTakenOver):
 		f.requestEmptyRestart(c)
 	case m.err != nil || !m.keep(): // this actor has canceled the search for a leader
-	case m.NeedsSnapshot(max(f.learner.AppliedZxid(), f.committed)):
+	case m.Offer().NeedsSnapshot(max(f.learner.AppliedZxid(), f.committed)):
 		m.Close()
 		f.requestEmptyRestart(c)
 	default:
@@ -473,11 +474,11 @@ func (f *Follower) onCutover(c actor.Context, x apache.Cutover) {
 		}
 		f.buffered = append(f.buffered, request)
 	}
-	epoch := x.Zxid.Epoch() + 1 // start a new epoch, because clients may have seen later zxids of the old one
-	c.Send(f.o.Log, &txlog.SetAcceptedEpoch{Epoch: epoch, ReplyTo: c.Self()})
-	c.Send(f.o.Log, &txlog.SetCurrentEpoch{Epoch: epoch, ReplyTo: c.Self()})
+	plan := startup.AtCutover(x.Zxid, f.o.OldEnsemble.ElectionAddresses != nil)
+	c.Send(f.o.Log, &txlog.SetAcceptedEpoch{Epoch: plan.FirstEpoch, ReplyTo: c.Self()})
+	c.Send(f.o.Log, &txlog.SetCurrentEpoch{Epoch: plan.FirstEpoch, ReplyTo: c.Self()})
 	f.o.OldEnsemble.SetHandedOver(x.Zxid)
-	c.Send(c.Parent(), &TakeoverDone{x.Zxid, x.Sessions})
+	c.Send(c.Parent(), &TakeoverDone{x.Zxid, x.Sessions, plan})
 	if f.result != nil {
 		f.result <- takeoverResult{Zxid: x.Zxid}
 		f.result = nil

@@ -68,7 +68,7 @@ func (f *Follower) hasOldLeader() bool {
 func (f *Follower) leaveRetiredLeader(c actor.Context, elapsed time.Duration) {
 	e := f.o.OldEnsemble
 	position := apache.Options{UnappliedTxns: f.learner.UnappliedTxns(), LastZxid: f.learner.LastZxid()}
-	if f.leaderConn == nil || !e.anyPeer(func(p Peer) bool { return p.mayJoinNewEnsemble(position) }) {
+	if f.leaderConn == nil || !e.anyPeer(func(p Peer) bool { return position.MayJoinNewEnsemble(p.Migration) }) {
 		f.retiredFor = 0
 		return
 	}

@@ -76,7 +76,7 @@ type attempt struct {
 func (e *OldEnsemble) Join(ctx context.Context, o apache.Options) (*LeaderHandshake, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel() // ends the other attempts, and the voting
-	takenOver := func(p Peer) bool { return p.mayJoinNewEnsemble(o) }
+	takenOver := func(p Peer) bool { return o.MayJoinNewEnsemble(p.Migration) }
 	if e.anyPeer(takenOver) {
 		return nil, ErrTakenOver
 	}
@@ -159,7 +159,7 @@ func (e *OldEnsemble) learnerOptions(o apache.Options) apache.Options {
 func (e *OldEnsemble) onLeaderFound(ctx context.Context, j *LeaderHandshake, began time.Time, takenOver func(Peer) bool) (*LeaderHandshake, error) {
 	// The old ensemble may keep running after the cutover, and its snapshot may no longer show the cutover marker. So
 	// ask the other new servers.
-	if j.SendsSnapshot() {
+	if j.Offer().IsSnapshot() {
 		e.pollPeers(ctx)
 		if e.anyPeer(takenOver) {
 			j.Close()
@@ -295,15 +295,10 @@ func (l *LeaderHandshake) handshake() error {
 	}
 }
 
-// NeedsSnapshot reports whether this server has to load the leader's snapshot. committed is the last zxid that its
-// tree or its log has as committed.
-func (l *LeaderHandshake) NeedsSnapshot(committed wire.Zxid) bool {
-	truncatesCommitted := l.syncPacket.Kind == peermsg.PacketTrunc && l.syncPacket.Zxid < committed
-	return l.SendsSnapshot() || truncatesCommitted
+// Offer returns how the leader will synchronize this server.
+func (l *LeaderHandshake) Offer() apache.SyncOffer {
+	return apache.SyncOffer{Kind: l.syncPacket.Kind, Zxid: l.syncPacket.Zxid}
 }
-
-// SendsSnapshot reports whether the leader sends a snapshot next.
-func (l *LeaderHandshake) SendsSnapshot() bool { return l.syncPacket.Kind == peermsg.PacketSnap }
 
 // Close closes the connection.
 func (l *LeaderHandshake) Close() { l.close() }

@@ -116,7 +116,7 @@ func TestEnsemble_JoinFindsLeaderAndLoadsSnapshot(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if s, ok := tree.Session(7); !j.SendsSnapshot() && j.Epoch() == 3 && tree.AppliedZxid() == 2<<32+5 && ok &&
+	if s, ok := tree.Session(7); !j.Offer().IsSnapshot() && j.Epoch() == 3 && tree.AppliedZxid() == 2<<32+5 && ok &&
 		string(s.Password) == string(zookeeper.SessionPassword(7)) {
 		return
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"troupe/cluster/apache"
+	"troupe/cluster/startup"
 	"troupe/wire"
 )
 
@@ -40,6 +41,7 @@ type (
 	TakeoverDone struct {
 		Zxid            wire.Zxid
 		SessionTimeouts SessionTimeouts
+		Plan            startup.CutoverPlan // the Follower has queued its epochs
 	}
 	// NoLeaderAfterCutover reports that the clients have waited for too long for the first RoleStarted.
 	NoLeaderAfterCutover struct{}

@@ -13,7 +13,6 @@ import (
 
 	"troupe/actors/config"
 	"troupe/actors/config/serverlist"
-	"troupe/cluster/apache"
 	"troupe/wire"
 	"troupe/wire/peermsg"
 	"troupe/wire/probe"
@@ -150,12 +149,6 @@ func (m *Migration) anyPeer(is func(Peer) bool) bool { return slices.ContainsFun
 
 // ErrTakenOver reports that the old ensemble has handed over without this server.
 var ErrTakenOver = errors.New("this server's ensemble has taken over from the old one")
-
-// mayJoinNewEnsemble reports whether a server at a log position needs nothing more from the old leader: the new ensemble
-// has a leader to copy from, or the peer knows that this server's last transaction is the committed cutover.
-func (p Peer) mayJoinNewEnsemble(position apache.Options) bool {
-	return p.hasTakenOver() || position.CutoverCommitted(p.CutoverZxid)
-}
 
 func (p Peer) hasTakenOver() bool { return p.Phase == peermsg.MigrationTakenOver }
 

@@ -25,12 +25,6 @@ const retiredRetryInterval = 20 * time.Second
 
 // CopyTree receives the leader's tree. After ErrCopyAgain, the caller joins again.
 func (e *OldEnsemble) CopyTree(ctx context.Context, j *LeaderHandshake) (*znode.Tree, error) {
-	// An empty ensemble's first leader sends no snapshot until it serves. An empty tree would not do: it lacks the version in
-	// /zookeeper/config that the servers which join later get.
-	if !j.SendsSnapshot() {
-		sleep(ctx, joinRetryInterval)
-		return nil, ErrCopyAgain
-	}
 	t, err := j.LoadSnapshot(ctx, e.log)
 	switch {
 	case err != nil && j.reader.failed && ctx.Err() == nil:
@@ -39,7 +33,7 @@ func (e *OldEnsemble) CopyTree(ctx context.Context, j *LeaderHandshake) (*znode.
 		return nil, ErrCopyAgain
 	case err != nil:
 		return nil, err
-	case !HasCutoverMarker(t) && !isCutoverMembership(j.config, successorIDs(e.config)):
+	case !hasCutoverMarker(t) && !isCutoverMembership(j.config, successorIDs(e.config)):
 		return t, nil
 	}
 	// The snapshot may have writes from after the cutover, so only the new ensemble has the right data.
@@ -56,8 +50,8 @@ func (e *OldEnsemble) CopyTree(ctx context.Context, j *LeaderHandshake) (*znode.
 	return nil, ErrCopyAgain
 }
 
-// HasCutoverMarker reports whether a tree contains the session that marks the cutover from an Apache ZooKeeper ensemble.
-func HasCutoverMarker(t *znode.Tree) (is bool) {
+// hasCutoverMarker reports whether a tree contains the session that marks the cutover from an Apache ZooKeeper ensemble.
+func hasCutoverMarker(t *znode.Tree) (is bool) {
 	t.Sessions(func(id wire.SessionID, _ schema.Session, _ int) {
 		is = is || apache.IsMarkerSession(id, apache.MarkerCutover)
 	})

@@ -75,7 +75,7 @@ func (e *OldEnsemble) WatchForSplitBrain(ctx context.Context, cutover wire.Zxid,
 func (e *OldEnsemble) watchForWrites(ctx context.Context, j *LeaderHandshake, at wire.Zxid, sessions SessionTimeouts) (apache.OldClientWrite, wire.Zxid) {
 	defer context.AfterFunc(ctx, func() { _ = j.conn.Close() })()
 	defer j.close()
-	if j.NeedsSnapshot(at) { // the leader's log no longer reaches back to the last zxid seen
+	if j.Offer().NeedsSnapshot(at) { // the leader's log no longer reaches back to the last zxid seen
 		return apache.OldClientWrite{}, j.syncPacket.Zxid
 	}
 	began := time.Now()

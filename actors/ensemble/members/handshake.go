@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"troupe/actors/config"
 	"troupe/actors/ensemble/link"
@@ -105,11 +104,8 @@ func (e *Ensemble) ClusterID() string {
 	log := e.data.Log()
 	f := node.LocalState{LastZxid: recovery.LogEnd(log), StoredClusterID: log.ClusterID()}
 	_, f.CurrentEpoch = log.Epochs()
-	// Imported data may also have arrived in a snapshot from another server.
-	f.Imported, _ = log.ImportStatus()
-	if !f.Imported {
-		f.Imported = strings.HasPrefix(f.ClusterID(), node.ImportedClusterID+"-") && f.LastZxid == e.importedZxid
-	}
+	imported, _ := log.ImportStatus()
+	f.SetImported(imported, e.importedZxid)
 	return f.ClusterID()
 }
 

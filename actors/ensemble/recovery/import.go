@@ -1,7 +1,6 @@
 package recovery
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 
@@ -13,7 +12,6 @@ import (
 	"troupe/actors/inject"
 	"troupe/actors/telemetry/event"
 	"troupe/persistence"
-	"troupe/wire"
 )
 
 // OpenOrImport is like Open. If the data directory has only Apache ZooKeeper's files, it imports them, and uses the
@@ -52,25 +50,4 @@ func (d *Data) checkImported(tree *znode.Tree) error {
 			zxid, digest, tree.AppliedZxid(), tree.Digest())
 	}
 	return nil
-}
-
-// IsImported reports whether a tree originates from an import of Apache ZooKeeper's data or of a backup. An import leaves
-// a version in /zookeeper/config, which also reaches other servers in snapshots.
-func IsImported(t *znode.Tree) bool {
-	z, _ := t.Lookup(znode.ConfigPath)
-	return z.Mzxid == 0 && bytes.HasPrefix(z.Data, []byte("version="))
-}
-
-// importedZxid returns a tree's last zxid if the tree holds only imported data, and otherwise 0. This also detects imported
-// data that arrived in a snapshot from another server: an import leaves a version in /zookeeper/config that is above
-// the last imported zxid and below the zxid of any later record.
-func importedZxid(t *znode.Tree) wire.Zxid {
-	z, _ := t.Lookup(znode.ConfigPath)
-	if _, version := t.Membership(); version > t.AppliedZxid() { // a membership restored from a backup
-		return t.AppliedZxid()
-	}
-	if !IsImported(t) || t.AppliedZxid() >= znode.MembershipVersion(string(z.Data)) {
-		return 0
-	}
-	return t.AppliedZxid()
 }

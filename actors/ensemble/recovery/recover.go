@@ -14,6 +14,7 @@ import (
 	"troupe/actors/telemetry/event"
 	"troupe/cluster/apache"
 	"troupe/cluster/quorum"
+	"troupe/cluster/startup"
 	"troupe/cluster/zab"
 	"troupe/persistence"
 	"troupe/wire"
@@ -56,9 +57,6 @@ func Open(cfg *config.Config, o persistence.Options, events *event.Bus, log zero
 	if err != nil {
 		return nil, errors.Join(err, r.Close())
 	}
-	taken, _ := r.Log().ImportStatus()
-	r.Imported = taken || info.ImportedZxid != 0
-	r.ImportedZxid = info.ImportedZxid
 	r.ContainerAgeBase, err = r.Log().ContainerReapBaseTime(inject.Wall().UnixMilli())
 	if err != nil {
 		return nil, errors.Join(err, r.Close())
@@ -67,11 +65,9 @@ func Open(cfg *config.Config, o persistence.Options, events *event.Bus, log zero
 	if err != nil {
 		return nil, errors.Join(err, r.Close())
 	}
-	r.Imported = r.Imported || IsImported(r.Tree)
-	if r.ImportedZxid == 0 {
-		r.ImportedZxid = importedZxid(r.Tree)
-	}
-	r.Imported = r.Imported || r.ImportedZxid != 0
+	traces := startup.ImportTraces{MarkerZxid: r.CutoverZxid, RecordedZxid: info.ImportedZxid, TreeImported: r.Tree.IsImported(), TreeZxid: r.Tree.ImportedZxid()}
+	traces.LogImported, _ = r.Log().ImportStatus()
+	r.Imported, r.ImportedZxid = traces.Origin()
 	r.Took = time.Since(started)
 	warnOfCopy(found, LogEnd(r.Log()), log)
 	e := log.Info().Str("code", "recovered")
@@ -106,8 +102,8 @@ func (d *Data) replay() (n int, err error) {
 	var events []znode.Event
 	committed := d.Log().CommittedZxid()
 	err = pipeline(d.read, func(e *decodedEntry) error {
-		if apache.IsCutoverMarker(e.record) { // a live migration imports everything up to its cutover
-			d.ImportedZxid, d.CutoverZxid = e.Zxid, e.Zxid
+		if apache.IsCutoverMarker(e.record) {
+			d.CutoverZxid = e.Zxid
 		}
 		if e.Zxid > committed {
 			d.Uncommitted = append(d.Uncommitted, &zab.Batch{Records: []schema.Record{*e.record}, Entries: []schema.Entry{e.Entry}})

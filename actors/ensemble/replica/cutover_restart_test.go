@@ -42,12 +42,20 @@ func appendRecord(t *testing.T, r *recovery.Data, record schema.Record) {
 	require.NoError(t, r.Log().Append([]schema.Entry{{Zxid: record.Zxid, Data: schema.NewPacker().PackRecord(nil, &record)}}, 0))
 }
 
+// restartAfterCutover closes the data, and starts a replica from them.
+func restartAfterCutover(t *testing.T, cfg *config.Config, data *recovery.Data) *starter {
+	require.NoError(t, data.Close())
+	cfg.Follow = []string{"127.0.0.1:1"}
+	s, err := New(Options{Config: cfg, Metrics: metrics.NewRegistry(), Log: zerolog.Nop()}).recover(t.Context())
+	require.NoError(t, err)
+	t.Cleanup(func() { require.NoError(t, s.closeData()) })
+	return s
+}
+
 func TestCutover_RestartKeepsTheAcceptedEpoch(t *testing.T) {
-	_, r := atCutover(t)
-	defer r.Close()
-	require.NoError(t, r.Log().SetAcceptedEpoch(3))
-	require.NoError(t, enterNextEpoch(r, recovery.LogEnd(r.Log())))
-	if accepted, current := r.Log().Epochs(); accepted != 3 || current != 2 {
+	cfg, r := atCutover(t)
+	require.NoError(t, errors.Join(r.Log().SetCommitted(recovery.LogEnd(r.Log())), r.Log().SetAcceptedEpoch(3)))
+	if accepted, current := restartAfterCutover(t, cfg, r).data.Log().Epochs(); accepted != 3 || current != 2 {
 		t.Errorf("accepted epoch %d and current epoch %d, want 3 and 2", accepted, current)
 	}
 }
@@ -78,13 +86,8 @@ func TestCutover_RestartDuringTheFirstSyncEntersNoLaterEpoch(t *testing.T) {
 	cutover := recovery.LogEnd(r.Log())
 	require.NoError(t, errors.Join(r.Log().SetCommitted(cutover), r.Log().SetAcceptedEpoch(3)))
 	appendRecord(t, r, schema.Record{Zxid: wire.MakeZxid(3, 1), ClusterVersion: 1, Op: wire.OpCloseSession})
-	require.NoError(t, r.Close())
-	start := &migrationStart{&Replica{o: Options{Config: cfg, Metrics: metrics.NewRegistry(), Log: zerolog.Nop()}}}
-	start.migration = newMigration(start.o)
-	r, err := start.recover()
-	require.NoError(t, err)
-	defer r.Close()
-	if accepted, current := r.Log().Epochs(); accepted != 3 || current != 2 || start.known.CutoverZxid != cutover {
+	start := restartAfterCutover(t, cfg, r)
+	if accepted, current := start.data.Log().Epochs(); accepted != 3 || current != 2 || start.known.CutoverZxid != cutover {
 		t.Errorf("accepted epoch %d, current epoch %d and cutover %v; want 3, 2 and %v", accepted, current, start.known.CutoverZxid, cutover)
 	}
 }

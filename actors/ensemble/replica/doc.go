@@ -1,5 +1,5 @@
 // Package replica is the supervisor of the actors that hold the replicated state: the log, the checkpointer, the tree,
-// the members actor, and the peer, which gives the server its role. Replica.start has the steps from files to serving.
+// the members actor, and the peer, which gives the server its role. Package startup plans the steps from files to serving.
 // One run of these actors, with their open files, is an incarnation.
 //
 //	replica    all-for-one: a failure of any child ends the incarnation

@@ -1,18 +1,15 @@
 package replica
 
 import (
-	"troupe/actors/ensemble/recovery"
 	"troupe/actors/telemetry/event"
 	"troupe/persistence/metadata"
 )
 
 // beginForcedRecovery records that the operator lets this server vote although it has lost writes.
-func (r *Replica) beginForcedRecovery(data *recovery.Data) {
-	if cfg := r.o.Config; cfg.TrustEmpty && cfg.Ensemble() && !data.Log().IsIntact() {
-		event.Event{Type: event.ForcedRecovery, By: event.Operator{Address: event.FromFileChange}}.Emit(r.o.Events, r.o.Log).
-			Msg("forced recovery: the configuration lets this server vote although it may have lost acknowledged writes")
-		r.warnIfNotRecorded(metadata.BeginForcedRecovery(cfg.DataDir, r.o.Persistence.Files))
-	}
+func (r *Replica) beginForcedRecovery() {
+	event.Event{Type: event.ForcedRecovery, By: event.Operator{Address: event.FromFileChange}}.Emit(r.o.Events, r.o.Log).
+		Msg("forced recovery: the configuration lets this server vote although it may have lost acknowledged writes")
+	r.warnIfNotRecorded(metadata.BeginForcedRecovery(r.o.Config.DataDir, r.o.Persistence.Files))
 }
 
 // completeForcedRecoveryWhenServing records the first epoch that this member serves in after a forced recovery, which

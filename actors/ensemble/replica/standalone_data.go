@@ -19,10 +19,6 @@ import (
 func (r *Replica) quarantineUnusedData() error {
 	cfg := r.o.Config
 	o := r.o.Persistence
-	isStaticMember := !cfg.Gather.Enabled() && len(cfg.OtherServers()) > 0 && len(cfg.Follow) == 0
-	if !cfg.NeedsBootstrap() && !isStaticMember {
-		return nil
-	}
 	held, err := persistence.InspectDataDirs(cfg.DataDir, cfg.DataLogDir, o)
 	if err != nil || !held.HasData {
 		return err

@@ -2,7 +2,6 @@ package replica
 
 import (
 	"context"
-	"errors"
 	"sync"
 	"time"
 
@@ -11,48 +10,20 @@ import (
 	"troupe/actors/ensemble/apache"
 	"troupe/actors/ensemble/members"
 	"troupe/actors/ensemble/peer"
-	"troupe/actors/ensemble/recovery"
 )
 
-// start takes a server from its files to serving, at each start of the process and each restart of the replica. The
-// steps that read the disk or wait for other servers run in a goroutine. The function that they return runs in the actor.
+// start takes a server from its files to serving, at each start of the process and each restart of the replica. Package
+// startup plans the steps, which run in a goroutine. The function that they return runs in the actor.
 func (r *Replica) start(c actor.Context) {
-	cfg := r.o.Config
 	r.startInBackground(c, func(ctx context.Context) (spawn func(actor.Context), err error) {
-		// 1. A new member sets aside data from a standalone run that no client has written to.
-		if err := r.quarantineUnusedData(); err != nil {
-			return nil, err
-		}
-		// 2. A self-managed server without an id bootstraps or joins an ensemble, and then restarts as a member.
-		if cfg.NeedsBootstrap() {
-			return nil, members.Bootstrap(ctx, r.membersOptions())
-		}
-		// 3. Rebuild the tree from the snapshot and the log, or take it from Apache ZooKeeper.
-		data, err := r.recoverData(ctx)
+		s, err := r.recover(ctx)
 		if err != nil {
 			return nil, err
 		}
-		// 4. Find out who the other members are. A standalone server checks that its data know of none.
-		var ensemble *members.Ensemble
-		if r.o.Network != nil {
-			ensemble, err = members.Load(r.membersOptions(), data)
-		} else {
-			err = data.CheckStandalone(cfg, r.o.Persistence)
-		}
-		if err == nil {
-			err = data.CheckSoleCopyIntact(cfg, r.o.Persistence)
-		}
-		if err == nil {
-			err = data.PrepareToServe(cfg.AutoRepair)
-		}
-		if err != nil {
-			r.closeOldLeaderConn()
-			return nil, errors.Join(err, data.Close())
-		}
-		r.beginForcedRecovery(data)
+		data := s.data
 		return func(c actor.Context) {
 			r.disk = data.Store
-			r.ensemble = ensemble
+			r.ensemble = s.membership
 			r.busy = new(sync.WaitGroup)
 			r.failure = nil
 			if r.closing {
@@ -60,12 +31,11 @@ func (r *Replica) start(c actor.Context) {
 				r.end(c)
 				return
 			}
-			// 5. Start the log, the checkpointer and the tree.
 			r.peerOptions = r.spawnDataActors(c, data)
 			r.completeForcedRecoveryWhenServing()
-			// 6. Start the peer. It runs an election, and sends peer.Serving once this server leads or follows. Receive
-			// passes that on to the server, which then admits clients. During a live migration, the server first follows
-			// the old ensemble, and onCutover starts the peer.
+			// The peer runs an election, and sends peer.Serving once this server leads or follows. Receive passes that on to
+			// the server, which then admits clients. During a live migration, the server first follows the old ensemble, and
+			// onCutover starts the peer.
 			if r.joined != nil {
 				r.spawnApacheFollower(c)
 			} else {
@@ -108,19 +78,6 @@ func (r *Replica) onRecoveryDone(c actor.Context, m *recoveryDone) {
 	}
 }
 
-// recoverData opens the data files. A server that migrates from a running Apache ZooKeeper ensemble also joins that
-// ensemble's leader.
-func (r *Replica) recoverData(ctx context.Context) (*recovery.Data, error) {
-	r.joined = nil
-	switch {
-	case r.takenOver:
-		return recovery.OpenOrImport(r.o.Config, r.o.Persistence, r.o.Events, r.o.Log)
-	case len(r.o.Config.Follow) > 0:
-		return r.recoverAndFollow(ctx)
-	}
-	return r.recoverWithoutFollow(ctx)
-}
-
 func (r *Replica) membersOptions() members.Options {
 	o := r.o
 	return members.Options{
@@ -137,7 +94,7 @@ func (r *Replica) spawnPeer(c actor.Context, cutover *apache.TakeoverDone) {
 		handedOver = *cutover
 	}
 	if r.ensemble != nil {
-		r.members = r.watchChild(c, r.ensemble.Spawn(c, r.busy, handedOver.Zxid))
+		r.members = r.watchChild(c, r.ensemble.Spawn(c, r.busy, handedOver.Plan.ImportedZxid))
 	}
 	options := r.peerOptions
 	r.peer = r.child(c, "peer", func() actor.Actor { return peer.New(options) })

@@ -5,7 +5,6 @@ import (
 
 	"troupe/actors/config"
 	"troupe/actors/data/tree/znode"
-	"troupe/actors/ensemble/recovery"
 	"troupe/persistence/zookeeper"
 	"troupe/wire"
 )
@@ -16,7 +15,7 @@ import (
 func listed(list string, t *znode.Tree) string {
 	z, _ := t.Lookup(znode.ConfigPath)
 	servers, _, ok := strings.Cut(list, "version=")
-	if !ok || !recovery.IsImported(t) || znode.MembershipVersion(string(z.Data)) < znode.MembershipVersion(list) {
+	if !ok || !t.IsImported() || znode.MembershipVersion(string(z.Data)) < znode.MembershipVersion(list) {
 		return list
 	}
 	return servers + string(z.Data)

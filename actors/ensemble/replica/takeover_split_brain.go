@@ -79,16 +79,3 @@ func (r *Replica) persistMigrationState() {
 		}
 	})
 }
-
-// recordCutover records during startup that the cutover has happened, at zxid cut, or 0 if that is unknown.
-func (s *migrationStart) recordCutover(cut wire.Zxid) error {
-	s.takenOver = true
-	if cut != 0 && s.known.CutoverZxid == 0 {
-		s.known = metadata.MigrationState{CutoverZxid: cut}
-		if err := metadata.SaveMigrationState(s.o.Config.DataDir, s.o.Persistence.Files, s.known); err != nil {
-			return err
-		}
-	}
-	s.migration.SetHandedOver(s.known.CutoverZxid)
-	return apache.RecordTakeoverSuccess(s.o.Config.DataDir, s.known.CutoverZxid)
-}

@@ -11,12 +11,14 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"troupe/actors/actortest/require"
 	"troupe/actors/config"
 	"troupe/actors/data/tree/znode"
 	"troupe/actors/ensemble/recovery"
 	"troupe/actors/ensemble/takeover"
 	"troupe/actors/telemetry/metrics"
 	protocol "troupe/cluster/apache"
+	"troupe/cluster/startup"
 	"troupe/persistence"
 	"troupe/persistence/metadata"
 	"troupe/persistence/zookeeper"
@@ -157,14 +159,17 @@ func TestTakeover_ServerKilledDuringCopyJoinsEmpty(t *testing.T) {
 		os.Remove(filepath.Join(cfg.StateDir(), "current"))); err != nil {
 		t.Fatal(err)
 	}
-	f := &migrationStart{New(Options{Config: &cfg, Persistence: o, Log: zerolog.Nop(), Metrics: &metrics.Registry{}})}
-	if m, err := f.recover(); m != nil || err != nil {
-		t.Fatalf("recover = %v, %v; want no data from an incomplete copy", m, err)
+	cfg.Follow = []string{"127.0.0.1:1"}
+	s := &starter{Replica: New(Options{Config: &cfg, Persistence: o, Log: zerolog.Nop(), Metrics: &metrics.Registry{}})}
+	s.facts = startup.Facts{Config: startupConfig(&cfg), NoOldLeader: true}
+	for plan := startup.Begin(s.facts); plan.Then != nil; plan = plan.Then(s.facts) {
+		for _, step := range plan.Steps {
+			if _, asksPeers := step.(startup.FindOldLeader); !asksPeers {
+				require.NoError(t, s.perform(t.Context(), step))
+			}
+		}
 	}
-	m, err := f.joinNewEnsemble(nil, protocol.Options{})
-	if err != nil {
-		t.Fatal(err)
-	}
+	m := s.data
 	defer m.Close()
 	if n := m.Tree.AppliedZxid(); n != 0 {
 		t.Errorf("applied zxid = %v, want an empty tree", n)
@@ -197,11 +202,13 @@ func TestTakeover_ServerKilledAfterCutoverRecovers(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
 		r := New(Options{Config: &cfg, Persistence: o, Log: zerolog.Nop(), Metrics: &metrics.Registry{}})
-		m, err := r.recoverData(ctx)
+		s, err := r.recover(ctx)
 		if err != nil {
 			t.Fatalf("with follow=%q: %v", follow, err)
 		}
-		if at, epoch := m.Tree.AppliedZxid(), currentEpoch(m.Log()); !r.takenOver || at != last.Zxid || epoch != 2 {
+		m := s.data
+		_, epoch := m.Log().Epochs()
+		if at := m.Tree.AppliedZxid(); !r.takenOver || at != last.Zxid || epoch != 2 {
 			t.Errorf("with follow=%q: takenOver = %t at zxid %v in epoch %d, want true at %v in epoch 2", follow, r.takenOver, at, epoch, last.Zxid)
 		}
 		if err := m.Close(); err != nil {

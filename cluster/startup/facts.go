@@ -1,0 +1,106 @@
+package startup
+
+import (
+	"cmp"
+
+	"troupe/cluster/apache"
+	"troupe/wire"
+)
+
+// Facts are what a starting server knows. Each field after TakenOver is set by the step in its comment.
+type Facts struct {
+	Config Config
+	// TakenOver says that this process saw the cutover before its replica restarted.
+	TakenOver bool
+
+	Migration   Migration        // LoadMigration
+	Directory   Directory        // InspectDirectory
+	Log         Log              // OpenData
+	Offer       apache.SyncOffer // FindOldLeader
+	NoOldLeader bool             // FindOldLeader: the new ensemble has taken over
+	HasSnapshot bool             // CopySnapshot: the copy is usable
+}
+
+// Config is the part of a server's configuration that its start depends on.
+type Config struct {
+	Standalone        bool
+	NeedsBootstrap    bool // the server is self-managed, and not a member yet
+	HasStaticPeers    bool // zoo.cfg has the server.N lines of other servers
+	Follows           bool // follow= names an Apache ZooKeeper ensemble, the old ensemble
+	TrustCopiedData   bool
+	TrustEmptyServers bool
+}
+
+// Migration is what a server has stored about a live migration.
+type Migration struct {
+	IsVoter     bool      // the old ensemble may need this server's vote
+	CutoverZxid wire.Zxid // 0 until the server knows that the cutover is committed
+	SplitBrain  bool      // a client has written to the old ensemble after the cutover
+}
+
+// Directory describes the data directories.
+type Directory struct {
+	HasData        bool // Troupe's own
+	ZooKeeperFiles ZooKeeperFiles
+}
+
+// ZooKeeperFiles says whether a data directory has Apache ZooKeeper's snapshots or logs.
+type ZooKeeperFiles int
+
+// The values of ZooKeeperFiles.
+const (
+	NoZooKeeperFiles ZooKeeperFiles = iota
+	ReadableZooKeeperFiles
+	UnreadableZooKeeperFiles
+)
+
+// Log describes the recovered log and tree.
+type Log struct {
+	// Position has the epochs and the last zxid. Its other fields matter only if Imported is set.
+	Position  apache.Options
+	ClusterID string
+	Intact    bool
+	// Imported says that the log continues imported data, and that no leader has synchronized the server since.
+	// Unverified says that those data are from a backup.
+	Imported, Unverified bool
+	// MarkerZxid is the zxid of the cutover marker, if the log has one after the checkpoint.
+	MarkerZxid wire.Zxid
+}
+
+// hasAppliedCutover reports whether the tree has the session that marks the cutover.
+func (l *Log) hasAppliedCutover() bool {
+	for id := range l.Position.Sessions {
+		if apache.IsMarkerSession(id, apache.MarkerCutover) {
+			return true
+		}
+	}
+	return false
+}
+
+// LacksCopiedData reports whether trustCopiedData would make the server serve an empty tree.
+func (f *Facts) LacksCopiedData() bool {
+	return f.Config.TrustCopiedData && !f.Config.Follows && f.Directory == Directory{}
+}
+
+// IsUnfinishedMigration reports whether the data were replicated from a running ensemble, without a cutover. Other imports
+// look different: an offline import has ZooKeeper's files beside it, and a restored backup is unverified.
+func (f *Facts) IsUnfinishedMigration() bool {
+	return f.Log.Imported && !f.Log.Unverified && !f.Log.hasAppliedCutover() && f.Directory.ZooKeeperFiles != ReadableZooKeeperFiles
+}
+
+// ImportTraces are the signs that a server's data began as an import.
+type ImportTraces struct {
+	LogImported  bool      // see Log.Imported
+	MarkerZxid   wire.Zxid // see Log.MarkerZxid
+	RecordedZxid wire.Zxid // the zxid that this server's own import has recorded
+	// The tree's traces also reach a server in a leader's snapshot.
+	TreeImported bool
+	TreeZxid     wire.Zxid
+}
+
+// Origin reports whether the data began as an import, and returns the last imported zxid if that is known. A live
+// migration imports everything up to its cutover, and not only the snapshot that it first copied.
+func (t ImportTraces) Origin() (imported bool, last wire.Zxid) {
+	last = cmp.Or(t.MarkerZxid, t.RecordedZxid, t.TreeZxid)
+	return t.LogImported || t.TreeImported || last != 0, last
+}
