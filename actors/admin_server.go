@@ -49,7 +49,7 @@ func (s *Server) ServeAdmin(o AdminOptions) (stop func()) {
 	f.SetServer(s)
 	a := httpapi.New(httpapi.Options{
 		Info: f, Log: log, Events: s.events, Audit: o.Audit, LogControl: o.LogControl, Reload: o.Reload, RedactedConfig: o.RedactedConfig,
-		TreeStats: s.Describe, IsLive: s.Lives, InspectZnode: s.Look, IsKnownUser: s.Known, CanReadAll: s.Reads,
+		TreeStats: s.TreeStats, IsLive: s.Lives, InspectZnode: s.lookWithoutChildren, IsKnownUser: s.Known, CanReadAll: s.Reads,
 		MeasureSizes: s.Measure, DialInProcess: s.Enter, ShedConnections: s.Shed, StepDown: s.Yield,
 		RequestMembership: s.Want, ForceLeave: s.forceLeave, Snapshot: s.Snapshot, ReadSnapshot: s.ReadSnapshot, RecentLog: s.Recent, Restore: s.Restore,
 		FinalizeUpgrade: s.Finalize, TransferLeadership: s.TransferLeadership,

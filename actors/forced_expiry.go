@@ -58,7 +58,7 @@ func (s *Server) Expire(session wire.SessionID, by time.Duration) (over []wire.S
 		return nil, ErrNotLeading
 	}
 	for there := true; there; time.Sleep(time.Millisecond) {
-		d, err := requestActor[*responder.TreeStats](l, l.tree, &tree.GetStats{IncludeLists: true})
+		d, err := requestActor[*responder.TreeStats](l, l.tree, &tree.GetStats{Lists: responder.ListSessions})
 		if err != nil {
 			return nil, err
 		}

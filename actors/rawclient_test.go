@@ -194,7 +194,7 @@ func rawCreate(path string, data []byte) *wire.Create {
 // statsWord answers the test-only four-letter word "figs" with the tree's statistics.
 type statsWord struct{}
 
-func (statsWord) NeedsTreeStats(word string) (bool, bool) { return word == "figs", false }
+func (statsWord) NeedsTreeStats(word string) (bool, responder.Lists) { return word == "figs", 0 }
 
 func (statsWord) AuditCommand(_, _ string) {}
 

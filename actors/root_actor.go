@@ -116,7 +116,7 @@ func (r *root) forwardQuery(c actor.Context) {
 	switch {
 	case r.serving == nil:
 		c.Respond(c.Message())
-	case d != nil && d.IncludeLists:
+	case d != nil && d.Lists != 0:
 		c.Forward(r.serving.Role)
 	default:
 		c.Forward(r.serving.Tree)

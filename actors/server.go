@@ -151,10 +151,18 @@ func (s *Server) Lives(within time.Duration) bool {
 // Describe returns the data tree's statistics. If lists is true, they include all sessions and watches. The result is
 // nil while the server is not serving.
 func (s *Server) Describe(lists bool, within time.Duration) (*responder.TreeStats, error) {
+	if lists {
+		return s.TreeStats(responder.AllLists, within)
+	}
+	return s.TreeStats(0, within)
+}
+
+// TreeStats is Describe with a choice of lists.
+func (s *Server) TreeStats(lists responder.Lists, within time.Duration) (*responder.TreeStats, error) {
 	if s.current().stalls.isUnavailable() {
 		return nil, nil
 	}
-	answer, err := s.request(&tree.GetStats{IncludeLists: lists}, within).Result()
+	answer, err := s.request(&tree.GetStats{Lists: lists}, within).Result()
 	if err != nil {
 		return nil, fmt.Errorf("the server's data tree statistics could not be read within %v: %w", within, err)
 	}

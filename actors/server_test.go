@@ -22,7 +22,7 @@ import (
 type noWords struct{}
 
 func (noWords) Answer(string, []byte, *responder.TreeStats) []byte { return nil }
-func (noWords) NeedsTreeStats(string) (bool, bool)                 { return false, false }
+func (noWords) NeedsTreeStats(string) (bool, responder.Lists)      { return false, 0 }
 func (noWords) AuditCommand(_, _ string)                           {}
 func (noWords) Lookup(string) (bool, bool)                         { return true, true }
 

@@ -14,16 +14,20 @@ func (s *Server) Look(path string, auth []wire.ID, within time.Duration) (*respo
 	return queryTree[*responder.InspectResult](s, &responder.Inspect{Path: path, Auth: auth}, within)
 }
 
+func (s *Server) lookWithoutChildren(path string, auth []wire.ID, within time.Duration) (*responder.InspectResult, error) {
+	return s.Inspect(&responder.Inspect{Path: path, Auth: auth, OmitChildren: true}, within)
+}
+
 // Known reports whether the identities in auth belong to a user whom the server knows: the super user, a user in the
 // ACL of the znode at path, or a user in an ACL that several znodes share.
 func (s *Server) Known(path string, auth []wire.ID, within time.Duration) (bool, error) {
-	found, err := queryTree[*responder.InspectResult](s, &responder.Inspect{Path: path, Auth: auth, CheckUserInAnyACL: true}, within)
+	found, err := queryTree[*responder.InspectResult](s, &responder.Inspect{Path: path, Auth: auth, CheckUserInAnyACL: true, OmitChildren: true}, within)
 	return err == nil && found.IsKnownUser, err
 }
 
 // Reads reports whether ACLs allow the identities in auth to read every znode.
 func (s *Server) Reads(auth []wire.ID, within time.Duration) (bool, error) {
-	found, err := queryTree[*responder.InspectResult](s, &responder.Inspect{Path: "/", Auth: auth, CheckReadAll: true}, within)
+	found, err := queryTree[*responder.InspectResult](s, &responder.Inspect{Path: "/", Auth: auth, CheckReadAll: true, OmitChildren: true}, within)
 	return err == nil && found.CanReadAll, err
 }
 

@@ -19,7 +19,9 @@ type treeDataNeeded int
 const (
 	needsNothing treeDataNeeded = iota
 	needsTreeStats
-	needsLists
+	needsSessions
+	needsWatchesBySession
+	needsWatchesByPath
 	optionalTreeStats // tree statistics if the server serves; the word is answered without them too
 )
 
@@ -57,9 +59,9 @@ var wordSpecs = map[string]wordSpec{
 	"hash": {needsTreeStats, access.RightReadMetrics, (*Handler).hash},
 	"hlth": {optionalTreeStats, access.RightReadMetrics, (*Handler).hlth},
 	"wchs": {needsTreeStats, access.RightReadMetrics, (*Handler).wchs},
-	"wchc": {needsLists, access.RightListPaths, (*Handler).wchc},
-	"wchp": {needsLists, access.RightListPaths, (*Handler).wchp},
-	"dump": {needsLists, access.RightListPaths, (*Handler).dump},
+	"wchc": {needsWatchesBySession, access.RightListPaths, (*Handler).wchc},
+	"wchp": {needsWatchesByPath, access.RightListPaths, (*Handler).wchp},
+	"dump": {needsSessions, access.RightListPaths, (*Handler).dump},
 
 	// ClickHouse Keeper's four-letter words.
 	"apiv": {needsTreeStats, access.RightReadMetrics, (*Handler).apiVersion},
@@ -85,20 +87,28 @@ func New(cfg *config.Config, m *metrics.Registry) *Handler {
 // NewFromServerInfo is like New, but shares an existing monitor.ServerInfo.
 func NewFromServerInfo(f *monitor.ServerInfo) *Handler { return &Handler{ServerInfo: f} }
 
-// NeedsTreeStats reports whether Answer requires the tree's statistics, or its session and watch lists, for a
+// NeedsTreeStats reports whether Answer requires the tree's statistics, and which of its lists, for a
 // four-letter word. A word that is not whitelisted needs neither.
-func (w *Handler) NeedsTreeStats(name string) (wantsStats, wantsLists bool) {
+func (w *Handler) NeedsTreeStats(name string) (wantsStats bool, lists responder.Lists) {
 	if !w.IsWhitelisted(name) {
-		return false, false
+		return false, 0
 	}
 	return TreeStatsNeeded(name)
 }
 
-// TreeStatsNeeded reports whether a four-letter word needs the tree's statistics, and its session and watch lists. It
+// TreeStatsNeeded reports whether a four-letter word needs the tree's statistics, and which of its lists. It
 // ignores the whitelist.
-func TreeStatsNeeded(name string) (wantsStats, wantsLists bool) {
+func TreeStatsNeeded(name string) (wantsStats bool, lists responder.Lists) {
 	n := wordSpecs[name].needs
-	return n == needsTreeStats || n == optionalTreeStats, n == needsLists
+	switch n {
+	case needsSessions:
+		lists = responder.ListSessions
+	case needsWatchesBySession:
+		lists = responder.ListWatchesBySession
+	case needsWatchesByPath:
+		lists = responder.ListWatchesByPath
+	}
+	return n != needsNothing, lists
 }
 
 // RequiredRight returns the access right that a four-letter word requires; RightReadMetrics for an unknown word.

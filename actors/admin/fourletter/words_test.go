@@ -189,7 +189,7 @@ func TestAnswer_RefusesWordsOutsideTheWhitelist(t *testing.T) {
 			}
 		case got != want:
 			t.Errorf("%s answers %q, want %q", name, got, want)
-		case needsStats || lists:
+		case needsStats || lists != 0:
 			t.Errorf("%s is refused, but still requests the tree's statistics", name)
 		}
 	}

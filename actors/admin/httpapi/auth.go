@@ -43,7 +43,7 @@ func newAuthService(b *backend, origins *originPolicy) *authService {
 // authenticateCaller sets a query's caller, or returns why the caller's credentials are refused.
 func (s *authService) authenticateCaller(q *commandRequest) (status int, why string) {
 	if q.tree == nil { // the command has not fetched the tree's statistics, which contain the root ACL
-		q.tree, _ = s.tree.describe(false)
+		q.tree, _ = s.tree.describe()
 	}
 	if q.tree == nil { // only a super user has permissions while the server is unavailable
 		q.tree = &responder.TreeStats{RootACL: []wire.ACL{{}}}

@@ -122,9 +122,10 @@ func (s *commandService) runFourLetterWord(w http.ResponseWriter, r *http.Reques
 	if right == access.RightResetStats {
 		q.resetWord = name
 	}
-	if needsStats, lists := fourletter.TreeStatsNeeded(name); needsStats || lists || right.IsAudited() {
+	needsStats, lists := fourletter.TreeStatsNeeded(name)
+	if needsStats || right.IsAudited() {
 		var err error
-		q.tree, err = s.tree.describe(lists)
+		q.tree, err = s.tree.describe()
 		if err != nil {
 			return http.StatusServiceUnavailable, err.Error()
 		}
@@ -145,6 +146,12 @@ func (s *commandService) runFourLetterWord(w http.ResponseWriter, r *http.Reques
 		s.audit(r, q.caller, name, false)
 		s.o.Log.Info().Str("code", "four_letter_word_executed").Str("word", name).Str("by", callerIP(r)).Strs("users", callerNames(q.caller)).
 			Msg("four-letter word executed over HTTP")
+	}
+	if lists != 0 {
+		var err error
+		if d, err = s.tree.list(lists); err != nil {
+			return http.StatusServiceUnavailable, err.Error()
+		}
 	}
 	return http.StatusOK, string(f.AnswerIgnoringWhitelist(name, nil, d))
 }

@@ -39,7 +39,7 @@ type treeDataNeeded int
 const (
 	needsNothing treeDataNeeded = iota
 	needsTreeStats
-	needsLists
+	needsLists // the command fetches its lists once the caller is authorized
 )
 
 // command describes an admin command.
@@ -181,7 +181,7 @@ func (s *commandService) serveCommand(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "cross-origin requests may not change the server", http.StatusForbidden)
 	case c.isBulkTransfer():
 		s.httpServer.RunProtectedFromEviction(r, func() { s.command(w, r, c) })
-	case c.name == "events" && r.URL.Query().Get("scope") != "server", c.name == "export_subtree":
+	case c.name == "events" && r.URL.Query().Get("scope") != "server", c.name == "export_subtree", c.needs == needsLists:
 		s.serveInPool(w, r, s.slowRequestPool, c.key(r), func(w http.ResponseWriter, r *http.Request) { s.command(w, r, c) })
 	default:
 		s.serveInPool(w, r, s.queryPool, c.key(r), func(w http.ResponseWriter, r *http.Request) { s.command(w, r, c) })
@@ -227,7 +227,7 @@ func (s *commandService) run(c *command, q *commandRequest, o *orderedObject) {
 	}
 	if c.needs != needsNothing {
 		var err error
-		q.tree, err = s.tree.describe(c.needs == needsLists)
+		q.tree, err = s.tree.describe()
 		if err != nil {
 			q.fail(o, http.StatusServiceUnavailable, err.Error())
 			return

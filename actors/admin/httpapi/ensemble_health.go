@@ -20,7 +20,7 @@ const healthPath = "/health"
 // health returns the ensemble's health report. If the tree actor does not respond, the report has a warning and omits
 // the cluster version.
 func (s *backend) health() health.Report {
-	tree, err := s.tree.describe(false)
+	tree, err := s.tree.describe()
 	r := s.o.Info.Health(tree)
 	if err != nil {
 		r.Warnings = append(r.Warnings, err.Error())

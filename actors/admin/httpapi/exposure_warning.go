@@ -10,7 +10,7 @@ func (s *Server) WarnIfUnprotected(at net.Addr) {
 	if tcp, ok := at.(*net.TCPAddr); !ok || tcp.IP.IsLoopback() {
 		return
 	}
-	d, err := s.tree.describe(false)
+	d, err := s.tree.describe()
 	if err != nil || d == nil || !s.accessRules(d, "").AllowsAnonymousExport() {
 		return // the root ACL cannot be read; /readyz reports the cause
 	}

@@ -30,7 +30,7 @@ func TestAdminServer_WarnsWhenExposedWithOpenRootACL(t *testing.T) {
 	} {
 		var log bytes.Buffer
 		s := New(Options{Info: monitor.New(new(config.Config), metrics.NewRegistry()), Log: zerolog.New(&log),
-			TreeStats: func(bool, time.Duration) (*responder.TreeStats, error) {
+			TreeStats: func(responder.Lists, time.Duration) (*responder.TreeStats, error) {
 				return &responder.TreeStats{RootACL: c.acl, SkipACL: c.skipACL}, nil
 			}})
 		s.WarnIfUnprotected(&net.TCPAddr{IP: net.ParseIP(c.at), Port: 8080})

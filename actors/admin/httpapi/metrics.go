@@ -16,7 +16,7 @@ const metricsPath = "/metrics"
 // metricsHandler returns the handler that gives Prometheus the metrics.
 func (s *Server) metricsHandler() http.Handler {
 	registry := s.o.Info.PrometheusRegistry(s.o.Info.Config.Exporter.Runtime, func() *responder.TreeStats {
-		d, err := s.tree.describe(false)
+		d, err := s.tree.describe()
 		if err != nil {
 			s.o.Log.Warn().Str("code", "tree_metrics_unavailable").Err(err).Msg("data tree metrics are missing from this Prometheus scrape")
 		}

@@ -37,7 +37,7 @@ const (
 // Options are the admin server's dependencies. Most of the functions are methods of actors.Server.
 type Options struct {
 	Info              *monitor.ServerInfo
-	TreeStats         func(lists bool, within time.Duration) (*responder.TreeStats, error)
+	TreeStats         func(lists responder.Lists, within time.Duration) (*responder.TreeStats, error)
 	IsLive            func(within time.Duration) bool
 	Snapshot          func(within time.Duration) (*snapshot.Export, error)
 	ReadSnapshot      func(within time.Duration) (snapshot.Reader, error)

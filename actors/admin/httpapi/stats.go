@@ -127,7 +127,7 @@ func (s *commandService) setTraceMask(q *commandRequest, o *orderedObject) {
 // monitor answers the admin command mntr. While the server is not serving, it responds with status 200 and an error
 // field, so it fetches the tree's statistics itself.
 func (s *commandService) monitor(q *commandRequest, o *orderedObject) {
-	d, err := s.tree.describe(false)
+	d, err := s.tree.describe()
 	if err != nil {
 		q.fail(o, http.StatusServiceUnavailable, err.Error())
 		return

@@ -142,7 +142,7 @@ func (v *subtreeSizes) largest() []string {
 
 // showSubtrees lists the largest subtrees, without those that ACLs hide. It requires all permissions on the root znode.
 func (s *consoleService) showSubtrees(w http.ResponseWriter, r *http.Request, c access.Caller) {
-	d, err := s.tree.describe(false)
+	d, err := s.tree.describe()
 	if err == nil && d == nil {
 		writeConsoleError(w, http.StatusServiceUnavailable, "away", monitor.NotServingMessage)
 		return

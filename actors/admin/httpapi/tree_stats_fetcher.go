@@ -7,14 +7,17 @@ import (
 	"troupe/actors/data/tree/responder"
 )
 
+// listTimeout is how long the tree may take to list its sessions or watches, which it does between its other work.
+const listTimeout = 45 * time.Second
+
 // treeStatsFetcher coalesces requests for the data tree's statistics (single flight). At most one request is in flight,
 // and all callers that arrive before it is sent share its result.
 type treeStatsFetcher struct {
-	fetch    func(lists bool, within time.Duration) (*responder.TreeStats, error)
+	fetch    func(lists responder.Lists, within time.Duration) (*responder.TreeStats, error)
 	inFlight chan struct{} // semaphore for the request in flight
 
 	mu   sync.Mutex
-	next [2]*describeCall // the next request to send: [0] for statistics only, [1] with session and watch lists
+	next *describeCall // the next request to send
 }
 
 type describeCall struct {
@@ -23,35 +26,36 @@ type describeCall struct {
 	err    error
 }
 
-func newTreeStatsFetcher(ask func(bool, time.Duration) (*responder.TreeStats, error)) *treeStatsFetcher {
+func newTreeStatsFetcher(ask func(responder.Lists, time.Duration) (*responder.TreeStats, error)) *treeStatsFetcher {
 	return &treeStatsFetcher{fetch: ask, inFlight: make(chan struct{}, 1)}
 }
 
-// describe returns the data tree's statistics, with all sessions and watches if lists is true. The result is nil while
-// the server does not serve clients.
-func (a *treeStatsFetcher) describe(lists bool) (*responder.TreeStats, error) {
-	kind := 0
-	if lists {
-		kind = 1
-	}
+// describe returns the data tree's statistics. The result is nil while the server does not serve clients.
+func (a *treeStatsFetcher) describe() (*responder.TreeStats, error) {
 	a.mu.Lock()
-	q := a.next[kind]
+	q := a.next
 	if q == nil {
 		q = &describeCall{done: make(chan struct{})}
-		a.next[kind] = q
-		go a.send(q, kind)
+		a.next = q
+		go a.send(q)
 	}
 	a.mu.Unlock()
 	<-q.done // cannot block forever: the request in flight and the shared one both time out
 	return q.answer, q.err
 }
 
-func (a *treeStatsFetcher) send(q *describeCall, kind int) {
+// list is describe with some lists. It may take long, so metrics and probes do not queue behind it. The tree coalesces
+// these requests itself.
+func (a *treeStatsFetcher) list(lists responder.Lists) (*responder.TreeStats, error) {
+	return a.fetch(lists, listTimeout)
+}
+
+func (a *treeStatsFetcher) send(q *describeCall) {
 	a.inFlight <- struct{}{}
 	defer func() { <-a.inFlight }()
 	a.mu.Lock()
-	a.next[kind] = nil
+	a.next = nil
 	a.mu.Unlock()
-	q.answer, q.err = a.fetch(kind == 1, treeTimeout)
+	q.answer, q.err = a.fetch(0, treeTimeout)
 	close(q.done)
 }

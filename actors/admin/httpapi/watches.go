@@ -3,9 +3,12 @@ package httpapi
 import (
 	"cmp"
 	"maps"
+	"net/http"
 	"slices"
 	"strconv"
 
+	"troupe/actors/admin/monitor"
+	"troupe/actors/data/tree/responder"
 	"troupe/wire"
 )
 
@@ -15,7 +18,24 @@ func (s *commandService) watchSummary(q *commandRequest, o *orderedObject) {
 	o.put("num_total_watches", q.tree.Watches)
 }
 
+// fetchLists adds lists to q.tree. If it returns false, it has put an error into the response.
+func (s *commandService) fetchLists(q *commandRequest, o *orderedObject, lists responder.Lists) bool {
+	d, err := s.tree.list(lists)
+	switch {
+	case err != nil:
+		q.fail(o, http.StatusServiceUnavailable, err.Error())
+	case d == nil:
+		o.put("error", monitor.NotServingMessage)
+	default:
+		q.tree = d
+	}
+	return d != nil
+}
+
 func (s *commandService) watches(q *commandRequest, o *orderedObject) {
+	if !s.fetchLists(q, o, responder.ListWatchesBySession) {
+		return
+	}
 	o.put("session_id_to_watched_paths", visiblePathsBySession(q.tree.WatchesBySession, s.visiblePaths(q)))
 }
 
@@ -26,6 +46,9 @@ func (s *commandService) visiblePaths(q *commandRequest) func(path string) bool 
 }
 
 func (s *commandService) watchesByPath(q *commandRequest, o *orderedObject) {
+	if !s.fetchLists(q, o, responder.ListWatchesByPath) {
+		return
+	}
 	all, sees := orderedObject{}, s.visiblePaths(q)
 	for _, path := range slices.Sorted(maps.Keys(q.tree.WatchesByPath)) {
 		if sees(path) {
@@ -38,6 +61,9 @@ func (s *commandService) watchesByPath(q *commandRequest, o *orderedObject) {
 // dump shows when sessions expire, on a leader and on a standalone server. Other servers know that only for their local
 // sessions.
 func (s *commandService) dump(q *commandRequest, o *orderedObject) {
+	if !s.fetchLists(q, o, responder.ListSessions) {
+		return
+	}
 	at := make(map[int64][]wire.SessionID)
 	for _, all := range []map[wire.SessionID]int64{q.tree.SessionExpiry, q.tree.LocalSessionExpiry} {
 		for id, end := range all {

@@ -12,7 +12,7 @@ func (s *Session) onWord(c actor.Context, m *FourLetterWord) {
 	s.countReceived(1)
 	s.state, s.word = phaseAnsweringWord, m
 	stats, lists := s.o.FourLetterWords.NeedsTreeStats(m.FourLetterWord)
-	if s.o.Tree == nil || !stats && !lists {
+	if s.o.Tree == nil || !stats {
 		s.answerWord(c, nil)
 		return
 	}
@@ -21,16 +21,36 @@ func (s *Session) onWord(c actor.Context, m *FourLetterWord) {
 
 // requestTreeStats requests the tree statistics that a four-letter word needs. Session lists are requested through the leader
 // or follower actor, because a leader adds the expiry times.
-func (s *Session) requestTreeStats(c actor.Context, lists bool) {
+func (s *Session) requestTreeStats(c actor.Context, lists responder.Lists) {
 	who := s.o.Tree
-	if lists && s.o.Role != nil {
+	if lists != 0 && s.o.Role != nil {
 		who = s.o.Role
 	}
-	c.Request(who, &tree.GetStats{IncludeLists: lists})
+	c.Request(who, &tree.GetStats{Lists: lists})
 }
 
+// wordFormatted has the answer to a four-letter word, from the goroutine that has formatted it.
+type wordFormatted struct{ answer []byte }
+
 func (s *Session) answerWord(c actor.Context, d *responder.TreeStats) {
-	answer := s.o.FourLetterWords.Answer(s.word.FourLetterWord, s.word.Arg, d)
+	words, word := s.o.FourLetterWords, s.word
+	if _, lists := words.NeedsTreeStats(word.FourLetterWord); lists == 0 || d == nil {
+		s.sendWordAnswer(c, words.Answer(word.FourLetterWord, word.Arg, d))
+		return
+	}
+	// To sort millions of paths takes so long that the actor would count as stuck.
+	s.state = phaseFormattingWord
+	self, root := c.Self(), c.ActorSystem().Root
+	go func() { root.Send(self, &wordFormatted{words.Answer(word.FourLetterWord, word.Arg, d)}) }()
+}
+
+func (s *Session) onWordFormatted(c actor.Context, m *wordFormatted) {
+	if s.state == phaseFormattingWord {
+		s.sendWordAnswer(c, m.answer)
+	}
+}
+
+func (s *Session) sendWordAnswer(c actor.Context, answer []byte) {
 	s.o.FourLetterWords.AuditCommand(s.word.FourLetterWord, s.o.RemoteIP)
 	s.countSent(1)
 	s.write(c, answer)

@@ -62,7 +62,7 @@ type FourLetterWords interface {
 	// Answer returns the reply to a four-letter word. The statistics are nil if the server is not serving.
 	Answer(word string, arg []byte, d *responder.TreeStats) []byte
 	// NeedsTreeStats reports which tree statistics the reply to a four-letter word needs.
-	NeedsTreeStats(word string) (stats, lists bool)
+	NeedsTreeStats(word string) (stats bool, lists responder.Lists)
 	// Lookup reports whether a four-letter word exists, and whether the whitelist allows it.
 	Lookup(word string) (is, allowed bool)
 	// AuditCommand records a four-letter word and the client's IP address in the audit log.
@@ -75,6 +75,7 @@ type state int
 const (
 	open                state = iota
 	phaseAnsweringWord        // answering a four-letter word, after which the connection closes
+	phaseFormattingWord       // a goroutine is formatting a long answer to a four-letter word
 	phaseFlushing             // the connection is closed once the socket has accepted everything that was written
 	phaseAwaitingLeader       // closed, but requests are still in flight at the leader
 	phaseStopping             // the connection is closed, and the actor ends
@@ -165,6 +166,8 @@ func (s *Session) Receive(c actor.Context) {
 		if s.state == phaseAnsweringWord { // ignore a duplicate response: the statistics are requested again after a leader change
 			s.answerWord(c, m)
 		}
+	case *wordFormatted:
+		s.onWordFormatted(c, m)
 	case *SocketWritten:
 		if s.onSocketWritten(c, m) {
 			do = s.conn.KeepAlive(time.Now(), do) // the client is reading its replies, so it is alive
@@ -339,7 +342,7 @@ func (s *Session) onLeaderLost(c actor.Context, do []connection.Effect) []connec
 		s.requestTreeStats(c, lists)
 		s.releaseCapacity()
 		return do
-	case phaseFlushing:
+	case phaseFormattingWord, phaseFlushing:
 		s.releaseCapacity()
 		return do
 	}

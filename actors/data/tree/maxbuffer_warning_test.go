@@ -35,7 +35,7 @@ func TestMaxBufferWarning_ComesOnceBeforeAZnodeIsUnreadable(t *testing.T) {
 		for _, e := range log.Entries(t) {
 			logged = append(logged, fmt.Sprint(e["code"], " ", e["path"]))
 		}
-		stats := tree.Stats(false)
+		stats := tree.Stats()
 		for _, z := range stats.LargeZnodes {
 			listed = append(listed, fmt.Sprint(z.Path, " ", z.Part, " ", z.Percent))
 		}

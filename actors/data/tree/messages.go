@@ -64,11 +64,11 @@ type (
 	// EndCopy resumes checkpoints. Stored says that they now update the snapshot that was written from the copy. Sent
 	// by the repairer; not answered.
 	EndCopy struct{ Stored bool }
-	// GetStats requests the statistics for four-letter words; answered by TreeStats. With IncludeLists it is routed
+	// GetStats requests the statistics for four-letter words; answered by TreeStats. With Lists it is routed
 	// through the leader or follower, which adds the sessions' expiry times in Unix milliseconds: SessionExpiry for
 	// global sessions (leader only), and LocalSessionExpiry for local ones.
 	GetStats struct {
-		IncludeLists                      bool
+		Lists                             responder.Lists
 		SessionExpiry, LocalSessionExpiry map[wire.SessionID]int64
 	}
 )
@@ -103,5 +103,6 @@ type (
 type (
 	captureChunk   struct{} // captures the next chunk of a checkpoint
 	resumeDeferred struct{} // resumes work that is done in chunks
+	continueScan   struct{} // runs the next chunk of a scan
 	reclaimWatches struct{} // frees some watches of connections that have ended
 )

@@ -70,6 +70,7 @@ type Tree struct {
 	largest                largestSession
 	sizeWarnings           map[sizeWarning]time.Time // when each warning was logged
 	copy                   copyState
+	scans                  scanQueue
 
 	reclaiming bool // a message to free dropped watches is already in the mailbox
 }
@@ -112,12 +113,11 @@ func (t *Tree) Receive(c actor.Context) {
 	case *SetAuth:
 		t.Authenticate(m.Conn, m.Auth)
 	case *GetStats:
-		if m.IncludeLists { // building the lists can be slow, so queue behind earlier records
+		if m.Lists != 0 { // the lists must not show a record that is partly applied
 			t.handleInOrder(c, envelope{message: m, from: c.Sender()})
 			break
 		}
-		t.sender = c.Sender()
-		t.onDescribe(c, m)
+		c.Send(c.Sender(), t.Stats())
 	case *captureChunk:
 		t.captureChunk(c)
 	case *resumeDeferred:
@@ -129,6 +129,7 @@ func (t *Tree) Receive(c actor.Context) {
 		t.onStarted(c)
 	case *actor.Stopping:
 		t.AbortChunkedApply()
+		t.scans.abort()
 	default:
 		t.handleInOrder(c, envelope{message: m, from: c.Sender()})
 	}
@@ -169,14 +170,15 @@ func (t *Tree) receiveInOrder(c actor.Context, l *envelope) (done bool) {
 	case *GetDigest:
 		t.onDigestAt(c, m)
 	case *responder.FindExpiredNodes:
-		r := t.FindExpiredNodes(m)
-		t.respond(c, &r)
+		t.onFindExpiredNodes(c, m)
+	case *continueScan:
+		t.runScanChunk(c)
 	case *GetMembership:
 		t.onServers(c, m)
 	case *responder.SizeExpiryBatch:
 		t.respond(c, t.SizeExpiryBatch(m))
 	case *GetStats:
-		t.onDescribe(c, m)
+		t.onList(c, m)
 	case *responder.Inspect:
 		t.respond(c, t.Inspect(m))
 	case *responder.MeasureSizes:
@@ -277,12 +279,6 @@ func (t *Tree) captureChunk(c actor.Context) {
 	default:
 		c.Send(t.o.CheckpointWriter, &checkpoint.Save{Snapshot: s, ReplyTo: c.Self()})
 	}
-}
-
-func (t *Tree) onDescribe(c actor.Context, m *GetStats) {
-	d := t.Stats(m.IncludeLists)
-	d.SessionExpiry, d.LocalSessionExpiry = m.SessionExpiry, m.LocalSessionExpiry
-	t.respond(c, d)
 }
 
 // flush sends the replies and events for each connection to its session actor, unless it has detached. Messages that are

@@ -75,7 +75,7 @@ func (cl *Clients) Tick(c actor.Context) {
 // ForwardStatsRequest forwards a request for statistics to the tree, with the sessions' expiry times added.
 func (cl *Clients) ForwardStatsRequest(c actor.Context, m *tree.GetStats, expiryTimes map[wire.SessionID]int64) {
 	c.RequestWithCustomSender(cl.tree,
-		&tree.GetStats{IncludeLists: m.IncludeLists, SessionExpiry: expiryTimes, LocalSessionExpiry: cl.localSessions.ExpiryTimes()}, c.Sender())
+		&tree.GetStats{Lists: m.Lists, SessionExpiry: expiryTimes, LocalSessionExpiry: cl.localSessions.ExpiryTimes()}, c.Sender())
 }
 
 // ForwardAnswer passes the leader's answer on to the tree.

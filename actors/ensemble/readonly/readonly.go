@@ -70,7 +70,7 @@ func (r *Role) Receive(c actor.Context) {
 		r.sessions.Submit(m)
 		r.o.LocalSessions.ReportMetrics()
 	case *tree.GetStats:
-		c.RequestWithCustomSender(r.o.Tree, &tree.GetStats{IncludeLists: m.IncludeLists, LocalSessionExpiry: r.o.LocalSessions.ExpiryTimes()}, c.Sender())
+		c.RequestWithCustomSender(r.o.Tree, &tree.GetStats{Lists: m.Lists, LocalSessionExpiry: r.o.LocalSessions.ExpiryTimes()}, c.Sender())
 	case tick:
 		over := r.sessions.Tick(r.now())
 		r.o.LocalSessions.ReportMetrics()

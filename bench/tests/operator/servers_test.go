@@ -131,9 +131,9 @@ func begin(t *testing.T, cfg *config.Config) *server {
 		t.Fatal(err)
 	}
 	t.Cleanup(s.Stop)
-	describe := func(lists bool, within time.Duration) (*responder.TreeStats, error) {
+	describe := func(lists responder.Lists, within time.Duration) (*responder.TreeStats, error) {
 		s.described.Add(1)
-		return s.Describe(lists, within)
+		return s.TreeStats(lists, within)
 	}
 	mailboxes := s.Mailboxes
 	s.facts.Metrics.Mailboxes.Store(&mailboxes)

@@ -96,11 +96,11 @@ func TestChunkedApply_DigestExcludesAPartlyAppliedTransaction(t *testing.T) {
 	r := newHarness(t)
 	r.commit(0, 0, create("/a", ""))
 	started := New(r.tree, 0, "")
-	want := started.Stats(false)
+	want := started.Stats()
 	m := &wire.Multi{Ops: []wire.Request{set("/a", "1"), set("/a", "2"), create("/b", "")}}
 	started.BeginChunkedApply(&schema.Record{Zxid: r.zxid + 1, ClusterVersion: schema.MaxClusterVersion, Op: m.Op(), Request: m}, 1)
 	for done := false; !done; _, done = started.RunNextChunk() {
-		if d := started.Stats(false); d.AppliedZxid != want.AppliedZxid || d.Digest != want.Digest {
+		if d := started.Stats(); d.AppliedZxid != want.AppliedZxid || d.Digest != want.Digest {
 			t.Errorf("%x at %v, not %x at %v", d.Digest, d.AppliedZxid, want.Digest, want.AppliedZxid)
 		}
 	}

@@ -80,13 +80,16 @@ func (ch *chunker) TakeLongReads() (due []LongRead) {
 func (ch *chunker) HasPendingLongReads() bool { return len(ch.longReads) > 0 && ch.incremental == nil }
 
 // HasLongRead reports whether any of these reads visits so many znodes that it would run in chunks.
-func (ch *chunker) HasLongRead(m *Requests) bool {
-	return slices.ContainsFunc(m.Items, func(it QueuedRequest) bool { return ch.estimateVisits(it.Request) > ch.chunkSize })
+func (c *Responder) HasLongRead(m *Requests) bool {
+	cn := c.table.conns[m.Conn]
+	return cn != nil && slices.ContainsFunc(m.Items, func(it QueuedRequest) bool { return c.estimateVisits(cn, it.Request) > c.chunkSize })
 }
 
 // estimateVisits estimates how many znodes a read visits. It stops counting just above the chunk size.
-func (ch *chunker) estimateVisits(q wire.Request) (znodes int) {
+func (ch *chunker) estimateVisits(cn *conn, q wire.Request) (znodes int) {
 	switch q := q.(type) {
+	case *wire.GetEphemerals:
+		return ch.tree.EphemeralCount(cn.session)
 	case *wire.ListRecursive:
 		return ch.tree.CountSubtreeUpTo(q.Path, ch.chunkSize+1)
 	case *wire.GetAllChildrenNumber:
@@ -98,7 +101,7 @@ func (ch *chunker) estimateVisits(q wire.Request) (znodes int) {
 		}
 	case *wire.MultiRead:
 		for _, op := range q.Ops {
-			znodes += ch.estimateVisits(op)
+			znodes += ch.estimateVisits(cn, op)
 			if znodes > ch.chunkSize {
 				break
 			}

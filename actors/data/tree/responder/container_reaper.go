@@ -1,16 +1,20 @@
 package responder
 
 import (
+	"troupe/actors/data/tree/znode"
 	"troupe/wire"
 	"troupe/wire/schema"
 )
 
-// FindExpiredNodes lists up to m.Max containers and TTL nodes that have to be deleted.
-func (ins *inspector) FindExpiredNodes(m *FindExpiredNodes) ExpiredNodes {
+// FindExpiredNodes lists up to m.Max containers and TTL nodes that have to be deleted. Records may be applied during each
+// call of pause.
+func (ins *inspector) FindExpiredNodes(m *FindExpiredNodes, pause znode.YieldFunc) *ExpiredNodes {
 	m.ContainerAgeBase = ins.containerAgeStart
-	var out ExpiredNodes
-	ins.tree.EachContainerOrTTLNode(func(path string, z *schema.Znode, children int) bool {
-		if isExpired(z, children, m) {
+	out, seen := new(ExpiredNodes), make(map[string]bool)
+	expired := func(z *schema.Znode, children int) bool { return isExpired(z, children, m) }
+	ins.tree.ScanContainersAndTTLNodes(pause, expired, func(path string, z *schema.Znode) bool {
+		if !seen[path] {
+			seen[path] = true
 			out.Nodes = append(out.Nodes, wire.DeleteContainer{Path: path, Czxid: z.Czxid, Mtime: z.Mtime})
 		}
 		return len(out.Nodes) < m.Max

@@ -22,11 +22,13 @@ func TestReaper_DeletesNeverUsedContainersAfterTheInterval(t *testing.T) {
 		now  int64
 		want int
 	}{{9_000, 1}, {10_000, 1}, {10_500, 1}, {10_501, 2}} {
-		if got := r.FindExpiredNodes(&FindExpiredNodes{NowMillis: c.now, Max: 9, NeverUsedMillis: 500}); len(got.Nodes) != c.want {
+		if got := r.FindExpiredNodes(&FindExpiredNodes{NowMillis: c.now, Max: 9, NeverUsedMillis: 500}, noPause); len(got.Nodes) != c.want {
 			t.Errorf("at %d: %+v, want %d", c.now, got.Nodes, c.want)
 		}
 	}
-	if got := r.FindExpiredNodes(&FindExpiredNodes{NowMillis: 1 << 40, Max: 9}); len(got.Nodes) != 1 {
+	if got := r.FindExpiredNodes(&FindExpiredNodes{NowMillis: 1 << 40, Max: 9}, noPause); len(got.Nodes) != 1 {
 		t.Errorf("with TTL znodes disabled, got %+v; want one znode", got.Nodes)
 	}
 }
+
+func noPause(int) {}

@@ -177,7 +177,8 @@ type (
 	}
 	// ExpiredNodes lists the containers and TTL nodes that have to be deleted. It is the reply to FindExpiredNodes.
 	ExpiredNodes struct{ Nodes []wire.DeleteContainer }
-	// TreeStats holds the tree's statistics for monitoring, and optionally lists of sessions, ephemerals and watches.
+	// TreeStats holds the tree's statistics for monitoring, and the Lists that were asked for. Several replies may share
+	// those, so they must not be modified.
 	TreeStats struct {
 		Nodes, Ephemerals, Sessions     int
 		DataSize                        int64

@@ -62,7 +62,7 @@ func TestQuotaRefusals_AreCountedOnceByTheClientsServer(t *testing.T) {
 		Record: schema.Record{Op: large.Op(), Session: 0x10, SessionGeneration: here.table.conns[1].generation, Cxid: 3, Request: large}},
 		here.tree.AppliedZxid()})
 	for r, want := range map[*harness]int64{here: 3, elsewhere: 0} {
-		if got := r.Stats(false).Quotas["app"]; got.RefusedWrites != want {
+		if got := r.Stats().Quotas["app"]; got.RefusedWrites != want {
 			t.Errorf("%d, want %d: %+v", got.RefusedWrites, want, got)
 		}
 	}

@@ -50,7 +50,7 @@ func (rd *reader) answer(cn *conn, req wire.Request, auth []wire.ID, pause znode
 	case *wire.GetAllChildrenNumber:
 		return rd.getAllChildrenNumber(q, auth, pause)
 	case *wire.GetEphemerals:
-		return rd.getEphemerals(cn, q), wire.OK
+		return rd.getEphemerals(cn, q, pause), wire.OK
 	case *wire.MultiRead:
 		if cn.isKeeperClient {
 			return rd.multiReadForKeeper(cn, q, auth, pause)
@@ -224,13 +224,13 @@ func (rd *reader) multiReadForKeeper(cn *conn, q *wire.MultiRead, auth []wire.ID
 
 // getEphemerals lists the ephemerals of the client's session whose paths begin with the prefix. A prefix that is empty,
 // blank or "/" matches all of them.
-func (rd *reader) getEphemerals(cn *conn, q *wire.GetEphemerals) wire.Body {
+func (rd *reader) getEphemerals(cn *conn, q *wire.GetEphemerals, pause znode.YieldFunc) wire.Body {
 	prefix := q.Prefix
 	space := func(r rune) bool { return r <= ' ' } // as Java's trim does
 	if trimmed := strings.TrimFunc(prefix, space); trimmed == "" || trimmed == "/" {
 		prefix = ""
 	}
-	return &wire.NamesReply{Names: rd.tree.EphemeralsUnder(cn.session, prefix)}
+	return &wire.NamesReply{Names: rd.tree.EphemeralsUnder(cn.session, prefix, pause)}
 }
 
 // whoAmI lists a connection's identities, without the password hashes of digest ids.

@@ -348,15 +348,15 @@ func TestReaper_ListsAtMostMaxNodes(t *testing.T) {
 	for _, path := range []string{"/a", "/b", "/c", "/d"} {
 		r.commit(1, 0, &wire.Create{Kind: wire.OpCreateTTL, Path: path, ACL: wire.OpenACL, Mode: wire.ModeTTL, TTL: 1})
 	}
-	if got := r.FindExpiredNodes(&FindExpiredNodes{NowMillis: 100, Max: 3}); len(got.Nodes) != 3 {
+	if got := r.FindExpiredNodes(&FindExpiredNodes{NowMillis: 100, Max: 3}, noPause); len(got.Nodes) != 3 {
 		t.Errorf("got %+v; want 3 nodes", got)
 	}
-	got := r.FindExpiredNodes(&FindExpiredNodes{NowMillis: 100, Max: 100})
+	got := r.FindExpiredNodes(&FindExpiredNodes{NowMillis: 100, Max: 100}, noPause)
 	z, _ := r.tree.Lookup(got.Nodes[0].Path)
 	if len(got.Nodes) != 4 || got.Nodes[0].Czxid != z.Czxid || got.Nodes[0].Mtime != z.Mtime {
 		t.Errorf("got %+v; want 4 nodes with their czxid and mtime", got)
 	}
-	if got := r.FindExpiredNodes(&FindExpiredNodes{NowMillis: 0, Max: 100}); len(got.Nodes) != 0 {
+	if got := r.FindExpiredNodes(&FindExpiredNodes{NowMillis: 0, Max: 100}, noPause); len(got.Nodes) != 0 {
 		t.Errorf("got %+v; want no nodes", got)
 	}
 }
@@ -368,14 +368,14 @@ func TestStats_CountZnodesSessionsAndWatches(t *testing.T) {
 	r.commit(1, 1, ephemeral("/e"))
 	r.ask(1, read(2, 0, watched("/e")), read(3, 0, &wire.GetChildren{Path: "/", Watch: true}))
 	r.ask(2, read(2, 0, watched("/e")), read(3, 0, &wire.Exists{Path: "/none", Watch: true}))
-	d := r.Stats(true)
+	d := r.List(AllLists, noPause)
 	if d.Nodes != 5 || d.Ephemerals != 1 || d.Sessions != 2 || d.Watchers != 2 || d.WatchedPaths != 2 || d.Watches != 3 ||
 		d.AppliedZxid != 3 || d.Digest != r.tree.Digest() || d.SessionTimeouts[0x20] != 4000 ||
 		len(d.SessionEphemerals) != 1 || d.SessionEphemerals[0x10][0] != "/e" ||
 		len(d.WatchesByPath["/e"]) != 2 || len(d.WatchesBySession[0x20]) != 2 {
 		t.Errorf("got %+v; want the watches listed by path and by session", d)
 	}
-	if d := r.Stats(false); d.WatchesByPath != nil || d.SessionTimeouts != nil || d.Nodes != 5 {
+	if d := r.Stats(); d.WatchesByPath != nil || d.SessionTimeouts != nil || d.Nodes != 5 {
 		t.Errorf("got %+v; want 5 nodes and no per-session details", d)
 	}
 }

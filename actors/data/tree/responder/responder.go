@@ -158,7 +158,7 @@ func (c *Responder) HandleRequests(m *Requests) {
 func (c *Responder) answerRead(cn *conn, it QueuedRequest, auth []wire.ID) {
 	if it.Precomputed == nil {
 		c.opCounters.operations.add(it.Request.Op())
-		if c.chunkSize > 0 && c.estimateVisits(it.Request) > c.chunkSize {
+		if c.chunkSize > 0 && c.estimateVisits(cn, it.Request) > c.chunkSize {
 			cn.longReadInProgress = true
 			c.longReads = append(c.longReads, LongRead{cn, pendingRead{it, auth}})
 			return

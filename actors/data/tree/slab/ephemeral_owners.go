@@ -49,6 +49,22 @@ func (s *Store) OwnedNodes(owner Owner) iter.Seq[NodeID] {
 	}
 }
 
+// ScanOwned iterates over all nodes that have an owner, and calls pause each time it has checked some nodes. The store may
+// change during pause. A removal only ever lowers another node's NodeID, so a scan from the highest one misses no node that
+// stays, although it may visit one twice.
+func (s *Store) ScanOwned(nodesPerPause uint32, pause func()) iter.Seq2[NodeID, Owner] {
+	return func(yield func(NodeID, Owner) bool) {
+		for n := s.nodes.length - 1; NodeID(n) > Root; n = min(n, s.nodes.length) - 1 {
+			if r := s.record(s.entry(NodeID(n))); r.flags()&kindMask != 0 && !yield(NodeID(n), r.owner()) {
+				return
+			}
+			if n%nodesPerPause == 0 {
+				pause()
+			}
+		}
+	}
+}
+
 // EphemeralOwners iterates over all sessions that have ephemerals.
 func (s *Store) EphemeralOwners() iter.Seq[wire.SessionID] {
 	return func(yield func(wire.SessionID) bool) {

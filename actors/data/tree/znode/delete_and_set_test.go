@@ -170,7 +170,7 @@ func TestSession_CreateStoresTimeoutAndPassword(t *testing.T) {
 		t.Error("a session that does not exist is known")
 	}
 	w.ok(createMode("/m1", wire.ModeEphemeral), createMode("/m10", wire.ModeEphemeral), createMode("/x", wire.ModeEphemeral))
-	if got := w.tree.EphemeralsUnder(testSession, "/m1"); len(got) != 2 || got[0] != "/m1" || got[1] != "/m10" {
+	if got := w.tree.EphemeralsUnder(testSession, "/m1", nil); len(got) != 2 || got[0] != "/m1" || got[1] != "/m10" {
 		t.Errorf("the prefix must match as a string, not by path components: got %v", got)
 	}
 }

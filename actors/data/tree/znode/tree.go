@@ -241,9 +241,13 @@ func (t *Tree) ownedIncrementally(id wire.SessionID, pause YieldFunc) []string {
 	return paths
 }
 
-// EphemeralsUnder lists the paths of a session's ephemerals that begin with prefix.
-func (t *Tree) EphemeralsUnder(id wire.SessionID, prefix string) []string {
-	return slices.DeleteFunc(t.Ephemerals(id), func(p string) bool { return !strings.HasPrefix(p, prefix) })
+// EphemeralsUnder lists the paths of a session's ephemerals that begin with prefix. pause may be nil.
+func (t *Tree) EphemeralsUnder(id wire.SessionID, prefix string, pause YieldFunc) []string {
+	lacksPrefix := func(p string) bool { return !strings.HasPrefix(p, prefix) }
+	if pause != nil && t.sessions.has(id) {
+		return slices.DeleteFunc(t.ownedIncrementally(id, pause), lacksPrefix)
+	}
+	return slices.DeleteFunc(t.Ephemerals(id), lacksPrefix)
 }
 
 // EachContainerOrTTLNode calls f for each container and TTL node, in no order, until f returns false.
