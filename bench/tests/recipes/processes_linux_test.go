@@ -147,3 +147,23 @@ func TestRegister_PassesOnSIGTERMDuringAnOutage(t *testing.T) {
 	instance.signal(syscall.SIGTERM)
 	instance.expectExit(143, "no server has confirmed the removal")
 }
+
+func TestLock_KeepDaemonsSparesAServiceWhoseParentRemains(t *testing.T) {
+	t.Parallel()
+	server := inmemory.Start(t)
+	const service = `setsid sh -c 'echo "daemon $$"; exec sleep 300 >/dev/null 2>&1'`
+	for _, c := range []struct{ script, grace string }{
+		{"cd / && " + service + " & read -r", "0"},
+		{"cd / && " + service + " & read -r", "unlimited"},
+		{`sh -c '"$@"; true' launcher ` + service + " & read -r", "0"},
+	} {
+		holder := troupe(t, server.Addr(), "lock", "--keep-daemons", "--grace", c.grace, "/job", "--", "bash", "-c", c.script+"; true")
+		daemon := holder.number("daemon")
+		defer syscall.Kill(daemon, syscall.SIGKILL)
+		holder.closeInput()
+		holder.expectExit(0, "")
+		if stateOf(daemon) == "" {
+			t.Errorf("%s, with --grace %s: the service was stopped", c.script, c.grace)
+		}
+	}
+}

@@ -126,12 +126,10 @@ func (p *Process) awaitResult(reports *json.Decoder, supervisor *exec.Cmd, optio
 func (p *Process) killDescendants(name string, sparesDaemons bool) (notStopped string) {
 	notes := StartNotes(name)
 	defer notes.Flush()
-	steps := job.Steps{ownSession(): true}
 	for pause := time.Millisecond; ; pause = min(2*pause, time.Second) {
 		left := descendants(p.bystanders)
 		if sparesDaemons {
-			left = steps.In(left)
-			steps.Remember(left)
+			left = job.WithoutDaemons(left, ownSession())
 		}
 		if len(left) == 0 {
 			return notStopped

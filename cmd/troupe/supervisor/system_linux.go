@@ -17,6 +17,8 @@ import (
 const (
 	leaseClockID = unix.CLOCK_BOOTTIME
 	lastSignal   = 64
+	// forkedWithoutExec is PF_FORKNOEXEC among the flags in /proc/PID/stat.
+	forkedWithoutExec = 0x40
 )
 
 // systemSignals returns the forwarded signals that only Linux has. Go cannot catch the real-time signals below 35.
@@ -98,7 +100,8 @@ func listProcesses() (all []job.Process) {
 			continue
 		}
 		if stat.State != "Z" || stat.NumThreads > 1 {
-			all = append(all, job.Process{PID: stat.PID, Parent: stat.PPID, Group: stat.PGRP, Session: stat.Session, Name: stat.Comm})
+			all = append(all, job.Process{PID: stat.PID, Parent: stat.PPID, Group: stat.PGRP, Session: stat.Session, Name: stat.Comm,
+				IdleFork: stat.State == "S" && stat.Flags&forkedWithoutExec != 0})
 		}
 	}
 	return all

@@ -51,7 +51,6 @@ type Machine struct {
 	effects []Effect
 
 	mainPID int
-	steps   Steps
 	missed  syscall.Signal // to the group, which the command may not have got
 
 	lease Deadline // set by the wrapper
@@ -76,7 +75,7 @@ type Machine struct {
 
 // New returns a Machine that waits for Ready.
 func New(c Config) *Machine {
-	return &Machine{config: c, steps: Steps{c.CallerSession: true}, lease: c.Deadline, grace: NoDeadline,
+	return &Machine{config: c, lease: c.Deadline, grace: NoDeadline,
 		checkReachAt: Never, checkLeftoversAt: Never, announceWaitAt: Never, firstKillAt: Never}
 }
 

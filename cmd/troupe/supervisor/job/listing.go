@@ -19,7 +19,7 @@ func (m *Machine) onListed(now time.Duration, e Listed) {
 	left := leftovers{e.Processes, len(e.Processes) > 0 || e.HasChildren}
 	tellsDaemons := m.sparesDaemons() && !m.config.CannotList
 	if tellsDaemons {
-		left.listed = m.steps.In(e.Processes)
+		left.listed = WithoutDaemons(e.Processes, m.config.CallerSession)
 		left.exist = len(left.listed) > 0
 	}
 	m.repeatMissedSignal(e.Processes)
@@ -27,8 +27,8 @@ func (m *Machine) onListed(now time.Duration, e Listed) {
 	case m.childless && !left.exist: // without a subreaper, descendants outlive the children
 		m.emit(Finish{m.result})
 		return
-	case tellsDaemons && !left.exist:
-		m.onOnlyDaemonsLeft(now)
+	case tellsDaemons && onlyWaitForDaemons(left.listed, e.Processes):
+		m.onOnlyDaemonsLeft(now, left.listed)
 		return
 	case tellsDaemons, m.childless: // no exit of a child tells when the wait is over
 		m.checkLeftoversAt = now + min(max((now-m.exitedAt)/10, killInterval), time.Second) // each check reads all of /proc
@@ -54,7 +54,7 @@ func (m *Machine) repeatMissedSignal(all []Process) {
 	m.missed = 0
 }
 
-func (m *Machine) onOnlyDaemonsLeft(now time.Duration) {
+func (m *Machine) onOnlyDaemonsLeft(now time.Duration, subshells []Process) {
 	// The report of a signal that has made the main process exit may still be under way.
 	settledAt := min(m.exitedAt+ExitMargin, m.terminateAt())
 	switch {
@@ -62,6 +62,12 @@ func (m *Machine) onOnlyDaemonsLeft(now time.Duration) {
 		m.checkLeftoversAt = settledAt
 		m.checkReachAt = max(m.checkReachAt, settledAt)
 	case m.sawOnlyDaemons:
+		// A subshell would keep the caller's output open, and run its next command without the lock. On SIGTERM, a trap
+		// might stop the daemon.
+		if len(subshells) > 0 {
+			m.notef("the daemon keeps running; ending the subshell that waits for it: %s", Describe(subshells))
+			m.signalAll(syscall.SIGKILL, subshells)
+		}
 		m.emit(Finish{m.result})
 	default: // a listing misses a process whose parent forks and exits meanwhile, and the next one has it
 		m.sawOnlyDaemons = true
@@ -83,7 +89,6 @@ func (m *Machine) stop(now time.Duration, left leftovers) {
 			m.signalAll(syscall.SIGCONT, left.listed)
 		}
 	}
-	m.steps.Remember(left.listed)
 	if now >= max(m.killAt(), m.nextKillAt) {
 		m.kill(now, left)
 	}
@@ -128,7 +133,7 @@ func (m *Machine) wasTerminated(p Process) bool {
 
 // reportLeftovers names the processes that are about to be stopped at the end of the grace period.
 func (m *Machine) reportLeftovers(left []Process) {
-	steps := m.steps.In(left)
+	steps := WithoutDaemons(left, m.config.CallerSession)
 	m.result.CutShort = len(left) == 0 || slices.ContainsFunc(steps, func(p Process) bool { return !p.Refuses })
 	advice := ""
 	switch hasDaemons := len(steps) < len(left); {

@@ -11,6 +11,8 @@ type Process struct {
 	PID, Parent, Group, Session int
 	Name                        string
 	Refuses                     bool // this user may not signal it
+	// IdleFork is set if the process sleeps, and has not called exec since its fork, like a subshell that waits for a command.
+	IdleFork bool
 }
 
 // Refusing returns the processes that this user may not signal.
@@ -39,27 +41,20 @@ func Describe(all []Process) string {
 	return strings.Join(names, ", ")
 }
 
-// Steps has the sessions whose processes do the command's work. Any other process is a daemon.
-//
-// A session of its own does not make a daemon, because su(1) and runuser(1) start one for a step that they wait for. A daemon
-// has also left its parent.
-type Steps map[int]bool
-
-// In returns the processes of a listing that are not daemons.
-func (s Steps) In(all []Process) (steps []Process) {
-	isStep := map[int]bool{}
-	for _, p := range all {
-		if s[p.Session] || isStep[p.Parent] {
-			isStep[p.PID] = true
-			steps = append(steps, p)
-		}
-	}
-	return steps
+// WithoutDaemons returns the processes of a listing that are in the caller's session. Once the main process has exited by
+// itself, every other process is a daemon, whoever its parent is.
+func WithoutDaemons(all []Process, callerSession int) []Process {
+	return slices.DeleteFunc(slices.Clone(all), func(p Process) bool { return p.Session != callerSession })
 }
 
-// Remember keeps processes from counting as daemons once their parents are stopped.
-func (s Steps) Remember(steps []Process) {
-	for _, p := range steps {
-		s[p.Session] = true
+// onlyWaitForDaemons reports whether all processes that are no daemons are subshells that wait for one, directly or through
+// each other. For "cd app && setsid ./service &", bash forks such a subshell, which lives as long as the service.
+func onlyWaitForDaemons(others, all []Process) bool {
+	for _, p := range others {
+		hasChild := slices.ContainsFunc(all, func(child Process) bool { return child.Parent == p.PID })
+		if !p.IdleFork || !hasChild || p.Refuses {
+			return false
+		}
 	}
+	return true
 }
