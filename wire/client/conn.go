@@ -142,7 +142,12 @@ func startTLS(ctx context.Context, socket net.Conn, server string, settings func
 	if err != nil {
 		return nil, errors.Join(err, socket.Close())
 	}
-	c := tls.Client(&tlsTransport{Conn: socket, in: socket}, settings(host))
+	config := settings(host)
+	if config != nil && config.ServerName == "" && !config.InsecureSkipVerify { // as tls.Dial does
+		config = config.Clone()
+		config.ServerName = host
+	}
+	c := tls.Client(&tlsTransport{Conn: socket, in: socket}, config)
 	if err := c.HandshakeContext(ctx); err != nil {
 		_ = socket.Close() // the handshake error is the one to report
 		if errors.Is(err, io.EOF) || errors.As(err, new(tls.RecordHeaderError)) {

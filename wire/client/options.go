@@ -54,7 +54,7 @@ type Options struct {
 	Dial func(ctx context.Context, address string) (net.Conn, error)
 	// TLS returns the settings for a connection to a host; see SameTLS. With nil the client connects without TLS.
 	TLS func(host string) *tls.Config
-	// Login starts a SASL exchange on each new connection; nil disables SASL.
+	// Login starts a SASL exchange on each new connection; see PasswordLogin. nil disables SASL.
 	Login func(server string) (Login, error)
 	// Auth has credentials that each new connection adds, after the SASL exchange.
 	Auth []wire.Auth
@@ -127,7 +127,7 @@ func (o Options) overlapsAttempts() bool {
 }
 
 // SameTLS returns a function for Options.TLS that uses one TLS configuration for all hosts. It returns nil if that
-// configuration is nil.
+// configuration is nil. Without a ServerName, each server's certificate must be valid for its host in Options.Servers.
 func SameTLS(settings *tls.Config) func(host string) *tls.Config {
 	if settings == nil {
 		return nil

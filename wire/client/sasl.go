@@ -6,6 +6,7 @@ import (
 	"net"
 
 	"troupe/wire"
+	"troupe/wire/digestmd5"
 )
 
 // Login is the client side of a SASL authentication exchange.
@@ -13,6 +14,12 @@ type Login interface {
 	// Step takes the server's last challenge, nil at first, and returns the next response. The boolean result reports
 	// that authentication has succeeded, and that there is nothing to send.
 	Step(token []byte) (next []byte, done bool, err error)
+}
+
+// PasswordLogin returns a function for Options.Login that authenticates a user of the servers' JAAS file by SASL
+// DIGEST-MD5. In ACLs, the user is then sasl:USER.
+func PasswordLogin(user, password string) func(server string) (Login, error) {
+	return func(string) (Login, error) { return digestmd5.NewClient(digestmd5.URI, user, password), nil }
 }
 
 // refusalExplainer is a Login that can explain a rejection, for which servers give no reason.

@@ -3,6 +3,7 @@ package recipe
 import (
 	"cmp"
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"slices"
@@ -28,11 +29,29 @@ func WithSessionTimeout(timeout time.Duration) Option {
 	return func(c *Client) { c.options.SessionTimeout = timeout }
 }
 
+// WithTLS connects by TLS. Unless config has a ServerName, each server's certificate must be valid for its host in the
+// connect string.
+func WithTLS(config *tls.Config) Option {
+	return func(c *Client) { c.options.TLS = client.SameTLS(config) }
+}
+
+// WithSASL authenticates each connection as a user of the servers' JAAS file, by SASL DIGEST-MD5. If the servers refuse the
+// password, Connect fails with client.ErrLogin.
+func WithSASL(user, password string) Option {
+	return func(c *Client) { c.options.Login = client.PasswordLogin(user, password) }
+}
+
 // WithClientOptions takes the fields TLS, Login, Auth, Dial, ConnectTimeout and MaxFrame from o. Its functions may be
-// called for several servers at once.
+// called for several servers at once. A nil TLS or Login does not undo WithTLS or WithSASL.
 func WithClientOptions(o client.Options) Option {
 	return func(c *Client) {
-		c.options.TLS, c.options.Login, c.options.Auth = o.TLS, o.Login, o.Auth
+		if o.TLS != nil {
+			c.options.TLS = o.TLS
+		}
+		if o.Login != nil {
+			c.options.Login = o.Login
+		}
+		c.options.Auth = o.Auth
 		c.options.Dial, c.options.ConnectTimeout, c.options.MaxFrame = o.Dial, o.ConnectTimeout, o.MaxFrame
 	}
 }

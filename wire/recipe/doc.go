@@ -9,6 +9,39 @@
 // it tries the next one as well. Its methods wait during an outage, until their context ends. The commands troupe lock,
 // locks, register and mirror are built on this package.
 //
+// # TLS and authentication
+//
+// The ensemble of "troupe help production" requires a client certificate and a SASL password. This function connects to
+// it, given "zk1:2281,zk2:2281,zk3:2281" and a directory with three files from that page. The ACL, from the package
+// troupe/wire, keeps other users away from the znodes that the client creates.
+//
+//	func connectSecurely(ctx context.Context, servers, dir string) (*recipe.Client, error) {
+//		ca, err := os.ReadFile(filepath.Join(dir, "ca.pem"))
+//		if err != nil {
+//			return nil, err
+//		}
+//		roots := x509.NewCertPool()
+//		if !roots.AppendCertsFromPEM(ca) {
+//			return nil, errors.New("ca.pem has no certificate")
+//		}
+//		keyAndCertificate := filepath.Join(dir, "client.pem")
+//		certificate, err := tls.LoadX509KeyPair(keyAndCertificate, keyAndCertificate)
+//		if err != nil {
+//			return nil, err
+//		}
+//		auth, err := os.ReadFile(filepath.Join(dir, "app.auth")) // sasl:app:PASSWORD
+//		if err != nil {
+//			return nil, err
+//		}
+//		user, password, _ := strings.Cut(strings.TrimPrefix(strings.TrimSpace(string(auth)), "sasl:"), ":")
+//		return recipe.Connect(ctx, servers,
+//			recipe.WithTLS(&tls.Config{RootCAs: roots, Certificates: []tls.Certificate{certificate}}),
+//			recipe.WithSASL(user, password),
+//			recipe.WithACL([]wire.ACL{{Perms: wire.PermAll, ID: wire.ID{Scheme: "sasl", ID: user}}}))
+//	}
+//
+// Give ctx a deadline: Connect fails at once for a wrong password, but retries after a TLS error.
+//
 // # The lease
 //
 // A lock is an ephemeral znode, which the servers delete when its session expires. A holder that is partitioned from

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"strings"
 	"testing"
+
+	"troupe/wire/digestmd5"
 )
 
 // recorded has the tokens with which clients authenticated to Apache ZooKeeper 3.9.6 as bob with the password
@@ -93,8 +95,8 @@ func TestDigest_AuthenticatesOnlyWithCorrectPassword(t *testing.T) {
 
 // TestDigest_AcceptsUTF8Hashes: a client may hash characters beyond ASCII in UTF-8, as kazoo does.
 func TestDigest_AcceptsUTF8Hashes(t *testing.T) {
-	d := directives{"username": "jürgen", "nonce": "n", "cnonce": "c", "nc": "00000001", "realm": digestRealm, "digest-uri": digestURI}
-	response := d.response(d.secret("jürgen", "pässword"), "AUTHENTICATE:")
+	d := digestmd5.Directives{"username": "jürgen", "nonce": "n", "cnonce": "c", "nc": "00000001", "realm": digestmd5.Realm, "digest-uri": digestmd5.URI}
+	response := d.Response(d.Secret("jürgen", "pässword"), "AUTHENTICATE:")
 	s := &digestServer{nonce: "n", passwords: func(string) []Password { return []Password{"pässword"} }}
 	a, err := s.Step([]byte(`username="jürgen",nonce="n",cnonce="c",nc=00000001,realm="zk-sasl-md5",digest-uri="zookeeper/zk-sasl-md5",response=` + response))
 	if err != nil || a.User != "jürgen" {

@@ -3,7 +3,11 @@
 // with Apache ZooKeeper.
 package sasl
 
-import "errors"
+import (
+	"errors"
+
+	"troupe/wire/digestmd5"
+)
 
 // Server is the server side of one SASL authentication.
 type Server interface {
@@ -31,7 +35,7 @@ type Client interface {
 var (
 	ErrUnknownUser   = errors.New("unknown user")
 	ErrWrongPassword = errors.New("wrong password")
-	ErrMalformed     = errors.New("malformed token")
+	ErrMalformed     = digestmd5.ErrMalformed
 )
 
 // Password is a password that stays hidden when it is printed.
