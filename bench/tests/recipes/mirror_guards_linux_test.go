@@ -98,3 +98,22 @@ func TestMirror_NeverEmptiesAFileSilently(t *testing.T) {
 	o.create("/empty", "")
 	troupe(t, server, "mirror", "--once", "/empty", fileWith(t, "old")).expectExit(0, "/empty has no data")
 }
+
+func TestMirror_WarnsOfANewEmptyListOnlyIfNoInstanceComes(t *testing.T) {
+	t.Parallel()
+	server := inmemory.Start(t).Addr()
+	o, dir := observe(t, server), t.TempDir()
+	mistyped := troupe(t, server, "mirror", "--instances", "/wbe", filepath.Join(dir, "wbe"))
+	file := filepath.Join(dir, "web")
+	mirror := troupe(t, server, "mirror", "--instances", "/web", file, "--", "sh", "-c", `echo "reload [$(cat "$0")]"`, file)
+	mirror.line("reload []")
+	o.create("/web", "")
+	o.create("/web/a", "")
+	mirror.line("reload [a]")
+	if mirror.printed("troupe mirror:") {
+		t.Errorf("a mirror that starts just before its first instance warns:\n%s", mirror.output.String())
+	}
+	o.delete("/web/a")
+	mirror.line("troupe mirror: /web has no instances")
+	mistyped.line("troupe mirror: /wbe does not exist")
+}

@@ -56,6 +56,10 @@ var usesFirstArgument = regexp.MustCompile(`\$\{?[1@*]`)
 // recheckInterval is how often the file is compared with the latest content, and a failed write is retried.
 const recheckInterval = 2 * time.Second
 
+// firstInstanceWait is how long a file that was empty anyway may stay empty after the start without a warning. A mirror
+// often starts together with the instances, which register only once they are healthy.
+const firstInstanceWait = 10 * time.Second
+
 type mirrorCommand struct {
 	connectFlags
 	instances     bool
@@ -173,6 +177,10 @@ func (m *mirrorCommand) keepCurrent(ctx context.Context, cmd *cobra.Command, cli
 		failure, warning string
 		content          []byte // that the failure concerns
 	}
+	var quietUntil time.Time
+	if m.instances && !m.once {
+		quietUntil = time.Now().Add(firstInstanceWait)
+	}
 	for {
 		select {
 		case <-ctx.Done():
@@ -183,6 +191,7 @@ func (m *mirrorCommand) keepCurrent(ctx context.Context, cmd *cobra.Command, cli
 		err := latest.err
 		if err == nil && m.file.hasContent() {
 			err = latest.errIfFilled
+			quietUntil = time.Time{}
 		}
 		if err == nil {
 			err = m.file.write(ctx, latest.content)
@@ -192,7 +201,7 @@ func (m *mirrorCommand) keepCurrent(ctx context.Context, cmd *cobra.Command, cli
 		if first := rechecks == nil; first && err != nil && !dependsOnZnodes(err) {
 			return err
 		}
-		if err == nil && latest.warning != reported.warning {
+		if err == nil && latest.warning != reported.warning && time.Now().After(quietUntil) {
 			reported.warning = latest.warning
 			if latest.warning != "" {
 				notef(cmd, "%s", latest.warning)
