@@ -189,7 +189,7 @@ func TestEnsemble_PrintedAddressesSurviveLossOfServer1(t *testing.T) {
 			return nil
 		})
 	}
-	page, err := http.Get(consoles[1] + "/console/")
+	page, err := http.Get(consoles[1])
 	require.NoError(t, err)
 	require.NoError(t, page.Body.Close())
 	if page.StatusCode != http.StatusOK {

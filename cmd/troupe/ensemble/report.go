@@ -13,6 +13,7 @@ import (
 	"github.com/rs/zerolog"
 	"golang.org/x/sys/unix"
 
+	"troupe/actors/admin/httpapi/console"
 	"troupe/actors/config"
 	"troupe/actors/data/datadir"
 	"troupe/cmd/troupe/daemon"
@@ -82,7 +83,11 @@ func (c *serverProcess) consoleURL() string {
 	if cfg.Admin.Address == "" {
 		cfg.Admin.Address = host
 	}
-	return cfg.AdminURLSetting().Value
+	url := cfg.AdminURLSetting().Value
+	if url == "" {
+		return ""
+	}
+	return strings.TrimSuffix(url, "/") + console.Path + "/"
 }
 
 // reportExit reports that a server has exited, and how to restart it.
