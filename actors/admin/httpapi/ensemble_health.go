@@ -105,7 +105,7 @@ func parseServerID(text string) (wire.ServerID, error) {
 // response field "done" is true.
 func (s *commandService) finalize(q *commandRequest, o *orderedObject) {
 	r := s.o.Info.Health(q.tree)
-	done := r.ClusterVersion >= schema.MaxClusterVersion
+	done := q.tree != nil && q.tree.ClusterVersion >= schema.MaxClusterVersion // a new ensemble reports it before it is stored
 	if !done {
 		if err := r.CanFinalizeUpgrade(schema.MaxClusterVersion); err != nil {
 			q.fail(o, http.StatusConflict, "the upgrade cannot be finalized: "+err.Error())

@@ -26,6 +26,7 @@ func (f *ServerInfo) Health(tree *responder.TreeStats) health.Report {
 		v.ClusterVersion = tree.ClusterVersion
 	}
 	r := health.Assess(v)
+	r.SettleNewClusterVersion(tree != nil && tree.AppliedZxid != 0)
 	r.Standalone = !f.Config.Ensemble()
 	r.SelfManaged = f.Config.Gather.Enabled()
 	// without a leader, the peer warning is already reported as a problem
