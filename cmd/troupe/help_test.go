@@ -47,7 +47,7 @@ func TestHelp_SearchListsMatchingSectionsAndSettings(t *testing.T) {
 func TestHelp_ReleasedPageNamesStillWork(t *testing.T) {
 	const released = "tasks install moving following clickhouse configuration secure operating members growing kubernetes backups monitoring " +
 		"upgrading changes admin trouble recovery keys limits tls logins doors clients testservers differences reliability knownbugs " +
-		"performance measurements inside actors speed testing changelog-archive overview"
+		"performance measurements inside actors speed testing changelog-archive overview console"
 	for name := range strings.FieldsSeq(released) {
 		if page, _, err := newRoot().Find([]string{name}); err != nil || page.Runnable() {
 			t.Errorf("help %s finds %q, %v; want a page of the manual", name, page.Name(), err)

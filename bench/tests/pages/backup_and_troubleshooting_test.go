@@ -27,14 +27,17 @@ troupe start zoo.cfg
 troupe cli create /jobs first
 `
 
+const sshToThisMachine = "#!/bin/sh\nshift\nexec sh -c \"$*\"\n"
+
 func TestRestore_DocumentedRestoreBringsBackADeletedZnode(t *testing.T) {
 	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	out := carryOut(t, plain+`troupe backup zoo.cfg --to /var/backups/troupe
 troupe cli delete /jobs
-`+commandsOf(t, "restore", "## Restore an ensemble")+`
+echo 'echo zk1' > hosts.sh
+`+withoutSystemd.Replace(commandsOf(t, "restore", "## Restore an ensemble"))+`
 troupe cli get /jobs
-`+commandsOf(t, "troubleshooting", "## Who deleted my znode?"), nil)
+`+commandsOf(t, "troubleshooting", "## Who deleted my znode?"), map[string]string{"ssh": sshToThisMachine})
 	wantInOrder(t, out, "data at zxid", "delete /jobs", "STOPPED", "STARTED", "get /jobs", "first")
 }
 

@@ -27,6 +27,15 @@ func onAll(commands string) string { return on(commands, hosts...) }
 
 const awaitHealthy = "troupe ensemble health zoo.cfg --wait 2m\n"
 
+// withoutSystemd adapts a procedure as the section "Without the package" says, for servers without a continuous backup.
+var withoutSystemd = strings.NewReplacer(
+	"systemctl stop troupe-backup", "true",
+	"systemctl start troupe-backup", "true",
+	"systemctl stop troupe", "troupe stop /etc/troupe/zoo.cfg",
+	"systemctl disable --now troupe", "troupe stop /etc/troupe/zoo.cfg",
+	"systemctl start troupe", "troupe start /etc/troupe/zoo.cfg",
+	"systemctl enable --now troupe", "troupe start /etc/troupe/zoo.cfg")
+
 // longTimeouts are the lines of a zoo.cfg with which an ensemble and its sessions survive a stalled test machine.
 const longTimeouts = "peerTimeout=10000\nmaxSessionTimeout=60000"
 

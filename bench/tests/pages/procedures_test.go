@@ -399,10 +399,8 @@ func (o *operator) rollBack() {
 }
 
 func (o *operator) restore() {
-	steps := stepsOf(o.t, "restore", "## Restore an ensemble", 4)
-	o.run(admin, "load retire "+o.addresses()+"\n"+awaitBackup+on(steps[1], "zk1")+
-		on("systemctl stop troupe-backup troupe", o.members...)+on(steps[3], o.members...)+
-		on("systemctl start troupe", o.members...)+on("systemctl start troupe-backup\n"+awaitHealthy, "zk1"))
+	o.onAdmin("load retire " + o.addresses() + "\n" + awaitBackup + commandsOf(o.t, "restore", "## Restore an ensemble") +
+		"ssh root@zk1 test ! -e /var/backups/restore")
 }
 
 func (o *operator) downgrade() {

@@ -54,11 +54,10 @@ for user in app billing; do troupe cli --server zk1:2281 --tls-ca ca.pem --tls-c
 ssh root@zk1 troupe top /etc/troupe/zoo.cfg --json | grep -o '"client": *"[^"]*"' | cut -d'"' -f4 | sort | sed 's/^/row /'
 curl -sf http://zk2:7000/metrics | grep '^has_quorum'
 `)
-	restart := commandsOf(t, "operating", "## Rolling restart", "## Reload the configuration")
-	out += s.run("zk2", "cd /etc/troupe\n"+substitute(t, restart, "troupe start zoo.cfg", "systemctl start troupe"))
+	out += s.run("zk2", commandsOf(t, "operating", "## Rolling restart"))
 	wantInOrder(t, out, "A server would start with it.", "healthy: 3 of 3 voters healthy", "Created /app", "'sasl,'app", "recorded digest", "sasl: app",
 		"\nrefused without a certificate", "\nrefused without a password", "row sasl:app", "row sasl:billing", "row troupe:backup",
-		"\nhas_quorum 1", "it is safe to stop server 2", "STOPPED", "healthy: 3 of 3 voters healthy", "reloaded")
+		"\nhas_quorum 1", "it is safe to stop server 2", "+ systemctl stop troupe", "healthy: 3 of 3 voters healthy")
 	if strings.Contains(out, "world-readable") {
 		t.Errorf("a secret is readable by other users:\n%s", out)
 	}

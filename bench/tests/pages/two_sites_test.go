@@ -14,6 +14,9 @@ func TestRestore_DocumentedFailoverAndFailBackKeepAllWrites(t *testing.T) {
 	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	steps := stepsOf(t, "restore", "## Fail over between two sites", 5)
+	for i, step := range steps {
+		steps[i] = withoutSystemd.Replace(step)
+	}
 	primary, standby := hosts, []string{"dr1", "dr2", "dr3"}
 	leave := func(site []string) string { return on(steps[1], site[0]) + on(steps[2], site...) }
 	enter := func(site []string) string {

@@ -15,7 +15,7 @@ func olderRelease(t *testing.T) string {
 	return servertest.ReleasedBinary(t, "bbcf546b")
 }
 
-// withoutPackage returns the steps of a procedure of the page, with the replacements that it lists for a server without systemd.
+// withoutPackage returns the steps of a procedure of the page, with the manual's replacements for a server without the package.
 // The binary of the older release is troupe-previous.
 func withoutPackage(t *testing.T, heading string, want int) []string {
 	t.Helper()

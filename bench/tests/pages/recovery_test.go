@@ -1,0 +1,37 @@
+package pages
+
+import (
+	"regexp"
+	"testing"
+)
+
+var repairCommand = regexp.MustCompile(`(?m)^\$ (.*troupe repair .*)$`)
+
+// The backup is on the local disk of one server, so the restore has to copy it.
+func TestRecovery_DocumentedProceduresWorkOnTheProductionEnsemble(t *testing.T) {
+	t.Parallel()
+	s, _ := deployProduction(t, currentPackage, "")
+	const (
+		loseFiles = "rm -r /var/lib/troupe/troupe\n"
+		cli       = "troupe cli --tls-ca ca.pem --tls-cert client.pem --auth-file super.auth --server zk3:2281 "
+	)
+
+	restore := commandsOf(t, "restore", "## Restore an ensemble")
+	out := s.run(admin, inPKI+frequentBackups(t, enableBackups(t))+"ssh root@zk1 systemctl stop troupe-backup\n"+
+		cli+"set /app mistake\n"+restore+awaitBackup+cli+"get /app")
+	wantInOrder(t, out, "would discard 1 later write", "has the backup of zxid", "healthy: 3 of 3", "\nhello\n")
+
+	shed := commandsOf(t, "operating", "## Rebalance client connections")
+	out = s.run(admin, inPKI+"ssh root@zk1 \"$(sed \"s/-u super/-u $(cut -d: -f2- super.auth)/\" <<'END'\n"+shed+"END\n)\"")
+	wantInOrder(t, out, `"connections_shed"`)
+
+	repair := repairCommand.FindStringSubmatch(sectionOf(t, "recovery", "### A running server has lost its files"))
+	if repair == nil {
+		t.Fatal("the page has no repair command")
+	}
+	wantInOrder(t, s.run("zk2", loseFiles+repair[1]+"\nsystemctl restart troupe\ncd /etc/troupe\n"+awaitHealthy), "rewritten its files from memory")
+
+	out = s.run(admin, inPKI+on("systemctl stop troupe\n"+loseFiles, "zk2", "zk3")+commandsOf(t, "recovery", "## A majority has lost its data")+
+		"fails ssh root@zk2 grep trustEmptyServers /etc/troupe/zoo.cfg\n"+cli+"get /app")
+	wantInOrder(t, out, "healthy: 3 of 3", "\nhello\n")
+}
