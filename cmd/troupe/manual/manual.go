@@ -44,7 +44,7 @@ var Pages = []Page{
 	{GettingStarted, "quickstart", "try locks, failover, registration and live configuration on your own machine", nil},
 	{GettingStarted, "concepts", "znodes, sessions, watches, replication, and the equivalents of etcd's commands", []string{"overview"}},
 	{GettingStarted, "recipes", "locks, failover, service registration and live configuration", nil},
-	{GettingStarted, "wrapped-commands", "signals, background processes and cron jobs under troupe lock and register", nil},
+	{GettingStarted, "wrapped-commands", "signals, background processes and files under troupe lock, register and mirror", nil},
 	{GettingStarted, "install", "source, Debian package, archive, container image", nil},
 	{GettingStarted, "production", "deploy three servers with mTLS, SASL, systemd, backups and alerts", []string{"secure"}},
 	{GettingStarted, "checklist", "production checklist, sizing and performance tuning", nil},
