@@ -16,7 +16,8 @@ func (w *Handler) wchs(a *response) {
 }
 
 func (w *Handler) wchc(a *response) {
-	for _, id := range slices.Sorted(maps.Keys(a.tree.WatchesBySession)) {
+	reserveForPaths(a, a.tree.WatchesBySession)
+	for _, id := range sortedKeys(a.tree.WatchesBySession) {
 		fmt.Fprintln(a, id)
 		writeIndentedList(a, a.tree.WatchesBySession[id])
 	}
@@ -24,16 +25,46 @@ func (w *Handler) wchc(a *response) {
 }
 
 func (w *Handler) wchp(a *response) {
-	for _, path := range slices.Sorted(maps.Keys(a.tree.WatchesByPath)) {
+	size := 1
+	for path, sessions := range a.tree.WatchesByPath {
+		size += len(path) + 1 + len(sessions)*sessionLineBytes
+	}
+	a.Grow(size)
+	for _, path := range sortedKeys(a.tree.WatchesByPath) {
 		fmt.Fprintln(a, path)
 		writeIndentedList(a, a.tree.WatchesByPath[path])
 	}
 	a.WriteByte('\n')
 }
 
+const sessionLineBytes = len("\t0x0123456789abcdef\n")
+
+// reserveForPaths makes room for a list at once. To grow a buffer of 100 MB is a copy that Go cannot preempt, so a
+// garbage collection that begins meanwhile stops the whole server.
+func reserveForPaths(a *response, bySession map[wire.SessionID][]string) {
+	size := 1
+	for _, paths := range bySession {
+		size += sessionLineBytes
+		for _, path := range paths {
+			size += len(path) + 2
+		}
+	}
+	a.Grow(size)
+}
+
+func sortedKeys[K cmp.Ordered, V any](m map[K]V) []K {
+	keys := slices.AppendSeq(make([]K, 0, len(m)), maps.Keys(m))
+	slices.Sort(keys)
+	return keys
+}
+
 // writeIndentedList writes the elements of a list on one indented line each, sorted and without duplicates.
 func writeIndentedList[T wire.SessionID | string](a *response, list []T) {
-	for _, v := range slices.Compact(slices.Sorted(slices.Values(list))) {
+	if len(list) > 1 {
+		list = slices.Clone(list) // other answers share it
+		slices.Sort(list)
+	}
+	for _, v := range slices.Compact(list) {
 		fmt.Fprintf(a, "\t%v\n", v)
 	}
 }
@@ -42,7 +73,8 @@ func (w *Handler) dump(a *response) {
 	a.WriteString("SessionTracker dump:\n")
 	w.sessions(a)
 	fmt.Fprintf(a, "ephemeral nodes dump:\nSessions with Ephemerals (%d):\n", len(a.tree.SessionEphemerals))
-	for _, id := range slices.Sorted(maps.Keys(a.tree.SessionEphemerals)) {
+	reserveForPaths(a, a.tree.SessionEphemerals)
+	for _, id := range sortedKeys(a.tree.SessionEphemerals) {
 		fmt.Fprintf(a, "%v:\n", id)
 		writeIndentedList(a, a.tree.SessionEphemerals[id])
 	}

@@ -1,9 +1,9 @@
 package fourletter
 
 import (
+	"bytes"
 	"encoding/binary"
 	"fmt"
-	"strings"
 
 	"troupe/actors/admin/access"
 	"troupe/actors/admin/monitor"
@@ -35,7 +35,7 @@ type wordSpec struct {
 
 // response accumulates the response to one four-letter word.
 type response struct {
-	strings.Builder
+	bytes.Buffer
 	arg  []byte               // the argument of stmk (set trace mask), eight bytes
 	tree *responder.TreeStats // nil if the word needs no tree statistics
 }
@@ -146,7 +146,7 @@ func (w *Handler) AnswerIgnoringWhitelist(name string, arg []byte, d *responder.
 	}
 	a := response{arg: arg, tree: d}
 	known.respond(w, &a)
-	return []byte(a.String())
+	return a.Bytes()
 }
 
 // notServingResponse returns ZooKeeper's response to a four-letter word while the server does not serve clients.
