@@ -8,7 +8,6 @@ import (
 	"os"
 	"os/exec"
 	"runtime"
-	"runtime/debug"
 	"slices"
 	"strings"
 	"time"
@@ -25,7 +24,7 @@ type Machine struct {
 	GoVersion   string `json:"go"`
 	JavaVersion string `json:"java,omitempty"`
 	Version     string `json:"version"`  // troupe's version
-	Revision    string `json:"revision"` // the commit that troupe was built from
+	Revision    string `json:"revision"` // the source of the measured binary; never empty
 	// ServerVersions is the version that each target's servers report.
 	ServerVersions map[string]string `json:"servers,omitempty"`
 	// Load averages over a minute show how busy the machine was with other work.
@@ -40,9 +39,12 @@ type Header struct {
 	Machine   Machine   `json:"machine"`
 }
 
-// NewHeader starts a report on servers that keep their data below dir. If java is set, it records the JVM's version.
-func NewHeader(ctx context.Context, dir string, java bool) Header {
-	return Header{StartTime: time.Now(), Machine: thisMachine(ctx, dir, java)}
+// NewHeader starts a report on servers that run a binary, this one if it is empty, and keep their data below dir. If java is
+// set, it records the JVM's version.
+func NewHeader(ctx context.Context, binary, dir string, java bool) (h Header, err error) {
+	h = Header{StartTime: time.Now(), Machine: thisMachine(ctx, dir, java)}
+	h.Machine.Revision, err = revisionOf(ctx, binary)
+	return h, err
 }
 
 // End notes how long the measurement took, and the machine's load at its end.
@@ -57,8 +59,8 @@ func (h *Header) Summary(jvmHeap string) string { return h.Machine.describe(h.St
 // thisMachine describes this machine and the file system that holds dir.
 func thisMachine(ctx context.Context, dir string, java bool) Machine {
 	m := Machine{Cores: runtime.NumCPU(), CPUModel: cpuModel(), GoVersion: runtime.Version(),
-		Version: version.Number, Revision: revision(),
-		Kernel: firstLine("/proc/sys/kernel/osrelease"), FileSystem: fileSystem(dir), LoadAvgBefore: loadAverage()}
+		Version: version.Number,
+		Kernel:  firstLine("/proc/sys/kernel/osrelease"), FileSystem: fileSystem(dir), LoadAvgBefore: loadAverage()}
 	if java {
 		// java -version writes to standard error.
 		if out, err := exec.CommandContext(ctx, "java", "-version").CombinedOutput(); err == nil {
@@ -117,21 +119,4 @@ func cpuModel() string {
 		}
 	}
 	return runtime.GOARCH
-}
-
-func revision() string {
-	info, ok := debug.ReadBuildInfo()
-	if !ok {
-		return ""
-	}
-	var rev string
-	for _, s := range info.Settings {
-		switch {
-		case s.Key == "vcs.revision":
-			rev = s.Value[:min(12, len(s.Value))] + rev
-		case s.Key == "vcs.modified" && s.Value == "true":
-			rev += " (modified)"
-		}
-	}
-	return rev
 }

@@ -29,7 +29,10 @@ func TestMarkdown_WritesTables(t *testing.T) {
 }
 
 func TestHeader_DescribesTheMachineAndSurvivesJSON(t *testing.T) {
-	h := NewHeader(t.Context(), t.TempDir(), false)
+	h, err := NewHeader(t.Context(), "", t.TempDir(), false)
+	if err != nil {
+		t.Fatal(err)
+	}
 	h.Machine.RecordVersion("troupe", "Zookeeper version: 3.9.0-x, built on a day\nLatency")
 	h.End()
 	var b bytes.Buffer

@@ -60,7 +60,11 @@ func (o *Options) Run(ctx context.Context, header *report.Header, measure func()
 	if err := o.CheckInstalled(); err != nil {
 		return err
 	}
-	*header = report.NewHeader(ctx, o.Dir, slices.Contains(o.Targets, string(servers.Apache)))
+	var err error
+	*header, err = report.NewHeader(ctx, o.Binary, o.Dir, slices.Contains(o.Targets, string(servers.Apache)))
+	if err != nil {
+		return err
+	}
 	if err := measure(); err != nil {
 		return err
 	}

@@ -34,15 +34,15 @@ func ReadBuild() Build {
 	if !ok {
 		return Build{}
 	}
-	return fromInfo(info)
+	return FromInfo(info)
 }
 
 // Module is the path of this Go module.
 var Module = strings.TrimSuffix(reflect.TypeFor[Build]().PkgPath(), "/actors/telemetry/version")
 
-// fromInfo takes the revision from the checkout that the program was built in, or from this
+// FromInfo takes the revision from the checkout that the program was built in, or from this
 // module's version if another module has it as a dependency.
-func fromInfo(info *debug.BuildInfo) (b Build) {
+func FromInfo(info *debug.BuildInfo) (b Build) {
 	if info.Main.Path == Module {
 		b = fromSettings(info.Settings)
 	}

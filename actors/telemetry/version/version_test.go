@@ -58,7 +58,7 @@ func TestBuild_IgnoresRevisionOfImportingModule(t *testing.T) {
 		"a folder": {debug.BuildInfo{Main: debug.Module{Path: "other"},
 			Deps: []*debug.Module{{Path: Module, Replace: &debug.Module{Path: "../troupe"}}}, Settings: others}, Build{}},
 	} {
-		if got := fromInfo(&c.info); got != c.want {
+		if got := FromInfo(&c.info); got != c.want {
 			t.Errorf("%s: %+v, want %+v", name, got, c.want)
 		}
 	}
