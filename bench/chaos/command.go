@@ -42,9 +42,10 @@ With --workload production, the seed also draws a production-like configuration.
 Both kinds of clients and a continuous backup run, and an operator performs the
 manual's procedures during the faults. This workload needs network namespaces.
 
-The faults hang-disk, block-output and stall-actor leave one server partly stuck.
-The seed draws the server's role, whether the ensemble is quiet or busy, and
-whether a healthy server is restarted meanwhile; --stuck narrows that draw.
+The faults hang-disk, block-output and stall-actor leave one server partly stuck,
+and slow-link and slow-actor partly slow. The seed draws the server's role,
+whether the ensemble is quiet or busy, and whether a healthy server is restarted
+meanwhile; --stuck narrows that draw.
 
 The last line is the verdict, PASSED or FAILED, and ends with the run's directory.
 A run that passes leaves only its report there. One that fails also leaves the
@@ -108,8 +109,8 @@ func New() *cobra.Command {
 	fs.IntVar(&o.Sessions, "sessions", o.Sessions, "sessions that send one request at a time")
 	fs.IntVar(&o.Holders, "holders", o.Holders, "recipes: machines that compete for the lock")
 	fs.DurationVar(&o.SessionTimeout, "session-timeout", o.SessionTimeout, "session timeout of the recipe commands, and of the lock holders on a stuck server")
-	fs.StringSliceVar(&o.StuckWords, "stuck", nil, "scenarios of the stuck faults: "+strings.Join(stuckWords, ", "))
-	fs.StringSliceVar(&o.StuckActors, "stuck-actors", nil, "kinds of actors that stall-actor hits; all in turn if empty")
+	fs.StringSliceVar(&o.StuckWords, "stuck", nil, "scenarios of the stuck and slow faults: "+strings.Join(stuckWords, ", "))
+	fs.StringSliceVar(&o.StuckActors, "stuck-actors", nil, "kinds of actors that stall-actor and slow-actor hit; all in turn if empty")
 	fs.DurationVar(&o.MaxPause, "max-pause", o.MaxPause, "how long a stuck server may keep the others from taking writes")
 	fs.DurationVar(&o.OpInterval, "pace", o.OpInterval, "minimum time between two operations of a session, so that fast and slow systems get the same load")
 	fs.DurationVar(&o.RecoveryTimeout, "patience", o.RecoveryTimeout, "how long to wait until all servers serve again after a fault")
@@ -164,7 +165,7 @@ func printList(w io.Writer) error {
 	for _, c := range checks.AllChecks {
 		fmt.Fprintf(t, "  %s\t%s\n", c.Name, c.Guarantee)
 	}
-	fmt.Fprintf(t, "\nfurther checks of the faults %s, %s and %s\n", HangDisk, BlockOutput, StallActor)
+	fmt.Fprintf(t, "\nfurther checks of the faults %s, %s, %s, %s and %s\n", HangDisk, BlockOutput, StallActor, SlowLink, SlowActor)
 	for _, c := range stuckChecks {
 		fmt.Fprintf(t, "  %s\t%s\n", c.Name, c.Guarantee)
 	}

@@ -86,7 +86,7 @@ const (
 	hitsClients
 	// traitProcedure marks a procedure of the operator in the workload "production".
 	traitProcedure
-	// traitStuck marks a fault that makes a part of a server stuck. It has an oracle of its own: see stuckStep.
+	// traitStuck marks a fault that makes a part of a server stuck or slow. It has an oracle of its own: see stuckStep.
 	traitStuck
 )
 
@@ -164,6 +164,9 @@ var Faults = []FaultInfo{
 	{HangDisk, "the file system with a server's data and log is frozen (needs root and loop devices)", needsNothing, stuckFault, nil},
 	{BlockOutput, "nobody reads a server's standard output and standard error", needsNothing, stuckFault, nil},
 	{StallActor, "a server's actors of one kind are stuck at their next message", needsFaultBinary, stuckFault, nil},
+	{SlowLink, "under a burst of writes, the leader sends at 1 Mbit/s, or a learner receives at 1 to 3 Mbit/s and the leadership is transferred",
+		needsNothing, stuckFault, nil},
+	{SlowActor, "a server's actors of one kind take 300 ms for every message", needsFaultBinary, stuckFault, nil},
 	{IsolateHolder, "recipes: the lock's holder is partitioned from all servers", needsNothing, clientFault, againstHolder(isolateHolder)},
 	{IsolateHolderServer, "recipes: the holder reaches only one follower, which is partitioned from the other servers",
 		needsPartitions, clientFault, againstHolder(isolateHolderServer)},

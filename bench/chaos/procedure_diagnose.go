@@ -17,6 +17,9 @@ import (
 // diagnosticOutput is the file to which diagnosticCommands write, in the machine's directory.
 const diagnosticOutput = "diagnosis.out"
 
+// superAuthPlaceholder stands for deployment.superAuth in a command.
+const superAuthPlaceholder = "AS_SUPER_USER"
+
 // What operators and monitoring systems ask of a server.
 var (
 	diagnosticCommands = []string{
@@ -27,7 +30,7 @@ var (
 		"log-level zoo.cfg --set debug --for 1s",
 		"log " + ledgerPath + " zoo.cfg",
 		"debug zoo.cfg --cpu-profile 0 --to " + diagnosticOutput,
-		"export zoo.cfg --path " + ledgerPath + " --auth digest:" + superuser + " --to " + diagnosticOutput,
+		superAuthPlaceholder + " export zoo.cfg --path " + ledgerPath + " --to " + diagnosticOutput,
 	}
 	diagnosticWords = []string{"mntr", "stat", "cons", "dump", "wchs", "wchc", "wchp", "dirs", "envi", "hash", "isro"}
 	diagnosticURLs  = []string{
@@ -56,7 +59,7 @@ func (p *procedure) diagnose() error {
 	}
 	for _, command := range diagnosticCommands {
 		requests = append(requests, func(ctx context.Context) error {
-			_, err := p.run(ctx, machine, strings.Fields(command)...)
+			_, err := p.run(ctx, machine, strings.Fields(strings.Replace(command, superAuthPlaceholder, p.superAuth(), 1))...)
 			return errors.Join(err, os.RemoveAll(p.file(machine, diagnosticOutput)))
 		})
 	}

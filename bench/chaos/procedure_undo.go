@@ -82,9 +82,6 @@ func (p *procedure) createRandomSubtree() (tree clients.Tree, err error) {
 	return tree, err
 }
 
-// superAuth is the environment with which a command authenticates as the super user.
-const superAuth = "TROUPE_AUTH=digest:" + superuser
-
 // restoreSubtree prints a plan, and runs the command on its last line.
 func (p *procedure) restoreSubtree(intactAt time.Time) error {
 	machine := p.rnd.IntN(len(p.Servers))
@@ -101,12 +98,12 @@ func (p *procedure) restoreSubtree(intactAt time.Time) error {
 	if err != nil {
 		return err
 	}
-	return p.performAdvice(machine, plan, superAuth)
+	return p.performAdvice(machine, plan, p.superAuth())
 }
 
 // planUndoByTime returns the plan for the subtree as the backup has it at a time.
 func (p *procedure) planUndoByTime(machine int, at time.Time) (plan string, err error) {
-	plan, err = p.runOnTerminal(p.ctx, machine, superAuth, "restore", "zoo.cfg", "--from", p.backupDir(), "--path", undoPath,
+	plan, err = p.runOnTerminal(p.ctx, machine, p.superAuth(), "restore", "zoo.cfg", "--from", p.backupDir(), "--path", undoPath,
 		"--time", at.Format(time.RFC3339Nano))
 	if asksForZxid(plan) {
 		return p.planUndo(machine, "--data", p.backupDir())
@@ -128,7 +125,7 @@ func (p *procedure) planUndo(machine int, source ...string) (plan string, err er
 	if i := slices.Index(suggested, "BACKUP"); i >= 0 {
 		suggested[i] = p.backupDir()
 	}
-	plan, err = p.runOnTerminal(p.ctx, machine, append([]string{superAuth}, suggested...)...)
+	plan, err = p.runOnTerminal(p.ctx, machine, append([]string{p.superAuth()}, suggested...)...)
 	if checkpointCameFirst := errors.Is(err, errCommandFailed) && !slices.Contains(suggested, p.backupDir()); checkpointCameFirst {
 		return p.planUndo(machine, "--data", p.backupDir())
 	}

@@ -2,19 +2,14 @@ package chaos
 
 import (
 	"context"
-	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"fmt"
-	"io"
 	"maps"
-	"net"
 	"os"
 	"slices"
 	"strings"
 
 	"troupe/actors/config/serverlist"
-	"troupe/actors/sys/thread"
 	"troupe/bench/servers"
 	"troupe/bench/servers/lan"
 	"troupe/wire"
@@ -91,8 +86,12 @@ func (d *deployment) clientPortLines(machine int) []string {
 		lines = append(lines, "client.portUnification=true")
 	}
 	if profile.ClientTLS || profile.TLSPortOnly {
-		lines = append(lines, "ssl.clientAuth=none",
-			"ssl.keyStore.location="+d.file(machine, "server.pem"), "ssl.trustStore.location="+d.sharedFile("client-ca.pem"))
+		lines = append(lines, "ssl.keyStore.location="+d.file(machine, "server.pem"), "ssl.trustStore.location="+d.sharedFile("client-ca.pem"))
+		if profile.RequireClientAuth {
+			lines = append(lines, "sessionRequireClientSASLAuth=true")
+		} else {
+			lines = append(lines, "ssl.clientAuth=none")
+		}
 	}
 	return append(lines, whitelistKey+profile.FourLetterWords)
 }
@@ -177,65 +176,4 @@ func (d *deployment) editConfig(machine int, setting string) error {
 	}
 	lines := servers.MergeConfig(strings.Split(string(text), "\n"), []string{setting})
 	return installStore(d.zooCfg(machine), []byte(strings.Join(lines, "\n")))
-}
-
-// startTLSRelay lets the harness's plaintext clients reach a machine whose server has only a TLS port. The relay refuses the
-// machines themselves, so that the commands have to use TLS.
-func (d *deployment) startTLSRelay(machine int, trusted *ca) error {
-	onMachine := func(do func() error) error {
-		return thread.RunOnLockedThread(func() error {
-			if err := d.network.Enter(d.lanHost(machine)); err != nil {
-				return err
-			}
-			return do()
-		})
-	}
-	var listener net.Listener
-	err := onMachine(func() (err error) {
-		listener, err = net.Listen("tcp", fmt.Sprint(d.ipOf(machine), ":", plainPort))
-		return err
-	})
-	if err != nil {
-		return err
-	}
-	d.relays = append(d.relays, listener)
-	settings := &tls.Config{ServerName: d.ipOf(machine), RootCAs: x509.NewCertPool(), ClientSessionCache: tls.NewLRUClientSessionCache(1)}
-	settings.RootCAs.AppendCertsFromPEM(trusted.text)
-	dial := func() (server net.Conn, err error) {
-		err = onMachine(func() (err error) { // so that a network fault hits each request once
-			server, err = net.Dial("tcp", fmt.Sprint(d.ipOf(machine), ":", tlsPort))
-			return err
-		})
-		return tls.Client(server, settings), err
-	}
-	go func() {
-		for c, err := listener.Accept(); err == nil; c, err = listener.Accept() {
-			go relay(c, dial)
-		}
-	}()
-	return nil
-}
-
-// relay forwards one connection until either side closes it. It ignores errors, which both sides notice themselves.
-func relay(client net.Conn, dial func() (net.Conn, error)) {
-	defer client.Close()
-	if client.RemoteAddr().(*net.TCPAddr).IP.String() != lan.IP(0) {
-		return
-	}
-	server, err := dial()
-	if err != nil {
-		return
-	}
-	go func() {
-		_, _ = io.Copy(server, client)
-		_ = server.Close()
-	}()
-	_, _ = io.Copy(client, server)
-}
-
-func (d *deployment) closeRelays() (err error) {
-	for _, listener := range d.relays {
-		err = errors.Join(err, listener.Close())
-	}
-	return err
 }

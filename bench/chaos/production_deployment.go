@@ -29,6 +29,10 @@ const (
 	// The application's user, for SASL and for the digest scheme.
 	appUser     = "app"
 	appPassword = "app-password"
+	// relayUser is the SASL user of the harness's own clients, if the servers require one. It has appPassword too.
+	relayUser = "relay"
+	// clientCertificate is the file with the key and the certificate that all clients share.
+	clientCertificate = "client.pem"
 )
 
 // deployment has the machines of one site of the workload "production", and their files. Machines are numbered from 0: first
@@ -93,11 +97,12 @@ func (d *deployment) installSites(e *mesh.Ensemble, spec mesh.Spec) error {
 		return err
 	}
 	// Without a quorum secret, the backup needs the super user to fail over to another member.
-	jaas := fmt.Sprintf("Server {\n org.apache.zookeeper.server.auth.DigestLoginModule required\n user_super=%q\n user_%s=%q;\n};\n",
-		crand.Text(), appUser, appPassword)
+	jaas := fmt.Sprintf("Server {\n org.apache.zookeeper.server.auth.DigestLoginModule required\n user_super=%q\n user_%s=%q\n user_%s=%[3]q;\n};\n",
+		superSASLPassword, appUser, appPassword, relayUser)
 	return errors.Join(d.installHostsFile(),
 		installStore(d.sharedFile("jaas.conf"), []byte(jaas)),
 		installStore(d.sharedFile("client-ca.pem"), clientCA.text),
+		clientCA.issueTo(0, d.sharedFile(clientCertificate)),
 		d.install(spec.LAN, clientCA),
 		standby.install(spec.LAN, clientCA))
 }
@@ -202,6 +207,9 @@ func (d *deployment) configureMachine(machine int, spec *servers.ServerSpec) {
 	if profile.SASL {
 		lines = append(lines, "superUser=super", "java.security.auth.login.config="+d.sharedFile("jaas.conf"))
 	}
+	if profile.Prometheus {
+		lines = append(lines, "metricsProvider.className=org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider")
+	}
 	if profile.SelfManaged {
 		var hosts []string
 		for member := range d.Servers {
@@ -229,10 +237,24 @@ func (d *deployment) recipeFlags() []string {
 		scheme = "sasl"
 	}
 	flags := []string{"--auth", scheme + ":" + appUser + ":" + appPassword}
-	if d.options.profile.ClientTLS {
+	if d.options.profile.ClientTLS || d.options.profile.RequireClientAuth {
 		flags = append(flags, "--tls-ca", d.sharedFile("client-ca.pem"))
 	}
+	if d.options.profile.RequireClientAuth {
+		flags = append(flags, "--tls-cert", d.sharedFile(clientCertificate))
+	}
 	return flags
+}
+
+// superSASLPassword differs from the password of the digest scheme, so that a command cannot pass with the wrong scheme.
+const superSASLPassword = "super-password"
+
+// superAuth returns the environment with which a command authenticates as the super user.
+func (d *deployment) superAuth() string {
+	if d.options.profile.RequireClientAuth {
+		return "TROUPE_AUTH=sasl:super:" + superSASLPassword
+	}
+	return "TROUPE_AUTH=digest:" + superuser
 }
 
 // emptySpare erases the disk of a spare machine, and returns the specification of a server on it.

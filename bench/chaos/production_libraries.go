@@ -30,6 +30,9 @@ func (r *productionRun) libraryOptions() library.Options {
 	if profile.ClientTLS || profile.TLSPortOnly {
 		o.CA = r.sharedFile("client-ca.pem")
 	}
+	if profile.RequireClientAuth {
+		o.Certificate = r.sharedFile(clientCertificate)
+	}
 	port := plainPort
 	if profile.TLSPortOnly {
 		port = tlsPort

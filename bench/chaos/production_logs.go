@@ -58,7 +58,7 @@ func alarmsOf(f Fault) []string {
 	switch f {
 	case PauseLeader, PauseFollower, PauseAll:
 		return alarms.OfStall
-	case DiskSlow, DelayActor, HangDisk, StallActor:
+	case DiskSlow, DelayActor, HangDisk, StallActor, SlowActor:
 		return alarms.OfStuck
 	case DiskFull, DiskError, LoseUnsynced, TruncateFollowerWAL, CorruptFollowerWAL, Repair, RepairRunning:
 		return alarms.OfDiskFault

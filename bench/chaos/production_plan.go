@@ -23,11 +23,13 @@ type Profile struct {
 	LocalSessions     bool `json:"localSessions"`
 	Aged              bool `json:"aged"` // the run begins with enough bulk loads to trim the logs
 
-	HostNames        bool   `json:"hostNames"`        // the files have host names instead of IP addresses
-	WildcardSelf     bool   `json:"wildcardSelf"`     // each server lists itself at 0.0.0.0
-	ClientPortInLine bool   `json:"clientPortInLine"` // the client port is in the server.N lines instead of its own key
-	TLSPortOnly      bool   `json:"tlsPortOnly"`      // the servers have no plaintext client port
-	FourLetterWords  string `json:"fourLetterWords"`  // the whitelist; "" for the default
+	HostNames         bool   `json:"hostNames"`         // the files have host names instead of IP addresses
+	WildcardSelf      bool   `json:"wildcardSelf"`      // each server lists itself at 0.0.0.0
+	ClientPortInLine  bool   `json:"clientPortInLine"`  // the client port is in the server.N lines instead of its own key
+	TLSPortOnly       bool   `json:"tlsPortOnly"`       // the servers have no plaintext client port
+	RequireClientAuth bool   `json:"requireClientAuth"` // each client needs a certificate and SASL
+	Prometheus        bool   `json:"prometheus"`        // the servers have a port for metrics
+	FourLetterWords   string `json:"fourLetterWords"`   // the whitelist; "" for the default
 }
 
 // Each use of a seed has a random stream of its own, so that a change to one leaves the others as they are.
@@ -91,6 +93,8 @@ func (p Profile) likeManual() Profile {
 		SASL:              true,
 		HostNames:         true,
 		TLSPortOnly:       true,
+		RequireClientAuth: true,
+		Prometheus:        true,
 	}
 }
 

@@ -42,8 +42,16 @@ var stuckChecks = []checks.Check{
 		Guarantee: "once the cause is gone, the same process serves and is healthy again, and no server has raised an alarm but for the stall"},
 }
 
-// answerTimeout is how long a probe, or a new client, waits for the stuck server.
+// answerTimeout is how long a probe waits for the stuck server.
 const answerTimeout = 5 * time.Second
+
+// writeTimeout is how long a new client waits for its write. A slow actor may serve slowly.
+func (s *stuckStep) writeTimeout() time.Duration {
+	if s.fault == SlowActor {
+		return s.options.MaxPause
+	}
+	return answerTimeout
+}
 
 // record notes that a check was applied, and its violation, if any.
 func (s *stuckStep) record(check string, violation error) {
@@ -76,7 +84,7 @@ func (s *stuckStep) checkLocks() error {
 
 // awaitServingOrReported returns nil as soon as the victim takes a write, or each of three sources has reported it.
 func (s *stuckStep) awaitServingOrReported() error {
-	ctx, cancel := context.WithTimeout(s.ctx, s.options.MaxPause)
+	ctx, cancel := context.WithTimeout(s.ctx, s.options.MaxPause+s.writeTimeout())
 	defer cancel()
 	type source struct {
 		name    string

@@ -57,7 +57,7 @@ func (w *probeWriter) close(ctx context.Context) {
 
 // writeAsNewClient opens a session on the victim, and writes once.
 func (s *stuckStep) writeAsNewClient(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
+	ctx, cancel := context.WithTimeout(ctx, s.writeTimeout())
 	defer cancel()
 	w := &probeWriter{addr: s.Addr(s.victim)}
 	defer w.close(ctx)
@@ -79,6 +79,12 @@ func (s *stuckStep) startClients() error {
 			return err
 		}
 	}
+	return s.startWriters()
+}
+
+func (s *stuckStep) startWriters() error {
+	ctx, cancel := context.WithTimeout(s.ctx, s.options.RecoveryTimeout)
+	defer cancel()
 	for v := range s.Servers {
 		w := &probeWriter{addr: s.Addr(v)}
 		s.writers = append(s.writers, w)
@@ -164,6 +170,7 @@ func (s *stuckStep) stopClients() (err error) {
 	for _, w := range s.writers {
 		w.close(s.ctx)
 	}
+	s.writers = nil
 	return err
 }
 

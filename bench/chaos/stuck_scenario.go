@@ -33,15 +33,18 @@ const (
 
 var stuckWords = []string{roleLeader, roleFollower, roleObserver, loadQuiet, loadBusy, withRestart, noRestart}
 
-// stallableKinds lists the targets of StallActor. The actor "reader" is missing, because it exists only without a quorum.
+// stallableKinds lists the targets of StallActor and SlowActor. The actor "reader" is missing, because it exists only without a quorum.
 var stallableKinds = slices.Concat(actorKinds, []string{"members", "quorum", "frame"})
 
-// StuckScenario says how a stuck fault hits.
+const megabit = 1_000_000
+
+// StuckScenario says how a stuck or slow fault hits.
 type StuckScenario struct {
-	Role    string `json:"role"`
-	Busy    bool   `json:"busy"`            // otherwise the only writes are the oracle's, a few seconds apart
-	Restart bool   `json:"restart"`         // a healthy server is restarted during the fault
-	Actor   string `json:"actor,omitempty"` // the kind of actor that StallActor hits
+	Role          string `json:"role"`
+	Busy          bool   `json:"busy"`                    // otherwise the only writes are the oracle's, a few seconds apart
+	Restart       bool   `json:"restart"`                 // a healthy server is restarted during the fault
+	Actor         string `json:"actor,omitempty"`         // the kind of actor that StallActor or SlowActor hits
+	BitsPerSecond int    `json:"bitsPerSecond,omitempty"` // the bandwidth of each link that SlowLink hits
 }
 
 func (s StuckScenario) String() string {
@@ -51,6 +54,9 @@ func (s StuckScenario) String() string {
 	}
 	if s.Actor != "" {
 		text += ", actor " + s.Actor
+	}
+	if s.BitsPerSecond > 0 {
+		text += fmt.Sprintf(", %.1f Mbit/s", float64(s.BitsPerSecond)/megabit)
 	}
 	if s.Restart {
 		text += ", with a restart"
@@ -111,10 +117,10 @@ func (o *Options) drawScenario(step FaultStep, earlier []FaultEvent) StuckScenar
 		roles = append(roles, roleObserver)
 	}
 	roles = narrow(roles, o.StuckWords...)
-	if step.Fault == StallActor {
+	if step.Fault == StallActor || step.Fault == SlowActor {
 		turn := 0
 		for _, e := range earlier {
-			if e.Fault == StallActor {
+			if e.Fault == step.Fault {
 				turn++
 			}
 		}
@@ -129,6 +135,12 @@ func (o *Options) drawScenario(step FaultStep, earlier []FaultEvent) StuckScenar
 		roles = narrow(roles, roleFollower, roleObserver)
 	}
 	s.Role = pick(rnd, roles...)
+	if step.Fault == SlowLink {
+		s.BitsPerSecond = megabit
+		if s.Role != roleLeader {
+			s.BitsPerSecond *= 1 + rnd.IntN(3)
+		}
+	}
 	return s
 }
 

@@ -73,3 +73,15 @@ func TestOptions_RefuseWrongStuckScenarios(t *testing.T) {
 		}
 	}
 }
+
+func TestDrawScenario_GivesASlowLinkItsBandwidth(t *testing.T) {
+	rates := map[string][]int{}
+	for _, s := range drawScenarios(Defaults(), SlowLink, time.Hour) {
+		rates[s.Role] = append(rates[s.Role], s.BitsPerSecond/megabit)
+	}
+	for role, want := range map[string][]int{roleLeader: {1}, roleFollower: {1, 2, 3}} {
+		if got := slices.Compact(slices.Sorted(slices.Values(rates[role]))); !slices.Equal(got, want) {
+			t.Errorf("a %s gets %v Mbit/s, want %v", role, got, want)
+		}
+	}
+}

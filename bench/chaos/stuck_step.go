@@ -70,6 +70,7 @@ type stuckStep struct {
 	locks      []*library.Lock
 	writers    []*probeWriter // by the index of their servers
 	logOffsets []int64
+	linkLifts  []func() error // end the limits of SlowLink
 }
 
 // runStuckStep is like runStep for a stuck fault. Violations are in the event. An error means that the run cannot go on.
@@ -87,6 +88,12 @@ func (o *Options) runStuckStep(ctx context.Context, e *mesh.Ensemble, began time
 		event.AffectedServers = serverNumbers(s.affected)
 		event.RecoveredAt = time.Since(began)
 	}()
+	if s.fault == SlowLink && scenario.Role == roleLeader {
+		if err := s.slowLeadersBriefly(); err != nil || event.isViolated() {
+			event.RepairedAt = time.Since(began)
+			return event, err
+		}
+	}
 	if err := s.prepare(); err != nil {
 		return event, fmt.Errorf("before the fault: %w", err)
 	}
@@ -136,7 +143,7 @@ func (s *stuckStep) prepare() error {
 			return err
 		}
 	}
-	s.affected = []int{s.victim}
+	s.affected = union(s.affected, s.victim)
 	if err := s.startClients(); err != nil {
 		return err
 	}
@@ -198,18 +205,22 @@ func (s *stuckStep) stick() (lift func() error, err error) {
 	case BlockOutput:
 		unblock, err := s.Servers[s.victim].BlockOutput()
 		return func() error { unblock(); return nil }, err
+	case SlowLink:
+		return s.liftLimits, nil // observe sets the limits, in step with the writes
+	case SlowActor:
+		return s.delayActors(slowMessageTime)
 	}
-	return s.stallActor()
+	return s.delayActors(time.Hour)
 }
 
-// stallActor makes all actors of a kind stuck at their next message.
-func (s *stuckStep) stallActor() (lift func() error, err error) {
+// delayActors adds a time to each message of all actors of a kind.
+func (s *stuckStep) delayActors(perMessage time.Duration) (lift func() error, err error) {
 	const renewal = 250 * time.Millisecond // the command catches only the messages of the next second
 	server := s.Servers[s.victim]
 	delay := func(by time.Duration) error {
 		return sendCommand(server, fmt.Sprint("delay ", s.outcome.Actor, " ", by.Milliseconds()))
 	}
-	if err := delay(time.Hour); err != nil {
+	if err := delay(perMessage); err != nil {
 		return nil, err
 	}
 	renewing, stop := context.WithCancel(s.ctx)
@@ -217,7 +228,7 @@ func (s *stuckStep) stallActor() (lift func() error, err error) {
 	var renewalErr error
 	renewer.Go(func() {
 		for renewalErr == nil && servers.Sleep(renewing, renewal) == nil {
-			renewalErr = delay(time.Hour)
+			renewalErr = delay(perMessage)
 		}
 	})
 	return func() error {
@@ -229,6 +240,11 @@ func (s *stuckStep) stallActor() (lift func() error, err error) {
 
 // observe applies the checks that hold while the part is stuck.
 func (s *stuckStep) observe() error {
+	if s.fault == SlowLink {
+		if tookWrites, err := s.congestLinks(); err != nil || !tookWrites {
+			return errors.Join(err, s.checkLocks())
+		}
+	}
 	stuckAt := time.Now()
 	end := stuckAt.Add(minStuckTime)
 	if s.outcome.Restart {

@@ -47,7 +47,7 @@ func (o *outcome) add(run outcome) {
 	o.violated = union(o.violated, run.violated...)
 }
 
-func union(set []string, names ...string) []string {
+func union[T comparable](set []T, names ...T) []T {
 	for _, name := range names {
 		if !slices.Contains(set, name) {
 			set = append(set, name)

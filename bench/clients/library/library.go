@@ -82,6 +82,7 @@ func CheckInstalled(kind Kind) error {
 type Options struct {
 	Servers        []string
 	CA             string // the path of the CA's certificate; plaintext if empty
+	Certificate    string // the path of the client's key and certificate; none if empty
 	SASL           bool   // authenticate with DIGEST-MD5 instead of the digest scheme
 	User, Password string
 	Dir            string // the directory that was given to Install; it also gets the log, KIND.log
@@ -136,7 +137,7 @@ func command(kind Kind, o Options, script, class, znode string) *exec.Cmd {
 	if kind != Kazoo {
 		cmd = exec.Command("java", "-Xmx128m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp", o.Dir+":"+javaClassPath, class)
 	}
-	cmd.Args = append(cmd.Args, strings.Join(o.Servers, ","), znode, o.CA, strconv.FormatBool(o.SASL), o.User, o.Password)
+	cmd.Args = append(cmd.Args, strings.Join(o.Servers, ","), znode, o.CA, strconv.FormatBool(o.SASL), o.User, o.Password, o.Certificate)
 	return cmd
 }
 

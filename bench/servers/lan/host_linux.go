@@ -14,7 +14,10 @@ import (
 // mtu is large, so that there are few packets for this process to forward.
 const mtu = 65000
 
-const tunDevice = "/dev/net/tun"
+const (
+	tunDevice     = "/dev/net/tun"
+	interfaceName = "lan0"
+)
 
 // newHost creates the network interface of a host. Host 0 uses this thread's network namespace; every other host gets a
 // new one.
@@ -62,7 +65,6 @@ func newInterface(number int) (*os.File, error) {
 
 // configure gives the interface its address and starts it.
 func configure(tun, number int) error {
-	const name = "lan0"
 	socket, err := unix.Socket(unix.AF_INET, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC, 0)
 	if err != nil {
 		return err
@@ -90,13 +92,33 @@ func configure(tun, number int) error {
 	address := func(ip string) func(*unix.Ifreq) error {
 		return func(q *unix.Ifreq) error { return q.SetInet4Addr(net.ParseIP(ip).To4()) }
 	}
-	set(tun, name, unix.TUNSETIFF, flags(unix.IFF_TUN|unix.IFF_NO_PI))
-	set(socket, name, unix.SIOCSIFADDR, address(IP(number)))
-	set(socket, name, unix.SIOCSIFNETMASK, address("255.255.255.0"))
-	set(socket, name, unix.SIOCSIFMTU, func(q *unix.Ifreq) error { q.SetUint32(mtu); return nil })
-	set(socket, name, unix.SIOCSIFFLAGS, flags(unix.IFF_UP|unix.IFF_RUNNING))
+	set(tun, interfaceName, unix.TUNSETIFF, flags(unix.IFF_TUN|unix.IFF_NO_PI))
+	set(socket, interfaceName, unix.SIOCSIFADDR, address(IP(number)))
+	set(socket, interfaceName, unix.SIOCSIFNETMASK, address("255.255.255.0"))
+	set(socket, interfaceName, unix.SIOCSIFMTU, func(q *unix.Ifreq) error { q.SetUint32(mtu); return nil })
+	set(socket, interfaceName, unix.SIOCSIFFLAGS, flags(unix.IFF_UP|unix.IFF_RUNNING))
 	set(socket, "lo", unix.SIOCSIFFLAGS, flags(unix.IFF_UP|unix.IFF_RUNNING))
 	return failed
+}
+
+// setMTU changes the MTU of a server's host. Its open connections follow.
+func (l *LAN) setMTU(host int, bytes uint32) error {
+	return thread.RunOnLockedThread(func() error {
+		if err := l.Enter(host); err != nil {
+			return err
+		}
+		socket, err := unix.Socket(unix.AF_INET, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC, 0)
+		if err != nil {
+			return err
+		}
+		defer unix.Close(socket)
+		q, err := unix.NewIfreq(interfaceName)
+		if err != nil {
+			return err
+		}
+		q.SetUint32(bytes)
+		return unix.IoctlIfreq(socket, unix.SIOCSIFMTU, q)
+	})
 }
 
 // Enter moves the calling goroutine's thread to a host, where it then opens sockets and starts processes.

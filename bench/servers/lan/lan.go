@@ -14,6 +14,7 @@ import (
 type LinkQuality struct {
 	Loss          float64       // the share of packets that is lost; 1 loses all
 	Delay, Jitter time.Duration // each packet is delayed by Delay plus a random time up to Jitter, in order
+	bitsPerSecond int           // 0 for no limit; see LAN.LimitRate
 }
 
 // Blackhole is a link quality that drops all packets.
@@ -43,6 +44,9 @@ type queue struct {
 	due    time.Time
 	healed <-chan struct{}
 }
+
+// maxBacklog is the buffer of a link with a limited rate. A packet that would wait for longer is dropped.
+const maxBacklog = 100 * time.Millisecond
 
 // delayedPacket is a queued packet. It is delivered at its due time, or as soon as LAN.Heal is called.
 type delayedPacket struct {
@@ -89,6 +93,20 @@ func (l *LAN) SetQuality(from, to int, p LinkQuality) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.linkQualities[from][to] = p
+}
+
+// LimitRate limits the bandwidth from one host to another, until lift is called, which also heals the network. Meanwhile
+// the sender has Ethernet's MTU, because one large packet would occupy the link for half a second.
+func (l *LAN) LimitRate(from, to, bitsPerSecond int) (lift func() error, err error) {
+	const ethernetMTU = 1500
+	if err := l.setMTU(from, ethernetMTU); err != nil {
+		return nil, err
+	}
+	l.SetQuality(from, to, LinkQuality{bitsPerSecond: bitsPerSecond})
+	return func() error {
+		l.Heal()
+		return l.setMTU(from, mtu)
+	}, nil
 }
 
 // SetTap sets a function that sees every IPv4 packet between the hosts. It is called concurrently, and must not keep the
@@ -156,12 +174,18 @@ func (l *LAN) routePacket(from, to int, packet []byte, rnd *rand.Rand) {
 	if p.Jitter > 0 {
 		due = due.Add(time.Duration(rnd.Int64N(int64(p.Jitter))))
 	}
-	if p.Delay == 0 && p.Jitter == 0 && len(q.packets) == 0 {
+	if p.Delay == 0 && p.Jitter == 0 && p.bitsPerSecond == 0 && len(q.packets) == 0 {
 		l.hosts[to].deliver(packet)
 		return
 	}
 	if due.Before(q.due) && q.healed == healed { // the packet before this one is still delayed
 		due = q.due
+	}
+	if p.bitsPerSecond > 0 {
+		if time.Until(due) > maxBacklog {
+			return
+		}
+		due = due.Add(time.Duration(8*len(packet)) * time.Second / time.Duration(p.bitsPerSecond))
 	}
 	q.due, q.healed = due, healed
 	select {

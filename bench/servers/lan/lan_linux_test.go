@@ -7,6 +7,8 @@ import (
 	"net"
 	"os"
 	"runtime"
+	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -262,5 +264,32 @@ func TestPrivateNetwork_HidesHostInterfaces(t *testing.T) {
 		if i.Name != "lo" {
 			t.Errorf("found interface %s, want only lo", i.Name)
 		}
+	}
+}
+
+func TestLAN_LimitRateSlowsAnOpenConnectionDown(t *testing.T) {
+	t.Parallel()
+	l := newLAN(t, 2)
+	c := dial(t, l, 2, echo(t, l, 1))
+	const bytes, bitsPerSecond = 50_000, 2_000_000
+	lift, err := l.LimitRate(1, 2, bitsPerSecond)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var largest atomic.Int64
+	l.SetTap(func(packet []byte) {
+		if source := net.IP(packet[12:16]).String(); source == IP(1) {
+			largest.Store(max(largest.Load(), int64(len(packet))))
+		}
+	})
+	begun := time.Now()
+	if err := servertest.Echo(c, strings.Repeat("x", bytes), long); err != nil {
+		t.Fatal(err)
+	}
+	if took, least := time.Since(begun), 8*bytes*time.Second/bitsPerSecond; took < least || largest.Load() > 1500 {
+		t.Errorf("the echo took %v in packets of up to %d bytes, want at least %v and at most 1500", took, largest.Load(), least)
+	}
+	if err := lift(); err != nil {
+		t.Fatal(err)
 	}
 }

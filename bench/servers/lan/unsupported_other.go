@@ -19,4 +19,6 @@ func (l *LAN) Enter(int) error { return errNeedsLinux }
 // UseHostsFile returns an error, because mount namespaces exist only on Linux.
 func UseHostsFile(string) error { return errNeedsLinux }
 
+func (l *LAN) setMTU(int, uint32) error { return errNeedsLinux }
+
 func (h *host) close() error { return h.tun.Close() }

@@ -49,6 +49,11 @@ func (e *Ensemble) SetLinkQuality(from, to int, p lan.LinkQuality) {
 	e.spec.LAN.SetQuality(e.spec.hostOf(from), e.spec.hostOf(to), p)
 }
 
+// LimitRate limits the bandwidth from one server to another, until lift is called. It needs a LAN.
+func (e *Ensemble) LimitRate(from, to, bitsPerSecond int) (lift func() error, err error) {
+	return e.spec.LAN.LimitRate(e.spec.hostOf(from), e.spec.hostOf(to), bitsPerSecond)
+}
+
 // Isolate partitions a server from all others, in both directions.
 func (e *Ensemble) Isolate(server int) {
 	for other := range e.Servers {

@@ -6,17 +6,17 @@ import org.apache.curator.framework.state.ConnectionState;
 import org.apache.curator.retry.RetryForever;
 import org.apache.zookeeper.KeeperException;
 
-/** CuratorLock SERVERS PATH CA SASL USER PASSWORD HOLDER_SERVER TIMEOUT_MS: see lock.go. */
+/** CuratorLock SERVERS PATH CA SASL USER PASSWORD CERTIFICATE HOLDER_SERVER TIMEOUT_MS: see lock.go. */
 final class CuratorLock {
     public static void main(String[] args) throws Exception {
         Thread.setDefaultUncaughtExceptionHandler((thread, e) -> { // the library's threads must not keep the process alive
             e.printStackTrace();
             System.exit(1);
         });
-        JavaClient.configure(args[2], Boolean.parseBoolean(args[3]), args[4], args[5]);
+        JavaClient.configure(args[2], Boolean.parseBoolean(args[3]), args[4], args[5], args[6]);
         String path = args[1];
         CuratorFramework waiter = connect(args[0], 10000);
-        CuratorFramework holder = connect(args[6], Integer.parseInt(args[7]));
+        CuratorFramework holder = connect(args[7], Integer.parseInt(args[8]));
         new InterProcessMutex(holder, path).acquire();
         say("held");
         AtomicBoolean lost = new AtomicBoolean();

@@ -11,11 +11,11 @@ import org.apache.zookeeper.ZooDefs;
 import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.data.Stat;
 
-/** JavaClient SERVERS PATH CA SASL USER PASSWORD: see library.go. */
+/** JavaClient SERVERS PATH CA SASL USER PASSWORD CERTIFICATE: see library.go. */
 final class JavaClient {
     public static void main(String[] args) {
         try {
-            run(args[0], args[1], args[2], Boolean.parseBoolean(args[3]), args[4], args[5]);
+            run(args[0], args[1], args[2], Boolean.parseBoolean(args[3]), args[4], args[5], args[6]);
         } catch (Throwable e) { // the library's threads must not keep the process alive
             e.printStackTrace();
             System.exit(1);
@@ -23,7 +23,7 @@ final class JavaClient {
     }
 
     /** Sets up logging, TLS and SASL for all clients of this process. */
-    static void configure(String ca, boolean sasl, String user, String password) {
+    static void configure(String ca, boolean sasl, String user, String password, String certificate) {
         System.setProperty("org.slf4j.simpleLogger.showDateTime", "true");
         System.setProperty("org.slf4j.simpleLogger.dateTimeFormat", "HH:mm:ss.SSS");
         if (!ca.isEmpty()) {
@@ -31,13 +31,17 @@ final class JavaClient {
             System.setProperty("zookeeper.clientCnxnSocket", "org.apache.zookeeper.ClientCnxnSocketNetty");
             System.setProperty("zookeeper.ssl.trustStore.location", ca);
         }
+        if (!certificate.isEmpty()) {
+            System.setProperty("zookeeper.ssl.keyStore.location", certificate);
+        }
         if (sasl) {
             useDigestLogin(user, password);
         }
     }
 
-    private static void run(String servers, String path, String ca, boolean sasl, String user, String password) throws Exception {
-        configure(ca, sasl, user, password);
+    private static void run(String servers, String path, String ca, boolean sasl, String user, String password, String certificate)
+        throws Exception {
+        configure(ca, sasl, user, password, certificate);
         while (true) {
             try (ZooKeeper zk = new ZooKeeper(servers, 10000, event -> {})) {
                 if (!sasl) {

@@ -1,4 +1,4 @@
-"""kazoo_client.py SERVERS PATH CA SASL USER PASSWORD: see library.go."""
+"""kazoo_client.py SERVERS PATH CA SASL USER PASSWORD CERTIFICATE: see library.go."""
 import logging
 import queue
 import sys
@@ -10,7 +10,7 @@ from kazoo.client import KazooClient, KazooState
 from kazoo.protocol.states import EventType
 from kazoo.security import CREATOR_ALL_ACL
 
-servers, path, ca, sasl, user, password = sys.argv[1:]
+servers, path, ca, sasl, user, password, certificate = sys.argv[1:]
 
 
 def say(*words: object) -> None:
@@ -55,6 +55,7 @@ def main() -> None:
         identity = dict(sasl_options={"mechanism": "DIGEST-MD5", "username": user, "password": password})
     while True:
         zk = KazooClient(servers, default_acl=CREATOR_ALL_ACL, use_ssl=bool(ca), ca=ca or None,
+                         certfile=certificate or None, keyfile=certificate or None,
                          connection_retry={"max_tries": -1, "max_delay": 1}, **identity)
         try:
             run_session(zk)

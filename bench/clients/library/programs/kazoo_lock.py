@@ -1,4 +1,4 @@
-"""kazoo_lock.py SERVERS PATH CA SASL USER PASSWORD HOLDER_SERVER TIMEOUT_MS: see lock.go."""
+"""kazoo_lock.py SERVERS PATH CA SASL USER PASSWORD CERTIFICATE HOLDER_SERVER TIMEOUT_MS: see lock.go."""
 import logging
 import os
 import sys
@@ -8,7 +8,7 @@ import time
 from kazoo.client import KazooClient, KazooState
 from kazoo.exceptions import KazooException
 
-servers, path, ca, sasl, user, password, holder_server, timeout_ms = sys.argv[1:]
+servers, path, ca, sasl, user, password, certificate, holder_server, timeout_ms = sys.argv[1:]
 lost = threading.Event()
 
 
@@ -22,7 +22,8 @@ def connect(hosts: str, timeout: float) -> KazooClient:
     if sasl == "true":
         identity = dict(sasl_options={"mechanism": "DIGEST-MD5", "username": user, "password": password})
     while True:
-        zk = KazooClient(hosts, timeout=timeout, use_ssl=bool(ca), ca=ca or None, connection_retry={"max_tries": -1, "max_delay": 1}, **identity)
+        zk = KazooClient(hosts, timeout=timeout, use_ssl=bool(ca), ca=ca or None, certfile=certificate or None, keyfile=certificate or None,
+                         connection_retry={"max_tries": -1, "max_delay": 1}, **identity)
         try:
             zk.start()
             return zk
