@@ -5,6 +5,7 @@ import (
 
 	"troupe/cluster/apache"
 	"troupe/wire"
+	"troupe/wire/schema"
 )
 
 // Facts are what a starting server knows. Each field after TakenOver is set by the step in its comment.
@@ -90,17 +91,41 @@ func (f *Facts) IsUnfinishedMigration() bool {
 
 // ImportTraces are the signs that a server's data began as an import.
 type ImportTraces struct {
-	LogImported  bool      // see Log.Imported
-	MarkerZxid   wire.Zxid // see Log.MarkerZxid
-	RecordedZxid wire.Zxid // the zxid that this server's own import has recorded
+	LogImported    bool      // see Log.Imported
+	MarkerZxid     wire.Zxid // see Log.MarkerZxid
+	RecordedZxid   wire.Zxid // the zxid that this server's own import has recorded
+	CheckpointZxid wire.Zxid
 	// The tree's traces also reach a server in a leader's snapshot.
-	TreeImported bool
-	TreeZxid     wire.Zxid
+	Tree Tree
+}
+
+// Tree is a recovered znode.Tree.
+type Tree interface {
+	IsImported() bool
+	ImportedZxid() wire.Zxid
+	AppliedZxid() wire.Zxid
+	ClusterVersion() uint8
+	Sessions(func(id wire.SessionID, s schema.Session, ephemerals int))
 }
 
 // Origin reports whether the data began as an import, and returns the last imported zxid if that is known. A live
 // migration imports everything up to its cutover, and not only the snapshot that it first copied.
 func (t ImportTraces) Origin() (imported bool, last wire.Zxid) {
-	last = cmp.Or(t.MarkerZxid, t.RecordedZxid, t.TreeZxid)
-	return t.LogImported || t.TreeImported || last != 0, last
+	last = cmp.Or(t.MarkerZxid, t.checkpointAtCutover(), t.RecordedZxid, t.Tree.ImportedZxid())
+	return t.LogImported || t.Tree.IsImported() || last != 0, last
+}
+
+// checkpointAtCutover returns the checkpoint's zxid if its last record may be the cutover marker, and otherwise 0. It may
+// also be a later record, until the marker's session expires or the cluster version rises. That only leaves the cluster id
+// provisional up to the next record.
+func (t ImportTraces) checkpointAtCutover() (zxid wire.Zxid) {
+	if t.Tree.AppliedZxid() != t.CheckpointZxid || t.Tree.ClusterVersion() != schema.ClusterVersionOfMigratedTxns {
+		return 0
+	}
+	t.Tree.Sessions(func(id wire.SessionID, _ schema.Session, _ int) {
+		if apache.IsMarkerSession(id, apache.MarkerCutover) {
+			zxid = t.CheckpointZxid
+		}
+	})
+	return zxid
 }

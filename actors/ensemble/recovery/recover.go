@@ -65,7 +65,7 @@ func Open(cfg *config.Config, o persistence.Options, events *event.Bus, log zero
 	if err != nil {
 		return nil, errors.Join(err, r.Close())
 	}
-	traces := startup.ImportTraces{MarkerZxid: r.CutoverZxid, RecordedZxid: info.ImportedZxid, TreeImported: r.Tree.IsImported(), TreeZxid: r.Tree.ImportedZxid()}
+	traces := startup.ImportTraces{MarkerZxid: r.CutoverZxid, RecordedZxid: info.ImportedZxid, CheckpointZxid: r.CheckpointZxid, Tree: r.Tree}
 	traces.LogImported, _ = r.Log().ImportStatus()
 	r.Imported, r.ImportedZxid = traces.Origin()
 	r.Took = time.Since(started)

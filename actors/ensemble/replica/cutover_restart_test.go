@@ -2,12 +2,14 @@ package replica
 
 import (
 	"errors"
+	"math"
 	"testing"
 
 	"github.com/rs/zerolog"
 
 	"troupe/actors/actortest/require"
 	"troupe/actors/config"
+	"troupe/actors/data/checkpoint"
 	"troupe/actors/data/tree/znode"
 	"troupe/actors/ensemble/members"
 	"troupe/actors/ensemble/recovery"
@@ -33,7 +35,7 @@ func atCutover(t *testing.T) (*config.Config, *recovery.Data) {
 	require.NoError(t, err)
 	var e wire.Encoder
 	e.EncodeRequest(&wire.CreateSession{Timeout: protocol.MarkerSessionTimeoutMillis, Password: make([]byte, wire.PasswordSize)})
-	appendRecord(t, r, schema.Record{Zxid: wire.MakeZxid(1, 6), ClusterVersion: 1, Op: wire.OpCreateSession,
+	appendRecord(t, r, schema.Record{Zxid: wire.MakeZxid(1, 6), ClusterVersion: schema.ClusterVersionOfMigratedTxns, Op: wire.OpCreateSession,
 		Session: protocol.MarkerSessionID(1, protocol.MarkerCutover), Body: e.Bytes()})
 	return &cfg, r
 }
@@ -62,7 +64,22 @@ func TestCutover_RestartKeepsTheAcceptedEpoch(t *testing.T) {
 
 // The power fails when only the first leader has stored its cluster id, and the others choose another one.
 func TestCutover_RestartedFirstLeaderAcceptsAnotherClusterID(t *testing.T) {
-	cfg, r := atCutover(t)
+	t.Run("marker in the log", func(t *testing.T) {
+		cfg, r := atCutover(t)
+		wantProvisionalClusterID(t, cfg, r)
+	})
+	t.Run("marker in the checkpoint", func(t *testing.T) {
+		cfg, r := atCutover(t)
+		require.NoError(t, errors.Join(r.Log().SetCommitted(recovery.LogEnd(r.Log())), r.Close()))
+		r, err := recovery.Open(cfg, persistence.Options{}, nil, zerolog.Nop())
+		require.NoError(t, err)
+		r.Tree.BeginSnapshot()
+		require.NoError(t, r.Snapshot().Commit(checkpoint.Encode(schema.NewPacker(), r.Tree.ContinueSnapshot(math.MaxInt))))
+		wantProvisionalClusterID(t, cfg, r)
+	})
+}
+
+func wantProvisionalClusterID(t *testing.T, cfg *config.Config, r *recovery.Data) {
 	require.NoError(t, r.Log().EnterEpoch(3, importedID+"-first"))
 	require.NoError(t, r.Close())
 	r, err := recovery.Open(cfg, persistence.Options{}, nil, zerolog.Nop())
