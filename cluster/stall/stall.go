@@ -9,7 +9,11 @@
 //     session outlasts a stall by two thirds.
 //   - After Timeout, the server is stuck. It disconnects all clients, and takes its links down, like a partitioned server.
 //
-// All of that ends when the actor returns. The rule needs no peer message, and a slow link cannot trigger it.
+// A Replication actor that blocks in every message, and never gets to the end of its mailbox, is stuck too. With 300 ms
+// a message, that is so after 7 messages. Computing does not count for this, because it is what a busy server does.
+//
+// All of that ends when the actor returns. The rule needs no peer message, and a slow link cannot trigger it. What keeps a
+// session from expiring under a connected client is its sessions.Lease; disconnecting sooner lets the session survive.
 //
 // The package does no I/O, reads no clock and starts no goroutine.
 package stall
@@ -80,6 +84,8 @@ type wait struct {
 	message uint64
 	elapsed time.Duration
 	blocked time.Duration // elapsed, with the time in a saturated process discounted
+	idle    time.Duration // the part of elapsed in an idle process
+	earlier time.Duration // idle, summed over the unbroken run of slow messages before this one
 }
 
 // Detector finds the actors of one server that are stuck.
@@ -107,12 +113,12 @@ func (d *Detector) Step(s Sample) Verdict {
 		if a.Duty == Control || a.Duty == Replication {
 			v.DisconnectUpTo = max(v.DisconnectUpTo, 2*w.elapsed)
 		}
-		if w.blocked < d.o.Timeout {
+		if w.earlier+w.blocked < d.o.Timeout {
 			continue
 		}
-		if w.elapsed >= v.StuckFor { // of actors that run one inside the other, the innermost is the youngest
+		if w.earlier+w.elapsed >= v.StuckFor { // of actors that run one inside the other, the innermost is the youngest
 			v.Stuck = a.Kind
-			v.StuckFor = w.elapsed
+			v.StuckFor = w.earlier + w.elapsed
 		}
 		if a.Duty == Background {
 			continue
@@ -142,11 +148,14 @@ func (d *Detector) advance(s Sample) {
 	for _, a := range s.Busy {
 		w, known := before[a.Actor]
 		switch {
+		case known && w.message != a.Message && a.Duty == Replication && w.idle > 0:
+			w = wait{message: a.Message, earlier: w.earlier + w.idle}
 		case !known || w.message != a.Message:
 			w = wait{message: a.Message}
 		case s.ProcessIdle:
 			w.elapsed += step
 			w.blocked += step
+			w.idle += step
 		default:
 			w.elapsed += step
 			w.blocked += step / saturatedSlowdown

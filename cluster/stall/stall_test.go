@@ -79,6 +79,16 @@ func TestDetector_DisconnectsShortSessionsBeforeTheyExpireUnderLoad(t *testing.T
 	}
 }
 
+func TestDetector_ActorThatBlocksInEveryMessageIsStuck(t *testing.T) {
+	server := newClock(false)
+	for s := blocked(Replication); server.now < 3*time.Second; s.Busy[0].Message++ {
+		server.run(300*time.Millisecond, s)
+	}
+	if v := server.last; v.Stuck == "" || !v.Isolate {
+		t.Errorf("verdict = %+v, want isolation", v)
+	}
+}
+
 func TestDetector_ToleratesWorkAndPauses(t *testing.T) {
 	wantNone := func(what string, v Verdict) {
 		if v.Stuck != "" || v.Isolate || v.DisconnectUpTo >= time.Second {
@@ -94,8 +104,16 @@ func TestDetector_ToleratesWorkAndPauses(t *testing.T) {
 	}
 
 	server = newClock(false)
+	working := blocked(Replication)
+	working.ProcessIdle = false
+	for ; server.now < time.Minute; working.Busy[0].Message++ {
+		wantNone("an actor that is never idle", server.run(300*time.Millisecond, working))
+	}
+
+	server = newClock(false)
 	for s := blocked(Replication); server.now < time.Minute; s.Busy[0].Message++ {
-		wantNone("an actor that is never idle", server.run(300*time.Millisecond, s))
+		wantNone("a slow actor that empties its mailbox", server.run(300*time.Millisecond, s))
+		server.run(0, Sample{})
 	}
 
 	server = newClock(false)
