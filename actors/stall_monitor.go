@@ -17,7 +17,7 @@ import (
 	"troupe/cluster/stall"
 )
 
-// stallMonitor drives a stall.Detector. It is a goroutine that waits for no actor and no file, since those may be what is
+// stallMonitor drives a stall.Detector, and enforces the sessions' leases. It is a goroutine that waits for no actor and no file, since those may be what is
 // stuck.
 type stallMonitor struct {
 	server      *instance
@@ -93,6 +93,7 @@ func (m *stallMonitor) perform(v stall.Verdict) {
 	if v.DisconnectUpTo > 0 && v.DisconnectUpTo >= m.server.config.MinSessionTimeout {
 		m.connections.Disconnect(m.server.system.Root, v.DisconnectUpTo)
 	}
+	m.connections.DisconnectExpired(m.server.system.Root, time.Now(), m.server.config.MinSessionTimeout)
 	if v.Stuck != "" || before.Stuck != "" {
 		m.report(before, &v)
 	}

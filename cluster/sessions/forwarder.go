@@ -1,6 +1,8 @@
 package sessions
 
 import (
+	"time"
+
 	"troupe/wire"
 	"troupe/wire/peermsg"
 	"troupe/wire/schema"
@@ -14,6 +16,7 @@ type Forwarder struct {
 	pendingSyncs  map[uint64]any    // pending syncs, by request id
 	touched       map[wire.SessionID]struct{}
 	touchOrder    []wire.SessionID // the active sessions in insertion order, which keeps simulations deterministic
+	renewals      renewalQueue
 }
 
 // Admit is a connection's request to resume a session, or to open a new one if Session is 0.
@@ -36,7 +39,11 @@ type (
 	// Submit asks the leader to propose the writes of one connection.
 	Submit struct{ Requests []schema.Record }
 	// Touch reports client activity on a session, which renews its timeout.
-	Touch struct{ Session wire.SessionID }
+	Touch struct {
+		Session wire.SessionID
+		Lease   *Lease    // the lease that the leader's acknowledgement renews; nil if the connection has none
+		At      time.Time // no later than when the touch is sent
+	}
 )
 
 // LeaderInfo describes the leader to which a server's connections submit their writes.
@@ -142,6 +149,7 @@ func (f *Forwarder) TakeTouchedSessions() *peermsg.TouchSessions {
 func (f *Forwarder) End() {
 	clear(f.pendingOpens)
 	clear(f.pendingSyncs)
+	f.renewals = renewalQueue{}
 }
 
 // Received handles a leader's message for this server's clients. It returns nil if no client waits for the answer.
@@ -163,6 +171,9 @@ func (f *Forwarder) Received(m peermsg.PeerMessage) Answer {
 			return nil
 		}
 		delete(f.pendingSyncs, m.RequestID)
+		if r, renews := waiting.(Renewal); renews {
+			return r
+		}
 		return AwaitZxid{waiting, m.Zxid}
 	case *peermsg.SessionMovedNotice:
 		// Accept this even from an earlier leader: the generation ensures that only an older connection is closed.

@@ -70,6 +70,14 @@ func (r *PendingRequest) ResumedSession() (id wire.SessionID, timeout int32) {
 	return r.openRequest.Session, r.openRequest.Timeout
 }
 
+// ZabEvent returns the event that has a quorum confirm the leader for this request.
+func (r *PendingRequest) ZabEvent() zab.Event {
+	if r.syncID&peermsg.LeaseRenewalBit != 0 {
+		return zab.ConfirmLeadership{Token: r}
+	}
+	return zab.Sync{Token: r}
+}
+
 // Effect is an action for the leader's driver, which must perform effects in order.
 type Effect interface{ effect() }
 

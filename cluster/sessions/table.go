@@ -9,6 +9,7 @@
 //
 //	Leader            answers the session requests of all servers
 //	Clients           handles a server's own clients, locally or through its Forwarder to the leader
+//	Lease             lets a server answer a client only while its session cannot have expired
 //	Local             holds the local sessions, which only their own server knows
 //	ReadOnlySessions  holds the sessions of a server in read-only mode
 //

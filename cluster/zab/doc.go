@@ -21,7 +21,7 @@
 //	Ack, ObserverAck    learner -> leader                   the records are durable
 //	Commit              leader -> learner                   apply the records once they are durable locally
 //	QuorumCommit        leader -> learner                   apply the records at once: the learner's disk is slow
-//	VerifyLeader(Ack)   both ways                           confirm leadership before answering a sync
+//	VerifyLeader(Ack)   both ways                           confirm leadership before answering a sync or renewing leases
 //	(Ack)EpochRollover  both ways                           accept the next epoch before the counter overflows
 //	Digest*             both ways                           compare the digests of the trees
 //	MemoryReport        learner -> leader                   the learner's memory usage
@@ -45,7 +45,8 @@
 // Commit applies only to records that are durable in the learner's log. The leader can therefore send it early, as soon
 // as that learner's own copy would complete the quorum. In an ensemble of three, a follower thus waits for the leader's
 // fsync, but not for the round trip of its own Ack. The leader itself commits only on a quorum of acknowledgements. No
-// server waits for its own disk once a quorum of the others has a record: see slow_disk.go.
+// server waits for its own disk once a quorum of the others has a record: see slow_disk.go. slow_link.go
+// has the rules for links that are slow.
 //
 // A server's log is intact if it holds every record that the server ever acknowledged. The server persists this flag,
 // with the cluster id, once it has received a leader's whole history. If that history is empty, or the server has only

@@ -59,6 +59,8 @@ type (
 	// Sync asks for the last proposed zxid. SyncPoint answers it once a quorum has verified this server's leadership in
 	// a round that started after the Sync arrived. Ticket is opaque, and is returned in the answer.
 	Sync struct{ Token any }
+	// ConfirmLeadership is like Sync, but observes no write, so it waits for none. Its SyncPoint has no zxid.
+	ConfirmLeadership struct{ Token any }
 	// LogRead is the result of ReadLog: the records from the leader's log that a learner lacks.
 	LogRead struct {
 		Peer    wire.ServerID
@@ -193,6 +195,7 @@ func (Submit) event()              {}
 func (Forwarded) event()           {}
 func (Flush) event()               {}
 func (Sync) event()                {}
+func (ConfirmLeadership) event()   {}
 func (LogRead) event()             {}
 func (OwnDigest) event()           {}
 func (Shutdown) event()            {}

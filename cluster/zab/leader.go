@@ -74,6 +74,7 @@ type Leader struct {
 	memory       *memoryPressure
 	reporter     *progressReporter
 	disk         diskMonitor
+	prober       linkProber
 }
 
 // NewLeader returns a leader whose log is at pos. Its first event must be Start.
@@ -139,7 +140,7 @@ func (l *Leader) Stats() LeaderStats {
 	c := LeaderStats{Learners: len(l.learners)}
 	for _, all := range [][]verifyRequest{l.readIndex.inCurrentRound, l.readIndex.awaitingNextRound} {
 		for _, a := range all {
-			if _, learner := a.requestContext.(*learner); !learner {
+			if a.isSync {
 				c.PendingSyncs++
 			}
 		}
@@ -182,6 +183,13 @@ func (l *Leader) Step(e Event, out []Effect) []Effect {
 		return l.onReceived(e, out)
 	case Sync:
 		return l.readIndex.onSync(e, out)
+	case ConfirmLeadership:
+		return l.readIndex.onConfirmLeadership(e, out)
+	case LinkBacklog:
+		l.onLinkBacklog(e)
+		return out
+	case LinksProbed:
+		return l.onLinksProbed(e, out)
 	case LogRead:
 		return l.replicator.onLogRead(e, out)
 	case Start:
@@ -341,13 +349,13 @@ func (l *Leader) onTick(now time.Duration, out []Effect) []Effect {
 		if why == "" {
 			continue
 		}
-		out = append(out, Send{id, &peermsg.Leave{JoinAttemptID: l.learners[id].joinAttempt, Reason: why}})
+		out = dismiss(l.learners[id], &peermsg.Leave{JoinAttemptID: l.learners[id].joinAttempt, Reason: why}, out)
 		out = l.onDisconnected(id, out)
 		if l.phase == ended {
 			return out
 		}
 	}
-	return l.onFlush(l.reconfig.proposeChange(l.reporter.send(out)))
+	return l.onFlush(l.reconfig.proposeChange(l.reporter.send(l.watchLinks(out))))
 }
 
 // onFlush sends what was proposed since the last Flush to this server's log and to the learners,

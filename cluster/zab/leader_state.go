@@ -89,7 +89,8 @@ func (t *tenure) supportedVersion(id wire.ServerID) uint8 {
 func (t *tenure) end(o RoleEnded, out []Effect) []Effect {
 	t.phase = ended
 	for _, id := range t.joinOrder {
-		out = append(out, Send{id, peermsg.NewLeave(t.learners[id].joinAttempt, o.Cause, o.Reason)})
+		n := t.learners[id]
+		out = dismiss(n, peermsg.NewLeave(n.joinAttempt, o.Cause, o.Reason), out)
 	}
 	return append(out, o)
 }

@@ -68,8 +68,8 @@ type learner struct {
 	unackedBytes     int               // total size of the unacknowledged proposals
 	lastAckAt        time.Duration     // when the learner last acknowledged, or its oldest open proposal was sent
 	lastHeardAt      time.Duration
-	dueZxid          wire.Zxid // a committed zxid that the learner must reach within SyncTimeout
-	dueSince         time.Duration
+	missing          []commitPoint // what was committed at each tick since the learner last had it all
+	link             linkState
 	// confirmedRound is the last round of leadership verification (VerifyLeader) that the learner has acknowledged.
 	confirmedRound uint64
 	digest         *uint64     // the learner's answer to the current digest request, or nil
@@ -84,6 +84,12 @@ type unackedProposal struct {
 	lastZxid wire.Zxid
 	bytes    int
 	sentAt   time.Duration
+}
+
+// commitPoint is the last committed zxid at some time.
+type commitPoint struct {
+	zxid wire.Zxid
+	at   time.Duration
 }
 
 // hasUnverifiedImport reports whether the learner has only imported data, which the leader's snapshot has to replace.
@@ -102,6 +108,9 @@ func (n *learner) acknowledge(z wire.Zxid, now time.Duration) {
 	if len(n.unacked) == 0 {
 		n.unacked = nil
 	}
+	for len(n.missing) > 0 && n.missing[0].zxid <= n.acked {
+		n.missing = n.missing[1:]
+	}
 }
 
 // isSilent reports whether the learner has proposals in flight and has acknowledged none for longer than limit.
@@ -115,9 +124,20 @@ func (n *learner) isLate(committed wire.Zxid, now, limit time.Duration) bool {
 	if n.stage != stageServing {
 		return false
 	}
-	if n.acked >= n.dueZxid {
-		n.dueZxid = committed
-		n.dueSince = now
+	known := n.acked
+	if len(n.missing) > 0 {
+		known = n.missing[len(n.missing)-1].zxid
 	}
-	return now-n.dueSince > limit
+	if committed > known {
+		n.missing = append(n.missing, commitPoint{committed, now})
+	}
+	return n.lag(now) > limit
+}
+
+// lag returns how long ago the oldest record that the learner lacks was committed, to within a tick.
+func (n *learner) lag(now time.Duration) time.Duration {
+	if len(n.missing) == 0 {
+		return 0
+	}
+	return now - n.missing[0].at
 }

@@ -1,6 +1,8 @@
 package zab
 
 import (
+	"slices"
+
 	"troupe/wire"
 	"troupe/wire/peermsg"
 )
@@ -17,6 +19,9 @@ type learnerSet struct {
 func newLearnerSet() learnerSet {
 	return learnerSet{joinAttempts: make(map[wire.ServerID]peermsg.JoinAttemptID), learners: make(map[wire.ServerID]*learner)}
 }
+
+// Learners returns the servers that have joined, whether they serve or not.
+func (s *learnerSet) Learners() []wire.ServerID { return slices.Clone(s.joinOrder) }
 
 // Each calls f for the learners that serve clients.
 func (s *learnerSet) Each(f func(wire.ServerID, peermsg.JoinAttemptID)) {

@@ -29,8 +29,8 @@ func (p *progressReporter) progressOf(n *learner) peermsg.LearnerProgress {
 	default:
 		s.MissingRecords = int64(p.pipeline.committed.Counter()) - int64(n.acked.Counter())
 	}
-	if s.Serving && n.acked < n.dueZxid {
-		s.LagNanos = int64(p.now - n.dueSince)
+	if s.Serving {
+		s.LagNanos = int64(n.lag(p.now))
 	}
 	return s
 }

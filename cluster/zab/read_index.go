@@ -20,11 +20,12 @@ type readIndex struct {
 	awaitingNextRound []verifyRequest // requests that arrived during the current round, and wait for the next
 }
 
-// verifyRequest is a request that waits for a VerifyLeader round. It is either a client's sync, with the zxid that it must
-// observe, or, if requestContext is a *learner, the admission of a voter that may have lost its log.
+// verifyRequest is a request that waits for a VerifyLeader round. It is a client's sync, with the zxid that it must
+// observe, a ConfirmLeadership or, if requestContext is a *learner, the admission of a voter that may have lost its log.
 type verifyRequest struct {
 	requestContext any
 	zxid           wire.Zxid
+	isSync         bool
 }
 
 // onSync records the last proposed zxid as the sync point and starts a round. A sync queues behind stalled requests,
@@ -38,7 +39,12 @@ func (r *readIndex) onSync(e Sync, out []Effect) []Effect {
 	case r.phase == steppingDown:
 		return out
 	}
-	r.awaitingNextRound = append(r.awaitingNextRound, verifyRequest{e.Token, r.pipeline.proposed})
+	r.awaitingNextRound = append(r.awaitingNextRound, verifyRequest{e.Token, r.pipeline.proposed, true})
+	return r.startRound(out)
+}
+
+func (r *readIndex) onConfirmLeadership(e ConfirmLeadership, out []Effect) []Effect {
+	r.awaitingNextRound = append(r.awaitingNextRound, verifyRequest{requestContext: e.Token})
 	return r.startRound(out)
 }
 

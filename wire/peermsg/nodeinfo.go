@@ -80,6 +80,8 @@ type NodeInfo struct {
 
 	// BackupTunnel asks, or in a response agrees, to use the connection for the admin requests of a backup.
 	BackupTunnel bool `json:"BackupTunnel,omitempty"`
+
+	SideConnection *SideConnection `json:"SideConnection,omitempty"`
 }
 
 // MembershipRequest is a change that a server asks of the leader of a self-managed ensemble.

@@ -9,6 +9,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"troupe/actors/clientconn/session"
+	"troupe/actors/clientconn/session/connection"
 	"troupe/actors/security/tlsserver"
 	"troupe/actors/supervise"
 	"troupe/actors/telemetry/disconnects"
@@ -24,6 +25,8 @@ type Connections struct {
 
 	mu   sync.Mutex
 	open map[*client]struct{}
+
+	nextLeaseCheck time.Time // only for the caller of DisconnectExpired
 }
 
 // Refuse sets whether new connections are treated as on a server without a leader.
@@ -31,8 +34,31 @@ func (all *Connections) Refuse(refuse bool) { all.refusing.Store(refuse) }
 
 // Disconnect closes the connections whose session timeout is at most the given one.
 func (all *Connections) Disconnect(root *actor.RootContext, upTo time.Duration) {
-	for _, s := range all.take(upTo) {
-		root.Send(s.pid, &session.Close{Reason: disconnects.NewError(reasonStalled)})
+	disconnect(root, reasonStalled, all.take(func(s *client) bool {
+		timeout := time.Duration(s.stats.Timeout.Load()) * time.Millisecond
+		return timeout > 0 && timeout <= upTo
+	}))
+}
+
+// DisconnectExpired closes the connections whose leases have expired. It looks at them only if one may have. Only one
+// goroutine may call it.
+func (all *Connections) DisconnectExpired(root *actor.RootContext, now time.Time, minSessionTimeout time.Duration) {
+	if now.Before(all.nextLeaseCheck) {
+		return
+	}
+	all.nextLeaseCheck = now.Add(minSessionTimeout / 4) // for the leases that begin meanwhile
+	disconnect(root, disconnects.Reason(connection.LeaseExpired), all.take(func(s *client) bool {
+		expired, until := s.actor.Lease().Check(now)
+		if !until.IsZero() && until.Before(all.nextLeaseCheck) {
+			all.nextLeaseCheck = until
+		}
+		return expired
+	}))
+}
+
+func disconnect(root *actor.RootContext, why disconnects.Reason, clients []*client) {
+	for _, s := range clients {
+		root.Send(s.pid, &session.Close{Reason: disconnects.NewError(why)})
 		socket := s.conn
 		if secure, ok := socket.(*tlsserver.Conn); ok {
 			socket = secure.Socket()
@@ -44,11 +70,11 @@ func (all *Connections) Disconnect(root *actor.RootContext, upTo time.Duration) 
 	}
 }
 
-func (all *Connections) take(upTo time.Duration) (taken []*client) {
+func (all *Connections) take(selects func(*client) bool) (taken []*client) {
 	all.mu.Lock()
 	defer all.mu.Unlock()
 	for s := range all.open {
-		if timeout := time.Duration(s.stats.Timeout.Load()) * time.Millisecond; timeout > 0 && timeout <= upTo {
+		if selects(s) {
 			delete(all.open, s)
 			taken = append(taken, s)
 		}

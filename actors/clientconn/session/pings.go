@@ -58,6 +58,9 @@ func (s *Session) onPingOverdue(c actor.Context) {
 		return
 	}
 	if s.conn.HasSession() && s.untilReplyDue() <= 0 && !s.out.draining && len(s.queue) == 0 {
+		if !s.mayReply(c) {
+			return
+		}
 		p.unanswered--
 		p.answeredEarly++
 		s.o.Stats.LastReply.Store(time.Now().UnixMilli())

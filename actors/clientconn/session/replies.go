@@ -36,6 +36,9 @@ func (s *Session) deliver(c actor.Context, m *responder.Deliver) {
 			bytes, extra = bytes+weight, extra+weight/bytesPerCredit
 		}
 	}
+	if replies > 0 && !s.mayReply(c) {
+		return
+	}
 	s.countSent(len(m.Replies))
 	var room [8]admission.Grant
 	done := s.markReplied(m, replies, room[:0])

@@ -156,7 +156,8 @@ func (s *Session) Receive(c actor.Context) {
 	case *responder.ConnectResult:
 		do = s.conn.OnSessionVerified(m, do)
 	case *responder.Attached:
-		do = s.conn.AttachSession(m, do)
+		s.performActions(c, s.conn.AttachSession(m, nil))
+		do = s.conn.OnConnectAnswered(time.Now(), do)
 	case *responder.Ended:
 		s.window.SessionEnded()
 		do = s.conn.OnSessionEnded(m, do)

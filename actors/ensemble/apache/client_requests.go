@@ -1,6 +1,8 @@
 package apache
 
 import (
+	"time"
+
 	"github.com/asynkron/protoactor-go/actor"
 
 	"troupe/cluster/apache"
@@ -27,6 +29,7 @@ func (f *Follower) forward(c actor.Context, m any) {
 		f.step(c, apache.OpenSession{Admit: m})
 	case *sessions.Touch:
 		f.step(c, apache.TouchSession{Session: m.Session})
+		m.Lease.Renew(m.At, time.Now()) // ZooKeeper's leader acknowledges no touch, so the lease covers only this server
 	default:
 		f.step(c, apache.Sync{Request: m})
 	}

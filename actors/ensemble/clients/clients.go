@@ -1,6 +1,8 @@
 package clients
 
 import (
+	"time"
+
 	"github.com/asynkron/protoactor-go/actor"
 
 	"troupe/actors/data/tree"
@@ -78,9 +80,14 @@ func (cl *Clients) ForwardStatsRequest(c actor.Context, m *tree.GetStats, expiry
 		&tree.GetStats{Lists: m.Lists, SessionExpiry: expiryTimes, LocalSessionExpiry: cl.localSessions.ExpiryTimes()}, c.Sender())
 }
 
-// ForwardAnswer passes the leader's answer on to the tree.
+// ForwardAnswer passes the leader's answer on to the tree, unless it only renews leases.
 func (cl *Clients) ForwardAnswer(c actor.Context, m peermsg.PeerMessage) {
-	SendToTree(c, cl.tree, cl.Received(m))
+	answer := cl.Received(m)
+	if r, renews := answer.(sessions.Renewal); renews {
+		r.Apply(time.Now())
+		return
+	}
+	SendToTree(c, cl.tree, answer)
 }
 
 // SendToTree passes the answer to a client's session request on to the tree actor, which replies to the client.

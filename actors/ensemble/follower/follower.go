@@ -96,6 +96,7 @@ func (f *Follower) Receive(c actor.Context) {
 	case *sessions.Touch:
 		if !f.clients.Touch(m.Session) {
 			f.clients.Forwarder.Touch(m.Session)
+			f.clients.AwaitRenewal(m)
 		}
 	case *clients.OwnLocalSessions:
 		f.clients.OwnLocalSessions(m)
@@ -240,7 +241,8 @@ func (f *Follower) perform(c actor.Context, x zab.Effect) {
 			m.CarryOver = f.zab.RetainedState()
 		}
 		c.Send(c.Parent(), m)
-	case zab.SyncPoint, zab.FlushWithin, zab.ReadLog, zab.SendSnapshot, zab.LearnerJoined, zab.ValidateReconfig, zab.SlowDisk:
+	case zab.SyncPoint, zab.FlushWithin, zab.ReadLog, zab.SendSnapshot, zab.LearnerJoined, zab.ValidateReconfig, zab.SlowDisk,
+		zab.ResetLink, zab.ProbeLinks, zab.SlowLinks:
 		panic(fmt.Sprintf("the follower cannot perform a leader's effect %T", x))
 	}
 }
@@ -252,6 +254,9 @@ func (f *Follower) onTick(c actor.Context) {
 	f.reportFaults(c)
 	if t := f.clients.TakeTouchedSessions(); t != nil {
 		f.send(c, t)
+	}
+	if q := f.clients.RenewalRequest(time.Now()); q != nil {
+		f.send(c, q)
 	}
 	f.clients.Tick(c)
 }

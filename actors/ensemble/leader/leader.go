@@ -31,6 +31,7 @@ type Options struct {
 	Zab                    zab.Options
 	Position               zab.Position
 	Senders                *role.Senders
+	Links                  Links // nil for a standalone server
 	Log, Tree              *actor.PID
 	InitialMembership      string                      // the membership in zoo.cfg, formatted like /zookeeper/config
 	Addresses              AddressBook                 // nil if the server is standalone or self-managed
@@ -70,6 +71,7 @@ type Leader struct {
 	admission      *admission.Controller // provides the policy by which writes are scheduled
 	flusher        protoactor.BatchFlusher
 	needsFlush     bool // the Zab state machine may have output that has not been flushed
+	renewalTimer   bool // a renewalDue is on its way
 	ended          bool
 	timers         map[any]*time.Timer // pending timers, keyed by the message that each sends
 	transfers      map[wire.ServerID]*snapshotTransfer
@@ -121,9 +123,12 @@ func (l *Leader) Receive(c actor.Context) {
 	case *responder.Sync, *responder.Revalidate, *responder.DryRun, *tree.Drain:
 		l.scheduleSync(c, queuedRequest{l.o.Zab.Self, m})
 	case *sessions.Touch:
-		if !l.clients.Touch(m.Session) {
-			l.sessions.Touch(m.Session, l.now())
-		}
+		l.onTouch(c, m)
+	case renewalDue:
+		l.renewalTimer = false
+		l.renewLeases(c)
+	case *linksProbed:
+		l.onLinksProbed(c, m)
 	case *ExpireSessions, *responder.ExpiryBatch, *tree.Drained:
 		l.onExpiring(c, m)
 	case *tree.GetStats:
@@ -287,6 +292,12 @@ func (l *Leader) perform(c actor.Context, f zab.Effect) {
 	case zab.SlowDisk:
 		event.LeaderDiskSlow.Emit(l.o.Events, l.o.Logger).Int64("server", int64(f.To)).Dur("write_ms", f.Latency).Dur("quorum_ms", f.QuorumLatency).
 			Msg("the leader's disk is much slower than the quorum's: transferring leadership")
+	case zab.ResetLink:
+		l.o.Links.DiscardBacklog(f.Peer)
+	case zab.ProbeLinks:
+		l.probeLinks(c, f)
+	case zab.SlowLinks:
+		l.reportSlowLinks(f)
 	case zab.PauseClients:
 		c.Send(c.Parent(), &role.PauseClients{Role: c.Self()})
 	case zab.StepDown:
@@ -333,7 +344,9 @@ func (l *Leader) onTick(c actor.Context) {
 	l.watchMemory(c)
 	l.writes.Tick(l.now())
 	l.reportDiskFault(c)
+	l.reportBacklogs(c)
 	l.step(c, zab.Tick{Now: l.now()})
+	l.renewLeases(c)
 	l.runAutopilot(c)
 	l.correctStoredAddresses(c)
 	l.o.OnStats(l.zab.Stats())

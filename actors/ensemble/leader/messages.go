@@ -53,6 +53,11 @@ type (
 		release func()
 		err     error
 	}
+	// linksProbed completes a zab.ProbeLinks. err says why the other server has not carried it out.
+	linksProbed struct {
+		result zab.LinksProbed
+		err    error
+	}
 	// addressesProbed completes the validation of a reconfig. err says which server has not answered at its new address.
 	addressesProbed struct {
 		result zab.ReconfigValidated
@@ -65,5 +70,6 @@ type (
 	tick       struct{}
 	sweepDue   struct{}
 	probeDue   struct{}
+	renewalDue struct{}
 	flushTimer struct{ zab.Timer } // the delay that zab.FlushWithin requested has elapsed
 )

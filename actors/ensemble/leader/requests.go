@@ -43,6 +43,24 @@ func (l *Leader) onRequest(c actor.Context, from wire.ServerID, m peermsg.PeerMe
 	l.performSessions(c, l.sessions.Received(from, m, l.now(), room[:0]))
 }
 
+// onTouch handles the activity of one of this server's own clients, whose lease needs a quorum like any other.
+func (l *Leader) onTouch(c actor.Context, m *sessions.Touch) {
+	if l.clients.Touch(m.Session) {
+		return
+	}
+	l.sessions.Touch(m.Session, l.now())
+	if l.clients.AwaitRenewal(m) && !l.renewalTimer { // the next tick may be too late
+		l.renewalTimer = true
+		l.sendAfter(c, sessions.TouchForwardInterval, renewalDue{})
+	}
+}
+
+func (l *Leader) renewLeases(c actor.Context) {
+	if q := l.clients.RenewalRequest(time.Now()); q != nil {
+		l.onRequest(c, l.o.Zab.Self, q)
+	}
+}
+
 // performSessions performs the effects that the session state machine (sessions.Leader) has returned.
 func (l *Leader) performSessions(c actor.Context, effects []sessions.Effect) {
 	for _, f := range effects {
@@ -50,7 +68,7 @@ func (l *Leader) performSessions(c actor.Context, effects []sessions.Effect) {
 		case sessions.Propose:
 			l.submit(c, f.Requests)
 		case sessions.VerifyLeader:
-			l.step(c, zab.Sync{Token: f.PendingRequest})
+			l.step(c, f.ZabEvent())
 		case sessions.Send:
 			if f.To == l.o.Zab.Self {
 				l.clients.ForwardAnswer(c, f.Message)

@@ -63,6 +63,9 @@ func (n *Network) serveDiscovery(a *inboundConn, c net.Conn) error {
 	case info.BackupTunnel:
 		n.serveBackupTunnel(a, c)
 		return credentials.ErrConnDispatched
+	case info.SideConnection != nil:
+		n.serveSideConn(a, c, *info.SideConnection)
+		return credentials.ErrConnDispatched
 	case info.AdminClaim != nil:
 		answer.AdminRequest = n.relay.takeOffered(*info.AdminClaim)
 	case info.MigrationRequest:

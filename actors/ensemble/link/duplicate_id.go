@@ -41,7 +41,7 @@ func (l *Link) resolveDuplicate(c actor.Context) {
 		l.duplicate = nil
 		l.refuse(d.hello, fmt.Errorf("id %d is in use by another live server, at %s: %s", l.o.Peer, l.in.conn.RemoteAddr(),
 			l.o.Network.myidHint("do two servers have the same myid?", "was its disk cloned? Stop the copy, and empty its dataDir and dataLogDir")))
-	case l.clock.now-max(d.probeSentAt, l.lastFrameAt) >= min(l.o.PeerTimeout, defaultHelloTimeout)/2:
+	case l.clock.now-max(d.probeSentAt, l.lastHeardAt) >= min(l.o.PeerTimeout, defaultHelloTimeout)/2:
 		l.duplicate = nil
 		l.fail(c, errors.New("the peer has restarted, so the connection to its previous process is closed"))
 		l.onGotHello(c, d.hello)

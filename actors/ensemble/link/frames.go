@@ -13,8 +13,8 @@ import (
 //	messages   complete messages, each with a length prefix
 //	piece      a fragment of a large message, except the last
 //	last       the last fragment of a large message
-//	heartbeat  the last sequence number received, the sender's clock in milliseconds,
-//	           and whether to answer at once
+//	heartbeat  the last sequence number received, the milliseconds since the sender has last received
+//	           anything (up to release 0.6.0: since it started), and whether to answer at once
 //	goodbye    nothing
 const (
 	kindHello byte = iota + 1
@@ -30,8 +30,7 @@ const minLinkVersion, maxLinkVersion = 1, 1
 
 const (
 	headerSize = 17
-	// fragmentSize is the maximum payload of a frame. A frame is delivered only when complete, which must take less
-	// than PeerTimeout even on a slow network. The receiver accepts batches of frames of up to maxBatch bytes.
+	// fragmentSize is the maximum payload of a frame. The receiver accepts batches of frames of up to maxBatch bytes.
 	fragmentSize = 256 << 10
 	maxBatch     = 4 << 20
 	// flowWindow is the size of HTTP/2's flow-control window. Unless it is fixed, gRPC estimates the bandwidth-delay
@@ -88,7 +87,7 @@ func uvarintSize(n uint64) int {
 // heartbeat is the payload of a frame of kindHeartbeat.
 type heartbeat struct {
 	received     uint64 // sequence number of the last frame received
-	sentAtMillis uint64 // the sender's clock, in milliseconds
+	sentAtMillis uint64 // a clock of the sender that runs at least while it receives nothing
 	wantsReply   bool   // the receiver has to answer at once
 }
 

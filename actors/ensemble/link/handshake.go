@@ -203,7 +203,9 @@ func (l *Link) markUp(c actor.Context) {
 	l.framesAtLastCheck = 0
 	l.framesAcked = 0
 	l.ackedAt = 0
-	l.lastFrameAt = l.clock.now
+	l.bytesAtLastCheck = l.in.bytesReceived()
+	l.lastHeardAt = l.clock.now
+	l.backlog = backlog{}
 	l.stateChangedAt = l.clock.now
 	l.in.enableDelivery(l.peerHello.Nonce, l.maxMessage, &l.o)
 	l.peerConn.enableSending(l.id, l.peerHello.MaxMessageBytes)

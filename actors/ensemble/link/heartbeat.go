@@ -12,6 +12,8 @@ import (
 const (
 	heartbeatsPerTimeout = 8           // minimum number of heartbeats per PeerTimeout
 	maxHeartbeatInterval = time.Second // longest time between two heartbeats
+	// minProgressBytes is how much of a frame must arrive to show that the peer is alive. A proxy's keepalives are smaller.
+	minProgressBytes = 1 << 10
 )
 
 // stallFreeClock counts only the time in which this process was running, so that a local stall does not look like a peer's
@@ -49,29 +51,50 @@ func (l *Link) onTick(c actor.Context, at time.Time) {
 	now := l.clock.now
 	limit := l.o.PeerTimeout
 	switch {
-	case l.up && now-l.lastFrameAt > limit:
+	case l.up && now-l.lastHeardAt > limit:
 		l.fail(c, fmt.Errorf("the peer timed out: nothing received for %v", limit))
 	case l.up:
-		l.sendHeartbeat(false)
+		l.measureBacklog(l.sendHeartbeat(false))
 	case l.connected && !l.leaving && now-l.stateChangedAt > l.handshakeTimeout():
 		l.onHandshakeTimeout(c)
 	}
 }
 
-// noteFrames updates the time at which the peer was last heard from, if frames have arrived since the last call.
+// noteFrames updates the time at which the peer was last heard from, if data have arrived since the last call. On a slow
+// link, one frame can take longer than PeerTimeout.
 func (l *Link) noteFrames() {
 	if !l.up {
 		return
 	}
-	if n := l.in.received.Load(); n != l.framesAtLastCheck {
-		l.framesAtLastCheck = n
-		l.lastFrameAt = l.clock.now
+	frames := l.in.received.Load()
+	bytes := l.in.bytesReceived()
+	if frames != l.framesAtLastCheck || bytes-l.bytesAtLastCheck >= minProgressBytes {
+		l.framesAtLastCheck = frames
+		l.bytesAtLastCheck = bytes
+		l.lastHeardAt = l.clock.now
 	}
+}
+
+// bytesReceived returns the number of bytes that the stream's sockets have received.
+func (in *inboundStream) bytesReceived() uint64 {
+	n := in.conn.bytesRead.Load()
+	if tcp := in.conn.tcp.Load(); tcp != nil {
+		if socket := tcp.mergedTo.Load(); socket != nil {
+			n += socket.bytesRead.Load()
+		}
+	}
+	return n
+}
+
+// measureBacklog is called with the frame number of each periodic heartbeat.
+func (l *Link) measureBacklog(frame uint64) {
+	delay := l.backlog.add(sentMark{frame, l.peerConn.bytesSent(), l.clock.now}, l.clock.tick)
+	l.peerConn.setBacklog(delay, l.framesAcked, l.backlog.confirmedBytes+l.in.bytesReceived())
 }
 
 // sendHeartbeat sends a heartbeat, and returns the sequence number of its frame.
 func (l *Link) sendHeartbeat(answer bool) uint64 {
-	h := heartbeat{l.in.received.Load(), uint64(l.clock.now.Milliseconds()), answer}
+	h := heartbeat{l.in.received.Load(), uint64((l.clock.now - l.lastHeardAt).Milliseconds()), answer}
 	return l.peerConn.sendControlFrame(kindHeartbeat, h.append(nil))
 }
 
@@ -85,8 +108,8 @@ func (l *Link) onGotHeartbeat(c actor.Context, m *gotHeartbeat) {
 }
 
 // onHeartbeat returns an error if the peer's heartbeats show that it has received nothing from this server for
-// PeerTimeout. Each heartbeat carries its send time and the number of frames that the peer had received by then. The
-// timeout uses those send times, because a heartbeat may be queued behind many messages.
+// PeerTimeout. Each heartbeat carries the number of frames that the peer had received, and a clock that runs while the
+// peer receives nothing. The timeout uses that clock, because a heartbeat may be queued behind many messages.
 func (l *Link) onHeartbeat(payload []byte) error {
 	h, err := readHeartbeat(payload)
 	switch {
@@ -96,6 +119,7 @@ func (l *Link) onHeartbeat(payload []byte) error {
 		return errBadFrame
 	case h.received > l.framesAcked || l.ackedAt == 0:
 		l.framesAcked = h.received
+		l.backlog.confirm(h.received)
 		l.ackedAt = max(h.sentAtMillis, 1)
 	case h.sentAtMillis > l.ackedAt && h.sentAtMillis-l.ackedAt > uint64(l.o.PeerTimeout.Milliseconds()):
 		return fmt.Errorf("the peer has received nothing from this server for %d ms, although its own messages arrive; "+

@@ -89,7 +89,7 @@ func (p *peerConn) openTCP(ctx context.Context, firstAddress int) (*tcpOutbound,
 	answer, err := readPreface(packets.reader)
 	switch {
 	case err == nil && string(answer) == tcpPreface:
-		return newTCPOutbound(ctx, packets), nil
+		return newTCPOutbound(ctx, packets, socket), nil
 	case err == nil:
 		err = errOtherProtocol
 	case !errors.Is(err, os.ErrDeadlineExceeded) && ctx.Err() == nil:
@@ -168,6 +168,8 @@ type switchableConn struct {
 	net.Conn
 	reader io.Reader
 	writer *socketWriter
+
+	bytesRead atomic.Uint64
 }
 
 // switchToTCPTransport must not run concurrently with Read or Write.
@@ -178,10 +180,13 @@ func (c *switchableConn) switchToTCPTransport() {
 
 // Read implements net.Conn.
 func (c *switchableConn) Read(b []byte) (int, error) {
+	var r io.Reader = c.Conn
 	if c.reader != nil {
-		return c.reader.Read(b)
+		r = c.reader
 	}
-	return c.Conn.Read(b)
+	n, err := r.Read(b)
+	c.bytesRead.Add(uint64(n))
+	return n, err
 }
 
 // Write implements net.Conn.

@@ -21,6 +21,7 @@ type peerConn struct {
 	sender  *actor.PID // the actor process that writes messages to this peer
 
 	peerHello      atomic.Pointer[peermsg.Hello] // the peer's Hello while the link is up; otherwise nil
+	inbound        atomic.Pointer[inboundStream] // the stream on which the link last came up
 	isNotZooKeeper atomic.Bool                   // see ruleOutZooKeeper
 
 	mu              sync.Mutex
@@ -135,6 +136,7 @@ func (p *peerConn) sendHello(id uint64, hello []byte) {
 // caller must hold p.mu.
 func (p *peerConn) frameLocked(parts ...[]byte) {
 	if p.state == open {
+		p.out.sentBytes += uint64(peermsg.Parts(parts).Len())
 		p.send(parts...)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
@@ -21,7 +22,7 @@ type sender struct{ peerConn *peerConn }
 // SendUserMessage implements actor.Process.
 func (s sender) SendUserMessage(_ *actor.PID, message any) {
 	if m, ok := message.(*role.Send); ok {
-		s.peerConn.sendMessages(m.Messages)
+		s.peerConn.sendMessages(m.Messages, m.Urgent)
 	}
 }
 
@@ -37,10 +38,16 @@ type outboundState struct {
 	nonce      uint64 // the handshake nonce that outbound frames carry
 	sent       uint64 // number of frames sent
 	maxMessage uint64 // the peer's maximum message size, in bytes
+	sentBytes  uint64
+	bypass     *bypass
+
+	// The link actor's last measurement: see Network.Backlog.
+	delay            time.Duration
+	transferredBytes uint64
 }
 
-// sendMessages sends messages, as many in each frame as fit.
-func (p *peerConn) sendMessages(all []peermsg.Parts) {
+// sendMessages sends messages, as many in each frame as fit. urgent has those of them that may overtake a backlog.
+func (p *peerConn) sendMessages(all, urgent []peermsg.Parts) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for p.out.up && len(all) > 0 {
@@ -54,6 +61,12 @@ func (p *peerConn) sendMessages(all []peermsg.Parts) {
 		default:
 			all = all[p.sendPacked(all):]
 		}
+	}
+	if p.out.up && len(urgent) > 0 {
+		for _, m := range urgent {
+			p.out.bypass.unconfirmed = append(p.out.bypass.unconfirmed, urgentMessage{p.out.sent, m})
+		}
+		p.expediteLocked()
 	}
 }
 
@@ -120,6 +133,13 @@ func (p *peerConn) framesSent() uint64 {
 	return p.out.sent
 }
 
+// bytesSent returns how many bytes the frames on this link have had.
+func (p *peerConn) bytesSent() uint64 {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.out.sentBytes
+}
+
 // breakLocked closes the outbound direction and reports the error to the link's actor.
 func (p *peerConn) breakLocked(why error) {
 	p.out.up = false
@@ -133,7 +153,7 @@ func (p *peerConn) breakLocked(why error) {
 func (p *peerConn) enableSending(link, maxMessage uint64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.out = outboundState{up: true, nonce: link, maxMessage: maxMessage}
+	p.out = outboundState{up: true, nonce: link, maxMessage: maxMessage, bypass: newBypass(p.network.done)}
 }
 
 // disableSending disables sending. Later messages are dropped.
@@ -141,6 +161,7 @@ func (p *peerConn) disableSending() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.out.up = false
+	p.out.bypass.cancel()
 }
 
 // inboundState is the state of the inbound direction, on the stream that the link has accepted.
@@ -166,6 +187,7 @@ func (in *inboundStream) enableDelivery(link, limit uint64, o *Options) {
 	in.fragments = reassembly{}
 	in.deliver = o.Deliver
 	in.received.Store(0)
+	in.peerConn.inbound.Store(in)
 }
 
 // end closes the inbound direction. After it returns, no message is delivered.

@@ -33,15 +33,16 @@ import (
 type tcpOutbound struct {
 	ctx    context.Context
 	dialed *packetConn
+	socket *switchableConn // the socket of dialed
 	// mergeTarget is the accepted connection that the stream should move to, from when the link is up.
 	mergeTarget atomic.Pointer[packetConn]
 	merged      atomic.Bool   // the stream has moved to mergeTarget
 	released    chan struct{} // closed when the peer has moved its stream to dialed, which tcpInbound then reads
 }
 
-func newTCPOutbound(ctx context.Context, dialed *packetConn) *tcpOutbound {
+func newTCPOutbound(ctx context.Context, dialed *packetConn, socket *switchableConn) *tcpOutbound {
 	context.AfterFunc(ctx, dialed.cancel)
-	return &tcpOutbound{ctx: ctx, dialed: dialed, released: make(chan struct{})}
+	return &tcpOutbound{ctx: ctx, dialed: dialed, socket: socket, released: make(chan struct{})}
 }
 
 // SendMsg implements transportStream.
@@ -104,8 +105,9 @@ type tcpInbound struct {
 	cancel   context.CancelFunc
 	socket   *inboundConn
 	accepted *packetConn
-	current  *packetConn                 // the connection that carries the stream; only for the reading goroutine
-	reverse  atomic.Pointer[tcpOutbound] // the link's other stream, if the peer may merge onto its connection
+	current  *packetConn                    // the connection that carries the stream; only for the reading goroutine
+	reverse  atomic.Pointer[tcpOutbound]    // the link's other stream, if the peer may merge onto its connection
+	mergedTo atomic.Pointer[switchableConn] // the socket that carries the stream after a merge
 }
 
 // serveTCP answers the preface of a connection, and passes its stream to Proto.Actor's remote. stream is a, or TLS on
@@ -172,6 +174,7 @@ func (i *tcpInbound) followMerge() error {
 		return errCanceled
 	}
 	i.current = out.dialed
+	i.mergedTo.Store(out.socket)
 	context.AfterFunc(i.ctx, out.dialed.cancel)
 	i.accepted.write(packetMergeAck)
 	go func() {

@@ -40,6 +40,7 @@ func (r *Replica) newPeerOptions(m *recovery.Data, log *actor.PID) peer.Options 
 	var others peer.Ensemble
 	var autopilot *leader.AutopilotOptions
 	var addresses leader.AddressBook
+	var links leader.Links
 	var onLostWrites func([]peermsg.LostWrites)
 	// No checkpoint was written since the process started, so report the one that was loaded.
 	if _, _, ok := r.o.Metrics.Checkpoint.Last(); !ok {
@@ -50,6 +51,7 @@ func (r *Replica) newPeerOptions(m *recovery.Data, log *actor.PID) peer.Options 
 	_, version := m.Tree.Membership()
 	if r.ensemble != nil {
 		others = r.ensemble
+		links = r.o.Network
 		servers = r.ensemble.QuorumConfig()
 		autopilot = r.ensemble.AutopilotOptions()
 		onLostWrites = r.ensemble.ReportLostWrites
@@ -76,7 +78,7 @@ func (r *Replica) newPeerOptions(m *recovery.Data, log *actor.PID) peer.Options 
 			Tree: r.tree, TickTime: cfg.TickTime, ContainerCheckInterval: cfg.ContainerCheckInterval,
 			MaxContainersPerCheck: perSweep(cfg.ContainerMaxPerMinute, cfg.ContainerCheckInterval),
 			MaxNeverUsedInterval:  cfg.ContainerMaxNeverUsedInterval, Logger: r.o.Log, Events: r.o.Events,
-			ExportSnapshot: exporter(m, &counters.SnapshotsSent), Autopilot: autopilot, Addresses: addresses,
+			ExportSnapshot: exporter(m, &counters.SnapshotsSent), Autopilot: autopilot, Addresses: addresses, Links: links,
 			OnProposed: r.o.Metrics.ObserveProposed, SampleMemory: filled, DiskFault: r.o.Metrics.Disk.Fault,
 			OnExpired: func(n int) { r.o.Metrics.SessionsExpired.Add(int64(n)) },
 			OnStats: func(c zab.LeaderStats) {

@@ -85,7 +85,10 @@ type (
 
 // Send carries encoded messages to a peer's sender actor (see Senders), which transmits them. The messages must not be
 // modified afterwards. They are dropped if the link is down.
-type Send struct{ Messages []peermsg.Parts }
+type Send struct {
+	Messages []peermsg.Parts
+	Urgent   []peermsg.Parts // those of Messages that may overtake a backlog: see peermsg.IsUrgent
+}
 
 // Outbox encodes an actor's messages to other servers. It buffers them until the actor has handled the current batch of
 // its mailbox (see protoactor.BatchFlusher), and then sends them together.
@@ -126,6 +129,9 @@ func (o *Outbox) Send(c actor.Context, to wire.ServerID, msg peermsg.PeerMessage
 	}
 	packed := o.packer.PackParts(msg)
 	s.Messages = append(s.Messages, packed)
+	if peermsg.IsUrgent(msg) {
+		s.Urgent = append(s.Urgent, packed)
+	}
 	o.bufferedBytes += packed.Len()
 	if o.bufferedBytes >= flushThreshold {
 		o.Flush(c)

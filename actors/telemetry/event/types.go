@@ -24,6 +24,7 @@ var (
 var (
 	TransferByPriority     = define("leadership_transfer_by_priority", info, KindElection, "server {server} transfers the leadership, because it has priority 0")
 	LeaderDiskSlow         = define("leader_disk_slow", warning, KindElection, "the disk of the leader, server {server}, is much slower than the others")
+	LeaderLinksSlow        = define("leader_links_slow", warning, KindElection, "the network links of the leader, server {server}, are much slower than the others")
 	MembershipChanged      = define("membership_changed", info, KindMember, "the membership changed")
 	VersionRaised          = define("cluster_version_raised", info, KindUpgrade, "the cluster version was raised")
 	ImportFinished         = define("import_finished", info, KindUpgrade, "server {server} imported Apache ZooKeeper's data")

@@ -58,6 +58,8 @@ type Limits struct {
 	LocalSessions, UpgradeSessions bool
 	// LinearizableReads makes each read wait for a sync that began after the read arrived.
 	LinearizableReads bool
+	// Leases gives each global session a sessions.Lease. A standalone server needs none: it expires the sessions itself.
+	Leases bool
 }
 
 // Conn is the state machine of one client connection.
@@ -84,6 +86,9 @@ type Conn struct {
 	keeperFlag     bool         // when the client connected, the cluster version allowed schema.FlagKeeperClient on forwarded writes
 	endReason      *CloseReason // why the connection ends, in the state Ending
 
+	lease        *sessions.Lease // nil unless Limits.Leases is set
+	lastActiveAt time.Time       // when the client last showed that it is alive
+
 	leader               sessions.LeaderInfo
 	retained             *retainedWrites // nil if there are none
 	pendingCountRequests int             // number of CountAnswered that the tree has not answered
@@ -91,7 +96,11 @@ type Conn struct {
 
 // New returns a connection with its initial identities: its address and any client certificate.
 func New(id watch.ConnID, l *Limits, by Authenticator, identities ...wire.ID) Conn {
-	return Conn{id: id, limits: l, authenticator: by, identities: identities}
+	c := Conn{id: id, limits: l, authenticator: by, identities: identities}
+	if l.Leases {
+		c.lease = new(sessions.Lease)
+	}
+	return c
 }
 
 // State returns the state of the connection.
@@ -230,6 +239,9 @@ func (c *Conn) AttachSession(m *responder.Attached, do []Effect) []Effect {
 		return do
 	}
 	c.state, c.session, c.generation, c.isLocalSession = Serving, m.Session, m.Generation, m.IsLocalSession
+	if !c.isLocalSession && !c.readOnly {
+		c.lease.Start(c.timeout, c.lastTouchAt)
+	}
 	c.keeperFlag = m.ClusterVersion >= schema.ClusterVersionKeeperOps
 	do = append(do, &wire.ConnectResponse{Protocol: c.protocol(), Timeout: int32(c.timeout / time.Millisecond), Session: m.Session,
 		Password: m.Password, ReadOnly: c.readOnly, HasReadOnly: c.connectRequest.HasReadOnly})
@@ -260,11 +272,23 @@ func (c *Conn) OnSessionEnded(m *responder.Ended, do []Effect) []Effect {
 
 // KeepAlive records that the client is alive, and touches its session at the leader when that is due.
 func (c *Conn) KeepAlive(now time.Time, do []Effect) []Effect {
+	if now.After(c.lastActiveAt) {
+		c.lastActiveAt = now
+	}
 	if c.state != Serving || now.Sub(c.lastTouchAt) < sessions.TouchInterval(c.timeout) {
 		return do
 	}
-	c.lastTouchAt = now
-	return append(do, &sessions.Touch{Session: c.session})
+	return c.touch(do)
+}
+
+func (c *Conn) touch(do []Effect) []Effect {
+	c.lastTouchAt = c.lastActiveAt
+	t := &sessions.Touch{Session: c.session}
+	if c.lease != nil && !c.isLocalSession && !c.readOnly {
+		t.Lease = c.lease
+		t.At = c.lastTouchAt
+	}
+	return append(do, t)
 }
 
 // Expire asks the leader to end the session, as an operator does. Without a leader it does nothing.

@@ -93,6 +93,7 @@ func (c *Conn) LeaderFound(do []Effect) []Effect {
 // resume sends the pending syncs or dry run to the new leader, and continues serving.
 func (c *Conn) resume(do []Effect) []Effect {
 	c.state = Serving
+	do = c.renewUnderNewLeader(do)
 	for _, p := range c.pending {
 		do = append(do, p)
 	}

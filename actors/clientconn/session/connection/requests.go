@@ -208,6 +208,7 @@ func (c *Conn) write(f *Frame, b *batch) {
 	switch {
 	case c.isLocalSession && c.limits.UpgradeSessions && wire.CreatesEphemeral(f.Request):
 		c.isLocalSession = false
+		c.lease.Start(c.timeout, c.lastActiveAt)
 		c.propose(c.newRecord(f), b)
 		c.retained = nil // the next role would not repeat the upgrade
 	case f.NeedsDryRun:

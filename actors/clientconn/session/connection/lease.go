@@ -1,0 +1,40 @@
+package connection
+
+import (
+	"time"
+
+	"troupe/cluster/sessions"
+)
+
+// LeaseExpired is why a connection is closed whose session may expire.
+const LeaseExpired Reason = "connection closed: no leader has confirmed the client's heartbeats for nearly its session timeout"
+
+// Lease returns the connection's lease, or nil. Any goroutine may call it.
+func (c *Conn) Lease() *sessions.Lease { return c.lease }
+
+// BeforeReply must be called before the client gets a reply to a request. If the lease has expired, it ends the connection
+// instead, and returns false.
+func (c *Conn) BeforeReply(now time.Time, do []Effect) (_ []Effect, allowed bool) {
+	if !c.state.attached() || c.lease.AllowReply(now) {
+		return do, true
+	}
+	return c.stop(closeWithReason(LeaseExpired, "timeout", c.timeout.String()), do), false
+}
+
+// OnConnectAnswered must be called once the client has its session. The client counts its timeout from then on, while the
+// lease began with the connect request, so a slow attachment is followed by a touch.
+func (c *Conn) OnConnectAnswered(now time.Time, do []Effect) []Effect {
+	if c.lease == nil {
+		return do
+	}
+	do, _ = c.BeforeReply(now, do)
+	return c.KeepAlive(now, do)
+}
+
+// renewUnderNewLeader repeats a touch that no leader has acknowledged. The client's next ping might come too late.
+func (c *Conn) renewUnderNewLeader(do []Effect) []Effect {
+	if c.lease.Covers(c.lastActiveAt) {
+		return do
+	}
+	return c.touch(do)
+}

@@ -1,0 +1,75 @@
+package sessions
+
+import (
+	"testing"
+	"time"
+
+	"troupe/wire/peermsg"
+)
+
+func at(seconds float64) time.Time { return time.Unix(1000, int64(seconds*float64(time.Second))) }
+
+func startedLease(timeout time.Duration) *Lease {
+	l := new(Lease)
+	l.Start(timeout, at(0))
+	return l
+}
+
+func TestLease_DisconnectsAnAnsweredClientBeforeItsTimeout(t *testing.T) {
+	l := startedLease(16 * time.Second)
+	if !l.AllowReply(at(5)) || !l.AllowReply(at(10)) {
+		t.Fatal("a reply within the lease is not allowed")
+	}
+	if disconnect, until := l.Check(at(14.9)); disconnect || !until.Equal(at(15)) {
+		t.Errorf("Check at 14.9 s = %v, %v; want false, until 15 s", disconnect, until)
+	}
+	if disconnect, _ := l.Check(at(15)); !disconnect {
+		t.Error("the client is still connected at 15 s")
+	}
+}
+
+func TestLease_LeavesASilentClientToTheLeader(t *testing.T) {
+	l := startedLease(16 * time.Second)
+	l.AllowReply(at(0.4))
+	if disconnect, _ := l.Check(at(60)); disconnect {
+		t.Error("a client that gets no replies is disconnected")
+	}
+	if l.AllowReply(at(60)) {
+		t.Error("a client is answered whose session may have expired")
+	}
+}
+
+func TestLease_CountsFromWhenTheTouchWasSent(t *testing.T) {
+	l := startedLease(16 * time.Second)
+	l.Renew(at(5), at(14))
+	if got := l.Remaining(at(14)); got != 6*time.Second {
+		t.Errorf("the lease lasts another %v, want 6s", got)
+	}
+	l.Renew(at(19), at(21))
+	if l.AllowReply(at(21)) {
+		t.Error("a late acknowledgement has revived the lease")
+	}
+}
+
+func TestForwarder_RenewsOnlyTheLeasesTouchedBeforeItsRequest(t *testing.T) {
+	f := NewForwarder(9)
+	short, long, later := startedLease(2*time.Second), startedLease(40*time.Second), startedLease(2*time.Second)
+	if f.AwaitRenewal(&Touch{Lease: long, At: at(1)}) || f.RenewalRequest(at(1)) != nil {
+		t.Error("a long lease is renewed at once, want it to wait for other touches")
+	}
+	if !f.AwaitRenewal(&Touch{Lease: short, At: at(1)}) {
+		t.Error("the renewal of a short lease is not urgent")
+	}
+	q := f.RenewalRequest(at(1))
+	if q == nil || !peermsg.IsUrgent(q) || !HasNoPendingWrites(q) {
+		t.Fatalf("request = %+v, want one that waits behind no write", q)
+	}
+	f.AwaitRenewal(&Touch{Lease: later, At: at(1.1)})
+	if a := f.Received(&peermsg.SyncReply{JoinAttemptID: 8, RequestID: q.RequestID}); a != nil {
+		t.Errorf("the reply of an earlier leader gives %+v", a)
+	}
+	f.Received(&peermsg.SyncReply{JoinAttemptID: 9, RequestID: q.RequestID}).(Renewal).Apply(at(1.2))
+	if !short.Covers(at(1)) || !long.Covers(at(1)) || later.Covers(at(1.1)) {
+		t.Errorf("renewed: %v, %v and %v; want the first two", short.Covers(at(1)), long.Covers(at(1)), later.Covers(at(1.1)))
+	}
+}

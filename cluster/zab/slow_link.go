@@ -1,0 +1,179 @@
+package zab
+
+import (
+	"slices"
+	"time"
+
+	"troupe/wire"
+	"troupe/wire/peermsg"
+)
+
+// A link that is slow, but delivers, never times out. Three rules handle it:
+//
+//   - A learner is not silent while its link has a backlog, so an ensemble whose links are all slow still commits.
+//   - The leader resets a link with a backlog when it is done with that learner. The Leave would wait behind records that
+//     the learner no longer needs, and the learner would go on serving.
+//   - If no quorum gets the leader's messages within slowLinkDelay, the leader has another voter measure its links to the
+//     rest. If those are much faster and make a quorum, the leader steps down. So leadership moves only towards faster
+//     links, and cannot flap.
+//
+// For example, the leader's two links each carry 125 kB/s, and a burst of writes has waited for 3 s. The leader asks server
+// 2 to send server 3 one MiB. On a LAN that takes 10 ms, and the two elect a leader. If their link is as slow as the
+// leader's, it takes more than ProbeTime, and nothing changes.
+
+const (
+	// slowLinkDelay is the delay from which a link does not feed its learner.
+	slowLinkDelay = 3 * time.Second
+	// resetDelay is the delay from which a reset tells a learner sooner than a Leave.
+	resetDelay = time.Second
+
+	// ProbeTime is how long each transfer of a ProbeLinks may take.
+	ProbeTime = 2 * time.Second
+	// The size of a probe is what a link carries in ProbeTime if it is probeSpeedup times as fast as the leader's, within
+	// these bounds.
+	probeSpeedup  = 4
+	minProbeBytes = 1 << 20
+	MaxProbeBytes = 8 << 20
+	// A probe loads links that may be slow already, so the pause after one that fails doubles between these bounds.
+	minProbePause = time.Second
+	maxProbePause = 16 * time.Second
+)
+
+// LinkBacklog describes the leader's link to a learner. The driver reports it before each Tick.
+type LinkBacklog struct {
+	Peer wire.ServerID
+	// Delay is how long data have been waiting to reach the peer. It is 0 if only a few bytes wait.
+	Delay time.Duration
+	// TransferredBytes counts the bytes that have crossed the link, in both directions.
+	TransferredBytes uint64
+}
+
+// LinksProbed answers ProbeLinks with the peers that have received the bytes in time.
+type LinksProbed struct {
+	From    wire.ServerID
+	Reached []wire.ServerID
+}
+
+func (LinkBacklog) event() {}
+func (LinksProbed) event() {}
+
+type (
+	// ResetLink takes the link to a server down, which discards its backlog.
+	ResetLink struct{ Peer wire.ServerID }
+	// ProbeLinks has the server From send Bytes to each of the servers To; answered by LinksProbed, also if that fails.
+	ProbeLinks struct {
+		From  wire.ServerID
+		To    []wire.ServerID
+		Bytes int
+	}
+	// SlowLinks reports that the leader steps down because its links are much slower than those of the server From.
+	SlowLinks struct {
+		From           wire.ServerID
+		BytesPerSecond int // what the leader's best link to a voter has carried
+	}
+)
+
+func (ResetLink) effect()  {}
+func (ProbeLinks) effect() {}
+func (SlowLinks) effect()  {}
+
+// linkState is what the leader knows about its link to a learner.
+type linkState struct {
+	delay          time.Duration
+	since          time.Duration // the last report without a backlog, or the first report
+	bytesAtSince   uint64
+	bytesPerSecond int // the average since then
+}
+
+// linkProber is the state of the comparison with the other voters' links.
+type linkProber struct {
+	inProgress bool
+	failures   int // probes since the leader's links last fed a quorum
+	nextAt     time.Duration
+}
+
+func (l *Leader) onLinkBacklog(e LinkBacklog) {
+	n := l.learners[e.Peer]
+	if n == nil {
+		return
+	}
+	k := &n.link
+	if e.Delay == 0 || k.since == 0 || e.TransferredBytes < k.bytesAtSince {
+		*k = linkState{since: l.now, bytesAtSince: e.TransferredBytes}
+	}
+	k.delay = e.Delay
+	if elapsed := l.now - k.since; elapsed > 0 {
+		k.bytesPerSecond = int(float64(e.TransferredBytes-k.bytesAtSince) / elapsed.Seconds())
+	}
+	if e.Delay > 0 { // the link has a timeout of its own
+		n.lastAckAt = l.now
+		l.lastProgress = l.now
+	}
+}
+
+// dismiss tells a learner that this server no longer leads it.
+func dismiss(n *learner, leave *peermsg.Leave, out []Effect) []Effect {
+	out = append(out, Send{n.id, leave})
+	if n.link.delay >= resetDelay {
+		out = append(out, ResetLink{n.id})
+	}
+	return out
+}
+
+// linksStarveQuorum reports whether every quorum needs a learner whose link is slow.
+func (l *Leader) linksStarveQuorum() bool {
+	return l.phase >= synchronizing && !l.hasQuorum(true, func(n *learner) bool { return n.link.delay < slowLinkDelay })
+}
+
+// mayElect reports whether a learner could take part in an election, as far as it has told.
+func mayElect(n *learner) bool { return n.diskFault == peermsg.DiskOK }
+
+// watchLinks starts a probe if this server's links starve the quorum, and the other voters could do without it.
+func (l *Leader) watchLinks(out []Effect) []Effect {
+	p := &l.prober
+	if !l.linksStarveQuorum() {
+		p.failures = 0
+		p.nextAt = 0
+		return out
+	}
+	if p.inProgress || l.now < p.nextAt || !l.hasQuorum(false, mayElect) {
+		return out
+	}
+	var voters []wire.ServerID
+	for _, id := range l.joinOrder {
+		if n := l.learners[id]; n.isVoter && l.countsForQuorum(n) && mayElect(n) {
+			voters = append(voters, id)
+		}
+	}
+	turn := p.failures % len(voters) // the last one to be asked may have a slow link itself
+	from := voters[turn]
+	size := probeSpeedup * l.bestLinkRate() * int(ProbeTime/time.Second)
+	p.inProgress = true
+	return append(out, ProbeLinks{From: from, To: slices.Delete(voters, turn, turn+1), Bytes: min(max(size, minProbeBytes), MaxProbeBytes)})
+}
+
+// bestLinkRate returns the bytes per second of the fastest slow link to a voter.
+func (l *Leader) bestLinkRate() (rate int) {
+	for _, n := range l.learners {
+		if n.isVoter && n.link.delay >= slowLinkDelay {
+			rate = max(rate, n.link.bytesPerSecond)
+		}
+	}
+	return rate
+}
+
+// onLinksProbed steps down if the probe has found a quorum with faster links. The role ends at once: an orderly transfer
+// would wait for the slow links.
+func (l *Leader) onLinksProbed(e LinksProbed, out []Effect) []Effect {
+	p := &l.prober
+	p.inProgress = false
+	isFast := func(n *learner) bool { return mayElect(n) && (n.id == e.From || slices.Contains(e.Reached, n.id)) }
+	if len(e.Reached) == 0 || !l.linksStarveQuorum() || !l.hasQuorum(false, isFast) {
+		const doublings = 8 // enough to reach maxProbePause, but too few to overflow
+		p.nextAt = l.now + min(minProbePause<<min(p.failures, doublings), maxProbePause)
+		p.failures++
+		return out
+	}
+	out = append(out, SlowLinks{e.From, l.bestLinkRate()}, StepDown{e.From})
+	return l.end(RoleEnded{Cause: peermsg.LeaveHandover, Reason: "the leader's links are too slow to feed a quorum"}, out)
+}

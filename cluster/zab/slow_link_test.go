@@ -1,0 +1,101 @@
+package zab
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"troupe/wire"
+	"troupe/wire/peermsg"
+	"troupe/wire/schema"
+)
+
+// backlogUntil ticks twice a second until a time or an effect of type E. The links to the given learners carry rate bytes a
+// second, and have had a backlog since the last call without them.
+func backlogUntil[E Effect](r *leaderFixture, until time.Duration, rate int, slow ...wire.ServerID) *E {
+	for r.l.now < until {
+		now := r.l.now + 500*time.Millisecond
+		for _, id := range slow {
+			r.step(LinkBacklog{Peer: id, Delay: now, TransferredBytes: uint64(float64(rate) * now.Seconds())})
+		}
+		if e := firstEffect[E](r.step(Tick{Now: now}).out); e != nil {
+			return e
+		}
+	}
+	return nil
+}
+
+func withWriteInFlight(t *testing.T) *leaderFixture {
+	r := servingThree(t, schema.MaxClusterVersion).step(submit(1)).step(Flush{})
+	r.l.o.SyncTimeout = 10 * time.Second
+	return r.step(Logged{r.l.pipeline.proposed})
+}
+
+func TestLeader_StepsDownOnlyForAQuorumWithFasterLinks(t *testing.T) {
+	r := withWriteInFlight(t)
+	probe := backlogUntil[ProbeLinks](r, 5*time.Second, 250_000, 2, 3)
+	if probe == nil || probe.From != 2 || !slices.Equal(probe.To, []wire.ServerID{3}) || probe.Bytes != 2_000_000 {
+		t.Fatalf("probe = %+v, want server 2 to send server 3 what four times the rate carries", probe)
+	}
+	r.step(LinksProbed{From: 2})
+	if probe = backlogUntil[ProbeLinks](r, time.Minute, 250_000, 2, 3); probe == nil || probe.From != 3 {
+		t.Fatalf("next probe = %+v, want one from server 3", probe)
+	}
+	r.step(LinksProbed{From: 3, Reached: []wire.ServerID{2}})
+	if firstEffect[RoleEnded](r.out) == nil || firstEffect[StepDown](r.out) == nil || firstEffect[ResetLink](r.out) == nil {
+		t.Errorf("effects = %v, want the leader to become ineligible, reset its links and end", r.out)
+	}
+}
+
+func TestLeader_WaitsForLinksThatAreAllSlow(t *testing.T) {
+	r := withWriteInFlight(t)
+	if ended := backlogUntil[RoleEnded](r, time.Minute, 10_000, 2, 3); ended != nil || len(r.l.learners) != 3 {
+		t.Errorf("the role has ended with %+v, and %d learners are left; want all three kept", ended, len(r.l.learners))
+	}
+}
+
+func TestLeader_ProbesNothingWhileAQuorumIsFedOrCannotElect(t *testing.T) {
+	for name, prepare := range map[string]func(*leaderFixture) []wire.ServerID{
+		"one slow follower": func(*leaderFixture) []wire.ServerID { return []wire.ServerID{2, 4} },
+		"the other is down": func(r *leaderFixture) []wire.ServerID {
+			r.step(PeerDisconnected{3})
+			return []wire.ServerID{2}
+		},
+		"the other's disk is damaged": func(r *leaderFixture) []wire.ServerID {
+			r.l.learners[3].diskFault = peermsg.DiskDamaged
+			return []wire.ServerID{2, 3}
+		},
+	} {
+		r := withWriteInFlight(t)
+		if probe := backlogUntil[ProbeLinks](r, 8*time.Second, 1000, prepare(r)...); probe != nil {
+			t.Errorf("%s: the leader asks for %+v", name, probe)
+		}
+	}
+}
+
+func TestLeader_ResetsTheLinkOfAFollowerThatLagsForSyncLimit(t *testing.T) {
+	r := servingThree(t, schema.MaxClusterVersion)
+	r.l.o.SyncTimeout = 10 * time.Second
+	// Server 3 acknowledges one write in ten, so it is never silent, and its lag grows by 0.9 s a second.
+	for i := 1; i < 100; i++ {
+		z := r.step(submit(1)).step(Flush{}).l.pipeline.proposed
+		r.step(Logged{z}).acks(z, 2, 4).acks(wire.MakeZxid(2, uint32(i/10)), 3)
+		if reset := backlogUntil[ResetLink](r, r.l.now+time.Millisecond, 1000, 3); reset != nil {
+			if reset.Peer != 3 || r.l.now > 12500*time.Millisecond || r.l.now < 10*time.Second {
+				t.Errorf("the link to server %d is reset at %v, want that to server 3 once it lags by 10 s", reset.Peer, r.l.now)
+			}
+			return
+		}
+	}
+	t.Error("the lagging follower is never told")
+}
+
+func TestLeader_ConfirmsItsLeadershipWhileItStepsDown(t *testing.T) {
+	r := withWriteInFlight(t).step(Shutdown{}).step(ConfirmLeadership{Token: "lease"})
+	if firstEffect[SyncPoint](r.out) != nil || r.l.Stats().PendingSyncs != 0 {
+		t.Fatalf("effects = %v, pending syncs = %d; want no answer without a quorum, and no sync", r.out, r.l.Stats().PendingSyncs)
+	}
+	if p := firstEffect[SyncPoint](r.confirm(2).out); p == nil || p.Token != "lease" {
+		t.Errorf("effects = %v, want the confirmation", r.out)
+	}
+}
