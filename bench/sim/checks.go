@@ -25,6 +25,7 @@ const (
 	Linearizability           Invariant = "linearizability"
 	RequestSemantics          Invariant = "requests"
 	SessionSemantics          Invariant = "sessions"
+	DisconnectBeforeExpiry    Invariant = "leases"
 	WatchSemantics            Invariant = "events"
 	MixedVersionCompatibility Invariant = "versions"
 	MembershipSafety          Invariant = "members"
@@ -66,6 +67,7 @@ var Invariants = []struct {
 	{Linearizability, "writes, and reads after a sync, are linearizable"},
 	{RequestSemantics, "a session's requests are executed in the order in which they were sent, and answered exactly once"},
 	{SessionSemantics, "a session does not expire while its client is alive, and expires soon after its timeout"},
+	{DisconnectBeforeExpiry, "no session times out while a server still answers its client"},
 	{WatchSemantics, "a client gets the watch event before any reply that shows the change"},
 	{MixedVersionCompatibility, "servers of different versions interoperate, and apply each record with the same result"},
 	{MembershipSafety,

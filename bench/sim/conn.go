@@ -29,6 +29,7 @@ type conn struct {
 	roleID         int                      // the role (leader or follower) that handles the connection's requests
 	sessionHandler *sessions.Clients        // the session handler of the server's current leader or follower role
 	sent           uint64                   // number of requests sent to the leader; used only by planted bugs
+	answeredAt     time.Duration            // for the checker: when the client was last sent a reply
 	closed         bool
 	readOnly       bool // the server was in read-only mode when the client connected
 	local          bool // the connection was attached to a local (not global) session
@@ -49,7 +50,7 @@ func newConn(n *node, number watch.ConnID, c *client) *conn {
 func (c *conn) Authenticate(wire.Request) connection.AuthResult { return connection.AuthResult{} }
 
 // clock returns the time by which connections measure idleness.
-func (c *conn) clock() time.Time { return time.Unix(0, int64(c.node.now())) }
+func (c *conn) clock() time.Time { return c.node.clock() }
 
 // schedule schedules f after a delay, unless the connection is closed by then. *last is the delivery time of the previous
 // message in the same direction; f runs no earlier, which keeps the messages in FIFO order.
@@ -153,7 +154,7 @@ func (c *conn) performEffects(effects []connection.Effect) {
 		case connection.CountAnswered:
 			n.handleSessionMessage(&responder.CountAnswered{Conn: c.connID})
 		case *sessions.Touch:
-			n.touch(c.sessionHandler, f.Session)
+			n.touch(c.sessionHandler, f)
 		case *sessions.Admit:
 			if f.Session == 0 {
 				f.Password = c.password
@@ -191,7 +192,11 @@ func (c *conn) fromResponder(m any) {
 			c.performEffects(c.OnSessionVerified(m, nil))
 		case *responder.Attached:
 			c.performEffects(c.AttachSession(m, nil))
+			c.performEffects(c.OnConnectAnswered(c.clock(), nil))
 		case *responder.Deliver:
+			if !c.mayReply(m.Replies) {
+				return
+			}
 			for _, r := range m.Replies {
 				c.toClientDo(func() { c.client.onReceived(&r) })
 			}

@@ -16,6 +16,7 @@
 //	faults.go                          random crashes, pauses and partitions
 //	scenario.go                        special scenarios, most with a file of their own
 //	stuck_parts.go                     a server whose parts stall separately
+//	bandwidth.go, slow_parts.go        links with a bandwidth, and actors with a speed
 //	operator.go, operator_mistakes.go  an operator's mistakes
 //	bystander.go, clones.go            a healthy second ensemble; copies of disks, and retired machines
 //	operator_remedies.go               the remedies that unavailable servers recommend
@@ -27,6 +28,7 @@
 //	checks.go                          the list of invariants
 //	zab_properties.go                  Zab's properties
 //	history_checks.go                  durability, linearizability and sessions
+//	leases.go                          no session times out while a server answers its client
 //	operator_invariants.go             the invariants under an operator's mistakes
 //
 // Once all faults have ended, there must be one leader, all trees must be equal, and no session or ephemeral znode of a

@@ -37,6 +37,9 @@ var faults = []fault{
 	{"split", 3 * time.Second, 0, partitionFault},
 	{"bridge", 3 * time.Second, 0, bridgeFault},
 	{"slow disk", 2 * time.Second, 0, slowDiskFault},
+	{"slow downlink", 4 * time.Second, time.Second, slowDownlinkFault},
+	{"slow uplink", 4 * time.Second, time.Second, slowUplinkFault},
+	{"slow actor", 4 * time.Second, time.Second, slowActorFault},
 	{"desertion", 1200 * time.Millisecond, time.Second, abandonPendingWrite},
 	{"retirement", time.Second, time.Second, gracefulRestart},
 }

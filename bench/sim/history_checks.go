@@ -127,6 +127,7 @@ func (w *world) committed(n *node, r *schema.Record, out znode.Outcome) {
 	if isKeeperRecord(r) {
 		w.checkKeeperWrite(r, out)
 	}
+	w.checkDisconnected(r)
 	l := w.history.sessions[r.Session]
 	switch {
 	case r.Flags&schema.FlagLocalSession != 0:

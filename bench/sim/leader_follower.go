@@ -189,7 +189,11 @@ func (n *node) perform(f zab.Effect) {
 		n.performNodeEffects(n.machine.StepDown(false))
 	case zab.RoleEnded:
 		n.endRole(f)
-	case zab.ProgressReport, zab.SlowDisk, zab.ClusterVersionChanged: // these concern only logs, metrics and links
+	case zab.ResetLink:
+		n.resetLink(f.Peer)
+	case zab.ProbeLinks:
+		n.probeLinks(f)
+	case zab.ProgressReport, zab.SlowDisk, zab.SlowLinks, zab.ClusterVersionChanged: // these concern only logs, metrics and links
 	}
 }
 

@@ -51,6 +51,11 @@ var detectedBy = map[PlantedBug]Options{
 	ApplyBeforeNeededFsync:        {Scenario: SlowDisks},
 	CheckpointAheadOfWAL:          {Seed: 2, Scenario: SlowDisks},
 	IgnoreStuckParts:              {Scenario: StuckPart},
+	AnswerWithoutLease:            {Scenario: SlowParts},
+	RenewLeasesWhenTouching:       {Scenario: SlowParts},
+	RenewLeasesWithoutQuorum:      {Scenario: DeposedLeader},
+	KeepSlowLeader:                {Scenario: SlowLinks},
+	ReplaceAnySlowLeader:          {Scenario: SlowLinks},
 	VoteBeforeWALFlush:            {Seed: 8, Scenario: SlowDisks},
 	RemovedServerStopsVotingEarly: {Seed: 792, Scenario: SelfManagedScaling},
 
@@ -129,6 +134,11 @@ var scenarioFor = map[PlantedBug]Scenario{
 	CheckpointAheadOfWAL:          SlowDisks,
 	VoteBeforeWALFlush:            SlowDisks,
 	IgnoreStuckParts:              StuckPart,
+	AnswerWithoutLease:            SlowParts,
+	RenewLeasesWhenTouching:       SlowParts,
+	RenewLeasesWithoutQuorum:      DeposedLeader,
+	KeepSlowLeader:                SlowLinks,
+	ReplaceAnySlowLeader:          SlowLinks,
 }
 
 // TestMutation_EveryPlantedBugIsDetected plants one bug at a time. The run that is known to find it must fail, and must
@@ -171,6 +181,7 @@ var violatedBy = map[Invariant]PlantedBug{
 	Linearizability:             SyncWithoutQuorumCheck,
 	RequestSemantics:            ReadOvertakesWrite,
 	SessionSemantics:            ExpireSessionsAfterPause,
+	DisconnectBeforeExpiry:      AnswerWithoutLease,
 	WatchSemantics:              WatchEventAfterReply,
 	MixedVersionCompatibility:   RaiseClusterVersionEarly,
 	MembershipSafety:            WipedServerKeepsID,

@@ -15,6 +15,7 @@ type serverPair struct {
 	stream         *stream
 	lastDeliveryAt [2]time.Duration // delivery time of the last event to each side, which later ones must not overtake
 	connecting     bool
+	bytesPerSecond [2]int // the bandwidth towards each side; 0 if it has no limit
 }
 
 // stream is a TCP connection between two servers. Messages arrive in order until it breaks. The two sides may see it
@@ -26,6 +27,7 @@ type stream struct {
 	broken       bool
 	lostAfter    [2]time.Duration         // once it is broken, nothing arrives at each server after this time
 	heldMessages [2][]peermsg.PeerMessage // messages held back while a side is blocked
+	transmitters [2]transmitter
 }
 
 // side returns a server's index in the pair.
@@ -50,7 +52,11 @@ func (w *world) send(from *node, to wire.ServerID, m peermsg.PeerMessage) {
 		stamped.ClusterVersion = w.o.PlantedBug.claimedVersion(from)
 		m = &stamped
 	}
-	side := 1 - s.pair.side(from)
+	s.transmit(1-s.pair.side(from), m)
+}
+
+// propagate carries a message that has been transmitted, unless a fault blocks it.
+func (s *stream) propagate(side int, m peermsg.PeerMessage) {
 	if s.pair.blocked[side] > 0 || len(s.heldMessages[side]) > 0 {
 		s.heldMessages[side] = append(s.heldMessages[side], m)
 		return

@@ -37,8 +37,9 @@ type node struct {
 	pauseCount      int        // number of faults that pause the server at present
 	heldEvents      []func()   // events that wait for the end of the pause
 	stuck           *stuckPart // nil unless a part of the server is stuck
-	clockRate       float64    // speed of the monotonic clock
-	wallClockOffset int64      // how far the wall clock is ahead, in milliseconds
+	mailboxes       [numParts]mailbox
+	clockRate       float64 // speed of the monotonic clock
+	wallClockOffset int64   // how far the wall clock is ahead, in milliseconds
 
 	tree           *znode.Tree
 	nextApplyIndex int                  // index of the next record to apply, in the global committed history
@@ -108,6 +109,8 @@ type node struct {
 	bootstrapState
 	memberRuntime
 	apacheFollowState
+
+	tickQueuedFor int // 1 + the roleID whose tick has not been handled yet; 0 if there is none
 
 	conns []*conn
 	next  time.Duration // when the next tick is due
@@ -245,6 +248,7 @@ func (n *node) boot() {
 	})
 	n.next = n.now() + tickInterval
 	n.after(tickInterval, n.tick)
+	n.after(leaseCheckInterval, n.enforceLeases)
 	if n.bootstrapper != nil {
 		n.discoveryRound()
 		return
@@ -275,6 +279,9 @@ func (n *node) endIncarnation() {
 	n.incarnation++
 	n.roleID++
 	n.heldEvents = nil
+	for p := range n.mailboxes {
+		n.mailboxes[p].events = nil
+	}
 	if n.stuck != nil {
 		n.stuck.held = nil
 	}
@@ -435,9 +442,19 @@ func (n *node) tick() {
 		n.next = n.now()
 	}
 	n.after(max(0, n.next-n.now())+late, n.tick)
-	if n.isRoleStuck(func() {}) {
+	if n.tickQueuedFor == n.roleID+1 { // an actor sets its next timer when it handles a tick
 		return
 	}
+	n.tickQueuedFor = n.roleID + 1
+	n.onTick()
+}
+
+func (n *node) onTick() {
+	if n.isRoleStuck(n.onTick) {
+		return
+	}
+	n.tickQueuedFor = 0
+	n.reportBacklogs()
 	n.stepRole(zab.Tick{Now: n.now()})
 	n.stepRole(n.memoryUsage())
 	n.tickSessions()

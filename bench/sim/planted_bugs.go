@@ -93,6 +93,11 @@ const (
 	BeginEpochBeforeFsync
 	RollOverBeforeFsync
 	IgnoreStuckParts
+	AnswerWithoutLease
+	RenewLeasesWhenTouching
+	RenewLeasesWithoutQuorum
+	KeepSlowLeader
+	ReplaceAnySlowLeader
 	NumPlantedBugs // the number of mutations
 )
 
@@ -126,6 +131,13 @@ var bugDescriptions = [NumPlantedBugs]string{
 	ApplyBeforeNeededFsync: "a follower applies records before its own fsync, although their quorum needs its copy",
 	CheckpointAheadOfWAL:   "a server stores a checkpoint with records that its log has not synced",
 	VoteBeforeWALFlush:     "a server joins an election before its WAL has synced the records that it has applied",
+
+	// Bugs with slow links and slow actors.
+	AnswerWithoutLease:       "a server answers its clients whether or not a leader counts their heartbeats",
+	RenewLeasesWhenTouching:  "a server renews a lease when it sends the touch, and waits for no acknowledgement",
+	RenewLeasesWithoutQuorum: "a leader renews the leases of its own clients without asking a quorum",
+	KeepSlowLeader:           "a leader whose links cannot feed a quorum stays the leader",
+	ReplaceAnySlowLeader:     "a leader with slow links steps down, although the other links are as slow",
 
 	// Bugs in hierarchical quorums and cluster versions.
 	IgnoreQuorumGroups:   "a majority of the servers is a quorum, whatever their groups and weights",

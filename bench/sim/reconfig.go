@@ -35,10 +35,10 @@ func formatMembership(c quorum.Config) string {
 	return b.String() + c.Groups.String(c.Voters)
 }
 
-// planChanges schedules random reconfig requests.
-func (w *world) planChanges() {
+// planChanges schedules random reconfig requests in a period.
+func (w *world) planChanges(from, until time.Duration) {
 	for range 4 + w.rnd.IntN(12) {
-		w.at(w.randBetween(w.params.faultsFrom, w.params.faultsUntil), w.change)
+		w.at(w.randBetween(from, until), w.change)
 	}
 }
 

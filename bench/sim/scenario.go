@@ -51,6 +51,8 @@ const (
 	DamagedMajority                     // the disks of a stopped majority are damaged, and an operator repairs them
 	RolledBackPeers                     // the last copy of some writes is on a damaged disk, since the other disks were rolled back
 	StuckPart                           // one part of one server is stuck, and a healthy server restarts
+	SlowParts                           // a server's links or actors are slow, during transfers, restarts and reconfigurations
+	SlowLinks                           // the leader's links, or all links, are slow for a long time
 )
 
 // configure sets the parameters that the scenario needs.
@@ -116,6 +118,14 @@ func (s Scenario) configure(w *world, voters, observers *int) {
 	case StuckPart:
 		w.params.faultsFrom, w.params.faultsUntil = stuckUntil+2*time.Second, stuckUntil+3*time.Second
 		w.params.thinkTime, w.params.localOdds, w.params.readOnlyAfter = 50*time.Millisecond, 0, 0
+	case SlowParts:
+		*voters, *observers = 3, 2
+		w.params.faultsFrom, w.params.faultsUntil = slowUntil+time.Second, slowUntil+2*time.Second
+		w.params.thinkTime = 100 * time.Millisecond
+	case SlowLinks:
+		w.params.faultsFrom, w.params.faultsUntil = slowUntil+2*time.Second, slowUntil+3*time.Second
+		w.params.networkLatency, w.params.windowBytes, w.params.keepBytes, w.params.lastCounter = time.Millisecond, 1<<20, 1<<20, 0
+		w.params.thinkTime, w.params.writers, w.params.trimsLogs = 20*time.Millisecond, 0, false
 	case OperatorMistakes:
 		w.configureOperating(voters, observers)
 	case Reconfiguring:
@@ -177,6 +187,11 @@ func (s Scenario) planAccident(w *world) {
 		w.planSlowLeader()
 	case StuckPart:
 		w.planStuckPart()
+	case SlowParts:
+		w.planSlowParts()
+		w.planChanges(slowFrom, slowUntil)
+	case SlowLinks:
+		w.planSlowLinks()
 	case DiskCorruption:
 		w.planDamage()
 	case DamageWhileRunning:
@@ -194,7 +209,7 @@ func (s Scenario) planAccident(w *world) {
 	case Upgrading:
 		w.planUpgrades()
 	case Reconfiguring:
-		w.planChanges()
+		w.planChanges(w.params.faultsFrom, w.params.faultsUntil)
 	case SelfManagedScaling:
 		w.planScaling()
 	case ChangedQuorumWeights:

@@ -97,6 +97,10 @@ func (n *node) onSessionReply(m peermsg.PeerMessage) {
 
 // answerToTree passes the leader's answer to a session request on to the tree's request processor.
 func (n *node) answerToTree(answer sessions.Answer) {
+	if r, renews := answer.(sessions.Renewal); renews {
+		r.Apply(n.clock())
+		return
+	}
 	n.w.o.PlantedBug.onSessionAnswer(n, answer)
 	n.handleSessionMessage(responder.MessageFor(answer))
 }
@@ -155,18 +159,23 @@ func (n *node) tickSessions() {
 			n.send(n.leaderID, m)
 		}
 	}
+	if n.serving {
+		n.renewLeases()
+	}
 }
 
-func (n *node) touch(by *sessions.Clients, id wire.SessionID) {
-	switch {
-	case n.isRoleStuck(func() { n.touch(by, id) }):
+func (n *node) touch(by *sessions.Clients, t *sessions.Touch) {
+	switch id := t.Session; {
+	case n.isRoleStuck(func() { n.touch(by, t) }):
 	case by.Touch(id, n.now()):
 	case n.leader != nil && n.sessions.IsInitialized():
 		n.w.history.onClientHeard(id, n)
 		n.touchSession(id)
 		n.sessions.Touch(id, n.now())
+		n.awaitRenewal(by, t)
 	case n.follower != nil:
 		by.Forwarder.Touch(id)
+		n.awaitRenewal(by, t)
 	}
 }
 

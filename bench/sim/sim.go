@@ -53,6 +53,7 @@ type Result struct {
 	DiskWrites                            int           // synced disk operations, counted only with Options.Import
 	OperatorRepairs                       int           // repair steps that the simulated operator carried out
 	UnsimulatedRepairs                    int           // 1 if the run ended at a repair step that the simulator does not model
+	ExpiredLeases                         int           // connections that a server closed because their lease had expired
 	ReadOnlySessions                      int           // sessions on read-only servers
 	LocalSessions, UpgradedSessions       int           // number of local sessions, and of those that were upgraded to global sessions
 }
@@ -77,8 +78,9 @@ type world struct {
 	asked             time.Duration // when a client last requested a reconfiguration
 	pairs             []*serverPair
 	clients           []*client
-	holders           []*client    // the clients that only ping: see planStuckPart
-	conns             watch.ConnID // number of the last connection
+	holders           []*client                        // the clients that only ping: see addHolders
+	expiredAt         map[wire.SessionID]time.Duration // when the expiry of each session that has timed out was committed
+	conns             watch.ConnID                     // number of the last connection
 	configs           map[string]*parsedConfig
 	history           globalHistory
 	locals            localSessionModel
@@ -109,6 +111,7 @@ type params struct {
 	networkLatency                time.Duration // typical network latency between servers
 	fsyncLatency                  time.Duration // typical fsync latency
 	thinkTime                     time.Duration // average time between a client's actions
+	bypassFails                   bool          // urgent messages wait behind a link's backlog
 	trimsLogs                     bool          // logs are trimmed now and then
 	sendsKeeperOps                bool          // clients also send the requests of ClickHouse Keeper
 	clientsMove                   bool          // clients often change servers: see ReconnectingClients
@@ -127,7 +130,7 @@ const runDeadline = 90 * time.Second
 // Run simulates one run. The error says which check has failed.
 func Run(o Options) (r Result, err error) {
 	w := &world{o: o, rnd: rand.New(rand.NewPCG(o.Seed, 0x5eed)), configs: make(map[string]*parsedConfig), packer: schema.NewPacker(),
-		peerPacker: peermsg.NewPacker()}
+		peerPacker: peermsg.NewPacker(), expiredAt: make(map[wire.SessionID]time.Duration)}
 	defer func() {
 		if p := recover(); p != nil {
 			w.summarize("panic: %v", p)
@@ -247,6 +250,7 @@ func (w *world) build() {
 		fsyncLatency:          pick(w, []time.Duration{ms / 5, ms, 2 * ms, 10 * ms}),
 		thinkTime:             pick(w, []time.Duration{10 * ms, 20 * ms, 50 * ms, 100 * ms}),
 		trimsLogs:             w.oneIn(2),
+		bypassFails:           w.oneIn(3),
 		registers:             1 + w.rnd.IntN(4),
 		clients:               4 + w.rnd.IntN(5),
 		pipelined:             1 + w.rnd.IntN(4),

@@ -98,6 +98,7 @@ func runSeeds(t *testing.T, first, seeds int) {
 func (r *Result) add(o Result) {
 	r.Events += o.Events
 	r.Faults += o.Faults
+	r.ExpiredLeases += o.ExpiredLeases
 	r.ElectedLeaders += o.ElectedLeaders
 	r.Commits += o.Commits
 	r.Replies += o.Replies

@@ -49,10 +49,10 @@ type stuckPart struct {
 	refusing bool
 }
 
-// isStuck reports whether a part of the server is stuck. If so, the event is held until the part resumes.
+// isStuck reports whether a part of the server is stuck or slow. If so, the event is held until the part gets to it.
 func (n *node) isStuck(p part, event func()) bool {
 	if n.stuck == nil || n.stuck.part != p {
-		return false
+		return n.isSlow(p, event)
 	}
 	n.stuck.held = append(n.stuck.held, event)
 	return true
@@ -60,7 +60,9 @@ func (n *node) isStuck(p part, event func()) bool {
 
 // isRoleStuck is isStuck for an event that only the current role may get.
 func (n *node) isRoleStuck(event func()) bool {
-	if n.stuck == nil || n.leader == nil && n.follower == nil {
+	mailbox := &n.mailboxes[rolePart]
+	isPrompt := n.stuck == nil && mailbox.perEvent == 0 && len(mailbox.events) == 0
+	if isPrompt || n.leader == nil && n.follower == nil {
 		return false
 	}
 	role := n.roleID
@@ -74,16 +76,8 @@ func (n *node) isRoleStuck(event func()) bool {
 func (n *node) hasStuckLinks() bool { return n.stuck != nil && n.stuck.part == linksPart }
 
 func (w *world) planStuckPart() {
-	var holders []*client
-	for range 2 * len(w.nodes) { // like the holders of locks, they only ping
-		c := newClient(w, len(w.clients))
-		c.windingDown = true
-		c.timeout = int32(8000 + w.rnd.IntN(4000))
-		w.clients = append(w.clients, c)
-		holders = append(holders, c)
-	}
-	w.holders = holders
-	w.writeSteadily(nil)
+	w.addHolders(8000, 12000)
+	w.writeSteadily(nil, stuckUntil)
 	w.at(stuckFrom, func() {
 		victim := pick(w, w.nodes)
 		if i := slices.IndexFunc(w.nodes, func(n *node) bool { return n.leader != nil }); i >= 0 && w.oneIn(2) {
@@ -103,9 +97,9 @@ func (w *world) planStuckPart() {
 	})
 }
 
-// writeSteadily runs a client that always has a write to make, until the part resumes. Without it, a pause in the writes would
+// writeSteadily runs a client that always has a write to make, until the given time. Without it, a pause in the writes would
 // prove nothing: the other clients may all be readers, or be silent.
-func (w *world) writeSteadily(c *client) {
+func (w *world) writeSteadily(c *client, until time.Duration) {
 	if c == nil || c.finished {
 		c = newClient(w, len(w.clients))
 		c.windingDown = true // it takes no random actions
@@ -118,8 +112,8 @@ func (w *world) writeSteadily(c *client) {
 	default:
 		c.write(pick(w, w.history.registers))
 	}
-	if w.now < stuckUntil {
-		w.after(steadyWriteInterval, func() { w.writeSteadily(c) })
+	if w.now < until {
+		w.after(steadyWriteInterval, func() { w.writeSteadily(c, until) })
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"troupe/cluster/fair"
+	"troupe/cluster/sessions"
 	"troupe/wire"
 	"troupe/wire/peermsg"
 )
@@ -39,7 +40,7 @@ func (n *node) schedule(r forwardedRequest) {
 		w := fair.Write{Origin: r.from, Session: q.Requests[0].Session, Auth: client, Cost: 1 << n.w.rnd.IntN(12), Contended: true}
 		admitted = s.Submit(w, r, &fair.Policy{}, n.now())
 	case *peermsg.SyncRequest:
-		admitted = s.Barrier(r.from, r)
+		admitted = sessions.HasNoPendingWrites(q) || s.Barrier(r.from, r)
 	}
 	if admitted {
 		n.proceed(s, r)
