@@ -145,6 +145,9 @@ func (dd dataDirs) forSnapshotsAndLogs(f func(kind, dir string, found map[genera
 func (dd dataDirs) removeOtherGenerations(p generation) error {
 	remove := func(dir, name string) error {
 		err := dd.files.RemoveAll(filepath.Join(dir, name))
+		if p != 0 && durable.IsStillOpen(filepath.Join(dir, name), err) {
+			return nil // what remains does not disturb generation p, and the next start removes it
+		}
 		if err == nil {
 			err = dd.files.SyncDir(dir)
 		}
@@ -179,6 +182,19 @@ func (dd dataDirs) removeOtherGenerations(p generation) error {
 		}
 		return nil
 	})
+}
+
+// CreateDataDir creates the subdirectory "troupe" of dataDir ahead of Open. If that directory is missing because a volume
+// is not mounted, it returns an ErrUnmounted instead.
+func CreateDataDir(dataDir, dataLogDir string) error {
+	h := dataDirsOf(dataDir, dataLogDir, nil)
+	if there, err := exists(h.data); there || err != nil {
+		return err
+	}
+	if err := h.checkMounted(); err != nil {
+		return err
+	}
+	return durable.MakeDir(h.data)
 }
 
 // CheckNoZooKeeperData returns an ErrUnimportedZooKeeperData if the directories have Apache ZooKeeper's data and none of

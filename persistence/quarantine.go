@@ -99,40 +99,6 @@ func (dd dataDirs) removeNames(dir string, names ...string) (err error) {
 // roots returns Troupe's directories: one, or two if dataLogDir is not dataDir.
 func (dd dataDirs) roots() []string { return slices.Compact([]string{dd.data, dd.log}) }
 
-// lockForRepair locks the data directories against other repairs and against a server, until the returned function is
-// called.
-func (dd dataDirs) lockForRepair() (unlock func(), err error) {
-	var held []*os.File
-	unlock = func() {
-		for _, f := range held {
-			_ = f.Close() // the file was only read
-		}
-	}
-	if err := errors.Join(durable.MakeDir(dd.data), durable.MakeDir(dd.log)); err != nil {
-		return nil, err
-	}
-	paths := []string{dd.data}
-	err = dd.forSnapshotsAndLogs(func(kind, dir string, found map[generation]bool) error {
-		for p := range found {
-			paths = append(paths, filepath.Join(dir, p.name(kind), "LOCK"))
-		}
-		return nil
-	})
-	for _, path := range paths {
-		if f, missing := os.Open(path); missing == nil && err == nil {
-			held = append(held, f)
-			if err = syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
-				err = diskerr.WrapOpen(filepath.Dir(path), err)
-			}
-		}
-	}
-	if err != nil {
-		unlock()
-		return nil, err
-	}
-	return unlock, nil
-}
-
 // generationAfter returns a generation above p and above all that exist.
 func (dd dataDirs) generationAfter(p generation) (generation, error) {
 	err := dd.forSnapshotsAndLogs(func(_, _ string, found map[generation]bool) error {
@@ -292,18 +258,6 @@ func treeBytes(dir string) (bytes int64) {
 		return nil
 	})
 	return bytes
-}
-
-// AwaitRepair waits until no process is repairing the data.
-func AwaitRepair(dataDir string) error {
-	f, err := os.Open(dataDirsOf(dataDir, "", nil).data)
-	if err != nil {
-		return err
-	}
-	for err = syscall.EINTR; errors.Is(err, syscall.EINTR); {
-		err = syscall.Flock(int(f.Fd()), syscall.LOCK_EX)
-	}
-	return errors.Join(err, f.Close())
 }
 
 // CheckDataDirOwner returns an error if root is about to create files among another user's data: that user's server could not

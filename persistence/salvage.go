@@ -58,8 +58,8 @@ type RepairOptions struct {
 // files. No process may have the data open. An ensemble member votes with the result as if it had lost nothing.
 func (s *SalvagePlan) Apply(o RepairOptions) (dir string, err error) {
 	h := s.dirs
-	return s.repair(o, func() error {
-		return h.activateNew(nil, func(d Directories) error {
+	return s.repair(o, func(lock *repairLock) error {
+		return h.activateNew(lock, nil, func(d Directories) error {
 			if s.CheckpointZxid != 0 {
 				if err := linkTree(h.directories(s.generation).Snapshot, d.Snapshot); err != nil {
 					return err
@@ -75,13 +75,13 @@ func (s *SalvagePlan) Apply(o RepairOptions) (dir string, err error) {
 // process may have the data open.
 func (s *SalvagePlan) Discard(o RepairOptions) (dir string, err error) {
 	h := s.dirs
-	return s.repair(o, func() error {
+	return s.repair(o, func(lock *repairLock) error {
 		stored, _ := metadata.MembershipOf(filepath.Dir(h.data), nil) // a damaged file yields the zero value, with no server id
 		if o.SelfManaged && stored.ServerID == 0 {
-			return h.forgetIdentity()
+			return h.forgetIdentity(lock)
 		}
 		// With no data at all, the next start would import Apache ZooKeeper's stale files again.
-		return h.activateNew([]string{importedFile}, func(d Directories) error {
+		return h.activateNew(lock, []string{importedFile}, func(d Directories) error {
 			emptied := wal.InitialState{Integrity: wal.LogIncomplete, Emptied: true}
 			return errors.Join(createSnapshot(d.Snapshot), wal.Create(d.Log, ldb.Options{}, emptied))
 		})
@@ -97,13 +97,13 @@ func createSnapshot(dir string) error {
 }
 
 // repair keeps the present files, and then calls replace.
-func (s *SalvagePlan) repair(o RepairOptions, replace func() error) (dir string, err error) {
+func (s *SalvagePlan) repair(o RepairOptions, replace func(*repairLock) error) (dir string, err error) {
 	h := s.dirs
-	unlock, err := h.lockForRepair()
+	lock, err := h.lockForRepair()
 	if err != nil {
 		return "", err
 	}
-	defer unlock()
+	defer lock.unlock()
 	if h.versionToken() != s.version {
 		return "", diskerr.InUse(h.data, errors.New("another process replaced the data during the repair"))
 	}
@@ -111,7 +111,7 @@ func (s *SalvagePlan) repair(o RepairOptions, replace func() error) (dir string,
 	if err != nil {
 		return "", err
 	}
-	if err := replace(); err != nil {
+	if err := replace(lock); err != nil {
 		return "", err
 	}
 	if o.Automatic {
@@ -122,7 +122,7 @@ func (s *SalvagePlan) repair(o RepairOptions, replace func() error) (dir string,
 
 // activateNew switches to a new generation, which the callback builds. It removes the obsolete side files, and those
 // that are damaged.
-func (dd dataDirs) activateNew(obsolete []string, build func(Directories) error) error {
+func (dd dataDirs) activateNew(lock *repairLock, obsolete []string, build func(Directories) error) error {
 	next, err := dd.generationAfter(dd.likelyGeneration())
 	if err != nil {
 		return err
@@ -140,15 +140,17 @@ func (dd dataDirs) activateNew(obsolete []string, build func(Directories) error)
 	if err := dd.removeNames(dd.log, watermarkFile); err != nil {
 		return err
 	}
+	lock.unlockDatabases() // a server that opens one of them now finds that "current" has changed
 	return dd.removeOtherGenerations(next)
 }
 
 // forgetIdentity turns a member whose membership file is lost into a new server that may join, but never bootstraps, an
 // ensemble. The watermark goes last, because it tells a repair that resumes which cluster the data belonged to.
-func (dd dataDirs) forgetIdentity() error {
+func (dd dataDirs) forgetIdentity(lock *repairLock) error {
 	if err := metadata.SetMembership(filepath.Dir(dd.data), dd.files, metadata.Membership{EnsembleExists: true}); err != nil {
 		return err
 	}
+	lock.unlockDatabases()
 	if err := dd.removeOtherGenerations(0); err != nil {
 		return err
 	}

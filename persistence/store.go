@@ -132,8 +132,8 @@ func (s *Store) writeLog(write func(*openPair) error) error {
 	return s.untilRepaired(func() (*openPair, error) {
 		s.writing.Lock()
 		defer s.writing.Unlock()
-		s.logWrite.start()
-		defer s.logWrite.stop()
+		s.logWrite.Start()
+		defer s.logWrite.Stop()
 		p := s.active.Load()
 		if err := s.Condition().Lost; err != nil {
 			return p, err

@@ -36,7 +36,7 @@ type conditionTracker struct {
 	// roots are the directories "troupe" that the store writes to. While they are open, their inodes are not reused.
 	roots []*os.File
 
-	logWrite, probeWrite stopwatch
+	logWrite Stopwatch
 }
 
 var errLost = errors.New("lost")
@@ -270,14 +270,13 @@ func (t *conditionTracker) checkRoots() error {
 }
 
 // ProbeDisks writes and syncs one byte in dataDir and in dataLogDir, so that a hung or failing disk is noticed on an
-// idle server. It uses LevelDB's lock files, whose content means nothing.
+// idle server. It overwrites the start of LevelDB's info log, which nothing reads. The lock file would not do: on SMB,
+// a lock also refuses the writes of its own process.
 func (s *Store) ProbeDisks() error {
-	s.probeWrite.start()
-	defer s.probeWrite.stop()
 	p := s.active.Load()
 	dirs := []string{p.log.Dir(), p.snapshot.Dir()}
 	for _, dir := range dirs[:len(s.home.roots())] {
-		f, err := os.OpenFile(filepath.Join(dir, "LOCK"), os.O_WRONLY, 0)
+		f, err := os.OpenFile(filepath.Join(dir, "LOG"), os.O_WRONLY, 0)
 		if errors.Is(err, fs.ErrNotExist) { // CheckPresence reports what matters of that
 			continue
 		}
@@ -295,20 +294,24 @@ func (s *Store) ProbeDisks() error {
 	return nil
 }
 
-// Stall returns for how long the write in progress to the log, or that of ProbeDisks, has been waiting for the disk.
-func (s *Store) Stall() time.Duration { return max(s.logWrite.elapsed(), s.probeWrite.elapsed()) }
+// Stall returns for how long the write in progress to the log has been waiting for the disk.
+func (s *Store) Stall() time.Duration { return s.logWrite.Elapsed() }
 
-// stopwatch times one operation at a time.
-type stopwatch struct {
+// Stopwatch times one operation at a time. Any goroutine may read it.
+type Stopwatch struct {
 	startedAt atomic.Int64 // time since processStart; 0 while there is no operation
 }
 
 var processStart = time.Now()
 
-func (s *stopwatch) start() { s.startedAt.Store(int64(max(time.Since(processStart), 1))) }
-func (s *stopwatch) stop()  { s.startedAt.Store(0) }
+// Start begins an operation, and ends the previous one.
+func (s *Stopwatch) Start() { s.startedAt.Store(int64(max(time.Since(processStart), 1))) }
 
-func (s *stopwatch) elapsed() time.Duration {
+// Stop ends the operation.
+func (s *Stopwatch) Stop() { s.startedAt.Store(0) }
+
+// Elapsed returns how long the operation in progress has taken, or 0.
+func (s *Stopwatch) Elapsed() time.Duration {
 	if began := s.startedAt.Load(); began != 0 {
 		return time.Since(processStart) - time.Duration(began)
 	}

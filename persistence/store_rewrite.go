@@ -125,8 +125,8 @@ func (r *Rewrite) Switch() error {
 	}
 	s.writing.Lock()
 	defer s.writing.Unlock()
-	s.logWrite.start()
-	defer s.logWrite.stop()
+	s.logWrite.Start()
+	defer s.logWrite.Stop()
 	old := s.active.Load()
 	at, _ := r.Snapshot.ZxidAndDigest()
 	if s.isInterrupted() {

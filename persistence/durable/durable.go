@@ -59,9 +59,9 @@ func WriteFile(path string, content []byte, mode fs.FileMode) error {
 	return Rename(temp, path)
 }
 
-// Rename is like os.Rename, but also syncs the destination's directory.
+// Rename is like RenameUnsynced, but also syncs the destination's directory.
 func Rename(from, to string) error {
-	if err := os.Rename(from, to); err != nil {
+	if err := RenameUnsynced(from, to); err != nil {
 		return err
 	}
 	return SyncDir(filepath.Dir(to))

@@ -29,8 +29,8 @@ type FileSystem interface {
 type OS struct{}
 
 func (OS) ReadFile(name string) ([]byte, error) { return os.ReadFile(name) }
-func (OS) RenameFile(from, to string) error     { return os.Rename(from, to) }
-func (OS) RemoveAll(name string) error          { return os.RemoveAll(name) }
+func (OS) RenameFile(from, to string) error     { return RenameUnsynced(from, to) }
+func (OS) RemoveAll(name string) error          { return RemoveAll(name) }
 func (OS) SyncDir(dir string) error             { return SyncDir(dir) }
 
 func (OS) WriteFile(name string, content []byte) error {

@@ -22,7 +22,7 @@ func Replace(path string, mode fs.FileMode, write func(*os.File) error) error {
 	}
 	err = errors.Join(write(f), f.Sync(), f.Close())
 	if err == nil {
-		err = os.Rename(temp, path)
+		err = RenameUnsynced(temp, path)
 	}
 	if err != nil {
 		return errors.Join(err, os.Remove(temp))

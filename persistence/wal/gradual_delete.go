@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"syscall"
 	"time"
+
+	"troupe/persistence/durable"
 )
 
 // releaseStep is how many bytes of a deleted log file are freed at once. On a file system with discard (TRIM), freeing
@@ -12,8 +14,11 @@ import (
 const releaseStep = 1 << 20
 
 // removeJournals deletes the journals in a directory, and frees their space gradually. What it cannot delete is left to
-// RemoveAll, which reports the error.
+// RemoveAll, which reports the error. So are files on a network volume, which keeps an unlinked file while it is open.
 func removeJournals(dir string) {
+	if durable.IsOnNetwork(dir) {
+		return
+	}
 	entries, _ := os.ReadDir(dir)
 	for _, e := range entries {
 		if filepath.Ext(e.Name()) != ".log" {

@@ -50,6 +50,7 @@ type Log struct {
 	recordRange
 	segments          segments
 	idle              idleSegments
+	stillOpen         []string // directories of dropped segments that could not be removed yet
 	accepted, current wire.Epoch
 	ensemble          string
 	history           peermsg.EpochHistory

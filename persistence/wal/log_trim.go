@@ -77,7 +77,7 @@ func (l *Log) Trim(below wire.Zxid) error {
 	if err == nil {
 		dropped, err = l.dropSegmentsBefore(below)
 	}
-	err = errors.Join(err, l.removeSegments(dropped))
+	err = errors.Join(err, l.retryRemovals(), l.removeSegments(dropped))
 	l.db.EndOp()
 	if err != nil || !trimmed {
 		return err

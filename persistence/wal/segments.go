@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"encoding/binary"
 	"errors"
-	"fmt"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -259,12 +258,14 @@ func (l *Log) clearSegments() error {
 			continue
 		}
 		dir := filepath.Join(l.db.Dir, name)
+		remove := l.removeDropped
 		if n, err := strconv.ParseUint(name[len(segmentName):], 10, 32); err == nil && uint32(n) >= l.segments.next {
 			if err := l.checkUnused(dir); err != nil {
 				return err
 			}
+			remove = l.removeSegment // its name will be used again
 		}
-		if err := l.removeSegment(dir); err != nil {
+		if err := remove(dir); err != nil {
 			return err
 		}
 	}
@@ -285,28 +286,6 @@ func (l *Log) files() durable.FileSystem {
 		return durable.OS{}
 	}
 	return l.o.Files
-}
-
-func (l *Log) removeSegment(dir string) error {
-	if l.o.Files == nil {
-		removeJournals(dir)
-	}
-	err := l.files().RemoveAll(dir)
-	if err == nil {
-		err = l.files().SyncDir(l.db.Dir)
-	}
-	if err != nil {
-		return fmt.Errorf("cannot remove the log segment %s: %w", dir, err)
-	}
-	return nil
-}
-
-// removeSegments removes segments that are not part of the log any more, once their readers are done.
-func (l *Log) removeSegments(list []segment) (err error) {
-	for _, s := range list {
-		err = errors.Join(err, s.closePermanently(), l.removeSegment(s.dir))
-	}
-	return err
 }
 
 // nextSegment is the log segment that will follow the newest. It is preallocated in the background, since that takes several

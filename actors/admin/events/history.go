@@ -14,6 +14,7 @@ import (
 
 	"troupe/actors/sys/coalesce"
 	"troupe/actors/telemetry/event"
+	"troupe/persistence/durable"
 	"troupe/wire"
 )
 
@@ -182,5 +183,5 @@ func (h *History) write(all []Event) error {
 	if err := errors.Join(json.NewEncoder(f).Encode(all), f.Sync(), f.Close()); err != nil {
 		return errors.Join(err, os.Remove(f.Name()))
 	}
-	return os.Rename(f.Name(), path)
+	return durable.RenameUnsynced(f.Name(), path)
 }

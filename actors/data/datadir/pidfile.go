@@ -103,8 +103,12 @@ func lockPidFile(dataDir string) (*os.File, error) {
 	}
 }
 
+// lockOffset is where the locked range of the pid file begins. On SMB, nobody else could read a locked pid. The range
+// has no end, so it conflicts with the lock of releases before 0.7.0, which is on the whole file.
+const lockOffset = 1 << 30
+
 func lock(f *os.File, dataDir string) error {
-	err := unix.FcntlFlock(f.Fd(), unix.F_SETLK, &unix.Flock_t{Type: unix.F_WRLCK})
+	err := unix.FcntlFlock(f.Fd(), unix.F_SETLK, &unix.Flock_t{Type: unix.F_WRLCK, Start: lockOffset})
 	if errors.Is(err, unix.EAGAIN) || errors.Is(err, unix.EACCES) {
 		pid, _, _ := pidFileHolder(dataDir)
 		return &AlreadyRunningError{dataDir, pid}
@@ -236,6 +240,9 @@ func pidFileHolder(dataDir string) (pid int, running bool, err error) {
 	lk := unix.Flock_t{Type: unix.F_WRLCK}
 	if err := unix.FcntlFlock(f.Fd(), unix.F_GETLK, &lk); err != nil {
 		return 0, false, fmt.Errorf("cannot check the lock on the pid file %s: %w", f.Name(), err)
+	}
+	if int(lk.Pid) == os.Getpid() { // SMB names the caller if the holder is on another machine
+		lk.Pid = 0
 	}
 	return max(int(lk.Pid), 0), lk.Type != unix.F_UNLCK, nil
 }

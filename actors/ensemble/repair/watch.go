@@ -45,6 +45,7 @@ type Replica struct {
 type diskWatcher struct {
 	*Repairer
 	Replica
+	probing          persistence.Stopwatch // times the check of the disk that is in progress
 	probeError       atomic.Pointer[error] // the error of the last test write
 	rewriteRequested atomic.Bool           // 'troupe repair' has asked for a rewrite
 
@@ -72,6 +73,7 @@ func (r *Repairer) Watch(ctx context.Context, replica Replica) {
 	w := &diskWatcher{Repairer: r, Replica: replica, backoff: minRewriteBackoff}
 	go r.scrub(ctx, replica.Store)
 	go w.probe(ctx)
+	go w.expireQuarantine(ctx)
 	for {
 		changed := w.Store.Changed()
 		c := w.Store.Condition()
@@ -92,34 +94,55 @@ func (r *Repairer) Watch(ctx context.Context, replica Replica) {
 	}
 }
 
-// probe does the periodic checks that wait for the disk.
+// probe does the periodic checks that wait for the disk. All of them are timed: on a hung network mount, the first stat
+// blocks, and the test write is never reached.
 func (w *diskWatcher) probe(ctx context.Context) {
 	nextProbe := time.Now().Add(probeInterval)
-	nextTrim := time.Now()
 	for sleep(ctx, coalesce.Next(watchInterval)) == nil {
+		w.probing.Start()
 		w.Store.CheckPresence()
 		if damage := persistence.TakeRewriteRequest(w.Config.DataDir); damage != nil {
 			w.rewriteRequested.Store(true)
 			w.Store.ReportDamage(damage)
 		}
 		if time.Now().After(nextProbe) {
+			w.probing.Start() // CheckPresence may have waited for a slow write to the log
 			err := w.Store.ProbeDisks()
 			w.probeError.Store(&err)
 			nextProbe = time.Now().Add(probeInterval)
 		}
-		if log := w.Store.Log(); time.Now().After(nextTrim) && log.IsIntact() {
+		w.probing.Stop()
+	}
+}
+
+// expireQuarantine periodically removes expired quarantine directories. That may take long on a healthy disk, so it is
+// no part of probe.
+func (w *diskWatcher) expireQuarantine(ctx context.Context) {
+	for delay := watchInterval; sleep(ctx, coalesce.Next(delay)) == nil; {
+		delay = watchInterval
+		if log := w.Store.Log(); log.IsIntact() {
 			w.trimQuarantine(log.ClusterID())
-			nextTrim = time.Now().Add(quarantineInterval)
+			delay = quarantineInterval
 		}
 	}
 }
 
-// stall returns for how long a write has been waiting: for the disk, or for the WAL's actor.
+// stall returns for how long a write or a probe has been waiting: for the disk, or for the WAL's actor.
 func (w *diskWatcher) stall(c persistence.Condition) time.Duration {
+	onDisk := max(w.Store.Stall(), w.probing.Elapsed())
 	if c.Lost != nil || c.Damage != nil { // the actor may be waiting for a rewrite
-		return w.Store.Stall()
+		return onDisk
 	}
-	return max(w.Store.Stall(), w.LogWait())
+	return max(onDisk, w.LogWait())
+}
+
+// stalledDir names the directory that hangs. A probe uses both.
+func (w *diskWatcher) stalledDir() string {
+	logHangs := max(w.Store.Stall(), w.LogWait()) > stallTimeout
+	if logHangs || w.Config.StateDir() == w.Config.LogDir() {
+		return w.Config.LogDir()
+	}
+	return w.Config.StateDir() + " or " + w.Config.LogDir()
 }
 
 func (w *diskWatcher) logFaults(c persistence.Condition) {
@@ -222,7 +245,7 @@ func (w *diskWatcher) describeFault(c persistence.Condition) (peermsg.DiskFault,
 	case c.Lost != nil:
 		return peermsg.DiskLost, reason.DiskLost.New(c.Lost, next)
 	case stall > stallTimeout:
-		return peermsg.DiskStalled, reason.DiskStalled.New(w.Config.LogDir(), stall.Round(time.Second))
+		return peermsg.DiskStalled, reason.DiskStalled.New(w.stalledDir(), stall.Round(time.Second))
 	case failed != nil && *failed != nil:
 		return peermsg.DiskStalled, health.Reason{Code: reason.DiskStalled.Code(), Text: (*failed).Error()}
 	case c.Damage != nil:

@@ -54,7 +54,7 @@ func (t *run) createDirectory(ctx context.Context) error {
 	defer unlock()
 	if IsBackupDir(final) {
 		if dir != final {
-			return errors.Join(errConflict, os.RemoveAll(dir))
+			return errors.Join(errConflict, abandonDirectory(dir, final, unlock))
 		}
 		return errConflict
 	}
@@ -67,9 +67,17 @@ func (t *run) createDirectory(ctx context.Context) error {
 	}
 	if err == nil && dir != final {
 		err = os.Rename(dir, final)
+		if errors.Is(err, fs.ErrPermission) && durable.IsOnNetwork(dir) {
+			// SMB renames no directory with an open file in it. That also goes for the lock file of a backup that
+			// takes the directory over now, so a rename without the lock is safe.
+			unlock()
+			if err = durable.RenameUnsynced(dir, final); err != nil {
+				return err // the directory is not ours to remove any more; the next backup reuses it
+			}
+		}
 	}
 	if err != nil {
-		return errors.Join(err, abandonDirectory(dir, final))
+		return errors.Join(err, abandonDirectory(dir, final, unlock))
 	}
 	if err := errors.Join(durable.SyncDir(final), durable.SyncDir(filepath.Dir(final))); err != nil || t.barrier.Unconfirmed == "" {
 		return err
@@ -78,9 +86,9 @@ func (t *run) createDirectory(ctx context.Context) error {
 }
 
 // abandonDirectory removes what a first backup has written to dir.
-func abandonDirectory(dir, final string) (err error) {
+func abandonDirectory(dir, final string, unlock func()) (err error) {
 	if dir != final {
-		return os.RemoveAll(dir)
+		return finishRemoval(dir, os.RemoveAll(dir), unlock)
 	}
 	for _, name := range []string{manifestCopyFile, manifestFile, snapshotDir, logDir, inProgressFile, lockFile} {
 		err = errors.Join(err, os.RemoveAll(filepath.Join(dir, name)))

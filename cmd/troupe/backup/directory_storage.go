@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 
 	"golang.org/x/sys/unix"
 
@@ -119,7 +120,7 @@ func (d dirStorage) replace(name string, content []byte) error {
 	if err := write(path+unfinishedSuffix, bytes.NewReader(content)); err != nil {
 		return errors.Join(err, os.RemoveAll(path+unfinishedSuffix))
 	}
-	if err := os.Rename(path+unfinishedSuffix, path); err != nil {
+	if err := durable.RenameUnsynced(path+unfinishedSuffix, path); err != nil {
 		return err
 	}
 	return durable.SyncDir(string(d))
@@ -165,7 +166,7 @@ const lockFile = "backup.lock"
 var errLocked = errors.New("is in progress")
 
 // lock creates the directory, and locks it against other backups. NFS passes only the lock of a regular file on to its
-// server. Releases before 0.3.0 lock the directory itself, so lock takes both.
+// server. Releases before 0.3.0 lock the directory itself, so lock takes both. The returned function may be called twice.
 func (d dirStorage) lock() (unlock func(), err error) {
 	if err := makeDirs(string(d), 0o700); err != nil {
 		return nil, err
@@ -187,7 +188,45 @@ func (d dirStorage) lock() (unlock func(), err error) {
 	if err != nil {
 		return nil, errors.Join(err, dir.Close())
 	}
-	return func() { _, _ = file.Close(), dir.Close() }, nil // nothing was written, so closing cannot lose data
+	return sync.OnceFunc(func() { _, _ = file.Close(), dir.Close() }), nil // nothing was written, so closing cannot lose data
+}
+
+// finishRemoval is given the result of removing a locked directory. NFS and SMB keep the open lock file, and with it the
+// directory, so finishRemoval unlocks the directory and removes it if it is empty then.
+func finishRemoval(dir string, removal error, unlock func()) error {
+	if !durable.IsStillOpen(dir, removal) {
+		return removal
+	}
+	unlock()
+	if err := durable.Remove(dir); !isMissing(err) {
+		return err
+	}
+	return nil
+}
+
+// LockShared waits until no backup writes to the directory of a timeline, and keeps backups out until unlock is called.
+func LockShared(dir string) (unlock func(), err error) {
+	var held []*os.File
+	unlock = func() {
+		for _, f := range held {
+			_ = f.Close() // the file was only read
+		}
+	}
+	for _, path := range []string{dir, filepath.Join(dir, lockFile)} {
+		f, err := os.Open(path)
+		if path != dir && isMissing(err) { // only a release before 0.3.0 has written here
+			break
+		}
+		if err == nil {
+			held = append(held, f)
+			err = os.NewSyscallError("locking "+path, unix.Flock(int(f.Fd()), unix.LOCK_SH))
+		}
+		if err != nil {
+			unlock()
+			return nil, err
+		}
+	}
+	return unlock, nil
 }
 
 // flock opens and locks a file. On a file system that has no locks at all, it only opens it.
@@ -198,7 +237,7 @@ func (d dirStorage) flock(path string, flags int) (*os.File, error) {
 	}
 	err = unix.Flock(int(f.Fd()), unix.LOCK_EX|unix.LOCK_NB)
 	switch {
-	case errors.Is(err, unix.EWOULDBLOCK), err == nil && wasUnlinked(f):
+	case durable.IsLockConflict(err), err == nil && wasUnlinked(f):
 		return nil, errors.Join(fmt.Errorf("another backup to %s %w", d, errLocked), f.Close())
 	case errors.Is(err, unix.ENOLCK) && flags != os.O_RDONLY: // the NFS server's lock service has failed
 		return nil, errors.Join(&fs.PathError{Op: "lock", Path: path, Err: err}, f.Close())

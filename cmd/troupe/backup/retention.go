@@ -118,6 +118,9 @@ func (t *run) maintainOtherTimeline(l timeline, isNewest bool) error {
 	}
 	if err == nil && expired && l.number > 1 && !isNewest {
 		err = l.dir.removeManifest()
+		if l.dir.exclusive() {
+			err = finishRemoval(l.dir.String(), err, unlock)
+		}
 	}
 	if errors.Is(err, errConflict) {
 		return nil

@@ -11,8 +11,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"golang.org/x/sys/unix"
-
+	"troupe/cmd/troupe/backup"
 	"troupe/persistence/durable"
 )
 
@@ -112,11 +111,7 @@ func (s RestoreStagingDir) removePlan() error {
 	} else if err != nil {
 		return err
 	}
-	dir, err := os.Open(string(s))
-	if err != nil {
-		return err
-	}
-	return errors.Join(dir.Sync(), dir.Close())
+	return durable.SyncDir(string(s))
 }
 
 // Unpack extracts an archive of ExportBackup into BackupDir, and returns a hash of its files.
@@ -163,14 +158,14 @@ func ExportBackup(dir string, out io.Writer) error {
 		return err
 	}
 	for _, timeline := range append([]string{dir}, timelines...) {
-		lock, err := os.Open(timeline)
-		if err != nil {
+		unlock, err := backup.LockShared(timeline)
+		if errors.Is(err, fs.ErrNotExist) {
 			return fmt.Errorf("this pod has no backup to export: %w", err)
 		}
-		defer lock.Close()
-		if err := unix.Flock(int(lock.Fd()), unix.LOCK_SH); err != nil {
-			return fmt.Errorf("locking %s: %w", timeline, err)
+		if err != nil {
+			return err
 		}
+		defer unlock()
 	}
 	w := tar.NewWriter(out)
 	return errors.Join(w.AddFS(os.DirFS(dir)), w.Close())

@@ -10,6 +10,8 @@ import (
 
 	ldberrors "github.com/syndtr/goleveldb/leveldb/errors"
 	"github.com/syndtr/goleveldb/leveldb/storage"
+
+	"troupe/persistence/durable"
 )
 
 // Package persistence exports and documents these errors.
@@ -97,7 +99,7 @@ func WrapOpen(dir string, err error) error {
 	switch {
 	case errors.Is(err, ErrWriteFailed):
 		return err
-	case errors.Is(err, syscall.EAGAIN), errors.Is(err, storage.ErrLocked):
+	case errors.Is(err, syscall.EAGAIN), durable.IsLockConflict(err), errors.Is(err, storage.ErrLocked):
 		return InUse(dir, err)
 	case IsDiskFull(err):
 		return WriteFailed(dir, err)
