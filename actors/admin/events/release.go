@@ -13,7 +13,9 @@ import (
 // WrittenByEarlierRelease reports whether a server has data that this release has neither run on nor restored. Releases
 // before 0.3.0 keep no history, so data without one count as theirs.
 func WrittenByEarlierRelease(cfg *config.Config) bool {
-	if _, err := os.Stat(cfg.StateDir()); errors.Is(err, fs.ErrNotExist) {
+	entries, err := os.ReadDir(cfg.StateDir())
+	isEmpty := err == nil && len(entries) == 0 // as after a first start that has failed
+	if isEmpty || errors.Is(err, fs.ErrNotExist) {
 		return false
 	}
 	history, _ := readHistory(cfg.DataDir) // an unreadable history proves no start

@@ -5,10 +5,12 @@ import (
 	"crypto/hmac"
 	"errors"
 	"fmt"
+	"io/fs"
 	"net"
 	"net/http"
 	"os"
 	"strconv"
+	"strings"
 	"sync"
 	"syscall"
 	"time"
@@ -90,7 +92,7 @@ func (l *listener) Close() error {
 
 // followDataDir moves the socket to the name of a data directory that was created or mounted again. A failure is retried.
 func (l *listener) followDataDir() {
-	if name, err := socketPath(l.dataDir, false); err != nil || name == l.Addr().String() {
+	if name, err := socketPath(l.dataDir, false); err != nil || l.listensAt(name) {
 		return
 	}
 	socket, err := listen(l.dataDir)
@@ -100,9 +102,23 @@ func (l *listener) followDataDir() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if !l.closed {
+		l.socket.SetUnlinkOnClose(false) // the path now names the new socket
 		l.socket, socket = socket, l.socket
 	}
 	_ = socket.Close() // accepted connections stay open
+}
+
+// listensAt reports whether clients reach the socket by a name. A socket file, unlike an abstract name, is gone once its
+// directory has been moved aside or removed.
+func (l *listener) listensAt(name string) bool {
+	if name != l.Addr().String() {
+		return false
+	}
+	if strings.HasPrefix(name, "@") {
+		return true
+	}
+	_, err := os.Lstat(name)
+	return !errors.Is(err, fs.ErrNotExist)
 }
 
 // Accept implements net.Listener.
