@@ -10,7 +10,6 @@ import (
 	"troupe/actors/config"
 	"troupe/actors/config/serverlist"
 	"troupe/actors/data/memory"
-	"troupe/persistence"
 )
 
 // A chartSpan is a time range of the console's charts.
@@ -90,10 +89,8 @@ func (s *consoleService) serveOwnOverview(w http.ResponseWriter, r *http.Request
 	if c := f.ClientControl(); c != nil {
 		o.put("sessions", len(c.Admission().Sessions()))
 	}
-	dataFree, dataErr := persistence.FreeBytes(f.Config.StateDir())
-	logFree, logErr := persistence.FreeBytes(f.Config.LogDir())
-	if free := min(dataFree, logFree); dataErr == nil && logErr == nil && free != math.MaxInt64 {
-		o.put("disk_free_bytes", free)
+	if host.DiskFree != nil {
+		o.put("disk_free_bytes", *host.DiskFree)
 	}
 	replyJSON(w, http.StatusOK, o)
 }

@@ -2,10 +2,8 @@ package monitor
 
 import (
 	"fmt"
-	"io/fs"
 	"os"
 	"os/user"
-	"path/filepath"
 	"runtime"
 	sysinfo "runtime/metrics"
 	"sync"
@@ -15,7 +13,6 @@ import (
 	"github.com/prometheus/procfs"
 	"golang.org/x/sys/unix"
 
-	"troupe/actors/config"
 	"troupe/actors/data/memory"
 	"troupe/actors/telemetry/metrics"
 )
@@ -28,7 +25,8 @@ type Host struct {
 	MemoryMax                          int64 // see memory.GoMemoryLimit
 	MemoryUsedPercent                  int   // percentage of MemoryMax: see memory.UsedPercent
 	OpenFiles, MaxOpenFiles            uint64
-	DataDirSize, LogDirSize            int64 // sizes of the data and log directories, in bytes
+	DataDirSize, LogDirSize            int64  // sizes of the data and log directories, in bytes
+	DiskFree                           *int64 // free bytes on the fuller one of their disks; nil if that is unknown
 	Goroutines                         int
 	GCPauses                           SummaryValue // garbage collection pauses
 	CertificateExpiry                  uint64       // when the first certificate expires, in seconds since 1970; 0 if there is none
@@ -57,12 +55,11 @@ func cached(least time.Duration, count func() uint64) func() uint64 {
 }
 
 // readHostStats reads the host statistics. Unavailable ones stay zero.
-func readHostStats(cfg *config.Config, openFiles func() uint64) Host {
-	h := Host{TempDir: os.TempDir(), MemoryMax: memory.GoMemoryLimit(), MemoryUsedPercent: memory.UsedPercent(), DataDirSize: size(cfg.StateDir()),
-		LogDirSize: size(cfg.LogDir())}
+func readHostStats(disk diskUsage, openFiles func() uint64) Host {
+	h := Host{TempDir: os.TempDir(), MemoryMax: memory.GoMemoryLimit(), MemoryUsedPercent: memory.UsedPercent(),
+		DataDirSize: disk.dataBytes, LogDirSize: disk.logBytes, DiskFree: disk.freeBytes, WorkingDir: disk.workingDir}
 	h.Name, _ = os.Hostname()
 	h.HomeDir, _ = os.UserHomeDir()
-	h.WorkingDir, _ = os.Getwd()
 	if u, err := user.Current(); err == nil {
 		h.User = u.Username
 	}
@@ -115,21 +112,6 @@ func gcPauses() SummaryValue {
 		}
 	}
 	return SummaryValue{s.Totals(), 1000, s.Quantiles}
-}
-
-// size returns the size of all files below dir. It leaves out files that can't be read, or are deleted
-// meanwhile.
-func size(dir string) (sum int64) {
-	_ = filepath.WalkDir(dir, func(_ string, e fs.DirEntry, err error) error {
-		if err != nil || !e.Type().IsRegular() {
-			return nil
-		}
-		if info, err := e.Info(); err == nil {
-			sum += info.Size()
-		}
-		return nil
-	})
-	return sum
 }
 
 // EnvVariable is an entry in the output of envi.

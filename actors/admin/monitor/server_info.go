@@ -67,9 +67,10 @@ func (f *ServerInfo) ServerControl() ServerControl {
 func New(cfg *config.Config, m *metrics.Registry) *ServerInfo {
 	f := &ServerInfo{Config: cfg, Metrics: m, Version: version.ReadBuild().ZooKeeperVersionString(), Now: time.Now}
 	openFiles := cached(0, countFiles)
-	expiry := cached(time.Hour, func() uint64 { return uint64(max(cfg.FirstExpiry().Unix(), 0)) })
+	disk := lastIfSlow(func() diskUsage { return readDiskUsage(cfg) })
+	expiry := lastIfSlow(cached(time.Hour, func() uint64 { return uint64(max(cfg.FirstExpiry().Unix(), 0)) }))
 	f.Host = func() Host {
-		h := readHostStats(cfg, openFiles)
+		h := readHostStats(disk(), openFiles)
 		if c := f.CredentialStatus.Load(); c != nil {
 			h.CertificateExpiry = uint64(max(c.EarliestExpiry.Unix(), 0))
 		} else {

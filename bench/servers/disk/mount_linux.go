@@ -117,6 +117,10 @@ func (d *Disk) StallSyncs(prefix string) (release func()) {
 	return sync.OnceFunc(func() { close(released) })
 }
 
+// Hang blocks everything that the kernel cannot answer from its cache, as a network mount does whose server is gone. The
+// caller must not use the Disk until it has called release.
+func (d *Disk) Hang() (release func()) { return sync.OnceFunc(d.system.lock()) }
+
 // Steps returns the file system operations recorded since the disk was mounted.
 func (d *Disk) Steps() []*Step {
 	defer d.system.lock()()

@@ -19,3 +19,6 @@ func (*Disk) Unmount() (*Recording, error) { return nil, ErrUnavailable }
 
 // StallSyncs does nothing, because the FUSE disk needs Linux.
 func (*Disk) StallSyncs(string) (release func()) { return func() {} }
+
+// Hang does nothing, because the FUSE disk needs Linux.
+func (*Disk) Hang() (release func()) { return func() {} }
