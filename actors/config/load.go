@@ -59,15 +59,19 @@ func LoadPartial(path string) (Config, error) {
 	if err != nil {
 		return Config{}, err
 	}
+	return p.finishPartial()
+}
+
+func (p *parser) finishPartial() (c Config, err error) {
 	p.onDisk = false // so that key stores are not opened
 	p.check()
-	c := p.cfg
+	c = p.cfg
 	if c.DataDir == "" {
 		return Config{}, p.problems
 	}
 	c.DataDir, err = filepath.Abs(c.DataDir)
 	if err != nil {
-		return Config{}, fmt.Errorf("cannot resolve the absolute paths of the directories and files named in %s: %w", path, err)
+		return Config{}, fmt.Errorf("cannot resolve the absolute paths of the directories and files named in %s: %w", p.file, err)
 	}
 	return c, nil
 }
@@ -111,6 +115,11 @@ func openWith(path string, dynamic *properties.Text) (*parser, error) {
 	if err != nil {
 		return nil, err
 	}
+	return openText(path, t, dynamic, PendingMyID)
+}
+
+// openText is like openWith, for a file with the content t. myID stands in for a missing myid file.
+func openText(path string, t properties.Text, dynamic *properties.Text, myID string) (*parser, error) {
 	p := newParser(path)
 	p.onDisk = true
 	if keeper.IsConfigFile(path, t) {
@@ -119,7 +128,7 @@ func openWith(path string, dynamic *properties.Text) (*parser, error) {
 	p.read(t, path, p.ruleFor)
 	p.readFlags(filepath.Dir(path))
 	p.readDynamic(dynamic)
-	p.readMyID()
+	p.readMyID(myID)
 	p.readMembership()
 	return p, nil
 }
@@ -179,17 +188,17 @@ func isMembership(name string) bool {
 var PendingMyID string
 
 // readMyID reads the server id. Without a myid file it stays wire.Nobody.
-func (p *parser) readMyID() {
+func (p *parser) readMyID(pending string) {
 	if p.cfg.DataDir == "" {
 		return
 	}
 	p.myID = filepath.Join(p.cfg.DataDir, "myid")
 	data, err := properties.ReadFilePrefix(p.myID, 256)
 	if errors.Is(err, fs.ErrNotExist) {
-		if PendingMyID == "" {
+		if pending == "" {
 			return
 		}
-		data, err = []byte(PendingMyID), nil
+		data, err = []byte(pending), nil
 	}
 	// after these errors the file may well exist, so do not also report it as missing
 	p.rejected["myid"] = errors.Is(err, syscall.ENOTDIR) || errors.Is(err, fs.ErrPermission)

@@ -23,13 +23,17 @@ var apacheScripts = map[string]func(s *scriptRun, args []string) int{
 // entrypointName is the name under which a container image invokes the binary.
 const entrypointName = "docker-entrypoint.sh"
 
+// asScriptFlag precedes the name of the script as which the binary runs. The image's scripts are files that begin with
+// "#!/usr/bin/troupe --as-script": a file that is mounted over a link would replace the binary.
+const asScriptFlag = "--as-script"
+
 // containerScripts maps the names of container images' scripts to their replacements.
 var containerScripts map[string]func(s *scriptRun, args []string) int
 
 func init() { // a static initializer would form an initialization cycle through scriptReplacement
 	containerScripts = map[string]func(s *scriptRun, args []string) int{
 		entrypointName: (*scriptRun).entrypoint, "entrypoint.sh": (*scriptRun).entrypoint, "run.sh": (*scriptRun).entrypoint,
-		"healthcheck.sh": (*scriptRun).healthcheck, aclHelperName: (*scriptRun).restrictACLs,
+		"healthcheck.sh": (*scriptRun).healthcheck, "script-variables": (*scriptRun).printScriptVariables,
 		"pre-stop.sh": (*scriptRun).preStop, "restore.sh": (*scriptRun).stageRestore, "helm-hook.sh": (*scriptRun).helmHook,
 	}
 }
@@ -45,10 +49,11 @@ func scriptReplacement(program string) func(s *scriptRun, args []string) int {
 
 // scriptRun is one run of the binary in place of a shell script, such as zkServer.sh.
 type scriptRun struct {
-	name      string // argv[0]
-	out, errs io.Writer
-	lookupEnv func(name string) string // looks up an environment variable as Apache's script would see it
-	isSetUp   bool                     // the container's entrypoint has prepared this run
+	name        string // argv[0]
+	out, errs   io.Writer
+	lookupEnv   func(name string) string // looks up an environment variable as Apache's script would see it
+	isSetUp     bool                     // the container is set up, by this process or by the one that has started it
+	configInUse string                   // the named configuration of the container's running server; "" if there is none
 }
 
 // confDir returns the directory in which Apache's scripts look for zoo.cfg: ZOOCFGDIR, a sibling of the script's

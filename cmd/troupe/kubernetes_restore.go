@@ -54,7 +54,7 @@ func (s *scriptRun) stageRestore(args []string) int {
 			err = cli.PrintJSON(s.out, status)
 		}
 	case slices.Equal(args, []string{"apply"}):
-		_, err = s.setUpContainer(true, true)
+		err = s.applyRestore()
 	case len(args) > 0 && args[0] == "stage":
 		if err = s.refuseWhileCommitted(); err == nil {
 			err = s.stage(podStagingDir(), args[1:], os.Stdin)
@@ -68,6 +68,12 @@ func (s *scriptRun) stageRestore(args []string) int {
 		return 1
 	}
 	return 0
+}
+
+// applyRestore carries out a committed restore, as the start of a server would.
+func (s *scriptRun) applyRestore() error {
+	_, err := s.setUpContainer(containerCommand{purpose: startsServer}, true)
+	return err
 }
 
 // refuseWhileCommitted returns an error if the StatefulSet still has the annotation that committed an earlier restore.
@@ -180,7 +186,7 @@ func (p *chartPod) restoreStaged(setup *container.Setup) error {
 		fmt.Fprintf(p.errs, "troupe: restore %s is staged but not committed: starting with the existing data\n", plan.ID)
 		return nil
 	}
-	if run(slices.Concat([]string{"restore", zooCfg(setup.ConfDir, ""), "--replace"}, plan.Args), p.out, p.errs) != 0 {
+	if run(slices.Concat([]string{"restore", setup.ConfigPath, "--replace"}, plan.Args), p.out, p.errs) != 0 {
 		return fmt.Errorf("restore %s has failed. To cancel it and start the server with its existing data, remove the restore annotation: "+
 			"kubectl annotate statefulset/%s %s-", plan.ID, p.name, kube.RestoreAnnotation)
 	}

@@ -54,13 +54,21 @@ const groupOther = "Other commands:"
 
 func main() {
 	supervisor.RunIfInvoked()
-	if err := selectContainerConfig(); err != nil {
-		printError(os.Stderr, err)
-		os.Exit(1)
+	if len(os.Args) > 2 && os.Args[1] == asScriptFlag {
+		os.Args = os.Args[2:]
 	}
-	do := scriptReplacement(os.Args[0])
-	if do != nil {
-		os.Exit(do(&scriptRun{name: os.Args[0], out: os.Stdout, errs: os.Stderr}, os.Args[1:]))
+	s := &scriptRun{name: os.Args[0], out: os.Stdout, errs: os.Stderr}
+	do := scriptReplacement(s.name)
+	err := s.enterImage()
+	if err == nil && do == nil {
+		err = s.prepareScriptedStart(parseTroupeCommand, os.Args[1:])
+	}
+	switch {
+	case err != nil:
+		printError(os.Stderr, config.ExplainPermission(err))
+		os.Exit(1)
+	case do != nil:
+		os.Exit(do(s, os.Args[1:]))
 	}
 	os.Exit(run(os.Args[1:], os.Stdout, os.Stderr))
 }

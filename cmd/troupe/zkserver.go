@@ -17,6 +17,7 @@ import (
 	"troupe/actors/data/datadir"
 	"troupe/actors/ensemble/takeover"
 	"troupe/actors/telemetry/version"
+	"troupe/cmd/troupe/container"
 	"troupe/cmd/troupe/daemon"
 )
 
@@ -26,23 +27,29 @@ const serverUsage = "Usage: %s [--config <conf-dir>] {start|start-foreground|sto
 // start timeout of a systemd unit.
 const zkServerWait = 15 * time.Second
 
-// server replaces zkServer.sh.
-func (s *scriptRun) server(args []string) int {
+// serverArguments returns the action and the configuration file that zkServer.sh's arguments name.
+func (s *scriptRun) serverArguments(args []string) (action, path string) {
 	dir := ""
 	if len(args) > 1 && args[0] == "--config" {
 		dir, args = args[1], args[2:]
 	}
-	if dir == "" {
-		dir = s.confDir()
+	args = append(slices.Clone(args), "", "") // pad to at least two arguments
+	if dir == "" && args[1] == "" {
+		return args[0], s.defaultConfig()
 	}
-	args = append(args, "", "") // pad to at least two arguments
-	action, path := args[0], zooCfg(dir, args[1])
+	return args[0], zooCfg(cmp.Or(dir, s.confDir()), args[1])
+}
+
+// defaultConfig returns the configuration file of a script whose arguments name none.
+func (s *scriptRun) defaultConfig() string { return cmp.Or(s.configInUse, zooCfg(s.confDir(), "")) }
+
+// server replaces zkServer.sh.
+func (s *scriptRun) server(args []string) int {
+	action, path := s.serverArguments(args)
 	fmt.Fprintln(s.errs, "Using config:", path)
-	if slices.Contains(startCommands, action) {
-		if err := s.prepareScriptedStart(path); err != nil {
-			printError(s.errs, err)
-			return 1
-		}
+	if err := s.prepareScriptedStart(s.parseServerCommand, args); err != nil {
+		printError(s.errs, config.ExplainPermission(err))
+		return 1
 	}
 	s.lookupEnv = config.EnvFromStartScripts(filepath.Dir(path))
 	b := &startOptions{configFlag: configFlag{path: path}, wait: zkServerWait, logPath: s.serverLog()}
@@ -194,6 +201,9 @@ func (s *scriptRun) status(c *configFlag) int {
 	mode, err := daemon.ServerMode(context.Background(), cfg)
 	if err != nil {
 		fmt.Fprintln(s.out, "Error contacting service. It is probably not running.")
+		if inImage() && container.RootACLPending(cfg.DataDir) {
+			err = errors.Join(err, container.ErrRootACLPending)
+		}
 		printError(s.errs, err)
 		return 1
 	}

@@ -169,7 +169,9 @@ func (g *Gateway) Receive(c actor.Context) {
 			break
 		}
 		for _, s := range g.sessions {
-			c.Send(s.pid, &session.LeaderFound{Tree: m.TreePID, Role: m.RolePID, Leader: m.Leader})
+			if g.admits(s.conn) {
+				c.Send(s.pid, &session.LeaderFound{Tree: m.TreePID, Role: m.RolePID, Leader: m.Leader})
+			}
 		}
 	case *PauseWrites:
 		g.onPauseWrites(c, m)
@@ -277,7 +279,7 @@ func (g *Gateway) onAccepted(c actor.Context, m *connAccepted) {
 	o := session.Options{Settings: g.settings, Gateway: c.Self(), Conn: m.conn, ReleaseSlot: s.releaseSlot, ID: g.next, Identities: identities,
 		RemoteIP: tlsserver.FormatIPLikeJava(remote.Addr().Unmap()), Stats: s.stats, WritesPaused: g.pause != nil}
 	o.Stats.TLS.Store(socket != m.conn)
-	if g.serve != nil && !g.o.Connections.refusing.Load() {
+	if g.serve != nil && !g.o.Connections.refusing.Load() && g.admits(m.conn) {
 		o.Tree, o.Role, o.ServiceLevel, o.Leader = g.serve.TreePID, g.serve.RolePID, g.serve.Service, g.serve.Leader
 	}
 	if m.inOverflow {
@@ -299,6 +301,12 @@ func (g *Gateway) onAccepted(c actor.Context, m *connAccepted) {
 	g.spawning = nil
 	g.sessions[s.pid.Id] = s
 	g.o.Connections.add(s)
+}
+
+// admits reports whether a connection may be served. Otherwise it is treated as on a server without a leader.
+func (g *Gateway) admits(conn net.Conn) bool {
+	_, isInProcess := conn.(*InProcessConn)
+	return isInProcess || !g.o.Metrics.RootACLPending()
 }
 
 // removeConn removes the connection of an actor that has ended.

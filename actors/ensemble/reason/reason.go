@@ -157,6 +157,8 @@ const (
 	// LatentCorruption warns of corrupt files. This server still serves clients from memory. The arguments are the
 	// corruption, and how it is repaired.
 	LatentCorruption
+	// RootACLPending says that a container admits no client until it has restricted the root ACL. The argument is the obstacle.
+	RootACLPending
 	numKinds
 )
 
@@ -286,6 +288,7 @@ var reasonTexts = [numKinds]reasonText{
 		"see Repair a damaged server in 'troupe help recovery'"},
 	DiskLost:         {"disk_lost", "%v, so this server acknowledges no writes: %v", "do not restart it until then"},
 	LatentCorruption: {"latent_damage", "this server has damaged files (%v), and keeps serving from memory: %v", "do not restart it before they are repaired"},
+	RootACLPending:   {"root_acl_pending", "ZOO_ENABLE_AUTH is set, and the root ACL is not restricted yet, so this server admits no client: %v", ""},
 }
 
 // Format returns the reason's sentence with args filled in.

@@ -166,7 +166,7 @@ func (r *Registry) UnavailableReason() health.Reason {
 
 // Role returns the server's role, "" while it is unavailable.
 func (r *Registry) Role() string {
-	if r.stuck.Load() != nil {
+	if r.stuck.Load() != nil || r.RootACLPending() {
 		return ""
 	}
 	return r.roleState.Load().roleOrNone()

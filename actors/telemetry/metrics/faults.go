@@ -36,3 +36,12 @@ func (r *Registry) SetStuck(why health.Reason, unavailable bool) {
 	r.stuck.Store(nil)
 	r.PeerWarnings.Set(stuckKey, why)
 }
+
+// SetRootACLPending sets why only in-process clients are admitted; the zero Reason admits all. Meanwhile the server has no role.
+func (r *Registry) SetRootACLPending(why health.Reason) {
+	r.rootACLPending.Store(why.Text != "")
+	r.PeerWarnings.Set(rootACLKey, why)
+}
+
+// RootACLPending reports whether the server admits only in-process clients.
+func (r *Registry) RootACLPending() bool { return r.rootACLPending.Load() }

@@ -54,6 +54,7 @@ type Registry struct {
 	ensembleFaults atomic.Pointer[peermsg.Faults]
 	roleState      atomic.Pointer[roleState]
 	stuck          atomic.Pointer[health.Reason] // not nil while a stuck actor keeps the server from serving
+	rootACLPending atomic.Bool
 
 	mu    sync.Mutex
 	conns map[uint64]*Connection

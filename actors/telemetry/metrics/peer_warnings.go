@@ -28,6 +28,8 @@ const (
 	MigrationKey
 	// stuckKey is for a stuck actor without which the server still serves.
 	stuckKey
+	// rootACLKey is for a root ACL that has to be restricted before the server admits clients.
+	rootACLKey
 )
 
 // PeerWarnings are warnings that are shown even while this server serves clients. The key is the id of the server that a

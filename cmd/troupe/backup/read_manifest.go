@@ -209,6 +209,8 @@ func errMissingBackup(dir storage) error {
 		return fmt.Errorf("%s %w: this timeline has expired", dir, errNoBackup)
 	case err == nil:
 		return fmt.Errorf("%s %w: its first snapshot has not been completed", dir, errNoBackup)
+	case errors.Is(err, fs.ErrPermission):
+		return err
 	case !dir.exclusive():
 		return fmt.Errorf("%s %w: its manifest file %s is missing", dir, errNoBackup, manifestFile)
 	}

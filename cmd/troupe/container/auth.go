@@ -17,15 +17,12 @@ func (s *Setup) file(name, content string) string {
 	return filepath.Join(s.ConfDir, name)
 }
 
-// configureAuth configures SASL DIGEST-MD5 authentication for clients, and authentication between servers.
+// configureAuth configures SASL DIGEST-MD5 authentication for clients.
 func (s *Setup) configureAuth(v *variables) {
 	if v.enabled("ZOO_ENABLE_AUTH") {
 		s.clientAuth(v)
 	} else if v.value("ALLOW_ANONYMOUS_LOGIN") != "" && !v.enabled("ALLOW_ANONYMOUS_LOGIN") {
 		v.refuse("ALLOW_ANONYMOUS_LOGIN and ZOO_ENABLE_AUTH are both off, so no client could connect: enable one of them")
-	}
-	if v.enabled("ZOO_ENABLE_QUORUM_AUTH") {
-		s.quorumAuth(v)
 	}
 }
 
@@ -56,9 +53,7 @@ func (s *Setup) clientAuth(v *variables) {
 		password = users[user]
 	}
 	jaas += "Client {\n" + loginModule + fmt.Sprintf("    username=%s\n    password=%s;\n};\n", quoteJAAS(user), quoteJAAS(password))
-	s.line("authProvider.1", "org.apache.zookeeper.server.auth.SASLAuthenticationProvider")
-	path := s.file("zoo_jaas.conf", jaas)
-	s.CredentialFiles["java.env"] = fmt.Sprintf("export JVMFLAGS=\"$JVMFLAGS -Djava.security.auth.login.config=%s\"\n", path)
+	s.file(jaasFile, jaas)
 	s.RootACLUsers = names
 }
 

@@ -1,9 +1,10 @@
 package container
 
 import (
-	"cmp"
 	"path/filepath"
 	"strings"
+
+	"troupe/actors/config"
 )
 
 // The volumes of the official image and of Bitnami's.
@@ -34,55 +35,44 @@ func (e Environment) hasData(dir string) bool {
 	return e.exists(dir, troupeFiles, "state*") || e.exists(dir, apacheFiles, "*")
 }
 
-// resolveDirectories determines the directories of the data and of the transaction log.
-func (s *Setup) resolveDirectories(v *variables, e Environment) {
-	s.ServerLogDir = v.valueOr("ZOO_LOG_DIR", "/logs")
-	if s.provided != nil {
-		s.DataDir = s.provided.DataDir
-		s.DataLogDir = s.provided.DataLogDir
-		s.MyIDDir = cmp.Or(v.value("ZOO_DATA_DIR"), officialData)
-		if s.DataDir == bitnamiData {
-			s.MyIDDir = bitnamiData
-		}
-		for _, dir := range s.dataDirs() {
-			// Any other directory may be missing because its volume is.
-			if dir == v.value("ZOO_DATA_LOG_DIR") || strings.HasPrefix(dir, bitnamiVolume+"/") {
-				s.ownDirs = append(s.ownDirs, dir)
-			}
-		}
-		s.refuseIgnoredData(v, e, "dataDir", " in "+s.zooCfgPath())
+// addDirectories adds the directories of the data and of the transaction log, unless the user's own lines set them.
+func (s *Setup) addDirectories(v *variables, e Environment) {
+	const unset = "/dev/null/unset"
+	own, err := config.LoadPreview(s.ConfigPath, "dataDir="+unset+"\ndataLogDir="+unset+"\n"+s.ZooCfg(), "")
+	if err != nil {
+		v.refuse("%w", err)
 		return
 	}
-	s.DataDir = v.value("ZOO_DATA_DIR")
-	isChosen := s.DataDir != ""
-	if !isChosen {
-		s.DataDir = s.defaultDataDir(v, e)
+	var lines []string
+	s.generatedDataDir = own.DataDir
+	if own.DataDir == unset {
+		if s.generatedDataDir = v.value("ZOO_DATA_DIR"); s.generatedDataDir == "" {
+			s.generatedDataDir = s.defaultDataDir(v, e)
+		}
+		lines = append(lines, "dataDir="+s.generatedDataDir)
 	}
-	if !isChosen || s.BitnamiLayout { // Bitnami's image ignores ZOO_DATA_DIR, so the data may be elsewhere
-		s.refuseIgnoredData(v, e, "ZOO_DATA_DIR", "")
+	s.generatedLogDir = own.DataLogDir
+	if own.DataLogDir == unset {
+		if s.generatedLogDir = v.value("ZOO_DATA_LOG_DIR"); s.generatedLogDir == "" {
+			s.generatedLogDir = s.defaultLogDir(v, e, s.generatedDataDir)
+		}
+		if s.generatedLogDir != "" {
+			lines = append(lines, "dataLogDir="+s.generatedLogDir)
+		}
 	}
-	s.MyIDDir = s.DataDir
-	s.line("dataDir", s.DataDir)
-	s.DataLogDir = v.value("ZOO_DATA_LOG_DIR")
-	if s.DataLogDir == "" {
-		s.DataLogDir = s.defaultLogDir(v, e)
-	}
-	if s.DataLogDir == "" {
-		return
-	}
-	s.ownDirs = append(s.ownDirs, s.DataLogDir)
-	s.line("dataLogDir", s.DataLogDir)
-	switch data, log := e.IsPersistent(s.DataDir), e.IsPersistent(s.DataLogDir); {
-	case data && !log:
-		s.warnNotPersistent("the transaction log", s.DataLogDir)
-	case log && !data:
-		s.warnNotPersistent("the snapshot", s.DataDir)
-	}
+	s.lines, s.lineIndex = append(lines, s.lines...), nil
 }
 
-func (s *Setup) warnNotPersistent(what, dir string) {
-	s.warn("%s is in %s, where no named volume is mounted, so the server cannot start again once this container is removed: "+
-		"see Volumes in 'troupe help install'", what, dir)
+// warnNotPersistent warns if only one of the snapshot and the transaction log outlives the container.
+func (s *Setup) warnNotPersistent(e Environment) {
+	const warning = "%s is in %s, where no named volume is mounted, so the server cannot start again once this container is removed: " +
+		"see Volumes in 'troupe help install'"
+	switch data, log := e.IsPersistent(s.Config.DataDir), e.IsPersistent(s.Config.DataLogDir); {
+	case data && !log:
+		s.warn(warning, "the transaction log", s.Config.DataLogDir)
+	case log && !data:
+		s.warn(warning, "the snapshot", s.Config.DataDir)
+	}
 }
 
 // defaultDataDir chooses between the volumes of the two images.
@@ -112,36 +102,47 @@ func (s *Setup) defaultDataDir(v *variables, e Environment) string {
 
 // defaultLogDir returns the directory of the transaction log, or "" for the data directory. An existing log stays where
 // it is. A new log never goes to a volume that would be discarded while the snapshot is kept.
-func (s *Setup) defaultLogDir(v *variables, e Environment) string {
-	beside, apart := e.hasTroupeLog(s.DataDir), e.hasTroupeLog(officialLog)
+func (s *Setup) defaultLogDir(v *variables, e Environment, dataDir string) string {
+	beside, apart := e.hasTroupeLog(dataDir), e.hasTroupeLog(officialLog)
 	switch {
-	case beside && apart && s.DataDir != bitnamiData:
-		v.refuse("both %s and %s have a transaction log: set ZOO_DATA_LOG_DIR to the directory that the server used last", s.DataDir, officialLog)
+	case e.IsSameFile(dataDir, officialLog): // one volume is mounted at both
+		return ""
+	case beside && apart && dataDir != bitnamiData:
+		v.refuse("both %s and %s have a transaction log: set ZOO_DATA_LOG_DIR to the directory that the server used last", dataDir, officialLog)
 		return ""
 	case beside:
 		return ""
 	case apart:
 		return officialLog
-	case s.DataDir != bitnamiData && e.exists(officialLog, apacheFiles, "*"):
+	case dataDir != bitnamiData && e.exists(officialLog, apacheFiles, "*"):
 		return officialLog
-	case s.BitnamiLayout, s.DataDir == bitnamiData:
+	case s.BitnamiLayout, dataDir == bitnamiData:
 		return ""
-	case e.IsPersistent(s.DataDir) && !e.IsPersistent(officialLog):
+	case e.IsPersistent(dataDir) && !e.IsPersistent(officialLog):
 		return ""
 	}
 	return officialLog
 }
 
 // refuseIgnoredData refuses to start with an empty tree while a volume has data where another image keeps them.
-func (s *Setup) refuseIgnoredData(v *variables, e Environment, setting, where string) {
-	if e.hasData(s.DataDir) {
+func (s *Setup) refuseIgnoredData(v *variables, e Environment, refuse func(format string, args ...any)) {
+	dataDir, setting, where := s.Config.DataDir, "dataDir", ""
+	chosen := v.value("ZOO_DATA_DIR")
+	switch {
+	case e.hasData(dataDir):
 		return
+	case s.keepsZooCfg:
+		where = " in " + s.ConfigPath
+	case chosen != "" && !s.BitnamiLayout: // Bitnami's image ignores ZOO_DATA_DIR, so its data may be elsewhere
+		return
+	case strings.HasPrefix(s.ZooCfg(), "dataDir="):
+		setting = "ZOO_DATA_DIR"
 	}
 	for _, pattern := range usualDataDirs {
 		for _, dir := range e.Glob(pattern) {
 			if e.hasData(dir) && e.IsPersistent(dir) {
-				v.refuse("the data directory %s is empty, but the volume at %s has data: set %s=%[2]s%[4]s, and mount the transaction log "+
-					"at %[5]s if it is elsewhere. To start with an empty tree, remove that mount", s.DataDir, dir, setting, where, officialLog)
+				refuse("the data directory %s is empty, but the volume at %s has data: set %s=%[2]s%[4]s, and mount the transaction log "+
+					"at %[5]s if it is elsewhere. To start with an empty tree, remove that mount", dataDir, dir, setting, where, officialLog)
 			}
 		}
 	}

@@ -1,6 +1,7 @@
 package container
 
 import (
+	"cmp"
 	"strings"
 	"testing"
 )
@@ -44,6 +45,9 @@ func TestRead_FindsTheDataOrRefuses(t *testing.T) {
 			refusal: "set ZOO_DATA_DIR=" + bitnamiData},
 		"another image's data": {volumes: volumes{"/var/lib/zookeeper/data/version-2/snapshot.0", "/var/lib/zookeeper/data"},
 			refusal: "set ZOO_DATA_DIR=/var/lib/zookeeper/data"},
+		"the data are where an extra line says": {variables: "ZOO_CFG_EXTRA=dataDir=/var/lib/zookeeper",
+			volumes: volumes{"/var/lib/zookeeper/troupe/state /var/lib/zookeeper/troupe/log", "/var/lib/zookeeper"}, data: "/var/lib/zookeeper"},
+		"an extra line hides data":     {variables: "ZOO_CFG_dataDir=/data/zk", volumes: volumes{inData, "/data"}, refusal: "set dataDir=/data"},
 		"another image's empty volume": {volumes: volumes{named: "/var/lib/zookeeper/data"}, data: "/data", log: "/datalog"},
 	} {
 		s, err := c.volumes.read(strings.Fields(c.variables)...)
@@ -51,8 +55,8 @@ func TestRead_FindsTheDataOrRefuses(t *testing.T) {
 		case (err != nil) != (c.refusal != ""), err != nil && !strings.Contains(err.Error(), c.refusal):
 			t.Errorf("%s: error = %v, want %q", name, err, c.refusal)
 		case err != nil:
-		case s.DataDir != c.data || s.DataLogDir != c.log:
-			t.Errorf("%s: directories = %q and %q, want %q and %q", name, s.DataDir, s.DataLogDir, c.data, c.log)
+		case s.Config.DataDir != c.data || s.Config.DataLogDir != cmp.Or(c.log, c.data):
+			t.Errorf("%s: directories = %q and %q, want %q and %q", name, s.Config.DataDir, s.Config.DataLogDir, c.data, c.log)
 		default:
 			wantWarning(t, s, name, c.warning)
 		}

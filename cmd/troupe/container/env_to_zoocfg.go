@@ -1,6 +1,9 @@
 package container
 
-import "strings"
+import (
+	"cmp"
+	"strings"
+)
 
 // setting maps environment variables to a zoo.cfg key. The official image's variable, if any, comes first.
 type setting struct {
@@ -46,20 +49,21 @@ var bitnamiBooleans = map[string]string{"yes": "true", "no": "false"}
 // set adds a zoo.cfg line for each setting in list, with the value of its environment variable or the image's default.
 func (s *Setup) set(v *variables, list []setting) {
 	for _, one := range list {
-		value := v.firstSet(one.variables...)
-		if value == "" {
-			value = one.officialDefault
-			if s.BitnamiLayout {
-				value = one.bitnamiDefault
-			}
-		}
-		if same, is := bitnamiBooleans[strings.ToLower(value)]; is {
-			value = same
-		}
-		if value != "" && value != one.noOpValue {
+		if value := s.valueOf(v, one); value != "" && value != one.noOpValue {
 			s.line(one.key, value)
 		}
 	}
+}
+
+func (s *Setup) valueOf(v *variables, one setting) string {
+	value := v.firstSet(one.variables...)
+	if value == "" {
+		value = one.officialDefault
+		if s.BitnamiLayout {
+			value = one.bitnamiDefault
+		}
+	}
+	return cmp.Or(bitnamiBooleans[strings.ToLower(value)], value)
 }
 
 // extraKeyPrefix starts the names of variables that set arbitrary zoo.cfg keys.

@@ -16,6 +16,15 @@ type variables struct {
 	problems []error
 }
 
+func newVariables(environment []string) *variables {
+	all := make(map[string]string, len(environment))
+	for _, pair := range environment {
+		name, value, _ := strings.Cut(pair, "=")
+		all[name] = value
+	}
+	return &variables{get: func(name string) string { return all[name] }}
+}
+
 // value returns a trimmed variable, or "" if it is not set. As in Bitnami's image, the file named by NAME_FILE takes
 // precedence.
 func (v *variables) value(name string) string { return v.singleLine(name, v.text(name)) }

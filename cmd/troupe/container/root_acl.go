@@ -7,8 +7,8 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"time"
 
+	"troupe/persistence/durable"
 	"troupe/wire"
 	"troupe/wire/client"
 )
@@ -17,53 +17,78 @@ import (
 // line. It exists only until the root ACL has been restricted.
 const ownersFile = "owners"
 
+// restrictsRootVariable tells the server's process that the container's variables ask for a restricted root ACL.
+const restrictsRootVariable = "TROUPE_RESTRICTS_ROOT"
+
+// RestrictsRoot reports whether this process was started by a container with ZOO_ENABLE_AUTH.
+func RestrictsRoot() bool { return os.Getenv(restrictsRootVariable) != "" }
+
+// ErrRootACLPending says why a server is unavailable until RestrictRootACL has succeeded.
+var ErrRootACLPending = errors.New("ZOO_ENABLE_AUTH is set, and the root ACL is not restricted yet")
+
 // RootACLPending reports whether RestrictRootACL still has to run.
-func (s *Setup) RootACLPending() bool { return exists(filepath.Join(s.DataDir, ownersFile)) }
+func RootACLPending(dataDir string) bool { return exists(filepath.Join(dataDir, ownersFile)) }
+
+// recordRootACL records whether the root ACL has to be restricted, and to which users. A tree that existed before
+// ZOO_ENABLE_AUTH was set is left alone, because its clients may have no credentials yet.
+func (s *Setup) recordRootACL() error {
+	dir := s.Config.DataDir
+	path := filepath.Join(dir, ownersFile)
+	if len(s.RootACLUsers) == 0 {
+		return removeIfExists(path) // nobody could authenticate as its users
+	}
+	if err := os.Setenv(restrictsRootVariable, "1"); err != nil {
+		return err
+	}
+	isNew := !exists(filepath.Join(dir, troupeFiles)) && len(glob(filepath.Join(dir, apacheFiles, "*"))) == 0
+	// Releases before 0.7.0 wrote the file to /data, wherever the data were.
+	misplaced := filepath.Join(officialData, ownersFile)
+	isMisplaced := exists(misplaced) && !exists(filepath.Join(officialData, troupeFiles)) && !isSameFile(misplaced, path)
+	if !isNew && !isMisplaced && !exists(path) {
+		return nil
+	}
+	if err := s.writeDataFile(path, strings.Join(s.RootACLUsers, "\n")); err != nil || !isMisplaced {
+		return err
+	}
+	_ = os.Remove(misplaced) // if it stays, the next start finds the ACL restricted, and changes nothing
+	return nil
+}
+
+func removeIfExists(path string) error {
+	if !exists(path) {
+		return nil
+	}
+	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return durable.SyncDir(filepath.Dir(path))
+}
 
 // initialZnodes are the znodes of a new tree.
 var initialZnodes = []string{"/", "/zookeeper", "/zookeeper/quota"}
 
-// RestrictRootACL gives the configured SASL users all permissions on a new tree, and others none, as Bitnami's image
-// does. It waits until the server is serving. An ACL that has already been changed is left alone.
-func RestrictRootACL(ctx context.Context, dataDir, port string) error {
+// RestrictRootACL gives the recorded SASL users all permissions on a new tree, and others none, as Bitnami's image does.
+// An ACL that has already been changed is left alone.
+func RestrictRootACL(ctx context.Context, dataDir string, server client.Options) error {
 	path := filepath.Join(dataDir, ownersFile)
 	text, err := os.ReadFile(path)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil
-	} else if err != nil {
+	if err != nil {
 		return err
 	}
 	var acl []wire.ACL
 	for _, owner := range strings.Fields(string(text)) {
 		acl = append(acl, wire.ACL{Perms: wire.PermAll, ID: wire.ID{Scheme: "sasl", ID: owner}})
 	}
-	for {
-		err := setInitialACLs(ctx, port, acl)
-		if err == nil {
-			return os.Remove(path)
-		}
-		select {
-		case <-ctx.Done():
-			return errors.Join(ctx.Err(), err)
-		case <-time.After(time.Second / 4):
-		}
-	}
-}
-
-func setInitialACLs(ctx context.Context, port string, acl []wire.ACL) error {
-	c, err := client.Dial(ctx, client.Options{Servers: []string{"localhost:" + port}})
+	c, err := client.Dial(ctx, server)
 	if err != nil {
 		return err
 	}
 	defer c.Close(ctx)
-	for _, path := range initialZnodes {
-		_, err := c.SetACL(ctx, path, acl, 0)
-		if errors.Is(err, wire.BadVersion) || errors.Is(err, wire.NoAuth) {
-			continue
-		}
-		if err != nil {
+	for _, znode := range initialZnodes {
+		_, err := c.SetACL(ctx, znode, acl, 0)
+		if err != nil && !errors.Is(err, wire.BadVersion) && !errors.Is(err, wire.NoAuth) && !errors.Is(err, wire.NoNode) {
 			return err
 		}
 	}
-	return nil
+	return removeIfExists(path)
 }

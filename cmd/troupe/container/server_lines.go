@@ -2,8 +2,6 @@ package container
 
 import (
 	"fmt"
-	"os"
-	"path/filepath"
 	"regexp"
 	"strconv"
 	"strings"
@@ -35,7 +33,7 @@ func (s *Setup) selfManaged(v *variables, hostname string) {
 		size = "0" // a pod added after the installation only joins, and never bootstraps
 	}
 	s.line("ensemble.size", size)
-	s.line("clientPort", s.ClientPort)
+	s.line("clientPort", s.clientPort)
 }
 
 // podOrdinal returns the ordinal at the end of a StatefulSet pod's name.
@@ -45,19 +43,18 @@ func podOrdinal(hostname string) (int, bool) {
 	return n, err == nil && strings.Contains(name, "-")
 }
 
-// servers writes the server.N lines, and determines this server's id.
+// servers writes the server.N lines and the client port.
 func (s *Setup) servers(v *variables, hostname string) {
-	portVariable := "ZOO_PORT_NUMBER"
-	if v.value(portVariable) == "" && !strings.Contains(v.get("ZOO_PORT"), "://") { // a service named zoo sets it to a URL
-		portVariable = "ZOO_PORT" // of the official image for ZooKeeper 3.4
+	s.portVariable = "ZOO_PORT_NUMBER"
+	if v.value(s.portVariable) == "" && !strings.Contains(v.get("ZOO_PORT"), "://") { // a service named zoo sets it to a URL
+		s.portVariable = "ZOO_PORT" // of the official image for ZooKeeper 3.4
 	}
-	s.ClientPort = v.valueOr(portVariable, "2181")
-	if port, err := strconv.ParseUint(s.ClientPort, 10, 16); err != nil {
-		v.refuse("%s is %q; want a port number", portVariable, s.ClientPort)
+	s.clientPort = v.valueOr(s.portVariable, "2181")
+	if port, err := strconv.ParseUint(s.clientPort, 10, 16); err != nil {
+		v.refuse("%s is %q; want a port number", s.portVariable, s.clientPort)
 	} else if other, err := strconv.ParseUint(v.get("ZOO_PORT"), 10, 16); err == nil && other != port {
 		s.warn("ZOO_PORT has no effect: ZOO_PORT_NUMBER takes precedence")
 	}
-	written, own := v.text("ZOO_SERVERS"), v.firstSet("ZOO_MY_ID", "ZOO_SERVER_ID")
 	if v.value("TROUPE_ENSEMBLE_SERVERS") != "" {
 		s.selfManaged(v, hostname)
 		return
@@ -67,38 +64,19 @@ func (s *Setup) servers(v *variables, hostname string) {
 			v.refuse("%s needs TROUPE_ENSEMBLE_SERVERS, which turns on peer discovery: set both variables, or neither", name)
 		}
 	}
-	list := s.serverLines(v, written)
+	list := s.serverLines(v, v.text("ZOO_SERVERS"))
 	s.lines = append(s.lines, list...)
 	if extra := v.get(extraKeyPrefix + "EXTRA"); !strings.Contains(strings.Join(list, " "), ";") && !strings.Contains(extra, "lientPort=") {
-		s.line("clientPort", s.ClientPort)
-	}
-	s.MyID = own
-	if own == "" {
-		s.MyID = ownID(list, hostname)
-	}
-	id := s.MyID
-	if stored, err := os.ReadFile(filepath.Join(s.DataDir, "myid")); err == nil {
-		id = strings.TrimSpace(string(stored))
-	}
-	if own != "" && own != id {
-		s.warn("ZOO_MY_ID and ZOO_SERVER_ID have no effect: %s/myid says that this volume belongs to server %s, not %s", s.DataDir, id, own)
-	}
-	if port := listedClientPort(list, id); port != "" && port != s.ClientPort {
-		if v.value(portVariable) != "" {
-			s.warn("%s has no effect: this server's entry in ZOO_SERVERS has the client port %s", portVariable, port)
-		}
-		s.ClientPort = port
+		s.line("clientPort", s.clientPort)
 	}
 }
 
-// listedClientPort returns the client port in the line of a server, or "".
-func listedClientPort(servers []string, id string) string {
-	for _, line := range servers {
-		if _, address, hasPort := strings.Cut(line, ";"); hasPort && strings.HasPrefix(line, "server."+id+"=") {
-			return address[strings.LastIndexByte(address, ':')+1:]
-		}
+// checkClientPort warns if the server listens at another port than a variable asks for.
+func (s *Setup) checkClientPort(v *variables) {
+	port := strconv.Itoa(s.Config.ClientPort)
+	if !s.keepsZooCfg && v.value(s.portVariable) != "" && s.Config.ClientPort != 0 && port != s.clientPort {
+		s.warn("%s has no effect: ZOO_SERVERS or another variable sets the client port %s", s.portVariable, port)
 	}
-	return ""
 }
 
 // serverLines converts ZOO_SERVERS to server.N lines.
@@ -109,7 +87,7 @@ func (s *Setup) serverLines(v *variables, written string) []string {
 	case written == "" && s.BitnamiLayout:
 		return nil
 	case written == "":
-		return []string{"server.1=localhost:2888:3888;" + s.ClientPort}
+		return []string{"server.1=localhost:2888:3888;" + s.clientPort}
 	}
 	var list []string
 	numbered := strings.Contains(written, "::")
@@ -125,25 +103,10 @@ func (s *Setup) serverLines(v *variables, written string) []string {
 		if !numbered {
 			number = fmt.Sprint(i + 1)
 		}
-		list = append(list, fmt.Sprintf("server.%s=%s;%s", number, m[1], s.ClientPort))
+		list = append(list, fmt.Sprintf("server.%s=%s;%s", number, m[1], s.clientPort))
 	}
 	if len(all) == 1 {
 		return nil // a standalone server, as in Bitnami's image
 	}
 	return list
-}
-
-// ownID returns the id of the server with this host name, or 1 if there is none. The pods of a StatefulSet share their
-// environment, but not their names.
-func ownID(servers []string, hostname string) string {
-	hostname, _, _ = strings.Cut(hostname, ".")
-	for _, line := range servers {
-		number, address, _ := strings.Cut(strings.TrimPrefix(line, "server."), "=")
-		host, _, _ := strings.Cut(address, ":")
-		host, _, _ = strings.Cut(host, ".")
-		if host == hostname && host != "" {
-			return number
-		}
-	}
-	return "1"
 }

@@ -12,39 +12,48 @@ import (
 // DefaultConfDir is the directory of the zoo.cfg, unless ZOO_CONF_DIR names another.
 const DefaultConfDir = "/conf"
 
-// Setup is the configuration that Read derives from a container's environment variables.
+// Setup is the configuration that Read derives from a container's command, variables and volumes.
 type Setup struct {
-	// BitnamiLayout selects the defaults and directories of Bitnami's image.
+	// BitnamiLayout selects the defaults of Bitnami's image.
 	BitnamiLayout bool
 	ConfDir       string
-	DataDir       string
-	DataLogDir    string // "" if the transaction log is in DataDir
 	ServerLogDir  string
-	MyID          string // "" if the server gets its id automatically
-	MyIDDir       string // DataDir, unless the user's zoo.cfg names another directory than the image's
+	ConfigPath    string
+	// Config is what the server's loader makes of that file. It is nil if the user's file is unreadable or has no
+	// dataDir, which the command then reports.
+	Config *config.Preview
+	MyID   string // the id to write to the data directory; "" if it has one, or needs none
 	// CredentialFiles holds the contents of credential files, by name in ConfDir.
 	CredentialFiles map[string]string
 	// RootACLUsers are SASL users who get all permissions on the root of the tree at the first start; everybody else gets none.
 	RootACLUsers []string
-	// ClientPort is the plaintext client port.
-	ClientPort string
 	// LogLevel is the server's log level, or "" for the default.
 	LogLevel string
 	// Warnings are warnings about variables that have no effect, and about volumes.
 	Warnings []string
 
-	lines     []string
-	lineIndex map[string]int // the index of each key in lines
+	lines            []string
+	lineIndex        map[string]int // the index of each key in lines
+	clientPort       string         // the port that the variables ask for
+	portVariable     string         // the variable that does
+	generatedDataDir string
+	generatedLogDir  string // "" if the transaction log is in the data directory
 
-	keepsZooCfg        bool           // the user has mounted or edited the zoo.cfg
-	ignoresVariables   bool           // that zoo.cfg was not generated in the first place
-	provided           *config.Config // that zoo.cfg, if it is readable
-	ownDirs            []string       // the directories to create
-	writtenCredentials []string       // paths
+	isNamed            bool     // ConfigPath is not the zoo.cfg in ConfDir
+	keepsZooCfg        bool     // the user has named, mounted or edited the zoo.cfg
+	ignoresVariables   bool     // that zoo.cfg was not generated in the first place
+	ownDirs            []string // the directories to create
+	writtenCredentials []string // paths
 }
 
-// Environment is the input of Read: the container's variables, host name and file system.
+// Environment is the input of Read: the container's command, variables, host name and file system.
 type Environment struct {
+	ConfigPath string // the file that the command reads; "" for the zoo.cfg in the configuration directory
+	// MayBeAnotherServer says that a named file need not be that of the container's server, as in a restore drill. The
+	// container's volumes and variables then cause warnings in place of refusals.
+	MayBeAnotherServer bool
+	// IgnoresServerID says that the command works without a valid server id, as clients and scripts do.
+	IgnoresServerID  bool
 	Variables        []string // as os.Environ returns them
 	Hostname         string
 	StartedAsBitnami bool // whether the container was started by the commands of Bitnami's image
@@ -52,6 +61,7 @@ type Environment struct {
 	Glob             func(pattern string) []string
 	IsMounted        func(path string) bool // whether the path is in a volume
 	IsPersistent     func(path string) bool // whether the path is in a volume that outlives the container
+	IsSameFile       func(a, b string) bool
 }
 
 // CurrentEnvironment returns the environment of this process.
@@ -62,38 +72,87 @@ func CurrentEnvironment(bitnami bool) (Environment, error) {
 	}
 	mounts, err := readMounts()
 	return Environment{Variables: os.Environ(), Hostname: name, StartedAsBitnami: bitnami, Glob: glob,
-		IsMounted: mounts.isMounted, IsPersistent: mounts.isPersistent}, err
+		IsMounted: mounts.isMounted, IsPersistent: mounts.isPersistent, IsSameFile: isSameFile}, err
 }
 
-// Read parses the variables. Its error names every variable that cannot be honored.
+// Read resolves the configuration, and changes nothing. Its error names every variable that cannot be honored.
 func Read(e Environment) (*Setup, error) {
-	all := make(map[string]string, len(e.Variables))
-	for _, pair := range e.Variables {
-		name, value, _ := strings.Cut(pair, "=")
-		all[name] = value
+	v := newVariables(e.Variables)
+	s := newSetup(v, e)
+	if err := s.findConfig(e); err != nil {
+		return s, err
 	}
-	v := &variables{get: func(name string) string { return all[name] }}
+	if s.ignoresVariables { // a start script may use the variables of the zoo.cfg in its own way
+		s.generate(newVariables(e.Variables), e)
+	} else {
+		s.generate(v, e)
+	}
+	s.configureAuth(v)
+	s.log(v)
+
+	var err error
+	if s.Config, err = s.load(""); err != nil && !s.keepsZooCfg {
+		v.refuse("%w", err)
+	}
+	if s.Config != nil {
+		if e.IgnoresServerID {
+			s.resolveMyID(newVariables(e.Variables), e.Hostname)
+		} else {
+			s.resolveMyID(v, e.Hostname)
+		}
+		s.findOwnDirs(v, e)
+		s.checkClientPort(v)
+		s.warnNotPersistent(e)
+		refuse := v.refuse
+		if s.isNamed && e.MayBeAnotherServer {
+			refuse = s.warn
+		}
+		s.refuseIgnoredData(v, e, refuse)
+		s.refuseSplitBrain(v, e.Variables, refuse)
+	}
+	s.warnIneffective(e.Variables)
+	return s, v.err()
+}
+
+func newSetup(v *variables, e Environment) *Setup {
 	s := &Setup{CredentialFiles: map[string]string{}, lineIndex: map[string]int{}}
 	// Bitnami's image requires one of these variables, so they identify a Bitnami setup
 	s.BitnamiLayout = e.StartedAsBitnami || v.value("ALLOW_ANONYMOUS_LOGIN") != "" || v.value("ZOO_ENABLE_AUTH") != ""
 	s.ConfDir = v.valueOr("ZOO_CONF_DIR", DefaultConfDir)
-	s.readProvided(e)
-	s.resolveDirectories(v, e)
+	s.ServerLogDir = v.valueOr("ZOO_LOG_DIR", "/logs")
+	s.ConfigPath = filepath.Join(s.ConfDir, "zoo.cfg")
+	return s
+}
+
+// generate turns the variables into the lines of a zoo.cfg.
+func (s *Setup) generate(v *variables, e Environment) {
 	s.set(v, leadingSettings)
 	s.servers(v, e.Hostname)
 	s.set(v, trailingSettings)
 	s.metrics(v)
 	s.configureTLS(v, "CLIENT", "ssl.")
 	s.configureTLS(v, "QUORUM", "ssl.quorum.")
-	s.configureAuth(v)
-	s.log(v)
+	if v.enabled("ZOO_ENABLE_AUTH") {
+		s.line("authProvider.1", "org.apache.zookeeper.server.auth.SASLAuthenticationProvider")
+	}
+	if v.enabled("ZOO_ENABLE_QUORUM_AUTH") {
+		s.quorumAuth(v)
+	}
 	s.customKeys(v, e.Variables)
-	s.refuseSplitBrain(v, e.Variables)
-	s.warnIneffective(e.Variables)
-	return s, v.err()
+	if !s.keepsZooCfg {
+		s.addDirectories(v, e)
+	}
 }
 
-// ZooCfg is the text of the zoo.cfg.
+// load gives the configuration to the server's loader.
+func (s *Setup) load(myID string) (*config.Preview, error) {
+	if s.keepsZooCfg {
+		return config.LoadPreview(s.ConfigPath, "", myID)
+	}
+	return config.LoadPreview(s.ConfigPath, s.ZooCfg(), myID)
+}
+
+// ZooCfg is the text of the generated zoo.cfg.
 func (s *Setup) ZooCfg() string { return strings.Join(s.lines, "\n") + "\n" }
 
 // line sets a zoo.cfg key, replacing an earlier value.
@@ -118,6 +177,12 @@ func glob(pattern string) []string {
 func exists(path string) bool {
 	_, err := os.Stat(path)
 	return err == nil
+}
+
+func isSameFile(a, b string) bool {
+	first, errA := os.Stat(a)
+	second, errB := os.Stat(b)
+	return errA == nil && errB == nil && os.SameFile(first, second)
 }
 
 // metrics sets up the port for Prometheus.

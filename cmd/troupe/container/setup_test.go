@@ -36,7 +36,12 @@ func (v volumes) isPersistent(path string) bool {
 }
 
 func (v volumes) read(variables ...string) (*Setup, error) {
-	return Read(Environment{Variables: variables, Hostname: "host", Glob: v.glob, IsMounted: v.isPersistent, IsPersistent: v.isPersistent})
+	return Read(v.environment("host", variables))
+}
+
+func (v volumes) environment(hostname string, variables []string) Environment {
+	return Environment{Variables: variables, Hostname: hostname, Glob: v.glob, IsMounted: v.isPersistent, IsPersistent: v.isPersistent,
+		IsSameFile: func(a, b string) bool { return a == b }}
 }
 
 // read calls Read with the given variables, in a container without volumes.
@@ -105,8 +110,7 @@ func TestRead_DerivesServerIDFromHostname(t *testing.T) {
 	official := "server.1=zk-0.zk.default.svc:2888:3888;2181 server.2=zk-1.zk.default.svc:2888:3888;2181 server.3=0.0.0.0:2888:3888:observer;2181"
 	for _, servers := range []string{official, "zk-0.zk.default.svc:2888:3888,zk-1.zk.default.svc:2888:3888"} {
 		for host, want := range map[string]string{"zk-0": "1", "zk-1": "2", "zk-1.zk.default.svc.cluster.local": "2", "zk": "1", "": "1"} {
-			got, err := Read(Environment{Variables: []string{"ZOO_SERVERS=" + servers}, Hostname: host, Glob: volumes{}.glob,
-				IsMounted: volumes{}.isPersistent, IsPersistent: volumes{}.isPersistent})
+			got, err := Read(volumes{}.environment(host, []string{"ZOO_SERVERS=" + servers}))
 			if err != nil || got.MyID != want {
 				t.Errorf("%s: %q is server %s, not %s: %v", servers, host, got.MyID, want, err)
 			}
@@ -135,7 +139,7 @@ func TestRead_HonorsBitnamiVariables(t *testing.T) {
 		{with("ZOO_SERVERS", "a:2888:3888"), "clientPort=2181"},
 		{with("ZOO_SERVERS", "a:2888:3888,b:2888:3888;c:2888:3888:observer"),
 			"server.1=a:2888:3888;2181 server.2=b:2888:3888;2181 server.3=c:2888:3888:observer;2181"},
-		{with("ZOO_SERVERS", "a:2888:3888::4 b:2888:3888:observer::7 ", "ZOO_PORT_NUMBER", "2182"),
+		{with("ZOO_SERVERS", "a:2888:3888::4 b:2888:3888:observer::7 ", "ZOO_PORT_NUMBER", "2182", "ZOO_SERVER_ID", "4"),
 			"server.4=a:2888:3888;2182 server.7=b:2888:3888:observer;2182"},
 		{with("ZOO_DATA_LOG_DIR", "/bitnami/zookeeper/dataLog"), "dataLogDir=/bitnami/zookeeper/dataLog"},
 		{with("ZOO_TICK_TIME_FILE", secret), "tickTime=hidden"},
@@ -205,6 +209,9 @@ func TestRead_RefusesAndNamesUnsupportedVariables(t *testing.T) {
 		"ZOO_MY_ID":               {"TROUPE_ENSEMBLE_SERVERS", "zk", "ZOO_MY_ID", "1"},
 		"TROUPE_ENSEMBLE_SIZE":    {"TROUPE_ENSEMBLE_SIZE", "3"},
 		"TROUPE_ENSEMBLE_ADDRESS": {"TROUPE_ENSEMBLE_ADDRESS", "zoo1"},
+		"ZOO_MY_ID is \"zk-0\"":   {"ZOO_MY_ID", "zk-0"},
+		"ZOO_SERVER_ID is 3":      {"ZOO_SERVER_ID", "3", "ZOO_SERVERS", "a:2888:3888 b:2888:3888"},
+		"ZOO_MY_ID is not set":    {"ZOO_SERVERS", "a:2888:3888::4 b:2888:3888::5"},
 		"ZOO_PORT is":             {"ZOO_PORT", "twenty"},
 		"more than one line":      {"ZOO_PORT_NUMBER", "1\nsuperUser=me"},
 	} {
@@ -212,8 +219,7 @@ func TestRead_RefusesAndNamesUnsupportedVariables(t *testing.T) {
 		for i := 0; i < len(env); i += 2 {
 			list = append(list, env[i]+"="+env[i+1])
 		}
-		if _, err := Read(Environment{Variables: list, Glob: volumes{}.glob,
-			IsMounted: volumes{}.isPersistent, IsPersistent: volumes{}.isPersistent}); err == nil || !strings.Contains(err.Error(), named) {
+		if _, err := Read(volumes{}.environment("", list)); err == nil || !strings.Contains(err.Error(), named) {
 			t.Errorf("%q: error = %v, want one that names %s", env, err, named)
 		}
 	}
@@ -227,8 +233,7 @@ func TestRead_SelfManagedEnsembleHasNoServerLines(t *testing.T) {
 		if name, outside := strings.CutSuffix(host, " outside"); outside {
 			host, env = name, plain
 		}
-		s, err := Read(Environment{Variables: env, Hostname: host, Glob: volumes{}.glob,
-			IsMounted: volumes{}.isPersistent, IsPersistent: volumes{}.isPersistent})
+		s, err := Read(volumes{}.environment(host, env))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -35,7 +35,8 @@ var serviceVariablePattern = regexp.MustCompile(`^\w+(_SERVICE_(HOST|PORT)(_\w+)
 
 // processVariables take effect even with a zoo.cfg that the user provides.
 var processVariables = strings.Fields(`ZOO_MY_ID ZOO_SERVER_ID ZOO_DATA_DIR ZOO_LOG_DIR ZOO_CONF_DIR ZOO_LOG_FILE ZOO_LOG_LEVEL ZOO_HC_TIMEOUT
-	ZOO_HEAP_SIZE ZOO_DATADIR_AUTOCREATE_DISABLE`)
+	ZOO_HEAP_SIZE ZOO_DATADIR_AUTOCREATE_DISABLE
+	ZOO_ENABLE_AUTH ZOO_SERVER_USERS ZOO_SERVER_PASSWORDS ZOO_CLIENT_USER ZOO_CLIENT_PASSWORD ZOO_SERVER_OLD_USERS ZOO_SERVER_OLD_PASSWORDS`)
 
 // warnIneffective warns about the variables that are meant for a ZooKeeper server, but have no effect.
 func (s *Setup) warnIneffective(environment []string) {
@@ -45,7 +46,7 @@ func (s *Setup) warnIneffective(environment []string) {
 		isKnown := slices.Contains(knownVariables, strings.TrimSuffix(name, "_FILE")) || slices.Contains(knownVariables, name) ||
 			strings.HasPrefix(name, extraKeyPrefix)
 		switch {
-		case value == "", serviceVariablePattern.MatchString(pair), slices.Contains(processVariables, name):
+		case value == "", serviceVariablePattern.MatchString(pair), slices.Contains(processVariables, strings.TrimSuffix(name, "_FILE")), name == "ZOO_LOG_FILE":
 		case isKnown:
 			overridden = append(overridden, name)
 		case name == "ZOO_LOG4J_PROP":
@@ -62,6 +63,6 @@ func (s *Setup) warnIneffective(environment []string) {
 		s.warn("no effect: %s. This image reads the ZOO_* variables that 'troupe help install' lists", strings.Join(otherImages, ", "))
 	}
 	if s.ignoresVariables && len(overridden) > 0 {
-		s.warn("%s exists already, so it does not get the settings of %s", s.zooCfgPath(), strings.Join(overridden, ", "))
+		s.warn("%s exists already, so it does not get the settings of %s", s.ConfigPath, strings.Join(overridden, ", "))
 	}
 }

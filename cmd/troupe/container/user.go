@@ -2,9 +2,11 @@ package container
 
 import (
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 )
@@ -31,7 +33,7 @@ func (s *Setup) serverUser() account {
 			}
 		}
 	}
-	if s.DataDir == bitnamiData {
+	if s.Config != nil && s.Config.DataDir == bitnamiData {
 		return bitnamiUser
 	}
 	return officialUser
@@ -52,18 +54,50 @@ func (a account) groups() []int {
 	return []int{a.gid, 0}
 }
 
-// canWrite reports whether the user may create files in a directory.
-func (a account) canWrite(dir *syscall.Stat_t) bool {
-	for _, gid := range a.groups() {
-		if int(dir.Gid) == gid {
-			return dir.Mode&0o070 == 0o070
-		}
+// Permissions, as in a file's mode.
+const (
+	search          = 0o1
+	readOnly        = 0o4
+	readWriteSearch = 0o7
+)
+
+// may reports whether a file's mode gives the user these permissions.
+func (a account) may(permissions uint32, file *syscall.Stat_t) bool {
+	mode := uint32(file.Mode)
+	switch {
+	case int(file.Uid) == a.uid:
+		mode >>= 6
+	case slices.Contains(a.groups(), int(file.Gid)):
+		mode >>= 3
 	}
-	return dir.Mode&0o007 == 0o007
+	return mode&permissions == permissions
 }
 
-// missingOwnership returns the paths that the user must own, but does not: the data directory, Troupe's own files, and what root
-// has put there. The files of other users are never among them.
+// mayAt is may for a path. A file that root cannot see either is no reason to do anything.
+func (a account) mayAt(permissions uint32, path string) bool {
+	var file syscall.Stat_t
+	return syscall.Stat(path, &file) != nil || a.may(permissions, &file)
+}
+
+// ServerUserCanRead reports whether the server's user could read a directory and the files in it.
+func (s *Setup) ServerUserCanRead(dir string) bool {
+	user := s.serverUser()
+	entries, _ := os.ReadDir(dir) // what root cannot list, it cannot read in the user's place
+	for _, entry := range entries {
+		if !user.mayAt(readOnly, filepath.Join(dir, entry.Name())) {
+			return false
+		}
+	}
+	for parent := filepath.Dir(dir); parent != filepath.Dir(parent); parent = filepath.Dir(parent) {
+		if !user.mayAt(search, parent) {
+			return false
+		}
+	}
+	return len(entries) == 0 || user.mayAt(readOnly|search, dir)
+}
+
+// missingOwnership returns the paths that the user must own, but does not: the data directory, Troupe's own files, what root
+// has put there, and a parent that would keep the user out. The files of other users are never among them.
 func (s *Setup) missingOwnership(user account) (paths []string, err error) {
 	for _, dir := range append(s.dataDirs(), s.ServerLogDir) {
 		dir = filepath.Clean(dir)
@@ -72,7 +106,7 @@ func (s *Setup) missingOwnership(user account) (paths []string, err error) {
 			if err == nil {
 				info, err = entry.Info()
 			}
-			if errors.Is(err, fs.ErrNotExist) {
+			if errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) { // NFS may treat root as nobody
 				return nil
 			} else if err != nil {
 				return err
@@ -82,7 +116,7 @@ func (s *Setup) missingOwnership(user account) (paths []string, err error) {
 			var isNeeded bool
 			switch top {
 			case "": // commands trust the local admin socket only if the server owns the data directory
-				isNeeded = dir == filepath.Clean(s.DataDir) || !user.canWrite(file)
+				isNeeded = s.Config != nil && dir == s.Config.DataDir || !user.may(readWriteSearch, file)
 			case troupeFiles:
 				isNeeded = true
 			case apacheFiles:
@@ -99,7 +133,31 @@ func (s *Setup) missingOwnership(user account) (paths []string, err error) {
 			return nil, err
 		}
 	}
+	for _, dir := range s.ownDirs {
+		for dir = filepath.Dir(dir); dir != "/"; dir = filepath.Dir(dir) {
+			if !user.mayAt(search, dir) {
+				paths = append(paths, dir)
+			}
+		}
+	}
 	return paths, nil
+}
+
+// GiveFiles gives the server's files to the server's user, if this process runs as root. The files keep their group, by
+// which another user may have access.
+func (s *Setup) GiveFiles() error {
+	if os.Getuid() != 0 {
+		return nil
+	}
+	return s.giveFilesTo(s.serverUser())
+}
+
+func (s *Setup) giveFilesTo(user account) error {
+	paths, err := s.missingOwnership(user)
+	if err != nil {
+		return err
+	}
+	return chown(append(paths, s.writtenCredentials...), user)
 }
 
 // DropRoot makes a process that runs as root continue as the server's user, after giving that user the server's files.
@@ -108,34 +166,43 @@ func (s *Setup) DropRoot() error {
 		return nil
 	}
 	user := s.serverUser()
-	paths, err := s.missingOwnership(user)
-	if err != nil {
+	if err := s.giveFilesTo(user); err != nil {
 		return err
 	}
-	return s.become(user, paths)
+	return user.become()
 }
 
 // DropRootWithoutChanges is DropRoot for a command that only reads. If the server's user would first have to be given
 // files, the process stays root.
 func (s *Setup) DropRootWithoutChanges() error {
-	if os.Getuid() != 0 {
+	if os.Getuid() != 0 || s.Config == nil {
 		return nil
 	}
 	user := s.serverUser()
 	paths, err := s.missingOwnership(user)
-	if err != nil || len(paths) > 0 || !exists(s.DataDir) {
+	if err != nil || len(paths) > 0 || !exists(s.Config.DataDir) {
 		return err
 	}
-	return s.become(user, nil)
+	if err := chown(s.writtenCredentials, user); err != nil {
+		return err
+	}
+	return user.become()
 }
 
-// become gives the paths and the credential files to a user, and switches to that user. The files keep their group, by
-// which another user may have access.
-func (s *Setup) become(user account, paths []string) error {
-	for _, path := range append(paths, s.writtenCredentials...) {
-		if err := os.Lchown(path, user.uid, -1); err != nil && !errors.Is(err, syscall.EROFS) {
+// chown changes owners where the file system allows it. Elsewhere the user may have access anyway, and the server says if
+// it has not.
+func chown(paths []string, user account) error {
+	for _, path := range paths {
+		if err := os.Lchown(path, user.uid, -1); err != nil && !isReadOnly(err) {
 			return err
 		}
 	}
-	return errors.Join(syscall.Setgroups(user.groups()), syscall.Setgid(user.gid), syscall.Setuid(user.uid))
+	return nil
+}
+
+func (a account) become() error {
+	if err := errors.Join(syscall.Setgroups(a.groups()), syscall.Setgid(a.gid), syscall.Setuid(a.uid)); err != nil {
+		return fmt.Errorf("cannot switch from root to the user %d: %w: run the container as that user", a.uid, err)
+	}
+	return nil
 }

@@ -10,11 +10,8 @@ import (
 	"strings"
 	"syscall"
 
-	"troupe/actors/config"
 	"troupe/persistence/durable"
 )
-
-func (s *Setup) zooCfgPath() string { return filepath.Join(s.ConfDir, "zoo.cfg") }
 
 // generatedMark is the last line of a generated zoo.cfg.
 const generatedMark = "# Generated from the environment at every start.\n"
@@ -27,22 +24,34 @@ func withMark(text string) string {
 	return fmt.Sprintf("%s%s%.8x\n%s", text, checksumPrefix, sha256.Sum256([]byte(text)), generatedMark)
 }
 
-// readProvided finds out whether the user has mounted or edited the zoo.cfg.
-func (s *Setup) readProvided(e Environment) {
-	content, err := os.ReadFile(s.zooCfgPath())
-	if errors.Is(err, fs.ErrNotExist) {
-		return
+// findConfig determines the file that the server reads, and whether the user has named, mounted or edited it.
+func (s *Setup) findConfig(e Environment) error {
+	if e.ConfigPath != "" {
+		named, err := filepath.Abs(e.ConfigPath)
+		if err != nil {
+			return err
+		}
+		inConfDir := filepath.Dir(named) == filepath.Clean(s.ConfDir) || e.IsSameFile(filepath.Dir(named), s.ConfDir)
+		if !inConfDir || filepath.Base(named) != filepath.Base(s.ConfigPath) {
+			s.ConfigPath = named
+			s.isNamed = true
+			s.keepsZooCfg = true
+			s.ignoresVariables = true
+			return nil
+		}
 	}
-	text := string(content)
+	content, err := os.ReadFile(s.ConfigPath)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	text := string(content) // the command reports a file that is unreadable
 	generated, _, wasGenerated := strings.Cut(text, checksumPrefix)
 	if text == withMark(generated) || e.InChartPod && strings.HasSuffix(text, generatedMark) {
-		return
+		return nil
 	}
 	s.keepsZooCfg = true
 	s.ignoresVariables = !wasGenerated
-	if cfg, err := config.LoadPartial(s.zooCfgPath()); err == nil { // the server or the command reports what is wrong with the file
-		s.provided = &cfg
-	}
+	return nil
 }
 
 // WriteConfig writes the zoo.cfg, unless the user has provided one, and the credential files.
@@ -54,73 +63,33 @@ func (s *Setup) WriteConfig() error {
 			return err
 		}
 	}
-	for name, content := range s.CredentialFiles {
-		path := filepath.Join(s.ConfDir, name)
-		if s.keepsZooCfg && !exists(path) {
-			continue
-		}
-		if err := os.WriteFile(path, []byte(content), 0o600); err != nil { // the secrets may have changed since the last start
-			return err
-		}
-		s.writtenCredentials = append(s.writtenCredentials, path)
-	}
-	return nil
+	return s.writeCredentials()
 }
 
 func (s *Setup) writeZooCfg() error {
 	text := withMark(s.ZooCfg())
-	if old, err := os.ReadFile(s.zooCfgPath()); err == nil && string(old) == text {
+	if old, err := os.ReadFile(s.ConfigPath); err == nil && string(old) == text {
 		return nil
 	}
 	if err := durable.MkdirAll(s.ConfDir, 0o755); err != nil {
 		return err
 	}
-	return durable.WriteFile(s.zooCfgPath(), []byte(text), 0o644)
+	return durable.WriteFile(s.ConfigPath, []byte(text), 0o644)
 }
 
 // WriteMissingConfig is WriteConfig for a command that starts no server. It leaves an existing configuration alone, which
 // a running server may share.
 func (s *Setup) WriteMissingConfig() error {
-	if exists(s.zooCfgPath()) {
+	if s.isNamed || exists(s.ConfigPath) {
 		return nil
 	}
 	return s.WriteConfig()
 }
 
-// Setenv sets the variables that the server and the commands read.
-func (s *Setup) Setenv() error {
-	if s.LogLevel != "" && os.Getenv("TROUPE_LOG_LEVEL") == "" {
-		if err := os.Setenv("TROUPE_LOG_LEVEL", s.LogLevel); err != nil {
-			return err
-		}
+// SetLogLevel passes ZOO_LOG_LEVEL on to the server and the commands.
+func (s *Setup) SetLogLevel() error {
+	if s.LogLevel == "" || os.Getenv("TROUPE_LOG_LEVEL") != "" {
+		return nil
 	}
-	return os.Setenv("ZOOCFGDIR", s.ConfDir)
-}
-
-// dataDirs returns the directories of the snapshot and of the transaction log.
-func (s *Setup) dataDirs() []string {
-	if s.DataLogDir == "" || s.DataLogDir == s.DataDir {
-		return []string{s.DataDir}
-	}
-	return []string{s.DataDir, s.DataLogDir}
-}
-
-// WriteDataDirs creates the server's directories, and the files that a new server needs in them.
-func (s *Setup) WriteDataDirs() error {
-	for _, dir := range append(s.ownDirs, s.MyIDDir, s.ServerLogDir) {
-		if err := durable.MkdirAll(dir, 0o755); err != nil {
-			return err
-		}
-	}
-	isNew := !exists(filepath.Join(s.DataDir, troupeFiles)) && !exists(filepath.Join(s.DataDir, apacheFiles))
-	if isNew && len(s.RootACLUsers) > 0 && exists(s.DataDir) {
-		owners := strings.Join(s.RootACLUsers, "\n") + "\n"
-		if err := durable.WriteFile(filepath.Join(s.DataDir, ownersFile), []byte(owners), 0o644); err != nil {
-			return err
-		}
-	}
-	if path := filepath.Join(s.MyIDDir, "myid"); s.MyID != "" && !exists(path) {
-		return durable.WriteFile(path, []byte(s.MyID+"\n"), 0o644)
-	}
-	return nil
+	return os.Setenv("TROUPE_LOG_LEVEL", s.LogLevel)
 }

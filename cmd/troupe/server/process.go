@@ -162,6 +162,7 @@ func (p *Process) serve(ctx context.Context, cfg *config.Config, restore func())
 	s, err := start(ctx, p.ConfigPath, reloadable, actors.Options{Log: log, Events: p.events, Persistence: disk, Audit: auditWrites,
 		Words: func(cfg *config.Config, m *metrics.Registry) session.FourLetterWords {
 			status.metrics, facts = m, monitor.New(cfg, m)
+			holdClientsForRootACL(cfg, m)
 			return &fourletter.Handler{ServerInfo: facts, Audit: auditAdmin}
 		}})
 	switch {
@@ -206,7 +207,8 @@ func (p *Process) reportState(
 ) (asked bool) {
 	more := time.NewTicker(daemon.StartTimeoutExtension / 3)
 	defer more.Stop()
-	ready, serving := s.Serving(), s.Serving()
+	serving := p.restrictRootACL(ctx, cfg, s, status.metrics)
+	ready := serving
 	if cfg.Ensemble() {
 		ready = s.Recovered() // do not wait for a quorum: the other members may be started later
 	}
