@@ -28,6 +28,8 @@ jobs:
         with:
           init-shell: none
           micromamba-binary-path: ${{ runner.temp }}/bin/micromamba
+      - name: Install the tool that downloads the image's packages
+        run: sudo apt-get update -qq && sudo apt-get install -y -qq --no-install-recommends mmdebstrap debian-archive-keyring
       - name: Install kind
         run: |
           GOBIN="$RUNNER_TEMP/bin" go install sigs.k8s.io/kind@v0.30.0

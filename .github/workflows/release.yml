@@ -33,6 +33,8 @@ jobs:
         with:
           go-version-file: go.mod
           cache: false # a release is built from the source alone
+      - name: Install the tool that downloads the image's packages
+        run: sudo apt-get update -qq && sudo apt-get install -y -qq --no-install-recommends mmdebstrap debian-archive-keyring
       - name: Log in to the registry
         if: env.REGISTRY != ''
         env:

@@ -44,12 +44,16 @@ func (t *tree) file(name string, mode int64, content []byte) {
 }
 
 // copy adds a local file to the archive under the given name.
-func (t *tree) copy(name, from string) {
+func (t *tree) copy(name, from string) { t.copyWithMode(name, 0o644, from) }
+
+func (t *tree) copyProgram(name, from string) { t.copyWithMode(name, 0o755, from) }
+
+func (t *tree) copyWithMode(name string, mode int64, from string) {
 	content, err := os.ReadFile(from)
 	if err != nil && t.err == nil {
 		t.err = err
 	}
-	t.file(name, 0o644, content)
+	t.file(name, mode, content)
 }
 
 func (t *tree) link(name, to string) {
@@ -66,12 +70,7 @@ func (t *tree) close() error {
 
 // binaries adds the troupe binary to a directory of the archive, with symlinks named after ZooKeeper's scripts.
 func (t *tree) binaries(dir, binary string) {
-	content, err := os.ReadFile(binary)
-	if err != nil {
-		t.err = err
-		return
-	}
-	t.file(dir+"/troupe", 0o755, content)
+	t.copyProgram(dir+"/troupe", binary)
 	for _, name := range links {
 		t.link(dir+"/"+name, "troupe")
 	}

@@ -9,7 +9,11 @@
 #   docker compose --profile five up --wait
 #   docker compose exec zoo5 troupe ensemble leave
 #   docker compose exec zoo4 troupe ensemble leave
-#   docker compose --profile five stop zoo4 zoo5
+#   docker compose --profile five rm --stop --force zoo4 zoo5
+#
+# While five servers run, stop them with the profile. A plain 'docker compose down' would leave zoo4 and zoo5 behind:
+#
+#   docker compose --profile five down
 #
 # Clients in this project connect to zoo1:2181,zoo2:2181,zoo3:2181, and clients on the host to
 # localhost:2181,localhost:2182,localhost:2183.

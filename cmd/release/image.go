@@ -3,6 +3,8 @@ package main
 import (
 	"archive/tar"
 	"bytes"
+	"cmp"
+	"compress/gzip"
 	"debug/buildinfo"
 	"encoding/pem"
 	"fmt"
@@ -25,52 +27,37 @@ const imageUser = 1000
 // imageDirs are the image's directories that imageUser owns. The first three are volumes.
 var imageDirs = []string{"data", "datalog", "logs", "conf"}
 
-// shellNames are the names of the image's second binary: a small shell, and the commands that scripts and health checks call.
-var shellNames = strings.Fields(`bash sh base64 cat chmod cp curl echo env false find grep head hostname keytool ls mkdir mktemp mv nc netcat
-	openssl printf rm sleep tail tar test timeout touch true wget xargs`)
+// imageScripts are the paths at which the binary stands in for a script, besides ZooKeeper's. Bitnami's chart uses those
+// of Bitnami's image.
+var imageScripts = strings.Fields(`docker-entrypoint.sh usr/bin/pre-stop.sh usr/bin/restore.sh usr/bin/helm-hook.sh entrypoint.sh run.sh
+	opt/bitnami/scripts/zookeeper/entrypoint.sh opt/bitnami/scripts/zookeeper/run.sh opt/bitnami/scripts/zookeeper/healthcheck.sh`)
 
-// bitnamiLinks recreate the script and directory paths of Bitnami's image, which its chart uses.
-var bitnamiLinks = [][2]string{
-	{"entrypoint.sh", "usr/bin/troupe"}, {"run.sh", "usr/bin/troupe"},
-	{"opt/bitnami/scripts/zookeeper/entrypoint.sh", "/usr/bin/troupe"}, {"opt/bitnami/scripts/zookeeper/run.sh", "/usr/bin/troupe"},
-	{"opt/bitnami/scripts/zookeeper/healthcheck.sh", "/usr/bin/troupe"},
-	{"opt/bitnami/zookeeper/bin", "/usr/bin"}, {"opt/bitnami/zookeeper/conf", "/conf"}, {"opt/bitnami/zookeeper/logs", "/logs"},
-}
+// imageScript is the content of each script. It is no link, because a file that is mounted over a link replaces the link's
+// target. The second line is for 'bash zkServer.sh'.
+const imageScript = `#!/usr/bin/troupe --as-script
+exec /usr/bin/troupe --as-script "$0" "$@"
+`
 
-// rootFilesystem returns the image's only layer, as a tar archive.
-func (r *release) rootFilesystem(arch, binary string) ([]byte, error) {
-	licences, err := os.ReadFile(r.generated("LICENSES"))
-	if err != nil {
-		return nil, err
-	}
-	shell, err := r.build("linux", arch, "cmd/release", "./shell", "off")
-	if err != nil {
-		return nil, err
-	}
-	commands, err := os.ReadFile(shell)
-	if err != nil {
-		return nil, err
-	}
-	shellLicences, err := r.moduleLicences(shell)
-	if err != nil {
-		return nil, err
-	}
+// bitnamiLinks recreate the directories of Bitnami's image.
+var bitnamiLinks = [][2]string{{"opt/bitnami/zookeeper/bin", "/usr/bin"}, {"opt/bitnami/zookeeper/conf", "/conf"}, {"opt/bitnami/zookeeper/logs", "/logs"}}
+
+// serverLayer returns the image's upper layer, as a tar archive. Alone, it is the -static image.
+func (r *release) serverLayer(binary string) ([]byte, error) {
 	var files bytes.Buffer
 	t := &tree{w: tar.NewWriter(&files), at: r.at}
-	t.dir("usr", 0o755, 0)
-	t.dir("usr/bin", 0o755, 0)
-	t.binaries("usr/bin", binary)
-	t.file("usr/bin/bash", 0o755, commands)
-	for _, name := range shellNames[1:] {
-		t.link("usr/bin/"+name, "bash")
+	for _, dir := range []string{"usr", "usr/bin", "usr/lib", "usr/lib/troupe", "opt", "opt/bitnami", "opt/bitnami/scripts",
+		"opt/bitnami/scripts/zookeeper", "opt/bitnami/zookeeper"} {
+		t.dir(dir, 0o755, 0)
 	}
 	t.link("bin", "usr/bin")
-	t.link("docker-entrypoint.sh", "usr/bin/troupe")
-	for _, script := range []string{"pre-stop.sh", "restore.sh", "helm-hook.sh"} {
-		t.link("usr/bin/"+script, "troupe")
+	t.copyProgram("usr/bin/troupe", binary)
+	t.link("usr/lib/troupe/entrypoint", "/usr/bin/troupe") // by which the binary knows that it runs in the image
+	t.file("usr/bin/zkEnv.sh", 0o644, zkEnv)
+	for _, name := range links {
+		t.file("usr/bin/"+name, 0o755, []byte(imageScript))
 	}
-	for _, dir := range []string{"opt", "opt/bitnami", "opt/bitnami/scripts", "opt/bitnami/scripts/zookeeper", "opt/bitnami/zookeeper"} {
-		t.dir(dir, 0o755, 0)
+	for _, name := range imageScripts {
+		t.file(name, 0o755, []byte(imageScript))
 	}
 	for _, link := range bitnamiLinks {
 		t.link(link[0], link[1])
@@ -78,7 +65,7 @@ func (r *release) rootFilesystem(arch, binary string) ([]byte, error) {
 	t.dir("usr/share", 0o755, 0)
 	t.dir("usr/share/doc", 0o755, 0)
 	t.dir("usr/share/doc/troupe", 0o755, 0)
-	t.file("usr/share/doc/troupe/copyright", 0o644, append(licences, shellLicences...))
+	t.copy("usr/share/doc/troupe/copyright", r.generated("LICENSES"))
 	t.dir("etc", 0o755, 0)
 	t.file("etc/passwd", 0o644, []byte("root:x:0:0:root:/:/sbin/nologin\nzookeeper:x:1000:1000::/data:/sbin/nologin\n"))
 	t.file("etc/group", 0o644, []byte("root:x:0:\nzookeeper:x:1000:\n"))
@@ -93,7 +80,7 @@ func (r *release) rootFilesystem(arch, binary string) ([]byte, error) {
 	for _, dir := range []string{"bitnami", "bitnami/zookeeper", "bitnami/zookeeper/data"} {
 		t.dir(dir, 0o775, 0) // a new volume inherits these modes, which Bitnami's user needs
 	}
-	err = t.close()
+	err := t.close()
 	return files.Bytes(), err
 }
 
@@ -103,6 +90,7 @@ func (r *release) moduleLicences(binary string) (text []byte, err error) {
 	if err != nil {
 		return nil, err
 	}
+	text = []byte("This program is part of Troupe: see /usr/share/doc/troupe/copyright. It also contains these modules.\n\n")
 	for _, m := range info.Deps {
 		dir, err := run("go", "list", "-C", filepath.Join(r.root, "cmd", "release"), "-m", "-f", "{{.Dir}}", m.Path)
 		if err != nil {
@@ -112,37 +100,68 @@ func (r *release) moduleLicences(binary string) (text []byte, err error) {
 		if err != nil {
 			return nil, err
 		}
-		text = fmt.Appendf(text, "\n%s %s, in /usr/bin/bash:\n\n%s", m.Path, m.Version, licence)
+		text = fmt.Appendf(text, "%s %s:\n\n%s\n", m.Path, m.Version, licence)
 	}
 	return text, nil
 }
 
-// image writes a container image for 'docker load'. The image accepts the environment variables of ZooKeeper's official
-// image and of Bitnami's.
-func (r *release) image(w io.Writer, arch, binary string) error {
-	files, err := r.rootFilesystem(arch, binary)
+// staticSuffix ends the tag of the image that has no third-party packages.
+const staticSuffix = "-static"
+
+// saveImages saves the images of an architecture, and the bill of materials of the one with Debian's packages.
+func (r *release) saveImages(arch, binary string) error {
+	server, err := r.serverLayer(binary)
 	if err != nil {
 		return err
 	}
-	layer, err := tarball.LayerFromOpener(func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(files)), nil })
+	err = r.save(r.imageFile(arch, staticSuffix), func(w io.Writer) error {
+		return r.image(w, arch, r.version+staticSuffix, r.imageConfig(), server)
+	})
+	if err != nil || r.staticOnly {
+		return err
+	}
+	u, err := r.buildUserland(arch)
 	if err != nil {
 		return err
 	}
-	image, err := mutate.Append(empty.Image, mutate.Addendum{Layer: layer, History: v1.History{Created: v1.Time{Time: r.at}, CreatedBy: "cmd/release"}})
-	if err != nil {
+	config := r.imageConfig()
+	config.Env = append(config.Env, "BASH_ENV="+bashEnv)
+	if err := r.save(r.imageFile(arch, ""), func(w io.Writer) error { return r.image(w, arch, r.version, config, u.layer, server) }); err != nil {
 		return err
+	}
+	return r.save("troupe-"+r.version+"-image-"+arch+".cdx.json", func(w io.Writer) error { return r.sbom(w, u.packages, binary, u.keytool) })
+}
+
+// imageFile names the archive of the image whose tag has a suffix.
+func (r *release) imageFile(arch, suffix string) string {
+	return "troupe-" + r.version + cmp.Or(suffix, "-image") + "-" + arch + ".tar"
+}
+
+// image writes a container image for 'docker load'. The layers are tar archives.
+func (r *release) image(w io.Writer, arch, version string, config v1.Config, layers ...[]byte) error {
+	image := empty.Image
+	for _, files := range layers {
+		open := func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(files)), nil }
+		layer, err := tarball.LayerFromOpener(open, tarball.WithCompressionLevel(gzip.DefaultCompression), tarball.WithCompressedCaching)
+		if err != nil {
+			return err
+		}
+		image, err = mutate.Append(image, mutate.Addendum{Layer: layer, History: v1.History{Created: v1.Time{Time: r.at}, CreatedBy: "cmd/release"}})
+		if err != nil {
+			return err
+		}
 	}
 	file, err := image.ConfigFile()
 	if err != nil {
 		return err
 	}
 	file = file.DeepCopy()
-	file.OS, file.Architecture, file.Created, file.Config = "linux", arch, v1.Time{Time: r.at}, r.imageConfig()
+	file.OS, file.Architecture, file.Created, file.Config = "linux", arch, v1.Time{Time: r.at}, config
 	image, err = mutate.ConfigFile(image, file)
 	if err != nil {
 		return err
 	}
-	tag, err := name.NewTag("troupe:" + r.version)
+	tag, err := name.NewTag("troupe:" + version)
 	if err != nil {
 		return err
 	}
@@ -160,6 +179,7 @@ func rootCertificates() (file []byte) {
 	return file
 }
 
+// imageConfig returns the settings that both images share.
 func (r *release) imageConfig() v1.Config {
 	labels := map[string]string{"org.opencontainers.image.title": "troupe", "org.opencontainers.image.version": r.version}
 	if r.homepage != "" {
@@ -167,7 +187,8 @@ func (r *release) imageConfig() v1.Config {
 	}
 	return v1.Config{
 		Env: []string{
-			"PATH=/usr/bin",
+			"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
+			"ZOO_CONF_DIR=/conf", // scripts get the official image's other variables from the entry point, or from bashEnv
 			"ZOOCFGDIR=/conf",
 		},
 		Entrypoint:   []string{"/docker-entrypoint.sh"},

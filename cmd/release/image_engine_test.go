@@ -1,3 +1,5 @@
+//go:build linux
+
 package main
 
 import (
@@ -48,6 +50,11 @@ func startDockerEngine(t *testing.T) *dockerEngine {
 	output(t, exec.Command(e.script, "up", e.state))
 	e.image = strings.TrimPrefix(output(t, exec.Command(e.script, "exec", e.state, "docker", "load", "-qi", archive)), "Loaded image: ")
 	return e
+}
+
+// processDir returns the directory in /proc of a process on the engine's host.
+func (e *dockerEngine) processDir(t *testing.T, pid string) string {
+	return filepath.Join("/proc", strings.TrimSpace(mustRead(t, e.state, "pid")), "root", "proc", pid)
 }
 
 // dockerUser runs commands in a directory on the engine's host.

@@ -1,3 +1,5 @@
+//go:build linux
+
 package main
 
 import (
@@ -22,6 +24,18 @@ func TestImage(t *testing.T) {
 	e.test(t, "only-data", testOnlyDataVolume)
 	e.test(t, "scripts", testScriptsAndHealthChecks)
 	e.test(t, "variables", testVariables)
+	e.test(t, "userland", testUserland)
+	e.test(t, "script-variables", testScriptVariables)
+	e.test(t, "mounted-scripts", testMountedScripts)
+	e.test(t, "named-config", testNamedConfig)
+	e.test(t, "root-acl", testRootACLWithoutQuorum)
+	e.test(t, "invalid-id", testInvalidID)
+	e.test(t, "static", testStaticImage)
+	e.test(t, "printed-wait", testPrintedWait)
+	t.Run("combinations", func(t *testing.T) {
+		t.Parallel()
+		testCombinations(t, e)
+	})
 }
 
 // hostPort2181 is held by a test that publishes that port.
@@ -38,8 +52,8 @@ func testComposeFile(u *dockerUser) {
 	u.write("compose.yaml", string(file))
 	u.run("! docker compose config", "TROUPE_QUORUM_SECRET")
 	header := regexp.MustCompile(`(?m)^#   (.*)`).FindAllStringSubmatch(string(file), -1)
-	if len(header) != 6 {
-		u.Fatalf("the header has the commands %q, want 6", header)
+	if len(header) != 7 {
+		u.Fatalf("the header has the commands %q, want 7", header)
 	}
 	awaitVoters := func(n int) {
 		u.await("docker compose exec zoo1 troupe ensemble health", fmt.Sprintf("healthy: %[1]d of %[1]d voters", n))
@@ -52,9 +66,10 @@ func testComposeFile(u *dockerUser) {
 		u.run(header[3][1] + "\n" + header[4][1] + "\n" + header[5][1])
 		awaitVoters(3)
 	}
+	u.run("docker compose down")
 	u.run(header[2][1])
 	awaitVoters(5)
-	u.run("docker compose --profile five down && " + header[2][1])
+	u.run(header[6][1] + "\n" + header[2][1])
 	u.run("docker run --rm --network host $IMAGE zkCli.sh -server localhost:2183 ls /", "kept0", "kept1")
 	u.run("docker compose --profile five down --timeout 0")
 }
@@ -189,7 +204,7 @@ curl -s -m 60 http://localhost:8080/commands/ruok | grep error | grep null
 ./bin/zkServer.sh status
 /opt/bitnami/zookeeper/bin/zkServer.sh status
 /usr/bin/env bash -c /opt/bitnami/scripts/zookeeper/healthcheck.sh
-grep -q u-root /usr/share/doc/troupe/copyright
+grep -q goleveldb /usr/share/doc/troupe/copyright
 `)
 	u.run(`docker compose exec zk bash -c "$(cat checks)"`)
 	u.run("docker compose stop && docker compose logs", "stopped")

@@ -7,15 +7,16 @@
 //	go run -C cmd/release . deb -binary FILE -out DIRECTORY  # only a package, of a binary that is already built
 //
 // For each platform it makes an archive with the layout of Apache ZooKeeper's, and for Linux
-// also a Debian package and a container image. A Helm chart, manifests for Kubernetes and a file for
+// also a Debian package and two container images, with and without Debian's userland. A Helm chart, manifests for Kubernetes and a file for
 // Docker Compose run the image. SHA256SUMS has the checksums. The same commit
-// gives the same files, byte by byte. Changes that are not committed are left out.
+// gives the same files, byte by byte, until Debian updates a package of the image. Changes that are not committed are left out.
 //
 // It is a module of its own, so that the libraries for packages and images are not dependencies
 // of the server.
 package main
 
 import (
+	"errors"
 	"flag"
 	"fmt"
 	"os"
@@ -50,7 +51,11 @@ func releaseCommand(args []string) error {
 	only := flags.String("only", strings.Join(platforms, ","), "the `platforms`, with commas between them")
 	tag := flags.String("tag", "", "the Git `tag` that is released; it must name the last commit and its version")
 	registry := flags.String("registry", "", "push the image and the chart to this `HOST/OWNER`, with the credentials of 'docker login'; needs -tag")
+	staticOnly := flags.Bool("static-only", false, "leave out the image with Debian's packages, which needs mmdebstrap")
 	parseFlags(flags, args)
+	if *staticOnly && *registry != "" {
+		return errors.New("-registry publishes both images, so it cannot be combined with -static-only")
+	}
 
 	r, err := newRelease(*out)
 	if r != nil {
@@ -60,6 +65,7 @@ func releaseCommand(args []string) error {
 		return err
 	}
 	r.registry = strings.TrimSuffix(*registry, "/")
+	r.staticOnly = *staticOnly
 	selected := strings.Split(*only, ",")
 	if *tag != "" || r.registry != "" {
 		if err := r.checkPublishable(*tag, selected); err != nil {

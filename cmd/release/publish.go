@@ -89,10 +89,12 @@ func imageArchitectures(platforms []string) (all []string) {
 	return all
 }
 
-// push uploads the image, and then the chart that refers to it.
+// push uploads the images, and then the chart that refers to them.
 func (r *release) push(platforms []string) error {
-	if err := r.pushImage(imageArchitectures(platforms)); err != nil {
-		return fmt.Errorf("pushing the image: %w", err)
+	for _, suffix := range []string{"", staticSuffix} {
+		if err := r.pushImage(imageArchitectures(platforms), suffix); err != nil {
+			return fmt.Errorf("pushing the image %s%s: %w", r.version, suffix, err)
+		}
 	}
 	if err := r.pushChart(); err != nil {
 		return fmt.Errorf("pushing the chart: %w", err)
@@ -101,10 +103,10 @@ func (r *release) push(platforms []string) error {
 }
 
 // pushImage uploads the images of all architectures under one tag.
-func (r *release) pushImage(architectures []string) error {
+func (r *release) pushImage(architectures []string, suffix string) error {
 	index := mutate.IndexMediaType(empty.Index, types.DockerManifestList)
 	for _, arch := range architectures {
-		image, err := tarball.ImageFromPath(filepath.Join(r.out, r.imageFile(arch)), nil)
+		image, err := tarball.ImageFromPath(filepath.Join(r.out, r.imageFile(arch, suffix)), nil)
 		if err != nil {
 			return err
 		}
@@ -115,6 +117,7 @@ func (r *release) pushImage(architectures []string) error {
 	if err != nil {
 		return err
 	}
+	target = target.Tag(r.version + suffix)
 	if err := remote.WriteIndex(target, index, withCredentials); err != nil {
 		return err
 	}

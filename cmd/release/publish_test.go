@@ -84,8 +84,10 @@ func TestPublish_PushesTheImageAndTheChartOfATag(t *testing.T) {
 
 	output(t, publish("secret", "-tag", tag, "-registry", to))
 	reference := to + "/troupe:" + version
-	if err := validate.Image(pull(t, reference)); err != nil {
-		t.Errorf("the pushed image is invalid: %v", err)
+	for _, suffix := range []string{"", staticSuffix} {
+		if err := validate.Image(pull(t, reference+suffix)); err != nil {
+			t.Errorf("the pushed image %s%s is invalid: %v", reference, suffix, err)
+		}
 	}
 	prefix := filepath.Join(root, "dist", "troupe-"+version)
 	for _, file := range []string{prefix + "-compose.yaml", prefix + "-kubernetes.yaml"} {

@@ -31,8 +31,10 @@ type release struct {
 	homepage string
 	// registry is where the chart, the manifests and the Compose file get the image. It is "" if users load the image themselves.
 	registry string
-	at       time.Time // the time of the commit, and of every file in the release
-	made     []string  // names of finished files in out
+	// staticOnly leaves out the image with Debian's packages.
+	staticOnly bool
+	at         time.Time // the time of the commit, and of every file in the release
+	made       []string  // names of finished files in out
 }
 
 // newRelease prepares a release of the last commit in a fresh clone. That excludes uncommitted changes, and makes Go
@@ -139,7 +141,7 @@ func (r *release) add(platform string) error {
 	if err := r.save(name+".tar.gz", func(w io.Writer) error { return r.archive(w, name, binary) }); err != nil {
 		return err
 	}
-	if err := r.save(name+".cdx.json", func(w io.Writer) error { return r.sbom(w, binary) }); err != nil {
+	if err := r.save(name+".cdx.json", func(w io.Writer) error { return r.sbom(w, nil, binary) }); err != nil {
 		return err
 	}
 	if system != "linux" {
@@ -148,11 +150,7 @@ func (r *release) add(platform string) error {
 	if err := r.saveDeb(arch, binary); err != nil {
 		return err
 	}
-	return r.save(r.imageFile(arch), func(w io.Writer) error { return r.image(w, arch, binary) })
-}
-
-func (r *release) imageFile(arch string) string {
-	return "troupe-" + r.version + "-image-" + arch + ".tar"
+	return r.saveImages(arch, binary)
 }
 
 func (r *release) chartFile() string { return "troupe-" + r.version + "-chart.tgz" }

@@ -11,6 +11,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"troupe/bench/servers/servertest"
 )
 
 var made struct {
@@ -21,7 +23,7 @@ var made struct {
 }
 
 func TestMain(m *testing.M) {
-	status := m.Run()
+	status := servertest.Run(m)
 	if made.dir != "" {
 		os.RemoveAll(made.dir)
 	}
@@ -72,8 +74,8 @@ func TestArchive_HasAStaticBinaryAndItsDocuments(t *testing.T) {
 	archive := released(t, "troupe-*-linux-*.tar.gz")
 	sums := exec.Command("sha256sum", "--check", "--strict", "SHA256SUMS")
 	sums.Dir = filepath.Dir(archive)
-	if checked := output(t, sums); strings.Count(checked, ": OK") != 7 {
-		t.Errorf("sha256sum printed %s, want 7 files OK", checked)
+	if checked := output(t, sums); strings.Count(checked, ": OK") != 9 {
+		t.Errorf("sha256sum printed %s, want 9 files OK", checked)
 	}
 	home := t.TempDir()
 	output(t, exec.Command("tar", "-xzf", archive, "-C", home, "--strip-components=1"))
@@ -116,7 +118,7 @@ func TestArchive_HasAStaticBinaryAndItsDocuments(t *testing.T) {
 	if shown < 3 {
 		t.Errorf("found %d pictures, want at least 3", shown)
 	}
-	if bill, err := os.ReadFile(released(t, "*.cdx.json")); err != nil || !strings.Contains(string(bill), `"pkg:golang/github.com/syndtr/goleveldb@`) ||
+	if bill, err := os.ReadFile(released(t, "*-linux-*.cdx.json")); err != nil || !strings.Contains(string(bill), `"pkg:golang/github.com/syndtr/goleveldb@`) ||
 		!strings.Contains(string(bill), `"pkg:golang/stdlib@1.`) {
 		t.Errorf("SBOM: error %v, content %s; want entries for goleveldb and Go's standard library", err, bill)
 	}

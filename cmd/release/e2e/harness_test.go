@@ -21,6 +21,7 @@ var (
 	helmPath      = flag.String("helm", "helm", "the Helm binary")
 	releaseDir    = flag.String("release", "", "the directory with the release to test")
 	image         = flag.String("image", "", "REPOSITORY:TAG under which the cluster has the release's image")
+	staticImage   = flag.String("static-image", "", "the same for the release's -static image")
 	writerPath    = flag.String("writer", "", "a static build of bench/cmd/writer")
 	previousDir   = flag.String("previous", "", "the directory with the previous release")
 	previousImage = flag.String("previous-image", "", "REPOSITORY:TAG of the previous release's image")

@@ -116,6 +116,10 @@ name: logins
 secret: {secretName: {{ include "troupe.loginsSecret" . }}, defaultMode: 0440, items: [{key: users, path: users}, {key: passwords, path: passwords}]}
 {{- end }}
 
+{{/*
+The entry point runs a command of the form "bash -c SCRIPT troupe-chart-NAME" itself, so the -static image needs no shell. SCRIPT does
+the same in the images of releases before 0.7.0.
+*/}}
 {{- define "troupe.binary" -}}
 image: {{ include "troupe.image" . }}
 imagePullPolicy: {{ .Values.image.pullPolicy }}
@@ -197,6 +201,7 @@ name: backup
 {{ include "troupe.program" . }}
 {{- include "troupe.s3Keys" . }}
 command:
+- /docker-entrypoint.sh
 - bash
 - -c
 - |
@@ -207,7 +212,7 @@ command:
     until troupe backup /conf/zoo.cfg "$1" --keep {{ .Values.backup.keep }}; do sleep 1m; done
     sleep {{ .Values.backup.every }}
   done
-- backup
+- troupe-chart-backup
 args:
 - {{ printf "--to=%s" (.Values.backup.to | default "/backups/zk") | quote }}
 - --every={{ .Values.backup.every }}
@@ -221,7 +226,7 @@ ports:
 {{- $limits := dig "limits" dict (.Values.resources | default dict) | default dict }}
 resources: {{ .Values.backup.resources | default (dict "requests" (dict "cpu" "10m" "memory" "64Mi") "limits" $limits) | toJson }}
 volumeMounts:
-{{ include "troupe.mounts" . }}
+{{ include "troupe.mounts" . | replace "mountPath: /conf}" "mountPath: /conf, readOnly: true}" }}
 {{- end }}
 
 {{/* Carries out a restore from S3, so that the server's container needs no S3 keys. */}}
@@ -229,7 +234,7 @@ volumeMounts:
 name: restore
 {{ include "troupe.program" . }}
 {{- include "troupe.s3Keys" . }}
-command: [bash, -c, '[[ ! -f /data/staged/plan.json && ! -f /backups/staged/plan.json ]] || exec restore.sh apply']
+command: [/docker-entrypoint.sh, bash, -c, '[[ ! -f /data/staged/plan.json && ! -f /backups/staged/plan.json ]] || exec restore.sh apply', troupe-chart-restore]
 resources: {{- toYaml .Values.resources | nindent 2 }}
 volumeMounts:
 {{ include "troupe.mounts" . }}

@@ -17,16 +17,13 @@ spec:
   containers:
   - name: test
     {{- include "troupe.program" . | nindent 4 }}
-    command: [bash, -ec]
+    command: [/docker-entrypoint.sh, bash, -ec]
     args:
     - |
       until curl -fs http://{{ $name }}-0.{{ $name }}-headless:7000/readyz; do sleep 1; done
       unset ZOO_SERVER_OLD_USERS_FILE ZOO_SERVER_OLD_PASSWORDS_FILE
       /docker-entrypoint.sh troupe version # also writes the credentials for zkCli.sh
-      {{- if not .Values.tls.plain }}
-      # The server's certificate must be signed by its CA. Its names are the user's choice, so they are not checked.
-      export CLIENT_JVMFLAGS="-Dzookeeper.client.secure=true -Dzookeeper.ssl.trustStore.location=/tls/ca.crt -Dzookeeper.ssl.hostnameVerification=false{{ if ne .Values.tls.clientAuth "none" }} -Dzookeeper.ssl.keyStore.location=/tls{{ end }}"
-      {{- end }}
+      export CLIENT_JVMFLAGS=${3:-${CLIENT_JVMFLAGS-}}
       until zkCli.sh -server {{ $name }}:{{ $port }} create ${znode:=/helm-test-$RANDOM$RANDOM} written; do
         ((++failures < 10))
         znode=
@@ -39,6 +36,11 @@ spec:
         ((++failures < 20))
         sleep 1
       done
+    - troupe-chart-test
+    - {{ $name }}:{{ $port }}
+    - {{ $name }}-0.{{ $name }}-headless:{{ $port }}
+    # The server's certificate must be signed by its CA. Its names are the user's choice, so they are not checked.
+    - "{{ if not .Values.tls.plain }}-Dzookeeper.client.secure=true -Dzookeeper.ssl.trustStore.location=/tls/ca.crt -Dzookeeper.ssl.hostnameVerification=false{{ if ne .Values.tls.clientAuth "none" }} -Dzookeeper.ssl.keyStore.location=/tls{{ end }}{{ end }}"
     resources: {{ include "troupe.jobResources" . }}
     volumeMounts:
     - {name: conf, mountPath: /conf}

@@ -1,27 +1,33 @@
+// Keytool stands in for Java's keytool in the container image, for the two calls with which Bitnami's Helm chart converts
+// its certificates.
 package main
 
 import (
-	"crypto/tls"
 	"crypto/x509"
 	"encoding/pem"
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 
 	"software.sslmate.com/src/go-pkcs12"
 )
 
-// options parses single-dash options, such as -in FILE, into a map. The options listed in flags take no value. A word
-// that is not an option is stored under the key "command".
+func main() {
+	if err := keytool(os.Args[1:]); err != nil {
+		fmt.Fprintln(os.Stderr, "keytool:", err)
+		os.Exit(1)
+	}
+}
+
+// options parses single-dash options, such as -in FILE, into a map. The options listed in flags take no value.
 func options(args []string, flags ...string) map[string]string {
 	given := map[string]string{}
 	for i := 0; i < len(args); i++ {
 		name := args[i]
 		switch {
-		case !strings.HasPrefix(name, "-"):
-			given["command"] = name
-		case strings.Contains(" "+strings.Join(flags, " ")+" ", " "+name+" "), i+1 == len(args):
+		case slices.Contains(flags, name), !strings.HasPrefix(name, "-"), i+1 == len(args):
 			given[name] = "yes"
 		default:
 			i++
@@ -29,27 +35,6 @@ func options(args []string, flags ...string) map[string]string {
 		}
 	}
 	return given
-}
-
-// openssl emulates the openssl command, only to convert PEM files to a PKCS12 key store.
-func openssl(args []string) error {
-	o := options(args, "-export", "-nodes")
-	if o["command"] != "pkcs12" || o["-export"] == "" {
-		return errors.New("only this is there: openssl pkcs12 -export -in CERTIFICATES -inkey KEY -passout pass:PASSWORD -out FILE")
-	}
-	pair, err := tls.LoadX509KeyPair(o["-in"], o["-inkey"])
-	if err != nil {
-		return err
-	}
-	var chain []*x509.Certificate
-	for _, der := range pair.Certificate {
-		c, err := x509.ParseCertificate(der)
-		if err != nil {
-			return err
-		}
-		chain = append(chain, c)
-	}
-	return storeWriter(o["-out"])(pkcs12.Modern.Encode(pair.PrivateKey, chain[0], chain[1:], strings.TrimPrefix(o["-passout"], "pass:")))
 }
 
 // storeWriter returns a function that writes a key store to a file.
@@ -83,7 +68,7 @@ func keytool(args []string) error {
 		}
 		return storeWriter(o["-keystore"])(pkcs12.Modern.EncodeTrustStore(authorities, o["-storepass"]))
 	}
-	return errors.New("only -importkeystore and -import are there")
+	return errors.New("this image has no Java: only -importkeystore and -import are supported")
 }
 
 func certificates(path string) (all []*x509.Certificate, err error) {

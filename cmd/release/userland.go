@@ -1,0 +1,185 @@
+package main
+
+import (
+	"archive/tar"
+	"bufio"
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"net/textproto"
+	"os"
+	"os/exec"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+)
+
+// The release of Debian whose packages are the image's userland.
+const (
+	debianSuite   = "bookworm"
+	debianVersion = "12"
+)
+
+// userlandPackages are the packages that start scripts and health checks need; apt adds their libraries. base-files has
+// the common licenses, and /etc/os-release for scanners. The official image's entry point, of which users mount edited
+// copies, calls gosu. usr-is-merged keeps apt from choosing an alternative that needs Perl.
+var userlandPackages = strings.Fields(`base-files bash coreutils curl findutils gosu grep gzip hostname libc-bin mawk netcat-openbsd
+	openssl procps sed tar usr-is-merged wget`)
+
+// alternatives are the links that the packages' installation scripts would create.
+var alternatives = [][2]string{{"awk", "mawk"}, {"nc", "nc.openbsd"}, {"netcat", "nc.openbsd"}, {"which", "which.debianutils"}}
+
+// mergedDirs are links into /usr.
+var mergedDirs = []string{"bin", "lib", "lib64", "sbin"}
+
+// omittedDirs have manuals, translations and rare character sets, which the image leaves out.
+var omittedDirs = []string{"usr/lib/aarch64-linux-gnu/gconv", "usr/lib/x86_64-linux-gnu/gconv",
+	"usr/share/info", "usr/share/lintian", "usr/share/locale", "usr/share/man"}
+
+// userland is the image's lower layer.
+type userland struct {
+	layer    []byte // a tar archive
+	packages []debianPackage
+	keytool  string // the path of that binary
+}
+
+type debianPackage struct {
+	file    string
+	control string // as 'dpkg-deb --field' prints it
+	fields  textproto.MIMEHeader
+}
+
+// downloadPackages fetches the packages with mmdebstrap, whose apt verifies them against Debian's keys. Nothing of them
+// is run, so it needs neither root nor emulation.
+func (r *release) downloadPackages(arch string) (all []debianPackage, err error) {
+	if _, err := exec.LookPath("mmdebstrap"); err != nil {
+		return nil, errors.New("the image needs Debian's packages: run 'apt-get install mmdebstrap debian-archive-keyring', " +
+			"or pass -static-only for the image without a shell")
+	}
+	dir := filepath.Join(r.work, "packages-"+arch)
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return nil, err
+	}
+	fmt.Fprintf(os.Stderr, "release: downloading Debian's packages for %s\n", arch)
+	_, err = run("mmdebstrap", "--mode=chrootless", "--variant=extract", "--format=null", "--architectures="+arch,
+		"--include="+strings.Join(userlandPackages, ","), `--aptopt=Acquire::Retries "3"`,
+		"--extract-hook=sync-out /var/cache/apt/archives "+dir, debianSuite, os.DevNull)
+	if err != nil {
+		return nil, err
+	}
+	files, _ := filepath.Glob(filepath.Join(dir, "*.deb")) // cannot fail: the glob pattern is valid
+	for _, file := range files {
+		control, err := run("dpkg-deb", "--field", file)
+		if err != nil {
+			return nil, err
+		}
+		fields, err := textproto.NewReader(bufio.NewReader(strings.NewReader(control + "\n\n"))).ReadMIMEHeader()
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", file, err)
+		}
+		all = append(all, debianPackage{file: file, control: control, fields: fields})
+	}
+	if len(all) < len(userlandPackages) {
+		return nil, fmt.Errorf("mmdebstrap has left %d packages in %s, want at least %d", len(all), dir, len(userlandPackages))
+	}
+	return all, nil
+}
+
+// buildUserland unpacks Debian's packages, and adds what their installation and ZooKeeper's images would.
+func (r *release) buildUserland(arch string) (u *userland, err error) {
+	u = new(userland)
+	if u.packages, err = r.downloadPackages(arch); err != nil {
+		return nil, err
+	}
+	if u.keytool, err = r.build("linux", arch, "cmd/release", "./keytool", "off"); err != nil {
+		return nil, err
+	}
+	licences, err := r.moduleLicences(u.keytool)
+	if err != nil {
+		return nil, err
+	}
+	var layer, status bytes.Buffer
+	t := &tree{w: tar.NewWriter(&layer), at: r.at}
+	seen := map[string]bool{".": true, "etc/bash.bashrc": true}
+	for _, p := range u.packages {
+		if err := t.unpack(p.file, seen); err != nil {
+			return nil, fmt.Errorf("%s: %w", p.file, err)
+		}
+		name, rest, _ := strings.Cut(p.control, "\n")
+		fmt.Fprintf(&status, "%s\nStatus: install ok installed\n%s\n\n", name, rest)
+	}
+	for _, dir := range mergedDirs {
+		if seen["usr/"+dir] {
+			t.link(dir, "usr/"+dir)
+		}
+	}
+	for _, link := range alternatives {
+		t.link("usr/bin/"+link[0], link[1])
+	}
+	for _, dir := range []string{"usr/local", "usr/local/bin", "usr/share/doc/keytool"} {
+		t.dir(dir, 0o755, 0)
+	}
+	t.file("var/lib/dpkg/status", 0o644, status.Bytes()) // for vulnerability scanners
+	t.file("etc/nsswitch.conf", 0o644, []byte("passwd: files\ngroup: files\nhosts: files dns\n"))
+	t.file("etc/bash.bashrc", 0o644, []byte("PS1='\\u@\\h:\\w\\$ '\n. "+bashEnv+"\n"))
+	t.copy(bashEnv[1:], "userland/bash_env")
+	t.copyProgram("usr/bin/sh", "userland/sh")
+	t.copyProgram("usr/bin/keytool", u.keytool)
+	t.file("usr/share/doc/keytool/copyright", 0o644, licences)
+	err = t.close()
+	u.layer = layer.Bytes()
+	return u, err
+}
+
+// bashEnv is the file that every shell reads first.
+const bashEnv = "/etc/bash_env"
+
+// unpack adds a package's files. seen has the paths that the archive has already.
+func (t *tree) unpack(file string, seen map[string]bool) error {
+	archive, err := exec.Command("dpkg-deb", "--fsys-tarfile", file).Output()
+	if err != nil {
+		return fmt.Errorf("dpkg-deb: %w", err)
+	}
+	for from := tar.NewReader(bytes.NewReader(archive)); ; {
+		h, err := from.Next()
+		if err == io.EOF {
+			return nil
+		} else if err != nil {
+			return err
+		}
+		name := mergedPath(h.Name)
+		if seen[name] || isOmitted(name, h.Typeflag) {
+			continue
+		}
+		seen[name] = true
+		content, err := io.ReadAll(from)
+		if err != nil {
+			return err
+		}
+		if h.Typeflag == tar.TypeLink {
+			h.Linkname = mergedPath(h.Linkname)
+		}
+		const withoutSetID = 0o1777
+		t.add(tar.Header{Typeflag: h.Typeflag, Name: name, Linkname: h.Linkname, Mode: h.Mode & withoutSetID}, content)
+	}
+}
+
+func mergedPath(name string) string {
+	name = path.Clean(name)
+	if top, _, _ := strings.Cut(name, "/"); slices.Contains(mergedDirs, top) {
+		return "usr/" + name
+	}
+	return name
+}
+
+// isOmitted reports whether a file is documentation. A package's license is the file copyright in its directory below
+// /usr/share/doc, which may be a link to that of another package.
+func isOmitted(name string, kind byte) bool {
+	if inDoc, is := strings.CutPrefix(name, "usr/share/doc/"); is {
+		isLicense := kind != tar.TypeDir && path.Base(name) == "copyright" && strings.Count(inDoc, "/") == 1
+		return strings.Contains(inDoc, "/") && !isLicense
+	}
+	return slices.ContainsFunc(omittedDirs, func(dir string) bool { return strings.HasPrefix(name, dir+"/") })
+}
