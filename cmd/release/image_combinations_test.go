@@ -6,6 +6,7 @@ import (
 	"flag"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -164,7 +165,7 @@ func checkCombination(u *dockerUser, f *fixtures, c combination) {
 	d := newDeployment(u, f, c, "new")
 	first := d.start(f.image, newContainer)
 	u.Logf("first start: %v", first)
-	if first.hasExited && len(safeOn) == 0 {
+	if first.hasExited && len(safeOn) == 0 && !slices.Contains(regressions, c) {
 		return // a refusal
 	}
 	if !first.isSafe() {

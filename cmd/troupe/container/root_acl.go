@@ -40,7 +40,8 @@ func (s *Setup) recordRootACL() error {
 	if err := os.Setenv(restrictsRootVariable, "1"); err != nil {
 		return err
 	}
-	isNew := !exists(filepath.Join(dir, troupeFiles)) && len(glob(filepath.Join(dir, apacheFiles, "*"))) == 0
+	hasFiles := len(glob(filepath.Join(dir, troupeFiles, "*")))+len(glob(filepath.Join(dir, apacheFiles, "*"))) > 0
+	isNew := !hasFiles && len(s.Config.Follow) == 0 // a live migration copies an existing tree
 	// Releases before 0.7.0 wrote the file to /data, wherever the data were.
 	misplaced := filepath.Join(officialData, ownersFile)
 	isMisplaced := exists(misplaced) && !exists(filepath.Join(officialData, troupeFiles)) && !isSameFile(misplaced, path)
