@@ -140,6 +140,7 @@ func New(o Options) *Gateway {
 			MinSessionTimeout: cfg.MinSessionTimeout, MaxSessionTimeout: cfg.MaxSessionTimeout,
 			RequiredAuthSchemes: cfg.Secure.Login.Required, LinearizableReads: cfg.LinearizableReads,
 			LocalSessions: cfg.UsesLocalSessions(), UpgradeSessions: cfg.UpgradeSessions,
+			Leases: cfg.Ensemble() || len(cfg.Follow) > 0,
 		},
 		SharedLimits: session.NewSharedLimits(o.Admission), MaxOutstanding: maxOutstandingPerConn,
 		MaxFrameBytes: cfg.JuteMaxBuffer, ConnectTimeout: cfg.SessionlessTimeout,
