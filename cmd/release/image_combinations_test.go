@@ -154,7 +154,7 @@ func checkCombination(u *dockerUser, f *fixtures, c combination) {
 			continue
 		}
 		after := d.start(f.image, keepVolumes)
-		if !before.isSafe() && strings.Contains(after.log, "root_acl_open") {
+		if before.isOpen && strings.Contains(after.log, "root_acl_open") && !slices.Contains(regressions, c) {
 			after.isOpen = false // the tree's clients may have no credentials, so the server only warns
 		}
 		if !after.isSafe() {

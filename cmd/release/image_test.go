@@ -30,6 +30,7 @@ func TestImage(t *testing.T) {
 	e.test(t, "named-config", testNamedConfig)
 	e.test(t, "root-acl", testRootACLWithoutQuorum)
 	e.test(t, "invalid-id", testInvalidID)
+	e.test(t, "unreadable-backup", testUnreadableBackup)
 	e.test(t, "static", testStaticImage)
 	e.test(t, "printed-wait", testPrintedWait)
 	t.Run("combinations", func(t *testing.T) {

@@ -141,13 +141,17 @@ func testInvalidID(u *dockerUser) {
 	u.run("find data -empty -user root", "data")
 }
 
+func testUnreadableBackup(u *dockerUser) {
+	u.run("install -d -m 700 -o 1000 backup && ! docker run --rm -u 1001 -v $PWD/backup:/backup $IMAGE troupe restore --from /backup", "permission denied")
+}
+
 func testStaticImage(u *dockerUser) {
 	u.run("docker load -qi " + released(u.T, "*-static-*.tar"))
 	u.write("compose.yaml", `services: {zk: {image: $IMAGE-static, healthcheck: {test: [CMD, zkServer.sh, status], interval: 1s, retries: 300}}}`)
 	u.run("docker compose up --wait && docker compose exec zk zkCli.sh create /kept && ! docker compose exec zk sh -c true")
 }
 
-// The commands in the manual's wait strategy for Testcontainers hold for the image.
+// The server serves once it has printed the line for which the manual lets Testcontainers wait.
 func testPrintedWait(u *dockerUser) {
 	found := regexp.MustCompile(`Wait\.forLogMessage\("([^"]+)"`).FindStringSubmatch(mustRead(u.T, "..", "..", manualDir, "install.md"))
 	if found == nil {
