@@ -98,7 +98,7 @@ func (s *site) makeMistake() {
 	}
 	kill(v)
 	v.edit(`^follow=.*`, "trustCopiedData=true")
-	if out, err := v.try("troupe check"); err == nil || !strings.Contains(out, "empty tree") {
+	if out, err := v.try("troupe check zoo.cfg"); err == nil || !strings.Contains(out, "empty tree") {
 		s.Errorf("trustCopiedData=true is not refused on a server without data: %s", out)
 	}
 	v.configure()
