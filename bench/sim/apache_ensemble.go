@@ -5,7 +5,9 @@ import (
 	"slices"
 	"time"
 
+	"troupe/actors/data/tree/znode"
 	"troupe/cluster/apache"
+	"troupe/persistence/zookeeper"
 	"troupe/wire"
 	"troupe/wire/peermsg"
 	"troupe/wire/schema"
@@ -23,6 +25,7 @@ type apacheEnsemble struct {
 	hasQuorum         bool // a quorum has acknowledged the leader's history
 	lackedQuorum      bool // the leader lacked a quorum at its last tick
 	conns             []*apacheConn
+	servesFrom        time.Duration // the end of the first election, until which the leader has no snapshot to send
 }
 
 // apacheConn is a Troupe server's connection to the leader of the Apache ZooKeeper ensemble.
@@ -35,6 +38,10 @@ type apacheConn struct {
 	upToDate       bool // the server has received UPTODATE
 	acked          wire.Zxid
 	closed         bool
+	offer          apache.Received // the leader's DIFF, TRUNC or SNAP
+	snapshot       *state          // the content of a SNAP; nil if it shows that the ensemble has handed over
+	onOffer        func(apache.SyncOffer)
+	onLost         func()
 	lastDeliveryAt [2]time.Duration // delivery time of the last packet, to the leader and to the server
 }
 
@@ -43,7 +50,7 @@ type apacheConn struct {
 const newServerQuorum = 2
 
 func newApacheEnsemble(w *world) *apacheEnsemble {
-	o := &apacheEnsemble{w: w}
+	o := &apacheEnsemble{w: w, servesFrom: w.randUpTo(500 * time.Millisecond)}
 	o.elect()
 	o.tick()
 	return o
@@ -96,7 +103,7 @@ func (o *apacheEnsemble) elect() {
 	if at := o.pendingReconfig(); at >= 0 {
 		voting := 0
 		for _, n := range o.w.nodes {
-			if n.acceptsConnections() && n.disk.voteNeeded && n.seekingLeader {
+			if n.acceptsConnections() && n.seekingLeader {
 				voting++
 			}
 		}
@@ -145,7 +152,7 @@ func (o *apacheEnsemble) tick() {
 		return
 	}
 	o.lackedQuorum = weak
-	if o.hasQuorum && !o.hasCutOver() {
+	if o.hasQuorum && !o.hasCutOver() && o.w.now >= o.servesFrom {
 		o.propose(schema.Record{}, &wire.Create{Kind: wire.OpCreate, Path: fmt.Sprintf("/old%d", len(o.log)), ACL: wire.OpenACL}, nil)
 	}
 }
@@ -156,7 +163,7 @@ func (o *apacheEnsemble) propose(r schema.Record, q wire.Request, servers []wire
 	if k := len(o.log); k > 0 {
 		last = o.log[k-1].Zxid
 	}
-	r.Zxid, r.ClusterVersion, r.Time = max(last, wire.MakeZxid(o.epoch, 0))+1, schema.MaxClusterVersion, o.w.now.Milliseconds()
+	r.Zxid, r.ClusterVersion, r.Time = max(last, wire.MakeZxid(o.epoch, 0))+1, schema.ClusterVersionOfMigratedTxns, o.w.now.Milliseconds()
 	r.Flags |= schema.FlagFromZooKeeper
 	if q != nil {
 		var e wire.Encoder
@@ -233,10 +240,17 @@ func (o *apacheEnsemble) syncLearner(l *apacheConn, last wire.Zxid) {
 	for ; from < committed && o.log[from].Zxid <= last; from++ {
 		common = o.log[from].Zxid
 	}
-	if common == last {
+	switch {
+	case last == 0 && o.w.now >= o.servesFrom:
+		if !o.hasCutOver() {
+			from = len(o.w.history.committed) // the checks must have seen each record in it
+			l.snapshot = o.snapshot(from)
+		}
+		l.send(peermsg.PacketSnap, 0, nil)
+	case common == last, last == emptyApacheZxid:
 		l.send(peermsg.PacketDiff, last, nil)
-	} else {
-		l.send(peermsg.PacketTrunc, common, nil)
+	default:
+		l.send(peermsg.PacketTrunc, max(common, emptyApacheZxid), nil)
 	}
 	for i := from; i < len(o.log); i++ {
 		if i < committed || l.acknowledges {
@@ -248,6 +262,21 @@ func (o *apacheEnsemble) syncLearner(l *apacheConn, last wire.Zxid) {
 	}
 	l.synced = true
 	l.send(peermsg.PacketNewLeader, wire.MakeZxid(o.epoch, 0), nil)
+}
+
+// emptyApacheZxid is the zxid of an Apache ensemble that serves, but has no transaction yet.
+var emptyApacheZxid = wire.MakeZxid(1, 0)
+
+// snapshot returns a server's copy of the tree after some committed records.
+func (o *apacheEnsemble) snapshot(records int) *state {
+	t := znode.NewRestorer(zookeeper.SessionPassword).Tree(emptyApacheZxid, zookeeper.ConfigAfterMigration(nil, emptyApacheZxid))
+	s := &state{tree: t, index: records}
+	for i := range records {
+		applyTo(t, &o.log[i].Record)
+		s.last = o.w.history.committed[i]
+	}
+	s.zxid = t.AppliedZxid()
+	return s
 }
 
 // sendUpToDate sends UPTODATE once a quorum has the leader's history.

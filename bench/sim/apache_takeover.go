@@ -8,6 +8,7 @@ import (
 
 	"troupe/actors/data/tree/znode"
 	"troupe/cluster/apache"
+	"troupe/cluster/startup"
 	"troupe/cluster/zab"
 	"troupe/wire"
 	"troupe/wire/peermsg"
@@ -21,17 +22,11 @@ import (
 // apacheFollowState is a Troupe server's in-memory state while it follows the Apache ZooKeeper ensemble that it will replace.
 type apacheFollowState struct {
 	learner            *apache.Learner
-	apacheConn         *apacheConn // nil while there is no leader
-	seekingLeader      bool        // the server is searching for the Apache leader, and votes in the Apache election if necessary
-	takeoverRequested  bool        // the server was asked to take over by reconfiguring the Apache ensemble
-	followRemovedEarly bool        // the setting "follow" was removed from zoo.cfg before the takeover
-}
-
-// apacheDiskState is a server's stored state of the migration from Apache ZooKeeper.
-type apacheDiskState struct {
-	isCopy       bool      // the data are a copy of the Apache ensemble's, and no Troupe epoch has started since
-	voteNeeded   bool      // the Apache ensemble may need this server's vote
-	handoverZxid wire.Zxid // the zxid at which the Apache ensemble handed over
+	apacheConn         *apacheConn       // nil while there is no leader
+	seekingLeader      bool              // the server is searching for the Apache leader, and votes in the Apache election if necessary
+	takeoverRequested  bool              // the server was asked to take over by reconfiguring the Apache ensemble
+	followRemovedEarly bool              // the setting "follow" was removed from zoo.cfg before the takeover
+	progress           peermsg.Migration // what the server tells the other new servers
 }
 
 // takeoverServerIDs returns the ids that the Troupe servers have as members of the Apache ensemble.
@@ -47,9 +42,6 @@ func successor(id wire.ServerID) wire.ServerID { return 200 + id }
 // planTakeover creates the Apache ZooKeeper ensemble, and schedules its takeover by the Troupe servers.
 func (w *world) planTakeover() {
 	w.apache = newApacheEnsemble(w)
-	for _, n := range w.nodes {
-		n.disk.isCopy = true
-	}
 	for range 3 {
 		w.at(w.randBetween(w.params.faultsFrom, w.params.faultsUntil), w.apache.loseLeader)
 	}
@@ -64,6 +56,9 @@ func (w *world) planTakeover() {
 // unfollow restarts all servers. If early is true, they restart without the setting "follow", which names the Apache
 // ensemble, as if the operator had removed it too early. Otherwise the setting is restored.
 func (w *world) unfollow(early bool) {
+	if early && slices.ContainsFunc(w.nodes, func(n *node) bool { return !n.disk.imported }) {
+		return // nothing tells an empty server that it is part of a migration
+	}
 	for _, n := range w.nodes {
 		w.stop(n)
 		n.followRemovedEarly = early
@@ -73,7 +68,7 @@ func (w *world) unfollow(early bool) {
 
 // takeOver repeatedly asks a random server to take over from the Apache ensemble, until the takeover has happened.
 func (w *world) takeOver(mark apache.MarkerKind) {
-	if !slices.ContainsFunc(w.nodes, func(n *node) bool { return n.disk.isCopy }) || w.result.ElectedLeaders > 0 {
+	if !slices.ContainsFunc(w.nodes, (*node).awaitsCutover) || w.result.ElectedLeaders > 0 {
 		return
 	}
 	if n := pick(w, w.nodes); n.acceptsConnections() && n.apacheConn != nil && n.learner.Serving() {
@@ -89,88 +84,139 @@ func (w *world) takeOver(mark apache.MarkerKind) {
 	w.after(w.randBetween(time.Second, 3*time.Second), func() { w.takeOver(mark) })
 }
 
-// hasTakenOver reports whether a starting server can proceed as a member of the Troupe ensemble. If not, it makes the
-// server follow the Apache ensemble or, if its disk records the cutover, restart as a member.
-func (n *node) hasTakenOver() bool {
-	if n.w.apache == nil || !n.disk.isCopy {
-		return true
-	}
-	n.w.o.PlantedBug.migrationState(n.disk)
-	o := n.learnerOptions()
-	marked := false
-	for id := range o.Sessions {
-		marked = marked || apache.IsMarkerSession(id, apache.MarkerCutover)
-	}
-	if marked || o.CutoverCommitted(n.disk.handoverZxid) || n.followRemovedEarly && n.w.o.PlantedBug == LeadBeforeCutover {
-		n.startAsMember()
-	} else {
-		n.findOldLeader(n.w.now)
-	}
-	return false
-}
-
-// learnerOptions returns the options with which this server connects to the Apache leader.
-func (n *node) learnerOptions() apache.Options {
+// awaitsCutover reports whether the server has yet to learn of the cutover, as far as its disk shows.
+func (n *node) awaitsCutover() bool {
 	d := n.disk
-	last, _ := d.log.last()
-	o := apache.Options{Self: successor(n.id), SessionPrefix: byte(successor(n.id)), IsVoter: d.voteNeeded, AcceptedEpoch: d.accepted,
-		CurrentEpoch: last.Epoch(), LastZxid: last,
-		CommittedZxid: n.tree.AppliedZxid(), Sessions: make(map[wire.SessionID]int32), NowMillis: n.wall()}
-	for _, e := range d.log.entries[d.log.indexAfter(n.tree.AppliedZxid()):] {
-		o.UnappliedTxns = append(o.UnappliedTxns, &peermsg.ApacheTxn{Record: e.record})
+	cutover := n.w.cutoverZxid()
+	return cutover == 0 || d.current <= cutover.Epoch()
+}
+
+// cutoverZxid returns the zxid at which the Apache ensemble has handed over, or 0.
+func (w *world) cutoverZxid() wire.Zxid {
+	if o := w.apache; o != nil {
+		if i := slices.IndexFunc(o.log[:o.done], func(t peermsg.ApacheTxn) bool { return isCutover(&t) }); i >= 0 {
+			return o.log[i].Zxid
+		}
 	}
-	for id, s := range n.responder.Sessions().Sessions {
-		o.Sessions[id] = s
-	}
-	return o
+	return 0
 }
 
-// endsWithCutover reports whether the log ends with the record that marks the cutover from Apache ZooKeeper. The new
-// ensemble's cluster id is provisional until another record follows.
-func (d *disk) endsWithCutover() bool {
-	k := len(d.log.entries)
-	return k > 0 && apache.IsMarkerSession(d.log.entries[k-1].record.Session, apache.MarkerCutover)
-}
-
-// startAsMember starts the server as a member of the Troupe ensemble, once it has all records of the Apache ensemble.
-func (n *node) startAsMember() {
-	n.crash(false)
-	d := n.disk
-	d.committed, _ = d.log.last()
-	d.accepted, d.isCopy, d.logIntact = d.committed.Epoch()+1, false, true
-	d.current = d.accepted
-	n.boot()
-}
-
-// findOldLeader searches for the leader of the Apache ensemble.
-func (n *node) findOldLeader(since time.Duration) {
-	w := n.w
-	n.seekingLeader = true
-	others := slices.ContainsFunc(w.nodes, func(o *node) bool { return o.serving })
-	switch {
-	case w.now-since > time.Second && (others || n.disk.voteNeeded && w.apache.hasHandedOver() && !n.followRemovedEarly):
-		n.joinNewEnsemble()
-	case w.apache.hasLeader && !n.followRemovedEarly && len(n.disk.queue) == 0:
-		n.seekingLeader = false
-		l := &apacheConn{node: n, incarnation: n.incarnation}
-		w.apache.conns = append(w.apache.conns, l)
-		n.apacheConn, n.learner = l, apache.New(n.learnerOptions())
-		n.writes(l, n.learner.Start())
-	default:
-		n.after(100*time.Millisecond, func() { n.findOldLeader(since) })
-	}
-}
-
-// joinNewEnsemble makes a server join the other Troupe servers after they have taken over from Apache ZooKeeper. The
-// server keeps its data only if its log ends with the cutover marker.
-func (n *node) joinNewEnsemble() {
-	if o := n.learnerOptions(); o.EndsWithCutoverMarker() {
-		n.startAsMember()
+// maybeCutPowerAfterCutover is a crash point for all servers, after each write between a server's cutover and the end of its
+// first synchronization.
+func (w *world) maybeCutPowerAfterCutover(n *node) {
+	if w.apache == nil || w.now > w.params.faultsUntil || !n.started {
 		return
 	}
-	n.crash(false)
-	n.disk.wipe()
-	n.boot()
+	d := n.disk
+	last, _ := d.log.last()
+	othersImported := !slices.ContainsFunc(w.nodes, func(o *node) bool { return o != n && !o.disk.imported })
+	isSynchronizing := last > w.cutoverZxid()
+	inject := func(f fault) { w.after(0, func() { w.inject(f, n) }) }
+	switch {
+	case d.ensemble != "" && othersImported && w.oneIn(2): // only this server has the cluster id
+		inject(fault{"power loss on all servers, longest", time.Second, 4 * time.Second, func(w *world, n *node, d time.Duration) {
+			n.crashFor(d+4*time.Second, true)
+			powerCutOfAll(w, n, d)
+		}})
+	case !d.imported:
+	case isSynchronizing && w.oneIn(2), w.oneIn(30):
+		inject(fault{"power loss on all servers", time.Second, 0, powerCutOfAll})
+	case w.oneIn(5): // the others get ahead of this server
+		inject(fault{"crash after the cutover", 3 * time.Second, 0, crashFault})
+	}
+}
+
+// checkEnterWithoutLeader is called when a starting server stores a current epoch by itself. In an election, that epoch claims
+// the history of its leader. So it may only be the one after the cutover, which has no leader.
+func (w *world) checkEnterWithoutLeader(n *node, e wire.Epoch) {
+	if cutover := w.cutoverZxid(); e > n.disk.current && e != cutover.Epoch()+1 {
+		w.fail(Synchronization, "%v enters epoch %d without a leader, although the cutover was at %v", n, e, cutover)
+	}
+}
+
+// positionForOld returns the log position with which a running server joins the next Apache leader.
+func (n *node) positionForOld() apache.Options {
+	d := n.disk
+	last, _ := d.log.last()
+	return apache.Options{IsVoter: d.migration.IsVoter, AcceptedEpoch: d.accepted, CurrentEpoch: last.Epoch(), LastZxid: last,
+		CommittedZxid: n.tree.AppliedZxid(), UnappliedTxns: n.learner.UnappliedTxns(), Sessions: sessionTimeouts(n.tree)}
+}
+
+// findOldLeader performs that step of a start, and then the remaining ones.
+func (s *start) findOldLeader(step startup.FindOldLeader) {
+	n := s.n
+	n.disconnectFromOld()
+	if !n.alive {
+		n.startProcess()
+	}
+	n.after(step.After, func() {
+		n.joinOld(step.Position, n.w.now, func(offer apache.SyncOffer, takenOver bool) {
+			s.facts.Offer = offer
+			s.facts.NoOldLeader = takenOver
+			s.run()
+		})
+	})
+}
+
+// rejoinOld makes a server that has lost the Apache leader join the next one. If that is not possible with its data, it
+// restarts.
+func (n *node) rejoinOld() {
+	n.disk.whenIdle(func() {
+		n.joinOld(n.positionForOld(), n.w.now, func(offer apache.SyncOffer, takenOver bool) {
+			if takenOver || offer.NeedsSnapshot(max(n.tree.AppliedZxid(), n.disk.committed)) {
+				n.crash(false)
+				n.boot()
+				return
+			}
+			n.synchronizeWithOld()
+		})
+	})
+}
+
+// joinOld searches until it has the offer of an Apache leader, or learns that the new ensemble has taken over.
+func (n *node) joinOld(o apache.Options, since time.Duration, done func(offer apache.SyncOffer, takenOver bool)) {
+	w := n.w
+	follows := !n.followRemovedEarly
+	n.seekingLeader = follows && o.IsVoter
+	peerKnows := slices.ContainsFunc(w.nodes, func(peer *node) bool {
+		return peer != n && peer.acceptsConnections() && w.pairOf(n, peer).blocked == [2]int{} && o.MayJoinNewEnsemble(peer.progress)
+	})
+	votesShowCutover := n.seekingLeader && w.now-since > time.Second && w.apache.hasHandedOver()
+	switch {
+	case peerKnows || votesShowCutover:
+		n.seekingLeader = false
+		done(apache.SyncOffer{}, true)
+	case w.apache.hasLeader && follows:
+		n.seekingLeader = false
+		l := &apacheConn{node: n, incarnation: n.incarnation}
+		l.onOffer = func(offer apache.SyncOffer) { done(offer, false) }
+		l.onLost = func() { n.joinOld(o, w.now, done) }
+		w.apache.conns = append(w.apache.conns, l)
+		o.Self = successor(n.id)
+		o.SessionPrefix = byte(o.Self)
+		o.NowMillis = n.wall()
+		n.apacheConn = l
+		n.learner = apache.New(o)
+		n.writes(l, n.learner.Start())
+	default:
+		n.after(100*time.Millisecond, func() { n.joinOld(o, since, done) })
+	}
+}
+
+// synchronizeWithOld accepts the Apache leader's offer.
+func (n *node) synchronizeWithOld() {
+	l := n.apacheConn
+	l.onLost = n.rejoinOld
+	if l.offer.Kind != peermsg.PacketSnap {
+		n.stepApacheFollower(l.offer)
+	}
+}
+
+func (n *node) disconnectFromOld() {
+	if n.apacheConn != nil {
+		n.apacheConn.closed = true
+		n.apacheConn = nil
+	}
 }
 
 func (n *node) writes(l *apacheConn, x apache.Effect) {
@@ -184,7 +230,14 @@ func (n *node) writes(l *apacheConn, x apache.Effect) {
 
 // receiveFromOld handles a packet from the Apache leader.
 func (n *node) receiveFromOld(l *apacheConn, h apache.Received) {
-	if n.apacheConn == l {
+	if n.apacheConn != l {
+		return
+	}
+	switch h.Kind {
+	case peermsg.PacketDiff, peermsg.PacketTrunc, peermsg.PacketSnap:
+		l.offer = h
+		l.onOffer(apache.SyncOffer{Kind: h.Kind, Zxid: h.Zxid})
+	default:
 		n.stepApacheFollower(h)
 	}
 }
@@ -192,8 +245,8 @@ func (n *node) receiveFromOld(l *apacheConn, h apache.Received) {
 // oldLeaderLost handles the loss of the connection to the Apache leader.
 func (n *node) oldLeaderLost(l *apacheConn) {
 	if n.apacheConn == l {
-		l.closed, n.apacheConn = true, nil
-		n.findOldLeader(n.w.now)
+		n.disconnectFromOld()
+		l.onLost()
 	}
 }
 
@@ -225,7 +278,7 @@ func (n *node) performOld(l *apacheConn, x apache.Effect) {
 		n.requestCutoverReconfig()
 	case apache.RejoinAsVoter:
 		n.after(n.w.randUpTo(10*time.Millisecond), func() {
-			n.disk.voteNeeded = true
+			n.disk.migration.IsVoter = true
 			n.oldLeaderLost(l)
 		})
 	case apache.VoteMarkerCreated:
@@ -244,7 +297,7 @@ func (n *node) performOld(l *apacheConn, x apache.Effect) {
 
 // requestCutoverReconfig asks the Apache leader for the reconfiguration that removes all Apache servers.
 func (n *node) requestCutoverReconfig() {
-	if n.takeoverRequested && n.apacheConn != nil && n.learner.Serving() && n.disk.voteNeeded {
+	if n.takeoverRequested && n.apacheConn != nil && n.learner.Serving() && n.disk.migration.IsVoter {
 		n.after(0, func() {
 			if n.apacheConn != nil {
 				n.stepApacheFollower(apache.Reconfigure{})
@@ -260,16 +313,15 @@ func (n *node) cutOver(x apache.Cutover) {
 		n.w.fail(Durability, "%v takes over at %v, which the Apache ensemble has not committed", n, x.Zxid)
 	}
 	n.w.summarize("server %d learns that the Apache ensemble has handed over at %v", n.id, x.Zxid)
-	n.apacheConn.closed, n.apacheConn = true, nil
-	epoch := x.Zxid.Epoch() + 1
-	n.disk.enqueue(diskOp{kind: diskSetAcceptedEpoch, epoch: epoch})
-	n.disk.enqueue(diskOp{kind: diskSetCurrentEpoch, epoch: epoch, markIntact: true})
-	n.after(n.w.randUpTo(10*time.Millisecond), func() { n.disk.handoverZxid = x.Zxid })
+	n.disconnectFromOld()
+	plan := startup.AtCutover(x.Zxid, n.disk.migration.IsVoter)
+	n.disk.enqueue(diskOp{kind: diskSetAcceptedEpoch, epoch: plan.FirstEpoch})
+	n.disk.enqueue(diskOp{kind: diskSetCurrentEpoch, epoch: plan.FirstEpoch})
+	n.after(n.w.randUpTo(10*time.Millisecond), func() { n.disk.migration = plan.Migration })
+	n.importedZxid = plan.ImportedZxid
+	n.progress = peermsg.Migration{Phase: peermsg.MigrationHandedOver, CutoverZxid: x.Zxid}
 	n.tail = nil
-	n.disk.whenIdle(func() {
-		n.w.eachLink(n, (*serverPair).reconnect)
-		n.start()
-	})
+	n.disk.whenIdle(n.start)
 }
 
 // onApacheProposal records an Apache leader's proposal as broadcast, for the checks of Zab's properties.
@@ -281,7 +333,7 @@ func (c *globalHistory) onApacheProposal(hash uint64, z wire.Zxid) {
 // hasNoPeerLinks reports whether the server has no links to its peers: it still follows the Apache ensemble, is not a
 // member yet, or has a configuration file that lists no other server.
 func (n *node) hasNoPeerLinks() bool {
-	return n.hasStandaloneConfig() || n.bootstrapper != nil || n.w.apache != nil && n.disk.isCopy
+	return n.hasStandaloneConfig() || n.bootstrapper != nil || n.w.apache != nil && !n.started
 }
 
 // isMarkerSession reports whether a session is a marker: a session that a Troupe server creates in the Apache ensemble

@@ -70,7 +70,7 @@ func (n *node) loadMemberState() {
 	if !n.selfManaged || n.standalone {
 		return
 	}
-	if p.ServerID != 0 && (!p.HasLeft || n.trustsEmptyServers) {
+	if n.hasMemberID() {
 		n.id, n.file = p.ServerID, w.parse(p.Config).QuorumConfig()
 		n.startLocating()
 		return
@@ -80,11 +80,17 @@ func (n *node) loadMemberState() {
 	}
 	last, _ := n.disk.log.last()
 	info := peermsg.NodeInfo{ProcessID: n.processID(), EnsembleSize: n.size, HasData: last != 0 && !p.HasLeft}
-	if n.onlyRestored() && !p.HasLeft {
+	if n.disk.endsAt(n.disk.importedZxid) && !p.HasLeft {
 		info.HasData, info.DataImported, info.Restore = false, true, n.disk.restore
 	}
 	n.id, n.bootstrapper = 0, p.Bootstrapper(info, n.trustsEmptyServers || w.o.PlantedBug == WipedServerKeepsID)
 	n.info, n.callers, n.listenUntil = n.bootstrapper.NodeInfo(), nil, n.now()+lifecycle.StartupProbeWait(probeInterval)
+}
+
+// hasMemberID reports whether a self-managed server starts as a member.
+func (n *node) hasMemberID() bool {
+	p := &n.disk.memberState
+	return p.ServerID != 0 && (!p.HasLeft || n.trustsEmptyServers)
 }
 
 func (n *node) processID() uint64 { return uint64(n.incarnation+1)<<8 | uint64(n.slot) }

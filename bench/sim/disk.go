@@ -9,6 +9,7 @@ import (
 	"troupe/actors/data/tree/znode"
 	"troupe/cluster/apache"
 	"troupe/cluster/bootstrap"
+	"troupe/cluster/startup"
 	"troupe/cluster/zab"
 	"troupe/wire"
 	"troupe/wire/peermsg"
@@ -85,6 +86,8 @@ const (
 	diskSetCurrentEpoch
 	diskReplace
 	diskSetEpochHistory
+	diskSetCommitted
+	diskResetEpochs
 )
 
 // state is a checkpoint: an immutable tree, and its position in the log.
@@ -96,7 +99,7 @@ type state struct {
 }
 
 // disk is a server's simulated disk. Operations complete in order. In a crash, a random prefix of the queued operations
-// completes, and the rest is lost.
+// completes, and the rest is lost. TestDisk_MatchesTheWAL keeps its metadata like that of package wal.
 type disk struct {
 	w              *world
 	node           *node
@@ -109,12 +112,13 @@ type disk struct {
 	ensemble          string
 	history           peermsg.EpochHistory
 	logIntact         bool
+	integrityStored   bool     // until it is, logIntact says whether the log has records
 	quorumRules       []string // the persisted rules (voters, groups and weights) by which quorums are counted
 	state             *state
 	memberState       bootstrap.MemberState // the stored identity and membership of a self-managed server
 	damage            *damage               // nil while the disk is intact
 	emptied           bool                  // a repair has discarded the data, so the server must not bootstrap
-	apacheDiskState
+	migration         startup.Migration
 	lostWritesState
 	restoreMetadata
 
@@ -182,6 +186,7 @@ func (d *disk) runNextOp() {
 			d.makeDurable(&done[i])
 		}
 		d.w.countDiskWrite()
+		d.w.maybeCutPowerAfterCutover(d.node)
 		d.runNextOp()
 		d.notify(&done[k-1])
 		if len(d.queue) == 0 {
@@ -212,30 +217,84 @@ func (d *disk) makeDurable(o *diskOp) {
 			d.w.fail(OneLeader, "server %d: its accepted epoch goes back from %d to %d", d.node.id, d.accepted, o.epoch)
 		}
 		d.accepted = o.epoch
+		d.integrityStored = d.integrityStored || !d.logIntact
 		d.node.highestAccepted = max(d.node.highestAccepted, o.epoch)
 	case diskSetCurrentEpoch:
 		if o.epoch < d.current {
 			d.w.fail(OneLeader, "server %d: its current epoch goes back from %d to %d", d.node.id, d.current, o.epoch)
 		}
-		if last, _ := d.log.last(); last != 0 && last.Epoch() <= d.current && d.ensemble != "" && d.ensemble != o.ensemble && !d.endsWithCutover() {
+		last, _ := d.log.last()
+		hasFinalID := d.ensemble != "" && last != 0 && last.Epoch() <= d.current && last != d.w.cutoverZxid()
+		if hasFinalID && d.ensemble != o.ensemble {
 			d.w.fail(OneLeader, "server %d belongs to ensemble %s, but enters an epoch of ensemble %s", d.node.id, d.ensemble, o.ensemble)
 		}
-		d.current, d.isCopy = o.epoch, false
+		d.current = o.epoch
 		d.node.highestCurrent = max(d.node.highestCurrent, o.epoch)
 		if o.markIntact {
-			d.ensemble, d.logIntact, d.imported, d.unverified = o.ensemble, true, false, false
+			d.ensemble = o.ensemble
+			d.storeIntegrity(true)
 		}
 	case diskReplace:
 		old := d.node.diskState()
 		next := old.AfterSnapshot(o.state.zxid)
-		d.accepted, d.current, d.ensemble, d.logIntact, d.imported, d.unverified = next.AcceptedEpoch, next.CurrentEpoch,
-			next.ClusterID, next.LogIntact, false, false
+		d.accepted = next.AcceptedEpoch
+		d.current = next.CurrentEpoch
+		d.ensemble = next.ClusterID
+		d.storeIntegrity(next.LogIntact)
 		d.state, d.committed = o.state, o.state.zxid
 		d.log = simLog{trimmedZxid: o.state.zxid, trimmedHash: o.state.last.cumulativeHash}
 		d.history, d.node.diverged = o.history, false
 	case diskSetEpochHistory:
 		d.history = o.history
+	case diskSetCommitted:
+		d.committed = max(d.committed, o.zxid)
+	case diskResetEpochs:
+		next := d.node.diskState()
+		next.ResetEpochs()
+		d.current = next.CurrentEpoch
+		d.history = next.History
+		d.ensemble = next.ClusterID
+		d.logIntact = next.LogIntact
+		d.integrityStored = true
 	}
+	if last, _ := d.log.last(); !d.integrityStored {
+		d.logIntact = last != 0
+	}
+}
+
+// storeIntegrity is called once the log has a leader's data, which ends an import or a repair.
+func (d *disk) storeIntegrity(intact bool) {
+	d.logIntact = intact
+	d.integrityStored = true
+	d.imported = false
+	d.unverified = false
+	d.emptied = false
+}
+
+// markEmptied records that a repair has discarded the data.
+func (d *disk) markEmptied() {
+	d.storeIntegrity(false)
+	d.emptied = true
+}
+
+// storeImport replaces the log and the checkpoint by imported data.
+func (d *disk) storeImport(s *state, accepted, current wire.Epoch) {
+	d.removeImport()
+	d.state = s
+	d.log = simLog{trimmedZxid: s.zxid, trimmedHash: s.last.cumulativeHash}
+	d.pendingImage = d.log
+	d.accepted = accepted
+	d.current = current
+	d.storeIntegrity(true)
+	d.imported = true
+	d.importedZxid = s.zxid
+}
+
+// removeImport deletes the log and the checkpoint.
+func (d *disk) removeImport() {
+	migration := d.migration
+	d.wipe()
+	d.migration = migration
 }
 
 // notify notifies the server that a disk operation is complete.

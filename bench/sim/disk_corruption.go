@@ -234,7 +234,9 @@ func (n *node) applyRepair(decision repair.Decision) {
 	d, local := n.disk, n.disk.damage.local
 	n.w.summarize("server %d rebuilds its data up to %v", n.id, local.RecoverableZxid)
 	if !local.Lossless {
-		d.logIntact, d.accepted, d.current = true, max(d.accepted, local.LastZxid.Epoch()), local.RecoverableZxid.Epoch()
+		d.storeIntegrity(true)
+		d.accepted = max(d.accepted, local.LastZxid.Epoch())
+		d.current = local.RecoverableZxid.Epoch()
 	}
 	d.damage = nil
 	n.w.bootSoon(n)
@@ -254,7 +256,10 @@ func (n *node) discardData(expires bool) {
 	w.summarize("server %d quarantines its files", n.id)
 	rules := n.disk.quorumRules
 	n.disk.wipe()
-	n.disk.quorumRules, n.disk.emptied = rules, w.o.PlantedBug != RepairWithoutQuorum
+	n.disk.quorumRules = rules
+	if w.o.PlantedBug != RepairWithoutQuorum {
+		n.disk.markEmptied()
+	}
 	w.bootSoon(n)
 }
 

@@ -7,6 +7,7 @@
 //
 //	sim.go, net.go, disk.go            clock and event queue, links, disks with unsynced writes
 //	node*.go, leader_follower.go       a server, and the drivers of its state machines
+//	startup.go                         its start, by the plans of package startup
 //	apply.go, sessions.go, ...         its tree, sessions, local sessions and read-only mode
 //	bootstrap.go, autopilot.go, ...    its discovery, probes and membership
 //	client.go, conn.go                 client applications and their connections

@@ -233,7 +233,7 @@ func (w *world) heal() {
 		w.at(w.healed, w.heal)
 		return
 	}
-	if w.apache != nil && slices.ContainsFunc(w.nodes, func(n *node) bool { return n.disk.isCopy }) {
+	if w.apache != nil && slices.ContainsFunc(w.nodes, (*node).awaitsCutover) {
 		w.after(time.Second, w.heal)
 		return
 	}

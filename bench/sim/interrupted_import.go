@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"troupe/actors/data/tree/znode"
+	"troupe/cluster/startup"
 	"troupe/wire"
 	"troupe/wire/peermsg"
 )
@@ -44,6 +45,9 @@ func (w *world) planImport(members []*node) {
 		w.configure(n)
 		if !p.FromBackup {
 			n.disk.unverified, n.disk.restore, n.disk.history = false, peermsg.RestorePoint{}, nil
+			if i < p.ServersWithData {
+				n.disk.zooKeeperFiles = startup.ReadableZooKeeperFiles
+			}
 		}
 		if !p.LastServerStartsLate || i < len(members)-1 {
 			w.at(w.randUpTo(200*time.Millisecond), n.boot)

@@ -71,7 +71,7 @@ func (n *node) leaderLost(by wire.ServerID) {
 
 func (n *node) ensembleName() string {
 	name := string([]byte{'a' + byte(n.w.rnd.IntN(26)), 'a' + byte(n.w.rnd.IntN(26)), 'a' + byte(n.id)})
-	if n.fromBackup() {
+	if n.beganAsImport {
 		return lifecycle.ImportedClusterID + "-" + name
 	}
 	return name

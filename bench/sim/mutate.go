@@ -310,6 +310,6 @@ func eventsLast(all []wire.Reply) []wire.Reply {
 // migrationState lets a planted bug alter a server's stored state of the migration from Apache ZooKeeper.
 func (m PlantedBug) migrationState(d *disk) {
 	if m == ForgetApacheVoterRole {
-		d.voteNeeded = false
+		d.migration.IsVoter = false
 	}
 }

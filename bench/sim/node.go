@@ -46,6 +46,8 @@ type node struct {
 	delivered      deliveredRecord      // the last record applied
 	responder      *responder.Responder // applies records to the server's tree, and answers reads
 	corrupt        bool
+	beganAsImport  bool // see startup.ImportTraces.Origin
+	importedZxid   wire.Zxid
 
 	elector              *election.Elector
 	lastElectorMessageAt time.Duration             // when the elector's last message arrives
@@ -194,12 +196,9 @@ func (n *node) pause(d time.Duration) {
 	})
 }
 
-// boot starts the server from its disk.
-func (n *node) boot() {
-	if n.alive || n.refusesStandalone() || n.awaitsRepair() {
-		return
-	}
-	n.setAsideUnused()
+// startProcess rebuilds the server's state from its disk. A migrating server does so again once it has found the old leader.
+func (n *node) startProcess() {
+	wasAlive := n.alive
 	w, d := n.w, n.disk
 	n.alive = true
 	if d.binaryRefusesStart(n.installedVersion) {
@@ -240,6 +239,10 @@ func (n *node) boot() {
 		}
 		n.tail = []*zab.Batch{b}
 	}
+	n.recoverOrigin()
+	if wasAlive {
+		return
+	}
 	w.eachLink(n, func(p *serverPair) {
 		if p.stream != nil {
 			p.stream.sever([2]time.Duration{w.randUpTo(5 * time.Millisecond), w.randUpTo(5 * time.Millisecond)})
@@ -249,19 +252,6 @@ func (n *node) boot() {
 	n.next = n.now() + tickInterval
 	n.after(tickInterval, n.tick)
 	n.after(leaseCheckInterval, n.enforceLeases)
-	if n.bootstrapper != nil {
-		n.discoveryRound()
-		return
-	}
-	if !n.hasTakenOver() {
-		return
-	}
-	w.o.PlantedBug.onBoot(n)
-	if w.oneIn(8) && w.operatorState == nil {
-		n.after(w.randUpTo(time.Second), n.start) // a slow recovery
-		return
-	}
-	n.start()
 }
 
 func (d *disk) String() string {

@@ -21,6 +21,9 @@ func (n *node) performNodeEffects(effects []lifecycle.Effect) {
 // start sends the state machine its first event.
 func (n *node) start() {
 	n.started = true
+	if n.w.apache != nil { // a migrating server has no links before
+		n.w.eachLink(n, (*serverPair).reconnect)
+	}
 	n.performNodeEffects(n.machine.Start(n.LocalState()))
 }
 
@@ -39,11 +42,7 @@ func (n *node) FlushLog() {
 }
 
 // ResetEpochs implements lifecycle.Host.
-func (n *node) ResetEpochs() {
-	d := n.diskState()
-	d.ResetEpochs()
-	n.disk.current, n.disk.history, n.disk.ensemble, n.disk.logIntact = d.CurrentEpoch, d.History, d.ClusterID, d.LogIntact
-}
+func (n *node) ResetEpochs() { n.disk.makeDurable(&diskOp{kind: diskResetEpochs}) }
 
 // StartElection implements lifecycle.Host.
 func (n *node) StartElection(f lifecycle.StartElection) {
@@ -51,7 +50,7 @@ func (n *node) StartElection(f lifecycle.StartElection) {
 	n.tracef("starts an election: %+v, ineligible %v", p.LogPosition(), f.Ineligible)
 	n.lastElectionID = f.ElectionID
 	n.stepElector(election.StartElection{Config: p.LatestConfig(), LogPosition: n.w.o.PlantedBug.logPosition(&p), Ineligible: f.Ineligible,
-		HasServed: f.HasServed, WasEmptied: f.WasEmptied})
+		UnverifiedImport: p.UnverifiedImport, HasServed: f.HasServed, WasEmptied: f.WasEmptied})
 }
 
 // ReloadDiskState implements lifecycle.Host.
@@ -69,6 +68,7 @@ func (n *node) StartRole(f lifecycle.StartRole) { n.startRole(f.Leader, f.Joiner
 // Serve implements lifecycle.Host.
 func (n *node) Serve(lifecycle.Serve) {
 	n.w.watchLostWrites(n)
+	n.progress.Phase = peermsg.MigrationTakenOver
 	n.startServing()
 }
 

@@ -58,7 +58,7 @@ func (n *node) memberInfo() peermsg.NodeInfo {
 	config, _ := n.config()
 	c := peermsg.NodeInfo{ProcessID: n.processID(), IsMember: !n.duplicate, ID: n.id, Membership: config.text,
 		InitialCluster: n.disk.memberState.InitialCluster, Leader: n.leaderAddress(),
-		ServerLine: n.serverLine(), ClusterID: n.disk.ensemble, Restore: n.disk.restore, DataImported: n.onlyRestored()}
+		ServerLine: n.serverLine(), ClusterID: n.disk.ensemble, Restore: n.disk.restore, DataImported: n.disk.endsAt(n.importedZxid)}
 	for _, id := range slices.Sorted(maps.Keys(n.located)) {
 		c.ChangedPeerAddresses = append(c.ChangedPeerAddresses, n.located[id].address)
 	}

@@ -98,6 +98,10 @@ const (
 	RenewLeasesWithoutQuorum
 	KeepSlowLeader
 	ReplaceAnySlowLeader
+	RestartLowersAcceptedEpoch
+	RestartForgetsCutover
+	FirstEpochFromLogEnd
+	StartEmptyWithoutSnapshot
 	NumPlantedBugs // the number of mutations
 )
 
@@ -149,6 +153,12 @@ var bugDescriptions = [NumPlantedBugs]string{
 	LinkDespiteDisjointQuorums:  "servers connect although their quorums do not intersect",
 	ApplyKeeperOpsBeforeUpgrade: "a server applies ClickHouse Keeper requests before all servers support them",
 	RaiseClusterVersionEarly:    "the leader writes records of a later cluster version before all servers can read them",
+
+	// Bugs at the cutover of a live migration.
+	RestartLowersAcceptedEpoch: "a server that restarts before its first synchronization forgets the epoch that it has accepted since the cutover",
+	RestartForgetsCutover:      "a restarted server forgets that its log ends at the cutover, and takes a cluster id that only it has stored for final",
+	FirstEpochFromLogEnd:       "a server that restarts during its first synchronization enters the epoch after that of its last record",
+	StartEmptyWithoutSnapshot:  "a server that joins an empty Apache ensemble during its first election begins with an empty tree",
 
 	// Bugs of self-managed servers, which discover each other and change the membership automatically.
 	BootstrapOnDNSFailure:         "a server treats a failed DNS lookup as proof that no ensemble exists",

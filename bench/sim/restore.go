@@ -3,13 +3,13 @@ package sim
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"troupe/actors/data/tree/znode"
 	"troupe/cluster/bootstrap"
 	lifecycle "troupe/cluster/node"
 	"troupe/cluster/restore"
+	"troupe/cluster/startup"
 	"troupe/persistence/zookeeper"
 	"troupe/wire"
 	"troupe/wire/peermsg"
@@ -18,7 +18,9 @@ import (
 // restoreMetadata is a disk's metadata about the backup from which its data were restored.
 type restoreMetadata struct {
 	restore              peermsg.RestorePoint
-	imported, unverified bool     // see zab.DiskState
+	imported, unverified bool      // see zab.DiskState
+	importedZxid         wire.Zxid // see persistence.DirContents
+	zooKeeperFiles       startup.ZooKeeperFiles
 	replaced             []string // ids of the ensembles whose data a restore has replaced
 }
 
@@ -53,8 +55,9 @@ func (w *world) restoreBackup(nodes []*node, empty bool) {
 			w.after(w.randUpTo(500*time.Millisecond), n.boot)
 		}
 		at, oldDisk, d := w.backup.zxid, n.disk, newDisk(w, n)
-		d.state, d.log, d.accepted, d.current = w.backup, simLog{trimmedZxid: at}, highest+1, at.Epoch()
-		d.logIntact, d.imported, d.unverified, d.restore = true, true, true, peermsg.RestorePoint{ID: at.String()}
+		d.storeImport(w.backup, highest+1, at.Epoch())
+		d.unverified = true
+		d.restore = peermsg.RestorePoint{ID: at.String()}
 		if w.o.PlantedBug != RestoreKeepsNoHistory {
 			d.history = restore.History(at.Epoch())
 		}
@@ -82,24 +85,17 @@ func (w *world) servers() []*node {
 	return slices.DeleteFunc(slices.Clone(w.nodes), func(n *node) bool { return n.tree == nil || n.isClone || n.decommissioned })
 }
 
-// onlyRestored reports whether the server has the data of a backup, and no later record.
-func (n *node) onlyRestored() bool {
-	last, _ := n.disk.log.last()
-	return n.fromBackup() && last == n.w.backup.zxid
+// endsAt reports whether a record is the last one in the log or in the checkpoint.
+func (d *disk) endsAt(z wire.Zxid) bool {
+	last, _ := d.log.last()
+	return last != 0 && last == z
 }
 
 // hasImportedID reports whether the server announces ImportedClusterID as its cluster id.
 func (n *node) hasImportedID() bool {
 	d := n.disk
-	return d.isCopy || d.imported || n.onlyRestored() && strings.HasPrefix(d.ensemble, lifecycle.ImportedClusterID)
-}
-
-// fromBackup reports whether the server's checkpoint descends from a restored backup. A restore is recognized by the
-// version that it leaves in /zookeeper/config.
-func (n *node) fromBackup() bool {
-	if n.w.operatorState == nil || n.w.backup == nil {
-		return false
-	}
-	z, _ := n.disk.state.tree.Lookup(znode.ConfigPath)
-	return z.Mzxid == 0 && znode.MembershipVersion(string(z.Data)) != 0
+	s := lifecycle.LocalState{CurrentEpoch: d.current, StoredClusterID: d.ensemble}
+	s.LastZxid, _ = d.log.last()
+	s.SetImported(d.imported, n.importedZxid)
+	return s.Imported
 }

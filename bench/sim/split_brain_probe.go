@@ -158,7 +158,8 @@ func handshakeSucceeds(a, b *node) bool {
 	ofA, ofB := a.lineage(), b.lineage()
 	a.performNodeEffects(a.machine.OnPeerLineage(a.LocalState(), ofB, false))
 	b.performNodeEffects(b.machine.OnPeerLineage(b.LocalState(), ofA, false))
-	if a.w.operatorState != nil && (a.rejectsPeer(b) || b.rejectsPeer(a)) {
+	mayHaveOtherData := a.w.operatorState != nil || a.w.apache != nil
+	if mayHaveOtherData && (a.rejectsPeer(b) || b.rejectsPeer(a)) {
 		a.refusedBy, b.refusedBy = b, a
 		return false
 	}

@@ -38,7 +38,7 @@ func (n *node) hasStandaloneConfig() bool {
 
 // refusesStandalone reports whether the server refuses to start standalone, because its data belong to an ensemble.
 func (n *node) refusesStandalone() bool {
-	if !n.standalone && !n.hasStandaloneConfig() || n.w.o.PlantedBug == MemberRunsStandalone {
+	if n.w.o.PlantedBug == MemberRunsStandalone {
 		return false
 	}
 	list, _ := n.disk.state.tree.Membership()
@@ -61,7 +61,7 @@ func (n *node) setAsideUnused() {
 	d := n.disk
 	stored := lifecycle.StoredLog{StoredIdentity: lifecycle.StoredIdentity{ClusterID: d.ensemble, QuorumRules: d.quorumRules},
 		AcceptedEpoch: d.accepted, TrimmedZxid: d.log.trimmedZxid, LogIntact: d.logIntact, Imported: d.imported}
-	if n.w.operatorState == nil || n.standalone || d.memberState.ServerID != 0 || len(d.log.entries) == 0 || !stored.IsCompleteStandaloneLog() {
+	if len(d.log.entries) == 0 || !stored.IsCompleteStandaloneLog() {
 		return
 	}
 	for _, e := range d.log.entries {
