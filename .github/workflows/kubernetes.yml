@@ -41,4 +41,6 @@ jobs:
           git -C charts sparse-checkout set bitnami/zookeeper bitnami/common
           mkdir charts/bitnami/zookeeper/charts
           mv charts/bitnami/common charts/bitnami/zookeeper/charts/
-      - run: cmd/release/e2e/run kind -bitnami="$RUNNER_TEMP/charts/bitnami/zookeeper"
+      - run: .ci/run kubernetes-all
+        env:
+          TROUPE_BITNAMI_CHART: ${{ runner.temp }}/charts/bitnami/zookeeper

@@ -36,8 +36,16 @@ var (
 	logPosition  = regexp.MustCompile(`(?m)^\s+\S+\.go:\d+: `)
 )
 
-// report prints the events as plain "go test" would, and returns the skipped tests as "PACKAGE TEST: REASON".
-func report(events io.Reader, out io.Writer) (skips []string, err error) {
+// results is what a run of "go test" has done.
+type results struct {
+	skips         []string // as "PACKAGE TEST: REASON"
+	tests         []string // the top-level tests that have started
+	emptyPackages []string // those that have passed without running a test
+}
+
+// report prints the events as plain "go test" would.
+func report(events io.Reader, out io.Writer) (r *results, err error) {
+	r = new(results)
 	packages := map[string]*packageOutput{}
 	hasFailed := false
 	for in := bufio.NewReader(events); err == nil; {
@@ -55,11 +63,18 @@ func report(events io.Reader, out io.Writer) (skips []string, err error) {
 		packages[e.Package] = p
 		switch {
 		case e.Test != "":
-			skips = append(skips, p.addTestEvent(e)...)
+			r.skips = append(r.skips, p.addTestEvent(e)...)
+			if e.Action == "run" && !strings.Contains(e.Test, "/") {
+				r.tests = append(r.tests, e.Test)
+			}
 		case e.Action == "output":
 			p.lines = append(p.lines, e.Output)
 		case e.Action == "pass", e.Action == "skip":
-			fmt.Fprint(out, strings.Join(p.lines[max(len(p.lines)-1, 0):], ""))
+			verdict := strings.Join(p.lines[max(len(p.lines)-1, 0):], "")
+			fmt.Fprint(out, verdict)
+			if strings.Contains(verdict, "[no tests to run]") || strings.Contains(verdict, "[no test files]") {
+				r.emptyPackages = append(r.emptyPackages, e.Package)
+			}
 			delete(packages, e.Package)
 		case e.Action == "fail":
 			p.print(out)
@@ -76,7 +91,7 @@ func report(events io.Reader, out io.Writer) (skips []string, err error) {
 	if !errors.Is(err, io.EOF) {
 		return nil, err
 	}
-	return skips, nil
+	return r, nil
 }
 
 // addTestEvent records an event of a test, and returns the skip that it reports, if any.

@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -31,9 +32,9 @@ func TestReport_PrintsFailuresAndReturnsSkipsOfARealRun(t *testing.T) {
 		t.Fatal("go test has passed")
 	}
 	var out strings.Builder
-	skips, err := report(bytes.NewReader(events), &out)
-	if want := []string{"m/passes TestA/b: no FUSE"}; err != nil || !slices.Equal(skips, want) {
-		t.Errorf("skips = %q, %v; want %q", skips, err, want)
+	r, err := report(bytes.NewReader(events), &out)
+	if want := []string{"m/passes TestA/b: no FUSE"}; err != nil || !slices.Equal(r.skips, want) {
+		t.Errorf("skips = %q, %v; want %q", r.skips, err, want)
 	}
 	for _, want := range []string{`(?m)^ok  \tm/passes\t`, `--- FAIL: TestB .*\n    a_test.go:4: wrong\nFAIL\n(exit status 1\n)?FAIL\tm/fails\t`,
 		`panic: boom`, `undefined: missing`, `FAIL\tm/broken \[build failed\]`, `\nFAIL\n$`} {
@@ -43,6 +44,41 @@ func TestReport_PrintsFailuresAndReturnsSkipsOfARealRun(t *testing.T) {
 	}
 	if strings.Contains(out.String(), "quiet") || strings.Contains(out.String(), "=== RUN") {
 		t.Errorf("the output is verbose:\n%s", &out)
+	}
+}
+
+func TestRunPattern_FailsIfItMatchesNoTest(t *testing.T) {
+	dir := t.TempDir()
+	if err := os.CopyFS(dir, fstest.MapFS{
+		"go.mod":      {Data: []byte("module m\n")},
+		"a/a_test.go": {Data: []byte("package p\nimport \"testing\"\nfunc TestA_One(t *testing.T) { t.Run(\"sub\", func(*testing.T) {}) }")},
+		"b/b_test.go": {Data: []byte("package p\nimport \"testing\"\nfunc TestB_One(t *testing.T) {}")},
+	}); err != nil {
+		t.Fatal(err)
+	}
+	for args, want := range map[string]string{
+		"./...":                          "",
+		"./... -run ^Test(A|B)_":         "",
+		"./a -run=TestA/sub":             "",
+		"./a -run ^$":                    "",
+		"./a -run Renamed":               "matches no test in m/a",
+		"./... -run TestA":               "matches no test in m/b",
+		"./a -run=TestA/renamed":         "matches no test in m/a",
+		"./... -run ^Test(A|B|Renamed)_": "no test matches ^Test(Renamed)_",
+		"./a -run TestA|Renamed":         "no test matches Renamed",
+	} {
+		events, err := exec.Command("go", append([]string{"test", "-C", dir, "-json"}, strings.Fields(args)...)...).Output()
+		if err != nil {
+			t.Fatal(err)
+		}
+		r, err := report(bytes.NewReader(events), new(strings.Builder))
+		if err != nil {
+			t.Fatal(err)
+		}
+		err = checkRunPattern(runPattern(strings.Fields(args)), r)
+		if (err == nil) != (want == "") || !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("go test %s: %v, want %q", args, err, want)
+		}
 	}
 }
 
@@ -57,7 +93,7 @@ func TestAllowed_AppliesOnlyToItsSteps(t *testing.T) {
 	}
 }
 
-func TestAllowed_NamesOnlyStepsThatAJobRuns(t *testing.T) {
+func TestSteps_EachIsListedAndAJobRunsIt(t *testing.T) {
 	read := func(path string) string {
 		text, err := os.ReadFile(filepath.Join("..", "..", "..", path))
 		if err != nil {
@@ -65,18 +101,33 @@ func TestAllowed_NamesOnlyStepsThatAJobRuns(t *testing.T) {
 		}
 		return string(text)
 	}
+	script := read(".ci/run")
+	list := func(name string) []string {
+		return strings.Fields(regexp.MustCompile(`(?ms)^` + name + `=\((.*?)\)`).FindStringSubmatch(script)[1])
+	}
+	listed := slices.Concat(list("steps"), list("long_steps"), []string{"fast"})
+	var defined []string
+	for _, m := range regexp.MustCompile(`(?m)^step_(\S+)\(\)`).FindAllStringSubmatch(script, -1) {
+		defined = append(defined, m[1])
+	}
+	if !slices.Equal(slices.Sorted(slices.Values(defined)), slices.Sorted(slices.Values(listed))) {
+		t.Errorf(".ci/run defines the steps %q, but lists %q", defined, listed)
+	}
+	// The nightly workflow runs all long steps but those that it names.
+	elsewhere := regexp.MustCompile(`\.ci/run list long \| grep -vxE '(.*?)'`).FindStringSubmatch(read(".github/workflows/nightly.yml"))[1]
+	others := read(".github/workflows/upgrades.yml") + read(".github/workflows/kubernetes.yml")
+	for step := range strings.SplitSeq(elsewhere, "|") {
+		if !strings.Contains(others, ".ci/run "+step+"\n") {
+			t.Errorf("no job runs the step %s", step)
+		}
+	}
 	allowed, err := parseAllowed(read(".ci/allowed-skips"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	gate := strings.Fields(regexp.MustCompile(`(?m)^steps=\((.*)\)`).FindStringSubmatch(read(".ci/run"))[1])
-	workflows := read(".github/workflows/slow.yml") + read(".github/workflows/upgrades.yml")
 	for _, a := range allowed {
-		isDefined := strings.Contains(read(".ci/run"), "\nstep_"+a.runBy+"()")
-		isRun := slices.Contains(gate, a.runBy) || strings.Contains(workflows, ".ci/run "+a.runBy+"\n")
-		isJob := strings.Contains(read(".github/workflows/kubernetes.yml"), "\n  "+a.runBy+":\n")
-		if !isJob && (!isDefined || !isRun) {
-			t.Errorf("%s: no job runs a step %s", a.pattern, a.runBy)
+		if !slices.Contains(listed, a.runBy) {
+			t.Errorf("%s: there is no step %s", a.pattern, a.runBy)
 		}
 	}
 }
