@@ -32,28 +32,43 @@ func (s *Session) requestTreeStats(c actor.Context, lists responder.Lists) {
 // wordFormatted has the answer to a four-letter word, from the goroutine that has formatted it.
 type wordFormatted struct{ answer []byte }
 
+// wordPieceBytes is how much of an answer is copied, and encrypted, at a time.
+const wordPieceBytes = 1 << 20
+
 func (s *Session) answerWord(c actor.Context, d *responder.TreeStats) {
+	s.state = phaseSendingWord
 	words, word := s.o.FourLetterWords, s.word
 	if _, lists := words.NeedsTreeStats(word.FourLetterWord); lists == 0 || d == nil {
-		s.sendWordAnswer(c, words.Answer(word.FourLetterWord, word.Arg, d))
+		s.onWordFormatted(c, &wordFormatted{words.Answer(word.FourLetterWord, word.Arg, d)})
 		return
 	}
 	// To sort millions of paths takes so long that the actor would count as stuck.
-	s.state = phaseFormattingWord
 	self, root := c.Self(), c.ActorSystem().Root
 	go func() { root.Send(self, &wordFormatted{words.Answer(word.FourLetterWord, word.Arg, d)}) }()
 }
 
 func (s *Session) onWordFormatted(c actor.Context, m *wordFormatted) {
-	if s.state == phaseFormattingWord {
-		s.sendWordAnswer(c, m.answer)
+	if s.state != phaseSendingWord {
+		return
 	}
-}
-
-func (s *Session) sendWordAnswer(c actor.Context, answer []byte) {
 	s.o.FourLetterWords.AuditCommand(s.word.FourLetterWord, s.o.RemoteIP)
 	s.countSent(1)
-	s.write(c, answer)
+	s.unsentAnswer = m.answer
+	s.sendWordAnswer(c)
+}
+
+// sendWordAnswer writes pieces of the answer until the socket is full. It is called again when the socket has taken them.
+func (s *Session) sendWordAnswer(c actor.Context) {
+	for len(s.unsentAnswer) > 0 {
+		if s.out.draining {
+			return
+		}
+		piece := s.unsentAnswer[:min(len(s.unsentAnswer), wordPieceBytes)]
+		s.unsentAnswer = s.unsentAnswer[len(piece):]
+		if !s.write(c, piece) {
+			return
+		}
+	}
 	s.closeAfterFlush(c, s.wordCloseReason())
 }
 

@@ -218,6 +218,10 @@ func (s *Session) onSocketWritten(c actor.Context, m *SocketWritten) bool {
 		s.stop(c, err)
 		return false
 	}
+	if len(s.unsentAnswer) > 0 {
+		s.sendWordAnswer(c)
+		return false
+	}
 	s.send(c, 0)
 	if s.state == phaseFlushing && !s.out.draining {
 		s.stop(c, s.closeReason)

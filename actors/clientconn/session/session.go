@@ -75,7 +75,7 @@ type state int
 const (
 	open                state = iota
 	phaseAnsweringWord        // answering a four-letter word, after which the connection closes
-	phaseFormattingWord       // a goroutine is formatting a long answer to a four-letter word
+	phaseSendingWord          // formatting and writing that answer
 	phaseFlushing             // the connection is closed once the socket has accepted everything that was written
 	phaseAwaitingLeader       // closed, but requests are still in flight at the leader
 	phaseStopping             // the connection is closed, and the actor ends
@@ -104,6 +104,7 @@ type Session struct {
 	connectGrant         admission.Grant // the admission grant of the connect request
 	pings                pingTracker
 	word                 *FourLetterWord
+	unsentAnswer         []byte      // the rest of the answer to word
 	saslServer           sasl.Server // the SASL exchange in progress, or nil
 	closeReason          error       // why the connection is closing; nil while it is open
 	readErr              error       // the read error; nil while reading works
@@ -343,7 +344,7 @@ func (s *Session) onLeaderLost(c actor.Context, do []connection.Effect) []connec
 		s.requestTreeStats(c, lists)
 		s.releaseCapacity()
 		return do
-	case phaseFormattingWord, phaseFlushing:
+	case phaseSendingWord, phaseFlushing:
 		s.releaseCapacity()
 		return do
 	}
