@@ -51,13 +51,17 @@ func (r *productionRun) ensureSegment(ctx context.Context) error {
 		return err
 	}
 	o := r.options
+	var connectTimeout time.Duration
+	if o.profile.RequireClientAuth {
+		connectTimeout = 2 * time.Second
+	}
 	err := r.withSession(ctx, func(attempt context.Context, conn *client.Conn) (err error) {
 		if err := errors.Join(deleteSubtree(attempt, conn, history.QuotaRoot+history.Root), deleteSubtree(attempt, conn, history.Root)); err != nil {
 			return err
 		}
 		s.requests, err = history.Start(ctx, r.Addrs(0), history.Options{Seed: o.Seed + uint64(s.firstEvent), Sessions: o.Sessions,
 			OpInterval: o.OpInterval, Duration: stepsPerSegment * 10 * time.Second, UseTTLAndContainers: o.checksExpiry(),
-			LinearizableReads: o.LinearizableReads})
+			LinearizableReads: o.LinearizableReads, ConnectTimeout: connectTimeout})
 		return err
 	})
 	if err != nil {

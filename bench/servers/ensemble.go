@@ -189,8 +189,12 @@ func (e *Ensemble) Addrs() string {
 // Leader waits until exactly one server leads, and returns its index in Servers.
 func (e *Ensemble) Leader(ctx context.Context) (int, error) {
 	var leading []int
+	wait := responseTimeout
 	err := poll(ctx, nil, func(context.Context) error {
-		leading = e.ResponsiveServersInMode(ctx, "leader")
+		attempt, cancel := context.WithTimeout(ctx, wait)
+		defer cancel()
+		wait = min(2*wait, 10*responseTimeout) // a TLS handshake on an overloaded machine takes longer
+		leading = ServersInMode(attempt, e.Servers, "leader")
 		if len(leading) != 1 {
 			return fmt.Errorf("%d servers lead", len(leading))
 		}
@@ -202,10 +206,11 @@ func (e *Ensemble) Leader(ctx context.Context) (int, error) {
 	return leading[0], nil
 }
 
+const responseTimeout = 200 * time.Millisecond
+
 // ResponsiveServersInMode is like ServersInMode, but skips servers that do not answer within 200 ms, such as paused ones.
 func (e *Ensemble) ResponsiveServersInMode(ctx context.Context, mode string) []int {
-	const waitTimeout = 200 * time.Millisecond
-	ctx, cancel := context.WithTimeout(ctx, waitTimeout)
+	ctx, cancel := context.WithTimeout(ctx, responseTimeout)
 	defer cancel()
 	return ServersInMode(ctx, e.Servers, mode)
 }
