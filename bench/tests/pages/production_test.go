@@ -67,6 +67,18 @@ curl -sf http://zk2:7000/metrics | grep '^has_quorum'
 	wantInOrder(t, s.run(admin, inPKI+"fails sh push.sh\nfails ssh root@zk1 grep billing /etc/troupe/jaas.conf"), "\na file was changed on zk1")
 	s.run(admin, inPKI+"ssh root@zk1 rm /etc/troupe/copied.sha256\n"+commandsOf(t, "production", "## Change the configuration"))
 
+	// Nor does a push from an older copy of the directory bring a removed user back.
+	out = s.run(admin, "cp -a troupe-pki older-pki\n"+inPKI+`sed -i /user_billing/d jaas.conf
+sh push.sh
+cd ../older-pki
+fails sh push.sh
+fails ssh root@zk1 grep billing /etc/troupe/jaas.conf
+cd ../troupe-pki
+rm zk1.sha256 # as after the scripts of release 0.6.0
+fails sh push.sh zk1 nowhere`)
+	wantInOrder(t, out, `removed the SASL user "billing"`, "\nzk1 has files from another copy", "\npush.sh failed on zk1", "\nreloaded",
+		"\npush.sh failed on nowhere")
+
 	s.run(admin, inPKI+javaClient+"load serve zk1:2281 zk2:2281 zk3:2281 &\nload check")
 	surviveFaults(s)
 }
