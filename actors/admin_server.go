@@ -27,10 +27,12 @@ type AdminOptions struct {
 	// OnPortUnavailable is called if the admin port, to which operators send passwords, cannot be opened.
 	OnPortUnavailable func(error)
 	// OnConsole, if not nil, gets the URL of the web console once the admin port is open.
-	OnConsole      func(url string)
-	LogControl     *logs.Control
-	Reload         func(by event.Operator) (changed, needRestart []string, err error)
-	RedactedConfig string
+	OnConsole  func(url string)
+	LogControl *logs.Control
+	Reload     func(by event.Operator) (changed, needRestart []string, err error)
+	// TakeCredentialChanges, if not nil, describes the changes of users and CAs for the response to a reload.
+	TakeCredentialChanges func() []string
+	RedactedConfig        string
 	// SlowSync is the duration, in nanoseconds, from which a WAL write is logged as slow. A reload may change it.
 	SlowSync *atomic.Int64
 }
@@ -52,7 +54,7 @@ func (s *Server) ServeAdmin(o AdminOptions) (stop func()) {
 		TreeStats: s.TreeStats, IsLive: s.Lives, InspectZnode: s.lookWithoutChildren, IsKnownUser: s.Known, CanReadAll: s.Reads,
 		MeasureSizes: s.Measure, DialInProcess: s.Enter, ShedConnections: s.Shed, StepDown: s.Yield,
 		RequestMembership: s.Want, ForceLeave: s.forceLeave, Snapshot: s.Snapshot, ReadSnapshot: s.ReadSnapshot, RecentLog: s.Recent, Restore: s.Restore,
-		FinalizeUpgrade: s.Finalize, TransferLeadership: s.TransferLeadership,
+		TakeCredentialChanges: o.TakeCredentialChanges, FinalizeUpgrade: s.Finalize, TransferLeadership: s.TransferLeadership,
 	})
 	if err := a.ListenUnixSocket(); err != nil { // opened even if the admin server is disabled: 'troupe stop' and 'troupe ensemble finalize' use it
 		log.Warn().Str("code", "local_socket_unavailable").Err(err).

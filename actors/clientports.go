@@ -31,7 +31,7 @@ func openClientPorts(cfg *config.Config, events *event.Bus, log zerolog.Logger) 
 	}()
 	s := &cfg.Secure
 	if s.TLSEnabled() {
-		d.tlsPolicy, err = tlsserver.Open(s.Settings, "certificates for clients", events, log)
+		d.tlsPolicy, err = tlsserver.Open(s.Settings, tlsstore.ForClients, events, log)
 		if err != nil {
 			return d, fmt.Errorf("cannot set up TLS for clients: %w", err)
 		}
@@ -93,19 +93,11 @@ func (d clientPorts) close() (err error) {
 // certificateSecurity authenticates peers with the quorum key store and trust store.
 func certificateSecurity(cfg *config.Config, events *event.Bus, log zerolog.Logger) (link.Security, error) {
 	q := cfg.QuorumTLS
-	own, err := tlsstore.Open(q.KeyStore, q.TrustStore)
+	own, err := q.Stores().Open()
 	if err != nil {
 		return link.Security{}, fmt.Errorf("quorum TLS: %w", err)
 	}
-	const what = "certificates between servers"
 	own.CheckReloads(func(next *tlsstore.Credentials) error { return checkPeerCredentials(cfg, next) })
-	own.Register(what, q.Reload, tlsserver.NewReloadLogger(events, log, what))
-	s := link.AuthByCertificates(own).CheckRevocation(q.TrustStore.Revocation)
-	if q.AnyName {
-		s = s.SkipHostnameVerification()
-	}
-	if q.NoReverseLookup {
-		s = s.NoReverseLookup()
-	}
-	return s, nil
+	own.Register(tlsstore.ForPeers, q.Reload, tlsserver.NewReloadLogger(events, log, tlsstore.ForPeers))
+	return link.AuthByQuorumTLS(own, q), nil
 }

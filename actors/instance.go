@@ -41,7 +41,8 @@ type instance struct {
 	*lifecycle
 	system         *actor.ActorSystem
 	root           *actor.PID
-	network        *link.Network // nil for a standalone server
+	network        *link.Network       // nil for a standalone server
+	credentials    *credentialComparer // nil for a standalone server
 	addr           net.Addr
 	tlsAddr        net.Addr // nil without a TLS-only port
 	snapshot       atomic.Pointer[snapshot.Snapshot]
@@ -105,6 +106,9 @@ func (s *Server) startInstance(cfg *config.Config, o Options) (*instance, error)
 		return nil, errors.Join(fmt.Errorf("root actor: %w", err), ports.close())
 	}
 	in.network = network
+	if network != nil {
+		in.credentials = startCredentialComparer(in.config, network, in.done)
+	}
 	s.instance.Store(in)
 	go in.stalls.run()
 	if network != nil {

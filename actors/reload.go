@@ -70,16 +70,11 @@ func secretKeys(cfg *config.Config) (link.Security, error) {
 // returns the names of the settings that have changed. Established connections stay open. The server must have been
 // started with a configuration from config.Config.Reloadable.
 func (s *Server) ReloadCredentials(next *config.Config) (changed []string, err error) {
-	// Deriving keys and fingerprints from a secret is slow on purpose. The calls below compute and cache both now, so
-	// that no later handshake has to wait for them.
+	// Deriving keys from a secret is slow on purpose. They are cached now, so that no later handshake has to wait.
 	if len(next.QuorumSecret) > 0 {
 		if _, err := secretKeys(next); err != nil {
 			return nil, err
 		}
 	}
-	changed = s.current().config.ReloadCredentials(next)
-	if s.current().config.Ensemble() {
-		s.current().config.CachedSharedSettings()
-	}
-	return changed, nil
+	return s.current().config.ReloadCredentials(next), nil
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"troupe/actors/security/tlsserver"
 	"troupe/actors/security/tlsstore"
 )
 
@@ -62,32 +63,33 @@ func (p *parser) warnOfExpiry(e entry, own bool, list []*x509.Certificate) {
 	}
 }
 
-// FirstExpiry returns the earliest expiry of the certificates that the server uses or trusts; the zero time if it has
-// none.
+// tlsStores returns the stores of each TLS port, and those for a live migration.
+func (c *Config) tlsStores() []tlsstore.Stores {
+	all := []tlsstore.Stores{c.Secure.PortStores()}
+	for _, q := range []*QuorumTLS{c.QuorumTLS, c.FollowTLS} {
+		if q != nil {
+			all = append(all, q.Stores())
+		}
+	}
+	for _, h := range []*tlsserver.HTTPS{c.Admin.HTTPS, c.Exporter.HTTPS, c.Keeper.HTTPS} {
+		if h != nil {
+			all = append(all, tlsstore.Stores{Key: h.KeyStore, Trust: h.TrustStore})
+		}
+	}
+	return all
+}
+
+// FirstExpiry reads the stores, and returns the earliest expiry of the server's certificates and of their trusted issuers;
+// the zero time if it has none.
 func (c *Config) FirstExpiry() (first time.Time) {
-	pairs := []storePair{{c.Secure.KeyStore, c.Secure.TrustStore}}
-	if q := c.QuorumTLS; q != nil {
-		pairs = append(pairs, storePair{q.KeyStore, q.TrustStore})
-	}
-	if h := c.Admin.HTTPS; h != nil {
-		pairs = append(pairs, storePair{h.KeyStore, h.TrustStore})
-	}
-	if h := c.Exporter.HTTPS; h != nil {
-		pairs = append(pairs, storePair{h.KeyStore, h.TrustStore})
-	}
-	for _, s := range pairs {
-		for i, store := range []tlsstore.Store{s.key, s.trust} {
-			if store.Path == "" {
-				continue
-			}
-			list, err := certificatesOf(store, i == 0)
-			if err != nil {
-				continue // the code that opens the store for TLS reports this error
-			}
-			for _, c := range list {
-				if first.IsZero() || c.NotAfter.Before(first) {
-					first = c.NotAfter
-				}
+	for _, s := range c.tlsStores() {
+		stores, err := s.Open()
+		if err != nil {
+			continue // the code that opens the store for TLS reports this error
+		}
+		for _, one := range stores.CertificatesInUse() {
+			if first.IsZero() || one.NotAfter.Before(first) {
+				first = one.NotAfter
 			}
 		}
 	}

@@ -39,7 +39,7 @@ func ClientTLS(java map[string]string, warn func(string)) (func(host string) *tl
 	if len(p.problems) > 0 {
 		return nil, p.problems
 	}
-	stores, err := tlsstore.Open(p.tls.clients.key, p.tls.clients.trust)
+	stores, err := tlsstore.Stores{Key: p.tls.clients.key, Trust: p.tls.clients.trust, ClientKey: p.tls.clientRoles.clientKey}.ForDialing().Open()
 	if err != nil {
 		return nil, err
 	}

@@ -9,8 +9,8 @@ import (
 	"sync/atomic"
 
 	"troupe/actors/security/sasl"
+	"troupe/actors/security/sasl/kerberos"
 	"troupe/actors/security/tlsstore"
-	"troupe/wire/peermsg"
 )
 
 // Rotation holds the settings for rotating credentials without a restart.
@@ -25,9 +25,33 @@ type Rotation struct {
 
 // liveCredentials holds the current credentials. All copies of a reloadable Config share it, so that they all see a reload.
 type liveCredentials struct {
-	current        atomic.Pointer[Config] // replaced as a whole, and only if credentials change
-	sharedSettings func() []peermsg.Setting
-	certificates   tlsstore.InUse
+	current      atomic.Pointer[Config] // replaced as a whole, and only if credentials change
+	certificates tlsstore.InUse
+	keytab       atomic.Pointer[openedKeytab] // for the Kerberos settings of current
+}
+
+type openedKeytab struct {
+	service *kerberos.Service
+	err     error
+}
+
+func (c *Config) openKeytab() *openedKeytab {
+	opened := new(openedKeytab)
+	if k := c.Secure.Login.Kerberos; k != nil {
+		opened.service, opened.err = kerberos.Open(k.KeyTab, k.Principal, k.Names)
+	}
+	return opened
+}
+
+// KerberosService returns the service that accepts Kerberos tickets, or nil without Kerberos. A reloadable configuration
+// has read the keytab beforehand, so that an authentication after a reload opens no file.
+func (c *Config) KerberosService() (*kerberos.Service, error) {
+	if c.live == nil {
+		opened := c.openKeytab()
+		return opened.service, opened.err
+	}
+	opened := c.live.keytab.Load()
+	return opened.service, opened.err
 }
 
 // Reloadable returns a copy of the configuration whose credentials ReloadCredentials can replace.
@@ -35,7 +59,7 @@ func (c *Config) Reloadable() *Config {
 	r, l := *c, new(liveCredentials)
 	r.live = l
 	l.current.Store(new(r))
-	l.sharedSettings = MemoizePerCredentials(&r, (*Config).SharedSettings)
+	l.keytab.Store(c.openKeytab())
 	r.Secure.KeyStore.InUse = &l.certificates
 	r.Secure.CurrentSuperUser = func() string { return l.current.Load().Secure.SuperUser }
 	if c.QuorumTLS != nil {
@@ -66,18 +90,6 @@ func (c *Config) WithCurrentCredentials() *Config {
 	return c.live.current.Load()
 }
 
-// CachedSharedSettings returns a function that returns SharedSettings for the most recently reloaded credentials. The
-// fingerprints of secrets are slow by design, so they are computed now, and again only after a reload. The caller must not
-// modify the settings.
-func (c *Config) CachedSharedSettings() func() []peermsg.Setting {
-	current := MemoizePerCredentials(c, (*Config).SharedSettings)
-	if c.live != nil {
-		current = c.live.sharedSettings // shared by all copies of the Config
-	}
-	current()
-	return current
-}
-
 // LoadedCertificates returns the certificates that the server has loaded, nil unless the configuration is reloadable.
 func (c *Config) LoadedCertificates() *tlsstore.InUse {
 	if c.live == nil {
@@ -87,7 +99,7 @@ func (c *Config) LoadedCertificates() *tlsstore.InUse {
 }
 
 // MemoizePerCredentials returns a function that memoizes build(c.WithCurrentCredentials()). It calls build again only
-// after the credentials have changed.
+// after the credentials have changed. Callers wait for build, which must therefore not access files after a reload.
 func MemoizePerCredentials[T any](c *Config, build func(*Config) T) func() T {
 	var mu sync.Mutex
 	var from *Config
@@ -108,6 +120,7 @@ func (c *Config) ReloadCredentials(next *Config) (changed []string) {
 	now := *c.WithCurrentCredentials()
 	changed = now.UpdateCredentials(next)
 	if len(changed) > 0 {
+		c.live.keytab.Store(now.openKeytab())
 		c.live.current.Store(&now)
 	}
 	return changed

@@ -15,11 +15,20 @@ import (
 type QuorumTLS struct {
 	KeyStore   tlsstore.Store // this server's key and certificate chain
 	TrustStore tlsstore.Store // the CAs that sign servers' certificates
-	Reload     bool           // read the stores again when their files have changed
+	// ClientKeyStore and ServerTrustStore are optional stores for one role: see tlsstore.Stores.
+	ClientKeyStore, ServerTrustStore tlsstore.Store
+	Reload                           bool // read the stores again when their files have changed
 	// AnyName disables hostname verification: a peer's certificate need not match the host in its server.N line.
 	AnyName bool
+	// AnyClientName disables it only for the certificate of a peer that dials this server.
+	AnyClientName bool
 	// NoReverseLookup rejects a certificate that matches only the reverse DNS name of the peer's address.
 	NoReverseLookup bool
+}
+
+// Stores returns the key stores and trust stores.
+func (q *QuorumTLS) Stores() tlsstore.Stores {
+	return tlsstore.Stores{Key: q.KeyStore, Trust: q.TrustStore, ClientKey: q.ClientKeyStore, ServerTrust: q.ServerTrustStore}
 }
 
 // Ensemble reports whether this server is an ensemble member rather than standalone: there are several voters, or

@@ -47,7 +47,7 @@ func keyTable(c *Config, t *tlsKeys) []Key {
 var bareProperties = []string{
 	"jute.maxbuffer", "readonlymode.enabled", "znode.container.checkIntervalMs", "znode.container.maxPerMinute",
 	"znode.container.maxNeverUsedIntervalMs", "follower.nodelay", "leader.nodelay", "leader.closeSocketAsync",
-	"learner.closeSocketAsync", "learner.asyncSending",
+	"learner.closeSocketAsync", "learner.asyncSending", "com.sun.net.ssl.checkRevocation",
 }
 
 func systemProperty(name string) string {

@@ -58,7 +58,8 @@ func (c *Config) AuthSettings() *authn.Settings {
 
 // accessControlKeys are the keys that require authentication. If a JVM flag sets one of them to a value that only a
 // shell could evaluate, the server refuses to start.
-var accessControlKeys = append([]string{mustSASLKey, enforceKey, requiredKey}, quorumSASLKeys...)
+var accessControlKeys = append([]string{mustSASLKey, enforceKey, requiredKey, clientPrefix + serverTrustStore, quorumPrefix + serverTrustStore},
+	quorumSASLKeys...)
 
 // serverSection is the name of the section for servers in a JAAS file.
 const serverSection = "Server"

@@ -14,19 +14,24 @@ import (
 // storePair has the key store and the trust store for one kind of connections.
 type storePair struct{ key, trust tlsstore.Store }
 
+// roleStores has the optional stores for one role in a handshake: see tlsstore.Stores.
+type roleStores struct{ clientKey, serverTrust tlsstore.Store }
+
 // tlsKeys collects the values of the TLS keys while a file is parsed.
 type tlsKeys struct {
-	quorum, clients         storePair
-	https                   httpsLines
-	skipPeerHostnameCheck   bool // ssl.quorum.hostnameVerification=false
-	noReverseDNS            bool // ssl.quorum.allowReverseDnsLookup=false
-	reloadQuorumCerts       bool // sslQuorumReloadCertFiles=true
-	secure                  Secure
-	skipClientHostnameCheck bool // ssl.hostnameVerification=false
-	exporter                storePair
-	exporterOpen            bool // metricsProvider.ssl.need.client.auth=false
-	sanRule                 tlsserver.AltName
-	byAltName               bool // ssl.x509.clientCertIdType=SAN
+	quorum, clients          storePair
+	quorumRoles, clientRoles roleStores
+	https                    httpsLines
+	skipPeerHostnameCheck    bool // ssl.quorum.hostnameVerification=false
+	skipDialerHostnameCheck  bool // ssl.quorum.clientHostnameVerification=false
+	noReverseDNS             bool // ssl.quorum.allowReverseDnsLookup=false
+	reloadQuorumCerts        bool // sslQuorumReloadCertFiles=true
+	secure                   Secure
+	skipClientHostnameCheck  bool // ssl.hostnameVerification=false
+	exporter                 storePair
+	exporterOpen             bool // metricsProvider.ssl.need.client.auth=false
+	sanRule                  tlsserver.AltName
+	byAltName                bool // ssl.x509.clientCertIdType=SAN
 }
 
 // storeKeys returns the keyStore.* and trustStore.* keys for one kind of connection. The second argument names the
@@ -49,6 +54,26 @@ func storeKeys(in *storePair, whom string) []Key {
 		supportedKey("trustStore.passwordPath", "",
 			"a file that contains the trust store's password; it takes precedence over trustStore.password", passwordPath(trust)),
 	}
+}
+
+// roleStoreKeys returns the client.keyStore.* and server.trustStore.* keys of ZooKeeper 3.10. The strings say what the two
+// stores are for.
+func roleStoreKeys(in *roleStores, keyUse, trustUse string) (list []Key) {
+	add := func(name string, store *tlsstore.Store, use string) {
+		list = append(list,
+			supportedKey(name+".location", "", use, func(p *parser, e entry) {
+				if e.value != "" { // as in ZooKeeper, an empty value selects the common store
+					storeLocationRule(store)(p, e)
+				}
+			}),
+			supportedKey(name+".type", "", "that store's format: JKS, PKCS12 or PEM; optional", parseStoreType),
+			supportedKey(name+".password", "", "the password of that store", password(store)),
+			supportedKey(name+".passwordPath", "", "a file that contains that store's password; it takes precedence over "+name+".password",
+				passwordPath(store)))
+	}
+	add("client.keyStore", &in.clientKey, keyUse)
+	add("server.trustStore", &in.serverTrust, trustUse)
+	return list
 }
 
 func storeLocationRule(store *tlsstore.Store) rule {
@@ -102,7 +127,7 @@ func revocationKeys(in *storePair, whom string) []Key {
 // true for a key store. It does nothing if the parser may not read files.
 func (p *parser) checkStore(key string, s tlsstore.Store, own bool) {
 	e, ok := p.entries[key]
-	if !ok || p.rejected[key] || !p.onDisk {
+	if !ok || p.rejected[key] || !p.onDisk || s.Path == "" {
 		return
 	}
 	passwordKey := strings.TrimSuffix(key, "location") + "password"
@@ -128,4 +153,23 @@ func (p *parser) checkKeyFile(key string, s tlsstore.Store) {
 	if err == nil && strings.Contains(string(data), "PRIVATE KEY-----") && !strings.Contains(string(data), "ENCRYPTED") {
 		p.warnIfWorldReadable(p.entries[key], path)
 	}
+}
+
+const clientKeyStore, serverTrustStore = "client.keyStore.location", "server.trustStore.location"
+
+// checkClientKeyStore is like checkStore for a client.keyStore. Unless the server itself needs that store, an error is only
+// a warning: ZooKeeper does not open it then, and the file may belong to the user who runs zkCli.sh.
+func (p *parser) checkClientKeyStore(prefix string, s tlsstore.Store, isNeeded bool) {
+	key := prefix + clientKeyStore
+	if s.Path == "" || !p.onDisk {
+		return
+	}
+	if !isNeeded {
+		if _, err := s.Keys(); err != nil {
+			p.warn(p.entries[key], "commands that take their certificate from this configuration cannot use this store: "+err.Error())
+			return
+		}
+	}
+	p.checkStore(key, s, true)
+	p.checkKeyFile(key, s)
 }

@@ -45,6 +45,10 @@ func (p *parser) checkHTTPS() {
 	if _, ok := p.entries[quorumTrustStore]; !ok && h.needCert {
 		p.missingKey(quorumTrustStore, "not set; with admin.needClientAuth=true it must name a file with the CA certificates of the operators")
 	}
+	if h.needCert && p.tls.quorumRoles.serverTrust.Path != "" {
+		p.warn(e, "as in ZooKeeper, the admin server verifies callers with "+quorumTrustStore+", not with "+quorumPrefix+serverTrustStore)
+	}
 	t := p.tls.quorum
-	p.cfg.Admin.HTTPS = &tlsserver.HTTPS{Only: h.only, NeedCert: h.needCert, KeyStore: t.key, TrustStore: t.trust, Reload: p.tls.reloadQuorumCerts}
+	p.cfg.Admin.HTTPS = &tlsserver.HTTPS{Only: h.only, NeedCert: h.needCert, KeyStore: t.key, TrustStore: t.trust,
+		ClientKeyStore: p.tls.quorumRoles.clientKey, Reload: p.tls.reloadQuorumCerts}
 }

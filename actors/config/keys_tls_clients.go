@@ -44,7 +44,11 @@ const clientPrefix = "ssl."
 // secureKeys returns the keys about TLS for clients.
 func secureKeys(t *tlsKeys) []Key {
 	s := &t.secure
-	list := slices.Concat(storeKeys(&t.clients, "clients"), revocationKeys(&t.clients, "clients"), altNameKeys(&t.sanRule))
+	list := slices.Concat(storeKeys(&t.clients, "clients"),
+		roleStoreKeys(&t.clientRoles,
+			"the key store with the certificate that the server and its commands present to a TLS client port; by default ssl.keyStore",
+			"the trust store that verifies clients, in place of ssl.trustStore"),
+		revocationKeys(&t.clients, "clients"), altNameKeys(&t.sanRule))
 	list = append(list,
 		supportedKey("clientAuth", "need",
 			"whether TLS clients must present a certificate: need (required), want (optional) or none (not requested)", clientAuth),
@@ -68,6 +72,7 @@ func secureKeys(t *tlsKeys) []Key {
 	)
 	list = withPrefix(clientPrefix, needClientTLS, list)
 	return append(list,
+		ignoredKey("com.sun.net.ssl.checkRevocation", "to check certificates for revocation, set ssl.crl=true and ssl.quorum.crl=true", "false"),
 		supportedKey("secureClientPort", "0", "the TLS client port", intRule(&s.Port, 0, 65535, "a port")),
 		supportedKey("secureClientPortAddress", "", "the address on which the TLS client port listens; by default all interfaces", address(&s.Address)),
 		supportedKey("client.portUnification", "false", "whether clientPort accepts both TLS and plaintext connections",
@@ -200,6 +205,7 @@ func (p *parser) checkSecure() {
 		return
 	}
 	s.KeyStore, s.TrustStore = p.tls.clients.key, p.tls.clients.trust
+	s.ClientKeyStore, s.ServerTrustStore = p.tls.clientRoles.clientKey, p.tls.clientRoles.serverTrust
 	p.checkAltName()
 	p.checkProtocols()
 	p.checkClientStores()
@@ -239,7 +245,7 @@ func (p *parser) checkClientStores() {
 	if _, ok := p.entries[keyStore]; !ok {
 		p.missingKey(keyStore, "not set; for clients with TLS it must name a file with this server's key and certificates")
 	}
-	if _, ok := p.entries[trustStore]; !ok {
+	if _, ok := p.entries[trustStore]; !ok && s.ServerTrustStore.Path == "" {
 		switch s.ClientAuth {
 		case tls.RequireAndVerifyClientCert:
 			p.missingKey(trustStore, "not set, so no client certificate could be verified; it must name a file with the certificates "+
@@ -250,6 +256,8 @@ func (p *parser) checkClientStores() {
 	}
 	p.checkStore(keyStore, s.KeyStore, true)
 	p.checkStore(trustStore, s.TrustStore, false)
+	p.checkStore(clientPrefix+serverTrustStore, s.ServerTrustStore, false)
+	p.checkClientKeyStore(clientPrefix, s.ClientKeyStore, false)
 	if _, ok := p.entries[keyStore]; ok && p.onDisk && !p.rejected[keyStore] {
 		p.checkKeyFile(keyStore, s.KeyStore)
 	}

@@ -1,15 +1,28 @@
 package config
 
+import (
+	"slices"
+	"strings"
+
+	"troupe/actors/security/tlsstore"
+)
+
 const quorumPrefix = "ssl.quorum."
 
 // quorumTLSKeys returns the ssl.quorum.* keys for TLS between servers. They take effect only with sslQuorum=true, or if
 // the admin server uses HTTPS.
 func quorumTLSKeys(t *tlsKeys) []Key {
-	list := append(storeKeys(&t.quorum, "servers"), revocationKeys(&t.quorum, "servers")...)
+	list := slices.Concat(storeKeys(&t.quorum, "servers"),
+		roleStoreKeys(&t.quorumRoles,
+			"the key store with the certificate that this server presents when it dials a peer; by default ssl.quorum.keyStore",
+			"the trust store that verifies the peers that dial this server; by default ssl.quorum.trustStore"),
+		revocationKeys(&t.quorum, "servers"))
 	list = append(list,
 		supportedKey("hostnameVerification", "true",
 			"whether a peer's certificate must match the host name in the peer's `server.N` line or the peer's IP address", hostnameVerification),
-		ignoredKey("clientHostnameVerification", "ssl.quorum.hostnameVerification applies to both incoming and outgoing quorum connections", "true"),
+		supportedKey("clientHostnameVerification", "true",
+			"whether hostname verification also applies to a peer that dials this server; "+
+				"false takes effect only with ssl.quorum.client.keyStore or ssl.quorum.server.trustStore", clientHostnameVerification),
 		supportedKey("allowReverseDnsLookup", "true",
 			"whether hostname verification also accepts a certificate that matches the reverse DNS name of the peer's IP address",
 			func(p *parser, e entry) { p.tls.noReverseDNS = isFalse(p, e) }),
@@ -27,6 +40,19 @@ func quorumTLSKeys(t *tlsKeys) []Key {
 const onlyTLS13 = "quorum connections always use TLS 1.3 and its cipher suites"
 
 func hostnameVerification(p *parser, e entry) { p.tls.skipPeerHostnameCheck = isFalse(p, e) }
+
+func clientHostnameVerification(p *parser, e entry) {
+	if !strings.EqualFold(e.value, "false") { // any other value keeps the check, and is no reason to refuse a start
+		return
+	}
+	// With one certificate for both roles, the check rejects no server that its peers could dial.
+	if p.entries[quorumPrefix+clientKeyStore].value == "" && p.entries[quorumPrefix+serverTrustStore].value == "" {
+		p.warn(e, "ignored: without separate stores for the two roles, "+
+			"ssl.quorum.hostnameVerification applies to both incoming and outgoing quorum connections")
+		return
+	}
+	p.tls.skipDialerHostnameCheck = true
+}
 
 const quorumKeyStore, quorumTrustStore = quorumPrefix + "keyStore.location", quorumPrefix + "trustStore.location"
 
@@ -59,12 +85,19 @@ func (p *parser) checkQuorumTLS() {
 	if p.onDisk && !p.rejected[keyStore] {
 		p.checkKeyFile(keyStore, t.key)
 	}
-	settings := QuorumTLS{KeyStore: t.key, TrustStore: t.trust, AnyName: p.tls.skipPeerHostnameCheck,
+	roles := p.tls.quorumRoles
+	p.checkClientKeyStore(quorumPrefix, roles.clientKey, between || p.followsOverTLS())
+	if between {
+		p.checkStore(quorumPrefix+serverTrustStore, roles.serverTrust, false)
+	}
+	settings := QuorumTLS{KeyStore: t.key, TrustStore: t.trust, ClientKeyStore: roles.clientKey, ServerTrustStore: roles.serverTrust,
+		AnyName: p.tls.skipPeerHostnameCheck, AnyClientName: p.tls.skipDialerHostnameCheck,
 		NoReverseLookup: p.tls.noReverseDNS, Reload: p.tls.reloadQuorumCerts}
 	if between {
 		p.cfg.QuorumTLS = new(settings)
 	}
 	if p.followsOverTLS() {
 		p.cfg.FollowTLS = new(settings)
+		p.cfg.FollowTLS.ServerTrustStore = tlsstore.Store{} // this server only dials the old ones
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 
@@ -32,13 +33,14 @@ func Load(path string) (Config, []Warning, error) {
 	paths := []*string{&c.DataDir, &c.DataLogDir}
 	for _, q := range []*QuorumTLS{c.QuorumTLS, c.FollowTLS} {
 		if q != nil {
-			paths = append(append(paths, q.KeyStore.Paths()...), q.TrustStore.Paths()...)
+			paths = slices.Concat(paths, q.KeyStore.Paths(), q.TrustStore.Paths(), q.ClientKeyStore.Paths(), q.ServerTrustStore.Paths())
 		}
 	}
 	if h := c.Admin.HTTPS; h != nil {
-		paths = append(append(paths, h.KeyStore.Paths()...), h.TrustStore.Paths()...)
+		paths = slices.Concat(paths, h.KeyStore.Paths(), h.TrustStore.Paths(), h.ClientKeyStore.Paths())
 	}
-	paths = append(append(paths, c.Secure.KeyStore.Paths()...), c.Secure.TrustStore.Paths()...)
+	s := &c.Secure
+	paths = slices.Concat(paths, s.KeyStore.Paths(), s.TrustStore.Paths(), s.ClientKeyStore.Paths(), s.ServerTrustStore.Paths())
 	if e, ok := p.entries["dynamicConfigFile"]; ok {
 		c.VersionedList, c.DynamicFile = path+".dynamic", e.value
 		paths = append(paths, &c.VersionedList, &c.DynamicFile)

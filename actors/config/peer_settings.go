@@ -1,10 +1,6 @@
 package config
 
 import (
-	"crypto/hmac"
-	"crypto/pbkdf2"
-	"crypto/sha256"
-	"encoding/hex"
 	"fmt"
 	"net"
 	"net/url"
@@ -23,15 +19,14 @@ const (
 )
 
 // SharedSettings returns the settings that must be equal on all servers, so that every server admits the same clients.
-// Anybody who can connect to the quorum port can read them.
+// Anybody who can connect to the quorum port can read them, so nothing in them depends on a password: see
+// ComparableCredentials.
 func (c *Config) SharedSettings() []peermsg.Setting {
 	login, text := &c.Secure.Login, func(v any) string { return fmt.Sprint(v) }
 	return []peermsg.Setting{
 		{Key: skipACLKey, Value: yesOrNo(c.SkipACL)},
 		{Key: "DigestAuthenticationProvider.digestAlg", Value: c.DigestAlg},
 		{Key: "DigestAuthenticationProvider.enabled", Value: text(!login.NoDigest)},
-		{Key: superDigestKey, Value: c.fingerprint(c.SuperDigest)},
-		{Key: jaasKey, Value: c.fingerprint(formatSASLUsers(login))},
 		{Key: "superUser", Value: strings.Join(slices.Sorted(slices.Values(login.SuperUsers)), " ")},
 		{Key: "X509AuthenticationProvider.superUser", Value: c.Secure.SuperUser},
 		{Key: clientPrefix + altTypeKey, Value: formatSANRule(c.Secure.AltName)},
@@ -49,7 +44,6 @@ func (c *Config) SharedSettings() []peermsg.Setting {
 		{Key: "localSessionsEnabled", Value: text(c.LocalSessions)},
 		{Key: "localSessionsUpgradingEnabled", Value: text(c.UpgradeSessions)},
 		{Key: "reconfigEnabled", Value: text(c.Reconfig)},
-		{Key: secretIDKey, Value: c.secretID()},
 		{Key: autoFinalizeKey, Value: text(!c.HoldVersion)},
 	}
 }
@@ -109,60 +103,10 @@ func yesOrNo(b bool) string {
 	return "no"
 }
 
-// formatSASLUsers formats the DIGEST-MD5 users and their passwords as one sorted string, as input for a fingerprint.
-func formatSASLUsers(l *Login) string {
-	var all []string
-	for user, password := range l.Users {
-		all = append(all, fmt.Sprintf("%q:%q", user, string(password)))
-	}
-	slices.Sort(all)
-	return strings.Join(all, " ")
-}
-
-// secretIDKey is the shared setting that identifies the quorum secret, with which fingerprints are keyed. If it differs
-// between two servers, as during a rotation, their fingerprints cannot be compared.
-const secretIDKey = "quorumSecret"
-
-func (c *Config) secretID() string {
-	if len(c.QuorumSecret) == 0 {
-		return ""
-	}
-	return c.fingerprint(secretIDKey)
-}
-
-// secretKeys are the shared settings that are secret, so that peers receive only a fingerprint of their values.
-var secretKeys = []string{superDigestKey, jaasKey}
-
-// fingerprint returns a hash by which servers compare a secret setting, or "" for an empty one. It is an HMAC keyed by
-// the quorum secret. Without a quorum secret anybody can read it, so it is then only one byte of a slow hash.
-func (c *Config) fingerprint(secret string) string {
-	if secret == "" {
-		return ""
-	}
-	if len(c.QuorumSecret) > 0 {
-		h := hmac.New(sha256.New, c.QuorumSecret)
-		h.Write([]byte("setting " + secret))
-		return hex.EncodeToString(h.Sum(nil)[:8])
-	}
-	const rounds = 100_000
-	b, err := pbkdf2.Key(sha256.New, secret, []byte("troupe setting"), rounds, 1)
-	if err != nil {
-		return "set" // FIPS mode forbids this derivation, so report only that the secret is set
-	}
-	return hex.EncodeToString(b)
-}
-
 // DiffSharedSettings describes the shared settings that differ on a peer, in the order of SharedSettings. Settings that
 // only one of the two releases sends are skipped.
 func DiffSharedSettings(mine, theirs []peermsg.Setting) (all []string) {
-	id := func(settings []peermsg.Setting) int {
-		return slices.IndexFunc(settings, func(s peermsg.Setting) bool { return s.Key == secretIDKey })
-	}
-	rotating := id(mine) >= 0 && id(theirs) >= 0 && mine[id(mine)] != theirs[id(theirs)]
 	for _, s := range mine {
-		if s.Key == secretIDKey || rotating && slices.Contains(secretKeys, s.Key) {
-			continue
-		}
 		i := slices.IndexFunc(theirs, func(o peermsg.Setting) bool { return o.Key == s.Key })
 		if i < 0 || theirs[i].Value == s.Value {
 			continue
@@ -173,7 +117,7 @@ func DiffSharedSettings(mine, theirs []peermsg.Setting) (all []string) {
 			all = append(all, fmt.Sprintf("%s is %s here and %s", s.Key, here, there))
 			continue
 		}
-		if here == there {
+		if here == there { // both were truncated
 			all = append(all, s.Key+" has a different value on the peer")
 		} else {
 			all = append(all, fmt.Sprintf("%s is %s here and %s on the peer", s.Key, here, there))
@@ -183,11 +127,8 @@ func DiffSharedSettings(mine, theirs []peermsg.Setting) (all []string) {
 }
 
 func shownValue(s peermsg.Setting) string {
-	switch {
-	case s.Value == "":
+	if s.Value == "" {
 		return "not set"
-	case slices.Contains(secretKeys, s.Key):
-		return "set"
 	}
 	return properties.TruncateAndEscape(s.Value)
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"troupe/cmd/troupe/cli"
 	"troupe/cmd/troupe/remote"
 )
 
@@ -14,6 +15,8 @@ const reloadLong = `Make a running server read its configuration again, as SIGHU
 outcome. It applies certificates, SASL users, super users, the Kerberos key, quorum
 secrets, connection limits, fairness.*, 4lw.commands.whitelist and the thresholds
 for slow requests. It lists any other changed settings, which need a restart.
+It also names the users and CAs that were added, removed or changed, including those
+that the server has picked up by itself in the last ten minutes.
 
 If the configuration has an error, the server keeps its settings, and the exit
 status is 1. Renewed certificates are loaded even then. A quorum
@@ -32,12 +35,16 @@ func newReload() *cobra.Command {
 		answer := struct {
 			remote.Result
 			Changed     []string `json:"changed"`
+			Changes     []string `json:"changes,omitempty"`
 			NeedRestart []string `json:"need_restart"`
 		}{Result: remote.ResultOf(nil)}
 		err := admin.Command(ctx, http.MethodPost, "reload", &answer)
 		line := "reloaded: the configuration and credentials on disk are in use"
 		if len(answer.NeedRestart) > 0 {
 			line = "reloaded, but these changes need a restart: " + strings.Join(answer.NeedRestart, ", ")
+		}
+		for _, change := range answer.Changes {
+			line += "\n  " + cli.EscapeForTerminal(change)
 		}
 		return line, answer, err
 	})

@@ -71,3 +71,29 @@ func TestReload_AWrongSecretCannotCostTheQuorumInARollingRestart(t *testing.T) {
 	expect(t, 0, "reloaded", "reload", configOf(followers[0]))
 	expect(t, 0, "safe to stop", "ensemble", "health", configOf(leader), "--can-stop", "self", "--wait", testTimeout.String())
 }
+
+func TestReload_NamesTheChangedUsersButNoPassword(t *testing.T) {
+	t.Parallel()
+	lines := jaasLines(t, "admin.enableServer=false")
+	s := foreground(t, lines...)
+	_, jaas, _ := strings.Cut(lines[0], "=")
+	users := func(options string) {
+		writeAtomically(t, jaas, "Server { org.apache.zookeeper.server.auth.DigestLoginModule required "+options+"; };")
+	}
+	logsAfter(t, s, `added the SASL user \"eve\"`, func() { users(`user_bob="hidden1" user_eve="hidden2"`) })
+	users(`user_eve="hidden3" old_user_eve="hidden2"`)
+	appendConfig(t, s, "superUser=eve")
+	_, out, _ := command(t, "reload", configOf(s))
+	for _, want := range []string{`added the SASL user "eve"`, `removed the SASL user "bob"`, `changed the password of the SASL user "eve"`,
+		`added an old password for the SASL user "eve"`, `added the super user "sasl:eve"`} {
+		if !strings.Contains(out, want) {
+			t.Errorf("the reload prints %q, want %q", out, want)
+		}
+	}
+	if strings.Contains(out, "hidden") || countInLog(t, s, "hidden") > 0 {
+		t.Errorf("a password is in the output or the log:\n%s\n%s", out, s.LogTail())
+	}
+	if _, again, _ := command(t, "reload", configOf(s)); strings.Count(again, "\n") != 1 {
+		t.Errorf("a second reload prints %q, want no changes", again)
+	}
+}

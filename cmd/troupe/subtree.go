@@ -97,7 +97,7 @@ func (f *clientFlags) memberClientOptions() (o client.Options, auth []string, er
 			return o, nil, fmt.Errorf("%w; give a client certificate with --tls-cert and --tls-ca", err)
 		}
 		settings = func(host string) *tls.Config {
-			if other, err := tlsserver.PeerClientConfig(cfg.Secure.KeyStore, cfg.Secure.TrustStore, host); err == nil && host != ownHost {
+			if other, err := tlsserver.PeerClientConfig(cfg.Secure.Stores(), host); err == nil && host != ownHost {
 				return other
 			}
 			return own

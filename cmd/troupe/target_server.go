@@ -266,7 +266,7 @@ func (t *target) peerTLS() func(host string) *tls.Config {
 		return t.id.TLS
 	}
 	return func(host string) *tls.Config {
-		if settings, err := tlsserver.PeerClientConfig(t.cfg.Secure.KeyStore, t.cfg.Secure.TrustStore, host); err == nil {
+		if settings, err := tlsserver.PeerClientConfig(t.cfg.Secure.Stores(), host); err == nil {
 			return settings
 		}
 		return &tls.Config{ServerName: host} // without keys, the handshake fails with an explanatory error

@@ -68,6 +68,9 @@ type NodeInfo struct {
 	UsageRequest bool            `json:"UsageRequest,omitempty"`
 	Usage        json.RawMessage `json:"Usage,omitempty"`
 
+	// Credentials has the questions of a blind comparison of credentials, by kind, and in a response the answers.
+	Credentials map[string][]byte `json:"Credentials,omitempty"`
+
 	// MigrationRequest asks for a response with only Migration.
 	MigrationRequest bool       `json:"MigrationRequest,omitempty"`
 	Migration        *Migration `json:"Migration,omitempty"`

@@ -36,7 +36,8 @@ func newAuthService(b *backend, origins *originPolicy) *authService {
 	s := &authService{backend: b, origins: origins, logins: newLogins()}
 	s.logins.credentials = b.o.Info.Config.WithCurrentCredentials
 	s.kerberos = config.MemoizePerCredentials(b.o.Info.Config,
-		func(c *config.Config) *kerberos.Service { return openKerberos(c.Secure.Login.Kerberos, b.o.Log) })
+		func(c *config.Config) *kerberos.Service { return openKerberos(c, b.o.Log) })
+	s.kerberos() // so that no request has to open the keytab
 	return s
 }
 

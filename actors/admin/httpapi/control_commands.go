@@ -95,4 +95,7 @@ func (s *commandService) reload(q *commandRequest, o *orderedObject) {
 	}
 	o.put("changed", changed)
 	o.put("need_restart", needRestart)
+	if s.o.TakeCredentialChanges != nil {
+		o.put("changes", s.o.TakeCredentialChanges())
+	}
 }

@@ -14,12 +14,9 @@ import (
 // negotiateScheme is the HTTP scheme by which browsers and curl authenticate with a Kerberos ticket (RFC 4559).
 const negotiateScheme = "Negotiate"
 
-// openKerberos loads the server's keytab. It returns nil without Kerberos.
-func openKerberos(k *config.Kerberos, log zerolog.Logger) *kerberos.Service {
-	if k == nil {
-		return nil
-	}
-	service, err := kerberos.Open(k.KeyTab, k.Principal, k.Names)
+// openKerberos returns the service with the server's keytab, or nil without Kerberos.
+func openKerberos(c *config.Config, log zerolog.Logger) *kerberos.Service {
+	service, err := c.KerberosService()
 	if err != nil { // rare: the keytab was readable when the configuration was validated
 		log.Error().Str("code", "admin_keytab_unusable").Err(err).
 			Msg("cannot load the keytab; Kerberos authentication to the admin server is disabled until a restart")

@@ -62,6 +62,8 @@ type Options struct {
 	LogControl         *logs.Control // nil if the log belongs to an embedding program
 	// Reload applies the configuration file as SIGHUP does; nil if there is none.
 	Reload func(by event.Operator) (changed, needRestart []string, err error)
+	// TakeCredentialChanges describes the changes of users and CAs for the response to a reload; it may be nil.
+	TakeCredentialChanges func() []string
 }
 
 // Server owns the admin port, the local socket and the metrics port, and routes their requests to the services.

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"troupe/actors/security/tlsstore"
+	"troupe/cluster/health"
 )
 
 const (
@@ -21,7 +22,8 @@ const (
 type CredentialStatus struct {
 	EarliestExpiry time.Time // zero without certificates
 	Expiring       []ExpiringCertificate
-	ReloadErr      error // why the last reload of the configuration or of a store was refused
+	ReloadErr      error                         // why the last reload of the configuration or of a store was refused
+	Differences    []health.CredentialDifference // from the peers
 }
 
 // ExpiringCertificate is a certificate in use that has expired, or soon will.
@@ -61,7 +63,7 @@ func CheckCertificateExpiry(all []tlsstore.Certificate, now time.Time) (c Creden
 	return c
 }
 
-// credentialWarnings returns warnings about expiring certificates and refused reloads.
+// credentialWarnings returns warnings about expiring certificates, differing credentials and refused reloads.
 func (f *ServerInfo) credentialWarnings() (all []string) {
 	c := f.CredentialStatus.Load()
 	if c == nil {
@@ -69,6 +71,9 @@ func (f *ServerInfo) credentialWarnings() (all []string) {
 	}
 	for _, e := range c.Expiring {
 		all = append(all, e.String())
+	}
+	for _, d := range c.Differences {
+		all = append(all, d.String())
 	}
 	if c.ReloadErr != nil { // the error may quote a secret from the file, so the warning only refers to the log
 		all = append(all, "the last reload of the configuration or of a certificate store was refused, and the previous one stays in use: see the log")
@@ -79,6 +84,11 @@ func (f *ServerInfo) credentialWarnings() (all []string) {
 var credentialMetrics = []Metric{
 	gauge("old_password_logins", "SASL authentications with a password of an old_user_ line, since the start",
 		func(s *Sample) any { return s.Metrics.OldPasswordAuths.Load() }),
+	gauge("credentials_differ", "1 if this server's users, super users or trusted CAs have differed from those of half or more of the servers for minutes",
+		func(s *Sample) any {
+			c := s.CredentialStatus.Load()
+			return boolToInt(c != nil && slices.ContainsFunc(c.Differences, health.CredentialDifference.LacksMajority))
+		}),
 	gauge("config_reload_ok", "0 if the last reload of the configuration, of credentials or of a certificate store was refused, otherwise 1",
 		func(s *Sample) any {
 			c := s.CredentialStatus.Load()

@@ -29,7 +29,7 @@ var ownMetrics = []Metric{
 	gauge("data_dir_size", "bytes in dataDir", func(s *Sample) any { return s.Host.DataDirSize }),
 	gauge("log_dir_size", "bytes in dataLogDir", func(s *Sample) any { return s.Host.LogDirSize }),
 	{Name: "certificate_expiry_seconds", Kind: Gauge,
-		Help: "the earliest expiry among the server's own and trusted certificates, as Unix time", read: func(s *Sample, give func(string, any)) {
+		Help: "the earliest expiry among the server's own certificates and the trusted CAs in use, as Unix time", read: func(s *Sample, give func(string, any)) {
 			if at := s.Host.CertificateExpiry; at > 0 {
 				give("", at)
 			}

@@ -6,7 +6,6 @@ import (
 	"troupe/actors/clientconn/session"
 	"troupe/actors/config"
 	"troupe/actors/security/sasl"
-	"troupe/actors/security/sasl/kerberos"
 )
 
 // authenticator returns an Authenticator that follows reloads of the configuration's credentials.
@@ -19,9 +18,9 @@ func authenticator(c *config.Config, log zerolog.Logger) *session.Authenticator 
 
 func authenticatorFor(c *config.Config, log zerolog.Logger) *session.Authenticator {
 	a := &session.Authenticator{Settings: *c.AuthSettings(), SuperUsers: c.Secure.Login.SuperUsers, AllowFailedSASL: c.Secure.Login.AllowFailed}
-	switch k := c.Secure.Login.Kerberos; {
-	case k != nil:
-		service, err := kerberos.Open(k.KeyTab, k.Principal, k.Names)
+	switch {
+	case c.Secure.Login.Kerberos != nil:
+		service, err := c.KerberosService()
 		if err != nil { // rare: the keytab was readable when the configuration was validated
 			log.Error().Str("code", "keytab_unreadable").Err(err).
 				Msg("cannot read the keytab: Kerberos authentication fails until it is fixed and the server is restarted")

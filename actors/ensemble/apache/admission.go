@@ -222,7 +222,7 @@ func (t testClient) try(ctx context.Context, c *config.Config, port clientPort) 
 			return nil
 		}}
 		if t.certificate {
-			if settings.Certificates, err = c.Secure.KeyStore.Keys(); err != nil {
+			if settings.Certificates, err = c.Secure.Stores().ForDialing().Key.Keys(); err != nil {
 				return false, err
 			}
 		}

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -50,8 +51,10 @@ type dialer struct {
 	offered     security // the protections whose handshakes an old server has answered
 	accepted    security
 	anyAccepted bool
-	stores      *tlsstore.Credentials // nil until the first TLS handshake
-	revocation  *revocation.Checker
+
+	registerStores sync.Once // sets the following fields at the first TLS handshake
+	stores         atomic.Pointer[tlsstore.Credentials]
+	revocation     *revocation.Checker
 }
 
 // refusedError reports that an old server has accepted the TCP connection, but not this server.
@@ -242,20 +245,20 @@ func (c abruptTLSConn) Close() error { return c.NetConn().Close() }
 
 // keyMaterial returns the current content of the quorum stores.
 func (d *dialer) keyMaterial() (tlsstore.KeyMaterial, error) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	if d.stores == nil {
+	if d.stores.Load() == nil {
 		q := d.config.FollowTLS
-		stores, err := tlsstore.Open(q.KeyStore, q.TrustStore)
+		stores, err := q.Stores().Open()
 		if err != nil {
 			return tlsstore.KeyMaterial{}, err
 		}
-		const what = "certificates for the old ensemble"
-		stores.Register(what, q.Reload, tlsserver.NewReloadLogger(d.events, d.log, what))
-		d.stores = stores
-		d.revocation = revocation.New(q.TrustStore.Revocation)
+		d.registerStores.Do(func() {
+			const what = "certificates for the old ensemble"
+			stores.Register(what, q.Reload, tlsserver.NewReloadLogger(d.events, d.log, what))
+			d.revocation = revocation.New(q.TrustStore.Revocation)
+			d.stores.Store(stores)
+		})
 	}
-	return d.stores.Current(), nil
+	return d.stores.Load().Current(), nil
 }
 
 // tlsConfig verifies an old server as its peers would. Go's default allows TLS 1.2, which older ZooKeeper releases need.
@@ -269,7 +272,7 @@ func (d *dialer) tlsConfig(ctx context.Context, address string) (*tls.Config, er
 		return nil, err
 	}
 	q := d.config.FollowTLS
-	settings := &tls.Config{Certificates: trust.SortKeysByPreference(own.Keys, x509.ExtKeyUsageClientAuth)}
+	settings := &tls.Config{Certificates: trust.SortKeysByPreference(own.ClientKeys, x509.ExtKeyUsageClientAuth)}
 	return own.Trust.ClientConfig(settings, "", func(chains [][]*x509.Certificate) error {
 		ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 		defer cancel()

@@ -70,6 +70,8 @@ func (n *Network) serveDiscovery(a *inboundConn, c net.Conn) error {
 		answer.AdminRequest = n.relay.takeOffered(*info.AdminClaim)
 	case info.MigrationRequest:
 		answer.Migration = n.migration()
+	case info.Credentials != nil:
+		answer.Credentials = n.answerCredentials(a.RemoteAddr(), info.Credentials)
 	case info.UsageRequest:
 		answer.Usage = n.usageFor(a.RemoteAddr())
 	case info.HealthCheck && health != nil:

@@ -268,7 +268,7 @@ func (in *inboundStream) checkIdentity(h *peermsg.Hello) error {
 	case in.peerConn != nil && in.peerConn != p:
 		return fmt.Errorf("the peer has changed its id from %d to %d", in.peerConn.peer, h.Server)
 	case in.conn.peerCertificate != nil:
-		return in.network.o.Security.verifyHostname(in.conn.peerCertificate, p.hosts())
+		return in.network.o.Security.verifyDialerHostname(in.conn.peerCertificate, p.hosts())
 	}
 	return nil
 }

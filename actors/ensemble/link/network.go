@@ -74,6 +74,7 @@ type Network struct {
 	onNodeInfo     atomic.Pointer[func(context.Context, DiscoveryCaller) peermsg.NodeInfo]
 	onHealth       atomic.Pointer[func() peermsg.Health]
 	onMigration    atomic.Pointer[func() peermsg.Migration]
+	onCredentials  atomic.Pointer[CredentialsHandler]
 	onUsage        atomic.Pointer[func() json.RawMessage]
 	relay          adminRelay
 	connLimiter    connLimiter

@@ -16,6 +16,7 @@ import (
 	"sync"
 	"time"
 
+	"troupe/actors/config"
 	"troupe/actors/security/revocation"
 	"troupe/actors/security/tlsstore"
 	"troupe/actors/security/trust"
@@ -27,6 +28,7 @@ type Security struct {
 	secrets           func() *secretKeys    // returns the keys of the current quorum secrets; nil without a secret
 	stores            *tlsstore.Credentials // key and trust stores for quorum TLS; nil without certificates
 	skipHostnameCheck bool
+	skipDialerCheck   bool // skip the hostname verification of peers that dial this server
 	noReverseDNS      bool
 	revocation        *revocation.Checker
 }
@@ -103,17 +105,14 @@ func deriveKey(secret []byte) (ed25519.PrivateKey, error) {
 // certificate must be valid for the host in its address.
 func AuthByCertificates(own *tlsstore.Credentials) Security { return Security{stores: own} }
 
+// AuthByQuorumTLS is like AuthByCertificates, with the checks that a configuration selects.
+func AuthByQuorumTLS(own *tlsstore.Credentials, q *config.QuorumTLS) Security {
+	return Security{stores: own, skipHostnameCheck: q.AnyName, skipDialerCheck: q.AnyClientName, noReverseDNS: q.NoReverseLookup,
+		revocation: revocation.New(q.TrustStore.Revocation)}
+}
+
 // SkipHostnameVerification accepts any certificate of the trusted CAs, regardless of its host names.
 func (s Security) SkipHostnameVerification() Security { s.skipHostnameCheck = true; return s }
-
-// NoReverseLookup disables reverse DNS lookups in host name verification.
-func (s Security) NoReverseLookup() Security { s.noReverseDNS = true; return s }
-
-// CheckRevocation rejects peers whose certificate has been revoked.
-func (s Security) CheckRevocation(by revocation.Methods) Security {
-	s.revocation = revocation.New(by)
-	return s
-}
 
 // authenticates reports whether peers must authenticate.
 func (s Security) authenticates() bool { return s.secrets != nil || s.stores != nil }
@@ -139,10 +138,13 @@ var errOtherSecret = errors.New("quorum secret mismatch: compare the quorum secr
 // learns the host only from the Hello.
 func (s Security) config(isDialer bool, hosts []string) *tls.Config {
 	var own []tls.Certificate
-	if s.stores != nil {
-		own = s.stores.Current().Keys
-	} else {
+	switch {
+	case s.stores == nil:
 		own = []tls.Certificate{s.secrets().certificate}
+	case isDialer:
+		own = s.stores.Current().ClientKeys
+	default:
+		own = s.stores.Current().Keys
 	}
 	return &tls.Config{
 		Rand:                   peermsg.NewHelloRandom(), // the peer may be an Apache ZooKeeper server
@@ -153,7 +155,7 @@ func (s Security) config(isDialer bool, hosts []string) *tls.Config {
 		SessionTicketsDisabled: true,
 		NextProtos:             []string{"h2", discoveryProtocol},
 		VerifyConnection: func(cs tls.ConnectionState) error {
-			if err := s.verify(cs); err != nil || !isDialer {
+			if err := s.verify(cs, isDialer); err != nil || !isDialer {
 				return err
 			}
 			return s.verifyHostname(cs.PeerCertificates[0], hosts)
@@ -163,7 +165,7 @@ func (s Security) config(isDialer bool, hosts []string) *tls.Config {
 
 // verify checks the peer's certificate against the quorum secret's keys, or against the trusted CAs and their
 // revocations. TLS has already proved that the peer holds the certificate's private key.
-func (s Security) verify(cs tls.ConnectionState) error {
+func (s Security) verify(cs tls.ConnectionState, isDialer bool) error {
 	if len(cs.PeerCertificates) == 0 {
 		return errors.New("the peer presents no certificate")
 	}
@@ -173,13 +175,26 @@ func (s Security) verify(cs tls.ConnectionState) error {
 		}
 		return nil
 	}
-	chains, err := s.stores.Current().Trust.VerifyChains(cs.PeerCertificates, x509.ExtKeyUsageAny)
+	now := s.stores.Current()
+	anchors := now.ServerTrust
+	if isDialer {
+		anchors = now.Trust
+	}
+	chains, err := anchors.VerifyChains(cs.PeerCertificates, x509.ExtKeyUsageAny)
 	if err != nil {
 		return fmt.Errorf("the peer's certificate is not trusted: %w", err)
 	}
 	late, cancel := context.WithTimeout(context.Background(), revocationTimeout)
 	defer cancel()
 	return s.revocation.CheckAnyChain(late, chains)
+}
+
+// verifyDialerHostname is verifyHostname for a peer that has dialed this server.
+func (s Security) verifyDialerHostname(leaf *x509.Certificate, hosts []string) error {
+	if s.skipDialerCheck {
+		return nil
+	}
+	return s.verifyHostname(leaf, hosts)
 }
 
 // verifyHostname checks that a certificate is valid for one of a peer's hosts.

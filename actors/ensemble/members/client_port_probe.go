@@ -52,7 +52,7 @@ func (e *Ensemble) probeClientPorts(ctx context.Context, id wire.ServerID) (a cl
 	}
 	a.ownPorts = []int{cfg.ClientPort, cfg.Secure.Port}
 	a.resolver = e.o.Network.Resolver()
-	if keys, err := cfg.Secure.KeyStore.Keys(); err == nil { // without keys, servers that require a client certificate cannot be probed
+	if keys, err := cfg.Secure.Stores().ForDialing().Key.Keys(); err == nil { // without keys, servers that require a client certificate cannot be probed
 		a.certificates = keys
 	}
 	for _, address := range s.Addresses() {

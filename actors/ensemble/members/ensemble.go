@@ -93,7 +93,7 @@ type publishedState struct {
 
 // Load reads a member's metadata files, and returns its ensemble with the membership from the tree, if that has one.
 func Load(o Options, data *recovery.Data) (e *Ensemble, err error) {
-	e = &Ensemble{o: o, data: data, importedZxid: data.ImportedZxid, sharedSettings: o.Config.CachedSharedSettings()}
+	e = &Ensemble{o: o, data: data, importedZxid: data.ImportedZxid, sharedSettings: config.MemoizePerCredentials(o.Config, (*config.Config).SharedSettings)}
 	e.published.Store(new(publishedState))
 	steps := []func() error{e.discardDamagedFiles, e.loadQuorumRules, data.ComputeFingerprint, e.loadMemberState, e.loadRestored, e.loadMembership,
 		e.loadLostWrites}

@@ -47,7 +47,7 @@ func NewAdminTLS(h *HTTPS, clients *Settings, events *event.Bus, log zerolog.Log
 		return nil, fmt.Errorf("cannot set up TLS of the admin server: %w", err)
 	}
 	o := &AdminTLS{TLS: policy.tls, requireClientCert: h.NeedCert}
-	if clients == nil || clients.TrustStore.Path == "" {
+	if clients == nil || clients.TrustStore.Path == "" && clients.ServerTrustStore.Path == "" {
 		return o, nil
 	}
 	o.clients, err = Open(*clients, "client certificates for the admin server", events, log)
@@ -59,7 +59,7 @@ func NewAdminTLS(h *HTTPS, clients *Settings, events *event.Bus, log zerolog.Log
 			c, err := forClient(hello)
 			if err == nil {
 				// AdminTLS.Identities verifies the certificate later
-				c.ClientAuth, c.ClientCAs, c.VerifyConnection = tls.RequestClientCert, o.clients.credentials.Current().Trust.Pool(), nil
+				c.ClientAuth, c.ClientCAs, c.VerifyConnection = tls.RequestClientCert, o.clients.credentials.Current().ServerTrust.Pool(), nil
 			}
 			return c, err
 		}
@@ -89,7 +89,7 @@ func LocalClientConfig(h *HTTPS) (*tls.Config, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &tls.Config{Certificates: trust.SortKeysByPreference(keys, x509.ExtKeyUsageClientAuth), InsecureSkipVerify: true,
+	return &tls.Config{Certificates: h.callerKeys(keys), InsecureSkipVerify: true,
 		VerifyConnection: func(cs tls.ConnectionState) error {
 			if !slices.ContainsFunc(keys, func(k tls.Certificate) bool { return bytes.Equal(k.Certificate[0], cs.PeerCertificates[0].Raw) }) {
 				return errors.New("cannot verify the admin server: its certificate differs from the one in the key store configured in zoo.cfg")
@@ -98,10 +98,29 @@ func LocalClientConfig(h *HTTPS) (*tls.Config, error) {
 		}}, nil
 }
 
+// PeerClientConfig is like LocalClientConfig for another member, which needs a trusted certificate for host.
+func (h *HTTPS) PeerClientConfig(host string) (*tls.Config, error) {
+	settings, err := PeerClientConfig(tlsstore.Stores{Key: h.KeyStore, Trust: h.TrustStore}, host)
+	if err == nil {
+		settings.Certificates = h.callerKeys(settings.Certificates)
+	}
+	return settings, err
+}
+
+// callerKeys returns the keys that a command may present to an admin server. That server verifies callers with the trust
+// store for servers, so the client key store may not suit it. TLS picks the first key of a CA that the server names.
+func (h *HTTPS) callerKeys(own []tls.Certificate) []tls.Certificate {
+	if h.ClientKeyStore.Path != "" {
+		forClients, _ := h.ClientKeyStore.Keys() // 'troupe check' reports an unreadable store, and the server's own keys may do
+		own = slices.Concat(forClients, own)
+	}
+	return trust.SortKeysByPreference(own, x509.ExtKeyUsageClientAuth)
+}
+
 // PeerClientConfig returns the TLS configuration with which a command connects to another member, with its own server's
 // stores. The member needs a trusted certificate for host.
-func PeerClientConfig(keys, trusted tlsstore.Store, host string) (*tls.Config, error) {
-	stores, err := tlsstore.Open(keys, trusted)
+func PeerClientConfig(s tlsstore.Stores, host string) (*tls.Config, error) {
+	stores, err := s.ForDialing().Open()
 	if err != nil {
 		return nil, err
 	}

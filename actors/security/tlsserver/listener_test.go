@@ -359,7 +359,7 @@ func TestOpen_ReloadsCertificatesAndKeepsOldOnError(t *testing.T) {
 		if err := os.WriteFile(filepath.Join(p.dir, "key.pem"), data, 0o600); err != nil {
 			t.Fatal(err)
 		}
-		p.ln.policy.credentials.ForceReloadCheck()
+		p.ln.policy.credentials.Reload()
 	}
 	write([]byte("rubbish"))
 	if serial() != first {

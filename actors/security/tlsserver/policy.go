@@ -30,7 +30,7 @@ type Policy struct {
 // Open loads the key store and the trust store, and returns a Policy. The string describes the certificates in log
 // messages.
 func Open(s Settings, what string, events *event.Bus, log zerolog.Logger) (*Policy, error) {
-	own, err := tlsstore.Open(s.KeyStore, s.TrustStore)
+	own, err := s.PortStores().Open()
 	if err != nil {
 		return nil, err
 	}
@@ -58,7 +58,7 @@ func (t *Policy) forClient(hello *tls.ClientHelloInfo) (*tls.Config, error) {
 	c := t.tls.Clone()
 	c.GetConfigForClient = nil
 	restrictTLS13Suites(c, hello, t.settings.Suites)
-	c.ClientAuth, c.ClientCAs = withoutVerification(t.settings.ClientAuth), now.Trust.Pool()
+	c.ClientAuth, c.ClientCAs = withoutVerification(t.settings.ClientAuth), now.ServerTrust.Pool()
 	for _, key := range now.Keys {
 		key.PrivateKey = t.signQueue.wrap(hello.Context(), key.PrivateKey, address)
 		c.Certificates = append(c.Certificates, key)
@@ -98,7 +98,7 @@ func (t *Policy) verify(handshake context.Context, cs tls.ConnectionState, own t
 		return nil
 	}
 	leaf := cs.PeerCertificates[0]
-	chains, err := own.Trust.VerifyChains(cs.PeerCertificates, x509.ExtKeyUsageClientAuth)
+	chains, err := own.ServerTrust.VerifyChains(cs.PeerCertificates, x509.ExtKeyUsageClientAuth)
 	if err != nil {
 		return fmt.Errorf("the client's certificate is not trusted: %w", err)
 	}

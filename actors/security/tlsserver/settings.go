@@ -14,7 +14,9 @@ import (
 // Settings configure TLS and certificate authentication on the client port.
 type Settings struct {
 	KeyStore, TrustStore tlsstore.Store
-	Reload               bool // read the stores again when their files have changed
+	// ClientKeyStore and ServerTrustStore are optional stores for one role: see tlsstore.Stores.
+	ClientKeyStore, ServerTrustStore tlsstore.Store
+	Reload                           bool // read the stores again when their files have changed
 	// ClientAuth says whether clients have to send a certificate.
 	ClientAuth tls.ClientAuthType
 	// Protocols are the oldest and the newest version of TLS that are allowed; 0 for the default.
@@ -36,6 +38,16 @@ type Settings struct {
 	AltName *AltName
 }
 
+// Stores returns the key stores and trust stores.
+func (s *Settings) Stores() tlsstore.Stores {
+	return tlsstore.Stores{Key: s.KeyStore, Trust: s.TrustStore, ClientKey: s.ClientKeyStore, ServerTrust: s.ServerTrustStore}
+}
+
+// PortStores returns the stores that the port needs. It dials nobody, so it needs no ClientKeyStore.
+func (s *Settings) PortStores() tlsstore.Stores {
+	return tlsstore.Stores{Key: s.KeyStore, Trust: s.TrustStore, ServerTrust: s.ServerTrustStore}
+}
+
 func (s *Settings) superUser() string {
 	if s.CurrentSuperUser != nil {
 		return s.CurrentSuperUser()
@@ -48,7 +60,9 @@ type HTTPS struct {
 	Only                 bool // plain HTTP requests are rejected
 	NeedCert             bool // clients have to show a certificate that the trust store knows
 	KeyStore, TrustStore tlsstore.Store
-	Reload               bool // read the stores again when their files have changed
+	// ClientKeyStore optionally has the certificate with which commands call an admin server.
+	ClientKeyStore tlsstore.Store
+	Reload         bool // read the stores again when their files have changed
 	// Protocols has the lowest and the highest accepted TLS version. The zero value accepts TLS 1.2 and 1.3.
 	Protocols [2]uint16
 }

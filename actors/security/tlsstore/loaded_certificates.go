@@ -2,6 +2,8 @@ package tlsstore
 
 import (
 	"bytes"
+	"cmp"
+	"crypto/tls"
 	"crypto/x509"
 	"errors"
 	"maps"
@@ -10,39 +12,87 @@ import (
 	"sync"
 )
 
+// The purposes under which the credentials of the client port and of the quorum port are registered.
+const (
+	ForClients = "certificates for clients"
+	ForPeers   = "certificates between servers"
+)
+
+// maxChanges bounds the changes that wait for TakeChanges.
+const maxChanges = 1000
+
 // InUse tracks the key and trust stores that a running server has loaded. They can differ from the files on disk if
 // these were replaced without a reload, or if the reload failed. It is safe for concurrent use.
 type InUse struct {
-	mu        sync.Mutex
-	byPurpose map[string]*Credentials // credentials by purpose
+	mu      sync.Mutex
+	byName  map[string]*Credentials // by purpose and paths
+	changes []string                // see TakeChanges
 }
 
-func (u *InUse) add(what string, c *Credentials) {
+func (u *InUse) add(c *Credentials) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	if u.byPurpose == nil {
-		u.byPurpose = make(map[string]*Credentials)
+	if u.byName == nil {
+		u.byName = make(map[string]*Credentials)
 	}
-	u.byPurpose[what] = c
+	u.byName[c.purpose+" "+c.stores.String()] = c
 }
 
 func (u *InUse) list() (all []*Credentials) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	for _, what := range slices.Sorted(maps.Keys(u.byPurpose)) {
-		all = append(all, u.byPurpose[what])
+	for _, name := range slices.Sorted(maps.Keys(u.byName)) {
+		all = append(all, u.byName[name])
 	}
 	return all
+}
+
+// Loaded returns the keys and certificates that are in use for a purpose, or the zero value. It accesses no file.
+func (u *InUse) Loaded(purpose string) KeyMaterial {
+	for _, c := range u.list() {
+		if c.purpose == purpose {
+			return c.loaded.Load().KeyMaterial
+		}
+	}
+	return KeyMaterial{}
 }
 
 // Reload rereads all stores whose files have changed or whose last reload failed, including stores without automatic
 // reloading.
 func (u *InUse) Reload() {
+	var reloads sync.WaitGroup
 	for _, c := range u.list() {
-		c.mu.Lock()
-		c.refresh(c.reloadErr != nil)
-		c.mu.Unlock()
+		reloads.Go(c.Reload)
 	}
+	reloads.Wait()
+}
+
+// RefreshIfDue has changed files read again, for the stores with automatic reloading.
+func (u *InUse) RefreshIfDue() {
+	for _, c := range u.list() {
+		c.Current()
+	}
+}
+
+func (u *InUse) recordChanges(changes []string) {
+	if u == nil {
+		return
+	}
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	for _, change := range changes {
+		if len(u.changes) < maxChanges && !slices.Contains(u.changes, change) { // several ports may share a store
+			u.changes = append(u.changes, change)
+		}
+	}
+}
+
+// TakeChanges describes the CAs that reloads have added or removed since its last call.
+func (u *InUse) TakeChanges() (changes []string) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	changes, u.changes = u.changes, nil
+	return changes
 }
 
 // Certificate is a certificate in use.
@@ -52,32 +102,47 @@ type Certificate struct {
 	InTrustStore bool   // the certificate is in a trust store, not in a key store
 }
 
-// LoadedCertificates returns the distinct certificates in use, and the errors of stores whose last reload failed.
-// Stores with automatic reloading are refreshed first.
+// LoadedCertificates returns the distinct certificates whose expiry matters, and the errors of stores whose last reload
+// failed. It accesses no file.
 func (u *InUse) LoadedCertificates() (certificates []Certificate, refused error) {
-	add := func(c *x509.Certificate, path string, trusted bool) {
-		if !slices.ContainsFunc(certificates, func(other Certificate) bool { return other.Equal(c) && other.InTrustStore == trusted }) {
-			certificates = append(certificates, Certificate{c, path, trusted})
+	for _, c := range u.list() {
+		for _, one := range c.CertificatesInUse() {
+			isSame := func(other Certificate) bool {
+				return other.Equal(one.Certificate) && other.InTrustStore == one.InTrustStore
+			}
+			if !slices.ContainsFunc(certificates, isSame) {
+				certificates = append(certificates, one)
+			}
+		}
+		if err := c.reloadError(); err != nil && (refused == nil || !strings.Contains(refused.Error(), err.Error())) {
+			refused = errors.Join(refused, err)
 		}
 	}
-	for _, c := range u.list() {
-		now := c.Current()
-		for _, key := range now.Keys {
-			for i, der := range key.Certificate {
-				// skip the chain's self-signed root, whose validity dates are not checked
-				if one, err := x509.ParseCertificate(der); err == nil && (i == 0 || !bytes.Equal(one.RawIssuer, one.RawSubject)) {
-					add(one, c.key.Path, false)
+	return certificates, refused
+}
+
+// CertificatesInUse returns the certificates whose expiry matters: the server's own chains, and the trusted certificates
+// that are in use.
+func (c *Credentials) CertificatesInUse() (all []Certificate) {
+	now := c.loaded.Load()
+	addOwn := func(keys []tls.Certificate, path string) {
+		for _, key := range keys {
+			for i, one := range parseChain(key) {
+				if i == 0 || !bytes.Equal(one.RawIssuer, one.RawSubject) { // the dates of the chain's self-signed root are not checked
+					all = append(all, Certificate{one, path, false})
 				}
 			}
 		}
-		for _, one := range now.Trust.Certificates() {
-			add(one, c.trust.Path, true)
-		}
-		c.mu.Lock()
-		if c.reloadErr != nil && (refused == nil || !strings.Contains(refused.Error(), c.reloadErr.Error())) {
-			refused = errors.Join(refused, c.reloadErr)
-		}
-		c.mu.Unlock()
 	}
-	return certificates, refused
+	addOwn(now.Keys, c.stores.Key.Path)
+	if c.stores.ClientKey.Path != "" {
+		addOwn(now.ClientKeys, c.stores.ClientKey.Path)
+	}
+	for _, one := range now.Trust.InUse() {
+		all = append(all, Certificate{one, c.stores.Trust.Path, true})
+	}
+	for _, one := range now.ServerTrust.InUse() {
+		all = append(all, Certificate{one, cmp.Or(c.stores.ServerTrust.Path, c.stores.Trust.Path), true})
+	}
+	return all
 }

@@ -35,7 +35,7 @@ func TestReloadCheck_HoldsBackEveryUserOfTheKeyStore(t *testing.T) {
 				return nil
 			})
 		}
-		c.Register(what, true, func(error) {})
+		c.Register(what, false, func(error) {})
 		users = append(users, c)
 	}
 	want := func(when, subject string, refusal bool) {
@@ -53,7 +53,7 @@ func TestReloadCheck_HoldsBackEveryUserOfTheKeyStore(t *testing.T) {
 	rejected = "nothing"
 	for _, c := range users {
 		c.lastReadAt = time.Time{}
-		c.ForceReloadCheck()
+		c.refresher.Run(hungAfter)
 	}
 	want("once the check passes, with the same files", "second subject", false)
 

@@ -76,14 +76,14 @@ func TestStore_ReadsAndReloadsKubernetesSecretDirectory(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c.ReloadOnChange(func(err error) {
+	c.Register("clients", true, func(err error) {
 		if err != nil {
 			t.Error(err)
 		}
 	})
 	for _, name := range []string{"first", "the second"} {
 		renew(name)
-		c.ForceReloadCheck()
+		c.Reload()
 		now := c.Current()
 		leaf, err := x509.ParseCertificate(now.Keys[0].Certificate[0])
 		if err != nil || leaf.Subject.CommonName != name || now.Trust == nil {
@@ -109,9 +109,11 @@ func TestReload_RetriesStoreAfterItsPermissionsAreFixed(t *testing.T) {
 		var reported []error
 		c.Register("clients", automatic, func(err error) { reported = append(reported, err) })
 		renew("new")
-		c.states, c.reloadErr = c.fileStates(), fs.ErrPermission
-		c.ForceReloadCheck()
-		if !automatic {
+		c.states = c.stores.fileStates()
+		c.loaded.Store(&loadedState{c.loaded.Load().KeyMaterial, fs.ErrPermission})
+		if automatic {
+			c.refresher.Run(hungAfter)
+		} else {
 			inUse.Reload()
 		}
 		all, refused := inUse.LoadedCertificates()

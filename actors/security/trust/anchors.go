@@ -6,18 +6,20 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync/atomic"
 	"time"
 )
 
 // Anchors are the certificates of a trust store. A nil *Anchors trusts nobody.
 type Anchors struct {
 	list []*x509.Certificate
+	used []atomic.Bool // by index in list: see InUse
 	pool *x509.CertPool
 }
 
 // New returns the anchors for the certificates of a trust store.
 func New(list []*x509.Certificate) *Anchors {
-	a := &Anchors{list: list, pool: x509.NewCertPool()}
+	a := &Anchors{list: list, used: make([]atomic.Bool, len(list)), pool: x509.NewCertPool()}
 	for _, c := range list {
 		// Trust anchors are exempt from date and usage checks, so give crypto/x509 a copy without those limits.
 		always := *c
@@ -39,6 +41,12 @@ func (a *Anchors) Pool() *x509.CertPool {
 // VerifyChains verifies a peer's certificates, leaf first, and returns the chains to trust anchors. It does not check
 // host names: see VerifyHost.
 func (a *Anchors) VerifyChains(shown []*x509.Certificate, use x509.ExtKeyUsage) ([][]*x509.Certificate, error) {
+	chains, err := a.findChains(shown, use)
+	a.markRootInUse(chains)
+	return chains, err
+}
+
+func (a *Anchors) findChains(shown []*x509.Certificate, use x509.ExtKeyUsage) ([][]*x509.Certificate, error) {
 	if len(shown) == 0 {
 		return nil, errors.New("the peer presents no certificate")
 	}

@@ -28,6 +28,7 @@ tests:
   - {series: 'max_file_descriptor_count{job="zookeeper",instance="a1"}', values: 1024x130}
   - {series: 'certificate_expiry_seconds{job="zookeeper",instance="a1"}', values: 2500000x130}
   - {series: 'config_reload_ok{job="zookeeper",instance="a1"}', values: 1x130}
+  - {series: 'credentials_differ{job="zookeeper",instance="a1"}', values: 0x130}
   - {series: 'cluster_version_max{job="zookeeper",instance="a1"}', values: 7x130}
   - {series: 'evaluation_version{job="zookeeper",instance="a1"}', values: 7x130}
   - {series: 'digest_mismatches_count{job="zookeeper",instance="a1"}', values: 0x130}
@@ -147,6 +148,14 @@ tests:
   promql_expr_test:
   - {expr: *firing, eval_time: 10m, exp_samples: [{labels: '{alertname="ZooKeeperCertificateExpires"}', value: 1}]}
   - {expr: *firing, eval_time: 40m, exp_samples: [{labels: '{alertname="ZooKeeperCertificateExpired"}', value: 1}]}
+
+- name: a server has missed a push
+  interval: 1m
+  input_series:
+  - {series: 'credentials_differ{job="zookeeper",instance="a1"}', values: 0x4 1x9 0x9}
+  promql_expr_test:
+  - {expr: *firing, eval_time: 10m, exp_samples: [{labels: '{alertname="ZooKeeperCredentialsDiffer"}', value: 1}]}
+  - {expr: *firing, eval_time: 20m, exp_samples: []}
 
 - name: backups fail
   interval: 1m

@@ -9,7 +9,6 @@ import (
 
 	"troupe/actors/config"
 	"troupe/actors/ensemble/link"
-	"troupe/actors/security/tlsstore"
 	"troupe/cmd/troupe/remote"
 )
 
@@ -62,16 +61,9 @@ func quorumSecurity(cfg *config.Config) (link.Security, error) {
 	case q == nil:
 		return link.AuthBySecret(cfg.QuorumSecret, cfg.QuorumSecrets()...)
 	}
-	own, err := tlsstore.Open(q.KeyStore, q.TrustStore)
+	own, err := q.Stores().ForDialing().Open()
 	if err != nil {
 		return link.Security{}, fmt.Errorf("quorum TLS: %v", err) // not wrapped: an *fs.PathError stands for the backup's storage
 	}
-	security := link.AuthByCertificates(own).CheckRevocation(q.TrustStore.Revocation)
-	if q.AnyName {
-		security = security.SkipHostnameVerification()
-	}
-	if q.NoReverseLookup {
-		security = security.NoReverseLookup()
-	}
-	return security, nil
+	return link.AuthByQuorumTLS(own, q), nil
 }

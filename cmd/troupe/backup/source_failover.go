@@ -45,7 +45,7 @@ func newSources(cfg *config.Config, o *Options) (all []*backupSource, err error)
 			continue
 		}
 		s, err := newSource(configOf(one, cfg), o, func(h *tlsserver.HTTPS) (*tls.Config, error) {
-			return tlsserver.PeerClientConfig(h.KeyStore, h.TrustStore, one.Host)
+			return h.PeerClientConfig(one.Host)
 		})
 		if err != nil {
 			return nil, err

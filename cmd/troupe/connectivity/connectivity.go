@@ -49,13 +49,13 @@ func Check(
 // checkCRLSources warns about certificates whose CRL distribution points use a protocol that the server does not
 // support.
 func checkCRLSources(cfg *config.Config) (all []string) {
-	pairs := map[string][2]tlsstore.Store{"ssl.crl": {cfg.Secure.KeyStore, cfg.Secure.TrustStore}}
+	pairs := map[string]tlsstore.Stores{"ssl.crl": cfg.Secure.PortStores()}
 	if q := cfg.QuorumTLS; q != nil {
-		pairs["ssl.quorum.crl"] = [2]tlsstore.Store{q.KeyStore, q.TrustStore}
+		pairs["ssl.quorum.crl"] = q.Stores()
 	}
 	for _, key := range slices.Sorted(maps.Keys(pairs)) {
-		own, err := tlsstore.Open(pairs[key][0], pairs[key][1])
-		if err != nil || !pairs[key][1].Revocation.CRL { // errors are ignored: loading the configuration has already checked the key and trust stores
+		own, err := pairs[key].Open()
+		if err != nil || !pairs[key].Trust.Revocation.CRL { // errors are ignored: loading the configuration has already checked the key and trust stores
 			continue
 		}
 		for _, k := range own.Current().Keys {

@@ -49,6 +49,12 @@ var errNotServing = errors.New("the server does not serve clients")
 func ServerMode(ctx context.Context, cfg *config.Config) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
+	if mode, ok := modeBySocket(ctx, cfg); ok {
+		if mode == "" {
+			return "", errNotServing
+		}
+		return mode, nil
+	}
 	answer, err := exchange(ctx, cfg, []byte("srvr"), maxSrvrReply)
 	if err != nil {
 		return "", err
@@ -98,6 +104,9 @@ func exchange(ctx context.Context, cfg *config.Config, request []byte, limit int
 
 // Ping returns an error if nothing answers on cfg's client port. An unavailable server also answers.
 func Ping(ctx context.Context, cfg *config.Config) error {
+	if _, ok := modeBySocket(ctx, cfg); ok {
+		return nil
+	}
 	answer, err := exchange(ctx, cfg, []byte("srvr"), maxSrvrReply)
 	if err == nil && len(answer) == 0 {
 		err = errors.New("the server closed the connection without answering the probe")

@@ -62,7 +62,7 @@ func SyncWithLeader(ctx context.Context, cfg *config.Config, own bool, auth stri
 	host, port := daemon.ClientAddress(cfg)
 	settings, err := daemon.ClientTLS(cfg)
 	if !own && cfg.Secure.Only {
-		settings, err = tlsserver.PeerClientConfig(cfg.Secure.KeyStore, cfg.Secure.TrustStore, host)
+		settings, err = tlsserver.PeerClientConfig(cfg.Secure.Stores(), host)
 	}
 	if err != nil { // only the server's user can read its key and trust stores
 		settings = UserTLS(id, cfg, own, host)

@@ -19,6 +19,7 @@ func (p *Process) serveAdmin(loaded *config.Config, info *monitor.ServerInfo, s 
 	}
 	r := &reloader{path: p.ConfigPath, serverInfo: info, server: s, slowSyncThreshold: o.SlowSync, log: o.Log, events: p.events}
 	o.Reload = r.reloadBy
+	o.TakeCredentialChanges = r.reports.takeChanges
 	var err error
 	o.RedactedConfig, err = config.RedactedText(p.ConfigPath)
 	if err != nil {

@@ -9,7 +9,6 @@ import (
 	"reflect"
 	"slices"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -25,9 +24,12 @@ import (
 const (
 	// watchEvery is how often the credential files are checked for changes, and the certificates for expiry.
 	watchEvery = time.Second
-	// repeatExpiry is how often the warning about an expiring certificate is logged again.
-	repeatExpiry = 24 * time.Hour
+	// reloadTimeout is how long a caller waits for a reload. It is shorter than the default of 'troupe reload --wait'.
+	reloadTimeout = 20 * time.Second
 )
+
+var errReloadHangs = fmt.Errorf("reading the configuration and the credentials has not ended within %v: is their file system hung? "+
+	"The server may still apply them when it answers again", reloadTimeout)
 
 // reloader applies configuration changes to a running server. SIGHUP reloads all settings that need no restart;
 // credentials are also reloaded when their files change. An invalid configuration changes nothing.
@@ -39,7 +41,10 @@ type reloader struct {
 	log               zerolog.Logger
 	events            *event.Bus
 
-	mu                sync.Mutex        // held during a reload
+	reports credentialReports
+	// jobs run in the one goroutine that reads files, so that a hung mount blocks nothing else. It owns the following fields.
+	jobs chan func()
+
 	active            config.Config     // the configuration in effect, including reloaded settings
 	valuesAtStart     map[string]string // the values in the zoo.cfg when the server started
 	watchedFiles      []string          // the credential files to watch
@@ -47,17 +52,29 @@ type reloader struct {
 	statesAtLastCheck string            // the result of fileStates at the last check
 	lastRefusal       error             // why the last reload failed
 	// reloadPending is set while a requested reload has been refused. Correcting the files then completes that reload.
-	reloadPending  bool
-	lastReportedAt map[string]time.Time
+	reloadPending bool
 }
 
 // start watches for SIGHUP and for changed credential files until the returned function is called. Its argument is the
 // configuration that the server started with.
 func (r *reloader) start(loaded *config.Config) (end func()) {
 	r.active, r.valuesAtStart, r.watchedFiles = *loaded, restartOnlyValues(r.path), loaded.CredentialFiles
+	r.jobs = make(chan func())
 	asked, over := make(chan os.Signal, 1), make(chan struct{})
 	signal.Notify(asked, syscall.SIGHUP)
-	r.checkCertificates(time.Now())
+	r.checkCredentials(time.Now())
+	go func() {
+		for {
+			select {
+			case <-over:
+				return
+			case <-asked:
+				_, _, _ = r.reload(event.Operator{Address: event.FromSignal}) // reload logs its own outcome
+			case job := <-r.jobs:
+				job()
+			}
+		}
+	}()
 	go func() {
 		tick := time.NewTicker(watchEvery)
 		defer tick.Stop()
@@ -65,14 +82,13 @@ func (r *reloader) start(loaded *config.Config) (end func()) {
 			select {
 			case <-over:
 				return
-			case <-asked:
-				_, _, _ = r.reload(event.FromSignal) // reload logs its own outcome
 			case <-tick.C:
-				r.mu.Lock()
-				r.watchFiles()
-				r.checkCertificates(time.Now())
-				r.mu.Unlock()
 			}
+			select {
+			case r.jobs <- r.watchFiles:
+			default: // an earlier job is still reading files
+			}
+			r.checkCredentials(time.Now())
 		}
 	}()
 	return func() { signal.Stop(asked); close(over) }
@@ -89,6 +105,7 @@ func (r *reloader) load(by event.Operator) (next config.Config, changed []string
 		changed, err = r.server.ReloadCredentials(&next)
 	}
 	r.lastRefusal = err
+	r.reports.setRefusal(err)
 	if err != nil {
 		r.statesAtLoad = r.fileStates()
 		event.Event{Type: event.ReloadRefused, By: by}.Emit(r.events, r.log).Err(err).
@@ -96,7 +113,10 @@ func (r *reloader) load(by event.Operator) (next config.Config, changed []string
 		return next, nil, false
 	}
 	r.watchedFiles = next.CredentialFiles
+	before := r.active
 	r.active.UpdateCredentials(&next)
+	changes := before.DescribeCredentialChanges(&r.active)
+	r.reports.addChanges(changes)
 	if len(changed) > 0 {
 		for _, w := range warnings {
 			if config.IsCredentialKey(w.Key) {
@@ -104,7 +124,8 @@ func (r *reloader) load(by event.Operator) (next config.Config, changed []string
 					Msg("configuration")
 			}
 		}
-		event.Event{Type: event.CredentialsReloaded, By: by}.Emit(r.events, r.log).Strs("changed", changed).Msg(trigger(by) + ": credentials reloaded")
+		event.Event{Type: event.CredentialsReloaded, By: by}.Emit(r.events, r.log).Strs("changed", changed).Strs("changes", changes).
+			Msg(trigger(by) + ": credentials reloaded")
 	}
 	return next, changed, true
 }
@@ -120,24 +141,37 @@ func trigger(by event.Operator) string {
 	return "reload"
 }
 
-// reload is reloadBy for an origin that names no user.
-func (r *reloader) reload(origin string) (changed, waiting []string, err error) {
-	return r.reloadBy(event.Operator{Address: origin})
-}
-
-// reloadBy applies all settings that need no restart. It returns the credentials that have changed, and the changed
-// settings that need a restart.
+// reloadBy is like reload, for any goroutine.
 func (r *reloader) reloadBy(by event.Operator) (changed, waiting []string, err error) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return r.reloadLocked(by)
+	type outcome struct {
+		changed, waiting []string
+		err              error
+	}
+	result := make(chan outcome, 1)
+	jobs, timeout := r.jobs, time.After(reloadTimeout)
+	job := func() {
+		changed, waiting, err := r.reload(by)
+		result <- outcome{changed, waiting, err}
+	}
+	for {
+		select {
+		case jobs <- job:
+			jobs = nil
+		case o := <-result:
+			return o.changed, o.waiting, o.err
+		case <-timeout:
+			return nil, nil, errReloadHangs
+		}
+	}
 }
 
-func (r *reloader) reloadLocked(by event.Operator) (changed, waiting []string, err error) {
+// reload applies all settings that need no restart. It returns the credentials that have changed, and the changed
+// settings that need a restart.
+func (r *reloader) reload(by event.Operator) (changed, waiting []string, err error) {
 	r.serverInfo.Config.LoadedCertificates().Reload()
 	next, changed, ok := r.load(by)
 	r.reloadPending = !ok
-	r.checkCertificates(time.Now())
+	r.checkCredentials(time.Now())
 	if !ok {
 		return nil, nil, r.lastRefusal
 	}
@@ -176,7 +210,7 @@ func (r *reloader) watchFiles() {
 	r.statesAtLoad = now
 	by := event.Operator{Address: event.FromFileChange}
 	if r.reloadPending {
-		_, _, _ = r.reloadLocked(by) // it logs its own outcome
+		_, _, _ = r.reload(by) // it logs its own outcome
 	} else {
 		r.load(by)
 	}
@@ -202,29 +236,6 @@ func (r *reloader) fileStates() string {
 		}
 	}
 	return b.String()
-}
-
-// checkCertificates publishes the status of the credentials, and logs the certificates that have expired or will soon.
-func (r *reloader) checkCertificates(now time.Time) {
-	all, refused := r.serverInfo.Config.LoadedCertificates().LoadedCertificates()
-	state := monitor.CheckCertificateExpiry(all, now)
-	state.ReloadErr = errors.Join(r.lastRefusal, refused)
-	r.serverInfo.CredentialStatus.Store(&state)
-	reported := make(map[string]time.Time)
-	for _, e := range state.Expiring {
-		text := e.String()
-		reported[text] = r.lastReportedAt[text]
-		if now.Sub(reported[text]) < repeatExpiry {
-			continue
-		}
-		reported[text] = now
-		level, code := zerolog.WarnLevel, "certificate_expiring"
-		if e.Expired {
-			level, code = zerolog.ErrorLevel, "certificate_expired"
-		}
-		r.log.WithLevel(level).Str("code", code).Str("file", e.Path).Time("not_after", e.NotAfter).Msg(text + ": see 'troupe help rotation'")
-	}
-	r.lastReportedAt = reported
 }
 
 // reloadedKeys are the keys besides credentials and fairness.* that reload applies.

@@ -20,6 +20,7 @@ import (
 	"github.com/jcmturner/gokrb5/v8/types"
 
 	"troupe/actors/security/sasl"
+	"troupe/actors/sys/background"
 )
 
 const (
@@ -184,7 +185,8 @@ func TestOpen_RejectsUnusableKeytab(t *testing.T) {
 func FuzzAcceptor(f *testing.F) {
 	f.Add([]byte{}, []byte{})
 	f.Add(addTokenHeader([]byte("x"), apReq), []byte{5, 4, 0, 0xff, 0, 12, 0, 0})
-	s := &Service{principal: service + "@" + realm, keys: keytab.New()}
+	s := &Service{principal: service + "@" + realm, refresher: background.NewTask(func() {})}
+	s.keys.Store(keytab.New())
 	f.Fuzz(func(t *testing.T, first, second []byte) {
 		for _, state := range []int{ticketNext, awaitingEmptyToken, choiceNext} {
 			a := &acceptor{service: s, state: state,

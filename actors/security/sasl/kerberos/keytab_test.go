@@ -1,9 +1,11 @@
 package kerberos
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 
 	"troupe/actors/security/sasl"
@@ -48,5 +50,22 @@ func TestKeyTabPath_StripsFilePrefix(t *testing.T) {
 		if got := KeyTabPath(option); got != want {
 			t.Errorf("%s: %s, not %s", option, got, want)
 		}
+	}
+}
+
+// Opening a named pipe blocks until it has a writer, like any file on a hung mount.
+func TestService_AuthenticatesWhileTheKeyTabHangs(t *testing.T) {
+	path, _ := keyFile(t, service)
+	s, err := Open(path, service+"@"+realm, sasl.Names{})
+	if err = errors.Join(err, os.Remove(path), syscall.Mkfifo(path, 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	for range 3 {
+		if err := s.SelfTest(); err != nil {
+			t.Errorf("with the loaded keys: %v", err)
+		}
+	}
+	if err := errors.Join(os.WriteFile(path, nil, 0o600), os.Remove(path)); err != nil { // ends the read
+		t.Fatal(err)
 	}
 }

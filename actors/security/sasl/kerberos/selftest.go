@@ -14,10 +14,7 @@ import (
 // SelfTest authenticates with tickets that it issues from the keytab, as a KDC would. It returns an error if all of
 // them are refused.
 func (s *Service) SelfTest() error {
-	keys, err := s.load()
-	if err != nil {
-		return err
-	}
+	keys := s.currentKeys()
 	why := fmt.Errorf("the keytab has no key for %s", s.principal)
 	client, now := types.NewPrincipalName(nametype.KRB_NT_PRINCIPAL, "check"), time.Now().UTC()
 	for _, e := range keys.Entries {

@@ -10,7 +10,7 @@ import (
 	"os"
 	"slices"
 	"strings"
-	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/jcmturner/gokrb5/v8/keytab"
@@ -18,6 +18,7 @@ import (
 	"github.com/jcmturner/gokrb5/v8/types"
 
 	"troupe/actors/security/sasl"
+	"troupe/actors/sys/background"
 )
 
 // maxSkew is the largest difference between the clocks of client and server that is accepted. It is the usual one
@@ -30,20 +31,21 @@ type Service struct {
 	principal string // NAME/HOST@REALM
 	names     sasl.Names
 
-	mu   sync.Mutex
-	keys *keytab.Keytab
-	file fs.FileInfo // size and mtime of the keytab when it was last read, to detect changes
+	keys      atomic.Pointer[keytab.Keytab]
+	refresher *background.Task // runs load
+	file      fs.FileInfo      // size and mtime of the keytab when load last read it, to detect changes
 }
 
 // Open reads a keytab, and checks that it has a key for the principal.
 func Open(path, principal string, names sasl.Names) (*Service, error) {
 	s := &Service{path: path, principal: principal, names: names}
-	keys, err := s.load()
-	if err != nil {
+	if err := s.load(); err != nil {
 		return nil, err
 	}
+	// The keytab may be half written, or missing while it is replaced. A configuration reload reports it if that persists.
+	s.refresher = background.NewTask(func() { _ = s.load() })
 	var found []string
-	for _, e := range keys.Entries {
+	for _, e := range s.keys.Load().Entries {
 		found = append(found, e.Principal.String())
 	}
 	if !slices.Contains(found, principal) {
@@ -53,28 +55,28 @@ func Open(path, principal string, names sasl.Names) (*Service, error) {
 	return s, nil
 }
 
-// load returns the keys. It reads the keytab again if that has changed, since keys are renewed while servers run.
-func (s *Service) load() (*keytab.Keytab, error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
+// keytabWait is how long an authentication waits for the keytab's file system. After that, it uses the loaded keys.
+const keytabWait = time.Second
+
+// currentKeys returns the keys. It has the keytab read again if that has changed, since keys are renewed while servers run.
+func (s *Service) currentKeys() *keytab.Keytab {
+	s.refresher.Run(keytabWait)
+	return s.keys.Load()
+}
+
+// load reads the keytab if it has changed. After an error, the loaded keys stay in use.
+func (s *Service) load() error {
 	info, err := os.Stat(s.path)
-	switch {
-	case err == nil && s.keys != nil && unchanged(s.file, info):
-		return s.keys, nil
-	case errors.Is(err, fs.ErrNotExist) && s.keys != nil:
-		return s.keys, nil // the keytab is being replaced, so keep the loaded keys
-	case err != nil:
-		return nil, err
+	if err != nil || s.file != nil && unchanged(s.file, info) {
+		return err
 	}
 	keys, err := readKeyTab(s.path)
-	if s.keys != nil && (err != nil || len(keys.Entries) == 0) {
-		return s.keys, nil // the keytab is half written; a configuration reload reports it if that persists
+	if err != nil || s.file != nil && len(keys.Entries) == 0 {
+		return err
 	}
-	if err != nil {
-		return nil, err
-	}
-	s.keys, s.file = keys, info
-	return keys, nil
+	s.keys.Store(keys)
+	s.file = info
+	return nil
 }
 
 // unchanged reports whether a file has the same inode, size and mtime as before. The mtime alone is too coarse: ktadd
@@ -121,10 +123,7 @@ func (s *Service) verify(req *messages.APReq, web bool) (string, error) {
 // version. As in Java, only the key matters: Active Directory numbers versions differently, and a service may have
 // aliases.
 func (s *Service) decryptionKey(t *messages.Ticket, web bool) (*keytab.Keytab, error) {
-	keys, err := s.load()
-	if err != nil {
-		return nil, err
-	}
+	keys := s.currentKeys()
 	why := errors.New("the keytab has no key of the ticket's encryption type")
 	for _, e := range keys.Entries {
 		if !s.accepts(e.Principal.String(), web) || e.Key.KeyType != t.EncPart.EType {

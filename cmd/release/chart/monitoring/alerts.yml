@@ -133,13 +133,13 @@ groups:
     labels: {severity: warning}
     annotations:
       summary: A certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}
-      description: "'troupe check' names the certificate, and 'troupe help rotation' has the procedure."
+      description: "'troupe status' names the certificate, and 'troupe help rotation' has the procedure."
   - alert: ZooKeeperCertificateExpired
     expr: certificate_expiry_seconds{job="zookeeper"} - time() <= 0
     labels: {severity: critical}
     annotations:
       summary: A certificate of {{ $labels.instance }} has expired
-      description: New TLS connections may fail. 'troupe check' names the certificate, and 'troupe help rotation' has the procedure.
+      description: New TLS connections may fail. 'troupe status' names the certificate, and 'troupe help rotation' has the procedure.
   - alert: ZooKeeperReloadFailed
     expr: config_reload_ok{job="zookeeper"} == 0
     for: 5m
@@ -147,6 +147,13 @@ groups:
     annotations:
       summary: Server {{ $labels.instance }} has refused new credentials or settings, and keeps the old ones
       description: Its next restart may fail. The log and 'troupe check' name the file.
+  - alert: ZooKeeperCredentialsDiffer
+    expr: credentials_differ{job="zookeeper"} == 1
+    for: 2m
+    labels: {severity: warning}
+    annotations:
+      summary: Server {{ $labels.instance }} has other users, super users or trusted CAs than its peers
+      description: A revoked password may still work. 'troupe ensemble health' says what differs. See 'troupe help rotation'.
   # Servers of release 0.1.0 do not export cluster_version_max.
   - alert: ZooKeeperUpgradeNotFinalized
     expr: >-
