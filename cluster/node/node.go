@@ -47,6 +47,7 @@ type Machine struct {
 	needSnapshot       bool   // the tree may be wrong, and must be replaced by the leader's snapshot
 	halted             bool   // no role starts until an operator intervenes
 	candidacySuspended bool   // this server stays out of elections for now, so that another one leads
+	deferredToSource   bool   // see deferToSnapshotSource
 	diverged           bool   // stepped down because this log and a voter's have diverged
 	fence              *Fence // why this server must not serve; nil if it may
 	shuttingDown       bool
@@ -120,6 +121,7 @@ func (m *Machine) OnLogFlushed(d zab.DiskState) []Effect {
 	if s := m.superseded; s != nil && contains(d.History, d.LastZxid, s.EpochHistory, s.ConfigVersion) {
 		m.superseded = nil
 	}
+	out = append(out, m.deferToSnapshotSource()...)
 	ineligible := m.needSnapshot || m.candidacySuspended || m.awaitingProbes || m.superseded != nil || m.mustNotBootstrap()
 	return append(out, StartElection{ElectionID: m.lastElectionID, Disk: m.disk, Ineligible: ineligible, HasServed: m.hasServed,
 		WasEmptied: m.o.WasEmptied && m.mustNotBootstrap()})

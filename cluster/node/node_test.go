@@ -245,3 +245,11 @@ func TestMachine_WithdrawsItsVoteIfTheLogIsNotFlushed(t *testing.T) {
 		}
 	}
 }
+
+func TestMachine_TrustedServerWithOnlyASnapshotLetsItsSourceLeadFirst(t *testing.T) {
+	s := start(t, 0)
+	installed := zab.DiskState{LastZxid: 7, TrustEmptyServers: true}
+	s.does(s.OnLogFlushed(installed), SuspendCandidacy{candidacyPause}, StartElection{ElectionID: 1, Disk: installed, Ineligible: true})
+	s.ResumeCandidacy()
+	s.does(s.OnLogFlushed(installed), StartElection{ElectionID: 2, Disk: installed})
+}

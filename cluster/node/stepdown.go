@@ -22,6 +22,19 @@ func (m *Machine) StepDown(standalone bool) []Effect {
 	return []Effect{m.suspendCandidacy()}
 }
 
+// deferToSnapshotSource makes a server ineligible for a while, once, if it has just installed a snapshot and
+// trustEmptyServers lets it vote. A snapshot has no cluster id. So if two such servers link to each other before they link
+// to the snapshot's source, they would assign a new id, and then reject the source.
+func (m *Machine) deferToSnapshotSource() []Effect {
+	d := &m.disk
+	hasOnlySnapshot := d.LastZxid != 0 && d.ClusterID == "" && !d.LogIntact && !d.Imported
+	if !d.TrustEmptyServers || !hasOnlySnapshot || m.deferredToSource {
+		return nil
+	}
+	m.deferredToSource = true
+	return []Effect{m.suspendCandidacy()}
+}
+
 func (m *Machine) suspendCandidacy() Effect {
 	m.candidacySuspended = true
 	return SuspendCandidacy{candidacyPause}
