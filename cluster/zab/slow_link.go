@@ -80,7 +80,7 @@ func (SlowLinks) effect()  {}
 // linkState is what the leader knows about its link to a learner.
 type linkState struct {
 	delay          time.Duration
-	since          time.Duration // the last report without a backlog, or the first report
+	since          time.Duration // the first report of the backlog; the link may have been fast until just before
 	bytesAtSince   uint64
 	bytesPerSecond int // the average since then
 }
@@ -98,7 +98,7 @@ func (l *Leader) onLinkBacklog(e LinkBacklog) {
 		return
 	}
 	k := &n.link
-	if e.Delay == 0 || k.since == 0 || e.TransferredBytes < k.bytesAtSince {
+	if k.delay == 0 || e.TransferredBytes < k.bytesAtSince {
 		*k = linkState{since: l.now, bytesAtSince: e.TransferredBytes}
 	}
 	k.delay = e.Delay
