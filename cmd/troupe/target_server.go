@@ -16,6 +16,7 @@ import (
 	"troupe/actors/config"
 	"troupe/actors/config/serverlist"
 	"troupe/actors/security/tlsserver"
+	"troupe/actors/sys/background"
 	"troupe/cluster/health"
 	"troupe/cmd/troupe/daemon"
 	"troupe/cmd/troupe/members"
@@ -93,11 +94,20 @@ func (t *target) open(cmd *cobra.Command) (err error) {
 // loadFullOrPartial reads the whole configuration if this user can, and otherwise what is needed to find the server. The
 // paths and ports are those of the running server.
 func (c *configFlag) loadFullOrPartial() (*config.Config, error) {
-	if cfg, _, err := c.load(); err == nil {
-		return daemon.InUse(cfg), nil
+	var full *config.Config
+	load := background.NewTask(func() {
+		if cfg, _, err := c.load(); err == nil {
+			full = cfg
+		}
+	})
+	if load.Run(fullLoadTimeout) && full != nil {
+		return daemon.InUse(full), nil
 	}
 	return c.loadInUse()
 }
+
+// fullLoadTimeout keeps credentials on a hung mount from blocking a command that only needs the admin socket.
+const fullLoadTimeout = 10 * time.Second
 
 // admin returns a client for the target's admin API. With --server, it asks all listed servers for their health, and
 // uses the best informed one, preferably the leader.
