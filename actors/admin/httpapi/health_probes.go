@@ -81,9 +81,11 @@ func (s *probeService) readiness() []healthCheck {
 	if !f.HasQuorum() {
 		leader.err = cmp.Or(f.Metrics.Status(), reason.Starting.New())
 	}
+	// Without a quorum nothing is committed, and what was logged before the present role may have been truncated.
 	applied := wire.Zxid(f.Metrics.AppliedZxid.Load())
-	if at, ok := f.Metrics.WriteStages.ReachedAt(metrics.StageLogged, applied+1); ok && time.Since(at) > maxApplyLag {
-		current.err = reason.ApplyLag.New(applied, time.Since(at).Round(time.Second))
+	loggedAt, isPending := f.Metrics.WriteStages.ReachedAt(metrics.StageLogged, applied+1)
+	if isPending && leader.err == nil && loggedAt.After(f.Metrics.RoleSince()) && f.Now().Sub(loggedAt) > maxApplyLag {
+		current.err = reason.ApplyLag.New(applied, f.Now().Sub(loggedAt).Round(time.Second))
 	}
 	checks := []healthCheck{leader, current, {description: "dataDir", err: s.disks[0].check()}}
 	if len(s.disks) > 1 {
