@@ -58,7 +58,7 @@ func treeKeys(c *Config) []Key {
 	const most = math.MaxInt32
 	return []Key{
 		supportedKey("extendedTypesEnabled", "true", "whether TTL znodes are enabled", boolRule(&c.ExtendedTypes)),
-		supportedKey("enforceQuota", "false", "whether a write that exceeds a quota is refused; with false, it is only logged", boolRule(&c.EnforceQuota)),
+		supportedKey("enforceQuota", "false", "whether a write that exceeds a hard quota is refused; with false, it is only logged", boolRule(&c.EnforceQuota)),
 		supportedKey("znode.container.checkIntervalMs", "60000",
 			"the interval between checks for empty container znodes and expired TTL znodes, in milliseconds",
 			millisRule(&c.ContainerCheckInterval, 1, most, "a time")),

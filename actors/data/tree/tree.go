@@ -71,6 +71,7 @@ type Tree struct {
 	sizeWarnings           map[sizeWarning]time.Time // when each warning was logged
 	copy                   copyState
 	scans                  scanQueue
+	auditor                *Auditor // nil if nothing is audited
 
 	reclaiming bool // a message to free dropped watches is already in the mailbox
 }
@@ -105,6 +106,7 @@ func (t *Tree) Receive(c actor.Context) {
 		t.onRequests(c, m)
 	case *Connect:
 		t.sessions[m.Conn] = m.Actor
+		t.auditor.noteClient()
 		v := t.Connect(&m.Connect)
 		c.Send(m.Actor, &v)
 	case *Detach:
@@ -284,6 +286,9 @@ func (t *Tree) captureChunk(c actor.Context) {
 // flush sends the replies and events for each connection to its session actor, unless it has detached. Messages that are
 // not part of a watch fan-out go through send.
 func (t *Tree) flush(c actor.Context, send func(actor.Context, *actor.PID, any)) {
+	if !t.auditor.mayAnswer() {
+		return
+	}
 	t.Flush(func(to watch.ConnID, m any) {
 		pid := t.sessions[to]
 		if d, ok := m.(*responder.Deliver); ok && d.FanOut && pid != nil {

@@ -105,6 +105,7 @@ set /config "a=1"`,
   -R             include all descendants
 setAcl /config world:anyone:r,auth::cdrwa`,
 	"setquota": `Set a quota on a subtree. A soft limit only causes a warning in the server's log.
+So does a hard limit, unless the servers have enforceQuota=true: then they refuse the write.
   -n, -N <number>   the soft or hard limit of the number of znodes
   -b, -B <bytes>    the soft or hard limit of the bytes
 setquota -N 1000 /app`,

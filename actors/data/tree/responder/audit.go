@@ -23,6 +23,8 @@ type auditor struct {
 
 	declared map[wire.SessionID]OperatorWrite // the declared actions that have not written yet
 	report   func(OperatorWrite, []wire.ID)   // nil if nobody listens
+
+	quotaChanged func(path string) // nil if nobody listens
 }
 
 // SetAudit sets the audit callback, which may be nil, and starts counting quota refusals. Call it before any other
@@ -33,6 +35,9 @@ func (c *Responder) SetAudit(a Audit) {
 	c.inspector.audit = c.audit
 	c.reader.audit = c.audit
 }
+
+// OnQuotaChange sets the callback for a quota whose limits or usage a record has changed. Call it after SetAudit.
+func (c *Responder) OnQuotaChange(changed func(path string)) { c.audit.quotaChanged = changed }
 
 // refusals returns how many writes a quota has refused in a namespace. Only the server that the client is connected to
 // counts a refusal.
@@ -96,6 +101,7 @@ func (a *auditor) recordTxn(r *schema.Record, txn *znode.Txn, out *znode.Outcome
 		a.quotaRefusals.add(out.OverQuotaPath, 0)
 	}
 	a.reportOperatorWrite(r, txn, out)
+	a.reportQuotaChanges(txn)
 	if a.callback != nil {
 		t, o := *txn, *out // pass copies, so that txn and out do not escape to the heap when auditing is off
 		a.callback(r, &t, &o, a.ofClientHere(r))
@@ -103,6 +109,19 @@ func (a *auditor) recordTxn(r *schema.Record, txn *znode.Txn, out *znode.Outcome
 	if txn.ClosesSession {
 		delete(a.generations, r.Session)
 		delete(a.declared, r.Session)
+	}
+}
+
+func (a *auditor) reportQuotaChanges(txn *znode.Txn) {
+	if a.quotaChanged == nil {
+		return
+	}
+	previous := "" // a large multi changes the same usage many times
+	for i := range txn.Changes {
+		if path := txn.Changes[i].Quota(); path != "" && path != previous {
+			previous = path
+			a.quotaChanged(path)
+		}
 	}
 }
 
