@@ -2,6 +2,7 @@ package actors
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"os"
 	"os/user"
@@ -12,17 +13,14 @@ import (
 
 	"troupe/actors/clientconn/audit"
 	"troupe/actors/config"
-	"troupe/actors/data/tree/responder"
 	"troupe/actors/telemetry/logfile"
 )
 
-// OpenAuditLog opens the audit log in the directory of logPath, if the configuration enables it. It returns one callback
-// that records client writes, and one that records admin server actions.
-func OpenAuditLog(cfg *config.Config, logPath string, log zerolog.Logger) (
-	writes responder.Audit, admin func(audit.AdminEvent), closeLog func() error, err error,
-) {
+// OpenAuditLog opens the audit log in the directory of logPath. It returns nil if the configuration disables it. The caller
+// holds the lock on dataDir.
+func OpenAuditLog(cfg *config.Config, logPath string, log zerolog.Logger) (*audit.Log, error) {
 	if !cfg.Secure.Audit.Enabled {
-		return nil, nil, func() error { return nil }, nil
+		return nil, nil
 	}
 	dir := cmp.Or(os.Getenv("ZOO_LOG_DIR"), cfg.DataDir)
 	if logPath != "" {
@@ -30,7 +28,7 @@ func OpenAuditLog(cfg *config.Config, logPath string, log zerolog.Logger) (
 	}
 	file, err := logfile.Open(cfg.Secure.Audit.Path(dir))
 	if err != nil {
-		return nil, nil, nil, fmt.Errorf("audit.enable: %w", err)
+		return nil, fmt.Errorf("audit.enable: %w", err)
 	}
 	self := strconv.Itoa(os.Getuid())
 	if u, err := user.Current(); err == nil {
@@ -39,9 +37,9 @@ func OpenAuditLog(cfg *config.Config, logPath string, log zerolog.Logger) (
 	if k := cfg.Secure.Login.Kerberos; k != nil {
 		self = k.Principal
 	}
-	l := audit.New(audit.Options{File: file, ServerUser: self, BlockWhenFull: cfg.Secure.Audit.Complete, Log: log})
-	return l.Add, l.AddAdminEvent, func() error {
-		l.Close()
-		return file.Close()
-	}, nil
+	l, err := audit.Open(audit.Options{File: file, StateDir: cfg.DataDir, ServerUser: self, Complete: cfg.Secure.Audit.Complete, Log: log})
+	if err != nil {
+		return nil, errors.Join(err, file.Close())
+	}
+	return l, nil
 }

@@ -7,7 +7,6 @@ import (
 
 	"troupe/actors/admin/fourletter"
 	"troupe/actors/admin/monitor"
-	"troupe/actors/clientconn/audit"
 	"troupe/actors/clientconn/session"
 	"troupe/actors/config"
 	"troupe/actors/data/datadir"
@@ -79,10 +78,8 @@ func PrepareData(cfg *config.Config, events *event.Bus, log zerolog.Logger) (res
 // startInstance starts the actors, the audit log and the admin server.
 func (e *embeddedServer) startInstance() (err error) {
 	o := e.o
-	var auditAdmin func(audit.AdminEvent)
-	closeAudit := func() error { return nil }
 	if o.Audit == nil {
-		o.Audit, auditAdmin, closeAudit, err = OpenAuditLog(&e.cfg, "", o.Log)
+		o.AuditLog, err = OpenAuditLog(&e.cfg, "", o.Log)
 		if err != nil {
 			return err
 		}
@@ -90,15 +87,15 @@ func (e *embeddedServer) startInstance() (err error) {
 	var info *monitor.ServerInfo
 	o.Words = func(cfg *config.Config, m *metrics.Registry) session.FourLetterWords {
 		info = monitor.New(cfg, m)
-		return &fourletter.Handler{ServerInfo: info, Audit: auditAdmin}
+		return &fourletter.Handler{ServerInfo: info, Audit: o.AuditLog.AddAdminEvent}
 	}
 	if _, err := e.server.startInstance(e.cfg.Reloadable(), o); err != nil {
-		return errors.Join(err, closeAudit())
+		return errors.Join(err, o.AuditLog.Close())
 	}
-	stopAdmin := e.server.ServeAdmin(AdminOptions{Info: info, Audit: auditAdmin, Log: o.Log})
+	stopAdmin := e.server.ServeAdmin(AdminOptions{Info: info, Audit: o.AuditLog.AddAdminEvent, Log: o.Log})
 	e.stopServices = func() error {
 		stopAdmin()
-		return closeAudit()
+		return o.AuditLog.Close()
 	}
 	return nil
 }

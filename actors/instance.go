@@ -11,6 +11,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/rs/zerolog"
 
+	"troupe/actors/clientconn/audit"
 	"troupe/actors/clientconn/gateway"
 	"troupe/actors/config"
 	"troupe/actors/data/tree"
@@ -50,6 +51,7 @@ type instance struct {
 	config         *config.Config
 	storageOptions persistence.Options
 	stalls         *stallMonitor
+	auditLog       *audit.Log // nil if it is disabled
 }
 
 // onFilesOpened stores the snapshot store and the WAL for Server's methods. It is called whenever the replica opens its files.
@@ -66,7 +68,10 @@ func (s *Server) startInstance(cfg *config.Config, o Options) (*instance, error)
 			actor.WithLoggerFactory(supervise.LoggerFactory(o.Log)))}
 	activities := new(supervise.Activities)
 	in.system.Extensions.Register(activities) // before the first actor is spawned: extensions have no lock
-	if o.Audit != nil {
+	in.auditLog = o.AuditLog
+	if o.AuditLog != nil {
+		in.system.Extensions.Register(&tree.Auditor{OnRecord: o.AuditLog.Add, Log: o.AuditLog})
+	} else if o.Audit != nil {
 		in.system.Extensions.Register(&tree.Auditor{OnRecord: o.Audit})
 	}
 	control := newAdmission(cfg, o.Events, o.Log)

@@ -11,6 +11,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/rs/zerolog"
 
+	"troupe/actors/clientconn/audit"
 	"troupe/actors/clientconn/gateway"
 	"troupe/actors/clientconn/session"
 	"troupe/actors/config"
@@ -38,6 +39,8 @@ type Options struct {
 	LastCounter uint32
 	// Audit, if not nil, receives the outcome of each applied transaction.
 	Audit responder.Audit
+	// AuditLog is the result of OpenAuditLog, for a caller that sets Words. It replaces Audit.
+	AuditLog *audit.Log
 	// World and Dial let tests replace the wall clock and the connections to peers. If nil, the real ones are used.
 	World *inject.TestControl
 	Dial  func(ctx context.Context, to wire.ServerID, address string) (net.Conn, error)
@@ -122,6 +125,7 @@ func (s *Server) Err() error { return s.err }
 func (s *Server) Stop() {
 	s.stopOnce.Do(func() {
 		close(s.stopping)
+		s.current().auditLog.BeginShutdown()
 		s.send(&stop{})
 	})
 	select {
@@ -131,7 +135,7 @@ func (s *Server) Stop() {
 }
 
 // Lives is the liveness check: it reports whether the actors respond in time, with or without a quorum. It also returns
-// true once the server has stopped, and while a restart would lose its data.
+// true once the server has stopped, and while a restart would lose its data, or events of a complete audit log.
 func (s *Server) Lives(within time.Duration) bool {
 	select {
 	case <-s.done:
@@ -139,7 +143,7 @@ func (s *Server) Lives(within time.Duration) bool {
 	default:
 	}
 	switch stalls := s.current().stalls; {
-	case stalls.onlyCopy.Load():
+	case stalls.onlyCopy.Load(), s.current().auditLog.Blocks():
 		return true
 	case stalls.needsRestart():
 		return false

@@ -105,6 +105,9 @@ func (m *stallMonitor) report(before, v *stall.Verdict) {
 	if v.Stuck != "" {
 		why = reason.Stuck.New(v.Stuck, v.StuckFor.Round(time.Second))
 	}
+	if v.Stuck != "" && m.server.auditLog.Blocks() {
+		why = reason.AuditLogBlocked.New()
+	}
 	m.metrics.SetStuck(why, v.Unavailable)
 	switch {
 	case before.Stuck == "":

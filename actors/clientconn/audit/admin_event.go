@@ -16,7 +16,11 @@ type AdminEvent struct {
 }
 
 // AddAdminEvent adds an operator's action to the audit log.
-func (l *Log) AddAdminEvent(d AdminEvent) { l.add(d.event()) }
+func (l *Log) AddAdminEvent(d AdminEvent) {
+	if l != nil {
+		l.add(false, d.event())
+	}
+}
 
 func (d AdminEvent) event() event {
 	users := []string{escape(d.IP)}

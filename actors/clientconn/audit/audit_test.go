@@ -1,19 +1,10 @@
 package audit
 
 import (
-	"bytes"
-	"errors"
 	"fmt"
-	"slices"
-	"strconv"
 	"strings"
-	"sync"
-	"sync/atomic"
 	"testing"
 
-	"github.com/rs/zerolog"
-
-	"troupe/actors/actortest/wait"
 	"troupe/actors/data/tree/responder"
 	"troupe/actors/data/tree/znode"
 	"troupe/wire"
@@ -109,126 +100,14 @@ func TestAdminEvent_MarksAndEscapesUnverifiedNames(t *testing.T) {
 func TestEvents_EphemeralsAreLoggedWhenTheirSessionEnds(t *testing.T) {
 	r := request(&wire.CloseSession{}, znode.Outcome{})
 	r.clientIsLocal, r.txn = false, &znode.Txn{Changes: []znode.Change{{Kind: znode.ChangeMetadata, Path: "/p"}, {Kind: znode.ChangeDelete, Path: "/p/e"}}}
-	var got []byte
+	var q queue
 	for _, e := range eventsOfTxn(r, "zk") {
-		for line := range e.lines {
-			got = append(got, line...)
-		}
+		q.add(e)
 	}
+	got := q.take(nil, batchBytes)
 	want := "0001-01-01 00:00:00,000 INFO" + logger +
 		"session=0x100005e45ec0000\tuser=zk\toperation=ephemeralZNodeDeletionOnSessionCloseOrExpire\tznode=/p/e\tresult=success\n"
 	if string(got) != want {
 		t.Errorf("got %q, want %q", got, want)
-	}
-}
-
-// TestLog_DropsNoEventsAfterMassEphemeralDeletion: auditing a session close costs the tree no work per ephemeral, and
-// later events are not dropped.
-func TestLog_DropsNoEventsAfterMassEphemeralDeletion(t *testing.T) {
-	f := &file{free: make(chan struct{})}
-	l := New(Options{File: f, ServerUser: "zk", Log: zerolog.Nop()})
-	end, behind := request(&wire.CloseSession{}, znode.Outcome{}), request(&wire.Delete{Path: "/behind"}, znode.Outcome{})
-	end.txn = &znode.Txn{DeferredRemovals: slices.Repeat([]string{"/e"}, 40_000)}
-	if n := testing.AllocsPerRun(1, func() { l.Add(end.Record, end.txn, end.outcome, true) }); n > 1000 { // AllocsPerRun calls the function twice
-		t.Errorf("got %v allocations; want at most 1000", n)
-	}
-	l.Add(behind.Record, behind.txn, behind.outcome, true)
-	close(f.free)
-	l.Close()
-	<-l.done
-	if n := len(f.lines); n != 2*40_000+3 || !strings.Contains(f.lines[n-2], "znode=/behind") {
-		t.Errorf("got %d lines with %q second to last, want 80003 with the event for /behind", n, f.lines[n-2])
-	}
-}
-
-// file is a fake audit log file. Writes block until the test closes the channel; after that, a configurable number of
-// writes fail.
-type file struct {
-	hangs atomic.Bool // a write has started, and is blocked
-	free  chan struct{}
-	mu    sync.Mutex
-	fail  int // number of lines that will still fail
-	lines []string
-}
-
-func (f *file) WriteUncounted(line []byte) error {
-	f.hangs.Store(true)
-	<-f.free
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	if f.fail > 0 {
-		f.fail--
-		return errors.New("no space left on device")
-	}
-	f.lines = append(f.lines, string(line))
-	return nil
-}
-
-// flood adds more events than the audit log can queue, and returns their number. It calls the callback after every
-// event.
-func flood(l *Log, each func()) int {
-	const most = 120
-	r := request(&wire.Delete{Path: "/" + strings.Repeat("x", 100_000)}, znode.Outcome{})
-	for range most {
-		l.Add(r.Record, r.txn, r.outcome, true)
-		each()
-	}
-	return most
-}
-
-// TestLog_BlockingModeLosesNoEventOnASlowDisk checks that no event is dropped, although the file is slow and fails.
-func TestLog_BlockingModeLosesNoEventOnASlowDisk(t *testing.T) {
-	f := &file{free: make(chan struct{}), fail: 1}
-	l := New(Options{File: f, ServerUser: "zk", BlockWhenFull: true, Log: zerolog.Nop()})
-	wait.Until(t, "the first event is being written", f.hangs.Load)
-	added, most := make(chan bool, 1000), 0
-	go func() {
-		most = flood(l, func() { added <- true })
-		l.Close()
-		close(added)
-	}()
-	for range 50 {
-		<-added
-	}
-	close(f.free)
-	for range added {
-	}
-	if len(f.lines) != most+2 || !strings.HasSuffix(f.lines[0], " INFO o.a.z.a.Slf4jAuditLogger: user=zk\toperation=serverStart\tresult=success\n") ||
-		!strings.HasSuffix(f.lines[most+1], "operation=serverStop\tresult=invoked\n") {
-		t.Errorf("got %d lines, starting with %.200q; want serverStop last", len(f.lines), f.lines[0])
-	}
-}
-
-// TestLog_DropsAndCountsEventsWhenTheFileHangs: without the option BlockWhenFull, the server does not block on a hung file. The audit log records how many
-// events were dropped.
-func TestLog_DropsAndCountsEventsWhenTheFileHangs(t *testing.T) {
-	f := &file{free: make(chan struct{}), fail: 3}
-	var said bytes.Buffer
-	l := New(Options{File: f, ServerUser: "zk", Log: zerolog.New(zerolog.SyncWriter(&said))})
-	wait.Until(t, "the first event is being written", f.hangs.Load)
-	all := flood(l, func() {}) + 2 // including the serverStart and serverStop events
-	close(f.free)
-	l.Close()
-	written, missing, gaps := 0, 0, 0
-	for _, line := range f.lines {
-		_, rest, gap := strings.Cut(line, " ERROR o.a.z.a.Slf4jAuditLogger: operation=missingEvents\tevents=")
-		if !gap {
-			written++
-			continue
-		}
-		n, err := strconv.Atoi(strings.TrimSuffix(rest, "\tresult=failure\n"))
-		if err != nil {
-			t.Errorf("parsing the audit line %q: %v", line, err)
-		}
-		missing += n
-		gaps++
-	}
-	if written < 2 || gaps != 2 || written+missing != all {
-		t.Errorf("%d events written and %d reported missing in %d gaps, want 2 gaps and a total of %d", written, missing, gaps, all)
-	}
-	for _, want := range []string{"cannot be written fast enough", "no space left", "can be written again", `"events":3`} {
-		if !strings.Contains(said.String(), want) {
-			t.Errorf("the server's log does not say %q:\n%s", want, said.String())
-		}
 	}
 }

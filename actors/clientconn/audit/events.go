@@ -19,6 +19,8 @@ import (
 	"troupe/wire/schema"
 )
 
+const logger = " o.a.z.a.Slf4jAuditLogger: "
+
 // appliedTxn is an applied transaction with its outcome.
 type appliedTxn struct {
 	*schema.Record
@@ -37,21 +39,19 @@ type event struct {
 	deletedEphemerals []string
 }
 
-// lines yields the lines of an event.
-func (e event) lines(yield func([]byte) bool) {
+// appendLine appends a line of the event. deletedEphemeral is one of deletedEphemerals, or "" if the event has none.
+func (e event) appendLine(lines []byte, deletedEphemeral string) []byte {
 	level := " INFO"
 	if e.failed {
 		level = " ERROR"
 	}
-	begin := e.at.Format(timestampLayout) + level + logger + e.text
-	if e.deletedEphemerals == nil {
-		yield([]byte(begin + "\n"))
+	lines = e.at.AppendFormat(lines, "2006-01-02 15:04:05,000")
+	lines = append(lines, level+logger...)
+	lines = append(lines, e.text...)
+	if deletedEphemeral != "" {
+		lines = append(lines, znodeField(deletedEphemeral)+"\tresult=success"...)
 	}
-	for _, path := range e.deletedEphemerals {
-		if !yield([]byte(begin + znodeField(path) + "\tresult=success\n")) {
-			return
-		}
-	}
+	return append(lines, '\n')
 }
 
 // eventsOfTxn returns the audit events for an applied transaction. The last argument is the OS user that the server runs as.

@@ -98,13 +98,15 @@ const (
 	Starting
 	// Restarting says that the server has failed, and is reading its data again. The argument is the error.
 	Restarting
-	// ApplyLag says that log entries are not being applied to the tree. The format arguments are the last applied zxid
+	// ApplyLag says that log entries are not being committed or applied. The format arguments are the last applied zxid
 	// and the duration of the stall.
 	ApplyLag
 	// DiskStalled says that a disk write is hanging. The format arguments are the directory and the duration.
 	DiskStalled
 	// Stuck says that an actor does not return from a message. The arguments are its kind and the duration.
 	Stuck
+	// AuditLogBlocked says that the server waits for its audit log.
+	AuditLogBlocked
 	// DiscoveryFailed says that ensemble.servers does not resolve. The argument is the error.
 	DiscoveryFailed
 	// OwnAddressUnknown says that none of the addresses in ensemble.servers is this server's.
@@ -239,10 +241,12 @@ var reasonTexts = [numKinds]reasonText{
 			"other, see Split brain in 'troupe help self-managed'"},
 	Starting:    {"starting", "this server does not serve clients yet", ""},
 	Restarting:  {"restarting", "this server is restarting after a failure: %v", ""},
-	ApplyLag:    {"apply_lag", "the data tree is stuck at zxid %v: later log entries have not been applied for %v", ""},
+	ApplyLag:    {"apply_lag", "the log entries after zxid %v have waited for a quorum or for the data tree for %v", ""},
 	DiskStalled: {"disk_stalled", "%v: a write has hung for %v", ""},
 	Stuck: {"actor_stuck", "this server's %v actor has been stuck for %v",
 		"if this persists, send the server SIGQUIT to log its stacks, and restart it"},
+	AuditLogBlocked: {"audit_log_blocked", "this server waits until it can write its audit log, because audit.complete=true",
+		"make room on the audit log's disk, or repair it; no restart is needed"},
 	DiscoveryFailed:   {"discovery_failed", "ensemble.servers does not resolve: %v", "correct the setting or the DNS record"},
 	OwnAddressUnknown: {"own_address_unknown", "ensemble.servers does not list any address of this server", "add its address, or set ensemble.address"},
 	BootstrapWaiting: {"bootstrap_waiting", "the bootstrap needs all %v servers, and %v does not answer (%v)",

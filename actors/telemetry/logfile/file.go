@@ -138,6 +138,16 @@ func (f *File) rotateIfNeeded(n int) error {
 	return f.open()
 }
 
+// Sync makes the lines of the current file durable, unless that is a pipe or a terminal.
+func (f *File) Sync() error {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if info, err := f.file.Stat(); err != nil || !info.Mode().IsRegular() {
+		return err
+	}
+	return f.file.Sync()
+}
+
 // Close closes the file.
 func (f *File) Close() error {
 	f.mu.Lock()

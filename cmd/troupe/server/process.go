@@ -149,21 +149,21 @@ func (p *Process) serve(ctx context.Context, cfg *config.Config, restore func())
 	if err != nil {
 		return err
 	}
-	auditWrites, auditAdmin, closeAudit, err := actors.OpenAuditLog(cfg, p.LogPath, log)
+	auditLog, err := actors.OpenAuditLog(cfg, p.LogPath, log)
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, closeAudit()) }()
+	defer func() { err = errors.Join(err, auditLog.Close()) }()
 	status := newStatusReporter(p.notifier, cfg.DataDir)
 	defer func() { status.recordExit(err) }()
 	reloadable := cfg.Reloadable()
 	defer daemon.AnnounceSettings(reloadable)()
 	var facts *monitor.ServerInfo
-	s, err := start(ctx, p.ConfigPath, reloadable, actors.Options{Log: log, Events: p.events, Persistence: disk, Audit: auditWrites,
+	s, err := start(ctx, p.ConfigPath, reloadable, actors.Options{Log: log, Events: p.events, Persistence: disk, AuditLog: auditLog,
 		Words: func(cfg *config.Config, m *metrics.Registry) session.FourLetterWords {
 			status.metrics, facts = m, monitor.New(cfg, m)
 			holdClientsForRootACL(cfg, m)
-			return &fourletter.Handler{ServerInfo: facts, Audit: auditAdmin}
+			return &fourletter.Handler{ServerInfo: facts, Audit: auditLog.AddAdminEvent}
 		}})
 	switch {
 	case err != nil && ctx.Err() != nil:
@@ -172,7 +172,7 @@ func (p *Process) serve(ctx context.Context, cfg *config.Config, restore func())
 		return err
 	}
 	f.serve(s, log)
-	defer p.serveAdmin(cfg, facts, s, auditAdmin)()
+	defer p.serveAdmin(cfg, facts, s, auditLog.AddAdminEvent)()
 	alive, dead := context.WithCancel(context.WithoutCancel(ctx)) // systemd's watchdog must also be fed during shutdown
 	defer dead()
 	go p.feedWatchdog(alive, s)

@@ -193,7 +193,9 @@ export const words = {
       unreachable: '연결 안 됨', empty: '데이터 없음', leader: '리더', 'voters needed': '필요한 투표 서버',
       'this server does not serve clients yet': '이 서버는 아직 클라이언트 요청을 처리하지 않습니다',
       'This ZooKeeper instance is not currently serving requests': '이 서버는 지금 클라이언트 요청을 처리하지 않습니다',
-      'the data tree is stuck at zxid {}: later log entries have not been applied for {}': '트리는 {0}까지 반영했고, 그 뒤의 로그가 {1} 동안 대기하고 있습니다',
+      'this server waits until it can write its audit log, because audit.complete=true; make room on the audit log\'s disk, or repair it; no restart is needed':
+        'audit.complete=true 설정에 따라 감사 로그를 쓸 수 있을 때까지 대기하고 있습니다. 감사 로그 디스크의 공간을 확보하거나 디스크를 복구하세요. 재시작은 필요하지 않습니다',
+      'the log entries after zxid {} have waited for a quorum or for the data tree for {}': '트리는 {0}까지 반영했고, 그 뒤의 로그가 {1} 동안 대기하고 있습니다',
       'this server\'s {} actor has been stuck for {}; if this persists, send the server SIGQUIT to log its stacks, and restart it':
         '이 서버의 {0} 액터가 {1} 동안 멈춰 있습니다. 계속되면 서버에 SIGQUIT을 보내 스택을 로그에 남긴 뒤 재시작하세요',
       '{}: a write has hung for {}': '{0}: 쓰기가 {1} 동안 멈춰 있습니다',
