@@ -418,5 +418,6 @@ func (o *operator) downgrade() {
 			o.onServer(host, step)
 		}
 	}
-	o.onServer("zk1", awaitHealthy+"systemctl start troupe-backup")
+	compare := substitute(o.t, steps[6], "sasl:super", o.valueOf("cat super.auth")) // in place of the prompt
+	wantInOrder(o.t, o.onServer("zk1", compare+"systemctl start troupe-backup"), "Equal: ")
 }

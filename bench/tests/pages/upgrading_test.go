@@ -24,6 +24,7 @@ func withoutPackage(t *testing.T, heading string, want int) []string {
 		"dpkg -i /root/troupe_0.6.0_amd64.deb", "troupe-previous restart zoo.cfg",
 		"dpkg -i /root/troupe_0.7.0_amd64.deb", "troupe restart zoo.cfg",
 		"systemctl stop troupe-backup troupe", "troupe stop zoo.cfg",
+		"localhost:2281 --auth sasl:super \\\n  --tls-ca /etc/troupe/ca.pem --tls-cert /etc/troupe/server.pem", "localhost:2181",
 		"sh copy.sh", "#", "dpkg-deb", "#")
 	steps := stepsOf(t, "upgrading", heading, want)
 	for i, step := range steps {
