@@ -104,7 +104,7 @@ func (w *world) cutoverZxid() wire.Zxid {
 // maybeCutPowerAfterCutover is a crash point for all servers, after each write between a server's cutover and the end of its
 // first synchronization.
 func (w *world) maybeCutPowerAfterCutover(n *node) {
-	if w.apache == nil || w.now > w.params.faultsUntil || !n.started {
+	if w.now > w.params.faultsUntil || !n.started || w.cutoverZxid() == 0 {
 		return
 	}
 	d := n.disk
