@@ -184,7 +184,8 @@ func (r *Rewrite) activate() error {
 	if err != nil {
 		return err
 	}
-	// The old log keeps its watermark file open, and writes to it when it is closed, so the new log needs a new file.
+	// The new log gets a new watermark file. SMB cannot create it while the removed one is still open.
+	s.Log().DetachWatermark()
 	if err := h.files.RemoveAll(h.watermarkPath()); err != nil {
 		return err
 	}

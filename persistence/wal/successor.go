@@ -46,6 +46,14 @@ func (l *Log) AttachWatermark(mark *WatermarkTracker) error {
 	return l.startWatermark()
 }
 
+// DetachWatermark closes the watermark file of a log that has been replaced, and keeps the log from writing it again.
+func (l *Log) DetachWatermark() {
+	l.write.Lock()
+	defer l.write.Unlock()
+	_ = l.watermark.close() // the file may be lost or damaged, and its content is obsolete
+	l.watermark = nil
+}
+
 // JournalFile returns the file that receives the next record, or the zero value if that is not known.
 func (l *Log) JournalFile() ldb.JournalFile {
 	l.mu.RLock()
