@@ -32,6 +32,7 @@ import (
 	"troupe/cmd/troupe/daemon"
 	"troupe/cmd/troupe/remote"
 	"troupe/cmd/troupe/serverlog"
+	"troupe/cmd/troupe/serviceuser"
 	"troupe/persistence"
 	"troupe/persistence/unlocked"
 )
@@ -49,7 +50,9 @@ which takes as much memory as a server.
 
 The check also resolves the members' host names, and tests the TLS stores, the
 keytab and the CLI's certificate (CLIENT_JVMFLAGS) with local handshakes. These
-tests take at most 5 seconds, and produce only warnings.
+tests take at most 5 seconds, and produce only warnings. Run by root, the check
+also warns of files that the server's user cannot access. That is the user of the
+running server, or else the owner of dataDir.
 
 The exit status is 0 if a server would start, with or without warnings, and 1 if
 not. An address that cannot be bound is only a warning, because the server may
@@ -77,7 +80,8 @@ type checkReport struct {
 	Notes       []string `json:"notes"`
 	NotVerified []string `json:"not_verified"`
 
-	unbindable bool // this machine or user cannot listen at an address that the server needs
+	deniedUser string // the server's user, if root runs the check and that user lacks access to a file
+	unbindable bool   // this machine or user cannot listen at an address that the server needs
 
 	out, errs io.Writer // writers for the text output: notes go to out, warnings to errs
 }
@@ -105,6 +109,9 @@ func newCheck() *cobra.Command {
 			case r.unbindable:
 				fmt.Fprintln(r.out,
 					"A server would not start on this machine as this user, because it cannot listen at its address. Nothing else prevents a start.")
+			case r.deniedUser != "":
+				fmt.Fprintf(r.out, "A server would not start as the user %s, who lacks access to the files above. Nothing else prevents a start.\n",
+					r.deniedUser)
 			case r.Outcome == wouldRepair:
 				fmt.Fprintln(r.out,
 					"A server would repair itself before it serves: from its own files if every write can be read, or else from a healthy quorum.")
@@ -149,6 +156,7 @@ func (r *checkReport) checkConfig(ctx context.Context, c *configFlag, cfg *confi
 	if err := checkWritable(cfg, unix.Access); err != nil {
 		return err
 	}
+	r.checkServiceUser(cfg)
 	if datadir.RestoreActivationPending(cfg) {
 		r.NotVerified = append(r.NotVerified, "the data files, because the server would first finish an interrupted restore")
 	} else {
@@ -185,6 +193,27 @@ func (r *checkReport) checkConfig(ctx context.Context, c *configFlag, cfg *confi
 		fmt.Fprintln(r.out, "The admin server resets counters only for authenticated users: 4lw.commands.whitelist lacks srst, crst and stmk.")
 	}
 	return nil
+}
+
+// checkServiceUser warns of the files that root can access, but the user who runs the server cannot.
+func (r *checkReport) checkServiceUser(cfg *config.Config) {
+	u := serviceuser.Of(cfg)
+	if u == nil {
+		return
+	}
+	problems := u.Unreadable(cfg)
+	u.Do(func() {
+		access := func(path string, mode uint32) error {
+			return unix.Faccessat(unix.AT_FDCWD, path, mode, unix.AT_EACCESS)
+		}
+		if err := checkWritable(cfg, access); errors.Is(err, fs.ErrPermission) {
+			problems = append(problems, fmt.Sprintf("the server's user, %s, cannot %v", u.Name, err))
+		}
+	})
+	for _, text := range problems {
+		r.deniedUser = u.Name
+		fmt.Fprintf(r.errs, "warning: %s\n", text)
+	}
 }
 
 // printJSON checks, and prints the whole report as one JSON object.

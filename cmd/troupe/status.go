@@ -21,6 +21,7 @@ import (
 	"troupe/cmd/troupe/daemon"
 	"troupe/cmd/troupe/remote"
 	"troupe/cmd/troupe/serverlog"
+	"troupe/cmd/troupe/serviceuser"
 )
 
 const statusLong = `Print whether the server of a zoo.cfg runs and serves clients, and in which
@@ -118,6 +119,11 @@ func (s *serverStatus) read(ctx context.Context, file *config.Config, out io.Wri
 		if _, err := os.Stat(datadir.PidFilePath(cfg.DataDir)); err == nil { // every exit that the server controls removes the file
 			return remote.Errorf(remote.NotRunning, "no server runs on %s: the last server process was killed (SIGKILL or the OOM killer: see dmesg), "+
 				"or the machine went down", cfg.DataDir)
+		}
+		if u := serviceuser.Of(cfg); u != nil { // a server that cannot read its zoo.cfg does not know where to record that
+			if problems := u.Unreadable(cfg); len(problems) > 0 {
+				return remote.Errorf(remote.NotRunning, "no server runs on %s: %s", cfg.DataDir, strings.Join(problems, "; "))
+			}
 		}
 		return remote.Errorf(remote.NotRunning, "no server runs on %s", cfg.DataDir)
 	}

@@ -43,6 +43,15 @@ const exitPrefix = "ended: "
 // SetExitReason records why the server of dataDir has failed.
 func SetExitReason(dataDir, why string) error { return SetUnavailableReason(dataDir, exitPrefix+why) }
 
+// SetPrivateExitReason is like SetExitReason for a reason that only the server's user and root may read, because it may quote
+// a file with passwords.
+func SetPrivateExitReason(dataDir, why string) error {
+	if err := SetUnavailableReason(dataDir, ""); err != nil { // an existing file would keep its mode
+		return err
+	}
+	return os.WriteFile(filepath.Join(dataDir, statusFileName), []byte(exitPrefix+why+"\n"), 0o600)
+}
+
 // ExitReason returns why the last server of dataDir failed, or "" if it did not or the reason is unknown.
 func ExitReason(dataDir string) string {
 	why, is := strings.CutPrefix(UnavailableReason(dataDir), exitPrefix)

@@ -89,6 +89,7 @@ func (p *Process) loadAndServe(ctx context.Context, errs io.Writer, restore func
 		serverlog.PrintWarnings(errs, warnings) // otherwise the warnings reach the terminal through the log
 	}
 	if err != nil {
+		recordInvalidConfig(p.ConfigPath, err)
 		return err
 	}
 	p.log.SetConfigFormat(cfg)

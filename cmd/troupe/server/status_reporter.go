@@ -1,8 +1,12 @@
 package server
 
 import (
+	"os"
+	"syscall"
 	"time"
 
+	"troupe/actors/config"
+	"troupe/actors/data/datadir"
 	"troupe/actors/telemetry/metrics"
 	"troupe/cluster/health"
 	"troupe/cmd/troupe/daemon"
@@ -79,5 +83,21 @@ func (s *statusReporter) recordExit(err error) {
 	s.clear()
 	if err != nil {
 		_ = daemon.SetExitReason(s.dataDir, err.Error()) // ignore the error: a disk failure may be the very reason for the exit
+	}
+}
+
+// recordInvalidConfig lets 'troupe status' say why a start has failed before the data directory was locked. It writes nothing
+// while another server runs there, nor a file of root into the directory of another user, whose server could not replace it.
+func recordInvalidConfig(path string, why error) {
+	cfg, err := config.LoadPartial(path)
+	if err != nil {
+		return
+	}
+	info, err := os.Stat(cfg.DataDir)
+	if err != nil || os.Geteuid() == 0 && info.Sys().(*syscall.Stat_t).Uid != 0 {
+		return
+	}
+	if _, running, err := datadir.LockHolder(cfg.DataDir); err == nil && !running {
+		_ = daemon.SetPrivateExitReason(cfg.DataDir, why.Error()) // the caller reports the cause in any case
 	}
 }
