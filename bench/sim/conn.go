@@ -43,6 +43,9 @@ type conn struct {
 func newConn(n *node, number watch.ConnID, c *client) *conn {
 	k := &conn{node: n, incarnation: n.incarnation, connID: number, client: c, password: []byte{byte(c.id)}}
 	k.Conn = connection.New(number, n.connLimits(), k)
+	if n.hasLeases() {
+		k.UseLease(sessions.NewLease(sessions.Unshared{}))
+	}
 	return k
 }
 

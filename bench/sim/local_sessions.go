@@ -17,7 +17,7 @@ import (
 // connLimits returns the server's settings for connections.
 func (n *node) connLimits() *connection.Limits {
 	return &connection.Limits{MaxSessionTimeout: time.Minute, MaxLeaderWait: 2 * time.Second, LocalSessions: n.localSessions != nil,
-		UpgradeSessions: n.upgradingEnabled, Leases: n.hasLeases()}
+		UpgradeSessions: n.upgradingEnabled}
 }
 
 // startServing passes the local sessions to the leader or follower, and starts serving clients after a short delay. The

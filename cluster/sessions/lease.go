@@ -1,9 +1,6 @@
 package sessions
 
-import (
-	"sync"
-	"time"
-)
+import "time"
 
 // Lease is a server's proof that the session of one of its connections cannot have expired. The server answers the
 // client only while the lease lasts.
@@ -22,11 +19,29 @@ import (
 // A connection, its server's role and the stall monitor share the Lease, so that a renewal costs no message to the
 // connection, and an expiry needs no actor. A nil Lease never expires.
 type Lease struct {
-	mu         sync.Mutex
+	mu         Locker
 	timeout    time.Duration // 0 until Start
 	renewedAt  time.Time     // when the last acknowledged touch was sent
 	answeredAt time.Time     // when the client last got a reply
 }
+
+// Locker guards a Lease against the goroutines of its drivers.
+type Locker interface {
+	Lock()
+	Unlock()
+}
+
+// Unshared is the Locker for a driver with one goroutine.
+type Unshared struct{}
+
+// Lock implements Locker.
+func (Unshared) Lock() {}
+
+// Unlock implements Locker.
+func (Unshared) Unlock() {}
+
+// NewLease returns a Lease that has not begun.
+func NewLease(mu Locker) *Lease { return &Lease{mu: mu} }
 
 // leaseMargin is the divisor of the share of a timeout by which a lease is shorter.
 const leaseMargin = 16

@@ -10,7 +10,7 @@ import (
 func at(seconds float64) time.Time { return time.Unix(1000, int64(seconds*float64(time.Second))) }
 
 func startedLease(timeout time.Duration) *Lease {
-	l := new(Lease)
+	l := NewLease(Unshared{})
 	l.Start(timeout, at(0))
 	return l
 }

@@ -140,10 +140,9 @@ func New(o Options) *Gateway {
 			MinSessionTimeout: cfg.MinSessionTimeout, MaxSessionTimeout: cfg.MaxSessionTimeout,
 			RequiredAuthSchemes: cfg.Secure.Login.Required, LinearizableReads: cfg.LinearizableReads,
 			LocalSessions: cfg.UsesLocalSessions(), UpgradeSessions: cfg.UpgradeSessions,
-			Leases: cfg.Ensemble() || len(cfg.Follow) > 0,
 		},
 		SharedLimits: session.NewSharedLimits(o.Admission), MaxOutstanding: maxOutstandingPerConn,
-		MaxFrameBytes: cfg.JuteMaxBuffer, ConnectTimeout: cfg.SessionlessTimeout,
+		MaxFrameBytes: cfg.JuteMaxBuffer, ConnectTimeout: cfg.SessionlessTimeout, Leases: cfg.Ensemble() || len(cfg.Follow) > 0,
 		Auth: authenticator(cfg, o.Log), FourLetterWords: o.FourLetterWords,
 		Metrics: o.Metrics, Log: o.Log, Events: o.Events, DisconnectLog: disconnects.New(o.Events, o.Log),
 	}

@@ -4,6 +4,7 @@ import (
 	"crypto/rand"
 	"fmt"
 	"net"
+	"sync"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -49,6 +50,7 @@ type Settings struct {
 	MaxOutstanding  int // number of requests of one session that may be outstanding
 	MaxFrameBytes   int // largest size of a request in bytes (jute.maxbuffer)
 	ConnectTimeout  time.Duration
+	Leases          bool // global sessions need a lease, because another server may expire them
 	Auth            *Authenticator
 	FourLetterWords FourLetterWords
 	Metrics         *metrics.Registry
@@ -116,6 +118,9 @@ func New(o Options) *Session {
 	s := &Session{o: o, window: NewFlowWindow(o.MaxOutstanding, o.SharedLimits, o.Stats.Client(), ids)}
 	s.conn = connection.New(o.ID, &o.Settings.Limits, s, ids...)
 	s.conn.SetLeader(o.Leader)
+	if o.Leases {
+		s.conn.UseLease(sessions.NewLease(new(sync.Mutex)))
+	}
 	if o.WritesPaused {
 		s.conn.PauseWrites()
 	}

@@ -58,8 +58,6 @@ type Limits struct {
 	LocalSessions, UpgradeSessions bool
 	// LinearizableReads makes each read wait for a sync that began after the read arrived.
 	LinearizableReads bool
-	// Leases gives each global session a sessions.Lease. A standalone server needs none: it expires the sessions itself.
-	Leases bool
 }
 
 // Conn is the state machine of one client connection.
@@ -86,7 +84,7 @@ type Conn struct {
 	keeperFlag     bool         // when the client connected, the cluster version allowed schema.FlagKeeperClient on forwarded writes
 	endReason      *CloseReason // why the connection ends, in the state Ending
 
-	lease        *sessions.Lease // nil unless Limits.Leases is set
+	lease        *sessions.Lease // nil without UseLease
 	lastActiveAt time.Time       // when the client last showed that it is alive
 
 	leader               sessions.LeaderInfo
@@ -96,11 +94,7 @@ type Conn struct {
 
 // New returns a connection with its initial identities: its address and any client certificate.
 func New(id watch.ConnID, l *Limits, by Authenticator, identities ...wire.ID) Conn {
-	c := Conn{id: id, limits: l, authenticator: by, identities: identities}
-	if l.Leases {
-		c.lease = new(sessions.Lease)
-	}
-	return c
+	return Conn{id: id, limits: l, authenticator: by, identities: identities}
 }
 
 // State returns the state of the connection.

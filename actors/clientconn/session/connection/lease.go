@@ -9,6 +9,9 @@ import (
 // LeaseExpired is why a connection is closed whose session may expire.
 const LeaseExpired Reason = "connection closed: no leader has confirmed the client's heartbeats for nearly its session timeout"
 
+// UseLease makes the connection hold a lease once it has a global session. It must precede Connect.
+func (c *Conn) UseLease(l *sessions.Lease) { c.lease = l }
+
 // Lease returns the connection's lease, or nil. Any goroutine may call it.
 func (c *Conn) Lease() *sessions.Lease { return c.lease }
 

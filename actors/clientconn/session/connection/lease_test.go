@@ -12,7 +12,8 @@ import (
 // leased returns a member's connection whose client has a session of 4 s.
 func leased(t *testing.T, local bool) *harness {
 	r := newHarness(t)
-	r.Conn = New(1, &Limits{MaxSessionTimeout: time.Minute, MaxLeaderWait: time.Minute, Leases: true, LocalSessions: local, UpgradeSessions: true}, password{})
+	r.Conn = New(1, &Limits{MaxSessionTimeout: time.Minute, MaxLeaderWait: time.Minute, LocalSessions: local, UpgradeSessions: true}, password{})
+	r.UseLease(sessions.NewLease(sessions.Unshared{}))
 	r.Connect(&wire.ConnectRequest{Timeout: 4000}, ServeAll, r.now, nil)
 	r.OnSessionVerified(&responder.ConnectResult{}, nil)
 	r.AttachSession(&responder.Attached{Session: 7, Generation: 3, IsLocalSession: local}, nil)
