@@ -12,6 +12,8 @@ import (
 
 	"troupe/actors/admin/httpapi/local"
 	"troupe/actors/config"
+	"troupe/cluster/health"
+	"troupe/wire"
 )
 
 // socketProbeTimeout leaves the rest of a probe's time for the client port.
@@ -45,25 +47,37 @@ func askSocket(ctx context.Context, cfg *config.Config) (mode string, err error)
 	if err != nil {
 		return "", err
 	}
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://localhost"+cfg.Admin.CommandURL+"/srvr", nil)
-	if err != nil {
-		return "", err
-	}
-	client := http.Client{Transport: transport}
+	client := &http.Client{Transport: transport}
 	defer client.CloseIdleConnections()
-	response, err := client.Do(request)
-	if err != nil {
-		return "", err
-	}
-	defer response.Body.Close()
-	if response.StatusCode != http.StatusOK {
-		return "", fmt.Errorf("the admin socket answers %s", response.Status)
-	}
-	var answer struct {
+	var srvr struct {
 		Stats struct {
 			Mode string `json:"server_state"`
 		} `json:"server_stats"`
 	}
-	err = json.NewDecoder(io.LimitReader(response.Body, maxSrvrReply)).Decode(&answer)
-	return answer.Stats.Mode, err
+	if err := getJSON(ctx, client, cfg.Admin.CommandURL+"/srvr", &srvr); err != nil || srvr.Stats.Mode != "standalone" {
+		return srvr.Stats.Mode, err
+	}
+	// The admin server reports that mode even while no client is admitted, as when a part of the server is stuck.
+	var report health.Report
+	if err := getJSON(ctx, client, "/health", &report); err != nil || report.LeaderID == wire.Nobody {
+		return "", err
+	}
+	return srvr.Stats.Mode, nil
+}
+
+// getJSON decodes the answer of a route. An unavailable server answers in the same format.
+func getJSON(ctx context.Context, client *http.Client, path string, answer any) error {
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://localhost"+path, nil)
+	if err != nil {
+		return err
+	}
+	response, err := client.Do(request)
+	if err != nil {
+		return err
+	}
+	defer response.Body.Close()
+	if response.StatusCode != http.StatusOK && response.StatusCode != http.StatusServiceUnavailable {
+		return fmt.Errorf("the admin socket answers %s", response.Status)
+	}
+	return json.NewDecoder(io.LimitReader(response.Body, maxSrvrReply)).Decode(answer)
 }
