@@ -29,9 +29,6 @@ func (s *Session) requestTreeStats(c actor.Context, lists responder.Lists) {
 	c.Request(who, &tree.GetStats{Lists: lists})
 }
 
-// wordFormatted has the answer to a four-letter word, from the goroutine that has formatted it.
-type wordFormatted struct{ answer []byte }
-
 // wordPieceBytes is how much of an answer is copied, and encrypted, at a time.
 const wordPieceBytes = 1 << 20
 

@@ -71,6 +71,8 @@ type (
 	// authDelayElapsed is the timer message that ends the delay of the reply to a failed authentication
 	// (connection.DelayAuthReply).
 	authDelayElapsed struct{}
+	// wordFormatted has the answer to a four-letter word, from the goroutine that has formatted it.
+	wordFormatted struct{ answer []byte }
 	// pingOverdue is the timer message on which a stuck ping is answered.
 	pingOverdue struct{}
 	// evicted is admission control's decision to close the connection, and perhaps to end its session.
