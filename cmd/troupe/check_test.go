@@ -27,7 +27,7 @@ func TestCheck_ReportsWarningsAndErrors(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	for _, path := range []string{plain, filepath.Join(foreign, "version-2", "log.1")} {
+	for _, path := range []string{plain, filepath.Join(foreign, "version-2", "log.1"), filepath.Join(used, "troupe", "admin.key")} {
 		if err := os.WriteFile(path, nil, 0o644); err != nil {
 			t.Fatal(err)
 		}
