@@ -13,7 +13,7 @@ import (
 
 var (
 	firstSeed    = flag.Uint64("image.seed", 1, "the seed of the first combination")
-	seeds        = flag.Uint64("image.seeds", 6, "the number of seeded combinations")
+	seeds        = flag.Uint64("image.seeds", 5, "the number of seeded combinations")
 	testedCommit = flag.String("image.release", "", "test the entry point of this earlier release, by commit, in place of the current one")
 )
 
@@ -93,6 +93,7 @@ var regressions = []combination{
 	{source: "variables", volumes: "one-at-both", ports: "usual"},
 	{source: "script-direct", volumes: "var-lib-two", user: "2000:2000", ports: "usual"},
 	{source: "variables", volumes: "bitnami", owner: "0", ports: "usual", restore: true},
+	{source: "named", volumes: "var-lib-two", owner: "0", ports: "tls-only", auth: "variables,required", restore: true},
 	{source: "flag-first", volumes: "official", owner: "0", ports: "usual"},
 }
 

@@ -144,7 +144,7 @@ func newDeployment(u *dockerUser, f *fixtures, c combination, name string) *depl
 		flags = append(flags, "--user "+c.user)
 	}
 	if c.user == "2000:2000" { // outside the group root, it cannot write to the image's /conf
-		flags = append(flags, "--tmpfs /conf:mode=1777")
+		flags = append(flags, "-v $PWD/conf:/conf")
 	}
 	if c.volumes == "bitnami" && !strings.Contains(c.auth, "variables") {
 		flags = append(flags, "-e ALLOW_ANONYMOUS_LOGIN=yes")
@@ -177,7 +177,7 @@ func newDeployment(u *dockerUser, f *fixtures, c combination, name string) *depl
 	}
 	d.write("etc/zoo.cfg", strings.Join(slices.Concat([]string{"initLimit=5", "syncLimit=2", server}, dirs, lines), "\n")+"\n")
 	d.flags = strings.Join(flags, " ")
-	d.run("mkdir a b && chown " + cmp.Or(c.owner, c.user, "0") + " a b")
+	d.run("mkdir a b conf && chown " + cmp.Or(c.owner, c.user, "0") + " a b conf")
 	u.Cleanup(func() { d.run("docker ps -aqf label=" + d.name + " | xargs -r docker rm -fv") })
 	return d
 }

@@ -115,6 +115,11 @@ func (s *scriptRun) prepareReader(c containerCommand) error {
 	if err := set.WriteMissingConfig(); err != nil {
 		return err
 	}
+	if c.purpose == checksConfig {
+		if err := set.UseTemporaryJAAS(); err != nil {
+			return err
+		}
+	}
 	if err := s.selectContainerConfig(); err != nil {
 		return err
 	}
@@ -173,7 +178,7 @@ func (s *scriptRun) setUpContainer(c containerCommand, isContainersCommand bool)
 	if err != nil {
 		return nil, err
 	}
-	steps := []func() error{set.WriteMissingConfig, s.selectContainerConfig, set.CreateDataDirs}
+	steps := []func() error{set.WriteMissingConfig, set.UseTemporaryJAAS, s.selectContainerConfig, set.CreateDataDirs}
 	if serves {
 		steps[0] = set.WriteConfig
 		set.RecordConfigInUse()

@@ -46,14 +46,35 @@ func (s *Setup) enableJAAS() error {
 		err = s.addToJavaEnv(fmt.Sprintf("export JVMFLAGS=\"$JVMFLAGS %s%s\"\n", jaasFlag, path))
 	}
 	if isReadOnly(err) {
-		path = filepath.Join(os.TempDir(), jaasFile)
-		if err = removeIfExists(path); err == nil {
-			err = s.writeCredential(path, s.CredentialFiles[jaasFile])
-		}
+		return s.UseTemporaryJAAS()
+	} else if err != nil {
+		return err
+	}
+	return s.nameJAAS(path)
+}
+
+// UseTemporaryJAAS gives the users of ZOO_ENABLE_AUTH to this process without a change to the configuration directory, if
+// the configuration names no JAAS file. One that requires SASL would otherwise be invalid.
+func (s *Setup) UseTemporaryJAAS() error {
+	if len(s.RootACLUsers) == 0 || s.Config == nil {
+		return nil
+	}
+	if now, err := s.load(s.MyID); err != nil || now.NamesJAASFile {
+		return err
+	}
+	path := filepath.Join(os.TempDir(), jaasFile)
+	err := removeIfExists(path) // an earlier start has given it to the server's user
+	if err == nil {
+		err = s.writeCredential(path, s.CredentialFiles[jaasFile])
 	}
 	if err != nil {
 		return fmt.Errorf("cannot write the JAAS file for ZOO_ENABLE_AUTH: %w: make %s or %s writable", err, s.ConfDir, os.TempDir())
 	}
+	return s.nameJAAS(path)
+}
+
+// nameJAAS points this process and its children to a JAAS file, unless the configuration has one.
+func (s *Setup) nameJAAS(path string) error {
 	if now, err := s.load(s.MyID); err != nil || now.NamesJAASFile {
 		return err
 	}

@@ -35,7 +35,7 @@ func ScriptVariables(e Environment) map[string]string {
 			defaults.Set(name, value)
 		}
 	}
-	values[DefaultsVariable] = defaults.Encode()
+	values[DefaultsVariable] = strings.ReplaceAll(defaults.Encode(), "&", ",") // scripts save the output of env, and source it
 	for _, pair := range e.Variables {
 		name, _, _ := strings.Cut(pair, "=")
 		name, inFile := strings.CutSuffix(name, "_FILE")
@@ -49,7 +49,7 @@ func ScriptVariables(e Environment) map[string]string {
 // UnsetDefaults removes the variables of ScriptVariables from this process's environment, except those that the script
 // has changed.
 func UnsetDefaults() error {
-	defaults, _ := url.ParseQuery(os.Getenv(DefaultsVariable)) // an entry that cannot be parsed names no default
+	defaults, _ := url.ParseQuery(strings.ReplaceAll(os.Getenv(DefaultsVariable), ",", "&")) // an invalid entry names no default
 	for name := range defaults {
 		if os.Getenv(name) != defaults.Get(name) {
 			continue
