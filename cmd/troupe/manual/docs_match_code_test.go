@@ -127,7 +127,7 @@ func TestPages_ShowOnlyCommandsThatExist(t *testing.T) {
 // private lists the environment variables that need no documentation, because they are only passed internally to child
 // processes.
 var private = []string{"TROUPE_FAULTS", "TROUPE_HOSTILE_DISCARD", "TROUPE_HOSTILE_NEIGHBOUR", "TROUPE_PRIVATE_NETWORK",
-	"TROUPE_PLANTED_BUG", "TROUPE_TAKEOVER_RUN",
+	"TROUPE_PLANTED_BUG", "TROUPE_TAKEOVER_RUN", "TROUPE_GUEST_BINARY",
 	"TROUPE_GENERATED_SECRET", "TROUPE_GRACE_PERIOD", "TROUPE_STATEFULSET", "TROUPE_STOCK_MODE", "TROUPE_STOCK_SPREAD"}
 
 func TestPages_DocumentEveryEnvironmentVariable(t *testing.T) {
