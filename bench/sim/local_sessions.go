@@ -115,6 +115,7 @@ type localSession struct {
 	node        *node
 	incarnation int
 	lastHeardAt time.Duration // when the client was last heard of
+	timeout     time.Duration // as negotiated by the last connection to this server
 	cxid        wire.Xid      // cxid of the session's last committed write
 	ended       bool          // the session has ended, or is global
 }
@@ -134,6 +135,7 @@ func (l localSessionModel) onAttached(c *conn) {
 		c.node.w.fail(SessionSemantics, "%v has local session %v, which has ended or belongs to %v", c.node, c.session, s.node)
 	}
 	s.lastHeardAt = c.node.w.now
+	s.timeout = c.Timeout()
 }
 
 func (l localSessionModel) onHeard(c *conn) {
@@ -151,9 +153,9 @@ func (l localSessionModel) onExpired(n *node, id wire.SessionID) {
 	}
 	s.ended = true
 	for _, c := range n.w.clients {
-		if c.session == id && n.w.now-s.lastHeardAt < c.limit()*95/100 {
+		if c.session == id && n.w.now-s.lastHeardAt < s.timeout*95/100 {
 			n.w.fail(SessionSemantics, "%v expires local session %v early: its timeout is %v, and its last heartbeat was at %v",
-				n, id, c.limit(), s.lastHeardAt)
+				n, id, s.timeout, s.lastHeardAt)
 		}
 	}
 }

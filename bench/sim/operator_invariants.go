@@ -311,6 +311,7 @@ func (w *world) checkAlarm(n *node, what string) {
 	isMistake := func(m OperatorError) bool { return !m.Kind.isMaintenance() }
 	switch {
 	case w.o.PlantedBug != NoPlantedBug && w.o.PlantedBug != ReportDeposedLeader:
+	case slices.ContainsFunc(w.nodes, (*node).hasSlowRole): // it does serve under a former leader, for as long as its mailbox takes
 	case w.operatorState == nil:
 		w.fail(NoFalseAlarm, "%v %s, although no operator has made a mistake", n, what)
 	case w.plan.Deployment == FromStandalone, w.o.Import != nil:

@@ -158,6 +158,16 @@ func TestSim_InterruptedBootstrapCompletes(t *testing.T) {
 	}
 }
 
+// TestSim_InterruptedSynchronizationsLoseNothing gives this scenario more seeds than TestSim does, because several known bugs
+// need it.
+func TestSim_InterruptedSynchronizationsLoseNothing(t *testing.T) {
+	for seed := range scenarioSeeds(t, 5, 40) {
+		if _, err := Run(Options{Seed: uint64(seed), Scenario: InterruptedSyncs}); err != nil {
+			t.Errorf("seed %d: %v", seed, err)
+		}
+	}
+}
+
 // TestSim_SessionsExpireAfterAllDisksAreWiped: clients of an ensemble that has lost all its disks are told that their
 // sessions have expired, although they have seen later zxids than the ensemble has.
 func TestSim_SessionsExpireAfterAllDisksAreWiped(t *testing.T) {

@@ -30,6 +30,8 @@ func (n *node) isSlow(p part, event func()) bool {
 	return true
 }
 
+func (n *node) hasSlowRole() bool { return len(n.mailboxes[rolePart].events) > 0 }
+
 func (n *node) handleNext(m *mailbox) {
 	n.after(m.perEvent, func() {
 		incarnation := n.incarnation
@@ -56,9 +58,10 @@ func slowActorFault(w *world, n *node, d time.Duration) {
 const slowFrom, slowUntil = 3 * time.Second, 20 * time.Second
 
 // planSlowParts slows down links or an actor for longer than any session's timeout, while clients hold locks. Meanwhile the
-// leadership is transferred, servers restart, and the membership changes.
+// leadership is transferred or lost, servers restart, and the membership changes.
 func (w *world) planSlowParts() {
 	w.addHolders(2000, 6000)
+	w.addHolders(400, 800) // these can expire before a deposed leader notices its partition
 	w.at(slowFrom, func() {
 		victim := pick(w, w.nodes)
 		if leader := w.currentLeader(); leader != nil && w.oneIn(3) {
@@ -70,9 +73,12 @@ func (w *world) planSlowParts() {
 	})
 	for range 3 {
 		w.at(w.randBetween(slowFrom, slowUntil), func() {
-			if w.oneIn(2) {
+			switch leader := w.currentLeader(); {
+			case leader != nil && w.oneIn(3):
+				w.inject(fault{"deposition", time.Second, 2 * w.params.peerTimeout, partitionUnnoticed}, leader)
+			case w.oneIn(2):
 				pick(w, w.nodes).stepRole(zab.RequestLeadership{})
-			} else {
+			default:
 				w.inject(fault{"restart", time.Second, time.Second, gracefulRestart}, pick(w, w.nodes))
 			}
 		})
@@ -109,10 +115,14 @@ func (w *world) planSlowLinks() {
 		role := leader.roleID
 		w.result.Faults++
 		w.summarize("fault: the links of server %d are slow; all others too: %v", leader.id, all)
+		rate := 30 // so low that even a few clients' messages pile up at once
+		if all {
+			rate = 100
+		}
 		for _, p := range w.pairs {
 			for side := range 2 {
 				if all || p.nodes[1-side] == leader {
-					p.throttle(side, 100, slowUntil-slowFrom)
+					p.throttle(side, rate, slowUntil-slowFrom)
 				}
 			}
 		}
