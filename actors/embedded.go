@@ -67,12 +67,10 @@ func PrepareData(cfg *config.Config, events *event.Bus, log zerolog.Logger) (res
 		return false, err
 	}
 	err = takeover.CheckNoWritesSinceExport(cfg, persistence.Options{})
-	if err != nil && !errors.Is(err, persistence.ErrDamaged) { // the replica detects the same damage when it opens the files, and handles it
-		return restored, err
+	if errors.Is(err, persistence.ErrDamaged) {
+		err = nil // the replica detects the same damage when it opens the files, and handles it
 	}
-	// On macOS the admin socket is a file in this directory, and is bound while the replica is still starting.
-	_ = persistence.CreateDataDir(cfg.DataDir, cfg.DataLogDir) // the replica meets the same error, and reports it
-	return restored, nil
+	return restored, err
 }
 
 // startInstance starts the actors, the audit log and the admin server.

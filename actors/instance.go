@@ -92,6 +92,11 @@ func (s *Server) startInstance(cfg *config.Config, o Options) (*instance, error)
 		}
 		return nil, err
 	}
+	// On macOS the admin socket is a file in this directory, and is bound while the replica is still starting. The ports come
+	// first: if root's attempt fails on them, it must not leave a directory that the server's user cannot open.
+	if o.Persistence.Files == nil {
+		_ = persistence.CreateDataDir(cfg.DataDir, cfg.DataLogDir) // the replica meets the same error, and reports it
+	}
 	in.addr, in.tlsAddr = ports.addrs()
 	o.Persistence.NoSync = !cfg.ForceSync
 	in.config, in.storageOptions = &own, o.Persistence
