@@ -91,6 +91,9 @@ func password(store *tlsstore.Store) rule {
 
 func passwordPath(store *tlsstore.Store) rule {
 	return func(p *parser, e entry) {
+		if e.value == "" { // as in ZooKeeper; templates write such lines for the stores that are not used
+			return
+		}
 		store.PasswordPath, _ = p.path(e)
 		if p.onDisk && strings.Contains(e.name, "keyStore") {
 			p.warnIfWorldReadable(e, e.value)

@@ -40,6 +40,8 @@ func TestSecure_ValidatesClientTLSKeys(t *testing.T) {
 		{port + stores + "X509AuthenticationProvider.superUser=CN=root,O=x", func(s Secure) bool { return s.SuperUser == "CN=root,O=x" }, ""},
 		{port + stores + "ssl.clientHostnameVerification=true", func(s Secure) bool { return s.ClientNames }, ""},
 		{port + stores + "ssl.clientHostnameVerification=true\nssl.hostnameVerification=false", func(s Secure) bool { return !s.ClientNames }, ""},
+		{port + stores + "ssl.client.keyStore.location=\nssl.client.keyStore.passwordPath=\nssl.server.trustStore.passwordPath=",
+			func(s Secure) bool { return s.ClientKeyStore.Path == "" && s.ClientKeyStore.PasswordPath == "" }, ""},
 		{stores, func(s Secure) bool { return !s.TLSEnabled() }, "only with secureClientPort or client.portUnification=true"},
 		{port, nil, "ssl.keyStore.location: not set"},
 		{port + "ssl.keyStore.location=/k.pem", nil, "no client certificate could be verified"},
