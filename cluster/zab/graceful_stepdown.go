@@ -109,7 +109,8 @@ func (l *Leader) continueHandover(out []Effect) []Effect {
 
 // confirmLastCommit reports whether every serving learner has received the last commit, without which it cannot answer
 // its clients. Having sent the commit is not enough, because a server that exits discards what its links have buffered.
-// Links are FIFO, so the answer to a later VerifyLeader proves that the commit has arrived.
+// The learners have acknowledged all records, so their links have no backlog that a VerifyLeader could overtake, and the answer
+// to one proves that the commit has arrived.
 func (l *Leader) confirmLastCommit(out []Effect) (_ []Effect, confirmed bool) {
 	if l.handover.lastRound == 0 {
 		l.readIndex.round++

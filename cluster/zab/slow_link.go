@@ -29,8 +29,8 @@ const (
 
 	// ProbeTime is how long each transfer of a ProbeLinks may take.
 	ProbeTime = 2 * time.Second
-	// The size of a probe is what a link carries in ProbeTime if it is probeSpeedup times as fast as the leader's, within
-	// these bounds.
+	// The size of a probe is what a link carries in ProbeTime if it is probeSpeedup times as fast as the leader's, and at
+	// least minProbeBytes. There is no probe that would exceed MaxProbeBytes.
 	probeSpeedup  = 4
 	minProbeBytes = 1 << 20
 	MaxProbeBytes = 8 << 20
@@ -147,9 +147,23 @@ func (l *Leader) watchLinks(out []Effect) []Effect {
 	}
 	turn := p.failures % len(voters) // the last one to be asked may have a slow link itself
 	from := voters[turn]
-	size := probeSpeedup * l.bestLinkRate() * int(ProbeTime/time.Second)
+	to := slices.Delete(voters, turn, turn+1)
+	// The learners may share the leader's uplink, as they would the next leader's. So the probe must also double their total.
+	rate := max(probeSpeedup*l.bestLinkRate(), 2*l.totalLinkRate()/max(len(to), 1))
+	size := rate * int(ProbeTime/time.Second)
+	if size > MaxProbeBytes { // the links are busy rather than slow
+		return out
+	}
 	p.inProgress = true
-	return append(out, ProbeLinks{From: from, To: slices.Delete(voters, turn, turn+1), Bytes: min(max(size, minProbeBytes), MaxProbeBytes)})
+	return append(out, ProbeLinks{From: from, To: to, Bytes: max(size, minProbeBytes)})
+}
+
+// totalLinkRate returns the bytes per second of all links that have a backlog.
+func (l *Leader) totalLinkRate() (rate int) {
+	for _, n := range l.learners {
+		rate += n.link.bytesPerSecond
+	}
+	return rate
 }
 
 // bestLinkRate returns the bytes per second of the fastest slow link to a voter.

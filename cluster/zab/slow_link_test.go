@@ -47,6 +47,15 @@ func TestLeader_StepsDownOnlyForAQuorumWithFasterLinks(t *testing.T) {
 	}
 }
 
+func TestLeader_CountsAllLearnersThatShareItsUplink(t *testing.T) {
+	if probe := backlogUntil[ProbeLinks](withWriteInFlight(t), 5*time.Second, 250_000, 2, 3, 4); probe == nil || probe.Bytes != 3_000_000 {
+		t.Errorf("probe = %+v, want twice what three links carry", probe)
+	}
+	if probe := backlogUntil[ProbeLinks](withWriteInFlight(t), 5*time.Second, 1_000_000, 2, 3, 4); probe != nil {
+		t.Errorf("probe = %+v, which an uplink as fast as the leader's could pass", probe)
+	}
+}
+
 func TestLeader_WaitsForLinksThatAreAllSlow(t *testing.T) {
 	r := withWriteInFlight(t)
 	if ended := backlogUntil[RoleEnded](r, time.Minute, 10_000, 2, 3); ended != nil || len(r.l.learners) != 3 {
