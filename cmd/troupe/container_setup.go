@@ -94,8 +94,8 @@ func (s *scriptRun) prepareScript() {
 		return
 	}
 	here.IgnoresServerID = true
-	if set, err := container.Read(here); err == nil {
-		_ = set.WriteMissingConfig()
+	if set, err := container.Read(here); err == nil && set.WriteMissingConfig() == nil {
+		_ = set.ShareCredentials()
 	}
 }
 

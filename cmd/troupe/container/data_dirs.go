@@ -26,7 +26,8 @@ func (s *Setup) findOwnDirs(v *variables, e Environment) {
 	for _, dir := range s.dataDirs() {
 		isOwn := e.IsMounted(dir)
 		for _, parent := range parents {
-			isOwn = isOwn || parent != "" && strings.HasPrefix(dir+"/", filepath.Clean(parent)+"/")
+			absolute, err := filepath.Abs(parent)
+			isOwn = isOwn || parent != "" && err == nil && strings.HasPrefix(dir+"/", absolute+"/")
 		}
 		if isOwn {
 			s.ownDirs = append(s.ownDirs, dir)

@@ -3,7 +3,9 @@ package container
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
+	"syscall"
 	"testing"
 )
 
@@ -47,6 +49,37 @@ func TestLogins_ToolsAuthenticateAsTheFirstListedUser(t *testing.T) {
 		s := read(t, map[string]string{"ZOO_ENABLE_AUTH": "yes", "ZOO_SERVER_USERS": "bob,alice", "ZOO_SERVER_PASSWORDS": "1,2", "ZOO_CLIENT_USER": client})
 		if got := s.CredentialFiles["zoo_jaas.conf"]; !strings.Contains(got, want) {
 			t.Errorf("ZOO_CLIENT_USER=%q: JAAS file = %s, want %s", client, got, want)
+		}
+	}
+}
+
+func TestRead_CreatesRelativeDataDir(t *testing.T) {
+	t.Chdir(t.TempDir())
+	s := read(t, map[string]string{"ZOO_DATA_DIR": "zk"})
+	if !slices.Contains(s.ownDirs, s.Config.DataDir) {
+		t.Errorf("the directories to create are %v, want %s among them", s.ownDirs, s.Config.DataDir)
+	}
+}
+
+// A script that root runs may replace the zoo.cfg, and end with 'exec gosu zookeeper'.
+func TestShareCredentials_ServersUserOwnsThemAndOthersCannotRead(t *testing.T) {
+	dir := t.TempDir()
+	s := read(t, map[string]string{"ZOO_CONF_DIR": dir, "ZOO_ENABLE_AUTH": "yes", "ZOO_SERVER_USERS": "app", "ZOO_SERVER_PASSWORDS": "secret"})
+	t.Setenv("_JAVA_OPTIONS", "")
+	if err := s.WriteMissingConfig(); err != nil {
+		t.Fatal(err)
+	}
+	if err := s.ShareCredentials(); err != nil {
+		t.Fatal(err)
+	}
+	want := os.Getuid()
+	if want == 0 {
+		want = s.serverUser().uid
+	}
+	for _, name := range []string{jaasFile, javaEnvFile} {
+		var file syscall.Stat_t
+		if err := syscall.Stat(filepath.Join(dir, name), &file); err != nil || int(file.Uid) != want || file.Mode&0o007 != 0 {
+			t.Errorf("%s has the owner %d and the mode %o (%v), want the owner %d and no access for others", name, file.Uid, file.Mode, err, want)
 		}
 	}
 }

@@ -160,6 +160,26 @@ func (s *Setup) giveFilesTo(user account) error {
 	return chown(append(paths, s.writtenCredentials...), user)
 }
 
+// ShareCredentials gives the credential files that root has written for a script to the server's user, to whom the script
+// may switch. A root that lacks CAP_DAC_OVERRIDE keeps its access through the group.
+func (s *Setup) ShareCredentials() error {
+	if os.Getuid() != 0 {
+		return nil
+	}
+	var private []string
+	for _, path := range s.writtenCredentials {
+		var file syscall.Stat_t
+		if syscall.Stat(path, &file) != nil || file.Uid != 0 || file.Mode&0o777 != 0o600 {
+			continue // the user has mounted it
+		}
+		if err := os.Chmod(path, 0o660); err != nil && !isReadOnly(err) {
+			return err
+		}
+		private = append(private, path)
+	}
+	return chown(private, s.serverUser())
+}
+
 // DropRoot makes a process that runs as root continue as the server's user, after giving that user the server's files.
 func (s *Setup) DropRoot() error {
 	if os.Getuid() != 0 {
