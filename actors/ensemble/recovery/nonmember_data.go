@@ -14,7 +14,7 @@ import (
 var errNoMembership = errors.New("cannot start with ensemble.servers: " +
 	"the data belongs to an ensemble of several servers, but this server has not stored its membership. " +
 	"To convert that ensemble, first run this release with the previous zoo.cfg until it serves clients " +
-	"(see 'troupe help membership'). To join as a new server instead, empty dataDir and dataLogDir")
+	"(see 'troupe help self-managed'). To join as a new server instead, empty dataDir and dataLogDir")
 
 // DescribeNonMemberData returns a NodeInfo that describes the data on disk of a self-managed server that is not a member. left
 // is true if the server has left an ensemble and still has that ensemble's data.
