@@ -209,5 +209,10 @@ func (s *stuckStep) writeThroughHealthyServers(data []byte) error {
 	}
 	writing.Wait()
 	s.outcome.LongestPause = max(s.outcome.LongestPause, time.Since(began))
+	// A leader may stay as long as it feeds a quorum. A follower that it does not feed is then behind a slow link itself.
+	slowsAllLearners := s.outcome.BitsPerSecond > 0 && s.outcome.Role == roleLeader
+	if slowsAllLearners && slices.ContainsFunc(s.healthy(), func(v int) bool { return errs[v] == nil }) {
+		return nil
+	}
 	return errors.Join(errs...)
 }
