@@ -108,9 +108,9 @@ func write(t *testing.T, lines ...string) string {
 }
 
 func TestServer_RefusesInvalidConfiguration(t *testing.T) {
-	dir := t.TempDir()
 	for _, command := range []string{"server", "start", "stop", "restart", "status"} {
-		path := write(t, "dataDir="+dir, "clientPort=lots", "tickTime=0")
+		// Each has a directory of its own, or status would report why the start before it has failed.
+		path := write(t, "dataDir="+t.TempDir(), "clientPort=lots", "tickTime=0")
 		status, _, errs := do(command, "--config", path)
 		if command == "stop" || command == "status" { // these commands read only the settings that they need to find the server
 			if strings.Contains(errs, "tickTime") {
