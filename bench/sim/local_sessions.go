@@ -138,8 +138,13 @@ func (l localSessionModel) onAttached(c *conn) {
 	s.timeout = c.Timeout()
 }
 
+// onHeard records a request. One that comes after the timeout, and waits in a slow role's mailbox, may not revive the session.
 func (l localSessionModel) onHeard(c *conn) {
-	if s := l[c.session]; s != nil {
+	s := l[c.session]
+	if s == nil {
+		return
+	}
+	if isLate := c.node.w.now-s.lastHeardAt >= s.timeout; !isLate || !c.node.hasSlowRole() {
 		s.lastHeardAt = c.node.w.now
 	}
 }

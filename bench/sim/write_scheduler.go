@@ -74,11 +74,15 @@ func (n *node) proceedQueued(s *scheduledWrites) {
 		return
 	}
 	s.polling = true
-	n.after(maxActorDelay+n.actorDelay(), func() {
-		s.polling = false
-		if n.roleID == s.term {
-			s.OnApplied(n.tree.AppliedZxid(), n.now())
-			n.proceedQueued(s)
-		}
-	})
+	n.after(maxActorDelay+n.actorDelay(), func() { n.reportApplied(s) })
+}
+
+// reportApplied is an event of the leader, and so waits in its mailbox like the writes that it releases.
+func (n *node) reportApplied(s *scheduledWrites) {
+	if n.roleID != s.term || n.isRoleStuck(func() { n.reportApplied(s) }) {
+		return
+	}
+	s.polling = false
+	s.OnApplied(n.tree.AppliedZxid(), n.now())
+	n.proceedQueued(s)
 }
