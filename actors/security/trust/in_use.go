@@ -6,7 +6,7 @@ import (
 	"slices"
 )
 
-// A trust store may be the system's CA bundle, most of whose roots never vouch for anybody here, and some of which have
+// A trust store may be the system's CA bundle, most of whose roots verify no certificate here, and some of which have
 // expired. So the anchors record which of them are in use.
 
 // InUse returns the anchors that have verified a peer, or were marked by MarkIssuerInUse. The only certificate of a trust

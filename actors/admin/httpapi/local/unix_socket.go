@@ -109,7 +109,7 @@ func (l *listener) followDataDir() {
 }
 
 // listensAt reports whether clients reach the socket by a name. A socket file, unlike an abstract name, is gone once its
-// directory has been moved aside or removed.
+// directory has been renamed or removed.
 func (l *listener) listensAt(name string) bool {
 	if name != l.Addr().String() {
 		return false
