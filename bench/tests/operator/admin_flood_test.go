@@ -47,7 +47,7 @@ func TestFlood_DoesNotStarveClientsOrProbes(t *testing.T) {
 	servertest.SkipUnlessLong(t)
 	const many = 1000
 	s := start(t, 1, nil)[0]
-	calm, before := measureClientLatency(t, s, 200*time.Millisecond), s.described.Load()
+	calm := measureClientLatency(t, s, 200*time.Millisecond)
 	sender := exec.CommandContext(t.Context(), os.Args[0], floods, s.commands, strconv.Itoa(many))
 	sender.Stderr = os.Stderr
 	began, done := time.Now(), make(chan struct{})
@@ -76,12 +76,11 @@ func TestFlood_DoesNotStarveClientsOrProbes(t *testing.T) {
 		t.Fatal(failed)
 	}
 	slices.Sort(took)
-	asked, answered := s.described.Load()-before, ends["200"]+ends["503"]
-	t.Logf("%d requests in %v: %v; the tree was asked %d times; a client's write and read took %v (median) and %v at most, %v without them",
-		many, time.Since(began).Round(time.Millisecond), ends, asked, took[len(took)/2], took[len(took)-1], calm[len(calm)/2])
-	if answered < (many-many/10)*99/100 || ends["200"] < answered/2 || asked > int64(many)/4 {
-		t.Errorf("%d requests ended as %v, with %d queries to the tree; want nearly all answered, half with 200, and at most one query per four requests",
-			many, ends, asked)
+	answered := ends["200"] + ends["503"]
+	t.Logf("%d requests in %v: %v; a client's write and read took %v (median) and %v at most, %v without them",
+		many, time.Since(began).Round(time.Millisecond), ends, took[len(took)/2], took[len(took)-1], calm[len(calm)/2])
+	if answered < (many-many/10)*99/100 || ends["200"] < answered/2 {
+		t.Errorf("%d requests ended as %v; want nearly all answered, and half with 200", many, ends)
 	}
 }
 

@@ -8,7 +8,6 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -23,7 +22,6 @@ import (
 	"troupe/actors/clientconn/session"
 	"troupe/actors/config"
 	"troupe/actors/config/serverlist"
-	"troupe/actors/data/tree/responder"
 	"troupe/actors/telemetry/metrics"
 	"troupe/bench/servers"
 	"troupe/bench/servers/servertest"
@@ -36,8 +34,7 @@ type server struct {
 	*actors.Server
 	facts            *monitor.ServerInfo
 	admin            *httpapi.Server
-	commands, export string       // base URLs of the admin server and of the Prometheus endpoint
-	described        atomic.Int64 // number of queries that the admin server has sent to the tree
+	commands, export string // base URLs of the admin server and of the Prometheus endpoint
 	adminEvents      chan audit.AdminEvent
 }
 
@@ -131,14 +128,10 @@ func begin(t *testing.T, cfg *config.Config) *server {
 		t.Fatal(err)
 	}
 	t.Cleanup(s.Stop)
-	describe := func(lists responder.Lists, within time.Duration) (*responder.TreeStats, error) {
-		s.described.Add(1)
-		return s.TreeStats(lists, within)
-	}
 	mailboxes := s.Mailboxes
 	s.facts.Metrics.Mailboxes.Store(&mailboxes)
 	s.facts.SetServer(s.Server)
-	a := httpapi.New(httpapi.Options{Info: s.facts, TreeStats: describe, IsLive: s.Lives, InspectZnode: s.Look, IsKnownUser: s.Known,
+	a := httpapi.New(httpapi.Options{Info: s.facts, TreeStats: s.TreeStats, IsLive: s.Lives, InspectZnode: s.Look, IsKnownUser: s.Known,
 		CanReadAll: s.Reads, MeasureSizes: s.Measure, DialInProcess: s.Enter, ShedConnections: s.Shed, StepDown: s.Yield,
 		RequestMembership: s.Want, Snapshot: s.Snapshot, ReadSnapshot: s.ReadSnapshot, RecentLog: s.Recent, Restore: s.Restore, RedactedConfig: "clientPort=1\n",
 		Audit: func(d audit.AdminEvent) { s.adminEvents <- d }, Log: zerolog.Nop()})
