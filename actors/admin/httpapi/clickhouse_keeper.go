@@ -93,7 +93,11 @@ func (s *commandService) serveKeeperWord(w http.ResponseWriter, r *http.Request)
 		http.Error(w, "cross-origin requests may not change the server", http.StatusForbidden)
 		return
 	}
-	s.serveInPool(w, r, s.queryPool, key, func(w http.ResponseWriter, r *http.Request) {
+	pool := s.queryPool
+	if _, lists := fourletter.TreeStatsNeeded(name); lists != 0 {
+		pool = s.slowRequestPool
+	}
+	s.serveInPool(w, r, pool, key, func(w http.ResponseWriter, r *http.Request) {
 		status, answer := s.runFourLetterWord(w, r, name, right)
 		field := "result"
 		if status != http.StatusOK {
