@@ -88,7 +88,35 @@ func descendants(excluded []job.Process) []job.Process {
 	if !hasChildren() || !canListProcesses() {
 		return nil
 	}
-	return descendantsIn(listProcesses(), excluded)
+	found := descendantsIn(listProcesses(), excluded)
+	if !slices.ContainsFunc(found, func(p job.Process) bool { return p.IdleFork && hasChildInOtherSession(p, found) }) {
+		return found
+	}
+	// A listing is not atomic, and can miss every child of a subshell that runs short commands. So a fork counts as idle only
+	// if it has neither forked nor reaped during a whole listing. Both change its count of page faults.
+	before := map[int]uint{}
+	for _, p := range found {
+		if faults, sleeps := faultsOfSleeper(p.PID); sleeps {
+			before[p.PID] = faults
+		}
+	}
+	found = descendantsIn(listProcesses(), excluded)
+	for i, p := range found {
+		earlier, slept := before[p.PID]
+		faults, sleeps := faultsOfSleeper(p.PID)
+		found[i].IdleFork = p.IdleFork && slept && sleeps && faults == earlier
+	}
+	return found
+}
+
+func hasChildInOtherSession(parent job.Process, all []job.Process) bool {
+	return slices.ContainsFunc(all, func(p job.Process) bool { return p.Parent == parent.PID && p.Session != parent.Session })
+}
+
+// faultsOfSleeper returns the minor page faults of a process and of the children that it has reaped, and whether it sleeps.
+func faultsOfSleeper(pid int) (faults uint, sleeps bool) {
+	stat, err := proc.Stat(pid)
+	return stat.MinFlt + stat.CMinFlt, err == nil && stat.State == "S"
 }
 
 // listProcesses returns the living processes. A zombie is alive only if it has other threads.
