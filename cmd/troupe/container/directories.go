@@ -116,7 +116,9 @@ func (s *Setup) defaultLogDir(v *variables, e Environment, dataDir string) strin
 		return officialLog
 	case dataDir != bitnamiData && e.exists(officialLog, apacheFiles, "*"):
 		return officialLog
-	case s.BitnamiLayout, dataDir == bitnamiData:
+	case dataDir == bitnamiData:
+		return ""
+	case s.BitnamiLayout && e.ScriptLogDir != officialLog: // a script that exports /datalog would find no log there at its second start
 		return ""
 	case e.IsPersistent(dataDir) && !e.IsPersistent(officialLog):
 		return ""

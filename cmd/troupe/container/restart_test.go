@@ -74,12 +74,48 @@ func TestShareCredentials_ServersUserOwnsThemAndOthersCannotRead(t *testing.T) {
 	}
 	want := os.Getuid()
 	if want == 0 {
-		want = s.serverUser().uid
+		want = s.credentialsOwner().uid
 	}
 	for _, name := range []string{jaasFile, javaEnvFile} {
 		var file syscall.Stat_t
 		if err := syscall.Stat(filepath.Join(dir, name), &file); err != nil || int(file.Uid) != want || file.Mode&0o007 != 0 {
 			t.Errorf("%s has the owner %d and the mode %o (%v), want the owner %d and no access for others", name, file.Uid, file.Mode, err, want)
+		}
+	}
+}
+
+func TestShareCredentials_BothImagesUsersHaveAccessWithBitnamisVolume(t *testing.T) {
+	s := read(t, map[string]string{"ZOO_DATA_DIR": bitnamiData})
+	file := &syscall.Stat_t{Uid: uint32(s.credentialsOwner().uid), Gid: 0, Mode: 0o660}
+	for _, user := range []account{officialUser, bitnamiUser} {
+		if !user.may(readOnly, file) {
+			t.Errorf("the user %d cannot read credentials that belong to %d", user.uid, file.Uid)
+		}
+	}
+}
+
+// The script exports ZOO_DATA_LOG_DIR=/datalog, which looks like the default, and a variable of Bitnami's image.
+func TestRead_NewLogGoesWhereAScriptHasSeenIt(t *testing.T) {
+	t.Cleanup(func() { unsetLogDir = "" })
+	for name, value := range ScriptVariables(volumes{named: "/data /datalog"}.environment("host", nil)) {
+		t.Setenv(name, value)
+	}
+	if err := UnsetDefaults(); err != nil {
+		t.Fatal(err)
+	}
+	for v, want := range map[volumes]string{
+		{named: "/data /datalog"}: "/datalog",
+		{named: "/data"}:          "/data",
+		{named: "/data /datalog", files: "/data/troupe/log"}: "/data",
+	} {
+		e := v.environment("host", []string{"ALLOW_ANONYMOUS_LOGIN=yes"})
+		e.ScriptLogDir = unsetLogDir
+		s, err := Read(e)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if s.Config.DataLogDir != want {
+			t.Errorf("with %+v, the log is in %s, want %s", v, s.Config.DataLogDir, want)
 		}
 	}
 }

@@ -46,6 +46,9 @@ func ScriptVariables(e Environment) map[string]string {
 	return values
 }
 
+// unsetLogDir is the value of ZOO_DATA_LOG_DIR that UnsetDefaults has removed, or "".
+var unsetLogDir string
+
 // UnsetDefaults removes the variables of ScriptVariables from this process's environment, except those that the script
 // has changed.
 func UnsetDefaults() error {
@@ -53,6 +56,9 @@ func UnsetDefaults() error {
 	for name := range defaults {
 		if os.Getenv(name) != defaults.Get(name) {
 			continue
+		}
+		if name == "ZOO_DATA_LOG_DIR" {
+			unsetLogDir = defaults.Get(name)
 		}
 		if err := os.Unsetenv(name); err != nil {
 			return err

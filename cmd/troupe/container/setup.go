@@ -55,6 +55,7 @@ type Environment struct {
 	// IgnoresServerID says that the command works without a valid server id, as clients and scripts do.
 	IgnoresServerID  bool
 	Variables        []string // as os.Environ returns them
+	ScriptLogDir     string   // the default of ZOO_DATA_LOG_DIR that a script has seen, and may have exported itself
 	Hostname         string
 	StartedAsBitnami bool // whether the container was started by the commands of Bitnami's image
 	InChartPod       bool // whether the container is in a pod of the Helm chart, where an earlier release may have generated the zoo.cfg
@@ -71,7 +72,7 @@ func CurrentEnvironment(bitnami bool) (Environment, error) {
 		return Environment{}, err
 	}
 	mounts, err := readMounts()
-	return Environment{Variables: os.Environ(), Hostname: name, StartedAsBitnami: bitnami, Glob: glob,
+	return Environment{Variables: os.Environ(), ScriptLogDir: unsetLogDir, Hostname: name, StartedAsBitnami: bitnami, Glob: glob,
 		IsMounted: mounts.isMounted, IsPersistent: mounts.isPersistent, IsSameFile: isSameFile}, err
 }
 

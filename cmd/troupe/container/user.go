@@ -177,7 +177,16 @@ func (s *Setup) ShareCredentials() error {
 		}
 		private = append(private, path)
 	}
-	return chown(private, s.serverUser())
+	return chown(private, s.credentialsOwner())
+}
+
+// credentialsOwner returns the owner of the files that ShareCredentials shares. A server's user in the group root has access
+// through that group, so the user zookeeper, to whom scripts usually switch, can be the owner.
+func (s *Setup) credentialsOwner() account {
+	if user := s.serverUser(); user.gid != 0 {
+		return user
+	}
+	return officialUser
 }
 
 // DropRoot makes a process that runs as root continue as the server's user, after giving that user the server's files.
