@@ -261,7 +261,7 @@ func (d *deployment) use(process string, isEarlierRelease bool) (o outcome) {
 	}
 	var anonymous *client.Conn
 	for err := error(io.EOF); err != nil; time.Sleep(20 * time.Millisecond) {
-		if _, gone := os.Readlink(process + "/ns/net"); gone != nil {
+		if _, gone := os.Readlink(process + "/ns/net"); gone != nil && !d.isRunning() {
 			return outcome{hasExited: true}
 		} else if ctx.Err() != nil {
 			return outcome{failure: fmt.Errorf("the server does not serve: %w", err)}
@@ -279,6 +279,11 @@ func (d *deployment) use(process string, isEarlierRelease bool) (o outcome) {
 	o.failure = d.checkAndWrite(ctx, options)
 	o.isRoot = !strings.HasPrefix(d.source, "script") && d.hasFilesOfRoot()
 	return o
+}
+
+// isRunning asks the engine. /proc shows the namespaces of the first thread, which ends if another thread calls exec.
+func (d *deployment) isRunning() bool {
+	return strings.TrimSpace(d.run("docker inspect -f '{{.State.Running}}' "+d.container())) == "true"
 }
 
 // logIfScripted returns the container's log if a script writes its zoo.cfg.

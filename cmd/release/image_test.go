@@ -194,6 +194,7 @@ func testScriptsAndHealthChecks(u *dockerUser) {
   command: [bash, -c, "echo maxCnxns=77 >>/conf/zoo.cfg; zkServer.sh start-foreground"],
   healthcheck: {test: "echo ruok | nc -w 60 localhost 2181 | grep imok", interval: 1s, retries: 300}`)
 	u.run("docker compose up --wait")
+	u.await("docker compose exec zk zkServer.sh status", "Mode: ") // a server answers ruok before it serves
 	u.write("checks", `set -ex
 grep -x 7 /data/myid
 grep maxCnxns=77 /conf/zoo.cfg
