@@ -114,6 +114,8 @@ func (s *Setup) defaultLogDir(v *variables, e Environment, dataDir string) strin
 		return ""
 	case apart:
 		return officialLog
+	case e.ScriptLogDir != "" && e.hasTroupeLog(e.ScriptLogDir) && !e.hasData(e.ScriptLogDir): // the script has exported it
+		return e.ScriptLogDir
 	case dataDir != bitnamiData && e.exists(officialLog, apacheFiles, "*"):
 		return officialLog
 	case dataDir == bitnamiData:

@@ -119,3 +119,21 @@ func TestRead_NewLogGoesWhereAScriptHasSeenIt(t *testing.T) {
 		}
 	}
 }
+
+// The script exports ZOO_DATA_DIR=/data/snap and ZOO_DATA_LOG_DIR=/data, which looks like the default.
+func TestRead_LogStaysWhereAScriptHasPutIt(t *testing.T) {
+	for files, want := range map[string]string{
+		"/data/snap/troupe/state /data/troupe/log": "/data",
+		"/data/troupe/state /data/troupe/log":      "/data/snap", // that log belongs to another tree
+	} {
+		e := volumes{named: "/data", files: files}.environment("host", []string{"ZOO_DATA_DIR=/data/snap"})
+		e.ScriptLogDir = "/data"
+		s, err := Read(e)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if s.Config.DataLogDir != want {
+			t.Errorf("with %s, the log is in %s, want %s", files, s.Config.DataLogDir, want)
+		}
+	}
+}
