@@ -31,11 +31,10 @@ type attacker struct {
 	duration   time.Duration                  // duration of the attack; 0 uses the default
 
 	// The expected outcome of the attack.
-	closed      bool             // the server closes every connection in time
-	wantCodes   []wire.ErrorCode // error codes of the replies; each must occur at least once
-	large       int              // minimum size of the largest reply, in bytes
-	memory      int64            // maximum resident memory of the server, in MiB
-	maxSlowdown float64          // allowed slowdown factor of the well-behaved client's p99; 0 means 2
+	closed    bool             // the server closes every connection in time
+	wantCodes []wire.ErrorCode // error codes of the replies; each must occur at least once
+	large     int              // minimum size of the largest reply, in bytes
+	memory    int64            // maximum resident memory of the server, in MiB
 }
 
 // defaultAttackDuration returns the default duration of an attack.

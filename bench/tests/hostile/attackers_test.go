@@ -40,9 +40,9 @@ func floodAttackers() []attacker {
 		{name: "endless refused writes", conns: 4, send: endless(hello(), repeat(20, create("/none/child", nil)), 1e9, 20*time.Millisecond),
 			wantCodes: []wire.ErrorCode{wire.NoNode}, memory: 120},
 		{name: "refused writes of a megabyte", conns: 100, send: bytesOf(hello(), repeat(3, huge)),
-			wantCodes: []wire.ErrorCode{wire.NoNode}, duration: time.Second, memory: 220, maxSlowdown: 3},
+			wantCodes: []wire.ErrorCode{wire.NoNode}, duration: time.Second, memory: 220},
 		{name: "large writes, and away", conns: 20, every: 50 * time.Millisecond, duration: time.Second,
-			send: bytesOf(hello(), repeat(2, huge)), memory: 220, maxSlowdown: 3},
+			send: bytesOf(hello(), repeat(2, huge)), memory: 220},
 		{name: "a word, and endless bytes", conns: 20, every: 200 * time.Millisecond, send: endless([]byte("ruok"), megabyte, 2, 0), closed: true, memory: 120},
 		{name: "identities of a megabyte", conns: 4, send: endless(hello(), append(request(1, &wire.Auth{Scheme: "digest", Auth: append(megabyte, ":x"...)}),
 			request(2, create("/none/child", nil))...), 20, 0), closed: true, wantCodes: []wire.ErrorCode{wire.AuthFailed}, memory: 200},
@@ -68,9 +68,9 @@ func nonReadingAttackers() []attacker {
 		{name: "multiRead of gigabytes", prepare: large(1), conns: 2, send: bytesOf(session(&wire.MultiRead{Ops: read(5000)})),
 			wantCodes: []wire.ErrorCode{wire.OK}, memory: 150},
 		{name: "children over the frame limit", prepare: createWideDir(children()), conns: 4, send: bytesOf(session(&wire.GetChildren{Path: "/crowd"})),
-			wantCodes: []wire.ErrorCode{wire.OK}, large: names, memory: 200, maxSlowdown: 3},
+			wantCodes: []wire.ErrorCode{wire.OK}, large: names, memory: 200},
 		{name: "never reads children", prepare: createWideDir(children()), neverReads: true, conns: 60,
-			send: bytesOf(hello(), repeat(300, &wire.GetChildren{Path: "/crowd"})), memory: 250, maxSlowdown: 3},
+			send: bytesOf(hello(), repeat(300, &wire.GetChildren{Path: "/crowd"})), memory: 250},
 	}
 }
 
@@ -108,6 +108,6 @@ func pathAttackers() []attacker {
 				_, err = w.Write(request(i+1, m))
 			}
 			return err
-		}, wantCodes: []wire.ErrorCode{wire.OK}, memory: 300, maxSlowdown: 3},
+		}, wantCodes: []wire.ErrorCode{wire.OK}, memory: 300},
 	}
 }

@@ -37,7 +37,7 @@ const (
 // long reports whether attacks run at full size and latencies are measured.
 var long = os.Getenv("TROUPE_HOSTILE") == "long"
 
-// measureApache makes TestLatency_OfNormalClientStaysBoundedUnderAttack measure Apache ZooKeeper instead, for
+// measureApache makes TestLatency_OfNormalClientUnderAttack measure Apache ZooKeeper instead, for
 // comparison.
 var measureApache = os.Getenv("TROUPE_TARGET") == "apache"
 
