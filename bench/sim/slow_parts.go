@@ -110,6 +110,18 @@ const maxReplacementTime = 10 * time.Second
 // second, the leader must stay, and go on committing.
 func (w *world) planSlowLinks() {
 	w.writeSteadily(nil, slowUntil)
+	// The clients send more than slow links carry, so no deadline holds for a late write, and the steady writer gives up on its
+	// requests. This client writes before there is a backlog, and waits for its reply.
+	patient := newClient(w, len(w.clients))
+	patient.windingDown, patient.timeout = true, int32(slowUntil.Milliseconds())
+	w.clients = append(w.clients, patient)
+	write := func() {
+		if patient.conn != nil && patient.hasSession {
+			patient.write(pick(w, w.history.registers))
+		}
+	}
+	w.at(slowFrom-time.Second, write) // a local session becomes global
+	w.at(slowFrom+time.Millisecond, write)
 	w.at(slowFrom, func() {
 		all, leader := w.oneIn(2), w.currentLeader()
 		role := leader.roleID
@@ -130,7 +142,7 @@ func (w *world) planSlowLinks() {
 			if stayed := leader.roleID == role; stayed != all {
 				w.fail(Liveness, "%v was the leader when links became slow (all links = %v); still the leader = %v", leader, all, stayed)
 			}
-			if !all && w.now-w.written > 2*time.Second || w.written < slowFrom+time.Second {
+			if !all && w.now-w.written > 2*time.Second || w.written < slowFrom+steadyWriteInterval {
 				w.fail(Liveness, "no write since %v, while links are slow (all links = %v): %s", w.written, all, w.describe())
 			}
 		})

@@ -103,6 +103,7 @@ func (w *world) writeSteadily(c *client, until time.Duration) {
 	if c == nil || c.finished {
 		c = newClient(w, len(w.clients))
 		c.windingDown = true // it takes no random actions
+		c.acceptsReadOnly = false
 		w.clients = append(w.clients, c)
 	}
 	switch {
