@@ -60,8 +60,8 @@ var detectedBy = map[PlantedBug]Options{
 	AnswerWithoutLease:            {Seed: 2, Scenario: SlowParts},
 	RenewLeasesWhenTouching:       {Seed: 1, Scenario: SlowParts},
 	RenewLeasesWithoutQuorum:      {Seed: 2, Scenario: SlowParts},
-	KeepSlowLeader:                {Scenario: SlowLinks},
-	ReplaceAnySlowLeader:          {Seed: 4, Scenario: SlowLinks},
+	KeepSlowLeader:                {Seed: 1, Scenario: SlowLinks},
+	ReplaceAnySlowLeader:          {Scenario: SlowLinks},
 	VoteBeforeWALFlush:            {Seed: 14, Scenario: SlowDisks},
 	RemovedServerStopsVotingEarly: {Seed: 1012, Scenario: SelfManagedScaling},
 
