@@ -133,6 +133,11 @@ func (w *world) makeMistake(m OperatorError) {
 		w.retireMachines(m.Server)
 		w.restoreEnsemble(true)
 	}
+	// A clone lacks the writes that its original has acknowledged since, and may form a quorum without them. If the mistake
+	// has stopped the servers before any disk recorded such a write's commit, the write looks like an uncommitted proposal.
+	if slices.ContainsFunc(w.nodes, func(o *node) bool { return o.isClone && o.alive }) {
+		w.forgetDestroyedWrites()
+	}
 	if m.PartitionedAfterwards && n != nil {
 		isolationFault(w, n, partitionTime)
 		w.healed, w.splitBrainPossible = max(w.healed, w.now+partitionTime), true

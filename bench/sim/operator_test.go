@@ -185,6 +185,8 @@ func TestOperator_EnsembleSurvivesErrorSequencesThatFoundBugs(t *testing.T) {
 			&OperatorPlan{GrownFromOneServer, 3, []OperatorError{{ListOtherEnsemble, 0, true}, {RestoreAnyVolumeSnapshot, 0, false}}}},
 		"a diverged member moves beside its clone": {26925,
 			&OperatorPlan{GrownFromOneServer, 3, []OperatorError{{CloneAtSameAddress, 0, false}, {MoveServer, 0, false}}}},
+		"all servers stop before they record a commit that a clone lacks": {26936,
+			&OperatorPlan{GrownFromOneServer, 3, []OperatorError{{CloneAtSameAddress, 0, false}, {MoveAllServers, 2, true}}}},
 		"a third server relates two ensembles of one": {11083,
 			&OperatorPlan{GrownFromOneServer, 3, []OperatorError{{SetSelfAsOnlySeed, 1, false}, {RestoreOnEmptyDisks, 1, false}}}},
 	} {
