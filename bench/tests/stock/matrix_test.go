@@ -112,7 +112,14 @@ func (m *matrix) runSituations(t *testing.T) {
 // stopDriversThatCannotReconnect stops Rust's client if the servers require SASL. It restores its watches before SASL has
 // completed, for which Apache ZooKeeper closes its session too.
 func (m *matrix) stopDriversThatCannotReconnect(t *testing.T) {
-	if i := slices.IndexFunc(m.drivers, func(d *driver) bool { return d.name == "rust" }); i >= 0 && m.credentials.sasl {
+	if m.credentials.sasl {
+		m.stopDriver(t, "rust")
+	}
+}
+
+// stopDriver stops the driver with that name, if it runs.
+func (m *matrix) stopDriver(t *testing.T, name string) {
+	if i := slices.IndexFunc(m.drivers, func(d *driver) bool { return d.name == name }); i >= 0 {
 		require.NoError(t, m.drivers[i].process.Kill())
 		m.drivers = slices.Delete(m.drivers, i, i+1)
 	}

@@ -47,6 +47,8 @@ func TestMatrix_NoMessageWaitsForAPing(t *testing.T) {
 			m.expectAllMessages(t, "large replies")
 
 			m.stopDriversThatCannotReconnect(t)
+			// aiozk notices a closed connection only when its next ping times out, on Apache ZooKeeper too.
+			m.stopDriver(t, "aiozk")
 			m.failover(t)
 			m.expectAllMessages(t, "failover")
 		})
