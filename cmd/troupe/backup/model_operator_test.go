@@ -22,8 +22,8 @@ type operator struct {
 	began    time.Time
 	machines [3]*modelEnsemble // the ensemble whose data each set of machines has; nil if its disks are empty
 	// givenUp has the writes that the operator has chosen to lose, and overwritten those of them that were replaced by a
-	// command on the machines that had accepted them.
-	givenUp, overwritten map[*schema.Record]bool
+	// command on the machines that had accepted them. Each has the time when that happened.
+	givenUp, overwritten map[*schema.Record]time.Time
 	// hasRivals means that two ensembles have been backed up side by side, or from copies of one disk, so that a backup
 	// alone cannot show which of them is production.
 	hasRivals       bool
@@ -45,14 +45,17 @@ func has(history []modelTxn, txn modelTxn) bool {
 
 // backedUp returns the writes in the location that were acknowledged by a time.
 func (o *operator) backedUp(until time.Time) (all []modelTxn) {
+	var undated []modelTxn
 	for _, e := range o.ensembles {
-		cannotShowTime := e.isFork && until.Before(e.firstSuccess) // nothing says when it began
-		if e.lastSuccess.IsZero() || cannotShowTime {
-			continue
+		switch {
+		case e.lastSuccess.IsZero():
+		case e.isFork && until.Before(e.firstSuccess): // nothing says when it began, nor does an ensemble that is restored from it
+			undated = append(undated, e.history[e.inherited:]...)
+		default:
+			all = append(all, writesOf(e.history[:min(e.acknowledgedBy(e.lastSuccess), e.acknowledgedBy(until))])...)
 		}
-		all = append(all, writesOf(e.history[:min(e.acknowledgedBy(e.lastSuccess), e.acknowledgedBy(until))])...)
 	}
-	return all
+	return slices.DeleteFunc(all, func(txn modelTxn) bool { return has(undated, txn) })
 }
 
 // restore runs a restore, and returns the history that it gives.
@@ -95,7 +98,7 @@ func (o *operator) checkRestore(target *targetIdentity, moment time.Time) {
 	case err == nil:
 		o.restored++
 		for _, txn := range o.backedUp(until) {
-			if !o.givenUp[txn.record] && !has(got, txn) {
+			if o.givenUp[txn.record].IsZero() && !has(got, txn) {
 				o.fail("a restore to %v takes timeline %d, which lacks the write %v", moment, r.done.Timeline, txn.record.Zxid)
 			}
 		}
@@ -116,7 +119,10 @@ func (o *operator) isObvious(moment, until time.Time) bool {
 			return false
 		}
 	}
-	hasOthers := slices.ContainsFunc(o.backedUp(until), func(txn modelTxn) bool { return isElsewhere(txn) && !o.overwritten[txn.record] })
+	hasOthers := slices.ContainsFunc(o.backedUp(until), func(txn modelTxn) bool {
+		at, isOverwritten := o.overwritten[txn.record]
+		return isElsewhere(txn) && (!isOverwritten || at.After(until))
+	})
 	return isCovered && !o.hasRivals && len(o.hidden) == 0 && !hasOthers
 }
 
@@ -178,11 +184,11 @@ func (o *operator) takeOver(e, old *modelEnsemble) {
 }
 
 // giveUp adds those of the writes to a set that neither an ensemble nor production has.
-func (o *operator) giveUp(history []modelTxn, kept *modelEnsemble, set map[*schema.Record]bool) {
+func (o *operator) giveUp(history []modelTxn, kept *modelEnsemble, set map[*schema.Record]time.Time) {
 	for _, txn := range history {
 		staysInProduction := kept.name != "production" && has(o.production.history, txn)
-		if !has(kept.history, txn) && !staysInProduction {
-			set[txn.record] = true
+		if !has(kept.history, txn) && !staysInProduction && set[txn.record].IsZero() {
+			set[txn.record] = time.Now()
 		}
 	}
 }
@@ -260,6 +266,10 @@ func (o *operator) branchOffDisks(home, other int) {
 		o.note("a forced recovery")
 		// Disks from before the previous forced recovery know nothing of its ensemble, and cannot record that they replace it.
 		o.hasRivals = o.hasRivals || e.servers[2].forced != p.servers[2].forced
+		// Nor does a backup record where a forced recovery has cut the history, so a drill may have inherited more of it.
+		o.hasRivals = o.hasRivals || slices.ContainsFunc(o.ensembles, func(drill *modelEnsemble) bool {
+			return o.past[drill] == p && !drill.lastSuccess.IsZero() && !drill.isReplaced
+		})
 		e.servers[2].forced = metadata.ForcedRecovery{ID: fmt.Sprint(o.random.Uint64()), Epoch: e.tenures[len(e.tenures)-1].Epoch}
 		o.machines[home] = e
 		o.takeOver(e, p)
@@ -295,7 +305,8 @@ func (o *operator) check() {
 func TestModel_RestoreKeepsEveryWriteOrAsksForAReason(t *testing.T) {
 	t.Parallel()
 	runHistories(t, func(h *historyWorld, began time.Time) {
-		o := &operator{historyWorld: h, began: began, givenUp: make(map[*schema.Record]bool), overwritten: make(map[*schema.Record]bool)}
+		o := &operator{historyWorld: h, began: began,
+			givenUp: make(map[*schema.Record]time.Time), overwritten: make(map[*schema.Record]time.Time)}
 		o.machines[0] = h.production
 		o.check()
 		for range 8 {
