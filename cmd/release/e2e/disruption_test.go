@@ -83,6 +83,27 @@ spec:
 	n.kubectl("create", "role", "seat", "--verb=create", "--resource=configmaps")
 	n.kubectl("create", "rolebinding", "seat", "--role=seat", "--user="+n.name)
 	n.awaitOutput("Found", "get", "flowschema", n.name, "-o", "jsonpath={.status.conditions[0].reason}")
+	release := n.holdSeat()
+	lift = func() {
+		release()
+		n.kubectl("delete", "flowschema,prioritylevelconfiguration", n.name, "--ignore-not-found")
+	}
+	n.Cleanup(lift)
+	n.eventually(func() error {
+		_, err := n.try(nil, "kubectl", "--as=system:serviceaccount:"+n.name+":zk", "get", "--raw", "/api/v1/namespaces/"+n.name+"/pods/zk-0")
+		if err != nil && strings.Contains(err.Error(), "TooManyRequests") {
+			return nil
+		}
+		// The holder's request may have come before the flow schema took effect, or while a pod's request had the seat.
+		release()
+		release = n.holdSeat()
+		return fmt.Errorf("the API still serves the pods (%v)", err)
+	})
+	return lift
+}
+
+// holdSeat sends requests with an unfinished body, one at a time, until the result is called.
+func (n *namespace) holdSeat() (release func()) {
 	ctx, cancel := context.WithCancel(n.Context())
 	var holder sync.WaitGroup
 	holder.Go(func() {
@@ -100,20 +121,10 @@ spec:
 			_ = cmd.Run() // it fails when the API server times the request out
 		}
 	})
-	lift = func() {
+	return func() {
 		cancel()
 		holder.Wait()
-		n.kubectl("delete", "flowschema,prioritylevelconfiguration", n.name, "--ignore-not-found")
 	}
-	n.Cleanup(lift)
-	n.eventually(func() error {
-		_, err := n.try(nil, "kubectl", "--as=system:serviceaccount:"+n.name+":zk", "get", "--raw", "/api/v1/namespaces/"+n.name+"/pods/zk-0")
-		if err == nil || !strings.Contains(err.Error(), "TooManyRequests") {
-			return fmt.Errorf("the API still serves the pods (%v)", err)
-		}
-		return nil
-	})
-	return lift
 }
 
 func TestPreStop_KeepsANeededVoterWhileTheAPIAnswers429(t *testing.T) {
