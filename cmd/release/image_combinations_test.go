@@ -158,6 +158,10 @@ func checkCombination(u *dockerUser, f *fixtures, c combination) {
 		if before.isOpen && strings.Contains(after.log, "root_acl_open") && !slices.Contains(regressions, c) {
 			after.isOpen = false // the tree's clients may have no credentials, so the server only warns
 		}
+		// The earlier release has ignored the script's zoo.cfg, which may name other directories than those that have the data.
+		if c.source == "script" && !slices.Contains(regressions, c) && after.hasExited && strings.Contains(after.failure.Error(), "move ") {
+			continue
+		}
 		if !after.isSafe() {
 			u.Errorf("on the volumes of %s: %v\n%s", earlier.version, after, after.log)
 		}

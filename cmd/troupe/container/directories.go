@@ -142,6 +142,13 @@ func (s *Setup) refuseIgnoredData(v *variables, e Environment, refuse func(forma
 	case strings.HasPrefix(s.ZooCfg(), "dataDir="):
 		setting = "ZOO_DATA_DIR"
 	}
+	// Release 0.6.0 ignores a zoo.cfg that a script writes to $ZOO_CONF_DIR, so its data may be in the anonymous volume.
+	mayBeByScript := s.keepsZooCfg && !s.isNamed && !e.IsMounted(s.ConfigPath)
+	if mayBeByScript && e.exists(officialData, troupeFiles, "state*") && !e.IsPersistent(officialData) {
+		refuse("the data directory %s of %s is empty, and the server's data are in %s, which is discarded with this container: "+
+			"move the data, as Volumes in 'troupe help install' shows. To start with an empty tree, remove the container",
+			dataDir, s.ConfigPath, officialData)
+	}
 	for _, pattern := range usualDataDirs {
 		for _, dir := range e.Glob(pattern) {
 			if e.hasData(dir) && e.IsPersistent(dir) {

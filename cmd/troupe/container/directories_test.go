@@ -2,6 +2,8 @@ package container
 
 import (
 	"cmp"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 )
@@ -59,6 +61,28 @@ func TestRead_FindsTheDataOrRefuses(t *testing.T) {
 			t.Errorf("%s: directories = %q and %q, want %q and %q", name, s.Config.DataDir, s.Config.DataLogDir, c.data, c.log)
 		default:
 			wantWarning(t, s, name, c.warning)
+		}
+	}
+}
+
+// Release 0.6.0 ignores the zoo.cfg that a script writes to $ZOO_CONF_DIR, and keeps its data in /data.
+func TestRead_RefusesAScriptsEmptyDataDirBesideAnonymousData(t *testing.T) {
+	conf := t.TempDir()
+	if err := os.WriteFile(filepath.Join(conf, "zoo.cfg"), []byte("dataDir=/srv/zk\nclientPort=2181\n"), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	for name, c := range map[string]struct {
+		volumes   volumes
+		isRefused bool
+	}{
+		"after the upgrade":          {volumes{"/data/troupe/state", "/srv/zk"}, true},
+		"after the data were copied": {volumes{"/data/troupe/state /srv/zk/troupe/state", "/srv/zk"}, false},
+		"a first start":              {volumes{"/data/myid", "/srv/zk"}, false},
+		"a mounted zoo.cfg":          {volumes{"/data/troupe/state", "/srv/zk " + conf}, false},
+	} {
+		_, err := c.volumes.read("ZOO_CONF_DIR=" + conf)
+		if (err != nil) != c.isRefused || err != nil && !strings.Contains(err.Error(), "move the data") {
+			t.Errorf("%s: error = %v, want a refusal: %t", name, err, c.isRefused)
 		}
 	}
 }
