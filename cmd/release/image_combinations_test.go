@@ -139,6 +139,17 @@ func testCombinations(t *testing.T, e *dockerEngine) {
 	}
 }
 
+// refusesScriptsDirectories reports whether a server has refused a script's zoo.cfg, which earlier releases ignore, because
+// it names other directories than they have used. With ZOO_ENABLE_AUTH, they keep the log in the data directory.
+func refusesScriptsDirectories(c combination, o outcome) bool {
+	if c.source != "script" || !o.hasExited {
+		return false
+	}
+	otherDataDir := !layouts[c.volumes].isDefault && strings.Contains(o.failure.Error(), "set dataDir=/data")
+	otherLogDir := strings.Contains(c.auth, "variables") && strings.Contains(o.failure.Error(), "the log is still in dataDir")
+	return otherDataDir || otherLogDir
+}
+
 func checkCombination(u *dockerUser, f *fixtures, c combination) {
 	var safeOn []string
 	for _, earlier := range earlierReleases {
@@ -158,11 +169,7 @@ func checkCombination(u *dockerUser, f *fixtures, c combination) {
 		if before.isOpen && strings.Contains(after.log, "root_acl_open") && !slices.Contains(regressions, c) {
 			after.isOpen = false // the tree's clients may have no credentials, so the server only warns
 		}
-		// The earlier release has ignored the script's zoo.cfg, which may name other directories than those that have the data.
-		if c.source == "script" && !slices.Contains(regressions, c) && after.hasExited && strings.Contains(after.failure.Error(), "move ") {
-			continue
-		}
-		if !after.isSafe() {
+		if !after.isSafe() && !refusesScriptsDirectories(c, after) {
 			u.Errorf("on the volumes of %s: %v\n%s", earlier.version, after, after.log)
 		}
 	}

@@ -142,13 +142,7 @@ func (s *Setup) refuseIgnoredData(v *variables, e Environment, refuse func(forma
 	case strings.HasPrefix(s.ZooCfg(), "dataDir="):
 		setting = "ZOO_DATA_DIR"
 	}
-	// Release 0.6.0 ignores a zoo.cfg that a script writes to $ZOO_CONF_DIR, so its data may be in the anonymous volume.
-	mayBeByScript := s.keepsZooCfg && !s.isNamed && !e.IsMounted(s.ConfigPath)
-	if mayBeByScript && e.exists(officialData, troupeFiles, "state*") && !e.IsPersistent(officialData) {
-		refuse("the data directory %s of %s is empty, and the server's data are in %s, which is discarded with this container: "+
-			"move the data, as Volumes in 'troupe help install' shows. To start with an empty tree, remove the container",
-			dataDir, s.ConfigPath, officialData)
-	}
+	s.reportAnonymousData(e, refuse)
 	for _, pattern := range usualDataDirs {
 		for _, dir := range e.Glob(pattern) {
 			if e.hasData(dir) && e.IsPersistent(dir) {
@@ -157,4 +151,21 @@ func (s *Setup) refuseIgnoredData(v *variables, e Environment, refuse func(forma
 			}
 		}
 	}
+}
+
+// reportAnonymousData reports data in an anonymous /data, beside the empty dataDir of the user's zoo.cfg. Release 0.6.0 leaves
+// them there if a script writes its file to $ZOO_CONF_DIR. A named or mounted file is more likely a deliberate new start.
+func (s *Setup) reportAnonymousData(e Environment, refuse func(format string, args ...any)) {
+	if !s.keepsZooCfg || e.IsPersistent(officialData) || !e.exists(officialData, troupeFiles, "state*") {
+		return
+	}
+	report, logDir := refuse, officialData
+	if s.isNamed || e.IsMounted(s.ConfigPath) {
+		report = s.warn
+	}
+	if e.hasTroupeLog(officialLog) {
+		logDir = officialLog
+	}
+	report("the data directory %s is empty, but the anonymous volume at %s has data: set dataDir=%[2]s and dataLogDir=%s in %s. "+
+		"To start with an empty tree, remove the container", s.Config.DataDir, officialData, logDir, s.ConfigPath)
 }

@@ -67,22 +67,27 @@ func TestRead_FindsTheDataOrRefuses(t *testing.T) {
 
 // Release 0.6.0 ignores the zoo.cfg that a script writes to $ZOO_CONF_DIR, and keeps its data in /data.
 func TestRead_RefusesAScriptsEmptyDataDirBesideAnonymousData(t *testing.T) {
+	const inData, apart = "/data/troupe/state /data/troupe/log", "/data/troupe/state /datalog/troupe/log"
 	conf := t.TempDir()
 	if err := os.WriteFile(filepath.Join(conf, "zoo.cfg"), []byte("dataDir=/srv/zk\nclientPort=2181\n"), 0o644); err != nil {
 		t.Fatal(err)
 	}
 	for name, c := range map[string]struct {
-		volumes   volumes
-		isRefused bool
+		volumes          volumes
+		warning, refusal string
 	}{
-		"after the upgrade":          {volumes{"/data/troupe/state", "/srv/zk"}, true},
-		"after the data were copied": {volumes{"/data/troupe/state /srv/zk/troupe/state", "/srv/zk"}, false},
-		"a first start":              {volumes{"/data/myid", "/srv/zk"}, false},
-		"a mounted zoo.cfg":          {volumes{"/data/troupe/state", "/srv/zk " + conf}, false},
+		"the log is in /data":    {volumes: volumes{inData, "/srv/zk"}, refusal: "set dataDir=/data and dataLogDir=/data in"},
+		"the log is in /datalog": {volumes: volumes{apart, "/srv/zk"}, refusal: "set dataDir=/data and dataLogDir=/datalog in"},
+		"the data were copied":   {volumes: volumes{inData + " /srv/zk/troupe/state", "/srv/zk"}},
+		"a first start":          {volumes: volumes{"/data/myid", "/srv/zk"}},
+		"a mounted zoo.cfg":      {volumes: volumes{inData, "/srv/zk " + conf}, warning: "the anonymous volume at /data has data"},
 	} {
-		_, err := c.volumes.read("ZOO_CONF_DIR=" + conf)
-		if (err != nil) != c.isRefused || err != nil && !strings.Contains(err.Error(), "move the data") {
-			t.Errorf("%s: error = %v, want a refusal: %t", name, err, c.isRefused)
+		s, err := c.volumes.read("ZOO_CONF_DIR=" + conf)
+		switch {
+		case (err != nil) != (c.refusal != ""), err != nil && !strings.Contains(err.Error(), c.refusal):
+			t.Errorf("%s: error = %v, want %q", name, err, c.refusal)
+		case err == nil:
+			wantWarning(t, s, name, c.warning)
 		}
 	}
 }
