@@ -23,7 +23,8 @@ func skipUnlessLostFilesAreFound(t *testing.T) {
 		t.Skip("only Linux has abstract sockets")
 	}
 	t.Parallel()
-	servertest.ExpectAlarms(t, "disk_lost", "disk_repair", "latent_damage")
+	// A recursive deletion takes time, so it can also hit the files that the automatic repair has begun to write.
+	servertest.ExpectAlarms(t, "disk_lost", "disk_repair", "disk_repair_failed", "latent_damage")
 }
 
 func TestLostFiles_CommandsFindTheServerAndKeepItsData(t *testing.T) {
