@@ -107,7 +107,7 @@ func (w *world) currentLeader() *node {
 const maxReplacementTime = 10 * time.Second
 
 // planSlowLinks slows down either what the leader sends, or all links. In the first case the others must take over. In the
-// second, the leader must stay, and go on committing.
+// second, the leader must stay, and commit a write over the slow links.
 func (w *world) planSlowLinks() {
 	w.writeSteadily(nil, slowUntil)
 	// The clients send more than slow links carry, so no deadline holds for a late write, and the steady writer gives up on its
