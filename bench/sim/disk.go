@@ -209,6 +209,7 @@ func (d *disk) makeDurable(o *diskOp) {
 		d.committed = max(d.committed, o.zxid)
 		for i := range o.entries {
 			d.w.history.noteDurable(d.node, &o.entries[i])
+			d.w.history.rules.checkStored(d, o.entries[i].zxid, o.entries[i].hash)
 		}
 	case diskTruncate:
 		if i := d.log.indexAfter(o.zxid); d.w.o.PlantedBug.truncateSucceeds(d) {
@@ -237,6 +238,7 @@ func (d *disk) makeDurable(o *diskOp) {
 			d.storeIntegrity(true)
 		}
 	case diskReplace:
+		d.w.history.rules.checkStored(d, o.state.zxid, o.state.last.recordHash)
 		old := d.node.diskState()
 		next := old.AfterSnapshot(o.state.zxid)
 		d.accepted = next.AcceptedEpoch

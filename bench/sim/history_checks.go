@@ -25,6 +25,7 @@ type globalHistory struct {
 	epochStarts         map[wire.Epoch]deliveredRecord   // for each epoch, the last record of the history that its leader started with
 	snapshotsInTransfer map[peermsg.JoinAttemptID]*state // snapshots in transfer
 	syncedBy            map[uint64][]wire.ServerID       // for each log entry's cumulative hash, the servers that have ever fsynced it
+	rules               ruleHistory
 	registers           []*register
 	subtree             []subtreeAt // the expected values of the subtree that ClickHouse Keeper requests write
 }
@@ -53,7 +54,7 @@ type register struct {
 func (w *world) newGlobalHistory(registers int) globalHistory {
 	c := globalHistory{broadcast: make(map[uint64]broadcastOrigin), sessions: make(map[wire.SessionID]*sessionState),
 		epochProposers: make(map[wire.Epoch]string), terms: make(map[wire.Epoch]string), epochStarts: make(map[wire.Epoch]deliveredRecord),
-		snapshotsInTransfer: make(map[peermsg.JoinAttemptID]*state), syncedBy: make(map[uint64][]wire.ServerID)}
+		snapshotsInTransfer: make(map[peermsg.JoinAttemptID]*state), syncedBy: make(map[uint64][]wire.ServerID), rules: newRuleHistory()}
 	for i := range registers {
 		c.registers = append(c.registers, &register{path: fmt.Sprintf("/r%d", i), values: make(map[int32]string), done: -1})
 	}
@@ -284,6 +285,7 @@ func (w *world) checkLogged(n *node, e *entry) {
 		w.history.epochStarts[e.zxid.Epoch()] = deliveredRecord{e.zxid, e.hash, e.cumulativeHash}
 	}
 	w.checkBroadcast(n, e)
+	w.history.rules.noteBroadcast(n, e)
 }
 
 // startsNewEpochs reports whether each leader starts a new epoch. A standalone server does not.

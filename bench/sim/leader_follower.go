@@ -114,6 +114,7 @@ func (n *node) flush(d time.Duration) {
 }
 
 func (n *node) perform(f zab.Effect) {
+	n.w.history.rules.checkEffect(n, f)
 	switch f := f.(type) {
 	case zab.Send:
 		n.send(f.To, f.Message)
