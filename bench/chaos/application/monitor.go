@@ -37,9 +37,10 @@ type Monitor struct {
 	journal  *Journal
 	reserved []string
 
-	mu       sync.Mutex
-	stats    Stats
-	sessions map[wire.SessionID]Session // those that are not known to have ended
+	mu        sync.Mutex
+	observers []Observer
+	stats     Stats
+	sessions  map[wire.SessionID]Session // those that are not known to have ended
 	// appliedByKind counts the writes since replies began to be lost. It is nil while all are delivered.
 	appliedByKind map[string]int
 	lost          map[[sha256.Size]byte]string // describes the recent writes without a reply, by digest
@@ -52,7 +53,7 @@ func NewMonitor(journal *Journal, reserved ...string) *Monitor {
 
 // NewTap returns the tap for a new connection to the server with an index.
 func (m *Monitor) NewTap(server int) mesh.Tap {
-	return &tap{monitor: m, server: server + 1, pending: make(map[wire.Xid]write)}
+	return &tap{monitor: m, server: server + 1}
 }
 
 // Stats returns the counts so far.
@@ -69,11 +70,16 @@ func (m *Monitor) Sessions() []Session {
 	return slices.Collect(maps.Values(m.sessions))
 }
 
-// Forget drops a session that has ended.
-func (m *Monitor) Forget(id wire.SessionID) {
+// Forget drops a session that has expired.
+func (m *Monitor) Forget(id wire.SessionID) { m.end(id, Expired) }
+
+func (m *Monitor) end(id wire.SessionID, how SessionChange) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	delete(m.sessions, id)
+	if _, isOpen := m.sessions[id]; isOpen {
+		delete(m.sessions, id)
+		m.notify(id, how)
+	}
 }
 
 // LoseReplies loses the reply to the next applied write of each kind, and then to every fourth, until DeliverReplies.
@@ -97,15 +103,17 @@ func (m *Monitor) onConnect(s Session, server int, isResumed bool) {
 	m.sessions[s.ID] = s
 	m.stats.Connections++
 	if isResumed {
+		m.notify(s.ID, Resumed)
 		m.journal.Addf(SessionEvent, "session %v is resumed on server %d", s.ID, server)
 		return
 	}
 	m.stats.Sessions++
+	m.notify(s.ID, Opened)
 	m.journal.Addf(SessionEvent, "session %v is opened on server %d, with a timeout of %v", s.ID, server, s.Timeout)
 }
 
 func (m *Monitor) onClose(id wire.SessionID) {
-	m.Forget(id)
+	m.end(id, Closed)
 	m.journal.Addf(SessionEvent, "session %v is closed by its client", id)
 }
 
@@ -114,6 +122,7 @@ func (m *Monitor) onDisconnect(id wire.SessionID, server int) {
 	defer m.mu.Unlock()
 	m.stats.Connections--
 	if _, isOpen := m.sessions[id]; isOpen {
+		m.notify(id, Disconnected)
 		m.journal.Addf(SessionEvent, "session %v is disconnected from server %d", id, server)
 	}
 }

@@ -2,7 +2,6 @@ package application
 
 import (
 	"crypto/sha256"
-	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -19,7 +18,19 @@ type tap struct {
 	requests, replies frameSplitter
 	hello             *wire.ConnectRequest // nil before the first frame
 	session           wire.SessionID       // 0 unless the connection has a session
-	pending           map[wire.Xid]write   // the writes without a reply; the server's backpressure bounds them
+	pending           []pendingRequest     // in the order of sending; the server's backpressure bounds them
+}
+
+// pendingRequest is a request without a reply. Its xid need not be unique: every setWatches has the same.
+type pendingRequest struct {
+	xid     wire.Xid
+	request wire.Request
+	digest  [sha256.Size]byte
+}
+
+func (p pendingRequest) asWrite() (_ write, changesZnodes bool) {
+	op := p.request.Op()
+	return write{request: p.request, digest: p.digest}, op.IsWrite() && op != wire.OpCloseSession
 }
 
 // Request implements mesh.Tap.
@@ -40,11 +51,11 @@ func (t *tap) onRequest(frame []byte) {
 	xid := wire.Xid(d.Int32())
 	digest := sha256.Sum256(d.Rest())
 	op := wire.OpCode(d.Int32())
-	if !op.IsWrite() {
+	if op == wire.OpPing {
 		return
 	}
 	if request, err := wire.DecodeRequest(op, d.Rest()); err == nil {
-		t.pending[xid] = write{request: request, digest: digest}
+		t.pending = append(t.pending, pendingRequest{xid: xid, request: request, digest: digest})
 	}
 }
 
@@ -67,6 +78,7 @@ func (t *tap) onConnectResponse(frame []byte) {
 	switch {
 	case err != nil, t.hello == nil, response.Protocol == wire.ProtocolRefused:
 	case response.Timeout <= 0:
+		t.monitor.Forget(t.hello.Session)
 		t.monitor.journal.Addf(SessionEvent, "server %d tells the client that session %v has expired", t.server, t.hello.Session)
 	default:
 		t.session = response.Session
@@ -78,20 +90,41 @@ func (t *tap) onConnectResponse(frame []byte) {
 func (t *tap) onReply(frame []byte) (deliver bool) {
 	d := wire.NewDecoder(frame)
 	header := d.ReplyHeader()
-	w, isWrite := t.pending[header.Xid]
-	delete(t.pending, header.Xid)
-	if !isWrite || header.Err != wire.OK {
+	if header.Xid == wire.XidWatchEvent {
+		t.monitor.onWatchEvent(t.session, d.WatchEvent())
 		return true
 	}
-	if w.request.Op() == wire.OpCloseSession {
-		t.monitor.onClose(t.session)
+	p, isKnown := t.takePending(header.Xid)
+	if !isKnown {
 		return true
 	}
-	reply, err := wire.DecodeReply(w.request.Op(), d)
-	if err != nil || !isApplied(reply) {
-		return true
+	x := Exchange{Session: t.session, Request: p.request, Header: header}
+	if header.Err == wire.OK {
+		if p.request.Op() == wire.OpCloseSession {
+			t.monitor.onClose(t.session)
+			return true
+		}
+		var err error
+		if x.Reply, err = wire.DecodeReply(p.request.Op(), d); err != nil {
+			return true
+		}
+		if w, isWrite := p.asWrite(); isWrite && isApplied(x.Reply) {
+			x.IsLost = !t.monitor.onApplied(t.session, w, x.Reply)
+		}
 	}
-	return t.monitor.onApplied(t.session, w, reply)
+	t.monitor.onExchange(x)
+	return !x.IsLost
+}
+
+func (t *tap) takePending(xid wire.Xid) (p pendingRequest, found bool) {
+	i := slices.IndexFunc(t.pending, func(p pendingRequest) bool { return p.xid == xid })
+	if i < 0 {
+		return p, false
+	}
+	p = t.pending[i]
+	copy(t.pending[1:], t.pending[:i]) // nearly always nothing, since replies come in order
+	t.pending = t.pending[1:]
+	return p, true
 }
 
 // Close implements mesh.Tap.
@@ -101,8 +134,8 @@ func (t *tap) Close() {
 	if t.session == 0 {
 		return
 	}
-	for _, xid := range slices.Sorted(maps.Keys(t.pending)) {
-		if w := t.pending[xid]; w.request.Op() != wire.OpCloseSession {
+	for _, p := range t.pending {
+		if w, isWrite := p.asWrite(); isWrite {
 			t.monitor.onUnanswered(t.session, w)
 		}
 	}
