@@ -12,8 +12,8 @@ import (
 )
 
 // releasesInTheGate are the last two releases, and the last one with an earlier cluster version, which is the only way to
-// test that an upgrade is finalized.
-var releasesInTheGate = []string{"e2cc94fe", "cbc602c3", "bbcf546b"}
+// test that an upgrade is finalized. The image also has to take over the volumes of 747df6db, whose entry point differs.
+var releasesInTheGate = []string{"e2cc94fe", "cbc602c3", "747df6db", "bbcf546b"}
 
 // ReleasedSource returns a directory with the source of an earlier release, by commit. If the git history lacks it, as in a
 // shallow clone, the test is skipped, or fails if TROUPE_LONG is set. Older releases than releasesInTheGate need
