@@ -246,7 +246,7 @@ func TestArch_PurePackagesHaveNoSideEffects(t *testing.T) {
 // test-server) may import a package of bench.
 func TestArch_OperatorCommandsDoNotImportTestHarness(t *testing.T) {
 	allowed := map[string][]string{
-		"troupe/cmd/troupe":            {"troupe/bench/chaos", "troupe/bench/command"},
+		"troupe/cmd/troupe":            {"troupe/bench/chaos", "troupe/bench/chaos/procedure", "troupe/bench/chaos/production", "troupe/bench/command"},
 		"troupe/cmd/troupe/testserver": {"troupe/bench/zktest"},
 	}
 	all := module(t)

@@ -56,7 +56,7 @@ func (o *Options) checkFaultSocket() error {
 	return err
 }
 
-// usesFaultSocket reports whether the run has a fault that hits actors.
-func (o *Options) usesFaultSocket() bool {
+// UsesFaultSocket reports whether the run has a fault that hits actors.
+func (o *Options) UsesFaultSocket() bool {
 	return slices.ContainsFunc(o.Faults, func(f Fault) bool { return f.info().needs == needsFaultSocket })
 }

@@ -13,7 +13,7 @@ func TestDefaults_PlanAPanicWithAReleasedBinary(t *testing.T) {
 			return f.info().needs == needsFaultBinary || CheckInjectable(f, o.Target, network) != nil
 		})
 		for seed := range uint64(100) {
-			if plan := planFaults(seed, faults, o.Duration); !slices.ContainsFunc(plan, func(s FaultStep) bool { return s.Fault == PanicActor }) {
+			if plan := PlanFaults(seed, faults, o.Duration); !slices.ContainsFunc(plan, func(s FaultStep) bool { return s.Fault == PanicActor }) {
 				t.Errorf("network %s, seed %d: the default plan lacks %s: %v", network, seed, PanicActor, plan)
 			}
 		}

@@ -46,7 +46,7 @@ func planApplication(seed uint64, faults []Fault, span time.Duration) (steps []F
 	}
 	var serverSteps []FaultStep
 	if len(ofServers) > 0 {
-		serverSteps = planFaults(seed, ofServers, span)
+		serverSteps = PlanFaults(seed, ofServers, span)
 	}
 	if len(ofClients) == 0 {
 		return serverSteps

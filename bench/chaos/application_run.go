@@ -210,13 +210,13 @@ func (a *applicationRun) inject(lasting context.Context, step FaultStep) (err er
 	if hit := applicationFaults[step.Fault]; hit != nil {
 		event.Detail, err = hit(a, lasting)
 		a.network.Heal()
-		event.end(a.elapsed(), err)
+		event.End(a.elapsed(), err)
 		if err == nil && event.Detail == "" {
 			a.result.missed = union(a.result.missed, step.Fault)
 			return a.announce("%s has found nothing to hit, and does not count", step.Fault)
 		}
 	} else {
-		event, err = a.options.runStep(a.ctx, a.ensemble, a.workload.StartTime, a.damaged, step)
+		event, err = a.options.RunStep(a.ctx, a.ensemble, a.workload.StartTime, a.damaged, step)
 	}
 	err = a.record(a.ctx, event, err)
 	if before.Connections > 0 || a.monitor.Stats().Sessions > before.Sessions {

@@ -40,7 +40,7 @@ func (a *applicationRun) liveSessions() (live []liveSession, err error) {
 	defer cancel()
 	known := a.monitor.Sessions() // before the dump, which would lack a newer session
 	var dump sessionDump
-	err = retryUntil(ctx, func() error {
+	err = RetryUntil(ctx, func() error {
 		leader, err := a.ensemble.Leader(ctx)
 		if err == nil {
 			dump, err = dumpSessions(ctx, a.ensemble.Addr(leader))
@@ -69,7 +69,7 @@ func (a *applicationRun) endSessions() (ended []liveSession, err error) {
 	ctx, cancel := context.WithTimeout(a.ctx, a.options.RecoveryTimeout)
 	defer cancel()
 	for i, s := range live {
-		err := retryUntil(ctx, func() error {
+		err := RetryUntil(ctx, func() error {
 			conn, err := client.Dial(ctx, client.Options{Servers: a.ensemble.Addrs(0), Session: s.ID, Password: s.Password, SessionTimeout: s.Timeout})
 			switch {
 			case errors.Is(err, client.ErrSessionExpired):

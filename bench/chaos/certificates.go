@@ -22,10 +22,10 @@ import (
 	"troupe/persistence/durable"
 )
 
-// ca signs the certificates with which the servers of a run authenticate each other.
-type ca struct {
+// CA signs the certificates with which the servers of a run authenticate each other.
+type CA struct {
 	cert       *x509.Certificate
-	text       []byte // the certificate as PEM
+	Text       []byte // the certificate as PEM
 	key        *ecdsa.PrivateKey
 	lastSerial int64 // serial number of the last certificate issued
 }
@@ -33,41 +33,41 @@ type ca struct {
 // certValidity is how long before and after its issue time a certificate is valid.
 const certValidity = 7 * 24 * time.Hour
 
-func newCA() (*ca, error) {
+func NewCA() (*CA, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		return nil, err
 	}
-	a := &ca{key: key, lastSerial: 1}
+	a := &CA{key: key, lastSerial: 1}
 	a.cert = &x509.Certificate{SerialNumber: big.NewInt(a.lastSerial), Subject: pkix.Name{CommonName: "troupe chaos " + rand.Text()}, IsCA: true,
 		BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign, NotBefore: time.Now().Add(-certValidity), NotAfter: time.Now().Add(certValidity)}
 	der, err := x509.CreateCertificate(rand.Reader, a.cert, a.cert, key.Public(), key)
-	a.text = pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})
+	a.Text = pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})
 	return a, err
 }
 
-// keyStore and trustStore return the paths of a server's key store and trust store, given the server's directory.
-func keyStore(dir string) string   { return filepath.Join(dir, "quorum.pem") }
-func trustStore(dir string) string { return filepath.Join(dir, "authorities.pem") }
+// KeyStore and TrustStore return the paths of a server's key store and trust store, given the server's directory.
+func KeyStore(dir string) string   { return filepath.Join(dir, "quorum.pem") }
+func TrustStore(dir string) string { return filepath.Join(dir, "authorities.pem") }
 
-// tlsLines are the lines of zoo.cfg with which a server uses its certificate.
-func tlsLines(dir string) []string {
-	return []string{"sslQuorum=true", "sslQuorumReloadCertFiles=true", "ssl.quorum.keyStore.location=" + keyStore(dir),
-		"ssl.quorum.trustStore.location=" + trustStore(dir)}
+// TLSLines are the lines of zoo.cfg with which a server uses its certificate.
+func TLSLines(dir string) []string {
+	return []string{"sslQuorum=true", "sslQuorumReloadCertFiles=true", "ssl.quorum.keyStore.location=" + KeyStore(dir),
+		"ssl.quorum.trustStore.location=" + TrustStore(dir)}
 }
 
 // issue gives every server a new key and certificate.
-func (a *ca) issue(e *mesh.Ensemble) error {
+func (a *CA) issue(e *mesh.Ensemble) error {
 	for i := range e.Servers {
-		if err := a.issueTo(i+1, keyStore(e.Dir(i))); err != nil {
+		if err := a.IssueTo(i+1, KeyStore(e.Dir(i))); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// issueTo writes a key store with a new key and certificate for the server on a host of the LAN.
-func (a *ca) issueTo(host int, file string) error {
+// IssueTo writes a key store with a new key and certificate for the server on a host of the LAN.
+func (a *CA) IssueTo(host int, file string) error {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		return err
@@ -76,7 +76,7 @@ func (a *ca) issueTo(host int, file string) error {
 	template := &x509.Certificate{SerialNumber: big.NewInt(a.lastSerial), Subject: pkix.Name{CommonName: fmt.Sprintf("server.%d", host)},
 		NotBefore: time.Now().Add(-certValidity), NotAfter: time.Now().Add(certValidity),
 		IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1), net.ParseIP(lan.IP(host))},
-		DNSNames:    []string{hostName(host)},
+		DNSNames:    []string{HostName(host)},
 		KeyUsage:    x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth}}
 	der, err := x509.CreateCertificate(rand.Reader, template, a.cert, key.Public(), a.key)
 	private, err2 := x509.MarshalPKCS8PrivateKey(key)
@@ -84,25 +84,25 @@ func (a *ca) issueTo(host int, file string) error {
 		return err
 	}
 	both := append(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: private}), pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})...)
-	return installStore(file, both)
+	return InstallStore(file, both)
 }
 
 // trustCAs makes every server trust exactly these CAs.
-func trustCAs(e *mesh.Ensemble, all ...*ca) error {
+func trustCAs(e *mesh.Ensemble, all ...*CA) error {
 	var texts [][]byte
 	for _, a := range all {
-		texts = append(texts, a.text)
+		texts = append(texts, a.Text)
 	}
 	for i := range e.Servers {
-		if err := installStore(trustStore(e.Dir(i)), bytes.Join(texts, nil)); err != nil {
+		if err := InstallStore(TrustStore(e.Dir(i)), bytes.Join(texts, nil)); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// installStore writes a key or trust store atomically, so that no server reads a partial one.
-func installStore(file string, content []byte) error {
+// InstallStore writes a key or trust store atomically, so that no server reads a partial one.
+func InstallStore(file string, content []byte) error {
 	if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
 		return err
 	}
@@ -110,8 +110,8 @@ func installStore(file string, content []byte) error {
 }
 
 // issueInitialCerts creates a CA, and issues each server's initial certificate.
-func issueInitialCerts(e *mesh.Ensemble) (*ca, error) {
-	a, err := newCA()
+func issueInitialCerts(e *mesh.Ensemble) (*CA, error) {
+	a, err := NewCA()
 	if err != nil {
 		return nil, err
 	}
@@ -121,7 +121,7 @@ func issueInitialCerts(e *mesh.Ensemble) (*ca, error) {
 // rotateCA is a fault that replaces the CA while the servers run: they get certificates from a new CA, and later trust
 // only that one. The killed server can rejoin only if all others have reloaded their files.
 func rotateCA(s *injector) error {
-	next, err := newCA()
+	next, err := NewCA()
 	if err != nil {
 		return err
 	}
@@ -132,3 +132,5 @@ func rotateCA(s *injector) error {
 	s.undo = append(s.undo, func() error { return trustCAs(s.Ensemble, next) })
 	return signalFault(anyServer, syscall.SIGKILL)(s)
 }
+
+func HostName(lanHost int) string { return fmt.Sprint("zoo", lanHost) }

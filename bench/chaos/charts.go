@@ -116,10 +116,10 @@ func (t timeline) resourceCharts(samples []ResourceSample) (all []chart.Chart) {
 				if i == len(lines) {
 					lines = append(lines, serverSeries(i))
 				}
-				lines[i].Points = append(lines[i].Points, chart.Point{X: sample.At.Seconds(), Y: r.value(usage)})
+				lines[i].Points = append(lines[i].Points, chart.Point{X: sample.At.Seconds(), Y: r.Value(usage)})
 			}
 		}
-		all = append(all, t.chart("Between the faults: "+r.name, chart.Axis{Label: r.name}, lines...))
+		all = append(all, t.chart("Between the faults: "+r.Name, chart.Axis{Label: r.Name}, lines...))
 	}
 	return all
 }

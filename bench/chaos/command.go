@@ -35,9 +35,10 @@ The last line is the verdict, PASSED or FAILED, and ends with the directory that
 has report.html. The exit status is 1 unless the run passes. See 'troupe help chaos'.`
 
 // New is the command "troupe chaos".
-func New(runCommand CommandRunner) *cobra.Command {
+func New(runCommand CommandRunner, runProduction ProductionRunner) *cobra.Command {
 	o := Defaults()
 	o.runCommand = runCommand
+	o.runProduction = runProduction
 	var faults []string
 	list, network := false, autoNetwork
 	runs := series{targets: []string{o.Target}, rounds: 1}
@@ -141,7 +142,7 @@ func (o *Options) selectWorkload(command []string, isSet func(flag string) bool)
 func (o *Options) selectFaults(names []string, isSet bool) {
 	switch {
 	case slices.Equal(names, []string{"all"}):
-		o.Faults = allFaultNames(o.Workload)
+		o.Faults = AllFaultNames(o.Workload)
 	case isSet:
 		o.faultsNamed = true
 		o.Faults = nil
@@ -151,7 +152,7 @@ func (o *Options) selectFaults(names []string, isSet bool) {
 	case o.Workload == RecipesWorkload:
 		o.Faults = defaultRecipeFaults
 	case o.Workload == ProductionWorkload:
-		o.Faults = allFaultNames(o.Workload)
+		o.Faults = AllFaultNames(o.Workload)
 	case o.Workload == applicationWorkload:
 		o.Faults = defaultApplicationFaults
 	}

@@ -77,7 +77,7 @@ func (s *injector) start(which ...int) error {
 // truncateWAL truncates the WAL by a few bytes, like a torn write.
 func truncateWAL(data string, rnd *rand.Rand) error {
 	const most = 300
-	name, err := newestJournal(filepath.Join(data, "troupe"))
+	name, err := NewestJournal(filepath.Join(data, "troupe"))
 	if err != nil {
 		return err
 	}
@@ -89,9 +89,9 @@ func truncateWAL(data string, rnd *rand.Rand) error {
 	return os.Truncate(name, int64(max(end-1-rnd.IntN(most), 0)))
 }
 
-// newestJournal returns the WAL's most recently written journal file. The WAL is in the directory log or, once
+// NewestJournal returns the WAL's most recently written journal file. The WAL is in the directory log or, once
 // replaced, in log.2 and so on; segments have their own subdirectories.
-func newestJournal(dir string) (name string, err error) {
+func NewestJournal(dir string) (name string, err error) {
 	var newest time.Time
 	err = filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() && path != dir && !strings.HasPrefix(strings.TrimPrefix(path, dir), "/log") {
@@ -112,8 +112,8 @@ func newestJournal(dir string) (name string, err error) {
 	return name, err
 }
 
-// flipBit flips one bit in a file of the log or of a checkpoint.
-func flipBit(data string, rnd *rand.Rand) error {
+// FlipBit flips one bit in a file of the log or of a checkpoint.
+func FlipBit(data string, rnd *rand.Rand) error {
 	var files []string
 	err := filepath.WalkDir(filepath.Join(data, "troupe"), func(path string, d fs.DirEntry, err error) error {
 		if ext := filepath.Ext(path); err == nil && d.Type().IsRegular() && (ext == ".log" || ext == ".ldb") {

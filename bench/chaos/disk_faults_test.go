@@ -11,7 +11,7 @@ import (
 // files are ignored.
 func TestNewestJournal_FindsLatestWALFile(t *testing.T) {
 	dir := t.TempDir()
-	if name, err := newestJournal(dir); err == nil {
+	if name, err := NewestJournal(dir); err == nil {
 		t.Errorf("found the journal %s in an empty directory, want an error", name)
 	}
 	now := time.Now()
@@ -28,7 +28,7 @@ func TestNewestJournal_FindsLatestWALFile(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if name, err := newestJournal(dir); err != nil || name != filepath.Join(dir, "log.2/segment.1/000002.log") {
+	if name, err := NewestJournal(dir); err != nil || name != filepath.Join(dir, "log.2/segment.1/000002.log") {
 		t.Errorf("got %s, %v; want log.2/segment.1/000002.log", name, err)
 	}
 }

@@ -16,9 +16,8 @@
 // The workload "recipes" (the files recipe_*.go) uses the same plan and faults. Its clients are processes of the commands
 // lock, register and mirror, and are checked while they run.
 //
-// The workload "production" (production_*.go) runs both kinds of clients and a continuous backup, on a configuration that
-// the seed draws. Its plan alternates faults with an operator's procedures (procedure*.go), and it also checks what the
-// product reports.
+// The workload "production" is in the packages production and procedure, which build on this one. Only its options
+// (profile.go) and its report are here.
 //
 // The stuck faults (stuck_*.go) block one part of one server. They bring their own clients and checks.
 //

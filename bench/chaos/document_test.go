@@ -39,7 +39,7 @@ func TestReport_BeginsWithTheVerdictAndKeepsTheFatalFault(t *testing.T) {
 	o := Defaults()
 	o.Network = ProxyNetwork
 	o.Faults = []Fault{KillAll, KillLeader, PacketLoss}
-	o.leftOut = &omissions{}
+	o.LeftOut = &omissions{}
 	var err error
 	o.Faults, err = o.injectableFaults()
 	require.NoError(t, err)
@@ -47,13 +47,13 @@ func TestReport_BeginsWithTheVerdictAndKeepsTheFatalFault(t *testing.T) {
 	run := &requestsRun{options: &o}
 	stuck := errors.New("server.1 does not serve again\na line of its log")
 	event := FaultEvent{Fault: KillAll, AffectedServers: []int{1, 2, 3}, InjectedAt: time.Second}
-	event.end(9*time.Second, stuck)
+	event.End(9*time.Second, stuck)
 	ops := []history.Op{
 		{Kind: history.Create, Path: "/last", End: time.Second, Outcome: history.Succeeded},
 		{Kind: history.Create, Path: "/unanswered", End: 2 * time.Second, Outcome: history.Unknown},
 	}
 	failure := run.record(t.Context(), event, stuck)
-	r := newReport(&o, run.events, nil, &checks.RunRecord{Ops: ops, RecoveryErr: failure,
+	r := NewReport(&o, run.events, nil, &checks.RunRecord{Ops: ops, RecoveryErr: failure,
 		Outages: []checks.Outage{{Start: time.Second, End: 9 * time.Second}}})
 	o.noteUnusedFaults(r.document())
 	o.fillHeader(t.Context(), r.document(), 0)
@@ -71,7 +71,7 @@ var staleRead = []history.Op{
 func TestReport_NamesTheFaultBeforeAViolationAndItsProof(t *testing.T) {
 	o := Defaults()
 	events := []FaultEvent{{Fault: KillAll, InjectedAt: 5}, {Fault: PauseLeader, InjectedAt: 20}, {Fault: KillLeader, InjectedAt: 40}}
-	expectInOrder(t, newReport(&o, events, nil, &checks.RunRecord{Ops: staleRead}),
+	expectInOrder(t, NewReport(&o, events, nil, &checks.RunRecord{Ops: staleRead}),
 		"Violated: reads and writes take effect", "before the failure: pause-leader", "setData /r", "version 1", "getData /r", "version 0")
 }
 
@@ -79,7 +79,7 @@ func TestReport_CommandOutputStaysTextBetweenTheFaults(t *testing.T) {
 	const markup = "</td><script>alert(1)</script>"
 	o := Defaults()
 	o.Command = []string{"echo", markup}
-	r := newReport(&o, []FaultEvent{{Fault: ExpireSession, InjectedAt: 2, RepairedAt: 4}}, nil, &checks.RunRecord{})
+	r := NewReport(&o, []FaultEvent{{Fault: ExpireSession, InjectedAt: 2, RepairedAt: 4}}, nil, &checks.RunRecord{})
 	r.addApplication(&ApplicationResult{Status: 1, EndedAt: 9, Log: []application.Entry{
 		{At: 1, Kind: application.Output, Text: markup}, {At: 3, Kind: application.SessionEvent, Text: "is disconnected"}}})
 	o.fillHeader(t.Context(), r.document(), 0)
@@ -99,7 +99,7 @@ func TestVerdict_BlamesTheApplicationOrTheEnsemble(t *testing.T) {
 			Stats: application.Stats{Sessions: 1, ReservedWrites: 1}, FaultsMet: 1},
 	} {
 		o := Defaults()
-		r := newReport(&o, []FaultEvent{{Fault: KillLeader}}, nil, &checks.RunRecord{Ops: staleRead})
+		r := NewReport(&o, []FaultEvent{{Fault: KillLeader}}, nil, &checks.RunRecord{Ops: staleRead})
 		r.addApplication(app)
 		if got := r.document().outcome().verdict(); got != want {
 			t.Errorf("the verdict is %q, want %q", got, want)

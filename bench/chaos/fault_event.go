@@ -23,25 +23,25 @@ type FaultEvent struct {
 	Stuck           *StuckOutcome `json:"stuck,omitempty"`
 }
 
-// end records the end of the step, which a failure may have brought about before the repair.
-func (e *FaultEvent) end(at time.Duration, failure error) {
+// End records the end of the step, which a failure may have brought about before the repair.
+func (e *FaultEvent) End(at time.Duration, failure error) {
 	e.RepairedAt = cmp.Or(e.RepairedAt, at)
 	e.RecoveredAt = at
 	e.Failed = failure != nil
 }
 
-// appendFault appends an event, unless its step has failed before it injected anything.
-func appendFault(events []FaultEvent, e FaultEvent) []FaultEvent {
+// AppendFault appends an event, unless its step has failed before it injected anything.
+func AppendFault(events []FaultEvent, e FaultEvent) []FaultEvent {
 	if e.Fault == "" {
 		return events
 	}
 	return append(events, e)
 }
 
-// isViolated reports whether a stuck fault has violated one of its own checks.
-func (e *FaultEvent) isViolated() bool { return e.Stuck != nil && len(e.Stuck.violations) > 0 }
+// IsViolated reports whether a stuck fault has violated one of its own checks.
+func (e *FaultEvent) IsViolated() bool { return e.Stuck != nil && len(e.Stuck.Violations) > 0 }
 
-func (e *FaultEvent) name() string { return name(e.Fault, e.ConcurrentFault) }
+func (e *FaultEvent) name() string { return StepName(e.Fault, e.ConcurrentFault) }
 
 func (e *FaultEvent) victims() string {
 	ids := strings.Fields(strings.Trim(fmt.Sprint(slices.Sorted(slices.Values(e.AffectedServers))), "[]"))
@@ -60,7 +60,7 @@ func (e *FaultEvent) victims() string {
 func (e *FaultEvent) effect() string {
 	switch {
 	case e.Stuck != nil:
-		return e.Stuck.summary()
+		return e.Stuck.Summary()
 	case e.Detail != "":
 		return e.Detail
 	case e.ConcurrentFault != "":

@@ -34,9 +34,9 @@ const (
 	minSpanWithPanic = time.Minute
 )
 
-// planFaults generates random steps from the given faults until their total duration reaches span. The same arguments always
+// PlanFaults generates random steps from the given faults until their total duration reaches span. The same arguments always
 // produce the same steps.
-func planFaults(seed uint64, faults []Fault, span time.Duration) (steps []FaultStep) {
+func PlanFaults(seed uint64, faults []Fault, span time.Duration) (steps []FaultStep) {
 	rnd := rand.New(rand.NewPCG(seed, 0))
 	between := func(low, high time.Duration) time.Duration {
 		return (low + time.Duration(rnd.Int64N(int64(high-low)))).Truncate(time.Millisecond)
@@ -73,10 +73,22 @@ func planFaults(seed uint64, faults []Fault, span time.Duration) (steps []FaultS
 	return steps
 }
 
-// name returns the display name of a fault, or of two concurrent faults.
-func name(fault, with Fault) string {
+// StepName returns the display name of a fault, or of two concurrent faults.
+func StepName(fault, with Fault) string {
 	if with == "" {
 		return string(fault)
 	}
 	return fmt.Sprintf("%s and %s", fault, with)
 }
+
+// Each use of a seed has a random stream of its own, so that a change to one leaves the others as they are.
+const (
+	profileStream = iota + 1
+	PairingStream
+	ProcedureStream
+	addressStream
+	scenarioStream
+	StuckStream
+)
+
+func Pick[T any](rnd *rand.Rand, from ...T) T { return from[rnd.IntN(len(from))] }

@@ -144,7 +144,7 @@ var Faults = []FaultInfo{
 	{TruncateFollowerWAL, "SIGKILL for a follower; the end of its log is cut off before it is started again",
 		troupeFiles, traitExclusive, damageFault(truncateWAL)},
 	{CorruptFollowerWAL, "SIGKILL for a follower; a bit in its files is flipped. If it then refuses to start, it is started without its data",
-		troupeFiles, traitExclusive, damageFault(flipBit)},
+		troupeFiles, traitExclusive, damageFault(FlipBit)},
 	{RestartStaleServerFirst, "SIGKILL for a follower, later for all others; the follower, whose data is older, is started first",
 		needsNothing, traitExclusive, restartOrder(true)},
 	{RestartStaleServerLast, "SIGKILL for a follower, later for all others; the follower, whose data is older, is started last",
@@ -230,8 +230,8 @@ func (f *FaultInfo) needsOwnNetwork() bool {
 	return f.has(traitStuck) || f.needs == needsPrivateNetwork || f.needs == sharedMembership
 }
 
-// allFaultNames returns the names of all faults of a workload.
-func allFaultNames(workload string) (all []Fault) {
+// AllFaultNames returns the names of all faults of a workload.
+func AllFaultNames(workload string) (all []Fault) {
 	for _, f := range Faults {
 		if f.worksWith(workload) {
 			all = append(all, f.Fault)
@@ -303,7 +303,7 @@ func (o *Options) CheckInjectable(f Fault) error {
 		return errors.New("needs the binary of the previous release (--previous)")
 	case f == RenewCertificates && o.Workload == ProductionWorkload:
 		return fmt.Errorf("--workload production has %s instead", RotateCredentials)
-	case f.info().needs == sharedMembership && o.profile.SelfManaged:
+	case f.info().needs == sharedMembership && o.Profile.SelfManaged:
 		return errors.New("needs a static ensemble, and this seed draws a self-managed one")
 	case f.info().needs == needsCertificates && !o.TLS:
 		return errors.New("needs servers that authenticate each other with certificates (--tls)")

@@ -21,9 +21,9 @@ import (
 // and a tick.
 const expiryTime = history.SessionTimeout*3/2 + checks.TickTime
 
-// collectTrees reads each server's final tree and session list into the run record. It first waits for the workload's
+// CollectTrees reads each server's final tree and session list into the run record. It first waits for the workload's
 // sessions, TTL znodes and empty containers to expire.
-func collectTrees(ctx context.Context, e *checks.RunRecord, addrs []string) (err error) {
+func CollectTrees(ctx context.Context, e *checks.RunRecord, addrs []string) (err error) {
 	var conns []*client.Conn
 	defer func() {
 		for _, c := range conns {

@@ -37,9 +37,14 @@ func (h *Header) versions() string {
 func (o *Options) fillHeader(ctx context.Context, d *document, lasted time.Duration) {
 	*d.Header = Header{Verdict: d.outcome().verdict(), Version: version.Number, ServerVersion: o.serverVersion(ctx),
 		Repeat: o.repeatCommand(lasted), Checks: d.checks}
-	if o.leftOut != nil {
-		d.LeftOut = *o.leftOut
+	if o.LeftOut != nil {
+		d.LeftOut = *o.LeftOut
 	}
+}
+
+// FillHeader completes the report of a segment of the workload "production".
+func (r *Report) FillHeader(ctx context.Context, o *Options, lasted time.Duration) {
+	o.fillHeader(ctx, r.document(), lasted)
 }
 
 // serverVersion returns "" if the servers run this binary.

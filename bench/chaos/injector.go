@@ -26,23 +26,23 @@ type injector struct {
 	killed     []int           // servers that a fault has killed, and that the repair will restart
 	damaged    map[int]bool    // servers with damaged files, from this step or an earlier one
 	voters     int             // number of voters, which precede the observers
-	recipes    *recipeWorkload // nil for the workload "requests"
+	recipes    *RecipeWorkload // nil for the workload "requests"
 	offline    []int           // servers that the operator has stopped, and that no fault selects
 	spares     int             // the number of machines beyond the ensemble's, which network faults hit too
-	retryStart startRetrier    // nil unless an operator takes care of servers that refuse to start
-	ca         **ca            // signs the servers' certificates; CA rotation replaces it
+	retryStart StartRetrier    // nil unless an operator takes care of servers that refuse to start
+	ca         **CA            // signs the servers' certificates; CA rotation replaces it
 	// Functions that repair the faults. undo runs first, in reverse order, and ends pauses and partitions. starts runs
 	// next, and restarts servers.
 	undo, starts []func() error
 }
 
-// startRetrier starts servers again after a start has failed with an error.
-type startRetrier func(ctx context.Context, failure error, which []int) error
+// StartRetrier starts servers again after a start has failed with an error.
+type StartRetrier func(ctx context.Context, failure error, which []int) error
 
 func (o *Options) newInjector(ctx context.Context, e *mesh.Ensemble, damaged map[int]bool, seed uint64) (*injector, error) {
 	leader, err := e.Leader(ctx)
 	return &injector{Ensemble: e, ctx: ctx, leader: leader, damaged: damaged, voters: o.Voters, ca: &o.ca, recipes: o.recipes,
-		retryStart: o.retryStart,
+		retryStart: o.RetryStart,
 		rnd:        rand.New(rand.NewPCG(seed, 0))}, err
 }
 

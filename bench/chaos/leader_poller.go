@@ -11,26 +11,26 @@ import (
 )
 
 const (
-	leaderPollInterval = 100 * time.Millisecond
+	LeaderPollInterval = 100 * time.Millisecond
 	askTimeout         = 80 * time.Millisecond // how long a server may take to report its mode
 )
 
-// leaderPoller asks all servers several times a second whether they lead, and keeps the answers.
-type leaderPoller struct {
-	startedAt time.Time
-	addrs     []string
-	interval  time.Duration
+// LeaderPoller asks all servers several times a second whether they lead, and keeps the answers.
+type LeaderPoller struct {
+	StartedAt time.Time
+	Addrs     []string
+	Interval  time.Duration
 
 	mu      sync.Mutex
 	leaders []checks.LeaderObservation
 }
 
-// watch polls the servers until the context ends.
-func (l *leaderPoller) watch(ctx context.Context) {
-	tick := time.NewTicker(l.interval)
+// Watch polls the servers until the context ends.
+func (l *LeaderPoller) Watch(ctx context.Context) {
+	tick := time.NewTicker(l.Interval)
 	defer tick.Stop()
 	for {
-		now := checks.LeaderObservation{At: time.Since(l.startedAt), LeaderID: l.poll(ctx)}
+		now := checks.LeaderObservation{At: time.Since(l.StartedAt), LeaderID: l.poll(ctx)}
 		l.mu.Lock()
 		l.leaders = append(l.leaders, now)
 		l.mu.Unlock()
@@ -43,12 +43,12 @@ func (l *leaderPoller) watch(ctx context.Context) {
 }
 
 // poll polls all servers, and returns the id of the one that reports itself as leader; 0 if none or several do.
-func (l *leaderPoller) poll(ctx context.Context) (leader int) {
+func (l *LeaderPoller) poll(ctx context.Context) (leader int) {
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
-	leads := make([]bool, len(l.addrs))
+	leads := make([]bool, len(l.Addrs))
 	var asking sync.WaitGroup
-	for i, addr := range l.addrs {
+	for i, addr := range l.Addrs {
 		asking.Go(func() {
 			mode, err := probe.Mode(ctx, addr)
 			leads[i] = err == nil && mode == "leader" // a server that does not answer in time counts as not being the leader
@@ -65,8 +65,8 @@ func (l *leaderPoller) poll(ctx context.Context) (leader int) {
 	return leader
 }
 
-// observations returns a copy of the leader observations recorded so far.
-func (l *leaderPoller) observations() []checks.LeaderObservation {
+// Observations returns a copy of the leader observations recorded so far.
+func (l *LeaderPoller) Observations() []checks.LeaderObservation {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return slices.Clone(l.leaders)

@@ -17,8 +17,8 @@ type Omission struct {
 // omissions qualify a run's verdict.
 type omissions []Omission
 
-// add records the first reason for each name. It does nothing on nil.
-func (o *omissions) add(name string, reason error) {
+// Add records the first reason for each name. It does nothing on nil.
+func (o *omissions) Add(name string, reason error) {
 	if o == nil || slices.ContainsFunc(*o, func(known Omission) bool { return slices.Contains(known.Names, name) }) {
 		return
 	}
@@ -51,7 +51,7 @@ func (o *Options) injectableFaults() (faults []Fault, err error) {
 		case o.faultsNamed:
 			return nil, fmt.Errorf("fault %s: %w", f, err)
 		default:
-			o.leftOut.add(string(f), err)
+			o.LeftOut.Add(string(f), err)
 		}
 	}
 	return faults, nil
@@ -59,15 +59,15 @@ func (o *Options) injectableFaults() (faults []Fault, err error) {
 
 // noteUnusedFaults notes the faults that a finished run has not injected, except those that the user has excluded.
 func (o *Options) noteUnusedFaults(d *document) {
-	for _, f := range allFaultNames(o.Workload) {
+	for _, f := range AllFaultNames(o.Workload) {
 		switch {
 		case slices.ContainsFunc(d.events, func(e FaultEvent) bool { return e.Fault == f || e.ConcurrentFault == f }):
 		case d.application != nil && slices.Contains(d.application.missed, f):
-			o.leftOut.add(string(f), errors.New("the command had no session or no write to hit"))
+			o.LeftOut.Add(string(f), errors.New("the command had no session or no write to hit"))
 		case slices.Contains(o.Faults, f):
-			o.leftOut.add(string(f), errors.New("not reached before the run ended"))
+			o.LeftOut.Add(string(f), errors.New("not reached before the run ended"))
 		case !o.faultsNamed:
-			o.leftOut.add(string(f), errors.New("not among the defaults; see --faults"))
+			o.LeftOut.Add(string(f), errors.New("not among the defaults; see --faults"))
 		}
 	}
 }

@@ -7,12 +7,13 @@ import (
 	"os"
 	"regexp"
 
+	"troupe/bench/servers/alarms"
 	"troupe/bench/servers/mesh"
 )
 
-// bugPattern matches log lines that indicate a bug in the server. Other actor panics may be caused by an injected
+// BugPattern matches log lines that indicate a bug in the server. Other actor panics may be caused by an injected
 // fault.
-var bugPattern = regexp.MustCompile(`"panic":"runtime error: [^"]*|^panic: .*|^fatal error: .*|^WARNING: DATA RACE`)
+var BugPattern = regexp.MustCompile(`"panic":"runtime error: [^"]*|^panic: .*|^fatal error: .*|^WARNING: DATA RACE`)
 
 // maxLineLength is the length limit of a log line, in bytes. A panic is logged on one line with its stack.
 const maxLineLength = 1 << 20
@@ -20,7 +21,7 @@ const maxLineLength = 1 << 20
 // readLogs searches the servers' logs for signs of bugs.
 func readLogs(servers *mesh.Ensemble) (all []string, err error) {
 	for i, s := range servers.Servers {
-		found, err := findBugs(s.LogPath)
+		found, err := FindBugs(s.LogPath)
 		if err != nil {
 			return nil, fmt.Errorf("log of server.%d: %w", i+1, err)
 		}
@@ -31,8 +32,8 @@ func readLogs(servers *mesh.Ensemble) (all []string, err error) {
 	return all, nil
 }
 
-// findBugs returns the lines of a log that indicate a bug.
-func findBugs(file string) (found []string, err error) {
+// FindBugs returns the lines of a log that indicate a bug.
+func FindBugs(file string) (found []string, err error) {
 	f, err := os.Open(file)
 	if err != nil {
 		return nil, err
@@ -40,9 +41,25 @@ func findBugs(file string) (found []string, err error) {
 	lines := bufio.NewScanner(f)
 	lines.Buffer(nil, maxLineLength)
 	for lines.Scan() {
-		if what := bugPattern.Find(lines.Bytes()); what != nil {
+		if what := BugPattern.Find(lines.Bytes()); what != nil {
 			found = append(found, string(what))
 		}
 	}
 	return found, errors.Join(lines.Err(), f.Close())
+}
+
+// AlarmsOf returns the alarms that a fault or procedure explains on the servers that it hits. None explains a split brain,
+// lost writes or a digest mismatch, since none causes one.
+func AlarmsOf(f Fault) []string {
+	switch f {
+	case PauseLeader, PauseFollower, PauseAll:
+		return alarms.OfStall
+	case DiskSlow, DelayActor, HangDisk, StallActor, SlowActor:
+		return alarms.OfStuck
+	case DiskFull, DiskError, LoseUnsynced, TruncateFollowerWAL, CorruptFollowerWAL, Repair, RepairRunning:
+		return alarms.OfDiskFault
+	case PanicActor:
+		return alarms.OfPanic
+	}
+	return nil
 }

@@ -10,49 +10,40 @@ import (
 )
 
 const (
-	checkBackup    = "backup"
-	checkCanStop   = "can-stop"
-	checkEvents    = "events"
-	checkEffect    = "effect"
-	checkNoAlarm   = "no-alarm"
-	checkLevelsOff = "levels-off"
-	checkAdvice    = "advice"
-	checkLibraries = "libraries"
+	CheckBackup    = "backup"
+	CheckCanStop   = "can-stop"
+	CheckEvents    = "events"
+	CheckEffect    = "effect"
+	CheckNoAlarm   = "no-alarm"
+	CheckLevelsOff = "levels-off"
+	CheckAdvice    = "advice"
+	CheckLibraries = "libraries"
 
 	// These are in checks.AllChecks.
-	checkReturns = "returns"
-	checkSound   = "sound"
-	checkPresent = "present"
+	CheckReturns = "returns"
+	CheckSound   = "sound"
+	CheckPresent = "present"
 	checkExpiry  = "passing"
 )
 
 // productionChecks lists what the workload "production" checks besides checks.AllChecks and recipeChecks.
 var productionChecks = []checks.Check{
-	{Name: checkBackup, Summary: "the backup restores to the acknowledged state",
+	{Name: CheckBackup, Summary: "the backup restores to the acknowledged state",
 		Guarantee: "the continuous backup catches up, and restores to the acknowledged state at random points"},
-	{Name: checkCanStop, Summary: `a server that is "safe to stop" is safe to stop`,
+	{Name: CheckCanStop, Summary: `a server that is "safe to stop" is safe to stop`,
 		Guarantee: "when health says that a server can be stopped, writes succeed without it"},
-	{Name: checkEvents, Summary: "the event history is complete",
+	{Name: CheckEvents, Summary: "the event history is complete",
 		Guarantee: "troupe events lists each election, membership change, repair and restore"},
-	{Name: checkEffect, Summary: "a command that succeeds has had its effect",
+	{Name: CheckEffect, Summary: "a command that succeeds has had its effect",
 		Guarantee: "a command that exits with status 0 has had its effect"},
-	{Name: checkNoAlarm, Summary: "no server raises a false alarm",
+	{Name: CheckNoAlarm, Summary: "no server raises a false alarm",
 		Guarantee: "a server raises only the alarms that its own faults explain"},
-	{Name: checkLevelsOff, Summary: "no server leaks memory, descriptors or disk space",
+	{Name: CheckLevelsOff, Summary: "no server leaks memory, descriptors or disk space",
 		Guarantee: "memory, goroutines, descriptors and disk use level off"},
-	{Name: checkAdvice, Summary: "the commands' advice works",
+	{Name: CheckAdvice, Summary: "the commands' advice works",
 		Guarantee: "what a command or troupe status tells the operator to run works, and no warning outlasts its cause"},
-	{Name: checkLibraries, Summary: "real client libraries keep working",
+	{Name: CheckLibraries, Summary: "real client libraries keep working",
 		Guarantee: "kazoo and the Java client lose no write, watch, ephemeral znode or identity, and resume after every step"},
-}
-
-// violationError is an error that shows a check to be violated.
-type violationError struct{ check, description string }
-
-func (v *violationError) Error() string { return v.description }
-
-func violated(check, format string, args ...any) error {
-	return &violationError{check: check, description: fmt.Sprintf(format, args...)}
 }
 
 // ProductionReport holds the results of a run of the workload "production".
@@ -70,7 +61,7 @@ type ProductionReport struct {
 	Violations      []checks.Violation `json:"violations"`
 }
 
-func (r *ProductionReport) countSegment(segment *Report, grants int) {
+func (r *ProductionReport) CountSegment(segment *Report, grants int) {
 	r.Operations += len(segment.ops)
 	r.Grants += grants
 	for _, c := range slices.Concat(checks.AllChecks, recipeChecks) {

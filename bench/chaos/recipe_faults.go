@@ -70,7 +70,7 @@ func killHolder(_ *injector, h *holder) error { return h.wrapper.Signal(syscall.
 
 // pauseHolder pauses all processes of the holder, as a frozen machine would.
 func pauseHolder(s *injector, h *holder) error {
-	s.recipes.withLock(func() { h.paused = true })
+	s.recipes.WithLock(func() { h.paused = true })
 	return s.pauseProcesses(h.wrapper.Pid(), h.supervisor, h.pids[0], h.pids[1])
 }
 
@@ -92,7 +92,7 @@ func (s *injector) pauseProcesses(pids ...int) error {
 
 // loseRecipeReplies makes every machine lose the reply to one request in four, for one session timeout.
 func loseRecipeReplies(s *injector) error {
-	s.recipes.unpin()
+	s.recipes.Unpin()
 	s.recipes.losesReplies.Store(true)
 	defer s.recipes.losesReplies.Store(false)
 	return servers.Sleep(s.ctx, s.recipes.options.SessionTimeout)
@@ -116,14 +116,14 @@ func (t *lossyTap) Close()                      {}
 // emptyLock lets the queue run empty, and waits until the servers have deleted the lock's directory.
 func emptyLock(s *injector) error {
 	w := s.recipes
-	w.withLock(func() { w.pinned, w.draining = false, true })
-	defer w.withLock(func() { w.draining = false })
+	w.WithLock(func() { w.Pinned, w.draining = false, true })
+	defer w.WithLock(func() { w.draining = false })
 	if err := w.await(s.ctx, func() bool { return w.contending == 0 }); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(s.ctx, w.options.RecoveryTimeout/2)
 	defer cancel()
-	if err := retryUntil(ctx, func() error { return w.operator.expectMissing(ctx, lockPath) }); err != nil {
+	if err := RetryUntil(ctx, func() error { return w.Operator.expectMissing(ctx, lockPath) }); err != nil {
 		w.reportViolation(checkNoOrphans, "all contenders have exited, but %v", err)
 	}
 	return nil

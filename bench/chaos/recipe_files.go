@@ -16,16 +16,16 @@ import (
 	"troupe/wire/recipe"
 )
 
-// operator changes the configuration, and reads the tree. No fault hits its network. It uses package recipe only to
+// Operator changes the configuration, and reads the tree. No fault hits its network. It uses package recipe only to
 // stay connected, and none of its recipes.
-type operator struct {
-	client  *recipe.Client
+type Operator struct {
+	Client  *recipe.Client
 	version int // the last value that it has tried to write
 }
 
-// changeConfig writes the next number to the configuration's znode.
-func (op *operator) changeConfig(ctx context.Context) error {
-	conn, err := op.client.Conn(ctx)
+// ChangeConfig writes the next number to the configuration's znode.
+func (op *Operator) ChangeConfig(ctx context.Context) error {
+	conn, err := op.Client.Conn(ctx)
 	if err != nil {
 		return err
 	}
@@ -39,8 +39,8 @@ func (op *operator) changeConfig(ctx context.Context) error {
 }
 
 // readLatest returns a znode's value, after a sync.
-func (op *operator) readLatest(ctx context.Context, path string) (string, wire.Stat, error) {
-	conn, err := op.client.Conn(ctx)
+func (op *Operator) readLatest(ctx context.Context, path string) (string, wire.Stat, error) {
+	conn, err := op.Client.Conn(ctx)
 	if err == nil {
 		err = conn.Sync(ctx, path)
 	}
@@ -51,7 +51,7 @@ func (op *operator) readLatest(ctx context.Context, path string) (string, wire.S
 	return string(data), stat, err
 }
 
-func (op *operator) expectMissing(ctx context.Context, path string) error {
+func (op *Operator) expectMissing(ctx context.Context, path string) error {
 	switch _, stat, err := op.readLatest(ctx, path); {
 	case errors.Is(err, wire.NoNode):
 		return nil
@@ -63,12 +63,12 @@ func (op *operator) expectMissing(ctx context.Context, path string) error {
 }
 
 // churnConfig keeps changing the configuration until ctx ends, and checks that no file is incomplete or goes back.
-func (w *recipeWorkload) churnConfig(ctx context.Context) {
+func (w *RecipeWorkload) churnConfig(ctx context.Context) {
 	const interval = 200 * time.Millisecond
 	highest := make([]int, len(w.machines))
 	for servers.Sleep(ctx, interval) == nil {
 		attempt, cancel := context.WithTimeout(ctx, interval)
-		_ = w.operator.changeConfig(attempt) // writes fail during faults; the files are compared with what the servers have
+		_ = w.Operator.ChangeConfig(attempt) // writes fail during faults; the files are compared with what the servers have
 		cancel()
 		for i, m := range w.machines {
 			text, err := os.ReadFile(m.configFile())
@@ -83,8 +83,8 @@ func (w *recipeWorkload) churnConfig(ctx context.Context) {
 }
 
 // compareFiles returns an error unless every machine has the latest configuration, and lists all instances.
-func (w *recipeWorkload) compareFiles(ctx context.Context) error {
-	config, _, err := w.operator.readLatest(ctx, configPath)
+func (w *RecipeWorkload) compareFiles(ctx context.Context) error {
+	config, _, err := w.Operator.readLatest(ctx, configPath)
 	if err != nil {
 		return err
 	}
@@ -105,13 +105,13 @@ func (w *recipeWorkload) compareFiles(ctx context.Context) error {
 	return nil
 }
 
-// retryUntil repeats an attempt until it succeeds. If ctx ends first, it returns the last error that ctx has not caused.
-func retryUntil(ctx context.Context, attempt func() error) error {
-	return retryEvery(ctx, 50*time.Millisecond, attempt)
+// RetryUntil repeats an attempt until it succeeds. If ctx ends first, it returns the last error that ctx has not caused.
+func RetryUntil(ctx context.Context, attempt func() error) error {
+	return RetryEvery(ctx, 50*time.Millisecond, attempt)
 }
 
-// retryEvery is retryUntil with a given pause between the attempts.
-func retryEvery(ctx context.Context, pause time.Duration, attempt func() error) error {
+// RetryEvery is RetryUntil with a given pause between the attempts.
+func RetryEvery(ctx context.Context, pause time.Duration, attempt func() error) error {
 	var last error
 	for {
 		err := attempt()

@@ -50,7 +50,7 @@ type holder struct {
 	supervisor int
 	pids       [2]int // of the command and its child
 
-	// These fields are guarded by the mutex of the recipeWorkload.
+	// These fields are guarded by the mutex of the RecipeWorkload.
 	paused    bool // a fault has paused its processes, so it may overlap with later holders
 	releasing bool
 }
@@ -60,12 +60,12 @@ func (h *holder) isAlive() bool {
 	return slices.ContainsFunc(h.pids[:], func(pid int) bool { return syscall.Kill(pid, 0) == nil })
 }
 
-// recipeWorkload is a set of machines that run the recipe commands as real processes.
-type recipeWorkload struct {
+// RecipeWorkload is a set of machines that run the recipe commands as real processes.
+type RecipeWorkload struct {
 	options  *Options
 	began    time.Time
 	machines []*machine
-	operator *operator
+	Operator *Operator
 	stop     context.CancelFunc
 	loops    sync.WaitGroup
 
@@ -74,23 +74,23 @@ type recipeWorkload struct {
 	mu         sync.Mutex
 	holders    []*holder // the grants whose processes may still exist, oldest first
 	lastToken  int64
-	grants     int
+	Grants     int
 	lostLocks  int  // holders that ended with the status of a lost lock
-	pinned     bool // holders do not release the lock
+	Pinned     bool // holders do not release the lock
 	draining   bool // no new contenders are started
 	contending int  // the number of running "troupe lock" processes
-	violations []checks.Violation
+	Violations []checks.Violation
 }
 
-func startRecipeWorkload(ctx context.Context, o *Options, e *mesh.Ensemble, op *operator) (w *recipeWorkload, err error) {
-	w = &recipeWorkload{options: o, operator: op, began: time.Now()}
+func StartRecipeWorkload(ctx context.Context, o *Options, e *mesh.Ensemble, op *Operator) (w *RecipeWorkload, err error) {
+	w = &RecipeWorkload{options: o, Operator: op, began: time.Now()}
 	ctx, w.stop = context.WithCancel(ctx)
 	for i := range o.Holders {
 		m := &machine{name: fmt.Sprint("machine.", i+1)}
 		m.dir = filepath.Join(o.Dir, m.name)
 		w.machines = append(w.machines, m)
 		if err := w.startMachine(m, e); err != nil {
-			return nil, errors.Join(err, w.close())
+			return nil, errors.Join(err, w.Close())
 		}
 		w.loops.Go(func() {
 			for ctx.Err() == nil {
@@ -104,7 +104,7 @@ func startRecipeWorkload(ctx context.Context, o *Options, e *mesh.Ensemble, op *
 	return w, nil
 }
 
-func (w *recipeWorkload) startMachine(m *machine, e *mesh.Ensemble) (err error) {
+func (w *RecipeWorkload) startMachine(m *machine, e *mesh.Ensemble) (err error) {
 	if err := os.MkdirAll(m.dir, 0o755); err != nil {
 		return err
 	}
@@ -134,15 +134,15 @@ func (m *machine) configFile() string    { return filepath.Join(m.dir, "config")
 func (m *machine) instancesFile() string { return filepath.Join(m.dir, "instances") }
 
 // command returns a troupe command that runs on a machine.
-func (w *recipeWorkload) command(m *machine, args ...string) *exec.Cmd {
+func (w *RecipeWorkload) command(m *machine, args ...string) *exec.Cmd {
 	common := []string{args[0], "--server", m.network.ConnectString(), "--session-timeout", w.options.SessionTimeout.String(), "--connect-timeout", "0"}
-	cmd := exec.Command(w.options.Binary, slices.Concat(common, w.options.recipeFlags, args[1:])...)
+	cmd := exec.Command(w.options.Binary, slices.Concat(common, w.options.RecipeFlags, args[1:])...)
 	cmd.Stderr = m.log
 	return cmd
 }
 
-// close ends all processes and proxies.
-func (w *recipeWorkload) close() (err error) {
+// Close ends all processes and proxies.
+func (w *RecipeWorkload) Close() (err error) {
 	w.stop()
 	w.loops.Wait()
 	for _, m := range w.machines {
@@ -160,11 +160,11 @@ func (w *recipeWorkload) close() (err error) {
 }
 
 // contend runs "troupe lock" once. It lets the command hold the lock for a moment, or for as long as holders are pinned.
-func (w *recipeWorkload) contend(ctx context.Context, m *machine) error {
+func (w *RecipeWorkload) contend(ctx context.Context, m *machine) error {
 	if err := w.await(ctx, w.admitContender); err != nil {
 		return err
 	}
-	defer w.withLock(func() { w.contending-- })
+	defer w.WithLock(func() { w.contending-- })
 	cmd := w.command(m, "lock", "--verbose", lockPath, "--", "sh", "-c", holderScript)
 	stdin, release, err := os.Pipe()
 	if err != nil {
@@ -187,7 +187,7 @@ func (w *recipeWorkload) contend(ctx context.Context, m *machine) error {
 		w.onGrant(h)
 		_ = servers.Sleep(ctx, rand.N(w.options.maxLockHold)) // if ctx has ended, the process is killed
 		_ = w.await(ctx, func() bool {
-			h.releasing = !w.pinned || !h.wrapper.Running()
+			h.releasing = !w.Pinned || !h.wrapper.Running()
 			return h.releasing
 		})
 	}
@@ -196,7 +196,7 @@ func (w *recipeWorkload) contend(ctx context.Context, m *machine) error {
 	const statusLost = 123
 	switch status := h.wrapper.ExitCode(); status {
 	case statusLost:
-		w.withLock(func() { w.lostLocks++ })
+		w.WithLock(func() { w.lostLocks++ })
 	case 0, -1: // released, or killed by a fault
 	default:
 		return fmt.Errorf("troupe lock has exited with status %d; see %s", status, m.log.Name())
@@ -205,7 +205,7 @@ func (w *recipeWorkload) contend(ctx context.Context, m *machine) error {
 }
 
 // admitContender counts a new contender, unless the lock is being drained. The caller holds the mutex.
-func (w *recipeWorkload) admitContender() bool {
+func (w *RecipeWorkload) admitContender() bool {
 	if !w.draining {
 		w.contending++
 	}
@@ -213,7 +213,7 @@ func (w *recipeWorkload) admitContender() bool {
 }
 
 // onGrant checks a new holder against the earlier ones. It compares no clocks: an overlap is two processes that exist at once.
-func (w *recipeWorkload) onGrant(h *holder) {
+func (w *RecipeWorkload) onGrant(h *holder) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.holders = slices.DeleteFunc(w.holders, func(earlier *holder) bool { return !earlier.isAlive() })
@@ -226,16 +226,16 @@ func (w *recipeWorkload) onGrant(h *holder) {
 				h.machine.name, h.token, earlier.machine.name, earlier.token)
 		}
 	}
-	if w.grants > 0 && h.token <= w.lastToken {
+	if w.Grants > 0 && h.token <= w.lastToken {
 		w.violateLocked(checkTokens, "%s got the token %d after the token %d", h.machine.name, h.token, w.lastToken)
 	}
 	w.holders, w.lastToken = append(w.holders, h), h.token
-	w.grants++
+	w.Grants++
 }
 
 // pin keeps holders from releasing the lock until unpin, and returns the present holder.
-func (w *recipeWorkload) pin(ctx context.Context) (h *holder, err error) {
-	w.withLock(func() { w.pinned = true })
+func (w *RecipeWorkload) pin(ctx context.Context) (h *holder, err error) {
+	w.WithLock(func() { w.Pinned = true })
 	err = w.await(ctx, func() bool {
 		if len(w.holders) == 0 {
 			return false
@@ -246,29 +246,29 @@ func (w *recipeWorkload) pin(ctx context.Context) (h *holder, err error) {
 	return h, err
 }
 
-func (w *recipeWorkload) unpin() { w.withLock(func() { w.pinned = false }) }
+func (w *RecipeWorkload) Unpin() { w.WithLock(func() { w.Pinned = false }) }
 
 // awaitGrant waits for a grant after the given number of grants.
-func (w *recipeWorkload) awaitGrant(ctx context.Context, after int) error {
-	return w.await(ctx, func() bool { return w.grants > after })
+func (w *RecipeWorkload) awaitGrant(ctx context.Context, after int) error {
+	return w.await(ctx, func() bool { return w.Grants > after })
 }
 
-func (w *recipeWorkload) grantCount() (grants int) {
-	w.withLock(func() { grants = w.grants })
+func (w *RecipeWorkload) grantCount() (grants int) {
+	w.WithLock(func() { grants = w.Grants })
 	return grants
 }
 
-func (w *recipeWorkload) withLock(do func()) {
+func (w *RecipeWorkload) WithLock(do func()) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	do()
 }
 
 // await polls a condition, which is called with the mutex held.
-func (w *recipeWorkload) await(ctx context.Context, holds func() bool) error {
+func (w *RecipeWorkload) await(ctx context.Context, holds func() bool) error {
 	for {
 		done := false
-		w.withLock(func() { done = holds() })
+		w.WithLock(func() { done = holds() })
 		if done {
 			return nil
 		}
@@ -278,11 +278,11 @@ func (w *recipeWorkload) await(ctx context.Context, holds func() bool) error {
 	}
 }
 
-func (w *recipeWorkload) reportViolation(check, format string, args ...any) {
-	w.withLock(func() { w.violateLocked(check, format, args...) })
+func (w *RecipeWorkload) reportViolation(check, format string, args ...any) {
+	w.WithLock(func() { w.violateLocked(check, format, args...) })
 }
 
-func (w *recipeWorkload) violateLocked(check, format string, args ...any) {
+func (w *RecipeWorkload) violateLocked(check, format string, args ...any) {
 	description := fmt.Sprintf("at %.1f s, ", time.Since(w.began).Seconds()) + fmt.Sprintf(format, args...)
-	w.violations = append(w.violations, checks.Violation{CheckName: check, Description: description, At: time.Since(w.began)})
+	w.Violations = append(w.Violations, checks.Violation{CheckName: check, Description: description, At: time.Since(w.began)})
 }

@@ -60,7 +60,7 @@ type RecipeReport struct {
 
 // RunRecipes is like Run for the workload "recipes".
 func RunRecipes(ctx context.Context, o Options) (r *RecipeReport, err error) {
-	err = o.withEnsemble(ctx, func(e *mesh.Ensemble) (err error) {
+	err = o.WithEnsemble(ctx, func(e *mesh.Ensemble) (err error) {
 		c, err := recipe.Connect(ctx, strings.Join(e.Addrs(0), ","))
 		if err != nil {
 			return err
@@ -70,20 +70,20 @@ func RunRecipes(ctx context.Context, o Options) (r *RecipeReport, err error) {
 			defer cancel()
 			_ = c.Close(closing) // the servers are killed next
 		}()
-		op := &operator{client: c}
-		if err := op.changeConfig(ctx); err != nil {
+		op := &Operator{Client: c}
+		if err := op.ChangeConfig(ctx); err != nil {
 			return err
 		}
-		w, err := startRecipeWorkload(ctx, &o, e, op)
+		w, err := StartRecipeWorkload(ctx, &o, e, op)
 		if err != nil {
 			return err
 		}
 		o.recipes = w
 		events, err := o.recipeSteps(ctx, e)
-		if err := errors.Join(err, w.close(), context.Cause(ctx)); err != nil {
+		if err := errors.Join(err, w.Close(), context.Cause(ctx)); err != nil {
 			return err
 		}
-		r = &RecipeReport{Target: o.Target, Seed: o.Seed, Grants: w.grants, LostLocks: w.lostLocks, Events: events, Violations: w.violations}
+		r = &RecipeReport{Target: o.Target, Seed: o.Seed, Grants: w.Grants, LostLocks: w.lostLocks, Events: events, Violations: w.Violations}
 		return nil
 	})
 	return r, err
@@ -93,17 +93,17 @@ func RunRecipes(ctx context.Context, o Options) (r *RecipeReport, err error) {
 func (o *Options) recipeSteps(ctx context.Context, e *mesh.Ensemble) (events []FaultEvent, err error) {
 	w := o.recipes
 	damaged := make(map[int]bool)
-	if !w.awaitRecovery(ctx, "the start") {
+	if !w.AwaitRecovery(ctx, "the start") {
 		return nil, nil
 	}
-	for i, s := range planFaults(o.Seed, o.Faults, o.Duration) {
+	for i, s := range PlanFaults(o.Seed, o.Faults, o.Duration) {
 		if err := servers.Sleep(ctx, s.PauseBefore); err != nil {
 			return events, err
 		}
 		if s.Fault.info().has(hitsClients) {
 			s.Duration = 0 // these faults last until they have had their effect, so the time may end before the plan
 		}
-		fault := name(s.Fault, s.ConcurrentFault)
+		fault := StepName(s.Fault, s.ConcurrentFault)
 		var kept *holder // in every other step, one holder tries to keep the lock throughout
 		if i%2 == 0 {
 			pinning, cancel := context.WithTimeout(ctx, o.RecoveryTimeout)
@@ -117,7 +117,7 @@ func (o *Options) recipeSteps(ctx context.Context, e *mesh.Ensemble) (events []F
 		churning, stopChurn := context.WithCancel(ctx)
 		var churn sync.WaitGroup
 		churn.Go(func() { w.churnConfig(churning) })
-		event, err := o.runStep(ctx, e, w.began, damaged, s)
+		event, err := o.RunStep(ctx, e, w.began, damaged, s)
 		stopChurn()
 		churn.Wait()
 		outcome := ""
@@ -130,13 +130,13 @@ func (o *Options) recipeSteps(ctx context.Context, e *mesh.Ensemble) (events []F
 		if event.Detail != "" {
 			outcome += "; " + event.Detail
 		}
-		w.unpin()
-		events = appendFault(events, event)
+		w.Unpin()
+		events = AppendFault(events, event)
 		if err != nil {
 			w.reportViolation(checkLive, "%s: %v", fault, err)
 			return events, nil
 		}
-		healthy := w.awaitRecovery(ctx, fault)
+		healthy := w.AwaitRecovery(ctx, fault)
 		err = report.Progressf(o.Progress, "%7.1f s  %-21s for %.1f s: %d grants so far%s",
 			event.InjectedAt.Seconds(), fault, (event.RepairedAt - event.InjectedAt).Seconds(), w.grantCount(), outcome)
 		if err != nil || !healthy || time.Since(w.began) > o.Duration {
@@ -146,17 +146,17 @@ func (o *Options) recipeSteps(ctx context.Context, e *mesh.Ensemble) (events []F
 	return events, nil
 }
 
-// awaitRecovery waits until the lock is granted again and all files are current. It reports whether no check is violated.
-func (w *recipeWorkload) awaitRecovery(ctx context.Context, after string) (healthy bool) {
+// AwaitRecovery waits until the lock is granted again and all files are current. It reports whether no check is violated.
+func (w *RecipeWorkload) AwaitRecovery(ctx context.Context, after string) (healthy bool) {
 	ctx, cancel := context.WithTimeout(ctx, w.options.RecoveryTimeout)
 	defer cancel()
 	// One grant for each machine, so that a contender that blocks the queue reaches its front.
 	if err := w.awaitGrant(ctx, w.grantCount()+len(w.machines)); err != nil {
 		w.reportViolation(checkLive, "the lock has stopped being granted after %s", after)
-	} else if err := retryUntil(ctx, func() error { return w.compareFiles(ctx) }); err != nil {
+	} else if err := RetryUntil(ctx, func() error { return w.compareFiles(ctx) }); err != nil {
 		w.reportViolation(checkFiles, "after %s, %v", after, err)
 	}
-	w.withLock(func() { healthy = len(w.violations) == 0 })
+	w.WithLock(func() { healthy = len(w.Violations) == 0 })
 	return healthy
 }
 

@@ -17,7 +17,7 @@ import (
 
 // superuser is the credential that may reconfigure the ensemble. superDigestLine is the zoo.cfg line with its password hash.
 const (
-	superuser       = "super:secret"
+	Superuser       = "super:secret"
 	superDigestLine = "DigestAuthenticationProvider.superDigest=super:lK75jTNcA+U9vtVEw5vB51mj/w4="
 )
 
@@ -92,7 +92,7 @@ func reconfigureAt(ctx context.Context, addr string, change func([]string) []str
 		return err
 	}
 	defer c.Abandon()
-	if err := c.AddAuth(ctx, "digest", []byte(superuser)); err != nil {
+	if err := c.AddAuth(ctx, "digest", []byte(Superuser)); err != nil {
 		return err
 	}
 	data, _, err := c.Get(ctx, "/zookeeper/config", false)

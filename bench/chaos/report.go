@@ -54,12 +54,12 @@ type FaultStats struct {
 	Failed         bool    `json:"failed,omitempty"` // the run ended in one of these faults, so the maxima are lower bounds
 }
 
-// newReport runs all checks on the run record, and summarizes the fault events by kind of fault.
-func newReport(o *Options, events []FaultEvent, usage []ResourceSample, e *checks.RunRecord) *Report {
+// NewReport runs all checks on the run record, and summarizes the fault events by kind of fault.
+func NewReport(o *Options, events []FaultEvent, usage []ResourceSample, e *checks.RunRecord) *Report {
 	r := &Report{LeaderObservations: e.LeaderObservations, ResourceSamples: usage, Target: o.Target, Servers: o.Voters + o.Observers,
 		Seed: o.Seed, FaultEvents: events, OpCounts: make(map[string]int),
 		Violations: checks.CheckAll(e), ops: e.Ops, allServedAtEnd: e.FinalTrees != nil,
-		checksExpiry: o.checksExpiry(), minOutage: max(100*time.Millisecond, 3*o.OpInterval)}
+		checksExpiry: o.ChecksExpiry(), minOutage: max(100*time.Millisecond, 3*o.OpInterval)}
 	for i := range e.Ops {
 		r.OpCounts[string(e.Ops[i].Outcome)]++
 		r.Duration = max(r.Duration, e.Ops[i].End)
@@ -105,8 +105,8 @@ func (r *Report) addRow(name Fault, belongs func(FaultEvent) bool) {
 func (r *Report) addStuckResults() {
 	for _, event := range r.FaultEvents {
 		if event.Stuck != nil {
-			r.Violations = append(r.Violations, event.Stuck.violations...)
-			r.appliedStuckChecks = union(r.appliedStuckChecks, event.Stuck.applied...)
+			r.Violations = append(r.Violations, event.Stuck.Violations...)
+			r.appliedStuckChecks = union(r.appliedStuckChecks, event.Stuck.Applied...)
 		}
 	}
 }
@@ -123,7 +123,7 @@ func (r *Report) addApplication(app *ApplicationResult) {
 	r.Violations = append(r.Violations, app.violations()...)
 }
 
-func needsHistory(check string) bool { return check != checkReturns && check != checkSound }
+func needsHistory(check string) bool { return check != CheckReturns && check != CheckSound }
 
 func (r *Report) document() *document {
 	t := timeline{duration: r.Duration, events: r.FaultEvents}

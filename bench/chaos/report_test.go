@@ -17,11 +17,11 @@ import (
 
 func TestPlan_IsDeterministicPerSeed(t *testing.T) {
 	faults := Defaults().Faults
-	a, b := planFaults(1, faults, 10*time.Minute), planFaults(1, faults, 10*time.Minute)
+	a, b := PlanFaults(1, faults, 10*time.Minute), PlanFaults(1, faults, 10*time.Minute)
 	if !reflect.DeepEqual(a, b) {
 		t.Error("two plans from the same seed differ, want them equal")
 	}
-	if reflect.DeepEqual(a, planFaults(2, faults, 10*time.Minute)) {
+	if reflect.DeepEqual(a, PlanFaults(2, faults, 10*time.Minute)) {
 		t.Error("the plans from two seeds are equal, want them to differ")
 	}
 	seen, together := make(map[Fault]bool), 0
@@ -48,7 +48,7 @@ func TestPlan_IsDeterministicPerSeed(t *testing.T) {
 
 // TestPlan_SeedYieldsSameFaultsAsEarlierReleases: a seed yields the same faults as in earlier releases.
 func TestPlan_SeedYieldsSameFaultsAsEarlierReleases(t *testing.T) {
-	steps := planFaults(1, Defaults().Faults, time.Hour)
+	steps := PlanFaults(1, Defaults().Faults, time.Hour)
 	const want = "1bcbf1395417e66eaf1af044553246bc425027e7732da1ca705064460ba06635"
 	if sum := fmt.Sprintf("%x", sha256.Sum256(fmt.Append(nil, steps))); sum != want {
 		t.Errorf("the plan for seed 1 begins with %+v, want the plan of earlier releases", steps[:3])
@@ -103,7 +103,7 @@ func TestReport_SaveWritesHistoryAndViolations(t *testing.T) {
 	o := Defaults()
 	events := []FaultEvent{{Fault: KillLeader, AffectedServers: []int{2}, InjectedAt: 3, RepairedAt: 20, RecoveredAt: 25}}
 	leaders := []checks.LeaderObservation{{At: 0, LeaderID: 2}, {At: 4}, {At: 6, LeaderID: 3}, {At: 8, LeaderID: 3}}
-	r := newReport(&o, events, nil, &checks.RunRecord{Ops: ops, LeaderObservations: leaders})
+	r := NewReport(&o, events, nil, &checks.RunRecord{Ops: ops, LeaderObservations: leaders})
 	if r.Duration != last || len(r.StatsByFault) != 1 || r.StatsByFault[0].Count != 1 || len(r.Violations) != 1 {
 		t.Errorf("report = %+v, want one row and one violation", r)
 	}
@@ -189,7 +189,7 @@ WARNING: DATA RACE
 	if err := os.WriteFile(file, []byte(log), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	found, err := findBugs(file)
+	found, err := FindBugs(file)
 	if want := []string{`"panic":"runtime error: slice bounds out of range [2:1]`, "WARNING: DATA RACE"}; err != nil || !slices.Equal(found, want) {
 		t.Errorf("got %q, %v; want %q", found, err, want)
 	}

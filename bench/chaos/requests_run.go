@@ -36,17 +36,17 @@ func (o *Options) runAndCheck(ctx context.Context, e *mesh.Ensemble) (*Report, e
 	addrs := e.Addrs(0)
 	workload, err := history.Start(ctx, addrs,
 		history.Options{Seed: o.Seed, Sessions: o.Sessions, OpInterval: o.OpInterval, Duration: o.Duration,
-			UseTTLAndContainers: o.checksExpiry(), LinearizableReads: o.LinearizableReads})
+			UseTTLAndContainers: o.ChecksExpiry(), LinearizableReads: o.LinearizableReads})
 	if err != nil {
 		return nil, err
 	}
-	leaders := &leaderPoller{startedAt: workload.StartTime, addrs: addrs, interval: leaderPollInterval}
+	leaders := &LeaderPoller{StartedAt: workload.StartTime, Addrs: addrs, Interval: LeaderPollInterval}
 	if o.Workload == applicationWorkload {
-		leaders.interval *= 5 // each poll opens a connection to every server
+		leaders.Interval *= 5 // each poll opens a connection to every server
 	}
 	watching, endWatching := context.WithCancel(ctx)
 	var watcher sync.WaitGroup
-	watcher.Go(func() { leaders.watch(watching) })
+	watcher.Go(func() { leaders.Watch(watching) })
 	run := &requestsRun{options: o, ensemble: e, workload: workload, damaged: make(map[int]bool)}
 	var app *ApplicationResult
 	if o.Workload == applicationWorkload {
@@ -60,18 +60,18 @@ func (o *Options) runAndCheck(ctx context.Context, e *mesh.Ensemble) (*Report, e
 	if err := errors.Join(err, context.Cause(ctx)); err != nil {
 		return nil, err
 	}
-	evidence := &checks.RunRecord{Ops: ops, LeaderObservations: leaders.observations(), RecoveryErr: cmp.Or(run.failure, stopErr)}
+	evidence := &checks.RunRecord{Ops: ops, LeaderObservations: leaders.Observations(), RecoveryErr: cmp.Or(run.failure, stopErr)}
 	for _, event := range run.events {
 		evidence.Outages = append(evidence.Outages, checks.Outage{Start: event.InjectedAt, End: event.RecoveredAt})
 	}
 	if evidence.RecoveryErr == nil && !app.hasSpoiledHistory() {
-		evidence.RecoveryErr = collectTrees(ctx, evidence, addrs)
+		evidence.RecoveryErr = CollectTrees(ctx, evidence, addrs)
 	}
 	evidence.PanicsAndRaces, err = readLogs(e)
 	if err := errors.Join(err, context.Cause(ctx)); err != nil { // an interrupted read of the trees is no failure of the ensemble
 		return nil, err
 	}
-	r := newReport(o, run.events, run.usage, evidence)
+	r := NewReport(o, run.events, run.usage, evidence)
 	r.addrs = addrs
 	r.addStuckResults()
 	r.addApplication(app)
@@ -82,7 +82,7 @@ func (r *requestsRun) elapsed() time.Duration { return time.Since(r.workload.Sta
 
 // runSteps injects and repairs the planned faults in sequence. It returns an error if the servers do not recover.
 func (r *requestsRun) runSteps(ctx context.Context) error {
-	for _, step := range planFaults(r.options.Seed, r.options.Faults, r.options.Duration) {
+	for _, step := range PlanFaults(r.options.Seed, r.options.Faults, r.options.Duration) {
 		if err := servers.Sleep(ctx, step.PauseBefore); err != nil {
 			return err
 		}
@@ -90,7 +90,7 @@ func (r *requestsRun) runSteps(ctx context.Context) error {
 			return err
 		}
 		event, err := r.runStep(ctx, step)
-		if err := r.record(ctx, event, err); err != nil || event.isViolated() {
+		if err := r.record(ctx, event, err); err != nil || event.IsViolated() {
 			return err
 		}
 	}
@@ -100,20 +100,20 @@ func (r *requestsRun) runSteps(ctx context.Context) error {
 func (r *requestsRun) runStep(ctx context.Context, step FaultStep) (FaultEvent, error) {
 	o := r.options
 	if !step.Fault.info().has(traitStuck) {
-		return o.runStep(ctx, r.ensemble, r.workload.StartTime, r.damaged, step)
+		return o.RunStep(ctx, r.ensemble, r.workload.StartTime, r.damaged, step)
 	}
-	scenario := o.drawScenario(step, r.events)
+	scenario := o.DrawScenario(step, r.events)
 	r.workload.SetPaused(!scenario.Busy)
 	defer r.workload.SetPaused(false)
-	libraries := library.Options{Servers: r.ensemble.Addrs(0), User: appUser, Password: appPassword}
-	return o.runStuckStep(ctx, r.ensemble, r.workload.StartTime, r.damaged, step, scenario, libraries)
+	libraries := library.Options{Servers: r.ensemble.Addrs(0), User: AppUser, Password: AppPassword}
+	return o.RunStuckStep(ctx, r.ensemble, r.workload.StartTime, r.damaged, step, scenario, libraries)
 }
 
 func (r *requestsRun) sample(ctx context.Context) error {
 	if runtime.GOOS != "linux" { // the figures come from /proc
 		return nil
 	}
-	u, err := r.options.sampleUsage(ctx, r.ensemble, r.elapsed())
+	u, err := r.options.SampleUsage(ctx, r.ensemble, r.elapsed())
 	if err == nil {
 		r.usage = append(r.usage, u)
 	}
@@ -122,7 +122,7 @@ func (r *requestsRun) sample(ctx context.Context) error {
 
 // record adds a step's event. It returns the step's failure, or else prints its progress line.
 func (r *requestsRun) record(ctx context.Context, event FaultEvent, failure error) error {
-	r.events = appendFault(r.events, event)
+	r.events = AppendFault(r.events, event)
 	switch {
 	case event.Fault == "":
 		return failure
@@ -141,7 +141,7 @@ func (r *requestsRun) printServerFault(ctx context.Context, event FaultEvent) er
 	ops, done := r.workload.History.Since(event.InjectedAt)
 	effect := "no write for " + milliseconds(event.writeOutage(ops))
 	if event.Stuck != nil {
-		effect = event.Stuck.summary()
+		effect = event.Stuck.Summary()
 	} else if !hasEnded {
 		effect = "writes have not resumed"
 	}

@@ -17,9 +17,9 @@ type ResourceSample struct {
 	ServerUsage []servers.ResourceUsage `json:"servers"`
 }
 
-// sampleUsage samples the resource usage of all servers. It waits for servers that are not serving, since a fault's effects
+// SampleUsage samples the resource usage of all servers. It waits for servers that are not serving, since a fault's effects
 // may outlast its repair.
-func (o *Options) sampleUsage(ctx context.Context, e *mesh.Ensemble, at time.Duration) (u ResourceSample, err error) {
+func (o *Options) SampleUsage(ctx context.Context, e *mesh.Ensemble, at time.Duration) (u ResourceSample, err error) {
 	ctx, cancel := context.WithTimeout(ctx, o.RecoveryTimeout)
 	defer cancel()
 	u.At, u.ServerUsage = at, make([]servers.ResourceUsage, len(e.Servers))
@@ -33,19 +33,19 @@ func (o *Options) sampleUsage(ctx context.Context, e *mesh.Ensemble, at time.Dur
 	return u, nil
 }
 
-// resource is a server metric, such as memory or open files, that the report tracks to reveal leaks.
-type resource struct {
-	name  string
-	value func(servers.ResourceUsage) float64
+// Resource is a server metric, such as memory or open files, that the report tracks to reveal leaks.
+type Resource struct {
+	Name  string
+	Value func(servers.ResourceUsage) float64
 }
 
 var (
-	memoryUse  = resource{"memory, MiB", func(u servers.ResourceUsage) float64 { return float64(u.MemoryBytes) / (1 << 20) }}
-	openFiles  = resource{"open files", func(u servers.ResourceUsage) float64 { return float64(u.OpenFiles) }}
-	goroutines = resource{"goroutines or threads", func(u servers.ResourceUsage) float64 { return float64(u.Threads) }}
-	diskUse    = resource{"disk, MiB", func(u servers.ResourceUsage) float64 { return float64(u.DiskBytes) / (1 << 20) }}
+	MemoryUse  = Resource{"memory, MiB", func(u servers.ResourceUsage) float64 { return float64(u.MemoryBytes) / (1 << 20) }}
+	OpenFiles  = Resource{"open files", func(u servers.ResourceUsage) float64 { return float64(u.OpenFiles) }}
+	Goroutines = Resource{"goroutines or threads", func(u servers.ResourceUsage) float64 { return float64(u.Threads) }}
+	DiskUse    = Resource{"disk, MiB", func(u servers.ResourceUsage) float64 { return float64(u.DiskBytes) / (1 << 20) }}
 
-	resources = []resource{memoryUse, openFiles, goroutines, diskUse}
+	resources = []Resource{MemoryUse, OpenFiles, Goroutines, DiskUse}
 )
 
 // leakCheckParts is the number of equal parts into which a run is divided to look for leaks: the report compares resource usage
@@ -72,7 +72,7 @@ func (r *Report) usageTable() table {
 		t.add(name, fmt.Sprintf("%.1f", first), fmt.Sprintf("%.1f", last))
 	}
 	for _, x := range resources {
-		add("median "+x.name, median(r.ResourceSamples[:n], x.value), median(r.ResourceSamples[len(r.ResourceSamples)-n:], x.value))
+		add("median "+x.Name, median(r.ResourceSamples[:n], x.Value), median(r.ResourceSamples[len(r.ResourceSamples)-n:], x.Value))
 	}
 	first := r.latency(func(at time.Duration) bool { return at < r.Duration/leakCheckParts })
 	last := r.latency(func(at time.Duration) bool { return at >= r.Duration-r.Duration/leakCheckParts })

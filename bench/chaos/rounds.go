@@ -25,7 +25,7 @@ var (
 // the logs of such a run are kept.
 var (
 	filesOfPassedRun      = []string{"report.txt", "report.json", "report.html"}
-	filesOfInterruptedRun = []string{"server.log", operatorLog, backupLog}
+	filesOfInterruptedRun = []string{"server.log", OperatorLog, BackupLog}
 )
 
 // series is all runs of one command.
@@ -56,7 +56,7 @@ func (s series) run(cmd *cobra.Command, o Options) error {
 		}
 		found, err := s.runOnce(ctx, run, out, &comparison)
 		// An error may be due to what is left out.
-		if err := errors.Join(err, run.leftOut.write(o.Progress)); err != nil {
+		if err := errors.Join(err, run.LeftOut.write(o.Progress)); err != nil {
 			return err
 		}
 		total.add(found)
@@ -135,9 +135,9 @@ func (s series) optionsOfRun(cmd *cobra.Command, o Options, i int) (_ Options, e
 		o.drawProfile(cmd.Flags().Changed)
 	}
 	o.repeatFlags = flagsToRepeat(cmd.Flags())
-	o.leftOut = &omissions{}
+	o.LeftOut = &omissions{}
 	if o.noPrivateNetwork != nil {
-		o.leftOut.add("--network lan", fmt.Errorf("the servers are connected through proxies: %w", o.noPrivateNetwork))
+		o.LeftOut.Add("--network lan", fmt.Errorf("the servers are connected through proxies: %w", o.noPrivateNetwork))
 	}
 	o.Faults, err = o.injectableFaults()
 	if s.rounds*len(s.targets) > 1 {
@@ -153,7 +153,7 @@ func (o Options) runWorkload(ctx context.Context) (r runReport, err error) {
 	case RecipesWorkload:
 		r, err = RunRecipes(ctx, o)
 	case ProductionWorkload:
-		r, err = RunProduction(ctx, o)
+		r, err = o.runProduction(ctx, o)
 		repeat = ". To repeat it: " + o.repeatCommand(0)
 	default:
 		r, err = Run(ctx, o)

@@ -23,7 +23,7 @@ type Options struct {
 	TLS       bool // servers authenticate each other with certificates
 	// LinearizableReads sets linearizableReads=true on the servers, and checks reads that no sync precedes.
 	LinearizableReads bool
-	ca                *ca           // signs the servers' certificates
+	ca                *CA           // signs the servers' certificates
 	Duration          time.Duration // how long the run keeps injecting new faults
 	Faults            []Fault
 	faultsNamed       bool // the user has named the faults, so one that cannot be injected is an error
@@ -37,7 +37,7 @@ type Options struct {
 	Binary            string        // path of the troupe binary
 	Dir               string        // absolute path of the directory for the servers' files and the report
 	Progress          io.Writer     // receives one line per fault
-	leftOut           *omissions
+	LeftOut           *omissions
 	noPrivateNetwork  error // why --network auto has selected proxies
 
 	Command    []string      // the user's application, if any
@@ -52,15 +52,16 @@ type Options struct {
 	Workload       string          // RequestsWorkload, RecipesWorkload or ProductionWorkload
 	Holders        int             // the number of client machines of the workload "recipes"
 	SessionTimeout time.Duration   // of the commands on those machines
-	recipes        *recipeWorkload // set while that workload runs
-	recipeFlags    []string        // further flags of its commands
+	recipes        *RecipeWorkload // set while that workload runs
+	RecipeFlags    []string        // further flags of its commands
 	maxLockHold    time.Duration   // the longest time for which a holder keeps the lock, unless it is pinned
 
-	PreviousBinary string       // path of the previous release's binary, for the workload "production"
-	ManualProfile  bool         // that workload is configured like the manual's production ensemble
-	profile        Profile      // the configuration of that workload
-	deployment     *deployment  // set while that workload runs
-	retryStart     startRetrier // set while that workload runs
+	PreviousBinary string  // path of the previous release's binary, for the workload "production"
+	ManualProfile  bool    // that workload is configured like the manual's production ensemble
+	Profile        Profile // the configuration of that workload
+	runProduction  ProductionRunner
+	Sites          Sites        // set while that workload runs
+	RetryStart     StartRetrier // set while that workload runs
 	repeatFlags    []string     // the flags that the user has given, and that a repetition of the run needs
 }
 
@@ -125,15 +126,15 @@ func (o *Options) check() error {
 // failure to recover, are returned in the report; an error means that there is no report. All servers have exited when
 // Run returns.
 func Run(ctx context.Context, o Options) (r *Report, err error) {
-	err = o.withEnsemble(ctx, func(e *mesh.Ensemble) (err error) {
+	err = o.WithEnsemble(ctx, func(e *mesh.Ensemble) (err error) {
 		r, err = o.runAndCheck(ctx, e)
 		return err
 	})
 	return r, err
 }
 
-// withEnsemble checks the options, starts the ensemble, calls test, and kills the servers.
-func (o *Options) withEnsemble(ctx context.Context, test func(*mesh.Ensemble) error) (err error) {
+// WithEnsemble checks the options, starts the ensemble, calls test, and kills the servers.
+func (o *Options) WithEnsemble(ctx context.Context, test func(*mesh.Ensemble) error) (err error) {
 	if err := o.check(); err != nil {
 		return err
 	}
@@ -157,22 +158,22 @@ func (o *Options) withEnsemble(ctx context.Context, test func(*mesh.Ensemble) er
 		spec.Config = servers.MergeConfig(applicationConfig, spec.Config)
 	}
 	if o.TLS {
-		spec.PerServerConfig = func(i int) []string { return tlsLines(filepath.Join(spec.Dir, fmt.Sprintf("server.%d", i+1))) }
+		spec.PerServerConfig = func(i int) []string { return TLSLines(filepath.Join(spec.Dir, fmt.Sprintf("server.%d", i+1))) }
 	}
 	defer func() { err = errors.Join(err, o.unmountVolumes()) }()
-	if err := o.mountVolumes(spec.Dir); err != nil {
+	if err := o.MountVolumes(spec.Dir); err != nil {
 		return err
 	}
 	spec.AdjustSpec = func(_ int, server *servers.ServerSpec) {
 		server.Output = o.stuck.output
-		server.FaultSocket = o.usesFaultSocket()
+		server.FaultSocket = o.UsesFaultSocket()
 	}
 	spec.Partitionable = o.Network != LoopbackNetwork
 	if o.Network == NamespaceNetwork {
 		hosts := o.Voters + o.Observers
-		if o.deployment != nil {
-			hosts = sites * (hosts + spareMachines)
-			spec.AdjustSpec = o.deployment.configure
+		if o.Sites != nil {
+			hosts = o.Sites.Hosts()
+			spec.AdjustSpec = o.Sites.Configure
 		}
 		spec.LAN, err = lan.New(hosts, o.Seed)
 		if err != nil {
@@ -185,9 +186,9 @@ func (o *Options) withEnsemble(ctx context.Context, test func(*mesh.Ensemble) er
 	}
 	defer func() { err = errors.Join(err, e.Kill()) }()
 	switch {
-	case o.deployment != nil:
-		defer func() { err = errors.Join(err, o.deployment.closeSites()) }()
-		err = o.deployment.installSites(e, spec)
+	case o.Sites != nil:
+		defer func() { err = errors.Join(err, o.Sites.CloseSites()) }()
+		err = o.Sites.InstallSites(e, spec)
 	case o.TLS:
 		o.ca, err = issueInitialCerts(e)
 	}
@@ -203,8 +204,8 @@ func (o *Options) withEnsemble(ctx context.Context, test func(*mesh.Ensemble) er
 	return test(e)
 }
 
-// runStep injects one step of the fault plan, repairs it, and waits until all servers serve.
-func (o *Options) runStep(ctx context.Context, e *mesh.Ensemble, began time.Time, damaged map[int]bool, s FaultStep) (event FaultEvent, err error) {
+// RunStep injects one step of the fault plan, repairs it, and waits until all servers serve.
+func (o *Options) RunStep(ctx context.Context, e *mesh.Ensemble, began time.Time, damaged map[int]bool, s FaultStep) (event FaultEvent, err error) {
 	ctx, cancel := context.WithTimeout(ctx, s.Duration+o.RecoveryTimeout)
 	defer cancel()
 	in, err := o.newInjector(ctx, e, damaged, s.Seed)
@@ -213,9 +214,9 @@ func (o *Options) runStep(ctx context.Context, e *mesh.Ensemble, began time.Time
 	}
 	event = FaultEvent{Fault: s.Fault, ConcurrentFault: s.ConcurrentFault, InjectedAt: time.Since(began)}
 	defer func() {
-		event.AffectedServers = serverNumbers(in.affected)
+		event.AffectedServers = ServerNumbers(in.affected)
 		event.Detail = in.detail
-		event.end(time.Since(began), err)
+		event.End(time.Since(began), err)
 	}()
 	if err := in.run(s); err != nil {
 		return event, err
@@ -224,8 +225,8 @@ func (o *Options) runStep(ctx context.Context, e *mesh.Ensemble, began time.Time
 	return event, in.repair()
 }
 
-// serverNumbers converts indexes to the numbers of the servers' directories.
-func serverNumbers(indexes []int) (numbers []int) {
+// ServerNumbers converts indexes to the numbers of the servers' directories.
+func ServerNumbers(indexes []int) (numbers []int) {
 	for _, i := range indexes {
 		numbers = append(numbers, i+1)
 	}
@@ -249,8 +250,8 @@ func (s *injector) run(step FaultStep) error {
 // expiryCheckLine is the zoo.cfg line that makes servers look for expired TTL znodes and containers every second.
 const expiryCheckLine = "znode.container.checkIntervalMs=1000"
 
-// checksExpiry reports whether this run can check the expiry of TTL znodes. That requires Troupe's servers and no clock
+// ChecksExpiry reports whether this run can check the expiry of TTL znodes. That requires Troupe's servers and no clock
 // faults, because expiry depends on the wall clock.
-func (o *Options) checksExpiry() bool {
+func (o *Options) ChecksExpiry() bool {
 	return o.Target == string(servers.Troupe) && !slices.Contains(o.Faults, ClockForward) && !slices.Contains(o.Faults, ClockBack)
 }

@@ -67,7 +67,7 @@ const slowLeaderRounds = 3
 // slowLeadersBriefly slows down one leader after another, each until the others take writes again.
 func (s *stuckStep) slowLeadersBriefly() error {
 	err := s.within(s.options.RecoveryTimeout, func(in *injector) error {
-		return retryUntil(in.ctx, func() error { return s.resetZnodes(in.ctx) })
+		return RetryUntil(in.ctx, func() error { return s.resetZnodes(in.ctx) })
 	})
 	if err != nil {
 		return err
@@ -97,7 +97,7 @@ func (s *stuckStep) congestLinks() (tookWrites bool, err error) {
 	if s.outcome.Role == roleLeader {
 		congest = s.congestLeader
 	}
-	data := randomBytes(s.rnd, steadyBurst.writes*steadyBurst.bytes) // the largest burst
+	data := RandomBytes(s.rnd, steadyBurst.writes*steadyBurst.bytes) // the largest burst
 	ctx, cancel := context.WithCancel(s.ctx)
 	defer cancel()
 	done := make(chan error, 1)
@@ -153,14 +153,14 @@ func (s *stuckStep) writeBurst(ctx context.Context, through int, load burst, dat
 	ctx, cancel := context.WithTimeout(ctx, s.options.RecoveryTimeout)
 	defer cancel()
 	var conn *client.Conn
-	err := retryUntil(ctx, func() (err error) {
-		conn, err = dialAs(ctx, superuser, s.Addr(through))
+	err := RetryUntil(ctx, func() (err error) {
+		conn, err = DialAs(ctx, Superuser, s.Addr(through))
 		return err
 	})
 	if err != nil {
 		return fmt.Errorf("open the session for the burst: %w", err)
 	}
-	defer closeSession(ctx, conn)
+	defer CloseSession(ctx, conn)
 	var writing sync.WaitGroup
 	defer writing.Wait()
 	for i, began := 0, time.Now(); i < load.writes; i++ {
@@ -180,7 +180,7 @@ func (s *stuckStep) transferLeadershipFrom(ctx context.Context, leader int) erro
 	for next == leader || next == s.victim {
 		next++
 	}
-	return retryUntil(ctx, func() error {
+	return RetryUntil(ctx, func() error {
 		// A self-managed server's id is not its position.
 		id, err := s.serverID(ctx, next)
 		if err == nil {

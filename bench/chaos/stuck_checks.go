@@ -55,12 +55,12 @@ func (s *stuckStep) writeTimeout() time.Duration {
 
 // record notes that a check was applied, and its violation, if any.
 func (s *stuckStep) record(check string, violation error) {
-	s.outcome.applied = union(s.outcome.applied, check)
+	s.outcome.Applied = union(s.outcome.Applied, check)
 	if violation == nil || s.ctx.Err() != nil {
 		return
 	}
 	description := fmt.Sprintf("%s on server.%d (%v): %v", s.fault, s.victim+1, s.outcome.StuckScenario, violation)
-	s.outcome.violations = append(s.outcome.violations, checks.Violation{CheckName: check, Description: strings.ReplaceAll(description, "\n", "; ")})
+	s.outcome.Violations = append(s.outcome.Violations, checks.Violation{CheckName: check, Description: strings.ReplaceAll(description, "\n", "; ")})
 }
 
 // checkLocks returns an error only if a library's process has failed.
@@ -95,7 +95,7 @@ func (s *stuckStep) awaitServingOrReported() error {
 		{"troupe ensemble health", s.healthReportsVictim},
 		{"troupe status", s.statusReportsVictim},
 	}
-	return retryEvery(ctx, 500*time.Millisecond, func() error {
+	return RetryEvery(ctx, 500*time.Millisecond, func() error {
 		writeErr := s.writeAsNewClient(ctx)
 		s.outcome.Serves = writeErr == nil
 		switch {
@@ -128,7 +128,7 @@ func (s *stuckStep) healthReportsVictim(ctx context.Context) bool {
 
 func (s *stuckStep) statusReportsVictim(ctx context.Context) bool {
 	output, err := s.runCommand(ctx, s.victim, "status", "zoo.cfg")
-	return errors.Is(err, errCommandFailed) || strings.Contains(output, "Warning:")
+	return errors.Is(err, ErrCommandFailed) || strings.Contains(output, "Warning:")
 }
 
 // checkHealthy returns an error unless "troupe ensemble health" succeeds.
@@ -140,7 +140,7 @@ func (s *stuckStep) checkHealthy(ctx context.Context) error {
 // checkRejoin waits until the victim is healthy again, and then checks the logs. It returns an error if the victim is not.
 func (s *stuckStep) checkRejoin() error {
 	err := s.within(s.options.RecoveryTimeout, func(in *injector) error {
-		return retryEvery(in.ctx, pollInterval, func() error {
+		return RetryEvery(in.ctx, pollInterval, func() error {
 			if err := s.writeAsNewClient(in.ctx); err != nil {
 				return err
 			}
@@ -181,7 +181,7 @@ func (s *stuckStep) findFalseAlarms() (all error) {
 		_, seekErr := log.Seek(s.logOffsets[v], io.SeekStart)
 		found, err := alarms.Scan(log)
 		if v == s.victim {
-			found = slices.DeleteFunc(found, func(a alarms.Alarm) bool { return slices.Contains(alarmsOf(s.fault), a.Code) })
+			found = slices.DeleteFunc(found, func(a alarms.Alarm) bool { return slices.Contains(AlarmsOf(s.fault), a.Code) })
 		}
 		all = errors.Join(all, seekErr, err, log.Close(), alarms.Error(fmt.Sprint("server.", v+1), found))
 	}
@@ -190,13 +190,13 @@ func (s *stuckStep) findFalseAlarms() (all error) {
 
 // checkReady returns an error unless the victim's /readyz answers 200.
 func (s *stuckStep) checkReady(ctx context.Context) error {
-	browser := &http.Client{Timeout: answerTimeout, Transport: transportOn(s.ServerSpec(s.victim).EnterNamespace)}
+	browser := &http.Client{Timeout: answerTimeout, Transport: TransportOn(s.ServerSpec(s.victim).EnterNamespace)}
 	defer browser.CloseIdleConnections()
-	return adminRequest(ctx, browser, http.MethodGet, "/readyz", "")
+	return AdminRequest(ctx, browser, http.MethodGet, "/readyz", "")
 }
 
-// transportOn returns a transport that connects from a machine, because an admin server listens on its loopback address.
-func transportOn(enterMachine func() error) *http.Transport {
+// TransportOn returns a transport that connects from a machine, because an admin server listens on its loopback address.
+func TransportOn(enterMachine func() error) *http.Transport {
 	return &http.Transport{DialContext: func(ctx context.Context, network, address string) (conn net.Conn, err error) {
 		err = thread.RunOnLockedThread(func() (err error) {
 			if err := enterMachine(); err != nil {
@@ -227,5 +227,5 @@ func (s *stuckStep) runCommand(ctx context.Context, v int, args ...string) (stri
 		return "", errors.Join(fmt.Errorf("troupe %s does not end", strings.Join(args, " ")), child.Signal(syscall.SIGKILL))
 	case <-child.Exited():
 	}
-	return stdout.String() + stderr.String(), s.options.logCommand(fmt.Sprint("server.", v+1), args, began, child.ExitCode(), &stdout, &stderr)
+	return stdout.String() + stderr.String(), s.options.LogCommand(fmt.Sprint("server.", v+1), args, began, child.ExitCode(), &stdout, &stderr)
 }

@@ -37,7 +37,7 @@ type probeWriter struct {
 // write sets stuckRoot. Like an application, it waits for the reply for as long as its connection lasts.
 func (w *probeWriter) write(ctx context.Context, data []byte) (err error) {
 	if w.conn == nil {
-		if w.conn, err = dialAs(ctx, superuser, w.addr); err != nil {
+		if w.conn, err = DialAs(ctx, Superuser, w.addr); err != nil {
 			return err
 		}
 	}
@@ -51,7 +51,7 @@ func (w *probeWriter) write(ctx context.Context, data []byte) (err error) {
 
 func (w *probeWriter) close(ctx context.Context) {
 	if w.conn != nil {
-		closeSession(ctx, w.conn)
+		CloseSession(ctx, w.conn)
 	}
 }
 
@@ -71,7 +71,7 @@ func (s *stuckStep) startClients() error {
 	}
 	ctx, cancel := context.WithTimeout(s.ctx, s.options.RecoveryTimeout+clientStartTimeout)
 	defer cancel()
-	if err := retryUntil(ctx, func() error { return s.resetZnodes(ctx) }); err != nil {
+	if err := RetryUntil(ctx, func() error { return s.resetZnodes(ctx) }); err != nil {
 		return err
 	}
 	for _, kind := range s.options.stuck.lockKinds {
@@ -88,7 +88,7 @@ func (s *stuckStep) startWriters() error {
 	for v := range s.Servers {
 		w := &probeWriter{addr: s.Addr(v)}
 		s.writers = append(s.writers, w)
-		if err := retryUntil(ctx, func() error { return w.write(ctx, nil) }); err != nil {
+		if err := RetryUntil(ctx, func() error { return w.write(ctx, nil) }); err != nil {
 			return err
 		}
 	}
@@ -108,7 +108,7 @@ func (s *stuckStep) startLock(ctx context.Context, kind library.Kind) error {
 		}
 		var state library.LockState
 		var failure error
-		late := retryUntil(ctx, func() error {
+		late := RetryUntil(ctx, func() error {
 			if state, failure = lock.State(); failure == nil && !state.Waiting && !state.Granted {
 				return fmt.Errorf("the %s client does not get its lock", kind)
 			}
@@ -138,7 +138,7 @@ func (s *stuckStep) installLocks() error {
 	setup.lockKinds = []library.Kind{}
 	for _, kind := range library.LockKinds {
 		if missing := library.CheckInstalled(kind); missing != nil {
-			s.options.leftOut.add(fmt.Sprintf("the %s lock holder", kind), missing)
+			s.options.LeftOut.Add(fmt.Sprintf("the %s lock holder", kind), missing)
 			continue
 		}
 		if err := library.Install(kind, s.libraries.Dir); err != nil {
@@ -151,12 +151,12 @@ func (s *stuckStep) installLocks() error {
 
 // resetZnodes replaces what the clients of the previous stuck fault have left.
 func (s *stuckStep) resetZnodes(ctx context.Context) error {
-	conn, err := dialAs(ctx, superuser, s.Addrs(0)...)
+	conn, err := DialAs(ctx, Superuser, s.Addrs(0)...)
 	if err != nil {
 		return err
 	}
-	defer closeSession(ctx, conn)
-	if err := deleteSubtree(ctx, conn, stuckRoot); err != nil {
+	defer CloseSession(ctx, conn)
+	if err := DeleteSubtree(ctx, conn, stuckRoot); err != nil {
 		return err
 	}
 	_, err = conn.Create(ctx, stuckRoot, nil, wire.OpenACL, wire.ModePersistent)
@@ -181,7 +181,7 @@ func (s *stuckStep) keepWriting(isDone func() bool) bool {
 	var data []byte
 	if s.outcome.Busy {
 		interval = busyWriteInterval
-		data = randomBytes(s.rnd, busyWriteBytes)
+		data = RandomBytes(s.rnd, busyWriteBytes)
 	}
 	for {
 		if servers.Sleep(s.ctx, interval) != nil {
@@ -202,7 +202,7 @@ func (s *stuckStep) writeThroughHealthyServers(data []byte) error {
 	var writing sync.WaitGroup
 	for _, v := range s.healthy() {
 		writing.Go(func() {
-			if err := retryUntil(ctx, func() error { return s.writers[v].write(ctx, data) }); err != nil {
+			if err := RetryUntil(ctx, func() error { return s.writers[v].write(ctx, data) }); err != nil {
 				errs[v] = fmt.Errorf("server.%d is healthy, but has taken no write for %v (%w)", v+1, s.options.MaxPause, err)
 			}
 		})

@@ -75,11 +75,11 @@ type StuckOutcome struct {
 	Serves       bool          `json:"serves"`       // the stuck server took a new client's write at the end of the fault
 	LocksPassed  int           `json:"locksPassed"`  // the number of locks that the stuck server's clients have lost
 
-	applied    []string // the names of the checks that were applied
-	violations []checks.Violation
+	Applied    []string           `json:"-"` // the names of the checks that were applied
+	Violations []checks.Violation `json:"-"`
 }
 
-func (s *StuckOutcome) summary() string {
+func (s *StuckOutcome) Summary() string {
 	state := "did not serve"
 	if s.Serves {
 		state = "served"
@@ -109,12 +109,12 @@ func (o *Options) checkStuckOptions() (wrong []error) {
 	return wrong
 }
 
-// drawScenario draws the scenario of a stuck step. The kinds of actors take turns, so it needs the run's earlier faults.
-func (o *Options) drawScenario(step FaultStep, earlier []FaultEvent) StuckScenario {
+// DrawScenario draws the scenario of a stuck step. The kinds of actors take turns, so it needs the run's earlier faults.
+func (o *Options) DrawScenario(step FaultStep, earlier []FaultEvent) StuckScenario {
 	rnd := rand.New(rand.NewPCG(step.Seed, scenarioStream))
 	s := StuckScenario{
-		Busy:    pick(rnd, narrow([]string{loadQuiet, loadBusy}, o.StuckWords...)...) == loadBusy,
-		Restart: pick(rnd, narrow([]string{withRestart, noRestart}, o.StuckWords...)...) == withRestart,
+		Busy:    Pick(rnd, narrow([]string{loadQuiet, loadBusy}, o.StuckWords...)...) == loadBusy,
+		Restart: Pick(rnd, narrow([]string{withRestart, noRestart}, o.StuckWords...)...) == withRestart,
 	}
 	roles := []string{roleLeader, roleFollower}
 	if o.Observers > 0 {
@@ -138,7 +138,7 @@ func (o *Options) drawScenario(step FaultStep, earlier []FaultEvent) StuckScenar
 	case "follower":
 		roles = narrow(roles, roleFollower, roleObserver)
 	}
-	s.Role = pick(rnd, roles...)
+	s.Role = Pick(rnd, roles...)
 	if step.Fault == SlowLink {
 		s.BitsPerSecond = megabit
 		if s.Role != roleLeader {

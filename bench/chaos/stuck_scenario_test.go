@@ -10,8 +10,8 @@ import (
 // drawScenarios returns the scenarios of a plan with one stuck fault.
 func drawScenarios(o Options, fault Fault, span time.Duration) (all []StuckScenario) {
 	var earlier []FaultEvent
-	for _, step := range planFaults(o.Seed, []Fault{fault}, span) {
-		all = append(all, o.drawScenario(step, earlier))
+	for _, step := range PlanFaults(o.Seed, []Fault{fault}, span) {
+		all = append(all, o.DrawScenario(step, earlier))
 		earlier = append(earlier, FaultEvent{Fault: fault})
 	}
 	return all
@@ -45,19 +45,6 @@ func TestDrawScenario_HitsEachKindOfActorInTurnWhereItExists(t *testing.T) {
 		if isRoleActor := s.Actor == "leader" || s.Actor == "follower"; isRoleActor && s.Role != s.Actor {
 			t.Errorf("%v: the server has no such actor", s)
 		}
-	}
-}
-
-func TestPlanProduction_StuckFaultsLeaveTheOtherStepsAsTheyWere(t *testing.T) {
-	all := allFaultNames(ProductionWorkload)
-	isStuck := func(f Fault) bool { return f.info().has(traitStuck) }
-	steps := planProduction(7, all, 3, time.Hour)
-	rest := slices.DeleteFunc(slices.Clone(steps), func(s FaultStep) bool { return isStuck(s.Fault) })
-	if want := len(rest) / 2 / pairsPerStuckFault; len(steps)-len(rest) != want {
-		t.Errorf("the plan has %d stuck faults, want %d", len(steps)-len(rest), want)
-	}
-	if !slices.Equal(rest, planProduction(7, slices.DeleteFunc(all, isStuck), 3, time.Hour)) {
-		t.Error("the stuck faults have changed the other steps")
 	}
 }
 

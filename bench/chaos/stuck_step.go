@@ -33,8 +33,11 @@ type stuckSetup struct {
 	lockKinds []library.Kind            // the libraries that this machine has; nil before the first stuck fault
 }
 
-// mountVolumes puts the directories of an ensemble's servers on file systems of their own, if the run hangs disks.
-func (o *Options) mountVolumes(ensembleDir string) error {
+// ServerOutput returns where a server that starts now must write its output.
+func (o *Options) ServerOutput() servers.Output { return o.stuck.output }
+
+// MountVolumes puts the directories of an ensemble's servers on file systems of their own, if the run hangs disks.
+func (o *Options) MountVolumes(ensembleDir string) error {
 	if !slices.Contains(o.Faults, HangDisk) {
 		return nil
 	}
@@ -73,8 +76,8 @@ type stuckStep struct {
 	linkLifts  []func() error // end the limits of SlowLink
 }
 
-// runStuckStep is like runStep for a stuck fault. Violations are in the event. An error means that the run cannot go on.
-func (o *Options) runStuckStep(ctx context.Context, e *mesh.Ensemble, began time.Time, damaged map[int]bool, step FaultStep,
+// RunStuckStep is like RunStep for a stuck fault. Violations are in the event. An error means that the run cannot go on.
+func (o *Options) RunStuckStep(ctx context.Context, e *mesh.Ensemble, began time.Time, damaged map[int]bool, step FaultStep,
 	scenario StuckScenario, libraries library.Options) (event FaultEvent, err error) {
 	event = FaultEvent{Fault: step.Fault, InjectedAt: time.Since(began), Stuck: &StuckOutcome{StuckScenario: scenario}}
 	in, err := o.newInjector(ctx, e, damaged, step.Seed)
@@ -85,14 +88,14 @@ func (o *Options) runStuckStep(ctx context.Context, e *mesh.Ensemble, began time
 	defer func() {
 		o.stuck.output = servers.OutputRedirected
 		err = errors.Join(err, s.stopClients())
-		event.AffectedServers = serverNumbers(s.affected)
-		event.end(time.Since(began), err)
-		for i := range event.Stuck.violations {
-			event.Stuck.violations[i].At = event.RecoveredAt
+		event.AffectedServers = ServerNumbers(s.affected)
+		event.End(time.Since(began), err)
+		for i := range event.Stuck.Violations {
+			event.Stuck.Violations[i].At = event.RecoveredAt
 		}
 	}()
 	if s.fault == SlowLink && scenario.Role == roleLeader {
-		if err := s.slowLeadersBriefly(); err != nil || event.isViolated() {
+		if err := s.slowLeadersBriefly(); err != nil || event.IsViolated() {
 			event.RepairedAt = time.Since(began)
 			return event, err
 		}
@@ -105,7 +108,7 @@ func (o *Options) runStuckStep(ctx context.Context, e *mesh.Ensemble, began time
 		return event, err
 	}
 	err = s.observe()
-	if len(s.outcome.violations) > 0 {
+	if len(s.outcome.Violations) > 0 {
 		err = errors.Join(err, s.dumpGoroutines())
 	}
 	event.RepairedAt = time.Since(began)
@@ -158,7 +161,7 @@ func (s *stuckStep) prepare() error {
 
 func (s *stuckStep) pickVictim() error {
 	return s.within(s.options.RecoveryTimeout, func(in *injector) error {
-		return retryEvery(in.ctx, pollInterval, func() error {
+		return RetryEvery(in.ctx, pollInterval, func() error {
 			if err := s.checkHealthy(in.ctx); err != nil {
 				return err
 			}
@@ -166,7 +169,7 @@ func (s *stuckStep) pickVictim() error {
 			if len(candidates) == 0 {
 				return fmt.Errorf("the ensemble has no %s", s.outcome.Role)
 			}
-			s.victim = pick(s.rnd, candidates...)
+			s.victim = Pick(s.rnd, candidates...)
 			return nil
 		})
 	})
@@ -190,7 +193,7 @@ func (s *stuckStep) switchOutput(some []int) error {
 			if err := in.start(v); err != nil {
 				return err
 			}
-			return retryEvery(in.ctx, pollInterval, func() error { return s.checkHealthy(in.ctx) })
+			return RetryEvery(in.ctx, pollInterval, func() error { return s.checkHealthy(in.ctx) })
 		})
 		if err != nil {
 			return err
@@ -283,8 +286,8 @@ func (s *stuckStep) healthy() []int {
 
 // restartHealthyServer stops or kills a healthy server, mostly the leader, and starts it again. It does not wait for a quorum.
 func (s *stuckStep) restartHealthyServer() error {
-	v := pick(s.rnd, s.healthy()...)
-	signal := pick(s.rnd, syscall.SIGTERM, syscall.SIGKILL)
+	v := Pick(s.rnd, s.healthy()...)
+	signal := Pick(s.rnd, syscall.SIGTERM, syscall.SIGKILL)
 	preferLeader := s.rnd.IntN(4) > 0
 	for _, leader := range s.ResponsiveServersInMode(s.ctx, roleLeader) {
 		if preferLeader && leader != s.victim {

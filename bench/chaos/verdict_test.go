@@ -13,7 +13,7 @@ func TestVerdict_CountsOnlyAppliedChecksAndNeverHidesAViolation(t *testing.T) {
 	o := Defaults()
 	oneFault := []FaultEvent{{Fault: KillLeader}}
 	passed := (&RecipeReport{Events: oneFault}).document().outcome()
-	failed := newReport(&o, oneFault, nil, &checks.RunRecord{RecoveryErr: errors.New("stuck")}).document().outcome()
+	failed := NewReport(&o, oneFault, nil, &checks.RunRecord{RecoveryErr: errors.New("stuck")}).document().outcome()
 	mixed := outcome{interrupted: true}
 	mixed.add(failed)
 	mixed.add(passed)

@@ -13,6 +13,8 @@ import (
 	"troupe/actors/config"
 	"troupe/actors/telemetry/version"
 	"troupe/bench/chaos"
+	"troupe/bench/chaos/procedure"
+	"troupe/bench/chaos/production"
 	bench "troupe/bench/command"
 	"troupe/cmd/troupe/cli"
 	"troupe/cmd/troupe/entrypoint"
@@ -118,7 +120,8 @@ func newRoot() *cobra.Command {
 	addGroup(root, "Work with znodes:", cli.New(), newHistory(), newCompare(), newExport(), newImport())
 	addGroup(root, "Back up, repair and migrate:", newBackup(), newRestore(), newRestoreRelease(), newRepair(), newTakeover(), newMigrate())
 	addGroup(root, "Diagnose:", newEvents(), newTop(), newActors(), newSessions(), newLogLevel(), newDebug())
-	addGroup(root, "Test and measure:", newTestServer(), bench.New(new(remote.Flags)), chaos.New(supervisor.Run))
+	addGroup(root, "Test and measure:", newTestServer(), bench.New(new(remote.Flags)),
+		chaos.New(supervisor.Run, production.Workload(procedure.Perform)))
 	addGroup(root, groupOther, newDigest(), newVersion(), newMan())
 	root.AddCommand(newPages(root.Commands())...)
 	root.SetHelpCommand(newHelp())

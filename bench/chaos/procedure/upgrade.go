@@ -1,4 +1,4 @@
-package chaos
+package procedure
 
 import (
 	"context"
@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"slices"
 
+	"troupe/bench/chaos"
+	"troupe/bench/chaos/production"
 	"troupe/bench/servers"
 	"troupe/cluster/health"
 )
@@ -18,10 +20,10 @@ func (p *procedure) rollBackAndUpgrade() error {
 		return err
 	}
 	machines := p.rnd.Perm(len(p.Servers))[:1+p.rnd.IntN(len(p.Servers))]
-	p.touched = append(p.touched, machines...)
+	p.Touched = append(p.Touched, machines...)
 	for _, isRolledBack := range []bool{supported >= p.before.ClusterVersion, false} {
 		for _, machine := range machines {
-			p.rolledBack[machine] = isRolledBack
+			p.RolledBack[machine] = isRolledBack
 			if err := p.restart(machine); err != nil {
 				return err
 			}
@@ -36,28 +38,28 @@ func (p *procedure) rollBackAndUpgrade() error {
 // changeLeader tries to make a machine's server the leader, so that the other release sees it elected, and then waits for
 // the clients. The command may fail, because of the fault or because the server has no vote.
 func (p *procedure) changeLeader(machine int) error {
-	_, err := p.run(p.ctx, machine, "ensemble", "transfer-leadership", "zoo.cfg", "--to", fmt.Sprint(p.member(machine).ID))
-	if err != nil && !errors.Is(err, errCommandFailed) {
+	_, err := p.Command(p.ctx, machine, "ensemble", "transfer-leadership", "zoo.cfg", "--to", fmt.Sprint(p.member(machine).ID))
+	if err != nil && !errors.Is(err, chaos.ErrCommandFailed) {
 		return err
 	}
-	return p.awaitClients(p.ctx)
+	return p.AwaitClients(p.ctx)
 }
 
 // previousMaxClusterVersion asks a standalone server of the previous release for the latest cluster version that it supports.
 func (p *procedure) previousMaxClusterVersion() (uint8, error) {
-	spare := p.firstSpare()
-	spec, err := p.emptySpare(spare)
+	spare := p.FirstSpare()
+	spec, err := p.EmptySpare(spare)
 	if err != nil {
 		return 0, err
 	}
-	spec.Binary = p.options.PreviousBinary
-	spec.Config = slices.DeleteFunc(spec.Config, isMembershipLine)
+	spec.Binary = p.Options.PreviousBinary
+	spec.Config = slices.DeleteFunc(spec.Config, production.IsMembershipLine)
 	server, err := servers.Start(p.ctx, spec)
 	if err != nil {
 		return 0, err
 	}
 	var r health.Report
-	err = p.eventually(p.ctx, func(ctx context.Context) error { return p.query(ctx, &r, spare, "ensemble", "health", "zoo.cfg") })
+	err = p.Eventually(p.ctx, func(ctx context.Context) error { return p.Query(ctx, &r, spare, "ensemble", "health", "zoo.cfg") })
 	self, _ := r.Member(r.ReportedBy)
 	return self.MaxClusterVersion, errors.Join(err, server.Kill())
 }
@@ -67,7 +69,7 @@ func (p *procedure) finalize() error {
 	if err := p.perform(0, "ensemble", "finalize", "zoo.cfg"); err != nil {
 		return err
 	}
-	r, err := p.awaitHealthy(p.ctx)
+	r, err := p.AwaitHealthy(p.ctx)
 	if err != nil {
 		return err
 	}

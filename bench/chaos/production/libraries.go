@@ -1,4 +1,4 @@
-package chaos
+package production
 
 import (
 	"context"
@@ -7,14 +7,15 @@ import (
 	"net"
 	"strconv"
 
+	"troupe/bench/chaos"
 	"troupe/bench/clients/library"
 )
 
 // installLibraries prepares the clients of the libraries that this machine has, and notes why the others are left out.
-func (r *productionRun) installLibraries() (err error) {
+func (r *Run) installLibraries() (err error) {
 	for _, kind := range library.Kinds {
 		if missing := library.CheckInstalled(kind); missing != nil {
-			r.options.leftOut.add(fmt.Sprintf("the %s client", kind), missing)
+			r.Options.LeftOut.Add(fmt.Sprintf("the %s client", kind), missing)
 			continue
 		}
 		r.libraryKinds = append(r.libraryKinds, kind)
@@ -24,9 +25,9 @@ func (r *productionRun) installLibraries() (err error) {
 }
 
 // libraryOptions returns the options with the drawn TLS and authentication.
-func (r *productionRun) libraryOptions() library.Options {
-	profile := r.options.profile
-	o := library.Options{SASL: profile.SASL, User: appUser, Password: appPassword, Dir: r.sharedFile("libraries")}
+func (r *Run) libraryOptions() library.Options {
+	profile := r.Options.Profile
+	o := library.Options{SASL: profile.SASL, User: chaos.AppUser, Password: chaos.AppPassword, Dir: r.sharedFile("libraries")}
 	if profile.ClientTLS || profile.TLSPortOnly {
 		o.CA = r.sharedFile("client-ca.pem")
 	}
@@ -44,7 +45,7 @@ func (r *productionRun) libraryOptions() library.Options {
 }
 
 // startLibraries starts a client of each library.
-func (r *productionRun) startLibraries(s *segment) error {
+func (r *Run) startLibraries(s *segment) error {
 	for _, kind := range r.libraryKinds {
 		c, err := library.Start(kind, r.libraryOptions())
 		if err != nil {
@@ -56,10 +57,10 @@ func (r *productionRun) startLibraries(s *segment) error {
 }
 
 // awaitLibraries waits until each library's client has got further than a result of libraryRounds.
-func (r *productionRun) awaitLibraries(ctx context.Context, before []int) error {
+func (r *Run) awaitLibraries(ctx context.Context, before []int) error {
 	for i, c := range r.segment.libraries {
 		var failure error
-		stalled := r.eventually(ctx, func(context.Context) error {
+		stalled := r.Eventually(ctx, func(context.Context) error {
 			var rounds int
 			rounds, failure = c.Progress()
 			if failure == nil && rounds == before[i] {
@@ -68,9 +69,9 @@ func (r *productionRun) awaitLibraries(ctx context.Context, before []int) error 
 			return nil
 		})
 		if err := errors.Join(failure, stalled); err != nil {
-			return violated(checkLibraries, "%v", err)
+			return Violated(chaos.CheckLibraries, "%v", err)
 		}
-		r.report.Checked[checkLibraries]++
+		r.Report.Checked[chaos.CheckLibraries]++
 	}
 	return nil
 }
@@ -88,7 +89,7 @@ func (s *segment) libraryRounds() (rounds []int) {
 func (s *segment) stopLibraries(stepFailure error) (err error) {
 	for _, c := range s.libraries {
 		if _, failure := c.Progress(); failure != nil && stepFailure == nil {
-			err = errors.Join(err, violated(checkLibraries, "%v", failure))
+			err = errors.Join(err, Violated(chaos.CheckLibraries, "%v", failure))
 		}
 		err = errors.Join(err, c.Kill())
 	}

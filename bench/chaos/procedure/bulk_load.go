@@ -1,10 +1,12 @@
-package chaos
+package procedure
 
 import (
 	"context"
 	"fmt"
 	"time"
 
+	"troupe/bench/chaos"
+	"troupe/bench/chaos/production"
 	"troupe/wire"
 	"troupe/wire/client"
 )
@@ -13,21 +15,19 @@ const (
 	bulkPath         = "/chaos-bulk"
 	bulkBytes        = 48 << 20
 	bulkMultiCreates = 2000
-	// bulkLoadsToTrim loads exceed the 128 MiB that a log retains by more than a segment, and make two checkpoints due.
-	bulkLoadsToTrim = 5
 )
 
 // bulkLoad writes legal extremes as fast as the ensemble takes them, and deletes them.
 func (p *procedure) bulkLoad() error {
-	value := randomBytes(p.rnd, p.ledger.maxValueBytes)
-	creates := []wire.Request{&wire.Create{Kind: wire.OpCreate, Path: bulkPath, ACL: creatorACL}}
+	value := chaos.RandomBytes(p.rnd, p.Ledger.MaxValueBytes)
+	creates := []wire.Request{&wire.Create{Kind: wire.OpCreate, Path: bulkPath, ACL: production.CreatorACL}}
 	for i := range bulkMultiCreates {
-		creates = append(creates, &wire.Create{Kind: wire.OpCreate, Path: fmt.Sprint(bulkPath, "/", i), ACL: creatorACL})
+		creates = append(creates, &wire.Create{Kind: wire.OpCreate, Path: fmt.Sprint(bulkPath, "/", i), ACL: production.CreatorACL})
 	}
 	written := 0
-	deadline := time.Now().Add(p.options.RecoveryTimeout / 4) // a slow machine writes less
+	deadline := time.Now().Add(p.Options.RecoveryTimeout / 4) // a slow machine writes less
 	load := func(ctx context.Context, conn *client.Conn) error {
-		if err := deleteSubtree(ctx, conn, bulkPath); err != nil {
+		if err := chaos.DeleteSubtree(ctx, conn, bulkPath); err != nil {
 			return err
 		}
 		if _, err := conn.Multi(ctx, creates...); err != nil {
@@ -40,7 +40,7 @@ func (p *procedure) bulkLoad() error {
 		}
 		return listAndRemoveBulk(ctx, conn)
 	}
-	return p.duringFault(func() error { return p.withSession(p.ctx, load) })
+	return p.duringFault(func() error { return p.WithSession(p.ctx, load) })
 }
 
 // listAndRemoveBulk reads and deletes the loaded znodes with the requests of ClickHouse Keeper.
@@ -49,7 +49,7 @@ func listAndRemoveBulk(ctx context.Context, conn *client.Conn) error {
 	case err != nil:
 		return err
 	case features != wire.AllFeatures: // at an early cluster version
-		return deleteSubtree(ctx, conn, bulkPath)
+		return chaos.DeleteSubtree(ctx, conn, bulkPath)
 	}
 	reply, err := conn.Do(ctx, &wire.ListChildren{Path: bulkPath, More: true, Stats: true, Data: true})
 	if err != nil {

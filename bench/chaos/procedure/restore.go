@@ -1,4 +1,4 @@
-package chaos
+package procedure
 
 import (
 	"cmp"
@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"troupe/actors/telemetry/event"
+	"troupe/bench/chaos"
+	"troupe/bench/chaos/production"
 	"troupe/bench/clients"
 	"troupe/bench/servers"
 )
@@ -19,21 +21,21 @@ import (
 // restorePlan is a restore as an operator types it, and the state that it must give.
 type restorePlan struct {
 	command []string
-	point   ledgerPoint
+	point   production.LedgerPoint
 	toEnd   bool // the command names no point, so it may give any later one
 }
 
 // planRestore chooses the end of the backup, or the time of a random acknowledged write that the backup claims to have. Like
 // the manual, it makes a dry run on a machine, and names a timeline or a zxid only if that asks for one.
 func (p *procedure) planRestore(machine int) (plan restorePlan, err error) {
-	current, err := p.awaitBackup(p.ctx)
+	current, err := p.AwaitBackup(p.ctx)
 	if err != nil {
 		return plan, err
 	}
-	points := p.ledger.since(time.Now().Add(-backupRetention / 2)) // older ones may be pruned during the procedure
-	points = slices.DeleteFunc(points, func(w ledgerPoint) bool { return !current.contains(w.zxid) })
+	points := p.Ledger.Since(time.Now().Add(-production.BackupRetention / 2)) // older ones may be pruned during the procedure
+	points = slices.DeleteFunc(points, func(w production.LedgerPoint) bool { return !current.Contains(w.Zxid) })
 	if len(points) == 0 {
-		return plan, violated(checkBackup, "the backup is more than %v behind", backupRetention/2)
+		return plan, production.Violated(chaos.CheckBackup, "the backup is more than %v behind", production.BackupRetention/2)
 	}
 	earlier := points[:len(points)-1] // the backup may end before the last one was acknowledged
 	position := p.rnd.Float64()
@@ -42,7 +44,7 @@ func (p *procedure) planRestore(machine int) (plan restorePlan, err error) {
 	var at []string
 	if !plan.toEnd {
 		plan.point = earlier[int(position*float64(len(earlier)))]
-		at = []string{"--time", plan.point.at.Format(time.RFC3339Nano)} // the next write is sent ledgerInterval later
+		at = []string{"--time", plan.point.At.Format(time.RFC3339Nano)} // the next write is sent ledgerInterval later
 	}
 	err = p.duringFault(func() error { return p.dryRun(machine, &plan, at, current.Timeline) })
 	return plan, err
@@ -51,34 +53,34 @@ func (p *procedure) planRestore(machine int) (plan restorePlan, err error) {
 // dryRun makes the dry run of a restore until it succeeds, answers its questions, and sets the plan's command.
 func (p *procedure) dryRun(machine int, plan *restorePlan, at []string, servingTimeline int) error {
 	var timeline []string
-	err := p.eventually(p.ctx, func(ctx context.Context) error {
-		command := slices.Concat([]string{"restore", "zoo.cfg", "--from", p.backupDir()}, timeline, at)
+	err := p.Eventually(p.ctx, func(ctx context.Context) error {
+		command := slices.Concat([]string{"restore", "zoo.cfg", "--from", p.BackupDir()}, timeline, at)
 		plan.command = append(slices.Clone(command), "--replace")
-		output, err := p.runOnTerminal(ctx, machine, append(command, "--dry-run")...)
+		output, err := p.RunOnTerminal(ctx, machine, append(command, "--dry-run")...)
 		switch {
 		case strings.Contains(output, fmt.Sprintf("  --timeline %d:", servingTimeline)):
 			timeline = []string{"--timeline", fmt.Sprint(servingTimeline)}
 		case slices.Contains(at, "--time") && asksForZxid(output):
-			at = []string{"--zxid", plan.point.zxid.String()}
+			at = []string{"--zxid", plan.point.Zxid.String()}
 		default:
 			return err
 		}
-		p.adviceFollowed.Add(1)
+		p.AdviceFollowed.Add(1)
 		return fmt.Errorf("it asks: %s", output)
 	})
 	if err != nil {
-		return violated(checkBackup, "the dry run of a restore fails: %v", err)
+		return production.Violated(chaos.CheckBackup, "the dry run of a restore fails: %v", err)
 	}
 	// Only one ensemble has ever written at a time, but a wrong clock can make two sites seem to have overlapped.
 	if timeline != nil && !p.hasClockStepped() {
-		return violated(checkBackup, "a restore asks for --timeline, although only timeline %d can be meant", servingTimeline)
+		return production.Violated(chaos.CheckBackup, "a restore asks for --timeline, although only timeline %d can be meant", servingTimeline)
 	}
 	return nil
 }
 
 func (p *procedure) hasClockStepped() bool {
-	stepsClock := func(f Fault) bool { return f == ClockForward || f == ClockBack }
-	return stepsClock(p.fault) || slices.ContainsFunc(p.report.Events, func(e FaultEvent) bool { return stepsClock(e.Fault) || stepsClock(e.ConcurrentFault) })
+	stepsClock := func(f chaos.Fault) bool { return f == chaos.ClockForward || f == chaos.ClockBack }
+	return stepsClock(p.fault) || slices.ContainsFunc(p.Report.Events, func(e chaos.FaultEvent) bool { return stepsClock(e.Fault) || stepsClock(e.ConcurrentFault) })
 }
 
 // asksForZxid reports whether a restore has refused a time, or warned that it may be off, because a clock has stepped.
@@ -89,39 +91,39 @@ func asksForZxid(output string) bool {
 // verifyRestored checks that a server has the ledger's state that a plan asks for, and narrows the plan to that state.
 func (p *procedure) verifyRestored(server *servers.Server, plan *restorePlan) error {
 	var tree clients.Tree
-	err := p.eventually(p.ctx, func(ctx context.Context) error {
-		conn, err := dialAs(ctx, superuser, server.Addr)
+	err := p.Eventually(p.ctx, func(ctx context.Context) error {
+		conn, err := chaos.DialAs(ctx, chaos.Superuser, server.Addr)
 		if err != nil {
 			return err
 		}
-		defer closeSession(ctx, conn)
-		tree, err = clients.ReadTree(ctx, conn, ledgerPath)
+		defer chaos.CloseSession(ctx, conn)
+		tree, err = clients.ReadTree(ctx, conn, production.LedgerPath)
 		return err
 	})
-	if root := tree[ledgerPath].Stat; plan.toEnd && root.Version > plan.point.number {
-		plan.point = ledgerPoint{number: root.Version, zxid: root.Mzxid, at: plan.point.at}
+	if root := tree[production.LedgerPath].Stat; plan.toEnd && root.Version > plan.point.Number {
+		plan.point = production.LedgerPoint{Number: root.Version, Zxid: root.Mzxid, At: plan.point.At}
 	}
 	plan.toEnd = false
-	p.report.Checked[checkBackup]++
-	if err := cmp.Or(err, p.ledger.compare(tree, plan.point)); err != nil {
-		return violated(checkBackup, "%s was restored by '%s', but %v", filepath.Base(server.Dir), strings.Join(plan.command, " "), err)
+	p.Report.Checked[chaos.CheckBackup]++
+	if err := cmp.Or(err, p.Ledger.Compare(tree, plan.point)); err != nil {
+		return production.Violated(chaos.CheckBackup, "%s was restored by '%s', but %v", filepath.Base(server.Dir), strings.Join(plan.command, " "), err)
 	}
 	return nil
 }
 
 // restoreDrill restores the backup to a standalone server, while the ensemble serves and the backup is killed and restarted.
 func (p *procedure) restoreDrill() error {
-	if err := errors.Join(p.stopBackup(), p.startBackup()); err != nil {
+	if err := errors.Join(p.StopBackup(), p.StartBackup()); err != nil {
 		return err
 	}
-	spare := p.firstSpare()
-	spec, err := p.emptySpare(spare)
+	spare := p.FirstSpare()
+	spec, err := p.EmptySpare(spare)
 	if err != nil {
 		return err
 	}
-	spec.Config = slices.DeleteFunc(spec.Config, isMembershipLine)
-	lines := append([]string{"dataDir=" + p.file(spare, "data")}, spec.Config...)
-	if err := installStore(p.zooCfg(spare), []byte(strings.Join(lines, "\n"))); err != nil {
+	spec.Config = slices.DeleteFunc(spec.Config, production.IsMembershipLine)
+	lines := append([]string{"dataDir=" + p.File(spare, "data")}, spec.Config...)
+	if err := chaos.InstallStore(p.ZooCfg(spare), []byte(strings.Join(lines, "\n"))); err != nil {
 		return err
 	}
 	plan, err := p.planRestore(spare)
@@ -133,7 +135,7 @@ func (p *procedure) restoreDrill() error {
 	}
 	drill, err := servers.Start(p.ctx, spec)
 	if err != nil {
-		return violated(checkBackup, "the restored server does not start: %v", err)
+		return production.Violated(chaos.CheckBackup, "the restored server does not start: %v", err)
 	}
 	return errors.Join(p.verifyRestored(drill, &plan), drill.Kill())
 }
@@ -144,7 +146,7 @@ func (p *procedure) restoreEnsemble() error {
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(p.stopClients(p.ctx), p.stopBackup()); err != nil {
+	if err := errors.Join(p.StopClients(p.ctx), p.StopBackup()); err != nil {
 		return err
 	}
 	if err := p.stopAll(); err != nil {
@@ -192,10 +194,10 @@ func (p *procedure) startRestored(plan restorePlan, printed string) error {
 		return err
 	}
 	if p.fault == "" { // the servers record the restore when they start, and a fault may take all copies of the event
-		p.expectEvent(event.BackupRestored)
+		p.ExpectEvent(event.BackupRestored)
 	}
 	if strings.Contains(printed, "use 'troupe ensemble finalize'") { // until then, the ensemble may refuse a reconfig
-		p.adviceFollowed.Add(1)
+		p.AdviceFollowed.Add(1)
 		if err := p.finalize(); err != nil {
 			return err
 		}
@@ -208,8 +210,8 @@ func (p *procedure) startRestored(plan restorePlan, printed string) error {
 			return err
 		}
 	}
-	p.ledger.rewind(plan.point)
-	p.epoch = plan.point.zxid.Epoch()
+	p.Ledger.Rewind(plan.point)
+	p.Epoch = plan.point.Zxid.Epoch()
 	return nil
 }
 
@@ -223,7 +225,7 @@ func (p *procedure) undoRestore(printed []string) error {
 	if err := p.start(); err != nil {
 		return err
 	}
-	plan := restorePlan{command: []string{advisedCommand(printed[0])}, point: p.ledger.latest(), toEnd: true}
+	plan := restorePlan{command: []string{production.AdvisedCommand(printed[0])}, point: p.Ledger.Latest(), toEnd: true}
 	for _, server := range p.Servers {
 		if err := p.verifyRestored(server, &plan); err != nil {
 			return err
@@ -234,15 +236,15 @@ func (p *procedure) undoRestore(printed []string) error {
 
 // resumeService starts the continuous backup and the clients after an outage.
 func (p *procedure) resumeService() error {
-	if err := errors.Join(p.onAllMachines(p.removeReplacedData), p.startBackup()); err != nil {
+	if err := errors.Join(p.OnAllMachines(p.removeReplacedData), p.StartBackup()); err != nil {
 		return err
 	}
-	return p.ensureSegment(p.ctx)
+	return p.EnsureSegment(p.ctx)
 }
 
 // removeReplacedData removes the directories that a restore leaves to the operator.
 func (p *procedure) removeReplacedData(machine int) error {
-	dirs, err := filepath.Glob(p.file(machine, "data/troupe.before-*"))
+	dirs, err := filepath.Glob(p.File(machine, "data/troupe.before-*"))
 	for _, dir := range dirs {
 		err = errors.Join(err, os.RemoveAll(dir))
 	}

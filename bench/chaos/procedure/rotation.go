@@ -1,4 +1,4 @@
-package chaos
+package procedure
 
 import (
 	"context"
@@ -9,12 +9,12 @@ import (
 
 // rotateCredentials replaces the quorum secret or the CA. The restart at the end needs links with the new credentials.
 func (p *procedure) rotateCredentials() error {
-	phases, err := p.newQuorumCredentials()
+	phases, err := p.NewQuorumCredentials()
 	if err != nil {
 		return err
 	}
 	for _, phase := range phases {
-		if err := p.onAllMachines(phase); err != nil {
+		if err := p.OnAllMachines(phase); err != nil {
 			return err
 		}
 		if err := p.reloadAll(); err != nil {
@@ -26,18 +26,18 @@ func (p *procedure) rotateCredentials() error {
 
 // reloadAll changes a setting in every zoo.cfg, and reloads each server, one of them during the fault.
 func (p *procedure) reloadAll() error {
-	p.maxClientCnxns++
-	setting := p.connectionLimitLine()
+	p.MaxClientCnxns++
+	setting := p.ConnectionLimitLine()
 	disturbed := p.rnd.IntN(len(p.Servers))
 	for machine := range p.Servers {
-		err := p.editConfig(machine, setting)
+		err := p.EditConfig(machine, setting)
 		if err != nil {
 			return err
 		}
 		if machine == disturbed {
 			err = p.perform(machine, "reload", "zoo.cfg")
 		} else {
-			err = p.runUntilSuccess(p.ctx, machine, "reload", "zoo.cfg")
+			err = p.RunUntilSuccess(p.ctx, machine, "reload", "zoo.cfg")
 		}
 		if err != nil {
 			return err
@@ -52,7 +52,7 @@ func (p *procedure) reloadAll() error {
 func (p *procedure) verifySetting(machine int, setting string) error {
 	key, _, _ := strings.Cut(setting, "=")
 	var conf string
-	err := p.eventually(p.ctx, func(ctx context.Context) (err error) {
+	err := p.Eventually(p.ctx, func(ctx context.Context) (err error) {
 		conf, err = p.Servers[machine].FourLetterWord(ctx, "conf")
 		if err == nil && !strings.Contains(conf, key+"=") { // a server without a leader lists no settings
 			return fmt.Errorf("server.%d answers conf with %q", machine+1, conf)

@@ -1,15 +1,17 @@
-package chaos
+package procedure
 
 import (
 	"errors"
 
+	"troupe/bench/chaos"
+	"troupe/bench/chaos/production"
 	"troupe/bench/servers"
 )
 
 // failOver moves the service to the other site, which then serves until the next failover. In one case of three, the old
 // site is lost without warning.
 func (p *procedure) failOver() error {
-	leave := pick(p.rnd, p.shutDownSite, p.shutDownSite, p.loseSite)
+	leave := chaos.Pick(p.rnd, p.shutDownSite, p.shutDownSite, p.loseSite)
 	mustHave, err := leave()
 	if err != nil {
 		return err
@@ -18,11 +20,11 @@ func (p *procedure) failOver() error {
 		return err
 	}
 	for machine := range p.Servers {
-		if err := p.runUntilSuccess(p.ctx, machine, "stop", "zoo.cfg"); err != nil {
+		if err := p.RunUntilSuccess(p.ctx, machine, "stop", "zoo.cfg"); err != nil {
 			return err
 		}
 	}
-	serving, err := p.latestRange(p.ctx)
+	serving, err := p.LatestRange(p.ctx)
 	if err != nil {
 		return err
 	}
@@ -37,39 +39,39 @@ func (p *procedure) failOver() error {
 	if err := p.startRestored(plan, printed[0]); err != nil {
 		return err
 	}
-	if err := p.perform(p.rnd.IntN(len(p.Servers)), "backup", "zoo.cfg", "--to", p.backupDir()); err != nil {
+	if err := p.perform(p.rnd.IntN(len(p.Servers)), "backup", "zoo.cfg", "--to", p.BackupDir()); err != nil {
 		return err
 	}
 	return p.resumeService()
 }
 
 // shutDownSite stops the serving site after a last backup, and returns the latest acknowledged write.
-func (p *procedure) shutDownSite() (ledgerPoint, error) {
-	if err := errors.Join(p.stopClients(p.ctx), p.stopBackup()); err != nil {
-		return ledgerPoint{}, err
+func (p *procedure) shutDownSite() (production.LedgerPoint, error) {
+	if err := errors.Join(p.StopClients(p.ctx), p.StopBackup()); err != nil {
+		return production.LedgerPoint{}, err
 	}
-	if err := p.perform(p.rnd.IntN(len(p.Servers)), "backup", "zoo.cfg", "--to", p.backupDir()); err != nil {
-		return ledgerPoint{}, err
+	if err := p.perform(p.rnd.IntN(len(p.Servers)), "backup", "zoo.cfg", "--to", p.BackupDir()); err != nil {
+		return production.LedgerPoint{}, err
 	}
-	return p.ledger.latest(), p.stopAll()
+	return p.Ledger.Latest(), p.stopAll()
 }
 
 // loseSite kills the servers of the serving site, whose disks keep writes that the backup lacks. It returns a write that the
 // backup has.
-func (p *procedure) loseSite() (backedUp ledgerPoint, err error) {
-	current, err := p.awaitBackup(p.ctx)
+func (p *procedure) loseSite() (backedUp production.LedgerPoint, err error) {
+	current, err := p.AwaitBackup(p.ctx)
 	if err != nil {
 		return backedUp, err
 	}
-	for _, write := range p.ledger.since(p.stepBegan) {
-		if current.contains(write.zxid) {
+	for _, write := range p.Ledger.Since(p.StepBegan) {
+		if current.Contains(write.Zxid) {
 			backedUp = write
 		}
 	}
-	if err := errors.Join(p.stopBackup(), p.duringFault(func() error { return nil })); err != nil {
+	if err := errors.Join(p.StopBackup(), p.duringFault(func() error { return nil })); err != nil {
 		return backedUp, err
 	}
-	if err := p.stopClients(p.ctx); err != nil {
+	if err := p.StopClients(p.ctx); err != nil {
 		return backedUp, err
 	}
 	return backedUp, p.Ensemble.Ensemble.Kill()
@@ -77,13 +79,13 @@ func (p *procedure) loseSite() (backedUp ledgerPoint, err error) {
 
 // switchSite makes the other site the serving one, and writes its servers' zoo.cfg.
 func (p *procedure) switchSite() error {
-	if err := p.checkLogs(); err != nil {
+	if err := p.CheckLogs(); err != nil {
 		return err
 	}
-	p.deployment = p.otherSite
-	p.membership = ""
-	p.expectedEvents = nil
-	clear(p.damaged)
+	p.Deployment = p.OtherSite
+	p.Membership = ""
+	p.ExpectedEvents = nil
+	clear(p.Damaged)
 	for machine := range p.Servers {
 		if err := servers.WriteConfig(p.ServerSpec(machine)); err != nil {
 			return err

@@ -1,16 +1,17 @@
-package chaos
+package production
 
 import (
 	"context"
 	"slices"
 	"time"
 
+	"troupe/bench/chaos"
 	"troupe/bench/servers"
 )
 
 // growthLimit says when a resource counts as still growing.
 type growthLimit struct {
-	resource resource
+	resource chaos.Resource
 	// noise is by how much the use may rise without a leak, as when all clients move to one server, or the log fills up.
 	noise float64
 	// warmUp is the shortest series that is judged.
@@ -20,10 +21,10 @@ type growthLimit struct {
 }
 
 var growthLimits = []growthLimit{
-	{resource: memoryUse, noise: 24, warmUp: 10 * time.Minute},
-	{resource: openFiles, noise: 40, warmUp: 30 * time.Second},
-	{resource: goroutines, noise: 100, warmUp: 30 * time.Second},
-	{resource: diskUse, noise: 200, warmUp: 10 * time.Minute, survivesRestart: true},
+	{resource: chaos.MemoryUse, noise: 24, warmUp: 10 * time.Minute},
+	{resource: chaos.OpenFiles, noise: 40, warmUp: 30 * time.Second},
+	{resource: chaos.Goroutines, noise: 100, warmUp: 30 * time.Second},
+	{resource: chaos.DiskUse, noise: 200, warmUp: 10 * time.Minute, survivesRestart: true},
 }
 
 // usageSeries is the use of one resource by one server, after each step.
@@ -45,14 +46,14 @@ type growthTracker map[seriesKey]*usageSeries
 func (g growthTracker) add(machine, pid int, at time.Duration, usage servers.ResourceUsage) (judged int, err error) {
 	const minSamples = 9
 	for _, limit := range growthLimits {
-		key := seriesKey{machine: machine, resource: limit.resource.name}
+		key := seriesKey{machine: machine, resource: limit.resource.Name}
 		s := g[key]
 		startsAgain := s != nil && s.pid != pid && !limit.survivesRestart
 		if s == nil || startsAgain {
 			s = &usageSeries{pid: pid, began: at}
 			g[key] = s
 		}
-		s.values = append(s.values, limit.resource.value(usage))
+		s.values = append(s.values, limit.resource.Value(usage))
 		if len(s.values) < minSamples || at-s.began < limit.warmUp {
 			continue
 		}
@@ -63,7 +64,7 @@ func (g growthTracker) add(machine, pid int, at time.Duration, usage servers.Res
 		middle := slices.Min(s.values[third : 2*third])
 		last := slices.Min(s.values[2*third:])
 		if middle-first > limit.noise && last-middle > max(limit.noise, (middle-first)/2) {
-			return judged, violated(checkLevelsOff, "server.%d keeps growing: %s: at least %.0f, %.0f and %.0f in the thirds of %v",
+			return judged, Violated(chaos.CheckLevelsOff, "server.%d keeps growing: %s: at least %.0f, %.0f and %.0f in the thirds of %v",
 				machine+1, key.resource, first, middle, last, (at - s.began).Round(time.Second))
 		}
 	}
@@ -71,15 +72,15 @@ func (g growthTracker) add(machine, pid int, at time.Duration, usage servers.Res
 }
 
 // checkGrowth samples the servers' resources, and checks that their use levels off.
-func (r *productionRun) checkGrowth(ctx context.Context) error {
-	sample, err := r.options.sampleUsage(ctx, r.Ensemble, time.Since(r.began))
+func (r *Run) checkGrowth(ctx context.Context) error {
+	sample, err := r.Options.SampleUsage(ctx, r.Ensemble, time.Since(r.Began))
 	if err != nil {
 		return err
 	}
-	r.report.ResourceSamples = append(r.report.ResourceSamples, sample)
+	r.Report.ResourceSamples = append(r.Report.ResourceSamples, sample)
 	for machine, usage := range sample.ServerUsage {
 		judged, err := r.growth.add(machine, r.Servers[machine].Pid(), sample.At, usage)
-		r.report.Checked[checkLevelsOff] += judged
+		r.Report.Checked[chaos.CheckLevelsOff] += judged
 		if err != nil {
 			return err
 		}

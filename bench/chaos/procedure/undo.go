@@ -1,4 +1,4 @@
-package chaos
+package procedure
 
 import (
 	"context"
@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"troupe/actors/telemetry/event"
+	"troupe/bench/chaos"
+	"troupe/bench/chaos/production"
 	"troupe/bench/checks"
 	"troupe/bench/clients"
 	"troupe/wire"
@@ -19,7 +21,7 @@ const undoPath = "/chaos-undo"
 
 // undoDeletion deletes a subtree, and restores it from a server's log or from the backup.
 func (p *procedure) undoDeletion() error {
-	if _, err := p.awaitBackup(p.ctx); err != nil { // so that the subtree does not fall into a gap
+	if _, err := p.AwaitBackup(p.ctx); err != nil { // so that the subtree does not fall into a gap
 		return err
 	}
 	want, err := p.createRandomSubtree()
@@ -27,10 +29,10 @@ func (p *procedure) undoDeletion() error {
 		return err
 	}
 	intactAt := time.Now()
-	if _, err := p.awaitBackup(p.ctx); err != nil { // also so that the deletion has a later timestamp
+	if _, err := p.AwaitBackup(p.ctx); err != nil { // also so that the deletion has a later timestamp
 		return err
 	}
-	err = p.withSession(p.ctx, func(ctx context.Context, conn *client.Conn) error { return deleteSubtree(ctx, conn, undoPath) })
+	err = p.WithSession(p.ctx, func(ctx context.Context, conn *client.Conn) error { return chaos.DeleteSubtree(ctx, conn, undoPath) })
 	if err != nil {
 		return err
 	}
@@ -38,7 +40,7 @@ func (p *procedure) undoDeletion() error {
 		return err
 	}
 	var got clients.Tree
-	err = p.withSession(p.ctx, func(ctx context.Context, conn *client.Conn) (err error) {
+	err = p.WithSession(p.ctx, func(ctx context.Context, conn *client.Conn) (err error) {
 		if err := conn.Sync(ctx, "/"); err != nil {
 			return err
 		}
@@ -52,7 +54,7 @@ func (p *procedure) undoDeletion() error {
 		return err
 	}
 	if p.fault == "" { // only one server records the event, and a fault may kill it before it has stored that
-		p.expectEvent(event.SubtreeRestored)
+		p.ExpectEvent(event.SubtreeRestored)
 	}
 	differences := checks.CompareTrees(withoutStats(want), withoutStats(got))
 	return p.verifyEffect(len(differences) == 0, "restore --path", "the subtree differs: %.1000s", strings.Join(differences, "; "))
@@ -62,15 +64,15 @@ func (p *procedure) undoDeletion() error {
 func (p *procedure) createRandomSubtree() (tree clients.Tree, err error) {
 	paths := []string{undoPath}
 	for i := range p.rnd.IntN(500) {
-		paths = append(paths, fmt.Sprint(pick(p.rnd, paths...), "/", i))
+		paths = append(paths, fmt.Sprint(chaos.Pick(p.rnd, paths...), "/", i))
 	}
 	var creates []wire.Request
 	for _, path := range paths {
-		creates = append(creates, &wire.Create{Kind: wire.OpCreate, Path: path, Data: pick(p.rnd, nil, []byte{}, randomBytes(p.rnd, 1000)),
-			ACL: pick(p.rnd, wire.OpenACL, wire.ReadACL, creatorACL)})
+		creates = append(creates, &wire.Create{Kind: wire.OpCreate, Path: path, Data: chaos.Pick(p.rnd, nil, []byte{}, chaos.RandomBytes(p.rnd, 1000)),
+			ACL: chaos.Pick(p.rnd, wire.OpenACL, wire.ReadACL, production.CreatorACL)})
 	}
-	err = p.withSession(p.ctx, func(ctx context.Context, conn *client.Conn) (err error) {
-		if err := deleteSubtree(ctx, conn, undoPath); err != nil {
+	err = p.WithSession(p.ctx, func(ctx context.Context, conn *client.Conn) (err error) {
+		if err := chaos.DeleteSubtree(ctx, conn, undoPath); err != nil {
 			return err
 		}
 		if _, err := conn.Multi(ctx, creates...); err != nil {
@@ -85,7 +87,7 @@ func (p *procedure) createRandomSubtree() (tree clients.Tree, err error) {
 // restoreSubtree prints a plan, and runs the command on its last line.
 func (p *procedure) restoreSubtree(intactAt time.Time) error {
 	machine := p.rnd.IntN(len(p.Servers))
-	if _, err := p.awaitBackup(p.ctx); err != nil {
+	if _, err := p.AwaitBackup(p.ctx); err != nil {
 		return err
 	}
 	var plan string
@@ -98,15 +100,15 @@ func (p *procedure) restoreSubtree(intactAt time.Time) error {
 	if err != nil {
 		return err
 	}
-	return p.performAdvice(machine, plan, p.superAuth())
+	return p.performAdvice(machine, plan, p.SuperAuth())
 }
 
 // planUndoByTime returns the plan for the subtree as the backup has it at a time.
 func (p *procedure) planUndoByTime(machine int, at time.Time) (plan string, err error) {
-	plan, err = p.runOnTerminal(p.ctx, machine, p.superAuth(), "restore", "zoo.cfg", "--from", p.backupDir(), "--path", undoPath,
+	plan, err = p.RunOnTerminal(p.ctx, machine, p.SuperAuth(), "restore", "zoo.cfg", "--from", p.BackupDir(), "--path", undoPath,
 		"--time", at.Format(time.RFC3339Nano))
 	if asksForZxid(plan) {
-		return p.planUndo(machine, "--data", p.backupDir())
+		return p.planUndo(machine, "--data", p.BackupDir())
 	}
 	return plan, err
 }
@@ -114,20 +116,20 @@ func (p *procedure) planUndoByTime(machine int, at time.Time) (plan string, err 
 // planUndo finds the deletion with "troupe log", and returns the plan of the command that it suggests. If a server's log
 // does not have enough, it turns to the backup.
 func (p *procedure) planUndo(machine int, source ...string) (plan string, err error) {
-	history, err := p.runOnTerminal(p.ctx, machine, append([]string{"log", undoPath}, source...)...)
+	history, err := p.RunOnTerminal(p.ctx, machine, append([]string{"log", undoPath}, source...)...)
 	if err != nil {
 		return "", err
 	}
-	suggested, err := p.adviceArgs(p.ctx, history)
+	suggested, err := p.AdviceArgs(p.ctx, history)
 	if err != nil {
 		return "", err
 	}
 	if i := slices.Index(suggested, "BACKUP"); i >= 0 {
-		suggested[i] = p.backupDir()
+		suggested[i] = p.BackupDir()
 	}
-	plan, err = p.runOnTerminal(p.ctx, machine, append([]string{p.superAuth()}, suggested...)...)
-	if checkpointCameFirst := errors.Is(err, errCommandFailed) && !slices.Contains(suggested, p.backupDir()); checkpointCameFirst {
-		return p.planUndo(machine, "--data", p.backupDir())
+	plan, err = p.RunOnTerminal(p.ctx, machine, append([]string{p.SuperAuth()}, suggested...)...)
+	if checkpointCameFirst := errors.Is(err, chaos.ErrCommandFailed) && !slices.Contains(suggested, p.BackupDir()); checkpointCameFirst {
+		return p.planUndo(machine, "--data", p.BackupDir())
 	}
 	return plan, blameAdvice(err)
 }

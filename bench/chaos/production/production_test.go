@@ -1,4 +1,4 @@
-package chaos
+package production
 
 import (
 	"os"
@@ -7,11 +7,12 @@ import (
 	"testing"
 	"time"
 
+	"troupe/bench/chaos"
 	"troupe/bench/servers"
 )
 
 func TestPlanProduction_ALongerRunRepeatsAShorterOne(t *testing.T) {
-	faults := allFaultNames(ProductionWorkload)
+	faults := chaos.AllFaultNames(chaos.ProductionWorkload)
 	short := planProduction(7, faults, 3, time.Minute)
 	long := planProduction(7, faults, 3, 2*time.Hour)
 	if !slices.Equal(short, long[:len(short)]) {
@@ -20,30 +21,22 @@ func TestPlanProduction_ALongerRunRepeatsAShorterOne(t *testing.T) {
 }
 
 func TestPlanProduction_RunsEachProcedureDuringEachFault(t *testing.T) {
-	faults := allFaultNames(ProductionWorkload)
+	faults := chaos.AllFaultNames(chaos.ProductionWorkload)
 	for voters, wantOmitted := range map[int]int{3: 10, 5: 0} {
-		planned := make(map[[2]Fault]bool)
+		planned := make(map[[2]chaos.Fault]bool)
 		for _, step := range planProduction(7, faults, voters, 20*time.Hour) {
-			planned[[2]Fault{step.Fault, step.ConcurrentFault}] = true
+			planned[[2]chaos.Fault{step.Fault, step.ConcurrentFault}] = true
 		}
 		var omitted []string
-		for procedure := range procedures {
+		for _, procedure := range faults {
 			for _, f := range faults {
-				if !f.info().has(traitProcedure|traitStuck) && !planned[[2]Fault{procedure, f}] {
-					omitted = append(omitted, name(procedure, f))
+				if procedure.IsProcedure() && !f.IsProcedure() && !f.IsStuck() && !planned[[2]chaos.Fault{procedure, f}] {
+					omitted = append(omitted, chaos.StepName(procedure, f))
 				}
 			}
 		}
 		if len(omitted) != wantOmitted {
 			t.Errorf("with %d voters, the plan omits %q, want only the %d in which a majority loses its data or vote", voters, omitted, wantOmitted)
-		}
-	}
-}
-
-func TestProcedures_ImplementExactlyTheListedOnes(t *testing.T) {
-	for _, f := range Faults {
-		if runs := procedures[f.Fault] != nil; runs != f.has(traitProcedure) {
-			t.Errorf("%s runs as a procedure: %t, want %t", f.Fault, runs, !runs)
 		}
 	}
 }
@@ -55,22 +48,9 @@ func TestAdvisedCommand(t *testing.T) {
 		"Nothing was changed. To apply this plan:\n  troupe restore zoo.cfg --path '/a b' --apply\nBye":        "troupe restore zoo.cfg --path '/a b' --apply",
 		"troupe: see 'troupe help', or run 'troupe status' on the other voters":                                "",
 	} {
-		if got := advisedCommand(output); got != want {
+		if got := AdvisedCommand(output); got != want {
 			t.Errorf("advisedCommand(%q) = %q, want %q", output, got, want)
 		}
-	}
-}
-
-func TestDrawProfile_AFlagChangesOnlyItsOwnSetting(t *testing.T) {
-	drawn := Defaults()
-	drawn.drawProfile(func(string) bool { return false })
-	given := Defaults()
-	given.Voters = 7
-	given.drawProfile(func(flag string) bool { return flag == "servers" })
-	want := drawn.profile
-	want.Voters = 7
-	if given.profile != want {
-		t.Errorf("profile = %+v, want %+v", given.profile, want)
 	}
 }
 
@@ -96,17 +76,6 @@ func TestGrowthTracker_ReportsOnlyGrowthThatGoesOn(t *testing.T) {
 	}
 }
 
-func TestFlagsToRepeat_QuotesForTheShell(t *testing.T) {
-	flags := New(nil).Flags()
-	if err := flags.Parse([]string{"--seed=3", "--faults=scale,loss", "--binary=/it's here", "--tls"}); err != nil {
-		t.Fatal(err)
-	}
-	want := []string{"--faults=scale,loss", `--binary="/it's here"`, "--tls=true"}
-	if got := flagsToRepeat(flags); !slices.Equal(got, want) {
-		t.Errorf("flags = %q, want %q", got, want)
-	}
-}
-
 func TestRotateIfLarge_BoundsALog(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "server.log")
 	if err := os.WriteFile(path, make([]byte, maxLogBytes+1), 0o644); err != nil {
@@ -116,5 +85,18 @@ func TestRotateIfLarge_BoundsALog(t *testing.T) {
 		if rotated, err := rotateIfLarge(path); err != nil || rotated != want {
 			t.Errorf("rotated = %t, %v; want %t", rotated, err, want)
 		}
+	}
+}
+
+func TestPlanProduction_StuckFaultsLeaveTheOtherStepsAsTheyWere(t *testing.T) {
+	all := chaos.AllFaultNames(chaos.ProductionWorkload)
+	isStuck := func(f chaos.Fault) bool { return f.IsStuck() }
+	steps := planProduction(7, all, 3, time.Hour)
+	rest := slices.DeleteFunc(slices.Clone(steps), func(s chaos.FaultStep) bool { return isStuck(s.Fault) })
+	if want := len(rest) / 2 / pairsPerStuckFault; len(steps)-len(rest) != want {
+		t.Errorf("the plan has %d stuck faults, want %d", len(steps)-len(rest), want)
+	}
+	if !slices.Equal(rest, planProduction(7, slices.DeleteFunc(all, isStuck), 3, time.Hour)) {
+		t.Error("the stuck faults have changed the other steps")
 	}
 }

@@ -1,15 +1,16 @@
-package chaos
+package procedure
 
 import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"net/http/cookiejar"
 	"os"
 	"strings"
 
+	"troupe/bench/chaos"
+	"troupe/bench/chaos/production"
 	"troupe/wire"
 	"troupe/wire/client"
 )
@@ -17,7 +18,7 @@ import (
 // diagnosticOutput is the file to which diagnosticCommands write, in the machine's directory.
 const diagnosticOutput = "diagnosis.out"
 
-// superAuthPlaceholder stands for deployment.superAuth in a command.
+// superAuthPlaceholder stands for deployment.SuperAuth in a command.
 const superAuthPlaceholder = "AS_SUPER_USER"
 
 // What operators and monitoring systems ask of a server.
@@ -28,9 +29,9 @@ var (
 		"top zoo.cfg --once",
 		"sessions zoo.cfg",
 		"log-level zoo.cfg --set debug --for 1s",
-		"log " + ledgerPath + " zoo.cfg",
+		"log " + production.LedgerPath + " zoo.cfg",
 		"debug zoo.cfg --cpu-profile 0 --to " + diagnosticOutput,
-		superAuthPlaceholder + " export zoo.cfg --path " + ledgerPath + " --to " + diagnosticOutput,
+		superAuthPlaceholder + " export zoo.cfg --path " + production.LedgerPath + " --to " + diagnosticOutput,
 	}
 	diagnosticWords = []string{"mntr", "stat", "cons", "dump", "wchs", "wchc", "wchp", "dirs", "envi", "hash", "isro"}
 	diagnosticURLs  = []string{
@@ -38,7 +39,7 @@ var (
 		"/commands/monitor", "/commands/stats", "/commands/connections", "/commands/dump", "/commands/watches",
 		"/commands/watches_by_path", "/commands/leader", "/commands/zabstate", "/commands/servers",
 		"/console/", "/console/overview?minutes=5", "/console/subtrees", "/console/course",
-		"/console/znode?path=" + ledgerPath, "/console/export_subtree?path=" + ledgerPath,
+		"/console/znode?path=" + production.LedgerPath, "/console/export_subtree?path=" + production.LedgerPath,
 	}
 )
 
@@ -59,14 +60,14 @@ func (p *procedure) diagnose() error {
 	}
 	for _, command := range diagnosticCommands {
 		requests = append(requests, func(ctx context.Context) error {
-			_, err := p.run(ctx, machine, strings.Fields(strings.Replace(command, superAuthPlaceholder, p.superAuth(), 1))...)
-			return errors.Join(err, os.RemoveAll(p.file(machine, diagnosticOutput)))
+			_, err := p.Command(ctx, machine, strings.Fields(strings.Replace(command, superAuthPlaceholder, p.SuperAuth(), 1))...)
+			return errors.Join(err, os.RemoveAll(p.File(machine, diagnosticOutput)))
 		})
 	}
 	order := p.rnd.Perm(len(requests))
 	err := p.duringFault(func() error {
 		for _, i := range order {
-			if err := p.eventually(p.ctx, requests[i]); err != nil {
+			if err := p.Eventually(p.ctx, requests[i]); err != nil {
 				return err
 			}
 		}
@@ -80,12 +81,12 @@ func (p *procedure) diagnose() error {
 
 // verifyBackupFiles runs "troupe backup verify" only once, because it must not mistake the running backup's merges for damage.
 func (p *procedure) verifyBackupFiles() error {
-	if _, err := p.awaitBackup(p.ctx); err != nil {
+	if _, err := p.AwaitBackup(p.ctx); err != nil {
 		return err
 	}
-	p.report.Checked[checkBackup]++
-	if _, err := p.run(p.ctx, 0, "backup", "verify", p.backupDir()); err != nil {
-		return violated(checkBackup, "%v", err)
+	p.Report.Checked[chaos.CheckBackup]++
+	if _, err := p.Command(p.ctx, 0, "backup", "verify", p.BackupDir()); err != nil {
+		return production.Violated(chaos.CheckBackup, "%v", err)
 	}
 	return nil
 }
@@ -96,31 +97,12 @@ func (p *procedure) browse(ctx context.Context, machine int) error {
 	if err != nil {
 		return err
 	}
-	browser := &http.Client{Jar: jar, Transport: transportOn(func() error { return p.network.Enter(p.lanHost(machine)) })}
+	browser := &http.Client{Jar: jar, Transport: chaos.TransportOn(func() error { return p.Network.Enter(p.LANHost(machine)) })}
 	defer browser.CloseIdleConnections()
-	user, password, _ := strings.Cut(superuser, ":")
-	err = adminRequest(ctx, browser, http.MethodPost, "/console/login", fmt.Sprintf(`{"user":%q,"password":%q,"path":"/"}`, user, password))
+	user, password, _ := strings.Cut(chaos.Superuser, ":")
+	err = chaos.AdminRequest(ctx, browser, http.MethodPost, "/console/login", fmt.Sprintf(`{"user":%q,"password":%q,"path":"/"}`, user, password))
 	for _, path := range diagnosticURLs {
-		err = errors.Join(err, adminRequest(ctx, browser, http.MethodGet, path, ""))
-	}
-	return err
-}
-
-func adminRequest(ctx context.Context, browser *http.Client, method, path, body string) error {
-	request, err := http.NewRequestWithContext(ctx, method, "http://127.0.0.1:8080"+path, strings.NewReader(body))
-	if err != nil {
-		return err
-	}
-	request.Header.Set("Content-Type", "application/json")
-	request.Header.Set("Authorization", "digest "+superuser)
-	response, err := browser.Do(request)
-	if err != nil {
-		return err
-	}
-	defer response.Body.Close()
-	text, err := io.ReadAll(response.Body)
-	if err == nil && response.StatusCode != http.StatusOK {
-		return fmt.Errorf("%s %s: %s: %.300s", method, path, response.Status, text)
+		err = errors.Join(err, chaos.AdminRequest(ctx, browser, http.MethodGet, path, ""))
 	}
 	return err
 }
@@ -129,26 +111,26 @@ func adminRequest(ctx context.Context, browser *http.Client, method, path, body 
 func (p *procedure) endSession() error {
 	var owner *client.Conn
 	var path string
-	err := p.eventually(p.ctx, func(ctx context.Context) (err error) {
-		owner, err = dialAs(ctx, superuser, p.Addrs(p.rnd.IntN(len(p.Servers)))...)
+	err := p.Eventually(p.ctx, func(ctx context.Context) (err error) {
+		owner, err = chaos.DialAs(ctx, chaos.Superuser, p.Addrs(p.rnd.IntN(len(p.Servers)))...)
 		if err != nil {
 			return err
 		}
-		path, err = owner.Create(ctx, fmt.Sprint("/chaos-owner-", owner.SessionID()), nil, creatorACL, wire.ModeEphemeral)
+		path, err = owner.Create(ctx, fmt.Sprint("/chaos-owner-", owner.SessionID()), nil, production.CreatorACL, wire.ModeEphemeral)
 		if err != nil {
-			closeSession(ctx, owner)
+			chaos.CloseSession(ctx, owner)
 		}
 		return err
 	})
 	if err != nil {
 		return err
 	}
-	defer closeSession(p.ctx, owner)
+	defer chaos.CloseSession(p.ctx, owner)
 	machine := p.rnd.IntN(len(p.Servers))
 	var reportedSuccess, remains bool
 	err = p.duringFault(func() error {
-		return p.withSession(p.ctx, func(ctx context.Context, conn *client.Conn) error {
-			_, commandErr := p.run(ctx, machine, "sessions", "zoo.cfg", "--end", fmt.Sprint(owner.SessionID()))
+		return p.WithSession(p.ctx, func(ctx context.Context, conn *client.Conn) error {
+			_, commandErr := p.Command(ctx, machine, "sessions", "zoo.cfg", "--end", fmt.Sprint(owner.SessionID()))
 			reportedSuccess = reportedSuccess || commandErr == nil
 			if err := conn.Sync(ctx, "/"); err != nil {
 				return err

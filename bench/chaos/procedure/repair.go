@@ -1,4 +1,4 @@
-package chaos
+package procedure
 
 import (
 	"context"
@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 
 	"troupe/actors/telemetry/event"
+	"troupe/bench/chaos"
+	"troupe/bench/chaos/production"
 )
 
 // repairFollower deletes the newest file of a stopped follower's log, and repairs the follower before it starts.
@@ -16,7 +18,7 @@ func (p *procedure) repairFollower() error {
 	if err := p.kill(machine); err != nil {
 		return err
 	}
-	if err := removeNewestJournal(p.file(machine, "data"), p.rnd); err != nil {
+	if err := removeNewestJournal(p.File(machine, "data"), p.rnd); err != nil {
 		return err
 	}
 	wasIntact, err := p.hasIntactFiles(machine) // the file may have held no write yet
@@ -30,15 +32,15 @@ func (p *procedure) repairFollower() error {
 		return err
 	}
 	if !wasIntact && !p.killedCommand { // the command records the event last
-		p.expectEvent(event.DiskRepairedByOperator)
+		p.ExpectEvent(event.DiskRepairedByOperator)
 	}
 	return p.start(machine)
 }
 
 func (p *procedure) hasIntactFiles(machine int) (bool, error) {
 	var checked struct{ Outcome, Damage string }
-	err := p.query(p.ctx, &checked, machine, "check", "zoo.cfg")
-	if errors.Is(err, errCommandFailed) {
+	err := p.Query(p.ctx, &checked, machine, "check", "zoo.cfg")
+	if errors.Is(err, chaos.ErrCommandFailed) {
 		return false, nil
 	}
 	return checked.Outcome == "start" && checked.Damage == "", err
@@ -48,15 +50,15 @@ func (p *procedure) hasIntactFiles(machine int) (bool, error) {
 // them intact.
 func (p *procedure) repairRunningServer() error {
 	machine := p.rnd.IntN(len(p.Servers))
-	p.touched = append(p.touched, machine)
-	damage := pick(p.rnd, flipBit, removeNewestJournal, removeAllFiles)
+	p.Touched = append(p.Touched, machine)
+	damage := chaos.Pick(p.rnd, chaos.FlipBit, removeNewestJournal, removeAllFiles)
 	// The server may delete the chosen file first.
-	if err := p.eventually(p.ctx, func(context.Context) error { return damage(p.file(machine, "data"), p.rnd) }); err != nil {
+	if err := p.Eventually(p.ctx, func(context.Context) error { return damage(p.File(machine, "data"), p.rnd) }); err != nil {
 		return err
 	}
 	var err error
 	// The status has no advice if the damage is latent, or if the server has begun to repair itself.
-	if status, _ := p.runOnTerminal(p.ctx, machine, "status", "zoo.cfg"); advisedCommand(status) != "" {
+	if status, _ := p.RunOnTerminal(p.ctx, machine, "status", "zoo.cfg"); production.AdvisedCommand(status) != "" {
 		err = p.performAdvice(machine, status)
 	} else {
 		err = p.perform(machine, "repair", "zoo.cfg")
@@ -64,7 +66,7 @@ func (p *procedure) repairRunningServer() error {
 	if err != nil {
 		return err
 	}
-	if _, err := p.awaitHealthy(p.ctx); err != nil {
+	if _, err := p.AwaitHealthy(p.ctx); err != nil {
 		return err
 	}
 	if err := p.kill(machine); err != nil {
@@ -85,7 +87,7 @@ func (p *procedure) verifyRepaired(machine int) error {
 }
 
 func removeNewestJournal(data string, _ *rand.Rand) error {
-	journal, err := newestJournal(filepath.Join(data, "troupe"))
+	journal, err := chaos.NewestJournal(filepath.Join(data, "troupe"))
 	if err != nil {
 		return err
 	}

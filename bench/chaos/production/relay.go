@@ -1,4 +1,4 @@
-package chaos
+package production
 
 import (
 	"bufio"
@@ -12,6 +12,7 @@ import (
 
 	"troupe/actors/security/sasl"
 	"troupe/actors/sys/thread"
+	"troupe/bench/chaos"
 	"troupe/bench/servers/lan"
 	"troupe/wire"
 )
@@ -24,10 +25,10 @@ type relay struct {
 }
 
 // startTLSRelay starts a relay on a machine. It refuses the machines themselves, so that the commands have to use TLS.
-func (d *deployment) startTLSRelay(machine int, trusted *ca) error {
+func (d *Deployment) startTLSRelay(machine int, trusted *chaos.CA) error {
 	onMachine := func(do func() error) error {
 		return thread.RunOnLockedThread(func() error {
-			if err := d.network.Enter(d.lanHost(machine)); err != nil {
+			if err := d.Network.Enter(d.LANHost(machine)); err != nil {
 				return err
 			}
 			return do()
@@ -46,9 +47,9 @@ func (d *deployment) startTLSRelay(machine int, trusted *ca) error {
 		return err
 	}
 	d.relays = append(d.relays, listener)
-	r := &relay{useSASL: d.options.profile.RequireClientAuth, tls: &tls.Config{ServerName: d.ipOf(machine), RootCAs: x509.NewCertPool(),
+	r := &relay{useSASL: d.Options.Profile.RequireClientAuth, tls: &tls.Config{ServerName: d.ipOf(machine), RootCAs: x509.NewCertPool(),
 		Certificates: []tls.Certificate{certificate}, ClientSessionCache: tls.NewLRUClientSessionCache(1)}}
-	r.tls.RootCAs.AppendCertsFromPEM(trusted.text)
+	r.tls.RootCAs.AppendCertsFromPEM(trusted.Text)
 	r.dial = func() (server net.Conn, err error) {
 		err = onMachine(func() (err error) { // so that a network fault hits each request once
 			server, err = net.Dial("tcp", fmt.Sprint(d.ipOf(machine), ":", tlsPort))
@@ -64,7 +65,7 @@ func (d *deployment) startTLSRelay(machine int, trusted *ca) error {
 	return nil
 }
 
-func (d *deployment) closeRelays() (err error) {
+func (d *Deployment) closeRelays() (err error) {
 	for _, listener := range d.relays {
 		err = errors.Join(err, listener.Close())
 	}
@@ -135,7 +136,7 @@ func openSession(client io.Writer, requests *bufio.Reader, server net.Conn) erro
 }
 
 func authenticate(server net.Conn) error {
-	login := sasl.NewDigestClient(relayUser, sasl.Password(appPassword))
+	login := sasl.NewDigestClient(relayUser, sasl.Password(chaos.AppPassword))
 	var challenge []byte
 	for xid := wire.Xid(1); ; xid++ {
 		token, done, err := login.Step(challenge)

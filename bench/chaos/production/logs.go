@@ -1,4 +1,4 @@
-package chaos
+package production
 
 import (
 	"bytes"
@@ -10,71 +10,56 @@ import (
 	"syscall"
 
 	"troupe/actors/telemetry/event"
+	"troupe/bench/chaos"
 	"troupe/bench/servers/alarms"
 )
 
 // maxLogBytes is the size above which a log is rotated between two segments.
 const maxLogBytes = 8 << 20
 
-// checkLogs checks what the servers have logged since the last call, and that no command has crashed: the operator would
+// CheckLogs checks what the servers have logged since the last call, and that no command has crashed: the operator would
 // just run it again.
-func (r *productionRun) checkLogs() error {
-	crashes, err := findBugs(r.sharedFile(operatorLog))
+func (r *Run) CheckLogs() error {
+	crashes, err := chaos.FindBugs(r.sharedFile(chaos.OperatorLog))
 	if len(crashes) > 0 {
-		err = violated(checkSound, "a command has crashed: %s; see %s", crashes[0], operatorLog)
+		err = Violated(chaos.CheckSound, "a command has crashed: %s; see %s", crashes[0], chaos.OperatorLog)
 	}
-	return errors.Join(err, r.onAllMachines(r.checkLog))
+	return errors.Join(err, r.OnAllMachines(r.checkLog))
 }
 
-func (r *productionRun) checkLog(machine int) error {
+func (r *Run) checkLog(machine int) error {
 	text, err := r.readNewLines(machine)
 	if err != nil {
 		return err
 	}
-	if machine < r.firstSpare() && !r.isTouched(machine) {
-		r.report.Checked[checkNoAlarm]++
+	if machine < r.FirstSpare() && !r.isTouched(machine) {
+		r.Report.Checked[chaos.CheckNoAlarm]++
 	}
 	for line := range bytes.Lines(text) {
-		if bug := bugPattern.Find(line); bug != nil {
-			return violated(checkSound, "server.%d: %s", machine+1, bug)
+		if bug := chaos.BugPattern.Find(line); bug != nil {
+			return Violated(chaos.CheckSound, "server.%d: %s", machine+1, bug)
 		}
 		alarm, isAlarm := alarms.Parse(line)
 		switch {
 		case !isAlarm:
 		case !r.isTouched(machine):
-			return violated(checkNoAlarm, "no fault has touched server.%d, but it has logged %.1000s", machine+1, alarm.Line)
+			return Violated(chaos.CheckNoAlarm, "no fault has touched server.%d, but it has logged %.1000s", machine+1, alarm.Line)
 		case !slices.Contains(r.explained, alarm.Code) && !slices.Contains(r.explainedEarlier, alarm.Code):
-			return violated(checkNoAlarm, "the faults of server.%d do not explain that it has logged %.1000s", machine+1, alarm.Line)
-		case alarm.Code == event.DiskRepair.Code && r.damaged[machine]:
-			r.expectEvent(event.DiskRepair)
+			return Violated(chaos.CheckNoAlarm, "the faults of server.%d do not explain that it has logged %.1000s", machine+1, alarm.Line)
+		case alarm.Code == event.DiskRepair.Code && r.Damaged[machine]:
+			r.ExpectEvent(event.DiskRepair)
 		}
 	}
 	return nil
 }
 
-// alarmsOf returns the alarms that a fault or procedure explains on the servers that it hits. None explains a split brain,
-// lost writes or a digest mismatch, since none causes one.
-func alarmsOf(f Fault) []string {
-	switch f {
-	case PauseLeader, PauseFollower, PauseAll:
-		return alarms.OfStall
-	case DiskSlow, DelayActor, HangDisk, StallActor, SlowActor:
-		return alarms.OfStuck
-	case DiskFull, DiskError, LoseUnsynced, TruncateFollowerWAL, CorruptFollowerWAL, Repair, RepairRunning:
-		return alarms.OfDiskFault
-	case PanicActor:
-		return alarms.OfPanic
-	}
-	return nil
-}
-
-func (r *productionRun) isTouched(machine int) bool {
-	return slices.Contains(r.touched, machine) || slices.Contains(r.touchedEarlier, machine)
+func (r *Run) isTouched(machine int) bool {
+	return slices.Contains(r.Touched, machine) || slices.Contains(r.touchedEarlier, machine)
 }
 
 // readNewLines returns the complete lines that a machine's server has logged since the last call.
-func (r *productionRun) readNewLines(machine int) ([]byte, error) {
-	log, err := os.Open(r.file(machine, "server.log"))
+func (r *Run) readNewLines(machine int) ([]byte, error) {
+	log, err := os.Open(r.File(machine, "server.log"))
 	if errors.Is(err, os.ErrNotExist) { // a spare that has not been used
 		return nil, nil
 	}
@@ -90,30 +75,30 @@ func (r *productionRun) readNewLines(machine int) ([]byte, error) {
 
 // dumpGoroutines makes the servers log their stacks, which tell a deadlock from a lack of CPU. The clients should still be
 // running, because a server may recover as soon as they stop.
-func (r *productionRun) dumpGoroutines() (err error) {
+func (r *Run) dumpGoroutines() (err error) {
 	for _, s := range r.Servers {
 		if s != nil { // a failover may have failed before the site's first start
 			err = errors.Join(err, s.Signal(syscall.SIGQUIT))
 		}
 	}
-	for _, spare := range r.spares {
+	for _, spare := range r.Spares {
 		err = errors.Join(err, spare.Signal(syscall.SIGQUIT))
 	}
 	return err
 }
 
 // rotateLogs rotates the logs of the servers and of the commands.
-func (r *productionRun) rotateLogs() error {
-	for _, name := range []string{operatorLog, backupLog} {
+func (r *Run) rotateLogs() error {
+	for _, name := range []string{chaos.OperatorLog, chaos.BackupLog} {
 		if _, err := rotateIfLarge(r.sharedFile(name)); err != nil {
 			return err
 		}
 	}
-	return r.onAllMachines(func(machine int) error {
+	return r.OnAllMachines(func(machine int) error {
 		if err := r.checkLog(machine); err != nil {
 			return err
 		}
-		rotated, err := rotateIfLarge(r.file(machine, "server.log"))
+		rotated, err := rotateIfLarge(r.File(machine, "server.log"))
 		if rotated {
 			r.logOffsets[machine] = 0
 		}
