@@ -108,7 +108,7 @@ func TestArch_ImportsRunOneWay(t *testing.T) {
 }
 
 // layers are the directories of actors, lowest first. Each may import only those before it.
-var layers = []string{"properties", "sys", "inject", "protoactor", "supervise", "state", "telemetry", "security", "config", "admission", "data", "ensemble", "clientconn", "admin"}
+var layers = []string{"sys", "inject", "protoactor", "supervise", "state", "telemetry", "security", "config", "admission", "data", "ensemble", "clientconn", "admin"}
 
 // TestArch_LayersImportOnlyLowerLayers also checks that each layer has a doc.go.
 func TestArch_LayersImportOnlyLowerLayers(t *testing.T) {

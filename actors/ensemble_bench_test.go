@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"troupe/actors/config"
-	"troupe/actors/config/serverlist"
+	"troupe/cluster/membership"
 	"troupe/wire"
 	"troupe/wire/client"
 )
@@ -67,9 +67,9 @@ func benchmarkSet(b *testing.B, sessions, outstanding int) {
 // startEnsemble starts servers and returns their client addresses once all serve.
 func startEnsemble(b *testing.B, n int) (addrs []string) {
 	e := &ensemble{servers: make([]*Server, n)}
-	var list []serverlist.Server
+	var list []membership.Server
 	for i, port := range freePorts(b, n) {
-		list = append(list, serverlist.Server{ID: wire.ServerID(i + 1), Host: "127.0.0.1", QuorumPort: port, ElectionPort: 1})
+		list = append(list, membership.Server{ID: wire.ServerID(i + 1), Host: "127.0.0.1", QuorumPort: port, ElectionPort: 1})
 	}
 	for i := range n {
 		cfg := config.Default()

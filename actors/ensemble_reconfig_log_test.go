@@ -9,8 +9,8 @@ import (
 	"troupe/actors/actortest/logtest"
 	"troupe/actors/actortest/wait"
 	"troupe/actors/config"
-	"troupe/actors/config/serverlist"
 	"troupe/bench/servers/servertest"
+	"troupe/cluster/membership"
 	"troupe/persistence"
 	"troupe/wire"
 	"troupe/wire/schema"
@@ -25,7 +25,7 @@ func TestEnsemble_RestartsWithAnUncommittedReconfig(t *testing.T) {
 	for i := range e.servers {
 		e.stop(i)
 	}
-	lists := schema.MembershipChange{OldMembership: serverlist.FormatServers(list[:3]), NewMembership: serverlist.FormatServers(list)}
+	lists := schema.MembershipChange{OldMembership: membership.FormatServers(list[:3]), NewMembership: membership.FormatServers(list)}
 	for _, cfg := range e.configs[:3] {
 		state, log, _, err := persistence.Open(cfg.DataDir, cfg.DataLogDir, persistence.Options{})
 		if err != nil {
@@ -88,7 +88,7 @@ func withWipedSeed(t *testing.T, znodes ...string) *ensemble {
 		e.leader()
 		if i > 0 {
 			all[i].ClientPort = 1
-			e.reconfig(ctx, &wire.Reconfig{Joining: strings.TrimSpace(serverlist.FormatServers(all[i : i+1])), ConfigID: -1})
+			e.reconfig(ctx, &wire.Reconfig{Joining: strings.TrimSpace(membership.FormatServers(all[i : i+1])), ConfigID: -1})
 		}
 	}
 	for _, path := range znodes {

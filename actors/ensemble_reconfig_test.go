@@ -11,7 +11,7 @@ import (
 	"troupe/actors/actortest/wait"
 	"troupe/actors/admin/monitor"
 	"troupe/actors/config"
-	"troupe/actors/config/serverlist"
+	"troupe/cluster/membership"
 	"troupe/wire"
 	"troupe/wire/client"
 )
@@ -40,7 +40,7 @@ func reconfigurable(c *config.Config) {
 func (e *ensemble) joining(i int) string {
 	s := e.configs[3].Servers[i]
 	s.ClientPort = 1
-	return strings.TrimSpace(serverlist.FormatServers([]serverlist.Server{s}))
+	return strings.TrimSpace(membership.FormatServers([]membership.Server{s}))
 }
 
 // reconfig sends a reconfig request to any server that answers, and returns the new configuration.

@@ -13,9 +13,9 @@ import (
 	"troupe/actors/actortest/wait"
 	"troupe/actors/clientconn/session"
 	"troupe/actors/config"
-	"troupe/actors/config/serverlist"
 	"troupe/actors/telemetry/metrics"
 	"troupe/bench/servers"
+	"troupe/cluster/membership"
 	"troupe/wire"
 	"troupe/wire/client"
 )
@@ -45,9 +45,9 @@ func newEnsemble(t *testing.T, n int, change ...func(*config.Config)) *ensemble 
 	t.Helper()
 	e := &ensemble{T: t, servers: make([]*Server, n), roles: make([]*metrics.Registry, n)}
 	ports := freePorts(t, n)
-	var list []serverlist.Server
+	var list []membership.Server
 	for i := range n {
-		list = append(list, serverlist.Server{ID: wire.ServerID(i + 1), Host: "127.0.0.1", QuorumPort: ports[i], ElectionPort: 1})
+		list = append(list, membership.Server{ID: wire.ServerID(i + 1), Host: "127.0.0.1", QuorumPort: ports[i], ElectionPort: 1})
 	}
 	for i := range n {
 		cfg := testConfig(t)
@@ -227,7 +227,7 @@ func TestEnsemble_EpochRolloverNeedsNoElection(t *testing.T) {
 
 // TestEnsemble_ObserverReplicatesButDoesNotVote checks that an observer counts for no quorum.
 func TestEnsemble_ObserverReplicatesButDoesNotVote(t *testing.T) {
-	e := newEnsemble(t, 4, func(cfg *config.Config) { cfg.Servers[3].Role = serverlist.Observer })
+	e := newEnsemble(t, 4, func(cfg *config.Config) { cfg.Servers[3].Role = membership.Observer })
 	e.startAll()
 	l := e.leader()
 	if m := e.mode(3); m != "observer" {

@@ -7,7 +7,7 @@ import (
 
 	"troupe/actors/actortest/wait"
 	"troupe/actors/config"
-	"troupe/actors/config/serverlist"
+	"troupe/cluster/membership"
 	"troupe/wire/schema"
 )
 
@@ -15,8 +15,8 @@ import (
 func newObservers(t *testing.T) *ensemble {
 	return newEnsemble(t, 3, func(c *config.Config) {
 		c.Servers = slices.Clone(c.Servers)
-		c.Servers[1].Role = serverlist.Observer
-		c.Servers[2].Role = serverlist.Observer
+		c.Servers[1].Role = membership.Observer
+		c.Servers[2].Role = membership.Observer
 	})
 }
 

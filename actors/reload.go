@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"troupe/actors/config"
-	"troupe/actors/config/serverlist"
 	"troupe/actors/ensemble/quorumport"
 	"troupe/actors/security/tlsstore"
+	"troupe/cluster/membership"
 	"troupe/persistence/metadata"
 )
 
@@ -31,7 +31,7 @@ func ownHosts(cfg *config.Config) (hosts []string) {
 			return []string{host}
 		}
 		stored, _ := metadata.MembershipOf(cfg.DataDir, nil) // without the file, the host stays that of the start
-		list, _ := serverlist.Parse(stored.Config)
+		list, _ := membership.Parse(stored.Config)
 		for _, s := range list.Servers {
 			if s.ID == stored.ServerID {
 				self = s
@@ -39,7 +39,7 @@ func ownHosts(cfg *config.Config) (hosts []string) {
 		}
 	}
 	for _, a := range self.Addresses() {
-		if a.Host != "" && !serverlist.IsWildcard(a.Host) {
+		if a.Host != "" && !membership.IsWildcard(a.Host) {
 			hosts = append(hosts, a.Host)
 		}
 	}

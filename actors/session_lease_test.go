@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"troupe/actors/config"
-	"troupe/actors/config/serverlist"
+	"troupe/cluster/membership"
 	"troupe/wire"
 )
 
@@ -62,7 +62,7 @@ func TestStuck_FollowerDisconnectsClientsWhosePingsNoLeaderConfirms(t *testing.T
 
 func TestStuck_LeasesOutlastTimeoutsAndLeaderChangesOnEveryRole(t *testing.T) {
 	t.Parallel()
-	e := newEnsemble(t, 4, func(c *config.Config) { c.Servers[3].Role = serverlist.Observer })
+	e := newEnsemble(t, 4, func(c *config.Config) { c.Servers[3].Role = membership.Observer })
 	e.startAll()
 	leader := e.leader()
 	var pings []func() bool

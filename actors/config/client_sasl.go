@@ -8,10 +8,10 @@ import (
 	"slices"
 	"strings"
 
-	"troupe/actors/properties"
 	"troupe/actors/security/jaas"
 	"troupe/actors/security/sasl"
 	"troupe/actors/security/sasl/kerberos"
+	"troupe/wire/properties"
 )
 
 // ClientSystemProperties returns the system properties that zkCli.sh would pass to Java. They come from the

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"troupe/actors/config/serverlist"
+	"troupe/cluster/membership"
 )
 
 // Curator replaces its connection string with the plaintext addresses in /zookeeper/config, even if it connects with
@@ -19,7 +19,7 @@ func (c Config) ConfigZnodeFilter() func(data string) string {
 	}
 	return func(data string) string {
 		text, version, _ := strings.Cut(data, "version=")
-		list, err := serverlist.Parse(text)
+		list, err := membership.Parse(text)
 		if err != nil || !slices.ContainsFunc(list.Servers, c.misleadsClients) {
 			return data
 		}
@@ -33,9 +33,9 @@ func (c Config) ConfigZnodeFilter() func(data string) string {
 
 // misleadsClients reports whether some client could not use the plaintext address in a member's line. A line keeps the
 // ports with which its member has joined, so this server's present settings count too.
-func (c Config) misleadsClients(s serverlist.Server) bool {
+func (c Config) misleadsClients(s membership.Server) bool {
 	isLocalOnly := func(clientAddress string) bool {
-		return serverlist.IsLoopback(clientAddress) && !serverlist.IsLoopback(s.Host)
+		return membership.IsLoopback(clientAddress) && !membership.IsLoopback(s.Host)
 	}
 	switch {
 	case s.ClientPort == 0, s.SecurePort != 0, isLocalOnly(s.ClientAddress):

@@ -4,8 +4,8 @@ import (
 	"path/filepath"
 	"time"
 
-	"troupe/actors/config/serverlist"
 	"troupe/cluster/fair"
+	"troupe/cluster/membership"
 	"troupe/wire"
 )
 
@@ -91,7 +91,7 @@ type Config struct {
 	Keeper   Keeper
 
 	MyID    wire.ServerID       // from the myid file; 0 if a standalone server has none
-	Servers []serverlist.Server // the server.N lines, in the order of the file
+	Servers []membership.Server // the server.N lines, in the order of the file
 
 	Dynamic
 	Gather Gather // peer discovery, for ensembles without server.N lines

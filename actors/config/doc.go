@@ -20,7 +20,7 @@
 // command line. The flags that its scripts would pass to Java, from the environment and from files
 // next to the zoo.cfg, count like lines of the file (jvm_flags.go).
 //
-// Server lines are parsed by package serverlist. A file with no server line, or with one, belongs to a single server. Of the two ports in a server
+// Server lines are parsed by package membership. A file with no server line, or with one, belongs to a single server. Of the two ports in a server
 // line, servers use the first for everything; the second one is for Apache ZooKeeper's elections. Keys
 // that Apache does not have: peerTimeout, in milliseconds, after which a silent server counts as gone;
 // quorumSecret or quorumSecretFile, the secret that all servers of an ensemble share (the environment

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"troupe/actors/config/serverlist"
 	"troupe/actors/security/tlsstore"
+	"troupe/cluster/membership"
 	"troupe/wire"
 )
 
@@ -38,26 +38,26 @@ func (c Config) Ensemble() bool {
 }
 
 // Self returns the server.N line of this server, or the zero Server if there is none.
-func (c Config) Self() serverlist.Server {
+func (c Config) Self() membership.Server {
 	for _, s := range c.Servers {
 		if s.ID == c.MyID {
 			return s
 		}
 	}
-	return serverlist.Server{}
+	return membership.Server{}
 }
 
 // OtherServers returns the other servers of the ensemble.
-func (c Config) OtherServers() []serverlist.Server {
+func (c Config) OtherServers() []membership.Server {
 	if !c.Ensemble() {
 		return nil // a standalone server's only server.N line is its own, regardless of myid
 	}
-	return slices.DeleteFunc(slices.Clone(c.Servers), func(s serverlist.Server) bool { return s.ID == c.MyID })
+	return slices.DeleteFunc(slices.Clone(c.Servers), func(s membership.Server) bool { return s.ID == c.MyID })
 }
 
 // ClientPortOf returns a peer's client port, or 0 if it is unknown. If a remote peer's line has no client port, it is
 // assumed to equal this server's.
-func (c Config) ClientPortOf(s serverlist.Server) int {
+func (c Config) ClientPortOf(s membership.Server) int {
 	if s.ClientPort == 0 && s.Host != c.Self().Host {
 		return c.ClientPort
 	}
@@ -76,7 +76,7 @@ func (c Config) Voters() []wire.ServerID {
 func (c Config) Observers() []wire.ServerID { return c.List().Observers() }
 
 // Observer reports whether this server is an observer, which has no vote.
-func (c Config) Observer() bool { return c.Self().Role == serverlist.Observer }
+func (c Config) Observer() bool { return c.Self().Role == membership.Observer }
 
 // QuorumUnauthenticated reports whether peers are identified only by address, without a quorum secret or TLS.
 func (c Config) QuorumUnauthenticated() bool {
@@ -110,15 +110,15 @@ func MatchesConfigVersion(asked int64, inForce wire.Zxid) bool {
 }
 
 // List returns the ensemble's membership: its servers and quorum groups.
-func (c Config) List() serverlist.Membership {
-	return serverlist.Membership{Servers: c.Servers, Groups: c.Groups, LastID: c.Gather.lastID, AutopilotPaused: c.Gather.autopilotPaused}
+func (c Config) List() membership.Membership {
+	return membership.Membership{Servers: c.Servers, Groups: c.Groups, LastID: c.Gather.lastID, AutopilotPaused: c.Gather.autopilotPaused}
 }
 
 // WithOwnLine returns a stored membership as this server's configuration file should list it. An own line with
 // another host stays, because behind NAT the server cannot listen on the address that the others dial.
-func (c Config) WithOwnLine(stored serverlist.Membership) serverlist.Membership {
+func (c Config) WithOwnLine(stored membership.Membership) membership.Membership {
 	own := c.Self()
-	if s, listed := stored.Server(c.MyID); listed && own.QuorumPort != 0 && !serverlist.SameHost(s.Host, own.Host) {
+	if s, listed := stored.Server(c.MyID); listed && own.QuorumPort != 0 && !membership.SameHost(s.Host, own.Host) {
 		own.Role = s.Role
 		return stored.WithServer(own)
 	}
@@ -128,18 +128,18 @@ func (c Config) WithOwnLine(stored serverlist.Membership) serverlist.Membership 
 // CopyRuntimeState copies from a running server's configuration the fields of c that the server itself changes, or that
 // are not settings. The two configurations then differ only by an operator's edits. active is the membership that the
 // server uses now.
-func (c *Config) CopyRuntimeState(running *Config, active serverlist.Membership) {
+func (c *Config) CopyRuntimeState(running *Config, active membership.Membership) {
 	c.Version, c.File = running.Version, running.File
 	switch {
 	case c.Gather.Enabled(): // the server id and the membership come from the data directory
 		c.MyID, c.Gather.lastID, c.Gather.autopilotPaused = running.MyID, running.Gather.lastID, running.Gather.autopilotPaused
 		c.Servers, c.Groups = running.Servers, running.Groups
 	// The file lists the result of a reconfig, which is in effect already.
-	case c.List().String() == active.String(), c.List().String() == active.WithServer(active.OwnLine(running.Self(), serverlist.Server{})).String():
+	case c.List().String() == active.String(), c.List().String() == active.WithServer(active.OwnLine(running.Self(), membership.Server{})).String():
 		c.Servers, c.Groups = running.Servers, running.Groups
 		// The server writes client addresses into the dynamicConfigFile in full: "" as 0.0.0.0, and IPv6 without "::".
 		keepSpelling := func(host *string, was string) {
-			if serverlist.SameHost(serverlist.HostOrWildcard(*host), serverlist.HostOrWildcard(was)) {
+			if membership.SameHost(membership.HostOrWildcard(*host), membership.HostOrWildcard(was)) {
 				*host = was
 			}
 		}

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"troupe/actors/config/serverlist"
+	"troupe/cluster/membership"
 	"troupe/wire"
 )
 
@@ -137,7 +137,7 @@ func TestParse_MultipleServerAddressesRequireMultiAddressEnabled(t *testing.T) {
 	if got, want := s.QuorumAddress(), "b:2888|a:2889"; got != want {
 		t.Errorf("it is reached at %s, not %s", got, want)
 	}
-	s, err = serverlist.ParseServer("127.0.0.9:2888:3888|[::1]:2888:3888")
+	s, err = membership.ParseServer("127.0.0.9:2888:3888|[::1]:2888:3888")
 	if err != nil || s.Line() != "[0:0:0:0:0:0:0:1]:2888:3888|127.0.0.9:2888:3888:participant" {
 		t.Errorf("line = %s, %v; want the addresses sorted by host", s.Line(), err)
 	}

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"troupe/actors/properties"
+	"troupe/wire/properties"
 )
 
 // Warning reports a line that has no effect, or a surprising one. It omits the value, which may be secret.

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"troupe/actors/config/keeper"
-	"troupe/actors/properties"
+	"troupe/wire/properties"
 )
 
 // FileSetting is a setting as it is written in a zoo.cfg or in a Keeper configuration.

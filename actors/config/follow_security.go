@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"slices"
 
-	"troupe/actors/properties"
 	"troupe/actors/security/jaas"
 	"troupe/actors/security/sasl"
+	"troupe/wire/properties"
 )
 
 // PeerLogin is a DIGEST-MD5 user of an Apache ZooKeeper ensemble that requires SASL from its peers.

@@ -12,10 +12,10 @@ import (
 	"strings"
 	"sync"
 
-	"troupe/actors/properties"
 	"troupe/actors/security/jaas"
 	"troupe/actors/security/sasl"
 	"troupe/actors/security/sasl/kerberos"
+	"troupe/wire/properties"
 )
 
 // userPrefix is the beginning of options in a JAAS file that define users for DIGEST-MD5.

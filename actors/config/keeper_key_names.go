@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"troupe/actors/config/keeper"
-	"troupe/actors/config/serverlist"
-	"troupe/actors/properties"
+	"troupe/cluster/membership"
+	"troupe/wire/properties"
 )
 
 // recordKeeperNames records the Keeper key for each zoo.cfg key, so that messages can use the names in the user's file.
@@ -100,7 +100,7 @@ func (c Config) StandaloneServerLine() string {
 	if c.Ensemble() {
 		return ""
 	}
-	return serverlist.FormatServers(c.Servers)
+	return membership.FormatServers(c.Servers)
 }
 
 // keeperConf returns the lines of Keeper's answer to conf, for the settings that have an effect here.

@@ -18,7 +18,7 @@ import (
 	"testing"
 	"time"
 
-	"troupe/actors/config/serverlist"
+	"troupe/cluster/membership"
 	"troupe/wire"
 )
 
@@ -79,7 +79,7 @@ func TestKeeperFile_AppliesSupportedKeys(t *testing.T) {
 		{"<listen_host>::1</listen_host><listen_host>0.0.0.0</listen_host><prometheus><port>7001</port><events>true</events></prometheus>",
 			"<http_control><port>9182</port></http_control>",
 			func(c Config) bool {
-				return serverlist.IsWildcard(c.ClientAddress) && c.Admin.Address == "" && c.Admin.Port == 9182 && c.Exporter.Enabled && c.Exporter.Port == 7001
+				return membership.IsWildcard(c.ClientAddress) && c.Admin.Address == "" && c.Admin.Port == 9182 && c.Exporter.Enabled && c.Exporter.Port == 7001
 			}},
 		{"<prometheus><port>7001</port></prometheus>", "<http_control><port>9182</port></http_control>",
 			func(c Config) bool { return c.Admin.Address == "127.0.0.1" && c.Exporter.Address == "127.0.0.1" }},

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"time"
 
-	"troupe/actors/config/serverlist"
 	"troupe/actors/security/tlsserver"
+	"troupe/cluster/membership"
 )
 
 // Admin holds the settings of the admin HTTP server and of slow-request logging.
@@ -80,7 +80,7 @@ func listenAddress(field *string) rule {
 		if !ok {
 			return
 		}
-		if serverlist.IsWildcard(h) {
+		if membership.IsWildcard(h) {
 			h = ""
 		}
 		*field = h

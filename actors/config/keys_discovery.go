@@ -10,12 +10,12 @@ import (
 	"strings"
 	"time"
 
-	"troupe/actors/config/serverlist"
-	"troupe/actors/properties"
+	"troupe/cluster/membership"
 	"troupe/cluster/quorum"
 	"troupe/persistence"
 	"troupe/persistence/metadata"
 	"troupe/wire"
+	"troupe/wire/properties"
 )
 
 // Gather holds the peer discovery settings, by which servers without server.N lines find each other. Config.Servers and
@@ -102,13 +102,13 @@ func hostPortRule(field *string, usual int) rule {
 
 // hostAndPort parses host[:port] and returns host:port. The second argument is the default port.
 func hostAndPort(s string, usual int) (string, error) {
-	fields, err := serverlist.SplitHostFields(s)
+	fields, err := membership.SplitHostFields(s)
 	if err != nil {
 		return "", errors.New("invalid address: want a host name or IP address, optionally followed by :port")
 	}
 	port := usual
 	if len(fields) > 1 && fields[1] != "" {
-		port, err = serverlist.ParsePort(fields[1])
+		port, err = membership.ParsePort(fields[1])
 		if err != nil {
 			return "", err
 		}
@@ -238,7 +238,7 @@ func (c *Config) overrideOwnClientPorts(secureAddress string, securePort int) {
 
 // SetMembership sets the server id and the members from the stored membership.
 func (c *Config) SetMembership(m metadata.Membership) error {
-	l, err := serverlist.Parse(m.Config)
+	l, err := membership.Parse(m.Config)
 	if err != nil {
 		return fmt.Errorf("%s: membership: %w", filepath.Join(c.StateDir(), "membership"), err)
 	}
@@ -253,7 +253,7 @@ func (c Config) ServerLine(address string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	n, err := serverlist.ParsePort(port)
+	n, err := membership.ParsePort(port)
 	if err != nil {
 		return "", err
 	}
@@ -261,7 +261,7 @@ func (c Config) ServerLine(address string) (string, error) {
 	if election > 65535 {
 		election = n - electionPortOffset
 	}
-	s := serverlist.Server{Host: host, QuorumPort: n, ElectionPort: election, ClientAddress: c.ClientAddress, ClientPort: c.ClientPort,
+	s := membership.Server{Host: host, QuorumPort: n, ElectionPort: election, ClientAddress: c.ClientAddress, ClientPort: c.ClientPort,
 		SecureAddress: c.Secure.Address, SecurePort: c.Secure.Port}
 	return s.Endpoints(), nil
 }

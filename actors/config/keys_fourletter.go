@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"troupe/actors/properties"
+	"troupe/wire/properties"
 )
 
 const fourLetterWordsKey = "4lw.commands.whitelist"

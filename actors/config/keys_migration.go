@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"troupe/actors/config/serverlist"
+	"troupe/cluster/membership"
 )
 
 // followKeys returns the keys for live migration from a running Apache ZooKeeper ensemble.
@@ -34,7 +34,7 @@ func parseFollow(p *parser, e entry) {
 		if strings.Contains(name, ":") {
 			name = "[" + name + "]"
 		}
-		name, err = serverlist.ParseHost(name)
+		name, err = membership.ParseHost(name)
 		if err != nil {
 			p.invalidValue(e, fmt.Sprintf("%q: %v", address, err))
 			return

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"troupe/actors/config/keeper"
-	"troupe/actors/config/serverlist"
+	"troupe/cluster/membership"
 	"troupe/cluster/quorum"
 	"troupe/wire"
 )
@@ -22,8 +22,8 @@ type Dynamic struct {
 }
 
 // ReconfigRules returns the rules by which this server validates reconfig requests.
-func (c Config) ReconfigRules() serverlist.Rules {
-	return serverlist.Rules{StandaloneEnabled: !c.NeverAlone, MultiAddress: c.MultiAddress, AssignsServerIDs: c.Gather.Enabled(),
+func (c Config) ReconfigRules() membership.Rules {
+	return membership.Rules{StandaloneEnabled: !c.NeverAlone, MultiAddress: c.MultiAddress, AssignsServerIDs: c.Gather.Enabled(),
 		AcceptKeeperFormat: c.Keeper.File, KeeperReconfigSkipsACL: c.Keeper.File && !c.Keeper.ReconfigNeedsACL}
 }
 
@@ -56,7 +56,7 @@ func reconfigKeys(c *Config) []Key {
 }
 
 func parsePeerType(p *parser, e entry) {
-	t, err := serverlist.ParsePeerType(e.value)
+	t, err := membership.ParsePeerType(e.value)
 	if err != nil {
 		p.invalidValue(e, err.Error())
 		return
@@ -74,10 +74,10 @@ func electionAlg(p *parser, e entry) {
 
 // server parses a server.N line, and adds the server to the membership.
 func (p *parser) server(e entry) {
-	id, err := serverlist.ParseID(strings.TrimPrefix(e.name, "server."))
-	var s serverlist.Server
+	id, err := membership.ParseID(strings.TrimPrefix(e.name, "server."))
+	var s membership.Server
 	if err == nil {
-		s, err = serverlist.ParseServer(e.value)
+		s, err = membership.ParseServer(e.value)
 	}
 	if _, listed := p.members[id]; err == nil && listed {
 		err = fmt.Errorf("server %d is listed twice", id)

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"time"
 
-	"troupe/actors/config/serverlist"
-	"troupe/actors/properties"
 	"troupe/actors/security/tlsserver"
+	"troupe/cluster/membership"
+	"troupe/wire/properties"
 )
 
 // Secure holds the settings for client TLS, authentication and the audit log.
@@ -232,7 +232,7 @@ func (p *parser) checkSecurePort(port entry, hasPort bool) {
 		p.invalidValue(address, "secureClientPortAddress is set but secureClientPort is not")
 	}
 	if s.Port != 0 && s.Port == p.cfg.ClientPort &&
-		(serverlist.SameHost(s.Address, p.cfg.ClientAddress) || serverlist.IsWildcard(s.Address) || serverlist.IsWildcard(p.cfg.ClientAddress)) {
+		(membership.SameHost(s.Address, p.cfg.ClientAddress) || membership.IsWildcard(s.Address) || membership.IsWildcard(p.cfg.ClientAddress)) {
 		p.invalidValue(port, "the TLS port must differ from clientPort; choose another port, or use client.portUnification=true instead")
 	}
 }

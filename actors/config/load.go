@@ -11,9 +11,9 @@ import (
 	"syscall"
 
 	"troupe/actors/config/keeper"
-	"troupe/actors/config/serverlist"
-	"troupe/actors/properties"
+	"troupe/cluster/membership"
 	"troupe/cluster/quorum"
+	"troupe/wire/properties"
 )
 
 // Load reads and validates the zoo.cfg or ClickHouse Keeper configuration at path. It also reads the myid file, the
@@ -86,7 +86,7 @@ func (p *parser) finishPartial() (c Config, err error) {
 
 // CheckWithMembership returns the problems that the zoo.cfg at path would have if its dynamicConfigFile held another
 // membership.
-func CheckWithMembership(path string, list serverlist.Membership) error {
+func CheckWithMembership(path string, list membership.Membership) error {
 	p, err := Loader{}.open(path, &properties.Text{Content: list.String()})
 	if err != nil {
 		return err
@@ -225,7 +225,7 @@ func (p *parser) readMyID(pending string) {
 	if value == "" || strings.Trim(strings.TrimPrefix(value, "-"), "0123456789") != "" {
 		err = errors.New("the myid file must contain only this server's numeric id")
 	} else {
-		p.cfg.MyID, err = serverlist.ParseID(value)
+		p.cfg.MyID, err = membership.ParseID(value)
 	}
 	if err == nil {
 		return

@@ -6,9 +6,9 @@ import (
 	"strings"
 
 	"troupe/actors/config/keeper"
-	"troupe/actors/config/serverlist"
-	"troupe/actors/properties"
+	"troupe/cluster/membership"
 	"troupe/wire"
+	"troupe/wire/properties"
 )
 
 // maxFileSize is the largest size of a configuration file, in bytes. Real ones have a few thousand.
@@ -61,7 +61,7 @@ type parser struct {
 	isKeeperFile bool           // the file is a configuration of ClickHouse Keeper
 	translated   []keeper.Entry // the zoo.cfg keys that it was translated to
 
-	peerType  serverlist.PeerType // value of the key peerType
+	peerType  membership.PeerType // value of the key peerType
 	sslQuorum bool
 	tls       tlsKeys
 

@@ -8,9 +8,9 @@ import (
 	"strconv"
 	"strings"
 
-	"troupe/actors/properties"
 	"troupe/actors/security/tlsserver"
 	"troupe/wire/peermsg"
+	"troupe/wire/properties"
 )
 
 const (

@@ -3,7 +3,7 @@ package config
 import (
 	"path/filepath"
 
-	"troupe/actors/properties"
+	"troupe/wire/properties"
 )
 
 // Preview is what a server would make of a configuration whose files are not all written yet. Its Config is as partial as

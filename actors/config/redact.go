@@ -8,7 +8,7 @@ import (
 	"unicode"
 
 	"troupe/actors/config/keeper"
-	"troupe/actors/properties"
+	"troupe/wire/properties"
 )
 
 // RedactedText returns the text of a zoo.cfg with its secrets hidden. It also hides comments that mention a secret,

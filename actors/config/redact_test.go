@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"troupe/actors/properties"
+	"troupe/wire/properties"
 )
 
 func TestRedactedText_HidesSecrets(t *testing.T) {

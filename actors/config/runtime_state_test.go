@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"troupe/actors/config/serverlist"
+	"troupe/cluster/membership"
 	"troupe/persistence/metadata"
 )
 
@@ -29,7 +29,7 @@ func TestCopyRuntimeState_LeavesOnlyOperatorsEdits(t *testing.T) {
 		return c
 	}
 	var running Config
-	check := func(event string, active serverlist.Membership, wantEqual bool) {
+	check := func(event string, active membership.Membership, wantEqual bool) {
 		t.Helper()
 		next := load()
 		next.CopyRuntimeState(&running, active)
@@ -43,7 +43,7 @@ func TestCopyRuntimeState_LeavesOnlyOperatorsEdits(t *testing.T) {
 	write("dynamic", two)
 	write("zoo.cfg", base+"reconfigEnabled=true\ndynamicConfigFile="+filepath.Join(dir, "dynamic"))
 	running = load()
-	grown, err := serverlist.Parse(three)
+	grown, err := membership.Parse(three)
 	must(err)
 	write("dynamic", grown.String())
 	check("a reconfig", grown, true)

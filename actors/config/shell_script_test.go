@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"troupe/actors/properties"
+	"troupe/wire/properties"
 )
 
 // FuzzScript: no shell script makes the evaluator panic, and every JVM flag is attributed to a line of the script.

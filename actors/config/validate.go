@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"troupe/actors/config/serverlist"
+	"troupe/cluster/membership"
 	"troupe/wire"
 )
 
@@ -51,7 +51,7 @@ func (p *parser) checkSessionTimeouts() {
 }
 
 // self returns this server's server.N line: the one with the id in myid, or the only one.
-func (p *parser) self() (serverlist.Server, bool) {
+func (p *parser) self() (membership.Server, bool) {
 	if p.cfg.MyID == wire.Nobody && len(p.cfg.Servers) == 1 {
 		return p.cfg.Servers[0], true
 	}
@@ -60,7 +60,7 @@ func (p *parser) self() (serverlist.Server, bool) {
 			return s, true
 		}
 	}
-	return serverlist.Server{}, false
+	return membership.Server{}, false
 }
 
 // checkClientPort takes the client port from this server's server.N line if clientPort is not set. If both are set,
@@ -88,8 +88,8 @@ func (p *parser) checkClientPort() {
 	case s.ClientPort == 0:
 	case hasPort && s.ClientPort != p.cfg.ClientPort:
 		p.invalidValue(port, fmt.Sprintf("the line server.%d says client port %d; "+agree, s.ID, s.ClientPort))
-	case hasAddress && !serverlist.IsWildcard(p.cfg.ClientAddress) && !serverlist.SameHost(s.ClientAddress, p.cfg.ClientAddress):
-		p.invalidValue(address, fmt.Sprintf("the line server.%d says client address %s; "+agree, s.ID, serverlist.HostOrWildcard(s.ClientAddress)))
+	case hasAddress && !membership.IsWildcard(p.cfg.ClientAddress) && !membership.SameHost(s.ClientAddress, p.cfg.ClientAddress):
+		p.invalidValue(address, fmt.Sprintf("the line server.%d says client address %s; "+agree, s.ID, membership.HostOrWildcard(s.ClientAddress)))
 	default:
 		p.cfg.ClientAddress, p.cfg.ClientPort = s.ClientAddress, s.ClientPort
 	}
@@ -103,7 +103,7 @@ func (p *parser) checkServers() {
 	}
 	for i, s := range p.cfg.Servers {
 		if len(s.More) > 0 && !p.cfg.MultiAddress && !p.rejected["multiAddress.enabled"] {
-			p.invalidValue(p.members[s.ID], serverlist.ErrMultiAddressDisabled.Error())
+			p.invalidValue(p.members[s.ID], membership.ErrMultiAddressDisabled.Error())
 		}
 		for _, other := range p.cfg.Servers[:i] {
 			if s.SharesAddress(other) {
@@ -162,7 +162,7 @@ func (p *parser) checkPeerType() {
 	}
 	s, listed := p.self()
 	switch {
-	case !p.cfg.Ensemble() && p.peerType == serverlist.Observer:
+	case !p.cfg.Ensemble() && p.peerType == membership.Observer:
 		p.invalidValue(e, "an observer needs at least one voter to follow, and none is listed")
 	case listed && s.Role != p.peerType:
 		p.warn(e, fmt.Sprintf("ignored: the line server.%d says %v, and all other servers use that line", s.ID, s.Role))

@@ -10,8 +10,8 @@ import (
 	"time"
 	"unicode"
 
-	"troupe/actors/config/serverlist"
-	"troupe/actors/properties"
+	"troupe/cluster/membership"
+	"troupe/wire/properties"
 )
 
 // intRule returns a rule that parses an integer within the given bounds into field. The last argument describes the
@@ -116,7 +116,7 @@ var trailingComment = regexp.MustCompile(`\s(#|//|;|!)`)
 
 // address parses the value of e as an address of this machine to listen on.
 func (p *parser) address(e entry) (string, bool) {
-	h, err := serverlist.ParseHost(e.value)
+	h, err := membership.ParseHost(e.value)
 	if err != nil {
 		p.invalidValue(e, fmt.Sprintf("%v; want a host name or an address of this machine, without a port", err))
 	}

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"time"
 
-	"troupe/actors/config/serverlist"
 	"troupe/bench/loadgen"
+	"troupe/cluster/membership"
 	"troupe/wire/client"
 	"troupe/wire/probe"
 )
@@ -59,11 +59,11 @@ func ensembleOf(config string, isReadable bool, addresses int) Ensemble {
 	if isReadable && config == "" && addresses == 1 {
 		return Ensemble{Voters: 1}
 	}
-	membership, err := serverlist.Parse(config)
-	if err != nil || len(membership.Servers) == 0 {
+	members, err := membership.Parse(config)
+	if err != nil || len(members.Servers) == 0 {
 		return Ensemble{Voters: addresses, QuorumUnknown: true}
 	}
-	return Ensemble{Voters: len(membership.Voters()), Observers: len(membership.Observers()), QuorumUnknown: membership.Groups.IsHierarchical()}
+	return Ensemble{Voters: len(members.Voters()), Observers: len(members.Observers()), QuorumUnknown: members.Groups.IsHierarchical()}
 }
 
 func (e *external) askVersion(ctx context.Context, addr string) string {

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"troupe/actors/config"
-	"troupe/actors/config/serverlist"
 	"troupe/cluster/autopilot"
 	"troupe/cluster/bootstrap"
 	"troupe/cluster/membership"
@@ -22,13 +21,13 @@ import (
 type memberRuntime struct {
 	autopilot     *autopilot.Autopilot
 	autopilotTerm int                   // the leadership (node.roleID) for which the autopilot was created
-	lastProposal  serverlist.Membership // the last membership that the autopilot proposed
+	lastProposal  membership.Membership // the last membership that the autopilot proposed
 	leaving       bool                  // this process has asked to leave
 	peerLocator
 }
 
 // membership returns the server's membership configuration and its version.
-func (n *node) membership() (serverlist.Membership, wire.Zxid) {
+func (n *node) membership() (membership.Membership, wire.Zxid) {
 	c, version := n.config()
 	return c.list, version
 }
@@ -45,7 +44,7 @@ func (n *node) runAutopilot() {
 		return
 	}
 	if !n.runsAutopilot() {
-		n.autopilotTerm, n.lastProposal = n.roleID, serverlist.Membership{}
+		n.autopilotTerm, n.lastProposal = n.roleID, membership.Membership{}
 		n.autopilot = autopilot.New(autopilot.Options{Self: n.id, StabilizationTime: time.Second, BatchWindow: 200 * time.Millisecond,
 			ReplaceAfter: 2 * time.Second})
 	}
@@ -69,7 +68,7 @@ func (n *node) autopilotView() autopilot.LeaderView {
 		NeedsRemovedServers: !n.w.o.PlantedBug.isConfigFinal(version, n.leader.LastCommitted())}, n.leader.Stats().Progress
 	for i, s := range c.list.Servers {
 		v.Members = append(v.Members,
-			membership.Member{ID: s.ID, Voter: s.Role == serverlist.Participant, ServerLine: c.endpoints[i]}.WithProgress(n.id, progress))
+			membership.Member{ID: s.ID, Voter: s.Role == membership.Participant, ServerLine: c.endpoints[i]}.WithProgress(n.id, progress))
 		v.HighestAssignedID = max(v.HighestAssignedID, s.ID)
 	}
 	v.SetElectorate(n.leader.Electorate())
@@ -89,7 +88,7 @@ func (n *node) validateAutopilotReconfig(q *wire.Reconfig) zab.ReconfigValidated
 		return v
 	}
 	var err error
-	v.NewMembership, err = serverlist.Reconfigure(v.OldMembership, q, serverlist.Rules{AssignsServerIDs: true})
+	v.NewMembership, err = membership.Reconfigure(v.OldMembership, q, membership.Rules{AssignsServerIDs: true})
 	if err != nil {
 		n.w.fail(MembershipSafety, "%v proposes an invalid membership: %v", n, err)
 	}

@@ -6,7 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"troupe/actors/config/serverlist"
 	"troupe/cluster/bootstrap"
 	"troupe/cluster/membership"
 	lifecycle "troupe/cluster/node"
@@ -196,7 +195,7 @@ func (n *node) nodeInfo(q peermsg.NodeInfo, confirmed bool) peermsg.NodeInfo {
 // leaderAddress returns the address of the server's leader, "" if it has none.
 func (n *node) leaderAddress() string {
 	list, _ := n.membership()
-	if slices.ContainsFunc(list.Servers, func(s serverlist.Server) bool { return s.ID == n.leaderID }) && n.serving {
+	if slices.ContainsFunc(list.Servers, func(s membership.Server) bool { return s.ID == n.leaderID }) && n.serving {
 		return n.addresses()[n.leaderID]
 	}
 	return ""

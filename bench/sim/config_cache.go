@@ -1,8 +1,8 @@
 package sim
 
 import (
-	"troupe/actors/config/serverlist"
 	"troupe/actors/data/tree/znode"
+	"troupe/cluster/membership"
 	"troupe/cluster/quorum"
 	"troupe/wire"
 )
@@ -10,7 +10,7 @@ import (
 // parsedConfig caches the parsed forms of a membership configuration. It is shared, and must not be modified. Every
 // tick and probe needs one of these forms, and parsing each time would dominate the cost of a run.
 type parsedConfig struct {
-	list      serverlist.Membership
+	list      membership.Membership
 	text      string // the membership in the format of /zookeeper/config
 	quorum    quorum.Config
 	addresses []string // quorum addresses, in the order of list.Servers
@@ -22,7 +22,7 @@ func (w *world) parseConfig(text string) *parsedConfig {
 	if c := w.configs[text]; c != nil {
 		return c
 	}
-	list, err := serverlist.Parse(text)
+	list, err := membership.Parse(text)
 	if err != nil {
 		w.fail(NoPanicOrDecodeError, "cannot parse the configuration %q: %v", text, err)
 	}
@@ -34,7 +34,7 @@ func (w *world) parseConfig(text string) *parsedConfig {
 	return c
 }
 
-func (w *world) parse(text string) serverlist.Membership { return w.parseConfig(text).list }
+func (w *world) parse(text string) membership.Membership { return w.parseConfig(text).list }
 
 // treeConfig caches the membership in a tree, which can change only with the applied zxid.
 type treeConfig struct {

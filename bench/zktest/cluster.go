@@ -6,8 +6,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"troupe/actors/config/serverlist"
 	"troupe/bench/servers"
+	"troupe/cluster/membership"
 	"troupe/persistence/faultfs"
 	"troupe/wire"
 )
@@ -45,9 +45,9 @@ func startCluster(t TB, n int, options []Option) *Cluster {
 			t.Fatalf("zktest: %v", err)
 		}
 	})
-	var members []serverlist.Server
+	var members []membership.Server
 	for i := range n {
-		members = append(members, serverlist.Server{ID: wire.ServerID(i + 1), Host: "127.0.0.1", QuorumPort: ports[n+i], ElectionPort: 1})
+		members = append(members, membership.Server{ID: wire.ServerID(i + 1), Host: "127.0.0.1", QuorumPort: ports[n+i], ElectionPort: 1})
 	}
 	for i, m := range members {
 		cfg := s.config(t, ports[i])

@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"troupe/actors/config"
-	"troupe/actors/config/serverlist"
 	"troupe/actors/data/datadir"
+	"troupe/cluster/membership"
 	"troupe/cmd/troupe/ports"
 )
 
@@ -52,7 +52,7 @@ func listenAddresses(cfg *config.Config) (all []listenAddress) {
 
 func (a listenAddress) clashes(b listenAddress) bool {
 	loopback := func(host string) string { return strings.Replace(host, "localhost", "127.0.0.1", 1) }
-	return a.port == b.port && (serverlist.IsWildcard(a.host) || serverlist.IsWildcard(b.host) || serverlist.SameHost(loopback(a.host), loopback(b.host)))
+	return a.port == b.port && (membership.IsWildcard(a.host) || membership.IsWildcard(b.host) || membership.SameHost(loopback(a.host), loopback(b.host)))
 }
 
 // checkPorts returns an error if a port that the start needs is used twice, or by an unrelated process.

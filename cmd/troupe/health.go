@@ -14,9 +14,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"troupe/actors/config"
-	"troupe/actors/config/serverlist"
 	"troupe/actors/data/datadir"
 	"troupe/cluster/health"
+	"troupe/cluster/membership"
 	"troupe/cmd/troupe/cli"
 	"troupe/cmd/troupe/members"
 	"troupe/cmd/troupe/remote"
@@ -130,7 +130,7 @@ func (t *target) checkHealth(ctx context.Context, canStop string) (r healthResul
 		members.ProbeMigration(ctx, t.peerTLS(), &report)
 	}
 	if err == nil {
-		var file serverlist.Membership
+		var file membership.Membership
 		if t.cfg != nil {
 			file = t.cfg.List()
 		}

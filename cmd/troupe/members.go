@@ -14,8 +14,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"troupe/actors/config/serverlist"
 	"troupe/cluster/health"
+	"troupe/cluster/membership"
 	"troupe/cmd/troupe/cli"
 	"troupe/cmd/troupe/members"
 	"troupe/cmd/troupe/remote"
@@ -81,7 +81,7 @@ type listedMember struct {
 	Zxid  string `json:"zxid,omitempty"`
 	health.Release
 
-	server serverlist.Server
+	server membership.Server
 }
 
 // stateTexts maps JSON states to their wording in the text table, where that differs.
@@ -185,9 +185,9 @@ the same address, the command sets the role and the client port.
 	}, oneServerArg)
 }
 
-func printServerLine(out io.Writer, action string, s serverlist.Server) {
+func printServerLine(out io.Writer, action string, s membership.Server) {
 	fmt.Fprintf(out, "%s the zoo.cfg of every other server; a server needs the line if it ever starts with an empty disk:\n%s",
-		action, serverlist.FormatServers([]serverlist.Server{s}))
+		action, membership.FormatServers([]membership.Server{s}))
 }
 
 func newRemove() *cobra.Command {

@@ -9,10 +9,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"troupe/actors/config"
-	"troupe/actors/config/serverlist"
 	"troupe/actors/data/datadir"
 	"troupe/actors/sys/shellword"
 	"troupe/actors/telemetry/event"
+	"troupe/cluster/membership"
 	"troupe/cmd/troupe/backup"
 	"troupe/cmd/troupe/cli"
 	"troupe/cmd/troupe/remote"
@@ -321,10 +321,10 @@ func printServers(out io.Writer, s *backup.MembershipDiff) {
 	fmt.Fprintf(out, "The membership is %s.\n", whose)
 	for _, part := range []struct {
 		title   string
-		servers []serverlist.Server
+		servers []membership.Server
 	}{{missing, s.MissingInConfig}, {others, s.OnlyInConfig}} {
 		if len(part.servers) > 0 {
-			fmt.Fprintf(out, "%s:\n%s", part.title, serverlist.FormatServers(part.servers))
+			fmt.Fprintf(out, "%s:\n%s", part.title, membership.FormatServers(part.servers))
 		}
 	}
 }

@@ -12,9 +12,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"troupe/actors/config"
-	"troupe/actors/config/serverlist"
 	"troupe/actors/data/datadir"
 	"troupe/actors/ensemble/takeover"
+	"troupe/cluster/membership"
 	"troupe/cmd/troupe/daemon"
 	"troupe/cmd/troupe/serverlog"
 )
@@ -150,8 +150,8 @@ func listeningAddress(cfg *config.Config) string {
 	if cfg.Secure.Only {
 		host, port = cfg.Secure.Address, cfg.Secure.Port
 	}
-	address := net.JoinHostPort(serverlist.HostOrWildcard(host), strconv.Itoa(port))
-	if serverlist.IsWildcard(host) {
+	address := net.JoinHostPort(membership.HostOrWildcard(host), strconv.Itoa(port))
+	if membership.IsWildcard(host) {
 		return address + " (all interfaces)"
 	}
 	return address

@@ -14,10 +14,10 @@ import (
 
 	"troupe/actors/admin/monitor"
 	"troupe/actors/config"
-	"troupe/actors/config/serverlist"
 	"troupe/actors/security/tlsserver"
 	"troupe/actors/sys/background"
 	"troupe/cluster/health"
+	"troupe/cluster/membership"
 	"troupe/cmd/troupe/daemon"
 	"troupe/cmd/troupe/members"
 	"troupe/cmd/troupe/remote"
@@ -134,7 +134,7 @@ func (t *target) admin(ctx context.Context) (*remote.AdminClient, error) {
 // adminOf returns the admin API of a member.
 func (t *target) adminOf(m health.Member) (*remote.AdminClient, error) {
 	u, err := url.Parse(m.AdminURL)
-	if err != nil || u.Port() == "" || serverlist.IsLoopback(u.Hostname()) && !t.runsHere(m) {
+	if err != nil || u.Port() == "" || membership.IsLoopback(u.Hostname()) && !t.runsHere(m) {
 		return nil, remote.Errorf(remote.Unreachable,
 			"the admin server of server %d is disabled, or listens on loopback only: run the command on any member's machine, for example through ssh", m.ID)
 	}
@@ -149,7 +149,7 @@ func (t *target) adminOf(m health.Member) (*remote.AdminClient, error) {
 
 // runsHere reports whether a member runs on this machine, so that its loopback admin port can be dialed.
 func (t *target) runsHere(m health.Member) bool {
-	if serverlist.IsLoopback(m.Host) {
+	if membership.IsLoopback(m.Host) {
 		return t.isLocal()
 	}
 	return selection.IsThisMachine(context.Background(), m.Host)
@@ -162,11 +162,11 @@ func (t *target) isLocal() bool {
 		if err != nil || u.Host == "" {
 			u = &url.URL{Host: t.adminURL}
 		}
-		return serverlist.IsLoopback(u.Hostname())
+		return membership.IsLoopback(u.Hostname())
 	}
 	return !slices.ContainsFunc(t.servers, func(addr string) bool {
 		host, _, _ := net.SplitHostPort(addr) // cannot fail: ParseServers has added a port to each address
-		return !serverlist.IsLoopback(host)
+		return !membership.IsLoopback(host)
 	})
 }
 
@@ -251,14 +251,14 @@ func (t *target) healthByList(ctx context.Context, why error) (r health.Report, 
 }
 
 // listWithClientPorts returns the members of a configuration, each with its client address if that is known.
-func listWithClientPorts(cfg *config.Config) serverlist.Membership {
+func listWithClientPorts(cfg *config.Config) membership.Membership {
 	list := cfg.List()
 	list.Servers = slices.Clone(list.Servers)
 	if !cfg.Ensemble() {
 		host, port := daemon.ClientAddress(cfg)
-		self := serverlist.Server{ID: max(cfg.MyID, 1), Role: serverlist.Participant, ClientAddress: host, ClientPort: port}
+		self := membership.Server{ID: max(cfg.MyID, 1), Role: membership.Participant, ClientAddress: host, ClientPort: port}
 		self.Host = host
-		return serverlist.Membership{Servers: []serverlist.Server{self}}
+		return membership.Membership{Servers: []membership.Server{self}}
 	}
 	for i := range list.Servers {
 		s := &list.Servers[i]

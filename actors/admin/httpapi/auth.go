@@ -301,5 +301,5 @@ func callerIP(r *http.Request) string {
 	if !from.IsValid() {
 		return ""
 	}
-	return tlsserver.FormatIPLikeJava(from.Addr())
+	return wire.FormatIPLikeJava(from.Addr())
 }

@@ -14,7 +14,7 @@ import (
 	"troupe/actors/admin/httpapi/console"
 	"troupe/actors/admin/httpapi/overload"
 	"troupe/actors/config"
-	"troupe/actors/config/serverlist"
+	"troupe/cluster/membership"
 	"troupe/wire"
 	"troupe/wire/client"
 )
@@ -141,7 +141,7 @@ func firstUserCommand(c *config.Config) string {
 		return ""
 	}
 	host := c.ClientAddress
-	if serverlist.IsWildcard(host) {
+	if membership.IsWildcard(host) {
 		host = "localhost"
 	}
 	return "troupe cli --server '" + hostPort(host, c.ClientPort) + "' --auth digest:admin create /console-admin '' world:anyone:r,auth::cdrwa"

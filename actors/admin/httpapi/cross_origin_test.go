@@ -13,9 +13,9 @@ import (
 	"troupe/actors/admin/access"
 	"troupe/actors/admin/monitor"
 	"troupe/actors/config"
-	"troupe/actors/config/serverlist"
 	"troupe/actors/data/tree/responder"
 	"troupe/actors/telemetry/metrics"
+	"troupe/cluster/membership"
 	"troupe/wire"
 )
 
@@ -100,7 +100,7 @@ func TestCrossSite_RequestsCannotResetStatistics(t *testing.T) {
 // access without a password. Clients other than browsers may use any host name.
 func TestDNSRebinding_GrantsNoAnonymousAccess(t *testing.T) {
 	const super = "super:D/InIHSb7yEEbrWz8b9l71RjZJU=" // the super digest of super:test
-	members := []serverlist.Server{{ID: 1, Host: "zk1.example.com"}, {ID: 2, Host: "10.0.0.2"}}
+	members := []membership.Server{{ID: 1, Host: "zk1.example.com"}, {ID: 2, Host: "10.0.0.2"}}
 	s := New(Options{Info: monitor.New(&config.Config{SuperDigest: super, Servers: members}, metrics.NewRegistry())})
 	host, err := os.Hostname()
 	if err != nil {

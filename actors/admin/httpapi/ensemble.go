@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"troupe/actors/admin/monitor"
-	"troupe/actors/config/serverlist"
+	"troupe/cluster/membership"
 	"troupe/wire"
 	"troupe/wire/peermsg"
 )
@@ -57,9 +57,9 @@ func (s *commandService) observers(_ *commandRequest, o *orderedObject) {
 	for _, learner := range learners {
 		address := "" // unknown until the learner is a member
 		isVoter := false
-		if i := slices.IndexFunc(members, func(m serverlist.Server) bool { return m.ID == learner.Server }); i >= 0 {
+		if i := slices.IndexFunc(members, func(m membership.Server) bool { return m.ID == learner.Server }); i >= 0 {
 			address = hostPorts(members[i], quorumPort)[0]
-			isVoter = members[i].Role == serverlist.Participant
+			isVoter = members[i].Role == membership.Participant
 		}
 		if learner.Serving && !isVoter {
 			list = append(list, orderedObject{{"remote_socket_address", address}, {"sid", int64(learner.Server)},
@@ -77,7 +77,7 @@ func (s *commandService) votingView(_ *commandRequest, o *orderedObject) {
 	view, members := orderedObject{}, s.o.Info.ActiveConfig()
 	if members.Ensemble() {
 		for _, one := range members.Servers {
-			if one.Role == serverlist.Participant {
+			if one.Role == membership.Participant {
 				view.put(strconv.FormatInt(int64(one.ID), 10), s.voterJSON(one))
 			}
 		}
@@ -85,7 +85,7 @@ func (s *commandService) votingView(_ *commandRequest, o *orderedObject) {
 	o.put("current_config", view)
 }
 
-func (s *commandService) voterJSON(one serverlist.Server) (o orderedObject) {
+func (s *commandService) voterJSON(one membership.Server) (o orderedObject) {
 	o.put("server_addresses", hostPorts(one, quorumPort))
 	o.put("election_addresses", hostPorts(one, electionPort))
 	o.put("client_address", s.clientAddress(one))
@@ -95,21 +95,21 @@ func (s *commandService) voterJSON(one serverlist.Server) (o orderedObject) {
 
 // clientAddress returns a member's client address, or "" if it is unknown. If this server's own server.N line has no
 // client address, the settings clientPortAddress and clientPort are used.
-func (s *commandService) clientAddress(one serverlist.Server) string {
+func (s *commandService) clientAddress(one membership.Server) string {
 	if c := s.o.Info.Config; one.ClientPort == 0 && one.ID == c.MyID {
 		one.ClientAddress, one.ClientPort = c.ClientAddress, c.ClientPort
 	}
 	if one.ClientPort == 0 {
 		return ""
 	}
-	return hostPort(serverlist.HostOrWildcard(one.ClientAddress), one.ClientPort)
+	return hostPort(membership.HostOrWildcard(one.ClientAddress), one.ClientPort)
 }
 
-func quorumPort(a serverlist.Address) int   { return a.QuorumPort }
-func electionPort(a serverlist.Address) int { return a.ElectionPort }
+func quorumPort(a membership.Address) int   { return a.QuorumPort }
+func electionPort(a membership.Address) int { return a.ElectionPort }
 
 // hostPorts returns host:port of each address of a server.
-func hostPorts(one serverlist.Server, port func(serverlist.Address) int) (all []string) {
+func hostPorts(one membership.Server, port func(membership.Address) int) (all []string) {
 	for _, a := range one.Addresses() {
 		all = append(all, hostPort(a.Host, port(a)))
 	}
@@ -131,7 +131,7 @@ func (s *commandService) zabState(_ *commandRequest, o *orderedObject) {
 	o.put("quorum_address", memberAddressesJSON(self, quorumPort))
 	o.put("election_address", memberAddressesJSON(self, electionPort))
 	o.put("client_address", s.clientAddress(self))
-	o.put("voting", self.Role == serverlist.Participant)
+	o.put("voting", self.Role == membership.Participant)
 	o.put("last_zxid", applied.String())
 	o.put("zab_epoch", int64(applied.Epoch()))
 	o.put("zab_counter", int64(applied.Counter()))
@@ -140,7 +140,7 @@ func (s *commandService) zabState(_ *commandRequest, o *orderedObject) {
 
 // memberAddressesJSON returns a member's quorum or election addresses in the JSON format of ZooKeeper's zabstate command. As in
 // ZooKeeper, all of them are listed as reachable.
-func memberAddressesJSON(one serverlist.Server, port func(serverlist.Address) int) (o orderedObject) {
+func memberAddressesJSON(one membership.Server, port func(membership.Address) int) (o orderedObject) {
 	all := hostPorts(one, port)
 	var wildcards, hosts []string
 	var ports []int

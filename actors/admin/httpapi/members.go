@@ -9,7 +9,7 @@ import (
 
 	"troupe/actors/admin/httpapi/console"
 	"troupe/actors/admin/monitor"
-	"troupe/actors/config/serverlist"
+	"troupe/cluster/membership"
 	"troupe/wire"
 	"troupe/wire/peermsg"
 )
@@ -42,7 +42,7 @@ func (s *commandService) listServers(_ *commandRequest, o *orderedObject) {
 			list = append(list, s.memberJSON(one, leader, led, learners, told))
 		}
 		for _, t := range learners { // learners that are not members yet
-			if told && !slices.ContainsFunc(members.Servers, func(m serverlist.Server) bool { return m.ID == t.Server }) {
+			if told && !slices.ContainsFunc(members.Servers, func(m membership.Server) bool { return m.ID == t.Server }) {
 				list = append(list, append(orderedObject{{"id", int64(t.Server)}, {"listed", false}}, learnerProgressJSON(t)...))
 			}
 		}
@@ -63,7 +63,7 @@ func (s *commandService) putAutopilot(o *orderedObject) {
 	}
 }
 
-func (s *commandService) memberJSON(one serverlist.Server, leader, led wire.ServerID, learners []peermsg.LearnerProgress, known bool) (o orderedObject) {
+func (s *commandService) memberJSON(one membership.Server, leader, led wire.ServerID, learners []peermsg.LearnerProgress, known bool) (o orderedObject) {
 	o.put("id", int64(one.ID))
 	o.put("listed", true)
 	o.put("server_addresses", hostPorts(one, quorumPort))
@@ -92,24 +92,24 @@ func learnerProgressJSON(t peermsg.LearnerProgress) orderedObject {
 
 // consoleURL returns the URL of another member's web console, derived from the admin URL that the member has advertised.
 // It returns nil if that member's admin server listens only on loopback.
-func consoleURL(one serverlist.Server, told string) any {
+func consoleURL(one membership.Server, told string) any {
 	u, err := url.Parse(told)
 	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Port() == "" {
 		return nil
 	}
 	host := cmp.Or(u.Hostname(), one.Host)
-	if serverlist.IsLoopback(host) && !serverlist.IsLoopback(one.Host) {
+	if membership.IsLoopback(host) && !membership.IsLoopback(one.Host) {
 		return nil
 	}
 	return (&url.URL{Scheme: u.Scheme, Host: net.JoinHostPort(host, u.Port()), Path: console.Path + "/"}).String()
 }
 
 // activeMembership returns the active membership, with the reason of its last change.
-func (s *backend) activeMembership() serverlist.Membership {
+func (s *backend) activeMembership() membership.Membership {
 	stored := s.o.Info.State.Membership.Load()
 	if stored == nil {
 		return s.o.Info.Config.List()
 	}
-	l, _ := serverlist.Parse(stored.Servers) // cannot fail: package config has formatted this membership
+	l, _ := membership.Parse(stored.Servers) // cannot fail: package config has formatted this membership
 	return l
 }

@@ -12,8 +12,8 @@ import (
 
 	"troupe/actors/admin/access"
 	"troupe/actors/admin/httpapi/overload"
-	"troupe/actors/config/serverlist"
 	"troupe/actors/ensemble/peerrpc"
+	"troupe/cluster/membership"
 	"troupe/wire"
 	"troupe/wire/peermsg"
 )
@@ -169,7 +169,7 @@ func (s *backend) ownID() wire.ServerID {
 
 // IsMember implements peerrpc.AdminHandler.
 func (s *relayService) IsMember(id wire.ServerID) bool {
-	return slices.ContainsFunc(s.o.Info.ActiveConfig().Servers, func(m serverlist.Server) bool { return m.ID == id })
+	return slices.ContainsFunc(s.o.Info.ActiveConfig().Servers, func(m membership.Server) bool { return m.ID == id })
 }
 
 // ServeRelayed implements peerrpc.AdminHandler.

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"troupe/actors/config"
-	"troupe/actors/config/serverlist"
 	"troupe/actors/data/memory"
+	"troupe/cluster/membership"
 )
 
 // A chartSpan is a time range of the console's charts.
@@ -102,10 +102,10 @@ func ownClientAddresses(c *config.Config) (o orderedObject) {
 		if port == 0 {
 			return
 		}
-		if serverlist.IsWildcard(host) && c.Ensemble() {
+		if membership.IsWildcard(host) && c.Ensemble() {
 			host = c.Self().Host
 		}
-		if serverlist.IsWildcard(host) {
+		if membership.IsWildcard(host) {
 			host, _ = os.Hostname() // without a name, the port alone is shown
 		}
 		o.put(key, hostPort(host, port))

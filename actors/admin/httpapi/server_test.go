@@ -10,8 +10,8 @@ import (
 
 	"troupe/actors/admin/monitor"
 	"troupe/actors/config"
-	"troupe/actors/config/serverlist"
 	"troupe/actors/telemetry/metrics"
+	"troupe/cluster/membership"
 )
 
 // TestConnections_ListsTLSClientsSeparately: clients with TLS are in a list of their own.
@@ -74,7 +74,7 @@ func TestRoute_RootRedirectsOnlyBrowsersToConsole(t *testing.T) {
 // TestClientAddress_FallsBackToOwnConfiguration: a server reports its own client address even if its server.N line has
 // none.
 func TestClientAddress_FallsBackToOwnConfiguration(t *testing.T) {
-	members := []serverlist.Server{{ID: 1, Host: "zk1"}, {ID: 2, Host: "zk2"}, {ID: 3, Host: "zk3", ClientPort: 2183}}
+	members := []membership.Server{{ID: 1, Host: "zk1"}, {ID: 2, Host: "zk2"}, {ID: 3, Host: "zk3", ClientPort: 2183}}
 	s := New(Options{Info: monitor.New(&config.Config{MyID: 1, ClientPort: 2181, Servers: members}, metrics.NewRegistry())})
 	for i, want := range []string{"0.0.0.0:2181", "", "0.0.0.0:2183"} {
 		if got := s.commands.clientAddress(members[i]); got != want {

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"net/http"
 
-	"troupe/actors/config/serverlist"
 	"troupe/cluster/health"
 	"troupe/cluster/membership"
 )
@@ -28,7 +27,7 @@ func (s *probeService) autopilotActive() bool {
 	if !s.o.Info.Config.Gather.Enabled() || active == nil {
 		return false
 	}
-	list, err := serverlist.Parse(active.Servers)
+	list, err := membership.Parse(active.Servers)
 	return err == nil && !list.AutopilotPaused
 }
 

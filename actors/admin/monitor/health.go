@@ -7,7 +7,6 @@ import (
 	"strconv"
 
 	"troupe/actors/config"
-	"troupe/actors/config/serverlist"
 	"troupe/actors/data/memory"
 	"troupe/actors/data/tree/responder"
 	"troupe/actors/ensemble/reason"
@@ -68,7 +67,7 @@ func (f *ServerInfo) healthView() health.View {
 		if s.ID == v.Self && s.HasWildcard() && addresses != nil {
 			s.Host = cmp.Or((*addresses).OwnHost(), s.Host)
 		}
-		m := health.Member{ID: s.ID, Host: s.Host, ClientAddress: ClientAddress(cfg, s), Voter: s.Role == serverlist.Participant}
+		m := health.Member{ID: s.ID, Host: s.Host, ClientAddress: ClientAddress(cfg, s), Voter: s.Role == membership.Participant}
 		if s.ID == v.Self {
 			m.Release, m.AdminURL = own, cfg.AdminURLSetting().Value
 		} else if told, ok := f.State.PeerDetails(s.ID); ok {
@@ -106,7 +105,7 @@ func (f *ServerInfo) healthView() health.View {
 
 // ClientAddress returns the host:port at which clients reach a member, or "" if it is not known. If the member's
 // server.N line has no client port, a member on another host is assumed to use the same client port as this server.
-func ClientAddress(cfg *config.Config, s serverlist.Server) string {
+func ClientAddress(cfg *config.Config, s membership.Server) string {
 	if s.ID != cfg.MyID && cfg.List().HasAmbiguousLoopbackAddress(s) {
 		return ""
 	}
@@ -123,7 +122,7 @@ func ClientAddress(cfg *config.Config, s serverlist.Server) string {
 	if port == 0 {
 		return ""
 	}
-	if serverlist.IsWildcard(host) {
+	if membership.IsWildcard(host) {
 		host = s.Host
 	}
 	return net.JoinHostPort(host, strconv.Itoa(port))

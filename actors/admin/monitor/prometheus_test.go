@@ -8,9 +8,9 @@ import (
 	"testing"
 
 	"troupe/actors/config"
-	"troupe/actors/config/serverlist"
 	"troupe/actors/data/tree/responder"
 	"troupe/actors/telemetry/metrics"
+	"troupe/cluster/membership"
 	"troupe/wire"
 )
 
@@ -67,7 +67,7 @@ func TestRegistry_HasAllMetricsOfAlertsAndDashboard(t *testing.T) {
 // reads.
 func TestHasQuorum_IsZeroInReadOnlyMode(t *testing.T) {
 	r := metrics.NewRegistry()
-	f := New(&config.Config{Servers: []serverlist.Server{{ID: 1}, {ID: 2}, {ID: 3}}}, r)
+	f := New(&config.Config{Servers: []membership.Server{{ID: 1}, {ID: 2}, {ID: 3}}}, r)
 	for role, want := range map[string]int{"": 0, ModeReadOnly: 0, ModeLeader: 1, ModeFollower: 1, ModeObserver: 1} {
 		r.State.SetRole(role)
 		got := -1
@@ -87,7 +87,7 @@ func TestHasQuorum_IsZeroInReadOnlyMode(t *testing.T) {
 func TestRegistry_ExportsKeeperMetricNames(t *testing.T) {
 	r := metrics.NewRegistry()
 	r.State.SyncedFollowers.Store(2)
-	cfg := &config.Config{Servers: []serverlist.Server{{ID: 1}, {ID: 2}, {ID: 3}}}
+	cfg := &config.Config{Servers: []membership.Server{{ID: 1}, {ID: 2}, {ID: 3}}}
 	gather := func(role string) map[string]float64 {
 		r.State.SetRole(role)
 		all, err := New(cfg, r).PrometheusRegistry(false, func() *responder.TreeStats {

@@ -6,11 +6,11 @@ import (
 	"time"
 
 	"troupe/actors/config"
-	"troupe/actors/config/serverlist"
 	"troupe/actors/state"
 	"troupe/actors/sys/background"
 	"troupe/actors/telemetry/metrics"
 	"troupe/actors/telemetry/version"
+	"troupe/cluster/membership"
 	"troupe/wire"
 )
 
@@ -110,7 +110,7 @@ func (f *ServerInfo) ActiveConfig() *config.Config {
 		return f.Config
 	}
 	c := *f.Config
-	l, err := serverlist.Parse(list.Servers)
+	l, err := membership.Parse(list.Servers)
 	if err != nil {
 		return f.Config // unreachable: package config has formatted this membership
 	}

@@ -281,7 +281,7 @@ func (g *Gateway) onAccepted(c actor.Context, m *connAccepted) {
 	s := &client{id: g.next, conn: m.conn, remote: remote.Addr(), acceptedAt: time.Now(), gateway: g,
 		stats: g.o.Metrics.AddConnection(uint64(g.next), remote)}
 	o := session.Options{Settings: g.settings, Gateway: c.Self(), Conn: m.conn, ReleaseSlot: s.releaseSlot, ID: g.next, Identities: identities,
-		RemoteIP: tlsserver.FormatIPLikeJava(remote.Addr().Unmap()), Stats: s.stats, WritesPaused: g.pause != nil}
+		RemoteIP: wire.FormatIPLikeJava(remote.Addr().Unmap()), Stats: s.stats, WritesPaused: g.pause != nil}
 	o.Stats.TLS.Store(socket != m.conn)
 	if g.serve != nil && !g.o.Connections.refusing.Load() && g.admits(m.conn) {
 		o.Tree, o.Role, o.ServiceLevel, o.Leader = g.serve.TreePID, g.serve.RolePID, g.serve.Service, g.serve.Leader

@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"troupe/actors/config/keeperfile"
-	"troupe/actors/config/serverlist"
+	"troupe/cluster/membership"
 	"troupe/wire"
 )
 
@@ -109,21 +109,21 @@ func (t *translator) raftServer(s setting, earlier []int) (id int, host string, 
 	if !hasID || !hasHost || !hasPort {
 		return -1, "", false
 	}
-	role := serverlist.Participant
+	role := membership.Participant
 	if !t.parseBool(t.readChild(s, "can_become_leader"), true) {
-		role = serverlist.Observer
+		role = membership.Observer
 	}
 	if priority := s.Find("priority"); priority != nil && priority.Text == "0" {
 		t.readChild(s, "priority")
 		t.Settings.PriorityZeroServers = append(t.Settings.PriorityZeroServers, wire.ServerID(id))
 	}
-	election := serverlist.KeeperServer(wire.ServerID(id), host, at, role).ElectionPort
+	election := membership.KeeperServer(wire.ServerID(id), host, at, role).ElectionPort
 	t.setKey(fmt.Sprint("server.", id), fmt.Sprintf("%s:%d:%v", net.JoinHostPort(host, strconv.Itoa(at)), election, role), s)
 	return id, host, true
 }
 
 func (t *translator) peerHost(s setting) (string, bool) {
-	h, err := serverlist.ParseHost(s.Text)
+	h, err := membership.ParseHost(s.Text)
 	if err != nil {
 		t.invalidValue(t.entry(s), err.Error())
 	}

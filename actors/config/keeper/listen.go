@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"troupe/actors/config/serverlist"
+	"troupe/cluster/membership"
 )
 
 // translatePorts translates the listen addresses and ports for clients, the admin server and Prometheus.
@@ -76,11 +76,11 @@ func (t *translator) parseHosts(element string) (all []host) {
 func (h host) rank(optional bool) int {
 	ipv6 := strings.Contains(h.name, ":")
 	switch {
-	case serverlist.IsWildcard(h.name) && ipv6:
+	case membership.IsWildcard(h.name) && ipv6:
 		return 0
-	case serverlist.IsWildcard(h.name):
+	case membership.IsWildcard(h.name):
 		return 1
-	case !serverlist.IsLoopback(h.name):
+	case !membership.IsLoopback(h.name):
 		return 3
 	case ipv6:
 		return 5
@@ -98,9 +98,9 @@ func (t *translator) listenForServers(own string) {
 	if len(all) > 0 {
 		ipv6 = slices.ContainsFunc(all, func(h host) bool { return net.ParseIP(h.name).To4() == nil })
 	}
-	if len(all) == 0 || slices.ContainsFunc(all, func(h host) bool { return serverlist.IsWildcard(h.name) }) {
-		t.setKey("quorumListenOnAllIPs", strconv.FormatBool(!serverlist.IsLoopback(own)), setting{path: "interserver_listen_host"})
-		k.RaftIPv4 = !ipv6 && !serverlist.IsLoopback(own)
+	if len(all) == 0 || slices.ContainsFunc(all, func(h host) bool { return membership.IsWildcard(h.name) }) {
+		t.setKey("quorumListenOnAllIPs", strconv.FormatBool(!membership.IsLoopback(own)), setting{path: "interserver_listen_host"})
+		k.RaftIPv4 = !ipv6 && !membership.IsLoopback(own)
 		return
 	}
 	for _, h := range all {

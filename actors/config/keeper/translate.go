@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"troupe/actors/config/keeperfile"
-	"troupe/actors/properties"
 	"troupe/wire"
+	"troupe/wire/properties"
 )
 
 // IsConfigFile reports whether a file is a ClickHouse Keeper configuration. A file that sets the property dataDir is

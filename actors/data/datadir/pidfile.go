@@ -14,8 +14,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"troupe/actors/config"
-	"troupe/actors/properties"
 	"troupe/persistence/durable"
+	"troupe/wire/properties"
 )
 
 const pidFileName = "troupe_server.pid"

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"troupe/actors/config/serverlist"
 	"troupe/cluster/apache"
+	"troupe/cluster/membership"
 	"troupe/wire"
 )
 
@@ -71,7 +71,7 @@ func TestTakeover_RefusedWhileOldClientPortIsOpen(t *testing.T) {
 
 // The old servers may know each other by names that only they can resolve.
 func TestTakeover_NotRefusedForAnAddressThatCannotBeChecked(t *testing.T) {
-	old := oldMembership{servers: []serverlist.Server{{ID: 1, Host: "not a host name", ClientPort: 2181}}}
+	old := oldMembership{servers: []membership.Server{{ID: 1, Host: "not a host name", ClientPort: 2181}}}
 	if err := verifyOldClientPortsClosed(t.Context(), old, []string{"old1:2181"}); err != nil {
 		t.Error(err)
 	}

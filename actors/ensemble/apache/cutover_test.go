@@ -7,10 +7,10 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"troupe/actors/config"
-	"troupe/actors/config/serverlist"
 	"troupe/actors/data/txlog"
 	"troupe/actors/ensemble/peer"
 	"troupe/cluster/apache"
+	"troupe/cluster/membership"
 	"troupe/cluster/sessions"
 	"troupe/wire"
 	"troupe/wire/peermsg"
@@ -36,7 +36,7 @@ func (d *drivenFollower) Request(_ *actor.PID, m any) { d.sent = append(d.sent, 
 func rejoining(t *testing.T) *drivenFollower {
 	cfg := config.Default()
 	cfg.MyID = 1
-	cfg.Servers = []serverlist.Server{{ID: 1}, {ID: 2}}
+	cfg.Servers = []membership.Server{{ID: 1}, {ID: 2}}
 	d := &drivenFollower{role: "observer"}
 	d.Follower = New(Options{OldEnsemble: follow(&cfg, nil), SetRole: func(mode string) { d.role = mode }})
 	d.lifetime = t.Context()
@@ -130,7 +130,7 @@ func TestFollower_StopsBufferingRequestsIfItRejoinedAsVoterBeforeServing(t *test
 }
 
 func TestCutoverMembers_HaveOnlyWhatEveryReleaseParses(t *testing.T) {
-	l, err := serverlist.Parse("server.1=a:1:2|c:1:2;;2281\nserver.56=b:1:2:observer;2181;2281")
+	l, err := membership.Parse("server.1=a:1:2|c:1:2;;2281\nserver.56=b:1:2:observer;2181;2281")
 	if err != nil {
 		t.Fatal(err)
 	}

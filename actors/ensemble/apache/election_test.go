@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"troupe/actors/config"
-	"troupe/actors/config/serverlist"
+	"troupe/cluster/membership"
 	"troupe/wire"
 )
 
@@ -67,7 +67,7 @@ func fakeVoter(t *testing.T, list string) (address string, votes <-chan int64) {
 // they do.
 func TestElection_EchoesVotesOfApacheServers(t *testing.T) {
 	cfg := config.Default()
-	cfg.MyID, cfg.Servers = 1, []serverlist.Server{{ID: 1}, {ID: 2}}
+	cfg.MyID, cfg.Servers = 1, []membership.Server{{ID: 1}, {ID: 2}}
 	for list, over := range map[string]bool{
 		"server.1=a:1:2:participant\nserver.3=b:1:2:participant\nversion=0":             false,
 		"server.201=a:1:2:participant\nserver.202=b:1:2:participant\nversion=9":         false,

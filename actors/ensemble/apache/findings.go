@@ -9,11 +9,11 @@ import (
 	"time"
 
 	"troupe/actors/config"
-	"troupe/actors/config/serverlist"
 	"troupe/actors/data/tree/znode"
 	"troupe/actors/ensemble/reason"
 	"troupe/actors/state"
 	"troupe/cluster/health"
+	"troupe/cluster/membership"
 	"troupe/wire"
 )
 
@@ -101,7 +101,7 @@ func (f *Follower) findings() findings {
 	if _, differs := e.digestChecker.result(); differs != 0 {
 		all.obstacles = append(all.obstacles, fmt.Sprintf("after zxid %v this server's tree differs from the old ensemble's: see its log", differs))
 	}
-	if slices.ContainsFunc(old.servers, func(s serverlist.Server) bool { return isReservedID(s.ID, e.config) }) {
+	if slices.ContainsFunc(old.servers, func(s membership.Server) bool { return isReservedID(s.ID, e.config) }) {
 		all.obstacles = append(all.obstacles, fmt.Sprintf("an old server has one of the ids from %d on that a live migration uses: migrate offline", firstReservedID))
 	}
 	if admission := e.admission(); admission.finding != "" {
@@ -136,7 +136,7 @@ func (f *Follower) reconfigObstacle(old oldMembership) string {
 		return "a reconfiguration needs a server.N line for this server in its zoo.cfg"
 	case old.err != nil:
 		return old.err.Error() + ": use 'troupe takeover --closed'"
-	case slices.ContainsFunc(old.servers, func(s serverlist.Server) bool { return s.ID >= firstServerID }):
+	case slices.ContainsFunc(old.servers, func(s membership.Server) bool { return s.ID >= firstServerID }):
 		return fmt.Sprintf("an old server has an id of %d or more: use 'troupe takeover --closed'", firstServerID)
 	case len(old.servers) == 0:
 		return "the old ensemble's membership is not known"

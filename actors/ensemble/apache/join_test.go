@@ -11,9 +11,9 @@ import (
 	"github.com/rs/zerolog"
 
 	"troupe/actors/config"
-	"troupe/actors/config/serverlist"
 	"troupe/actors/state"
 	"troupe/cluster/apache"
+	"troupe/cluster/membership"
 	"troupe/persistence/zookeeper"
 	"troupe/wire"
 	"troupe/wire/peermsg"
@@ -129,7 +129,7 @@ func TestJoin_CopiesNoSnapshotAfterTakeover(t *testing.T) {
 	port := fakeSrvr(t, "Zookeeper version: 3.9.6-troupe.0.1.0\nMode: leader\n")
 	cfg := config.Default()
 	cfg.MyID = 1
-	cfg.Servers = []serverlist.Server{{ID: 1, Host: "127.0.0.1"}, {ID: 2, Host: "127.0.0.1", ClientPort: port}}
+	cfg.Servers = []membership.Server{{ID: 1, Host: "127.0.0.1"}, {ID: 2, Host: "127.0.0.1", ClientPort: port}}
 	// A peer of an earlier release shows its takeover only at its client port.
 	for _, peers := range []fakePeers{{&peermsg.Migration{Server: 2, Phase: peermsg.MigrationTakenOver}}, {}} {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"troupe/actors/config"
-	"troupe/actors/config/serverlist"
+	"troupe/cluster/membership"
 	"troupe/wire"
 	"troupe/wire/peermsg"
 	"troupe/wire/probe"
@@ -28,7 +28,7 @@ type PeerClient interface {
 
 // Peer is the answer of another new server.
 type Peer struct {
-	Line serverlist.Server // its server.N line here
+	Line membership.Server // its server.N line here
 	peermsg.Migration
 	Err error // why there is no answer
 }
@@ -57,7 +57,7 @@ func AskPeers(ctx context.Context, client PeerClient, c *config.Config) []Peer {
 	return peers
 }
 
-func askPeer(ctx context.Context, client PeerClient, s serverlist.Server) Peer {
+func askPeer(ctx context.Context, client PeerClient, s membership.Server) Peer {
 	p := Peer{Line: s}
 	for _, a := range s.Addresses() {
 		answer, err := client.Migration(ctx, net.JoinHostPort(a.Host, strconv.Itoa(a.QuorumPort)))
@@ -104,7 +104,7 @@ func (m *Migration) pollPeers(ctx context.Context) {
 	asking.Wait()
 }
 
-func (m *Migration) pollPeer(ctx context.Context, s serverlist.Server) peermsg.MigrationPhase {
+func (m *Migration) pollPeer(ctx context.Context, s membership.Server) peermsg.MigrationPhase {
 	p := askPeer(ctx, m.client, s)
 	if port := m.config.ClientPortOf(s); errors.Is(p.Err, ErrNoProgress) && port != 0 &&
 		ownEnsembleMode.MatchString(srvr(ctx, net.JoinHostPort(s.Host, strconv.Itoa(port)))) {

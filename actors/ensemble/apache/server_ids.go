@@ -7,9 +7,9 @@ import (
 	"strings"
 
 	"troupe/actors/config"
-	"troupe/actors/config/serverlist"
 	"troupe/actors/inject"
 	"troupe/cluster/apache"
+	"troupe/cluster/membership"
 	"troupe/wire"
 )
 
@@ -71,8 +71,8 @@ func (m *Migration) options() apache.Options {
 
 // isCutoverMembership reports whether a membership of the old ensemble consists only of new servers.
 func isCutoverMembership(list string, successors []wire.ServerID) bool {
-	l, err := serverlist.Parse(list)
-	isOld := func(s serverlist.Server) bool { return !slices.Contains(successors, s.ID) }
+	l, err := membership.Parse(list)
+	isOld := func(s membership.Server) bool { return !slices.Contains(successors, s.ID) }
 	return err == nil && len(l.Servers) > 0 && !slices.ContainsFunc(l.Servers, isOld)
 }
 
@@ -100,19 +100,19 @@ func probeMembers(c *config.Config) string {
 
 // oldMembership is the old ensemble's membership, as its leader has sent it.
 type oldMembership struct {
-	servers []serverlist.Server // empty for ZooKeeper 3.4
+	servers []membership.Server // empty for ZooKeeper 3.4
 	err     error               // why the membership cannot be read
 }
 
 // parseOldMembership parses the membership of the leader at an address. In a container, a server's own line often has
 // the wildcard address.
 func parseOldMembership(list, leaderAddress string) oldMembership {
-	l, err := serverlist.Parse(list)
+	l, err := membership.Parse(list)
 	if err != nil {
 		return oldMembership{err: fmt.Errorf("the old ensemble's membership cannot be read: %w", err)}
 	}
 	for i, s := range l.Servers {
-		if host, _, err := net.SplitHostPort(leaderAddress); err == nil && serverlist.IsWildcard(s.Host) {
+		if host, _, err := net.SplitHostPort(leaderAddress); err == nil && membership.IsWildcard(s.Host) {
 			l.Servers[i].Host = host
 		}
 	}
@@ -120,8 +120,8 @@ func parseOldMembership(list, leaderAddress string) oldMembership {
 }
 
 // voters returns the servers that can become the leader.
-func (o oldMembership) voters() []serverlist.Server {
-	return slices.DeleteFunc(slices.Clone(o.servers), func(s serverlist.Server) bool { return s.Role != serverlist.Participant })
+func (o oldMembership) voters() []membership.Server {
+	return slices.DeleteFunc(slices.Clone(o.servers), func(s membership.Server) bool { return s.Role != membership.Participant })
 }
 
 // electionAddresses returns the addresses at which the voters elect a leader.

@@ -9,7 +9,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"troupe/actors/config/serverlist"
+	"troupe/cluster/membership"
 	"troupe/cluster/sessions"
 	"troupe/cluster/zab"
 	"troupe/wire"
@@ -21,13 +21,13 @@ type AddressBook interface {
 	// ActiveMembership returns the membership in effect, in the format of /zookeeper/config.
 	ActiveMembership() string
 	// Listings returns the addresses that this server and each connected server dial.
-	Listings() serverlist.Listings
+	Listings() membership.Listings
 	// Reaches returns an error unless the connected server with the id of s answers at the address of s. If the
 	// answer takes until ctx ends, the error is wire.ReconfigInProgress, and a later call gets the result.
-	Reaches(ctx context.Context, s serverlist.Server) error
+	Reaches(ctx context.Context, s membership.Server) error
 	// Corrected returns the active membership. due is true if the stored one has a wildcard for a server, although the
 	// configuration files of that server and of another agree on its real address.
-	Corrected() (list serverlist.Membership, version wire.Zxid, due bool)
+	Corrected() (list membership.Membership, version wire.Zxid, due bool)
 }
 
 const (
@@ -40,16 +40,16 @@ const (
 
 // useReachableAddresses gives a valid new membership the addresses at which the others reach each server. For an
 // operator's change, it sets v.Replaced, and returns the connected servers that have yet to answer at their new address.
-func (l *Leader) useReachableAddresses(v *zab.ReconfigValidated, q *wire.Reconfig, fromFile, byOperator bool) (unproven []serverlist.Server, err error) {
-	from, badFrom := serverlist.Parse(v.OldMembership)
-	to, badTo := serverlist.Parse(v.NewMembership)
+func (l *Leader) useReachableAddresses(v *zab.ReconfigValidated, q *wire.Reconfig, fromFile, byOperator bool) (unproven []membership.Server, err error) {
+	from, badFrom := membership.Parse(v.OldMembership)
+	to, badTo := membership.Parse(v.NewMembership)
 	if err := errors.Join(badFrom, badTo); err != nil {
 		return nil, err
 	}
-	var listings serverlist.Listings
+	var listings membership.Listings
 	if l.o.Addresses != nil {
 		listings = l.o.Addresses.Listings()
-		change := serverlist.Change{From: from, To: to, Stated: serverlist.StatedServers(q, to), FromFile: fromFile}
+		change := membership.Change{From: from, To: to, Stated: membership.StatedServers(q, to), FromFile: fromFile}
 		if to, err = change.Reachable(listings); err != nil {
 			return nil, err
 		}
@@ -72,7 +72,7 @@ func (l *Leader) useReachableAddresses(v *zab.ReconfigValidated, q *wire.Reconfi
 
 // probeAddresses sends addressesProbed once the servers have answered at their addresses. A link proves nothing about
 // them: a non-member is dialed where it has connected from.
-func (l *Leader) probeAddresses(c actor.Context, v zab.ReconfigValidated, servers []serverlist.Server) {
+func (l *Leader) probeAddresses(c actor.Context, v zab.ReconfigValidated, servers []membership.Server) {
 	self := c.Self()
 	root := c.ActorSystem().Root
 	book := l.o.Addresses

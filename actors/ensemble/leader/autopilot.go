@@ -7,7 +7,6 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"troupe/actors/config/serverlist"
 	"troupe/actors/data/tree"
 	"troupe/actors/ensemble/role"
 	"troupe/cluster/autopilot"
@@ -21,7 +20,7 @@ import (
 // AutopilotOptions configure automatic membership changes by the leader, for an ensemble without server.N lines.
 type AutopilotOptions struct {
 	autopilot.Options
-	Membership func() (list serverlist.Membership, version wire.Zxid) // returns the active membership
+	Membership func() (list membership.Membership, version wire.Zxid) // returns the active membership
 	// CompleteLeaderView adds the replica's information, such as members' address changes, to the autopilot's input.
 	CompleteLeaderView func(*autopilot.LeaderView)
 	OnChange           func()                  // called when a membership change is proposed
@@ -44,7 +43,7 @@ func (l *Leader) autopilotView() autopilot.LeaderView {
 	progress := l.zab.Stats().Progress
 	for _, s := range list.Servers {
 		v.Members = append(v.Members,
-			membership.Member{ID: s.ID, Voter: s.Role == serverlist.Participant, ServerLine: s.Endpoints()}.WithProgress(l.o.Zab.Self, progress))
+			membership.Member{ID: s.ID, Voter: s.Role == membership.Participant, ServerLine: s.Endpoints()}.WithProgress(l.o.Zab.Self, progress))
 		v.HighestAssignedID = max(v.HighestAssignedID, s.ID)
 	}
 	slices.SortFunc(v.Members, func(a, b membership.Member) int { return int(a.ID - b.ID) })

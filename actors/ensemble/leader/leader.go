@@ -8,7 +8,6 @@ import (
 	"github.com/rs/zerolog"
 
 	"troupe/actors/admission"
-	"troupe/actors/config/serverlist"
 	"troupe/actors/data/tree"
 	"troupe/actors/data/tree/responder"
 	"troupe/actors/data/txlog"
@@ -19,6 +18,7 @@ import (
 	"troupe/actors/telemetry/event"
 	"troupe/cluster/autopilot"
 	"troupe/cluster/fair"
+	"troupe/cluster/membership"
 	"troupe/cluster/sessions"
 	"troupe/cluster/zab"
 	"troupe/wire"
@@ -35,7 +35,7 @@ type Options struct {
 	Log, Tree              *actor.PID
 	InitialMembership      string                      // the membership in zoo.cfg, formatted like /zookeeper/config
 	Addresses              AddressBook                 // nil if the server is standalone or self-managed
-	ReconfigRules          serverlist.Rules            // validates the memberships that reconfig asks for
+	ReconfigRules          membership.Rules            // validates the memberships that reconfig asks for
 	ExportSnapshot         SnapshotExporter            // reads snapshots for learners that are far behind
 	MaxSnapshotTransfers   int                         // how many snapshots are sent at once; 0 for no limit
 	SessionPassword        func(wire.SessionID) []byte // derives a session's password from its id; may be nil

@@ -8,8 +8,8 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"troupe/actors/config"
-	"troupe/actors/config/serverlist"
 	"troupe/actors/data/tree"
+	"troupe/cluster/membership"
 	"troupe/cluster/sessions"
 	"troupe/cluster/zab"
 	"troupe/wire"
@@ -36,13 +36,13 @@ func (l *Leader) onMembershipInfo(c actor.Context, m *tree.MembershipInfo) {
 	req, err := wire.DecodeRequest(wire.OpReconfig, l.reconfig.Body)
 	q, ok := req.(*wire.Reconfig)
 	byOperator := ok && q.CutOperatorMark()
-	reconfigure := serverlist.Reconfigure
-	asKeeper := ok && !byOperator && l.o.ReconfigRules.AcceptKeeperFormat && serverlist.IsKeeperReconfig(q, l.reconfig.Flags&schema.FlagKeeperClient != 0)
+	reconfigure := membership.Reconfigure
+	asKeeper := ok && !byOperator && l.o.ReconfigRules.AcceptKeeperFormat && membership.IsKeeperReconfig(q, l.reconfig.Flags&schema.FlagKeeperClient != 0)
 	if asKeeper {
-		reconfigure = serverlist.ReconfigureKeeperStyle
+		reconfigure = membership.ReconfigureKeeperStyle
 		v.Denied = v.Denied && !l.o.ReconfigRules.KeeperReconfigSkipsACL
 	}
-	var unproven []serverlist.Server
+	var unproven []membership.Server
 	switch {
 	case err != nil || !ok:
 		v.Err = wire.MarshallingError

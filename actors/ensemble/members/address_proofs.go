@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"troupe/actors/config/serverlist"
+	"troupe/cluster/membership"
 	"troupe/wire"
 	"troupe/wire/peermsg"
 )
@@ -37,7 +37,7 @@ type addressProof struct {
 }
 
 // Reaches implements leader.AddressBook.
-func (e *Ensemble) Reaches(ctx context.Context, s serverlist.Server) error {
+func (e *Ensemble) Reaches(ctx context.Context, s membership.Server) error {
 	claim := provenAddress{s.QuorumAddress(), e.o.ProcessID}
 	if h := e.o.Network.PeerHello(s.ID); h != nil {
 		claim.process = h.ProcessID

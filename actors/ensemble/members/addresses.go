@@ -6,15 +6,15 @@ import (
 	"slices"
 	"strconv"
 
-	"troupe/actors/config/serverlist"
 	"troupe/cluster/health"
+	"troupe/cluster/membership"
 	"troupe/wire"
 	"troupe/wire/peermsg"
 )
 
 // Listings implements leader.AddressBook. A peer's listing is that of its handshake.
-func (e *Ensemble) Listings() serverlist.Listings {
-	all := serverlist.Listings{e.o.Config.MyID: e.active.Load().Membership}
+func (e *Ensemble) Listings() membership.Listings {
+	all := membership.Listings{e.o.Config.MyID: e.active.Load().Membership}
 	for _, h := range e.o.Network.PeerHellos() {
 		if h.SplitBrainInfo != nil {
 			all[h.Server] = listingOf(h.SplitBrainInfo)
@@ -24,7 +24,7 @@ func (e *Ensemble) Listings() serverlist.Listings {
 }
 
 // listingOf returns the addresses at which a peer dials the members.
-func listingOf(l *peermsg.SplitBrainInfo) (listing serverlist.Membership) {
+func listingOf(l *peermsg.SplitBrainInfo) (listing membership.Membership) {
 	ids := slices.Sorted(maps.Keys(l.CommittedAddresses))
 	if len(ids) != len(l.Members) { // release 0.2.0 sends no ids
 		return listing
@@ -38,21 +38,21 @@ func listingOf(l *peermsg.SplitBrainInfo) (listing serverlist.Membership) {
 }
 
 // serverAt returns the partial line of a server at the host:port that a peer has sent.
-func serverAt(id wire.ServerID, address string) (s serverlist.Server, ok bool) {
+func serverAt(id wire.ServerID, address string) (s membership.Server, ok bool) {
 	host, port, err := net.SplitHostPort(address)
 	if err != nil {
 		return s, false
 	}
 	s.ID = id
-	s.Host, err = serverlist.ParseHost(host)
+	s.Host, err = membership.ParseHost(host)
 	if err == nil {
-		s.QuorumPort, err = serverlist.ParsePort(port)
+		s.QuorumPort, err = membership.ParsePort(port)
 	}
 	return s, err == nil
 }
 
 // Corrected implements leader.AddressBook.
-func (e *Ensemble) Corrected() (list serverlist.Membership, version wire.Zxid, due bool) {
+func (e *Ensemble) Corrected() (list membership.Membership, version wire.Zxid, due bool) {
 	active := e.active.Load()
 	for _, s := range active.stored.Servers {
 		if !active.stored.IsUnreachableWildcard(s) {
@@ -104,11 +104,11 @@ func (e *Ensemble) AddressFaults() []health.AddressFault {
 
 // addressFaults returns the members that a stored membership lists at a wildcard or on loopback, although they are on
 // different machines.
-func addressFaults(stored serverlist.Membership, listings serverlist.Listings) (faults []health.AddressFault) {
+func addressFaults(stored membership.Membership, listings membership.Listings) (faults []health.AddressFault) {
 	for _, s := range stored.SortedByID() {
 		dialed, found := listings.Correction(s)
 		fault := health.AddressFault{ID: s.ID, Stored: s.QuorumAddress()}
-		if found && !serverlist.IsLoopback(dialed.Host) {
+		if found && !membership.IsLoopback(dialed.Host) {
 			fault.Real = net.JoinHostPort(dialed.Host, strconv.Itoa(dialed.QuorumPort)) + ":" + strconv.Itoa(dialed.ElectionPort)
 		}
 		if fault.Real != "" || stored.IsUnreachableWildcard(s) {

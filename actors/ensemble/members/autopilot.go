@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"time"
 
-	"troupe/actors/config/serverlist"
 	"troupe/actors/ensemble/leader"
 	"troupe/cluster/autopilot"
 	"troupe/cluster/membership"
@@ -30,7 +29,7 @@ func (e *Ensemble) AutopilotOptions() *leader.AutopilotOptions {
 		Options: autopilot.Options{
 			Self: cfg.MyID, StabilizationTime: stabilizationTicks * cfg.TickTime, BatchWindow: requestBatchWindow, ReplaceAfter: cfg.Gather.ReplaceAfter,
 		},
-		Membership: func() (serverlist.Membership, wire.Zxid) {
+		Membership: func() (membership.Membership, wire.Zxid) {
 			active := e.active.Load()
 			return active.Membership, active.version
 		},

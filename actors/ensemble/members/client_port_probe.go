@@ -10,9 +10,9 @@ import (
 	"strings"
 	"time"
 
-	"troupe/actors/config/serverlist"
 	"troupe/actors/ensemble/resolver"
 	"troupe/actors/security/trust"
+	"troupe/cluster/membership"
 	"troupe/wire"
 	"troupe/wire/client"
 	"troupe/wire/probe"
@@ -67,8 +67,8 @@ func (e *Ensemble) probeClientPorts(ctx context.Context, id wire.ServerID) (a cl
 }
 
 // hostOf returns the host of a server's client port: its client address, or its quorum host if that is a wildcard.
-func hostOf(clients string, own serverlist.Address) string {
-	if serverlist.IsWildcard(clients) {
+func hostOf(clients string, own membership.Address) string {
+	if membership.IsWildcard(clients) {
 		return own.Host
 	}
 	return clients

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"troupe/actors/config"
-	"troupe/actors/config/serverlist"
+	"troupe/cluster/membership"
 	"troupe/cluster/quorum"
 	"troupe/persistence/metadata"
 	"troupe/wire"
@@ -22,7 +22,7 @@ type MembershipDiff struct {
 	Lines []string
 }
 
-func compareLists(cfg *config.Config, stored serverlist.Membership) (all []MembershipDiff) {
+func compareLists(cfg *config.Config, stored membership.Membership) (all []MembershipDiff) {
 	if cfg.Gather.Enabled() { // a self-managed server's file has no server.N lines
 		return nil
 	}
@@ -31,19 +31,19 @@ func compareLists(cfg *config.Config, stored serverlist.Membership) (all []Membe
 	inForce := cfg.WithOwnLine(stored.CorrectedBy(file))
 	if idle := file.ServersNotIn(inForce); len(idle) > 0 {
 		all = append(all, MembershipDiff{"these lines in zoo.cfg have no effect, because reconfig has changed the membership: use 'troupe " +
-			"ensemble add', remove or replace", serverlist.FormatLines(idle)})
+			"ensemble add', remove or replace", membership.FormatLines(idle)})
 	}
 	if missing := slices.DeleteFunc(inForce.ServersNotIn(file), inForce.IsUnreachableWildcard); len(missing) > 0 {
 		all = append(all, MembershipDiff{"zoo.cfg lacks these lines of the current membership: add them, because this server needs them if it " +
-			"ever starts with an empty disk", serverlist.FormatLines(missing)})
+			"ever starts with an empty disk", membership.FormatLines(missing)})
 	}
 	return all
 }
 
-func describeAddressFaults(stored, file serverlist.Membership) (all []MembershipDiff) {
-	for _, f := range addressFaults(stored, serverlist.Listings{wire.Nobody: file}) {
+func describeAddressFaults(stored, file membership.Membership) (all []MembershipDiff) {
+	for _, f := range addressFaults(stored, membership.Listings{wire.Nobody: file}) {
 		line, _ := stored.Server(f.ID)
-		all = append(all, MembershipDiff{f.String(), serverlist.FormatLines([]serverlist.Server{line})})
+		all = append(all, MembershipDiff{f.String(), membership.FormatLines([]membership.Server{line})})
 	}
 	return all
 }
@@ -55,10 +55,10 @@ func storedWildcards(cfg *config.Config) []MembershipDiff {
 		return nil
 	}
 	state, _ := metadata.MembershipOf(cfg.DataDir, nil) // the check of the data reports a damaged file
-	stored, _ := serverlist.Parse(state.Config)
-	stored.Servers = slices.DeleteFunc(stored.Servers, func(s serverlist.Server) bool {
+	stored, _ := membership.Parse(state.Config)
+	stored.Servers = slices.DeleteFunc(stored.Servers, func(s membership.Server) bool {
 		isOwnWildcard := s.ID == cfg.MyID && s.HasWildcard()
-		return isOwnWildcard || serverlist.IsLoopback(s.Host)
+		return isOwnWildcard || membership.IsLoopback(s.Host)
 	})
 	return describeAddressFaults(stored, cfg.List())
 }
@@ -85,7 +85,7 @@ func DiffStoredMembership(cfg *config.Config) ([]MembershipDiff, error) {
 	if err != nil {
 		return nil, err
 	}
-	inForce, err := serverlist.Parse(string(text))
+	inForce, err := membership.Parse(string(text))
 	if err != nil {
 		return nil, err
 	}

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"troupe/actors/config"
-	"troupe/actors/config/serverlist"
+	"troupe/cluster/membership"
 )
 
 // TestMembershipDiff_NamesEditedServerLines: server.N lines that were edited after a reconfig are reported, by
@@ -25,7 +25,7 @@ func TestMembershipDiff_NamesEditedServerLines(t *testing.T) {
 		}
 	}
 	var err error
-	cfg.Servers, err = serverlist.ParseServers("server.1=a:1:2\nserver.3=c:1:2")
+	cfg.Servers, err = membership.ParseServers("server.1=a:1:2\nserver.3=c:1:2")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"slices"
 
-	"troupe/actors/config/serverlist"
 	"troupe/cluster/handshake"
 	"troupe/cluster/health"
+	"troupe/cluster/membership"
 	"troupe/cluster/quorum"
 	"troupe/wire"
 	"troupe/wire/peermsg"
@@ -50,13 +50,13 @@ func (e *Ensemble) filesOnceInEffect(next quorum.Config) map[process]bool {
 
 // lineInMembersFiles returns a server's line in the file of a linked member of c. The server's own file counts last,
 // because it may have an address behind NAT.
-func (e *Ensemble) lineInMembersFiles(c quorum.Config, id wire.ServerID) (line serverlist.Server, found bool) {
+func (e *Ensemble) lineInMembersFiles(c quorum.Config, id wire.ServerID) (line membership.Server, found bool) {
 	for _, member := range c.AllServers() {
 		h := e.o.Network.PeerHello(member)
 		if h == nil {
 			continue
 		}
-		file, err := serverlist.Parse(h.File.Lines)
+		file, err := membership.Parse(h.File.Lines)
 		s, listed := file.Server(id)
 		switch {
 		case err != nil || !listed || file.IsUnreachableWildcard(s):

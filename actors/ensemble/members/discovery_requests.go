@@ -8,7 +8,6 @@ import (
 	"slices"
 	"time"
 
-	"troupe/actors/config/serverlist"
 	"troupe/actors/ensemble/leader"
 	"troupe/actors/ensemble/peerrpc"
 	"troupe/cluster/membership"
@@ -85,7 +84,7 @@ func (e *Ensemble) verifyRequest(ctx context.Context, q peerrpc.Caller) error {
 			return nil // the requester is no longer a member, so its request changes nothing
 		}
 		address = e.addressOf(requester)
-	} else if l, err := serverlist.ParseServers("server.1=" + q.Info.ServerLine); err != nil {
+	} else if l, err := membership.ParseServers("server.1=" + q.Info.ServerLine); err != nil {
 		return fmt.Errorf("the server's address cannot be parsed: %w", err)
 	} else if len(l) != 1 {
 		return fmt.Errorf("the server's address has %d server lines; want 1", len(l))

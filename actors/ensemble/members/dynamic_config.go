@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"troupe/actors/config"
-	"troupe/actors/config/serverlist"
+	"troupe/cluster/membership"
 	"troupe/persistence/durable"
 )
 
@@ -46,14 +46,14 @@ func (e *Ensemble) writeDynamicConfig(active *activeMembership) {
 }
 
 // ownLineIn returns this server's line for its dynamicConfigFile, in a membership that is about to take effect.
-func (e *Ensemble) ownLineIn(next serverlist.Membership) serverlist.Server {
+func (e *Ensemble) ownLineIn(next membership.Membership) membership.Server {
 	cfg := e.o.Config
 	if cfg.DynamicFile == "" {
 		return cfg.Self()
 	}
 	previous := e.active.Load()
 	if previous == nil {
-		return next.OwnLine(startingLine(cfg, next), serverlist.Server{})
+		return next.OwnLine(startingLine(cfg, next), membership.Server{})
 	}
 	known, _ := previous.stored.Server(cfg.MyID)
 	if previous.version == 0 {
@@ -64,9 +64,9 @@ func (e *Ensemble) ownLineIn(next serverlist.Membership) serverlist.Server {
 
 // startingLine returns the own line with which the process has started, unless the file has since followed a change: the
 // replica may restart within the process.
-func startingLine(cfg *config.Config, active serverlist.Membership) serverlist.Server {
+func startingLine(cfg *config.Config, active membership.Membership) membership.Server {
 	text, _ := os.ReadFile(cfg.DynamicFile) // updateDynamicFile reports a file that cannot be read, and replaces an invalid one
-	file, _ := serverlist.Parse(string(text))
+	file, _ := membership.Parse(string(text))
 	inFile, _ := file.Server(cfg.MyID)
 	if line, listed := active.Server(cfg.MyID); listed && line.Equal(inFile) {
 		return line
@@ -74,7 +74,7 @@ func startingLine(cfg *config.Config, active serverlist.Membership) serverlist.S
 	return cfg.Self()
 }
 
-func dynamicFileText(list serverlist.Membership) []byte {
+func dynamicFileText(list membership.Membership) []byte {
 	lines := strings.Split(strings.TrimSpace(list.String()), "\n")
 	slices.Sort(lines)
 	return []byte(strings.Join(lines, "\n"))
@@ -82,7 +82,7 @@ func dynamicFileText(list serverlist.Membership) []byte {
 
 // updateDynamicFile writes the active membership to dynamicConfigFile, unless the file already has it or this server
 // could not start with it: a removed server needs its own line in order to start and be added again.
-func updateDynamicFile(cfg *config.Config, list serverlist.Membership) error {
+func updateDynamicFile(cfg *config.Config, list membership.Membership) error {
 	path, err := filepath.EvalSymlinks(cfg.DynamicFile)
 	if err != nil {
 		return err
@@ -95,7 +95,7 @@ func updateDynamicFile(cfg *config.Config, list serverlist.Membership) error {
 	if err != nil {
 		return err
 	}
-	if there, err := serverlist.Parse(string(old)); err == nil && there.String() == list.String() {
+	if there, err := membership.Parse(string(old)); err == nil && there.String() == list.String() {
 		return nil
 	}
 	if err := config.CheckWithMembership(strings.TrimSuffix(cfg.VersionedList, ".dynamic"), list); err != nil {

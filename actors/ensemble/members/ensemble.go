@@ -10,7 +10,6 @@ import (
 	"github.com/rs/zerolog"
 
 	"troupe/actors/config"
-	"troupe/actors/config/serverlist"
 	"troupe/actors/ensemble/link"
 	"troupe/actors/ensemble/reason"
 	"troupe/actors/ensemble/recovery"
@@ -64,19 +63,19 @@ type Ensemble struct {
 
 // activeMembership is the membership that is in effect.
 type activeMembership struct {
-	serverlist.Membership           // with the addresses that this server dials
+	membership.Membership           // with the addresses that this server dials
 	version               wire.Zxid // 0 if the membership comes from zoo.cfg or from a bootstrap
 	// config has the quorum rules. While the files are being edited, it may have voters whose lines are not known yet.
 	config            quorum.Config
 	filesOnceInEffect map[process]bool // see the method of that name
 	// stored is the membership as a reconfiguration has stored it, in an ensemble with server.N lines; otherwise empty.
-	stored serverlist.Membership
+	stored membership.Membership
 	// own is this server's line for its dynamicConfigFile. It has the addresses on which the server listens.
-	own serverlist.Server
+	own membership.Server
 }
 
 // asStored returns the membership without this server's corrections.
-func (a *activeMembership) asStored() serverlist.Membership {
+func (a *activeMembership) asStored() membership.Membership {
 	if len(a.stored.Servers) == 0 {
 		return a.Membership
 	}
@@ -131,7 +130,7 @@ func (e *Ensemble) loadMembership() error {
 	servers := e.o.Config.List()
 	if list != "" {
 		var err error
-		servers, err = serverlist.Parse(list)
+		servers, err = membership.Parse(list)
 		if err != nil {
 			return fmt.Errorf("%w: /zookeeper/config: %w", persistence.ErrDamaged, err)
 		}
@@ -147,7 +146,7 @@ func (e *Ensemble) loadMembership() error {
 	}
 	// The configuration files may already list a new membership whose commit the log has not recorded yet. In that case
 	// use the previous membership, like the servers that have not seen the change.
-	isFile := func(l serverlist.Membership) bool {
+	isFile := func(l membership.Membership) bool {
 		return l.QuorumConfig().QuorumRuleText() == servers.QuorumConfig().QuorumRuleText()
 	}
 	if list == "" && slices.IndexFunc(logged, isFile) > 0 {
@@ -174,7 +173,7 @@ func (e *Ensemble) loadMembership() error {
 
 // activate puts a membership in effect. Where an earlier release has stored an address that leads nowhere, this server
 // dials the one in its zoo.cfg. That needs no quorum.
-func (e *Ensemble) activate(list serverlist.Membership, version wire.Zxid) {
+func (e *Ensemble) activate(list membership.Membership, version wire.Zxid) {
 	active := &activeMembership{version: version, config: list.QuorumConfig()}
 	if !e.o.Config.Gather.Enabled() {
 		if version != 0 {
@@ -203,7 +202,7 @@ func (e *Ensemble) QuorumConfig() quorum.Config { return e.active.Load().config 
 
 // ApplyMembership implements peer.Ensemble.
 func (e *Ensemble) ApplyMembership(list string, version wire.Zxid) {
-	servers, err := serverlist.Parse(list)
+	servers, err := membership.Parse(list)
 	if err != nil {
 		e.o.Log.Error().Str("code", "membership_undecodable").Err(err).Str("list", list).Msg("bug: the ensemble's new membership cannot be decoded")
 		return

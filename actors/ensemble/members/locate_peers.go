@@ -8,7 +8,6 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"troupe/actors/config/serverlist"
 	"troupe/actors/ensemble/peerrpc"
 	"troupe/cluster/discovery"
 	"troupe/cluster/membership"
@@ -158,7 +157,7 @@ func (e *Ensemble) ownAddress(listed string) string {
 }
 
 // addressOf returns the address at which a member is now, as far as this server knows.
-func (e *Ensemble) addressOf(s serverlist.Server) string {
+func (e *Ensemble) addressOf(s membership.Server) string {
 	if s.ID == e.o.Config.MyID {
 		return e.ownAddress(s.FirstQuorumAddress())
 	}

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"slices"
 
-	"troupe/actors/config/serverlist"
 	"troupe/actors/state"
+	"troupe/cluster/membership"
 	"troupe/cluster/quorum"
 	"troupe/persistence"
 	"troupe/persistence/metadata"
@@ -34,7 +34,7 @@ func (e *Ensemble) loadStaticMembership() error {
 		e.o.Log.Warn().Str("code", "quorum_rules_changed").Str("now", file.Describe()).Strs("before", []string{c.Describe()}).
 			Msg("the voters, groups or weights in the configuration file are not those in effect; they take effect once enough servers run with them")
 	}
-	previous, _ := serverlist.Parse(e.stored.Config) // without the previous lines, the peers' files supply the addresses
+	previous, _ := membership.Parse(e.stored.Config) // without the previous lines, the peers' files supply the addresses
 	e.activateStatic(c, previous)
 	return nil
 }
@@ -53,7 +53,7 @@ func (e *Ensemble) ApplyQuorumRules(c quorum.Config) {
 
 // activateStatic puts a static configuration in effect. A voter that this server's file lacks keeps its previous line, or
 // gets the one in a peer's file.
-func (e *Ensemble) activateStatic(c quorum.Config, previous serverlist.Membership) {
+func (e *Ensemble) activateStatic(c quorum.Config, previous membership.Membership) {
 	file := e.o.Config.List()
 	active := &activeMembership{Membership: file, config: c, filesOnceInEffect: e.filesOnceInEffect(c)}
 	active.Groups = c.Groups
@@ -69,9 +69,9 @@ func (e *Ensemble) activateStatic(c quorum.Config, previous serverlist.Membershi
 		if !found {
 			continue
 		}
-		s.Role = serverlist.Observer
+		s.Role = membership.Observer
 		if slices.Contains(c.Voters, id) {
-			s.Role = serverlist.Participant
+			s.Role = membership.Participant
 		}
 		active.Servers = append(active.Servers, s)
 	}

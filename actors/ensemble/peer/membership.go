@@ -9,13 +9,13 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"troupe/actors/config/serverlist"
 	"troupe/actors/ensemble/elector"
 	"troupe/actors/ensemble/link"
 	"troupe/actors/ensemble/peerrpc"
 	"troupe/actors/ensemble/role"
 	"troupe/actors/telemetry/event"
 	"troupe/cluster/health"
+	"troupe/cluster/membership"
 	"troupe/cluster/node"
 	"troupe/cluster/quorum"
 	"troupe/wire"
@@ -147,12 +147,12 @@ func (p *Peer) onConfigured(c actor.Context, m *role.ConfigChanged) {
 
 // describeChange lists the servers that a reconfiguration has added, changed and removed.
 func describeChange(m *role.ConfigChanged) string {
-	before, badBefore := serverlist.Parse(m.OldText)
-	after, badAfter := serverlist.Parse(m.Text)
+	before, badBefore := membership.Parse(m.OldText)
+	after, badAfter := membership.Parse(m.Text)
 	if err := errors.Join(badBefore, badAfter); err != nil {
 		return err.Error()
 	}
-	return serverlist.Diff(before, after)
+	return membership.Diff(before, after)
 }
 
 // lacksAddress reports whether a voter of a static membership cannot be dialed yet.

@@ -9,7 +9,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"troupe/actors/config"
-	"troupe/actors/config/serverlist"
+	"troupe/cluster/membership"
 	"troupe/cluster/node"
 	"troupe/cluster/quorum"
 	"troupe/persistence"
@@ -28,7 +28,7 @@ import (
 func (d *Data) CheckStandalone(cfg *config.Config, o persistence.Options) error {
 	self := max(cfg.MyID, 1)
 	list, _ := d.Tree.Membership()
-	last, err := serverlist.Parse(list)
+	last, err := membership.Parse(list)
 	if err != nil {
 		return fmt.Errorf("%w: /zookeeper/config: %w", persistence.ErrDamaged, err)
 	}
@@ -142,15 +142,15 @@ func checkStandaloneOnDisk(cfg *config.Config, o persistence.Options) error {
 }
 
 // LoggedMemberships returns the memberships before and after each change that is logged but not known to be committed.
-func (d *Data) LoggedMemberships() (all []serverlist.Membership, err error) {
+func (d *Data) LoggedMemberships() (all []membership.Membership, err error) {
 	for _, b := range d.Uncommitted {
 		for i := range b.Records {
 			if b.Records[i].Op != wire.OpChangeServers {
 				continue
 			}
 			lists, err := schema.DecodeMembershipChange(b.Records[i].Body)
-			from, badFrom := serverlist.Parse(lists.OldMembership)
-			to, badTo := serverlist.Parse(lists.NewMembership)
+			from, badFrom := membership.Parse(lists.OldMembership)
+			to, badTo := membership.Parse(lists.NewMembership)
 			if err = errors.Join(err, badFrom, badTo); err != nil {
 				return nil, fmt.Errorf("%w: cannot decode the transaction log at zxid %v: %w", persistence.ErrDamaged, b.Records[i].Zxid, err)
 			}

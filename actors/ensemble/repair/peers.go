@@ -7,9 +7,9 @@ import (
 	"sync"
 	"time"
 
-	"troupe/actors/config/serverlist"
 	"troupe/actors/ensemble/resolver"
 	"troupe/actors/state"
+	"troupe/cluster/membership"
 	rules "troupe/cluster/repair"
 	"troupe/persistence/wal"
 	"troupe/wire/peermsg"
@@ -63,7 +63,7 @@ func (r *Repairer) Health(log *wal.Log) peermsg.Health {
 }
 
 // learn adds the addresses of servers. The configuration file may lack some that were added at run time.
-func (d *Damage) learn(servers []serverlist.Server) {
+func (d *Damage) learn(servers []membership.Server) {
 	for _, s := range servers {
 		for address := range strings.SplitSeq(s.QuorumAddress(), "|") {
 			if s.ID != d.Local.Self && !slices.Contains(d.addresses, address) && len(d.addresses) < maxAddresses {
@@ -95,7 +95,7 @@ func (d *Damage) askPeers(ctx context.Context, client PeerClient) (peers []rules
 		if h == nil {
 			continue
 		}
-		if list, err := serverlist.Parse(h.Membership); err == nil && len(list.Voters()) > 0 {
+		if list, err := membership.Parse(h.Membership); err == nil && len(list.Voters()) > 0 {
 			peers = append(peers, rules.PeerHealth{Health: *h, Config: list.QuorumConfig()})
 			if h.ClusterID != "" && h.ClusterID == d.Local.ClusterID {
 				d.learn(list.Servers)

@@ -8,7 +8,6 @@ import (
 	"github.com/rs/zerolog"
 
 	"troupe/actors/config"
-	"troupe/actors/config/serverlist"
 	"troupe/actors/data/tree/znode"
 	"troupe/actors/ensemble/link"
 	"troupe/actors/ensemble/members"
@@ -18,6 +17,7 @@ import (
 	"troupe/actors/supervise"
 	"troupe/actors/telemetry/metrics"
 	"troupe/cluster/handshake"
+	"troupe/cluster/membership"
 	"troupe/persistence"
 	"troupe/persistence/zookeeper"
 	"troupe/wire"
@@ -34,7 +34,7 @@ func TestClusterID_StaysCompatibleAfterReplicatingARestore(t *testing.T) {
 	for _, c := range []*config.Config{&from, &cfg} {
 		c.DataDir = t.TempDir()
 		c.DataLogDir = c.DataDir
-		c.Servers = []serverlist.Server{{ID: 1}, {ID: 2}, {ID: 3}}
+		c.Servers = []membership.Server{{ID: 1}, {ID: 2}, {ID: 3}}
 	}
 	restored := takeover.RestoredTree{Restorer: znode.NewRestorer(zookeeper.SessionPassword), Zxid: at, MaxClientSeenZxid: at, AcceptedEpoch: 6}
 	if _, err := restored.Store(&from, o); err != nil {

@@ -8,6 +8,8 @@ import (
 	"net/netip"
 	"strconv"
 	"strings"
+
+	"troupe/wire"
 )
 
 // Types of subject alternative names, by their X.509 tags.
@@ -63,7 +65,7 @@ func altText(n asn1.RawValue) (string, error) {
 		if !ok {
 			return "", errors.New("a subject alternative name in the client's certificate is not a valid IP address")
 		}
-		return FormatIPLikeJava(a.Unmap()), nil
+		return wire.FormatIPLikeJava(a.Unmap()), nil
 	case sanObjectID:
 		var id asn1.ObjectIdentifier
 		_, err := asn1.UnmarshalWithParams(n.FullBytes, &id, "tag:"+strconv.Itoa(sanObjectID))

@@ -2,10 +2,7 @@ package tlsserver
 
 import (
 	"crypto/tls"
-	"fmt"
-	"net/netip"
 	"regexp"
-	"strings"
 	"time"
 
 	"troupe/actors/security/tlsstore"
@@ -74,17 +71,4 @@ type AltName struct {
 	// capture group number Group is the identity; group 0 is the whole match.
 	Match, Extract *regexp.Regexp
 	Group          int
-}
-
-// FormatIPLikeJava formats an IP address as Java does, without the "::" abbreviation in IPv6.
-func FormatIPLikeJava(addr netip.Addr) string {
-	if !addr.Is6() {
-		return addr.String()
-	}
-	bytes := addr.As16()
-	groups := make([]string, 8)
-	for i := range groups {
-		groups[i] = fmt.Sprintf("%x", uint16(bytes[2*i])<<8|uint16(bytes[2*i+1]))
-	}
-	return strings.Join(groups, ":")
 }

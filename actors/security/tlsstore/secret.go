@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"troupe/actors/properties"
+	"troupe/wire/properties"
 )
 
 const maxSecret = 4 << 10 // maximum size in bytes; a longer file is probably not a secret

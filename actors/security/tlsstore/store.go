@@ -11,9 +11,9 @@ import (
 	"path/filepath"
 	"strings"
 
-	"troupe/actors/properties"
 	"troupe/actors/security/keystore"
 	"troupe/actors/security/revocation"
+	"troupe/wire/properties"
 )
 
 // Store is a JKS, PKCS12 or PEM file with keys or certificates. It may also be the directory of a Kubernetes secret,

@@ -9,11 +9,11 @@ import (
 	"slices"
 	"strings"
 
-	"troupe/actors/config/serverlist"
 	"troupe/bench/chaos"
 	"troupe/bench/chaos/production"
 	"troupe/bench/servers"
 	"troupe/cluster/health"
+	"troupe/cluster/membership"
 	"troupe/wire"
 )
 
@@ -130,7 +130,7 @@ func (p *procedure) remove(machine, operatorAt int, args ...string) error {
 	if err != nil {
 		return err
 	}
-	remains := slices.ContainsFunc(members, func(s serverlist.Server) bool { return p.IsHostOf(machine, s.Host) })
+	remains := slices.ContainsFunc(members, func(s membership.Server) bool { return p.IsHostOf(machine, s.Host) })
 	command := strings.Join(args, " ")
 	return errors.Join(p.verifyEffect(!remains, command, "%s is still a member", p.HostOf(machine)), p.verifyAddresses(command, members))
 }
@@ -140,11 +140,11 @@ func (p *procedure) verifyMember(command string, machine int, id wire.ServerID, 
 	if err != nil {
 		return err
 	}
-	found := slices.ContainsFunc(members, func(s serverlist.Server) bool {
-		return s.ID == id && p.IsHostOf(machine, s.Host) && (s.Role == serverlist.Participant) == isVoter
+	found := slices.ContainsFunc(members, func(s membership.Server) bool {
+		return s.ID == id && p.IsHostOf(machine, s.Host) && (s.Role == membership.Participant) == isVoter
 	})
 	return errors.Join(
-		p.verifyEffect(found, command, "the membership lacks %s%s: %q", p.MemberLine(id, machine), production.RoleSuffix(isVoter), serverlist.FormatLines(members)),
+		p.verifyEffect(found, command, "the membership lacks %s%s: %q", p.MemberLine(id, machine), production.RoleSuffix(isVoter), membership.FormatLines(members)),
 		p.verifyAddresses(command, members),
 		p.usePrintedLine(command, machine, id))
 }
@@ -171,9 +171,9 @@ func (p *procedure) usePrintedLine(command string, machine int, id wire.ServerID
 }
 
 // verifyAddresses checks a membership that a command has stored.
-func (p *procedure) verifyAddresses(command string, members []serverlist.Server) error {
+func (p *procedure) verifyAddresses(command string, members []membership.Server) error {
 	// Curator uses only the servers whose lines have a client port, unless no line has one.
 	portInLine := p.Options.Profile.ClientPortInLine || p.Options.Profile.SelfManaged
-	isWrong := func(s serverlist.Server) bool { return s.HasWildcard() || s.HasClientPort() != portInLine }
-	return p.verifyEffect(!slices.ContainsFunc(members, isWrong), command, "the membership is %q", serverlist.FormatLines(members))
+	isWrong := func(s membership.Server) bool { return s.HasWildcard() || s.HasClientPort() != portInLine }
+	return p.verifyEffect(!slices.ContainsFunc(members, isWrong), command, "the membership is %q", membership.FormatLines(members))
 }

@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"troupe/actors/admin/events"
-	"troupe/actors/config/serverlist"
 	"troupe/actors/telemetry/event"
 	"troupe/bench/chaos"
+	"troupe/cluster/membership"
 	"troupe/wire"
 	"troupe/wire/client"
 )
@@ -59,7 +59,7 @@ func coversElection(e events.Event, write LedgerPoint) bool {
 }
 
 // ReadMembership returns the committed membership. If that has changed, it expects an event.
-func (r *Run) ReadMembership(ctx context.Context) (members []serverlist.Server, err error) {
+func (r *Run) ReadMembership(ctx context.Context) (members []membership.Server, err error) {
 	var text []byte
 	var stat wire.Stat
 	err = r.WithSession(ctx, func(ctx context.Context, conn *client.Conn) (err error) {
@@ -72,8 +72,8 @@ func (r *Run) ReadMembership(ctx context.Context) (members []serverlist.Server, 
 	if err != nil {
 		return nil, fmt.Errorf("read the membership: %w", err)
 	}
-	members, err = serverlist.ParseServers(string(text))
-	lines := serverlist.FormatServers(members)
+	members, err = membership.ParseServers(string(text))
+	lines := membership.FormatServers(members)
 	if r.Membership != "" && lines != r.Membership {
 		key := event.MembershipKey(stat.Mzxid)
 		r.expect("the change to "+key, func(e events.Event) bool { return e.Key == key })

@@ -11,9 +11,9 @@ import (
 	"troupe/actors/actortest/wait"
 	"troupe/actors/admin/monitor"
 	"troupe/actors/config"
-	"troupe/actors/config/serverlist"
 	"troupe/bench/servers"
 	"troupe/bench/servers/servertest"
+	"troupe/cluster/membership"
 	"troupe/wire"
 	"troupe/wire/client"
 	"troupe/wire/recipe"
@@ -114,7 +114,7 @@ func TestConsole_ShowsLearnerOutsideTheMembership(t *testing.T) {
 	cfg := *all[0].facts.Config
 	cfg.MyID, cfg.DataDir, cfg.ClientPort = 4, t.TempDir(), ports[0]
 	cfg.DataLogDir = cfg.DataDir
-	cfg.Servers = append(slices.Clone(cfg.Servers), serverlist.Server{ID: 4, Host: "127.0.0.1", QuorumPort: ports[1], ElectionPort: 1})
+	cfg.Servers = append(slices.Clone(cfg.Servers), membership.Server{ID: 4, Host: "127.0.0.1", QuorumPort: ports[1], ElectionPort: 1})
 	begin(t, &cfg)
 	b := browse(t, "en")
 	for _, s := range all {

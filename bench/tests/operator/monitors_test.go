@@ -6,12 +6,12 @@ import (
 
 	"troupe/actors/admin/monitor"
 	"troupe/actors/config"
-	"troupe/actors/config/serverlist"
+	"troupe/cluster/membership"
 )
 
 func TestObservers_OnlyTheLeaderListsThoseThatAreSynchronized(t *testing.T) {
 	t.Parallel()
-	all := start(t, 3, func(c *config.Config) { c.Servers[2].Role = serverlist.Observer })
+	all := start(t, 3, func(c *config.Config) { c.Servers[2].Role = membership.Observer })
 	leader, follower := awaitMode(t, all, monitor.ModeLeader), awaitMode(t, all, monitor.ModeFollower)
 	const none = `"synced_observers" ?: 0,\s*"observers" ?: \[\s*\]`
 	connect(t, leader) // a write

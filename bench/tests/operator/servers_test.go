@@ -21,10 +21,10 @@ import (
 	"troupe/actors/clientconn/audit"
 	"troupe/actors/clientconn/session"
 	"troupe/actors/config"
-	"troupe/actors/config/serverlist"
 	"troupe/actors/telemetry/metrics"
 	"troupe/bench/servers"
 	"troupe/bench/servers/servertest"
+	"troupe/cluster/membership"
 	"troupe/wire"
 	"troupe/wire/client"
 )
@@ -46,9 +46,9 @@ func start(t *testing.T, n int, change func(*config.Config)) (all []*server) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { servers.ReleasePorts(ports...) })
-	var members []serverlist.Server
+	var members []membership.Server
 	for i := range n {
-		members = append(members, serverlist.Server{ID: wire.ServerID(i + 1), Host: "127.0.0.1", QuorumPort: ports[i], ElectionPort: 1,
+		members = append(members, membership.Server{ID: wire.ServerID(i + 1), Host: "127.0.0.1", QuorumPort: ports[i], ElectionPort: 1,
 			ClientAddress: "127.0.0.1", ClientPort: ports[n+i]})
 	}
 	for i := range n {

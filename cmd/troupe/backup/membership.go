@@ -5,16 +5,16 @@ import (
 	"slices"
 
 	"troupe/actors/config"
-	"troupe/actors/config/serverlist"
 	"troupe/actors/ensemble/takeover"
+	"troupe/cluster/membership"
 	"troupe/wire"
 )
 
 // MembershipDiff is the difference between a restored ensemble's membership and the server lines of the zoo.cfg.
 type MembershipDiff struct {
 	UsesStoredMembership bool                // true if the ensemble's membership is used, false if zoo.cfg's
-	MissingInConfig      []serverlist.Server // servers of the ensemble that the file lacks, or has at another address
-	OnlyInConfig         []serverlist.Server // servers of the file that the ensemble lacks, or has at another address
+	MissingInConfig      []membership.Server // servers of the ensemble that the file lacks, or has at another address
+	OnlyInConfig         []membership.Server // servers of the file that the ensemble lacks, or has at another address
 }
 
 // chooseMembership picks the membership with which a restored member starts: the newest reconfig in the existing data
@@ -27,7 +27,7 @@ func (p *existingData) chooseMembership(t *takeover.RestoredTree) (s MembershipD
 	if t.Membership == "" || !p.cfg.Ensemble() {
 		return s, nil
 	}
-	last, err := serverlist.Parse(t.Membership)
+	last, err := membership.Parse(t.Membership)
 	if err != nil {
 		return s, fmt.Errorf("cannot parse the ensemble membership to restore: %w", err)
 	}
@@ -40,7 +40,7 @@ func (p *existingData) chooseMembership(t *takeover.RestoredTree) (s MembershipD
 
 // diffMembership compares a stored membership with a zoo.cfg. A server's own line may have 0.0.0.0 in place of the
 // address at which the others reach it. That line fits any ensemble, so another one must show that this is no drill.
-func diffMembership(cfg *config.Config, stored serverlist.Membership, isOnThisDisk bool) MembershipDiff {
+func diffMembership(cfg *config.Config, stored membership.Membership, isOnThisDisk bool) MembershipDiff {
 	file := cfg.List()
 	fitsOtherLines := len(cfg.OtherServers()) > 0 && cfg.Self().HasWildcard() && len(file.ServersNotIn(cfg.WithOwnLine(stored))) == 0
 	if !isOnThisDisk && !fitsOtherLines && len(file.ServersNotIn(stored)) > 0 {
@@ -57,15 +57,15 @@ func diffMembership(cfg *config.Config, stored serverlist.Membership, isOnThisDi
 // shareNoAddress reports whether two memberships share no address, which means that the backup is being restored on different
 // machines.
 func shareNoAddress(a, b string) bool {
-	one, errOne := serverlist.Parse(a)
-	other, errOther := serverlist.Parse(b)
-	return errOne == nil && errOther == nil && !slices.ContainsFunc(one.Servers, func(s serverlist.Server) bool {
+	one, errOne := membership.Parse(a)
+	other, errOther := membership.Parse(b)
+	return errOne == nil && errOther == nil && !slices.ContainsFunc(one.Servers, func(s membership.Server) bool {
 		return slices.ContainsFunc(other.Servers, s.SharesAddress)
 	})
 }
 
 // hasMember reports whether a membership, given as server.N lines, includes the server id.
 func hasMember(list string, id wire.ServerID) bool {
-	l, err := serverlist.Parse(list)
-	return err == nil && slices.ContainsFunc(l.Servers, func(s serverlist.Server) bool { return s.ID == id })
+	l, err := membership.Parse(list)
+	return err == nil && slices.ContainsFunc(l.Servers, func(s membership.Server) bool { return s.ID == id })
 }

@@ -6,20 +6,20 @@ import (
 
 	"troupe/actors/actortest/require"
 	"troupe/actors/config"
-	"troupe/actors/config/serverlist"
+	"troupe/cluster/membership"
 )
 
 func TestDiffMembership_OwnWildcardLineIsNoDifference(t *testing.T) {
-	parse := func(hosts string) serverlist.Membership {
+	parse := func(hosts string) membership.Membership {
 		var lines strings.Builder
 		for i, host := range strings.Fields(hosts) {
 			lines.WriteString("server." + string(rune('1'+i)) + "=" + host + ":2888:3888\n")
 		}
-		list, err := serverlist.Parse(lines.String())
+		list, err := membership.Parse(lines.String())
 		require.NoError(t, err)
 		return list
 	}
-	hosts := func(all []serverlist.Server) string {
+	hosts := func(all []membership.Server) string {
 		var names []string
 		for _, s := range all {
 			names = append(names, s.Host)

@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"troupe/actors/config"
-	"troupe/actors/config/serverlist"
 	"troupe/actors/security/tlsserver"
+	"troupe/cluster/membership"
 	"troupe/wire"
 )
 
@@ -25,7 +25,7 @@ func newSources(cfg *config.Config, o *Options) (all []*backupSource, err error)
 		return slices.ContainsFunc(all, func(s *backupSource) bool { return s.cfg.MyID == id })
 	}
 	for _, c := range append([]*config.Config{cfg}, o.OtherServers...) {
-		listed := slices.ContainsFunc(cfg.Servers, func(s serverlist.Server) bool { return s.ID == c.MyID && s.QuorumPort == c.Self().QuorumPort })
+		listed := slices.ContainsFunc(cfg.Servers, func(s membership.Server) bool { return s.ID == c.MyID && s.QuorumPort == c.Self().QuorumPort })
 		if c != cfg && knowsOwnID(c) && (!c.Ensemble() || !listed || has(c.MyID)) {
 			return nil, fmt.Errorf("one of the zoo.cfg arguments (the one with clientPort=%d) is a duplicate or belongs to another ensemble: "+
 				"give one zoo.cfg per server, all from the same ensemble", c.ClientPort)
@@ -86,9 +86,9 @@ func onAnotherMachine(address string) bool {
 }
 
 // configOf derives another member's configuration from cfg.
-func configOf(one serverlist.Server, cfg *config.Config) *config.Config {
+func configOf(one membership.Server, cfg *config.Config) *config.Config {
 	orHost := func(address string) string { // replaces a wildcard address
-		if serverlist.IsWildcard(address) {
+		if membership.IsWildcard(address) {
 			return one.Host
 		}
 		return address
@@ -107,7 +107,7 @@ func configOf(one serverlist.Server, cfg *config.Config) *config.Config {
 // knowsOwnID reports whether cfg has the server's id. It returns false for an ensemble member whose myid file this user
 // cannot read.
 func knowsOwnID(cfg *config.Config) bool {
-	return !cfg.Ensemble() || slices.ContainsFunc(cfg.Servers, func(one serverlist.Server) bool { return one.ID == cfg.MyID })
+	return !cfg.Ensemble() || slices.ContainsFunc(cfg.Servers, func(one membership.Server) bool { return one.ID == cfg.MyID })
 }
 
 // learnID takes the server id from the admin server's response if this user cannot read the myid file. It also takes

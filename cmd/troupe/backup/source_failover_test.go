@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"troupe/actors/config"
-	"troupe/actors/config/serverlist"
+	"troupe/cluster/membership"
 	"troupe/cmd/troupe/remote"
 )
 
@@ -114,7 +114,7 @@ func TestNewBackup_KeepsConcurrentlyCompletedBackup(t *testing.T) {
 
 // A remote server may report another dataDir than the zoo.cfg has. For the local server, that is an error.
 func TestCheck_RemoteServerMayHaveOtherDataDir(t *testing.T) {
-	servers := []serverlist.Server{{ID: 1, Host: "zk1"}, {ID: 2, Host: "zk2"}}
+	servers := []membership.Server{{ID: 1, Host: "zk1"}, {ID: 2, Host: "zk2"}}
 	cfg := &config.Config{MyID: 1, Servers: servers, DataDir: "/data/1", Admin: config.Admin{Enabled: true, Snapshot: true, Port: 8080}}
 	all, err := newSources(cfg, new(Options))
 	if err != nil || len(all) != 2 {
@@ -134,7 +134,7 @@ func TestCheck_RemoteServerMayHaveOtherDataDir(t *testing.T) {
 func TestCheck_LearnsServerIDWithoutMyid(t *testing.T) {
 	for port, right := range map[int]bool{2182: true, 2999: false} {
 		s := fakeSource(t, map[string]string{"configuration": fmt.Sprintf(`{"server_id":2,"client_port":%d,"error":null}`, port)})
-		s.cfg = &config.Config{Servers: []serverlist.Server{{ID: 1, Host: "zk1", ClientPort: 2181}, {ID: 2, Host: "zk2", ClientPort: 2182}}}
+		s.cfg = &config.Config{Servers: []membership.Server{{ID: 1, Host: "zk1", ClientPort: 2181}, {ID: 2, Host: "zk2", ClientPort: 2182}}}
 		if err := s.check(t.Context()); (err == nil) != right || s.cfg.MyID != 2 {
 			t.Errorf("port %d: got server id %d, error %v; want id 2, and success = %t", port, s.cfg.MyID, err, right)
 		}
@@ -144,7 +144,7 @@ func TestCheck_LearnsServerIDWithoutMyid(t *testing.T) {
 // A user who cannot read myid can still name the zoo.cfg files of several servers on one machine.
 func TestNewSources_AcceptsSeveralConfigsWithoutMyid(t *testing.T) {
 	at := func(port int) *config.Config {
-		return &config.Config{Servers: []serverlist.Server{{ID: 1, Host: "localhost"}, {ID: 2, Host: "localhost"}},
+		return &config.Config{Servers: []membership.Server{{ID: 1, Host: "localhost"}, {ID: 2, Host: "localhost"}},
 			Admin: config.Admin{Enabled: true, Snapshot: true, Port: port}}
 	}
 	if all, err := newSources(at(8081), &Options{OtherServers: []*config.Config{at(8082)}}); err != nil || len(all) != 2 {
@@ -178,7 +178,7 @@ func TestFailover_SendsNoCleartextPasswordToRemoteServer(t *testing.T) {
 // TestNewSources_RemoteServersGetNoCleartextPassword: a password is not sent to another machine as plain text, even if the user names the zoo.cfg of its
 // server.
 func TestNewSources_RemoteServersGetNoCleartextPassword(t *testing.T) {
-	servers := []serverlist.Server{{ID: 1, Host: "zk1", QuorumPort: 1}, {ID: 2, Host: "zk2", QuorumPort: 2}, {ID: 3, Host: "zk3", QuorumPort: 3}}
+	servers := []membership.Server{{ID: 1, Host: "zk1", QuorumPort: 1}, {ID: 2, Host: "zk2", QuorumPort: 2}, {ID: 3, Host: "zk3", QuorumPort: 3}}
 	at := func(id int, address string) *config.Config {
 		return &config.Config{MyID: servers[id-1].ID, Servers: servers, Admin: config.Admin{Enabled: true, Snapshot: true, Port: 8080 + id, Address: address}}
 	}

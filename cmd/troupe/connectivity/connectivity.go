@@ -19,11 +19,11 @@ import (
 	"time"
 
 	"troupe/actors/config"
-	"troupe/actors/config/serverlist"
 	"troupe/actors/ensemble/quorumport"
 	"troupe/actors/security/sasl/kerberos"
 	"troupe/actors/security/tlsserver"
 	"troupe/actors/security/tlsstore"
+	"troupe/cluster/membership"
 )
 
 // connectivityTimeout limits the connectivity checks of 'troupe check'.
@@ -73,9 +73,9 @@ func checkCRLSources(cfg *config.Config) (all []string) {
 }
 
 // hostsOf returns the hosts of a server line.
-func hostsOf(s serverlist.Server) (hosts []string) {
+func hostsOf(s membership.Server) (hosts []string) {
 	for _, a := range s.Addresses() {
-		if !serverlist.IsWildcard(a.Host) {
+		if !membership.IsWildcard(a.Host) {
 			hosts = append(hosts, a.Host)
 		}
 	}
@@ -193,7 +193,7 @@ func checkLoopback(ctx context.Context, cfg *config.Config, lookup func(ctx cont
 		}
 		return ip
 	}
-	isOnNetwork := func(s serverlist.Server) bool {
+	isOnNetwork := func(s membership.Server) bool {
 		ip := resolve(s.Host)
 		return ip.IsValid() && !ip.IsLoopback() && !ip.IsUnspecified()
 	}

@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"troupe/actors/config"
-	"troupe/actors/config/serverlist"
+	"troupe/cluster/membership"
 	"troupe/wire"
 )
 
@@ -113,7 +113,7 @@ func TestCheck_WarnsAboutTheOwnAddress(t *testing.T) {
 		cfg := config.Default()
 		cfg.MyID, cfg.QuorumListenOnAllIPs = wire.ServerID(c.self), c.all
 		for i, host := range []string{"here", "there"} {
-			cfg.Servers = append(cfg.Servers, serverlist.Server{ID: wire.ServerID(i + 1), Host: host, QuorumPort: 2888, ElectionPort: 3888})
+			cfg.Servers = append(cfg.Servers, membership.Server{ID: wire.ServerID(i + 1), Host: host, QuorumPort: 2888, ElectionPort: 3888})
 		}
 		var out strings.Builder
 		if got, want := Check(t.Context(), "", &cfg, lookup, &out), strings.HasPrefix(c.want, "myid"); got != want {

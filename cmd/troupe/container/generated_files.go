@@ -12,7 +12,7 @@ import (
 	"slices"
 	"strings"
 
-	"troupe/actors/properties"
+	"troupe/wire/properties"
 )
 
 // checksumsFile, in the configuration directory, lists the generated credential files as sha256sum does. Unlike a zoo.cfg, a

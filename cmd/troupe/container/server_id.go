@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"troupe/actors/config/serverlist"
+	"troupe/cluster/membership"
 )
 
 func (s *Setup) myIDPath() string { return filepath.Join(s.Config.DataDir, "myid") }
@@ -28,7 +28,7 @@ func (s *Setup) resolveMyID(v *variables, hostname string) {
 	if !errors.Is(err, fs.ErrNotExist) || s.Config.Gather.Enabled() {
 		return
 	}
-	if _, err := serverlist.ParseID(id); id != "" && (err != nil || strings.HasPrefix(id, "+")) {
+	if _, err := membership.ParseID(id); id != "" && (err != nil || strings.HasPrefix(id, "+")) {
 		v.refuse("%s is %q; want this server's id, a whole number such as 1", name, id)
 		return
 	}
@@ -64,7 +64,7 @@ func (s *Setup) isImageDataDir(v *variables) bool {
 
 // idOfHost returns the id of the only server or of the one with this host name, or "". The pods of a StatefulSet share
 // their environment, but not their names.
-func idOfHost(servers []serverlist.Server, hostname string) string {
+func idOfHost(servers []membership.Server, hostname string) string {
 	hostname, _, _ = strings.Cut(hostname, ".")
 	for _, server := range servers {
 		if host, _, _ := strings.Cut(server.Host, "."); host == hostname || len(servers) == 1 {
@@ -74,7 +74,7 @@ func idOfHost(servers []serverlist.Server, hostname string) string {
 	return ""
 }
 
-func listedIDs(servers []serverlist.Server) string {
+func listedIDs(servers []membership.Server) string {
 	var ids []string
 	for _, server := range servers {
 		ids = append(ids, fmt.Sprint(server.ID))

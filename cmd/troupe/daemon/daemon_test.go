@@ -18,9 +18,9 @@ import (
 	"time"
 
 	"troupe/actors/config"
-	"troupe/actors/config/serverlist"
 	"troupe/actors/data/datadir"
 	"troupe/actors/sys/subprocess"
+	"troupe/cluster/membership"
 )
 
 const timeout = 20 * time.Second
@@ -161,7 +161,7 @@ func TestMode_FallsBackToConnectRequestIfSrvrIsDisabled(t *testing.T) {
 	const response = "\x00\x00\x00\x24\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00"
 	for name, c := range map[string]struct {
 		srvr, connect string
-		servers       []serverlist.Server
+		servers       []membership.Server
 		mode          string
 		err           string
 	}{
@@ -171,7 +171,7 @@ func TestMode_FallsBackToConnectRequestIfSrvrIsDisabled(t *testing.T) {
 		"begins to serve between the probes": {srvr: "This ZooKeeper instance is not currently serving requests\n", connect: response,
 			err: "does not serve clients"},
 		"closes the first connection":    {connect: response, err: "does not serve clients"},
-		"not whitelisted in an ensemble": {srvr: refused, connect: response, servers: []serverlist.Server{{ID: 1}, {ID: 2}, {ID: 3}}, mode: "unknown"},
+		"not whitelisted in an ensemble": {srvr: refused, connect: response, servers: []membership.Server{{ID: 1}, {ID: 2}, {ID: 3}}, mode: "unknown"},
 		"neither":                        {srvr: refused, err: "does not serve clients"},
 		"another program":                {srvr: "HTTP/1.1 400 Bad Request\r\n", connect: "HTTP/1.1 400 Bad Request\r\n", err: "does not serve clients"},
 		"a frame, no connect":            {srvr: refused, connect: "\x00\x00\x00\x02ab", err: "does not speak"},

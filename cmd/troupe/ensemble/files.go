@@ -11,7 +11,7 @@ import (
 	"slices"
 
 	"troupe/actors/config"
-	"troupe/actors/config/serverlist"
+	"troupe/cluster/membership"
 	"troupe/persistence/durable"
 	"troupe/wire"
 )
@@ -71,8 +71,8 @@ func (m member) checkExisting(all []member) error {
 	if err != nil {
 		return err
 	}
-	listed := slices.EqualFunc(cfg.Servers, all, func(s serverlist.Server, other member) bool {
-		return int(s.ID) == other.id && s.Host == host && s.QuorumPort == other.quorum && (s.Role == serverlist.Observer) == other.observer
+	listed := slices.EqualFunc(cfg.Servers, all, func(s membership.Server, other member) bool {
+		return int(s.ID) == other.id && s.Host == host && s.QuorumPort == other.quorum && (s.Role == membership.Observer) == other.observer
 	})
 	if !listed || cfg.ClientPort != m.client || cfg.MyID != wire.ServerID(m.id) || cfg.DataDir != m.dataDir() {
 		return fmt.Errorf("%s belongs to a different ensemble: it was created with a different --base-port, --servers or --observers. "+

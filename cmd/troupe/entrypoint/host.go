@@ -5,10 +5,10 @@ import (
 	"os"
 	"os/exec"
 
-	"troupe/actors/properties"
 	"troupe/cmd/troupe/container"
 	"troupe/cmd/troupe/pod"
 	"troupe/cmd/troupe/zkscript"
+	"troupe/wire/properties"
 )
 
 // host answers the questions on which a plan depends. None of them changes anything.

@@ -5,13 +5,13 @@ import (
 	"fmt"
 	"slices"
 
-	"troupe/actors/config/serverlist"
 	"troupe/cluster/health"
+	"troupe/cluster/membership"
 )
 
 // Add makes a server a member, given as N=host:port:port[:role][;clientPort]. The server gets its vote only once it
 // follows the leader. changed is false if it was a member with that line already.
-func (e *Ensemble) Add(ctx context.Context, line string) (s serverlist.Server, changed bool, err error) {
+func (e *Ensemble) Add(ctx context.Context, line string) (s membership.Server, changed bool, err error) {
 	typed, err := e.parse(line)
 	if err != nil {
 		return typed, false, err
@@ -22,8 +22,8 @@ func (e *Ensemble) Add(ctx context.Context, line string) (s serverlist.Server, c
 	return s, !s.Equal(initial), err
 }
 
-func (e *Ensemble) add(ctx context.Context, s serverlist.Server) error {
-	if _, listed := e.membership.Groups.Of[s.ID]; e.membership.Groups.IsHierarchical() && !listed && s.Role == serverlist.Participant {
+func (e *Ensemble) add(ctx context.Context, s membership.Server) error {
+	if _, listed := e.membership.Groups.Of[s.ID]; e.membership.Groups.IsHierarchical() && !listed && s.Role == membership.Participant {
 		return fmt.Errorf("the ensemble uses hierarchical quorum groups, and server %d is not in any group: "+
 			"give the complete membership, including the groups, with 'reconfig -members' in 'troupe cli'", s.ID)
 	}
@@ -45,7 +45,7 @@ func (e *Ensemble) add(ctx context.Context, s serverlist.Server) error {
 	}
 	// Without reconfigEnabled=true, only members may sync. As an observer, the server cannot cost the quorum.
 	observer := s
-	observer.Role = serverlist.Observer
+	observer.Role = membership.Observer
 	if err := e.writeUnverified(ctx, observer); err != nil {
 		return err
 	}
@@ -54,10 +54,10 @@ func (e *Ensemble) add(ctx context.Context, s serverlist.Server) error {
 
 // isMistypedLine reports whether a member's line is left over from an attempt to add the same server with a wrong quorum
 // address. Being down does not show that, since a member may be rebooting: the server must have the line's client address.
-func (e *Ensemble) isMistypedLine(ctx context.Context, current, typed serverlist.Server) bool {
+func (e *Ensemble) isMistypedLine(ctx context.Context, current, typed membership.Server) bool {
 	there := clientAddresses(e.withClientPort(current))
 	delete(e.clientAddresses, current.ID) // it says nothing about the typed address
-	if current.Role != serverlist.Observer || !slices.Equal(there, clientAddresses(e.withClientPort(typed))) {
+	if current.Role != membership.Observer || !slices.Equal(there, clientAddresses(e.withClientPort(typed))) {
 		return false
 	}
 	if state := e.leaderState(ctx, current.ID); state != health.Unknown {
@@ -68,14 +68,14 @@ func (e *Ensemble) isMistypedLine(ctx context.Context, current, typed serverlist
 
 // writeUnverified writes the line of a server that cannot follow the leader without it. If the command fails before the
 // server follows, the line is taken back.
-func (e *Ensemble) writeUnverified(ctx context.Context, s serverlist.Server) error {
+func (e *Ensemble) writeUnverified(ctx context.Context, s membership.Server) error {
 	s = e.completeLine(ctx, s)
 	e.unverified = &s
 	return e.addOrUpdate(ctx, s)
 }
 
 // finishLine waits until a member follows the leader, and then gives it the role and the client address in s.
-func (e *Ensemble) finishLine(ctx context.Context, s serverlist.Server) error {
+func (e *Ensemble) finishLine(ctx context.Context, s membership.Server) error {
 	if err := e.awaitFollower(ctx, e.withClientPort(s)); err != nil {
 		return err
 	}
@@ -90,7 +90,7 @@ func (e *Ensemble) finishLine(ctx context.Context, s serverlist.Server) error {
 }
 
 // withClientAddressOf fills in the client addresses of a line that was typed without any.
-func withClientAddressOf(current, typed serverlist.Server) serverlist.Server {
+func withClientAddressOf(current, typed membership.Server) membership.Server {
 	if typed.HasClientPort() {
 		return typed
 	}

@@ -9,8 +9,8 @@ import (
 	"strconv"
 	"sync"
 
-	"troupe/actors/config/serverlist"
 	"troupe/cluster/health"
+	"troupe/cluster/membership"
 	"troupe/wire"
 )
 
@@ -31,7 +31,7 @@ func (e *Ensemble) checkAgainstLeader(ctx context.Context) error {
 		return nil
 	}
 	r, _ := e.leaderReport(ctx) // without a report, the membership stands
-	e.membership.Servers = slices.DeleteFunc(e.membership.Servers, func(s serverlist.Server) bool { return slices.Contains(r.NonMembers, s.ID) })
+	e.membership.Servers = slices.DeleteFunc(e.membership.Servers, func(s membership.Server) bool { return slices.Contains(r.NonMembers, s.ID) })
 	if len(r.NeedRestart) == 0 && !r.EditPending {
 		return nil
 	}
@@ -54,21 +54,21 @@ func (e *Ensemble) findHosts(ctx context.Context) {
 			m, _ := r.Member(s.ID)
 			host = m.Host
 		}
-		if !serverlist.IsWildcard(host) {
+		if !membership.IsWildcard(host) {
 			e.hosts[s.ID] = host
 		}
 	}
 }
 
 // listings returns the membership as each member reports it. It leaves out those that do not answer.
-func (e *Ensemble) listings(ctx context.Context) serverlist.Listings {
+func (e *Ensemble) listings(ctx context.Context) membership.Listings {
 	if e.knownListings != nil {
 		return e.knownListings
 	}
 	r, _ := e.leaderReport(ctx)                           // without a report, every member is asked
 	ctx, cancel := context.WithTimeout(ctx, 4*askTimeout) // a silent member takes only askTimeout
 	defer cancel()
-	lists := make([]serverlist.Membership, len(e.membership.Servers))
+	lists := make([]membership.Membership, len(e.membership.Servers))
 	var asking sync.WaitGroup
 	for i, s := range e.membership.Servers {
 		if m, _ := r.Member(s.ID); m.State != health.Down {
@@ -76,7 +76,7 @@ func (e *Ensemble) listings(ctx context.Context) serverlist.Listings {
 		}
 	}
 	asking.Wait()
-	e.knownListings = make(serverlist.Listings)
+	e.knownListings = make(membership.Listings)
 	for i, s := range e.membership.Servers {
 		if len(lists[i].Servers) > 0 {
 			e.knownListings[s.ID] = lists[i]
@@ -86,7 +86,7 @@ func (e *Ensemble) listings(ctx context.Context) serverlist.Listings {
 }
 
 // listingOf returns the membership as a member reports it, which is empty after any error.
-func (e *Ensemble) listingOf(ctx context.Context, s serverlist.Server) (list serverlist.Membership) {
+func (e *Ensemble) listingOf(ctx context.Context, s membership.Server) (list membership.Membership) {
 	if !e.askOne(ctx, s).serves() {
 		return list
 	}
@@ -99,15 +99,15 @@ func (e *Ensemble) listingOf(ctx context.Context, s serverlist.Server) (list ser
 	if needsAuth(err) && authenticate(ctx, there, e.auth) == nil {
 		text, _, _ = there.Get(ctx, "/zookeeper/config", false)
 	}
-	list, _ = serverlist.Parse(string(text))
+	list, _ = membership.Parse(string(text))
 	return list
 }
 
 // withReachableAddresses returns the next membership with the addresses at which the others reach each server. differs
 // is true if the leader may have other lines, so that the request must state them all.
 func (e *Ensemble) withReachableAddresses(
-	ctx context.Context, next serverlist.Membership, stated []wire.ServerID,
-) (reachable serverlist.Membership, differs bool, err error) {
+	ctx context.Context, next membership.Membership, stated []wire.ServerID,
+) (reachable membership.Membership, differs bool, err error) {
 	listings := e.listings(ctx)
 	sameMembers := true
 	for _, l := range listings {
@@ -117,12 +117,12 @@ func (e *Ensemble) withReachableAddresses(
 	if !differs || len(listings) < 2 {
 		return next, false, nil
 	}
-	reachable, err = serverlist.Change{From: e.membership, To: next, Stated: stated, FromFile: true}.Reachable(listings)
+	reachable, err = membership.Change{From: e.membership, To: next, Stated: stated, FromFile: true}.Reachable(listings)
 	return reachable, sameMembers, err // otherwise only the leader's file says who is a member
 }
 
 // checkTyped refuses a line that was copied from the server's own zoo.cfg with its wildcard.
-func (e *Ensemble) checkTyped(s serverlist.Server) error {
+func (e *Ensemble) checkTyped(s membership.Server) error {
 	if e.membership.IsUnreachableWildcard(s) {
 		return fmt.Errorf("the other servers cannot reach server %d at %s: give its host name or IP address instead of the wildcard; "+
 			"this command has changed nothing", s.ID, s.QuorumAddress())
@@ -133,13 +133,13 @@ func (e *Ensemble) checkTyped(s serverlist.Server) error {
 // AddStoredWildcards completes the report of a server of release 0.4.0 or earlier, which does not notice a wildcard in
 // the stored membership. A server may list itself at a wildcard, so only another server's report counts. file is the
 // membership in a zoo.cfg, which may be empty.
-func AddStoredWildcards(ctx context.Context, settings func(host string) *tls.Config, r *health.Report, file serverlist.Membership) {
-	isOnNetwork := func(m health.Member) bool { return !serverlist.IsWildcard(m.Host) && !serverlist.IsLoopback(m.Host) }
+func AddStoredWildcards(ctx context.Context, settings func(host string) *tls.Config, r *health.Report, file membership.Membership) {
+	isOnNetwork := func(m health.Member) bool { return !membership.IsWildcard(m.Host) && !membership.IsLoopback(m.Host) }
 	if r.LeaderID == wire.Nobody || !slices.ContainsFunc(r.Members, isOnNetwork) {
 		return
 	}
 	for _, m := range r.Members {
-		if !serverlist.IsWildcard(m.Host) || m.UnreachableAddress != "" || !othersListWildcard(ctx, settings, *r, m.ID) {
+		if !membership.IsWildcard(m.Host) || m.UnreachableAddress != "" || !othersListWildcard(ctx, settings, *r, m.ID) {
 			continue
 		}
 		fault := health.AddressFault{ID: m.ID, Stored: m.Host}
@@ -162,5 +162,5 @@ func othersListWildcard(ctx context.Context, settings func(host string) *tls.Con
 	}
 	theirs, err := FetchHealth(ctx, settings, others)
 	m, listed := theirs.Member(id)
-	return err == nil && theirs.ReportedBy != id && listed && serverlist.IsWildcard(m.Host)
+	return err == nil && theirs.ReportedBy != id && listed && membership.IsWildcard(m.Host)
 }

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"troupe/actors/config/serverlist"
+	"troupe/cluster/membership"
 	"troupe/cmd/troupe/remote"
 	"troupe/wire"
 	"troupe/wire/client"
@@ -28,10 +28,10 @@ const (
 
 // progress is what a command has done so far.
 type progress struct {
-	initial   serverlist.Membership // the membership when the command began
+	initial   membership.Membership // the membership when the command began
 	requested bool                  // a change was sent, and not refused
 	// unverified is a server whose line the command has written before that server followed the leader, or nil.
-	unverified *serverlist.Server
+	unverified *membership.Server
 }
 
 // run calls attempt with the current membership until it succeeds, or fails for a lasting cause. The error says what has
@@ -109,19 +109,19 @@ func (e *Ensemble) cleanUp(ctx context.Context, cause error) error {
 	if err != nil {
 		return fmt.Errorf("%w; the membership may have changed, and cannot be read (%v): run the command again", cause, err)
 	}
-	if diff := serverlist.Diff(e.initial, e.membership); !sameServers(e.initial, e.membership) {
+	if diff := membership.Diff(e.initial, e.membership); !sameServers(e.initial, e.membership) {
 		return fmt.Errorf("%w; the membership has changed (%s): run the command again to finish or correct the change", cause, diff)
 	}
 	return fmt.Errorf("%w; the membership is as it was before this command", cause)
 }
 
-func sameServers(a, b serverlist.Membership) bool {
-	return serverlist.FormatServers(a.SortedByID()) == serverlist.FormatServers(b.SortedByID())
+func sameServers(a, b membership.Membership) bool {
+	return membership.FormatServers(a.SortedByID()) == membership.FormatServers(b.SortedByID())
 }
 
 // rollBack restores a server's initial line, unless that server is catching up: a large data set may take longer than
 // the command waits.
-func (e *Ensemble) rollBack(ctx context.Context, written serverlist.Server) error {
+func (e *Ensemble) rollBack(ctx context.Context, written membership.Server) error {
 	if current, isMember := e.member(written.ID); !isMember || !current.Equal(written) || e.isSyncing(ctx, written.ID) {
 		return nil
 	}

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"sync"
 
-	"troupe/actors/config/serverlist"
 	"troupe/cluster/health"
+	"troupe/cluster/membership"
 	"troupe/wire"
 )
 
@@ -17,7 +17,7 @@ import (
 // only if the server.N lines lack client ports.
 func (e *Ensemble) findPorts(ctx context.Context) {
 	e.clientAddresses = make(map[wire.ServerID]string)
-	if !slices.ContainsFunc(e.membership.Servers, func(s serverlist.Server) bool { return s.ClientPort == 0 }) {
+	if !slices.ContainsFunc(e.membership.Servers, func(s membership.Server) bool { return s.ClientPort == 0 }) {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
@@ -38,7 +38,7 @@ func (e *Ensemble) findPorts(ctx context.Context) {
 // FindOmittedPorts completes the membership of a self-managed ensemble, which may omit the plaintext client ports from
 // /zookeeper/config.
 func (e *Ensemble) FindOmittedPorts(ctx context.Context) {
-	if slices.ContainsFunc(e.membership.Servers, func(s serverlist.Server) bool { return s.ClientPort != 0 }) {
+	if slices.ContainsFunc(e.membership.Servers, func(s membership.Server) bool { return s.ClientPort != 0 }) {
 		return
 	}
 	r, _ := e.leaderReport(ctx) // without a report, withClientPort has to assume the ports
@@ -53,15 +53,15 @@ func (e *Ensemble) FindOmittedPorts(ctx context.Context) {
 }
 
 // reportedPorts returns a line that has the client addresses and ports of a member in a health report.
-func reportedPorts(r health.Report, id wire.ServerID) (line serverlist.Server, known bool) {
+func reportedPorts(r health.Report, id wire.ServerID) (line membership.Server, known bool) {
 	m, _ := r.Member(id)
-	line, err := serverlist.ParseServer("host:1:2;" + m.ClientPorts)
+	line, err := membership.ParseServer("host:1:2;" + m.ClientPorts)
 	return line, err == nil && line.HasClientPort()
 }
 
 // LacksClientPorts reports whether some member's client port is neither in its server.N line, nor can be assumed.
 func (e *Ensemble) LacksClientPorts() bool {
-	return slices.ContainsFunc(e.membership.Servers, func(s serverlist.Server) bool { return e.withClientPort(s).ClientPort == 0 })
+	return slices.ContainsFunc(e.membership.Servers, func(s membership.Server) bool { return e.withClientPort(s).ClientPort == 0 })
 }
 
 // SetClientPort records the plaintext client port that a member has reported. A session with TLS cannot use it.
@@ -89,11 +89,11 @@ func (e *Ensemble) serverIDAt(ctx context.Context, addrs []string) wire.ServerID
 
 // withClientPort fills in a server's client port, which its server.N line may lack. If findPorts has not found the
 // port, and no other member has the same host, it assumes the port of the first address in e.options.
-func (e *Ensemble) withClientPort(s serverlist.Server) serverlist.Server {
+func (e *Ensemble) withClientPort(s membership.Server) membership.Server {
 	if s.SecurePort != 0 && e.options.TLS != nil {
 		s.ClientAddress, s.ClientPort = s.SecureAddress, s.SecurePort
 	}
-	if host := e.hosts[s.ID]; host != "" && s.HasWildcard() && serverlist.IsWildcard(s.ClientAddress) {
+	if host := e.hosts[s.ID]; host != "" && s.HasWildcard() && membership.IsWildcard(s.ClientAddress) {
 		s.ClientAddress = host
 	}
 	if s.ClientPort != 0 || len(e.options.Servers) == 0 {
@@ -108,7 +108,7 @@ func (e *Ensemble) withClientPort(s serverlist.Server) serverlist.Server {
 	}
 	addr, found := e.clientAddresses[s.ID]
 	if !found {
-		if slices.ContainsFunc(e.membership.Servers, func(o serverlist.Server) bool { return o.ID != s.ID && o.Host == s.Host }) {
+		if slices.ContainsFunc(e.membership.Servers, func(o membership.Server) bool { return o.ID != s.ID && o.Host == s.Host }) {
 			return s
 		}
 		addr = e.options.Servers[0]
@@ -127,14 +127,14 @@ func (e *Ensemble) withClientPort(s serverlist.Server) serverlist.Server {
 // completeLine adds the client ports to a line that has none: those in the server's own line once it is connected, or
 // else those of a member. A server whose zoo.cfg has its port only in that line needs them to start, and Curator uses
 // only the servers whose lines have one.
-func (e *Ensemble) completeLine(ctx context.Context, s serverlist.Server) serverlist.Server {
+func (e *Ensemble) completeLine(ctx context.Context, s membership.Server) membership.Server {
 	if s.HasClientPort() {
 		return s
 	}
 	reached := e.withClientPort(s).ClientPort
-	isReached := func(line serverlist.Server) bool { return line.ClientPort == reached || line.SecurePort == reached }
-	templates := slices.DeleteFunc(slices.Clone(e.membership.Servers), func(o serverlist.Server) bool { return !o.HasClientPort() })
-	var template serverlist.Server
+	isReached := func(line membership.Server) bool { return line.ClientPort == reached || line.SecurePort == reached }
+	templates := slices.DeleteFunc(slices.Clone(e.membership.Servers), func(o membership.Server) bool { return !o.HasClientPort() })
+	var template membership.Server
 	if len(templates) > 0 {
 		template = templates[max(0, slices.IndexFunc(templates, isReached))]
 	}
@@ -150,11 +150,11 @@ func (e *Ensemble) completeLine(ctx context.Context, s serverlist.Server) server
 
 // completeOthers adds the client port to the lines that have none, if another line has one: Curator would move all its
 // clients to the servers with a port. It adds only plaintext ports at which a member answers.
-func (e *Ensemble) completeOthers(ctx context.Context, next serverlist.Membership) (complete serverlist.Membership, changed bool) {
-	if e.options.TLS != nil || !slices.ContainsFunc(next.Servers, func(s serverlist.Server) bool { return s.ClientPort != 0 }) {
+func (e *Ensemble) completeOthers(ctx context.Context, next membership.Membership) (complete membership.Membership, changed bool) {
+	if e.options.TLS != nil || !slices.ContainsFunc(next.Servers, func(s membership.Server) bool { return s.ClientPort != 0 }) {
 		return next, false
 	}
-	var lacking []serverlist.Server
+	var lacking []membership.Server
 	for _, s := range next.Servers {
 		if !s.HasClientPort() && e.leaderState(ctx, s.ID) != health.Down {
 			s.ClientPort = e.withClientPort(s).ClientPort

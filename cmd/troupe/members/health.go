@@ -12,8 +12,8 @@ import (
 	"strings"
 	"sync"
 
-	"troupe/actors/config/serverlist"
 	"troupe/cluster/health"
+	"troupe/cluster/membership"
 	"troupe/wire"
 	"troupe/wire/client"
 	"troupe/wire/peermsg"
@@ -104,7 +104,7 @@ func ProbeMigration(ctx context.Context, settings func(host string) *tls.Config,
 
 // FromMembership returns an Ensemble for a known membership, without opening a session. Only its ServerStates and Health
 // methods may be used.
-func FromMembership(list serverlist.Membership, o client.Options) *Ensemble {
+func FromMembership(list membership.Membership, o client.Options) *Ensemble {
 	return &Ensemble{membership: list, options: o}
 }
 
@@ -139,7 +139,7 @@ func (e *Ensemble) deriveHealth(ctx context.Context, states []ServerState) healt
 	v := health.View{Self: wire.Nobody, Leader: wire.Nobody, LeaderlessReason: "none of the reachable servers is the leader",
 		Quorum: e.membership.QuorumConfig().Quorum(), HasProgressReport: true}
 	for _, s := range states {
-		m := health.Member{ID: s.ID, Host: s.Host, Voter: s.Role == serverlist.Participant}
+		m := health.Member{ID: s.ID, Host: s.Host, Voter: s.Role == membership.Participant}
 		if s.ClientPort != 0 {
 			m.ClientAddress = clientAddresses(s.Server)[0]
 		}

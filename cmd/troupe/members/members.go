@@ -13,9 +13,9 @@ import (
 	"sync"
 	"time"
 
-	"troupe/actors/config/serverlist"
 	"troupe/actors/state"
 	"troupe/cluster/health"
+	"troupe/cluster/membership"
 	"troupe/cmd/troupe/cli"
 	"troupe/cmd/troupe/remote"
 	"troupe/wire"
@@ -35,16 +35,16 @@ type Ensemble struct {
 	conn            *client.Conn
 	options         client.Options
 	auth            []string
-	membership      serverlist.Membership
+	membership      membership.Membership
 	version         int64
 	clientAddresses map[wire.ServerID]string // client addresses by server id, discovered by findPorts
 	hosts           map[wire.ServerID]string // the hosts of members with a wildcard address, discovered by findHosts
-	knownListings   serverlist.Listings      // the result of listings; nil before the first call
+	knownListings   membership.Listings      // the result of listings; nil before the first call
 }
 
 // ServerState is a server's state as it reports it.
 type ServerState struct {
-	serverlist.Server
+	membership.Server
 	Mode string // the mode from srvr, such as leader; "" if the server is not serving
 	Zxid string
 	// Version is the server's release, or "" if the server has not reported it.
@@ -130,7 +130,7 @@ func (e *Ensemble) read(ctx context.Context) error {
 		return fmt.Errorf("cannot read the membership from /zookeeper/config: %w", err)
 	}
 	list, version, _ := strings.Cut(string(data), "version=")
-	e.membership, err = serverlist.Parse(list)
+	e.membership, err = membership.Parse(list)
 	if err == nil && version != "" {
 		e.version, err = strconv.ParseInt(strings.TrimSpace(version), 16, 64)
 	}
@@ -150,14 +150,14 @@ func (e *Ensemble) read(ctx context.Context) error {
 func (e *Ensemble) ConfigVersion() int64 { return e.version }
 
 // Membership returns the membership.
-func (e *Ensemble) Membership() serverlist.Membership { return e.membership }
+func (e *Ensemble) Membership() membership.Membership { return e.membership }
 
 // ServerStates asks all members for their states.
 func (e *Ensemble) ServerStates(ctx context.Context) []ServerState {
 	return e.ask(ctx, e.membership.Servers)
 }
 
-func (e *Ensemble) ask(ctx context.Context, servers []serverlist.Server) []ServerState {
+func (e *Ensemble) ask(ctx context.Context, servers []membership.Server) []ServerState {
 	states := make([]ServerState, len(servers))
 	var all sync.WaitGroup
 	for i, s := range servers {
@@ -174,7 +174,7 @@ const askTimeout = 3 * time.Second
 // ErrNoClientPort means that a server cannot be queried, because its client port is not known.
 var ErrNoClientPort = errors.New("cannot query this member, because its server.N line has no client port: add its client address (HOST:PORT) to --server")
 
-func (e *Ensemble) askOne(ctx context.Context, s serverlist.Server) ServerState {
+func (e *Ensemble) askOne(ctx context.Context, s membership.Server) ServerState {
 	st := ServerState{Server: s}
 	if s.ClientPort == 0 || e.membership.HasAmbiguousLoopbackAddress(s) {
 		st.Err = ErrNoClientPort
@@ -229,9 +229,9 @@ func (e *Ensemble) askFirst(ctx context.Context, addrs []string, word string) (a
 }
 
 // clientAddresses returns the addresses at which clients reach a server.
-func clientAddresses(s serverlist.Server) []string {
+func clientAddresses(s membership.Server) []string {
 	hosts := []string{s.ClientAddress}
-	if serverlist.IsWildcard(s.ClientAddress) {
+	if membership.IsWildcard(s.ClientAddress) {
 		hosts = nil
 		for _, a := range s.Addresses() {
 			hosts = append(hosts, a.Host)
@@ -243,6 +243,6 @@ func clientAddresses(s serverlist.Server) []string {
 	return slices.Compact(hosts)
 }
 
-func (e *Ensemble) member(id wire.ServerID) (s serverlist.Server, isMember bool) {
+func (e *Ensemble) member(id wire.ServerID) (s membership.Server, isMember bool) {
 	return e.membership.Server(id)
 }

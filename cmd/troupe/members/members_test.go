@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"troupe/actors/actortest/wait"
-	"troupe/actors/config/serverlist"
+	"troupe/cluster/membership"
 	"troupe/wire/client"
 )
 
@@ -37,7 +37,7 @@ func TestMemberState_QueryFallsBackToSecondAddress(t *testing.T) {
 		_, _ = io.ReadFull(c, make([]byte, 4))
 		_, _ = io.WriteString(c, "Zxid: 0x7\nMode: follower\n")
 	}()
-	servers, err := serverlist.ParseServers("server.3=127.0.0.1:1:2|127.0.0.2:3:4;" + port)
+	servers, err := membership.ParseServers("server.3=127.0.0.1:1:2|127.0.0.2:3:4;" + port)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -48,13 +48,13 @@ func TestMemberState_QueryFallsBackToSecondAddress(t *testing.T) {
 	if s := new(Ensemble).askOne(context.Background(), servers[0]); s.Err != nil || s.Mode != "follower" || s.Zxid != "0x7" || passed() > 2*time.Second {
 		t.Errorf("after %v: got %+v, want a follower at 0x7 within 2s", passed(), s)
 	}
-	if got := clientAddresses(serverlist.Server{Host: "a", ClientAddress: "b", ClientPort: 9}); strings.Join(got, " ") != "b:9" {
+	if got := clientAddresses(membership.Server{Host: "a", ClientAddress: "b", ClientPort: 9}); strings.Join(got, " ") != "b:9" {
 		t.Errorf("clientAddresses with an explicit client address = %v, want b:9", got)
 	}
 }
 
 func TestParse_TakesTheClientPortFromTheSuccessorAtThatAddress(t *testing.T) {
-	list, err := serverlist.Parse("server.1=a:2888:3888;2181\nserver.4=b:2888:3888;2182\nlast=4\n")
+	list, err := membership.Parse("server.1=a:2888:3888;2181\nserver.4=b:2888:3888;2182\nlast=4\n")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -86,7 +86,7 @@ func TestCheckNewServer_AcceptsReadOnlyServer(t *testing.T) {
 	}()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	s := serverlist.Server{ID: 2, Host: "127.0.0.1", ClientPort: speaks.Addr().(*net.TCPAddr).Port}
+	s := membership.Server{ID: 2, Host: "127.0.0.1", ClientPort: speaks.Addr().(*net.TCPAddr).Port}
 	if follows, err := new(Ensemble).checkNewServer(ctx, s); follows || err != nil {
 		t.Errorf("follows = %v, %v; want false, and no error", follows, err)
 	}

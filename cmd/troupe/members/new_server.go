@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"troupe/actors/config/serverlist"
 	"troupe/cluster/health"
+	"troupe/cluster/membership"
 	"troupe/wire"
 )
 
@@ -19,10 +19,10 @@ import (
 const joinGrace = 3 * time.Second
 
 // parse parses a server line. The line may lack the client port if withClientPort can supply it.
-func (e *Ensemble) parse(line string) (serverlist.Server, error) {
-	servers, err := serverlist.ParseServers("server." + strings.TrimPrefix(line, "server."))
+func (e *Ensemble) parse(line string) (membership.Server, error) {
+	servers, err := membership.ParseServers("server." + strings.TrimPrefix(line, "server."))
 	if err != nil {
-		return serverlist.Server{}, err
+		return membership.Server{}, err
 	}
 	s := servers[0]
 	if err := e.checkTyped(s); err != nil {
@@ -40,7 +40,7 @@ func (e *Ensemble) parse(line string) (serverlist.Server, error) {
 
 // checkNewServer waits until a new server runs, and reports whether it follows this ensemble within joinGrace. It
 // returns an error if the server belongs to another ensemble.
-func (e *Ensemble) checkNewServer(ctx context.Context, s serverlist.Server) (follows bool, err error) {
+func (e *Ensemble) checkNewServer(ctx context.Context, s membership.Server) (follows bool, err error) {
 	if _, err := e.awaitNewServer(ctx, s); err != nil {
 		return false, err
 	}
@@ -54,7 +54,7 @@ func (e *Ensemble) checkNewServer(ctx context.Context, s serverlist.Server) (fol
 }
 
 // awaitNewServer waits until a server answers at its client address.
-func (e *Ensemble) awaitNewServer(ctx context.Context, s serverlist.Server) (ServerState, error) {
+func (e *Ensemble) awaitNewServer(ctx context.Context, s membership.Server) (ServerState, error) {
 	state, err := e.awaitState(ctx, e.withClientPort(s), func(st ServerState) bool { return st.Err == nil })
 	if err != nil || state.serves() || e.isSelfManaged() {
 		return state, err
@@ -68,7 +68,7 @@ func (e *Ensemble) awaitNewServer(ctx context.Context, s serverlist.Server) (Ser
 }
 
 // awaitState polls a server's state until the callback accepts it.
-func (e *Ensemble) awaitState(ctx context.Context, s serverlist.Server, enough func(ServerState) bool) (ServerState, error) {
+func (e *Ensemble) awaitState(ctx context.Context, s membership.Server, enough func(ServerState) bool) (ServerState, error) {
 	for answered := false; ; {
 		state := e.askOne(ctx, s)
 		if enough(state) {
@@ -94,7 +94,7 @@ func (e *Ensemble) awaitState(ctx context.Context, s serverlist.Server, enough f
 
 // whyNotSynced asks a server why it has no leader, even if ctx has ended. It must precede the rollback of the server's
 // line, after which the members refuse the server for not being listed.
-func (e *Ensemble) whyNotSynced(ctx context.Context, s serverlist.Server) string {
+func (e *Ensemble) whyNotSynced(ctx context.Context, s membership.Server) string {
 	const advice = "check the address, and run 'troupe status' on that server for the reason"
 	its, err := e.askMemberHealth(context.WithoutCancel(ctx), s)
 	if err != nil || its.LeaderID != wire.Nobody || len(its.Problems) == 0 {
@@ -104,7 +104,7 @@ func (e *Ensemble) whyNotSynced(ctx context.Context, s serverlist.Server) string
 }
 
 // awaitFollower waits until a server follows this ensemble, and returns an error if it follows another, or has another id.
-func (e *Ensemble) awaitFollower(ctx context.Context, s serverlist.Server) error {
+func (e *Ensemble) awaitFollower(ctx context.Context, s membership.Server) error {
 	if _, err := e.awaitState(ctx, s, ServerState.serves); err != nil {
 		return err
 	}
@@ -112,7 +112,7 @@ func (e *Ensemble) awaitFollower(ctx context.Context, s serverlist.Server) error
 }
 
 // verifyFollower returns an error unless a server follows this ensemble with the given id.
-func (e *Ensemble) verifyFollower(ctx context.Context, s serverlist.Server) error {
+func (e *Ensemble) verifyFollower(ctx context.Context, s membership.Server) error {
 	addresses := clientAddresses(s)
 	where := strings.Join(addresses, " and ")
 	there, err := e.dialFollower(ctx, addresses)
@@ -136,7 +136,7 @@ func (e *Ensemble) verifyFollower(ctx context.Context, s serverlist.Server) erro
 
 // runsAt reports whether a member's own process answers at its client address. After a mistyped address, the server
 // that answers may be another member, or belong to another ensemble.
-func (e *Ensemble) runsAt(ctx context.Context, s serverlist.Server) bool {
+func (e *Ensemble) runsAt(ctx context.Context, s membership.Server) bool {
 	s = e.withClientPort(s)
 	state := e.askOne(ctx, s)
 	switch {
@@ -153,7 +153,7 @@ func (e *Ensemble) runsAt(ctx context.Context, s serverlist.Server) bool {
 }
 
 // askMemberHealth returns the ensemble's health as the server at a member's client address sees it.
-func (e *Ensemble) askMemberHealth(ctx context.Context, s serverlist.Server) (health.Report, error) {
+func (e *Ensemble) askMemberHealth(ctx context.Context, s membership.Server) (health.Report, error) {
 	if s = e.withClientPort(s); s.ClientPort == 0 {
 		return health.Report{}, ErrNoClientPort
 	}

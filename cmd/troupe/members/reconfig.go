@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"troupe/actors/config/serverlist"
 	"troupe/cluster/health"
+	"troupe/cluster/membership"
 	"troupe/wire"
 	"troupe/wire/client"
 )
@@ -17,10 +17,10 @@ import (
 var ErrNotOwner = errors.New("the local admin socket does not accept the membership change")
 
 // addOrUpdate adds a server to the membership or changes its line, and removes the given other servers in the same step.
-func (e *Ensemble) addOrUpdate(ctx context.Context, s serverlist.Server, leaving ...wire.ServerID) error {
+func (e *Ensemble) addOrUpdate(ctx context.Context, s membership.Server, leaving ...wire.ServerID) error {
 	s = e.completeLine(ctx, s)
-	others := slices.DeleteFunc(slices.Clone(e.membership.Servers), func(o serverlist.Server) bool { return o.ID == s.ID || slices.Contains(leaving, o.ID) })
-	next := serverlist.Membership{Servers: append(others, s), Groups: e.membership.Groups.Without(leaving)}
+	others := slices.DeleteFunc(slices.Clone(e.membership.Servers), func(o membership.Server) bool { return o.ID == s.ID || slices.Contains(leaving, o.ID) })
+	next := membership.Membership{Servers: append(others, s), Groups: e.membership.Groups.Without(leaving)}
 	q := &wire.Reconfig{Joining: lineOf(s), Leaving: joinIDs(leaving)}
 	next, completed := e.completeOthers(ctx, next)
 	if completed || s.ClientPort == 0 { // as in ZooKeeper, an incremental request needs a plaintext client port
@@ -33,12 +33,12 @@ func (e *Ensemble) addOrUpdate(ctx context.Context, s serverlist.Server, leaving
 }
 
 // allMembers returns the request that states a complete membership.
-func allMembers(l serverlist.Membership) *wire.Reconfig {
+func allMembers(l membership.Membership) *wire.Reconfig {
 	return &wire.Reconfig{NewMembers: strings.TrimSpace(l.String())}
 }
 
-func lineOf(s serverlist.Server) string {
-	return strings.TrimSpace(serverlist.FormatServers([]serverlist.Server{s}))
+func lineOf(s membership.Server) string {
+	return strings.TrimSpace(membership.FormatServers([]membership.Server{s}))
 }
 
 func joinIDs(ids []wire.ServerID) string {
@@ -48,7 +48,7 @@ func joinIDs(ids []wire.ServerID) string {
 // reconfig sends a reconfig request for the membership version that was last read. With hierarchical quorum groups it
 // sends the complete new membership, because the leader then rejects incremental changes. stated has the server whose line
 // the operator has given, if any.
-func (e *Ensemble) reconfig(ctx context.Context, next serverlist.Membership, q *wire.Reconfig, stated ...wire.ServerID) error {
+func (e *Ensemble) reconfig(ctx context.Context, next membership.Membership, q *wire.Reconfig, stated ...wire.ServerID) error {
 	if len(next.Voters()) == 0 {
 		return errors.New("after this change the ensemble would have no voter left")
 	}
@@ -85,8 +85,8 @@ func (e *Ensemble) reconfig(ctx context.Context, next serverlist.Membership, q *
 }
 
 // explainRejection repeats the leader's checks of a new membership, because its reply has only the error code.
-func (e *Ensemble) explainRejection(ctx context.Context, next serverlist.Membership, q *wire.Reconfig, stated []wire.ServerID) error {
-	if _, why := serverlist.Reconfigure(e.membership.String(), q, serverlist.Rules{StandaloneEnabled: true}); why != nil {
+func (e *Ensemble) explainRejection(ctx context.Context, next membership.Membership, q *wire.Reconfig, stated []wire.ServerID) error {
+	if _, why := membership.Reconfigure(e.membership.String(), q, membership.Rules{StandaloneEnabled: true}); why != nil {
 		return why
 	}
 	e.knownListings = nil // the leader may know a member that has not answered before

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"troupe/actors/config/serverlist"
+	"troupe/cluster/membership"
 	"troupe/wire"
 )
 
@@ -45,6 +45,6 @@ func (e *Ensemble) mayHaveBeenMember(id wire.ServerID) bool {
 
 // remove does not read the membership back, since it may have removed the leader, or the session's server.
 func (e *Ensemble) remove(ctx context.Context, ids []wire.ServerID) error {
-	rest := slices.DeleteFunc(slices.Clone(e.membership.Servers), func(s serverlist.Server) bool { return slices.Contains(ids, s.ID) })
-	return e.reconfig(ctx, serverlist.Membership{Servers: rest, Groups: e.membership.Groups.Without(ids)}, &wire.Reconfig{Leaving: joinIDs(ids)})
+	rest := slices.DeleteFunc(slices.Clone(e.membership.Servers), func(s membership.Server) bool { return slices.Contains(ids, s.ID) })
+	return e.reconfig(ctx, membership.Membership{Servers: rest, Groups: e.membership.Groups.Without(ids)}, &wire.Reconfig{Leaving: joinIDs(ids)})
 }

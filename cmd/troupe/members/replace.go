@@ -8,14 +8,14 @@ import (
 	"strconv"
 	"strings"
 
-	"troupe/actors/config/serverlist"
 	"troupe/cluster/health"
+	"troupe/cluster/membership"
 	"troupe/wire"
 )
 
 // Replacement is the outcome of Replace. The ids differ in a self-managed ensemble, which assigns each disk a new one.
 type Replacement struct {
-	Old, New serverlist.Server
+	Old, New membership.Server
 	// OnlyRole is true if the member has kept its address, and has the role and client ports that were asked for.
 	OnlyRole bool
 	// OnlyAddress is true if the member has kept its disk, and its real address has replaced a wildcard.
@@ -26,7 +26,7 @@ type Replacement struct {
 
 // replaceRequest is the argument of 'troupe ensemble replace'.
 type replaceRequest struct {
-	line             serverlist.Server // only its ID is set unless hasLine
+	line             membership.Server // only its ID is set unless hasLine
 	hasLine, hasRole bool
 }
 
@@ -55,7 +55,7 @@ func (e *Ensemble) Replace(ctx context.Context, argument string) (r Replacement,
 }
 
 // target returns the line that is to take the place of a member's.
-func (q replaceRequest) target(old serverlist.Server) serverlist.Server {
+func (q replaceRequest) target(old membership.Server) membership.Server {
 	if !q.hasLine {
 		return old
 	}
@@ -90,7 +90,7 @@ func (e *Ensemble) replace(ctx context.Context, q replaceRequest) (r Replacement
 		return r, err
 	}
 	if successor, joined := e.successorOf(r.New); joined {
-		if old.Role == serverlist.Participant || q.hasRole {
+		if old.Role == membership.Participant || q.hasRole {
 			successor.Role = r.New.Role
 		}
 		r.New = successor
@@ -118,14 +118,14 @@ func (e *Ensemble) replace(ctx context.Context, q replaceRequest) (r Replacement
 }
 
 // followsAt reports whether the member with the id of s follows this ensemble, and answers at the client address of s.
-func (e *Ensemble) followsAt(ctx context.Context, s serverlist.Server) bool {
+func (e *Ensemble) followsAt(ctx context.Context, s membership.Server) bool {
 	s = e.withClientPort(s)
 	return e.askOne(ctx, s).serves() && e.leaderState(ctx, s.ID) != health.Down && e.verifyFollower(ctx, s) == nil
 }
 
-func notReplacedError(s serverlist.Server) error {
+func notReplacedError(s membership.Server) error {
 	advice := "to replace it, stop it, and start the new server with an empty disk"
-	if s.Role == serverlist.Observer {
+	if s.Role == membership.Observer {
 		advice += "; to give it a vote, use 'troupe ensemble add'"
 	}
 	return fmt.Errorf("server %d is a live member, and no other member has seen it come back with an empty disk or at a new address: %s", s.ID, advice)
@@ -172,7 +172,7 @@ func (e *Ensemble) findEarlierSuccessor(ctx context.Context, q replaceRequest) (
 			r.New = successor
 			return r, e.finishLine(ctx, successor)
 		}
-		hasLaterMember := slices.ContainsFunc(e.membership.Servers, func(s serverlist.Server) bool { return s.ID > q.line.ID })
+		hasLaterMember := slices.ContainsFunc(e.membership.Servers, func(s membership.Server) bool { return s.ID > q.line.ID })
 		if r.Gone = hasLaterMember && !q.hasLine; r.Gone {
 			return r, nil
 		}
@@ -181,7 +181,7 @@ func (e *Ensemble) findEarlierSuccessor(ctx context.Context, q replaceRequest) (
 }
 
 // succeed gives a server that has joined under a new id its role, and removes its predecessor in the same step.
-func (e *Ensemble) succeed(ctx context.Context, successor serverlist.Server, old wire.ServerID) error {
+func (e *Ensemble) succeed(ctx context.Context, successor membership.Server, old wire.ServerID) error {
 	current, _ := e.member(successor.ID)
 	if _, remains := e.member(old); !remains {
 		if current.Equal(successor) {
@@ -196,7 +196,7 @@ func (e *Ensemble) succeed(ctx context.Context, successor serverlist.Server, old
 }
 
 // move gives a member's id to the server at another address, unless that server joins by itself. The role stays.
-func (e *Ensemble) move(ctx context.Context, current, s serverlist.Server) error {
+func (e *Ensemble) move(ctx context.Context, current, s membership.Server) error {
 	if _, taken := e.otherMemberAt(s); taken && !e.isSelfManaged() {
 		return fmt.Errorf("another member has the address %s: give the new server's address", s.QuorumAddress())
 	}
@@ -228,7 +228,7 @@ func (e *Ensemble) move(ctx context.Context, current, s serverlist.Server) error
 	return e.writeUnverified(ctx, s)
 }
 
-func stillRunsError(s serverlist.Server) error {
+func stillRunsError(s membership.Server) error {
 	return fmt.Errorf("the old server %d still runs at %s: stop it before you replace it", s.ID, strings.Join(clientAddresses(s), " and "))
 }
 
@@ -254,13 +254,13 @@ func (e *Ensemble) awaitGone(ctx context.Context, id wire.ServerID) error {
 func (e *Ensemble) isSelfManaged() bool { return e.membership.LastID != 0 }
 
 // successorOf returns the member that has joined a self-managed ensemble at a server's address, under another id.
-func (e *Ensemble) successorOf(s serverlist.Server) (successor serverlist.Server, joined bool) {
+func (e *Ensemble) successorOf(s membership.Server) (successor membership.Server, joined bool) {
 	successor, joined = e.otherMemberAt(s)
 	return successor, joined && e.isSelfManaged() && successor.ID > s.ID
 }
 
-func (e *Ensemble) otherMemberAt(s serverlist.Server) (other serverlist.Server, found bool) {
-	i := slices.IndexFunc(e.membership.Servers, func(o serverlist.Server) bool { return o.ID != s.ID && o.QuorumAddress() == s.QuorumAddress() })
+func (e *Ensemble) otherMemberAt(s membership.Server) (other membership.Server, found bool) {
+	i := slices.IndexFunc(e.membership.Servers, func(o membership.Server) bool { return o.ID != s.ID && o.QuorumAddress() == s.QuorumAddress() })
 	if i < 0 {
 		return other, false
 	}

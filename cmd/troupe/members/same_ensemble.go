@@ -5,7 +5,7 @@ import (
 	"errors"
 	"slices"
 
-	"troupe/actors/config/serverlist"
+	"troupe/cluster/membership"
 	"troupe/wire"
 	"troupe/wire/client"
 )
@@ -72,7 +72,7 @@ func compareHistories(ctx context.Context, here, there *client.Conn) error {
 		return err
 	}
 	// Until the first reconfig, each server lists the members of its own zoo.cfg, so the two lists may differ.
-	sharesMember := slices.ContainsFunc(ours, func(s serverlist.Server) bool { return slices.ContainsFunc(theirs, s.SharesAddress) })
+	sharesMember := slices.ContainsFunc(ours, func(s membership.Server) bool { return slices.ContainsFunc(theirs, s.SharesAddress) })
 	if !sharesMember || between < before || between > after {
 		return errOtherEnsemble
 	}
@@ -80,7 +80,7 @@ func compareHistories(ctx context.Context, here, there *client.Conn) error {
 }
 
 // syncedMembership returns a server's membership and zxid after a sync. A standalone server has no members.
-func syncedMembership(ctx context.Context, conn *client.Conn) ([]serverlist.Server, wire.Zxid, error) {
+func syncedMembership(ctx context.Context, conn *client.Conn) ([]membership.Server, wire.Zxid, error) {
 	if err := conn.Sync(ctx, "/"); err != nil {
 		return nil, 0, err
 	}
@@ -88,6 +88,6 @@ func syncedMembership(ctx context.Context, conn *client.Conn) ([]serverlist.Serv
 	if err != nil || len(text) == 0 {
 		return nil, conn.LastZxid(), err
 	}
-	members, err := serverlist.ParseServers(string(text))
+	members, err := membership.ParseServers(string(text))
 	return members, conn.LastZxid(), err
 }

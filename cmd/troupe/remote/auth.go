@@ -14,7 +14,7 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
 
-	"troupe/actors/properties"
+	"troupe/wire/properties"
 )
 
 // AuthEnvVar is the environment variable with credentials.

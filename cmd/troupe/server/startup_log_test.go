@@ -8,7 +8,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"troupe/actors/config"
-	"troupe/actors/config/serverlist"
+	"troupe/cluster/membership"
 	"troupe/wire"
 )
 
@@ -18,9 +18,9 @@ func TestStartupLog_HasVersionAndConfigWarnings(t *testing.T) {
 	logStartup(nil, zerolog.New(&b), "", &cfg, nil)
 	cfg.MyID = 3
 	for i := range 3 {
-		cfg.Servers = append(cfg.Servers, serverlist.Server{ID: wire.ServerID(i + 1)})
+		cfg.Servers = append(cfg.Servers, membership.Server{ID: wire.ServerID(i + 1)})
 	}
-	cfg.Servers[2].Role = serverlist.Observer
+	cfg.Servers[2].Role = membership.Observer
 	logStartup(nil, zerolog.New(&b), "zoo.cfg", &cfg, []config.Warning{{Key: "k", Reason: "r"}})
 	lines := strings.Split(b.String(), "\n")
 	for i, want := range []string{`"mode":"standalone"`, `"mode":"ensemble","id":3,"observer":true,"voters":"[1 2]","observers":"[3]"`,

@@ -14,9 +14,9 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"troupe/actors/properties"
 	"troupe/actors/security/authn"
 	"troupe/wire"
+	"troupe/wire/properties"
 )
 
 const (

@@ -12,7 +12,7 @@ import (
 
 	"gopkg.in/ini.v1"
 
-	"troupe/actors/properties"
+	"troupe/wire/properties"
 )
 
 // maxConfigBytes limits the size of the AWS config file.

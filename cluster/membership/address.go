@@ -1,15 +1,14 @@
-package serverlist
+package membership
 
 import (
 	"cmp"
 	"errors"
 	"fmt"
-	"net"
 	"slices"
 	"strconv"
 	"strings"
 
-	"troupe/actors/properties"
+	"troupe/wire/properties"
 )
 
 // Address is the host, quorum port and election port at which other servers reach a server.
@@ -42,7 +41,13 @@ func (s Server) QuorumAddress() string {
 // FirstQuorumAddress returns host:port of the first address.
 func (s Server) FirstQuorumAddress() string { return s.Addresses()[0].quorumAddress() }
 
-func (a Address) quorumAddress() string { return net.JoinHostPort(a.Host, strconv.Itoa(a.QuorumPort)) }
+// quorumAddress is net.JoinHostPort, which a pure package cannot import.
+func (a Address) quorumAddress() string {
+	if strings.Contains(a.Host, ":") {
+		return "[" + a.Host + "]:" + strconv.Itoa(a.QuorumPort)
+	}
+	return a.Host + ":" + strconv.Itoa(a.QuorumPort)
+}
 
 // addressList formats the server's addresses as Apache ZooKeeper does: sorted by host, and separated by "|".
 func (s Server) addressList() string {

@@ -1,4 +1,4 @@
-package serverlist
+package membership
 
 // A server listens on the addresses in its own line. Behind NAT, those differ from the addresses in the membership, and
 // the server could not start with the latter. So the own line follows a change only in the parts in which it has agreed

@@ -1,4 +1,4 @@
-package serverlist
+package membership
 
 import (
 	"cmp"
@@ -7,7 +7,7 @@ import (
 	"net/netip"
 	"strings"
 
-	"troupe/actors/security/tlsserver"
+	"troupe/wire"
 )
 
 // ParseHost validates a host name or IP address, and removes the brackets around an IPv6 address. It refuses the
@@ -65,5 +65,5 @@ func javaHost(host string) string {
 	if err != nil || !addr.Is6() {
 		return host
 	}
-	return "[" + tlsserver.FormatIPLikeJava(addr) + "]"
+	return "[" + wire.FormatIPLikeJava(addr) + "]"
 }

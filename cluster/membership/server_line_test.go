@@ -1,4 +1,4 @@
-package serverlist
+package membership
 
 import (
 	"testing"

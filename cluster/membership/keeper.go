@@ -1,4 +1,4 @@
-package serverlist
+package membership
 
 import (
 	"errors"
@@ -7,8 +7,8 @@ import (
 	"strconv"
 	"strings"
 
-	"troupe/actors/properties"
 	"troupe/wire"
+	"troupe/wire/properties"
 )
 
 const keeperForm = "want server.ID=HOST:PORT[;participant|learner[;PRIORITY]]"

@@ -1,4 +1,4 @@
-package serverlist
+package membership
 
 import (
 	"cmp"
@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strings"
 
-	"troupe/actors/properties"
 	"troupe/cluster/quorum"
 	"troupe/wire"
+	"troupe/wire/properties"
 )
 
 // Membership is an ensemble's membership: its servers, and the groups and weights of the voters.

@@ -1,4 +1,4 @@
-package serverlist
+package membership
 
 import (
 	"errors"
@@ -7,8 +7,8 @@ import (
 	"strconv"
 	"strings"
 
-	"troupe/actors/properties"
 	"troupe/wire"
+	"troupe/wire/properties"
 )
 
 // Reconfigure returns the membership that a reconfig request asks for. list is the active one; both are formatted as in
