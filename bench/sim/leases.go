@@ -26,7 +26,7 @@ func (n *node) enforceLeases() {
 	for _, c := range n.conns {
 		if expired, _ := c.Lease().Check(n.clock()); expired {
 			n.w.result.ExpiredLeases++
-			c.close(&connection.CloseReason{Reason: connection.LeaseExpired})
+			c.close(&connection.CloseReason{Reason: connection.WhyExpired(c.Lease())})
 		}
 	}
 	n.after(leaseCheckInterval, n.enforceLeases)

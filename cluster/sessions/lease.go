@@ -22,6 +22,7 @@ type Lease struct {
 	mu         Locker
 	timeout    time.Duration // 0 until Start
 	renewedAt  time.Time     // when the last acknowledged touch was sent
+	heardAt    time.Time     // the client's last activity that came in time for a renewal
 	answeredAt time.Time     // when the client was last sent anything
 }
 
@@ -70,6 +71,27 @@ func (l *Lease) Renew(sentAt, now time.Time) {
 	if now.Before(l.end()) && sentAt.After(l.renewedAt) {
 		l.renewedAt = sentAt
 	}
+}
+
+// NoteActivity records that the client has shown that it is alive. A client that wakes up just before the end of the lease,
+// or later, has left the leader no time, and still counts as silent.
+func (l *Lease) NoteActivity(at time.Time) {
+	if l == nil {
+		return
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.end().Sub(at) > l.timeout/leaseMargin {
+		l.heardAt = at
+	}
+}
+
+// ClientWasSilent reports why a lease has expired: the client has given no cause for a renewal. Otherwise no leader has
+// acknowledged the client's activity.
+func (l *Lease) ClientWasSilent() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.heardAt.Sub(l.renewedAt) < TouchInterval(l.timeout)
 }
 
 // Covers reports whether the lease needs no renewal for client activity at the given time.

@@ -34,10 +34,13 @@ func (all *Connections) Refuse(refuse bool) { all.refusing.Store(refuse) }
 
 // Disconnect closes the connections whose session timeout is at most the given one.
 func (all *Connections) Disconnect(root *actor.RootContext, upTo time.Duration) {
-	disconnect(root, reasonStalled, all.take(func(s *client) bool {
+	clients := all.take(func(s *client) bool {
 		timeout := time.Duration(s.stats.Timeout.Load()) * time.Millisecond
 		return timeout > 0 && timeout <= upTo
-	}))
+	})
+	for _, s := range clients {
+		s.disconnect(root, reasonStalled)
+	}
 }
 
 // DisconnectExpired closes the connections whose leases have expired. It looks at them only if one may have. Only one
@@ -47,26 +50,27 @@ func (all *Connections) DisconnectExpired(root *actor.RootContext, now time.Time
 		return
 	}
 	all.nextLeaseCheck = now.Add(minSessionTimeout / 4) // for the leases that begin meanwhile
-	disconnect(root, disconnects.Reason(connection.LeaseExpired), all.take(func(s *client) bool {
+	clients := all.take(func(s *client) bool {
 		expired, until := s.actor.Lease().Check(now)
 		if !until.IsZero() && until.Before(all.nextLeaseCheck) {
 			all.nextLeaseCheck = until
 		}
 		return expired
-	}))
+	})
+	for _, s := range clients {
+		s.disconnect(root, disconnects.Reason(connection.WhyExpired(s.actor.Lease())))
+	}
 }
 
-func disconnect(root *actor.RootContext, why disconnects.Reason, clients []*client) {
-	for _, s := range clients {
-		root.Send(s.pid, &session.Close{Reason: disconnects.NewError(why)})
-		socket := s.conn
-		if secure, ok := socket.(*tlsserver.Conn); ok {
-			socket = secure.Socket()
-		}
-		// The descriptor stays open, because the session actor owns it.
-		if tcp, ok := socket.(*net.TCPConn); ok {
-			_ = tcp.CloseWrite() // it fails only if the connection has ended
-		}
+func (s *client) disconnect(root *actor.RootContext, why disconnects.Reason) {
+	root.Send(s.pid, &session.Close{Reason: disconnects.NewError(why)})
+	socket := s.conn
+	if secure, ok := socket.(*tlsserver.Conn); ok {
+		socket = secure.Socket()
+	}
+	// The descriptor stays open, because the session actor owns it.
+	if tcp, ok := socket.(*net.TCPConn); ok {
+		_ = tcp.CloseWrite() // it fails only if the connection has ended
 	}
 }
 

@@ -269,7 +269,11 @@ func (c *Conn) KeepAlive(now time.Time, do []Effect) []Effect {
 	if now.After(c.lastActiveAt) {
 		c.lastActiveAt = now
 	}
-	if c.state != Serving || now.Sub(c.lastTouchAt) < sessions.TouchInterval(c.timeout) {
+	if now.Sub(c.lastTouchAt) < sessions.TouchInterval(c.timeout) {
+		return do
+	}
+	c.lease.NoteActivity(c.lastActiveAt)
+	if c.state != Serving {
 		return do
 	}
 	return c.touch(do)

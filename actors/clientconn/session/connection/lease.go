@@ -6,8 +6,18 @@ import (
 	"troupe/cluster/sessions"
 )
 
-// LeaseExpired is why a connection is closed whose session may expire.
-const LeaseExpired Reason = "connection closed: no leader has confirmed the client's heartbeats for nearly its session timeout"
+const (
+	clientSilent Reason = "connection closed: the client has been silent for nearly its session timeout"
+	leaderSilent Reason = "connection closed: no leader has confirmed the client's heartbeats for nearly its session timeout"
+)
+
+// WhyExpired returns the reason for closing a connection whose lease has expired.
+func WhyExpired(l *sessions.Lease) Reason {
+	if l.ClientWasSilent() {
+		return clientSilent
+	}
+	return leaderSilent
+}
 
 // UseLease makes the connection hold a lease once it has a global session. It must precede Connect.
 func (c *Conn) UseLease(l *sessions.Lease) { c.lease = l }
@@ -21,7 +31,7 @@ func (c *Conn) BeforeSend(now time.Time, do []Effect) (_ []Effect, allowed bool)
 	if !c.state.attached() || c.lease.AllowSend(now) {
 		return do, true
 	}
-	return c.stop(closeWithReason(LeaseExpired, "timeout", c.timeout.String()), do), false
+	return c.stop(closeWithReason(WhyExpired(c.lease), "timeout", c.timeout.String()), do), false
 }
 
 // OnConnectAnswered must be called once the client has its session. The client counts its timeout from then on, while the

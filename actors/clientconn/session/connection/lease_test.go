@@ -59,3 +59,35 @@ func TestConn_LocalSessionHasALeaseOnlyOnceItIsUpgraded(t *testing.T) {
 		t.Error("an upgraded session is answered a timeout after its last confirmation")
 	}
 }
+
+func TestConn_NamesWhoWasSilentWhenTheLeaseExpires(t *testing.T) {
+	const ms = time.Millisecond
+	for name, c := range map[string]struct {
+		confirmed, unconfirmed []time.Duration // the pings
+		leaderLost             bool
+		want                   Reason
+	}{
+		"the client never pings":           {want: clientSilent},
+		"the client pauses":                {confirmed: []time.Duration{1000 * ms}, want: clientSilent},
+		"the client pauses after a burst":  {confirmed: []time.Duration{1000 * ms}, unconfirmed: []time.Duration{1100 * ms}, want: clientSilent},
+		"the client wakes up too late":     {unconfirmed: []time.Duration{3740 * ms, 4500 * ms}, want: clientSilent},
+		"the leader does not answer":       {unconfirmed: []time.Duration{1333 * ms, 2666 * ms, 4000 * ms}, want: leaderSilent},
+		"a library pings after two thirds": {unconfirmed: []time.Duration{2700 * ms}, want: leaderSilent},
+		"there is no leader":               {unconfirmed: []time.Duration{1333 * ms}, leaderLost: true, want: leaderSilent},
+	} {
+		r := leased(t, false)
+		for _, at := range c.confirmed {
+			touch := firstTouch(r.KeepAlive(r.now.Add(at), nil))
+			touch.Lease.Renew(touch.At, touch.At)
+		}
+		if c.leaderLost {
+			r.LeaderLost(nil)
+		}
+		for _, at := range c.unconfirmed {
+			r.HandleRequests([]Frame{{Xid: wire.XidPing, Op: wire.OpPing}}, r.now.Add(at), nil)
+		}
+		if got := WhyExpired(r.Lease()); got != c.want {
+			t.Errorf("%s: reason = %q, want %q", name, got, c.want)
+		}
+	}
+}
