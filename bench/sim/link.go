@@ -177,16 +177,27 @@ func (n *node) probeLinks(f zab.ProbeLinks) {
 		f.Bytes = 1
 	}
 	from := asked.pair.nodes[1-asked.pair.side(n)]
+	from.onBandwidthProbe(false)
 	for _, id := range f.To {
 		s := from.streams[id]
 		if s == nil {
 			continue
 		}
+		to := s.pair.nodes[1-s.pair.side(from)]
+		to.onBandwidthProbe(false)
 		w.transfer(s.pair.routeTo(1-s.pair.side(from)), f.Bytes, func(int) bool { return !over && !s.broken }, func() {
+			from.onBandwidthProbe(true)
+			to.onBandwidthProbe(true)
 			result.Reached = append(result.Reached, id)
 			if len(result.Reached) == len(f.To) {
 				report()
 			}
 		})
+	}
+}
+
+func (n *node) onBandwidthProbe(passed bool) {
+	if n.machine != nil {
+		n.machine.OnBandwidthProbe(passed)
 	}
 }

@@ -62,6 +62,7 @@ var detectedBy = map[PlantedBug]Options{
 	RenewLeasesWithoutQuorum:      {Seed: 2, Scenario: SlowParts},
 	KeepSlowLeader:                {Seed: 1, Scenario: SlowLinks},
 	ReplaceAnySlowLeader:          {Scenario: EqualLinks},
+	ElectSlowVoters:               {Seed: 6, Scenario: SlowVoters},
 	VoteBeforeWALFlush:            {Seed: 1, Scenario: SlowDisks},
 	RemovedServerStopsVotingEarly: {Seed: 474, Scenario: SelfManagedScaling},
 
@@ -149,6 +150,7 @@ var scenarioFor = map[PlantedBug]Scenario{
 	RenewLeasesWithoutQuorum:      SlowParts,
 	KeepSlowLeader:                SlowLinks,
 	ReplaceAnySlowLeader:          EqualLinks,
+	ElectSlowVoters:               SlowVoters,
 }
 
 // TestMutation_EveryPlantedBugIsDetected plants one bug at a time. The run that is known to find it must fail, and must

@@ -47,10 +47,10 @@ func (n *node) ResetEpochs() { n.disk.makeDurable(&diskOp{kind: diskResetEpochs}
 // StartElection implements lifecycle.Host.
 func (n *node) StartElection(f lifecycle.StartElection) {
 	p := n.position()
-	n.tracef("starts an election: %+v, ineligible %v", p.LogPosition(), f.Ineligible)
+	n.tracef("starts an election: %+v, ineligible %v, slow %v", p.LogPosition(), f.Ineligible, f.Slow)
 	n.lastElectionID = f.ElectionID
 	n.stepElector(election.StartElection{Config: p.LatestConfig(), LogPosition: n.w.o.PlantedBug.logPosition(&p), Ineligible: f.Ineligible,
-		UnverifiedImport: p.UnverifiedImport, HasServed: f.HasServed, WasEmptied: f.WasEmptied})
+		UnverifiedImport: p.UnverifiedImport, HasServed: f.HasServed, WasEmptied: f.WasEmptied, Slow: f.Slow && n.w.o.PlantedBug != ElectSlowVoters})
 }
 
 // ReloadDiskState implements lifecycle.Host.
@@ -183,6 +183,9 @@ func (n *node) endRole(o zab.RoleEnded) {
 	n.w.checkRoleEnded(n, o)
 	var rest zab.RetainedState
 	if n.leader != nil {
+		if o.Cause == peermsg.LeaveOther {
+			n.w.fail(NoPanicOrDecodeError, "%v gives no cause for the end of its leadership: %s", n, o.Reason)
+		}
 		rest = n.leader.RetainedState()
 	} else {
 		rest = n.follower.RetainedState()

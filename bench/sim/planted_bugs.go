@@ -98,6 +98,7 @@ const (
 	RenewLeasesWithoutQuorum
 	KeepSlowLeader
 	ReplaceAnySlowLeader
+	ElectSlowVoters
 	RestartLowersAcceptedEpoch
 	RestartForgetsCutover
 	FirstEpochFromLogEnd
@@ -141,6 +142,7 @@ var bugDescriptions = [NumPlantedBugs]string{
 	RenewLeasesWhenTouching:  "a server renews a lease when it sends the touch, and waits for no acknowledgement",
 	RenewLeasesWithoutQuorum: "a leader renews the leases of its own clients without asking a quorum",
 	KeepSlowLeader:           "a leader whose links cannot feed a quorum stays the leader",
+	ElectSlowVoters:          "an election ignores which voters were measured to be slow",
 	ReplaceAnySlowLeader:     "a leader with slow links steps down, although the other links are as slow",
 
 	// Bugs in hierarchical quorums and cluster versions.

@@ -56,6 +56,7 @@ const (
 	EqualLinks                          // all links or ports are equally slow, under a burst of writes
 	Resizing                            // the server.N lines are edited several times, in any order, and some edits are abandoned
 	ResizeRunbook                       // an operator follows a runbook for resizing, and nothing else fails
+	SlowVoters                          // a minority of three, five or seven voters have slow ports or disks
 )
 
 // configure sets the parameters that the scenario needs.
@@ -134,7 +135,9 @@ func (s Scenario) configure(w *world, voters, observers *int) {
 		w.params.faultsFrom, w.params.faultsUntil = slowUntil+time.Second, slowUntil+2*time.Second
 		w.params.thinkTime = 100 * time.Millisecond
 	case SlowLinks, EqualLinks:
-		w.configureSlowLinks()
+		w.configureSlowLinks(slowLinksTime)
+	case SlowVoters:
+		w.configureSlowVoters(voters, observers)
 	case OperatorMistakes:
 		w.configureOperating(voters, observers)
 	case Reconfiguring:
@@ -205,6 +208,8 @@ func (s Scenario) planAccident(w *world) {
 		w.planSlowLinks()
 	case EqualLinks:
 		w.planEqualLinks()
+	case SlowVoters:
+		w.planSlowVoters()
 	case DiskCorruption:
 		w.planDamage()
 	case DamageWhileRunning:

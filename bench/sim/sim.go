@@ -106,6 +106,8 @@ type world struct {
 
 // params are chosen at random once per run.
 type params struct {
+	slowFor time.Duration // how long the scenarios with slow links last
+
 	peerTimeout                   time.Duration
 	syncTimeout                   time.Duration
 	messageWeight                 int // how many times its size a message takes of the bandwidth, so that tiny values can congest a link

@@ -19,9 +19,10 @@ const (
 	maxBurstBytes = 8 << 20
 )
 
-func (w *world) configureSlowLinks() {
+func (w *world) configureSlowLinks(slowFor time.Duration) {
 	p := &w.params
-	p.faultsFrom = slowFrom + slowLinksTime + 2*time.Second
+	p.slowFor = slowFor
+	p.faultsFrom = slowFrom + slowFor + 2*time.Second
 	p.faultsUntil = p.faultsFrom + time.Second
 	p.messageWeight = 1
 	p.syncTimeout = 10 * time.Second
@@ -43,7 +44,7 @@ func (w *world) addLoadClients() (bySlot []*client) {
 		c.acceptsReadOnly = false
 		c.timeout = int32((slowLinksTime * 3 / 2).Milliseconds())
 		c.onlyServer = n
-		w.at(slowFrom+slowLinksTime, func() { c.quitting = true })
+		w.at(slowFrom+w.params.slowFor, func() { c.quitting = true })
 		c.onLoadWritten = func() {}
 		w.clients = append(w.clients, c)
 		bySlot = append(bySlot, c)
@@ -64,7 +65,7 @@ func (c *client) writeLoad(writes, size int) {
 
 // whileLinksAreSlow calls f periodically.
 func (w *world) whileLinksAreSlow(interval time.Duration, f func()) {
-	for at := w.randUpTo(min(interval, time.Second)); at < slowLinksTime; at += interval {
+	for at := w.randUpTo(min(interval, time.Second)); at < w.params.slowFor; at += interval {
 		w.at(slowFrom+at, f)
 	}
 }

@@ -12,3 +12,5 @@ func TestSim_SlowPartsDisconnectClientsBeforeSessionsExpire(t *testing.T) {
 func TestSim_WritesGoOnIfAQuorumHasFastLinks(t *testing.T) { runScenario(t, SlowLinks, 20) }
 
 func TestSim_LeaderStaysAndUsesTheBandwidthOfEqualLinks(t *testing.T) { runScenario(t, EqualLinks, 20) }
+
+func TestSim_LeaderChangesAtMostOncePerSlowVoter(t *testing.T) { runScenario(t, SlowVoters, 24) }

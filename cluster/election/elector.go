@@ -43,6 +43,7 @@ type (
 		LogPosition                                         peermsg.LogPosition
 		Config                                              quorum.Config
 		Ineligible, UnverifiedImport, HasServed, WasEmptied bool
+		Slow                                                bool // the server leads only if no other one can
 	}
 	// PeerProbeResult reports what is known about a server that sends no notifications. Listening means that its quorum
 	// port accepts connections, so it may be loading its data. HasData means that its Hello or its client port revealed
@@ -105,6 +106,7 @@ type Elector struct {
 	ownNotification peermsg.Notification
 	ineligible      bool
 	unverified      bool
+	slow            bool                                    // see standIfNeeded
 	peers           map[wire.ServerID]*peermsg.Notification // latest notification of each connected peer; nil until the first
 	peerOrder       []wire.ServerID                         // keys of peers; iterating over it keeps simulations deterministic
 	lastTimerID     uint64                                  // id of the last timer that was started
@@ -171,6 +173,7 @@ func (e *Elector) Step(ev Event, out []Effect) []Effect {
 		e.ownNotification.State = peermsg.Looking
 		e.ownNotification.Leader = wire.Nobody
 		e.ineligible = ev.Ineligible
+		e.slow = ev.Slow
 		e.unverified = ev.UnverifiedImport
 		e.finalizeStarted = false
 		e.finalizeExpired = false
@@ -196,6 +199,7 @@ func (e *Elector) Step(ev Event, out []Effect) []Effect {
 		e.periodsElapsed = 0
 		e.lastLoadingPeriod = 0
 	}
+	e.standIfNeeded()
 	e.ownNotification.Electable = e.isElectable()
 	elected := wire.Nobody
 	if e.ownNotification.State == peermsg.Looking {
@@ -218,7 +222,7 @@ func (e *Elector) isElectable() bool {
 	switch {
 	case !e.config.MayLead(e.self) && !e.config.CommitMayBeUnknown:
 		return false
-	case e.ineligible:
+	case e.ineligible, e.slow:
 		return false
 	case e.unverified && e.reachesServedCandidate():
 		return false
@@ -253,6 +257,9 @@ func (e *Elector) chooseVote(out []Effect) (wire.ServerID, []Effect) {
 		return l, out
 	}
 	e.ownNotification.Leader = e.bestCandidate()
+	if e.slow && !e.couldLead(e.ownNotification.Leader) { // its vote would elect a leader that fails in discovery
+		e.ownNotification.Leader = wire.Nobody
+	}
 	if !e.isVoter && e.ownNotification.Leader != e.self { // an observer only announces its vote, which counts if a newer membership has made it a voter
 		return wire.Nobody, out
 	}

@@ -71,6 +71,7 @@ type (
 		ElectionID uint64
 		Disk       zab.DiskState
 		Ineligible bool // this server must not lead
+		Slow       bool // this server leads only if no other one can
 		HasServed  bool // the server has served clients since its process started
 		WasEmptied bool // the server must not vote for a bootstrap: see Options.WasEmptied
 	}

@@ -62,6 +62,7 @@ type Machine struct {
 	prober
 	readOnlyState
 	pendingLearners
+	slowness
 }
 
 // New returns the Machine of a server that has just recovered its data. Its first event is Start.
@@ -124,7 +125,7 @@ func (m *Machine) OnLogFlushed(d zab.DiskState) []Effect {
 	out = append(out, m.deferToSnapshotSource()...)
 	ineligible := m.needSnapshot || m.candidacySuspended || m.awaitingProbes || m.superseded != nil || m.mustNotBootstrap()
 	return append(out, StartElection{ElectionID: m.lastElectionID, Disk: m.disk, Ineligible: ineligible, HasServed: m.hasServed,
-		WasEmptied: m.o.WasEmptied && m.mustNotBootstrap()})
+		WasEmptied: m.o.WasEmptied && m.mustNotBootstrap(), Slow: m.isSlow()})
 }
 
 // mustNotBootstrap reports whether this server is empty and must not bootstrap an ensemble by becoming its leader.
@@ -192,6 +193,7 @@ func (m *Machine) RoleEnded(o zab.RoleEnded) (out []Effect) {
 		out = append(out, EndReadOnlyMode{})
 	}
 	if m.leader == m.o.Self {
+		m.onLeadershipEnded(o.Cause)
 		out = append(out, ResignLeadership{})
 	} else if m.hasUnverifiedData(m.leader) {
 		m.rejections = m.rejections + 1

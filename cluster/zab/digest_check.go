@@ -77,16 +77,18 @@ func (d *digestChecker) findQuorumDigest(out []Effect) []Effect {
 		out = append(out,
 			Send{id, &peermsg.DigestMismatch{JoinAttemptID: d.learners[id].joinAttempt, Zxid: d.comparison.zxid, Value: d.comparison.value, NoQuorum: true}})
 	}
-	return d.end(RoleEnded{Reason: fmt.Sprintf("at %v the trees' digests differ and none has a quorum: %x here",
-		d.comparison.zxid, d.comparison.value), Halt: true}, out)
+	return d.end(RoleEnded{Cause: peermsg.LeaveDiverged,
+		Reason: fmt.Sprintf("at %v the trees' digests differ and none has a quorum: %x here",
+			d.comparison.zxid, d.comparison.value), Halt: true}, out)
 }
 
 // disconnectMismatched disconnects the servers whose digest differs from the quorum's; they rejoin and get a snapshot. If the leader's
 // own digest differs, it steps down.
 func (d *digestChecker) disconnectMismatched(right uint64, out []Effect) []Effect {
 	if d.comparison.value != right {
-		return d.end(RoleEnded{NeedSnapshot: true, Reason: fmt.Sprintf("at %v the tree's digest is %x, a quorum has %x",
-			d.comparison.zxid, d.comparison.value, right)}, out)
+		return d.end(RoleEnded{Cause: peermsg.LeaveDiverged,
+			NeedSnapshot: true, Reason: fmt.Sprintf("at %v the tree's digest is %x, a quorum has %x",
+				d.comparison.zxid, d.comparison.value, right)}, out)
 	}
 	for _, id := range slices.Clone(d.joinOrder) {
 		n := d.learners[id]

@@ -52,9 +52,11 @@ func (d *discovery) onFollowerInfo(from wire.ServerID, m *peermsg.FollowerInfo, 
 	observesRollover := !n.isVoter && m.AcceptedEpoch <= d.rollover.nextEpoch && m.CurrentEpoch <= d.epoch
 	switch {
 	case n.isVoter && d.wouldEraseData(m):
-		return d.end(RoleEnded{Reason: fmt.Sprintf("server %d has data, and no server of this quorum has any", from)}, out)
+		return d.end(RoleEnded{Cause: peermsg.LeaveSuperseded,
+			Reason: fmt.Sprintf("server %d has data, and no server of this quorum has any", from)}, out)
 	case n.isVoter && d.mustYieldForLostLog(m):
-		return d.end(RoleEnded{Reason: fmt.Sprintf("server %d has data, and this server has none", from)}, out)
+		return d.end(RoleEnded{Cause: peermsg.LeaveSuperseded,
+			Reason: fmt.Sprintf("server %d has data, and this server has none", from)}, out)
 	case d.phase == awaitingQuorum:
 		return d.proposeEpochIfQuorum(out)
 	case d.phase == discovering && n.isVoter && m.AcceptedEpoch >= d.epoch:
@@ -67,7 +69,8 @@ func (d *discovery) onFollowerInfo(from wire.ServerID, m *peermsg.FollowerInfo, 
 	case m.AcceptedEpoch > d.epoch && !observesRollover:
 		// The learner has accepted a later epoch, so this leader must step down. For a voter, that holds even if it is
 		// the epoch of this leader's own rollover, because the voter may have accepted it from another leader.
-		return d.end(RoleEnded{Reason: fmt.Sprintf("server %d has accepted epoch %d, and this leader's epoch is %d", from, m.AcceptedEpoch, d.epoch)}, out)
+		return d.end(RoleEnded{Cause: peermsg.LeaveSuperseded,
+			Reason: fmt.Sprintf("server %d has accepted epoch %d, and this leader's epoch is %d", from, m.AcceptedEpoch, d.epoch)}, out)
 	}
 	return append(out, Send{from, &peermsg.NewEpoch{JoinAttemptID: n.joinAttempt, Epoch: d.epochToAccept()}})
 }
@@ -179,7 +182,8 @@ func (d *discovery) onAckEpoch(n *learner, m *peermsg.AckEpoch, out []Effect) []
 	case d.phase == discovering && n.isVoter && d.countsForQuorum(n) && isMoreRecent(m.LogPosition, d.pos.LogPosition()):
 		n.promise = epochAckAhead
 		if !d.hasQuorum(true, notAhead) {
-			return d.end(RoleEnded{Reason: fmt.Sprintf("server %d has a longer log, so it must be the leader", n.id)}, out)
+			return d.end(RoleEnded{Cause: peermsg.LeaveSuperseded,
+				Reason: fmt.Sprintf("server %d has a longer log, so it must be the leader", n.id)}, out)
 		}
 	case m.NewlyAccepted:
 		n.promise = epochNewlyAccepted

@@ -40,7 +40,8 @@ func (r *epochRollover) onAck(n *learner, m *peermsg.AckEpochRollover, out []Eff
 	case !m.OK && !n.isVoter:
 		return out
 	case !m.OK:
-		return r.end(RoleEnded{Reason: fmt.Sprintf("server %d has not accepted epoch %d", n.id, r.nextEpoch)}, out)
+		return r.end(RoleEnded{Cause: peermsg.LeaveSuperseded,
+			Reason: fmt.Sprintf("server %d has not accepted epoch %d", n.id, r.nextEpoch)}, out)
 	}
 	if n.stage == stageServing {
 		n.acceptedNext = true

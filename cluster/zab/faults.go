@@ -1,6 +1,7 @@
 package zab
 
 import (
+	"cmp"
 	"slices"
 
 	"troupe/cluster/health"
@@ -107,7 +108,8 @@ func (p *progressReporter) electorate() health.Electorate {
 // Electorate returns the servers that could take part in an election.
 func (l *Leader) Electorate() health.Electorate { return l.reporter.electorate() }
 
-// bestSuccessor returns the most up-to-date serving voter whose disk has no fault, or nil.
+// bestSuccessor returns the most up-to-date serving voter whose disk has no fault, or nil. Of several, it returns the
+// one that was quickest, because a slow voter also catches up between writes.
 func (l *Leader) bestSuccessor() *learner {
 	var best *learner
 	for _, id := range l.joinOrder {
@@ -115,7 +117,7 @@ func (l *Leader) bestSuccessor() *learner {
 		if n.stage != stageServing || n.diskFault != peermsg.DiskOK || !l.config.MayLead(id) {
 			continue
 		}
-		if best == nil || n.acked > best.acked {
+		if best == nil || cmp.Or(cmp.Compare(n.acked, best.acked), cmp.Compare(best.ackLatency, n.ackLatency)) > 0 {
 			best = n
 		}
 	}

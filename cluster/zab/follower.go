@@ -216,7 +216,7 @@ func (f *Follower) onReceived(m peermsg.PeerMessage, out []Effect) []Effect {
 		return append(out, report)
 	case *peermsg.DigestMismatch:
 		f.ended = true
-		return append(out, RoleEnded{NeedSnapshot: !m.NoQuorum, Halt: m.NoQuorum,
+		return append(out, RoleEnded{Cause: peermsg.LeaveDiverged, NeedSnapshot: !m.NoQuorum, Halt: m.NoQuorum,
 			Reason: fmt.Sprintf("digest mismatch at %v: this server's tree differs from the quorum's, whose digest is %x", m.Zxid, m.Value)})
 	case *peermsg.TenureHistory:
 		f.leaderHistory = m.EpochHistory

@@ -10,10 +10,15 @@ import "time"
 // hungDiskTimeout is how long the leader's disk may hang, if the ensemble waits for nothing else.
 const hungDiskTimeout = 2 * time.Second
 
-// noteDiskProgress restarts the clock of the leader's disk, unless that disk has had work and has completed none.
+// noteDiskProgress restarts the two clocks of the leader's disk. If all disks pause for 3 s and the leader's for 5 s, the
+// leader's disk makes no progress for 5 s, but is behind the quorum for only 2 s.
 func (l *Leader) noteDiskProgress() {
 	progress := ownDiskProgress{l.pipeline.durable, l.synchronizer.currentStored}
-	hasWork := l.awaitsOwnDisk() || l.pipeline.committed > l.pipeline.durable
+	behindQuorum := l.pipeline.committed > l.pipeline.durable
+	if !behindQuorum {
+		l.disk.caughtUpAt = l.now
+	}
+	hasWork := behindQuorum || l.awaitsOwnDisk()
 	if !hasWork || progress != l.disk.progress {
 		l.disk.progress = progress
 		l.disk.progressAt = l.now

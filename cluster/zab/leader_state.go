@@ -147,7 +147,7 @@ func (t *tenure) mayBootstrap() bool {
 // onDisconnected removes a learner. The leader steps down if that costs it the quorum.
 func (t *tenure) onDisconnected(id wire.ServerID, out []Effect) []Effect {
 	if id == t.o.Self && t.phase == awaitingQuorum {
-		return t.end(RoleEnded{Reason: "a quorum follows another server"}, out)
+		return t.end(RoleEnded{Cause: peermsg.LeaveSuperseded, Reason: "a quorum follows another server"}, out)
 	}
 	if t.learners[id] == nil {
 		return out

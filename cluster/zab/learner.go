@@ -69,6 +69,7 @@ type learner struct {
 	unacked          []unackedProposal // proposals sent and not acknowledged
 	unackedBytes     int               // total size of the unacknowledged proposals
 	lastAckAt        time.Duration     // when the learner last acknowledged, or its oldest open proposal was sent
+	ackLatency       time.Duration     // how long the last acknowledged proposal took
 	lastHeardAt      time.Duration
 	missing          []commitPoint // what was committed at each tick since the learner last had it all
 	link             backlog.Estimate
@@ -104,6 +105,7 @@ func (n *learner) acknowledge(z wire.Zxid, now time.Duration) {
 	n.acked = max(n.acked, z)
 	for len(n.unacked) > 0 && n.unacked[0].lastZxid <= z {
 		n.unackedBytes -= n.unacked[0].bytes
+		n.ackLatency = now - n.unacked[0].sentAt
 		n.unacked = n.unacked[1:]
 		n.lastAckAt = now
 	}

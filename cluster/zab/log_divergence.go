@@ -42,7 +42,7 @@ func (p *Position) WasStandalone() bool {
 // stepDownDiverged ends the tenure because there is no quorum without a diverged learner. The remaining servers may
 // agree with either history, so this server yields and lets another one try to lead.
 func (d *discovery) stepDownDiverged(n *learner, out []Effect) []Effect {
-	return d.end(RoleEnded{SuspendCandidacy: true,
+	return d.end(RoleEnded{Cause: peermsg.LeaveDiverged, SuspendCandidacy: true,
 		Reason: fmt.Sprintf("server %d has committed records that server %d lacks, up to %v, and there is no quorum without it",
 			n.id, d.o.Self, n.info.CommittedZxid)}, out)
 }

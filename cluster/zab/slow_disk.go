@@ -56,6 +56,7 @@ type diskMonitor struct {
 
 	progress   ownDiskProgress
 	progressAt time.Duration // the last tick at which progress had changed, or nothing waited for the disk
+	caughtUpAt time.Duration // the last tick at which the disk had every committed record
 }
 
 // ownDiskProgress is what the leader's disk has stored.

@@ -15,8 +15,9 @@ import (
 //   - The leader resets a link with a backlog when it is done with that learner. The Leave would wait behind records that
 //     the learner no longer needs, and the learner would go on serving.
 //   - If no quorum can answer the leader within slowLinkDelay, the leader has another voter measure its links to the
-//     rest. If those are much faster and make a quorum, the leader steps down. So leadership moves only towards faster
-//     links, and cannot flap.
+//     rest. If those are much faster and make a quorum, the leader steps down. It and the voters that have failed the
+//     probe then lead only if no other server can (election.StartElection.Slow). A voter that receives quickly but sends
+//     slowly passes the probe, so it may lead once.
 //
 // For example, the leader's two links each carry 125 kB/s, and a burst of writes has waited for 3 s. The leader asks server
 // 2 to send server 3 one MiB. On a LAN that takes 10 ms, and the two elect a leader. If their link is as slow as the

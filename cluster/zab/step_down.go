@@ -22,17 +22,18 @@ func (l *Leader) decideStepDown() *stepDown {
 	establishing := l.phase == discovering || l.phase == synchronizing
 	learnersSilentFor := l.now - l.lastProgress
 	diskStalledFor := l.now - l.disk.progressAt
+	behindQuorumFor := l.now - l.disk.caughtUpAt
 	switch {
 	case l.phase == awaitingQuorum && learnersSilentFor > l.o.QuorumTimeout:
-		return &stepDown{cause: peermsg.LeaveOther, reason: "no quorum gathered"}
+		return &stepDown{cause: peermsg.LeaveQuorumLost, reason: "no quorum gathered"}
 
 	case establishing && learnersSilentFor > l.o.InitTimeout:
-		return &stepDown{cause: peermsg.LeaveOther, reason: fmt.Sprintf("the leader could not establish epoch %d in time", l.epoch)}
+		return &stepDown{cause: peermsg.LeaveQuorumLost, reason: fmt.Sprintf("the leader could not establish epoch %d in time", l.epoch)}
 
 	case diskStalledFor >= hungDiskTimeout && l.diskBlocksQuorum():
 		return &stepDown{cause: peermsg.LeaveSlowDisk, reason: "the leader's disk hangs, and the other voters wait for it"}
 
-	case diskStalledFor > l.o.SyncTimeout && l.pipeline.committed > l.pipeline.durable: // those records would pile up in memory
+	case min(diskStalledFor, behindQuorumFor) > l.o.SyncTimeout: // committed records would pile up in memory
 		return &stepDown{cause: peermsg.LeaveSlowDisk, reason: "the leader's disk has fallen behind the quorum for longer than syncLimit"}
 
 	case l.probeFoundFasterQuorum():

@@ -46,3 +46,25 @@ func TestLeader_ForgetsAProbeThatEndsAfterTheBacklog(t *testing.T) {
 		t.Errorf("the next backlog ends the role with %+v, without a probe of its own", ended)
 	}
 }
+
+func TestLeader_IsBehindOnlyOnceTheQuorumIsAhead(t *testing.T) {
+	r := servingThree(t, schema.MaxClusterVersion)
+	r.l.o.SyncTimeout = 4 * time.Second
+	r.step(submit(1)).step(Flush{}).step(Tick{}).step(Tick{3 * time.Second}) // all disks pause
+	r.acks(wire.MakeZxid(2, 1), 2, 3, 4)
+	wantEffect[RoleEnded](t, r.step(Tick{7 * time.Second}).out, false)
+	wantEffect[RoleEnded](t, r.step(Tick{7*time.Second + 1}).out, true)
+}
+
+func TestLeader_WithASlowDiskChoosesTheQuickestVoter(t *testing.T) {
+	z := wire.MakeZxid(2, 1)
+	for quick, slow := range map[wire.ServerID]wire.ServerID{2: 3, 3: 2} {
+		r := servingThree(t, schema.MaxClusterVersion)
+		r.l.o.SyncTimeout = time.Minute
+		r.step(submit(1)).step(Flush{}).acks(z, quick, 4).step(Tick{time.Second / 2}).acks(z, slow).step(Flush{})
+		r.step(Flush{Now: slowDiskTimeout}).step(Tick{slowDiskTimeout})
+		if got := firstEffect[StepDown](r.out); got == nil || got.To != quick {
+			t.Errorf("step-down = %+v, want a transfer to server %d", got, quick)
+		}
+	}
+}

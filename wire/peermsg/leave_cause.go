@@ -5,7 +5,7 @@ import "strings"
 // LeaveCause is why a leader or a learner ends its role.
 type LeaveCause uint8
 
-// The causes. Only LeaveOther needs its reason to be understood.
+// The causes. A leader's role never ends with LeaveOther.
 const (
 	LeaveOther             LeaveCause = iota
 	LeaveStopped                      // the leader's server is shutting down
@@ -16,6 +16,8 @@ const (
 	LeaveSlowDisk                     // the leader has stepped down because its disk is slow
 	LeaveRemoved                      // the leader is no longer a voter
 	LeaveSlowLinks                    // the leader has stepped down because its links are slow
+	LeaveSuperseded                   // another server has a later epoch, log or configuration, or the votes of a quorum
+	LeaveDiverged                     // the servers' logs or trees differ
 )
 
 // leaveTokens are how a Leave encodes its cause. Releases up to 9f810997 have no field for it and compare the text, so
@@ -31,14 +33,20 @@ var leaveTokens = []struct {
 	{"handed over after its removal", LeaveRemoved},
 	{"handed over", LeaveHandover},
 	{"a quorum cannot be reached", LeaveQuorumLost},
+	{"superseded: ", LeaveSuperseded},
+	{"diverged: ", LeaveDiverged},
 	{"stopped", LeaveStopped},
 	{"the leader is stopping", LeaveStopped},
 }
 
-// NewLeave returns the Leave for a cause. reason is sent only if the cause has no token.
+// NewLeave returns the Leave for a cause. reason is sent only if the cause has no token, or one that ends in a colon.
 func NewLeave(attempt JoinAttemptID, cause LeaveCause, reason string) *Leave {
 	for _, t := range leaveTokens {
-		if t.cause == cause {
+		switch {
+		case t.cause != cause:
+		case strings.HasSuffix(t.token, ": "):
+			return &Leave{JoinAttemptID: attempt, Reason: t.token + reason}
+		default:
 			return &Leave{JoinAttemptID: attempt, Reason: t.token}
 		}
 	}

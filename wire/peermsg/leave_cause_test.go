@@ -3,7 +3,8 @@ package peermsg
 import "testing"
 
 func TestLeave_KeepsItsCauseWhateverTheReasonSays(t *testing.T) {
-	for _, cause := range []LeaveCause{LeaveOther, LeaveStopped, LeaveQuorumLost, LeaveHandover, LeaveByOperator, LeaveSlowDisk, LeaveSlowLinks, LeaveRemoved} {
+	for _, cause := range []LeaveCause{LeaveOther, LeaveStopped, LeaveQuorumLost, LeaveHandover, LeaveByOperator, LeaveSlowDisk, LeaveSlowLinks, LeaveRemoved,
+		LeaveSuperseded, LeaveDiverged} {
 		if got := NewLeave(1, cause, "any words").Cause(); got != cause {
 			t.Errorf("cause %d arrives as %d", cause, got)
 		}

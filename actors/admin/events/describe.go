@@ -32,6 +32,8 @@ var causeTexts = map[event.Cause]string{
 	event.CauseLeaderRemoved:     "the previous leader, server {server}, was removed from the voters",
 	event.CauseSlowDisk:          "the previous leader, server {server}, had a slow disk",
 	event.CauseSlowLinks:         "the previous leader, server {server}, had slow network links",
+	event.CauseLeaderSuperseded:  "the previous leader, server {server}, met a server with a more recent history",
+	event.CauseDataDiverged:      "the servers' data differed under the previous leader, server {server}",
 	event.CauseHandover:          "the previous leader, server {server}, handed over",
 	event.CauseOther:             "the leadership of server {server} ended",
 }

@@ -144,7 +144,7 @@ func (r *Recorder) onRoleEnded(in event.Event) {
 	}
 	r.leadershipEnded = &leadershipEnd{cause: cmp.Or(in.Cause, event.CauseOther)}
 	switch r.leadershipEnded.cause {
-	case event.CauseOther:
+	case event.CauseOther, event.CauseLeaderSuperseded, event.CauseDataDiverged:
 		r.leadershipEnded.detail = in.Detail
 	case event.CauseLeaderUnreachable:
 		r.leadershipEnded.detail = r.linkErrors[r.leader]

@@ -35,6 +35,7 @@ type (
 		LogPosition      peermsg.LogPosition
 		Config           quorum.Config
 		Ineligible       bool // this server must not lead
+		Slow             bool // this server leads only if no other one can
 		UnverifiedImport bool // this server's imported tree may differ from that of another server with the same zxid
 		HasServed        bool // this server has served clients since its process began
 		WasEmptied       bool // a repair has discarded this server's data
@@ -94,7 +95,7 @@ func (e *Elector) Receive(c actor.Context) {
 	case *StartElection:
 		e.electionID = m.ElectionID
 		e.step(c, election.StartElection{LogPosition: m.LogPosition, Config: m.Config, Ineligible: m.Ineligible, UnverifiedImport: m.UnverifiedImport,
-			HasServed: m.HasServed, WasEmptied: m.WasEmptied})
+			HasServed: m.HasServed, WasEmptied: m.WasEmptied, Slow: m.Slow})
 	case *PeerProbeResult:
 		e.step(c, m.PeerProbeResult)
 	case *ConfigChanged:

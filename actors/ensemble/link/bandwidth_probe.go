@@ -43,12 +43,12 @@ func (n *Network) ProbeLinks(q zab.ProbeLinks) ([]wire.ServerID, error) {
 }
 
 // serveProbeRequest probes the links to all given peers at once, as a leader would load them.
-func (n *Network) serveProbeRequest(c net.Conn, request peermsg.SideConnection) error {
+func (p *peerConn) serveProbeRequest(c net.Conn, request peermsg.SideConnection) error {
 	peers := request.Peers[:min(len(request.Peers), maxServers)]
 	errs := make([]error, len(peers))
 	var probes sync.WaitGroup
 	for i, id := range peers {
-		probes.Go(func() { errs[i] = n.probe(id, min(max(request.Bytes, 0), zab.MaxProbeBytes)) })
+		probes.Go(func() { errs[i] = p.network.probe(id, min(max(request.Bytes, 0), zab.MaxProbeBytes)) })
 	}
 	probes.Wait()
 	result := peermsg.SideConnection{Purpose: request.Purpose}
@@ -57,6 +57,7 @@ func (n *Network) serveProbeRequest(c net.Conn, request peermsg.SideConnection) 
 			result.Peers = append(result.Peers, id)
 		}
 	}
+	p.notifyLink(&bandwidthProbed{passed: len(result.Peers) > 0})
 	_, err := c.Write(peermsg.NodeInfo{SideConnection: &result}.Pack())
 	return errors.Join(append(errs, err)...)
 }
@@ -85,13 +86,15 @@ func (n *Network) probe(to wire.ServerID, size int) error {
 
 // serveProbe discards the bytes of a probe, and confirms them. If they come too slowly, its close resets the connection,
 // so that the rest does not load the link.
-func serveProbe(c net.Conn, request peermsg.SideConnection) error {
+func (p *peerConn) serveProbe(c net.Conn, request peermsg.SideConnection) error {
+	p.notifyLink(&bandwidthProbed{passed: false}) // the sender gives up first, so an election may precede the deadline
 	if err := c.SetDeadline(time.Now().Add(zab.ProbeTime)); err != nil {
 		return err
 	}
 	if _, err := io.CopyN(io.Discard, c, int64(request.Bytes)); err != nil {
 		return err
 	}
+	p.notifyLink(&bandwidthProbed{passed: true})
 	_, err := c.Write([]byte{0})
 	return err
 }

@@ -41,6 +41,8 @@ type Options struct {
 	OnUp func(c actor.Context, h peermsg.Hello)
 	// OnDown is called once for each OnUp.
 	OnDown func(c actor.Context, why error)
+	// OnBandwidthProbe is called with this server's result so far in a probe of the links.
+	OnBandwidthProbe func(c actor.Context, passed bool)
 	// Deliver is called for each message from the peer, in order, while the link is up. It runs on the receiver actor
 	// that all links share, so a slow call blocks all of them. An error takes the link down. The callback may retain
 	// the message.
@@ -129,6 +131,10 @@ func (l *Link) Receive(c actor.Context) {
 		isCurrent := m.in == l.in || m.nonce == l.id
 		if l.up && isCurrent {
 			l.fail(c, m.cause)
+		}
+	case *bandwidthProbed:
+		if l.o.OnBandwidthProbe != nil {
+			l.o.OnBandwidthProbe(c, m.passed)
 		}
 	case *redial:
 		l.onRedial(m)

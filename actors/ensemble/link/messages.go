@@ -40,6 +40,8 @@ type (
 		nonce uint64
 		cause error
 	}
+	// bandwidthProbed reports how this server does in a probe that the peer has sent or requested.
+	bandwidthProbed struct{ passed bool }
 	// inboundClosed reports that a stream from the peer has ended.
 	inboundClosed struct {
 		in    *inboundStream

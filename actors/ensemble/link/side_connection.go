@@ -51,9 +51,9 @@ func (n *Network) serveSideConn(c net.Conn, request peermsg.SideConnection) {
 	case request.Purpose == peermsg.PurposeBypass:
 		err = serveBypass(c, p.inbound.Load(), request.Nonce)
 	case request.Purpose == peermsg.PurposeProbeRequest:
-		err = n.serveProbeRequest(c, request)
+		err = p.serveProbeRequest(c, request)
 	case request.Purpose == peermsg.PurposeProbe:
-		err = serveProbe(c, request)
+		err = p.serveProbe(c, request)
 	}
 	if err != nil { // the link reports whatever is wrong with the peer
 		n.o.Log.Debug().Int64("peer", int64(request.Server)).Err(err).Msg("a side connection has ended")

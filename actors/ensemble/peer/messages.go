@@ -40,6 +40,8 @@ type (
 		checksACLs     bool                    // the other server is configured to check ACLs
 		lineage        *peermsg.SplitBrainInfo // from the handshake; nil if the other server's release has none
 	}
+	// bandwidthProbed has the argument of node.Machine.OnBandwidthProbe.
+	bandwidthProbed struct{ passed bool }
 	// linkDown says that the link to another server is disconnected.
 	linkDown struct {
 		peer               wire.ServerID

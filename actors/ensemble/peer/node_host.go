@@ -64,7 +64,7 @@ func (h host) StartElection(f node.StartElection) {
 	h.reviewOptionalLinks(h.actorContext) // the log may have an uncommitted promotion
 	h.actorContext.Send(h.elector,
 		&elector.StartElection{ElectionID: f.ElectionID, LogPosition: h.position.LogPosition(), Config: h.servers(), Ineligible: f.Ineligible,
-			UnverifiedImport: h.position.UnverifiedImport, HasServed: f.HasServed, WasEmptied: f.WasEmptied})
+			Slow: f.Slow, UnverifiedImport: h.position.UnverifiedImport, HasServed: f.HasServed, WasEmptied: f.WasEmptied})
 }
 
 // ReloadDiskState implements node.Host.

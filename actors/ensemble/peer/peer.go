@@ -143,7 +143,7 @@ func (p *Peer) Receive(c actor.Context) {
 	case *role.SnapshotReceived:
 		// The leader's quorum rules must be durable before its snapshot is.
 		c.Send(p.o.Log, &txlog.Barrier{To: c.Parent(), Message: &RestartFromSnapshot{Finish: m.Finish}})
-	case *timer, *probeAnswered, *queryAnswered, *addressesDiscovered, *probeReceived, *actor.Stopping:
+	case *timer, *probeAnswered, *queryAnswered, *addressesDiscovered, *probeReceived, *bandwidthProbed, *actor.Stopping:
 		p.receiveNode(c)
 	case *statusReportDue:
 		p.onStatusReport(c, m)
@@ -168,6 +168,8 @@ func (p *Peer) receiveNode(c actor.Context) {
 		p.reviewOptionalLinks(c)
 	case *probeAnswered:
 		p.perform(c, p.node.OnProbeResult(p.localState(), m.address, m.lineage))
+	case *bandwidthProbed:
+		p.node.OnBandwidthProbe(m.passed)
 	case *queryAnswered:
 		p.perform(c, p.node.OnQueryResult(p.localState(), m.member, m.lineage))
 	case *addressesDiscovered:

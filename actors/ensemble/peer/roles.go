@@ -147,6 +147,8 @@ var eventCauses = map[peermsg.LeaveCause]event.Cause{
 	peermsg.LeaveSlowDisk:          event.CauseSlowDisk,
 	peermsg.LeaveSlowLinks:         event.CauseSlowLinks,
 	peermsg.LeaveRemoved:           event.CauseLeaderRemoved,
+	peermsg.LeaveSuperseded:        event.CauseLeaderSuperseded,
+	peermsg.LeaveDiverged:          event.CauseDataDiverged,
 }
 
 // shutdownCause returns why the node stops its role. A leader that has decided on a transfer keeps that transfer's cause.
@@ -157,7 +159,7 @@ func (p *Peer) shutdownCause(f node.StopRole) peermsg.LeaveCause {
 	case f.Handover:
 		return peermsg.LeaveByOperator
 	}
-	return peermsg.LeaveOther
+	return peermsg.LeaveSuperseded // it is fenced, or its configuration is stale
 }
 
 // onRoleEnded stops a role that has ended, and keeps its state for the next one.
@@ -179,5 +181,6 @@ func (p *Peer) onRoleEnded(c actor.Context, m *role.Ended) {
 	p.route.Store(nil)
 	p.position.RestoreRetainedState(m.CarryOver)
 	p.offlineSessions = append(p.offlineSessions, m.CreatedSessions...)
-	p.perform(c, p.node.RoleEnded(zab.RoleEnded{Reason: m.Reason, NeedSnapshot: m.NeedSnapshot, Halt: m.Halt, SuspendCandidacy: m.SuspendCandidacy}))
+	p.perform(c, p.node.RoleEnded(zab.RoleEnded{Cause: m.Cause, Reason: m.Reason, NeedSnapshot: m.NeedSnapshot, Halt: m.Halt,
+		SuspendCandidacy: m.SuspendCandidacy}))
 }

@@ -41,6 +41,7 @@ func (p *Peer) spawnLink(c actor.Context, id wire.ServerID) {
 	o.IsStandby = func() bool { return p.status.Load().FollowsAnotherThan(id) }
 	o.OnUp = r.onUp
 	o.OnDown = r.onDown
+	o.OnBandwidthProbe = func(c actor.Context, passed bool) { c.Send(c.Parent(), &bandwidthProbed{passed}) }
 	o.Deliver = r.route
 	p.senders.Set(id, o.Network.Sender(id))
 	p.links[id] = p.spawn(c, "link", func() actor.Actor { return link.New(o) })

@@ -132,6 +132,8 @@ const (
 	CauseLeaderRemoved     Cause = "leader_removed" // a membership change took its vote
 	CauseSlowDisk          Cause = "slow_disk"
 	CauseSlowLinks         Cause = "slow_links"
+	CauseLeaderSuperseded  Cause = "leader_superseded" // another server had a later epoch, log or configuration
+	CauseDataDiverged      Cause = "data_diverged"
 	CauseHandover          Cause = "handover" // the previous leader stepped down for another reason, or did not say why
 	CauseOther             Cause = "other"    // Detail has the reason
 )
