@@ -33,7 +33,7 @@ func newClickHouse() *cobra.Command {
 		SilenceUsage: true,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			f.workloads, f.shapes = nil, []string{shape}
-			if err := f.toOptions(&o); err != nil {
+			if err := f.toOptions(cmd, &o); err != nil {
 				return err
 			}
 			for _, w := range workloads {

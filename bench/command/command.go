@@ -54,7 +54,8 @@ const connectHelp = `
 
 --connect saturates the ensemble, and slows down its other clients. The command keeps
 at most --max-data below one new znode, which it deletes at the end, also after an
-error or a signal. It counts errors, and goes on after a failover.
+error or a signal. Without that flag, a larger load that you ask for gets a warning.
+The command counts errors, and goes on after a failover. An outage makes it exit with 1.
 See 'troupe help benchmarking'.`
 
 // classPathFlag selects the release of Apache ZooKeeper. All subcommands inherit it.
@@ -170,7 +171,9 @@ func New(credentials CredentialFlags) *cobra.Command {
 }
 
 // toOptions converts the flags to options.
-func (f *flags) toOptions(o *load.Options) error {
+func (f *flags) toOptions(cmd *cobra.Command, o *load.Options) error {
+	o.FixedKeys = cmd.Flags().Changed("keys")
+	o.FixedMaxData = cmd.Flags().Changed("max-data")
 	var wrong []error
 	o.Workloads, o.ConcurrencyLevels = nil, nil
 	for _, s := range f.workloads {
@@ -191,7 +194,7 @@ func (f *flags) toOptions(o *load.Options) error {
 func seconds(s float64) time.Duration { return time.Duration(s * float64(time.Second)) }
 
 func run(cmd *cobra.Command, o load.Options, f *flags) error {
-	if err := f.toOptions(&o); err != nil {
+	if err := f.toOptions(cmd, &o); err != nil {
 		return err
 	}
 	return measure(cmd, &o.Options, f.output, func(ctx context.Context) (results, error) {

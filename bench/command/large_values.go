@@ -31,7 +31,7 @@ func newLargeValues() *cobra.Command {
 		SilenceUsage: true,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			f.shapes = []string{shape}
-			if err := f.toOptions(&o.Options); err != nil {
+			if err := f.toOptions(cmd, &o.Options); err != nil {
 				return err
 			}
 			return measure(cmd, &o.Options.Options, f.output, func(ctx context.Context) (results, error) {

@@ -48,7 +48,7 @@ func newSweep(credentials CredentialFlags) *cobra.Command {
 		SilenceUsage: true,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			f.shapes = []string{shape}
-			if err := f.toOptions(&o.LoadOptions); err != nil {
+			if err := f.toOptions(cmd, &o.LoadOptions); err != nil {
 				return err
 			}
 			if quick {

@@ -1,6 +1,7 @@
 package load
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -108,8 +109,8 @@ func (r ClickHouseReport) WriteMarkdown(w io.Writer) error {
 	var b report.Markdown
 	s := &r.Settings
 	fmt.Fprintf(&b,
-		"%s\n\nServers of each kind: %d. Every write is synced. Runs of each row: %d, of %v s after %v s unmeasured. A multi counts as one request.",
-		r.Summary(s.JVMHeap), s.Servers, s.Rounds, s.Seconds, s.WarmupSeconds)
+		"%s\n\nServers of each kind: %d. %s. Runs of each row: %d, of %v s after %v s unmeasured. A multi counts as one request.",
+		r.Summary(s.JVMHeap), s.Servers, cmp.Or(s.ForceSync, "Every write is synced"), s.Rounds, s.Seconds, s.WarmupSeconds)
 	if shape, rate := productionShape(s.ClickHouseProductionScale); slices.ContainsFunc(r.Rows,
 		func(row WorkloadResults) bool { return row.Workload == ClickHouseProduction }) {
 		fmt.Fprintf(&b, " In the row %s, %.0f requests a second are due, of %s, on %d znodes.", ClickHouseProduction, rate, shape,

@@ -25,8 +25,8 @@ func (o *Options) datasetBytes() uint64 {
 	return uint64(parents+listed) + uint64(o.Keys)*o.znodeBytes()
 }
 
-// checkDataBound refuses options that cannot be measured within Options.MaxDataBytes.
-func (o *Options) checkDataBound() error {
+// neededBytes is the least bound within which the load can be measured.
+func (o *Options) neededBytes() uint64 {
 	const createsPerSlot = 2 // with fewer, a session would never have all its requests outstanding for long
 	created := 0
 	if slices.ContainsFunc(o.Workloads, Workload.createsZnodes) {
@@ -34,11 +34,38 @@ func (o *Options) checkDataBound() error {
 			created = max(created, createsPerSlot*c.Sessions*c.Outstanding)
 		}
 	}
-	if need := o.datasetBytes() + uint64(created)*o.znodeBytes(); need > o.MaxDataBytes {
-		return fmt.Errorf("this load needs more than %s of znodes: lower --keys, --value or the shape, or pass --max-data %dMiB if every server has the memory",
-			humanize.IBytes(o.MaxDataBytes), need>>20+1)
+	return o.datasetBytes() + uint64(created)*o.znodeBytes()
+}
+
+// fitData makes the load fit into MaxDataBytes. It first lowers the number of keys, and then raises the bound, but
+// changes neither if the user has chosen it.
+func (o *Options) fitData() error {
+	if fitting := o.fittingKeys(); fitting < uint64(o.Keys) && !o.FixedKeys {
+		if err := o.Progressf("Using %d keys instead of %d, to limit the data. --keys overrides that.", fitting, o.Keys); err != nil {
+			return err
+		}
+		o.Keys = int(fitting)
 	}
-	return nil
+	if o.neededBytes() <= o.MaxDataBytes {
+		return nil
+	}
+	bound := humanize.IBytes(o.MaxDataBytes)
+	neededMiB := o.neededBytes()>>20 + 1
+	if o.FixedMaxData {
+		return fmt.Errorf("this load needs more than %s of znodes: lower --keys, --value or the shape, or pass --max-data %dMiB if every server has the memory",
+			bound, neededMiB)
+	}
+	o.MaxDataBytes = neededMiB << 20
+	return o.Progressf("Warning: this load needs %d MiB of every server's memory, more than the default bound of %s.", neededMiB, bound)
+}
+
+// fittingKeys returns how many keys fit into MaxDataBytes beside the other znodes or, if none does, into half of it.
+func (o *Options) fittingKeys() uint64 {
+	others := o.neededBytes() - uint64(o.Keys)*o.znodeBytes()
+	if others+o.znodeBytes() > o.MaxDataBytes {
+		others = o.MaxDataBytes / 2
+	}
+	return max((o.MaxDataBytes-others)/o.znodeBytes(), 1)
 }
 
 func (w Workload) createsZnodes() bool { return w == Create || w == Delete }

@@ -89,10 +89,14 @@ func (e *external) withSession(ctx context.Context, server int, use func(*client
 		return err
 	}
 	defer conn.Close(ctx) // if that fails, the empty session expires
-	if err := conn.Sync(ctx, "/"); err != nil {
-		return err
+	err = conn.Sync(ctx, "/")
+	if err == nil {
+		err = use(conn)
 	}
-	return use(conn)
+	if conn.Err() != nil && e.meter != nil {
+		e.meter.errors.Add(1)
+	}
+	return err
 }
 
 // retry repeats an idempotent step, each time with a new session, until it is not interrupted by an outage.

@@ -2,6 +2,8 @@ package load
 
 import (
 	"context"
+	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -18,6 +20,13 @@ type Ensemble struct {
 	// QuorumUnknown is set if a quorum is not known to be a majority of the voters: the ensemble has groups, or its
 	// configuration is unreadable. In the latter case, Voters is the number of addresses.
 	QuorumUnknown bool `json:"quorumUnknown,omitempty"`
+	// Named is the number of addresses in Options.ExternalServers, if the ensemble has more servers than that.
+	Named int `json:"named,omitempty"`
+}
+
+// DescribeNamed explains a load that was sent to only some of an ensemble's servers.
+func DescribeNamed(named, members int) string {
+	return fmt.Sprintf("--connect names only %d of %d servers. Unless a load balancer spreads the sessions, the other servers answer no reads.", named, members)
 }
 
 // externalInfo is what running servers say about themselves.
@@ -30,7 +39,7 @@ func (i *externalInfo) isTroupe() bool { return strings.Contains(i.version, "-tr
 
 // inspect learns the ensemble's size and version, and warns of what will distort the results. It writes nothing.
 func (e *external) inspect(ctx context.Context) error {
-	addrs := e.client.Servers
+	addrs := slices.Compact(slices.Sorted(slices.Values(e.client.Servers)))
 	var reachable string
 	err := e.retry(ctx, func(conn *client.Conn) error {
 		reachable = conn.Server()
@@ -46,9 +55,8 @@ func (e *external) inspect(ctx context.Context) error {
 	}
 	e.version = e.askVersion(ctx, reachable)
 	if members := e.ensemble.Voters + e.ensemble.Observers; members > len(addrs) {
-		err := e.options.Progressf("The ensemble has %d servers, and --connect names %d. Unless a load balancer spreads the sessions, "+
-			"the other servers answer no reads.", members, len(addrs))
-		if err != nil {
+		e.ensemble.Named = len(addrs)
+		if err := e.options.Progressf("%s", DescribeNamed(len(addrs), members)); err != nil {
 			return err
 		}
 	}

@@ -3,6 +3,9 @@ package load_test
 import (
 	"context"
 	"errors"
+	"io"
+	"net"
+	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -115,6 +118,8 @@ func TestConnect_KeepsItsBoundAndCleansUpAfterAnInterrupt(t *testing.T) {
 		checkTopLevel(t, e)
 
 		o.Keys = 1000
+		o.FixedKeys = true
+		o.FixedMaxData = true
 		if _, err := load.Run(t.Context(), o); err == nil || !strings.Contains(err.Error(), "--max-data 2MiB") {
 			t.Errorf("got %v for too many keys, want the flag that allows them", err)
 		}
@@ -200,6 +205,54 @@ func TestConnect_FailsAfterItsReportIfRequestsWereRefused(t *testing.T) {
 		r, err := load.Run(t.Context(), o)
 		if !errors.Is(err, wire.NoAuth) || !errors.Is(err, load.ErrIncomplete) || len(r.Rows) != len(o.Workloads) {
 			t.Errorf("got the error %v, want NoAuth together with all rows", err)
+		}
+		checkTopLevel(t, e)
+	})
+}
+
+func TestConnect_EndsAtTheFirstRefusalByAQuota(t *testing.T) {
+	onBothSystems(t, 1, []string{"enforceQuota=true"}, func(t *testing.T, e *servers.Ensemble, o load.Options) {
+		conn := dial(t, e)
+		const quota = "/zookeeper/quota/app"
+		for _, znode := range [][2]string{{"/app"}, {quota},
+			{quota + "/zookeeper_limits", "count=-1,bytes=-1=;byteHardLimit=-1;countHardLimit=200"}, {quota + "/zookeeper_stats", "count=0,bytes=0"}} {
+			_, err := conn.Create(t.Context(), znode[0], []byte(znode[1]), wire.OpenACL, wire.ModePersistent)
+			require.NoError(t, err)
+		}
+		o.ExternalServers += "/app"
+		o.Duration = time.Hour
+		if _, err := load.Run(wait.WithTimeout(t, 5*time.Minute), o); !errors.Is(err, wire.QuotaExceeded) {
+			t.Errorf("got %v, want QuotaExceeded", err)
+		}
+		if left, _, err := conn.Children(t.Context(), "/app", false); err != nil || len(left) > 0 {
+			t.Errorf("got the znodes %q (%v), want none", left, err)
+		}
+	})
+}
+
+func TestConnect_FailsIfNoServerCouldBeReached(t *testing.T) {
+	onBothSystems(t, 1, nil, func(t *testing.T, e *servers.Ensemble, o load.Options) {
+		o.Workloads = []load.Workload{load.Get, load.Set}
+		o.OnMeasured = sync.OnceValue(func() error {
+			require.NoError(t, e.Kill())
+			// A hung server stands in, for the two probes that make an outage.
+			hung, err := net.Listen("tcp", e.Addrs())
+			require.NoError(t, err)
+			require.NoError(t, hung.(*net.TCPListener).SetDeadline(time.Now().Add(20*time.Second)))
+			for range 2 {
+				probe, err := hung.Accept()
+				if errors.Is(err, os.ErrDeadlineExceeded) { // a probe came before the listener
+					break
+				}
+				require.NoError(t, err)
+				_, err = io.Copy(io.Discard, probe)
+				require.NoError(t, errors.Join(err, probe.Close()))
+			}
+			return errors.Join(hung.Close(), e.Restart(wait.WithTimeout(t, 5*time.Minute)))
+		})
+		r, err := load.Run(t.Context(), o)
+		if !errors.Is(err, load.ErrIncomplete) || !strings.Contains(err.Error(), "no server could be reached") || len(r.Rows) != 2 {
+			t.Errorf("got %v, want the outage together with all rows", err)
 		}
 		checkTopLevel(t, e)
 	})

@@ -137,9 +137,9 @@ func (t *target) replaceDataset(ctx context.Context, d *dataset) error {
 func (r *LargeValuesReport) WriteMarkdown(w io.Writer) error {
 	var b report.Markdown
 	s := &r.Settings
-	fmt.Fprintf(&b, "%s\n\nMedian of %d interleaved runs of %.1f s each, after a warm-up; %d keys, fsync on. Each cell is troupe / apache. "+
+	fmt.Fprintf(&b, "%s\n\nMedian of %d interleaved runs of %.1f s each, after a warm-up; %d keys%s. Each cell is troupe / apache. "+
 		"The ratio is the median of the rounds' ratios. Disk writes are per server, and include those of other processes.\n\n",
-		r.Summary(s.JVMHeap), s.Rounds, s.Seconds, s.Keys)
+		r.Summary(s.JVMHeap), s.Rounds, s.Seconds, s.Keys, s.describeFsync())
 	b.Header("servers", "value bytes", "sets/s", "troupe/apache", "spread", "p99 ms", "server CPU us/op", "disk bytes per data byte", "notes")
 	for i := range r.Rows {
 		row := &r.Rows[i]

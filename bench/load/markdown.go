@@ -1,6 +1,7 @@
 package load
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"strconv"
@@ -20,6 +21,9 @@ func (r *Report) WriteMarkdown(w io.Writer) error {
 	if r.Footprint != nil {
 		r.Footprint.tables(&b)
 	}
+	if e := r.Ensemble; e.Named > 0 {
+		b.WriteString(DescribeNamed(e.Named, e.Voters+e.Observers) + "\n\n")
+	}
 	if r.Errors > 0 {
 		b.WriteString(DescribeErrors(r.Errors) + "\n")
 	}
@@ -34,18 +38,31 @@ func DescribeErrors(n int64) string {
 }
 
 func (r *Report) writeHeading(b *report.Markdown) {
+	if r.Settings.External {
+		b.WriteString("Load generator: ")
+	}
 	b.WriteString(r.Summary(r.Settings.JVMHeap) + "\n\n" + r.Settings.Describe() + "\n\n")
 }
 
 // Describe explains how the results were measured, for the text above the tables.
 func (s *Settings) Describe() string {
 	return fmt.Sprintf("Median of %d interleaved runs of %.1f s each, after %.1f s unmeasured and %s; "+
-		"values of %d bytes, %d keys%s, fsync on. Spread is lowest to highest rate.%s%s%s%s",
-		s.Rounds, s.Seconds, s.WarmupSeconds, s.describeWarmup(), s.ValueBytes, s.Keys, s.describeSkew(), s.describeLoop(),
+		"values of %d bytes, %d keys%s%s. Spread is lowest to highest rate.%s%s%s%s",
+		s.Rounds, s.Seconds, s.WarmupSeconds, s.describeWarmup(), s.ValueBytes, s.Keys, s.describeSkew(), s.describeFsync(), s.describeLoop(),
 		s.describeCPUs(), s.describeSecurity(), s.placement())
 }
 
+func (s *Settings) describeFsync() string {
+	if s.External {
+		return ""
+	}
+	return ", " + cmp.Or(s.ForceSync, "fsync on")
+}
+
 func (s *Settings) describeWarmup() string {
+	if s.AutoWarmup && s.External {
+		return "a warm-up until the rate is level"
+	}
 	if s.AutoWarmup {
 		return "a warm-up until the CPU time per operation is level"
 	}

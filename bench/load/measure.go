@@ -19,7 +19,7 @@ type Sample struct {
 	OpsPerSecond float64 `json:"rate"` // operations per second
 	// Errors counts failed requests and lost sessions. Only ClickHouseWorkloads, and runs on external servers, continue
 	// after an error.
-	Errors int64 `json:"errors,omitempty"`
+	Errors int64 `json:"errors"`
 	// Latency percentiles in microseconds. A latency ends when the reply's callback runs. It starts before the request
 	// is encoded or, at a fixed rate, at the request's scheduled send time.
 	P50  float64 `json:"p50"`
@@ -38,7 +38,8 @@ type Sample struct {
 	// BusiestCPU is the largest part of ServerCPU that one server has.
 	BusiestCPU float64 `json:"busiestCPU,omitempty"`
 	// CPUBusy and DiskBusy are the shares of the run, from 0 to 1, for which this machine's CPUs and the servers' disk were
-	// busy. ForeignCPU is the part of CPUBusy that other processes, or the hypervisor, have taken.
+	// busy. ForeignCPU is the part of CPUBusy that other processes, or the hypervisor, have taken. DiskBusy shows no limit,
+	// because an SSD with one request in flight can serve many more.
 	CPUBusy    float64 `json:"cpuBusy,omitempty"`
 	ForeignCPU float64 `json:"foreignCPU,omitempty"`
 	DiskBusy   float64 `json:"diskBusy,omitempty"`

@@ -29,6 +29,7 @@ func (m *meter) print(out io.Writer) error {
 	ticker := time.NewTicker(time.Second)
 	defer ticker.Stop()
 	start := time.Now()
+	var printed int64
 	for last := start; ; {
 		select {
 		case <-m.quit:
@@ -36,7 +37,9 @@ func (m *meter) print(out io.Writer) error {
 		case <-ticker.C:
 		}
 		now := time.Now()
-		rate := float64(m.operations.Swap(0)) / now.Sub(last).Seconds()
+		total := m.operations.Load()
+		rate := float64(total-printed) / now.Sub(last).Seconds()
+		printed = total
 		last = now
 		err := report.Progressf(out, "%5.0f s %9.0f ops/s  %d errors  %s", now.Sub(start).Seconds(), rate, m.errors.Load(), *m.activity.Load())
 		if err != nil {

@@ -36,6 +36,8 @@ type Options struct {
 	ExternalServers string
 	// MaxDataBytes bounds the znodes that the benchmark keeps on ExternalServers at any time.
 	MaxDataBytes uint64
+	// FixedKeys and FixedMaxData say that the user has chosen Keys and MaxDataBytes, which are otherwise fitted to each other.
+	FixedKeys, FixedMaxData bool
 	// MaxOutage is how long the benchmark waits for ExternalServers to serve again.
 	MaxOutage time.Duration
 	// ClientOptions has the TLS settings and credentials for the servers in ExternalServers.
@@ -126,9 +128,6 @@ func (o *Options) check() error {
 	}
 	if o.ExternalServers == "" && len(o.Targets) == 0 {
 		wrong = append(wrong, fmt.Errorf("no target: want some of %v, or a server to connect to", Targets))
-	}
-	if wrong.Err() == nil && o.ExternalServers != "" {
-		return o.checkDataBound()
 	}
 	return wrong.Err()
 }

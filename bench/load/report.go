@@ -3,6 +3,7 @@ package load
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"troupe/bench/report"
 )
@@ -12,7 +13,7 @@ type Report struct {
 	report.Header
 	Settings  Settings          `json:"settings"`
 	Ensemble  Ensemble          `json:"ensemble,omitzero"`
-	Errors    int64             `json:"errors,omitempty"` // on external servers, including the warm-up
+	Errors    int64             `json:"errors"` // on external servers, including the warm-up
 	Rows      []WorkloadResults `json:"rows"`
 	Footprint *Footprint        `json:"footprint,omitempty"`
 }
@@ -39,16 +40,29 @@ type Settings struct {
 	CPUQuota                  float64 `json:"quota,omitempty"`           // CPUs of each server; 0 is no limit
 	RoundTripMillis           float64 `json:"roundTripMillis,omitempty"` // added between the servers
 	ClientsOn                 string  `json:"clientsOn,omitempty"`       // see Options.ClientsOn
+	External                  bool    `json:"connect,omitempty"`         // the servers ran already, so their configuration is unknown
+	ForceSync                 string  `json:"forceSync,omitempty"`       // the line of Options.ExtraConfig that sets forceSync
 }
 
 func settings(o *Options) Settings {
-	return Settings{
+	s := Settings{
 		Servers: o.Servers, Rounds: o.Rounds, JVMHeap: o.JVMHeap, GOMAXPROCS: o.GOMAXPROCS, CPUs: o.CPUs, TLS: o.TLS,
 		Seconds: o.Duration.Seconds(), WarmupSeconds: o.Warmup.Seconds(), InitialWarmupSeconds: o.InitialWarmup.Seconds(),
 		AutoWarmup: o.AutoWarmup, ValueBytes: o.ValueBytes, Keys: o.Keys, ZipfExponent: o.ZipfExponent, Rate: o.Rate, BurstSeconds: o.BurstInterval.Seconds(),
 		ClickHouseProductionScale: o.ClickHouseProductionScale, RoundTripMillis: report.Millis(o.RoundTrip), ClientsOn: o.ClientsOn,
 		QuorumTLS: o.QuorumRSABits > 0, CPUQuota: o.CPUQuota,
 	}
+	if o.ExternalServers != "" {
+		s.External = true
+		s.GOMAXPROCS = 0
+		return s
+	}
+	for _, line := range o.ExtraConfig {
+		if key, _, _ := strings.Cut(line, "="); strings.Contains(key, "forceSync") {
+			s.ForceSync = line
+		}
+	}
+	return s
 }
 
 // WorkloadResults holds the results of one workload at one concurrency, for every target.
@@ -96,6 +110,7 @@ func (s *TargetSamples) summarize() {
 	s.Median = Sample{
 		Seconds:      of(func(s *Sample) float64 { return s.Seconds }),
 		Ops:          uint64(of(func(s *Sample) float64 { return float64(s.Ops) })),
+		Errors:       int64(of(func(s *Sample) float64 { return float64(s.Errors) })),
 		OpsPerSecond: of(func(s *Sample) float64 { return s.OpsPerSecond }),
 		P50:          of(func(s *Sample) float64 { return s.P50 }), P90: of(func(s *Sample) float64 { return s.P90 }),
 		P99:  of(func(s *Sample) float64 { return s.P99 }),

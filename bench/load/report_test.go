@@ -82,3 +82,17 @@ func TestParseConcurrency_AcceptsOnlySessionsTimesOutstanding(t *testing.T) {
 		}
 	}
 }
+
+func TestSettings_SayFsyncOnOnlyIfThatIsKnown(t *testing.T) {
+	for want, change := range map[string]func(*Options){
+		"keys, fsync on.":     func(*Options) {},
+		"keys, forceSync=no.": func(o *Options) { o.ExtraConfig = []string{"forceSync=no"} },
+		"keys.":               func(o *Options) { o.ExternalServers = "zk:2181" },
+	} {
+		o := Defaults()
+		change(&o)
+		if s := settings(&o); !strings.Contains(s.Describe(), want) {
+			t.Errorf("got %q, want %q", s.Describe(), want)
+		}
+	}
+}

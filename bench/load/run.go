@@ -26,6 +26,11 @@ func Run(ctx context.Context, o Options) (*Report, error) {
 	if err := o.check(); err != nil {
 		return nil, err
 	}
+	if o.ExternalServers != "" {
+		if err := o.fitData(); err != nil {
+			return nil, err
+		}
+	}
 	r := &Report{Settings: settings(&o), Ensemble: Ensemble{Voters: o.Servers, Observers: o.Observers}}
 	err := o.Run(ctx, &r.Header, func() error { return o.measure(ctx, r) })
 	switch {
@@ -105,7 +110,13 @@ func (o *Options) measureThroughput(ctx context.Context, r *Report) (rows []Work
 	}
 	if e := targets[0].external; e != nil {
 		r.Ensemble = e.ensemble
-		defer func() { r.Errors = e.meter.errors.Load() }()
+		r.Settings.Servers = e.ensemble.Voters
+		r.Machine.FileSystem = "" // the data is not on this machine
+		stopWatching := e.watchForOutage(ctx)
+		defer func() {
+			r.Errors = e.meter.errors.Load()
+			err = cmp.Or(err, stopWatching(), e.refusal.err(), e.checkStandalone())
+		}()
 	}
 	for _, t := range targets {
 		if err := errors.Join(t.recordVersion(ctx, &r.Machine), o.prepare(ctx, t)); err != nil {
@@ -120,9 +131,6 @@ func (o *Options) measureThroughput(ctx context.Context, r *Report) (rows []Work
 			}
 			rows = append(rows, row)
 		}
-	}
-	if e := targets[0].external; e != nil {
-		return rows, e.refusal.err()
 	}
 	return rows, nil
 }

@@ -239,12 +239,15 @@ func (s *requestSlot) succeeded(r *client.Reply) (ok bool, err error) {
 }
 
 // errFull ends even a run that counts errors, because the run's data may be what makes other clients' writes fail.
-var errFull = errors.New("the servers refuse more data, and may be out of memory")
+var errFull = errors.New("the servers refuse more data")
 
-// ExplainFull adds the cause to the errors with which a full server refuses a write.
+// ExplainFull adds the cause to the errors with which a full server, or a quota, refuses a write.
 func ExplainFull(err error) error {
 	if errors.Is(err, wire.SystemError) || errors.Is(err, wire.OutOfMemory) {
-		return fmt.Errorf("%w: %w", errFull, err)
+		return fmt.Errorf("%w, and may be out of memory: %w", errFull, err)
+	}
+	if errors.Is(err, wire.QuotaExceeded) {
+		return fmt.Errorf("%w: %w; lower --max-data, or raise the quota", errFull, err)
 	}
 	return err
 }

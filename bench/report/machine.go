@@ -76,12 +76,16 @@ func (m *Machine) describe(began time.Time, heap string) string {
 	if m.JavaVersion != "" {
 		java = fmt.Sprintf(", %s with a heap of %s", m.JavaVersion, heap)
 	}
+	data := ""
+	if m.FileSystem != "" {
+		data = ", data on " + m.FileSystem
+	}
 	versions := ""
 	for _, name := range slices.Sorted(maps.Keys(m.ServerVersions)) {
 		versions += fmt.Sprintf(" %s version: %s.", name, m.ServerVersions[name])
 	}
-	return fmt.Sprintf("%s, %d cores (%s), Linux %s, data on %s, %s%s; troupe %s, source %s.%s Load average %s before, %s after.",
-		began.Format("2006-01-02 15:04"), m.Cores, m.CPUModel, cmp.Or(m.Kernel, "?"), cmp.Or(m.FileSystem, "?"), m.GoVersion, java,
+	return fmt.Sprintf("%s, %d cores (%s), Linux %s%s, %s%s; troupe %s, source %s.%s Load average %s before, %s after.",
+		began.Format("2006-01-02 15:04"), m.Cores, m.CPUModel, cmp.Or(m.Kernel, "?"), data, m.GoVersion, java,
 		m.Version, cmp.Or(m.Revision, "?"), versions, cmp.Or(m.LoadAvgBefore, "?"), cmp.Or(m.LoadAvgAfter, "?"))
 }
 

@@ -48,7 +48,7 @@ func TestWriteMarkdown_SaysWhatTheRunsSupport(t *testing.T) {
 		"bar":            {rates: faster, want: "1 server   " + strings.Repeat("█", 18) + "░░░░ 100 (90.0 to 110)", unwanted: "Errors"},
 		"row":            {load.Sample{P99: 2000, BusiestCPU: 7}, faster, "| 5 servers | 2 | 120 (111 to 150) | none | 2.00 (2.00 to 2.00) | 7.00 (", "busy |"},
 		"saturated CPUs": {load.Sample{CPUBusy: 0.95}, faster, "This machine was the limit in 1 of 2 results: its CPUs", "Other work"},
-		"busy disk":      {load.Sample{DiskBusy: 0.95}, faster, "its one disk", "saturated"},
+		"busy disk":      {load.Sample{DiskBusy: 0.95}, faster, "highest with 5 servers", "was the limit"},
 		"busy machine":   {load.Sample{ForeignCPU: 0.5}, faster, "Other work", "was the limit"},
 	} {
 		r, err := combine(t, sweepOf(load.Troupe, 5, c.run, c.rates...), sweepOf(load.Troupe, 1, load.Sample{}, 90, 100, 110))
@@ -96,5 +96,17 @@ func TestReadFiles_RefusesWhatIsNotComparable(t *testing.T) {
 		if _, err := combine(t, connected(3), second); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
 		}
+	}
+}
+
+func TestWriteMarkdown_ClaimsNothingAboutServersThatItHasNotSeen(t *testing.T) {
+	partial := connected(3)
+	partial.Sizes[0].Named = 2
+	r, err := combine(t, partial)
+	require.NoError(t, err)
+	var out strings.Builder
+	require.NoError(t, r.WriteMarkdown(&out))
+	if got := out.String(); !strings.Contains(got, "| 2 of 3 servers | 1 |") || strings.Contains(got, "| 3 servers") || strings.Contains(got, "fsync") {
+		t.Errorf("want two of three servers, and no word of fsync, in\n%s", got)
 	}
 }

@@ -42,6 +42,7 @@ func ReadJSON(in io.Reader) (*Report, error) {
 	if len(r.Targets()) == 0 {
 		return nil, errors.New("read results: there is no run of a sweep in them")
 	}
+	r.Settings.External = r.isExternal() // releases before 0.9.0 do not record it
 	for _, size := range r.Sizes {
 		if size.Servers < 1 || size.Observers < 0 || slices.ContainsFunc(size.Rows, isInvalid) {
 			return nil, fmt.Errorf("read results: those of %s are invalid", size.Name())

@@ -17,8 +17,6 @@ const (
 
 func (e entry) isCPUBound() bool { return e.runs.Median.CPUBusy >= saturated }
 
-func (e entry) isDiskBound() bool { return !e.isCPUBound() && e.runs.Median.DiskBusy >= saturated }
-
 func (e entry) isDisturbed() bool {
 	return e.runs.Target != load.ExternalTarget && e.runs.Median.ForeignCPU >= disturbed
 }
@@ -27,9 +25,6 @@ func (e entry) notes() string {
 	var notes []string
 	if e.isCPUBound() {
 		notes = append(notes, fmt.Sprintf("CPUs %.0f %% busy", 100*e.runs.Median.CPUBusy))
-	}
-	if e.isDiskBound() {
-		notes = append(notes, fmt.Sprintf("disk %.0f %% busy", 100*e.runs.Median.DiskBusy))
 	}
 	if n := e.runs.Errors(); n > 0 {
 		notes = append(notes, fmt.Sprintf("errors: %d", n))
@@ -70,7 +65,6 @@ func (r *Report) Caveats() (sentences []string) {
 	} else {
 		where(entry.isCPUBound, "This machine was the limit in %d of %d results: its CPUs were saturated.")
 	}
-	where(entry.isDiskBound, "This machine was the limit in %d of %d results: its one disk was nearly always busy.")
 	where(entry.isDisturbed, "Other work took over a fifth of the CPUs in %d of %d results. Measure again on an idle machine.")
 	hasEnsemble := slices.ContainsFunc(r.Sizes, func(s EnsembleSizeResult) bool { return s.Members() > 1 })
 	if hasEnsemble && !r.isExternal() && r.Settings.CPUQuota == 0 {
@@ -79,6 +73,11 @@ func (r *Report) Caveats() (sentences []string) {
 	}
 	if slices.ContainsFunc(comparisons, Comparison.hasTooFewRuns) {
 		sentences = append(sentences, fmt.Sprintf("Fewer than %d runs cannot tell a difference from noise, so such results are not ranked.", minRuns))
+	}
+	for _, size := range r.Sizes {
+		if size.Named > 0 {
+			sentences = append(sentences, load.DescribeNamed(size.Named, size.Members()))
+		}
 	}
 	if r.Errors > 0 {
 		sentences = append(sentences, load.DescribeErrors(r.Errors))

@@ -154,7 +154,7 @@ func figure(s *load.TargetSamples, format string, of func(*load.Sample) float64)
 // shortName is the number of voters, as in "3", and of any observers, as in "3+2".
 func (s *EnsembleSizeResult) shortName() string {
 	if s.Observers == 0 {
-		return fmt.Sprint(s.Servers)
+		return s.namedOf() + fmt.Sprint(s.Servers)
 	}
-	return fmt.Sprintf("%d+%d", s.Servers, s.Observers)
+	return s.namedOf() + fmt.Sprintf("%d+%d", s.Servers, s.Observers)
 }

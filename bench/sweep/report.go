@@ -1,6 +1,7 @@
 package sweep
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/dustin/go-humanize/english"
@@ -17,7 +18,7 @@ type Report struct {
 	Sizes       []EnsembleSizeResult `json:"sizes"` // one result for each ensemble size
 	// Interleaved says that the sizes took turns: see Options.InterleaveSizes.
 	Interleaved bool  `json:"interleaved,omitempty"`
-	Errors      int64 `json:"errors,omitempty"` // see load.Report
+	Errors      int64 `json:"errors"` // see load.Report
 
 	merged []*Report // the reports that merge has added
 	brief  bool      // see Options.Brief
@@ -28,6 +29,7 @@ type EnsembleSizeResult struct {
 	Servers       int                    `json:"servers"` // the voters
 	Observers     int                    `json:"observers,omitempty"`
 	QuorumUnknown bool                   `json:"quorumUnknown,omitempty"` // see load.Ensemble
+	Named         int                    `json:"named,omitempty"`         // see load.Ensemble
 	Rows          []load.WorkloadResults `json:"rows"`                    // one row for each read percentage, lowest first
 }
 
@@ -41,7 +43,7 @@ func (r *Report) add(found *load.Report) {
 	e := found.Ensemble
 	size := r.size(e.Voters, e.Observers)
 	if size == nil {
-		r.Sizes = append(r.Sizes, EnsembleSizeResult{Servers: e.Voters, Observers: e.Observers, QuorumUnknown: e.QuorumUnknown, Rows: found.Rows})
+		r.Sizes = append(r.Sizes, EnsembleSizeResult{Servers: e.Voters, Observers: e.Observers, QuorumUnknown: e.QuorumUnknown, Named: e.Named, Rows: found.Rows})
 		return
 	}
 	for i, row := range found.Rows {
@@ -54,8 +56,15 @@ func (r *Report) add(found *load.Report) {
 // Members is the number of voters and observers.
 func (s *EnsembleSizeResult) Members() int { return s.Servers + s.Observers }
 
-// Name describes the size, as in "3 servers".
-func (s *EnsembleSizeResult) Name() string { return sizeName(s.Servers, s.Observers) }
+// Name describes the size, as in "3 servers", or "2 of 3 servers" if only two were named.
+func (s *EnsembleSizeResult) Name() string { return s.namedOf() + sizeName(s.Servers, s.Observers) }
+
+func (s *EnsembleSizeResult) namedOf() string {
+	if s.Named == 0 {
+		return ""
+	}
+	return fmt.Sprintf("%d of ", s.Named)
+}
 
 func sizeName(voters, observers int) string {
 	if observers == 0 {
