@@ -71,7 +71,7 @@ func newSweep(credentials CredentialFlags) *cobra.Command {
 	bindCredentials(cmd, credentials, &o.LoadOptions)
 	fs.StringVar(&shape, "shape", shape, "shape to measure: sessions x outstanding requests")
 	f.bindRun(cmd, &o.LoadOptions)
-	fs.Float64Var(&o.LoadOptions.CPUQuota, "quota", 0, "CPU quota of each server, such as 0.2, in place of its own machine; needs root and cgroup v1")
+	fs.Float64Var(&o.LoadOptions.CPUQuota, "quota", 0, "CPU quota of each server, such as 0.2, in place of its own machine; needs root")
 	f.bindLastFlags(cmd, &o.LoadOptions)
 	return cmd
 }

@@ -59,17 +59,24 @@ func TestLimit_PinsServersAndGeneratorToSeparateCPUs(t *testing.T) {
 
 // TestLimit_QuotaUsesATemporaryCgroup: a server is in a control group of its own, which is removed in the end.
 func TestLimit_QuotaUsesATemporaryCgroup(t *testing.T) {
-	if group, err := cpuGroup(); err != nil || unix.Access(group, unix.W_OK) != nil {
-		t.Skipf("no control groups may be made here: %s, %v", group, err)
+	own, err := ownCPUCgroup()
+	if err == nil {
+		err = unix.Access(own.dir, unix.W_OK)
+	}
+	if err != nil {
+		t.Skipf("no control groups may be made here: %v", err)
 	}
 	enter, undo, err := limit(0.5)
 	if err != nil {
 		t.Fatal(err)
 	}
-	quota := outputOf(t, enter, "sh", "-c",
-		`cat "/sys/fs/cgroup/cpu$(sed -n 's/^[0-9]*:cpu[^:]*://p' /proc/self/cgroup | grep troupe-bench-)/cpu.cfs_quota_us"`)
-	if quota != "50000\n" {
-		t.Errorf("cpu.cfs_quota_us = %q, want 50000", quota)
+	files := "cpu.cfs_quota_us cpu.cfs_period_us"
+	if own.isV2 {
+		files = "cpu.max"
+	}
+	quota := outputOf(t, enter, "sh", "-c", `cd "$0/$(grep -o 'troupe-bench-.*' /proc/self/cgroup)" && echo $(cat $1)`, own.dir, files)
+	if quota != "50000 100000\n" {
+		t.Errorf("quota and period = %q, want 50000 and 100000", quota)
 	}
 	enterOwn, undoOwn, err := limitEach(0.5)
 	if err != nil {
