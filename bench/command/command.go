@@ -47,8 +47,9 @@ multi, connect, or mixed:R with R % of reads) and a shape: the number of session
 and the number of requests that each keeps outstanding. With --rate, requests are
 sent at fixed times, latency counts from when each was due, and a session has at
 most that many requests outstanding. The targets are interleaved, A B B A. The tables go
-to standard output, progress to standard error. Rates mean little if the machine does
-other work at the same time; CPU time per operation is more reliable.` + connectHelp
+to standard output, as Markdown unless that is a terminal, and progress to standard
+error. Rates mean little if the machine does other work at the same time; CPU time per
+operation is more reliable.` + connectHelp
 
 const connectHelp = `
 
@@ -207,8 +208,8 @@ type results interface {
 	WriteMarkdown(io.Writer) error
 }
 
-// measure calls run with a context that ends on a signal, and writes its results as Markdown and, if out.json
-// names a file, as JSON. It replaces o.Dir by a new subdirectory for the servers' data, which is removed afterwards
+// measure calls run with a context that ends on a signal, and prints its results. If out.json names a file, it
+// also writes JSON. It replaces o.Dir by a new subdirectory for the servers' data, which is removed afterwards
 // unless out.keep is set. It also sets the binaries and the progress output in o.
 func measure(cmd *cobra.Command, o *runner.Options, out output, run func(context.Context) (results, error)) (err error) {
 	for _, file := range []string{out.json, out.html} {
@@ -244,6 +245,10 @@ func measure(cmd *cobra.Command, o *runner.Options, out output, run func(context
 	defer stop()
 	o.Command = commandLine(cmd)
 	o.ChildProcessBinary, o.Binary, o.Progress = self, cmp.Or(o.Binary, self), cmd.ErrOrStderr()
+	if terminal, ok := report.AsTerminal(o.Progress); ok {
+		o.Progress = terminal
+		o.NarrowProgress = true
+	}
 	found, err := run(ctx)
 	hasResults := err == nil || errors.Is(err, load.ErrIncomplete)
 	if err != nil && ctx.Err() != nil {
@@ -252,7 +257,7 @@ func measure(cmd *cobra.Command, o *runner.Options, out output, run func(context
 	if !hasResults {
 		return err
 	}
-	return errors.Join(out.write(cmd, found), err)
+	return errors.Join(out.write(cmd, found, err), err)
 }
 
 // untilSignal returns a context that ends on Ctrl-C, SIGTERM or a hangup. Until stop is called, a closed output is an
@@ -282,12 +287,12 @@ func interrupted(err error) error {
 }
 
 // write prints the results, and writes their files. One output that fails does not cost the others.
-func (out output) write(cmd *cobra.Command, found results) error {
+func (out output) write(cmd *cobra.Command, found results, failure error) error {
 	err := writeFile(out.json, func(w io.Writer) error { return report.WriteJSON(w, found) })
 	if page, ok := found.(*sweep.Report); ok {
 		err = errors.Join(err, writeFile(out.html, page.WriteHTML))
 	}
-	return errors.Join(err, found.WriteMarkdown(cmd.OutOrStdout()))
+	return errors.Join(err, printReport(cmd.OutOrStdout(), warningsOf(found, failure), found.WriteMarkdown))
 }
 
 // writeFile does nothing if the name is empty.

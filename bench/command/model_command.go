@@ -2,6 +2,7 @@ package command
 
 import (
 	"errors"
+	"io"
 
 	"github.com/spf13/cobra"
 
@@ -39,7 +40,7 @@ func newModel() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return model.WriteMarkdown(cmd.OutOrStdout(), report, m, outstanding)
+			return printReport(cmd.OutOrStdout(), report.Warnings(), func(w io.Writer) error { return model.WriteMarkdown(w, report, m, outstanding) })
 		},
 	}
 	fs := cmd.Flags()

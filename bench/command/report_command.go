@@ -34,7 +34,7 @@ func newReport() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return out.write(cmd, combined)
+			return out.write(cmd, combined, nil)
 		},
 	}
 	out.bindHTML(cmd)

@@ -21,11 +21,8 @@ func (r *Report) WriteMarkdown(w io.Writer) error {
 	if r.Footprint != nil {
 		r.Footprint.tables(&b)
 	}
-	if e := r.Ensemble; e.Named > 0 {
-		b.WriteString(DescribeNamed(e.Named, e.Voters+e.Observers) + "\n\n")
-	}
-	if r.Errors > 0 {
-		b.WriteString(DescribeErrors(r.Errors) + "\n")
+	for _, sentence := range r.ensembleWarnings() {
+		b.WriteString(sentence + "\n")
 	}
 	_, err := b.WriteTo(w)
 	return err

@@ -276,10 +276,21 @@ func (o *Options) sample(ctx context.Context, t *target, r run) (Sample, error) 
 			return Sample{}, err
 		}
 	}
-	err = o.Progressf("%-6s %-28s %-9s %9.0f/s  p50 %7.0f us  p99 %7.0f us  p99.9 %7.0f us  longest %7.0f us  server %6.1f us/op",
-		r.Workload, r.Concurrency, t.name, sample.OpsPerSecond, sample.P50, sample.P99, sample.P999, sample.Max, sample.ServerCPU)
+	err = o.Progressf("%s", o.progressLine(t.name, r, sample))
 	if err == nil && sample.SlowRequestStats != nil {
 		err = o.Progressf("       %s", sample.SlowRequestStats)
 	}
 	return sample, err
+}
+
+func (o *Options) progressLine(target string, r run, s Sample) string {
+	if o.NarrowProgress {
+		return fmt.Sprintf("%-6s %-28s %-12s %9.0f/s  p99 %7.0f us", r.Workload, r.Concurrency, target, s.OpsPerSecond, s.P99)
+	}
+	line := fmt.Sprintf("%-6s %-28s %-9s %9.0f/s  p50 %7.0f us  p99 %7.0f us  p99.9 %7.0f us  longest %7.0f us",
+		r.Workload, r.Concurrency, target, s.OpsPerSecond, s.P50, s.P99, s.P999, s.Max)
+	if target == ExternalTarget { // its CPU time is unknown
+		return line
+	}
+	return fmt.Sprintf("%s  server %6.1f us/op", line, s.ServerCPU)
 }

@@ -33,6 +33,7 @@ type Options struct {
 	ChildProcessBinary string    // the binary that runs the benchmark's child processes: troupe itself, or a test binary
 	Dir                string    // absolute path of the directory for the servers' data
 	Progress           io.Writer // receives one progress line per step
+	NarrowProgress     bool      // Progress is a terminal, so a line has only the main results
 	Command            string    // the command line, for the report
 	// OnMeasured, if not nil, is called after the last round of each measurement.
 	OnMeasured func() error

@@ -8,22 +8,9 @@ import (
 	"troupe/bench/load"
 )
 
-const (
-	// saturated is the utilization from which requests mostly queue for a resource.
-	saturated = 0.8
-	// disturbed is the share of the CPUs from which other processes distort a result.
-	disturbed = 0.2
-)
-
-func (e entry) isCPUBound() bool { return e.runs.Median.CPUBusy >= saturated }
-
-func (e entry) isDisturbed() bool {
-	return e.runs.Target != load.ExternalTarget && e.runs.Median.ForeignCPU >= disturbed
-}
-
 func (e entry) notes() string {
 	var notes []string
-	if e.isCPUBound() {
+	if e.runs.IsCPUBound() {
 		notes = append(notes, fmt.Sprintf("CPUs %.0f %% busy", 100*e.runs.Median.CPUBusy))
 	}
 	if n := e.runs.Errors(); n > 0 {
@@ -55,17 +42,11 @@ func (r *Report) Caveats() (sentences []string) {
 	for _, c := range comparisons {
 		all = append(all, c.entries...)
 	}
-	where := func(holds func(entry) bool, format string) {
-		if n := len(all) - len(slices.DeleteFunc(slices.Clone(all), holds)); n > 0 {
-			sentences = append(sentences, fmt.Sprintf(format, n, len(all)))
-		}
+	cpuBound := slices.DeleteFunc(slices.Clone(all), func(e entry) bool { return !e.runs.IsCPUBound() })
+	if len(cpuBound) > 0 && !r.isExternal() {
+		sentences = append(sentences, fmt.Sprintf("This machine was the limit in %d of %d results: its CPUs were saturated.", len(cpuBound), len(all)))
 	}
-	if r.isExternal() {
-		where(entry.isCPUBound, "The load generator's machine was the limit in %d of %d results: its CPUs were saturated. The ensemble may be faster.")
-	} else {
-		where(entry.isCPUBound, "This machine was the limit in %d of %d results: its CPUs were saturated.")
-	}
-	where(entry.isDisturbed, "Other work took over a fifth of the CPUs in %d of %d results. Measure again on an idle machine.")
+	sentences = append(sentences, r.machineWarnings()...)
 	hasEnsemble := slices.ContainsFunc(r.Sizes, func(s EnsembleSizeResult) bool { return s.Members() > 1 })
 	if hasEnsemble && !r.isExternal() && r.Settings.CPUQuota == 0 {
 		sentences = append(sentences, "All servers share this machine's CPUs and disk. On separate machines, reads would gain from more servers, "+
@@ -74,6 +55,21 @@ func (r *Report) Caveats() (sentences []string) {
 	if slices.ContainsFunc(comparisons, Comparison.hasTooFewRuns) {
 		sentences = append(sentences, fmt.Sprintf("Fewer than %d runs cannot tell a difference from noise, so such results are not ranked.", minRuns))
 	}
+	return append(sentences, r.ensembleWarnings()...)
+}
+
+// Warnings returns the caveats because of which the results should not be relied on.
+func (r *Report) Warnings() []string { return append(r.ensembleWarnings(), r.machineWarnings()...) }
+
+func (r *Report) machineWarnings() []string {
+	var rows []load.WorkloadResults
+	for _, size := range r.Sizes {
+		rows = append(rows, size.Rows...)
+	}
+	return load.MachineWarnings(rows)
+}
+
+func (r *Report) ensembleWarnings() (sentences []string) {
 	for _, size := range r.Sizes {
 		if size.Named > 0 {
 			sentences = append(sentences, load.DescribeNamed(size.Named, size.Members()))

@@ -1,0 +1,62 @@
+package command
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+	"testing"
+	"unicode/utf8"
+
+	"golang.org/x/sys/unix"
+
+	"troupe/actors/actortest/require"
+)
+
+func openTerminal() (user, program *os.File, err error) {
+	user, err = os.OpenFile("/dev/ptmx", os.O_RDWR|unix.O_NOCTTY, 0)
+	if err != nil {
+		return nil, nil, err
+	}
+	n, err := unix.IoctlGetInt(int(user.Fd()), unix.TIOCGPTN)
+	if err := errors.Join(err, unix.IoctlSetPointerInt(int(user.Fd()), unix.TIOCSPTLCK, 0)); err != nil {
+		return nil, nil, err
+	}
+	program, err = os.OpenFile(fmt.Sprint("/dev/pts/", n), os.O_RDWR|unix.O_NOCTTY, 0)
+	return user, program, err
+}
+
+func outputOn(t *testing.T, open func() (read, write *os.File, err error), args ...string) string {
+	read, write, err := open()
+	require.NoError(t, err)
+	defer read.Close()
+	cmd := New(nil)
+	cmd.SetArgs(args)
+	cmd.SetOut(write)
+	result := make(chan error, 1)
+	go func() { result <- errors.Join(cmd.Execute(), write.Close()) }()
+	text, err := io.ReadAll(read)
+	if !errors.Is(err, unix.EIO) { // a terminal's end of file
+		require.NoError(t, err)
+	}
+	require.NoError(t, <-result)
+	return string(text)
+}
+
+func TestReports_AreMarkdownExceptOnATerminal(t *testing.T) {
+	for _, command := range []string{"report", "model"} {
+		if got := outputOn(t, os.Pipe, command, "../results/sweep.json"); !strings.Contains(got, "|---|") {
+			t.Errorf("%s: a pipe got no Markdown table:\n%s", command, got)
+		}
+		got := outputOn(t, openTerminal, command, "../results/sweep.json")
+		if !strings.Contains(got, "ops/s") || strings.ContainsAny(got, "|`") {
+			t.Errorf("%s: want tables without Markdown on a terminal:\n%s", command, got)
+		}
+		for line := range strings.SplitSeq(got, "\r\n") {
+			if utf8.RuneCountInString(line) > 100 {
+				t.Errorf("%s: over 100 columns: %s", command, line)
+			}
+		}
+	}
+}

@@ -1,0 +1,175 @@
+package report
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/clipperhouse/displaywidth"
+)
+
+const (
+	columnGap = "  "
+	// wrappedTextWidth is the width of a column of long texts in a table that does not fit otherwise.
+	wrappedTextWidth = 28
+)
+
+// wrapping says what may take several lines. A table gets the least with which it fits.
+type wrapping int
+
+const (
+	wrapNothing wrapping = iota
+	wrapHeadings
+	wrapCells
+)
+
+type column struct {
+	heading string
+	cells   []string
+}
+
+var (
+	emptyCell  = regexp.MustCompile(`^[-/ ]*$`)
+	numberCell = regexp.MustCompile(`^[-+\d.,/% ]*(` + spreadPattern + `)?$`)
+)
+
+func (c column) hasOnly(pattern *regexp.Regexp) bool {
+	return !slices.ContainsFunc(c.cells, func(cell string) bool { return !pattern.MatchString(cell) })
+}
+
+func (c column) width(w wrapping) int {
+	heading := []string{c.heading}
+	if w >= wrapHeadings {
+		heading = wrap(c.heading, 0)
+	}
+	width := widest(heading)
+	for _, cell := range c.cells {
+		lines := []string{cell}
+		if w == wrapCells {
+			lines = wrap(cell, wrappedTextWidth)
+		}
+		if w == wrapCells && isSpread(cell) {
+			lines = wrap(cell, 0)
+		}
+		width = max(width, widest(lines))
+	}
+	return width
+}
+
+func isSpread(cell string) bool { return strings.HasSuffix(cell, ")") && numberCell.MatchString(cell) }
+
+func widest(lines []string) (width int) {
+	for _, line := range lines {
+		width = max(width, displaywidth.String(line))
+	}
+	return width
+}
+
+type table []column
+
+// parseTable returns the columns of a Markdown table that are not empty.
+func parseTable(markdown string) (t table) {
+	lines := strings.Split(strings.TrimSpace(markdown), "\n")
+	cell := func(line string, i int) string {
+		if cells := strings.Split(line, "|"); i < len(cells) {
+			return strings.TrimSpace(cells[i])
+		}
+		return ""
+	}
+	for i := range strings.Count(lines[0], "|") {
+		c := column{heading: cell(lines[0], i)}
+		for _, line := range lines[min(2, len(lines)):] {
+			c.cells = append(c.cells, cell(line, i))
+		}
+		if !c.hasOnly(emptyCell) {
+			t = append(t, c)
+		}
+	}
+	return t
+}
+
+func (t table) width(w wrapping) int {
+	total := -len(columnGap)
+	for _, c := range t {
+		total += len(columnGap) + c.width(w)
+	}
+	return total
+}
+
+// keyColumns returns how many of the first columns it takes to tell the rows apart.
+func (t table) keyColumns() int {
+	keys := make([]string, len(t[0].cells))
+	for i, c := range t {
+		for row, cell := range c.cells {
+			keys[row] += "|" + cell
+		}
+		if len(slices.Compact(slices.Sorted(slices.Values(keys)))) == len(keys) {
+			return i + 1
+		}
+	}
+	return 1
+}
+
+// write cuts nothing off: the columns that do not fit follow in another table, with the same key columns.
+func (t table) write(b *strings.Builder, width int) {
+	if len(t) == 0 {
+		return
+	}
+	keys := t.keyColumns()
+	n := len(t)
+	for n > keys+1 && (t[:n].width(wrapCells) > width || t.belongsToPrevious(n)) {
+		n--
+	}
+	w := wrapNothing
+	for w < wrapCells && t[:n].width(w) > width {
+		w++
+	}
+	t[:n].writeAligned(b, w)
+	if n < len(t) {
+		b.WriteByte('\n')
+		slices.Concat(t[:keys], t[n:]).write(b, width)
+	}
+}
+
+// belongsToPrevious reports whether a column repeats a heading, as the last does in "ops/s, measured, p99, measured".
+func (t table) belongsToPrevious(i int) bool {
+	return i < len(t) && slices.ContainsFunc(t[:i], func(c column) bool { return c.heading == t[i].heading })
+}
+
+func (t table) writeAligned(b *strings.Builder, w wrapping) {
+	rows := make([][][]string, 2+len(t[0].cells)) // by row and column: the lines of a cell
+	var widths []int
+	var alignRight []bool
+	for _, c := range t {
+		width := c.width(w)
+		widths = append(widths, width)
+		alignRight = append(alignRight, c.hasOnly(numberCell))
+		for i, cell := range slices.Concat([]string{c.heading, strings.Repeat("─", width)}, c.cells) {
+			lines := wrap(cell, width)
+			if w == wrapCells && isSpread(cell) { // also a short one, so that the medians are aligned
+				lines = wrap(cell, 0)
+			}
+			rows[i] = append(rows[i], lines)
+		}
+	}
+	for _, row := range rows {
+		for n := 0; slices.ContainsFunc(row, func(lines []string) bool { return n < len(lines) }); n++ {
+			texts := make([]string, len(row))
+			for i, lines := range row {
+				if n < len(lines) {
+					texts[i] = lines[n]
+				}
+				texts[i] = pad(texts[i], widths[i], alignRight[i])
+			}
+			b.WriteString(strings.TrimRight(strings.Join(texts, columnGap), " ") + "\n")
+		}
+	}
+}
+
+func pad(text string, width int, alignRight bool) string {
+	spaces := strings.Repeat(" ", max(width-displaywidth.String(text), 0))
+	if alignRight {
+		return spaces + text
+	}
+	return text + spaces
+}

@@ -1,0 +1,70 @@
+package report
+
+import (
+	"strings"
+	"testing"
+
+	"troupe/actors/actortest/require"
+)
+
+func TestTerminal_FitsATableWithoutLosingANumber(t *testing.T) {
+	var m Markdown
+	m.Table([]string{"row", "target", "ops/s", "ratio", "CPU, µs/op", "notes"}, [][]string{
+		{"get", "troupe", "1,200 (1,100 to 1,450)", "-", "7.5", ""},
+		{"get", "apache", "9 (8 to 10)", "- / -", "-", ""},
+	})
+	for width, want := range map[int]string{47: `
+row  target                   ops/s  CPU, µs/op
+───  ──────  ──────────────────────  ──────────
+get  troupe  1,200 (1,100 to 1,450)         7.5
+get  apache             9 (8 to 10)           -
+`, 46: `
+row  target                   ops/s   CPU,
+                                     µs/op
+───  ──────  ──────────────────────  ─────
+get  troupe  1,200 (1,100 to 1,450)    7.5
+get  apache             9 (8 to 10)      -
+`, 36: `
+row  target             ops/s   CPU,
+                               µs/op
+───  ──────  ────────────────  ─────
+get  troupe             1,200    7.5
+             (1,100 to 1,450)
+get  apache                 9      -
+                    (8 to 10)
+`, 35: `
+row  target                   ops/s
+───  ──────  ──────────────────────
+get  troupe  1,200 (1,100 to 1,450)
+get  apache             9 (8 to 10)
+
+row  target  CPU, µs/op
+───  ──────  ──────────
+get  troupe         7.5
+get  apache           -
+`} {
+		var out strings.Builder
+		require.NoError(t, Terminal{Out: &out, Width: width}.WriteReport(nil, m.String()))
+		if out.String() != want {
+			t.Errorf("in %d columns, got%swant%s", width, &out, want)
+		}
+	}
+}
+
+func TestTerminal_MovesWarningsToTheTop(t *testing.T) {
+	const markdown = "```\n  a  ██\n```\n\n- It is fastest with 90 % reads,\n  by far.\n- The machine was busy.\n"
+	const want = "\nWarning: The machine was\n         busy.\n\n  a  ██\n\n- It is fastest with\n  90 % reads, by far.\n"
+	var out strings.Builder
+	require.NoError(t, Terminal{Out: &out, Width: 24}.WriteReport([]string{"The machine was busy."}, markdown))
+	if out.String() != want {
+		t.Errorf("got%swant%s", &out, want)
+	}
+}
+
+func TestTerminal_WrapsProgressButNoCommand(t *testing.T) {
+	var out strings.Builder
+	require.NoError(t, Progressf(Terminal{Out: &out, Width: 10}, "  1 s  2/s\nDelete it with: troupe cli deleteall /a"))
+	if want := "  1 s  2/s\nDelete it\nwith:\ntroupe cli deleteall /a\n"; out.String() != want {
+		t.Errorf("got %q, want %q", &out, want)
+	}
+}
