@@ -36,11 +36,13 @@ const benchHelp = `Measure servers of the ZooKeeper protocol side by side.
 The command starts the servers, each as a process, with their data in a new
 directory below --dir, which is removed at the end. The targets are:
 
-  troupe    this binary
-  apache    Apache ZooKeeper, from Debian's package or from --classpath
-  ceiling   a no-op baseline that only sends replies of realistic size, and syncs
-            each write to a file on a majority of its servers
-  etcd      the etcd in PATH, for get, set, create and mixed; not a default
+  troupe        this binary
+  apache        Apache ZooKeeper, from Debian's package or from --classpath
+  apache-netty  the same with Netty instead of NIO; not a default. With both, each
+                ratio is against the faster one, which the row's notes name
+  ceiling       a no-op baseline that only sends replies of realistic size, and syncs
+                each write to a file on a majority of its servers
+  etcd          the etcd in PATH, for get, set, create and mixed; not a default
 
 A row of the tables is a workload (get, set, create, delete, exists, getChildren,
 multi, connect, or mixed:R with R % of reads) and a shape: the number of sessions, x,

@@ -66,7 +66,7 @@ func newSweep(credentials CredentialFlags) *cobra.Command {
 	fs.IntSliceVar(&o.EnsembleSizes, "servers", o.EnsembleSizes, "ensemble sizes; 1 is standalone")
 	fs.IntSliceVar(&o.ObserverCounts, "observers", o.ObserverCounts, "numbers of observers to add to each size")
 	fs.IntSliceVar(&o.ReadPercents, "reads", o.ReadPercents, "shares of reads, in percent")
-	fs.StringSliceVar(&o.LoadOptions.Targets, "target", o.LoadOptions.Targets, fmt.Sprintf("servers to start, of %v", load.Targets))
+	fs.StringSliceVar(&o.LoadOptions.Targets, "target", o.LoadOptions.Targets, fmt.Sprintf("servers to start, of %v and %s", load.Targets, load.ApacheNetty))
 	bindConnect(cmd, &o.LoadOptions)
 	bindCredentials(cmd, credentials, &o.LoadOptions)
 	fs.StringVar(&shape, "shape", shape, "shape to measure: sessions x outstanding requests")

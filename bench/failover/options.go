@@ -13,7 +13,7 @@ import (
 // Fault is the name of a fault.
 type Fault string
 
-// The faults whose write outage the benchmark can measure.
+// The faults whose write outage the benchmark measures by default.
 const (
 	KillLeader      Fault = "kill-leader"    // the leader gets SIGKILL
 	StopLeader      Fault = "stop-leader"    // the leader gets SIGTERM
@@ -26,7 +26,7 @@ const (
 // Faults are all faults, in the order in which they are measured.
 var Faults = []Fault{KillLeader, StopLeader, PauseLeader, IsolateLeader, KillFollower, RestartFollower}
 
-// Targets lists the server implementations that the failover benchmark can measure.
+// Targets lists the server implementations that the failover benchmark measures by default.
 var Targets = []string{string(servers.Troupe), string(servers.Apache)}
 
 // Options configure the failover benchmark.
@@ -56,7 +56,7 @@ func Defaults() Options {
 func (o *Options) check() error {
 	var wrong report.OptionErrors
 	wrong.CheckRange("servers", o.Servers, 3, runner.MaxServers)
-	o.Validate(&wrong, Targets)
+	o.Validate(&wrong, runner.ZabTargets)
 	wrong.CheckRange("znodes", o.Znodes, 0, 10_000_000)
 	wrong.CheckRange("sessions", o.Sessions, 1, 1000)
 	wrong.CheckRange("value", o.ValueBytes, 0, 128<<10)

@@ -13,6 +13,7 @@ import (
 
 	"troupe/bench/loadgen"
 	"troupe/bench/report"
+	"troupe/bench/runner"
 	"troupe/wire"
 	"troupe/wire/client"
 )
@@ -39,7 +40,7 @@ type ClickHouseReport struct{ *Report }
 // RunClickHouse is like Run, for ClickHouseWorkloads.
 func RunClickHouse(ctx context.Context, o Options) (ClickHouseReport, error) {
 	var wrong report.OptionErrors
-	report.CheckNames(&wrong, "target", o.Targets, []string{Troupe, Apache}, "")
+	report.CheckNames(&wrong, "target", o.Targets, runner.ZabTargets, "")
 	report.CheckNames(&wrong, "workload", o.Workloads, ClickHouseWorkloads, "")
 	if !(o.ClickHouseProductionScale > 0 && o.ClickHouseProductionScale <= 1) {
 		wrong = append(wrong, fmt.Errorf("scale is %v, want more than 0, and 1 at most", o.ClickHouseProductionScale))
@@ -121,9 +122,10 @@ func (r ClickHouseReport) WriteMarkdown(w io.Writer) error {
 		"Apache", "errors: Troupe", "Apache", "spread of the ratio", "notes")
 	for i := range r.Rows {
 		row := &r.Rows[i]
+		zooKeeper := row.FastestZooKeeper()
 		both := func(format string, figure func(*TargetSamples) float64) []string {
 			cells := []string{"-", "-"}
-			for i, target := range []string{Troupe, Apache} {
+			for i, target := range []string{Troupe, zooKeeper} {
 				if s := row.SamplesOf(target); s != nil {
 					cells[i] = fmt.Sprintf(format, figure(s))
 				}
@@ -131,11 +133,11 @@ func (r ClickHouseReport) WriteMarkdown(w io.Writer) error {
 			return cells
 		}
 		b.Row(slices.Concat([]string{string(row.Workload), fmt.Sprint(row.Concurrency.Sessions)},
-			both("%.0f", func(s *TargetSamples) float64 { return s.Median.OpsPerSecond }), []string{report.FormatRatio(row.ThroughputRatio(Troupe, Apache))},
+			both("%.0f", func(s *TargetSamples) float64 { return s.Median.OpsPerSecond }), []string{report.FormatRatio(row.ThroughputRatio(Troupe, zooKeeper))},
 			both("%.1f", func(s *TargetSamples) float64 { return s.Median.P99 / 1000 }),
 			both("%.1f", func(s *TargetSamples) float64 { return s.Median.ServerCPU }),
 			both("%.0f", func(s *TargetSamples) float64 { return float64(s.Errors()) }),
-			[]string{row.FormatRatioSpread(Troupe, Apache), row.Notes()})...)
+			[]string{row.FormatRatioSpread(Troupe, zooKeeper), row.Notes()})...)
 	}
 	_, err := b.WriteTo(w)
 	return err

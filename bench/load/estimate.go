@@ -1,6 +1,10 @@
 package load
 
-import "time"
+import (
+	"time"
+
+	"troupe/bench/runner"
+)
 
 // Typical durations of the steps whose length is not an option. The warm-ups are the means of the published results.
 const (
@@ -13,7 +17,7 @@ const (
 )
 
 // MayBeJVM reports whether a target may have a JIT compiler, and so needs a long warm-up.
-func MayBeJVM(name string) bool { return name == Apache || name == ExternalTarget }
+func MayBeJVM(name string) bool { return runner.IsZooKeeper(name) || name == ExternalTarget }
 
 // EstimateThroughputRun returns about how long Run takes to start the targets, and to measure each row. It returns an
 // error if Run would refuse the options.

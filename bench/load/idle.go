@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"troupe/bench/report"
+	"troupe/bench/runner"
 	"troupe/bench/servers"
 )
 
@@ -69,7 +70,7 @@ func IdleDefaults() Options {
 // RunIdle measures what ensembles without clients cost. The targets run side by side, over the same period.
 func RunIdle(ctx context.Context, o Options, ensembles []IdleEnsemble) (*IdleReport, error) {
 	var wrong report.OptionErrors
-	report.CheckNames(&wrong, "target", o.Targets, []string{Troupe, Apache}, "")
+	report.CheckNames(&wrong, "target", o.Targets, runner.ZabTargets, "")
 	if err := errors.Join(wrong.Err(), o.check()); err != nil {
 		return nil, err
 	}

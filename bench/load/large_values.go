@@ -56,7 +56,7 @@ type LargeValuesRow struct {
 // one ensemble size run through all value sizes, so that a JVM stays warm.
 func RunLargeValues(ctx context.Context, o LargeValuesOptions) (*LargeValuesReport, error) {
 	var wrong report.OptionErrors
-	report.CheckNames(&wrong, "target", o.Targets, []string{Troupe, Apache}, "")
+	report.CheckNames(&wrong, "target", o.Targets, runner.ZabTargets, "")
 	for _, n := range o.EnsembleSizes {
 		wrong.CheckRange("servers", n, 1, runner.MaxServers)
 	}
@@ -138,18 +138,15 @@ func (r *LargeValuesReport) WriteMarkdown(w io.Writer) error {
 	var b report.Markdown
 	s := &r.Settings
 	fmt.Fprintf(&b, "%s\n\nMedian of %d interleaved runs of %.1f s each, after a warm-up; %d keys%s. Each cell is troupe / apache. "+
-		"The ratio is the median of the rounds' ratios. Disk writes are per server, and include those of other processes.\n\n",
+		"Disk writes are per server, and include those of other processes.\n\n",
 		r.Summary(s.JVMHeap), s.Rounds, s.Seconds, s.Keys, s.describeFsync())
 	b.Header("servers", "value bytes", "sets/s", "troupe/apache", "spread", "p99 ms", "server CPU us/op", "disk bytes per data byte", "notes")
 	for i := range r.Rows {
 		row := &r.Rows[i]
-		ratio := "-"
-		if ratios := row.RatiosByRound(Troupe, Apache); len(ratios) > 0 {
-			ratio = fmt.Sprintf("%.2f", report.Median(ratios))
-		}
+		zooKeeper := row.FastestZooKeeper()
 		b.Row(strconv.Itoa(row.Servers), strconv.Itoa(row.ValueBytes),
 			row.pair("%.0f", func(t *TargetSamples) float64 { return t.Median.OpsPerSecond }),
-			ratio, row.FormatRatioSpread(Troupe, Apache),
+			report.FormatRatio(row.ThroughputRatio(Troupe, zooKeeper)), row.FormatRatioSpread(Troupe, zooKeeper),
 			row.pair("%.1f", func(t *TargetSamples) float64 { return t.Median.P99 / 1000 }),
 			row.pair("%.0f", func(t *TargetSamples) float64 { return t.Median.ServerCPU }),
 			row.pair("%.2f", row.WriteAmplification),
@@ -173,7 +170,7 @@ func (r *LargeValuesRow) WriteAmplification(t *TargetSamples) float64 {
 // pair formats a metric of Troupe and of ZooKeeper. What was not measured is a dash.
 func (r *LargeValuesRow) pair(format string, metric func(*TargetSamples) float64) string {
 	cells := slices.Repeat([]string{"-"}, 2)
-	for i, name := range []string{Troupe, Apache} {
+	for i, name := range []string{Troupe, r.FastestZooKeeper()} {
 		if t := r.SamplesOf(name); t != nil && metric(t) > 0 {
 			cells[i] = fmt.Sprintf(format, metric(t))
 		}

@@ -131,12 +131,13 @@ func (r *Report) writeSummary(b *report.Markdown) {
 	b.Header(columns...)
 	for i := range r.Rows {
 		row := &r.Rows[i]
+		zooKeeper := row.FastestZooKeeper()
 		cells := []string{row.title()}
 		for _, t := range row.Targets {
 			cells = append(cells, fmt.Sprintf("%.0f", t.Median.OpsPerSecond))
 		}
-		cells = append(cells, report.FormatRatio(row.ThroughputRatio(Troupe, Apache)), report.FormatPercent(row.ThroughputRatio(Troupe, NoOpBaseline)),
-			row.FormatRatioSpread(Troupe, Apache), row.Notes())
+		cells = append(cells, report.FormatRatio(row.ThroughputRatio(Troupe, zooKeeper)), report.FormatPercent(row.ThroughputRatio(Troupe, NoOpBaseline)),
+			row.FormatRatioSpread(Troupe, zooKeeper), row.Notes())
 		b.Row(cells...)
 	}
 	b.WriteByte('\n')
@@ -219,15 +220,18 @@ func (r *WorkloadResults) FormatRatioSpread(numerator, denominator string) strin
 	return fmt.Sprintf("%.2f-%.2f", lowest, highest)
 }
 
-// Notes says where a lone client was, whether Troupe and ZooKeeper tie, and whose runs drift.
+// Notes says with which ZooKeeper Troupe is compared, where a lone client was, whether the two tie, and whose runs drift.
 func (r *WorkloadResults) Notes() string {
 	var notes []string
+	if r.SamplesOf(ApacheNetty) != nil && r.SamplesOf(Troupe) != nil {
+		notes = append(notes, "against "+r.FastestZooKeeper())
+	}
 	for _, role := range []string{"follower", "leader"} {
 		if names := r.targetsWhere(func(t TargetSamples) bool { return t.ClientOn == role }); names != "" {
 			notes = append(notes, fmt.Sprintf("client on a %s: %s", role, names))
 		}
 	}
-	if lowest, highest := r.ratioSpread(Troupe, Apache); lowest < 1 && highest > 1 {
+	if lowest, highest := r.ratioSpread(Troupe, r.FastestZooKeeper()); lowest < 1 && highest > 1 {
 		notes = append(notes, "tie")
 	}
 	if names := r.targetsWhere(func(t TargetSamples) bool { return t.Drifts }); names != "" {

@@ -10,6 +10,7 @@ import (
 
 	"troupe/bench/loadgen"
 	"troupe/bench/report"
+	"troupe/bench/runner"
 )
 
 // Sample holds the results of one run of a workload against one target.
@@ -89,7 +90,7 @@ func (t *target) usage() (usageSample, error) {
 		if i == t.leader {
 			u.leader = spent
 		}
-		if t.name == Apache {
+		if runner.IsZooKeeper(t.name) {
 			compiling, err := compilerCPUTime(pid)
 			if err != nil {
 				return usageSample{}, err

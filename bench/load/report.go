@@ -145,6 +145,19 @@ func (r *WorkloadResults) SamplesOf(target string) *TargetSamples {
 	return nil
 }
 
+// FastestZooKeeper returns the target with which Troupe is compared in this row: Apache, unless ApacheNetty was faster.
+func (r *WorkloadResults) FastestZooKeeper() string {
+	nio := r.SamplesOf(Apache)
+	netty := r.SamplesOf(ApacheNetty)
+	if netty == nil {
+		return Apache
+	}
+	if nio == nil || netty.Median.OpsPerSecond > nio.Median.OpsPerSecond {
+		return ApacheNetty
+	}
+	return Apache
+}
+
 // ThroughputRatio is the median rate of one target divided by that of another; 0 if either was not measured.
 func (r *WorkloadResults) ThroughputRatio(numerator, denominator string) float64 {
 	a, b := r.SamplesOf(numerator), r.SamplesOf(denominator)

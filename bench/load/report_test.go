@@ -10,7 +10,7 @@ import (
 // rowOf returns a report row in which each target has one sample for each of its given rates.
 func rowOf(rates map[string][]float64) WorkloadResults {
 	row := WorkloadResults{Workload: Set, Concurrency: Concurrency{1, 1}}
-	for _, name := range []string{Troupe, Apache, NoOpBaseline} {
+	for _, name := range []string{Troupe, Apache, ApacheNetty, NoOpBaseline} {
 		if rates[name] == nil {
 			continue
 		}
@@ -93,6 +93,20 @@ func TestSettings_SayFsyncOnOnlyIfThatIsKnown(t *testing.T) {
 		change(&o)
 		if s := settings(&o); !strings.Contains(s.Describe(), want) {
 			t.Errorf("got %q, want %q", s.Describe(), want)
+		}
+	}
+}
+
+func TestReport_ComparesEachRowWithTheFasterZooKeeper(t *testing.T) {
+	r := Report{Rows: []WorkloadResults{
+		rowOf(map[string][]float64{Troupe: {600}, Apache: {100}, ApacheNetty: {300}}),
+		rowOf(map[string][]float64{Troupe: {600}, Apache: {400}, ApacheNetty: {300}}),
+	}}
+	var b strings.Builder
+	err := r.WriteMarkdown(&b)
+	for _, want := range []string{"| 2.00 | - | 2.00-2.00 | against apache-netty |", "| 1.50 | - | 1.50-1.50 | against apache |"} {
+		if err != nil || !strings.Contains(b.String(), want) {
+			t.Errorf("no %q (%v) in\n%s", want, err, &b)
 		}
 	}
 }

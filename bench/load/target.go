@@ -27,17 +27,19 @@ import (
 const (
 	Troupe         = string(servers.Troupe)
 	Apache         = string(servers.Apache)
+	ApacheNetty    = runner.ApacheNetty
 	NoOpBaseline   = "ceiling"
 	Etcd           = "etcd"
 	ExternalTarget = "connected"
 )
 
-// Targets are the ZooKeeper-protocol targets, which the benchmark starts by default.
+// Targets are the targets that the benchmark starts by default.
 var Targets = []string{Troupe, Apache, NoOpBaseline}
 
 // DisplayName returns a target's name for sentences and legends.
 func DisplayName(target string) string {
-	names := map[string]string{Troupe: "Troupe", Apache: "ZooKeeper", NoOpBaseline: "no-op baseline", ExternalTarget: "running ensemble"}
+	names := map[string]string{Troupe: "Troupe", Apache: "ZooKeeper", ApacheNetty: "ZooKeeper with Netty",
+		NoOpBaseline: "no-op baseline", ExternalTarget: "running ensemble"}
 	return cmp.Or(names[target], target)
 }
 

@@ -17,10 +17,6 @@ import (
 	"troupe/bench/servers"
 )
 
-// nettyJars has the jars of Debian's package libnetty-java that Apache ZooKeeper needs for TLS.
-var nettyJars = []string{"buffer", "codec", "common", "handler", "resolver", "transport", "transport-native-unix-common",
-	"transport-native-epoll"}
-
 // DefaultRSABits is the size of the keys that the benchmarks generate.
 const DefaultRSABits = 2048
 
@@ -67,14 +63,8 @@ func enableTLS(spec *servers.ServerSpec) (*tls.Config, error) {
 	if err != nil {
 		return nil, err
 	}
-	spec.Config = append(spec.Config, "client.portUnification=true", "serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory",
-		"authProvider.x509=org.apache.zookeeper.server.auth.X509AuthenticationProvider")
-	if spec.Kind == servers.Apache && spec.ClassPath == "" { // only Debian's package needs extra jars: an Apache release bundles Netty
-		spec.ClassPath = servers.ClassPath
-		for _, part := range nettyJars {
-			spec.ClassPath += ":/usr/share/java/netty-" + part + ".jar"
-		}
-	}
+	spec.Config = append(spec.Config, "client.portUnification=true", "authProvider.x509=org.apache.zookeeper.server.auth.X509AuthenticationProvider")
+	spec.UseNetty() // NIO has no TLS
 	pair, err := tls.X509KeyPair(store, store)
 	if err != nil {
 		return nil, err

@@ -34,11 +34,11 @@ type Options struct {
 
 // Defaults returns the default options of "troupe bench locks".
 func Defaults() Options {
-	return Options{Options: runner.Defaults(knownTargets, 3), Servers: 3, Waiters: []int{10, 100, 1000}, Handovers: 2000,
+	return Options{Options: runner.Defaults(defaultTargets, 3), Servers: 3, Waiters: []int{10, 100, 1000}, Handovers: 2000,
 		SessionTimeout: recipe.DefaultSessionTimeout}
 }
 
-var knownTargets = []string{string(servers.Troupe), string(servers.Apache)}
+var defaultTargets = []string{string(servers.Troupe), string(servers.Apache)}
 
 // Report holds the results.
 type Report struct {
@@ -65,7 +65,7 @@ const lockPath = "/bench-lock"
 // Run starts each target's servers in each round, and measures them.
 func Run(ctx context.Context, o Options) (*Report, error) {
 	var wrong report.OptionErrors
-	o.Validate(&wrong, knownTargets)
+	o.Validate(&wrong, runner.ZabTargets)
 	wrong.CheckRange("servers", o.Servers, 1, 9)
 	wrong.CheckRange("handovers", o.Handovers, 1, 1_000_000)
 	wrong.CheckRange("number of queue lengths", len(o.Waiters), 1, 100)

@@ -22,6 +22,17 @@ const (
 // MaxRounds is how often a measurement can be repeated.
 const MaxRounds = 1000
 
+// ApacheNetty is the target that runs Apache ZooKeeper with Netty. The target "apache" has ZooKeeper's default, NIO.
+const ApacheNetty = "apache-netty"
+
+// ZabTargets are Troupe, and ZooKeeper in both forms.
+var ZabTargets = []string{string(servers.Troupe), string(servers.Apache), ApacheNetty}
+
+// IsZooKeeper reports whether a target is Apache ZooKeeper.
+func IsZooKeeper(target string) bool {
+	return target == string(servers.Apache) || target == ApacheNetty
+}
+
 // Options are the options that all benchmarks have.
 type Options struct {
 	Targets            []string  // the server implementations to benchmark, in the order of the first repetition
@@ -53,7 +64,7 @@ func (o *Options) Validate(errs *report.OptionErrors, knownTargets []string) {
 
 // CheckInstalled returns an error if a target is not installed.
 func (o *Options) CheckInstalled() error {
-	if !slices.Contains(o.Targets, string(servers.Apache)) || o.ClassPath != "" {
+	if !slices.ContainsFunc(o.Targets, IsZooKeeper) || o.ClassPath != "" {
 		return nil
 	}
 	if err := servers.CheckInstalled(servers.Apache); err != nil {
@@ -69,7 +80,7 @@ func (o *Options) Run(ctx context.Context, header *report.Header, measure func()
 		return err
 	}
 	var err error
-	*header, err = report.NewHeader(ctx, o.Binary, o.Dir, slices.Contains(o.Targets, string(servers.Apache)))
+	*header, err = report.NewHeader(ctx, o.Binary, o.Dir, slices.ContainsFunc(o.Targets, IsZooKeeper))
 	if err != nil {
 		return err
 	}
@@ -86,6 +97,10 @@ func (o *Options) Run(ctx context.Context, header *report.Header, measure func()
 func (o *Options) Spec(target, dir string) servers.ServerSpec {
 	s := servers.ServerSpec{Kind: servers.Kind(target), Dir: dir, JVMHeap: o.JVMHeap, ClassPath: o.ClassPath,
 		Config: append([]string{"maxClientCnxns=0"}, o.ExtraConfig...)}
+	if target == ApacheNetty {
+		s.Kind = servers.Apache
+		s.UseNetty()
+	}
 	if s.Kind == servers.Troupe {
 		s.Binary = o.Binary
 	}

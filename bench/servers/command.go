@@ -97,3 +97,15 @@ func javaCommand(spec ServerSpec, config string) *exec.Cmd {
 	args = append(args, "-cp", cmp.Or(spec.ClassPath, ClassPath), "org.apache.zookeeper.server.quorum.QuorumPeerMain", config)
 	return exec.Command(java, args...)
 }
+
+// UseNetty makes ZooKeeper serve its clients with Netty instead of NIO.
+func (s *ServerSpec) UseNetty() {
+	s.Config = append(s.Config, "serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory")
+	if s.Kind != Apache || s.ClassPath != "" { // only Debian's package needs extra jars: an Apache release bundles Netty
+		return
+	}
+	s.ClassPath = ClassPath
+	for _, part := range []string{"buffer", "codec", "common", "handler", "resolver", "transport", "transport-native-unix-common", "transport-native-epoll"} {
+		s.ClassPath += ":/usr/share/java/netty-" + part + ".jar"
+	}
+}

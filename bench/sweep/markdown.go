@@ -8,6 +8,7 @@ import (
 
 	"troupe/bench/load"
 	"troupe/bench/report"
+	"troupe/bench/runner"
 )
 
 // WriteMarkdown writes the report as tables and bar charts.
@@ -45,13 +46,14 @@ func (r *Report) throughput(b *report.Markdown) {
 
 // ratios compares Troupe with ZooKeeper.
 func (r *Report) ratios(b *report.Markdown) {
-	if targets := r.Targets(); slices.Contains(targets, load.Troupe) && slices.Contains(targets, load.Apache) {
+	if targets := r.Targets(); slices.Contains(targets, load.Troupe) && slices.ContainsFunc(targets, runner.IsZooKeeper) {
 		r.pivot(b, "troupe/apache", func(s *EnsembleSizeResult, percent int) string {
-			return report.FormatRatio(s.row(percent).ThroughputRatio(load.Troupe, load.Apache))
+			row := s.row(percent)
+			return report.FormatRatio(row.ThroughputRatio(load.Troupe, row.FastestZooKeeper()))
 		})
 		r.pivot(b, "spread of troupe/apache", func(s *EnsembleSizeResult, percent int) string {
 			row := s.row(percent)
-			return strings.TrimSpace(row.FormatRatioSpread(load.Troupe, load.Apache) + " " + row.Notes())
+			return strings.TrimSpace(row.FormatRatioSpread(load.Troupe, row.FastestZooKeeper()) + " " + row.Notes())
 		})
 	}
 }

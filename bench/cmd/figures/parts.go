@@ -34,15 +34,15 @@ var parts = []part{
 	// The quotas of five servers leave one of two CPUs to the load generator.
 	{name: "model", minutes: 2, troupeOnly: true, write: writeModelCheck, command: "sweep --quick --quota 0.2",
 		full: "--servers 1,3,5 --rounds 3 --seconds 1.5 --lead 0.3 --warm 1", smoke: "--servers 3 --keys 10 " + tinyRuns},
-	{name: "throughput", minutes: 5, write: from(writeThroughput), command: throughputCommand, full: throughputRuns, smoke: tinyRuns},
+	{name: "throughput", minutes: 9, write: from(writeThroughput), command: throughputCommand, full: throughputRuns, smoke: tinyRuns},
 	{name: "throughput-tls", minutes: 7, write: from(writeThroughput), command: throughputCommand + withTLS, full: throughputRuns, smoke: tinyRuns},
-	{name: "latency", minutes: 2, write: from(writeLatency), command: latencyCommand, full: latencyRuns, smoke: tinyRuns},
+	{name: "latency", minutes: 4, write: from(writeLatency), command: latencyCommand, full: latencyRuns, smoke: tinyRuns},
 	{name: "latency-tls", minutes: 4, write: from(writeLatency), command: latencyCommand + withTLS, full: latencyRuns, smoke: tinyRuns},
-	{name: "idle", minutes: 6, write: from(writeIdle), command: "idle", smoke: "--settle 0s --for 200ms"},
-	{name: "footprint", minutes: 1, write: from(writeFootprint), command: "--workloads=", full: "--rounds 3", smoke: "--rounds 1 --znodes 1000"},
-	{name: "failover", minutes: 2, write: from(writeFailover), command: "failover --faults kill-leader,pause-leader",
+	{name: "idle", minutes: 7, write: from(writeIdle), command: "idle", smoke: "--settle 0s --for 200ms"},
+	{name: "footprint", minutes: 2, write: from(writeFootprint), command: "--workloads=", full: "--rounds 3", smoke: "--rounds 1 --znodes 1000"},
+	{name: "failover", minutes: 3, write: from(writeFailover), command: "failover --faults kill-leader,pause-leader",
 		full: "--rounds 3", smoke: "--rounds 1 --lead 1 --after 1 --znodes 100"},
-	{name: "large-values", minutes: 2, write: from(writeLargeValues), command: "large-values --servers 3 --values 100000,900000",
+	{name: "large-values", minutes: 4, write: from(writeLargeValues), command: "large-values --servers 3 --values 100000,900000",
 		full: "--rounds 3", smoke: "--keys 2 " + tinyRuns},
 	{name: "overload", minutes: 3, troupeOnly: true, write: from(writeScenarios), command: "scenario --servers 3 --scenarios overload",
 		full: "--rounds 3 --for 12s", smoke: "--rounds 1 --for 1s --loads big-reads"},
@@ -81,6 +81,9 @@ func (p part) arguments(o options) []string {
 	targets := "troupe"
 	if o.measuresZooKeeper(p) {
 		targets += ",apache"
+		if !strings.Contains(p.command, withTLS) { // with TLS, that target has Netty already
+			targets += ",apache-netty"
+		}
 	}
 	return strings.Fields(fmt.Sprintf("bench %s %s --target %s", p.command, size, targets))
 }

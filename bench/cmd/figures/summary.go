@@ -12,63 +12,93 @@ import (
 	"troupe/bench/report"
 )
 
-// headlines are the rows of the README's table, by the part that they summarize.
-var headlines = []part{
-	{name: "throughput", write: from(summarizeThroughput)},
-	{name: "throughput-tls", write: from(summarizeThroughput)},
-	{name: "latency", write: from(summarizeLatency)},
-	{name: "failover", write: from(summarizeFailover)},
-	{name: "footprint", write: from(summarizeFootprint)},
+// headlines are the README's tables. Their rows summarize the parts of the same name.
+var headlines = []struct {
+	headings []string
+	parts    []part
+}{
+	{[]string{"throughput, Troupe ÷ ZooKeeper", "a lone client", "50 concurrent clients", "10 pipelined clients"}, []part{
+		{name: "throughput", write: from(summarizeThroughput)},
+		{name: "throughput-tls", write: from(summarizeThroughput)},
+	}},
+	{[]string{"lower is better", "Troupe / ZooKeeper"}, []part{
+		{name: "latency", write: from(summarizeLatency)},
+		{name: "failover", write: from(summarizeFailover)},
+		{name: "footprint", write: from(summarizeFootprint)},
+	}},
 }
 
 func writeSummary(b *report.Markdown, all results, _ string) error {
 	var sources []string
-	b.Header("", "Troupe / ZooKeeper")
-	for _, p := range headlines {
-		header, err := read[report.Header](all, p.name)
-		if errors.Is(err, fs.ErrNotExist) {
-			continue
+	choice := "Parentheses name ZooKeeper's transport: the better of NIO and Netty for that figure."
+	for _, table := range headlines {
+		b.Header(table.headings...)
+		for _, p := range table.parts {
+			header, err := read[report.Header](all, p.name)
+			if errors.Is(err, fs.ErrNotExist) {
+				continue
+			}
+			if err := errors.Join(err, p.write(b, all, p.name)); err != nil {
+				return err
+			}
+			if source := systemsAndMachine(*header); !slices.Contains(sources, source) {
+				sources = append(sources, source)
+			}
+			if lacksNetty(*header) {
+				choice = "Parentheses name ZooKeeper's transport. Not every figure was measured with Netty, which can be faster than the default, NIO."
+			}
 		}
-		if err := errors.Join(err, p.write(b, all, p.name)); err != nil {
-			return err
-		}
-		if source := systemsAndMachine(*header); !slices.Contains(sources, source) {
-			sources = append(sources, source)
-		}
+		b.WriteByte('\n')
 	}
-	fmt.Fprintf(b, "\n%s, which three servers and their clients share.", strings.Join(sources, "; "))
+	fmt.Fprintf(b, "%s, which three servers and their clients share. %s", strings.Join(sources, "; "), choice)
 	return nil
 }
 
-// summarizeThroughput gives the range of the ratios over all kinds of clients.
+// lacksNetty reports whether ZooKeeper has run only with NIO.
+func lacksNetty(h report.Header) bool {
+	return !strings.Contains(h.Command, load.ApacheNetty) && !strings.Contains(h.Command, withTLS)
+}
+
+// summarizeThroughput writes a row for reads and one for writes, with a cell for each of load.ConcurrencyLevels.
 func summarizeThroughput(b *report.Markdown, r *load.Report) {
-	ratios := make(map[load.Workload][]float64)
-	for _, row := range r.Rows {
-		ratios[row.Workload] = append(ratios[row.Workload], report.Median(row.RatiosByRound(load.Troupe, load.Apache)))
+	suffix := ""
+	if r.Settings.TLS {
+		suffix = " with TLS"
 	}
-	reads := report.SpreadOf(ratios[load.Get])
-	writes := report.SpreadOf(ratios[load.Set])
-	b.Rowf("throughput, %s | reads %.1f to %.1f times, writes %.1f to %.1f times", encryption(r.Settings), reads.Low, reads.High, writes.Low, writes.High)
+	cells := map[load.Workload][]string{load.Get: {"reads" + suffix}, load.Set: {"writes" + suffix}}
+	for _, row := range r.Rows {
+		cells[row.Workload] = append(cells[row.Workload], compareRates(row, r.Settings).headline())
+	}
+	b.Row(cells[load.Get]...)
+	b.Row(cells[load.Set]...)
 }
 
 func summarizeLatency(b *report.Markdown, r *load.Report) {
-	targets := r.Rows[0].Targets
-	b.Rowf("p99 at %s requests per second | reads %s ms, writes %s ms", report.FormatNumber(r.Settings.Rate),
-		pair(targets, func(t *load.TargetSamples) float64 { return t.Median.ReadP99 / 1000 }),
-		pair(targets, func(t *load.TargetSamples) float64 { return t.Median.WriteP99 / 1000 }))
+	compare := func(metric func(*load.Sample) float64) string {
+		c := make(costs)
+		for _, t := range r.Rows[0].Targets {
+			c[t.Target] = t.Spread(metric)
+		}
+		return c.compare(r.Settings.TLS)
+	}
+	b.Rowf("p99 at %s requests per second, ms | reads %s; writes %s", report.FormatNumber(r.Settings.Rate), compare(readP99), compare(writeP99))
 }
 
 func summarizeFailover(b *report.Markdown, r *failover.Report) {
 	for _, row := range r.Rows {
-		if row.Fault == failover.KillLeader {
-			b.Rowf("write outage when the leader is killed | %s ms", pair(row.Targets, func(t *failover.TargetSamples) float64 { return outage(t).Median }))
+		if row.Fault != failover.KillLeader {
+			continue
 		}
+		c := make(costs)
+		for _, t := range row.Targets {
+			c[t.Target] = outage(&t)
+		}
+		b.Row("write outage when the leader is killed, ms", c.compare(false))
 	}
 }
 
 func summarizeFootprint(b *report.Markdown, r *load.Report) {
 	f := r.Footprint
-	b.Rowf("memory of a standalone server | %s MiB, plus %s bytes per znode after a restart",
-		pair(f.Targets, func(t *load.TargetFootprint) float64 { return mebibytes(t.EmptyRSS) }),
-		pair(f.Targets, func(t *load.TargetFootprint) float64 { return f.BytesPerZnode(t.RestartedRSS, t.EmptyRSS) }))
+	b.Row("memory of an empty standalone server, MiB", compareFootprint(f, func(t *load.TargetFootprint) float64 { return mebibytes(t.EmptyRSS) }))
+	b.Row("bytes per znode after a restart", compareFootprint(f, func(t *load.TargetFootprint) float64 { return f.BytesPerZnode(t.RestartedRSS, t.EmptyRSS) }))
 }

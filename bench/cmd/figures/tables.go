@@ -41,22 +41,6 @@ func pair[Target any](targets []Target, value func(*Target) float64) string {
 
 func rate(t *load.TargetSamples) float64 { return t.Median.OpsPerSecond }
 
-// ratio compares Troupe's rate with ZooKeeper's, round by round, without the lowest and the highest fifth of the rounds.
-func ratio(row load.WorkloadResults) string {
-	ratios := slices.Sorted(slices.Values(row.RatiosByRound(load.Troupe, load.Apache)))
-	outliers := len(ratios) / 5
-	spread := report.SpreadOf(ratios[outliers : len(ratios)-outliers])
-	text := spread.String()
-	isClose := spread.Median > 0.9 && spread.Median < 1.1
-	if isClose || spread.Overlaps(report.Spread{Low: 1, High: 1}) {
-		text += ", a tie"
-	}
-	if slices.ContainsFunc(row.Targets, func(t load.TargetSamples) bool { return t.Drifts }) {
-		text += " †"
-	}
-	return text
-}
-
 func writeSweep(b *report.Markdown, all results, part string) error {
 	r, err := sweep.ReadFiles(all.file(part))
 	if err != nil {
@@ -96,37 +80,45 @@ func writeModelCheck(b *report.Markdown, all results, part string) error {
 }
 
 func writeThroughput(b *report.Markdown, r *load.Report) {
-	b.Header(encryption(r.Settings), "ops/s", "ratio", "p99, ms", "CPU time, µs/op")
+	b.Header(encryption(r.Settings), "against", "ops/s", "ratio", "p99, ms", "CPU time, µs/op")
 	for _, row := range r.Rows {
-		b.Row(fmt.Sprintf("%s, %s", row.Workload, row.Concurrency), pair(row.Targets, rate), ratio(row),
-			pair(row.Targets, func(t *load.TargetSamples) float64 { return t.Median.P99 / 1000 }),
-			pair(row.Targets, func(t *load.TargetSamples) float64 { return t.Median.ServerCPU }))
+		c := compareRates(row, r.Settings)
+		b.Row(fmt.Sprintf("%s, %s", row.Workload, row.Concurrency), c.against, pair(c.targets, rate), c.cell(),
+			pair(c.targets, func(t *load.TargetSamples) float64 { return t.Median.P99 / 1000 }),
+			pair(c.targets, func(t *load.TargetSamples) float64 { return t.Median.ServerCPU }))
 	}
 	b.WriteByte('\n')
 	writeSource(b, r.Header, timedRuns(r.Settings))
 }
 
+func readP99(s *load.Sample) float64 { return s.ReadP99 / 1000 }
+
+func writeP99(s *load.Sample) float64 { return s.WriteP99 / 1000 }
+
 func writeLatency(b *report.Markdown, r *load.Report) {
 	b.Header(encryption(r.Settings), "p99 of reads, ms", "p99 of writes, ms")
 	for _, t := range r.Rows[0].Targets {
-		b.Rowf("%s | %s | %s", load.DisplayName(t.Target),
-			t.Spread(func(s *load.Sample) float64 { return s.ReadP99 / 1000 }),
-			t.Spread(func(s *load.Sample) float64 { return s.WriteP99 / 1000 }))
+		b.Rowf("%s | %s | %s", systemName(t.Target, r.Settings.TLS), t.Spread(readP99), t.Spread(writeP99))
 	}
 	b.WriteByte('\n')
 	writeSource(b, r.Header, timedRuns(r.Settings))
 }
 
 func writeIdle(b *report.Markdown, r *load.IdleReport) {
-	b.Table(r.Table())
+	headings, rows := r.Table()
+	for i, target := range r.Targets {
+		headings[1+i] = systemName(target, false)
+	}
+	b.Table(headings, rows)
 	writeSource(b, r.Header, fmt.Sprintf("1 run of %v s", r.MeasuredSeconds))
 }
 
 func writeLargeValues(b *report.Markdown, r *load.LargeValuesReport) {
-	b.Header("servers", "value", "writes/s", "ratio", "bytes written per byte of data")
+	b.Header("servers", "value", "against", "writes/s", "ratio", "bytes written per byte of data")
 	for _, row := range r.Rows {
-		b.Rowf("%d | %d KB | %s | %s | %s", row.Servers, row.ValueBytes/1000,
-			pair(row.Targets, rate), ratio(row.WorkloadResults), pair(row.Targets, row.WriteAmplification))
+		c := compareRates(row.WorkloadResults, r.Settings)
+		b.Rowf("%d | %d KB | %s | %s | %s | %s", row.Servers, row.ValueBytes/1000,
+			c.against, pair(c.targets, rate), c.cell(), pair(c.targets, row.WriteAmplification))
 	}
 	b.WriteByte('\n')
 	writeSource(b, r.Header, timedRuns(r.Settings))
@@ -134,11 +126,21 @@ func writeLargeValues(b *report.Markdown, r *load.LargeValuesReport) {
 
 func mebibytes(bytes int64) float64 { return float64(bytes) / (1 << 20) }
 
+func once(value float64) report.Spread { return report.SpreadOf([]float64{value}) }
+
+func compareFootprint(f *load.Footprint, value func(*load.TargetFootprint) float64) string {
+	c := make(costs)
+	for _, t := range f.Targets {
+		c[t.Target] = once(value(&t))
+	}
+	return c.compare(false)
+}
+
 func writeFootprint(b *report.Markdown, r *load.Report) {
 	f := r.Footprint
 	filled := fmt.Sprintf("%s znodes of %d bytes", humanize.Comma(int64(f.Znodes)), f.DataBytes)
 	b.Header("one server", "Troupe / ZooKeeper")
-	row := func(name string, value func(*load.TargetFootprint) float64) { b.Row(name, pair(f.Targets, value)) }
+	row := func(name string, value func(*load.TargetFootprint) float64) { b.Row(name, compareFootprint(f, value)) }
 	row("resident memory, empty, MiB", func(t *load.TargetFootprint) float64 { return mebibytes(t.EmptyRSS) })
 	row("with "+filled, func(t *load.TargetFootprint) float64 { return mebibytes(t.FilledRSS) })
 	row("the same after a restart", func(t *load.TargetFootprint) float64 { return mebibytes(t.RestartedRSS) })
@@ -158,7 +160,7 @@ func writeFailover(b *report.Markdown, r *failover.Report) {
 	b.Header("fault", "system", "time without writes, ms")
 	for _, row := range r.Rows {
 		for _, t := range row.Targets {
-			b.Rowf("%s | %s | %s", row.Fault, load.DisplayName(t.Target), outage(&t))
+			b.Rowf("%s | %s | %s", row.Fault, systemName(t.Target, false), outage(&t))
 		}
 	}
 	b.WriteByte('\n')

@@ -1,0 +1,51 @@
+package main
+
+import (
+	"testing"
+
+	"troupe/bench/load"
+)
+
+func TestCompareRates_TakesTheFasterZooKeeperAndAgreesWithItsRates(t *testing.T) {
+	type rates = []float64
+	for want, c := range map[string]struct {
+		troupe, nio, netty rates
+		tls                bool
+	}{
+		"600 / 300: 2.00; 2.0 times (Netty)":  {troupe: rates{600}, nio: rates{100}, netty: rates{300}},
+		"600 / 800: 0.75; 0.8 times (NIO)":    {troupe: rates{600}, nio: rates{800}, netty: rates{300}},
+		"600 / 200: 3.00; 3.0 times (Netty)":  {troupe: rates{600}, nio: rates{200}, tls: true},
+		"630 / 600: 1.05, a tie; a tie (NIO)": {troupe: rates{630}, nio: rates{600}},
+		// The median of the rounds' ratios is 0.90.
+		"800 / 500: 1.60 (0.50 to 1.60), a tie; a tie (NIO)": {troupe: rates{200, 800, 900}, nio: rates{400, 500, 1000}},
+		"600 / 300: 2.00 (2.00 to 2.00); 2.0 times (NIO)":    {troupe: rates{600, 600, 100, 600, 600}, nio: rates{300, 300, 300, 300, 300}},
+	} {
+		var row load.WorkloadResults
+		for name, all := range map[string]rates{load.Troupe: c.troupe, load.Apache: c.nio, load.ApacheNetty: c.netty} {
+			runs := load.TargetSamples{Target: name}
+			for _, rate := range all {
+				runs.Add(load.Sample{OpsPerSecond: rate, ServerCPU: 1})
+			}
+			if all != nil {
+				row.Targets = append(row.Targets, runs)
+			}
+		}
+		found := compareRates(row, load.Settings{TLS: c.tls})
+		if got := pair(found.targets, rate) + ": " + found.cell() + "; " + found.headline(); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+func TestCosts_TakeTheBetterZooKeeper(t *testing.T) {
+	for want, c := range map[string]costs{
+		"100":                    {load.Troupe: once(100)},
+		"100 / 200 (Netty)":      {load.Troupe: once(100), load.Apache: once(300), load.ApacheNetty: once(200)},
+		"100 / 105 (NIO), a tie": {load.Troupe: once(100), load.Apache: once(105), load.ApacheNetty: once(200)},
+		"100 / 300 (NIO), a tie": {load.Troupe: once(100), load.Apache: {Median: 300, Low: 90, High: 400}},
+	} {
+		if got := c.compare(false); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
