@@ -81,8 +81,8 @@ func (t Terminal) paragraph(label, text string) string {
 
 const spreadPattern = `\([\d.,]+ to [\d.,]+\)`
 
-// unbreakable matches what stays on one line: a command to copy, a spread, a percentage, or a word.
-var unbreakable = regexp.MustCompile(`troupe cli .*|` + spreadPattern + `|\S+ %\S*|\S+`)
+// unbreakable matches what stays on one line: a command to copy, a spread, a number with its unit, or a word.
+var unbreakable = regexp.MustCompile(`troupe cli .*|` + spreadPattern + `|\S+ %\S*|\d+ \pL\S*|\S+`)
 
 func wrap(text string, width int) (lines []string) {
 	for _, word := range unbreakable.FindAllString(text, -1) {
