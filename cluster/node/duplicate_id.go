@@ -62,7 +62,7 @@ func (m *Machine) withholdsVote() bool { return len(m.awaited) > 0 || len(m.clai
 // beginDuplicateCheck makes the first vote wait for the other voters. A server without a cluster id has no vote that a
 // copy could share.
 func (m *Machine) beginDuplicateCheck(f LocalState) {
-	if m.o.ProcessID == 0 || f.ClusterID() == "" || f.Imported {
+	if m.o.ProcessID == 0 || f.StoredClusterID == "" || f.Imported {
 		return
 	}
 	for _, id := range f.Config.AllVoters() {
@@ -100,7 +100,7 @@ func (m *Machine) probeDuplicates(f LocalState) (out []Effect) {
 func (m *Machine) checkDuplicate(f LocalState, address string, peer *peermsg.SplitBrainInfo) []Effect {
 	withheld := m.withholdsVote()
 	self := m.Status().Lineage(f)
-	sameCluster := peer != nil && self.ClusterID != "" && peer.ClusterID == self.ClusterID && !peer.Fenced
+	sameCluster := peer != nil && !peer.Fenced && isOfOwnEnsemble(f, self, *peer)
 	// A member that has answered is awaited until its link is up, so that the election includes it.
 	maps.DeleteFunc(m.awaited, func(id wire.ServerID, at string) bool {
 		memberAnswered := sameCluster && id == peer.Server && id != m.o.Self
@@ -118,6 +118,26 @@ func (m *Machine) checkDuplicate(f LocalState, address string, peer *peermsg.Spl
 		m.noteClaim(self, *peer)
 	}
 	return m.reconsiderVote(withheld)
+}
+
+// isOfOwnEnsemble reports whether peer belongs to the ensemble that this server's disk comes from.
+//
+// A disk that was copied before the first write, or before the first write after a restore, announces no cluster id. It has
+// a provisional one if it has had a leader. Otherwise only its membership tells: both must list a member at the same
+// address. The peer itself does not count, because a server of another ensemble may have taken over its address.
+func isOfOwnEnsemble(f LocalState, self, peer peermsg.SplitBrainInfo) bool {
+	switch {
+	case peer.ClusterID != "" && peer.ClusterID == f.StoredClusterID:
+		return true
+	case self.ClusterID != "" || !SameCluster(f.ClusterID(), peer.ClusterID):
+		return false
+	}
+	for id, address := range self.CommittedAddresses {
+		if id != peer.Server && address != "" && address == peer.CommittedAddresses[id] {
+			return true
+		}
+	}
+	return false
 }
 
 // isDuplicateOf reports whether this process must leave its id to the process that has answered at address.
@@ -163,6 +183,9 @@ func (m *Machine) PeerShutDown(id wire.ServerID) {
 
 // isOldCopy reports whether peer runs from an old copy of the disk of a member that is restarting.
 func isOldCopy(self, peer peermsg.SplitBrainInfo) bool {
+	if acceptsWrites(peer) || !SameCluster(self.ClusterID, peer.ClusterID) {
+		return false
+	}
 	return peer.LastZxid < self.RestartingMembers[peer.Server] && peer.Address != self.CommittedAddresses[peer.Server]
 }
 

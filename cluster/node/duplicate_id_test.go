@@ -78,6 +78,37 @@ func TestDuplicate_YieldsToTheProcessAtItsCommittedAddress(t *testing.T) {
 	}
 }
 
+func TestDuplicate_CopyWithoutAFinalClusterIDYieldsOnlyToItsOwnEnsemble(t *testing.T) {
+	for name, c := range map[string]struct {
+		storedID, twinsID     string
+		restored, listsOthers bool
+		yields                bool
+	}{
+		"before the first write":           {storedID: "e", twinsID: "e", listsOthers: true, yields: true},
+		"before the first leader":          {twinsID: "e", yields: true},
+		"the first leader has failed":      {storedID: "abandoned", twinsID: "e", yields: true},
+		"after a restore":                  {restored: true, twinsID: "zookeeper-e", yields: true},
+		"the original has no write either": {restored: true, yields: true},
+		"another ensemble has the address": {twinsID: "other", listsOthers: true},
+		"a restore replaces the twin":      {restored: true, twinsID: "e"},
+	} {
+		m := startMember(true)
+		m.state.AppliedZxid = 0
+		m.state.LastZxid = 0
+		m.state.StoredClusterID = c.storedID
+		m.state.Imported = c.restored
+		twin := twinLineage()
+		twin.ClusterID = c.twinsID
+		twin.CommittedAddresses = m.state.CommittedAddresses
+		if c.listsOthers {
+			twin.CommittedAddresses = map[wire.ServerID]string{self: "committed", 1: "x", 2: "y"}
+		}
+		if got := has[ReportFenced](m.answer("committed", twin)); got != c.yields {
+			t.Errorf("%s: fenced = %t, want %t", name, got, c.yields)
+		}
+	}
+}
+
 func TestDuplicate_MovedMemberDoesNotYieldToAnOldCopy(t *testing.T) {
 	m := startMember(true)
 	old := with(twinLineage(), func(l *peermsg.SplitBrainInfo) { l.AppliedZxid, l.LastZxid = z(1, 40), z(1, 40) })
@@ -135,11 +166,17 @@ func TestDuplicate_OldCopyDoesNotTakeThePlaceOfARestartingMember(t *testing.T) {
 	verdict := func(address string, last wire.Zxid) LineageVerdict {
 		peer := with(grownLineage(), func(l *peermsg.SplitBrainInfo) {
 			l.Address, l.AppliedZxid, l.LastZxid, l.ConfigVersion, l.Serving = address, last, last, 0, false
+			if last == 0 {
+				l.ClusterID = ""
+			}
 		})
 		return CompareLineage(m.Status().Lineage(m.state), peer)
 	}
 	if got := verdict("elsewhere", z(1, 40)); got != DuplicateProcess {
 		t.Errorf("an old copy at another address: verdict = %d, want DuplicateProcess", got)
+	}
+	if got := verdict("elsewhere", 0); got != DuplicateProcess {
+		t.Errorf("a copy from before the first write: verdict = %d, want DuplicateProcess", got)
 	}
 	if moved, rolledBack := verdict("elsewhere", z(1, 50)), verdict("b", z(1, 40)); moved != Compatible || rolledBack != Compatible {
 		t.Errorf("verdicts = %d for the moved member and %d for the member at its address, want Compatible", moved, rolledBack)

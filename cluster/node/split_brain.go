@@ -43,7 +43,7 @@ func CompareLineage(self, peer peermsg.SplitBrainInfo) LineageVerdict {
 	eitherAcceptsWrites := acceptsWrites(self) || acceptsWrites(peer)
 	listEachOther := listsAddressOf(self, peer) && listsAddressOf(peer, self)
 	switch {
-	case self.Duplicate || peer.Duplicate:
+	case self.Duplicate, peer.Duplicate, isOldCopy(self, peer):
 		return DuplicateProcess
 	case self.Fenced && peer.Fenced:
 		return Compatible
@@ -70,9 +70,6 @@ func CompareLineage(self, peer peermsg.SplitBrainInfo) LineageVerdict {
 
 // compareSameCluster compares two servers that have the same cluster id.
 func compareSameCluster(self, peer peermsg.SplitBrainInfo) LineageVerdict {
-	if isOldCopy(self, peer) && !acceptsWrites(peer) {
-		return DuplicateProcess
-	}
 	behind := lacksConfig(self, peer)
 	ahead := lacksConfig(peer, self)
 	related := listsAddressOf(peer, self) || configLeadsTo(self, peer)

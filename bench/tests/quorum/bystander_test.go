@@ -92,14 +92,25 @@ func TestSplitBrain_WrongAddressStopsNeitherEnsemble(t *testing.T) {
 }
 
 func TestDuplicate_CopyOfARunningMemberNeverVotes(t *testing.T) {
+	testCopyNeverVotes(t, func(m *managed) {
+		m.put(0, mark)
+		m.wantEqualTrees(0, 1, 2)
+	})
+}
+
+func TestDuplicate_CopyFromBeforeTheFirstWriteNeverVotes(t *testing.T) {
+	testCopyNeverVotes(t, func(*managed) {})
+}
+
+// testCopyNeverVotes copies the disk of a new ensemble's member after prepare, and starts the copy beside the member.
+func testCopyNeverVotes(t *testing.T, prepare func(*managed)) {
 	servertest.SkipUnlessLong(t)
 	servertest.ExpectAlarms(t, "duplicate_id")
 	t.Parallel()
 	m := manage(t, 4)
 	m.setAddresses(m.at[:3]...)
 	m.up(0, 1, 2)
-	m.put(0, mark)
-	m.wantEqualTrees(0, 1, 2)
+	prepare(m)
 	m.stop(2)
 	require.NoError(t, os.RemoveAll(m.data(3)))
 	require.NoError(t, os.CopyFS(m.data(3), os.DirFS(m.data(2))))
