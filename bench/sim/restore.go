@@ -64,9 +64,8 @@ func (w *world) restoreBackup(nodes []*node, empty bool) {
 		if !empty && oldDisk.ensemble != "" {
 			d.replaced = append(slices.Clone(oldDisk.replaced), oldDisk.ensemble)
 		}
-		if p := oldDisk.memberState; !empty && p.ServerID != 0 && !p.HasLeft && !p.Leaving && w.o.PlantedBug != RestoreDropsID {
-			d.memberState = bootstrap.MemberState{DiskID: p.DiskID, ServerID: p.ServerID, Config: p.Config, InitialCluster: p.InitialCluster,
-				EnsembleExists: p.EnsembleExists}
+		if p := oldDisk.memberState; !empty && w.o.PlantedBug != RestoreDropsID {
+			d.memberState = p.AfterRestore(len(w.parseConfig(p.Config).list.Servers))
 		} else if w.o.PlantedBug == RestoreDropsID && n.selfManaged {
 			d.memberState = bootstrap.MemberState{ServerID: 1, Config: fmt.Sprintf("server.1=%s:3888:participant;2181\n", n.address())}
 		}

@@ -25,6 +25,7 @@ type Bootstrapper struct {
 	info         peermsg.NodeInfo
 	promised     InitialCluster
 	ensembleSeen bool // a member of an ensemble has answered; from then on, this server only joins
+	formerSize   int
 	trustEmpty   bool
 }
 
@@ -33,6 +34,10 @@ type Options struct {
 	NodeInfo               peermsg.NodeInfo // this server's own answer to discovery probes
 	PromisedInitialCluster InitialCluster   // the initial membership that this server has promised before a restart
 	EnsembleExists         bool             // this server has learned before a restart that an ensemble exists
+	// FormerSize is the size of the ensemble that this server had left before a restore, or 0. The server bootstraps no smaller
+	// one, because the other members keep their ids, and need no bootstrap to serve. For example, the first of three servers
+	// still has ensemble.size=1, and would otherwise lead beside the other two.
+	FormerSize int
 	// TrustEmptyServers lets an empty server take the id, and so the vote, of a member whose disk is lost.
 	TrustEmptyServers bool
 }
@@ -40,7 +45,8 @@ type Options struct {
 // New returns a Bootstrapper.
 func New(o Options) *Bootstrapper {
 	o.NodeInfo.InitialCluster = string(o.PromisedInitialCluster)
-	return &Bootstrapper{info: o.NodeInfo, promised: o.PromisedInitialCluster, ensembleSeen: o.EnsembleExists, trustEmpty: o.TrustEmptyServers}
+	return &Bootstrapper{info: o.NodeInfo, promised: o.PromisedInitialCluster, ensembleSeen: o.EnsembleExists,
+		formerSize: o.FormerSize, trustEmpty: o.TrustEmptyServers}
 }
 
 // NodeInfo returns this server's answer to discovery probes.
@@ -144,6 +150,8 @@ func (b *Bootstrapper) Step(r DiscoveryRound) Step {
 	case len(missing) > 0:
 		b.info.DiscoveredDiskIDs = nil
 		return Wait{Cause: PeersUnreachable, Addresses: missing, Detail: firstError(r), Count: b.info.EnsembleSize}
+	case len(servers)+1 < b.formerSize:
+		return Wait{Cause: MembersUnreachable}
 	case b.info.HasData:
 		return b.seedFromStandalone(servers, r.InStartupGrace)
 	}

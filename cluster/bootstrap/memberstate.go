@@ -16,6 +16,7 @@ type MemberState struct {
 	Config, InitialCluster           string
 	EnsembleExists, Leaving, HasLeft bool
 	AbsentVoters                     string
+	FormerSize                       int
 }
 
 // Bootstrapper returns the Bootstrapper of a server that is not a member. info has the fields that are not persisted.
@@ -23,7 +24,21 @@ func (m *MemberState) Bootstrapper(info peermsg.NodeInfo, trustEmpty bool) *Boot
 	info.DiskID = m.DiskID
 	info.ID = m.ServerID
 	return New(Options{NodeInfo: info, PromisedInitialCluster: InitialCluster(m.InitialCluster),
-		EnsembleExists: m.EnsembleExists || m.HasLeft, TrustEmptyServers: trustEmpty})
+		EnsembleExists: m.EnsembleExists || m.HasLeft, FormerSize: m.FormerSize, TrustEmptyServers: trustEmpty})
+}
+
+// AfterRestore returns what a server keeps when a backup replaces its data. size is the number of members in Config.
+//
+// A server that was leaving keeps no id: the others may have committed its removal, and it could outvote them by its own,
+// older membership. It does remember that there were others: see Options.FormerSize.
+func (m *MemberState) AfterRestore(size int) MemberState {
+	switch {
+	case m.ServerID == 0:
+		return MemberState{FormerSize: m.FormerSize}
+	case m.HasLeft || m.Leaving:
+		return MemberState{FormerSize: size}
+	}
+	return *m
 }
 
 // RecordStep applies a Bootstrapper's decision to the state.
@@ -40,6 +55,7 @@ func (m *MemberState) RecordStep(s Step) {
 		m.InitialCluster = string(s.InitialCluster)
 		m.Leaving = m.HasLeft
 		m.HasLeft = false
+		m.FormerSize = 0
 	}
 }
 

@@ -119,6 +119,26 @@ func TestRestore_ServerRestoredAloneIsRejectedUntilUndone(t *testing.T) {
 	m.awaitMembership(0, m.at...)
 }
 
+func TestRestore_FormerMemberBootstrapsAloneOnlyOnceEmptied(t *testing.T) {
+	servertest.SkipUnlessLong(t)
+	t.Parallel()
+	m, backup := withBackup(t)
+	m.expect(0, true, "has left the ensemble", "ensemble", "leave")
+	m.stop(0, 1, 2)
+	m.setAddresses(m.at[0])
+	m.lines = func(int) []string { return []string{"ensemble.size=1"} }
+	for range 2 { // the second restore finds a server without an id
+		m.expect(0, true, "does not bootstrap a smaller one", "restore", "--from", backup, "--replace")
+		m.startWithoutWaiting(0)
+		m.awaitStatusText(0, "Code: members_unreachable")
+		m.stop(0)
+	}
+	m.empty(0)
+	m.restore(backup, 0)
+	m.up(0)
+	m.wantPaths(backedUp, 0)
+}
+
 func TestRestore_SelfManagedEnsembleRestoresOntoEmptyDisks(t *testing.T) {
 	servertest.SkipUnlessLong(t)
 	thoroughOnly(t)

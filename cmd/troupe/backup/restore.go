@@ -51,6 +51,8 @@ type RestoreResult struct {
 	Membership MembershipDiff
 	// ServerID is the server id that a member of a self-managed ensemble keeps; 0 if it has to bootstrap or join.
 	ServerID wire.ServerID
+	// FormerSize is the size of the self-managed ensemble that the server has left, or 0. It bootstraps no smaller one.
+	FormerSize int
 	// RevertedEarlierRestore means that this restore has reverted an earlier one whose data were never served, so the server's files
 	// are exactly as they were before.
 	RevertedEarlierRestore bool

@@ -7,8 +7,10 @@ import (
 	"time"
 
 	"troupe/actors/config"
+	"troupe/actors/config/serverlist"
 	"troupe/actors/data/tree/znode"
 	"troupe/actors/ensemble/takeover"
+	"troupe/cluster/bootstrap"
 	"troupe/persistence"
 	"troupe/persistence/metadata"
 	"troupe/wire"
@@ -45,6 +47,7 @@ func (r *restoreRun) stage(rebuilt *takeover.RestoredTree, aside string) (err er
 		return err
 	}
 	r.done.Znodes, r.done.ServerID = tree.Counts().Nodes, identity.ServerID
+	r.done.FormerSize = identity.FormerSize
 	record := metadata.RestoreRecord{RestorePoint: r.restorePoint(tree, rebuilt.Zxid), ReplacedDataDir: r.existingData.unusedRestore.ReplacedDataDir,
 		Ancestors: r.lineage, Predecessors: r.existingData.replaces, ReplacedZxids: r.existingData.replacedZxids(), Origin: r.origin(tree, rebuilt.Zxid)}
 	if r.existingData.hasData && r.existingData.unusedRestore.ID == "" {
@@ -52,7 +55,7 @@ func (r *restoreRun) stage(rebuilt *takeover.RestoredTree, aside string) (err er
 	}
 	err = errors.Join(metadata.SetRetiredClusterIDs(r.staged.DataDir, o.Files, r.existingData.clusterIDs),
 		metadata.SaveRestoreRecord(r.staged.DataDir, o.Files, record))
-	if err == nil && identity.ServerID != 0 {
+	if err == nil && identity != (metadata.Membership{}) {
 		err = metadata.SetMembership(r.staged.DataDir, o.Files, identity)
 	}
 	return err
@@ -97,22 +100,22 @@ func (r *restoreRun) identity() metadata.Membership {
 	if r.fromOwnData() && r.movedData.identity.ServerID != 0 {
 		m, logged = r.movedData.identity, r.movedData.Membership
 	}
-	if hasMember(logged, m.ServerID) { // the membership file is written after the log, and may lag behind it
+	if m.ServerID != 0 && hasMember(logged, m.ServerID) { // the membership file is written after the log, and may lag behind it
 		m.Config = logged
 	}
 	return m
 }
 
-// identityOf returns the stored identity of a member of a self-managed ensemble, or the zero value for any other server.
-// A server that was leaving keeps no identity either: the others may have committed its removal, and it could outvote
-// them by its own, older membership.
+// identityOf returns what a restore keeps of the identity of a self-managed server, or the zero value for any other server.
 func identityOf(cfg *config.Config) (metadata.Membership, error) {
 	if !cfg.Gather.Enabled() {
 		return metadata.Membership{}, nil
 	}
 	m, err := metadata.MembershipOf(cfg.DataDir, nil)
-	if err != nil || m.ServerID == 0 || m.HasLeft || m.Leaving {
+	if err != nil {
 		return metadata.Membership{}, err
 	}
-	return m, nil
+	list, err := serverlist.Parse(m.Config)
+	state := bootstrap.MemberState(m)
+	return metadata.Membership(state.AfterRestore(len(list.Servers))), err
 }
