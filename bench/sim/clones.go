@@ -9,6 +9,9 @@ import (
 
 // This file has the operator's mistakes that leave copies of disks, or retired machines, running beside the ensemble.
 
+// cloneStartTime is how long a copy may take to find its original.
+const cloneStartTime = 2 * time.Second
+
 // clone starts a copy of a server's disk and configuration at another address.
 func (w *world) clone(n *node, d disk) *node {
 	c := w.spare()
@@ -23,8 +26,8 @@ func (w *world) clone(n *node, d disk) *node {
 }
 
 // cloneServer starts an old copy of n's disk.
-func (w *world) cloneServer(n *node) *node {
-	c := w.clone(n, pick(w, w.snapshots[n]))
+func (w *world) cloneServer(n *node, d disk) *node {
+	c := w.clone(n, d)
 	if c != nil {
 		w.watchOriginal(n, c)
 		// A copy of a former sole voter needs nobody's vote, and a restored ensemble is not its own any more.
@@ -33,12 +36,31 @@ func (w *world) cloneServer(n *node) *node {
 	return c
 }
 
+// cloneUnwritten starts a copy of n's disk from before its first record; the seed says how many disk writes before. The copy
+// gets a DNS record, since the members would not believe the address of a caller without a cluster id.
+func (w *world) cloneUnwritten(n *node) *node {
+	all := w.unwritten[n]
+	c := w.cloneServer(n, all[len(all)-1-int(w.o.Seed%uint64(len(all)))])
+	if c != nil {
+		w.dnsRecords = append(slices.Clip(w.dnsRecords), c.address())
+	}
+	return c
+}
+
+// snapshotIfUnwritten keeps each state that a member's disk has before its first record.
+func (w *world) snapshotIfUnwritten(d *disk) {
+	if last, _ := d.log.last(); last == 0 && w.operatorState != nil && w.plan.includes(CloneBeforeFirstWrite) {
+		w.unwritten[d.node] = append(w.unwritten[d.node], d.clone())
+	}
+}
+
 // watchOriginal protects a member that goes on serving while its copy starts: that copy must never displace it.
 func (w *world) watchOriginal(original, c *node) {
 	inc, cloneInc, faults := original.incarnation, c.incarnation, w.result.Faults
-	w.after(2*time.Second, func() {
+	w.after(cloneStartTime, func() {
 		undisturbed := original.incarnation == inc && c.incarnation == cloneInc && w.result.Faults == faults && !w.splitBrainPossible && !w.damaged[original]
-		if undisturbed && original.serving && original.id == c.id && original.disk.ensemble == c.disk.ensemble {
+		sameEnsemble := original.disk.ensemble == c.disk.ensemble || w.plan.includes(CloneBeforeFirstWrite)
+		if undisturbed && original.serving && original.id == c.id && sameEnsemble {
 			c.startedBesideOriginal = true
 		}
 	})

@@ -184,6 +184,7 @@ func (d *disk) runNextOp() {
 		d.busy = false
 		done := d.queue[:k]
 		d.queue = d.queue[k:]
+		d.w.snapshotIfUnwritten(d)
 		for i := range done {
 			d.makeDurable(&done[i])
 		}

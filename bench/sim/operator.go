@@ -46,6 +46,7 @@ const spareMachines = 2
 type operatorState struct {
 	plan               OperatorPlan
 	snapshots          map[*node][]disk         // volume snapshots, oldest first
+	unwritten          map[*node][]disk         // volume snapshots from before the first record
 	damaged            map[*node]bool           // servers that a mistake has taken out of the ensemble, or rolled back
 	splitBrainPossible bool                     // some server could not find the ensemble, so that a split brain was possible
 	backup             *state                   // a backup taken before the operator's first mistake
@@ -75,7 +76,7 @@ func (w *world) drawPlan() OperatorPlan {
 // configureOperating sets the parameters of the scenario OperatorMistakes. It disables random faults and ordinary
 // clients; the only writes come from world.write.
 func (w *world) configureOperating(voters, observers *int) {
-	w.operatorState = &operatorState{snapshots: make(map[*node][]disk), damaged: make(map[*node]bool),
+	w.operatorState = &operatorState{snapshots: make(map[*node][]disk), unwritten: make(map[*node][]disk), damaged: make(map[*node]bool),
 		ackedWrites: ackedWrites{acked: make(map[string]time.Duration)}}
 	if w.o.OperatorPlan != nil {
 		w.plan = *w.o.OperatorPlan
@@ -175,7 +176,11 @@ func (w *world) makeMistakes(rest []OperatorError) {
 	w.summarize("the operator's mistake: %v", rest[0])
 	w.snapshotAll()
 	w.makeMistake(rest[0])
-	w.after(w.randUpTo(pick(w, []time.Duration{100 * time.Millisecond, 6 * time.Second})), func() { w.makeMistakes(rest[1:]) })
+	pause := w.randUpTo(pick(w, []time.Duration{100 * time.Millisecond, 6 * time.Second}))
+	if rest[0].Kind == CloneBeforeFirstWrite {
+		pause += cloneStartTime
+	}
+	w.after(pause, func() { w.makeMistakes(rest[1:]) })
 }
 
 // mayLink reports whether two servers can connect. Each dials the address that its configuration has for the other's

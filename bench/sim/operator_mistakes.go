@@ -40,6 +40,9 @@ const (
 	CloneAtSameAddress                            // also start a current copy at the same address; the server is counted from the leader
 	CloneFormerSoleVoter                          // also start the first volume snapshot, which leads if it is a sole voter's
 	NumOperatorErrorKinds
+
+	// CloneBeforeFirstWrite is the case of CloneServer in which the snapshot has no record. Only explicit plans have it.
+	CloneBeforeFirstWrite
 )
 
 func (k OperatorErrorKind) String() string {
@@ -47,7 +50,7 @@ func (k OperatorErrorKind) String() string {
 		"edit the seeds", "scale up", "scale down", "scale down without leave", "stale DNS",
 		"change the address", "swap addresses", "change all addresses", "restore a backup", "restore a backup on all", "restore a backup on empty disks",
 		"replace failed machines", "clone a majority", "restart in turn", "list another ensemble", "be listed by another ensemble",
-		"clone at the same address", "clone a former sole voter"}[k]
+		"clone at the same address", "clone a former sole voter", CloneBeforeFirstWrite: "clone before the first write"}[k]
 }
 
 // isMaintenance reports whether an action is part of ordinary operation, and so must raise no alarm.
@@ -90,7 +93,9 @@ func (w *world) makeMistake(m OperatorError) {
 	case RestoreAnyVolumeSnapshot:
 		w.replaceDisk(n, pick(w, w.snapshots[n]))
 	case CloneServer:
-		n = w.cloneServer(n)
+		n = w.cloneServer(n, pick(w, w.snapshots[n]))
+	case CloneBeforeFirstWrite:
+		n = w.cloneUnwritten(n)
 	case CloneAtSameAddress:
 		n = w.cloneAtSameAddress(m.Server)
 	case CloneFormerSoleVoter:

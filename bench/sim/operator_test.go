@@ -231,3 +231,21 @@ func TestOperator_StandaloneTreesAreNotMerged(t *testing.T) {
 			sum.OperatorRepairs, sum.SnapshotTransfers)
 	}
 }
+
+// The copy is from before the first write, so it has no final cluster id. The seeds vary its age, and when its original stops.
+func TestOperator_CopyFromBeforeTheFirstWriteNeverDisplacesItsOriginal(t *testing.T) {
+	for seed := range scenarioSeeds(t, 6, 60) {
+		for _, kind := range []OperatorErrorKind{RollingRestart, RestoreAnyVolumeSnapshot} {
+			errors := []OperatorError{{CloneBeforeFirstWrite, seed % 3, false}, {kind, seed % 3, false}}
+			operate(t, new(Result), seed, &OperatorPlan{SelfManaged, 3, errors})
+		}
+	}
+}
+
+// The first server has ensemble.size=1, and is its own only seed. The seeds vary how far its removal has got.
+func TestOperator_RestoredFormerMemberDoesNotBootstrapAlone(t *testing.T) {
+	for seed := range scenarioSeeds(t, 12, 60) {
+		errors := []OperatorError{{ScaleDown, 0, seed%2 == 0}, {RestoreAllServers, 0, true}}
+		operate(t, new(Result), seed, &OperatorPlan{GrownFromOneServer, 3, errors})
+	}
+}
