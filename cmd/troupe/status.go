@@ -33,7 +33,7 @@ The exit status is 0 if this server serves clients, 1 if not. For an exit status
 about the whole ensemble, use 'troupe ensemble health'. The mode of a member is
 "unknown" if the zoo.cfg's 4lw.commands.whitelist does not have srvr.
 A server that has only a TLS port serves no clients once its certificate has
-expired.`
+expired. A self-signed one gives only a warning, because Java clients accept it.`
 
 const statusExample = `  troupe status zoo.cfg
   troupe status --config zoo.cfg >/dev/null || troupe start --config zoo.cfg`
@@ -140,7 +140,7 @@ func (s *serverStatus) read(ctx context.Context, file *config.Config, out io.Wri
 	}
 	fmt.Fprintf(out, "Client port found: %d. Client address: %s. Client SSL: %t.\n", port, host, cfg.Secure.Only)
 	s.ClientAddress, s.ClientPort, s.TLS = host, port, cfg.Secure.Only
-	mode, err := daemon.ModeForClients(ctx, cfg)
+	mode, certificateWarning, err := daemon.ModeForClients(ctx, cfg)
 	if r, err := (&target{cfg: cfg, id: new(remote.Identity)}).ownHealth(ctx); err == nil { // earlier releases do not report it
 		s.Ensemble = &r
 	}
@@ -170,6 +170,9 @@ func (s *serverStatus) read(ctx context.Context, file *config.Config, out io.Wri
 	s.Running, s.Serving, s.Mode = true, true, mode
 	if err := daemon.CheckDirsUnchanged(file); err != nil {
 		s.Warnings = append(s.Warnings, err.Error())
+	}
+	if certificateWarning != "" {
+		s.Warnings = append(s.Warnings, certificateWarning)
 	}
 	s.printHealth(out, cfg, why.Text)
 	if why.Code != "" {

@@ -57,4 +57,13 @@ func TestStatus_OfTLSOnlyServerFailsWhileClientsRejectItsCertificate(t *testing.
 	writeAtomically(t, p.file("servers"), string(issue(expired).CertificatePEM())) // a trusted certificate does not expire
 	expect(t, 0, "", "restart", cfg)
 	check(0, "Mode: standalone")
+
+	// Only the clients' trust stores have this certificate.
+	template := certtest.NamedTemplate("pinned", "127.0.0.1")
+	template.Expiry = time.Now().Add(-time.Minute)
+	writeAtomically(t, p.file("server"), string(certtest.SelfSigned(t, template).PEM(t)))
+	expect(t, 0, "", "restart", cfg)
+	const warning = `self-signed certificate "CN=pinned" expired`
+	expect(t, 0, warning, "status", cfg)
+	expect(t, 0, warning, "--as-script", "zkServer.sh", "status", cfg)
 }

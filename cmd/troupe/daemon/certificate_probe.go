@@ -27,41 +27,48 @@ var ErrCertificateDates = errors.New("its only client port needs TLS, and client
 
 // ModeForClients is like ServerMode, but also fails with ErrCertificateDates if a server without a plaintext port presents a
 // certificate that has expired, or is not valid yet. A restart does not cure that, so liveness probes must use Ping.
-func ModeForClients(ctx context.Context, cfg *config.Config) (string, error) {
-	mode, err := ServerMode(ctx, cfg)
+//
+// A self-signed certificate gives only a warning: clients must trust that very certificate, and Java then ignores its dates.
+func ModeForClients(ctx context.Context, cfg *config.Config) (mode, warning string, err error) {
+	mode, err = ServerMode(ctx, cfg)
 	if err == nil && cfg.Secure.Only {
-		err = checkCertificateDates(ctx, cfg)
+		warning, err = checkCertificateDates(ctx, cfg)
 	}
-	return mode, err
+	return mode, warning, err
 }
 
-func checkCertificateDates(ctx context.Context, cfg *config.Config) error {
+func checkCertificateDates(ctx context.Context, cfg *config.Config) (warning string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 	// The server logs and counts a handshake that ends early, so a healthy one is spared it.
 	stored := readStoredCertificates(cfg)
 	if !slices.ContainsFunc(stored.own, isOutOfDate) && !reportsExpiry(ctx, cfg) {
-		return nil
+		return "", nil
 	}
 	// Clients need the leaf and its issuer. They may find their own way from there, as with an expired cross-signed root.
 	chain := presentedChain(ctx, cfg)
 	i := slices.IndexFunc(chain[:min(len(chain), 2)], isOutOfDate)
 	if i < 0 {
-		return nil
+		return "", nil
 	}
 	// As in Java, the dates of a certificate that is itself trusted do not count.
 	if _, err := trust.New(stored.trusted).VerifyChains(chain, x509.ExtKeyUsageAny); err == nil {
-		return nil
+		return "", nil
 	}
 	c := chain[i]
-	if isRoot := i > 0 && bytes.Equal(c.RawIssuer, c.RawSubject); isRoot {
-		return nil
+	isSelfSigned := bytes.Equal(c.RawIssuer, c.RawSubject)
+	if isRoot := i > 0 && isSelfSigned; isRoot {
+		return "", nil
 	}
 	problem := "expired at " + c.NotAfter.UTC().Format(time.RFC3339)
 	if time.Now().Before(c.NotBefore) {
 		problem = "is not valid before " + c.NotBefore.UTC().Format(time.RFC3339)
 	}
-	return fmt.Errorf("%w: the certificate %q %s; renew it, and run 'troupe reload'", ErrCertificateDates, c.Subject, problem)
+	const remedy = "renew it, and run 'troupe reload'"
+	if isSelfSigned {
+		return fmt.Sprintf("the self-signed certificate %q %s, so clients other than Java's may reject it; %s", c.Subject, problem, remedy), nil
+	}
+	return "", fmt.Errorf("%w: the certificate %q %s; %s", ErrCertificateDates, c.Subject, problem, remedy)
 }
 
 func isOutOfDate(c *x509.Certificate) bool {

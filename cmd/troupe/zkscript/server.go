@@ -208,7 +208,7 @@ func (s *serverScript) status(ctx context.Context) int {
 		host = cfg.Secure.Address
 	}
 	fmt.Fprintf(s.Out, "Client port found: %d. Client address: %s. Client SSL: %t.\n", port, cmp.Or(host, "localhost"), cfg.Secure.Only)
-	mode, err := daemon.ModeForClients(ctx, cfg)
+	mode, warning, err := daemon.ModeForClients(ctx, cfg)
 	if err != nil {
 		fmt.Fprintln(s.Out, "Error contacting service. It is probably not running.")
 		if s.InImage && container.RootACLPending(cfg.DataDir) {
@@ -216,6 +216,9 @@ func (s *serverScript) status(ctx context.Context) int {
 		}
 		cli.PrintError(s.Errs, err)
 		return 1
+	}
+	if warning != "" {
+		fmt.Fprintln(s.Errs, "warning:", warning)
 	}
 	fmt.Fprintln(s.Out, "Mode:", mode)
 	return 0
