@@ -30,7 +30,12 @@ func (p *Port) listen() (l net.Listener, others []string, err error) {
 		l, others, err = listenOnFirst(p.network(), strings.Split(p.o.Bind, "|"))
 		if errors.As(err, new(*net.DNSError)) {
 			if known := p.lastKnownBind(); known != nil {
+				unresolved := err
 				l, others, err = listenOnFirst(p.network(), known)
+				if errors.Is(err, syscall.EADDRNOTAVAIL) && !errors.Is(err, syscall.EADDRINUSE) {
+					return nil, nil, fmt.Errorf("quorum port: %w; this machine no longer has its last known address, %s",
+						unresolved, strings.Join(known, " or "))
+				}
 			}
 		}
 		if err == nil {
