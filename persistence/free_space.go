@@ -55,11 +55,7 @@ func isMountPoint(dir string) bool {
 // FreeBytes returns how many bytes this process may still write to the file system of dir, which need not exist yet.
 // It returns 0 if no inode is left.
 func FreeBytes(dir string) (int64, error) {
-	var s unix.Statfs_t
-	err := unix.Statfs(dir, &s)
-	if parent := filepath.Dir(dir); errors.Is(err, fs.ErrNotExist) && parent != dir {
-		return FreeBytes(parent)
-	}
+	s, err := statFileSystem(dir)
 	blocks := s.Bavail
 	if os.Geteuid() == 0 {
 		blocks = s.Bfree
@@ -69,8 +65,26 @@ func FreeBytes(dir string) (int64, error) {
 		return 0, &fs.PathError{Op: "statfs", Path: dir, Err: err}
 	case s.Blocks == 0: // the file system does not report its size
 		return math.MaxInt64, nil
-	case s.Files > 0 && s.Ffree == 0:
+	case lacksInodes(s):
 		return 0, nil
 	}
 	return int64(blocks) * int64(s.Bsize), nil
+}
+
+// IsOutOfInodes reports whether the file system of dir is known to have no inode for another file.
+func IsOutOfInodes(dir string) bool {
+	s, err := statFileSystem(dir)
+	return err == nil && lacksInodes(s)
+}
+
+// lacksInodes allows for file systems without a fixed number of inodes, which report 0 of 0.
+func lacksInodes(s unix.Statfs_t) bool { return s.Files > 0 && s.Ffree == 0 }
+
+// statFileSystem describes the file system of dir, or of its nearest ancestor that exists.
+func statFileSystem(dir string) (s unix.Statfs_t, err error) {
+	err = unix.Statfs(dir, &s)
+	if parent := filepath.Dir(dir); errors.Is(err, fs.ErrNotExist) && parent != dir {
+		return statFileSystem(parent)
+	}
+	return s, err
 }

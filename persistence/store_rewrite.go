@@ -68,6 +68,9 @@ func (r *Rewrite) create(treeBytes int64) error {
 	if err != nil {
 		return err
 	}
+	if IsOutOfInodes(h.data) {
+		return fmt.Errorf("%w: %s has no free inodes", diskerr.ErrDiskFull, filepath.Dir(h.data))
+	}
 	if need := treeBytes + rewriteHeadroom; free < need {
 		return fmt.Errorf("%w: %s has %d MiB free, and a new snapshot needs %d MiB", diskerr.ErrDiskFull, filepath.Dir(h.data), free>>20, need>>20)
 	}

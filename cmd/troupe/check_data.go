@@ -90,10 +90,18 @@ func (r *checkReport) checkSpace(cfg *config.Config, written map[string]int64) e
 	return datadir.ForEachDir(cfg, func(key, dir string) error {
 		free, err := persistence.FreeBytes(dir)
 		need := written[dir] + startBytes
+		canStart := free+persistence.QuarantinedBytes(dir) >= need
 		switch {
 		case err != nil:
 			return fmt.Errorf("%s=%s: %w", key, dir, err)
-		case free+persistence.QuarantinedBytes(dir) < need:
+		case persistence.IsOutOfInodes(dir):
+			problem := fmt.Errorf("%s=%s: the file system has no free inodes, so the server cannot create files; "+
+				"delete other files on it, or enlarge the volume ('df -i' shows the inodes)", key, dir)
+			if !canStart {
+				return problem
+			}
+			fmt.Fprintln(r.errs, "warning:", problem)
+		case !canStart:
 			return fmt.Errorf("%s=%s: no space is left for the server to start: %d KiB are free, and about %d KiB are needed; "+
 				"free some space, or enlarge the volume", key, dir, free>>10, need>>10)
 		case free < lowDiskBytes:
