@@ -108,14 +108,21 @@ clientPort=2181
 clientPortAddress=127.0.0.1
 `
 
+func openDefaults() *parser {
+	p := newParser("defaults")
+	p.read(properties.Text{Content: defaultConfigText}, p.file, p.ruleFor)
+	p.applyFlags(newScript("").zooKeeperFlags())
+	return p
+}
+
+// IsSetInEnvironment reports whether a JVM flag sets a key for a server without a zoo.cfg, even to its default.
+func IsSetInEnvironment(key string) bool { return openDefaults().entries[key].isJVMFlag }
+
 // open parses the zoo.cfg at path, with its JVM flags, dynamic configuration and myid. It does not read secrets.
 // If dynamic is not nil, it replaces the content of the dynamicConfigFile.
 func (l Loader) open(path string, dynamic *properties.Text) (*parser, error) {
 	if path == "" {
-		p := newParser("defaults")
-		p.read(properties.Text{Content: defaultConfigText}, p.file, p.ruleFor)
-		p.applyFlags(newScript("").zooKeeperFlags())
-		return p, nil
+		return openDefaults(), nil
 	}
 	t, err := readFile(path)
 	if err != nil {

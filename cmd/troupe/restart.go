@@ -5,6 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"troupe/actors/config"
 	"troupe/cmd/troupe/daemon"
 	"troupe/cmd/troupe/remote"
 	"troupe/cmd/troupe/serverlog"
@@ -70,8 +71,7 @@ func (c *configFlag) keepPorts(cmd *cobra.Command) error {
 	if last.Client != 0 && !cmd.Flags().Changed("port") {
 		*c.port = last.Client
 	}
-	isInJVMFlags := cfg.Admin.Port != defaultAdminPort
-	if c.adminPort == 0 && !isInJVMFlags {
+	if c.adminPort == 0 && !config.IsSetInEnvironment("admin.serverPort") {
 		c.adminPort = last.Admin
 	}
 	return nil

@@ -133,11 +133,6 @@ func (b *startOptions) start(cfg *config.Config, out, errs io.Writer) error {
 		fmt.Fprintf(out, "The web console is at %s\n", s.Console)
 	}
 	s.PrintWarning(errs)
-	if b.path == "" {
-		if err := daemon.RecordPorts(cfg); err != nil {
-			fmt.Fprintln(errs, "warning: cannot record the server's ports for 'troupe restart':", err)
-		}
-	}
 	if !noted && takeover.HasStaleDataWarningFile(cfg) {
 		fmt.Fprintf(out, "Imported the data of Apache ZooKeeper: %s.\n", takeover.StaleDataWarning)
 	}

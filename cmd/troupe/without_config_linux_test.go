@@ -43,6 +43,13 @@ func TestServerWithoutConfig_KeepsItsPortsAndGivesAdviceThatWorks(t *testing.T) 
 	require.NoError(t, err)
 	page.Body.Close()
 
+	// The last server counts, also if it ran in the foreground.
+	shell(home, `troupe stop; troupe server --port `+port+` --admin-port `+otherPort+` &
+		until troupe status --port `+port+`; do kill -0 $!; sleep 0.1; done; troupe stop; wait`, "")
+	shell(home, "troupe restart", `:`+port+`.*\n.*console is at \S+:`+otherPort)
+	// If another process has port 8080, the warning names it.
+	shell(home, "export JVMFLAGS=-Dzookeeper.admin.serverPort=8080; troupe restart", `:8080\b`)
+
 	elsewhere := t.TempDir()
 	advice = shell(elsewhere, "troupe stop", `still runs on `+regexp.QuoteMeta(home)+`.*: (.*)`)[1]
 	shell(elsewhere, advice, "STOPPED")

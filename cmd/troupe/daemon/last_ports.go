@@ -2,6 +2,8 @@ package daemon
 
 import (
 	"encoding/json"
+	"errors"
+	"io/fs"
 	"os"
 	"path/filepath"
 
@@ -18,8 +20,14 @@ type Ports struct {
 
 func portsFilePath(dataDir string) string { return filepath.Join(dataDir, "troupe_server.ports") }
 
-// RecordPorts stores a server's ports for LastPorts.
+// RecordPorts stores a server's ports for LastPorts. A server with a zoo.cfg only removes those of its predecessor.
 func RecordPorts(cfg *config.Config) error {
+	if cfg.File != "" {
+		if err := os.Remove(portsFilePath(cfg.DataDir)); !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+		return nil
+	}
 	text, _ := json.Marshal(Ports{Client: cfg.ClientPort, Admin: cfg.Admin.Port}) // cannot fail for numbers
 	return durable.WriteFile(portsFilePath(cfg.DataDir), text, 0o644)
 }

@@ -175,6 +175,9 @@ func (p *Process) serve(ctx context.Context, cfg *config.Config, restore func())
 		return err
 	}
 	p.faults.attach(s)
+	if err := daemon.RecordPorts(cfg); err != nil {
+		log.Warn().Str("code", "ports_not_recorded").Err(err).Msg("cannot record the server's ports for 'troupe restart'")
+	}
 	defer p.serveAdmin(cfg, facts, s, auditLog.AddAdminEvent)()
 	alive, dead := context.WithCancel(context.WithoutCancel(ctx)) // systemd's watchdog must also be fed during shutdown
 	defer dead()
