@@ -7,6 +7,7 @@ import (
 	"net"
 	"time"
 
+	"troupe/wire/ctxtime"
 	"troupe/wire/probe"
 )
 
@@ -60,16 +61,12 @@ func (s *Server) poll(ctx context.Context, what string, try func(context.Context
 
 var errExited = errors.New("the process has ended")
 
-// Sleep waits for the given duration. It returns an error if the context ends first.
+// Sleep is ctxtime.Sleep, but returns the context's cause, which says why a run has ended.
 func Sleep(ctx context.Context, d time.Duration) error {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return nil
-	case <-ctx.Done():
+	if ctxtime.Sleep(ctx, d) != nil {
 		return context.Cause(ctx)
 	}
+	return nil
 }
 
 // poll repeats a probe until it succeeds, the context ends, or the channel that signals the process's exit is closed.

@@ -13,6 +13,7 @@ import (
 	"troupe/actors/admin/httpapi"
 	"troupe/cluster/health"
 	"troupe/cmd/troupe/remote"
+	"troupe/wire/ctxtime"
 )
 
 const acknowledgeLong = `Acknowledge that the ensemble has lost committed writes (writes_lost), which
@@ -75,7 +76,7 @@ func awaitAcknowledgement(ctx context.Context, admin *remote.AdminClient, losses
 			if err != nil || !slices.ContainsFunc(open.LostWrites, isAcknowledged) {
 				break
 			}
-			if !sleepPollInterval(ctx) {
+			if ctxtime.Sleep(ctx, pollInterval) != nil {
 				break
 			}
 		}

@@ -12,6 +12,7 @@ import (
 
 	"troupe/cmd/troupe/remote"
 	"troupe/wire"
+	"troupe/wire/ctxtime"
 	"troupe/wire/peermsg"
 )
 
@@ -72,7 +73,7 @@ func requestMembership(ctx context.Context, admin *remote.AdminClient, request p
 			return nil
 		}
 		why = cmp.Or(answer.Why, why)
-		if !sleepPollInterval(ctx) {
+		if ctxtime.Sleep(ctx, pollInterval) != nil {
 			return remote.Errorf(remote.Timeout, "%w: %s", errNotYet, why)
 		}
 	}

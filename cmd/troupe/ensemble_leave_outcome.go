@@ -9,6 +9,7 @@ import (
 	"troupe/cluster/membership"
 	"troupe/cmd/troupe/remote"
 	"troupe/wire"
+	"troupe/wire/ctxtime"
 	"troupe/wire/peermsg"
 )
 
@@ -45,7 +46,7 @@ func requestRemoval(ctx context.Context, admin *remote.AdminClient, request peer
 		if expired && report.LeaderID != wire.Nobody {
 			return fmt.Errorf("%w; server %d is still a member, and the request has lapsed", err, id)
 		}
-		if expired || !sleepPollInterval(ctx) {
+		if expired || ctxtime.Sleep(ctx, pollInterval) != nil {
 			return unknown
 		}
 	}

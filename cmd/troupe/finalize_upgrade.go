@@ -12,6 +12,7 @@ import (
 
 	"troupe/cmd/troupe/cli"
 	"troupe/cmd/troupe/remote"
+	"troupe/wire/ctxtime"
 )
 
 const finalizeLong = `Finalize an upgrade when upgrade.autoFinalize=false is set. Finalizing raises the
@@ -67,7 +68,7 @@ func postWithRetry(ctx context.Context, admin *remote.AdminClient, command strin
 	const tries = 10
 	for n := 1; ; n++ {
 		err := admin.Command(ctx, http.MethodPost, command, answer)
-		if err == nil || remote.CodeOf(err) != remote.PreconditionFailed || n == tries || !sleepPollInterval(ctx) {
+		if err == nil || remote.CodeOf(err) != remote.PreconditionFailed || n == tries || ctxtime.Sleep(ctx, pollInterval) != nil {
 			return err
 		}
 	}
@@ -97,7 +98,7 @@ func finalize(ctx context.Context, admin *remote.AdminClient) (string, any, erro
 		if answer.Done { // keep polling even after an error: the request may still commit
 			return fmt.Sprintf("the upgrade is finalized: cluster version %d", answer.ClusterVersion), answer, nil
 		}
-		if !sleepPollInterval(ctx) {
+		if ctxtime.Sleep(ctx, pollInterval) != nil {
 			return "", nil, remote.Errorf(remote.Timeout,
 				"timed out, so the upgrade may or may not be finalized: check the cluster version with 'troupe ensemble health'")
 		}

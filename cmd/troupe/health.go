@@ -21,6 +21,7 @@ import (
 	"troupe/cmd/troupe/members"
 	"troupe/cmd/troupe/remote"
 	"troupe/wire"
+	"troupe/wire/ctxtime"
 	"troupe/wire/schema"
 )
 
@@ -99,10 +100,10 @@ func (t *target) awaitHealth(ctx context.Context, canStop string, wait time.Dura
 	defer cancel()
 	for begun := time.Now(); ; {
 		r := t.checkHealth(ctx, canStop)
-		if r.OK && mayPredate(r.Report, begun) && sleepPollInterval(ctx) {
+		if r.OK && mayPredate(r.Report, begun) && ctxtime.Sleep(ctx, pollInterval) == nil {
 			continue
 		}
-		if r.OK || !sleepPollInterval(waiting) {
+		if r.OK || ctxtime.Sleep(waiting, pollInterval) != nil {
 			return r
 		}
 	}

@@ -23,6 +23,7 @@ import (
 	rules "troupe/cluster/repair"
 	"troupe/cmd/troupe/daemon"
 	"troupe/persistence"
+	"troupe/wire/ctxtime"
 )
 
 const repairLong = `Repair a server's damaged data files. A server normally does that by itself;
@@ -154,7 +155,7 @@ func rewriteFromMemory(ctx context.Context, cfg *config.Config, out io.Writer) (
 			return false, nil
 		case time.Since(began) > rewriteAcceptTimeout && request.Failed(),
 			time.Since(began) > rewriteAcceptTimeout && earlierReleaseReportsFailure(status),
-			time.Since(began) > rewriteTimeout, !sleepPollInterval(ctx):
+			time.Since(began) > rewriteTimeout, ctxtime.Sleep(ctx, pollInterval) != nil:
 			return true, fmt.Errorf("the running server has not rewritten its files: %s", cmp.Or(status.Text, "see its log"))
 		}
 	}
@@ -190,7 +191,7 @@ func repairClosedFiles(ctx context.Context, cfg *config.Config, found error, req
 		defer peers.Resolver().Close()
 	}
 	decision := d.Decide(ctx, peers, request)
-	for began := time.Now(); decision.Obstacle == rules.PeersNotReady && time.Since(began) < electionTimeout && sleepPollInterval(ctx); {
+	for began := time.Now(); decision.Obstacle == rules.PeersNotReady && time.Since(began) < electionTimeout && ctxtime.Sleep(ctx, pollInterval) == nil; {
 		decision = d.Decide(ctx, peers, request)
 	}
 	if err := printSurvey(out, decision.Survey); err != nil {
@@ -235,7 +236,7 @@ func awaitResume(ctx context.Context, cfg *config.Config) {
 		return err == nil && running && daemon.Status(cfg.DataDir).Code == reason.DiskDamaged.Code()
 	}
 	for began := time.Now(); stillWaiting() && time.Since(began) < resumeTimeout; {
-		if !sleepPollInterval(ctx) {
+		if ctxtime.Sleep(ctx, pollInterval) != nil {
 			return
 		}
 	}

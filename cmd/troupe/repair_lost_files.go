@@ -18,6 +18,7 @@ import (
 	"troupe/cmd/troupe/daemon"
 	"troupe/persistence"
 	"troupe/persistence/durable"
+	"troupe/wire/ctxtime"
 )
 
 // lostFiles describes a running server whose data directory is missing or empty, so that its data are only in its memory.
@@ -90,7 +91,7 @@ func (l *lostFiles) save(ctx context.Context, out io.Writer) (accepted bool, err
 		return hasPidFile(l.cfg) && daemon.Status(l.cfg.DataDir).Code != reason.DiskLost.Code()
 	}
 	for began := time.Now(); !isComplete(); {
-		if time.Since(began) > resumeTimeout || !sleepPollInterval(ctx) {
+		if time.Since(began) > resumeTimeout || ctxtime.Sleep(ctx, pollInterval) != nil {
 			return true, fmt.Errorf("the server still lacks files in %s, such as its pid file or myid: see its log before you restart it",
 				l.cfg.DataDir)
 		}

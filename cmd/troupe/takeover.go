@@ -19,6 +19,7 @@ import (
 	"troupe/cmd/troupe/remote"
 	"troupe/persistence/metadata"
 	"troupe/wire"
+	"troupe/wire/ctxtime"
 )
 
 const takeoverLong = `Take over from the running Apache ZooKeeper ensemble that this server follows
@@ -207,7 +208,7 @@ func awaitEarlierOutcome(ctx context.Context, cfg *config.Config) (wire.Zxid, er
 	defer cancel()
 	for {
 		last, err := earlierOutcome(cfg)
-		if !errors.Is(err, apache.ErrTakeoverInProgress) || !serverRuns(cfg) || !sleepPollInterval(ctx) {
+		if !errors.Is(err, apache.ErrTakeoverInProgress) || !serverRuns(cfg) || ctxtime.Sleep(ctx, pollInterval) != nil {
 			return last, err
 		}
 	}

@@ -285,13 +285,3 @@ func (t *target) peerTLS() func(host string) *tls.Config {
 
 // pollInterval is the polling interval of commands that wait for a condition.
 const pollInterval = 200 * time.Millisecond
-
-// sleepPollInterval sleeps for one polling interval. It returns false if the context ends first.
-func sleepPollInterval(ctx context.Context) bool {
-	select {
-	case <-time.After(pollInterval):
-		return true
-	case <-ctx.Done():
-		return false
-	}
-}

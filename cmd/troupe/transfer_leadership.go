@@ -10,6 +10,7 @@ import (
 	"troupe/cluster/health"
 	"troupe/cmd/troupe/remote"
 	"troupe/wire"
+	"troupe/wire/ctxtime"
 )
 
 const transferLong = `Transfer leadership to another voter, and wait until that voter leads. Without
@@ -46,7 +47,7 @@ func transferLeadership(ctx context.Context, admin *remote.AdminClient, to strin
 	if answer.From == answer.To {
 		return fmt.Sprintf("server %d is the leader already", answer.To), answer, nil
 	}
-	for sleepPollInterval(ctx) {
+	for ctxtime.Sleep(ctx, pollInterval) == nil {
 		r, err := admin.Health(ctx)
 		switch {
 		case err != nil || r.Status == health.Unavailable || r.LeaderID == answer.From:

@@ -12,6 +12,7 @@ import (
 
 	"troupe/wire"
 	"troupe/wire/client"
+	"troupe/wire/ctxtime"
 )
 
 // DefaultSessionTimeout is the session timeout that a Client asks for, unless WithSessionTimeout sets another.
@@ -190,7 +191,7 @@ func (c *Client) retry(ctx context.Context, try func(*connection) error) error {
 			conn.Abandon() // the next handshake tells whether the session still exists
 		}
 		if conn.Err() == nil {
-			sleep(ctx, retryPause)
+			_ = ctxtime.Sleep(ctx, retryPause)
 		}
 	}
 }
@@ -205,13 +206,3 @@ func isTransient(err error) bool {
 
 var transientErrors = []error{client.ErrConnectionLost, client.ErrNotSent, wire.ConnectionLoss, wire.OperationTimeout,
 	wire.RequestTimeout, wire.SessionExpired, wire.SessionMoved, wire.ThrottledOp}
-
-// sleep waits for d, or until ctx ends.
-func sleep(ctx context.Context, d time.Duration) {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-	case <-ctx.Done():
-	}
-}

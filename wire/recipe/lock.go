@@ -9,6 +9,7 @@ import (
 
 	"troupe/wire"
 	"troupe/wire/client"
+	"troupe/wire/ctxtime"
 )
 
 var (
@@ -64,7 +65,7 @@ func newHeldLock(c *Client, owner *session, znode string, token int64, granted l
 		stopWatchingSession()
 		if errors.Is(context.Cause(l.ctx), ErrLost) {
 			// The session may survive. A holder that never calls Unlock must not block the others for longer than a crashed one.
-			sleep(c.lifetime, time.Until(l.Deadline()))
+			_ = ctxtime.Sleep(c.lifetime, time.Until(l.Deadline()))
 			l.release()
 		}
 	}()
@@ -81,7 +82,7 @@ func (l *Lock) cancelBeforeLeaseEnds() {
 			l.cancel(errLeaseEnding)
 		}
 		l.mu.Unlock()
-		sleep(l.ctx, max(min(remaining, clockCheckInterval), time.Millisecond))
+		_ = ctxtime.Sleep(l.ctx, max(min(remaining, clockCheckInterval), time.Millisecond))
 	}
 }
 

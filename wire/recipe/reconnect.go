@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"troupe/wire/client"
+	"troupe/wire/ctxtime"
 	"troupe/wire/internal/stagger"
 )
 
@@ -60,7 +61,7 @@ func (c *Client) maintain() {
 		r.options.LastZxidSeen = conn.LastZxid()
 		r.options.Servers = slices.Concat(r.options.Servers[server+1:], r.options.Servers[:server+1])
 		if leaseNow().Sub(conn.dialedAt) < retryPause { // a server that drops every connection must not cause a busy loop
-			sleep(c.lifetime, retryPause)
+			_ = ctxtime.Sleep(c.lifetime, retryPause)
 		}
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"troupe/wire"
+	"troupe/wire/ctxtime"
 )
 
 // InstancePrefix begins the name of every znode that Register creates.
@@ -112,7 +113,7 @@ func (r *Registration) maintain() {
 				r.client.onRetry(fmt.Errorf("the instance is not registered: %w", err))
 			}
 			refused = true
-			sleep(r.ctx, time.Second)
+			_ = ctxtime.Sleep(r.ctx, time.Second)
 		}
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"troupe/cluster/health"
 	"troupe/cluster/membership"
 	"troupe/wire"
+	"troupe/wire/ctxtime"
 )
 
 // Whatever can stop or harm the cutover is a finding. 'troupe status' shows them as soon as the server follows the old
@@ -235,7 +236,7 @@ func checkElectionPorts(ctx context.Context, addresses []string, report func(fin
 		}
 		report(fmt.Sprintf("an old server's election port cannot be reached (%v), so the old ensemble may stay without a leader "+
 			"if its leader fails during 'troupe takeover --reconfigure': start that server, or open the port", err))
-		if !sleep(ctx, electionPortRetryInterval) {
+		if ctxtime.Sleep(ctx, electionPortRetryInterval) != nil {
 			return
 		}
 	}

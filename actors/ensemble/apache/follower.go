@@ -20,6 +20,7 @@ import (
 	"troupe/cluster/sessions"
 	"troupe/cluster/startup"
 	"troupe/wire"
+	"troupe/wire/ctxtime"
 	"troupe/wire/peermsg"
 	"troupe/wire/schema"
 )
@@ -422,7 +423,7 @@ func (f *Follower) findLeader(c actor.Context, m *responder.SessionList) {
 	root := c.ActorSystem().Root
 	pause := f.backoff
 	go func() {
-		sleep(ctx, pause)
+		_ = ctxtime.Sleep(ctx, pause)
 		f.o.OldEnsemble.prepareToVote(ctx, o.IsVoter)
 		var j *LeaderHandshake
 		var err error

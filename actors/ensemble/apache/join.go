@@ -17,6 +17,7 @@ import (
 	"troupe/cluster/health"
 	"troupe/persistence/zookeeper"
 	"troupe/wire"
+	"troupe/wire/ctxtime"
 	"troupe/wire/peermsg"
 )
 
@@ -138,7 +139,7 @@ func (e *OldEnsemble) keepJoining(ctx context.Context, server int, o apache.Opti
 		if refused, _ := errors.AsType[refusedError](err); refused.lasting || errors.Is(err, errClientPort) {
 			pause = refusedRetryInterval
 		}
-		if err == nil || !sleep(ctx, pause) {
+		if err == nil || ctxtime.Sleep(ctx, pause) != nil {
 			return
 		}
 	}

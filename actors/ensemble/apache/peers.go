@@ -14,6 +14,7 @@ import (
 	"troupe/actors/config"
 	"troupe/cluster/membership"
 	"troupe/wire"
+	"troupe/wire/ctxtime"
 	"troupe/wire/peermsg"
 	"troupe/wire/probe"
 )
@@ -81,7 +82,7 @@ func (m *Migration) watchPeers(ctx context.Context) {
 		go func() {
 			var interval time.Duration
 			var last peermsg.MigrationPhase
-			for sleep(ctx, interval) {
+			for ctxtime.Sleep(ctx, interval) == nil {
 				phase := m.pollPeer(ctx, s)
 				if phase != last {
 					interval = 0
@@ -178,13 +179,3 @@ func (p Peer) obstacle(own peermsg.Migration) string {
 
 // differ reports whether two epochs are both known, and different.
 func differ(a, b wire.Epoch) bool { return a != 0 && b != 0 && a != b }
-
-// sleep waits, and reports whether ctx is still active.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(d):
-		return true
-	}
-}

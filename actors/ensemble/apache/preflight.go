@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"time"
 
+	"troupe/wire/ctxtime"
 	"troupe/wire/peermsg"
 )
 
@@ -42,7 +43,7 @@ func RequestPreflight(ctx context.Context, dataDir string, q TakeoverRequest) (P
 	if err := writeJSONFile(request, q); err != nil {
 		return Preflight{}, err
 	}
-	for sleep(ctx, requestEvery/2) {
+	for ctxtime.Sleep(ctx, requestEvery/2) == nil {
 		var p Preflight
 		found, err := readJSONFile(filepath.Join(dataDir, preflightAnswerFileName), &p)
 		if found && err == nil && p.RequestID == q.RequestID {
@@ -108,7 +109,7 @@ func (e *OldEnsemble) awaitAdmissionChecks(ctx context.Context) {
 	defer cancel()
 	isChecking := func(p Peer) bool { return p.CheckingAdmission }
 	for e.Progress().CheckingAdmission || slices.ContainsFunc(AskPeers(ctx, e.client, e.config), isChecking) {
-		if !sleep(ctx, minPeerPollInterval) {
+		if ctxtime.Sleep(ctx, minPeerPollInterval) != nil {
 			return
 		}
 	}

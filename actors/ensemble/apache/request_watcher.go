@@ -11,6 +11,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"troupe/persistence/durable"
+	"troupe/wire/ctxtime"
 )
 
 // requestWatcher polls the takeover request file, passes requests to the actor, and writes the results to the answer
@@ -32,7 +33,7 @@ func (e *OldEnsemble) watchRequests(ctx context.Context, root *actor.RootContext
 	a.report(a.resume())
 	dryRuns := &requestWatcher{OldEnsemble: e, root: root, follower: to}
 	go func() {
-		for sleep(ctx, requestEvery) {
+		for ctxtime.Sleep(ctx, requestEvery) == nil {
 			dryRuns.report(dryRuns.pollPreflight(ctx))
 		}
 	}()

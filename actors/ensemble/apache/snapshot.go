@@ -13,6 +13,7 @@ import (
 	"troupe/cluster/apache"
 	"troupe/persistence/zookeeper"
 	"troupe/wire"
+	"troupe/wire/ctxtime"
 	"troupe/wire/peermsg"
 	"troupe/wire/schema"
 )
@@ -29,7 +30,7 @@ func (e *OldEnsemble) CopyTree(ctx context.Context, j *LeaderHandshake) (*znode.
 	switch {
 	case err != nil && j.reader.failed && ctx.Err() == nil:
 		e.log.Warn().Str("code", "takeover_leader_lost").Err(err).Msg("lost the leader of the old ensemble; looking for the next one")
-		sleep(ctx, refusedRetryInterval)
+		_ = ctxtime.Sleep(ctx, refusedRetryInterval)
 		return nil, ErrCopyAgain
 	case err != nil:
 		return nil, err
@@ -45,7 +46,7 @@ func (e *OldEnsemble) CopyTree(ctx context.Context, j *LeaderHandshake) (*znode.
 	defer cancel()
 	e.watchPeers(ctx)
 	for ctx.Err() == nil && !e.anyPeer(Peer.hasTakenOver) {
-		sleep(ctx, joinRetryInterval)
+		_ = ctxtime.Sleep(ctx, joinRetryInterval)
 	}
 	return nil, ErrCopyAgain
 }

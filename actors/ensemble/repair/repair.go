@@ -24,6 +24,7 @@ import (
 	"troupe/cluster/health"
 	rules "troupe/cluster/repair"
 	"troupe/persistence"
+	"troupe/wire/ctxtime"
 	"troupe/wire/peermsg"
 )
 
@@ -97,7 +98,7 @@ func (r *Repairer) Repair(ctx context.Context, found error) error {
 			loggedAt = time.Now()
 			event.DiskRepairWaiting.Emit(r.Events, r.Log).Str("reason", status.Text).Msg("this server has damaged data, and cannot repair itself yet")
 		}
-		if err := sleep(ctx, healthPollInterval); err != nil {
+		if err := ctxtime.Sleep(ctx, healthPollInterval); err != nil {
 			return err
 		}
 	}
@@ -136,16 +137,5 @@ func (r *Repairer) trimQuarantine(clusterID string) {
 	} else if len(removed) > 0 {
 		event.QuarantineRemoved.Emit(r.Events, r.Log).Strs("directories", removed).
 			Msg("removed quarantined copies of damaged data, because they have expired or the disk is low on space")
-	}
-}
-
-func sleep(ctx context.Context, d time.Duration) error {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
 	}
 }

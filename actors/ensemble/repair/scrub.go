@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"troupe/persistence"
+	"troupe/wire/ctxtime"
 )
 
 const (
@@ -25,7 +26,7 @@ func (r *Repairer) scrub(ctx context.Context, store *persistence.Store) {
 	interval := r.Config.ScrubInterval
 	due := time.Now().Add(min(interval, firstScrubDelay))
 	var suspect, scrubbedFor string
-	for interval > 0 && sleep(ctx, min(interval, sizeCheckInterval)) == nil {
+	for interval > 0 && ctxtime.Sleep(ctx, min(interval, sizeCheckInterval)) == nil {
 		if store.Condition().Lost != nil {
 			continue
 		}
@@ -61,6 +62,6 @@ func (r *Repairer) scrubRateLimiter(ctx context.Context) func(bytes int) error {
 		}
 		pause := time.Duration(owed) * time.Second / scrubRate
 		owed = 0
-		return sleep(ctx, pause)
+		return ctxtime.Sleep(ctx, pause)
 	}
 }

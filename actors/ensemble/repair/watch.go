@@ -15,6 +15,7 @@ import (
 	"troupe/actors/telemetry/event"
 	"troupe/cluster/health"
 	"troupe/persistence"
+	"troupe/wire/ctxtime"
 	"troupe/wire/peermsg"
 )
 
@@ -103,7 +104,7 @@ func (r *Repairer) Watch(ctx context.Context, replica Replica) {
 // blocks, and the test write is never reached.
 func (w *diskWatcher) probe(ctx context.Context) {
 	nextProbe := time.Now().Add(probeInterval)
-	for sleep(ctx, coalesce.Next(watchInterval)) == nil {
+	for ctxtime.Sleep(ctx, coalesce.Next(watchInterval)) == nil {
 		w.probing.Start()
 		w.Store.CheckPresence()
 		if damage := persistence.TakeRewriteRequest(w.Config.DataDir); damage != nil {
@@ -123,7 +124,7 @@ func (w *diskWatcher) probe(ctx context.Context) {
 // expireQuarantine periodically removes expired quarantine directories. That may take long on a healthy disk, so it is
 // no part of probe.
 func (w *diskWatcher) expireQuarantine(ctx context.Context) {
-	for delay := watchInterval; sleep(ctx, coalesce.Next(delay)) == nil; {
+	for delay := watchInterval; ctxtime.Sleep(ctx, coalesce.Next(delay)) == nil; {
 		delay = watchInterval
 		if log := w.Store.Log(); log.IsIntact() {
 			w.trimQuarantine(log.ClusterID())

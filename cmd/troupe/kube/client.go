@@ -15,6 +15,8 @@ import (
 	"path/filepath"
 	"strings"
 	"time"
+
+	"troupe/wire/ctxtime"
 )
 
 // ServiceAccountDir is where Kubernetes mounts a pod's API credentials.
@@ -91,7 +93,7 @@ const methodApply = "APPLY"
 func (c *Client) call(ctx context.Context, method, resource string, in, out any) error {
 	for attempt := 1; ; attempt++ {
 		err := c.callOnce(ctx, method, resource, in, out)
-		if !isTransient(err) || attempt == maxAttempts || sleep(ctx, pollInterval) != nil {
+		if !isTransient(err) || attempt == maxAttempts || ctxtime.Sleep(ctx, pollInterval) != nil {
 			return err
 		}
 	}
@@ -146,23 +148,13 @@ func (c *Client) callOnce(ctx context.Context, method, resource string, in, out 
 	return decoder.Decode(out)
 }
 
-// sleep waits for a duration, or returns the context's error.
-func sleep(ctx context.Context, d time.Duration) error {
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(d):
-		return nil
-	}
-}
-
 // poll calls done until it reports true or fails.
 func poll(ctx context.Context, done func() (bool, error)) error {
 	for {
 		if ok, err := done(); ok || err != nil {
 			return err
 		}
-		if err := sleep(ctx, pollInterval); err != nil {
+		if err := ctxtime.Sleep(ctx, pollInterval); err != nil {
 			return err
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"troupe/cluster/health"
 	"troupe/cluster/quorum"
 	"troupe/wire"
+	"troupe/wire/ctxtime"
 )
 
 const (
@@ -196,7 +197,7 @@ func (s PreStopServer) health(ctx context.Context) *health.Report {
 	for range maxAttempts {
 		if report, err := s.Health(ctx); err == nil {
 			return report
-		} else if sleep(ctx, pollInterval/2) != nil {
+		} else if ctxtime.Sleep(ctx, pollInterval/2) != nil {
 			break
 		}
 	}
@@ -250,7 +251,7 @@ func PreStop(ctx context.Context, c *Client, s PreStopServer) error {
 			}
 			pause = pollInterval
 		}
-		if err := sleep(ctx, pause); err != nil {
+		if err := ctxtime.Sleep(ctx, pause); err != nil {
 			return err
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"troupe/cmd/troupe/remote"
 	"troupe/wire"
 	"troupe/wire/client"
+	"troupe/wire/ctxtime"
 )
 
 // Add, Remove and Replace compare the membership with what the operator wants, and take the steps that remain. Each can
@@ -67,19 +68,9 @@ func (e *Ensemble) run(ctx context.Context, attempt func(context.Context) error)
 			grace = inProgressGrace
 		}
 		mayPass := isRefusal(err) && time.Since(firstRefusal) < grace
-		if retry := mayPass || isDisconnect(err); !retry || !pause(ctx) {
+		if retry := mayPass || isDisconnect(err); !retry || ctxtime.Sleep(ctx, pollInterval) != nil {
 			return e.cleanUp(ctx, err)
 		}
-	}
-}
-
-// pause waits for the next poll, and reports false if ctx ends first.
-func pause(ctx context.Context) bool {
-	select {
-	case <-time.After(pollInterval):
-		return ctx.Err() == nil
-	case <-ctx.Done():
-		return false
 	}
 }
 

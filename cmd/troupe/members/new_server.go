@@ -11,6 +11,7 @@ import (
 	"troupe/cluster/health"
 	"troupe/cluster/membership"
 	"troupe/wire"
+	"troupe/wire/ctxtime"
 )
 
 // This file finds out who answers at an address that an operator has typed.
@@ -81,7 +82,7 @@ func (e *Ensemble) awaitState(ctx context.Context, s membership.Server, enough f
 			answered = state.Err == nil
 		}
 		switch {
-		case pause(ctx):
+		case ctxtime.Sleep(ctx, pollInterval) == nil:
 		case answered || state.Err == nil:
 			return state, fmt.Errorf("a server is running at %s, but has not synced with the ensemble's leader as server %d: %s",
 				strings.Join(clientAddresses(s), " and "), s.ID, e.whyNotSynced(ctx, s))

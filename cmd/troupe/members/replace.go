@@ -11,6 +11,7 @@ import (
 	"troupe/cluster/health"
 	"troupe/cluster/membership"
 	"troupe/wire"
+	"troupe/wire/ctxtime"
 )
 
 // Replacement is the outcome of Replace. The ids differ in a self-managed ensemble, which assigns each disk a new one.
@@ -246,7 +247,7 @@ func (e *Ensemble) awaitGone(ctx context.Context, id wire.ServerID) error {
 		if st := e.askOne(ctx, e.withClientPort(s)); st.serves() {
 			return stillRunsError(st.Server)
 		}
-		pause(ctx)
+		_ = ctxtime.Sleep(ctx, pollInterval)
 	}
 }
 
