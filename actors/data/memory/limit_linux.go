@@ -10,6 +10,8 @@ import (
 
 	"github.com/prometheus/procfs"
 	"golang.org/x/sys/unix"
+
+	"troupe/actors/sys/proc"
 )
 
 // limits returns all memory limits that apply to this process.
@@ -18,9 +20,9 @@ func limits() (all []Limit) {
 	if unix.Sysinfo(&info) == nil {
 		all = append(all, Limit{int64(info.Totalram) * int64(max(info.Unit, 1)), "the machine's memory"})
 	}
-	mounts, _ := os.ReadFile("/proc/self/mountinfo") // if the files in /proc are unreadable, assume no cgroup limits
+	mounts, _ := proc.Mounts("/proc/self") // if the files in /proc are unreadable, assume no cgroup limits
 	groups, _ := os.ReadFile("/proc/self/cgroup")
-	for _, file := range cgroupFiles(string(mounts), string(groups)) {
+	for _, file := range cgroupFiles(mounts, string(groups)) {
 		if text, err := os.ReadFile(file); err == nil {
 			if n, ok := cgroupLimit(path.Base(file), string(text)); ok {
 				all = append(all, Limit{n, file})
@@ -42,34 +44,26 @@ func cgroupLimit(name, text string) (bytes int64, ok bool) {
 }
 
 // cgroupFiles returns the cgroup files that may limit the process's memory: those of its own cgroup and of all visible
-// ancestors. mounts is the content of /proc/self/mountinfo, and groups is the content of /proc/self/cgroup.
-//
-// procfs would reject all mounts for one that it cannot parse, such as one with a space in its options.
-func cgroupFiles(mounts, groups string) (files []string) {
-	for line := range strings.Lines(mounts) {
-		before, after, _ := strings.Cut(line, " - ")
-		about, kind := strings.Fields(before), strings.Fields(after)
-		if len(about) < 5 || len(kind) < 3 {
-			continue
-		}
+// ancestors. groups is the content of /proc/self/cgroup.
+func cgroupFiles(mounts []proc.Mount, groups string) (files []string) {
+	for _, m := range mounts {
 		var names []string
 		controller := ""
 		switch {
-		case kind[0] == "cgroup2":
+		case m.Type == "cgroup2":
 			names = []string{"memory.max", "memory.high"} // above memory.high, the kernel slows the process down until it hardly runs
-		case kind[0] == "cgroup" && listContains(kind[2], "memory"):
+		case m.Type == "cgroup" && listContains(m.Options, "memory"):
 			names, controller = []string{"memory.limit_in_bytes"}, "memory"
 		default:
 			continue
 		}
-		root, at := about[3], about[4]
-		for group := relativeCgroup(root, cgroupOf(groups, controller)); ; group = path.Dir(group) {
+		for group := relativeCgroup(m.Root, cgroupOf(groups, controller)); ; group = path.Dir(group) {
 			for _, name := range names {
-				files = append(files, path.Join(at, group, name))
+				files = append(files, path.Join(m.Point, group, name))
 			}
 			if group == "/" {
 				if controller != "" {
-					files = append(files, path.Join(at, "memory.stat"))
+					files = append(files, path.Join(m.Point, "memory.stat"))
 				}
 				break
 			}

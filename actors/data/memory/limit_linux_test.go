@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"troupe/actors/sys/proc"
 )
 
 // TestCgroupFiles_IncludeAncestorsAndContainerMounts: the limits of all ancestor cgroups apply, and a container finds
@@ -27,7 +29,7 @@ func TestCgroupFiles_IncludeAncestorsAndContainerMounts(t *testing.T) {
 		"version 2, a group not visible": {v2, "/", "0::/../other\n", "/sys/fs/cgroup/memory.max /sys/fs/cgroup/memory.high"},
 		"none":                           {"22 1 8:1 / / rw - ext4 /dev/sda1 rw\n", "", "", ""},
 	} {
-		if got := cgroupFiles(strings.ReplaceAll(c.mounts, "%s", c.root), c.groups); !slices.Equal(got, strings.Fields(c.want)) {
+		if got := cgroupFiles(proc.ParseMounts(strings.ReplaceAll(c.mounts, "%s", c.root)), c.groups); !slices.Equal(got, strings.Fields(c.want)) {
 			t.Errorf("%s: got %q; want the cgroup files of the test case", name, got)
 		}
 	}

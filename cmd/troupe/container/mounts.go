@@ -4,11 +4,12 @@ import (
 	"errors"
 	"io/fs"
 	"maps"
-	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
+
+	"troupe/actors/sys/proc"
 )
 
 // anonymousVolume matches the source directory of a volume that Docker, Podman or containerd has created because the
@@ -20,22 +21,19 @@ type mountTable map[string]bool
 
 // readMounts returns the mounts of this process. Without /proc, there are none.
 func readMounts() (mountTable, error) {
-	text, err := os.ReadFile("/proc/self/mountinfo")
+	mounts, err := proc.Mounts("/proc/self")
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
-	return parseMounts(string(text)), nil
+	return newMountTable(mounts), nil
 }
 
-func parseMounts(mountinfo string) mountTable {
-	mounts := mountTable{}
-	for line := range strings.Lines(mountinfo) {
-		if fields := strings.Fields(line); len(fields) > 4 {
-			source, target := fields[3], strings.ReplaceAll(fields[4], `\040`, " ")
-			mounts[target] = !anonymousVolume.MatchString(source)
-		}
+func newMountTable(mounts []proc.Mount) mountTable {
+	table := mountTable{}
+	for _, m := range mounts {
+		table[m.Point] = !anonymousVolume.MatchString(m.Root)
 	}
-	return mounts
+	return table
 }
 
 // find returns the mount point of the volume in which an absolute path lies, or "".

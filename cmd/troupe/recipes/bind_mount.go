@@ -5,28 +5,9 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"troupe/actors/sys/proc"
 )
-
-// mount is a line of /proc/PID/mountinfo. Its paths are escaped as in that file.
-type mount struct {
-	device string
-	root   string // what is mounted, as a path within the device's file system
-	point  string
-}
-
-var mountinfoEscaper = strings.NewReplacer(" ", `\040`, "\t", `\011`, "\n", `\012`, `\`, `\134`)
-
-// readMounts returns the mounts that a process sees. There are none if the process has exited, or the system is not Linux.
-// procfs would reject all mounts for one that it cannot parse, such as one with a space in its options.
-func readMounts(process string) (mounts []mount) {
-	text, _ := os.ReadFile(filepath.Join(process, "mountinfo"))
-	for line := range strings.Lines(string(text)) {
-		if fields := strings.Split(line, " "); len(fields) > 4 {
-			mounts = append(mounts, mount{device: fields[2], root: fields[3], point: fields[4]})
-		}
-	}
-	return mounts
-}
 
 // isBindMounted reports whether a file is a mount point, which cannot be replaced, or is mounted elsewhere, as in a
 // container, which would keep seeing the replaced file. It knows only the mounts of the processes that /proc shows.
@@ -38,22 +19,22 @@ func isBindMounted(file string) bool {
 	if err != nil {
 		return false
 	}
-	file = mountinfoEscaper.Replace(file)
-	var home mount // the mount that contains the file
-	for _, m := range readMounts("/proc/self") {
-		contains := strings.HasPrefix(file+"/", strings.TrimSuffix(m.point, "/")+"/")
-		if contains && len(m.point) >= len(home.point) {
+	own, _ := proc.Mounts("/proc/self") // none unless the system is Linux
+	var home proc.Mount                 // the mount that contains the file
+	for _, m := range own {
+		contains := strings.HasPrefix(file+"/", strings.TrimSuffix(m.Point, "/")+"/")
+		if contains && len(m.Point) >= len(home.Point) {
 			home = m
 		}
 	}
-	switch home.point {
+	switch home.Point {
 	case "":
 		return false
 	case file:
 		return true
 	}
-	source := filepath.Join(home.root, strings.TrimPrefix(file, home.point))
-	mountsFile := func(m mount) bool { return m.device == home.device && m.root == source }
+	source := filepath.Join(home.Root, strings.TrimPrefix(file, home.Point))
+	mountsFile := func(m proc.Mount) bool { return m.Device == home.Device && m.Root == source }
 	processes, _ := filepath.Glob("/proc/[0-9]*") // fails only for a malformed pattern
 	seen := map[string]bool{}
 	for _, process := range processes {
@@ -64,7 +45,8 @@ func isBindMounted(file string) bool {
 			}
 			seen[namespace] = true
 		}
-		if slices.ContainsFunc(readMounts(process), mountsFile) {
+		mounts, _ := proc.Mounts(process) // none if the process has exited
+		if slices.ContainsFunc(mounts, mountsFile) {
 			return true
 		}
 	}
