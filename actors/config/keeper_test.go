@@ -1,14 +1,8 @@
 package config
 
 import (
-	"crypto/ecdsa"
-	"crypto/elliptic"
-	"crypto/rand"
 	"crypto/tls"
-	"crypto/x509"
-	"encoding/pem"
 	"fmt"
-	"math/big"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -18,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"troupe/actors/security/certtest"
 	"troupe/cluster/membership"
 	"troupe/wire"
 )
@@ -270,17 +265,8 @@ func TestKeeperFile_TranslatesOpenSSLSections(t *testing.T) {
 
 // keeperCertificate returns a self-signed certificate and its key, as PEM.
 func keeperCertificate(t *testing.T) (certificate, key string) {
-	private, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	if err != nil {
-		t.Fatal(err)
-	}
-	c := &x509.Certificate{SerialNumber: big.NewInt(1), NotAfter: time.Now().AddDate(1, 0, 0), IsCA: true, BasicConstraintsValid: true}
-	signed, err := x509.CreateCertificate(rand.Reader, c, c, private.Public(), private)
-	plain, err2 := x509.MarshalPKCS8PrivateKey(private)
-	if err != nil || err2 != nil {
-		t.Fatal(err, err2)
-	}
-	return string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: signed})), string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: plain}))
+	id := certtest.NewCA(t, "keeper")
+	return string(id.CertificatePEM()), string(id.KeyPEM(t))
 }
 
 // TestKeeperFile_MissingElementNeverPanics: with any element missing, empty or unknown, the file is accepted or refused

@@ -1,20 +1,12 @@
 package link
 
 import (
-	"crypto/ecdsa"
-	"crypto/elliptic"
-	"crypto/rand"
 	"crypto/tls"
 	"crypto/x509"
-	"encoding/pem"
-	"math/big"
-	"net"
-	"os"
 	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/credentials/insecure"
@@ -22,6 +14,7 @@ import (
 	"troupe/actors/actortest/deadport"
 	"troupe/actors/actortest/wait"
 	"troupe/actors/ensemble/quorumport"
+	"troupe/actors/security/certtest"
 	"troupe/actors/security/tlsstore"
 	"troupe/wire"
 )
@@ -45,55 +38,21 @@ func secret(t testing.TB, s string) quorumport.Security {
 
 // authority is a test CA.
 type authority struct {
-	t    testing.TB
-	dir  string
-	key  *ecdsa.PrivateKey
-	cert *x509.Certificate
+	t   testing.TB
+	dir string
+	ca  *certtest.Identity
 }
 
 func newAuthority(t testing.TB) *authority {
-	a := &authority{t: t, dir: t.TempDir()}
-	a.key, a.cert = a.make("ca", nil, nil)
-	return a
-}
-
-func (a *authority) make(name string, ip net.IP, by *authority) (*ecdsa.PrivateKey, *x509.Certificate) {
-	a.t.Helper()
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	if err != nil {
-		a.t.Fatal(err)
-	}
-	template := &x509.Certificate{SerialNumber: big.NewInt(1), NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(time.Hour),
-		BasicConstraintsValid: true, IsCA: by == nil, KeyUsage: x509.KeyUsageDigitalSignature | x509.KeyUsageCertSign}
-	parent, signer := template, key
-	if by != nil {
-		template.IPAddresses, template.ExtKeyUsage = []net.IP{ip}, []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}
-		parent, signer = by.cert, by.key
-	}
-	der, err := x509.CreateCertificate(rand.Reader, template, parent, &key.PublicKey, signer)
-	if err != nil {
-		a.t.Fatal(err)
-	}
-	cert, err := x509.ParseCertificate(der)
-	if err != nil {
-		a.t.Fatal(err)
-	}
-	private, err := x509.MarshalPKCS8PrivateKey(key)
-	if err != nil {
-		a.t.Fatal(err)
-	}
-	store := append(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}),
-		pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: private})...)
-	if err := os.WriteFile(filepath.Join(a.dir, name+".pem"), store, 0o600); err != nil {
-		a.t.Fatal(err)
-	}
-	return key, cert
+	return &authority{t: t, dir: t.TempDir(), ca: certtest.NewCA(t, "ca")}
 }
 
 // server returns the Security of a server whose certificate is valid for an IP address.
 func (a *authority) server(name, ip string) quorumport.Security {
 	a.t.Helper()
-	a.make(name, net.ParseIP(ip), a)
+	template := certtest.NamedTemplate(name, ip)
+	template.ExtKeyUsages = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}
+	certtest.Write(a.t, a.dir, map[string][]byte{name + ".pem": a.ca.Issue(a.t, template).PEM(a.t), "ca.pem": a.ca.CertificatePEM()})
 	own, err := tlsstore.Open(tlsstore.Store{Path: filepath.Join(a.dir, name+".pem")}, tlsstore.Store{Path: filepath.Join(a.dir, "ca.pem")})
 	if err != nil {
 		a.t.Fatal(err)
@@ -171,9 +130,7 @@ func TestSecurity_MismatchedCredentialsDoNotLink(t *testing.T) {
 // TestSecurity_RefusesClientsWithoutTheSecret: a client that lacks the quorum secret is refused, with or without TLS.
 func TestSecurity_RefusesClientsWithoutTheSecret(t *testing.T) {
 	t.Parallel()
-	ca := newAuthority(t)
-	key, cert := ca.make("foreign", net.IPv4(127, 0, 0, 1), ca)
-	foreign := []tls.Certificate{{Certificate: [][]byte{cert.Raw}, PrivateKey: key}}
+	foreign := certtest.SelfSigned(t, certtest.NamedTemplate("foreign", "127.0.0.1")).TLS()
 	_, a, b := pair(t, setup{security: secret(t, aSecret)})
 	for name, how := range map[string]credentials.TransportCredentials{
 		"plain":          insecure.NewCredentials(),

@@ -3,18 +3,15 @@ package members
 import (
 	"bufio"
 	"context"
-	"crypto/ed25519"
-	"crypto/rand"
 	"crypto/tls"
-	"crypto/x509"
 	"fmt"
 	"io"
-	"math/big"
 	"net"
 	"strings"
 	"testing"
 	"time"
 
+	"troupe/actors/security/certtest"
 	"troupe/wire"
 )
 
@@ -50,17 +47,7 @@ func (p clientPort) serve(c net.Conn) {
 }
 
 func certificate(t *testing.T) *tls.Config {
-	t.Helper()
-	public, private, err := ed25519.GenerateKey(rand.Reader)
-	if err != nil {
-		t.Fatal(err)
-	}
-	template := &x509.Certificate{SerialNumber: big.NewInt(1), NotAfter: time.Now().Add(time.Hour)}
-	der, err := x509.CreateCertificate(rand.Reader, template, template, public, private)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return &tls.Config{Certificates: []tls.Certificate{{Certificate: [][]byte{der}, PrivateKey: private}}}
+	return &tls.Config{Certificates: certtest.SelfSigned(t, certtest.NamedTemplate("server")).TLS()}
 }
 
 // TestClientProbe_DetectsDataAtTheClientPort: the probe detects data with or without TLS, and even if srvr is not

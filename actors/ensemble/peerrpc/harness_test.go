@@ -2,12 +2,7 @@ package peerrpc
 
 import (
 	"context"
-	"crypto/ed25519"
-	"crypto/rand"
-	"crypto/x509"
 	"encoding/json"
-	"encoding/pem"
-	"math/big"
 	"net"
 	"net/http"
 	"net/netip"
@@ -22,6 +17,7 @@ import (
 	"troupe/actors/actortest/require"
 	"troupe/actors/ensemble/quorumport"
 	"troupe/actors/ensemble/resolver"
+	"troupe/actors/security/certtest"
 	"troupe/actors/security/tlsstore"
 	"troupe/wire"
 	"troupe/wire/peermsg"
@@ -117,16 +113,8 @@ func secret(t *testing.T, text string) quorumport.Security {
 // certificate returns quorum TLS with a new self-signed certificate.
 func certificate(t *testing.T) quorumport.Security {
 	t.Helper()
-	public, private, err := ed25519.GenerateKey(rand.Reader)
-	require.NoError(t, err)
-	template := &x509.Certificate{SerialNumber: big.NewInt(1), NotAfter: time.Now().Add(time.Hour), IsCA: true, BasicConstraintsValid: true}
-	der, err := x509.CreateCertificate(rand.Reader, template, template, public, private)
-	require.NoError(t, err)
-	key, err := x509.MarshalPKCS8PrivateKey(private)
-	require.NoError(t, err)
 	store := tlsstore.Store{Path: filepath.Join(t.TempDir(), "store.pem")}
-	text := append(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}), pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key})...)
-	require.NoError(t, os.WriteFile(store.Path, text, 0o600))
+	require.NoError(t, os.WriteFile(store.Path, certtest.NewCA(t, "server").PEM(t), 0o600))
 	own, err := tlsstore.Open(store, store)
 	require.NoError(t, err)
 	return quorumport.AuthByCertificates(own).SkipHostnameVerification()

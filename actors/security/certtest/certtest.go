@@ -3,10 +3,8 @@ package certtest
 
 import (
 	"bytes"
-	"crypto"
-	"crypto/ecdsa"
-	"crypto/elliptic"
 	"crypto/rand"
+	"crypto/tls"
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"encoding/asn1"
@@ -21,6 +19,8 @@ import (
 
 	jks "github.com/pavlo-v-chernykh/keystore-go/v4"
 	"software.sslmate.com/src/go-pkcs12"
+
+	"troupe/actors/security/certgen"
 )
 
 // Password opens all stores of this package.
@@ -28,9 +28,8 @@ const Password = "changeit"
 
 // Identity is a certificate and its key.
 type Identity struct {
-	Certificate *x509.Certificate
-	Key         crypto.Signer
-	issuer      *Identity // nil for a self-signed certificate
+	certgen.KeyPair
+	issuer *Identity // nil for a self-signed certificate
 }
 
 // Template describes a certificate to issue. Without dates, it is currently valid.
@@ -113,10 +112,6 @@ func NamedTemplate(name string, hosts ...string) Template {
 
 func produce(t testing.TB, issuer *Identity, template *x509.Certificate, w Template) *Identity {
 	t.Helper()
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	if err != nil {
-		t.Fatal(err)
-	}
 	serial, err := rand.Int(rand.Reader, big.NewInt(1<<62))
 	if err != nil {
 		t.Fatal(err)
@@ -128,33 +123,29 @@ func produce(t testing.TB, issuer *Identity, template *x509.Certificate, w Templ
 	if w.Expiry.IsZero() {
 		template.NotAfter = time.Now().Add(90 * 24 * time.Hour)
 	}
-	parent, signer := template, crypto.Signer(key)
+	var signer *certgen.KeyPair
 	if issuer != nil {
-		parent, signer = issuer.Certificate, issuer.Key
+		signer = &issuer.KeyPair
 	}
-	der, err := x509.CreateCertificate(rand.Reader, template, parent, key.Public(), signer)
+	pair, err := certgen.Issue(template, signer)
 	if err != nil {
 		t.Fatal(err)
 	}
-	c, err := x509.ParseCertificate(der)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return &Identity{Certificate: c, Key: key, issuer: issuer}
+	return &Identity{KeyPair: *pair, issuer: issuer}
 }
 
-// CertificatePEM returns the certificate in PEM.
-func (i *Identity) CertificatePEM() []byte { return encode("CERTIFICATE", i.Certificate.Raw) }
-
 // KeyPEM returns the private key in PEM.
-func (i *Identity) KeyPEM(t testing.TB) []byte { return encode("PRIVATE KEY", i.pkcs8(t)) }
+func (i *Identity) KeyPEM(t testing.TB) []byte {
+	return pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: i.pkcs8(t)})
+}
+
+// TLS returns the identity for the Certificates of a tls.Config.
+func (i *Identity) TLS() []tls.Certificate {
+	return []tls.Certificate{{Certificate: [][]byte{i.Certificate.Raw}, PrivateKey: i.Key}}
+}
 
 // PEM returns a key store in PEM format: the private key, then the certificate.
 func (i *Identity) PEM(t testing.TB) []byte { return append(i.KeyPEM(t), i.CertificatePEM()...) }
-
-func encode(kind string, der []byte) []byte {
-	return pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: der})
-}
 
 func (i *Identity) pkcs8(t testing.TB) []byte {
 	t.Helper()

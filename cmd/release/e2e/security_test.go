@@ -1,56 +1,36 @@
 package e2e
 
 import (
-	"crypto/ecdsa"
-	"crypto/elliptic"
-	"crypto/rand"
-	"crypto/x509"
-	"crypto/x509/pkix"
 	"encoding/base64"
-	"encoding/pem"
 	"fmt"
 	"strings"
 	"testing"
 	"time"
+
+	"troupe/actors/security/certtest"
 )
 
 // issuer is a test CA that writes certificates to the Kubernetes Secret zk-tls, as cert-manager does.
 type issuer struct {
 	*namespace
-	key *ecdsa.PrivateKey
-	ca  *x509.Certificate
+	ca *certtest.Identity
 }
 
 func newIssuer(n *namespace) *issuer {
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	if err != nil {
-		n.Fatal(err)
-	}
-	return &issuer{n, key, &x509.Certificate{Subject: pkix.Name{CommonName: "ca"}, IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign,
-		NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().AddDate(1, 0, 0)}}
+	template := certtest.NamedTemplate("ca")
+	template.IsCA = true
+	template.Expiry = time.Now().AddDate(1, 0, 0)
+	return &issuer{n, certtest.SelfSigned(n.T, template)}
 }
 
 // issue writes a certificate with the given expiry time.
 func (i *issuer) issue(expiry time.Time) {
-	encode := func(kind string) func([]byte, error) string {
-		return func(der []byte, err error) string {
-			if err != nil {
-				i.Fatal(err)
-			}
-			return base64.StdEncoding.EncodeToString(pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: der}))
-		}
-	}
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	if err != nil {
-		i.Fatal(err)
-	}
-	leaf := &x509.Certificate{Subject: pkix.Name{CommonName: "zk"},
-		DNSNames: []string{"zk", "*.zk-headless." + i.name + ".svc.cluster.local"}, NotBefore: i.ca.NotBefore, NotAfter: expiry,
-		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth}}
+	template := certtest.NamedTemplate("zk", "zk", "*.zk-headless."+i.name+".svc.cluster.local")
+	template.Expiry = expiry
+	leaf := i.ca.Issue(i.T, template)
+	encode := base64.StdEncoding.EncodeToString
 	i.apply(fmt.Sprintf("{apiVersion: v1, kind: Secret, type: kubernetes.io/tls, metadata: {name: zk-tls}, data: {tls.crt: %q, tls.key: %q, ca.crt: %q}}",
-		encode("CERTIFICATE")(x509.CreateCertificate(rand.Reader, leaf, i.ca, key.Public(), i.key)),
-		encode("PRIVATE KEY")(x509.MarshalPKCS8PrivateKey(key)),
-		encode("CERTIFICATE")(x509.CreateCertificate(rand.Reader, i.ca, i.ca, i.key.Public(), i.key))))
+		encode(leaf.CertificatePEM()), encode(leaf.KeyPEM(i.T)), encode(i.ca.CertificatePEM())))
 }
 
 func TestTLS_ClientsNeedCertificatesOnTLSOnlyEnsemble(t *testing.T) {

@@ -2,21 +2,15 @@ package connectivity
 
 import (
 	"context"
-	"crypto/ecdsa"
-	"crypto/elliptic"
-	"crypto/rand"
-	"crypto/x509"
-	"crypto/x509/pkix"
-	"encoding/pem"
 	"errors"
-	"math/big"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
+	"troupe/actors/actortest/require"
 	"troupe/actors/config"
+	"troupe/actors/security/certtest"
 	"troupe/cluster/membership"
 	"troupe/wire"
 )
@@ -24,25 +18,11 @@ import (
 // selfSigned writes a key and its certificate for a host into one PEM file.
 func selfSigned(t *testing.T, host string) string {
 	t.Helper()
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	if err != nil {
-		t.Fatal(err)
-	}
-	c := &x509.Certificate{SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: host}, DNSNames: []string{host}, NotBefore: time.Now().Add(-time.Hour),
-		NotAfter: time.Now().Add(time.Hour), CRLDistributionPoints: []string{"ldap:///cn=ca"}, IsCA: true, BasicConstraintsValid: true}
-	der, err := x509.CreateCertificate(rand.Reader, c, c, key.Public(), key)
-	if err != nil {
-		t.Fatal(err)
-	}
-	private, err := x509.MarshalPKCS8PrivateKey(key)
-	if err != nil {
-		t.Fatal(err)
-	}
+	template := certtest.NamedTemplate(host, host)
+	template.IsCA = true
+	template.CRL = []string{"ldap:///cn=ca"}
 	path := filepath.Join(t.TempDir(), "store.pem")
-	text := append(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: private}), pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})...)
-	if err := os.WriteFile(path, text, 0o600); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.WriteFile(path, certtest.SelfSigned(t, template).PEM(t), 0o600))
 	return path
 }
 
