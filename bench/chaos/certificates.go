@@ -2,48 +2,34 @@ package chaos
 
 import (
 	"bytes"
-	"crypto/ecdsa"
-	"crypto/elliptic"
 	"crypto/rand"
 	"crypto/x509"
 	"crypto/x509/pkix"
-	"encoding/pem"
 	"errors"
 	"fmt"
-	"math/big"
 	"net"
 	"os"
 	"path/filepath"
 	"syscall"
 	"time"
 
+	"troupe/actors/security/certgen"
 	"troupe/bench/servers/lan"
 	"troupe/bench/servers/mesh"
 	"troupe/persistence/durable"
 )
 
 // CA signs the certificates with which the servers of a run authenticate each other.
-type CA struct {
-	cert       *x509.Certificate
-	Text       []byte // the certificate as PEM
-	key        *ecdsa.PrivateKey
-	lastSerial int64 // serial number of the last certificate issued
-}
+type CA struct{ *certgen.KeyPair }
 
 // certValidity is how long before and after its issue time a certificate is valid.
 const certValidity = 7 * 24 * time.Hour
 
+// NewCA creates a CA with a new key.
 func NewCA() (*CA, error) {
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	if err != nil {
-		return nil, err
-	}
-	a := &CA{key: key, lastSerial: 1}
-	a.cert = &x509.Certificate{SerialNumber: big.NewInt(a.lastSerial), Subject: pkix.Name{CommonName: "troupe chaos " + rand.Text()}, IsCA: true,
-		BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign, NotBefore: time.Now().Add(-certValidity), NotAfter: time.Now().Add(certValidity)}
-	der, err := x509.CreateCertificate(rand.Reader, a.cert, a.cert, key.Public(), key)
-	a.Text = pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})
-	return a, err
+	pair, err := certgen.Issue(&x509.Certificate{Subject: pkix.Name{CommonName: "troupe chaos " + rand.Text()}, IsCA: true, BasicConstraintsValid: true,
+		KeyUsage: x509.KeyUsageCertSign, NotBefore: time.Now().Add(-certValidity), NotAfter: time.Now().Add(certValidity)}, nil)
+	return &CA{pair}, err
 }
 
 // KeyStore and TrustStore return the paths of a server's key store and trust store, given the server's directory.
@@ -68,30 +54,27 @@ func (a *CA) issue(e *mesh.Ensemble) error {
 
 // IssueTo writes a key store with a new key and certificate for the server on a host of the LAN.
 func (a *CA) IssueTo(host int, file string) error {
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	if err != nil {
-		return err
-	}
-	a.lastSerial++
-	template := &x509.Certificate{SerialNumber: big.NewInt(a.lastSerial), Subject: pkix.Name{CommonName: fmt.Sprintf("server.%d", host)},
+	template := &x509.Certificate{Subject: pkix.Name{CommonName: fmt.Sprintf("server.%d", host)},
 		NotBefore: time.Now().Add(-certValidity), NotAfter: time.Now().Add(certValidity),
 		IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1), net.ParseIP(lan.IP(host))},
 		DNSNames:    []string{HostName(host)},
 		KeyUsage:    x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth}}
-	der, err := x509.CreateCertificate(rand.Reader, template, a.cert, key.Public(), a.key)
-	private, err2 := x509.MarshalPKCS8PrivateKey(key)
-	if err = errors.Join(err, err2); err != nil {
+	pair, err := certgen.Issue(template, a.KeyPair)
+	if err != nil {
 		return err
 	}
-	both := append(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: private}), pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})...)
-	return InstallStore(file, both)
+	store, err := pair.KeyStorePEM()
+	if err != nil {
+		return err
+	}
+	return InstallStore(file, store)
 }
 
 // trustCAs makes every server trust exactly these CAs.
 func trustCAs(e *mesh.Ensemble, all ...*CA) error {
 	var texts [][]byte
 	for _, a := range all {
-		texts = append(texts, a.Text)
+		texts = append(texts, a.CertificatePEM())
 	}
 	for i := range e.Servers {
 		if err := InstallStore(TrustStore(e.Dir(i)), bytes.Join(texts, nil)); err != nil {

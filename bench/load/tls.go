@@ -6,14 +6,13 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"crypto/x509/pkix"
-	"encoding/pem"
 	"errors"
-	"math/big"
 	"net"
 	"os"
 	"path/filepath"
 	"time"
 
+	"troupe/actors/security/certgen"
 	"troupe/bench/servers"
 )
 
@@ -27,21 +26,20 @@ func addStores(spec *servers.ServerSpec, prefix string, bits int) ([]byte, error
 	if err != nil {
 		return nil, err
 	}
-	template := &x509.Certificate{SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "bench"}, NotBefore: time.Now().Add(-time.Hour),
+	template := &x509.Certificate{Subject: pkix.Name{CommonName: "bench"}, NotBefore: time.Now().Add(-time.Hour),
 		NotAfter: time.Now().Add(365 * 24 * time.Hour), IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)}, DNSNames: []string{"localhost"},
 		IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageDigitalSignature | x509.KeyUsageCertSign,
 		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth}}
-	der, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
+	pair, err := certgen.IssueForKey(key, template, nil)
 	if err != nil {
 		return nil, err
 	}
-	private, err := x509.MarshalPKCS8PrivateKey(key)
+	store, err := pair.KeyStorePEM()
 	if err != nil {
 		return nil, err
 	}
 	own, trust := filepath.Join(spec.Dir, prefix+".key.pem"), filepath.Join(spec.Dir, prefix+".trust.pem")
-	certificate := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})
-	store := append(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: private}), certificate...)
+	certificate := pair.CertificatePEM()
 	if err := errors.Join(os.MkdirAll(spec.Dir, 0o755), os.WriteFile(own, store, 0o600), os.WriteFile(trust, certificate, 0o600)); err != nil {
 		return nil, err
 	}

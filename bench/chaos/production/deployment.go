@@ -103,7 +103,7 @@ func (d *Deployment) InstallSites(e *mesh.Ensemble, spec mesh.Spec) error {
 		superSASLPassword, chaos.AppUser, chaos.AppPassword, relayUser)
 	return errors.Join(d.installHostsFile(),
 		chaos.InstallStore(d.sharedFile("jaas.conf"), []byte(jaas)),
-		chaos.InstallStore(d.sharedFile("client-ca.pem"), clientCA.Text),
+		chaos.InstallStore(d.sharedFile("client-ca.pem"), clientCA.CertificatePEM()),
 		clientCA.IssueTo(0, d.sharedFile(clientCertificate)),
 		d.install(spec.LAN, clientCA),
 		standby.install(spec.LAN, clientCA))
@@ -162,10 +162,10 @@ func (d *Deployment) NewQuorumCredentials() ([]func(machine int) error, error) {
 	d.quorumCA = next
 	return []func(int) error{
 		func(m int) error {
-			return chaos.InstallStore(chaos.TrustStore(d.Dir(m)), slices.Concat(old.Text, next.Text))
+			return chaos.InstallStore(chaos.TrustStore(d.Dir(m)), slices.Concat(old.CertificatePEM(), next.CertificatePEM()))
 		},
 		func(m int) error { return next.IssueTo(d.LANHost(m), chaos.KeyStore(d.Dir(m))) },
-		func(m int) error { return chaos.InstallStore(chaos.TrustStore(d.Dir(m)), next.Text) },
+		func(m int) error { return chaos.InstallStore(chaos.TrustStore(d.Dir(m)), next.CertificatePEM()) },
 	}, nil
 }
 

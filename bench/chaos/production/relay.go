@@ -49,7 +49,7 @@ func (d *Deployment) startTLSRelay(machine int, trusted *chaos.CA) error {
 	d.relays = append(d.relays, listener)
 	r := &relay{useSASL: d.Options.Profile.RequireClientAuth, tls: &tls.Config{ServerName: d.ipOf(machine), RootCAs: x509.NewCertPool(),
 		Certificates: []tls.Certificate{certificate}, ClientSessionCache: tls.NewLRUClientSessionCache(1)}}
-	r.tls.RootCAs.AppendCertsFromPEM(trusted.Text)
+	r.tls.RootCAs.AppendCertsFromPEM(trusted.CertificatePEM())
 	r.dial = func() (server net.Conn, err error) {
 		err = onMachine(func() (err error) { // so that a network fault hits each request once
 			server, err = net.Dial("tcp", fmt.Sprint(d.ipOf(machine), ":", tlsPort))
