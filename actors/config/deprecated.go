@@ -29,3 +29,8 @@ func LintWarnings(path string) []Warning { return Loader{}.LintWarnings(path) }
 func LintWarningsWithoutUpgradeNotes(path string) []Warning {
 	return Loader{}.LintWarningsWithoutUpgradeNotes(path)
 }
+
+// PendingMyID stands in for a missing myid file.
+//
+// Deprecated: Use Loader.PendingMyID.
+var PendingMyID string

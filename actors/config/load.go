@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -128,7 +129,7 @@ func (l Loader) open(path string, dynamic *properties.Text) (*parser, error) {
 	if err != nil {
 		return nil, err
 	}
-	return openText(path, t, dynamic, l.PendingMyID)
+	return openText(path, t, dynamic, cmp.Or(l.PendingMyID, PendingMyID))
 }
 
 // openText is like open, for a file with the content t. myID stands in for a missing myid file.
