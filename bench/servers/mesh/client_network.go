@@ -1,17 +1,25 @@
 package mesh
 
 import (
+	"bufio"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"net"
 	"strings"
 	"sync"
+
+	"troupe/bench/servers"
+	"troupe/wire"
 )
 
 // ClientNetwork is one client machine's route to the servers, through a proxy for each server. It can be partitioned, and
 // can drop connections and lose replies.
 type ClientNetwork struct {
+	servers   []string
+	ports     []int // of the proxies; reserved, so that nobody takes them between Refuse and Listen
+	newTap    func(server int) Tap
 	listeners []net.Listener
 	gates     []*partitionGate
 
@@ -22,6 +30,9 @@ type ClientNetwork struct {
 	mu          sync.Mutex
 	connections context.Context // ends with DropConnections, which replaces it
 	drop        context.CancelFunc
+	routed      map[*ClientConnection]bool
+	isolated    wire.SessionID // 0 if none is
+	reserved    *reservation
 }
 
 // Tap sees the data of one connection before they are forwarded. Request and Reply may be called concurrently, and must
@@ -35,50 +46,84 @@ type Tap interface {
 
 // NewClientNetwork starts the proxies, which the caller closes. They call newTap for each connection, with the server's index.
 func (e *Ensemble) NewClientNetwork(newTap func(server int) Tap) (*ClientNetwork, error) {
-	n := new(ClientNetwork)
+	ports, err := servers.ReserveFreePorts(len(e.Servers))
+	if err != nil {
+		return nil, err
+	}
+	n := &ClientNetwork{servers: e.Addrs(0), ports: ports, newTap: newTap, routed: make(map[*ClientConnection]bool)}
 	n.open, n.cancel = context.WithCancel(context.Background())
 	n.connections, n.drop = context.WithCancel(n.open)
-	for i, server := range e.Addrs(0) {
-		listener, err := net.Listen("tcp", "127.0.0.1:0")
+	for range ports {
+		n.gates = append(n.gates, newGate())
+	}
+	if err := n.Listen(); err != nil {
+		return nil, errors.Join(err, n.Close())
+	}
+	return n, nil
+}
+
+// Refuse closes the proxies' ports until Listen. A proxy otherwise accepts connections while its server is down, and some
+// clients take that for a sign of life.
+func (n *ClientNetwork) Refuse() (err error) {
+	for _, listener := range n.listeners {
+		err = errors.Join(err, listener.Close())
+	}
+	n.listeners = nil
+	return err
+}
+
+// Listen ends Refuse.
+func (n *ClientNetwork) Listen() error {
+	for i, address := range n.addresses() {
+		listener, err := net.Listen("tcp", address)
 		if err != nil {
-			return nil, errors.Join(err, n.Close())
+			return err
 		}
-		g := newGate()
-		n.listeners, n.gates = append(n.listeners, listener), append(n.gates, g)
+		n.listeners = append(n.listeners, listener)
 		n.proxies.Go(func() {
 			for {
 				client, err := listener.Accept()
 				if err != nil {
 					return // the listener is closed
 				}
-				n.proxies.Go(func() { n.proxy(client, server, g, newTap(i)) })
+				n.proxies.Go(func() { n.proxy(client, i) })
 			}
 		})
 	}
-	return n, nil
+	return nil
 }
 
 // proxy forwards one connection until either side has closed it. It ignores errors, which both sides notice themselves.
-func (n *ClientNetwork) proxy(client net.Conn, address string, g *partitionGate, tap Tap) {
-	defer tap.Close()
-	defer client.Close()
+func (n *ClientNetwork) proxy(client net.Conn, dialed int) {
 	n.mu.Lock()
 	ctx, closeBoth := context.WithCancel(n.connections)
 	n.mu.Unlock()
 	defer closeBoth()
-	if !g.awaitOpen(ctx.Done()) {
+	context.AfterFunc(ctx, func() { _ = client.Close() })
+	fromClient := bufio.NewReader(client)
+	c := n.register(client, dialed, peekHandshake(fromClient), closeBoth)
+	defer n.unregister(c)
+	awaitPassage := func() bool {
+		if n.isIsolated(c) {
+			<-ctx.Done()
+		}
+		return n.gates[c.Server].awaitOpen(ctx.Done()) && ctx.Err() == nil
+	}
+	if !awaitPassage() {
 		return
 	}
-	server, err := new(net.Dialer).DialContext(ctx, "tcp", address)
+	server, err := new(net.Dialer).DialContext(ctx, "tcp", n.servers[c.Server])
 	if err != nil {
 		return
 	}
-	context.AfterFunc(ctx, func() { _, _ = client.Close(), server.Close() })
-	forward := func(to, from net.Conn, passes func([]byte) bool) (sawEOF bool) {
+	context.AfterFunc(ctx, func() { _ = server.Close() })
+	tap := n.newTap(c.Server)
+	defer tap.Close()
+	forward := func(to io.Writer, from io.Reader, passes func([]byte) bool) (sawEOF bool) {
 		buf := make([]byte, 64<<10)
 		for {
 			size, err := from.Read(buf)
-			if !g.awaitOpen(ctx.Done()) || ctx.Err() != nil {
+			if !awaitPassage() {
 				return false
 			}
 			if err != nil || !passes(buf[:size]) {
@@ -91,7 +136,7 @@ func (n *ClientNetwork) proxy(client net.Conn, address string, g *partitionGate,
 	}
 	var requests sync.WaitGroup
 	requests.Go(func() {
-		sawEOF := forward(server, client, func(data []byte) bool {
+		sawEOF := forward(server, fromClient, func(data []byte) bool {
 			tap.Request(data)
 			return true
 		})
@@ -100,18 +145,21 @@ func (n *ClientNetwork) proxy(client net.Conn, address string, g *partitionGate,
 			closeBoth()
 		}
 	})
-	forward(client, server, tap.Reply)
+	fromServer := bufio.NewReader(server)
+	n.establish(c, peekHandshake(fromServer))
+	forward(client, fromServer, tap.Reply)
 	closeBoth()
 	requests.Wait()
 }
 
 // ConnectString returns the addresses at which the machine reaches the servers, separated by commas.
-func (n *ClientNetwork) ConnectString() string {
-	var all []string
-	for _, listener := range n.listeners {
-		all = append(all, listener.Addr().String())
+func (n *ClientNetwork) ConnectString() string { return strings.Join(n.addresses(), ",") }
+
+func (n *ClientNetwork) addresses() (all []string) {
+	for _, port := range n.ports {
+		all = append(all, fmt.Sprint("127.0.0.1:", port))
 	}
-	return strings.Join(all, ",")
+	return all
 }
 
 // Block holds back all data between the machine and a server, until Heal.
@@ -132,19 +180,19 @@ func (n *ClientNetwork) DropConnections() {
 	n.connections, n.drop = context.WithCancel(n.open)
 }
 
-// Heal ends all partitions.
+// Heal ends all partitions, and Reserve.
 func (n *ClientNetwork) Heal() {
+	n.healSessions()
 	for _, g := range n.gates {
 		g.set(true)
 	}
 }
 
 // Close ends the proxies and their connections.
-func (n *ClientNetwork) Close() (err error) {
+func (n *ClientNetwork) Close() error {
 	n.cancel()
-	for _, listener := range n.listeners {
-		err = errors.Join(err, listener.Close())
-	}
+	err := n.Refuse()
 	n.proxies.Wait()
+	servers.ReleasePorts(n.ports...)
 	return err
 }

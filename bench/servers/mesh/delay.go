@@ -11,7 +11,7 @@ import (
 // maxDelayedChunks bounds the data in flight in one direction of a connection, like TCP's window.
 const maxDelayedChunks = 1024
 
-// pumpDelayed is like pump, but delivers each chunk l.delay after it has arrived. The delay does not limit throughput.
+// pumpDelayed is like copyOneWay, but delivers each chunk after the gate's delay. The delay does not limit throughput.
 func (l *proxyLink) pumpDelayed(to, from *net.TCPConn, g *partitionGate) {
 	type chunk struct {
 		data []byte
@@ -22,7 +22,7 @@ func (l *proxyLink) pumpDelayed(to, from *net.TCPConn, g *partitionGate) {
 		defer close(inFlight)
 		for buf := make([]byte, 64<<10); ; {
 			n, err := from.Read(buf)
-			inFlight <- chunk{bytes.Clone(buf[:n]), time.Now().Add(l.delay)}
+			inFlight <- chunk{bytes.Clone(buf[:n]), time.Now().Add(time.Duration(g.delay.Load()))}
 			if err != nil {
 				return
 			}

@@ -26,6 +26,8 @@ type Spec struct {
 	HostOffset int
 	// RoundTrip is the round-trip time that the proxies add between any two servers.
 	RoundTrip time.Duration
+	// VariableDelay enables SetExtraDelay.
+	VariableDelay bool
 	// ProxySourceAddr is the source address of the proxies' connections, to simulate a service mesh; 127.0.0.1 if
 	// empty.
 	ProxySourceAddr string

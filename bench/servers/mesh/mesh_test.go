@@ -44,7 +44,7 @@ func echo(t *testing.T) (address string) {
 func TestLink_PartitionDelaysTrafficWithoutLoss(t *testing.T) {
 	t.Parallel()
 	forward, back := newGate(), newGate()
-	l, err := newLink(echo(t), "", forward, back, 0)
+	l, err := newLink(echo(t), "", forward, back, false)
 	if err != nil {
 		t.Fatal(err)
 	}

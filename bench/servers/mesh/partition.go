@@ -2,6 +2,7 @@ package mesh
 
 import (
 	"fmt"
+	"time"
 
 	"troupe/bench/servers/lan"
 )
@@ -13,9 +14,11 @@ func (e *Ensemble) startProxies() error {
 		row := make([]*partitionGate, n)
 		for to := range row {
 			row[to] = newGate()
+			row[to].delay.Store(int64(e.spec.RoundTrip / 2))
 		}
 		e.gates = append(e.gates, row)
 	}
+	isDelaying := e.spec.RoundTrip > 0 || e.spec.VariableDelay
 	for from := range n {
 		e.links = append(e.links, make([][2]*proxyLink, n))
 		for to := range n {
@@ -23,7 +26,7 @@ func (e *Ensemble) startProxies() error {
 				if from == to {
 					continue
 				}
-				l, err := newLink(fmt.Sprintf("127.0.0.1:%d", port), e.spec.ProxySourceAddr, e.gates[from][to], e.gates[to][from], e.spec.RoundTrip/2)
+				l, err := newLink(fmt.Sprintf("127.0.0.1:%d", port), e.spec.ProxySourceAddr, e.gates[from][to], e.gates[to][from], isDelaying)
 				if err != nil {
 					return err
 				}
@@ -42,6 +45,12 @@ func (e *Ensemble) BlockTraffic(from, to int) {
 		return
 	}
 	e.gates[from][to].set(false)
+}
+
+// SetExtraDelay delays the data from one server to another, until it is called with 0. It needs proxies and
+// Spec.VariableDelay.
+func (e *Ensemble) SetExtraDelay(from, to int, delay time.Duration) {
+	e.gates[from][to].delay.Store(int64(e.spec.RoundTrip/2 + delay))
 }
 
 // SetLinkQuality sets the packet loss and delay from one server to another. It needs a LAN.

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"net"
 	"sync"
-	"time"
 )
 
 // proxyLink is a proxy for the connections from one server to another.
@@ -13,17 +12,17 @@ type proxyLink struct {
 	target        string // address of the other server
 	dialer        net.Dialer
 	forward, back *partitionGate // block the traffic to and from the target during a partition
-	delay         time.Duration  // one-way delay of the data
+	isDelaying    bool
 	quit          chan struct{}
 	goroutines    sync.WaitGroup
 }
 
-func newLink(target, from string, forward, back *partitionGate, delay time.Duration) (*proxyLink, error) {
+func newLink(target, from string, forward, back *partitionGate, isDelaying bool) (*proxyLink, error) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		return nil, fmt.Errorf("link to %s: %w", target, err)
 	}
-	l := &proxyLink{listener: listener, target: target, forward: forward, back: back, delay: delay, quit: make(chan struct{})}
+	l := &proxyLink{listener: listener, target: target, forward: forward, back: back, isDelaying: isDelaying, quit: make(chan struct{})}
 	if from != "" {
 		l.dialer.LocalAddr = &net.TCPAddr{IP: net.ParseIP(from)}
 	}
@@ -76,7 +75,7 @@ func (l *proxyLink) forwardConn(near *net.TCPConn) {
 	})
 	var both sync.WaitGroup
 	pump := l.copyOneWay
-	if l.delay > 0 {
+	if l.isDelaying {
 		pump = l.pumpDelayed
 	}
 	both.Go(func() { pump(far, near, l.forward) })

@@ -1,9 +1,14 @@
 package mesh
 
-import "sync"
+import (
+	"sync"
+	"sync/atomic"
+)
 
 // partitionGate simulates a one-way partition: while it is closed, it holds back the data from one server to another.
 type partitionGate struct {
+	delay atomic.Int64 // of the data that pass, in nanoseconds; only a delaying proxyLink applies it
+
 	mu   sync.Mutex
 	open chan struct{} // this channel is closed while traffic may pass, so that receives do not block
 }
