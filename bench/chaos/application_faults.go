@@ -2,9 +2,10 @@ package chaos
 
 import (
 	"context"
+	"errors"
 	"fmt"
-	"math/rand/v2"
 	"slices"
+	"syscall"
 	"time"
 
 	"troupe/bench/checks"
@@ -16,53 +17,38 @@ const (
 	DropConnections Fault = "drop-connections"
 	ShortPartition  Fault = "short-partition"
 	LongPartition   Fault = "long-partition"
+	IsolateSession  Fault = "isolate-session"
+	LaggingServer   Fault = "lagging-server"
+	LongOutage      Fault = "long-outage"
+	PauseClient     Fault = "pause-client"
 )
 
-// defaultApplicationFaults are the faults of a run with a command if the user names none. The two that find the most
-// bugs come first, so that a short program meets them.
-var defaultApplicationFaults = []Fault{ExpireSession, LoseReplies, DropConnections, ShortPartition, LongPartition,
-	KillLeader, KillFollower, KillAll, PauseLeader, IsolateLeader, RollingRestart}
+// defaultApplicationFaults are the faults of a run with a command if the user names none. Those that find the most bugs
+// in the least time come first. PauseClient is missing because some programs knowingly rely on a lease.
+var defaultApplicationFaults = []Fault{ExpireSession, LoseReplies, LaggingServer, DropConnections, IsolateSession, LongOutage,
+	ShortPartition, LongPartition, KillLeader, KillFollower, KillAll, PauseLeader, IsolateLeader, RollingRestart}
 
-// applicationFaults implements those faults. Each returns what it has done, or "" if it has found nothing to hit.
-// A fault stops waiting when the context "lasting" ends. The caller heals the network.
-var applicationFaults = map[Fault]func(a *applicationRun, lasting context.Context) (detail string, err error){
-	ExpireSession:   (*applicationRun).expireSessions,
-	LoseReplies:     (*applicationRun).loseReplies,
-	DropConnections: (*applicationRun).dropConnections,
-	ShortPartition:  (*applicationRun).partitionBriefly,
-	LongPartition:   (*applicationRun).partitionUntilExpiry,
+// applicationFaultSpec implements a fault that hits the user's command.
+type applicationFaultSpec struct {
+	// hit returns what it has done, or "" if it has found nothing to hit. It stops waiting when the context "lasting" ends.
+	// The caller heals the network.
+	hit func(a *applicationRun, lasting context.Context) (detail string, err error)
+	// length is the time that the fault needs for its effect. It is nil if the effect is immediate.
+	length         func(*applicationRun) time.Duration
+	endsSessions   bool
+	hitsOneSession bool
 }
 
-// planApplication returns more steps than fit into span, since the length of a client fault depends on the command.
-// The client faults run in the given order once, and then in random order. From the second on, a server fault follows each.
-func planApplication(seed uint64, faults []Fault, span time.Duration) (steps []FaultStep) {
-	var ofClients, ofServers []Fault
-	for _, f := range faults {
-		if f.info().has(hitsApplication) {
-			ofClients = append(ofClients, f)
-		} else {
-			ofServers = append(ofServers, f)
-		}
-	}
-	var serverSteps []FaultStep
-	if len(ofServers) > 0 {
-		serverSteps = PlanFaults(seed, ofServers, span)
-	}
-	if len(ofClients) == 0 {
-		return serverSteps
-	}
-	rnd := rand.New(rand.NewPCG(seed, 1))
-	for i := range int(span/shortestCalm) + 1 {
-		if i > 0 && i%len(ofClients) == 0 {
-			rnd.Shuffle(len(ofClients), func(a, b int) { ofClients[a], ofClients[b] = ofClients[b], ofClients[a] })
-		}
-		pause := shortestCalm + time.Duration(rnd.Int64N(int64(longestCalm-shortestCalm)))
-		steps = append(steps, FaultStep{Fault: ofClients[i%len(ofClients)], PauseBefore: pause})
-		if i > 0 && i <= len(serverSteps) {
-			steps = append(steps, serverSteps[i-1])
-		}
-	}
-	return steps
+var applicationFaults = map[Fault]applicationFaultSpec{
+	ExpireSession:   {hit: (*applicationRun).expireSessions, endsSessions: true},
+	LoseReplies:     {hit: (*applicationRun).loseReplies},
+	DropConnections: {hit: (*applicationRun).dropConnections},
+	ShortPartition:  {hit: (*applicationRun).partitionBriefly},
+	LongPartition:   {hit: (*applicationRun).partitionUntilExpiry, length: (*applicationRun).timeToExpire, endsSessions: true},
+	LongOutage:      {hit: (*applicationRun).stopAllServers, length: (*applicationRun).outageLength, endsSessions: true},
+	LaggingServer:   {hit: (*applicationRun).lagServer, hitsOneSession: true},
+	IsolateSession:  {hit: (*applicationRun).isolateSession, length: (*applicationRun).timeToReplace, endsSessions: true, hitsOneSession: true},
+	PauseClient:     {hit: (*applicationRun).pauseClient, length: (*applicationRun).timeToReplace, endsSessions: true, hitsOneSession: true},
 }
 
 // expireSessions ends the sessions without waiting for their timeouts. As in a real expiry, the clients are disconnected
@@ -83,7 +69,14 @@ func (a *applicationRun) expireSessions(lasting context.Context) (string, error)
 
 // loseReplies waits for the command's next write, and loses replies from then on for a while.
 func (a *applicationRun) loseReplies(lasting context.Context) (string, error) {
-	const maxWaitForWrite, duration = 6 * time.Second, 3 * time.Second
+	const duration = 3 * time.Second
+	maxWaitForWrite := 6 * time.Second
+	attempts := a.round.progress[LoseReplies].attempts
+	if attempts == 1 {
+		a.writesBeforeLoss = a.monitor.Stats().Writes
+	} else if attempts == maxAttempts && a.hasTarget(LoseReplies) && !a.round.progress[LoseReplies].isMet {
+		maxWaitForWrite = a.options.RecoveryTimeout // the command writes, but rarely
+	}
 	before := a.monitor.Stats().LostReplies
 	lost := func() int { return a.monitor.Stats().LostReplies - before }
 	a.monitor.LoseReplies()
@@ -125,27 +118,37 @@ func (a *applicationRun) timeToExpire() time.Duration {
 func (a *applicationRun) partitionUntilExpiry(lasting context.Context) (string, error) {
 	a.network.Isolate()
 	defer a.network.DropConnections() // the requests that were held back must not arrive late
-	duration := a.timeToExpire()
-	left, err := a.liveSessions()
+	live, err := a.liveSessions()
 	if err != nil {
 		return "", err
 	}
-	all := len(left)
-	if all == 0 { // the command opens short sessions, and now cannot
-		pause(lasting, duration)
+	if len(live) == 0 { // the command opens short sessions, and now cannot
+		pause(lasting, a.timeToExpire())
 	}
-	pollUntil(lasting, duration+a.options.RecoveryTimeout, func() bool {
-		var live []liveSession
-		if live, err = a.liveSessions(); err != nil {
-			return true
-		}
-		a.recordExpiries(slices.DeleteFunc(left, func(s liveSession) bool {
-			return slices.ContainsFunc(live, func(other liveSession) bool { return other.ID == s.ID })
-		}))
-		left = live
-		return len(left) == 0
-	})
-	return fmt.Sprintf("no server was reachable; %d of %s expired", all-len(left), plural(all, "session")), err
+	expired, err := a.awaitExpiries(lasting, func(liveSession) bool { return true })
+	return fmt.Sprintf("no server was reachable; %d of %s expired", expired, plural(len(live), "session")), err
+}
+
+// outageLength lets clients give up their sessions, which takes up to 5/3 of the timeout, and then use up their retries.
+func (a *applicationRun) outageLength() time.Duration {
+	return max(3*slices.Max(a.sessionTimeouts()), 20*time.Second)
+}
+
+// stopAllServers differs from a partition in that no session expires meanwhile: the next leader grants each a new timeout.
+func (a *applicationRun) stopAllServers(lasting context.Context) (string, error) {
+	duration := a.outageLength()
+	detail := fmt.Sprintf("all servers were down; the session timeout is %v", slices.Max(a.sessionTimeouts()))
+	ctx, cancel := context.WithTimeout(a.ctx, duration+a.options.RecoveryTimeout)
+	defer cancel()
+	in, err := a.options.newInjector(ctx, a.ensemble, a.damaged, a.options.Seed)
+	if err != nil {
+		return "", err
+	}
+	if err := errors.Join(a.network.Refuse(), signalFault(allServers, syscall.SIGKILL)(in)); err != nil {
+		return "", err
+	}
+	pause(lasting, duration)
+	return detail, errors.Join(a.network.Listen(), in.repair())
 }
 
 // pause waits for some time, or until ctx ends.

@@ -37,6 +37,7 @@ type ApplicationResult struct {
 	Stopped    string              `json:"stopped,omitempty"`  // why it was sent SIGTERM
 	IsCutShort bool                `json:"cutShort,omitempty"` // it was stopped because the ensemble had failed, and is not judged
 	FaultsMet  int                 `json:"faultsMet"`
+	Unmet      []Fault             `json:"unmet,omitempty"` // the application's faults that have not had their effect
 	Log        []application.Entry `json:"log"`
 
 	missed []Fault // have found nothing to hit at least once
@@ -84,8 +85,8 @@ func (a *ApplicationResult) lastEntries(n int, kinds ...application.Kind) (last 
 
 // evidence returns what explains most failures of a command: the faults' lasting effects, and its own last words.
 func (a *ApplicationResult) evidence(faults []FaultEvent) []table {
-	effects := table{title: "The last lost replies and expiries", headings: []string{"time", "last fault", "effect"}}
-	for _, entry := range a.lastEntries(2, application.LostReply, application.RepeatedWrite, application.Expiry) {
+	effects := table{title: "The last lost replies, expiries and stale reads", headings: []string{"time", "last fault", "effect"}}
+	for _, entry := range a.lastEntries(2, application.LostReply, application.RepeatedWrite, application.Expiry, application.StaleRead) {
 		cause := "none"
 		if fault := lastFaultBefore(faults, entry.At); fault != nil {
 			cause = fault.name()

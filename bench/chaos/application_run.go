@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"slices"
 	"time"
 
 	"troupe/bench/chaos/application"
@@ -21,8 +20,6 @@ const (
 	applicationPace = 100 * time.Millisecond
 	// killAfter is the time from SIGTERM to SIGKILL.
 	killAfter = 10 * time.Second
-	// maxReconnectWait is how long the next fault waits for a command that has no connection.
-	maxReconnectWait = 10 * time.Second
 )
 
 // applicationConfig has the zoo.cfg lines of a run with a command. The admin server would take port 8080, on which many
@@ -43,8 +40,7 @@ type applicationRun struct {
 	network *mesh.ClientNetwork
 	result  ApplicationResult
 
-	hasLostEphemeral bool    // an expiry has deleted an ephemeral znode
-	repeated         []Fault // see overdueFault
+	faultSchedule
 }
 
 // runApplication runs the command under faults until it has ended. An error is the harness's own: a failure of the
@@ -56,6 +52,7 @@ func (r *requestsRun) runApplication(ctx context.Context) (_ *ApplicationResult,
 	if err != nil {
 		return nil, err
 	}
+	a.prepareFaults()
 	allowed, terminate := context.WithCancel(ctx)
 	defer terminate()
 	running, markEnded := context.WithCancel(ctx)
@@ -133,94 +130,4 @@ func (a *applicationRun) test() (reason string) {
 	}
 	pause(a.running, o.Grace)
 	return fmt.Sprintf("it still ran %v after the faults (--grace)", o.Grace)
-}
-
-// injectFaults follows the plan until the time is over or the command has ended. As in every workload, the first fault
-// runs in full however short the time is.
-func (a *applicationRun) injectFaults() error {
-	inTime, cancel := context.WithTimeout(a.running, a.options.Duration)
-	defer cancel()
-	lasting := a.running
-	for _, step := range planApplication(a.options.Seed, a.options.Faults, a.options.Duration) {
-		writes := a.monitor.Stats().Writes
-		if err := a.runInTime(lasting, step); err != nil || inTime.Err() != nil {
-			return err
-		}
-		lasting = inTime
-		overdue, err := a.overdueFault(a.monitor.Stats().Writes > writes)
-		if overdue != "" {
-			a.repeated = append(a.repeated, overdue)
-			err = a.runInTime(lasting, FaultStep{Fault: overdue, PauseBefore: shortestCalm})
-		}
-		if err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// runInTime runs a step after its pause. It shortens or skips one that would outlast the context.
-func (a *applicationRun) runInTime(lasting context.Context, step FaultStep) error {
-	a.awaitConnection(lasting)
-	pause(lasting, step.PauseBefore)
-	if err := a.sample(a.ctx); err != nil || lasting.Err() != nil {
-		return err
-	}
-	if end, isLimited := lasting.Deadline(); isLimited {
-		step.Duration = min(step.Duration, time.Until(end))
-		if step.Fault == LongPartition && a.timeToExpire() > time.Until(end) {
-			return nil
-		}
-	}
-	return a.inject(lasting, step)
-}
-
-// overdueFault returns a fault that came too early and would now have an effect, or "". A service may connect seconds
-// before it registers itself or writes. Each fault is repeated in this way at most once.
-func (a *applicationRun) overdueFault(hasWritten bool) (Fault, error) {
-	mayRepeat := func(f Fault) bool { return slices.Contains(a.options.Faults, f) && !slices.Contains(a.repeated, f) }
-	if mayRepeat(ExpireSession) && !a.hasLostEphemeral {
-		live, err := a.liveSessions()
-		if err != nil {
-			return "", err
-		}
-		if slices.ContainsFunc(live, func(s liveSession) bool { return len(s.ephemerals) > 0 }) {
-			return ExpireSession, nil
-		}
-	}
-	if mayRepeat(LoseReplies) && hasWritten && slices.Contains(a.result.missed, LoseReplies) {
-		return LoseReplies, nil
-	}
-	return "", nil
-}
-
-// awaitConnection lets the command recover from one fault before the next.
-func (a *applicationRun) awaitConnection(ctx context.Context) {
-	sessions := a.monitor.Stats().Sessions
-	pollUntil(ctx, maxReconnectWait, func() bool {
-		now := a.monitor.Stats()
-		return now.Connections > 0 || now.Sessions > sessions
-	})
-}
-
-// inject runs one step, and records whether the command was there to meet it.
-func (a *applicationRun) inject(lasting context.Context, step FaultStep) (err error) {
-	before := a.monitor.Stats()
-	event := FaultEvent{Fault: step.Fault, InjectedAt: a.elapsed()}
-	if hit := applicationFaults[step.Fault]; hit != nil {
-		event.Detail, err = hit(a, lasting)
-		a.network.Heal()
-		event.End(a.elapsed(), err)
-		if err == nil && event.Detail == "" {
-			a.result.missed = union(a.result.missed, step.Fault)
-			return a.announce("%s has found nothing to hit, and does not count", step.Fault)
-		}
-	} else {
-		event, err = a.options.RunStep(a.ctx, a.ensemble, a.workload.StartTime, a.damaged, step)
-	}
-	err = a.record(a.ctx, event, err)
-	if before.Connections > 0 || a.monitor.Stats().Sessions > before.Sessions {
-		a.result.FaultsMet++
-	}
-	return err
 }

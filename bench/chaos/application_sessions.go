@@ -87,11 +87,29 @@ func (a *applicationRun) endSessions() (ended []liveSession, err error) {
 	return live, nil
 }
 
+// awaitExpiries waits until no live session is awaited any more, and returns how many of the awaited ones have expired.
+func (a *applicationRun) awaitExpiries(ctx context.Context, isAwaited func(liveSession) bool) (expired int, err error) {
+	var awaited []liveSession
+	pollUntil(ctx, a.timeToExpire()+a.options.RecoveryTimeout, func() bool {
+		var live []liveSession
+		if live, err = a.liveSessions(); err != nil {
+			return true
+		}
+		gone := slices.DeleteFunc(awaited, func(s liveSession) bool {
+			return slices.ContainsFunc(live, func(other liveSession) bool { return other.ID == s.ID })
+		})
+		a.recordExpiries(gone)
+		expired += len(gone)
+		awaited = slices.DeleteFunc(live, func(s liveSession) bool { return !isAwaited(s) })
+		return len(awaited) == 0
+	})
+	return expired, err
+}
+
 func (a *applicationRun) recordExpiries(expired []liveSession) {
 	for _, s := range expired {
 		loss := "had no ephemeral znode"
 		if len(s.ephemerals) > 0 {
-			a.hasLostEphemeral = true
 			loss = fmt.Sprintf("loses %s: %.300s", plural(len(s.ephemerals), "ephemeral znode"), strings.Join(s.ephemerals, ", "))
 		}
 		a.journal.Addf(application.Expiry, "session %v expires, and %s", s.ID, loss)

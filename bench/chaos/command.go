@@ -27,9 +27,9 @@ seen. With a command, test your own application under those faults.
   troupe chaos --list                 list all faults and checks
 
 The command gets the connect string in $TROUPE_SERVER. Once it has a session, it
-also meets lost replies, dropped connections, partitions and expired sessions.
-After --for, it has --grace to finish, and then gets SIGTERM. It passes if it has
-met a fault, and exits with status 0.
+also meets lost replies, dropped connections, partitions, expired sessions, a lagging
+server and a long outage, for about two minutes. It then has --grace to finish, and
+gets SIGTERM. It passes if it has met a fault, and exits with status 0.
 
 The last line is the verdict, PASSED or FAILED, and ends with the directory that
 has report.html. The exit status is 1 unless the run passes. See 'troupe help chaos'.`
@@ -63,7 +63,7 @@ func New(runCommand CommandRunner, runProduction ProductionRunner) *cobra.Comman
 		},
 	}
 	common := pflag.NewFlagSet("common", pflag.ContinueOnError)
-	common.DurationVar(&o.Duration, "for", o.Duration, "how long to inject faults")
+	common.DurationVar(&o.Duration, "for", o.Duration, "how long to inject faults; if unset, a command meets each of its faults")
 	common.StringSliceVar(&faults, "faults", nil, "faults to inject instead of the defaults, or all; see --list")
 	common.Uint64Var(&o.Seed, "seed", o.Seed, "seed of the plan of faults")
 	common.IntVar(&runs.rounds, "rounds", runs.rounds, "number of runs, with consecutive seeds")
@@ -131,6 +131,10 @@ func (o *Options) selectWorkload(command []string, isSet func(flag string) bool)
 	}
 	o.Workload = applicationWorkload
 	o.Command = command
+	o.completesRound = !isSet("for")
+	if o.completesRound && !isSet("faults") {
+		o.Duration = applicationDuration
+	}
 	if !isSet("pace") {
 		o.OpInterval = applicationPace
 	}

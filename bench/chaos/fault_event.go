@@ -50,6 +50,8 @@ func (e *FaultEvent) victims() string {
 		return "servers " + strings.Join(ids, ", ")
 	case len(ids) == 1:
 		return "server " + ids[0]
+	case e.Fault == LongOutage:
+		return "all servers"
 	case e.Fault.info().has(hitsClients | hitsApplication):
 		return "the clients"
 	}

@@ -3,6 +3,7 @@ package chaos
 import (
 	"errors"
 	"fmt"
+	"runtime"
 	"slices"
 	"strings"
 	"syscall"
@@ -186,6 +187,10 @@ var Faults = []FaultInfo{
 	{DropConnections, "a command: its connections are closed, and its sessions stay", needsNothing, applicationFault, nil},
 	{ShortPartition, "a command: it reaches no server for a quarter of its session timeout", needsNothing, applicationFault, nil},
 	{LongPartition, "a command: its connections are silent until its sessions have expired", needsNothing, applicationFault, nil},
+	{IsolateSession, "a command: the session that seems to lead is partitioned until after its expiry; the others go on", needsNothing, applicationFault, nil},
+	{LaggingServer, "a command: a session that reads is moved to a follower that lags by 500 ms", needsNothing, applicationFault, nil},
+	{LongOutage, "a command: all servers are down for three session timeouts, and at least 20 s", needsNothing, applicationFault, nil},
+	{PauseClient, "a command: SIGSTOP for its process that seems to lead, until after its session's expiry (needs Linux)", needsNothing, applicationFault, nil},
 	{ReplaceMember, "production: a follower is replaced by a spare machine, and then by its own machine with an empty disk", needsNothing, procedureFault, nil},
 	{Scale, "production: one or two servers are added, and removed again", needsNothing, procedureFault, nil},
 	{RotateCredentials, "production: the quorum secret or the CA is rotated, with troupe reload", needsNothing, procedureFault, nil},
@@ -299,6 +304,10 @@ func (o *Options) CheckInjectable(f Fault) error {
 		return errors.New("needs a command after --")
 	case !f.info().worksWith(o.Workload):
 		return fmt.Errorf("needs --workload %s", strings.Join(f.info().workloads(), " or "))
+	case f == LaggingServer && o.Network == LoopbackNetwork:
+		return errors.New("needs a network that can delay data, which loopback cannot")
+	case f == PauseClient && runtime.GOOS != "linux":
+		return errors.New("needs Linux, to find the process that has a session")
 	case f == RollBack && o.PreviousBinary == "":
 		return errors.New("needs the binary of the previous release (--previous)")
 	case f == RenewCertificates && o.Workload == ProductionWorkload:

@@ -75,7 +75,10 @@ func (o *Options) repeatCommand(lasted time.Duration) string {
 	if o.noPrivateNetwork != nil { // with one, the same seed would draw from more faults
 		words = append(words, "--network", string(o.Network))
 	}
-	words = append(words, "--seed", fmt.Sprint(o.Seed), "--for", span.String())
+	words = append(words, "--seed", fmt.Sprint(o.Seed))
+	if !o.completesRound {
+		words = append(words, "--for", span.String())
+	}
 	if len(o.Command) > 0 {
 		words = append(words, "--")
 	}

@@ -34,9 +34,12 @@ type requestsRun struct {
 // runAndCheck executes the fault plan while the workload runs, and checks the recorded history.
 func (o *Options) runAndCheck(ctx context.Context, e *mesh.Ensemble) (*Report, error) {
 	addrs := e.Addrs(0)
-	workload, err := history.Start(ctx, addrs,
-		history.Options{Seed: o.Seed, Sessions: o.Sessions, OpInterval: o.OpInterval, Duration: o.Duration,
-			UseTTLAndContainers: o.ChecksExpiry(), LinearizableReads: o.LinearizableReads})
+	load := history.Options{Seed: o.Seed, Sessions: o.Sessions, OpInterval: o.OpInterval, Duration: o.Duration,
+		UseTTLAndContainers: o.ChecksExpiry(), LinearizableReads: o.LinearizableReads}
+	if o.Workload == applicationWorkload {
+		load.RetryPause = o.OpInterval
+	}
+	workload, err := history.Start(ctx, addrs, load)
 	if err != nil {
 		return nil, err
 	}

@@ -40,9 +40,10 @@ type Options struct {
 	LeftOut           *omissions
 	noPrivateNetwork  error // why --network auto has selected proxies
 
-	Command    []string      // the user's application, if any
-	Grace      time.Duration // how long it may run after the faults
-	runCommand CommandRunner
+	Command        []string      // the user's application, if any
+	Grace          time.Duration // how long it may run after the faults
+	completesRound bool          // the faults outlast Duration until each of the application's has had its effect
+	runCommand     CommandRunner
 
 	StuckWords  []string      // narrow the draw of a StuckScenario: see stuckWords
 	StuckActors []string      // the kinds of actors that StallActor hits; all if empty
@@ -156,6 +157,7 @@ func (o *Options) WithEnsemble(ctx context.Context, test func(*mesh.Ensemble) er
 	}
 	if o.Workload == applicationWorkload {
 		spec.Config = servers.MergeConfig(applicationConfig, spec.Config)
+		spec.VariableDelay = slices.Contains(o.Faults, LaggingServer)
 	}
 	if o.TLS {
 		spec.PerServerConfig = func(i int) []string { return TLSLines(filepath.Join(spec.Dir, fmt.Sprintf("server.%d", i+1))) }

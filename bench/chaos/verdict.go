@@ -15,11 +15,15 @@ type outcome struct {
 	interrupted bool
 
 	hasApplication     bool
-	applicationFailure string // the first one
+	applicationFailure string  // the first one
+	unmet              []Fault // the application's faults that it has met in no run
 }
 
 func (d *document) outcome() outcome {
 	o := outcome{faults: len(d.events), hasApplication: d.application != nil}
+	if o.hasApplication {
+		o.unmet = d.application.Unmet
+	}
 	for _, c := range d.checks {
 		if c.Checked && !isApplicationCheck(c.Name) {
 			o.applied = append(o.applied, c.Name)
@@ -40,8 +44,23 @@ func (o *outcome) add(run outcome) {
 	o.applied = union(o.applied, run.applied...)
 	o.violated = union(o.violated, run.violated...)
 	o.interrupted = o.interrupted || run.interrupted
+	if !o.hasApplication {
+		o.unmet = slices.Clone(run.unmet)
+	}
+	o.unmet = slices.DeleteFunc(o.unmet, func(f Fault) bool { return !slices.Contains(run.unmet, f) })
 	o.hasApplication = o.hasApplication || run.hasApplication
 	o.applicationFailure = cmp.Or(o.applicationFailure, run.applicationFailure)
+}
+
+func (o outcome) unmetClause() string {
+	if len(o.unmet) == 0 {
+		return ""
+	}
+	var names []string
+	for _, f := range o.unmet {
+		names = append(names, string(f))
+	}
+	return "; the application has not met " + strings.Join(names, ", ")
 }
 
 func (o outcome) hasFailed() bool { return len(o.violated) > 0 || o.applicationFailure != "" }
@@ -60,7 +79,7 @@ func (o outcome) verdict() string {
 	case o.interrupted:
 		return "INTERRUPTED: there is no verdict"
 	case o.hasApplication:
-		return "PASSED: the application succeeded, and " + kept
+		return "PASSED: the application succeeded, and " + kept + o.unmetClause()
 	}
 	return "PASSED: " + kept
 }

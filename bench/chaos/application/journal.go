@@ -24,6 +24,7 @@ const (
 	Expiry        Kind = "expiry"         // a fault has expired a session
 	LostReply     Kind = "lost reply"     // a write has reached a server, and gets no reply
 	RepeatedWrite Kind = "repeated write" // such a write was sent again, and applied
+	StaleRead     Kind = "stale read"     // a read has missed a write that another session had seen acknowledged
 	Harness       Kind = "chaos"          // the harness has acted, or the command has ended
 )
 

@@ -25,7 +25,7 @@ type Session struct {
 type Stats struct {
 	Sessions    int `json:"sessions"`
 	Writes      int `json:"writes"`      // that are known to be applied
-	LostReplies int `json:"lostReplies"` // by LoseReplies
+	LostReplies int `json:"lostReplies"` // by LoseReplies and LoseFirstCreates
 	Connections int `json:"-"`           // that have a session now
 	// ReservedWrites counts the writes to the harness's own znodes.
 	ReservedWrites int `json:"-"`
@@ -43,6 +43,7 @@ type Monitor struct {
 	sessions  map[wire.SessionID]Session // those that are not known to have ended
 	// appliedByKind counts the writes since replies began to be lost. It is nil while all are delivered.
 	appliedByKind map[string]int
+	firstCreates  firstCreates
 	lost          map[[sha256.Size]byte]string // describes the recent writes without a reply, by digest
 }
 
@@ -78,6 +79,7 @@ func (m *Monitor) end(id wire.SessionID, how SessionChange) {
 	defer m.mu.Unlock()
 	if _, isOpen := m.sessions[id]; isOpen {
 		delete(m.sessions, id)
+		delete(m.firstCreates.hitParents, id)
 		m.notify(id, how)
 	}
 }
@@ -109,6 +111,7 @@ func (m *Monitor) onConnect(s Session, server int, isResumed bool) {
 	}
 	m.stats.Sessions++
 	m.notify(s.ID, Opened)
+	m.firstCreates.onOpened(s.ID)
 	m.journal.Addf(SessionEvent, "session %v is opened on server %d, with a timeout of %v", s.ID, server, s.Timeout)
 }
 
@@ -136,16 +139,21 @@ func (m *Monitor) onApplied(id wire.SessionID, w write, reply wire.Body) (delive
 		delete(m.lost, w.digest)
 		m.journal.Addf(RepeatedWrite, "session %v: %s repeats %s, which got no reply", id, describe(w.request, reply), first)
 	}
-	if m.appliedByKind == nil {
-		return true
+	isDue := false
+	if m.appliedByKind != nil {
+		kind := kindOf(w.request)
+		m.appliedByKind[kind]++
+		isDue = m.appliedByKind[kind]%lossInterval == 1
 	}
-	kind := kindOf(w.request)
-	m.appliedByKind[kind]++
-	if m.appliedByKind[kind]%lossInterval != 1 {
+	isFirstCreate := m.firstCreates.hits(id, w)
+	if !isDue && !isFirstCreate {
 		return true
 	}
 	m.stats.LostReplies++
-	m.recordLoss(id, w, reply, "is applied, but its reply is lost")
+	loss := m.recordLoss(id, w, reply, "is applied, but its reply is lost")
+	if m.appliedByKind == nil {
+		m.firstCreates.lostAt = append(m.firstCreates.lostAt, loss.At)
+	}
 	return false
 }
 
@@ -163,10 +171,10 @@ func (m *Monitor) countIfReserved(w write) {
 	}
 }
 
-func (m *Monitor) recordLoss(id wire.SessionID, w write, reply wire.Body, fate string) {
+func (m *Monitor) recordLoss(id wire.SessionID, w write, reply wire.Body, fate string) Entry {
 	if len(m.lost) == keptLast {
 		clear(m.lost)
 	}
 	m.lost[w.digest] = describe(w.request, reply)
-	m.journal.Addf(LostReply, "session %v: %s %s", id, m.lost[w.digest], fate)
+	return m.journal.Addf(LostReply, "session %v: %s %s", id, m.lost[w.digest], fate)
 }

@@ -62,6 +62,7 @@ type Workload struct {
 	addrs             []string
 	pace              time.Duration
 	passes            bool
+	retryPause        time.Duration
 	connectTimeout    time.Duration
 	noSync            bool // reads are sent without a sync: see Options.LinearizableReads
 	numPeriods        int  // number of time periods in the run; each period uses its own register and list znodes
@@ -89,12 +90,15 @@ type Options struct {
 	LinearizableReads bool
 	// ConnectTimeout replaces connectTimeout, if a connection needs several handshakes.
 	ConnectTimeout time.Duration
+	// RetryPause replaces retryPause, if the sessions must spare the CPUs during a long outage.
+	RetryPause time.Duration
 }
 
 // Start creates the znodes that sessions need, and starts all workers.
 func Start(ctx context.Context, addrs []string, o Options) (*Workload, error) {
 	c := &Workload{addrs: addrs, pace: o.OpInterval, passes: o.UseTTLAndContainers, noSync: o.LinearizableReads,
-		connectTimeout: cmp.Or(o.ConnectTimeout, connectTimeout), numPeriods: int(2*o.Duration/registerPeriod) + 1}
+		connectTimeout: cmp.Or(o.ConnectTimeout, connectTimeout), retryPause: cmp.Or(o.RetryPause, retryPause),
+		numPeriods: int(2*o.Duration/registerPeriod) + 1}
 	if err := c.prepare(ctx); err != nil {
 		return nil, fmt.Errorf("prepare the tree: %w", err)
 	}
@@ -211,7 +215,7 @@ func (w *worker) runSession(ctx context.Context) error {
 	w.number, w.knownVersions, w.fired = int(w.lastSessionNumber.Add(1)), make(map[string]int32), make(chan struct{}, 1)
 	w.conn, w.conns, w.sent, w.ready, w.lastTTLCreate, w.lastContainerOp = nil, 0, 0, false, Op{}, Op{}
 	options := client.Options{Servers: w.servers(), SessionTimeout: w.workerRole.timeout, ConnectTimeout: w.connectTimeout,
-		RetryPause: retryPause, OnEvent: w.event}
+		RetryPause: w.retryPause, OnEvent: w.event}
 	session, err := client.Open(options, func(s client.State) {
 		if s == client.Connecting {
 			w.recordEvent(Op{Kind: ConnectionLost})

@@ -1,3 +1,3 @@
-// Package application tests "troupe chaos -- COMMAND" with real programs: two classic bugs in kazoo and in Curator, their
-// corrections, and commands that misbehave.
+// Package application tests "troupe chaos -- COMMAND" with real programs: classic bugs in kazoo, Curator and go-zookeeper,
+// their corrections, and commands that misbehave.
 package application
