@@ -28,6 +28,12 @@ const (
 // readmeLicense is the last section of the README, once there is a license.
 const readmeLicense = "\n## License\n\nSee the file `LICENSE`. `troupe version --licenses` prints it, with the licenses of all linked modules.\n"
 
+// Sentences on the README's first screen, which an address and a license make untrue.
+const (
+	readmeNoDownload = " There is no download yet."
+	readmeNoLicense  = " No license has been chosen yet."
+)
+
 // addressPassages are the parts of the manual that depend on whether the project has an address. Each replaces the text
 // between the comments "set-project: NAME" and "set-project: end".
 var addressPassages = []struct{ page, name, text string }{
@@ -127,7 +133,9 @@ func (e *edits) setAddress(address string) error {
 			return err
 		}
 	}
-	return nil
+	return e.edit("README.md", func(readme []byte) ([]byte, error) {
+		return bytes.ReplaceAll(readme, []byte(readmeNoDownload), nil), nil
+	})
 }
 
 // modulePathOf converts the address of a repository, with or without https://, to a path that the go command can fetch.
@@ -155,6 +163,7 @@ func (e *edits) setLicense(file string) error {
 	}
 	e.changed[licenseFile] = text
 	return e.edit("README.md", func(readme []byte) ([]byte, error) {
+		readme = bytes.ReplaceAll(readme, []byte(readmeNoLicense), nil)
 		if bytes.Contains(readme, []byte("\n## License\n")) {
 			return readme, nil
 		}

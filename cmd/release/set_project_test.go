@@ -114,6 +114,9 @@ func TestSetProject_MakesTheModuleFetchable(t *testing.T) {
 	if left, _ := commandIn(root, nil, "git", "grep", "-n", `old\.example\.net`, "--", ":!cmd/release/*_test.go").Output(); len(left) > 0 {
 		t.Errorf("the earlier address is left in:\n%s", left)
 	}
+	if intro, _, _ := strings.Cut(mustRead(t, root, "README.md"), "```"); strings.Contains(intro, " yet") {
+		t.Errorf("the README still says that there is no download or license:\n%s", intro)
+	}
 	if unformatted := output(t, commandIn(root, nil, "gofmt", "-l", ".")); unformatted != "" {
 		t.Errorf("not formatted: %s", unformatted)
 	}
