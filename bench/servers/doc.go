@@ -1,5 +1,5 @@
 // Package servers runs coordination servers as local processes: troupe, or Apache ZooKeeper from Debian's packages. The
-// subcommands "troupe ensemble", "troupe bench" and "troupe chaos" and the tests start their servers here.
+// subcommands "troupe bench" and "troupe chaos" and the tests start their servers here.
 //
 // A Server has a directory with its zoo.cfg, its data, and server.log, which has all its output. Its client port stays
 // the same when it is restarted, since clients connect to it again. An Ensemble is several servers, each of which can
