@@ -81,7 +81,7 @@ func TestEnsemble_ChangingQuorumGroupsRequiresTheOldQuorum(t *testing.T) {
 	write(0, "/by-the-others/child")
 	renew(2)
 	e.leader()
-	wait.Until(t, "the first server counts by its file", func() bool { return e.roles[0].State.Membership.Load() == nil })
+	wait.Until(t, "the first server counts by its file", func() bool { return !e.roles[0].State.Membership.Load().OverridesFile() })
 	e.stop(1)
 	e.stop(2)
 	wait.Until(t, "the first server leads alone", func() bool { return e.mode(0) == "leader" })

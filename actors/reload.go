@@ -6,10 +6,10 @@ import (
 	"time"
 
 	"troupe/actors/config"
+	"troupe/actors/ensemble/members"
 	"troupe/actors/ensemble/quorumport"
 	"troupe/actors/security/tlsstore"
 	"troupe/cluster/membership"
-	"troupe/persistence/metadata"
 )
 
 // peerCheckTimeout limits the handshake of checkPeerCredentials, which may look up host names.
@@ -30,12 +30,9 @@ func ownHosts(cfg *config.Config) (hosts []string) {
 		if host, _, err := net.SplitHostPort(cfg.Gather.Own); err == nil {
 			return []string{host}
 		}
-		stored, _ := metadata.MembershipOf(cfg.DataDir, nil) // without the file, the host stays that of the start
-		list, _ := membership.Parse(stored.Config)
-		for _, s := range list.Servers {
-			if s.ID == stored.ServerID {
-				self = s
-			}
+		// Without a valid membership file, the host stays that of the start.
+		if last, id, err := members.LastMembership(cfg); err == nil && last.Lists(id) {
+			self, _ = last.Server(id)
 		}
 	}
 	for _, a := range self.Addresses() {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"troupe/cluster/health"
+	"troupe/cluster/membership"
 	"troupe/wire"
 	"troupe/wire/peermsg"
 )
@@ -25,8 +26,8 @@ type Server struct {
 	SyncedFollowers atomic.Int64 // voting learners that are up to date; valid only while this server leads
 	LearnerReports  LearnerReports
 
-	Membership   atomic.Pointer[Membership]
-	Addresses    atomic.Pointer[MemberAddresses] // nil until a member has loaded its membership
+	Membership   atomic.Pointer[membership.View] // nil until a member has loaded its membership
+	Addresses    atomic.Pointer[MemberAddresses] // likewise
 	Replacements Replacements
 	// GotQuorumRules is true once a leader has set the quorum rules of a static membership in this process.
 	GotQuorumRules atomic.Bool
@@ -79,13 +80,6 @@ func (s *Server) SetPeerDetails(id wire.ServerID, details peermsg.ServerDetails)
 	s.peerDetails.Store(id, details)
 }
 
-// Membership is the active membership after a reconfiguration. With Version 0, it is a static one that differs from
-// the configuration file.
-type Membership struct {
-	Servers string // in the format of /zookeeper/config
-	Version wire.Zxid
-}
-
 // MemberAddresses is what a member has learned about addresses from its peers. Any goroutine may call its methods.
 type MemberAddresses interface {
 	// OwnHost returns the host at which the others reach this server.
@@ -94,8 +88,8 @@ type MemberAddresses interface {
 	ClientPorts(wire.ServerID) string
 	// AddressFaults returns the members that the stored membership lists where the others do not reach them.
 	AddressFaults() []health.AddressFault
-	// StaticMembership returns what the servers' files list, or nil if the membership does not follow the files.
-	StaticMembership() *health.StaticMembership
+	// View returns the membership, with the files of the peers that are linked now.
+	View() membership.View
 	// RequestFailures describes the linked peers at whose addresses requests keep failing.
 	RequestFailures() []string
 }

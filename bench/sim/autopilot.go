@@ -87,8 +87,8 @@ func (n *node) validateAutopilotReconfig(q *wire.Reconfig) zab.ReconfigValidated
 		v.Err = wire.BadVersion
 		return v
 	}
-	var err error
-	v.NewMembership, err = membership.Reconfigure(v.OldMembership, q, membership.Rules{AssignsServerIDs: true})
+	next, err := membership.Reconfigure(list, q, membership.Rules{AssignsServerIDs: true})
+	v.NewMembership = next.String()
 	if err != nil {
 		n.w.fail(MembershipSafety, "%v proposes an invalid membership: %v", n, err)
 	}

@@ -9,6 +9,7 @@ import (
 	"troupe/actors/data/tree/znode"
 	"troupe/cluster/apache"
 	"troupe/cluster/bootstrap"
+	"troupe/cluster/membership"
 	"troupe/cluster/startup"
 	"troupe/cluster/zab"
 	"troupe/wire"
@@ -114,8 +115,9 @@ type disk struct {
 	ensemble          string
 	history           peermsg.EpochHistory
 	logIntact         bool
-	integrityStored   bool     // until it is, logIntact says whether the log has records
-	quorumRules       []string // the persisted rules (voters, groups and weights) by which quorums are counted
+	integrityStored   bool                  // until it is, logIntact says whether the log has records
+	quorumRules       []string              // the persisted rules (voters, groups and weights) by which quorums are counted
+	lastMembers       membership.Membership // the members when the server last served
 	state             *state
 	memberState       bootstrap.MemberState // the stored identity and membership of a self-managed server
 	damage            *damage               // nil while the disk is intact

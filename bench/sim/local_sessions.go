@@ -36,6 +36,7 @@ func (n *node) startServing() {
 			n.clients.OwnLocalSessions(n.localSessions, n.now())
 		}
 		n.serving = true
+		n.disk.lastMembers = n.view.Membership
 		n.w.checkSameTree(n)
 		if n.w.operatorState != nil {
 			n.trustsEmptyServers = false // trustEmptyServers applies to one start only

@@ -8,6 +8,7 @@ import (
 	"troupe/actors/data/tree/znode"
 	"troupe/cluster/election"
 	"troupe/cluster/handshake"
+	"troupe/cluster/membership"
 	lifecycle "troupe/cluster/node"
 	"troupe/cluster/quorum"
 	"troupe/cluster/sessions"
@@ -28,7 +29,8 @@ type node struct {
 	voter       bool
 	file        quorum.Config // the membership in the configuration file
 	startedWith quorum.Config // the file as the running process has read it
-	quorumRule  quorum.Config // the static membership in effect
+	view        membership.View
+	admission   *membership.Admission
 	disk        *disk
 	port        port
 
@@ -220,7 +222,7 @@ func (n *node) startProcess() {
 	if n.localEnabled && n.maxVersion >= schema.ClusterVersionLocalSessions {
 		n.localSessions = sessions.NewLocal(n.id, 2*tickInterval, n.now(), n.wall())
 	}
-	n.readRules()
+	n.loadView()
 	n.elector = election.New(n.id, n.servers())
 	n.streams = make(map[wire.ServerID]*stream)
 	n.machine = lifecycle.New(n.options())
@@ -326,6 +328,9 @@ func (n *node) onLinkUp(peer wire.ServerID, s *stream) {
 	}
 	n.tracef("up %d", peer)
 	n.streams[peer] = s
+	if n.view.Quorum.DiffersFromFile() { // the peer's file may have a missing address
+		n.applyRules(n.view.Quorum)
+	}
 	other := s.pair.nodes[1-s.pair.side(n)]
 	n.learnPeerData(other, peer)
 	n.performNodeEffects(n.machine.PeerConnected(peer, s.processes[s.pair.side(other)], other.serving && other.leader != nil))

@@ -195,12 +195,8 @@ func (w *world) mayLink(a, b *node) bool {
 	if w.shared.clone != nil && w.dial(a, b.address()) != b {
 		return false
 	}
-	routes := func(from, to *node) (listed, ok bool) {
-		address, listed := from.addresses()[to.id]
-		return listed, address == to.address() || !listed && from.canReconfigure()
-	}
-	listsB, reachesB := routes(a, b)
-	listsA, reachesA := routes(b, a)
+	listsB, reachesB := a.routeTo(b)
+	listsA, reachesA := b.routeTo(a)
 	return reachesA && reachesB && (listsA || listsB)
 }
 

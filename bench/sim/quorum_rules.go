@@ -7,7 +7,6 @@ import (
 	"troupe/cluster/handshake"
 	"troupe/cluster/quorum"
 	"troupe/wire/peermsg"
-	"troupe/wire/schema"
 )
 
 // editsFiles reports whether the scenario changes the membership by a rolling edit of the configuration files.
@@ -32,8 +31,9 @@ func (n *node) quorumHello() peermsg.Hello {
 	h.Members = handshake.Members(c)
 	h.QuorumGroups = c.Groups.String(c.Voters)
 	h.ConfigVersion = uint64(version)
-	if static := n.quorumRule.Static; static != nil {
-		h.File = peermsg.ConfigFile{Lines: formatMembership(static.File), HasStoredRules: len(static.Stored) > 0}
+	h.Address = n.address()
+	if n.view.Quorum.Static != nil {
+		h.File = n.view.AnnouncedFile()
 	}
 	return h
 }
@@ -46,28 +46,11 @@ func (n *node) listedRuleOf(s *stream) peermsg.ListedRule {
 	return handshake.ListedRule(s.hellos[1-s.pair.side(n)])
 }
 
-// readRules loads the rules by which the server counts votes while its membership is static.
-func (n *node) readRules() {
-	n.startedWith = n.file
-	switch {
-	case n.standalone:
-		n.quorumRule = singleServerConfig(n.id)
-	case n.selfManaged, n.maxVersion < schema.MaxClusterVersion, n.w.o.PlantedBug == CountVotesByOwnFile:
-		n.quorumRule = n.file
-	default:
-		var err error
-		n.quorumRule, err = n.file.WithStoredRules(n.w.o.PlantedBug.alterFormerRules(n.disk.quorumRules))
-		if err != nil {
-			n.w.fail(NoPanicOrDecodeError, "%v: cannot parse the stored quorum rules: %v", n, err)
-		}
-	}
-}
-
 // setQuorumRules performs zab.SetQuorumRules.
 func (n *node) setQuorumRules(c quorum.Config) {
 	n.tracef("counts by %q", c.Rules())
-	isChange := n.quorumRule.HasStoredRules()
-	n.quorumRule = c
+	isChange := n.view.Quorum.HasStoredRules()
+	n.applyRules(c)
 	n.disk.enqueue(diskOp{kind: diskSetQuorumRules, rules: c.Static.Stored})
 	n.stepElector(election.ConfigChanged{Config: c})
 	if n.w.o.Scenario.editsFiles() {
@@ -86,7 +69,7 @@ func (n *node) storeInitialRule() {
 		return
 	}
 	d := n.disk
-	rules := n.quorumRule.Rules()
+	rules := n.view.Quorum.Rules()
 	n.after(n.w.randUpTo(10*time.Millisecond), func() { d.quorumRules = rules })
 }
 

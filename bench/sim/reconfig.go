@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"troupe/cluster/membership"
 	"troupe/cluster/quorum"
 	"troupe/cluster/zab"
 	"troupe/wire"
@@ -17,7 +18,7 @@ import (
 func (n *node) servers() quorum.Config {
 	text, _ := n.treeMembership()
 	if text == "" {
-		return n.quorumRule
+		return n.view.Quorum
 	}
 	return n.w.parseConfig(text).quorum
 }
@@ -149,12 +150,11 @@ func (w *world) pendingConfigs() []quorum.Config {
 			if e.record.Op != wire.OpChangeServers {
 				continue
 			}
-			lists, err := schema.DecodeMembershipChange(e.record.Body)
-			to, err1 := quorum.ParseConfig(lists.NewMembership)
-			if err != nil || err1 != nil {
-				w.fail(NoPanicOrDecodeError, "cannot decode a reconfiguration: %v, %v", err, err1)
+			change, err := membership.DecodeChange(e.record.Body)
+			if err != nil {
+				w.fail(NoPanicOrDecodeError, "cannot decode a reconfiguration: %v", err)
 			}
-			all = append(all, to)
+			all = append(all, change.To.QuorumConfig())
 		}
 	}
 	return all

@@ -23,7 +23,7 @@ func newRuleHistory() ruleHistory {
 
 // checksRules reports whether the invariant applies to a server.
 func (n *node) checksRules() bool {
-	return n.w.o.Scenario.editsFiles() && n.quorumRule.Static != nil && !n.w.history.rules.dynamic
+	return n.w.o.Scenario.editsFiles() && n.view.Quorum.Static != nil && !n.w.history.rules.dynamic
 }
 
 // noteUse records that a leader uses rules. The newest stands for all, since a server that loses its vote keeps the joint
@@ -39,7 +39,7 @@ func (h *ruleHistory) noteBroadcast(n *node, e *entry) {
 	if !n.checksRules() {
 		return
 	}
-	h.noteUse(n.quorumRule.Rules())
+	h.noteUse(n.view.Quorum.Rules())
 	h.broadcastAt[e.hash] = h.clock
 	if _, exists := h.barriers[n.termName()]; !exists {
 		h.barriers[n.termName()] = e.cumulativeHash
@@ -65,15 +65,15 @@ func (h *ruleHistory) checkEffect(n *node, f zab.Effect) {
 // checkPublished is called before a leader stores or sends rules.
 func (h *ruleHistory) checkPublished(n *node, rules []string) {
 	h.noteUse(rules)
-	if endsJointRule := len(n.quorumRule.Rules()) > 1 && len(rules) == 1; !endsJointRule {
+	if endsJointRule := len(n.view.Quorum.Rules()) > 1 && len(rules) == 1; !endsJointRule {
 		return
 	}
 	synced := make(map[wire.ServerID]bool)
 	for _, id := range n.w.history.syncedBy[h.barriers[n.termName()]] {
 		synced[id] = true
 	}
-	if !n.quorumRule.Quorum().IsQuorum(synced) {
-		n.w.fail(Durability, "%v ends the joint rule %q, but no quorum has synced its barrier: %v", n, n.quorumRule.Rules(), synced)
+	if !n.view.Quorum.Quorum().IsQuorum(synced) {
+		n.w.fail(Durability, "%v ends the joint rule %q, but no quorum has synced its barrier: %v", n, n.view.Quorum.Rules(), synced)
 	}
 }
 

@@ -119,6 +119,7 @@ type params struct {
 	thinkTime                     time.Duration // average time between a client's actions
 	bypassFails                   bool          // urgent messages wait behind a link's backlog
 	reconfigEnabled               bool          // clients send reconfig while the files are edited
+	hasQuorumSecret               bool
 	trimsLogs                     bool          // logs are trimmed now and then
 	sendsKeeperOps                bool          // clients also send the requests of ClickHouse Keeper
 	clientsMove                   bool          // clients often change servers: see ReconnectingClients

@@ -68,7 +68,7 @@ func (n *node) LocalState() lifecycle.LocalState {
 	return n.w.o.PlantedBug.alterLocalState(f)
 }
 
-// addresses returns the addresses at which the server dials the members. In a static configuration, server i is at
+// addresses returns the addresses at which the server dials the members. After a client's reconfig, server i is at
 // address i.
 func (n *node) addresses() map[wire.ServerID]string {
 	all := make(map[wire.ServerID]string)
@@ -76,6 +76,10 @@ func (n *node) addresses() map[wire.ServerID]string {
 		c, _ := n.config()
 		for i, s := range c.list.Servers {
 			all[s.ID] = n.addressOf(s.ID, c.addresses[i])
+		}
+	} else if logged, _ := n.treeMembership(); logged == "" {
+		for _, s := range n.view.Servers {
+			all[s.ID] = s.FirstQuorumAddress()
 		}
 	} else {
 		for _, id := range n.servers().AllServers() {

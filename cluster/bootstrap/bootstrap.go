@@ -212,21 +212,21 @@ func (b *Bootstrapper) joinExisting(servers []ProbeResult, allAnswered bool) Ste
 		} else if conflict != "" {
 			return Wait{Cause: RestoreConflict, Addresses: []string{s.Address}, Detail: conflict}
 		}
+		members := membership.AnnouncedBy(*s.NodeInfo)
+		number, listed := members.IDAt(b.info.ServerLine)
 		// A server that has left keeps its id, but must ask to rejoin, because the answering member's configuration may
 		// be out of date.
-		if number, ok := InitialCluster(s.NodeInfo.InitialCluster).IDOf(b.info.DiskID); ok && b.info.ID == 0 &&
-			membership.HasMemberAt(s.NodeInfo.Membership, number, b.info.ServerLine) {
+		if initial, ok := InitialCluster(s.NodeInfo.InitialCluster).IDOf(b.info.DiskID); ok && b.info.ID == 0 && listed && initial == number {
 			return BecomeMember{number, s.NodeInfo.Membership, InitialCluster(s.NodeInfo.InitialCluster)}
 		}
-		number, listed := membership.ServerIDAtAddress(s.NodeInfo.Membership, b.info.ServerLine)
 		owner := memberWithID(servers, number)
 		// The member listed at this server's address has moved, so try the id that is listed at that member's new
 		// address.
 		if listed && owner != nil {
-			number, listed = membership.ServerIDAtAddress(s.NodeInfo.Membership, owner.ServerLine)
+			number, listed = members.IDAt(owner.ServerLine)
 			listed = listed && memberWithID(servers, number) == nil
 		}
-		if listed && b.info.ID == 0 && !b.info.HasData && membership.IsSoleVoter(s.NodeInfo.Membership, number) {
+		if listed && b.info.ID == 0 && !b.info.HasData && slices.Equal(members.Voters(), []wire.ServerID{number}) {
 			cause = OnlyObserverHasData // as the sole voter, it would elect itself and serve an empty tree
 		} else if listed && b.trustEmpty && owner == nil {
 			return BecomeMember{number, s.NodeInfo.Membership, ""}
@@ -273,8 +273,9 @@ func (b *Bootstrapper) replaceMovedVoter(servers []ProbeResult) (BecomeMember, b
 		slices.ContainsFunc(servers, func(s ProbeResult) bool { return s.NodeInfo.ServerLine == "" }) {
 		return BecomeMember{}, false
 	}
-	config := servers[slices.IndexFunc(servers, func(s ProbeResult) bool { return s.NodeInfo.IsMember })].NodeInfo.Membership
-	missing := membership.Voters(config)
+	member := servers[slices.IndexFunc(servers, func(s ProbeResult) bool { return s.NodeInfo.IsMember })].NodeInfo
+	members := membership.AnnouncedBy(*member)
+	missing := members.Voters()
 	rank := 0
 	if len(missing) < 2 { // never replace a sole voter: this server would then lead and serve an empty tree
 		return BecomeMember{}, false
@@ -283,7 +284,7 @@ func (b *Bootstrapper) replaceMovedVoter(servers []ProbeResult) (BecomeMember, b
 		id := s.NodeInfo.ID
 		taken := s.NodeInfo.IsMember
 		if !taken {
-			id, taken = membership.ServerIDAtAddress(config, s.NodeInfo.ServerLine)
+			id, taken = members.IDAt(s.NodeInfo.ServerLine)
 		}
 		if taken {
 			missing = slices.DeleteFunc(missing, func(voter wire.ServerID) bool { return voter == id })
@@ -294,13 +295,13 @@ func (b *Bootstrapper) replaceMovedVoter(servers []ProbeResult) (BecomeMember, b
 	if rank >= len(missing) {
 		return BecomeMember{}, false
 	}
-	return BecomeMember{ID: missing[rank], Membership: config}, true
+	return BecomeMember{ID: missing[rank], Membership: member.Membership}, true
 }
 
 // soleVoterIsMissing reports whether the members that have answered are observers of one voter, which has not.
 func soleVoterIsMissing(servers []ProbeResult) bool {
 	return !slices.ContainsFunc(servers, func(s ProbeResult) bool {
-		voters := membership.Voters(s.NodeInfo.Membership)
+		voters := membership.AnnouncedBy(*s.NodeInfo).Voters()
 		soleVoterMissing := len(voters) == 1 && memberWithID(servers, voters[0]) == nil
 		return s.NodeInfo.IsMember && !soleVoterMissing
 	})

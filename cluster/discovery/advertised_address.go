@@ -61,7 +61,7 @@ func (s AddressSelector) FallbackAddress(seeds []ProbeResult, waited time.Durati
 		if p.Info != nil || !HasHostName(p.Address) {
 			continue
 		}
-		_, member := membership.ServerIDAtAddress(seeds[i].Info.Membership, p.Address)
+		_, member := membership.AnnouncedBy(*seeds[i].Info).IDAt(p.Address)
 		mayBeOwnName := p.Unresolved && !member
 		if waited < DNSGracePeriod || mayBeOwnName {
 			return ""

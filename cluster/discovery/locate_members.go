@@ -1,9 +1,7 @@
 package discovery
 
 import (
-	"fmt"
 	"slices"
-	"strings"
 
 	"troupe/cluster/membership"
 	"troupe/wire"
@@ -80,27 +78,27 @@ func isFellowMember(own peermsg.NodeInfo, c *peermsg.NodeInfo) bool {
 	case own.ClusterID != "" && c.ClusterID != "" && !own.DataImported && !c.DataImported:
 		return false
 	}
+	ours := membership.AnnouncedBy(own)
+	theirs := membership.AnnouncedBy(*c)
 	ids := []wire.ServerID{own.ID, c.ID}
 	if own.Restore.ID != "" && own.Restore.ID == c.Restore.ID {
 		// Both servers were restored from the same backup, and both may have moved. So it is enough that the two
 		// memberships agree on any voter's address.
-		ids = append(ids, membership.Voters(own.Membership)...)
+		ids = append(ids, ours.Voters()...)
 	}
 	return slices.ContainsFunc(ids, func(id wire.ServerID) bool {
-		listed := memberAddress(own.Membership, id)
+		listed := memberAddress(ours, id)
 		if listed == "" && id == own.ID { // this server has installed a snapshot from before it joined
 			listed = membership.QuorumAddress(own.ServerLine)
 		}
-		return listed != "" && listed == memberAddress(c.Membership, id)
+		return listed != "" && listed == memberAddress(theirs, id)
 	})
 }
 
 // memberAddress returns the address that a membership has for an id, or "".
-func memberAddress(servers string, id wire.ServerID) string {
-	for line := range strings.Lines(servers) {
-		if server, found := strings.CutPrefix(line, fmt.Sprintf("server.%d=", id)); found {
-			return membership.QuorumAddress(server)
-		}
+func memberAddress(l membership.Membership, id wire.ServerID) string {
+	if s, listed := l.Server(id); listed {
+		return membership.QuorumAddress(s.FirstQuorumAddress())
 	}
 	return ""
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"troupe/cluster/membership"
 	"troupe/cluster/node"
 	"troupe/cluster/quorum"
 	"troupe/cluster/restore"
@@ -105,23 +106,35 @@ func HasOtherVoters(own quorum.Config, peer peermsg.Hello) bool {
 	return err != nil || !quorum.QuorumsIntersect(own, theirs)
 }
 
-// ListedConfig returns the membership in the configuration file of a Hello's sender, if the Hello tells it.
-func ListedConfig(h peermsg.Hello) (c quorum.Config, known bool) {
+// FileOf returns the configuration file of a Hello's sender, if the Hello tells it.
+func FileOf(h peermsg.Hello) (f membership.ConfigFile, known bool) {
+	f = membership.ConfigFile{Server: h.Server, ProcessID: h.ProcessID, WasInEffect: h.File.WasInEffect}
 	var err error
 	switch {
 	case h.File.Lines != "":
-		c, err = quorum.ParseConfig(h.File.Lines)
+		f.Lines, err = membership.Parse(h.File.Lines)
+		f.Config = f.Lines.QuorumConfig()
 	case h.ConfigVersion == 0 && h.QuorumGroups != peermsg.QuorumGroupsUnknown:
-		c, err = quorumRule(h)
+		f.Config, err = quorumRule(h)
 	}
-	return c, err == nil && len(c.Voters) > 0
+	return f, err == nil && len(f.Config.Voters) > 0
 }
 
-// ListedRule returns the quorum rule of ListedConfig.
+// FilesOf returns the files that the Hellos tell.
+func FilesOf(hellos []*peermsg.Hello) (files []membership.ConfigFile) {
+	for _, h := range hellos {
+		if f, known := FileOf(*h); known {
+			files = append(files, f)
+		}
+	}
+	return files
+}
+
+// ListedRule returns the quorum rule of FileOf.
 func ListedRule(h peermsg.Hello) peermsg.ListedRule {
 	rule := peermsg.ListedRule{SharesRules: h.File.Lines != ""}
-	if c, known := ListedConfig(h); known {
-		rule.Text = c.QuorumRuleText()
+	if f, known := FileOf(h); known {
+		rule.Text = f.Config.QuorumRuleText()
 	}
 	return rule
 }
@@ -159,7 +172,7 @@ func CheckQuorumRule(own, peer peermsg.Hello) error {
 // quorumRule returns the voters, groups and weights that a Hello announces.
 func quorumRule(h peermsg.Hello) (c quorum.Config, err error) {
 	if h.QuorumGroups != peermsg.QuorumGroupsUnknown {
-		c, err = quorum.ParseConfig(h.QuorumGroups)
+		c, err = quorum.ParseRule(h.QuorumGroups)
 		if err != nil {
 			return c, fmt.Errorf("cannot parse the quorum groups and weights that server %d sent: %w", h.Server, err)
 		}

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"troupe/cluster/membership"
 	"troupe/cluster/quorum"
 	"troupe/wire"
 )
@@ -16,20 +17,23 @@ func TestAssess_AnEditOfTheFilesDoesNotHoldUpItsRollingRestart(t *testing.T) {
 	withObserver := quorum.Config{Voters: ids{1, 2, 3}, Observers: ids{4}}
 	withoutLeader := quorum.Config{Voters: ids{2, 3, 4}}
 	withLeader := quorum.Config{Voters: ids{1, 2, 4}}
+	file := func(id wire.ServerID, c quorum.Config, was bool) membership.ConfigFile {
+		return membership.ConfigFile{Server: id, Config: c, WasInEffect: was}
+	}
 	for name, c := range map[string]struct {
 		view    View
-		file    ConfigFile
+		file    membership.ConfigFile
 		warning string // "" if the ensemble is degraded
 	}{
-		"a voter lists the observer":      {view(3, 0, 2, 3, 4), ConfigFile{2, withObserver, true}, "server 4 is an observer"},
-		"only the observer lists itself":  {view(3, 0, 2, 3, 4), ConfigFile{4, withObserver, true}, ""},
-		"the new server lacks the leader": {view(3, 1, 2, 3), ConfigFile{4, withoutLeader, false}, "server 4 joins once"},
-		"the new server lists the leader": {view(3, 1, 2, 3), ConfigFile{4, withLeader, false}, ""},
-		"the new server does not run":     {view(3, 1, 2, 3), ConfigFile{2, withoutLeader, false}, ""},
-		"a voter lacks the leader":        {view(3, 0, 2), ConfigFile{3, withoutLeader, false}, ""},
-		"an observer lacks the leader":    {view(3, 1, 2, 3), ConfigFile{4, quorum.Config{Voters: ids{2, 3}, Observers: ids{4}}, false}, ""},
+		"a voter lists the observer":      {view(3, 0, 2, 3, 4), file(2, withObserver, true), "server 4 is an observer"},
+		"only the observer lists itself":  {view(3, 0, 2, 3, 4), file(4, withObserver, true), ""},
+		"the new server lacks the leader": {view(3, 1, 2, 3), file(4, withoutLeader, false), "server 4 joins once"},
+		"the new server lists the leader": {view(3, 1, 2, 3), file(4, withLeader, false), ""},
+		"the new server does not run":     {view(3, 1, 2, 3), file(2, withoutLeader, false), ""},
+		"a voter lacks the leader":        {view(3, 0, 2), file(3, withoutLeader, false), ""},
+		"an observer lacks the leader":    {view(3, 1, 2, 3), file(4, quorum.Config{Voters: ids{2, 3}, Observers: ids{4}}, false), ""},
 	} {
-		c.view.Static = &StaticMembership{Active: three, Files: []ConfigFile{c.file}}
+		c.view.Membership = &membership.View{Quorum: three, Files: []membership.ConfigFile{c.file}}
 		r := Assess(c.view)
 		if c.warning == "" {
 			if r.Status != Degraded {

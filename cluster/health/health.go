@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"troupe/cluster/membership"
 	"troupe/cluster/quorum"
 	"troupe/wire"
 	"troupe/wire/peermsg"
@@ -137,7 +138,7 @@ type View struct {
 	// DataProblems describe a split brain or lost writes, which make the ensemble degraded although all members serve.
 	DataProblems  []string
 	AddressFaults []AddressFault
-	Static        *StaticMembership // nil unless the membership follows the configuration files
+	Membership    *membership.View // nil for a standalone server, and in a report that a client puts together
 	// WantVoters is the number of voters that an ensemble with automatic membership should have, otherwise 0.
 	WantVoters     int
 	ClusterVersion uint8
@@ -165,7 +166,7 @@ func Assess(v View) Report {
 		if m.Voter && m.State == Serving {
 			r.HealthyVoters++
 		}
-		if m.State == Down && v.Static.awaitsAnotherLeader(m.ID, v.Leader) {
+		if m.State == Down && v.rollout().awaitsAnotherLeader(m.ID, v.Leader) {
 			r.Warnings = append(r.Warnings, fmt.Sprintf("server %d joins once another server leads, because its server.N lines lack server %d", m.ID, v.Leader))
 		} else if m.State != Serving {
 			r.Problems = append(r.Problems, m.problem())
@@ -180,20 +181,20 @@ func Assess(v View) Report {
 	r.Problems = append(r.Problems, r.linkProblems()...)
 	r.NonMembers = v.nonMembers()
 	for _, id := range r.NonMembers {
-		if v.Static.isJoining(id) {
+		if v.rollout().isJoining(id) {
 			continue
 		}
-		if v.Static.isLeaving(id) { // a problem would hold up the rolling restart that precedes its stop
+		if v.rollout().isLeaving(id) { // a problem would hold up the rolling restart that precedes its stop
 			r.Warnings = append(r.Warnings, fmt.Sprintf("server %d was removed from the server.N lines, but still follows the leader: stop it", id))
 			continue
 		}
-		if v.Static.isListedObserver(id) {
+		if v.rollout().isListedObserver(id) {
 			r.Warnings = append(r.Warnings, fmt.Sprintf("server %d is an observer in the server.N lines of only some voters: finish the rolling restart", id))
 			continue
 		}
 		r.Problems = append(r.Problems, fmt.Sprintf("server %d follows the leader, but is not a member: add it with 'troupe ensemble add', or stop it", id))
 	}
-	r.addRollout(v.Static)
+	r.addRollout(v.rollout())
 	if r.Voters < v.WantVoters { // only a warning, since an operator may have removed servers
 		r.Warnings = append(r.Warnings, fmt.Sprintf("the ensemble has %d of the %d voters that ensemble.size asks for", r.Voters, v.WantVoters))
 	}

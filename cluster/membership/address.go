@@ -4,10 +4,12 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"net/netip"
 	"slices"
 	"strconv"
 	"strings"
 
+	"troupe/wire"
 	"troupe/wire/properties"
 )
 
@@ -127,4 +129,37 @@ func (s Server) SharesAddress(other Server) bool {
 			return a.QuorumPort == b.QuorumPort && SameHost(a.Host, b.Host)
 		})
 	})
+}
+
+// QuorumAddress returns host:port of a server line, which has host:port:port. An IPv6 address gets its canonical form,
+// so that results can be compared.
+func QuorumAddress(server string) string {
+	address, _, _ := strings.Cut(server, ";")
+	host := address
+	rest := ""
+	if end := strings.LastIndexByte(address, ']'); end >= 0 {
+		host = address[:end+1]
+		rest = address[end+1:]
+		if ip, err := netip.ParseAddr(strings.Trim(host, "[]")); err == nil {
+			host = "[" + ip.String() + "]"
+		}
+	} else {
+		host, rest, _ = strings.Cut(address, ":")
+		rest = ":" + rest
+	}
+	port, _, _ := strings.Cut(strings.TrimPrefix(rest, ":"), ":")
+	if host == "" || port == "" {
+		return ""
+	}
+	return fmt.Sprint(host, ":", port)
+}
+
+// IDAt returns the id of the server at an address, which is host:port or the value of a server.N line.
+func (l Membership) IDAt(address string) (id wire.ServerID, listed bool) {
+	for _, s := range l.Servers {
+		if QuorumAddress(s.FirstQuorumAddress()) == QuorumAddress(address) {
+			return s.ID, true
+		}
+	}
+	return 0, false
 }

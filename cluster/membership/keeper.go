@@ -36,39 +36,37 @@ func IsKeeperReconfig(q *wire.Reconfig, keeperClient bool) bool {
 
 // ReconfigureKeeperStyle is like Reconfigure, by Keeper's rules: a member's address and role cannot change, and only
 // members can leave.
-func ReconfigureKeeperStyle(list string, q *wire.Reconfig, rules Rules) (next string, err error) {
-	l, err := Parse(list)
+func ReconfigureKeeperStyle(active Membership, q *wire.Reconfig, rules Rules) (next Membership, err error) {
+	l := active
+	l.Servers = slices.Clone(l.Servers)
 	switch {
-	case err != nil:
-		return "", err
 	case q.ConfigID != -1:
-		return "", wire.BadVersion.Because("a Keeper-style reconfig cannot be conditional: want version -1")
+		return Membership{}, wire.BadVersion.Because("a Keeper-style reconfig cannot be conditional: want version -1")
 	case l.Groups.IsHierarchical():
-		return "", errors.New("an ensemble with groups or weights cannot be changed incrementally: give the complete new membership")
+		return Membership{}, errors.New("an ensemble with groups or weights cannot be changed incrementally: give the complete new membership")
 	case len(splitList(q.Joining, ","))+len(splitList(q.Leaving, ",")) == 0:
-		return "", errors.New("the reconfig request is empty: it must name at least one joining or leaving server")
+		return Membership{}, errors.New("the reconfig request is empty: it must name at least one joining or leaving server")
 	}
-	members := slices.Clone(l.Servers)
 	for _, line := range splitList(q.Joining, ",") {
 		s, err := joiningKeeper(line)
 		if err != nil {
-			return "", fmt.Errorf("%s: %w", properties.TruncateAndEscape(line), err)
+			return Membership{}, fmt.Errorf("%s: %w", properties.TruncateAndEscape(line), err)
 		}
 		// A line for an existing member can change only its priority, which Troupe ignores.
 		if i := indexOf(l.Servers, s.ID); i < 0 {
 			l.Servers = append(l.Servers, s)
 		} else if was := l.Servers[i]; !was.SharesAddress(s) || was.Role != s.Role {
-			return "", fmt.Errorf("server %d is already a member with another address or role: remove it, then add it again", s.ID)
+			return Membership{}, fmt.Errorf("server %d is already a member with another address or role: remove it, then add it again", s.ID)
 		}
 	}
 	for _, number := range splitList(q.Leaving, ",") {
 		id, err := strconv.ParseInt(number, 10, 32)
-		if err != nil || indexOf(members, wire.ServerID(id)) < 0 {
-			return "", errors.New(properties.TruncateAndEscape(number) + " is not the id of a member")
+		if err != nil || !active.Lists(wire.ServerID(id)) {
+			return Membership{}, errors.New(properties.TruncateAndEscape(number) + " is not the id of a member")
 		}
 		l.Servers = slices.DeleteFunc(l.Servers, func(s Server) bool { return s.ID == wire.ServerID(id) })
 	}
-	return validate(list, l, q, rules)
+	return validate(active, l, q, rules)
 }
 
 func indexOf(servers []Server, id wire.ServerID) int {

@@ -24,7 +24,7 @@ func TestReconfigureAsKeeper_FollowsKeeperRules(t *testing.T) {
 		{leaving: "1,2", refused: "too few voters"},
 		{refused: "the reconfig request is empty"},
 	} {
-		got, err := ReconfigureKeeperStyle(one+two, &wire.Reconfig{Joining: c.joining, Leaving: c.leaving, ConfigID: -1}, Rules{AcceptKeeperFormat: true})
+		got, err := onText(t, ReconfigureKeeperStyle, one+two, &wire.Reconfig{Joining: c.joining, Leaving: c.leaving, ConfigID: -1}, Rules{AcceptKeeperFormat: true})
 		if got != c.want || err != nil && (c.refused == "" || !strings.Contains(err.Error(), c.refused)) {
 			t.Errorf("add %q, remove %q: got %q, %v; want %q, %q", c.joining, c.leaving, got, err, c.want, c.refused)
 		}

@@ -9,7 +9,9 @@ import (
 
 	"troupe/cluster/quorum"
 	"troupe/wire"
+	"troupe/wire/peermsg"
 	"troupe/wire/properties"
+	"troupe/wire/schema"
 )
 
 // Membership is an ensemble's membership: its servers, and the groups and weights of the voters.
@@ -43,6 +45,31 @@ func Parse(list string) (l Membership, err error) {
 		}
 	}
 	return l, nil
+}
+
+// DecodeChange parses the body of an OpChangeServers record.
+func DecodeChange(body []byte) (Change, error) {
+	text, err := schema.DecodeMembershipChange(body)
+	if err != nil {
+		return Change{}, err
+	}
+	return ParseChange(text)
+}
+
+// ParseChange parses the memberships before and after a reconfiguration.
+func ParseChange(text schema.MembershipChange) (Change, error) {
+	from, badFrom := Parse(text.OldMembership)
+	to, badTo := Parse(text.NewMembership)
+	return Change{From: from, To: to}, errors.Join(badFrom, badTo)
+}
+
+// AnnouncedBy returns the membership in a discovery answer. An invalid one counts as none, so it gives no server an id.
+func AnnouncedBy(info peermsg.NodeInfo) Membership {
+	l, err := Parse(info.Membership)
+	if err != nil {
+		return Membership{}
+	}
+	return l
 }
 
 // set parses one key=value line of a membership, and stores it in l.
@@ -83,7 +110,7 @@ func (l *Membership) add(number, value string) error {
 		return fmt.Errorf("server %d: %w", id, err)
 	}
 	s.ID = id
-	if slices.ContainsFunc(l.Servers, func(o Server) bool { return o.ID == id }) {
+	if l.Lists(id) {
 		return fmt.Errorf("server %d is listed twice", id)
 	}
 	l.Servers = append(l.Servers, s)
@@ -101,6 +128,9 @@ func (l Membership) ServersNotIn(o Membership) []Server {
 func (l Membership) QuorumConfig() quorum.Config {
 	return quorum.Config{Voters: l.Voters(), Observers: l.Observers(), Groups: l.Groups}
 }
+
+// Lists reports whether a server is a member.
+func (l Membership) Lists(id wire.ServerID) bool { return indexOf(l.Servers, id) >= 0 }
 
 // Voters returns the ids of the voters, sorted.
 func (l Membership) Voters() []wire.ServerID { return l.withRole(Participant) }

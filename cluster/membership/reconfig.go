@@ -11,36 +11,31 @@ import (
 	"troupe/wire/properties"
 )
 
-// Reconfigure returns the membership that a reconfig request asks for. list is the active one; both are formatted as in
-// /zookeeper/config. If the error wraps a wire.ErrorCode, the client gets that code, otherwise BadArguments.
-func Reconfigure(list string, q *wire.Reconfig, rules Rules) (next string, err error) {
-	var l Membership
-	if q.NewMembers != "" {
+// Reconfigure returns the membership that a reconfig request asks for. If the error wraps
+// a wire.ErrorCode, the client gets that code, otherwise BadArguments.
+func Reconfigure(active Membership, q *wire.Reconfig, rules Rules) (next Membership, err error) {
+	l := active
+	switch {
+	case q.NewMembers != "":
 		l, err = parseNewMembers(q.NewMembers)
-	} else if l, err = Parse(list); err == nil {
-		if l.Groups.IsHierarchical() {
-			return "", errors.New("an ensemble with groups or weights cannot be changed incrementally: give the complete new membership")
-		}
-		l.Servers, err = applyIncremental(l.Servers, q)
+	case l.Groups.IsHierarchical():
+		err = errors.New("an ensemble with groups or weights cannot be changed incrementally: give the complete new membership")
+	default:
+		l.Servers, err = applyIncremental(slices.Clone(l.Servers), q)
 	}
 	if err != nil {
-		return "", err
+		return Membership{}, err
 	}
-	return validate(list, l, q, rules)
+	return validate(active, l, q, rules)
 }
 
-// validate checks the new membership l that a reconfig request has produced, and returns it as text. list is the text
-// of the active membership.
-func validate(list string, l Membership, q *wire.Reconfig, rules Rules) (next string, err error) {
+// validate checks the new membership l that a reconfig request has produced from the active one.
+func validate(active, l Membership, q *wire.Reconfig, rules Rules) (next Membership, err error) {
 	if err := checkUniqueAddresses(l.Servers, rules); err != nil {
-		return "", err
+		return Membership{}, err
 	}
 	if rules.AssignsServerIDs {
-		was, err := Parse(list)
-		if err != nil {
-			return "", err
-		}
-		l.inheritAutopilotState(was, q.NewMembers)
+		l.inheritAutopilotState(active, q.NewMembers)
 	} else { // drop the autopilot's metadata lines, which earlier releases cannot parse
 		l.LastID, l.AutopilotPaused, l.ChangeReason = 0, false, ""
 	}
@@ -48,22 +43,23 @@ func validate(list string, l Membership, q *wire.Reconfig, rules Rules) (next st
 	if len(voters) == 0 || len(voters) == 1 && rules.StandaloneEnabled {
 		const few = "the new membership has too few voters"
 		if q.NewMembers != "" && len(voters) < len(l.Servers) {
-			return "", wire.MarshallingError.Because(few + " for its observers")
+			return Membership{}, wire.MarshallingError.Because(few + " for its observers")
 		}
 		if len(voters) == 1 {
-			return "", errors.New(few + ": for a single voter, set standaloneEnabled=false on all servers first")
+			return Membership{}, errors.New(few + ": for a single voter, set standaloneEnabled=false on all servers first")
 		}
-		return "", errors.New(few)
+		return Membership{}, errors.New(few)
 	}
 	if err := l.Groups.CheckAllVotersGrouped(voters); err != nil {
-		return "", err
+		return Membership{}, err
 	}
 	for _, s := range l.Servers {
 		if len(s.More) > 0 && !rules.MultiAddress {
-			return "", fmt.Errorf("server %d: %w", s.ID, ErrMultiAddressDisabled)
+			return Membership{}, fmt.Errorf("server %d: %w", s.ID, ErrMultiAddressDisabled)
 		}
 	}
-	return l.String(), nil
+	l.Servers = l.SortedByID()
+	return l, nil
 }
 
 // parseNewMembers parses the membership of a non-incremental request. It is a properties file in which commas also end

@@ -25,24 +25,24 @@ func TestReconfigure_AppliesOrRefusesRequests(t *testing.T) {
 		"no server":        {wire.Reconfig{NewMembers: "clientPort=1"}, ""},
 		"a taken port":     {wire.Reconfig{Joining: "server.4=a:1:9;3"}, ""},
 	} {
-		got, err := Reconfigure(one+two+three, &c.q, Rules{StandaloneEnabled: true})
+		got, err := onText(t, Reconfigure, one+two+three, &c.q, Rules{StandaloneEnabled: true})
 		if got != c.want || (err == nil) != (c.want != "") {
 			t.Errorf("%s: got %q, %v; want %q", name, got, err, c.want)
 		}
 	}
 	const groups = "group.1=1:2\nweight.1=1\nweight.2=3\n"
 	whole := wire.Reconfig{NewMembers: one + two + "group.1=1:2,weight.2=3"}
-	if got, err := Reconfigure(one+two, &whole, Rules{StandaloneEnabled: true}); got != one+two+groups || err != nil {
+	if got, err := onText(t, Reconfigure, one+two, &whole, Rules{StandaloneEnabled: true}); got != one+two+groups || err != nil {
 		t.Errorf("reconfig with groups = %q, %v; want the servers and their groups", got, err)
 	}
 	for name, q := range map[string]wire.Reconfig{"an increment with groups": {Joining: "server.3=c:1:2;3"},
 		"a voter without a group":      {NewMembers: one + two + three + "group.1=1"},
 		"a taken port in a whole list": {NewMembers: one + "server.2=a:1:9;3"}} {
-		if got, err := Reconfigure(one+two+groups, &q, Rules{StandaloneEnabled: true}); err == nil {
+		if got, err := onText(t, Reconfigure, one+two+groups, &q, Rules{StandaloneEnabled: true}); err == nil {
 			t.Errorf("%s: got %q, want an error", name, got)
 		}
 	}
-	if got, err := Reconfigure(one+two, &wire.Reconfig{Leaving: "2"}, Rules{}); got != one || err != nil {
+	if got, err := onText(t, Reconfigure, one+two, &wire.Reconfig{Leaving: "2"}, Rules{}); got != one || err != nil {
 		t.Errorf("reconfig down to one server = %q, %v; want only server 1", got, err)
 	}
 }
@@ -77,7 +77,7 @@ func TestReconfigure_AcceptsApacheRequestForms(t *testing.T) {
 		{q: wire.Reconfig{NewMembers: one}},
 		{q: wire.Reconfig{NewMembers: one + two + "x"}},
 	} {
-		got, err := Reconfigure(one+two, &c.q, Rules{StandaloneEnabled: true})
+		got, err := onText(t, Reconfigure, one+two, &c.q, Rules{StandaloneEnabled: true})
 		var code wire.ErrorCode
 		errors.As(err, &code)
 		if got != c.want || (err == nil) != (c.want != "") || code != c.code {
@@ -95,14 +95,14 @@ func TestReconfigure_MultipleServerAddressesRequireMultiAddressEnabled(t *testin
 		three = "server.3=c1:2888:3888|c2:2889:3889:participant;0.0.0.0:2181\n"
 	)
 	q := wire.Reconfig{Joining: "server.3=c2:2889:3889|c1:2888:3888;2181"}
-	if got, err := Reconfigure(one+two, &q, Rules{MultiAddress: true}); got != one+two+three || err != nil {
+	if got, err := onText(t, Reconfigure, one+two, &q, Rules{MultiAddress: true}); got != one+two+three || err != nil {
 		t.Errorf("got %q, %v; want server 3 added", got, err)
 	}
-	if got, err := Reconfigure(one+two, &q, Rules{}); !errors.Is(err, ErrMultiAddressDisabled) {
+	if got, err := onText(t, Reconfigure, one+two, &q, Rules{}); !errors.Is(err, ErrMultiAddressDisabled) {
 		t.Errorf("got %q, %v; want an error about multiAddress.enabled", got, err)
 	}
 	q.Joining = "server.3=c:2888:3888|b:3888:4888;2181"
-	if got, err := Reconfigure(one+two, &q, Rules{MultiAddress: true}); err == nil {
+	if got, err := onText(t, Reconfigure, one+two, &q, Rules{MultiAddress: true}); err == nil {
 		t.Errorf("Reconfigure = %q, want an error, since server 2 uses the same host and port", got)
 	}
 }
@@ -122,8 +122,28 @@ func TestReconfigure_KeepsAutopilotMetadataOnlyIfAutopilotIsEnabled(t *testing.T
 		"as a client read it":   {one + two + kept, wire.Reconfig{NewMembers: one + kept}, true, one + "last=2\nheld=true\n"},
 		"with a list in a file": {one, wire.Reconfig{NewMembers: one + two + kept}, false, one + two},
 	} {
-		if got, err := Reconfigure(c.from, &c.q, Rules{AssignsServerIDs: c.numbers}); got != c.want || err != nil {
+		if got, err := onText(t, Reconfigure, c.from, &c.q, Rules{AssignsServerIDs: c.numbers}); got != c.want || err != nil {
 			t.Errorf("%s: got %q, %v; want %q", name, got, err, c.want)
 		}
 	}
+}
+
+func mustParse(t *testing.T, text string) Membership {
+	t.Helper()
+	l, err := Parse(text)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return l
+}
+
+// onText applies a request to a membership's text, and checks that the active membership stays as it is.
+func onText(t *testing.T, apply func(Membership, *wire.Reconfig, Rules) (Membership, error), text string, q *wire.Reconfig, rules Rules) (string, error) {
+	t.Helper()
+	active := mustParse(t, text)
+	next, err := apply(active, q, rules)
+	if active.String() != mustParse(t, text).String() {
+		t.Errorf("%+v has changed its input to %q", q, active)
+	}
+	return next.String(), err
 }

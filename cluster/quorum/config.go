@@ -1,10 +1,7 @@
 package quorum
 
 import (
-	"fmt"
 	"slices"
-	"strconv"
-	"strings"
 
 	"troupe/wire"
 )
@@ -105,34 +102,4 @@ func (j Joint) Committed(acked map[wire.ServerID]wire.Zxid) wire.Zxid {
 // IsQuorum implements Quorum.
 func (j Joint) IsQuorum(votes map[wire.ServerID]bool) bool {
 	return j[0].IsQuorum(votes) && j[1].IsQuorum(votes)
-}
-
-// ParseConfig parses a membership in the form of /zookeeper/config: a line for each server, with its
-// role after the ports, and lines for groups and weights.
-func ParseConfig(text string) (c Config, err error) {
-	for line := range strings.Lines(text) {
-		key, value, _ := strings.Cut(strings.TrimSpace(line), "=")
-		if IsGroupKey(key) {
-			if err := c.Groups.Set(key, value); err != nil {
-				return c, fmt.Errorf("invalid line %q in the membership: %w", line, err)
-			}
-		}
-		number, isServer := strings.CutPrefix(key, "server.")
-		if !isServer {
-			continue
-		}
-		id, err := strconv.ParseInt(number, 10, 64)
-		if err != nil {
-			return c, fmt.Errorf("invalid line %q in the membership: %w", line, err)
-		}
-		address, _, _ := strings.Cut(value, ";")
-		if strings.HasSuffix(address, ":observer") {
-			c.Observers = append(c.Observers, wire.ServerID(id))
-		} else {
-			c.Voters = append(c.Voters, wire.ServerID(id))
-		}
-	}
-	slices.Sort(c.Voters)
-	slices.Sort(c.Observers)
-	return c, nil
 }

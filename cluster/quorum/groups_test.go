@@ -94,14 +94,14 @@ func TestHierarchy_AnyTwoQuorumsIntersect(t *testing.T) {
 }
 
 func TestGroups_RoundTripAsText(t *testing.T) {
-	const servers = "server.1=a:1:2:participant\nserver.2=b:1:2:participant\nserver.3=c:1:2:observer\n"
+	const servers = "server.1=participant\nserver.2=participant\n"
 	for lines, want := range map[string]string{
 		"":                                 "",
 		"group.1=2:1":                      "group.1=1:2\nweight.1=1\nweight.2=1\n",
 		"weight.2=0\ngroup.7=1:2":          "group.7=1:2\nweight.1=1\nweight.2=0\n",
 		"group.1=1\ngroup.2=2\nweight.3=5": "group.1=1\ngroup.2=2\nweight.1=1\nweight.2=1\nweight.3=5\n",
 	} {
-		c, err := ParseConfig(servers + lines)
+		c, err := ParseRule(servers + lines)
 		if got := c.Groups.String(c.Voters); got != want || err != nil || c.Groups.CheckAllVotersGrouped(c.Voters) != nil {
 			t.Errorf("groups %q format as %q, %v; want %q", lines, got, err, want)
 		}
@@ -116,7 +116,7 @@ func TestGroups_RoundTripAsText(t *testing.T) {
 		"group.1=1:2\nweight.1=0\nweight.2=0": "no quorum",
 		"group.1=1:2:3\nweight.3=9":           "no quorum",
 	} {
-		c, err := ParseConfig(servers + lines)
+		c, err := ParseRule(servers + lines)
 		if err == nil {
 			err = cmp.Or(c.Groups.CheckAllVotersGrouped(c.Voters), c.Groups.CheckQuorumPossible(c.Voters))
 		}
@@ -128,7 +128,7 @@ func TestGroups_RoundTripAsText(t *testing.T) {
 
 // TestConfig_OnlyVotersWithWeightMayLead: voters may lead, but not those of weight 0.
 func TestConfig_OnlyVotersWithWeightMayLead(t *testing.T) {
-	c, err := ParseConfig("server.1=a:1:2\nserver.2=b:1:2\nserver.3=c:1:2:observer\ngroup.1=1:2\nweight.2=0")
+	c, err := ParseRule("server.1=participant\nserver.2=participant\ngroup.1=1:2\nweight.2=0")
 	if err != nil || !c.MayLead(1) || c.MayLead(2) || c.MayLead(3) || !c.IsVoter(2) {
 		t.Errorf("config = %+v, %v; want only server 1 eligible to lead, and server 2 a voter", c, err)
 	}

@@ -3,6 +3,7 @@ package quorum
 import (
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"troupe/wire"
@@ -13,7 +14,7 @@ import (
 // (split brain).
 func LastMultiServerVoters(self wire.ServerID, used []string) ([]wire.ServerID, error) {
 	for _, rule := range slices.Backward(used) {
-		c, err := ParseConfig(rule)
+		c, err := ParseRule(rule)
 		if err != nil {
 			return nil, err
 		}
@@ -73,7 +74,7 @@ func intersectByCount(a, b []wire.ServerID) bool {
 }
 
 // QuorumRuleText serializes everything that determines a quorum: the voters, groups and weights, one per line.
-// ParseConfig reads the result.
+// ParseRule reads the result.
 func (c Config) QuorumRuleText() string {
 	var b strings.Builder
 	for _, id := range c.Voters {
@@ -86,4 +87,23 @@ func (c Config) QuorumRuleText() string {
 func (c Config) Describe() string {
 	words := append([]string{"voters", strings.Trim(fmt.Sprint(c.Voters), "[]")}, strings.Fields(c.Groups.String(c.Voters))...)
 	return strings.Join(words, " ")
+}
+
+// ParseRule is the inverse of QuorumRuleText. A rule has neither addresses nor observers: package membership parses
+// server.N lines.
+func ParseRule(text string) (c Config, err error) {
+	for line := range strings.FieldsSeq(text) {
+		if key, value, _ := strings.Cut(line, "="); IsGroupKey(key) {
+			err = c.Groups.Set(key, value)
+		} else {
+			var id int64
+			id, err = strconv.ParseInt(strings.TrimSuffix(strings.TrimPrefix(line, "server."), "=participant"), 10, 64)
+			c.Voters = append(c.Voters, wire.ServerID(id))
+		}
+		if err != nil {
+			return Config{}, fmt.Errorf("invalid line %q in the quorum rule: %w", line, err)
+		}
+	}
+	slices.Sort(c.Voters)
+	return c, nil
 }

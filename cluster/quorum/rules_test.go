@@ -72,7 +72,7 @@ func TestConfig_QuorumRuleRoundTripsAsText(t *testing.T) {
 	rnd := rand.New(rand.NewSource(2))
 	for range 100 {
 		c := grouped(rnd)
-		got, err := ParseConfig(c.QuorumRuleText())
+		got, err := ParseRule(c.QuorumRuleText())
 		if err != nil || !slices.Equal(got.Voters, c.Voters) || got.QuorumRuleText() != c.QuorumRuleText() || !reflect.DeepEqual(got.Groups.Of, c.Groups.Of) {
 			t.Fatalf("%+v was parsed back as %+v, %v", c, got, err)
 		}

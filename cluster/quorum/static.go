@@ -25,7 +25,7 @@ func (c Config) WithStoredRules(rules []string) (Config, error) {
 	active := c
 	var former []Config
 	for _, rule := range rules {
-		parsed, err := ParseConfig(rule)
+		parsed, err := ParseRule(rule)
 		if err != nil {
 			return c, err
 		}

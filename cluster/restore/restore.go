@@ -133,7 +133,7 @@ func DecideJoin(own, member peermsg.NodeInfo) (memberID wire.ServerID, conflict 
 	has := "has live data"
 	switch {
 	case member.Restore.ID == own.Restore.ID:
-		if id, listed := membership.ServerIDAtAddress(member.Membership, own.ServerLine); listed && member.DataImported &&
+		if id, listed := membership.AnnouncedBy(member).IDAt(own.ServerLine); listed && member.DataImported &&
 			member.Leader == "" && id != member.ID {
 			return id, ""
 		}

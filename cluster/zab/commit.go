@@ -85,9 +85,9 @@ func (s *appliedState) commit(b *Batch, out []Effect) []Effect {
 	out = append(out, Commit{b.Records})
 	for i := range b.Records {
 		if b.Records[i].Op == wire.OpChangeServers {
-			c, lists := jointConfigAndMembershipOf(&b.Records[i])
-			s.config = *c.Next
-			out = append(out, ConfigChanged{s.config, lists.OldMembership, lists.NewMembership, b.Records[i].Zxid})
+			change := changeIn(&b.Records[i])
+			s.config = change.To.QuorumConfig()
+			out = append(out, ConfigChanged{s.config, change, b.Records[i].Zxid})
 		}
 	}
 	return out

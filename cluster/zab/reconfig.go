@@ -1,10 +1,12 @@
 package zab
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"time"
 
+	"troupe/cluster/membership"
 	"troupe/cluster/quorum"
 	"troupe/wire"
 	"troupe/wire/peermsg"
@@ -42,10 +44,9 @@ type (
 	}
 	// ConfigChanged says that a new membership is active. It follows the Commit of the reconfiguration's record.
 	ConfigChanged struct {
-		Config  quorum.Config
-		OldText string    // the membership that Text replaces
-		Text    string    // in the format of /zookeeper/config, without the version
-		Zxid    wire.Zxid // the configuration's version
+		Config quorum.Config
+		Change membership.Change
+		Zxid   wire.Zxid // the configuration's version
 	}
 )
 
@@ -103,23 +104,22 @@ func config(base quorum.Config, tail []*Batch) quorum.Config {
 	return base
 }
 
-// jointConfigOf returns the joint configuration in an OpChangeServers record. It panics if the record does not parse, since
-// the leader validated it before proposing it.
+// jointConfigOf returns the joint configuration in an OpChangeServers record.
 func jointConfigOf(r *schema.Record) quorum.Config {
-	c, _ := jointConfigAndMembershipOf(r)
-	return c
+	change := changeIn(r)
+	joint := change.From.QuorumConfig()
+	joint.Next = new(change.To.QuorumConfig())
+	return joint
 }
 
-// jointConfigAndMembershipOf returns the joint configuration in an OpChangeServers record, and its memberships as text.
-func jointConfigAndMembershipOf(r *schema.Record) (quorum.Config, schema.MembershipChange) {
-	lists, err := schema.DecodeMembershipChange(r.Body)
-	from, err1 := quorum.ParseConfig(lists.OldMembership)
-	to, err2 := quorum.ParseConfig(lists.NewMembership)
-	if err != nil || err1 != nil || err2 != nil {
-		panic("zab: a membership change cannot be decoded")
+// changeIn parses an OpChangeServers record. It panics on an error, since the leader validated the record before
+// proposing it.
+func changeIn(r *schema.Record) membership.Change {
+	change, err := membership.DecodeChange(r.Body)
+	if err != nil {
+		panic(fmt.Errorf("zab: a membership change cannot be decoded: %w", err))
 	}
-	from.Next = &to
-	return from, lists
+	return change
 }
 
 // startsReconfig reports whether a request starts a reconfiguration. If reconfiguration is disabled, or a member is known
@@ -180,7 +180,8 @@ func (r *reconfigurer) onValidated(e ReconfigValidated, out []Effect) []Effect {
 	if r.change == nil || !r.change.validationRequested || r.config.Next != nil || r.phase != broadcasting {
 		return out
 	}
-	to, err := quorum.ParseConfig(e.NewMembership)
+	change, err := membership.ParseChange(e.MembershipChange)
+	to := change.To.QuorumConfig()
 	r.change.memberships = e.MembershipChange
 	r.change.newConfig = to
 	r.change.requestedAt = r.now
@@ -195,7 +196,7 @@ func (r *reconfigurer) onValidated(e ReconfigValidated, out []Effect) []Effect {
 		r.change.clusterVersion < schema.ClusterVersionMultiAddress && strings.Contains(e.OldMembership+e.NewMembership, "|"),
 		r.change.clusterVersion < schema.ClusterVersionSelfManaged && strings.Contains(e.NewMembership, "\nlast="):
 		e.Err = wire.BadArguments
-	case r.resizer.blocksReconfig(e.OldMembership):
+	case r.resizer.blocksReconfig(change.From.QuorumConfig()):
 		e.Err = wire.ReconfigInProgress
 	case !to.Quorum().IsQuorum(r.servingServers()):
 		e.Err = wire.NewConfigNoQuorum

@@ -147,7 +147,7 @@ func (r *resizer) isDue(rule string) bool {
 		connected[id] = true
 		supporters[id] = asks && healthy[id] && n.logIntact
 	}
-	next, err := quorum.ParseConfig(rule)
+	next, err := quorum.ParseRule(rule)
 	return err == nil && r.config.ShouldChangeTo(next, supporters, connected)
 }
 
@@ -201,12 +201,11 @@ func (r *resizer) relaxQuorum() bool {
 
 // blocksReconfig reports whether a dynamic reconfiguration from the given membership must wait, because the static
 // membership is changing, or has changed since the driver read it.
-func (r *resizer) blocksReconfig(from string) bool {
+func (r *resizer) blocksReconfig(from quorum.Config) bool {
 	if r.config.Static == nil {
 		return false
 	}
-	old, err := quorum.ParseConfig(from)
-	return err != nil || r.step != notResizing || !slices.Equal(old.Rules(), r.rules)
+	return r.step != notResizing || !slices.Equal(from.Rules(), r.rules)
 }
 
 // countsByDisjointRule reports whether a server would ignore the leader's rules, and could form a quorum beside them.
@@ -215,7 +214,7 @@ func (t *tenure) countsByDisjointRule(listed peermsg.ListedRule) bool {
 	if t.config.Static == nil || listed.SharesRules || listed.Text == "" {
 		return false
 	}
-	theirs, err := quorum.ParseConfig(listed.Text)
+	theirs, err := quorum.ParseRule(listed.Text)
 	return err != nil || !quorum.QuorumsIntersect(t.config.WithoutFormerConfigs(), theirs)
 }
 

@@ -7,7 +7,7 @@ import (
 	"troupe/actors/admin/monitor"
 	"troupe/actors/config"
 	"troupe/actors/data/tree/responder"
-	"troupe/actors/state"
+	"troupe/cluster/membership"
 	"troupe/wire"
 )
 
@@ -115,7 +115,11 @@ func TestAnswer_ReportsLeaderlessMember(t *testing.T) {
 		strings.Contains(conf, "horse") {
 		t.Errorf("conf output has wrong ensemble settings, or reveals the quorum secret:\n%s", conf)
 	}
-	w.State.Membership.Store(&state.Membership{Servers: "server.1=a:1:2:participant\nserver.2=b:1:2:participant\n", Version: 0x100000002})
+	logged, err := membership.Parse("server.1=a:1:2:participant\nserver.2=b:1:2:participant\n")
+	if err != nil {
+		t.Fatal(err)
+	}
+	w.State.Membership.Store(&membership.View{Membership: logged, Facts: membership.Facts{Version: 0x100000002}})
 	if conf := string(w.Answer("conf", nil, d)); !strings.HasSuffix(conf, "\nserver.2=b:1:2:participant\nversion=100000002") {
 		t.Errorf("conf after a reconfig:\n%s\nwant it to end with the new members and version", conf)
 	}

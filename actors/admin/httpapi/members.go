@@ -55,8 +55,7 @@ func (s *commandService) listServers(_ *commandRequest, o *orderedObject) {
 
 // putAutopilot adds whether automatic membership is paused, its last change, and the highest id that it has assigned.
 func (s *commandService) putAutopilot(o *orderedObject) {
-	if s.o.Info.State.Membership.Load() != nil {
-		l := s.activeMembership()
+	if l := s.o.Info.State.Membership.Load(); l.OverridesFile() {
 		o.put("held", l.AutopilotPaused)
 		o.put("last_change", l.ChangeReason)
 		o.put("last_id", int64(l.LastID))
@@ -106,10 +105,8 @@ func consoleURL(one membership.Server, told string) any {
 
 // activeMembership returns the active membership, with the reason of its last change.
 func (s *backend) activeMembership() membership.Membership {
-	stored := s.o.Info.State.Membership.Load()
-	if stored == nil {
-		return s.o.Info.Config.List()
+	if view := s.o.Info.State.Membership.Load(); view.OverridesFile() {
+		return view.Membership
 	}
-	l, _ := membership.Parse(stored.Servers) // cannot fail: package config has formatted this membership
-	return l
+	return s.o.Info.Config.List()
 }

@@ -24,11 +24,7 @@ func (s *probeService) serveVotingReadiness(w http.ResponseWriter, _ *http.Reque
 // autopilotActive reports whether the ensemble promotes its observers automatically.
 func (s *probeService) autopilotActive() bool {
 	active := s.o.Info.State.Membership.Load()
-	if !s.o.Info.Config.Gather.Enabled() || active == nil {
-		return false
-	}
-	list, err := membership.Parse(active.Servers)
-	return err == nil && !list.AutopilotPaused
+	return active.OverridesFile() && active.Source == membership.FromAutopilot && !active.AutopilotPaused
 }
 
 // promotionPending reports whether the autopilot is about to promote this server: it is not a voter yet, and the

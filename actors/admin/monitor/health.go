@@ -88,7 +88,7 @@ func (f *ServerInfo) healthView() health.View {
 	}
 	if addresses != nil {
 		v.AddressFaults = (*addresses).AddressFaults()
-		v.Static = (*addresses).StaticMembership()
+		v.Membership = new((*addresses).View())
 	}
 	slices.SortFunc(v.Members, func(a, b health.Member) int { return cmp.Compare(a.ID, b.ID) })
 	if !f.HasQuorum() || len(v.Members) == 0 {

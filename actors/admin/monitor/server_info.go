@@ -10,7 +10,6 @@ import (
 	"troupe/actors/sys/background"
 	"troupe/actors/telemetry/metrics"
 	"troupe/actors/telemetry/version"
-	"troupe/cluster/membership"
 	"troupe/wire"
 )
 
@@ -105,17 +104,14 @@ func newServerInfo(cfg *config.Config, m *metrics.Registry, readDisk func() disk
 
 // ActiveConfig returns the configuration with the active membership, which differs from the file's after a reconfiguration.
 func (f *ServerInfo) ActiveConfig() *config.Config {
-	list := f.State.Membership.Load()
-	if list == nil {
+	view := f.State.Membership.Load()
+	if !view.OverridesFile() {
 		return f.Config
 	}
 	c := *f.Config
-	l, err := membership.Parse(list.Servers)
-	if err != nil {
-		return f.Config // unreachable: package config has formatted this membership
-	}
-	c.Servers, c.Groups = l.Servers, l.Groups
-	c.Version = list.Version
+	c.Servers = view.Servers
+	c.Groups = view.Groups
+	c.Version = view.Version
 	return &c
 }
 

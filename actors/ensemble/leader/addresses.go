@@ -18,8 +18,8 @@ import (
 
 // AddressBook knows at which addresses the servers of an ensemble with server.N lines reach each other.
 type AddressBook interface {
-	// ActiveMembership returns the membership in effect, in the format of /zookeeper/config.
-	ActiveMembership() string
+	// ActiveMembership returns the membership in effect.
+	ActiveMembership() membership.Membership
 	// Listings returns the addresses that this server and each connected server dial.
 	Listings() membership.Listings
 	// Reaches returns an error unless the connected server with the id of s answers at the address of s. If the
@@ -38,25 +38,20 @@ const (
 	correctionInterval = 10 * time.Second
 )
 
-// useReachableAddresses gives a valid new membership the addresses at which the others reach each server. For an
+// useReachableAddresses sets v.NewMembership, with the addresses at which the others reach each server. For an
 // operator's change, it sets v.Replaced, and returns the connected servers that have yet to answer at their new address.
-func (l *Leader) useReachableAddresses(v *zab.ReconfigValidated, q *wire.Reconfig, fromFile, byOperator bool) (unproven []membership.Server, err error) {
-	from, badFrom := membership.Parse(v.OldMembership)
-	to, badTo := membership.Parse(v.NewMembership)
-	if err := errors.Join(badFrom, badTo); err != nil {
-		return nil, err
-	}
+func (l *Leader) useReachableAddresses(v *zab.ReconfigValidated, change membership.Change, byOperator bool) (unproven []membership.Server, err error) {
+	to := change.To
 	var listings membership.Listings
 	if l.o.Addresses != nil {
 		listings = l.o.Addresses.Listings()
-		change := membership.Change{From: from, To: to, Stated: membership.StatedServers(q, to), FromFile: fromFile}
 		if to, err = change.Reachable(listings); err != nil {
 			return nil, err
 		}
-		v.NewMembership = to.String()
 	}
+	v.NewMembership = to.String()
 	for _, s := range to.Servers {
-		old, wasMember := from.Server(s.ID)
+		old, wasMember := change.From.Server(s.ID)
 		_, connected := listings[s.ID]
 		switch {
 		case !byOperator, wasMember && old.SharesAddress(s):

@@ -33,7 +33,7 @@ type Options struct {
 	Senders                *role.Senders
 	Links                  Links // nil for a standalone server
 	Log, Tree              *actor.PID
-	InitialMembership      string                      // the membership in zoo.cfg, formatted like /zookeeper/config
+	InitialMembership      membership.Membership       // the membership in zoo.cfg
 	Addresses              AddressBook                 // nil if the server is standalone or self-managed
 	ReconfigRules          membership.Rules            // validates the memberships that reconfig asks for
 	ExportSnapshot         SnapshotExporter            // reads snapshots for learners that are far behind

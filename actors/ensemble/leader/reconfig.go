@@ -25,13 +25,10 @@ func (l *Leader) onValidateReconfig(c actor.Context, f zab.ValidateReconfig) {
 
 // onMembershipInfo validates the reconfig against the current membership, and computes the new one.
 func (l *Leader) onMembershipInfo(c actor.Context, m *tree.MembershipInfo) {
-	from := cmp.Or(m.Membership, l.o.InitialMembership)
-	if m.Membership == "" && l.o.Addresses != nil { // an edit of this server's file may not be in effect
-		from = l.o.Addresses.ActiveMembership()
-	}
+	from, badFrom := l.currentMembership(m)
 	// The leader itself has requested this reconfig, not a client.
 	own := l.lastProposal != nil && l.reconfig.Request == l.lastProposal
-	v := zab.ReconfigValidated{MembershipChange: schema.MembershipChange{OldMembership: from},
+	v := zab.ReconfigValidated{MembershipChange: schema.MembershipChange{OldMembership: cmp.Or(m.Membership, from.String())},
 		Denied: !m.CanReconfigure && !own && l.o.Zab.Flags&schema.FlagSkipACL == 0}
 	req, err := wire.DecodeRequest(wire.OpReconfig, l.reconfig.Body)
 	q, ok := req.(*wire.Reconfig)
@@ -53,10 +50,13 @@ func (l *Leader) onMembershipInfo(c actor.Context, m *tree.MembershipInfo) {
 	// Only ClickHouse Keeper's client may send "" for a null list.
 	case !asKeeper && wire.HasEmptyMembership(l.reconfig.Body):
 		v.Err = wire.BadArguments
+	case badFrom != nil:
+		v.Err = l.refuseReconfig(badFrom)
 	default:
-		v.NewMembership, err = reconfigure(from, q, l.o.ReconfigRules)
+		to, err := reconfigure(from, q, l.o.ReconfigRules)
 		if err == nil {
-			unproven, err = l.useReachableAddresses(&v, q, m.Membership == "", byOperator)
+			change := membership.Change{From: from, To: to, Stated: membership.StatedServers(q, to), FromFile: m.Membership == ""}
+			unproven, err = l.useReachableAddresses(&v, change, byOperator)
 		}
 		if err != nil {
 			v.Err = l.refuseReconfig(err)
@@ -71,6 +71,17 @@ func (l *Leader) onMembershipInfo(c actor.Context, m *tree.MembershipInfo) {
 	if asKeeper && m.Membership == "" && q.Joining != "" && v.Err == wire.OK && !v.Denied {
 		l.storeMembership(c, from, m.Version)
 	}
+}
+
+// currentMembership returns the membership that a reconfig changes.
+func (l *Leader) currentMembership(m *tree.MembershipInfo) (membership.Membership, error) {
+	switch {
+	case m.Membership != "":
+		return membership.Parse(m.Membership)
+	case l.o.Addresses != nil: // an edit of this server's file may not be in effect
+		return l.o.Addresses.ActiveMembership(), nil
+	}
+	return l.o.InitialMembership, nil
 }
 
 // refuseReconfig logs why a reconfig is refused, and returns the code for the client.
@@ -88,7 +99,7 @@ func (l *Leader) refuseReconfig(why error) wire.ErrorCode {
 // Kubernetes operators for ClickHouse Keeper start several new servers at once, each listing all of them in its
 // configuration. While the log has no membership, such servers of release 0.7.0 and earlier are refused, because they
 // could form a quorum of their own. The first request to add one therefore fails; storing the membership lets the retry succeed.
-func (l *Leader) storeMembership(c actor.Context, list string, version wire.Zxid) {
-	l.lastProposal = &wire.Reconfig{NewMembers: strings.Join(strings.Fields(list), ","), ConfigID: int64(version)}
+func (l *Leader) storeMembership(c actor.Context, list membership.Membership, version wire.Zxid) {
+	l.lastProposal = &wire.Reconfig{NewMembers: strings.Join(strings.Fields(list.String()), ","), ConfigID: int64(version)}
 	l.submit(c, []schema.Record{sessions.NewInternalRecord(0, 0, l.lastProposal)})
 }

@@ -54,8 +54,8 @@ func serverAt(id wire.ServerID, address string) (s membership.Server, ok bool) {
 // Corrected implements leader.AddressBook.
 func (e *Ensemble) Corrected() (list membership.Membership, version wire.Zxid, due bool) {
 	active := e.active.Load()
-	for _, s := range active.stored.Servers {
-		if !active.stored.IsUnreachableWildcard(s) {
+	for _, s := range active.Logged.Servers {
+		if !active.Logged.IsUnreachableWildcard(s) {
 			continue
 		}
 		own := e.o.Config.Self().FirstQuorumAddress()
@@ -69,7 +69,7 @@ func (e *Ensemble) Corrected() (list membership.Membership, version wire.Zxid, d
 		line, ok := serverAt(s.ID, own)
 		due = due || ok && e.Listings().Dials(line)
 	}
-	return active.Membership, active.version, due
+	return active.Membership, active.Version, due
 }
 
 // OwnHost implements state.MemberAddresses.
@@ -95,11 +95,11 @@ func (e *Ensemble) ClientPorts(id wire.ServerID) string {
 
 // AddressFaults implements state.MemberAddresses.
 func (e *Ensemble) AddressFaults() []health.AddressFault {
-	stored := e.active.Load().stored
-	if len(stored.Servers) == 0 {
+	view := e.active.Load()
+	if view.Source != membership.FromLog {
 		return nil
 	}
-	return addressFaults(stored, e.Listings())
+	return addressFaults(view.Logged, e.Listings())
 }
 
 // addressFaults returns the members that a stored membership lists at a wildcard or on loopback, although they are on

@@ -31,12 +31,12 @@ func (e *Ensemble) AutopilotOptions() *leader.AutopilotOptions {
 		},
 		Membership: func() (membership.Membership, wire.Zxid) {
 			active := e.active.Load()
-			return active.Membership, active.version
+			return active.Membership, active.Version
 		},
 		CompleteLeaderView: func(v *autopilot.LeaderView) {
 			v.AddressChanges = e.published.Load().addressChanges
 			v.BlockedReason = cmp.Or(v.BlockedReason, e.conversionBlocker())
-			v.MembershipNotLogged = e.restored.point.ID != "" && e.active.Load().version == 0
+			v.MembershipNotLogged = e.restored.point.ID != "" && e.active.Load().Version == 0
 		},
 		OnChange: func() { counters.MembershipChanges.Add(1) },
 		OnHealth: func(s membership.Health) { counters.Autopilot.Store(&s) },

@@ -1,6 +1,7 @@
 package members
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -48,14 +49,23 @@ func describeAddressFaults(stored, file membership.Membership) (all []Membership
 	return all
 }
 
+// LastMembership reads the members with which a server has last served, and the id that it had then.
+func LastMembership(cfg *config.Config) (membership.Membership, wire.ServerID, error) {
+	stored, unreadable := metadata.MembershipOf(cfg.DataDir, nil)
+	last, invalid := membership.Parse(stored.Config)
+	return last, stored.ServerID, errors.Join(unreadable, invalid)
+}
+
 // storedWildcards reports the other servers that the membership in dataDir lists at a wildcard. That membership may also be
 // a copy of an earlier zoo.cfg, so its other lines, and this server's own, prove nothing.
 func storedWildcards(cfg *config.Config) []MembershipDiff {
 	if !cfg.Ensemble() || cfg.Gather.Enabled() {
 		return nil
 	}
-	state, _ := metadata.MembershipOf(cfg.DataDir, nil) // the check of the data reports a damaged file
-	stored, _ := membership.Parse(state.Config)
+	stored, _, err := LastMembership(cfg)
+	if err != nil { // the check of the data reports a damaged file
+		return nil
+	}
 	stored.Servers = slices.DeleteFunc(stored.Servers, func(s membership.Server) bool {
 		isOwnWildcard := s.ID == cfg.MyID && s.HasWildcard()
 		return isOwnWildcard || membership.IsLoopback(s.Host)
@@ -99,8 +109,8 @@ func CheckEditedVoters(cfg *config.Config) string {
 		return ""
 	}
 	rules, _ := metadata.QuorumRules(cfg.DataDir, nil) // the check of the data reports a damaged file
-	state, _ := metadata.MembershipOf(cfg.DataDir, nil)
-	active, err := quorum.ParseConfig(state.Config)
+	last, _, err := LastMembership(cfg)
+	active := last.QuorumConfig()
 	// A dynamic reconfiguration leaves the stored rules behind, and the file then has no effect.
 	if err != nil || !slices.Equal(active.Rules(), rules) {
 		return ""

@@ -23,23 +23,24 @@ func (a *membersActor) storeDynamicConfig() {
 // writeDynamicConfig writes a membership to zoo.cfg.dynamic.<version>, as Apache ZooKeeper does, and also to the file named by
 // dynamicConfigFile. Apache ZooKeeper instead rewrites zoo.cfg to point to the versioned file. Either way, scripts that
 // follow dynamicConfigFile find the current membership, but here zoo.cfg stays untouched. Failures are only logged.
-func (e *Ensemble) writeDynamicConfig(active *activeMembership) {
+func (e *Ensemble) writeDynamicConfig(active *membership.View) {
 	cfg := e.o.Config
-	version := active.version
+	version := active.Version
 	if cfg.VersionedList == "" || version == 0 {
 		return
 	}
 	name := fmt.Sprintf("%s.%x", cfg.VersionedList, uint64(version))
 	if _, err := os.Stat(name); err != nil {
-		if err := writeConfigFile(name, dynamicFileText(active.asStored()), 0o644); err != nil {
+		if err := writeConfigFile(name, dynamicFileText(active.AsStored()), 0o644); err != nil {
 			e.o.Log.Warn().Str("code", "dynamic_config_not_written").Err(err).
 				Msg("the new membership is active, but its dynamic configuration file could not be written")
 		}
 	}
-	if cfg.DynamicFile == "" || e.active.Load().version != version { // a later membership is about to be written
+	own := *e.ownLine.Load()
+	if cfg.DynamicFile == "" || e.active.Load().Version != version { // a later membership is about to be written
 		return
 	}
-	if err := updateDynamicFile(cfg, active.WithServer(active.own)); err != nil {
+	if err := updateDynamicFile(cfg, active.WithServer(own)); err != nil {
 		e.o.Log.Warn().Str("code", "dynamic_config_not_written").Err(err).Str("file", cfg.DynamicFile).
 			Msg("the new membership is active, but dynamicConfigFile could not be updated; probes that read it see the old membership")
 	}
@@ -55,20 +56,21 @@ func (e *Ensemble) ownLineIn(next membership.Membership) membership.Server {
 	if previous == nil {
 		return next.OwnLine(startingLine(cfg, next), membership.Server{})
 	}
-	known, _ := previous.stored.Server(cfg.MyID)
-	if previous.version == 0 {
-		known = e.Listings().KnownLine(previous.own, next)
+	own := *e.ownLine.Load()
+	known, _ := previous.Logged.Server(cfg.MyID)
+	if previous.Version == 0 {
+		known = e.Listings().KnownLine(own, next)
 	}
-	return next.OwnLine(previous.own, known)
+	return next.OwnLine(own, known)
 }
 
 // startingLine returns the own line with which the process has started, unless the file has since followed a change: the
 // replica may restart within the process.
 func startingLine(cfg *config.Config, active membership.Membership) membership.Server {
 	text, _ := os.ReadFile(cfg.DynamicFile) // updateDynamicFile reports a file that cannot be read, and replaces an invalid one
-	file, _ := membership.Parse(string(text))
+	file, err := membership.Parse(string(text))
 	inFile, _ := file.Server(cfg.MyID)
-	if line, listed := active.Server(cfg.MyID); listed && line.Equal(inFile) {
+	if line, listed := active.Server(cfg.MyID); err == nil && listed && line.Equal(inFile) {
 		return line
 	}
 	return cfg.Self()

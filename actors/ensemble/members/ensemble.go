@@ -2,7 +2,6 @@ package members
 
 import (
 	"fmt"
-	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -18,7 +17,6 @@ import (
 	"troupe/actors/telemetry/metrics"
 	"troupe/cluster/health"
 	"troupe/cluster/membership"
-	"troupe/cluster/quorum"
 	"troupe/persistence"
 	"troupe/persistence/metadata"
 	"troupe/wire"
@@ -55,37 +53,12 @@ type Ensemble struct {
 	diskUsers     *sync.WaitGroup // goroutines that must end before the data files close
 	importedZxid  wire.Zxid       // last zxid of the imported data; 0 if nothing was imported
 
-	active     atomic.Pointer[activeMembership] // written by the peer actor
-	published  atomic.Pointer[publishedState]   // written by the members actor
+	active     atomic.Pointer[membership.View]   // written by the peer actor
+	ownLine    atomic.Pointer[membership.Server] // for the dynamicConfigFile; it has the addresses on which the server listens
+	admission  membership.Admission
+	published  atomic.Pointer[publishedState] // written by the members actor
 	lostWrites lostWritesLocks
 	proofs     addressProofs
-}
-
-// activeMembership is the membership that is in effect.
-type activeMembership struct {
-	membership.Membership           // with the addresses that this server dials
-	version               wire.Zxid // 0 if the membership comes from zoo.cfg or from a bootstrap
-	// config has the quorum rules. While the files are being edited, it may have voters whose lines are not known yet.
-	config            quorum.Config
-	filesOnceInEffect map[process]bool // see the method of that name
-	// stored is the membership as a reconfiguration has stored it, in an ensemble with server.N lines; otherwise empty.
-	stored membership.Membership
-	// own is this server's line for its dynamicConfigFile. It has the addresses on which the server listens.
-	own membership.Server
-}
-
-// asStored returns the membership without this server's corrections.
-func (a *activeMembership) asStored() membership.Membership {
-	if len(a.stored.Servers) == 0 {
-		return a.Membership
-	}
-	return a.stored
-}
-
-// lists reports whether a server is a member.
-func (a *activeMembership) lists(id wire.ServerID) bool {
-	_, listed := a.Server(id)
-	return listed
 }
 
 // publishedState is the part of the members actor's state that other goroutines read.
@@ -98,6 +71,7 @@ type publishedState struct {
 // Load reads a member's metadata files, and returns its ensemble with the membership from the tree, if that has one.
 func Load(o Options, data *recovery.Data) (e *Ensemble, err error) {
 	e = &Ensemble{o: o, data: data, importedZxid: data.ImportedZxid, sharedSettings: config.MemoizePerCredentials(o.Config, (*config.Config).SharedSettings)}
+	e.admission = membership.Admission{ReconfigEnabled: o.Config.Reconfig, PeersKnowSecret: o.Config.QuorumTLS == nil && len(o.Config.QuorumSecret) > 0}
 	e.published.Store(new(publishedState))
 	steps := []func() error{e.discardDamagedFiles, data.ComputeFingerprint, e.loadMemberState, e.loadRestored, e.loadMembership,
 		e.loadLostWrites}
@@ -124,93 +98,6 @@ func (e *Ensemble) logDiscarded(files ...string) {
 		Msg("these files in dataDir were damaged, and are discarded; they hold no data, and the server starts without them")
 }
 
-// loadMembership puts the recovered membership in effect.
-func (e *Ensemble) loadMembership() error {
-	list, version := e.data.Tree.Membership()
-	servers := e.o.Config.List()
-	if list != "" {
-		var err error
-		servers, err = membership.Parse(list)
-		if err != nil {
-			return fmt.Errorf("%w: /zookeeper/config: %w", persistence.ErrDamaged, err)
-		}
-	}
-	if list != "" {
-		for _, d := range compareLists(e.o.Config, servers) {
-			e.o.Log.Warn().Str("code", "membership_differs_from_config").Strs("lines", d.Lines).Msg(d.Text)
-		}
-	}
-	logged, err := e.data.LoggedMemberships()
-	if err != nil {
-		return err
-	}
-	// The configuration files may already list a new membership whose commit the log has not recorded yet. In that case
-	// use the previous membership, like the servers that have not seen the change.
-	isFile := func(l membership.Membership) bool {
-		return l.QuorumConfig().QuorumRuleText() == servers.QuorumConfig().QuorumRuleText()
-	}
-	if list == "" && slices.IndexFunc(logged, isFile) > 0 {
-		servers = logged[0]
-	}
-	if list != "" || e.o.Config.Gather.Enabled() {
-		e.activate(servers, version)
-	} else if err := e.loadStaticMembership(); err != nil {
-		return err
-	}
-	active := e.active.Load()
-	// A server that the configuration file lists, but the active membership does not, must connect as a non-member.
-	e.o.Network.RetainServers(active.lists)
-	// An election needs a quorum of both the old and the new membership of an uncommitted reconfiguration.
-	for _, l := range logged {
-		for _, s := range l.CorrectedBy(e.o.Config.List()).Servers {
-			if !active.lists(s.ID) {
-				e.o.Network.SetPeerAddress(s.ID, s.QuorumAddress())
-			}
-		}
-	}
-	return nil
-}
-
-// activate puts a membership in effect. Where an earlier release has stored an address that leads nowhere, this server
-// dials the one in its zoo.cfg. That needs no quorum.
-func (e *Ensemble) activate(list membership.Membership, version wire.Zxid) {
-	active := &activeMembership{version: version, config: list.QuorumConfig()}
-	if !e.o.Config.Gather.Enabled() {
-		if version != 0 {
-			active.stored = list
-		}
-		list = list.CorrectedBy(e.o.Config.List())
-	}
-	active.Membership = list
-	e.setActive(active)
-	if version != 0 {
-		e.o.State.Membership.Store(&state.Membership{Servers: list.String(), Version: version})
-	}
-}
-
-// setActive publishes a membership, and makes its servers reachable.
-func (e *Ensemble) setActive(active *activeMembership) {
-	active.own = e.ownLineIn(active.Membership)
-	e.active.Store(active)
-	for _, s := range active.Servers {
-		e.o.Network.SetPeerAddress(s.ID, s.QuorumAddress())
-	}
-}
-
-// QuorumConfig returns the voters and observers of the active membership.
-func (e *Ensemble) QuorumConfig() quorum.Config { return e.active.Load().config }
-
-// ApplyMembership implements peer.Ensemble.
-func (e *Ensemble) ApplyMembership(list string, version wire.Zxid) {
-	servers, err := membership.Parse(list)
-	if err != nil {
-		e.o.Log.Error().Str("code", "membership_undecodable").Err(err).Str("list", list).Msg("bug: the ensemble's new membership cannot be decoded")
-		return
-	}
-	e.activate(servers, version)
-	e.send(&membershipChanged{})
-}
-
 // SetNonMemberAddress implements peer.Ensemble.
 func (e *Ensemble) SetNonMemberAddress(id wire.ServerID, address string) {
 	e.o.Network.SetPeerAddress(id, address)
@@ -220,7 +107,7 @@ func (e *Ensemble) SetNonMemberAddress(id wire.ServerID, address string) {
 func (e *Ensemble) UnreachableReason(id wire.ServerID) string {
 	active := e.active.Load()
 	why := e.o.Network.LastError(id)
-	if s, _ := active.Server(id); why != "" && len(active.stored.Servers) > 0 && active.IsUnreachableWildcard(s) {
+	if s, _ := active.Server(id); why != "" && active.Source == membership.FromLog && active.IsUnreachableWildcard(s) {
 		return reason.PeerUnreachable.Format(id, fmt.Sprintf("the stored membership lists it at the wildcard %s; "+
 			"put its real address into the line server.%d of this server's configuration, and restart this server", s.QuorumAddress(), id))
 	}

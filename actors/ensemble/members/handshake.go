@@ -47,11 +47,11 @@ func (e *Ensemble) LinkOptions(id wire.ServerID) link.Options {
 // helloIdentity returns the part of this server's Hello that describes its data and its membership.
 func (e *Ensemble) helloIdentity() peermsg.Hello {
 	active := e.active.Load()
-	rule := active.config
+	rule := active.Quorum
 	return peermsg.Hello{
 		Server: e.o.Config.MyID, ClusterID: e.ClusterID(), StoredData: e.dataSummary(), Restore: e.restored.point,
-		Members: handshake.Members(rule), ConfigVersion: uint64(active.version), QuorumGroups: rule.Groups.String(rule.Voters),
-		Leaderless: e.o.State.Role() == "", File: e.ownFile(active),
+		Members: handshake.Members(rule), ConfigVersion: uint64(active.Version), QuorumGroups: rule.Groups.String(rule.Voters),
+		Leaderless: e.o.State.Role() == "", File: active.AnnouncedFile(),
 	}
 }
 
@@ -108,50 +108,28 @@ func (e *Ensemble) ClusterID() string {
 	return f.ClusterID()
 }
 
-// admitNonMember checks the handshake of a non-member that asks for a link. An accepted non-member can catch up before it
-// is added, or learn of a reconfiguration that it has missed.
+// admitNonMember checks the handshake of a non-member that asks for a link.
 func (e *Ensemble) admitNonMember(h peermsg.Hello) error {
 	if !e.o.Config.Reconfig {
 		if verdict, _ := handshake.CheckData(e.localData(), h); verdict == handshake.UnrelatedData || verdict == handshake.ClusterIDMismatch {
 			return ownDataError(h)
 		}
-		address, admitted := e.addressOfNewServer(h)
-		if !admitted {
-			return errors.New("add it with 'troupe ensemble add', or to the zoo.cfg of all servers")
-		}
-		h.Address = address
+	}
+	address, admitted := e.admission.Admit(e.View(), h)
+	if !admitted {
+		return errors.New("add it with 'troupe ensemble add', or to the zoo.cfg of all servers")
 	}
 	if !node.SameCluster(e.ClusterID(), h.ClusterID) {
 		return ownDataError(h)
 	}
-	e.SetNonMemberAddress(h.Server, h.Address)
-	e.root.Send(e.peer, &peer.UnknownPeer{ID: h.Server, Address: h.Address})
+	e.SetNonMemberAddress(h.Server, address)
+	e.root.Send(e.peer, &peer.UnknownPeer{ID: h.Server, Address: address})
 	return nil
 }
 
-// addressOfNewServer returns where to dial a server that an edit of the files may be adding, if it may have the data:
-// another member's file lists it, or it knows the quorum secret.
-func (e *Ensemble) addressOfNewServer(h peermsg.Hello) (address string, admitted bool) {
-	c := e.QuorumConfig()
-	if !c.HasStoredRules() || h.File.Lines == "" {
-		return "", false
-	}
-	if line, listed := e.lineInMembersFiles(c, h.Server); listed {
-		return line.QuorumAddress(), true
-	}
-	return h.Address, e.peersKnowSecret()
-}
-
-// peersKnowSecret reports whether every peer has proved that it belongs to this ensemble. A certificate proves only its
-// host: the authority may also sign those of clients.
-func (e *Ensemble) peersKnowSecret() bool {
-	return e.o.Config.QuorumTLS == nil && len(e.o.Config.QuorumSecret) > 0
-}
-
 // MayStayLinked implements peer.Ensemble.
-func (e *Ensemble) MayStayLinked(nonMember wire.ServerID) bool {
-	_, listed := e.lineInMembersFiles(e.QuorumConfig(), nonMember)
-	return listed || e.o.Config.Reconfig || e.peersKnowSecret()
+func (e *Ensemble) MayStayLinked(nonMember, leader wire.ServerID) bool {
+	return e.admission.MayStayLinked(e.View(), nonMember, leader)
 }
 
 func (e *Ensemble) requestLink(id wire.ServerID) { e.root.Send(e.peer, &peer.LinkRequested{ID: id}) }

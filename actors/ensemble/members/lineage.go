@@ -21,7 +21,7 @@ func (e *Ensemble) LocalState() node.LocalState {
 	log := e.data.Log()
 	list := e.active.Load()
 	f := node.LocalState{AppliedZxid: wire.Zxid(e.o.State.AppliedZxid.Load()), Znodes: max(0, e.o.State.Znodes.Load()-systemZnodes),
-		StandaloneLog: e.data.Fingerprint, Config: list.config, ConfigVersion: list.version,
+		StandaloneLog: e.data.Fingerprint, Config: list.Quorum, ConfigVersion: list.Version,
 		Addresses: map[wire.ServerID]string{cfg.MyID: e.addressOf(cfg.Self())}}
 	_, f.CurrentEpoch = log.Epochs()
 	f.LastZxid = recovery.LogEnd(log)

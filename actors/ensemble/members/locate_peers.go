@@ -110,7 +110,7 @@ func (a *membersActor) onCallerNoted(m *callerNoted) {
 // hintedAddresses returns the addresses that authenticated members have announced. It forgets those of former members.
 func (a *membersActor) hintedAddresses() (all []string) {
 	for id, h := range a.hints {
-		if !a.active.Load().lists(id) {
+		if !a.active.Load().Lists(id) {
 			delete(a.hints, id)
 		} else if h.authenticated {
 			all = append(all, h.address)
@@ -183,7 +183,7 @@ func (e *Ensemble) addAddresses(c *peermsg.NodeInfo) {
 // announced address is probed only if the caller has authenticated.
 func (e *Ensemble) noteCaller(own peermsg.NodeInfo, q peerrpc.Caller) {
 	h := addressHint{discovery.AdvertisedAddress(own, q.Info), q.Info.ProcessID, q.Authenticated}
-	if h.address != "" && e.active.Load().lists(q.Info.ID) {
+	if h.address != "" && e.active.Load().Lists(q.Info.ID) {
 		e.send(&callerNoted{q.Info.ID, h})
 	}
 }

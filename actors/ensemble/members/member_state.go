@@ -72,7 +72,7 @@ func (a *membersActor) onCheckRemoval(c actor.Context, m *checkRemoval) {
 	}
 	servedFor := time.Since(a.servingSince)
 	a.storeMemberState(c, true, servedFor)
-	if servedFor < bootstrap.LeaveRequestExpiry || !a.active.Load().lists(a.o.Config.MyID) {
+	if servedFor < bootstrap.LeaveRequestExpiry || !a.active.Load().Lists(a.o.Config.MyID) {
 		sendAfter(c, removalCheckInterval, m)
 	}
 }
@@ -88,9 +88,9 @@ func (a *membersActor) storeMemberState(c actor.Context, serves bool, servedFor 
 	}
 	applied := wire.Zxid(a.o.State.AppliedZxid.Load())
 	o := bootstrap.MembershipObservation{
-		Config: active.String(), InMembership: active.lists(cfg.MyID), ServedFor: servedFor,
+		Config: active.String(), InMembership: active.Lists(cfg.MyID), ServedFor: servedFor,
 		Leaving: a.state.request == peermsg.RequestLeave, AlwaysRejoin: cfg.Gather.Rejoin,
-		ConfigIsFinal: serves && membership.ReconfigIsComplete(active.version, applied),
+		ConfigIsFinal: serves && membership.ReconfigIsComplete(active.Version, applied),
 	}
 	var warning health.Reason
 	if !o.InMembership {
@@ -111,15 +111,15 @@ func (a *membersActor) storeMemberState(c actor.Context, serves bool, servedFor 
 }
 
 // storeStaticMember persists the id and the membership of a member of a static ensemble.
-func (e *Ensemble) storeStaticMember(active *activeMembership) {
+func (e *Ensemble) storeStaticMember(active *membership.View) {
 	self := e.o.Config.MyID
-	if !active.lists(self) {
+	if !active.Lists(self) {
 		return
 	}
 	err := e.updateMemberState(func(p *bootstrap.MemberState) {
 		p.DiskID = cmp.Or(p.DiskID, rand.Text())
 		p.ServerID = self
-		p.Config = active.asStored().String()
+		p.Config = active.AsStored().String()
 		p.Leaving = false
 		p.HasLeft = false
 	})
@@ -127,4 +127,18 @@ func (e *Ensemble) storeStaticMember(active *activeMembership) {
 		e.o.Log.Warn().Str("code", "membership_not_stored").Err(err).
 			Msg("cannot store the membership in dataDir; this matters only if you plan to convert the ensemble from server.N lines to ensemble.servers")
 	}
+}
+
+// storeInitialRule records the first voters of a self-managed server that serves, so that it does not start standalone.
+func (a *membersActor) storeInitialRule() {
+	active := a.active.Load()
+	if !a.o.Config.Gather.Enabled() || active.Version != 0 || a.initialRuleStored {
+		return
+	}
+	a.initialRuleStored = true
+	a.write(func() {
+		if err := metadata.SetQuorumRules(a.o.Config.DataDir, a.o.Persistence.Files, active.Quorum.Rules()); err != nil {
+			a.o.Log.Warn().Str("code", "quorum_rules_not_stored").Err(err).Msg("the quorum configuration (voters, groups and weights) could not be stored")
+		}
+	})
 }

@@ -2,7 +2,6 @@ package peer
 
 import (
 	"context"
-	"errors"
 	"maps"
 	"slices"
 	"time"
@@ -26,15 +25,14 @@ import (
 type Ensemble interface {
 	// LinkOptions returns the options for the link to a server. The caller adds the event and message callbacks.
 	LinkOptions(wire.ServerID) link.Options
-	// ApplyMembership puts a new membership in effect. list has the format of /zookeeper/config. When it returns,
-	// servers can be reached at their new addresses.
-	ApplyMembership(list string, version wire.Zxid)
+	// ApplyMembership puts a new membership in effect. When it returns, servers can be reached at their new addresses.
+	ApplyMembership(next membership.Membership, version wire.Zxid)
 	// ApplyQuorumRules puts a static configuration in effect, with the addresses that are known by now.
 	ApplyQuorumRules(quorum.Config)
 	// HasAddress reports whether the address of a member is known. A static voter may be in no linked server's file.
 	HasAddress(wire.ServerID) bool
 	// MayStayLinked reports whether a server outside a static membership may still have the data.
-	MayStayLinked(nonMember wire.ServerID) bool
+	MayStayLinked(nonMember, leader wire.ServerID) bool
 	// SetNonMemberAddress sets the address of a server that is not in the membership.
 	SetNonMemberAddress(id wire.ServerID, address string)
 	// UnreachableReason returns why a server is unreachable and how to fix it, or "" if the cause is unknown.
@@ -115,16 +113,15 @@ func (p *Peer) onUnknownPeer(c actor.Context, m *UnknownPeer) {
 	sendAfter(c, requestedLinkTimeout, &requestedLinkDue{m.ID})
 }
 
-// disconnectUnlisted ends the links to the servers that the files of a static membership list no longer. It waits until
-// a change is over, because that needs the removed voters, and spares a removed leader, which is about to hand over.
+// disconnectUnlisted ends the links to the servers that the files of a static membership list no longer.
 func (p *Peer) disconnectUnlisted(c actor.Context) {
 	config := p.servers()
-	if !p.node.IsServing() || !config.HasStoredRules() || config.Former != nil {
+	if !p.node.IsServing() || config.Static == nil {
 		return
 	}
 	members := config.AllServers()
 	for id, l := range p.links {
-		if p.reachable[id] && id != p.node.Leader() && !slices.Contains(members, id) && !p.o.Ensemble.MayStayLinked(id) {
+		if p.reachable[id] && !slices.Contains(members, id) && !p.o.Ensemble.MayStayLinked(id, p.node.Leader()) {
 			c.Send(l, &link.Disconnect{Reason: "no member's server.N lines list the peer"})
 		}
 	}
@@ -135,24 +132,14 @@ func (p *Peer) onConfigured(c actor.Context, m *role.ConfigChanged) {
 	// Drop the stale uncommitted records; the role returns the current ones when it ends.
 	p.position.Config = m.Config
 	p.position.UnappliedBatches = nil
-	change := describeChange(m)
+	change := membership.Diff(m.Change.From, m.Change.To)
 	event.Event{Type: event.MembershipChanged, Detail: change, Key: event.MembershipKey(m.Zxid)}.Emit(p.o.Events, p.o.Logger).
 		Ints64("voters", role.ServerIDsForLog(m.Config.Voters)).Ints64("observers", role.ServerIDsForLog(m.Config.Observers)).
 		Str("change", change).Stringer("membership_version", m.Zxid).Msg("the membership has changed")
 	if p.o.Ensemble != nil {
-		p.o.Ensemble.ApplyMembership(m.Text, m.Zxid)
+		p.o.Ensemble.ApplyMembership(m.Change.To, m.Zxid)
 	}
 	p.announceMembership(c)
-}
-
-// describeChange lists the servers that a reconfiguration has added, changed and removed.
-func describeChange(m *role.ConfigChanged) string {
-	before, badBefore := membership.Parse(m.OldText)
-	after, badAfter := membership.Parse(m.Text)
-	if err := errors.Join(badBefore, badAfter); err != nil {
-		return err.Error()
-	}
-	return membership.Diff(before, after)
 }
 
 // lacksAddress reports whether a voter of a static membership cannot be dialed yet.

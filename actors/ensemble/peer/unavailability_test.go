@@ -21,7 +21,7 @@ func TestUnavailableReason_RespectsQuorumWeights(t *testing.T) {
 		"group.1=1:2:3\nweight.1=3":       "no leader has been elected yet (unreachable: 3)",
 		"group.1=1\ngroup.2=2\ngroup.3=3": "no leader has been elected yet (unreachable: 3)",
 	} {
-		c, err := quorum.ParseConfig("server.1=a:1:2\nserver.2=b:1:2\nserver.3=c:1:2\n" + weights)
+		c, err := quorum.ParseRule("server.1=participant\nserver.2=participant\nserver.3=participant\n" + weights)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -50,7 +50,7 @@ func (unreachableEnsemble) UnreachableReason(id wire.ServerID) string {
 // TestUnavailableReason_ExplainsEachUnreachableServer: the reason says why each server is unreachable and, once they have
 // answered, that they have lost their data.
 func TestUnavailableReason_ExplainsEachUnreachableServer(t *testing.T) {
-	c, err := quorum.ParseConfig("server.1=a:1:2\nserver.2=b:1:2\nserver.3=c:1:2\n")
+	c, err := quorum.ParseRule("server.1=participant\nserver.2=participant\nserver.3=participant\n")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -70,7 +70,7 @@ func TestUnavailableReason_ExplainsEachUnreachableServer(t *testing.T) {
 // TestUnavailableReason_NamesUnreachableLeader: if the others have a leader that this server can't reach, it says so,
 // and why.
 func TestUnavailableReason_NamesUnreachableLeader(t *testing.T) {
-	c, err := quorum.ParseConfig("server.1=a:1:2\nserver.2=b:1:2\nserver.3=c:1:2\n")
+	c, err := quorum.ParseRule("server.1=participant\nserver.2=participant\nserver.3=participant\n")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -85,11 +85,11 @@ func TestUnavailableReason_NamesUnreachableLeader(t *testing.T) {
 // TestUnavailableReason_NamesFormerVoters: if zoo.cfg replaces two of three servers at once with empty ones, the reason
 // names the former voters, since starting the new ones would not help.
 func TestUnavailableReason_NamesFormerVoters(t *testing.T) {
-	former, err := quorum.ParseConfig("server.1=a:1:2\nserver.2=b:1:2\nserver.3=c:1:2\n")
+	former, err := quorum.ParseRule("server.1=participant\nserver.2=participant\nserver.3=participant\n")
 	if err != nil {
 		t.Fatal(err)
 	}
-	c, err := quorum.ParseConfig("server.1=a:1:2\nserver.4=d:1:2\nserver.5=e:1:2\n")
+	c, err := quorum.ParseRule("server.1=participant\nserver.4=participant\nserver.5=participant\n")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -109,7 +109,8 @@ func TestUnavailableReason_NamesFormerVoters(t *testing.T) {
 // TestUnavailableReason_NamesObserverWithOnlyCopyOfData: an observer that has the only copy of the data reports the
 // same reason as the empty voters, whose bootstrap it blocks.
 func TestUnavailableReason_NamesObserverWithOnlyCopyOfData(t *testing.T) {
-	c, err := quorum.ParseConfig("server.1=a:1:2\nserver.2=b:1:2\nserver.3=c:1:2:observer\n")
+	c, err := quorum.ParseRule("server.1=participant\nserver.2=participant\n")
+	c.Observers = []wire.ServerID{3}
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -16,7 +16,6 @@ import (
 	"troupe/persistence/metadata"
 	"troupe/persistence/unlocked"
 	"troupe/wire"
-	"troupe/wire/schema"
 )
 
 // A server whose configuration file lists no other server runs standalone. If its data belongs to an ensemble, that is
@@ -27,10 +26,9 @@ import (
 // configuration.
 func (d *Data) CheckStandalone(cfg *config.Config, o persistence.Options) error {
 	self := max(cfg.MyID, 1)
-	list, _ := d.Tree.Membership()
-	last, err := membership.Parse(list)
+	last, _, err := d.Membership()
 	if err != nil {
-		return fmt.Errorf("%w: /zookeeper/config: %w", persistence.ErrDamaged, err)
+		return err
 	}
 	next, err := d.LoggedMemberships()
 	if err != nil {
@@ -141,6 +139,16 @@ func checkStandaloneOnDisk(cfg *config.Config, o persistence.Options) error {
 	return errors.Join(r.CheckStandalone(cfg, o), r.Close())
 }
 
+// Membership returns the membership in the tree, which is empty before the first reconfiguration.
+func (d *Data) Membership() (membership.Membership, wire.Zxid, error) {
+	text, version := d.Tree.Membership()
+	l, err := membership.Parse(text)
+	if err != nil {
+		err = fmt.Errorf("%w: /zookeeper/config: %w", persistence.ErrDamaged, err)
+	}
+	return l, version, err
+}
+
 // LoggedMemberships returns the memberships before and after each change that is logged but not known to be committed.
 func (d *Data) LoggedMemberships() (all []membership.Membership, err error) {
 	for _, b := range d.Uncommitted {
@@ -148,13 +156,11 @@ func (d *Data) LoggedMemberships() (all []membership.Membership, err error) {
 			if b.Records[i].Op != wire.OpChangeServers {
 				continue
 			}
-			lists, err := schema.DecodeMembershipChange(b.Records[i].Body)
-			from, badFrom := membership.Parse(lists.OldMembership)
-			to, badTo := membership.Parse(lists.NewMembership)
-			if err = errors.Join(err, badFrom, badTo); err != nil {
+			change, err := membership.DecodeChange(b.Records[i].Body)
+			if err != nil {
 				return nil, fmt.Errorf("%w: cannot decode the transaction log at zxid %v: %w", persistence.ErrDamaged, b.Records[i].Zxid, err)
 			}
-			all = append(all, from, to)
+			all = append(all, change.From, change.To)
 		}
 	}
 	return all, nil

@@ -32,8 +32,8 @@ type PeerClient interface {
 // recovery.
 func (r *Repairer) Health(log *wal.Log) peermsg.Health {
 	h := peermsg.Health{Server: r.Config.MyID, Damaged: r.State.DiskFault() != peermsg.DiskOK, Membership: r.Config.List().String()}
-	if list := r.State.Membership.Load(); list != nil {
-		h.Membership = list.Servers
+	if list := r.State.Membership.Load(); list.OverridesFile() {
+		h.Membership = list.String()
 	}
 	if local := r.awaitingRepair.Load(); local != nil {
 		h.ClusterID = local.ClusterID

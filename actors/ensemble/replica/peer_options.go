@@ -74,7 +74,7 @@ func (r *Replica) newPeerOptions(m *recovery.Data, log *actor.PID) peer.Options 
 		RecoveredLog: zab.RetainedState{UnappliedBatches: m.Uncommitted, AppliedZxid: m.Tree.AppliedZxid(), ClusterVersion: m.Tree.ClusterVersion(),
 			Config: servers}, TrustEmptyServers: cfg.TrustEmpty, Logger: r.o.Log, Events: r.o.Events, OnRoleChange: r.o.State.SetRole,
 		OnElected: r.o.State.SetLeader, OnDigestMismatch: func() { counters.DigestMismatches.Add(1) },
-		Leader: leader.Options{InitialMembership: cfg.List().String(), ReconfigRules: cfg.ReconfigRules(), SessionPassword: passwords(cfg), Log: log,
+		Leader: leader.Options{InitialMembership: cfg.List(), ReconfigRules: cfg.ReconfigRules(), SessionPassword: passwords(cfg), Log: log,
 			Tree: r.tree, TickTime: cfg.TickTime, ContainerCheckInterval: cfg.ContainerCheckInterval,
 			MaxContainersPerCheck: perSweep(cfg.ContainerMaxPerMinute, cfg.ContainerCheckInterval),
 			MaxNeverUsedInterval:  cfg.ContainerMaxNeverUsedInterval, Logger: r.o.Log, Events: r.o.Events,

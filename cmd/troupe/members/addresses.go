@@ -99,7 +99,9 @@ func (e *Ensemble) listingOf(ctx context.Context, s membership.Server) (list mem
 	if needsAuth(err) && authenticate(ctx, there, e.auth) == nil {
 		text, _, _ = there.Get(ctx, "/zookeeper/config", false)
 	}
-	list, _ = membership.Parse(string(text))
+	if list, err = membership.Parse(string(text)); err != nil {
+		return membership.Membership{}
+	}
 	return list
 }
 

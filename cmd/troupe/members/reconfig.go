@@ -86,7 +86,7 @@ func (e *Ensemble) reconfig(ctx context.Context, next membership.Membership, q *
 
 // explainRejection repeats the leader's checks of a new membership, because its reply has only the error code.
 func (e *Ensemble) explainRejection(ctx context.Context, next membership.Membership, q *wire.Reconfig, stated []wire.ServerID) error {
-	if _, why := membership.Reconfigure(e.membership.String(), q, membership.Rules{StandaloneEnabled: true}); why != nil {
+	if _, why := membership.Reconfigure(e.membership, q, membership.Rules{StandaloneEnabled: true}); why != nil {
 		return why
 	}
 	e.knownListings = nil // the leader may know a member that has not answered before
