@@ -7,18 +7,34 @@ import (
 	"troupe/wire"
 )
 
-// RoleReadOnly is the role of a server that has no leader and serves only reads.
-const RoleReadOnly = "read-only"
+// Role is what a server does for its clients. Its text is ZooKeeper's "Mode".
+type Role string
+
+// The roles.
+const (
+	RoleNone       Role = ""          // the server is unavailable
+	RoleReadOnly   Role = "read-only" // the server has no leader, and serves only reads
+	RoleStandalone Role = "standalone"
+	RoleLeader     Role = "leader"
+	RoleFollower   Role = "follower"
+	RoleObserver   Role = "observer"
+)
+
+// HasQuorum reports whether a server in this role accepts writes.
+func (r Role) HasQuorum() bool { return r != RoleNone && r != RoleReadOnly }
+
+// Leads reports whether a server in this role orders the writes.
+func (r Role) Leads() bool { return r == RoleLeader || r == RoleStandalone }
 
 // roleState is the server's current role.
 type roleState struct {
-	role   string
+	role   Role
 	since  time.Time
 	reason health.Reason // why the server is unavailable or read-only
 }
 
-// SetRole sets the server's role: standalone, leader, follower, observer, or "" while it is unavailable.
-func (s *Server) SetRole(role string) {
+// SetRole sets the server's role.
+func (s *Server) SetRole(role Role) {
 	now := time.Now()
 	s.roleState.Store(&roleState{role: role, since: now})
 	if s.Listener != nil {
@@ -41,7 +57,7 @@ func (s *Server) SetLeader(leader wire.ServerID) {
 
 // SetUnavailableReason sets why the server is unavailable or read-only. It is ignored in any other role.
 func (s *Server) SetUnavailableReason(why health.Reason) {
-	if p := s.roleState.Load(); p == nil || p.role == "" || p.role == RoleReadOnly {
+	if p := s.roleState.Load(); p == nil || !p.role.HasQuorum() {
 		// compare-and-swap, because the role may have changed meanwhile
 		s.roleState.CompareAndSwap(p, &roleState{role: p.roleOrNone(), since: s.RoleSince(), reason: why})
 	}
@@ -56,17 +72,17 @@ func (s *Server) UnavailableReason() health.Reason {
 	return health.Reason{}
 }
 
-// Role returns the server's role, "" while it is unavailable.
-func (s *Server) Role() string {
+// Role returns the server's role.
+func (s *Server) Role() Role {
 	if s.stuck.Load() != nil || s.RootACLPending() {
-		return ""
+		return RoleNone
 	}
 	return s.roleState.Load().roleOrNone()
 }
 
-func (s *roleState) roleOrNone() string {
+func (s *roleState) roleOrNone() Role {
 	if s == nil {
-		return ""
+		return RoleNone
 	}
 	return s.role
 }

@@ -45,7 +45,7 @@ type Server struct {
 
 // Listener is told of each call of SetRole and SetLeader. Its methods must not block.
 type Listener interface {
-	RoleChanged(role string, at time.Time)
+	RoleChanged(role Role, at time.Time)
 	LeaderChanged(leader wire.ServerID, at time.Time)
 }
 

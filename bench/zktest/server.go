@@ -16,6 +16,7 @@ import (
 	"troupe/actors/clientconn/session"
 	"troupe/actors/config"
 	"troupe/actors/inject"
+	"troupe/actors/state"
 	"troupe/actors/telemetry/metrics"
 	"troupe/persistence"
 	"troupe/persistence/faultfs"
@@ -157,7 +158,7 @@ func (s *Server) reachable() *instance {
 func (r *instance) isServing() bool {
 	select {
 	case <-r.Serving(): // this channel is closed once the server has first served clients
-		return r.counters.Role() != ""
+		return r.counters.State.Role() != state.RoleNone
 	default:
 		return false
 	}
@@ -165,8 +166,7 @@ func (r *instance) isServing() bool {
 
 // isLeader reports whether the server is the leader, or standalone.
 func (r *instance) isLeader() bool {
-	role := r.counters.Role()
-	return role == "leader" || role == "standalone"
+	return r.counters.State.Role().Leads()
 }
 
 // applied is the zxid of the last change in the server's tree.

@@ -97,7 +97,7 @@ func listMembers(ctx context.Context, e *members.Ensemble) memberList {
 	for _, s := range states {
 		seen, _ := r.Member(s.ID)
 		m := listedMember{ID: s.ID, Role: s.Role.String(), ClientPort: cmp.Or(s.ClientPort, s.SecurePort),
-			State: cmp.Or(s.Mode, "not_serving"), Zxid: s.Zxid, Release: seen.Release, server: s.Server}
+			State: cmp.Or(string(s.Mode), "not_serving"), Zxid: s.Zxid, Release: seen.Release, server: s.Server}
 		switch {
 		case s.Err == nil:
 		case seen.State == health.Serving || seen.State == health.Lagging: // the leader's health report says that the server is up

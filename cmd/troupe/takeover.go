@@ -14,6 +14,7 @@ import (
 
 	"troupe/actors/config"
 	"troupe/actors/ensemble/apache"
+	"troupe/actors/state"
 	"troupe/actors/telemetry/event"
 	"troupe/cmd/troupe/daemon"
 	"troupe/cmd/troupe/remote"
@@ -249,12 +250,12 @@ const (
 // observers too, and srvr may not be allowed.
 func leaderOf(ctx context.Context, cfg *config.Config) leaderKind {
 	mode, err := daemon.ServerMode(ctx, cfg)
-	switch {
+	switch mode := state.Role(mode); {
 	case err != nil:
 		return noLeader
-	case mode == "leader", mode == "follower":
+	case mode == state.RoleLeader, mode == state.RoleFollower:
 		return ownLeader
-	case mode == "observer" && !cfg.Observer():
+	case mode == state.RoleObserver && !cfg.Observer():
 		return oldLeader
 	}
 	switch r, err := (&target{cfg: cfg, id: new(remote.Identity)}).ownHealth(ctx); {

@@ -7,6 +7,7 @@ import (
 	"troupe/actors/admin/monitor"
 	"troupe/actors/config"
 	"troupe/actors/data/tree/responder"
+	"troupe/actors/state"
 	"troupe/cluster/membership"
 	"troupe/wire"
 )
@@ -24,7 +25,7 @@ func member(t *testing.T, id wire.ServerID, role string) (*Handler, *responder.T
 	cfg.MyID = id
 	w, d := fixture(t)
 	w.Config = &cfg
-	w.State.SetRole(role)
+	w.State.SetRole(state.Role(role))
 	return w, d
 }
 
@@ -96,7 +97,7 @@ func TestAnswer_MatchesZooKeeperInReadOnlyMode(t *testing.T) {
 	if got := string(w.Answer("isro", nil, d)); got != "ro" {
 		t.Errorf("isro = %q, want ro", got)
 	}
-	w.State.SetRole(monitor.ModeFollower)
+	w.State.SetRole(state.RoleFollower)
 	has(t, "a leader is found: srvr", string(w.Answer("srvr", nil, d)), []string{"Mode: follower\n"}, []string{"READ-ONLY"})
 }
 

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"troupe/actors/clientconn/audit"
+	"troupe/actors/state"
 	"troupe/wire"
 )
 
@@ -59,12 +60,12 @@ func (w *Handler) logInfo(a *response) {
 // AuditCommand records a whitelisted four-letter word in the audit log, if the word controls the server.
 func (w *Handler) AuditCommand(name, ip string) {
 	if RequiredRight(name).IsAudited() && w.Audit != nil && w.IsWhitelisted(name) {
-		w.Audit(audit.AdminEvent{IP: ip, Operation: name, Failed: w.Mode() == ""})
+		w.Audit(audit.AdminEvent{IP: ip, Operation: name, Failed: w.Mode() == state.RoleNone})
 	}
 }
 
 func (w *Handler) requestLead(a *response) {
-	if s := w.ServerControl(); s != nil && w.Mode() != "" {
+	if s := w.ServerControl(); s != nil && w.Mode() != state.RoleNone {
 		s.RequestLead()
 		a.WriteString("Sent leadership request to leader.")
 		return
@@ -73,7 +74,7 @@ func (w *Handler) requestLead(a *response) {
 }
 
 func (w *Handler) yieldLeadership(a *response) {
-	if s := w.ServerControl(); s != nil && w.Mode() != "" {
+	if s := w.ServerControl(); s != nil && w.Mode() != state.RoleNone {
 		s.Yield()
 		a.WriteString("Sent yield leadership request to leader.")
 		return

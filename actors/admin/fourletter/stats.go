@@ -4,12 +4,13 @@ import (
 	"fmt"
 
 	"troupe/actors/admin/monitor"
+	"troupe/actors/state"
 	"troupe/actors/telemetry/metrics"
 	"troupe/wire"
 )
 
 func (w *Handler) isro(a *response) {
-	if w.Mode() == monitor.ModeReadOnly {
+	if w.Mode() == state.RoleReadOnly {
 		a.WriteString("ro")
 	} else {
 		a.WriteString("rw")
@@ -19,7 +20,7 @@ func (w *Handler) isro(a *response) {
 // writeVersionHeader writes the version header of srvr and stat.
 func (w *Handler) writeVersionHeader(a *response) {
 	fmt.Fprintf(a, "Zookeeper version: %s\n", w.Version)
-	if w.Mode() == monitor.ModeReadOnly {
+	if w.Mode() == state.RoleReadOnly {
 		a.WriteString("READ-ONLY mode; serving only read-only clients\n")
 	}
 }
@@ -48,7 +49,7 @@ func (w *Handler) writeServerSummary(a *response) {
 	fmt.Fprintf(a, "Received: %d\nSent: %d\nConnections: %d\nOutstanding: %d\n", m.PacketsReceived.Load(), m.PacketsSent.Load(),
 		len(m.Connections()), m.Outstanding())
 	fmt.Fprintf(a, "Zxid: %v\nMode: %s\nNode count: %d\n", a.tree.AppliedZxid, w.Mode(), monitor.NodeCount(a.tree))
-	if w.Mode() == monitor.ModeLeader {
+	if w.Mode() == state.RoleLeader {
 		last, least, most := m.Ensemble.ProposalSize.Stats()
 		fmt.Fprintf(a, "Proposal sizes last/min/max: %d/%d/%d\n", last, least, most)
 	}

@@ -10,6 +10,7 @@ import (
 	"troupe/actors/clientconn/audit"
 	"troupe/actors/config"
 	"troupe/actors/data/tree/responder"
+	"troupe/actors/state"
 	"troupe/actors/telemetry/metrics"
 )
 
@@ -141,7 +142,7 @@ func (w *Handler) AnswerIgnoringWhitelist(name string, arg []byte, d *responder.
 	switch {
 	case !ok:
 		return nil
-	case known.needs != needsNothing && known.needs != optionalTreeStats && (d == nil || w.Mode() == ""): // Mode is "" while this server has no leader
+	case known.needs != needsNothing && known.needs != optionalTreeStats && (d == nil || w.Mode() == state.RoleNone): // Mode is "" while this server has no leader
 		return []byte(notServingResponse(name))
 	}
 	a := response{arg: arg, tree: d}

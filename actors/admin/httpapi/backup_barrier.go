@@ -12,9 +12,9 @@ import (
 	"strings"
 	"time"
 
-	"troupe/actors/admin/monitor"
 	"troupe/actors/data/tree/znode"
 	"troupe/actors/inject"
+	"troupe/actors/state"
 	"troupe/cluster/fair"
 	"troupe/cluster/node"
 	"troupe/persistence"
@@ -32,7 +32,7 @@ const barrierTimeout = 10 * time.Second
 // every write that the ensemble acknowledged before the time of that transaction, by the leader's clock. The response
 // also says which ensemble the data belong to. If no quorum commits the barrier, the field "unconfirmed" says why.
 func (s *commandService) backupBarrier(q *commandRequest, o *orderedObject) {
-	standalone, started := s.o.Info.Mode() == monitor.ModeStandalone, inject.Wall()
+	standalone, started := s.o.Info.Mode() == state.RoleStandalone, inject.Wall()
 	var membership string
 	var unconfirmed error
 	if !standalone { // a standalone server is its own quorum and its own leader

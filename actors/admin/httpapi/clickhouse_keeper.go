@@ -12,6 +12,7 @@ import (
 	"troupe/actors/admin/httpapi/overload"
 	"troupe/actors/admin/monitor"
 	"troupe/actors/security/tlsserver"
+	"troupe/actors/state"
 )
 
 // ClickHouse Keeper's HTTP routes, which its Kubernetes operators and existing probes use.
@@ -47,9 +48,9 @@ func (s *Server) ListenHTTPS() (net.Addr, error) {
 // keeperReadiness is the JSON of Keeper's /ready. Probes match "status":"ok" in it.
 type keeperReadiness struct {
 	Details struct {
-		Role      string `json:"role"`
-		HasLeader bool   `json:"hasLeader"`
-		Reason    string `json:"reason,omitempty"` // why the server is not ready; an extension of Keeper's format
+		Role      state.Role `json:"role"`
+		HasLeader bool       `json:"hasLeader"`
+		Reason    string     `json:"reason,omitempty"` // why the server is not ready; an extension of Keeper's format
 	} `json:"details"`
 	Status string `json:"status"`
 }
@@ -58,7 +59,7 @@ type keeperReadiness struct {
 func (s *probeService) serveKeeperReady(w http.ResponseWriter, _ *http.Request) {
 	status, a := http.StatusOK, keeperReadiness{Status: "ok"}
 	a.Details.Role = s.o.Info.Mode()
-	a.Details.HasLeader = a.Details.Role != "" && a.Details.Role != monitor.ModeReadOnly
+	a.Details.HasLeader = a.Details.Role.HasQuorum()
 	for _, c := range s.readiness() {
 		if c.err != nil {
 			status, a.Status = http.StatusServiceUnavailable, "fail"

@@ -13,6 +13,7 @@ import (
 	"troupe/actors/admin/httpapi/overload"
 	"troupe/actors/admin/monitor"
 	"troupe/actors/data/tree/responder"
+	"troupe/actors/state"
 	"troupe/wire/peermsg"
 	"troupe/wire/probe"
 )
@@ -238,7 +239,7 @@ func (s *commandService) run(c *command, q *commandRequest, o *orderedObject) {
 			q.fail(o, http.StatusServiceUnavailable, err.Error())
 			return
 		}
-		if q.tree == nil || s.o.Info.Mode() == "" {
+		if q.tree == nil || s.o.Info.Mode() == state.RoleNone {
 			o.put("error", monitor.NotServingMessage)
 			return
 		}

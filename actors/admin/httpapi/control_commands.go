@@ -7,7 +7,7 @@ import (
 	"net/http"
 	"time"
 
-	"troupe/actors/admin/monitor"
+	"troupe/actors/state"
 	"troupe/actors/telemetry/event"
 	"troupe/wire/peermsg"
 )
@@ -48,7 +48,7 @@ func (s *commandService) handover(q *commandRequest, o *orderedObject) {
 	case !q.caller.Authenticated && f.DeniedByKeeperAllowList("ydld"): // the command does what that word does
 		s.audit(q.Request, q.caller, "handover", true)
 		q.fail(o, http.StatusForbidden, "Not authorized to hand over leadership: authenticate, or add ydld to four_letter_word_allow_list")
-	case f.Mode() != monitor.ModeLeader:
+	case f.Mode() != state.RoleLeader:
 		q.fail(o, http.StatusConflict, "this server is not the leader, so it cannot step down")
 	case f.State.SyncedFollowers.Load() == 0:
 		q.fail(o, http.StatusConflict, "the leader cannot step down: no other server is up to date")

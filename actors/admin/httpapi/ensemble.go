@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"time"
 
-	"troupe/actors/admin/monitor"
+	"troupe/actors/state"
 	"troupe/cluster/membership"
 	"troupe/wire"
 	"troupe/wire/peermsg"
@@ -24,7 +24,7 @@ func (s *commandService) leader(q *commandRequest, o *orderedObject) {
 		return
 	}
 	id := wire.ServerID(f.State.Leader.Load())
-	o.put("is_leader", f.Mode() == monitor.ModeLeader)
+	o.put("is_leader", f.Mode() == state.RoleLeader)
 	o.put("leader_id", int64(id))
 	host := ""
 	for _, one := range f.ActiveConfig().Servers {
@@ -49,7 +49,7 @@ func address(ctx context.Context, host string) string {
 func (s *commandService) observers(_ *commandRequest, o *orderedObject) {
 	f := s.o.Info
 	var learners []peermsg.LearnerProgress
-	if f.Mode() == monitor.ModeLeader {
+	if f.Mode() == state.RoleLeader {
 		learners, _ = f.State.LearnerReports.Load()
 	}
 	members := f.ActiveConfig().Servers
@@ -127,7 +127,7 @@ func (s *commandService) zabState(_ *commandRequest, o *orderedObject) {
 	}
 	self, applied := f.ActiveConfig().Self(), wire.Zxid(f.State.AppliedZxid.Load())
 	o.put("myid", int64(f.Config.MyID))
-	o.put("is_leader", f.Mode() == monitor.ModeLeader)
+	o.put("is_leader", f.Mode() == state.RoleLeader)
 	o.put("quorum_address", memberAddressesJSON(self, quorumPort))
 	o.put("election_address", memberAddressesJSON(self, electionPort))
 	o.put("client_address", s.clientAddress(self))

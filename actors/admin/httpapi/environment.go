@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"troupe/actors/admin/monitor"
+	"troupe/actors/state"
 )
 
 func (s *commandService) configuration(_ *commandRequest, o *orderedObject) {
@@ -34,7 +35,7 @@ func (s *commandService) environment(_ *commandRequest, o *orderedObject) {
 }
 
 func (s *commandService) isReadOnly(_ *commandRequest, o *orderedObject) {
-	o.put("read_only", s.o.Info.Mode() == monitor.ModeReadOnly)
+	o.put("read_only", s.o.Info.Mode() == state.RoleReadOnly)
 }
 
 // initialConfiguration shows the zoo.cfg of a standalone server. For a member of an ensemble it shows null, as

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"troupe/actors/admin/httpapi/console"
-	"troupe/actors/admin/monitor"
+	"troupe/actors/state"
 	"troupe/cluster/membership"
 	"troupe/wire"
 	"troupe/wire/peermsg"
@@ -25,7 +25,7 @@ func (s *commandService) listServers(_ *commandRequest, o *orderedObject) {
 		learners, at, led = all, when, by // use the last report received, which may be from an earlier leader
 	}
 	// a leader always has a report, which is empty if it has no learners
-	told := f.Mode() == monitor.ModeLeader || learners != nil || leader == wire.Nobody && led == f.Config.MyID
+	told := f.Mode() == state.RoleLeader || learners != nil || leader == wire.Nobody && led == f.Config.MyID
 	if !f.Config.Ensemble() {
 		leader, led, told = wire.Nobody, wire.Nobody, false
 	}

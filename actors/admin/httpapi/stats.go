@@ -5,16 +5,17 @@ import (
 	"strconv"
 
 	"troupe/actors/admin/monitor"
+	"troupe/actors/state"
 	"troupe/actors/telemetry/metrics"
 )
 
 func (s *commandService) serverStats(q *commandRequest, o *orderedObject) {
 	f := s.o.Info
 	o.put("version", f.Version)
-	o.put("read_only", f.Mode() == monitor.ModeReadOnly)
+	o.put("read_only", f.Mode() == state.RoleReadOnly)
 	o.put("server_stats", s.serverSummary(q))
 	o.put("client_response", sizeStatsJSON(&f.Metrics.ResponseSizes))
-	if f.Mode() == monitor.ModeLeader {
+	if f.Mode() == state.RoleLeader {
 		o.put("proposal_stats", sizeStatsJSON(&f.Metrics.Ensemble.ProposalSize))
 	}
 	o.put("node_count", monitor.NodeCount(q.tree))

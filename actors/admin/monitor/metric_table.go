@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"troupe/actors/data/tree/responder"
+	"troupe/actors/state"
 	"troupe/actors/telemetry/metrics"
 )
 
@@ -37,7 +38,7 @@ type Metric struct {
 // clients.
 type Sample struct {
 	*ServerInfo
-	Mode           string
+	Mode           state.Role
 	Host           Host
 	Tree           *responder.TreeStats
 	RequestLatency metrics.LatencyStats
@@ -98,7 +99,7 @@ func treeGauge(name, help string, read func(d *responder.TreeStats) any) Metric 
 }
 
 // gaugeInModes defines a gauge that is exported only while the server is in one of the given modes, such as leader.
-func gaugeInModes(modes []string, name, help string, read func(s *Sample) any) Metric {
+func gaugeInModes(modes []state.Role, name, help string, read func(s *Sample) any) Metric {
 	return Metric{Name: name, Kind: Gauge, Help: help, read: func(s *Sample, give func(string, any)) {
 		if slices.Contains(modes, s.Mode) {
 			give("", read(s))

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"troupe/actors/ensemble/reason"
+	"troupe/actors/state"
 	"troupe/actors/telemetry/metrics"
 	"troupe/cluster/health"
 	"troupe/cluster/membership"
@@ -11,8 +12,8 @@ import (
 )
 
 var (
-	members     = []string{ModeLeader, ModeFollower, ModeObserver}
-	leaderModes = []string{ModeLeader}
+	members     = []state.Role{state.RoleLeader, state.RoleFollower, state.RoleObserver}
+	leaderModes = []state.Role{state.RoleLeader}
 )
 
 var ensembleMetrics = []Metric{
@@ -32,7 +33,7 @@ var ensembleMetrics = []Metric{
 			return boolToInt(isSplitBrain(why) || why.Code == reason.DuplicateID.Code())
 		}),
 	gaugeInModes(members, "quorum_size", "number of voters", func(s *Sample) any { return len(s.ActiveConfig().Voters()) }),
-	gaugeInModes([]string{ModeObserver}, "observer_master_id", "id of the server from which this observer gets its data",
+	gaugeInModes([]state.Role{state.RoleObserver}, "observer_master_id", "id of the server from which this observer gets its data",
 		func(s *Sample) any { return s.State.Leader.Load() }),
 	gaugeInModes(leaderModes, "learners", "servers connected to this leader", func(s *Sample) any { return s.Metrics.Ensemble.Learners.Load() }),
 	gaugeInModes(leaderModes, "followers", "followers connected to this leader, as ClickHouse Keeper counts them",
@@ -42,9 +43,9 @@ var ensembleMetrics = []Metric{
 	gaugeInModes(leaderModes, "synced_non_voting_followers", "non-voting followers; always 0", func(*Sample) any { return 0 }),
 	{Name: "synced_observers", Kind: Gauge, Help: "observers that are in sync with this leader", read: func(s *Sample, give func(string, any)) {
 		switch s.Mode {
-		case ModeLeader:
+		case state.RoleLeader:
 			give("", s.Metrics.Ensemble.SyncedObservers.Load())
-		case ModeFollower:
+		case state.RoleFollower:
 			give("", 0)
 		}
 	}},
@@ -84,7 +85,7 @@ var ensembleMetrics = []Metric{
 	}),
 	autopilotGauge("voters_away", "voters that are unreachable", func(s membership.Health) int { return s.Unreachable }),
 	{Name: "voters_to_spare", Kind: Gauge, Help: "how many more voters may fail", read: func(s *Sample, give func(string, any)) {
-		if s.Metrics.Ensemble.Autopilot.Load() != nil && s.Mode == ModeLeader {
+		if s.Metrics.Ensemble.Autopilot.Load() != nil && s.Mode == state.RoleLeader {
 			give("", health.Assess(s.healthView()).FailureTolerance)
 		}
 	}},
@@ -103,7 +104,7 @@ var ensembleMetrics = []Metric{
 // autopilotGauge returns a gauge about automatic membership, which only the leader reports.
 func autopilotGauge(name, help string, read func(membership.Health) int) Metric {
 	return Metric{Name: name, Kind: Gauge, Help: help, read: func(s *Sample, give func(string, any)) {
-		if now := s.Metrics.Ensemble.Autopilot.Load(); now != nil && s.Mode == ModeLeader {
+		if now := s.Metrics.Ensemble.Autopilot.Load(); now != nil && s.Mode == state.RoleLeader {
 			give("", read(*now))
 		}
 	}}

@@ -3,6 +3,7 @@ package monitor
 import (
 	"troupe/actors/data/memory"
 	"troupe/actors/data/tree/responder"
+	"troupe/actors/state"
 	"troupe/actors/telemetry/metrics"
 	"troupe/wire"
 )
@@ -11,18 +12,18 @@ import (
 // log index maps to the zxid, and its Raft term to the epoch.
 var keeperMetrics = func() []Metric {
 	const async, current, events = "ClickHouseAsyncMetrics_Keeper", "ClickHouseMetrics_Keeper", "ClickHouseProfileEvents_Keeper"
-	is := func(name, mode string) Metric {
-		return gauge(async+name, "1 if the server's mode is "+mode+", otherwise 0", func(s *Sample) any { return boolToInt(s.Mode == mode) })
+	is := func(name string, mode state.Role) Metric {
+		return gauge(async+name, "1 if the server's mode is "+string(mode)+", otherwise 0", func(s *Sample) any { return boolToInt(s.Mode == mode) })
 	}
 	led := func(name, help string, read func(s *Sample) int64) Metric {
-		return gauge(async+name, help+"; 0 on other servers", func(s *Sample) any { return read(s) * int64(boolToInt(s.Mode == ModeLeader)) })
+		return gauge(async+name, help+"; 0 on other servers", func(s *Sample) any { return read(s) * int64(boolToInt(s.Mode == state.RoleLeader)) })
 	}
 	applied := func(d *responder.TreeStats) any { return uint64(d.AppliedZxid) }
 	return []Metric{
 		gauge(async+"IsLeader", "1 if the server leads or is standalone, otherwise 0", func(s *Sample) any {
-			return boolToInt(s.Mode == ModeLeader || s.Mode == ModeStandalone)
+			return boolToInt(s.Mode.Leads())
 		}),
-		is("IsFollower", ModeFollower), is("IsObserver", ModeObserver), is("IsStandalone", ModeStandalone),
+		is("IsFollower", state.RoleFollower), is("IsObserver", state.RoleObserver), is("IsStandalone", state.RoleStandalone),
 		gauge(async+"IsExceedingMemorySoftLimitHit", "1 if the server's memory is full (memory.fullAt), otherwise 0", func(s *Sample) any {
 			soft := s.Config.Keeper.MemorySoftLimit
 			return boolToInt(s.Config.MemoryFullAt > 0 && (int(s.Host.MemoryUsedPercent) >= s.Config.MemoryFullAt || soft > 0 && memory.UsedBytes() >= soft))

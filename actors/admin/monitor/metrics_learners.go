@@ -4,6 +4,7 @@ import (
 	"strconv"
 	"time"
 
+	"troupe/actors/state"
 	"troupe/wire/peermsg"
 )
 
@@ -19,7 +20,7 @@ var learnerMetrics = []Metric{
 
 func learnerGauge(name, help string, read func(peermsg.LearnerProgress) any) Metric {
 	return Metric{Name: name, Kind: Gauge, Help: help, LabelName: "server", read: func(s *Sample, give func(string, any)) {
-		if s.Mode != ModeLeader {
+		if s.Mode != state.RoleLeader {
 			return
 		}
 		all, _ := s.State.LearnerReports.Load()

@@ -4,17 +4,18 @@ import (
 	"math"
 
 	"troupe/actors/data/tree/responder"
+	"troupe/actors/state"
 )
 
 // peerStates has the names that mntr uses for the modes.
-var peerStates = map[string]string{ModeLeader: "leading", ModeFollower: "following", ModeObserver: "observing"}
+var peerStates = map[state.Role]string{state.RoleLeader: "leading", state.RoleFollower: "following", state.RoleObserver: "observing"}
 
 // WriteMntr calls put with the name and value of each line of mntr's output. If d is nil, the metrics of the data tree
 // are omitted.
 func (f *ServerInfo) WriteMntr(d *responder.TreeStats, put func(name string, value any)) {
 	s := f.Sample(d)
 	put("version", f.Version)
-	put("server_state", s.Mode)
+	put("server_state", string(s.Mode))
 	if doing, member := peerStates[s.Mode]; member {
 		put("peer_state", doing+" - broadcast")
 	}

@@ -9,6 +9,7 @@ import (
 
 	"troupe/actors/config"
 	"troupe/actors/data/tree/responder"
+	"troupe/actors/state"
 	"troupe/actors/telemetry/metrics"
 	"troupe/cluster/membership"
 	"troupe/wire"
@@ -68,7 +69,7 @@ func TestRegistry_HasAllMetricsOfAlertsAndDashboard(t *testing.T) {
 func TestHasQuorum_IsZeroInReadOnlyMode(t *testing.T) {
 	r := metrics.NewRegistry()
 	f := New(&config.Config{Servers: []membership.Server{{ID: 1}, {ID: 2}, {ID: 3}}}, r)
-	for role, want := range map[string]int{"": 0, ModeReadOnly: 0, ModeLeader: 1, ModeFollower: 1, ModeObserver: 1} {
+	for role, want := range map[state.Role]int{"": 0, state.RoleReadOnly: 0, state.RoleLeader: 1, state.RoleFollower: 1, state.RoleObserver: 1} {
 		r.State.SetRole(role)
 		got := -1
 		for _, m := range allMetrics {
@@ -88,7 +89,7 @@ func TestRegistry_ExportsKeeperMetricNames(t *testing.T) {
 	r := metrics.NewRegistry()
 	r.State.SyncedFollowers.Store(2)
 	cfg := &config.Config{Servers: []membership.Server{{ID: 1}, {ID: 2}, {ID: 3}}}
-	gather := func(role string) map[string]float64 {
+	gather := func(role state.Role) map[string]float64 {
 		r.State.SetRole(role)
 		all, err := New(cfg, r).PrometheusRegistry(false, func() *responder.TreeStats {
 			return &responder.TreeStats{Ephemerals: 7, AppliedZxid: 1<<32 + 5}
@@ -104,9 +105,9 @@ func TestRegistry_ExportsKeeperMetricNames(t *testing.T) {
 		}
 		return values
 	}
-	for role, want := range map[string]map[string]float64{
-		ModeLeader:   {"IsLeader": 1, "IsFollower": 0, "SyncedFollowers": 2, "EphemeralsCount": 7, "Zxid": 1<<32 + 5},
-		ModeFollower: {"IsLeader": 0, "IsFollower": 1, "SyncedFollowers": 0, "IsStandalone": 0},
+	for role, want := range map[state.Role]map[string]float64{
+		state.RoleLeader:   {"IsLeader": 1, "IsFollower": 0, "SyncedFollowers": 2, "EphemeralsCount": 7, "Zxid": 1<<32 + 5},
+		state.RoleFollower: {"IsLeader": 0, "IsFollower": 1, "SyncedFollowers": 0, "IsStandalone": 0},
 	} {
 		values := gather(role)
 		for name, value := range want {
@@ -116,7 +117,7 @@ func TestRegistry_ExportsKeeperMetricNames(t *testing.T) {
 		}
 	}
 	cfg.Keeper.Hidden = wire.AllFeatures
-	if values := gather(ModeLeader); len(values) > 0 {
+	if values := gather(state.RoleLeader); len(values) > 0 {
 		t.Errorf("Keeper metrics with keeper.features=none = %v, want none", values)
 	}
 }

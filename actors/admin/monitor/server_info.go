@@ -16,15 +16,6 @@ import (
 // defaultTraceMask is the trace mask that a ZooKeeper starts with.
 const defaultTraceMask = 0b100110010
 
-// The modes of a server. The mode is "" while a member of an ensemble has no leader.
-const (
-	ModeStandalone = "standalone"
-	ModeLeader     = "leader"
-	ModeFollower   = "follower"
-	ModeObserver   = "observer"
-	ModeReadOnly   = state.RoleReadOnly
-)
-
 // NotServingMessage is the answer to requests that can't be answered while the server does not serve clients.
 const NotServingMessage = "This ZooKeeper instance is not currently serving requests"
 
@@ -150,23 +141,20 @@ func (f *ServerInfo) IsWhitelisted(word string) bool {
 
 // Mode returns the server's mode, or "" for a member without a leader. A standalone server that replicates from an
 // Apache ZooKeeper ensemble during a migration reports itself as an observer.
-func (f *ServerInfo) Mode() string {
-	if !f.Config.Ensemble() && f.State.Role() != ModeObserver {
-		return ModeStandalone
+func (f *ServerInfo) Mode() state.Role {
+	if !f.Config.Ensemble() && f.State.Role() != state.RoleObserver {
+		return state.RoleStandalone
 	}
 	return f.State.Role()
 }
 
 // HasQuorum reports whether this server is the leader, has a leader, or is standalone. It is false in read-only mode.
-func (f *ServerInfo) HasQuorum() bool {
-	role := f.State.Role()
-	return f.Mode() != "" && role != "" && role != ModeReadOnly
-}
+func (f *ServerInfo) HasQuorum() bool { return f.State.Role().HasQuorum() }
 
 // ZabPhase returns the phase of Zab in which a member is: election, synchronization or broadcast.
 func (f *ServerInfo) ZabPhase() string {
 	switch {
-	case f.Mode() != "" && f.Mode() != ModeReadOnly:
+	case f.Mode().HasQuorum():
 		return "broadcast"
 	case wire.ServerID(f.State.Leader.Load()) != wire.Nobody:
 		return "synchronization"

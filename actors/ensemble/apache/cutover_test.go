@@ -9,6 +9,7 @@ import (
 	"troupe/actors/config"
 	"troupe/actors/data/txlog"
 	"troupe/actors/ensemble/peer"
+	"troupe/actors/state"
 	"troupe/cluster/apache"
 	"troupe/cluster/membership"
 	"troupe/cluster/sessions"
@@ -38,7 +39,7 @@ func rejoining(t *testing.T) *drivenFollower {
 	cfg.MyID = 1
 	cfg.Servers = []membership.Server{{ID: 1}, {ID: 2}}
 	d := &drivenFollower{role: "observer"}
-	d.Follower = New(Options{OldEnsemble: follow(&cfg, nil), SetRole: func(mode string) { d.role = mode }})
+	d.Follower = New(Options{OldEnsemble: follow(&cfg, nil), SetRole: func(mode state.Role) { d.role = string(mode) }})
 	d.lifetime = t.Context()
 	d.learner = apache.New(apache.Options{IsVoter: true, PeerTimeout: cfg.PeerTimeout})
 	d.serving = true

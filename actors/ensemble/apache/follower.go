@@ -15,6 +15,7 @@ import (
 	"troupe/actors/ensemble/clients"
 	"troupe/actors/ensemble/peer"
 	"troupe/actors/ensemble/reason"
+	"troupe/actors/state"
 	"troupe/actors/telemetry/event"
 	"troupe/cluster/apache"
 	"troupe/cluster/sessions"
@@ -30,8 +31,8 @@ type Options struct {
 	OldEnsemble     *OldEnsemble
 	LeaderHandshake *LeaderHandshake // the initial connection to the old ZooKeeper leader
 	Log, Tree       *actor.PID
-	SetRole         func(mode string) // reports the server's mode: "observer", or "" while there is no leader
-	WasVoter        bool              // this server has been a voting follower of the old leader before
+	SetRole         func(mode state.Role) // reports the server's mode: "observer", or "" while there is no leader
+	WasVoter        bool                  // this server has been a voting follower of the old leader before
 }
 
 // Bounds of the backoff before searching for the old ensemble's leader again, if the last connection was short-lived.
@@ -330,7 +331,7 @@ func (f *Follower) onEpochAccepted(c actor.Context) {
 	f.startAdmissionCheck(c)
 	f.o.OldEnsemble.setPhase(peermsg.MigrationFollowing, f.learner.Epoch())
 	f.publishFindings(0)
-	f.o.SetRole("observer")
+	f.o.SetRole(state.RoleObserver)
 	f.o.OldEnsemble.log.Info().Str("code", "takeover_following").Uint32("epoch", uint32(f.learner.Epoch())).
 		Stringer("zxid", f.learner.AppliedZxid()).Dur("took_ms", time.Since(f.since)).
 		Msg("following the old ensemble; this server serves clients, and forwards their writes to the old leader")
@@ -400,7 +401,7 @@ func (f *Follower) suspend(c actor.Context) {
 	f.buffered = nil
 	if f.serving {
 		f.serving = false
-		f.o.SetRole("")
+		f.o.SetRole(state.RoleNone)
 		f.o.OldEnsemble.setPhase(peermsg.MigrationJoining, 0)
 		c.Send(c.Parent(), &peer.Suspended{})
 	}
@@ -465,7 +466,7 @@ func (f *Follower) onCutover(c actor.Context, x apache.Cutover) {
 	f.disconnect()
 	f.closeVoterConn()
 	f.stopPeers()
-	f.o.SetRole("")
+	f.o.SetRole(state.RoleNone)
 	for _, request := range x.UnansweredRequests {
 		switch r := request.(type) {
 		case *caughtUp, *outcomeKnown, *testSessionOpened:

@@ -10,6 +10,7 @@ import (
 
 	"troupe/actors/ensemble/leader"
 	"troupe/actors/ensemble/peerrpc"
+	"troupe/actors/state"
 	"troupe/cluster/membership"
 	"troupe/wire"
 	"troupe/wire/peermsg"
@@ -46,7 +47,7 @@ func (e *Ensemble) nodeInfo() peermsg.NodeInfo {
 
 // leaderAddress returns the leader's address, "" if there is none.
 func (e *Ensemble) leaderAddress() string {
-	if s, listed := e.active.Load().Server(wire.ServerID(e.o.State.Leader.Load())); listed && e.o.State.Role() != "" {
+	if s, listed := e.active.Load().Server(wire.ServerID(e.o.State.Leader.Load())); listed && e.o.State.Role() != state.RoleNone {
 		return e.addressOf(s)
 	}
 	return ""

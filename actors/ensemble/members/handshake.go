@@ -10,6 +10,7 @@ import (
 	"troupe/actors/ensemble/peer"
 	"troupe/actors/ensemble/reason"
 	"troupe/actors/ensemble/recovery"
+	"troupe/actors/state"
 	"troupe/cluster/handshake"
 	"troupe/cluster/node"
 	"troupe/wire"
@@ -51,7 +52,7 @@ func (e *Ensemble) helloIdentity() peermsg.Hello {
 	return peermsg.Hello{
 		Server: e.o.Config.MyID, ClusterID: e.ClusterID(), StoredData: e.dataSummary(), Restore: e.restored.point,
 		Members: handshake.Members(rule), ConfigVersion: uint64(active.Version), QuorumGroups: rule.Groups.String(rule.Voters),
-		Leaderless: e.o.State.Role() == "", File: active.AnnouncedFile(),
+		Leaderless: e.o.State.Role() == state.RoleNone, File: active.AnnouncedFile(),
 	}
 }
 

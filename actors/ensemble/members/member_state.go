@@ -9,7 +9,6 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"troupe/actors/ensemble/reason"
-	"troupe/actors/state"
 	"troupe/cluster/bootstrap"
 	"troupe/cluster/health"
 	"troupe/cluster/membership"
@@ -67,7 +66,7 @@ func (a *membersActor) onRoleServing(c actor.Context) {
 
 // onCheckRemoval checks whether a server that may have been removed is still a member, or must rejoin.
 func (a *membersActor) onCheckRemoval(c actor.Context, m *checkRemoval) {
-	if mode := a.o.State.Role(); m.servingSince != a.servingSince || mode == "" || mode == state.RoleReadOnly {
+	if m.servingSince != a.servingSince || !a.o.State.Role().HasQuorum() {
 		return
 	}
 	servedFor := time.Since(a.servingSince)

@@ -14,6 +14,7 @@ import (
 	"troupe/actors/ensemble/follower"
 	"troupe/actors/ensemble/leader"
 	"troupe/actors/ensemble/role"
+	"troupe/actors/state"
 	"troupe/actors/supervise"
 	"troupe/actors/telemetry/event"
 	"troupe/cluster/election"
@@ -39,7 +40,7 @@ type Options struct {
 	TrustEmptyServers bool
 	Logger            zerolog.Logger
 	Events            *event.Bus
-	OnRoleChange      func(mode string)          // called with "leader", "follower", "observer" or "standalone", and with "" when that ends
+	OnRoleChange      func(state.Role)
 	OnElected         func(wire.ServerID)        // called with the elected leader, and with wire.Nobody before each election
 	OnDigestMismatch  func()                     // called on a digest mismatch
 	OnLostWrites      func([]peermsg.LostWrites) // performs node.ReportLostWrites; nil for a standalone server

@@ -13,6 +13,7 @@ import (
 	"troupe/actors/ensemble/leader"
 	"troupe/actors/ensemble/role"
 	"troupe/actors/inject"
+	"troupe/actors/state"
 	"troupe/actors/telemetry/event"
 	"troupe/cluster/node"
 	"troupe/cluster/sessions"
@@ -105,7 +106,7 @@ func (p *Peer) serve(c actor.Context, f node.Serve) {
 			e.Server = p.node.Leader()
 			e.Epoch = p.servingPosition.CurrentEpoch
 		}
-		e.Emit(p.o.Events, p.o.Logger).Str("mode", mode).Int64("leader", int64(p.node.Leader())).
+		e.Emit(p.o.Events, p.o.Logger).Str("mode", string(mode)).Int64("leader", int64(p.node.Leader())).
 			Uint32("epoch", uint32(p.servingPosition.CurrentEpoch)).
 			Dur("took_ms", time.Since(p.unavailableSince)).Msg("the ensemble has a leader; serving clients")
 	}
@@ -120,20 +121,20 @@ func (p *Peer) leaderInfo() sessions.LeaderInfo {
 }
 
 func (p *Peer) suspend(c actor.Context) {
-	p.o.OnRoleChange("")
+	p.o.OnRoleChange(state.RoleNone)
 	c.Send(c.Parent(), &Suspended{})
 }
 
-func (p *Peer) mode() string {
+func (p *Peer) mode() state.Role {
 	switch {
 	case p.o.Ensemble == nil:
-		return "standalone"
+		return state.RoleStandalone
 	case p.isLeader():
-		return "leader"
+		return state.RoleLeader
 	case !p.servers().IsVoter(p.o.Self):
-		return "observer"
+		return state.RoleObserver
 	}
-	return "follower"
+	return state.RoleFollower
 }
 
 // eventCauses has the cause of the next election for each way in which a role ends.
@@ -176,7 +177,7 @@ func (p *Peer) onRoleEnded(c actor.Context, m *role.Ended) {
 		e.Type = event.DigestMismatch
 		p.o.OnDigestMismatch()
 	}
-	e.Emit(p.o.Events, p.o.Logger).Str("role", p.mode()).Str("why", m.Reason).Msg("this server has left its role as leader or follower")
+	e.Emit(p.o.Events, p.o.Logger).Str("role", string(p.mode())).Str("why", m.Reason).Msg("this server has left its role as leader or follower")
 	p.role = nil
 	p.route.Store(nil)
 	p.position.RestoreRetainedState(m.CarryOver)

@@ -14,6 +14,7 @@ import (
 	"troupe/actors/data/txlog"
 	"troupe/actors/ensemble/leader"
 	"troupe/actors/ensemble/role"
+	"troupe/actors/state"
 	"troupe/cluster/quorum"
 	"troupe/cluster/zab"
 	"troupe/wire"
@@ -26,7 +27,7 @@ func startStandalone(t *testing.T) (s *actortest.Harness, log *actortest.Recorde
 	log = answeringLog(s)
 	told := make(chan string, 10)
 	o := standaloneOptions(s, log)
-	o.OnRoleChange = func(mode string) { told <- mode }
+	o.OnRoleChange = func(mode state.Role) { told <- string(mode) }
 	s.Start("peer", func() actor.Actor { return New(o) })
 	return s, log, told
 }
@@ -55,7 +56,7 @@ func standaloneOptions(s *actortest.Harness, log *actortest.Recorder) Options {
 		}
 	})
 	return Options{Self: 1, RecoveredLog: zab.RetainedState{Config: quorum.Config{Voters: []wire.ServerID{1}}}, Log: log.PID,
-		OnRoleChange: func(string) {}, OnElected: func(wire.ServerID) {}, OnDigestMismatch: func() {},
+		OnRoleChange: func(state.Role) {}, OnElected: func(wire.ServerID) {}, OnDigestMismatch: func() {},
 		Leader: leader.Options{Log: log.PID, Tree: nodes.PID, Zab: zab.Options{Self: 1}, TickTime: time.Hour,
 			OnProposed: func([]schema.Entry) {}, OnExpired: func(int) {}, OnStats: func(zab.LeaderStats) {},
 			SampleMemory: func() zab.MemoryUsage { return zab.MemoryUsage{} }}}

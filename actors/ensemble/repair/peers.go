@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"troupe/actors/ensemble/resolver"
-	"troupe/actors/state"
 	"troupe/cluster/membership"
 	rules "troupe/cluster/repair"
 	"troupe/persistence/wal"
@@ -58,7 +57,7 @@ func (r *Repairer) Health(log *wal.Log) peermsg.Health {
 	h.History = log.EpochHistory()
 	h.LogIntact = log.IsIntact()
 	h.LogLost = !log.IsIntact()
-	h.Serving = h.LogIntact && role != "" && role != state.RoleReadOnly
+	h.Serving = h.LogIntact && role.HasQuorum()
 	return h
 }
 

@@ -68,7 +68,7 @@ func (r *Repairer) LoadRepairHistory() {
 func (r *Repairer) Repair(ctx context.Context, found error) error {
 	finding := DescribeDamage(found)
 	r.publish(peermsg.DiskDamaged, health.Reason{})
-	r.State.SetRole("")
+	r.State.SetRole(state.RoleNone)
 	r.State.SetUnavailableReason(reason.DiskDamaged.New(finding, "it is checking what can be recovered"))
 	event.DiskDamaged.Emit(r.Events, r.Log).Str("damage", finding).
 		Msg("data files are damaged; this server does not vote or serve until it has repaired them")

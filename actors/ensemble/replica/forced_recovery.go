@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"troupe/actors/state"
 	"troupe/actors/telemetry/event"
 	"troupe/persistence/metadata"
 )
@@ -24,9 +25,9 @@ func (r *Replica) completeForcedRecoveryWhenServing() {
 	log := r.disk.Log()
 	dataDir := r.o.Config.DataDir
 	files := r.o.Persistence.Files
-	r.peerOptions.OnRoleChange = func(mode string) {
+	r.peerOptions.OnRoleChange = func(mode state.Role) {
 		onRoleChange(mode)
-		if mode == "" || !log.IsIntact() {
+		if mode == state.RoleNone || !log.IsIntact() {
 			return
 		}
 		_, epoch := log.Epochs()

@@ -343,7 +343,7 @@ func (r *Replica) onFilesClosed(c actor.Context, m *filesClosed) {
 			len(r.starts), incarnationWindow, r.failure)})
 	default:
 		pause := 50 * time.Millisecond << len(r.starts)
-		r.o.State.SetRole("")
+		r.o.State.SetRole(state.RoleNone)
 		r.o.State.SetUnavailableReason(reason.Restarting.New(r.failure))
 		restarting := event.Event{Type: event.ReplicaRestarting}
 		if failed := supervise.RecordAction(c, c.Self(), supervise.RestartedReplica); len(failed) > 0 {

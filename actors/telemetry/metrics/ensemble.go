@@ -4,6 +4,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"troupe/actors/state"
 	"troupe/cluster/membership"
 	"troupe/wire"
 )
@@ -28,11 +29,11 @@ type Ensemble struct {
 }
 
 // RoleChanged implements state.Listener.
-func (e *Ensemble) RoleChanged(role string, at time.Time) {
-	if role == "" {
+func (e *Ensemble) RoleChanged(role state.Role, at time.Time) {
+	if role == state.RoleNone {
 		e.Election.Started(at)
 	} else {
-		e.Election.ServingResumed(at, role == "leader")
+		e.Election.ServingResumed(at, role == state.RoleLeader)
 	}
 }
 

@@ -69,7 +69,7 @@ func NewRegistryOf(s *state.Server) *Registry {
 }
 
 // Role returns r.State.Role(). Like Status and StatusText, it is for programs that get a Registry from actors.Options.Words.
-func (r *Registry) Role() string { return r.State.Role() }
+func (r *Registry) Role() string { return string(r.State.Role()) }
 
 // Status returns r.State.Status().
 func (r *Registry) Status() health.Reason { return r.State.Status() }

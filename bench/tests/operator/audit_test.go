@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"troupe/actors/admin/monitor"
+	"troupe/actors/state"
 	"troupe/bench/servers/servertest"
 )
 
@@ -13,7 +13,7 @@ import (
 func TestAudit_RecordsRestoreAndLeadershipTransfer(t *testing.T) {
 	servertest.SkipUnlessLong(t)
 	alone, ensemble := start(t, 1, withSuper)[0], start(t, 3, withSuper)
-	leader := awaitMode(t, ensemble, monitor.ModeLeader)
+	leader := awaitMode(t, ensemble, state.RoleLeader)
 	_, snapshot, _ := fetch(t, "GET", alone.commands+"/commands/snapshot", "ip", "")
 	for _, c := range []struct {
 		*server

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"troupe/actors/state"
 	"troupe/wire"
 )
 
@@ -64,7 +65,7 @@ func TestCommands_ReturnSameJSONFieldsAsZooKeeper(t *testing.T) {
 		role, command, _ := strings.Cut(key, " ")
 		s := alone[0]
 		if role != "alone" {
-			s = awaitMode(t, ensemble, role)
+			s = awaitMode(t, ensemble, state.Role(role))
 		}
 		err := s.hasFields(t, command, fields)
 		for ; err != nil && time.Now().Before(end); err = s.hasFields(t, command, fields) {

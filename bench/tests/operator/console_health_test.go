@@ -9,8 +9,8 @@ import (
 
 	"troupe/actors/actortest/require"
 	"troupe/actors/actortest/wait"
-	"troupe/actors/admin/monitor"
 	"troupe/actors/config"
+	"troupe/actors/state"
 	"troupe/bench/servers"
 	"troupe/bench/servers/servertest"
 	"troupe/cluster/membership"
@@ -152,7 +152,7 @@ func TestMembers_EveryServerReportsFollowerLag(t *testing.T) {
 			for _, one := range got.Servers {
 				known := one.Missing != nil && *one.Missing == 0 && one.Serving != nil && *one.Serving
 				current = current && one.Leads == (one.ID == got.Leader) && known != one.Leads
-				if one.This && (s.facts.Mode() == monitor.ModeLeader) != one.Leads {
+				if one.This && (s.facts.Mode() == state.RoleLeader) != one.Leads {
 					t.Fatalf("the response has the wrong role for the server that sent it: %s", text)
 				}
 			}

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"troupe/actors/admin/monitor"
+	"troupe/actors/state"
 	"troupe/bench/servers/servertest"
 	"troupe/wire"
 )
@@ -13,7 +13,7 @@ import (
 func TestConsole_WorksByKeyboardAlone(t *testing.T) {
 	servertest.SkipUnlessLong(t)
 	all := start(t, 3, nil)
-	s := awaitMode(t, all, monitor.ModeFollower)
+	s := awaitMode(t, all, state.RoleFollower)
 	c := connect(t, s)
 	for _, path := range []string{"/app", "/app/a", "/app/b", "/app/b/deep", "/app/c"} {
 		if _, err := c.Create(t.Context(), path, []byte("data of "+path), wire.OpenACL, wire.ModePersistent); err != nil {

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"troupe/actors/actortest/wait"
-	"troupe/actors/admin/monitor"
+	"troupe/actors/state"
 	"troupe/wire"
 )
 
@@ -49,7 +49,7 @@ func TestKeeper_FourLetterWordsTakeSnapshotAndTransferLeadership(t *testing.T) {
 		if got := next.fourLetterWordByHTTP(t, "rqld"); got != "Sent leadership request to leader." {
 			t.Fatalf("rqld = %q, want Keeper's confirmation", got)
 		}
-		wait.Until(t, "the server that asked for it leads", func() bool { return next.facts.Mode() == monitor.ModeLeader })
+		wait.Until(t, "the server that asked for it leads", func() bool { return next.facts.Mode() == state.RoleLeader })
 		wait.Until(t, "it has both followers", func() bool {
 			mntr := next.fourLetterWordByHTTP(t, "mntr")
 			return strings.Contains(mntr, "\nzk_followers\t2\n") && strings.Contains(mntr, "\nzk_synced_followers\t2\n")
@@ -59,7 +59,7 @@ func TestKeeper_FourLetterWordsTakeSnapshotAndTransferLeadership(t *testing.T) {
 	if got := last.fourLetterWordByHTTP(t, "ydld"); got != "Sent yield leadership request to leader." {
 		t.Fatalf("ydld = %q, want Keeper's confirmation", got)
 	}
-	wait.Until(t, "another server leads", func() bool { return last.facts.Mode() == monitor.ModeFollower })
+	wait.Until(t, "another server leads", func() bool { return last.facts.Mode() == state.RoleFollower })
 	if _, err := c.Create(t.Context(), "/b", nil, wire.OpenACL, wire.ModeEphemeral); err != nil {
 		t.Errorf("a create after five leadership transfers failed: %v", err)
 	}

@@ -4,15 +4,15 @@ import (
 	"net/http"
 	"testing"
 
-	"troupe/actors/admin/monitor"
 	"troupe/actors/config"
+	"troupe/actors/state"
 	"troupe/cluster/membership"
 )
 
 func TestObservers_OnlyTheLeaderListsThoseThatAreSynchronized(t *testing.T) {
 	t.Parallel()
 	all := start(t, 3, func(c *config.Config) { c.Servers[2].Role = membership.Observer })
-	leader, follower := awaitMode(t, all, monitor.ModeLeader), awaitMode(t, all, monitor.ModeFollower)
+	leader, follower := awaitMode(t, all, state.RoleLeader), awaitMode(t, all, state.RoleFollower)
 	const none = `"synced_observers" ?: 0,\s*"observers" ?: \[\s*\]`
 	connect(t, leader) // a write
 	awaitPage(t, leader.commands+"/commands/observers", http.StatusOK, `(?s)"synced_observers" ?: 1,.*"sid" ?: 3,.*"last_zxid" ?: [1-9]`)

@@ -21,6 +21,7 @@ import (
 	"troupe/actors/clientconn/audit"
 	"troupe/actors/clientconn/session"
 	"troupe/actors/config"
+	"troupe/actors/state"
 	"troupe/actors/telemetry/metrics"
 	"troupe/bench/servers"
 	"troupe/bench/servers/servertest"
@@ -75,7 +76,7 @@ func start(t *testing.T, n int, change func(*config.Config)) (all []*server) {
 		return !slices.ContainsFunc(all, func(s *server) bool { return s.facts.Mode() == "" })
 	})
 	if n > 1 {
-		leader := awaitMode(t, all, monitor.ModeLeader)
+		leader := awaitMode(t, all, state.RoleLeader)
 		wait.Until(t, "the leader knows that all are up to date", func() bool {
 			return int(leader.facts.State.SyncedFollowers.Load()+leader.facts.Metrics.Ensemble.SyncedObservers.Load()) == n-1
 		})
@@ -84,10 +85,10 @@ func start(t *testing.T, n int, change func(*config.Config)) (all []*server) {
 }
 
 // awaitMode waits until one of the servers is in a mode, and returns it.
-func awaitMode(t *testing.T, all []*server, mode string) *server {
+func awaitMode(t *testing.T, all []*server, mode state.Role) *server {
 	t.Helper()
 	var i int
-	wait.Until(t, "a server is "+mode, func() bool {
+	wait.Until(t, "a server is "+string(mode), func() bool {
 		i = slices.IndexFunc(all, func(s *server) bool { return s.facts.Mode() == mode })
 		return i >= 0
 	})

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"sync"
 
+	"troupe/actors/state"
 	"troupe/cluster/health"
 	"troupe/cluster/membership"
 	"troupe/wire"
@@ -144,20 +145,20 @@ func (e *Ensemble) deriveHealth(ctx context.Context, states []ServerState) healt
 			m.ClientAddress = clientAddresses(s.Server)[0]
 		}
 		v.Members = append(v.Members, m)
-		if s.Mode == "leader" || s.Mode == "standalone" && len(states) == 1 {
+		if s.Mode == state.RoleLeader || s.Mode == state.RoleStandalone && len(states) == 1 {
 			v.Self, v.Leader = s.ID, s.ID
 			answer, _ := e.askFirst(ctx, clientAddresses(s.Server), "mntr") // without an answer, the version stays unknown
 			if found := clusterVersionLine.FindStringSubmatch(answer); found != nil {
 				n, _ := strconv.ParseUint(found[1], 10, 8) // the regexp matched digits; an overflow gives the maximum
 				v.ClusterVersion = uint8(n)
 			}
-		} else if s.serves() && s.Mode != "standalone" {
+		} else if s.serves() && s.Mode != state.RoleStandalone {
 			v.Progress = append(v.Progress, peermsg.LearnerProgress{Server: s.ID, Serving: true})
 		}
 	}
 	r := health.Assess(v)
 	r.Derived = true
-	r.Standalone = len(states) == 1 && states[0].Mode == "standalone"
+	r.Standalone = len(states) == 1 && states[0].Mode == state.RoleStandalone
 	r.Warnings = append(r.Warnings,
 		"no server answers the four-letter word hlth, so this report is derived from srvr, "+
 			"and shows neither replication lag nor whether the cluster version is held")

@@ -45,7 +45,7 @@ type Ensemble struct {
 // ServerState is a server's state as it reports it.
 type ServerState struct {
 	membership.Server
-	Mode string // the mode from srvr, such as leader; "" if the server is not serving
+	Mode state.Role // the mode from srvr, such as leader; "" if the server is not serving
 	Zxid string
 	// Version is the server's release, or "" if the server has not reported it.
 	Version string
@@ -53,7 +53,7 @@ type ServerState struct {
 }
 
 // serves reports whether a server is part of a quorum. A read-only server is partitioned, and does not count.
-func (s ServerState) serves() bool { return s.Mode != "" && s.Mode != state.RoleReadOnly }
+func (s ServerState) serves() bool { return s.Mode.HasQuorum() }
 
 // Open connects to one of the servers in o. Each auth has the form scheme:credentials.
 func Open(ctx context.Context, o client.Options, auth []string) (*Ensemble, error) {
@@ -191,7 +191,7 @@ func (e *Ensemble) askOne(ctx context.Context, s membership.Server) ServerState 
 		if key, value, ok := strings.Cut(strings.TrimSpace(line), ": "); ok {
 			switch key {
 			case "Mode":
-				st.Mode = value
+				st.Mode = state.Role(value)
 			case "Zookeeper version":
 				st.Version, _, _ = strings.Cut(value, ",")
 				if _, own, ok := strings.Cut(st.Version, "-troupe."); ok {

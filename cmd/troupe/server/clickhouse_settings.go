@@ -10,6 +10,7 @@ import (
 
 	"troupe/actors"
 	"troupe/actors/admin/monitor"
+	"troupe/actors/state"
 	"troupe/actors/telemetry/event"
 )
 
@@ -42,7 +43,7 @@ func avoidLeadership(ctx context.Context, f *monitor.ServerInfo, s *actors.Serve
 		case <-time.After(wait):
 		}
 		wait = leadershipCheckInterval
-		if f.Mode() != monitor.ModeLeader {
+		if f.Mode() != state.RoleLeader {
 			continue
 		}
 		r := f.Health(nil)

@@ -47,17 +47,17 @@ func newStatusReporter(notifier *daemon.Notifier, dataDir string) *statusReporte
 func (s *statusReporter) report() {
 	role, status := s.state.Role(), s.state.Status()
 	told := status.Text
-	now := "serves clients as " + role
+	now := "serves clients as " + string(role)
 	if told != "" {
 		now += ", but " + told
 	}
 	switch role {
-	case "":
+	case state.RoleNone:
 		now = "serves no clients: " + told
 	case state.RoleReadOnly:
 		now = "serves only reads: " + told
 	}
-	if now == s.lastReported || role == "" && told == "" {
+	if now == s.lastReported || role == state.RoleNone && told == "" {
 		return
 	}
 	s.lastReported = now
