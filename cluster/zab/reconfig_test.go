@@ -204,7 +204,7 @@ func TestLeader_SoleVoterAfterReconfigStartsNewEpoch(t *testing.T) {
 // epoch, because the other voters may have one more record of the last epoch.
 func TestLeader_StartsNewEpochEvenIfItsOwnWeightIsAQuorum(t *testing.T) {
 	p, err := history(3, 3), error(nil)
-	p.Config, err = quorum.ParseRule(p.Config.QuorumRuleText() + "group.1=1:2:3\nweight.1=3")
+	p.Config, err = quorum.ParseRule(quorum.Config{Voters: []wire.ServerID{1, 2, 3}}.QuorumRuleText() + "group.1=1:2:3\nweight.1=3")
 	if err != nil {
 		t.Fatal(err)
 	}
