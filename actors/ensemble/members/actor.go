@@ -10,6 +10,7 @@ import (
 
 	"troupe/actors/ensemble/peerrpc"
 	"troupe/actors/supervise"
+	"troupe/cluster/membership"
 	"troupe/wire"
 	"troupe/wire/peermsg"
 )
@@ -184,4 +185,14 @@ func (a *membersActor) logDifferences(m *settingsCompared) {
 			Msg("a peer's zoo.cfg differs from this server's in settings that have to be the same on all servers")
 	}
 	a.loggedDifferences[m.peer] = text
+}
+
+// send sends a message to the members actor.
+func (e *Ensemble) send(m any) { e.root.Send(e.members, m) }
+
+// publishedState is the part of the members actor's state that other goroutines read.
+type publishedState struct {
+	request        peermsg.MembershipRequest  // this server's request to the leader; "" if there is none
+	addressChanges []membership.AddressChange // what the last round of address discovery has found
+	withdrawn      bool                       // another process has this server's id
 }

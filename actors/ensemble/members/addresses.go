@@ -1,41 +1,19 @@
 package members
 
 import (
-	"maps"
+	"cmp"
+	"fmt"
 	"net"
-	"slices"
 	"strconv"
 
+	"troupe/actors/ensemble/reason"
+	"troupe/actors/state"
+	"troupe/cluster/discovery"
 	"troupe/cluster/health"
 	"troupe/cluster/membership"
 	"troupe/wire"
 	"troupe/wire/peermsg"
 )
-
-// Listings implements leader.AddressBook. A peer's listing is that of its handshake.
-func (e *Ensemble) Listings() membership.Listings {
-	all := membership.Listings{e.o.Config.MyID: e.active.Load().Membership}
-	for _, h := range e.o.Network.PeerHellos() {
-		if h.SplitBrainInfo != nil {
-			all[h.Server] = listingOf(h.SplitBrainInfo)
-		}
-	}
-	return all
-}
-
-// listingOf returns the addresses at which a peer dials the members.
-func listingOf(l *peermsg.SplitBrainInfo) (listing membership.Membership) {
-	ids := slices.Sorted(maps.Keys(l.CommittedAddresses))
-	if len(ids) != len(l.Members) { // release 0.2.0 sends no ids
-		return listing
-	}
-	for i, id := range ids {
-		if s, ok := serverAt(id, l.Members[i]); ok {
-			listing.Servers = append(listing.Servers, s)
-		}
-	}
-	return listing
-}
 
 // serverAt returns the partial line of a server at the host:port that a peer has sent.
 func serverAt(id wire.ServerID, address string) (s membership.Server, ok bool) {
@@ -81,18 +59,6 @@ func (e *Ensemble) OwnHost() string {
 	return own.Host
 }
 
-// ClientPorts implements state.MemberAddresses.
-func (e *Ensemble) ClientPorts(id wire.ServerID) string {
-	if id == e.o.Config.MyID {
-		return e.o.Config.ClientPortsSetting().Value
-	}
-	if e.lacksLink(id) {
-		return ""
-	}
-	details, _ := e.o.State.PeerDetails(id)
-	return details.ClientPorts
-}
-
 // AddressFaults implements state.MemberAddresses.
 func (e *Ensemble) AddressFaults() []health.AddressFault {
 	view := e.active.Load()
@@ -116,4 +82,83 @@ func addressFaults(stored membership.Membership, listings membership.Listings) (
 		}
 	}
 	return faults
+}
+
+// SetNonMemberAddress implements peer.Ensemble.
+func (e *Ensemble) SetNonMemberAddress(id wire.ServerID, address string) {
+	e.o.Network.SetPeerAddress(id, address)
+}
+
+// UnreachableReason implements peer.Ensemble.
+func (e *Ensemble) UnreachableReason(id wire.ServerID) string {
+	active := e.active.Load()
+	why := e.o.Network.LastError(id)
+	if s, _ := active.Server(id); why != "" && active.Source == membership.FromLog && active.IsUnreachableWildcard(s) {
+		return reason.PeerUnreachable.Format(id, fmt.Sprintf("the stored membership lists it at the wildcard %s; "+
+			"put its real address into the line server.%d of this server's configuration, and restart this server", s.QuorumAddress(), id))
+	}
+	return why
+}
+
+// ForgetAddress implements peer.Ensemble.
+func (e *Ensemble) ForgetAddress(id wire.ServerID) {
+	e.o.Network.RemoveServer(id)
+	e.SetPeerWarning(id, health.Reason{}) // warnings about a removed server are obsolete
+}
+
+// peers returns the other members, and this server's listed address.
+func (e *Ensemble) peers() (peers []discovery.Peer, listed string) {
+	cfg := e.o.Config
+	network := e.o.Network
+	listed = cfg.Self().FirstQuorumAddress()
+	for _, s := range e.active.Load().Servers {
+		if s.ID == cfg.MyID {
+			listed = s.FirstQuorumAddress()
+		}
+		// Keep a member's multiple addresses: discovery would replace them with a single one.
+		if s.ID == cfg.MyID || len(s.More) > 0 {
+			continue
+		}
+		p := discovery.Peer{ID: s.ID, ConfiguredAddress: membership.QuorumAddress(s.FirstQuorumAddress()), DialedAddress: e.addressOf(s)}
+		if h := network.PeerHello(s.ID); h != nil {
+			p.ProcessID = h.ProcessID
+		}
+		peers = append(peers, p)
+	}
+	return peers, membership.QuorumAddress(listed)
+}
+
+func (e *Ensemble) ownAddress(listed string) string {
+	return membership.QuorumAddress(cmp.Or(e.o.Network.AdvertisedAddress(), listed))
+}
+
+// addressOf returns the address at which a member is now, as far as this server knows.
+func (e *Ensemble) addressOf(s membership.Server) string {
+	if s.ID == e.o.Config.MyID {
+		return e.ownAddress(s.FirstQuorumAddress())
+	}
+	if dialed := e.o.Network.Address(s.ID); dialed != "" && dialed != s.QuorumAddress() {
+		return membership.QuorumAddress(dialed)
+	}
+	return membership.QuorumAddress(s.FirstQuorumAddress())
+}
+
+// addAddresses adds this server's address to its NodeInfo, and the addresses of members that have moved.
+func (e *Ensemble) addAddresses(c *peermsg.NodeInfo) {
+	peers, listed := e.peers()
+	// Cannot fail, because the address has been parsed before.
+	c.ServerLine, _ = e.o.Config.ServerLine(e.ownAddress(listed))
+	for _, p := range peers {
+		if p.DialedAddress != p.ConfiguredAddress {
+			c.ChangedPeerAddresses = append(c.ChangedPeerAddresses, p.DialedAddress)
+		}
+	}
+}
+
+// leaderAddress returns the leader's address, "" if there is none.
+func (e *Ensemble) leaderAddress() string {
+	if s, listed := e.active.Load().Server(wire.ServerID(e.o.State.Leader.Load())); listed && e.o.State.Role() != state.RoleNone {
+		return e.addressOf(s)
+	}
+	return ""
 }

@@ -2,7 +2,6 @@ package members
 
 import (
 	"cmp"
-	"fmt"
 	"time"
 
 	"troupe/actors/ensemble/leader"
@@ -41,15 +40,4 @@ func (e *Ensemble) AutopilotOptions() *leader.AutopilotOptions {
 		OnChange: func() { counters.MembershipChanges.Add(1) },
 		OnHealth: func(s membership.Health) { counters.Autopilot.Store(&s) },
 	}
-}
-
-// conversionBlocker returns a reason to block the autopilot while some members still use server.N lines instead of
-// ensemble.servers, or "" if none does. Blocking it lets the operator roll the conversion back.
-func (e *Ensemble) conversionBlocker() string {
-	for _, s := range e.active.Load().Servers {
-		if h := e.o.Network.PeerHello(s.ID); h != nil && h.StaticMembership {
-			return fmt.Sprintf("a conversion is in progress: server %d does not use ensemble.servers yet", s.ID)
-		}
-	}
-	return ""
 }

@@ -10,7 +10,7 @@ import (
 
 	"troupe/actors/ensemble/leader"
 	"troupe/actors/ensemble/peerrpc"
-	"troupe/actors/state"
+	"troupe/cluster/discovery"
 	"troupe/cluster/membership"
 	"troupe/wire"
 	"troupe/wire/peermsg"
@@ -43,14 +43,6 @@ func (e *Ensemble) nodeInfo() peermsg.NodeInfo {
 	}
 	e.addAddresses(&c)
 	return c
-}
-
-// leaderAddress returns the leader's address, "" if there is none.
-func (e *Ensemble) leaderAddress() string {
-	if s, listed := e.active.Load().Server(wire.ServerID(e.o.State.Leader.Load())); listed && e.o.State.Role() != state.RoleNone {
-		return e.addressOf(s)
-	}
-	return ""
 }
 
 // handleRequest verifies another server's membership request and submits it.
@@ -126,3 +118,15 @@ func (e *Ensemble) ips(ctx context.Context, addresses ...string) (all []netip.Ad
 	}
 	return all
 }
+
+// noteCaller triggers an address discovery round if a member's discovery request shows a new address or process id. The
+// announced address is probed only if the caller has authenticated.
+func (e *Ensemble) noteCaller(own peermsg.NodeInfo, q peerrpc.Caller) {
+	h := addressHint{discovery.AdvertisedAddress(own, q.Info), q.Info.ProcessID, q.Authenticated}
+	if h.address != "" && e.active.Load().Lists(q.Info.ID) {
+		e.send(&callerNoted{q.Info.ID, h})
+	}
+}
+
+// WithdrawFromDiscovery implements peer.Ensemble.
+func (e *Ensemble) WithdrawFromDiscovery() { e.send(&duplicateDetected{}) }

@@ -1,7 +1,6 @@
 package members
 
 import (
-	"fmt"
 	"sync"
 	"sync/atomic"
 
@@ -10,12 +9,10 @@ import (
 
 	"troupe/actors/config"
 	"troupe/actors/ensemble/link"
-	"troupe/actors/ensemble/reason"
 	"troupe/actors/ensemble/recovery"
 	"troupe/actors/state"
 	"troupe/actors/telemetry/event"
 	"troupe/actors/telemetry/metrics"
-	"troupe/cluster/health"
 	"troupe/cluster/membership"
 	"troupe/persistence"
 	"troupe/persistence/metadata"
@@ -61,13 +58,6 @@ type Ensemble struct {
 	proofs     addressProofs
 }
 
-// publishedState is the part of the members actor's state that other goroutines read.
-type publishedState struct {
-	request        peermsg.MembershipRequest  // this server's request to the leader; "" if there is none
-	addressChanges []membership.AddressChange // what the last round of address discovery has found
-	withdrawn      bool                       // another process has this server's id
-}
-
 // Load reads a member's metadata files, and returns its ensemble with the membership from the tree, if that has one.
 func Load(o Options, data *recovery.Data) (e *Ensemble, err error) {
 	e = &Ensemble{o: o, data: data, importedZxid: data.ImportedZxid, sharedSettings: config.MemoizePerCredentials(o.Config, (*config.Config).SharedSettings)}
@@ -98,30 +88,7 @@ func (e *Ensemble) logDiscarded(files ...string) {
 		Msg("these files in dataDir were damaged, and are discarded; they hold no data, and the server starts without them")
 }
 
-// SetNonMemberAddress implements peer.Ensemble.
-func (e *Ensemble) SetNonMemberAddress(id wire.ServerID, address string) {
-	e.o.Network.SetPeerAddress(id, address)
+// PostdatesFirstRelease reports whether this server was restored from a backup, or has bootstrapped a self-managed ensemble.
+func (e *Ensemble) PostdatesFirstRelease() bool {
+	return e.restored.point.ID != "" || e.stored.InitialCluster != ""
 }
-
-// UnreachableReason implements peer.Ensemble.
-func (e *Ensemble) UnreachableReason(id wire.ServerID) string {
-	active := e.active.Load()
-	why := e.o.Network.LastError(id)
-	if s, _ := active.Server(id); why != "" && active.Source == membership.FromLog && active.IsUnreachableWildcard(s) {
-		return reason.PeerUnreachable.Format(id, fmt.Sprintf("the stored membership lists it at the wildcard %s; "+
-			"put its real address into the line server.%d of this server's configuration, and restart this server", s.QuorumAddress(), id))
-	}
-	return why
-}
-
-// ForgetAddress implements peer.Ensemble.
-func (e *Ensemble) ForgetAddress(id wire.ServerID) {
-	e.o.Network.RemoveServer(id)
-	e.SetPeerWarning(id, health.Reason{}) // warnings about a removed server are obsolete
-}
-
-// WithdrawFromDiscovery implements peer.Ensemble.
-func (e *Ensemble) WithdrawFromDiscovery() { e.send(&duplicateDetected{}) }
-
-// send sends a message to the members actor.
-func (e *Ensemble) send(m any) { e.root.Send(e.members, m) }

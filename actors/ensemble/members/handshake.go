@@ -4,25 +4,20 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"troupe/actors/config"
 	"troupe/actors/ensemble/link"
 	"troupe/actors/ensemble/peer"
 	"troupe/actors/ensemble/reason"
-	"troupe/actors/ensemble/recovery"
 	"troupe/actors/state"
 	"troupe/cluster/handshake"
+	"troupe/cluster/health"
 	"troupe/cluster/node"
 	"troupe/wire"
 	"troupe/wire/peermsg"
 	"troupe/wire/schema"
 )
-
-// hasOnlyImportedData reports whether this server holds only restored or imported data.
-func (e *Ensemble) hasOnlyImportedData() bool {
-	last := recovery.LogEnd(e.data.Log())
-	return last != 0 && last == e.importedZxid
-}
 
 // LinkOptions implements peer.Ensemble.
 func (e *Ensemble) LinkOptions(id wire.ServerID) link.Options {
@@ -98,17 +93,6 @@ func (e *Ensemble) compareSettings(h peermsg.Hello) {
 	e.send(&settingsCompared{h.Server, config.DiffSharedSettings(e.sharedSettings(), h.SharedSettings)})
 }
 
-// ClusterID returns the cluster id that this server announces to its peers. It may differ from the stored id: see
-// node.LocalState.ClusterID.
-func (e *Ensemble) ClusterID() string {
-	log := e.data.Log()
-	f := node.LocalState{LastZxid: recovery.LogEnd(log), StoredClusterID: log.ClusterID()}
-	_, f.CurrentEpoch = log.Epochs()
-	imported, _ := log.ImportStatus()
-	f.SetImported(imported, e.importedZxid)
-	return f.ClusterID()
-}
-
 // admitNonMember checks the handshake of a non-member that asks for a link.
 func (e *Ensemble) admitNonMember(h peermsg.Hello) error {
 	if !e.o.Config.Reconfig {
@@ -139,4 +123,44 @@ func (e *Ensemble) requestLink(id wire.ServerID) { e.root.Send(e.peer, &peer.Lin
 func ownDataError(h peermsg.Hello) error {
 	return fmt.Errorf("server %d %s, and belongs to another ensemble or has run standalone. If it is meant to join, stop it, "+
 		"move everything but myid out of its dataDir and dataLogDir, and start it again", h.Server, link.OwnDataText)
+}
+
+// CheckUnrelatedData implements peer.Ensemble.
+func (e *Ensemble) CheckUnrelatedData(h peermsg.Hello) error {
+	if !node.HaveUnrelatedData(e.ClusterID(), h, e.mayIncludeStandaloneLog) {
+		return nil
+	}
+	return clusterIDMismatch(e.helloIdentity(), h)
+}
+
+// observeHandshake notes whether a peer has come back with an empty disk.
+func (e *Ensemble) observeHandshake(own, peer peermsg.Hello) {
+	e.o.State.Replacements.ObserveHandshake(state.Handshake{Peer: peer.Server, ProcessID: peer.ProcessID,
+		PeerEmpty: peer.StoredData.LastZxid == 0, EnsembleExists: own.ClusterID != "", HasData: own.StoredData.LastZxid != 0})
+}
+
+// clusterIDMismatch explains why two servers with unrelated data reject each other. A serving server is named first, or else
+// the one with the lower id, so that both servers show the same message.
+func clusterIDMismatch(first, second peermsg.Hello) health.Reason {
+	onlySecondServes := first.Leaderless && !second.Leaderless
+	secondWinsTie := first.Leaderless == second.Leaderless && second.Server < first.Server
+	if onlySecondServes || secondWinsTie {
+		first, second = second, first
+	}
+	return reason.ClusterIDMismatch.New(describeHello(first), describeHello(second))
+}
+
+func describeHello(h peermsg.Hello) string {
+	state := "serving with a quorum"
+	written := "at an unknown time"
+	if h.Leaderless {
+		state = "not serving"
+	}
+	if h.StoredData.LastZxid == 0 {
+		return fmt.Sprintf("server %d (%s)", h.Server, state)
+	}
+	if h.StoredData.LastWriteTime != 0 {
+		written = time.UnixMilli(h.StoredData.LastWriteTime).UTC().Format(time.RFC3339)
+	}
+	return fmt.Sprintf("server %d (%s, %d znodes, zxid %v, last write %s)", h.Server, state, h.StoredData.Znodes, h.StoredData.LastZxid, written)
 }

@@ -71,9 +71,6 @@ func (e *Ensemble) Query(ctx context.Context, q node.QueryMember) *peermsg.Split
 	return lineageIn(answer)
 }
 
-// RequestFailures implements state.MemberAddresses.
-func (e *Ensemble) RequestFailures() []string { return e.o.Network.Requests().Failures() }
-
 func (e *Ensemble) probeRequest(own peermsg.SplitBrainInfo) peermsg.NodeInfo {
 	info := peermsg.NodeInfo{ProcessID: e.o.ProcessID}
 	// Send the full NodeInfo, so that an empty server at the address learns of this ensemble.

@@ -1,18 +1,15 @@
 package members
 
 import (
-	"cmp"
 	"context"
 	"slices"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"troupe/actors/ensemble/peerrpc"
 	"troupe/cluster/discovery"
 	"troupe/cluster/membership"
 	"troupe/wire"
-	"troupe/wire/peermsg"
 )
 
 // Members of a self-managed ensemble may change their addresses. While a link is down or an address in the membership
@@ -128,64 +125,6 @@ func (e *Ensemble) needsAddressDiscovery() bool {
 	return own != listed || awaitsName || slices.ContainsFunc(peers, func(p discovery.Peer) bool {
 		return e.lacksLink(p.ID) || p.DialedAddress != p.ConfiguredAddress
 	})
-}
-
-// peers returns the other members, and this server's listed address.
-func (e *Ensemble) peers() (peers []discovery.Peer, listed string) {
-	cfg := e.o.Config
-	network := e.o.Network
-	listed = cfg.Self().FirstQuorumAddress()
-	for _, s := range e.active.Load().Servers {
-		if s.ID == cfg.MyID {
-			listed = s.FirstQuorumAddress()
-		}
-		// Keep a member's multiple addresses: discovery would replace them with a single one.
-		if s.ID == cfg.MyID || len(s.More) > 0 {
-			continue
-		}
-		p := discovery.Peer{ID: s.ID, ConfiguredAddress: membership.QuorumAddress(s.FirstQuorumAddress()), DialedAddress: e.addressOf(s)}
-		if h := network.PeerHello(s.ID); h != nil {
-			p.ProcessID = h.ProcessID
-		}
-		peers = append(peers, p)
-	}
-	return peers, membership.QuorumAddress(listed)
-}
-
-func (e *Ensemble) ownAddress(listed string) string {
-	return membership.QuorumAddress(cmp.Or(e.o.Network.AdvertisedAddress(), listed))
-}
-
-// addressOf returns the address at which a member is now, as far as this server knows.
-func (e *Ensemble) addressOf(s membership.Server) string {
-	if s.ID == e.o.Config.MyID {
-		return e.ownAddress(s.FirstQuorumAddress())
-	}
-	if dialed := e.o.Network.Address(s.ID); dialed != "" && dialed != s.QuorumAddress() {
-		return membership.QuorumAddress(dialed)
-	}
-	return membership.QuorumAddress(s.FirstQuorumAddress())
-}
-
-// addAddresses adds this server's address to its NodeInfo, and the addresses of members that have moved.
-func (e *Ensemble) addAddresses(c *peermsg.NodeInfo) {
-	peers, listed := e.peers()
-	// Cannot fail, because the address has been parsed before.
-	c.ServerLine, _ = e.o.Config.ServerLine(e.ownAddress(listed))
-	for _, p := range peers {
-		if p.DialedAddress != p.ConfiguredAddress {
-			c.ChangedPeerAddresses = append(c.ChangedPeerAddresses, p.DialedAddress)
-		}
-	}
-}
-
-// noteCaller triggers an address discovery round if a member's discovery request shows a new address or process id. The
-// announced address is probed only if the caller has authenticated.
-func (e *Ensemble) noteCaller(own peermsg.NodeInfo, q peerrpc.Caller) {
-	h := addressHint{discovery.AdvertisedAddress(own, q.Info), q.Info.ProcessID, q.Authenticated}
-	if h.address != "" && e.active.Load().Lists(q.Info.ID) {
-		e.send(&callerNoted{q.Info.ID, h})
-	}
 }
 
 // locate probes the seeds and the known addresses, then the addresses that the answers lead to, and dials the members

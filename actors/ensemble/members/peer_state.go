@@ -1,9 +1,9 @@
 package members
 
 import (
+	"fmt"
 	"slices"
 
-	"troupe/actors/state"
 	"troupe/wire"
 	"troupe/wire/peermsg"
 )
@@ -65,17 +65,28 @@ func (e *Ensemble) OthersAreQuorum() bool {
 	return config.Quorum().IsQuorum(linked)
 }
 
-// observeHandshake notes whether a peer has come back with an empty disk.
-func (e *Ensemble) observeHandshake(own, peer peermsg.Hello) {
-	e.o.State.Replacements.ObserveHandshake(state.Handshake{Peer: peer.Server, ProcessID: peer.ProcessID,
-		PeerEmpty: peer.StoredData.LastZxid == 0, EnsembleExists: own.ClusterID != "", HasData: own.StoredData.LastZxid != 0})
+// ClientPorts implements state.MemberAddresses.
+func (e *Ensemble) ClientPorts(id wire.ServerID) string {
+	if id == e.o.Config.MyID {
+		return e.o.Config.ClientPortsSetting().Value
+	}
+	if e.lacksLink(id) {
+		return ""
+	}
+	details, _ := e.o.State.PeerDetails(id)
+	return details.ClientPorts
 }
 
-// observeMembership notes which members are new, or have another address.
-func (e *Ensemble) observeMembership() {
-	addresses := make(map[wire.ServerID]string)
+// RequestFailures implements state.MemberAddresses.
+func (e *Ensemble) RequestFailures() []string { return e.o.Network.Requests().Failures() }
+
+// conversionBlocker returns a reason to block the autopilot while some members still use server.N lines instead of
+// ensemble.servers, or "" if none does. Blocking it lets the operator roll the conversion back.
+func (e *Ensemble) conversionBlocker() string {
 	for _, s := range e.active.Load().Servers {
-		addresses[s.ID] = s.QuorumAddress()
+		if h := e.o.Network.PeerHello(s.ID); h != nil && h.StaticMembership {
+			return fmt.Sprintf("a conversion is in progress: server %d does not use ensemble.servers yet", s.ID)
+		}
 	}
-	e.o.State.Replacements.ObserveMembership(addresses)
+	return ""
 }

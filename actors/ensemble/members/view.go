@@ -2,6 +2,8 @@ package members
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 
 	"troupe/cluster/handshake"
 	"troupe/cluster/membership"
@@ -9,6 +11,7 @@ import (
 	"troupe/persistence"
 	"troupe/persistence/metadata"
 	"troupe/wire"
+	"troupe/wire/peermsg"
 )
 
 // loadMembership puts the recovered membership in effect.
@@ -105,3 +108,37 @@ func (e *Ensemble) ActiveMembership() membership.Membership { return e.active.Lo
 
 // HasAddress implements peer.Ensemble.
 func (e *Ensemble) HasAddress(id wire.ServerID) bool { return e.active.Load().Lists(id) }
+
+// Listings implements leader.AddressBook. A peer's listing is that of its handshake.
+func (e *Ensemble) Listings() membership.Listings {
+	all := membership.Listings{e.o.Config.MyID: e.active.Load().Membership}
+	for _, h := range e.o.Network.PeerHellos() {
+		if h.SplitBrainInfo != nil {
+			all[h.Server] = listingOf(h.SplitBrainInfo)
+		}
+	}
+	return all
+}
+
+// observeMembership notes which members are new, or have another address.
+func (e *Ensemble) observeMembership() {
+	addresses := make(map[wire.ServerID]string)
+	for _, s := range e.active.Load().Servers {
+		addresses[s.ID] = s.QuorumAddress()
+	}
+	e.o.State.Replacements.ObserveMembership(addresses)
+}
+
+// listingOf returns the addresses at which a peer dials the members.
+func listingOf(l *peermsg.SplitBrainInfo) (listing membership.Membership) {
+	ids := slices.Sorted(maps.Keys(l.CommittedAddresses))
+	if len(ids) != len(l.Members) { // release 0.2.0 sends no ids
+		return listing
+	}
+	for i, id := range ids {
+		if s, ok := serverAt(id, l.Members[i]); ok {
+			listing.Servers = append(listing.Servers, s)
+		}
+	}
+	return listing
+}

@@ -1,0 +1,68 @@
+package members
+
+import (
+	"troupe/actors/ensemble/recovery"
+	"troupe/cluster/node"
+	"troupe/persistence/metadata"
+	"troupe/wire"
+	"troupe/wire/peermsg"
+	"troupe/wire/schema"
+)
+
+// restoreOrigin identifies the backup restore that this server's data descends from.
+type restoreOrigin struct {
+	point    peermsg.RestorePoint
+	replaced []string // ids of the ensembles whose data a restore has replaced here
+}
+
+// loadRestored reads which backup the data descend from, and which ensembles the restore has replaced.
+func (e *Ensemble) loadRestored() error {
+	record, err := metadata.LoadRestoreRecord(e.o.Config.DataDir, e.o.Persistence.Files)
+	if err != nil {
+		return err
+	}
+	replaced, err := metadata.RetiredClusterIDs(e.o.Config.DataDir, e.o.Persistence.Files)
+	e.restored = restoreOrigin{record.RestorePoint, replaced}
+	return err
+}
+
+// ClusterID returns the cluster id that this server announces to its peers. It may differ from the stored id: see
+// node.LocalState.ClusterID.
+func (e *Ensemble) ClusterID() string {
+	log := e.data.Log()
+	f := node.LocalState{LastZxid: recovery.LogEnd(log), StoredClusterID: log.ClusterID()}
+	_, f.CurrentEpoch = log.Epochs()
+	imported, _ := log.ImportStatus()
+	f.SetImported(imported, e.importedZxid)
+	return f.ClusterID()
+}
+
+// hasOnlyImportedData reports whether this server holds only restored or imported data.
+func (e *Ensemble) hasOnlyImportedData() bool {
+	last := recovery.LogEnd(e.data.Log())
+	return last != 0 && last == e.importedZxid
+}
+
+// dataSummary returns the cluster id, last zxid, znode count and last write time that this server announces in its
+// handshake. The summary is empty if the log is empty or not intact.
+func (e *Ensemble) dataSummary() peermsg.DataSummary {
+	log := e.data.Log()
+	last := recovery.LogEnd(log)
+	if last == 0 || !log.IsIntact() {
+		return peermsg.DataSummary{}
+	}
+	h := peermsg.DataSummary{ClusterID: log.ClusterID(), LastZxid: last, Znodes: uint64(max(0, e.o.State.Znodes.Load()))}
+	_ = log.Scan(last, func(entry schema.Entry) error { // fails if the record was trimmed; the time then stays unknown
+		r, err := recovery.DecodeRecord(entry)
+		if err == nil {
+			h.LastWriteTime = r.Time
+		}
+		return err
+	})
+	return h
+}
+
+func (e *Ensemble) mayIncludeStandaloneLog(last wire.Zxid) bool {
+	ends, err := e.data.Log().LastZxidPerEpoch(0)
+	return err != nil || node.MayIncludeStandaloneLog(e.data.Log().TrimmedZxid(), ends, last) // on a read error, leave the check to the leader
+}
