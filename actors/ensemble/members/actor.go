@@ -37,7 +37,7 @@ type (
 	Removed struct{}
 )
 
-// Messages from Ensemble's methods, and from the actor's own goroutines and timers.
+// Messages from Ensemble's parts, and from the actor's own goroutines and timers.
 type (
 	// peerActorStarted says that the peer actor runs.
 	peerActorStarted struct{}
@@ -187,8 +187,15 @@ func (a *membersActor) logDifferences(m *settingsCompared) {
 	a.loggedDifferences[m.peer] = text
 }
 
+// actorRefs lets the parts of an Ensemble reach the actors. Spawn and Connect fill it in.
+type actorRefs struct {
+	root          *actor.RootContext
+	members, peer *actor.PID
+	diskUsers     *sync.WaitGroup // goroutines that must end before the data files close
+}
+
 // send sends a message to the members actor.
-func (e *Ensemble) send(m any) { e.root.Send(e.members, m) }
+func (r *actorRefs) send(m any) { r.root.Send(r.members, m) }
 
 // publishedState is the part of the members actor's state that other goroutines read.
 type publishedState struct {

@@ -37,21 +37,21 @@ type addressProof struct {
 }
 
 // Reaches implements leader.AddressBook.
-func (e *Ensemble) Reaches(ctx context.Context, s membership.Server) error {
-	claim := provenAddress{s.QuorumAddress(), e.o.ProcessID}
-	if h := e.o.Network.PeerHello(s.ID); h != nil {
+func (b *addressBook) Reaches(ctx context.Context, s membership.Server) error {
+	claim := provenAddress{s.QuorumAddress(), b.o.ProcessID}
+	if h := b.o.Network.PeerHello(s.ID); h != nil {
 		claim.process = h.ProcessID
 	}
-	return e.proofs.result(ctx, claim, e.prove)
+	return b.proofs.result(ctx, claim, b.prove)
 }
 
-func (e *Ensemble) prove(claim provenAddress) (err error) {
-	query := peermsg.NodeInfo{ProcessID: e.o.ProcessID, SplitBrainInfo: &peermsg.SplitBrainInfo{Server: wire.Nobody}}
+func (b *addressBook) prove(claim provenAddress) (err error) {
+	query := peermsg.NodeInfo{ProcessID: b.o.ProcessID, SplitBrainInfo: &peermsg.SplitBrainInfo{Server: wire.Nobody}}
 	addresses := strings.Split(claim.address, "|")
 	for _, address := range addresses {
 		ctx, cancel := context.WithTimeout(context.Background(), proofTimeout/time.Duration(len(addresses)))
 		var answer peermsg.NodeInfo
-		answer, err = e.o.Network.Requests().Probe(ctx, address, query)
+		answer, err = b.o.Network.Requests().Probe(ctx, address, query)
 		cancel()
 		if err == nil && answer.ProcessID == claim.process {
 			return nil

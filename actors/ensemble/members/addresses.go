@@ -15,6 +15,15 @@ import (
 	"troupe/wire/peermsg"
 )
 
+// addressBook knows where the members are, which need not be where the membership lists them.
+type addressBook struct {
+	o        Options
+	view     *activeView
+	warnings *peerWarnings
+
+	proofs addressProofs
+}
+
 // serverAt returns the partial line of a server at the host:port that a peer has sent.
 func serverAt(id wire.ServerID, address string) (s membership.Server, ok bool) {
 	host, port, err := net.SplitHostPort(address)
@@ -30,42 +39,42 @@ func serverAt(id wire.ServerID, address string) (s membership.Server, ok bool) {
 }
 
 // Corrected implements leader.AddressBook.
-func (e *Ensemble) Corrected() (list membership.Membership, version wire.Zxid, due bool) {
-	active := e.active.Load()
+func (b *addressBook) Corrected() (list membership.Membership, version wire.Zxid, due bool) {
+	active := b.view.active.Load()
 	for _, s := range active.Logged.Servers {
 		if !active.Logged.IsUnreachableWildcard(s) {
 			continue
 		}
-		own := e.o.Config.Self().FirstQuorumAddress()
-		if s.ID != e.o.Config.MyID {
-			h := e.o.Network.PeerHello(s.ID)
+		own := b.o.Config.Self().FirstQuorumAddress()
+		if s.ID != b.o.Config.MyID {
+			h := b.o.Network.PeerHello(s.ID)
 			if h == nil {
 				continue
 			}
 			own = h.Address
 		}
 		line, ok := serverAt(s.ID, own)
-		due = due || ok && e.Listings().Dials(line)
+		due = due || ok && b.view.Listings().Dials(line)
 	}
 	return active.Membership, active.Version, due
 }
 
 // OwnHost implements state.MemberAddresses.
-func (e *Ensemble) OwnHost() string {
-	own, _ := e.active.Load().Server(e.o.Config.MyID)
+func (b *addressBook) OwnHost() string {
+	own, _ := b.view.active.Load().Server(b.o.Config.MyID)
 	if own.HasWildcard() {
-		own, _ = e.Listings().Correction(own)
+		own, _ = b.view.Listings().Correction(own)
 	}
 	return own.Host
 }
 
 // AddressFaults implements state.MemberAddresses.
-func (e *Ensemble) AddressFaults() []health.AddressFault {
-	view := e.active.Load()
+func (b *addressBook) AddressFaults() []health.AddressFault {
+	view := b.view.active.Load()
 	if view.Source != membership.FromLog {
 		return nil
 	}
-	return addressFaults(view.Logged, e.Listings())
+	return addressFaults(view.Logged, b.view.Listings())
 }
 
 // addressFaults returns the members that a stored membership lists at a wildcard or on loopback, although they are on
@@ -85,14 +94,14 @@ func addressFaults(stored membership.Membership, listings membership.Listings) (
 }
 
 // SetNonMemberAddress implements peer.Ensemble.
-func (e *Ensemble) SetNonMemberAddress(id wire.ServerID, address string) {
-	e.o.Network.SetPeerAddress(id, address)
+func (b *addressBook) SetNonMemberAddress(id wire.ServerID, address string) {
+	b.o.Network.SetPeerAddress(id, address)
 }
 
 // UnreachableReason implements peer.Ensemble.
-func (e *Ensemble) UnreachableReason(id wire.ServerID) string {
-	active := e.active.Load()
-	why := e.o.Network.LastError(id)
+func (b *addressBook) UnreachableReason(id wire.ServerID) string {
+	active := b.view.active.Load()
+	why := b.o.Network.LastError(id)
 	if s, _ := active.Server(id); why != "" && active.Source == membership.FromLog && active.IsUnreachableWildcard(s) {
 		return reason.PeerUnreachable.Format(id, fmt.Sprintf("the stored membership lists it at the wildcard %s; "+
 			"put its real address into the line server.%d of this server's configuration, and restart this server", s.QuorumAddress(), id))
@@ -101,17 +110,17 @@ func (e *Ensemble) UnreachableReason(id wire.ServerID) string {
 }
 
 // ForgetAddress implements peer.Ensemble.
-func (e *Ensemble) ForgetAddress(id wire.ServerID) {
-	e.o.Network.RemoveServer(id)
-	e.SetPeerWarning(id, health.Reason{}) // warnings about a removed server are obsolete
+func (b *addressBook) ForgetAddress(id wire.ServerID) {
+	b.o.Network.RemoveServer(id)
+	b.warnings.SetPeerWarning(id, health.Reason{}) // warnings about a removed server are obsolete
 }
 
 // peers returns the other members, and this server's listed address.
-func (e *Ensemble) peers() (peers []discovery.Peer, listed string) {
-	cfg := e.o.Config
-	network := e.o.Network
+func (b *addressBook) peers() (peers []discovery.Peer, listed string) {
+	cfg := b.o.Config
+	network := b.o.Network
 	listed = cfg.Self().FirstQuorumAddress()
-	for _, s := range e.active.Load().Servers {
+	for _, s := range b.view.active.Load().Servers {
 		if s.ID == cfg.MyID {
 			listed = s.FirstQuorumAddress()
 		}
@@ -119,7 +128,7 @@ func (e *Ensemble) peers() (peers []discovery.Peer, listed string) {
 		if s.ID == cfg.MyID || len(s.More) > 0 {
 			continue
 		}
-		p := discovery.Peer{ID: s.ID, ConfiguredAddress: membership.QuorumAddress(s.FirstQuorumAddress()), DialedAddress: e.addressOf(s)}
+		p := discovery.Peer{ID: s.ID, ConfiguredAddress: membership.QuorumAddress(s.FirstQuorumAddress()), DialedAddress: b.addressOf(s)}
 		if h := network.PeerHello(s.ID); h != nil {
 			p.ProcessID = h.ProcessID
 		}
@@ -128,26 +137,26 @@ func (e *Ensemble) peers() (peers []discovery.Peer, listed string) {
 	return peers, membership.QuorumAddress(listed)
 }
 
-func (e *Ensemble) ownAddress(listed string) string {
-	return membership.QuorumAddress(cmp.Or(e.o.Network.AdvertisedAddress(), listed))
+func (b *addressBook) ownAddress(listed string) string {
+	return membership.QuorumAddress(cmp.Or(b.o.Network.AdvertisedAddress(), listed))
 }
 
 // addressOf returns the address at which a member is now, as far as this server knows.
-func (e *Ensemble) addressOf(s membership.Server) string {
-	if s.ID == e.o.Config.MyID {
-		return e.ownAddress(s.FirstQuorumAddress())
+func (b *addressBook) addressOf(s membership.Server) string {
+	if s.ID == b.o.Config.MyID {
+		return b.ownAddress(s.FirstQuorumAddress())
 	}
-	if dialed := e.o.Network.Address(s.ID); dialed != "" && dialed != s.QuorumAddress() {
+	if dialed := b.o.Network.Address(s.ID); dialed != "" && dialed != s.QuorumAddress() {
 		return membership.QuorumAddress(dialed)
 	}
 	return membership.QuorumAddress(s.FirstQuorumAddress())
 }
 
 // addAddresses adds this server's address to its NodeInfo, and the addresses of members that have moved.
-func (e *Ensemble) addAddresses(c *peermsg.NodeInfo) {
-	peers, listed := e.peers()
+func (b *addressBook) addAddresses(c *peermsg.NodeInfo) {
+	peers, listed := b.peers()
 	// Cannot fail, because the address has been parsed before.
-	c.ServerLine, _ = e.o.Config.ServerLine(e.ownAddress(listed))
+	c.ServerLine, _ = b.o.Config.ServerLine(b.ownAddress(listed))
 	for _, p := range peers {
 		if p.DialedAddress != p.ConfiguredAddress {
 			c.ChangedPeerAddresses = append(c.ChangedPeerAddresses, p.DialedAddress)
@@ -156,9 +165,9 @@ func (e *Ensemble) addAddresses(c *peermsg.NodeInfo) {
 }
 
 // leaderAddress returns the leader's address, "" if there is none.
-func (e *Ensemble) leaderAddress() string {
-	if s, listed := e.active.Load().Server(wire.ServerID(e.o.State.Leader.Load())); listed && e.o.State.Role() != state.RoleNone {
-		return e.addressOf(s)
+func (b *addressBook) leaderAddress() string {
+	if s, listed := b.view.active.Load().Server(wire.ServerID(b.o.State.Leader.Load())); listed && b.o.State.Role() != state.RoleNone {
+		return b.addressOf(s)
 	}
 	return ""
 }

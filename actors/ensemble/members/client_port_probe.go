@@ -25,25 +25,31 @@ import (
 // clientProbeStepTimeout is the timeout of each step of a client port probe.
 const clientProbeStepTimeout = time.Second
 
+// clientPortProber asks the client ports of a member that does not answer on its quorum port.
+type clientPortProber struct {
+	o    Options
+	view *activeView
+}
+
 // PeerHasData implements peer.Ensemble.
-func (e *Ensemble) PeerHasData(ctx context.Context, id wire.ServerID) (hasData, standalone bool) {
-	a, hasData := e.probeClientPorts(ctx, id)
+func (p *clientPortProber) PeerHasData(ctx context.Context, id wire.ServerID) (hasData, standalone bool) {
+	a, hasData := p.probeClientPorts(ctx, id)
 	return hasData, hasData && !a.foundMember
 }
 
 // RunsStandalone implements peer.Ensemble.
-func (e *Ensemble) RunsStandalone(ctx context.Context, id wire.ServerID) bool {
-	a, _ := e.probeClientPorts(ctx, id)
+func (p *clientPortProber) RunsStandalone(ctx context.Context, id wire.ServerID) bool {
+	a, _ := p.probeClientPorts(ctx, id)
 	return a.standalone
 }
 
 // probeClientPorts probes a server's client ports, and stops at the first that shows data.
-func (e *Ensemble) probeClientPorts(ctx context.Context, id wire.ServerID) (a clientProbe, hasData bool) {
-	s, listed := e.active.Load().Server(id)
+func (p *clientPortProber) probeClientPorts(ctx context.Context, id wire.ServerID) (a clientProbe, hasData bool) {
+	s, listed := p.view.active.Load().Server(id)
 	if !listed {
 		return a, false
 	}
-	cfg := e.o.Config
+	cfg := p.o.Config
 	plain := s.ClientPort
 	secure := s.SecurePort
 	if plain == 0 && secure == 0 { // the peer's client ports are unknown, so assume that they equal this server's
@@ -51,7 +57,7 @@ func (e *Ensemble) probeClientPorts(ctx context.Context, id wire.ServerID) (a cl
 		secure = cfg.Secure.Port
 	}
 	a.ownPorts = []int{cfg.ClientPort, cfg.Secure.Port}
-	a.resolver = e.o.Network.Resolver()
+	a.resolver = p.o.Network.Resolver()
 	if keys, err := cfg.Secure.Stores().ForDialing().Key.Keys(); err == nil { // without keys, servers that require a client certificate cannot be probed
 		a.certificates = keys
 	}

@@ -15,43 +15,51 @@ type restoreOrigin struct {
 	replaced []string // ids of the ensembles whose data a restore has replaced here
 }
 
+// dataIdentity says which data this server has, and where they come from.
+type dataIdentity struct {
+	o            Options
+	data         *recovery.Data
+	restored     restoreOrigin
+	importedZxid wire.Zxid // last zxid of the imported data; 0 if nothing was imported
+}
+
 // loadRestored reads which backup the data descend from, and which ensembles the restore has replaced.
-func (e *Ensemble) loadRestored() error {
-	record, err := metadata.LoadRestoreRecord(e.o.Config.DataDir, e.o.Persistence.Files)
+func (d *dataIdentity) loadRestored() error {
+	record, err := metadata.LoadRestoreRecord(d.o.Config.DataDir, d.o.Persistence.Files)
 	if err != nil {
 		return err
 	}
-	replaced, err := metadata.RetiredClusterIDs(e.o.Config.DataDir, e.o.Persistence.Files)
-	e.restored = restoreOrigin{record.RestorePoint, replaced}
+	replaced, err := metadata.RetiredClusterIDs(d.o.Config.DataDir, d.o.Persistence.Files)
+	d.restored = restoreOrigin{record.RestorePoint, replaced}
 	return err
 }
 
 // ClusterID returns the cluster id that this server announces to its peers. It may differ from the stored id: see
 // node.LocalState.ClusterID.
-func (e *Ensemble) ClusterID() string {
-	log := e.data.Log()
+func (d *dataIdentity) ClusterID() string {
+	log := d.data.Log()
 	f := node.LocalState{LastZxid: recovery.LogEnd(log), StoredClusterID: log.ClusterID()}
 	_, f.CurrentEpoch = log.Epochs()
 	imported, _ := log.ImportStatus()
-	f.SetImported(imported, e.importedZxid)
+	f.SetImported(imported, d.importedZxid)
 	return f.ClusterID()
 }
 
 // hasOnlyImportedData reports whether this server holds only restored or imported data.
-func (e *Ensemble) hasOnlyImportedData() bool {
-	last := recovery.LogEnd(e.data.Log())
-	return last != 0 && last == e.importedZxid
+func (d *dataIdentity) hasOnlyImportedData() bool {
+	last := recovery.LogEnd(d.data.Log())
+	return last != 0 && last == d.importedZxid
 }
 
 // dataSummary returns the cluster id, last zxid, znode count and last write time that this server announces in its
 // handshake. The summary is empty if the log is empty or not intact.
-func (e *Ensemble) dataSummary() peermsg.DataSummary {
-	log := e.data.Log()
+func (d *dataIdentity) dataSummary() peermsg.DataSummary {
+	log := d.data.Log()
 	last := recovery.LogEnd(log)
 	if last == 0 || !log.IsIntact() {
 		return peermsg.DataSummary{}
 	}
-	h := peermsg.DataSummary{ClusterID: log.ClusterID(), LastZxid: last, Znodes: uint64(max(0, e.o.State.Znodes.Load()))}
+	h := peermsg.DataSummary{ClusterID: log.ClusterID(), LastZxid: last, Znodes: uint64(max(0, d.o.State.Znodes.Load()))}
 	_ = log.Scan(last, func(entry schema.Entry) error { // fails if the record was trimmed; the time then stays unknown
 		r, err := recovery.DecodeRecord(entry)
 		if err == nil {
@@ -62,7 +70,7 @@ func (e *Ensemble) dataSummary() peermsg.DataSummary {
 	return h
 }
 
-func (e *Ensemble) mayIncludeStandaloneLog(last wire.Zxid) bool {
-	ends, err := e.data.Log().LastZxidPerEpoch(0)
-	return err != nil || node.MayIncludeStandaloneLog(e.data.Log().TrimmedZxid(), ends, last) // on a read error, leave the check to the leader
+func (d *dataIdentity) mayIncludeStandaloneLog(last wire.Zxid) bool {
+	ends, err := d.data.Log().LastZxidPerEpoch(0)
+	return err != nil || node.MayIncludeStandaloneLog(d.data.Log().TrimmedZxid(), ends, last) // on a read error, leave the check to the leader
 }

@@ -6,6 +6,7 @@ import (
 	"net"
 	"net/netip"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"troupe/actors/ensemble/leader"
@@ -22,41 +23,53 @@ import (
 // requestTimeout is the timeout of a membership request to the leader.
 const requestTimeout = 2 * time.Second
 
+// discoveryEndpoint answers discovery requests, and takes membership requests to the leader.
+type discoveryEndpoint struct {
+	o         Options
+	actors    *actorRefs
+	file      *memberFile
+	identity  *dataIdentity
+	view      *activeView
+	addresses *addressBook
+
+	published atomic.Pointer[publishedState] // written by the members actor
+}
+
 // answerDiscovery answers a discovery request, which may carry a membership request.
-func (e *Ensemble) answerDiscovery(ctx context.Context, q peerrpc.Caller) peermsg.NodeInfo {
-	c := e.nodeInfo()
-	e.noteCaller(c, q)
+func (d *discoveryEndpoint) answerDiscovery(ctx context.Context, q peerrpc.Caller) peermsg.NodeInfo {
+	c := d.nodeInfo()
+	d.noteCaller(c, q)
 	if q.Info.Request != "" && q.Info.ProcessID != c.ProcessID {
-		c.AssignedID, c.PendingReason = e.handleRequest(ctx, q)
-		c.Membership = e.active.Load().String()
+		c.AssignedID, c.PendingReason = d.handleRequest(ctx, q)
+		c.Membership = d.view.active.Load().String()
 	}
 	return c
 }
 
 // nodeInfo returns this server's discovery response.
-func (e *Ensemble) nodeInfo() peermsg.NodeInfo {
-	state := e.published.Load()
+func (d *discoveryEndpoint) nodeInfo() peermsg.NodeInfo {
+	state := d.published.Load()
 	c := peermsg.NodeInfo{
-		ProcessID: e.o.ProcessID, IsMember: !state.withdrawn, ID: e.o.Config.MyID, ClusterID: e.data.Log().ClusterID(),
-		Membership: e.active.Load().String(), InitialCluster: e.stored.InitialCluster, Leader: e.leaderAddress(),
-		DataImported: e.hasOnlyImportedData(), Restore: e.restored.point, Request: state.request,
+		ProcessID: d.o.ProcessID, IsMember: !state.withdrawn, ID: d.o.Config.MyID, ClusterID: d.identity.data.Log().ClusterID(),
+		Membership: d.view.active.Load().String(), InitialCluster: d.file.stored.InitialCluster, Leader: d.addresses.leaderAddress(),
+		DataImported: d.identity.hasOnlyImportedData(), Restore: d.identity.restored.point, Request: state.request,
 	}
-	e.addAddresses(&c)
+	d.addresses.addAddresses(&c)
 	return c
 }
 
 // handleRequest verifies another server's membership request and submits it.
-func (e *Ensemble) handleRequest(ctx context.Context, q peerrpc.Caller) (wire.ServerID, string) {
-	if err := e.verifyRequest(ctx, q); err != nil {
+func (d *discoveryEndpoint) handleRequest(ctx context.Context, q peerrpc.Caller) (wire.ServerID, string) {
+	if err := d.verifyRequest(ctx, q); err != nil {
 		return 0, err.Error()
 	}
-	return e.submitRequest(membership.Request{Kind: q.Info.Request, DiskID: q.Info.DiskID, ServerLine: q.Info.ServerLine, ID: q.Info.ID})
+	return d.submitRequest(membership.Request{Kind: q.Info.Request, DiskID: q.Info.DiskID, ServerLine: q.Info.ServerLine, ID: q.Info.ID})
 }
 
 // submitRequest submits a membership request to this server's leader role. It returns the server's id once the request is done,
 // and otherwise why it is not.
-func (e *Ensemble) submitRequest(q membership.Request) (wire.ServerID, string) {
-	answer, err := e.root.RequestFuture(e.peer, &leader.MembershipRequest{Request: q}, requestTimeout).Result()
+func (d *discoveryEndpoint) submitRequest(q membership.Request) (wire.ServerID, string) {
+	answer, err := d.actors.root.RequestFuture(d.actors.peer, &leader.MembershipRequest{Request: q}, requestTimeout).Result()
 	if err != nil {
 		return 0, "the leader does not answer"
 	}
@@ -69,29 +82,29 @@ func (e *Ensemble) submitRequest(q membership.Request) (wire.ServerID, string) {
 
 // verifyRequest verifies a membership request by calling back: the same process must answer at the requester's address, with
 // the same request. An unauthenticated server may join only from an address in ensemble.servers.
-func (e *Ensemble) verifyRequest(ctx context.Context, q peerrpc.Caller) error {
+func (d *discoveryEndpoint) verifyRequest(ctx context.Context, q peerrpc.Caller) error {
 	address := membership.QuorumAddress(q.Info.ServerLine)
 	if q.Info.Request != peermsg.RequestJoin {
-		requester, listed := e.active.Load().Server(q.Info.ID)
+		requester, listed := d.view.active.Load().Server(q.Info.ID)
 		if !listed {
 			return nil // the requester is no longer a member, so its request changes nothing
 		}
-		address = e.addressOf(requester)
+		address = d.addresses.addressOf(requester)
 	} else if l, err := membership.ParseServers("server.1=" + q.Info.ServerLine); err != nil {
 		return fmt.Errorf("the server's address cannot be parsed: %w", err)
 	} else if len(l) != 1 {
 		return fmt.Errorf("the server's address has %d server lines; want 1", len(l))
 	}
-	question := e.nodeInfo()
+	question := d.nodeInfo()
 	question.Request = "" // clear the request, or the two servers would call each other back forever
-	back, err := e.o.Network.Requests().Discover(ctx, address, question)
+	back, err := d.o.Network.Requests().Discover(ctx, address, question)
 	switch {
 	case err != nil:
 		return fmt.Errorf("the leader cannot reach this server at %s: %w", address, err)
 	case back.ProcessID != q.Info.ProcessID || back.Request != q.Info.Request:
 		return fmt.Errorf("the leader connected to this server's advertised address %s, but another server answered: "+
 			"set ensemble.address to an address that reaches this server", address)
-	case !q.Authenticated && q.Info.Request == peermsg.RequestJoin && !e.isSeed(ctx, address):
+	case !q.Authenticated && q.Info.Request == peermsg.RequestJoin && !d.isSeed(ctx, address):
 		return fmt.Errorf("%s is not among the addresses of ensemble.servers: add it, or set a quorumSecret; "+
 			"without a secret, only listed addresses may join", address)
 	}
@@ -99,20 +112,20 @@ func (e *Ensemble) verifyRequest(ctx context.Context, q peerrpc.Caller) error {
 }
 
 // isSeed reports whether all IP addresses of an address's host are among those of ensemble.servers.
-func (e *Ensemble) isSeed(ctx context.Context, address string) bool {
-	known, err := e.o.resolveSeeds(ctx)
+func (d *discoveryEndpoint) isSeed(ctx context.Context, address string) bool {
+	known, err := d.o.resolveSeeds(ctx)
 	if err != nil {
 		return false
 	}
-	its := e.ips(ctx, address)
-	all := e.ips(ctx, known...)
+	its := d.ips(ctx, address)
+	all := d.ips(ctx, known...)
 	return len(its) > 0 && !slices.ContainsFunc(its, func(ip netip.Addr) bool { return !slices.Contains(all, ip) })
 }
 
-func (e *Ensemble) ips(ctx context.Context, addresses ...string) (all []netip.Addr) {
+func (d *discoveryEndpoint) ips(ctx context.Context, addresses ...string) (all []netip.Addr) {
 	for _, address := range addresses {
 		if host, _, err := net.SplitHostPort(address); err == nil {
-			found, _ := e.o.Network.Resolver().LookupHost(ctx, host) // a failed lookup yields no addresses, and so authorizes nothing
+			found, _ := d.o.Network.Resolver().LookupHost(ctx, host) // a failed lookup yields no addresses, and so authorizes nothing
 			all = append(all, found...)
 		}
 	}
@@ -121,12 +134,12 @@ func (e *Ensemble) ips(ctx context.Context, addresses ...string) (all []netip.Ad
 
 // noteCaller triggers an address discovery round if a member's discovery request shows a new address or process id. The
 // announced address is probed only if the caller has authenticated.
-func (e *Ensemble) noteCaller(own peermsg.NodeInfo, q peerrpc.Caller) {
+func (d *discoveryEndpoint) noteCaller(own peermsg.NodeInfo, q peerrpc.Caller) {
 	h := addressHint{discovery.AdvertisedAddress(own, q.Info), q.Info.ProcessID, q.Authenticated}
-	if h.address != "" && e.active.Load().Lists(q.Info.ID) {
-		e.send(&callerNoted{q.Info.ID, h})
+	if h.address != "" && d.view.active.Load().Lists(q.Info.ID) {
+		d.actors.send(&callerNoted{q.Info.ID, h})
 	}
 }
 
 // WithdrawFromDiscovery implements peer.Ensemble.
-func (e *Ensemble) WithdrawFromDiscovery() { e.send(&duplicateDetected{}) }
+func (d *discoveryEndpoint) WithdrawFromDiscovery() { d.actors.send(&duplicateDetected{}) }

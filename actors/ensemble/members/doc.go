@@ -11,5 +11,5 @@
 //     writes to the metadata files.
 //
 //     replica --RoleServing, Request--> members --Removed--> replica
-//     peer, links --changes and observations, through Ensemble's methods--> members
+//     peer, links --changes and observations, through Ensemble's parts--> members
 package members

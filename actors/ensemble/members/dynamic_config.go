@@ -23,8 +23,8 @@ func (a *membersActor) storeDynamicConfig() {
 // writeDynamicConfig writes a membership to zoo.cfg.dynamic.<version>, as Apache ZooKeeper does, and also to the file named by
 // dynamicConfigFile. Apache ZooKeeper instead rewrites zoo.cfg to point to the versioned file. Either way, scripts that
 // follow dynamicConfigFile find the current membership, but here zoo.cfg stays untouched. Failures are only logged.
-func (e *Ensemble) writeDynamicConfig(active *membership.View) {
-	cfg := e.o.Config
+func (v *activeView) writeDynamicConfig(active *membership.View) {
+	cfg := v.o.Config
 	version := active.Version
 	if cfg.VersionedList == "" || version == 0 {
 		return
@@ -32,34 +32,34 @@ func (e *Ensemble) writeDynamicConfig(active *membership.View) {
 	name := fmt.Sprintf("%s.%x", cfg.VersionedList, uint64(version))
 	if _, err := os.Stat(name); err != nil {
 		if err := writeConfigFile(name, dynamicFileText(active.AsStored()), 0o644); err != nil {
-			e.o.Log.Warn().Str("code", "dynamic_config_not_written").Err(err).
+			v.o.Log.Warn().Str("code", "dynamic_config_not_written").Err(err).
 				Msg("the new membership is active, but its dynamic configuration file could not be written")
 		}
 	}
-	own := *e.ownLine.Load()
-	if cfg.DynamicFile == "" || e.active.Load().Version != version { // a later membership is about to be written
+	own := *v.ownLine.Load()
+	if cfg.DynamicFile == "" || v.active.Load().Version != version { // a later membership is about to be written
 		return
 	}
 	if err := updateDynamicFile(cfg, active.WithServer(own)); err != nil {
-		e.o.Log.Warn().Str("code", "dynamic_config_not_written").Err(err).Str("file", cfg.DynamicFile).
+		v.o.Log.Warn().Str("code", "dynamic_config_not_written").Err(err).Str("file", cfg.DynamicFile).
 			Msg("the new membership is active, but dynamicConfigFile could not be updated; probes that read it see the old membership")
 	}
 }
 
 // ownLineIn returns this server's line for its dynamicConfigFile, in a membership that is about to take effect.
-func (e *Ensemble) ownLineIn(next membership.Membership) membership.Server {
-	cfg := e.o.Config
+func (v *activeView) ownLineIn(next membership.Membership) membership.Server {
+	cfg := v.o.Config
 	if cfg.DynamicFile == "" {
 		return cfg.Self()
 	}
-	previous := e.active.Load()
+	previous := v.active.Load()
 	if previous == nil {
 		return next.OwnLine(startingLine(cfg, next), membership.Server{})
 	}
-	own := *e.ownLine.Load()
+	own := *v.ownLine.Load()
 	known, _ := previous.Logged.Server(cfg.MyID)
 	if previous.Version == 0 {
-		known = e.Listings().KnownLine(own, next)
+		known = v.Listings().KnownLine(own, next)
 	}
 	return next.OwnLine(own, known)
 }

@@ -1,10 +1,6 @@
 package members
 
 import (
-	"sync"
-	"sync/atomic"
-
-	"github.com/asynkron/protoactor-go/actor"
 	"github.com/rs/zerolog"
 
 	"troupe/actors/config"
@@ -16,8 +12,6 @@ import (
 	"troupe/cluster/membership"
 	"troupe/persistence"
 	"troupe/persistence/metadata"
-	"troupe/wire"
-	"troupe/wire/peermsg"
 )
 
 // Options configure an Ensemble, or a Bootstrap.
@@ -34,37 +28,53 @@ type Options struct {
 	HasClientWrites func() bool
 }
 
-// Ensemble implements peer.Ensemble. The membership comes from the configuration file until the first dynamic
-// reconfiguration, and from the tree after that. Once Connect has returned, any goroutine may call its methods.
+// Ensemble joins the parts that together implement peer.Ensemble, leader.AddressBook and state.MemberAddresses. Each part
+// has one job, and uses only parts that precede it here. Once Connect has returned, any goroutine may call the methods.
 type Ensemble struct {
-	o        Options
-	data     *recovery.Data
-	stored   metadata.Membership // the membership file, as of startup
-	restored restoreOrigin
-	// sharedSettings returns the settings that a handshake compares.
-	sharedSettings func() []peermsg.Setting
+	o Options
+	actorRefs
+	memberFile
+	dataIdentity
+	activeView
+	peerWarnings
+	linkedPeers
+	addressBook
+	handshaker
+	discoveryEndpoint
+	lineageProber
+	addressFinder
+	clientPortProber
+	lostWritesReports
+}
 
-	// These fields are set by Spawn and Connect.
-	root          *actor.RootContext
-	members, peer *actor.PID
-	diskUsers     *sync.WaitGroup // goroutines that must end before the data files close
-	importedZxid  wire.Zxid       // last zxid of the imported data; 0 if nothing was imported
-
-	active     atomic.Pointer[membership.View]   // written by the peer actor
-	ownLine    atomic.Pointer[membership.Server] // for the dynamicConfigFile; it has the addresses on which the server listens
-	admission  membership.Admission
-	published  atomic.Pointer[publishedState] // written by the members actor
-	lostWrites lostWritesLocks
-	proofs     addressProofs
+func newEnsemble(o Options, data *recovery.Data) *Ensemble {
+	e := &Ensemble{o: o}
+	e.memberFile = memberFile{o: o}
+	e.dataIdentity = dataIdentity{o: o, data: data, importedZxid: data.ImportedZxid}
+	e.activeView = activeView{o: o, actors: &e.actorRefs}
+	e.peerWarnings = peerWarnings{o: o, actors: &e.actorRefs}
+	e.linkedPeers = linkedPeers{o: o, view: &e.activeView}
+	e.addressBook = addressBook{o: o, view: &e.activeView, warnings: &e.peerWarnings}
+	e.handshaker = handshaker{o: o, actors: &e.actorRefs, identity: &e.dataIdentity, view: &e.activeView,
+		warnings: &e.peerWarnings, addresses: &e.addressBook}
+	e.discoveryEndpoint = discoveryEndpoint{o: o, actors: &e.actorRefs, file: &e.memberFile, identity: &e.dataIdentity,
+		view: &e.activeView, addresses: &e.addressBook}
+	e.lineageProber = lineageProber{o: o, identity: &e.dataIdentity, view: &e.activeView, links: &e.linkedPeers, addresses: &e.addressBook,
+		endpoint: &e.discoveryEndpoint}
+	e.addressFinder = addressFinder{o: o, links: &e.linkedPeers, addresses: &e.addressBook, endpoint: &e.discoveryEndpoint}
+	e.clientPortProber = clientPortProber{o: o, view: &e.activeView}
+	e.lostWritesReports = lostWritesReports{o: o, actors: &e.actorRefs}
+	e.sharedSettings = config.MemoizePerCredentials(o.Config, (*config.Config).SharedSettings)
+	e.admission = membership.Admission{ReconfigEnabled: o.Config.Reconfig, PeersKnowSecret: o.Config.QuorumTLS == nil && len(o.Config.QuorumSecret) > 0}
+	e.published.Store(new(publishedState))
+	return e
 }
 
 // Load reads a member's metadata files, and returns its ensemble with the membership from the tree, if that has one.
-func Load(o Options, data *recovery.Data) (e *Ensemble, err error) {
-	e = &Ensemble{o: o, data: data, importedZxid: data.ImportedZxid, sharedSettings: config.MemoizePerCredentials(o.Config, (*config.Config).SharedSettings)}
-	e.admission = membership.Admission{ReconfigEnabled: o.Config.Reconfig, PeersKnowSecret: o.Config.QuorumTLS == nil && len(o.Config.QuorumSecret) > 0}
-	e.published.Store(new(publishedState))
-	steps := []func() error{e.discardDamagedFiles, data.ComputeFingerprint, e.loadMemberState, e.loadRestored, e.loadMembership,
-		e.loadLostWrites}
+func Load(o Options, data *recovery.Data) (*Ensemble, error) {
+	e := newEnsemble(o, data)
+	loadMembership := func() error { return e.loadMembership(data, e.stored.Config) }
+	steps := []func() error{e.discardDamagedFiles, data.ComputeFingerprint, e.loadMemberState, e.loadRestored, loadMembership, e.loadLostWrites}
 	for _, step := range steps {
 		if err := step(); err != nil {
 			return nil, err
@@ -78,13 +88,13 @@ func Load(o Options, data *recovery.Data) (e *Ensemble, err error) {
 func (e *Ensemble) discardDamagedFiles() error {
 	removed, err := metadata.RemoveDamagedAdvisoryFiles(e.o.Config.DataDir, e.o.Persistence.Files)
 	if len(removed) > 0 {
-		e.logDiscarded(removed...)
+		e.o.logDiscarded(removed...)
 	}
 	return err
 }
 
-func (e *Ensemble) logDiscarded(files ...string) {
-	e.o.Log.Warn().Str("code", "metadata_file_discarded").Strs("files", files).
+func (o Options) logDiscarded(files ...string) {
+	o.Log.Warn().Str("code", "metadata_file_discarded").Strs("files", files).
 		Msg("these files in dataDir were damaged, and are discarded; they hold no data, and the server starts without them")
 }
 

@@ -13,70 +13,84 @@ import (
 	"troupe/actors/state"
 	"troupe/cluster/handshake"
 	"troupe/cluster/health"
+	"troupe/cluster/membership"
 	"troupe/cluster/node"
 	"troupe/wire"
 	"troupe/wire/peermsg"
 	"troupe/wire/schema"
 )
 
+// handshaker writes this server's Hello, and accepts or refuses those of other servers.
+type handshaker struct {
+	o         Options
+	actors    *actorRefs
+	identity  *dataIdentity
+	view      *activeView
+	warnings  *peerWarnings
+	addresses *addressBook
+
+	admission      membership.Admission
+	sharedSettings func() []peermsg.Setting // the settings that a handshake compares
+}
+
 // LinkOptions implements peer.Ensemble.
-func (e *Ensemble) LinkOptions(id wire.ServerID) link.Options {
-	cfg := e.o.Config
+func (hs *handshaker) LinkOptions(id wire.ServerID) link.Options {
+	cfg := hs.o.Config
 	self := cfg.Self()
-	return link.Options{Network: e.o.Network, Peer: id, PeerTimeout: cfg.PeerTimeout, Log: e.o.Log, Events: e.o.Events,
+	return link.Options{Network: hs.o.Network, Peer: id, PeerTimeout: cfg.PeerTimeout, Log: hs.o.Log, Events: hs.o.Events,
 		Hello: func() peermsg.Hello {
-			h := e.helloIdentity()
-			h.ProcessID = e.o.ProcessID
+			h := hs.helloIdentity()
+			h.ProcessID = hs.o.ProcessID
 			h.Address = self.FirstQuorumAddress()
-			h.DataImported = e.hasOnlyImportedData()
+			h.DataImported = hs.identity.hasOnlyImportedData()
 			h.StaticMembership = !cfg.Gather.Enabled()
-			h.SharedSettings = append(slices.Clip(e.sharedSettings()), cfg.AdminURLSetting(), cfg.ClientPortsSetting(), config.ReleaseSetting())
+			h.SharedSettings = append(slices.Clip(hs.sharedSettings()), cfg.AdminURLSetting(), cfg.ClientPortsSetting(), config.ReleaseSetting())
 			h.RecordVersions = peermsg.VersionRange{Low: 1, High: 1}
 			h.ClusterVersions = peermsg.VersionRange{Low: 1, High: schema.MaxClusterVersion}
 			// Room for a full batch of records plus the largest client request.
 			h.MaxMessageBytes = link.DefaultMaxMessageBytes + uint64(cfg.JuteMaxBuffer)
 			return h
 		},
-		CheckHello: e.checkHello}
+		CheckHello: hs.checkHello}
 }
 
 // helloIdentity returns the part of this server's Hello that describes its data and its membership.
-func (e *Ensemble) helloIdentity() peermsg.Hello {
-	active := e.active.Load()
+func (hs *handshaker) helloIdentity() peermsg.Hello {
+	active := hs.view.active.Load()
 	rule := active.Quorum
 	return peermsg.Hello{
-		Server: e.o.Config.MyID, ClusterID: e.ClusterID(), StoredData: e.dataSummary(), Restore: e.restored.point,
+		Server: hs.o.Config.MyID, ClusterID: hs.identity.ClusterID(), StoredData: hs.identity.dataSummary(), Restore: hs.identity.restored.point,
 		Members: handshake.Members(rule), ConfigVersion: uint64(active.Version), QuorumGroups: rule.Groups.String(rule.Voters),
-		Leaderless: e.o.State.Role() == state.RoleNone, File: active.AnnouncedFile(),
+		Leaderless: hs.o.State.Role() == state.RoleNone, File: active.AnnouncedFile(),
 	}
 }
 
 // localData returns this server's side of a comparison of data.
-func (e *Ensemble) localData() handshake.LocalState {
-	own := handshake.LocalState{Hello: e.helloIdentity(), ReplacedClusterIDs: e.restored.replaced, MayIncludeStandaloneLog: e.mayIncludeStandaloneLog}
-	own.Hello.StoredData.ClusterID = e.data.Log().ClusterID()
+func (hs *handshaker) localData() handshake.LocalState {
+	own := handshake.LocalState{Hello: hs.helloIdentity(), ReplacedClusterIDs: hs.identity.restored.replaced, MayIncludeStandaloneLog: hs.identity.mayIncludeStandaloneLog}
+	own.Hello.StoredData.ClusterID = hs.identity.data.Log().ClusterID()
 	return own
 }
 
 // checkHello validates a peer's handshake. It refuses a peer whose data, cluster id or quorum configuration is incompatible
 // with this server's.
-func (e *Ensemble) checkHello(h peermsg.Hello) error {
-	own := e.localData()
+func (hs *handshaker) checkHello(h peermsg.Hello) error {
+	own := hs.localData()
 	verdict, err := handshake.CheckData(own, h)
 	// While the member with that id is linked, the Hello is from another process, and says nothing about the member.
-	if e.o.Network.PeerHello(h.Server) != nil {
+	if hs.o.Network.PeerHello(h.Server) != nil {
 		return err
 	}
 	switch verdict {
 	case handshake.Accepted:
-		e.compareSettings(h)
-		e.observeHandshake(own.Hello, h)
+		hs.compareSettings(h)
+		hs.observeHandshake(own.Hello, h)
 		return handshake.CheckQuorumRule(own.Hello, h)
 	case handshake.RestoreConflict:
-		e.SetPeerWarning(h.Server, reason.RestoreConflict.New(err))
+		hs.warnings.SetPeerWarning(h.Server, reason.RestoreConflict.New(err))
 	case handshake.UnrelatedData:
 		mismatch := clusterIDMismatch(own.Hello, h)
-		e.SetPeerWarning(h.Server, mismatch)
+		hs.warnings.SetPeerWarning(h.Server, mismatch)
 		return mismatch
 	}
 	return err
@@ -84,40 +98,42 @@ func (e *Ensemble) checkHello(h peermsg.Hello) error {
 
 // compareSettings records another server's admin URL and release, and logs how its settings differ from this server's
 // whenever the differences change.
-func (e *Ensemble) compareSettings(h peermsg.Hello) {
-	e.o.State.SetPeerDetails(h.Server, peermsg.ServerDetails{
+func (hs *handshaker) compareSettings(h peermsg.Hello) {
+	hs.o.State.SetPeerDetails(h.Server, peermsg.ServerDetails{
 		AdminURL: config.PeerAdminURL(h.SharedSettings), ClientPorts: config.PeerClientPorts(h.SharedSettings),
 		Release: config.PeerRelease(h.SharedSettings), MaxClusterVersion: h.ClusterVersions.High,
 		PinsClusterVersion: config.PeerHoldsClusterVersion(h.SharedSettings),
 	})
-	e.send(&settingsCompared{h.Server, config.DiffSharedSettings(e.sharedSettings(), h.SharedSettings)})
+	hs.actors.send(&settingsCompared{h.Server, config.DiffSharedSettings(hs.sharedSettings(), h.SharedSettings)})
 }
 
 // admitNonMember checks the handshake of a non-member that asks for a link.
-func (e *Ensemble) admitNonMember(h peermsg.Hello) error {
-	if !e.o.Config.Reconfig {
-		if verdict, _ := handshake.CheckData(e.localData(), h); verdict == handshake.UnrelatedData || verdict == handshake.ClusterIDMismatch {
+func (hs *handshaker) admitNonMember(h peermsg.Hello) error {
+	if !hs.o.Config.Reconfig {
+		if verdict, _ := handshake.CheckData(hs.localData(), h); verdict == handshake.UnrelatedData || verdict == handshake.ClusterIDMismatch {
 			return ownDataError(h)
 		}
 	}
-	address, admitted := e.admission.Admit(e.View(), h)
+	address, admitted := hs.admission.Admit(hs.view.View(), h)
 	if !admitted {
 		return errors.New("add it with 'troupe ensemble add', or to the zoo.cfg of all servers")
 	}
-	if !node.SameCluster(e.ClusterID(), h.ClusterID) {
+	if !node.SameCluster(hs.identity.ClusterID(), h.ClusterID) {
 		return ownDataError(h)
 	}
-	e.SetNonMemberAddress(h.Server, address)
-	e.root.Send(e.peer, &peer.UnknownPeer{ID: h.Server, Address: address})
+	hs.addresses.SetNonMemberAddress(h.Server, address)
+	hs.actors.root.Send(hs.actors.peer, &peer.UnknownPeer{ID: h.Server, Address: address})
 	return nil
 }
 
 // MayStayLinked implements peer.Ensemble.
-func (e *Ensemble) MayStayLinked(nonMember, leader wire.ServerID) bool {
-	return e.admission.MayStayLinked(e.View(), nonMember, leader)
+func (hs *handshaker) MayStayLinked(nonMember, leader wire.ServerID) bool {
+	return hs.admission.MayStayLinked(hs.view.View(), nonMember, leader)
 }
 
-func (e *Ensemble) requestLink(id wire.ServerID) { e.root.Send(e.peer, &peer.LinkRequested{ID: id}) }
+func (hs *handshaker) requestLink(id wire.ServerID) {
+	hs.actors.root.Send(hs.actors.peer, &peer.LinkRequested{ID: id})
+}
 
 // ownDataError tells a non-member that adding it would not help.
 func ownDataError(h peermsg.Hello) error {
@@ -126,16 +142,16 @@ func ownDataError(h peermsg.Hello) error {
 }
 
 // CheckUnrelatedData implements peer.Ensemble.
-func (e *Ensemble) CheckUnrelatedData(h peermsg.Hello) error {
-	if !node.HaveUnrelatedData(e.ClusterID(), h, e.mayIncludeStandaloneLog) {
+func (hs *handshaker) CheckUnrelatedData(h peermsg.Hello) error {
+	if !node.HaveUnrelatedData(hs.identity.ClusterID(), h, hs.identity.mayIncludeStandaloneLog) {
 		return nil
 	}
-	return clusterIDMismatch(e.helloIdentity(), h)
+	return clusterIDMismatch(hs.helloIdentity(), h)
 }
 
 // observeHandshake notes whether a peer has come back with an empty disk.
-func (e *Ensemble) observeHandshake(own, peer peermsg.Hello) {
-	e.o.State.Replacements.ObserveHandshake(state.Handshake{Peer: peer.Server, ProcessID: peer.ProcessID,
+func (hs *handshaker) observeHandshake(own, peer peermsg.Hello) {
+	hs.o.State.Replacements.ObserveHandshake(state.Handshake{Peer: peer.Server, ProcessID: peer.ProcessID,
 		PeerEmpty: peer.StoredData.LastZxid == 0, EnsembleExists: own.ClusterID != "", HasData: own.StoredData.LastZxid != 0})
 }
 

@@ -116,57 +116,65 @@ func (a *membersActor) hintedAddresses() (all []string) {
 	return all
 }
 
+// addressFinder carries out the rounds of address discovery.
+type addressFinder struct {
+	o         Options
+	links     *linkedPeers
+	addresses *addressBook
+	endpoint  *discoveryEndpoint
+}
+
 // needsAddressDiscovery reports whether a member is disconnected, or is not at its address in the membership.
-func (e *Ensemble) needsAddressDiscovery() bool {
-	peers, listed := e.peers()
-	own := e.ownAddress(listed)
-	g := e.o.Config.Gather
+func (f *addressFinder) needsAddressDiscovery() bool {
+	peers, listed := f.addresses.peers()
+	own := f.addresses.ownAddress(listed)
+	g := f.o.Config.Gather
 	awaitsName := g.UsesSRV() && g.Own == "" && !discovery.HasHostName(own)
 	return own != listed || awaitsName || slices.ContainsFunc(peers, func(p discovery.Peer) bool {
-		return e.lacksLink(p.ID) || p.DialedAddress != p.ConfiguredAddress
+		return f.links.lacksLink(p.ID) || p.DialedAddress != p.ConfiguredAddress
 	})
 }
 
 // locate probes the seeds and the known addresses, then the addresses that the answers lead to, and dials the members
 // where it has found them.
-func (e *Ensemble) locate(ctx context.Context, hints []string) *locateResult {
-	info := e.nodeInfo()
+func (f *addressFinder) locate(ctx context.Context, hints []string) *locateResult {
+	info := f.endpoint.nodeInfo()
 	result := new(locateResult)
 	info.Request = ""
-	seeds, err := e.o.resolveSeeds(ctx)
+	seeds, err := f.o.resolveSeeds(ctx)
 	if err != nil {
-		e.o.Log.Debug().Err(err).Msg("ensemble.servers does not resolve; only the known addresses are probed")
+		f.o.Log.Debug().Err(err).Msg("ensemble.servers does not resolve; only the known addresses are probed")
 	}
-	peers, listed := e.peers()
-	addresses := withAddresses(slices.Clone(seeds), len(seeds), slices.Concat(peerAddresses(peers), hints, []string{listed, e.ownAddress(listed)}))
-	probes := e.o.probeAll(ctx, addresses, info)
-	self := e.o.addressSelector()
+	peers, listed := f.addresses.peers()
+	addresses := withAddresses(slices.Clone(seeds), len(seeds), slices.Concat(peerAddresses(peers), hints, []string{listed, f.addresses.ownAddress(listed)}))
+	probes := f.o.probeAll(ctx, addresses, info)
+	self := f.o.addressSelector()
 	addresses = withAddresses(addresses, len(seeds), append(discovery.AddressesToProbe(info, probes), self.ObservedAddress(probes)))
-	probes = append(probes, e.o.probeAll(ctx, addresses[len(probes):], info)...)
+	probes = append(probes, f.o.probeAll(ctx, addresses[len(probes):], info)...)
 	if ctx.Err() != nil {
 		return result
 	}
-	peers, listed = e.peers() // links may have gone up or down during the probes
+	peers, listed = f.addresses.peers() // links may have gone up or down during the probes
 	for _, l := range discovery.Locate(info, peers, probes) {
 		if l.AddressChange != nil {
 			result.changes = append(result.changes, *l.AddressChange)
 		}
 		if slices.ContainsFunc(peers, func(p discovery.Peer) bool { return p.ID == l.ID && p.DialedAddress != l.Address }) {
-			e.o.Log.Info().Str("code", "peer_address_changed").Int64("peer", int64(l.ID)).Str("address", l.Address).
+			f.o.Log.Info().Str("code", "peer_address_changed").Int64("peer", int64(l.ID)).Str("address", l.Address).
 				Msg("a member's address has changed; this server now connects to the new address")
-			e.o.Network.OverrideAddress(l.ID, l.Address)
+			f.o.Network.OverrideAddress(l.ID, l.Address)
 		}
 	}
 	own := membership.QuorumAddress(self.MemberAddress(listed, probes[:len(seeds)], probes[len(seeds):]))
-	if own != e.ownAddress(listed) {
-		e.o.Log.Info().Str("code", "own_address_changed").Str("address", own).Str("listed", listed).Msg("this server's address has changed")
+	if own != f.addresses.ownAddress(listed) {
+		f.o.Log.Info().Str("code", "own_address_changed").Str("address", own).Str("listed", listed).Msg("this server's address has changed")
 	}
-	e.o.Network.SetAdvertisedAddress(own)
+	f.o.Network.SetAdvertisedAddress(own)
 	if !self.IsOwnAddress(own, probes) {
-		e.o.bindSeedPort(ctx, seeds)
-	} else if line, err := e.o.Config.ServerLine(own); err == nil && own != listed && len(e.o.Config.Self().More) == 0 {
+		f.o.bindSeedPort(ctx, seeds)
+	} else if line, err := f.o.Config.ServerLine(own); err == nil && own != listed && len(f.o.Config.Self().More) == 0 {
 		result.changes = append(result.changes, membership.AddressChange{ID: info.ID, OldAddress: listed, ServerLine: line})
-		if leader, found := discovery.FindOldReleaseLeader(info, probes); found && e.o.Network.PeerHello(leader.Info.ID) == nil {
+		if leader, found := discovery.FindOldReleaseLeader(info, probes); found && f.o.Network.PeerHello(leader.Info.ID) == nil {
 			result.legacyLeader = &leader
 		}
 	}

@@ -35,59 +35,62 @@ type LostWritesAcknowledged struct {
 	Err     error
 }
 
-// lostWritesLocks serialize the updates of the reports. These are in the metrics registry, which outlives the replica.
-type lostWritesLocks struct {
+// lostWritesReports updates and stores the reports. They are kept in state.Server, which outlives the replica.
+type lostWritesReports struct {
+	o      Options
+	actors *actorRefs
+
 	update sync.Mutex // never held during I/O
 	store  sync.Mutex
 }
 
 // loadLostWrites reports the stored losses again.
-func (e *Ensemble) loadLostWrites() error {
-	stored, err := metadata.LostWrites(e.o.Config.DataDir, e.o.Persistence.Files)
+func (l *lostWritesReports) loadLostWrites() error {
+	stored, err := metadata.LostWrites(l.o.Config.DataDir, l.o.Persistence.Files)
 	if err != nil {
 		return err
 	}
-	e.mergeLostWrites(stored)
-	if !slices.Equal(stored, e.o.State.LostWrites()) { // a repair has discarded the file
-		e.storeLostWritesOrWarn()
+	l.mergeLostWrites(stored)
+	if !slices.Equal(stored, l.o.State.LostWrites()) { // a repair has discarded the file
+		l.storeLostWritesOrWarn()
 	}
 	return nil
 }
 
 // ReportLostWrites adds reports to those of this server. It does not block, and the replica waits for the write to disk
 // before it replaces its data.
-func (e *Ensemble) ReportLostWrites(reports []peermsg.LostWrites) {
-	for _, r := range e.mergeLostWrites(reports) {
+func (l *lostWritesReports) ReportLostWrites(reports []peermsg.LostWrites) {
+	for _, r := range l.mergeLostWrites(reports) {
 		event.Event{Type: event.WritesLost, Time: time.UnixMilli(r.FoundAt), Server: r.Server, Detail: fmt.Sprint("up to zxid ", r.Zxid),
-			Key: fmt.Sprint("writes lost ", r.LossID)}.Emit(e.o.Events, e.o.Log).
+			Key: fmt.Sprint("writes lost ", r.LossID)}.Emit(l.o.Events, l.o.Log).
 			Int64("peer", int64(r.Server)).Stringer("zxid", r.Zxid).Msg(reason.WritesLost.Format(describeLoss(r)))
 	}
-	e.diskUsers.Go(e.storeLostWritesOrWarn)
+	l.actors.diskUsers.Go(l.storeLostWritesOrWarn)
 }
 
 // mergeLostWrites updates the reports in memory, and the warning. It returns the new reports that are unacknowledged.
-func (e *Ensemble) mergeLostWrites(reports []peermsg.LostWrites) (added []peermsg.LostWrites) {
-	e.lostWrites.update.Lock()
-	defer e.lostWrites.update.Unlock()
-	before := e.o.State.LostWrites()
+func (l *lostWritesReports) mergeLostWrites(reports []peermsg.LostWrites) (added []peermsg.LostWrites) {
+	l.update.Lock()
+	defer l.update.Unlock()
+	before := l.o.State.LostWrites()
 	after := node.MergeLostWrites(before, reports)
 	open := node.Unacknowledged(after)
-	e.o.State.SetLostWrites(after)
-	e.o.State.Warnings.Set(state.LostWritesKey, lostWritesWarning(open))
+	l.o.State.SetLostWrites(after)
+	l.o.State.Warnings.Set(state.LostWritesKey, lostWritesWarning(open))
 	return slices.DeleteFunc(open, func(r peermsg.LostWrites) bool {
 		return slices.ContainsFunc(before, func(known peermsg.LostWrites) bool { return known.LossID == r.LossID })
 	})
 }
 
-func (e *Ensemble) storeLostWrites() error {
-	e.lostWrites.store.Lock()
-	defer e.lostWrites.store.Unlock()
-	return metadata.SetLostWrites(e.o.Config.DataDir, e.o.Persistence.Files, e.o.State.LostWrites())
+func (l *lostWritesReports) storeLostWrites() error {
+	l.store.Lock()
+	defer l.store.Unlock()
+	return metadata.SetLostWrites(l.o.Config.DataDir, l.o.Persistence.Files, l.o.State.LostWrites())
 }
 
-func (e *Ensemble) storeLostWritesOrWarn() {
-	if err := e.storeLostWrites(); err != nil {
-		e.o.Log.Warn().Str("code", "lost_writes_not_stored").Err(err).
+func (l *lostWritesReports) storeLostWritesOrWarn() {
+	if err := l.storeLostWrites(); err != nil {
+		l.o.Log.Warn().Str("code", "lost_writes_not_stored").Err(err).
 			Msg("cannot save the reports of lost writes; after a restart, this server will know only those of the other members")
 	}
 }

@@ -25,24 +25,30 @@ import (
 // removalCheckInterval is the interval between checkRemoval messages.
 const removalCheckInterval = 500 * time.Millisecond
 
+// memberFile reads and writes the membership file.
+type memberFile struct {
+	o      Options
+	stored metadata.Membership // as of startup
+}
+
 // loadMemberState reads the membership file.
-func (e *Ensemble) loadMemberState() (err error) {
-	cfg := e.o.Config
-	files := e.o.Persistence.Files
+func (f *memberFile) loadMemberState() (err error) {
+	cfg := f.o.Config
+	files := f.o.Persistence.Files
 	if err := metadata.MergeLegacyAbsentVoters(cfg.DataDir, files); err != nil && !errors.Is(err, persistence.ErrDamaged) {
 		return err
 	}
-	e.stored, err = metadata.MembershipOf(cfg.DataDir, files)
+	f.stored, err = metadata.MembershipOf(cfg.DataDir, files)
 	if errors.Is(err, persistence.ErrDamaged) && !cfg.Gather.Enabled() {
-		e.logDiscarded(metadata.MembershipFile.Name)
+		f.o.logDiscarded(metadata.MembershipFile.Name)
 		return metadata.SetMembership(cfg.DataDir, files, metadata.Membership{})
 	}
 	return err
 }
 
 // updateMemberState applies change to the membership file. It must run within membersActor.write.
-func (e *Ensemble) updateMemberState(change func(*bootstrap.MemberState)) error {
-	stored, err := metadata.MembershipOf(e.o.Config.DataDir, e.o.Persistence.Files)
+func (f *memberFile) updateMemberState(change func(*bootstrap.MemberState)) error {
+	stored, err := metadata.MembershipOf(f.o.Config.DataDir, f.o.Persistence.Files)
 	if err != nil {
 		return err
 	}
@@ -51,7 +57,7 @@ func (e *Ensemble) updateMemberState(change func(*bootstrap.MemberState)) error 
 	if state == bootstrap.MemberState(stored) {
 		return nil
 	}
-	return metadata.SetMembership(e.o.Config.DataDir, e.o.Persistence.Files, metadata.Membership(state))
+	return metadata.SetMembership(f.o.Config.DataDir, f.o.Persistence.Files, metadata.Membership(state))
 }
 
 func (a *membersActor) onRoleServing(c actor.Context) {
@@ -110,12 +116,12 @@ func (a *membersActor) storeMemberState(c actor.Context, serves bool, servedFor 
 }
 
 // storeStaticMember persists the id and the membership of a member of a static ensemble.
-func (e *Ensemble) storeStaticMember(active *membership.View) {
-	self := e.o.Config.MyID
+func (f *memberFile) storeStaticMember(active *membership.View) {
+	self := f.o.Config.MyID
 	if !active.Lists(self) {
 		return
 	}
-	err := e.updateMemberState(func(p *bootstrap.MemberState) {
+	err := f.updateMemberState(func(p *bootstrap.MemberState) {
 		p.DiskID = cmp.Or(p.DiskID, rand.Text())
 		p.ServerID = self
 		p.Config = active.AsStored().String()
@@ -123,7 +129,7 @@ func (e *Ensemble) storeStaticMember(active *membership.View) {
 		p.HasLeft = false
 	})
 	if err != nil {
-		e.o.Log.Warn().Str("code", "membership_not_stored").Err(err).
+		f.o.Log.Warn().Str("code", "membership_not_stored").Err(err).
 			Msg("cannot store the membership in dataDir; this matters only if you plan to convert the ensemble from server.N lines to ensemble.servers")
 	}
 }

@@ -8,13 +8,16 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// UnlinkedMembers returns the members to which this server lacks a link. A standalone server's nil Ensemble has none.
-func (e *Ensemble) UnlinkedMembers() (ids []wire.ServerID) {
-	if e == nil {
-		return nil
-	}
-	for _, s := range e.active.Load().Servers {
-		if e.lacksLink(s.ID) {
+// linkedPeers says which members are linked, and what they have announced.
+type linkedPeers struct {
+	o    Options
+	view *activeView
+}
+
+// UnlinkedMembers returns the members to which this server lacks a link.
+func (l *linkedPeers) UnlinkedMembers() (ids []wire.ServerID) {
+	for _, s := range l.view.active.Load().Servers {
+		if l.lacksLink(s.ID) {
 			ids = append(ids, s.ID)
 		}
 	}
@@ -22,16 +25,16 @@ func (e *Ensemble) UnlinkedMembers() (ids []wire.ServerID) {
 }
 
 // lacksLink reports whether the link to another member is down, although there should be one.
-func (e *Ensemble) lacksLink(id wire.ServerID) bool {
-	self := e.o.Config.MyID
-	return id != self && e.o.Network.PeerHello(id) == nil && !e.QuorumConfig().BothObserve(self, id)
+func (l *linkedPeers) lacksLink(id wire.ServerID) bool {
+	self := l.o.Config.MyID
+	return id != self && l.o.Network.PeerHello(id) == nil && !l.view.QuorumConfig().BothObserve(self, id)
 }
 
 // observerDetails returns the details of all observers if the given process is one of them, and otherwise nil.
-func (e *Ensemble) observerDetails(process uint64) map[wire.ServerID]peermsg.ServerDetails {
-	observers := e.QuorumConfig().Observers
+func (l *linkedPeers) observerDetails(process uint64) map[wire.ServerID]peermsg.ServerDetails {
+	observers := l.view.QuorumConfig().Observers
 	isCaller := func(id wire.ServerID) bool {
-		h := e.o.Network.PeerHello(id)
+		h := l.o.Network.PeerHello(id)
 		return h != nil && h.ProcessID == process
 	}
 	if !slices.ContainsFunc(observers, isCaller) {
@@ -39,52 +42,52 @@ func (e *Ensemble) observerDetails(process uint64) map[wire.ServerID]peermsg.Ser
 	}
 	all := make(map[wire.ServerID]peermsg.ServerDetails)
 	for _, id := range observers {
-		all[id], _ = e.o.State.PeerDetails(id)
+		all[id], _ = l.o.State.PeerDetails(id)
 	}
 	return all
 }
 
 // learnObserverDetails takes a leader's word for the observers to which this server has no link. A leader of release 0.7.0
 // tells nothing, and their details are then unknown rather than out of date.
-func (e *Ensemble) learnObserverDetails(told map[wire.ServerID]peermsg.ServerDetails) {
-	config := e.QuorumConfig()
+func (l *linkedPeers) learnObserverDetails(told map[wire.ServerID]peermsg.ServerDetails) {
+	config := l.view.QuorumConfig()
 	for _, id := range config.Observers {
-		if self := e.o.Config.MyID; id != self && config.BothObserve(self, id) && e.o.Network.PeerHello(id) == nil {
-			e.o.State.SetPeerDetails(id, told[id])
+		if self := l.o.Config.MyID; id != self && config.BothObserve(self, id) && l.o.Network.PeerHello(id) == nil {
+			l.o.State.SetPeerDetails(id, told[id])
 		}
 	}
 }
 
 // OthersAreQuorum reports whether the members to which this server has a link are a quorum without it.
-func (e *Ensemble) OthersAreQuorum() bool {
-	config := e.QuorumConfig()
+func (l *linkedPeers) OthersAreQuorum() bool {
+	config := l.view.QuorumConfig()
 	linked := make(map[wire.ServerID]bool)
 	for _, id := range config.AllVoters() {
-		linked[id] = id != e.o.Config.MyID && e.o.Network.PeerHello(id) != nil
+		linked[id] = id != l.o.Config.MyID && l.o.Network.PeerHello(id) != nil
 	}
 	return config.Quorum().IsQuorum(linked)
 }
 
 // ClientPorts implements state.MemberAddresses.
-func (e *Ensemble) ClientPorts(id wire.ServerID) string {
-	if id == e.o.Config.MyID {
-		return e.o.Config.ClientPortsSetting().Value
+func (l *linkedPeers) ClientPorts(id wire.ServerID) string {
+	if id == l.o.Config.MyID {
+		return l.o.Config.ClientPortsSetting().Value
 	}
-	if e.lacksLink(id) {
+	if l.lacksLink(id) {
 		return ""
 	}
-	details, _ := e.o.State.PeerDetails(id)
+	details, _ := l.o.State.PeerDetails(id)
 	return details.ClientPorts
 }
 
 // RequestFailures implements state.MemberAddresses.
-func (e *Ensemble) RequestFailures() []string { return e.o.Network.Requests().Failures() }
+func (l *linkedPeers) RequestFailures() []string { return l.o.Network.Requests().Failures() }
 
 // conversionBlocker returns a reason to block the autopilot while some members still use server.N lines instead of
 // ensemble.servers, or "" if none does. Blocking it lets the operator roll the conversion back.
-func (e *Ensemble) conversionBlocker() string {
-	for _, s := range e.active.Load().Servers {
-		if h := e.o.Network.PeerHello(s.ID); h != nil && h.StaticMembership {
+func (l *linkedPeers) conversionBlocker() string {
+	for _, s := range l.view.active.Load().Servers {
+		if h := l.o.Network.PeerHello(s.ID); h != nil && h.StaticMembership {
 			return fmt.Sprintf("a conversion is in progress: server %d does not use ensemble.servers yet", s.ID)
 		}
 	}

@@ -14,33 +14,39 @@ import (
 // An ensemble may have bootstrapped empty while a voter with data was down. The members persist which voters were
 // unreachable, and warn the operator until those have connected.
 
+// peerWarnings shows operators what is wrong with other servers.
+type peerWarnings struct {
+	o      Options
+	actors *actorRefs
+}
+
 // RecordAbsentVoters implements peer.Ensemble.
-func (e *Ensemble) RecordAbsentVoters(voters []wire.ServerID) {
-	e.send(&votersAbsent{e.warnOfAbsentVoters(voters)})
+func (w *peerWarnings) RecordAbsentVoters(voters []wire.ServerID) {
+	w.actors.send(&votersAbsent{w.warnOfAbsentVoters(voters)})
 }
 
 // warnOfAbsentVoters sets a warning about each of the voters, and returns them.
-func (e *Ensemble) warnOfAbsentVoters(voters []wire.ServerID) []wire.ServerID {
+func (w *peerWarnings) warnOfAbsentVoters(voters []wire.ServerID) []wire.ServerID {
 	for _, id := range voters {
 		what := reason.BootstrappedWithoutVoters.New(id)
-		e.o.State.Warnings.Set(id, what)
-		e.o.Log.Warn().Str("code", reason.BootstrappedWithoutVoters.Code()).Int64("peer", int64(id)).Msg(what.Text)
+		w.o.State.Warnings.Set(id, what)
+		w.o.Log.Warn().Str("code", reason.BootstrappedWithoutVoters.Code()).Int64("peer", int64(id)).Msg(what.Text)
 	}
 	return voters
 }
 
 // SetPeerWarning implements peer.Ensemble.
-func (e *Ensemble) SetPeerWarning(about wire.ServerID, what health.Reason) {
-	e.o.State.Warnings.Set(about, what)
+func (w *peerWarnings) SetPeerWarning(about wire.ServerID, what health.Reason) {
+	w.o.State.Warnings.Set(about, what)
 	if what.Text == "" {
-		e.send(&warningCleared{about})
+		w.actors.send(&warningCleared{about})
 	}
 }
 
 // DataConflict implements peer.Ensemble.
-func (e *Ensemble) DataConflict(id wire.ServerID) health.Reason {
-	if w := e.o.State.Warnings.Get(id); w.Code == reason.RestoreConflict.Code() || w.Code == reason.ClusterIDMismatch.Code() {
-		return w
+func (w *peerWarnings) DataConflict(id wire.ServerID) health.Reason {
+	if what := w.o.State.Warnings.Get(id); what.Code == reason.RestoreConflict.Code() || what.Code == reason.ClusterIDMismatch.Code() {
+		return what
 	}
 	return health.Reason{}
 }

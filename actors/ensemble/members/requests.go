@@ -60,19 +60,19 @@ func (a *membersActor) onLeaveConfirmed(m *leaveConfirmed) {
 
 // askLeader asks the leader to remove this server, or to pause or resume the autopilot. It returns "" once that is done,
 // and otherwise why the request is pending.
-func (e *Ensemble) askLeader(ctx context.Context, request peermsg.MembershipRequest) (pending string) {
-	address := e.leaderAddress()
+func (d *discoveryEndpoint) askLeader(ctx context.Context, request peermsg.MembershipRequest) (pending string) {
+	address := d.addresses.leaderAddress()
 	if address == "" {
 		return "there is no leader"
 	}
 	var answer peermsg.NodeInfo
-	if e.isLeader() {
-		answer.AssignedID, answer.PendingReason = e.submitRequest(membership.Request{Kind: request, ID: e.o.Config.MyID})
+	if d.isLeader() {
+		answer.AssignedID, answer.PendingReason = d.submitRequest(membership.Request{Kind: request, ID: d.o.Config.MyID})
 	} else {
 		ctx, cancel := context.WithTimeout(ctx, callbackTimeout)
 		defer cancel()
 		var err error
-		answer, err = e.o.Network.Requests().Discover(ctx, address, e.nodeInfo())
+		answer, err = d.o.Network.Requests().Discover(ctx, address, d.nodeInfo())
 		if err != nil {
 			return "the leader does not answer: " + err.Error()
 		}
@@ -84,20 +84,20 @@ func (e *Ensemble) askLeader(ctx context.Context, request peermsg.MembershipRequ
 }
 
 // forceLeave asks this server's autopilot to remove a member that is down.
-func (e *Ensemble) forceLeave(id wire.ServerID) *Reply {
-	switch address := e.leaderAddress(); {
+func (d *discoveryEndpoint) forceLeave(id wire.ServerID) *Reply {
+	switch address := d.addresses.leaderAddress(); {
 	case address == "":
 		return &Reply{PendingReason: "there is no leader"}
-	case !e.isLeader():
+	case !d.isLeader():
 		return &Reply{Err: fmt.Errorf("only the leader can force a member to leave: run the command on %s", address)}
 	}
-	if removed, why := e.submitRequest(membership.Request{Kind: peermsg.RequestLeave, ID: id, Forced: true}); removed == 0 {
+	if removed, why := d.submitRequest(membership.Request{Kind: peermsg.RequestLeave, ID: id, Forced: true}); removed == 0 {
 		return &Reply{PendingReason: cmp.Or(why, "the removal is in progress")}
 	}
 	return &Reply{}
 }
 
 // isLeader reports whether this server is the elected leader.
-func (e *Ensemble) isLeader() bool {
-	return wire.ServerID(e.o.State.Leader.Load()) == e.o.Config.MyID
+func (d *discoveryEndpoint) isLeader() bool {
+	return wire.ServerID(d.o.State.Leader.Load()) == d.o.Config.MyID
 }

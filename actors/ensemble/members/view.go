@@ -4,7 +4,9 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sync/atomic"
 
+	"troupe/actors/ensemble/recovery"
 	"troupe/cluster/handshake"
 	"troupe/cluster/membership"
 	"troupe/cluster/quorum"
@@ -14,9 +16,18 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// loadMembership puts the recovered membership in effect.
-func (e *Ensemble) loadMembership() error {
-	start, err := e.readStart()
+// activeView holds the membership in effect. Only the peer actor changes it.
+type activeView struct {
+	o      Options
+	actors *actorRefs
+
+	active  atomic.Pointer[membership.View]
+	ownLine atomic.Pointer[membership.Server] // for the dynamicConfigFile; it has the addresses on which the server listens
+}
+
+// loadMembership puts the recovered membership in effect. last is the one in the membership file.
+func (v *activeView) loadMembership(data *recovery.Data, last string) error {
+	start, err := v.readStart(data, last)
 	if err != nil {
 		return err
 	}
@@ -25,94 +36,94 @@ func (e *Ensemble) loadMembership() error {
 		return fmt.Errorf("%w: cannot parse the stored quorum configuration (voters, groups and weights): %w", persistence.ErrDamaged, err)
 	}
 	if view.Source == membership.FromLog {
-		for _, d := range compareLists(e.o.Config, view.Logged) {
-			e.o.Log.Warn().Str("code", "membership_differs_from_config").Strs("lines", d.Lines).Msg(d.Text)
+		for _, d := range compareLists(v.o.Config, view.Logged) {
+			v.o.Log.Warn().Str("code", "membership_differs_from_config").Strs("lines", d.Lines).Msg(d.Text)
 		}
 	}
 	if view.Quorum.DiffersFromFile() {
-		e.o.Log.Warn().Str("code", "quorum_rules_changed").Str("now", view.File.QuorumConfig().Describe()).Strs("before", []string{view.Quorum.Describe()}).
+		v.o.Log.Warn().Str("code", "quorum_rules_changed").Str("now", view.File.QuorumConfig().Describe()).Strs("before", []string{view.Quorum.Describe()}).
 			Msg("the voters, groups or weights in the configuration file are not those in effect; they take effect once enough servers run with them")
 	}
-	e.setView(view)
+	v.setView(view)
 	// A server that the configuration file lists, but the active membership does not, must connect as a non-member.
-	e.o.Network.RetainServers(view.Lists)
+	v.o.Network.RetainServers(view.Lists)
 	for _, s := range start.PendingServers(view) {
-		e.o.Network.SetPeerAddress(s.ID, s.QuorumAddress())
+		v.o.Network.SetPeerAddress(s.ID, s.QuorumAddress())
 	}
 	return nil
 }
 
 // readStart reads what the configuration and the disk say about the membership.
-func (e *Ensemble) readStart() (s membership.Start, err error) {
-	cfg := e.o.Config
+func (v *activeView) readStart(data *recovery.Data, last string) (s membership.Start, err error) {
+	cfg := v.o.Config
 	s.Facts = membership.Facts{Self: cfg.MyID, SelfManaged: cfg.Gather.Enabled(), File: cfg.List()}
 	// The replica also restarts after a snapshot, and must then keep the rules that came with it.
-	s.OverrideRules = cfg.TrustEmpty && !e.o.State.GotQuorumRules.Load()
-	if s.Last, err = membership.Parse(e.stored.Config); err != nil { // the peers' files supply the addresses instead
-		e.o.Log.Warn().Str("code", "membership_undecodable").Err(err).Msg("the last membership in dataDir cannot be decoded, and is ignored")
+	s.OverrideRules = cfg.TrustEmpty && !v.o.State.GotQuorumRules.Load()
+	if s.Last, err = membership.Parse(last); err != nil { // the peers' files supply the addresses instead
+		v.o.Log.Warn().Str("code", "membership_undecodable").Err(err).Msg("the last membership in dataDir cannot be decoded, and is ignored")
 	}
-	if s.Logged, s.Version, err = e.data.Membership(); err != nil {
+	if s.Logged, s.Version, err = data.Membership(); err != nil {
 		return s, err
 	}
-	if s.Pending, err = e.data.LoggedMemberships(); err != nil {
+	if s.Pending, err = data.LoggedMemberships(); err != nil {
 		return s, err
 	}
-	s.Rules, err = metadata.QuorumRules(cfg.DataDir, e.o.Persistence.Files)
+	s.Rules, err = metadata.QuorumRules(cfg.DataDir, v.o.Persistence.Files)
 	return s, err
 }
 
 // ApplyMembership implements peer.Ensemble.
-func (e *Ensemble) ApplyMembership(next membership.Membership, version wire.Zxid) {
-	previous := *e.active.Load()
+func (v *activeView) ApplyMembership(next membership.Membership, version wire.Zxid) {
+	previous := *v.active.Load()
 	facts := previous.Facts
 	facts.Logged = next
 	facts.Version = version
-	e.setView(membership.NewView(facts, previous.Quorum, e.peerFiles(), previous))
-	e.send(&membershipChanged{})
+	v.setView(membership.NewView(facts, previous.Quorum, v.peerFiles(), previous))
+	v.actors.send(&membershipChanged{})
 }
 
 // ApplyQuorumRules implements peer.Ensemble.
-func (e *Ensemble) ApplyQuorumRules(c quorum.Config) {
+func (v *activeView) ApplyQuorumRules(c quorum.Config) {
 	if c.HasStoredRules() {
-		e.o.State.GotQuorumRules.Store(true)
+		v.o.State.GotQuorumRules.Store(true)
 	}
-	previous := *e.active.Load()
-	e.setView(membership.NewView(previous.Facts, c, e.peerFiles(), previous))
+	previous := *v.active.Load()
+	v.setView(membership.NewView(previous.Facts, c, v.peerFiles(), previous))
 	if previous.Source == membership.FromStoredRules { // a new server records its membership only once it serves
-		e.send(&membershipChanged{})
+		v.actors.send(&membershipChanged{})
 	}
 }
 
 // setView publishes a view, and makes its servers reachable.
-func (e *Ensemble) setView(view membership.View) {
-	e.ownLine.Store(new(e.ownLineIn(view.Membership)))
-	e.active.Store(&view)
+func (v *activeView) setView(view membership.View) {
+	v.ownLine.Store(new(v.ownLineIn(view.Membership)))
+	v.active.Store(&view)
 	for _, s := range view.Servers {
-		e.o.Network.SetPeerAddress(s.ID, s.QuorumAddress())
+		v.o.Network.SetPeerAddress(s.ID, s.QuorumAddress())
 	}
-	e.o.State.Membership.Store(&view)
+	v.o.State.Membership.Store(&view)
 }
 
-func (e *Ensemble) peerFiles() []membership.ConfigFile {
-	return handshake.FilesOf(e.o.Network.PeerHellos())
+func (v *activeView) peerFiles() []membership.ConfigFile {
+	return handshake.FilesOf(v.o.Network.PeerHellos())
 }
 
 // View implements state.MemberAddresses.
-func (e *Ensemble) View() membership.View { return e.active.Load().WithPeers(e.peerFiles()) }
+func (v *activeView) View() membership.View { return v.active.Load().WithPeers(v.peerFiles()) }
 
 // QuorumConfig returns the voters and observers of the active membership.
-func (e *Ensemble) QuorumConfig() quorum.Config { return e.active.Load().Quorum }
+func (v *activeView) QuorumConfig() quorum.Config { return v.active.Load().Quorum }
 
 // ActiveMembership implements leader.AddressBook.
-func (e *Ensemble) ActiveMembership() membership.Membership { return e.active.Load().Membership }
+func (v *activeView) ActiveMembership() membership.Membership { return v.active.Load().Membership }
 
 // HasAddress implements peer.Ensemble.
-func (e *Ensemble) HasAddress(id wire.ServerID) bool { return e.active.Load().Lists(id) }
+func (v *activeView) HasAddress(id wire.ServerID) bool { return v.active.Load().Lists(id) }
 
 // Listings implements leader.AddressBook. A peer's listing is that of its handshake.
-func (e *Ensemble) Listings() membership.Listings {
-	all := membership.Listings{e.o.Config.MyID: e.active.Load().Membership}
-	for _, h := range e.o.Network.PeerHellos() {
+func (v *activeView) Listings() membership.Listings {
+	all := membership.Listings{v.o.Config.MyID: v.active.Load().Membership}
+	for _, h := range v.o.Network.PeerHellos() {
 		if h.SplitBrainInfo != nil {
 			all[h.Server] = listingOf(h.SplitBrainInfo)
 		}
@@ -121,12 +132,12 @@ func (e *Ensemble) Listings() membership.Listings {
 }
 
 // observeMembership notes which members are new, or have another address.
-func (e *Ensemble) observeMembership() {
+func (v *activeView) observeMembership() {
 	addresses := make(map[wire.ServerID]string)
-	for _, s := range e.active.Load().Servers {
+	for _, s := range v.active.Load().Servers {
 		addresses[s.ID] = s.QuorumAddress()
 	}
-	e.o.State.Replacements.ObserveMembership(addresses)
+	v.o.State.Replacements.ObserveMembership(addresses)
 }
 
 // listingOf returns the addresses at which a peer dials the members.

@@ -41,6 +41,7 @@ func (r *Replica) newPeerOptions(m *recovery.Data, log *actor.PID) peer.Options 
 	var autopilot *leader.AutopilotOptions
 	var addresses leader.AddressBook
 	var links leader.Links
+	var unlinked func() []wire.ServerID
 	var onLostWrites func([]peermsg.LostWrites)
 	// No checkpoint was written since the process started, so report the one that was loaded.
 	if _, _, ok := r.o.Metrics.Checkpoint.Last(); !ok {
@@ -52,6 +53,7 @@ func (r *Replica) newPeerOptions(m *recovery.Data, log *actor.PID) peer.Options 
 	if r.ensemble != nil {
 		others = r.ensemble
 		links = r.o.Network
+		unlinked = r.ensemble.UnlinkedMembers
 		servers = r.ensemble.QuorumConfig()
 		autopilot = r.ensemble.AutopilotOptions()
 		onLostWrites = r.ensemble.ReportLostWrites
@@ -96,7 +98,7 @@ func (r *Replica) newPeerOptions(m *recovery.Data, log *actor.PID) peer.Options 
 				WindowBytes: windowBytes, CacheBytes: cacheBytes, RolloverCounter: r.o.RolloverCounter}},
 		Follower: follower.Options{OnProgress: r.o.State.SetLearnerProgress, SampleMemory: filled, Log: log, Tree: r.tree, Logger: r.o.Log, Events: r.o.Events,
 			ReceiveSnapshot: r.receiver(m), DiskWaitGroup: r.busy,
-			DiskFault: r.o.State.DiskFault, OnFaults: r.o.State.SetEnsembleFaults, Unlinked: r.ensemble.UnlinkedMembers,
+			DiskFault: r.o.State.DiskFault, OnFaults: r.o.State.SetEnsembleFaults, Unlinked: unlinked,
 			Zab: zab.FollowerOptions{Self: self, InitTimeout: ticks(cfg.InitLimit, cfg)}}}
 }
 

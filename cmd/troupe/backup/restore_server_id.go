@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"troupe/actors/config"
-	"troupe/actors/config/serverlist"
 	"troupe/actors/data/tree/znode"
 	"troupe/actors/ensemble/takeover"
 	"troupe/cluster/bootstrap"
+	"troupe/cluster/membership"
 	"troupe/persistence"
 	"troupe/persistence/metadata"
 	"troupe/wire"
@@ -115,7 +115,7 @@ func identityOf(cfg *config.Config) (metadata.Membership, error) {
 	if err != nil {
 		return metadata.Membership{}, err
 	}
-	list, err := serverlist.Parse(m.Config)
+	list, err := membership.Parse(m.Config)
 	state := bootstrap.MemberState(m)
 	return metadata.Membership(state.AfterRestore(len(list.Servers))), err
 }

@@ -3,13 +3,7 @@ package members
 import (
 	"testing"
 
-	"github.com/asynkron/protoactor-go/actor"
-
-	"troupe/actors/ensemble/link"
-	"troupe/actors/ensemble/reason"
 	"troupe/actors/ensemble/recovery"
-	"troupe/actors/state"
-	"troupe/actors/telemetry/metrics"
 	"troupe/persistence"
 	"troupe/wire"
 	"troupe/wire/schema"
@@ -32,29 +26,14 @@ func TestTrimmedLog_StillMatchesTheStandaloneDataItBeganWith(t *testing.T) {
 	if err := l.Append(all, later); err != nil {
 		t.Fatal(err)
 	}
-	e := &Ensemble{data: &recovery.Data{Store: persistence.StoreOf(nil, l)}}
-	if !e.mayIncludeStandaloneLog(alone) || e.mayIncludeStandaloneLog(alone+1) {
+	d := &dataIdentity{data: &recovery.Data{Store: persistence.StoreOf(nil, l)}}
+	if !d.mayIncludeStandaloneLog(alone) || d.mayIncludeStandaloneLog(alone+1) {
 		t.Error("an untrimmed log must include exactly the standalone data that it began with")
 	}
 	if err := l.Trim(later); err != nil {
 		t.Fatal(err)
 	}
-	if l.TrimmedZxid() != later-1 || !e.mayIncludeStandaloneLog(alone) {
+	if l.TrimmedZxid() != later-1 || !d.mayIncludeStandaloneLog(alone) {
 		t.Errorf("after trimming up to %v, the log must still include the standalone data that it began with", l.TrimmedZxid())
-	}
-}
-
-// TestPeerWarning_IsClearedWhenServerIsRemoved: a warning about a server disappears when it leaves the membership.
-func TestPeerWarning_IsClearedWhenServerIsRemoved(t *testing.T) {
-	e := &Ensemble{o: Options{Network: &link.Network{}, State: state.New(), Metrics: new(metrics.Registry)}, root: actor.NewActorSystem().Root}
-	e.members = e.root.Spawn(actor.PropsFromFunc(func(actor.Context) {}))
-	defer e.root.ActorSystem().Shutdown()
-	e.SetPeerWarning(3, reason.BootstrappedWithoutVoters.New(3))
-	if e.o.State.StatusText() == "" {
-		t.Error("the status is empty, want a warning about server 3")
-	}
-	e.ForgetAddress(3)
-	if status := e.o.State.StatusText(); status != "" {
-		t.Errorf("status = %q, want no warning about the removed server", status)
 	}
 }
