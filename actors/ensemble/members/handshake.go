@@ -67,7 +67,8 @@ func (hs *handshaker) helloIdentity() peermsg.Hello {
 
 // localData returns this server's side of a comparison of data.
 func (hs *handshaker) localData() handshake.LocalState {
-	own := handshake.LocalState{Hello: hs.helloIdentity(), ReplacedClusterIDs: hs.identity.restored.replaced, MayIncludeStandaloneLog: hs.identity.mayIncludeStandaloneLog}
+	own := handshake.LocalState{Hello: hs.helloIdentity(), ReplacedClusterIDs: hs.identity.restored.replaced,
+		MayIncludeStandaloneLog: hs.identity.mayIncludeStandaloneLog}
 	own.Hello.StoredData.ClusterID = hs.identity.data.Log().ClusterID()
 	return own
 }
