@@ -23,6 +23,11 @@ func TestSession_SendsNothingPastItsLease(t *testing.T) {
 		"a reply":                   func(_ *testing.T, _ io.ReadWriter, tell func(any)) { tell(deliverReplies(1)) },
 		"a watch event":             func(_ *testing.T, _ io.ReadWriter, tell func(any)) { tell(deliverEvent()) },
 		"the early reply to a ping": func(t *testing.T, client io.ReadWriter, _ func(any)) { write(t, client, pingFrame) },
+		"a large reply": func(_ *testing.T, _ io.ReadWriter, tell func(any)) {
+			m := deliverReplies(1)
+			m.Replies[0].Body = &wire.DataReply{Data: make([]byte, 4*minSharedBytes)}
+			tell(m)
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			lease := sessions.NewLease(new(sync.Mutex))

@@ -89,6 +89,16 @@ func TestQuery_TellsNoStrangerAboutTheObservers(t *testing.T) {
 	}
 }
 
+func TestAdminTicket_CanBeClaimedOnlyOnce(t *testing.T) {
+	caller, callee := linkedPair(t, memberHost, quorumport.AuthByAddress())
+	offerTicket(callee)
+	for i, want := range []bool{true, false} {
+		if got := caller.isGranted(t, "admin claim"); got != want {
+			t.Errorf("claim %d: granted = %v, want %v", i+1, got, want)
+		}
+	}
+}
+
 func TestRequests_AreRefusedWhileTheServerStarts(t *testing.T) {
 	caller, callee := linkedPair(t, memberHost, quorumport.AuthByAddress())
 	callee.Handle(func(h *Handlers) { *h = Handlers{} })
