@@ -38,6 +38,7 @@ func (o *Options) runAndCheck(ctx context.Context, e *mesh.Ensemble) (*Report, e
 		UseTTLAndContainers: o.ChecksExpiry(), LinearizableReads: o.LinearizableReads}
 	if o.Workload == applicationWorkload {
 		load.RetryPause = o.OpInterval
+		load.ConnectTimeout = 2 * time.Second // the command may load the machine
 	}
 	workload, err := history.Start(ctx, addrs, load)
 	if err != nil {

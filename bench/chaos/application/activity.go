@@ -244,11 +244,12 @@ func (a *Activity) Claims() (ranked []Claim) {
 	return ranked
 }
 
-// SuspectsOrphan reports whether a session is queued behind a znode of its own whose create got no reply.
+// SuspectsOrphan reports whether a queue begins with a znode whose create got no reply, and its session has queued again.
 func (a *Activity) SuspectsOrphan() bool {
+	heads := a.Claims()
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	for _, lost := range a.claims {
+	for _, lost := range heads {
 		if !lost.isReplyLost {
 			continue
 		}

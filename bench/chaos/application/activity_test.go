@@ -82,13 +82,19 @@ func TestActivity_FindsTheReaderOfAnotherSessionsWrites(t *testing.T) {
 
 func TestActivity_SuspectsAnOrphanOnlyAfterABlindRetry(t *testing.T) {
 	c := newTraffic()
-	c.OnExchange(Exchange{Session: 1, Request: queuedCreate("/q/1"), IsLost: true})
+	c.zxid = 10
+	c.OnExchange(Exchange{Session: 1, Request: queuedCreate("/q/1"), Header: wire.ReplyHeader{Zxid: c.zxid}, IsLost: true})
 	c.send(2, queuedCreate("/q/2"), wire.OK)
 	c.send(1, queuedCreate("/other/1"), wire.OK)
 	before := c.SuspectsOrphan()
 	c.send(1, queuedCreate("/q/3"), wire.OK)
 	if before || !c.SuspectsOrphan() {
 		t.Errorf("got %t before the retry, and %t after it", before, c.SuspectsOrphan())
+	}
+	c.zxid = 0
+	c.send(3, queuedCreate("/q/0"), wire.OK)
+	if c.SuspectsOrphan() {
+		t.Error("an orphan behind the leader stalls nothing yet")
 	}
 }
 

@@ -88,7 +88,7 @@ type Options struct {
 	// LinearizableReads says that the servers guarantee linearizable reads. The workload then sends no sync before its
 	// reads, but they are checked as if it did.
 	LinearizableReads bool
-	// ConnectTimeout replaces connectTimeout, if a connection needs several handshakes.
+	// ConnectTimeout replaces connectTimeout, if a connection needs several handshakes, or the machine is busy.
 	ConnectTimeout time.Duration
 	// RetryPause replaces retryPause, if the sessions must spare the CPUs during a long outage.
 	RetryPause time.Duration
@@ -268,11 +268,12 @@ func (w *worker) endSession(ctx context.Context, last error) error {
 		w.recordEvent(Op{Kind: DropConnection})
 		return nil
 	}
+	isDuringFaults := ctx.Err() == nil // an outage may then use up the timeout
 	late, cancel := context.WithTimeout(w.run, closeTimeout)
 	defer cancel()
 	// If the close fails because the connection is lost, the session expires later.
 	_, err := w.call(late, Op{Kind: Close})
-	if err == nil || ctx.Err() == nil || w.run.Err() != nil || errors.Is(err, client.ErrSessionExpired) || errors.Is(err, client.ErrConnectionLost) {
+	if err == nil || isDuringFaults || w.run.Err() != nil || errors.Is(err, client.ErrSessionExpired) || errors.Is(err, client.ErrConnectionLost) {
 		return nil
 	}
 	return fmt.Errorf("session %d does not close: %w", w.number, err)
