@@ -28,7 +28,7 @@ var update = flag.Bool("update", false, "rewrite the effects in the transcripts"
 
 // Driver adapts a state machine to a transcript.
 type Driver interface {
-	// Step returns the effects of an input as a slice of structs, or nil.
+	// Step returns the effects of an input as a slice of structs or of lines, or nil.
 	Step(now time.Duration, input any) (effects any)
 }
 
@@ -39,7 +39,12 @@ type Timer interface {
 
 // Run checks the transcripts in testdata/*.txt. It takes a zero value of each type of input.
 func Run(t *testing.T, newDriver func() Driver, inputs ...any) {
-	files, err := filepath.Glob("testdata/*.txt")
+	RunDir(t, "testdata", newDriver, inputs...)
+}
+
+// RunDir is like Run, for a package that has a directory of transcripts for each Driver.
+func RunDir(t *testing.T, dir string, newDriver func() Driver, inputs ...any) {
+	files, err := filepath.Glob(filepath.Join(dir, "*.txt"))
 	if err != nil || len(files) == 0 {
 		t.Fatalf("found no transcripts: %v", err)
 	}
@@ -123,7 +128,11 @@ func (p *player) step(input any) {
 	}
 	for _, element := range reflect.ValueOf(effects).Seq2() {
 		effect := reflect.ValueOf(element.Interface())
-		fmt.Fprintf(&p.output, "    %v -> %s%s\n", p.now, effect.Type().Name(), formatFields(effect))
+		line, isLine := element.Interface().(string)
+		if !isLine {
+			line = effect.Type().Name() + formatFields(effect)
+		}
+		fmt.Fprintf(&p.output, "    %v -> %s\n", p.now, line)
 	}
 }
 
