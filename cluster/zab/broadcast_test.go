@@ -221,3 +221,13 @@ func TestLeader_ChangedRecordFlagsApplyToLaterProposals(t *testing.T) {
 		t.Errorf("flags = %v and %v, want 0 and %v", got[0].Flags, got[1].Flags, schema.FlagSkipACL)
 	}
 }
+
+func TestLeader_StandaloneRefusesOnlyTheReconfigOfABatch(t *testing.T) {
+	r := lead(t, 1, history(5, 5))
+	r.l.o.Standalone = true
+	r.step(Submit{Requests: []schema.Record{{Op: wire.OpReconfig}, {Op: wire.OpCloseSession}}, NowMillis: 77}).step(Flush{})
+	got := firstEffect[Append](r.out).Batch.Records
+	wantEqual(t, "operations", []wire.OpCode{got[0].Op, got[1].Op}, []wire.OpCode{wire.OpError, wire.OpCloseSession})
+	wantEqual(t, "error", got[0].Body, schema.FailedWrite{Codes: []wire.ErrorCode{wire.Unimplemented}}.Bytes())
+	wantEqual(t, "time", got[1].Time, 77)
+}

@@ -1,6 +1,7 @@
 package zab
 
 import (
+	"reflect"
 	"testing"
 
 	"troupe/wire"
@@ -13,6 +14,13 @@ func wantEffect[E Effect](t *testing.T, out []Effect, want bool) {
 	t.Helper()
 	if got := firstEffect[E](out) != nil; got != want {
 		t.Fatalf("effects = %+v: has %T = %v, want %v", out, *new(E), got, want)
+	}
+}
+
+func wantEqual[T any](t *testing.T, what string, got, want T) {
+	t.Helper()
+	if !reflect.DeepEqual(got, want) {
+		t.Errorf("%s: got %+v, want %+v", what, got, want)
 	}
 }
 

@@ -62,3 +62,52 @@ func TestLeader_RollsOverOnlyAfterItsOwnAcceptanceIsDurable(t *testing.T) {
 		t.Errorf("epoch = %d, want 3", r.l.Epoch())
 	}
 }
+
+func TestLeader_RefusesAsForeignOnlyStandaloneDataBesideAnEstablishedEnsemble(t *testing.T) {
+	established := history(5, 5)
+	established.ClusterID = "e"
+	standalone := Position{LogIntact: true, LastZxid: 4, CommittedZxid: 4}
+	for name, c := range map[string]struct {
+		leader, learner Position
+		refused         bool
+	}{
+		"standalone data":                  {established, standalone, true},
+		"a standalone server without data": {established, Position{LogIntact: true}, false},
+		"imported data":                    {established, Position{LastZxid: 4, Imported: true}, false},
+		"data of this ensemble":            {established, Position{LogIntact: true, LastZxid: 4, ClusterID: "e"}, false},
+		"an ensemble without an id":        {history(5, 5), standalone, false},
+	} {
+		m := info(2, c.learner)
+		m.ClusterID = c.learner.ClusterID
+		_, refused := told[*peermsg.Leave](lead(t, 3, c.leader).heard(2, m).out, 2)
+		wantEqual(t, name, refused, c.refused)
+	}
+	empty := lead(t, 3, Position{LogIntact: true, ClusterID: "e"})
+	wantEffect[RoleEnded](t, empty.heard(2, info(2, standalone)).out, true)
+}
+
+func TestLeader_NewStandaloneServerMarksItsLogIntactOnceAndThenWrites(t *testing.T) {
+	r := lead(t, 1, Position{LostLog: true})
+	wantEqual(t, "effects", r.out, []Effect{SetCurrentEpoch{LogIntact: true}})
+	wantEqual(t, "effects", r.step(CurrentEpochStored{}).out, []Effect{Serve{}})
+	wantEffect[Append](t, r.step(submit(1)).step(Flush{}).out, true)
+}
+
+func TestLeader_WipedLeaderYieldsToImportedRecordsThatItLacks(t *testing.T) {
+	p := history(2, 2)
+	p.LogIntact = false
+	p.LostLog = true
+	wantEffect[RoleEnded](t, lead(t, 2, p).heard(2, info(2, importedHistory(5))).out, true)
+}
+
+func TestLeader_OfAnEmptyEnsembleAdoptsTheClusterIDOfAVoter(t *testing.T) {
+	m := info(2, Position{LogIntact: true})
+	m.ClusterID = "old"
+	r := lead(t, 3, Position{}).heard(2, m).step(AcceptedEpochStored{1}).accepts(2, 1)
+	wantEqual(t, "cluster id", wantSent[*peermsg.NewLeader](t, r.out, 2, true).ClusterID, "old")
+}
+
+func TestLeader_IgnoresAnAcceptanceBeforeItHasProposedAnEpoch(t *testing.T) {
+	p := history(5, 5)
+	wantEqual(t, "effects", lead(t, 5, p).heard(2, info(2, p)).accepts(2, 0).out, nil)
+}

@@ -3,6 +3,8 @@ package zab
 import (
 	"reflect"
 	"testing"
+
+	"troupe/wire/peermsg"
 )
 
 func TestDiskState_LogCountsAsLostUnlessKnownToBeComplete(t *testing.T) {
@@ -54,4 +56,19 @@ func TestDiskState_OnlyAnEmptyServerOfAnotherClusterIsNewerThanData(t *testing.T
 			t.Errorf("%+v: IsNewerThanDataOf(%q) = %v, want %v", c.disk, c.other, got, c.want)
 		}
 	}
+}
+
+func TestDiskState_DecidesWhatALearnerTellsItsLeader(t *testing.T) {
+	joinWith := func(d DiskState) *peermsg.FollowerInfo {
+		var p Position
+		p.Load(d)
+		return wantSent[*peermsg.FollowerInfo](t, NewFollower(FollowerOptions{Leader: 1}, p, nil).Step(Start{}, nil), 1, true)
+	}
+	d := DiskState{AcceptedEpoch: 4, CurrentEpoch: 3, ClusterID: "e", LogIntact: true, History: peermsg.EpochHistory{{First: 3, Number: 7}}}
+	wantEqual(t, "as stored", joinWith(d),
+		&peermsg.FollowerInfo{AcceptedEpoch: 4, ClusterID: "e", LogPosition: peermsg.LogPosition{CurrentEpoch: 3, LogIntact: true}})
+
+	d.ResetEpochs() // keeps only the promise to follow no earlier leader
+	wantEqual(t, "after a reset", joinWith(d), &peermsg.FollowerInfo{AcceptedEpoch: 4, LogPosition: peermsg.LogPosition{LostLog: true}})
+	wantEqual(t, "history after a reset", d.History, nil)
 }

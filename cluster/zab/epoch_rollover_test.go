@@ -1,6 +1,7 @@
 package zab
 
 import (
+	"math"
 	"testing"
 
 	"troupe/wire"
@@ -70,4 +71,16 @@ func TestRollover_WaitsForAnUncommittedMembershipChange(t *testing.T) {
 	r.heard(4, &peermsg.AckEpochRollover{JoinAttemptID: 4, Epoch: 3, OK: true})
 	wantEffect[Serve](t, r.out, false)
 	wantEffect[Serve](t, r.step(Logged{change}).acks(change, 2, 4).out, true)
+}
+
+func TestRollover_IsNotDueBecauseAnEarlierEpochWasFull(t *testing.T) {
+	p := history(math.MaxUint32-1, math.MaxUint32-1)
+	r := lead(t, 3, p).follow(2, p).step(submit(1))
+	wantEqual(t, "last proposed", r.l.LastProposed(), wire.MakeZxid(2, 1))
+}
+
+// A reconfig takes two zxids, and the second would otherwise belong to an epoch that nobody has accepted.
+func TestRollover_KeepsTheLastZxidOfAnEpochInReserve(t *testing.T) {
+	p := history(math.MaxUint32-1, math.MaxUint32-1)
+	wantEqual(t, "last proposed", lead(t, 1, p).step(submit(1)).l.LastProposed(), p.LastZxid)
 }

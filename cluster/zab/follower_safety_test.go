@@ -3,6 +3,7 @@ package zab
 import (
 	"testing"
 
+	"troupe/actors/actortest/require"
 	"troupe/cluster/quorum"
 	"troupe/wire"
 	"troupe/wire/peermsg"
@@ -92,5 +93,72 @@ func TestFollower_ReportsHowFarItsDataCanBeTrusted(t *testing.T) {
 		if m := wantSent[*peermsg.FollowerInfo](t, out, 1, true); m.CommittedZxid != c.committed || m.NeedSnapshot != c.snapshot {
 			t.Errorf("%s: got %+v, want CommittedZxid %v and NeedSnapshot %v", name, m, c.committed, c.snapshot)
 		}
+	}
+}
+
+// upToDate takes a follower from newTestFollower through synchronization, and returns the effects of UpToDate.
+func upToDate(step func(Event) []Effect) []Effect {
+	step(fromLeader(&peermsg.NewLeader{JoinAttemptID: 9, Epoch: 2}))
+	step(CurrentEpochStored{2})
+	return step(fromLeader(&peermsg.UpToDate{JoinAttemptID: 9}))
+}
+
+func TestFollower_AcceptsAnEpochAsNewOnlyOnce(t *testing.T) {
+	_, step := newTestFollower(history(5, 5), true)
+	offer := fromLeader(&peermsg.NewEpoch{JoinAttemptID: 9, Epoch: 2})
+	step(offer)
+	step(AcceptedEpochStored{2})
+	wantEqual(t, "newly accepted", wantSent[*peermsg.AckEpoch](t, step(offer), 1, true).NewlyAccepted, false)
+}
+
+func TestFollower_DoesNotAcknowledgeASynchronizationThatALaterEpochHasReplaced(t *testing.T) {
+	_, step := newTestFollower(history(5, 5), true)
+	step(fromLeader(&peermsg.NewLeader{JoinAttemptID: 9, Epoch: 2}))
+	step(fromLeader(&peermsg.NewEpoch{JoinAttemptID: 9, Epoch: 3}))
+	wantEffect[Send](t, step(CurrentEpochStored{2}), false)
+}
+
+func TestFollower_DoesNotServeATreeThatItKnowsToBeWrong(t *testing.T) {
+	for _, m := range []peermsg.PeerMessage{&peermsg.Truncate{JoinAttemptID: 9, After: wire.MakeZxid(1, 4)}, &peermsg.DigestMismatch{JoinAttemptID: 9}} {
+		_, step := newTestFollower(history(5, 5), true)
+		wantEffect[RoleEnded](t, step(fromLeader(m)), true)
+		wantEffect[Serve](t, upToDate(step), false)
+	}
+}
+
+func TestFollower_TakesAnEmptyProposalAsACommit(t *testing.T) {
+	_, step := newTestFollower(history(5, 4), true)
+	out := step(fromLeader(&peermsg.Propose{JoinAttemptID: 9, Committed: wire.MakeZxid(1, 5)}))
+	wantEffect[Commit](t, out, true)
+	wantEffect[Append](t, out, false)
+}
+
+func TestFollower_ReportsItsWholeLogAsCommittedOnlyIfItWasTheSoleVoterThroughout(t *testing.T) {
+	p := history(5, 3)
+	p.Config.Voters = serverIDs("123")
+	p.UnappliedBatches = []*Batch{membershipChange(p.LastZxid-1, oldList, serverLines("2")), records(p.LastZxid, 1)}
+	_, step := newTestFollower(p, true)
+	wantEqual(t, "commit point", wantSent[*peermsg.FollowerInfo](t, step(Tick{joinRetryInterval}), 1, true).CommittedZxid, p.CommittedZxid)
+}
+
+func TestFollower_StoresTheRuleOfItsFileOnlyUnderALeaderThatSendsNone(t *testing.T) {
+	stored := []string{ruleText("12345")}
+	for name, c := range map[string]struct {
+		stored []string
+		leader peermsg.ListedRule
+		want   bool
+	}{
+		"the leader counts by the same file": {stored, peermsg.ListedRule{Text: ruleText("123")}, true},
+		"the leader counts by another file":  {stored, peermsg.ListedRule{Text: ruleText("12345")}, false},
+		"no rule is stored yet":              {nil, peermsg.ListedRule{Text: ruleText("12345")}, true},
+		"the leader sends rules":             {stored, peermsg.ListedRule{Text: ruleText("123"), SharesRules: true}, false},
+	} {
+		p := history(5, 5)
+		var err error
+		p.Config, err = quorum.Config{Voters: serverIDs("123")}.WithStoredRules(c.stored)
+		require.NoError(t, err)
+		f, step := newTestFollower(p, true)
+		f.options.LeaderListed = c.leader
+		wantEqual(t, name, firstEffect[SetQuorumRules](upToDate(step)) != nil, c.want)
 	}
 }

@@ -1,6 +1,7 @@
 package zab
 
 import (
+	"strings"
 	"testing"
 
 	"troupe/wire"
@@ -72,5 +73,47 @@ func TestLeader_FlagsRecordsWhenMemoryIsLow(t *testing.T) {
 		if a := firstEffect[Append](r.out); a == nil || a.Batch.Records[0].Flags&schema.FlagMemoryLow != 0 != want {
 			t.Errorf("at %d percent: got %+v, want FlagMemoryLow = %t", percent, a, want)
 		}
+	}
+}
+
+func TestLeader_RefusesWritesOnlyForTheMemoryOfVoters(t *testing.T) {
+	for name, c := range map[string]struct {
+		full, rejoining, listed string
+		refuses                 bool
+	}{
+		"a minority":                       {full: "2", listed: "2"},
+		"a majority":                       {full: "12", listed: "12", refuses: true},
+		"a voter that the quorum needs":    {full: "2", rejoining: "3", listed: "2", refuses: true},
+		"an observer, while voters rejoin": {full: "4", rejoining: "23"},
+	} {
+		r := servingThree(t, schema.ClusterVersionMemoryAlarm)
+		for _, id := range serverIDs(c.rejoining) {
+			r.heard(id, infoWithVersion(id, history(5, 5), true, schema.ClusterVersionMemoryAlarm))
+		}
+		for _, id := range serverIDs(c.full) {
+			r.heard(id, &peermsg.MemoryReport{JoinAttemptID: peermsg.JoinAttemptID(id), Full: true})
+		}
+		refuses, listed := r.step(MemoryUsage{Full: strings.Contains(c.full, "1")}).l.IsMemoryFull()
+		wantEqual(t, name, refuses, c.refuses)
+		wantEqual(t, name, listed, serverIDs(c.listed))
+	}
+}
+
+func TestMemory_IsReportedAndFlaggedFromItsClusterVersionOn(t *testing.T) {
+	full := MemoryUsage{95, true}
+	for version, flags := range map[uint8]schema.RecordFlags{
+		schema.ClusterVersionMemoryAlarm - 1: 0,
+		schema.ClusterVersionMemoryAlarm:     schema.FlagMemoryFull | schema.FlagMemoryLow,
+	} {
+		r := servingThree(t, version).step(PeerDisconnected{3}).step(full).step(submit(1)).step(Flush{})
+		wantEqual(t, "flags", firstEffect[Append](r.out).Batch.Records[0].Flags, flags)
+
+		p := history(5, 5)
+		p.ClusterVersion = version
+		_, step := newTestFollower(p, true)
+		wantEffect[Send](t, step(full), false)
+		upToDate(step)
+		wantSent[*peermsg.MemoryReport](t, step(full), 1, flags != 0)
+		wantEffect[Send](t, step(full), false)
 	}
 }

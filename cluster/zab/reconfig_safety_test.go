@@ -4,6 +4,8 @@ import (
 	"slices"
 	"testing"
 
+	"troupe/actors/actortest/require"
+	"troupe/cluster/quorum"
 	"troupe/wire"
 	"troupe/wire/peermsg"
 	"troupe/wire/schema"
@@ -138,4 +140,29 @@ func TestReconfig_StartsOnlyIfTheConnectedMembersSupportIt(t *testing.T) {
 	r.l.now = reconfigTimeout + 1
 	wantEffect[ValidateReconfig](t, r.l.reconfig.proposeChange(nil), false)
 	wantPlainRecord(r)
+}
+
+func TestReconfig_IgnoresAValidationThatItIsNotWaitingFor(t *testing.T) {
+	behindAWrite := servingThree(t, schema.MaxClusterVersion)
+	behindAWrite.l.o.ReconfigEnabled = true
+	for name, r := range map[string]*leaderFixture{
+		"no request":       servingThree(t, schema.MaxClusterVersion),
+		"too early":        behindAWrite.step(parseRequests("write,12")),
+		"already proposed": leaderInReconfig(t).step(changeTo(newList)).answers(4),
+	} {
+		wantEqual(t, name, r.step(changeTo(oldList)).out, nil)
+	}
+}
+
+func TestLeader_AdmitsAServerWhoseFileSaysNothingAboutItsQuorums(t *testing.T) {
+	dynamic := quorum.Config{Voters: serverIDs("123")}
+	static, err := dynamic.WithStoredRules(nil)
+	require.NoError(t, err)
+	for listed, config := range map[string]quorum.Config{"": static, ruleText("245"): dynamic} {
+		p := history(5, 5)
+		p.Config = config
+		m := info(2, p)
+		m.Listed.Text = listed
+		wantSent[*peermsg.NewEpoch](t, lead(t, 0, p).heard(2, m).out, 2, true)
+	}
 }

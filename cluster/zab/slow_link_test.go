@@ -130,3 +130,62 @@ func TestLeader_ConfirmsItsLeadershipWhileItStepsDown(t *testing.T) {
 		t.Errorf("effects = %v, want the confirmation", r.out)
 	}
 }
+
+func TestLeader_StaysIfTheServersWithFasterLinksAreNoQuorum(t *testing.T) {
+	for reached, stepsDown := range map[string]bool{"3": false, "34": true} {
+		p := history(5, 5)
+		r := lead(t, 5, p).heard(3, info(3, p)).follow(2, p).follow(3, p).follow(4, p).follow(5, p)
+		backlogUntil[ProbeLinks](r, time.Minute, 1000, 2, 3, 4, 5)
+		r.step(PeerDisconnected{3}).step(LinkBacklog{Peer: 3}) // a server whose congested link has timed out still votes
+		wantEffect[RoleEnded](t, r.step(LinksProbed{From: 2, Reached: serverIDs(reached)}).out, stepsDown)
+	}
+}
+
+func TestLeader_StaysIfTheFollowersWritesNoLongerWait(t *testing.T) {
+	for _, e := range []Event{LinkBacklog{Peer: 2}, PeerDisconnected{2}} {
+		r := servingThree(t, schema.MaxClusterVersion)
+		r.step(LinkBacklog{Peer: 2, Estimate: backlog.Estimate{Delay: slowLinkDelay, ReceiveRate: 64_000}}).step(Tick{})
+		wantEffect[RoleEnded](t, r.step(e).step(LinksProbed{From: 3, Reached: serverIDs("2")}).out, false)
+	}
+}
+
+func TestLeader_DoesNotBlameItsPortAfterAProbeThatLeftItOut(t *testing.T) {
+	r := withWriteInFlight(t)
+	backlogUntil[ProbeLinks](r, time.Minute, 1000, 2, 3)
+	r.step(LinkBacklog{Peer: 2}).step(LinkBacklog{Peer: 3, Estimate: backlog.Estimate{Delay: slowLinkDelay, ReceiveRate: 64_000}})
+	wantEffect[RoleEnded](t, r.step(LinksProbed{From: 2, Reached: serverIDs("3")}).out, false)
+}
+
+func TestLeader_ProbesNothingForABusyFollowerOrASlowObserver(t *testing.T) {
+	for peer, delay := range map[wire.ServerID]time.Duration{2: time.Second, 4: time.Minute} {
+		r := servingThree(t, schema.MaxClusterVersion).step(LinkBacklog{Peer: peer, Estimate: backlog.Estimate{Delay: delay, ReceiveRate: 64_000}})
+		wantEffect[ProbeLinks](t, r.step(Tick{}).out, false)
+	}
+}
+
+func TestLeader_ProbesOnceAtATimeWithPausesThatDoubleUntilTheLinksRecover(t *testing.T) {
+	r := withWriteInFlight(t)
+	backlogUntil[ProbeLinks](r, time.Minute, 1000, 2, 3)
+	wantEqual(t, "a second probe", backlogUntil[ProbeLinks](r, time.Minute, 1000, 2, 3), nil)
+	pauseAfter := func(events ...Event) float64 {
+		began := r.l.now
+		for _, e := range events {
+			r.step(e)
+		}
+		backlogUntil[ProbeLinks](r, began+time.Minute, 1000, 2, 3)
+		return (r.l.now - began).Seconds()
+	}
+	failure := LinksProbed{From: 2}
+	for _, want := range []float64{1, 2, 4, 8, 16, 16} {
+		wantEqual(t, "pause", pauseAfter(failure), want)
+	}
+	wantEqual(t, "pause after a recovery", pauseAfter(failure, LinkBacklog{Peer: 2}, Tick{}), 0.5) // the next tick
+	wantEqual(t, "next pause", pauseAfter(failure), 1)
+}
+
+func TestLeader_SynchronizesBeyondInitLimitOnlyWhileTheLinkHasABacklog(t *testing.T) {
+	r := synchronizingWith(t, history(5, 3), history(3, 3))
+	wantEqual(t, "end of the role", backlogUntil[RoleEnded](r, time.Minute, 1000, 2), nil)
+	r.step(LinkBacklog{Peer: 2})
+	wantEffect[RoleEnded](t, r.step(Tick{time.Minute + time.Second}).out, true)
+}

@@ -21,6 +21,8 @@ type (
 	connect struct {
 		Servers, File string
 		IgnoresRules  bool // as an earlier release does
+		LostLog       bool
+		NotIntact     bool // the server has yet to mark its log as intact
 	}
 	disconnect struct{ Servers string }
 	// fsync makes servers log and acknowledge all that is proposed.
@@ -33,7 +35,8 @@ type (
 		From, To        string
 		Denied, Guarded bool
 	}
-	tick struct{}
+	tick       struct{}
+	damageDisk struct{ Servers string }
 )
 
 // The effects that the transcripts show.
@@ -56,7 +59,7 @@ type (
 
 func TestLeader_ChangesTheVotersAsInTheTranscripts(t *testing.T) {
 	transcript.Run(t, func() transcript.Driver { return new(leaderDriver) },
-		elect{}, connect{}, disconnect{}, fsync{}, answerProbe{}, clientWrite{}, clientReconfig{}, validated{}, tick{})
+		elect{}, connect{}, disconnect{}, fsync{}, answerProbe{}, clientWrite{}, clientReconfig{}, validated{}, tick{}, damageDisk{}, shutdown{})
 }
 
 // leaderDriver plays the learners and the disk of a leader.
@@ -98,6 +101,15 @@ func (d *leaderDriver) Step(now time.Duration, input any) any {
 		e.Denied = in.Denied
 		e.Guarded = in.Guarded
 		d.step(e)
+	case damageDisk:
+		if strings.Contains(in.Servers, "1") {
+			d.step(DiskFault{peermsg.DiskDamaged})
+		}
+		d.receive(in.Servers, func(id peermsg.JoinAttemptID) peermsg.PeerMessage {
+			return &peermsg.FaultReport{JoinAttemptID: id, Faults: damagedDisk(wire.ServerID(id))}
+		})
+	case shutdown:
+		d.step(Shutdown{Handover: in.Handover, Now: now})
 	case tick:
 		d.step(Tick{now})
 	}
@@ -129,6 +141,8 @@ func (d *leaderDriver) connect(in connect) {
 	d.receive(in.Servers, func(id peermsg.JoinAttemptID) peermsg.PeerMessage {
 		m := info(wire.ServerID(id), p)
 		m.ClusterVersion = schema.MaxClusterVersion
+		m.LostLog = in.LostLog
+		m.LogIntact = !in.LostLog && !in.NotIntact
 		m.Listed = peermsg.ListedRule{Text: ruleText(in.File), SharesRules: !in.IgnoresRules}
 		return m
 	})
@@ -167,7 +181,8 @@ func (d *leaderDriver) answer(s Send) {
 	case *peermsg.NewEpoch:
 		d.step(Received{s.To, &peermsg.AckEpoch{JoinAttemptID: m.JoinAttemptID, Epoch: m.Epoch, NewlyAccepted: true, LogPosition: p.LogPosition()}, d.now})
 	case *peermsg.NewLeader:
-		d.step(Received{s.To, &peermsg.AckNewLeader{JoinAttemptID: m.JoinAttemptID, Zxid: d.leader.learners[s.To].syncPoint, LogIntact: true}, d.now})
+		n := d.leader.learners[s.To]
+		d.step(Received{s.To, &peermsg.AckNewLeader{JoinAttemptID: m.JoinAttemptID, Zxid: n.syncPoint, LogIntact: n.info.LogIntact}, d.now})
 	}
 }
 
