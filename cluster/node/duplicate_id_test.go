@@ -205,3 +205,29 @@ func TestDuplicate_LaggingMemberMayMove(t *testing.T) {
 		t.Errorf("verdict = %d, want Compatible: the member has all that it had", got)
 	}
 }
+
+func TestIsOfOwnEnsemble_MissingIDsAndAddressesProveNothing(t *testing.T) {
+	static := peermsg.SplitBrainInfo{Server: 1, CommittedAddresses: map[wire.ServerID]string{1: "", 2: ""}}
+	if isOfOwnEnsemble(LocalState{}, static, static) {
+		t.Error("two empty static servers count as one ensemble")
+	}
+	empty := peermsg.SplitBrainInfo{Server: 1, CommittedAddresses: map[wire.ServerID]string{1: "a", 2: "b"}}
+	established := empty
+	established.ClusterID = "e"
+	if isOfOwnEnsemble(startMember(true).state, established, empty) {
+		t.Error("a member with a cluster id believes a server without one")
+	}
+}
+
+// Such servers must be reported as a split brain instead.
+func TestIsOldCopy_ExcludesOtherEnsemblesAndServersThatAcceptWrites(t *testing.T) {
+	member := peermsg.SplitBrainInfo{ClusterID: "e", RestartingMembers: map[wire.ServerID]wire.Zxid{2: z(1, 50)}}
+	for _, peer := range []peermsg.SplitBrainInfo{
+		{Server: 2, Address: "elsewhere", ClusterID: "other"},
+		{Server: 2, Address: "elsewhere", ClusterID: "e", Serving: true},
+	} {
+		if isOldCopy(member, peer) {
+			t.Errorf("%+v counts as an old copy", peer)
+		}
+	}
+}
