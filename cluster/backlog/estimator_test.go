@@ -89,3 +89,27 @@ func TestEstimator_TakesDistanceForNoBacklogAndStaysSmall(t *testing.T) {
 		t.Errorf("got %+v with %d samples and %d frames, want no delay and a few of each", e, len(l.samples), len(l.unconfirmed))
 	}
 }
+
+func TestEstimator_MeasuresALinkThatKeepsUp(t *testing.T) {
+	l := link{sendRate: 1 << 30, receiveRate: 800_000}
+	if e := l.run(interval, 100_000); e != (Estimate{}) {
+		t.Errorf("got %+v from one sample, want no estimate", e)
+	}
+	if e := l.run(time.Minute, 100_000); e.Delay != 0 || e.ReceiveRate != 800_000 || e.SendRate < 800_000 || e.SendRate > 900_000 {
+		t.Errorf("got %+v, want no delay, and about 800 kB/s each way", e)
+	}
+}
+
+func TestEstimator_DelayLastsUntilTheHeartbeatIsConfirmed(t *testing.T) {
+	// A faulty peer may confirm more frames than were sent.
+	for confirmed, want := range map[uint64]time.Duration{0: time.Second - interval, 1: 0, 99: 0} {
+		var e Estimator
+		e.OnSent(20)
+		e.Tick(0, interval, 0)
+		e.OnSent(20)
+		e.OnConfirmed(confirmed)
+		if got := e.Tick(time.Second, interval, 1<<20).Delay; got != want {
+			t.Errorf("%d frames are confirmed: delay = %v, want %v", confirmed, got, want)
+		}
+	}
+}

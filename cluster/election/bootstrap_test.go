@@ -247,3 +247,75 @@ func TestElector_SoleVoterWaitsForTheVotersOfItsEditedFile(t *testing.T) {
 		t.Errorf("elected %d with an empty server's vote, want 1", got)
 	}
 }
+
+// Servers 1 and 2 agree, and server 3 is absent.
+func TestBootstrap_IsBlockedOnlyByDataThatPredateTheCandidate(t *testing.T) {
+	data := PeerProbeResult{Peer: 3, HasData: true}
+	older := PeerProbeResult{Peer: 3, HasData: true, HasOlderData: true}
+	otherVoters := []Event{PeerConnected{Peer: 3, HasOtherVoters: true}, PeerDisconnected{3}}
+	inEpoch := peermsg.LogPosition{CurrentEpoch: 1}
+	for name, c := range map[string]struct {
+		position peermsg.LogPosition
+		earlier  []Event
+		leader   wire.ServerID
+		periods  int
+	}{
+		"the candidate has entered an epoch":     {inEpoch, []Event{data}, 2, 0},
+		"its empty log is intact":                {peermsg.LogPosition{LogIntact: true}, []Event{data}, 2, 0},
+		"it has imported data":                   {peermsg.LogPosition{LastZxid: 5}, []Event{data}, 2, 0},
+		"it is new, and trusted":                 {peermsg.LogPosition{}, []Event{data}, wire.Nobody, 0},
+		"it has lost its log":                    {peermsg.LogPosition{CurrentEpoch: 1, LostLog: true}, []Event{data}, wire.Nobody, 0},
+		"the server with older data has stopped": {inEpoch, []Event{older, PeerProbeResult{Peer: 3}}, wire.Nobody, 0},
+		"an observer has older data":             {inEpoch, []Event{PeerProbeResult{Peer: 4, HasData: true, HasOlderData: true}}, wire.Nobody, 0},
+		"an observer is loading":                 {nothing, []Event{PeerProbeResult{Peer: 4, Listening: true}}, 2, 1},
+		"other voters, and a new candidate":      {nothing, otherVoters, wire.Nobody, 0},
+		"other voters, and one of their servers": {inEpoch, otherVoters, 2, 1},
+		"an empty voter has left":                {nothing, []Event{PeerConnected{Peer: 3}, Received{3, looking(3, nothing)}, PeerDisconnected{3}}, 2, 1},
+	} {
+		start := StartElection{Config: withObserver, LogPosition: c.position}
+		if leader, periods := settle(enter(start, notifications{1: looking(2, c.position)}, c.earlier...)); leader != c.leader || periods != c.periods {
+			t.Errorf("%s: elected %d after %d periods, want %d after %d", name, leader, periods, c.leader, c.periods)
+		}
+	}
+}
+
+// Servers 1 to 3 agree, and server 5 is absent.
+func TestBootstrap_WaitsAccordingToWhatALinkedVoterSays(t *testing.T) {
+	var trusted peermsg.LogPosition
+	for name, c := range map[string]struct {
+		fourth  *peermsg.Notification
+		leader  wire.ServerID
+		periods int
+	}{
+		"it has data, but must not lead": {unelectable(wire.Nobody, has(1, 5)), wire.Nobody, 0},
+		"it is loading":                  {inState(peermsg.Observing, wire.Nobody, trusted), 2, maxWaitPeriods},
+		"it has waited, and follows":     {inState(peermsg.Following, 2, trusted), 2, 0},
+		"it follows another server":      {inState(peermsg.Following, 5, trusted), 2, 1},
+		"it follows without a vote":      {&peermsg.Notification{State: peermsg.Following, Leader: 2}, 2, 1},
+	} {
+		peers := notifications{1: looking(2, trusted), 3: unelectable(2, trusted), 4: c.fourth}
+		if leader, periods := settle(enter(StartElection{Config: fiveVoters}, peers)); leader != c.leader || periods != c.periods {
+			t.Errorf("%s: elected %d after %d periods, want %d after %d", name, leader, periods, c.leader, c.periods)
+		}
+	}
+}
+
+func TestBootstrap_WaitsAnewAfterLosingItsQuorum(t *testing.T) {
+	e, await := empty(t, StartElection{LogPosition: nothing})
+	for _, ev := range []Event{PeerProbeResult{Peer: 3, Listening: true}, TimerExpired{await}, PeerProbeResult{Peer: 3}, PeerDisconnected{1}} {
+		e.Step(ev, nil)
+	}
+	e.Step(PeerConnected{Peer: 1}, nil)
+	if leader, periods := settle(e, e.Step(Received{1, looking(2, nothing)}, nil)); leader != 2 || periods != 1 {
+		t.Errorf("elected %d after %d periods, want 2 after 1", leader, periods)
+	}
+}
+
+func TestBootstrap_FromImportedDataNeedsEveryVoter(t *testing.T) {
+	start := StartElection{Config: withObserver, LogPosition: peermsg.LogPosition{LastZxid: 5}}
+	for third, want := range map[wire.ServerID]wire.ServerID{3: 2, 4: wire.Nobody} {
+		if got, _ := settle(enter(start, notifications{1: looking(2, nothing), third: unelectable(2, nothing)})); got != want {
+			t.Errorf("with servers 1 and %d: elected %d, want %d", third, got, want)
+		}
+	}
+}

@@ -44,6 +44,7 @@ func TestElector_SlowServerLeadsOnlyIfNoOtherCan(t *testing.T) {
 		"every quorum needs its longer log":     {notifications{1: behind, 2: behind}, 5},
 		"the third server has lost its log":     {notifications{1: behind, 2: behind, 3: emptied}, 5},
 		"the third server's disk hangs":         {notifications{1: behind, 2: behind, 3: in(peermsg.Observing, wire.Nobody)}, 5},
+		"the disk with the same log hangs":      {notifications{1: behind, 2: behind, 3: inState(peermsg.Observing, wire.Nobody, has(1, 7))}, 5},
 		"only an observer is yet to be heard":   {notifications{1: behind, 2: behind, 6: nil}, 5},
 		"the leadership is transferred to it":   {notifications{1: noCandidate, 2: noCandidate, 3: noCandidate}, 5},
 		"the third server has not noticed yet":  {notifications{1: behind, 2: behind, 3: in(peermsg.Following, 4)}, wire.Nobody},

@@ -162,8 +162,8 @@ func TestTracker_ShortPauseDelaysExpiryByItsLength(t *testing.T) {
 	tr.Add(1, timeout, 0)
 	run(tr, 0, timeout-2*time.Second, nil)
 	at, ok := run(tr, timeout-2*time.Second+pause, 3*timeout, nil)[1]
-	if !ok || at < timeout || at > timeout+pause+3*tick {
-		t.Errorf("after a pause of %v, a session with timeout %v expired at %v (%v), want a delay of at most the pause", pause, timeout, at, ok)
+	if !ok || at < timeout+pause-tick || at > timeout+pause+3*tick {
+		t.Errorf("after a pause of %v, a session with timeout %v expired at %v (%v), want a delay of about the pause", pause, timeout, at, ok)
 	}
 }
 
@@ -202,5 +202,32 @@ func TestTracker_SuccessiveClockSkipsAddUp(t *testing.T) {
 	over := run(tr, tick, 3*time.Minute, nil)
 	if at, ok := over[5]; !ok || at < 300*time.Millisecond || tr.Len() != 1 {
 		t.Errorf("later ticks expired %v and left %d sessions, want session 5 expired and 1 left", over, tr.Len())
+	}
+}
+
+func TestTracker_EveryLongPauseRestartsTheTimeoutOfAnActiveClient(t *testing.T) {
+	const timeout = 4 * time.Second
+	tr := NewTracker(tick, 0)
+	tr.Add(1, timeout, 0)
+	tr.Add(2, timeout, 0)
+	tr.Tick(time.Minute)
+	tr.Touch(1, time.Minute)
+	tr.Add(2, timeout, time.Minute)
+	run(tr, time.Minute, time.Minute+timeout/2, nil)
+	if over := run(tr, time.Hour, time.Hour+timeout-tick, nil); tr.Len() != 2 {
+		t.Errorf("expired: %v; want a full timeout after the second pause, which ends at 1h", over)
+	}
+}
+
+func TestTracker_PunctualTicksExpireEachOpenSessionOnTime(t *testing.T) {
+	tr := NewTracker(tick, 0)
+	for id := range wire.SessionID(3) {
+		tr.Add(id, time.Duration(id+1)*tick, 0)
+	}
+	tr.Remove(1)
+	for i, want := range [][]wire.SessionID{{0}, nil, {2}} {
+		if got := tr.Tick(time.Duration(i+1) * tick); !slices.Equal(got, want) {
+			t.Errorf("tick %d expires %v, want %v", i+1, got, want)
+		}
 	}
 }

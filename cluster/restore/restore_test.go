@@ -37,6 +37,18 @@ func TestRestoredServer_RefusesPeersWithOtherData(t *testing.T) {
 		"seen by live server": {own: hello(1, "a", none, true), other: hello(2, node.ImportedClusterID, monday, false),
 			want: "server 1 has live data and is serving with a quorum. No data has been overwritten. " +
 				"To keep the data of server 1, undo the restore on server 2"},
+		"other backup is served by the peer": {own: hello(1, node.ImportedClusterID, monday, false), other: hello(2, "zookeeper-b", tuesday, true),
+			want: "To keep the data of server 2"},
+		"other backup is served by the higher id": {own: hello(2, "zookeeper-b", tuesday, true), other: hello(1, node.ImportedClusterID, monday, false),
+			want: "To keep the data of server 2"},
+		"members with different past restores": {own: hello(1, "zookeeper-b", monday, false), other: hello(2, "zookeeper-b", tuesday, false)},
+		"two ensembles from one backup":        {own: hello(1, "zookeeper-b", monday, false), other: hello(2, "zookeeper-c", monday, false)},
+		"unrecorded restore, serving ensemble": {own: hello(1, node.ImportedClusterID, none, false), other: hello(2, "zookeeper-b", none, true),
+			replaced: []string{"zookeeper-b"}},
+		"unrecorded restore, missed server": {own: hello(1, node.ImportedClusterID, none, false), other: hello(2, "zookeeper-b", none, false),
+			replaced: []string{"zookeeper-b"}, want: "server 1 was restored from a backup; server 2 still has the data from before"},
+		"has rejoined the replaced ensemble": {own: peermsg.Hello{Leaderless: true, StoredData: peermsg.DataSummary{ClusterID: "a"}},
+			other: hello(2, "a", none, false), replaced: []string{"a"}},
 		"restored a second time": {own: hello(1, node.ImportedClusterID, monday, false), other: hello(2, "zookeeper-b", monday, true),
 			replaced: []string{"zookeeper-b"}, want: "server 2 still has the data from before that restore and is serving with a quorum"},
 	} {
@@ -56,6 +68,8 @@ func TestDecideJoin_RestoredServerKeepsItsIDOnlyIfTheEnsembleHasTheSameBackup(t 
 		conflict string
 	}{
 		"same backup":   {member: peermsg.NodeInfo{DataImported: true, Restore: monday}, memberID: 2},
+		"empty":         {},
+		"synchronized":  {member: peermsg.NodeInfo{ClusterID: "zookeeper-b"}},
 		"written since": {member: peermsg.NodeInfo{Restore: monday, ClusterID: "zookeeper-b"}},
 		"has a leader":  {member: peermsg.NodeInfo{DataImported: true, Restore: monday, Leader: "a:2888"}},
 		"other backup":  {member: peermsg.NodeInfo{DataImported: true, Restore: tuesday}, conflict: "server 1 was restored from a backup of 2026-01-06"},
@@ -65,6 +79,21 @@ func TestDecideJoin_RestoredServerKeepsItsIDOnlyIfTheEnsembleHasTheSameBackup(t 
 		memberID, conflict := DecideJoin(own, c.member)
 		if memberID != c.memberID || (conflict == "") != (c.conflict == "") || !strings.Contains(conflict, c.conflict) {
 			t.Errorf("%s: DecideJoin = %d, %q, want %d, %q", name, memberID, conflict, c.memberID, c.conflict)
+		}
+	}
+}
+
+func TestDecideJoin_GivesNoIDThatMayBeInUse(t *testing.T) {
+	member := peermsg.NodeInfo{IsMember: true, ID: 1, DataImported: true, Restore: monday,
+		Membership: "server.1=a:2888:3888:participant;2181\nserver.2=b:2888:3888:participant;2181\n"}
+	for name, own := range map[string]peermsg.NodeInfo{
+		"was not restored":             {ServerLine: "b:2888:3888;2181"},
+		"has an id":                    {ServerLine: "b:2888:3888;2181", Restore: monday, ID: 3},
+		"is not listed":                {ServerLine: "c:2888:3888;2181", Restore: monday},
+		"has the member's old address": {ServerLine: "a:2888:3888;2181", Restore: monday},
+	} {
+		if id, conflict := DecideJoin(own, member); id != 0 || conflict != "" {
+			t.Errorf("a server that %s: DecideJoin = %d, %q, want an ordinary join", name, id, conflict)
 		}
 	}
 }

@@ -158,3 +158,43 @@ func TestLeader_RaisesClusterVersionWhenIdle(t *testing.T) {
 		t.Errorf("effects once the version is active = %+v, want none", out)
 	}
 }
+
+func TestClients_LeaveGlobalSessionsToTheLeader(t *testing.T) {
+	for _, localSessions := range []bool{false, true} {
+		c := NewClients(7, localSessions)
+		c.OwnLocalSessions(NewLocal(3, time.Second, 0, 0), 0)
+		c.OnConnectionsRouted(0)
+		if c.Touch(8, 0) || len(c.FilterWrites([]schema.Record{{Op: wire.OpCloseSession, Session: 8}})) != 1 {
+			t.Errorf("local sessions = %t: a touch or a close does not reach the leader", localSessions)
+		}
+		expired := &Admit{Session: 8, TimeoutMillis: 1000, PasswordUnverified: true, NotFoundAfterSync: true}
+		if a, _ := c.Admit(expired, schema.ClusterVersionLocalSessions, 0); a != (RefuseSession{}) {
+			t.Errorf("local sessions = %t: an expired session with an empty password gets %+v", localSessions, a)
+		}
+	}
+}
+
+func TestClients_ExpireOnlySilentLocalSessionsOfARunningRole(t *testing.T) {
+	const tick = 100 * time.Millisecond
+	for name, x := range map[string]struct {
+		eachTick func(*Clients, wire.SessionID, time.Duration)
+		want     int
+	}{
+		"the client pings":             {func(c *Clients, id wire.SessionID, now time.Duration) { c.Touch(id, now) }, 0},
+		"the role has ended":           {func(c *Clients, _ wire.SessionID, _ time.Duration) { c.End() }, 0},
+		"only the routing is repeated": {func(c *Clients, _ wire.SessionID, now time.Duration) { c.OnConnectionsRouted(now) }, 1},
+	} {
+		c := NewClients(7, true)
+		c.OwnLocalSessions(NewLocal(3, tick, 0, 0), 0)
+		c.OnConnectionsRouted(0)
+		a, _ := c.Admit(&Admit{TimeoutMillis: 1000}, schema.ClusterVersionLocalSessions, 0)
+		expired := 0
+		for now := tick; now < 3*time.Second; now += tick {
+			x.eachTick(c, a.(Attach).Session, now)
+			expired += len(c.Tick(now))
+		}
+		if expired != x.want {
+			t.Errorf("%s: %d sessions expired, want %d", name, expired, x.want)
+		}
+	}
+}

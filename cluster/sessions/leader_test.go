@@ -56,7 +56,7 @@ func check(t *testing.T, what string, got []Effect, want ...Effect) {
 // TestLeader_KeepsOrderOfRequestsQueuedDuringStartup: requests that came in startup keep their order, and the
 // learners' connections are noted first.
 func TestLeader_KeepsOrderOfRequestsQueuedDuringStartup(t *testing.T) {
-	l := NewLeader(1, learners{joins: map[wire.ServerID]peermsg.JoinAttemptID{2: 20}})
+	l := NewLeader(1, learners{joins: map[wire.ServerID]peermsg.JoinAttemptID{2: 20}, backed: true})
 	first := &peermsg.SubmitRequest{JoinAttemptID: 20, Requests: []schema.Record{{Session: 7, SessionGeneration: 5, Cxid: 1}}}
 	left := &peermsg.SubmitRequest{JoinAttemptID: 20, Requests: []schema.Record{{Session: 7, SessionGeneration: 4, Cxid: 2}}}
 	for _, m := range []peermsg.PeerMessage{first, &peermsg.SyncRequest{JoinAttemptID: 20, RequestID: 9}, left} {
@@ -64,6 +64,9 @@ func TestLeader_KeepsOrderOfRequestsQueuedDuringStartup(t *testing.T) {
 	}
 	check(t, "early",
 		l.OnLearnerJoined(zab.LearnerJoined{Peer: 2, JoinID: 20, AttachedSessions: []peermsg.AttachedSession{{Session: 7, Generation: 5}}}, 0, nil))
+	if expired := l.Tick(time.Hour); expired != nil {
+		t.Errorf("sessions %v expired before they were loaded", expired)
+	}
 	check(t, "then", l.Initialize(SessionList{Epoch: 1, Sessions: map[wire.SessionID]int32{7: 4000}, TickInterval: time.Second}, 0, nil),
 		Propose{first}, VerifyLeader{&PendingRequest{from: 2, join: 20, syncID: 9}}, Propose{left})
 	if len(first.Requests) != 1 || len(left.Requests) != 0 {
@@ -171,5 +174,18 @@ func TestLeader_ExpiryTimesCountFromLastTouch(t *testing.T) {
 	ends := l.ExpiryTimes(time.Second, 50_000)
 	if len(ends) != 2 || ends[8]-ends[7] != 1000 || ends[7] < 50_000+3000 || ends[7] > 50_000+3000+TimeoutSlack(4*time.Second).Milliseconds()+100 {
 		t.Errorf("expiry times = %v, want session 7 in about 3s, and session 8 a second later", ends)
+	}
+}
+
+func TestLeader_NewSessionHasTheTimeInItsIDAndADerivedPassword(t *testing.T) {
+	l := NewLeader(1, learners{})
+	l.Password = func(wire.SessionID) []byte { return []byte("derived") }
+	l.Initialize(SessionList{Epoch: 1, TickInterval: time.Second, WallMillis: 50_000}, time.Second, nil)
+	create := l.Received(1, &peermsg.OpenSessionRequest{Timeout: 4000}, 3*time.Second, nil)[1].(Propose).Requests[0]
+	if millis := create.Session << 8 >> 24; millis != 52_000 {
+		t.Errorf("session %v has the time %d, want 52000", create.Session, millis)
+	}
+	if got := create.Request.(*wire.CreateSession).Password; string(got) != "derived" {
+		t.Errorf("password = %q, want the derived one", got)
 	}
 }

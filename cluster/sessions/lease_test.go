@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"troupe/cluster/zab"
 	"troupe/wire/peermsg"
 )
 
@@ -42,6 +43,7 @@ func TestLease_LeavesASilentClientToTheLeader(t *testing.T) {
 func TestLease_CountsFromWhenTheTouchWasSent(t *testing.T) {
 	l := startedLease(16 * time.Second)
 	l.Renew(at(5), at(14))
+	l.Renew(at(2), at(14))
 	if got := l.Remaining(at(14)); got != 6*time.Second {
 		t.Errorf("the lease lasts another %v, want 6s", got)
 	}
@@ -64,6 +66,9 @@ func TestForwarder_RenewsOnlyTheLeasesTouchedBeforeItsRequest(t *testing.T) {
 	if q == nil || !peermsg.IsUrgent(q) || !HasNoPendingWrites(q) {
 		t.Fatalf("request = %+v, want one that waits behind no write", q)
 	}
+	if f.AwaitRenewal(&Touch{At: at(1)}) || f.RenewalRequest(at(1)) != nil {
+		t.Error("another renewal is requested although no lease waits for one")
+	}
 	f.AwaitRenewal(&Touch{Lease: later, At: at(1.1)})
 	if a := f.Received(&peermsg.SyncReply{JoinAttemptID: 8, RequestID: q.RequestID}); a != nil {
 		t.Errorf("the reply of an earlier leader gives %+v", a)
@@ -71,5 +76,45 @@ func TestForwarder_RenewsOnlyTheLeasesTouchedBeforeItsRequest(t *testing.T) {
 	f.Received(&peermsg.SyncReply{JoinAttemptID: 9, RequestID: q.RequestID}).(Renewal).Apply(at(1.2))
 	if !short.Covers(at(1)) || !long.Covers(at(1)) || later.Covers(at(1.1)) {
 		t.Errorf("renewed: %v, %v and %v; want the first two", short.Covers(at(1)), long.Covers(at(1)), later.Covers(at(1.1)))
+	}
+}
+
+func TestLease_NeverEndsForASessionWithoutOne(t *testing.T) {
+	var none *Lease
+	none.Start(time.Second, at(0))
+	for name, l := range map[string]*Lease{"nil": none, "not begun": NewLease(Unshared{})} {
+		l.NoteActivity(at(1))
+		l.Renew(at(1), at(2))
+		if !l.AllowSend(at(60)) || !l.Covers(at(60)) {
+			t.Errorf("%s: a reply needs a renewal", name)
+		}
+		if disconnect, _ := l.Check(at(60)); disconnect {
+			t.Errorf("%s: the client is disconnected", name)
+		}
+	}
+}
+
+func TestLease_BlamesTheClientUnlessItPingedInTime(t *testing.T) {
+	for ping, want := range map[float64]bool{0.1: true, 5: false, 13: false, 14.5: true, 20: true} {
+		l := startedLease(16 * time.Second)
+		l.NoteActivity(at(ping))
+		if got := l.ClientWasSilent(); got != want {
+			t.Errorf("a ping at %v s: silent = %t, want %t", ping, got, want)
+		}
+	}
+}
+
+// A sync waits for the writes before it, which may take longer than a lease lasts.
+func TestLeader_RenewalOnlyConfirmsTheLeadership(t *testing.T) {
+	f := NewForwarder(20)
+	f.AwaitRenewal(&Touch{Lease: startedLease(2 * time.Second), At: at(1)})
+	for q, want := range map[*peermsg.SyncRequest]bool{f.RenewalRequest(at(1)): true, f.Sync("sync"): false} {
+		pending := initializedLeader(true, nil).Received(2, q, 0, nil)[0].(VerifyLeader)
+		if _, confirms := pending.ZabEvent().(zab.ConfirmLeadership); confirms != want {
+			t.Errorf("renewal = %t: the event is %T", want, pending.ZabEvent())
+		}
+		if id, _ := pending.ResumedSession(); id != 0 {
+			t.Errorf("a sync resumes session %v", id)
+		}
 	}
 }

@@ -64,3 +64,15 @@ func TestLocalTable_ResumesUntilClosedOrExpired(t *testing.T) {
 		t.Errorf("an active session was resumed as %v, want its own id", got)
 	}
 }
+
+func TestLocalTable_ChoosesAPasswordOnlyForANewSession(t *testing.T) {
+	table := NewLocalTable(3, time.Second, 0, 0)
+	password := "first"
+	table.Password = func(wire.SessionID) []byte { return []byte(password) }
+	opened := table.Admit(&Admit{TimeoutMillis: 1000}, 0).(Attach)
+	password = "second"
+	resumed, _ := table.Admit(&Admit{Session: opened.Session, TimeoutMillis: 1000, Password: []byte("first")}, 0).(Attach)
+	if string(opened.LocalPassword) != "first" || string(resumed.LocalPassword) != "first" {
+		t.Errorf("passwords = %q and %q, want the first one twice", opened.LocalPassword, resumed.LocalPassword)
+	}
+}

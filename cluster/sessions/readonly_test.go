@@ -100,3 +100,11 @@ func TestReadOnly_SessionsEndWithTheModeUnlessLocal(t *testing.T) {
 		}
 	}
 }
+
+func TestReadOnlySessions_AdmitANewClientWithoutAPassword(t *testing.T) {
+	local, _ := upgradingSession()
+	a := NewReadOnlySessions(3, local, schema.ClusterVersionLocalSessions, time.Second, 0, 0).Admit(&Admit{TimeoutMillis: 1000}, 0)
+	if _, attached := a.(Attach); !attached {
+		t.Errorf("answer = %#v, want a new session", a)
+	}
+}

@@ -18,6 +18,7 @@ func TestLeader_ClosesAStaleConnectionOfAJoiningLearner(t *testing.T) {
 		return l.OnLearnerJoined(zab.LearnerJoined{Peer: peer, JoinID: 9, AttachedSessions: []peermsg.AttachedSession{{Session: 7, Generation: g}}}, 0, nil)
 	}
 	check(t, "the current connection", join(2, 5))
+	check(t, "the same one, after its server has joined again", join(2, 5))
 	check(t, "an earlier one", join(3, 4), Send{3, &peermsg.SessionMovedNotice{JoinAttemptID: 9, Session: 7, Generation: 5}})
 	for now := time.Duration(0); now < 4*time.Second; now += 100 * time.Millisecond {
 		if expired := l.Tick(now); len(expired) > 0 {

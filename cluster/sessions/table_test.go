@@ -30,7 +30,8 @@ func TestTable_NewSessionIDsSkipThoseInUse(t *testing.T) {
 func TestTable_IDsAreUniqueAcrossServersWithSameLowByte(t *testing.T) {
 	for _, servers := range [][]wire.ServerID{{1, 257, 1<<56 + 1, -255}, {0, 256, -256}, {254, 255, 510, 511}, {128, -128}} {
 		for _, wall := range []int64{0, 1000, 1 << 40} {
-			table, given := newTable(nil), map[wire.SessionID]bool{0: true, math.MinInt64: true}
+			table := New(0, nil, time.Second, 0, TimeoutSlack) // in epoch 0, the counter starts at 0
+			given := map[wire.SessionID]bool{0: true, math.MinInt64: true}
 			for range 300 {
 				for _, at := range servers {
 					id, generation := table.Admit(at, 0, 4000, 0, wall)

@@ -148,3 +148,33 @@ func TestDetector_ToleratesWorkAndPauses(t *testing.T) {
 	server.now += time.Hour
 	wantNone("a paused process", server.run(0, blocked(Replication)))
 }
+
+func TestDetector_MeasuresAWaitBeforeItIsAStall(t *testing.T) {
+	for duty, want := range map[Duty]Verdict{Storage: {StorageWait: time.Second}, Control: {DisconnectUpTo: 2 * time.Second}, Apply: {}} {
+		want.NextSample = busyInterval
+		if got := newClock(false).run(time.Second, blocked(duty)); got != want {
+			t.Errorf("duty %d: verdict after 1 s = %+v, want %+v", duty, got, want)
+		}
+	}
+}
+
+func TestDetector_NamesTheInnermostActorAndActsOnTheWorst(t *testing.T) {
+	s := Sample{ProcessIdle: true}
+	s.AddBusy("leader", 1, 1)
+	s.AddBusy("session", 2, 1)
+	if v := newClock(false).run(3*time.Second, s); v.Stuck != "session" || v.StuckFor != 3*time.Second || !v.Isolate {
+		t.Errorf("verdict = %+v, want the session stuck for 3 s, and isolation", v)
+	}
+}
+
+func TestDetector_SlowMessagesAmongFastOnesDoNotAddUp(t *testing.T) {
+	server := newClock(false)
+	for s := blocked(Replication); server.now < time.Minute; {
+		for _, takes := range []time.Duration{300 * time.Millisecond, 0} {
+			s.Busy[0].Message++
+			if v := server.run(takes, s); v.Stuck != "" {
+				t.Fatalf("verdict at %v = %+v, want none", server.now, v)
+			}
+		}
+	}
+}

@@ -42,6 +42,10 @@ func copyWithMarkerInCheckpoint() Log {
 	return l
 }
 
+func synchronizedLog(clusterID string, last wire.Zxid) Log {
+	return Log{ClusterID: clusterID, Intact: true, Position: apache.Options{AcceptedEpoch: 3, CurrentEpoch: 3, LastZxid: last}}
+}
+
 // trace returns all steps of a start. The old leader makes the given offers in turn, and then the new ensemble takes over.
 func trace(f Facts, offers []apache.SyncOffer) string {
 	var all []string
@@ -95,6 +99,20 @@ func TestBegin_PlansEachKindOfStart(t *testing.T) {
 			want: "InspectDirectory LoadMigration OpenData{true} " + member},
 		{name: "offline import", facts: Facts{Directory: Directory{true, ReadableZooKeeperFiles}, Log: copyBeforeCutover()},
 			want: "LoadMigration OpenData{true} InspectDirectory " + member},
+		{name: "restored backup", facts: Facts{Directory: hasData, Log: Log{Imported: true, Unverified: true}},
+			want: "LoadMigration OpenData{true} InspectDirectory " + member},
+		{name: "follow removed just after the cutover", facts: Facts{Directory: hasData, Log: copyDuringFirstSync()},
+			want: "LoadMigration OpenData{true} InspectDirectory " + member},
+		{name: "trustEmptyServers with an intact log", facts: Facts{Config: Config{TrustEmptyServers: true}, Log: Log{Intact: true}},
+			want: "LoadMigration OpenData{true} " + member},
+		{name: "follow kept after the first write",
+			facts: Facts{Config: follows, Directory: hasData, Log: synchronizedLog("zookeeper-a", wire.MakeZxid(3, 1))},
+			want:  open + "ReportCutover{0x0} WarnFollowObsolete{false} " + member},
+		{name: "follow kept, with records but no cluster id", facts: Facts{Config: follows, Directory: hasData, Log: synchronizedLog("", cutoverZxid)},
+			want: open + "StoreMigration{{false 0x100000006 false}} ReportCutover{0x100000006} WarnFollowObsolete{true} " + member},
+		{name: "a DIFF for an empty server is not applied to data", facts: Facts{Config: follows, Directory: hasData, Log: copyBeforeCutover()},
+			offers: []apache.SyncOffer{{Kind: peermsg.PacketTrunc, Zxid: 1}, diff, diff},
+			want:   open + "FindOldLeader{0x100000005 0s} FindOldLeader{0x0 0s} FindOldLeader{0x100000005 100ms} " + follow},
 		{name: "follow removed too early", facts: Facts{Directory: hasData, Log: copyBeforeCutover()},
 			want: "LoadMigration OpenData{true} InspectDirectory FindOldLeader{0x100000005 0s} WarnJoiningNewEnsemble CloseData RemoveImport " +
 				"ReportCutover{0x0} OpenData{false} " + member},
@@ -125,6 +143,61 @@ func TestBegin_PlansEachKindOfStart(t *testing.T) {
 	} {
 		if got := trace(c.facts, c.offers); got != c.want {
 			t.Errorf("%s:\n got %s\nwant %s", c.name, got, c.want)
+		}
+	}
+}
+
+// The old ensemble may have no quorum without this server's vote.
+func TestBegin_AVoterOfTheOldEnsembleVotesAgainAfterARestart(t *testing.T) {
+	for _, directory := range []Directory{{}, hasData} {
+		f := Facts{Config: follows, Directory: directory, Log: copyBeforeCutover(), Migration: Migration{IsVoter: true}}
+		var find FindOldLeader
+		for p, found := Begin(f), false; !found; p = p.Then(f) {
+			find, found = p.Steps[0].(FindOldLeader)
+		}
+		if !find.Position.IsVoter {
+			t.Errorf("%+v: the server joins as an observer", directory)
+		}
+	}
+}
+
+// tree is a recovered tree with one session.
+type tree struct {
+	imported bool
+	applied  wire.Zxid
+	version  uint8
+	session  wire.SessionID
+}
+
+func (t tree) IsImported() bool        { return t.imported }
+func (t tree) ImportedZxid() wire.Zxid { return 0 }
+func (t tree) AppliedZxid() wire.Zxid  { return t.applied }
+func (t tree) ClusterVersion() uint8   { return t.version }
+func (t tree) Sessions(f func(wire.SessionID, schema.Session, int)) {
+	f(t.session, schema.Session{}, 0)
+}
+
+func TestOrigin_ALiveMigrationImportsUpToItsCutover(t *testing.T) {
+	const migrated = schema.ClusterVersionOfMigratedTxns
+	copied := func(recovered tree) ImportTraces {
+		return ImportTraces{RecordedZxid: 2, CheckpointZxid: 6, Tree: recovered}
+	}
+	for name, c := range map[string]struct {
+		traces   ImportTraces
+		imported bool
+		last     wire.Zxid
+	}{
+		"no import":                     {ImportTraces{Tree: tree{}}, false, 0},
+		"only the log tells":            {ImportTraces{LogImported: true, Tree: tree{}}, true, 0},
+		"a leader's snapshot":           {ImportTraces{Tree: tree{imported: true}}, true, 0},
+		"the marker is in the log":      {ImportTraces{RecordedZxid: 2, MarkerZxid: 6, Tree: tree{}}, true, 6},
+		"a checkpoint at the cutover":   {copied(tree{applied: 6, version: migrated, session: markerID}), true, 6},
+		"a checkpoint before it":        {copied(tree{applied: 6, version: migrated, session: 7}), true, 2},
+		"records follow the checkpoint": {copied(tree{applied: 7, version: migrated, session: markerID}), true, 2},
+		"the cluster version has risen": {copied(tree{applied: 6, version: migrated + 1, session: markerID}), true, 2},
+	} {
+		if imported, last := c.traces.Origin(); imported != c.imported || last != c.last {
+			t.Errorf("%s: Origin = %t, %v; want %t, %v", name, imported, last, c.imported, c.last)
 		}
 	}
 }
