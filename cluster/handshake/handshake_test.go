@@ -1,11 +1,15 @@
 package handshake
 
 import (
+	"strings"
 	"testing"
 
+	"troupe/actors/actortest/require"
 	"troupe/cluster/node"
+	"troupe/cluster/quorum"
 	"troupe/wire"
 	"troupe/wire/peermsg"
+	"troupe/wire/schema"
 )
 
 func TestCheckData_ExplainsWhyTwoServersMustNotLink(t *testing.T) {
@@ -35,6 +39,11 @@ func TestCheckQuorumRule_RejectsDisjointQuorums(t *testing.T) {
 		return peermsg.Hello{QuorumGroups: groups, ConfigVersion: version, Members: []peermsg.Member{{ID: 1, Voter: true}, {ID: 2, Voter: true},
 			{ID: 3, Voter: true}}}
 	}
+	soleVoter := func(groups string, version uint8) peermsg.Hello {
+		h := peermsg.Hello{QuorumGroups: groups, Members: Members(voters(3))}
+		h.ClusterVersions.High = version
+		return h
+	}
 	const heavy = "group.1=1:2:3\nweight.3=3\n"
 	for name, c := range map[string]struct {
 		peer     peermsg.Hello
@@ -43,6 +52,9 @@ func TestCheckQuorumRule_RejectsDisjointQuorums(t *testing.T) {
 		"same rule":                 {hello("", 0), false},
 		"one server is a quorum":    {hello(heavy, 0), true},
 		"after a reconfiguration":   {hello(heavy, 5), false},
+		"other voters":              {soleVoter("", schema.ClusterVersionQuorumGroups), true},
+		"a release without groups":  {soleVoter(peermsg.QuorumGroupsUnknown, schema.ClusterVersionQuorumGroups-1), true},
+		"groups that are not sent":  {soleVoter(peermsg.QuorumGroupsUnknown, schema.ClusterVersionQuorumGroups), false},
 		"groups that do not decode": {hello("group.1=x", 0), true},
 	} {
 		if err := CheckQuorumRule(hello("", 0), c.peer); (err != nil) != c.rejected {
@@ -61,6 +73,7 @@ func TestLeaderSetsVoters_ExcludesServersThatCountByTheirFile(t *testing.T) {
 		want bool
 	}{
 		"two members":               {member, member, true},
+		"a dynamic configuration":   {peermsg.Hello{ConfigVersion: 5}, empty, true},
 		"a new server":              {member, empty, true},
 		"two empty servers":         {empty, empty, false},
 		"data without stored rules": {member, peermsg.Hello{File: empty.File, StoredData: data}, false},
@@ -68,6 +81,69 @@ func TestLeaderSetsVoters_ExcludesServersThatCountByTheirFile(t *testing.T) {
 	} {
 		if LeaderSetsVoters(c.a, c.b) != c.want || LeaderSetsVoters(c.b, c.a) != c.want {
 			t.Errorf("%s: want %t in both directions", name, c.want)
+		}
+	}
+}
+
+func voters(ids ...wire.ServerID) quorum.Config { return quorum.Config{Voters: ids} }
+
+// An operator who follows the remedy on the wrong server moves the live data away.
+func TestCheckClusterID_GivesTheRemedyForTheImportedSide(t *testing.T) {
+	for _, c := range []struct{ own, theirs, want string }{
+		{node.ImportedClusterID, "a", "to a safe place on this server"},
+		{"a", node.ImportedClusterID, "to a safe place on server 2"},
+		{"zookeeper-a", "zookeeper-b", "restore the same backup"},
+		{"zookeeper-a", "b", "another ensemble"},
+		{"a", "zookeeper-b", "another ensemble"},
+	} {
+		err := CheckClusterID(c.own, peermsg.Hello{Server: 2, ClusterID: c.theirs})
+		if err == nil || !strings.Contains(err.Error(), c.want) || strings.Contains(err.Error(), "restore") != strings.Contains(c.want, "restore") {
+			t.Errorf("%s and %s: %v, want %q and no other remedy", c.own, c.theirs, err, c.want)
+		}
+	}
+}
+
+// Servers 1 and 2 are a quorum of three voters, and servers 3 to 5 a quorum of five.
+func TestHasOtherVoters_StopsOnlyANewServerBesideARunningEnsemble(t *testing.T) {
+	three := voters(1, 2, 3)
+	five := voters(1, 2, 3, 4, 5)
+	newServer, err := five.WithStoredRules(nil)
+	require.NoError(t, err)
+	member, err := five.WithStoredRules(five.Rules())
+	require.NoError(t, err)
+	for name, c := range map[string]struct {
+		own, peer           quorum.Config
+		peerHadLeader, want bool
+	}{
+		"a new server":            {newServer, three, true, true},
+		"the same voters":         {newServer, five, true, false},
+		"the peer is new too":     {newServer, three, false, false},
+		"a member":                {member, three, true, false},
+		"a dynamic configuration": {five, three, true, false},
+	} {
+		peer := peermsg.Hello{Members: Members(c.peer), File: peermsg.ConfigFile{HasStoredRules: c.peerHadLeader}}
+		if got := HasOtherVoters(c.own, peer); got != c.want {
+			t.Errorf("%s: got %t, want %t", name, got, c.want)
+		}
+	}
+}
+
+func TestListedRule_IsKnownOnlyIfTheHelloTellsTheFile(t *testing.T) {
+	members := Members(voters(1, 2))
+	for name, c := range map[string]struct {
+		hello peermsg.Hello
+		want  quorum.Config
+	}{
+		"the file's lines":           {peermsg.Hello{Members: members, File: peermsg.ConfigFile{Lines: "server.1=a:2888:3888\n"}}, voters(1)},
+		"an earlier release":         {peermsg.Hello{Members: members}, voters(1, 2)},
+		"a voter that is sent twice": {peermsg.Hello{Members: append(members, members[0])}, voters(1, 2)},
+		"a dynamic configuration":    {hello: peermsg.Hello{Members: members, ConfigVersion: 5}},
+		"groups that are not sent":   {hello: peermsg.Hello{Members: members, QuorumGroups: peermsg.QuorumGroupsUnknown}},
+	} {
+		want := c.want.QuorumRuleText()
+		files := FilesOf([]*peermsg.Hello{&c.hello})
+		if got := ListedRule(c.hello).Text; got != want || (len(files) == 0) != (want == "") {
+			t.Errorf("%s: got %q and %d files, want %q", name, got, len(files), want)
 		}
 	}
 }

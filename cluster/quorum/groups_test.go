@@ -36,10 +36,12 @@ func TestHierarchy_MatchesBruteForce(t *testing.T) {
 		}
 		want := wire.Zxid(0)
 		for z := wire.Zxid(1); z < 6; z++ {
-			if have := reached(acked, z); isQuorum(c, have) {
+			have := reached(acked, z)
+			if isQuorum(c, have) {
 				want = z
-			} else if c.Quorum().IsQuorum(have) {
-				t.Fatalf("%+v: %v count as a quorum, want no quorum", c, have)
+			}
+			if got := c.Quorum().IsQuorum(have); got != isQuorum(c, have) {
+				t.Fatalf("%+v: IsQuorum(%v) = %t, want %t", c, have, got, !got)
 			}
 		}
 		if got := c.Quorum().Committed(acked); got != want {
@@ -134,5 +136,17 @@ func TestConfig_OnlyVotersWithWeightMayLead(t *testing.T) {
 	}
 	if !(Config{Next: &c}).MayLead(1) {
 		t.Error("MayLead = false for a voter of the next configuration")
+	}
+}
+
+func TestGroups_AreRefusedOnlyIfNoQuorumIsPossible(t *testing.T) {
+	for groups, possible := range map[string]bool{"": true, "group.1=1 group.2=2": true, "group.1=1:2 group.2=3": false} {
+		c, err := ParseRule(groups)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := c.Groups.CheckQuorumPossible([]wire.ServerID{1, 2}); (err == nil) != possible {
+			t.Errorf("voters 1 and 2 with %q: %v, want possible = %t", groups, err, possible)
+		}
 	}
 }

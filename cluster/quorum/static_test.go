@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"troupe/actors/actortest/require"
 	"troupe/wire"
 )
 
@@ -60,6 +61,7 @@ func TestShouldChangeTo_WaitsForEnoughFiles(t *testing.T) {
 		"a quorum of both":                  {"123", "12345", "124", "1234", true},
 		"no quorum of the new voters":       {"123", "12345", "12", "123", false},
 		"the removed voters are stopped":    {"12345", "123", "12", "123", true},
+		"a quorum outvotes a removed voter": {"12345", "123", "123", "12345", true},
 		"a removed voter runs":              {"12345", "123", "12", "1234", false},
 		"the removed voters return":         {"123", "12345", "345", "2345", false},
 		"a replacement":                     {"123", "234", "24", "234", true},
@@ -78,6 +80,47 @@ func TestFileRelaxesQuorum_OnlyByOneOfAnEvenNumber(t *testing.T) {
 		c, err := withVoters(change[1]).WithStoredRules(withVoters(change[0]).Rules())
 		if err != nil || c.FileRelaxesQuorum() != want {
 			t.Errorf("%v: got %t, %v; want %t", change, c.FileRelaxesQuorum(), err, want)
+		}
+	}
+}
+
+func TestFileRelaxesQuorum_NeverWithGroupsOrDuringAChange(t *testing.T) {
+	three := withVoters("123").QuorumRuleText()
+	four := withVoters("1234").QuorumRuleText()
+	for name, c := range map[string]struct {
+		file   string
+		stored []string
+	}{
+		"a change":            {three, []string{withVoters("456").QuorumRuleText(), four}},
+		"stored weights":      {three, []string{four + "group.1=1:2:3:4\nweight.4=9\n"}},
+		"weights in the file": {three + "group.1=1:2:3\nweight.1=9\n", []string{four}},
+	} {
+		file, err := ParseRule(c.file)
+		require.NoError(t, err)
+		active, err := file.WithStoredRules(c.stored)
+		require.NoError(t, err)
+		if active.FileRelaxesQuorum() {
+			t.Errorf("%s: the file's quorum applies at once, although it need not intersect a stored one", name)
+		}
+	}
+}
+
+func TestStatic_TellsANewServerFromAMemberAndAnEditedFile(t *testing.T) {
+	file := withVoters("123")
+	if file.HasStoredRules() || file.DiffersFromFile() || file.FileRelaxesQuorum() {
+		t.Error("a dynamic configuration depends on the file")
+	}
+	for name, c := range map[string]struct {
+		rules           []string
+		stored, differs bool
+	}{
+		"a new server":   {},
+		"a member":       {rules: file.Rules(), stored: true},
+		"an edited file": {rules: withVoters("12").Rules(), stored: true, differs: true},
+	} {
+		got, err := file.WithStoredRules(c.rules)
+		if err != nil || got.HasStoredRules() != c.stored || got.DiffersFromFile() != c.differs {
+			t.Errorf("%s: stored = %t, differs = %t, %v; want %+v", name, got.HasStoredRules(), got.DiffersFromFile(), err, c)
 		}
 	}
 }
