@@ -82,3 +82,21 @@ func TestMayIncludeStandaloneLog_NeedsItsLastRecordOrATrimmedLog(t *testing.T) {
 		}
 	}
 }
+
+func TestSetImported_LastsUntilTheFirstRecordAfterTheImport(t *testing.T) {
+	for name, c := range map[string]struct {
+		clusterID         string
+		last              wire.Zxid
+		logImported, want bool
+	}{
+		"before the first leader": {"", 5, true, true},
+		"before the first record": {"zookeeper-a", 5, false, true},
+		"after it":                {"zookeeper-a", z(1, 1), false, false},
+		"another ensemble's data": {"a", 5, false, false},
+	} {
+		s := LocalState{StoredClusterID: c.clusterID, CurrentEpoch: 1, LastZxid: c.last, Imported: true}
+		if s.SetImported(c.logImported, 5); s.Imported != c.want {
+			t.Errorf("%s: imported = %t, want %t", name, s.Imported, c.want)
+		}
+	}
+}

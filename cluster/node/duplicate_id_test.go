@@ -231,3 +231,123 @@ func TestIsOldCopy_ExcludesOtherEnsemblesAndServersThatAcceptWrites(t *testing.T
 		}
 	}
 }
+
+func TestFirstVote_WaitsOnlyForWhatCouldRevealACopy(t *testing.T) {
+	for name, c := range map[string]struct {
+		selfManaged bool
+		events      func(startedMember)
+		votes       bool
+	}{
+		"the other voter has not answered": {false, func(m startedMember) { m.OnProbeResult(m.state, "a", nil) }, false},
+		"it has answered, but not linked":  {false, func(m startedMember) { m.answer("b", grownLineage()) }, false},
+		"another member has its address": {false, func(m startedMember) {
+			m.answer("b", with(grownLineage(), func(l *peermsg.SplitBrainInfo) { l.Server = 1 }))
+		}, true},
+		"its own address has not answered": {true, func(m startedMember) { m.PeerConnected(2, 2, true) }, false},
+		"an old copy has answered there": {true, func(m startedMember) {
+			m.PeerConnected(2, 2, true)
+			m.answer("committed", with(twinLineage(), lags))
+		}, true},
+		"this process has answered there": {true, func(m startedMember) {
+			m.PeerConnected(2, 2, true)
+			m.answer("committed", with(twinLineage(), func(l *peermsg.SplitBrainInfo) { l.ProcessID = ownProcess }))
+		}, true},
+	} {
+		m := startMember(c.selfManaged)
+		m.PeerConnected(1, 1, false)
+		if c.events(m); m.votes() != c.votes {
+			t.Errorf("%s: want votes = %t", name, c.votes)
+		}
+	}
+}
+
+func lags(l *peermsg.SplitBrainInfo) {
+	l.AppliedZxid = z(1, 40)
+	l.LastZxid = z(1, 40)
+}
+
+func TestFirstVote_DoesNotWaitWithoutAVoteToShare(t *testing.T) {
+	for _, f := range []LocalState{{}, {StoredClusterID: "e", Imported: true}} {
+		f.Config = facts(1, 2, self).Config
+		m := startedMember{New(Options{Self: self, ProcessID: ownProcess, ProbeInterval: time.Second}), f}
+		if m.Start(f); !m.votes() {
+			t.Errorf("%+v: the server withholds its vote", f)
+		}
+	}
+}
+
+func TestDuplicate_ProbesItsCommittedAddressUntilItIsFenced(t *testing.T) {
+	m := startMember(true)
+	s := server{m.Machine, t}
+	s.does(m.Tick(m.state), NextTick{time.Second})
+	m.OnProbeResult(m.state, "committed", nil)
+	s.does(m.Tick(m.state), Probe{"committed"}, NextTick{time.Second})
+	effects := m.answer("committed", twinLineage())
+	if got := effects[len(effects)-1].(ReportFenced).Peer.Address; got != "committed" {
+		t.Errorf("the report names %q, want the address that has answered", got)
+	}
+	s.does(m.Tick(m.state), NextTick{time.Second})
+}
+
+func TestDuplicate_BelievesALaggingMemberButNoOtherHistory(t *testing.T) {
+	for name, c := range map[string]struct {
+		change func(*peermsg.SplitBrainInfo)
+		votes  bool
+	}{
+		"a lagging member":                     {lags, false},
+		"a diverged member":                    {forked, true},
+		"a new ensemble at the same addresses": {func(l *peermsg.SplitBrainInfo) { l.ClusterID = "" }, true},
+	} {
+		m := startMember(true)
+		m.Tick(m.state)
+		m.answer("b", with(grownLineage(), notServing, linkedToTwin, c.change))
+		if m.votes() != c.votes {
+			t.Errorf("%s reports another process: want votes = %t", name, c.votes)
+		}
+	}
+}
+
+func TestDuplicate_TwoNewStaticServersAreNotTakenForOneEnsemble(t *testing.T) {
+	m := startedMember{New(Options{Self: self, ProcessID: ownProcess}), facts(1, 2, self)}
+	m.answer("b", with(peermsg.SplitBrainInfo{Server: 2}, linkedToTwin))
+	if !m.votes() {
+		t.Error("a server that shares neither a cluster id nor a committed address has silenced this one")
+	}
+}
+
+func TestDuplicate_ALeaderDoesNotWithdraw(t *testing.T) {
+	m := startMember(false)
+	s := server{m.Machine, t}
+	m.Tick(m.state)
+	s.elect(self)
+	s.does(m.answer("b", with(grownLineage(), linkedToTwin)))
+	m.OnRoleServing()
+	s.does(m.answer("b", with(grownLineage(), linkedToTwin)))
+	s.does(m.answer("twin", twinLineage()))
+}
+
+func TestDuplicate_OnlyAServingSelfManagedEnsembleRefusesAnOldCopy(t *testing.T) {
+	old := with(grownLineage(), lags, notServing, func(l *peermsg.SplitBrainInfo) { l.Address = "elsewhere" })
+	for name, c := range map[string]struct {
+		selfManaged, serves bool
+		peer                peermsg.SplitBrainInfo
+		want                LineageVerdict
+	}{
+		"an old copy":       {true, true, old, DuplicateProcess},
+		"a static ensemble": {false, true, old, Compatible},
+		"no quorum":         {true, false, old, Compatible},
+		"the copy serves":   {true, true, with(old, func(l *peermsg.SplitBrainInfo) { l.Serving = true }), Compatible},
+		"another ensemble":  {true, true, with(old, func(l *peermsg.SplitBrainInfo) { l.ClusterID = "other" }), SplitBrain},
+	} {
+		m := startMember(c.selfManaged)
+		if c.serves {
+			m.OnRoleServing()
+		}
+		m.OnLinkLineage(m.state, 2, grownLineage())
+		m.PeerShutDown(2)
+		m.PeerShutDown(1) // its release sends no lineage
+		if got := CompareLineage(m.Status().Lineage(m.state), c.peer); got != c.want {
+			t.Errorf("%s: verdict = %d, want %d", name, got, c.want)
+		}
+	}
+}

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"troupe/cluster/zab"
 	"troupe/wire"
 	"troupe/wire/peermsg"
 )
@@ -231,5 +232,69 @@ func TestLinkedMembers_DialAfterASignOfTrouble(t *testing.T) {
 		if f.run(t, 4, new(otherFollower())); (f.dials == 0) != (name == "none") {
 			t.Errorf("sign of trouble: %s; got %d new connections", name, f.dials)
 		}
+	}
+}
+
+func TestLinkedMembers_AreQueriedOneAtATimeAndFasterInADisagreement(t *testing.T) {
+	f := newFollower()
+	queries := func(want ...Effect) {
+		t.Helper()
+		server{f.Machine, t}.does(f.Tick(f.state), append(want, NextTick{time.Second})...)
+	}
+	answer := func(second peermsg.SplitBrainInfo) {
+		f.OnQueryResult(f.state, 1, f.leaderAnswer)
+		f.OnQueryResult(f.state, 2, &second)
+	}
+	f.leaderAnswer.LinkedProcesses = map[wire.ServerID]peermsg.LinkedProcess{2: {ProcessID: otherProcess}}
+	queries(QueryMember{1, true}, QueryMember{2, true})
+	answer(otherFollower())
+	queries()
+	queries(QueryMember{1, false}, QueryMember{2, false})
+	answer(with(otherFollower(), followsClone))
+	queries(QueryMember{1, true}, QueryMember{2, true})
+	queries()
+	f.PeerDisconnected(2)
+	answer(otherFollower())
+	queries(QueryMember{1, true})
+}
+
+func TestLinkedMembers_DivergedHistoriesAreASplitBrainOnlyIfBothServe(t *testing.T) {
+	for name, change := range map[string]func(*follower, *peermsg.SplitBrainInfo){
+		"both serve":                    func(*follower, *peermsg.SplitBrainInfo) {},
+		"this server is syncing":        func(f *follower, _ *peermsg.SplitBrainInfo) { f.RoleEnded(zab.RoleEnded{}) },
+		"the member is syncing":         func(_ *follower, l *peermsg.SplitBrainInfo) { l.Serving = false },
+		"this server has no cluster id": func(f *follower, _ *peermsg.SplitBrainInfo) { f.state.Imported = true },
+		"the member has no cluster id":  func(_ *follower, l *peermsg.SplitBrainInfo) { l.ClusterID = "" },
+	} {
+		f := newFollower()
+		member := with(otherFollower(), forked)
+		change(f, &member)
+		if reports := f.run(t, 2, &member); (len(reports) == 1) != (name == "both serve") {
+			t.Errorf("%s: reports = %+v", name, reports)
+		}
+	}
+}
+
+func TestLinkedMembers_DisagreementsInSuccessiveFailoversDoNotAddUp(t *testing.T) {
+	f := newFollower()
+	member := with(otherFollower(), followsClone)
+	reports := f.run(t, 5, &member)
+	f.state.History = f.state.History.AppendAfter(z(1, 50), peermsg.LeaderTenure{First: 3, Number: 33})
+	f.leaderAnswer.EpochHistory = f.state.History
+	reports = append(reports, f.run(t, 5, &member)...)
+	member.EpochHistory = member.EpochHistory.AppendAfter(z(1, 50), peermsg.LeaderTenure{First: 4, Number: 44})
+	member.ConfirmedTenure = 44
+	if reports = append(reports, f.run(t, 5, &member)...); len(reports) != 0 {
+		t.Errorf("reports = %+v, want none", reports)
+	}
+}
+
+func TestIsLeftBehind_OnlyWhileALeaderAnswers(t *testing.T) {
+	f := newFollower()
+	f.RoleEnded(zab.RoleEnded{})
+	answers := f.IsLeftBehind()
+	f.OnQueryResult(f.state, 1, nil)
+	if !answers || f.IsLeftBehind() {
+		t.Errorf("left behind = %t, and %t once the leader is silent", answers, f.IsLeftBehind())
 	}
 }

@@ -253,3 +253,85 @@ func TestMachine_TrustedServerWithOnlyASnapshotLetsItsSourceLeadFirst(t *testing
 	s.ResumeCandidacy()
 	s.does(s.OnLogFlushed(installed), StartElection{ElectionID: 2, Disk: installed})
 }
+
+func TestMachine_TrustedServerWithOtherDataStandsAtOnce(t *testing.T) {
+	for _, disk := range []zab.DiskState{{}, {LastZxid: 7, ClusterID: "e"}, {LastZxid: 7, LogIntact: true}, {LastZxid: 7, Imported: true}} {
+		disk.TrustEmptyServers = true
+		s := start(t, 0)
+		s.does(s.OnLogFlushed(disk), StartElection{ElectionID: 1, Disk: disk})
+	}
+}
+
+// serveOnce serves under a leader, which then fails.
+func (s server) serveOnce() {
+	s.elect(other)
+	s.OnRoleServing()
+	s.RoleEnded(zab.RoleEnded{})
+}
+
+func TestMachine_IsEligibleAgainOnceItHasServed(t *testing.T) {
+	for name, cause := range map[string]func(server){
+		"a wrong tree":            func(s server) { s.elect(other); s.RoleEnded(zab.RoleEnded{NeedSnapshot: true}) },
+		"a step-down":             func(s server) { s.StepDown(false) },
+		"a start as a sole voter": func(s server) { s.Start(LocalState{Config: facts(self).Config, LogIntact: true}) },
+	} {
+		s := server{New(Options{Self: self, ProbeInterval: time.Second, Reconfig: true}), t}
+		cause(s)
+		before := s.OnLogFlushed(whole)[0].(StartElection)
+		s.serveOnce()
+		if after := s.OnLogFlushed(whole)[0].(StartElection); !before.Ineligible || after.Ineligible {
+			t.Errorf("%s: ineligible = %t, and %t after serving", name, before.Ineligible, after.Ineligible)
+		}
+		s.does(s.ResumeCandidacy())
+	}
+}
+
+func TestShutdown_EndsStepDownsElectionsAndTicks(t *testing.T) {
+	s := start(t, 0)
+	s.does(s.Start(facts(self)), FlushLog{})
+	s.elect(self)
+	s.does(s.StepDown(false), StopRole{Handover: true}, SuspendCandidacy{candidacyPause})
+	s.Shutdown()
+	s.does(s.StepDown(false))
+	s.RoleEnded(zab.RoleEnded{})
+	s.does(s.OnLogFlushed(whole))
+	s.does(s.Tick(facts(self)))
+}
+
+func TestMachine_WithdrawsItsVoteOnceAndOnlyAfterTheFlushTimeout(t *testing.T) {
+	s := server{New(Options{Self: self, ProbeInterval: flushTimeout / 2}), t}
+	next := NextTick{flushTimeout / 2}
+	s.serveOnce()
+	s.does(s.Tick(LocalState{}), next)
+	s.does(s.Tick(LocalState{}), ResignLeadership{}, next)
+	s.does(s.Tick(LocalState{}), next)
+}
+
+func TestNextJoinID_IncreasesEvenIfTheClockIsSetBack(t *testing.T) {
+	s := start(t, 0)
+	first := s.NextJoinID(other, 2e18)
+	if second := s.NextJoinID(other, 1e18); second <= first || !second.IsForLearnerAndLeader(self, other) {
+		t.Errorf("ids = %x, %x; want increasing ones for these two servers", first, second)
+	}
+}
+
+func TestReadOnlyMode_ReturnsInEachOutageOnceItsLastRoleHasStopped(t *testing.T) {
+	s := start(t, time.Second)
+	enters := func(want bool) {
+		t.Helper()
+		s.OnLogFlushed(whole)
+		if got := s.EnterReadOnly(time.Second); got != want {
+			t.Fatalf("EnterReadOnly = %t, want %t", got, want)
+		}
+	}
+	enters(true)
+	s.serveOnce()
+	enters(false)
+	s.OnReadOnlyRoleStopped()
+	enters(true)
+	s.elect(other)
+	s.OnRoleServing()
+	s.OnReadOnlyRoleStopped()
+	s.does(s.RoleEnded(zab.RoleEnded{}), Suspend{}, FlushLog{})
+	enters(true)
+}

@@ -1,0 +1,80 @@
+package node
+
+import (
+	"testing"
+	"time"
+
+	"troupe/cluster/zab"
+	"troupe/wire"
+)
+
+func TestEmptyServer_IsTheOnlyOneThatResetsItsEpochs(t *testing.T) {
+	for name, c := range map[string]struct {
+		disk zab.DiskState
+		want bool
+	}{
+		"an empty log in an epoch": {zab.DiskState{CurrentEpoch: 1}, true},
+		"an empty, intact log":     {zab.DiskState{LogIntact: true}, true},
+		"a new disk":               {zab.DiskState{}, false},
+		"a log with a record":      {whole, false},
+		"the peer's own ensemble":  {zab.DiskState{CurrentEpoch: 1, LogIntact: true, ClusterID: "peer's"}, false},
+	} {
+		s := start(t, 0)
+		s.PeerHasData("peer's")
+		if got := has[ResetEpochs](s.OnLogFlushed(c.disk)); got != c.want {
+			t.Errorf("%s: resets its epochs = %t, want %t", name, got, c.want)
+		}
+	}
+}
+
+// The log may have got records since the election.
+func TestEmptyServer_KeepsItsEpochsWhileItHasALeader(t *testing.T) {
+	s := start(t, 0)
+	s.OnLogFlushed(zab.DiskState{CurrentEpoch: 1, LogIntact: true})
+	s.Elected(1, other)
+	_, effects := s.PeerHasData("old")
+	s.does(effects)
+}
+
+func TestMayBootstrap_OnlyWhileANewServerElects(t *testing.T) {
+	for name, c := range map[string]struct {
+		do   func(server)
+		want bool
+	}{
+		"it is loading": {func(server) {}, false},
+		"it is empty":   {func(s server) { s.OnLogFlushed(zab.DiskState{}) }, true},
+		"it has data":   {func(s server) { s.OnLogFlushed(whole) }, false},
+		"it has served": {func(s server) { s.serveOnce(); s.OnLogFlushed(zab.DiskState{}) }, false},
+	} {
+		s := start(t, 0)
+		if c.do(s); s.MayBootstrap() != c.want {
+			t.Errorf("%s: want %t", name, c.want)
+		}
+	}
+}
+
+// bootstrapHost records the voters that are reported as absent.
+type bootstrapHost struct {
+	Host
+	state  LocalState
+	absent ids
+}
+
+func (h *bootstrapHost) LocalState() LocalState                    { return h.state }
+func (h *bootstrapHost) Serve(Serve)                               {}
+func (h *bootstrapHost) ReportAbsentVoters(voters []wire.ServerID) { h.absent = voters }
+
+func TestServe_ReportsAbsentVotersOnlyAfterAStaticBootstrap(t *testing.T) {
+	for _, c := range []struct {
+		selfManaged bool
+		last        wire.Zxid
+		absent      int
+	}{{absent: 1}, {selfManaged: true}, {last: 1}} {
+		h := &bootstrapHost{state: facts(1, self)}
+		h.state.LastZxid = c.last
+		m := New(Options{Self: self, ProbeInterval: time.Second, SelfManaged: c.selfManaged})
+		if PerformEffects(m, h, m.OnRoleServing()); len(h.absent) != c.absent {
+			t.Errorf("%+v: reported %v", c, h.absent)
+		}
+	}
+}
