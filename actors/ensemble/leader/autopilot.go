@@ -8,9 +8,9 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"troupe/actors/data/tree"
-	"troupe/actors/ensemble/role"
 	"troupe/cluster/autopilot"
 	"troupe/cluster/membership"
+	"troupe/cluster/quorum"
 	"troupe/cluster/sessions"
 	"troupe/wire"
 	"troupe/wire/peermsg"
@@ -53,8 +53,8 @@ func (l *Leader) autopilotView() autopilot.LeaderView {
 	case !l.zab.Serving():
 		v.BlockedReason = "the leader is not serving yet"
 	case len(earlier) > 0:
-		v.BlockedReason = fmt.Sprintf("an upgrade is in progress: server %s runs an earlier version",
-			strings.Trim(fmt.Sprint(role.ServerIDsForLog(earlier)), "[]"))
+		v.BlockedReason = fmt.Sprintf("an upgrade is in progress: an earlier version runs on %s",
+			quorum.NameServers(earlier))
 	case list.Groups.IsHierarchical():
 		v.BlockedReason = "the membership has groups or weights, so only reconfig can change it"
 	}
