@@ -21,6 +21,7 @@
 //	<dataDir>/troupe/current           names the active generation of snapshot and log, if it is not the first
 //	<dataDir>/troupe/voters            the quorum rules of a static membership (metadata)
 //	<dataDir>/troupe/membership        the server id and last configuration of a self-managed server (metadata)
+//	<dataDir>/troupe/baseline          the server.N lines, as they were when they last asked for no change (metadata)
 //	<dataDir>/troupe/left              the clusters whose data a restore has replaced here (metadata)
 //	<dataDir>/troupe/restored          the backup that the data descend from (metadata)
 //	<dataDir>/troupe/forced            the last forced recovery (metadata)

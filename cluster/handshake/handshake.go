@@ -109,6 +109,11 @@ func HasOtherVoters(own quorum.Config, peer peermsg.Hello) bool {
 // FileOf returns the configuration file of a Hello's sender, if the Hello tells it.
 func FileOf(h peermsg.Hello) (f membership.ConfigFile, known bool) {
 	f = membership.ConfigFile{Server: h.Server, ProcessID: h.ProcessID, WasInEffect: h.File.WasInEffect}
+	for _, s := range h.SharedSettings {
+		if s.Key == peermsg.EditOfKey {
+			f.EditOf = s.Value
+		}
+	}
 	var err error
 	switch {
 	case h.File.Lines != "":

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
 	"troupe/cluster/membership"
 	"troupe/cluster/quorum"
@@ -40,22 +39,27 @@ func (v View) withStaticRules() View {
 	return v
 }
 
-// target returns the membership that the operator is rolling out: the one that most edited files have, or else the
-// active one.
-func (s *rollout) target() quorum.Config {
-	target := s.Quorum
-	count := make(map[string]int)
+// asksForChange reports whether a file may be newer than the rule in effect.
+func (s *rollout) asksForChange(f membership.ConfigFile) bool {
+	return !f.WasInEffect && f.Config.QuorumRuleText() != s.Quorum.QuorumRuleText()
+}
+
+// target returns the membership that the operator is rolling out, which may be the active one. That is not certain if
+// there are two edits, or only files that may as well be outdated.
+func (s *rollout) target() (target quorum.Config, isCertain bool) {
+	if !slices.ContainsFunc(s.Files, s.asksForChange) {
+		return s.Quorum, true
+	}
+	edits := make(map[string]bool)
 	for _, f := range s.Files {
-		rule := f.Config.QuorumRuleText()
-		if f.WasInEffect || rule == s.Quorum.QuorumRuleText() {
-			continue
-		}
-		count[rule]++
-		if count[rule] > count[target.QuorumRuleText()] {
+		awaitsVote := f.Config.IsVoter(f.Server) && !s.Quorum.IsVoter(f.Server)
+		isNewer := awaitsVote || membership.View(*s).IsEdit(f)
+		if isNewer && s.asksForChange(f) {
 			target = f.Config
+			edits[target.QuorumRuleText()] = true
 		}
 	}
-	return target
+	return target, len(edits) == 1
 }
 
 // isJoining reports whether the file of a voter gives a vote to a server that has none yet. s may be nil.
@@ -98,28 +102,25 @@ func (r *Report) addRollout(s *rollout) {
 	s = &rollout{Quorum: s.Quorum, Files: slices.DeleteFunc(slices.Clone(s.Files), func(f membership.ConfigFile) bool {
 		return slices.Contains(r.NonMembers, f.Server) && !s.isJoining(f.Server)
 	})}
-	target := s.target()
-	var edited []wire.ServerID
+	r.EditPending = slices.ContainsFunc(s.Files, s.asksForChange)
+	target, isCertain := s.target()
 	for _, f := range s.Files {
-		if f.Config.QuorumRuleText() == target.QuorumRuleText() {
-			edited = append(edited, f.Server)
-		} else if slices.Contains(target.AllServers(), f.Server) {
+		if isCertain && f.Config.QuorumRuleText() != target.QuorumRuleText() && slices.Contains(target.AllServers(), f.Server) {
 			r.NeedRestart = append(r.NeedRestart, f.Server)
 		}
 	}
-	var steps []string
-	r.EditPending = target.QuorumRuleText() != s.Quorum.QuorumRuleText()
+	if !r.EditPending && len(r.NeedRestart) == 0 {
+		return
+	}
+	warning := fmt.Sprintf("the server.N lines are being changed: the ensemble has %s; %s", s.Quorum.Describe(), describeFiles(s.Files))
+	switch {
+	case !isCertain:
+		warning += "; restart the servers whose lines are not the intended ones, with corrected files"
+	case len(r.NeedRestart) > 0:
+		warning += fmt.Sprintf("; restart %s with the lines for %s", quorum.NameServers(r.NeedRestart), target.Describe())
+	}
 	if r.EditPending {
-		steps = append(steps, fmt.Sprintf("the lines of server %s ask for %s, which takes effect once enough servers run with them",
-			formatIDs(edited), target.Describe()))
+		warning += ". An edit takes effect once enough servers run with it"
 	}
-	if len(r.NeedRestart) > 0 {
-		steps = append(steps, fmt.Sprintf("server %s still needs a restart with the new lines", formatIDs(r.NeedRestart)))
-	}
-	if len(steps) > 0 {
-		r.Warnings = append(r.Warnings, fmt.Sprintf("the server.N lines are being changed: the ensemble has %s; %s",
-			s.Quorum.Describe(), strings.Join(steps, "; ")))
-	}
+	r.Warnings = append(r.Warnings, warning)
 }
-
-func formatIDs(ids []wire.ServerID) string { return strings.Trim(fmt.Sprint(ids), "[]") }

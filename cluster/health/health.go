@@ -109,9 +109,13 @@ type Report struct {
 	Members            []Member `json:"members"`
 	// NonMembers are servers that follow the leader, although they were never added to the ensemble or were removed.
 	NonMembers []wire.ServerID `json:"non_members,omitempty"`
+	// MembershipSource is empty for a standalone server, and in the reports of release 0.8.0 and earlier.
+	MembershipSource MembershipSource `json:"membership_source,omitempty"`
+	// ServerLines covers the reporting server and those that are linked to it.
+	ServerLines []ServerLines `json:"server_lines,omitempty"`
 	// EditPending is true if the server.N lines of a member ask for other voters than those in effect.
 	EditPending bool `json:"edit_pending,omitempty"`
-	// NeedRestart lists the running servers that lack an edit of the server.N lines which others have.
+	// NeedRestart lists the running servers that certainly lack an edit of the server.N lines which others have.
 	NeedRestart []wire.ServerID `json:"need_restart,omitempty"`
 	// FollowsZooKeeper is true during a live migration, while the leader and the quorum are Apache ZooKeeper's.
 	FollowsZooKeeper bool `json:"follows_zookeeper,omitempty"`
@@ -172,6 +176,7 @@ func Assess(v View) Report {
 			r.Problems = append(r.Problems, m.problem())
 		}
 	}
+	r.addMembershipSource(v.Membership)
 	if v.Leader == wire.Nobody {
 		r.Status = Unavailable
 		r.Problems = []string{v.LeaderlessReason}

@@ -28,6 +28,8 @@ type ConfigFile struct {
 	Config    quorum.Config
 	// WasInEffect tells a file that a change has left behind from one that asks for a change.
 	WasInEffect bool
+	// EditOf is the View.Revision since which the file has been edited, if its server knows that.
+	EditOf string
 }
 
 // Facts are what a server knows about its membership.
@@ -37,6 +39,7 @@ type Facts struct {
 	File        Membership // the server.N lines, or a self-managed server's membership at its start
 	Logged      Membership // the result of the last reconfiguration
 	Version     wire.Zxid  // the zxid of that reconfiguration; 0 if there was none
+	Baseline    Baseline   // as of the start
 }
 
 // View is a server's view of its ensemble. It is immutable.
@@ -102,7 +105,7 @@ func (v View) staticMembers(previous Membership) Membership {
 // WithPeers returns the view with the files of the peers that are linked now. A peer says whether its file was in effect
 // only as of the handshake, so the view remembers that.
 func (v View) WithPeers(peers []ConfigFile) View {
-	files := append([]ConfigFile{{Server: v.Self, Lines: v.File, Config: v.File.QuorumConfig()}}, peers...)
+	files := append([]ConfigFile{v.ownFile()}, peers...)
 	for i, f := range files {
 		known := v.FileOf(f.Server)
 		was := known.WasInEffect && known.ProcessID == f.ProcessID

@@ -27,6 +27,7 @@ import (
 	"troupe/actors/ensemble/repair"
 	"troupe/actors/ensemble/replica"
 	"troupe/actors/ensemble/takeover"
+	"troupe/cluster/health"
 	"troupe/cmd/troupe/cli"
 	"troupe/cmd/troupe/connectivity"
 	"troupe/cmd/troupe/container"
@@ -80,6 +81,8 @@ type checkReport struct {
 	Warnings    []string `json:"warnings"`
 	Notes       []string `json:"notes"`
 	NotVerified []string `json:"not_verified"`
+
+	MembershipSource health.MembershipSource `json:"membership_source,omitempty"`
 
 	deniedUser string // the server's user, if root runs the check and that user lacks access to a file
 	unbindable bool   // this machine or user cannot listen at an address that the server needs

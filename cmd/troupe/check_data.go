@@ -14,6 +14,7 @@ import (
 	"troupe/actors/config"
 	"troupe/actors/data/datadir"
 	"troupe/actors/ensemble/apache"
+	"troupe/actors/ensemble/members"
 	"troupe/actors/ensemble/recovery"
 	"troupe/actors/ensemble/repair"
 	"troupe/persistence"
@@ -57,6 +58,9 @@ func (r *checkReport) checkData(cfg *config.Config, full bool) error {
 	if err := recovery.CheckStandaloneData(cfg); err != nil {
 		return err
 	}
+	if cfg.Ensemble() {
+		r.checkMembershipSource(cfg, v)
+	}
 	if err := checkCopied(cfg, r.errs); err != nil {
 		return err
 	}
@@ -64,6 +68,27 @@ func (r *checkReport) checkData(cfg *config.Config, full bool) error {
 		fmt.Fprintf(r.out, "%s.\n", apache.X509Advice)
 	}
 	return r.checkSpace(cfg, map[string]int64{cfg.DataDir: v.DataBytes, cfg.DataLogDir: v.LogBytes})
+}
+
+// checkMembershipSource says where the membership comes from, and warns of edits that miss their aim.
+func (r *checkReport) checkMembershipSource(cfg *config.Config, data recovery.VerifyResult) {
+	found, err := members.CheckSource(cfg, data)
+	if err != nil { // a server starts all the same
+		fmt.Fprintf(r.errs, "warning: cannot compare the membership with that of the last start: %v\n", err)
+	}
+	for _, warning := range found.Warnings {
+		fmt.Fprintf(r.errs, "warning: %s\n", cfg.WithFileKeyNames(warning))
+	}
+	r.MembershipSource = found.Source
+	if found.Source == "" {
+		r.NotVerified = append(r.NotVerified, "the source of the membership")
+		return
+	}
+	note := "The membership is " + found.Source.Describe() + "."
+	if found.InEffect != "" {
+		note += " It has the " + found.InEffect + "."
+	}
+	fmt.Fprintln(r.out, cfg.WithFileKeyNames(note))
 }
 
 // checkWritable returns an error if this user may not write an existing file or directory that every start writes, as

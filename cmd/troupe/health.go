@@ -217,7 +217,11 @@ func (r healthResult) print(out io.Writer) error {
 		if err := w.Flush(); err != nil {
 			return err
 		}
-		fmt.Fprintf(out, "\n%s\n", clusterVersionLine(r.Report))
+		fmt.Fprintln(out)
+		if r.MembershipSource != "" {
+			fmt.Fprintln(out, "membership:", cli.EscapeForTerminal(r.MembershipSource.Describe()))
+		}
+		fmt.Fprintln(out, clusterVersionLine(r.Report))
 	}
 	switch {
 	case r.SafeToStop == nil:

@@ -27,7 +27,7 @@ var RequiredFiles = []File{migrationFile, RestoreRecordFile, PendingMoveFile}
 
 // advisoryFiles only guard against an operator's mistake, or keep a warning. A server is correct without them, so their
 // damage must not take it out of service: a damaged one reads as missing.
-var advisoryFiles = []File{QuorumRulesFile, unreachableFile, retiredClustersFile, lostWritesFile}
+var advisoryFiles = []File{QuorumRulesFile, unreachableFile, retiredClustersFile, lostWritesFile, baselineFile}
 
 // RemoveDamagedAdvisoryFiles removes the advisory files that are damaged, and returns their names.
 func RemoveDamagedAdvisoryFiles(dataDir string, files durable.FileSystem) (removed []string, err error) {

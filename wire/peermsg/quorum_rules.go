@@ -20,9 +20,14 @@ type ConfigFile struct {
 	Lines string // the membership in the file, in the format of /zookeeper/config
 	// HasStoredRules reports that the server counts votes by the rules that it got from a leader, not by Lines.
 	HasStoredRules bool
-	// WasInEffect reports that the stored rule has been that of Lines at some time since the server started.
+	// WasInEffect reports that the stored rule has been that of Lines at some time since their last edit. Release 0.8.0
+	// forgets that at a restart.
 	WasInEffect bool
 }
+
+// EditOfKey is the key of a setting in the Hello of a server whose file has been edited. The value identifies the
+// membership that was in effect before the edit. Release 0.8.0 and earlier neither send nor read it.
+const EditOfKey = "editOf"
 
 // ListedRule is the quorum rule that a peer's configuration file asks for, according to its Hello.
 type ListedRule struct {

@@ -43,6 +43,8 @@ type (
 	peerActorStarted struct{}
 	// membershipChanged says that another membership is in effect.
 	membershipChanged struct{}
+	// linesChanged has the lines that the configuration file has now.
+	linesChanged struct{ lines membership.Membership }
 	// duplicateDetected says that another process has this server's id.
 	duplicateDetected struct{}
 	// settingsCompared lists the shared settings in which a peer differs from this server.
@@ -73,6 +75,7 @@ type membersActor struct {
 	absentVoters      []wire.ServerID          // voters that were unreachable at bootstrap, and have not connected since
 	loggedDifferences map[wire.ServerID]string // per server: the differences in settings that were last logged
 	locator
+	baselineTracker
 }
 
 // Spawn starts the members actor as a child of c. It must precede the start of the peer actor. cutoverZxid is the last
@@ -117,8 +120,13 @@ func (a *membersActor) Receive(c actor.Context) {
 		a.observeMembership()
 		a.storeDynamicConfig()
 		a.storeMemberState(c, false, 0)
+		a.updateBaseline()
+	case *linesChanged:
+		a.latestLines = &m.lines
+		a.updateBaseline()
 	case *RoleServing:
 		a.onRoleServing(c)
+		a.updateBaseline()
 	case *checkRemoval:
 		a.onCheckRemoval(c, m)
 	case *Request:

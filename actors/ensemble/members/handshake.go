@@ -45,6 +45,7 @@ func (hs *handshaker) LinkOptions(id wire.ServerID) link.Options {
 			h.DataImported = hs.identity.hasOnlyImportedData()
 			h.StaticMembership = !cfg.Gather.Enabled()
 			h.SharedSettings = append(slices.Clip(hs.sharedSettings()), cfg.AdminURLSetting(), cfg.ClientPortsSetting(), config.ReleaseSetting())
+			h.SharedSettings = append(h.SharedSettings, hs.view.active.Load().AnnouncedEdit()...)
 			h.RecordVersions = peermsg.VersionRange{Low: 1, High: 1}
 			h.ClusterVersions = peermsg.VersionRange{Low: 1, High: schema.MaxClusterVersion}
 			// Room for a full batch of records plus the largest client request.

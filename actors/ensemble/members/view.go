@@ -21,8 +21,9 @@ type activeView struct {
 	o      Options
 	actors *actorRefs
 
-	active  atomic.Pointer[membership.View]
-	ownLine atomic.Pointer[membership.Server] // for the dynamicConfigFile; it has the addresses on which the server listens
+	active     atomic.Pointer[membership.View]
+	ownLine    atomic.Pointer[membership.Server] // for the dynamicConfigFile; it has the addresses on which the server listens
+	changedIDs atomic.Pointer[string]            // nil once the server has served with its lines in effect
 }
 
 // loadMembership puts the recovered membership in effect. last is the one in the membership file.
@@ -31,6 +32,7 @@ func (v *activeView) loadMembership(data *recovery.Data, last string) error {
 	if err != nil {
 		return err
 	}
+	start.Baseline = v.loadBaseline(start)
 	view, err := start.View()
 	if err != nil {
 		return fmt.Errorf("%w: cannot parse the stored quorum configuration (voters, groups and weights): %w", persistence.ErrDamaged, err)

@@ -37,6 +37,8 @@ type Ensemble interface {
 	SetNonMemberAddress(id wire.ServerID, address string)
 	// UnreachableReason returns why a server is unreachable and how to fix it, or "" if the cause is unknown.
 	UnreachableReason(wire.ServerID) string
+	// ChangedIDs says which machines had other ids before this start, or returns "".
+	ChangedIDs() string
 	// ForgetAddress deletes the address of a server whose link has ended.
 	ForgetAddress(wire.ServerID)
 	// PeerHasData probes a server's client port to find out whether it has data and whether it runs standalone. It may

@@ -69,7 +69,13 @@ type unavailability struct {
 
 func (p *Peer) unavailability() *unavailability {
 	d := p.node.Diagnose(&p.position)
-	return &unavailability{d, p.explainUnavailability(d)}
+	why := p.explainUnavailability(d)
+	if p.o.Ensemble != nil {
+		if changed := p.o.Ensemble.ChangedIDs(); changed != "" {
+			why.Text = changed + ". Meanwhile, " + why.Text
+		}
+	}
+	return &unavailability{d, why}
 }
 
 func (u *unavailability) String() string {

@@ -39,6 +39,9 @@ type unreachableEnsemble struct {
 	conflicts map[wire.ServerID]health.Reason
 }
 
+// ChangedIDs implements Ensemble.
+func (unreachableEnsemble) ChangedIDs() string { return "" }
+
 // DataConflict implements Ensemble.
 func (e unreachableEnsemble) DataConflict(id wire.ServerID) health.Reason { return e.conflicts[id] }
 

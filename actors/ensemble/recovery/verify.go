@@ -10,6 +10,7 @@ import (
 
 	"troupe/actors/config"
 	"troupe/actors/telemetry/event"
+	"troupe/cluster/membership"
 	"troupe/persistence"
 	"troupe/persistence/metadata"
 	"troupe/persistence/unlocked"
@@ -32,6 +33,10 @@ type VerifyResult struct {
 	// DataBytes and LogBytes estimate how much startup writes to dataDir and dataLogDir. If these are the same
 	// directory, both hold the total.
 	DataBytes, LogBytes int64
+	// Membership is the result of the last reconfiguration, which is not later than MembershipVersion. Both are zero if
+	// there was none, or if the tree was not verified.
+	Membership        membership.Membership
+	MembershipVersion wire.Zxid
 }
 
 // Verify recovers the data as startup does, and returns the same error. It writes nothing, and is safe while the server
@@ -89,6 +94,9 @@ func verify(cfg *config.Config, o persistence.Options, full bool) (v VerifyResul
 	if err == nil && cfg.Ensemble() {
 		err = r.ComputeFingerprint()
 	}
+	if err == nil && full && cfg.Ensemble() {
+		v.Membership, v.MembershipVersion, err = r.lastMembership()
+	}
 	if err == nil && full {
 		v.LatentCorruption = r.Log().Scan(0, func(schema.Entry) error { return nil })
 	}
@@ -98,6 +106,18 @@ func verify(cfg *config.Config, o persistence.Options, full bool) (v VerifyResul
 		}
 	}
 	return v, err
+}
+
+// lastMembership is like Membership, but includes a change whose commit the log has not recorded yet.
+func (d *Data) lastMembership() (membership.Membership, wire.Zxid, error) {
+	pending, err := d.LoggedMemberships()
+	if err != nil {
+		return membership.Membership{}, 0, err
+	}
+	if len(pending) > 0 {
+		return pending[len(pending)-1], LogEnd(d.Log()), nil
+	}
+	return d.Membership()
 }
 
 // recoverWithoutTree is Open for data whose tree may not fit into memory.

@@ -29,10 +29,18 @@ const (
 
 // progress is what a command has done so far.
 type progress struct {
-	initial   membership.Membership // the membership when the command began
-	requested bool                  // a change was sent, and not refused
+	initial    membership.Membership // the membership when the command began
+	requested  bool                  // a change was sent, and not refused
+	foundFiles bool                  // the server.N lines defined the membership when a change was sent
 	// unverified is a server whose line the command has written before that server followed the leader, or nil.
 	unverified *membership.Server
+}
+
+// TookOverFromFiles reports whether a command that has ended with err has made the first change of a membership that
+// the server.N lines defined. A command that fails after a request has read the membership again.
+func (e *Ensemble) TookOverFromFiles(err error) bool {
+	hasChanged := err == nil || e.isStored()
+	return e.foundFiles && e.requested && hasChanged
 }
 
 // run calls attempt with the current membership until it succeeds, or fails for a lasting cause. The error says what has

@@ -59,6 +59,7 @@ func (e *Ensemble) reconfig(ctx context.Context, next membership.Membership, q *
 	}
 	var filesDiffer bool
 	if !e.isStored() && !e.isSelfManaged() {
+		e.foundFiles = true
 		var err error
 		if next, filesDiffer, err = e.withReachableAddresses(ctx, next, stated); err != nil {
 			return err

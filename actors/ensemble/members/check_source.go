@@ -1,0 +1,56 @@
+package members
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	"troupe/actors/config"
+	"troupe/actors/ensemble/recovery"
+	"troupe/cluster/health"
+	"troupe/cluster/membership"
+	"troupe/persistence/metadata"
+)
+
+// SourceReport is what 'troupe check' says about the source of the membership.
+type SourceReport struct {
+	Source   health.MembershipSource // "" if the data do not tell
+	InEffect string                  // the voters, if a reconfiguration has set them
+	Warnings []string
+}
+
+// CheckSource compares the file of an ensemble's member with its verified data.
+func CheckSource(cfg *config.Config, data recovery.VerifyResult) (r SourceReport, err error) {
+	if cfg.Gather.Enabled() {
+		return SourceReport{Source: health.SourceAutopilot}, nil
+	}
+	f := membership.Facts{Self: cfg.MyID, File: cfg.List(), Logged: data.Membership, Version: data.MembershipVersion}
+	isKnown := len(data.NotVerified) == 0
+	if !isKnown { // the tree was not loaded
+		record, unreadable := metadata.BaselineOf(cfg.DataDir, nil)
+		f.Logged, err = membership.Parse(record.Logged)
+		if err = errors.Join(unreadable, err); err != nil {
+			return r, err
+		}
+		f.Version = record.Version
+		isKnown = record != metadata.Baseline{}
+	}
+	switch {
+	case f.Version != 0:
+		r.Source = health.SourceReconfig
+		r.InEffect = f.Logged.QuorumConfig().Describe()
+	case isKnown:
+		r.Source = health.SourceFiles
+	}
+	if f.Baseline, err = baselineAtStart(f, cfg.DataDir, nil); err != nil {
+		return r, err
+	}
+	if changed := f.Baseline.DescribeChangedIDs(f.Self, f.File); changed != "" {
+		r.Warnings = append(r.Warnings, changed)
+	}
+	if keys := f.IgnoredEdits(); len(keys) > 0 {
+		r.Warnings = append(r.Warnings, fmt.Sprintf("the edit of %s has no effect, because a command or a reconfig has stored the membership: "+
+			"make the change with 'troupe ensemble add', 'remove' or 'replace', or undo the edit", strings.Join(keys, ", ")))
+	}
+	return r, nil
+}
