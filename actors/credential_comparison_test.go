@@ -33,7 +33,7 @@ func TestCredentialComparer_FindsTheMemberWithARevokedPassword(t *testing.T) {
 				c.compare(t.Context(), now, peer.Server, c.values())
 				c.compare(t.Context(), later, peer.Server, c.values())
 			}
-			const want = "[the SASL users of server 2 have differed from those of servers 1, 3"
+			const want = "[the SASL users of server 2 have differed from those of servers 1 and 3"
 			if got := c.differences(later); len(got) != 1 || !strings.HasPrefix(fmt.Sprint(got), want) {
 				return fmt.Errorf("server %d reports %v", c.config.MyID, got)
 			}

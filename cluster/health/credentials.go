@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
+	"troupe/cluster/quorum"
 	"troupe/wire"
 )
 
@@ -92,16 +92,5 @@ func (d CredentialDifference) String() string {
 		few, many = many, few
 	}
 	return fmt.Sprintf("the %s of %s have differed from those of %s for more than %d minutes: "+
-		"unless that is intended, give all servers the current files, and reload them", d.Kind, listServers(few), listServers(many), CredentialsGrace/time.Minute)
-}
-
-func listServers(ids []wire.ServerID) string {
-	if len(ids) == 1 {
-		return fmt.Sprint("server ", ids[0])
-	}
-	var names []string
-	for _, id := range ids {
-		names = append(names, fmt.Sprint(id))
-	}
-	return "servers " + strings.Join(names, ", ")
+		"unless that is intended, give all servers the current files, and reload them", d.Kind, quorum.NameServers(few), quorum.NameServers(many), CredentialsGrace/time.Minute)
 }

@@ -26,7 +26,7 @@ func TestCredentialComparisons_ReportOnlyLastingDifferences(t *testing.T) {
 			if len(got) > 0 != reported {
 				t.Fatalf("%s: server %d reports %v", when, self, got)
 			}
-			const text = "the SASL users of server 2 have differed from those of servers 1, 3 "
+			const text = "the SASL users of server 2 have differed from those of servers 1 and 3 "
 			if reported && (!strings.HasPrefix(got[0].String(), text) || got[0].LacksMajority() != (self == 2)) {
 				t.Errorf("%s: server %d reports %q, and LacksMajority = %t", when, self, got[0], got[0].LacksMajority())
 			}

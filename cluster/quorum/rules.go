@@ -85,7 +85,7 @@ func (c Config) QuorumRuleText() string {
 
 // Describe returns the voters, groups and weights in one line, for operators.
 func (c Config) Describe() string {
-	words := append([]string{"voters", strings.Trim(fmt.Sprint(c.Voters), "[]")}, strings.Fields(c.Groups.String(c.Voters))...)
+	words := append([]string{"voters", JoinIDs(c.Voters, " ")}, strings.Fields(c.Groups.String(c.Voters))...)
 	return strings.Join(words, " ")
 }
 

@@ -8,6 +8,7 @@ import (
 	"troupe/actors/ensemble/reason"
 	"troupe/cluster/bootstrap"
 	"troupe/cluster/health"
+	"troupe/cluster/quorum"
 	"troupe/wire"
 )
 
@@ -64,7 +65,7 @@ func (a *membersActor) onWarningCleared(m *warningCleared) {
 }
 
 func (a *membersActor) storeAbsentVoters() {
-	text := formatServerIDs(a.absentVoters)
+	text := quorum.JoinIDs(a.absentVoters, " ")
 	a.write(func() {
 		if err := a.updateMemberState(func(p *bootstrap.MemberState) { p.AbsentVoters = text }); err != nil {
 			a.o.Log.Warn().Str("code", "absent_voters_not_stored").Err(err).Msg("cannot save the list of voters that were unreachable at bootstrap; " +
@@ -73,16 +74,7 @@ func (a *membersActor) storeAbsentVoters() {
 	})
 }
 
-// formatServerIDs formats server ids, separated by spaces.
-func formatServerIDs(ids []wire.ServerID) string {
-	var words []string
-	for _, id := range ids {
-		words = append(words, strconv.FormatInt(int64(id), 10))
-	}
-	return strings.Join(words, " ")
-}
-
-// parseServerIDs is the inverse of formatServerIDs. The text comes from a checksummed file, so it is well-formed.
+// parseServerIDs parses ids that spaces separate. The text comes from a checksummed file, so it is well-formed.
 func parseServerIDs(text string) (ids []wire.ServerID) {
 	for word := range strings.FieldsSeq(text) {
 		if id, err := strconv.ParseInt(word, 10, 64); err == nil {

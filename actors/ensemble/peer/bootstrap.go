@@ -12,6 +12,7 @@ import (
 	"troupe/actors/ensemble/reason"
 	"troupe/cluster/election"
 	"troupe/cluster/health"
+	"troupe/cluster/quorum"
 	"troupe/wire"
 )
 
@@ -111,7 +112,7 @@ func (p *Peer) bootstrapBlocker(unreachable []wire.ServerID) health.Reason {
 	if len(unreachable) == 0 {
 		return health.Reason{}
 	}
-	return reason.AwaitingVoter.New(formatIDs(unreachable))
+	return reason.AwaitingVoter.New(quorum.JoinIDs(unreachable, ", "))
 }
 
 // hasOnlyCopy reports whether this server is an observer with data, and all voters have said that they have none.

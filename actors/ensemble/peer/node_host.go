@@ -16,6 +16,7 @@ import (
 	"troupe/actors/telemetry/event"
 	"troupe/cluster/health"
 	"troupe/cluster/node"
+	"troupe/cluster/quorum"
 	"troupe/cluster/zab"
 	"troupe/wire"
 	"troupe/wire/peermsg"
@@ -178,7 +179,7 @@ func (h host) ReportSplitBrain(f node.ReportSplitBrain) {
 	}
 	other := describeEnsemble(*f.Peer)
 	if len(f.Cloned) > 0 {
-		other += fmt.Sprintf("; each side has its own process of server %s, so look for a clone", formatIDs(f.Cloned))
+		other += fmt.Sprintf("; each side has its own process of %s, so look for a clone", quorum.NameServers(f.Cloned))
 	}
 	what := reason.SplitBrain.New(other)
 	key := state.SplitBrainWarningKey

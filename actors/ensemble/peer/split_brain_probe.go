@@ -15,6 +15,7 @@ import (
 	"troupe/actors/state"
 	"troupe/cluster/health"
 	"troupe/cluster/node"
+	"troupe/cluster/quorum"
 	"troupe/wire/peermsg"
 )
 
@@ -122,7 +123,7 @@ func (p *Peer) explainUnavailability(d node.Diagnosis) health.Reason {
 	}
 	switch d.UnavailableCause {
 	case node.FormerQuorumLost:
-		return reason.FormerQuorumLost.New(formatIDs(d.MissingFormerVoters))
+		return reason.FormerQuorumLost.New(quorum.JoinIDs(d.MissingFormerVoters, ", "))
 	case node.NotMember:
 		return p.reasonWithDetails(reason.NotAMember, d.Unreachable...)
 	case node.Removed:

@@ -13,6 +13,7 @@ import (
 	"troupe/actors/ensemble/role"
 	"troupe/cluster/health"
 	"troupe/cluster/node"
+	"troupe/cluster/quorum"
 	"troupe/wire"
 )
 
@@ -81,10 +82,10 @@ func (p *Peer) unavailability() *unavailability {
 func (u *unavailability) String() string {
 	var details []string
 	if len(u.Unreachable) > 0 {
-		details = append(details, "unreachable: "+formatIDs(u.Unreachable))
+		details = append(details, "unreachable: "+quorum.JoinIDs(u.Unreachable, " "))
 	}
 	if len(u.EmptyVoters) > 0 {
-		details = append(details, "empty: "+formatIDs(u.EmptyVoters))
+		details = append(details, "empty: "+quorum.JoinIDs(u.EmptyVoters, " "))
 	}
 	if u.Leader != wire.Nobody {
 		details = append(details, fmt.Sprint("leader: ", u.Leader))
@@ -96,11 +97,6 @@ func (u *unavailability) String() string {
 		return u.reason.Text
 	}
 	return fmt.Sprintf("%s (%s)", u.reason.Text, strings.Join(details, "; "))
-}
-
-// formatIDs formats server ids, separated by spaces.
-func formatIDs(ids []wire.ServerID) string {
-	return strings.Trim(fmt.Sprint(role.ServerIDsForLog(ids)), "[]")
 }
 
 // reasonWithDetails returns the reason symptom, with details on why each of the given servers is unreachable. If one of them has

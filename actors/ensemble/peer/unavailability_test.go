@@ -104,7 +104,7 @@ func TestUnavailableReason_NamesFormerVoters(t *testing.T) {
 	for id := range wire.ServerID(2) {
 		p.node.Received(4+id, &peermsg.Notification{LogPosition: peermsg.LogPosition{LostLog: true}})
 	}
-	if got := p.unavailability().reason; got != reason.FormerQuorumLost.New("2 3") {
+	if got := p.unavailability().reason; got != reason.FormerQuorumLost.New("2, 3") {
 		t.Errorf("got reason %q, want FormerQuorumLost for servers 2 and 3", got)
 	}
 }

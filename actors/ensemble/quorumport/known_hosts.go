@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"troupe/cluster/quorum"
 	"troupe/wire"
 )
 
@@ -127,7 +128,7 @@ func (h *memberHosts) describe(a net.Addr) string {
 		return a.String()
 	}
 	ids = slices.Sorted(slices.Values(ids))
-	return fmt.Sprintf("%s (address of server %s)", a, strings.Trim(fmt.Sprint(ids), "[]"))
+	return fmt.Sprintf("%s (address of %s)", a, quorum.NameServers(ids))
 }
 
 // hostsOf returns the hosts in a server's addresses.

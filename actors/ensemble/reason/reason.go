@@ -191,7 +191,7 @@ var reasonTexts = [numKinds]reasonText{
 			"If the data of the empty voters is permanently lost, set trustEmptyServers=true on them for one start"},
 	FormerQuorumLost: {"membership_mismatch",
 		"the server.N, group.N or weight.N lines of this server have changed, " +
-			"and the reachable voters are not a quorum of the previous configuration: server %v may have later writes",
+			"and the reachable voters are not a quorum of the previous configuration: the missing voters (%v) may have later writes",
 		"start the missing voters, and remove fewer than half of the voters in one edit. " + CheckNetworkFirst +
 			"If the data of the unreachable voters is permanently lost, set trustEmptyServers=true on the remaining servers for one start"},
 	NoLeaderElected: {"electing", "no leader has been elected yet", ""},
@@ -231,8 +231,8 @@ var reasonTexts = [numKinds]reasonText{
 			"The old ensemble handed over at zxid %v, but accepted a write afterwards (%v). The new ensemble has reached zxid %v",
 		"to keep the new ensemble's writes, stop the old servers, remove the 'follow' setting from the new servers, and restart them. " +
 			"To keep the old ensemble's writes instead, stop the new servers, move %v to a safe place on each, and start them"},
-	AwaitingVoter: {"bootstrap_waiting", "all reachable servers are empty, and server %v, which may have data, is unreachable",
-		"start that server, or the ensemble will bootstrap without it when initLimit expires"},
+	AwaitingVoter: {"bootstrap_waiting", "all reachable servers are empty, and the unreachable ones (%v) may have data",
+		"start them, or the ensemble will bootstrap without them when initLimit expires"},
 	PeerHasData: {"peer_has_data", "%v may have data, but runs standalone or has not joined this ensemble",
 		"restart it with the membership configuration of this server. If both servers have data, see Start from a standalone server in " +
 			"'troupe help self-managed'"},

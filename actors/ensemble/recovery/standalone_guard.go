@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"strings"
 
 	"github.com/rs/zerolog"
 
@@ -50,7 +49,7 @@ func (d *Data) CheckStandalone(cfg *config.Config, o persistence.Options) error 
 	case len(stored.Members) > 0:
 		return errEnsembleData("whose servers are\n"+last.String(), "these lines")
 	case len(voters) > 0:
-		return errEnsembleData("with the voters "+strings.Trim(fmt.Sprint(voters), "[]")+", ", "the server.N lines of all its servers")
+		return errEnsembleData("with the voters "+quorum.JoinIDs(voters, " ")+", ", "the server.N lines of all its servers")
 	}
 	return errEnsembleData("of several servers, ", "the server.N lines of all of them")
 }
@@ -116,7 +115,7 @@ func CheckSoleVoterData(cfg *config.Config) error {
 	if err != nil || len(voters) == 0 {
 		return err
 	}
-	return errEnsembleData("with the voters "+strings.Trim(fmt.Sprint(voters), "[]")+", ", "the server.N lines of all its servers")
+	return errEnsembleData("with the voters "+quorum.JoinIDs(voters, " ")+", ", "the server.N lines of all its servers")
 }
 
 func checkStandaloneOnDisk(cfg *config.Config, o persistence.Options) error {

@@ -10,6 +10,7 @@ import (
 	"troupe/actors/config"
 	"troupe/actors/ensemble/reason"
 	"troupe/actors/ensemble/recovery"
+	"troupe/cluster/quorum"
 	rules "troupe/cluster/repair"
 	"troupe/persistence"
 	"troupe/persistence/metadata"
@@ -115,11 +116,11 @@ func (d *Damage) Explain(decision rules.Decision) string {
 	accept := RepairCommand(d.cfg, AcceptDataLossFlag)
 	switch decision.Obstacle {
 	case rules.PeersNotReady:
-		return fmt.Sprintf("servers %s have all data and are a quorum, but do not all serve with intact files yet; if this persists, see their status",
-			formatIDs(decision.Survey.IDs(rules.Intact)))
+		return fmt.Sprintf("%s have all data and are a quorum, but do not all serve with intact files yet; if this persists, see their status",
+			quorum.NameServers(decision.Survey.IDs(rules.Intact)))
 	case rules.UnknownCluster:
-		return fmt.Sprintf("the damaged files no longer show which cluster they belong to; if servers %s have the right data, run '%s'",
-			formatIDs(decision.Healthy), RepairCommand(d.cfg))
+		return fmt.Sprintf("the damaged files no longer show which cluster they belong to; if %s have the right data, run '%s'",
+			quorum.NameServers(decision.Healthy), RepairCommand(d.cfg))
 	case rules.OtherCluster:
 		return fmt.Sprintf("the serving peers belong to another cluster, so this may be the last copy; to rebuild it up to zxid %v, run '%s'",
 			d.Local.RecoverableZxid, accept)
@@ -147,11 +148,11 @@ func (d *Damage) explainNoQuorum(decision rules.Decision) string {
 		remedy = fmt.Sprintf("run 'troupe repair %s' on server %d, which can recover the most of the damaged ones", AcceptDataLossFlag, decision.Next)
 	}
 	if missing := decision.Survey.IDs(rules.Unreachable); len(missing) > 0 {
-		first := "start server %s, or make it reachable, because it may have later writes"
+		first := "start %s, or make it reachable, because it may have later writes"
 		if len(missing) > 1 {
-			first = "start servers %s, or make them reachable, because they may have later writes"
+			first = "start %s, or make them reachable, because they may have later writes"
 		}
-		remedy = fmt.Sprintf(first+". %sIf that does not help, %s", formatIDs(missing), reason.CheckNetworkFirst, remedy)
+		remedy = fmt.Sprintf(first+". %sIf that does not help, %s", quorum.NameServers(missing), reason.CheckNetworkFirst, remedy)
 	}
 	return fmt.Sprintf("the intact servers are not a quorum (%s); %s", formatSurvey(decision.Survey), remedy)
 }
@@ -169,8 +170,4 @@ func formatSurvey(s rules.Survey) string {
 		}
 	}
 	return strings.Join(parts, "; ")
-}
-
-func formatIDs(ids []wire.ServerID) string {
-	return strings.ReplaceAll(strings.Trim(fmt.Sprint(ids), "[]"), " ", ", ")
 }

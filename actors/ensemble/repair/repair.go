@@ -10,7 +10,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 	"sync/atomic"
 	"time"
 
@@ -22,6 +21,7 @@ import (
 	"troupe/actors/telemetry/event"
 	"troupe/actors/telemetry/metrics"
 	"troupe/cluster/health"
+	"troupe/cluster/quorum"
 	rules "troupe/cluster/repair"
 	"troupe/persistence"
 	"troupe/wire/ctxtime"
@@ -121,7 +121,7 @@ func (r *Repairer) apply(d *Damage, decision rules.Decision, finding string) err
 	}
 	event.Event{Type: event.DiskRepair, Detail: "from " + source}.Emit(r.Events, r.Log).
 		Str("damage", finding).Str("source", source).Str("quarantine", dir).
-		Str("confirmed_by", strings.Trim(fmt.Sprint(decision.Healthy), "[]")).Int64("repairs", r.Metrics.Disk.Repairs.Load()).
+		Str("confirmed_by", quorum.JoinIDs(decision.Healthy, " ")).Int64("repairs", r.Metrics.Disk.Repairs.Load()).
 		Msg("automatic repair: the damaged files are quarantined, and the data are recovered from the given source; check this server's disk")
 	if decision.Redundant { // makes room for the leader's snapshot if the disk is short of space
 		r.trimQuarantine(d.Local.ClusterID)

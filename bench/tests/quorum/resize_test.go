@@ -199,7 +199,7 @@ func TestResize_WaitsForAQuorumOfThePreviousVoters(t *testing.T) {
 	r.listed = []int{0, 3, 4}
 	r.startWithoutWaiting(0, 3, 4)
 	r.awaitReport(0, "the previous voters are missing", func(h health.Report) bool {
-		return strings.Contains(strings.Join(h.Problems, " "), "server 2 3 may have later writes")
+		return strings.Contains(strings.Join(h.Problems, " "), "(2, 3) may have later writes")
 	})
 	r.stop(0)
 	out, err := exec.Command(binary(t), "check", filepath.Join(r.Dir(0), "zoo.cfg")).CombinedOutput()

@@ -11,6 +11,7 @@ import (
 
 	"troupe/cluster/health"
 	"troupe/cluster/membership"
+	"troupe/cluster/quorum"
 	"troupe/wire"
 )
 
@@ -37,7 +38,7 @@ func (e *Ensemble) checkAgainstLeader(ctx context.Context) error {
 	}
 	if voters := r.VoterIDs(); !slices.Equal(voters, e.membership.QuorumConfig().Voters) {
 		return fmt.Errorf("the server.N lines of this server are not in effect: the voters are %s. "+
-			"Finish or undo the edit of the lines, or run the command on a server that lists those voters", joinIDs(voters))
+			"Finish or undo the edit of the lines, or run the command on a server that lists those voters", quorum.JoinIDs(voters, ","))
 	}
 	return nil
 }

@@ -9,6 +9,7 @@ import (
 
 	"troupe/cluster/health"
 	"troupe/cluster/membership"
+	"troupe/cluster/quorum"
 	"troupe/wire"
 	"troupe/wire/client"
 )
@@ -21,7 +22,7 @@ func (e *Ensemble) addOrUpdate(ctx context.Context, s membership.Server, leaving
 	s = e.completeLine(ctx, s)
 	others := slices.DeleteFunc(slices.Clone(e.membership.Servers), func(o membership.Server) bool { return o.ID == s.ID || slices.Contains(leaving, o.ID) })
 	next := membership.Membership{Servers: append(others, s), Groups: e.membership.Groups.Without(leaving)}
-	q := &wire.Reconfig{Joining: lineOf(s), Leaving: joinIDs(leaving)}
+	q := &wire.Reconfig{Joining: lineOf(s), Leaving: quorum.JoinIDs(leaving, ",")}
 	next, completed := e.completeOthers(ctx, next)
 	if completed || s.ClientPort == 0 { // as in ZooKeeper, an incremental request needs a plaintext client port
 		q = allMembers(next)
@@ -39,10 +40,6 @@ func allMembers(l membership.Membership) *wire.Reconfig {
 
 func lineOf(s membership.Server) string {
 	return strings.TrimSpace(membership.FormatServers([]membership.Server{s}))
-}
-
-func joinIDs(ids []wire.ServerID) string {
-	return strings.ReplaceAll(strings.Trim(fmt.Sprint(ids), "[]"), " ", ",")
 }
 
 // reconfig sends a reconfig request for the membership version that was last read. With hierarchical quorum groups it

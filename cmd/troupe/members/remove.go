@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"troupe/cluster/membership"
+	"troupe/cluster/quorum"
 	"troupe/wire"
 )
 
@@ -46,5 +47,5 @@ func (e *Ensemble) mayHaveBeenMember(id wire.ServerID) bool {
 // remove does not read the membership back, since it may have removed the leader, or the session's server.
 func (e *Ensemble) remove(ctx context.Context, ids []wire.ServerID) error {
 	rest := slices.DeleteFunc(slices.Clone(e.membership.Servers), func(s membership.Server) bool { return slices.Contains(ids, s.ID) })
-	return e.reconfig(ctx, membership.Membership{Servers: rest, Groups: e.membership.Groups.Without(ids)}, &wire.Reconfig{Leaving: joinIDs(ids)})
+	return e.reconfig(ctx, membership.Membership{Servers: rest, Groups: e.membership.Groups.Without(ids)}, &wire.Reconfig{Leaving: quorum.JoinIDs(ids, ",")})
 }
