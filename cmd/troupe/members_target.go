@@ -86,11 +86,11 @@ func (m *membershipCommand) withEnsemble(cmd *cobra.Command, f func(context.Cont
 			m.learnClientPorts(ctx, e)
 		}
 	}
-	err = f(ctx, e)
-	if e.TookOverFromFiles(err) {
+	e.OnFirstChange = func() {
 		fmt.Fprintln(cmd.ErrOrStderr(), "note: the membership is now stored in the replicated data, and editing the server.N lines no longer changes it. "+
 			"Use 'troupe ensemble add', 'remove' and 'replace' from now on, and update the lines afterwards.")
 	}
+	err = f(ctx, e)
 	end, cancelEnd := context.WithTimeout(cmd.Context(), time.Second)
 	defer cancelEnd()
 	_ = e.Close(end) // closing fails if the command has removed the leader; the session then expires

@@ -36,13 +36,6 @@ type progress struct {
 	unverified *membership.Server
 }
 
-// TookOverFromFiles reports whether a command that has ended with err has made the first change of a membership that
-// the server.N lines defined. A command that fails after a request has read the membership again.
-func (e *Ensemble) TookOverFromFiles(err error) bool {
-	hasChanged := err == nil || e.isStored()
-	return e.foundFiles && e.requested && hasChanged
-}
-
 // run calls attempt with the current membership until it succeeds, or fails for a lasting cause. The error says what has
 // changed.
 func (e *Ensemble) run(ctx context.Context, attempt func(context.Context) error) error {
@@ -63,6 +56,7 @@ func (e *Ensemble) run(ctx context.Context, attempt func(context.Context) error)
 			err = attempt(ctx)
 		}
 		if err == nil {
+			e.reportFirstChange()
 			return nil
 		}
 		if ctx.Err() != nil && isRefusal(previous) {
@@ -77,7 +71,11 @@ func (e *Ensemble) run(ctx context.Context, attempt func(context.Context) error)
 		}
 		mayPass := isRefusal(err) && time.Since(firstRefusal) < grace
 		if retry := mayPass || isDisconnect(err); !retry || ctxtime.Sleep(ctx, pollInterval) != nil {
-			return e.cleanUp(ctx, err)
+			err = e.cleanUp(ctx, err)
+			if e.isStored() { // even if the change was rolled back
+				e.reportFirstChange()
+			}
+			return err
 		}
 	}
 }
@@ -88,6 +86,12 @@ func isRefusal(err error) bool {
 
 func isDisconnect(err error) bool {
 	return errors.Is(err, client.ErrConnectionLost) || errors.Is(err, client.ErrNotSent) || remote.CodeOf(err) == remote.Unavailable
+}
+
+func (e *Ensemble) reportFirstChange() {
+	if e.foundFiles && e.requested && e.OnFirstChange != nil {
+		e.OnFirstChange()
+	}
 }
 
 // cleanUp takes back the line of a server that has not joined, and adds to a command's error what has changed.

@@ -30,6 +30,8 @@ type Ensemble struct {
 	ReconfigAsOwner func(context.Context, *wire.Reconfig) error
 	// AdminHealth, if not nil, returns the health report of the admin API, which no whitelist restricts.
 	AdminHealth func(context.Context) (health.Report, error)
+	// OnFirstChange, if not nil, is called when a command has stored a membership that the server.N lines defined.
+	OnFirstChange func()
 
 	progress
 	conn            *client.Conn
