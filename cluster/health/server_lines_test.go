@@ -72,6 +72,7 @@ func TestAssess_ReportsTheSourceAndTheLines(t *testing.T) {
 	}{
 		{stored, "3s 3s 3s", SourceFiles, 1, ""},
 		{stored, "3s 5? 3s", SourceFiles, 2, "servers 1 and 3 started with voters 1 2 3; server 2 started with voters 1 2 3 4 5; restart the servers whose"},
+		{stored, "4e 4e 4e", SourceFiles, 1, "started with voters 1 2 3 4. An edit"},
 		{stored, "3s 5s 3s", SourceFiles, 2, "; restart server 2 with the lines for voters 1 2 3"},
 		{stored, "3s 4e 3s", SourceFiles, 2, "; restart servers 1 and 3 with the lines for voters 1 2 3 4. An edit takes effect"},
 		{membership.FromLog, "5s 5? 3s 4e", SourceReconfig, 3, ""},
@@ -83,5 +84,14 @@ func TestAssess_ReportsTheSourceAndTheLines(t *testing.T) {
 		if r.MembershipSource != c.want || len(r.ServerLines) != c.versions || warns != (c.warning != "") {
 			t.Errorf("%+v: got %s, %v, %q", c, r.MembershipSource, r.ServerLines, r.Warnings)
 		}
+	}
+}
+
+func TestDescribeFiles_TellsObserversApart(t *testing.T) {
+	withObserver := firstVoters(2)
+	withObserver.Observers = []wire.ServerID{3}
+	got := describeFiles([]membership.ConfigFile{{Server: 1, Config: firstVoters(2)}, {Server: 2, Config: withObserver}})
+	if want := "server 1 started with voters 1 2; server 2 started with voters 1 2 and observers 3"; got != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -45,6 +45,7 @@ func TestBaseline_TellsAnEditFromAFileThatWasLeftBehind(t *testing.T) {
 		"corrects a stored wildcard": {FromLog, "a 0.0.0.0 c", "a b c", "a 0.0.0.0 c", settled, ""},
 		"a new server":               {FromLog, "", "a b c d e", "a b c d", settled, ""},
 		"shrinks after a command":    {FromLog, "a b c d e f", "a b c", "a b c d e", edit, "server.4 server.5"},
+		"omits itself":               {FromLog, "a b c", "- b c", "a b c", edit, "server.1"},
 		"grows after a command":      {FromLog, "a b c", "a b c d", "a b c", edit, "server.4"},
 		"moves after a command":      {FromLog, "a b c", "a x c", "a b c", edit, "server.2"},
 	} {
@@ -79,6 +80,9 @@ func TestIgnoredEdits_IncludeRolesAndGroups(t *testing.T) {
 
 func TestNextBaseline_FollowsAnUpdateWithoutARestart(t *testing.T) {
 	v := viewAfterEdit(t, FromLog, "a b c", "a b c", "a b c d e")
+	if got := v.NextBaseline(v.Baseline, hosts(t, "a b")).Lines; got.String() != v.File.String() {
+		t.Errorf("an edit without effect has become the baseline: %q", got)
+	}
 	updated := v.NextBaseline(v.Baseline, v.Logged)
 	if got := v.NextBaseline(updated, v.File).Lines; got.String() != v.Logged.String() {
 		t.Errorf("after an update and an edit back, the baseline is %q, want %q", got, v.Logged)
