@@ -45,7 +45,7 @@ func (d *discovery) onFollowerInfo(from wire.ServerID, m *peermsg.FollowerInfo, 
 		d.joinOrder = append(d.joinOrder, from)
 	}
 	voter := d.isVoter(from)
-	n := &learner{id: from, joinAttempt: m.JoinAttemptID, isVoter: voter, lostLog: m.LostLog, info: m, lastHeardAt: d.now, lastAckAt: d.now}
+	n := &learner{id: from, joinAttempt: m.JoinAttemptID, isVoter: voter, lostLog: m.LostLog, info: m, lastHeardAt: d.now}
 	d.learners[from] = n
 	d.reportDue = true
 	d.lastProgress = d.now
@@ -132,7 +132,6 @@ func (d *discovery) proposeEpoch(e wire.Epoch, out []Effect) []Effect {
 	d.phase = discovering
 	d.epoch = e
 	d.acceptedStored = false
-	d.synchronizer.currentStored = false
 	out = append(out, SetAcceptedEpoch{e})
 	for _, id := range d.joinOrder {
 		n := d.learners[id]
@@ -144,7 +143,7 @@ func (d *discovery) proposeEpoch(e wire.Epoch, out []Effect) []Effect {
 }
 
 func (d *discovery) onAcceptedEpochStored(e wire.Epoch, out []Effect) []Effect {
-	if d.rollover.nextEpoch != 0 && e == d.rollover.nextEpoch {
+	if e == d.rollover.nextEpoch {
 		d.rollover.acceptedStored = true
 		return d.rollover.finishIfQuorum(out)
 	}
@@ -266,7 +265,6 @@ func (d *discovery) onStart(out []Effect) []Effect {
 	}
 	d.epoch = max(d.pos.LastZxid.Epoch(), d.pos.CurrentEpoch)
 	d.synchronizer.currentStored = d.pos.LogIntact
-	d.acceptedStored = true
 	d.phase = synchronizing
 	if !d.pos.LogIntact { // a standalone server is its own quorum, so it can mark its log as intact at once
 		d.pos.LogIntact = true

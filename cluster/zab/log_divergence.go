@@ -55,7 +55,6 @@ func (s *synchronizer) replaceDiverged(n *learner, out []Effect) []Effect {
 		return s.onDisconnected(n.id, append(out, Send{n.id, &peermsg.Leave{JoinAttemptID: n.joinAttempt, Reason: why}}))
 	}
 	n.stage = stageSyncing
-	n.lastAckAt = s.now
 	if m := (&peermsg.LogDiverged{JoinAttemptID: n.joinAttempt, LearnerZxid: n.info.CommittedZxid,
 		LeaderZxid: s.pipeline.proposed}); min(s.o.ClusterVersion, n.info.ClusterVersion) >= peermsg.MinClusterVersion(m) {
 		out = append(out, Send{n.id, m})

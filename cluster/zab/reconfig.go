@@ -132,7 +132,7 @@ func (r *reconfigurer) startsReconfig(record *schema.Record) bool {
 		return false
 	}
 	unable := func(id wire.ServerID) bool {
-		return id != r.o.Self && r.supportedVersion(id) > 0 && r.supportedVersion(id) < schema.ClusterVersionReconfig
+		return r.supportedVersion(id) > 0 && r.supportedVersion(id) < schema.ClusterVersionReconfig
 	}
 	return r.version.active >= schema.ClusterVersionReconfig || !slices.ContainsFunc(r.config.AllServers(), unable)
 }
@@ -185,7 +185,6 @@ func (r *reconfigurer) onValidated(e ReconfigValidated, out []Effect) []Effect {
 	r.change.memberships = e.MembershipChange
 	r.change.newConfig = to
 	r.change.requestedAt = r.now
-	r.change.probeRound = 0
 	r.change.guarded = e.Guarded
 	usesGroups := to.Groups.IsHierarchical() || r.config.Groups.IsHierarchical()
 	switch {

@@ -49,7 +49,6 @@ func (s *synchronizer) start(n *learner, out []Effect) []Effect {
 	n.stage = stageSyncing
 	n.syncPoint = s.pipeline.proposed
 	n.newLeaderEpoch = s.epoch
-	n.lastAckAt = s.now
 	if !n.isVoter {
 		n.syncPoint = max(s.pipeline.committed, s.rollover.firstZxid)
 	}
