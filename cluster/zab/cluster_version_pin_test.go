@@ -130,3 +130,16 @@ func TestProgress_IsSentAtOnceWhenALearnerIsLost(t *testing.T) {
 		t.Errorf("effects = %v, want a progress report without server 3", r.out)
 	}
 }
+
+func TestClusterVersion_IsNotPinnedByAServerOutsideTheMembership(t *testing.T) {
+	p := history(5, 5)
+	wantEqual(t, "pinned", lead(t, 3, p).heard(9, pinningInfo(9, p)).l.ClusterVersionPinned(), false)
+}
+
+func TestHold_ImportedEnsembleIsMarkedInAClusterIDOfTheUsualLength(t *testing.T) {
+	p := importedHistory(5)
+	r := lead(t, 3, p)
+	r.l.o.ClusterID = "0123456789abcdef0123456789abcdef"
+	r.heard(2, info(2, p)).step(AcceptedEpochStored{2}).accepts(2, 2)
+	wantEqual(t, "cluster id", wantSent[*peermsg.NewLeader](t, r.out, 2, true).ClusterID, "0123456789abcdef01234567b007b007")
+}

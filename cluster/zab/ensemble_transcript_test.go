@@ -29,7 +29,8 @@ type (
 	disk struct {
 		Servers, Log, Committed, PurgedUpTo string
 		Accepted, Tenure                    int
-		Lost, Imported, WrongTree           bool
+		Lost, Imported                      bool
+		WrongTree, NeedSnapshot             bool
 	}
 	// release makes servers run a release that supports an earlier cluster version.
 	release struct {
@@ -113,6 +114,7 @@ func (s *testServer) load(in disk) {
 	s.log = nil
 	s.applied = parseZxid(in.Committed)
 	s.purgedUpTo = parseZxid(in.PurgedUpTo)
+	s.needSnapshot = in.NeedSnapshot
 	s.hasWrongTree = in.WrongTree
 	s.retained = RetainedState{AppliedZxid: s.applied,
 		Config: quorum.Config{Voters: serverIDs(s.settings.Voters), Observers: serverIDs(s.settings.Observers)}}

@@ -84,3 +84,17 @@ func TestRollover_KeepsTheLastZxidOfAnEpochInReserve(t *testing.T) {
 	p := history(math.MaxUint32-1, math.MaxUint32-1)
 	wantEqual(t, "last proposed", lead(t, 1, p).step(submit(1)).l.LastProposed(), p.LastZxid)
 }
+
+func TestRollover_CountsAnAcceptanceFromBeforeAPromotionAndExtendsTheTenure(t *testing.T) {
+	r := servingThree(t, schema.MaxClusterVersion)
+	r.l.o.ReconfigEnabled = true
+	r.l.o.RolloverCounter = 1
+	r.l.o.TenureID = 7
+	r.step(submit(1)).step(Flush{}).step(AcceptedEpochStored{3}).acks(wire.MakeZxid(2, 1), 2, 3)
+	r.heard(4, &peermsg.AckEpochRollover{JoinAttemptID: 4, Epoch: 3, OK: true})
+	r.step(parseRequests("14")).step(changeTo(serverLines("14"))).answers(4)
+	r.step(Logged{wire.MakeZxid(2, 2)}).acks(wire.MakeZxid(2, 2), 2, 4)
+	wantEffect[SetEpochHistory](t, r.out, true)
+	tenures := firstEffect[SetEpochHistory](r.out).History
+	wantEqual(t, "last tenure", tenures[len(tenures)-1], peermsg.LeaderTenure{First: 3, Number: 7})
+}

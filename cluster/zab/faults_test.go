@@ -111,6 +111,10 @@ func TestLeader_WithAnUnreadableSnapshotHandsOverToAHealthyVoter(t *testing.T) {
 	r.reportsFaults(2, damagedDisk(2))
 	wantEqual(t, "successor", firstEffect[StepDown](r.step(SnapshotUnreadable{}).out), &StepDown{3})
 
+	r = servingThree(t, schema.MaxClusterVersion).step(submit(1)).step(Flush{})
+	r.heard(2, infoWithVersion(2, p, true, schema.MaxClusterVersion)).accepts(2, 2).acks(wire.MakeZxid(2, 1), 2)
+	wantEqual(t, "successor while server 2 synchronizes", firstEffect[StepDown](r.step(SnapshotUnreadable{}).out), &StepDown{3})
+
 	onlyVoterRejoins := lead(t, 3, p).follow(2, p).heard(2, info(2, p))
 	wantEffect[StepDown](t, onlyVoterRejoins.step(SnapshotUnreadable{}).out, false)
 	wantEffect[StepDown](t, leaderInReconfig(t).step(SnapshotUnreadable{}).out, false)

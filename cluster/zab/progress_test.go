@@ -132,3 +132,11 @@ func TestProgress_ChangeOfAMemberIsReportedWithTheNextFlush(t *testing.T) {
 		})
 	}
 }
+
+func TestLeader_StatsCountOnlyClientsSyncsAndNoLagAcrossEpochs(t *testing.T) {
+	z := wire.MakeZxid(2, 1)
+	r := servingThree(t, schema.MaxClusterVersion).step(submit(1)).step(Flush{}).step(Logged{z}).acks(z, 3)
+	stats := r.step(Sync{}).step(ConfirmLeadership{}).l.Stats()
+	wantEqual(t, "pending syncs", stats.PendingSyncs, 1)
+	wantEqual(t, "records that server 2 lacks", stats.Progress[0].MissingRecords, -1)
+}

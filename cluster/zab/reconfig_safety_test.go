@@ -3,6 +3,7 @@ package zab
 import (
 	"slices"
 	"testing"
+	"time"
 
 	"troupe/actors/actortest/require"
 	"troupe/cluster/quorum"
@@ -165,4 +166,28 @@ func TestLeader_AdmitsAServerWhoseFileSaysNothingAboutItsQuorums(t *testing.T) {
 		m.Listed.Text = listed
 		wantSent[*peermsg.NewEpoch](t, lead(t, 0, p).heard(2, m).out, 2, true)
 	}
+}
+
+func TestLeader_HasAllOfInitLimitAfterItsFileHasLoweredTheQuorum(t *testing.T) {
+	p := history(5, 5)
+	var err error
+	p.Config, err = quorum.Config{Voters: serverIDs("123")}.WithStoredRules([]string{ruleText("1234")})
+	require.NoError(t, err)
+	m := info(2, p)
+	m.Listed = peermsg.ListedRule{Text: ruleText("123"), SharesRules: true}
+	r := lead(t, 0, p).heard(2, m).step(Tick{2 * time.Second})
+	wantSent[*peermsg.NewEpoch](t, r.out, 2, true)
+	wantEffect[RoleEnded](t, r.out, false)
+}
+
+// The record holds the old membership too.
+func TestReconfig_RemovesGroupsOnlyIfAllMembersCanReadThem(t *testing.T) {
+	r := servingThree(t, schema.ClusterVersionQuorumGroups-1)
+	r.l.o.ReconfigEnabled = true
+	grouped := oldList + "group.1=1:2:3\n"
+	r.l.configure(*jointConfigOf(&membershipChange(1, oldList, grouped).Records[0]).Next)
+	e := changeTo(oldList)
+	e.OldMembership = grouped
+	wantEffect[Append](t, r.step(parseRequests("123")).step(e).step(Flush{}).out, true)
+	wantEqual(t, "answer", showRecords(firstEffect[Append](r.out).Batch.Records), "1 result (BadArguments)")
 }

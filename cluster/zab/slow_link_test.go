@@ -189,3 +189,22 @@ func TestLeader_SynchronizesBeyondInitLimitOnlyWhileTheLinkHasABacklog(t *testin
 	r.step(LinkBacklog{Peer: 2})
 	wantEffect[RoleEnded](t, r.step(Tick{time.Minute + time.Second}).out, true)
 }
+
+func TestLeader_ProbesLinksThatHoldUpItsSynchronization(t *testing.T) {
+	p := history(3, 3)
+	r := synchronizingWith(t, history(5, 3), p).heard(3, info(3, p)).accepts(3, 2)
+	backlogUntil[ProbeLinks](r, time.Minute, 1000, 2, 3)
+	r.step(LinksProbed{From: 2, Reached: serverIDs("3")})
+	wantEqual(t, "report", firstEffect[SlowLinks](r.out), &SlowLinks{From: 2, BytesPerSecond: 1000})
+}
+
+func TestLeader_CutsAPauseShortOnceAllWritesWait(t *testing.T) {
+	slow := backlog.Estimate{Delay: slowLinkDelay, ReceiveRate: 64_000}
+	probing := func() *leaderFixture {
+		return servingThree(t, schema.MaxClusterVersion).step(LinkBacklog{2, slow}).step(Tick{})
+	}
+	wantEffect[ProbeLinks](t, probing().step(LinkBacklog{3, slow}).step(Tick{}).out, false)
+	r := probing().step(LinksProbed{From: 3})
+	wantEffect[ProbeLinks](t, r.step(Tick{}).out, false)
+	wantEffect[ProbeLinks](t, r.step(LinkBacklog{3, slow}).step(Tick{}).out, true)
+}

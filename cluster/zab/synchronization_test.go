@@ -235,3 +235,12 @@ func TestLastCommon_TrustsOnlyAnImportThatTheLeaderContinues(t *testing.T) {
 		}
 	}
 }
+
+func TestSynchronization_RepeatsALogReadThatReturnsNothing(t *testing.T) {
+	r := synchronizingWith(t, history(5, 5), history(2, 2))
+	wantEqual(t, "effects", r.step(LogRead{Peer: 2, JoinID: 2}).out, []Effect{ReadLog{2, 2, wire.MakeZxid(1, 2)}})
+}
+
+func TestLeader_IgnoresADigestThatItHasNotAskedFor(t *testing.T) {
+	wantEqual(t, "effects", servingThree(t, schema.MaxClusterVersion).heard(2, &peermsg.Digest{JoinAttemptID: 2}).out, nil)
+}
