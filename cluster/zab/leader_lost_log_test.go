@@ -167,3 +167,15 @@ func TestLeader_BootstrapsWithTwoOfThree(t *testing.T) {
 		t.Errorf("the sync was not answered: %v", r.out)
 	}
 }
+
+// The followers establish the leader before its disk has stored the epoch, so two writes are open. Only the second marks the
+// log as intact.
+func TestLeader_BootstrapDoesNotTakeItsStoredEpochForAnIntactLog(t *testing.T) {
+	p := Position{LostLog: true}
+	r := lead(t, 3, p).heard(2, info(2, p)).heard(3, info(3, p)).step(AcceptedEpochStored{1}).accepts(2, 1).accepts(3, 1)
+	r.heard(2, &peermsg.AckNewLeader{JoinAttemptID: 2}).heard(3, &peermsg.AckNewLeader{JoinAttemptID: 3})
+	wantEffect[Serve](t, r.out, true)
+	r.step(submit(1)).heard(2, &peermsg.AckNewLeader{JoinAttemptID: 2, LogIntact: true})
+	wantEffect[Append](t, r.step(CurrentEpochStored{1}).step(Flush{}).out, false)
+	wantEffect[Append](t, r.step(CurrentEpochStored{1}).step(Flush{}).out, true)
+}

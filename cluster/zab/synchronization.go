@@ -140,9 +140,9 @@ func (s *synchronizer) establish(out []Effect) []Effect {
 }
 
 // onCurrentEpochStored handles CurrentEpochStored: first for the current epoch, and again if establish had to mark the
-// log as intact.
+// log as intact. The phase cannot tell the two apart, because the followers may establish the leader before the first.
 func (s *synchronizer) onCurrentEpochStored(out []Effect) []Effect {
-	if s.phase < broadcasting {
+	if !s.currentStored {
 		s.currentStored = true
 		return s.establish(out)
 	}
