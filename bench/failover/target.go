@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"troupe/bench/loadgen"
+	"troupe/bench/runner"
 	"troupe/bench/servers"
 	"troupe/bench/servers/mesh"
 )
@@ -37,7 +38,9 @@ func (t *target) start(ctx context.Context, o *Options) error {
 	if err := o.Progressf("%s: starting %d servers, %d znodes", t.name, o.Servers, o.Znodes); err != nil {
 		return err
 	}
-	if err := t.Start(ctx); err != nil {
+	starting, cancel := context.WithTimeout(ctx, runner.StartTimeout(o.Servers))
+	defer cancel()
+	if err := t.Start(starting); err != nil {
 		return err
 	}
 	tree, err := loadgen.NewGrowingTree(ctx, t.Addrs(0), o.ValueBytes)

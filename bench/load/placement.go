@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"troupe/bench/load/etcd"
+	"troupe/bench/runner"
 	"troupe/bench/servers"
 	"troupe/bench/servers/mesh"
 )
@@ -59,8 +60,7 @@ func (o *Options) checkEnsemble() error {
 
 // startDirect starts servers that reach each other without proxies.
 func (o *Options) startDirect(ctx context.Context, spec servers.ServerSpec) (*servers.Ensemble, error) {
-	// Many JVMs on few CPUs start slowly.
-	ctx, cancel := context.WithTimeout(ctx, time.Minute+time.Duration(o.Servers+o.Observers)*20*time.Second)
+	ctx, cancel := context.WithTimeout(ctx, runner.StartTimeout(o.Servers+o.Observers))
 	defer cancel()
 	if o.Observers == 0 {
 		return servers.StartServers(ctx, spec, o.Servers)

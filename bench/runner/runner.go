@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"time"
 
 	"troupe/bench/report"
 	"troupe/bench/servers"
@@ -18,6 +19,11 @@ const (
 	MaxServers   = 9
 	MaxObservers = 12
 )
+
+// StartTimeout is how long an ensemble may take to start. Many JVMs on few CPUs start slowly.
+func StartTimeout(members int) time.Duration {
+	return time.Minute + time.Duration(members)*20*time.Second
+}
 
 // MaxRounds is how often a measurement can be repeated.
 const MaxRounds = 1000
