@@ -68,3 +68,22 @@ func TestTerminal_WrapsProgressButNoCommand(t *testing.T) {
 		t.Errorf("got %q, want %q", &out, want)
 	}
 }
+
+func TestTerminal_KeepsARepeatedHeadingWithItsNeighbor(t *testing.T) {
+	var m Markdown
+	m.Table([]string{"n", "ops", "was", "p99", "was"}, [][]string{{"1", "2 / 3", "4", "5", "6"}})
+	const want = `
+n    ops  was
+─  ─────  ───
+1  2 / 3    4
+
+n  p99  was
+─  ───  ───
+1    5    6
+`
+	var out strings.Builder
+	require.NoError(t, Terminal{Out: &out, Width: 22}.WriteReport(nil, m.String()))
+	if out.String() != want {
+		t.Errorf("got%swant%s", &out, want)
+	}
+}
