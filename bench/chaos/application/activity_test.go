@@ -47,6 +47,12 @@ func TestActivity_TellsTheLeaderFromOlderRegistrations(t *testing.T) {
 			c.send(2, ephemeralCreate("/members/boss"), wire.OK)
 			c.send(3, ephemeralCreate("/members/boss"), wire.NodeExists)
 		},
+		"a refused multi": func(c *traffic) {
+			multi := &wire.Multi{Ops: []wire.Request{ephemeralCreate("/members/boss")}}
+			c.OnExchange(Exchange{Session: 2, Request: multi, Header: wire.ReplyHeader{Zxid: 9},
+				Reply: &wire.MultiReply{Results: []wire.Result{{Op: wire.OpCreate}}}})
+			c.OnExchange(Exchange{Session: 3, Request: multi, Reply: &wire.MultiReply{Results: []wire.Result{{Op: wire.OpError, Err: wire.NodeExists}}}})
+		},
 		"a telling name": func(c *traffic) { c.send(2, ephemeralCreate("/members/Leader"), wire.OK) },
 		"an only child":  func(c *traffic) { c.send(2, ephemeralCreate("/boss"), wire.OK) },
 		"the oldest":     func(c *traffic) { c.OnSession(1, Expired) },
