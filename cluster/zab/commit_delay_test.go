@@ -114,3 +114,13 @@ func TestLeader_DelaysFlushForGroupCommit(t *testing.T) {
 		t.Fatalf("the batch was not sent when FlushWithin expired: %v", r.out)
 	}
 }
+
+// Without a timer, a delayed write would wait for the next tick.
+func TestLeader_SetsATimerForEveryDelayedBatch(t *testing.T) {
+	r := lead(t, 1, history(5, 5)).step(submit(200)).step(Flush{})
+	for _, now := range []time.Duration{time.Second, 2 * time.Second} {
+		r.step(Logged{r.l.LastProposed()}).step(submit(1)).step(Flush{now})
+		wantEqual(t, "effects", r.out, []Effect{FlushWithin{maxCommitDelay, CommitDelayTimer}})
+		wantEffect[Append](t, r.step(Flush{now + maxCommitDelay}).out, true)
+	}
+}
