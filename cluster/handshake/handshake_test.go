@@ -147,3 +147,11 @@ func TestListedRule_IsKnownOnlyIfTheHelloTellsTheFile(t *testing.T) {
 		}
 	}
 }
+
+func TestFileOf_TellsWhichLinesTheFileWasEditedFrom(t *testing.T) {
+	h := peermsg.Hello{File: peermsg.ConfigFile{Lines: "server.1=a:2888:3888\n"},
+		SharedSettings: []peermsg.Setting{{Key: peermsg.EditOfKey, Value: "earlier"}, {Key: "tickTime", Value: "2000"}}}
+	if f, known := FileOf(h); !known || f.EditOf != "earlier" {
+		t.Errorf("got %+v, %t; want an edit of the earlier lines", f, known)
+	}
+}
