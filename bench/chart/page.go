@@ -25,7 +25,7 @@ func WritePage(w io.Writer, title, css string, body ...g.Node) error {
 		g.El("meta", g.Attr("name", "viewport"), g.Attr("content", "width=device-width")),
 		g.El("meta", g.Attr("http-equiv", "Content-Security-Policy"), g.Attr("content", "default-src 'none'; style-src 'unsafe-inline'")),
 		g.El("title", g.Text(title)),
-		g.El("style", g.Raw(pageStyle+css)))
+		g.El("style", g.Raw(pageStyle+lanesStyle+css)))
 	return g.Group{g.Raw("<!DOCTYPE html>\n"), g.El("html", g.Attr("lang", "en"), head, g.El("body", body...))}.Render(w)
 }
 
