@@ -118,6 +118,9 @@ func (a *applicationRun) timeToExpire() time.Duration {
 func (a *applicationRun) partitionUntilExpiry(lasting context.Context) (string, error) {
 	a.network.Isolate()
 	defer a.network.DropConnections() // the requests that were held back must not arrive late
+	for _, s := range a.monitor.Sessions() {
+		a.timeline.OnPartition(s.ID)
+	}
 	live, err := a.liveSessions()
 	if err != nil {
 		return "", err

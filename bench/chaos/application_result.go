@@ -3,6 +3,7 @@ package chaos
 import (
 	"fmt"
 	"slices"
+	"syscall"
 	"time"
 
 	"troupe/bench/chaos/application"
@@ -26,7 +27,7 @@ var applicationChecks = []checks.Check{
 }
 
 func isApplicationCheck(name string) bool {
-	return slices.ContainsFunc(applicationChecks, func(c checks.Check) bool { return c.Name == name })
+	return slices.ContainsFunc(slices.Concat(applicationChecks, serviceChecks), func(c checks.Check) bool { return c.Name == name })
 }
 
 // ApplicationResult is what the user's command has done.
@@ -39,8 +40,51 @@ type ApplicationResult struct {
 	FaultsMet  int                 `json:"faultsMet"`
 	Unmet      []Fault             `json:"unmet,omitempty"` // the application's faults that have not had their effect
 	Log        []application.Entry `json:"log"`
+	Service    *ServiceResult      `json:"service,omitempty"`
 
-	missed []Fault // have found nothing to hit at least once
+	missed   []Fault // have found nothing to hit at least once
+	isKilled bool    // see CommandRunner
+	timeline application.Timeline
+}
+
+func (a *ApplicationResult) listedChecks() []checks.Check {
+	if a.Service == nil {
+		return applicationChecks
+	}
+	isReplaced := func(c checks.Check) bool { return c.Name == checkSucceeds }
+	return append(slices.DeleteFunc(slices.Clone(applicationChecks), isReplaced), serviceChecks...)
+}
+
+// hasShutDownLikeJVM reports whether the command has handled our SIGTERM, and then exited with that signal's status. A command
+// that the signal has killed may have been hanging.
+func (a *ApplicationResult) hasShutDownLikeJVM() bool {
+	return a.Stopped != "" && !a.isKilled && a.Status == 128+int(syscall.SIGTERM)
+}
+
+// caveat returns what qualifies the verdict PASSED, or "".
+func (a *ApplicationResult) caveat() string {
+	switch s := a.Service; {
+	case s == nil && a.hasShutDownLikeJVM():
+		return "the command did not end by itself, but on SIGTERM"
+	case s == nil:
+	case len(s.Doubts) > 0:
+		return "in doubt: " + s.Doubts[0].Text
+	case len(s.Steady.Ephemerals)+len(s.Steady.Watches) == 0:
+		return "the service had no steady ephemeral znode or watch to compare"
+	}
+	return ""
+}
+
+func (a *ApplicationResult) notes() []string {
+	notes := []string{fmt.Sprintf("The command had %s and %s. The ensemble's figures are of other sessions, which check it.",
+		plural(a.Sessions, "session"), plural(a.Writes, "applied write"))}
+	if a.Service == nil {
+		return notes
+	}
+	if a.Stopped != "" {
+		notes = append(notes, fmt.Sprintf("After SIGTERM, the service ended with status %d.", a.Status))
+	}
+	return append(notes, a.Service.notes()...)
 }
 
 // violations returns the failed checks of the command, the most telling one first.
@@ -54,7 +98,15 @@ func (a *ApplicationResult) violations() (found []checks.Violation) {
 	if a.Sessions == 0 {
 		add(checkConnects, "the command never connected to $TROUPE_SERVER")
 	}
+	if a.Service.hasFailed() {
+		for _, f := range a.Service.Failures {
+			found = append(found, checks.Violation{CheckName: checkOfFinding[f.Kind], Description: f.Text, At: a.Service.JudgedAt})
+		}
+	}
 	switch {
+	case a.Service != nil && a.Stopped == "":
+		add(checkSucceeds, "the service exited by itself, with status %d", a.Status)
+	case a.Service != nil, a.hasShutDownLikeJVM():
 	case a.Status != 0 && a.Stopped != "":
 		add(checkSucceeds, "the command was stopped with status %d, because %s", a.Status, a.Stopped)
 	case a.Status != 0:
@@ -70,11 +122,11 @@ func (a *ApplicationResult) violations() (found []checks.Violation) {
 	return found
 }
 
-// lastEntries returns the last n entries of each of some kinds, by time.
+// lastEntries returns the last n entries of each of some kinds before the failure, by time.
 func (a *ApplicationResult) lastEntries(n int, kinds ...application.Kind) (last []application.Entry) {
 	taken := make(map[application.Kind]int)
 	for _, entry := range slices.Backward(a.Log) {
-		if slices.Contains(kinds, entry.Kind) && taken[entry.Kind] < n {
+		if slices.Contains(kinds, entry.Kind) && taken[entry.Kind] < n && a.precedesFailure(entry) {
 			taken[entry.Kind]++
 			last = append(last, entry)
 		}
@@ -83,8 +135,34 @@ func (a *ApplicationResult) lastEntries(n int, kinds ...application.Kind) (last 
 	return last
 }
 
-// evidence returns what explains most failures of a command: the faults' lasting effects, and its own last words.
+func (a *ApplicationResult) precedesFailure(entry application.Entry) bool {
+	if a.Service.hasFailed() {
+		return entry.At <= a.Service.JudgedAt
+	}
+	return entry.At <= a.EndedAt || entry.Kind == application.Output // the last lines may be read after the exit
+}
+
+// faultsUntil returns the faults as they were at some time. One that was in progress ends then, without its later effects.
+func faultsUntil(faults []FaultEvent, at time.Duration) (begun []FaultEvent) {
+	for _, f := range faults {
+		if f.RepairedAt > at {
+			f.RepairedAt = at
+			f.Detail = "still in progress: " + f.Fault.info().Description
+		}
+		if f.InjectedAt <= at {
+			begun = append(begun, f)
+		}
+	}
+	return begun
+}
+
+// evidence returns what explains most failures of a command: the last faults, their lasting effects, and its own last words.
 func (a *ApplicationResult) evidence(faults []FaultEvent) []table {
+	const maxFaults = 4
+	last := table{title: "The last faults", headings: []string{"from", "to", "fault", "what happens"}}
+	for _, f := range faults[max(0, len(faults)-maxFaults):] {
+		last.add(seconds(f.InjectedAt), seconds(f.RepairedAt), f.name(), f.effect())
+	}
 	effects := table{title: "The last lost replies, expiries and stale reads", headings: []string{"time", "last fault", "effect"}}
 	for _, entry := range a.lastEntries(2, application.LostReply, application.RepeatedWrite, application.Expiry, application.StaleRead) {
 		cause := "none"
@@ -97,7 +175,7 @@ func (a *ApplicationResult) evidence(faults []FaultEvent) []table {
 	for _, entry := range a.lastEntries(8, application.Output) {
 		output.add(timestamp(entry.At), entry.Text)
 	}
-	return []table{effects, output}
+	return []table{last, effects, output}
 }
 
 // faultEntry is the kind of the faults in the command's log.

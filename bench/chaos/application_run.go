@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"troupe/bench/chaos/application"
+	"troupe/bench/chaos/service"
 	"troupe/bench/clients/history"
 	"troupe/bench/report"
 	"troupe/bench/servers/mesh"
@@ -27,18 +28,21 @@ const (
 var applicationConfig = []string{"admin.enableServer=false", fmt.Sprint("maxSessionTimeout=", maxApplicationTimeout.Milliseconds())}
 
 // CommandRunner runs a command, and returns its exit status as a shell would. When ctx ends or the main process exits,
-// it sends SIGTERM to all of the command's processes, and SIGKILL after cmd.WaitDelay.
-type CommandRunner func(ctx context.Context, cmd *exec.Cmd) (status int, err error)
+// it sends SIGTERM to all of the command's processes, and SIGKILL after cmd.WaitDelay. isKilled tells the death by a signal
+// from an exit with the same status.
+type CommandRunner func(ctx context.Context, cmd *exec.Cmd) (status int, isKilled bool, err error)
 
 // applicationRun is the user's command, and the faults that it meets.
 type applicationRun struct {
 	*requestsRun
-	ctx     context.Context // ends if the run is interrupted
-	running context.Context // also ends when the command has ended
-	journal *application.Journal
-	monitor *application.Monitor
-	network *mesh.ClientNetwork
-	result  ApplicationResult
+	ctx      context.Context // ends if the run is interrupted
+	running  context.Context // also ends when the command has ended
+	journal  *application.Journal
+	monitor  *application.Monitor
+	network  *mesh.ClientNetwork
+	timeline *application.TimelineRecorder
+	tracker  *service.Tracker // nil without --service
+	result   ApplicationResult
 
 	faultSchedule
 }
@@ -53,6 +57,13 @@ func (r *requestsRun) runApplication(ctx context.Context) (_ *ApplicationResult,
 		return nil, err
 	}
 	a.prepareFaults()
+	a.timeline = application.NewTimelineRecorder(a.elapsed)
+	a.monitor.Observe(a.timeline)
+	if r.options.IsService {
+		a.tracker = service.NewTracker(a.elapsed)
+		a.monitor.Observe(a.tracker)
+		a.result.Service = new(ServiceResult)
+	}
 	allowed, terminate := context.WithCancel(ctx)
 	defer terminate()
 	running, markEnded := context.WithCancel(ctx)
@@ -70,6 +81,7 @@ func (r *requestsRun) runApplication(ctx context.Context) (_ *ApplicationResult,
 	if err := errors.Join(err, <-done, a.network.Close()); err != nil {
 		return nil, err
 	}
+	a.result.timeline = a.timeline.Finish()
 	a.result.IsCutShort = r.failure != nil && a.result.Stopped != ""
 	if r.failure == nil {
 		_, r.failure = a.endSessions() // the final checks wait until no session is left
@@ -93,7 +105,7 @@ func (a *applicationRun) runCommand(ctx context.Context) error {
 	cmd.Stdout = input
 	cmd.Stderr = input
 	cmd.WaitDelay = killAfter
-	a.result.Status, err = a.options.runCommand(ctx, cmd)
+	a.result.Status, a.result.isKilled, err = a.options.runCommand(ctx, cmd)
 	a.result.EndedAt = a.elapsed()
 	// A process that is not the command's, such as an ssh master, may have been handed the pipe.
 	abandon := time.AfterFunc(killAfter, func() { _ = output.SetReadDeadline(time.Now()) }) // fails only if the pipe is closed
@@ -120,6 +132,9 @@ func (a *applicationRun) test() (reason string) {
 	o := a.options
 	if !pollUntil(a.running, o.RecoveryTimeout, func() bool { return a.monitor.Stats().Sessions > 0 }) {
 		return fmt.Sprintf("it had no session after %v (--patience)", o.RecoveryTimeout)
+	}
+	if o.IsService {
+		return a.testService()
 	}
 	a.failure = a.injectFaults()
 	if a.failure == nil && a.running.Err() == nil {

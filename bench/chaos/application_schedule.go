@@ -99,6 +99,9 @@ func (a *applicationRun) calm(lasting context.Context, duration time.Duration) e
 		return a.monitor.Stats().Connections <= before
 	})
 	a.awaitConnections(lasting, maxReconnectWait) // a lost reply to a first create may have broken one again
+	if a.options.IsService {
+		return errors.Join(a.awaitService(lasting), a.recordLostCreates(), a.sample(a.ctx))
+	}
 	return errors.Join(a.recordLostCreates(), a.awaitStall(lasting), a.sample(a.ctx))
 }
 

@@ -74,6 +74,7 @@ func (a *applicationRun) isolateSession(lasting context.Context) (string, error)
 		return "", nil
 	}
 	a.network.IsolateSession(holder.Session)
+	a.timeline.OnPartition(holder.Session)
 	victim, err := a.awaitReplacement(lasting, holder)
 	if victim == "" {
 		return "", err

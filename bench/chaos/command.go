@@ -23,13 +23,15 @@ seen. With a command, test your own application under those faults.
 
   troupe chaos                        kill, pause and partition servers for a minute
   troupe chaos -- python3 worker.py   test an application, in any language
+  troupe chaos --service -- ./server  test one that never exits, and checks nothing
   troupe chaos --faults kill-leader,isolate-leader --servers 5 --for 10m --seed 42
   troupe chaos --list                 list all faults and checks
 
 The command gets the connect string in $TROUPE_SERVER. Once it has a session, it
 also meets lost replies, dropped connections, partitions, expired sessions, a lagging
 server and a long outage, for about two minutes. It then has --grace to finish, and
-gets SIGTERM. It passes if it has met a fault, and exits with status 0.
+gets SIGTERM. It passes if it has met a fault, and exits with status 0. A service
+passes if it keeps running, and its ephemeral znodes and watches come back.
 
 The last line is the verdict, PASSED or FAILED, and ends with the directory that
 has report.html. The exit status is 1 unless the run passes. See 'troupe help chaos'.`
@@ -68,7 +70,8 @@ func New(runCommand CommandRunner, runProduction ProductionRunner) *cobra.Comman
 	common.Uint64Var(&o.Seed, "seed", o.Seed, "seed of the plan of faults")
 	common.IntVar(&runs.rounds, "rounds", runs.rounds, "number of runs, with consecutive seeds")
 	common.IntVar(&o.Voters, "servers", o.Voters, "number of voters")
-	common.DurationVar(&o.Grace, "grace", o.Grace, "how long the command may run after the faults")
+	common.DurationVar(&o.Grace, "grace", o.Grace, "how long the command may run after the faults, or a service may take to recover")
+	common.BoolVar(&o.IsService, "service", false, "the command never exits: check that its ephemeral znodes and watches come back")
 	common.StringVar(&o.Dir, "dir", "", "where to create the run's directory; the temporary directory if empty")
 	common.BoolVar(&list, "list", false, "list all faults and checks")
 	advanced := advancedFlags(&o, &runs, &network)
@@ -101,6 +104,7 @@ func advancedFlags(o *Options, runs *series, network *string) *pflag.FlagSet {
 	fs.DurationVar(&o.OpInterval, "pace", o.OpInterval, "minimum time between two operations of a session, so that fast and slow systems get the same load")
 	fs.DurationVar(&o.RecoveryTimeout, "patience", o.RecoveryTimeout, "how long to wait until all servers serve again after a fault, and for the command's first session")
 	fs.StringSliceVar(&o.ExtraConfig, "config", nil, "additional lines for every zoo.cfg, as key=value")
+	fs.StringVar(&o.ClassPath, "classpath", "", "Java class path of Apache ZooKeeper, such as '/opt/zookeeper/lib/*'; Debian's package if empty")
 	fs.StringVar(&o.JVMHeap, "heap", o.JVMHeap, "heap of the JVM, -Xmx")
 	fs.StringVar(&o.Binary, "binary", "", "the troupe binary to test; this one if empty. Some faults need a binary built with -tags faults")
 	fs.BoolVar(&o.ManualProfile, "manual-profile", false, "production: configure the servers as in 'troupe help production', instead of by the seed")
@@ -124,6 +128,8 @@ func (o *Options) selectWorkload(command []string, isSet func(flag string) bool)
 	switch {
 	case !slices.Contains([]string{RequestsWorkload, RecipesWorkload, ProductionWorkload}, o.Workload):
 		return fmt.Errorf("workload %q: want requests, recipes or production", o.Workload)
+	case len(command) == 0 && o.IsService:
+		return errors.New("--service needs a command after --")
 	case len(command) == 0:
 		return nil
 	case o.Workload != RequestsWorkload:
@@ -213,6 +219,7 @@ func printList(w io.Writer) error {
 	}
 	printChecks("checks", checks.AllChecks)
 	printChecks("further checks of a command", applicationChecks)
+	printChecks("checks of a command with --service", serviceChecks)
 	printChecks(fmt.Sprintf("further checks of the faults %s, %s, %s, %s and %s", HangDisk, BlockOutput, StallActor, SlowLink, SlowActor), stuckChecks)
 	printChecks("checks of --workload recipes", recipeChecks)
 	printChecks("further checks of --workload production", productionChecks)

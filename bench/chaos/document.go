@@ -73,14 +73,6 @@ func checkResults(all []checks.Check, violations []checks.Violation, whySkipped 
 
 const resultHolds = "holds"
 
-func (d *document) checkTable() table {
-	t := table{title: "Checks", headings: []string{"guarantee", "name", "result"}}
-	for _, c := range d.checks {
-		t.add(c.Sentence, c.Name, c.Result)
-	}
-	return t
-}
-
 // failure explains one violated guarantee by its earliest violation.
 type failure struct {
 	guarantee string
@@ -127,7 +119,9 @@ func (d *document) explain(v checks.Violation) failure {
 		f.guarantee = d.checks[i].Sentence
 	}
 	if isApplicationCheck(v.CheckName) {
-		f.evidence = d.application.evidence(d.events)
+		faults := faultsUntil(d.events, v.At)
+		f.fault = fatalFault(faults, v)
+		f.evidence = d.application.evidence(faults)
 		return f
 	}
 	proof := table{title: "The operations that prove it", headings: []string{"sent", "answered", "session", "server", "operation", "reply"}}

@@ -14,6 +14,8 @@ const pageStyle = `
 h1 { font-size: 1.4em; padding: .6em .8em; border-left: 8px solid #1a7f37; background: #e9f7ec; }
 h1.failed { border-color: #c62828; background: #fdecea; }
 section.failure { border-left: 3px solid #c62828; padding-left: 1em; }
+h1, p { overflow-wrap: anywhere; }
+body > details > summary { font-size: 1.2em; font-weight: 600; margin: .8em 0; cursor: pointer; }
 td { white-space: nowrap; }
 td:last-child, .left-out td, .failure td:nth-child(5) { white-space: pre-wrap; }
 .failure td:last-child, .log td:last-child { overflow-wrap: anywhere; }
@@ -29,25 +31,57 @@ const logTitle = "The command's output and sessions"
 // writeHTML writes report.html.
 func (d *document) writeHTML(w io.Writer) error {
 	outcome := d.outcome()
-	leftOut := table{title: "Left out", headings: []string{"not tested", "reason"}}
-	for _, omission := range d.LeftOut {
-		leftOut.add(strings.Join(omission.Names, ", "), omission.Reason)
+	body := g.Group{d.leftOutHTML(), g.Map(d.failures(), failure.html), element("h2", "The run"), d.ensembleHTML()}
+	if app := d.application; app != nil {
+		hasEnsembleFailed := len(outcome.violated) > 0
+		body = g.Group{
+			app.timelineHTML(d.events),
+			g.Map(d.failures(), failure.html),
+			d.checkTable(true).html("h2"),
+			g.Map(app.notes(), paragraph),
+			folded(logTitle, false, d.logHTML()),
+			folded("The ensemble, and all faults", hasEnsembleFailed, d.ensembleHTML(), d.leftOutHTML()),
+		}
 	}
 	return chart.WritePage(w, "troupe chaos: "+outcome.verdict(), pageStyle,
 		g.El("h1", g.If(outcome.hasFailed(), g.Attr("class", "failed")), g.Text(outcome.verdict())),
 		paragraph("Version: "+d.versions()+". To repeat the run:"),
 		element("pre", d.Repeat),
-		g.El("section", g.Attr("class", "left-out"), leftOut.html("h2")),
-		g.Map(d.failures(), failure.html),
-		element("h2", "The run"),
+		body)
+}
+
+func (d *document) leftOutHTML() g.Node {
+	leftOut := table{title: "Left out", headings: []string{"not tested", "reason"}}
+	for _, omission := range d.LeftOut {
+		leftOut.add(strings.Join(omission.Names, ", "), omission.Reason)
+	}
+	return g.El("section", g.Attr("class", "left-out"), leftOut.html("h2"))
+}
+
+func (d *document) ensembleHTML() g.Node {
+	return g.Group{
 		paragraph(d.summary),
 		d.outages.html("h3"),
 		g.Map(d.notes, paragraph),
 		d.faults.html("h3"),
 		g.Map(d.charts, chart.Figure),
 		d.growth.html("h3"),
-		d.checkTable().html("h2"),
-		g.Iff(d.application != nil, d.logHTML))
+		d.checkTable(false).html("h2"),
+	}
+}
+
+func (d *document) checkTable(ofApplication bool) table {
+	t := table{title: "Checks", headings: []string{"guarantee", "name", "result"}}
+	for _, c := range d.checks {
+		if isApplicationCheck(c.Name) == ofApplication {
+			t.add(c.Sentence, c.Name, c.Result)
+		}
+	}
+	return t
+}
+
+func folded(title string, isOpen bool, content ...g.Node) g.Node {
+	return g.El("details", g.If(isOpen, g.Attr("open")), element("summary", title), g.Group(content))
 }
 
 func element(tag, text string) g.Node { return g.El(tag, g.Text(text)) }
@@ -63,7 +97,7 @@ func (f failure) html() g.Node {
 		paragraph(f.fault),
 		element("pre", f.finding),
 		g.Map(f.evidence, func(t table) g.Node { return t.html("h3") }),
-		g.If(f.details != "", g.El("details", element("summary", "Details"), element("pre", f.details))))
+		g.If(f.details != "", folded("Details", false, element("pre", f.details))))
 }
 
 func (d *document) logHTML() g.Node {
@@ -71,7 +105,7 @@ func (d *document) logHTML() g.Node {
 		return g.El("tr", g.Attr("data-kind", string(entry.Kind)),
 			element("td", timestamp(entry.At)), element("td", string(entry.Kind)), element("td", entry.Text))
 	}
-	return g.Group{element("h2", logTitle), g.El("table", g.Attr("class", "log"),
+	return g.El("table", g.Attr("class", "log"),
 		g.El("thead", g.El("tr", element("th", "time"), element("th", "kind"), element("th", "event"))),
-		g.El("tbody", g.Map(d.application.logWith(d.events), row)))}
+		g.El("tbody", g.Map(d.application.logWith(d.events), row)))
 }

@@ -51,6 +51,9 @@ func (t textWriter) results(d *document) {
 	for _, note := range d.notes {
 		fmt.Fprintln(t, note)
 	}
+	if d.application != nil {
+		fmt.Fprintln(t, strings.Join(d.application.notes(), "\n"))
+	}
 	t.table(d.growth)
 	sentenceWidth, nameWidth := 0, 0
 	for _, c := range d.checks {

@@ -166,10 +166,6 @@ func (r *Report) notes() (notes []string) {
 		notes = append(notes, `"No write for" is the longest time between two acknowledged writes, including the fault itself. Recovery means that all servers serve.`,
 			fmt.Sprintf("In all, the ensemble took no write for %s, counting every gap of more than %v.", seconds(r.TotalOutage), r.minOutage))
 	}
-	if app := r.Application; app != nil {
-		notes = append(notes, fmt.Sprintf("The command had %s and %s. The other figures are of the sessions that check the ensemble.",
-			plural(app.Sessions, "session"), plural(app.Writes, "applied write")))
-	}
 	return notes
 }
 
@@ -178,7 +174,7 @@ func (r *Report) listedChecks() []checks.Check {
 	wasSkipped := func(c checks.Check) bool { return !slices.Contains(r.appliedStuckChecks, c.Name) }
 	all := slices.Concat(checks.AllChecks, slices.DeleteFunc(slices.Clone(stuckChecks), wasSkipped))
 	if r.Application != nil {
-		all = append(all, applicationChecks...)
+		all = append(all, r.Application.listedChecks()...)
 	}
 	return all
 }
@@ -188,6 +184,9 @@ func (r *Report) whySkipped(c checks.Check) string {
 	case isApplicationCheck(c.Name):
 		if r.Application.IsCutShort {
 			return "the ensemble failed first"
+		}
+		if s := r.Application.Service; s != nil {
+			return s.whySkipped(c.Name)
 		}
 	case r.Application.hasSpoiledHistory() && needsHistory(c.Name):
 		return "the command has written to " + history.Root

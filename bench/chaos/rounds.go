@@ -10,16 +10,15 @@ import (
 	"os/signal"
 	"path/filepath"
 	"slices"
+	"strings"
 	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
 )
 
-var (
-	errViolated    = errors.New("checks are violated")
-	errInterrupted = errors.New("interrupted")
-)
+// ErrNotPassed is the command's error after any verdict but PASSED. It must not be printed, so that the verdict stays the last line.
+var ErrNotPassed = errors.New("the run has not passed")
 
 // The names of the files that remain of a run without a violation. A user may interrupt a run because it is stuck, so
 // the logs of such a run are kept.
@@ -70,11 +69,8 @@ func (s series) run(cmd *cobra.Command, o Options) error {
 	if _, err := fmt.Fprintf(out, "\nAll of it is in %s\n%s; see %[1]s\n", o.Dir, total.verdict()); err != nil {
 		return err
 	}
-	switch {
-	case total.hasFailed():
-		return errViolated
-	case total.interrupted:
-		return errInterrupted
+	if total.hasFailed() || total.interrupted {
+		return ErrNotPassed
 	}
 	return nil
 }
@@ -102,7 +98,7 @@ func (s series) runOnce(ctx context.Context, o Options, out io.Writer, compariso
 	return found, s.prune(o.Dir, filesOfPassedRun)
 }
 
-// resolvePaths makes the binaries' paths absolute, and replaces Dir with a new directory in it.
+// resolvePaths makes the binaries' paths and the class path absolute, and replaces Dir with a new directory in it.
 func (o *Options) resolvePaths() (err error) {
 	o.Binary, err = binaryPath(o.Binary)
 	if err != nil {
@@ -114,6 +110,13 @@ func (o *Options) resolvePaths() (err error) {
 			return err
 		}
 	}
+	entries := filepath.SplitList(o.ClassPath)
+	for i, entry := range entries {
+		if entries[i], err = filepath.Abs(entry); err != nil {
+			return err
+		}
+	}
+	o.ClassPath = strings.Join(entries, string(filepath.ListSeparator))
 	if o.Dir != "" {
 		if err := os.MkdirAll(o.Dir, 0o755); err != nil {
 			return err

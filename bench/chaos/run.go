@@ -34,6 +34,7 @@ type Options struct {
 	RecoveryTimeout   time.Duration // how long all servers may take to serve again after a fault
 	ExtraConfig       []string      // extra lines for every server's zoo.cfg
 	JVMHeap           string        // -Xmx of the JVM
+	ClassPath         string        // of Apache ZooKeeper; that of Debian's packages if empty
 	Binary            string        // path of the troupe binary
 	Dir               string        // absolute path of the directory for the servers' files and the report
 	Progress          io.Writer     // receives one line per fault
@@ -41,7 +42,8 @@ type Options struct {
 	noPrivateNetwork  error // why --network auto has selected proxies
 
 	Command        []string      // the user's application, if any
-	Grace          time.Duration // how long it may run after the faults
+	IsService      bool          // it never exits, and package service judges it
+	Grace          time.Duration // how long it may run after the faults, or a service may take to recover
 	completesRound bool          // the faults outlast Duration until each of the application's has had its effect
 	runCommand     CommandRunner
 
@@ -139,17 +141,18 @@ func (o *Options) WithEnsemble(ctx context.Context, test func(*mesh.Ensemble) er
 	if err := o.check(); err != nil {
 		return err
 	}
-	if o.Target == string(servers.Apache) {
+	if o.Target == string(servers.Apache) && o.ClassPath == "" {
 		if err := servers.CheckInstalled(servers.Apache); err != nil {
 			return err
 		}
 	}
 	spec := mesh.Spec{EnsembleSpec: servers.EnsembleSpec{Kind: servers.Kind(o.Target), Dir: filepath.Join(o.Dir, "servers"),
-		Servers: o.Voters, Observers: o.Observers, Config: append([]string{"maxClientCnxns=0"}, o.ExtraConfig...), JVMHeap: o.JVMHeap}}
+		Servers: o.Voters, Observers: o.Observers, Config: append([]string{"maxClientCnxns=0"}, o.ExtraConfig...),
+		JVMHeap: o.JVMHeap, ClassPath: o.ClassPath}}
 	if spec.Kind == servers.Troupe {
 		spec.Config = append(spec.Config, "reconfigEnabled=true", superDigestLine, expiryCheckLine)
 		spec.Binary = o.Binary
-	} else if o.Workload == RecipesWorkload {
+	} else if o.Workload == RecipesWorkload || o.Workload == applicationWorkload {
 		spec.Args = []string{"-D" + expiryCheckLine}
 	}
 	if o.LinearizableReads { // added first, so that --config can override the setting to show that the check then fails

@@ -16,6 +16,7 @@ type outcome struct {
 
 	hasApplication     bool
 	applicationFailure string  // the first one
+	caveat             string  // the first one: see ApplicationResult.caveat
 	unmet              []Fault // the application's faults that it has met in no run
 }
 
@@ -23,6 +24,7 @@ func (d *document) outcome() outcome {
 	o := outcome{faults: len(d.events), hasApplication: d.application != nil}
 	if o.hasApplication {
 		o.unmet = d.application.Unmet
+		o.caveat = d.application.caveat()
 	}
 	for _, c := range d.checks {
 		if c.Checked && !isApplicationCheck(c.Name) {
@@ -50,6 +52,7 @@ func (o *outcome) add(run outcome) {
 	o.unmet = slices.DeleteFunc(o.unmet, func(f Fault) bool { return !slices.Contains(run.unmet, f) })
 	o.hasApplication = o.hasApplication || run.hasApplication
 	o.applicationFailure = cmp.Or(o.applicationFailure, run.applicationFailure)
+	o.caveat = cmp.Or(o.caveat, run.caveat)
 }
 
 func (o outcome) unmetClause() string {
@@ -61,6 +64,13 @@ func (o outcome) unmetClause() string {
 		names = append(names, string(f))
 	}
 	return "; the application has not met " + strings.Join(names, ", ")
+}
+
+func (o outcome) caveatClause() string {
+	if o.caveat == "" {
+		return ""
+	}
+	return "; " + o.caveat
 }
 
 func (o outcome) hasFailed() bool { return len(o.violated) > 0 || o.applicationFailure != "" }
@@ -79,7 +89,7 @@ func (o outcome) verdict() string {
 	case o.interrupted:
 		return "INTERRUPTED: there is no verdict"
 	case o.hasApplication:
-		return "PASSED: the application succeeded, and " + kept + o.unmetClause()
+		return "PASSED: the application succeeded, and " + kept + o.unmetClause() + o.caveatClause()
 	}
 	return "PASSED: " + kept
 }

@@ -31,9 +31,28 @@ func TestVerdict_CountsOnlyAppliedChecksAndNeverHidesAViolation(t *testing.T) {
 }
 
 func TestChecks_HaveSummariesThatScriptsDoNotMistakeForResults(t *testing.T) {
-	for _, c := range slices.Concat(checks.AllChecks, recipeChecks, productionChecks, applicationChecks) {
+	for _, c := range slices.Concat(checks.AllChecks, recipeChecks, productionChecks, applicationChecks, serviceChecks) {
 		if c.Summary == "" || strings.Contains(c.Summary, "holds") {
 			t.Errorf("the summary of %s is %q, want a few words without \"holds\"", c.Name, c.Summary)
+		}
+	}
+}
+
+func TestVerdict_NoOtherRoundHidesAFailedApplication(t *testing.T) {
+	round := func(status int) outcome { return reportOf(ApplicationResult{Status: status}).document().outcome() }
+	for _, rounds := range [][]outcome{
+		{round(3), round(0)},
+		{round(0), round(3), round(0)},
+		{round(3), round(4)},
+		{round(3), {interrupted: true}},
+	} {
+		var total outcome
+		for _, r := range rounds {
+			total.add(r)
+		}
+		const want = "FAILED: the application failed: the command exited with status 3;"
+		if !total.hasFailed() || !strings.HasPrefix(total.verdict(), want) {
+			t.Errorf("the verdict of %+v is %q, want %q", rounds, total.verdict(), want)
 		}
 	}
 }

@@ -83,7 +83,7 @@ func run(ctx context.Context, args []string, out, errs io.Writer) int {
 	if errors.Is(err, cli.ErrUnknownCommand) {
 		return 127
 	}
-	if errors.Is(err, cli.ErrFailed) {
+	if errors.Is(err, cli.ErrFailed) || errors.Is(err, chaos.ErrNotPassed) {
 		return 1
 	}
 	err = withErrorCode(config.ExplainPermission(err))

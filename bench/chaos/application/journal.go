@@ -2,8 +2,8 @@ package application
 
 import (
 	"bufio"
+	"bytes"
 	"cmp"
-	"errors"
 	"fmt"
 	"io"
 	"regexp"
@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 	"unicode"
+	"unicode/utf8"
 )
 
 // Kind is the kind of an Entry.
@@ -62,7 +63,7 @@ func NewJournal(startedAt time.Time) *Journal {
 
 // Addf records an entry, and returns it.
 func (j *Journal) Addf(kind Kind, format string, args ...any) Entry {
-	text := printable(fmt.Sprintf(format, args...))
+	text := Printable(fmt.Sprintf(format, args...))
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	entry := Entry{At: time.Since(j.startedAt), Kind: kind, Text: text}
@@ -83,20 +84,27 @@ func (j *Journal) Addf(kind Kind, format string, args ...any) Entry {
 
 // CopyOutput records the lines of the command's output until its end, and echoes them with their times.
 func (j *Journal) CopyOutput(output io.Reader, echo io.Writer) error {
-	lines := bufio.NewReaderSize(output, maxLineBytes)
-	for {
-		line, _, err := lines.ReadLine()
-		if errors.Is(err, io.EOF) {
-			return nil
-		}
-		if err != nil {
-			return err
-		}
-		entry := j.Addf(Output, "%s", line)
+	lines := bufio.NewScanner(output)
+	lines.Split(scanShortLines)
+	for lines.Scan() {
+		entry := j.Addf(Output, "%s", lines.Bytes())
 		if _, err := fmt.Fprintf(echo, "%7.1f s  | %s\n", entry.At.Seconds(), entry.Text); err != nil {
 			return err
 		}
 	}
+	return lines.Err()
+}
+
+// scanShortLines is bufio.ScanLines, but splits a line of more than maxLineBytes between two characters.
+func scanShortLines(data []byte, atEOF bool) (advance int, line []byte, err error) {
+	if len(data) <= maxLineBytes || bytes.IndexByte(data[:maxLineBytes+1], '\n') >= 0 {
+		return bufio.ScanLines(data, atEOF)
+	}
+	end := maxLineBytes
+	for end > maxLineBytes-utf8.UTFMax+1 && !utf8.RuneStart(data[end]) {
+		end--
+	}
+	return end, data[:end], nil
 }
 
 // Entries returns the entries by time, with a note wherever some are omitted.
@@ -122,12 +130,19 @@ func SortByTime(entries []Entry) {
 
 var colorCode = regexp.MustCompile("\x1b\\[[0-9;]*m")
 
-// printable removes a terminal's colour codes, and replaces other control characters and invalid UTF-8.
-func printable(text string) string {
-	return strings.Map(func(r rune) rune {
-		if unicode.IsControl(r) && r != '\t' {
-			return unicode.ReplacementChar
+// Printable removes a terminal's colour codes, and replaces other control characters and invalid UTF-8. It escapes the
+// bidirectional controls, which would reorder the text around them.
+func Printable(text string) string {
+	var b strings.Builder
+	for _, r := range colorCode.ReplaceAllString(text, "") {
+		switch {
+		case unicode.Is(unicode.Bidi_Control, r):
+			fmt.Fprintf(&b, `\u%04x`, r)
+		case unicode.IsControl(r) && r != '\t':
+			b.WriteRune(unicode.ReplacementChar)
+		default:
+			b.WriteRune(r)
 		}
-		return r
-	}, colorCode.ReplaceAllString(text, ""))
+	}
+	return b.String()
 }

@@ -1,6 +1,7 @@
 package application
 
 import (
+	"bytes"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -29,20 +30,21 @@ func chaosCommand(t *testing.T, flags string, command ...string) *exec.Cmd {
 	servertest.SkipUnlessLong(t)
 	binary := servertest.TroupeBinary(t)
 	args := slices.Concat([]string{"chaos", "--dir", "reports"}, strings.Fields(flags), []string{"--"}, command)
-	cmd := exec.CommandContext(wait.WithTimeout(t, 5*time.Minute), binary, args...)
+	cmd := exec.CommandContext(wait.WithTimeout(t, 15*time.Minute), binary, args...)
 	cmd.Dir = t.TempDir()
 	cmd.Env = append(os.Environ(), "TROUPE="+binary)
 	return cmd
 }
 
-// expectReport runs troupe chaos, and checks its exit status, its verdict, and patterns in report.txt.
+// expectReport runs troupe chaos, and checks its exit status, that the verdict is its last line, and patterns in report.txt.
 func expectReport(t *testing.T, cmd *exec.Cmd, verdict string, patterns ...string) {
 	t.Helper()
 	out, err := cmd.CombinedOutput()
-	last := regexp.MustCompile(`\n` + verdict + `.*; see (.*)\n`).FindSubmatch(out)
+	last := regexp.MustCompile(`\n` + verdict + `.*; see (.*)\n$`).FindSubmatch(out)
 	if last == nil || (err == nil) != strings.HasPrefix(verdict, "PASSED") {
 		t.Fatalf("%v, want the verdict %s:\n%s", err, verdict, out)
 	}
+	t.Logf("%s", bytes.TrimSpace(last[0]))
 	report, err := os.ReadFile(filepath.Join(string(last[1]), "report.txt"))
 	require.NoError(t, err)
 	for _, pattern := range append(patterns, "^"+verdict) {

@@ -61,11 +61,12 @@ func TestCommand_VerdictSaysHowItHasEnded(t *testing.T) {
 	const failed = "FAILED: the application failed: the command "
 	const daemon = `"$TROUPE" mirror --instances /a file & wait`
 	for name, c := range map[string]struct{ fault, script, verdict string }{
-		"never connects":  {"drop-connections", "true", failed + "never connected"},
-		"ends too early":  {"lose-replies", `"$TROUPE" cli ls /`, failed + "ended or disconnected before the first fault"},
-		"never writes":    {"lose-replies", "trap 'exit 0' TERM; " + daemon, failed + ".*gave lose-replies nothing to hit"},
-		"never exits":     {"drop-connections", daemon, failed + "was stopped with status 143, because it still ran"},
-		"handles SIGTERM": {"drop-connections", "trap 'exit 0' TERM; " + daemon, "PASSED"},
+		"never connects":   {"drop-connections", "true", failed + "never connected"},
+		"ends too early":   {"lose-replies", `"$TROUPE" cli ls /`, failed + "ended or disconnected before the first fault"},
+		"never writes":     {"lose-replies", "trap 'exit 0' TERM; " + daemon, failed + ".*gave lose-replies nothing to hit"},
+		"never exits":      {"drop-connections", daemon, failed + "was stopped with status 143, because it still ran"},
+		"exits like a JVM": {"drop-connections", "trap 'exit 143' TERM; " + daemon, "PASSED.*the command did not end by itself"},
+		"handles SIGTERM":  {"drop-connections", "trap 'exit 0' TERM; " + daemon, "PASSED"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

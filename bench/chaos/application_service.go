@@ -1,0 +1,188 @@
+package chaos
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"troupe/bench/chaos/application"
+	"troupe/bench/chaos/service"
+	"troupe/bench/checks"
+	"troupe/wire"
+)
+
+const (
+	checkRegisters = "app-registers"
+	checkWatches   = "app-watches"
+	checkNoOrphan  = "app-no-orphan"
+
+	// comparisonInterval is the time between two comparisons while a service recovers. Each asks the leader for a dump.
+	comparisonInterval = 500 * time.Millisecond
+	// maxDoubts is how many of a service's doubts are reported.
+	maxDoubts = 10
+)
+
+// serviceChecks take the place of checkSucceeds with --service.
+var serviceChecks = []checks.Check{
+	{Name: checkSucceeds, Summary: "the service runs until it is stopped",
+		Guarantee: "the service does not exit before it gets SIGTERM"},
+	{Name: checkRegisters, Summary: "the service's ephemeral znodes come back",
+		Guarantee: "the ephemeral znodes that were steady before the first fault are back within --grace after each fault"},
+	{Name: checkWatches, Summary: "the service's watches come back",
+		Guarantee: "the watches that were steady before the first fault are back within --grace after each fault"},
+	{Name: checkNoOrphan, Summary: "the service leaves no orphaned znode",
+		Guarantee: "no session keeps an ephemeral znode that it has lost track of for longer than --grace"},
+}
+
+var checkOfFinding = map[service.Kind]string{
+	service.LostRegistration: checkRegisters,
+	service.LostWatch:        checkWatches,
+	service.Orphan:           checkNoOrphan,
+}
+
+// errNotRecovered ends the faults. It is no failure of the ensemble.
+var errNotRecovered = errors.New("the service has not recovered")
+
+// ServiceResult is how a service compares with its own state before the first fault.
+type ServiceResult struct {
+	Steady   service.Holdings  `json:"steady"`
+	Failures []service.Finding `json:"failures,omitempty"`
+	Doubts   []service.Finding `json:"doubts,omitempty"`
+	JudgedAt time.Duration     `json:"judged,omitempty"` // 0 if the run ended before the last comparison
+}
+
+func (s *ServiceResult) hasFailed() bool { return s != nil && len(s.Failures) > 0 }
+
+func (s *ServiceResult) describeSteady() string {
+	return fmt.Sprintf("%s, %s and %s", plural(s.Steady.Sessions, "session"), plural(len(s.Steady.Ephemerals), "ephemeral znode"),
+		plural(len(s.Steady.Watches), "watched path"))
+}
+
+func (s *ServiceResult) notes() []string {
+	list := func(paths []string) string {
+		const maxPaths = 12
+		if len(paths) > maxPaths {
+			paths = append(slices.Clip(paths[:maxPaths]), fmt.Sprintf("and %d more", len(paths)-maxPaths))
+		}
+		return application.Printable(fmt.Sprintf("%.1000s", cmp.Or(strings.Join(paths, ", "), "none")))
+	}
+	notes := []string{"Steady ephemeral znodes: " + list(s.Steady.Ephemerals), "Steady watches: " + list(s.Steady.Watches)}
+	for _, doubt := range s.Doubts {
+		notes = append(notes, "In doubt: "+doubt.Text)
+	}
+	return notes
+}
+
+func (s *ServiceResult) whySkipped(check string) string {
+	switch {
+	case check != checkRegisters && check != checkWatches && check != checkNoOrphan:
+		return ""
+	case s.JudgedAt == 0:
+		return "the service ended first"
+	case check == checkRegisters && len(s.Steady.Ephemerals) == 0:
+		return "it had no steady ephemeral znode"
+	case check == checkWatches && len(s.Steady.Watches) == 0:
+		return "it had no steady watch"
+	}
+	return ""
+}
+
+// testService is test for a service that has a session.
+func (a *applicationRun) testService() (reason string) {
+	a.failure = a.takeBaseline()
+	if a.failure == nil {
+		a.failure = a.injectFaults()
+	}
+	if a.failure == nil {
+		pause(a.running, longestCalm) // as after the other faults
+		a.failure = a.awaitService(a.running)
+	}
+	if errors.Is(a.failure, errNotRecovered) {
+		a.failure = nil
+	}
+	if a.failure != nil {
+		return "the ensemble has failed"
+	}
+	if a.running.Err() == nil {
+		a.result.Service.JudgedAt = a.elapsed()
+	}
+	if a.result.Service.hasFailed() {
+		return errNotRecovered.Error()
+	}
+	return "the faults have ended"
+}
+
+func (a *applicationRun) takeBaseline() error {
+	if err := a.announce("waiting until the service is steady"); err != nil {
+		return err
+	}
+	patience := a.options.RecoveryTimeout
+	pollUntil(a.running, patience+service.SteadyTime, func() bool { return a.tracker.HasStarted(patience / 2) })
+	if err := a.reconcile(); err != nil || a.running.Err() != nil {
+		return err
+	}
+	a.result.Service.Steady = a.tracker.TakeBaseline()
+	return a.announce("the service is steady, with %s", a.result.Service.describeSteady())
+}
+
+func (a *applicationRun) reconcile() error {
+	requestedAt := a.elapsed()
+	live, err := a.liveSessions()
+	if err != nil {
+		return err
+	}
+	owners := make(map[string]wire.SessionID)
+	for _, s := range live {
+		for _, path := range s.ephemerals {
+			owners[path] = s.ID
+		}
+	}
+	a.tracker.Reconcile(owners, requestedAt)
+	return nil
+}
+
+// awaitService waits until the service has recovered, or returns errNotRecovered. It follows every fault, because
+// the next expiry would delete an orphan, and make the service register again.
+func (a *applicationRun) awaitService(lasting context.Context) error {
+	limit := max(a.options.Grace, service.SteadyTime)
+	recovery := a.tracker.NewRecovery(limit)
+	began := time.Now()
+	isAnnounced := false
+	for ; lasting.Err() == nil; pause(lasting, comparisonInterval) {
+		if err := a.reconcile(); err != nil || lasting.Err() != nil {
+			return err
+		}
+		found, isOver := recovery.Poll()
+		first := slices.IndexFunc(found, service.Finding.IsFailure)
+		switch {
+		case isOver && first < 0:
+			a.result.Service.record(found)
+			return nil
+		case isOver:
+			a.result.Service.record(found)
+			return errNotRecovered
+		case first >= 0 && time.Since(began) >= timeToNotice && !isAnnounced:
+			isAnnounced = true
+			if err := a.announce("the service has %v to recover (--grace): %s", limit, found[first].Text); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// record replaces the earlier findings, except those that a later comparison would not repeat.
+func (s *ServiceResult) record(found []service.Finding) {
+	s.Doubts = slices.DeleteFunc(s.Doubts, func(f service.Finding) bool { return !f.IsGivenUp })
+	for _, f := range found {
+		if f.IsFailure() {
+			s.Failures = append(s.Failures, f)
+		} else if len(s.Doubts) < maxDoubts {
+			s.Doubts = append(s.Doubts, f)
+		}
+	}
+}

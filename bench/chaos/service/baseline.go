@@ -1,0 +1,251 @@
+package service
+
+import (
+	"cmp"
+	"maps"
+	"path"
+	"slices"
+	"time"
+
+	"troupe/bench/chaos/application"
+)
+
+// SteadyTime is how long a service must have held something for it to be compared.
+const SteadyTime = 10 * time.Second
+
+// startup finds out when a service has stopped acquiring new things.
+type startup struct {
+	peaks  map[string]int
+	used   map[string]bool // the patterns of its requests; nil after the baseline
+	grewAt time.Duration
+}
+
+func (s *startup) observe(what string, count int, now time.Duration) {
+	if count > s.peaks[what] {
+		remember(s.peaks, what, count)
+		s.grewAt = now
+	}
+}
+
+// onRequest has a table of its own, so that a flood of random names does not displace the peaks.
+func (s *startup) onRequest(path string, now time.Duration) {
+	if s.used == nil {
+		return
+	}
+	if pattern := application.Pattern(path); !s.used[pattern] {
+		remember(s.used, pattern, true)
+		s.grewAt = now
+	}
+}
+
+// HasStarted reports whether the service has used and acquired nothing new for SteadyTime. Many services connect long before
+// they register, so one that has had no ephemeral znode must also have been quiet for timeToRegister.
+func (t *Tracker) HasStarted(timeToRegister time.Duration) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	quietFor := t.now() - t.startup.grewAt
+	if t.startup.peaks["znodes"] == 0 && quietFor < timeToRegister {
+		return false
+	}
+	return quietFor >= SteadyTime
+}
+
+// baseline is what the service held steadily before the first fault.
+type baseline struct {
+	sessions int
+	shares   []int // see Tracker.shares
+	znodes   map[string]*steadyZnode
+	watches  map[watchKey]*steadyWatch
+	counts   map[string]int  // of the steady znodes, by pattern
+	unsteady map[string]bool // the patterns of which znodes came or went
+	brief    map[string]bool // those of which several went, and none stayed
+}
+
+// closure is when the service has closed the session that held something, or 0.
+type closure struct{ closedAt time.Duration }
+
+// onOpened takes a session that follows within SteadyTime for the successor, which has to hold the same.
+func (c *closure) onOpened(now time.Duration) {
+	if now-c.closedAt < SteadyTime {
+		c.closedAt = 0
+	}
+}
+
+type steadyZnode struct {
+	closure
+	pattern string
+}
+
+type steadyWatch struct {
+	closure
+	sessions        int
+	isOnEphemeral   bool
+	isOnMembers     bool // it watches the list of steady ephemeral znodes
+	existed, exists bool // its znode, at the baseline and now
+	isRenewed       bool // see watch.isRenewed
+	hasFired        bool // since it was last set
+	isRemoved       bool // since it was last set
+}
+
+// Holdings lists what a service holds steadily.
+type Holdings struct {
+	Sessions   int      `json:"sessions"`
+	Ephemerals []string `json:"ephemerals"`
+	Watches    []string `json:"watches"` // the watched paths
+}
+
+// TakeBaseline notes what the service has held for SteadyTime.
+func (t *Tracker) TakeBaseline() Holdings {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.startup.used = nil
+	since := max(0, t.now()-SteadyTime)
+	t.baseline = baseline{shares: t.shares(), znodes: make(map[string]*steadyZnode), watches: make(map[watchKey]*steadyWatch),
+		counts: make(map[string]int), unsteady: make(map[string]bool), brief: make(map[string]bool)}
+	b := &t.baseline
+	for _, s := range t.connectedSessions() {
+		if s.openedAt <= since {
+			b.sessions++
+		}
+	}
+	t.noteSteadyZnodes(since)
+	t.noteSteadyWatches(since)
+	var watched []string
+	for _, key := range sortedKeys(b.watches) {
+		watched = append(watched, key.path)
+	}
+	return Holdings{Sessions: b.sessions, Ephemerals: slices.Sorted(maps.Keys(b.znodes)), Watches: slices.Compact(watched)}
+}
+
+func (t *Tracker) noteSteadyZnodes(since time.Duration) {
+	b := &t.baseline
+	for pattern, r := range t.releases {
+		b.unsteady[pattern] = r.last > since
+		b.brief[pattern] = r.previous > since
+		r.unreplaced = 0
+		t.releases[pattern] = r
+	}
+	held := t.heldZnodes()
+	for _, z := range held {
+		switch {
+		case z.createdAt > since:
+			b.unsteady[z.pattern] = true
+		case z.isSequential() && t.releases[z.pattern].last > since: // it waits in a queue that moves
+		case z.isReplyLost && slices.ContainsFunc(held, z.isRepeatedBy): // a reply may be lost at the start
+		default:
+			b.znodes[z.path] = &steadyZnode{pattern: z.pattern}
+			b.counts[z.pattern]++
+			b.brief[z.pattern] = false
+		}
+	}
+}
+
+func (t *Tracker) noteSteadyWatches(since time.Duration) {
+	b := &t.baseline
+	parents := make(map[string]bool)
+	for znode := range b.znodes {
+		parents[path.Dir(znode)] = true
+	}
+	for key, watches := range t.heldWatches() {
+		steady := &steadyWatch{isOnEphemeral: b.znodes[key.path] != nil, isOnMembers: key.kind == childWatch && parents[key.path]}
+		for _, w := range watches {
+			if w.setAt <= since && (w.firedAt == 0 || w.isRenewed) {
+				steady.sessions++
+				steady.existed = w.exists
+				steady.exists = w.exists
+				steady.isRenewed = steady.isRenewed || w.isRenewed
+			}
+		}
+		// A contender leaves a watch behind if the znode that it waits for is already gone.
+		isOfBriefLock := !steady.isOnEphemeral && t.looksEphemeral(key.path)
+		if steady.sessions > 0 && !isOfBriefLock && !t.isLockQueue(key, parents) {
+			b.watches[key] = steady
+		}
+	}
+}
+
+// looksEphemeral reports whether the service has had an ephemeral znode with a name like this one.
+func (t *Tracker) looksEphemeral(znode string) bool {
+	return t.znodes[znode] != nil || t.startup.peaks["znode "+application.Pattern(znode)] > 0
+}
+
+// isLockQueue reports whether a watch is on children that were all brief and ephemeral. A contender sets it only if it has to wait.
+func (t *Tracker) isLockQueue(key watchKey, steadyParents map[string]bool) bool {
+	if key.kind != childWatch || steadyParents[key.path] {
+		return false
+	}
+	parent := application.Pattern(key.path)
+	for pattern := range t.releases {
+		if path.Dir(pattern) == parent {
+			return true
+		}
+	}
+	return false
+}
+
+func (t *Tracker) onClosed(s *session) {
+	patterns := make(map[string]bool)
+	for _, z := range t.znodes {
+		if z.owner == s {
+			patterns[z.pattern] = true
+		}
+	}
+	for _, steady := range t.baseline.znodes {
+		if patterns[steady.pattern] {
+			steady.closedAt = t.now()
+		}
+	}
+	for key := range s.watches {
+		if steady := t.baseline.watches[key]; steady != nil {
+			steady.closedAt = t.now()
+		}
+	}
+}
+
+func (b *baseline) onOpened(now time.Duration) {
+	for _, steady := range b.znodes {
+		steady.onOpened(now)
+	}
+	for _, steady := range b.watches {
+		steady.onOpened(now)
+	}
+}
+
+// setExists spares persistent watches, which outlast their znode.
+func (b *baseline) setExists(znode string, exists bool) {
+	for _, kind := range []watchKind{dataWatch, childWatch} {
+		if steady := b.watches[watchKey{kind: kind, path: znode}]; steady != nil {
+			steady.exists = exists
+		}
+	}
+}
+
+func (t *Tracker) connectedSessions() []*session {
+	return slices.DeleteFunc(slices.Collect(maps.Values(t.sessions)), func(s *session) bool { return s.connections == 0 })
+}
+
+// heldZnodes returns the znodes of the connected sessions, the oldest first. Any other is about to expire.
+func (t *Tracker) heldZnodes() []*znode {
+	held := slices.DeleteFunc(slices.Collect(maps.Values(t.znodes)), func(z *znode) bool { return z.owner.connections == 0 })
+	slices.SortFunc(held, func(a, b *znode) int { return cmp.Or(cmp.Compare(a.zxid, b.zxid), cmp.Compare(a.path, b.path)) })
+	return held
+}
+
+// shares returns how many ephemeral znodes each connected session has, in ascending order.
+func (t *Tracker) shares() (shares []int) {
+	counts := make(map[*session]int)
+	for _, z := range t.znodes {
+		counts[z.owner]++
+	}
+	for _, s := range t.connectedSessions() {
+		shares = append(shares, counts[s])
+	}
+	slices.Sort(shares)
+	return shares
+}
+
+func sortedKeys[V any](watches map[watchKey]V) []watchKey {
+	return slices.SortedFunc(maps.Keys(watches), func(a, b watchKey) int {
+		return cmp.Or(cmp.Compare(a.path, b.path), cmp.Compare(a.kind, b.kind))
+	})
+}

@@ -1,0 +1,237 @@
+package service
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"troupe/actors/actortest/require"
+	"troupe/bench/chaos/application"
+	"troupe/wire"
+)
+
+// player feeds a script to a tracker. A step is "SESSION VERB [PATH]", "wait SECONDS", "baseline" or "accept". A session is
+// opened by its first step. In a path, # stands for the leading zeros of a sequence number.
+type player struct {
+	*Tracker
+	clock  time.Duration
+	opened map[wire.SessionID]bool
+}
+
+func expand(path string) string { return strings.ReplaceAll(path, "#", "000000000") }
+
+func play(t *testing.T, script string) *player {
+	p := &player{opened: make(map[wire.SessionID]bool)}
+	p.Tracker = NewTracker(func() time.Duration { return p.clock })
+	p.play(t, script)
+	return p
+}
+
+func (p *player) play(t *testing.T, script string) {
+	for step := range strings.SplitSeq(expand(script), ";") {
+		p.clock += time.Millisecond
+		switch words := append(strings.Fields(step), ""); words[0] {
+		case "baseline":
+			p.TakeBaseline()
+		case "accept":
+			p.NewRecovery(time.Minute).Poll()
+		case "wait":
+			seconds, err := strconv.Atoi(words[1])
+			require.NoError(t, err)
+			p.clock += time.Duration(seconds) * time.Second
+		default:
+			p.act(t, wire.SessionID(words[0][0]), words[1], words[2])
+		}
+	}
+}
+
+func (p *player) act(t *testing.T, id wire.SessionID, verb, path string) {
+	if !p.opened[id] {
+		p.opened[id] = true
+		p.OnSession(id, application.Opened)
+	}
+	create := &wire.Create{Kind: wire.OpCreate, Path: path, Mode: wire.ModeEphemeral}
+	exchanges := map[string]application.Exchange{
+		"creates":    {Request: create},
+		"loses":      {Request: create, IsLost: true},
+		"collides":   {Request: create, Header: wire.ReplyHeader{Err: wire.NodeExists}},
+		"commits":    {Request: &wire.Multi{Ops: []wire.Request{create}}, Reply: &wire.MultiReply{Results: []wire.Result{{Op: wire.OpCreate}}}},
+		"persists":   {Request: &wire.Create{Kind: wire.OpCreate, Path: path}},
+		"deletes":    {Request: &wire.Delete{Path: path}},
+		"reads":      {Request: &wire.GetData{Path: path}},
+		"watches":    {Request: &wire.GetData{Path: path, Watch: true}},
+		"awaits":     {Request: &wire.Exists{Path: path, Watch: true}, Header: wire.ReplyHeader{Err: wire.NoNode}},
+		"lists":      {Request: &wire.GetChildren{Path: path, Watch: true}},
+		"subscribes": {Request: &wire.AddWatch{Path: path, Mode: wire.WatchPersistentRecursive}},
+		"restores":   {Request: &wire.SetWatches{Kind: wire.OpSetWatches, Data: []string{path}}},
+		"removes":    {Request: &wire.Watches{Kind: wire.OpRemoveWatches, Path: path, Type: wire.WatcherAny}},
+	}
+	reconnect := []application.SessionChange{application.Resumed, application.Disconnected} // in the harder order
+	changes := map[string][]application.SessionChange{"expires": {application.Expired}, "closes": {application.Closed},
+		"disconnects": {application.Disconnected}, "reconnects": reconnect, "loses": reconnect}
+	switch x, isExchange := exchanges[verb]; {
+	case isExchange:
+		x.Session = id
+		x.Header.Zxid = wire.Zxid(p.clock)
+		p.OnExchange(x)
+	case verb == "sees-data":
+		p.OnWatchEvent(id, &wire.WatchEvent{Type: wire.EventNodeDataChanged, Path: path})
+	case verb == "sees-children":
+		p.OnWatchEvent(id, &wire.WatchEvent{Type: wire.EventNodeChildrenChanged, Path: path})
+	case verb == "owns-only":
+		p.Reconcile(map[string]wire.SessionID{path: id}, p.clock)
+	case changes[verb] == nil && verb != "opens":
+		t.Fatalf("unknown verb %q", verb)
+	}
+	for _, change := range changes[verb] {
+		p.OnSession(id, change)
+	}
+}
+
+// These are in the middle of a script.
+const (
+	steady    = "; wait 11; baseline; "
+	expiry    = steady + "a expires; "
+	briefLock = "; wait 11; a creates /l/#1; a deletes /l/#1; a creates /l/#2; a deletes /l/#2; baseline; "
+)
+
+func expectFindings(t *testing.T, cases map[string][2]string) {
+	for name, c := range cases {
+		t.Run(name, func(t *testing.T) {
+			var got []string
+			for _, f := range play(t, c[0]+"; wait 5").compare() {
+				got = append(got, strings.TrimSpace(fmt.Sprint(f.Kind, " ", f.Path)))
+				if !strings.Contains(f.Text, f.Path) || strings.Contains(f.Text, "%!") {
+					t.Errorf("%q does not name %s", f.Text, f.Path)
+				}
+			}
+			if strings.Join(got, ", ") != expand(c[1]) {
+				t.Errorf("found %q, want %q", got, c[1])
+			}
+		})
+	}
+}
+
+func TestCompare_Registrations(t *testing.T) {
+	expectFindings(t, map[string][2]string{
+		"forgotten":               {"a creates /s/w" + expiry + "b opens", "registration /s/w"},
+		"forgotten multi":         {"a commits /s/w" + expiry + "b opens", "registration /s/w"},
+		"renewed":                 {"a creates /s/w" + expiry + "b creates /s/w", ""},
+		"renewed without a reply": {"a creates /s/w" + expiry + "b owns-only /s/w", ""},
+		"of the old session":      {"a creates /s/w" + steady + "a disconnects; b collides /s/w", "registration /s/w"},
+		"only cleaned up":         {"a creates /s/w" + steady + "a disconnects; b deletes /s/w", "registration /s/w"},
+		"one of two":              {"a creates /s/w1-#1; a creates /s/w2-#2" + expiry + "b creates /s/w2-#3", "registration /s/w1-#1"},
+		"random name":             {"a creates /s/qwrt" + expiry + "b creates /s/zxpl", ""},
+		"random parent":           {"a creates /s/qwrt/up" + expiry + "b creates /s/zxpl/up", ""},
+		"leadership moves":        {"a creates /leader; b creates /standby/y" + expiry + "b deletes /standby/y; b creates /leader; c creates /standby/x", ""},
+		"another role":            {"a creates /standby/x" + expiry + "b creates /leader", "doubt /standby/x, doubt /leader"},
+		"brief lock":              {"a opens; wait 11; a creates /lock; baseline; a expires; b opens", ""},
+		"long queue":              {"b creates /l/#1; a creates /l/#2; wait 11; b deletes /l/#1; baseline; a expires; c opens", ""},
+		"lock is no replacement":  {"a creates /l/w" + briefLock + "a expires; b creates /l/#3", "registration /l/w"},
+		"long lock":               {"a creates /lock" + steady + "a deletes /lock", "doubt /lock"},
+		"long lock, expired":      {"a creates /lock" + steady + "a deletes /lock; accept; a creates /lock; a expires; b opens", ""},
+		"recreated, then lost":    {"a creates /s/w" + steady + "a deletes /s/w; a creates /s/w; a expires; b opens", "registration /s/w"},
+		"finished worker":         {"a creates /s/w; a watches /c" + steady + "a closes; wait 11; b opens", "doubt /s/w, doubt /c"},
+		"replaced client":         {"a creates /s/w; a watches /c" + steady + "a closes; b opens", "registration /s/w, watch /c"},
+		"idle session":            {"a opens" + steady + "a expires", "doubt"},
+	})
+}
+
+func TestCompare_Watches(t *testing.T) {
+	expectFindings(t, map[string][2]string{
+		"forgotten":            {"a watches /c" + expiry + "b reads /c", "watch /c"},
+		"forgotten, no znode":  {"a awaits /c" + expiry + "b opens", "watch /c"},
+		"forgotten persistent": {"a subscribes /c" + expiry + "b opens", "watch /c"},
+		"forgotten kind":       {"a watches /c; a lists /c" + expiry + "b watches /c", "watch /c"},
+		"forgotten by one":     {"a watches /c; b watches /c" + expiry + "c opens", "watch /c"},
+		"work has moved":       {"a watches /c; b watches /c; a creates /x; b creates /y" + expiry + "b creates /x; c opens", "doubt /c"},
+		"not restored":         {"a watches /c" + steady + "a reconnects", "watch /c"},
+		"restored":             {"a watches /c" + steady + "a reconnects; a restores /c", ""},
+		"random name":          {"a lists /inbox/qwrt" + expiry + "b lists /inbox/zxpl", ""},
+		"another role":         {"a lists /x/y" + expiry + "b watches /z", "doubt /x/y"},
+		"young":                {"a opens; wait 11; a watches /c; baseline; a reconnects", ""},
+		"one event":            {"a watches /c" + steady + "a sees-data /c", "doubt /c"},
+		"series of events":     {"a watches /c; a sees-data /c; a watches /c" + steady + "a sees-data /c", "watch /c"},
+		"members, only once":   {"a creates /s/w; b lists /s" + expiry + "b sees-children /s; c creates /s/w", "watch /s"},
+		"awaited znode":        {"a awaits /c" + expiry + "b persists /c", "doubt /c"},
+		"deleted znode":        {"a watches /c" + expiry + "b deletes /c", "doubt /c"},
+		"removed":              {"a watches /c" + steady + "a removes /c", "doubt /c"},
+		"left by a lock":       {"a awaits /l/#0; a lists /l" + briefLock + "a reconnects", ""},
+		"predecessor":          {"a creates /e/#1; b creates /e/#2; b watches /e/#1" + steady + "b reconnects", "watch /e/#1"},
+		"election hides nothing": {"a watches /c; a creates /e/#1; b creates /e/#2; b watches /e/#1" + expiry +
+			"b reconnects; c creates /e/#3; c watches /e/#2", "watch /c"},
+	})
+}
+
+func TestCompare_Orphans(t *testing.T) {
+	expectFindings(t, map[string][2]string{
+		"retry":                  {"a creates /e/#1" + expiry + "b loses /e/#2; b creates /e/#3; b watches /e/#2", "orphan /e/#2"},
+		"retry at the start":     {"a loses /e/#1; a creates /e/#2" + steady + "wait 1", "orphan /e/#1"},
+		"retry of a rare lock":   {"a opens" + steady + "a loses /l/#1; a creates /l/#2", "orphan /l/#1, doubt /l/#2"},
+		"retry under a new name": {"a creates /s/9f86d081" + expiry + "b loses /s/aa11bb22; b creates /s/0c0ffee0", "orphan /s/aa11bb22"},
+		"at every reconnect":     {"a creates /s/#1" + steady + "a reconnects; a creates /s/#2", "orphan /s/#1"},
+		"found again":            {"a creates /e/#1" + expiry + "b loses /e/#2", ""},
+		"deleted in time":        {"a creates /e/#1" + expiry + "b loses /e/#2; b creates /e/#3; b owns-only /e/#3", ""},
+		"two contenders":         {"a creates /e/#1; a creates /e/#2" + expiry + "b loses /e/#3; b creates /e/#4", ""},
+		"late contender":         {"a creates /e/#1" + expiry + "b loses /e/#2; c creates /e/#3", "doubt /e/#3"},
+		"more work":              {"a creates /t/1" + expiry + "b loses /t/1; b collides /t/1; b creates /t/2", "doubt /t/2"},
+		"stuck lock":             {"a opens" + briefLock + "a loses /l/#3; a creates /l/#4; a reconnects", "orphan /l/#3"},
+		"failed release":         {"a opens" + briefLock + "a creates /l/#3; a reconnects", "orphan /l/#3"},
+		"long job":               {"a opens" + briefLock + "a creates /l/#3; a reconnects; a creates /l/#4; a deletes /l/#4", ""},
+	})
+}
+
+func TestHasStarted_WaitsForNewThingsButNotForRepeatedOnes(t *testing.T) {
+	for script, want := range map[string]bool{
+		"a watches /c; wait 29":                                    false,
+		"a reads /c; wait 20; a reads /d; wait 20":                 false,
+		"a watches /c; wait 30":                                    true,
+		"a creates /s/1; wait 10":                                  true,
+		"a creates /s/1; wait 9; a creates /s/2; wait 9":           false,
+		"a creates /s/1; wait 9; a watches /c; wait 9":             false,
+		"a creates /s/1; wait 9; b opens; wait 9":                  false,
+		"a creates /l/1; wait 10; a deletes /l/1; a creates /l/22": true,
+	} {
+		if got := play(t, script).HasStarted(30 * time.Second); got != want {
+			t.Errorf("%s: started = %t, want %t", script, got, want)
+		}
+	}
+}
+
+func TestTakeBaseline_ListsOnlyWhatIsSteady(t *testing.T) {
+	got := play(t, "a creates /s; a watches /c; a lists /c; wait 10; b creates /t; b watches /d").TakeBaseline()
+	if got.Sessions != 1 || !slices.Equal(got.Ephemerals, []string{"/s"}) || !slices.Equal(got.Watches, []string{"/c"}) {
+		t.Errorf("got %+v, want only what session a has", got)
+	}
+}
+
+func TestRecovery_EndsWhenAllIsBackOrAFailureHasLasted(t *testing.T) {
+	for name, c := range map[string]struct {
+		polls    []string // what happens before each; only the last one ends the wait
+		failures int
+	}{
+		"recovers":           {[]string{"b opens", "wait 59; b creates /s", "b watches /c"}, 0},
+		"may still retry":    {[]string{"b loses /s; b watches /c", "wait 3"}, 0},
+		"never recovers":     {[]string{"b opens", "wait 59", "wait 1"}, 2},
+		"one failure is new": {[]string{"b watches /c", "wait 60; b reconnects"}, 1},
+		"failures take turns": {[]string{"b watches /c", "wait 50; b creates /s; b reconnects",
+			"wait 50; b expires; c watches /c", "wait 20"}, 0},
+	} {
+		p := play(t, "a creates /s; a watches /c"+expiry+"wait 1")
+		recovery := p.NewRecovery(time.Minute)
+		for i, script := range c.polls {
+			p.play(t, script)
+			found, isOver := recovery.Poll()
+			if isOver != (i == len(c.polls)-1) {
+				t.Fatalf("%s: after %q, the wait is over: %t", name, script, isOver)
+			}
+			found = slices.DeleteFunc(found, func(f Finding) bool { return !f.IsFailure() })
+			if isOver && len(found) != c.failures {
+				t.Errorf("%s: the failures are %v, want %d", name, found, c.failures)
+			}
+		}
+	}
+}
