@@ -72,6 +72,18 @@ func CuratorClassPathOf(t testing.TB, version string) string {
 	return found
 }
 
+// kafkaVersion is of the last series that uses ZooKeeper.
+const kafkaVersion = "3.9.1"
+
+// KafkaClassPath is like ClassPath, for a Kafka broker.
+func KafkaClassPath(t testing.TB) string {
+	t.Helper()
+	found, err := fromMaven(t.Context(), shared.dir, "kafka-"+kafkaVersion,
+		[]string{"org.apache.kafka:kafka_2.13:" + kafkaVersion, "org.slf4j:slf4j-simple:1.7.36"})
+	RequireDependency(t, err)
+	return found
+}
+
 // The class paths of ZooKeeper and of Curator are resolved once per test binary.
 var apacheClassPaths, curatorClassPaths sync.Map // by ZooKeeper's version: the function that resolves it
 

@@ -1,0 +1,120 @@
+package application
+
+import (
+	"flag"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"troupe/actors/actortest/require"
+	"troupe/bench/clients/library"
+	"troupe/bench/servers"
+	"troupe/bench/servers/servertest"
+)
+
+var realServices = flag.Bool("services", false, "run Patroni and Kafka under the default faults")
+
+const (
+	serviceFailed = "FAILED: the application failed: the "
+	servicePassed = "PASSED: the application succeeded"
+)
+
+func TestService_VerdictNamesWhatItHasLost(t *testing.T) {
+	t.Parallel()
+	servertest.RequireDependency(t, library.CheckInstalled(library.Kazoo))
+	file, err := filepath.Abs("testdata/service.py")
+	require.NoError(t, err)
+	for bug, c := range map[string]struct{ flags, verdict, check string }{
+		"registration": {"--grace 10s --faults expire-session", serviceFailed + `ephemeral znode /workers/\S+ has not come back`, "app-registers  VIOLATED"},
+		"watch":        {"--grace 10s --faults expire-session", serviceFailed + "watch on /config has not come back", "app-watches  VIOLATED"},
+		"orphan":       {"--grace 10s --faults lose-replies", serviceFailed + `ephemeral znode /election/n-\d+ is orphaned`, "app-no-orphan  VIOLATED"},
+		"none":         {"--grace 1h --faults expire-session", servicePassed, "app-registers  holds\n.*app-watches  holds\n.*app-no-orphan  holds"},
+	} {
+		for seed := 1; seed <= max(1, *seeds); seed++ {
+			flags := fmt.Sprint("--seed ", seed)
+			if *seeds == 0 {
+				flags = lightLoad + "--for 1ms " + c.flags
+			}
+			t.Run(fmt.Sprint(bug, "/", seed), func(t *testing.T) {
+				t.Parallel()
+				expectReport(t, chaosCommand(t, "--service "+flags, python, file, bug), c.verdict, c.check)
+			})
+		}
+	}
+}
+
+func TestService_MustNotExitByItself(t *testing.T) {
+	t.Parallel()
+	expectReport(t, chaosCommand(t, lightLoad+"--service", "sh", "-c", `"$TROUPE" cli ls /`),
+		serviceFailed+"service exited by itself, with status 0", "app-registers  not checked: the service ended first")
+}
+
+func skipUnlessRealServices(t *testing.T) {
+	t.Helper()
+	if !*realServices {
+		t.Skip("takes minutes: pass -services")
+	}
+}
+
+func freeAddress(t *testing.T) string {
+	ports, err := servers.ReserveFreePorts(1)
+	require.NoError(t, err)
+	return fmt.Sprint("127.0.0.1:", ports[0])
+}
+
+func TestRealService_Kafka(t *testing.T) {
+	t.Parallel()
+	skipUnlessRealServices(t)
+	jars := servertest.KafkaClassPath(t)
+	cmd := chaosCommand(t, "--service --patience 5m", "sh", "-c", `exec java -Xmx512m -XX:TieredStopAtLevel=1 -XX:+UseSerialGC `+
+		`-Dorg.slf4j.simpleLogger.defaultLogLevel=error kafka.Kafka server.properties --override zookeeper.connect="$TROUPE_SERVER"`)
+	cmd.Env = append(cmd.Env, "CLASSPATH="+jars)
+	properties := "broker.id=1\nlog.dirs=logs\nlog.cleaner.enable=false\nlisteners=PLAINTEXT://" + freeAddress(t) + "\n"
+	require.NoError(t, os.WriteFile(filepath.Join(cmd.Dir, "server.properties"), []byte(properties), 0o644))
+	expectReport(t, cmd, servicePassed, "app-registers  holds", "app-watches  holds", "Steady ephemeral znodes: /brokers/ids/1, /controller\n")
+}
+
+const patroniConfig = `
+scope: demo
+name: %[1]s
+restapi: {listen: "%[2]s", connect_address: "%[2]s"}
+bootstrap:
+  dcs: {ttl: 20, loop_wait: 3, retry_timeout: 5}
+  initdb: [no-sync]
+postgresql:
+  listen: "%[3]s"
+  connect_address: "%[3]s"
+  data_dir: %[4]s/%[1]s
+  pgpass: %[4]s/%[1]s.pgpass
+  bin_dir: %[5]s
+  parameters: {unix_socket_directories: "", fsync: "off"}
+  authentication: {superuser: {username: postgres}, replication: {username: replicator}}
+`
+
+func TestRealService_Patroni(t *testing.T) {
+	t.Parallel()
+	skipUnlessRealServices(t)
+	initdb, err := filepath.Glob("/usr/lib/postgresql/*/bin/initdb")
+	if err != nil || len(initdb) == 0 {
+		t.Fatalf("Debian's packages patroni and postgresql are needed: %v", err)
+	}
+	// PostgreSQL refuses to run as root, and no other user can enter the test's own directory.
+	dir, err := os.MkdirTemp("/tmp", "troupe-patroni-")
+	require.NoError(t, err)
+	t.Cleanup(func() { require.NoError(t, os.RemoveAll(dir)) })
+	var command []string
+	if os.Getuid() == 0 {
+		require.NoError(t, os.Chown(dir, 65534, 65534))
+		command = strings.Fields("setpriv --reuid 65534 --regid 65534 --clear-groups")
+	}
+	for _, name := range []string{"one", "two"} {
+		config := fmt.Sprintf(patroniConfig, name, freeAddress(t), freeAddress(t), dir, filepath.Dir(initdb[0]))
+		require.NoError(t, os.WriteFile(filepath.Join(dir, name+".yml"), []byte(config), 0o644))
+	}
+	command = append(command, "bash", "-c",
+		`cd "$0"; export HOME=$0 PATRONI_ZOOKEEPER_HOSTS=$TROUPE_SERVER; patroni one.yml & patroni two.yml & wait -n`, dir)
+	expectReport(t, chaosCommand(t, "--service --patience 5m", command...), servicePassed, "app-registers  holds",
+		"Steady ephemeral znodes: .*/service/demo/members/one, /service/demo/members/two")
+}
