@@ -10,6 +10,7 @@ import (
 
 	"troupe/bench/chaos/application"
 	"troupe/bench/clients/history"
+	"troupe/wire"
 	"troupe/wire/client"
 )
 
@@ -53,11 +54,16 @@ func (a *applicationRun) liveSessions() (live []liveSession, err error) {
 	for _, s := range known {
 		if id := s.ID.String(); slices.Contains(dump.ids, id) {
 			live = append(live, liveSession{Session: s, ephemerals: dump.ephemerals[id]})
-		} else {
+		} else if !a.mayBeLocal(s.ID) {
 			a.monitor.Forget(s.ID)
 		}
 	}
 	return live, nil
+}
+
+// mayBeLocal reports whether a session may be alive although the leader does not know it.
+func (a *applicationRun) mayBeLocal(id wire.SessionID) bool {
+	return slices.Contains(a.options.ExtraConfig, "localSessionsEnabled=true") && a.isConnected(id)
 }
 
 // endSessions takes over each of the command's sessions and closes it, which works with any server of the protocol.

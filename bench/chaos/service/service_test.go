@@ -71,7 +71,7 @@ func (p *player) act(t *testing.T, id wire.SessionID, verb, path string) {
 	}
 	reconnect := []application.SessionChange{application.Resumed, application.Disconnected} // in the harder order
 	changes := map[string][]application.SessionChange{"expires": {application.Expired}, "closes": {application.Closed},
-		"disconnects": {application.Disconnected}, "reconnects": reconnect, "loses": reconnect}
+		"disconnects": {application.Disconnected}, "resumes": {application.Resumed}, "reconnects": reconnect, "loses": reconnect}
 	switch x, isExchange := exchanges[verb]; {
 	case isExchange:
 		x.Session = id
@@ -136,31 +136,45 @@ func TestCompare_Registrations(t *testing.T) {
 		"recreated, then lost":    {"a creates /s/w" + steady + "a deletes /s/w; a creates /s/w; a expires; b opens", "registration /s/w"},
 		"finished worker":         {"a creates /s/w; a watches /c" + steady + "a closes; wait 11; b opens", "doubt /s/w, doubt /c"},
 		"replaced client":         {"a creates /s/w; a watches /c" + steady + "a closes; b opens", "registration /s/w, watch /c"},
+		"taken for expired":       {"a creates /s" + expiry + "a resumes; a creates /s", ""},
+		"recreated at the start":  {"a creates /s/1; a creates /s/2; a deletes /s/2" + expiry + "b opens", "registration /s/1"},
+		"beside brief siblings":   {"a creates /s/1; wait 11; a creates /s/2; a deletes /s/2; baseline; a expires; b opens", "registration /s/1"},
+		"no reply at the start":   {"a loses /s/#1; b creates /s/#2" + expiry + "c opens", "registration /s/#1"},
+		"late traffic":            {"a opens" + expiry + "a creates /s; a owns-only /s; a sees-data /s; b sees-data /s", ""},
 		"idle session":            {"a opens" + steady + "a expires", "doubt"},
 	})
 }
 
 func TestCompare_Watches(t *testing.T) {
 	expectFindings(t, map[string][2]string{
-		"forgotten":            {"a watches /c" + expiry + "b reads /c", "watch /c"},
-		"forgotten, no znode":  {"a awaits /c" + expiry + "b opens", "watch /c"},
-		"forgotten persistent": {"a subscribes /c" + expiry + "b opens", "watch /c"},
-		"forgotten kind":       {"a watches /c; a lists /c" + expiry + "b watches /c", "watch /c"},
-		"forgotten by one":     {"a watches /c; b watches /c" + expiry + "c opens", "watch /c"},
-		"work has moved":       {"a watches /c; b watches /c; a creates /x; b creates /y" + expiry + "b creates /x; c opens", "doubt /c"},
-		"not restored":         {"a watches /c" + steady + "a reconnects", "watch /c"},
-		"restored":             {"a watches /c" + steady + "a reconnects; a restores /c", ""},
-		"random name":          {"a lists /inbox/qwrt" + expiry + "b lists /inbox/zxpl", ""},
-		"another role":         {"a lists /x/y" + expiry + "b watches /z", "doubt /x/y"},
-		"young":                {"a opens; wait 11; a watches /c; baseline; a reconnects", ""},
-		"one event":            {"a watches /c" + steady + "a sees-data /c", "doubt /c"},
-		"series of events":     {"a watches /c; a sees-data /c; a watches /c" + steady + "a sees-data /c", "watch /c"},
-		"members, only once":   {"a creates /s/w; b lists /s" + expiry + "b sees-children /s; c creates /s/w", "watch /s"},
-		"awaited znode":        {"a awaits /c" + expiry + "b persists /c", "doubt /c"},
-		"deleted znode":        {"a watches /c" + expiry + "b deletes /c", "doubt /c"},
-		"removed":              {"a watches /c" + steady + "a removes /c", "doubt /c"},
-		"left by a lock":       {"a awaits /l/#0; a lists /l" + briefLock + "a reconnects", ""},
-		"predecessor":          {"a creates /e/#1; b creates /e/#2; b watches /e/#1" + steady + "b reconnects", "watch /e/#1"},
+		"forgotten":             {"a watches /c" + expiry + "b reads /c", "watch /c"},
+		"forgotten, no znode":   {"a awaits /c" + expiry + "b opens", "watch /c"},
+		"forgotten persistent":  {"a subscribes /c" + expiry + "b opens", "watch /c"},
+		"forgotten kind":        {"a watches /c; a lists /c" + expiry + "b watches /c", "watch /c"},
+		"forgotten by one":      {"a watches /c; b watches /c" + expiry + "c opens", "watch /c"},
+		"work has moved":        {"a watches /c; b watches /c; a creates /x; b creates /y" + expiry + "b creates /x; c opens", "doubt /c"},
+		"not restored":          {"a watches /c" + steady + "a reconnects", "watch /c"},
+		"restored":              {"a watches /c" + steady + "a reconnects; a restores /c", ""},
+		"random name":           {"a lists /inbox/qwrt" + expiry + "b lists /inbox/zxpl", ""},
+		"another role":          {"a lists /x/y" + expiry + "b watches /z", "doubt /x/y"},
+		"young":                 {"a opens; wait 11; a watches /c; baseline; a reconnects", ""},
+		"one event":             {"a watches /c" + steady + "a sees-data /c", "doubt /c"},
+		"series of events":      {"a watches /c; a sees-data /c; a watches /c" + steady + "a sees-data /c", "watch /c"},
+		"members, only once":    {"a creates /s/w; b lists /s" + expiry + "b sees-children /s; c creates /s/w", "watch /s"},
+		"awaited znode":         {"a awaits /c" + expiry + "b persists /c", "doubt /c"},
+		"deleted znode":         {"a watches /c" + expiry + "b deletes /c", "doubt /c"},
+		"one event of children": {"a lists /jobs" + steady + "a sees-children /jobs", "doubt /jobs"},
+		"later series":          {"a watches /c" + steady + "a sees-data /c; a watches /c; a sees-data /c", "watch /c"},
+		"being renewed":         {"a watches /c; a sees-data /c; a watches /c; wait 11; a sees-data /c; baseline", "watch /c"},
+		"just answered":         {"a watches /c; wait 11; a sees-data /c; baseline", ""},
+		"removed, set, lost":    {"a watches /c" + steady + "a removes /c; a watches /c; a reconnects", "watch /c"},
+		"of some sessions":      {"a watches /c; b watches /c; c opens" + steady + "a reconnects", "doubt /c"},
+		"leader, only once":     {"a creates /e; b watches /e" + steady + "b sees-data /e", "watch /e"},
+		"members beside a lock": {"a creates /l/w; a lists /l" + briefLock + "a reconnects", "watch /l"},
+		"lock hides nothing":    {"a watches /c" + briefLock + "a reconnects; a lists /l", "watch /c"},
+		"removed":               {"a watches /c" + steady + "a removes /c", "doubt /c"},
+		"left by a lock":        {"a awaits /l/#0; a lists /l" + briefLock + "a reconnects", ""},
+		"predecessor":           {"a creates /e/#1; b creates /e/#2; b watches /e/#1" + steady + "b reconnects", "watch /e/#1"},
 		"election hides nothing": {"a watches /c; a creates /e/#1; b creates /e/#2; b watches /e/#1" + expiry +
 			"b reconnects; c creates /e/#3; c watches /e/#2", "watch /c"},
 	})
@@ -180,6 +194,10 @@ func TestCompare_Orphans(t *testing.T) {
 		"more work":              {"a creates /t/1" + expiry + "b loses /t/1; b collides /t/1; b creates /t/2", "doubt /t/2"},
 		"stuck lock":             {"a opens" + briefLock + "a loses /l/#3; a creates /l/#4; a reconnects", "orphan /l/#3"},
 		"failed release":         {"a opens" + briefLock + "a creates /l/#3; a reconnects", "orphan /l/#3"},
+		"lock with timeouts":     {"a opens" + briefLock + "a loses /l/#3; a watches /l/#3; a creates /l/#4; a deletes /l/#4", "orphan /l/#3"},
+		"growing":                {"a creates /t/#1; wait 11; a creates /t/#2; baseline; a loses /t/#3; a creates /t/#4", ""},
+		"new work":               {"a opens" + steady + "a loses /t/1; a creates /t/2", "doubt /t/1, doubt /t/2"},
+		"new contenders":         {"a opens" + steady + "a creates /t/#1; a reconnects; a creates /t/#2", "doubt /t/#1, doubt /t/#2"},
 		"long job":               {"a opens" + briefLock + "a creates /l/#3; a reconnects; a creates /l/#4; a deletes /l/#4", ""},
 	})
 }
@@ -233,5 +251,14 @@ func TestRecovery_EndsWhenAllIsBackOrAFailureHasLasted(t *testing.T) {
 				t.Errorf("%s: the failures are %v, want %d", name, found, c.failures)
 			}
 		}
+	}
+}
+
+func TestReconcile_KeepsWhatIsNewerThanTheList(t *testing.T) {
+	p := play(t, "a creates /old; wait 2; a deletes /old; a creates /new")
+	p.Reconcile(map[string]wire.SessionID{"/old": 'a'}, time.Second)
+	p.play(t, "wait 11")
+	if got := p.TakeBaseline().Ephemerals; !slices.Equal(got, []string{"/new"}) {
+		t.Errorf("the service holds %q, want /new", got)
 	}
 }

@@ -71,7 +71,7 @@ func (t *Tracker) OnSession(id wire.SessionID, change application.SessionChange)
 	defer t.mu.Unlock()
 	now := t.now()
 	switch s := t.sessions[id]; {
-	case change == application.Opened:
+	case change == application.Opened, change == application.Resumed && s == nil: // a local session may be taken for expired
 		t.sessions[id] = &session{openedAt: now, connectedAt: now, connections: 1, watches: make(map[watchKey]*watch)}
 		t.startup.observe("sessions", len(t.sessions), now)
 		t.baseline.onOpened(now)

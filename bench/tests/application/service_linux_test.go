@@ -26,11 +26,13 @@ func TestService_VerdictNamesWhatItHasLost(t *testing.T) {
 	servertest.RequireDependency(t, library.CheckInstalled(library.Kazoo))
 	file, err := filepath.Abs("testdata/service.py")
 	require.NoError(t, err)
+	const localSessions = "--config localSessionsEnabled=true,localSessionsUpgradingEnabled=true " // the leader does not list them
 	for bug, c := range map[string]struct{ flags, verdict, check string }{
 		"registration": {"--grace 10s --faults expire-session", serviceFailed + `ephemeral znode /workers/\S+ has not come back`, "app-registers  VIOLATED"},
 		"watch":        {"--grace 10s --faults expire-session", serviceFailed + "watch on /config has not come back", "app-watches  VIOLATED"},
 		"orphan":       {"--grace 10s --faults lose-replies", serviceFailed + `ephemeral znode /election/n-\d+ is orphaned`, "app-no-orphan  VIOLATED"},
-		"none":         {"--grace 1h --faults expire-session", servicePassed, "app-registers  holds\n.*app-watches  holds\n.*app-no-orphan  holds"},
+		"none": {localSessions + "--grace 1h --faults expire-session",
+			servicePassed, "app-registers  holds\n.*app-watches  holds\n.*app-no-orphan  holds"},
 	} {
 		for seed := 1; seed <= max(1, *seeds); seed++ {
 			flags := fmt.Sprint("--seed ", seed)
