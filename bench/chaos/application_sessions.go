@@ -44,7 +44,7 @@ func (a *applicationRun) liveSessions() (live []liveSession, err error) {
 	err = RetryUntil(ctx, func() error {
 		leader, err := a.ensemble.Leader(ctx)
 		if err == nil {
-			dump, err = dumpSessions(ctx, a.ensemble.Addr(leader))
+			dump, err = dumpExpecting(ctx, a.ensemble.Addr(leader), known)
 		}
 		return err
 	})
@@ -52,7 +52,7 @@ func (a *applicationRun) liveSessions() (live []liveSession, err error) {
 		return nil, fmt.Errorf("list the sessions: %w", err)
 	}
 	for _, s := range known {
-		if id := s.ID.String(); slices.Contains(dump.ids, id) {
+		if id := s.ID.String(); dump.has(id) {
 			live = append(live, liveSession{Session: s, ephemerals: dump.ephemerals[id]})
 		} else if !a.mayBeLocal(s.ID) {
 			a.monitor.Forget(s.ID)

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"troupe/bench/chaos/application"
 	"troupe/wire/probe"
 )
 
@@ -38,4 +39,21 @@ func dumpSessions(ctx context.Context, addr string) (sessionDump, error) {
 		dump.ephemerals[list[1]] = strings.Split(list[2], "\n\t")[1:]
 	}
 	return dump, nil
+}
+
+func (d sessionDump) has(id string) bool {
+	return slices.Contains(d.ids, id) || len(d.ephemerals[id]) > 0
+}
+
+// dumpExpecting asks again if a session is missing. ZooKeeper's leader lists the sessions by their time of expiry, and can
+// skip one that is renewed meanwhile.
+func dumpExpecting(ctx context.Context, addr string, sessions []application.Session) (sessionDump, error) {
+	first, err := dumpSessions(ctx, addr)
+	if err != nil || !slices.ContainsFunc(sessions, func(s application.Session) bool { return !first.has(s.ID.String()) }) {
+		return first, err
+	}
+	second, err := dumpSessions(ctx, addr)
+	first.ids = union(first.ids, second.ids...)
+	slices.Sort(first.ids)
+	return first, err
 }
