@@ -116,10 +116,18 @@ func internalAccess(f *ast.File, makesRawSyscalls bool) (how string) {
 	return how
 }
 
-// TestArch_NoTypeAliases ensures that a search for a message's name finds all its uses.
+// TestArch_NoTypeAliases ensures that a search for a message's name finds all its uses. Package serverlist keeps
+// released names for other programs, so Troupe itself must not import it.
 func TestArch_NoTypeAliases(t *testing.T) {
 	t.Parallel()
+	const releasedNames = "troupe/actors/config/serverlist"
 	ours(module(t), func(p *pkg) {
+		if slices.Contains(p.Imports, releasedNames) {
+			t.Errorf("%s must import troupe/cluster/membership instead of %s", p.ImportPath, releasedNames)
+		}
+		if p.ImportPath == releasedNames {
+			return
+		}
 		for _, f := range parse(t, p) {
 			ast.Inspect(f, func(n ast.Node) bool {
 				if s, ok := n.(*ast.TypeSpec); ok && s.Assign.IsValid() {

@@ -29,8 +29,8 @@ type Server struct {
 	Membership   atomic.Pointer[membership.View] // nil until a member has loaded its membership
 	Addresses    atomic.Pointer[MemberAddresses] // likewise
 	Replacements Replacements
-	// GotQuorumRules is true once a leader has set the quorum rules of a static membership in this process.
-	GotQuorumRules atomic.Bool
+	// KeepsQuorumRules is true once trustEmptyServers can no longer override the stored quorum rules in this process.
+	KeepsQuorumRules atomic.Bool
 
 	peerDetails    sync.Map // wire.ServerID -> peermsg.ServerDetails
 	roleState      atomic.Pointer[roleState]
@@ -92,4 +92,6 @@ type MemberAddresses interface {
 	View() membership.View
 	// RequestFailures describes the linked peers at whose addresses requests keep failing.
 	RequestFailures() []string
+	// TrustingServers returns those of this server and its linked peers that have trustEmptyServers set.
+	TrustingServers() []wire.ServerID
 }

@@ -36,12 +36,13 @@ func (n *node) startServing() {
 			n.clients.OwnLocalSessions(n.localSessions, n.now())
 		}
 		n.serving = true
-		n.disk.lastMembers = n.view.Membership
+		n.storeMembers()
 		n.w.checkSameTree(n)
 		if n.w.operatorState != nil {
 			n.trustsEmptyServers = false // trustEmptyServers applies to one start only
 			n.w.restoring = slices.DeleteFunc(n.w.restoring, func(o *node) bool { return o == n })
 		}
+		n.recordTrust()
 		n.trackPendingLeave()
 		for _, c := range n.conns {
 			c.leaderFound(term)

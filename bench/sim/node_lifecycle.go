@@ -50,7 +50,7 @@ func (n *node) StartElection(f lifecycle.StartElection) {
 	n.tracef("starts an election: %+v, ineligible %v, slow %v", p.LogPosition(), f.Ineligible, f.Slow)
 	n.lastElectionID = f.ElectionID
 	n.stepElector(election.StartElection{Config: p.LatestConfig(), LogPosition: n.w.o.PlantedBug.logPosition(&p), Ineligible: f.Ineligible,
-		UnverifiedImport: p.UnverifiedImport, HasServed: f.HasServed, WasEmptied: f.WasEmptied, Slow: f.Slow && n.w.o.PlantedBug != ElectSlowVoters})
+		UnverifiedImport: p.UnverifiedImport, HasServed: f.HasServed, WasEmptied: f.WasEmptied, HasStandaloneData: p.HasStandaloneData(), Slow: f.Slow && n.w.o.PlantedBug != ElectSlowVoters})
 }
 
 // ReloadDiskState implements lifecycle.Host.
@@ -136,7 +136,7 @@ func (n *node) startRole(who wire.ServerID, joiners []lifecycle.PendingLearner) 
 	if who == n.id {
 		n.tracef("leads")
 		n.leader = zab.NewLeader(zab.Options{Self: n.id, ReconfigEnabled: n.canReconfigure(),
-			MembershipChanged: n.w.operatorState != nil && n.disk.ensemble != "" || n.w.o.Scenario.editsFiles(), ClusterVersion: n.maxVersion,
+			MembershipChanged: n.w.operatorState != nil && n.disk.ensemble != "" || n.w.o.Scenario.editsFiles() && !n.standalone, ClusterVersion: n.maxVersion,
 			ClusterID: n.ensembleName(), TenureID: n.w.rnd.Uint64(),
 			InitTimeout: initTimeout, QuorumTimeout: time.Second, SyncTimeout: p.syncTimeout,
 			WindowBytes: p.windowBytes, CacheBytes: p.keepBytes, RolloverCounter: p.lastCounter, CommitDelayMinWriters: p.commitDelayMinWriters}, n.position())

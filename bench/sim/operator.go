@@ -186,13 +186,13 @@ func (w *world) makeMistakes(rest []OperatorError) {
 // mayLink reports whether two servers can connect. Each dials the address that its configuration has for the other's
 // id. A server that accepts unlisted peers dials the address in the peer's Hello instead.
 func (w *world) mayLink(a, b *node) bool {
-	if w.operatorState == nil {
+	if w.operatorState == nil && !w.params.linksFollowViews {
 		return true
 	}
 	if !a.isRunningMember() || !b.isRunningMember() || a.id == b.id || a.streams[b.id] != nil || b.streams[a.id] != nil {
 		return false
 	}
-	if w.shared.clone != nil && w.dial(a, b.address()) != b {
+	if w.operatorState != nil && w.shared.clone != nil && w.dial(a, b.address()) != b {
 		return false
 	}
 	listsB, reachesB := a.routeTo(b)

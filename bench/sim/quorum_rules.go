@@ -11,7 +11,7 @@ import (
 
 // editsFiles reports whether the scenario changes the membership by a rolling edit of the configuration files.
 func (s Scenario) editsFiles() bool {
-	return s == ChangedQuorumWeights || s == Resizing || s == ResizeRunbook
+	return s == ChangedQuorumWeights || s.addsMachines()
 }
 
 // quorumsIntersect reports whether two servers' quorum rules are compatible, so that the servers may connect.

@@ -9,7 +9,7 @@ import (
 )
 
 // addsMachines reports whether the servers beyond the first voters start only once a file lists them.
-func (s Scenario) addsMachines() bool { return s == Resizing || s == ResizeRunbook }
+func (s Scenario) addsMachines() bool { return s == Resizing || s.followsRunbook() }
 
 // listOnlyVoters gives all servers a first file without observers.
 func (w *world) listOnlyVoters() {
@@ -25,6 +25,9 @@ func (w *world) listOnlyVoters() {
 func (w *world) planResizes() {
 	w.listOnlyVoters()
 	first := w.current
+	if w.o.Seed%4 == 2 {
+		w.at(w.params.faultsFrom, w.forgetTrust)
+	}
 	edits := 1 + w.rnd.IntN(4)
 	period := (w.params.faultsUntil - w.params.faultsFrom) / time.Duration(edits)
 	for i := range edits {

@@ -29,3 +29,11 @@ func TestSim_ZooKeepersRuleElectsTwoLeaders(t *testing.T) {
 	}
 	t.Error("no seed has two leaders")
 }
+
+func TestSim_CopiedDisksDialNoOriginal(t *testing.T) { runScenario(t, CopiedDisks, 8) }
+
+func TestSim_ForgottenTrustLeavesAnEditSafe(t *testing.T) { runScenario(t, ForgottenTrust, 30) }
+
+func TestSim_RemovedServersLoseTheirLinks(t *testing.T) { runScenario(t, RemovedServersRun, 20) }
+
+func TestSim_StandaloneServerGrowsByAnEdit(t *testing.T) { runScenario(t, StandaloneGrows, 60) }

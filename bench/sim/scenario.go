@@ -57,6 +57,10 @@ const (
 	Resizing                            // the server.N lines are edited several times, in any order, and some edits are abandoned
 	ResizeRunbook                       // an operator follows a runbook for resizing, and nothing else fails
 	SlowVoters                          // a minority of three, five or seven voters have slow ports or disks
+	CopiedDisks                         // a test system starts from copies of the disks
+	ForgottenTrust                      // the ensemble grows by an edit, although trustEmptyServers is still set
+	RemovedServersRun                   // an edit removes servers that know the quorum secret, and they keep running
+	StandaloneGrows                     // a standalone server grows into an ensemble by an edit
 )
 
 // configure sets the parameters that the scenario needs.
@@ -116,6 +120,8 @@ func (s Scenario) configure(w *world, voters, observers *int) {
 		*voters = w.runbook().voters
 		*observers = w.runbook().machines - *voters
 		w.params.crashOdds = 0
+	case CopiedDisks, ForgottenTrust, RemovedServersRun, StandaloneGrows:
+		w.configureEdit(voters, observers)
 	case OneVoter, OneVoterPaused:
 		*voters, *observers = 1, 1
 	case SelfManagedScaling:
@@ -236,6 +242,14 @@ func (s Scenario) planAccident(w *world) {
 		w.planResizes()
 	case ResizeRunbook:
 		w.planRunbook()
+	case CopiedDisks:
+		w.planCopiedDisks()
+	case ForgottenTrust:
+		w.planForgottenTrust()
+	case RemovedServersRun:
+		w.planRemovedServersRun()
+	case StandaloneGrows:
+		w.planStandaloneGrows()
 	case ReconnectingClients:
 		w.injectIntoLeader(fault{"desertion", 1200 * time.Millisecond, time.Second, abandonPendingWrite})
 	case CorruptFollower, CorruptLeader:

@@ -119,6 +119,7 @@ type params struct {
 	thinkTime                     time.Duration // average time between a client's actions
 	bypassFails                   bool          // urgent messages wait behind a link's backlog
 	reconfigEnabled               bool          // clients send reconfig while the files are edited
+	linksFollowViews              bool          // servers link only to those that they list or admit; otherwise to all
 	hasQuorumSecret               bool
 	trimsLogs                     bool          // logs are trimmed now and then
 	sendsKeeperOps                bool          // clients also send the requests of ClickHouse Keeper
@@ -307,7 +308,7 @@ func (w *world) build() {
 		return
 	}
 	w.o.Scenario.prepare(w)
-	if w.o.Scenario == ResizeRunbook { // the runbook is the only fault, and ends the run
+	if w.o.Scenario.followsRunbook() { // the runbook is the only fault, and ends the run
 		return
 	}
 	w.planFaults()

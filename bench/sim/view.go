@@ -24,13 +24,15 @@ func (n *node) fileLines() membership.Membership {
 // loadView computes the view with which the server starts. The membership in its tree, if there is one, overrides it.
 func (n *node) loadView() {
 	n.startedWith = n.file
-	n.admission = &membership.Admission{ReconfigEnabled: n.canReconfigure(), PeersKnowSecret: n.w.params.hasQuorumSecret}
+	n.admission = &membership.Admission{ReconfigEnabled: n.canReconfigure(), PeersKnowSecret: n.w.params.hasQuorumSecret, Former: n.disk.lastMembers}
 	if n.standalone {
 		n.view = membership.View{Quorum: singleServerConfig(n.id)}
 		return
 	}
 	start := membership.Start{Facts: membership.Facts{Self: n.id, SelfManaged: n.selfManaged, File: n.fileLines()},
-		Rules: n.w.o.PlantedBug.alterFormerRules(n.disk.quorumRules), Last: n.disk.lastMembers, OverrideRules: n.trustsEmptyServers}
+		Rules: n.w.o.PlantedBug.alterFormerRules(n.disk.quorumRules), Last: n.disk.lastMembers,
+		TrustEmptyServers: n.trustsEmptyServers, OverrideAllowed: n.disk.overrideAllowed}
+	n.recordTrust()
 	var err error
 	if n.view, err = start.View(); err != nil {
 		n.w.fail(NoPanicOrDecodeError, "%v: cannot parse the stored quorum rules: %v", n, err)
@@ -43,9 +45,20 @@ func (n *node) loadView() {
 // applyRules puts quorum rules in effect, with the addresses that are known by now.
 func (n *node) applyRules(c quorum.Config) {
 	n.view = membership.NewView(n.view.Facts, c, n.peerFiles(), n.view)
-	if n.serving {
+	n.admission.OnViewChanged(n.view)
+	n.storeMembers()
+}
+
+// storeMembers records the members of a server that serves.
+func (n *node) storeMembers() {
+	if n.serving && n.view.IsComplete() {
 		n.disk.lastMembers = n.view.Membership
 	}
+}
+
+// recordTrust stores whether trustEmptyServers may override the stored rules.
+func (n *node) recordTrust() {
+	n.disk.overrideAllowed = membership.AllowsOverride(n.disk.overrideAllowed, n.trustsEmptyServers, n.serving)
 }
 
 // peerFiles returns the files of the linked peers.

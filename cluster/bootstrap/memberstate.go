@@ -16,6 +16,7 @@ type MemberState struct {
 	Config, InitialCluster           string
 	EnsembleExists, Leaving, HasLeft bool
 	AbsentVoters                     string
+	OverrideAllowed                  bool
 	FormerSize                       int
 }
 

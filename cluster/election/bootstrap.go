@@ -20,6 +20,7 @@ const maxWaitPeriods = 10
 type bootstrapState struct {
 	hasServed         bool                              // this server has served clients since its process started
 	wasEmptied        bool                              // a repair has discarded this server's data
+	hasStandaloneData bool                              // see StartElection
 	sawOtherVoters    bool                              // see PeerConnected.HasOtherVoters
 	lastProbes        map[wire.ServerID]PeerProbeResult // latest probe of each server; cleared when it connects
 	waitTimerID       uint64                            // id of the running timer for absent voters; 0 if there is none
@@ -38,6 +39,17 @@ func (e *Elector) mayBootstrap(out []Effect) (bool, []Effect) {
 	if !e.wouldBootstrap(candidate) {
 		return true, out
 	}
+	return e.awaitVoters(candidate, out)
+}
+
+// growsFromStandalone reports whether a former standalone server has the votes of a quorum, if those of empty servers
+// count. That bootstraps an ensemble too, so it waits for the other voters as an empty candidate does.
+func (e *Elector) growsFromStandalone() bool {
+	return e.hasStandaloneData && e.ownNotification.Leader == e.self && e.quorum.IsQuorum(e.agreeingServers())
+}
+
+// awaitVoters reports whether each voter has said that it has no other data than the candidate, or has been waited for.
+func (e *Elector) awaitVoters(candidate peermsg.LogPosition, out []Effect) (bool, []Effect) {
 	enough := 0
 	for _, id := range e.config.AllVoters() {
 		n, up := e.peers[id]

@@ -44,6 +44,7 @@ type (
 		Config                                              quorum.Config
 		Ineligible, UnverifiedImport, HasServed, WasEmptied bool
 		Slow                                                bool // the server leads only if no other one can
+		HasStandaloneData                                   bool // see the method of zab.Position
 	}
 	// PeerProbeResult reports what is known about a server that sends no notifications. Listening means that its quorum
 	// port accepts connections, so it may be loading its data. HasData means that its Hello or its client port revealed
@@ -179,6 +180,7 @@ func (e *Elector) Step(ev Event, out []Effect) []Effect {
 		e.finalizeExpired = false
 		e.hasServed = ev.HasServed
 		e.wasEmptied = ev.WasEmptied
+		e.hasStandaloneData = ev.HasStandaloneData
 	case PeerProbeResult:
 		e.onProbeResult(ev)
 	case PositionChanged:
@@ -266,6 +268,8 @@ func (e *Elector) chooseVote(out []Effect) (wire.ServerID, []Effect) {
 	ready := e.ownNotification.Leader != wire.Nobody && e.quorumAgrees() && !e.awaitsListedVoters()
 	if ready {
 		ready, out = e.mayBootstrap(out)
+	} else if e.growsFromStandalone() {
+		ready, out = e.awaitVoters(peermsg.LogPosition{}, out)
 	}
 	if !ready {
 		e.finalizeStarted = false
@@ -441,11 +445,16 @@ func (e *Elector) awaitsListedVoters() bool {
 	if e.config.Static == nil || !e.config.IsSoleQuorum(e.self) {
 		return false
 	}
+	return !e.config.Static.File.Quorum().IsQuorum(e.agreeingServers())
+}
+
+// agreeingServers returns the servers that vote as this one does, whether their logs are intact or not.
+func (e *Elector) agreeingServers() map[wire.ServerID]bool {
 	votes := map[wire.ServerID]bool{e.self: true}
 	for id := range e.peers {
 		votes[id] = e.votesForSameCandidate(id)
 	}
-	return !e.config.Static.File.Quorum().IsQuorum(votes)
+	return votes
 }
 
 // isUnanimous reports whether all reachable voters vote as this server does.

@@ -1,15 +1,20 @@
 package membership
 
-import "slices"
+import (
+	"slices"
+
+	"troupe/wire"
+)
 
 // Start is what a starting server has read from its file and its disk.
 type Start struct {
 	Facts
-	Rules   []string     // the stored quorum rules
-	Last    Membership   // the members when the server last served
-	Pending []Membership // the memberships before and after each logged change that may not be committed
-	// OverrideRules is true if the operator has the file's rule replace the stored ones at once.
-	OverrideRules bool
+	Rules             []string      // the stored quorum rules
+	Last              Membership    // the members when the server last served
+	Pending           []Membership  // the memberships before and after each logged change that may not be committed
+	LastSelf          wire.ServerID // this server's id in Last
+	TrustEmptyServers bool
+	OverrideAllowed   bool // the stored result of AllowsOverride
 }
 
 // View returns the view with which the server starts.
@@ -25,12 +30,29 @@ func (s Start) View() (View, error) {
 	if err != nil {
 		return View{}, err
 	}
-	return NewView(s.Facts, rules, nil, View{Membership: s.Last}), nil
+	var previous View
+	if s.namesFormerPeer() {
+		previous.Membership = s.Last
+	}
+	return NewView(s.Facts, rules, nil, previous), nil
 }
+
+// AllowsOverride returns whether trustEmptyServers may override the stored rules at the next start. Only a key that was
+// set for the present outage may. So a server allows it while it runs without the key, and no longer once it has had a
+// quorum with the key in its file. Data of an earlier release do not allow it, since their key may have been forgotten.
+func AllowsOverride(allowed, keyIsSet, hasQuorum bool) bool {
+	if !keyIsSet {
+		return true
+	}
+	return allowed && !hasQuorum
+}
+
+// OverridesRules reports whether the file's rule replaces the stored ones at once.
+func (s Start) OverridesRules() bool { return s.TrustEmptyServers && s.OverrideAllowed }
 
 // rulesThatCount returns the stored rules, or none if they have been superseded.
 func (s Start) rulesThatCount() []string {
-	isOverridden := s.OverrideRules && !slices.Equal(s.Rules, s.File.QuorumConfig().Rules())
+	isOverridden := s.OverridesRules() && !slices.Equal(s.Rules, s.File.QuorumConfig().Rules())
 	if s.SelfManaged || s.Version != 0 || isOverridden {
 		return nil
 	}

@@ -143,6 +143,11 @@ func (v View) lineInMembersFiles(id wire.ServerID) (line Server, found bool) {
 	return line, found
 }
 
+// IsComplete reports whether the view has the lines of this server and of all voters.
+func (v View) IsComplete() bool {
+	return v.Lists(v.Self) && !slices.ContainsFunc(v.Quorum.AllVoters(), func(id wire.ServerID) bool { return !v.Lists(id) })
+}
+
 // FollowsFiles reports whether an edit of the server.N lines changes the membership.
 func (v View) FollowsFiles() bool { return v.Source == FromFile || v.Source == FromStoredRules }
 

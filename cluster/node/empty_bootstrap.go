@@ -74,3 +74,11 @@ func (m *Machine) reportUnreachable() []Effect {
 	m.unreachableAtBootstrap = nil
 	return []Effect{ReportAbsentVoters{unreachableAtBootstrap}}
 }
+
+// growsFromStandalone reports whether the only data that this server knows of are those of a former standalone server.
+func (m *Machine) growsFromStandalone(p *zab.Position) bool {
+	if p.LastZxid == 0 {
+		return len(m.peerClusters) == 1 && m.peerClusters[""]
+	}
+	return len(m.peerClusters) == 0 && p.HasStandaloneData()
+}

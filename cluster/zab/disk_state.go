@@ -66,3 +66,12 @@ func (p *Position) Load(d DiskState) {
 	p.UnverifiedImport = d.UnverifiedImport
 	p.LostLog = !d.LogIntact && !HasEpochButEmptyLog(d.CurrentEpoch, d.LastZxid) && !d.TrustEmptyServers
 }
+
+// HasStandaloneData reports whether the server has written all its records alone, and its file now lists an ensemble.
+func (p *Position) HasStandaloneData() bool {
+	if p.Config.Static == nil || p.Config.HasStoredRules() || p.ClusterID != "" {
+		return false
+	}
+	isLeadersSnapshot := p.AcceptedEpoch != 0 && len(p.History) == 0 // that has no cluster id either
+	return p.LogIntact && p.LastZxid != 0 && !isLeadersSnapshot
+}

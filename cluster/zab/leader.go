@@ -292,9 +292,12 @@ func (l *Leader) onReceived(e Received, out []Effect) []Effect {
 
 func (l *Leader) onTick(now time.Duration, out []Effect) []Effect {
 	l.now = max(l.now, now)
-	if l.phase == awaitingQuorum && l.now-l.lastProgress > l.o.QuorumTimeout && l.resizer.relaxQuorum() {
-		l.lastProgress = l.now
-		out = l.discovery.proposeEpochIfQuorum(out)
+	if l.phase == awaitingQuorum && l.now-l.lastProgress > l.o.QuorumTimeout {
+		var lowered bool
+		if lowered, out = l.resizer.lowerQuorum(out); lowered {
+			l.lastProgress = l.now
+			out = l.discovery.proposeEpochIfQuorum(out)
+		}
 	}
 	out = l.stepDownIfDue(out)
 	if l.phase == ended {

@@ -182,8 +182,31 @@ func (r *resizer) begin(step resizeStep, rules []string, out []Effect) []Effect 
 	return r.pipeline.advanceCommit(r.readIndex.continueRound(r.rollover.finishIfQuorum(out)))
 }
 
-// relaxQuorum is the last resort of a leader that has gathered no quorum. If its file lowers the quorum safely, and the
-// servers with the same lines are such a quorum, it counts by the file from now on, and reports true.
+// lowerQuorum is the last resort of a leader that has gathered no quorum. It reports whether a smaller one will do.
+func (r *resizer) lowerQuorum(out []Effect) (bool, []Effect) {
+	if !r.growsFromStandalone() {
+		return r.relaxQuorum(), out
+	}
+	// The rule is stored before the cluster id, after which a restart could no longer tell that the data were standalone.
+	r.countBy(quorum.Config{Voters: []wire.ServerID{r.o.Self}}.Rules())
+	return true, r.publish(out)
+}
+
+// growsFromStandalone reports whether a former standalone server has been joined by a quorum of empty servers, and by no
+// other. They cannot have lost any of its records. So it stays the sole voter, until an ordinary change adds them.
+func (r *resizer) growsFromStandalone() bool {
+	joined := map[wire.ServerID]bool{r.o.Self: true}
+	for id, n := range r.learners {
+		if n.info.LastZxid != 0 || !n.info.Listed.SharesRules {
+			return false
+		}
+		joined[id] = true
+	}
+	return r.pos.HasStandaloneData() && r.quorum.IsQuorum(joined)
+}
+
+// relaxQuorum makes the leader count by its file, and reports true, if the file lowers the quorum safely, and the servers
+// with the same lines are such a quorum.
 func (r *resizer) relaxQuorum() bool {
 	if !r.config.FileRelaxesQuorum() {
 		return false

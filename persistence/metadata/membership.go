@@ -22,6 +22,8 @@ type Membership struct {
 	// AbsentVoters has the ids, separated by spaces, of the voters that were unreachable when a static ensemble
 	// bootstrapped, and have not connected since.
 	AbsentVoters string `json:"Absent,omitempty"`
+	// OverrideAllowed lets trustEmptyServers override the stored quorum rules: see membership.AllowsOverride.
+	OverrideAllowed bool `json:"OverrideAllowed,omitempty"`
 	// FormerSize is the number of members of the ensemble that this server had left, or was leaving, when it was restored.
 	FormerSize int `json:"FormerSize,omitempty"`
 }

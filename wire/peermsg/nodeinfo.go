@@ -49,6 +49,9 @@ type NodeInfo struct {
 	// address and the cause.
 	DialFailure string `json:"DialFailure,omitempty"`
 
+	// TrustsEmptyServers is set in the response to a query if the callee's configuration has that key.
+	TrustsEmptyServers bool `json:"TrustsEmptyServers,omitempty"`
+
 	// Observers is set in a leader's response to an observer's query, since observers have no links to each other.
 	Observers map[wire.ServerID]ServerDetails `json:"Observers,omitempty"`
 

@@ -36,6 +36,9 @@ func (f *ServerInfo) Health(tree *responder.TreeStats) health.Report {
 	r.Warnings = append(r.Warnings, f.credentialWarnings()...)
 	if addresses := f.State.Addresses.Load(); addresses != nil {
 		r.Warnings = append(r.Warnings, (*addresses).RequestFailures()...)
+		r.AddTrustingServers((*addresses).TrustingServers())
+	} else if f.Config.TrustEmpty {
+		r.AddTrustingServers([]wire.ServerID{v.Self})
 	}
 	if full := memory.UsedPercent(); full >= memory.WarnPercent {
 		r.Warnings = append(r.Warnings, reason.MemoryPressure.Format(full))

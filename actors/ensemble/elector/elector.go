@@ -31,14 +31,15 @@ type (
 	}
 	// StartElection begins an election; answered by Elected.
 	StartElection struct {
-		ElectionID       uint64 // identifies the election; echoed in Elected
-		LogPosition      peermsg.LogPosition
-		Config           quorum.Config
-		Ineligible       bool // this server must not lead
-		Slow             bool // this server leads only if no other one can
-		UnverifiedImport bool // this server's imported tree may differ from that of another server with the same zxid
-		HasServed        bool // this server has served clients since its process began
-		WasEmptied       bool // a repair has discarded this server's data
+		ElectionID        uint64 // identifies the election; echoed in Elected
+		LogPosition       peermsg.LogPosition
+		Config            quorum.Config
+		Ineligible        bool // this server must not lead
+		Slow              bool // this server leads only if no other one can
+		UnverifiedImport  bool // this server's imported tree may differ from that of another server with the same zxid
+		HasServed         bool // this server has served clients since its process began
+		HasStandaloneData bool // see the method of zab.Position
+		WasEmptied        bool // a repair has discarded this server's data
 	}
 	// PeerProbeResult carries the result of probing a server from which no election notifications arrive.
 	PeerProbeResult struct{ election.PeerProbeResult }
@@ -95,7 +96,7 @@ func (e *Elector) Receive(c actor.Context) {
 	case *StartElection:
 		e.electionID = m.ElectionID
 		e.step(c, election.StartElection{LogPosition: m.LogPosition, Config: m.Config, Ineligible: m.Ineligible, UnverifiedImport: m.UnverifiedImport,
-			HasServed: m.HasServed, WasEmptied: m.WasEmptied, Slow: m.Slow})
+			HasServed: m.HasServed, WasEmptied: m.WasEmptied, HasStandaloneData: m.HasStandaloneData, Slow: m.Slow})
 	case *PeerProbeResult:
 		e.step(c, m.PeerProbeResult)
 	case *ConfigChanged:

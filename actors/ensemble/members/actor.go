@@ -45,6 +45,8 @@ type (
 	membershipChanged struct{}
 	// linesChanged has the lines that the configuration file has now.
 	linesChanged struct{ lines membership.Membership }
+	// trustChecked says that trustIsSet is up to date.
+	trustChecked struct{}
 	// duplicateDetected says that another process has this server's id.
 	duplicateDetected struct{}
 	// settingsCompared lists the shared settings in which a peer differs from this server.
@@ -71,6 +73,7 @@ type membersActor struct {
 
 	state             publishedState
 	servingSince      time.Time                // when the current or last role started to serve
+	overrideAllowed   bool                     // as in the membership file
 	initialRuleStored bool                     // see storeInitialRule
 	absentVoters      []wire.ServerID          // voters that were unreachable at bootstrap, and have not connected since
 	loggedDifferences map[wire.ServerID]string // per server: the differences in settings that were last logged
@@ -86,6 +89,7 @@ func (e *Ensemble) Spawn(c actor.Context, busy *sync.WaitGroup, cutoverZxid wire
 	}
 	e.diskUsers = busy
 	a := &membersActor{Ensemble: e, loggedDifferences: make(map[wire.ServerID]string)}
+	a.overrideAllowed = e.stored.OverrideAllowed
 	a.hints = make(map[wire.ServerID]addressHint)
 	a.ctx, a.cancel = context.WithCancel(context.Background())
 	// Set the warnings now, because a link that comes up clears them.
@@ -116,6 +120,9 @@ func (a *membersActor) Receive(c actor.Context) {
 		a.observeMembership()
 		a.storeDynamicConfig()
 		a.startLocating(c)
+		go a.watchTrust(a.ctx, func() { a.send(&trustChecked{}) })
+	case *trustChecked:
+		a.recordTrust()
 	case *membershipChanged:
 		a.observeMembership()
 		a.storeDynamicConfig()
@@ -127,6 +134,7 @@ func (a *membersActor) Receive(c actor.Context) {
 	case *RoleServing:
 		a.onRoleServing(c)
 		a.updateBaseline()
+		a.recordTrust()
 	case *checkRemoval:
 		a.onCheckRemoval(c, m)
 	case *Request:

@@ -101,6 +101,9 @@ func (b *addressBook) SetNonMemberAddress(id wire.ServerID, address string) {
 // UnreachableReason implements peer.Ensemble.
 func (b *addressBook) UnreachableReason(id wire.ServerID) string {
 	active := b.view.active.Load()
+	if active.Quorum.IsVoter(id) && !active.Lists(id) {
+		return reason.PeerUnreachable.Format(id, "this server does not dial it, because no server.N line here or on a linked member has its address")
+	}
 	why := b.o.Network.LastError(id)
 	if s, _ := active.Server(id); why != "" && active.Source == membership.FromLog && active.IsUnreachableWildcard(s) {
 		return reason.PeerUnreachable.Format(id, fmt.Sprintf("the stored membership lists it at the wildcard %s; "+

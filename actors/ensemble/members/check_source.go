@@ -7,6 +7,7 @@ import (
 
 	"troupe/actors/config"
 	"troupe/actors/ensemble/recovery"
+	"troupe/actors/ensemble/resolver"
 	"troupe/cluster/health"
 	"troupe/cluster/membership"
 	"troupe/persistence/metadata"
@@ -17,6 +18,7 @@ type SourceReport struct {
 	Source   health.MembershipSource // "" if the data do not tell
 	InEffect string                  // the voters, if a reconfiguration has set them
 	Warnings []string
+	Refusal  error // why a server would not start
 }
 
 // CheckSource compares the file of an ensemble's member with its verified data.
@@ -45,6 +47,13 @@ func CheckSource(cfg *config.Config, data recovery.VerifyResult) (r SourceReport
 	if f.Baseline, err = baselineAtStart(f, cfg.DataDir, nil); err != nil {
 		return r, err
 	}
+	start := membership.Start{Facts: f}
+	if start.Last, start.LastSelf, err = LastMembership(cfg); err != nil {
+		return r, err
+	}
+	names := resolver.New(resolver.Options{NameServer: cfg.Gather.DNS})
+	defer names.Close()
+	r.Refusal = checkLoggedMachines(start, names)
 	if changed := f.Baseline.DescribeChangedIDs(f.Self, f.File); changed != "" {
 		r.Warnings = append(r.Warnings, changed)
 	}

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"troupe/actors/config"
+	"troupe/actors/ensemble/recovery"
 	"troupe/cluster/membership"
 	"troupe/cluster/quorum"
 	"troupe/persistence/metadata"
@@ -105,7 +106,7 @@ func DiffStoredMembership(cfg *config.Config) ([]MembershipDiff, error) {
 // CheckEditedVoters returns a warning if the file leaves out so many of the voters in effect that the rest cannot agree
 // to the change. Otherwise it returns "".
 func CheckEditedVoters(cfg *config.Config) string {
-	if !cfg.Ensemble() || cfg.Gather.Enabled() || cfg.TrustEmpty {
+	if !cfg.Ensemble() || cfg.Gather.Enabled() || recovery.OverridesRules(cfg) {
 		return ""
 	}
 	rules, _ := metadata.QuorumRules(cfg.DataDir, nil) // the check of the data reports a damaged file

@@ -12,6 +12,7 @@ import (
 	"troupe/cluster/membership"
 	"troupe/persistence"
 	"troupe/persistence/metadata"
+	"troupe/wire"
 )
 
 // Options configure an Ensemble, or a Bootstrap.
@@ -37,6 +38,7 @@ type Ensemble struct {
 	dataIdentity
 	activeView
 	peerWarnings
+	trustSetting
 	linkedPeers
 	addressBook
 	handshaker
@@ -53,6 +55,8 @@ func newEnsemble(o Options, data *recovery.Data) *Ensemble {
 	e.dataIdentity = dataIdentity{o: o, data: data, importedZxid: data.ImportedZxid}
 	e.activeView = activeView{o: o, actors: &e.actorRefs}
 	e.peerWarnings = peerWarnings{o: o, actors: &e.actorRefs}
+	e.trustSetting = trustSetting{o: o, setAtPeers: make(map[wire.ServerID]bool)}
+	e.trustIsSet.Store(o.Config.TrustEmpty)
 	e.linkedPeers = linkedPeers{o: o, view: &e.activeView}
 	e.addressBook = addressBook{o: o, view: &e.activeView, warnings: &e.peerWarnings}
 	e.handshaker = handshaker{o: o, actors: &e.actorRefs, identity: &e.dataIdentity, view: &e.activeView,
@@ -60,7 +64,7 @@ func newEnsemble(o Options, data *recovery.Data) *Ensemble {
 	e.discoveryEndpoint = discoveryEndpoint{o: o, actors: &e.actorRefs, file: &e.memberFile, identity: &e.dataIdentity,
 		view: &e.activeView, addresses: &e.addressBook}
 	e.lineageProber = lineageProber{o: o, identity: &e.dataIdentity, view: &e.activeView, links: &e.linkedPeers, addresses: &e.addressBook,
-		endpoint: &e.discoveryEndpoint}
+		endpoint: &e.discoveryEndpoint, trust: &e.trustSetting}
 	e.addressFinder = addressFinder{o: o, links: &e.linkedPeers, addresses: &e.addressBook, endpoint: &e.discoveryEndpoint}
 	e.clientPortProber = clientPortProber{o: o, view: &e.activeView}
 	e.lostWritesReports = lostWritesReports{o: o, actors: &e.actorRefs}
@@ -73,7 +77,7 @@ func newEnsemble(o Options, data *recovery.Data) *Ensemble {
 // Load reads a member's metadata files, and returns its ensemble with the membership from the tree, if that has one.
 func Load(o Options, data *recovery.Data) (*Ensemble, error) {
 	e := newEnsemble(o, data)
-	loadMembership := func() error { return e.loadMembership(data, e.stored.Config) }
+	loadMembership := func() error { return e.loadMembership(data, e.stored) }
 	steps := []func() error{e.discardDamagedFiles, data.ComputeFingerprint, e.loadMemberState, e.loadRestored, loadMembership, e.loadLostWrites}
 	for _, step := range steps {
 		if err := step(); err != nil {

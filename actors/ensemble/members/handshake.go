@@ -13,7 +13,6 @@ import (
 	"troupe/actors/state"
 	"troupe/cluster/handshake"
 	"troupe/cluster/health"
-	"troupe/cluster/membership"
 	"troupe/cluster/node"
 	"troupe/wire"
 	"troupe/wire/peermsg"
@@ -29,7 +28,6 @@ type handshaker struct {
 	warnings  *peerWarnings
 	addresses *addressBook
 
-	admission      membership.Admission
 	sharedSettings func() []peermsg.Setting // the settings that a handshake compares
 }
 
@@ -116,7 +114,7 @@ func (hs *handshaker) admitNonMember(h peermsg.Hello) error {
 			return ownDataError(h)
 		}
 	}
-	address, admitted := hs.admission.Admit(hs.view.View(), h)
+	address, admitted := hs.view.admit(h)
 	if !admitted {
 		return errors.New("add it with 'troupe ensemble add', or to the zoo.cfg of all servers")
 	}
@@ -126,11 +124,6 @@ func (hs *handshaker) admitNonMember(h peermsg.Hello) error {
 	hs.addresses.SetNonMemberAddress(h.Server, address)
 	hs.actors.root.Send(hs.actors.peer, &peer.UnknownPeer{ID: h.Server, Address: address})
 	return nil
-}
-
-// MayStayLinked implements peer.Ensemble.
-func (hs *handshaker) MayStayLinked(nonMember, leader wire.ServerID) bool {
-	return hs.admission.MayStayLinked(hs.view.View(), nonMember, leader)
 }
 
 func (hs *handshaker) requestLink(id wire.ServerID) {

@@ -23,6 +23,7 @@ type lineageProber struct {
 	links     *linkedPeers
 	addresses *addressBook
 	endpoint  *discoveryEndpoint
+	trust     *trustSetting
 }
 
 // LocalState implements peer.Ensemble.
@@ -75,6 +76,7 @@ func (p *lineageProber) Query(ctx context.Context, q node.QueryMember) *peermsg.
 	if err != nil || answer.SplitBrainInfo == nil { // RequestFailures reports an error that lasts
 		return nil
 	}
+	p.trust.notePeer(q.Member, answer.TrustsEmptyServers)
 	if answer.SplitBrainInfo.Leading {
 		p.links.learnObserverDetails(answer.Observers)
 	}
@@ -109,6 +111,7 @@ func (p *lineageProber) OnProbe(f func(peerrpc.Caller) peermsg.SplitBrainInfo) {
 			own := f(q)
 			answer.SplitBrainInfo = &own
 			answer.DialFailure = p.o.Network.DialFailure(q.Info.SplitBrainInfo.Server)
+			answer.TrustsEmptyServers = p.trust.trustIsSet.Load()
 			if own.Leading {
 				answer.Observers = p.links.observerDetails(q.Info.ProcessID)
 			}

@@ -118,7 +118,7 @@ func (a *membersActor) storeMemberState(c actor.Context, serves bool, servedFor 
 // storeStaticMember persists the id and the membership of a member of a static ensemble.
 func (f *memberFile) storeStaticMember(active *membership.View) {
 	self := f.o.Config.MyID
-	if !active.Lists(self) {
+	if !active.IsComplete() { // the stored lines may be the only record of a voter's address
 		return
 	}
 	err := f.updateMemberState(func(p *bootstrap.MemberState) {

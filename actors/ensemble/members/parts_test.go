@@ -149,7 +149,7 @@ func TestHandshaker_DialsANonMemberOnlyOnceAdmitted(t *testing.T) {
 		hs := &loadServer(t, threeVoters).handshaker
 		logFirstRecord(t, hs.identity)
 		hs.o.Config.Reconfig = c.reconfig
-		hs.admission.ReconfigEnabled = c.reconfig
+		hs.view.admission.ReconfigEnabled = c.reconfig
 		err := hs.admitNonMember(peermsg.Hello{Server: 4, Address: "127.0.0.4:1", ClusterID: c.clusterID})
 		if dials := hs.o.Network.Address(4) != ""; dials != c.admitted || (err == nil) != c.admitted {
 			t.Errorf("%s: dials = %t, error = %v; want admitted = %t", name, dials, err, c.admitted)

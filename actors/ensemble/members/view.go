@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sync"
 	"sync/atomic"
 
 	"troupe/actors/ensemble/recovery"
@@ -24,10 +25,13 @@ type activeView struct {
 	active     atomic.Pointer[membership.View]
 	ownLine    atomic.Pointer[membership.Server] // for the dynamicConfigFile; it has the addresses on which the server listens
 	changedIDs atomic.Pointer[string]            // nil once the server has served with its lines in effect
+
+	admissionMu sync.Mutex
+	admission   membership.Admission
 }
 
-// loadMembership puts the recovered membership in effect. last is the one in the membership file.
-func (v *activeView) loadMembership(data *recovery.Data, last string) error {
+// loadMembership puts the recovered membership in effect. last is the membership file.
+func (v *activeView) loadMembership(data *recovery.Data, last metadata.Membership) error {
 	start, err := v.readStart(data, last)
 	if err != nil {
 		return err
@@ -36,6 +40,9 @@ func (v *activeView) loadMembership(data *recovery.Data, last string) error {
 	view, err := start.View()
 	if err != nil {
 		return fmt.Errorf("%w: cannot parse the stored quorum configuration (voters, groups and weights): %w", persistence.ErrDamaged, err)
+	}
+	if err := checkLoggedMachines(start, v.o.Network.Resolver()); err != nil {
+		return err
 	}
 	if view.Source == membership.FromLog {
 		for _, d := range compareLists(v.o.Config, view.Logged) {
@@ -46,6 +53,7 @@ func (v *activeView) loadMembership(data *recovery.Data, last string) error {
 		v.o.Log.Warn().Str("code", "quorum_rules_changed").Str("now", view.File.QuorumConfig().Describe()).Strs("before", []string{view.Quorum.Describe()}).
 			Msg("the voters, groups or weights in the configuration file are not those in effect; they take effect once enough servers run with them")
 	}
+	v.admission.Former = start.Last
 	v.setView(view)
 	// A server that the configuration file lists, but the active membership does not, must connect as a non-member.
 	v.o.Network.RetainServers(view.Lists)
@@ -56,12 +64,15 @@ func (v *activeView) loadMembership(data *recovery.Data, last string) error {
 }
 
 // readStart reads what the configuration and the disk say about the membership.
-func (v *activeView) readStart(data *recovery.Data, last string) (s membership.Start, err error) {
+func (v *activeView) readStart(data *recovery.Data, last metadata.Membership) (s membership.Start, err error) {
 	cfg := v.o.Config
 	s.Facts = membership.Facts{Self: cfg.MyID, SelfManaged: cfg.Gather.Enabled(), File: cfg.List()}
+	s.LastSelf = last.ServerID
+	s.TrustEmptyServers = cfg.TrustEmpty
 	// The replica also restarts after a snapshot, and must then keep the rules that came with it.
-	s.OverrideRules = cfg.TrustEmpty && !v.o.State.GotQuorumRules.Load()
-	if s.Last, err = membership.Parse(last); err != nil { // the peers' files supply the addresses instead
+	s.OverrideAllowed = last.OverrideAllowed && !v.o.State.KeepsQuorumRules.Load()
+	v.o.State.KeepsQuorumRules.Store(!s.OverridesRules())
+	if s.Last, err = membership.Parse(last.Config); err != nil { // the peers' files supply the addresses instead
 		v.o.Log.Warn().Str("code", "membership_undecodable").Err(err).Msg("the last membership in dataDir cannot be decoded, and is ignored")
 	}
 	if s.Logged, s.Version, err = data.Membership(); err != nil {
@@ -87,7 +98,7 @@ func (v *activeView) ApplyMembership(next membership.Membership, version wire.Zx
 // ApplyQuorumRules implements peer.Ensemble.
 func (v *activeView) ApplyQuorumRules(c quorum.Config) {
 	if c.HasStoredRules() {
-		v.o.State.GotQuorumRules.Store(true)
+		v.o.State.KeepsQuorumRules.Store(true)
 	}
 	previous := *v.active.Load()
 	v.setView(membership.NewView(previous.Facts, c, v.peerFiles(), previous))
@@ -99,7 +110,10 @@ func (v *activeView) ApplyQuorumRules(c quorum.Config) {
 // setView publishes a view, and makes its servers reachable.
 func (v *activeView) setView(view membership.View) {
 	v.ownLine.Store(new(v.ownLineIn(view.Membership)))
+	v.admissionMu.Lock()
 	v.active.Store(&view)
+	v.admission.OnViewChanged(view)
+	v.admissionMu.Unlock()
 	for _, s := range view.Servers {
 		v.o.Network.SetPeerAddress(s.ID, s.QuorumAddress())
 	}
@@ -112,6 +126,22 @@ func (v *activeView) peerFiles() []membership.ConfigFile {
 
 // View implements state.MemberAddresses.
 func (v *activeView) View() membership.View { return v.active.Load().WithPeers(v.peerFiles()) }
+
+// admit returns where to dial a non-member, if it may have a link.
+func (v *activeView) admit(h peermsg.Hello) (address string, admitted bool) {
+	peers := v.peerFiles()
+	v.admissionMu.Lock()
+	defer v.admissionMu.Unlock()
+	return v.admission.Admit(v.active.Load().WithPeers(peers), h)
+}
+
+// MayStayLinked implements peer.Ensemble.
+func (v *activeView) MayStayLinked(nonMember, leader wire.ServerID) bool {
+	view := v.View()
+	v.admissionMu.Lock()
+	defer v.admissionMu.Unlock()
+	return v.admission.MayStayLinked(view, nonMember, leader)
+}
 
 // QuorumConfig returns the voters and observers of the active membership.
 func (v *activeView) QuorumConfig() quorum.Config { return v.active.Load().Quorum }

@@ -52,13 +52,16 @@ func (p *Peer) awaitPeer(c actor.Context, id wire.ServerID, older bool) {
 	}
 }
 
+// mayBootstrap reports whether this server, empty or formerly standalone, could begin a new ensemble.
+func (p *Peer) mayBootstrap() bool { return p.node.MayBootstrap() || p.position.HasStandaloneData() }
+
 // clientProbeTimeout bounds a probe of one server's client port.
 const clientProbeTimeout = 5 * time.Second
 
 // probeClientPorts probes the client ports of the voters that have sent no notification, while this server might
-// bootstrap an empty ensemble. Such a voter may be running standalone with data.
+// bootstrap an ensemble. Such a voter may be running standalone with data.
 func (p *Peer) probeClientPorts(c actor.Context) {
-	if !p.node.MayBootstrap() || p.o.Ensemble == nil || !p.servers().IsVoter(p.o.Self) {
+	if !p.mayBootstrap() || p.o.Ensemble == nil || !p.servers().IsVoter(p.o.Self) {
 		return
 	}
 	self := c.Self()
@@ -94,7 +97,7 @@ func (p *Peer) bootstrapBlocker(unreachable []wire.ServerID) health.Reason {
 	if p.hasOnlyCopy() {
 		return reason.OnlyObserverHasData.New(p.o.Self)
 	}
-	if !p.node.MayBootstrap() {
+	if !p.mayBootstrap() {
 		return health.Reason{}
 	}
 	for _, id := range p.servers().Observers {

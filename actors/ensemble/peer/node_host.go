@@ -65,7 +65,8 @@ func (h host) StartElection(f node.StartElection) {
 	h.reviewOptionalLinks(h.actorContext) // the log may have an uncommitted promotion
 	h.actorContext.Send(h.elector,
 		&elector.StartElection{ElectionID: f.ElectionID, LogPosition: h.position.LogPosition(), Config: h.servers(), Ineligible: f.Ineligible,
-			Slow: f.Slow, UnverifiedImport: h.position.UnverifiedImport, HasServed: f.HasServed, WasEmptied: f.WasEmptied})
+			Slow: f.Slow, UnverifiedImport: h.position.UnverifiedImport, HasServed: f.HasServed, WasEmptied: f.WasEmptied,
+			HasStandaloneData: h.position.HasStandaloneData()})
 }
 
 // ReloadDiskState implements node.Host.

@@ -79,7 +79,7 @@ const (
 	// one. The format arguments are the cutover zxid, the write at the old ensemble, this server's last zxid with its
 	// time, and this server's data directory.
 	TakeoverSplitBrain
-	// AwaitingVoter says that all reachable servers are empty, and that the bootstrap waits for unreachable voters that
+	// AwaitingVoter says that the bootstrap waits for unreachable voters that
 	// may have data. The format argument lists their ids.
 	AwaitingVoter
 	// PeerHasData says that another server has, or may have, data, but runs standalone or is in no ensemble yet. The
@@ -193,7 +193,8 @@ var reasonTexts = [numKinds]reasonText{
 		"the server.N, group.N or weight.N lines of this server have changed, " +
 			"and the reachable voters are not a quorum of the previous configuration: the missing voters (%v) may have later writes",
 		"start the missing voters, and remove fewer than half of the voters in one edit. " + CheckNetworkFirst +
-			"If the data of the unreachable voters is permanently lost, set trustEmptyServers=true on the remaining servers for one start"},
+			"If the data of the unreachable voters is permanently lost, set trustEmptyServers=true on the remaining servers for one start. " +
+			"If the key is set already, first start them once without it"},
 	NoLeaderElected: {"electing", "no leader has been elected yet", ""},
 	LeaderUnreachable: {"leader_unreachable", "the ensemble has a leader, but this server is not connected to it",
 		"compare the membership configuration of both servers, and check the network between them"},
@@ -231,7 +232,7 @@ var reasonTexts = [numKinds]reasonText{
 			"The old ensemble handed over at zxid %v, but accepted a write afterwards (%v). The new ensemble has reached zxid %v",
 		"to keep the new ensemble's writes, stop the old servers, remove the 'follow' setting from the new servers, and restart them. " +
 			"To keep the old ensemble's writes instead, stop the new servers, move %v to a safe place on each, and start them"},
-	AwaitingVoter: {"bootstrap_waiting", "all reachable servers are empty, and the unreachable ones (%v) may have data",
+	AwaitingVoter: {"bootstrap_waiting", "the ensemble has not formed yet, and the unreachable servers (%v) may have data",
 		"start them, or the ensemble will bootstrap without them when initLimit expires"},
 	PeerHasData: {"peer_has_data", "%v may have data, but runs standalone or has not joined this ensemble",
 		"restart it with the membership configuration of this server. If both servers have data, see Start from a standalone server in " +

@@ -101,10 +101,16 @@ func CheckStandaloneData(cfg *config.Config) (err error) {
 	return err
 }
 
+// OverridesRules reports whether the next start would replace the stored quorum rules by those of the file.
+func OverridesRules(cfg *config.Config) bool {
+	stored, err := metadata.MembershipOf(cfg.DataDir, nil)
+	return err == nil && membership.Start{TrustEmptyServers: cfg.TrustEmpty, OverrideAllowed: stored.OverrideAllowed}.OverridesRules()
+}
+
 // CheckSoleVoterData returns an error if the configuration file lists only this server, without making it standalone, while
 // the data is from an ensemble with other voters. Such a server would start but never serve.
 func CheckSoleVoterData(cfg *config.Config) error {
-	if !cfg.Ensemble() || len(cfg.OtherServers()) > 0 || cfg.Gather.Enabled() || cfg.TrustEmpty {
+	if !cfg.Ensemble() || len(cfg.OtherServers()) > 0 || cfg.Gather.Enabled() || OverridesRules(cfg) {
 		return nil
 	}
 	rules, err := metadata.QuorumRules(cfg.DataDir, nil)

@@ -22,6 +22,7 @@ import (
 type resizable struct {
 	*ensemble
 	listed []int          // the servers in the file that a server gets at its next start
+	extra  []string       // further lines of that file
 	lines  map[int]string // the server.N line of each server
 }
 
@@ -38,7 +39,7 @@ func startResizable(t *testing.T, machines int, listed []int, config ...string) 
 }
 
 func (r *resizable) omitUnlisted(server int, spec *servers.ServerSpec) {
-	spec.Config = slices.DeleteFunc(slices.Clone(spec.Config), func(line string) bool {
+	spec.Config = slices.DeleteFunc(slices.Concat(spec.Config, r.extra), func(line string) bool {
 		var id int
 		if _, err := fmt.Sscanf(line, "server.%d=", &id); err != nil {
 			return false
@@ -235,7 +236,13 @@ func TestResize_CertificateAdmitsOnlyAListedServer(t *testing.T) {
 
 func TestResize_RemovedServerFollowsOnlyWhileAMemberListsIt(t *testing.T) {
 	t.Parallel()
-	r := startResizable(t, 5, []int{0, 1, 2, 3, 4})
+	t.Run("without a secret", func(t *testing.T) { removeRunningServer(t) })
+	t.Run("with a secret", func(t *testing.T) { removeRunningServer(t, "quorumSecret=the one that they share") })
+}
+
+func removeRunningServer(t *testing.T, config ...string) {
+	t.Parallel()
+	r := startResizable(t, 5, []int{0, 1, 2, 3, 4}, config...)
 	l := r.load(3, 10)
 	r.listed = []int{0, 1, 2, 3}
 	r.restartUnder(l, 0, 1, 2)

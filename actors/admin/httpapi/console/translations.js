@@ -140,8 +140,8 @@ export const words = {
       'this server is not a member of the ensemble': '이 서버는 앙상블의 멤버가 아닙니다',
       'too few of the reachable voters have their data; the empty voters may have lost acknowledged writes. If a voter that has the data is stopped, start it. If a server runs but does not answer, check the firewall and the source address of the connections. If the data of the empty voters is permanently lost, set trustEmptyServers=true on them for one start':
         '연결된 투표 서버 가운데 데이터가 있는 서버가 부족합니다. 빈 투표 서버는 확인 응답한 쓰기를 잃었을 수 있습니다. 데이터가 있는 투표 서버가 중지되어 있으면 시작하세요. 실행 중인 서버가 응답하지 않으면 방화벽과 연결의 출발지 주소를 확인하세요. 빈 투표 서버의 데이터를 되찾을 수 없으면 그 서버들을 한 번만 trustEmptyServers=true로 시작하세요',
-      'the server.N, group.N or weight.N lines of this server have changed, and the reachable voters are not a quorum of the previous configuration: the missing voters ({}) may have later writes; start the missing voters, and remove fewer than half of the voters in one edit. If a server runs but does not answer, check the firewall and the source address of the connections. If the data of the unreachable voters is permanently lost, set trustEmptyServers=true on the remaining servers for one start':
-        '이 서버의 server.N, group.N 또는 weight.N 설정이 바뀌었는데, 연결된 투표 서버가 이전 구성의 쿼럼을 채우지 못합니다. {0}번 서버에 더 최신 쓰기가 있을 수 있습니다. 빠진 투표 서버를 시작하세요. 한 번의 수정으로는 투표 서버의 절반 미만만 제거하세요. 실행 중인 서버가 응답하지 않으면 방화벽과 연결의 출발지 주소를 확인하세요. 연결되지 않는 투표 서버의 데이터를 되찾을 수 없다면 남은 서버를 trustEmptyServers=true로 한 번 시작하세요',
+      'the server.N, group.N or weight.N lines of this server have changed, and the reachable voters are not a quorum of the previous configuration: the missing voters ({}) may have later writes; start the missing voters, and remove fewer than half of the voters in one edit. If a server runs but does not answer, check the firewall and the source address of the connections. If the data of the unreachable voters is permanently lost, set trustEmptyServers=true on the remaining servers for one start. If the key is set already, first start them once without it':
+        '이 서버의 server.N, group.N 또는 weight.N 설정이 바뀌었는데, 연결된 투표 서버가 이전 구성의 쿼럼을 채우지 못합니다. {0}번 서버에 더 최신 쓰기가 있을 수 있습니다. 빠진 투표 서버를 시작하세요. 한 번의 수정으로는 투표 서버의 절반 미만만 제거하세요. 실행 중인 서버가 응답하지 않으면 방화벽과 연결의 출발지 주소를 확인하세요. 연결되지 않는 투표 서버의 데이터를 되찾을 수 없다면 남은 서버를 trustEmptyServers=true로 한 번 시작하세요. 이 키가 이미 설정되어 있다면 먼저 키 없이 한 번 시작하세요',
       'this server is still synchronizing with the leader': '이 서버는 아직 리더와 동기화하고 있습니다',
       'the ensemble has a leader, but this server is not connected to it; compare the membership configuration of both servers, and check the network between them':
         '앙상블에 리더가 있지만 이 서버는 리더와 연결되어 있지 않습니다. 두 서버의 멤버십 구성을 비교하고 그 사이의 네트워크를 확인하세요',
@@ -172,8 +172,8 @@ export const words = {
         '라이브 마이그레이션: {0}',
       'the connection to the old ensemble uses {}; protect the old servers\' quorum ports with a firewall, or enable the missing protection there and restart this server':
         '기존 앙상블과의 연결이 설정보다 약합니다({0}). 기존 서버의 쿼럼 포트를 방화벽으로 보호하거나, 그곳에서 빠진 보호 기능을 켜고 이 서버를 다시 시작하세요',
-      'all reachable servers are empty, and the unreachable ones ({}) may have data; start them, or the ensemble will bootstrap without them when initLimit expires':
-        '연결되는 서버에는 데이터가 없고, {0}번 서버에 데이터가 있는지는 알 수 없습니다. 그 서버를 시작하세요. initLimit이 지나면 그 서버 없이 앙상블이 시작됩니다',
+      'the ensemble has not formed yet, and the unreachable servers ({}) may have data; start them, or the ensemble will bootstrap without them when initLimit expires':
+        '앙상블이 아직 구성되지 않았고, {0}번 서버에 데이터가 있는지는 알 수 없습니다. 그 서버를 시작하세요. initLimit이 지나면 그 서버 없이 앙상블이 시작됩니다',
       '{} may have data, but runs standalone or has not joined this ensemble; restart it with the membership configuration of this server. If both servers have data, see Start from a standalone server in \'troupe help self-managed\'':
         '{0}에 데이터가 있을 수 있지만 단독으로 실행 중이거나 아직 이 앙상블에 참여하지 않았습니다. 그 서버를 이 서버와 같은 멤버십 구성으로 다시 시작하세요. 두 서버에 모두 데이터가 있으면 troupe help self-managed의 Start from a standalone server를 보세요',
       'no voter has data, but the observer {} has a copy; see Only an observer has data in \'troupe help recovery\'':

@@ -1,0 +1,91 @@
+package quorum
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"troupe/actors/actortest/require"
+	"troupe/actors/actortest/wait"
+	"troupe/cluster/health"
+	"troupe/persistence/metadata"
+)
+
+const trustEmptyServers = "trustEmptyServers=true"
+
+func (r *resizable) awaitTrustWarnings(server, want int) {
+	r.Helper()
+	r.awaitReport(server, fmt.Sprint(want, " servers have trustEmptyServers"), func(h health.Report) bool {
+		return strings.Count(strings.Join(h.Warnings, " "), trustEmptyServers) == want
+	})
+}
+
+func TestResize_StandaloneServerGrowsToThree(t *testing.T) {
+	t.Parallel()
+	r := startResizable(t, 3, []int{0})
+	r.put(0, mark)
+	r.stop(0)
+	r.listed = []int{0, 1, 2}
+	r.inAnyOrder(r.listed...)
+	r.up()
+	r.awaitVoters(1, r.listed...)
+	r.wantMarkKept()
+}
+
+func TestResize_ForgottenTrustDoesNotOverrideTheVoters(t *testing.T) {
+	t.Parallel()
+	r := startResizable(t, 5, []int{0, 1, 2}, trustEmptyServers)
+	l := r.load(3, 10)
+	r.awaitTrustWarnings(0, 3)
+	r.listed = []int{0, 1, 2, 3, 4}
+	r.startWithoutWaiting(3, 4)
+	r.restartUnder(l, 2)
+	r.up(3, 4)
+	r.awaitVoters(2, 0, 1, 2)
+	r.restartUnder(l, 1, 0)
+	r.awaitVoters(0, r.listed...)
+	l.end()
+	l.checkAckedWrites(r.wantEqualTrees(r.listed...))
+}
+
+func TestResize_TrustForcesOneEdit(t *testing.T) {
+	t.Parallel()
+	r := startResizable(t, 3, []int{0, 1, 2}, "standaloneEnabled=false", "reconfigEnabled=true")
+	r.writable(0)
+	r.stop(0, 1, 2)
+	r.listed = []int{0}
+	r.extra = []string{trustEmptyServers}
+	r.up(0)
+	r.writable(0)
+	r.awaitTrustWarnings(0, 1)
+	awaitAllowed := func(want bool) {
+		wait.Within(t, waitTimeout, fmt.Sprint("the next start may override the voters: ", want), func() bool {
+			stored, err := metadata.MembershipOf(filepath.Join(r.Dir(0), "data"), nil)
+			return err == nil && stored.OverrideAllowed == want
+		})
+	}
+	awaitAllowed(false)
+
+	file := filepath.Join(r.Dir(0), "zoo.cfg")
+	text, err := os.ReadFile(file)
+	require.NoError(t, err)
+	require.NoError(t, os.WriteFile(file, []byte(strings.ReplaceAll(string(text), trustEmptyServers, "")), 0o600))
+	r.awaitTrustWarnings(0, 0)
+	awaitAllowed(true)
+}
+
+func TestResize_CopiedDiskDoesNotJoinItsOriginal(t *testing.T) {
+	t.Parallel()
+	r := startResizable(t, 5, []int{0, 1, 2}, "reconfigEnabled=true")
+	r.writable(0)
+	r.stop(0)
+	require.NoError(t, os.CopyFS(filepath.Join(r.Dir(3), "data", "troupe"), os.DirFS(filepath.Join(r.Dir(0), "data", "troupe"))))
+	r.listed = []int{3, 4}
+	r.startWithoutWaiting(3)
+	r.awaitLog(3, "this server does not dial it")
+	if r.serves(3) {
+		t.Error("the copy follows the original ensemble")
+	}
+}

@@ -1,0 +1,135 @@
+package membership
+
+import (
+	"net/netip"
+	"strings"
+	"testing"
+)
+
+// at returns a membership from words such as 1=a, which puts server 1 on the host a.
+func at(t *testing.T, words string) Membership {
+	t.Helper()
+	text := ""
+	for word := range strings.FieldsSeq(words) {
+		text += "server." + word + ":2888:3888\n"
+	}
+	return mustParse(t, text)
+}
+
+// restart returns the start of a file's first server, from the disk of server 1 of the last members.
+func restart(t *testing.T, last, file string) Start {
+	t.Helper()
+	s := Start{Last: at(t, last), LastSelf: 1}
+	s.File = at(t, file)
+	s.Self = s.File.Servers[0].ID
+	s.Rules = s.Last.QuorumConfig().Rules()
+	return s
+}
+
+func firstView(t *testing.T, s Start) View {
+	t.Helper()
+	v, err := s.View()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return v
+}
+
+func TestStart_DialsFormerPeersOnlyIfTheFileNamesOne(t *testing.T) {
+	for name, c := range map[string]struct{ last, file, dials string }{
+		"a voter is removed":       {"1=a 2=b 3=c", "1=a 2=b", "bc"},
+		"the only peer is removed": {"1=a 2=b", "1=a", "b"},
+		"all servers have moved":   {"1=a 2=b 3=c", "1=x 2=y 3=z", "yz"},
+		"fewer copies":             {"1=a 2=b 3=c", "1=x 2=y", "y"},
+		"copies with new ids":      {"1=a 2=b 3=c", "11=x 12=y", "y"},
+		"copies behind NAT":        {"1=172.17.0.2 2=b 3=c", "1=172.17.0.2 2=y", "y"},
+		"one copy at a wildcard":   {"1=0.0.0.0 2=b", "1=0.0.0.0", ""},
+		"on one machine":           {"1=127.0.0.1 2=127.0.0.2", "1=127.0.0.1", "127.0.0.2"},
+	} {
+		v := firstView(t, restart(t, c.last, c.file))
+		dials := ""
+		for _, s := range v.Servers {
+			if s.ID != v.Self {
+				dials += s.Host
+			}
+		}
+		if dials != c.dials {
+			t.Errorf("%s: dials %q, want %q", name, dials, c.dials)
+		}
+	}
+}
+
+func TestStart_RefusesOnlyALogThatIsCertainlyOfOtherMachines(t *testing.T) {
+	lookup := func(host string) []netip.Addr { // names with the same first letter are one machine
+		if host[0] == 'u' {
+			return nil
+		}
+		return []netip.Addr{netip.AddrFrom4([4]byte{10, 0, 0, host[0]})}
+	}
+	for name, c := range map[string]struct {
+		logged, file string
+		refuses      bool
+	}{
+		"copies":                       {"1=a 2=b", "1=x 2=y", true},
+		"copies with new ids":          {"1=a 2=b", "11=0.0.0.0 12=y", true},
+		"this server has moved":        {"1=a 2=b", "1=x 2=b", false},
+		"other names":                  {"1=a 2=b", "1=a.test 2=b.test", false},
+		"a name does not resolve":      {"1=a 2=b", "1=x 2=unknown", false},
+		"no member resolves":           {"1=u1 2=u2", "1=x 2=y", false},
+		"all peers were replaced":      {"1=a 4=d", "1=0.0.0.0 2=b", false},
+		"this server was removed":      {"3=c 4=d", "1=a 2=b", false},
+		"a sole voter has moved":       {"1=a", "1=x", false},
+		"the file corrects a wildcard": {"1=a 2=0.0.0.0", "1=x 2=y", false},
+	} {
+		committed := restart(t, c.logged, c.file)
+		pending := committed
+		committed.Logged = committed.Last
+		pending.Pending = []Membership{{}, pending.Last}
+		for baseline, refuses := range map[string]bool{c.file: false, c.logged: c.refuses || name == "all peers were replaced"} {
+			s := committed
+			s.Baseline = Baseline{Self: 1, Lines: at(t, baseline)}
+			if err := s.CheckLoggedMachines(lookup); s.Self == 1 && (err != nil) != refuses {
+				t.Errorf("%s, after a start with %s: %v, want a refusal: %t", name, baseline, err, refuses)
+			}
+		}
+		for _, s := range []Start{committed, pending} {
+			if err := s.CheckLoggedMachines(lookup); (err != nil) != c.refuses {
+				t.Errorf("%s: %v, want a refusal: %t", name, err, c.refuses)
+			}
+		}
+	}
+}
+
+func TestStart_TrustOverridesTheVotersOnlyIfSetForThisOutage(t *testing.T) {
+	type run struct{ key, quorum bool }
+	for name, c := range map[string]struct {
+		before []run
+		want   Source
+	}{
+		"set during the outage":        {[]run{{false, true}}, FromFile},
+		"the forced start has crashed": {[]run{{false, true}, {true, false}}, FromFile},
+		"forgotten":                    {[]run{{false, true}, {true, true}, {true, false}}, FromStoredRules},
+		"forgotten before the upgrade": {nil, FromStoredRules},
+		"removed, and set again":       {[]run{{true, true}, {false, false}}, FromFile},
+	} {
+		s := restart(t, "1=a 2=b 3=c", "1=a")
+		for _, r := range c.before {
+			s.OverrideAllowed = AllowsOverride(s.OverrideAllowed, r.key, r.quorum)
+		}
+		withoutKey := firstView(t, s).Source
+		s.TrustEmptyServers = true
+		if got := firstView(t, s).Source; got != c.want || withoutKey != FromStoredRules {
+			t.Errorf("%s: source %d, and %d without the key; want %d, and the stored rules", name, got, withoutKey, c.want)
+		}
+	}
+}
+
+func TestStart_DialsBothSidesOfAnUncommittedChange(t *testing.T) {
+	s := restart(t, "1=a 2=b", "1=a 3=c")
+	s.SelfManaged = true
+	s.Pending = []Membership{s.Last, s.File}
+	v := firstView(t, s)
+	if v.Source != FromAutopilot || v.String() != s.Last.String() || FormatServers(s.PendingServers(v)) != at(t, "3=c").String() {
+		t.Errorf("source %d, members %q, pending %v; want the members before the change, and server 3", v.Source, v, s.PendingServers(v))
+	}
+}

@@ -1,0 +1,41 @@
+package zab
+
+import (
+	"testing"
+	"time"
+
+	"troupe/cluster/quorum"
+	"troupe/wire"
+	"troupe/wire/peermsg"
+	"troupe/wire/schema"
+)
+
+func TestLeader_OnlyAFormerStandaloneServerLeadsEmptyServersAlone(t *testing.T) {
+	for name, c := range map[string]struct {
+		change func(*Position, *peermsg.FollowerInfo)
+		leads  bool
+	}{
+		"standalone":                {func(*Position, *peermsg.FollowerInfo) {}, true},
+		"a member":                  {func(p *Position, _ *peermsg.FollowerInfo) { p.ClusterID = "e" }, false},
+		"a leader's snapshot":       {func(p *Position, _ *peermsg.FollowerInfo) { p.AcceptedEpoch = 1 }, false},
+		"the learner has data":      {func(_ *Position, m *peermsg.FollowerInfo) { m.LastZxid = 1 }, false},
+		"the learner ignores rules": {func(_ *Position, m *peermsg.FollowerInfo) { m.Listed.SharesRules = false }, false},
+		"two of five":               {func(p *Position, _ *peermsg.FollowerInfo) { p.Config.Voters = serverIDs("12345") }, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			config, err := quorum.Config{Voters: serverIDs("123")}.WithStoredRules(nil)
+			mustBeValidRules(err)
+			p := Position{Config: config, LogIntact: true, LastZxid: 5, CommittedZxid: 5, EpochEnds: []wire.Zxid{5}}
+			m := info(2, Position{LostLog: true})
+			m.ClusterVersion = schema.MaxClusterVersion
+			m.Listed.SharesRules = true
+			c.change(&p, m)
+			l := NewLeader(Options{Self: 1, InitTimeout: time.Minute, QuorumTimeout: time.Second, SyncTimeout: time.Minute}, p)
+			l.Step(Start{}, nil)
+			l.Step(Received{From: 2, Message: m}, nil)
+			out := l.Step(Tick{2 * time.Second}, nil)
+			wantEffect[SetQuorumRules](t, out, c.leads)
+			wantEffect[SetAcceptedEpoch](t, out, c.leads)
+		})
+	}
+}
