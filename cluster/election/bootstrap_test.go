@@ -319,3 +319,10 @@ func TestBootstrap_FromImportedDataNeedsEveryVoter(t *testing.T) {
 		}
 	}
 }
+
+func TestBootstrap_ServerWithStandaloneDataElectsNoEmptyServer(t *testing.T) {
+	start := StartElection{Config: three, LogPosition: has(0, 5), HasStandaloneData: true, Ineligible: true}
+	if got, _ := settle(enter(start, notifications{1: looking(1, nothing)})); got != wire.Nobody {
+		t.Errorf("elected %d, want nobody", got)
+	}
+}

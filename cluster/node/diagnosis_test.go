@@ -214,3 +214,27 @@ func TestDiagnose_CallsAServerRemovedOnlyIfAnEnsembleServesWithoutIt(t *testing.
 		}
 	}
 }
+
+func TestDiagnose_EmptyVotersHaveLostNothingIfAStandaloneServerGrows(t *testing.T) {
+	file, err := facts(1, 2, self).Config.WithStoredRules(nil)
+	require.NoError(t, err)
+	standalone := withDisk(zab.DiskState{LogIntact: true, LastZxid: 5})
+	empty := withDisk(zab.DiskState{})
+	knowsOf := func(cluster string) func(*outage) { return func(o *outage) { o.PeerHasData(cluster) } }
+	for name, c := range map[string]struct {
+		steps outageSteps
+		want  UnavailableCause
+	}{
+		"the standalone server":   {outageSteps{withConfig(file), standalone, emptyPeer(1)}, Electing},
+		"it knows of an ensemble": {outageSteps{withConfig(file), standalone, emptyPeer(1), knowsOf("e")}, QuorumDataLost},
+		"a new server":            {outageSteps{empty, intactPeer(1), knowsOf("")}, Electing},
+		"its peer is a member":    {outageSteps{empty, intactPeer(1), knowsOf("e")}, QuorumDataLost},
+		"the third is a member":   {outageSteps{empty, intactPeer(1), knowsOf(""), knowsOf("e")}, QuorumDataLost},
+		"two of five have data": {outageSteps{withConfig(facts(1, 2, 3, 4, self).Config), empty, intactPeer(1), intactPeer(2), knowsOf("")},
+			QuorumDataLost},
+	} {
+		if got := c.steps.diagnose().UnavailableCause; got != c.want {
+			t.Errorf("%s: cause = %d, want %d", name, got, c.want)
+		}
+	}
+}
