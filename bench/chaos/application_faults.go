@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"troupe/bench/checks"
+	"troupe/wire/ctxtime"
 )
 
 // The faults that hit the user's command, besides LoseReplies.
@@ -61,7 +62,7 @@ func (a *applicationRun) expireSessions(lasting context.Context) (string, error)
 	}
 	a.network.Isolate()
 	a.network.DropConnections()
-	pause(lasting, disconnectedFor)
+	_ = ctxtime.Sleep(lasting, disconnectedFor)
 	live, err = a.endSessions()
 	a.recordExpiries(live)
 	return plural(len(live), "session") + " expired", err
@@ -81,7 +82,7 @@ func (a *applicationRun) loseReplies(lasting context.Context) (string, error) {
 	lost := func() int { return a.monitor.Stats().LostReplies - before }
 	a.monitor.LoseReplies()
 	if pollUntil(lasting, maxWaitForWrite, func() bool { return lost() > 0 }) {
-		pause(lasting, duration)
+		_ = ctxtime.Sleep(lasting, duration)
 	}
 	a.monitor.DeliverReplies()
 	if lost() == 0 {
@@ -105,7 +106,7 @@ func (a *applicationRun) partitionBriefly(lasting context.Context) (string, erro
 	timeout := slices.Min(a.sessionTimeouts())
 	a.network.Isolate()
 	a.network.DropConnections()
-	pause(lasting, timeout/4)
+	_ = ctxtime.Sleep(lasting, timeout/4)
 	return fmt.Sprintf("no server was reachable; the session timeout is %v", timeout), nil
 }
 
@@ -126,7 +127,7 @@ func (a *applicationRun) partitionUntilExpiry(lasting context.Context) (string, 
 		return "", err
 	}
 	if len(live) == 0 { // the command opens short sessions, and now cannot
-		pause(lasting, a.timeToExpire())
+		_ = ctxtime.Sleep(lasting, a.timeToExpire())
 	}
 	expired, err := a.awaitExpiries(lasting, func(liveSession) bool { return true })
 	return fmt.Sprintf("no server was reachable; %d of %s expired", expired, plural(len(live), "session")), err
@@ -150,16 +151,8 @@ func (a *applicationRun) stopAllServers(lasting context.Context) (string, error)
 	if err := errors.Join(a.network.Refuse(), signalFault(allServers, syscall.SIGKILL)(in)); err != nil {
 		return "", err
 	}
-	pause(lasting, duration)
+	_ = ctxtime.Sleep(lasting, duration)
 	return detail, errors.Join(a.network.Listen(), in.repair())
-}
-
-// pause waits for some time, or until ctx ends.
-func pause(ctx context.Context, d time.Duration) {
-	select {
-	case <-ctx.Done():
-	case <-time.After(d):
-	}
 }
 
 // pollUntil reports whether a condition comes true before a time limit and the end of ctx.
@@ -170,7 +163,7 @@ func pollUntil(ctx context.Context, limit time.Duration, holds func() bool) bool
 		if ctx.Err() != nil {
 			return false
 		}
-		pause(ctx, pollInterval)
+		_ = ctxtime.Sleep(ctx, pollInterval)
 	}
 	return true
 }

@@ -13,6 +13,7 @@ import (
 	"troupe/bench/clients/history"
 	"troupe/bench/report"
 	"troupe/bench/servers/mesh"
+	"troupe/wire/ctxtime"
 )
 
 const (
@@ -143,6 +144,6 @@ func (a *applicationRun) test() (reason string) {
 	if a.failure != nil {
 		return "the ensemble has failed"
 	}
-	pause(a.running, o.Grace)
+	_ = ctxtime.Sleep(a.running, o.Grace)
 	return fmt.Sprintf("it still ran %v after the faults (--grace)", o.Grace)
 }

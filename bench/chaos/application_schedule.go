@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"troupe/bench/chaos/application"
+	"troupe/wire/ctxtime"
 )
 
 const (
@@ -95,7 +96,7 @@ func (a *applicationRun) calm(lasting context.Context, duration time.Duration) e
 	a.awaitConnections(lasting, maxReconnectWait)
 	pollUntil(lasting, maxReconnectWait, func() bool {
 		before := a.monitor.Stats().Connections
-		pause(lasting, duration)
+		_ = ctxtime.Sleep(lasting, duration)
 		return a.monitor.Stats().Connections <= before
 	})
 	a.awaitConnections(lasting, maxReconnectWait) // a lost reply to a first create may have broken one again
@@ -227,7 +228,7 @@ func (a *applicationRun) awaitRecovery(ctx context.Context, before []application
 		return !a.isConnected(s.ID) && len(s.ephemerals) > 0 && slices.ContainsFunc(before, func(old application.Session) bool { return old.ID == s.ID })
 	})
 	if expired > 0 {
-		pause(ctx, timeToNotice)
+		_ = ctxtime.Sleep(ctx, timeToNotice)
 	}
 	return err
 }

@@ -13,6 +13,7 @@ import (
 	"troupe/bench/chaos/service"
 	"troupe/bench/checks"
 	"troupe/wire"
+	"troupe/wire/ctxtime"
 )
 
 const (
@@ -98,7 +99,7 @@ func (a *applicationRun) testService() (reason string) {
 		a.failure = a.injectFaults()
 	}
 	if a.failure == nil {
-		pause(a.running, longestCalm) // as after the other faults
+		_ = ctxtime.Sleep(a.running, longestCalm) // as after the other faults
 		a.failure = a.awaitService(a.running)
 	}
 	if errors.Is(a.failure, errNotRecovered) {
@@ -152,7 +153,7 @@ func (a *applicationRun) awaitService(lasting context.Context) error {
 	recovery := a.tracker.NewRecovery(limit)
 	began := time.Now()
 	isAnnounced := false
-	for ; lasting.Err() == nil; pause(lasting, comparisonInterval) {
+	for ; lasting.Err() == nil; _ = ctxtime.Sleep(lasting, comparisonInterval) {
 		if err := a.reconcile(); err != nil || lasting.Err() != nil {
 			return err
 		}

@@ -12,6 +12,7 @@ import (
 	"troupe/bench/chaos/application"
 	"troupe/bench/servers/mesh"
 	"troupe/wire"
+	"troupe/wire/ctxtime"
 )
 
 // serverLag is half of the default peerTimeout, so that the follower stays in the ensemble.
@@ -59,7 +60,7 @@ func (a *applicationRun) awaitReplacement(lasting context.Context, holder applic
 	expired, err := a.awaitExpiries(lasting, func(s liveSession) bool { return s.ID == holder.Session })
 	switch {
 	case expired > 0:
-		pause(lasting, timeToNotice)
+		_ = ctxtime.Sleep(lasting, timeToNotice)
 		return text + "; it expired", err
 	case lasting.Err() != nil:
 		return text, err
@@ -158,7 +159,7 @@ func (a *applicationRun) lagReader(lasting context.Context, id wire.SessionID, a
 	}
 	// The move precedes the lag, since a server refuses a client that has seen a later zxid.
 	a.network.Reserve(follower, id, leader)
-	pause(lasting, pollInterval)
+	_ = ctxtime.Sleep(lasting, pollInterval)
 	a.awaitConnections(lasting, maxReconnectWait)
 	if !pollUntil(lasting, maxReconnectWait, func() bool {
 		c, is := a.network.Connection(id)
@@ -171,6 +172,6 @@ func (a *applicationRun) lagReader(lasting context.Context, id wire.SessionID, a
 	if before := a.activity.SharedReads(id); awaitsRead {
 		pollUntil(lasting, maxWaitForRead, func() bool { return a.activity.SharedReads(id) != before })
 	}
-	pause(lasting, duration)
+	_ = ctxtime.Sleep(lasting, duration)
 	return true, nil
 }
