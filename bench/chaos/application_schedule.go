@@ -183,11 +183,16 @@ func (a *applicationRun) injectAndRecover(lasting, recovering context.Context, s
 	if err != nil || !hasHit {
 		return err
 	}
-	if isCutShort := fault.length != nil && lasting.Err() != nil; !isCutShort {
+	isCutShort := fault.length != nil && lasting.Err() != nil
+	err = a.awaitRecovery(recovering, sessions, time.Since(began))
+	if step.Fault == LongOutage && recovering.Err() != nil { // its effect comes when the old sessions expire
+		isCutShort = true
+	}
+	if !isCutShort {
 		progress.isMet = true
 		progress.hasHitTarget = progress.hasHitTarget || hadTarget || step.Fault == LoseReplies
 	}
-	return a.awaitRecovery(recovering, sessions, time.Since(began))
+	return err
 }
 
 // inject runs one step, and records whether the command was there to meet it.
