@@ -3,7 +3,6 @@ package chaos
 import (
 	"fmt"
 	"slices"
-	"syscall"
 	"time"
 
 	"troupe/bench/chaos/application"
@@ -43,7 +42,6 @@ type ApplicationResult struct {
 	Service    *ServiceResult      `json:"service,omitempty"`
 
 	missed   []Fault // have found nothing to hit at least once
-	isKilled bool    // see CommandRunner
 	timeline application.Timeline
 }
 
@@ -55,17 +53,9 @@ func (a *ApplicationResult) listedChecks() []checks.Check {
 	return append(slices.DeleteFunc(slices.Clone(applicationChecks), isReplaced), serviceChecks...)
 }
 
-// hasShutDownLikeJVM reports whether the command has handled our SIGTERM, and then exited with that signal's status. A command
-// that the signal has killed may have been hanging.
-func (a *ApplicationResult) hasShutDownLikeJVM() bool {
-	return a.Stopped != "" && !a.isKilled && a.Status == 128+int(syscall.SIGTERM)
-}
-
 // caveat returns what qualifies the verdict PASSED, or "".
 func (a *ApplicationResult) caveat() string {
 	switch s := a.Service; {
-	case s == nil && a.hasShutDownLikeJVM():
-		return "the command did not end by itself, but on SIGTERM"
 	case s == nil:
 	case len(s.Doubts) > 0:
 		return "in doubt: " + s.Doubts[0].Text
@@ -106,9 +96,9 @@ func (a *ApplicationResult) violations() (found []checks.Violation) {
 	switch {
 	case a.Service != nil && a.Stopped == "":
 		add(checkSucceeds, "the service exited by itself, with status %d", a.Status)
-	case a.Service != nil, a.hasShutDownLikeJVM():
-	case a.Status != 0 && a.Stopped != "":
-		add(checkSucceeds, "the command was stopped with status %d, because %s", a.Status, a.Stopped)
+	case a.Service != nil:
+	case a.Status != 0 && a.Stopped != "": // also the 143 of a JVM, which may have been hanging
+		add(checkSucceeds, "the command was stopped with status %d, because %s; pass --service if it is meant to keep running", a.Status, a.Stopped)
 	case a.Status != 0:
 		add(checkSucceeds, "the command exited with status %d", a.Status)
 	}

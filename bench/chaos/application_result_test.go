@@ -26,12 +26,11 @@ func TestVerdict_OfACommandThatGetsSIGTERM(t *testing.T) {
 		app    ApplicationResult
 		passes bool
 	}{
-		"did not end by itself":           {ApplicationResult{Status: 143, Stopped: "x"}, true},
-		"was stopped with status 143":     {ApplicationResult{Status: 143, Stopped: "x", isKilled: true}, false},
+		"was stopped with status 143":     {ApplicationResult{Status: 143, Stopped: "x"}, false},
 		"was stopped with status 1,":      {ApplicationResult{Status: 1, Stopped: "x"}, false},
 		"exited with status 143":          {ApplicationResult{Status: 143}, false},
 		"exited by itself, with status 0": {ApplicationResult{Service: doubtful}, false},
-		"in doubt: /a is gone":            {ApplicationResult{Status: 143, Stopped: "x", isKilled: true, Service: doubtful}, true},
+		"in doubt: /a is gone":            {ApplicationResult{Status: 143, Stopped: "x", Service: doubtful}, true},
 		"no steady ephemeral znode":       {ApplicationResult{Status: 1, Stopped: "x", Service: &ServiceResult{}}, true},
 	} {
 		if got := reportOf(c.app).document().outcome(); got.hasFailed() == c.passes || !strings.Contains(got.verdict(), want) {

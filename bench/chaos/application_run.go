@@ -29,9 +29,8 @@ const (
 var applicationConfig = []string{"admin.enableServer=false", fmt.Sprint("maxSessionTimeout=", maxApplicationTimeout.Milliseconds())}
 
 // CommandRunner runs a command, and returns its exit status as a shell would. When ctx ends or the main process exits,
-// it sends SIGTERM to all of the command's processes, and SIGKILL after cmd.WaitDelay. isKilled tells the death by a signal
-// from an exit with the same status.
-type CommandRunner func(ctx context.Context, cmd *exec.Cmd) (status int, isKilled bool, err error)
+// it sends SIGTERM to all of the command's processes, and SIGKILL after cmd.WaitDelay.
+type CommandRunner func(ctx context.Context, cmd *exec.Cmd) (status int, err error)
 
 // applicationRun is the user's command, and the faults that it meets.
 type applicationRun struct {
@@ -106,7 +105,7 @@ func (a *applicationRun) runCommand(ctx context.Context) error {
 	cmd.Stdout = input
 	cmd.Stderr = input
 	cmd.WaitDelay = killAfter
-	a.result.Status, a.result.isKilled, err = a.options.runCommand(ctx, cmd)
+	a.result.Status, err = a.options.runCommand(ctx, cmd)
 	a.result.EndedAt = a.elapsed()
 	// A process that is not the command's, such as an ssh master, may have been handed the pipe.
 	abandon := time.AfterFunc(killAfter, func() { _ = output.SetReadDeadline(time.Now()) }) // fails only if the pipe is closed

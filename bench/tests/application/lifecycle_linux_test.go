@@ -65,7 +65,7 @@ func TestCommand_VerdictSaysHowItHasEnded(t *testing.T) {
 		"ends too early":   {"lose-replies", `"$TROUPE" cli ls /`, failed + "ended or disconnected before the first fault"},
 		"never writes":     {"lose-replies", "trap 'exit 0' TERM; " + daemon, failed + ".*gave lose-replies nothing to hit"},
 		"never exits":      {"drop-connections", daemon, failed + "was stopped with status 143, because it still ran"},
-		"exits like a JVM": {"drop-connections", "trap 'exit 143' TERM; " + daemon, "PASSED.*the command did not end by itself"},
+		"hangs like a JVM": {"drop-connections", "trap 'exit 143' TERM; " + daemon, failed + "was stopped with status 143.*--service"},
 		"handles SIGTERM":  {"drop-connections", "trap 'exit 0' TERM; " + daemon, "PASSED"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -14,12 +14,11 @@ import (
 // the command's processes get SIGTERM, and SIGKILL after cmd.WaitDelay. They are also killed if the caller dies.
 //
 // Of cmd's other fields, Run uses Path, Args, Env and the standard streams, which must be files or nil.
-// isKilled tells the death by a signal from an exit with the same status.
-func Run(ctx context.Context, cmd *exec.Cmd) (status int, isKilled bool, err error) {
+func Run(ctx context.Context, cmd *exec.Cmd) (status int, err error) {
 	supervisor := &exec.Cmd{Env: cmd.Env, Stdin: cmd.Stdin, Stdout: cmd.Stdout, Stderr: cmd.Stderr}
 	socket, err := startSupervisor(supervisor)
 	if err != nil {
-		return 0, false, err
+		return 0, err
 	}
 	defer socket.Close()
 	p := &Process{requests: json.NewEncoder(socket)}
@@ -32,9 +31,9 @@ func Run(ctx context.Context, cmd *exec.Cmd) (status int, isKilled bool, err err
 	last, err := readReports(json.NewDecoder(socket), terminate)
 	switch ended := supervisor.Wait(); {
 	case err != nil:
-		return 0, false, fmt.Errorf("the supervisor process has ended (%v)", ended)
+		return 0, fmt.Errorf("the supervisor process has ended (%v)", ended)
 	case last.Result.StartError != 0:
-		return 0, false, fmt.Errorf("start %s: %w", cmd.Path, last.Result.StartError)
+		return 0, fmt.Errorf("start %s: %w", cmd.Path, last.Result.StartError)
 	}
-	return last.Result.Status(), last.Result.Signal != 0, nil
+	return last.Result.Status(), nil
 }
