@@ -411,3 +411,17 @@ func TestLearner_LetsNoClientReconfigureTheOldEnsemble(t *testing.T) {
 		t.Errorf("the leader gets %+v (%v), want a request with a version that it never has", q, err)
 	}
 }
+
+// A restarted server has only the record's bytes, and servers of different releases must log the same ones.
+func TestLearner_LogsTheCutoverReconfigAsASessionCreation(t *testing.T) {
+	reconfig := txn(peermsg.PacketProposal, schema.Record{Zxid: z + 6, Session: MarkerSessionID(202, MarkerBecomeVoter), Cxid: 1,
+		Op: wire.OpError, Body: schema.FailedWrite{Codes: []wire.ErrorCode{wire.OK}}.Bytes()})
+	reconfig.Txn.ReconfigMembers = []wire.ServerID{me, 202}
+	logged := servingLearner(t, Options{IsVoter: true}).Step(reconfig)[0].(Append)
+	var want wire.Encoder
+	want.Int32(60_000)
+	want.Buffer(make([]byte, 16))
+	if !IsCutoverMarker(&logged.Record) || logged.Cxid != 0 || !slices.Equal(logged.Body, want.Bytes()) {
+		t.Errorf("logged %+v, want a cutover marker with xid 0 and the body %v", logged.Record, want.Bytes())
+	}
+}
