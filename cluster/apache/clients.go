@@ -296,7 +296,7 @@ func (l *Learner) answer(t *peermsg.ApacheTxn) {
 	}
 	t.Cxid = r.record.Cxid
 	t.SessionGeneration = r.record.SessionGeneration
-	if f, err := schema.DecodeFailedWrite(t.Body); t.Op == wire.OpError && err == nil && !f.Multi && f.Codes[0] == wire.SessionMoved {
+	if f, err := schema.DecodeFailedWrite(t.Body); t.Op == wire.OpError && err == nil && slices.Contains(f.Codes, wire.SessionMoved) {
 		t.SessionGeneration = 0
 		l.closeMoved(t.Session)
 	}
