@@ -34,6 +34,9 @@ func TestRelocate_CommitsOnlyMovesThatKeepAddressesUnique(t *testing.T) {
 		"chain to absentee": {moves: []membership.AddressChange{move(1, 2), move(2, 3)}, away: 3, want: "[1@zk-2:2888/true 2@zk-3:2888/true 3@zk-1:2888/true]"},
 		"one is blocked": {moves: []membership.AddressChange{move(1, 9), move(2, 3)}, away: -1,
 			want: "[1@zk-9:2888/true 2@zk-2:2888/true 3@zk-3:2888/true]"},
+		"to the leader's address": {moves: []membership.AddressChange{move(2, 1)}, want: "[1@zk-1:2888/true 2@zk-2:2888/true 3@zk-3:2888/true]"},
+		"the absentee was found": {moves: []membership.AddressChange{move(2, 3), move(3, 9)}, away: 3,
+			want: "[1@zk-1:2888/true 2@zk-2:2888/true 3@zk-3:2888/true]"},
 		"does not serve": {moves: []membership.AddressChange{move(3, 9)}, away: 3, want: "[1@zk-1:2888/true 2@zk-2:2888/true 3@zk-3:2888/true]"},
 	} {
 		e := begin(t, 3, 0)
@@ -101,5 +104,18 @@ func TestRestore_MembershipIsWrittenToTheWALOnlyIfAMemberIsUnreachable(t *testin
 	e.pass(RetryTimeout + 2*time.Second)
 	if len(e.why) != 1 {
 		t.Errorf("changes = %q, want one", e.why)
+	}
+}
+
+func TestRelocate_MovesAnAbsentMemberOnlyIfItsAddressIsTaken(t *testing.T) {
+	for to, want := range map[wire.ServerID]string{
+		9: "server 2 has moved to zk-9:2888",
+		3: "server 2 has moved to zk-3:2888; server 3 is unreachable and is now listed at zk-2:2888",
+	} {
+		e := afterAnHour(t, "1 2 3:down")
+		e.v.AddressChanges = []membership.AddressChange{move(2, to)}
+		if got := e.reconcileAfter(0); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
 	}
 }

@@ -37,3 +37,20 @@ func TestAutopilot_PromotesAtOnceIfThatRaisesTheFailureTolerance(t *testing.T) {
 		})
 	}
 }
+
+func TestAutopilot_ARecentStandbyDoesNotReplaceAVoterThatRestarts(t *testing.T) {
+	e := begin(t, 3, 0)
+	e.askToJoin("new", 4)
+	e.pass(time.Minute)
+	e.away[3] = true
+	e.pass(time.Minute)
+	e.is("1 2 3 / 4")
+}
+
+func TestAutopilot_AnUnreachableObserverDelaysNoPromotion(t *testing.T) {
+	e := begin(t, 3, 3)
+	e.away[3] = true
+	e.away[6] = true
+	e.pass(time.Minute)
+	e.is("1 2 3 4 5 / 6")
+}

@@ -97,6 +97,7 @@ func TestNewServer_WaitsForDNSBeforeAdvertisingAnIP(t *testing.T) {
 		"SRV lacks this server":  {srv: true, other: answer("zk2:2888", member(2, "zk2:2888")), waited: time.Hour},
 		"new name is unresolved": {other: ProbeResult{Address: "zk3:2888", Unresolved: true}, waited: time.Hour},
 		"name may be stale":      {other: ProbeResult{Address: "zk2:2888"}, waited: DNSGracePeriod - 1},
+		"a stranger is down":     {other: ProbeResult{Address: "zk3:2888"}, waited: DNSGracePeriod, want: "10.0.0.9:2888"},
 		"member is gone":         {other: ProbeResult{Address: "zk2:2888", Unresolved: true}, waited: DNSGracePeriod, want: "10.0.0.9:2888"},
 	} {
 		if got := (AddressSelector{ProcessID: 9, SeedsFromSRV: c.srv, Port: "2888"}).FallbackAddress([]ProbeResult{first, c.other}, c.waited); got != c.want {
@@ -118,6 +119,11 @@ func TestMemberAddress_KeepsWorkingAddressAndPrefersNames(t *testing.T) {
 		"dual stack":          {"10.0.0.7:1", []ProbeResult{answer("[::1]:1", self), answer("10.0.0.1:1", self)}, nil, "10.0.0.1:1"},
 		"not among the seeds": {"10.0.0.7:1", []ProbeResult{answer("10.0.0.2:1", other)}, []ProbeResult{answer("10.0.0.9:1", self)}, "10.0.0.9:1"},
 		"own name lags":       {"zk1:1", []ProbeResult{answer("zk2:1", other)}, []ProbeResult{answer("10.0.0.9:1", self)}, "zk1:1"},
+		"listed IP is a seed": {"10.0.0.1:1", []ProbeResult{answer("zk1:1", self), answer("10.0.0.1:1", self)}, nil, "10.0.0.1:1"},
+		"a second name":       {"zk1:1", []ProbeResult{answer("alias:1", self)}, []ProbeResult{answer("zk1:1", self)}, "zk1:1"},
+		"a second IP":         {"10.0.0.1:1", []ProbeResult{answer("10.0.0.7:1", self)}, []ProbeResult{answer("10.0.0.1:1", self)}, "10.0.0.1:1"},
+		"two IPs, no seed":    {"10.0.0.1:1", nil, []ProbeResult{answer("10.0.0.1:1", self), answer("zk2:1", other), answer("10.0.0.9:1", self)}, "10.0.0.1:1"},
+		"seen through NAT":    {"10.0.0.7:1", []ProbeResult{answer("10.0.0.2:1", other)}, nil, "10.0.0.7:1"},
 		"wildcard line":       {"0.0.0.0:1", []ProbeResult{answer("10.0.0.1:1", self)}, []ProbeResult{answer("0.0.0.0:1", self)}, "10.0.0.1:1"},
 	} {
 		if got := (AddressSelector{ProcessID: 1, Port: "1"}).MemberAddress(c.listed, c.seeds, c.others); got != c.want {
@@ -138,7 +144,10 @@ func TestUsableProbes_DropOnlyTheUnreachableIPFamily(t *testing.T) {
 			{Address: "[2001:db8::2]:1"}}, []string{"10.0.0.2:1"}},
 		"only own IPv6 works": {[]ProbeResult{answer("10.0.0.1:1", up), answer("10.0.0.2:1", up), answer("[2001:db8::1]:1", up),
 			{Address: "[2001:db8::2]:1"}}, nil},
-		"nobody answers": {[]ProbeResult{{Address: "10.0.0.1:1"}, {Address: "[2001:db8::1]:1"}}, []string{"10.0.0.1:1", "[2001:db8::1]:1"}},
+		"down in both families": {[]ProbeResult{answer("10.0.0.1:1", up), {Address: "10.0.0.2:1"}, answer("[2001:db8::1]:1", up),
+			{Address: "[2001:db8::2]:1"}}, []string{"10.0.0.2:1", "[2001:db8::2]:1"}},
+		"down, and without IPv6": {[]ProbeResult{answer("10.0.0.1:1", up), {Address: "10.0.0.2:1"}, answer("[2001:db8::1]:1", up)}, []string{"10.0.0.2:1"}},
+		"nobody answers":         {[]ProbeResult{{Address: "10.0.0.1:1"}, {Address: "[2001:db8::1]:1"}}, []string{"10.0.0.1:1", "[2001:db8::1]:1"}},
 	} {
 		var silent []string
 		for _, p := range DropUnreachableIPFamily(c.probes) {
@@ -163,6 +172,83 @@ func TestLocate_FindsRestoredMemberDespiteItsProvisionalClusterID(t *testing.T) 
 		if got := Locate(own, []Peer{{ID: 2, ConfiguredAddress: "b:1", DialedAddress: "b:1"}},
 			[]ProbeResult{{Address: "c:1", Info: &moved}}); (len(got) == 1) != imported {
 			t.Errorf("Locate = %+v for a server with only restored data = %t, want it found only then", got, imported)
+		}
+	}
+}
+
+func TestUsableProbes_KeepEveryAnswer(t *testing.T) {
+	probes := []ProbeResult{answer("10.0.0.1:1", member(1, "")), answer("[2001:db8::1]:1", member(1, ""))}
+	if got := DropUnreachableIPFamily(probes); !slices.Equal(got, probes) {
+		t.Errorf("got %+v, want both", got)
+	}
+}
+
+func TestNewServer_LearnsItsIPOnlyFromAnotherMember(t *testing.T) {
+	s := AddressSelector{ProcessID: 9, Port: "1"}
+	seeds := []ProbeResult{{Address: "10.0.0.1:1"}, {Address: "zk2:2888", Unresolved: true},
+		answer("empty:1", &peermsg.NodeInfo{CallerHost: "10.0.0.9"}), answer("old:1", &peermsg.NodeInfo{IsMember: true})}
+	if got := s.FallbackAddress(seeds, time.Hour); got != "" {
+		t.Errorf("advertises %q before a member has seen it", got)
+	}
+	seeds = append(seeds, answer("zk1:2888", changed(member(1, ""), func(c *peermsg.NodeInfo) { c.CallerHost = "2001:db8::9" })))
+	if got, want := s.FallbackAddress(seeds, time.Hour), "[2001:db8::9]:1"; got != want {
+		t.Errorf("advertises %q, want %q", got, want)
+	}
+	if got := s.ObservedAddress([]ProbeResult{answer("localhost:1", member(9, ""))}); got != "" {
+		t.Errorf("has learned %q from itself", got)
+	}
+}
+
+func TestMemberAddress_ConfigurationOverridesTheObservedIP(t *testing.T) {
+	probes := []ProbeResult{answer("zk2:1", member(2, "")), answer("10.0.0.9:1", member(1, ""))}
+	for want, s := range map[string]AddressSelector{
+		"public:1":   {ProcessID: 1, Port: "1", ConfiguredAddress: "public:1"},
+		"10.0.0.7:1": {ProcessID: 1, Port: "1", SeedsFromSRV: true},
+	} {
+		if got := s.MemberAddress("10.0.0.7:1", nil, probes); got != want {
+			t.Errorf("%+v: got %q, want %q", s, got, want)
+		}
+	}
+}
+
+func TestAdvertisedAddresses_CountOnlyFromMembersOfTheSameEnsemble(t *testing.T) {
+	type info = peermsg.NodeInfo
+	const third = "server.3=c:1:2\n"
+	restored := func(backup, members string) info {
+		return info{Restore: peermsg.RestorePoint{ID: backup}, Membership: members}
+	}
+	for name, c := range map[string]struct {
+		own, other         info // servers 1 at a:1, and 2 at x:1
+		asAnswer, asCaller bool
+	}{
+		"the same cluster id":                        {info{ClusterID: "a"}, info{ClusterID: "a"}, true, true},
+		"a provisional cluster id":                   {info{ClusterID: "a", DataImported: true, Membership: list}, info{ClusterID: "b", Membership: list}, true, false},
+		"only the same membership":                   {info{Membership: list}, info{Membership: list}, true, false},
+		"only a third voter in common":               {info{Membership: third}, info{Membership: third}, false, false},
+		"the same backup and third voter":            {restored("r", third), restored("r", third), true, true},
+		"only the same backup":                       {restored("r", list), restored("r", third), false, false},
+		"another backup, the same third voter":       {restored("r", third), restored("s", third), false, false},
+		"another backup, the same membership":        {restored("r", list), restored("s", list), true, false},
+		"a stranger has had this address":            {info{Membership: third}, info{Membership: "server.2=a:1:2"}, false, false},
+		"a stranger lists this server's new address": {info{Membership: list}, info{Membership: "server.1=a:1:2"}, false, false},
+	} {
+		c.own.ProcessID = 1
+		c.own.ID = 1
+		c.own.ServerLine = "a:1:2"
+		c.other.IsMember = true
+		c.other.ID = 2
+		c.other.ServerLine = "x:1:2"
+		asAnswer := slices.Contains(AddressesToProbe(c.own, []ProbeResult{answer("seed:1", &c.other)}), "x:1")
+		if asCaller := AdvertisedAddress(c.own, c.other) == "x:1"; asAnswer != c.asAnswer || asCaller != c.asCaller {
+			t.Errorf("%s: counts as an answer: %t, and as a caller: %t", name, asAnswer, asCaller)
+		}
+	}
+	for name, change := range map[string]func(*info){
+		"a server that has left": func(c *info) { c.IsMember = false },
+		"a clone of this server": func(c *info) { c.ID = 1 },
+	} {
+		if got := AdvertisedAddress(*member(1, "a:1"), *changed(member(2, "x:1"), change)); got != "" {
+			t.Errorf("%s counts, at %s", name, got)
 		}
 	}
 }

@@ -27,6 +27,9 @@ func TestAssess_AnEditOfTheFilesDoesNotHoldUpItsRollingRestart(t *testing.T) {
 	}{
 		"a voter lists the observer":      {view(3, 0, 2, 3, 4), file(2, withObserver, true), "server 4 is an observer"},
 		"only the observer lists itself":  {view(3, 0, 2, 3, 4), file(4, withObserver, true), ""},
+		"a voter gives it a vote":         {view(3, 0, 2, 3, 4), file(2, withLeader, false), "the server.N lines are being changed"},
+		"an edit has taken its vote":      {view(3, 0, 2, 3, 4), file(2, withLeader, true), "server 4 was removed"},
+		"the edit adds another server":    {view(3, 0, 2, 3, 5), file(2, withLeader, false), ""},
 		"the new server lacks the leader": {view(3, 1, 2, 3), file(4, withoutLeader, false), "server 4 joins once"},
 		"the new server lists the leader": {view(3, 1, 2, 3), file(4, withLeader, false), ""},
 		"the new server does not run":     {view(3, 1, 2, 3), file(2, withoutLeader, false), ""},
@@ -45,5 +48,16 @@ func TestAssess_AnEditOfTheFilesDoesNotHoldUpItsRollingRestart(t *testing.T) {
 		if r.Status != Healthy || !warns {
 			t.Errorf("%s: %s, warnings %q; want healthy, and %q", name, r.Status, r.Warnings, c.warning)
 		}
+	}
+}
+
+func TestCanStop_CountsTheVotersThatThisServersFileHasDropped(t *testing.T) {
+	v := view(3, 1, 2, 3)
+	v.Membership = &membership.View{Quorum: quorum.Config{Voters: []wire.ServerID{1, 2, 3, 4, 5}}}
+	if r := Assess(v); r.Voters != 5 || !slices.Equal(safeToStop(r), []wire.ServerID{4, 5}) {
+		t.Errorf("%d voters, safe to stop %v; want 5, and only the two that are down", r.Voters, safeToStop(r))
+	}
+	if v.Members[3].Voter {
+		t.Error("Assess has changed its input")
 	}
 }

@@ -81,6 +81,10 @@ func TestAssess_LiveMigrationIsHealthyUntilAMemberIsFoundDown(t *testing.T) {
 	if _, err := r.LeadershipTransferTarget(wire.Nobody); err == nil || r.CanFinalizeUpgrade(1) == nil {
 		t.Error("a leadership transfer or a finalization is allowed without a leader")
 	}
+	r.SetMigrationState(9, Down)
+	if r.Voters != 3 || r.Members[0].State != Serving || r.Members[1].State != Unknown {
+		t.Errorf("got %+v; want three voters, and only its own state", r)
+	}
 	r.SetMigrationState(2, Down)
 	if r.Status != Degraded || len(r.Problems) != 1 {
 		t.Errorf("got %+v; want degraded", r)

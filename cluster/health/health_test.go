@@ -1,6 +1,7 @@
 package health
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -178,5 +179,54 @@ func TestAssess_BelievesTheLeaderRatherThanItsOwnConfiguration(t *testing.T) {
 	r := Assess(v)
 	if r.Status != Degraded || r.Voters != 3 || r.HealthyVoters != 2 || !slices.Equal(r.NonMembers, []wire.ServerID{4}) || r.CanStopSelf(4) != nil {
 		t.Errorf("got %+v; want degraded, 2 of 3 voters healthy, and server 4 as a non-member that may stop", r)
+	}
+}
+
+func TestAssess_TellsTheOperatorEachCauseOnce(t *testing.T) {
+	for want, change := range map[string]func(*View){
+		"no leader":                                func(v *View) { v.Leader = wire.Nobody },
+		"split brain":                              func(v *View) { v.DataProblems = []string{"split brain"} },
+		"3 of the 5 voters":                        func(v *View) { v.WantVoters = 5 },
+		"servers 2 and 3 are not connected":        func(v *View) { *v = unlinked(*v, linkDown(2, 3), linkDown(3, 2)) },
+		"troupe ensemble replace 2=HOST:PORT:PORT": func(v *View) { v.AddressFaults = []AddressFault{{ID: 2, Stored: "0.0.0.0:2888"}} },
+	} {
+		v := view(3, 0, 2, 3)
+		v.WantVoters = 3
+		r := Assess(with(v, change))
+		if got := slices.Concat(r.Problems, r.Warnings); len(got) != 1 || !strings.Contains(got[0], want) {
+			t.Errorf("got %q, want only %q", got, want)
+		}
+	}
+}
+
+func TestAssess_ShowsOnlyWhatALeaderHasReportedRecently(t *testing.T) {
+	v := unlinked(faulty(view(3, 0, 2, 3), peermsg.ServerDiskFault{Server: 3, Fault: peermsg.DiskLost}), linkDown(2, 3))
+	v.Progress[1].MissingRecords = 7
+	v.ReportAge = time.Second
+	for want, v := range map[string]View{
+		"disk_lost, 7 behind, unlinked [2], 0 ms old":    v,
+		"disk_lost, 7 behind, unlinked [2], 1000 ms old": asFollower(v, time.Second),
+		"unknown, 0 behind, unlinked [], 60000 ms old":   asFollower(v, time.Minute),
+		"unknown, 0 behind, unlinked [], 0 ms old":       with(v, func(v *View) { v.Leader = wire.Nobody }),
+	} {
+		r := Assess(v)
+		m, _ := r.Member(3)
+		if got := fmt.Sprintf("%s, %d behind, unlinked %v, %d ms old", m.State, m.LagWrites, m.Unlinked, r.ReportAgeMillis); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+func TestAssess_OneMemberHoldsTheClusterVersion(t *testing.T) {
+	v := view(3, 0, 2, 3)
+	v.Members[1].PinsClusterVersion = true
+	if !Assess(v).ClusterVersionHeld {
+		t.Error("the cluster version is not held")
+	}
+}
+
+func TestSummary_CountsNoObserver(t *testing.T) {
+	if got, want := Assess(view(3, 1, 2, 4)).Summary(), "degraded: 2 of 3 voters healthy, failure tolerance 0"; got != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -38,6 +38,9 @@ func TestCanStop_RefusesWhatCouldCostTheQuorum(t *testing.T) {
 		safe   ids
 	}{
 		"a member could not rejoin":           {wildcard(view(3, 0, 2, 3), 2), Degraded, ids{1, 3}},
+		"the leader could not rejoin":         {wildcard(view(3, 0, 2, 3), 1), Degraded, ids{2, 3}},
+		"a follower that has caught up since": {with(asFollower(view(3, 0, 2, 3), 0), func(v *View) { v.Progress[0].Serving = false }), Healthy, ids{1, 2, 3}},
+		"a stale report is no outage":         {asFollower(view(5, 0, 2, 3, 4, 5), time.Minute), Degraded, nil},
 		"that member is down already":         {wildcard(view(3, 0, 2), 3), Degraded, ids{3}},
 		"that member is needed and down":      {wildcard(view(3, 0), 3), Unavailable, nil},
 		"that server is no member":            {wildcard(view(3, 0, 2, 3), 9), Healthy, ids{1, 2, 3}},
@@ -120,10 +123,23 @@ func TestLeadershipTransferTarget_IsAVoterThatTheLeaderCanName(t *testing.T) {
 		"follows ZooKeeper":                 {with(view(3, 0), func(v *View) { v.FollowsZooKeeper = true }), 1, refused},
 		"a leader that cannot transfer":     {leaderSupports(schema.ClusterVersionLeaderTransfer - 1), 2, refused},
 		"a leader that knows only senders":  {leaderSupports(schema.ClusterVersionLeaderTransfer), 3, refused},
+		"the same, and nobody is named":     {with(leaderSupports(schema.ClusterVersionLeaderTransfer), func(v *View) { v.Self = 3 }), wire.Nobody, 3},
+		"the first leader that knows names": {leaderSupports(schema.ClusterVersionLeaderTransferTarget), 3, 3},
 		"the same, and the sender is named": {leaderSupports(schema.ClusterVersionLeaderTransfer), 2, 2},
 	} {
 		if got, err := Assess(c.view).LeadershipTransferTarget(c.asked); got != c.wants || (err != nil) != (c.wants == refused) {
 			t.Errorf("%s: got %d, %v; want %d", name, got, err, c.wants)
 		}
+	}
+}
+
+func TestAllowsChange_RefusesWeightsThatMakeADeadVoterEssential(t *testing.T) {
+	from := quorum.Config{Voters: []wire.ServerID{1, 2, 3}}
+	to, err := quorum.ParseRule(from.QuorumRuleText() + "group.1=1:2:3\nweight.3=5")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if view(3, 0, 2).Electorate().AllowsChange(from, to) {
+		t.Error("the change is allowed")
 	}
 }

@@ -82,3 +82,34 @@ func TestAdmission_TheSecretAdmitsNoServerThatMayHaveBeenAMember(t *testing.T) {
 		}
 	}
 }
+
+func TestAdmission_RefusesWhomTheStoredRulesDoNotExplain(t *testing.T) {
+	moved := firstView(t, restart(t, "1=a 2=b 4=d", "1=a 5=e"))
+	for name, c := range map[string]struct {
+		admission Admission
+		view      View
+		hasData   bool
+	}{
+		"the membership is in the log":            {Admission{PeersKnowSecret: true}, viewAfterEdit(t, FromLog, "a b", "a b", "a b"), false},
+		"a voter without a known address":         {Admission{}, moved, true},
+		"an empty server with a former peer's id": {Admission{Former: at(t, "1=a 2=b 4=d")}, moved, false},
+	} {
+		if _, admitted := c.admission.Admit(c.view, helloOfFourth(t, c.hasData)); admitted {
+			t.Errorf("%s: admitted", name)
+		}
+	}
+}
+
+func TestAdmission_AServerThatKeepsCallingDisplacesNoOtherNewServer(t *testing.T) {
+	a := Admission{PeersKnowSecret: true}
+	v := firstView(t, restart(t, "1=a 2=b", "1=a 2=b"))
+	h := helloOfFourth(t, false)
+	a.Admit(v, h)
+	h.Server = 5
+	for range maxNewcomers {
+		a.Admit(v, h)
+	}
+	if !a.MayStayLinked(v, 4, 1) {
+		t.Error("server 4 loses its link")
+	}
+}

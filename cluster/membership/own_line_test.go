@@ -19,6 +19,11 @@ func TestOwnLine_FollowsOnlyWhatHasAgreedWithTheMembership(t *testing.T) {
 		"forwarded port":           {"a:2888:3888;2181", "a:12888:13888;2181", "a:12888:13888;2181", "a:2888:3888;2181"},
 		"published client address": {"a:2888:3888;10.0.0.1:2181", "a:2888:3888;p:2181", "a:2888:3888;p:2181", "a:2888:3888;10.0.0.1:2181"},
 		"wildcard":                 {"0.0.0.0:2888:3888;2181", "a:2888:3888;2181", "a:2888:3888;2181", "0.0.0.0:2888:3888;2181"},
+		"published TLS address":    {"a:2888:3888;;10.0.0.1:2281", "a:2888:3888;;p:12281", "a:2888:3888;;p:12281", "a:2888:3888;;10.0.0.1:2281"},
+		"new port at one address":  {"a:2888:3888;a:2181", "a:2888:3888;a:2181", "a:2888:3888;a:2182", "a:2888:3888;a:2182"},
+		"on every interface":       {"a:2888:3888;a:2181", "a:2888:3888;a:2181", "a:2888:3888;2181", "a:2888:3888;2181"},
+		"no own client port":       {"a:2888:3888", "a:2888:3888;2181", "a:2888:3888;2182", "a:2888:3888;2182"},
+		"corrected wildcard":       {"0.0.0.0:2888:3888;2181", "0.0.0.0:2888:3888;2181", "a:2888:3888;2181", "0.0.0.0:2888:3888;2181"},
 		"new quorum port":          {"a:2888:3888;2181", "a:2888:3888;2181", "a:2889:3889;2181", "a:2889:3889;2181"},
 		"new host":                 {"a:2888:3888;2181", "a:2888:3888;2181", "c:2888:3888;2181", "c:2888:3888;2181"},
 		"new client port":          {"a:2888:3888;2181", "a:2888:3888;2181", "a:2888:3888;2182", "a:2888:3888;2182"},
@@ -35,5 +40,27 @@ func TestOwnLine_FollowsOnlyWhatHasAgreedWithTheMembership(t *testing.T) {
 				t.Errorf("%s, %s change: own line = %s, want %s", name, change, got.Line(), want.Line())
 			}
 		}
+	}
+}
+
+func TestOwnLine_WithoutPeersFollowsOnlyANewPortOfASoleServer(t *testing.T) {
+	for name, c := range map[string]struct{ file, next, want string }{
+		"a new port":                 {"a", "a:2889 b", "a:2889"},
+		"the host may be behind NAT": {"a", "p b", "a"},
+		"the port may be forwarded":  {"a b", "a:2889 b", "a"},
+	} {
+		file := hosts(t, c.file)
+		next := hosts(t, c.next)
+		own := file.Servers[0]
+		if got := next.OwnLine(own, Listings{1: file}.KnownLine(own, next)); !got.Equal(hosts(t, c.want).Servers[0]) {
+			t.Errorf("%s: own line = %s, want %s", name, got.Line(), c.want)
+		}
+	}
+}
+
+func TestOwnLine_StaysWhenItsServerIsRemoved(t *testing.T) {
+	own := mustParse(t, "server.1=a:1:2:observer").Servers[0]
+	if got := at(t, "2=b").OwnLine(own, own); !got.Equal(own) {
+		t.Errorf("own line = %s, want %s", got.Line(), own.Line())
 	}
 }

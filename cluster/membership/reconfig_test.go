@@ -2,6 +2,7 @@ package membership
 
 import (
 	"errors"
+	"fmt"
 	"testing"
 
 	"troupe/wire"
@@ -62,6 +63,7 @@ func TestReconfigure_AcceptsApacheRequestForms(t *testing.T) {
 		{q: wire.Reconfig{Joining: "server.3=[fe80::1%x\nversion=9]:1:2;3"}}, // a newline in the zone would inject a line into the stored membership
 		{q: wire.Reconfig{NewMembers: one + two + `server.3=[fe80::1%x\nversion\=9]:1:2;3`}},
 		{q: wire.Reconfig{NewMembers: one + two + `server.3=version\=9:1:2;3`}},
+		{q: wire.Reconfig{Joining: "server.2=b:1:2:observer;3"}},
 		{q: wire.Reconfig{Joining: "server.3"}},
 		{q: wire.Reconfig{Joining: "=c:1:2;3"}},
 		{q: wire.Reconfig{Joining: "server.3=c:1:2;x"}},
@@ -120,10 +122,21 @@ func TestReconfigure_KeepsAutopilotMetadataOnlyIfAutopilotIsEnabled(t *testing.T
 		"by itself":             {one, wire.Reconfig{NewMembers: one + two + kept}, true, one + two + kept},
 		"by a client":           {one + two + kept, wire.Reconfig{Leaving: "2"}, true, one + "last=2\nheld=true\n"},
 		"as a client read it":   {one + two + kept, wire.Reconfig{NewMembers: one + kept}, true, one + "last=2\nheld=true\n"},
+		"a list without them":   {one + "last=9\nheld=true\n", wire.Reconfig{NewMembers: one}, true, one + "last=9\nheld=true\n"},
+		"a client picks an id":  {one + "last=1\n", wire.Reconfig{NewMembers: one + two}, true, one + two + "last=2\n"},
 		"with a list in a file": {one, wire.Reconfig{NewMembers: one + two + kept}, false, one + two},
 	} {
 		if got, err := onText(t, Reconfigure, c.from, &c.q, Rules{AssignsServerIDs: c.numbers}); got != c.want || err != nil {
 			t.Errorf("%s: got %q, %v; want %q", name, got, err, c.want)
+		}
+	}
+}
+
+func TestStatedServers_AreThoseWithALineInTheRequest(t *testing.T) {
+	next := hosts(t, "a b")
+	for want, q := range map[string]wire.Reconfig{"[1 2]": {NewMembers: next.String()}, "[2]": {Joining: "server.2=b:2888:3888;2181"}, "[]": {Leaving: "3"}} {
+		if got := fmt.Sprint(StatedServers(&q, next)); got != want {
+			t.Errorf("%+v: got %s, want %s", q, got, want)
 		}
 	}
 }

@@ -75,6 +75,7 @@ func TestStart_RefusesOnlyALogThatIsCertainlyOfOtherMachines(t *testing.T) {
 		"this server has moved":        {"1=a 2=b", "1=x 2=b", false},
 		"other names":                  {"1=a 2=b", "1=a.test 2=b.test", false},
 		"a name does not resolve":      {"1=a 2=b", "1=x 2=unknown", false},
+		"nor does the first name":      {"1=a 2=b", "1=unknown 2=y", false},
 		"no member resolves":           {"1=u1 2=u2", "1=x 2=y", false},
 		"all peers were replaced":      {"1=a 4=d", "1=0.0.0.0 2=b", false},
 		"this server was removed":      {"3=c 4=d", "1=a 2=b", false},
@@ -131,5 +132,25 @@ func TestStart_DialsBothSidesOfAnUncommittedChange(t *testing.T) {
 	v := firstView(t, s)
 	if v.Source != FromAutopilot || v.String() != s.Last.String() || FormatServers(s.PendingServers(v)) != at(t, "3=c").String() {
 		t.Errorf("source %d, members %q, pending %v; want the members before the change, and server 3", v.Source, v, s.PendingServers(v))
+	}
+}
+
+func TestStart_NeverUndoesACommittedChange(t *testing.T) {
+	s := restart(t, "1=a 2=b", "1=a 3=c")
+	s.SelfManaged = true
+	s.Pending = []Membership{s.Last, s.File}
+	s.Logged = s.File
+	s.Version = 7
+	if v := firstView(t, s); v.String() != s.Logged.String() {
+		t.Errorf("members %q, want %q", v, s.Logged)
+	}
+}
+
+func TestStart_TrustKeepsStoredRulesThatAgreeWithTheFile(t *testing.T) {
+	s := restart(t, "1=a 2=b 3=c", "1=a 2=b 3=c")
+	s.TrustEmptyServers = true
+	s.OverrideAllowed = true
+	if got := firstView(t, s).Source; got != FromStoredRules {
+		t.Errorf("source %d, want the stored rules", got)
 	}
 }

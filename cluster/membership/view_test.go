@@ -59,3 +59,21 @@ func TestView_RemembersThatAFileWasInEffectUntilItsServerRestarts(t *testing.T) 
 		t.Error("the file of a new process counts as left behind")
 	}
 }
+
+func TestView_DoesNotAnnounceAnEditAsLeftBehind(t *testing.T) {
+	if firstView(t, restart(t, "1=a 2=b", "1=a 2=b 3=c")).AnnouncedFile().WasInEffect {
+		t.Error("a file that adds a voter counts as left behind")
+	}
+}
+
+func TestView_OfARemovedServerIsIncomplete(t *testing.T) {
+	if v := viewAfterEdit(t, FromLog, "a b c", "a b c", "- b c"); v.IsComplete() {
+		t.Errorf("%q counts as complete for server 1", v)
+	}
+}
+
+func TestView_OverridesNothingOnAStandaloneServer(t *testing.T) {
+	if (*View)(nil).OverridesFile() {
+		t.Error("a missing view overrides the file")
+	}
+}

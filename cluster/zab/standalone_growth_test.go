@@ -39,3 +39,26 @@ func TestLeader_OnlyAFormerStandaloneServerLeadsEmptyServersAlone(t *testing.T) 
 		})
 	}
 }
+
+func TestHasStandaloneData_NeedsAnIntactLogThatNoEnsembleHasWritten(t *testing.T) {
+	file := quorum.Config{Voters: serverIDs("123")}
+	withRules := func(rules []string) quorum.Config {
+		c, err := file.WithStoredRules(rules)
+		mustBeValidRules(err)
+		return c
+	}
+	for name, c := range map[string]struct {
+		position Position
+		want     bool
+	}{
+		"it has accepted its own epochs": {Position{Config: withRules(nil), LogIntact: true, LastZxid: 5, AcceptedEpoch: 1, History: make(peermsg.EpochHistory, 1)}, true},
+		"the membership is in the log":   {Position{Config: file, LogIntact: true, LastZxid: 5}, false},
+		"it has a leader's rules":        {Position{Config: withRules(file.Rules()), LogIntact: true, LastZxid: 5}, false},
+		"it has lost records":            {Position{Config: withRules(nil), LastZxid: 5}, false},
+		"it is empty":                    {Position{Config: withRules(nil), LogIntact: true}, false},
+	} {
+		if got := c.position.HasStandaloneData(); got != c.want {
+			t.Errorf("%s: got %t", name, got)
+		}
+	}
+}
