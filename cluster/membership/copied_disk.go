@@ -28,7 +28,7 @@ func (l Membership) hasMachineOf(line Server) bool {
 // could only dial those machines, so it must not start. lookup returns a host's IP addresses, or none if it fails.
 //
 // The file has had no effect since the first reconfiguration, so it may merely be outdated, or use other names for the
-// same machines. In any doubt, the server starts.
+// same machines. In any doubt, a member starts.
 func (s Start) CheckLoggedMachines(lookup func(host string) []netip.Addr) error {
 	logged := s.Logged
 	if len(s.Pending) > 0 {
@@ -42,7 +42,9 @@ func (s Start) CheckLoggedMachines(lookup func(host string) []netip.Addr) error 
 	}
 	theirs, _ := logged.resolve(lookup)
 	ours, isComplete := s.File.resolve(lookup)
-	if len(theirs) == 0 || !isComplete || slices.ContainsFunc(ours, func(ip netip.Addr) bool { return slices.Contains(theirs, ip) }) {
+	// A container's name resolves only while it runs, so the first of several copies never finds the others.
+	mayNameMember := !isComplete && logged.Lists(s.Self)
+	if len(theirs) == 0 || mayNameMember || slices.ContainsFunc(ours, func(ip netip.Addr) bool { return slices.Contains(theirs, ip) }) {
 		return nil
 	}
 	return fmt.Errorf("this server's data belongs to an ensemble whose servers are\n%sbut zoo.cfg lists only other machines. "+
