@@ -49,3 +49,15 @@ func TestLearner_RenewsSessionsWithoutWaitingForAPing(t *testing.T) {
 	s.tell(TouchSession{7}, Heartbeat{time.Millisecond})
 	s.want("send 5 0x0", "send 6 0x0")
 }
+
+func TestLearner_ShortestSessionDecidesTheLeaderTimeout(t *testing.T) {
+	o := Options{PeerTimeout: time.Second, Sessions: make(map[wire.SessionID]int32)}
+	for id := wire.SessionID(1); id <= 1000; id++ {
+		o.Sessions[id] = 40_000
+		o.AttachedSessions = append(o.AttachedSessions, peermsg.AttachedSession{Session: id, Generation: 1})
+	}
+	o.Sessions[500] = 16_000
+	if got := New(o).LeaderTimeout(); got != 2*time.Second {
+		t.Errorf("the leader may be silent for %v, want an eighth of 16s", got)
+	}
+}
