@@ -67,3 +67,14 @@ func TestSnapshot_LaterClusterVersionsAreRefusedByEarlierReleases(t *testing.T) 
 		t.Errorf("opening a snapshot of the next version: %v, want ErrNewerFormat", err)
 	}
 }
+
+func TestReceiver_AcceptsClusterVersionsUpToItsOwn(t *testing.T) {
+	for version, want := range map[uint8]bool{schema.MaxClusterVersion: true, schema.MaxClusterVersion + 1: false} {
+		leader := mustOpenState(t, t.TempDir(), ldb.Options{})
+		mustCommit(t, leader, &Checkpoint{Zxid: received, Digest: 77, ClusterVersion: version})
+		r := mustOpenState(t, t.TempDir(), ldb.Options{}).Receive(received, 77)
+		if _, err := r.PutChunk(exportAll(t, leader, 0)[0]); (err == nil) != want {
+			t.Errorf("receiving cluster version %d: %v, want success = %t", version, err, want)
+		}
+	}
+}

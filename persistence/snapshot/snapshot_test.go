@@ -244,3 +244,17 @@ func compacted(s *Snapshot) {
 		<-running
 	}
 }
+
+func TestFill_StoresNoDeletedEntries(t *testing.T) {
+	o := ldb.Options{Open: faultfs.New(1, nil).Open}
+	s := mustOpenState(t, "state", o)
+	c := &Checkpoint{Zxid: 1, Sessions: []SessionValue{{1, nil}},
+		Nodes: disktest.Znodes(disktest.Node{Path: "/deleted"}, disktest.Node{Path: "/kept", Value: []byte("x")})}
+	if err := errors.Join(s.Fill(c), s.Close()); err != nil {
+		t.Fatal(err)
+	}
+	nodes, sessions, _ := disktest.Load(t, mustOpenState(t, "state", o))
+	if !maps.Equal(nodes, map[string]string{"/kept": "x"}) || len(sessions) > 0 {
+		t.Errorf("znodes = %v, sessions = %v; want only /kept", nodes, sessions)
+	}
+}

@@ -141,3 +141,11 @@ func TestLog_CorruptTailMarksLogNotIntact(t *testing.T) {
 		t.Errorf("completed in %d steps, want at least 10 crash points", step)
 	}
 }
+
+func TestDecodeIntegrity_RefusesMalformedValues(t *testing.T) {
+	for _, value := range [][]byte{{}, {3}, {2, 0}} {
+		if got, err := decodeIntegrity(value); err == nil {
+			t.Errorf("%x is decoded as %v, want an error", value, got)
+		}
+	}
+}

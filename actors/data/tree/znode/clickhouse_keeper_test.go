@@ -222,3 +222,12 @@ func TestKeeper_ListRecursiveChunksAreBounded(t *testing.T) {
 		t.Errorf("got %d names, want 100", names)
 	}
 }
+
+// A release that drew this line elsewhere would replay the same log to another tree.
+func TestKeeper_OperationsBeginWithTheirClusterVersion(t *testing.T) {
+	w := newFixture(t)
+	w.ok(create("/a"))
+	w.clusterVersion = schema.ClusterVersionKeeperOps
+	w.ok(removeAll("/a", 1))
+	w.gone("/a")
+}

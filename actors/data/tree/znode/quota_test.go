@@ -130,6 +130,9 @@ func TestQuota_HandlesLimitsWithoutStatsZnode(t *testing.T) {
 	w := newFixture(t)
 	w.ok(create("/a"), create(quotaPath+"/a"), createData(quotaPath+"/a"+limitsName, "count=1=;countHardLimit=0"))
 	w.ok(create("/a/b"), del("/a/b"))
+	if excess, exceeded := w.tree.ExceededLimit("/a"); exceeded {
+		t.Errorf("a quota without a usage exceeds %+v", excess)
+	}
 }
 
 func TestQuota_MalformedDataIsIgnored(t *testing.T) {
