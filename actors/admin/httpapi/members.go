@@ -102,11 +102,3 @@ func consoleURL(one membership.Server, told string) any {
 	}
 	return (&url.URL{Scheme: u.Scheme, Host: net.JoinHostPort(host, u.Port()), Path: console.Path + "/"}).String()
 }
-
-// activeMembership returns the active membership, with the reason of its last change.
-func (s *backend) activeMembership() membership.Membership {
-	if view := s.o.Info.State.Membership.Load(); view.OverridesFile() {
-		return view.Membership
-	}
-	return s.o.Info.Config.List()
-}
