@@ -135,7 +135,7 @@ func (e *ensemble) wantRejectedUntilFixed(third int, who string, mend func()) {
 	e.startWithoutWaiting(third)
 	e.up(0, 1)
 	e.writable(0)
-	e.awaitLog(0, `address of server [^)]*3`)
+	e.awaitLog(0, `address of servers? [^)]*3`)
 	e.never(who+" serves", time.Second, func() bool { return e.serves(third) })
 	e.stop(third)
 	mend()
@@ -175,7 +175,7 @@ func TestSecret_MissingSecretIsRejected(t *testing.T) {
 	}}))
 	e.startWithoutWaiting(2)
 	e.up(0, 1)
-	e.awaitLog(0, `address of server [^)]*3`)
+	e.awaitLog(0, `address of servers? [^)]*3`)
 	e.never("the one without a secret serves", time.Second, func() bool { return e.serves(2) })
 	e.writable(1)
 }
