@@ -2,7 +2,7 @@ package config
 
 import "os"
 
-// TrustWatcher tells whether the next start would have trustEmptyServers.
+// TrustWatcher reports whether the next start would have trustEmptyServers.
 type TrustWatcher struct {
 	path  string
 	read  os.FileInfo // the file when it was last read
