@@ -121,8 +121,8 @@ func (a *applicationRun) takeBaseline() error {
 	if err := a.announce("waiting until the service is steady"); err != nil {
 		return err
 	}
-	patience := a.options.RecoveryTimeout
-	pollUntil(a.running, patience+service.SteadyTime, func() bool { return a.tracker.HasStarted(patience / 2) })
+	timeout := a.options.RecoveryTimeout
+	pollUntil(a.running, timeout+service.SteadyTime, func() bool { return a.tracker.HasStarted(timeout / 2) })
 	if err := a.reconcile(); err != nil || a.running.Err() != nil {
 		return err
 	}

@@ -233,7 +233,7 @@ func TestOperator_StandaloneTreesAreNotMerged(t *testing.T) {
 }
 
 // The copy is from before the first write, so it has no final cluster id. The seeds vary its age, and when its original stops.
-func TestOperator_CopyFromBeforeTheFirstWriteNeverDisplacesItsOriginal(t *testing.T) {
+func TestOperator_CopyFromBeforeTheFirstWriteNeverReplacesItsOriginal(t *testing.T) {
 	for seed := range scenarioSeeds(t, 6, 60) {
 		for _, kind := range []OperatorErrorKind{RollingRestart, RestoreAnyVolumeSnapshot} {
 			errors := []OperatorError{{CloneBeforeFirstWrite, seed % 3, false}, {kind, seed % 3, false}}

@@ -97,7 +97,7 @@ func TestNewServer_WaitsForDNSBeforeAdvertisingAnIP(t *testing.T) {
 		"SRV lacks this server":  {srv: true, other: answer("zk2:2888", member(2, "zk2:2888")), waited: time.Hour},
 		"new name is unresolved": {other: ProbeResult{Address: "zk3:2888", Unresolved: true}, waited: time.Hour},
 		"name may be stale":      {other: ProbeResult{Address: "zk2:2888"}, waited: DNSGracePeriod - 1},
-		"a stranger is down":     {other: ProbeResult{Address: "zk3:2888"}, waited: DNSGracePeriod, want: "10.0.0.9:2888"},
+		"a non-member is down":   {other: ProbeResult{Address: "zk3:2888"}, waited: DNSGracePeriod, want: "10.0.0.9:2888"},
 		"member is gone":         {other: ProbeResult{Address: "zk2:2888", Unresolved: true}, waited: DNSGracePeriod, want: "10.0.0.9:2888"},
 	} {
 		if got := (AddressSelector{ProcessID: 9, SeedsFromSRV: c.srv, Port: "2888"}).FallbackAddress([]ProbeResult{first, c.other}, c.waited); got != c.want {
@@ -221,16 +221,16 @@ func TestAdvertisedAddresses_CountOnlyFromMembersOfTheSameEnsemble(t *testing.T)
 		own, other         info // servers 1 at a:1, and 2 at x:1
 		asAnswer, asCaller bool
 	}{
-		"the same cluster id":                        {info{ClusterID: "a"}, info{ClusterID: "a"}, true, true},
-		"a provisional cluster id":                   {info{ClusterID: "a", DataImported: true, Membership: list}, info{ClusterID: "b", Membership: list}, true, false},
-		"only the same membership":                   {info{Membership: list}, info{Membership: list}, true, false},
-		"only a third voter in common":               {info{Membership: third}, info{Membership: third}, false, false},
-		"the same backup and third voter":            {restored("r", third), restored("r", third), true, true},
-		"only the same backup":                       {restored("r", list), restored("r", third), false, false},
-		"another backup, the same third voter":       {restored("r", third), restored("s", third), false, false},
-		"another backup, the same membership":        {restored("r", list), restored("s", list), true, false},
-		"a stranger has had this address":            {info{Membership: third}, info{Membership: "server.2=a:1:2"}, false, false},
-		"a stranger lists this server's new address": {info{Membership: list}, info{Membership: "server.1=a:1:2"}, false, false},
+		"the same cluster id":                          {info{ClusterID: "a"}, info{ClusterID: "a"}, true, true},
+		"a provisional cluster id":                     {info{ClusterID: "a", DataImported: true, Membership: list}, info{ClusterID: "b", Membership: list}, true, false},
+		"only the same membership":                     {info{Membership: list}, info{Membership: list}, true, false},
+		"only a third voter in common":                 {info{Membership: third}, info{Membership: third}, false, false},
+		"the same backup and third voter":              {restored("r", third), restored("r", third), true, true},
+		"only the same backup":                         {restored("r", list), restored("r", third), false, false},
+		"another backup, the same third voter":         {restored("r", third), restored("s", third), false, false},
+		"another backup, the same membership":          {restored("r", list), restored("s", list), true, false},
+		"a non-member has had this address":            {info{Membership: third}, info{Membership: "server.2=a:1:2"}, false, false},
+		"a non-member lists this server's new address": {info{Membership: list}, info{Membership: "server.1=a:1:2"}, false, false},
 	} {
 		c.own.ProcessID = 1
 		c.own.ID = 1

@@ -162,7 +162,7 @@ func TestElector_ReportsNoLostLeaderWithoutProof(t *testing.T) {
 		"a candidate changes its vote": {notifications{1: nil, 3: looking(3, p)}, []Event{Received{3, looking(1, p)}}},
 		"the winner reconnects":        {notifications{3: looking(3, p)}, []Event{PeerConnected{Peer: 3}, Received{3, looking(3, p)}}},
 		"another follower joins":       {notifications{1: nil, 3: leads}, []Event{Received{1, inState(peermsg.Following, 3, p)}}},
-		"a rival has a vote, but no follower": {notifications{1: looking(2, p)},
+		"another candidate has a vote, but no follower": {notifications{1: looking(2, p)},
 			[]Event{PeerConnected{Peer: 3}, Received{1, looking(3, p)}, Received{3, leads}}},
 	} {
 		e, out := enter(StartElection{Config: three, LogPosition: p}, c.peers)

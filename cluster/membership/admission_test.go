@@ -23,7 +23,7 @@ func TestAdmission_GivesTheDataOnlyToServersThatMayBeJoining(t *testing.T) {
 		listedBy  wire.ServerID
 		address   string // "" if the server is refused
 	}{
-		"a stranger":                      {},
+		"no member lists it":              {},
 		"a member lists it":               {hasData: true, listedBy: 2, address: "d:2888"},
 		"another removed server lists it": {hasData: true, listedBy: 5},
 		"empty, with the secret":          {admission: Admission{PeersKnowSecret: true}, address: "own:2888"},
@@ -100,7 +100,7 @@ func TestAdmission_RefusesWhomTheStoredRulesDoNotExplain(t *testing.T) {
 	}
 }
 
-func TestAdmission_AServerThatKeepsCallingDisplacesNoOtherNewServer(t *testing.T) {
+func TestAdmission_AServerThatKeepsCallingEvictsNoOtherNewServer(t *testing.T) {
 	a := Admission{PeersKnowSecret: true}
 	v := firstView(t, restart(t, "1=a 2=b", "1=a 2=b"))
 	h := helloOfFourth(t, false)

@@ -52,7 +52,7 @@ func TestChange_StoresTheAddressesThatTheOthersDial(t *testing.T) {
 		"a server is down":       {from: "a b c", to: "a b c d", others: files{3: "a x c"}, want: "a b c d"},
 		"a stored wildcard":      {from: "0.0.0.0 b c", to: "0.0.0.0 b", others: files{2: "a b c"}, stored: true, want: "a b"},
 		"a stored address stays": {from: "a b", to: "a b c", others: files{2: "old b"}, stored: true, want: "a b c"},
-		"a stray wildcard":       {from: "a b c", to: "a b c d", others: files{2: "a b c", 3: "a 0.0.0.0 c"}, want: "a b c d"},
+		"a misplaced wildcard":   {from: "a b c", to: "a b c d", others: files{2: "a b c", 3: "a 0.0.0.0 c"}, want: "a b c d"},
 		"a move to loopback":     {from: "a b", to: "a localhost", others: files{2: "a b"}, stated: []wire.ServerID{2}, want: "a localhost"},
 		"a tunnel":               {from: "localhost:1 b", to: "localhost:1 b", others: files{2: "a b"}, stored: true, want: "localhost:1 b"},
 		"the widest scope wins":  {from: "0.0.0.0 b c", to: "0.0.0.0 b", others: files{2: "a b c", 3: "localhost b c"}, stored: true, want: "a b"},

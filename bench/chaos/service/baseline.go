@@ -27,7 +27,7 @@ func (s *startup) observe(what string, count int, now time.Duration) {
 	}
 }
 
-// onRequest has a table of its own, so that a flood of random names does not displace the peaks.
+// onRequest has a table of its own, so that a flood of random names does not evict the peaks.
 func (s *startup) onRequest(path string, now time.Duration) {
 	if s.used == nil {
 		return
