@@ -19,9 +19,8 @@ jobs:
       names: ${{ steps.list.outputs.names }}
     steps:
       - uses: actions/checkout@v5
-      # This runner has no cgroup v1 for the local cluster, so kubernetes.yml tests the chart on kind instead.
       - id: list
-        run: echo "names=$(.ci/run list | grep -vx kubernetes | jq -Rsc 'split("\n")[:-1]')" >>"$GITHUB_OUTPUT"
+        run: echo "names=$(.ci/run list | jq -Rsc 'split("\n")[:-1]')" >>"$GITHUB_OUTPUT"
 
   gate:
     name: ${{ matrix.step }}

@@ -13,7 +13,7 @@ concurrency:
   cancel-in-progress: true
 
 jobs:
-  # Hosted runners have no cgroup v1, which the gate's own cluster needs. A test that lacks a prerequisite fails here.
+  # Hosted runners have no cgroup v1, which the local cluster needs. A test that lacks a prerequisite fails here.
   kind:
     runs-on: ubuntu-24.04
     timeout-minutes: 120

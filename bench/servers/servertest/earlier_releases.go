@@ -11,12 +11,12 @@ import (
 	"testing"
 )
 
-// releasesInTheGate are the last two releases, and the last one with an earlier cluster version, which is the only way to
-// test that an upgrade is finalized. The image also has to take over the volumes of 747df6db, whose entry point differs.
-var releasesInTheGate = []string{"e2cc94fe", "cbc602c3", "747df6db", "bbcf546b"}
+// releasesInTheGate are the last release, and the last one with an earlier cluster version, which is the only way to
+// test that an upgrade is finalized.
+var releasesInTheGate = []string{"e2cc94fe", "bbcf546b"}
 
 // ReleasedSource returns a directory with the source of an earlier release, by commit. If the git history lacks it, as in a
-// shallow clone, the test is skipped, or fails if TROUPE_LONG is set. Older releases than releasesInTheGate need
+// shallow clone, the test is skipped, or fails if TROUPE_LONG is set. Other releases than releasesInTheGate need
 // TROUPE_RELEASES=all, because each takes a build.
 func ReleasedSource(t testing.TB, commit string) string {
 	t.Helper()
