@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"sync"
 	"time"
 
@@ -105,7 +106,7 @@ func (e *external) probeAll(ctx context.Context) (best availability) {
 	return best
 }
 
-// availabilityOf judges a server by its answer to srvr.
+// availabilityOf classifies a server by its answer to srvr.
 func availabilityOf(answer string, err error, loadHasErrors bool) availability {
 	// A proxy without a backend closes the connection, but so does a healthy server at maxClientCnxns.
 	wasClosed := answer == ""
@@ -115,6 +116,8 @@ func availabilityOf(answer string, err error, loadHasErrors bool) availability {
 	case wasClosed && loadHasErrors:
 		return leaderless
 	case probe.RefusalOf(answer) == probe.NotServing:
+		return leaderless
+	case strings.Contains(answer, "\nMode: read-only\n"): // it refuses the load's sessions
 		return leaderless
 	}
 	return available

@@ -43,6 +43,7 @@ func TestAvailabilityOf(t *testing.T) {
 		"at maxClientCnxns":       {"", syscall.ECONNRESET, false, available},
 		"proxy without a backend": {"", io.EOF, true, leaderless},
 		"looking":                 {probe.NotServingText, nil, false, leaderless},
+		"read-only":               {"Zxid: 0x1\nMode: read-only\nNode count: 5\n", nil, true, leaderless},
 		"killed":                  {"", syscall.ECONNREFUSED, true, unreachable},
 		"hung":                    {"", os.ErrDeadlineExceeded, false, unreachable},
 	} {
