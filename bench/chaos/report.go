@@ -58,7 +58,8 @@ type FaultStats struct {
 func NewReport(o *Options, events []FaultEvent, usage []ResourceSample, e *checks.RunRecord) *Report {
 	r := &Report{LeaderObservations: e.LeaderObservations, ResourceSamples: usage, Target: o.Target, Servers: o.Voters + o.Observers,
 		Seed: o.Seed, FaultEvents: events, OpCounts: make(map[string]int),
-		Violations: checks.CheckAll(e), ops: e.Ops, allServedAtEnd: e.FinalTrees != nil,
+		StatsByFault: []FaultStats{}, // a command often meets no server fault, and scripts cannot iterate over null
+		Violations:   checks.CheckAll(e), ops: e.Ops, allServedAtEnd: e.FinalTrees != nil,
 		checksExpiry: o.ChecksExpiry(), minOutage: max(100*time.Millisecond, 3*o.OpInterval)}
 	for i := range e.Ops {
 		r.OpCounts[string(e.Ops[i].Outcome)]++

@@ -2,6 +2,7 @@ package chaos
 
 import (
 	"crypto/sha256"
+	"encoding/json"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -192,5 +193,13 @@ WARNING: DATA RACE
 	found, err := FindBugs(file)
 	if want := []string{`"panic":"runtime error: slice bounds out of range [2:1]`, "WARNING: DATA RACE"}; err != nil || !slices.Equal(found, want) {
 		t.Errorf("got %q, %v; want %q", found, err, want)
+	}
+}
+
+func TestReport_RowsAreAListWithoutServerFaults(t *testing.T) {
+	o := Defaults()
+	text, err := json.Marshal(NewReport(&o, []FaultEvent{{Fault: ExpireSession}}, nil, new(checks.RunRecord)))
+	if err != nil || !strings.Contains(string(text), `"rows":[]`) {
+		t.Errorf("got %s (%v), want an empty list of rows", text, err)
 	}
 }
