@@ -10,7 +10,8 @@ import (
 // it: each server fault, and then both kinds in turn. Those are more than fit into span.
 //
 // The faults are listed by how soon they find a bug, so a short command misses the last ones. Seed 2 therefore moves the
-// last fault to the front, seed 3 the one before it, and so on. A shuffle would also delay the best ones.
+// last fault to the front, seed 3 the one before it, and so on. A shuffle would also delay the best ones. A fault that
+// waits for a write or for a certain session moves only to the second place, since a command fails if it ends without a fault.
 func planApplication(seed uint64, faults []Fault, span time.Duration) (first []Fault, later []FaultStep) {
 	var ofClients, ofServers []Fault
 	for _, f := range faults {
@@ -28,7 +29,11 @@ func planApplication(seed uint64, faults []Fault, span time.Duration) (first []F
 		return nil, serverSteps
 	}
 	n := uint64(len(ofClients))
-	first = union([]Fault{ofClients[(n+1-seed%n)%n]}, ofClients...)
+	promoted := ofClients[(n+1-seed%n)%n]
+	if promoted == LoseReplies || applicationFaults[promoted].hitsOneSession {
+		first = []Fault{ofClients[0]}
+	}
+	first = union(union(first, promoted), ofClients...)
 	rnd := rand.New(rand.NewPCG(seed, 1))
 	once := min(len(ofServers), len(serverSteps))
 	later = slices.Clone(serverSteps[:once])
@@ -77,7 +82,7 @@ func newFirstRound(order []Fault) firstRound {
 func (r firstRound) next(hasTarget func(Fault) bool) Fault {
 	for i, f := range r.order {
 		p := r.progress[f]
-		waitsForTarget := i > 0 && applicationFaults[f].hitsOneSession
+		waitsForTarget := i > 1 && applicationFaults[f].hitsOneSession // a promoted fault keeps its place
 		switch {
 		case p.attempts == 0 && !waitsForTarget:
 			return f

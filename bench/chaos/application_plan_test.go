@@ -6,11 +6,16 @@ import (
 	"testing"
 )
 
-func TestPlanApplication_EightSeedsBeginWithEachFault(t *testing.T) {
+func TestPlanApplication_EightSeedsGiveEachFaultAnEarlyTurn(t *testing.T) {
 	var leading []Fault
 	for seed := range uint64(8) {
 		first, later := planApplication(seed, defaultApplicationFaults, applicationDuration)
-		leading = union(leading, first[0])
+		round := newFirstRound(first)
+		for range 2 {
+			f := round.next(func(Fault) bool { return false })
+			round.progress[f].attempts++
+			leading = union(leading, f)
+		}
 		all := slices.Clone(first)
 		for _, step := range later[:6] {
 			all = union(all, step.Fault)
@@ -23,7 +28,18 @@ func TestPlanApplication_EightSeedsBeginWithEachFault(t *testing.T) {
 		}
 	}
 	if len(leading) != 8 {
-		t.Errorf("only %v come first", leading)
+		t.Errorf("only %v come first or second", leading)
+	}
+}
+
+// A short command that only reads, or has only brief sessions, would end without a fault, and fail.
+func TestPlanApplication_NoSeedBeginsWithAWaitForATarget(t *testing.T) {
+	faults := append(slices.Clone(defaultApplicationFaults), PauseClient)
+	for seed := range uint64(20) {
+		first, _ := planApplication(seed, faults, applicationDuration)
+		if slices.Contains([]Fault{LoseReplies, LaggingServer, IsolateSession, PauseClient}, first[0]) {
+			t.Errorf("seed %d begins with %s, want a fault that hits any command", seed, first[0])
+		}
 	}
 }
 
