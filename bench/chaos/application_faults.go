@@ -31,9 +31,9 @@ var defaultApplicationFaults = []Fault{ExpireSession, LoseReplies, LaggingServer
 
 // applicationFaultSpec implements a fault that hits the user's command.
 type applicationFaultSpec struct {
-	// hit returns what it has done, or "" if it has found nothing to hit. It stops waiting when the context "lasting" ends.
+	// hit returns what it has done, or "" if it has found nothing to hit. It stops waiting when faultCtx ends.
 	// The caller heals the network.
-	hit func(a *applicationRun, lasting context.Context) (detail string, err error)
+	hit func(a *applicationRun, faultCtx context.Context) (detail string, err error)
 	// length is the time that the fault needs for its effect. It is nil if the effect is immediate.
 	length         func(*applicationRun) time.Duration
 	endsSessions   bool
@@ -54,7 +54,7 @@ var applicationFaults = map[Fault]applicationFaultSpec{
 
 // expireSessions ends the sessions without waiting for their timeouts. As in a real expiry, the clients are disconnected
 // first, and learn of the expiry when they reconnect.
-func (a *applicationRun) expireSessions(lasting context.Context) (string, error) {
+func (a *applicationRun) expireSessions(faultCtx context.Context) (string, error) {
 	const disconnectedFor = 500 * time.Millisecond
 	live, err := a.liveSessions()
 	if err != nil || len(live) == 0 {
@@ -62,14 +62,14 @@ func (a *applicationRun) expireSessions(lasting context.Context) (string, error)
 	}
 	a.network.Isolate()
 	a.network.DropConnections()
-	_ = ctxtime.Sleep(lasting, disconnectedFor)
+	_ = ctxtime.Sleep(faultCtx, disconnectedFor)
 	live, err = a.endSessions()
 	a.recordExpiries(live)
 	return plural(len(live), "session") + " expired", err
 }
 
 // loseReplies waits for the command's next write, and loses replies from then on for a while.
-func (a *applicationRun) loseReplies(lasting context.Context) (string, error) {
+func (a *applicationRun) loseReplies(faultCtx context.Context) (string, error) {
 	const duration = 3 * time.Second
 	maxWaitForWrite := 6 * time.Second
 	attempts := a.round.progress[LoseReplies].attempts
@@ -81,8 +81,8 @@ func (a *applicationRun) loseReplies(lasting context.Context) (string, error) {
 	before := a.monitor.Stats().LostReplies
 	lost := func() int { return a.monitor.Stats().LostReplies - before }
 	a.monitor.LoseReplies()
-	if pollUntil(lasting, maxWaitForWrite, func() bool { return lost() > 0 }) {
-		_ = ctxtime.Sleep(lasting, duration)
+	if pollUntil(faultCtx, maxWaitForWrite, func() bool { return lost() > 0 }) {
+		_ = ctxtime.Sleep(faultCtx, duration)
 	}
 	a.monitor.DeliverReplies()
 	if lost() == 0 {
@@ -102,11 +102,11 @@ func (a *applicationRun) dropConnections(context.Context) (string, error) {
 
 // partitionBriefly lasts a quarter of the timeout: a client may have been idle for a third, and needs time to reconnect.
 // It drops the connections, because a client would not notice so short a silence.
-func (a *applicationRun) partitionBriefly(lasting context.Context) (string, error) {
+func (a *applicationRun) partitionBriefly(faultCtx context.Context) (string, error) {
 	timeout := slices.Min(a.sessionTimeouts())
 	a.network.Isolate()
 	a.network.DropConnections()
-	_ = ctxtime.Sleep(lasting, timeout/4)
+	_ = ctxtime.Sleep(faultCtx, timeout/4)
 	return fmt.Sprintf("no server was reachable; the session timeout is %v", timeout), nil
 }
 
@@ -116,7 +116,7 @@ func (a *applicationRun) timeToExpire() time.Duration {
 }
 
 // partitionUntilExpiry keeps the connections silent until the servers have expired the sessions by themselves.
-func (a *applicationRun) partitionUntilExpiry(lasting context.Context) (string, error) {
+func (a *applicationRun) partitionUntilExpiry(faultCtx context.Context) (string, error) {
 	a.network.Isolate()
 	defer a.network.DropConnections() // the requests that were held back must not arrive late
 	for _, s := range a.monitor.Sessions() {
@@ -127,9 +127,9 @@ func (a *applicationRun) partitionUntilExpiry(lasting context.Context) (string, 
 		return "", err
 	}
 	if len(live) == 0 { // the command opens short sessions, and now cannot
-		_ = ctxtime.Sleep(lasting, a.timeToExpire())
+		_ = ctxtime.Sleep(faultCtx, a.timeToExpire())
 	}
-	expired, err := a.awaitExpiries(lasting, func(liveSession) bool { return true })
+	expired, err := a.awaitExpiries(faultCtx, func(liveSession) bool { return true })
 	return fmt.Sprintf("no server was reachable; %d of %s expired", expired, plural(len(live), "session")), err
 }
 
@@ -139,7 +139,7 @@ func (a *applicationRun) outageLength() time.Duration {
 }
 
 // stopAllServers differs from a partition in that no session expires meanwhile: the next leader grants each a new timeout.
-func (a *applicationRun) stopAllServers(lasting context.Context) (string, error) {
+func (a *applicationRun) stopAllServers(faultCtx context.Context) (string, error) {
 	duration := a.outageLength()
 	detail := fmt.Sprintf("all servers were down; the session timeout is %v", slices.Max(a.sessionTimeouts()))
 	ctx, cancel := context.WithTimeout(a.ctx, duration+a.options.RecoveryTimeout)
@@ -151,7 +151,7 @@ func (a *applicationRun) stopAllServers(lasting context.Context) (string, error)
 	if err := errors.Join(a.network.Refuse(), signalFault(allServers, syscall.SIGKILL)(in)); err != nil {
 		return "", err
 	}
-	_ = ctxtime.Sleep(lasting, duration)
+	_ = ctxtime.Sleep(faultCtx, duration)
 	return detail, errors.Join(a.network.Listen(), in.repair())
 }
 

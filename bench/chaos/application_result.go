@@ -35,7 +35,7 @@ type ApplicationResult struct {
 	Status     int                 `json:"status"` // 128 + N for signal N
 	EndedAt    time.Duration       `json:"ended"`
 	Stopped    string              `json:"stopped,omitempty"`  // why it was sent SIGTERM
-	IsCutShort bool                `json:"cutShort,omitempty"` // it was stopped because the ensemble had failed, and is not judged
+	IsCutShort bool                `json:"cutShort,omitempty"` // it was stopped because the ensemble had failed, and is not checked
 	FaultsMet  int                 `json:"faultsMet"`
 	Unmet      []Fault             `json:"unmet,omitempty"` // the application's faults that have not had their effect
 	Log        []application.Entry `json:"log"`
@@ -66,7 +66,7 @@ func (a *ApplicationResult) caveat() string {
 }
 
 func (a *ApplicationResult) notes() []string {
-	notes := []string{fmt.Sprintf("The command had %s and %s. The ensemble's figures are of other sessions, which check it.",
+	notes := []string{fmt.Sprintf("The command had %s and %s. The ensemble's results come from separate sessions.",
 		plural(a.Sessions, "session"), plural(a.Writes, "applied write"))}
 	if a.Service == nil {
 		return notes
@@ -90,7 +90,7 @@ func (a *ApplicationResult) violations() (found []checks.Violation) {
 	}
 	if a.Service.hasFailed() {
 		for _, f := range a.Service.Failures {
-			found = append(found, checks.Violation{CheckName: checkOfFinding[f.Kind], Description: f.Text, At: a.Service.JudgedAt})
+			found = append(found, checks.Violation{CheckName: checkOfFinding[f.Kind], Description: f.Text, At: a.Service.CheckedAt})
 		}
 	}
 	switch {
@@ -127,7 +127,7 @@ func (a *ApplicationResult) lastEntries(n int, kinds ...application.Kind) (last 
 
 func (a *ApplicationResult) precedesFailure(entry application.Entry) bool {
 	if a.Service.hasFailed() {
-		return entry.At <= a.Service.JudgedAt
+		return entry.At <= a.Service.CheckedAt
 	}
 	return entry.At <= a.EndedAt || entry.Kind == application.Output // the last lines may be read after the exit
 }
@@ -146,7 +146,7 @@ func faultsUntil(faults []FaultEvent, at time.Duration) (begun []FaultEvent) {
 	return begun
 }
 
-// evidence returns what explains most failures of a command: the last faults, their lasting effects, and its own last words.
+// evidence returns what explains most failures of a command: the last faults, their lasting effects, and its last output.
 func (a *ApplicationResult) evidence(faults []FaultEvent) []table {
 	const maxFaults = 4
 	last := table{title: "The last faults", headings: []string{"from", "to", "fault", "what happens"}}

@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	// applicationPace is the default --pace with a command. The harness's sessions only judge the ensemble, and leave the
+	// applicationPace is the default --pace with a command. The harness's sessions only check the ensemble, and leave the
 	// CPUs to the command.
 	applicationPace = 100 * time.Millisecond
 	// killAfter is the time from SIGTERM to SIGKILL.

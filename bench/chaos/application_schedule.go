@@ -63,56 +63,56 @@ func (a *applicationRun) injectFaults() (err error) {
 	if a.options.completesRound {
 		inRound = a.running
 	}
-	lasting := a.running
+	faultCtx := a.running
 	rnd := rand.New(rand.NewPCG(a.options.Seed, 2))
 	for len(a.round.order) > 0 {
-		if err := a.calm(lasting, randomCalm(rnd)); err != nil || lasting.Err() != nil {
+		if err := a.pauseBeforeStep(faultCtx, randomCalm(rnd)); err != nil || faultCtx.Err() != nil {
 			return err
 		}
 		fault := a.round.next(a.hasTarget)
 		if fault == "" {
-			lasting = inTime
+			faultCtx = inTime
 			break
 		}
-		if err := a.injectAndRecover(lasting, inRound, FaultStep{Fault: fault}); err != nil {
+		if err := a.injectAndRecover(faultCtx, inRound, FaultStep{Fault: fault}); err != nil {
 			return err
 		}
-		lasting = inRound
+		faultCtx = inRound
 	}
 	for _, step := range a.laterSteps {
-		if err := a.calm(lasting, step.PauseBefore); err != nil || lasting.Err() != nil {
+		if err := a.pauseBeforeStep(faultCtx, step.PauseBefore); err != nil || faultCtx.Err() != nil {
 			return err
 		}
-		if err := a.injectAndRecover(lasting, inRound, step); err != nil {
+		if err := a.injectAndRecover(faultCtx, inRound, step); err != nil {
 			return err
 		}
-		lasting = inTime
+		faultCtx = inTime
 	}
 	return nil
 }
 
-// calm is the pause before a step. It begins anew while the command is starting further clients.
-func (a *applicationRun) calm(lasting context.Context, duration time.Duration) error {
-	a.awaitConnections(lasting, maxReconnectWait)
-	pollUntil(lasting, maxReconnectWait, func() bool {
+// pauseBeforeStep restarts its pause while the command is starting further clients.
+func (a *applicationRun) pauseBeforeStep(faultCtx context.Context, duration time.Duration) error {
+	a.awaitConnections(faultCtx, maxReconnectWait)
+	pollUntil(faultCtx, maxReconnectWait, func() bool {
 		before := a.monitor.Stats().Connections
-		_ = ctxtime.Sleep(lasting, duration)
+		_ = ctxtime.Sleep(faultCtx, duration)
 		return a.monitor.Stats().Connections <= before
 	})
-	a.awaitConnections(lasting, maxReconnectWait) // a lost reply to a first create may have broken one again
+	a.awaitConnections(faultCtx, maxReconnectWait) // a lost reply to a first create may have broken one again
 	if a.options.IsService {
-		return errors.Join(a.awaitService(lasting), a.recordLostCreates(), a.sample(a.ctx))
+		return errors.Join(a.awaitService(faultCtx), a.recordLostCreates(), a.sample(a.ctx))
 	}
-	return errors.Join(a.recordLostCreates(), a.awaitStall(lasting), a.sample(a.ctx))
+	return errors.Join(a.recordLostCreates(), a.awaitStall(faultCtx), a.sample(a.ctx))
 }
 
 // awaitStall leaves the command alone with an orphaned znode, once in a run, since the next expiry would delete the znode.
-func (a *applicationRun) awaitStall(lasting context.Context) error {
-	if a.hasAwaitedStall || lasting.Err() != nil || !a.activity.SuspectsOrphan() {
+func (a *applicationRun) awaitStall(faultCtx context.Context) error {
+	if a.hasAwaitedStall || faultCtx.Err() != nil || !a.activity.SuspectsOrphan() {
 		return nil
 	}
 	err := a.announce("a lost reply seems to have left an orphaned znode; the next fault waits for up to %v", timeToStall)
-	a.hasAwaitedStall = !pollUntil(lasting, timeToStall, func() bool { return !a.activity.SuspectsOrphan() })
+	a.hasAwaitedStall = !pollUntil(faultCtx, timeToStall, func() bool { return !a.activity.SuspectsOrphan() })
 	return err
 }
 
@@ -153,22 +153,22 @@ func (a *applicationRun) hasTarget(f Fault) bool {
 	return stats.Connections > 0
 }
 
-// injectAndRecover runs a step, and waits for the command's recovery. It shortens or skips a step that would outlast "lasting".
-func (a *applicationRun) injectAndRecover(lasting, recovering context.Context, step FaultStep) error {
-	a.awaitAnySession(lasting, maxReconnectWait)
+// injectAndRecover runs a step, and waits for the command's recovery. It shortens or skips a step that would outlast faultCtx.
+func (a *applicationRun) injectAndRecover(faultCtx, recoveryCtx context.Context, step FaultStep) error {
+	a.awaitAnySession(faultCtx, maxReconnectWait)
 	fault, hitsCommand := applicationFaults[step.Fault]
 	progress := new(faultProgress)
 	if hitsCommand {
 		progress = a.round.progress[step.Fault]
 	}
 	progress.attempts++
-	if end, isLimited := lasting.Deadline(); isLimited {
+	if end, isLimited := faultCtx.Deadline(); isLimited {
 		step.Duration = min(step.Duration, time.Until(end))
 		if fault.length != nil && fault.length(a) > time.Until(end) {
 			return nil
 		}
 	}
-	if lasting.Err() != nil {
+	if faultCtx.Err() != nil {
 		return nil
 	}
 	sessions := a.monitor.Sessions()
@@ -179,13 +179,13 @@ func (a *applicationRun) injectAndRecover(lasting, recovering context.Context, s
 	a.usualConnections = a.monitor.Stats().Connections
 	hadTarget := a.hasTarget(step.Fault)
 	began := time.Now()
-	hasHit, err := a.inject(lasting, step)
+	hasHit, err := a.inject(faultCtx, step)
 	if err != nil || !hasHit {
 		return err
 	}
-	isCutShort := fault.length != nil && lasting.Err() != nil
-	err = a.awaitRecovery(recovering, sessions, time.Since(began))
-	if step.Fault == LongOutage && recovering.Err() != nil { // its effect comes when the old sessions expire
+	isCutShort := fault.length != nil && faultCtx.Err() != nil
+	err = a.awaitRecovery(recoveryCtx, sessions, time.Since(began))
+	if step.Fault == LongOutage && recoveryCtx.Err() != nil { // its effect comes when the old sessions expire
 		isCutShort = true
 	}
 	if !isCutShort {
@@ -196,11 +196,11 @@ func (a *applicationRun) injectAndRecover(lasting, recovering context.Context, s
 }
 
 // inject runs one step, and records whether the command was there to meet it.
-func (a *applicationRun) inject(lasting context.Context, step FaultStep) (hasHit bool, err error) {
+func (a *applicationRun) inject(faultCtx context.Context, step FaultStep) (hasHit bool, err error) {
 	before := a.monitor.Stats()
 	event := FaultEvent{Fault: step.Fault, InjectedAt: a.elapsed()}
 	if fault, is := applicationFaults[step.Fault]; is {
-		event.Detail, err = fault.hit(a, lasting)
+		event.Detail, err = fault.hit(a, faultCtx)
 		a.network.Heal()
 		event.End(a.elapsed(), err)
 		if err == nil && event.Detail == "" {
@@ -215,7 +215,7 @@ func (a *applicationRun) inject(lasting context.Context, step FaultStep) (hasHit
 	}
 	err = a.record(a.ctx, event, err)
 	if before.Connections == 0 && a.monitor.Stats().Sessions == before.Sessions {
-		a.awaitAnySession(lasting, maxReconnectWait) // a command with short sessions may have been kept out
+		a.awaitAnySession(faultCtx, maxReconnectWait) // a command with short sessions may have been kept out
 	}
 	hasHit = before.Connections > 0 || a.monitor.Stats().Sessions > before.Sessions
 	if hasHit {

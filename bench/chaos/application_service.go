@@ -50,10 +50,10 @@ var errNotRecovered = errors.New("the service has not recovered")
 
 // ServiceResult is how a service compares with its own state before the first fault.
 type ServiceResult struct {
-	Steady   service.Holdings  `json:"steady"`
-	Failures []service.Finding `json:"failures,omitempty"`
-	Doubts   []service.Finding `json:"doubts,omitempty"`
-	JudgedAt time.Duration     `json:"judged,omitempty"` // 0 if the run ended before the last comparison
+	Steady    service.Holdings  `json:"steady"`
+	Failures  []service.Finding `json:"failures,omitempty"`
+	Doubts    []service.Finding `json:"doubts,omitempty"`
+	CheckedAt time.Duration     `json:"checkedAt,omitempty"` // 0 if the run ended before the last comparison
 }
 
 func (s *ServiceResult) hasFailed() bool { return s != nil && len(s.Failures) > 0 }
@@ -82,7 +82,7 @@ func (s *ServiceResult) whySkipped(check string) string {
 	switch {
 	case check != checkRegisters && check != checkWatches && check != checkNoOrphan:
 		return ""
-	case s.JudgedAt == 0:
+	case s.CheckedAt == 0:
 		return "the service ended first"
 	case check == checkRegisters && len(s.Steady.Ephemerals) == 0:
 		return "it had no steady ephemeral znode"
@@ -109,7 +109,7 @@ func (a *applicationRun) testService() (reason string) {
 		return "the ensemble has failed"
 	}
 	if a.running.Err() == nil {
-		a.result.Service.JudgedAt = a.elapsed()
+		a.result.Service.CheckedAt = a.elapsed()
 	}
 	if a.result.Service.hasFailed() {
 		return errNotRecovered.Error()
@@ -148,13 +148,13 @@ func (a *applicationRun) reconcile() error {
 
 // awaitService waits until the service has recovered, or returns errNotRecovered. It follows every fault, because
 // the next expiry would delete an orphan, and make the service register again.
-func (a *applicationRun) awaitService(lasting context.Context) error {
+func (a *applicationRun) awaitService(faultCtx context.Context) error {
 	limit := max(a.options.Grace, service.SteadyTime)
 	recovery := a.tracker.NewRecovery(limit)
 	began := time.Now()
 	isAnnounced := false
-	for ; lasting.Err() == nil; _ = ctxtime.Sleep(lasting, comparisonInterval) {
-		if err := a.reconcile(); err != nil || lasting.Err() != nil {
+	for ; faultCtx.Err() == nil; _ = ctxtime.Sleep(faultCtx, comparisonInterval) {
+		if err := a.reconcile(); err != nil || faultCtx.Err() != nil {
 			return err
 		}
 		found, isOver := recovery.Poll()

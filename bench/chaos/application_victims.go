@@ -20,9 +20,9 @@ const serverLag = 500 * time.Millisecond
 
 // chooseHolder returns the claim of the session that seems to lead or to hold a lock. Contended resources take turns.
 // If nobody has a claim, the result has only a session, which is 0 if none is eligible.
-func (a *applicationRun) chooseHolder(lasting context.Context, isEligible func(wire.SessionID) bool) application.Claim {
+func (a *applicationRun) chooseHolder(faultCtx context.Context, isEligible func(wire.SessionID) bool) application.Claim {
 	var claims []application.Claim
-	pollUntil(lasting, timeToNotice, func() bool { // a lock may be free at the moment
+	pollUntil(faultCtx, timeToNotice, func() bool { // a lock may be free at the moment
 		claims = slices.DeleteFunc(a.activity.Claims(), func(c application.Claim) bool { return !isEligible(c.Session) })
 		return len(claims) > 0 || !a.activity.UsesEphemerals()
 	})
@@ -52,31 +52,31 @@ func (a *applicationRun) isConnected(id wire.SessionID) bool {
 func (a *applicationRun) timeToReplace() time.Duration { return a.timeToExpire() + timeToNotice }
 
 // awaitReplacement waits until a holder's session has expired, and another has had time to take over. It describes the holder.
-func (a *applicationRun) awaitReplacement(lasting context.Context, holder application.Claim) (string, error) {
+func (a *applicationRun) awaitReplacement(faultCtx context.Context, holder application.Claim) (string, error) {
 	text := fmt.Sprint("session ", holder.Session)
 	if holder.Path != "" {
 		text += fmt.Sprintf(", the owner of %.200q", holder.Path)
 	}
-	expired, err := a.awaitExpiries(lasting, func(s liveSession) bool { return s.ID == holder.Session })
+	expired, err := a.awaitExpiries(faultCtx, func(s liveSession) bool { return s.ID == holder.Session })
 	switch {
 	case expired > 0:
-		_ = ctxtime.Sleep(lasting, timeToNotice)
+		_ = ctxtime.Sleep(faultCtx, timeToNotice)
 		return text + "; it expired", err
-	case lasting.Err() != nil:
+	case faultCtx.Err() != nil:
 		return text, err
 	}
 	return "", err // the client was just closing it
 }
 
 // isolateSession keeps one session's connections silent, while the other sessions go on.
-func (a *applicationRun) isolateSession(lasting context.Context) (string, error) {
-	holder := a.chooseHolder(lasting, a.isConnected)
+func (a *applicationRun) isolateSession(faultCtx context.Context) (string, error) {
+	holder := a.chooseHolder(faultCtx, a.isConnected)
 	if holder.Session == 0 {
 		return "", nil
 	}
 	a.network.IsolateSession(holder.Session)
 	a.timeline.OnPartition(holder.Session)
-	victim, err := a.awaitReplacement(lasting, holder)
+	victim, err := a.awaitReplacement(faultCtx, holder)
 	if victim == "" {
 		return "", err
 	}
@@ -84,7 +84,7 @@ func (a *applicationRun) isolateSession(lasting context.Context) (string, error)
 }
 
 // pauseClient stops the process that has one session, as a long garbage collection does.
-func (a *applicationRun) pauseClient(lasting context.Context) (_ string, err error) {
+func (a *applicationRun) pauseClient(faultCtx context.Context) (_ string, err error) {
 	var connections []mesh.ClientConnection
 	for _, s := range a.monitor.Sessions() {
 		if c, is := a.network.Connection(s.ID); is {
@@ -95,7 +95,7 @@ func (a *applicationRun) pauseClient(lasting context.Context) (_ string, err err
 	if err != nil {
 		return "", err
 	}
-	holder := a.chooseHolder(lasting, func(id wire.SessionID) bool { return pids[id] != 0 && a.isConnected(id) })
+	holder := a.chooseHolder(faultCtx, func(id wire.SessionID) bool { return pids[id] != 0 && a.isConnected(id) })
 	if holder.Session == 0 {
 		return "", nil
 	}
@@ -107,7 +107,7 @@ func (a *applicationRun) pauseClient(lasting context.Context) (_ string, err err
 	if refusal := process.Signal(syscall.SIGSTOP); refusal != nil {
 		return "", a.announce("process %d cannot be paused: %v", process.Pid, refusal)
 	}
-	victim, err := a.awaitReplacement(lasting, holder)
+	victim, err := a.awaitReplacement(faultCtx, holder)
 	if failure := process.Signal(syscall.SIGCONT); !errors.Is(failure, os.ErrProcessDone) {
 		err = errors.Join(err, failure)
 	}
@@ -121,7 +121,7 @@ func (a *applicationRun) pauseClient(lasting context.Context) (_ string, err err
 func dependsOnOthers(r application.Reader) bool { return r.SharedReads > 1 }
 
 // lagServer puts the likeliest readers on a lagging follower, one at a time: a writer beside it would wait for the same lag.
-func (a *applicationRun) lagServer(lasting context.Context) (string, error) {
+func (a *applicationRun) lagServer(faultCtx context.Context) (string, error) {
 	const maxReaders = 3
 	readers := slices.DeleteFunc(a.activity.Readers(), func(r application.Reader) bool { return !a.isConnected(r.Session) })
 	if slices.ContainsFunc(readers, dependsOnOthers) {
@@ -129,7 +129,7 @@ func (a *applicationRun) lagServer(lasting context.Context) (string, error) {
 	}
 	hit := 0
 	for i, reader := range readers[:min(len(readers), maxReaders)] {
-		hasLagged, err := a.lagReader(lasting, reader.Session, i == 0 && reader.SharedReads > 0)
+		hasLagged, err := a.lagReader(faultCtx, reader.Session, i == 0 && reader.SharedReads > 0)
 		if err != nil {
 			return "", err
 		}
@@ -144,13 +144,13 @@ func (a *applicationRun) lagServer(lasting context.Context) (string, error) {
 }
 
 // lagReader moves a session to a follower of its own, and delays what the leader sends to that follower.
-func (a *applicationRun) lagReader(lasting context.Context, id wire.SessionID, awaitsRead bool) (hasLagged bool, err error) {
+func (a *applicationRun) lagReader(faultCtx context.Context, id wire.SessionID, awaitsRead bool) (hasLagged bool, err error) {
 	const maxWaitForRead, duration = 10 * time.Second, 2500 * time.Millisecond
 	ctx, cancel := context.WithTimeout(a.ctx, a.options.RecoveryTimeout)
 	defer cancel()
 	leader, err := a.ensemble.Leader(ctx)
 	connection, isConnected := a.network.Connection(id)
-	if err != nil || !isConnected || lasting.Err() != nil {
+	if err != nil || !isConnected || faultCtx.Err() != nil {
 		return false, err
 	}
 	follower := connection.Server
@@ -159,9 +159,9 @@ func (a *applicationRun) lagReader(lasting context.Context, id wire.SessionID, a
 	}
 	// The move precedes the lag, since a server refuses a client that has seen a later zxid.
 	a.network.Reserve(follower, id, leader)
-	_ = ctxtime.Sleep(lasting, pollInterval)
-	a.awaitConnections(lasting, maxReconnectWait)
-	if !pollUntil(lasting, maxReconnectWait, func() bool {
+	_ = ctxtime.Sleep(faultCtx, pollInterval)
+	a.awaitConnections(faultCtx, maxReconnectWait)
+	if !pollUntil(faultCtx, maxReconnectWait, func() bool {
 		c, is := a.network.Connection(id)
 		return is && c.Server == follower
 	}) {
@@ -170,8 +170,8 @@ func (a *applicationRun) lagReader(lasting context.Context, id wire.SessionID, a
 	a.ensemble.SetExtraDelay(leader, follower, serverLag)
 	defer a.ensemble.SetExtraDelay(leader, follower, 0)
 	if before := a.activity.SharedReads(id); awaitsRead {
-		pollUntil(lasting, maxWaitForRead, func() bool { return a.activity.SharedReads(id) != before })
+		pollUntil(faultCtx, maxWaitForRead, func() bool { return a.activity.SharedReads(id) != before })
 	}
-	_ = ctxtime.Sleep(lasting, duration)
+	_ = ctxtime.Sleep(faultCtx, duration)
 	return true, nil
 }

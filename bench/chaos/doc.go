@@ -9,7 +9,7 @@
 // operation with an unknown outcome may have been applied or not; both are right.
 //
 // With a command (application_*.go), the user's program runs beside those sessions, behind proxies that inject faults of
-// their own. Its exit status or package service judges the program, and the sessions judge the ensemble.
+// their own. Its exit status or package service checks the program, and the sessions check the ensemble.
 //
 // Every workload's report becomes a document (document*.go), which is written as text and as HTML.
 //

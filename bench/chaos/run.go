@@ -42,7 +42,7 @@ type Options struct {
 	noPrivateNetwork  error // why --network auto has selected proxies
 
 	Command        []string      // the user's application, if any
-	IsService      bool          // it never exits, and package service judges it
+	IsService      bool          // it never exits, and package service checks it
 	Grace          time.Duration // how long it may run after the faults, or a service may take to recover
 	completesRound bool          // the faults outlast Duration until each of the application's has had its effect
 	runCommand     CommandRunner

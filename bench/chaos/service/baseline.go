@@ -52,13 +52,13 @@ func (t *Tracker) HasStarted(timeToRegister time.Duration) bool {
 
 // baseline is what the service held steadily before the first fault.
 type baseline struct {
-	sessions int
-	shares   []int // see Tracker.shares
-	znodes   map[string]*steadyZnode
-	watches  map[watchKey]*steadyWatch
-	counts   map[string]int  // of the steady znodes, by pattern
-	unsteady map[string]bool // the patterns of which znodes came or went
-	brief    map[string]bool // those of which several went, and none stayed
+	sessions         int
+	znodesPerSession []int // see Tracker.znodesPerSession
+	znodes           map[string]*steadyZnode
+	watches          map[watchKey]*steadyWatch
+	counts           map[string]int  // of the steady znodes, by pattern
+	unsteady         map[string]bool // the patterns of which znodes came or went
+	brief            map[string]bool // those of which several went, and none stayed
 }
 
 // closure is when the service has closed the session that held something, or 0.
@@ -100,7 +100,7 @@ func (t *Tracker) TakeBaseline() Holdings {
 	defer t.mu.Unlock()
 	t.startup.used = nil
 	since := max(0, t.now()-SteadyTime)
-	t.baseline = baseline{shares: t.shares(), znodes: make(map[string]*steadyZnode), watches: make(map[watchKey]*steadyWatch),
+	t.baseline = baseline{znodesPerSession: t.znodesPerSession(), znodes: make(map[string]*steadyZnode), watches: make(map[watchKey]*steadyWatch),
 		counts: make(map[string]int), unsteady: make(map[string]bool), brief: make(map[string]bool)}
 	b := &t.baseline
 	for _, s := range t.connectedSessions() {
@@ -231,17 +231,17 @@ func (t *Tracker) heldZnodes() []*znode {
 	return held
 }
 
-// shares returns how many ephemeral znodes each connected session has, in ascending order.
-func (t *Tracker) shares() (shares []int) {
+// znodesPerSession returns how many ephemeral znodes each connected session has, in ascending order.
+func (t *Tracker) znodesPerSession() (sorted []int) {
 	counts := make(map[*session]int)
 	for _, z := range t.znodes {
 		counts[z.owner]++
 	}
 	for _, s := range t.connectedSessions() {
-		shares = append(shares, counts[s])
+		sorted = append(sorted, counts[s])
 	}
-	slices.Sort(shares)
-	return shares
+	slices.Sort(sorted)
+	return sorted
 }
 
 func sortedKeys[V any](watches map[watchKey]V) []watchKey {

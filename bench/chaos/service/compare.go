@@ -99,34 +99,34 @@ func (t *Tracker) compareWatches() (found []Finding) {
 		missing, added = cancelRenamed(missing, added, func(key watchKey) string { return key.path })
 		for _, key := range missing {
 			if isZnodeGone := onEphemerals && t.znodes[key.path] == nil; !isZnodeGone {
-				found = append(found, watchFinding(key, "has not come back", b.watches[key].excuse(added)))
+				found = append(found, watchFinding(key, "has not come back", b.watches[key].explanation(added)))
 			}
 		}
 	}
-	hasSameRoles := slices.Equal(t.shares(), b.shares)
+	hasSameRoles := slices.Equal(t.znodesPerSession(), b.znodesPerSession)
 	for _, key := range sortedKeys(b.watches) {
 		steady := b.watches[key]
 		if n := len(held[key]); n > 0 && n < steady.sessions && !steady.isOnEphemeral {
-			excuse := steady.excuse(nil)
+			explanation := steady.explanation(nil)
 			if steady.sessions < b.sessions || !hasSameRoles {
-				excuse = "their roles may have changed"
+				explanation = "their roles may have changed"
 			}
-			found = append(found, watchFinding(key, fmt.Sprintf("has come back in only %d of %d sessions", n, steady.sessions), excuse))
+			found = append(found, watchFinding(key, fmt.Sprintf("has come back in only %d of %d sessions", n, steady.sessions), explanation))
 		}
 	}
 	return found
 }
 
-func watchFinding(key watchKey, loss, excuse string) Finding {
+func watchFinding(key watchKey, loss, explanation string) Finding {
 	subject := "the " + string(key.kind) + " on %.300s "
-	if excuse != "" {
-		return finding(Doubt, key.path, subject+"%s, but %s", loss, excuse)
+	if explanation != "" {
+		return finding(Doubt, key.path, subject+"%s, but %s", loss, explanation)
 	}
 	return finding(LostWatch, key.path, subject+"%s", loss)
 }
 
-// excuse returns why a correct service may no longer have a watch, or "".
-func (w *steadyWatch) excuse(added []watchKey) string {
+// explanation returns why a correct service may no longer have a watch, or "".
+func (w *steadyWatch) explanation(added []watchKey) string {
 	// An event that a fault has caused, or one in a series, is not the end of a wait.
 	awaitsOneEvent := !w.isRenewed && !w.isOnMembers && !w.isOnEphemeral
 	switch {
@@ -148,15 +148,15 @@ func (w *steadyWatch) excuse(added []watchKey) string {
 // The closest names are paired first, so that the right path is left over.
 func cancelRenamed[T any](missing, added []T, pathOf func(T) string) (_, _ []T) {
 	withoutSequence := func(path string) string { return sequenceNumber.ReplaceAllString(path, "") }
-	likenesses := []func(string) string{withoutSequence, application.Pattern, withoutElement(1), withoutElement(2), withoutElement(3)}
-	for _, likeness := range likenesses {
+	normalizers := []func(string) string{withoutSequence, application.Pattern, withoutElement(1), withoutElement(2), withoutElement(3)}
+	for _, normalize := range normalizers {
 		available := make(map[string]int)
 		paired := make(map[string]int)
 		for _, a := range added {
-			available[likeness(pathOf(a))]++
+			available[normalize(pathOf(a))]++
 		}
 		missing = slices.DeleteFunc(missing, func(m T) bool {
-			name := likeness(pathOf(m))
+			name := normalize(pathOf(m))
 			if paired[name] == available[name] {
 				return false
 			}
@@ -164,7 +164,7 @@ func cancelRenamed[T any](missing, added []T, pathOf func(T) string) (_, _ []T) 
 			return true
 		})
 		added = slices.DeleteFunc(added, func(a T) bool {
-			name := likeness(pathOf(a))
+			name := normalize(pathOf(a))
 			paired[name]--
 			return paired[name] >= 0
 		})

@@ -1,4 +1,4 @@
-// Package service judges a program that has no assertions, for "troupe chaos --service". A Tracker follows the program's
+// Package service checks a program that has no assertions, for "troupe chaos --service". A Tracker follows the program's
 // sessions, ephemeral znodes and watches. It notes those that are steady before the first fault as the baseline, and compares
 // the state after each fault with it.
 //

@@ -16,8 +16,8 @@ func (t *Tracker) findOrphans(held []*znode) (found []Finding) {
 		if t.isStuckLock(z) {
 			isBlocked[z.pattern] = true
 			found = append(found, finding(Orphan, z.path, "the ephemeral znode %.300s is orphaned: before the faults, such znodes were soon deleted"))
-		} else if twin := t.findTwin(z, byPattern[z.pattern]); twin != nil {
-			found = append(found, finding(Orphan, z.path, "the ephemeral znode %.300s is orphaned: its session has created %.300s in its place", twin.path))
+		} else if duplicate := t.findDuplicate(z, byPattern[z.pattern]); duplicate != nil {
+			found = append(found, finding(Orphan, z.path, "the ephemeral znode %.300s is orphaned: its session has created %.300s in its place", duplicate.path))
 		}
 	}
 	return found
@@ -29,9 +29,9 @@ func (t *Tracker) isStuckLock(z *znode) bool {
 	return t.baseline.brief[z.pattern] && (z.mayBeUnknownToOwner() || isStalled)
 }
 
-// findTwin returns the znode that z's session has created in its place, or nil. alike has all znodes of z's pattern, the
+// findDuplicate returns the znode that z's session has created in its place, or nil. alike has all znodes of z's pattern, the
 // oldest first. One session may run several contenders, so there must be more of them than before.
-func (t *Tracker) findTwin(z *znode, alike []*znode) *znode {
+func (t *Tracker) findDuplicate(z *znode, alike []*znode) *znode {
 	steady := t.baseline.counts[z.pattern]
 	if len(alike) <= steady {
 		return nil
