@@ -1,2 +1,2 @@
-// Package goruntime tunes the Go runtime of a server process: GOGC and GOMAXPROCS.
+// Package goruntime tunes the Go runtime of a server process: its garbage collector and its scheduler.
 package goruntime

@@ -5,29 +5,79 @@ import (
 	"os"
 	"runtime"
 	"time"
+
+	"troupe/actors/sys/coalesce"
 )
 
-// A goroutine blocked in fsync holds its P until sysmon retakes it, up to 10 ms later. With one more P than CPUs, no
-// CPU idles meanwhile.
 const (
+	// A goroutine blocked in fsync holds its P until sysmon retakes it, up to 10 ms later. With one more P than CPUs, no
+	// CPU idles meanwhile.
 	spareProcs = 1
 	// maxProcsInterval is how often the CPU count is reread: a container's limit can change at run time.
 	maxProcsInterval = time.Minute
+	// minFixedProcs is the smallest GOMAXPROCS of the user's that has a P to spare for holdP.
+	minFixedProcs = 4
 )
 
-// KeepGOMAXPROCSAboveCPUs keeps GOMAXPROCS above the CPU count until ctx ends. It does nothing if the user has set GOMAXPROCS.
-func KeepGOMAXPROCSAboveCPUs(ctx context.Context) {
-	if os.Getenv("GOMAXPROCS") != "" {
+// TuneScheduler keeps GOMAXPROCS above the CPU count, and holds a P while that saves wakeups, until ctx ends. It never
+// changes a GOMAXPROCS that the user has set.
+func TuneScheduler(ctx context.Context) {
+	s := scheduler{isFixed: os.Getenv("GOMAXPROCS") != ""}
+	if s.isFixed && runtime.GOMAXPROCS(0) < minFixedProcs {
 		return
 	}
-	for tick := time.NewTicker(maxProcsInterval); ; {
-		runtime.SetDefaultGOMAXPROCS()
-		runtime.GOMAXPROCS(runtime.GOMAXPROCS(0) + spareProcs)
+	s.setMaxProcs()
+	defer s.setHolding(false)
+	policy := holdPolicy{previous: readUsage()}
+	timer := time.NewTimer(usageInterval)
+	for {
 		select {
 		case <-ctx.Done():
-			tick.Stop()
 			return
-		case <-tick.C:
+		case <-timer.C:
 		}
+		s.setHolding(policy.step(readUsage()))
+		if time.Since(s.maxProcsSetAt) >= maxProcsInterval {
+			s.setMaxProcs()
+		}
+		timer.Reset(coalesce.Next(usageInterval))
+	}
+}
+
+// scheduler is the state of TuneScheduler.
+type scheduler struct {
+	isFixed       bool // the user has set GOMAXPROCS
+	maxProcsSetAt time.Time
+	release       func() // nil unless a P is held
+}
+
+func (s *scheduler) setMaxProcs() {
+	if s.isFixed {
+		return
+	}
+	s.maxProcsSetAt = time.Now()
+	runtime.SetDefaultGOMAXPROCS()
+	if s.release == nil {
+		s.addProcs(spareProcs)
+	} else {
+		s.addProcs(spareProcs + 1)
+	}
+}
+
+func (s *scheduler) addProcs(n int) {
+	if !s.isFixed {
+		runtime.GOMAXPROCS(runtime.GOMAXPROCS(0) + n)
+	}
+}
+
+func (s *scheduler) setHolding(hold bool) {
+	switch {
+	case hold && s.release == nil:
+		s.addProcs(1)
+		s.release = holdP()
+	case !hold && s.release != nil:
+		s.release()
+		s.release = nil
+		s.addProcs(-1)
 	}
 }

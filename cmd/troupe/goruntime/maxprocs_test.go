@@ -15,7 +15,7 @@ import (
 	"troupe/wire/schema"
 )
 
-// setMaxProcs sets the GOMAXPROCS environment variable, and runs KeepGOMAXPROCSAboveCPUs until the test ends.
+// setMaxProcs sets the GOMAXPROCS environment variable, and runs TuneScheduler until the test ends.
 func setMaxProcs(t *testing.T, value string) {
 	t.Helper()
 	before := runtime.GOMAXPROCS(0)
@@ -26,7 +26,7 @@ func setMaxProcs(t *testing.T, value string) {
 	}
 	over, cancel := context.WithCancel(t.Context())
 	cancel()
-	KeepGOMAXPROCSAboveCPUs(over)
+	TuneScheduler(over)
 }
 
 // GOMAXPROCS is one more than the CPU count, unless the user has set it.

@@ -150,7 +150,7 @@ func (p *Process) serve(ctx context.Context, cfg *config.Config, restore func())
 	}
 	var serves atomic.Bool
 	go goruntime.TuneGC(ctx, &serves)
-	go goruntime.KeepGOMAXPROCSAboveCPUs(ctx)
+	go goruntime.TuneScheduler(ctx)
 	auditLog, err := actors.OpenAuditLog(cfg, p.LogPath, log)
 	if err != nil {
 		return err

@@ -1,0 +1,82 @@
+package goruntime
+
+import (
+	"runtime"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"troupe/actors/sys/coalesce"
+)
+
+// Go's monitor thread, sysmon, parks whenever all Ps are idle. The next system call wakes it, and it then polls every
+// 20 µs. A lightly loaded server is idle between any two requests, so sysmon would cause half of its context switches.
+// If one P never becomes idle, sysmon backs off to one poll every 10 ms, as it does on a busy server.
+const (
+	// holdMillis is below the 10 ms after which sysmon retakes a P, and polls fast again.
+	holdMillis    = 8
+	usageInterval = coalesce.Grid
+	// Holding a P costs about 300 wakeups a second, and pays from about 100 writes a second. These are the wakeups per
+	// second of that load, without and with a held P.
+	startHoldingRate, keepHoldingRate = 1500, 900
+	// maxCPUPerWakeup excludes a server whose time goes to computing. It gains nothing, and would run goroutines on the
+	// added P.
+	maxCPUPerWakeup = 200 * time.Microsecond
+	// holdLinger bridges the gaps between bursts, because each change of GOMAXPROCS stops the world.
+	holdLinger = time.Second
+)
+
+// holdP keeps one P from becoming idle, without using a CPU. If goroutines need that P, sysmon retakes it.
+func holdP() (release func()) {
+	var released atomic.Bool
+	var holder sync.WaitGroup
+	holder.Go(func() {
+		for !released.Load() {
+			_, _ = unix.Poll(nil, holdMillis) // unlike time.Sleep, it keeps the P; it fails only if a signal ends it early
+			runtime.Gosched()                 // begins a new time slice, so that sysmon does not preempt this one
+		}
+	})
+	return func() {
+		released.Store(true)
+		holder.Wait()
+	}
+}
+
+// usage has the counters of this process at one time.
+type usage struct {
+	at      time.Time
+	cpu     time.Duration
+	wakeups int64 // voluntary context switches
+}
+
+func readUsage() usage {
+	var r syscall.Rusage
+	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &r) // if a sandbox refuses it, the counters stay 0, and no P is held
+	return usage{at: time.Now(), cpu: time.Duration(r.Utime.Nano() + r.Stime.Nano()), wakeups: int64(r.Nvcsw)}
+}
+
+// holdPolicy decides when a P is held.
+type holdPolicy struct {
+	previous  usage
+	holdUntil time.Time
+}
+
+// step reports whether to hold a P until the next sample.
+func (p *holdPolicy) step(u usage) bool {
+	elapsed := max(u.at.Sub(p.previous.at), usageInterval) // a shorter sample would mistake one tick for load
+	wakeups := u.wakeups - p.previous.wakeups
+	minRate := float64(startHoldingRate)
+	if p.previous.at.Before(p.holdUntil) {
+		minRate = keepHoldingRate
+	}
+	wakesOften := float64(wakeups) >= minRate*elapsed.Seconds()
+	computesLittle := u.cpu-p.previous.cpu <= time.Duration(wakeups)*maxCPUPerWakeup
+	if wakesOften && computesLittle {
+		p.holdUntil = u.at.Add(holdLinger)
+	}
+	p.previous = u
+	return u.at.Before(p.holdUntil)
+}

@@ -1,0 +1,68 @@
+package goruntime
+
+import (
+	"runtime"
+	"runtime/metrics"
+	"testing"
+	"time"
+)
+
+func TestHoldPolicy_HoldsOnlyUnderALightLoad(t *testing.T) {
+	u := usage{at: time.Unix(1, 0)}
+	p := holdPolicy{previous: u}
+	for _, s := range []struct {
+		load         string
+		elapsed, cpu time.Duration
+		wakeups      int64
+		want         bool
+	}{
+		{"idle", time.Second, 10 * time.Millisecond, 150, false},
+		{"one tick in a short sample", time.Millisecond, time.Millisecond, 20, false},
+		{"too few writes to begin", time.Second, 50 * time.Millisecond, 1200, false},
+		{"a lone writer", time.Second, 500 * time.Millisecond, 15000, true},
+		{"a short pause", holdLinger / 2, 10 * time.Millisecond, 200, true},
+		{"enough writes to go on", time.Second, 50 * time.Millisecond, 1200, true},
+		{"only the wakeups of holding", time.Second, 20 * time.Millisecond, 500, false},
+		{"saturated", time.Second, 2 * time.Second, 3000, false},
+	} {
+		u = usage{at: u.at.Add(s.elapsed), cpu: u.cpu + s.cpu, wakeups: u.wakeups + s.wakeups}
+		if got := p.step(u); got != s.want {
+			t.Errorf("%s: hold = %v, want %v", s.load, got, s.want)
+		}
+	}
+}
+
+func TestScheduler_AddsAPOnlyWhileItHoldsOne(t *testing.T) {
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(0))
+	for isFixed, added := range map[bool]int{false: 1, true: 0} {
+		s := scheduler{isFixed: isFixed}
+		s.setMaxProcs()
+		before := runtime.GOMAXPROCS(0)
+		for _, hold := range []bool{true, true, false, false} {
+			want := before
+			if hold {
+				want += added
+			}
+			s.setHolding(hold)
+			got := runtime.GOMAXPROCS(0)
+			s.setMaxProcs()
+			if again := runtime.GOMAXPROCS(0); got != want || again != want {
+				t.Errorf("set by the user %v, holding %v: GOMAXPROCS = %d, then %d, want %d", isFixed, hold, got, again, want)
+			}
+		}
+	}
+}
+
+// The stall monitor tells a stuck actor from a busy process by these metrics.
+func TestHoldP_CountsAsASystemCallAndNotAsWork(t *testing.T) {
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(minFixedProcs))
+	defer holdP()()
+	samples := []metrics.Sample{{Name: "/sched/goroutines/running:goroutines"}, {Name: "/sched/goroutines/not-in-go:goroutines"}}
+	for deadline := time.Now().Add(30 * time.Second); time.Now().Before(deadline); runtime.Gosched() {
+		metrics.Read(samples)
+		if samples[0].Value.Uint64() == 1 && samples[1].Value.Uint64() >= 1 {
+			return
+		}
+	}
+	t.Errorf("%d goroutines run and %d are in a system call, want 1 of each", samples[0].Value.Uint64(), samples[1].Value.Uint64())
+}
