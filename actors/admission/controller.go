@@ -10,6 +10,7 @@ import (
 	"github.com/asynkron/protoactor-go/extensions"
 	"github.com/rs/zerolog"
 
+	"troupe/actors/sys/coalesce"
 	"troupe/actors/telemetry/event"
 	"troupe/cluster/fair"
 	"troupe/wire"
@@ -145,7 +146,7 @@ func (c *Controller) Start() {
 		defer c.mu.Unlock()
 		if c.ticker != nil {
 			c.tick(time.Since(c.started))
-			c.ticker.Reset(tickInterval)
+			c.ticker.Reset(coalesce.Round(tickInterval))
 		}
 	})
 }

@@ -133,7 +133,7 @@ func (f *Forwarder) Touch(id wire.SessionID) {
 }
 
 // TakeTouchedSessions returns the message that reports the sessions active since the last call, or nil if there are none. It
-// must be called every TouchForwardInterval.
+// must be called about every TouchForwardInterval.
 func (f *Forwarder) TakeTouchedSessions() *peermsg.TouchSessions {
 	if len(f.touchOrder) == 0 {
 		return nil

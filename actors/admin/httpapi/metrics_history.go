@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"troupe/actors/sys/coalesce"
 	"troupe/actors/telemetry/metrics"
 )
 
@@ -41,15 +42,13 @@ func newMetricsHistory() *metricsHistory { return &metricsHistory{ended: make(ch
 
 // run samples the counters until close is called.
 func (c *metricsHistory) run(l *metrics.RequestLatency) {
-	ticks := time.NewTicker(sampleInterval)
-	defer ticks.Stop()
 	var interval metrics.IntervalQuantiles
 	for {
 		reads, updates := l.Reads.Totals(), l.Updates.Totals()
 		c.add(requestSample{time.Now(), reads.Count + updates.Count, reads.Sum + updates.Sum, updates.Count,
 			interval.Quantiles([]float64{0.5, 0.95, 0.99}, &l.Reads.Summary, &l.Updates.Summary)})
 		select {
-		case <-ticks.C:
+		case <-time.After(coalesce.Round(sampleInterval)):
 		case <-c.ended:
 			return
 		}

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"troupe/actors/config"
+	"troupe/actors/sys/coalesce"
 	"troupe/persistence/durable"
 	"troupe/wire/properties"
 )
@@ -148,13 +149,11 @@ func (p *PidFile) myIDPath() string { return filepath.Join(p.dataDir, "myid") }
 // watch recreates a lost pid file once the directory has data again. It waits for a second check, so that it does not
 // make a recursive removal fail.
 func (p *PidFile) watch() {
-	ticker := time.NewTicker(watchInterval)
-	defer ticker.Stop()
 	for wasMissing := false; ; {
 		select {
 		case <-p.released:
 			return
-		case <-ticker.C:
+		case <-time.After(coalesce.Round(watchInterval)):
 		}
 		_, pidErr := os.Stat(PidFilePath(p.dataDir))
 		isMissing := errors.Is(pidErr, fs.ErrNotExist) && HasDatabases(config.Config{DataDir: p.dataDir}.StateDir())

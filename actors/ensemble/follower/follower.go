@@ -42,6 +42,8 @@ type Options struct {
 	OnFaults  func(peermsg.Faults)
 	// Unlinked returns the members to which this server has no link. It may be nil.
 	Unlinked func() []wire.ServerID
+
+	MinSessionTimeout time.Duration
 }
 
 // Follower is the actor that drives the zab.Follower state machine, from one election to the next.
@@ -149,10 +151,19 @@ func (f *Follower) clusterVersion() uint8 {
 	return f.zab.AppliedClusterVersion()
 }
 
+// tickInterval lets the follower wake up together with its links, unless a lease could be too short for the 25 ms by which
+// that delays a touch.
+func (f *Follower) tickInterval() time.Duration {
+	if f.o.MinSessionTimeout >= 2*time.Second {
+		return coalesce.Grid
+	}
+	return sessions.TouchForwardInterval
+}
+
 func (f *Follower) scheduleTick(c actor.Context) {
 	self := c.Self()
 	root := c.ActorSystem().Root
-	f.timer = time.AfterFunc(coalesce.Next(sessions.TouchForwardInterval), func() { root.Send(self, tick{}) })
+	f.timer = time.AfterFunc(coalesce.Next(f.tickInterval()), func() { root.Send(self, tick{}) })
 }
 
 func (f *Follower) send(c actor.Context, m peermsg.PeerMessage) { f.outbox.Send(c, f.o.Zab.Leader, m) }

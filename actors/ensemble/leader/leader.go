@@ -15,6 +15,7 @@ import (
 	"troupe/actors/ensemble/role"
 	"troupe/actors/inject"
 	"troupe/actors/protoactor"
+	"troupe/actors/sys/coalesce"
 	"troupe/actors/telemetry/event"
 	"troupe/cluster/autopilot"
 	"troupe/cluster/fair"
@@ -203,7 +204,7 @@ func (l *Leader) onEntries(c actor.Context, m *txlog.Entries) {
 
 func (l *Leader) onStarted(c actor.Context) {
 	l.admission = admission.ControllerOf(c.ActorSystem())
-	l.sendAfter(c, l.tickInterval, tick{})
+	l.sendAfter(c, coalesce.Round(l.tickInterval), tick{})
 	// Sample this server's memory before starting. Followers have not reported theirs yet, and the first proposals
 	// already need the memory flags.
 	l.step(c, zab.MemoryUsage{Percent: l.o.SampleMemory().Percent})
@@ -335,7 +336,7 @@ func (l *Leader) onSessionList(c actor.Context, m *responder.SessionList) {
 	effects := l.sessions.Initialize(sessions.SessionList{Epoch: l.zab.Epoch(), Sessions: m.Sessions,
 		AttachedSessions: m.AttachedSessions, TickInterval: l.tickInterval,
 		WallMillis: inject.ServerTime(c).UnixMilli()}, l.now(), nil)
-	l.sendAfter(c, digestCheckInterval, probeDue{})
+	l.sendAfter(c, coalesce.Round(digestCheckInterval), probeDue{})
 	if l.o.ContainerCheckInterval > 0 {
 		l.sendAfter(c, l.o.ContainerCheckInterval, sweepDue{})
 	}
@@ -345,7 +346,7 @@ func (l *Leader) onSessionList(c actor.Context, m *responder.SessionList) {
 }
 
 func (l *Leader) onTick(c actor.Context) {
-	l.sendAfter(c, l.tickInterval, tick{})
+	l.sendAfter(c, coalesce.Round(l.tickInterval), tick{})
 	l.watchMemory(c)
 	l.writes.Tick(l.now())
 	l.reportDiskFault(c)
@@ -364,7 +365,7 @@ func (l *Leader) onTick(c actor.Context) {
 // onDigestCheck starts the periodic digest comparison by asking the local tree for its digest. It skips the comparison if
 // there are no learners.
 func (l *Leader) onDigestCheck(c actor.Context) {
-	l.sendAfter(c, digestCheckInterval, probeDue{})
+	l.sendAfter(c, coalesce.Round(digestCheckInterval), probeDue{})
 	if l.zab.Stats().Learners > 0 {
 		c.Request(l.o.Tree, &tree.GetDigest{})
 	}

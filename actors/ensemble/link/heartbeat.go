@@ -6,7 +6,6 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"troupe/actors/protoactor"
 	"troupe/actors/sys/coalesce"
 )
 
@@ -43,7 +42,7 @@ func (c *stallFreeClock) advance(t time.Time) {
 func (l *Link) scheduleTick(c actor.Context) {
 	self := c.Self()
 	root := c.ActorSystem().Root
-	time.AfterFunc(coalesce.Next(l.clock.tick), func() { protoactor.SendInline(root, self, &tick{}) })
+	time.AfterFunc(coalesce.Next(l.clock.tick), func() { root.Send(self, &tick{}) })
 }
 
 // onTick sends a heartbeat, and breaks the link if the peer has been silent for too long.
@@ -117,11 +116,37 @@ func (l *Link) sendHeartbeat(answer bool) uint64 {
 	return l.peerConn.sendControlFrame(kindHeartbeat, h.append(nil))
 }
 
+// onHeartbeat wakes the link's actor only if a heartbeat needs a reply, or may show a fault.
+func (in *inboundStream) onHeartbeat(payload []byte) error {
+	h, err := readHeartbeat(payload)
+	if err != nil {
+		return err
+	}
+	showsProgress := in.confirmed < h.received && h.received <= in.peerConn.framesSent()
+	in.confirmed = h.received
+	if showsProgress && !h.wantsReply {
+		in.routine.Store(&h)
+	} else {
+		in.peerConn.notifyLink(&gotHeartbeat{in, h})
+	}
+	return nil
+}
+
+// takeRoutineHeartbeat handles the heartbeat for which the actor was not woken, if there is one.
+func (l *Link) takeRoutineHeartbeat(c actor.Context) {
+	if !l.up {
+		return
+	}
+	if h := l.in.routine.Swap(nil); h != nil {
+		l.onGotHeartbeat(c, &gotHeartbeat{l.in, *h})
+	}
+}
+
 func (l *Link) onGotHeartbeat(c actor.Context, m *gotHeartbeat) {
 	if !l.up || m.in != l.in {
 		return
 	}
-	if err := l.onHeartbeat(m.payload); err != nil {
+	if err := l.onHeartbeat(m.heartbeat); err != nil {
 		l.fail(c, err)
 	}
 }
@@ -129,16 +154,14 @@ func (l *Link) onGotHeartbeat(c actor.Context, m *gotHeartbeat) {
 // onHeartbeat returns an error if the peer's heartbeats show that it has received nothing from this server for
 // PeerTimeout. Each heartbeat carries the number of frames that the peer had received, and a clock that runs while the
 // peer receives nothing. The timeout uses that clock, because a heartbeat may be queued behind many messages.
-func (l *Link) onHeartbeat(payload []byte) error {
-	h, err := readHeartbeat(payload)
+func (l *Link) onHeartbeat(h heartbeat) error {
 	switch {
-	case err != nil:
-		return err
 	case h.received > l.peerConn.framesSent():
 		return errBadFrame
 	case h.received > l.framesAcked || l.ackedAt == 0:
 		l.framesAcked = h.received
 		l.ackedAt = max(h.sentAtMillis, 1)
+	case h.received < l.framesAcked: // a routine heartbeat has overtaken this one
 	case h.sentAtMillis > l.ackedAt && h.sentAtMillis-l.ackedAt > uint64(l.silenceLimit().Milliseconds()):
 		return fmt.Errorf("the peer has received nothing from this server for %d ms, although its own messages arrive; "+
 			"check the network from this server to the peer", h.sentAtMillis-l.ackedAt)

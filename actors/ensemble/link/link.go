@@ -114,8 +114,10 @@ func (l *Link) Receive(c actor.Context) {
 		l.onStopping(c)
 	case *tick:
 		l.scheduleTick(c)
+		l.takeRoutineHeartbeat(c)
 		l.onTick(c, time.Now())
 	case *gotHeartbeat:
+		l.takeRoutineHeartbeat(c)
 		l.onGotHeartbeat(c, m)
 	case *helloReceived:
 		l.onGotHello(c, m)

@@ -250,9 +250,9 @@ func TestLink_TimesOutOnSilentPeer(t *testing.T) {
 // send times, not by their arrival times.
 func TestLink_ToleratesDelayedHeartbeats(t *testing.T) {
 	l := &Link{o: Options{PeerTimeout: time.Second}, peerConn: &peerConn{out: outboundState{sent: 100}}}
-	say := func(received, at uint64) error { return l.onHeartbeat(heartbeat{received, at, false}.append(nil)) }
+	say := func(received, at uint64) error { return l.onHeartbeat(heartbeat{received, at, false}) }
 	l.clock.now = time.Hour
-	for _, ok := range [][2]uint64{{0, 5000}, {0, 5900}, {10, 6500}, {10, 7400}, {100, 9000}, {100, 10_000}} {
+	for _, ok := range [][2]uint64{{0, 5000}, {0, 5900}, {10, 6500}, {10, 7400}, {100, 9000}, {10, 10_500}, {100, 10_000}} {
 		if err := say(ok[0], ok[1]); err != nil {
 			t.Errorf("%v: got %v, want no error", ok, err)
 		}

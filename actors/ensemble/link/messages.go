@@ -30,8 +30,8 @@ type (
 	identityClaimed struct{ id uint64 }
 	// gotHeartbeat carries a heartbeat from the peer, and the stream on which it arrived.
 	gotHeartbeat struct {
-		in      *inboundStream
-		payload []byte
+		in        *inboundStream
+		heartbeat heartbeat
 	}
 	// directionFailed reports that one direction of the link has failed. It identifies either the inbound stream that could not
 	// be read, or the nonce of the outbound direction that could not send.

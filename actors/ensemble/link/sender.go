@@ -163,6 +163,8 @@ type inboundState struct {
 	limit     uint64        // this server's maximum message size, in bytes
 	fragments reassembly
 	deliver   func([]byte) error
+	confirmed uint64                    // number of frames that the peer's last heartbeat has confirmed
+	routine   atomic.Pointer[heartbeat] // the newest heartbeat that waits for the link's next tick
 }
 
 // enableDelivery enables delivery when the link comes up. link is the nonce that inbound frames must carry, and limit is the
@@ -177,6 +179,8 @@ func (in *inboundStream) enableDelivery(link, limit uint64, o *Options) {
 	in.fragments = reassembly{}
 	in.deliver = o.Deliver
 	in.received.Store(0)
+	in.confirmed = 0
+	in.routine.Store(nil)
 	in.peerConn.inbound.Store(in)
 }
 
@@ -226,8 +230,7 @@ func (in *inboundStream) onPayload(kind byte, payload []byte) error {
 		}
 		return in.deliver(in.fragments.assemble())
 	case kindHeartbeat:
-		in.peerConn.notifyLink(&gotHeartbeat{in, payload})
-		return nil
+		return in.onHeartbeat(payload)
 	case kindGoodbye:
 		return ErrGoodbye
 	}

@@ -97,7 +97,7 @@ func (r *Replica) newPeerOptions(m *recovery.Data, log *actor.PID) peer.Options 
 				InitTimeout: ticks(cfg.InitLimit, cfg), QuorumTimeout: quorumTimeout, SyncTimeout: ticks(cfg.SyncLimit, cfg),
 				WindowBytes: windowBytes, CacheBytes: cacheBytes, RolloverCounter: r.o.RolloverCounter}},
 		Follower: follower.Options{OnProgress: r.o.State.SetLearnerProgress, SampleMemory: filled, Log: log, Tree: r.tree, Logger: r.o.Log, Events: r.o.Events,
-			ReceiveSnapshot: r.receiver(m), DiskWaitGroup: r.busy,
+			ReceiveSnapshot: r.receiver(m), DiskWaitGroup: r.busy, MinSessionTimeout: cfg.MinSessionTimeout,
 			DiskFault: r.o.State.DiskFault, OnFaults: r.o.State.SetEnsembleFaults, Unlinked: unlinked,
 			Zab: zab.FollowerOptions{Self: self, InitTimeout: ticks(cfg.InitLimit, cfg)}}}
 }

@@ -18,6 +18,7 @@ import (
 	"troupe/actors"
 	"troupe/actors/admin/monitor"
 	"troupe/actors/config"
+	"troupe/actors/sys/coalesce"
 	"troupe/actors/telemetry/event"
 )
 
@@ -76,13 +77,11 @@ func (r *reloader) start(loaded *config.Config) (end func()) {
 		}
 	}()
 	go func() {
-		tick := time.NewTicker(watchEvery)
-		defer tick.Stop()
 		for {
 			select {
 			case <-over:
 				return
-			case <-tick.C:
+			case <-time.After(coalesce.Round(watchEvery)):
 			}
 			select {
 			case r.jobs <- r.watchFiles:
