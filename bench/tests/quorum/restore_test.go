@@ -132,6 +132,7 @@ func TestRestore_FormerMemberBootstrapsAloneOnlyOnceEmptied(t *testing.T) {
 		m.startWithoutWaiting(0)
 		m.awaitStatusText(0, "Code: members_unreachable")
 		m.stop(0)
+		m.expect(0, true, "does not bootstrap a smaller one", "check")
 	}
 	m.empty(0)
 	m.restore(backup, 0)
