@@ -12,6 +12,7 @@ import (
 
 	"troupe/cluster/apache"
 	"troupe/wire"
+	"troupe/wire/ctxtime"
 )
 
 const (
@@ -38,10 +39,7 @@ func (e *OldEnsemble) prepareToVote(ctx context.Context, votes bool) {
 		}
 		e.log.Error().Str("code", "takeover_vote_not_stored").Err(err).
 			Msg("this server cannot vote in the old ZooKeeper ensemble's leader election, because it cannot save the old servers' election addresses to disk")
-		select {
-		case <-ctx.Done():
-		case <-time.After(pollInterval):
-		}
+		_ = ctxtime.Sleep(ctx, pollInterval)
 	}
 }
 
@@ -65,10 +63,7 @@ func (e *OldEnsemble) vote(ctx context.Context, addresses []string) *election {
 			for ctx.Err() == nil {
 				// An error only means that the old server is down, or has started another election.
 				_ = e.dialer.connect(ctx, address, p.hello, p.exchangeVotes)
-				select {
-				case <-ctx.Done():
-				case <-time.After(pollInterval):
-				}
+				_ = ctxtime.Sleep(ctx, pollInterval)
 			}
 		}()
 	}

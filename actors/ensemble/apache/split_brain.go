@@ -8,6 +8,7 @@ import (
 
 	"troupe/cluster/apache"
 	"troupe/wire"
+	"troupe/wire/ctxtime"
 	"troupe/wire/peermsg"
 )
 
@@ -62,10 +63,7 @@ func (e *OldEnsemble) WatchForSplitBrain(ctx context.Context, cutover wire.Zxid,
 				return fmt.Sprintf("%v; the old ensemble's leader is at %s", seen, address)
 			}
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(splitBrainCheckInterval):
-		}
+		_ = ctxtime.Sleep(ctx, splitBrainCheckInterval)
 	}
 	return ""
 }

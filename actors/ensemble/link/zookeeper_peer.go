@@ -8,6 +8,7 @@ import (
 
 	"troupe/actors/ensemble/quorumport"
 	"troupe/wire"
+	"troupe/wire/ctxtime"
 	"troupe/wire/peermsg"
 )
 
@@ -42,10 +43,7 @@ func (p *peerConn) ruleOutZooKeeper(ctx context.Context, firstAddress int) error
 		return err
 	}
 	p.dialFailed(errZooKeeperPeer)
-	select {
-	case <-ctx.Done():
-	case <-time.After(zooKeeperPause):
-	}
+	_ = ctxtime.Sleep(ctx, zooKeeperPause)
 	return errZooKeeperPeer
 }
 

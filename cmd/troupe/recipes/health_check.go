@@ -23,6 +23,7 @@ import (
 	"troupe/cmd/troupe/recipes/instance"
 	"troupe/cmd/troupe/remote"
 	"troupe/cmd/troupe/supervisor"
+	"troupe/wire/ctxtime"
 )
 
 // healthCheck decides whether an instance can serve.
@@ -183,10 +184,7 @@ func (h *healthCheck) watch(ctx context.Context) <-chan instance.Checked {
 			} else {
 				results <- instance.Checked{Failure: err.Error()}
 			}
-			select {
-			case <-ctx.Done():
-			case <-time.After(time.Duration(h.interval)):
-			}
+			_ = ctxtime.Sleep(ctx, time.Duration(h.interval))
 		}
 		if running != nil {
 			select {
