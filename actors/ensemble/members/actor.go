@@ -43,10 +43,13 @@ type (
 	peerActorStarted struct{}
 	// membershipChanged says that another membership is in effect.
 	membershipChanged struct{}
-	// linesChanged has the lines that the configuration file has now.
-	linesChanged struct{ lines membership.Membership }
-	// trustChecked says that trustIsSet is up to date.
-	trustChecked struct{}
+	// firstRulesStored says that stored quorum rules have taken over from the file.
+	firstRulesStored struct{}
+	// configChanged has what the configuration file says now.
+	configChanged struct {
+		lines      membership.Membership
+		trustIsSet bool
+	}
 	// duplicateDetected says that another process has this server's id.
 	duplicateDetected struct{}
 	// settingsCompared lists the shared settings in which a peer differs from this server.
@@ -77,8 +80,8 @@ type membersActor struct {
 	initialRuleStored bool                     // see storeInitialRule
 	absentVoters      []wire.ServerID          // voters that were unreachable at bootstrap, and have not connected since
 	loggedDifferences map[wire.ServerID]string // per server: the differences in settings that were last logged
+	latestLines       *membership.Membership   // those of the last configChanged
 	locator
-	baselineTracker
 }
 
 // Spawn starts the members actor as a child of c. It must precede the start of the peer actor. cutoverZxid is the last
@@ -120,21 +123,23 @@ func (a *membersActor) Receive(c actor.Context) {
 		a.observeMembership()
 		a.storeDynamicConfig()
 		a.startLocating(c)
-		go a.watchTrust(a.ctx, func() { a.send(&trustChecked{}) })
-	case *trustChecked:
-		a.recordTrust()
+		go a.watchConfig()
+	case *firstRulesStored:
+		a.recordTrust(a.o.State.Role().HasQuorum())
 	case *membershipChanged:
 		a.observeMembership()
 		a.storeDynamicConfig()
 		a.storeMemberState(c, false, 0)
 		a.updateBaseline()
-	case *linesChanged:
+	case *configChanged:
+		a.trustIsSet.Store(m.trustIsSet)
+		a.recordTrust(a.o.State.Role().HasQuorum())
 		a.latestLines = &m.lines
 		a.updateBaseline()
 	case *RoleServing:
 		a.onRoleServing(c)
 		a.updateBaseline()
-		a.recordTrust()
+		a.recordTrust(true)
 	case *checkRemoval:
 		a.onCheckRemoval(c, m)
 	case *Request:

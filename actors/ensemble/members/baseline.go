@@ -1,27 +1,12 @@
 package members
 
 import (
-	"cmp"
-	"context"
 	"errors"
-	"time"
 
-	"troupe/actors/config"
-	"troupe/actors/sys/coalesce"
 	"troupe/cluster/membership"
 	"troupe/persistence/durable"
 	"troupe/persistence/metadata"
-	"troupe/wire/ctxtime"
 )
-
-// linesPollInterval is how often a server reads a configuration file that lags behind the logged membership.
-const linesPollInterval = 2 * time.Second
-
-// baselineTracker is the members actor's state for recording the membership.Baseline.
-type baselineTracker struct {
-	latestLines *membership.Membership // nil until the file has changed since the start
-	stopPolling context.CancelFunc     // nil before the first poll
-}
 
 // readBaseline returns the recorded baseline, and the record itself.
 func readBaseline(dataDir string, files durable.FileSystem) (membership.Baseline, metadata.Baseline, error) {
@@ -78,23 +63,17 @@ func (v *activeView) logBaselineError(err error) {
 }
 
 // updateBaseline records the baseline of a server that has served. After a command, operators update the files without a
-// restart, so it polls a file that lags behind. Otherwise a later edit back to the first lines would look like none.
+// restart, so the latest lines count. Otherwise a later edit back to the first lines would look like none.
 func (a *membersActor) updateBaseline() {
 	view := a.active.Load()
 	if view.SelfManaged || a.servingSince.IsZero() {
 		return
 	}
-	now := view.Facts
-	now.File = *cmp.Or(a.latestLines, &view.File)
-	a.write(func() { a.logBaselineError(a.storeBaseline(view, now.File)) })
-	if a.stopPolling != nil {
-		a.stopPolling()
+	lines := view.File
+	if view.Source == membership.FromLog && a.latestLines != nil {
+		lines = *a.latestLines
 	}
-	if view.Source == membership.FromLog && a.o.Config.File != "" && len(now.KeysNotInEffect()) > 0 {
-		ctx, cancel := context.WithCancel(a.ctx)
-		a.stopPolling = cancel
-		go a.pollLines(ctx, now.File)
-	}
+	a.write(func() { a.logBaselineError(a.storeBaseline(view, lines)) })
 }
 
 // storeBaseline must run within membersActor.write.
@@ -112,15 +91,4 @@ func (v *activeView) storeBaseline(view *membership.View, lines membership.Membe
 		return nil
 	}
 	return metadata.SetBaseline(v.o.Config.DataDir, v.o.Persistence.Files, record)
-}
-
-// pollLines sends linesChanged once the configuration file has other lines than the known ones.
-func (v *activeView) pollLines(ctx context.Context, known membership.Membership) {
-	for ctxtime.Sleep(ctx, coalesce.Next(linesPollInterval)) == nil {
-		cfg, err := config.LoadPartial(v.o.Config.File) // the file may be half written; a reload or a start reports its errors
-		if err == nil && cfg.List().String() != known.String() {
-			v.actors.send(&linesChanged{cfg.List()})
-			return
-		}
-	}
 }

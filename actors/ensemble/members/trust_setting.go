@@ -1,44 +1,23 @@
 package members
 
 import (
-	"context"
 	"maps"
 	"slices"
 	"sync"
 	"sync/atomic"
-	"time"
 
-	"troupe/actors/config"
-	"troupe/actors/sys/coalesce"
 	"troupe/cluster/bootstrap"
 	"troupe/cluster/membership"
 	"troupe/wire"
-	"troupe/wire/ctxtime"
 )
 
-// trustCheckInterval is how often the configuration file is read for trustEmptyServers.
-const trustCheckInterval = time.Second
-
-// trustSetting knows which servers have trustEmptyServers in their configuration. It follows the file, because operators
-// add and remove the line on servers that they do not restart, and the file decides about the next start.
+// trustSetting knows which servers have trustEmptyServers in their configuration.
 type trustSetting struct {
 	o          Options
 	trustIsSet atomic.Bool
 
 	mu         sync.Mutex
 	setAtPeers map[wire.ServerID]bool
-}
-
-// watchTrust keeps trustIsSet up to date until ctx ends, and calls checked after each look at the file.
-func (t *trustSetting) watchTrust(ctx context.Context, checked func()) {
-	key := config.NewTrustWatcher(t.o.Config)
-	for {
-		t.trustIsSet.Store(key.IsSet())
-		checked()
-		if ctxtime.Sleep(ctx, coalesce.Next(trustCheckInterval)) != nil {
-			return
-		}
-	}
 }
 
 func (t *trustSetting) notePeer(id wire.ServerID, isSet bool) {
@@ -65,9 +44,12 @@ func (t *trustSetting) TrustingServers() []wire.ServerID {
 }
 
 // recordTrust stores whether trustEmptyServers may override the stored quorum rules at the next start.
-func (a *membersActor) recordTrust() {
-	allowed := membership.AllowsOverride(a.overrideAllowed, a.trustIsSet.Load(), a.o.State.Role().HasQuorum())
-	if allowed == a.overrideAllowed || a.active.Load().Source != membership.FromStoredRules {
+func (a *membersActor) recordTrust(hasQuorum bool) {
+	allowed := membership.AllowsOverride(a.overrideAllowed, a.trustIsSet.Load(), hasQuorum)
+	if allowed && a.active.Load().Source != membership.FromStoredRules { // there is nothing to override
+		return
+	}
+	if allowed == a.overrideAllowed {
 		return
 	}
 	a.overrideAllowed = allowed

@@ -104,6 +104,8 @@ func (v *activeView) ApplyQuorumRules(c quorum.Config) {
 	v.setView(membership.NewView(previous.Facts, c, v.peerFiles(), previous))
 	if previous.Source == membership.FromStoredRules { // a new server records its membership only once it serves
 		v.actors.send(&membershipChanged{})
+	} else if c.HasStoredRules() {
+		v.actors.send(&firstRulesStored{})
 	}
 }
 
