@@ -3,6 +3,7 @@ package metadata
 import (
 	"encoding/json"
 	"errors"
+	"strings"
 
 	"troupe/persistence/durable"
 	"troupe/persistence/internal/diskerr"
@@ -31,6 +32,12 @@ type Membership struct {
 // MembershipFile holds a Membership as JSON. Releases up to commit 2588b20 ignore it.
 var MembershipFile = File{Name: "membership", description: "this server's membership"}
 
+// overrideMark follows Config in the file while OverrideAllowed is true, so that a rollback withdraws that permission.
+// Releases up to 0.8.0 do not know the field, and would leave it although they serve with trustEmptyServers. Their parser
+// skips this blank line. But once they serve, they find that Config is not their own text, and rewrite the file without
+// the field.
+const overrideMark = " \n"
+
 // MembershipOf returns the membership that is stored in dataDir, or the zero value.
 func MembershipOf(dataDir string, files durable.FileSystem) (m Membership, err error) {
 	h := DirOf(dataDir, files)
@@ -41,11 +48,15 @@ func MembershipOf(dataDir string, files durable.FileSystem) (m Membership, err e
 	if err := json.Unmarshal([]byte(text), &m); err != nil {
 		return m, diskerr.NewDamageError(h.data, diskerr.Corruptf("file %s: %v", MembershipFile.Name, err))
 	}
+	m.Config = strings.TrimSuffix(m.Config, overrideMark)
 	return m, nil
 }
 
 // SetMembership durably stores the membership. It creates the data directory if necessary.
 func SetMembership(dataDir string, files durable.FileSystem, m Membership) error {
+	if m.OverrideAllowed && m.Config != "" {
+		m.Config += overrideMark
+	}
 	text, err := json.MarshalIndent(m, "", " ")
 	h := DirOf(dataDir, files)
 	return errors.Join(err, h.files.MakeDir(h.data), MembershipFile.Write(h, string(text)+"\n"))
