@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"troupe/cluster/membership"
 	"troupe/cluster/quorum"
 	"troupe/wire"
 	"troupe/wire/schema"
@@ -88,8 +89,16 @@ func (w *world) planCopiedDisks() {
 			c := &node{w: w, id: id, file: quorum.Config{Voters: ids}, disk: w.nodes[i].disk, maxVersion: schema.MaxClusterVersion}
 			c.listedAt = map[wire.ServerID]string{ids[0]: addressOf(firstHost), ids[1]: addressOf(firstHost + 1), ids[2]: addressOf(firstHost + 2)}
 			c.loadView()
+			var hold *membership.Hold
+			if w.oneIn(2) { // as if a command had stored the members
+				start := membership.Start{Facts: c.view.Facts, Last: c.disk.lastMembers, LastFile: w.nodes[i].view.File}
+				start.Logged = start.Last
+				start.Version = 1
+				c.view = membership.NewView(start.Facts, c.file, nil, c.view)
+				hold = start.Hold()
+			}
 			for _, s := range c.view.Servers {
-				if slices.ContainsFunc(w.nodes, func(n *node) bool { return n.address() == s.QuorumAddress() }) {
+				if !hold.Forbids(s.QuorumAddress()) && slices.ContainsFunc(w.nodes, func(n *node) bool { return n.address() == s.QuorumAddress() }) {
 					w.fail(BystanderServes, "the copy of %v dials the original ensemble at %s", w.nodes[i], s.QuorumAddress())
 				}
 			}

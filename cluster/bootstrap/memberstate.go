@@ -17,6 +17,7 @@ type MemberState struct {
 	EnsembleExists, Leaving, HasLeft bool
 	AbsentVoters                     string
 	OverrideAllowed                  bool
+	FileLines                        string
 	FormerSize                       int
 }
 

@@ -1,9 +1,9 @@
 package membership
 
 import (
-	"fmt"
 	"net/netip"
 	"slices"
+	"strings"
 )
 
 // namesFormerPeer reports whether the file shows that the server still runs among the members with which it last served.
@@ -24,59 +24,92 @@ func (l Membership) hasMachineOf(line Server) bool {
 	return !isLocal && slices.ContainsFunc(l.Servers, line.SharesAddress)
 }
 
-// CheckLoggedMachines returns an error if the log has the membership of other machines than those in the file. The server
-// could only dial those machines, so it must not start. lookup returns a host's IP addresses, or none if it fails.
+// Hold keeps a server from dialing the members in its log, while nothing shows that it runs among them.
 //
-// The file has had no effect since the first reconfiguration, so it may merely be outdated, or use other names for the
-// same machines. In any doubt, a member starts.
-func (s Start) CheckLoggedMachines(lookup func(host string) []netip.Addr) error {
-	logged := s.Logged
+// Suppose that the log has the hosts a, b and c, and the file has x, y and z. The disk may be a copy for a test system. But
+// the file has had no effect since the first reconfiguration, so it may also be outdated, or name the same machines on a
+// second network. The file cannot tell which, so the server starts, and waits for evidence. A Hold is immutable.
+type Hold struct {
+	facts   Facts
+	members Membership // before and after the pending changes, so an id may occur twice
+	held    []Server
+}
+
+// Hold returns the hold with which the server starts, or nil if it may dial all members.
+func (s Start) Hold() *Hold {
+	if s.SelfManaged || len(s.Last.Servers) == 0 || s.keepsLastFile() {
+		return nil
+	}
+	h := &Hold{facts: s.Facts, members: s.Logged}
 	if len(s.Pending) > 0 {
-		logged = s.Pending[len(s.Pending)-1]
+		h.members.Servers = slices.Concat(s.Logged.Servers, s.Pending[len(s.Pending)-1].Servers)
 	}
-	switch {
-	case s.SelfManaged, len(s.Last.Servers) == 0, logged.QuorumConfig().IsSoleQuorum(s.Self):
-		return nil
-	case slices.ContainsFunc(s.File.Servers, logged.CorrectedBy(s.File).hasMachineOf), !s.mayHaveMoved(logged):
-		return nil
+	for _, l := range append([]Membership{s.Logged}, s.Pending...) {
+		h.held = append(h.held, l.CorrectedBy(s.File).Servers...)
 	}
-	theirs, _ := logged.resolve(lookup)
-	ours, isComplete := s.File.resolve(lookup)
-	// A container's name resolves only while it runs, so the first of several copies never finds the others.
-	mayNameMember := !isComplete && logged.Lists(s.Self)
-	if len(theirs) == 0 || mayNameMember || slices.ContainsFunc(ours, func(ip netip.Addr) bool { return slices.Contains(theirs, ip) }) {
+	isUnnamedPeer := func(o Server) bool { return o.ID != s.Self && !slices.ContainsFunc(s.File.Servers, o.SharesAddress) }
+	if !slices.ContainsFunc(h.held, isUnnamedPeer) || h.members.sharesMachineWith(s.File) {
 		return nil
 	}
-	return fmt.Errorf("this server's data belongs to an ensemble whose servers are\n%sbut zoo.cfg lists only other machines. "+
-		"If this server is a member, put these lines into zoo.cfg. If its disk is a copy, see Build a test system in 'troupe help membership'",
-		FormatServers(logged.Servers))
+	return h
 }
 
-// mayHaveMoved reports whether there is more against the server than a file whose peers have all been replaced.
-func (s Start) mayHaveMoved(logged Membership) bool {
-	own, _ := s.File.Server(s.Self)
-	switch {
-	case len(logged.Servers) == 0:
-		return false
-	case s.LastSelf != s.Self:
-		return true
-	case !logged.Lists(s.Self), s.Baseline.Lines.String() == s.File.String():
-		return false
-	case s.Baseline.IsKnown():
-		return !slices.ContainsFunc(s.File.Servers, s.Baseline.Lines.hasMachineOf)
-	}
-	return own.scope() == networkScope
+// keepsLastFile reports whether the file still has all the lines with which the server has last served. A single line names
+// no peer, and so proves nothing.
+func (s Start) keepsLastFile() bool {
+	return len(s.LastFile.Servers) > 1 && len(s.LastFile.ServersNotIn(s.File)) == 0
 }
 
-// resolve returns the members' IP addresses, apart from wildcards, and whether all hosts were found.
-func (l Membership) resolve(lookup func(host string) []netip.Addr) (all []netip.Addr, isComplete bool) {
-	isComplete = true
-	for _, s := range l.Servers {
-		if !s.HasWildcard() {
-			ips := lookup(s.Host)
-			all = append(all, ips...)
-			isComplete = isComplete && len(ips) > 0
+func (l Membership) sharesMachineWith(other Membership) bool {
+	return slices.ContainsFunc(other.Servers, l.hasMachineOf)
+}
+
+// Forbids reports whether the server must not dial host:port, or several of these separated by "|". h may be nil.
+func (h *Hold) Forbids(address string) bool {
+	first, _, _ := strings.Cut(address, "|")
+	return h != nil && slices.ContainsFunc(h.held, func(s Server) bool { return QuorumAddress(s.FirstQuorumAddress()) == QuorumAddress(first) })
+}
+
+// EndsWithCallFrom reports whether a caller that dials the given members counts this server among those in the log. The
+// original ensemble never calls a copy, and copies do not call each other.
+func (h *Hold) EndsWithCallFrom(listing Membership) bool {
+	return listing.Lists(h.facts.Self) && h.members.sharesMachineWith(listing)
+}
+
+// Machine is what a server can find out without a packet to a member.
+type Machine struct {
+	Lookup          func(host string) []netip.Addr // returns none if it fails
+	HasIP           func(netip.Addr) bool
+	ListensOnAllIPs bool // quorumListenOnAllIPs
+}
+
+// EndsOn reports whether the file has another name for a member, or the server listens at a member's address. So an
+// ensemble also comes up if all its servers start with a hold. Ports count, since a copy may share its original's host.
+func (h *Hold) EndsOn(m Machine) bool {
+	members := m.resolve(h.members)
+	if own, _ := h.facts.File.Server(h.facts.Self); m.ListensOnAllIPs || own.HasWildcard() {
+		for _, s := range members.Servers {
+			ip, err := netip.ParseAddr(s.Host)
+			if err == nil && m.HasIP(ip) && members.hasMachineOf(Server{Host: s.Host, QuorumPort: own.QuorumPort}) {
+				return true
+			}
 		}
 	}
-	return all, isComplete
+	return members.sharesMachineWith(m.resolve(h.facts.File))
+}
+
+// resolve returns a partial line for each IP address of each server, and for each name that does not resolve.
+func (m Machine) resolve(l Membership) (resolved Membership) {
+	for _, s := range l.Servers {
+		for _, a := range s.Addresses() {
+			ips := m.Lookup(a.Host)
+			if len(ips) == 0 {
+				resolved.Servers = append(resolved.Servers, Server{Host: a.Host, QuorumPort: a.QuorumPort})
+			}
+			for _, ip := range ips {
+				resolved.Servers = append(resolved.Servers, Server{Host: ip.String(), QuorumPort: a.QuorumPort})
+			}
+		}
+	}
+	return resolved
 }

@@ -5,24 +5,80 @@ import (
 	"testing"
 )
 
-func TestStart_AnUnresolvedNameExcusesOnlyAMember(t *testing.T) {
-	ips := map[string][]netip.Addr{
-		"a":      {netip.MustParseAddr("10.0.0.1")},
-		"a.test": {netip.MustParseAddr("10.0.0.1")},
-		"x":      {netip.MustParseAddr("10.0.0.11")},
+// machineAt returns the machine with a host's address. Names with the same first letter are one machine, and those with u
+// do not resolve.
+func machineAt(host string) Machine {
+	lookup := func(host string) []netip.Addr {
+		if ip, err := netip.ParseAddr(host); err == nil {
+			return []netip.Addr{ip}
+		}
+		if host[0] == 'u' {
+			return nil
+		}
+		return []netip.Addr{netip.AddrFrom4([4]byte{10, 0, 0, host[0]})}
 	}
+	return Machine{Lookup: lookup, HasIP: func(ip netip.Addr) bool { return ip.IsLoopback() || ip == lookup(host)[0] }}
+}
+
+func TestHold_LastsOnlyWithoutEvidence(t *testing.T) {
 	for name, c := range map[string]struct {
-		file    string
-		refuses bool
+		logged, lastFile, file, host string
+		otherPorts, allIPs, holds    bool
 	}{
-		"the other copies are down": {"11=x 12=unknown", true},
-		"a copy seeds a new server": {"11=x 1=a.test 2=unknown", false},
-		"a copy replaces a member":  {"2=x 1=unknown", false},
+		"copies":                        {logged: "1=a 2=b", lastFile: "1=a 2=b", file: "1=x 2=y", host: "x", holds: true},
+		"copies with new ids":           {logged: "1=a 2=b", file: "11=0.0.0.0 12=y", host: "x", holds: true},
+		"copies at wildcards":           {logged: "1=a 2=b", lastFile: "1=0.0.0.0", file: "1=0.0.0.0 2=y", host: "x", holds: true},
+		"another copy does not resolve": {logged: "1=a 2=b", file: "1=x 2=unknown", host: "x", holds: true},
+		"no member resolves":            {logged: "1=u1 2=u2", file: "1=x 2=y", host: "x", holds: true},
+		"copies at other ports":         {logged: "1=a 2=b", file: "1=a 2=b", host: "a", otherPorts: true, allIPs: true, holds: true},
+		"a copy at a second address":    {logged: "1=a 2=b", file: "1=x 2=y", host: "a", holds: true},
+		"the copy of a removed server":  {logged: "3=c 4=d", file: "1=x 2=y", host: "x", holds: true},
+		"a copy corrects one member":    {logged: "1=127.0.0.1 2=b", file: "1=x 2=y", host: "x", allIPs: true, holds: true},
+		"this server has moved":         {logged: "1=a 2=b", file: "1=x 2=b", host: "x"},
+		"other names":                   {logged: "1=a 2=b", file: "1=a.test 2=b.test", host: "a"},
+		"a second network":              {logged: "1=a 2=b", file: "1=x 2=y", host: "a", allIPs: true},
+		"all peers were replaced":       {logged: "1=a 4=d", file: "1=0.0.0.0 2=b", host: "a"},
+		"the same behind NAT":           {logged: "1=a 4=d", lastFile: "1=0.0.0.0 2=b", file: "1=0.0.0.0 2=b", host: "n"},
+		"a seeded server without DNS":   {logged: "1=a 2=b", lastFile: "1=u1 2=u2", file: "3=x 1=u1 2=u2", host: "x"},
+		"a sole member has moved":       {logged: "1=a", file: "1=x", host: "x"},
+		"the file corrects all peers":   {logged: "1=a 2=0.0.0.0", file: "1=x 2=y", host: "x"},
 	} {
-		s := restart(t, "1=a 2=b", c.file)
-		s.Logged = s.Last
-		if err := s.CheckLoggedMachines(func(host string) []netip.Addr { return ips[host] }); (err != nil) != c.refuses {
-			t.Errorf("%s: %v, want a refusal: %t", name, err, c.refuses)
+		committed := restart(t, c.logged, c.file)
+		committed.LastFile = at(t, c.lastFile)
+		if c.otherPorts {
+			for i := range committed.File.Servers {
+				committed.File.Servers[i].QuorumPort++
+			}
+		}
+		pending := committed
+		committed.Logged = committed.Last
+		pending.Pending = []Membership{{}, pending.Last}
+		machine := machineAt(c.host)
+		machine.ListensOnAllIPs = c.allIPs
+		for _, s := range []Start{committed, pending} {
+			hold := s.Hold()
+			for _, member := range s.Last.CorrectedBy(s.File).Servers {
+				if holds := hold.Forbids(member.QuorumAddress()) && !hold.EndsOn(machine); holds != c.holds {
+					t.Errorf("%s: the dial to %s is held: %t, want %t", name, member.Host, holds, c.holds)
+				}
+			}
+		}
+	}
+}
+
+func TestHold_EndsOnlyWithTheCallOfAMember(t *testing.T) {
+	s := restart(t, "1=a 2=b", "11=x 12=y")
+	s.Logged = s.Last
+	for name, c := range map[string]struct {
+		listing string
+		ends    bool
+	}{
+		"a member that has added this server": {"1=a 2=b 11=x", true},
+		"an empty server of the test system":  {"11=x 12=y", false},
+		"another copy that calls back":        {"1=a 2=b", false},
+	} {
+		if ends := s.Hold().EndsWithCallFrom(at(t, c.listing)); ends != c.ends {
+			t.Errorf("%s: ends the hold: %t, want %t", name, ends, c.ends)
 		}
 	}
 }

@@ -1,18 +1,14 @@
 package membership
 
-import (
-	"slices"
-
-	"troupe/wire"
-)
+import "slices"
 
 // Start is what a starting server has read from its file and its disk.
 type Start struct {
 	Facts
-	Rules             []string      // the stored quorum rules
-	Last              Membership    // the members when the server last served
-	Pending           []Membership  // the memberships before and after each logged change that may not be committed
-	LastSelf          wire.ServerID // this server's id in Last
+	Rules             []string     // the stored quorum rules
+	Last              Membership   // the members when the server last served
+	Pending           []Membership // the memberships before and after each logged change that may not be committed
+	LastFile          Membership   // the file when the server last served without a Hold
 	TrustEmptyServers bool
 	OverrideAllowed   bool // the stored result of AllowsOverride
 }

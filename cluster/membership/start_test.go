@@ -1,7 +1,6 @@
 package membership
 
 import (
-	"net/netip"
 	"strings"
 	"testing"
 )
@@ -19,7 +18,7 @@ func at(t *testing.T, words string) Membership {
 // restart returns the start of a file's first server, from the disk of server 1 of the last members.
 func restart(t *testing.T, last, file string) Start {
 	t.Helper()
-	s := Start{Last: at(t, last), LastSelf: 1}
+	s := Start{Last: at(t, last)}
 	s.File = at(t, file)
 	s.Self = s.File.Servers[0].ID
 	s.Rules = s.Last.QuorumConfig().Rules()
@@ -55,48 +54,6 @@ func TestStart_DialsFormerPeersOnlyIfTheFileNamesOne(t *testing.T) {
 		}
 		if dials != c.dials {
 			t.Errorf("%s: dials %q, want %q", name, dials, c.dials)
-		}
-	}
-}
-
-func TestStart_RefusesOnlyALogThatIsCertainlyOfOtherMachines(t *testing.T) {
-	lookup := func(host string) []netip.Addr { // names with the same first letter are one machine
-		if host[0] == 'u' {
-			return nil
-		}
-		return []netip.Addr{netip.AddrFrom4([4]byte{10, 0, 0, host[0]})}
-	}
-	for name, c := range map[string]struct {
-		logged, file string
-		refuses      bool
-	}{
-		"copies":                       {"1=a 2=b", "1=x 2=y", true},
-		"copies with new ids":          {"1=a 2=b", "11=0.0.0.0 12=y", true},
-		"this server has moved":        {"1=a 2=b", "1=x 2=b", false},
-		"other names":                  {"1=a 2=b", "1=a.test 2=b.test", false},
-		"a name does not resolve":      {"1=a 2=b", "1=x 2=unknown", false},
-		"nor does the first name":      {"1=a 2=b", "1=unknown 2=y", false},
-		"no member resolves":           {"1=u1 2=u2", "1=x 2=y", false},
-		"all peers were replaced":      {"1=a 4=d", "1=0.0.0.0 2=b", false},
-		"this server was removed":      {"3=c 4=d", "1=a 2=b", false},
-		"a sole voter has moved":       {"1=a", "1=x", false},
-		"the file corrects a wildcard": {"1=a 2=0.0.0.0", "1=x 2=y", false},
-	} {
-		committed := restart(t, c.logged, c.file)
-		pending := committed
-		committed.Logged = committed.Last
-		pending.Pending = []Membership{{}, pending.Last}
-		for baseline, refuses := range map[string]bool{c.file: false, c.logged: c.refuses || name == "all peers were replaced"} {
-			s := committed
-			s.Baseline = Baseline{Self: 1, Lines: at(t, baseline)}
-			if err := s.CheckLoggedMachines(lookup); s.Self == 1 && (err != nil) != refuses {
-				t.Errorf("%s, after a start with %s: %v, want a refusal: %t", name, baseline, err, refuses)
-			}
-		}
-		for _, s := range []Start{committed, pending} {
-			if err := s.CheckLoggedMachines(lookup); (err != nil) != c.refuses {
-				t.Errorf("%s: %v, want a refusal: %t", name, err, c.refuses)
-			}
 		}
 	}
 }

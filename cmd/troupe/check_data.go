@@ -59,9 +59,7 @@ func (r *checkReport) checkData(cfg *config.Config, full bool) error {
 		return err
 	}
 	if cfg.Ensemble() {
-		if err := r.checkMembershipSource(cfg, v); err != nil {
-			return err
-		}
+		r.checkMembershipSource(cfg, v)
 	}
 	if err := checkCopied(cfg, r.errs); err != nil {
 		return err
@@ -73,7 +71,7 @@ func (r *checkReport) checkData(cfg *config.Config, full bool) error {
 }
 
 // checkMembershipSource says where the membership comes from, and warns of edits that miss their aim.
-func (r *checkReport) checkMembershipSource(cfg *config.Config, data recovery.VerifyResult) error {
+func (r *checkReport) checkMembershipSource(cfg *config.Config, data recovery.VerifyResult) {
 	found, err := members.CheckSource(cfg, data)
 	if err != nil { // a server starts all the same
 		fmt.Fprintf(r.errs, "warning: cannot compare the membership with that of the last start: %v\n", err)
@@ -84,14 +82,13 @@ func (r *checkReport) checkMembershipSource(cfg *config.Config, data recovery.Ve
 	r.MembershipSource = found.Source
 	if found.Source == "" {
 		r.NotVerified = append(r.NotVerified, "the source of the membership")
-		return nil
+		return
 	}
 	note := "The membership is " + found.Source.Describe() + "."
 	if found.InEffect != "" {
 		note += " It has the " + found.InEffect + "."
 	}
 	fmt.Fprintln(r.out, cfg.WithFileKeyNames(note))
-	return found.Refusal
 }
 
 // checkWritable returns an error if this user may not write an existing file or directory that every start writes, as

@@ -25,6 +25,8 @@ type Membership struct {
 	AbsentVoters string `json:"Absent,omitempty"`
 	// OverrideAllowed lets trustEmptyServers override the stored quorum rules: see membership.AllowsOverride.
 	OverrideAllowed bool `json:"OverrideAllowed,omitempty"`
+	// FileLines has the server.N lines with which a static member has last served: see membership.Start.LastFile.
+	FileLines string `json:"FileLines,omitempty"`
 	// FormerSize is the number of members of the ensemble that this server had left, or was leaving, when it was restored.
 	FormerSize int `json:"FormerSize,omitempty"`
 }

@@ -226,6 +226,9 @@ func (in *inboundStream) onHello(b []byte) {
 		in.refuse(fmt.Errorf("server %d has just been removed from the membership", h.Server))
 		return
 	}
+	if hold := in.network.hold.Load(); hold != nil {
+		(*hold).OnHello(h)
+	}
 	// This precedes the confirmation of the source address, which needs the link's actor. That dials only the listed address.
 	if f := in.network.onLinkRequest.Load(); f != nil && !h.OptionalLink && in.unverifiedReplies == 0 {
 		(*f)(h.Server)

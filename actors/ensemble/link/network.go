@@ -73,6 +73,7 @@ type Network struct {
 	peers         peerConns
 	onUnlisted    atomic.Pointer[func(peermsg.Hello) error]
 	onLinkRequest atomic.Pointer[func(wire.ServerID)]
+	hold          atomic.Pointer[DialHold]
 	isolated      atomic.Bool   // see Isolate
 	streamCounter atomic.Uint64 // counter for the process names of inbound streams
 	advertised    atomic.Pointer[string]
@@ -102,7 +103,7 @@ func Listen(o NetworkOptions) (*Network, error) {
 	done, end := context.WithCancel(context.Background())
 	n.done = done
 	n.cancel = func() { end(); n.o.Resolver.Close() }
-	n.dialer = quorumport.Dialer{Security: o.Security, Resolver: n.o.Resolver, LocalAddress: o.LocalAddress}
+	n.dialer = quorumport.Dialer{Security: o.Security, Resolver: n.o.Resolver, LocalAddress: o.LocalAddress, Check: n.checkDial}
 	for id, address := range o.Addresses {
 		if id != o.Self {
 			n.peers.put(n, id, address)

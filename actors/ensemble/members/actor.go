@@ -124,6 +124,7 @@ func (a *membersActor) Receive(c actor.Context) {
 		a.storeDynamicConfig()
 		a.startLocating(c)
 		go a.watchConfig()
+		go a.hold.repeatLookups(a.ctx, a.o)
 	case *firstRulesStored:
 		a.recordTrust(a.o.State.Role().HasQuorum())
 	case *membershipChanged:

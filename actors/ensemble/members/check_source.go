@@ -18,7 +18,6 @@ type SourceReport struct {
 	Source   health.MembershipSource // "" if the data do not tell
 	InEffect string                  // the voters, if a reconfiguration has set them
 	Warnings []string
-	Refusal  error // why a server would not start
 }
 
 // checkSelfManaged warns if a restored former member would wait instead of bootstrapping.
@@ -59,12 +58,16 @@ func CheckSource(cfg *config.Config, data recovery.VerifyResult) (r SourceReport
 		return r, err
 	}
 	start := membership.Start{Facts: f}
-	if start.Last, start.LastSelf, err = LastMembership(cfg); err != nil {
+	stored, unreadable := metadata.MembershipOf(cfg.DataDir, nil)
+	start.Last, start.LastFile, err = parseLastLines(stored)
+	if err = errors.Join(unreadable, err); err != nil {
 		return r, err
 	}
 	names := resolver.New(resolver.Options{NameServer: cfg.Gather.DNS})
 	defer names.Close()
-	r.Refusal = checkLoggedMachines(start, names)
+	if holdAtStart(start, cfg, names) != nil {
+		r.Warnings = append(r.Warnings, fmt.Sprintf("%v. The stored members are %s", errDialHeld, strings.Join(membership.FormatLines(f.Logged.Servers), ", ")))
+	}
 	if changed := f.Baseline.DescribeChangedIDs(f.Self, f.File); changed != "" {
 		r.Warnings = append(r.Warnings, changed)
 	}

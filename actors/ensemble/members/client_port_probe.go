@@ -46,7 +46,7 @@ func (p *clientPortProber) RunsStandalone(ctx context.Context, id wire.ServerID)
 // probeClientPorts probes a server's client ports, and stops at the first that shows data.
 func (p *clientPortProber) probeClientPorts(ctx context.Context, id wire.ServerID) (a clientProbe, hasData bool) {
 	s, listed := p.view.active.Load().Server(id)
-	if !listed {
+	if !listed || p.view.hold.CheckDial(s.QuorumAddress()) != nil {
 		return a, false
 	}
 	cfg := p.o.Config

@@ -2,22 +2,83 @@ package members
 
 import (
 	"context"
+	"errors"
+	"net"
 	"net/netip"
+	"slices"
+	"sync/atomic"
 	"time"
 
+	"troupe/actors/config"
 	"troupe/actors/ensemble/resolver"
 	"troupe/cluster/membership"
+	"troupe/wire/ctxtime"
+	"troupe/wire/peermsg"
 )
 
-// machineLookupTimeout bounds all DNS lookups of checkLoggedMachines.
-const machineLookupTimeout = 5 * time.Second
+// machineLookupTimeout bounds one round of DNS lookups for a hold, and is the pause between two rounds.
+const machineLookupTimeout = time.Second
 
-// checkLoggedMachines returns an error if the data have the membership of other machines.
-func checkLoggedMachines(start membership.Start, names *resolver.Resolver) error {
-	ctx, cancel := context.WithTimeout(context.Background(), machineLookupTimeout)
+var errDialHeld = errors.New("this server does not dial the stored members until one of them calls, because its server.N lines have none of " +
+	"their addresses. If it is a member, put those addresses into its lines. If its disk is a copy, see Build a test system in 'troupe help membership'")
+
+// dialHold carries out a membership.Hold, and implements link.DialHold.
+type dialHold struct {
+	current atomic.Pointer[membership.Hold] // nil if the server may dial all members
+}
+
+// holdAtStart returns the hold with which a server starts on this machine, or nil.
+func holdAtStart(start membership.Start, cfg *config.Config, names *resolver.Resolver) *membership.Hold {
+	hold := start.Hold()
+	if hold == nil || endsOnThisMachine(context.Background(), hold, cfg, names) {
+		return nil
+	}
+	return hold
+}
+
+// endsOnThisMachine ignores failed lookups: they prove nothing, and are repeated.
+func endsOnThisMachine(ctx context.Context, hold *membership.Hold, cfg *config.Config, names *resolver.Resolver) bool {
+	ctx, cancel := context.WithTimeout(ctx, machineLookupTimeout)
 	defer cancel()
-	return start.CheckLoggedMachines(func(host string) []netip.Addr {
-		ips, _ := names.LookupHost(ctx, host) // a failed lookup proves nothing, and the links report it
-		return ips
+	local, _ := net.InterfaceAddrs()
+	return hold.EndsOn(membership.Machine{
+		ListensOnAllIPs: cfg.QuorumListenOnAllIPs,
+		HasIP: func(ip netip.Addr) bool {
+			return ip.IsLoopback() || slices.ContainsFunc(local, func(a net.Addr) bool {
+				network, isIP := a.(*net.IPNet)
+				return isIP && network.IP.Equal(ip.AsSlice())
+			})
+		},
+		Lookup: func(host string) []netip.Addr {
+			ips, _ := names.LookupHost(ctx, host)
+			return ips
+		},
 	})
+}
+
+// repeatLookups runs while the hold lasts, since DNS may have been down at the start.
+func (d *dialHold) repeatLookups(ctx context.Context, o Options) {
+	hold := d.current.Load()
+	for d.isActive() && ctxtime.Sleep(ctx, machineLookupTimeout) == nil {
+		if endsOnThisMachine(ctx, hold, o.Config, o.Network.Resolver()) {
+			d.current.Store(nil)
+		}
+	}
+}
+
+func (d *dialHold) isActive() bool { return d.current.Load() != nil }
+
+// CheckDial implements link.DialHold.
+func (d *dialHold) CheckDial(address string) error {
+	if d.current.Load().Forbids(address) {
+		return errDialHeld
+	}
+	return nil
+}
+
+// OnHello implements link.DialHold.
+func (d *dialHold) OnHello(h peermsg.Hello) {
+	if hold := d.current.Load(); hold != nil && h.SplitBrainInfo != nil && hold.EndsWithCallFrom(listingOf(h.SplitBrainInfo)) {
+		d.current.Store(nil)
+	}
 }

@@ -88,7 +88,7 @@ func (a *membersActor) storeMemberState(c actor.Context, serves bool, servedFor 
 	active := a.active.Load()
 	parent := c.Parent()
 	if !cfg.Gather.Enabled() {
-		a.write(func() { a.storeStaticMember(active) })
+		a.write(func() { a.storeStaticMember(active, a.hold.isActive()) })
 		return
 	}
 	applied := wire.Zxid(a.o.State.AppliedZxid.Load())
@@ -116,7 +116,7 @@ func (a *membersActor) storeMemberState(c actor.Context, serves bool, servedFor 
 }
 
 // storeStaticMember persists the id and the membership of a member of a static ensemble.
-func (f *memberFile) storeStaticMember(active *membership.View) {
+func (f *memberFile) storeStaticMember(active *membership.View, isHeld bool) {
 	self := f.o.Config.MyID
 	if !active.IsComplete() { // the stored lines may be the only record of a voter's address
 		return
@@ -125,6 +125,9 @@ func (f *memberFile) storeStaticMember(active *membership.View) {
 		p.DiskID = cmp.Or(p.DiskID, rand.Text())
 		p.ServerID = self
 		p.Config = active.AsStored().String()
+		if !isHeld { // the copy of a sole voter serves all the same
+			p.FileLines = active.File.String()
+		}
 		p.Leaving = false
 		p.HasLeft = false
 	})

@@ -1,6 +1,7 @@
 package members
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -25,6 +26,7 @@ type activeView struct {
 	active     atomic.Pointer[membership.View]
 	ownLine    atomic.Pointer[membership.Server] // for the dynamicConfigFile; it has the addresses on which the server listens
 	changedIDs atomic.Pointer[string]            // nil once the server has served with its lines in effect
+	hold       dialHold
 
 	admissionMu sync.Mutex
 	admission   membership.Admission
@@ -41,9 +43,8 @@ func (v *activeView) loadMembership(data *recovery.Data, last metadata.Membershi
 	if err != nil {
 		return fmt.Errorf("%w: cannot parse the stored quorum configuration (voters, groups and weights): %w", persistence.ErrDamaged, err)
 	}
-	if err := checkLoggedMachines(start, v.o.Network.Resolver()); err != nil {
-		return err
-	}
+	v.hold.current.Store(holdAtStart(start, v.o.Config, v.o.Network.Resolver()))
+	v.o.Network.SetDialHold(&v.hold)
 	if view.Source == membership.FromLog {
 		for _, d := range compareLists(v.o.Config, view.Logged) {
 			v.o.Log.Warn().Str("code", "membership_differs_from_config").Strs("lines", d.Lines).Msg(d.Text)
@@ -67,12 +68,11 @@ func (v *activeView) loadMembership(data *recovery.Data, last metadata.Membershi
 func (v *activeView) readStart(data *recovery.Data, last metadata.Membership) (s membership.Start, err error) {
 	cfg := v.o.Config
 	s.Facts = membership.Facts{Self: cfg.MyID, SelfManaged: cfg.Gather.Enabled(), File: cfg.List()}
-	s.LastSelf = last.ServerID
 	s.TrustEmptyServers = cfg.TrustEmpty
 	// The replica also restarts after a snapshot, and must then keep the rules that came with it.
 	s.OverrideAllowed = last.OverrideAllowed && !v.o.State.KeepsQuorumRules.Load()
 	v.o.State.KeepsQuorumRules.Store(!s.OverridesRules())
-	if s.Last, err = membership.Parse(last.Config); err != nil { // the peers' files supply the addresses instead
+	if s.Last, s.LastFile, err = parseLastLines(last); err != nil { // the peers' files supply the addresses instead
 		v.o.Log.Warn().Str("code", "membership_undecodable").Err(err).Msg("the last membership in dataDir cannot be decoded, and is ignored")
 	}
 	if s.Logged, s.Version, err = data.Membership(); err != nil {
@@ -83,6 +83,13 @@ func (v *activeView) readStart(data *recovery.Data, last metadata.Membership) (s
 	}
 	s.Rules, err = metadata.QuorumRules(cfg.DataDir, v.o.Persistence.Files)
 	return s, err
+}
+
+// parseLastLines returns the members and the file with which a server has last served.
+func parseLastLines(stored metadata.Membership) (members, file membership.Membership, err error) {
+	members, badMembers := membership.Parse(stored.Config)
+	file, badFile := membership.Parse(stored.FileLines)
+	return members, file, errors.Join(badMembers, badFile)
 }
 
 // ApplyMembership implements peer.Ensemble.

@@ -17,6 +17,8 @@ type Dialer struct {
 	Resolver *resolver.Resolver
 	// LocalAddress is the source IP address. If it is "" or unusable, the kernel picks one.
 	LocalAddress string
+	// Check, if set, returns why a Target.Address must not be dialed, or nil.
+	Check func(address string) error
 }
 
 // Target says where and how to dial.
@@ -53,6 +55,11 @@ func (c *Outbound) ExplainFirstRead(err error) error {
 
 // Dial connects to the first of a server's addresses that answers, and authenticates.
 func (d Dialer) Dial(ctx context.Context, t Target) (*Outbound, error) {
+	if d.Check != nil {
+		if err := d.Check(t.Address); err != nil {
+			return nil, err
+		}
+	}
 	raw, err := d.connect(ctx, t)
 	if d.LocalAddress != "" && cannotBind(err) {
 		d.LocalAddress = ""

@@ -11,6 +11,8 @@ import (
 	"troupe/actors/actortest/wait"
 	"troupe/cluster/health"
 	"troupe/persistence/metadata"
+	"troupe/wire"
+	"troupe/wire/client"
 )
 
 const trustEmptyServers = "trustEmptyServers=true"
@@ -88,4 +90,31 @@ func TestResize_CopiedDiskDoesNotJoinItsOriginal(t *testing.T) {
 	if r.serves(3) {
 		t.Error("the copy follows the original ensemble")
 	}
+}
+
+// The copy cannot tell whether it is for a test system, or seeds a new member.
+func TestResize_CopyOfAStoredMembershipWaitsUntilAMemberCalls(t *testing.T) {
+	t.Parallel()
+	r := startResizable(t, 5, []int{0, 1, 2}, "reconfigEnabled=true", "skipACL=yes")
+	join := func(i int) {
+		r.use(1, func(c *client.Conn) error {
+			_, _, err := c.Reconfig(r.ctx, &wire.Reconfig{Joining: r.lines[i] + ";" + r.Addr(i), ConfigID: -1})
+			return err
+		})
+	}
+	join(1)
+	r.writable(0)
+	r.stop(0)
+	require.NoError(t, os.CopyFS(filepath.Join(r.Dir(3), "data", "troupe"), os.DirFS(filepath.Join(r.Dir(0), "data", "troupe"))))
+	r.up(0)
+	r.listed = []int{3, 4}
+	r.startWithoutWaiting(3)
+	r.awaitLog(3, "does not dial the stored members")
+	if r.serves(3) {
+		t.Fatal("the copy follows the original ensemble")
+	}
+	r.awaitVoters(1, 0, 1, 2)
+	join(3)
+	r.up(3)
+	r.writable(3)
 }
