@@ -19,8 +19,8 @@ import (
 // machineLookupTimeout bounds one round of DNS lookups for a hold, and is the pause between two rounds.
 const machineLookupTimeout = time.Second
 
-var errDialHeld = errors.New("this server does not dial the stored members until one of them calls, because its server.N lines have none of " +
-	"their addresses. If it is a member, put those addresses into its lines. If its disk is a copy, see Build a test system in 'troupe help membership'")
+var errDialHeld = errors.New("this server does not dial the stored members until one calls, because its server.N lines name none of them: " +
+	"see Build a test system in 'troupe help membership'")
 
 // dialHold carries out a membership.Hold, and implements link.DialHold.
 type dialHold struct {
