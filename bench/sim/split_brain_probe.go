@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"troupe/actors/data/tree/znode"
+	"troupe/cluster/election"
 	"troupe/cluster/handshake"
 	lifecycle "troupe/cluster/node"
 	"troupe/wire"
@@ -99,7 +100,13 @@ func (n *node) isRunningMember() bool { return n.alive && n.started && !n.standa
 func (n *node) Probe(address string) {
 	w, own := n.w, n.announcedLineage()
 	end := func(after time.Duration, answer *peermsg.SplitBrainInfo) {
-		n.after(after, func() { n.performNodeEffects(n.machine.OnProbeResult(n.LocalState(), address, answer)) })
+		n.after(after, func() {
+			local := n.LocalState()
+			if n.machine.ProbeFindsData(local, address, answer) && n.machine.LastNotification(answer.Server) == nil {
+				n.stepElector(election.PeerProbeResult{Peer: answer.Server, Listening: true, HasData: true})
+			}
+			n.performNodeEffects(n.machine.OnProbeResult(local, address, answer))
+		})
 	}
 	n.after(w.params.networkLatency, func() {
 		switch to := w.dial(n, address); {

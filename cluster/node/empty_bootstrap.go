@@ -5,6 +5,7 @@ import (
 
 	"troupe/cluster/zab"
 	"troupe/wire"
+	"troupe/wire/peermsg"
 )
 
 // A static ensemble waits only initLimit for unreachable voters, so it can bootstrap empty while a server with data is
@@ -35,6 +36,16 @@ func (m *Machine) PeerHasData(clusterID string) (older bool, out []Effect) {
 	}
 	out = m.checkAgainstPeers()
 	return true, append(out, ReloadDiskState{m.disk})
+}
+
+// ProbeFindsData reports whether the answer to a probe shows a voter with an ensemble's data, for which a bootstrap must
+// wait. Such a voter sends no Hello if its log has another address for this server.
+func (m *Machine) ProbeFindsData(f LocalState, address string, peer *peermsg.SplitBrainInfo) bool {
+	if peer == nil || m.o.SelfManaged || !m.MayBootstrap() {
+		return false
+	}
+	isListedVoter := peer.Server != m.o.Self && f.Config.IsVoter(peer.Server) && f.Addresses[peer.Server] == address
+	return isListedVoter && peer.ClusterID != "" && peer.LastZxid != 0
 }
 
 // checkAgainstPeers resets the epochs if another server's data predate this server's empty bootstrap, and decides

@@ -37,6 +37,14 @@ func (p *Peer) onHello(c actor.Context, m *helloReceived) {
 	}
 }
 
+func (p *Peer) onProbeAnswered(c actor.Context, m *probeAnswered) {
+	local := p.localState()
+	if p.node.ProbeFindsData(local, m.address, m.lineage) {
+		p.awaitPeer(c, m.lineage.Server, false)
+	}
+	p.perform(c, p.node.OnProbeResult(local, m.address, m.lineage))
+}
+
 // notePeerData records that another server has data with the given cluster id.
 func (p *Peer) notePeerData(c actor.Context, id wire.ServerID, ensemble string) {
 	older, effects := p.node.PeerHasData(ensemble)

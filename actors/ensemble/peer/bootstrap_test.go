@@ -10,6 +10,7 @@ import (
 	"troupe/actors/data/txlog"
 	"troupe/actors/ensemble/elector"
 	"troupe/actors/ensemble/reason"
+	"troupe/cluster/node"
 	"troupe/cluster/quorum"
 	"troupe/cluster/zab"
 	"troupe/wire"
@@ -87,5 +88,35 @@ func TestPeer_ResetsEpochsOnlyIfThePeerWithDataRunsStandalone(t *testing.T) {
 		if alone {
 			actortest.NextMessage[*txlog.ResetEpochs](log)
 		}
+	}
+}
+
+// listingEnsemble is a fake Ensemble with three voters.
+type listingEnsemble struct{ Ensemble }
+
+// LocalState implements Ensemble.
+func (listingEnsemble) LocalState() node.LocalState {
+	return node.LocalState{Config: quorum.Config{Voters: []wire.ServerID{1, 2, 3}}, Addresses: map[wire.ServerID]string{1: "a", 2: "b", 3: "c"}}
+}
+
+func TestPeer_WaitsForAVoterWhoseDataOnlyAProbeShows(t *testing.T) {
+	s := actortest.New(t)
+	electing := s.NewRecorder("the elector", nil)
+	p := New(Options{Self: 1, Ensemble: listingEnsemble{}, RecoveredLog: zab.RetainedState{Config: listingEnsemble{}.LocalState().Config}})
+	p.elector = electing.PID
+	p.node.OnLogFlushed(zab.DiskState{})
+	s.Start("peer", func() actor.Actor {
+		return actor.ReceiveFunc(func(c actor.Context) {
+			if m, ok := c.Message().(*probeAnswered); ok {
+				p.onProbeAnswered(c, m)
+			}
+		})
+	})
+	s.SendToActor(&probeAnswered{address: "b"})
+	s.SendToActor(&probeAnswered{address: "b", lineage: &peermsg.SplitBrainInfo{Server: 2}})
+	s.SendToActor(&probeAnswered{address: "elsewhere", lineage: &peermsg.SplitBrainInfo{Server: 2, ClusterID: "other", LastZxid: 7}})
+	s.SendToActor(&probeAnswered{address: "c", lineage: &peermsg.SplitBrainInfo{Server: 3, ClusterID: "old", LastZxid: 7}})
+	if m := actortest.NextMessage[*elector.PeerProbeResult](electing); m.Peer != 3 || !m.HasData {
+		t.Errorf("got %+v, want that only server 3 has data", m)
 	}
 }

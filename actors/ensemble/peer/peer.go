@@ -168,7 +168,7 @@ func (p *Peer) receiveNode(c actor.Context) {
 		p.perform(c, m.event())
 		p.reviewOptionalLinks(c)
 	case *probeAnswered:
-		p.perform(c, p.node.OnProbeResult(p.localState(), m.address, m.lineage))
+		p.onProbeAnswered(c, m)
 	case *bandwidthProbed:
 		p.node.OnBandwidthProbe(m.passed)
 	case *queryAnswered:
