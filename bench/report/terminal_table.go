@@ -67,7 +67,8 @@ func widest(lines []string) (width int) {
 
 type table []column
 
-// parseTable returns the columns of a Markdown table that are not empty.
+// parseTable returns the columns of a Markdown table that are not empty. In a pair of headings such as "p99: Troupe" and
+// "Apache", the second takes over the metric's name if the first column is left out.
 func parseTable(markdown string) (t table) {
 	lines := strings.Split(strings.TrimSpace(markdown), "\n")
 	cell := func(line string, i int) string {
@@ -76,13 +77,18 @@ func parseTable(markdown string) (t table) {
 		}
 		return ""
 	}
+	prefix := ""
 	for i := range strings.Count(lines[0], "|") {
-		c := column{heading: cell(lines[0], i)}
+		heading := cell(lines[0], i)
+		c := column{heading: prefix + heading}
+		prefix = ""
 		for _, line := range lines[min(2, len(lines)):] {
 			c.cells = append(c.cells, cell(line, i))
 		}
 		if !c.hasOnly(emptyCell) {
 			t = append(t, c)
+		} else if metric, _, isPair := strings.Cut(heading, ": "); isPair {
+			prefix = metric + ": "
 		}
 	}
 	return t

@@ -87,3 +87,12 @@ n  p99  was
 		t.Errorf("got%swant%s", &out, want)
 	}
 }
+
+func TestWriteReport_KeepsTheMetricOfAnEmptyColumn(t *testing.T) {
+	const markdown = "| load | ops/s: Troupe | Apache | ratio | p99: Troupe | Apache | notes |\n|---|\n| read | - | 900 | - | - | 1.5 | tie |\n"
+	const want = "\nload  ops/s: Apache  p99: Apache  notes\n"
+	var out strings.Builder
+	if err := (Terminal{Out: &out, Width: 100}).WriteReport(nil, markdown); err != nil || !strings.HasPrefix(out.String(), want) {
+		t.Errorf("got %s(%v), want the headings %s", &out, err, want)
+	}
+}
