@@ -2,6 +2,7 @@ package chaos
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"time"
 
@@ -132,12 +133,15 @@ func (a *ApplicationResult) precedesFailure(entry application.Entry) bool {
 	return entry.At <= a.EndedAt || entry.Kind == application.Output // the last lines may be read after the exit
 }
 
+// workloadLabel is the start of a fault's description that only --list needs.
+var workloadLabel = regexp.MustCompile(`^a command[^:]*: `)
+
 // faultsUntil returns the faults as they were at some time. One that was in progress ends then, without its later effects.
 func faultsUntil(faults []FaultEvent, at time.Duration) (begun []FaultEvent) {
 	for _, f := range faults {
 		if f.RepairedAt > at {
 			f.RepairedAt = at
-			f.Detail = "still in progress: " + f.Fault.info().Description
+			f.Detail = "still in progress: " + workloadLabel.ReplaceAllString(f.Fault.info().Description, "")
 		}
 		if f.InjectedAt <= at {
 			begun = append(begun, f)

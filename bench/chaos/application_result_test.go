@@ -75,3 +75,10 @@ func TestReport_ShowsTheTimelineAndFoldsTheEnsembleUnlessItHasFailed(t *testing.
 		t.Error("the charts of a failed ensemble are folded")
 	}
 }
+
+func TestFaultsUntil_DescribesAFaultInProgress(t *testing.T) {
+	got := faultsUntil([]FaultEvent{{Fault: LongOutage, RepairedAt: time.Minute}}, time.Second)[0].Detail
+	if want := "still in progress: all servers are down"; !strings.HasPrefix(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
