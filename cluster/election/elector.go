@@ -259,7 +259,7 @@ func (e *Elector) chooseVote(out []Effect) (wire.ServerID, []Effect) {
 		return l, out
 	}
 	e.ownNotification.Leader = e.bestCandidate()
-	if e.slow && !e.couldLead(e.ownNotification.Leader) { // its vote would elect a leader that fails in discovery
+	if e.abstains() {
 		e.ownNotification.Leader = wire.Nobody
 	}
 	if !e.isVoter && e.ownNotification.Leader != e.self { // an observer only announces its vote, which counts if a newer membership has made it a voter

@@ -28,6 +28,12 @@ func (e *Elector) standIfNeeded() {
 	e.slow = false
 }
 
+// abstains reports whether a slow server withholds its vote, which would elect a leader that fails in discovery. A server
+// that reaches no quorum cannot tell, and the candidate may need its vote.
+func (e *Elector) abstains() bool {
+	return e.slow && e.reachesQuorum() && !e.couldLead(e.ownNotification.Leader)
+}
+
 // isAboutToVote reports whether a peer has just connected, or has yet to notice that its leader is gone.
 func isAboutToVote(n *peermsg.Notification) bool {
 	return n == nil || n.State == peermsg.Following

@@ -66,3 +66,57 @@ func TestElector_SlowServerDoesNotStandBecauseItsLinksWereDown(t *testing.T) {
 		t.Errorf("vote = %d, want 2", got)
 	}
 }
+
+// electsAnyone runs an election among servers 1 to 4 of five voters. The arguments are bit sets: of the six links that work,
+// of the servers with one more record, and of the slow servers.
+func electsAnyone(links, longer, slow uint32) bool {
+	type delivery struct {
+		to    wire.ServerID
+		event Event
+	}
+	var queue, timers []delivery
+	for i, ends := range [][2]wire.ServerID{{1, 2}, {1, 3}, {1, 4}, {2, 3}, {2, 4}, {3, 4}} {
+		if links>>i&1 == 1 {
+			queue = append(queue, delivery{ends[0], PeerConnected{Peer: ends[1]}}, delivery{ends[1], PeerConnected{Peer: ends[0]}})
+		}
+	}
+	five := quorum.Config{Voters: []wire.ServerID{1, 2, 3, 4, 5}}
+	electors := make(map[wire.ServerID]*Elector)
+	for i, id := range five.Voters[:4] {
+		electors[id] = New(id, five)
+		queue = append(queue, delivery{id, StartElection{Config: five, LogPosition: has(1, 6+longer>>i&1), Slow: slow>>i&1 == 1}})
+	}
+	for len(queue) > 0 {
+		d := queue[0]
+		queue = queue[1:]
+		for _, effect := range electors[d.to].Step(d.event, nil) {
+			switch f := effect.(type) {
+			case Send:
+				queue = append(queue, delivery{f.To, Received{d.to, f.Notification}})
+			case StartFinalizeTimer:
+				timers = append(timers, delivery{d.to, TimerExpired(f)})
+			case Elected:
+				if f.Leader == d.to {
+					return true
+				}
+			}
+		}
+		if len(queue) == 0 {
+			queue, timers = timers, nil
+		}
+	}
+	return false
+}
+
+func TestElector_SlowServersPreventNoElection(t *testing.T) {
+	for links := range uint32(1 << 6) {
+		for _, longer := range []uint32{0, 0b0001, 0b1001} {
+			want := electsAnyone(links, longer, 0)
+			for _, slow := range []uint32{0b0001, 0b1000, 0b0011, 0b1111} {
+				if got := electsAnyone(links, longer, slow); got != want {
+					t.Fatalf("links %06b, longer logs %04b, slow %04b: elected = %v, want %v as without slow servers", links, longer, slow, got, want)
+				}
+			}
+		}
+	}
+}

@@ -192,8 +192,8 @@ func (m *Machine) RoleEnded(o zab.RoleEnded) (out []Effect) {
 		m.roleWaiting = false
 		out = append(out, EndReadOnlyMode{})
 	}
+	m.updateSlowness(o.Cause)
 	if m.leader == m.o.Self {
-		m.onLeadershipEnded(o.Cause)
 		out = append(out, ResignLeadership{})
 	} else if m.hasUnverifiedData(m.leader) {
 		m.rejections = m.rejections + 1

@@ -14,12 +14,17 @@ const (
 	slowStepDownCounts = 10 * time.Minute
 )
 
+// maxFailedJoins is how many leaders in a row may fail before a slow server competes again. Its elector cannot see a broken
+// link between two other voters, which may leave them no quorum without the slow server's longer log.
+const maxFailedJoins = 5
+
 // slowness is what has been measured about this server's links and disk. The times are uptimes.
 //
 // To pass a probe does not cancel a step-down, because a probe measures only one direction of the links.
 type slowness struct {
 	failedProbeUntil time.Duration
 	steppedDownUntil time.Duration
+	failedJoins      int // consecutive attempts to follow that ended before serving
 }
 
 // OnBandwidthProbe reports whether this server has passed the latest probe of a leader with slow links (zab.ProbeLinks). A
@@ -31,10 +36,20 @@ func (m *Machine) OnBandwidthProbe(passed bool) {
 	}
 }
 
-func (m *Machine) onLeadershipEnded(cause peermsg.LeaveCause) {
-	if cause == peermsg.LeaveSlowLinks || cause == peermsg.LeaveSlowDisk {
+// updateSlowness is called when a role ends.
+func (m *Machine) updateSlowness(cause peermsg.LeaveCause) {
+	wasLeader := m.leader == m.o.Self
+	if wasLeader || m.serving {
+		m.failedJoins = 0
+	} else {
+		m.failedJoins++
+	}
+	leaderWasSlow := cause == peermsg.LeaveSlowLinks || cause == peermsg.LeaveSlowDisk
+	if wasLeader && leaderWasSlow {
 		m.steppedDownUntil = m.uptime + slowStepDownCounts
 	}
 }
 
-func (m *Machine) isSlow() bool { return m.uptime < max(m.failedProbeUntil, m.steppedDownUntil) }
+func (m *Machine) isSlow() bool {
+	return m.failedJoins < maxFailedJoins && m.uptime < max(m.failedProbeUntil, m.steppedDownUntil)
+}

@@ -39,3 +39,32 @@ func TestMachine_TellsTheElectorWhatWasMeasured(t *testing.T) {
 		}
 	}
 }
+
+func TestMachine_SlowServerStandsIfTheOthersKeepFailing(t *testing.T) {
+	s := start(t, 0)
+	isSlowAfter := func(times int, leader wire.ServerID, serves bool, cause peermsg.LeaveCause) bool {
+		for range times {
+			s.elect(leader)
+			if serves {
+				s.OnRoleServing()
+			}
+			s.RoleEnded(zab.RoleEnded{Cause: cause})
+		}
+		return s.OnLogFlushed(whole)[0].(StartElection).Slow
+	}
+	for _, step := range []struct {
+		after     string
+		got, want bool
+	}{
+		{"a step-down", isSlowAfter(1, self, true, peermsg.LeaveSlowDisk), true},
+		{"two leaders that have failed", isSlowAfter(2, other, false, peermsg.LeaveSuperseded), true},
+		{"many that have failed", isSlowAfter(4, other, false, peermsg.LeaveOther), false},
+		{"many that have served", isSlowAfter(6, other, true, peermsg.LeaveStopped), true},
+		{"many more that have failed", isSlowAfter(6, other, false, peermsg.LeaveSuperseded), false},
+		{"a step-down before it has served", isSlowAfter(1, self, false, peermsg.LeaveSlowLinks), true},
+	} {
+		if step.got != step.want {
+			t.Errorf("after %s: slow = %v, want %v", step.after, step.got, step.want)
+		}
+	}
+}
