@@ -30,7 +30,7 @@ const (
 	// earlier write. So leadership moves only towards faster disks, and cannot flap.
 	slowWriteThreshold = 250 * time.Millisecond
 	slowFactor         = 4
-	// slowDiskTimeout is how long all writes must have been slow before the leader transfers leadership.
+	// slowDiskTimeout is how long consecutive slow writes must have taken before the leader transfers leadership.
 	slowDiskTimeout = 5 * time.Second
 )
 
@@ -50,9 +50,8 @@ type diskMonitor struct {
 	appendedAt    time.Duration // when that batch went to the log
 	committed     bool
 	quorumLatency time.Duration // how long the quorum took to commit the timed batch
-	slow          bool          // every batch since slowSince was slow
-	slowSince     time.Duration
-	finding       *SlowDisk // for the next decideStepDown; nil if there is none
+	slowFor       time.Duration // how long the slow batches since the last quick one have taken; idle time does not count
+	finding       *SlowDisk     // for the next decideStepDown; nil if there is none
 
 	progress   ownDiskProgress
 	progressAt time.Duration // the last tick at which progress had changed, or nothing waited for the disk
@@ -74,21 +73,21 @@ func (m *diskMonitor) observe(appended, durable, committed wire.Zxid, now time.D
 		m.committed = true
 		m.quorumLatency = now - m.appendedAt
 	}
-	slow := m.committed && now-m.appendedAt > max(slowWriteThreshold, slowFactor*m.quorumLatency)
-	if slow && !m.slow {
-		m.slow = true
-		m.slowSince = m.appendedAt
+	latency := now - m.appendedAt
+	var slowFor time.Duration
+	if m.committed && latency > max(slowWriteThreshold, slowFactor*m.quorumLatency) {
+		slowFor = m.slowFor + latency
 	}
 	if durable < m.timedBatchEnd {
-		if slow && now-m.slowSince >= slowDiskTimeout {
-			m.finding = &SlowDisk{Latency: now - m.appendedAt, QuorumLatency: m.quorumLatency}
+		if slowFor >= slowDiskTimeout {
+			m.finding = &SlowDisk{Latency: latency, QuorumLatency: m.quorumLatency}
 		}
 		return
 	}
 	if m.timedBatchEnd != 0 {
 		m.timedBatchEnd = 0
 		m.committed = false
-		m.slow = slow
+		m.slowFor = slowFor
 	}
 	if fresh && appended > durable {
 		m.timedBatchEnd = appended

@@ -188,3 +188,17 @@ func TestLeader_DoesNotTimeAWriteThatTheOtherDisksBeganEarlier(t *testing.T) {
 		wantEffect[StepDown](t, r.step(Tick{now}).out, false)
 	}
 }
+
+// Once a minute, a write takes the leader's disk 300 ms. The seventeenth makes that five seconds.
+func TestLeader_DoesNotCountIdleTimeAsSlow(t *testing.T) {
+	r := servingThree(t, schema.MaxClusterVersion)
+	for write := 1; write <= 17; write++ {
+		begin := time.Duration(write) * time.Minute
+		end := begin + 300*time.Millisecond
+		r.step(Tick{begin}).step(submit(1)).step(Flush{begin}).acks(r.l.LastProposed(), 2, 3, 4).step(Flush{begin})
+		r.step(Flush{end}).step(Logged{r.l.LastProposed()}).step(Flush{end}).step(Tick{end})
+		if got, want := firstEffect[StepDown](r.out) != nil, write == 17; got != want {
+			t.Fatalf("after write %d: steps down = %v, want %v", write, got, want)
+		}
+	}
+}
