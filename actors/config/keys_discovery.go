@@ -247,21 +247,29 @@ func (c *Config) SetMembership(m metadata.Membership) error {
 	return nil
 }
 
-// ServerLine returns this server's server.N entry for an advertised address, without id and role.
+// ServerLine returns the text of ServerAt, for a discovery message.
 func (c Config) ServerLine(address string) (string, error) {
-	host, port, err := net.SplitHostPort(address)
+	s, err := c.ServerAt(address)
 	if err != nil {
 		return "", err
 	}
+	return s.Endpoints(), nil
+}
+
+// ServerAt returns this server's server.N entry for an advertised address, without id and role.
+func (c Config) ServerAt(address string) (s membership.Server, err error) {
+	host, port, err := net.SplitHostPort(address)
+	if err != nil {
+		return s, err
+	}
 	n, err := membership.ParsePort(port)
 	if err != nil {
-		return "", err
+		return s, err
 	}
 	election := n + electionPortOffset
 	if election > 65535 {
 		election = n - electionPortOffset
 	}
-	s := membership.Server{Host: host, QuorumPort: n, ElectionPort: election, ClientAddress: c.ClientAddress, ClientPort: c.ClientPort,
-		SecureAddress: c.Secure.Address, SecurePort: c.Secure.Port}
-	return s.Endpoints(), nil
+	return membership.Server{Host: host, QuorumPort: n, ElectionPort: election, ClientAddress: c.ClientAddress, ClientPort: c.ClientPort,
+		SecureAddress: c.Secure.Address, SecurePort: c.Secure.Port}, nil
 }

@@ -26,12 +26,6 @@ type memberRuntime struct {
 	peerLocator
 }
 
-// membership returns the server's membership configuration and its version.
-func (n *node) membership() (membership.Membership, wire.Zxid) {
-	c, version := n.config()
-	return c.list, version
-}
-
 // runsAutopilot reports whether the server is the leader and runs the autopilot, which adds, promotes and removes
 // members automatically.
 func (n *node) runsAutopilot() bool {
@@ -54,25 +48,20 @@ func (n *node) runAutopilot() {
 	}
 	n.tracef("changes the list: %s", c.Reason)
 	n.w.summarize("server %d changes the membership: %s", n.id, c.Reason)
-	_, version := n.membership()
-	q := c.ReconfigRequest(version)
-	n.lastProposal = n.w.parse(q.NewMembers)
+	q := c.ReconfigRequest(n.activeView().Version)
+	n.lastProposal = membership.Membership{Servers: c.Servers()}
 	n.order([]schema.Record{sessions.NewInternalRecord(0, 0, q)})
 	n.w.maybeCrash(n)
 }
 
 // autopilotView returns the leader's view of the ensemble, from which the autopilot decides on membership changes.
 func (n *node) autopilotView() autopilot.LeaderView {
-	c, version := n.config()
-	v, progress := autopilot.LeaderView{Now: n.now(), Members: make([]membership.Member, 0, len(c.endpoints)), HighestAssignedID: c.list.LastID,
-		NeedsRemovedServers: !n.w.o.PlantedBug.isConfigFinal(version, n.leader.LastCommitted())}, n.leader.Stats().Progress
-	for i, s := range c.list.Servers {
-		v.Members = append(v.Members,
-			membership.Member{ID: s.ID, Voter: s.Role == membership.Participant, ServerLine: c.endpoints[i]}.WithProgress(n.id, progress))
-		v.HighestAssignedID = max(v.HighestAssignedID, s.ID)
-	}
-	v.SetElectorate(n.leader.Electorate())
-	v.AddressChanges, v.MembershipNotLogged = n.moves, n.disk.restore.ID != "" && version == 0
+	active := n.activeView()
+	v := autopilot.NewLeaderView(active, n.leader.Stats().Progress, n.leader.Electorate())
+	v.Now = n.now()
+	v.NeedsRemovedServers = !n.w.o.PlantedBug.isConfigFinal(active.Version, n.leader.LastCommitted())
+	v.AddressChanges = n.moves
+	v.MembershipNotLogged = n.disk.restore.ID != "" && active.Version == 0
 	if !n.leader.Serving() {
 		v.BlockedReason = "the leader does not serve yet"
 	}
@@ -81,13 +70,13 @@ func (n *node) autopilotView() autopilot.LeaderView {
 
 // validateAutopilotReconfig validates a reconfig request of the autopilot, as the tree does in a real server.
 func (n *node) validateAutopilotReconfig(q *wire.Reconfig) zab.ReconfigValidated {
-	list, version := n.membership()
-	v := zab.ReconfigValidated{MembershipChange: schema.MembershipChange{OldMembership: list.String()}, Guarded: true}
-	if !config.MatchesConfigVersion(q.ConfigID, version) {
+	active := n.activeView()
+	v := zab.ReconfigValidated{MembershipChange: schema.MembershipChange{OldMembership: active.String()}, Guarded: true}
+	if !config.MatchesConfigVersion(q.ConfigID, active.Version) {
 		v.Err = wire.BadVersion
 		return v
 	}
-	next, err := membership.Reconfigure(list, q, membership.Rules{AssignsServerIDs: true})
+	next, err := membership.Reconfigure(active.Membership, q, membership.Rules{AssignsServerIDs: true})
 	v.NewMembership = next.String()
 	if err != nil {
 		n.w.fail(MembershipSafety, "%v proposes an invalid membership: %v", n, err)

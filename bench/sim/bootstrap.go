@@ -186,16 +186,18 @@ func (n *node) nodeInfo(q peermsg.NodeInfo, confirmed bool) peermsg.NodeInfo {
 	}
 	c := n.memberInfo()
 	if q.Request != "" && confirmed && n.runsAutopilot() {
-		c.AssignedID, c.PendingReason = n.autopilot.HandleRequest(membership.Request{Kind: q.Request, DiskID: q.DiskID,
-			ServerLine: q.ServerLine, ID: q.ID}, n.autopilotView())
+		request, err := membership.RequestIn(q)
+		if err != nil {
+			n.w.fail(NoPanicOrDecodeError, "cannot parse a membership request: %v", err)
+		}
+		c.AssignedID, c.PendingReason = n.autopilot.HandleRequest(request, n.autopilotView())
 	}
 	return c
 }
 
 // leaderAddress returns the address of the server's leader, "" if it has none.
 func (n *node) leaderAddress() string {
-	list, _ := n.membership()
-	if slices.ContainsFunc(list.Servers, func(s membership.Server) bool { return s.ID == n.leaderID }) && n.serving {
+	if n.activeView().Lists(n.leaderID) && n.serving {
 		return n.addresses()[n.leaderID]
 	}
 	return ""

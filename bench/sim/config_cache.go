@@ -14,7 +14,6 @@ type parsedConfig struct {
 	text      string // the membership in the format of /zookeeper/config
 	quorum    quorum.Config
 	addresses []string // quorum addresses, in the order of list.Servers
-	endpoints []string // server.N lines without id and role, in the order of list.Servers
 }
 
 // parseConfig parses a configuration in the format of /zookeeper/config.
@@ -28,7 +27,7 @@ func (w *world) parseConfig(text string) *parsedConfig {
 	}
 	c := &parsedConfig{list: list, text: list.String(), quorum: list.QuorumConfig()}
 	for _, s := range list.Servers {
-		c.addresses, c.endpoints = append(c.addresses, s.FirstQuorumAddress()), append(c.endpoints, s.Endpoints())
+		c.addresses = append(c.addresses, s.FirstQuorumAddress())
 	}
 	w.configs[text] = c
 	return c
@@ -54,12 +53,36 @@ func (n *node) treeMembership() (text string, version wire.Zxid) {
 	return c.text, c.version
 }
 
-// config returns a self-managed server's membership: the one in its tree or, if there is none, the one in its
-// membership file.
-func (n *node) config() (*parsedConfig, wire.Zxid) {
+// loggedView caches the view that follows from a membership in the tree.
+type loggedView struct {
+	membership.View
+	text string
+}
+
+// activeView returns the server's view with the membership in its tree, as a real server has it after ApplyMembership.
+func (n *node) activeView() *membership.View {
 	text, version := n.treeMembership()
 	if text == "" {
-		text = n.disk.memberState.Config
+		return &n.view
 	}
-	return n.w.parseConfig(text), version
+	if c := &n.loggedView; c.Version != version || c.text != text {
+		facts := n.view.Facts
+		facts.Logged = n.w.parse(text)
+		facts.Version = version
+		*c = loggedView{membership.NewView(facts, n.view.Quorum, nil, n.view), text}
+	}
+	return &n.loggedView.View
+}
+
+// config returns the cached forms of the membership in effect.
+func (n *node) config() (*parsedConfig, wire.Zxid) {
+	v := n.activeView()
+	if len(v.Servers) == 0 {
+		return n.w.parseConfig(""), v.Version
+	}
+	if n.configKey != &v.Servers[0] { // a view is immutable, so the same array has the same servers
+		n.configKey = &v.Servers[0]
+		n.activeConfig = n.w.parseConfig(v.String())
+	}
+	return n.activeConfig, v.Version
 }

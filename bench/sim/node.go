@@ -103,7 +103,10 @@ type node struct {
 	leaderPositionAtJoin staleLogView      // the leader's log position when this server joined; for the planted bug VoteWithLeadersZxid
 	deafSince            int               // the incarnation that drops all votes; for the planted bug IgnoreVotesAfterBadMessage
 
-	treeConfig treeConfig
+	treeConfig   treeConfig
+	loggedView   loggedView
+	activeConfig *parsedConfig
+	configKey    *membership.Server // identifies the membership of activeConfig
 
 	machineConfig
 	logDiverged           bool                    // the leader has reported that this server's log has diverged
@@ -222,6 +225,7 @@ func (n *node) startProcess() {
 	if n.localEnabled && n.maxVersion >= schema.ClusterVersionLocalSessions {
 		n.localSessions = sessions.NewLocal(n.id, 2*tickInterval, n.now(), n.wall())
 	}
+	n.loggedView = loggedView{}
 	n.loadView()
 	n.elector = election.New(n.id, n.servers())
 	n.streams = make(map[wire.ServerID]*stream)

@@ -74,7 +74,7 @@ func (n *node) locate() {
 	peers, listed := n.peers()
 	n.moves = nil
 	if listed != "" && listed != n.address() {
-		n.moves = []membership.AddressChange{{ID: n.id, OldAddress: listed, ServerLine: n.serverLine()}}
+		n.moves = []membership.AddressChange{{ID: n.id, OldAddress: listed, Line: n.w.parse("server.1=" + n.serverLine()).Servers[0]}}
 	} else if !n.searchRequested && !slices.ContainsFunc(peers, func(p discovery.Peer) bool {
 		return p.ProcessID == 0 || p.DialedAddress != p.ConfiguredAddress
 	}) {

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -13,25 +14,18 @@ import (
 	"troupe/wire/schema"
 )
 
-// servers returns the server's membership: the dynamic configuration in its tree or, if there is none, the one in its
-// configuration file.
-func (n *node) servers() quorum.Config {
-	text, _ := n.treeMembership()
-	if text == "" {
-		return n.view.Quorum
-	}
-	return n.w.parseConfig(text).quorum
-}
+// servers returns the voters and observers in effect.
+func (n *node) servers() quorum.Config { return n.activeView().Quorum }
 
-// formatMembership returns a membership as text.
-func formatMembership(c quorum.Config) string {
+// formatMembership returns a membership as text. Server i is at address i, unless listedAt has another.
+func formatMembership(c quorum.Config, listedAt map[wire.ServerID]string) string {
 	var b strings.Builder
 	for _, id := range c.AllServers() {
-		role := "observer"
+		role := membership.Observer
 		if slices.Contains(c.Voters, id) {
-			role = "participant"
+			role = membership.Participant
 		}
-		fmt.Fprintf(&b, "server.%d=h:1:2:%s\n", id, role)
+		fmt.Fprintf(&b, "server.%d=%s:3888:%v\n", id, cmp.Or(listedAt[id], addressOf(int(id))), role)
 	}
 	return b.String() + c.Groups.String(c.Voters)
 }
@@ -49,7 +43,7 @@ func (w *world) change() {
 		if n.leader == nil || !n.serving || w.oneIn(4) {
 			continue
 		}
-		next := formatMembership(w.randomConfig())
+		next := formatMembership(w.randomConfig(), n.listedAt)
 		n.tracef("is asked for the servers %q", next)
 		var e wire.Encoder
 		e.EncodeRequest(&wire.Reconfig{NewMembers: next, ConfigID: -1})
@@ -106,7 +100,7 @@ func (n *node) validateReconfig(request schema.Record) {
 			n.stepRole(n.validateAutopilotReconfig(req.(*wire.Reconfig)))
 			return
 		}
-		n.stepRole(zab.ReconfigValidated{MembershipChange: schema.MembershipChange{OldMembership: formatMembership(n.servers()),
+		n.stepRole(zab.ReconfigValidated{MembershipChange: schema.MembershipChange{OldMembership: formatMembership(n.servers(), n.listedAt),
 			NewMembership: req.(*wire.Reconfig).NewMembers}, Denied: n.w.oneIn(20)})
 	})
 }

@@ -73,19 +73,9 @@ func (n *node) LocalState() lifecycle.LocalState {
 // address i.
 func (n *node) addresses() map[wire.ServerID]string {
 	all := make(map[wire.ServerID]string)
-	if n.selfManaged && !n.standalone {
-		c, _ := n.config()
-		for i, s := range c.list.Servers {
-			all[s.ID] = n.addressOf(s.ID, c.addresses[i])
-		}
-	} else if logged, _ := n.treeMembership(); logged == "" {
-		for _, s := range n.view.Servers {
-			all[s.ID] = s.FirstQuorumAddress()
-		}
-	} else {
-		for _, id := range n.servers().AllServers() {
-			all[id] = cmp.Or(n.listedAt[id], addressOf(int(id)))
-		}
+	c, _ := n.config()
+	for i, s := range c.list.Servers {
+		all[s.ID] = n.addressOf(s.ID, c.addresses[i])
 	}
 	all[n.id] = cmp.Or(n.believedAddress, n.address())
 	return all

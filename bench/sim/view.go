@@ -1,9 +1,6 @@
 package sim
 
 import (
-	"cmp"
-	"strings"
-
 	"troupe/cluster/handshake"
 	"troupe/cluster/membership"
 	"troupe/cluster/quorum"
@@ -11,14 +8,12 @@ import (
 	"troupe/wire/schema"
 )
 
-// fileLines returns the server's server.N lines. Server i is at address i, unless listedAt has another.
+// fileLines returns the server's server.N lines, or the membership file of a self-managed member.
 func (n *node) fileLines() membership.Membership {
-	var text strings.Builder
-	for _, id := range n.file.AllServers() {
-		address := cmp.Or(n.listedAt[id], addressOf(int(id)))
-		text.WriteString(membership.Member{ID: id, Voter: n.file.IsVoter(id), ServerLine: address + ":3888"}.Line())
+	if n.selfManaged && n.hasMemberID() {
+		return n.w.parse(n.disk.memberState.Config)
 	}
-	return n.w.parse(text.String() + n.file.Groups.String(n.file.Voters))
+	return n.w.parse(formatMembership(n.file, n.listedAt))
 }
 
 // loadView computes the view with which the server starts. The membership in its tree, if there is one, overrides it.

@@ -12,10 +12,10 @@ import (
 // relocate returns the change that updates the addresses of members that have moved. It changes no role. A move waits
 // until its member is serving, and until no other member is listed at the new address.
 func (a *Autopilot) relocate(v LeaderView) *MembershipChange {
-	moves := make(map[int]string) // the new addresses, by index in v.Members
+	moves := make(map[int]membership.Server) // the new addresses, by index in v.Members
 	for _, m := range v.AddressChanges {
-		if i := indexByID(v.Members, m.ID); i >= 0 && v.Members[i].Serving && membership.QuorumAddress(v.Members[i].ServerLine) == m.OldAddress {
-			moves[i] = m.ServerLine
+		if i := indexByID(v.Members, m.ID); i >= 0 && v.Members[i].Serving && v.Members[i].CanonicalAddress() == m.OldAddress {
+			moves[i] = m.Line
 		}
 	}
 	evicted := a.reassignAddresses(v, moves)
@@ -23,9 +23,11 @@ func (a *Autopilot) relocate(v LeaderView) *MembershipChange {
 		members := slices.Clone(v.Members)
 		pending := len(moves)
 		for i, server := range moves {
-			members[i].ServerLine = server
+			server.ID = members[i].ID
+			server.Role = members[i].Role
+			members[i].Server = server
 		}
-		maps.DeleteFunc(moves, func(i int, server string) bool {
+		maps.DeleteFunc(moves, func(i int, server membership.Server) bool {
 			return indexByAddress(members[:i], server) >= 0 || indexByAddress(members[i+1:], server) >= 0
 		})
 		if len(moves) < pending {
@@ -37,7 +39,7 @@ func (a *Autopilot) relocate(v LeaderView) *MembershipChange {
 			if slices.Contains(evicted, i) {
 				verb = "is unreachable and is now listed at"
 			}
-			why = append(why, fmt.Sprintf("server %d %s %s", members[i].ID, verb, membership.QuorumAddress(members[i].ServerLine)))
+			why = append(why, fmt.Sprintf("server %d %s %s", members[i].ID, verb, members[i].CanonicalAddress()))
 		}
 		return &MembershipChange{Members: members, HighestAssignedID: v.HighestAssignedID, Reason: strings.Join(why, "; ")}
 	}
@@ -48,7 +50,7 @@ func (a *Autopilot) relocate(v LeaderView) *MembershipChange {
 // their indexes. Addresses must be unique, so each such member is listed at an address that another member has vacated.
 // If the member returns, it is recognized by its id. If an empty server appears at that address, it replaces the
 // member.
-func (a *Autopilot) reassignAddresses(v LeaderView, moves map[int]string) (evicted []int) {
+func (a *Autopilot) reassignAddresses(v LeaderView, moves map[int]membership.Server) (evicted []int) {
 	var taken []int
 	movers := slices.Sorted(maps.Keys(moves))
 	for _, i := range movers {
@@ -58,7 +60,7 @@ func (a *Autopilot) reassignAddresses(v LeaderView, moves map[int]string) (evict
 	for i, m := range v.Members {
 		found := slices.ContainsFunc(v.AddressChanges, func(move membership.AddressChange) bool { return move.ID == m.ID })
 		if len(vacated) > 0 && slices.Contains(taken, i) && !found && a.isMissing(m) {
-			moves[i] = v.Members[vacated[0]].ServerLine
+			moves[i] = v.Members[vacated[0]].Server
 			vacated = vacated[1:]
 			evicted = append(evicted, i)
 		}

@@ -13,13 +13,13 @@ import (
 
 // move returns the change that moves member id to the default test address of the other given server.
 func move(id, to wire.ServerID) membership.AddressChange {
-	return membership.AddressChange{ID: id, OldAddress: membership.QuorumAddress(lineOf(id)), ServerLine: lineOf(to)}
+	return membership.AddressChange{ID: id, OldAddress: lineOf(id).CanonicalAddress(), Line: lineOf(to)}
 }
 
 func (e *ensemble) addresses() string {
 	var all []string
 	for _, m := range e.v.Members {
-		all = append(all, fmt.Sprintf("%d@%s/%t", m.ID, membership.QuorumAddress(m.ServerLine), m.Voter))
+		all = append(all, fmt.Sprintf("%d@%s/%t", m.ID, m.CanonicalAddress(), m.IsVoter()))
 	}
 	return fmt.Sprint(all)
 }
@@ -49,7 +49,7 @@ func TestRelocate_CommitsOnlyMovesThatKeepAddressesUnique(t *testing.T) {
 }
 
 func (e *ensemble) askToJoin(disk string, host wire.ServerID) {
-	e.k.HandleRequest(membership.Request{Kind: peermsg.RequestJoin, DiskID: disk, ServerLine: lineOf(host)}, e.v)
+	e.k.HandleRequest(membership.Request{Kind: peermsg.RequestJoin, DiskID: disk, Line: lineOf(host)}, e.v)
 	e.pass(3 * time.Second)
 }
 
@@ -75,7 +75,7 @@ func TestJoin_DoesNotReplaceAMemberThatHasMoved(t *testing.T) {
 func TestScaleDown_DemotesTwoUnreachableVoters(t *testing.T) {
 	e := begin(t, 5, 0)
 	voters := func() int {
-		return len(slices.DeleteFunc(slices.Clone(e.v.Members), func(m membership.Member) bool { return !m.Voter }))
+		return len(slices.DeleteFunc(slices.Clone(e.v.Members), func(m membership.Member) bool { return !m.IsVoter() }))
 	}
 	e.away[4], e.away[5] = true, true
 	for _, step := range []struct {

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"troupe/cluster/health"
 	"troupe/cluster/membership"
 	"troupe/wire"
 	"troupe/wire/peermsg"
@@ -26,7 +27,7 @@ type Autopilot struct {
 	oldestRequestAt  time.Duration            // when the oldest queued request arrived
 	assignedIDs      map[joiner]wire.ServerID // ids assigned to joining servers
 	changeProposedAt time.Duration            // when the last change was proposed; 0 if none is in flight
-	version          string                   // the members, as text, from which the change in flight was computed
+	changedFrom      []membership.Member      // the members from which the change in flight was computed
 	pendingReason    string                   // why a request to leave cannot be granted yet
 }
 
@@ -50,7 +51,7 @@ type request struct {
 type joiner struct{ diskID, address string }
 
 func joinerOf(q membership.Request) joiner {
-	return joiner{q.DiskID, membership.QuorumAddress(q.ServerLine)}
+	return joiner{q.DiskID, q.Line.CanonicalAddress()}
 }
 
 // LeaderView is the leader's current view of the ensemble.
@@ -65,7 +66,18 @@ type LeaderView struct {
 	// MembershipNotLogged is true if the data were restored from a backup and the log has no membership record yet.
 	MembershipNotLogged bool
 
-	unlinked map[wire.ServerID][]wire.ServerID // see SetElectorate
+	unlinked map[wire.ServerID][]wire.ServerID // see setElectorate
+}
+
+// NewLeaderView returns the part of the view that follows from the membership and the state of the replication.
+func NewLeaderView(active *membership.View, progress []peermsg.LearnerProgress, e health.Electorate) LeaderView {
+	v := LeaderView{HighestAssignedID: active.LastID, Paused: active.AutopilotPaused}
+	for _, s := range active.SortedByID() {
+		v.Members = append(v.Members, membership.Member{Server: s}.WithProgress(active.Self, progress))
+		v.HighestAssignedID = max(v.HighestAssignedID, s.ID)
+	}
+	v.setElectorate(e)
+	return v
 }
 
 // MembershipChange is a reconfiguration that the autopilot wants to propose.
@@ -78,12 +90,16 @@ type MembershipChange struct {
 
 // ReconfigRequest returns the reconfig request for the change, conditional on the version of the active membership.
 func (c *MembershipChange) ReconfigRequest(version wire.Zxid) *wire.Reconfig {
-	var b strings.Builder
+	text := fmt.Sprintf("%slast=%d\nheld=%t\nwhy=%s\n", membership.FormatServers(c.Servers()), c.HighestAssignedID, c.Paused, c.Reason)
+	return &wire.Reconfig{NewMembers: text, ConfigID: int64(version)}
+}
+
+// Servers returns the lines of the new membership.
+func (c *MembershipChange) Servers() (servers []membership.Server) {
 	for _, m := range c.Members {
-		b.WriteString(m.Line())
+		servers = append(servers, m.Server)
 	}
-	fmt.Fprintf(&b, "last=%d\nheld=%t\nwhy=%s\n", c.HighestAssignedID, c.Paused, c.Reason)
-	return &wire.Reconfig{NewMembers: b.String(), ConfigID: int64(version)}
+	return servers
 }
 
 type memberHealth struct {
@@ -116,7 +132,7 @@ func (a *Autopilot) HandleRequest(q membership.Request, v LeaderView) (id wire.S
 	if len(a.requests) == 0 {
 		a.oldestRequestAt = v.Now
 	}
-	if i := slices.IndexFunc(a.requests, func(r request) bool { return r.Request == q }); i >= 0 {
+	if i := slices.IndexFunc(a.requests, func(r request) bool { return q.Repeats(r.Request) }); i >= 0 {
 		a.requests[i].repeatedAt = v.Now
 	} else {
 		a.requests = append(a.requests, request{q, v.Now})
@@ -148,7 +164,7 @@ func (a *Autopilot) isFulfilled(members []membership.Member, q membership.Reques
 	case q.Kind == peermsg.RequestLeave:
 		return i < 0
 	case q.Kind == peermsg.RequestJoin:
-		return i >= 0 && i == indexByAddress(members, q.ServerLine)
+		return i >= 0 && i == indexByAddress(members, q.Line)
 	}
 	return false
 }
@@ -157,7 +173,7 @@ func (a *Autopilot) isFulfilled(members []membership.Member, q membership.Reques
 // at another address counts as live: it has not lost its disk, and keeps the listed address until its move is
 // committed.
 func (a *Autopilot) memberAtAddress(members []membership.Member, moves []membership.AddressChange, q membership.Request) wire.ServerID {
-	i := indexByAddress(members, q.ServerLine)
+	i := indexByAddress(members, q.Line)
 	if i < 0 || members[i].ID == a.idOf(q) {
 		return 0
 	}
@@ -178,10 +194,8 @@ func indexByID(members []membership.Member, id wire.ServerID) int {
 	return slices.IndexFunc(members, func(m membership.Member) bool { return m.ID == id })
 }
 
-func indexByAddress(members []membership.Member, server string) int {
-	return slices.IndexFunc(members, func(m membership.Member) bool {
-		return membership.QuorumAddress(m.ServerLine) == membership.QuorumAddress(server)
-	})
+func indexByAddress(members []membership.Member, s membership.Server) int {
+	return slices.IndexFunc(members, func(m membership.Member) bool { return m.CanonicalAddress() == s.CanonicalAddress() })
 }
 
 // Reconcile returns the next reconfiguration to propose, or nil.
@@ -191,8 +205,7 @@ func (a *Autopilot) Reconcile(v LeaderView) *MembershipChange {
 	a.requests = slices.DeleteFunc(a.requests, func(r request) bool {
 		return a.now-r.repeatedAt > membership.RequestTTL || forcesServingMember(r.Request, v.Members)
 	})
-	version := describeRoles(v.Members)
-	if a.changeProposedAt != 0 && version == a.version && a.now-a.changeProposedAt < RetryTimeout {
+	if a.changeProposedAt != 0 && sameLines(v.Members, a.changedFrom) && a.now-a.changeProposedAt < RetryTimeout {
 		return nil
 	}
 	a.changeProposedAt = 0
@@ -205,20 +218,16 @@ func (a *Autopilot) Reconcile(v LeaderView) *MembershipChange {
 	for _, rule := range rules {
 		if c := rule(v); c != nil && v.allows(c.Members) {
 			a.changeProposedAt = a.now
-			a.version = version
+			a.changedFrom = slices.Clone(v.Members)
 			return c
 		}
 	}
 	return nil
 }
 
-// describeRoles returns the ids, roles and addresses of the members as text, for detecting a change.
-func describeRoles(members []membership.Member) string {
-	var b strings.Builder
-	for _, m := range members {
-		fmt.Fprintln(&b, m.ID, m.Voter, m.ServerLine)
-	}
-	return b.String()
+// sameLines reports whether two lists of members have the same ids, roles and addresses.
+func sameLines(a, b []membership.Member) bool {
+	return slices.EqualFunc(a, b, func(x, y membership.Member) bool { return x.Equal(y.Server) })
 }
 
 // updateHealth records since when each member has been up to date, or unreachable.
@@ -299,15 +308,17 @@ func (a *Autopilot) applyRequests(v LeaderView) *MembershipChange {
 
 // addObserver adds a server that wants to join, as an observer.
 func (a *Autopilot) addObserver(c *MembershipChange, q membership.Request) (why string) {
-	m := membership.Member{ID: a.idOf(q), ServerLine: q.ServerLine}
-	if i := indexByAddress(c.Members, q.ServerLine); i >= 0 && c.Members[i].ID != m.ID {
+	m := membership.Member{Server: q.Line}
+	m.ID = a.idOf(q)
+	m.Role = membership.Observer
+	if i := indexByAddress(c.Members, q.Line); i >= 0 && c.Members[i].ID != m.ID {
 		why = fmt.Sprintf(" in place of server %d (its disk was lost)", c.Members[i].ID)
 		c.Members = slices.Delete(c.Members, i, i+1)
 	}
 	if q.ID == 0 {
 		a.dropDuplicateJoin(c, joinerOf(q))
 	}
-	assignedIDTaken := q.ID == 0 && slices.ContainsFunc(c.Members, func(o membership.Member) bool { return o.ID == m.ID })
+	assignedIDTaken := q.ID == 0 && indexByID(c.Members, m.ID) >= 0
 	if m.ID == 0 || assignedIDTaken {
 		c.HighestAssignedID++
 		m.ID = c.HighestAssignedID
@@ -317,7 +328,7 @@ func (a *Autopilot) addObserver(c *MembershipChange, q membership.Request) (why 
 	c.Members = slices.DeleteFunc(c.Members, func(o membership.Member) bool { return o.ID == m.ID })
 	c.Members = append(c.Members, m)
 	slices.SortFunc(c.Members, func(x, y membership.Member) int { return int(x.ID - y.ID) })
-	return fmt.Sprintf("server %d joins at %s%s", m.ID, membership.QuorumAddress(q.ServerLine), why)
+	return fmt.Sprintf("server %d joins at %s%s", m.ID, q.Line.CanonicalAddress(), why)
 }
 
 // dropDuplicateJoin removes the observer that was added for an earlier join request of the same disk from another
@@ -326,7 +337,7 @@ func (a *Autopilot) addObserver(c *MembershipChange, q membership.Request) (why 
 func (a *Autopilot) dropDuplicateJoin(c *MembershipChange, j joiner) {
 	for earlier, id := range a.assignedIDs {
 		if earlier.diskID == j.diskID && earlier != j {
-			c.Members = slices.DeleteFunc(c.Members, func(m membership.Member) bool { return m.ID == id && !m.Voter && !m.Serving })
+			c.Members = slices.DeleteFunc(c.Members, func(m membership.Member) bool { return m.ID == id && !m.IsVoter() && !m.Serving })
 		}
 	}
 }
@@ -337,9 +348,9 @@ func (a *Autopilot) demoteDeadVoters(v LeaderView) *MembershipChange {
 	gone := []int(nil)
 	healthy := 0
 	for i, m := range v.Members {
-		if m.Voter && a.isDead(m) {
+		if m.IsVoter() && a.isDead(m) {
 			gone = append(gone, i)
-		} else if m.Voter && a.isStable(m) {
+		} else if m.IsVoter() && a.isStable(m) {
 			healthy++
 		}
 	}
@@ -347,20 +358,22 @@ func (a *Autopilot) demoteDeadVoters(v LeaderView) *MembershipChange {
 		return nil
 	}
 	c := MembershipChange{Members: slices.Clone(v.Members), HighestAssignedID: v.HighestAssignedID}
-	c.Members[gone[0]].Voter, c.Members[gone[1]].Voter = false, false
+	c.Members[gone[0]].Role = membership.Observer
+	c.Members[gone[1]].Role = membership.Observer
 	c.Reason = fmt.Sprintf("two voters have been unreachable for %v: %s", a.o.ReplaceAfter, describeRoleChanges(v.Members, c.Members))
 	return &c
 }
 
 // replaceDeadVoter swaps the roles of a dead voter and an up-to-date observer.
 func (a *Autopilot) replaceDeadVoter(v LeaderView) *MembershipChange {
-	spare := slices.IndexFunc(v.Members, func(m membership.Member) bool { return !m.Voter && a.isStable(m) })
-	dead := slices.IndexFunc(v.Members, func(m membership.Member) bool { return m.Voter && a.isDead(m) })
+	spare := slices.IndexFunc(v.Members, func(m membership.Member) bool { return !m.IsVoter() && a.isStable(m) })
+	dead := slices.IndexFunc(v.Members, func(m membership.Member) bool { return m.IsVoter() && a.isDead(m) })
 	if spare < 0 || dead < 0 {
 		return nil
 	}
 	c := MembershipChange{Members: slices.Clone(v.Members), HighestAssignedID: v.HighestAssignedID}
-	c.Members[spare].Voter, c.Members[dead].Voter = true, false
+	c.Members[spare].Role = membership.Participant
+	c.Members[dead].Role = membership.Observer
 	c.Reason = fmt.Sprintf("server %d has been unreachable for %v: server %d replaces it as a voter", c.Members[dead].ID, a.o.ReplaceAfter, c.Members[spare].ID)
 	return &c
 }
@@ -368,15 +381,15 @@ func (a *Autopilot) replaceDeadVoter(v LeaderView) *MembershipChange {
 // rebalanceVoters keeps the number of voters odd, and acts only while all voters are healthy. It demotes no voter while
 // an observer that could be promoted instead is still catching up.
 func (a *Autopilot) rebalanceVoters(v LeaderView) *MembershipChange {
-	if slices.ContainsFunc(v.Members, func(m membership.Member) bool { return m.Voter && !a.isStable(m) }) {
+	if slices.ContainsFunc(v.Members, func(m membership.Member) bool { return m.IsVoter() && !a.isStable(m) }) {
 		return nil
 	}
 	c := MembershipChange{Members: slices.Clone(v.Members), HighestAssignedID: v.HighestAssignedID}
-	if !a.balanceVoters(c.Members) || slices.Equal(c.Members, v.Members) {
+	if !a.balanceVoters(c.Members) || slices.Equal(votersOf(c.Members).Voters, votersOf(v.Members).Voters) {
 		return nil
 	}
 	fewer := slices.ContainsFunc(c.Members, func(m membership.Member) bool {
-		return !m.Voter && v.Members[indexByAddress(v.Members, m.ServerLine)].Voter
+		return !m.IsVoter() && v.Members[indexByAddress(v.Members, m.Server)].IsVoter()
 	})
 	if fewer && slices.ContainsFunc(v.Members, a.catchingUp) {
 		return nil
@@ -391,7 +404,7 @@ func (a *Autopilot) balanceVoters(members []membership.Member) bool {
 	voters := []int(nil)
 	spares := []int(nil)
 	for i, m := range members {
-		if m.Voter {
+		if m.IsVoter() {
 			voters = append(voters, i)
 		} else if a.isStable(m) {
 			spares = append(spares, i)
@@ -402,7 +415,7 @@ func (a *Autopilot) balanceVoters(members []membership.Member) bool {
 		return false
 	}
 	for _, i := range spares[:max(0, min(len(spares), want-len(voters)))] {
-		members[i].Voter = true
+		members[i].Role = membership.Participant
 	}
 	if len(voters) <= want || len(voters) > membership.MaxVoters {
 		return true
@@ -412,14 +425,14 @@ func (a *Autopilot) balanceVoters(members []membership.Member) bool {
 	// A demotion would leave each write on fewer disks, even on a single one, although a promotion is seconds away.
 	awaitsPromotion := isHealthy(*surplus) && slices.ContainsFunc(members, isHealthyObserver)
 	if !awaitsPromotion {
-		surplus.Voter = false
+		surplus.Role = membership.Observer
 	}
 	return true
 }
 
 func isHealthy(m membership.Member) bool { return m.Serving && !m.Impaired }
 
-func isHealthyObserver(m membership.Member) bool { return !m.Voter && isHealthy(m) }
+func isHealthyObserver(m membership.Member) bool { return !m.IsVoter() && isHealthy(m) }
 
 // keepPriority orders voters for demotion, lowest first: unreachable ones, impaired ones, then the highest id. A healthy
 // leader comes last.
@@ -440,9 +453,9 @@ func describeRoleChanges(before, after []membership.Member) string {
 	var gets, loses []string
 	for i, m := range after {
 		switch {
-		case m.Voter && !before[i].Voter:
+		case m.IsVoter() && !before[i].IsVoter():
 			gets = append(gets, fmt.Sprint(m.ID))
-		case !m.Voter && before[i].Voter:
+		case !m.IsVoter() && before[i].IsVoter():
 			loses = append(loses, fmt.Sprint(m.ID))
 		}
 	}
@@ -461,9 +474,9 @@ func (a *Autopilot) Health(v LeaderView) membership.Health {
 	s := membership.Health{Paused: v.Paused}
 	for _, m := range v.Members {
 		switch {
-		case m.Voter && !m.Serving:
+		case m.IsVoter() && !m.Serving:
 			s.Unreachable++
-		case !m.Voter && m.CaughtUp:
+		case !m.IsVoter() && m.CaughtUp:
 			s.Standbys++
 		}
 	}

@@ -23,14 +23,25 @@ type ensemble struct {
 	away map[wire.ServerID]bool
 }
 
-func lineOf(n wire.ServerID) string { return fmt.Sprintf("zk-%d:2888:3888;2181", n) }
+func lineOf(n wire.ServerID) membership.Server {
+	return membership.Server{Host: fmt.Sprint("zk-", n), QuorumPort: 2888, ElectionPort: 3888, ClientPort: 2181}
+}
+
+func memberAt(id wire.ServerID, isVoter bool) membership.Member {
+	m := membership.Member{Server: lineOf(id)}
+	m.ID = id
+	if !isVoter {
+		m.Role = membership.Observer
+	}
+	return m
+}
 
 // begin returns an ensemble with voters and observers.
 func begin(t *testing.T, voters, observers int) *ensemble {
 	e := &ensemble{t: t, away: make(map[wire.ServerID]bool)}
 	for i := range voters + observers {
 		id := wire.ServerID(i + 1)
-		e.v.Members, e.v.HighestAssignedID = append(e.v.Members, membership.Member{ID: id, Voter: i < voters, ServerLine: lineOf(id)}), id
+		e.v.Members, e.v.HighestAssignedID = append(e.v.Members, memberAt(id, i < voters)), id
 	}
 	e.lead(1)
 	return e
@@ -68,10 +79,10 @@ func (e *ensemble) led() bool {
 	var present []wire.ServerID
 	voters := 0
 	for _, m := range e.v.Members {
-		if m.Voter {
+		if m.IsVoter() {
 			voters++
 		}
-		if m.Voter && !e.away[m.ID] {
+		if m.IsVoter() && !e.away[m.ID] {
 			present = append(present, m.ID)
 		}
 	}
@@ -88,7 +99,7 @@ func (e *ensemble) led() bool {
 func (e *ensemble) String() string {
 	var voters, observers []string
 	for _, m := range e.v.Members {
-		if m.Voter {
+		if m.IsVoter() {
 			voters = append(voters, fmt.Sprint(m.ID))
 		} else {
 			observers = append(observers, fmt.Sprint(m.ID))
@@ -105,7 +116,7 @@ func (e *ensemble) is(want string) {
 }
 
 func (e *ensemble) join(disk string, host wire.ServerID) wire.ServerID {
-	n, _ := e.k.HandleRequest(membership.Request{Kind: peermsg.RequestJoin, DiskID: disk, ServerLine: lineOf(host)}, e.v)
+	n, _ := e.k.HandleRequest(membership.Request{Kind: peermsg.RequestJoin, DiskID: disk, Line: lineOf(host)}, e.v)
 	return n
 }
 
@@ -152,7 +163,7 @@ func TestAutopilot_RemovesLeavingServers(t *testing.T) {
 	}
 	e.lead(2)
 	e.join("new", 7)
-	if n, _ := e.k.HandleRequest(membership.Request{Kind: peermsg.RequestJoin, ServerLine: lineOf(3), ID: 3}, e.v); n != 0 {
+	if n, _ := e.k.HandleRequest(membership.Request{Kind: peermsg.RequestJoin, Line: lineOf(3), ID: 3}, e.v); n != 0 {
 		t.Errorf("assigned id = %v, want none", n)
 	}
 	e.pass(5 * time.Second)
@@ -192,7 +203,7 @@ func TestAutopilot_ReplacesDeadVoterWithStandby(t *testing.T) {
 func TestAutopilot_GivesWipedServerANewID(t *testing.T) {
 	e := begin(t, 3, 0)
 	e.pass(time.Minute)
-	if _, why := e.k.HandleRequest(membership.Request{Kind: peermsg.RequestJoin, DiskID: "new", ServerLine: lineOf(2)},
+	if _, why := e.k.HandleRequest(membership.Request{Kind: peermsg.RequestJoin, DiskID: "new", Line: lineOf(2)},
 		e.v); !strings.Contains(why, "server 2 has this address") {
 		t.Errorf("a join at a serving member's address was not refused: %q", why)
 	}
@@ -230,7 +241,7 @@ func TestAutopilot_RepeatedRequestIsIdempotent(t *testing.T) {
 	before := e.v
 	e.pass(2 * time.Second)
 	before.Now = e.now
-	e.k.HandleRequest(membership.Request{Kind: peermsg.RequestJoin, DiskID: "new", ServerLine: lineOf(4)}, before)
+	e.k.HandleRequest(membership.Request{Kind: peermsg.RequestJoin, DiskID: "new", Line: lineOf(4)}, before)
 	e.pass(time.Minute)
 	e.is("1 2 3 / 4")
 }

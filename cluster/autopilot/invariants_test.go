@@ -32,14 +32,14 @@ func viewOf(members []membership.Member, conditions []condition, now time.Durati
 		m.CaughtUp = c == healthy || c == diskFault
 		e.Healthy[m.ID] = c == healthy || c == lagging
 	}
-	v.SetElectorate(e)
+	v.setElectorate(e)
 	return v
 }
 
 // spareVotes returns how many more voters may fail before those that could restart are no majority.
 func spareVotes(members []membership.Member, conditions []condition) (voters, spare int) {
 	for _, m := range members {
-		if c := conditions[m.ID-1]; m.Voter {
+		if c := conditions[m.ID-1]; m.IsVoter() {
 			voters++
 			if c == healthy || c == lagging {
 				spare++
@@ -56,8 +56,8 @@ func harmOf(before, after []membership.Member, conditions []condition, leader wi
 	}
 	changed := false
 	for i, m := range after {
-		promoted := m.Voter && !before[i].Voter
-		demoted := !m.Voter && before[i].Voter
+		promoted := m.IsVoter() && !before[i].IsVoter()
+		demoted := !m.IsVoter() && before[i].IsVoter()
 		changed = changed || promoted || demoted
 		switch {
 		case promoted && conditions[i] != healthy:
@@ -88,7 +88,7 @@ func TestAutopilot_NoChangeOfItsOwnDoesHarm(t *testing.T) {
 		var members []membership.Member
 		var conditions []condition
 		for id := wire.ServerID(1); int(id) <= size; id++ {
-			members = append(members, membership.Member{ID: id, Voter: id == leader || id < 8 && random.IntN(3) > 0, ServerLine: lineOf(id)})
+			members = append(members, memberAt(id, id == leader || id < 8 && random.IntN(3) > 0))
 			conditions = append(conditions, []condition{healthy, healthy, healthy, lagging, diskFault, unreachable, unreachable}[random.IntN(7)])
 		}
 		conditions[leader-1] = healthy
@@ -152,11 +152,12 @@ func TestJoin_ACloneRemovesNoServerThatIsInUse(t *testing.T) {
 		e.join("disk", original)
 		e.pass(time.Minute)
 		if c.away == 3 {
-			e.v.Members[2].Voter, e.v.Members[3].Voter = false, true
+			e.v.Members[2].Role = membership.Observer
+			e.v.Members[3].Role = membership.Participant
 		}
 		e.away[c.away] = true
 		e.pass(2 * time.Second)
-		e.k.HandleRequest(membership.Request{Kind: peermsg.RequestJoin, DiskID: "disk", ServerLine: lineOf(9)}, e.v)
+		e.k.HandleRequest(membership.Request{Kind: peermsg.RequestJoin, DiskID: "disk", Line: lineOf(9)}, e.v)
 		e.pass(3 * time.Second)
 		if got, want := len(e.v.Members), c.voters+2; got != want {
 			t.Errorf("%s: membership = %s, want %d members: %s", name, e, want, e.why)

@@ -19,7 +19,7 @@ func afterAnHour(t *testing.T, members string) *ensemble {
 	for _, word := range words {
 		id, condition, _ := strings.Cut(word, ":")
 		m := &e.v.Members[id[0]-'1']
-		m.Voter = strings.Contains(voters, id)
+		m.Role = memberAt(m.ID, strings.Contains(voters, id)).Role
 		m.Serving = condition != "down"
 		m.Impaired = condition == "hung"
 		m.CaughtUp = condition == ""
@@ -98,7 +98,7 @@ func TestJoin_ListsEachIDAndAddressOnce(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			e := afterAnHour(t, c.members)
-			q := membership.Request{Kind: peermsg.RequestJoin, DiskID: "disk", ID: c.id, ServerLine: lineOf(c.host)}
+			q := membership.Request{Kind: peermsg.RequestJoin, DiskID: "disk", ID: c.id, Line: lineOf(c.host)}
 			e.k.HandleRequest(q, e.v)
 			e.reconcileAfter(2 * time.Second)
 			e.is(c.want)

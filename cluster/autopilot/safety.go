@@ -7,9 +7,9 @@ import (
 	"troupe/wire"
 )
 
-// SetElectorate marks the members that serve clients but could not take part in an election. They are never promoted,
+// setElectorate marks the members that serve clients but could not take part in an election. They are never promoted,
 // and are the first to be demoted.
-func (v *LeaderView) SetElectorate(e health.Electorate) {
+func (v *LeaderView) setElectorate(e health.Electorate) {
 	v.unlinked = e.Unlinked
 	for i := range v.Members {
 		m := &v.Members[i]
@@ -29,7 +29,7 @@ func (v LeaderView) allows(next []membership.Member) bool {
 
 func votersOf(members []membership.Member) (c quorum.Config) {
 	for _, m := range members {
-		if m.Voter {
+		if m.IsVoter() {
 			c.Voters = append(c.Voters, m.ID)
 		}
 	}

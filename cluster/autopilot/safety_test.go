@@ -32,7 +32,7 @@ func TestLeave_KeepsAMembershipThatCanElectALeader(t *testing.T) {
 				e.v.Members[i].CaughtUp = true
 				electorate.Healthy[e.v.Members[i].ID] = true
 			}
-			e.v.SetElectorate(electorate.Without(c.impaired...))
+			e.v.setElectorate(electorate.Without(c.impaired...))
 			e.k.HandleRequest(membership.Request{Kind: peermsg.RequestLeave, ID: 1}, e.v)
 			e.v.Now = 2 * time.Second
 			if change := e.k.Reconcile(e.v); change != nil {

@@ -16,10 +16,10 @@ func (a *Autopilot) raiseTolerance(v LeaderView) *MembershipChange {
 	voters := 0
 	for i, m := range v.Members {
 		switch {
-		case m.Voter && !m.Serving:
+		case m.IsVoter() && !m.Serving:
 			voters = voters + 1
 			unreachable = append(unreachable, i)
-		case m.Voter:
+		case m.IsVoter():
 			voters++
 		case a.isStable(m):
 			spares = append(spares, i)
@@ -30,7 +30,7 @@ func (a *Autopilot) raiseTolerance(v LeaderView) *MembershipChange {
 	}
 	members := slices.Clone(v.Members)
 	for _, i := range spares[:max(0, membership.TargetVoterCount(voters+len(spares))-voters)] {
-		members[i].Voter = true
+		members[i].Role = membership.Participant
 	}
 	if quorumMargin(members) <= quorumMargin(v.Members) {
 		members = a.swapInNewcomer(v.Members, spares, unreachable)
@@ -52,7 +52,8 @@ func (a *Autopilot) swapInNewcomer(current []membership.Member, spares, unreacha
 		for _, voter := range unreachable {
 			if joined := a.health[current[spare].ID].joinedAt; joined != 0 && joined >= a.health[current[voter].ID].unreachableSince {
 				members := slices.Clone(current)
-				members[spare].Voter, members[voter].Voter = true, false
+				members[spare].Role = membership.Participant
+				members[voter].Role = membership.Observer
 				return members
 			}
 		}
@@ -66,10 +67,10 @@ func quorumMargin(members []membership.Member) int {
 	voters := 0
 	serving := 0
 	for _, m := range members {
-		if m.Voter {
+		if m.IsVoter() {
 			voters++
 		}
-		if m.Voter && m.Serving {
+		if m.IsVoter() && m.Serving {
 			serving++
 		}
 	}

@@ -30,7 +30,7 @@ func TestAutopilot_PromotesAtOnceIfThatRaisesTheFailureTolerance(t *testing.T) {
 			e.away[3] = true
 			e.pass(time.Second)
 			for _, id := range c.joiners {
-				e.join(lineOf(id), id)
+				e.join(lineOf(id).Host, id)
 			}
 			e.pass(20 * time.Second)
 			e.is(c.want)

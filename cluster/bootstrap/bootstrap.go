@@ -60,6 +60,8 @@ type ProbeResult struct {
 	// LearnedFromProbe says that the address is not among the seeds, but belongs to a member that has probed this server. It
 	// may be outdated.
 	LearnedFromProbe bool
+
+	members membership.Membership // NodeInfo.Membership, as otherAnswers has parsed it
 }
 
 // DiscoveryRound is the result of probing all addresses once.
@@ -163,6 +165,7 @@ func (b *Bootstrapper) otherAnswers(r DiscoveryRound) (all []ProbeResult) {
 	for _, a := range r.Answers {
 		if a.NodeInfo != nil && a.NodeInfo.ProcessID != b.info.ProcessID &&
 			!slices.ContainsFunc(all, func(o ProbeResult) bool { return o.NodeInfo.ProcessID == a.NodeInfo.ProcessID }) {
+			a.members = membership.AnnouncedBy(*a.NodeInfo)
 			all = append(all, a)
 		}
 	}
@@ -207,13 +210,12 @@ func (b *Bootstrapper) joinExisting(servers []ProbeResult, allAnswered bool) Ste
 		if b.info.HasData && !b.info.DataImported {
 			return Wait{Cause: HasStandaloneData, Addresses: []string{s.Address}}
 		}
-		if id, conflict := restore.DecideJoin(b.info, *s.NodeInfo); id != 0 {
+		if id, conflict := restore.DecideJoin(b.info, *s.NodeInfo, s.members); id != 0 {
 			return BecomeMember{id, s.NodeInfo.Membership, ""}
 		} else if conflict != "" {
 			return Wait{Cause: RestoreConflict, Addresses: []string{s.Address}, Detail: conflict}
 		}
-		members := membership.AnnouncedBy(*s.NodeInfo)
-		number, listed := members.IDAt(b.info.ServerLine)
+		number, listed := s.members.IDAt(b.info.ServerLine)
 		// A server that has left keeps its id, but must ask to rejoin, because the answering member's configuration may
 		// be out of date.
 		if initial, ok := InitialCluster(s.NodeInfo.InitialCluster).IDOf(b.info.DiskID); ok && b.info.ID == 0 && listed && initial == number {
@@ -223,10 +225,10 @@ func (b *Bootstrapper) joinExisting(servers []ProbeResult, allAnswered bool) Ste
 		// The member listed at this server's address has moved, so try the id that is listed at that member's new
 		// address.
 		if listed && owner != nil {
-			number, listed = members.IDAt(owner.ServerLine)
+			number, listed = s.members.IDAt(owner.ServerLine)
 			listed = listed && memberWithID(servers, number) == nil
 		}
-		if listed && b.info.ID == 0 && !b.info.HasData && slices.Equal(members.Voters(), []wire.ServerID{number}) {
+		if listed && b.info.ID == 0 && !b.info.HasData && slices.Equal(s.members.Voters(), []wire.ServerID{number}) {
 			cause = OnlyObserverHasData // as the sole voter, it would elect itself and serve an empty tree
 		} else if listed && b.trustEmpty && owner == nil {
 			return BecomeMember{number, s.NodeInfo.Membership, ""}
@@ -273,9 +275,8 @@ func (b *Bootstrapper) replaceMovedVoter(servers []ProbeResult) (BecomeMember, b
 		slices.ContainsFunc(servers, func(s ProbeResult) bool { return s.NodeInfo.ServerLine == "" }) {
 		return BecomeMember{}, false
 	}
-	member := servers[slices.IndexFunc(servers, func(s ProbeResult) bool { return s.NodeInfo.IsMember })].NodeInfo
-	members := membership.AnnouncedBy(*member)
-	missing := members.Voters()
+	member := servers[slices.IndexFunc(servers, func(s ProbeResult) bool { return s.NodeInfo.IsMember })]
+	missing := member.members.Voters()
 	rank := 0
 	if len(missing) < 2 { // never replace a sole voter: this server would then lead and serve an empty tree
 		return BecomeMember{}, false
@@ -284,7 +285,7 @@ func (b *Bootstrapper) replaceMovedVoter(servers []ProbeResult) (BecomeMember, b
 		id := s.NodeInfo.ID
 		taken := s.NodeInfo.IsMember
 		if !taken {
-			id, taken = members.IDAt(s.NodeInfo.ServerLine)
+			id, taken = member.members.IDAt(s.NodeInfo.ServerLine)
 		}
 		if taken {
 			missing = slices.DeleteFunc(missing, func(voter wire.ServerID) bool { return voter == id })
@@ -295,13 +296,13 @@ func (b *Bootstrapper) replaceMovedVoter(servers []ProbeResult) (BecomeMember, b
 	if rank >= len(missing) {
 		return BecomeMember{}, false
 	}
-	return BecomeMember{ID: missing[rank], Membership: member.Membership}, true
+	return BecomeMember{ID: missing[rank], Membership: member.NodeInfo.Membership}, true
 }
 
 // soleVoterIsMissing reports whether the members that have answered are observers of one voter, which has not.
 func soleVoterIsMissing(servers []ProbeResult) bool {
 	return !slices.ContainsFunc(servers, func(s ProbeResult) bool {
-		voters := membership.AnnouncedBy(*s.NodeInfo).Voters()
+		voters := s.members.Voters()
 		soleVoterMissing := len(voters) == 1 && memberWithID(servers, voters[0]) == nil
 		return s.NodeInfo.IsMember && !soleVoterMissing
 	})

@@ -11,7 +11,8 @@ import (
 )
 
 // InitialCluster is the initial membership on which empty servers agree. Each line has a server's disk id, a space, and
-// its server.N line without the id. Server ids follow the order of the lines, starting at 1.
+// its server.N line without the id. Server ids follow the order of the lines, starting at 1. It stays text, because
+// servers compare their promises byte for byte.
 type InitialCluster string
 
 type initialMember struct{ diskID, server string }
@@ -45,7 +46,12 @@ func (c InitialCluster) Membership() string {
 	var b strings.Builder
 	members := c.members()
 	for i, s := range members {
-		b.WriteString(membership.Member{ID: wire.ServerID(i + 1), Voter: i < membership.TargetVoterCount(len(members)), ServerLine: s.server}.Line())
+		role := membership.Observer
+		if i < membership.TargetVoterCount(len(members)) {
+			role = membership.Participant
+		}
+		address, clients, _ := strings.Cut(s.server, ";")
+		fmt.Fprintf(&b, "server.%d=%s:%v;%s\n", i+1, address, role, clients)
 	}
 	return b.String()
 }

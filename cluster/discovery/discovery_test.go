@@ -6,7 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"troupe/cluster/membership"
 	"troupe/wire"
 	"troupe/wire/peermsg"
 )
@@ -56,7 +55,7 @@ func TestLocate_IdentifiesMembersByServerIDNotAddress(t *testing.T) {
 		got := ""
 		for _, l := range Locate(*member(1, "a:1"), c.peers, c.probes) {
 			if l.AddressChange != nil {
-				got += fmt.Sprintf("%d moves to %s;", l.ID, membership.QuorumAddress(l.AddressChange.ServerLine))
+				got += fmt.Sprintf("%d moves to %s;", l.ID, l.AddressChange.Line.CanonicalAddress())
 			} else {
 				got += fmt.Sprintf("%d at %s;", l.ID, l.Address)
 			}

@@ -51,11 +51,12 @@ func Locate(own peermsg.NodeInfo, peers []Peer, probes []ProbeResult) (all []Loc
 			return slices.ContainsFunc(probes, func(p ProbeResult) bool { return p.Address == address && p.answeredBy(info.ProcessID) })
 		}
 		l := Location{ID: peer.ID, Address: probes[i].Address}
-		switch advertised := membership.QuorumAddress(info.ServerLine); {
-		case answersAt(advertised):
+		line, err := membership.ParseServer(info.ServerLine) // a release that advertises no address sends no line
+		switch advertised := line.CanonicalAddress(); {
+		case err == nil && answersAt(advertised):
 			l.Address = advertised
 			if advertised != peer.ConfiguredAddress {
-				l.AddressChange = &membership.AddressChange{ID: peer.ID, OldAddress: peer.ConfiguredAddress, ServerLine: info.ServerLine}
+				l.AddressChange = &membership.AddressChange{ID: peer.ID, OldAddress: peer.ConfiguredAddress, Line: line}
 			}
 		case answersAt(peer.DialedAddress):
 			l.Address = peer.DialedAddress
@@ -97,10 +98,8 @@ func isFellowMember(own peermsg.NodeInfo, c *peermsg.NodeInfo) bool {
 
 // memberAddress returns the address that a membership has for an id, or "".
 func memberAddress(l membership.Membership, id wire.ServerID) string {
-	if s, listed := l.Server(id); listed {
-		return membership.QuorumAddress(s.FirstQuorumAddress())
-	}
-	return ""
+	s, _ := l.Server(id)
+	return s.CanonicalAddress()
 }
 
 // AddressesToProbe returns the addresses that answering members advertise, and those at which they have found other

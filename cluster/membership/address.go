@@ -43,6 +43,9 @@ func (s Server) QuorumAddress() string {
 // FirstQuorumAddress returns host:port of the first address.
 func (s Server) FirstQuorumAddress() string { return s.Addresses()[0].quorumAddress() }
 
+// CanonicalAddress is FirstQuorumAddress in the form in which addresses can be compared. It is "" for the zero Server.
+func (s Server) CanonicalAddress() string { return QuorumAddress(s.FirstQuorumAddress()) }
+
 // quorumAddress is net.JoinHostPort, which a pure package cannot import.
 func (a Address) quorumAddress() string {
 	if strings.Contains(a.Host, ":") {
@@ -151,13 +154,13 @@ func QuorumAddress(server string) string {
 	if host == "" || port == "" {
 		return ""
 	}
-	return fmt.Sprint(host, ":", port)
+	return host + ":" + port
 }
 
 // IDAt returns the id of the server at an address, which is host:port or the value of a server.N line.
 func (l Membership) IDAt(address string) (id wire.ServerID, listed bool) {
 	for _, s := range l.Servers {
-		if QuorumAddress(s.FirstQuorumAddress()) == QuorumAddress(address) {
+		if s.CanonicalAddress() == QuorumAddress(address) {
 			return s.ID, true
 		}
 	}

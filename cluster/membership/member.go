@@ -1,9 +1,7 @@
 package membership
 
 import (
-	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"troupe/wire"
@@ -23,12 +21,10 @@ func TargetVoterCount(n int) int {
 
 // Member is a server of the membership, as the leader sees it.
 type Member struct {
-	ID         wire.ServerID
-	Voter      bool
-	ServerLine string // the member's server.N line, without id and role
-	Serving    bool   // the member is serving clients
-	Impaired   bool   // the member is serving, but could not take part in an election
-	CaughtUp   bool   // the member is serving, and lags by less than maxLag
+	Server
+	Serving  bool // the member is serving clients
+	Impaired bool // the member is serving, but could not take part in an election
+	CaughtUp bool // the member is serving, and lags by less than maxLag
 }
 
 // maxLag is the replication lag below which a server counts as up to date.
@@ -45,26 +41,37 @@ func (m Member) WithProgress(leader wire.ServerID, progress []peermsg.LearnerPro
 	return m
 }
 
-// Line returns the member's server.N line, including the newline.
-func (m Member) Line() string {
-	address, clients, _ := strings.Cut(m.ServerLine, ";")
-	role := "observer"
-	if m.Voter {
-		role = "participant"
-	}
-	return fmt.Sprintf("server.%d=%s:%s;%s\n", m.ID, address, role, clients)
-}
-
 // RequestTTL is how long a Request stays valid. The server repeats it until it is fulfilled or no longer wanted.
 const RequestTTL = 3 * time.Second
 
 // Request is a server's request to join or leave the ensemble.
 type Request struct {
-	Kind       peermsg.MembershipRequest // peermsg.RequestJoin or peermsg.RequestLeave
-	DiskID     string                    // disk id of a new server
-	ServerLine string                    // the requester's server.N line, without id and role
-	ID         wire.ServerID             // id of a server that leaves or rejoins
-	Forced     bool                      // a leave on behalf of a member that is down; void if that member is serving
+	Kind   peermsg.MembershipRequest // peermsg.RequestJoin or peermsg.RequestLeave
+	DiskID string                    // disk id of a new server
+	Line   Server                    // the addresses of a server that joins
+	ID     wire.ServerID             // id of a server that leaves or rejoins
+	Forced bool                      // a leave on behalf of a member that is down; void if that member is serving
+}
+
+// RequestIn returns the request in a discovery message.
+func RequestIn(info peermsg.NodeInfo) (q Request, err error) {
+	q = Request{Kind: info.Request, DiskID: info.DiskID, ID: info.ID}
+	if q.Kind == peermsg.RequestJoin {
+		q.Line, err = ParseServer(info.ServerLine)
+	}
+	return q, err
+}
+
+// Repeats reports whether two requests are the same.
+func (q Request) Repeats(o Request) bool {
+	return q.Kind == o.Kind && q.DiskID == o.DiskID && q.ID == o.ID && q.Forced == o.Forced && q.Line.Equal(o.Line)
+}
+
+// AddressChange says that a member has been found at another address than its listed one.
+type AddressChange struct {
+	ID         wire.ServerID
+	OldAddress string // the listed address; the change is dropped if the membership no longer has it
+	Line       Server // the member's new addresses
 }
 
 // ReconfigIsComplete reports whether the servers that a reconfiguration removed are no longer needed. version is the zxid of

@@ -164,6 +164,9 @@ func (s Server) Endpoints() string {
 	return strings.TrimSuffix(address, ":"+s.Role.String()) + ";" + clients
 }
 
+// IsVoter reports whether the server is a participant.
+func (s Server) IsVoter() bool { return s.Role == Participant }
+
 // HasClientPort reports whether the line has a client port, with or without TLS.
 func (s Server) HasClientPort() bool { return s.ClientPort != 0 || s.SecurePort != 0 }
 

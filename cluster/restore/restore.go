@@ -126,15 +126,14 @@ func formatUTC(ms int64) string { return time.UnixMilli(ms).UTC().Format("2006-0
 // the same backup and nothing has been written since. That is safe because nothing that this server lacks was
 // acknowledged under that id. The server does not ask to join an ensemble with other data, because the leader would
 // replace a member with it and then refuse its link.
-func DecideJoin(own, member peermsg.NodeInfo) (memberID wire.ServerID, conflict string) {
+func DecideJoin(own, member peermsg.NodeInfo, members membership.Membership) (memberID wire.ServerID, conflict string) {
 	if own.Restore.ID == "" || own.ID != 0 {
 		return 0, ""
 	}
 	has := "has live data"
 	switch {
 	case member.Restore.ID == own.Restore.ID:
-		if id, listed := membership.AnnouncedBy(member).IDAt(own.ServerLine); listed && member.DataImported &&
-			member.Leader == "" && id != member.ID {
+		if id, listed := members.IDAt(own.ServerLine); listed && member.DataImported && member.Leader == "" && id != member.ID {
 			return id, ""
 		}
 		return 0, ""

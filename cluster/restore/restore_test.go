@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"troupe/cluster/membership"
 	"troupe/cluster/node"
 	"troupe/wire"
 	"troupe/wire/peermsg"
@@ -76,7 +77,7 @@ func TestDecideJoin_RestoredServerKeepsItsIDOnlyIfTheEnsembleHasTheSameBackup(t 
 		"live":          {member: peermsg.NodeInfo{ClusterID: "a", Leader: "a:2888"}, conflict: "server 1 has live data and is serving with a quorum"},
 	} {
 		c.member.IsMember, c.member.ID, c.member.Membership = true, 1, list
-		memberID, conflict := DecideJoin(own, c.member)
+		memberID, conflict := DecideJoin(own, c.member, membership.AnnouncedBy(c.member))
 		if memberID != c.memberID || (conflict == "") != (c.conflict == "") || !strings.Contains(conflict, c.conflict) {
 			t.Errorf("%s: DecideJoin = %d, %q, want %d, %q", name, memberID, conflict, c.memberID, c.conflict)
 		}
@@ -92,7 +93,7 @@ func TestDecideJoin_GivesNoIDThatMayBeInUse(t *testing.T) {
 		"is not listed":                {ServerLine: "c:2888:3888;2181", Restore: monday},
 		"has the member's old address": {ServerLine: "a:2888:3888;2181", Restore: monday},
 	} {
-		if id, conflict := DecideJoin(own, member); id != 0 || conflict != "" {
+		if id, conflict := DecideJoin(own, member, membership.AnnouncedBy(member)); id != 0 || conflict != "" {
 			t.Errorf("a server that %s: DecideJoin = %d, %q, want an ordinary join", name, id, conflict)
 		}
 	}

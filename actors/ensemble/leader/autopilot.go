@@ -2,8 +2,6 @@ package leader
 
 import (
 	"fmt"
-	"slices"
-	"strings"
 
 	"github.com/asynkron/protoactor-go/actor"
 
@@ -20,7 +18,7 @@ import (
 // AutopilotOptions configure automatic membership changes by the leader, for an ensemble without server.N lines.
 type AutopilotOptions struct {
 	autopilot.Options
-	Membership func() (list membership.Membership, version wire.Zxid) // returns the active membership
+	Membership func() *membership.View // returns the active membership
 	// CompleteLeaderView adds the replica's information, such as members' address changes, to the autopilot's input.
 	CompleteLeaderView func(*autopilot.LeaderView)
 	OnChange           func()                  // called when a membership change is proposed
@@ -30,24 +28,16 @@ type AutopilotOptions struct {
 // autopilotState is the leader's state for automatic membership changes.
 type autopilotState struct {
 	pilot        *autopilot.Autopilot
-	view         autopilot.LeaderView
 	lastProposal wire.Request // the last reconfig that the leader itself proposed; nil if there was none
 }
 
 // autopilotView returns the autopilot's input: the members, their replication progress, and any reason why membership
 // changes are blocked.
 func (l *Leader) autopilotView() autopilot.LeaderView {
-	list, version := l.o.Autopilot.Membership()
-	v := autopilot.LeaderView{Now: l.now(), HighestAssignedID: list.LastID, Paused: list.AutopilotPaused,
-		NeedsRemovedServers: !membership.ReconfigIsComplete(version, l.zab.LastCommitted())}
-	progress := l.zab.Stats().Progress
-	for _, s := range list.Servers {
-		v.Members = append(v.Members,
-			membership.Member{ID: s.ID, Voter: s.Role == membership.Participant, ServerLine: s.Endpoints()}.WithProgress(l.o.Zab.Self, progress))
-		v.HighestAssignedID = max(v.HighestAssignedID, s.ID)
-	}
-	slices.SortFunc(v.Members, func(a, b membership.Member) int { return int(a.ID - b.ID) })
-	v.SetElectorate(l.zab.Electorate())
+	active := l.o.Autopilot.Membership()
+	v := autopilot.NewLeaderView(active, l.zab.Stats().Progress, l.zab.Electorate())
+	v.Now = l.now()
+	v.NeedsRemovedServers = !membership.ReconfigIsComplete(active.Version, l.zab.LastCommitted())
 	_, earlier, _ := l.zab.ProposalClusterVersion()
 	switch {
 	case !l.zab.Serving():
@@ -55,12 +45,10 @@ func (l *Leader) autopilotView() autopilot.LeaderView {
 	case len(earlier) > 0:
 		v.BlockedReason = fmt.Sprintf("an upgrade is in progress: an earlier version runs on %s",
 			quorum.NameServers(earlier))
-	case list.Groups.IsHierarchical():
+	case active.Groups.IsHierarchical():
 		v.BlockedReason = "the membership has groups or weights, so only reconfig can change it"
 	}
-	if l.o.Autopilot.CompleteLeaderView != nil {
-		l.o.Autopilot.CompleteLeaderView(&v)
-	}
+	l.o.Autopilot.CompleteLeaderView(&v)
 	return v
 }
 
@@ -69,9 +57,9 @@ func (l *Leader) runAutopilot(c actor.Context) {
 	if l.pilot == nil {
 		return
 	}
-	l.view = l.autopilotView()
-	change := l.pilot.Reconcile(l.view)
-	l.o.Autopilot.OnHealth(l.pilot.Health(l.view))
+	view := l.autopilotView()
+	change := l.pilot.Reconcile(view)
+	l.o.Autopilot.OnHealth(l.pilot.Health(view))
 	if change == nil {
 		return
 	}
@@ -81,13 +69,8 @@ func (l *Leader) runAutopilot(c actor.Context) {
 
 // proposeMembership proposes a new membership, as a client's reconfig would.
 func (l *Leader) proposeMembership(c actor.Context, change *autopilot.MembershipChange) {
-	_, version := l.o.Autopilot.Membership()
-	l.lastProposal = change.ReconfigRequest(version)
-	var servers []string
-	for _, m := range change.Members {
-		servers = append(servers, strings.TrimSpace(m.Line()))
-	}
-	l.o.Logger.Info().Str("code", "membership_change_proposed").Str("why", change.Reason).Strs("servers", servers).
+	l.lastProposal = change.ReconfigRequest(l.o.Autopilot.Membership().Version)
+	l.o.Logger.Info().Str("code", "membership_change_proposed").Str("why", change.Reason).Strs("servers", membership.FormatLines(change.Servers())).
 		Msg("the leader proposes a membership change")
 	l.submit(c, []schema.Record{sessions.NewInternalRecord(0, 0, l.lastProposal)})
 }

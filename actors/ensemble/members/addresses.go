@@ -131,7 +131,7 @@ func (b *addressBook) peers() (peers []discovery.Peer, listed string) {
 		if s.ID == cfg.MyID || len(s.More) > 0 {
 			continue
 		}
-		p := discovery.Peer{ID: s.ID, ConfiguredAddress: membership.QuorumAddress(s.FirstQuorumAddress()), DialedAddress: b.addressOf(s)}
+		p := discovery.Peer{ID: s.ID, ConfiguredAddress: s.CanonicalAddress(), DialedAddress: b.addressOf(s)}
 		if h := network.PeerHello(s.ID); h != nil {
 			p.ProcessID = h.ProcessID
 		}
@@ -152,7 +152,7 @@ func (b *addressBook) addressOf(s membership.Server) string {
 	if dialed := b.o.Network.Address(s.ID); dialed != "" && dialed != s.QuorumAddress() {
 		return membership.QuorumAddress(dialed)
 	}
-	return membership.QuorumAddress(s.FirstQuorumAddress())
+	return s.CanonicalAddress()
 }
 
 // addAddresses adds this server's address to its NodeInfo, and the addresses of members that have moved.

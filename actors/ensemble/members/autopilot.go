@@ -7,7 +7,6 @@ import (
 	"troupe/actors/ensemble/leader"
 	"troupe/cluster/autopilot"
 	"troupe/cluster/membership"
-	"troupe/wire"
 )
 
 const (
@@ -28,10 +27,7 @@ func (e *Ensemble) AutopilotOptions() *leader.AutopilotOptions {
 		Options: autopilot.Options{
 			Self: cfg.MyID, StabilizationTime: stabilizationTicks * cfg.TickTime, BatchWindow: requestBatchWindow, ReplaceAfter: cfg.Gather.ReplaceAfter,
 		},
-		Membership: func() (membership.Membership, wire.Zxid) {
-			active := e.active.Load()
-			return active.Membership, active.Version
-		},
+		Membership: e.active.Load,
 		CompleteLeaderView: func(v *autopilot.LeaderView) {
 			v.AddressChanges = e.published.Load().addressChanges
 			v.BlockedReason = cmp.Or(v.BlockedReason, e.conversionBlocker())

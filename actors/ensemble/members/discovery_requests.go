@@ -60,10 +60,14 @@ func (d *discoveryEndpoint) nodeInfo() peermsg.NodeInfo {
 
 // handleRequest verifies another server's membership request and submits it.
 func (d *discoveryEndpoint) handleRequest(ctx context.Context, q peerrpc.Caller) (wire.ServerID, string) {
-	if err := d.verifyRequest(ctx, q); err != nil {
+	request, err := membership.RequestIn(q.Info)
+	if err != nil {
+		return 0, "the server's address cannot be parsed: " + err.Error()
+	}
+	if err := d.verifyRequest(ctx, q, request.Line.CanonicalAddress()); err != nil {
 		return 0, err.Error()
 	}
-	return d.submitRequest(membership.Request{Kind: q.Info.Request, DiskID: q.Info.DiskID, ServerLine: q.Info.ServerLine, ID: q.Info.ID})
+	return d.submitRequest(request)
 }
 
 // submitRequest submits a membership request to this server's leader role. It returns the server's id once the request is done,
@@ -82,18 +86,13 @@ func (d *discoveryEndpoint) submitRequest(q membership.Request) (wire.ServerID, 
 
 // verifyRequest verifies a membership request by calling back: the same process must answer at the requester's address, with
 // the same request. An unauthenticated server may join only from an address in ensemble.servers.
-func (d *discoveryEndpoint) verifyRequest(ctx context.Context, q peerrpc.Caller) error {
-	address := membership.QuorumAddress(q.Info.ServerLine)
+func (d *discoveryEndpoint) verifyRequest(ctx context.Context, q peerrpc.Caller, address string) error {
 	if q.Info.Request != peermsg.RequestJoin {
 		requester, listed := d.view.active.Load().Server(q.Info.ID)
 		if !listed {
 			return nil // the requester is no longer a member, so its request changes nothing
 		}
 		address = d.addresses.addressOf(requester)
-	} else if l, err := membership.ParseServers("server.1=" + q.Info.ServerLine); err != nil {
-		return fmt.Errorf("the server's address cannot be parsed: %w", err)
-	} else if len(l) != 1 {
-		return fmt.Errorf("the server's address has %d server lines; want 1", len(l))
 	}
 	question := d.nodeInfo()
 	question.Request = "" // clear the request, or the two servers would call each other back forever

@@ -6,7 +6,6 @@ import (
 	"troupe/actors/data/tree/znode"
 	"troupe/actors/ensemble/peerrpc"
 	"troupe/actors/ensemble/recovery"
-	"troupe/cluster/membership"
 	"troupe/cluster/node"
 	"troupe/wire"
 	"troupe/wire/peermsg"
@@ -46,7 +45,7 @@ func (p *lineageProber) LocalState() node.LocalState {
 	if cfg.Gather.Enabled() {
 		f.CommittedAddresses = make(map[wire.ServerID]string)
 		for _, s := range list.Servers {
-			f.CommittedAddresses[s.ID] = membership.QuorumAddress(s.FirstQuorumAddress())
+			f.CommittedAddresses[s.ID] = s.CanonicalAddress()
 		}
 	}
 	for _, s := range list.Servers {

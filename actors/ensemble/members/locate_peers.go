@@ -172,8 +172,8 @@ func (f *addressFinder) locate(ctx context.Context, hints []string) *locateResul
 	f.o.Network.SetAdvertisedAddress(own)
 	if !self.IsOwnAddress(own, probes) {
 		f.o.bindSeedPort(ctx, seeds)
-	} else if line, err := f.o.Config.ServerLine(own); err == nil && own != listed && len(f.o.Config.Self().More) == 0 {
-		result.changes = append(result.changes, membership.AddressChange{ID: info.ID, OldAddress: listed, ServerLine: line})
+	} else if line, err := f.o.Config.ServerAt(own); err == nil && own != listed && len(f.o.Config.Self().More) == 0 {
+		result.changes = append(result.changes, membership.AddressChange{ID: info.ID, OldAddress: listed, Line: line})
 		if leader, found := discovery.FindOldReleaseLeader(info, probes); found && f.o.Network.PeerHello(leader.Info.ID) == nil {
 			result.legacyLeader = &leader
 		}
