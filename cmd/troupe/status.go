@@ -167,7 +167,7 @@ func (s *serverStatus) read(ctx context.Context, file *config.Config, out io.Wri
 		voters := len(cfg.Voters())
 		fmt.Fprintf(out, "Servers: %d. Voters: %d. If all voters run, %d may fail.\n", len(cfg.Servers), voters, (voters-1)/2)
 	}
-	s.Running, s.Serving, s.Mode = true, true, mode
+	s.Running, s.Serving, s.Mode = true, true, string(mode)
 	if err := daemon.CheckDirsUnchanged(file); err != nil {
 		s.Warnings = append(s.Warnings, err.Error())
 	}

@@ -249,8 +249,7 @@ const (
 // leaderOf asks the local server for its leader. Its mode alone does not always tell: the new ensemble may have
 // observers too, and srvr may not be allowed.
 func leaderOf(ctx context.Context, cfg *config.Config) leaderKind {
-	mode, err := daemon.ServerMode(ctx, cfg)
-	switch mode := state.Role(mode); {
+	switch mode, err := daemon.ServerMode(ctx, cfg); {
 	case err != nil:
 		return noLeader
 	case mode == state.RoleLeader, mode == state.RoleFollower:

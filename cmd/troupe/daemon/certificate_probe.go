@@ -16,6 +16,7 @@ import (
 	"troupe/actors/admin/httpapi/local"
 	"troupe/actors/config"
 	"troupe/actors/security/trust"
+	"troupe/actors/state"
 	"troupe/actors/sys/background"
 )
 
@@ -29,7 +30,7 @@ var ErrCertificateDates = errors.New("its only client port needs TLS, and client
 // certificate that has expired, or is not valid yet. A restart does not cure that, so liveness probes must use Ping.
 //
 // A self-signed certificate gives only a warning: clients must trust that very certificate, and Java then ignores its dates.
-func ModeForClients(ctx context.Context, cfg *config.Config) (mode, warning string, err error) {
+func ModeForClients(ctx context.Context, cfg *config.Config) (mode state.Role, warning string, err error) {
 	mode, err = ServerMode(ctx, cfg)
 	if err == nil && cfg.Secure.Only {
 		warning, err = checkCertificateDates(ctx, cfg)
@@ -117,8 +118,8 @@ func presentedChain(ctx context.Context, cfg *config.Config) (chain []*x509.Cert
 	dialer := tls.Dialer{Config: &tls.Config{
 		CipherSuites:       trust.ClientSuites(),
 		InsecureSkipVerify: true, // nothing is sent
-		VerifyConnection: func(state tls.ConnectionState) error {
-			chain = state.PeerCertificates
+		VerifyConnection: func(conn tls.ConnectionState) error {
+			chain = conn.PeerCertificates
 			return nil
 		},
 	}}

@@ -184,7 +184,7 @@ func TestMode_FallsBackToConnectRequestIfSrvrIsDisabled(t *testing.T) {
 		})
 		cfg.Servers = c.servers
 		mode, err := ServerMode(t.Context(), cfg)
-		if mode != c.mode || (err == nil) != (c.err == "") || err != nil && !strings.Contains(err.Error(), c.err) {
+		if string(mode) != c.mode || (err == nil) != (c.err == "") || err != nil && !strings.Contains(err.Error(), c.err) {
 			t.Errorf("%s: got %q, %v, want %q, %q", name, mode, err, c.mode, c.err)
 		}
 	}

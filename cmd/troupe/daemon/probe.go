@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"troupe/actors/config"
+	"troupe/actors/state"
 	"troupe/wire"
 	"troupe/wire/probe"
 )
@@ -46,11 +47,11 @@ var errNotServing = errors.New("the server does not serve clients")
 
 // ServerMode asks the server at the client port of cfg for its mode, such as leader or standalone. The mode is "unknown"
 // for a member of an ensemble that does not allow srvr. It returns an error if the server does not serve clients.
-func ServerMode(ctx context.Context, cfg *config.Config) (string, error) {
+func ServerMode(ctx context.Context, cfg *config.Config) (state.Role, error) {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 	if mode, ok := modeBySocket(ctx, cfg); ok {
-		if mode == "" {
+		if mode == state.RoleNone {
 			return "", errNotServing
 		}
 		return mode, nil
@@ -60,7 +61,7 @@ func ServerMode(ctx context.Context, cfg *config.Config) (string, error) {
 		return "", err
 	}
 	if m := modeLine.FindSubmatch(answer); m != nil {
-		return string(m[1]), nil
+		return state.Role(m[1]), nil
 	}
 	// Any other answer settles the question. A second probe could find that the server has begun to serve since.
 	if !bytes.Contains(answer, []byte(notWhitelisted)) {
@@ -72,7 +73,7 @@ func ServerMode(ctx context.Context, cfg *config.Config) (string, error) {
 	if cfg.Ensemble() {
 		return "unknown", nil
 	}
-	return "standalone", nil
+	return state.RoleStandalone, nil
 }
 
 // checkServing returns an error unless the server answers a connect request for a nonexistent session. Only a server that

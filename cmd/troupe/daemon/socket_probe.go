@@ -12,6 +12,7 @@ import (
 
 	"troupe/actors/admin/httpapi/local"
 	"troupe/actors/config"
+	"troupe/actors/state"
 	"troupe/cluster/health"
 	"troupe/wire"
 )
@@ -26,7 +27,7 @@ const maxAdminReply = 16 << 20
 // needs a client certificate, and the server's own may have been renewed on disk, or not be valid for clients.
 //
 // The mode is "" if the server does not serve clients. ok is false if the answer has to come from the client port.
-func modeBySocket(ctx context.Context, cfg *config.Config) (mode string, ok bool) {
+func modeBySocket(ctx context.Context, cfg *config.Config) (mode state.Role, ok bool) {
 	if !cfg.Secure.Only {
 		return "", false
 	}
@@ -45,7 +46,7 @@ func modeBySocket(ctx context.Context, cfg *config.Config) (mode string, ok bool
 	return mode, true
 }
 
-func askSocket(ctx context.Context, cfg *config.Config) (mode string, err error) {
+func askSocket(ctx context.Context, cfg *config.Config) (mode state.Role, err error) {
 	transport, err := local.NewTransport(ctx, cfg.DataDir, 0)
 	if err != nil {
 		return "", err
@@ -54,10 +55,10 @@ func askSocket(ctx context.Context, cfg *config.Config) (mode string, err error)
 	defer client.CloseIdleConnections()
 	var srvr struct {
 		Stats struct {
-			Mode string `json:"server_state"`
+			Mode state.Role `json:"server_state"`
 		} `json:"server_stats"`
 	}
-	if err := getJSON(ctx, client, cfg.Admin.CommandURL+"/srvr", &srvr); err != nil || srvr.Stats.Mode != "standalone" {
+	if err := getJSON(ctx, client, cfg.Admin.CommandURL+"/srvr", &srvr); err != nil || srvr.Stats.Mode != state.RoleStandalone {
 		return srvr.Stats.Mode, err
 	}
 	// The admin server reports that mode even while no client is admitted, as when a part of the server is stuck.

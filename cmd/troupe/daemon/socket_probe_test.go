@@ -32,7 +32,7 @@ func TestModeBySocket_PassesOnlyWhileClientsAreServed(t *testing.T) {
 			fmt.Fprint(w, map[string]string{"/srvr": c.srvr, "/health": c.health}[r.URL.Path])
 		})}
 		go server.Serve(socket)
-		if mode, ok := modeBySocket(t.Context(), cfg); mode != c.want || !ok {
+		if mode, ok := modeBySocket(t.Context(), cfg); string(mode) != c.want || !ok {
 			t.Errorf("%s, %s: mode %q, %t; want %q", c.srvr, c.health, mode, ok, c.want)
 		}
 		require.NoError(t, port.Close())

@@ -13,6 +13,7 @@ import (
 
 	"troupe/actors/admin/faultsocket"
 	"troupe/actors/config"
+	"troupe/actors/state"
 	"troupe/actors/sys/shellword"
 	"troupe/cmd/troupe/remote"
 )
@@ -99,7 +100,7 @@ func awaitLeader(ctx context.Context, all []member) (member, error) {
 	ctx, cancel := context.WithTimeout(ctx, leaderTimeout)
 	defer cancel()
 	for {
-		if i := slices.IndexFunc(pollRoles(ctx, all), func(role string) bool { return role == "leader" || role == "standalone" }); i >= 0 {
+		if i := slices.IndexFunc(pollRoles(ctx, all), state.Role.Leads); i >= 0 {
 			return all[i], nil
 		}
 		select {

@@ -17,26 +17,27 @@ import (
 	"troupe/actors/admin/httpapi/console"
 	"troupe/actors/config"
 	"troupe/actors/data/datadir"
+	"troupe/actors/state"
 	"troupe/actors/sys/shellword"
 	"troupe/cmd/troupe/daemon"
 	"troupe/cmd/troupe/remote"
 )
 
 // report prints role changes and server exits since the last poll, and returns how many servers are still running.
-func (e *ensemble) report(roles []string) (left int) {
+func (e *ensemble) report(roles []state.Role) (left int) {
 	serving := 0
 	for i, c := range e.children {
 		wasUp := c.isUp
 		isChild := c.process.Running()
-		isRestarted := roles[i] != "" || c.exited && wasUp // the lock alone may be that of 'troupe restore'
+		isRestarted := roles[i] != state.RoleNone || c.exited && wasUp // the lock alone may be that of 'troupe restore'
 		c.isUp = isChild || isRestarted && c.holdsDataDir()
 		switch {
 		case !c.exited && !isChild:
 			c.exited = true
-			c.role = ""
+			c.role = state.RoleNone
 			e.reportExit(c, c.describeExit())
 		case wasUp && !c.isUp:
-			c.role = ""
+			c.role = state.RoleNone
 			e.reportExit(c, c.describeExitAfterRestart())
 		}
 		if !c.isUp {
@@ -47,7 +48,7 @@ func (e *ensemble) report(roles []string) (left int) {
 			c.role = roles[i]
 			fmt.Fprintf(e.o.Stdout, "%s  %s  %s\n", c.name(), c.addr(), describe(c.role))
 		}
-		if c.role != "" {
+		if c.role != state.RoleNone {
 			serving++
 		}
 	}
@@ -146,11 +147,11 @@ func (e *ensemble) isNews(event logEvent) bool {
 	return !isAboutExitedPeer && !e.stopping.Load()
 }
 
-func describe(role string) string {
-	if role == "" {
+func describe(role state.Role) string {
+	if role == state.RoleNone {
 		return "is unavailable: it has no leader, or is starting"
 	}
-	return role
+	return string(role)
 }
 
 func (e *ensemble) addrs() string {

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"troupe/actors/admin/faultsocket"
+	"troupe/actors/state"
 	"troupe/actors/sys/subprocess"
 	"troupe/cmd/troupe/daemon"
 	"troupe/wire/probe"
@@ -39,9 +40,9 @@ type serverProcess struct {
 	member
 	process        *subprocess.Child
 	log            *os.File
-	role           string // the mode that srvr reports; "" if the server does not serve clients
-	exited         bool   // the process has exited; the user may have restarted the server as another process
-	isUp           bool   // the server was running at the last poll, as this process or another
+	role           state.Role // the mode that srvr reports
+	exited         bool       // the process has exited; the user may have restarted the server as another process
+	isUp           bool       // the server was running at the last poll, as this process or another
 	lacksAdminPort atomic.Bool
 }
 
@@ -156,16 +157,16 @@ func (e *ensemble) reportAllStopped() error {
 	return nil
 }
 
-// pollRoles returns the roles of all servers, "" for one that does not answer.
-func pollRoles(ctx context.Context, all []member) []string {
+// pollRoles returns the roles of all servers, RoleNone for one that does not answer.
+func pollRoles(ctx context.Context, all []member) []state.Role {
 	ctx, cancel := context.WithTimeout(ctx, pollTimeout)
 	defer cancel()
-	roles := make([]string, len(all))
+	roles := make([]state.Role, len(all))
 	var asking sync.WaitGroup
 	for i, m := range all {
 		asking.Go(func() {
 			if mode, err := probe.Mode(ctx, m.addr()); err == nil {
-				roles[i] = mode
+				roles[i] = state.Role(mode)
 			}
 		})
 	}
@@ -178,7 +179,7 @@ func (e *ensemble) stop() error {
 	e.stopping.Store(true)
 	var leaders, others []*serverProcess
 	for _, c := range e.children {
-		if c.role == "leader" {
+		if c.role == state.RoleLeader {
 			leaders = append(leaders, c)
 		} else {
 			others = append(others, c)
