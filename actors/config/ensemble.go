@@ -39,12 +39,8 @@ func (c Config) Ensemble() bool {
 
 // Self returns the server.N line of this server, or the zero Server if there is none.
 func (c Config) Self() membership.Server {
-	for _, s := range c.Servers {
-		if s.ID == c.MyID {
-			return s
-		}
-	}
-	return membership.Server{}
+	s, _ := c.List().Server(c.MyID)
+	return s
 }
 
 // OtherServers returns the other servers of the ensemble.

@@ -2,7 +2,6 @@ package membership
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 )
 
@@ -10,17 +9,13 @@ import (
 func Diff(before, after Membership) string {
 	var changes []string
 	for _, s := range before.SortedByID() {
-		if !slices.ContainsFunc(after.Servers, func(o Server) bool { return o.ID == s.ID }) {
+		if !after.Lists(s.ID) {
 			changes = append(changes, fmt.Sprintf("-server.%d", s.ID))
 		}
 	}
-	for _, s := range after.SortedByID() {
-		same := func(o Server) bool {
-			return o.ID == s.ID && o.Role == s.Role && o.QuorumAddress() == s.QuorumAddress()
-		}
-		if !slices.ContainsFunc(before.Servers, same) {
-			changes = append(changes, fmt.Sprintf("+server.%d=%s:%v", s.ID, s.QuorumAddress(), s.Role))
-		}
+	after.Servers = after.SortedByID()
+	for _, s := range after.ServersNotIn(before) {
+		changes = append(changes, fmt.Sprintf("+server.%d=%s:%v", s.ID, s.QuorumAddress(), s.Role))
 	}
 	if after.ChangeReason != "" && after.ChangeReason != before.ChangeReason {
 		changes = append(changes, after.ChangeReason)

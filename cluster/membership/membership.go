@@ -132,6 +132,11 @@ func (l Membership) QuorumConfig() quorum.Config {
 // Lists reports whether a server is a member.
 func (l Membership) Lists(id wire.ServerID) bool { return indexOf(l.Servers, id) >= 0 }
 
+// SharesAddress reports whether two memberships have a server's address in common.
+func (l Membership) SharesAddress(o Membership) bool {
+	return slices.ContainsFunc(l.Servers, func(s Server) bool { return slices.ContainsFunc(o.Servers, s.SharesAddress) })
+}
+
 // Voters returns the ids of the voters, sorted.
 func (l Membership) Voters() []wire.ServerID { return l.withRole(Participant) }
 

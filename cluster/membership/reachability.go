@@ -63,7 +63,7 @@ func (l Membership) IsUnreachableWildcard(s Server) bool {
 
 // Server returns the server with an id.
 func (l Membership) Server(id wire.ServerID) (s Server, listed bool) {
-	i := slices.IndexFunc(l.Servers, func(o Server) bool { return o.ID == id })
+	i := indexOf(l.Servers, id)
 	if i < 0 {
 		return s, false
 	}
@@ -73,7 +73,7 @@ func (l Membership) Server(id wire.ServerID) (s Server, listed bool) {
 // WithServer returns the membership with s in place of the line with its id, if it has one.
 func (l Membership) WithServer(s Server) Membership {
 	l.Servers = slices.Clone(l.Servers)
-	if i := slices.IndexFunc(l.Servers, func(o Server) bool { return o.ID == s.ID }); i >= 0 {
+	if i := indexOf(l.Servers, s.ID); i >= 0 {
 		l.Servers[i] = s
 	}
 	return l
@@ -122,7 +122,7 @@ func (all Listings) references(id wire.ServerID, members Membership) []reference
 		if !listed || lister == id || line.HasWildcard() {
 			continue
 		}
-		if _, isMember := members.Server(lister); isMember {
+		if members.Lists(lister) {
 			ofMembers = append(ofMembers, reference{lister, line})
 		} else {
 			ofOthers = append(ofOthers, reference{lister, line})

@@ -27,10 +27,8 @@ func (s *commandService) leader(q *commandRequest, o *orderedObject) {
 	o.put("is_leader", f.Mode() == state.RoleLeader)
 	o.put("leader_id", int64(id))
 	host := ""
-	for _, one := range f.ActiveConfig().Servers {
-		if one.ID == id {
-			host = address(q.Context(), one.Host)
-		}
+	if one, listed := f.ActiveConfig().List().Server(id); listed {
+		host = address(q.Context(), one.Host)
 	}
 	o.put("leader_ip", host)
 }
@@ -52,14 +50,14 @@ func (s *commandService) observers(_ *commandRequest, o *orderedObject) {
 	if f.Mode() == state.RoleLeader {
 		learners, _ = f.State.LearnerReports.Load()
 	}
-	members := f.ActiveConfig().Servers
+	members := f.ActiveConfig().List()
 	list := []orderedObject{}
 	for _, learner := range learners {
 		address := "" // unknown until the learner is a member
 		isVoter := false
-		if i := slices.IndexFunc(members, func(m membership.Server) bool { return m.ID == learner.Server }); i >= 0 {
-			address = hostPorts(members[i], quorumPort)[0]
-			isVoter = members[i].Role == membership.Participant
+		if member, listed := members.Server(learner.Server); listed {
+			address = hostPorts(member, quorumPort)[0]
+			isVoter = member.IsVoter()
 		}
 		if learner.Serving && !isVoter {
 			list = append(list, orderedObject{{"remote_socket_address", address}, {"sid", int64(learner.Server)},
@@ -77,7 +75,7 @@ func (s *commandService) votingView(_ *commandRequest, o *orderedObject) {
 	view, members := orderedObject{}, s.o.Info.ActiveConfig()
 	if members.Ensemble() {
 		for _, one := range members.Servers {
-			if one.Role == membership.Participant {
+			if one.IsVoter() {
 				view.put(strconv.FormatInt(int64(one.ID), 10), s.voterJSON(one))
 			}
 		}
@@ -131,7 +129,7 @@ func (s *commandService) zabState(_ *commandRequest, o *orderedObject) {
 	o.put("quorum_address", memberAddressesJSON(self, quorumPort))
 	o.put("election_address", memberAddressesJSON(self, electionPort))
 	o.put("client_address", s.clientAddress(self))
-	o.put("voting", self.Role == membership.Participant)
+	o.put("voting", self.IsVoter())
 	o.put("last_zxid", applied.String())
 	o.put("zab_epoch", int64(applied.Epoch()))
 	o.put("zab_counter", int64(applied.Counter()))

@@ -42,7 +42,7 @@ func (s *commandService) listServers(_ *commandRequest, o *orderedObject) {
 			list = append(list, s.memberJSON(one, leader, led, learners, told))
 		}
 		for _, t := range learners { // learners that are not members yet
-			if told && !slices.ContainsFunc(members.Servers, func(m membership.Server) bool { return m.ID == t.Server }) {
+			if told && !members.List().Lists(t.Server) {
 				list = append(list, append(orderedObject{{"id", int64(t.Server)}, {"listed", false}}, learnerProgressJSON(t)...))
 			}
 		}

@@ -13,7 +13,6 @@ import (
 	"troupe/actors/admin/access"
 	"troupe/actors/admin/httpapi/overload"
 	"troupe/actors/ensemble/peerrpc"
-	"troupe/cluster/membership"
 	"troupe/wire"
 	"troupe/wire/peermsg"
 )
@@ -169,7 +168,7 @@ func (s *backend) ownID() wire.ServerID {
 
 // IsMember implements peerrpc.AdminHandler.
 func (s *relayService) IsMember(id wire.ServerID) bool {
-	return slices.ContainsFunc(s.o.Info.ActiveConfig().Servers, func(m membership.Server) bool { return m.ID == id })
+	return s.o.Info.ActiveConfig().List().Lists(id)
 }
 
 // ServeRelayed implements peerrpc.AdminHandler.

@@ -7,7 +7,6 @@ import (
 	"troupe/actors/config"
 	"troupe/actors/ensemble/takeover"
 	"troupe/cluster/membership"
-	"troupe/wire"
 )
 
 // MembershipDiff is the difference between a restored ensemble's membership and the server lines of the zoo.cfg.
@@ -21,13 +20,16 @@ type MembershipDiff struct {
 // or the backup. A server without data may be a new machine, so its zoo.cfg wins if that lists servers which the
 // ensemble did not have.
 func (p *existingData) chooseMembership(t *takeover.RestoredTree) (s MembershipDiff, err error) {
-	if p.version > t.MembershipVersion || p.version != 0 && shareNoAddress(p.membership, t.Membership) {
+	last, err := membership.Parse(t.Membership)
+	existing, badExisting := membership.Parse(p.membership)
+	isOnOtherMachines := p.version != 0 && err == nil && badExisting == nil && !existing.SharesAddress(last)
+	if p.version > t.MembershipVersion || isOnOtherMachines {
 		t.Membership, t.MembershipVersion = p.membership, p.version
+		last, err = existing, badExisting
 	}
 	if t.Membership == "" || !p.cfg.Ensemble() {
 		return s, nil
 	}
-	last, err := membership.Parse(t.Membership)
 	if err != nil {
 		return s, fmt.Errorf("cannot parse the ensemble membership to restore: %w", err)
 	}
@@ -52,20 +54,4 @@ func diffMembership(cfg *config.Config, stored membership.Membership, isOnThisDi
 		MissingInConfig:      slices.DeleteFunc(active.ServersNotIn(file), active.IsUnreachableWildcard),
 		OnlyInConfig:         file.ServersNotIn(active),
 	}
-}
-
-// shareNoAddress reports whether two memberships share no address, which means that the backup is being restored on different
-// machines.
-func shareNoAddress(a, b string) bool {
-	one, errOne := membership.Parse(a)
-	other, errOther := membership.Parse(b)
-	return errOne == nil && errOther == nil && !slices.ContainsFunc(one.Servers, func(s membership.Server) bool {
-		return slices.ContainsFunc(other.Servers, s.SharesAddress)
-	})
-}
-
-// hasMember reports whether a membership, given as server.N lines, includes the server id.
-func hasMember(list string, id wire.ServerID) bool {
-	l, err := membership.Parse(list)
-	return err == nil && slices.ContainsFunc(l.Servers, func(s membership.Server) bool { return s.ID == id })
 }

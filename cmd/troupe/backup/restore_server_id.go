@@ -100,7 +100,8 @@ func (r *restoreRun) identity() metadata.Membership {
 	if r.fromOwnData() && r.movedData.identity.ServerID != 0 {
 		m, logged = r.movedData.identity, r.movedData.Membership
 	}
-	if m.ServerID != 0 && hasMember(logged, m.ServerID) { // the membership file is written after the log, and may lag behind it
+	// The membership file is written after the log, and may lag behind it. It stays if the logged membership is invalid.
+	if l, err := membership.Parse(logged); err == nil && m.ServerID != 0 && l.Lists(m.ServerID) {
 		m.Config = logged
 	}
 	return m

@@ -107,7 +107,7 @@ func configOf(one membership.Server, cfg *config.Config) *config.Config {
 // knowsOwnID reports whether cfg has the server's id. It returns false for an ensemble member whose myid file this user
 // cannot read.
 func knowsOwnID(cfg *config.Config) bool {
-	return !cfg.Ensemble() || slices.ContainsFunc(cfg.Servers, func(one membership.Server) bool { return one.ID == cfg.MyID })
+	return !cfg.Ensemble() || cfg.List().Lists(cfg.MyID)
 }
 
 // learnID takes the server id from the admin server's response if this user cannot read the myid file. It also takes

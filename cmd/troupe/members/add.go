@@ -23,7 +23,7 @@ func (e *Ensemble) Add(ctx context.Context, line string) (s membership.Server, c
 }
 
 func (e *Ensemble) add(ctx context.Context, s membership.Server) error {
-	if _, listed := e.membership.Groups.Of[s.ID]; e.membership.Groups.IsHierarchical() && !listed && s.Role == membership.Participant {
+	if _, listed := e.membership.Groups.Of[s.ID]; e.membership.Groups.IsHierarchical() && !listed && s.IsVoter() {
 		return fmt.Errorf("the ensemble uses hierarchical quorum groups, and server %d is not in any group: "+
 			"give the complete membership, including the groups, with 'reconfig -members' in 'troupe cli'", s.ID)
 	}

@@ -119,7 +119,7 @@ func (e *Ensemble) cleanUp(ctx context.Context, cause error) error {
 }
 
 func sameServers(a, b membership.Membership) bool {
-	return membership.FormatServers(a.SortedByID()) == membership.FormatServers(b.SortedByID())
+	return membership.FormatServers(a.Servers) == membership.FormatServers(b.Servers)
 }
 
 // rollBack restores a server's initial line, unless that server is catching up: a large data set may take longer than

@@ -91,7 +91,7 @@ func (e *Ensemble) replace(ctx context.Context, q replaceRequest) (r Replacement
 		return r, err
 	}
 	if successor, joined := e.successorOf(r.New); joined {
-		if old.Role == membership.Participant || q.hasRole {
+		if old.IsVoter() || q.hasRole {
 			successor.Role = r.New.Role
 		}
 		r.New = successor
