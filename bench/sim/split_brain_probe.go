@@ -56,13 +56,7 @@ func (n *node) LocalState() lifecycle.LocalState {
 	_, f.ConfigVersion = n.treeMembership()
 	f.Restored = d.restore.ID != ""
 	f.LostWrites = d.lostWrites
-	if n.selfManaged && !n.standalone {
-		c, _ := n.config()
-		f.CommittedAddresses = make(map[wire.ServerID]string)
-		for i, s := range c.list.Servers {
-			f.CommittedAddresses[s.ID] = c.addresses[i]
-		}
-	}
+	f.CommittedAddresses = n.activeView().CommittedAddresses()
 	if k := len(d.log.entries); k > 0 && d.log.trimmedZxid == 0 && n.w.o.Scenario == OperatorMistakes {
 		f.StandaloneLog = peermsg.LogFingerprint{Zxid: f.LastZxid, FirstRecordHash: d.log.entries[0].hash, LastRecordHash: d.log.entries[k-1].hash}
 	}

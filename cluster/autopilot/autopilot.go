@@ -195,7 +195,8 @@ func indexByID(members []membership.Member, id wire.ServerID) int {
 }
 
 func indexByAddress(members []membership.Member, s membership.Server) int {
-	return slices.IndexFunc(members, func(m membership.Member) bool { return m.CanonicalAddress() == s.CanonicalAddress() })
+	address := s.CanonicalAddress()
+	return slices.IndexFunc(members, func(m membership.Member) bool { return m.CanonicalAddress() == address })
 }
 
 // Reconcile returns the next reconfiguration to propose, or nil.

@@ -156,6 +156,23 @@ func (v *View) OverridesFile() bool {
 	return v != nil && (v.Version != 0 || v.Quorum.DiffersFromFile())
 }
 
+// AutopilotIsActive reports whether the ensemble promotes its observers automatically. v may be nil.
+func (v *View) AutopilotIsActive() bool {
+	return v.OverridesFile() && v.Source == FromAutopilot && !v.AutopilotPaused
+}
+
+// CommittedAddresses returns the members' listed addresses if discovery may find them at others, and otherwise nil.
+func (v View) CommittedAddresses() map[wire.ServerID]string {
+	if v.Source != FromAutopilot {
+		return nil
+	}
+	addresses := make(map[wire.ServerID]string)
+	for _, s := range v.Servers {
+		addresses[s.ID] = s.CanonicalAddress()
+	}
+	return addresses
+}
+
 // AsStored returns the membership without this server's corrections of addresses.
 func (v View) AsStored() Membership {
 	if v.Source == FromLog {

@@ -15,16 +15,10 @@ var errPromotionPending = errors.New("this server is an observer, and is about t
 // a voter that the quorum still needs.
 func (s *probeService) serveVotingReadiness(w http.ResponseWriter, _ *http.Request) {
 	vote := healthCheck{description: "vote"}
-	if s.autopilotActive() && promotionPending(s.o.Info.Health(nil), s.o.Info.Config.Gather.Size) {
+	if s.o.Info.State.Membership.Load().AutopilotIsActive() && promotionPending(s.o.Info.Health(nil), s.o.Info.Config.Gather.Size) {
 		vote.err = errPromotionPending
 	}
 	writeHealthChecks(w, "ready", append(s.readiness(), vote)...)
-}
-
-// autopilotActive reports whether the ensemble promotes its observers automatically.
-func (s *probeService) autopilotActive() bool {
-	active := s.o.Info.State.Membership.Load()
-	return active.OverridesFile() && active.Source == membership.FromAutopilot && !active.AutopilotPaused
 }
 
 // promotionPending reports whether the autopilot is about to promote this server: it is not a voter yet, and the

@@ -42,12 +42,7 @@ func (p *lineageProber) LocalState() node.LocalState {
 	f.LostWrites = p.o.State.LostWrites()
 	f.HasClientWrites = p.o.HasClientWrites()
 	f.Restored = p.identity.restored.point.ID != ""
-	if cfg.Gather.Enabled() {
-		f.CommittedAddresses = make(map[wire.ServerID]string)
-		for _, s := range list.Servers {
-			f.CommittedAddresses[s.ID] = s.CanonicalAddress()
-		}
-	}
+	f.CommittedAddresses = list.CommittedAddresses()
 	for _, s := range list.Servers {
 		f.Addresses[s.ID] = p.addresses.addressOf(s)
 	}
