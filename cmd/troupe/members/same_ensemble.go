@@ -3,7 +3,6 @@ package members
 import (
 	"context"
 	"errors"
-	"slices"
 
 	"troupe/cluster/membership"
 	"troupe/wire"
@@ -72,22 +71,21 @@ func compareHistories(ctx context.Context, here, there *client.Conn) error {
 		return err
 	}
 	// Until the first reconfig, each server lists the members of its own zoo.cfg, so the two lists may differ.
-	sharesMember := slices.ContainsFunc(ours, func(s membership.Server) bool { return slices.ContainsFunc(theirs, s.SharesAddress) })
-	if !sharesMember || between < before || between > after {
+	if !ours.SharesAddress(theirs) || between < before || between > after {
 		return errOtherEnsemble
 	}
 	return nil
 }
 
 // syncedMembership returns a server's membership and zxid after a sync. A standalone server has no members.
-func syncedMembership(ctx context.Context, conn *client.Conn) ([]membership.Server, wire.Zxid, error) {
+func syncedMembership(ctx context.Context, conn *client.Conn) (membership.Membership, wire.Zxid, error) {
 	if err := conn.Sync(ctx, "/"); err != nil {
-		return nil, 0, err
+		return membership.Membership{}, 0, err
 	}
 	text, _, err := conn.Get(ctx, "/zookeeper/config", false)
-	if err != nil || len(text) == 0 {
-		return nil, conn.LastZxid(), err
+	if err != nil {
+		return membership.Membership{}, 0, err
 	}
-	members, err := membership.ParseServers(string(text))
+	members, err := membership.Parse(string(text))
 	return members, conn.LastZxid(), err
 }
