@@ -179,6 +179,8 @@ func (r *checkReport) checkConfig(ctx context.Context, c *configFlag, cfg *confi
 		fmt.Fprintf(r.errs, "warning: this server would be unavailable, unless a reconfig has changed the membership: %v\n", err)
 	}
 	compareLists(cfg, r.errs)
+	r.checkFormerSize(cfg)
+	r.checkUnlistedServers(ctx, cfg)
 	if warning := memory.LowLimitWarning(); warning != "" {
 		fmt.Fprintf(r.errs, "warning: %s\n", warning)
 	}

@@ -274,8 +274,7 @@ func restore(cfg *config.Config, path string, from *backup.Store, at backup.Reco
 		fmt.Fprintln(out, "This server has no id yet. It gets one from the servers of ensemble.servers, and does not contact those in the backup.")
 	}
 	if done.FormerSize > 1 {
-		fmt.Fprintf(out, "This server has left an ensemble of %d servers, which may still run, so it does not bootstrap a smaller one. "+
-			"To start a smaller ensemble, empty dataDir and dataLogDir, and restore again.\n", done.FormerSize)
+		fmt.Fprintln(out, formerSizeAdvice(done.FormerSize))
 	}
 	if cfg.Ensemble() {
 		fmt.Fprintln(out, "Restore the same backup on every server of the ensemble before you start them.")

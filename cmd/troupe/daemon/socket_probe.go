@@ -69,6 +69,20 @@ func askSocket(ctx context.Context, cfg *config.Config) (mode state.Role, err er
 	return srvr.Stats.Mode, nil
 }
 
+// Health asks the server that runs in cfg's dataDir for the ensemble's health, through the local admin socket.
+func Health(ctx context.Context, cfg *config.Config) (report health.Report, err error) {
+	ctx, cancel := context.WithTimeout(ctx, socketProbeTimeout)
+	defer cancel()
+	transport, err := local.NewTransport(ctx, cfg.DataDir, 0)
+	if err != nil {
+		return report, err
+	}
+	client := &http.Client{Transport: transport}
+	defer client.CloseIdleConnections()
+	err = getJSON(ctx, client, "/health", &report)
+	return report, err
+}
+
 // getJSON decodes the answer of a route. An unavailable server answers in the same format.
 func getJSON(ctx context.Context, client *http.Client, path string, answer any) error {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://localhost"+path, nil)

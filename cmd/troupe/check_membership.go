@@ -1,0 +1,48 @@
+package main
+
+import (
+	"context"
+	"fmt"
+
+	"troupe/actors/admin/events"
+	"troupe/actors/config"
+	"troupe/cluster/health"
+	"troupe/cluster/membership"
+	"troupe/cmd/troupe/daemon"
+	"troupe/persistence/metadata"
+)
+
+// checkFormerSize warns if a restored server would wait for more servers than its configuration asks for.
+func (r *checkReport) checkFormerSize(cfg *config.Config) {
+	stored, _ := metadata.MembershipOf(cfg.DataDir, nil) // the check of the data reports a damaged file
+	if cfg.Gather.Enabled() && stored.FormerSize > max(cfg.Gather.Size, 1) {
+		fmt.Fprintf(r.errs, "warning: this server would wait for more servers. %s\n",
+			formerSizeAdvice(stored.FormerSize))
+	}
+}
+
+func formerSizeAdvice(size int) string {
+	return fmt.Sprintf("This server has left an ensemble of %d servers, which may still run, so it does not bootstrap a smaller one. "+
+		"To start a smaller ensemble, empty dataDir and dataLogDir, and restore again.", size)
+}
+
+// checkUnlistedServers warns of servers that have their link only for the quorum secret, which admits no server with data:
+// see membership.Admission. No file shows such servers, so it asks the running server.
+func (r *checkReport) checkUnlistedServers(ctx context.Context, cfg *config.Config) {
+	followsFiles := cfg.Ensemble() && !cfg.Gather.Enabled() && r.MembershipSource != health.SourceReconfig
+	if !followsFiles || cfg.Reconfig || cfg.QuorumTLS != nil || len(cfg.QuorumSecret) == 0 {
+		return
+	}
+	report, err := daemon.Health(ctx, cfg)
+	isUnknown := err != nil || report.Status == health.Unavailable
+	if isUnknown && events.WrittenByEarlierRelease(cfg) {
+		fmt.Fprintln(r.out, "The quorum secret no longer admits a server that has data: list every observer in the server.N lines of the voters.")
+	}
+	isVoter := cfg.Self().Role == membership.Participant
+	for _, id := range report.NonMembers {
+		if !isVoter || !cfg.List().Lists(id) {
+			fmt.Fprintf(r.errs, "warning: server %d is not a member, and the quorum secret admits only empty servers, so it loses its link "+
+				"when the voters restart: to keep it, list it in their server.N lines\n", id)
+		}
+	}
+}
