@@ -204,13 +204,17 @@ func repairClosedFiles(ctx context.Context, cfg *config.Config, found error, req
 	if err != nil {
 		return err
 	}
+	lost := d.LostWrites()
+	if best := decision.Survey.Best(); best.State == rules.Intact && best.Zxid > d.Local.RecoverableZxid {
+		lost += fmt.Sprintf(", on this server. Server %d still has the writes up to zxid %v, so keep it running", best.Server, best.Zxid)
+	}
 	switch {
 	case decision.Action == rules.CopyFromPeers:
 		recordRepair(cfg, "emptied, to copy the data from the leader", out)
 	case d.Local.Lossless:
 		recordRepair(cfg, fmt.Sprintf("rebuilt up to zxid %v; no write is lost", d.Local.RecoverableZxid), out)
 	default:
-		recordRepair(cfg, fmt.Sprintf("rebuilt up to zxid %v; lost: %s", d.Local.RecoverableZxid, d.LostWrites()), out)
+		recordRepair(cfg, fmt.Sprintf("rebuilt up to zxid %v; lost: %s", d.Local.RecoverableZxid, lost), out)
 	}
 	awaitResume(ctx, cfg)
 	switch {
@@ -219,7 +223,7 @@ func repairClosedFiles(ctx context.Context, cfg *config.Config, found error, req
 	case d.Local.Lossless:
 		fmt.Fprintf(out, "The data are rebuilt up to zxid %v. No write is lost.\n", d.Local.RecoverableZxid)
 	default:
-		fmt.Fprintf(out, "The data are rebuilt up to zxid %v. Lost: %s.\n", d.Local.RecoverableZxid, d.LostWrites())
+		fmt.Fprintf(out, "The data are rebuilt up to zxid %v. Lost: %s.\n", d.Local.RecoverableZxid, lost)
 	}
 	fmt.Fprintf(out, "The damaged files are kept in %s.\n", dir)
 	if len(decision.Survey.IDs(rules.Unreachable)) > 0 {

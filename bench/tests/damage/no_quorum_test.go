@@ -73,6 +73,23 @@ func TestRepair_WithoutQuorumKeepsTheMostThatAnyServerCanRecover(t *testing.T) {
 	}
 }
 
+func TestRepair_NamesTheServerThatStillHasTheLostWrites(t *testing.T) {
+	servertest.SkipUnlessLong(t)
+	t.Parallel()
+	c := newCluster(t, 3, "snapCount=100000")
+	c.write(c.servers[0], 100)
+	c.wantAllWrites(c.servers...)
+	c.stop(true, c.servers...)
+	damaged, intact := c.servers[0], c.servers[2]
+	c.truncateLog(damaged, 60)
+	c.start(damaged, intact)
+	c.awaitStatus(damaged, "server 3 is intact")
+	if out, err := c.troupe("repair", configOf(damaged), "--accept-data-loss"); err != nil || !strings.Contains(out, "Server 3 still has") {
+		t.Errorf("troupe repair: got %q (error %v), want it to name server 3", out, err)
+	}
+	c.wantAllWrites(damaged, intact)
+}
+
 var bestZxid = regexp.MustCompile(`(0x[0-9a-f]+) \(best\)`)
 
 // creationZxids returns the zxid of each acknowledged write.
