@@ -89,6 +89,8 @@ type Member struct {
 // Report is the health of an ensemble.
 type Report struct {
 	Status Status `json:"status"`
+	// ReasonCode is the code of the reason why the reporting server has no leader. Release 0.8.0 and earlier omit it.
+	ReasonCode string `json:"reason_code,omitempty"`
 	// Problems say why the ensemble is not healthy. Warnings do not change the status.
 	Problems []string `json:"problems"`
 	Warnings []string `json:"warnings"`
@@ -128,6 +130,7 @@ type View struct {
 	Self             wire.ServerID
 	Leader           wire.ServerID // wire.Nobody unless this server serves clients under a leader
 	LeaderlessReason string        // why there is no leader
+	LeaderlessCode   string        // the code of that reason, if it has one
 	FollowsZooKeeper bool          // this server serves clients under the leader of an Apache ZooKeeper ensemble
 	// Members need only their identity, Voter and Release fields set. Assess computes the rest.
 	Members []Member
@@ -179,6 +182,7 @@ func Assess(v View) Report {
 	r.addMembershipSource(v.Membership)
 	if v.Leader == wire.Nobody {
 		r.Status = Unavailable
+		r.ReasonCode = v.LeaderlessCode
 		r.Problems = []string{v.LeaderlessReason}
 		return r
 	}

@@ -89,9 +89,18 @@ func (r *Report) addMembershipSource(v *membership.View) {
 	r.MembershipSource = SourceReconfig
 	// A server that waits to be added has to list itself.
 	edited := slices.DeleteFunc(slices.Clone(v.Files), func(f membership.ConfigFile) bool { return !v.IsEdit(f) || !v.Lists(f.Server) })
-	if len(edited) > 0 {
-		r.Warnings = append(r.Warnings, fmt.Sprintf("an edit of the server.N lines has no effect, because a command or a reconfig has stored the membership: "+
-			"the ensemble has %s; %s. Make the change with 'troupe ensemble add', 'remove' or 'replace', or undo the edit and restart. "+
-			"'troupe check' names the lines", v.Quorum.Describe(), describeFiles(edited)))
+	if len(edited) == 0 {
+		return
 	}
+	lines := describeFiles(edited)
+	if len(groupByLines(append(edited, membership.ConfigFile{Config: v.Quorum}))) == 1 {
+		lines += " at other addresses"
+	}
+	warning := fmt.Sprintf("an edit of the server.N lines has no effect, because a command or a reconfig has stored the membership: "+
+		"the ensemble has %s; %s. Make the change with 'troupe ensemble add', 'remove' or 'replace', or undo the edit and restart. "+
+		"'troupe check' names the lines", v.Quorum.Describe(), lines)
+	if r.LeaderID == wire.Nobody {
+		warning += ". A change needs a quorum: if that is permanently lost, see A majority has lost its data in 'troupe help recovery'"
+	}
+	r.Warnings = append(r.Warnings, warning)
 }

@@ -77,6 +77,7 @@ func TestAssess_ReportsTheSourceAndTheLines(t *testing.T) {
 		{stored, "3s 4e 3s", SourceFiles, 2, "; restart servers 1 and 3 with the lines for voters 1 2 3 4. An edit takes effect"},
 		{membership.FromLog, "5s 5? 3s 4e", SourceReconfig, 3, ""},
 		{membership.FromLog, "5s 2e 3s", SourceReconfig, 3, "the ensemble has voters 1 2 3; server 2 started with voters 1 2."},
+		{membership.FromLog, "3s 3e 3s", SourceReconfig, 1, "server 2 started with voters 1 2 3 at other addresses."},
 		{membership.FromAutopilot, "3? 3? 3?", SourceAutopilot, 0, ""},
 	} {
 		r := assessFiles(c.source, 3, c.files)
@@ -93,5 +94,20 @@ func TestDescribeFiles_TellsObserversApart(t *testing.T) {
 	got := describeFiles([]membership.ConfigFile{{Server: 1, Config: firstVoters(2)}, {Server: 2, Config: withObserver}})
 	if want := "server 1 started with voters 1 2; server 2 started with voters 1 2 and observers 3"; got != want {
 		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestAssess_GivesTheCodeAndTheRunbookOnlyWithoutALeader(t *testing.T) {
+	v := view(3, 0, 2, 3)
+	v.LeaderlessCode = "no_quorum"
+	v.Membership = &membership.View{Source: membership.FromLog, Quorum: firstVoters(3)}
+	v.Membership.Servers = []membership.Server{{ID: 1}}
+	v.Membership.Files = []membership.ConfigFile{{Server: 1, EditOf: v.Membership.Revision()}}
+	for leader, want := range map[wire.ServerID]string{1: "", wire.Nobody: "no_quorum"} {
+		v.Leader = leader
+		r := Assess(v)
+		if r.ReasonCode != want || strings.Contains(r.Warnings[0], "help recovery") != (want != "") {
+			t.Errorf("leader %d: got the code %q and the warnings %q", leader, r.ReasonCode, r.Warnings)
+		}
 	}
 }

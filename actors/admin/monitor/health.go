@@ -48,7 +48,8 @@ func (f *ServerInfo) Health(tree *responder.TreeStats) health.Report {
 
 func (f *ServerInfo) healthView() health.View {
 	cfg := f.ActiveConfig()
-	v := health.View{Self: cfg.MyID, Leader: wire.Nobody, LeaderlessReason: cmp.Or(f.State.StatusText(), reason.Starting.Format())}
+	why := cmp.Or(f.State.Status(), reason.Starting.New())
+	v := health.View{Self: cfg.MyID, Leader: wire.Nobody, LeaderlessReason: why.Text, LeaderlessCode: why.Code}
 	v.OwnDiskFault = f.State.DiskFault()
 	v.Faults = f.State.EnsembleFaults()
 	v.DataProblems, _ = f.State.Warnings.ByEffect()
