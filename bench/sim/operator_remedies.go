@@ -150,7 +150,7 @@ func (n *node) followRemedy() bool {
 	case lifecycle.StandaloneDataDiffers:
 		for _, o := range w.nodes[:w.plan.Servers] {
 			if o != n {
-				w.moveDataAndRejoin(o, true)
+				w.moveDataAndRejoin(o, false)
 			}
 		}
 	case lifecycle.Removed:

@@ -126,6 +126,11 @@ func (b Baseline) DescribeChangedIDs(self wire.ServerID, file Membership) string
 	if len(changes) == 0 {
 		return ""
 	}
+	// If the former id still belongs to its machine, giving it to this one as well would make a duplicate.
+	was, _ := b.Lines.Server(b.Self)
+	if is, listed := file.Server(b.Self); listed && b.Self != self && is.SharesAddress(was) && len(changes) == 1 {
+		return fmt.Sprintf("this server has the id %d, and the data of server %d: correct myid, unless you have copied the data on purpose", self, b.Self)
+	}
 	return fmt.Sprintf("server ids have changed (%s). Votes count by id, so the ensemble may lack a quorum: "+
 		"give each machine that has data its former id in myid and in the server.N lines, and give new machines unused ids", strings.Join(changes, "; "))
 }

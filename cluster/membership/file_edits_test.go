@@ -118,6 +118,9 @@ func TestDescribeChangedIDs_NamesTheFormerIDs(t *testing.T) {
 		{"a b", "x y", 1, ""},
 		{"", "x a", 2, ""},
 		{"0.0.0.0", "x 0.0.0.0", 2, "(this machine had the id 1, and now has 2)"},
+		{"a b", "a b", 2, "the data of server 1: correct myid, unless"},
+		{"a b", "a b c", 3, "the data of server 1: correct myid, unless"},
+		{"a b c", "a c b", 2, "server ids have changed"},
 		{"a b", "a x b", 1, "(b:2888 had the id 2, and now has 3)"},
 		{"a b", "x y a b", 3, "(this machine had the id 1, and now has 3; b:2888 had the id 2, and now has 4)"},
 	} {

@@ -133,6 +133,7 @@ func TestDiagnose_SaysWhyAServerThatReachesAQuorumDoesNotServe(t *testing.T) {
 	rejected := failsToFollow(maxRejections, zab.RoleEnded{})
 	diverges := failsToFollow(1, zab.RoleEnded{SuspendCandidacy: true})
 	serves := func(o *outage) { o.OnRoleServing(); o.RoleEnded(zab.RoleEnded{}) }
+	leads := peerIn(1, peermsg.Leading, 1)
 	starts := func(o *outage) { o.Start(o.state) }
 	twin := func(o *outage) { o.OnProbeResult(o.state, "b", new(with(grownLineage(), linkedToTwin))) }
 	fenced := func(o *outage) { o.Fence(Fence{}) }
@@ -149,7 +150,8 @@ func TestDiagnose_SaysWhyAServerThatReachesAQuorumDoesNotServe(t *testing.T) {
 		leader, peer wire.ServerID
 		address      string
 	}{
-		"it has a leader":               {outageSteps{linked, follows}, Syncing, 1, 0, ""},
+		"it has a leader":               {outageSteps{leads, follows}, Syncing, 1, 0, ""},
+		"its leader does not lead":      {outageSteps{linked, follows}, LeaderStillLooking, 1, 0, ""},
 		"no link to the leader":         {outageSteps{peerIn(1, peermsg.Following, 2)}, LeaderUnreachable, 2, 0, ""},
 		"an unlisted leader":            {outageSteps{peerIn(1, peermsg.Following, 7), peerIn(2, peermsg.Observing, nobody)}, Removed, 7, 0, ""},
 		"a linked leader":               {outageSteps{peerIn(1, peermsg.Leading, 1)}, Electing, nobody, 0, ""},
@@ -161,7 +163,7 @@ func TestDiagnose_SaysWhyAServerThatReachesAQuorumDoesNotServe(t *testing.T) {
 		"standalone data are rejected":  {outageSteps{standalone, peerIn(1, peermsg.Following, 2), rejected}, StandaloneDataRejected, nobody, 1, ""},
 		"they were accepted later":      {outageSteps{standalone, linked, rejected, follows, serves}, Electing, nobody, 0, ""},
 		"other standalone data":         {outageSteps{linked, otherData}, StandaloneDataDiffers, nobody, 2, ""},
-		"likewise, but with a leader":   {outageSteps{linked, otherData, follows}, Syncing, 1, 2, ""},
+		"likewise, but with a leader":   {outageSteps{leads, otherData, follows}, Syncing, 1, 2, ""},
 		"an import":                     {outageSteps{imported, linked}, Electing, nobody, 0, ""},
 		"an import and an empty voter":  {outageSteps{imported, linked, emptyPeer(2)}, Electing, nobody, 0, ""},
 		"rejected import, absent voter": {outageSteps{imported, linked, rejected}, NoQuorum, nobody, 0, ""},
@@ -220,6 +222,12 @@ func TestDiagnose_EmptyVotersHaveLostNothingIfAStandaloneServerGrows(t *testing.
 	require.NoError(t, err)
 	standalone := withDisk(zab.DiskState{LogIntact: true, LastZxid: 5})
 	empty := withDisk(zab.DiskState{})
+	ranAlone := func(id wire.ServerID, hash uint64) func(*outage) {
+		return func(o *outage) {
+			o.OnPeerLineage(o.state, peermsg.SplitBrainInfo{Server: id, StandaloneLog: peermsg.LogFingerprint{Zxid: 5, FirstRecordHash: hash}}, false)
+			intactPeer(id)(o)
+		}
+	}
 	knowsOf := func(cluster string) func(*outage) { return func(o *outage) { o.PeerHasData(cluster) } }
 	for name, c := range map[string]struct {
 		steps outageSteps
@@ -227,6 +235,10 @@ func TestDiagnose_EmptyVotersHaveLostNothingIfAStandaloneServerGrows(t *testing.
 	}{
 		"the standalone server":   {outageSteps{withConfig(file), standalone, emptyPeer(1)}, Electing},
 		"it knows of an ensemble": {outageSteps{withConfig(file), standalone, emptyPeer(1), knowsOf("e")}, QuorumDataLost},
+		"another runs standalone": {outageSteps{withConfig(file), standalone, emptyPeer(1), knowsOf("")}, Electing},
+		"two have different data": {outageSteps{empty, ranAlone(1, 7), ranAlone(2, 8)}, PeersDataDiffer},
+		"two have the same data":  {outageSteps{empty, ranAlone(1, 7), ranAlone(2, 7)}, Electing},
+		"one of them was emptied": {outageSteps{empty, ranAlone(1, 7), ranAlone(2, 8), emptyPeer(2), knowsOf("")}, Electing},
 		"a new server":            {outageSteps{empty, intactPeer(1), knowsOf("")}, Electing},
 		"its peer is a member":    {outageSteps{empty, intactPeer(1), knowsOf("e")}, QuorumDataLost},
 		"the third is a member":   {outageSteps{empty, intactPeer(1), knowsOf(""), knowsOf("e")}, QuorumDataLost},

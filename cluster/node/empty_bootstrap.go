@@ -86,10 +86,12 @@ func (m *Machine) reportUnreachable() []Effect {
 	return []Effect{ReportAbsentVoters{unreachableAtBootstrap}}
 }
 
-// growsFromStandalone reports whether the only data that this server knows of are those of a former standalone server.
+// growsFromStandalone reports whether the only data that this server knows of are those of standalone servers.
 func (m *Machine) growsFromStandalone(p *zab.Position) bool {
+	peersRanStandalone := len(m.peerClusters) == 1 && m.peerClusters[""]
 	if p.LastZxid == 0 {
-		return len(m.peerClusters) == 1 && m.peerClusters[""]
+		return peersRanStandalone
 	}
-	return len(m.peerClusters) == 0 && p.HasStandaloneData()
+	knowsNoEnsemble := len(m.peerClusters) == 0 || peersRanStandalone
+	return knowsNoEnsemble && p.HasStandaloneData()
 }

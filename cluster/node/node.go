@@ -82,6 +82,7 @@ func New(o Options) *Machine {
 		prober: prober{
 			suspects: make(map[string]time.Duration), inFlight: make(map[string]bool),
 			differentData: make(map[wire.ServerID]bool), sameData: make(map[wire.ServerID]bool),
+			standaloneLogs: make(map[wire.ServerID]peermsg.LogFingerprint),
 		},
 	}
 }

@@ -57,6 +57,8 @@ type prober struct {
 	superseded    *peermsg.SplitBrainInfo // a peer whose committed configuration this server's log lacks
 	differentData map[wire.ServerID]bool  // peers whose standalone data differ from this server's
 	sameData      map[wire.ServerID]bool  // servers with the same standalone data
+
+	standaloneLogs map[wire.ServerID]peermsg.LogFingerprint // as of each member's last handshake or probe
 }
 
 // Start starts the state machine. It must be the first event.
@@ -170,6 +172,7 @@ func (m *Machine) OnPeerLineage(f LocalState, peer peermsg.SplitBrainInfo, trust
 	verdict := m.o.CompareLineage(self, peer)
 	m.noteProcess(peer.Server, peer.ProcessID)
 	if slices.Contains(f.Config.AllServers(), peer.Server) {
+		m.standaloneLogs[peer.Server] = peer.StandaloneLog
 		m.differentData[peer.Server] = verdict == StandaloneDataMismatch
 		if self.StandaloneLog.LastRecordHash != 0 && self.StandaloneLog == peer.StandaloneLog {
 			m.sameData[peer.Server] = true

@@ -33,6 +33,8 @@ const (
 	JoinOnly                                       // this server is empty, and must not bootstrap
 	Fenced                                         // this server has yielded to another ensemble
 	DuplicateID                                    // another process runs with this server's id
+	PeersDataDiffer                                // this server is empty, and two voters have different standalone data
+	LeaderStillLooking                             // this server has elected a leader, which is still in its own election
 )
 
 // maxRejections is how many consecutive attempts to lead or follow may fail before the diagnosis names this server's
@@ -45,6 +47,7 @@ type Diagnosis struct {
 	Unreachable, EmptyVoters []wire.ServerID // the voters that are unreachable, and the reachable ones without their data
 	QuorumSize               int             // 0 if groups, weights or former configurations apply
 	MissingFormerVoters      []wire.ServerID // for FormerQuorumLost: the absent previous voters
+	DifferingVoters          []wire.ServerID // for PeersDataDiffer
 	Leader                   wire.ServerID
 	Peer                     wire.ServerID // the conflicting peer, for StandaloneDataDiffers and StandaloneDataRejected
 	Address                  string        // address of the member with the later configuration, for StaleConfig, or of the other process, for DuplicateID
@@ -80,6 +83,7 @@ func (m *Machine) Diagnose(p *zab.Position) Diagnosis {
 	}
 	rule := servers.Quorum()
 	fileHasQuorum := servers.DiffersFromFile() && m.reachesQuorumOf(servers.Static.File)
+	differing := m.votersWithDifferentData(whole)
 	switch {
 	case m.fence != nil && m.fence.Duplicate, m.fence == nil && m.claimedAddress() != "":
 		d.UnavailableCause = DuplicateID
@@ -89,6 +93,9 @@ func (m *Machine) Diagnose(p *zab.Position) Diagnosis {
 	case m.halted:
 		d.UnavailableCause = DigestMismatch
 	case d.UnavailableCause == StandaloneDataDiffers && !m.hasRole():
+	case differing != nil && p.LastZxid == 0 && !m.hasLeader():
+		d.UnavailableCause = PeersDataDiffer
+		d.DifferingVoters = differing
 	case m.isExcluded():
 		d.UnavailableCause = Removed
 	case fileHasQuorum && !rule.IsQuorum(reached):
@@ -109,6 +116,27 @@ func (m *Machine) Diagnose(p *zab.Position) Diagnosis {
 		m.diagnoseElection(&d)
 	}
 	return d
+}
+
+// hasLeader reports whether this server has elected a leader that has ended its own election too. A candidate with
+// other quorum rules may never do so.
+func (m *Machine) hasLeader() bool {
+	n := m.peers[m.leader]
+	isLooking := n != nil && n.State == peermsg.Looking
+	return m.hasRole() && !isLooking
+}
+
+// votersWithDifferentData returns two of the voters whose standalone data differ, or nil.
+func (m *Machine) votersWithDifferentData(voters map[wire.ServerID]bool) []wire.ServerID {
+	ids := slices.Sorted(maps.Keys(voters))
+	for i, a := range ids {
+		for _, b := range ids[i+1:] {
+			if standaloneLogsDiffer(m.standaloneLogs[a], m.standaloneLogs[b]) {
+				return []wire.ServerID{a, b}
+			}
+		}
+	}
+	return nil
 }
 
 // reachesQuorumOf reports whether this server and its linked peers are a quorum of c.
@@ -143,6 +171,9 @@ func (m *Machine) diagnoseElection(d *Diagnosis) {
 	case m.diverged:
 		d.UnavailableCause = LogsDiverged
 		d.Leader = wire.Nobody
+	case m.hasRole() && !m.hasLeader():
+		d.UnavailableCause = LeaderStillLooking
+		d.Leader = m.leader
 	case m.hasRole():
 		d.UnavailableCause = Syncing
 		d.Leader = m.leader

@@ -29,6 +29,10 @@ type ConfigFile struct {
 // membership that was in effect before the edit. Release 0.8.0 and earlier neither send nor read it.
 const EditOfKey = "editOf"
 
+// ChangedIDsKey is the key of a setting in the Hello of a server that finds machines renumbered. The value describes that
+// for operators. Release 0.8.0 and earlier neither send nor read it.
+const ChangedIDsKey = "changedIds"
+
 // ListedRule is the quorum rule that a peer's configuration file asks for, according to its Hello.
 type ListedRule struct {
 	Text string // "" if it is not known

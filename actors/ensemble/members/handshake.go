@@ -44,6 +44,9 @@ func (hs *handshaker) LinkOptions(id wire.ServerID) link.Options {
 			h.StaticMembership = !cfg.Gather.Enabled()
 			h.SharedSettings = append(slices.Clip(hs.sharedSettings()), cfg.AdminURLSetting(), cfg.ClientPortsSetting(), config.ReleaseSetting())
 			h.SharedSettings = append(h.SharedSettings, hs.view.active.Load().AnnouncedEdit()...)
+			if changed := hs.view.ChangedIDs(); changed != "" {
+				h.SharedSettings = append(h.SharedSettings, peermsg.Setting{Key: peermsg.ChangedIDsKey, Value: changed})
+			}
 			h.RecordVersions = peermsg.VersionRange{Low: 1, High: 1}
 			h.ClusterVersions = peermsg.VersionRange{Low: 1, High: schema.MaxClusterVersion}
 			// Room for a full batch of records plus the largest client request.
@@ -51,6 +54,18 @@ func (hs *handshaker) LinkOptions(id wire.ServerID) link.Options {
 			return h
 		},
 		CheckHello: hs.checkHello}
+}
+
+// ChangedIDsAt implements peer.Ensemble.
+func (hs *handshaker) ChangedIDsAt(id wire.ServerID) string {
+	if h := hs.o.Network.PeerHello(id); h != nil {
+		for _, s := range h.SharedSettings {
+			if s.Key == peermsg.ChangedIDsKey {
+				return s.Value
+			}
+		}
+	}
+	return ""
 }
 
 // helloIdentity returns the part of this server's Hello that describes its data and its membership.

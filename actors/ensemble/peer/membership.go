@@ -39,6 +39,8 @@ type Ensemble interface {
 	UnreachableReason(wire.ServerID) string
 	// ChangedIDs says which machines had other ids before this start, or returns "".
 	ChangedIDs() string
+	// ChangedIDsAt returns the ChangedIDs of a linked peer, as of the handshake.
+	ChangedIDsAt(id wire.ServerID) string
 	// ForgetAddress deletes the address of a server whose link has ended.
 	ForgetAddress(wire.ServerID)
 	// PeerHasData probes a server's client port to find out whether it has data and whether it runs standalone. It may

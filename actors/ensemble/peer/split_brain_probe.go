@@ -136,13 +136,17 @@ func (p *Peer) explainUnavailability(d node.Diagnosis) health.Reason {
 	case node.QuorumDataLost:
 		return reason.QuorumDataLost.New()
 	case node.StandaloneDataDiffers:
-		return reason.DigestMismatch.New(fmt.Sprintf("this server and server %d each ran standalone, and their data differ", d.Peer))
+		return reason.StandaloneDataDiffer.New(p.o.Self, d.Peer)
+	case node.PeersDataDiffer:
+		return reason.StandaloneDataDiffer.New(d.DifferingVoters[0], d.DifferingVoters[1])
 	case node.StandaloneDataRejected:
 		return reason.ClusterIDMismatch.New(fmt.Sprint("server ", d.Peer), reason.FormerlyStandalone)
 	case node.LogsDiverged:
 		return cmp.Or(diverged, reason.DivergedWithoutQuorum.New())
 	case node.Syncing:
 		return cmp.Or(diverged, reason.Syncing.New())
+	case node.LeaderStillLooking:
+		return cmp.Or(diverged, reason.LeaderStillLooking.New(d.Leader))
 	case node.LeaderUnreachable:
 		return cmp.Or(diverged, p.reasonWithDetails(reason.LeaderUnreachable, d.Leader))
 	case node.StaleConfig:

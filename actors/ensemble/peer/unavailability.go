@@ -71,12 +71,30 @@ type unavailability struct {
 func (p *Peer) unavailability() *unavailability {
 	d := p.node.Diagnose(&p.position)
 	why := p.explainUnavailability(d)
-	if p.o.Ensemble != nil {
-		if changed := p.o.Ensemble.ChangedIDs(); changed != "" {
-			why.Text = changed + ". Meanwhile, " + why.Text
-		}
+	switch changed := p.changedIDs(); {
+	case changed == "":
+	case d.UnavailableCause == node.FormerQuorumLost && len(d.Unreachable) == 0:
+		why.Text = changed // the voters that seem to be missing run under other ids, so starting or overriding them is wrong
+	default:
+		why.Text = changed + ". Meanwhile, " + why.Text
 	}
 	return &unavailability{d, why}
+}
+
+// changedIDs says which machines had other ids, or returns "". An empty server has no record of that, so it quotes a peer.
+func (p *Peer) changedIDs() string {
+	if p.o.Ensemble == nil {
+		return ""
+	}
+	if own := p.o.Ensemble.ChangedIDs(); own != "" || p.position.LastZxid != 0 {
+		return own
+	}
+	for _, id := range p.servers().AllVoters() {
+		if text := p.o.Ensemble.ChangedIDsAt(id); text != "" {
+			return fmt.Sprintf("server %d reports %.2000q", id, text)
+		}
+	}
+	return ""
 }
 
 func (u *unavailability) String() string {

@@ -1,6 +1,7 @@
 package peer
 
 import (
+	"strings"
 	"testing"
 
 	"troupe/actors/ensemble/reason"
@@ -36,11 +37,15 @@ func TestUnavailableReason_RespectsQuorumWeights(t *testing.T) {
 // unreachableEnsemble is a fake Ensemble in which every server is unreachable, with a reason.
 type unreachableEnsemble struct {
 	Ensemble
-	conflicts map[wire.ServerID]health.Reason
+	conflicts  map[wire.ServerID]health.Reason
+	changedIDs map[wire.ServerID]string // what each server reports; this one is server 1
 }
 
 // ChangedIDs implements Ensemble.
-func (unreachableEnsemble) ChangedIDs() string { return "" }
+func (e unreachableEnsemble) ChangedIDs() string { return e.changedIDs[1] }
+
+// ChangedIDsAt implements Ensemble.
+func (e unreachableEnsemble) ChangedIDsAt(id wire.ServerID) string { return e.changedIDs[id] }
 
 // DataConflict implements Ensemble.
 func (e unreachableEnsemble) DataConflict(id wire.ServerID) health.Reason { return e.conflicts[id] }
@@ -136,5 +141,31 @@ func TestUnavailableReason_NamesDataConflictThatPreventsAQuorum(t *testing.T) {
 	want := health.Reason{Code: "restore_conflict", Text: conflict.Text + "; " + reason.PeerDown.Format(3, "a:1")}
 	if got := p.unavailability().reason; got != want {
 		t.Errorf("reason = %#v, want %#v", got, want)
+	}
+}
+
+func TestUnavailableReason_OnlyAnEmptyServerQuotesAPeersChangedIDs(t *testing.T) {
+	p := New(Options{Self: 1, Ensemble: unreachableEnsemble{changedIDs: map[wire.ServerID]string{3: "renumbered"}},
+		RecoveredLog: zab.RetainedState{Config: quorum.Config{Voters: []wire.ServerID{1, 2, 3}}}})
+	for last, want := range map[wire.Zxid]bool{0: true, 7: false} {
+		p.position.LastZxid = last
+		if got := p.unavailability().String(); strings.HasPrefix(got, `server 3 reports "renumbered"`) != want {
+			t.Errorf("at zxid %v: got %q", last, got)
+		}
+	}
+}
+
+func TestUnavailableReason_DoesNotAskToStartRenumberedVoters(t *testing.T) {
+	c, err := quorum.Config{Voters: []wire.ServerID{1, 2, 3, 4, 5}}.WithStoredRules(quorum.Config{Voters: []wire.ServerID{1, 2, 3}}.Rules())
+	if err != nil {
+		t.Fatal(err)
+	}
+	p := New(Options{Self: 1, Ensemble: unreachableEnsemble{changedIDs: map[wire.ServerID]string{1: "renumbered"}},
+		RecoveredLog: zab.RetainedState{Config: c}})
+	for id := range wire.ServerID(2) {
+		p.node.Received(2+id, &peermsg.Notification{LogPosition: peermsg.LogPosition{LostLog: true}})
+	}
+	if got := p.unavailability().reason; got != (health.Reason{Code: "membership_mismatch", Text: "renumbered"}) {
+		t.Errorf("got %#v, want only the changed ids", got)
 	}
 }

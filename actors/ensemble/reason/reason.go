@@ -47,6 +47,8 @@ const (
 	LeaderUnreachable
 	// Syncing says that this server is catching up with the leader.
 	Syncing
+	// LeaderStillLooking says that the server which this one has elected does not lead. The argument is its id.
+	LeaderStillLooking
 	// LogDiverged says that this server has committed writes that the ensemble lacks. The format argument is the zxid
 	// of the last such write.
 	LogDiverged
@@ -55,6 +57,8 @@ const (
 	// DigestMismatch says that the servers' trees differ, so that an operator has to choose one. The argument says how
 	// that was detected.
 	DigestMismatch
+	// StandaloneDataDiffer says that two former standalone servers refuse to merge. The arguments are their ids.
+	StandaloneDataDiffer
 	// OldEnsembleUnreachable says that a migrating server cannot reach the leader of the Apache ZooKeeper ensemble
 	// that it replicates. The format argument lists the errors for that ensemble's servers.
 	OldEnsembleUnreachable
@@ -198,7 +202,8 @@ var reasonTexts = [numKinds]reasonText{
 	NoLeaderElected: {"electing", "no leader has been elected yet", ""},
 	LeaderUnreachable: {"leader_unreachable", "the ensemble has a leader, but this server is not connected to it",
 		"compare the membership configuration of both servers, and check the network between them"},
-	Syncing: {"syncing", "this server is still synchronizing with the leader", ""},
+	Syncing:            {"syncing", "this server is still synchronizing with the leader", ""},
+	LeaderStillLooking: {"syncing", "this server has elected server %v, which does not lead yet", "if this persists, run 'troupe status' on that server"},
 	LogDiverged: {"log_diverged", "this server has committed writes up to %v, which the ensemble lacks",
 		"it discards these writes and copies the ensemble's data. A copy of its old data is kept in its dataDir as troupe.before-*. " +
 			"To revert to that copy, see Diverged logs in 'troupe help recovery'"},
@@ -208,6 +213,9 @@ var reasonTexts = [numKinds]reasonText{
 		"decide which servers have the correct data, and stop all servers. " +
 			"On each server with wrong data, move the 'troupe' subdirectory of dataDir and dataLogDir to a safe place, " +
 			"and set trustEmptyServers=true for one start. Then start all servers"},
+	StandaloneDataDiffer: {"digest_mismatch", "servers %v and %v each ran standalone, and their data differ; nothing is deleted",
+		"choose the server whose data to keep, and stop all servers. " +
+			"On the others, move the 'troupe' subdirectory of dataDir and dataLogDir to a safe place. Then start all servers"},
 	OldEnsembleUnreachable: {"takeover_source_unreachable", "no leader of the old ensemble can be reached: %v",
 		"start the old servers. " + CheckNetworkFirst +
 			"If the old servers are permanently lost, replace the 'follow' setting with trustCopiedData=true on all new servers for one start"},

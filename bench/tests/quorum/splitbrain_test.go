@@ -206,8 +206,7 @@ func TestBootstrap_DifferentStandaloneTreesAreNotMerged(t *testing.T) {
 	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	servertest.ExpectAlarms(t, "cluster_id_mismatch")
-	var more []string
-	e := plan(t, mesh.Spec{PerServerConfig: func(int) []string { return more }})
+	e := plan(t, mesh.Spec{})
 	for i := range e.Servers {
 		e.runStandalone(i, func() { e.put(i, fmt.Sprint("/of", i)) })
 	}
@@ -218,9 +217,8 @@ func TestBootstrap_DifferentStandaloneTreesAreNotMerged(t *testing.T) {
 			t.Errorf("server %d serves, want it to wait", i+1)
 		}
 	}
-	e.stop(1, 2) // follow the repair advice in the servers' status
+	e.stop(0, 1, 2) // follow the repair advice in the servers' status
 	e.wipe(1, 2)
-	more = []string{"trustEmptyServers=true"}
 	e.up()
 	if tree := e.wantEqualTrees(); tree["/of0"].Data == "" || tree["/of1"].Data != "" {
 		t.Errorf("tree = %+v, want only /of0", tree)

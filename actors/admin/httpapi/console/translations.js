@@ -151,6 +151,10 @@ export const words = {
         '이 서버에는 앙상블에 없는 커밋된 쓰기가 {0}까지 있습니다. 이 서버는 그 쓰기를 버리고 앙상블의 데이터를 복사합니다. 기존 데이터의 사본은 dataDir에 troupe.before-*로 보관됩니다. 그 데이터로 되돌리려면 \'troupe help recovery\'의 Diverged logs를 보세요',
       'this server and another voter have committed different writes, and there is no quorum without both of them; start any voter that is stopped, or see Diverged logs in \'troupe help recovery\'':
         '이 서버와 다른 투표 서버에 서로 다른 쓰기가 커밋되어 있고, 둘 다 있어야 쿼럼이 됩니다. 중지된 투표 서버가 있으면 시작하거나 troupe help recovery의 Diverged logs를 보세요',
+      'this server has elected server {}, which does not lead yet; if this persists, run \'troupe status\' on that server':
+        '이 서버는 서버 {0}을(를) 선출했지만 그 서버는 아직 리더가 아닙니다. 이 상태가 계속되면 그 서버에서 \'troupe status\'를 실행하세요',
+      'servers {} and {} each ran standalone, and their data differ; nothing is deleted; choose the server whose data to keep, and stop all servers. On the others, move the \'troupe\' subdirectory of dataDir and dataLogDir to a safe place. Then start all servers':
+        '서버 {0}, {1}은(는) 각각 단독으로 실행되었고 데이터가 서로 다릅니다. 아무것도 삭제되지 않았습니다. 데이터를 유지할 서버를 선택하고 모든 서버를 중지하세요. 나머지 서버에서 dataDir와 dataLogDir의 troupe 디렉터리를 안전한 곳으로 옮기세요. 그런 다음 모든 서버를 시작하세요',
       'digest mismatch: {}; nothing is deleted; decide which servers have the correct data, and stop all servers. On each server with wrong data, move the \'troupe\' subdirectory of dataDir and dataLogDir to a safe place, and set trustEmptyServers=true for one start. Then start all servers':
         '다이제스트 불일치: {0}. 아무것도 삭제되지 않았습니다. 어느 서버의 데이터가 올바른지 결정하고 모든 서버를 중지하세요. 데이터가 잘못된 각 서버에서 dataDir와 dataLogDir의 troupe 디렉터리를 안전한 곳으로 옮기고, 다음 한 번의 시작에만 trustEmptyServers=true를 설정하세요. 그런 다음 모든 서버를 시작하세요',
       'this server has replicated the data of an Apache ZooKeeper ensemble, but that ensemble has not handed over: the takeover is incomplete; restore the \'follow\' setting and run \'troupe takeover\', or, if other servers have already taken over, start them. If a server runs but does not answer, check the firewall and the source address of the connections. If the old ensemble is permanently lost, set trustCopiedData=true on all new servers for one start':
