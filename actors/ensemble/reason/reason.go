@@ -244,7 +244,7 @@ var reasonTexts = [numKinds]reasonText{
 		"start them, or the ensemble will bootstrap without them when initLimit expires"},
 	PeerHasData: {"peer_has_data", "%v may have data, but runs standalone or has not joined this ensemble",
 		"restart it with the membership configuration of this server. If both servers have data, see Start from a standalone server in " +
-			"'troupe help self-managed'"},
+			"'troupe help self-managed'. If this server replaces a lost one, see A majority has lost its data in 'troupe help recovery'"},
 	OnlyObserverHasData: {"only_observer_has_data", "no voter has data, but the observer %v has a copy",
 		"see Only an observer has data in 'troupe help recovery'"},
 	BootstrappedWithoutVoters: {"bootstrapped_without_peer", "this ensemble bootstrapped empty while server %v, which may have data, was unreachable",

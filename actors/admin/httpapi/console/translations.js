@@ -178,8 +178,8 @@ export const words = {
         '기존 앙상블과의 연결이 설정보다 약합니다({0}). 기존 서버의 쿼럼 포트를 방화벽으로 보호하거나, 그곳에서 빠진 보호 기능을 켜고 이 서버를 다시 시작하세요',
       'the ensemble has not formed yet, and the unreachable servers ({}) may have data; start them, or the ensemble will bootstrap without them when initLimit expires':
         '앙상블이 아직 구성되지 않았고, {0}번 서버에 데이터가 있는지는 알 수 없습니다. 그 서버를 시작하세요. initLimit이 지나면 그 서버 없이 앙상블이 시작됩니다',
-      '{} may have data, but runs standalone or has not joined this ensemble; restart it with the membership configuration of this server. If both servers have data, see Start from a standalone server in \'troupe help self-managed\'':
-        '{0}에 데이터가 있을 수 있지만 단독으로 실행 중이거나 아직 이 앙상블에 참여하지 않았습니다. 그 서버를 이 서버와 같은 멤버십 구성으로 다시 시작하세요. 두 서버에 모두 데이터가 있으면 troupe help self-managed의 Start from a standalone server를 보세요',
+      '{} may have data, but runs standalone or has not joined this ensemble; restart it with the membership configuration of this server. If both servers have data, see Start from a standalone server in \'troupe help self-managed\'. If this server replaces a lost one, see A majority has lost its data in \'troupe help recovery\'':
+        '{0}에 데이터가 있을 수 있지만 단독으로 실행 중이거나 아직 이 앙상블에 참여하지 않았습니다. 그 서버를 이 서버와 같은 멤버십 구성으로 다시 시작하세요. 두 서버에 모두 데이터가 있으면 troupe help self-managed의 Start from a standalone server를 보세요. 이 서버가 잃어버린 서버를 대체한다면 \'troupe help recovery\'의 A majority has lost its data를 참고하세요',
       'no voter has data, but the observer {} has a copy; see Only an observer has data in \'troupe help recovery\'':
         '투표 서버에는 데이터가 없고 옵저버 {0}에 사본이 있습니다. troupe help recovery의 Only an observer has data를 보세요',
       'this ensemble bootstrapped empty while server {}, which may have data, was unreachable; start that server. If it has data, nothing is deleted, and both sides report the conflict':
