@@ -3,12 +3,19 @@ package protoactor
 import (
 	"runtime"
 	"sync"
+	"sync/atomic"
 
 	"github.com/asynkron/protoactor-go/actor"
 )
 
 // broadcastBatch is the number of actors that a worker of a Broadcast takes at a time.
 const broadcastBatch = 32
+
+// HeldProcs is the number of Ps that the process keeps in a sleeping system call. They neither run actors nor poll the network.
+var HeldProcs atomic.Int32
+
+// UsableProcs returns the number of Ps that can run actors.
+func UsableProcs() int { return runtime.GOMAXPROCS(0) - int(HeldProcs.Load()) }
 
 // Broadcast sends messages to many actors made with Props, and runs the idle ones on one goroutine per CPU. A goroutine
 // for each would cost as much as handling a small message, and would put all of them ahead of other work in Go's run
@@ -47,7 +54,7 @@ func (b *Broadcast) Flush() {
 	defer b.mu.Unlock()
 	b.batches, b.batch = append(b.batches, b.batch), nil
 	// Leave one of Go's Ps free to poll the network.
-	if b.workers < runtime.NumCPU() && b.workers < max(runtime.GOMAXPROCS(0)-1, 1) {
+	if b.workers < runtime.NumCPU() && b.workers < max(UsableProcs()-1, 1) {
 		b.workers++
 		dispatcher.Schedule(b.work)
 	}

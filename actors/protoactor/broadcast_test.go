@@ -1,6 +1,7 @@
 package protoactor
 
 import (
+	"runtime"
 	"sync"
 	"testing"
 
@@ -44,6 +45,18 @@ func TestBroadcast_PreservesOrderWithOrdinarySends(t *testing.T) {
 		if err := system.Root.StopFuture(pid).Wait(); err != nil {
 			t.Error(err)
 		}
+	}
+}
+
+// With a quota of one CPU, there are three Ps: one for the CPU, a spare one and a held one.
+func TestBroadcast_LeavesAPForTheNetworkBesideAHeldOne(t *testing.T) {
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(3))
+	HeldProcs.Add(1)
+	defer HeldProcs.Add(-1)
+	b := Broadcast{workers: 1, batch: make([]*mailbox, 1)}
+	b.Flush()
+	if b.workers != 1 {
+		t.Errorf("%d workers, want 1", b.workers)
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"runtime"
 	"time"
 
+	"troupe/actors/protoactor"
 	"troupe/actors/sys/coalesce"
 )
 
@@ -15,17 +16,15 @@ const (
 	spareProcs = 1
 	// maxProcsInterval is how often the CPU count is reread: a container's limit can change at run time.
 	maxProcsInterval = time.Minute
-	// minFixedProcs is the smallest GOMAXPROCS of the user's that has a P to spare for holdP.
-	minFixedProcs = 4
 )
 
-// TuneScheduler keeps GOMAXPROCS above the CPU count, and holds a P while that saves wakeups, until ctx ends. It never
-// changes a GOMAXPROCS that the user has set.
+// TuneScheduler keeps GOMAXPROCS above the CPU count, and holds a P while that saves wakeups, until ctx ends. It does
+// nothing if the user has set GOMAXPROCS, because a held P would be one of the user's.
 func TuneScheduler(ctx context.Context) {
-	s := scheduler{isFixed: os.Getenv("GOMAXPROCS") != ""}
-	if s.isFixed && runtime.GOMAXPROCS(0) < minFixedProcs {
+	if os.Getenv("GOMAXPROCS") != "" {
 		return
 	}
+	var s scheduler
 	s.setMaxProcs()
 	defer s.setHolding(false)
 	policy := holdPolicy{previous: readUsage()}
@@ -46,38 +45,32 @@ func TuneScheduler(ctx context.Context) {
 
 // scheduler is the state of TuneScheduler.
 type scheduler struct {
-	isFixed       bool // the user has set GOMAXPROCS
 	maxProcsSetAt time.Time
 	release       func() // nil unless a P is held
 }
 
 func (s *scheduler) setMaxProcs() {
-	if s.isFixed {
-		return
-	}
 	s.maxProcsSetAt = time.Now()
 	runtime.SetDefaultGOMAXPROCS()
 	if s.release == nil {
-		s.addProcs(spareProcs)
+		addProcs(spareProcs)
 	} else {
-		s.addProcs(spareProcs + 1)
+		addProcs(spareProcs + 1)
 	}
 }
 
-func (s *scheduler) addProcs(n int) {
-	if !s.isFixed {
-		runtime.GOMAXPROCS(runtime.GOMAXPROCS(0) + n)
-	}
-}
+func addProcs(n int) { runtime.GOMAXPROCS(runtime.GOMAXPROCS(0) + n) }
 
 func (s *scheduler) setHolding(hold bool) {
 	switch {
 	case hold && s.release == nil:
-		s.addProcs(1)
+		protoactor.HeldProcs.Add(1)
+		addProcs(1)
 		s.release = holdP()
 	case !hold && s.release != nil:
 		s.release()
 		s.release = nil
-		s.addProcs(-1)
+		addProcs(-1)
+		protoactor.HeldProcs.Add(-1)
 	}
 }

@@ -29,7 +29,8 @@ const (
 	holdLinger = time.Second
 )
 
-// holdP keeps one P from becoming idle, without using a CPU. If goroutines need that P, sysmon retakes it.
+// holdP keeps one P from becoming idle, without using a CPU. Other goroutines cannot count on that P: it steals no
+// work, and sysmon retakes it only if two polls find it in the same system call.
 func holdP() (release func()) {
 	var released atomic.Bool
 	var holder sync.WaitGroup

@@ -1,10 +1,13 @@
 package goruntime
 
 import (
+	"context"
 	"runtime"
 	"runtime/metrics"
 	"testing"
 	"time"
+
+	"troupe/actors/protoactor"
 )
 
 func TestHoldPolicy_HoldsOnlyUnderALightLoad(t *testing.T) {
@@ -34,28 +37,40 @@ func TestHoldPolicy_HoldsOnlyUnderALightLoad(t *testing.T) {
 
 func TestScheduler_AddsAPOnlyWhileItHoldsOne(t *testing.T) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(0))
-	for isFixed, added := range map[bool]int{false: 1, true: 0} {
-		s := scheduler{isFixed: isFixed}
-		s.setMaxProcs()
-		before := runtime.GOMAXPROCS(0)
-		for _, hold := range []bool{true, true, false, false} {
-			want := before
-			if hold {
-				want += added
-			}
-			s.setHolding(hold)
-			got := runtime.GOMAXPROCS(0)
-			s.setMaxProcs()
-			if again := runtime.GOMAXPROCS(0); got != want || again != want {
-				t.Errorf("set by the user %v, holding %v: GOMAXPROCS = %d, then %d, want %d", isFixed, hold, got, again, want)
-			}
+	var s scheduler
+	s.setMaxProcs()
+	before := runtime.GOMAXPROCS(0)
+	for _, hold := range []bool{true, true, false, false} {
+		want := before
+		if hold {
+			want++
 		}
+		s.setHolding(hold)
+		got := runtime.GOMAXPROCS(0)
+		s.setMaxProcs()
+		if again := runtime.GOMAXPROCS(0); got != want || again != want {
+			t.Errorf("holding %v: GOMAXPROCS = %d, then %d, want %d", hold, got, again, want)
+		}
+		if usable := protoactor.UsableProcs(); usable != before {
+			t.Errorf("holding %v: %d usable Ps, want %d", hold, usable, before)
+		}
+	}
+}
+
+func TestTuneScheduler_TakesNoPFromTheUsersGOMAXPROCS(t *testing.T) {
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(8))
+	t.Setenv("GOMAXPROCS", "8")
+	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
+	defer cancel()
+	TuneScheduler(ctx)
+	if ctx.Err() != nil {
+		t.Error("the scheduler was tuned although GOMAXPROCS is set")
 	}
 }
 
 // The stall monitor tells a stuck actor from a busy process by these metrics.
 func TestHoldP_CountsAsASystemCallAndNotAsWork(t *testing.T) {
-	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(minFixedProcs))
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(4))
 	defer holdP()()
 	samples := []metrics.Sample{{Name: "/sched/goroutines/running:goroutines"}, {Name: "/sched/goroutines/not-in-go:goroutines"}}
 	for deadline := time.Now().Add(30 * time.Second); time.Now().Before(deadline); runtime.Gosched() {
