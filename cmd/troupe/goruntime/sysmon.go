@@ -27,6 +27,9 @@ const (
 	maxCPUPerWakeup = 200 * time.Microsecond
 	// holdLinger bridges the gaps between bursts, because each change of GOMAXPROCS stops the world.
 	holdLinger = time.Second
+	// maxHold is when the load is measured again without a held P. On an idle server with many peers, the wakeups of
+	// holding and of the heartbeats can add up to keepHoldingRate.
+	maxHold = 5 * time.Second
 )
 
 // holdP keeps one P from becoming idle, without using a CPU. Other goroutines cannot count on that P: it steals no
@@ -62,6 +65,7 @@ func readUsage() usage {
 // holdPolicy decides when a P is held.
 type holdPolicy struct {
 	previous  usage
+	heldSince time.Time
 	holdUntil time.Time
 }
 
@@ -72,10 +76,15 @@ func (p *holdPolicy) step(u usage) bool {
 	minRate := float64(startHoldingRate)
 	if p.previous.at.Before(p.holdUntil) {
 		minRate = keepHoldingRate
+	} else {
+		p.heldSince = u.at
 	}
 	wakesOften := float64(wakeups) >= minRate*elapsed.Seconds()
 	computesLittle := u.cpu-p.previous.cpu <= time.Duration(wakeups)*maxCPUPerWakeup
-	if wakesOften && computesLittle {
+	switch {
+	case u.at.Sub(p.heldSince) >= maxHold:
+		p.holdUntil = u.at
+	case wakesOften && computesLittle:
 		p.holdUntil = u.at.Add(holdLinger)
 	}
 	p.previous = u

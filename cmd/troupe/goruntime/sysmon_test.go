@@ -81,3 +81,27 @@ func TestHoldP_CountsAsASystemCallAndNotAsWork(t *testing.T) {
 	}
 	t.Errorf("%d goroutines run and %d are in a system call, want 1 of each", samples[0].Value.Uint64(), samples[1].Value.Uint64())
 }
+
+// An idle server with 14 peers wakes up 300 times a second, and up to 1,000 times while it holds a P.
+func TestHoldPolicy_DoesNotMistakeItsOwnWakeupsForLoad(t *testing.T) {
+	percentHeld := func(rateIfHeld map[bool]float64) int {
+		u := usage{at: time.Unix(1, 0)}
+		p := holdPolicy{previous: u}
+		u.wakeups = 10_000 // a burst
+		holds, held := false, 0
+		for range 1000 {
+			u.at = u.at.Add(usageInterval)
+			u.wakeups += int64(rateIfHeld[holds] * usageInterval.Seconds())
+			if holds = p.step(u); holds {
+				held++
+			}
+		}
+		return held / 10
+	}
+	if got := percentHeld(map[bool]float64{false: 300, true: 1000}); got > 5 {
+		t.Errorf("an idle server holds a P for %d %% of the time, want at most 5 %%", got)
+	}
+	if got := percentHeld(map[bool]float64{false: 2000, true: 1000}); got < 95 {
+		t.Errorf("a lightly loaded server holds a P for %d %% of the time, want at least 95 %%", got)
+	}
+}
