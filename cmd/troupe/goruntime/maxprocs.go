@@ -16,15 +16,18 @@ const (
 	spareProcs = 1
 	// maxProcsInterval is how often the CPU count is reread: a container's limit can change at run time.
 	maxProcsInterval = time.Minute
+	// minFixedProcs is the smallest GOMAXPROCS of the user's beside which a P is held. With fewer, a sysmon that has backed
+	// off could leave all of them in fsync.
+	minFixedProcs = 4
 )
 
-// TuneScheduler keeps GOMAXPROCS above the CPU count, and holds a P while that saves wakeups, until ctx ends. It does
-// nothing if the user has set GOMAXPROCS, because a held P would be one of the user's.
+// TuneScheduler keeps GOMAXPROCS above the CPU count, and holds a P while that saves wakeups, until ctx ends. If the
+// user has set GOMAXPROCS, that stays the number of usable Ps.
 func TuneScheduler(ctx context.Context) {
-	if os.Getenv("GOMAXPROCS") != "" {
+	s := scheduler{isFixed: os.Getenv("GOMAXPROCS") != ""}
+	if s.isFixed && runtime.GOMAXPROCS(0) < minFixedProcs {
 		return
 	}
-	var s scheduler
 	s.setMaxProcs()
 	defer s.setHolding(false)
 	policy := holdPolicy{previous: readUsage()}
@@ -45,11 +48,15 @@ func TuneScheduler(ctx context.Context) {
 
 // scheduler is the state of TuneScheduler.
 type scheduler struct {
+	isFixed       bool // the user has set GOMAXPROCS
 	maxProcsSetAt time.Time
 	release       func() // nil unless a P is held
 }
 
 func (s *scheduler) setMaxProcs() {
+	if s.isFixed {
+		return
+	}
 	s.maxProcsSetAt = time.Now()
 	runtime.SetDefaultGOMAXPROCS()
 	if s.release == nil {

@@ -1,6 +1,7 @@
 package goruntime
 
 import (
+	"errors"
 	"runtime"
 	"sync"
 	"sync/atomic"
@@ -39,8 +40,11 @@ func holdP() (release func()) {
 	var holder sync.WaitGroup
 	holder.Go(func() {
 		for !released.Load() {
-			_, _ = unix.Poll(nil, holdMillis) // unlike time.Sleep, it keeps the P; it fails only if a signal ends it early
-			runtime.Gosched()                 // begins a new time slice, so that sysmon does not preempt this one
+			_, err := unix.Poll(nil, holdMillis) // unlike time.Sleep, it keeps the P
+			if err != nil && !errors.Is(err, unix.EINTR) {
+				return // a sandbox refuses the call, and the loop would spin
+			}
+			runtime.Gosched() // begins a new time slice, so that sysmon does not preempt this one
 		}
 	})
 	return func() {

@@ -57,9 +57,21 @@ func TestScheduler_AddsAPOnlyWhileItHoldsOne(t *testing.T) {
 	}
 }
 
-func TestTuneScheduler_TakesNoPFromTheUsersGOMAXPROCS(t *testing.T) {
-	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(8))
-	t.Setenv("GOMAXPROCS", "8")
+func TestScheduler_TakesNoPFromTheUsersGOMAXPROCS(t *testing.T) {
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(16))
+	s := scheduler{isFixed: true}
+	for _, hold := range []bool{true, false} {
+		s.setHolding(hold)
+		s.setMaxProcs()
+		if usable := protoactor.UsableProcs(); usable != 16 {
+			t.Errorf("holding %v: %d usable Ps, want 16", hold, usable)
+		}
+	}
+}
+
+func TestTuneScheduler_LeavesASmallGOMAXPROCSAlone(t *testing.T) {
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(3))
+	t.Setenv("GOMAXPROCS", "3")
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 	defer cancel()
 	TuneScheduler(ctx)
