@@ -93,7 +93,7 @@ func (d *disk) endsAt(z wire.Zxid) bool {
 // hasImportedID reports whether the server announces ImportedClusterID as its cluster id.
 func (n *node) hasImportedID() bool {
 	d := n.disk
-	s := lifecycle.LocalState{CurrentEpoch: d.current, StoredClusterID: d.ensemble}
+	s := lifecycle.LocalState{CurrentEpoch: d.current, StoredClusterID: d.ensemble, History: d.history}
 	s.LastZxid, _ = d.log.last()
 	s.SetImported(d.imported, n.importedZxid)
 	return s.Imported

@@ -178,7 +178,7 @@ func handshakeSucceeds(a, b *node) bool {
 // hello returns the part of the server's Hello that describes its data.
 func (n *node) hello() peermsg.Hello {
 	d := n.disk
-	f := lifecycle.LocalState{CurrentEpoch: d.current, StoredClusterID: d.ensemble, Imported: n.hasImportedID()}
+	f := lifecycle.LocalState{CurrentEpoch: d.current, History: d.history, StoredClusterID: d.ensemble, Imported: n.hasImportedID()}
 	f.LastZxid, _ = d.log.last()
 	h := peermsg.Hello{Server: n.id, ClusterID: f.ClusterID(), Leaderless: !n.serving, Restore: d.restore}
 	if d.logIntact && f.LastZxid != 0 {

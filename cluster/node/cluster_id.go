@@ -13,16 +13,32 @@ import (
 const ImportedClusterID = "zookeeper"
 
 // ClusterID returns the cluster id, or "" while the id on disk is provisional: if the first leader fails before a
-// quorum has it, the others choose another id. It is provisional while the log is empty, or has entries of an epoch
-// that this server has not entered.
+// quorum has it, the others choose another id. It is provisional until the log has a record of an epoch that this
+// server has entered.
 func (s LocalState) ClusterID() string {
 	switch {
 	case s.Imported:
 		return ImportedClusterID
-	case s.LastZxid == 0 || s.LastZxid.Epoch() > s.CurrentEpoch:
+	case s.LastZxid == 0:
+		return ""
+	case s.LastZxid.Epoch() > s.CurrentEpoch && !s.continuesEnteredEpoch():
 		return ""
 	}
 	return s.StoredClusterID
+}
+
+// continuesEnteredEpoch reports whether a log that ends in a later epoch than the current one also has earlier records.
+// A member of epoch 2 may receive 0x300000001, and lose its leader before it enters the next epoch. Without its cluster
+// id, it would then take the data of any ensemble.
+func (s LocalState) continuesEnteredEpoch() bool {
+	last, _ := s.History.LastKeptUpTo(s.CurrentEpoch)
+	switch {
+	case last == 0 || s.CurrentEpoch == 0:
+		return false
+	case strings.HasPrefix(s.StoredClusterID, ImportedClusterID):
+		return last.Epoch() == s.CurrentEpoch // an earlier record may be an imported one, which predates the id
+	}
+	return true
 }
 
 // SetImported sets Imported from the log's import flag and the last imported zxid. Until a record follows that zxid, the

@@ -8,6 +8,10 @@ import (
 )
 
 func TestClusterID_IsProvisionalUntilTheLogHasARecordOfAnEnteredEpoch(t *testing.T) {
+	syncedAfter := func(id string, last wire.Zxid) LocalState {
+		history := peermsg.EpochHistory{}.AppendAfter(last, peermsg.LeaderTenure{First: 3, Number: 9})
+		return LocalState{StoredClusterID: id, CurrentEpoch: 2, LastZxid: z(3, 1), History: history}
+	}
 	for name, c := range map[string]struct {
 		state LocalState
 		want  string
@@ -15,6 +19,10 @@ func TestClusterID_IsProvisionalUntilTheLogHasARecordOfAnEnteredEpoch(t *testing
 		"a member":             {LocalState{StoredClusterID: "e", CurrentEpoch: 1, LastZxid: z(1, 1)}, "e"},
 		"an empty log":         {LocalState{StoredClusterID: "e", CurrentEpoch: 1}, ""},
 		"an epoch not entered": {LocalState{StoredClusterID: "e", CurrentEpoch: 1, LastZxid: z(2, 1)}, ""},
+		"an interrupted sync":  {syncedAfter("e", z(1, 7)), "e"},
+		"an abandoned id":      {syncedAfter("e", 0), ""},
+		"only imported before": {syncedAfter("zookeeper-e", z(1, 7)), ""},
+		"written since import": {syncedAfter("zookeeper-e", z(2, 7)), "zookeeper-e"},
 		"imported data":        {LocalState{StoredClusterID: "e", CurrentEpoch: 1, LastZxid: z(1, 1), Imported: true}, ImportedClusterID},
 	} {
 		if got := c.state.ClusterID(); got != c.want {

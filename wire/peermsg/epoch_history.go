@@ -44,19 +44,19 @@ func (h EpochHistory) AppendAfter(last wire.Zxid, t LeaderTenure) EpochHistory {
 // WasDiscardedByLaterLeader reports whether a later leader has discarded the record at z, because its tenure is known
 // to continue from an earlier zxid. The log itself cannot show that once it is trimmed.
 func (h EpochHistory) WasDiscardedByLaterLeader(z wire.Zxid) bool {
-	last, known := h.lastKeptUpTo(z.Epoch())
+	last, known := h.LastKeptUpTo(z.Epoch())
 	return known && last < z
 }
 
 // WasKeptByLaterLeader reports whether a later tenure is known to continue from the record at z, or from a later record
 // of the same epoch.
 func (h EpochHistory) WasKeptByLaterLeader(z wire.Zxid) bool {
-	last, known := h.lastKeptUpTo(z.Epoch())
+	last, known := h.LastKeptUpTo(z.Epoch())
 	return known && last >= z
 }
 
-// lastKeptUpTo returns the last zxid of epoch e or an earlier one that the later tenures have kept.
-func (h EpochHistory) lastKeptUpTo(e wire.Epoch) (last wire.Zxid, known bool) {
+// LastKeptUpTo returns the last zxid of epoch e or an earlier one that the later tenures have kept.
+func (h EpochHistory) LastKeptUpTo(e wire.Epoch) (last wire.Zxid, known bool) {
 	for i := len(h) - 1; i > 0 && h[i].First > e; i-- {
 		if h[i-1].First != h[i].First { // no marker entry
 			if h[i].Number != 0 && h[i].Number == h[i-1].Number {

@@ -38,7 +38,7 @@ func (d *dataIdentity) loadRestored() error {
 // node.LocalState.ClusterID.
 func (d *dataIdentity) ClusterID() string {
 	log := d.data.Log()
-	f := node.LocalState{LastZxid: recovery.LogEnd(log), StoredClusterID: log.ClusterID()}
+	f := node.LocalState{LastZxid: recovery.LogEnd(log), StoredClusterID: log.ClusterID(), History: log.EpochHistory()}
 	_, f.CurrentEpoch = log.Epochs()
 	imported, _ := log.ImportStatus()
 	f.SetImported(imported, d.importedZxid)
