@@ -12,12 +12,12 @@ import (
 	"troupe/persistence/metadata"
 )
 
-// checkFormerSize warns if a restored server would wait for more servers than its configuration asks for.
+// checkFormerSize warns if a restored server would wait for more servers than its configuration has. After a restore,
+// ensemble.size is only a minimum.
 func (r *checkReport) checkFormerSize(cfg *config.Config) {
 	stored, _ := metadata.MembershipOf(cfg.DataDir, nil) // the check of the data reports a damaged file
-	if cfg.Gather.Enabled() && stored.FormerSize > max(cfg.Gather.Size, 1) {
-		fmt.Fprintf(r.errs, "warning: this server would wait for more servers. %s\n",
-			formerSizeAdvice(stored.FormerSize))
+	if cfg.Gather.Enabled() && stored.FormerSize > max(cfg.Gather.Size, len(cfg.Gather.Names)) {
+		fmt.Fprintf(r.errs, "warning: this server would wait until it finds %d servers. %s\n", stored.FormerSize, formerSizeAdvice(stored.FormerSize))
 	}
 }
 

@@ -20,21 +20,10 @@ type SourceReport struct {
 	Warnings []string
 }
 
-// checkSelfManaged warns if a restored former member would wait instead of bootstrapping.
-func checkSelfManaged(cfg *config.Config) (SourceReport, error) {
-	r := SourceReport{Source: health.SourceAutopilot}
-	stored, err := metadata.MembershipOf(cfg.DataDir, nil)
-	if mayBootstrap := cfg.Gather.Size > 0; mayBootstrap && stored.FormerSize > cfg.Gather.Size {
-		r.Warnings = append(r.Warnings, fmt.Sprintf("this server was restored after it had left an ensemble of %d servers, "+
-			"so it does not bootstrap a smaller one: to start a smaller ensemble, empty dataDir and dataLogDir, and restore again", stored.FormerSize))
-	}
-	return r, err
-}
-
 // CheckSource compares the file of an ensemble's member with its verified data.
 func CheckSource(cfg *config.Config, data recovery.VerifyResult) (r SourceReport, err error) {
 	if cfg.Gather.Enabled() {
-		return checkSelfManaged(cfg)
+		return SourceReport{Source: health.SourceAutopilot}, nil
 	}
 	f := membership.Facts{Self: cfg.MyID, File: cfg.List(), Logged: data.Membership, Version: data.MembershipVersion}
 	isKnown := len(data.NotVerified) == 0
