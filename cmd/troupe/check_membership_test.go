@@ -10,6 +10,7 @@ import (
 	"troupe/actors/actortest/require"
 	"troupe/actors/config"
 	"troupe/actors/ensemble/recovery"
+	"troupe/cluster/membership"
 	"troupe/persistence/metadata"
 )
 
@@ -37,6 +38,27 @@ func TestCheck_AnnouncesTheWaitOfARestoredFormerMember(t *testing.T) {
 		}
 		if strings.Contains(warnings.String(), "would wait") != waits {
 			t.Errorf("%q: got %q, want a warning: %t", lines, &warnings, waits)
+		}
+	}
+}
+
+// A large tree is not loaded, and release 0.8.0 has left no other record of a reconfiguration.
+func TestCheck_AnnouncesHeldDialsWithoutTheTree(t *testing.T) {
+	const stored = "server.1=127.0.0.1:2881:3881\nserver.2=127.0.0.1:2882:3882\n"
+	dir := t.TempDir()
+	require.NoError(t, metadata.SetMembership(dir, nil, metadata.Membership{ServerID: 1, Config: stored}))
+	for lines, isHeld := range map[string]bool{stored: false, strings.ReplaceAll(stored, "88", "99"): true} {
+		file, err := membership.Parse(lines)
+		require.NoError(t, err)
+		var cfg config.Config
+		cfg.DataDir = dir
+		cfg.MyID = 1
+		cfg.Servers = file.Servers
+		var warnings strings.Builder
+		r := &checkReport{out: io.Discard, errs: &warnings}
+		r.checkMembershipSource(&cfg, recovery.VerifyResult{NotVerified: []string{"the tree's digest"}})
+		if strings.Contains(warnings.String(), "does not dial") != isHeld {
+			t.Errorf("%q: got %q, want a warning: %t", lines, &warnings, isHeld)
 		}
 	}
 }

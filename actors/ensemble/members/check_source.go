@@ -54,8 +54,14 @@ func CheckSource(cfg *config.Config, data recovery.VerifyResult) (r SourceReport
 	}
 	names := resolver.New(resolver.Options{NameServer: cfg.Gather.DNS})
 	defer names.Close()
+	condition := ""
+	if !isKnown { // releases up to 0.8.0 record the members outside the tree, but not their source
+		start.Logged = start.Last
+		condition = "if a command or a reconfig has stored the membership, which --full shows, "
+	}
 	if holdAtStart(start, cfg, names) != nil {
-		r.Warnings = append(r.Warnings, fmt.Sprintf("%v. The stored members are %s", errDialHeld, strings.Join(membership.FormatLines(f.Logged.Servers), ", ")))
+		lines := strings.Join(membership.FormatLines(start.Logged.Servers), ", ")
+		r.Warnings = append(r.Warnings, fmt.Sprintf("%s%v. The stored members are %s", condition, errDialHeld, lines))
 	}
 	if changed := f.Baseline.DescribeChangedIDs(f.Self, f.File); changed != "" {
 		r.Warnings = append(r.Warnings, changed)
