@@ -37,7 +37,8 @@ type Hold struct {
 
 // Hold returns the hold with which the server starts, or nil if it may dial all members.
 func (s Start) Hold() *Hold {
-	if s.SelfManaged || len(s.Last.Servers) == 0 || s.keepsLastFile() {
+	hasServed := len(s.Last.Servers) > 0 || len(s.LastFile.Servers) > 0 // a restore keeps only LastFile
+	if s.SelfManaged || !hasServed || s.keepsLastFile() {
 		return nil
 	}
 	h := &Hold{facts: s.Facts, members: s.Logged}

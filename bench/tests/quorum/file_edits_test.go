@@ -3,12 +3,14 @@ package quorum
 import (
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"troupe/actors/actortest/require"
 	"troupe/actors/actortest/wait"
+	"troupe/bench/servers/servertest"
 	"troupe/cluster/health"
 	"troupe/persistence/metadata"
 	"troupe/wire"
@@ -117,4 +119,34 @@ func TestResize_CopyOfAStoredMembershipWaitsUntilAMemberCalls(t *testing.T) {
 	join(3)
 	r.up(3)
 	r.writable(3)
+}
+
+func TestResize_CopyStillWaitsAfterARestore(t *testing.T) {
+	servertest.SkipUnlessLong(t)
+	t.Parallel()
+	r := startResizable(t, 5, []int{0, 1, 2}, "reconfigEnabled=true", "skipACL=yes")
+	source := manage(t, 1) // any backup will do, since the membership on the disk stays
+	source.lines = func(int) []string { return []string{"ensemble.size=1"} }
+	source.up()
+	source.put(0, mark)
+	r.use(1, func(c *client.Conn) error {
+		_, _, err := c.Reconfig(r.ctx, &wire.Reconfig{Joining: r.lines[1] + ";" + r.Addr(1), ConfigID: -1})
+		return err
+	})
+	r.writable(0)
+	r.stop(0)
+	require.NoError(t, os.CopyFS(filepath.Join(r.Dir(3), "data", "troupe"), os.DirFS(filepath.Join(r.Dir(0), "data", "troupe"))))
+	r.listed = []int{3, 4}
+	r.startWithoutWaiting(3)
+	r.awaitLog(3, "does not dial the stored members")
+	r.stop(3)
+	restore := exec.CommandContext(r.ctx, binary(t), "restore", filepath.Join(r.Dir(3), "zoo.cfg"), "--from", source.backup(), "--replace")
+	if out, err := restore.CombinedOutput(); err != nil {
+		t.Fatalf("restore: %v: %s", err, out)
+	}
+	before := len(r.log(3))
+	r.startWithoutWaiting(3)
+	wait.Within(t, waitTimeout, "the restored copy holds its dials", func() bool {
+		return strings.Contains(r.log(3)[before:], "does not dial the stored members")
+	})
 }

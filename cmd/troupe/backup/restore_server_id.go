@@ -38,6 +38,9 @@ func (r *restoreRun) stage(rebuilt *takeover.RestoredTree, aside string) (err er
 		identity, rebuilt.Membership = r.identity(), ""
 	} else {
 		r.done.Membership, err = r.existingData.chooseMembership(rebuilt)
+		if err == nil && r.done.Membership.UsesStoredMembership {
+			identity.FileLines, err = lastFileLines(r.cfg)
+		}
 		if err != nil {
 			return err
 		}
@@ -105,6 +108,16 @@ func (r *restoreRun) identity() metadata.Membership {
 		m.Config = logged
 	}
 	return m
+}
+
+// lastFileLines returns the lines with which a static member has last served. A restore keeps them along with the stored
+// membership, or else a copied disk would lose its membership.Hold, and dial the original ensemble.
+func lastFileLines(cfg *config.Config) (string, error) {
+	m, err := metadata.MembershipOf(cfg.DataDir, nil)
+	if errors.Is(err, persistence.ErrDamaged) { // a static member discards such a file too
+		return "", nil
+	}
+	return cmp.Or(m.FileLines, m.Config), err // releases up to 0.8.0 store only the members
 }
 
 // identityOf returns what a restore keeps of the identity of a self-managed server, or the zero value for any other server.
