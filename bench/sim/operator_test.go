@@ -140,7 +140,7 @@ func TestOperator_EnsembleSurvivesErrorSequencesThatFoundBugs(t *testing.T) {
 			&OperatorPlan{SelfManaged, 3, []OperatorError{{RestoreAllServers, 2, true}, {CloneAtSameAddress, 2, true}}}},
 		"the same, and the second leader is elected late": {40,
 			&OperatorPlan{SelfManaged, 3, []OperatorError{{RestoreAllServers, 2, true}, {CloneAtSameAddress, 2, true}}}},
-		"a member meets a stranger after an interrupted sync": {25730,
+		"a member meets another ensemble after an interrupted sync": {25730,
 			&OperatorPlan{GrownFromOneServer, 3, []OperatorError{{RollingRestart, 0, false}, {WipeDisk, 0, true}}}},
 		"the first server returns at a new address": {10381,
 			&OperatorPlan{GrownFromOneServer, 3, []OperatorError{{RunStandalone, 0, false}, {MoveServer, 0, false}}}},
