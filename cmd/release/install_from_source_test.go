@@ -28,7 +28,8 @@ func TestSource_InstallsByAReplaceDirective(t *testing.T) {
 	// Other modules are copied from the machine's cache.
 	cache := strings.Split(output(t, exec.Command("go", "env", "GOMODCACHE", "GOPROXY")), "\n")
 	s.env = append(s.env, "GOPRIVATE=git.example.invalid", "GOVCS=git.example.invalid:git", "GONOSUMDB=*",
-		"GOMODCACHE="+t.TempDir(), "GOFLAGS=-modcacherw -trimpath", "GOPROXY=file://"+cache[0]+"/cache/download,"+cache[1])
+		"GOMODCACHE="+t.TempDir(), "GOFLAGS=-modcacherw -trimpath "+os.Getenv("GOFLAGS"),
+		"GOPROXY=file://"+cache[0]+"/cache/download,"+cache[1])
 	scratch := t.TempDir()
 	s.run(t, scratch, "go", "mod", "init", "scratch")
 	module := output(t, exec.Command("go", "list", "-C", "../..", "-m"))

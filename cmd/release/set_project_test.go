@@ -88,7 +88,7 @@ func fileProxy(t *testing.T, root string, m module.Version) []string {
 	cache := output(t, exec.Command("go", "env", "GOMODCACHE"))
 	output(t, commandIn(root, nil, "go", "mod", "download"))
 	return []string{"GOPROXY=file://" + proxy + ",file://" + cache + "/cache/download", "GONOSUMDB=*", "GOMODCACHE=" + t.TempDir(),
-		"GOFLAGS=-modcacherw -trimpath"}
+		"GOFLAGS=-modcacherw -trimpath " + os.Getenv("GOFLAGS")}
 }
 
 func TestSetProject_MakesTheModuleFetchable(t *testing.T) {
