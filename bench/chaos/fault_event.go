@@ -4,10 +4,11 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"troupe/bench/report"
+	"troupe/cluster/quorum"
+	"troupe/wire"
 )
 
 // FaultEvent is an injected fault. Times are in nanoseconds from the start of the run.
@@ -44,12 +45,15 @@ func (e *FaultEvent) IsViolated() bool { return e.Stuck != nil && len(e.Stuck.Vi
 func (e *FaultEvent) name() string { return StepName(e.Fault, e.ConcurrentFault) }
 
 func (e *FaultEvent) victims() string {
-	ids := strings.Fields(strings.Trim(fmt.Sprint(slices.Sorted(slices.Values(e.AffectedServers))), "[]"))
+	var ids []wire.ServerID
+	for _, id := range slices.Sorted(slices.Values(e.AffectedServers)) {
+		ids = append(ids, wire.ServerID(id))
+	}
 	switch {
 	case len(ids) > 1:
-		return "servers " + strings.Join(ids, ", ")
+		return "servers " + quorum.JoinIDs(ids, ", ")
 	case len(ids) == 1:
-		return "server " + ids[0]
+		return quorum.NameServers(ids)
 	case e.Fault == LongOutage:
 		return "all servers"
 	case e.Fault.info().has(hitsClients | hitsApplication):
