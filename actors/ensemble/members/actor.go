@@ -78,6 +78,7 @@ type membersActor struct {
 	servingSince      time.Time                // when the current or last role started to serve
 	overrideAllowed   bool                     // as in the membership file
 	initialRuleStored bool                     // see storeInitialRule
+	dynamicConfigHeld bool                     // see storeDynamicConfig
 	absentVoters      []wire.ServerID          // voters that were unreachable at bootstrap, and have not connected since
 	loggedDifferences map[wire.ServerID]string // per server: the differences in settings that were last logged
 	latestLines       *membership.Membership   // those of the last configChanged

@@ -14,8 +14,13 @@ import (
 	"troupe/persistence/durable"
 )
 
-// storeDynamicConfig writes the active membership to the dynamic configuration files.
+// storeDynamicConfig writes the active membership to the dynamic configuration files. A hold postpones that until the
+// server serves without one: with the stored members in its lines, a copied disk would dial them at its next start.
 func (a *membersActor) storeDynamicConfig() {
+	a.dynamicConfigHeld = a.hold.isActive()
+	if a.dynamicConfigHeld {
+		return
+	}
 	active := a.active.Load()
 	a.write(func() { a.writeDynamicConfig(active) })
 }
