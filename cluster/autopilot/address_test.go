@@ -119,3 +119,12 @@ func TestRelocate_MovesAnAbsentMemberOnlyIfItsAddressIsTaken(t *testing.T) {
 		}
 	}
 }
+
+func TestRelocate_DoesNotPromoteAnObserver(t *testing.T) {
+	e := afterAnHour(t, "1 2 3 / 4")
+	e.v.AddressChanges = []membership.AddressChange{move(4, 9)}
+	if got, want := e.reconcileAfter(0), "server 4 has moved to zk-9:2888"; got != want {
+		t.Errorf("reason = %q, want %q", got, want)
+	}
+	e.is("1 2 3 / 4")
+}

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"troupe/cluster/health"
 	"troupe/cluster/membership"
 	"troupe/wire"
 	"troupe/wire/peermsg"
@@ -167,5 +168,16 @@ func TestHealth_CountsUnreachableVotersAndReadyStandbys(t *testing.T) {
 	e := afterAnHour(t, "1 2 3:down / 4 5:lags 6:down")
 	if got, want := e.k.Health(e.v), (membership.Health{Unreachable: 1, Standbys: 1}); got != want {
 		t.Errorf("got %+v, want %+v", got, want)
+	}
+}
+
+func TestNewLeaderView_KnowsTheIDsOfPresentAndFormerMembers(t *testing.T) {
+	for lastID, want := range map[wire.ServerID]wire.ServerID{0: 3, 7: 7} {
+		active := membership.Membership{Servers: []membership.Server{memberAt(3, true).Server, memberAt(1, true).Server}, LastID: lastID}
+		e := ensemble{t: t, v: NewLeaderView(&membership.View{Membership: active}, nil, health.Electorate{})}
+		e.is("1 3")
+		if e.v.HighestAssignedID != want {
+			t.Errorf("last=%d: highest assigned id = %d, want %d", lastID, e.v.HighestAssignedID, want)
+		}
 	}
 }

@@ -180,6 +180,8 @@ func TestBootstrapper_TakesOnlyTheIDOfALostVoter(t *testing.T) {
 		{"the sole voter answers", "x trust, b id=2 of=ab, a id=1 of=ab", Leaderless},
 		{"the observer has the sole voter's address", "b, a id=2 of=ab", OnlyObserverHasData},
 		{"the sole voter has moved too", "b, a id=2 of=ab, x id=1 of=ab", Leaderless},
+		{"the sole voter still has its id", "a id=1, b id=2 of=ab", Leaderless},
+		{"the sole voter was restored", "a data backup=r, b id=2 of=ab", Leaderless},
 	})
 }
 

@@ -120,3 +120,12 @@ func TestElector_SlowServersPreventNoElection(t *testing.T) {
 		}
 	}
 }
+
+func TestElector_SlowServerDoesNotStandOutsideAnElection(t *testing.T) {
+	e := slowFifth(notifications{1: looking(wire.Nobody, has(1, 7)), 2: looking(wire.Nobody, has(1, 6))})
+	e.Step(SteppedDown{}, nil)
+	e.Step(Received{1, inState(peermsg.Leading, 1, has(1, 7))}, nil)
+	if e.State().Electable {
+		t.Error("the slow server announces itself as a candidate")
+	}
+}

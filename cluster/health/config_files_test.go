@@ -61,3 +61,29 @@ func TestCanStop_CountsTheVotersThatThisServersFileHasDropped(t *testing.T) {
 		t.Error("Assess has changed its input")
 	}
 }
+
+func TestAssess_DoesNotSayThatAServingServerHasYetToJoin(t *testing.T) {
+	v := view(3, 1, 2, 3, 4)
+	withoutLeader := membership.ConfigFile{Server: 4, Config: quorum.Config{Voters: []wire.ServerID{2, 3, 4}}}
+	v.Membership = &membership.View{Quorum: quorum.Config{Voters: []wire.ServerID{1, 2, 3}}, Files: []membership.ConfigFile{withoutLeader}}
+	if got := strings.Join(Assess(v).Warnings, "; "); strings.Contains(got, "joins once") {
+		t.Errorf("warnings %q, although server 4 serves", got)
+	}
+}
+
+func TestReport_WarnsAboutEachServerThatTrustsEmptyServers(t *testing.T) {
+	var r Report
+	r.AddTrustingServers([]wire.ServerID{1, 3})
+	if len(r.Warnings) != 2 || !strings.HasPrefix(r.Warnings[1], "server 3 has trustEmptyServers=true") {
+		t.Errorf("warnings %q, want one each for servers 1 and 3", r.Warnings)
+	}
+}
+
+func TestAssess_AnObserversFileOfUnknownAgeRestartsNobody(t *testing.T) {
+	v := view(3, 1, 2, 3, 4)
+	file := membership.ConfigFile{Server: 4, Config: quorum.Config{Voters: []wire.ServerID{1, 2}, Observers: []wire.ServerID{4}}}
+	v.Membership = &membership.View{Quorum: firstVoters(3), Files: []membership.ConfigFile{{Server: 1, Config: firstVoters(3)}, file}}
+	if got := Assess(v).NeedRestart; len(got) > 0 {
+		t.Errorf("need_restart %v, want none", got)
+	}
+}

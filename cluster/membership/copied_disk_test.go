@@ -34,6 +34,7 @@ func TestHold_LastsOnlyWithoutEvidence(t *testing.T) {
 		"a copy at a second address":    {logged: "1=a 2=b", file: "1=x 2=y", host: "a", holds: true},
 		"the copy of a removed server":  {logged: "3=c 4=d", file: "1=x 2=y", host: "x", holds: true},
 		"a copy corrects one member":    {logged: "1=127.0.0.1 2=b", file: "1=x 2=y", host: "x", allIPs: true, holds: true},
+		"only loopback resolves":        {logged: "1=127.0.0.1 2=u2", file: "1=x 2=y", host: "x", allIPs: true, holds: true},
 		"this server has moved":         {logged: "1=a 2=b", file: "1=x 2=b", host: "x"},
 		"other names":                   {logged: "1=a 2=b", file: "1=a.test 2=b.test", host: "a"},
 		"a second network":              {logged: "1=a 2=b", file: "1=x 2=y", host: "a", allIPs: true},
@@ -79,6 +80,29 @@ func TestHold_EndsOnlyWithTheCallOfAMember(t *testing.T) {
 	} {
 		if ends := s.Hold().EndsWithCallFrom(at(t, c.listing)); ends != c.ends {
 			t.Errorf("%s: ends the hold: %t, want %t", name, ends, c.ends)
+		}
+	}
+}
+
+func TestHold_ForbidsOnlyTheLoggedMembersOfAPossibleCopy(t *testing.T) {
+	logged := at(t, "1=a 2=b 3=c")
+	for name, c := range map[string]struct {
+		start Start
+		file  string
+		holds bool
+	}{
+		"it has served":           {Start{Last: logged}, "1=x 2=y", true},
+		"it was restored":         {Start{LastFile: logged}, "1=x 2=y", true},
+		"it has never served":     {Start{}, "1=x 2=y", false},
+		"it is self-managed":      {Start{Last: logged, Facts: Facts{SelfManaged: true}}, "1=x 2=y", false},
+		"the file names a member": {Start{Last: logged}, "1=x 2=y 3=c", false},
+	} {
+		c.start.Self = 1
+		c.start.Logged = logged
+		c.start.File = at(t, c.file)
+		hold := c.start.Hold()
+		if b, y := hold.Forbids("b:2888"), hold.Forbids("y:2888"); b != c.holds || y {
+			t.Errorf("%s: forbids b: %t, and y: %t; want %t, and false", name, b, y, c.holds)
 		}
 	}
 }

@@ -130,3 +130,19 @@ func TestDescribeChangedIDs_NamesTheFormerIDs(t *testing.T) {
 		}
 	}
 }
+
+func TestIgnoredEdits_AreNotReportedOnASelfManagedServer(t *testing.T) {
+	f := viewAfterEdit(t, FromLog, "a b c", "a b c d", "a b c").Facts
+	f.SelfManaged = true
+	if got := f.IgnoredEdits(); len(got) > 0 {
+		t.Errorf("ignored edits = %q, want none", got)
+	}
+}
+
+// A peer announces its edit only in the handshake, so the announcement outlasts a change that was undone.
+func TestIsEdit_EndsOnceTheFileWasInEffect(t *testing.T) {
+	v := viewAfterEdit(t, FromStoredRules, "a b c", "a b c", "a b c")
+	if v.IsEdit(ConfigFile{EditOf: v.Revision(), WasInEffect: true}) {
+		t.Error("a file that was left behind counts as an edit")
+	}
+}

@@ -26,3 +26,26 @@ func TestReconfigIsComplete_NeedsTheCommitOfALaterRecord(t *testing.T) {
 		}
 	}
 }
+
+func TestRequestIn_NeedsAServerLineOnlyForAJoin(t *testing.T) {
+	if q, err := RequestIn(peermsg.NodeInfo{Request: peermsg.RequestJoin, ServerLine: "a:1:2"}); err != nil || q.Line.Host != "a" {
+		t.Errorf("got %+v, %v; want a join at the host a", q, err)
+	}
+	for kind, valid := range map[peermsg.MembershipRequest]bool{peermsg.RequestJoin: false, peermsg.RequestLeave: true} {
+		if _, err := RequestIn(peermsg.NodeInfo{Request: kind}); (err == nil) != valid {
+			t.Errorf("%v without a line: error %v, want it to be valid: %t", kind, err, valid)
+		}
+	}
+}
+
+// The leader does not queue a request that it takes for a repetition.
+func TestRequest_RepeatsOnlyAnIdenticalOne(t *testing.T) {
+	requests := []Request{{}, {Kind: peermsg.RequestLeave}, {DiskID: "d"}, {ID: 1}, {Forced: true}, {Line: Server{Host: "a"}}}
+	for i, a := range requests {
+		for j, b := range requests {
+			if got := a.Repeats(b); got != (i == j) {
+				t.Errorf("%+v repeats %+v: %t", a, b, got)
+			}
+		}
+	}
+}

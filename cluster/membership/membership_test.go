@@ -71,3 +71,15 @@ func TestClientAddress_IsAmbiguousOnlyIfMembersShareALoopbackPort(t *testing.T) 
 		}
 	}
 }
+
+func TestParse_SkipsBlankLines(t *testing.T) {
+	if l, err := Parse("\nserver.1=a:1:2\n \nserver.2=b:1:2\n"); err != nil || len(l.Servers) != 2 {
+		t.Errorf("got %q, %v; want two servers", l, err)
+	}
+}
+
+func TestDiff_ListsNewServersByID(t *testing.T) {
+	if got, want := Diff(at(t, "1=a"), at(t, "3=c 2=b 1=a")), "+server.2=b:2888:participant; +server.3=c:2888:participant"; got != want {
+		t.Errorf("Diff = %q, want %q", got, want)
+	}
+}

@@ -27,6 +27,7 @@ func TestOwnLine_FollowsOnlyWhatHasAgreedWithTheMembership(t *testing.T) {
 		"new quorum port":          {"a:2888:3888;2181", "a:2888:3888;2181", "a:2889:3889;2181", "a:2889:3889;2181"},
 		"new host":                 {"a:2888:3888;2181", "a:2888:3888;2181", "c:2888:3888;2181", "c:2888:3888;2181"},
 		"new client port":          {"a:2888:3888;2181", "a:2888:3888;2181", "a:2888:3888;2182", "a:2888:3888;2182"},
+		"moved to its own address": {"c:2888:3888;2181", "a:2888:3888;2181", "c:2888:3888;2182", "c:2888:3888;2182"},
 	} {
 		own := list(c.own).Servers[0]
 		next := list(c.next)

@@ -86,3 +86,11 @@ func TestCorrectedBy_TakesThePublishedPortsWithTheAddress(t *testing.T) {
 		t.Errorf("got %q, want %q", got, file)
 	}
 }
+
+func TestChange_KeepsTheClientPortOfAServerThatAllDialAtItsAddress(t *testing.T) {
+	own := hosts(t, "a b")
+	listings := Listings{1: own, 2: mustParse(t, "server.1=a:2888:3888;9999")}
+	if got, err := (Change{From: own, To: own, FromFile: true}).Reachable(listings); err != nil || got.String() != own.String() {
+		t.Errorf("got %q, %v; want %q", got, err, own)
+	}
+}

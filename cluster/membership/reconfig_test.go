@@ -3,6 +3,7 @@ package membership
 import (
 	"errors"
 	"fmt"
+	"strings"
 	"testing"
 
 	"troupe/wire"
@@ -58,6 +59,7 @@ func TestReconfigure_AcceptsApacheRequestForms(t *testing.T) {
 	}{
 		{q: wire.Reconfig{Joining: " server.3 = c:1:2:Observer ; 3 ,"}, want: one + two + three},
 		{q: wire.Reconfig{Joining: "3=c:1:2:observer;3"}, want: one + two + three},
+		{q: wire.Reconfig{Joining: "server.3=c:0:2;3"}},
 		{q: wire.Reconfig{Joining: "SERVER.3==c:1:2:observer;3"}, want: one + two + three},
 		{q: wire.Reconfig{Joining: "server.3=c:1:2:observer;3 server.4=d:1:2;3"}},
 		{q: wire.Reconfig{Joining: "server.3=[fe80::1%x\nversion=9]:1:2;3"}}, // a newline in the zone would inject a line into the stored membership
@@ -159,4 +161,17 @@ func onText(t *testing.T, apply func(Membership, *wire.Reconfig, Rules) (Members
 		t.Errorf("%+v has changed its input to %q", q, active)
 	}
 	return next.String(), err
+}
+
+func TestReconfigure_NamesTheSettingThatAllowsASingleVoter(t *testing.T) {
+	_, err := Reconfigure(hosts(t, "a b"), &wire.Reconfig{Leaving: "2"}, Rules{StandaloneEnabled: true})
+	if err == nil || !strings.Contains(err.Error(), "standaloneEnabled=false") {
+		t.Errorf("error %v, want it to name standaloneEnabled=false", err)
+	}
+}
+
+func TestReconfigure_LetsTheAddressesOfOneServerShareAPort(t *testing.T) {
+	if _, err := Reconfigure(hosts(t, "a b"), &wire.Reconfig{Joining: "server.3=c:1:2|c:4:2;3"}, Rules{MultiAddress: true}); err != nil {
+		t.Error(err)
+	}
 }

@@ -111,3 +111,30 @@ func TestStart_TrustKeepsStoredRulesThatAgreeWithTheFile(t *testing.T) {
 		t.Errorf("source %d, want the stored rules", got)
 	}
 }
+
+func TestStart_IgnoresUnreadableRulesOnlyIfTheyAreSuperseded(t *testing.T) {
+	for name, c := range map[string]struct {
+		facts  Facts
+		starts bool
+	}{
+		"static":       {Facts{}, false},
+		"reconfigured": {Facts{Logged: at(t, "1=a 2=b"), Version: 7}, true},
+		"self-managed": {Facts{SelfManaged: true}, true},
+	} {
+		s := Start{Facts: c.facts, Rules: []string{"server.x=?"}}
+		s.File = at(t, "1=a 2=b")
+		if _, err := s.View(); (err == nil) != c.starts {
+			t.Errorf("%s: error %v, want it to start: %t", name, err, c.starts)
+		}
+	}
+}
+
+func TestStart_KeepsAnUncommittedChangeThatOnlyAddsAnObserver(t *testing.T) {
+	s := restart(t, "1=a 2=b", "3=c 1=a 2=b")
+	s.File.Servers[0].Role = Observer
+	s.SelfManaged = true
+	s.Pending = []Membership{s.Last, s.File}
+	if v := firstView(t, s); !v.Lists(3) {
+		t.Errorf("members %q, want the new observer among them", v)
+	}
+}

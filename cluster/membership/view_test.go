@@ -77,3 +77,20 @@ func TestView_OverridesNothingOnAStandaloneServer(t *testing.T) {
 		t.Error("a missing view overrides the file")
 	}
 }
+
+func TestView_PromotesAndRelocatesOnlyInASelfManagedEnsemble(t *testing.T) {
+	for _, c := range []struct{ selfManaged, paused, active bool }{{}, {selfManaged: true, active: true}, {selfManaged: true, paused: true}} {
+		s := restart(t, "1=a 2=b", "1=a 2=b")
+		s.SelfManaged = c.selfManaged
+		s.Logged = s.File
+		s.Logged.AutopilotPaused = c.paused
+		s.Version = 7
+		v := firstView(t, s)
+		if v.AutopilotIsActive() != c.active || (v.CommittedAddresses() != nil) != c.selfManaged {
+			t.Errorf("%+v: active = %t, committed addresses = %v", c, v.AutopilotIsActive(), v.CommittedAddresses())
+		}
+	}
+	if (*View)(nil).AutopilotIsActive() {
+		t.Error("a standalone server has an active autopilot")
+	}
+}

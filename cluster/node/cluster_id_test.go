@@ -21,6 +21,7 @@ func TestClusterID_IsProvisionalUntilTheLogHasARecordOfAnEnteredEpoch(t *testing
 		"an epoch not entered": {LocalState{StoredClusterID: "e", CurrentEpoch: 1, LastZxid: z(2, 1)}, ""},
 		"an interrupted sync":  {syncedAfter("e", z(1, 7)), "e"},
 		"an abandoned id":      {syncedAfter("e", 0), ""},
+		"no epoch entered yet": {LocalState{StoredClusterID: "e", LastZxid: z(3, 1), History: syncedAfter("e", 5).History}, ""},
 		"only imported before": {syncedAfter("zookeeper-e", z(1, 7)), ""},
 		"written since import": {syncedAfter("zookeeper-e", z(2, 7)), "zookeeper-e"},
 		"imported data":        {LocalState{StoredClusterID: "e", CurrentEpoch: 1, LastZxid: z(1, 1), Imported: true}, ImportedClusterID},

@@ -217,17 +217,18 @@ func TestDiagnose_CallsAServerRemovedOnlyIfAnEnsembleServesWithoutIt(t *testing.
 	}
 }
 
+func ranAlone(id wire.ServerID, hash uint64) func(*outage) {
+	return func(o *outage) {
+		o.OnPeerLineage(o.state, peermsg.SplitBrainInfo{Server: id, StandaloneLog: peermsg.LogFingerprint{Zxid: 5, FirstRecordHash: hash}}, false)
+		intactPeer(id)(o)
+	}
+}
+
 func TestDiagnose_EmptyVotersHaveLostNothingIfAStandaloneServerGrows(t *testing.T) {
 	file, err := facts(1, 2, self).Config.WithStoredRules(nil)
 	require.NoError(t, err)
 	standalone := withDisk(zab.DiskState{LogIntact: true, LastZxid: 5})
 	empty := withDisk(zab.DiskState{})
-	ranAlone := func(id wire.ServerID, hash uint64) func(*outage) {
-		return func(o *outage) {
-			o.OnPeerLineage(o.state, peermsg.SplitBrainInfo{Server: id, StandaloneLog: peermsg.LogFingerprint{Zxid: 5, FirstRecordHash: hash}}, false)
-			intactPeer(id)(o)
-		}
-	}
 	knowsOf := func(cluster string) func(*outage) { return func(o *outage) { o.PeerHasData(cluster) } }
 	for name, c := range map[string]struct {
 		steps outageSteps
@@ -247,6 +248,22 @@ func TestDiagnose_EmptyVotersHaveLostNothingIfAStandaloneServerGrows(t *testing.
 	} {
 		if got := c.steps.diagnose().UnavailableCause; got != c.want {
 			t.Errorf("%s: cause = %d, want %d", name, got, c.want)
+		}
+	}
+}
+
+func TestDiagnose_NamesVotersWithDifferentDataOnlyOnAnEmptyServerWithoutALeader(t *testing.T) {
+	empty := withDisk(zab.DiskState{})
+	for name, c := range map[string]struct {
+		steps outageSteps
+		want  []wire.ServerID
+	}{
+		"it is empty":     {outageSteps{empty}, ids{1, 2}},
+		"it has data":     {nil, nil},
+		"it has a leader": {outageSteps{empty, peerIn(1, peermsg.Leading, 1), (*outage).follow}, nil},
+	} {
+		if got := append(outageSteps{ranAlone(1, 7), ranAlone(2, 8)}, c.steps...).diagnose(); !reflect.DeepEqual(got.DifferingVoters, c.want) {
+			t.Errorf("%s: got %+v, want the differing voters %v", name, got, c.want)
 		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 
 	"troupe/cluster/zab"
 	"troupe/wire"
+	"troupe/wire/peermsg"
 )
 
 func TestEmptyServer_IsTheOnlyOneThatResetsItsEpochs(t *testing.T) {
@@ -75,6 +76,34 @@ func TestServe_ReportsAbsentVotersOnlyAfterAStaticBootstrap(t *testing.T) {
 		m := New(Options{Self: self, ProbeInterval: time.Second, SelfManaged: c.selfManaged})
 		if PerformEffects(m, h, m.OnRoleServing()); len(h.absent) != c.absent {
 			t.Errorf("%+v: reported %v", c, h.absent)
+		}
+	}
+}
+
+func TestProbeFindsData_DelaysAStaticBootstrapOnlyForAVoterWithAnEnsemblesData(t *testing.T) {
+	answer := func(id wire.ServerID, clusterID string, last wire.Zxid) *peermsg.SplitBrainInfo {
+		return &peermsg.SplitBrainInfo{Server: id, ClusterID: clusterID, LastZxid: last}
+	}
+	for name, c := range map[string]struct {
+		address           string
+		peer              *peermsg.SplitBrainInfo
+		disk              zab.DiskState
+		selfManaged, want bool
+	}{
+		"a voter with data":    {address: "a", peer: answer(1, "e", 5), want: true},
+		"no answer":            {address: "a"},
+		"an empty voter":       {address: "a", peer: answer(1, "e", 0)},
+		"standalone data":      {address: "a", peer: answer(1, "", 5)},
+		"not a voter":          {address: "b", peer: answer(2, "e", 5)},
+		"at another address":   {address: "b", peer: answer(1, "e", 5)},
+		"this server's id":     {address: "self", peer: answer(self, "e", 5)},
+		"this server has data": {address: "a", peer: answer(1, "e", 5), disk: whole},
+		"self-managed":         {address: "a", peer: answer(1, "e", 5), selfManaged: true},
+	} {
+		m := New(Options{Self: self, SelfManaged: c.selfManaged})
+		m.OnLogFlushed(c.disk)
+		if got := m.ProbeFindsData(facts(1, self), c.address, c.peer); got != c.want {
+			t.Errorf("%s: finds data = %t, want %t", name, got, c.want)
 		}
 	}
 }
