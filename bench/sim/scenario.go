@@ -63,8 +63,16 @@ const (
 	StandaloneGrows                     // a standalone server grows into an ensemble by an edit
 )
 
+// needsWrites reports whether the scenario's checks hold only if clients write. A leader's disk does not count as slow
+// while it is idle, and a standalone log that has only sessions is set aside.
+func (s Scenario) needsWrites() bool { return s == SlowLeader || s == StandaloneGrows }
+
 // configure sets the parameters that the scenario needs.
 func (s Scenario) configure(w *world, voters, observers *int) {
+	if s.followsRunbook() {
+		// Its checks expect service at fixed times. With a tiny cache, a trimmed log makes a lagging follower resync.
+		w.params.keepBytes = 1 << 20
+	}
 	switch s {
 	case InterruptedBootstrap:
 		w.params.faultsFrom, w.params.crashOdds = 0, 2

@@ -28,3 +28,16 @@ func TestChecks_FsyncCountsAfterItsServerIsWiped(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestChecks_AcceptRareCorrectRuns(t *testing.T) {
+	for name, o := range map[string]Options{
+		"a slow leader's seed draws no writer":          {Seed: 993, Scenario: SlowLeader},
+		"a standalone server's seed draws no writer":    {Seed: 988073689, Scenario: StandaloneGrows},
+		"a follower lags when the log is trimmed":       {Seed: 988073664, Scenario: StandaloneGrows},
+		"only the wiped servers have accepted an epoch": {Seed: 988073642, Scenario: MajorityWiped},
+	} {
+		if _, err := Run(o); err != nil {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}

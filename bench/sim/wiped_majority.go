@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"maps"
 	"time"
 
 	"troupe/cluster/election"
@@ -37,6 +38,9 @@ func (w *world) wipeMajority() {
 			full, has = n, p.LogPosition()
 		}
 	}
+	// No disk remembers an epoch that only the wiped servers have accepted, so the next leader may choose it again.
+	isForgotten := func(e wire.Epoch, _ string) bool { return e > full.disk.accepted }
+	maps.DeleteFunc(w.history.epochProposers, isForgotten)
 	w.healed = max(w.healed, w.now+8*time.Second)
 	late := w.randUpTo(2 * time.Second)
 	if w.oneIn(2) {
