@@ -49,7 +49,8 @@ func (r *Run) EnsureSegment(ctx context.Context) error {
 	}
 	o := r.Options
 	var connectTimeout time.Duration
-	if o.Profile.RequireClientAuth {
+	if o.Profile.TLSPortOnly || o.Profile.RequireClientAuth {
+		// On a busy machine, clients that abandon their handshakes and retry would take the CPU time that the handshakes need.
 		connectTimeout = 2 * time.Second
 	}
 	err := r.WithSession(ctx, func(attempt context.Context, conn *client.Conn) (err error) {
