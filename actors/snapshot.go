@@ -1,13 +1,13 @@
 package actors
 
 import (
-	"errors"
 	"fmt"
 	"time"
 
 	"troupe/actors/data/checkpoint"
 	"troupe/actors/data/tree"
 	"troupe/actors/data/tree/znode"
+	"troupe/actors/state"
 	"troupe/persistence/snapshot"
 	"troupe/persistence/wal"
 	"troupe/wire"
@@ -15,7 +15,7 @@ import (
 )
 
 // ErrNotServing is returned while the server is not serving clients.
-var ErrNotServing = errors.New("this server is not serving clients")
+var ErrNotServing = state.ErrNotServing
 
 // Snapshot writes a checkpoint of everything that this server has applied, and returns it. The server keeps running
 // while it is read. The caller must close it.

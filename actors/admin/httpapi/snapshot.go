@@ -1,12 +1,17 @@
 package httpapi
 
 import (
+	"errors"
 	"net/http"
 	"strconv"
 	"time"
 
+	"github.com/asynkron/protoactor-go/actor"
+
 	"troupe/actors/admin/httpapi/overload"
 	"troupe/actors/ensemble/takeover"
+	"troupe/actors/state"
+	"troupe/persistence"
 	"troupe/persistence/snapshot"
 )
 
@@ -47,7 +52,9 @@ func (s *commandService) snapshot(q *commandRequest, o *orderedObject) {
 	}
 	if err != nil {
 		count.Errors.Add(1)
-		log.Error().Str("code", "snapshot_request_failed").Err(err).Msg("cannot take the requested snapshot")
+		if !isCausedByStop(err) {
+			log.Error().Str("code", "snapshot_request_failed").Err(err).Msg("cannot take the requested snapshot")
+		}
 		q.fail(o, http.StatusInternalServerError, err.Error())
 		return
 	}
@@ -59,6 +66,12 @@ func (s *commandService) snapshot(q *commandRequest, o *orderedObject) {
 		q.responseWritten = true
 		s.streamSnapshot(q, e, size)
 	}
+}
+
+// isCausedByStop reports whether a request has failed only because the server is stopping, or reopening its files. The
+// caller gets the error, but an error in the log would alert an operator during a routine restart.
+func isCausedByStop(err error) bool {
+	return errors.Is(err, persistence.ErrClosed) || errors.Is(err, state.ErrNotServing) || errors.Is(err, actor.ErrDeadLetter)
 }
 
 // streamSnapshot sends a snapshot with a Content-Length, so that the client detects truncation.

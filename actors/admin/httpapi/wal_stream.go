@@ -45,7 +45,9 @@ func (s *commandService) transactions(q *commandRequest, o *orderedObject) {
 		q.fail(o, http.StatusGone, err.Error())
 		return
 	case err != nil:
-		s.o.Log.Error().Str("code", "backup_log_read_failed").Err(err).Msg("cannot read the transaction log for a backup")
+		if !isCausedByStop(err) {
+			s.o.Log.Error().Str("code", "backup_log_read_failed").Err(err).Msg("cannot read the transaction log for a backup")
+		}
 		q.fail(o, http.StatusInternalServerError, err.Error())
 		return
 	}
