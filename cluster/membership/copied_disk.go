@@ -71,6 +71,11 @@ func (h *Hold) Forbids(address string) bool {
 	return h != nil && slices.ContainsFunc(h.held, func(s Server) bool { return QuorumAddress(s.FirstQuorumAddress()) == QuorumAddress(first) })
 }
 
+// ForbidsPeerIn reports whether the server must not dial one of the other servers in a membership. h may be nil.
+func (h *Hold) ForbidsPeerIn(l Membership) bool {
+	return slices.ContainsFunc(l.Servers, func(s Server) bool { return h.Forbids(s.QuorumAddress()) && s.ID != h.facts.Self })
+}
+
 // EndsWithCallFrom reports whether a caller that dials the given members counts this server among those in the log. The
 // original ensemble never calls a copy, and copies do not call each other.
 func (h *Hold) EndsWithCallFrom(listing Membership) bool {

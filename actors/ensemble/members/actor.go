@@ -78,7 +78,6 @@ type membersActor struct {
 	servingSince      time.Time                // when the current or last role started to serve
 	overrideAllowed   bool                     // as in the membership file
 	initialRuleStored bool                     // see storeInitialRule
-	dynamicConfigHeld bool                     // see storeDynamicConfig
 	absentVoters      []wire.ServerID          // voters that were unreachable at bootstrap, and have not connected since
 	loggedDifferences map[wire.ServerID]string // per server: the differences in settings that were last logged
 	latestLines       *membership.Membership   // those of the last configChanged
@@ -122,10 +121,14 @@ func (a *membersActor) Receive(c actor.Context) {
 	switch m := c.Message().(type) {
 	case *peerActorStarted:
 		a.observeMembership()
+		if hold := a.hold.current.Load(); hold != nil {
+			go a.watchHold(hold)
+		}
 		a.storeDynamicConfig()
 		a.startLocating(c)
 		go a.watchConfig()
-		go a.hold.repeatLookups(a.ctx, a.o)
+	case *holdEnded:
+		a.storeDynamicConfig()
 	case *firstRulesStored:
 		a.recordTrust(a.o.State.Role().HasQuorum())
 	case *membershipChanged:

@@ -56,12 +56,16 @@ func endsOnThisMachine(ctx context.Context, hold *membership.Hold, cfg *config.C
 	})
 }
 
-// repeatLookups runs while the hold lasts, since DNS may have been down at the start.
-func (d *dialHold) repeatLookups(ctx context.Context, o Options) {
-	hold := d.current.Load()
-	for d.isActive() && ctxtime.Sleep(ctx, machineLookupTimeout) == nil {
-		if endsOnThisMachine(ctx, hold, o.Config, o.Network.Resolver()) {
-			d.current.Store(nil)
+// holdEnded tells the members actor that the server may dial all members.
+type holdEnded struct{}
+
+// watchHold runs while the hold lasts. It repeats the lookups, since DNS may have been down at the start.
+func (a *membersActor) watchHold(hold *membership.Hold) {
+	for ctxtime.Sleep(a.ctx, machineLookupTimeout) == nil {
+		if !a.hold.isActive() || endsOnThisMachine(a.ctx, hold, a.o.Config, a.o.Network.Resolver()) {
+			a.hold.current.Store(nil)
+			a.send(&holdEnded{})
+			return
 		}
 	}
 }

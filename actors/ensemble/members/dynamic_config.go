@@ -14,14 +14,13 @@ import (
 	"troupe/persistence/durable"
 )
 
-// storeDynamicConfig writes the active membership to the dynamic configuration files. A hold postpones that until the
-// server serves without one: with the stored members in its lines, a copied disk would dial them at its next start.
+// storeDynamicConfig writes the active membership to the dynamic configuration files. It waits while a hold forbids one of
+// the members: with that member in its lines, a copied disk would dial it at the next start.
 func (a *membersActor) storeDynamicConfig() {
-	a.dynamicConfigHeld = a.hold.isActive()
-	if a.dynamicConfigHeld {
+	active := a.active.Load()
+	if a.hold.current.Load().ForbidsPeerIn(active.Membership) {
 		return
 	}
-	active := a.active.Load()
 	a.write(func() { a.writeDynamicConfig(active) })
 }
 

@@ -12,8 +12,9 @@ import (
 	"troupe/cluster/membership"
 )
 
-func TestDynamicConfig_IsNotRewrittenWhileDialsAreHeld(t *testing.T) {
-	a := &membersActor{Ensemble: loadServer(t, threeVoters)}
+// heldServer returns a server whose dynamicConfigFile has the addresses 127.0.0.N, and whose log has 127.0.1.N.
+func heldServer(t *testing.T) *membersActor {
+	a := &membersActor{Ensemble: loadServer(t, threeVoters), ctx: t.Context()}
 	cfg := a.o.Config
 	cfg.File = filepath.Join(t.TempDir(), "zoo.cfg")
 	cfg.VersionedList = cfg.File + ".dynamic"
@@ -23,27 +24,39 @@ func TestDynamicConfig_IsNotRewrittenWhileDialsAreHeld(t *testing.T) {
 	require.NoError(t, os.WriteFile(cfg.File, []byte(settings), 0o600))
 	require.NoError(t, os.WriteFile(cfg.DynamicFile, []byte(threeVoters), 0o600))
 	require.NoError(t, os.WriteFile(filepath.Join(cfg.DataDir, "myid"), []byte("1"), 0o600))
-	a.ApplyMembership(parseMembership(t, strings.ReplaceAll(threeVoters, "127.0.0.", "127.0.1.")), 9)
-	hasStoredMembers := func() bool {
-		a.diskUsers.Wait()
-		text, err := os.ReadFile(cfg.DynamicFile)
-		require.NoError(t, err)
-		return strings.Contains(string(text), "127.0.1.2")
-	}
+	logged := parseMembership(t, strings.ReplaceAll(threeVoters, "127.0.0.", "127.0.1."))
+	a.ApplyMembership(logged, 9)
+	a.hold.current.Store(membership.Start{Facts: a.active.Load().Facts, Last: logged}.Hold())
+	return a
+}
 
-	a.hold.current.Store(new(membership.Hold))
+func dynamicFileNames(t *testing.T, a *membersActor, host string) bool {
+	a.diskUsers.Wait()
+	text, err := os.ReadFile(a.o.Config.DynamicFile)
+	require.NoError(t, err)
+	return strings.Contains(string(text), host)
+}
+
+func TestDynamicConfig_IsRewrittenOnlyWhenTheHoldEnds(t *testing.T) {
+	a := heldServer(t)
 	a.storeDynamicConfig()
-	if hasStoredMembers() {
+	if dynamicFileNames(t, a, "127.0.1.2") {
 		t.Fatal("the file of a possible copy names the stored members, so the next start dials them")
 	}
-	a.hold.current.Store(nil)
-	a.onRoleServing(parentless{})
-	if !hasStoredMembers() {
-		t.Error("the file is still outdated, although the server serves as a member")
+	a.cancel = func() {}
+	a.members = a.root.Spawn(actor.PropsFromFunc(a.Receive))
+	a.watchHold(a.hold.current.Swap(nil)) // as after a member's call
+	require.NoError(t, a.root.PoisonFuture(a.members).Wait())
+	if !dynamicFileNames(t, a, "127.0.1.2") {
+		t.Error("the file is still outdated, although the hold has ended")
 	}
 }
 
-// parentless is the context of an actor without a parent.
-type parentless struct{ actor.Context }
-
-func (parentless) Parent() *actor.PID { return nil }
+func TestDynamicConfig_IsRewrittenOnceTheHeldPeersAreRemoved(t *testing.T) {
+	a := heldServer(t)
+	a.ApplyMembership(parseMembership(t, "server.1=127.0.1.1:1:2\nserver.4=127.0.0.4:1:2\n"), 10)
+	a.storeDynamicConfig()
+	if !dynamicFileNames(t, a, "127.0.0.4") {
+		t.Error("the file lacks the new member")
+	}
+}

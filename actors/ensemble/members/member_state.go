@@ -63,9 +63,6 @@ func (f *memberFile) updateMemberState(change func(*bootstrap.MemberState)) erro
 func (a *membersActor) onRoleServing(c actor.Context) {
 	a.servingSince = time.Now()
 	a.storeInitialRule()
-	if a.dynamicConfigHeld {
-		a.storeDynamicConfig()
-	}
 	a.storeMemberState(c, true, 0)
 	mayRejoin := a.stored.Leaving || a.o.Config.Gather.Rejoin
 	if a.o.Config.Gather.Enabled() && mayRejoin {
