@@ -330,7 +330,8 @@ func printServers(out io.Writer, s *backup.MembershipDiff) {
 			fmt.Fprintf(out, "%s:\n%s", part.title, membership.FormatServers(part.servers))
 		}
 	}
-	if s.UsesStoredMembership && len(s.MissingInConfig) > 0 && len(s.OnlyInConfig) > 0 {
-		fmt.Fprintln(out, "If this disk is a copy for a test system, do not add those servers: empty dataDir and dataLogDir, and restore again.")
+	if s.IsOnThisDisk && len(s.MissingInConfig) > 0 {
+		fmt.Fprintln(out, "If this disk is a copy for a test system, do not add those servers: "+
+			"delete everything but myid from dataDir and dataLogDir, and restore again.")
 	}
 }

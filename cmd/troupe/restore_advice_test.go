@@ -15,9 +15,11 @@ func TestRestore_WarnsACopyAgainstAddingTheStoredMembers(t *testing.T) {
 		diff backup.MembershipDiff
 		want bool
 	}{
-		"copied disk":  {backup.MembershipDiff{UsesStoredMembership: true, MissingInConfig: stored, OnlyInConfig: file}, true},
-		"missing line": {backup.MembershipDiff{UsesStoredMembership: true, MissingInConfig: stored}, false},
-		"empty disk":   {backup.MembershipDiff{MissingInConfig: stored, OnlyInConfig: file}, false},
+		"copied disk":          {backup.MembershipDiff{UsesStoredMembership: true, IsOnThisDisk: true, MissingInConfig: stored, OnlyInConfig: file}, true},
+		"copy with one line":   {backup.MembershipDiff{UsesStoredMembership: true, IsOnThisDisk: true, MissingInConfig: stored}, true},
+		"surplus line":         {backup.MembershipDiff{UsesStoredMembership: true, IsOnThisDisk: true, OnlyInConfig: file}, false},
+		"new disk of a member": {backup.MembershipDiff{UsesStoredMembership: true, MissingInConfig: stored}, false},
+		"empty disk":           {backup.MembershipDiff{MissingInConfig: stored, OnlyInConfig: file}, false},
 	} {
 		var out strings.Builder
 		printServers(&out, &c.diff)

@@ -12,6 +12,7 @@ import (
 // MembershipDiff is the difference between a restored ensemble's membership and the server lines of the zoo.cfg.
 type MembershipDiff struct {
 	UsesStoredMembership bool                // true if the ensemble's membership is used, false if zoo.cfg's
+	IsOnThisDisk         bool                // true if the replaced data had a membership, too
 	MissingInConfig      []membership.Server // servers of the ensemble that the file lacks, or has at another address
 	OnlyInConfig         []membership.Server // servers of the file that the ensemble lacks, or has at another address
 }
@@ -51,6 +52,7 @@ func diffMembership(cfg *config.Config, stored membership.Membership, isOnThisDi
 	active := cfg.WithOwnLine(stored.CorrectedBy(file))
 	return MembershipDiff{
 		UsesStoredMembership: true,
+		IsOnThisDisk:         isOnThisDisk,
 		MissingInConfig:      slices.DeleteFunc(active.ServersNotIn(file), active.IsUnreachableWildcard),
 		OnlyInConfig:         file.ServersNotIn(active),
 	}
