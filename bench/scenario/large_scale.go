@@ -38,7 +38,6 @@ type LargeScaleSizes struct {
 	SessionTimeout                    time.Duration
 }
 
-// defaultSizes returns the sizes with which the published results are measured.
 func defaultSizes() LargeScaleSizes {
 	return LargeScaleSizes{FailoverSessions: 36_000, FailoverWatches: 10_000_000, ConnectStormSessions: 50_000,
 		Watches:    []int{5_000_000, 20_000_000, 50_000_000},
