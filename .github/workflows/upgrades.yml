@@ -36,7 +36,7 @@ permissions:
 jobs:
   upgrades:
     runs-on: ubuntu-24.04
-    timeout-minutes: 105
+    timeout-minutes: 90
     container: # as in the gate
       image: debian:12
       options: --privileged
