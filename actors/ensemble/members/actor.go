@@ -45,6 +45,8 @@ type (
 	membershipChanged struct{}
 	// firstRulesStored says that stored quorum rules have taken over from the file.
 	firstRulesStored struct{}
+	// holdEnded says that the server may dial all members.
+	holdEnded struct{}
 	// configChanged has what the configuration file says now.
 	configChanged struct {
 		lines      membership.Membership

@@ -56,9 +56,6 @@ func endsOnThisMachine(ctx context.Context, hold *membership.Hold, cfg *config.C
 	})
 }
 
-// holdEnded tells the members actor that the server may dial all members.
-type holdEnded struct{}
-
 // watchHold runs while the hold lasts. It repeats the lookups, since DNS may have been down at the start.
 func (a *membersActor) watchHold(hold *membership.Hold) {
 	for ctxtime.Sleep(a.ctx, machineLookupTimeout) == nil {
