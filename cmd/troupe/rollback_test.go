@@ -18,11 +18,11 @@ const (
 	// previousRelease is the commit of the release to which an upgrade can be rolled back until it is finalized.
 	previousRelease = "bbcf546b"
 	// latestRelease has the current cluster version, so an upgrade from it can always be rolled back.
-	latestRelease = "e2cc94fe"
+	latestRelease = "71cd47cb"
 )
 
 // releasesOfThisClusterVersion lists the commits of all releases that have the current cluster version.
-var releasesOfThisClusterVersion = []string{"9f810997", "e138eef3", "96a78913", "747df6db", "cbc602c3", latestRelease}
+var releasesOfThisClusterVersion = []string{"9f810997", "e138eef3", "96a78913", "747df6db", "cbc602c3", "e2cc94fe", latestRelease}
 
 const holdVersion = "upgrade.autoFinalize=false"
 
