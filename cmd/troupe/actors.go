@@ -11,6 +11,7 @@ import (
 
 	"troupe/actors/supervise"
 	"troupe/cluster/health"
+	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/remote"
 	"troupe/wire"
 )
@@ -41,7 +42,7 @@ type actorsAnswer struct {
 
 // actorsResult is the output of 'troupe actors --json'.
 type actorsResult struct {
-	remote.Result
+	output.Result
 	Server   wire.ServerID   `json:"server"`
 	Mode     string          `json:"mode"` // "" while the server does not serve
 	Actors   []supervise.Row `json:"actors"`
@@ -65,14 +66,14 @@ type actorsCommand struct {
 func newActors() *cobra.Command {
 	var a actorsCommand
 	var member int64
-	view := liveView[actorsResult]{collect: a.collect, render: renderActors}
+	view := output.LiveView[actorsResult]{Collect: a.collect, Render: renderActors}
 	cmd := &cobra.Command{
 		Use:     "actors",
 		Short:   "Show the live supervision tree, and the latest failures of actors",
 		Long:    actorsHelp,
 		Example: actorsExample,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := view.check(); err != nil {
+			if err := view.Check(); err != nil {
 				return err
 			}
 			if cmd.Flags().Changed("member") {
@@ -82,12 +83,12 @@ func newActors() *cobra.Command {
 				return err
 			}
 			defer a.disconnect()
-			return view.show(cmd.Context(), cmd.OutOrStdout())
+			return view.Show(cmd.Context(), cmd.OutOrStdout())
 		},
 	}
 	a.bind(cmd)
 	cmd.Flags().Int64Var(&member, "member", 0, "show the actors of the member with this id, through the selected server")
-	view.bind(cmd)
+	view.Bind(cmd)
 	return cmd
 }
 
@@ -111,7 +112,7 @@ func (a *actorsCommand) collect(ctx context.Context) (actorsResult, error) {
 	ctx, cancel := context.WithTimeout(ctx, peerFailuresTimeout)
 	defer cancel()
 	answers, servers, _ := askMembers[actorsAnswer](ctx, peers, http.MethodGet, "actors") // servers has each error
-	r := actorsResult{Result: remote.ResultOf(nil), Server: shown.Server, Mode: shown.Mode, Actors: shown.Actors,
+	r := actorsResult{Result: output.ResultOf(nil), Server: shown.Server, Mode: shown.Mode, Actors: shown.Actors,
 		Failures: []serverFailure{}, Servers: append([]serverAnswer{{ID: shown.Server}}, servers...)}
 	for _, answer := range append(answers, shown) {
 		for _, f := range answer.Failures {

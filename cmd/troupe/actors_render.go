@@ -9,33 +9,34 @@ import (
 	"time"
 
 	"troupe/actors/supervise"
+	"troupe/cmd/troupe/output"
 )
 
 // renderActors returns the view for a terminal of the given width; 0 means unlimited.
 func renderActors(r actorsResult, width int) []byte {
 	var b bytes.Buffer
-	fmt.Fprintf(&b, "server %d: %s\n", r.Server, quoteIfUnprintable(cmp.Or(r.Mode, "not serving")))
-	actorTable(r.Actors).fitToWidth(width, []string{"AGE", "MSG/S", "FAILURES"}).write(&b)
+	fmt.Fprintf(&b, "server %d: %s\n", r.Server, output.QuoteIfUnprintable(cmp.Or(r.Mode, "not serving")))
+	actorTable(r.Actors).FitToWidth(width, []string{"AGE", "MSG/S", "FAILURES"}).Write(&b)
 	b.WriteByte('\n')
 	if len(r.Failures) == 0 {
 		b.WriteString("No actor has failed.\n")
 	} else {
-		failureTable(r.Failures).fitToWidth(width, []string{"MESSAGE"}).write(&b)
+		failureTable(r.Failures).FitToWidth(width, []string{"MESSAGE"}).Write(&b)
 	}
 	b.WriteString(strings.Join(missingServers(r.Servers), ""))
 	return b.Bytes()
 }
 
-func actorTable(actors []supervise.Row) table {
-	rows := table{{"ACTOR", "AGE", "MAILBOX", "MSG/S", "BUSY", "FAILURES", "STUCK IN"}}
+func actorTable(actors []supervise.Row) output.Table {
+	rows := output.Table{{"ACTOR", "AGE", "MAILBOX", "MSG/S", "BUSY", "FAILURES", "STUCK IN"}}
 	for i, a := range actors {
-		name := branches(actors[i:]) + quoteIfUnprintable(a.Name.String())
+		name := branches(actors[i:]) + output.QuoteIfUnprintable(a.Name.String())
 		if a.Count != 1 {
 			name += fmt.Sprint(" x ", a.Count)
 		}
 		stuck := ""
 		if a.Stuck != nil {
-			stuck = quoteIfUnprintable(a.Stuck.MessageType) + " for " + formatSeconds(a.Stuck.Seconds)
+			stuck = output.QuoteIfUnprintable(a.Stuck.MessageType) + " for " + formatSeconds(a.Stuck.Seconds)
 		}
 		rows = append(rows, []string{name, formatSeconds(a.AgeSeconds), fmt.Sprint(a.Mailbox), formatRounded(a.MessagesPerSecond),
 			formatRounded(100*a.Busy) + " %", fmt.Sprint(a.Failures), stuck})
@@ -64,8 +65,8 @@ func branches(remaining []supervise.Row) (lines string) {
 }
 
 // failureTable lists the latest failure first, since a terminal cuts off the end.
-func failureTable(failures []serverFailure) table {
-	rows := table{{"FAILED", "SERVER", "ACTOR", "MESSAGE", "SUPERVISOR", "OUTAGE"}}
+func failureTable(failures []serverFailure) output.Table {
+	rows := output.Table{{"FAILED", "SERVER", "ACTOR", "MESSAGE", "SUPERVISOR", "OUTAGE"}}
 	for _, f := range slices.Backward(failures) {
 		var outage string
 		switch {
@@ -76,8 +77,8 @@ func failureTable(failures []serverFailure) table {
 		default:
 			outage = formatSeconds(*f.RecoverySeconds)
 		}
-		rows = append(rows, []string{f.Time.Local().Format(time.Stamp), fmt.Sprint(int64(f.Server)), quoteIfUnprintable(f.Name.String()),
-			quoteIfUnprintable(f.MessageType), quoteIfUnprintable(f.Action.Text()), outage})
+		rows = append(rows, []string{f.Time.Local().Format(time.Stamp), fmt.Sprint(int64(f.Server)), output.QuoteIfUnprintable(f.Name.String()),
+			output.QuoteIfUnprintable(f.MessageType), output.QuoteIfUnprintable(f.Action.Text()), outage})
 	}
 	return rows
 }

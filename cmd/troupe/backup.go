@@ -12,9 +12,9 @@ import (
 
 	"troupe/actors/config"
 	"troupe/cmd/troupe/backup"
-	"troupe/cmd/troupe/cli"
 	"troupe/cmd/troupe/daemon"
 	"troupe/cmd/troupe/memberauth"
+	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/remote"
 )
 
@@ -99,20 +99,20 @@ func newBackup() *cobra.Command {
 func (f *backupFlags) run(cmd *cobra.Command) (err error) {
 	var every time.Duration
 	if f.options.Destination == "" {
-		return &usageError{errors.New("--to is missing: give the directory or s3://BUCKET/PREFIX to back up to")}
+		return output.Usagef("--to is missing: give the directory or s3://BUCKET/PREFIX to back up to")
 	}
 	if f.keep != "" {
-		f.options.Retention, err = backup.ParseDuration(f.keep)
+		f.options.Retention, err = output.ParseDuration(f.keep)
 		if err != nil {
-			return &usageError{fmt.Errorf("--keep: %w", err)}
+			return output.Usagef("--keep: %w", err)
 		}
 	}
 	if !cmd.Flags().Changed("every") {
-		err = refuseFlags(cmd, "needs --every", "metrics-address")
-	} else if every, _ = backup.ParseDuration(f.every); every < minInterval {
-		err = &usageError{fmt.Errorf("--every is %q; want a duration of at least %v, as in 20s", f.every, minInterval)}
+		err = output.RefuseFlags(cmd, "needs --every", "metrics-address")
+	} else if every, _ = output.ParseDuration(f.every); every < minInterval {
+		err = output.Usagef("--every is %q; want a duration of at least %v, as in 20s", f.every, minInterval)
 	} else {
-		err = refuseFlags(cmd, "cannot be combined with --every, which already logs JSON unless the output is a terminal", "json")
+		err = output.RefuseFlags(cmd, "cannot be combined with --every, which already logs JSON unless the output is a terminal", "json")
 	}
 	if err != nil {
 		return err
@@ -125,7 +125,7 @@ func (f *backupFlags) run(cmd *cobra.Command) (err error) {
 		return err
 	}
 	if len(id.Auth) > 1 {
-		return &usageError{errors.New("only one credential can be given with --auth or --auth-file")}
+		return output.Usagef("only one credential can be given with --auth or --auth-file")
 	}
 	if every > 0 {
 		return f.runContinuously(cmd, every, id)
@@ -143,8 +143,8 @@ func (f *backupFlags) run(cmd *cobra.Command) (err error) {
 		fmt.Fprintln(cmd.ErrOrStderr(), "warning:", w)
 	}
 	if f.asJSON {
-		return cli.PrintJSON(cmd.OutOrStdout(), backupJSON{
-			Result: remote.ResultOf(nil), Location: f.options.Destination, Timeline: done.Timeline, Zxid: done.Zxid, Time: done.Time,
+		return output.PrintJSON(cmd.OutOrStdout(), backupJSON{
+			Result: output.ResultOf(nil), Location: f.options.Destination, Timeline: done.Timeline, Zxid: done.Zxid, Time: done.Time,
 			Snapshot: done.CopiedSnapshot, Transactions: done.AddedTransactions, Bytes: done.Bytes, Removed: done.PrunedFiles,
 			GapReason: done.LogGapReason, Warnings: warnings,
 		})
@@ -155,7 +155,7 @@ func (f *backupFlags) run(cmd *cobra.Command) (err error) {
 
 // backupJSON is the output of backup --json.
 type backupJSON struct {
-	remote.Result
+	output.Result
 	Location     string      `json:"location"`
 	Timeline     int         `json:"timeline"`
 	Zxid         backup.Zxid `json:"zxid"`
@@ -186,7 +186,7 @@ func (f *backupFlags) takeBackup(ctx context.Context, id *remote.Identity) (*bac
 	memberauth.ConfigureBackup(&o, cfg, id, o.Interval > 0)
 	done, err := backup.TakeBackup(ctx, cfg, o)
 	if backup.IsAuthError(err) {
-		err = remote.WithCode(remote.NoAuth, err)
+		err = output.WithCode(output.NoAuth, err)
 	}
 	if err != nil {
 		return nil, errors.Join(err, unread)
@@ -219,7 +219,7 @@ func loadAsAnyUser(ctx context.Context, path string) (cfg *config.Config, unread
 		found, err = config.LoaderOf(ctx).LoadPartial(path)
 	}
 	if err != nil {
-		return nil, nil, remote.WithCode(remote.InvalidConfig, unread)
+		return nil, nil, output.WithCode(output.InvalidConfig, unread)
 	}
 	found.File = path
 	return daemon.InUse(&found), unread, nil

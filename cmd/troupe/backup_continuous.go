@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"troupe/cmd/troupe/backup"
+	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/remote"
 	"troupe/cmd/troupe/serverlog"
 )
@@ -32,13 +33,13 @@ func (f *backupFlags) runContinuously(cmd *cobra.Command, every time.Duration, i
 	}
 	defer log.Flush()
 	if err := backup.CheckLocation(f.options.Destination); err != nil {
-		return remote.WithCode(remote.InvalidConfig, err)
+		return output.WithCode(output.InvalidConfig, err)
 	}
 	c := backup.NewScheduler(every, log.Logger)
 	if f.metrics != "" {
 		listener, err := net.Listen("tcp", f.metrics)
 		if err != nil {
-			return remote.WithCode(remote.InvalidConfig, fmt.Errorf("--metrics-address: %w", err))
+			return output.WithCode(output.InvalidConfig, fmt.Errorf("--metrics-address: %w", err))
 		}
 		const timeout = 10 * time.Second
 		server := &http.Server{Handler: c.Handler(), ReadTimeout: timeout, WriteTimeout: timeout, IdleTimeout: 2 * time.Minute}

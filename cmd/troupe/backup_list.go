@@ -10,8 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"troupe/cmd/troupe/backup"
-	"troupe/cmd/troupe/cli"
-	"troupe/cmd/troupe/remote"
+	"troupe/cmd/troupe/output"
 )
 
 const backupListLong = `Show the ranges of time that can be restored from a backup, and every gap
@@ -31,7 +30,7 @@ the memory of a server's data.
 Exit status: 0 even if there are gaps, 1 if a file is damaged or a digest differs.`
 
 // damagedCode is the code in JSON output for a backup with damaged files.
-const damagedCode remote.ErrorCode = "Damaged"
+const damagedCode output.ErrorCode = "Damaged"
 
 func newBackupList() *cobra.Command {
 	return newBackupReport("list", "Show which ranges of time a backup can restore", backupListLong, (*backup.Store).ListRanges)
@@ -52,7 +51,7 @@ func newBackupReport(name, short, long string, examine func(*backup.Store) (*bac
 			if from == "" && len(args) == 1 {
 				from = args[0]
 			} else if from == "" || len(args) > 0 {
-				return &usageError{errors.New("give exactly one backup location: a directory or s3://BUCKET/PREFIX")}
+				return output.Usagef("give exactly one backup location: a directory or s3://BUCKET/PREFIX")
 			}
 			return nil
 		},
@@ -66,19 +65,19 @@ func newBackupReport(name, short, long string, examine func(*backup.Store) (*bac
 				return err
 			}
 			if len(r.DamagedFiles) > 0 {
-				err = remote.Errorf(damagedCode, "backup %s is damaged; only the time ranges listed above can be restored. "+
+				err = output.Errorf(damagedCode, "backup %s is damaged; only the time ranges listed above can be restored. "+
 					"Take a new full backup with 'troupe backup --whole'", store)
 			}
 			if !asJSON {
 				return errors.Join(printBackupReport(cmd.OutOrStdout(), r), err)
 			}
-			if failed := cli.PrintJSON(cmd.OutOrStdout(), struct {
-				remote.Result
+			if failed := output.PrintJSON(cmd.OutOrStdout(), struct {
+				output.Result
 				*backup.Report
-			}{remote.ResultOf(err), r}); failed != nil || err == nil {
+			}{output.ResultOf(err), r}); failed != nil || err == nil {
 				return failed
 			}
-			return cli.ErrFailed
+			return output.ErrFailed
 		},
 	}
 	cmd.Flags().StringVar(&from, "from", "", "the backup location, as an alternative to the argument")
@@ -88,7 +87,7 @@ func newBackupReport(name, short, long string, examine func(*backup.Store) (*bac
 }
 
 func printBackupReport(out io.Writer, r *backup.Report) error {
-	fmt.Fprintf(out, "%s: %s, %s, %d bytes\n", r.Location, pluralize(r.Snapshots, "snapshot", "snapshots"), pluralize(r.Logs, "log", "logs"), r.Bytes)
+	fmt.Fprintf(out, "%s: %s, %s, %d bytes\n", r.Location, output.Pluralize(r.Snapshots, "snapshot", "snapshots"), output.Pluralize(r.Logs, "log", "logs"), r.Bytes)
 	var err error
 	for _, line := range r.Timelines {
 		if len(r.Timelines) > 1 || line.Number > 1 {
@@ -110,11 +109,11 @@ func printBackupReport(out io.Writer, r *backup.Report) error {
 	}
 	if p := r.Replay; p != nil && p.Digest != "" {
 		fmt.Fprintf(out, "Replayed %s to zxid %v: %d znodes, digest %s. %s.\n",
-			pluralize(p.Transactions, "transaction", "transactions"), p.Zxid, p.Znodes, p.Digest,
-			pluralize(p.MatchedDigests, "recorded digest matches", "recorded digests match"))
+			output.Pluralize(p.Transactions, "transaction", "transactions"), p.Zxid, p.Znodes, p.Digest,
+			output.Pluralize(p.MatchedDigests, "recorded digest matches", "recorded digests match"))
 		if p.FilesWithoutDigest > 0 {
 			fmt.Fprintf(out, "Only checksums were verified for %s from an earlier release, which recorded no digests.\n",
-				pluralize(p.FilesWithoutDigest, "file", "files"))
+				output.Pluralize(p.FilesWithoutDigest, "file", "files"))
 		}
 	}
 	return err
@@ -135,15 +134,7 @@ func printRanges(out io.Writer, r *backup.Report, timeline int) error {
 		one := (*next)[0]
 		*next = (*next)[1:]
 		fmt.Fprintf(table, "%s\t%s\t%s\t%v\t%v\n", state,
-			one.From.Time.Local().Format(timeLayout), one.To.Time.Local().Format(timeLayout), one.From.Zxid, one.To.Zxid)
+			one.From.Time.Local().Format(output.TimeLayout), one.To.Time.Local().Format(output.TimeLayout), one.From.Zxid, one.To.Zxid)
 	}
 	return table.Flush()
-}
-
-// pluralize returns a number followed by the singular or the plural.
-func pluralize[N int | int64](n N, singular, plural string) string {
-	if n == 1 {
-		return "1 " + singular
-	}
-	return fmt.Sprintf("%d %s", n, plural)
 }

@@ -9,8 +9,8 @@ import (
 
 	"troupe/cmd/troupe/backup"
 	"troupe/cmd/troupe/backup/s3"
+	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/progress"
-	"troupe/cmd/troupe/remote"
 )
 
 // storeFlags are the flags of every command that reads or writes a backup.
@@ -35,7 +35,7 @@ func (f *storeFlags) bindS3(cmd *cobra.Command) {
 func (f *storeFlags) open(ctx context.Context, location string, errs io.Writer) (*backup.Store, error) {
 	store, err := backup.Open(ctx, location, f.Options)
 	if err != nil {
-		return nil, remote.WithCode(remote.InvalidConfig, err)
+		return nil, output.WithCode(output.InvalidConfig, err)
 	}
 	store.Progress, store.Timeline = progress.New(errs), int(f.timeline)
 	return store, nil
@@ -50,10 +50,7 @@ func parseMoment(zxid, when string) (at backup.RecoveryTarget, err error) {
 		err = errors.New("--zxid and --time cannot be combined")
 	}
 	if err != nil {
-		return at, &usageError{err}
+		return at, output.WithCode(output.Usage, err)
 	}
 	return at, nil
 }
-
-// timeLayout is how commands print the time of a transaction. --time accepts it.
-const timeLayout = "2006-01-02T15:04:05.000Z07:00"

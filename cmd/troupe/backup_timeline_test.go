@@ -11,6 +11,7 @@ import (
 	"troupe/actors/actortest/wait"
 	"troupe/bench/servers"
 	"troupe/bench/servers/servertest"
+	"troupe/cmd/troupe/output"
 	"troupe/wire"
 )
 
@@ -63,7 +64,7 @@ func TestBackup_FailsOverThroughQuorumPortAndFailsWithoutQuorum(t *testing.T) {
 			expectBackup(t, "This comes from server 2", cfg, "--to", to)
 			idle := time.Now()
 			expectBackup(t, "transactions were added", cfg, "--to", to)
-			expect(t, 0, "can be restored", "restore", "--from", to, "--dry-run", "--time", idle.Format(timeLayout))
+			expect(t, 0, "can be restored", "restore", "--from", to, "--dry-run", "--time", idle.Format(output.TimeLayout))
 
 			if err := e.Servers[1].Kill(); err != nil {
 				t.Fatal(err)

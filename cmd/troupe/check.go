@@ -28,11 +28,10 @@ import (
 	"troupe/actors/ensemble/replica"
 	"troupe/actors/ensemble/takeover"
 	"troupe/cluster/health"
-	"troupe/cmd/troupe/cli"
 	"troupe/cmd/troupe/connectivity"
 	"troupe/cmd/troupe/container"
 	"troupe/cmd/troupe/daemon"
-	"troupe/cmd/troupe/remote"
+	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/serverlog"
 	"troupe/cmd/troupe/serviceuser"
 	"troupe/persistence"
@@ -75,7 +74,7 @@ const (
 
 // checkReport is the result of 'troupe check', and its output with --json.
 type checkReport struct {
-	remote.Result
+	output.Result
 	Outcome     string   `json:"outcome"`
 	Damage      string   `json:"damage,omitempty"` // includes damage that a start would not notice
 	Warnings    []string `json:"warnings"`
@@ -136,10 +135,10 @@ func (r *checkReport) check(ctx context.Context, c *configFlag, full bool) error
 	if cfg, err := c.loadPartial(); err == nil {
 		if lost := findLostFiles(ctx, daemon.InUse(cfg)); lost != nil {
 			r.Damage = lost.status().Text
-			return remote.WithCode(dataDamaged, lost)
+			return output.WithCode(dataDamaged, lost)
 		}
 		if err := daemon.CheckDirsUnchanged(cfg); err != nil {
-			return remote.WithCode(remote.InvalidConfig, serverlog.TranslateConfigKeys(cfg, err))
+			return output.WithCode(output.InvalidConfig, serverlog.TranslateConfigKeys(cfg, err))
 		}
 	}
 	cfg, warnings, err := c.load()
@@ -248,17 +247,17 @@ func (r *checkReport) printJSON(ctx context.Context, c *configFlag, full bool) e
 		r.Outcome = wouldRefuse
 	}
 	if errors.Is(err, persistence.ErrDamaged) {
-		r.Damage, err = repair.DescribeDamage(err), remote.WithCode(dataDamaged, err)
+		r.Damage, err = repair.DescribeDamage(err), output.WithCode(dataDamaged, err)
 	}
-	r.Result, r.Notes, r.Warnings = remote.ResultOf(err), splitMessages(notes.String()), splitMessages(warnings.String())
-	if err := cli.PrintJSON(out, r); err != nil || r.OK {
+	r.Result, r.Notes, r.Warnings = output.ResultOf(err), splitMessages(notes.String()), splitMessages(warnings.String())
+	if err := output.PrintJSON(out, r); err != nil || r.OK {
 		return err
 	}
-	return cli.ErrFailed
+	return output.ErrFailed
 }
 
 // dataDamaged is the JSON error code for a start that damaged or missing data files would prevent.
-const dataDamaged remote.ErrorCode = "DataDamaged"
+const dataDamaged output.ErrorCode = "DataDamaged"
 
 // splitMessages splits text into messages. An indented line continues the previous message.
 func splitMessages(text string) []string {
@@ -311,7 +310,7 @@ func checkOldData(cfg *config.Config, out, errs io.Writer) error {
 	if err := takeover.CheckNoWritesSinceExport(cfg, persistence.Options{}); err != nil {
 		return err
 	}
-	tree, znodes, err := takeover.CheckImport(cfg, persistence.Options{}, problemLog(errs))
+	tree, znodes, err := takeover.CheckImport(cfg, persistence.Options{}, output.ProblemLog(errs))
 	if tree != nil {
 		fmt.Fprintf(out, "It would take over the data of an Apache ZooKeeper: %d znodes and %d sessions at zxid %v.\n",
 			znodes, tree.Counts().Sessions, tree.AppliedZxid())

@@ -7,8 +7,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"troupe/cmd/troupe/cli"
 	"troupe/cmd/troupe/compare"
+	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/remote"
 )
 
@@ -36,7 +36,7 @@ func newCompare() *cobra.Command {
 		Example: compareExample,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) != 2 {
-				return &usageError{fmt.Errorf("compare needs two arguments, each a server address, a data directory or a zoo.cfg; got %d", len(args))}
+				return output.Usagef("compare needs two arguments, each a server address, a data directory or a zoo.cfg; got %d", len(args))
 			}
 			return nil
 		},
@@ -46,7 +46,7 @@ func newCompare() *cobra.Command {
 				return err
 			}
 			o.Client, o.Auth = id.ClientOptions()
-			o.Log = problemLog(cmd.ErrOrStderr())
+			o.Log = output.ProblemLog(cmd.ErrOrStderr())
 			return compareTrees(cmd.Context(), cmd.OutOrStdout(), args, o, limit, asJSON)
 		},
 	}
@@ -81,14 +81,14 @@ func compareTrees(ctx context.Context, out io.Writer, sources []string, o compar
 		c.Differences = []compare.Difference{}
 	}
 	if asJSON {
-		if err := cli.PrintJSON(out, c); err != nil {
+		if err := output.PrintJSON(out, c); err != nil {
 			return err
 		}
 	} else {
 		c.print(out, a, b)
 	}
 	if !c.Equal {
-		return cli.ErrFailed
+		return output.ErrFailed
 	}
 	return nil
 }

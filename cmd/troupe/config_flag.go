@@ -11,6 +11,7 @@ import (
 
 	"troupe/actors/config"
 	"troupe/cmd/troupe/daemon"
+	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/remote"
 	"troupe/cmd/troupe/serverlog"
 )
@@ -45,15 +46,15 @@ func (c *configFlag) bindServerPorts(cmd *cobra.Command) {
 func (c *configFlag) checkPort() error {
 	switch {
 	case c.adminPort != 0 && c.path != "":
-		return &usageError{fmt.Errorf("--admin-port applies only to a server started without a zoo.cfg: set admin.serverPort in %s", c.path)}
+		return output.Usagef("--admin-port applies only to a server started without a zoo.cfg: set admin.serverPort in %s", c.path)
 	case c.adminPort < 0 || c.adminPort > 65535:
-		return &usageError{fmt.Errorf("--admin-port is %d; want a port from 1 to 65535", c.adminPort)}
+		return output.Usagef("--admin-port is %d; want a port from 1 to 65535", c.adminPort)
 	case c.port == nil || *c.port == defaultPort:
 		return nil
 	case c.path != "":
-		return &usageError{fmt.Errorf("--port applies only to a server started without a zoo.cfg: set clientPort in %s", c.path)}
+		return output.Usagef("--port applies only to a server started without a zoo.cfg: set clientPort in %s", c.path)
 	case *c.port < 1 || *c.port > 65535:
-		return &usageError{fmt.Errorf("--port is %d; want a port from 1 to 65535", *c.port)}
+		return output.Usagef("--port is %d; want a port from 1 to 65535", *c.port)
 	}
 	return nil
 }
@@ -80,9 +81,9 @@ func (c *configFlag) bind(cmd *cobra.Command) {
 	cmd.Args = func(_ *cobra.Command, args []string) error {
 		switch {
 		case len(args) > 1:
-			return &usageError{fmt.Errorf("want only one zoo.cfg, got %q", args)}
+			return output.Usagef("want only one zoo.cfg, got %q", args)
 		case len(args) == 1 && c.path != "":
-			return &usageError{fmt.Errorf("a zoo.cfg is given twice, with --config (%s) and as an argument (%s): give only one", c.path, args[0])}
+			return output.Usagef("a zoo.cfg is given twice, with --config (%s) and as an argument (%s): give only one", c.path, args[0])
 		case len(args) == 1:
 			c.path = args[0]
 		}
@@ -111,7 +112,7 @@ func (c *configFlag) load() (*config.Config, []config.Warning, error) {
 	cfg, warnings, err := c.loader.Load(c.path)
 	cfg.File = c.path
 	c.setPort(&cfg)
-	return &cfg, warnings, remote.WithCode(remote.InvalidConfig, err)
+	return &cfg, warnings, output.WithCode(output.InvalidConfig, err)
 }
 
 // loadPartial reads only the settings that are needed to reach the server, and ignores errors in the others.
@@ -122,7 +123,7 @@ func (c *configFlag) loadPartial() (*config.Config, error) {
 	cfg, err := c.loader.LoadPartial(c.path)
 	cfg.File = c.path
 	c.setPort(&cfg)
-	return &cfg, remote.WithCode(remote.InvalidConfig, err)
+	return &cfg, output.WithCode(output.InvalidConfig, err)
 }
 
 // loadInUse is loadPartial, with the paths and ports of the running server in place of those that were edited since its start.

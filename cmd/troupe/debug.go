@@ -23,8 +23,8 @@ import (
 
 	"troupe/actors/config"
 	"troupe/actors/telemetry/version"
-	"troupe/cmd/troupe/cli"
 	"troupe/cmd/troupe/daemon"
+	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/remote"
 	"troupe/wire/probe"
 )
@@ -65,7 +65,7 @@ func newDebug() *cobra.Command {
 		Example: debugExample,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if profile != 0 && (profile < time.Second || profile > 2*time.Minute) {
-				return &usageError{errors.New("--cpu-profile must be between 1s and 2m, or 0 to skip the CPU profile")}
+				return output.Usagef("--cpu-profile must be between 1s and 2m, or 0 to skip the CPU profile")
 			}
 			if err := t.open(cmd); err != nil {
 				return err
@@ -76,7 +76,7 @@ func newDebug() *cobra.Command {
 				return err
 			}
 			if asJSON {
-				return cli.PrintJSON(cmd.OutOrStdout(),
+				return output.PrintJSON(cmd.OutOrStdout(),
 					map[string]any{"ok": true, "path": to, "files": slices.Sorted(maps.Keys(b.files)), "missing": b.missing})
 			}
 			for _, m := range b.missing {
@@ -104,7 +104,7 @@ func (b *supportBundle) add(name string, content []byte, err error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if err != nil {
-		b.missing = append(b.missing, name+": "+cli.EscapeForTerminal(err.Error()))
+		b.missing = append(b.missing, name+": "+output.EscapeForTerminal(err.Error()))
 	} else {
 		b.files[name] = content
 	}
@@ -227,7 +227,7 @@ func (b *supportBundle) addAdmin(ctx context.Context, dir string, admin *remote.
 		ctx, cancel := context.WithTimeout(ctx, collectTimeout+profile)
 		body, err := admin.Fetch(ctx, http.MethodGet, "/debug/"+one[1])
 		cancel()
-		if code := remote.CodeOf(err); err != nil && (code == remote.AuthFailed || code == remote.NoAuth) {
+		if code := output.CodeOf(err); err != nil && (code == output.AuthFailed || code == output.NoAuth) {
 			b.add(dir+"log and profiles", nil, err) // the other /debug routes would refuse the credentials, too
 			break
 		}

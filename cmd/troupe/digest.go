@@ -1,13 +1,13 @@
 package main
 
 import (
-	"errors"
 	"fmt"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"troupe/actors/security/authn"
+	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/remote"
 )
 
@@ -46,11 +46,11 @@ func newDigest() *cobra.Command {
 			for _, one := range all {
 				user, is := strings.CutPrefix(one, "digest:")
 				if !is {
-					return &usageError{fmt.Errorf("only the digest scheme has password hashes: want digest:NAME:PASSWORD, not %s:…",
-						strings.SplitN(one, ":", 2)[0])}
+					return output.Usagef("only the digest scheme has password hashes: want digest:NAME:PASSWORD, not %s:…",
+						strings.SplitN(one, ":", 2)[0])
 				}
 				if _, password, _ := strings.Cut(user, ":"); password == "" {
-					return &usageError{errors.New("the password is empty: choose one, or anybody could authenticate as this user")}
+					return output.Usagef("the password is empty: choose one, or anybody could authenticate as this user")
 				}
 				fmt.Fprintln(cmd.OutOrStdout(), digestLine(user, cfg.DigestAlg))
 			}

@@ -11,6 +11,7 @@ import (
 	"golang.org/x/term"
 
 	"troupe/cmd/troupe/ensemble"
+	"troupe/cmd/troupe/output"
 	"troupe/wire/peermsg"
 )
 
@@ -55,7 +56,7 @@ func newEnsemble() *cobra.Command {
 		Short:   "Run a local ensemble, or inspect and change a running one",
 		Long:    ensembleLong,
 		Example: ensembleExample,
-		Args:    takesNoArgument,
+		Args:    output.NoArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			command, err := l.serverCommand()
 			if err != nil {

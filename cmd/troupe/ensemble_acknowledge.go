@@ -12,6 +12,7 @@ import (
 
 	"troupe/actors/admin/httpapi"
 	"troupe/cluster/health"
+	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/remote"
 	"troupe/wire/ctxtime"
 )
@@ -27,7 +28,7 @@ loss is reported again. See Lost writes in 'troupe help recovery'.
 
 // lostWritesAnswer is the response of the admin commands lost_writes and acknowledge.
 type lostWritesAnswer struct {
-	remote.Result
+	output.Result
 	LostWrites []httpapi.LostWrites `json:"lost_writes"`
 }
 
@@ -45,7 +46,7 @@ func acknowledge(ctx context.Context, admin *remote.AdminClient) (string, any, e
 	if err := admin.Command(ctx, http.MethodPost, "acknowledge", &answer); err != nil {
 		return "", nil, err
 	}
-	answer.Result = remote.ResultOf(nil)
+	answer.Result = output.ResultOf(nil)
 	if len(answer.LostWrites) == 0 {
 		return "there is no report of lost writes to acknowledge", answer, nil
 	}
@@ -81,7 +82,7 @@ func awaitAcknowledgement(ctx context.Context, admin *remote.AdminClient, losses
 			}
 		}
 		if ctx.Err() != nil {
-			return remote.Errorf(remote.Timeout, "timed out waiting for server %d: run the command there", m.ID)
+			return output.Errorf(output.Timeout, "timed out waiting for server %d: run the command there", m.ID)
 		}
 	}
 	return nil

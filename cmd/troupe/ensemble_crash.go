@@ -1,11 +1,10 @@
 package main
 
 import (
-	"errors"
-
 	"github.com/spf13/cobra"
 
 	"troupe/cmd/troupe/ensemble"
+	"troupe/cmd/troupe/output"
 )
 
 const crashHelp = `Make an actor panic in a server of the local ensemble, and report what its
@@ -28,9 +27,9 @@ func newCrash() *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			switch {
 			case len(args) != 1:
-				return &usageError{errors.New("name one kind of actor, as in: troupe ensemble crash tree")}
+				return output.Usagef("name one kind of actor, as in: troupe ensemble crash tree")
 			case cmd.Flags().Changed("member") && o.Member < 1:
-				return &usageError{errors.New("--member must be a server id; those of a local ensemble begin at 1")}
+				return output.Usagef("--member must be a server id; those of a local ensemble begin at 1")
 			}
 			o.Kind = args[0]
 			return ensemble.Crash(cmd.Context(), o, cmd.OutOrStdout())

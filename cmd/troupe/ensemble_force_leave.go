@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net/http"
 	"strconv"
@@ -11,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"troupe/cluster/health"
+	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/remote"
 	"troupe/wire"
 	"troupe/wire/peermsg"
@@ -31,17 +31,17 @@ func newForceLeave() *cobra.Command {
 		Long:    forceLeaveLong,
 		Example: "  troupe ensemble force-leave 4 zoo.cfg",
 	}, func(ctx context.Context, admin *remote.AdminClient) (string, any, error) {
-		return fmt.Sprintf("server %d was removed from the ensemble", id), remote.ResultOf(nil), forceLeave(ctx, admin, id)
+		return fmt.Sprintf("server %d was removed from the ensemble", id), output.ResultOf(nil), forceLeave(ctx, admin, id)
 	})
 	cmd.Use = "force-leave ID [zoo.cfg]"
 	configArgs := cmd.Args
 	cmd.Args = func(cmd *cobra.Command, args []string) error {
 		if len(args) == 0 {
-			return &usageError{errors.New("the server id is missing")}
+			return output.Usagef("the server id is missing")
 		}
 		n, err := strconv.ParseInt(args[0], 10, 64)
 		if err != nil {
-			return &usageError{fmt.Errorf("%q is not a server id", args[0])}
+			return output.Usagef("%q is not a server id", args[0])
 		}
 		id = wire.ServerID(n)
 		return configArgs(cmd, args[1:])
@@ -58,11 +58,11 @@ func forceLeave(ctx context.Context, admin *remote.AdminClient, id wire.ServerID
 	member, found := report.Member(id)
 	switch {
 	case !found && !wasAssigned(ctx, admin, id):
-		return remote.Errorf(remote.PreconditionFailed, "server %d is not a member of the ensemble", id)
+		return output.Errorf(output.PreconditionFailed, "server %d is not a member of the ensemble", id)
 	case report.LeaderID == wire.Nobody:
-		return remote.Errorf(remote.PreconditionFailed, "the ensemble has no leader, so its membership cannot change")
+		return output.Errorf(output.PreconditionFailed, "the ensemble has no leader, so its membership cannot change")
 	case found && member.State != health.Down:
-		return remote.Errorf(remote.PreconditionFailed, "server %d is %s: run 'troupe ensemble leave' on that server instead", id, member.State)
+		return output.Errorf(output.PreconditionFailed, "server %d is %s: run 'troupe ensemble leave' on that server instead", id, member.State)
 	case report.LeaderID != report.ReportedBy:
 		admin = admin.Member(report.LeaderID)
 	}

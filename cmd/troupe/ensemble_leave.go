@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/remote"
 	"troupe/wire"
 	"troupe/wire/ctxtime"
@@ -41,20 +42,20 @@ func newMembershipCommand(request peermsg.MembershipRequest, short, long, done s
 		Example: "  troupe ensemble " + string(request) + " zoo.cfg",
 	}, func(ctx context.Context, admin *remote.AdminClient) (string, any, error) {
 		if request == peermsg.RequestLeave && o.isFromServerVariable {
-			return "", nil, &usageError{errors.New("$TROUPE_SERVER does not select a server on this machine: " +
-				"name the server that should leave, by its zoo.cfg or with --server")}
+			return "", nil, output.Usagef("$TROUPE_SERVER does not select a server on this machine: " +
+				"name the server that should leave, by its zoo.cfg or with --server")
 		}
 		if request == peermsg.RequestLeave && len(o.servers) > 1 {
-			return "", nil, &usageError{errors.New("leave removes the selected server, so --server must have a single address")}
+			return "", nil, output.Usagef("leave removes the selected server, so --server must have a single address")
 		}
 		if request == peermsg.RequestLeave {
-			return done, remote.ResultOf(nil), requestRemoval(ctx, admin, request, wire.Nobody)
+			return done, output.ResultOf(nil), requestRemoval(ctx, admin, request, wire.Nobody)
 		}
 		err := requestMembership(ctx, admin, request)
 		if errors.Is(err, errNotYet) {
 			err = fmt.Errorf("%w; the request may still take effect: run the command again", err)
 		}
-		return done, remote.ResultOf(nil), err
+		return done, output.ResultOf(nil), err
 	})
 }
 
@@ -74,7 +75,7 @@ func requestMembership(ctx context.Context, admin *remote.AdminClient, request p
 		}
 		why = cmp.Or(answer.Why, why)
 		if ctxtime.Sleep(ctx, pollInterval) != nil {
-			return remote.Errorf(remote.Timeout, "%w: %s", errNotYet, why)
+			return output.Errorf(output.Timeout, "%w: %s", errNotYet, why)
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"troupe/cluster/membership"
+	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/remote"
 	"troupe/wire"
 	"troupe/wire/ctxtime"
@@ -17,7 +18,7 @@ import (
 // server that is asked. The error says whether the membership has changed.
 func requestRemoval(ctx context.Context, admin *remote.AdminClient, request peermsg.MembershipRequest, id wire.ServerID) error {
 	err := requestMembership(ctx, admin, request)
-	if code := remote.CodeOf(err); code != remote.Timeout && code != remote.Unreachable {
+	if code := output.CodeOf(err); code != output.Timeout && code != output.Unreachable {
 		return err
 	}
 	unknown := fmt.Errorf("%w; the removal may have been applied: run the command again", err)

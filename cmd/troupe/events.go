@@ -14,8 +14,7 @@ import (
 
 	"troupe/actors/admin/events"
 	"troupe/actors/telemetry/event"
-	"troupe/cmd/troupe/cli"
-	"troupe/cmd/troupe/remote"
+	"troupe/cmd/troupe/output"
 )
 
 const eventsLong = `Print the event history of the ensemble, the oldest event first: elections with
@@ -32,7 +31,7 @@ const eventsExample = `  troupe events zoo.cfg
 
 // eventsResult is the output of 'troupe events --json'.
 type eventsResult struct {
-	remote.Result
+	output.Result
 	Servers []serverAnswer `json:"servers"`
 	Total   int            `json:"total"` // before --limit is applied
 	Events  []events.Event `json:"events"`
@@ -57,11 +56,11 @@ func newEvents() *cobra.Command {
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			switch {
 			case e.kind != "" && !slices.Contains(events.Kinds, event.Kind(e.kind)):
-				return &usageError{fmt.Errorf("--kind is %q; want one of %s", e.kind, kinds)}
+				return output.Usagef("--kind is %q; want one of %s", e.kind, kinds)
 			case e.since < 0:
-				return &usageError{fmt.Errorf("--since is %v; want a positive duration, such as 30m", e.since)}
+				return output.Usagef("--since is %v; want a positive duration, such as 30m", e.since)
 			case e.limit < 1:
-				return &usageError{fmt.Errorf("--limit is %d; want a positive number", e.limit)}
+				return output.Usagef("--limit is %d; want a positive number", e.limit)
 			}
 			if err := e.open(cmd); err != nil {
 				return err
@@ -85,13 +84,13 @@ func (e *eventsCommand) run(cmd *cobra.Command) error {
 		return err
 	}
 	defer admin.Close()
-	r := eventsResult{Result: remote.ResultOf(nil)}
+	r := eventsResult{Result: output.ResultOf(nil)}
 	params := url.Values{"kind": {e.kind}, "since": {e.since.String()}, "limit": {fmt.Sprint(e.limit)}}
 	if err := admin.Command(ctx, http.MethodGet, "events?"+params.Encode(), &r); err != nil {
 		return err
 	}
 	if e.asJSON {
-		return cli.PrintJSON(cmd.OutOrStdout(), r)
+		return output.PrintJSON(cmd.OutOrStdout(), r)
 	}
 	fmt.Fprint(cmd.ErrOrStderr(), strings.Join(missingServers(r.Servers), ""))
 	if r.Total > len(r.Events) {
@@ -100,7 +99,7 @@ func (e *eventsCommand) run(cmd *cobra.Command) error {
 	w := tabwriter.NewWriter(cmd.OutOrStdout(), 0, 0, 2, ' ', 0)
 	fmt.Fprintln(w, "TIME\tKIND\tEVENT")
 	for _, v := range r.Events {
-		fmt.Fprintf(w, "%s\t%s\t%s\n", v.Time.Local().Format(time.RFC3339), quoteIfUnprintable(string(v.Kind)), quoteIfUnprintable(v.Text))
+		fmt.Fprintf(w, "%s\t%s\t%s\n", v.Time.Local().Format(time.RFC3339), output.QuoteIfUnprintable(string(v.Kind)), output.QuoteIfUnprintable(v.Text))
 	}
 	return w.Flush()
 }

@@ -7,13 +7,13 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/rs/zerolog"
 	"github.com/spf13/cobra"
 
 	"troupe/actors/config"
 	"troupe/actors/data/datadir"
 	"troupe/actors/ensemble/recovery"
 	"troupe/actors/ensemble/takeover"
+	"troupe/cmd/troupe/output"
 	"troupe/persistence"
 )
 
@@ -57,12 +57,12 @@ func newExport() *cobra.Command {
 				defer conn.Close()
 				return exportSubtree(cmd.Context(), conn, path, to, versions, cmd.OutOrStdout(), cmd.ErrOrStderr())
 			}
-			if err := refuseFlags(cmd, "needs --path, the subtree to export", "server", "versions"); err != nil {
+			if err := output.RefuseFlags(cmd, "needs --path, the subtree to export", "server", "versions"); err != nil {
 				return err
 			}
 			if to == "" {
-				return &usageError{errors.New("--to is missing: use --to DIR to write a data directory for Apache ZooKeeper, " +
-					"or --path ZNODE to export a subtree as text")}
+				return output.Usagef("--to is missing: use --to DIR to write a data directory for Apache ZooKeeper, " +
+					"or --path ZNODE to export a subtree as text")
 			}
 			cfg, _, err := c.load()
 			if err != nil {
@@ -87,7 +87,7 @@ func export(cfg *config.Config, to string, out, errs io.Writer) error {
 	if err != nil {
 		return err
 	}
-	stopped, err := recovery.ReadOfflineData(cfg, persistence.Options{}, problemLog(errs))
+	stopped, err := recovery.ReadOfflineData(cfg, persistence.Options{}, output.ProblemLog(errs))
 	if err = errors.Join(err, datadir.ReturnToOwner(cfg)); err != nil {
 		return err
 	}
@@ -111,9 +111,4 @@ func export(cfg *config.Config, to string, out, errs io.Writer) error {
 		fmt.Fprintf(out, "There are %d containers: a server of 3.4 deletes them.\n", e.Containers)
 	}
 	return nil
-}
-
-// problemLog returns a logger that prints only warnings and errors, as text, for commands that have other output.
-func problemLog(w io.Writer) zerolog.Logger {
-	return zerolog.New(zerolog.ConsoleWriter{Out: w, NoColor: true, PartsExclude: []string{zerolog.TimestampFieldName}}).Level(zerolog.WarnLevel)
 }

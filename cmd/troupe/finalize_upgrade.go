@@ -10,7 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"troupe/cmd/troupe/cli"
+	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/remote"
 	"troupe/wire/ctxtime"
 )
@@ -54,7 +54,7 @@ func (o *adminOperation) bind(cmd *cobra.Command, do func(context.Context, *remo
 		case err != nil:
 			return err
 		case o.asJSON:
-			return cli.PrintJSON(cmd.OutOrStdout(), result)
+			return output.PrintJSON(cmd.OutOrStdout(), result)
 		}
 		_, err = io.WriteString(cmd.OutOrStdout(), line+"\n")
 		return err
@@ -68,7 +68,7 @@ func postWithRetry(ctx context.Context, admin *remote.AdminClient, command strin
 	const tries = 10
 	for n := 1; ; n++ {
 		err := admin.Command(ctx, http.MethodPost, command, answer)
-		if err == nil || remote.CodeOf(err) != remote.PreconditionFailed || n == tries || ctxtime.Sleep(ctx, pollInterval) != nil {
+		if err == nil || output.CodeOf(err) != output.PreconditionFailed || n == tries || ctxtime.Sleep(ctx, pollInterval) != nil {
 			return err
 		}
 	}
@@ -85,7 +85,7 @@ func newFinalize() *cobra.Command {
 
 func finalize(ctx context.Context, admin *remote.AdminClient) (string, any, error) {
 	var answer struct {
-		remote.Result
+		output.Result
 		Done           bool `json:"done"`
 		ClusterVersion int  `json:"cluster_version"`
 	}
@@ -99,7 +99,7 @@ func finalize(ctx context.Context, admin *remote.AdminClient) (string, any, erro
 			return fmt.Sprintf("the upgrade is finalized: cluster version %d", answer.ClusterVersion), answer, nil
 		}
 		if ctxtime.Sleep(ctx, pollInterval) != nil {
-			return "", nil, remote.Errorf(remote.Timeout,
+			return "", nil, output.Errorf(output.Timeout,
 				"timed out, so the upgrade may or may not be finalized: check the cluster version with 'troupe ensemble health'")
 		}
 	}

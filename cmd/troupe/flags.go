@@ -1,7 +1,6 @@
 package main
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
@@ -28,12 +27,4 @@ func normalizeLongFlags(root *cobra.Command, args []string) []string {
 		}
 	}
 	return args
-}
-
-// takesNoArgument is a cobra argument check that names the command in its error.
-func takesNoArgument(cmd *cobra.Command, args []string) error {
-	if len(args) > 0 {
-		return &usageError{fmt.Errorf("the %s command takes no arguments, but got %q", cmd.Name(), args[0])}
-	}
-	return nil
 }

@@ -3,7 +3,6 @@ package main
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -17,9 +16,8 @@ import (
 	"troupe/actors/data/datadir"
 	"troupe/cluster/health"
 	"troupe/cluster/membership"
-	"troupe/cmd/troupe/cli"
 	"troupe/cmd/troupe/members"
-	"troupe/cmd/troupe/remote"
+	"troupe/cmd/troupe/output"
 	"troupe/wire"
 	"troupe/wire/ctxtime"
 	"troupe/wire/schema"
@@ -47,11 +45,11 @@ const healthExample = `  troupe ensemble health zoo.cfg
   troupe ensemble health zoo.cfg --can-stop self --wait 5m && troupe restart zoo.cfg`
 
 // exitDegraded is the exit status for a degraded ensemble. Status 2 is reserved for usage errors.
-const exitDegraded = exitStatus(3)
+const exitDegraded = 3
 
 // healthResult is the output of 'troupe ensemble health --json'.
 type healthResult struct {
-	remote.Result
+	output.Result
 	health.Report
 	SafeToStop *bool `json:"safe_to_stop,omitempty"`
 
@@ -71,17 +69,17 @@ func newHealth() *cobra.Command {
 		Example: healthExample,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if id, err := strconv.ParseInt(canStop, 10, 64); cmd.Flags().Changed("can-stop") && canStop != "self" && (err != nil || id < 0) {
-				return &usageError{fmt.Errorf("--can-stop is %q; want a server id, or self", canStop)}
+				return output.Usagef("--can-stop is %q; want a server id, or self", canStop)
 			}
 			if err := t.open(cmd); err != nil {
 				return err
 			}
 			if canStop == "self" && len(t.servers) > 1 {
-				return &usageError{errors.New("--can-stop self needs a single --server address; with several addresses, pass the server's id instead of self")}
+				return output.Usagef("--can-stop self needs a single --server address; with several addresses, pass the server's id instead of self")
 			}
 			r := t.awaitHealth(cmd.Context(), canStop, wait)
 			if asJSON {
-				return cmp.Or(cli.PrintJSON(cmd.OutOrStdout(), r), r.exitError())
+				return cmp.Or(output.PrintJSON(cmd.OutOrStdout(), r), r.exitError())
 			}
 			return r.print(cmd.OutOrStdout())
 		},
@@ -147,21 +145,21 @@ func (t *target) checkHealth(ctx context.Context, canStop string) (r healthResul
 	case err != nil:
 		r.Report = health.Assess(health.View{Self: wire.Nobody, Leader: wire.Nobody, LeaderlessReason: err.Error()})
 		r.err = err
-		if remote.CodeOf(err) == remote.Failed {
-			r.err = remote.WithCode(remote.Unreachable, err)
+		if output.CodeOf(err) == output.Failed {
+			r.err = output.WithCode(output.Unreachable, err)
 		}
 	case canStop != "" && r.canStopID == wire.Nobody:
-		r.err = remote.Errorf(remote.PreconditionFailed, "cannot determine the server id for --can-stop self: pass the id instead, as in --can-stop 2")
+		r.err = output.Errorf(output.PreconditionFailed, "cannot determine the server id for --can-stop self: pass the id instead, as in --can-stop 2")
 	case canStop != "" && r.canStopID == self:
-		r.err = remote.WithCode(remote.PreconditionFailed, report.CanStopSelf(self))
+		r.err = output.WithCode(output.PreconditionFailed, report.CanStopSelf(self))
 	case canStop != "":
-		r.err = remote.WithCode(remote.PreconditionFailed, report.CanStop(r.canStopID))
+		r.err = output.WithCode(output.PreconditionFailed, report.CanStop(r.canStopID))
 	case report.Status == health.Degraded:
-		r.err = remote.Errorf(remote.Degraded, "the ensemble is degraded")
+		r.err = output.Errorf(output.Degraded, "the ensemble is degraded")
 	case report.Status == health.Unavailable:
-		r.err = remote.Errorf(remote.Unavailable, "the ensemble is unavailable")
+		r.err = output.Errorf(output.Unavailable, "the ensemble is unavailable")
 	}
-	r.Result = remote.ResultOf(r.err)
+	r.Result = output.ResultOf(r.err)
 	if canStop != "" {
 		r.SafeToStop = new(r.OK)
 	}
@@ -193,25 +191,25 @@ func (r healthResult) exitError() error {
 	switch {
 	case r.OK:
 		return nil
-	case r.ErrorCode == remote.Degraded:
-		return exitDegraded
+	case r.ErrorCode == output.Degraded:
+		return &output.ExitError{Status: exitDegraded}
 	}
-	return cli.ErrFailed
+	return output.ErrFailed
 }
 
 func (r healthResult) print(out io.Writer) error {
 	fmt.Fprintln(out, r.Summary())
 	for _, p := range r.Problems {
-		fmt.Fprintln(out, "problem:", cli.EscapeForTerminal(p))
+		fmt.Fprintln(out, "problem:", output.EscapeForTerminal(p))
 	}
 	for _, w := range r.Warnings {
-		fmt.Fprintln(out, "warning:", cli.EscapeForTerminal(w))
+		fmt.Fprintln(out, "warning:", output.EscapeForTerminal(w))
 	}
 	if r.LeaderID != wire.Nobody {
 		w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 		fmt.Fprintln(w, "\nSERVER\tHOST\tROLE\tSTATE\tLAG\tSAFE TO STOP\tVERSION")
 		for _, m := range r.Members {
-			fmt.Fprintf(w, "%d\t%s\t%s\t%s\t%s\t%s\t%s\n", m.ID, cli.EscapeForTerminal(m.Host), roleOf(m, r.Standalone),
+			fmt.Fprintf(w, "%d\t%s\t%s\t%s\t%s\t%s\t%s\n", m.ID, output.EscapeForTerminal(m.Host), roleOf(m, r.Standalone),
 				m.State, lagOf(m), yesNo(m.SafeToStop), versionOf(m))
 		}
 		if err := w.Flush(); err != nil {
@@ -219,7 +217,7 @@ func (r healthResult) print(out io.Writer) error {
 		}
 		fmt.Fprintln(out)
 		if r.MembershipSource != "" {
-			fmt.Fprintln(out, "membership:", cli.EscapeForTerminal(r.MembershipSource.Describe()))
+			fmt.Fprintln(out, "membership:", output.EscapeForTerminal(r.MembershipSource.Describe()))
 		}
 		fmt.Fprintln(out, clusterVersionLine(r.Report))
 	}
@@ -263,11 +261,11 @@ func yesNo(is bool) string {
 func versionOf(m health.Member) string {
 	switch {
 	case m.MaxClusterVersion == 0:
-		return cmp.Or(cli.EscapeForTerminal(m.Version), "-")
+		return cmp.Or(output.EscapeForTerminal(m.Version), "-")
 	case m.Version == "":
 		return fmt.Sprintf("earlier/%d", m.MaxClusterVersion)
 	}
-	return fmt.Sprintf("%s/%d", cli.EscapeForTerminal(m.Version), m.MaxClusterVersion)
+	return fmt.Sprintf("%s/%d", output.EscapeForTerminal(m.Version), m.MaxClusterVersion)
 }
 
 // clusterVersionLine returns a line with the active cluster version and the state of any pending upgrade.

@@ -12,6 +12,7 @@ import (
 	"troupe/bench/servers"
 	"troupe/bench/servers/servertest"
 	"troupe/cluster/health"
+	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/remote"
 )
 
@@ -63,7 +64,7 @@ func TestHealth_TracksFailuresAndRefusesUnsafeStop(t *testing.T) {
 		t.Errorf("members = %+v, want leader %d with a version, and %d unreachable", l, next+1, third+1)
 	}
 	if r := commandJSON[healthResult](t, 1, "ensemble", "health", configOf(asked), "--can-stop",
-		"self"); r.ErrorCode != remote.PreconditionFailed || *r.SafeToStop {
+		"self"); r.ErrorCode != output.PreconditionFailed || *r.SafeToStop {
 		t.Errorf("health --can-stop self = %+v, want a refusal", r)
 	}
 	expect(t, 0, "it is safe to stop", "ensemble", "health", "--server", asked.Addr, "--can-stop", fmt.Sprint(third+1))
@@ -77,10 +78,10 @@ func TestHealth_TracksFailuresAndRefusesUnsafeStop(t *testing.T) {
 		}
 		return nil
 	})
-	if r := commandJSON[healthResult](t, 1, "ensemble", "health", "--server", asked.Addr); r.ErrorCode != remote.Unreachable || r.Status != health.Unavailable {
+	if r := commandJSON[healthResult](t, 1, "ensemble", "health", "--server", asked.Addr); r.ErrorCode != output.Unreachable || r.Status != health.Unavailable {
 		t.Errorf("health of a stopped server = %+v, want Unreachable", r)
 	}
-	if s := commandJSON[serverStatus](t, 1, "status", configOf(asked)); s.ErrorCode != remote.NotRunning {
+	if s := commandJSON[serverStatus](t, 1, "status", configOf(asked)); s.ErrorCode != output.NotRunning {
 		t.Errorf("status of a stopped server = %+v, want NotRunning", s)
 	}
 }
@@ -108,22 +109,22 @@ func TestJSON_ErrorsHaveACode(t *testing.T) {
 	missing := filepath.Join(t.TempDir(), "zoo.cfg")
 	for _, c := range []struct {
 		status int
-		code   remote.ErrorCode
+		code   output.ErrorCode
 		args   []string
 	}{
-		{2, remote.Usage, []string{"status", "--no-such-flag"}},
-		{2, remote.Usage, []string{"ensemble", "health", "--can-stop", "x"}},
-		{1, remote.InvalidConfig, []string{"status", write(t, "clientPort=x")}},
-		{1, remote.InvalidConfig, []string{"status", missing}},
-		{1, remote.InvalidConfig, []string{"check", missing}},
-		{1, remote.InvalidConfig, []string{"ensemble", "health", missing}},
-		{1, remote.InvalidConfig, []string{"ensemble", "members", t.TempDir()}},
-		{1, remote.InvalidConfig, []string{"backup", missing, "--to", t.TempDir()}},
-		{1, remote.InvalidConfig, []string{"cli", "--client-configuration", missing}},
-		{1, remote.NotRunning, []string{"ensemble", "finalize", write(t, "dataDir="+t.TempDir(), "clientPort=0")}},
-		{1, remote.Unreachable, []string{"ensemble", "members", "--server", closingPort(t, ""), "--wait", "100ms"}},
+		{2, output.Usage, []string{"status", "--no-such-flag"}},
+		{2, output.Usage, []string{"ensemble", "health", "--can-stop", "x"}},
+		{1, output.InvalidConfig, []string{"status", write(t, "clientPort=x")}},
+		{1, output.InvalidConfig, []string{"status", missing}},
+		{1, output.InvalidConfig, []string{"check", missing}},
+		{1, output.InvalidConfig, []string{"ensemble", "health", missing}},
+		{1, output.InvalidConfig, []string{"ensemble", "members", t.TempDir()}},
+		{1, output.InvalidConfig, []string{"backup", missing, "--to", t.TempDir()}},
+		{1, output.InvalidConfig, []string{"cli", "--client-configuration", missing}},
+		{1, output.NotRunning, []string{"ensemble", "finalize", write(t, "dataDir="+t.TempDir(), "clientPort=0")}},
+		{1, output.Unreachable, []string{"ensemble", "members", "--server", closingPort(t, ""), "--wait", "100ms"}},
 	} {
-		if got := commandJSON[remote.Result](t, c.status, c.args...); got.OK || got.ErrorCode != c.code || got.Error == "" {
+		if got := commandJSON[output.Result](t, c.status, c.args...); got.OK || got.ErrorCode != c.code || got.Error == "" {
 			t.Errorf("troupe %q = %+v, want code %s", c.args, got, c.code)
 		}
 	}

@@ -12,8 +12,8 @@ import (
 
 	"troupe/actors/sys/shellword"
 	"troupe/cmd/troupe/backup"
-	"troupe/cmd/troupe/cli"
 	"troupe/cmd/troupe/history"
+	"troupe/cmd/troupe/output"
 )
 
 const historyLong = `Print the requests that changed a znode or tried to: when, by whom, and with
@@ -54,7 +54,7 @@ func newHistory() *cobra.Command {
 		Example: historyExample,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := errors.Join(parseTime(since, &query.Since), parseTime(until, &query.Until)); err != nil {
-				return &usageError{err}
+				return output.WithCode(output.Usage, err)
 			}
 			if len(dirs) == 0 {
 				cfg, err := c.findDataDirs(cmd)
@@ -75,10 +75,10 @@ func newHistory() *cobra.Command {
 					from = shellword.Quote(dirs[0])
 				}
 				h.UndoHint.Command = fmt.Sprintf("troupe restore %s --from %s%s --path %s --zxid %s", shellword.Quote(cmp.Or(c.path, "zoo.cfg")), from,
-					repeatFlags(cmd, "config", "data", "since", "until", "below", "values", "json"), shellword.Quote(h.UndoHint.Path), h.UndoHint.Zxid)
+					output.RepeatFlags(cmd, "config", "data", "since", "until", "below", "values", "json"), shellword.Quote(h.UndoHint.Path), h.UndoHint.Zxid)
 			}
 			if asJSON {
-				return cli.PrintJSON(cmd.OutOrStdout(), h)
+				return output.PrintJSON(cmd.OutOrStdout(), h)
 			}
 			return h.Print(cmd.OutOrStdout())
 		},
@@ -87,10 +87,10 @@ func newHistory() *cobra.Command {
 	zooCfg := cmd.Args
 	cmd.Args = func(cmd *cobra.Command, args []string) error {
 		if len(args) == 0 {
-			return &usageError{errors.New("the znode path is missing: give it as the first argument, as in 'troupe log /app'")}
+			return output.Usagef("the znode path is missing: give it as the first argument, as in 'troupe log /app'")
 		}
 		if !strings.HasPrefix(args[0], "/") {
-			return &usageError{fmt.Errorf("the first argument must be the path of a znode, beginning with /, not %q", args[0])}
+			return output.Usagef("the first argument must be the path of a znode, beginning with /, not %q", args[0])
 		}
 		query.Path = strings.TrimRight(args[0], "/")
 		if query.Path == "" {
@@ -98,10 +98,10 @@ func newHistory() *cobra.Command {
 		}
 		dirs = slices.DeleteFunc(dirs, func(dir string) bool { return dir == "" })
 		if len(dirs) > 0 && (len(args) > 1 || c.path != "") {
-			return &usageError{errors.New("give either --data or a zoo.cfg, not both")}
+			return output.Usagef("give either --data or a zoo.cfg, not both")
 		}
 		if len(dirs) > 2 {
-			return &usageError{errors.New("--data can be given at most twice: once for a dataDir and once for its dataLogDir")}
+			return output.Usagef("--data can be given at most twice: once for a dataDir and once for its dataLogDir")
 		}
 		return zooCfg(cmd, args[1:])
 	}
@@ -132,7 +132,7 @@ func readHistory(cmd *cobra.Command, flags *storeFlags, dirs []string, q history
 // parseTime parses the value of a time flag and stores the result. An empty value is ignored.
 func parseTime(text string, to *time.Time) (err error) {
 	if text != "" {
-		*to, err = backup.ParseTime(text)
+		*to, err = output.ParseTime(text)
 	}
 	return err
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/progress"
 	"troupe/cmd/troupe/subtree"
 	"troupe/wire"
@@ -84,7 +85,7 @@ func newImport() *cobra.Command {
 	zooCfg := cmd.Args
 	cmd.Args = func(cmd *cobra.Command, args []string) error {
 		if len(args) == 0 {
-			return &usageError{errors.New("the file to import is missing: give its path as an argument, or - for standard input")}
+			return output.Usagef("the file to import is missing: give its path as an argument, or - for standard input")
 		}
 		return zooCfg(cmd, args[1:])
 	}

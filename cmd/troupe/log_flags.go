@@ -1,13 +1,13 @@
 package main
 
 import (
-	"fmt"
 	"os"
 
 	"github.com/rs/zerolog"
 	"github.com/spf13/cobra"
 
 	"troupe/actors/telemetry/logs"
+	"troupe/cmd/troupe/output"
 )
 
 const levelVariable = "TROUPE_LOG_LEVEL"
@@ -31,7 +31,7 @@ func (l *logFlags) resolveLevel() (zerolog.Level, error) {
 	}
 	level, err := logs.ParseLevel(name)
 	if err != nil {
-		return 0, &usageError{fmt.Errorf("%s is %q; want trace, debug, info, warn or error", source, name)}
+		return 0, output.Usagef("%s is %q; want trace, debug, info, warn or error", source, name)
 	}
 	return level, nil
 }

@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -13,8 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"troupe/actors/telemetry/logs"
-	"troupe/cmd/troupe/cli"
-	"troupe/cmd/troupe/remote"
+	"troupe/cmd/troupe/output"
 	"troupe/wire"
 )
 
@@ -46,7 +44,7 @@ func (l logLevel) String() string {
 
 // logLevelResult is the output of 'troupe log-level --json'.
 type logLevelResult struct {
-	remote.Result
+	output.Result
 	logLevel
 	Servers []memberLogLevel `json:"servers"`
 }
@@ -72,10 +70,10 @@ func newLogLevel() *cobra.Command {
 		Example: logLevelExample,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if !cmd.Flags().Changed("set") && l.duration != 0 || l.duration < 0 {
-				return &usageError{errors.New("--for needs --set and a positive duration, as in --set debug --for 10m")}
+				return output.Usagef("--for needs --set and a positive duration, as in --set debug --for 10m")
 			}
 			if _, err := logs.ParseLevel(l.level); err != nil && cmd.Flags().Changed("set") {
-				return &usageError{err}
+				return output.WithCode(output.Usage, err)
 			}
 			if err := l.open(cmd); err != nil {
 				return err
@@ -107,7 +105,7 @@ func (l *logLevelCommand) run(cmd *cobra.Command) error {
 	if err != nil {
 		return err
 	}
-	r := logLevelResult{Result: remote.ResultOf(nil)}
+	r := logLevelResult{Result: output.ResultOf(nil)}
 	for i, m := range members {
 		r.Servers = append(r.Servers, memberLogLevel{servers[i], levels[i]})
 		if m.err == nil && (m.isTarget || r.Level == "") {
@@ -115,7 +113,7 @@ func (l *logLevelCommand) run(cmd *cobra.Command) error {
 		}
 	}
 	if l.asJSON {
-		return cli.PrintJSON(cmd.OutOrStdout(), r)
+		return output.PrintJSON(cmd.OutOrStdout(), r)
 	}
 	fmt.Fprint(cmd.ErrOrStderr(), strings.Join(missingServers(servers), ""))
 	fmt.Fprintln(cmd.OutOrStdout(), r.logLevel)
@@ -139,8 +137,8 @@ func (l *logLevelCommand) selectedMembers(ctx context.Context) ([]memberAdmin, e
 	}
 	members = slices.DeleteFunc(members, func(m memberAdmin) bool { return !isSelected(l.member, m.ID, m.isTarget) })
 	if len(members) == 0 {
-		return nil, remote.Errorf(remote.PreconditionFailed,
-			"--member %s matches no member: see 'troupe ensemble members' for the server ids", quoteIfUnprintable(l.member))
+		return nil, output.Errorf(output.PreconditionFailed,
+			"--member %s matches no member: see 'troupe ensemble members' for the server ids", output.QuoteIfUnprintable(l.member))
 	}
 	return members, nil
 }

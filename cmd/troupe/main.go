@@ -18,6 +18,7 @@ import (
 	bench "troupe/bench/command"
 	"troupe/cmd/troupe/cli"
 	"troupe/cmd/troupe/entrypoint"
+	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/recipes"
 	"troupe/cmd/troupe/remote"
 	"troupe/cmd/troupe/supervisor"
@@ -71,30 +72,27 @@ func run(ctx context.Context, args []string, out, errs io.Writer) int {
 	if err == nil {
 		return 0
 	}
-	if status, reported := errors.AsType[exitStatus](err); reported {
-		return int(status)
-	}
-	if exit, ok := errors.AsType[*recipes.ExitError](err); ok {
+	if exit, ok := errors.AsType[*output.ExitError](err); ok {
 		if exit.Err != nil {
-			cli.PrintError(errs, exit.Err)
+			output.PrintError(errs, exit.Err)
 		}
 		return exit.Status
 	}
 	if errors.Is(err, cli.ErrUnknownCommand) {
 		return 127
 	}
-	if errors.Is(err, cli.ErrFailed) || errors.Is(err, chaos.ErrNotPassed) {
+	if errors.Is(err, output.ErrFailed) || errors.Is(err, chaos.ErrNotPassed) {
 		return 1
 	}
 	err = withErrorCode(config.ExplainPermission(err))
-	if remote.CodeOf(err) != remote.Usage { // usage errors keep ZooKeeper's terms, even for a Keeper configuration
+	if output.CodeOf(err) != output.Usage { // usage errors keep ZooKeeper's terms, even for a Keeper configuration
 		err = withConfigKeyNames(cmd, err)
 	}
 	if wantsJSON(cmd, args) {
-		_ = cli.PrintJSON(out, remote.ResultOf(err)) // ignore a write error: the command's error is also printed to stderr
+		_ = output.PrintJSON(out, output.ResultOf(err)) // ignore a write error: the command's error is also printed to stderr
 	}
-	cli.PrintError(errs, err)
-	if remote.CodeOf(err) == remote.Usage {
+	output.PrintError(errs, err)
+	if output.CodeOf(err) == output.Usage {
 		fmt.Fprintf(errs, "See '%s --help'.\n", cmd.CommandPath())
 		return 2
 	}
@@ -113,7 +111,7 @@ func newRoot() *cobra.Command {
 		SilenceErrors:     true,
 		CompletionOptions: cobra.CompletionOptions{HiddenDefaultCmd: true},
 	}
-	root.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return &usageError{err} })
+	root.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return output.WithCode(output.Usage, err) })
 	cobra.EnableCommandSorting = false
 	addGroup(root, "Run a server:", newServer(), newStart(), newStop(), newRestart(), newReload(), newStatus(), newCheck(), newEnsemble())
 	addGroup(root, "Coordinate programs:", recipes.Commands()...)
@@ -147,11 +145,5 @@ func knownCommand(root *cobra.Command, args []string) error {
 	if similar := root.SuggestionsFor(args[0]); len(similar) > 0 {
 		err = fmt.Errorf("%w; did you mean %s?", err, strings.Join(similar, " or "))
 	}
-	return &usageError{err}
+	return output.WithCode(output.Usage, err)
 }
-
-// usageError is an error in the command line. The exit status is 2.
-type usageError struct{ err error }
-
-func (e *usageError) Error() string { return e.err.Error() }
-func (e *usageError) Unwrap() error { return e.err }

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"troupe/actors/telemetry/version"
+	"troupe/cmd/troupe/output"
 )
 
 // newMan returns the hidden command that prints the man page, which the packages contain.
@@ -16,7 +17,7 @@ func newMan() *cobra.Command {
 		Use:    "man",
 		Short:  "Print the man page",
 		Long:   "Print the man page, for 'troupe man | man -l -'.",
-		Args:   noArgument,
+		Args:   output.NoArguments,
 		Hidden: true,
 		RunE:   func(cmd *cobra.Command, _ []string) error { return writeMan(cmd.OutOrStdout(), cmd.Root()) },
 	}

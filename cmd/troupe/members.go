@@ -16,9 +16,8 @@ import (
 
 	"troupe/cluster/health"
 	"troupe/cluster/membership"
-	"troupe/cmd/troupe/cli"
 	"troupe/cmd/troupe/members"
-	"troupe/cmd/troupe/remote"
+	"troupe/cmd/troupe/output"
 	"troupe/wire"
 )
 
@@ -42,14 +41,14 @@ last line is the configuration version, for use with 'reconfig -v' in 'troupe cl
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return r.withEnsemble(cmd, func(ctx context.Context, e *members.Ensemble) error {
 				if asJSON {
-					return cli.PrintJSON(cmd.OutOrStdout(), listMembers(ctx, e))
+					return output.PrintJSON(cmd.OutOrStdout(), listMembers(ctx, e))
 				}
 				return listMembers(ctx, e).print(cmd.OutOrStdout())
 			})
 		},
 	}, func(_ *cobra.Command, args []string) error {
 		if len(args) > 0 {
-			return &usageError{fmt.Errorf("the argument must be a zoo.cfg (to give a server address, use --server): there is no file %q", args[0])}
+			return output.Usagef("the argument must be a zoo.cfg (to give a server address, use --server): there is no file %q", args[0])
 		}
 		return nil
 	})
@@ -59,7 +58,7 @@ last line is the configuration version, for use with 'reconfig -v' in 'troupe cl
 
 // memberList is the output of 'troupe ensemble members --json'.
 type memberList struct {
-	remote.Result
+	output.Result
 	Members            []listedMember `json:"members"`
 	ClusterVersion     uint8          `json:"cluster_version"`
 	ClusterVersionHeld bool           `json:"cluster_version_held"`
@@ -91,7 +90,7 @@ var stateTexts = map[string]string{"unknown": "unknown: add its client address t
 func listMembers(ctx context.Context, e *members.Ensemble) memberList {
 	states := e.ServerStates(ctx)
 	r := e.Health(ctx, states)
-	l := memberList{Result: remote.ResultOf(nil), ClusterVersion: r.ClusterVersion, ClusterVersionHeld: r.ClusterVersionHeld, report: r,
+	l := memberList{Result: output.ResultOf(nil), ClusterVersion: r.ClusterVersion, ClusterVersionHeld: r.ClusterVersionHeld, report: r,
 		version: e.ConfigVersion(), ConfigVersion: strconv.FormatInt(e.ConfigVersion(), 16),
 		AutopilotHeld: e.Membership().AutopilotPaused, LastChange: e.Membership().ChangeReason}
 	for _, s := range states {
@@ -212,12 +211,12 @@ the removed servers, and delete their server.N lines from every zoo.cfg.
 		},
 	}, func(_ *cobra.Command, args []string) error {
 		if len(args) == 0 {
-			return &usageError{errors.New("the server id is missing: give the id of each server to remove")}
+			return output.Usagef("the server id is missing: give the id of each server to remove")
 		}
 		for _, a := range args {
 			n, err := strconv.ParseInt(a, 10, 64)
 			if err != nil {
-				return &usageError{fmt.Errorf("%q is not a server id", a)}
+				return output.Usagef("%q is not a server id", a)
 			}
 			ids = append(ids, wire.ServerID(n))
 		}
@@ -284,16 +283,9 @@ func printReplacement(out io.Writer, r members.Replacement, lineWasTyped bool) {
 	}
 }
 
-func noArgument(_ *cobra.Command, args []string) error {
-	if len(args) > 0 {
-		return &usageError{fmt.Errorf("this command takes no arguments, but got %q", args[0])}
-	}
-	return nil
-}
-
 func oneServerArg(_ *cobra.Command, args []string) error {
 	if len(args) != 1 {
-		return &usageError{errors.New("give exactly one server line as the argument, and quote it for the shell, as in '4=host:2888:3888;2181'")}
+		return output.Usagef("give exactly one server line as the argument, and quote it for the shell, as in '4=host:2888:3888;2181'")
 	}
 	return nil
 }

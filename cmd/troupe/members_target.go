@@ -20,7 +20,7 @@ import (
 	"troupe/cmd/troupe/daemon"
 	"troupe/cmd/troupe/memberauth"
 	"troupe/cmd/troupe/members"
-	"troupe/cmd/troupe/remote"
+	"troupe/cmd/troupe/output"
 	"troupe/wire"
 	"troupe/wire/client"
 )
@@ -176,12 +176,12 @@ func (t *target) reconfigThroughAdmin(ctx context.Context, q *wire.Reconfig) err
 	params := url.Values{"joining": {q.Joining}, "leaving": {q.Leaving}, "members": {q.NewMembers}, "version": {fmt.Sprintf("%x", q.ConfigID)}}
 	var answer struct{ Result wire.ErrorCode }
 	err = admin.Command(ctx, http.MethodPost, "reconfig?"+params.Encode(), &answer)
-	switch code := remote.CodeOf(err); {
+	switch code := output.CodeOf(err); {
 	case err == nil && answer.Result == wire.OK:
 		return nil
 	case err == nil:
 		return answer.Result
-	case code == remote.NoAuth, code == remote.AuthFailed, code == remote.PreconditionFailed:
+	case code == output.NoAuth, code == output.AuthFailed, code == output.PreconditionFailed:
 		return members.ErrNotOwner
 	}
 	return err

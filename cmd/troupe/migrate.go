@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"strconv"
@@ -11,8 +10,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"troupe/cmd/troupe/cli"
 	"troupe/cmd/troupe/migrate"
+	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/progress"
 	"troupe/cmd/troupe/remote"
 	"troupe/cmd/troupe/subtree"
@@ -49,7 +48,7 @@ func newMigrate() *cobra.Command {
 		Example: migrateExample,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) > 0 || len(m.from) == 0 || len(m.to) == 0 {
-				return &usageError{errors.New("migrate needs --from HOST:PORT (ClickHouse Keeper) and --to HOST:PORT (Troupe), and takes no arguments")}
+				return output.Usagef("migrate needs --from HOST:PORT (ClickHouse Keeper) and --to HOST:PORT (Troupe), and takes no arguments")
 			}
 			return m.parseCounters()
 		},
@@ -78,7 +77,7 @@ func (m *migrateFlags) parseCounters() error {
 		at := strings.LastIndexByte(one, '=')
 		n, err := strconv.ParseUint(one[at+1:], 10, 31)
 		if at < 0 || err != nil {
-			return &usageError{fmt.Errorf("--counter %q: want PATH=NUMBER, with a number below 2147483648", one)}
+			return output.Usagef("--counter %q: want PATH=NUMBER, with a number below 2147483648", one)
 		}
 		m.SequenceOverrides[one[:at]] = int32(n)
 	}
@@ -110,10 +109,10 @@ func (m *migrateFlags) run(ctx context.Context, errs io.Writer) (r migrate.Resul
 
 func (m *migrateFlags) print(out io.Writer, r migrate.Result) error {
 	if m.asJSON {
-		return cli.PrintJSON(out, struct {
-			remote.Result
+		return output.PrintJSON(out, struct {
+			output.Result
 			Migration migrate.Result `json:"migration"`
-		}{remote.ResultOf(nil), r})
+		}{output.ResultOf(nil), r})
 	}
 	fmt.Fprintf(out, "Keeper has %d znodes with %d bytes of data; %d ephemeral znodes are left out.\n", r.Znodes, r.Bytes, r.Ephemeral)
 	if m.DryRun {

@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"regexp"
@@ -10,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"troupe/cmd/troupe/backup"
-	"troupe/cmd/troupe/remote"
+	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/subtree"
 	"troupe/wire"
 )
@@ -37,16 +36,16 @@ func (f *planFlags) parse() (err error) {
 	if f.since != "" {
 		f.sinceZxid, err = backup.ParseZxid(f.since)
 		if err != nil {
-			return &usageError{fmt.Errorf("--unchanged-since: %w", err)}
+			return output.Usagef("--unchanged-since: %w", err)
 		}
 	}
 	switch {
 	case f.id == "":
 		f.UnchangedSince = f.sinceZxid
 	case f.since == "":
-		return &usageError{errors.New("--plan-id needs --unchanged-since")}
+		return output.Usagef("--plan-id needs --unchanged-since")
 	case !planIDPattern.MatchString(f.id):
-		return &usageError{fmt.Errorf("--plan-id: %q is not the id of a plan: want the 16 characters that the plan has printed", f.id)}
+		return output.Usagef("--plan-id: %q is not the id of a plan: want the 16 characters that the plan has printed", f.id)
 	}
 	if f.as != "" {
 		f.as, err = znodeFlag("as", f.as)
@@ -77,7 +76,7 @@ func (f *planFlags) newPlan(ctx context.Context, conn *subtree.Conn, nodes []sub
 	}
 	isDone := plan.Empty() && skipped == 0
 	if !isDone && subtree.PlanID(plan.Decisions()) != f.id {
-		return nil, remote.Errorf(remote.PreconditionFailed, "the znodes have changed since the plan %s, and this user has no record of that plan on this "+
+		return nil, output.Errorf(output.PreconditionFailed, "the znodes have changed since the plan %s, and this user has no record of that plan on this "+
 			"machine. Nothing was written. Print a new plan, without --unchanged-since, --plan-id and --apply", f.id)
 	}
 	return plan, nil

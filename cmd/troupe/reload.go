@@ -7,7 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"troupe/cmd/troupe/cli"
+	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/remote"
 )
 
@@ -33,18 +33,18 @@ func newReload() *cobra.Command {
 		Example: "  troupe reload zoo.cfg",
 	}, func(ctx context.Context, admin *remote.AdminClient) (string, any, error) {
 		answer := struct {
-			remote.Result
+			output.Result
 			Changed     []string `json:"changed"`
 			Changes     []string `json:"changes,omitempty"`
 			NeedRestart []string `json:"need_restart"`
-		}{Result: remote.ResultOf(nil)}
+		}{Result: output.ResultOf(nil)}
 		err := admin.Command(ctx, http.MethodPost, "reload", &answer)
 		line := "reloaded: the configuration and credentials on disk are in use"
 		if len(answer.NeedRestart) > 0 {
 			line = "reloaded, but these changes need a restart: " + strings.Join(answer.NeedRestart, ", ")
 		}
 		for _, change := range answer.Changes {
-			line += "\n  " + cli.EscapeForTerminal(change)
+			line += "\n  " + output.EscapeForTerminal(change)
 		}
 		return line, answer, err
 	})

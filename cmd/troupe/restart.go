@@ -7,7 +7,7 @@ import (
 
 	"troupe/actors/config"
 	"troupe/cmd/troupe/daemon"
-	"troupe/cmd/troupe/remote"
+	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/serverlog"
 )
 
@@ -37,7 +37,7 @@ func newRestart() *cobra.Command {
 				return err
 			}
 			if err := daemon.CheckDirsUnchanged(cfg); err != nil {
-				return remote.WithCode(remote.InvalidConfig, serverlog.TranslateConfigKeys(cfg, err))
+				return output.WithCode(output.InvalidConfig, serverlog.TranslateConfigKeys(cfg, err))
 			}
 			if err := guard.check(cmd, &b.configFlag); err != nil {
 				return err

@@ -14,8 +14,7 @@ import (
 	"troupe/actors/telemetry/event"
 	"troupe/cluster/membership"
 	"troupe/cmd/troupe/backup"
-	"troupe/cmd/troupe/cli"
-	"troupe/cmd/troupe/remote"
+	"troupe/cmd/troupe/output"
 )
 
 const restoreLong = `With --path: restore one subtree into a running ensemble. The command prints a
@@ -82,19 +81,19 @@ func newRestore() *cobra.Command {
 			}
 			out, errs, ofSubtree := cmd.OutOrStdout(), cmd.ErrOrStderr(), cmd.Flags().Changed("path")
 			if from == "" && !ofSubtree {
-				return &usageError{errors.New("--from is missing: give the directory or s3://BUCKET/PREFIX that 'troupe backup' has written")}
+				return output.Usagef("--from is missing: give the directory or s3://BUCKET/PREFIX that 'troupe backup' has written")
 			}
 			at, err := parseMoment(zxid, when)
 			switch {
 			case err != nil:
 			case asJSON && (ofSubtree || !dryRun):
-				err = &usageError{errors.New("--json needs --dry-run, and cannot be combined with --path")}
+				err = output.Usagef("--json needs --dry-run, and cannot be combined with --path")
 			case !ofSubtree:
-				err = refuseFlags(cmd, "needs --path, the subtree to restore", subtreeOnlyFlags...)
+				err = output.RefuseFlags(cmd, "needs --path, the subtree to restore", subtreeOnlyFlags...)
 			case dryRun && partial.apply:
-				err = &usageError{errors.New("--dry-run and --apply cannot be combined")}
+				err = output.Usagef("--dry-run and --apply cannot be combined")
 			default:
-				err = refuseFlags(cmd, "replaces all data of a server, and cannot be combined with --path; see --overwrite", "replace")
+				err = output.RefuseFlags(cmd, "replaces all data of a server, and cannot be combined with --path; see --overwrite", "replace")
 			}
 			if err != nil {
 				return err
@@ -137,7 +136,7 @@ func newRestore() *cobra.Command {
 
 // restorePointJSON is the output of restore --dry-run --json.
 type restorePointJSON struct {
-	remote.Result
+	output.Result
 	Timeline       int         `json:"timeline"`
 	Zxid           backup.Zxid `json:"zxid"`
 	Time           time.Time   `json:"time"`
@@ -154,21 +153,21 @@ type restorePointJSON struct {
 
 // checkRestore implements restore --dry-run. Scripts parse the first zxid that it prints. cfg may be nil.
 func checkRestore(cfg *config.Config, from *backup.Store, at backup.RecoveryTarget, asJSON bool, out, errs io.Writer) error {
-	done, err := backup.DryRunRestore(cfg, from, at, problemLog(errs))
+	done, err := backup.DryRunRestore(cfg, from, at, output.ProblemLog(errs))
 	if err != nil {
 		return err
 	}
 	warnOfRestored(errs, done)
 	if asJSON {
 		point := restorePointJSON{
-			Result: remote.ResultOf(nil), Timeline: done.Timeline, Zxid: backup.Zxid(done.Zxid), Time: done.Time.UTC(), Znodes: done.Znodes,
+			Result: output.ResultOf(nil), Timeline: done.Timeline, Zxid: backup.Zxid(done.Zxid), Time: done.Time.UTC(), Znodes: done.Znodes,
 			ClusterID: done.ClusterID, Digest: done.Digest, DigestVerified: done.DigestVerified, Warnings: restoreWarnings(done),
 			TimeUncertaintyMillis: done.TimeUncertainty.Milliseconds(),
 		}
 		if cfg != nil {
 			point.Discarded = &done.Discarded
 		}
-		return cli.PrintJSON(out, point)
+		return output.PrintJSON(out, point)
 	}
 	printDryRun(out, done)
 	fmt.Fprintln(out, "Dry run: nothing was changed.")
@@ -213,7 +212,7 @@ func warnOfRestored(errs io.Writer, done *backup.RestoreResult) {
 }
 
 func printRestoredPoint(out io.Writer, done *backup.RestoreResult) {
-	fmt.Fprintf(out, "The znodes are as they were at %s.\n", done.Time.Local().Format(timeLayout))
+	fmt.Fprintf(out, "The znodes are as they were at %s.\n", done.Time.Local().Format(output.TimeLayout))
 	if done.DigestVerified {
 		fmt.Fprintln(out, "The znodes match the digest that the server had at this zxid.")
 	}
@@ -229,12 +228,12 @@ func restore(cfg *config.Config, path string, from *backup.Store, at backup.Reco
 	held, err := datadir.LockDataDir(cfg.DataDir) // keeps a server from starting meanwhile
 	if errors.Is(err, datadir.ErrAlreadyRunning) {
 		return fmt.Errorf("cannot restore while %w (%s): stop it first, with 'troupe stop%s'. Nothing was changed",
-			datadir.ErrAlreadyRunning, cfg.DataDir, configArgument(path))
+			datadir.ErrAlreadyRunning, cfg.DataDir, output.ConfigArgument(path))
 	}
 	if err != nil {
 		return err
 	}
-	done, err := backup.Restore(cfg, from, at, replace, problemLog(errs))
+	done, err := backup.Restore(cfg, from, at, replace, output.ProblemLog(errs))
 	var eventErr error
 	if err == nil {
 		eventErr = event.RecordOffline(cfg.DataDir, event.BackupRestored, restoreEventDetail(done))
@@ -264,7 +263,7 @@ func restore(cfg *config.Config, path string, from *backup.Store, at backup.Reco
 		if cfg.Ensemble() {
 			again, each = "stop all restored servers, run this", " on each, with the directory that it has named here, and start them"
 		}
-		fmt.Fprintf(out, "To undo the restore, %s%s:\n  troupe restore%s --from %s --replace\n", again, each, configArgument(path), shellword.Quote(done.UndoDir))
+		fmt.Fprintf(out, "To undo the restore, %s%s:\n  troupe restore%s --from %s --replace\n", again, each, output.ConfigArgument(path), shellword.Quote(done.UndoDir))
 	}
 	printServers(out, &done.Membership)
 	switch {
@@ -302,14 +301,6 @@ func printAside(out io.Writer, dirs []string) {
 	for _, dir := range dirs {
 		fmt.Fprintf(out, "What was there is in %s; remove it when you don't need it any more.\n", dir)
 	}
-}
-
-// configArgument returns a zoo.cfg path as a quoted argument with a leading space, or "" for no file.
-func configArgument(path string) string {
-	if path == "" {
-		return ""
-	}
-	return " " + shellword.Quote(path)
 }
 
 // printServers prints how the restored membership differs from the server lines in zoo.cfg.

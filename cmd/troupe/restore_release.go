@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"troupe/cmd/troupe/kube"
+	"troupe/cmd/troupe/output"
 )
 
 const restoreReleaseLong = `Restore all servers of a Helm release from a backup. Run it on your own machine:
@@ -39,7 +40,7 @@ func newRestoreRelease() *cobra.Command {
 		Example: restoreReleaseExample,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) != 1 {
-				return &usageError{errors.New("give the name of the StatefulSet, as 'kubectl get statefulsets' prints it")}
+				return output.Usagef("give the name of the StatefulSet, as 'kubectl get statefulsets' prints it")
 			}
 			return nil
 		},
@@ -52,21 +53,21 @@ func newRestoreRelease() *cobra.Command {
 			r.Flags = changedFlags(cmd, "namespace", "context", "kubeconfig")
 			r.SourceFlags, r.Point = changedFlags(cmd, "s3-allow-http", "s3-instance-metadata"), changedFlags(cmd, "zxid", "timeline")
 			if when != "" { // in this machine's time zone, not the pod's
-				r.Point = append(r.Point, "--time="+at.Time.Format(timeLayout))
+				r.Point = append(r.Point, "--time="+at.Time.Format(output.TimeLayout))
 			}
 			action := r.Validate
 			switch {
 			case resume || abort:
-				err = refuseFlags(cmd, "cannot be combined with --resume or --abort", "replace", "from", "from-pod", "zxid", "time", "timeline")
+				err = output.RefuseFlags(cmd, "cannot be combined with --resume or --abort", "replace", "from", "from-pod", "zxid", "time", "timeline")
 				action = r.Resume
 				if abort {
-					action, err = r.Abort, errors.Join(err, refuseFlags(cmd, "cannot be combined with --abort", "resume"))
+					action, err = r.Abort, errors.Join(err, output.RefuseFlags(cmd, "cannot be combined with --abort", "resume"))
 				}
 			case replace:
 				action = r.Run
 			}
 			if r.From != "" && err == nil {
-				err = refuseFlags(cmd, "cannot be combined with --from", "from-pod")
+				err = output.RefuseFlags(cmd, "cannot be combined with --from", "from-pod")
 			}
 			if err != nil {
 				return err

@@ -5,18 +5,16 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"troupe/actors/sys/shellword"
 	"troupe/cmd/troupe/backup"
 	"troupe/cmd/troupe/history"
 	"troupe/cmd/troupe/memberauth"
+	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/progress"
-	"troupe/cmd/troupe/remote"
 	"troupe/cmd/troupe/subtree"
 	"troupe/wire"
 	"troupe/wire/schema"
@@ -54,7 +52,7 @@ type subtreeSource func(*subtree.Conn, backup.SubtreeSelection) (*history.Recove
 
 // run restores the subtree from a backup.
 func (r *subtreeRestore) run(cmd *cobra.Command, zooCfg string, store *backup.Store, at backup.RecoveryTarget) error {
-	if err := refuseFlags(cmd, "applies only to a restore from a server's log", "unverified"); err != nil {
+	if err := output.RefuseFlags(cmd, "applies only to a restore from a server's log", "unverified"); err != nil {
 		return err
 	}
 	return r.restore(cmd, zooCfg, at, func(_ *subtree.Conn, selection backup.SubtreeSelection) (*history.RecoveredSubtree, error) {
@@ -70,7 +68,7 @@ func (r *subtreeRestore) run(cmd *cobra.Command, zooCfg string, store *backup.St
 		x, err := line.ExtractSubtree(ctx, selection, cfg, o)
 		if err == nil && x.BackupEndsBeforeTarget {
 			err = fmt.Errorf("cannot restore to the requested time: the backup ends at %s, with zxid %v, and the servers' log could not be read: %s",
-				x.Time.Local().Format(timeLayout), x.Zxid, strings.Join(x.LogGaps, "; "))
+				x.Time.Local().Format(output.TimeLayout), x.Zxid, strings.Join(x.LogGaps, "; "))
 		}
 		return &history.RecoveredSubtree{ExtractedSubtree: x}, err
 	})
@@ -91,7 +89,7 @@ func (r *subtreeRestore) adminOptions() (o backup.Options) {
 // connect dials the ensemble, and checks that it allows a subtree restore.
 func (r *subtreeRestore) connect(cmd *cobra.Command, zooCfg string) (*subtree.Conn, error) {
 	if strings.Contains(r.servers.server, "/") {
-		return nil, &usageError{errors.New("--server has a chroot suffix, which is not supported here: remove it, and give the full znode path with --path or --as")}
+		return nil, output.Usagef("--server has a chroot suffix, which is not supported here: remove it, and give the full znode path with --path or --as")
 	}
 	conn, err := r.servers.dial(cmd.Context(), zooCfg, cmd.ErrOrStderr())
 	if err != nil {
@@ -101,9 +99,9 @@ func (r *subtreeRestore) connect(cmd *cobra.Command, zooCfg string) (*subtree.Co
 	switch cfg := r.servers.cfg; {
 	case err != nil:
 	case cfg != nil && !cfg.Admin.Restore && r.apply:
-		err = remote.Errorf(remote.PreconditionFailed, "restores are disabled by admin.restore.enabled=false in the zoo.cfg. Nothing was changed")
+		err = output.Errorf(output.PreconditionFailed, "restores are disabled by admin.restore.enabled=false in the zoo.cfg. Nothing was changed")
 	case !supported:
-		err = remote.Errorf(remote.PreconditionFailed, "nothing was restored: a subtree restore needs cluster version %d. Upgrade all servers and "+
+		err = output.Errorf(output.PreconditionFailed, "nothing was restored: a subtree restore needs cluster version %d. Upgrade all servers and "+
 			"run 'troupe ensemble finalize'; during a migration from Apache ZooKeeper, finish 'troupe takeover' first", schema.ClusterVersionSubtreeRestore)
 	default:
 		return conn, nil
@@ -120,9 +118,9 @@ func (r *subtreeRestore) parseFlags(cmd *cobra.Command) (err error) {
 		info, missing := os.Lstat(r.saveTo)
 		switch {
 		case r.saveTo == "" || r.saveTo == "-":
-			return &usageError{errors.New("--save-plan needs the name of a file")}
+			return output.Usagef("--save-plan needs the name of a file")
 		case r.apply:
-			return &usageError{errors.New("--save-plan and --apply cannot be combined: apply the saved plan with --plan")}
+			return output.Usagef("--save-plan and --apply cannot be combined: apply the saved plan with --plan")
 		case missing == nil && !isPlanFile(r.saveTo, info):
 			return fmt.Errorf("refusing to replace %s, which is not a saved plan: give --save-plan another name", r.saveTo)
 		}
@@ -207,11 +205,11 @@ func (r *subtreeRestore) keepPlan(cmd *cobra.Command, zooCfg string, plan *subtr
 			return fmt.Errorf("cannot save the plan: %w", err)
 		}
 		fmt.Fprintf(cmd.OutOrStdout(), "The plan is saved in %s, with the data and ACLs of the znodes.\n", r.saveTo)
-		flags := repeatFlags(cmd, append(except, "from", "path", "as", "overwrite", "unverified")...)
+		flags := output.RepeatFlags(cmd, append(except, "from", "path", "as", "overwrite", "unverified")...)
 		printApplyCommand(cmd, zooCfg, flags+" --plan "+shellword.Quote(r.saveTo))
 		return nil
 	}
-	flags := repeatFlags(cmd, except...)
+	flags := output.RepeatFlags(cmd, except...)
 	if !isFromLog {
 		flags += fmt.Sprintf(" --timeline %d", r.timeline)
 	}
@@ -221,13 +219,13 @@ func (r *subtreeRestore) keepPlan(cmd *cobra.Command, zooCfg string, plan *subtr
 
 func printApplyCommand(cmd *cobra.Command, zooCfg, flags string) {
 	fmt.Fprintln(cmd.OutOrStdout(), "Nothing was changed. The restore is not atomic: clients see the subtree grow. To apply this plan:")
-	fmt.Fprintf(cmd.OutOrStdout(), "  troupe restore%s%s --apply\n", configArgument(zooCfg), flags)
+	fmt.Fprintf(cmd.OutOrStdout(), "  troupe restore%s%s --apply\n", output.ConfigArgument(zooCfg), flags)
 }
 
 func (r *subtreeRestore) printPlan(cmd *cobra.Command, plan *subtree.Plan, origin subtree.Origin) {
 	out := cmd.OutOrStdout()
 	fmt.Fprintf(out, "Restore %s as of zxid %v (%s) to %s:\n",
-		subtree.QuotePath(origin.Path), origin.Zxid, origin.Time.Local().Format(timeLayout), subtree.QuotePath(origin.RestorePath))
+		subtree.QuotePath(origin.Path), origin.Zxid, origin.Time.Local().Format(output.TimeLayout), subtree.QuotePath(origin.RestorePath))
 	plan.Print(out)
 	if origin.Timeline > 0 {
 		fmt.Fprintf(out, "Timeline: %d\n", origin.Timeline)
@@ -254,24 +252,4 @@ func (r *subtreeRestore) finish(cmd *cobra.Command, plan *subtree.Plan, origin s
 	}
 	return errors.Join(err, fmt.Errorf("the subtree is incomplete: %d znodes were not restored. Restore them from a backup, or try another server's log",
 		origin.Unrestored))
-}
-
-// repeatFlags formats the flags that the user has set, other than those listed in except, for a suggested command line.
-// It omits passwords; the suggested command prompts for them.
-func repeatFlags(cmd *cobra.Command, except ...string) (text string) {
-	cmd.Flags().Visit(func(f *pflag.Flag) {
-		switch list, isList := f.Value.(pflag.SliceValue); {
-		case slices.Contains(except, f.Name):
-		case isList: // the only list-valued flag is --auth, which holds passwords
-			for _, one := range list.GetSlice() {
-				parts := strings.SplitN(one, ":", 3)
-				text += " --" + f.Name + " " + shellword.Quote(strings.Join(parts[:min(2, len(parts))], ":"))
-			}
-		case f.Value.Type() != "bool":
-			text += " --" + f.Name + " " + shellword.Quote(f.Value.String())
-		case f.Value.String() == "true":
-			text += " --" + f.Name
-		}
-	})
-	return text
 }

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -11,6 +10,7 @@ import (
 
 	"troupe/cmd/troupe/backup"
 	"troupe/cmd/troupe/history"
+	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/subtree"
 )
 
@@ -23,9 +23,9 @@ func isServerLog(from string) bool {
 func (r *subtreeRestore) runFromLog(cmd *cobra.Command, zooCfg, dataDir string, at backup.RecoveryTarget) error {
 	switch {
 	case dataDir == "" && zooCfg == "" && r.servers.server != "":
-		return &usageError{errors.New("--from is missing: give a backup or a server's dataDir, or a zoo.cfg for that server's log")}
+		return output.Usagef("--from is missing: give a backup or a server's dataDir, or a zoo.cfg for that server's log")
 	case at.Zxid == 0 && at.Time.IsZero():
-		return &usageError{errors.New("a restore from a server's log needs --zxid or --time: 'troupe log PATH' prints the zxid. For a backup, add --from")}
+		return output.Usagef("a restore from a server's log needs --zxid or --time: 'troupe log PATH' prints the zxid. For a backup, add --from")
 	}
 	return r.restore(cmd, zooCfg, at, func(conn *subtree.Conn, selection backup.SubtreeSelection) (*history.RecoveredSubtree, error) {
 		q := history.UndoQuery{SubtreeSelection: selection, IncludeUnverified: r.unverified}

@@ -7,20 +7,20 @@ import (
 	"github.com/spf13/cobra"
 
 	"troupe/cmd/troupe/backup"
+	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/progress"
-	"troupe/cmd/troupe/remote"
 	"troupe/cmd/troupe/subtree"
 )
 
 // runSaved prints, and with --apply carries out, the plan in the file of --plan.
 func (r *subtreeRestore) runSaved(cmd *cobra.Command, zooCfg string) error {
-	err := refuseFlags(cmd, "cannot be combined with --plan, whose file says what to restore", "from", "path", "as", "zxid", "time", "timeline",
+	err := output.RefuseFlags(cmd, "cannot be combined with --plan, whose file says what to restore", "from", "path", "as", "zxid", "time", "timeline",
 		"overwrite", "unverified", "unchanged-since", "plan-id", "save-plan", "replace", "json")
 	if err != nil {
 		return err
 	}
 	if cmd.Flags().Changed("dry-run") && r.apply {
-		return &usageError{errors.New("--dry-run and --apply cannot be combined")}
+		return output.Usagef("--dry-run and --apply cannot be combined")
 	}
 	saved, err := readPlan(r.planFile)
 	if err == nil && len(saved.Nodes) == 0 {
@@ -52,7 +52,7 @@ func (r *subtreeRestore) restoreSaved(cmd *cobra.Command, zooCfg string, conn *s
 	if r.apply || isSettled(plan) {
 		return r.finish(cmd, plan, saved.Origin)
 	}
-	printApplyCommand(cmd, zooCfg, repeatFlags(cmd, "config", "dry-run", "verbose", "apply"))
+	printApplyCommand(cmd, zooCfg, output.RepeatFlags(cmd, "config", "dry-run", "verbose", "apply"))
 	return nil
 }
 
@@ -63,7 +63,7 @@ func (r *subtreeRestore) checkEnsemble(cmd *cobra.Command, saved *subtree.SavedP
 		return nil
 	}
 	if running := r.clusterID(cmd); running != "" && running != planned {
-		return remote.Errorf(remote.PreconditionFailed, "the plan was made for the ensemble with cluster id %q, and this one has %q. "+
+		return output.Errorf(output.PreconditionFailed, "the plan was made for the ensemble with cluster id %q, and this one has %q. "+
 			"Nothing was written. Print a new plan", planned, running)
 	}
 	return nil

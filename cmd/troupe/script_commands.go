@@ -10,6 +10,7 @@ import (
 	"troupe/cmd/troupe/cli"
 	"troupe/cmd/troupe/daemon"
 	"troupe/cmd/troupe/entrypoint"
+	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/pod"
 )
 
@@ -85,7 +86,7 @@ func (scriptCommands) DryRunRestore(ctx context.Context, r pod.Restore, errs io.
 		return nil, err
 	}
 	store.Timeline = r.Timeline
-	done, err := backup.DryRunRestore(cfg, store, r.Target, problemLog(errs))
+	done, err := backup.DryRunRestore(cfg, store, r.Target, output.ProblemLog(errs))
 	if err == nil {
 		warnOfRestored(errs, done)
 		printDryRun(errs, done)

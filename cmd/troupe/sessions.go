@@ -3,7 +3,6 @@ package main
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -15,7 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"troupe/actors/admission"
-	"troupe/cmd/troupe/cli"
+	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/remote"
 	"troupe/wire"
 )
@@ -34,7 +33,7 @@ const sessionsExample = `  troupe sessions zoo.cfg
 
 // sessionsResult is the output of 'troupe sessions --json'. Each server's answer has its fields total and sessions.
 type sessionsResult struct {
-	remote.Result
+	output.Result
 	Servers  []serverAnswer `json:"servers"`
 	Total    int            `json:"total"` // a server lists at most 10,000
 	Sessions []sessionRow   `json:"sessions"`
@@ -57,7 +56,7 @@ func newSessions() *cobra.Command {
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			ending := cmd.Flags().Changed("end")
 			if ending && (end == "" || client != "" || ownerOf != "") {
-				return &usageError{errors.New("--end takes the id of one session, and cannot be combined with --client or --owner-of")}
+				return output.Usagef("--end takes the id of one session, and cannot be combined with --client or --owner-of")
 			}
 			if err := t.open(cmd); err != nil {
 				return err
@@ -93,7 +92,7 @@ func listSessions(cmd *cobra.Command, t *target, filter url.Values, asJSON bool)
 	if err != nil {
 		return err
 	}
-	r := sessionsResult{Result: remote.ResultOf(nil), Servers: servers, Sessions: []sessionRow{}}
+	r := sessionsResult{Result: output.ResultOf(nil), Servers: servers, Sessions: []sessionRow{}}
 	for i, a := range answers {
 		r.Total += a.Total
 		for _, s := range a.Sessions {
@@ -110,7 +109,7 @@ func listSessions(cmd *cobra.Command, t *target, filter url.Values, asJSON bool)
 	}
 	slices.SortStableFunc(r.Sessions, func(a, b sessionRow) int { return cmp.Compare(b.Requests, a.Requests) })
 	if asJSON {
-		return cli.PrintJSON(cmd.OutOrStdout(), r)
+		return output.PrintJSON(cmd.OutOrStdout(), r)
 	}
 	fmt.Fprint(cmd.ErrOrStderr(), strings.Join(missingServers(servers), ""))
 	if r.Total > len(r.Sessions) {
@@ -119,9 +118,9 @@ func listSessions(cmd *cobra.Command, t *target, filter url.Values, asJSON bool)
 	w := tabwriter.NewWriter(cmd.OutOrStdout(), 0, 0, 2, ' ', 0)
 	fmt.Fprintln(w, "SESSION\tSERVER\tADDRESS\tCLIENT\tUSERS\tREQ/S\tWATCHES\tEPHEMERALS\tTIMEOUT")
 	for _, s := range r.Sessions {
-		fmt.Fprintf(w, "%s\t%d\t%s\t%s\t%s\t%.0f\t%d\t%d\t%v\n", quoteIfUnprintable(s.Session), s.Server, quoteIfUnprintable(s.Remote),
-			quoteIfUnprintable(s.Client),
-			quoteIfUnprintable(cmp.Or(strings.Join(s.Users, ", "), "-")), s.Requests, s.Watches, s.Ephemerals, time.Duration(s.TimeoutMillis)*time.Millisecond)
+		fmt.Fprintf(w, "%s\t%d\t%s\t%s\t%s\t%.0f\t%d\t%d\t%v\n", output.QuoteIfUnprintable(s.Session), s.Server, output.QuoteIfUnprintable(s.Remote),
+			output.QuoteIfUnprintable(s.Client),
+			output.QuoteIfUnprintable(cmp.Or(strings.Join(s.Users, ", "), "-")), s.Requests, s.Watches, s.Ephemerals, time.Duration(s.TimeoutMillis)*time.Millisecond)
 	}
 	return w.Flush()
 }
@@ -135,12 +134,12 @@ func endSession(cmd *cobra.Command, t *target, id string, asJSON bool) error {
 	}
 	defer admin.Close()
 	var r struct {
-		remote.Result
+		output.Result
 		Session string `json:"session"`
 	}
 	command := "end_session?session=" + url.QueryEscape(id)
 	err = admin.Command(ctx, http.MethodPost, command, &r)
-	if remote.CodeOf(err) == remote.PreconditionFailed { // only its own server knows a local session
+	if output.CodeOf(err) == output.PreconditionFailed { // only its own server knows a local session
 		if owner := ownerOfSession(ctx, t, id); owner != nil {
 			defer owner.Close()
 			err = owner.Command(ctx, http.MethodPost, command, &r)
@@ -149,11 +148,11 @@ func endSession(cmd *cobra.Command, t *target, id string, asJSON bool) error {
 	if err != nil {
 		return err
 	}
-	r.Result = remote.ResultOf(nil)
+	r.Result = output.ResultOf(nil)
 	if asJSON {
-		return cli.PrintJSON(cmd.OutOrStdout(), r)
+		return output.PrintJSON(cmd.OutOrStdout(), r)
 	}
-	_, err = fmt.Fprintf(cmd.OutOrStdout(), "Session %s has ended.\n", quoteIfUnprintable(r.Session))
+	_, err = fmt.Fprintf(cmd.OutOrStdout(), "Session %s has ended.\n", output.QuoteIfUnprintable(r.Session))
 	return err
 }
 
@@ -193,5 +192,5 @@ func ownerOfZnode(ctx context.Context, t *target, path string) (wire.SessionID, 
 	if owner := cmp.Or(z.Stat.Owner, z.Holder.Session); owner != 0 {
 		return owner, nil
 	}
-	return 0, remote.Errorf(remote.PreconditionFailed, "%s is neither an ephemeral znode nor a lock that somebody holds", quoteIfUnprintable(path))
+	return 0, output.Errorf(output.PreconditionFailed, "%s is neither an ephemeral znode nor a lock that somebody holds", output.QuoteIfUnprintable(path))
 }

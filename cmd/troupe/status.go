@@ -17,8 +17,8 @@ import (
 	"troupe/actors/data/datadir"
 	"troupe/actors/ensemble/reason"
 	"troupe/cluster/health"
-	"troupe/cmd/troupe/cli"
 	"troupe/cmd/troupe/daemon"
+	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/remote"
 	"troupe/cmd/troupe/serverlog"
 	"troupe/cmd/troupe/serviceuser"
@@ -54,17 +54,17 @@ func newStatus() *cobra.Command {
 			if !asJSON {
 				if servers := os.Getenv(remote.ServerVariable); servers != "" && c.isDefault {
 					fmt.Fprintf(cmd.ErrOrStderr(), "note: this is the status of this machine's server in %s, whatever $%s says. "+
-						"For the servers at %s, run 'troupe ensemble health'\n", cfg.DataDir, remote.ServerVariable, cli.EscapeForTerminal(servers))
+						"For the servers at %s, run 'troupe ensemble health'\n", cfg.DataDir, remote.ServerVariable, output.EscapeForTerminal(servers))
 				}
 				return status(cmd.Context(), cfg, cmd.OutOrStdout())
 			}
 			var s serverStatus
 			err = s.read(cmd.Context(), cfg, io.Discard)
-			s.Result = remote.ResultOf(serverlog.TranslateConfigKeys(cfg, err))
+			s.Result = output.ResultOf(serverlog.TranslateConfigKeys(cfg, err))
 			if err != nil {
-				err = cli.ErrFailed
+				err = output.ErrFailed
 			}
-			return cmp.Or(cli.PrintJSON(cmd.OutOrStdout(), s), err)
+			return cmp.Or(output.PrintJSON(cmd.OutOrStdout(), s), err)
 		},
 	}
 	c.bind(cmd)
@@ -75,7 +75,7 @@ func newStatus() *cobra.Command {
 
 // serverStatus is the output of 'troupe status --json'.
 type serverStatus struct {
-	remote.Result
+	output.Result
 	Running       bool           `json:"running"`
 	Serving       bool           `json:"serving"`
 	PID           int            `json:"pid,omitempty"`
@@ -107,33 +107,33 @@ func (s *serverStatus) read(ctx context.Context, file *config.Config, out io.Wri
 	case err != nil:
 		return err
 	case !running && daemon.HasCrashOutput(daemon.LogFilePath(cfg.DataDir)):
-		return remote.Errorf(remote.NotRunning, "no server runs on %s: the last server process crashed; see %s",
+		return output.Errorf(output.NotRunning, "no server runs on %s: the last server process crashed; see %s",
 			cfg.DataDir, daemon.StdoutFilePath(daemon.LogFilePath(cfg.DataDir)))
 	case !running:
 		if why := daemon.ExitReason(cfg.DataDir); why != "" {
-			return remote.Errorf(remote.NotRunning, "no server runs on %s: the last server process exited with this error: %s", cfg.DataDir, why)
+			return output.Errorf(output.NotRunning, "no server runs on %s: the last server process exited with this error: %s", cfg.DataDir, why)
 		}
 		if daemon.ExitReasonWriteFailed(cfg.DataDir) {
-			return remote.Errorf(remote.NotRunning,
+			return output.Errorf(output.NotRunning,
 				"no server runs on %s: the last server process exited without recording a reason; is the disk full? See 'troupe help troubleshooting'",
 				cfg.DataDir)
 		}
 		if _, err := os.Stat(datadir.PidFilePath(cfg.DataDir)); err == nil { // every exit that the server controls removes the file
-			return remote.Errorf(remote.NotRunning, "no server runs on %s: the last server process was killed (SIGKILL or the OOM killer: see dmesg), "+
+			return output.Errorf(output.NotRunning, "no server runs on %s: the last server process was killed (SIGKILL or the OOM killer: see dmesg), "+
 				"or the machine went down", cfg.DataDir)
 		}
 		if u := serviceuser.Of(cfg); u != nil { // a server that cannot read its zoo.cfg does not know where to record that
 			if problems := u.Unreadable(cfg); len(problems) > 0 {
-				return remote.Errorf(remote.NotRunning, "no server runs on %s: %s", cfg.DataDir, strings.Join(problems, "; "))
+				return output.Errorf(output.NotRunning, "no server runs on %s: %s", cfg.DataDir, strings.Join(problems, "; "))
 			}
 		}
-		return remote.Errorf(remote.NotRunning, "no server runs on %s", cfg.DataDir)
+		return output.Errorf(output.NotRunning, "no server runs on %s", cfg.DataDir)
 	}
 	lost := findLostFiles(ctx, cfg)
 	host, port := daemon.ClientAddress(cfg)
 	if port == 0 && lost != nil { // the port is in the server.N line of an id that is gone
 		s.ReasonCode = reason.DiskLost.Code()
-		return remote.WithCode(remote.Unavailable, lost)
+		return output.WithCode(output.Unavailable, lost)
 	}
 	if port == 0 {
 		return fmt.Errorf("%s its status cannot be checked, because clientPort=0 selects any free port: the server's log shows which one", what)
@@ -157,10 +157,10 @@ func (s *serverStatus) read(ctx context.Context, file *config.Config, out io.Wri
 	s.ReasonCode = why.Code
 	if err != nil && why.Text != "" {
 		fmt.Fprintf(out, "Code: %s\n", cmp.Or(why.Code, reason.Unknown))
-		return remote.Errorf(remote.Unavailable, "%s does not serve clients: %s", what, why.Text)
+		return output.Errorf(output.Unavailable, "%s does not serve clients: %s", what, why.Text)
 	}
 	if err != nil {
-		return remote.Errorf(remote.Unavailable, "%s does not serve clients: %w", what, err)
+		return output.Errorf(output.Unavailable, "%s does not serve clients: %w", what, err)
 	}
 	fmt.Fprintf(out, "Mode: %s\n", mode)
 	if cfg.Gather.Enabled() && len(cfg.Servers) > 0 {
@@ -207,6 +207,6 @@ func (s *serverStatus) printHealth(out io.Writer, cfg *config.Config, notice str
 	}
 	s.Warnings = withFileKeyNames(cfg, s.Warnings)
 	for _, w := range s.Warnings {
-		fmt.Fprintf(out, "Warning: %s\n", cli.EscapeForTerminal(w))
+		fmt.Fprintf(out, "Warning: %s\n", output.EscapeForTerminal(w))
 	}
 }

@@ -10,8 +10,8 @@ import (
 
 	"troupe/actors/sys/shellword"
 	"troupe/cluster/health"
-	"troupe/cmd/troupe/cli"
 	"troupe/cmd/troupe/daemon"
+	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/remote"
 )
 
@@ -80,7 +80,7 @@ func (g *quorumGuard) check(cmd *cobra.Command, c *configFlag) error {
 	switch r := t.awaitHealth(ctx, "self", 0); {
 	case r.OK:
 	case g.refuse:
-		return remote.Errorf(remote.PreconditionFailed, "refusing to stop the server, because --keep-quorum is set: %w", r.err)
+		return output.Errorf(output.PreconditionFailed, "refusing to stop the server, because --keep-quorum is set: %w", r.err)
 	case r.Status != health.Unavailable:
 		fmt.Fprintf(cmd.ErrOrStderr(), "warning: stopping this server makes the ensemble unavailable: %v\n", r.err)
 	}
@@ -128,6 +128,6 @@ func printRunningServers(to io.Writer) {
 		if unit := daemon.SystemdUnit(s.DataDir); unit != "" {
 			command = "systemctl stop " + shellword.Quote(unit)
 		}
-		fmt.Fprintln(to, cli.EscapeForTerminal(fmt.Sprintf("A server (process %d) still runs on %s. To stop it: %s", s.Pid, s.DataDir, command)))
+		fmt.Fprintln(to, output.EscapeForTerminal(fmt.Sprintf("A server (process %d) still runs on %s. To stop it: %s", s.Pid, s.DataDir, command)))
 	}
 }

@@ -17,9 +17,9 @@ import (
 	"troupe/actors/config"
 	"troupe/actors/security/tlsserver"
 	"troupe/cmd/troupe/backup"
-	"troupe/cmd/troupe/cli"
 	"troupe/cmd/troupe/daemon"
 	"troupe/cmd/troupe/memberauth"
+	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/remote"
 	"troupe/cmd/troupe/subtree"
 	"troupe/wire"
@@ -61,7 +61,7 @@ func (f *clientFlags) dial(ctx context.Context, path string, errs io.Writer) (_ 
 		o, auth = f.id.ClientOptions()
 		o.Servers, o.Chroot, err = client.ParseServers(f.server)
 		if err != nil {
-			return nil, &usageError{err}
+			return nil, output.WithCode(output.Usage, err)
 		}
 	} else if o, auth, err = f.memberClientOptions(); err != nil {
 		return nil, err
@@ -73,7 +73,7 @@ func (f *clientFlags) dial(ctx context.Context, path string, errs io.Writer) (_ 
 		return nil, fmt.Errorf("%w; authenticate with --auth sasl:USER or --auth-file", err)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%w%s", err, cli.ExplainDisconnect(err, o))
+		return nil, fmt.Errorf("%w%s", err, remote.ExplainDisconnect(err, o))
 	}
 	return conn, nil
 }
@@ -103,7 +103,7 @@ func (f *clientFlags) memberClientOptions() (o client.Options, auth []string, er
 			return own
 		}
 	case given != nil:
-		return o, nil, &usageError{errors.New("TLS was requested, but the zoo.cfg has no secureClientPort; give the TLS port with --server")}
+		return o, nil, output.Usagef("TLS was requested, but the zoo.cfg has no secureClientPort; give the TLS port with --server")
 	}
 	f.id.TLS = settings // so that ClientOptions knows whether a password is sent in clear text
 	o, auth = f.id.ClientOptions()
@@ -127,9 +127,9 @@ func znodeFlag(name, value string) (string, error) {
 	}
 	switch {
 	case !wire.ValidKeeperPath(value):
-		return "", &usageError{fmt.Errorf("--%s is %q; want the path of a znode, as in /app", name, value)}
+		return "", output.Usagef("--%s is %q; want the path of a znode, as in /app", name, value)
 	case subtree.IsSystemPath(value):
-		return "", &usageError{fmt.Errorf("invalid --%s: %s is a system path, which is reserved for the server", name, subtree.QuotePath(value))}
+		return "", output.Usagef("invalid --%s: %s is a system path, which is reserved for the server", name, subtree.QuotePath(value))
 	}
 	return value, nil
 }
@@ -144,14 +144,4 @@ func warnOfClickHouse(plan *subtree.Plan, errs io.Writer) {
 			"warning: this is metadata of ClickHouse's replicated tables. "+
 				"If the tables have changed since, the restored metadata will not match their data on disk: use SYSTEM RESTORE REPLICA instead")
 	}
-}
-
-// refuseFlags returns a usage error if one of the named flags is set.
-func refuseFlags(cmd *cobra.Command, why string, names ...string) error {
-	for _, name := range names {
-		if cmd.Flags().Changed(name) {
-			return &usageError{fmt.Errorf("--%s %s", name, why)}
-		}
-	}
-	return nil
 }

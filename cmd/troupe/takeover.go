@@ -17,6 +17,7 @@ import (
 	"troupe/actors/state"
 	"troupe/actors/telemetry/event"
 	"troupe/cmd/troupe/daemon"
+	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/remote"
 	"troupe/persistence/metadata"
 	"troupe/wire"
@@ -84,13 +85,13 @@ func newTakeover() *cobra.Command {
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			hasMethod := o.reconfigure || len(o.closed) > 0
 			if o.result && (hasMethod || o.dryRun) {
-				return &usageError{errors.New("--result only reports the outcome of the last takeover, and cannot be combined with other flags")}
+				return output.Usagef("--result only reports the outcome of the last takeover, and cannot be combined with other flags")
 			}
 			hasBoth := o.reconfigure && len(o.closed) > 0
 			lacksMethod := !hasMethod && !o.result && !o.dryRun
 			if hasBoth || lacksMethod {
-				return &usageError{errors.New("a takeover needs exactly one of --closed and --reconfigure: " +
-					"use --reconfigure with ZooKeeper 3.5 or later, or close the old servers' client ports yourself and list their addresses with --closed")}
+				return output.Usagef("a takeover needs exactly one of --closed and --reconfigure: " +
+					"use --reconfigure with ZooKeeper 3.5 or later, or close the old servers' client ports yourself and list their addresses with --closed")
 			}
 			cfg, err := c.loadInUse()
 			if err != nil {

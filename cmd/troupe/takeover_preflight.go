@@ -11,8 +11,8 @@ import (
 	"troupe/actors/config"
 	"troupe/actors/ensemble/apache"
 	"troupe/cluster/health"
-	"troupe/cmd/troupe/cli"
 	"troupe/cmd/troupe/daemon"
+	"troupe/cmd/troupe/output"
 	"troupe/wire/peermsg"
 )
 
@@ -55,13 +55,13 @@ func (o takeoverOptions) checkPreconditions(ctx context.Context, cfg *config.Con
 		fmt.Fprintf(out, "%s follows the old ensemble.\n", address)
 	}
 	for _, note := range p.Notes {
-		fmt.Fprintf(out, "%s.\n", cli.EscapeForTerminal(note))
+		fmt.Fprintf(out, "%s.\n", output.EscapeForTerminal(note))
 	}
 	for _, warning := range p.Warnings {
-		fmt.Fprintf(out, "Warning: %s.\n", cli.EscapeForTerminal(warning))
+		fmt.Fprintf(out, "Warning: %s.\n", output.EscapeForTerminal(warning))
 	}
 	for _, why := range p.Obstacles {
-		obstacles = append(obstacles, cli.EscapeForTerminal(why))
+		obstacles = append(obstacles, output.EscapeForTerminal(why))
 	}
 	if len(obstacles) > 0 {
 		return errors.New(strings.Join(obstacles, ".\n  "))

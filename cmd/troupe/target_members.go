@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"troupe/cluster/health"
+	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/remote"
 	"troupe/wire"
 )
@@ -105,7 +106,7 @@ func askMembers[T any](ctx context.Context, members []memberAdmin, method, comma
 func missingServers(all []serverAnswer) (lines []string) {
 	for _, s := range all {
 		if s.Error != "" {
-			lines = append(lines, fmt.Sprintf("server %d is not included: %s\n", s.ID, quoteIfUnprintable(s.Error)))
+			lines = append(lines, fmt.Sprintf("server %d is not included: %s\n", s.ID, output.QuoteIfUnprintable(s.Error)))
 		}
 	}
 	return lines

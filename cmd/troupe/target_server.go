@@ -20,6 +20,7 @@ import (
 	"troupe/cluster/membership"
 	"troupe/cmd/troupe/daemon"
 	"troupe/cmd/troupe/members"
+	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/remote"
 	"troupe/cmd/troupe/selection"
 	"troupe/wire"
@@ -68,11 +69,11 @@ func (t *target) open(cmd *cobra.Command) (err error) {
 	}
 	switch {
 	case t.server != "" && t.adminURL != "", (t.server != "" || t.adminURL != "") && t.file.path != "":
-		return &usageError{errors.New("select the server in only one way: with a zoo.cfg, --server or --admin")}
+		return output.Usagef("select the server in only one way: with a zoo.cfg, --server or --admin")
 	case t.server != "":
 		t.servers, _, err = client.ParseServers(t.server)
 		if err != nil {
-			return &usageError{err}
+			return output.WithCode(output.Usage, err)
 		}
 	case t.file.path != "":
 		t.cfg, err = t.file.loadFullOrPartial()
@@ -135,7 +136,7 @@ func (t *target) admin(ctx context.Context) (*remote.AdminClient, error) {
 func (t *target) adminOf(m health.Member) (*remote.AdminClient, error) {
 	u, err := url.Parse(m.AdminURL)
 	if err != nil || u.Port() == "" || membership.IsLoopback(u.Hostname()) && !t.runsHere(m) {
-		return nil, remote.Errorf(remote.Unreachable,
+		return nil, output.Errorf(output.Unreachable,
 			"the admin server of server %d is disabled, or listens on loopback only: run the command on any member's machine, for example through ssh", m.ID)
 	}
 	if u.Hostname() == "" {

@@ -3,6 +3,7 @@ package main
 import (
 	"github.com/spf13/cobra"
 
+	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/testserver"
 )
 
@@ -34,7 +35,7 @@ func newTestServer() *cobra.Command {
 		Short:   "Run servers in memory for a test",
 		Long:    testServerLong,
 		Example: testServerExample,
-		Args:    takesNoArgument,
+		Args:    output.NoArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return testserver.Run(o, cmd.InOrStdin(), cmd.OutOrStdout(), cmd.ErrOrStderr())
 		},

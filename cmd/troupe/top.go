@@ -8,13 +8,13 @@ import (
 	"maps"
 	"net/http"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"troupe/actors/admission"
 	"troupe/actors/data/tree/znode"
+	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/remote"
 )
 
@@ -47,7 +47,7 @@ var topSortKeys = map[string]struct {
 
 // topResult is the output of 'troupe top --json'. The response of the admin command "top" has the same fields.
 type topResult struct {
-	remote.Result
+	output.Result
 	Servers []serverAnswer          `json:"servers"`
 	Clients []admission.ClientUsage `json:"clients"`
 	Paths   []admission.PathUsage   `json:"paths"`
@@ -63,7 +63,7 @@ type topCommand struct {
 
 func newTop() *cobra.Command {
 	var t topCommand
-	view := liveView[topResult]{collect: t.collect, render: t.render}
+	view := output.LiveView[topResult]{Collect: t.collect, Render: t.render}
 	keys := strings.Join(slices.Sorted(maps.Keys(topSortKeys)), ", ")
 	cmd := &cobra.Command{
 		Use:     "top",
@@ -73,23 +73,23 @@ func newTop() *cobra.Command {
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			switch _, known := topSortKeys[t.sort]; {
 			case !known:
-				return &usageError{fmt.Errorf("--sort is %q; want one of %s", t.sort, keys)}
+				return output.Usagef("--sort is %q; want one of %s", t.sort, keys)
 			case t.limit < 1 || t.limit > 1000:
-				return &usageError{fmt.Errorf("--limit is %d; want a number from 1 to 1000", t.limit)}
+				return output.Usagef("--limit is %d; want a number from 1 to 1000", t.limit)
 			}
-			if err := view.check(); err != nil {
+			if err := view.Check(); err != nil {
 				return err
 			}
 			if err := t.open(cmd); err != nil {
 				return err
 			}
-			return view.show(cmd.Context(), cmd.OutOrStdout())
+			return view.Show(cmd.Context(), cmd.OutOrStdout())
 		},
 	}
 	t.bind(cmd)
 	cmd.Flags().StringVar(&t.sort, "sort", "cost", "what to rank by: "+keys)
 	cmd.Flags().IntVar(&t.limit, "limit", 15, "how many clients and how many paths to show")
-	view.bind(cmd)
+	view.Bind(cmd)
 	return cmd
 }
 
@@ -113,7 +113,7 @@ func (t *topCommand) collect(ctx context.Context) (r topResult, err error) {
 		}
 	}
 	key := topSortKeys[t.sort]
-	r.Result, r.Clients, r.Paths = remote.ResultOf(nil), topN(r.Clients, t.limit, key.client), topN(r.Paths, t.limit, key.path)
+	r.Result, r.Clients, r.Paths = output.ResultOf(nil), topN(r.Clients, t.limit, key.client), topN(r.Paths, t.limit, key.path)
 	return r, nil
 }
 
@@ -127,43 +127,43 @@ func (t *topCommand) render(r topResult, width int) []byte {
 	var b bytes.Buffer
 	missing := missingServers(r.Servers)
 	fmt.Fprintf(&b, "%d of %d servers, sorted by %s\n%s\n", len(r.Servers)-len(missing), len(r.Servers), t.sort, strings.Join(missing, ""))
-	clients := table{{"CLIENT", "COST/S", "REQ/S", "WRITES/S", "IN/S", "OUT/S", "WAITING", "CONNS", "WATCHES", "EPHEMERALS", "MEMORY", "NOTES"}}
+	clients := output.Table{{"CLIENT", "COST/S", "REQ/S", "WRITES/S", "IN/S", "OUT/S", "WAITING", "CONNS", "WATCHES", "EPHEMERALS", "MEMORY", "NOTES"}}
 	for _, u := range r.Clients {
 		clients = append(clients,
-			[]string{quoteIfUnprintable(u.Client), formatRounded(u.Cost), formatRounded(u.Requests), formatRounded(u.Writes),
+			[]string{output.QuoteIfUnprintable(u.Client), formatRounded(u.Cost), formatRounded(u.Requests), formatRounded(u.Writes),
 				binarySize(u.BytesIn), binarySize(u.BytesOut),
 				fmt.Sprintf("%.1f", u.MeanQueuedConns), fmt.Sprint(u.Connections), fmt.Sprint(u.Watches), fmt.Sprint(u.Ephemerals),
 				binarySize(float64(u.Memory)), clientNotes(u)})
 	}
 	dispensable := slices.DeleteFunc([]string{"EPHEMERALS", "IN/S", "WRITES/S", "CONNS", "OUT/S", "MEMORY", "WATCHES", "WAITING", "REQ/S", "NOTES"},
 		func(column string) bool { return slices.Contains(sortColumns[t.sort], column) })
-	clients.fitToWidth(width, dispensable).write(&b)
+	clients.FitToWidth(width, dispensable).Write(&b)
 	b.WriteByte('\n')
-	paths := table{{"PATH", "REQ/S", "BYTES/S", "WAITING", "WATCHES"}}
+	paths := output.Table{{"PATH", "REQ/S", "BYTES/S", "WAITING", "WATCHES"}}
 	for _, u := range r.Paths {
 		if u.Subtree {
 			u.Path = strings.TrimSuffix(u.Path, "/") + "/*"
 		}
 		paths = append(paths,
-			[]string{quoteIfUnprintable(u.Path), formatRounded(u.Requests), binarySize(u.Bytes), fmt.Sprintf("%.1f", u.MeanOutstanding),
+			[]string{output.QuoteIfUnprintable(u.Path), formatRounded(u.Requests), binarySize(u.Bytes), fmt.Sprintf("%.1f", u.MeanOutstanding),
 				formatRounded(u.Watches)})
 	}
-	paths.fitToWidth(width, []string{"WAITING", "BYTES/S", "WATCHES"}).write(&b)
+	paths.FitToWidth(width, []string{"WAITING", "BYTES/S", "WATCHES"}).Write(&b)
 	if len(r.LargeZnodes) > 0 {
 		b.WriteByte('\n')
-		largeZnodeTable(r.LargeZnodes).fitToWidth(width, []string{"REPLY"}).write(&b)
+		largeZnodeTable(r.LargeZnodes).FitToWidth(width, []string{"REPLY"}).Write(&b)
 	}
 	return b.Bytes()
 }
 
-func largeZnodeTable(znodes []znode.LargeZnode) table {
-	rows := table{{"LARGE ZNODE", "PART", "REPLY", "OF JUTE.MAXBUFFER"}}
+func largeZnodeTable(znodes []znode.LargeZnode) output.Table {
+	rows := output.Table{{"LARGE ZNODE", "PART", "REPLY", "OF JUTE.MAXBUFFER"}}
 	for _, z := range znodes {
 		part := z.Part
 		if part == "children" {
 			part = fmt.Sprint(z.Children, " children")
 		}
-		rows = append(rows, []string{quoteIfUnprintable(z.Path), part, binarySize(float64(z.ReplyBytes)), fmt.Sprint(z.Percent, " %")})
+		rows = append(rows, []string{output.QuoteIfUnprintable(z.Path), part, binarySize(float64(z.ReplyBytes)), fmt.Sprint(z.Percent, " %")})
 	}
 	return rows
 }
@@ -188,14 +188,6 @@ func clientNotes(u admission.ClientUsage) string {
 		notes = append(notes, "REFUSED: memory is low")
 	}
 	return strings.Join(notes, ", ")
-}
-
-// quoteIfUnprintable quotes a client-supplied string if it has characters that a terminal would interpret.
-func quoteIfUnprintable(s string) string {
-	if strings.ContainsFunc(s, func(r rune) bool { return !strconv.IsPrint(r) }) {
-		return strconv.Quote(s)
-	}
-	return s
 }
 
 func binarySize(bytes float64) string {

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"io"
 	"strings"
 	"testing"
 
@@ -28,13 +27,5 @@ func TestTop_FitsTheTerminalWithoutCuttingNumbers(t *testing.T) {
 				t.Errorf("at %d columns, %s is missing:\n%s", width, want, view)
 			}
 		}
-	}
-}
-
-func TestTop_QuitsAtQ(t *testing.T) {
-	rest := strings.NewReader("unread")
-	awaitQuitKey(io.MultiReader(strings.NewReader("x"), strings.NewReader("q"), rest))
-	if rest.Len() == 0 {
-		t.Error("q did not end the reading of keys")
 	}
 }

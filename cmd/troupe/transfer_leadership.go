@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"troupe/cluster/health"
+	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/remote"
 	"troupe/wire"
 	"troupe/wire/ctxtime"
@@ -36,7 +37,7 @@ func newTransferLeadership() *cobra.Command {
 
 func transferLeadership(ctx context.Context, admin *remote.AdminClient, to string) (string, any, error) {
 	var answer struct {
-		remote.Result
+		output.Result
 		From wire.ServerID `json:"from"`
 		To   wire.ServerID `json:"to"`
 	}
@@ -57,5 +58,5 @@ func transferLeadership(ctx context.Context, admin *remote.AdminClient, to strin
 			return "", nil, fmt.Errorf("leadership moved to the wrong server: server %d was elected instead of server %d", r.LeaderID, answer.To)
 		}
 	}
-	return "", nil, remote.Errorf(remote.Timeout, "server %d has not become the leader in time: see 'troupe ensemble health'", answer.To)
+	return "", nil, output.Errorf(output.Timeout, "server %d has not become the leader in time: see 'troupe ensemble health'", answer.To)
 }

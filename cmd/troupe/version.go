@@ -7,6 +7,7 @@ import (
 
 	"troupe/actors/telemetry/version"
 	"troupe/cmd/troupe/license"
+	"troupe/cmd/troupe/output"
 )
 
 func newVersion() *cobra.Command {
@@ -17,7 +18,7 @@ func newVersion() *cobra.Command {
 		Long: `Print the version of this binary, the commit that it was built from, and the
 version of Apache ZooKeeper that it behaves like and reports to clients.`,
 		Example: "  troupe version\n  troupe version --licenses",
-		Args:    takesNoArgument,
+		Args:    output.NoArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if licences {
 				text, err := license.Text()

@@ -158,33 +158,11 @@ func TestReplay_VisitsEachTransactionOnce(t *testing.T) {
 	}
 }
 
-func TestParse_AcceptsCommonZxidTimeAndDurationFormats(t *testing.T) {
+func TestParseZxid_AcceptsHexAndDecimal(t *testing.T) {
 	for s, want := range map[string]wire.Zxid{"0x10000002a": 0x10000002a, "0X10000002A": 0x10000002a, "10000002a": 0x10000002a,
 		"4294967338": 0x10000002a, " 42 ": 42, "": 0, "0": 0, "0x": 0, "-1": 0, "zxid": 0, "0xffffffffffffffff": 0} {
 		if z, err := ParseZxid(s); z != want || (err == nil) != (want > 0) {
 			t.Errorf("%q = %v, %v, want %v", s, z, err, want)
-		}
-	}
-	was := time.Local
-	defer func() { time.Local = was }()
-	time.Local = time.FixedZone("KST", 9*3600)
-	for s, want := range map[string]string{"2026-03-01 14:30": "05:30:00", "2026-03-01 14:30:05": "05:30:05",
-		"2026-03-01T14:30:05.25": "05:30:05.25", "2026-03-01 14:30:05,250": "05:30:05.25",
-		"2026-03-01T14:30:05Z": "14:30:05", "2026-03-01t14:30:05z": "14:30:05", "2026-03-01 14:30 UTC": "14:30:00",
-		"2026-03-01T14:30:05.001+09:00": "05:30:05.001", "2026-03-01 14:30:05 +0900": "05:30:05",
-		"2026-03-01 14:30 KST": "05:30:00", "Sun Mar  1 14:30:05 KST 2026": "05:30:05", "Sun Mar 1 14:30:05 UTC 2026": "14:30:05",
-		"Sun Mar  1 02:30:05 PM KST 2026": "05:30:05", "2026-03-01 14:30 CET": "",
-		"2026-03-02": "15:00:00", "14:30": "", "": "", "2026-13-01 14:30": "", "1767225600": ""} {
-		got, err := ParseTime(s)
-		if err == nil && got.UTC().Format("2006-01-02 15:04:05.999") != "2026-03-01 "+want || (err == nil) != (want != "") {
-			t.Errorf("%q = %v, %v, want %q", s, got.UTC(), err, want)
-		}
-	}
-	for s, want := range map[string]time.Duration{"30d": 720 * time.Hour, "2w": 336 * time.Hour, "12h": 12 * time.Hour,
-		"90m": 90 * time.Minute, "": 0, "d": 0, "30": 0, "-1d": 0, "0d": 0, "1dd": 0,
-		"10000w": 70_000 * 24 * time.Hour, "30501w": 0} { // 30501 weeks overflow a time.Duration, to three days
-		if d, err := ParseDuration(s); d != want || (err == nil) != (want > 0) {
-			t.Errorf("%q = %v, %v, want %v", s, d, err, want)
 		}
 	}
 }

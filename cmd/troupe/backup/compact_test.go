@@ -190,15 +190,3 @@ func TestReport_ListsGapsBetweenRestorableRanges(t *testing.T) {
 		t.Errorf("got %+v, want two ranges and the gap between 0x20 and 0x40", r)
 	}
 }
-
-func TestParseTime_RefusesALocalTimeInAnUnknownZone(t *testing.T) {
-	for zone, known := range map[string]bool{"": true, "Asia/Seoul": true, ":UTC": true, "JST-9": false, "Europe/Berlim": false, "/no/such/file": false} {
-		t.Setenv("TZ", zone)
-		if _, err := ParseTime("2026-03-01 14:30"); (err == nil) != known {
-			t.Errorf("TZ=%s: got %v, want success: %t", zone, err, known)
-		}
-		if _, err := ParseTime("2026-03-01T14:30:00+09:00"); err != nil {
-			t.Errorf("TZ=%s, with an offset: %v", zone, err)
-		}
-	}
-}

@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
 
+	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/remote"
 	"troupe/cmd/troupe/selection"
 )
@@ -96,7 +97,7 @@ Commands:
 `
 
 // New returns the command "troupe cli", which reports the root command's version as its own. If the command returns
-// ErrFailed, it has already printed the reason.
+// output.ErrFailed, it has already printed the reason.
 func New() *cobra.Command {
 	var s shellOptions
 	var timeout int
@@ -112,7 +113,7 @@ func New() *cobra.Command {
 				return fmt.Errorf("--timeout is %d, but must be more than 0 milliseconds", timeout)
 			}
 			if cmd.Flags().Changed("server") && s.server == "" { // as from an unset shell variable
-				return remote.Errorf(remote.Failed, "--server is empty; want host:port")
+				return output.Errorf(output.Failed, "--server is empty; want host:port")
 			}
 			s.timeout = time.Duration(timeout) * time.Millisecond
 			s.version = cmd.Root().Version
@@ -120,7 +121,7 @@ func New() *cobra.Command {
 				var err error
 				s.client, err = readJavaConfig(file)
 				if err != nil {
-					return remote.WithCode(remote.InvalidConfig, err)
+					return output.WithCode(output.InvalidConfig, err)
 				}
 			}
 			if err := s.client.prepare(&login, cmd.ErrOrStderr()); err != nil {
@@ -209,14 +210,14 @@ func run(ctx context.Context, s shellOptions, args []string, in io.Reader, out, 
 	} else {
 		err = sh.runScript(ctx, in)
 	}
-	if s.asZkCli && errors.Is(err, ErrFailed) && ctx.Err() == nil {
+	if s.asZkCli && errors.Is(err, output.ErrFailed) && ctx.Err() == nil {
 		err = sh.zkCliStatus.err
 	}
 	if end := sh.disconnect(context.WithoutCancel(ctx)); err == nil {
 		sh.warnUnclosed(end)
 	}
 	if errors.Is(err, errNoServer) {
-		return ErrFailed
+		return output.ErrFailed
 	}
 	return err
 }
@@ -249,7 +250,7 @@ func (s *shell) runScript(ctx context.Context, in io.Reader) error {
 		case <-s.expired:
 			if s.hasWatch {
 				s.out.printError("The session has expired, and its watches are lost")
-				s.hasWatch, result = false, ErrFailed
+				s.hasWatch, result = false, output.ErrFailed
 				s.zkCliStatus.record(result)
 			}
 			continue
@@ -257,7 +258,7 @@ func (s *shell) runScript(ctx context.Context, in io.Reader) error {
 		switch {
 		case ctx.Err() != nil:
 			s.out.printError("Interrupted")
-			return ErrFailed
+			return output.ErrFailed
 		case !more && input.Err() != nil:
 			return fmt.Errorf("cannot read commands from standard input: %w", input.Err())
 		case !more && s.hasWatch && len(s.expired) > 0:
@@ -267,7 +268,7 @@ func (s *shell) runScript(ctx context.Context, in io.Reader) error {
 		}
 		if err := s.executeLine(ctx, line); err != nil {
 			result = err
-			if !errors.Is(err, ErrFailed) || ctx.Err() != nil {
+			if !errors.Is(err, output.ErrFailed) || ctx.Err() != nil {
 				return err
 			}
 		}

@@ -1,25 +1,11 @@
 package cli
 
 import (
-	"context"
-	"crypto/tls"
-	"errors"
-	"io"
-	"net"
-	"os"
-	"syscall"
-	"time"
-
+	"troupe/cmd/troupe/remote"
 	"troupe/wire/client"
-	"troupe/wire/probe"
 )
 
-// probeTimeout is how long a server may take to answer a four-letter word.
-const probeTimeout = time.Second
-
-const servesNoClients = "runs, but serves no clients"
-
-// silentPort returns a hint about why the shell's servers closed the connection, or "". See ExplainDisconnect.
+// silentPort returns a hint about why the shell's servers closed the connection, or "". See remote.ExplainDisconnect.
 func (s *shell) silentPort(err error) string {
 	hint, _ := s.diagnoseServers(err)
 	return hint
@@ -31,47 +17,5 @@ func (s *shell) diagnoseServers(err error) (hint string, unavailable bool) {
 	if parsed != nil {
 		return "", false
 	}
-	return diagnoseDisconnect(err, client.Options{Servers: servers, TLS: s.client.tls})
-}
-
-// ExplainDisconnect returns a hint to append to a connection error, or "". A TLS port and a server without a leader both close
-// a plaintext connection silently, but only the latter answers a four-letter word.
-func ExplainDisconnect(err error, o client.Options) string {
-	hint, _ := diagnoseDisconnect(err, o)
-	return hint
-}
-
-func diagnoseDisconnect(err error, o client.Options) (hint string, unavailable bool) {
-	if !errors.Is(err, io.EOF) && !errors.Is(err, syscall.ECONNRESET) && !errors.Is(err, client.ErrProtocol) {
-		return "", false
-	}
-	for _, server := range o.Servers {
-		switch result, silent := askSrvr(server, o.TLS); {
-		case silent && o.TLS == nil:
-			return "; does port " + server + " require TLS? Then pass --tls-ca; see 'troupe cli --help'", false
-		case probe.RefusalOf(result) == probe.NotServing:
-			return "; " + server + " " + servesNoClients + ": run 'troupe status' on that server for the reason", true
-		}
-	}
-	return "", false
-}
-
-// askSrvr sends the four-letter word srvr, which is always enabled, and returns the start of the reply. The second
-// result is true if the server accepted the connection but closed it without sending text.
-func askSrvr(server string, settings func(host string) *tls.Config) (result string, silent bool) {
-	c, err := net.DialTimeout("tcp", server, probeTimeout)
-	if err != nil {
-		return "", false
-	}
-	if settings != nil {
-		host, _, _ := net.SplitHostPort(server) // cannot fail: the address was just dialed, so it has a port
-		c = tls.Client(c, settings(host))
-	}
-	ctx, cancel := context.WithTimeout(context.Background(), probeTimeout)
-	defer cancel()
-	b, err := probe.Exchange(ctx, c, []byte("srvr"), 100)
-	if len(b) == 0 {
-		return "", !errors.Is(err, os.ErrDeadlineExceeded)
-	}
-	return string(b), b[0] < ' ' // a control byte is the start of a TLS alert, not a text reply
+	return remote.DiagnoseDisconnect(err, client.Options{Servers: servers, TLS: s.client.tls})
 }

@@ -4,17 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"strings"
 
-	"troupe/cmd/troupe/remote"
+	"troupe/cmd/troupe/output"
 	"troupe/wire"
 	"troupe/wire/client"
 )
-
-// ErrFailed means that a command failed, and that the reason has been printed: the
-// program only has to exit with status 1.
-var ErrFailed = errors.New("command failed")
 
 // errNoServer means that no server could be reached. It ends a script.
 var errNoServer = errors.New("no connection to a server")
@@ -22,19 +17,19 @@ var errNoServer = errors.New("no connection to a server")
 // commandError is a command's error, with the text that zkCli prints.
 type commandError struct {
 	text string
-	code remote.ErrorCode
+	code output.ErrorCode
 }
 
 func (f *commandError) Error() string { return f.text }
 
 // usageErrorf returns a usage error for a command that the shell rejects without sending it.
 func usageErrorf(format string, args ...any) error {
-	return &commandError{fmt.Sprintf(format, args...), remote.Usage}
+	return &commandError{fmt.Sprintf(format, args...), output.Usage}
 }
 
 // failedAtServer returns an error for a valid command that has failed without a ZooKeeper error code.
 func failedAtServer(format string, args ...any) error {
-	return &commandError{fmt.Sprintf(format, args...), remote.Failed}
+	return &commandError{fmt.Sprintf(format, args...), output.Failed}
 }
 
 // zkCliMessages has zkCli's own texts for error codes.
@@ -79,13 +74,13 @@ func zkCliError(err error, path string) error {
 	case errors.Is(err, client.ErrSessionExpired):
 		code = wire.SessionExpired
 	case errors.Is(err, context.Canceled):
-		return &commandError{"Interrupted" + outcomeNote(err), remote.Interrupted}
+		return &commandError{"Interrupted" + outcomeNote(err), output.Interrupted}
 	case errors.Is(err, client.ErrConnectionLost), errors.Is(err, client.ErrNotSent):
 		detail = " (" + oneLine(err) + ")" + outcomeNote(err)
 	default:
-		return &commandError{oneLine(err), remote.CodeOf(err)}
+		return &commandError{oneLine(err), output.CodeOf(err)}
 	}
-	name := remote.CodeOf(code)
+	name := output.CodeOf(code)
 	if w, ok := zkCliMessages[code]; ok {
 		return &commandError{strings.TrimRight(strings.Replace(w, "%s", path, 1), " :"), name}
 	}
@@ -94,14 +89,4 @@ func zkCliError(err error, path string) error {
 		text += " for " + path
 	}
 	return &commandError{text + detail, name}
-}
-
-// PrintError prints an error, and prefixes each line that is not indented with the name of the binary.
-func PrintError(w io.Writer, err error) {
-	for line := range strings.Lines(err.Error()) {
-		if !strings.HasPrefix(line, "  ") {
-			line = "troupe: " + line
-		}
-		fmt.Fprintln(w, strings.TrimRight(line, "\n"))
-	}
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/remote"
 )
 
@@ -18,12 +19,12 @@ const hostile = "a\x1b[31mb\x07\rc\x9b31md\u009b31m\u202ee\u2066f\x7f\xff"
 
 func TestEscapeForTerminal_EscapesControlCharacters(t *testing.T) {
 	const want = `a\x1b[31mb\x07\x0dc\x9b31md\x9b31m\u202ee\u2066f\x7f\xff`
-	if got := escapeControls(hostile); got != want {
+	if got := output.EscapeControls(hostile); got != want {
 		t.Errorf("%q, want %q", got, want)
 	}
 	for _, s := range []string{"", "two\nlines\tand a tab", "한국어 e\u0301 👩‍👩‍👧 \ufffd"} {
-		if got := escapeControls(s); got != s {
-			t.Errorf("escapeControls(%q) = %q, want it unchanged", s, got)
+		if got := output.EscapeControls(s); got != s {
+			t.Errorf("output.EscapeControls(%q) = %q, want it unchanged", s, got)
 		}
 	}
 }
@@ -34,7 +35,7 @@ func TestPrinter_JSONIsSafeForTerminals(t *testing.T) {
 	if err := newPrinter(&out, &out).printJSON(map[string]string{"data": hostile}); err != nil {
 		t.Fatal(err)
 	}
-	if s := strings.TrimSuffix(out.String(), "\n"); escapeControls(s) != s {
+	if s := strings.TrimSuffix(out.String(), "\n"); output.EscapeControls(s) != s {
 		t.Errorf("the JSON %q has characters that control a terminal", s)
 	}
 	var back map[string]string

@@ -8,7 +8,7 @@ import (
 	"os"
 	"strings"
 
-	"troupe/cmd/troupe/remote"
+	"troupe/cmd/troupe/output"
 	"troupe/wire"
 	"troupe/wire/client"
 )
@@ -35,7 +35,7 @@ func readPutData(c *invocation) error {
 	data, err := readAll(c.ctx, io.LimitReader(in, int64(limit)+1))
 	switch {
 	case c.ctx.Err() != nil: // Ctrl-C also ends the writer of a pipe, whose output is then incomplete
-		return &commandError{"Interrupted", remote.Interrupted}
+		return &commandError{"Interrupted", output.Interrupted}
 	case err != nil:
 		return fmt.Errorf("cannot read the data from the standard input: %w", err)
 	case len(data) > limit:
@@ -121,7 +121,7 @@ func putError(err error, path string, dataBytes int) error {
 	}
 	text := fmt.Sprintf("%v; the data has %d bytes, and a server disconnects a client whose request exceeds jute.maxbuffer, by default 1 MiB",
 		zkCliError(err, path), dataBytes)
-	return &commandError{text, remote.CodeOf(wire.ConnectionLoss)}
+	return &commandError{text, output.CodeOf(wire.ConnectionLoss)}
 }
 
 func cat(c *invocation) error {

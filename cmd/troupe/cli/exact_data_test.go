@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"troupe/bench/zktest"
+	"troupe/cmd/troupe/output"
 )
 
 // runOnce runs a command, or a script if there is no argument.
@@ -102,7 +103,7 @@ func TestPut_ChangesNothingWhenItFails(t *testing.T) {
 		{"", strings.NewReader("put /app\nls /\n"), "put needs the data as an argument"},
 		{"cat /missing", nil, "Node does not exist: /missing"},
 	} {
-		if _, errs, err := runOnce(t.Context(), server, c.in, strings.Fields(c.command)...); !errors.Is(err, ErrFailed) || !strings.Contains(errs, c.want) {
+		if _, errs, err := runOnce(t.Context(), server, c.in, strings.Fields(c.command)...); !errors.Is(err, output.ErrFailed) || !strings.Contains(errs, c.want) {
 			t.Errorf("%q printed %q, error %v; want a failure with %q", c.command, errs, err, c.want)
 		}
 		expectData(t, server, "/app", "kept")
@@ -118,7 +119,7 @@ func TestPut_InterruptEndsTheWaitForInput(t *testing.T) {
 		_, _ = io.WriteString(w, "half") // returns once put has read it
 		interrupt()
 	}()
-	if _, errs, err := runOnce(ctx, server, in, "put", "/app"); !errors.Is(err, ErrFailed) || !strings.HasPrefix(errs, "Interrupted\n") {
+	if _, errs, err := runOnce(ctx, server, in, "put", "/app"); !errors.Is(err, output.ErrFailed) || !strings.HasPrefix(errs, "Interrupted\n") {
 		t.Errorf("put printed %q, error %v; want an interruption", errs, err)
 	}
 	if out, _, err := runOnce(t.Context(), server, nil, "cat", "/app"); err == nil {

@@ -14,6 +14,7 @@ import (
 
 	"troupe/bench/servers"
 	"troupe/bench/servers/servertest"
+	"troupe/cmd/troupe/output"
 )
 
 // update is the flag that re-records testdata: zkCli's output, and the traffic between this shell and Apache ZooKeeper.
@@ -116,7 +117,7 @@ func runOurs(t *testing.T, server, script string) printed {
 	defer in.Close()
 	var out, errs bytes.Buffer
 	s := shellOptions{server: server, timeout: 30 * time.Second, version: "3.9.6-test"}
-	if err := run(t.Context(), s, nil, in, &out, &errs); err != nil && !errors.Is(err, ErrFailed) {
+	if err := run(t.Context(), s, nil, in, &out, &errs); err != nil && !errors.Is(err, output.ErrFailed) {
 		t.Fatal(err)
 	}
 	return sortOut(out.String(), errs.String())

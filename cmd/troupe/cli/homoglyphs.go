@@ -6,6 +6,8 @@ import (
 	"unicode"
 
 	"golang.org/x/text/unicode/norm"
+
+	"troupe/cmd/troupe/output"
 )
 
 // homoglyphs are Unicode characters that many fonts draw like ASCII. Each resembles the character at the same index in
@@ -45,13 +47,13 @@ func skeleton(name string) string {
 func disambiguate(names []string) []string {
 	alike := map[string]int{}
 	for _, name := range names {
-		alike[skeleton(escapeControls(name))]++
+		alike[skeleton(output.EscapeControls(name))]++
 	}
 	shown := make([]string, len(names))
 	for i, name := range names {
 		quoted := strconv.QuoteToASCII(name)
 		shown[i] = name
-		if strings.Contains(name, ", ") || alike[skeleton(escapeControls(name))] > 1 && (quoted != `"`+name+`"` || strings.TrimSpace(name) != name) {
+		if strings.Contains(name, ", ") || alike[skeleton(output.EscapeControls(name))] > 1 && (quoted != `"`+name+`"` || strings.TrimSpace(name) != name) {
 			shown[i] = quoted
 		}
 	}

@@ -7,13 +7,15 @@ import (
 	"io"
 	"os"
 	"os/signal"
+
+	"troupe/cmd/troupe/output"
 )
 
 // runTerminal runs the shell on a terminal.
 func runTerminal(ctx context.Context, s shellOptions, in, out *os.File) error {
 	history, err := openHistory()
 	if err != nil {
-		fmt.Fprintf(out, "No history is kept: %s\n", escapeControls(err.Error()))
+		fmt.Fprintf(out, "No history is kept: %s\n", output.EscapeControls(err.Error()))
 	}
 	t := &terminal{in: in, out: out, history: history}
 	p := newPrinter(t, t)
@@ -45,7 +47,7 @@ func (s *shell) runInteractive(ctx context.Context, t *terminal) error {
 		if err != nil {
 			return fmt.Errorf("cannot read from the terminal: %w", err)
 		}
-		if err := s.executeCancelable(ctx, line); err != nil && !errors.Is(err, ErrFailed) {
+		if err := s.executeCancelable(ctx, line); err != nil && !errors.Is(err, output.ErrFailed) {
 			return err
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"troupe/bench/loadgen"
 	"troupe/bench/servers/servertest/inmemory"
 	"troupe/bench/zktest"
+	"troupe/cmd/troupe/output"
 	"troupe/wire"
 )
 
@@ -50,7 +51,7 @@ func runCounted(t *testing.T, s shellOptions, addr, chroot, script string) (prin
 	proxy := record(t, addr)
 	s.server, s.timeout = proxy.addr()+chroot, time.Hour // a long session timeout, so that no pings are counted as requests
 	var out bytes.Buffer
-	if err := run(t.Context(), s, nil, strings.NewReader(script), &out, &out); err != nil && !errors.Is(err, ErrFailed) {
+	if err := run(t.Context(), s, nil, strings.NewReader(script), &out, &out); err != nil && !errors.Is(err, output.ErrFailed) {
 		t.Fatal(err)
 	}
 	proxy.mu.Lock()

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"io"
 	"sync"
+
+	"troupe/cmd/troupe/output"
 )
 
 // printer prints the shell's output. It is safe for concurrent use, and never interleaves lines of command output and
@@ -38,7 +40,7 @@ func newPrinter(out, errs io.Writer) *printer {
 // unchanged.
 func escaperFor(w io.Writer) func(string) string {
 	if _, shell := w.(*terminal); shell || isTerminal(w) {
-		return escapeControls
+		return output.EscapeControls
 	}
 	return func(s string) string { return s }
 }
@@ -72,7 +74,7 @@ func (p *printer) printJSON(v any) error {
 	if err != nil {
 		return fmt.Errorf("print result: %w", err)
 	}
-	p.text(EscapeJSONForTerminal(string(b)) + "\n")
+	p.text(output.EscapeJSONForTerminal(string(b)) + "\n")
 	return p.flush()
 }
 

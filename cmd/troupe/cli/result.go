@@ -7,7 +7,7 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"troupe/cmd/troupe/remote"
+	"troupe/cmd/troupe/output"
 	"troupe/wire"
 )
 
@@ -114,7 +114,7 @@ func (a *result) finish(command string, err error) error {
 	a.fields["ok"] = err == nil
 	if err != nil {
 		a.fields["error"] = err.Error()
-		a.fields["code"] = remote.CodeOf(err)
+		a.fields["code"] = output.CodeOf(err)
 		if f, ok := errors.AsType[*commandError](err); ok {
 			a.fields["code"] = f.code
 		}

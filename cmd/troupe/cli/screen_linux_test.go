@@ -12,6 +12,7 @@ import (
 	"golang.org/x/term"
 
 	"troupe/actors/actortest/wait"
+	"troupe/cmd/troupe/output"
 	"troupe/wire"
 )
 
@@ -177,5 +178,5 @@ func TestPrinter_EscapesOnlyOnATerminal(t *testing.T) {
 	if err := printer.flush(); err != nil || out.String() != hostile+"\n" {
 		t.Errorf("printed %q, error %v; want the text unescaped", out.String(), err)
 	}
-	p.expect(escapeControls("Node does not exist: /" + hostile))
+	p.expect(output.EscapeControls("Node does not exist: /" + hostile))
 }

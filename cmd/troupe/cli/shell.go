@@ -10,7 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"troupe/cmd/troupe/remote"
+	"troupe/cmd/troupe/output"
 	"troupe/wire"
 	"troupe/wire/client"
 )
@@ -74,7 +74,7 @@ func (s *shell) openFirstSession(ctx context.Context) error {
 	defer cancel()
 	if _, err := s.session.Wait(ctx); err != nil {
 		why, code := s.explainNoConnection(err)
-		return errors.Join(remote.Errorf(code, "no connection to %s within %v: %s", s.server, s.timeout, why),
+		return errors.Join(output.Errorf(code, "no connection to %s within %v: %s", s.server, s.timeout, why),
 			s.disconnect(context.WithoutCancel(ctx)))
 	}
 	return nil
@@ -82,14 +82,14 @@ func (s *shell) openFirstSession(ctx context.Context) error {
 
 // explainNoConnection explains why there is no connection, given the error of waiting for one.
 // It also returns the error code for --json.
-func (s *shell) explainNoConnection(err error) (why string, code remote.ErrorCode) {
-	code = remote.CodeOf(err)
+func (s *shell) explainNoConnection(err error) (why string, code output.ErrorCode) {
+	code = output.CodeOf(err)
 	if last := s.session.Failure(); last != nil {
 		err = last
 	}
 	hint, unavailable := s.diagnoseServers(err)
 	if unavailable {
-		code = remote.Unavailable
+		code = output.Unavailable
 	}
 	return oneLine(err) + hint, code
 }
@@ -173,7 +173,7 @@ func (s *shell) finish(a *result, name string, err error) error {
 	if err := a.finish(name, err); err != nil {
 		return err
 	}
-	return ErrFailed
+	return output.ErrFailed
 }
 
 // perform looks up the command, parses its flags, and calls it.
@@ -219,18 +219,18 @@ func (s *shell) perform(ctx context.Context, a *result, words []string) error {
 // awaitConnection waits for a connection.
 func (s *shell) awaitConnection(ctx context.Context) error {
 	if s.session == nil || s.session.State() == client.Expired {
-		return &commandError{"Not connected", remote.CodeOf(wire.SessionExpired)}
+		return &commandError{"Not connected", output.CodeOf(wire.SessionExpired)}
 	}
 	ctx, cancel := context.WithTimeout(ctx, min(connectTimeout, s.timeout))
 	defer cancel()
 	_, err := s.session.Wait(ctx)
 	if err != nil && !s.interactive {
 		why, code := s.explainNoConnection(err)
-		return remote.Errorf(code, "%w: %s", errNoServer, why)
+		return output.Errorf(code, "%w: %s", errNoServer, why)
 	}
 	if errors.Is(err, client.ErrLogin) {
 		why, _ := s.explainNoConnection(err)
-		return &commandError{"No connection: " + why, remote.AuthFailed}
+		return &commandError{"No connection: " + why, output.AuthFailed}
 	}
 	if f, ok := errors.AsType[*commandError](zkCliError(err, "")); ok {
 		return &commandError{f.text + s.silentPort(err), f.code}

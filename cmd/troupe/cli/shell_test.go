@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"troupe/cmd/troupe/output"
 	"troupe/wire"
 	"troupe/wire/client"
 )
@@ -29,8 +30,8 @@ func TestShell_JSONMatchesGoldenFiles(t *testing.T) {
 			defer in.Close()
 			var out, errs bytes.Buffer
 			s := shellOptions{server: replay(t, transcriptOf(script)), timeout: 30 * time.Second, json: true, version: "3.9.6-test"}
-			if err := run(t.Context(), s, nil, in, &out, &errs); !errors.Is(err, ErrFailed) {
-				t.Fatalf("a script with failing commands returned %v, want ErrFailed", err)
+			if err := run(t.Context(), s, nil, in, &out, &errs); !errors.Is(err, output.ErrFailed) {
+				t.Fatalf("a script with failing commands returned %v, want output.ErrFailed", err)
 			}
 			// The server's address differs from run to run.
 			got := strings.ReplaceAll(out.String(), s.server, "SERVER")
@@ -105,8 +106,8 @@ func runWithoutServer(t *testing.T, server, text, input string, args ...string) 
 	t.Helper()
 	for timeout := 50 * time.Millisecond; ; timeout *= 3 {
 		var out, errs bytes.Buffer
-		if err := run(t.Context(), shellOptions{server: server, timeout: timeout}, args, strings.NewReader(input), &out, &errs); !errors.Is(err, ErrFailed) {
-			t.Fatalf("got stdout %q, stderr %q, error %v; want ErrFailed", out.String(), errs.String(), err)
+		if err := run(t.Context(), shellOptions{server: server, timeout: timeout}, args, strings.NewReader(input), &out, &errs); !errors.Is(err, output.ErrFailed) {
+			t.Fatalf("got stdout %q, stderr %q, error %v; want output.ErrFailed", out.String(), errs.String(), err)
 		}
 		if strings.Contains(errs.String(), text) {
 			return out.String(), errs.String()
@@ -172,8 +173,8 @@ func TestShell_InterruptWhileWaitingForInputExitsWithFailure(t *testing.T) {
 	interrupt()
 	select {
 	case err := <-ended:
-		if !errors.Is(err, ErrFailed) || errs.String() != "Interrupted\n" {
-			t.Errorf("got stderr %q, error %v; want Interrupted and ErrFailed", errs.String(), err)
+		if !errors.Is(err, output.ErrFailed) || errs.String() != "Interrupted\n" {
+			t.Errorf("got stderr %q, error %v; want Interrupted and output.ErrFailed", errs.String(), err)
 		}
 	case <-time.After(10 * time.Second):
 		t.Fatal("the shell still waits for input")
@@ -191,7 +192,7 @@ func TestNew_FlagsAfterShellCommandArePassedToIt(t *testing.T) {
 	for _, args := range [][]string{{"--timeout", "0", "ls", "/"}, {"--server", "//", "ls", "/"}, {"--nonsense"}} {
 		cmd := New()
 		cmd.SetArgs(args)
-		if err := cmd.Execute(); err == nil || errors.Is(err, ErrFailed) {
+		if err := cmd.Execute(); err == nil || errors.Is(err, output.ErrFailed) {
 			t.Errorf("%q returned %v, want a usage error", args, err)
 		}
 	}

@@ -10,6 +10,8 @@ import (
 
 	"github.com/clipperhouse/displaywidth"
 	"golang.org/x/term"
+
+	"troupe/cmd/troupe/output"
 )
 
 // terminal is a line editor on a terminal. Text that is written to it while the user edits a line appears above that
@@ -276,7 +278,9 @@ func (t *terminal) activePrompt() string {
 }
 
 // displayed returns a part of the line as it is drawn. A tab is in caret notation, because its width would depend on its column.
-func displayed(text string) string { return strings.ReplaceAll(escapeControls(text), "\t", "^I") }
+func displayed(text string) string {
+	return strings.ReplaceAll(output.EscapeControls(text), "\t", "^I")
+}
 
 // visible returns the text to draw before the cursor, with the prompt, and after it. If the line does
 // not fit on the screen, it returns the part around the cursor, since rows that have scrolled away can't be

@@ -9,7 +9,7 @@ import (
 	"syscall"
 	"time"
 
-	"troupe/cmd/troupe/remote"
+	"troupe/cmd/troupe/output"
 	"troupe/wire"
 	"troupe/wire/client"
 )
@@ -112,9 +112,9 @@ func (w *watchStream) awaitEnd(c *invocation, stopped <-chan struct{}, timeout t
 		case w.eventsRemaining.Load() == 0 || c.out.flush() != nil: // the caller reports the failure to print
 			return nil
 		case state == client.Expired:
-			return &commandError{"The session has expired, and the watch is lost", remote.CodeOf(wire.SessionExpired)}
+			return &commandError{"The session has expired, and the watch is lost", output.CodeOf(wire.SessionExpired)}
 		case state == client.AuthFailed:
-			return &commandError{"The watch is lost: " + oneLine(c.Failure()), remote.AuthFailed}
+			return &commandError{"The watch is lost: " + oneLine(c.Failure()), output.AuthFailed}
 		case state != client.Connecting:
 			lost = nil
 		case lost == nil:
@@ -125,7 +125,7 @@ func (w *watchStream) awaitEnd(c *invocation, stopped <-chan struct{}, timeout t
 		case <-stopped:
 			return nil
 		case <-lost:
-			return &commandError{fmt.Sprintf("No connection for the session timeout of %v, so the watch is lost", timeout), remote.Unreachable}
+			return &commandError{fmt.Sprintf("No connection for the session timeout of %v, so the watch is lost", timeout), output.Unreachable}
 		}
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"troupe/cmd/troupe/remote"
+	"troupe/cmd/troupe/output"
 	"troupe/wire"
 	"troupe/wire/client"
 )
@@ -147,7 +147,7 @@ func (c *invocation) noParentError(path string) error {
 	if strings.LastIndexByte(path, '/') == 0 { // the parent is the root, which can be missing only if the chroot znode does not exist
 		missing = "create " + c.shell.chroot + " first, which --server names"
 	}
-	return &commandError{"Node does not exist: " + path + "; " + missing, remote.CodeOf(wire.NoNode)}
+	return &commandError{"Node does not exist: " + path + "; " + missing, output.CodeOf(wire.NoNode)}
 }
 
 // version returns the value of -v, or AnyVersion without that flag.

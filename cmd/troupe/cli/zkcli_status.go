@@ -1,12 +1,16 @@
 package cli
 
-import "errors"
+import (
+	"errors"
+
+	"troupe/cmd/troupe/output"
+)
 
 // ZkCliFlag names the hidden flag with which zkCli.sh runs the shell, to get the exit status of ZooKeeper's script and its
 // reading of IPv6 addresses.
 const ZkCliFlag = "as-zkcli"
 
-// ErrUnknownCommand is like ErrFailed, for zkCli.sh's exit status 127.
+// ErrUnknownCommand is like output.ErrFailed, for zkCli.sh's exit status 127.
 var ErrUnknownCommand = errors.New("command not found")
 
 // severity says what ZooKeeper's shell makes of a command's error.
@@ -29,7 +33,7 @@ func (e severityError) Unwrap() error { return e.error }
 
 // zkCliStatus is the exit status of ZooKeeper's shell: that of the last command before quit.
 type zkCliStatus struct {
-	err     error // nil, ErrFailed or ErrUnknownCommand
+	err     error // nil, output.ErrFailed or ErrUnknownCommand
 	isFinal bool
 }
 
@@ -43,7 +47,7 @@ func (z *zkCliStatus) record(err error) {
 	case rated.severity == severityNotFound:
 		z.err = ErrUnknownCommand
 	default:
-		z.err = ErrFailed
+		z.err = output.ErrFailed
 		z.isFinal = rated.severity == severityFatal
 	}
 }

@@ -14,7 +14,7 @@ import (
 	"troupe/actors/data/tree/znode"
 	"troupe/actors/ensemble/recovery"
 	"troupe/actors/ensemble/takeover"
-	"troupe/cmd/troupe/cli"
+	"troupe/cmd/troupe/remote"
 	"troupe/persistence"
 	"troupe/wire/client"
 )
@@ -91,7 +91,7 @@ func (t *Tree) readLive(ctx context.Context, o Options) error {
 	o.Client.Servers = servers
 	conn, err := client.Dial(ctx, o.Client)
 	if err != nil {
-		return fmt.Errorf("%w%s", err, cli.ExplainDisconnect(err, o.Client))
+		return fmt.Errorf("%w%s", err, remote.ExplainDisconnect(err, o.Client))
 	}
 	defer func() { _ = conn.Close(ctx) }() // an error does not matter after the tree was read
 	for _, auth := range o.Auth {

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"troupe/actors/sys/background"
-	"troupe/cmd/troupe/cli"
+	"troupe/cmd/troupe/output"
 )
 
 // The bounds of the search for data in one volume, which may be huge, or hang.
@@ -43,7 +43,7 @@ func (s *Setup) warnOfOtherData(e Environment) {
 	})
 	others = others[:min(len(others), maxNamedDirs)]
 	for i, dir := range others {
-		others[i] = cli.EscapeForTerminal(dir)
+		others[i] = output.EscapeForTerminal(dir)
 	}
 	if len(others) > 0 {
 		s.warn("the data directory %s %s, but there are data in %s, which this server does not use: if they are its data, stop it, and set %s. "+

@@ -15,7 +15,7 @@ import (
 	"troupe/actors/config"
 	"troupe/actors/state"
 	"troupe/actors/sys/shellword"
-	"troupe/cmd/troupe/remote"
+	"troupe/cmd/troupe/output"
 )
 
 const (
@@ -56,7 +56,7 @@ func Crash(ctx context.Context, o CrashOptions, out io.Writer) error {
 		fmt.Fprintln(out, victim.restartAdvice())
 		return nil
 	case !outcome.IsRecovered():
-		return remote.Errorf(remote.Unavailable, "%s does not serve again after %v; for the reason, run: troupe status %s",
+		return output.Errorf(output.Unavailable, "%s does not serve again after %v; for the reason, run: troupe status %s",
 			victim.name(), recoveryTimeout, shellword.Quote(victim.config()))
 	case *outcome.Failure.RecoverySeconds > 0:
 		fmt.Fprintf(out, "%s served again after %.0f ms\n", victim.name(), *outcome.Failure.RecoverySeconds*1000)
@@ -71,9 +71,9 @@ func findVictim(ctx context.Context, o CrashOptions) (member, error) {
 	case err != nil:
 		return member{}, err
 	case !slices.ContainsFunc(all, member.holdsDataDir):
-		return member{}, remote.Errorf(remote.NotRunning, "no local ensemble runs in %s: start one with 'troupe ensemble', or give its --dir", o.Dir)
+		return member{}, output.Errorf(output.NotRunning, "no local ensemble runs in %s: start one with 'troupe ensemble', or give its --dir", o.Dir)
 	case o.Member < 0 || o.Member > len(all):
-		return member{}, remote.Errorf(remote.Usage, "--member is %d; want a server id from 1 to %d", o.Member, len(all))
+		return member{}, output.Usagef("--member is %d; want a server id from 1 to %d", o.Member, len(all))
 	case o.Member > 0:
 		return all[o.Member-1], nil
 	}
@@ -105,7 +105,7 @@ func awaitLeader(ctx context.Context, all []member) (member, error) {
 		}
 		select {
 		case <-ctx.Done():
-			return member{}, remote.Errorf(remote.Unavailable, "the local ensemble has no leader: select a server with --member")
+			return member{}, output.Errorf(output.Unavailable, "the local ensemble has no leader: select a server with --member")
 		case <-time.After(pollInterval):
 		}
 	}
@@ -116,16 +116,16 @@ func (m member) checkCrashable(ctx context.Context, kind string) error {
 	view, err := faultsocket.View(ctx, m.dir)
 	switch {
 	case errors.Is(err, faultsocket.ErrNoServer) && m.holdsDataDir():
-		return remote.Errorf(remote.PreconditionFailed,
+		return output.Errorf(output.PreconditionFailed,
 			"%s accepts no faults, because 'troupe ensemble' has not started its process: select another --member, or restart the ensemble", m.name())
 	case errors.Is(err, faultsocket.ErrNoServer):
-		return remote.Errorf(remote.NotRunning, "%s is not running", m.name())
+		return output.Errorf(output.NotRunning, "%s is not running", m.name())
 	case err != nil:
 		return fmt.Errorf("%s: %w", m.name(), err)
 	}
 	kinds := slices.DeleteFunc(view.Kinds(), func(kind string) bool { return kind == unsupervisedKind })
 	if !slices.Contains(kinds, kind) {
-		return remote.Errorf(remote.Usage, "%s has no supervised actor %q at present; want one of %s", m.name(), kind, strings.Join(kinds, ", "))
+		return output.Usagef("%s has no supervised actor %q at present; want one of %s", m.name(), kind, strings.Join(kinds, ", "))
 	}
 	return nil
 }

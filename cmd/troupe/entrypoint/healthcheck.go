@@ -11,9 +11,9 @@ import (
 
 	"troupe/actors/config"
 	"troupe/actors/ensemble/reason"
-	"troupe/cmd/troupe/cli"
 	"troupe/cmd/troupe/container"
 	"troupe/cmd/troupe/daemon"
+	"troupe/cmd/troupe/output"
 )
 
 // healthcheck replaces healthcheck.sh of Bitnami's image. It checks liveness, so a server without a leader passes.
@@ -29,7 +29,7 @@ func healthcheck(ctx context.Context, configPath string, out, errs io.Writer) in
 		err = cmp.Or(daemon.Ping(ctx, cfg), checkRootACL(cfg))
 	}
 	if err != nil {
-		cli.PrintError(errs, err)
+		output.PrintError(errs, err)
 		fmt.Fprintln(out, "Zookeeper healthcheck failed.")
 		return 1
 	}

@@ -11,8 +11,8 @@ import (
 	"mvdan.cc/sh/v3/syntax"
 
 	"troupe/actors/config"
-	"troupe/cmd/troupe/cli"
 	"troupe/cmd/troupe/container"
+	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/pod"
 	"troupe/cmd/troupe/zkscript"
 )
@@ -56,7 +56,7 @@ func run(ctx context.Context, p plan, commands Commands) int {
 }
 
 func fail(status int, err error) int {
-	cli.PrintError(os.Stderr, config.ExplainPermission(err))
+	output.PrintError(os.Stderr, config.ExplainPermission(err))
 	return status
 }
 

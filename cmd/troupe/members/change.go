@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"troupe/cluster/membership"
-	"troupe/cmd/troupe/remote"
+	"troupe/cmd/troupe/output"
 	"troupe/wire"
 	"troupe/wire/client"
 	"troupe/wire/ctxtime"
@@ -85,7 +85,7 @@ func isRefusal(err error) bool {
 }
 
 func isDisconnect(err error) bool {
-	return errors.Is(err, client.ErrConnectionLost) || errors.Is(err, client.ErrNotSent) || remote.CodeOf(err) == remote.Unavailable
+	return errors.Is(err, client.ErrConnectionLost) || errors.Is(err, client.ErrNotSent) || output.CodeOf(err) == output.Unavailable
 }
 
 func (e *Ensemble) reportFirstChange() {

@@ -16,7 +16,7 @@ import (
 	"troupe/actors/state"
 	"troupe/cluster/health"
 	"troupe/cluster/membership"
-	"troupe/cmd/troupe/cli"
+	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/remote"
 	"troupe/wire"
 	"troupe/wire/client"
@@ -64,9 +64,9 @@ func Open(ctx context.Context, o client.Options, auth []string) (*Ensemble, erro
 	var err error
 	e.conn, err = dial(ctx, o)
 	if err != nil {
-		err = fmt.Errorf("%w%s", err, cli.ExplainDisconnect(err, o))
+		err = fmt.Errorf("%w%s", err, remote.ExplainDisconnect(err, o))
 		if !errors.Is(err, client.ErrLogin) {
-			err = remote.WithCode(remote.Unreachable, err)
+			err = output.WithCode(output.Unreachable, err)
 		}
 		return nil, err
 	}

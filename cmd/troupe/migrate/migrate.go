@@ -13,8 +13,8 @@ import (
 	"strconv"
 	"strings"
 
+	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/progress"
-	"troupe/cmd/troupe/remote"
 	"troupe/cmd/troupe/subtree"
 	"troupe/wire"
 	"troupe/wire/schema"
@@ -47,7 +47,7 @@ type tree struct {
 	ephemeral []string
 }
 
-// Run copies Keeper's tree into Troupe, and verifies the copy. An error with the code remote.PreconditionFailed means
+// Run copies Keeper's tree into Troupe, and verifies the copy. An error with the code output.PreconditionFailed means
 // that nothing was written.
 func Run(ctx context.Context, keeper, troupe *subtree.Conn, o Options) (r Result, err error) {
 	defer o.Progress.Stop()
@@ -60,7 +60,7 @@ func Run(ctx context.Context, keeper, troupe *subtree.Conn, o Options) (r Result
 		r.Bytes += int64(len(n.Data))
 	}
 	if r.Ephemeral > 0 && !o.SkipEphemeral {
-		return r, remote.Errorf(remote.PreconditionFailed,
+		return r, output.Errorf(output.PreconditionFailed,
 			"Keeper still has clients: %d ephemeral znodes exist, such as %s. Stop all ClickHouse servers and wait for their sessions "+
 				"to expire, or pass --skip-ephemeral to migrate without these znodes", r.Ephemeral, subtree.QuotePath(source.ephemeral[0]))
 	}
@@ -114,7 +114,7 @@ func read(ctx context.Context, keeper *subtree.Conn, stage string, meter *progre
 		return nil
 	})
 	if err == nil && invalid != "" {
-		err = remote.Errorf(remote.PreconditionFailed,
+		err = output.Errorf(output.PreconditionFailed,
 			"Troupe cannot store the path %q: it has a control character, a component . or .., or bytes that are not UTF-8", invalid)
 	}
 	return t, err
@@ -130,10 +130,10 @@ func (t *tree) setCounters(given map[string]int32) error {
 	for path, counter := range given {
 		i, exists := t.index[path]
 		if !exists {
-			return remote.Errorf(remote.PreconditionFailed, "--counter names the znode %s, which does not exist in ClickHouse Keeper", subtree.QuotePath(path))
+			return output.Errorf(output.PreconditionFailed, "--counter names the znode %s, which does not exist in ClickHouse Keeper", subtree.QuotePath(path))
 		}
 		if lowest := t.minCounter(&t.nodes[i]); int64(counter) < lowest {
-			return remote.Errorf(remote.PreconditionFailed,
+			return output.Errorf(output.PreconditionFailed,
 				"--counter for %s is too low: with %d, sequence numbers could be reused. Pass a number that is above Keeper's current one, and at least %d",
 				subtree.QuotePath(path), counter, lowest)
 		}
@@ -141,7 +141,7 @@ func (t *tree) setCounters(given map[string]int32) error {
 	}
 	for _, n := range t.nodes {
 		if _, isGiven := given[n.Path]; !isGiven && (n.NextSequence < 0 || n.NextSequence > maxCounter) {
-			return remote.Errorf(remote.PreconditionFailed, "cannot derive the sequence counter of %s: its cversion, %d, has overflowed or is about to. "+
+			return output.Errorf(output.PreconditionFailed, "cannot derive the sequence counter of %s: its cversion, %d, has overflowed or is about to. "+
 				"Set the counter with --counter PATH=NUMBER, to a number above the current one. "+
 				"To see the current number, create a sequential child in Keeper, then delete it", subtree.QuotePath(n.Path), n.NextSequence)
 		}
@@ -178,12 +178,12 @@ func (t *tree) minCounter(n *subtree.Node) (lowest int64) {
 // remaining writes.
 func (t *tree) plan(ctx context.Context, troupe *subtree.Conn, meter *progress.Meter) (*subtree.Plan, error) {
 	notEmpty := func(path string) error {
-		return remote.Errorf(remote.PreconditionFailed,
+		return output.Errorf(output.PreconditionFailed,
 			"the target is not empty: Troupe already has a znode %s that was not copied from Keeper. Start Troupe with empty data directories",
 			subtree.QuotePath(path))
 	}
 	if !troupe.DetectsContainerAndTTLNodes() { // only Troupe supports getKind, so this also catches swapped arguments
-		return nil, remote.Errorf(remote.PreconditionFailed,
+		return nil, output.Errorf(output.PreconditionFailed,
 			"the target does not support the requests that a migration needs: "+
 				"check that --to is a Troupe ensemble of this version, and that its keeper.features setting enables the ClickHouse Keeper extensions")
 	}
@@ -201,7 +201,7 @@ func (t *tree) plan(ctx context.Context, troupe *subtree.Conn, meter *progress.M
 		return nil, err
 	}
 	if !plan.PreservesVersions {
-		return nil, remote.Errorf(remote.PreconditionFailed,
+		return nil, output.Errorf(output.PreconditionFailed,
 			"the target ensemble needs cluster version %d to preserve the counters of sequential znodes: finish its upgrade first. "+
 				"See 'troupe help upgrading'", schema.ClusterVersionKeeperPaths)
 	}

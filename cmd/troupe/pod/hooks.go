@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"troupe/cluster/health"
-	"troupe/cmd/troupe/cli"
 	"troupe/cmd/troupe/kube"
+	"troupe/cmd/troupe/output"
 	"troupe/wire"
 )
 
@@ -33,7 +33,7 @@ func (p *Pod) PreStop(ctx context.Context) int {
 		err = kube.PreStop(ctx, api, p.server(ctx, hostname, log))
 	}
 	if err != nil {
-		cli.PrintError(log, fmt.Errorf("preStop: the hook failed, but the server is stopping anyway: %w", err))
+		output.PrintError(log, fmt.Errorf("preStop: the hook failed, but the server is stopping anyway: %w", err))
 	}
 	return 0
 }
@@ -77,7 +77,7 @@ func (p *Pod) HelmHook(ctx context.Context, args []string) int {
 		err = api.RunHelmHook(ctx, args[0], revision, p.Out)
 	}
 	if err != nil {
-		cli.PrintError(p.Errs, err)
+		output.PrintError(p.Errs, err)
 		return 1
 	}
 	return 0

@@ -13,8 +13,8 @@ import (
 
 	"troupe/cmd/troupe/backup"
 	"troupe/cmd/troupe/backup/s3"
-	"troupe/cmd/troupe/cli"
 	"troupe/cmd/troupe/kube"
+	"troupe/cmd/troupe/output"
 )
 
 const backupVolume = "/backups"
@@ -61,7 +61,7 @@ func (p *Pod) RestoreScript(ctx context.Context, args []string) int {
 		var status kube.RestoreStatus
 		status, err = stagingDir().Status()
 		if err == nil {
-			err = cli.PrintJSON(p.Out, status)
+			err = output.PrintJSON(p.Out, status)
 		}
 	case len(args) > 0 && args[0] == "stage":
 		if err = refuseWhileCommitted(ctx); err == nil {
@@ -72,7 +72,7 @@ func (p *Pod) RestoreScript(ctx context.Context, args []string) int {
 		return 2
 	}
 	if err != nil {
-		cli.PrintError(p.Errs, err)
+		output.PrintError(p.Errs, err)
 		return 1
 	}
 	return 0

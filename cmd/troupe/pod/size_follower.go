@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"troupe/cluster/health"
-	"troupe/cmd/troupe/cli"
 	"troupe/cmd/troupe/kube"
+	"troupe/cmd/troupe/output"
 )
 
 // FollowStatefulSetSize keeps the server in step with the size of its StatefulSet. It runs in the server's process,
@@ -68,7 +68,7 @@ func (f *sizeFollower) restartIfScaled(ctx context.Context) {
 	if scaled && f.wasScaled {
 		fmt.Fprintf(f.log, "troupe: restarting: the StatefulSet was scaled from %s to %d before this server became a member\n", f.startSize, set.Spec.Replicas)
 		if err := syscall.Kill(os.Getpid(), syscall.SIGTERM); err != nil {
-			cli.PrintError(f.log, err)
+			output.PrintError(f.log, err)
 		}
 	}
 	f.wasScaled = scaled

@@ -12,7 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"troupe/cmd/troupe/cli"
+	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/remote"
 	"troupe/cmd/troupe/selection"
 	"troupe/wire"
@@ -53,7 +53,7 @@ func (f *connectFlags) bindACL(cmd *cobra.Command) {
 // resolve checks the flags, reads the files that they name, and prompts for a missing password.
 func (f *connectFlags) resolve(cmd *cobra.Command) error {
 	if t := time.Duration(f.sessionTimeout); t < 100*time.Millisecond || t > 24*time.Hour {
-		return remote.Errorf(remote.Usage, "--session-timeout is %v; want 100ms to 24h, as in 15s", t)
+		return output.Usagef("--session-timeout is %v; want 100ms to 24h, as in 15s", t)
 	}
 	id, err := f.login.Resolve(cmd.ErrOrStderr())
 	if err != nil {
@@ -65,7 +65,7 @@ func (f *connectFlags) resolve(cmd *cobra.Command) error {
 	}
 	servers, _, err := client.ParseServers(f.servers)
 	if err != nil {
-		return remote.WithCode(remote.Usage, err)
+		return output.WithCode(output.Usage, err)
 	}
 	var credentials []string
 	f.target, credentials = id.ClientOptions()
@@ -96,7 +96,7 @@ func parseACL(text string) (acl []wire.ACL, err error) {
 		first, last := strings.IndexByte(entry, ':'), strings.LastIndexByte(entry, ':')
 		perms, unknown := wire.ParsePerms(entry[last+1:])
 		if first == last || len(unknown) > 0 {
-			return nil, remote.Errorf(remote.Usage, "--acl has the entry %q; want scheme:id:permissions, as in world:anyone:r", entry)
+			return nil, output.Usagef("--acl has the entry %q; want scheme:id:permissions, as in world:anyone:r", entry)
 		}
 		acl = append(acl, wire.ACL{Perms: perms, ID: wire.ID{Scheme: entry[:first], ID: entry[first+1 : last]}})
 	}
@@ -118,13 +118,13 @@ func (f *connectFlags) connect(ctx context.Context, cmd *cobra.Command) (*recipe
 	})
 	if f.connectTimeout > 0 {
 		var cancel context.CancelFunc
-		tooLate := remote.Errorf(remote.Unreachable, "cannot connect to %s within %v", f.servers, &f.connectTimeout)
+		tooLate := output.Errorf(output.Unreachable, "cannot connect to %s within %v", f.servers, &f.connectTimeout)
 		ctx, cancel = context.WithTimeoutCause(ctx, time.Duration(f.connectTimeout), tooLate)
 		defer cancel()
 	}
 	c, err := recipe.Connect(ctx, f.servers, append(f.options, listener)...)
-	if remote.CodeOf(err) == remote.Unreachable {
-		return nil, fmt.Errorf("%w%s", err, cli.ExplainDisconnect(err, f.target))
+	if output.CodeOf(err) == output.Unreachable {
+		return nil, fmt.Errorf("%w%s", err, remote.ExplainDisconnect(err, f.target))
 	}
 	reportsOutages.Store(true)
 	return c, err
@@ -139,7 +139,7 @@ func closeSession(c *recipe.Client, timeout time.Duration) error {
 
 // notef prints one line on standard error. The text may come from a server or from other clients.
 func notef(cmd *cobra.Command, format string, args ...any) {
-	fmt.Fprintf(cmd.ErrOrStderr(), "%s: %s\n", cmd.CommandPath(), cli.EscapeForTerminal(fmt.Sprintf(format, args...)))
+	fmt.Fprintf(cmd.ErrOrStderr(), "%s: %s\n", cmd.CommandPath(), output.EscapeForTerminal(fmt.Sprintf(format, args...)))
 }
 
 // explainRefusal adds the remedy to a server's refusal.
@@ -160,7 +160,7 @@ func znodePath(arg string) (string, error) {
 		path = strings.TrimSuffix(path, "/")
 	}
 	if !wire.ValidPath(path) {
-		return "", remote.Errorf(remote.Usage, "%q is not the path of a znode, such as /app/name", arg)
+		return "", output.Usagef("%q is not the path of a znode, such as /app/name", arg)
 	}
 	return path, nil
 }

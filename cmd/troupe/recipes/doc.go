@@ -3,11 +3,7 @@
 // the packages holder and instance decide when a lock is released, and when an instance is registered.
 package recipes
 
-import (
-	"fmt"
-
-	"github.com/spf13/cobra"
-)
+import "github.com/spf13/cobra"
 
 // Commands returns the commands of this package.
 func Commands() []*cobra.Command {
@@ -22,16 +18,3 @@ const (
 	statusCannotExecute = 126
 	statusNotFound      = 127
 )
-
-// ExitError is the error of a command that has to exit with a particular status.
-type ExitError struct {
-	Status int
-	Err    error // what to print; nil for nothing
-}
-
-func (e *ExitError) Error() string {
-	if e.Err == nil {
-		return fmt.Sprintf("exit status %d", e.Status)
-	}
-	return e.Err.Error()
-}

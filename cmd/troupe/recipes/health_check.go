@@ -20,8 +20,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"troupe/actors/sys/subprocess"
+	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/recipes/instance"
-	"troupe/cmd/troupe/remote"
 	"troupe/cmd/troupe/supervisor"
 	"troupe/wire/ctxtime"
 )
@@ -52,11 +52,11 @@ func (h *healthCheck) resolve(cmd *cobra.Command) (err error) {
 	flags := cmd.Flags()
 	switch {
 	case h.interval == 0 || h.timeout == 0:
-		return remote.Errorf(remote.Usage, "--health-interval and --health-timeout must be more than 0")
+		return output.Usagef("--health-interval and --health-timeout must be more than 0")
 	case flags.Changed("health-check"):
 		h.probe, err = parseProbe(h.target)
 	case flags.Changed("health-interval") || flags.Changed("health-timeout"):
-		return remote.Errorf(remote.Usage, "--health-interval and --health-timeout need --health-check")
+		return output.Usagef("--health-interval and --health-timeout need --health-check")
 	}
 	return err
 }
@@ -84,7 +84,7 @@ func parseProbe(target string) (probe, error) {
 			return tcpProbe(address), nil
 		}
 	}
-	return nil, remote.Errorf(remote.Usage, "--health-check is %q; want a URL such as http://127.0.0.1:8080/health, an address such as 127.0.0.1:8080, or a command", target)
+	return nil, output.Usagef("--health-check is %q; want a URL such as http://127.0.0.1:8080/health, an address such as 127.0.0.1:8080, or a command", target)
 }
 
 // httpProbe passes on a status from 200 to 399. It uses a new connection and no proxy, and follows no redirect, so that the

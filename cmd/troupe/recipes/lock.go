@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"troupe/cmd/troupe/remote"
+	"troupe/cmd/troupe/output"
 	"troupe/wire/recipe"
 )
 
@@ -79,11 +79,11 @@ func newLock() *cobra.Command {
 func (l *lockCommand) run(cmd *cobra.Command, args []string) error {
 	switch {
 	case l.limit < 1:
-		return remote.Errorf(remote.Usage, "--limit is %d; want at least 1", l.limit)
+		return output.Usagef("--limit is %d; want at least 1", l.limit)
 	case l.conflictStatus < 0 || l.conflictStatus > 255:
-		return remote.Errorf(remote.Usage, "--conflict-exit-code is %d; want 0 to 255", l.conflictStatus)
+		return output.Usagef("--conflict-exit-code is %d; want 0 to 255", l.conflictStatus)
 	case l.noWait && l.wait > 0:
-		return remote.Errorf(remote.Usage, "--no-wait and --wait exclude each other")
+		return output.Usagef("--no-wait and --wait exclude each other")
 	}
 	l.noWait = l.noWait || cmd.Flags().Changed("wait") && l.wait == 0
 	if err := l.prepare(cmd, args); err != nil {
@@ -119,7 +119,7 @@ func (l *lockCommand) run(cmd *cobra.Command, args []string) error {
 		if result.NotStopped != "" {
 			outcome = result.NotStopped + " did not take the signals, and may have run without the lock"
 		}
-		return &ExitError{statusLost, fmt.Errorf("%s: %w; %s", l.path, lost, outcome)}
+		return &output.ExitError{statusLost, fmt.Errorf("%s: %w; %s", l.path, lost, outcome)}
 	}
 	return l.exitLike(result)
 }
@@ -169,7 +169,7 @@ func (l *lockCommand) timeoutError(reason error) error {
 	if l.conflictStatus == 0 {
 		reason = nil
 	}
-	return &ExitError{l.conflictStatus, reason}
+	return &output.ExitError{l.conflictStatus, reason}
 }
 
 // release releases the lock, and ends the session.

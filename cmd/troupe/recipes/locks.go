@@ -15,8 +15,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"troupe/cmd/troupe/cli"
-	"troupe/cmd/troupe/remote"
+	"troupe/cmd/troupe/output"
 	"troupe/wire"
 	"troupe/wire/recipe"
 )
@@ -54,7 +53,7 @@ func newLocks() *cobra.Command {
 		Long:  locksHelp,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) != 1 {
-				return remote.Errorf(remote.Usage, "want the path of a lock, or of a znode above locks, as in: troupe locks /locks")
+				return output.Usagef("want the path of a lock, or of a znode above locks, as in: troupe locks /locks")
 			}
 			root, err := znodePath(args[0])
 			if err != nil {
@@ -65,12 +64,12 @@ func newLocks() *cobra.Command {
 			case err != nil:
 				return explainRefusal(err)
 			case asJSON:
-				return cli.PrintJSON(cmd.OutOrStdout(), struct {
-					remote.Result
+				return output.PrintJSON(cmd.OutOrStdout(), struct {
+					output.Result
 					Contenders []contenderRow `json:"contenders"`
-				}{remote.ResultOf(nil), rows})
+				}{output.ResultOf(nil), rows})
 			case len(rows) == 0:
-				_, err = fmt.Fprintf(cmd.OutOrStdout(), "Nobody holds a lock at or below %s.\n", cli.EscapeForTerminal(root))
+				_, err = fmt.Fprintf(cmd.OutOrStdout(), "Nobody holds a lock at or below %s.\n", output.EscapeForTerminal(root))
 				return err
 			}
 			return printContenders(cmd.OutOrStdout(), rows)
@@ -152,7 +151,7 @@ func printContenders(out io.Writer, rows []contenderRow) error {
 			if runes := []rune(text); len(runes) > maxRunes {
 				text = string(runes[:maxRunes]) + "..."
 			}
-			cells[i] = cmp.Or(cli.EscapeForTerminal(text), "-")
+			cells[i] = cmp.Or(output.EscapeForTerminal(text), "-")
 		}
 		fmt.Fprintln(table, strings.Join(cells, "\t"))
 	}

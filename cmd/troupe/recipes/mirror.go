@@ -15,7 +15,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"troupe/cmd/troupe/remote"
+	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/supervisor"
 	"troupe/wire/recipe"
 )
@@ -101,7 +101,7 @@ func newMirror() *cobra.Command {
 func (m *mirrorCommand) prepare(cmd *cobra.Command, args []string) (err error) {
 	own, reload := splitAtDash(cmd, args)
 	if len(own) != 2 {
-		return remote.Errorf(remote.Usage, "want a path, a file, and optionally two dashes and a reload command, as in: %s", strings.TrimSpace(cmd.Example))
+		return output.Usagef("want a path, a file, and optionally two dashes and a reload command, as in: %s", strings.TrimSpace(cmd.Example))
 	}
 	m.path, err = znodePath(own[0])
 	if err != nil {
@@ -109,15 +109,15 @@ func (m *mirrorCommand) prepare(cmd *cobra.Command, args []string) (err error) {
 	}
 	for _, flag := range []string{"template", "min-instances"} {
 		if cmd.Flags().Changed(flag) && !m.instances {
-			return remote.Errorf(remote.Usage, "--%s needs --instances", flag)
+			return output.Usagef("--%s needs --instances", flag)
 		}
 	}
 	switch {
 	case m.minInstances < 0:
-		return remote.Errorf(remote.Usage, "--min-instances is %d; want at least 0", m.minInstances)
+		return output.Usagef("--min-instances is %d; want at least 0", m.minInstances)
 	case !cmd.Flags().Changed("check"):
 	case strings.TrimSpace(m.check) == "":
-		return remote.Errorf(remote.Usage, `--check is empty; want a shell command, as in --check 'jq . "$1"'`)
+		return output.Usagef(`--check is empty; want a shell command, as in --check 'jq . "$1"'`)
 	case !usesFirstArgument.MatchString(m.check):
 		notef(cmd, `--check does not use "$1", the file with the new content, so it may test the old file; write it in single quotes`)
 	}
@@ -126,7 +126,7 @@ func (m *mirrorCommand) prepare(cmd *cobra.Command, args []string) (err error) {
 		err = m.template.Execute(io.Discard, instanceFields{Name: recipe.InstancePrefix + "host-1-00000000", Data: "192.0.2.1:8080"})
 	}
 	if err != nil {
-		return remote.WithCode(remote.Usage, err)
+		return output.WithCode(output.Usage, err)
 	}
 	if len(reload) > 0 {
 		if _, err := exec.LookPath(reload[0]); err != nil {

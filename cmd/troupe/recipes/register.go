@@ -8,7 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"troupe/cmd/troupe/cli"
+	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/supervisor"
 	"troupe/wire/recipe"
 )
@@ -114,7 +114,7 @@ func (r *registerCommand) runInstance(cmd *cobra.Command, client *recipe.Client,
 	defer notes.Flush()
 	entry := &registryEntry{client: client, path: r.path, data: []byte(r.data),
 		notef: func(format string, args ...any) {
-			notes.Printf("%s", cli.EscapeForTerminal(fmt.Sprintf(format, args...)))
+			notes.Printf("%s", output.EscapeForTerminal(fmt.Sprintf(format, args...)))
 		}}
 	if registration != nil {
 		entry.add(registration, "")

@@ -16,7 +16,7 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
 
-	"troupe/cmd/troupe/remote"
+	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/supervisor"
 	"troupe/cmd/troupe/supervisor/job"
 )
@@ -66,7 +66,7 @@ func (w *wrapper) prepare(cmd *cobra.Command, args []string) (err error) {
 	supervisor.InheritIgnoredSignals()
 	own, command := splitAtDash(cmd, args)
 	if len(own) != 1 || len(command) == 0 {
-		return remote.Errorf(remote.Usage, "want a path, two dashes and a command, as in: %s", strings.TrimSpace(cmd.Example))
+		return output.Usagef("want a path, two dashes and a command, as in: %s", strings.TrimSpace(cmd.Example))
 	}
 	w.path, err = znodePath(own[0])
 	if err != nil {
@@ -115,21 +115,21 @@ func cannotStart(name string, cause error) error {
 	if errors.Is(cause, exec.ErrNotFound) || errors.Is(cause, fs.ErrNotExist) {
 		status = statusNotFound
 	}
-	return &ExitError{status, fmt.Errorf("cannot run %q: %w", name, cause)}
+	return &output.ExitError{status, fmt.Errorf("cannot run %q: %w", name, cause)}
 }
 
 // wrapperFailure gives the wrapper's own failure a status that tells it from a failure of the wrapped command.
 func wrapperFailure(err error) error {
-	if exit, ok := errors.AsType[*ExitError](err); ok {
+	if exit, ok := errors.AsType[*output.ExitError](err); ok {
 		return exit
 	}
-	if remote.CodeOf(err) == remote.Usage {
+	if output.CodeOf(err) == output.Usage {
 		return err
 	}
-	return &ExitError{statusFailed, explainRefusal(err)}
+	return &output.ExitError{statusFailed, explainRefusal(err)}
 }
 
-// interruptible calls wait with a context that a signal cancels. After a signal it returns an ExitError, even if wait
+// interruptible calls wait with a context that a signal cancels. After a signal it returns an output.ExitError, even if wait
 // has succeeded.
 func (w *wrapper) interruptible(wait func(context.Context) error) error {
 	ctx, cancel := context.WithCancel(context.Background())
@@ -147,7 +147,7 @@ func (w *wrapper) interruptible(wait func(context.Context) error) error {
 		cancel()
 		<-done
 	}
-	return &ExitError{Status: 128 + int(sig.(syscall.Signal))}
+	return &output.ExitError{Status: 128 + int(sig.(syscall.Signal))}
 }
 
 // start starts the wrapped command. From now on, signals arrive on w.process.Signals.
@@ -170,13 +170,13 @@ func (w *wrapper) exitLike(result supervisor.Result) error {
 	w.dieIfInterrupted()
 	switch {
 	case result.Status() != 0:
-		return &ExitError{Status: result.Status()}
+		return &output.ExitError{Status: result.Status()}
 	case result.CutShort && w.grace.duration > 0:
 		advice := "pass --grace 0 if they need not finish"
 		if w.keepDaemons {
 			advice = "start a service that has to keep running with setsid instead of nohup, as in 'setsid server &'"
 		}
-		return &ExitError{statusFailed, errors.New("the command has succeeded, but its background processes have outlasted the grace period, so its output may be incomplete. " +
+		return &output.ExitError{statusFailed, errors.New("the command has succeeded, but its background processes have outlasted the grace period, so its output may be incomplete. " +
 			"Give them more time with --grace, or " + advice)}
 	}
 	return nil
@@ -184,7 +184,7 @@ func (w *wrapper) exitLike(result supervisor.Result) error {
 
 // exitAfter returns the error that makes this process end after a failed or interrupted wait.
 func (w *wrapper) exitAfter(err error) error {
-	if exit, ok := errors.AsType[*ExitError](err); ok && exit.Err == nil {
+	if exit, ok := errors.AsType[*output.ExitError](err); ok && exit.Err == nil {
 		w.dieIfInterrupted()
 	}
 	return wrapperFailure(err)

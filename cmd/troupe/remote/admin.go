@@ -16,6 +16,7 @@ import (
 
 	"troupe/actors/config"
 	"troupe/cluster/health"
+	"troupe/cmd/troupe/output"
 	"troupe/wire"
 	"troupe/wire/probe"
 )
@@ -49,7 +50,7 @@ func NewAdminClient(e Endpoint, c Credentials) *AdminClient {
 func (id *Identity) LocalAdminClient(ctx context.Context, cfg *config.Config) (*AdminClient, error) {
 	e, err := SocketEndpoint(ctx, cfg)
 	if err != nil {
-		return nil, Errorf(NotRunning, "no server answers on the admin socket in the data directory %s: %w", cfg.DataDir, err)
+		return nil, output.Errorf(output.NotRunning, "no server answers on the admin socket in the data directory %s: %w", cfg.DataDir, err)
 	}
 	return NewAdminClient(e, id.credentialsFor(e)), nil
 }
@@ -65,7 +66,7 @@ func (id *Identity) AdminClientAt(address string) (*AdminClient, error) {
 	}
 	u, err := url.Parse(address)
 	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || u.User != nil {
-		return nil, Errorf(Usage, "invalid admin server address: want HOST:PORT, http://HOST:PORT or https://HOST:PORT")
+		return nil, output.Usagef("invalid admin server address: want HOST:PORT, http://HOST:PORT or https://HOST:PORT")
 	}
 	var settings *tls.Config
 	switch {
@@ -124,7 +125,7 @@ func (a *AdminClient) do(ctx context.Context, method, path string, authorization
 		}
 		r, err := client.Do(q)
 		if err != nil {
-			return nil, Errorf(Unreachable, "%w: %w", ErrNoAnswer, err)
+			return nil, output.Errorf(output.Unreachable, "%w: %w", ErrNoAnswer, err)
 		}
 		delay, retry := retryDelay(ctx, r)
 		if !retry || attempt == maxAttempts {
@@ -200,19 +201,19 @@ func (a *AdminClient) StatusError(r *http.Response) error {
 	why := cmp.Or(reason, r.Status)
 	switch {
 	case a.relayFailed(r) && reason == "":
-		return Errorf(Unreachable, "the server cannot relay requests to other members, because it runs an earlier release")
+		return output.Errorf(output.Unreachable, "the server cannot relay requests to other members, because it runs an earlier release")
 	case a.relayFailed(r):
-		return Errorf(Unreachable, "%s", why)
+		return output.Errorf(output.Unreachable, "%s", why)
 	}
 	switch r.StatusCode {
 	case http.StatusUnauthorized, http.StatusTooManyRequests:
-		return Errorf(AuthFailed, "%s; check the credentials given with --auth", why)
+		return output.Errorf(output.AuthFailed, "%s; check the credentials given with --auth", why)
 	case http.StatusForbidden:
-		return Errorf(NoAuth, "%s; run the command as the server's user with its zoo.cfg, or pass --auth for an identity with all permissions on /", why)
+		return output.Errorf(output.NoAuth, "%s; run the command as the server's user with its zoo.cfg, or pass --auth for an identity with all permissions on /", why)
 	case http.StatusConflict:
-		return Errorf(PreconditionFailed, "%s", why)
+		return output.Errorf(output.PreconditionFailed, "%s", why)
 	case http.StatusServiceUnavailable:
-		return Errorf(Unavailable, "%s", why)
+		return output.Errorf(output.Unavailable, "%s", why)
 	}
 	return fmt.Errorf("%s: %s", r.Request.URL.Path, why)
 }
@@ -225,9 +226,9 @@ func (a *AdminClient) Command(ctx context.Context, method, command string, answe
 	}
 	switch why := errorField(body); { // as in ZooKeeper, these errors have status 200
 	case probe.RefusalOf(why) == probe.UnknownCommand:
-		return Errorf(PreconditionFailed, "%s: the server runs an earlier release, which lacks this command; upgrade the server", why)
+		return output.Errorf(output.PreconditionFailed, "%s: the server runs an earlier release, which lacks this command; upgrade the server", why)
 	case probe.RefusalOf(why) == probe.NotServing:
-		return Errorf(Unavailable, "the server is unavailable: run 'troupe status' on its machine for the reason")
+		return output.Errorf(output.Unavailable, "the server is unavailable: run 'troupe status' on its machine for the reason")
 	case why != "":
 		return fmt.Errorf("%s", why)
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
 
+	"troupe/cmd/troupe/output"
 	"troupe/wire/properties"
 )
 
@@ -37,18 +38,18 @@ func (a *AuthFlags) Bind(cmd *cobra.Command, about string) {
 func (a *AuthFlags) Read(errs io.Writer) (all []string, err error) {
 	all = slices.Clone(a.Credentials)
 	if slices.ContainsFunc(all, func(one string) bool { return !strings.Contains(one, ":") && one != "ip" && one != "x509" }) {
-		return nil, Errorf(Usage, "--auth: %w", errNoScheme)
+		return nil, output.Usagef("--auth: %w", errNoScheme)
 	}
 	if len(all) == 0 && a.file == "" {
 		all, err = parseCredentials(os.Getenv(AuthEnvVar))
 		if err != nil {
-			return nil, Errorf(Usage, "$%s: %w", AuthEnvVar, err)
+			return nil, output.Usagef("$%s: %w", AuthEnvVar, err)
 		}
 	}
 	if a.file != "" {
 		more, err := readCredentials(a.file)
 		if err != nil {
-			return nil, Errorf(Usage, "--auth-file: %w", err)
+			return nil, output.Usagef("--auth-file: %w", err)
 		}
 		if info, err := os.Stat(a.file); err == nil && info.Mode().Perm()&0o004 != 0 {
 			fmt.Fprintf(errs, "warning: the password file is world-readable: run chmod o= %s\n", a.file)
@@ -62,7 +63,7 @@ func (a *AuthFlags) Read(errs io.Writer) (all []string, err error) {
 		}
 		password, err := promptPassword(errs, "Password of "+name+": ")
 		if err != nil {
-			return nil, WithCode(Usage, err)
+			return nil, output.WithCode(output.Usage, err)
 		}
 		all[i] = one + ":" + password
 	}

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"troupe/actors/admin/httpapi/challenge"
+	"troupe/cmd/troupe/output"
 )
 
 // Credentials authenticate the requests of an AdminClient.
@@ -60,11 +61,11 @@ func (id *Identity) credentialsFor(e Endpoint) Credentials {
 		}
 		login, err := id.jaas(host)
 		if err != nil {
-			return "", WithCode(AuthFailed, err)
+			return "", output.WithCode(output.AuthFailed, err)
 		}
 		token, _, err := login.Step(nil)
 		if err != nil || len(token) == 0 { // an empty first token means DIGEST-MD5 rather than Kerberos
-			return AuthHeader(""), WithCode(AuthFailed, err)
+			return AuthHeader(""), output.WithCode(output.AuthFailed, err)
 		}
 		return "Negotiate " + base64.StdEncoding.EncodeToString(token), nil
 	}

@@ -1,5 +1,5 @@
 // Package remote is shared by all commands that talk to a running server: the flags for TLS and authentication (Flags),
-// the client of the admin API (AdminClient), and the error codes of --json (CodeOf). Package selection finds the server.
+// the client of the admin API (AdminClient), and the error codes of --json (output.CodeOf). Package selection finds the server.
 //
 // A command binds Flags, calls Resolve once, and connects with the Identity:
 //

@@ -19,6 +19,7 @@ import (
 	"troupe/actors/security/sasl"
 	"troupe/actors/security/tlsstore"
 	"troupe/actors/security/trust"
+	"troupe/cmd/troupe/output"
 	"troupe/wire"
 	"troupe/wire/client"
 )
@@ -78,7 +79,7 @@ func (f *Flags) Resolve(errs io.Writer) (*Identity, error) {
 	}
 	id.jaas, err = config.ClientSASL(java)
 	if err != nil {
-		return nil, WithCode(InvalidConfig, err)
+		return nil, output.WithCode(output.InvalidConfig, err)
 	}
 	id.Auth, err = f.Read(errs)
 	if err != nil {
@@ -103,19 +104,19 @@ func (f *Flags) openTLS(java map[string]string, errs io.Writer) (func(host strin
 	cas := tlsstore.Store{Path: cmp.Or(f.ca, os.Getenv("TROUPE_TLS_CA")), PasswordPath: password}
 	switch on := strings.ToLower(os.Getenv("TROUPE_TLS")); {
 	case !slices.Contains([]string{"", "true", "1", "false", "0"}, on):
-		return nil, Errorf(Usage, "$TROUPE_TLS is %q; want true or false", on)
+		return nil, output.Usagef("$TROUPE_TLS is %q; want true or false", on)
 	case keys.KeyPath != "" && keys.Path == "":
-		return nil, Errorf(Usage, "--tls-key needs --tls-cert")
+		return nil, output.Usagef("--tls-key needs --tls-cert")
 	case !f.tls && on != "true" && on != "1" && keys.Path == "" && cas.Path == "":
 		settings, err := config.ClientTLS(java, func(text string) { fmt.Fprintln(errs, "warning:", text) })
 		if err != nil {
-			return nil, Errorf(InvalidConfig, "TLS: %w", err)
+			return nil, output.Errorf(output.InvalidConfig, "TLS: %w", err)
 		}
 		return settings, nil
 	}
 	stores, err := tlsstore.Open(keys, cas)
 	if err != nil {
-		return nil, Errorf(InvalidConfig, "TLS: %w", err)
+		return nil, output.Errorf(output.InvalidConfig, "TLS: %w", err)
 	}
 	now := stores.Current()
 	base := &tls.Config{Certificates: trust.SortKeysByPreference(now.Keys, x509.ExtKeyUsageClientAuth), CipherSuites: trust.ClientSuites()}

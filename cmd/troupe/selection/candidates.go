@@ -8,6 +8,7 @@ import (
 	"troupe/actors/config"
 	"troupe/actors/data/datadir"
 	"troupe/cmd/troupe/daemon"
+	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/remote"
 )
 
@@ -36,7 +37,7 @@ func findCandidates(ctx context.Context) (candidates, error) {
 	if path := os.Getenv(remote.ConfigVariable); path != "" {
 		cfg, err := loadConfig(ctx, path)
 		if err != nil {
-			return candidates{}, remote.Errorf(remote.InvalidConfig, "$%s: %w", remote.ConfigVariable, err)
+			return candidates{}, output.Errorf(output.InvalidConfig, "$%s: %w", remote.ConfigVariable, err)
 		}
 		return candidates{Config: cfg, ConfigPath: path}, nil
 	}

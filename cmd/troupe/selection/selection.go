@@ -21,6 +21,7 @@ import (
 	"troupe/actors/config"
 	"troupe/cmd/troupe/daemon"
 	"troupe/cmd/troupe/ensemble"
+	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/remote"
 	"troupe/wire/client"
 )
@@ -84,7 +85,7 @@ func Default(ctx context.Context, need Need, id *remote.Identity) (Server, error
 func parseServerVariable(servers string) ([]string, error) {
 	addresses, _, err := client.ParseServers(servers)
 	if err != nil {
-		return nil, remote.Errorf(remote.Usage, "$%s: %w", remote.ServerVariable, err)
+		return nil, output.Usagef("$%s: %w", remote.ServerVariable, err)
 	}
 	return addresses, nil
 }
@@ -149,7 +150,7 @@ func (c candidates) forZooCfg() (Server, error) {
 		return Server{ConfigPath: path,
 			Warning: fmt.Sprintf("using %s from $%s, which lists none of the servers in $%s", path, remote.ConfigVariable, remote.ServerVariable)}, nil
 	}
-	return Server{}, remote.Errorf(remote.Usage, "$%s is %q, but this command needs that server's zoo.cfg: run it on a server, and give the zoo.cfg",
+	return Server{}, output.Usagef("$%s is %q, but this command needs that server's zoo.cfg: run it on a server, and give the zoo.cfg",
 		remote.ServerVariable, c.Servers)
 }
 

@@ -24,11 +24,10 @@ import (
 	"troupe/actors/sys/coalesce"
 	"troupe/actors/telemetry/event"
 	"troupe/actors/telemetry/metrics"
-	"troupe/cmd/troupe/cli"
 	"troupe/cmd/troupe/daemon"
 	"troupe/cmd/troupe/goruntime"
+	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/ports"
-	"troupe/cmd/troupe/remote"
 	"troupe/cmd/troupe/serverlog"
 )
 
@@ -53,7 +52,7 @@ type Process struct {
 func (p *Process) Run(ctx context.Context, errs io.Writer) (err error) {
 	p.notifier, err = daemon.NewNotifier(p.NotifyFD)
 	if err != nil {
-		return remote.WithCode(remote.Usage, err)
+		return output.WithCode(output.Usage, err)
 	}
 	ctx, restore := signal.NotifyContext(ctx, syscall.SIGTERM, syscall.SIGINT)
 	defer restore()
@@ -79,7 +78,7 @@ func (p *Process) Run(ctx context.Context, errs io.Writer) (err error) {
 	p.log.Flush()
 	p.notifier.Failed(err)
 	if p.NotifyFD != 0 {
-		return cli.ErrFailed
+		return output.ErrFailed
 	}
 	return err
 }

@@ -14,7 +14,7 @@ import (
 	"troupe/actors/config"
 	"troupe/actors/telemetry/logfile"
 	"troupe/actors/telemetry/logs"
-	"troupe/cmd/troupe/cli"
+	"troupe/cmd/troupe/output"
 )
 
 // Log is the server's logger, with its destination.
@@ -78,7 +78,7 @@ type plainLines struct{ io.Writer }
 
 // Write implements io.Writer.
 func (w plainLines) Write(line []byte) (int, error) {
-	if _, err := io.WriteString(w.Writer, cli.EscapeJSONForTerminal(string(line))); err != nil {
+	if _, err := io.WriteString(w.Writer, output.EscapeJSONForTerminal(string(line))); err != nil {
 		return 0, err
 	}
 	return len(line), nil

@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"troupe/actors/config"
-	"troupe/cmd/troupe/cli"
 	"troupe/cmd/troupe/daemon"
+	"troupe/cmd/troupe/output"
 	"troupe/persistence/durable"
 )
 
@@ -54,11 +54,11 @@ func (s *Script) initialize(_ context.Context, args []string) int {
 	cfg, err := config.LoadPartial(path)
 	if err != nil {
 		fmt.Fprintln(s.Out, "Unable to determine dataDir from", path)
-		cli.PrintError(s.Errs, err)
+		output.PrintError(s.Errs, err)
 		return 1
 	}
 	if _, running, err := daemon.LockHolderIgnoringKilled(cfg.DataDir); running || err != nil {
-		cli.PrintError(s.Errs, errors.Join(err, fmt.Errorf("a server may be running on %s: stop it first", cfg.DataDir)))
+		output.PrintError(s.Errs, errors.Join(err, fmt.Errorf("a server may be running on %s: stop it first", cfg.DataDir)))
 		return 1
 	}
 	if force {
@@ -77,7 +77,7 @@ func (s *Script) initialize(_ context.Context, args []string) int {
 		return 1
 	}
 	if err := recreateDirs(cfg.DataDir, cfg.DataLogDir, old, myID); err != nil {
-		cli.PrintError(s.Errs, err)
+		output.PrintError(s.Errs, err)
 		return 1
 	}
 	if myID == "" {

@@ -17,9 +17,9 @@ import (
 	"troupe/actors/data/datadir"
 	"troupe/actors/ensemble/takeover"
 	"troupe/actors/telemetry/version"
-	"troupe/cmd/troupe/cli"
 	"troupe/cmd/troupe/container"
 	"troupe/cmd/troupe/daemon"
+	"troupe/cmd/troupe/output"
 )
 
 const serverUsage = "Usage: %s [--config <conf-dir>] {start|start-foreground|stop|version|restart|status|print-cmd}\n"
@@ -135,13 +135,13 @@ func (s *serverScript) start() int {
 		return 1
 	case err != nil:
 		fmt.Fprintln(s.Out, "FAILED TO START")
-		cli.PrintError(s.Errs, err)
+		output.PrintError(s.Errs, err)
 		return 1
 	}
 	path := s.pidFile(cfg)
 	if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, []byte(strconv.Itoa(started.Pid)), 0o644)); err != nil {
 		fmt.Fprintln(s.Out, "FAILED TO WRITE PID")
-		cli.PrintError(s.Errs, err)
+		output.PrintError(s.Errs, err)
 		return 1
 	}
 	fmt.Fprintln(s.Out, "STARTED")
@@ -158,7 +158,7 @@ func (s *serverScript) restart(ctx context.Context) int {
 		return s.start() // this prints the configuration errors and fails, without stopping the running server
 	}
 	if err := daemon.CheckDirsUnchanged(cfg); err != nil {
-		cli.PrintError(s.Errs, err)
+		output.PrintError(s.Errs, err)
 		return 1
 	}
 	s.stop(ctx)
@@ -171,14 +171,14 @@ func (s *serverScript) stop(ctx context.Context) int {
 	cfg, err := daemon.LoadInUse(ctx, s.ConfigPath)
 	if err != nil {
 		fmt.Fprintln(s.Out, "no zookeeper to stop (could not find its dataDir)")
-		cli.PrintError(s.Errs, err)
+		output.PrintError(s.Errs, err)
 		return 0
 	}
 	path := s.pidFile(cfg)
 	pid, err := s.Commands.Stop(ctx, cfg, s.Errs)
 	if err != nil {
 		fmt.Fprintln(s.Out, "FAILED TO STOP")
-		cli.PrintError(s.Errs, err)
+		output.PrintError(s.Errs, err)
 		return 1
 	}
 	if os.Remove(path) != nil && pid == 0 {
@@ -199,7 +199,7 @@ func (s *serverScript) status(ctx context.Context) int {
 	if port == 0 {
 		fmt.Fprintln(s.Out, "Unable to find either secure or unsecure client port in any configs. Terminating.")
 		if err != nil {
-			cli.PrintError(s.Errs, err)
+			output.PrintError(s.Errs, err)
 		}
 		return 1
 	}
@@ -214,7 +214,7 @@ func (s *serverScript) status(ctx context.Context) int {
 		if s.InImage && container.RootACLPending(cfg.DataDir) {
 			err = errors.Join(err, container.ErrRootACLPending)
 		}
-		cli.PrintError(s.Errs, err)
+		output.PrintError(s.Errs, err)
 		return 1
 	}
 	if warning != "" {

@@ -1,4 +1,4 @@
-package remote
+package output
 
 import (
 	"context"
@@ -93,19 +93,4 @@ func CodeOf(err error) ErrorCode {
 func isErrorType[E error](err error) bool {
 	_, found := errors.AsType[E](err)
 	return found
-}
-
-// Result is the part that the JSON output of commands has in common. Embed it.
-type Result struct {
-	OK        bool      `json:"ok"`
-	Error     string    `json:"error,omitempty"`
-	ErrorCode ErrorCode `json:"code,omitempty"`
-}
-
-// ResultOf returns the result of a command that has ended with err, which may be nil.
-func ResultOf(err error) Result {
-	if err == nil {
-		return Result{OK: true}
-	}
-	return Result{Error: err.Error(), ErrorCode: CodeOf(err)}
 }

@@ -1,4 +1,4 @@
-package main
+package output
 
 import (
 	"bytes"
@@ -14,49 +14,50 @@ import (
 	"github.com/clipperhouse/displaywidth"
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
-
-	"troupe/cmd/troupe/cli"
 )
 
-// liveView prints a result once, or keeps it up to date on a terminal.
-type liveView[R any] struct {
-	collect func(context.Context) (R, error)
-	render  func(result R, width int) []byte
+// LiveView prints a result once, or keeps it up to date on a terminal.
+type LiveView[R any] struct {
+	Collect func(context.Context) (R, error)
+	Render  func(result R, width int) []byte
 
 	interval     time.Duration
 	once, asJSON bool
 }
 
-func (v *liveView[R]) bind(cmd *cobra.Command) {
+// Bind adds the flags of the view to a command.
+func (v *LiveView[R]) Bind(cmd *cobra.Command) {
 	cmd.Flags().DurationVar(&v.interval, "interval", 2*time.Second, "the refresh interval on a terminal")
 	cmd.Flags().BoolVar(&v.once, "once", false, "print once and exit, even on a terminal")
 	cmd.Flags().BoolVar(&v.asJSON, "json", false, "print once, as JSON")
 }
 
-func (v *liveView[R]) check() error {
+// Check returns a usage error if a flag is invalid.
+func (v *LiveView[R]) Check() error {
 	if v.interval < time.Second {
-		return &usageError{fmt.Errorf("--interval is %v; want at least 1s, because servers update their rates once per second", v.interval)}
+		return Usagef("--interval is %v; want at least 1s, because servers update their rates once per second", v.interval)
 	}
 	return nil
 }
 
-func (v *liveView[R]) show(ctx context.Context, out io.Writer) error {
-	r, err := v.collect(ctx)
+// Show prints the view.
+func (v *LiveView[R]) Show(ctx context.Context, out io.Writer) error {
+	r, err := v.Collect(ctx)
 	screen, _ := out.(*os.File)
 	switch {
 	case err != nil:
 		return err
 	case v.asJSON:
-		return cli.PrintJSON(out, r)
+		return PrintJSON(out, r)
 	case v.once || screen == nil || !term.IsTerminal(int(screen.Fd())):
-		_, err = out.Write(v.render(r, terminalWidth(screen)))
+		_, err = out.Write(v.Render(r, terminalWidth(screen)))
 		return err
 	}
 	return v.follow(ctx, screen, r)
 }
 
 // follow redraws the view on a terminal until the user quits.
-func (v *liveView[R]) follow(ctx context.Context, screen *os.File, r R) (err error) {
+func (v *LiveView[R]) follow(ctx context.Context, screen *os.File, r R) (err error) {
 	ctx, stop := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
 	defer stop()
 	if before, notTerminal := term.MakeRaw(int(os.Stdin.Fd())); notTerminal == nil {
@@ -67,9 +68,9 @@ func (v *liveView[R]) follow(ctx context.Context, screen *os.File, r R) (err err
 		}()
 	}
 	for ctx.Err() == nil {
-		view := v.render(r, terminalWidth(screen))
+		view := v.Render(r, terminalWidth(screen))
 		if err != nil { // the ensemble may be electing a leader
-			view = []byte(quoteIfUnprintable(err.Error()) + "\n")
+			view = []byte(QuoteIfUnprintable(err.Error()) + "\n")
 		}
 		if err := redraw(screen, view); err != nil {
 			return err
@@ -77,7 +78,7 @@ func (v *liveView[R]) follow(ctx context.Context, screen *os.File, r R) (err err
 		select {
 		case <-ctx.Done():
 		case <-time.After(v.interval):
-			r, err = v.collect(ctx)
+			r, err = v.Collect(ctx)
 		}
 	}
 	return nil

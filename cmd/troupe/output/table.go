@@ -1,4 +1,4 @@
-package main
+package output
 
 import (
 	"bytes"
@@ -8,8 +8,8 @@ import (
 	"github.com/clipperhouse/displaywidth"
 )
 
-// table is rows of cells, the header first. Its first column has names, and the others have numbers.
-type table [][]string
+// Table is rows of cells, the header first. Its first column has names, and the others have numbers.
+type Table [][]string
 
 const (
 	columnGap = 2
@@ -17,7 +17,7 @@ const (
 	minNameWidth = 18
 )
 
-func (t table) widths() (columns []int, total int) {
+func (t Table) widths() (columns []int, total int) {
 	columns = make([]int, len(t[0]))
 	for _, row := range t {
 		for i, cell := range row {
@@ -30,9 +30,9 @@ func (t table) widths() (columns []int, total int) {
 	return columns, total - columnGap
 }
 
-// fitToWidth narrows a table to width, unless that is 0. It drops the dispensable columns in their order and shortens the
+// FitToWidth narrows a table to width, unless that is 0. It drops the dispensable columns in their order and shortens the
 // names, but never cuts a number.
-func (t table) fitToWidth(width int, dispensable []string) table {
+func (t Table) FitToWidth(width int, dispensable []string) Table {
 	for width > 0 {
 		columns, total := t.widths()
 		nameWidth := width - (total - columns[0])
@@ -51,7 +51,8 @@ func (t table) fitToWidth(width int, dispensable []string) table {
 	return t
 }
 
-func (t table) write(b *bytes.Buffer) {
+// Write appends the table to a buffer.
+func (t Table) Write(b *bytes.Buffer) {
 	columns, _ := t.widths()
 	for _, row := range t {
 		var line strings.Builder

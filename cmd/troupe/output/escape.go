@@ -1,18 +1,17 @@
-package cli
+package output
 
 import (
-	"encoding/json"
 	"fmt"
-	"io"
+	"strconv"
 	"strings"
 	"unicode"
 	"unicode/utf8"
 )
 
-// escapeControls returns s in a form that is safe to show on a terminal, since data, names and errors may contain
+// EscapeControls returns s in a form that is safe to show on a terminal, since data, names and errors may contain
 // anything. It escapes control characters, bytes that are not valid UTF-8, and characters that change the
 // direction of text.
-func escapeControls(s string) string {
+func EscapeControls(s string) string {
 	if utf8.ValidString(s) && strings.IndexFunc(s, isUnsafe) < 0 {
 		return s
 	}
@@ -34,7 +33,7 @@ func escapeControls(s string) string {
 	return b.String()
 }
 
-// EscapeJSONForTerminal returns a JSON text that is safe to show on a terminal. It escapes the same characters as plain,
+// EscapeJSONForTerminal returns a JSON text that is safe to show on a terminal. It escapes the same characters as EscapeControls,
 // of which JSON encoders escape only some.
 func EscapeJSONForTerminal(text string) string {
 	if strings.IndexFunc(text, isUnsafe) < 0 {
@@ -49,16 +48,6 @@ func EscapeJSONForTerminal(text string) string {
 		}
 	}
 	return b.String()
-}
-
-// PrintJSON prints a value as one line of JSON, escaped by EscapeJSONForTerminal.
-func PrintJSON(w io.Writer, v any) error {
-	b, err := json.Marshal(v)
-	if err != nil {
-		return fmt.Errorf("print result: %w", err)
-	}
-	_, err = io.WriteString(w, EscapeJSONForTerminal(string(b))+"\n")
-	return err
 }
 
 // isUnsafe reports whether a character controls a terminal or changes the text direction.
@@ -76,5 +65,13 @@ func isUnsafe(r rune) bool {
 
 // EscapeForTerminal returns a server's text in a form that is safe to show on a terminal, in one line.
 func EscapeForTerminal(s string) string {
-	return escapeControls(strings.NewReplacer("\n", "; ", "\t", " ").Replace(s))
+	return EscapeControls(strings.NewReplacer("\n", "; ", "\t", " ").Replace(s))
+}
+
+// QuoteIfUnprintable quotes a client-supplied string if it has characters that a terminal would interpret.
+func QuoteIfUnprintable(s string) string {
+	if strings.ContainsFunc(s, func(r rune) bool { return !strconv.IsPrint(r) }) {
+		return strconv.Quote(s)
+	}
+	return s
 }
