@@ -3,27 +3,25 @@ package httpapi
 import (
 	"fmt"
 
+	"troupe/actors/admin/adminapi"
 	"troupe/actors/data/tree/znode"
 	"troupe/wire"
 )
 
-// aclEntryJSON is an ACL entry in the console's JSON.
-type aclEntryJSON struct{ Scheme, ID, Perms string }
-
 // showACL formats an ACL. As on the client port, password hashes are shown only to callers with the ADMIN permission.
-func showACL(acl []wire.ACL, may wire.Perm) []orderedObject {
+func showACL(acl []wire.ACL, may wire.Perm) []adminapi.ACLEntry {
 	if may&wire.PermAdmin == 0 {
 		acl = znode.MaskACL(acl)
 	}
-	all := []orderedObject{}
+	all := []adminapi.ACLEntry{}
 	for _, a := range acl {
-		all = append(all, orderedObject{{"scheme", a.ID.Scheme}, {"id", a.ID.ID}, {"perms", a.Perms.Letters()}})
+		all = append(all, adminapi.ACLEntry{Scheme: a.ID.Scheme, ID: a.ID.ID, Perms: a.Perms.Letters()})
 	}
 	return all
 }
 
 // readACL converts entries from the console to an ACL.
-func readACL(entries []aclEntryJSON) (acl []wire.ACL, err error) {
+func readACL(entries []adminapi.ACLEntry) (acl []wire.ACL, err error) {
 	for _, e := range entries {
 		perms, unknown := wire.ParsePerms(e.Perms)
 		if len(unknown) > 0 || perms == 0 {

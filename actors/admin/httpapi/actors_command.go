@@ -3,16 +3,16 @@ package httpapi
 import (
 	"net/http"
 
+	"troupe/actors/admin/adminapi"
 	"troupe/wire"
 )
 
 // actors shows this server's supervision tree and its latest failures. It asks no actor and no other server, since it is
 // needed most when they do not answer.
-func (s *commandService) actors(q *commandRequest, o *orderedObject) {
+func (s *commandService) actors(q *commandRequest) (*adminapi.Actors, error) {
 	registry := s.o.Info.ActorRegistry()
 	if registry == nil {
-		q.fail(o, http.StatusServiceUnavailable, "the server has not started its actors yet")
-		return
+		return nil, refusal(http.StatusServiceUnavailable, "the server has not started its actors yet")
 	}
 	peers := []wire.ServerID{}
 	for _, m := range s.o.Info.ActiveConfig().Servers {
@@ -20,10 +20,5 @@ func (s *commandService) actors(q *commandRequest, o *orderedObject) {
 			peers = append(peers, m.ID)
 		}
 	}
-	view := registry.View()
-	o.put("server", s.ownID())
-	o.put("mode", s.o.Info.Mode())
-	o.put("peers", peers)
-	o.put("actors", view.Actors)
-	o.put("failures", view.Failures)
+	return &adminapi.Actors{Server: s.ownID(), Mode: s.o.Info.Mode(), Peers: peers, View: registry.View()}, nil
 }

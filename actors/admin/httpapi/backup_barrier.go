@@ -5,13 +5,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"net"
 	"net/http"
 	"slices"
 	"strings"
 	"time"
 
+	"troupe/actors/admin/adminapi"
 	"troupe/actors/data/tree/znode"
 	"troupe/actors/inject"
 	"troupe/actors/state"
@@ -31,7 +31,7 @@ const barrierTimeout = 10 * time.Second
 // backupBarrier starts a backup. It commits a transaction that changes no znode, and so proves that this server has
 // every write that the ensemble acknowledged before the time of that transaction, by the leader's clock. The response
 // also says which ensemble the data belong to. If no quorum commits the barrier, the field "unconfirmed" says why.
-func (s *commandService) backupBarrier(q *commandRequest, o *orderedObject) {
+func (s *commandService) backupBarrier(q *commandRequest) (*adminapi.BackupBarrier, error) {
 	standalone, started := s.o.Info.Mode() == state.RoleStandalone, inject.Wall()
 	var membership string
 	var unconfirmed error
@@ -39,12 +39,12 @@ func (s *commandService) backupBarrier(q *commandRequest, o *orderedObject) {
 		membership, unconfirmed = s.commitBarrier(q.Request)
 	}
 	log, err := s.o.RecentLog(snapshotTimeout)
-	if err == nil {
-		err = s.putLineage(o, log)
-	}
 	if err != nil {
-		q.fail(o, http.StatusServiceUnavailable, err.Error())
-		return
+		return nil, err
+	}
+	reply, err := s.describeLineage(log)
+	if err != nil {
+		return nil, err
 	}
 	covered := started.UnixMilli()
 	if !standalone {
@@ -53,12 +53,13 @@ func (s *commandService) backupBarrier(q *commandRequest, o *orderedObject) {
 			unconfirmed = errors.Join(errors.New("the time of the last transaction is unknown"), err)
 		}
 	}
-	o.put("zxid", log.LastZxid.String())
-	o.put("time_ms", covered)
-	o.put("membership", membership)
+	reply.Zxid = adminapi.Zxid(log.LastZxid)
+	reply.TimeMillis = covered
+	reply.Membership = membership
 	if unconfirmed != nil {
-		o.put("unconfirmed", unconfirmed.Error())
+		reply.Unconfirmed = unconfirmed.Error()
 	}
+	return reply, nil
 }
 
 // commitBarrier opens and closes a session, which a quorum has to commit. It returns the data of /zookeeper/config if a
@@ -88,9 +89,9 @@ func (s *commandService) commitBarrier(r *http.Request) (membership string, err 
 	return membership, cmp.Or(err, c.Close(ctx))
 }
 
-// putLineage adds the fields that tell this server's history from those of other ensembles, of restored ones, and of
+// describeLineage returns the fields that tell this server's history from those of other ensembles, of restored ones, and of
 // copies of its disk.
-func (s *commandService) putLineage(o *orderedObject, log *wal.CommittedLog) error {
+func (s *commandService) describeLineage(log *wal.CommittedLog) (*adminapi.BackupBarrier, error) {
 	dataDir := s.o.Info.Config.DataDir
 	id, idErr := log.Source().LineageID()
 	record, recordErr := metadata.LoadRestoreRecord(dataDir, nil)
@@ -98,31 +99,29 @@ func (s *commandService) putLineage(o *orderedObject, log *wal.CommittedLog) err
 	oldest, oldestErr := recordTime(log, log.Source().TrimmedZxid()+1)
 	forced, forcedErr := metadata.LoadForcedRecovery(dataDir, nil)
 	if err := errors.Join(idErr, recordErr, retiredErr, oldestErr, forcedErr); err != nil {
-		return err
+		return nil, err
 	}
 	history := log.Source().EpochHistory()
 	_, current := log.Source().Epochs()
-	tenures := []orderedObject{}
+	tenures := []adminapi.Tenure{}
 	for _, t := range history.ValidUpToEpoch(max(current, log.LastZxid.Epoch())) {
-		tenures = append(tenures, orderedObject{{"epoch", int64(t.First)}, {"id", fmt.Sprint(t.Number)}})
+		tenures = append(tenures, adminapi.Tenure{Epoch: t.First, ID: t.Number})
 	}
-	o.put("cluster_id", id)
-	o.put("ancestors", append([]string{}, slices.Concat(retired, record.Ancestors)...))
-	o.put("replaced", append([]string{}, slices.Concat(retired, record.Predecessors)...))
-	replacedZxids := orderedObject{}
-	for _, id := range slices.Sorted(maps.Keys(record.ReplacedZxids)) {
-		replacedZxids.put(id, int64(record.ReplacedZxids[id]))
+	if record.ReplacedZxids == nil {
+		record.ReplacedZxids = map[string]wire.Zxid{}
 	}
-	o.put("replaced_zxids", replacedZxids)
-	origin := record.Origin
-	o.put("origin", orderedObject{{"cluster_id", origin.ClusterID}, {"zxid", int64(origin.Zxid)}, {"txn_ms", origin.TxnMillis},
-		{"digest", origin.Digest}, {"restored_at_ms", origin.RestoredAtMillis}})
-	o.put("forced_recovery", orderedObject{{"id", forced.ID}, {"epoch", int64(forced.Epoch)}})
-	// Only an import gives a standalone server an epoch history.
-	o.put("imported", strings.HasPrefix(id, node.ImportedClusterID) || log.Source().ClusterID() == "" && len(history) > 0)
-	o.put("tenures", tenures)
-	o.put("oldest_ms", oldest)
-	return nil
+	return &adminapi.BackupBarrier{
+		ClusterID:     id,
+		Ancestors:     orEmpty(slices.Concat(retired, record.Ancestors)),
+		Replaced:      orEmpty(slices.Concat(retired, record.Predecessors)),
+		ReplacedZxids: record.ReplacedZxids,
+		Origin:        record.Origin,
+		Forced:        forced,
+		// Only an import gives a standalone server an epoch history.
+		Imported:     strings.HasPrefix(id, node.ImportedClusterID) || log.Source().ClusterID() == "" && len(history) > 0,
+		Tenures:      tenures,
+		OldestMillis: oldest,
+	}, nil
 }
 
 // recordTime returns the timestamp of the first record at or after a zxid, or 0 if the log has none.

@@ -14,7 +14,6 @@ import (
 	"troupe/actors/admin/monitor"
 	"troupe/actors/data/tree/responder"
 	"troupe/actors/state"
-	"troupe/wire/peermsg"
 	"troupe/wire/probe"
 )
 
@@ -98,64 +97,58 @@ func (q *commandRequest) fail(o *orderedObject, status int, why string) {
 
 // commands lists Apache ZooKeeper's admin commands and Troupe's own, sorted by name.
 var commands = []command{
-	{"acknowledge", nil, needsNothing, access.RightControl, (*commandService).acknowledge},
-	{"actors", nil, needsNothing, access.RightReadMetrics, (*commandService).actors},
-	{"backup_barrier", nil, needsTreeStats, access.RightReadAll, (*commandService).backupBarrier},
+	{"acknowledge", nil, needsNothing, access.RightControl, replying((*commandService).acknowledge)},
+	{"actors", nil, needsNothing, access.RightReadMetrics, replying((*commandService).actors)},
+	{"backup_barrier", nil, needsTreeStats, access.RightReadAll, replying((*commandService).backupBarrier)},
 	{"configuration", []string{"conf", "config"}, needsTreeStats, access.RightReadMetrics, (*commandService).configuration},
 	{"connection_stat_reset", []string{"crst"}, needsTreeStats, access.RightResetStats, (*commandService).resetConnections},
 	{"connections", []string{"cons"}, needsTreeStats, access.RightReadMetrics, (*commandService).connections},
 	{"dirs", nil, needsTreeStats, access.RightReadMetrics, (*commandService).dirs},
 	{"dump", nil, needsLists, access.RightListPaths, (*commandService).dump},
-	{"end_session", nil, needsTreeStats, access.RightControl, (*commandService).endSession},
+	{"end_session", nil, needsTreeStats, access.RightControl, replying((*commandService).endSession)},
 	{"environment", []string{"env", "envi"}, needsNothing, access.RightReadMetrics, (*commandService).environment},
-	{"events", nil, needsNothing, access.RightListPaths, (*commandService).listEvents},
+	{"events", nil, needsNothing, access.RightListPaths, replying((*commandService).listEvents)},
 	{"export_subtree", nil, needsTreeStats, access.RightReadZnode, (*commandService).exportSubtree},
-	{"finalize", nil, needsTreeStats, access.RightControl, (*commandService).finalize},
-	{"force_leave", nil, needsNothing, access.RightControl, (*commandService).forceLeave},
+	{"finalize", nil, needsTreeStats, access.RightControl, replying((*commandService).finalize)},
+	{"force_leave", nil, needsNothing, access.RightControl, replying((*commandService).forceLeave)},
 	{"get_trace_mask", []string{"gtmk"}, needsNothing, access.RightReadMetrics, (*commandService).traceMask},
-	{"handover", nil, needsTreeStats, access.RightControl, (*commandService).handover},
+	{"handover", nil, needsTreeStats, access.RightControl, replying((*commandService).handover)},
 	{"hash", nil, needsTreeStats, access.RightReadMetrics, (*commandService).hash},
-	{"hold", nil, needsNothing, access.RightControl, func(s *commandService, q *commandRequest, o *orderedObject) {
-		s.requestMembership(peermsg.RequestPauseAutopilot, q, o)
-	}},
+	{"hold", nil, needsNothing, access.RightControl, replying((*commandService).hold)},
 	{"initial_configuration", []string{"icfg"}, needsTreeStats, access.RightReadMetrics, (*commandService).initialConfiguration},
 	{"is_read_only", []string{"isro"}, needsTreeStats, access.RightReadMetrics, (*commandService).isReadOnly},
 	{"last_snapshot", []string{"lsnp"}, needsTreeStats, access.RightReadMetrics, (*commandService).lastSnapshot},
 	{"leader", []string{"lead"}, needsTreeStats, access.RightReadMetrics, (*commandService).leader},
-	{"leave", nil, needsNothing, access.RightControl, func(s *commandService, q *commandRequest, o *orderedObject) {
-		s.requestMembership(peermsg.RequestLeave, q, o)
-	}},
-	{"log_level", nil, needsNothing, access.RightReadMetrics, (*commandService).logLevel},
-	{"lost_writes", nil, needsNothing, access.RightReadMetrics, (*commandService).lostWrites},
+	{"leave", nil, needsNothing, access.RightControl, replying((*commandService).leave)},
+	{"log_level", nil, needsNothing, access.RightReadMetrics, replying((*commandService).logLevel)},
+	{"lost_writes", nil, needsNothing, access.RightReadMetrics, replying((*commandService).lostWrites)},
 	{"monitor", []string{"mntr"}, needsNothing, access.RightReadMetrics, (*commandService).monitor},
 	{"observer_connection_stat_reset", []string{"orst"}, needsTreeStats, access.RightResetStats, (*commandService).resetObservers},
 	{"observers", []string{"obsr"}, needsTreeStats, access.RightReadMetrics, (*commandService).observers},
-	{"reconfig", nil, needsTreeStats, access.RightControl, (*commandService).reconfig},
-	{"reload", nil, needsNothing, access.RightControl, (*commandService).reload},
+	{"reconfig", nil, needsTreeStats, access.RightControl, replying((*commandService).reconfig)},
+	{"reload", nil, needsNothing, access.RightControl, replying((*commandService).reload)},
 	{"restore", []string{"rest"}, needsTreeStats, access.RightRestore, (*commandService).restore},
-	{"resume", nil, needsNothing, access.RightControl, func(s *commandService, q *commandRequest, o *orderedObject) {
-		s.requestMembership(peermsg.RequestResumeAutopilot, q, o)
-	}},
+	{"resume", nil, needsNothing, access.RightControl, replying((*commandService).resume)},
 	{"ruok", nil, needsTreeStats, access.RightReadMetrics, func(*commandService, *commandRequest, *orderedObject) {}},
 	{"server_stats", []string{"srvr"}, needsTreeStats, access.RightReadMetrics, (*commandService).serverStats},
-	{"servers", nil, needsNothing, access.RightReadMetrics, (*commandService).listServers},
-	{"sessions", nil, needsTreeStats, access.RightListPaths, (*commandService).sessions},
-	{"set_log_level", nil, needsNothing, access.RightControl, (*commandService).setLogLevel},
+	{"servers", nil, needsNothing, access.RightReadMetrics, replying((*commandService).listServers)},
+	{"sessions", nil, needsTreeStats, access.RightListPaths, replying((*commandService).sessions)},
+	{"set_log_level", nil, needsNothing, access.RightControl, replying((*commandService).setLogLevel)},
 	{"set_trace_mask", []string{"stmk"}, needsNothing, access.RightResetStats, (*commandService).setTraceMask},
 	{"shed_connections", []string{"shed"}, needsTreeStats, access.RightControl, (*commandService).shedConnections},
 	{"snapshot", []string{"snap"}, needsTreeStats, access.RightReadAll, (*commandService).snapshot},
 	{"stat_reset", []string{"srst"}, needsTreeStats, access.RightResetStats, (*commandService).resetStats},
 	{"stats", []string{"stat"}, needsTreeStats, access.RightReadMetrics, (*commandService).stats},
 	{"system_properties", []string{"sysp"}, needsNothing, access.RightReadMetrics, (*commandService).systemProperties},
-	{"top", nil, needsTreeStats, access.RightListPaths, (*commandService).top},
+	{"top", nil, needsTreeStats, access.RightListPaths, replying((*commandService).top)},
 	{"transactions", nil, needsTreeStats, access.RightReadAll, (*commandService).transactions},
-	{"transfer_leadership", nil, needsTreeStats, access.RightControl, (*commandService).transferLeadership},
+	{"transfer_leadership", nil, needsTreeStats, access.RightControl, replying((*commandService).transferLeadership)},
 	{"voting_view", nil, needsTreeStats, access.RightReadMetrics, (*commandService).votingView},
 	{"watch_summary", []string{"wchs"}, needsTreeStats, access.RightReadMetrics, (*commandService).watchSummary},
 	{"watches", []string{"wchc"}, needsLists, access.RightListPaths, (*commandService).watches},
 	{"watches_by_path", []string{"wchp"}, needsLists, access.RightListPaths, (*commandService).watchesByPath},
 	{"zabstate", nil, needsNothing, access.RightReadMetrics, (*commandService).zabState},
-	{"znode", nil, needsTreeStats, access.RightReadZnode, (*commandService).znode},
+	{"znode", nil, needsTreeStats, access.RightReadZnode, replying((*commandService).znode)},
 }
 
 // findCommand returns the command with a name, nil if there is none.

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"troupe/actors/admin/access"
+	"troupe/actors/admin/adminapi"
 	"troupe/actors/admin/httpapi/console"
 	"troupe/actors/admin/httpapi/overload"
 	"troupe/actors/config"
@@ -207,11 +208,16 @@ func (s *consoleService) logOut(w http.ResponseWriter, r *http.Request) {
 
 // showNode responds with a znode as the admin command "znode" does, and adds the user's permissions on that znode.
 func (s *consoleService) showNode(w http.ResponseWriter, r *http.Request, c access.Caller) {
-	q, o := &commandRequest{Request: r, out: w, status: http.StatusOK, caller: c}, orderedObject{}
-	if may := s.addZnodeToResponse(q, &o); may != 0 {
+	reply, may, err := s.describeZnode(&commandRequest{Request: r, caller: c})
+	if err != nil {
+		replyJSON(w, errorStatus(err), orderedObject{{"error", err.Error()}})
+		return
+	}
+	o := replyFields(reply)
+	if may != 0 {
 		o.put("may", permissionNames(may))
 	}
-	replyJSON(w, q.status, o)
+	replyJSON(w, http.StatusOK, o)
 }
 
 // exportAsLoggedInUser exports a subtree with the permissions of the user who has logged in.
@@ -241,7 +247,7 @@ type znodeEdit struct {
 	Do      string // create, set, delete or acl
 	Path    string
 	Data    []byte
-	ACL     []aclEntryJSON
+	ACL     []adminapi.ACLEntry
 	Version int32 // expected version of the data or of the ACL
 }
 

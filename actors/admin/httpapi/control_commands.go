@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"time"
 
+	"troupe/actors/admin/adminapi"
 	"troupe/actors/state"
 	"troupe/actors/telemetry/event"
 	"troupe/wire/peermsg"
@@ -42,60 +43,69 @@ func (s *commandService) shedConnections(q *commandRequest, o *orderedObject) {
 }
 
 // handover makes this server, the leader, transfer leadership to any other voter.
-func (s *commandService) handover(q *commandRequest, o *orderedObject) {
+func (s *commandService) handover(q *commandRequest) (*adminapi.Handover, error) {
 	f := s.o.Info
 	switch {
 	case !q.caller.Authenticated && f.DeniedByKeeperAllowList("ydld"): // the command does what that word does
 		s.audit(q.Request, q.caller, "handover", true)
-		q.fail(o, http.StatusForbidden, "Not authorized to hand over leadership: authenticate, or add ydld to four_letter_word_allow_list")
+		return nil, refusal(http.StatusForbidden, "Not authorized to hand over leadership: authenticate, or add ydld to four_letter_word_allow_list")
 	case f.Mode() != state.RoleLeader:
-		q.fail(o, http.StatusConflict, "this server is not the leader, so it cannot step down")
+		return nil, refusal(http.StatusConflict, "this server is not the leader, so it cannot step down")
 	case f.State.SyncedFollowers.Load() == 0:
-		q.fail(o, http.StatusConflict, "the leader cannot step down: no other server is up to date")
+		return nil, refusal(http.StatusConflict, "the leader cannot step down: no other server is up to date")
 	default:
 		s.audit(q.Request, q.caller, "handover", false)
 		event.Event{Type: event.StepDownRequested, By: q.operator()}.Emit(s.o.Events, s.o.Log).
 			Msg("stepping down as leader at an operator's request")
 		s.o.StepDown()
+		return &adminapi.Handover{}, nil
 	}
 }
 
 // membershipTimeout is how long the leader may take to respond to a membership request.
 const membershipTimeout = 10 * time.Second
 
+func (s *commandService) leave(q *commandRequest) (*adminapi.MembershipChange, error) {
+	return s.requestMembership(peermsg.RequestLeave, q)
+}
+
+func (s *commandService) hold(q *commandRequest) (*adminapi.MembershipChange, error) {
+	return s.requestMembership(peermsg.RequestPauseAutopilot, q)
+}
+
+func (s *commandService) resume(q *commandRequest) (*adminapi.MembershipChange, error) {
+	return s.requestMembership(peermsg.RequestResumeAutopilot, q)
+}
+
 // requestMembership asks the leader to remove this server (leave), or to pause or resume automatic membership changes
 // (hold, resume). The HTTP client repeats the command until the response field "done" is true.
-func (s *commandService) requestMembership(w peermsg.MembershipRequest, q *commandRequest, o *orderedObject) {
+func (s *commandService) requestMembership(w peermsg.MembershipRequest, q *commandRequest) (*adminapi.MembershipChange, error) {
 	why, err := s.o.RequestMembership(w, membershipTimeout)
 	if err != nil {
-		q.fail(o, http.StatusConflict, err.Error())
-		return
+		return nil, refusal(http.StatusConflict, err.Error())
 	}
 	if why == "" {
 		s.audit(q.Request, q.caller, string(w), false)
 		event.Event{Type: event.MembershipRequested, By: q.operator(), Detail: string(w)}.Emit(s.o.Events, s.o.Log).Str("wish", string(w)).
 			Msg("membership command (leave, hold or resume) completed at an operator's request")
 	}
-	o.put("done", why == "")
-	o.put("why", why)
+	return &adminapi.MembershipChange{Done: why == "", PendingReason: why}, nil
 }
 
 // reload reloads the configuration file, as SIGHUP does, and responds with the keys that have changed and those that
 // need a restart.
-func (s *commandService) reload(q *commandRequest, o *orderedObject) {
+func (s *commandService) reload(q *commandRequest) (*adminapi.Reload, error) {
 	if s.o.Reload == nil {
-		q.fail(o, http.StatusConflict, "cannot reload: this server has no configuration file")
-		return
+		return nil, refusal(http.StatusConflict, "cannot reload: this server has no configuration file")
 	}
 	changed, needRestart, err := s.o.Reload(q.operator())
 	s.audit(q.Request, q.caller, "reload", err != nil)
 	if err != nil {
-		q.fail(o, http.StatusConflict, "reload refused, and the previous configuration stays in use: "+err.Error())
-		return
+		return nil, refusal(http.StatusConflict, "reload refused, and the previous configuration stays in use: "+err.Error())
 	}
-	o.put("changed", changed)
-	o.put("need_restart", needRestart)
+	reply := &adminapi.Reload{Changed: orEmpty(changed), NeedRestart: orEmpty(needRestart)}
 	if s.o.TakeCredentialChanges != nil {
-		o.put("changes", s.o.TakeCredentialChanges())
+		reply.CredentialChanges = orEmpty(s.o.TakeCredentialChanges())
 	}
+	return reply, nil
 }

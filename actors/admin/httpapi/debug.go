@@ -17,6 +17,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"troupe/actors/admin/access"
+	"troupe/actors/admin/adminapi"
 	"troupe/actors/admin/httpapi/overload"
 	"troupe/actors/telemetry/logs"
 )
@@ -140,35 +141,36 @@ func (f *cappedBuffer) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-func (s *commandService) logLevel(_ *commandRequest, o *orderedObject) {
+func (s *commandService) logLevel(_ *commandRequest) (*adminapi.LogLevel, error) {
 	level, until := s.o.Log.GetLevel(), time.Time{}
 	if s.o.LogControl != nil {
 		level, until = s.o.LogControl.Level()
 	}
-	o.put("level", level.String())
+	reply := &adminapi.LogLevel{Level: level.String()}
 	if !until.IsZero() {
-		o.put("until", until.UTC().Format(time.RFC3339))
+		reply.Until = until.UTC().Format(time.RFC3339)
 	}
+	return reply, nil
 }
 
 // setLogLevel sets the log level from the URL parameter "level". The change lasts for the duration in the parameter
 // "for" or, without that parameter, until the next restart.
-func (s *commandService) setLogLevel(q *commandRequest, o *orderedObject) {
+func (s *commandService) setLogLevel(q *commandRequest) (*adminapi.LogLevel, error) {
 	level, err := logs.ParseLevel(q.URL.Query().Get("level"))
 	duration, wrong := time.ParseDuration(cmp.Or(q.URL.Query().Get("for"), "0"))
 	switch {
 	case err != nil:
-		q.fail(o, http.StatusBadRequest, err.Error())
+		return nil, refusal(http.StatusBadRequest, err.Error())
 	case wrong != nil || duration < 0:
-		q.fail(o, http.StatusBadRequest, "the URL parameter \"for\" must be a duration, such as 10m")
+		return nil, refusal(http.StatusBadRequest, "the URL parameter \"for\" must be a duration, such as 10m")
 	case s.o.LogControl == nil:
-		q.fail(o, http.StatusConflict, "this server is embedded in an application, which controls the log level")
+		return nil, refusal(http.StatusConflict, "this server is embedded in an application, which controls the log level")
 	default:
 		s.o.LogControl.SetLevel(level, duration)
 		s.audit(q.Request, q.caller, setLogLevelOperation, false)
 		s.o.Log.Log().Str(zerolog.LevelFieldName, "info").Str("code", "log_level_changed").Stringer("to", level).
 			Dur("for_ms", duration).Str("by", callerIP(q.Request)).Strs("users", callerNames(q.caller)).
 			Msg("log level changed at an operator's request") // logged regardless of the current level
-		s.logLevel(q, o)
+		return s.logLevel(q)
 	}
 }

@@ -3,6 +3,8 @@
 //
 //	request -> package overload -> route -> command -> monitor.ServerInfo, treeStatsFetcher -> JSON
 //
+// Troupe's own commands reply with the structs of package adminapi.
+//
 // Server only listens and routes. authService, originPolicy, probeService, commandService, consoleService and
 // debugService have one job each, and share a backend.
 //

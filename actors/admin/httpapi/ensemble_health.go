@@ -7,6 +7,7 @@ import (
 	"net/url"
 	"strconv"
 
+	"troupe/actors/admin/adminapi"
 	"troupe/actors/admin/httpapi/overload"
 	"troupe/actors/telemetry/event"
 	"troupe/cluster/health"
@@ -103,46 +104,41 @@ func parseServerID(text string) (wire.ServerID, error) {
 
 // finalize finalizes an upgrade by activating the latest cluster version. The HTTP client repeats the command until the
 // response field "done" is true.
-func (s *commandService) finalize(q *commandRequest, o *orderedObject) {
+func (s *commandService) finalize(q *commandRequest) (*adminapi.Finalize, error) {
 	r := s.o.Info.Health(q.tree)
 	done := q.tree != nil && q.tree.ClusterVersion >= schema.MaxClusterVersion // a new ensemble reports it before it is stored
 	if !done {
 		if err := r.CanFinalizeUpgrade(schema.MaxClusterVersion); err != nil {
-			q.fail(o, http.StatusConflict, "the upgrade cannot be finalized: "+err.Error())
-			return
+			return nil, refusal(http.StatusConflict, "the upgrade cannot be finalized: "+err.Error())
 		}
 		s.audit(q.Request, q.caller, "finalize", false)
 		event.Event{Type: event.FinalizeRequested, By: q.operator()}.Emit(s.o.Events, s.o.Log).
 			Msg("finalizing the upgrade at an operator's request")
 		s.o.FinalizeUpgrade()
 	}
-	o.put("done", done)
-	o.put("cluster_version", int(r.ClusterVersion))
+	return &adminapi.Finalize{Done: done, ClusterVersion: int(r.ClusterVersion)}, nil
 }
 
 // transferLeadership starts a leadership transfer to the voter in the URL parameter "to" or, by default, to the
 // follower with the least lag. Any member accepts the command. The response field "done" is true if the target is the
 // leader already.
-func (s *commandService) transferLeadership(q *commandRequest, o *orderedObject) {
+func (s *commandService) transferLeadership(q *commandRequest) (*adminapi.TransferLeadership, error) {
 	// the command does what those words do
 	if !q.caller.Authenticated && (s.o.Info.DeniedByKeeperAllowList("rqld") || s.o.Info.DeniedByKeeperAllowList("ydld")) {
 		s.audit(q.Request, q.caller, transferLeadershipOperation, true)
-		q.fail(o, http.StatusForbidden, "Not authorized to transfer leadership: authenticate, or add rqld and ydld to four_letter_word_allow_list")
-		return
+		return nil, refusal(http.StatusForbidden, "Not authorized to transfer leadership: authenticate, or add rqld and ydld to four_letter_word_allow_list")
 	}
 	r, to := s.o.Info.Health(q.tree), wire.Nobody
 	if text := q.URL.Query().Get("to"); text != "" {
 		var err error
 		to, err = parseServerID(text)
 		if err != nil {
-			q.fail(o, http.StatusBadRequest, "to: "+err.Error())
-			return
+			return nil, refusal(http.StatusBadRequest, "to: "+err.Error())
 		}
 	}
 	to, err := r.LeadershipTransferTarget(to)
 	if err != nil {
-		q.fail(o, http.StatusConflict, "leadership cannot be transferred: "+err.Error())
-		return
+		return nil, refusal(http.StatusConflict, "leadership cannot be transferred: "+err.Error())
 	}
 	if to != r.LeaderID {
 		s.audit(q.Request, q.caller, transferLeadershipOperation, false)
@@ -150,7 +146,5 @@ func (s *commandService) transferLeadership(q *commandRequest, o *orderedObject)
 			Msg("transferring leadership at an operator's request")
 		s.o.TransferLeadership(to)
 	}
-	o.put("done", to == r.LeaderID)
-	o.put("from", int64(r.LeaderID))
-	o.put("to", int64(to))
+	return &adminapi.TransferLeadership{Done: to == r.LeaderID, From: r.LeaderID, To: to}, nil
 }

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"troupe/actors/admin/access"
+	"troupe/actors/admin/adminapi"
 	"troupe/actors/admin/events"
 	"troupe/actors/ensemble/reason"
 	"troupe/actors/state"
@@ -27,11 +28,10 @@ const (
 	gatherTTL = time.Second
 )
 
-// memberResponse is one member's part of an ensemble-wide response. The JSON names are part of the admin API.
+// memberResponse is one member's part of an ensemble-wide response.
 type memberResponse struct {
-	ID    wire.ServerID `json:"id"`
-	Error string        `json:"error,omitempty"` // why the member is not included
-	body  []byte
+	adminapi.MemberResult
+	body []byte
 }
 
 // gatherer requests a public route from all members.
@@ -65,9 +65,11 @@ func (g *gatherer) gather() []memberResponse {
 		asking.Go(func() {
 			// This server asks on its own behalf, so members without an admin port contribute too.
 			r := g.send(ctx, id, peermsg.AdminRequest{Method: http.MethodGet, URL: g.url, IDs: []wire.ID{{Scheme: "ip"}, ownerID}, Authenticated: true})
-			all[i] = memberResponse{ID: id, body: r.Body}
+			all[i].ID = id
 			if err := responseError(r); err != nil {
-				all[i] = memberResponse{ID: id, Error: err.Error()}
+				all[i].Error = err.Error()
+			} else {
+				all[i].body = r.Body
 			}
 		})
 	}
@@ -111,36 +113,24 @@ func publicStatus(published *state.Server) string {
 }
 
 // listEvents answers with the event history of the ensemble or, with scope=server, of this server.
-func (s *commandService) listEvents(q *commandRequest, o *orderedObject) {
+func (s *commandService) listEvents(q *commandRequest) (*adminapi.Events, error) {
 	params := q.URL.Query()
 	limit, badLimit := strconv.Atoi(cmp.Or(params.Get("limit"), "100000"))
 	since, badSince := time.ParseDuration(cmp.Or(params.Get("since"), "0"))
 	kind, scope := event.Kind(params.Get("kind")), cmp.Or(params.Get("scope"), "ensemble")
 	switch {
 	case badLimit != nil || limit < 1:
-		q.fail(o, http.StatusBadRequest, "the URL parameter limit must be a positive number")
-		return
+		return nil, refusal(http.StatusBadRequest, "the URL parameter limit must be a positive number")
 	case badSince != nil || since < 0:
-		q.fail(o, http.StatusBadRequest, "the URL parameter since must be a duration, such as 30m")
-		return
+		return nil, refusal(http.StatusBadRequest, "the URL parameter since must be a duration, such as 30m")
 	case kind != "" && !slices.Contains(events.Kinds, kind):
-		q.fail(o, http.StatusBadRequest, "the URL parameter kind must be election, member, repair, upgrade, overload, expiry or operator")
-		return
+		return nil, refusal(http.StatusBadRequest, "the URL parameter kind must be election, member, repair, upgrade, overload, expiry or operator")
 	case scope != "ensemble" && scope != "server":
-		q.fail(o, http.StatusBadRequest, "the URL parameter scope must be ensemble or server")
-		return
+		return nil, refusal(http.StatusBadRequest, "the URL parameter scope must be ensemble or server")
 	}
-	servers, all := []memberResponse{{ID: s.ownID()}}, s.history.Events()
+	servers, all := []adminapi.MemberResult{{ID: s.ownID()}}, s.history.Events()
 	if scope == "ensemble" {
-		servers = s.memberEvents.gather()
-		histories := make([][]events.Event, len(servers))
-		for i, c := range servers {
-			var answer struct{ Events []events.Event }
-			if json.Unmarshal(c.body, &answer) == nil { // a member with an error has no body
-				histories[i] = answer.Events
-			}
-		}
-		all = events.Merge(histories...)
+		servers, all = s.ensembleEvents()
 	}
 	all = slices.DeleteFunc(all, func(e events.Event) bool {
 		return kind != "" && e.Kind != kind || since > 0 && time.Since(e.Time) > since
@@ -153,9 +143,20 @@ func (s *commandService) listEvents(q *commandRequest, o *orderedObject) {
 			listed[i].Text = listed[i].Attributed()
 		}
 	}
-	o.put("servers", servers)
-	o.put("total", len(all))
-	o.put("events", listed)
+	return &adminapi.Events{Servers: servers, Total: len(all), Events: listed}, nil
+}
+
+// ensembleEvents merges the histories of all members that answer.
+func (s *commandService) ensembleEvents() (servers []adminapi.MemberResult, all []events.Event) {
+	var histories [][]events.Event
+	for _, m := range s.memberEvents.gather() {
+		servers = append(servers, m.MemberResult)
+		var reply adminapi.Events
+		if json.Unmarshal(m.body, &reply) == nil { // a member with an error has no body
+			histories = append(histories, reply.Events)
+		}
+	}
+	return servers, events.Merge(histories...)
 }
 
 // hideNames replaces the paths and the users that the caller may not see. A caller who may read the log sees both, as the

@@ -39,13 +39,12 @@ func (s *backend) export(q *commandRequest, o *orderedObject) {
 	for stack, began := []string{root}, time.Now(); len(stack) > 0; {
 		path := stack[len(stack)-1]
 		stack = stack[:len(stack)-1]
-		var failure orderedObject
-		found := s.inspectZnode(q, &failure, responder.Inspect{Path: path})
+		found, err := s.inspectZnode(q, responder.Inspect{Path: path})
 		switch {
-		case found == nil && q.status == http.StatusNotFound && path != root: // deleted meanwhile
+		case err != nil && errorStatus(err) == http.StatusNotFound && path != root: // deleted meanwhile
 			continue
-		case found == nil:
-			*o = append(*o, failure...)
+		case err != nil:
+			q.fail(o, errorStatus(err), err.Error())
 			return
 		case found.Permissions&wire.PermAdmin == 0 && !slices.Equal(found.ACL, znode.MaskACL(found.ACL)):
 			q.fail(o, http.StatusForbidden, "Not authorized to read the password hashes in the ACL of "+path)

@@ -4,28 +4,26 @@ import (
 	"net/http"
 	"strconv"
 
+	"troupe/actors/admin/adminapi"
 	"troupe/actors/telemetry/event"
 	"troupe/wire"
 )
 
 // forceLeave removes the unreachable member with the given id from a self-managed ensemble. The HTTP client repeats
 // the command until the response field "done" is true.
-func (s *commandService) forceLeave(q *commandRequest, o *orderedObject) {
+func (s *commandService) forceLeave(q *commandRequest) (*adminapi.MembershipChange, error) {
 	id, err := strconv.ParseInt(q.URL.Query().Get("id"), 10, 64)
 	if err != nil || id <= 0 {
-		q.fail(o, http.StatusBadRequest, "the parameter id must be a server id")
-		return
+		return nil, refusal(http.StatusBadRequest, "the parameter id must be a server id")
 	}
 	why, err := s.o.ForceLeave(wire.ServerID(id), membershipTimeout)
 	if err != nil {
-		q.fail(o, http.StatusConflict, err.Error())
-		return
+		return nil, refusal(http.StatusConflict, err.Error())
 	}
 	if why == "" {
 		s.audit(q.Request, q.caller, "forceLeave", false)
 		event.Event{Type: event.MemberForcedToLeave, By: q.operator(), Server: wire.ServerID(id)}.Emit(s.o.Events, s.o.Log).Int64("member", id).
 			Msg("an unreachable member was removed from the ensemble")
 	}
-	o.put("done", why == "")
-	o.put("why", why)
+	return &adminapi.MembershipChange{Done: why == "", PendingReason: why}, nil
 }

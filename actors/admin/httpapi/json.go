@@ -3,7 +3,6 @@ package httpapi
 import (
 	"bytes"
 	"encoding/json"
-	"fmt"
 	"strconv"
 	"strings"
 
@@ -55,6 +54,8 @@ func writeValue(b *bytes.Buffer, v any, depth int) {
 		writeObject(b, v, depth)
 	case []orderedObject:
 		writeList(b, v, depth)
+	case []any:
+		writeList(b, v, depth)
 	case []string:
 		writeList(b, v, depth)
 	case []int64:
@@ -69,9 +70,7 @@ func writeValue(b *bytes.Buffer, v any, depth int) {
 		b.WriteString(strconv.FormatInt(v, 10))
 	default:
 		text, err := json.Marshal(v) // Marshal escapes <, > and &, in case a browser takes the text for a page
-		if err != nil {
-			panic(fmt.Errorf("bug: a value in an admin response cannot be encoded as JSON: %w", err))
-		}
+		mustBeJSON(err)
 		b.Write(text)
 	}
 }

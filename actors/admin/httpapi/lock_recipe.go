@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"troupe/actors/admin/adminapi"
 	"troupe/actors/data/tree/responder"
 	"troupe/wire"
 )
@@ -69,26 +70,26 @@ const (
 )
 
 // describeHolders returns the name, session, host and label of each child of a lock that has been granted it.
-func (s *backend) describeHolders(q *commandRequest, lock string, names []string, summaries []responder.ChildSummary) (all []orderedObject) {
+func (s *backend) describeHolders(q *commandRequest, lock string, names []string, summaries []responder.ChildSummary) (all []adminapi.LockHolder) {
 	tree, started := s.o.Info.ServerControl().(treeInspector)
 	for i, name := range names {
 		stat := summaries[i].Stat
 		if !started || stat.EphemeralOwner == 0 || isUngranted(name, stat.Version) {
 			continue
 		}
-		holder := orderedObject{{"name", name}, {"session", int64(stat.EphemeralOwner)}}
+		holder := adminapi.LockHolder{Name: name, Session: stat.EphemeralOwner}
 		found, err := tree.Inspect(&responder.Inspect{Path: path.Join(lock, name), Auth: q.caller.IDs, OmitChildren: true}, treeTimeout)
 		if err == nil && found.Code == wire.OK { // otherwise the lock has just been released, or the server has stopped serving
-			holder = append(holder, identifyContender(found.Data)...)
+			identifyContender(&holder, found.Data)
 		}
 		all = append(all, holder)
 	}
 	return all
 }
 
-// identifyContender returns what a contender's data say about its process. As in 'troupe locks', the data of another
+// identifyContender adds what a contender's data say about its process. As in 'troupe locks', the data of another
 // library count as the label.
-func identifyContender(data []byte) orderedObject {
+func identifyContender(holder *adminapi.LockHolder, data []byte) {
 	var own struct {
 		Host, Label string
 		PID         int64
@@ -96,7 +97,10 @@ func identifyContender(data []byte) orderedObject {
 	}
 	shorten := func(text string) string { return strings.ToValidUTF8(text[:min(len(text), maxHolderText)], "\ufffd") }
 	if json.Unmarshal(data, &own) != nil || own.PID == 0 || own.Held == nil {
-		return orderedObject{{"label", shorten(string(data))}}
+		holder.Label = new(shorten(string(data)))
+		return
 	}
-	return orderedObject{{"host", shorten(own.Host)}, {"pid", own.PID}, {"label", shorten(own.Label)}}
+	holder.Host = new(shorten(own.Host))
+	holder.PID = own.PID
+	holder.Label = new(shorten(own.Label))
 }

@@ -5,9 +5,9 @@ import (
 	"net/http"
 	"time"
 
+	"troupe/actors/admin/adminapi"
 	"troupe/actors/telemetry/event"
 	"troupe/cluster/node"
-	"troupe/wire"
 	"troupe/wire/peermsg"
 )
 
@@ -20,16 +20,15 @@ type lossAcknowledger interface {
 }
 
 // lostWrites lists the unacknowledged reports of committed writes that the ensemble has lost.
-func (s *commandService) lostWrites(_ *commandRequest, o *orderedObject) {
-	o.put("lost_writes", describeLostWrites(node.Unacknowledged(s.o.Info.State.LostWrites())))
+func (s *commandService) lostWrites(_ *commandRequest) (*adminapi.LostWrites, error) {
+	return describeLostWrites(node.Unacknowledged(s.o.Info.State.LostWrites())), nil
 }
 
 // acknowledge acknowledges the reports that lostWrites lists, and responds with them.
-func (s *commandService) acknowledge(q *commandRequest, o *orderedObject) {
+func (s *commandService) acknowledge(q *commandRequest) (*adminapi.LostWrites, error) {
 	server, ok := s.o.Info.ServerControl().(lossAcknowledger)
 	if !ok {
-		q.fail(o, http.StatusServiceUnavailable, "this server is starting: try again, or ask another server")
-		return
+		return nil, refusal(http.StatusServiceUnavailable, "this server is starting: try again, or ask another server")
 	}
 	reports, err := server.AcknowledgeLostWrites(acknowledgeTimeout)
 	s.audit(q.Request, q.caller, "acknowledge", err != nil)
@@ -38,23 +37,18 @@ func (s *commandService) acknowledge(q *commandRequest, o *orderedObject) {
 			Emit(s.o.Events, s.o.Log).Int64("peer", int64(r.Server)).Stringer("zxid", r.Zxid).Msg("an operator has acknowledged the loss of committed writes")
 	}
 	if err != nil {
-		q.fail(o, http.StatusServiceUnavailable, err.Error())
-		return
+		return nil, err
 	}
-	o.put("lost_writes", describeLostWrites(reports))
+	return describeLostWrites(reports), nil
 }
 
-// LostWrites is a report of lost writes, in the responses of the commands lost_writes and acknowledge.
-type LostWrites struct {
-	Server  wire.ServerID `json:"server"`
-	Zxid    string        `json:"zxid"`
-	FoundAt time.Time     `json:"found_at"`
-}
-
-func describeLostWrites(reports []peermsg.LostWrites) []LostWrites {
-	all := []LostWrites{}
+func describeLostWrites(reports []peermsg.LostWrites) *adminapi.LostWrites {
+	all := []adminapi.LossReport{}
 	for _, r := range reports {
-		all = append(all, LostWrites{Server: r.Server, Zxid: r.Zxid.String(), FoundAt: time.UnixMilli(r.FoundAt).UTC()})
+		all = append(all, adminapi.LossReport{Server: r.Server, Zxid: r.Zxid.String(), FoundAt: time.UnixMilli(r.FoundAt).UTC()})
 	}
-	return all
+	return &adminapi.LostWrites{Reports: all}
 }
+
+// LostWrites is the form in which the command line decodes an adminapi.LossReport.
+type LostWrites adminapi.LossReport

@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"net"
 	"net/url"
-	"slices"
 	"time"
 
+	"troupe/actors/admin/adminapi"
 	"troupe/actors/admin/httpapi/console"
 	"troupe/actors/state"
 	"troupe/cluster/membership"
@@ -14,10 +14,8 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// listServers lists the members and their replication lag, from the leader's last report. The response field "told_ms"
-// is the age of that report, or null. Without a leader the response has the last known state, and the field "led" marks
-// the previous leader.
-func (s *commandService) listServers(_ *commandRequest, o *orderedObject) {
+// listServers lists the members and their replication lag, from the leader's last report.
+func (s *commandService) listServers(_ *commandRequest) (*adminapi.Servers, error) {
 	f := s.o.Info
 	learners, at := f.State.LearnerReports.Load()
 	leader, led := wire.ServerID(f.State.Leader.Load()), wire.ServerID(f.State.LastLeader.Load())
@@ -29,76 +27,66 @@ func (s *commandService) listServers(_ *commandRequest, o *orderedObject) {
 	if !f.Config.Ensemble() {
 		leader, led, told = wire.Nobody, wire.Nobody, false
 	}
-	o.put("leader_id", int64(leader))
-	o.put("last_zxid", wire.Zxid(f.State.AppliedZxid.Load()).String()) // this server's own last zxid
+	reply := &adminapi.Servers{LeaderID: leader, LastZxid: adminapi.Zxid(f.State.AppliedZxid.Load()), Servers: []adminapi.Server{}}
 	if told {
-		o.put("told_ms", time.Since(at).Milliseconds())
-	} else {
-		o.put("told_ms", nil)
+		reply.ReportAgeMillis = new(time.Since(at).Milliseconds())
 	}
-	list := []orderedObject{}
 	if members := f.ActiveConfig(); members.Ensemble() {
 		for _, one := range members.Servers {
-			list = append(list, s.memberJSON(one, leader, led, learners, told))
+			server := adminapi.Server{ID: one.ID, IsMember: true, Member: s.describeMember(one, leader, led)}
+			if told && !server.IsLeader && !server.WasLeader {
+				server.Progress = progressOf(one.ID, learners)
+				server.Connected = new(server.Progress != nil)
+			}
+			reply.Servers = append(reply.Servers, server)
 		}
 		for _, t := range learners { // learners that are not members yet
 			if told && !members.List().Lists(t.Server) {
-				list = append(list, append(orderedObject{{"id", int64(t.Server)}, {"listed", false}}, learnerProgressJSON(t)...))
+				reply.Servers = append(reply.Servers, adminapi.Server{ID: t.Server, Connected: new(true), Progress: progressOf(t.Server, learners)})
 			}
 		}
 	}
-	o.put("servers", list)
-	if f.Config.Gather.Enabled() {
-		s.putAutopilot(o)
+	if view := f.State.Membership.Load(); f.Config.Gather.Enabled() && view.OverridesFile() {
+		reply.Autopilot = &adminapi.Autopilot{Paused: view.AutopilotPaused, LastChange: view.ChangeReason, LastID: view.LastID}
 	}
+	return reply, nil
 }
 
-// putAutopilot adds whether automatic membership is paused, its last change, and the highest id that it has assigned.
-func (s *commandService) putAutopilot(o *orderedObject) {
-	if l := s.o.Info.State.Membership.Load(); l.OverridesFile() {
-		o.put("held", l.AutopilotPaused)
-		o.put("last_change", l.ChangeReason)
-		o.put("last_id", int64(l.LastID))
+func (s *commandService) describeMember(one membership.Server, leader, led wire.ServerID) *adminapi.Member {
+	m := &adminapi.Member{
+		Addresses:   orEmpty(hostPorts(one, quorumPort)),
+		LearnerType: one.Role.String(),
+		IsSelf:      one.ID == s.o.Info.Config.MyID,
+		IsLeader:    one.ID == leader,
+		WasLeader:   leader == wire.Nobody && one.ID == led,
 	}
+	if details, known := s.o.Info.State.PeerDetails(one.ID); known {
+		m.Console = new(adminapi.ConsoleURL(consoleURL(one, details.AdminURL)))
+	}
+	return m
 }
 
-func (s *commandService) memberJSON(one membership.Server, leader, led wire.ServerID, learners []peermsg.LearnerProgress, known bool) (o orderedObject) {
-	o.put("id", int64(one.ID))
-	o.put("listed", true)
-	o.put("server_addresses", hostPorts(one, quorumPort))
-	o.put("learner_type", one.Role.String())
-	o.put("this", one.ID == s.o.Info.Config.MyID)
-	o.put("leads", one.ID == leader)
-	o.put("led", leader == wire.Nobody && one.ID == led)
-	if told, there := s.o.Info.State.PeerDetails(one.ID); there {
-		o.put("console", consoleURL(one, told.AdminURL))
+// progressOf returns a server's entry in the leader's report, or nil if the server is not connected.
+func progressOf(id wire.ServerID, learners []peermsg.LearnerProgress) *adminapi.Progress {
+	for _, t := range learners {
+		if t.Server == id {
+			return &adminapi.Progress{Serving: t.Serving, AckedZxid: adminapi.Zxid(t.AckedZxid), MissingRecords: t.MissingRecords,
+				LagMillis: time.Duration(t.LagNanos).Milliseconds()}
+		}
 	}
-	if !known || one.ID == leader || leader == wire.Nobody && one.ID == led {
-		return o
-	}
-	i := slices.IndexFunc(learners, func(t peermsg.LearnerProgress) bool { return t.Server == one.ID })
-	if i < 0 {
-		o.put("connected", false)
-		return o
-	}
-	return append(o, learnerProgressJSON(learners[i])...)
-}
-
-func learnerProgressJSON(t peermsg.LearnerProgress) orderedObject {
-	return orderedObject{{"connected", true}, {"serving", t.Serving}, {"last_zxid", t.AckedZxid.String()}, {"missing_records", t.MissingRecords},
-		{"behind_ms", time.Duration(t.LagNanos).Milliseconds()}}
+	return nil
 }
 
 // consoleURL returns the URL of another member's web console, derived from the admin URL that the member has advertised.
-// It returns nil if that member's admin server listens only on loopback.
-func consoleURL(one membership.Server, told string) any {
+// It returns "" if that member's admin server listens only on loopback.
+func consoleURL(one membership.Server, told string) string {
 	u, err := url.Parse(told)
 	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Port() == "" {
-		return nil
+		return ""
 	}
 	host := cmp.Or(u.Hostname(), one.Host)
 	if membership.IsLoopback(host) && !membership.IsLoopback(one.Host) {
-		return nil
+		return ""
 	}
 	return (&url.URL{Scheme: u.Scheme, Host: net.JoinHostPort(host, u.Port()), Path: console.Path + "/"}).String()
 }

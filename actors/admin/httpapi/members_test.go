@@ -27,7 +27,7 @@ func TestListServers_ShowsLastKnownLagAfterTwoLeaderFailures(t *testing.T) {
 	m.State.SetLearnerProgress(nil)
 	m.State.SetLeader(wire.Nobody)
 	var answer orderedObject
-	New(Options{Info: monitor.New(&cfg, m)}).commands.listServers(nil, &answer)
+	findCommand("servers").respond(New(Options{Info: monitor.New(&cfg, m)}).commands, nil, &answer)
 	text := encode(answer)
 	var got struct {
 		Told    *int64 `json:"told_ms"`

@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"time"
 
+	"troupe/actors/admin/adminapi"
 	"troupe/wire"
 	"troupe/wire/client"
 	"troupe/wire/schema"
@@ -17,14 +18,12 @@ import (
 
 // reconfig changes the membership on behalf of the caller. It uses a session with the caller's identities, so the
 // leader authorizes and audits the change as it does on the client port. It also refuses a change after which the
-// ensemble could not elect a leader. The response field "result" is ZooKeeper's
-// error code, and 0 after a change.
-func (s *commandService) reconfig(q *commandRequest, o *orderedObject) {
+// ensemble could not elect a leader.
+func (s *commandService) reconfig(q *commandRequest) (*adminapi.Reconfig, error) {
 	params := q.URL.Query()
 	version, err := strconv.ParseInt(cmp.Or(params.Get("version"), "-1"), 16, 64)
 	if err != nil {
-		q.fail(o, http.StatusBadRequest, "the URL parameter version must be a configuration version in hexadecimal")
-		return
+		return nil, refusal(http.StatusBadRequest, "the URL parameter version must be a configuration version in hexadecimal")
 	}
 	request := &wire.Reconfig{Joining: params.Get("joining"), Leaving: params.Get("leaving"), NewMembers: params.Get("members"), ConfigID: version}
 	r := s.o.Info.Health(nil)
@@ -44,10 +43,9 @@ func (s *commandService) reconfig(q *commandRequest, o *orderedObject) {
 	})
 	code, answered := errors.AsType[wire.ErrorCode](err)
 	if err != nil && (!answered || client.OutcomeUnknown(err)) {
-		q.fail(o, http.StatusServiceUnavailable, "the membership may or may not have changed: "+err.Error())
-		return
+		return nil, refusal(http.StatusServiceUnavailable, "the membership may or may not have changed: "+err.Error())
 	}
-	o.put("result", int(code))
+	return &adminapi.Reconfig{Result: code}, nil
 }
 
 // withSession calls use with a short-lived in-process session that has the identities of a request's caller.

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"troupe/actors/admin/access"
+	"troupe/actors/admin/adminapi"
 	"troupe/actors/admin/monitor"
 	"troupe/actors/admission"
 	"troupe/actors/telemetry/event"
@@ -22,20 +23,17 @@ const (
 	hiddenPaths = "(hidden)"
 )
 
-// clientControl returns the interface for inspecting the server's clients, and the URL parameter "limit". If the server
-// has not started or the parameter is invalid, it puts an error into the response and returns nil.
-func (s *commandService) clientControl(q *commandRequest, o *orderedObject, defaultLimit int) (c monitor.ClientControl, limit int) {
+// clientControl returns the interface for inspecting the server's clients, and the URL parameter "limit".
+func (s *commandService) clientControl(q *commandRequest, defaultLimit int) (monitor.ClientControl, int, error) {
 	limit, err := strconv.Atoi(cmp.Or(q.URL.Query().Get("limit"), strconv.Itoa(defaultLimit)))
-	c = s.o.Info.ClientControl()
+	c := s.o.Info.ClientControl()
 	switch {
 	case err != nil || limit < 1:
-		q.fail(o, http.StatusBadRequest, "the URL parameter limit must be a positive number")
+		return nil, 0, refusal(http.StatusBadRequest, "the URL parameter limit must be a positive number")
 	case c == nil:
-		q.fail(o, http.StatusServiceUnavailable, monitor.NotServingMessage)
-	default:
-		return c, limit
+		return nil, 0, refusal(http.StatusServiceUnavailable, monitor.NotServingMessage)
 	}
-	return nil, 0
+	return c, limit, nil
 }
 
 // canSeeUserNames reports whether the caller may see clients' user names. That requires RightControl, as ending a session
@@ -50,10 +48,10 @@ func isAddress(client string) bool {
 }
 
 // sessions lists the sessions that are connected to this server, the busiest first.
-func (s *commandService) sessions(q *commandRequest, o *orderedObject) {
-	c, limit := s.clientControl(q, o, 10_000)
-	if c == nil {
-		return
+func (s *commandService) sessions(q *commandRequest) (*adminapi.Sessions, error) {
+	c, limit, err := s.clientControl(q, 10_000)
+	if err != nil {
+		return nil, err
 	}
 	all, named := c.Admission().Sessions(), s.canSeeUserNames(q)
 	for i := range all {
@@ -68,11 +66,9 @@ func (s *commandService) sessions(q *commandRequest, o *orderedObject) {
 		key, ok := fair.ParseRuleKey(wanted)
 		switch host, _, _ := strings.Cut(key, "/"); {
 		case !ok:
-			q.fail(o, http.StatusBadRequest, "the client must be a user, an IP address without a port, or a CIDR range such as 10.0.0.0/8")
-			return
+			return nil, refusal(http.StatusBadRequest, "the client must be a user, an IP address without a port, or a CIDR range such as 10.0.0.0/8")
 		case !named && !isAddress(host): // an empty list would suggest that the user has no sessions
-			q.fail(o, http.StatusForbidden, "Not authorized to select sessions by user")
-			return
+			return nil, refusal(http.StatusForbidden, "Not authorized to select sessions by user")
 		}
 		all = slices.DeleteFunc(all, func(u admission.SessionUsage) bool { return !u.Matches(key) })
 	}
@@ -81,8 +77,7 @@ func (s *commandService) sessions(q *commandRequest, o *orderedObject) {
 		all = slices.DeleteFunc(all, func(u admission.SessionUsage) bool { return u.Session != id.String() })
 	}
 	slices.SortStableFunc(all, func(a, b admission.SessionUsage) int { return cmp.Compare(b.Requests, a.Requests) })
-	o.put("total", len(all))
-	o.put("sessions", all[:min(limit, len(all))])
+	return &adminapi.Sessions{Total: len(all), Sessions: all[:min(limit, len(all))]}, nil
 }
 
 // parseSession parses a session id in hexadecimal with 0x, as logs show it, or in decimal, as JSON does.
@@ -96,26 +91,25 @@ func parseSession(text string) (wire.SessionID, bool) {
 }
 
 // endSession expires a session of the ensemble.
-func (s *commandService) endSession(q *commandRequest, o *orderedObject) {
+func (s *commandService) endSession(q *commandRequest) (*adminapi.EndSession, error) {
 	id, ok := parseSession(q.URL.Query().Get("session"))
 	if !ok {
-		q.fail(o, http.StatusBadRequest, "the URL parameter session is missing or invalid: want a session id, as in session=0x100000a3c41f0007")
-		return
+		return nil, refusal(http.StatusBadRequest, "the URL parameter session is missing or invalid: want a session id, as in session=0x100000a3c41f0007")
 	}
-	c, _ := s.clientControl(q, o, 1)
-	if c == nil {
-		return
+	c, _, err := s.clientControl(q, 1)
+	if err != nil {
+		return nil, err
 	}
 	found, err := c.EndSession(id, treeTimeout)
 	s.audit(q.Request, q.caller, endSessionOperation, !found || err != nil)
 	switch {
 	case err != nil:
-		q.fail(o, http.StatusServiceUnavailable, err.Error())
+		return nil, err
 	case !found:
-		q.fail(o, http.StatusConflict, "there is no session "+id.String()+": it has ended, or is a local session of another server")
+		return nil, refusal(http.StatusConflict, "there is no session "+id.String()+": it has ended, or is a local session of another server")
 	default:
 		event.Event{Type: event.SessionEnded, By: q.operator(), Detail: id.String()}.Emit(s.o.Events, s.o.Log).Stringer("session", id).
 			Msg("session ended at an operator's request")
-		o.put("session", id.String())
+		return &adminapi.EndSession{Session: id.String()}, nil
 	}
 }

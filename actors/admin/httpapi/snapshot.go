@@ -8,6 +8,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"troupe/actors/admin/adminapi"
 	"troupe/actors/admin/httpapi/overload"
 	"troupe/actors/ensemble/takeover"
 	"troupe/actors/state"
@@ -18,10 +19,6 @@ import (
 // snapshotTimeout is how long a checkpoint may take, and snapshotReadTimeout how long a client may take to read a
 // snapshot.
 const snapshotTimeout, snapshotReadTimeout = time.Minute, time.Hour
-
-// digestHeader is the response header with the digest of the data tree at last_zxid, in hex. A backup stores the digest
-// in order to verify the data later.
-const digestHeader = "Troupe-Data-Digest"
 
 // snapshot sends the data tree as a ZooKeeper snapshot file. With streaming=false it only writes a checkpoint on this
 // server. One snapshot runs at a time.
@@ -62,7 +59,7 @@ func (s *commandService) snapshot(q *commandRequest, o *orderedObject) {
 	// Header.Set would canonicalize the name to Last_zxid, which scripts do not find
 	h["last_zxid"], h["snapshot_size"] = []string{e.Zxid().String()}, []string{strconv.FormatInt(int64(size), 10)}
 	if streaming {
-		h.Set(digestHeader, strconv.FormatUint(digest, 16))
+		h.Set(adminapi.DigestHeader, strconv.FormatUint(digest, 16))
 		q.responseWritten = true
 		s.streamSnapshot(q, e, size)
 	}

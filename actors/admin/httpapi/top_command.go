@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"troupe/actors/admin/adminapi"
 	"troupe/actors/admin/monitor"
 	"troupe/actors/admission"
 	"troupe/actors/data/tree/znode"
@@ -21,10 +22,9 @@ const (
 	peerUsageTTL = time.Second
 )
 
-// memberUsage holds one member's load statistics for the admin command "top". The JSON names are part of the admin API.
+// memberUsage holds one member's load statistics for the admin command "top".
 type memberUsage struct {
-	ID    wire.ServerID `json:"id"`
-	Error string        `json:"error,omitempty"` // why the member is not included
+	adminapi.MemberResult
 	usage admission.Usage
 }
 
@@ -66,29 +66,29 @@ func (p *peerUsage) get(c monitor.ClientControl, r health.Report) []memberUsage 
 }
 
 // top lists the clients and the paths with the most load in the ensemble or, with scope=server, on this server.
-func (s *commandService) top(q *commandRequest, o *orderedObject) {
-	c, limit := s.clientControl(q, o, 20)
-	if c == nil {
-		return
+func (s *commandService) top(q *commandRequest) (*adminapi.Top, error) {
+	c, limit, err := s.clientControl(q, 20)
+	if err != nil {
+		return nil, err
 	}
 	var members []memberUsage
 	switch r := s.o.Info.Health(q.tree); q.URL.Query().Get("scope") {
 	case "", "ensemble":
 		members = s.peerUsage.get(c, r)
 	case "server":
-		members = []memberUsage{{ID: r.ReportedBy}}
+		members = []memberUsage{{MemberResult: adminapi.MemberResult{ID: r.ReportedBy}}}
 	default:
-		q.fail(o, http.StatusBadRequest, "the URL parameter scope must be ensemble or server")
-		return
+		return nil, refusal(http.StatusBadRequest, "the URL parameter scope must be ensemble or server")
 	}
 	clients, paths := c.Admission().Clients(), c.Admission().Paths()
-	for _, m := range members {
+	servers := make([]adminapi.MemberResult, len(members))
+	for i, m := range members {
+		servers[i] = m.MemberResult
 		clients, paths = append(clients, m.usage.Clients...), append(paths, m.usage.Paths...)
 	}
-	paths, err := s.topPaths(q, c, paths, limit)
+	paths, err = s.topPaths(q, c, paths, limit)
 	if err != nil {
-		q.fail(o, http.StatusServiceUnavailable, err.Error())
-		return
+		return nil, err
 	}
 	if !s.canSeeUserNames(q) {
 		for i := range clients {
@@ -97,10 +97,7 @@ func (s *commandService) top(q *commandRequest, o *orderedObject) {
 			}
 		}
 	}
-	o.put("servers", members)
-	o.put("clients", admission.TopClients(clients, limit))
-	o.put("paths", paths)
-	o.put("large_znodes", s.largeZnodes(q))
+	return &adminapi.Top{Servers: servers, Clients: admission.TopClients(clients, limit), Paths: paths, LargeZnodes: s.largeZnodes(q)}, nil
 }
 
 // largeZnodes returns the znodes that are nearest to jute.maxbuffer, without the paths that ACLs hide from the caller.

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"troupe/actors/admin/adminapi"
 	"troupe/actors/admin/httpapi/overload"
 	"troupe/persistence"
 	"troupe/persistence/wal"
@@ -55,7 +56,7 @@ func (s *commandService) transactions(q *commandRequest, o *orderedObject) {
 	h := q.out.Header()
 	h.Set("Content-Type", "application/octet-stream")
 	h.Set("last_zxid", log.LastZxid.String())
-	h.Set(digestHeader, strconv.FormatUint(log.Digest, 16))
+	h.Set(adminapi.DigestHeader, strconv.FormatUint(log.Digest, 16))
 	if err := s.copyLog(q, log, entries); err != nil {
 		s.o.Log.Warn().Str("code", "backup_log_download_interrupted").Err(err).Str("to", callerIP(q.Request)).
 			Msg("a backup's download of the transaction log was interrupted")

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"troupe/actors/admin/adminapi"
 	"troupe/actors/admin/monitor"
 	"troupe/actors/data/tree/responder"
 	"troupe/wire"
@@ -24,51 +25,48 @@ type treeInspector interface {
 	Inspect(*responder.Inspect, time.Duration) (*responder.InspectResult, error)
 }
 
-// inspectZnode reads a znode for a query's caller. After an error it fails the query, and returns nil.
-func (s *backend) inspectZnode(q *commandRequest, o *orderedObject, m responder.Inspect) *responder.InspectResult {
+// inspectZnode reads a znode for a query's caller.
+func (s *backend) inspectZnode(q *commandRequest, m responder.Inspect) (*responder.InspectResult, error) {
 	tree, started := s.o.Info.ServerControl().(treeInspector)
 	if !started {
-		q.fail(o, http.StatusServiceUnavailable, monitor.NotServingMessage)
-		return nil
+		return nil, refusal(http.StatusServiceUnavailable, monitor.NotServingMessage)
 	}
 	m.Auth = q.caller.IDs
 	found, err := tree.Inspect(&m, treeTimeout)
 	switch {
 	case err != nil:
-		q.fail(o, http.StatusServiceUnavailable, err.Error())
+		return nil, err
 	case found.Code == wire.NoNode:
-		q.fail(o, http.StatusNotFound, "there is no znode "+m.Path)
+		return nil, refusal(http.StatusNotFound, "there is no znode "+m.Path)
 	case found.Code != wire.OK:
-		q.fail(o, http.StatusForbidden, "Not authorized to read "+m.Path)
-	default:
-		return found
+		return nil, refusal(http.StatusForbidden, "Not authorized to read "+m.Path)
 	}
-	return nil
+	return found, nil
 }
 
 // znode answers the admin command "znode" with one znode's data, stat, ACL and children. The caller needs read
 // permission on that znode, in addition to the command's access right.
-func (s *commandService) znode(q *commandRequest, o *orderedObject) { s.addZnodeToResponse(q, o) }
+func (s *commandService) znode(q *commandRequest) (*adminapi.Znode, error) {
+	reply, _, err := s.describeZnode(q)
+	return reply, err
+}
 
-// addZnodeToResponse adds the znode in the URL parameter "path" to the response, with the page of its children that the parameters
-// filter, offset and limit select. It returns the caller's permissions on that znode, or 0 after putting an error into
-// the response.
-func (s *backend) addZnodeToResponse(q *commandRequest, o *orderedObject) (may wire.Perm) {
+// describeZnode returns the znode in the URL parameter "path", with the page of its children that the parameters filter,
+// offset and limit select, and the caller's permissions on that znode.
+func (s *backend) describeZnode(q *commandRequest) (*adminapi.Znode, wire.Perm, error) {
 	params := q.URL.Query()
 	path := params.Get("path")
 	offset, badOffset := strconv.Atoi(cmp.Or(params.Get("offset"), "0"))
 	limit, badLimit := strconv.Atoi(cmp.Or(params.Get("limit"), strconv.Itoa(maxChildren)))
 	switch {
 	case !wire.ValidKeeperPath(path):
-		q.fail(o, http.StatusBadRequest, "invalid znode path: it must begin with a slash, and must not end with one")
-		return 0
+		return nil, 0, refusal(http.StatusBadRequest, "invalid znode path: it must begin with a slash, and must not end with one")
 	case badOffset != nil || badLimit != nil || offset < 0 || limit < 1 || limit > maxChildren:
-		q.fail(o, http.StatusBadRequest, "the URL parameter offset must not be negative, and limit must be from 1 to 1000")
-		return 0
+		return nil, 0, refusal(http.StatusBadRequest, "the URL parameter offset must not be negative, and limit must be from 1 to 1000")
 	}
-	found, names := s.readWithSortedChildren(q, o, path)
-	if found == nil {
-		return 0
+	found, names, err := s.readWithSortedChildren(q, path)
+	if err != nil {
+		return nil, 0, err
 	}
 	matching := filterNames(names, params.Get("filter"))
 	if offset >= len(matching) { // the page is gone, so show the last one
@@ -76,24 +74,26 @@ func (s *backend) addZnodeToResponse(q *commandRequest, o *orderedObject) (may w
 	}
 	page, holders := matching[offset:min(offset+limit, len(matching))], lockHolders(names)
 	described := holders[:min(len(holders), maxDescribedHolders)]
-	summaries := s.inspectZnode(q, o, responder.Inspect{Path: path, OmitChildren: true, Summarize: slices.Concat(page, described)})
-	if summaries == nil {
-		return 0
+	summaries, err := s.inspectZnode(q, responder.Inspect{Path: path, OmitChildren: true, Summarize: slices.Concat(page, described)})
+	if err != nil {
+		return nil, 0, err
 	}
-	o.put("path", path)
-	o.put("kind", kindNames[found.Kind])
-	o.put("data", found.Data) // binary data are encoded as base64
-	o.put("stat", statJSON(&found.Stat))
-	o.put("acl", showACL(found.ACL, found.Permissions))
-	o.put("children", page)
-	o.put("offset", offset)
-	o.put("matching", len(matching))
-	o.put("child_details", childDetails(page, summaries.Summaries, holders))
-	if all := s.describeHolders(q, path, described, summaries.Summaries[len(page):]); len(all) > 0 {
-		o.put("holder", all[0])
-		o.put("holders", all)
+	reply := &adminapi.Znode{
+		Path:         path,
+		Kind:         kindNames[found.Kind],
+		Data:         found.Data,
+		Stat:         describeStat(&found.Stat),
+		ACL:          showACL(found.ACL, found.Permissions),
+		Children:     orEmpty(page),
+		Offset:       offset,
+		Matching:     len(matching),
+		ChildDetails: childDetails(page, summaries.Summaries, holders),
+		Holders:      s.describeHolders(q, path, described, summaries.Summaries[len(page):]),
 	}
-	return found.Permissions
+	if len(reply.Holders) > 0 {
+		reply.Holder = reply.Holders[0]
+	}
+	return reply, found.Permissions, nil
 }
 
 func filterNames(names []string, filter string) (matching []string) {
@@ -110,14 +110,12 @@ func filterNames(names []string, filter string) (matching []string) {
 }
 
 // childDetails describes each child of a page. The object of a child that the caller may not read is empty.
-func childDetails(page []string, summaries []responder.ChildSummary, holders []string) []orderedObject {
-	all := make([]orderedObject, len(page))
+func childDetails(page []string, summaries []responder.ChildSummary, holders []string) []adminapi.Child {
+	all := make([]adminapi.Child, len(page))
 	for i, name := range page {
 		if c := summaries[i]; c.Code == wire.OK {
-			all[i] = orderedObject{{"kind", kindNames[c.Kind]}, {"data_length", int64(c.Stat.DataLength)}, {"num_children", int64(c.Stat.NumChildren)}}
-			if c.Kind == wire.Ephemeral && slices.Contains(holders, name) && !isUngranted(name, c.Stat.Version) {
-				all[i].put("holds", true)
-			}
+			all[i].ChildSummary = &adminapi.ChildSummary{Kind: kindNames[c.Kind], DataLength: c.Stat.DataLength, NumChildren: c.Stat.NumChildren}
+			all[i].HoldsLock = c.Kind == wire.Ephemeral && slices.Contains(holders, name) && !isUngranted(name, c.Stat.Version)
 		}
 	}
 	return all
@@ -162,37 +160,38 @@ func (l *sortedListing) put(path string, pzxid wire.Zxid, names []string) {
 }
 
 // readWithSortedChildren reads a znode, and returns its children in the order of sortChildren. The caller must not
-// modify the names. After an error it fails the query, and returns nil.
-func (s *backend) readWithSortedChildren(q *commandRequest, o *orderedObject, path string) (*responder.InspectResult, []string) {
-	found := s.inspectZnode(q, o, responder.Inspect{Path: path, OmitChildren: true})
-	if found == nil || found.Stat.NumChildren == 0 {
-		return found, nil
+// modify the names.
+func (s *backend) readWithSortedChildren(q *commandRequest, path string) (*responder.InspectResult, []string, error) {
+	found, err := s.inspectZnode(q, responder.Inspect{Path: path, OmitChildren: true})
+	if err != nil || found.Stat.NumChildren == 0 {
+		return found, nil, err
 	}
 	if names := s.listing.get(path, found.Stat.Pzxid); len(names) == int(found.Stat.NumChildren) {
-		return found, names
+		return found, names, nil
 	}
-	found = s.inspectZnode(q, o, responder.Inspect{Path: path})
-	if found == nil {
-		return nil, nil
+	found, err = s.inspectZnode(q, responder.Inspect{Path: path})
+	if err != nil {
+		return nil, nil, err
 	}
 	sortChildren(found.Children)
 	if len(found.Children) > maxChildren {
 		s.listing.put(path, found.Stat.Pzxid, found.Children)
 	}
-	return found, found.Children
+	return found, found.Children, nil
 }
 
-func statJSON(s *wire.Stat) (o orderedObject) {
-	o.put("czxid", s.Czxid.String())
-	o.put("mzxid", s.Mzxid.String())
-	o.put("pzxid", s.Pzxid.String())
-	o.put("ctime", s.Ctime)
-	o.put("mtime", s.Mtime)
-	o.put("version", int64(s.Version))
-	o.put("cversion", int64(s.Cversion))
-	o.put("aversion", int64(s.Aversion))
-	o.put("ephemeral_owner", int64(s.EphemeralOwner))
-	o.put("data_length", int64(s.DataLength))
-	o.put("num_children", int64(s.NumChildren))
-	return o
+func describeStat(s *wire.Stat) adminapi.Stat {
+	return adminapi.Stat{
+		Czxid:          adminapi.Zxid(s.Czxid),
+		Mzxid:          adminapi.Zxid(s.Mzxid),
+		Pzxid:          adminapi.Zxid(s.Pzxid),
+		Ctime:          s.Ctime,
+		Mtime:          s.Mtime,
+		Version:        s.Version,
+		Cversion:       s.Cversion,
+		Aversion:       s.Aversion,
+		EphemeralOwner: s.EphemeralOwner,
+		DataLength:     s.DataLength,
+		NumChildren:    s.NumChildren,
+	}
 }
