@@ -2,6 +2,7 @@ package httpapi
 
 import (
 	"errors"
+	"net"
 	"net/http"
 	"strconv"
 	"time"
@@ -48,8 +49,8 @@ func (s *commandService) snapshot(q *commandRequest, o *orderedObject) {
 		err = takeover.StreamSnapshot(&size, e)
 	}
 	if err != nil {
-		count.Errors.Add(1)
 		if !isCausedByStop(err) {
+			count.Errors.Add(1)
 			log.Error().Str("code", "snapshot_request_failed").Err(err).Msg("cannot take the requested snapshot")
 		}
 		q.fail(o, http.StatusInternalServerError, err.Error())
@@ -66,9 +67,10 @@ func (s *commandService) snapshot(q *commandRequest, o *orderedObject) {
 }
 
 // isCausedByStop reports whether a request has failed only because the server is stopping, or reopening its files. The
-// caller gets the error, but an error in the log would alert an operator during a routine restart.
+// caller gets the error, but an error in the log or the metrics would alert an operator during a routine restart.
 func isCausedByStop(err error) bool {
-	return errors.Is(err, persistence.ErrClosed) || errors.Is(err, state.ErrNotServing) || errors.Is(err, actor.ErrDeadLetter)
+	return errors.Is(err, persistence.ErrClosed) || errors.Is(err, state.ErrNotServing) || errors.Is(err, actor.ErrDeadLetter) ||
+		errors.Is(err, net.ErrClosed) // this server has closed the connection, not the client
 }
 
 // streamSnapshot sends a snapshot with a Content-Length, so that the client detects truncation.
@@ -78,7 +80,9 @@ func (s *commandService) streamSnapshot(q *commandRequest, e snapshot.Reader, si
 	h.Set("Content-Length", strconv.FormatInt(int64(size), 10))
 	overload.SetWriteTimeout(q.out, snapshotReadTimeout)
 	if err := takeover.StreamSnapshot(q.out, e); err != nil {
-		s.o.Info.Metrics.Snapshots.Errors.Add(1)
+		if !isCausedByStop(err) {
+			s.o.Info.Metrics.Snapshots.Errors.Add(1)
+		}
 		s.o.Log.Warn().Str("code", "snapshot_download_interrupted").Err(err).Str("to", callerIP(q.Request)).Msg("a client's snapshot download was interrupted")
 	}
 }
