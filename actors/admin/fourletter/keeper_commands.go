@@ -57,10 +57,10 @@ func (w *Handler) logInfo(a *response) {
 	}
 }
 
-// AuditCommand records a whitelisted four-letter word in the audit log, if the word controls the server.
+// AuditCommand records a four-letter word in the audit log, if the word controls the server.
 func (w *Handler) AuditCommand(name, ip string) {
-	if RequiredRight(name).IsAudited() && w.Audit != nil && w.IsWhitelisted(name) {
-		w.Audit(audit.AdminEvent{IP: ip, Operation: name, Failed: w.Mode() == state.RoleNone})
+	if RequiredRight(name).IsAudited() && w.Audit != nil {
+		w.Audit(audit.AdminEvent{IP: ip, Operation: name, Failed: !w.IsWhitelisted(name) || w.Mode() == state.RoleNone})
 	}
 }
 

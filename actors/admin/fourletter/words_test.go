@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"troupe/actors/admin/monitor"
+	"troupe/actors/clientconn/audit"
 	"troupe/actors/clientconn/session"
 	"troupe/actors/config"
 	"troupe/actors/data/tree/responder"
@@ -262,5 +263,18 @@ func TestAnswer_ReportsRealHostStatistics(t *testing.T) {
 		if !regexp.MustCompile(`^zk_[a-z0-9_]+\t\S.*\n$`).MatchString(line) {
 			t.Errorf("mntr line %q is not a zk_ key, a tab and a value", line)
 		}
+	}
+}
+
+func TestAuditCommand_RecordsAWordOutsideTheWhitelistAsAFailure(t *testing.T) {
+	w, _ := fixture(t)
+	w.SetWhitelist(map[string]bool{"csnp": true})
+	var got []string
+	w.Audit = func(e audit.AdminEvent) { got = append(got, e.Operation+" "+e.Result()) }
+	for _, word := range []string{"csnp", "ydld", "mntr"} {
+		w.AuditCommand(word, "127.0.0.1")
+	}
+	if want := []string{"csnp success", "ydld failure"}; !slices.Equal(got, want) {
+		t.Errorf("audit events = %q, want %q", got, want)
 	}
 }

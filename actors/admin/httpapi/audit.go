@@ -1,10 +1,14 @@
 package httpapi
 
 import (
+	"fmt"
 	"net/http"
 	"slices"
+	"strings"
 
 	"troupe/actors/admin/access"
+	"troupe/actors/admin/adminapi"
+	"troupe/actors/admin/fourletter"
 	"troupe/actors/admin/httpapi/local"
 	"troupe/actors/clientconn/audit"
 	"troupe/actors/data/tree/responder"
@@ -12,30 +16,25 @@ import (
 	"troupe/actors/telemetry/event"
 )
 
-// The audit log's names for commands of several words are in camel case, like setData.
 const (
-	endSessionOperation         = "endSession"
-	setLogLevelOperation        = "setLogLevel"
-	shedOperation               = "shedConnections"
-	transferLeadershipOperation = "transferLeadership"
+	// notAudited is the auditName of a command that is not audited.
+	notAudited = ""
+	// endSessionOperation is the only operation whose line names a session.
+	endSessionOperation = "endSession"
 )
 
-// auditOperation returns the command's name in the audit log, which is the same for successful and unauthorized attempts.
-func (c *command) auditOperation() string {
-	switch c.name {
-	case "end_session":
-		return endSessionOperation
-	case "force_leave":
-		return "forceLeave"
-	case "set_log_level":
-		return setLogLevelOperation
-	case "shed_connections":
-		return shedOperation
-	case "transfer_leadership":
-		return transferLeadershipOperation
-	}
-	return c.name
-}
+// outcome is what has become of a request, for the audit log.
+type outcome int
+
+const (
+	outcomeAsReplied        outcome = iota // a failure if the reply is an error, and otherwise a success
+	outcomeRefused                         // a failure, whatever the reply is
+	outcomeNothingToDo                     // the ensemble is in the requested state already; clients poll for that, so it gets no line
+	outcomeAuditedBySession                // the command has sent a client request, which has a line of its own
+	outcomePending                         // the request may still take effect, and the client repeats it
+	outcomeNoQuorum                        // the request has had no effect, and the client repeats it
+	outcomeUnknown                         // the reply is an error, but the request may have taken effect
+)
 
 // callerNames returns a caller's user names for logs. A digest name whose password could not be verified gets
 // responder.UnverifiedUserSuffix.
@@ -64,14 +63,62 @@ func (q *commandRequest) operator() event.Operator {
 	return by
 }
 
-// audit records an admin operation, successful or not, in the audit log.
-func (s *backend) audit(r *http.Request, c access.Caller, operation string, failed bool) {
-	if s.o.Audit == nil {
+// audit records a request in the audit log. failed says whether its reply is an error.
+func (s *backend) audit(q *commandRequest, operation string, failed bool) {
+	if s.o.Audit == nil || operation == notAudited {
 		return
 	}
-	d := audit.AdminEvent{IP: callerIP(r), Users: callerNames(c), Operation: operation, Failed: failed}
-	if id, ok := parseSession(r.URL.Query().Get("session")); ok && operation == endSessionOperation {
-		d.Session = id
+	params := q.URL.Query()
+	mayRepeat := params.Get(adminapi.RetryParameter) == "true"
+	params.Del(adminapi.RetryParameter)
+	e := audit.AdminEvent{IP: callerIP(q.Request), Users: callerNames(q.caller), Operation: operation}
+	switch q.outcome {
+	case outcomeNothingToDo, outcomeAuditedBySession:
+		return
+	case outcomeAsReplied:
+		e.Failed = failed
+	case outcomeRefused:
+		e.Failed = true
+	case outcomePending:
+		e.Pending = true
+		mayRepeat = true
+	case outcomeNoQuorum:
+		e.Failed = true
+		mayRepeat = true
+	case outcomeUnknown:
+		e.Pending = true
 	}
-	s.o.Audit(d)
+	if id, ok := parseSession(params.Get("session")); ok && operation == endSessionOperation {
+		e.Session = id
+	}
+	s.auditLines.add(fmt.Sprintf("%s %q %s", e.IP, e.Users, params.Encode()), e, mayRepeat)
+}
+
+// auditRefusal records a request that is refused before it reaches the dispatcher, if it is for an audited operation.
+func (s *backend) auditRefusal(r *http.Request, caller access.Caller) {
+	s.audit(&commandRequest{Request: r, caller: caller}, s.auditNameOf(r), true)
+}
+
+// auditNameOf returns the audited operation that a request asks for, by any route, or notAudited.
+func (s *backend) auditNameOf(r *http.Request) string {
+	if word := keeperWordOf(r); pathIsUnder(r.URL.Path, keeperWords) && fourletter.RequiredRight(word).IsAudited() {
+		return word
+	}
+	name := strings.TrimPrefix(r.URL.Path, s.o.Info.Config.Admin.CommandURL+"/")
+	if pathIsUnder(r.URL.Path, membersPath) {
+		_, name, _ = strings.Cut(r.URL.Path, relayedCommandsPath+"/")
+	}
+	if c := findCommand(name); c != nil && r.Method == http.MethodPost {
+		return c.auditName
+	}
+	return notAudited
+}
+
+// identifyForAudit names the caller of a request that was refused before authentication, as by an unavailable
+// server. It does not ask for the root ACL, since the tree may be stuck.
+func (s *authService) identifyForAudit(q *commandRequest) {
+	if s.o.Audit != nil && q.requiredRight.IsAudited() && q.caller.IDs == nil {
+		q.tree = unavailableTree()
+		s.identify(q) // a wrong credential adds no verified name, and the reply is an error anyway
+	}
 }

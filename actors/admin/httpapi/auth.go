@@ -46,11 +46,14 @@ func (s *authService) authenticateCaller(q *commandRequest) (status int, why str
 	if q.tree == nil { // the command has not fetched the tree's statistics, which contain the root ACL
 		q.tree, _ = s.tree.describe()
 	}
-	if q.tree == nil { // only a super user has permissions while the server is unavailable
-		q.tree = &responder.TreeStats{RootACL: []wire.ACL{{}}}
+	if q.tree == nil {
+		q.tree = unavailableTree()
 	}
 	return s.identify(q)
 }
+
+// unavailableTree stands for the tree of an unavailable server, on which only a super user has permissions.
+func unavailableTree() *responder.TreeStats { return &responder.TreeStats{RootACL: []wire.ACL{{}}} }
 
 // authorize authenticates the caller, and checks the right that the command requires.
 func (s *authService) authorize(q *commandRequest) (status int, why string) {

@@ -78,19 +78,25 @@ func replyCompact(w http.ResponseWriter, status int, answer any) {
 	overload.WriteResponse(w, status, text)
 }
 
-// serveKeeperWord serves a four-letter word over HTTP. Older Keeper versions take it from the path, newer ones from the
+// keeperWordOf returns the four-letter word of a request. Older Keeper versions take it from the path, newer ones from the
 // parameter "command".
-func (s *commandService) serveKeeperWord(w http.ResponseWriter, r *http.Request) {
-	name := strings.TrimPrefix(strings.TrimPrefix(r.URL.Path, keeperWords), "/")
-	if name == "" {
-		name = r.URL.Query().Get("command")
+func keeperWordOf(r *http.Request) string {
+	if name := strings.TrimPrefix(strings.TrimPrefix(r.URL.Path, keeperWords), "/"); name != "" {
+		return name
 	}
+	return r.URL.Query().Get("command")
+}
+
+// serveKeeperWord serves a four-letter word over HTTP.
+func (s *commandService) serveKeeperWord(w http.ResponseWriter, r *http.Request) {
+	name := keeperWordOf(r)
 	right := fourletter.RequiredRight(name)
 	changes, key := right == access.RightControl || right == access.RightResetStats, ""
 	if right == access.RightReadMetrics {
 		key = keeperWords + "/" + name
 	}
 	if changes && (isCrossSite(r) || s.origins.maybeRebound(r)) {
+		s.auditRefusal(r, s.auth.connectionIdentity(r))
 		http.Error(w, "cross-origin requests may not change the server", http.StatusForbidden)
 		return
 	}
@@ -99,7 +105,16 @@ func (s *commandService) serveKeeperWord(w http.ResponseWriter, r *http.Request)
 		pool = s.slowRequestPool
 	}
 	s.serveInPool(w, r, pool, key, func(w http.ResponseWriter, r *http.Request) {
-		status, answer := s.runFourLetterWord(w, r, name, right)
+		if r.Header.Get("Authorization") == "" { // ClickHouse Keeper serves these commands without credentials
+			r = r.Clone(r.Context())
+			r.Header.Set("Authorization", "ip")
+		}
+		q := &commandRequest{Request: r, out: w, requiredRight: right}
+		status, answer := s.runFourLetterWord(q, name)
+		if right.IsAudited() {
+			s.auth.identifyForAudit(q)
+			s.audit(q, name, status != http.StatusOK)
+		}
 		field := "result"
 		if status != http.StatusOK {
 			field = "message"
@@ -109,7 +124,8 @@ func (s *commandService) serveKeeperWord(w http.ResponseWriter, r *http.Request)
 }
 
 // runFourLetterWord returns the response to a four-letter word, or an error message.
-func (s *commandService) runFourLetterWord(w http.ResponseWriter, r *http.Request, name string, right access.Right) (status int, answer string) {
+func (s *commandService) runFourLetterWord(q *commandRequest, name string) (status int, answer string) {
+	right := q.requiredRight
 	f := &fourletter.Handler{ServerInfo: s.o.Info}
 	is, allowed := f.Lookup(name)
 	switch {
@@ -119,11 +135,6 @@ func (s *commandService) runFourLetterWord(w http.ResponseWriter, r *http.Reques
 		s.o.Info.DeniedByKeeperAllowList(name):
 		return http.StatusForbidden, "Command is disabled. Check server settings."
 	}
-	if r.Header.Get("Authorization") == "" { // ClickHouse Keeper serves these commands without credentials
-		r = r.Clone(r.Context())
-		r.Header.Set("Authorization", "ip")
-	}
-	q := &commandRequest{Request: r, out: w, requiredRight: right}
 	if right == access.RightResetStats {
 		q.resetWord = name
 	}
@@ -141,15 +152,14 @@ func (s *commandService) runFourLetterWord(w http.ResponseWriter, r *http.Reques
 	d := q.tree // saved, because authorize may replace q.tree
 	if !right.IsPublic() {
 		if status, why := s.auth.authorize(q); why != "" {
-			if right.IsAudited() {
-				s.audit(r, q.caller, name, true)
-			}
 			return status, why
 		}
 	}
 	if right.IsAudited() {
-		s.audit(r, q.caller, name, false)
-		s.o.Log.Info().Str("code", "four_letter_word_executed").Str("word", name).Str("by", callerIP(r)).Strs("users", callerNames(q.caller)).
+		if s.o.Info.Mode() == state.RoleNone { // the word says so with status 200
+			q.outcome = outcomeRefused
+		}
+		s.o.Log.Info().Str("code", "four_letter_word_executed").Str("word", name).Str("by", callerIP(q.Request)).Strs("users", callerNames(q.caller)).
 			Msg("four-letter word executed over HTTP")
 	}
 	if lists != 0 {

@@ -49,6 +49,7 @@ type command struct {
 	aliases       []string // other names in the path
 	needs         treeDataNeeded
 	requiredRight access.Right // the right that the caller needs; commands that change something also need POST
+	auditName     string       // the operation in the audit log, in camel case like setData; or notAudited
 	respond       func(s *commandService, q *commandRequest, o *orderedObject)
 }
 
@@ -86,7 +87,8 @@ type commandRequest struct {
 	caller          access.Caller
 	out             http.ResponseWriter
 	status          int
-	responseWritten bool // the command has already written the HTTP response
+	responseWritten bool    // the command has already written the HTTP response
+	outcome         outcome // set by a command whose reply does not show what the audit log must say
 }
 
 // fail sets the status and the error of the answer.
@@ -97,58 +99,58 @@ func (q *commandRequest) fail(o *orderedObject, status int, why string) {
 
 // commands lists Apache ZooKeeper's admin commands and Troupe's own, sorted by name.
 var commands = []command{
-	{"acknowledge", nil, needsNothing, access.RightControl, replying((*commandService).acknowledge)},
-	{"actors", nil, needsNothing, access.RightReadMetrics, replying((*commandService).actors)},
-	{"backup_barrier", nil, needsTreeStats, access.RightReadAll, replying((*commandService).backupBarrier)},
-	{"configuration", []string{"conf", "config"}, needsTreeStats, access.RightReadMetrics, (*commandService).configuration},
-	{"connection_stat_reset", []string{"crst"}, needsTreeStats, access.RightResetStats, (*commandService).resetConnections},
-	{"connections", []string{"cons"}, needsTreeStats, access.RightReadMetrics, (*commandService).connections},
-	{"dirs", nil, needsTreeStats, access.RightReadMetrics, (*commandService).dirs},
-	{"dump", nil, needsLists, access.RightListPaths, (*commandService).dump},
-	{"end_session", nil, needsTreeStats, access.RightControl, replying((*commandService).endSession)},
-	{"environment", []string{"env", "envi"}, needsNothing, access.RightReadMetrics, (*commandService).environment},
-	{"events", nil, needsNothing, access.RightListPaths, replying((*commandService).listEvents)},
-	{"export_subtree", nil, needsTreeStats, access.RightReadZnode, (*commandService).exportSubtree},
-	{"finalize", nil, needsTreeStats, access.RightControl, replying((*commandService).finalize)},
-	{"force_leave", nil, needsNothing, access.RightControl, replying((*commandService).forceLeave)},
-	{"get_trace_mask", []string{"gtmk"}, needsNothing, access.RightReadMetrics, (*commandService).traceMask},
-	{"handover", nil, needsTreeStats, access.RightControl, replying((*commandService).handover)},
-	{"hash", nil, needsTreeStats, access.RightReadMetrics, (*commandService).hash},
-	{"hold", nil, needsNothing, access.RightControl, replying((*commandService).hold)},
-	{"initial_configuration", []string{"icfg"}, needsTreeStats, access.RightReadMetrics, (*commandService).initialConfiguration},
-	{"is_read_only", []string{"isro"}, needsTreeStats, access.RightReadMetrics, (*commandService).isReadOnly},
-	{"last_snapshot", []string{"lsnp"}, needsTreeStats, access.RightReadMetrics, (*commandService).lastSnapshot},
-	{"leader", []string{"lead"}, needsTreeStats, access.RightReadMetrics, (*commandService).leader},
-	{"leave", nil, needsNothing, access.RightControl, replying((*commandService).leave)},
-	{"log_level", nil, needsNothing, access.RightReadMetrics, replying((*commandService).logLevel)},
-	{"lost_writes", nil, needsNothing, access.RightReadMetrics, replying((*commandService).lostWrites)},
-	{"monitor", []string{"mntr"}, needsNothing, access.RightReadMetrics, (*commandService).monitor},
-	{"observer_connection_stat_reset", []string{"orst"}, needsTreeStats, access.RightResetStats, (*commandService).resetObservers},
-	{"observers", []string{"obsr"}, needsTreeStats, access.RightReadMetrics, (*commandService).observers},
-	{"reconfig", nil, needsTreeStats, access.RightControl, replying((*commandService).reconfig)},
-	{"reload", nil, needsNothing, access.RightControl, replying((*commandService).reload)},
-	{"restore", []string{"rest"}, needsTreeStats, access.RightRestore, (*commandService).restore},
-	{"resume", nil, needsNothing, access.RightControl, replying((*commandService).resume)},
-	{"ruok", nil, needsTreeStats, access.RightReadMetrics, func(*commandService, *commandRequest, *orderedObject) {}},
-	{"server_stats", []string{"srvr"}, needsTreeStats, access.RightReadMetrics, (*commandService).serverStats},
-	{"servers", nil, needsNothing, access.RightReadMetrics, replying((*commandService).listServers)},
-	{"sessions", nil, needsTreeStats, access.RightListPaths, replying((*commandService).sessions)},
-	{"set_log_level", nil, needsNothing, access.RightControl, replying((*commandService).setLogLevel)},
-	{"set_trace_mask", []string{"stmk"}, needsNothing, access.RightResetStats, (*commandService).setTraceMask},
-	{"shed_connections", []string{"shed"}, needsTreeStats, access.RightControl, (*commandService).shedConnections},
-	{"snapshot", []string{"snap"}, needsTreeStats, access.RightReadAll, (*commandService).snapshot},
-	{"stat_reset", []string{"srst"}, needsTreeStats, access.RightResetStats, (*commandService).resetStats},
-	{"stats", []string{"stat"}, needsTreeStats, access.RightReadMetrics, (*commandService).stats},
-	{"system_properties", []string{"sysp"}, needsNothing, access.RightReadMetrics, (*commandService).systemProperties},
-	{"top", nil, needsTreeStats, access.RightListPaths, replying((*commandService).top)},
-	{"transactions", nil, needsTreeStats, access.RightReadAll, (*commandService).transactions},
-	{"transfer_leadership", nil, needsTreeStats, access.RightControl, replying((*commandService).transferLeadership)},
-	{"voting_view", nil, needsTreeStats, access.RightReadMetrics, (*commandService).votingView},
-	{"watch_summary", []string{"wchs"}, needsTreeStats, access.RightReadMetrics, (*commandService).watchSummary},
-	{"watches", []string{"wchc"}, needsLists, access.RightListPaths, (*commandService).watches},
-	{"watches_by_path", []string{"wchp"}, needsLists, access.RightListPaths, (*commandService).watchesByPath},
-	{"zabstate", nil, needsNothing, access.RightReadMetrics, (*commandService).zabState},
-	{"znode", nil, needsTreeStats, access.RightReadZnode, replying((*commandService).znode)},
+	{"acknowledge", nil, needsNothing, access.RightControl, "acknowledge", replying((*commandService).acknowledge)},
+	{"actors", nil, needsNothing, access.RightReadMetrics, notAudited, replying((*commandService).actors)},
+	{"backup_barrier", nil, needsTreeStats, access.RightReadAll, notAudited, replying((*commandService).backupBarrier)},
+	{"configuration", []string{"conf", "config"}, needsTreeStats, access.RightReadMetrics, notAudited, (*commandService).configuration},
+	{"connection_stat_reset", []string{"crst"}, needsTreeStats, access.RightResetStats, notAudited, (*commandService).resetConnections},
+	{"connections", []string{"cons"}, needsTreeStats, access.RightReadMetrics, notAudited, (*commandService).connections},
+	{"dirs", nil, needsTreeStats, access.RightReadMetrics, notAudited, (*commandService).dirs},
+	{"dump", nil, needsLists, access.RightListPaths, notAudited, (*commandService).dump},
+	{"end_session", nil, needsTreeStats, access.RightControl, endSessionOperation, replying((*commandService).endSession)},
+	{"environment", []string{"env", "envi"}, needsNothing, access.RightReadMetrics, notAudited, (*commandService).environment},
+	{"events", nil, needsNothing, access.RightListPaths, notAudited, replying((*commandService).listEvents)},
+	{"export_subtree", nil, needsTreeStats, access.RightReadZnode, notAudited, (*commandService).exportSubtree},
+	{"finalize", nil, needsTreeStats, access.RightControl, "finalize", replying((*commandService).finalize)},
+	{"force_leave", nil, needsNothing, access.RightControl, "forceLeave", replying((*commandService).forceLeave)},
+	{"get_trace_mask", []string{"gtmk"}, needsNothing, access.RightReadMetrics, notAudited, (*commandService).traceMask},
+	{"handover", nil, needsTreeStats, access.RightControl, "handover", replying((*commandService).handover)},
+	{"hash", nil, needsTreeStats, access.RightReadMetrics, notAudited, (*commandService).hash},
+	{"hold", nil, needsNothing, access.RightControl, "hold", replying((*commandService).hold)},
+	{"initial_configuration", []string{"icfg"}, needsTreeStats, access.RightReadMetrics, notAudited, (*commandService).initialConfiguration},
+	{"is_read_only", []string{"isro"}, needsTreeStats, access.RightReadMetrics, notAudited, (*commandService).isReadOnly},
+	{"last_snapshot", []string{"lsnp"}, needsTreeStats, access.RightReadMetrics, notAudited, (*commandService).lastSnapshot},
+	{"leader", []string{"lead"}, needsTreeStats, access.RightReadMetrics, notAudited, (*commandService).leader},
+	{"leave", nil, needsNothing, access.RightControl, "leave", replying((*commandService).leave)},
+	{"log_level", nil, needsNothing, access.RightReadMetrics, notAudited, replying((*commandService).logLevel)},
+	{"lost_writes", nil, needsNothing, access.RightReadMetrics, notAudited, replying((*commandService).lostWrites)},
+	{"monitor", []string{"mntr"}, needsNothing, access.RightReadMetrics, notAudited, (*commandService).monitor},
+	{"observer_connection_stat_reset", []string{"orst"}, needsTreeStats, access.RightResetStats, notAudited, (*commandService).resetObservers},
+	{"observers", []string{"obsr"}, needsTreeStats, access.RightReadMetrics, notAudited, (*commandService).observers},
+	{"reconfig", nil, needsTreeStats, access.RightControl, "reconfig", replying((*commandService).reconfig)},
+	{"reload", nil, needsNothing, access.RightControl, "reload", replying((*commandService).reload)},
+	{"restore", []string{"rest"}, needsTreeStats, access.RightRestore, "restore", (*commandService).restore},
+	{"resume", nil, needsNothing, access.RightControl, "resume", replying((*commandService).resume)},
+	{"ruok", nil, needsTreeStats, access.RightReadMetrics, notAudited, func(*commandService, *commandRequest, *orderedObject) {}},
+	{"server_stats", []string{"srvr"}, needsTreeStats, access.RightReadMetrics, notAudited, (*commandService).serverStats},
+	{"servers", nil, needsNothing, access.RightReadMetrics, notAudited, replying((*commandService).listServers)},
+	{"sessions", nil, needsTreeStats, access.RightListPaths, notAudited, replying((*commandService).sessions)},
+	{"set_log_level", nil, needsNothing, access.RightControl, "setLogLevel", replying((*commandService).setLogLevel)},
+	{"set_trace_mask", []string{"stmk"}, needsNothing, access.RightResetStats, notAudited, (*commandService).setTraceMask},
+	{"shed_connections", []string{"shed"}, needsTreeStats, access.RightControl, "shedConnections", (*commandService).shedConnections},
+	{"snapshot", []string{"snap"}, needsTreeStats, access.RightReadAll, notAudited, (*commandService).snapshot},
+	{"stat_reset", []string{"srst"}, needsTreeStats, access.RightResetStats, notAudited, (*commandService).resetStats},
+	{"stats", []string{"stat"}, needsTreeStats, access.RightReadMetrics, notAudited, (*commandService).stats},
+	{"system_properties", []string{"sysp"}, needsNothing, access.RightReadMetrics, notAudited, (*commandService).systemProperties},
+	{"top", nil, needsTreeStats, access.RightListPaths, notAudited, replying((*commandService).top)},
+	{"transactions", nil, needsTreeStats, access.RightReadAll, notAudited, (*commandService).transactions},
+	{"transfer_leadership", nil, needsTreeStats, access.RightControl, "transferLeadership", replying((*commandService).transferLeadership)},
+	{"voting_view", nil, needsTreeStats, access.RightReadMetrics, notAudited, (*commandService).votingView},
+	{"watch_summary", []string{"wchs"}, needsTreeStats, access.RightReadMetrics, notAudited, (*commandService).watchSummary},
+	{"watches", []string{"wchc"}, needsLists, access.RightListPaths, notAudited, (*commandService).watches},
+	{"watches_by_path", []string{"wchp"}, needsLists, access.RightListPaths, notAudited, (*commandService).watchesByPath},
+	{"zabstate", nil, needsNothing, access.RightReadMetrics, notAudited, (*commandService).zabState},
+	{"znode", nil, needsTreeStats, access.RightReadZnode, notAudited, replying((*commandService).znode)},
 }
 
 // findCommand returns the command with a name, nil if there is none.
@@ -188,6 +190,7 @@ func (s *commandService) serveCommand(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
+// command is the dispatcher: it runs a command, audits it whether or not it has succeeded, and replies.
 func (s *commandService) command(w http.ResponseWriter, r *http.Request, c *command) {
 	q, o := &commandRequest{Request: r, out: w, status: http.StatusOK, requiredRight: c.requiredRight}, orderedObject{}
 	if c.requiredRight == access.RightResetStats {
@@ -197,6 +200,15 @@ func (s *commandService) command(w http.ResponseWriter, r *http.Request, c *comm
 		}
 	}
 	s.run(c, q, &o)
+	hasError := slices.ContainsFunc(o, func(f objectField) bool { return f.name == "error" })
+	if r.Method == http.MethodPost { // a GET, as from the links of the index, attempts no change
+		s.auth.identifyForAudit(q)
+		s.audit(q, c.auditName, hasError || q.status != http.StatusOK)
+	}
+	o.put("command", c.name)
+	if !hasError {
+		o.put("error", nil)
+	}
 	if !q.responseWritten {
 		replyJSON(w, q.status, o)
 	}
@@ -209,13 +221,6 @@ func replyJSON(w http.ResponseWriter, status int, o orderedObject) {
 
 // run validates and authorizes a request, and then executes the command.
 func (s *commandService) run(c *command, q *commandRequest, o *orderedObject) {
-	defer func() {
-		failed := slices.ContainsFunc(*o, func(f objectField) bool { return f.name == "error" })
-		o.put("command", c.name)
-		if !failed {
-			o.put("error", nil)
-		}
-	}()
 	method := http.MethodGet
 	if c.requiredRight.IsAudited() {
 		method = http.MethodPost
@@ -239,9 +244,6 @@ func (s *commandService) run(c *command, q *commandRequest, o *orderedObject) {
 	}
 	if c.requiredRight != access.RightReadMetrics {
 		if status, why := s.auth.authorize(q); why != "" {
-			if c.requiredRight.IsAudited() {
-				s.audit(q.Request, q.caller, c.auditOperation(), true)
-			}
 			q.fail(o, status, why)
 			return
 		}

@@ -34,7 +34,6 @@ func (s *commandService) shedConnections(q *commandRequest, o *orderedObject) {
 	default:
 		percent := int(*body.Percentage)
 		n := s.o.ShedConnections(percent)
-		s.audit(q.Request, q.caller, shedOperation, false)
 		event.Event{Type: event.ConnectionsShed, By: q.operator(), Detail: fmt.Sprint(percent, " %")}.Emit(s.o.Events, s.o.Log).Int("connections", n).Int("percentage", percent).
 			Msg("shedding client connections at an operator's request")
 		o.put("connections_shed", n)
@@ -47,14 +46,12 @@ func (s *commandService) handover(q *commandRequest) (*adminapi.Handover, error)
 	f := s.o.Info
 	switch {
 	case !q.caller.Authenticated && f.DeniedByKeeperAllowList("ydld"): // the command does what that word does
-		s.audit(q.Request, q.caller, "handover", true)
 		return nil, refusal(http.StatusForbidden, "Not authorized to hand over leadership: authenticate, or add ydld to four_letter_word_allow_list")
 	case f.Mode() != state.RoleLeader:
 		return nil, refusal(http.StatusConflict, "this server is not the leader, so it cannot step down")
 	case f.State.SyncedFollowers.Load() == 0:
 		return nil, refusal(http.StatusConflict, "the leader cannot step down: no other server is up to date")
 	default:
-		s.audit(q.Request, q.caller, "handover", false)
 		event.Event{Type: event.StepDownRequested, By: q.operator()}.Emit(s.o.Events, s.o.Log).
 			Msg("stepping down as leader at an operator's request")
 		s.o.StepDown()
@@ -84,12 +81,24 @@ func (s *commandService) requestMembership(w peermsg.MembershipRequest, q *comma
 	if err != nil {
 		return nil, refusal(http.StatusConflict, err.Error())
 	}
+	q.outcome = s.membershipOutcome(why, w == peermsg.RequestLeave)
 	if why == "" {
-		s.audit(q.Request, q.caller, string(w), false)
 		event.Event{Type: event.MembershipRequested, By: q.operator(), Detail: string(w)}.Emit(s.o.Events, s.o.Log).Str("wish", string(w)).
 			Msg("membership command (leave, hold or resume) completed at an operator's request")
 	}
 	return &adminapi.MembershipChange{Done: why == "", PendingReason: why}, nil
+}
+
+// membershipOutcome returns the outcome of a membership request that has not failed. A request that the server has stored
+// can take effect when the quorum is back.
+func (s *commandService) membershipOutcome(pendingReason string, isStored bool) outcome {
+	switch {
+	case pendingReason == "":
+		return outcomeAsReplied
+	case isStored || s.o.Info.HasQuorum():
+		return outcomePending
+	}
+	return outcomeNoQuorum
 }
 
 // reload reloads the configuration file, as SIGHUP does, and responds with the keys that have changed and those that
@@ -99,7 +108,6 @@ func (s *commandService) reload(q *commandRequest) (*adminapi.Reload, error) {
 		return nil, refusal(http.StatusConflict, "cannot reload: this server has no configuration file")
 	}
 	changed, needRestart, err := s.o.Reload(q.operator())
-	s.audit(q.Request, q.caller, "reload", err != nil)
 	if err != nil {
 		return nil, refusal(http.StatusConflict, "reload refused, and the previous configuration stays in use: "+err.Error())
 	}

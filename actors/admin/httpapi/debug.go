@@ -167,7 +167,6 @@ func (s *commandService) setLogLevel(q *commandRequest) (*adminapi.LogLevel, err
 		return nil, refusal(http.StatusConflict, "this server is embedded in an application, which controls the log level")
 	default:
 		s.o.LogControl.SetLevel(level, duration)
-		s.audit(q.Request, q.caller, setLogLevelOperation, false)
 		s.o.Log.Log().Str(zerolog.LevelFieldName, "info").Str("code", "log_level_changed").Stringer("to", level).
 			Dur("for_ms", duration).Str("by", callerIP(q.Request)).Strs("users", callerNames(q.caller)).
 			Msg("log level changed at an operator's request") // logged regardless of the current level

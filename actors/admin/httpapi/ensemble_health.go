@@ -107,11 +107,12 @@ func parseServerID(text string) (wire.ServerID, error) {
 func (s *commandService) finalize(q *commandRequest) (*adminapi.Finalize, error) {
 	r := s.o.Info.Health(q.tree)
 	done := q.tree != nil && q.tree.ClusterVersion >= schema.MaxClusterVersion // a new ensemble reports it before it is stored
-	if !done {
+	if done {
+		q.outcome = outcomeNothingToDo
+	} else {
 		if err := r.CanFinalizeUpgrade(schema.MaxClusterVersion); err != nil {
 			return nil, refusal(http.StatusConflict, "the upgrade cannot be finalized: "+err.Error())
 		}
-		s.audit(q.Request, q.caller, "finalize", false)
 		event.Event{Type: event.FinalizeRequested, By: q.operator()}.Emit(s.o.Events, s.o.Log).
 			Msg("finalizing the upgrade at an operator's request")
 		s.o.FinalizeUpgrade()
@@ -125,7 +126,6 @@ func (s *commandService) finalize(q *commandRequest) (*adminapi.Finalize, error)
 func (s *commandService) transferLeadership(q *commandRequest) (*adminapi.TransferLeadership, error) {
 	// the command does what those words do
 	if !q.caller.Authenticated && (s.o.Info.DeniedByKeeperAllowList("rqld") || s.o.Info.DeniedByKeeperAllowList("ydld")) {
-		s.audit(q.Request, q.caller, transferLeadershipOperation, true)
 		return nil, refusal(http.StatusForbidden, "Not authorized to transfer leadership: authenticate, or add rqld and ydld to four_letter_word_allow_list")
 	}
 	r, to := s.o.Info.Health(q.tree), wire.Nobody
@@ -140,8 +140,9 @@ func (s *commandService) transferLeadership(q *commandRequest) (*adminapi.Transf
 	if err != nil {
 		return nil, refusal(http.StatusConflict, "leadership cannot be transferred: "+err.Error())
 	}
-	if to != r.LeaderID {
-		s.audit(q.Request, q.caller, transferLeadershipOperation, false)
+	if to == r.LeaderID {
+		q.outcome = outcomeNothingToDo
+	} else {
 		event.Event{Type: event.TransferRequested, By: q.operator()}.Emit(s.o.Events, s.o.Log).Int64("to", int64(to)).
 			Msg("transferring leadership at an operator's request")
 		s.o.TransferLeadership(to)

@@ -20,8 +20,8 @@ func (s *commandService) forceLeave(q *commandRequest) (*adminapi.MembershipChan
 	if err != nil {
 		return nil, refusal(http.StatusConflict, err.Error())
 	}
+	q.outcome = s.membershipOutcome(why, false)
 	if why == "" {
-		s.audit(q.Request, q.caller, "forceLeave", false)
 		event.Event{Type: event.MemberForcedToLeave, By: q.operator(), Server: wire.ServerID(id)}.Emit(s.o.Events, s.o.Log).Int64("member", id).
 			Msg("an unreachable member was removed from the ensemble")
 	}

@@ -13,13 +13,15 @@ type backend struct {
 	tree       *treeStatsFetcher
 	httpServer *overload.Server
 	listing    sortedListing
+	auditLines repeatFilter
 }
 
 func newBackend(o Options) *backend {
 	maxFiles := func() uint64 { return o.Info.Host().MaxOpenFiles }
 	front := overload.New(o.Log, o.Info.Config.Admin.IdleTimeout, maxFiles)
 	front.HealthPaths = []string{"/livez", "/readyz", keeperReady, o.Info.Config.Keeper.ReadyPath}
-	return &backend{o: o, tree: newTreeStatsFetcher(o.TreeStats), httpServer: front}
+	return &backend{o: o, tree: newTreeStatsFetcher(o.TreeStats), httpServer: front,
+		auditLines: repeatFilter{write: o.Audit, latest: make(map[string]*attempt)}}
 }
 
 // serveInPool runs a handler in a worker pool, and sends its response. Requests with the same key may share one response.

@@ -31,7 +31,6 @@ func (s *commandService) acknowledge(q *commandRequest) (*adminapi.LostWrites, e
 		return nil, refusal(http.StatusServiceUnavailable, "this server is starting: try again, or ask another server")
 	}
 	reports, err := server.AcknowledgeLostWrites(acknowledgeTimeout)
-	s.audit(q.Request, q.caller, "acknowledge", err != nil)
 	for _, r := range reports {
 		event.Event{Type: event.LostWritesAcknowledged, By: q.operator(), Detail: fmt.Sprintf("of server %d, up to zxid %v", r.Server, r.Zxid)}.
 			Emit(s.o.Events, s.o.Log).Int64("peer", int64(r.Server)).Stringer("zxid", r.Zxid).Msg("an operator has acknowledged the loss of committed writes")

@@ -37,8 +37,10 @@ func (s *commandService) reconfig(q *commandRequest) (*adminapi.Reconfig, error)
 			ids = append(ids, wire.ID{Scheme: scheme, ID: ownerID.ID})
 		}
 	}
+	q.outcome = outcomeRefused // unless a session opens
 	err = s.withSession(q.Request, ids, func(ctx context.Context, c *client.Conn) error {
 		_, _, err := c.Reconfig(ctx, request)
+		q.outcome = reconfigOutcome(err)
 		return err
 	})
 	code, answered := errors.AsType[wire.ErrorCode](err)
@@ -46,6 +48,17 @@ func (s *commandService) reconfig(q *commandRequest) (*adminapi.Reconfig, error)
 		return nil, refusal(http.StatusServiceUnavailable, "the membership may or may not have changed: "+err.Error())
 	}
 	return &adminapi.Reconfig{Result: code}, nil
+}
+
+func reconfigOutcome(err error) outcome {
+	_, answered := errors.AsType[wire.ErrorCode](err)
+	switch {
+	case err != nil && client.OutcomeUnknown(err):
+		return outcomeUnknown
+	case err == nil || answered:
+		return outcomeAuditedBySession
+	}
+	return outcomeRefused
 }
 
 // withSession calls use with a short-lived in-process session that has the identities of a request's caller.

@@ -67,15 +67,18 @@ func (s *relayService) serveMember(w http.ResponseWriter, r *http.Request) {
 	id, err := parseServerID(idText)
 	switch {
 	case err != nil || !isRelayable(r.Method, "/"+route):
+		s.auditRefusal(r, s.auth.connectionIdentity(r))
 		writeConsoleError(w, http.StatusNotFound, "request",
 			"want /members/ID/ROUTE, where ROUTE is a probe, a debug route, or a command other than a bulk transfer")
 		return
 	case isCrossSite(r):
+		s.auditRefusal(r, s.auth.connectionIdentity(r))
 		writeConsoleError(w, http.StatusForbidden, "request", fromElsewhere)
 		return
 	}
 	body, err := io.ReadAll(io.LimitReader(r.Body, maxRequestBodyBytes))
 	if err != nil {
+		s.auditRefusal(r, s.auth.connectionIdentity(r))
 		writeConsoleError(w, http.StatusBadRequest, "request", "the request is incomplete: "+err.Error())
 		return
 	}
@@ -83,16 +86,22 @@ func (s *relayService) serveMember(w http.ResponseWriter, r *http.Request) {
 	s.httpServer.RunProtectedFromEviction(r, func() {
 		q := &commandRequest{Request: r, out: w, requiredRight: access.RightReadMetrics} // a public right: this server only authenticates
 		if status, why := s.auth.authenticateCaller(q); why != "" {
+			s.auditRefusal(r, q.caller)
 			response = errorResponse(status, why)
 			return
 		}
 		if !q.caller.Authenticated && s.origins.maybeRebound(r) {
+			s.auditRefusal(r, q.caller)
 			response = errorResponse(http.StatusForbidden, unknownHostMessage)
 			return
 		}
 		request := relayedRequest(q, "/"+route+"?"+r.URL.RawQuery)
 		request.Body = body
-		response = s.send(r.Context(), id, request)
+		var answered bool
+		response, answered = s.deliver(r.Context(), id, request)
+		if !answered { // otherwise the member has audited the request
+			s.auditRefusal(r, q.caller)
+		}
 	})
 	if response.RetryAfter != "" {
 		w.Header().Set("Retry-After", response.RetryAfter)
@@ -124,11 +133,17 @@ func isRelayable(method, path string) bool {
 
 // send executes a request on a member, which may be this server.
 func (s *relayService) send(ctx context.Context, to wire.ServerID, request peermsg.AdminRequest) peermsg.AdminResponse {
+	response, _ := s.deliver(ctx, to, request)
+	return response
+}
+
+// deliver is send, and also reports whether the response comes from the member's admin server.
+func (s *relayService) deliver(ctx context.Context, to wire.ServerID, request peermsg.AdminRequest) (_ peermsg.AdminResponse, answered bool) {
 	if to == s.ownID() {
-		return s.execute(ctx, request)
+		return s.execute(ctx, request, s.route), true
 	}
 	if !s.IsMember(to) || s.network == nil {
-		return errorResponse(http.StatusNotFound, fmt.Sprintf("server %d is not a member of this ensemble", to))
+		return errorResponse(http.StatusNotFound, fmt.Sprintf("server %d is not a member of this ensemble", to)), false
 	}
 	slots := s.anonymousSlots
 	if request.Authenticated {
@@ -140,18 +155,18 @@ func (s *relayService) send(ctx context.Context, to wire.ServerID, request peerm
 	default:
 		busy := errorResponse(http.StatusServiceUnavailable, "too many concurrent requests to other members; try again")
 		busy.RetryAfter = "1"
-		return busy
+		return busy, false
 	}
 	response, err := s.network.RelayAdmin(ctx, to, request)
 	switch {
 	case errors.Is(err, peerrpc.ErrRelayUnsupported):
-		return errorResponse(http.StatusBadGateway, fmt.Sprintf("server %d does not accept relayed requests: %v", to, err))
+		return errorResponse(http.StatusBadGateway, fmt.Sprintf("server %d does not accept relayed requests: %v", to, err)), false
 	case err != nil:
-		return errorResponse(http.StatusBadGateway, fmt.Sprintf("server %d is unreachable: %v", to, err))
+		return errorResponse(http.StatusBadGateway, fmt.Sprintf("server %d is unreachable: %v", to, err)), false
 	case response.Status == http.StatusBadGateway:
-		return errorResponse(response.Status, string(response.Body))
+		return errorResponse(response.Status, string(response.Body)), false
 	}
-	return response
+	return response, true
 }
 
 func errorResponse(status int, why string) peermsg.AdminResponse {
@@ -173,14 +188,21 @@ func (s *relayService) IsMember(id wire.ServerID) bool {
 
 // ServeRelayed implements peerrpc.AdminHandler.
 func (s *relayService) ServeRelayed(ctx context.Context, request peermsg.AdminRequest) peermsg.AdminResponse {
-	if !s.o.Info.Config.Admin.Enabled && !slices.Contains(request.IDs, ownerID) {
-		return errorResponse(http.StatusForbidden,
-			fmt.Sprintf("server %d has admin.enableServer=false: only a member's own user and root may reach it", s.ownID()))
-	}
-	return s.execute(ctx, request)
+	return s.execute(ctx, request, s.routeRelayed)
 }
 
-func (s *relayService) execute(ctx context.Context, request peermsg.AdminRequest) peermsg.AdminResponse {
+// routeRelayed serves a request from another member.
+func (s *relayService) routeRelayed(w http.ResponseWriter, r *http.Request) {
+	if caller, _ := relayedCaller(r); !s.o.Info.Config.Admin.Enabled && !slices.Contains(caller.IDs, ownerID) {
+		s.auditRefusal(r, caller)
+		why := fmt.Sprintf("server %d has admin.enableServer=false: only a member's own user and root may reach it", s.ownID())
+		replyJSON(w, http.StatusForbidden, orderedObject{{"error", why}})
+		return
+	}
+	s.route(w, r)
+}
+
+func (s *relayService) execute(ctx context.Context, request peermsg.AdminRequest, route http.HandlerFunc) peermsg.AdminResponse {
 	caller := access.Caller{IDs: request.IDs, Authenticated: request.Authenticated, UnverifiedDigest: request.UnverifiedDigest}
 	// A fresh context keeps the values of a local connection out: the caller's identities are those in the request.
 	detached, cancel := context.WithCancel(context.WithValue(context.Background(), relayedCallerKey{}, caller))
@@ -197,6 +219,6 @@ func (s *relayService) execute(ctx context.Context, request peermsg.AdminRequest
 	if request.HasAuthorization {
 		r.Header.Set("Authorization", "ip")
 	}
-	status, header, body := s.httpServer.Record(r, s.route)
+	status, header, body := s.httpServer.Record(r, route)
 	return peermsg.AdminResponse{Status: status, ContentType: header.Get("Content-Type"), RetryAfter: header.Get("Retry-After"), Body: body}
 }

@@ -41,7 +41,6 @@ func (s *commandService) restore(q *commandRequest, o *orderedObject) {
 	if at != 0 {
 		s.lastRestoreAt = began
 	}
-	s.audit(q.Request, q.caller, "restore", err != nil)
 	if err != nil {
 		count.Errors.Add(1)
 		s.o.Log.Warn().Str("code", "restore_failed").Str("by", by.Address).Strs("users", by.Users).Err(err).Msg("restore of an uploaded snapshot failed")

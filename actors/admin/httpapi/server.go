@@ -147,6 +147,7 @@ func (s *Server) ListenMetricsHTTPS() (net.Addr, error) {
 func (s *Server) Close() {
 	s.consoleAPI.history.close()
 	s.httpServer.Close()
+	s.auditLines.flush()
 	s.commands.history.Close()
 }
 
@@ -159,6 +160,7 @@ func (s *Server) route(w http.ResponseWriter, r *http.Request) {
 	if p, is := r.Context().Value(http.LocalAddrContextKey).(*local.Peer); is {
 		p.AnswerChallenge(w, r)
 		if !s.o.Info.Config.Admin.Enabled && !p.IsServerOwner(r) {
+			s.auditRefusal(r, s.auth.connectionIdentity(r))
 			http.Error(w, "admin.enableServer=false: only the server's own user and root may use its local socket", http.StatusForbidden)
 			return
 		}
@@ -167,6 +169,7 @@ func (s *Server) route(w http.ResponseWriter, r *http.Request) {
 	why := s.origins.crossOriginError(r)
 	switch path := r.URL.Path; {
 	case why != "":
+		s.auditRefusal(r, s.auth.connectionIdentity(r))
 		http.Error(w, why, http.StatusForbidden)
 	case commands != "" && pathIsUnder(path, commands):
 		s.commands.serveCommand(w, r)

@@ -101,7 +101,6 @@ func (s *commandService) endSession(q *commandRequest) (*adminapi.EndSession, er
 		return nil, err
 	}
 	found, err := c.EndSession(id, treeTimeout)
-	s.audit(q.Request, q.caller, endSessionOperation, !found || err != nil)
 	switch {
 	case err != nil:
 		return nil, err

@@ -13,6 +13,18 @@ type AdminEvent struct {
 	Operation string         // for example "restore"
 	Session   wire.SessionID // the session that the operation affects; 0 if there is none
 	Failed    bool
+	Pending   bool // the operation has begun, and its outcome is not known
+}
+
+// Result returns the event's field "result". The values are those of Apache ZooKeeper.
+func (d AdminEvent) Result() string {
+	switch {
+	case d.Failed:
+		return "failure"
+	case d.Pending:
+		return "invoked"
+	}
+	return "success"
 }
 
 // AddAdminEvent adds an operator's action to the audit log.
@@ -27,16 +39,12 @@ func (d AdminEvent) event() event {
 	for _, name := range d.Users {
 		users = append(users, escapeListElement(name))
 	}
-	result := "success"
-	if d.Failed {
-		result = "failure"
-	}
 	session := ""
 	if d.Session != 0 {
 		session = "session=" + d.Session.String() + "\t"
 	}
 	return event{failed: d.Failed,
-		text: session + "user=" + strings.Join(users, ",") + "\tip=" + escape(d.IP) + "\toperation=" + escape(d.Operation) + "\tresult=" + result}
+		text: session + "user=" + strings.Join(users, ",") + "\tip=" + escape(d.IP) + "\toperation=" + escape(d.Operation) + "\tresult=" + d.Result()}
 }
 
 // escapeListElement escapes a name for use in a comma-separated field.

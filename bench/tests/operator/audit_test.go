@@ -19,8 +19,8 @@ func TestAudit_RecordsRestoreAndLeadershipTransfer(t *testing.T) {
 		*server
 		command, auth, body, want string
 	}{
-		{alone, "restore", "digest super:test", snapshot, "{127.0.0.1 [super] restore 0x0 false}"},
-		{leader, "handover", "digest super:test", "", "{127.0.0.1 [super] handover 0x0 false}"},
+		{alone, "restore", "digest super:test", snapshot, "{127.0.0.1 [super] restore 0x0 false false}"},
+		{leader, "handover", "digest super:test", "", "{127.0.0.1 [super] handover 0x0 false false}"},
 	} {
 		status, text, _ := fetch(t, "POST", c.commands+"/commands/"+c.command, c.auth, c.body)
 		select {
