@@ -7,29 +7,14 @@ import (
 	"slices"
 	"time"
 
-	"troupe/persistence/metadata"
+	"troupe/actors/admin/adminapi"
 	"troupe/wire"
 	"troupe/wire/peermsg"
 )
 
-// barrier is a server's response to the admin command backup_barrier, with which every backup starts. The server has all
-// writes that were acknowledged before TimeMillis.
+// barrier is a server's reply to backup_barrier, with what the backup has observed about the request.
 type barrier struct {
-	// Unconfirmed says why no quorum has committed the barrier. TimeMillis is then that of an earlier transaction.
-	Unconfirmed string `json:"unconfirmed"`
-	Zxid        Zxid   `json:"zxid"`
-	TimeMillis  int64  `json:"time_ms"` // by the leader's clock; 0 if unknown
-
-	ClusterID  string                  `json:"cluster_id"`
-	Ancestors  []string                `json:"ancestors"` // cluster ids of the ensembles that the data were restored from
-	Imported   bool                    `json:"imported"`  // the ensemble began with a restore or an import
-	Tenures    []Tenure                `json:"tenures"`   // the server's epoch history
-	Replaced   []string                `json:"replaced"`  // cluster ids of the ensembles whose data a restore has replaced on this server
-	Forced     metadata.ForcedRecovery `json:"forced_recovery"`
-	Membership string                  `json:"membership"`
-	// Origin and ReplacedZxids are as in the server's metadata.RestoreRecord.
-	Origin        metadata.RestoreOrigin `json:"origin"`
-	ReplacedZxids map[string]wire.Zxid   `json:"replaced_zxids"`
+	adminapi.BackupBarrier
 
 	legacy      bool          // the server's release has no barrier command, so only times and Membership are set
 	serverTime  time.Time     // the server's own clock
@@ -39,25 +24,21 @@ type barrier struct {
 	leaderAhead time.Duration // how far the leader's clock is ahead of this machine's; 0 within clockTolerance
 }
 
-// Tenure identifies the leader of an epoch: see peermsg.LeaderTenure.
-type Tenure struct {
-	Epoch wire.Epoch `json:"epoch"`
-	ID    uint64     `json:"id,string"`
-}
+func (b *barrier) history() peermsg.EpochHistory { return epochHistory(b.Tenures...) }
 
-func (b *barrier) history() (h peermsg.EpochHistory) {
-	for _, t := range b.Tenures {
+func epochHistory(tenures ...adminapi.Tenure) (h peermsg.EpochHistory) {
+	for _, t := range tenures {
 		h = append(h, peermsg.LeaderTenure{First: t.Epoch, Number: t.ID})
 	}
 	return h
 }
 
 // currentTenure returns the tenure in which the barrier was committed, or nil if that is unknown.
-func (b *barrier) currentTenure() *Tenure {
+func (b *barrier) currentTenure() *adminapi.Tenure {
 	epoch := wire.Zxid(b.Zxid).Epoch()
 	for _, t := range slices.Backward(b.Tenures) {
 		if t.Epoch <= epoch {
-			return &Tenure{epoch, t.ID}
+			return &adminapi.Tenure{Epoch: epoch, ID: t.ID}
 		}
 	}
 	return nil
@@ -91,7 +72,7 @@ const clockTolerance = time.Minute
 // commitBarrier has the server commit a barrier. A server of an earlier release is synced through its client port.
 func (s *backupSource) commitBarrier(ctx context.Context, o *Options) (*barrier, error) {
 	b, before, requested := new(barrier), o.localTime(), time.Now()
-	err := s.callJSON(ctx, "backup_barrier", b)
+	err := s.callJSON(ctx, "backup_barrier", &b.BackupBarrier)
 	if errors.Is(err, errUnknownCommand) {
 		b, err = s.syncLegacyServer(ctx, o), nil
 	}

@@ -150,7 +150,7 @@ func (b *barrier) hasDivergedFrom(m *Manifest) bool {
 	if t := m.Tenure; t != nil && history.DivergesAt(peermsg.EpochHistory{{First: t.Epoch, Number: t.ID}}, t.Epoch) {
 		return true
 	}
-	return b.Zxid < m.Zxid || history.WasDiscardedByLaterLeader(wire.Zxid(m.Zxid))
+	return Zxid(b.Zxid) < m.Zxid || history.WasDiscardedByLaterLeader(wire.Zxid(m.Zxid))
 }
 
 // continuesByLog reports whether a server's WAL contains the last transaction of a timeline.

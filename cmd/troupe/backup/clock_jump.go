@@ -13,18 +13,18 @@ const maxClockSteps = 1000
 // precisely. The manifest has only a large difference, which may be that of another machine.
 func (t *run) recordClockStep() {
 	m, now := t.manifest, t.firstBarrier
-	if now.Unconfirmed != "" || now.Zxid == 0 || m.State != stateActive {
+	if now.Unconfirmed != "" || Zxid(now.Zxid) == 0 || m.State != stateActive {
 		return
 	}
 	m.ClockSteps = slices.DeleteFunc(m.ClockSteps, func(s ClockStep) bool { return s.LastZxid < m.Snapshots[0].Zxid })
 	for i := range m.ClockSteps {
 		if s := &m.ClockSteps[i]; s.OffAfter && s.AgreedAt == 0 && !s.explains(now.skew) {
-			s.AgreedAt = now.Zxid
+			s.AgreedAt = Zxid(now.Zxid)
 		}
 	}
-	step := ClockStep{AfterZxid: m.Zxid, LastZxid: now.Zxid}
+	step := ClockStep{AfterZxid: m.Zxid, LastZxid: Zxid(now.Zxid)}
 	if own := t.Store.writer.lastBarrier; own != nil && own.ClusterID == now.ClusterID {
-		step.AfterZxid, step.Millis = own.Zxid, stepBetween(own, now)
+		step.AfterZxid, step.Millis = Zxid(own.Zxid), stepBetween(own, now)
 		step.OffBefore, step.OffAfter = step.explains(own.skew), step.explains(now.skew)
 	} else if change := now.leaderAhead.Milliseconds() - m.LeaderAheadMillis; change > 0 && canHide(now.TimeMillis-m.Time.UnixMilli(), change) {
 		step.Millis = change // or the writer's clock has stepped back, so this casts no doubt beyond the pause

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"troupe/actors/admin/adminapi"
 	"troupe/cmd/troupe/progress"
 	"troupe/persistence/wal"
 	"troupe/wire"
@@ -51,7 +52,7 @@ func (t *run) copySnapshot(ctx context.Context) error {
 		s.exists = t.manifest.Snapshots[n-1].Zxid == s.Zxid && t.manifest.Snapshots[n-1].intact(t.dir)
 	}
 	s.lastTxn, err = t.fetchTxnID(ctx, s.Zxid) // before the download, during which the server may purge that transaction
-	if err != nil && s.Zxid > t.barrier.Zxid {
+	if err != nil && s.Zxid > Zxid(t.barrier.Zxid) {
 		return err // dated by the barrier, the snapshot would give a restore to that time later writes
 	}
 	if s.lastTxn != nil {
@@ -78,7 +79,7 @@ func (s *SnapshotFile) intact(dir storage) bool {
 
 // digestHeader returns the data digest that a server reports with a snapshot or a log; "" if there is none.
 func digestHeader(r *http.Response) string {
-	return strings.TrimPrefix(r.Header.Get("Troupe-Data-Digest"), "0")
+	return strings.TrimPrefix(r.Header.Get(adminapi.DigestHeader), "0")
 }
 
 func (t *run) errBehind(at Zxid) error {

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"troupe/actors/admin/adminapi"
 	"troupe/wire"
 	"troupe/wire/schema"
 )
@@ -73,9 +74,9 @@ type Manifest struct {
 	Parent    int       `json:"parent,omitempty"` // the timeline that this one has branched off
 	Began     time.Time `json:"began,omitzero"`   // the time of its first backup
 	// Tenure is the leader at the last backup. It tells the ensemble from copies of its disks, which have the same id.
-	Tenure *Tenure `json:"tenure,omitempty"`
+	Tenure *adminapi.Tenure `json:"tenure,omitempty"`
 	// Tenures is the ensemble's epoch history at the last backup. Releases up to commit 9f810997 drop it, and the next two.
-	Tenures []Tenure `json:"tenures,omitempty"`
+	Tenures []adminapi.Tenure `json:"tenures,omitempty"`
 	// Predecessors are the timelines that this one is recorded to succeed.
 	Predecessors []Predecessor `json:"predecessors,omitempty"`
 	// Origin is nil unless the ensemble is known to be restored from another timeline. Releases up to 0.4.0 drop it.

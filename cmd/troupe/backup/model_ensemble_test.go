@@ -12,6 +12,7 @@ import (
 	"sort"
 	"time"
 
+	"troupe/actors/admin/adminapi"
 	"troupe/actors/data/tree/znode"
 	"troupe/persistence/metadata"
 	"troupe/persistence/wal"
@@ -34,7 +35,7 @@ type modelEnsemble struct {
 	id        string
 	ancestors []string
 	replaced  []string // cluster ids of the ensembles whose data its restore has replaced
-	tenures   []Tenure
+	tenures   []adminapi.Tenure
 	imported  bool
 	history   []modelTxn // including what it has inherited from its ancestors
 	inherited int        // the number of those transactions, which were never in its WAL
@@ -80,7 +81,7 @@ func (w *world) newIdleEnsemble(name string, inherited []modelTxn) *modelEnsembl
 	w.epoch += 10
 	e := &modelEnsemble{name: name, id: fmt.Sprint(name, "-", w.epoch), history: slices.Clone(inherited), tree: replayed(inherited), born: time.Now()}
 	e.inherited = len(inherited)
-	e.tenures = []Tenure{{w.epoch, w.random.Uint64()}}
+	e.tenures = []adminapi.Tenure{{Epoch: w.epoch, ID: w.random.Uint64()}}
 	for i := range e.servers {
 		e.servers[i].walStart = len(inherited)
 	}
@@ -176,9 +177,9 @@ func (a adminAPI) RoundTrip(q *http.Request) (*http.Response, error) {
 	return out.Result(), err
 }
 
-func (a adminAPI) barrier(s *modelServer, last modelTxn) *barrier {
+func (a adminAPI) barrier(s *modelServer, last modelTxn) *adminapi.BackupBarrier {
 	e := a.ensemble
-	b := &barrier{Zxid: Zxid(last.record.Zxid), TimeMillis: last.record.Time,
+	b := &adminapi.BackupBarrier{Zxid: adminapi.Zxid(last.record.Zxid), TimeMillis: last.record.Time,
 		ClusterID: e.id, Ancestors: e.ancestors, Imported: e.imported, Tenures: e.tenures, Replaced: e.replaced, Forced: s.forced,
 		Origin: e.origin, ReplacedZxids: e.replacedZxids}
 	if a.world.reportsNoTenures {

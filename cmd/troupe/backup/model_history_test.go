@@ -13,6 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"troupe/actors/admin/adminapi"
 	"troupe/actors/config"
 	"troupe/cmd/troupe/remote"
 	"troupe/wire"
@@ -62,7 +63,7 @@ func (h *historyWorld) elect(e *modelEnsemble) wire.Epoch {
 	last := e.history[len(e.history)-1].record.Zxid
 	epoch := last.Epoch() + 1
 	h.epoch = max(h.epoch, epoch)
-	e.tenures = append(slices.Clone(e.tenures), Tenure{epoch, uint64(last)}, Tenure{epoch, h.random.Uint64()})
+	e.tenures = append(slices.Clone(e.tenures), adminapi.Tenure{Epoch: epoch, ID: uint64(last)}, adminapi.Tenure{Epoch: epoch, ID: h.random.Uint64()})
 	e.commit(nil)
 	return epoch
 }
@@ -78,7 +79,7 @@ func (h *historyWorld) fork(name string) *modelEnsemble {
 	e.isFork = true
 	e.origin = p.origin
 	e.replacedZxids = p.replacedZxids
-	e.tenures = slices.DeleteFunc(slices.Clone(p.tenures), func(t Tenure) bool { return t.Epoch > kept[len(kept)-1].record.Zxid.Epoch() })
+	e.tenures = slices.DeleteFunc(slices.Clone(p.tenures), func(t adminapi.Tenure) bool { return t.Epoch > kept[len(kept)-1].record.Zxid.Epoch() })
 	for i, s := range p.servers {
 		e.servers[i].walStart = min(s.walStart, len(kept))
 		if s.forced.Epoch <= e.tenures[len(e.tenures)-1].Epoch {

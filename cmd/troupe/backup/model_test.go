@@ -16,6 +16,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"troupe/actors/admin/adminapi"
 	"troupe/actors/config"
 	"troupe/cmd/troupe/remote"
 	"troupe/wire"
@@ -232,7 +233,7 @@ func (w *world) randomEvent(mayLoseLogs bool) string {
 		return "a server is replaced"
 	case n < 56:
 		w.epoch++
-		p.tenures = append(slices.Clone(p.tenures), Tenure{w.epoch, w.random.Uint64()})
+		p.tenures = append(slices.Clone(p.tenures), adminapi.Tenure{Epoch: w.epoch, ID: w.random.Uint64()})
 		return "another leader is elected"
 	case n < 61:
 		if e := w.restoreProduction("drill"); e != nil {

@@ -155,7 +155,7 @@ func (m *Manifest) recordForcedRecovery(b *barrier) {
 // history returns what the manifest knows of its ensemble's epoch history. Earlier releases recorded only the last leader.
 func (m *Manifest) history() peermsg.EpochHistory {
 	if len(m.Tenures) == 0 && m.Tenure != nil {
-		return (&barrier{Tenures: []Tenure{*m.Tenure}}).history()
+		return epochHistory(*m.Tenure)
 	}
-	return (&barrier{Tenures: m.Tenures}).history()
+	return epochHistory(m.Tenures...)
 }

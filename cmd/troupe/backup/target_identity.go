@@ -157,7 +157,7 @@ func withRunningIdentity(ctx context.Context, cfg *config.Config, o Options, use
 func (t *run) identity(ctx context.Context) *targetIdentity {
 	b := t.barrier
 	readTxn := func(z Zxid) *TxnID {
-		if z > b.Zxid {
+		if z > Zxid(b.Zxid) {
 			return nil
 		}
 		body, err := t.transactions(ctx, z, 0)
@@ -171,7 +171,7 @@ func (t *run) identity(ctx context.Context) *targetIdentity {
 		}
 		return &TxnID{Zxid(r.Zxid), r.Time}
 	}
-	return &targetIdentity{clusterID: b.ClusterID, ancestors: b.Ancestors, replaced: b.Replaced, history: b.history(), committed: b.Zxid, readTxn: readTxn}
+	return &targetIdentity{clusterID: b.ClusterID, ancestors: b.Ancestors, replaced: b.Replaced, history: b.history(), committed: Zxid(b.Zxid), readTxn: readTxn}
 }
 
 // RunningClusterID returns the cluster id of the running ensemble of cfg, or "" if neither its admin servers nor the

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"troupe/actors/admin/adminapi"
 	"troupe/persistence/wal"
 	"troupe/wire"
 	"troupe/wire/schema"
@@ -153,10 +154,11 @@ func TestRecordClockStep_TellsAStepFromAPauseAndFromAnotherWriter(t *testing.T) 
 		"another writer, whose clock lags": {20 * time.Second, -9 * time.Hour, false, false},
 	} {
 		r := &run{Options: Options{Store: new(Store)}, manifest: &Manifest{Zxid: 5, Time: clockTestStart, Snapshots: []SnapshotFile{{Zxid: 1}}}}
-		r.firstBarrier = &barrier{Zxid: 9, TimeMillis: clockTestStart.Add(c.leaderAdvanced).UnixMilli(),
+		r.firstBarrier = &barrier{BackupBarrier: adminapi.BackupBarrier{Zxid: 9, TimeMillis: clockTestStart.Add(c.leaderAdvanced).UnixMilli()},
 			requested: clockTestStart.Add(c.writerAdvanced), received: clockTestStart.Add(c.writerAdvanced), leaderAhead: c.leaderAdvanced - c.writerAdvanced}
 		if c.sameProcess {
-			r.Store.writer.lastBarrier = &barrier{Zxid: 5, TimeMillis: clockTestStart.UnixMilli(), requested: clockTestStart, received: clockTestStart}
+			r.Store.writer.lastBarrier = &barrier{BackupBarrier: adminapi.BackupBarrier{Zxid: 5, TimeMillis: clockTestStart.UnixMilli()},
+				requested: clockTestStart, received: clockTestStart}
 		}
 		r.recordClockStep()
 		if got := len(r.manifest.ClockSteps) > 0; got != c.want {
