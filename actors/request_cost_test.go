@@ -7,11 +7,14 @@ package actors
 import (
 	"fmt"
 	"io"
+	"math"
 	"runtime"
 	"testing"
 	"time"
 
 	"troupe/actors/inject"
+	"troupe/actors/telemetry/requesttrace"
+	"troupe/persistence"
 	"troupe/wire"
 )
 
@@ -84,4 +87,33 @@ func TestCost_MessagesAndAllocationsPerRequestAreBounded(t *testing.T) {
 
 func (c cost) String() string {
 	return fmt.Sprintf("%.2f messages, %.2f allocations", c.messages, c.allocations)
+}
+
+// TestCost_OnlyShownLinesAllocate: neither a failure, nor a line that a trace filters out or drops, takes an allocation.
+func TestCost_OnlyShownLinesAllocate(t *testing.T) {
+	cfg := testConfig(t)
+	cfg.TickTime = time.Minute
+	s, m := startWith(t, cfg, persistence.Options{})
+	r := openSession(t, s)
+	lowest := func(q wire.Request, enough float64) float64 {
+		got := math.Inf(1)
+		for try := 0; try < 20 && got > enough; try++ {
+			got = min(got, r.measure(new(inject.TestControl), requestBytes(2, q), 4+wire.ReplyHeaderSize).allocations)
+		}
+		return got
+	}
+	const decoding, noise = 2, 0.5 // a ping has no request to allocate, and no path
+	missing, most := &wire.GetData{Path: "/missing"}, lowest(&wire.Ping{}, 0)+decoding+noise
+	if got := lowest(missing, most); got > most {
+		t.Errorf("a failed read takes %.2f allocations, want at most %.2f", got, most)
+	}
+	for _, f := range []requesttrace.Filter{{}, {Subtree: "/other"}, {Client: "10.0.0.0/8"}, {SlowerThan: time.Hour}} {
+		startTrace(t, m, f)
+	}
+	for unfiltered := m.Traces.Running().Traces[0]; !unfiltered.IsFull(); {
+		unfiltered.Add(requesttrace.Line{})
+	}
+	if got := lowest(missing, most); got > most {
+		t.Errorf("with traces that do not show it, a failed read takes %.2f allocations, want at most %.2f", got, most)
+	}
 }

@@ -25,6 +25,7 @@ type client struct {
 	burstInterval     time.Duration // index of the current 2 ms interval, for burst detection
 	batchesInInterval int           // number of batches admitted in the current 2 ms interval
 
+	failures atomic.Int64 // the source of counters[counterFailures]
 	counters [numCounters]float64
 	rates    [numCounters]movingRate
 
@@ -44,6 +45,7 @@ type usageCounter int
 const (
 	counterRequests usageCounter = iota
 	counterWrites
+	counterFailures
 	counterCost
 	counterBytesIn
 	counterBytesOut
@@ -84,6 +86,7 @@ func (cl *client) countBatchInBurst(now time.Duration) bool {
 }
 
 func (cl *client) updateRates(elapsed time.Duration) {
+	cl.counters[counterFailures] = float64(cl.failures.Load())
 	for i := range cl.rates {
 		cl.rates[i].update(cl.counters[i], elapsed)
 	}

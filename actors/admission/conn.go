@@ -295,6 +295,9 @@ func (n *Conn) count(b Batch, price float64, sign int) {
 	cl.counters[counterBytesIn] += float64(sign * b.Bytes)
 }
 
+// CountFailures counts requests of the client that were answered with an error.
+func (n *Conn) CountFailures(requests int) { n.client.Load().failures.Add(int64(requests)) }
+
 // laneAndCost chooses the lane for a batch and computes the batch's cost. Without contention, the cost is just the number of
 // operations.
 func (n *Conn) laneAndCost(b Batch) Grant {

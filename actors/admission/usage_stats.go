@@ -27,7 +27,8 @@ type ClientUsage struct {
 	Client          string  `json:"client"`
 	Requests        float64 `json:"requests_per_second"`
 	Writes          float64 `json:"writes_per_second"`
-	Cost            float64 `json:"cost_per_second"` // cost units per second, the unit of rate limits
+	Errors          float64 `json:"errors_per_second"` // requests that have failed
+	Cost            float64 `json:"cost_per_second"`   // cost units per second, the unit of rate limits
 	BytesIn         float64 `json:"received_bytes_per_second"`
 	BytesOut        float64 `json:"sent_bytes_per_second"`
 	MeanQueuedConns float64 `json:"wait_seconds_per_second"` // the average number of its connections that are queued or throttled
@@ -61,6 +62,7 @@ func MergeClientUsage(rows []ClientUsage) []ClientUsage {
 		}
 		u := &sums[len(sums)-1]
 		u.Requests, u.Writes, u.Cost = u.Requests+v.Requests, u.Writes+v.Writes, u.Cost+v.Cost
+		u.Errors += v.Errors
 		u.BytesIn, u.BytesOut, u.MeanQueuedConns = u.BytesIn+v.BytesIn, u.BytesOut+v.BytesOut, u.MeanQueuedConns+v.MeanQueuedConns
 		u.Connections, u.DetachedSessions = u.Connections+v.Connections, u.DetachedSessions+v.DetachedSessions
 		u.Watches, u.Ephemerals = u.Watches+v.Watches, u.Ephemerals+v.Ephemerals
@@ -69,7 +71,7 @@ func MergeClientUsage(rows []ClientUsage) []ClientUsage {
 	}
 	for i := range sums {
 		u := &sums[i]
-		roundRates(&u.Requests, &u.Writes, &u.Cost, &u.BytesIn, &u.BytesOut, &u.MeanQueuedConns)
+		roundRates(&u.Requests, &u.Writes, &u.Errors, &u.Cost, &u.BytesIn, &u.BytesOut, &u.MeanQueuedConns)
 	}
 	return sums
 }
@@ -119,8 +121,8 @@ func (c *Controller) Clients() []ClientUsage {
 		r, h := &cl.rates, &cl.held
 		all = append(all, ClientUsage{Client: cl.id.String(), Requests: r[counterRequests].perSecond, Writes: r[counterWrites].perSecond,
 			Cost: r[counterCost].perSecond, BytesIn: r[counterBytesIn].perSecond, BytesOut: r[counterBytesOut].perSecond,
-			MeanQueuedConns: r[waitSeconds].perSecond,
-			Connections:     int64(cl.conns), DetachedSessions: h[Sessions].Count, Watches: h[Watches].Count, Ephemerals: h[Ephemerals].Count,
+			MeanQueuedConns: r[waitSeconds].perSecond, Errors: r[counterFailures].perSecond,
+			Connections: int64(cl.conns), DetachedSessions: h[Sessions].Count, Watches: h[Watches].Count, Ephemerals: h[Ephemerals].Count,
 			QueuedBytes: h[Replies].Bytes, Memory: h.bytes(), Weight: cl.flows[LaneCPU].Weight(), RateLimit: int(cl.limit.Load()),
 			RefusedForMemory: slices.Contains(cl.refusedResources[:], true)})
 	}
@@ -143,11 +145,7 @@ func (c *Controller) Sessions() []SessionUsage {
 	c.mu.Unlock()
 	for i := range all {
 		roundRates(&all[i].Requests)
-		for _, id := range ids[i] {
-			if id.Scheme != "ip" && id.ID != "" {
-				all[i].Users = append(all[i].Users, id.Scheme+":"+authn.UserName(id))
-			}
-		}
+		all[i].Users = append(all[i].Users, authn.UserNames(ids[i])...)
 	}
 	slices.SortFunc(all, func(a, b SessionUsage) int { return cmp.Compare(a.Session, b.Session) })
 	return all
@@ -180,5 +178,5 @@ func TopClients(all []ClientUsage, n int) []ClientUsage {
 	return topRows(MergeClientUsage(all), n, func(u *ClientUsage) float64 { return u.Cost }, func(u *ClientUsage) float64 { return u.Requests },
 		func(u *ClientUsage) float64 { return u.BytesIn + u.BytesOut }, func(u *ClientUsage) float64 { return u.MeanQueuedConns },
 		func(u *ClientUsage) float64 { return float64(u.Watches) }, func(u *ClientUsage) float64 { return float64(u.Connections) },
-		func(u *ClientUsage) float64 { return float64(u.Memory) })
+		func(u *ClientUsage) float64 { return float64(u.Memory) }, func(u *ClientUsage) float64 { return u.Errors })
 }

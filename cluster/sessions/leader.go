@@ -123,6 +123,7 @@ func (l *Leader) Initialize(p SessionList, now time.Duration, effects []Effect) 
 	l.wallClockBase = p.WallMillis - now.Milliseconds()
 	for _, a := range p.AttachedSessions {
 		l.table.RegisterConnection(a, now)
+		l.table.noteServer(a.Session, l.self, 0)
 	}
 	all := l.deferred
 	l.deferred = nil
@@ -152,6 +153,8 @@ func (l *Leader) OnLearnerJoined(j zab.LearnerJoined, now time.Duration, effects
 	for _, a := range j.AttachedSessions {
 		if g, present := l.table.RegisterConnection(a, now); !present {
 			effects = append(effects, Send{j.Peer, &peermsg.SessionMovedNotice{JoinAttemptID: j.JoinID, Session: a.Session, Generation: g}})
+		} else {
+			l.table.noteServer(a.Session, j.Peer, j.JoinID)
 		}
 	}
 	return l.RaiseClusterVersion(effects)
@@ -166,7 +169,7 @@ func (l *Leader) Received(from wire.ServerID, m peermsg.PeerMessage, now time.Du
 	switch q := m.(type) {
 	case *peermsg.SubmitRequest:
 		if l.serves(from, q.JoinAttemptID) {
-			q.Requests = l.FilterWrites(q.Requests, now)
+			q.Requests = l.filterWritesOf(from, q.JoinAttemptID, q.Requests, now)
 			effects = append(effects, Propose{q})
 		}
 	case *peermsg.OpenSessionRequest:
@@ -192,14 +195,22 @@ func (l *Leader) serves(id wire.ServerID, join peermsg.JoinAttemptID) bool {
 // FilterWrites returns the writes that may be proposed, reusing the slice. It drops writes from a superseded
 // connection, which would otherwise be ordered after what the client has sent on its new connection.
 func (l *Leader) FilterWrites(requests []schema.Record, now time.Duration) []schema.Record {
+	return l.filterWritesOf(l.self, 0, requests, now)
+}
+
+func (l *Leader) filterWritesOf(server wire.ServerID, join peermsg.JoinAttemptID, requests []schema.Record, now time.Duration) []schema.Record {
 	passed := requests[:0]
 	for i := range requests {
 		if !l.table.AllowWrite(&requests[i]) {
 			continue
 		}
-		if requests[i].Op != wire.OpCreateSession || l.table.upgrade(&requests[i], now) {
-			passed = append(passed, requests[i])
+		if requests[i].Op == wire.OpCreateSession {
+			if !l.table.upgrade(&requests[i], now) {
+				continue
+			}
+			l.table.noteServer(requests[i].Session, server, join)
 		}
+		passed = append(passed, requests[i])
 	}
 	return passed
 }
@@ -221,6 +232,7 @@ func (l *Leader) attachSession(t *PendingRequest, now time.Duration, effects []E
 		return effects
 	}
 	id, g := l.table.Admit(t.from, q.Session, q.Timeout, now, l.wallClockBase+now.Milliseconds())
+	l.table.noteServer(id, t.from, t.join)
 	fresh := q.Session == 0
 	effects = append(effects, Send{t.from, &peermsg.OpenSessionReply{JoinAttemptID: t.join, RequestID: q.RequestID, Session: id, Generation: g, IsNew: fresh}})
 	switch {

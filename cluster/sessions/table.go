@@ -38,13 +38,16 @@ type Table struct {
 	generations    map[wire.SessionID]schema.SessionGeneration // generation of the connection that owns each session
 	lastGeneration schema.SessionGeneration                    // the last generation issued; the epoch is in the high 32 bits
 	next           map[uint8]wire.SessionID                    // the next session id for each server id byte
+
+	attachments map[wire.SessionID]attachment
+	justExpired map[wire.SessionID]Expired // the sessions that removeEnded has last removed
 }
 
 // New returns a Table for an epoch, holding the existing sessions with their timeouts in milliseconds. Tick must be
 // called every tick. slack returns the grace period to add to a timeout: see TimeoutSlack.
 func New(e wire.Epoch, existing map[wire.SessionID]int32, tick, now time.Duration, slack func(time.Duration) time.Duration) *Table {
 	t := &Table{tracker: expiry.NewTracker(tick, now), slack: slack, generations: make(map[wire.SessionID]schema.SessionGeneration),
-		next: make(map[uint8]wire.SessionID)}
+		next: make(map[uint8]wire.SessionID), attachments: make(map[wire.SessionID]attachment)}
 	t.EnterEpoch(e)
 	for id, timeout := range existing {
 		t.track(id, timeout, now)
@@ -60,6 +63,7 @@ func (t *Table) EnterEpoch(e wire.Epoch) {
 func (t *Table) track(id wire.SessionID, ms int32, now time.Duration) {
 	timeout := time.Duration(ms) * time.Millisecond
 	t.tracker.Add(id, timeout+t.slack(timeout), now)
+	t.attachments[id] = attachment{timeoutMillis: ms}
 }
 
 // RegisterConnection records a connection that a server already has. If a newer connection owns the session, it returns
@@ -122,6 +126,7 @@ func (t *Table) AllowWrite(d *schema.Record) bool {
 	if d.Op == wire.OpCloseSession {
 		t.tracker.Remove(d.Session)
 		delete(t.generations, d.Session)
+		delete(t.attachments, d.Session)
 	}
 	return true
 }
@@ -148,7 +153,14 @@ func (t *Table) End(id wire.SessionID) bool {
 
 // removeEnded removes the connections of sessions that have ended, and returns these sessions.
 func (t *Table) removeEnded(ended []wire.SessionID) []wire.SessionID {
+	t.justExpired = nil
+	if len(ended) > 0 {
+		t.justExpired = make(map[wire.SessionID]Expired, len(ended))
+	}
 	for _, id := range ended {
+		a := t.attachments[id]
+		t.justExpired[id] = Expired{Timeout: time.Duration(a.timeoutMillis) * time.Millisecond, Generation: t.generations[id], Server: a.server, join: a.join}
+		delete(t.attachments, id)
 		delete(t.generations, id)
 	}
 	return ended

@@ -29,6 +29,8 @@ type Metric struct {
 	// LabelName is the name of the label by which several values of the metric differ; "" if there is only
 	// one value.
 	LabelName string
+	// SecondLabelName names a further label. A key then has both values, joined by "_", which the first must not contain.
+	SecondLabelName string
 	// read calls its callback once for each current value of the metric, with the label value as the key. It makes no
 	// call if the metric has no value at the moment.
 	read func(s *Sample, give func(key string, value any))

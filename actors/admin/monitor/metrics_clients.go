@@ -26,6 +26,10 @@ func (f *ServerInfo) ClientControl() ClientControl {
 // clientMetrics are totals and maxima over all clients. They have no per-client label, because its cardinality would be
 // unbounded and user names must not be public.
 var clientMetrics = []Metric{
+	{Name: "request_errors", Kind: Counter, Help: "failed requests, by operation and error code; NoNode and NodeExists are normal in recipes",
+		LabelName: "op", SecondLabelName: "code", read: func(s *Sample, give func(string, any)) {
+			s.Metrics.Failures.Each(func(op, code string, count int64) { give(op+"_"+code, count) })
+		}},
 	perClientMetric(Gauge, "clients", "active clients: authenticated users, and addresses", func(t admission.Totals) int64 { return t.Clients }),
 	perClientMetric(Gauge, "client_max_cost_per_second", "load of the busiest client, in cost units per second; troupe top names it",
 		func(t admission.Totals) int64 { return t.MaxCost }),

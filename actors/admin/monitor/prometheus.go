@@ -60,6 +60,9 @@ func descriptions(all []Metric) (list []*prometheus.Desc) {
 		if m.LabelName != "" {
 			labels = []string{m.LabelName}
 		}
+		if m.SecondLabelName != "" {
+			labels = append(labels, m.SecondLabelName)
+		}
 		list = append(list, prometheus.NewDesc(m.Name, m.Help, labels, nil))
 	}
 	return list
@@ -81,6 +84,9 @@ func (c *collector) Collect(out chan<- prometheus.Metric) {
 			var labels []string
 			if m.LabelName != "" {
 				labels = []string{toLabelValue(key)}
+			}
+			if m.SecondLabelName != "" {
+				labels = strings.SplitN(labels[0], "_", 2)
 			}
 			out <- m.toPrometheus(c.descriptions[i], value, labels)
 		})

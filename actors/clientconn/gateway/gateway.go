@@ -181,11 +181,13 @@ func (g *Gateway) Receive(c actor.Context) {
 	case *session.WritesPaused:
 		g.confirmPause(c, m.PID)
 	case *LeaderLost:
+		g.o.Metrics.Expiries.LeaderLost()
 		g.serve, g.pause = nil, nil
 		for _, s := range g.sessions {
 			c.Send(s.pid, &session.LeaderLost{})
 		}
 	case *StopServing:
+		g.o.Metrics.Expiries.LeaderLost()
 		g.serve, g.pause = nil, nil
 		why := error(disconnects.NewError(reasonReloading))
 		if m.ShuttingDown {

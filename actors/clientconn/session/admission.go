@@ -8,6 +8,7 @@ import (
 
 	"troupe/actors/admission"
 	"troupe/actors/clientconn/session/connection"
+	"troupe/actors/clientconn/session/explain"
 	"troupe/cluster/fair"
 	"troupe/wire"
 )
@@ -143,17 +144,10 @@ func samplePath(frames []connection.Frame, stride int) pathSample {
 	return pathSample{path, int32(i), int32(stride), int32(len(frames[i].Body) + frameBytes)}
 }
 
-// pathOf returns a request's path, or a random one of a multi's paths. Unlike wire.PathOf it does not allocate for the
-// most frequent requests.
+// pathOf returns a request's path, or a random one of a multi's paths.
 func pathOf(q wire.Request) string {
 	var parts []wire.Request
 	switch q := q.(type) {
-	case *wire.GetData:
-		return q.Path
-	case *wire.SetData:
-		return q.Path
-	case *wire.Ping, *wire.SetWatches:
-		return ""
 	case *wire.Multi:
 		parts = q.Ops
 	case *wire.MultiRead:
@@ -162,5 +156,5 @@ func pathOf(q wire.Request) string {
 	if len(parts) > 0 {
 		q = parts[rand.IntN(len(parts))]
 	}
-	return wire.PathOf(q)
+	return explain.PathOf(q)
 }

@@ -119,6 +119,7 @@ func (s *Session) onEvicted(c actor.Context, m *evicted) {
 // closeAfterFlush ends the connection once the socket has accepted everything that was written.
 func (s *Session) closeAfterFlush(c actor.Context, why error) {
 	s.setCloseReason(why)
+	s.reportEnd()
 	s.state = phaseFlushing
 	s.send(c, 0) // flush the replies that were waiting for the fair scheduler
 	switch {
@@ -194,6 +195,7 @@ func (s *Session) end(c actor.Context) {
 
 // closeAndDetach closes the socket, detaches the connection from the tree, and logs the reason.
 func (s *Session) closeAndDetach(c actor.Context) {
+	s.reportEnd()
 	if s.o.Tree != nil {
 		c.Send(s.o.Tree, &tree.Detach{Conn: s.o.ID})
 	}

@@ -12,12 +12,12 @@ import (
 
 // requestBatch tracks a batch of requests that were read from the socket together, until all are answered.
 type requestBatch struct {
-	unanswered       int          // number of requests without a reply
-	unansweredWrites int          // number of writes without a reply
-	first            wire.Request // the first request; nil if it is large
-	op               wire.OpCode  // the first request's operation
-	arrivedAt        time.Time    // when the requests arrived
-	extraOperations  int          // operations beyond one per request, as in multis
+	unanswered       int                // number of requests without a reply
+	unansweredWrites int                // number of writes without a reply
+	frames           []connection.Frame // the requests, which end with the unanswered ones; nil for a large request, unless it is traced
+	op               wire.OpCode        // the first request's operation
+	arrivedAt        time.Time          // when the requests arrived
+	extraOperations  int                // operations beyond one per request, as in multis
 	grants           [2]admission.Grant
 	sample           pathSample
 	trace            *wire.TraceParent
@@ -38,10 +38,10 @@ func (s *Session) count(m *Frames) {
 		}
 	}
 	s.o.Metrics.Traffic.BytesIn.Add(int64(bytes))
-	g := requestBatch{unanswered: n, unansweredWrites: updates, first: m.Frames[0].Request, op: m.Frames[0].Op,
+	g := requestBatch{unanswered: n, unansweredWrites: updates, frames: m.Frames, op: m.Frames[0].Op,
 		arrivedAt: m.ReceivedAt, extraOperations: m.ExtraOps, grants: m.Grants, sample: m.sample}
-	if m.LargeBytes > 0 {
-		g.first = nil // do not retain a large request until its reply
+	if m.LargeBytes > 0 && !s.o.Metrics.Traces.IsActive() {
+		g.frames = nil // do not retain a large request until its reply
 	}
 	if slices.ContainsFunc(m.Frames, func(f connection.Frame) bool { return f.Trace != nil }) {
 		s.outstanding = append(s.outstanding, g.split(m.Frames)...)
@@ -62,15 +62,15 @@ func (g requestBatch) split(all []connection.Frame) []requestBatch {
 	each := make([]requestBatch, len(all))
 	for i := range all {
 		f := &all[i]
-		each[i] = requestBatch{unanswered: 1, first: f.Request, op: f.Op, arrivedAt: g.arrivedAt, trace: f.Trace}
+		each[i] = requestBatch{unanswered: 1, frames: all[i : i+1], op: f.Op, arrivedAt: g.arrivedAt, trace: f.Trace}
 		if f.Op.IsWrite() {
 			each[i].unansweredWrites = 1
 		}
 	}
 	last := &each[len(each)-1]
 	last.grants, last.extraOperations = g.grants, g.extraOperations
-	if g.first == nil {
-		last.first = nil
+	if g.frames == nil {
+		last.frames = nil
 	}
 	sampled := &each[g.sample.index]
 	sampled.sample, sampled.sample.index = g.sample, 0
@@ -184,6 +184,9 @@ func (s *Session) dropOutstanding(n int) {
 		g := &s.outstanding[len(s.outstanding)-1]
 		k := min(n, g.unanswered)
 		n, g.unanswered, g.unansweredWrites = n-k, g.unanswered-k, min(g.unansweredWrites, g.unanswered-k)
+		if g.frames != nil {
+			g.frames = g.frames[:len(g.frames)-k]
+		}
 		if g.unanswered == 0 {
 			s.window.ChargeBytesAndRelease(0, g.grants[:]...)
 			s.outstanding = s.outstanding[:len(s.outstanding)-1]

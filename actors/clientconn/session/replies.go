@@ -28,9 +28,11 @@ const writeQuantumBytes = admission.MaxBatchCost * fair.UnitBytes
 // for the client. The events are charged to it, and admission control evicts it if they fill the memory.
 func (s *Session) deliver(c actor.Context, m *responder.Deliver) {
 	replies, bytes, extra := 0, 0, 0
+	anyFailed := false
 	for i := range m.Replies {
 		if !isEvent(&m.Replies[i]) {
 			replies++
+			anyFailed = anyFailed || mayHaveFailed(&m.Replies[i])
 		}
 		if p, ok := m.Replies[i].Body.(wire.ChunkedBody); ok {
 			weight := p.Weight()
@@ -38,6 +40,12 @@ func (s *Session) deliver(c actor.Context, m *responder.Deliver) {
 		}
 	}
 	s.countSent(len(m.Replies))
+	if anyFailed {
+		s.countFailures(m.Replies)
+	}
+	for _, t := range s.selectingTraces() {
+		s.traceDelivery(t, m)
+	}
 	var room [8]admission.Grant
 	done := s.markReplied(m, replies, room[:0])
 	if replies > 0 { // update the estimated reply size, which rises at once and decays slowly

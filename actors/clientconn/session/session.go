@@ -105,6 +105,8 @@ type Session struct {
 	usage                connUsage
 	connectGrant         admission.Grant // the admission grant of the connect request
 	pings                pingTracker
+	lifecycle            lifecycle
+	traces               *connTraces // nil until a trace has run
 	word                 *FourLetterWord
 	unsentAnswer         []byte      // the rest of the answer to word
 	saslServer           sasl.Server // the SASL exchange in progress, or nil
@@ -169,6 +171,7 @@ func (s *Session) Receive(c actor.Context) {
 		do = s.conn.OnConnectAnswered(time.Now(), do)
 	case *responder.Ended:
 		s.window.SessionEnded()
+		s.lifecycle.endCause = m.Cause
 		do = s.conn.OnSessionEnded(m, do)
 	case *FourLetterWord:
 		s.onWord(c, m)
@@ -287,6 +290,7 @@ func (s *Session) onStarted(c actor.Context) {
 }
 
 func (s *Session) onFrames(c actor.Context, m *Frames, do []connection.Effect) []connection.Effect {
+	s.noteHeard(m.ReceivedAt)
 	s.trackPings(c, m)
 	s.count(m)
 	return s.conn.HandleRequests(m.Frames, m.ReceivedAt, do)
@@ -302,6 +306,8 @@ func (s *Session) onHello(c actor.Context, m *ConnectFrame, do []connection.Effe
 		return do
 	}
 	s.dialect, s.createsSession, s.pings.zxid = q.Dialect, q.Session == 0, q.LastZxidSeen
+	s.lifecycle.requested = q.Session
+	s.noteHeard(time.Now())
 	has := s.o.ServiceLevel
 	if s.o.Tree == nil || s.o.Role == nil {
 		has = connection.ServeNothing
@@ -312,6 +318,7 @@ func (s *Session) onHello(c actor.Context, m *ConnectFrame, do []connection.Effe
 // answerConnect answers the connect request.
 func (s *Session) answerConnect(c actor.Context, r *wire.ConnectResponse) {
 	s.window.Release(s.connectGrant)
+	s.reportConnect(r)
 	if r.Session != 0 {
 		s.window.SetSession(r.Session, s.conn.Timeout(), s.createsSession)
 		s.out.timeout = max(s.out.timeout, s.conn.Timeout())
@@ -346,6 +353,7 @@ func (s *Session) onLeaderChange(c actor.Context, do []connection.Effect) []conn
 
 func (s *Session) onLeaderLost(c actor.Context, do []connection.Effect) []connection.Effect {
 	s.o.Role = nil
+	s.lifecycle.lostLeader = true
 	switch s.state {
 	case phaseAnsweringWord: // the old leader or follower actor may have dropped the statistics query, so repeat it
 		_, lists := s.o.FourLetterWords.NeedsTreeStats(s.word.FourLetterWord)

@@ -11,8 +11,11 @@ import (
 // traceOf returns the trace of a batch of requests that has just been answered. For writes it includes when they were
 // proposed, logged and applied on this server; only the leader knows the time of the proposal.
 func (s *Session) traceOf(now time.Time, g *requestBatch, z wire.Zxid) metrics.TracedRequest {
-	r := metrics.TracedRequest{Op: g.op.String(), Write: g.op.IsWrite(), Path: wire.PathOf(g.first), Session: s.conn.Session().String(),
+	r := metrics.TracedRequest{Op: g.op.String(), Write: g.op.IsWrite(), Session: s.conn.Session().String(),
 		Client: s.o.Stats.Client().String(), BatchSize: g.unanswered, Zxid: z, Began: g.arrivedAt, Ended: now, Parent: g.trace}
+	if len(g.frames) > 0 {
+		r.Path = wire.PathOf(g.frames[0].Request)
+	}
 	if !r.Write {
 		return r
 	}

@@ -7,6 +7,7 @@ import (
 
 	"troupe/actors/data/tree/responder"
 	"troupe/actors/data/tree/znode"
+	"troupe/wire"
 	"troupe/wire/schema"
 )
 
@@ -93,6 +94,9 @@ func (t *Tree) queueLongReads() bool {
 // apply applies a small record at once, or the next chunk of a large one. done is false if chunks remain.
 func (t *Tree) apply(r *schema.Record) (out znode.Outcome, done bool) {
 	if !t.InProgress() {
+		if r.Op == wire.OpCloseSession {
+			t.recordSessionEnd(r)
+		}
 		work := t.EstimateChanges(r)
 		t.chunkBudget -= work
 		if work <= changesPerChunk || !t.CanApplyInChunks() {

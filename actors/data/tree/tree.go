@@ -14,6 +14,7 @@ import (
 	"troupe/actors/data/txlog"
 	"troupe/actors/protoactor"
 	"troupe/actors/telemetry/event"
+	"troupe/actors/telemetry/expiries"
 	"troupe/wire"
 	"troupe/wire/schema"
 )
@@ -38,6 +39,7 @@ type Options struct {
 	Flags                 schema.RecordFlags // settings that affect how records are applied, such as skipACL
 	Log                   zerolog.Logger
 	Events                *event.Bus
+	Expiries              *expiries.Log                     // may be nil
 	OnApplied             func(last wire.Zxid, records int) // called after each batch, for metrics; may be nil
 	InitialConfigData     string                            // data of /zookeeper/config while the tree has none; see responder.New
 	ConfigFilter          func(string) string               // see Responder.SetConfigFilter
@@ -164,6 +166,7 @@ func (t *Tree) receiveInOrder(c actor.Context, l *envelope) (done bool) {
 	case *responder.AwaitZxid:
 		t.onReached(c, m)
 	case *responder.Attach, *responder.RefuseSession, *responder.Redirect, *responder.SessionMoved, *responder.ExpireLocalSession, *responder.CountAnswered:
+		t.recordSessionMessage(m)
 		t.HandleSessionMessage(m, t.isConnected)
 	case *ListSessions:
 		// Pending Drain requests refer to zxids of the previous leader, and their senders know that it is gone.

@@ -82,7 +82,7 @@ func (s *LocalSessions) ReportExpired(c actor.Context, to *actor.PID, expired []
 		c.Send(to, &responder.ExpireLocalSession{Session: id})
 	}
 	if s != nil && len(expired) > 0 {
-		LogExpired(s.Events, &s.Logger, "local session expired", expired)
+		LogExpired(s.Events, &s.Logger, "local session expired", expired, s.local.JustExpired)
 		s.OnExpired(len(expired))
 	}
 }

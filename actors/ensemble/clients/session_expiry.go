@@ -6,6 +6,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"troupe/actors/telemetry/event"
+	"troupe/cluster/sessions"
 	"troupe/wire"
 )
 
@@ -13,17 +14,19 @@ import (
 const maxLoggedSessions = 10
 
 // LogExpired logs sessions that have expired together. After a network partition there may be thousands; the log then
-// gets one line with their count, and the individual sessions only at debug level.
-func LogExpired(events *event.Bus, log *zerolog.Logger, message string, expired []wire.SessionID) {
+// gets one line with their count and the first of them, and the individual sessions only at debug level.
+func LogExpired(events *event.Bus, log *zerolog.Logger, message string, expired []wire.SessionID, describe func(wire.SessionID) sessions.Expired) {
+	timeout := func(id wire.SessionID) int64 { return describe(id).Timeout.Milliseconds() }
 	if len(expired) <= maxLoggedSessions {
 		for _, id := range expired {
-			event.SessionExpired.Emit(events, *log).Stringer("session", id).Msg(message)
+			event.SessionExpired.Emit(events, *log).Stringer("session", id).Int64("timeout_ms", timeout(id)).Msg(message)
 		}
 		return
 	}
-	event.Event{Type: event.SessionsExpired, Count: len(expired)}.Emit(events, *log).Int("sessions", len(expired)).Stringer("first", expired[0]).Msg(message)
+	event.Event{Type: event.SessionsExpired, Count: len(expired)}.Emit(events, *log).Int("sessions", len(expired)).Stringer("first", expired[0]).
+		Int64("timeout_ms", timeout(expired[0])).Msg(message)
 	for _, id := range expired {
-		log.Debug().Str("code", event.SessionExpired.Code).Stringer("session", id).Msg(message)
+		log.Debug().Str("code", event.SessionExpired.Code).Stringer("session", id).Int64("timeout_ms", timeout(id)).Msg(message)
 	}
 }
 

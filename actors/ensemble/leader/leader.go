@@ -17,6 +17,7 @@ import (
 	"troupe/actors/protoactor"
 	"troupe/actors/sys/coalesce"
 	"troupe/actors/telemetry/event"
+	"troupe/actors/telemetry/expiries"
 	"troupe/cluster/autopilot"
 	"troupe/cluster/fair"
 	"troupe/cluster/membership"
@@ -48,6 +49,7 @@ type Options struct {
 	Logger                 zerolog.Logger
 	Events                 *event.Bus
 	OnProposed             func(batch []schema.Entry) // called with each proposed batch, for metrics
+	Expiries               *expiries.Log              // may be nil
 	OnExpired              func(sessions int)         // called with the number of sessions that have expired together
 	OnStats                func(zab.LeaderStats)      // called at each tick and when a server's state changes
 	SampleMemory           func() zab.MemoryUsage     // samples this server's memory pressure

@@ -6,6 +6,7 @@ import (
 	"troupe/actors/data/tree"
 	"troupe/actors/data/tree/responder"
 	"troupe/actors/ensemble/clients"
+	"troupe/actors/telemetry/expiries"
 	"troupe/cluster/sessions"
 	"troupe/wire"
 )
@@ -35,7 +36,15 @@ func (l *Leader) closeExpired(c actor.Context, expired []wire.SessionID) {
 	if len(expired) == 0 {
 		return
 	}
-	clients.LogExpired(l.o.Events, &l.o.Logger, "session expired", expired)
+	clients.LogExpired(l.o.Events, &l.o.Logger, "session expired", expired, func(id wire.SessionID) sessions.Expired {
+		e, _ := l.sessions.JustExpired(id)
+		return e
+	})
+	for _, id := range expired {
+		e, serverStayed := l.sessions.JustExpired(id)
+		l.o.Expiries.Decided(id, expiries.Decision{Generation: e.Generation, Server: e.Server, TimeoutMillis: e.Timeout.Milliseconds(),
+			ServerLeft: !serverStayed})
+	}
 	l.o.OnExpired(len(expired))
 	l.expiring.sessions = append(l.expiring.sessions, expired...)
 	l.closeNextExpired(c)

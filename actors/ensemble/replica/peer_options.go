@@ -82,6 +82,7 @@ func (r *Replica) newPeerOptions(m *recovery.Data, log *actor.PID) peer.Options 
 			MaxNeverUsedInterval:  cfg.ContainerMaxNeverUsedInterval, Logger: r.o.Log, Events: r.o.Events,
 			ExportSnapshot: exporter(m, &counters.SnapshotsSent), Autopilot: autopilot, Addresses: addresses, Links: links,
 			OnProposed: r.o.Metrics.ObserveProposed, SampleMemory: filled, DiskFault: r.o.State.DiskFault,
+			Expiries:  r.o.Metrics.Expiries,
 			OnExpired: func(n int) { r.o.Metrics.SessionsExpired.Add(int64(n)) },
 			OnStats: func(c zab.LeaderStats) {
 				counters.Learners.Store(int64(c.Learners))

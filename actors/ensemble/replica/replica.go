@@ -212,12 +212,13 @@ func (r *Replica) spawnDataActors(c actor.Context, m *recovery.Data) peer.Option
 			CheckpointRecords: min(cfg.SnapCount, checkpoint.MaxRecords), CheckpointBytes: checkpoint.MaxBytes, CheckpointNodes: checkpoint.MaxNodes,
 			ApacheDigest: r.oldDigest(), Flags: flags(cfg), Log: r.o.Log, Events: r.o.Events, OnApplied: r.onAppliedFunc(m),
 			InitialConfigData: listed(cfg.ConfigZnodeData(), m.Tree), ContainerAgeBase: m.ContainerAgeBase, ServingSince: inject.ServerTime(c).UnixMilli(),
-			ConfigFilter: cfg.ConfigZnodeFilter(),
+			ConfigFilter: cfg.ConfigZnodeFilter(), Expiries: r.o.Metrics.Expiries,
 			Keeper: responder.KeeperInfo{
 				Features: wire.AllFeatures &^ cfg.Keeper.Hidden, MaxRequestSize: cfg.JuteMaxBuffer,
 				AvailabilityZone: cfg.Keeper.Zone, StandaloneServerLine: cfg.StandaloneServerLine(),
 			},
 		})
+		t.SetTracing(r.o.Metrics.Traces.IsActive)
 		t.SetMultiReadLimits(responder.MultiReadLimits{MaxOps: cfg.MultiReadMaxOps, MaxPayloadBytes: cfg.MultiReadMaxBytes})
 		return t
 	})

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"troupe/actors/state"
+	"troupe/actors/telemetry/expiries"
+	"troupe/actors/telemetry/requesttrace"
 	"troupe/cluster/health"
 )
 
@@ -40,6 +42,9 @@ type Registry struct {
 	WriteStages         WriteStages
 	SlowRequests        SlowRequests
 	TraceSampler        TraceSampler
+	Failures            Failures
+	Traces              requesttrace.Hub
+	Expiries            *expiries.Log
 	Traffic             Traffic
 	Snapshots           SnapshotOps
 	Restores            SnapshotOps
@@ -59,6 +64,7 @@ func NewRegistry() *Registry { return NewRegistryOf(state.New()) }
 // NewRegistryOf returns a Registry whose counters are 0. It becomes the Listener of s, to time the elections.
 func NewRegistryOf(s *state.Server) *Registry {
 	r := &Registry{State: s, Started: time.Now(), conns: make(map[uint64]*Connection)}
+	r.Expiries = expiries.NewLog(&r.Traces)
 	s.Listener = &r.Ensemble
 	for _, t := range []*Timer{&r.Latency.Reads, &r.Latency.Updates, &r.CommitLatency, &r.Disk.SyncTime, &r.Disk.QueueTime,
 		&r.Disk.QueueAndSyncTime, &r.Disk.SnapshotTime,

@@ -109,6 +109,12 @@ func (c *Conn) IsServing() bool { return c.state == Serving }
 // Session returns the client's session, 0 before the client is attached.
 func (c *Conn) Session() wire.SessionID { return c.session }
 
+// Generation returns the connection's generation, 0 before the client is attached.
+func (c *Conn) Generation() schema.SessionGeneration { return c.generation }
+
+// Identities returns the client's identities, which the caller must not modify.
+func (c *Conn) Identities() []wire.ID { return c.identities }
+
 // UsesKeeperProtocol reports whether the client uses the protocol of ClickHouse Keeper.
 func (c *Conn) UsesKeeperProtocol() bool { return c.isKeeperClient }
 

@@ -6,15 +6,16 @@ import (
 	"troupe/cluster/sessions"
 )
 
+// The reasons for closing a connection whose lease has expired.
 const (
-	clientSilent Reason = "connection closed: the client has been silent for nearly its session timeout"
+	ClientSilent Reason = "connection closed: the client has been silent for nearly its session timeout"
 	leaderSilent Reason = "connection closed: no leader has confirmed the client's heartbeats for nearly its session timeout"
 )
 
 // WhyExpired returns the reason for closing a connection whose lease has expired.
 func WhyExpired(l *sessions.Lease) Reason {
 	if l.ClientWasSilent() {
-		return clientSilent
+		return ClientSilent
 	}
 	return leaderSilent
 }

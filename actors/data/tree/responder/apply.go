@@ -60,6 +60,7 @@ func (c *Responder) answerWrite(cn *conn, r *schema.Record, out znode.Outcome) {
 		return
 	case mine:
 		c.opCounters.operations.addWrite(r.Op, out.Err)
+		c.noteWrite(cn, r, &out)
 		if cn.clickHouse() {
 			out = c.view.outcomeForClickHouse(r, out)
 		}
@@ -68,18 +69,13 @@ func (c *Responder) answerWrite(cn *conn, r *schema.Record, out znode.Outcome) {
 	}
 	switch {
 	case c.table.connBySession[r.Session] != cn:
+	case r.Op == wire.OpCloseSession && mine:
+		c.table.endConn(cn, EndSessionClosed, "closed by the client")
 	case r.Op == wire.OpCloseSession:
-		c.table.endConn(cn, closed(mine))
+		c.table.endConn(cn, EndSessionExpired, "session expired")
 	case r.SessionGeneration > cn.generation:
-		c.table.endConn(cn, "session moved to another server")
+		c.table.endConn(cn, EndSessionMoved, "session moved to another server")
 	}
-}
-
-func closed(byClient bool) string {
-	if byClient {
-		return "closed by the client"
-	}
-	return "session expired"
 }
 
 // AnswerWhenApplied answers a Sync, Revalidate or DryRun as soon as its zxid has been applied.
@@ -143,6 +139,7 @@ func (c *Responder) dryRun(w *DryRun, pause znode.YieldFunc) {
 	if len(txn.Changes)+len(txn.DeferredRemovals) == 0 && out.Panic == nil && final {
 		c.audit.recordTxn(&r, &txn, &out)
 		c.opCounters.operations.addWrite(r.Op, out.Err)
+		c.noteWrite(cn, &r, &out)
 		c.answerSync(cn, r.Cxid, out)
 		return
 	}

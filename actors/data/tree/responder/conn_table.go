@@ -17,6 +17,7 @@ type connTable struct {
 	connBySession   map[wire.SessionID]*conn // the connection that each session is attached to
 	connsWithOutput []*conn                  // connections that have output for the next flush
 	messages        []controlMessage         // queued control messages, also for connections without a session
+	isTraceActive   func() bool              // may be nil
 }
 
 // state is the state of a connection.
@@ -45,7 +46,8 @@ type conn struct {
 	longReadInProgress bool          // a read of many znodes is in progress, and later requests wait for it
 	ephemerals         int32         // number of the session's ephemerals as of countedAt
 	countedAt          wire.Zxid
-	restoredWatchBytes int64 // see ResourceUsage
+	restoredWatchBytes int64  // see ResourceUsage
+	deniedChild        string // the first child whose ACL has failed a list in the current read
 	connOutput
 }
 
@@ -56,6 +58,7 @@ type connOutput struct {
 	queue         []wire.Reply
 	replies       int // how many entries of out are replies rather than watch events
 	syncs         int // how many entries of out answer a sync or a dry run
+	notes         *TraceNotes
 	needsProposal bool
 	ended         *Ended
 }
@@ -83,8 +86,9 @@ func (ct *connTable) flush(send func(watch.ConnID, any)) {
 			send(cn.id, cn.sendAttached)
 			cn.sendAttached = nil
 		}
-		if len(cn.queue) > 0 || cn.syncs > 0 {
-			send(cn.id, &Deliver{cn.queue, cn.syncs, ct.resourceUsage(cn), len(ct.connsWithOutput) >= minFanOut && cn.replies == 0})
+		if len(cn.queue) > 0 || cn.syncs > 0 || cn.notes != nil {
+			send(cn.id, &Deliver{cn.queue, cn.syncs, ct.resourceUsage(cn), len(ct.connsWithOutput) >= minFanOut && cn.replies == 0, cn.notes})
+			cn.notes = nil
 			cn.queue, cn.syncs, cn.replies = nil, 0, 0
 		}
 		if cn.needsProposal {
@@ -133,9 +137,9 @@ func (ct *connTable) markHasOutput(cn *conn) {
 }
 
 // endConn removes a connection and queues an Ended message, which closes it after its pending output has been sent.
-func (ct *connTable) endConn(cn *conn, why string) {
+func (ct *connTable) endConn(cn *conn, cause EndCause, why string) {
 	ct.markHasOutput(cn)
-	cn.ended = &Ended{Reason: why}
+	cn.ended = &Ended{Cause: cause, Reason: why}
 	ct.removeConn(cn)
 }
 

@@ -49,6 +49,9 @@ func (rd *reader) listChildren(cn *conn, q *wire.ListChildren, auth []wire.ID, p
 	all := wire.NamesStatReply{Stat: rd.view.stat(q.Path, &z, count)}
 	all.Names, all.Bytes = rd.view.children(q.Path)
 	reply, bytes, code := rd.describeCached(*q, all, auth, pause)
+	if code == wire.NoAuth && cn.deniedChild == "" {
+		cn.deniedChild = rd.deniedChild
+	}
 	if code != wire.OK {
 		return nil, code
 	}
@@ -147,6 +150,7 @@ func (rd *reader) visitChildren(
 		path := below + name
 		count, code := rd.view.lookupReadable(path, wire.PermRead, auth, &z)
 		if code != wire.OK {
+			rd.deniedChild = path
 			return code
 		}
 		if !q.Kind.Fits(z.Kind == wire.Ephemeral) {

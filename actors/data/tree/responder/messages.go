@@ -140,15 +140,28 @@ type (
 		AnsweredSyncs int
 		ResourceUsage ResourceUsage // the connection's watches and ephemerals as of this delivery
 		FanOut        bool          // Replies has only watch events, and many other connections get events too
+		TraceNotes    *TraceNotes   // nil unless a trace runs
 	}
 	// NeedsProposal is the reply to a DryRun whose write would change the tree. The connection must then send the write
 	// to the leader.
 	NeedsProposal struct{}
 	// Ended tells the connection to close after sending its pending output.
 	Ended struct {
+		Cause   EndCause
 		Reason  string
 		Expired bool // the session expired before it was attached, and the client must be told so
 	}
+)
+
+// EndCause says what has become of the session of a connection that the tree ends.
+type EndCause uint8
+
+// The causes.
+const (
+	EndConnectionOnly EndCause = iota // the session lives on, without a connection
+	EndSessionClosed                  // by its client
+	EndSessionExpired                 // or ended by an operator
+	EndSessionMoved                   // to another connection
 )
 
 // ConnectVerdict says whether a client may attach.

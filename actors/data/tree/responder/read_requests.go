@@ -19,6 +19,7 @@ type reader struct {
 	multiReadCutoff int // maxMultiRead, or more if jute.maxbuffer is raised
 	multiReadLimits MultiReadLimits
 	cachedList      *sharedList // the cached reply to the last large list request, or nil
+	deniedChild     string      // the child at which visitChildren has last failed
 }
 
 // read answers a read-only request. A requested watch is set in the same step, so that the client misses no change.

@@ -95,10 +95,10 @@ func (c *Responder) Attach(m *Attach) {
 	}
 	if old := c.table.connBySession[m.Session]; old != nil {
 		if old.generation > m.Generation {
-			c.table.endConn(cn, "session moved to another connection")
+			c.table.endConn(cn, EndSessionMoved, "session moved to another connection")
 			return
 		}
-		c.table.endConn(old, "session moved to another connection")
+		c.table.endConn(old, EndSessionMoved, "session moved to another connection")
 	}
 	c.table.conns[m.Conn], c.table.connBySession[m.Session] = cn, cn
 	if m.IsNew {
@@ -111,7 +111,7 @@ func (c *Responder) Attach(m *Attach) {
 	case ok:
 		c.table.markAttached(cn, s)
 	case !m.IsNew:
-		c.table.endConn(cn, "session expired while it was being resumed")
+		c.table.endConn(cn, EndSessionExpired, "session expired while it was being resumed")
 		cn.ended.Expired = true
 	}
 }
@@ -163,7 +163,7 @@ func (c *Responder) answerRead(cn *conn, it QueuedRequest, auth []wire.ID) {
 			c.longReads = append(c.longReads, LongRead{cn, pendingRead{it, auth}})
 			return
 		}
-		c.table.reply(cn, c.reader.read(cn, it, auth))
+		c.table.replyToRead(cn, c.reader.read(cn, it, auth), auth)
 		return
 	}
 	zxid := it.Precomputed.Zxid
@@ -173,7 +173,11 @@ func (c *Responder) answerRead(cn *conn, it QueuedRequest, auth []wire.ID) {
 	c.table.reply(cn, wire.Reply{ReplyHeader: wire.ReplyHeader{Xid: it.Xid, Zxid: zxid, Err: it.Precomputed.Err}, Body: it.Precomputed.Body})
 	if it.Precomputed.Close {
 		c.opCounters.operations.addWrite(wire.OpCloseSession, it.Precomputed.Err) // closing a local or read-only session needs no record
-		c.table.endConn(cn, it.Precomputed.Err.Error())
+		cause := EndConnectionOnly
+		if it.Precomputed.Err == wire.OK {
+			cause = EndSessionClosed
+		}
+		c.table.endConn(cn, cause, it.Precomputed.Err.Error())
 		if cn.isLocalSession {
 			c.audit.forgetLocalSession(cn.session)
 		}
@@ -206,14 +210,14 @@ func (c *Responder) serveWaiting(cn *conn) {
 // SessionMoved ends the connection of a session that has moved to another server.
 func (c *Responder) SessionMoved(m *SessionMoved) {
 	if cn := c.table.connBySession[m.Session]; cn != nil && cn.generation < m.Generation {
-		c.table.endConn(cn, "session moved to another server")
+		c.table.endConn(cn, EndSessionMoved, "session moved to another server")
 	}
 }
 
 // ExpireLocalSession ends the connection of a local session that has expired.
 func (c *Responder) ExpireLocalSession(m *ExpireLocalSession) {
 	if cn := c.table.connBySession[m.Session]; cn != nil && cn.isLocalSession {
-		c.table.endConn(cn, closed(false))
+		c.table.endConn(cn, EndSessionExpired, "session expired")
 	}
 	c.audit.forgetLocalSession(m.Session)
 }

@@ -48,6 +48,8 @@ func (nt *notifier) tellWatchers(e *znode.Event, notify func(*conn)) {
 	for _, id := range nt.fired {
 		if cn := nt.table.conns[id]; nt.view.mayRead(e.ACL, cn.auth) {
 			notify(cn)
+		} else {
+			nt.table.noteWithheld(cn, e.Type, e.Path, cn.auth)
 		}
 	}
 }
@@ -121,6 +123,8 @@ func zxidAfter(a, b wire.Zxid) bool { return int64(a) > int64(b) }
 func (nt *notifier) sendMissedEvent(cn *conn, t wire.EventType, path string, z *schema.Znode, auth []wire.ID) {
 	if nt.view.mayRead(z.ACL, auth) {
 		nt.notify(cn, t, path, noZxid)
+	} else {
+		nt.table.noteWithheld(cn, t, path, auth)
 	}
 }
 

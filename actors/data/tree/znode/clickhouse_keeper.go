@@ -127,7 +127,7 @@ func (e *evaluation) checkNotExists(q *wire.CheckNotExists) wire.ErrorCode {
 	if z == nil {
 		return wire.OK
 	}
-	if code := e.checkACL(z, wire.PermRead); code != wire.OK {
+	if code := e.checkACL(q.Path, z, wire.PermRead); code != wire.OK {
 		return code
 	}
 	if versionFits(z.Version, q.Version) {
@@ -161,6 +161,7 @@ func (e *evaluation) tryRemove(q *wire.TryRemove) wire.ErrorCode {
 	_, code := e.delete(&wire.Delete{Path: q.Path, Version: q.Version})
 	switch code {
 	case wire.NoNode, wire.BadVersion, wire.NotEmpty:
+		e.cause = Cause{}
 		return wire.OK
 	}
 	return code

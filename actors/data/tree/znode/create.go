@@ -38,7 +38,7 @@ func (e *evaluation) create(q *wire.Create) (wire.Body, wire.ErrorCode) {
 	if parent == nil {
 		return nil, wire.NoNode
 	}
-	if code := e.checkACL(parent, wire.PermCreate); code != wire.OK {
+	if code := e.checkACL(parentPath, parent, wire.PermCreate); code != wire.OK {
 		return nil, code
 	}
 	path := q.Path

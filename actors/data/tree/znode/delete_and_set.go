@@ -1,6 +1,7 @@
 package znode
 
 import (
+	"cmp"
 	"strings"
 
 	"troupe/wire"
@@ -25,14 +26,14 @@ func (e *evaluation) delete(q *wire.Delete) (wire.Body, wire.ErrorCode) {
 	if parent == nil {
 		return nil, wire.NoNode
 	}
-	if code := e.checkACL(parent, wire.PermDelete); code != wire.OK {
+	if code := e.checkACL(cmp.Or(q.Path[:slash], "/"), parent, wire.PermDelete); code != wire.OK {
 		return nil, code
 	}
 	z, children := e.lookup(q.Path)
 	switch {
 	case z == nil:
 		return nil, wire.NoNode
-	case !versionFits(z.Version, q.Version):
+	case !e.checkVersion(z.Version, q.Version):
 		return nil, wire.BadVersion
 	case children > 0 && !e.removeShadowed(q.Path, children):
 		return nil, wire.NotEmpty
@@ -66,7 +67,7 @@ func (e *evaluation) setData(q *wire.SetData) (wire.Body, wire.ErrorCode) {
 	if z == nil {
 		return nil, wire.NoNode
 	}
-	if code := e.checkACL(z, wire.PermWrite); code != wire.OK {
+	if code := e.checkACL(q.Path, z, wire.PermWrite); code != wire.OK {
 		return nil, code
 	}
 	if q.Path == ConfigPath && isMembership(z) {
@@ -76,7 +77,7 @@ func (e *evaluation) setData(q *wire.SetData) (wire.Body, wire.ErrorCode) {
 	if code := e.checkQuota(q.Path, grown, 0); code != wire.OK {
 		return nil, code
 	}
-	if !versionFits(z.Version, q.Version) {
+	if !e.checkVersion(z.Version, q.Version) {
 		return nil, wire.BadVersion
 	}
 	if code := e.accountGrowth(int(grown)); code != wire.OK {
@@ -102,10 +103,10 @@ func (e *evaluation) setACL(q *wire.SetACL) (wire.Body, wire.ErrorCode) {
 	if z == nil {
 		return nil, wire.NoNode
 	}
-	if code := e.checkACL(z, wire.PermAdmin); code != wire.OK {
+	if code := e.checkACL(q.Path, z, wire.PermAdmin); code != wire.OK {
 		return nil, code
 	}
-	if !versionFits(z.Aversion, q.Version) {
+	if !e.checkVersion(z.Aversion, q.Version) {
 		return nil, wire.BadVersion
 	}
 	if code := e.accountGrowth(aclSize(acl) - aclSize(*z.ACL)); code != wire.OK {
@@ -125,10 +126,10 @@ func (e *evaluation) check(q *wire.Check) (wire.Body, wire.ErrorCode) {
 	if z == nil {
 		return nil, wire.NoNode
 	}
-	if code := e.checkACL(z, wire.PermRead); code != wire.OK {
+	if code := e.checkACL(q.Path, z, wire.PermRead); code != wire.OK {
 		return nil, code
 	}
-	if !versionFits(z.Version, q.Version) {
+	if !e.checkVersion(z.Version, q.Version) {
 		return nil, wire.BadVersion
 	}
 	return nil, wire.OK

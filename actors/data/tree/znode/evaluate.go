@@ -34,6 +34,7 @@ type Outcome struct {
 	Panic any
 	// OverQuotaPath is the path whose write was refused for exceeding a quota, or "".
 	OverQuotaPath string
+	Cause         Cause
 }
 
 // versionZooKeeper39 is the first cluster version whose records follow ZooKeeper 3.9's semantics. Earlier records follow 3.8's.
@@ -46,6 +47,7 @@ type evaluation struct {
 	rec              *schema.Record
 	changes          []Change
 	overQuotaPath    string                 // the path whose write exceeded a quota
+	cause            Cause                  // why the current operation has failed
 	grownBytes       int                    // net memory in bytes that the record's operations have added so far
 	removalBytes     int                    // temporary memory in bytes that its recursive removals need
 	overlay          map[string]overlayNode // znodes as changed so far; nil for a single operation without quotas
@@ -123,7 +125,7 @@ func evaluate(v View, r *schema.Record, pause YieldFunc) (txn Txn, out Outcome) 
 	}
 	body, code := e.evaluateOp(req)
 	if code != wire.OK {
-		return Txn{}, Outcome{Err: code, OverQuotaPath: e.overQuotaPath}
+		return Txn{}, Outcome{Err: code, OverQuotaPath: e.overQuotaPath, Cause: e.cause}
 	}
 	e.recordNoOp(req, 0, 0)
 	return Txn{Changes: e.changes, DeferredRemovals: e.deferredRemovals, NoOps: e.noOps}, Outcome{Body: body}
@@ -180,7 +182,7 @@ func (e *evaluation) multi(m *wire.Multi) (Txn, Outcome) {
 			return Txn{}, malformed
 		}
 		if code != wire.OK {
-			return Txn{}, Outcome{Body: failedMulti(len(m.Ops), i, code), OverQuotaPath: e.overQuotaPath}
+			return Txn{}, Outcome{Body: failedMulti(len(m.Ops), i, code), OverQuotaPath: e.overQuotaPath, Cause: e.cause}
 		}
 		results = append(results, wire.Result{Op: resultType(op.Op()), Body: body})
 		e.recordNoOp(op, i, before)
@@ -336,10 +338,11 @@ func (e *evaluation) recordCreated(path string) {
 }
 
 // checkACL checks a node's ACL, unless the record's flags say that ACLs are not checked.
-func (e *evaluation) checkACL(z *schema.Znode, perm wire.Perm) wire.ErrorCode {
+func (e *evaluation) checkACL(path string, z *schema.Znode, perm wire.Perm) wire.ErrorCode {
 	if e.rec.Flags&schema.FlagSkipACL != 0 || Permitted(*z.ACL, perm, e.auth()) {
 		return wire.OK
 	}
+	e.cause = Cause{ACLPath: path, Missing: perm}
 	return wire.NoAuth
 }
 

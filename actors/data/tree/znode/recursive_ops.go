@@ -21,7 +21,7 @@ func (e *evaluation) removeRecursive(q *wire.RemoveRecursive) wire.ErrorCode {
 	if parent == nil {
 		return wire.OK
 	}
-	if code := e.checkACL(parent, wire.PermDelete); code != wire.OK {
+	if code := e.checkACL(above, parent, wire.PermDelete); code != wire.OK {
 		return code
 	}
 	if z, _ := e.lookup(q.Path); z == nil {
@@ -61,7 +61,7 @@ func (e *evaluation) subtreePaths(path string, limit int) (paths []string, code 
 		if len(paths)+children > limit || e.rec.Flags&schema.FlagMemoryLow != 0 && e.removalBytes > maxRemovalBytes {
 			return nil, wire.NotEmpty
 		}
-		if code := e.checkACL(z, wire.PermDelete); code != wire.OK {
+		if code := e.checkACL(paths[at], z, wire.PermDelete); code != wire.OK {
 			return nil, code
 		}
 		if children > 0 {

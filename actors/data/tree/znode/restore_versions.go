@@ -18,7 +18,7 @@ func (e *evaluation) raiseCounters(q *wire.RaiseVersions) wire.ErrorCode {
 		return wire.NoNode
 	}
 	if z.Czxid != e.rec.Zxid { // no ADMIN permission is needed in the multi that creates the znode
-		if code := e.checkACL(z, wire.PermAdmin); code != wire.OK {
+		if code := e.checkACL(q.Path, z, wire.PermAdmin); code != wire.OK {
 			return code
 		}
 	}

@@ -1,0 +1,99 @@
+package requesttrace
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"troupe/actors/actortest/require"
+	"troupe/wire"
+)
+
+func TestTrace_DropsAndCountsWhatExceedsItsBudget(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var h Hub
+		id, err := h.Start(Filter{})
+		require.NoError(t, err)
+		const flood = 20_000
+		for round, c := range []struct {
+			path string
+			want int
+		}{{"/a", maxBudget}, {"/a", linesPerSecond}, {strings.Repeat("/a", 512), linesPerSecond / 5}} {
+			for range flood {
+				h.Running().Traces[0].Add(Line{Path: c.path})
+			}
+			time.Sleep(time.Second)
+			b, err := h.Read(t.Context(), id)
+			if total := int64((round + 1) * flood); err != nil || len(b.Lines) != c.want || b.Total != total {
+				t.Errorf("read %d has %d lines of %d, error %v; want %d of %d", round, len(b.Lines), b.Total, err, c.want, total)
+			}
+		}
+		for range 60 { // a quiet minute must not save up a budget without bound
+			_, err := h.Read(t.Context(), id)
+			require.NoError(t, err)
+		}
+		for range flood {
+			h.Running().Traces[0].Add(Line{})
+		}
+		if last, _ := h.Stop(id); len(last.Lines) != maxBudget || h.IsActive() {
+			t.Errorf("the stop returns %d lines, active %v; want %d, and no trace", len(last.Lines), h.IsActive(), maxBudget)
+		}
+	})
+}
+
+func TestHub_BoundsTracesAndEndsThoseThatAreNotRead(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var h Hub
+		var ids []string
+		for range MaxTraces {
+			id, err := h.Start(Filter{})
+			require.NoError(t, err)
+			ids = append(ids, id)
+		}
+		if _, err := h.Start(Filter{}); !errors.Is(err, ErrTooMany) {
+			t.Errorf("one more trace: %v, want %v", err, ErrTooMany)
+		}
+		abandoned := h.Running().Traces[1]
+		for range 2 * IdleTimeout / MaxWait {
+			_, err := h.Read(t.Context(), ids[0])
+			require.NoError(t, err)
+		}
+		if _, err := h.Read(t.Context(), ids[1]); !errors.Is(err, ErrEnded) || len(h.Running().Traces) != 1 {
+			t.Errorf("an abandoned trace: %v, with %d running; want %v, with 1", err, len(h.Running().Traces), ErrEnded)
+		}
+		if abandoned.Add(Line{}); len(abandoned.lines) > 0 {
+			t.Error("an ended trace still buffers lines")
+		}
+	})
+}
+
+func TestRead_KeepsTheLinesIfTheReaderHasGone(t *testing.T) {
+	var h Hub
+	id, err := h.Start(Filter{})
+	require.NoError(t, err)
+	h.AddSessionLine(1, wire.OK, 0, Line{})
+	gone, cancel := context.WithCancel(t.Context())
+	cancel()
+	_, err = h.Read(gone, id)
+	if last, _ := h.Stop(id); err == nil || len(last.Lines) != 1 {
+		t.Errorf("the read has the error %v, and leaves %d lines; want an error, and 1 line", err, len(last.Lines))
+	}
+}
+
+func TestFilter_SelectsByEachCondition(t *testing.T) {
+	for f, want := range map[Filter]bool{
+		{}: true, {Subtree: "/"}: true, {Subtree: "/app"}: true, {Subtree: "/app/a"}: true, {Subtree: "/ap"}: false, {Subtree: "/app/a/b"}: false,
+		{Client: "10.0.0.7"}: true, {Client: "10.0.0.0/8"}: true, {Client: "10.0.0.70"}: false,
+		{Client: "sasl:ann"}: true, {Client: "ann"}: true, {Client: "digest:ann"}: false,
+		{Session: 5}: true, {Session: 6}: false, {Session: 6, Client: "ann"}: false, {OnlyErrors: true}: false,
+		{SlowerThan: time.Millisecond}: true, {SlowerThan: time.Second}: false,
+	} {
+		got := f.SelectsSession(5, "10.0.0.7:4000", []string{"sasl:ann"}) && f.SelectsPath("/app/a") && f.SelectsOutcome(wire.OK, time.Second)
+		if got != want {
+			t.Errorf("%+v selects the line: %v, want %v", f, got, want)
+		}
+	}
+}
