@@ -26,8 +26,7 @@ func startTrace(t *testing.T, m *metrics.Registry, f requesttrace.Filter) func(n
 	return func(n int) (lines []requesttrace.Line) {
 		t.Helper()
 		wait.Until(t, fmt.Sprint(n, " lines of the trace"), func() bool {
-			b, err := m.Traces.Read(t.Context(), id)
-			require.NoError(t, err)
+			b, _ := m.Traces.Read(id)
 			lines = append(lines, b.Lines...)
 			return len(lines) >= n
 		})

@@ -48,6 +48,7 @@ func (s *authService) authenticateCaller(q *commandRequest) (status int, why str
 	}
 	if q.tree == nil {
 		q.tree = unavailableTree()
+		q.lacksRootACL = true
 	}
 	return s.identify(q)
 }

@@ -48,7 +48,7 @@ type command struct {
 	name          string   // the command's name in the URL and in the response
 	aliases       []string // other names in the path
 	needs         treeDataNeeded
-	requiredRight access.Right // the right that the caller needs; commands that change something also need POST
+	requiredRight access.Right // the right that the caller needs; audited commands also need POST
 	auditName     string       // the operation in the audit log, in camel case like setData; or notAudited
 	respond       func(s *commandService, q *commandRequest, o *orderedObject)
 }
@@ -87,6 +87,7 @@ type commandRequest struct {
 	caller          access.Caller
 	out             http.ResponseWriter
 	status          int
+	lacksRootACL    bool    // the server is unavailable, so tree is unavailableTree()
 	responseWritten bool    // the command has already written the HTTP response
 	outcome         outcome // set by a command whose reply does not show what the audit log must say
 }
@@ -110,6 +111,7 @@ var commands = []command{
 	{"end_session", nil, needsTreeStats, access.RightControl, endSessionOperation, replying((*commandService).endSession)},
 	{"environment", []string{"env", "envi"}, needsNothing, access.RightReadMetrics, notAudited, (*commandService).environment},
 	{"events", nil, needsNothing, access.RightListPaths, notAudited, replying((*commandService).listEvents)},
+	{"expired_sessions", nil, needsNothing, access.RightListPaths, notAudited, replying((*commandService).expiredSessions)},
 	{"export_subtree", nil, needsTreeStats, access.RightReadZnode, notAudited, (*commandService).exportSubtree},
 	{"finalize", nil, needsTreeStats, access.RightControl, "finalize", replying((*commandService).finalize)},
 	{"force_leave", nil, needsNothing, access.RightControl, "forceLeave", replying((*commandService).forceLeave)},
@@ -143,6 +145,8 @@ var commands = []command{
 	{"stats", []string{"stat"}, needsTreeStats, access.RightReadMetrics, notAudited, (*commandService).stats},
 	{"system_properties", []string{"sysp"}, needsNothing, access.RightReadMetrics, notAudited, (*commandService).systemProperties},
 	{"top", nil, needsTreeStats, access.RightListPaths, notAudited, replying((*commandService).top)},
+	{"trace", nil, needsNothing, access.RightDiagnose, "trace", replying((*commandService).startTrace)},
+	{"trace_lines", nil, needsNothing, access.RightDiagnose, notAudited, replying((*commandService).traceLines)},
 	{"transactions", nil, needsTreeStats, access.RightReadAll, notAudited, (*commandService).transactions},
 	{"transfer_leadership", nil, needsTreeStats, access.RightControl, "transferLeadership", replying((*commandService).transferLeadership)},
 	{"voting_view", nil, needsTreeStats, access.RightReadMetrics, notAudited, (*commandService).votingView},
@@ -222,7 +226,7 @@ func replyJSON(w http.ResponseWriter, status int, o orderedObject) {
 // run validates and authorizes a request, and then executes the command.
 func (s *commandService) run(c *command, q *commandRequest, o *orderedObject) {
 	method := http.MethodGet
-	if c.requiredRight.IsAudited() {
+	if c.auditName != notAudited {
 		method = http.MethodPost
 	}
 	if q.Method != method && (method == http.MethodPost || q.Method != http.MethodHead) {
@@ -244,6 +248,9 @@ func (s *commandService) run(c *command, q *commandRequest, o *orderedObject) {
 	}
 	if c.requiredRight != access.RightReadMetrics {
 		if status, why := s.auth.authorize(q); why != "" {
+			if status == http.StatusForbidden && q.lacksRootACL && c.requiredRight == access.RightDiagnose { // a trace outlasts an election
+				status, why = http.StatusServiceUnavailable, "the server is unavailable, and meanwhile answers only super users"
+			}
 			q.fail(o, status, why)
 			return
 		}

@@ -2,16 +2,14 @@ package httpapi
 
 import (
 	"cmp"
-	"encoding/json"
 	"path"
-	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 
 	"troupe/actors/admin/adminapi"
 	"troupe/actors/data/tree/responder"
 	"troupe/wire"
+	"troupe/wire/lockqueue"
 )
 
 // sequenceOf returns the ten digits that the server appends to the name of a sequential znode, "" if a name has none.
@@ -31,35 +29,54 @@ func sortChildren(names []string) {
 	})
 }
 
-var (
-	// lockChildPattern matches the children of the locks of Troupe, Curator, kazoo, go-zookeeper and ZooKeeper's own recipe.
-	// Being ephemeral and sequential is not enough: so are the members of a group or a service registry.
-	lockChildPattern = regexp.MustCompile(`((^|[-_.])r?lock[-_]*|__WRIT__|__READ__|^(read|write)-|^x-\d+-)\d{10}$`)
-	// readLockName matches the readers of a read-write lock, which hold it together.
-	readLockName = regexp.MustCompile(`(__rlock__|__READ__|^read-)\d{10}$`)
-	// semaphoreName captures the limit of Troupe's semaphore.
-	semaphoreName = regexp.MustCompile(`-limit(\d{1,9})-lock-\d{10}$`)
-)
+// callersTree is the tree as the caller of a request may read it.
+type callersTree struct {
+	inspector treeInspector
+	auth      []wire.ID
+}
 
-// lockHolders returns the children that hold a lock, or none if the znode is no lock. children must be sorted by
-// sortChildren.
-func lockHolders(children []string) []string {
-	if len(children) == 0 || !lockChildPattern.MatchString(children[0]) {
-		return nil
+func (t callersTree) inspect(m responder.Inspect) (responder.InspectResult, error) {
+	m.Auth = t.auth
+	found, err := t.inspector.Inspect(&m, treeTimeout)
+	switch {
+	case err != nil:
+		return responder.InspectResult{}, err
+	case found.Code != wire.OK:
+		return responder.InspectResult{}, found.Code
 	}
-	count := 1
-	if limit := semaphoreName.FindStringSubmatch(children[0]); limit != nil {
-		count, _ = strconv.Atoi(limit[1]) // at most nine digits
+	return *found, nil
+}
+
+// Stat implements lockqueue.Tree.
+func (t callersTree) Stat(path string) (wire.Stat, error) {
+	found, err := t.inspect(responder.Inspect{Path: path, OmitChildren: true})
+	return found.Stat, err
+}
+
+// Children implements lockqueue.Tree. It leaves out a list that is too long for a semaphore, since copying it delays clients.
+func (t callersTree) Children(path string) ([]string, error) {
+	if stat, err := t.Stat(path); err != nil || stat.NumChildren > 10*maxChildren {
+		return nil, err
 	}
-	for readLockName.MatchString(children[0]) && count < min(len(children), maxChildren) && readLockName.MatchString(children[count]) {
-		count++
+	found, err := t.inspect(responder.Inspect{Path: path})
+	return found.Children, err
+}
+
+// lockHolders returns the znodes that hold a lock or lead an election, relative to its path, or none if the znode is neither.
+// children must be sorted by sortChildren.
+func lockHolders(tree lockqueue.Tree, znode string, children []string) (names []string, err error) {
+	lock, err := lockqueue.Read(tree, znode, children[:min(len(children), maxChildren)])
+	for _, holder := range lock.Holders {
+		if !lockqueue.IsLookalike(path.Base(holder)) {
+			names = append(names, strings.TrimPrefix(holder[len(znode):], "/"))
+		}
 	}
-	return children[:min(max(count, 1), len(children))]
+	return names, err
 }
 
 // isUngranted reports whether a contender of Troupe's semaphore has not recorded a grant, as after it was killed in the queue.
 func isUngranted(name string, version int32) bool {
-	return version == 0 && semaphoreName.MatchString(name)
+	return version == 0 && lockqueue.Limit(name) > 1
 }
 
 const (
@@ -90,17 +107,11 @@ func (s *backend) describeHolders(q *commandRequest, lock string, names []string
 // identifyContender adds what a contender's data say about its process. As in 'troupe locks', the data of another
 // library count as the label.
 func identifyContender(holder *adminapi.LockHolder, data []byte) {
-	var own struct {
-		Host, Label string
-		PID         int64
-		Held        *bool
-	}
 	shorten := func(text string) string { return strings.ToValidUTF8(text[:min(len(text), maxHolderText)], "\ufffd") }
-	if json.Unmarshal(data, &own) != nil || own.PID == 0 || own.Held == nil {
-		holder.Label = new(shorten(string(data)))
-		return
+	p := lockqueue.Identify(data)
+	holder.Label = new(shorten(p.Label))
+	if p.PID != 0 {
+		holder.Host = new(shorten(p.Host))
+		holder.PID = int64(p.PID)
 	}
-	holder.Host = new(shorten(own.Host))
-	holder.PID = own.PID
-	holder.Label = new(shorten(own.Label))
 }

@@ -15,9 +15,10 @@ func TestLockHolders_OnlyLocksHaveThem(t *testing.T) {
 		{[]string{"instance-0000000001", "instance-0000000002"}, 0},
 		{[]string{"member_0000000001"}, 0},
 		{[]string{"block-0000000001"}, 0},
+		{[]string{"_c_ab-latch-0000000001", "_c_aa-latch-0000000002"}, 1},
 		{nil, 0},
 	} {
-		if got := lockHolders(c.children); len(got) != c.want {
+		if got, err := lockHolders(nil, "/l", c.children); err != nil || len(got) != c.want {
 			t.Errorf("lockHolders(%q) = %q, want the first %d", c.children, got, c.want)
 		}
 	}

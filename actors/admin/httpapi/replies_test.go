@@ -37,6 +37,7 @@ var situations = map[string]func(*fakeServer){
 	"own log":        (*fakeServer).controlLog,
 	"znodes":         addZnodes,
 	"empty WAL":      func(f *fakeServer) { addWAL(f) },
+	"an expiry":      addExpiry,
 	"restored":       addRestore,
 	"standalone":     func(f *fakeServer) { f.cfg.Servers = nil },
 	"finalized":      func(f *fakeServer) { f.tree.ClusterVersion = 200 },
@@ -114,6 +115,7 @@ var (
 	// goldenRequest matches the line that begins a case in a golden file, as in "> healthy: GET /commands/servers".
 	goldenRequest = regexp.MustCompile(`(?m)^> (.+?): (.+)$`)
 	clockMillis   = regexp.MustCompile(`("(?:told|time)_ms" : )\d+`)
+	traceID       = regexp.MustCompile(`("trace_id" : ")\w+`)
 	clockTime     = regexp.MustCompile(`("(?:time|until)" ?: ?")[^"]+`)
 )
 
@@ -134,6 +136,7 @@ func TestReplies_MatchGoldenFiles(t *testing.T) {
 				got += fmt.Sprintf("%s\n%d %s\n%s\n", line[0], w.Code, w.Header().Get("Content-Type"), w.Body)
 			}
 			got = clockTime.ReplaceAllString(clockMillis.ReplaceAllString(got, "${1}0"), "${1}2001-01-01T00:00:00Z")
+			got = traceID.ReplaceAllString(got, "${1}ID")
 			if *update {
 				require.NoError(t, os.WriteFile(file, []byte(got), 0o644))
 			} else if got != string(want) || got == "" {

@@ -13,6 +13,7 @@ import (
 	"troupe/actors/admin/monitor"
 	"troupe/actors/admission"
 	"troupe/actors/telemetry/event"
+	"troupe/actors/telemetry/requesttrace"
 	"troupe/cluster/fair"
 	"troupe/wire"
 )
@@ -80,15 +81,8 @@ func (s *commandService) sessions(q *commandRequest) (*adminapi.Sessions, error)
 	return &adminapi.Sessions{Total: len(all), Sessions: all[:min(limit, len(all))]}, nil
 }
 
-// parseSession parses a session id in hexadecimal with 0x, as logs show it, or in decimal, as JSON does.
-func parseSession(text string) (wire.SessionID, bool) {
-	if digits, hex := strings.CutPrefix(strings.ToLower(text), "0x"); hex {
-		id, err := strconv.ParseUint(digits, 16, 64)
-		return wire.SessionID(id), err == nil && id != 0
-	}
-	id, err := strconv.ParseInt(text, 10, 64)
-	return wire.SessionID(id), err == nil && id != 0
-}
+// parseSession parses a session id as a trace's filter does.
+func parseSession(text string) (wire.SessionID, bool) { return requesttrace.ParseSession(text) }
 
 // endSession expires a session of the ensemble.
 func (s *commandService) endSession(q *commandRequest) (*adminapi.EndSession, error) {
@@ -111,4 +105,16 @@ func (s *commandService) endSession(q *commandRequest) (*adminapi.EndSession, er
 			Msg("session ended at an operator's request")
 		return &adminapi.EndSession{Session: id.String()}, nil
 	}
+}
+
+// expiredSessions returns what this server knows about recent expiries. It needs no leader, since a partitioned server knows
+// best what has happened to its clients.
+func (s *commandService) expiredSessions(q *commandRequest) (*adminapi.ExpiredSessions, error) {
+	reply := &adminapi.ExpiredSessions{Reports: s.o.Info.Metrics.Expiries.Reports(), UsersHidden: !s.canSeeUserNames(q)}
+	for _, r := range reply.Reports {
+		if c := r.Connection; reply.UsersHidden && c != nil && len(c.Users) > 0 {
+			c.Users = []string{hiddenUsers}
+		}
+	}
+	return reply, nil
 }

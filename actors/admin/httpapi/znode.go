@@ -72,7 +72,12 @@ func (s *backend) describeZnode(q *commandRequest) (*adminapi.Znode, wire.Perm, 
 	if offset >= len(matching) { // the page is gone, so show the last one
 		offset = max(len(matching)-1, 0) / limit * limit
 	}
-	page, holders := matching[offset:min(offset+limit, len(matching))], lockHolders(names)
+	page := matching[offset:min(offset+limit, len(matching))]
+	tree := s.o.Info.ServerControl().(treeInspector) // it has just answered
+	holders, err := lockHolders(callersTree{tree, q.caller.IDs}, path, names)
+	if err != nil {
+		return nil, 0, err
+	}
 	described := holders[:min(len(holders), maxDescribedHolders)]
 	summaries, err := s.inspectZnode(q, responder.Inspect{Path: path, OmitChildren: true, Summarize: slices.Concat(page, described)})
 	if err != nil {

@@ -6,9 +6,7 @@
 package requesttrace
 
 import (
-	"context"
 	"crypto/rand"
-	"errors"
 	"fmt"
 	"slices"
 	"sync"
@@ -23,18 +21,13 @@ const (
 	MaxTraces = 8
 	// IdleTimeout is how long a trace outlives its last read. It lets a reader find another route after a failover.
 	IdleTimeout = 10 * time.Second
-	// MaxWait is how long a read waits for the first line.
-	MaxWait = time.Second
 
 	linesPerSecond = 1000 // the rate at which the budget is refilled
 	maxBudget      = 5000 // the burst that a trace shows completely
 )
 
-// Errors of a Hub.
-var (
-	ErrTooMany = fmt.Errorf("this server already runs %d traces: stop one, or wait %v for an abandoned one to end", MaxTraces, IdleTimeout)
-	ErrEnded   = errors.New("the trace has ended: it was stopped or not read in time, or the server has restarted")
-)
+// ErrTooMany is the error of a start while MaxTraces traces run.
+var ErrTooMany = fmt.Errorf("the server already runs %d traces: stop one, or wait %v for an abandoned one to end", MaxTraces, IdleTimeout)
 
 // Hub has the traces of a server. The zero value has none. It is safe for concurrent use.
 type Hub struct {
@@ -65,7 +58,7 @@ func (h *Hub) Start(f Filter) (id string, err error) {
 	if len(h.traces()) >= MaxTraces {
 		return "", ErrTooMany
 	}
-	t := &Trace{Filter: f, id: rand.Text(), hasLines: make(chan struct{}, 1), refilledAt: time.Now()}
+	t := &Trace{Filter: f, id: rand.Text(), refilledAt: time.Now()}
 	t.budget.Store(maxBudget)
 	t.idle = time.AfterFunc(IdleTimeout, func() { h.Stop(t.id) })
 	h.running.Store(&Set{append(slices.Clone(h.traces()), t)})
@@ -89,22 +82,14 @@ type Batch struct {
 	Total int64 `json:"total"`
 }
 
-// Read returns the lines since the last read. If there are none, it waits for up to MaxWait.
-func (h *Hub) Read(ctx context.Context, id string) (Batch, error) {
+// Read returns the lines since the last read. It reports whether the trace is running.
+func (h *Hub) Read(id string) (b Batch, found bool) {
 	t := h.find(id)
 	if t == nil {
-		return Batch{}, ErrEnded
+		return Batch{}, false
 	}
 	t.idle.Reset(IdleTimeout)
-	select {
-	case <-t.hasLines:
-	case <-time.After(MaxWait):
-	case <-ctx.Done():
-	}
-	if err := ctx.Err(); err != nil {
-		return Batch{}, err // the lines stay for the reader's next attempt
-	}
-	return t.take(false), nil
+	return t.take(false), true
 }
 
 // Stop ends a trace, and returns its last lines. It reports whether the trace was running.
@@ -121,9 +106,7 @@ func (h *Hub) Stop(id string) (last Batch, found bool) {
 		rest = &Set{others}
 	}
 	h.running.Store(rest)
-	last = t.take(true)
-	t.wakeReader()
-	return last, true
+	return t.take(true), true
 }
 
 // AddSessionLine gives a line without a path to the traces that select it. latency is 0 unless the line is a request.
@@ -145,11 +128,10 @@ func (h *Hub) AddSessionLine(id wire.SessionID, result wire.ErrorCode, latency t
 // Trace is one reader's filter and buffer.
 type Trace struct {
 	Filter
-	id       string
-	idle     *time.Timer
-	hasLines chan struct{}
-	dropped  atomic.Int64
-	budget   atomic.Int64 // written under mu
+	id      string
+	idle    *time.Timer
+	dropped atomic.Int64
+	budget  atomic.Int64 // written under mu
 
 	mu         sync.Mutex
 	lines      []Line
@@ -175,14 +157,6 @@ func (t *Trace) Add(l Line) {
 	t.budget.Add(-l.cost())
 	t.lines = append(t.lines, l)
 	t.added++
-	t.wakeReader()
-}
-
-func (t *Trace) wakeReader() {
-	select {
-	case t.hasLines <- struct{}{}:
-	default:
-	}
 }
 
 // take empties the buffer, and refills the budget. An ended trace buffers nothing, because idle connections still refer to it.
@@ -194,9 +168,6 @@ func (t *Trace) take(end bool) Batch {
 	t.refilledAt = t.refilledAt.Add(earned * perLine)
 	t.budget.Store(min(t.budget.Load()+int64(earned), maxBudget))
 	b := Batch{Lines: t.lines, Total: t.added + t.dropped.Load()}
-	if b.Lines == nil {
-		b.Lines = []Line{}
-	}
 	t.lines = nil
 	t.ended = t.ended || end
 	return b

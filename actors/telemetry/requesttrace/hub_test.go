@@ -1,7 +1,6 @@
 package requesttrace
 
 import (
-	"context"
 	"errors"
 	"strings"
 	"testing"
@@ -26,14 +25,14 @@ func TestTrace_DropsAndCountsWhatExceedsItsBudget(t *testing.T) {
 				h.Running().Traces[0].Add(Line{Path: c.path})
 			}
 			time.Sleep(time.Second)
-			b, err := h.Read(t.Context(), id)
-			if total := int64((round + 1) * flood); err != nil || len(b.Lines) != c.want || b.Total != total {
-				t.Errorf("read %d has %d lines of %d, error %v; want %d of %d", round, len(b.Lines), b.Total, err, c.want, total)
+			b, _ := h.Read(id)
+			if total := int64((round + 1) * flood); len(b.Lines) != c.want || b.Total != total {
+				t.Errorf("read %d has %d lines of %d, want %d of %d", round, len(b.Lines), b.Total, c.want, total)
 			}
 		}
 		for range 60 { // a quiet minute must not save up a budget without bound
-			_, err := h.Read(t.Context(), id)
-			require.NoError(t, err)
+			time.Sleep(time.Second)
+			h.Read(id)
 		}
 		for range flood {
 			h.Running().Traces[0].Add(Line{})
@@ -57,30 +56,17 @@ func TestHub_BoundsTracesAndEndsThoseThatAreNotRead(t *testing.T) {
 			t.Errorf("one more trace: %v, want %v", err, ErrTooMany)
 		}
 		abandoned := h.Running().Traces[1]
-		for range 2 * IdleTimeout / MaxWait {
-			_, err := h.Read(t.Context(), ids[0])
-			require.NoError(t, err)
+		for range 2 * IdleTimeout / time.Second {
+			time.Sleep(time.Second)
+			h.Read(ids[0])
 		}
-		if _, err := h.Read(t.Context(), ids[1]); !errors.Is(err, ErrEnded) || len(h.Running().Traces) != 1 {
-			t.Errorf("an abandoned trace: %v, with %d running; want %v, with 1", err, len(h.Running().Traces), ErrEnded)
+		if _, found := h.Read(ids[1]); found || len(h.Running().Traces) != 1 {
+			t.Errorf("an abandoned trace is found: %v, with %d running; want only the one that is read", found, len(h.Running().Traces))
 		}
 		if abandoned.Add(Line{}); len(abandoned.lines) > 0 {
 			t.Error("an ended trace still buffers lines")
 		}
 	})
-}
-
-func TestRead_KeepsTheLinesIfTheReaderHasGone(t *testing.T) {
-	var h Hub
-	id, err := h.Start(Filter{})
-	require.NoError(t, err)
-	h.AddSessionLine(1, wire.OK, 0, Line{})
-	gone, cancel := context.WithCancel(t.Context())
-	cancel()
-	_, err = h.Read(gone, id)
-	if last, _ := h.Stop(id); err == nil || len(last.Lines) != 1 {
-		t.Errorf("the read has the error %v, and leaves %d lines; want an error, and 1 line", err, len(last.Lines))
-	}
 }
 
 func TestFilter_SelectsByEachCondition(t *testing.T) {
