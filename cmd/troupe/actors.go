@@ -13,6 +13,7 @@ import (
 	"troupe/cluster/health"
 	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/remote"
+	"troupe/cmd/troupe/target"
 	"troupe/wire"
 )
 
@@ -23,7 +24,7 @@ It needs no quorum, and works while an actor is stuck. On a terminal the view is
 refreshed until q or Ctrl-C; otherwise it is printed once. 'troupe help actors'
 explains the columns, and how to tell a slow disk from a saturated tree.
 
-` + targetHelp
+` + target.Help
 
 const actorsExample = `  troupe actors zoo.cfg
   troupe actors --member 3
@@ -43,11 +44,11 @@ type actorsAnswer struct {
 // actorsResult is the output of 'troupe actors --json'.
 type actorsResult struct {
 	output.Result
-	Server   wire.ServerID   `json:"server"`
-	Mode     string          `json:"mode"` // "" while the server does not serve
-	Actors   []supervise.Row `json:"actors"`
-	Failures []serverFailure `json:"failures"` // the oldest first
-	Servers  []serverAnswer  `json:"servers"`  // those that were asked for their failures
+	Server   wire.ServerID         `json:"server"`
+	Mode     string                `json:"mode"` // "" while the server does not serve
+	Actors   []supervise.Row       `json:"actors"`
+	Failures []serverFailure       `json:"failures"` // the oldest first
+	Servers  []target.ServerAnswer `json:"servers"`  // those that were asked for their failures
 }
 
 type serverFailure struct {
@@ -56,7 +57,7 @@ type serverFailure struct {
 }
 
 type actorsCommand struct {
-	target
+	target.Target
 	member *wire.ServerID // nil selects the target
 	// entry is kept between refreshes. Finding it again may need the client port of a server that has got stuck, or may
 	// lead to a new leader.
@@ -79,14 +80,14 @@ func newActors() *cobra.Command {
 			if cmd.Flags().Changed("member") {
 				a.member = new(wire.ServerID(member))
 			}
-			if err := a.open(cmd); err != nil {
+			if err := a.Open(cmd); err != nil {
 				return err
 			}
 			defer a.disconnect()
 			return view.Show(cmd.Context(), cmd.OutOrStdout())
 		},
 	}
-	a.bind(cmd)
+	a.Bind(cmd, target.Ensemble)
 	cmd.Flags().Int64Var(&member, "member", 0, "show the actors of the member with this id, through the selected server")
 	view.Bind(cmd)
 	return cmd
@@ -105,15 +106,15 @@ func (a *actorsCommand) collect(ctx context.Context) (actorsResult, error) {
 		a.disconnect()
 		return actorsResult{}, err
 	}
-	var peers []memberAdmin
+	var peers []target.MemberAdmin
 	for _, id := range shown.Peers {
-		peers = append(peers, memberAdmin{Member: health.Member{ID: id}, admin: a.entry.Member(id)})
+		peers = append(peers, target.MemberAdmin{Member: health.Member{ID: id}, Admin: a.entry.Member(id)})
 	}
 	ctx, cancel := context.WithTimeout(ctx, peerFailuresTimeout)
 	defer cancel()
-	answers, servers, _ := askMembers[actorsAnswer](ctx, peers, http.MethodGet, "actors") // servers has each error
+	answers, servers, _ := target.AskMembers[actorsAnswer](ctx, peers, http.MethodGet, "actors") // servers has each error
 	r := actorsResult{Result: output.ResultOf(nil), Server: shown.Server, Mode: shown.Mode, Actors: shown.Actors,
-		Failures: []serverFailure{}, Servers: append([]serverAnswer{{ID: shown.Server}}, servers...)}
+		Failures: []serverFailure{}, Servers: append([]target.ServerAnswer{{ID: shown.Server}}, servers...)}
 	for _, answer := range append(answers, shown) {
 		for _, f := range answer.Failures {
 			r.Failures = append(r.Failures, serverFailure{Server: answer.Server, Failure: f})
@@ -124,12 +125,16 @@ func (a *actorsCommand) collect(ctx context.Context) (actorsResult, error) {
 }
 
 func (a *actorsCommand) askShownServer(ctx context.Context) (answer actorsAnswer, err error) {
-	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	ctx, cancel := context.WithTimeout(ctx, target.AskTimeout)
 	defer cancel()
-	if a.entry == nil {
-		a.entry, err = a.admin(ctx)
+	switch {
+	case a.entry != nil:
+	case a.member == nil:
+		a.entry, err = a.OwnAdmin(ctx)
+	default:
+		a.entry, err = a.Admin(ctx)
 	}
-	if err != nil && a.server != "" {
+	if err != nil && a.Servers != nil {
 		return answer, fmt.Errorf("%w\nif the server runs, but its client port is stuck, select it with its zoo.cfg or with --admin", err)
 	}
 	if err != nil {

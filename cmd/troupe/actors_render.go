@@ -10,6 +10,7 @@ import (
 
 	"troupe/actors/supervise"
 	"troupe/cmd/troupe/output"
+	"troupe/cmd/troupe/target"
 )
 
 // renderActors returns the view for a terminal of the given width; 0 means unlimited.
@@ -23,7 +24,7 @@ func renderActors(r actorsResult, width int) []byte {
 	} else {
 		failureTable(r.Failures).FitToWidth(width, []string{"MESSAGE"}).Write(&b)
 	}
-	b.WriteString(strings.Join(missingServers(r.Servers), ""))
+	b.WriteString(strings.Join(target.MissingServers(r.Servers), ""))
 	return b.Bytes()
 }
 

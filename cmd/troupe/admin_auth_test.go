@@ -16,7 +16,7 @@ import (
 	"troupe/actors/config"
 	"troupe/bench/servers"
 	"troupe/bench/servers/servertest"
-	"troupe/cmd/troupe/memberauth"
+	"troupe/cmd/troupe/target"
 	"troupe/wire"
 	"troupe/wire/client"
 )
@@ -44,7 +44,7 @@ func TestAdminServer_RequiresRealUserWhenAuthIsEnforced(t *testing.T) {
 	port := adminPort(t)
 	s := foreground(t,
 		jaasLines(t, "admin.serverAddress=127.0.0.1", port, "sessionRequireClientSASLAuth=true", "superUser=super", testSuper, "audit.enable=true")...)
-	login, err := memberauth.SASLLogin(loaded(t, s), true, "sasl:bob:bobsecret")
+	login, err := target.SASLLogin(loaded(t, s), true, "sasl:bob:bobsecret")
 	if err != nil {
 		t.Fatal(err)
 	}

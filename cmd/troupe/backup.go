@@ -10,12 +10,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"troupe/actors/config"
 	"troupe/cmd/troupe/backup"
-	"troupe/cmd/troupe/daemon"
-	"troupe/cmd/troupe/memberauth"
 	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/remote"
+	"troupe/cmd/troupe/target"
 )
 
 const backupLong = `Back up a running ensemble to a directory or to S3. The backup contains every
@@ -54,12 +52,11 @@ const backupExample = `  troupe backup zoo.cfg --to /backups/zk --keep 30d
 const minInterval = 100 * time.Millisecond
 
 type backupFlags struct {
-	file                 configFlag
+	target               target.Target
 	otherConfigs         []string // paths of further zoo.cfg files
 	options              backup.Options
 	keep, every, metrics string
 	asJSON               bool
-	connection           remote.Flags
 	store                storeFlags
 	log                  logFlags
 }
@@ -73,12 +70,12 @@ func newBackup() *cobra.Command {
 		Example: backupExample,
 		RunE:    func(cmd *cobra.Command, _ []string) error { return f.run(cmd) },
 	}
-	f.file.bind(cmd)
+	f.target.Bind(cmd, target.ZooCfg)
 	cmd.Use += "..."
 	cmd.Args = func(_ *cobra.Command, args []string) error {
 		f.otherConfigs = args
-		if f.file.path == "" && len(args) > 0 {
-			f.file.path, f.otherConfigs = args[0], args[1:]
+		if f.target.File.Path == "" && len(args) > 0 {
+			f.target.File.Path, f.otherConfigs = args[0], args[1:]
 		}
 		return nil
 	}
@@ -89,7 +86,6 @@ func newBackup() *cobra.Command {
 	set.StringVar(&f.every, "every", "", "keep running, and take a backup at this interval, as in 20s")
 	set.StringVar(&f.metrics, "metrics-address", "", "with --every: serve /metrics and /healthz at this address, as in :9142")
 	set.BoolVar(&f.asJSON, "json", false, "print one JSON object")
-	f.connection.Bind(cmd)
 	f.store.bindS3(cmd)
 	f.log.bind(cmd)
 	cmd.AddCommand(newBackupList(), newBackupVerify())
@@ -117,13 +113,10 @@ func (f *backupFlags) run(cmd *cobra.Command) (err error) {
 	if err != nil {
 		return err
 	}
-	if err := f.file.findDefaultConfig(cmd); err != nil {
+	if err := f.target.Open(cmd); err != nil {
 		return err
 	}
-	id, err := f.connection.Resolve(cmd.ErrOrStderr())
-	if err != nil {
-		return err
-	}
+	id := f.target.ID
 	if len(id.Auth) > 1 {
 		return output.Usagef("only one credential can be given with --auth or --auth-file")
 	}
@@ -172,18 +165,18 @@ type backupJSON struct {
 func (f *backupFlags) takeBackup(ctx context.Context, id *remote.Identity) (*backup.Result, error) {
 	o := f.options
 	o.Auth = strings.Join(id.Auth, "")
-	cfg, unread, err := loadAsAnyUser(ctx, f.file.path)
+	cfg, unread, err := target.LoadAsAnyUser(ctx, f.target.File.Path)
 	if err != nil {
 		return nil, err
 	}
 	for _, path := range f.otherConfigs {
-		other, more, err := loadAsAnyUser(ctx, path)
+		other, more, err := target.LoadAsAnyUser(ctx, path)
 		if err != nil {
 			return nil, err
 		}
 		o.OtherServers, unread = append(o.OtherServers, other), errors.Join(unread, more)
 	}
-	memberauth.ConfigureBackup(&o, cfg, id, o.Interval > 0)
+	o.UseIdentity(cfg, id, o.Interval > 0)
 	done, err := backup.TakeBackup(ctx, cfg, o)
 	if backup.IsAuthError(err) {
 		err = output.WithCode(output.NoAuth, err)
@@ -208,21 +201,6 @@ func backupWarnings(done *backup.Result) []string {
 		all = append(all, fmt.Sprintf("the backup is complete, but older files could not be merged or removed: %v", done.CleanupErr))
 	}
 	return all
-}
-
-// loadAsAnyUser loads a zoo.cfg even if this OS user cannot read the server's dataDir and secret files, which a user
-// with credentials does not need. It then loads only some settings. The second result is the error of the full load,
-// which may explain a later failure.
-func loadAsAnyUser(ctx context.Context, path string) (cfg *config.Config, unread, err error) {
-	found, _, unread := config.LoaderOf(ctx).Load(path)
-	if unread != nil {
-		found, err = config.LoaderOf(ctx).LoadPartial(path)
-	}
-	if err != nil {
-		return nil, nil, output.WithCode(output.InvalidConfig, unread)
-	}
-	found.File = path
-	return daemon.InUse(&found), unread, nil
 }
 
 func printTaken(out io.Writer, to string, t *backup.Result) {

@@ -10,7 +10,7 @@ import (
 
 	"troupe/actors/config"
 	"troupe/bench/servers"
-	"troupe/cmd/troupe/memberauth"
+	"troupe/cmd/troupe/backup"
 	"troupe/cmd/troupe/remote"
 )
 
@@ -44,7 +44,7 @@ func TestCatchUp_ToleratesSlowSessionCreation(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, conn, err := memberauth.SyncWithLeader(t.Context(), &cfg, true, "", new(remote.Identity))
+	_, conn, err := backup.SyncWithLeader(t.Context(), &cfg, true, "", new(remote.Identity))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -54,7 +54,7 @@ func (f *backupFlags) runContinuously(cmd *cobra.Command, every time.Duration, i
 	open := func() (*backup.Store, error) { return f.store.open(ctx, f.options.Destination, io.Discard) }
 	c.Run(ctx, f.options.Destination, open, func(ctx context.Context, store *backup.Store) (*backup.Result, error) {
 		f.options.Store = store
-		current, err := f.connection.Reload(id)
+		current, err := f.target.Connection.Reload(id)
 		if err != nil {
 			return nil, err
 		}

@@ -34,6 +34,7 @@ import (
 	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/serverlog"
 	"troupe/cmd/troupe/serviceuser"
+	"troupe/cmd/troupe/target"
 	"troupe/persistence"
 	"troupe/persistence/unlocked"
 )
@@ -90,7 +91,7 @@ type checkReport struct {
 }
 
 func newCheck() *cobra.Command {
-	var c configFlag
+	var c target.ConfigFile
 	var full, asJSON bool
 	cmd := &cobra.Command{
 		Use:     "check",
@@ -124,15 +125,15 @@ func newCheck() *cobra.Command {
 			return nil
 		},
 	}
-	c.bind(cmd)
+	c.Bind(cmd)
 	cmd.Flags().BoolVar(&full, "full", false, "verify all data, however large")
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print the result as JSON")
 	return cmd
 }
 
 // check runs all checks, and returns the error with which the server would fail to start, or nil.
-func (r *checkReport) check(ctx context.Context, c *configFlag, full bool) error {
-	if cfg, err := c.loadPartial(); err == nil {
+func (r *checkReport) check(ctx context.Context, c *target.ConfigFile, full bool) error {
+	if cfg, err := c.LoadPartial(); err == nil {
 		if lost := findLostFiles(ctx, daemon.InUse(cfg)); lost != nil {
 			r.Damage = lost.status().Text
 			return output.WithCode(dataDamaged, lost)
@@ -141,7 +142,7 @@ func (r *checkReport) check(ctx context.Context, c *configFlag, full bool) error
 			return output.WithCode(output.InvalidConfig, serverlog.TranslateConfigKeys(cfg, err))
 		}
 	}
-	cfg, warnings, err := c.load()
+	cfg, warnings, err := c.Load()
 	serverlog.PrintWarnings(r.errs, warnings)
 	if err != nil {
 		return err
@@ -152,7 +153,7 @@ func (r *checkReport) check(ctx context.Context, c *configFlag, full bool) error
 	return nil
 }
 
-func (r *checkReport) checkConfig(ctx context.Context, c *configFlag, cfg *config.Config, full bool) error {
+func (r *checkReport) checkConfig(ctx context.Context, c *target.ConfigFile, cfg *config.Config, full bool) error {
 	if err := checkDirs(cfg); err != nil {
 		return err
 	}
@@ -184,13 +185,13 @@ func (r *checkReport) checkConfig(ctx context.Context, c *configFlag, cfg *confi
 		fmt.Fprintf(r.errs, "warning: %s\n", warning)
 	}
 	checkDescriptors(cfg, gateway.MaxClientSockets(cfg), r.errs)
-	lint, isUpgrade := c.loader.LintWarningsWithoutUpgradeNotes, events.WrittenByEarlierRelease(cfg)
+	lint, isUpgrade := c.Loader.LintWarningsWithoutUpgradeNotes, events.WrittenByEarlierRelease(cfg)
 	if isUpgrade {
-		lint = c.loader.LintWarnings
+		lint = c.Loader.LintWarnings
 	}
-	advice := lint(c.path)
+	advice := lint(c.Path)
 	serverlog.PrintWarnings(r.errs, advice)
-	if connectivity.Check(ctx, c.path, cfg, net.DefaultResolver.LookupHost, r.errs) {
+	if connectivity.Check(ctx, c.Path, cfg, net.DefaultResolver.LookupHost, r.errs) {
 		r.unbindable = true
 	}
 	if cfg.Admin.Enabled && !cfg.Keeper.File && !cfg.AllowsAnonymousStatsReset() && isUpgrade &&
@@ -234,7 +235,7 @@ func (r *checkReport) checkServiceUser(cfg *config.Config, handover *container.H
 }
 
 // printJSON checks, and prints the whole report as one JSON object.
-func (r *checkReport) printJSON(ctx context.Context, c *configFlag, full bool) error {
+func (r *checkReport) printJSON(ctx context.Context, c *target.ConfigFile, full bool) error {
 	var notes, warnings strings.Builder
 	out := r.out
 	r.out, r.errs = &notes, &warnings

@@ -24,8 +24,10 @@ import (
 	"troupe/actors/config"
 	"troupe/actors/telemetry/version"
 	"troupe/cmd/troupe/daemon"
+	"troupe/cmd/troupe/healthcheck"
 	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/remote"
+	"troupe/cmd/troupe/target"
 	"troupe/wire/probe"
 )
 
@@ -41,7 +43,7 @@ Any one member collects from the others. Missing items are printed, and listed i
 errors.txt. If no server answers, the bundle has this machine's configuration and
 log files; if there are none either, no bundle is written and the exit status is 1.
 
-` + targetHelp
+` + target.Help
 
 const debugExample = `  troupe debug zoo.cfg
   troupe debug --admin https://zoo1:8080 --tls-ca ca.pem --auth digest:super --to incident.tar.gz`
@@ -54,7 +56,7 @@ const (
 )
 
 func newDebug() *cobra.Command {
-	var t target
+	var t target.Target
 	var to string
 	var profile time.Duration
 	var asJSON bool
@@ -67,11 +69,11 @@ func newDebug() *cobra.Command {
 			if profile != 0 && (profile < time.Second || profile > 2*time.Minute) {
 				return output.Usagef("--cpu-profile must be between 1s and 2m, or 0 to skip the CPU profile")
 			}
-			if err := t.open(cmd); err != nil {
+			if err := t.Open(cmd); err != nil {
 				return err
 			}
 			to = cmp.Or(to, "troupe-debug-"+time.Now().UTC().Format("20060102-150405")+".tar.gz")
-			b, err := t.writeBundle(cmd.Context(), to, profile)
+			b, err := writeBundle(cmd.Context(), &t, to, profile)
 			if err != nil {
 				return err
 			}
@@ -86,7 +88,7 @@ func newDebug() *cobra.Command {
 			return nil
 		},
 	}
-	t.bind(cmd)
+	t.Bind(cmd, target.Ensemble)
 	cmd.Flags().StringVar(&to, "to", "", "the file to write, which must not exist; default: troupe-debug-TIME.tar.gz")
 	cmd.Flags().DurationVar(&profile, "cpu-profile", 5*time.Second, "how long to profile the CPU; 0 skips the CPU profile")
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print one JSON object")
@@ -112,13 +114,13 @@ func (b *supportBundle) add(name string, content []byte, err error) {
 
 // writeBundle collects a support bundle and writes it to a new file. It creates the file first, so that a wrong path
 // fails before the slow profiling begins.
-func (t *target) writeBundle(ctx context.Context, to string, profile time.Duration) (*supportBundle, error) {
+func writeBundle(ctx context.Context, t *target.Target, to string, profile time.Duration) (*supportBundle, error) {
 	f, err := os.OpenFile(to, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return nil, err
 	}
 	b := &supportBundle{files: make(map[string][]byte), missing: []string{}}
-	err = t.collect(ctx, b, profile)
+	err = collect(ctx, t, b, profile)
 	if len(b.files) > 0 {
 		slices.Sort(b.missing)
 		b.add("errors.txt", []byte(strings.Join(append(slices.Clip(b.missing), ""), "\n")), nil)
@@ -133,34 +135,28 @@ func (t *target) writeBundle(ctx context.Context, to string, profile time.Durati
 
 // collect adds the local files and each member's diagnostics to the bundle. It returns an error if no server reports
 // the ensemble's members.
-func (t *target) collect(ctx context.Context, b *supportBundle, profile time.Duration) error {
-	if t.cfg != nil {
-		b.addLocal(t.file.path, t.cfg)
-	} else if t.socketConfig != nil {
-		b.addLocal("", t.socketConfig)
+func collect(ctx context.Context, t *target.Target, b *supportBundle, profile time.Duration) error {
+	if cfg := t.LocalConfig(); cfg != nil {
+		b.addLocal(t.File.Path, cfg)
 	}
-	_, report, err := t.health(ctx)
+	self, report, err := healthcheck.Report(ctx, t)
 	if err != nil {
 		b.add("health.json", nil, err)
 		return err
 	}
 	text, err := json.MarshalIndent(report, "", "  ")
 	b.add("health.json", text, err)
-	all, err := t.memberAdmins(ctx)
-	if err != nil {
-		b.add("servers", nil, err)
-	}
 	var collecting sync.WaitGroup
-	for _, m := range all {
+	for _, m := range t.AdminsOf(ctx, self, report) {
 		collecting.Go(func() {
 			dir := fmt.Sprintf("server-%d/", m.ID)
-			if m.err == nil {
-				defer m.admin.Close()
-				m.err = b.addAdmin(ctx, dir, m.admin, profile)
+			if m.Err == nil {
+				defer m.Admin.Close()
+				m.Err = b.addAdmin(ctx, dir, m.Admin, profile)
 			}
-			if m.err != nil {
-				b.add(dir, nil, m.err)
-				t.addFourLetterWords(ctx, b, dir, m.ClientAddress)
+			if m.Err != nil {
+				b.add(dir, nil, m.Err)
+				addFourLetterWords(ctx, t, b, dir, m.ClientAddress)
 			}
 		})
 	}
@@ -237,13 +233,13 @@ func (b *supportBundle) addAdmin(ctx context.Context, dir string, admin *remote.
 }
 
 // addFourLetterWords adds a member's responses to four-letter words, such as srvr and mntr, to the bundle.
-func (t *target) addFourLetterWords(ctx context.Context, b *supportBundle, dir, addr string) {
+func addFourLetterWords(ctx context.Context, t *target.Target, b *supportBundle, dir, addr string) {
 	if addr == "" {
 		return
 	}
 	for _, word := range []string{"srvr", "hlth", "mntr", "conf", "envi"} {
-		ctx, cancel := context.WithTimeout(ctx, probeTimeout)
-		answer, err := probe.FourLetterWordTLS(ctx, t.peerTLS(), addr, word)
+		ctx, cancel := context.WithTimeout(ctx, remote.HealthTimeout)
+		answer, err := probe.FourLetterWordTLS(ctx, t.ProbeTLS(), addr, word)
 		cancel()
 		b.add(dir+word+".txt", []byte(answer), err)
 		if err != nil {

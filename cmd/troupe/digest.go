@@ -9,6 +9,7 @@ import (
 	"troupe/actors/security/authn"
 	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/remote"
+	"troupe/cmd/troupe/target"
 )
 
 const digestLong = `Hash a password for the digest scheme. For the user super, the output is the
@@ -23,7 +24,7 @@ const digestExample = `  troupe digest zoo.cfg                                  
   troupe digest zoo.cfg --auth digest:bob`
 
 func newDigest() *cobra.Command {
-	var c configFlag
+	var c target.ConfigFile
 	var login remote.AuthFlags
 	cmd := &cobra.Command{
 		Use:     "digest",
@@ -31,7 +32,7 @@ func newDigest() *cobra.Command {
 		Long:    digestLong,
 		Example: digestExample,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			cfg, err := c.loadPartial()
+			cfg, err := c.LoadPartial()
 			if err != nil {
 				return err
 			}
@@ -57,7 +58,7 @@ func newDigest() *cobra.Command {
 			return nil
 		},
 	}
-	c.bind(cmd)
+	c.Bind(cmd)
 	login.Bind(cmd, "the user, as in digest:super:PASSWORD")
 	return cmd
 }

@@ -76,10 +76,9 @@ func newEnsemble() *cobra.Command {
 	l.bind(cmd)
 	cmd.AddCommand(newHealth(), newMembers(), newTransferLeadership(), newFinalize(), newAdd(), newRemove(), newReplace(), newForceLeave(), newAcknowledge(),
 		newCrash(),
-		newMembershipCommand(peermsg.RequestLeave, "Remove a server from its self-managed ensemble permanently",
-			leaveHelp, "this server has left the ensemble; stop it now"),
-		newMembershipCommand(peermsg.RequestPauseAutopilot, "Pause automatic membership changes", holdHelp, "automatic membership changes are paused"),
-		newMembershipCommand(peermsg.RequestResumeAutopilot, "Resume automatic membership changes", holdHelp, "automatic membership changes are resumed"))
+		newLeave(),
+		newAutopilotCommand(peermsg.RequestPauseAutopilot, "Pause automatic membership changes", "automatic membership changes are paused"),
+		newAutopilotCommand(peermsg.RequestResumeAutopilot, "Resume automatic membership changes", "automatic membership changes are resumed"))
 	return cmd
 }
 

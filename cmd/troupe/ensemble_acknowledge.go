@@ -14,6 +14,7 @@ import (
 	"troupe/cluster/health"
 	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/remote"
+	"troupe/cmd/troupe/target"
 	"troupe/wire/ctxtime"
 )
 
@@ -24,7 +25,7 @@ member accepts the command. A member that is down learns of it when it returns.
 The command changes no data, and deletes no troupe.before-* directory. A later
 loss is reported again. See Lost writes in 'troupe help recovery'.
 
-` + targetHelp
+` + target.Help
 
 // lostWritesAnswer is the response of the admin commands lost_writes and acknowledge.
 type lostWritesAnswer struct {
@@ -77,7 +78,7 @@ func awaitAcknowledgement(ctx context.Context, admin *remote.AdminClient, losses
 			if err != nil || !slices.ContainsFunc(open.LostWrites, isAcknowledged) {
 				break
 			}
-			if ctxtime.Sleep(ctx, pollInterval) != nil {
+			if ctxtime.Sleep(ctx, target.PollInterval) != nil {
 				break
 			}
 		}

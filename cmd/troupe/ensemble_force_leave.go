@@ -12,6 +12,7 @@ import (
 	"troupe/cluster/health"
 	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/remote"
+	"troupe/cmd/troupe/target"
 	"troupe/wire"
 	"troupe/wire/peermsg"
 )
@@ -20,7 +21,7 @@ const forceLeaveLong = `Remove a member that no longer runs from a self-managed 
 (ensemble.servers). The command refuses a member that is serving. To remove that,
 run 'troupe ensemble leave' on it. 'troupe ensemble members' lists the ids.
 
-` + targetHelp
+` + target.Help
 
 func newForceLeave() *cobra.Command {
 	var id wire.ServerID

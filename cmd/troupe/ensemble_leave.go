@@ -12,6 +12,7 @@ import (
 
 	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/remote"
+	"troupe/cmd/troupe/target"
 	"troupe/wire"
 	"troupe/wire/ctxtime"
 	"troupe/wire/peermsg"
@@ -33,24 +34,34 @@ ensemble (ensemble.servers), and 'troupe ensemble resume' resumes them.
 // errNotYet means that the ensemble did not apply a membership request before the timeout.
 var errNotYet = errors.New("timed out waiting for the ensemble to apply the membership change")
 
-func newMembershipCommand(request peermsg.MembershipRequest, short, long, done string) *cobra.Command {
+func newLeave() *cobra.Command {
+	o := &adminOperation{need: target.OneServer, wait: time.Minute}
+	cmd := &cobra.Command{
+		Use:     "leave",
+		Short:   "Remove a server from its self-managed ensemble permanently",
+		Long:    leaveHelp + "\n\n" + target.Help,
+		Example: "  troupe ensemble leave zoo.cfg",
+	}
+	return o.bind(cmd, func(ctx context.Context, admin *remote.AdminClient) (string, any, error) {
+		switch {
+		case o.IsElsewhere:
+			return "", nil, output.Usagef("$TROUPE_SERVER does not select a server on this machine: " +
+				"name the server that should leave, by its zoo.cfg or with --server")
+		case o.HasUnusedServers:
+			return "", nil, output.Usagef("leave removes the selected server, so --server must have a single address")
+		}
+		return "this server has left the ensemble; stop it now", output.ResultOf(nil), requestRemoval(ctx, admin, peermsg.RequestLeave, wire.Nobody)
+	})
+}
+
+func newAutopilotCommand(request peermsg.MembershipRequest, short, done string) *cobra.Command {
 	o := &adminOperation{wait: time.Minute}
 	return o.bind(&cobra.Command{
 		Use:     string(request),
 		Short:   short,
-		Long:    long + "\n\n" + targetHelp,
+		Long:    holdHelp + "\n\n" + target.Help,
 		Example: "  troupe ensemble " + string(request) + " zoo.cfg",
 	}, func(ctx context.Context, admin *remote.AdminClient) (string, any, error) {
-		if request == peermsg.RequestLeave && o.isFromServerVariable {
-			return "", nil, output.Usagef("$TROUPE_SERVER does not select a server on this machine: " +
-				"name the server that should leave, by its zoo.cfg or with --server")
-		}
-		if request == peermsg.RequestLeave && len(o.servers) > 1 {
-			return "", nil, output.Usagef("leave removes the selected server, so --server must have a single address")
-		}
-		if request == peermsg.RequestLeave {
-			return done, output.ResultOf(nil), requestRemoval(ctx, admin, request, wire.Nobody)
-		}
 		err := requestMembership(ctx, admin, request)
 		if errors.Is(err, errNotYet) {
 			err = fmt.Errorf("%w; the request may still take effect: run the command again", err)
@@ -74,7 +85,7 @@ func requestMembership(ctx context.Context, admin *remote.AdminClient, request p
 			return nil
 		}
 		why = cmp.Or(answer.Why, why)
-		if ctxtime.Sleep(ctx, pollInterval) != nil {
+		if ctxtime.Sleep(ctx, target.PollInterval) != nil {
 			return output.Errorf(output.Timeout, "%w: %s", errNotYet, why)
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"troupe/cluster/membership"
 	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/remote"
+	"troupe/cmd/troupe/target"
 	"troupe/wire"
 	"troupe/wire/ctxtime"
 	"troupe/wire/peermsg"
@@ -27,7 +28,7 @@ func requestRemoval(ctx context.Context, admin *remote.AdminClient, request peer
 	}
 	// The leader may carry out the last request until that expires.
 	const settle = membership.RequestTTL + time.Second
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), settle+probeTimeout)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), settle+remote.HealthTimeout)
 	defer cancel()
 	for began := time.Now(); ; {
 		expired := time.Since(began) > settle
@@ -47,7 +48,7 @@ func requestRemoval(ctx context.Context, admin *remote.AdminClient, request peer
 		if expired && report.LeaderID != wire.Nobody {
 			return fmt.Errorf("%w; server %d is still a member, and the request has lapsed", err, id)
 		}
-		if expired || ctxtime.Sleep(ctx, pollInterval) != nil {
+		if expired || ctxtime.Sleep(ctx, target.PollInterval) != nil {
 			return unknown
 		}
 	}

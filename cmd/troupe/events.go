@@ -15,6 +15,7 @@ import (
 	"troupe/actors/admin/events"
 	"troupe/actors/telemetry/event"
 	"troupe/cmd/troupe/output"
+	"troupe/cmd/troupe/target"
 )
 
 const eventsLong = `Print the event history of the ensemble, the oldest event first: elections with
@@ -23,7 +24,7 @@ expiries, and what operators did. It also works without a quorum. Repetitions ar
 counted. Each server keeps 200 events of each kind across restarts, and any one
 member collects them from the others.
 
-` + targetHelp
+` + target.Help
 
 const eventsExample = `  troupe events zoo.cfg
   troupe events zoo.cfg --kind election --since 1h
@@ -32,13 +33,13 @@ const eventsExample = `  troupe events zoo.cfg
 // eventsResult is the output of 'troupe events --json'.
 type eventsResult struct {
 	output.Result
-	Servers []serverAnswer `json:"servers"`
-	Total   int            `json:"total"` // before --limit is applied
-	Events  []events.Event `json:"events"`
+	Servers []target.ServerAnswer `json:"servers"`
+	Total   int                   `json:"total"` // before --limit is applied
+	Events  []events.Event        `json:"events"`
 }
 
 type eventsCommand struct {
-	target
+	target.Target
 	kind   string
 	since  time.Duration
 	limit  int
@@ -62,13 +63,13 @@ func newEvents() *cobra.Command {
 			case e.limit < 1:
 				return output.Usagef("--limit is %d; want a positive number", e.limit)
 			}
-			if err := e.open(cmd); err != nil {
+			if err := e.Open(cmd); err != nil {
 				return err
 			}
 			return e.run(cmd)
 		},
 	}
-	e.bind(cmd)
+	e.Bind(cmd, target.Ensemble)
 	cmd.Flags().StringVar(&e.kind, "kind", "", "only events of this kind: "+kinds)
 	cmd.Flags().DurationVar(&e.since, "since", 0, "only events of this last period, such as 30m")
 	cmd.Flags().IntVar(&e.limit, "limit", 100, "how many of the latest events to print")
@@ -79,7 +80,7 @@ func newEvents() *cobra.Command {
 func (e *eventsCommand) run(cmd *cobra.Command) error {
 	ctx, cancel := context.WithTimeout(cmd.Context(), 30*time.Second)
 	defer cancel()
-	admin, err := e.admin(ctx)
+	admin, err := e.Admin(ctx)
 	if err != nil {
 		return err
 	}
@@ -92,7 +93,7 @@ func (e *eventsCommand) run(cmd *cobra.Command) error {
 	if e.asJSON {
 		return output.PrintJSON(cmd.OutOrStdout(), r)
 	}
-	fmt.Fprint(cmd.ErrOrStderr(), strings.Join(missingServers(r.Servers), ""))
+	fmt.Fprint(cmd.ErrOrStderr(), strings.Join(target.MissingServers(r.Servers), ""))
 	if r.Total > len(r.Events) {
 		fmt.Fprintf(cmd.ErrOrStderr(), "only the latest %d of %d events are listed; raise --limit\n", len(r.Events), r.Total)
 	}

@@ -14,6 +14,7 @@ import (
 	"troupe/actors/telemetry/event"
 	"troupe/actors/telemetry/version"
 	"troupe/bench/servers/servertest"
+	"troupe/cmd/troupe/target"
 )
 
 func anonymousGet(t *testing.T, url string) string {
@@ -100,7 +101,7 @@ func TestCheck_PrintsUpgradeNotesOnlyForDataOfAnEarlierRelease(t *testing.T) {
 		}
 	}
 	wantNotes(false)
-	cfg, _, err := loadAsAnyUser(t.Context(), configOf(s))
+	cfg, _, err := target.LoadAsAnyUser(t.Context(), configOf(s))
 	if err != nil {
 		t.Fatal(err)
 	}

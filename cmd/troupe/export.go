@@ -14,6 +14,8 @@ import (
 	"troupe/actors/ensemble/recovery"
 	"troupe/actors/ensemble/takeover"
 	"troupe/cmd/troupe/output"
+	"troupe/cmd/troupe/subtree"
+	"troupe/cmd/troupe/target"
 	"troupe/persistence"
 )
 
@@ -35,8 +37,7 @@ const exportExample = `  troupe export --path /app --server zoo1:2181 --to app.y
   troupe export zoo.cfg --to /var/lib/zookeeper`
 
 func newExport() *cobra.Command {
-	var c configFlag
-	var servers clientFlags
+	var t target.Target
 	var to, path string
 	var versions bool
 	cmd := &cobra.Command{
@@ -50,7 +51,10 @@ func newExport() *cobra.Command {
 				if err != nil {
 					return err
 				}
-				conn, err := servers.dial(cmd.Context(), c.path, cmd.ErrOrStderr())
+				if err := t.Open(cmd); err != nil {
+					return err
+				}
+				conn, err := subtree.Connect(cmd.Context(), &t)
 				if err != nil {
 					return err
 				}
@@ -64,18 +68,17 @@ func newExport() *cobra.Command {
 				return output.Usagef("--to is missing: use --to DIR to write a data directory for Apache ZooKeeper, " +
 					"or --path ZNODE to export a subtree as text")
 			}
-			cfg, _, err := c.load()
+			cfg, _, err := t.File.Load()
 			if err != nil {
 				return err
 			}
 			return export(cfg, to, cmd.OutOrStdout(), cmd.ErrOrStderr())
 		},
 	}
-	c.bind(cmd)
+	t.Bind(cmd, target.Session)
 	cmd.Flags().StringVar(&to, "to", "", "the file to write (with --path), or else the target dataDir, which must not already contain ZooKeeper data")
 	cmd.Flags().StringVar(&path, "path", "", "export this subtree of a running ensemble as text")
 	cmd.Flags().BoolVar(&versions, "versions", false, "with --path: also write the versions of data and ACLs, which an import then preserves")
-	servers.bind(cmd)
 	return cmd
 }
 

@@ -12,6 +12,7 @@ import (
 
 	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/remote"
+	"troupe/cmd/troupe/target"
 	"troupe/wire/ctxtime"
 )
 
@@ -23,11 +24,12 @@ All members, observers included, have to run the new release and serve clients.
 Any member accepts the command, and so does a standalone server. It succeeds if
 the upgrade is finalized already. See 'troupe help upgrading'.
 
-` + targetHelp
+` + target.Help
 
 // adminOperation is a command that asks one server to change something, and waits until that is done.
 type adminOperation struct {
-	target
+	target.Target
+	need   target.Need
 	wait   time.Duration
 	asJSON bool
 }
@@ -35,16 +37,16 @@ type adminOperation struct {
 // bind adds the shared flags to cmd, and makes cmd call the do function with the target's admin API. That function
 // returns its result both as a line of text and as a value for --json.
 func (o *adminOperation) bind(cmd *cobra.Command, do func(context.Context, *remote.AdminClient) (line string, result any, err error)) *cobra.Command {
-	o.target.bind(cmd)
+	o.Bind(cmd, o.need)
 	cmd.Flags().DurationVar(&o.wait, "wait", cmp.Or(o.wait, 30*time.Second), "how long the command may take")
 	cmd.Flags().BoolVar(&o.asJSON, "json", false, "print one JSON object")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		if err := o.open(cmd); err != nil {
+		if err := o.Open(cmd); err != nil {
 			return err
 		}
 		ctx, cancel := context.WithTimeout(cmd.Context(), o.wait)
 		defer cancel()
-		admin, err := o.admin(ctx)
+		admin, err := o.Admin(ctx)
 		if err != nil {
 			return err
 		}
@@ -68,7 +70,7 @@ func postWithRetry(ctx context.Context, admin *remote.AdminClient, command strin
 	const tries = 10
 	for n := 1; ; n++ {
 		err := admin.Command(ctx, http.MethodPost, command, answer)
-		if err == nil || output.CodeOf(err) != output.PreconditionFailed || n == tries || ctxtime.Sleep(ctx, pollInterval) != nil {
+		if err == nil || output.CodeOf(err) != output.PreconditionFailed || n == tries || ctxtime.Sleep(ctx, target.PollInterval) != nil {
 			return err
 		}
 	}
@@ -98,7 +100,7 @@ func finalize(ctx context.Context, admin *remote.AdminClient) (string, any, erro
 		if answer.Done { // keep polling even after an error: the request may still commit
 			return fmt.Sprintf("the upgrade is finalized: cluster version %d", answer.ClusterVersion), answer, nil
 		}
-		if ctxtime.Sleep(ctx, pollInterval) != nil {
+		if ctxtime.Sleep(ctx, target.PollInterval) != nil {
 			return "", nil, output.Errorf(output.Timeout,
 				"timed out, so the upgrade may or may not be finalized: check the cluster version with 'troupe ensemble health'")
 		}

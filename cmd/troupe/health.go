@@ -2,7 +2,6 @@ package main
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 	"io"
 	"slices"
@@ -12,15 +11,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"troupe/actors/config"
-	"troupe/actors/data/datadir"
 	"troupe/cluster/health"
-	"troupe/cluster/membership"
-	"troupe/cmd/troupe/members"
+	"troupe/cmd/troupe/healthcheck"
 	"troupe/cmd/troupe/output"
+	"troupe/cmd/troupe/target"
 	"troupe/wire"
-	"troupe/wire/ctxtime"
-	"troupe/wire/schema"
 )
 
 const healthLong = `Report the health of the whole ensemble, with its failure tolerance, and each
@@ -38,7 +33,7 @@ With --can-stop, the exit status is 0 if the others could elect a leader without
 that server, and 1 if not. With --wait, the command returns as soon as the
 ensemble is healthy, or the server can be stopped.
 
-` + targetHelp
+` + target.Help
 
 const healthExample = `  troupe ensemble health zoo.cfg
   troupe ensemble health --server zoo1:2181,zoo2:2181,zoo3:2181 --json
@@ -47,18 +42,8 @@ const healthExample = `  troupe ensemble health zoo.cfg
 // exitDegraded is the exit status for a degraded ensemble. Status 2 is reserved for usage errors.
 const exitDegraded = 3
 
-// healthResult is the output of 'troupe ensemble health --json'.
-type healthResult struct {
-	output.Result
-	health.Report
-	SafeToStop *bool `json:"safe_to_stop,omitempty"`
-
-	err       error         // the error that Result describes
-	canStopID wire.ServerID // the server that SafeToStop is about
-}
-
 func newHealth() *cobra.Command {
-	var t target
+	var t target.Target
 	var canStop string
 	var wait time.Duration
 	var asJSON bool
@@ -71,123 +56,28 @@ func newHealth() *cobra.Command {
 			if id, err := strconv.ParseInt(canStop, 10, 64); cmd.Flags().Changed("can-stop") && canStop != "self" && (err != nil || id < 0) {
 				return output.Usagef("--can-stop is %q; want a server id, or self", canStop)
 			}
-			if err := t.open(cmd); err != nil {
+			if err := t.Open(cmd); err != nil {
 				return err
 			}
-			if canStop == "self" && len(t.servers) > 1 {
+			if canStop == "self" && len(t.Servers) > 1 {
 				return output.Usagef("--can-stop self needs a single --server address; with several addresses, pass the server's id instead of self")
 			}
-			r := t.awaitHealth(cmd.Context(), canStop, wait)
+			r := healthcheck.Await(cmd.Context(), &t, canStop, wait)
 			if asJSON {
-				return cmp.Or(output.PrintJSON(cmd.OutOrStdout(), r), r.exitError())
+				return cmp.Or(output.PrintJSON(cmd.OutOrStdout(), r), healthExitError(r))
 			}
-			return r.print(cmd.OutOrStdout())
+			return printHealthResult(cmd.OutOrStdout(), r)
 		},
 	}
-	t.bind(cmd)
+	t.Bind(cmd, target.Ensemble)
 	cmd.Flags().StringVar(&canStop, "can-stop", "", "ask whether it is safe to stop this server now: its id, or self")
 	cmd.Flags().DurationVar(&wait, "wait", 0, "wait up to this long for the ensemble to be healthy or, with --can-stop, until the server is safe to stop")
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print one JSON object")
 	return cmd
 }
 
-// awaitHealth polls until the ensemble is healthy or, with --can-stop, until that server is safe to stop. It checks at
-// least once, and gives up after the wait duration.
-func (t *target) awaitHealth(ctx context.Context, canStop string, wait time.Duration) healthResult {
-	waiting, cancel := context.WithTimeout(ctx, wait)
-	defer cancel()
-	for begun := time.Now(); ; {
-		r := t.checkHealth(ctx, canStop)
-		if r.OK && mayPredate(r.Report, begun) && ctxtime.Sleep(ctx, pollInterval) == nil {
-			continue
-		}
-		if r.OK || ctxtime.Sleep(waiting, pollInterval) != nil {
-			return r
-		}
-	}
-}
-
-// mayPredate reports whether a follower's health report may be too old to show a failure that happened just before the
-// given time. Leaders of releases before 0.2.0 publish their report once a second, rather than as soon as they lose a
-// member.
-func mayPredate(r health.Report, moment time.Time) bool {
-	leader, _ := r.Member(r.LeaderID)
-	since := time.Since(moment)
-	return leader.MaxClusterVersion < schema.ClusterVersionPromptHealthReport && r.ReportAgeMillis > since.Milliseconds() && since < probeTimeout
-}
-
-func (t *target) checkHealth(ctx context.Context, canStop string) (r healthResult) {
-	self, report, err := t.health(ctx)
-	if t.cfg != nil {
-		report.Problems, report.Warnings = withFileKeyNames(t.cfg, report.Problems), withFileKeyNames(t.cfg, report.Warnings)
-	}
-	if err == nil && t.runsWithoutBeingAdded(report) {
-		report.Status, report.NonMembers = health.Degraded, append(report.NonMembers, t.cfg.MyID)
-		report.Problems = append(report.Problems, fmt.Sprintf("server %d is running, but is not a member of the ensemble: see 'troupe status'", t.cfg.MyID))
-	}
-	if err == nil && report.FollowsZooKeeper {
-		members.ProbeMigration(ctx, t.peerTLS(), &report)
-	}
-	if err == nil {
-		var file membership.Membership
-		if t.cfg != nil {
-			file = t.cfg.List()
-		}
-		members.AddStoredWildcards(ctx, t.peerTLS(), &report, file)
-	}
-	r.Report, r.canStopID = report, self
-	if id, notSelf := strconv.ParseInt(canStop, 10, 64); notSelf == nil {
-		r.canStopID = wire.ServerID(id)
-	} else if report.Standalone {
-		r.canStopID = report.ReportedBy
-	}
-	switch {
-	case err != nil:
-		r.Report = health.Assess(health.View{Self: wire.Nobody, Leader: wire.Nobody, LeaderlessReason: err.Error()})
-		r.err = err
-		if output.CodeOf(err) == output.Failed {
-			r.err = output.WithCode(output.Unreachable, err)
-		}
-	case canStop != "" && r.canStopID == wire.Nobody:
-		r.err = output.Errorf(output.PreconditionFailed, "cannot determine the server id for --can-stop self: pass the id instead, as in --can-stop 2")
-	case canStop != "" && r.canStopID == self:
-		r.err = output.WithCode(output.PreconditionFailed, report.CanStopSelf(self))
-	case canStop != "":
-		r.err = output.WithCode(output.PreconditionFailed, report.CanStop(r.canStopID))
-	case report.Status == health.Degraded:
-		r.err = output.Errorf(output.Degraded, "the ensemble is degraded")
-	case report.Status == health.Unavailable:
-		r.err = output.Errorf(output.Unavailable, "the ensemble is unavailable")
-	}
-	r.Result = output.ResultOf(r.err)
-	if canStop != "" {
-		r.SafeToStop = new(r.OK)
-	}
-	return r
-}
-
-// runsWithoutBeingAdded reports whether the server of the zoo.cfg is running, although a serving ensemble does not know it.
-func (t *target) runsWithoutBeingAdded(r health.Report) bool {
-	if t.cfg == nil || !t.cfg.Ensemble() || t.cfg.Gather.Enabled() || r.Status == health.Unavailable || slices.Contains(r.NonMembers, t.cfg.MyID) {
-		return false
-	}
-	_, member := r.Member(t.cfg.MyID)
-	_, running, err := datadir.LockHolder(t.cfg.DataDir)
-	return !member && running && err == nil
-}
-
-// withFileKeyNames rewrites messages to use the key names of cfg's file format, ZooKeeper's or ClickHouse Keeper's. See
-// config.Config.WithFileKeyNames.
-func withFileKeyNames(cfg *config.Config, messages []string) []string {
-	all := make([]string, len(messages))
-	for i, m := range messages {
-		all[i] = cfg.WithFileKeyNames(m)
-	}
-	return all
-}
-
-// exitError returns the error that makes the command exit with the right status: 0, 1, or 3 for a degraded ensemble.
-func (r healthResult) exitError() error {
+// healthExitError returns the error that makes the command exit with the right status: 0, 1, or 3 for a degraded ensemble.
+func healthExitError(r healthcheck.Result) error {
 	switch {
 	case r.OK:
 		return nil
@@ -197,7 +87,7 @@ func (r healthResult) exitError() error {
 	return output.ErrFailed
 }
 
-func (r healthResult) print(out io.Writer) error {
+func printHealthResult(out io.Writer, r healthcheck.Result) error {
 	fmt.Fprintln(out, r.Summary())
 	for _, p := range r.Problems {
 		fmt.Fprintln(out, "problem:", output.EscapeForTerminal(p))
@@ -224,11 +114,11 @@ func (r healthResult) print(out io.Writer) error {
 	switch {
 	case r.SafeToStop == nil:
 	case r.OK:
-		fmt.Fprintf(out, "it is safe to stop server %d\n", r.canStopID)
+		fmt.Fprintf(out, "it is safe to stop server %d\n", r.CanStopID)
 	default:
-		return fmt.Errorf("not safe to stop the server: %w", r.err)
+		return fmt.Errorf("not safe to stop the server: %w", r.Err)
 	}
-	return r.exitError()
+	return healthExitError(r)
 }
 
 func roleOf(m health.Member, standalone bool) string {

@@ -12,6 +12,7 @@ import (
 	"troupe/bench/servers"
 	"troupe/bench/servers/servertest"
 	"troupe/cluster/health"
+	"troupe/cmd/troupe/healthcheck"
 	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/remote"
 )
@@ -63,7 +64,7 @@ func TestHealth_TracksFailuresAndRefusesUnsafeStop(t *testing.T) {
 		l.Members[third].State != "unreachable" || l.Members[next].Version == "" {
 		t.Errorf("members = %+v, want leader %d with a version, and %d unreachable", l, next+1, third+1)
 	}
-	if r := commandJSON[healthResult](t, 1, "ensemble", "health", configOf(asked), "--can-stop",
+	if r := commandJSON[healthcheck.Result](t, 1, "ensemble", "health", configOf(asked), "--can-stop",
 		"self"); r.ErrorCode != output.PreconditionFailed || *r.SafeToStop {
 		t.Errorf("health --can-stop self = %+v, want a refusal", r)
 	}
@@ -78,7 +79,7 @@ func TestHealth_TracksFailuresAndRefusesUnsafeStop(t *testing.T) {
 		}
 		return nil
 	})
-	if r := commandJSON[healthResult](t, 1, "ensemble", "health", "--server", asked.Addr); r.ErrorCode != output.Unreachable || r.Status != health.Unavailable {
+	if r := commandJSON[healthcheck.Result](t, 1, "ensemble", "health", "--server", asked.Addr); r.ErrorCode != output.Unreachable || r.Status != health.Unavailable {
 		t.Errorf("health of a stopped server = %+v, want Unreachable", r)
 	}
 	if s := commandJSON[serverStatus](t, 1, "status", configOf(asked)); s.ErrorCode != output.NotRunning {

@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -14,6 +15,8 @@ import (
 	"troupe/cmd/troupe/backup"
 	"troupe/cmd/troupe/history"
 	"troupe/cmd/troupe/output"
+	"troupe/cmd/troupe/remote"
+	"troupe/cmd/troupe/target"
 )
 
 const historyLong = `Print the requests that changed a znode or tried to: when, by whom, and with
@@ -41,7 +44,7 @@ const historyExample = `  troupe log /locks/a zoo.cfg
   troupe log /app/config --values --data s3://backups/troupe`
 
 func newHistory() *cobra.Command {
-	var c configFlag
+	t := target.Target{AppliesChroot: true}
 	var since, until string
 	var dirs []string
 	var query history.Query
@@ -57,12 +60,21 @@ func newHistory() *cobra.Command {
 				return output.WithCode(output.Usage, err)
 			}
 			if len(dirs) == 0 {
-				cfg, err := c.findDataDirs(cmd)
+				if err := t.Open(cmd); err != nil {
+					return err
+				}
+				cfg, err := t.Dirs()
 				if err != nil {
 					return err
 				}
 				dirs = []string{cfg.DataDir, cfg.DataLogDir}
 				query.SnapCount = cfg.SnapCount
+			} else if _, chroot := target.ServerVariable(); chroot != "" {
+				output.Notef(cmd.ErrOrStderr(), "the chroot %s of $%s does not apply with --data: give the full path", chroot, remote.ServerVariable)
+			}
+			if t.Chroot != "" {
+				query.Path = t.Path(query.Path)
+				output.Notef(cmd.ErrOrStderr(), "with the chroot %s, this is the history of %s", t.Chroot, query.Path)
 			}
 			h, err := readHistory(cmd, &flags, dirs, query)
 			if err != nil {
@@ -74,7 +86,7 @@ func newHistory() *cobra.Command {
 				if isBackup(dirs[0]) || zxid >= h.ReplayableFrom && (dirs[0] == dirs[len(dirs)-1] || !cmd.Flags().Changed("data")) {
 					from = shellword.Quote(dirs[0])
 				}
-				h.UndoHint.Command = fmt.Sprintf("troupe restore %s --from %s%s --path %s --zxid %s", shellword.Quote(cmp.Or(c.path, "zoo.cfg")), from,
+				h.UndoHint.Command = fmt.Sprintf("troupe restore%s --from %s%s --path %s --zxid %s", undoServer(cmd.Context(), &t, dirs[0]), from,
 					output.RepeatFlags(cmd, "config", "data", "since", "until", "below", "values", "json"), shellword.Quote(h.UndoHint.Path), h.UndoHint.Zxid)
 			}
 			if asJSON {
@@ -83,7 +95,7 @@ func newHistory() *cobra.Command {
 			return h.Print(cmd.OutOrStdout())
 		},
 	}
-	c.bind(cmd)
+	t.Bind(cmd, target.DataDirs)
 	zooCfg := cmd.Args
 	cmd.Args = func(cmd *cobra.Command, args []string) error {
 		if len(args) == 0 {
@@ -97,7 +109,7 @@ func newHistory() *cobra.Command {
 			query.Path = "/"
 		}
 		dirs = slices.DeleteFunc(dirs, func(dir string) bool { return dir == "" })
-		if len(dirs) > 0 && (len(args) > 1 || c.path != "") {
+		if len(dirs) > 0 && (len(args) > 1 || t.File.Path != "") {
 			return output.Usagef("give either --data or a zoo.cfg, not both")
 		}
 		if len(dirs) > 2 {
@@ -114,6 +126,18 @@ func newHistory() *cobra.Command {
 	cmd.Flags().BoolVar(&query.IncludeValues, "values", false, "show the data and ACL before and after each change")
 	flags.bind(cmd)
 	return cmd
+}
+
+// undoServer returns the arguments that select the ensemble in the undo command. That command has the full path, so it must
+// not inherit a chroot.
+func undoServer(ctx context.Context, t *target.Target, dataDir string) string {
+	if path := cmp.Or(t.File.Path, target.ConfigPathOf(ctx, dataDir)); path != "" {
+		return output.ConfigArgument(path)
+	}
+	if addresses, _ := target.ServerVariable(); addresses != nil {
+		return " --server " + shellword.Quote(strings.Join(addresses, ","))
+	}
+	return ""
 }
 
 func isBackup(location string) bool { return backup.IsURL(location) || backup.IsBackupDir(location) }

@@ -13,6 +13,7 @@ import (
 	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/progress"
 	"troupe/cmd/troupe/subtree"
+	"troupe/cmd/troupe/target"
 	"troupe/wire"
 )
 
@@ -30,8 +31,7 @@ const importExample = `  troupe import app.yaml --server zoo1:2181 --dry-run
   troupe export --path /app --server old:2181 | troupe import - --server new:2181 --as /copy`
 
 func newImport() *cobra.Command {
-	var c configFlag
-	var servers clientFlags
+	var t target.Target
 	var flags planFlags
 	var dryRun bool
 	cmd := &cobra.Command{
@@ -53,7 +53,10 @@ func newImport() *cobra.Command {
 			if flags.as != "" {
 				moveNodes(nodes, flags.as)
 			}
-			conn, err := servers.dial(ctx, c.path, errs)
+			if err := t.Open(cmd); err != nil {
+				return err
+			}
+			conn, err := subtree.Connect(ctx, &t)
 			if err != nil {
 				return err
 			}
@@ -81,7 +84,7 @@ func newImport() *cobra.Command {
 			return flags.apply(ctx, plan, out)
 		},
 	}
-	c.bind(cmd)
+	t.Bind(cmd, target.Session)
 	zooCfg := cmd.Args
 	cmd.Args = func(cmd *cobra.Command, args []string) error {
 		if len(args) == 0 {
@@ -93,7 +96,6 @@ func newImport() *cobra.Command {
 	cmd.Flags().BoolVar(&flags.IgnoreSequenceCounters, "ignore-sequence-counters", false,
 		"import sequential znodes even if the server cannot set their parents' counters")
 	flags.bind(cmd)
-	servers.bind(cmd)
 	return cmd
 }
 

@@ -13,6 +13,7 @@ import (
 
 	"troupe/actors/telemetry/logs"
 	"troupe/cmd/troupe/output"
+	"troupe/cmd/troupe/target"
 	"troupe/wire"
 )
 
@@ -23,7 +24,7 @@ command to one server.
 The first line is the level of the selected server. Each member with another
 level follows on a line of its own.
 
-` + targetHelp
+` + target.Help
 
 const logLevelExample = `  troupe log-level zoo.cfg
   troupe log-level zoo.cfg --set debug --for 10m
@@ -50,12 +51,12 @@ type logLevelResult struct {
 }
 
 type memberLogLevel struct {
-	serverAnswer
+	target.ServerAnswer
 	logLevel
 }
 
 type logLevelCommand struct {
-	target
+	target.Target
 	level, member  string
 	duration, wait time.Duration
 	asJSON         bool
@@ -75,13 +76,13 @@ func newLogLevel() *cobra.Command {
 			if _, err := logs.ParseLevel(l.level); err != nil && cmd.Flags().Changed("set") {
 				return output.WithCode(output.Usage, err)
 			}
-			if err := l.open(cmd); err != nil {
+			if err := l.Open(cmd); err != nil {
 				return err
 			}
 			return l.run(cmd)
 		},
 	}
-	l.bind(cmd)
+	l.Bind(cmd, target.Ensemble)
 	cmd.Flags().StringVar(&l.level, "set", "", "the new level: trace, debug, info, warn or error")
 	cmd.Flags().DurationVar(&l.duration, "for", 0, "return to the earlier level after this time")
 	cmd.Flags().StringVar(&l.member, "member", "", "only this server: its id, or self")
@@ -101,21 +102,21 @@ func (l *logLevelCommand) run(cmd *cobra.Command) error {
 	if l.level != "" {
 		method, command = http.MethodPost, "set_log_level?"+url.Values{"level": {l.level}, "for": {l.duration.String()}}.Encode()
 	}
-	levels, servers, err := askMembers[logLevel](ctx, members, method, command)
+	levels, servers, err := target.AskMembers[logLevel](ctx, members, method, command)
 	if err != nil {
 		return err
 	}
 	r := logLevelResult{Result: output.ResultOf(nil)}
 	for i, m := range members {
 		r.Servers = append(r.Servers, memberLogLevel{servers[i], levels[i]})
-		if m.err == nil && (m.isTarget || r.Level == "") {
+		if m.Err == nil && (m.IsTarget || r.Level == "") {
 			r.logLevel = levels[i]
 		}
 	}
 	if l.asJSON {
 		return output.PrintJSON(cmd.OutOrStdout(), r)
 	}
-	fmt.Fprint(cmd.ErrOrStderr(), strings.Join(missingServers(servers), ""))
+	fmt.Fprint(cmd.ErrOrStderr(), strings.Join(target.MissingServers(servers), ""))
 	fmt.Fprintln(cmd.OutOrStdout(), r.logLevel)
 	for _, s := range r.Servers {
 		if s.Error == "" && s.Level != r.Level {
@@ -126,16 +127,17 @@ func (l *logLevelCommand) run(cmd *cobra.Command) error {
 }
 
 // selectedMembers returns the members that --member selects.
-func (l *logLevelCommand) selectedMembers(ctx context.Context) ([]memberAdmin, error) {
-	members, err := l.memberAdmins(ctx)
-	if err != nil || len(members) == 0 { // a server that is not a member yet, or is down, reports no members
-		admin, err := l.admin(ctx)
-		return []memberAdmin{{isTarget: true, admin: admin}}, err
+func (l *logLevelCommand) selectedMembers(ctx context.Context) ([]target.MemberAdmin, error) {
+	members, err := l.MemberAdmins(ctx)
+	meansTarget := l.member == "" || l.member == "self"
+	if len(members) == 0 && meansTarget { // a server that is not a member yet, or is down, reports no members
+		admin, err := l.OwnAdmin(ctx)
+		return []target.MemberAdmin{{IsTarget: true, Admin: admin}}, err
 	}
-	if l.member == "" {
-		return members, nil
+	if err != nil || l.member == "" {
+		return members, err
 	}
-	members = slices.DeleteFunc(members, func(m memberAdmin) bool { return !isSelected(l.member, m.ID, m.isTarget) })
+	members = slices.DeleteFunc(members, func(m target.MemberAdmin) bool { return !isSelected(l.member, m.ID, m.IsTarget) })
 	if len(members) == 0 {
 		return nil, output.Errorf(output.PreconditionFailed,
 			"--member %s matches no member: see 'troupe ensemble members' for the server ids", output.QuoteIfUnprintable(l.member))

@@ -22,6 +22,7 @@ import (
 	"troupe/cmd/troupe/recipes"
 	"troupe/cmd/troupe/remote"
 	"troupe/cmd/troupe/supervisor"
+	"troupe/cmd/troupe/target"
 )
 
 const rootHelp = `Troupe is a coordination server that speaks the ZooKeeper client protocol. It
@@ -86,7 +87,7 @@ func run(ctx context.Context, args []string, out, errs io.Writer) int {
 	}
 	err = withErrorCode(config.ExplainPermission(err))
 	if output.CodeOf(err) != output.Usage { // usage errors keep ZooKeeper's terms, even for a Keeper configuration
-		err = withConfigKeyNames(cmd, err)
+		err = target.WithConfigKeyNames(cmd, err)
 	}
 	if wantsJSON(cmd, args) {
 		_ = output.PrintJSON(out, output.ResultOf(err)) // ignore a write error: the command's error is also printed to stderr

@@ -48,15 +48,6 @@ func TestRun_UsageErrorsExitWithStatus2(t *testing.T) {
 	}
 }
 
-// The --server flag accepts the same forms as in 'troupe cli': the port may be omitted, and a chroot may follow.
-func TestTarget_AcceptChrootAndDefaultPort(t *testing.T) {
-	target := target{server: "zk1, zk2:2182/app"}
-	err := target.open(newRoot())
-	if got, want := target.servers, []string{"zk1:2181", "zk2:2182"}; err != nil || !slices.Equal(got, want) {
-		t.Errorf("%q, %v; want %q", got, err, want)
-	}
-}
-
 func TestRun_ReadsLogLevelFromEnvironment(t *testing.T) {
 	t.Setenv(levelVariable, "loud")
 	if status, _, errs := do("server"); status != 2 || !strings.Contains(errs, levelVariable+` is "loud"`) {
@@ -188,21 +179,5 @@ func TestServer_RefusesAMissingDisk(t *testing.T) {
 	}
 	if _, err := os.Stat(dir); err == nil {
 		t.Errorf("the refused start created %s, want no change", dir)
-	}
-}
-
-func TestConfigFlag_UsesDefaultsWithoutZooCfg(t *testing.T) {
-	t.Chdir(t.TempDir())
-	cfg, _, err := new(configFlag).load()
-	if err != nil {
-		t.Fatal(err)
-	}
-	here, err := os.Getwd()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if want := filepath.Join(here, "troupe-data"); cfg.DataDir != want || cfg.DataLogDir != want ||
-		cfg.ClientAddress != "127.0.0.1" || cfg.ClientPort != 2181 {
-		t.Errorf("configuration = %+v, want the defaults: ./troupe-data and 127.0.0.1:2181", cfg)
 	}
 }

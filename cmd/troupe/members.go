@@ -18,11 +18,12 @@ import (
 	"troupe/cluster/membership"
 	"troupe/cmd/troupe/members"
 	"troupe/cmd/troupe/output"
+	"troupe/cmd/troupe/target"
 	"troupe/wire"
 )
 
 func newMembers() *cobra.Command {
-	var r membershipCommand
+	r := membershipCommand{isReadOnly: true}
 	var asJSON bool
 	cmd := r.bind(&cobra.Command{
 		Use:   "members",
@@ -35,7 +36,7 @@ active cluster version is printed below the table.
 If the ensemble has changed its membership automatically, the reason is shown. The
 last line is the configuration version, for use with 'reconfig -v' in 'troupe cli'.
 
-` + targetHelp,
+` + target.Help,
 		Example: `  troupe ensemble members zoo.cfg
   troupe ensemble members --server zoo1.example:2181`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -153,7 +154,7 @@ The leader refuses a change after which the healthy voters could not elect a
 leader. A command that fails says what it has changed. Run it again to finish or
 to correct it.
 
-` + targetHelp
+` + target.Help
 
 func newAdd() *cobra.Command {
 	var r membershipCommand

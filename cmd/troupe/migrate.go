@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -49,6 +50,9 @@ func newMigrate() *cobra.Command {
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) > 0 || len(m.from) == 0 || len(m.to) == 0 {
 				return output.Usagef("migrate needs --from HOST:PORT (ClickHouse Keeper) and --to HOST:PORT (Troupe), and takes no arguments")
+			}
+			if slices.ContainsFunc(slices.Concat(m.from, m.to), func(address string) bool { return strings.Contains(address, "/") }) {
+				return output.Usagef("migrate copies the whole tree, and does not apply a chroot: give only HOST:PORT")
 			}
 			return m.parseCounters()
 		},

@@ -9,6 +9,7 @@ import (
 
 	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/remote"
+	"troupe/cmd/troupe/target"
 )
 
 const reloadLong = `Make a running server read its configuration again, as SIGHUP does, and report the
@@ -23,10 +24,10 @@ status is 1. Renewed certificates are loaded even then. A quorum
 certificate that peers with the same trust store would reject is refused. See
 'troupe help rotation'.
 
-` + targetHelp
+` + target.Help
 
 func newReload() *cobra.Command {
-	return new(adminOperation).bind(&cobra.Command{
+	return (&adminOperation{need: target.OneServer}).bind(&cobra.Command{
 		Use:     "reload",
 		Short:   "Make a running server read its configuration and credentials again",
 		Long:    reloadLong,

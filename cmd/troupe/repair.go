@@ -22,6 +22,7 @@ import (
 	"troupe/cluster/health"
 	rules "troupe/cluster/repair"
 	"troupe/cmd/troupe/daemon"
+	"troupe/cmd/troupe/target"
 	"troupe/persistence"
 	"troupe/wire/ctxtime"
 )
@@ -50,7 +51,7 @@ const repairExample = `  troupe repair zoo.cfg
   troupe repair --accept-data-loss zoo.cfg`
 
 func newRepair() *cobra.Command {
-	var c configFlag
+	var c target.ConfigFile
 	var accept bool
 	cmd := &cobra.Command{
 		Use:     "repair",
@@ -58,14 +59,14 @@ func newRepair() *cobra.Command {
 		Long:    repairLong,
 		Example: repairExample,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if cfg, err := c.loadFullOrPartial(); err == nil {
+			if cfg, err := c.LoadFullOrPartial(); err == nil {
 				if lost := findLostFiles(cmd.Context(), cfg); lost != nil {
 					if accepted, err := lost.save(cmd.Context(), cmd.OutOrStdout()); accepted || err != nil {
 						return err
 					}
 				}
 			}
-			cfg, _, err := c.load()
+			cfg, _, err := c.Load()
 			if err != nil {
 				return err
 			}
@@ -76,7 +77,7 @@ func newRepair() *cobra.Command {
 			return repairData(cmd.Context(), daemon.InUse(cfg), request, cmd.OutOrStdout())
 		},
 	}
-	c.bind(cmd)
+	c.Bind(cmd)
 	cmd.Flags().BoolVar(&accept, strings.TrimPrefix(repair.AcceptDataLossFlag, "--"), false, "discard the acknowledged writes that cannot be read")
 	return cmd
 }
@@ -155,7 +156,7 @@ func rewriteFromMemory(ctx context.Context, cfg *config.Config, out io.Writer) (
 			return false, nil
 		case time.Since(began) > rewriteAcceptTimeout && request.Failed(),
 			time.Since(began) > rewriteAcceptTimeout && earlierReleaseReportsFailure(status),
-			time.Since(began) > rewriteTimeout, ctxtime.Sleep(ctx, pollInterval) != nil:
+			time.Since(began) > rewriteTimeout, ctxtime.Sleep(ctx, target.PollInterval) != nil:
 			return true, fmt.Errorf("the running server has not rewritten its files: %s", cmp.Or(status.Text, "see its log"))
 		}
 	}
@@ -191,7 +192,7 @@ func repairClosedFiles(ctx context.Context, cfg *config.Config, found error, req
 		defer peers.Resolver().Close()
 	}
 	decision := d.Decide(ctx, peers, request)
-	for began := time.Now(); decision.Obstacle == rules.PeersNotReady && time.Since(began) < electionTimeout && ctxtime.Sleep(ctx, pollInterval) == nil; {
+	for began := time.Now(); decision.Obstacle == rules.PeersNotReady && time.Since(began) < electionTimeout && ctxtime.Sleep(ctx, target.PollInterval) == nil; {
 		decision = d.Decide(ctx, peers, request)
 	}
 	if err := printSurvey(out, decision.Survey); err != nil {
@@ -240,7 +241,7 @@ func awaitResume(ctx context.Context, cfg *config.Config) {
 		return err == nil && running && daemon.Status(cfg.DataDir).Code == reason.DiskDamaged.Code()
 	}
 	for began := time.Now(); stillWaiting() && time.Since(began) < resumeTimeout; {
-		if ctxtime.Sleep(ctx, pollInterval) != nil {
+		if ctxtime.Sleep(ctx, target.PollInterval) != nil {
 			return
 		}
 	}

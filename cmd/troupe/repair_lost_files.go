@@ -16,6 +16,7 @@ import (
 	"troupe/actors/ensemble/repair"
 	"troupe/cluster/health"
 	"troupe/cmd/troupe/daemon"
+	"troupe/cmd/troupe/target"
 	"troupe/persistence"
 	"troupe/persistence/durable"
 	"troupe/wire/ctxtime"
@@ -91,7 +92,7 @@ func (l *lostFiles) save(ctx context.Context, out io.Writer) (accepted bool, err
 		return hasPidFile(l.cfg) && daemon.Status(l.cfg.DataDir).Code != reason.DiskLost.Code()
 	}
 	for began := time.Now(); !isComplete(); {
-		if time.Since(began) > resumeTimeout || ctxtime.Sleep(ctx, pollInterval) != nil {
+		if time.Since(began) > resumeTimeout || ctxtime.Sleep(ctx, target.PollInterval) != nil {
 			return true, fmt.Errorf("the server still lacks files in %s, such as its pid file or myid: see its log before you restart it",
 				l.cfg.DataDir)
 		}

@@ -5,7 +5,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"troupe/actors/config"
 	"troupe/cmd/troupe/daemon"
 	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/serverlog"
@@ -29,7 +28,7 @@ func newRestart() *cobra.Command {
 		Long:    restartLong,
 		Example: restartExample,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := b.keepPorts(cmd); err != nil {
+			if err := b.KeepPorts(cmd); err != nil {
 				return err
 			}
 			cfg, err := b.check(cmd.ErrOrStderr())
@@ -39,7 +38,7 @@ func newRestart() *cobra.Command {
 			if err := daemon.CheckDirsUnchanged(cfg); err != nil {
 				return output.WithCode(output.InvalidConfig, serverlog.TranslateConfigKeys(cfg, err))
 			}
-			if err := guard.check(cmd, &b.configFlag); err != nil {
+			if err := guard.check(cmd, &b.ConfigFile); err != nil {
 				return err
 			}
 			if unit := daemon.SystemdUnit(cfg.DataDir); unit != "" {
@@ -47,7 +46,7 @@ func newRestart() *cobra.Command {
 					"warning: this server belongs to the systemd unit %s, but its new process will run outside systemd, as your user: "+
 						"use 'systemctl restart %[1]s' instead, and see 'troupe help operating' to undo this\n", unit)
 			}
-			if err := b.stop(cmd.Context(), defaultStopWait, cmd.OutOrStdout(), cmd.ErrOrStderr()); err != nil {
+			if err := stopServer(cmd.Context(), &b.ConfigFile, defaultStopWait, cmd.OutOrStdout(), cmd.ErrOrStderr()); err != nil {
 				return err
 			}
 			return b.start(cfg, cmd.OutOrStdout(), cmd.ErrOrStderr())
@@ -56,23 +55,4 @@ func newRestart() *cobra.Command {
 	b.bind(cmd)
 	guard.bind(cmd)
 	return cmd
-}
-
-// keepPorts makes the last ports of a server without a zoo.cfg the defaults of --port and --admin-port.
-func (c *configFlag) keepPorts(cmd *cobra.Command) error {
-	if c.path != "" {
-		return nil
-	}
-	cfg, err := c.loadPartial()
-	if err != nil {
-		return err
-	}
-	last := daemon.LastPorts(cfg.DataDir)
-	if last.Client != 0 && !cmd.Flags().Changed("port") {
-		*c.port = last.Client
-	}
-	if c.adminPort == 0 && !config.IsSetInEnvironment("admin.serverPort") {
-		c.adminPort = last.Admin
-	}
-	return nil
 }

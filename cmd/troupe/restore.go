@@ -65,11 +65,11 @@ const restoreExample = `  troupe restore zoo.cfg --from s3://backups/zk --path /
   troupe restore zoo.cfg --from /backups/zk --replace --zxid 0x10000002a`
 
 func newRestore() *cobra.Command {
-	var c configFlag
 	var from, zxid, when string
 	var replace, dryRun, asJSON bool
 	var flags storeFlags
 	var partial subtreeRestore
+	c := &partial.target.File
 	cmd := &cobra.Command{
 		Use:     "restore",
 		Short:   "Restore a subtree, or a server's data directory, from a backup",
@@ -77,7 +77,7 @@ func newRestore() *cobra.Command {
 		Example: restoreExample,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if cmd.Flags().Changed("plan") {
-				return partial.runSaved(cmd, c.path)
+				return partial.runSaved(cmd)
 			}
 			out, errs, ofSubtree := cmd.OutOrStdout(), cmd.ErrOrStderr(), cmd.Flags().Changed("path")
 			if from == "" && !ofSubtree {
@@ -99,18 +99,18 @@ func newRestore() *cobra.Command {
 				return err
 			}
 			if ofSubtree && isServerLog(from) {
-				return partial.runFromLog(cmd, c.path, from, at)
+				return partial.runFromLog(cmd, from, at)
 			}
 			store, err := flags.open(cmd.Context(), from, errs)
 			if err != nil {
 				return err
 			}
 			if ofSubtree {
-				return partial.run(cmd, c.path, store, at)
+				return partial.run(cmd, store, at)
 			}
 			var cfg *config.Config
-			if !dryRun || c.path != "" {
-				cfg, _, err = c.load()
+			if !dryRun || c.Path != "" {
+				cfg, _, err = c.Load()
 				if err != nil {
 					return err
 				}
@@ -118,10 +118,9 @@ func newRestore() *cobra.Command {
 			if dryRun {
 				return checkRestore(cfg, store, at, asJSON, out, errs)
 			}
-			return restore(cfg, c.path, store, at, replace, out, errs)
+			return restore(cfg, c.Path, store, at, replace, out, errs)
 		},
 	}
-	c.bind(cmd)
 	cmd.Flags().StringVar(&from, "from", "", "the backup: a directory or s3://BUCKET/PREFIX")
 	cmd.Flags().StringVar(&zxid, "zxid", "", "the last transaction to restore")
 	cmd.Flags().StringVar(&when, "time", "",

@@ -12,10 +12,10 @@ import (
 	"troupe/actors/sys/shellword"
 	"troupe/cmd/troupe/backup"
 	"troupe/cmd/troupe/history"
-	"troupe/cmd/troupe/memberauth"
 	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/progress"
 	"troupe/cmd/troupe/subtree"
+	"troupe/cmd/troupe/target"
 	"troupe/wire"
 	"troupe/wire/schema"
 )
@@ -28,7 +28,7 @@ type subtreeRestore struct {
 	saveTo     string // the file of --save-plan
 	planFile   string // the file of --plan
 	plan       planFlags
-	servers    clientFlags
+	target     target.Target
 
 	timeline int // the backup's timeline that is restored; 0 for a server's log
 }
@@ -44,19 +44,22 @@ func (r *subtreeRestore) bind(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&r.planFile, "plan", "", "print the plan that --save-plan has written to this file or, with --apply, carry it out")
 	r.plan.Action = wire.ActionRestore
 	r.plan.bind(cmd)
-	r.servers.bind(cmd)
+	r.target.Bind(cmd, target.SessionAndLog)
 }
 
 // subtreeSource reads a subtree from a backup or from a server's log.
 type subtreeSource func(*subtree.Conn, backup.SubtreeSelection) (*history.RecoveredSubtree, error)
 
 // run restores the subtree from a backup.
-func (r *subtreeRestore) run(cmd *cobra.Command, zooCfg string, store *backup.Store, at backup.RecoveryTarget) error {
+func (r *subtreeRestore) run(cmd *cobra.Command, store *backup.Store, at backup.RecoveryTarget) error {
 	if err := output.RefuseFlags(cmd, "applies only to a restore from a server's log", "unverified"); err != nil {
 		return err
 	}
-	return r.restore(cmd, zooCfg, at, func(_ *subtree.Conn, selection backup.SubtreeSelection) (*history.RecoveredSubtree, error) {
-		ctx, cfg, o := cmd.Context(), r.servers.cfg, r.adminOptions()
+	if err := r.target.Open(cmd); err != nil {
+		return err
+	}
+	return r.restore(cmd, at, func(_ *subtree.Conn, selection backup.SubtreeSelection) (*history.RecoveredSubtree, error) {
+		ctx, cfg, o := cmd.Context(), r.target.Config, r.adminOptions()
 		line, err := store.SelectOwnTimeline(ctx, at, cfg, o)
 		if err != nil {
 			return nil, err
@@ -76,27 +79,28 @@ func (r *subtreeRestore) run(cmd *cobra.Command, zooCfg string, store *backup.St
 
 // adminOptions returns the credentials for the admin servers of the zoo.cfg.
 func (r *subtreeRestore) adminOptions() (o backup.Options) {
-	if r.servers.cfg == nil {
+	if r.target.Config == nil {
 		return o
 	}
-	if len(r.servers.id.Auth) > 0 {
-		o.Auth = r.servers.id.Auth[0]
+	if len(r.target.ID.Auth) > 0 {
+		o.Auth = r.target.ID.Auth[0]
 	}
-	memberauth.ConfigureBackup(&o, r.servers.cfg, r.servers.id, true)
+	o.UseIdentity(r.target.Config, r.target.ID, true)
 	return o
 }
 
 // connect dials the ensemble, and checks that it allows a subtree restore.
-func (r *subtreeRestore) connect(cmd *cobra.Command, zooCfg string) (*subtree.Conn, error) {
-	if strings.Contains(r.servers.server, "/") {
-		return nil, output.Usagef("--server has a chroot suffix, which is not supported here: remove it, and give the full znode path with --path or --as")
+func (r *subtreeRestore) connect(cmd *cobra.Command) (*subtree.Conn, error) {
+	if r.target.Chroot != "" {
+		return nil, output.Usagef("a restore does not apply the chroot %s: give a zoo.cfg, or --server without the chroot suffix, "+
+			"and the full znode path with --path or --as", r.target.Chroot)
 	}
-	conn, err := r.servers.dial(cmd.Context(), zooCfg, cmd.ErrOrStderr())
+	conn, err := subtree.Connect(cmd.Context(), &r.target)
 	if err != nil {
 		return nil, err
 	}
 	supported, err := conn.SupportsSettingVersions(cmd.Context())
-	switch cfg := r.servers.cfg; {
+	switch cfg := r.target.Config; {
 	case err != nil:
 	case cfg != nil && !cfg.Admin.Restore && r.apply:
 		err = output.Errorf(output.PreconditionFailed, "restores are disabled by admin.restore.enabled=false in the zoo.cfg. Nothing was changed")
@@ -136,12 +140,12 @@ func isPlanFile(path string, info os.FileInfo) bool {
 	return err == nil || info.Size() == 0 // as mktemp leaves it
 }
 
-func (r *subtreeRestore) restore(cmd *cobra.Command, zooCfg string, at backup.RecoveryTarget, extract subtreeSource) error {
+func (r *subtreeRestore) restore(cmd *cobra.Command, at backup.RecoveryTarget, extract subtreeSource) error {
 	ctx, errs := cmd.Context(), cmd.ErrOrStderr()
 	if err := r.parseFlags(cmd); err != nil {
 		return err
 	}
-	conn, err := r.connect(cmd, zooCfg)
+	conn, err := r.connect(cmd)
 	if err != nil {
 		return err
 	}
@@ -157,7 +161,7 @@ func (r *subtreeRestore) restore(cmd *cobra.Command, zooCfg string, at backup.Re
 	if recorded := r.plan.Approved; recorded != nil {
 		sourceHasLess := err != nil || x.Checkpoint > recorded.Origin.Checkpoint
 		if sourceHasLess && hasDataFor(recorded, origin) {
-			return r.restoreSaved(cmd, zooCfg, conn, recorded)
+			return r.restoreSaved(cmd, conn, recorded)
 		}
 	}
 	if err != nil {
@@ -184,7 +188,7 @@ func (r *subtreeRestore) restore(cmd *cobra.Command, zooCfg string, at backup.Re
 	}
 	origin.ClusterID = r.plan.clusterID
 	origin.Unrestored += plan.UnverifiedCount
-	return r.keepPlan(cmd, zooCfg, plan.Save(origin), x.Nodes)
+	return r.keepPlan(cmd, plan.Save(origin), x.Nodes)
 }
 
 // hasDataFor reports whether a plan has the data of the restore that the command line asks for.
@@ -194,7 +198,7 @@ func hasDataFor(plan *subtree.SavedPlan, asked subtree.Origin) bool {
 }
 
 // keepPlan saves or records a printed plan, and prints the command that applies it.
-func (r *subtreeRestore) keepPlan(cmd *cobra.Command, zooCfg string, plan *subtree.SavedPlan, nodes []subtree.Node) error {
+func (r *subtreeRestore) keepPlan(cmd *cobra.Command, plan *subtree.SavedPlan, nodes []subtree.Node) error {
 	isFromLog := r.timeline == 0 // the server's next checkpoint can take these data away
 	if isFromLog || r.saveTo != "" {
 		plan.Nodes = nodes
@@ -206,20 +210,20 @@ func (r *subtreeRestore) keepPlan(cmd *cobra.Command, zooCfg string, plan *subtr
 		}
 		fmt.Fprintf(cmd.OutOrStdout(), "The plan is saved in %s, with the data and ACLs of the znodes.\n", r.saveTo)
 		flags := output.RepeatFlags(cmd, append(except, "from", "path", "as", "overwrite", "unverified")...)
-		printApplyCommand(cmd, zooCfg, flags+" --plan "+shellword.Quote(r.saveTo))
+		r.printApplyCommand(cmd, flags+" --plan "+shellword.Quote(r.saveTo))
 		return nil
 	}
 	flags := output.RepeatFlags(cmd, except...)
 	if !isFromLog {
 		flags += fmt.Sprintf(" --timeline %d", r.timeline)
 	}
-	printApplyCommand(cmd, zooCfg, fmt.Sprintf("%s --zxid %v %s", flags, plan.Origin.Zxid, r.plan.record(plan, cmd.ErrOrStderr())))
+	r.printApplyCommand(cmd, fmt.Sprintf("%s --zxid %v %s", flags, plan.Origin.Zxid, r.plan.record(plan, cmd.ErrOrStderr())))
 	return nil
 }
 
-func printApplyCommand(cmd *cobra.Command, zooCfg, flags string) {
+func (r *subtreeRestore) printApplyCommand(cmd *cobra.Command, flags string) {
 	fmt.Fprintln(cmd.OutOrStdout(), "Nothing was changed. The restore is not atomic: clients see the subtree grow. To apply this plan:")
-	fmt.Fprintf(cmd.OutOrStdout(), "  troupe restore%s%s --apply\n", output.ConfigArgument(zooCfg), flags)
+	fmt.Fprintf(cmd.OutOrStdout(), "  troupe restore%s%s --apply\n", output.ConfigArgument(r.target.File.Path), flags)
 }
 
 func (r *subtreeRestore) printPlan(cmd *cobra.Command, plan *subtree.Plan, origin subtree.Origin) {

@@ -3,7 +3,6 @@ package main
 import (
 	"fmt"
 	"io"
-	"os"
 	"path/filepath"
 
 	"github.com/spf13/cobra"
@@ -12,6 +11,7 @@ import (
 	"troupe/cmd/troupe/history"
 	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/subtree"
+	"troupe/cmd/troupe/target"
 )
 
 // isServerLog reports whether the --from of a subtree restore selects a server's own files rather than a backup.
@@ -20,27 +20,24 @@ func isServerLog(from string) bool {
 }
 
 // runFromLog restores the subtree from the log in a data directory, by default that of the zoo.cfg.
-func (r *subtreeRestore) runFromLog(cmd *cobra.Command, zooCfg, dataDir string, at backup.RecoveryTarget) error {
+func (r *subtreeRestore) runFromLog(cmd *cobra.Command, dataDir string, at backup.RecoveryTarget) error {
+	if err := r.target.Open(cmd); err != nil {
+		return err
+	}
 	switch {
-	case dataDir == "" && zooCfg == "" && r.servers.server != "":
+	case dataDir == "" && r.target.File.Path == "" && r.target.Servers != nil:
 		return output.Usagef("--from is missing: give a backup or a server's dataDir, or a zoo.cfg for that server's log")
 	case at.Zxid == 0 && at.Time.IsZero():
 		return output.Usagef("a restore from a server's log needs --zxid or --time: 'troupe log PATH' prints the zxid. For a backup, add --from")
 	}
-	return r.restore(cmd, zooCfg, at, func(conn *subtree.Conn, selection backup.SubtreeSelection) (*history.RecoveredSubtree, error) {
+	return r.restore(cmd, at, func(conn *subtree.Conn, selection backup.SubtreeSelection) (*history.RecoveredSubtree, error) {
 		q := history.UndoQuery{SubtreeSelection: selection, IncludeUnverified: r.unverified}
-		if cfg := r.servers.cfg; cfg != nil && (dataDir == "" || sameFile(dataDir, cfg.DataDir)) {
+		if cfg := r.target.Config; cfg != nil && (dataDir == "" || target.IsSameFile(dataDir, cfg.DataDir)) {
 			q.LiveZxid = conn.LastZxid()
 			return history.ExtractSubtree(cfg.DataDir, cfg.DataLogDir, q)
 		}
 		return history.ExtractSubtree(dataDir, dataDir, q)
 	})
-}
-
-func sameFile(a, b string) bool {
-	infoA, errA := os.Stat(a)
-	infoB, errB := os.Stat(b)
-	return errA == nil && errB == nil && os.SameFile(infoA, infoB)
 }
 
 // printUnproven lists what a server's log no longer has. It returns how many of those znodes the plan leaves out.

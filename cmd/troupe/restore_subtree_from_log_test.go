@@ -13,6 +13,7 @@ import (
 
 	"troupe/actors/actortest/wait"
 	"troupe/bench/servers"
+	"troupe/cmd/troupe/target"
 	"troupe/wire"
 )
 
@@ -67,7 +68,7 @@ func TestRestoreSubtree_UndoesADeletionFromTheServersLog(t *testing.T) {
 // adminGet sends an admin command to a server, and discards the response.
 func adminGet(t *testing.T, s *servers.Server, command string) {
 	t.Helper()
-	cfg, _, err := loadAsAnyUser(t.Context(), configOf(s))
+	cfg, _, err := target.LoadAsAnyUser(t.Context(), configOf(s))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -13,7 +13,7 @@ import (
 )
 
 // runSaved prints, and with --apply carries out, the plan in the file of --plan.
-func (r *subtreeRestore) runSaved(cmd *cobra.Command, zooCfg string) error {
+func (r *subtreeRestore) runSaved(cmd *cobra.Command) error {
 	err := output.RefuseFlags(cmd, "cannot be combined with --plan, whose file says what to restore", "from", "path", "as", "zxid", "time", "timeline",
 		"overwrite", "unverified", "unchanged-since", "plan-id", "save-plan", "replace", "json")
 	if err != nil {
@@ -29,7 +29,10 @@ func (r *subtreeRestore) runSaved(cmd *cobra.Command, zooCfg string) error {
 	if err != nil {
 		return fmt.Errorf("cannot use the plan %s: %w", r.planFile, err)
 	}
-	conn, err := r.connect(cmd, zooCfg)
+	if err := r.target.Open(cmd); err != nil {
+		return err
+	}
+	conn, err := r.connect(cmd)
 	if err != nil {
 		return err
 	}
@@ -38,11 +41,11 @@ func (r *subtreeRestore) runSaved(cmd *cobra.Command, zooCfg string) error {
 		return err
 	}
 	r.plan.Overwrite = saved.Overwrite
-	return r.restoreSaved(cmd, zooCfg, conn, saved)
+	return r.restoreSaved(cmd, conn, saved)
 }
 
 // restoreSaved restores the znodes that a plan has brought along.
-func (r *subtreeRestore) restoreSaved(cmd *cobra.Command, zooCfg string, conn *subtree.Conn, saved *subtree.SavedPlan) error {
+func (r *subtreeRestore) restoreSaved(cmd *cobra.Command, conn *subtree.Conn, saved *subtree.SavedPlan) error {
 	r.plan.Approved, r.plan.Progress = saved, progress.New(cmd.ErrOrStderr())
 	plan, err := r.plan.newPlan(cmd.Context(), conn, saved.Nodes)
 	if err != nil {
@@ -52,7 +55,7 @@ func (r *subtreeRestore) restoreSaved(cmd *cobra.Command, zooCfg string, conn *s
 	if r.apply || isSettled(plan) {
 		return r.finish(cmd, plan, saved.Origin)
 	}
-	printApplyCommand(cmd, zooCfg, output.RepeatFlags(cmd, "config", "dry-run", "verbose", "apply"))
+	r.printApplyCommand(cmd, output.RepeatFlags(cmd, "config", "dry-run", "verbose", "apply"))
 	return nil
 }
 
@@ -71,8 +74,8 @@ func (r *subtreeRestore) checkEnsemble(cmd *cobra.Command, saved *subtree.SavedP
 
 // clusterID returns the cluster id of the ensemble that the command writes to, or "" if that is unknown.
 func (r *subtreeRestore) clusterID(cmd *cobra.Command) string {
-	if r.servers.cfg == nil || r.servers.server != "" { // --server may name another ensemble than the zoo.cfg
+	if r.target.Config == nil || r.target.Servers != nil { // --server may name another ensemble than the zoo.cfg
 		return ""
 	}
-	return backup.RunningClusterID(cmd.Context(), r.servers.cfg, r.adminOptions())
+	return backup.RunningClusterID(cmd.Context(), r.target.Config, r.adminOptions())
 }

@@ -12,6 +12,7 @@ import (
 	"troupe/cmd/troupe/entrypoint"
 	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/pod"
+	"troupe/cmd/troupe/target"
 )
 
 // scriptCommands implements entrypoint.Commands: it gives the scripts access to this package's commands.
@@ -54,12 +55,12 @@ func (scriptCommands) Parse(args []string, defaultConfig string) entrypoint.Comm
 }
 
 func (scriptCommands) CheckStart(configPath string, errs io.Writer) (*config.Config, error) {
-	options := startOptions{configFlag: configFlag{path: configPath}}
+	options := startOptions{ConfigFile: target.ConfigFile{Path: configPath}}
 	return options.check(errs)
 }
 
 func (scriptCommands) Launch(cfg *config.Config, logPath string, wait time.Duration) (daemon.LaunchResult, error) {
-	options := startOptions{configFlag: configFlag{path: cfg.File}, wait: wait, logPath: logPath}
+	options := startOptions{ConfigFile: target.ConfigFile{Path: cfg.File}, wait: wait, logPath: logPath}
 	return options.launch(cfg)
 }
 
@@ -77,7 +78,7 @@ func (scriptCommands) ParseRecoveryTarget(zxid, when string) (backup.RecoveryTar
 }
 
 func (scriptCommands) DryRunRestore(ctx context.Context, r pod.Restore, errs io.Writer) (*backup.RestoreResult, error) {
-	cfg, _, err := (&configFlag{path: r.ConfigPath}).load()
+	cfg, _, err := (&target.ConfigFile{Path: r.ConfigPath}).Load()
 	if err != nil {
 		return nil, err
 	}

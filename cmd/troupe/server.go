@@ -8,6 +8,7 @@ import (
 	"troupe/actors/admin/faultsocket"
 	"troupe/cmd/troupe/pod"
 	"troupe/cmd/troupe/server"
+	"troupe/cmd/troupe/target"
 )
 
 const serverLong = `Run a server in the foreground until SIGTERM or SIGINT, which stop it cleanly.
@@ -37,7 +38,7 @@ const serverExample = `  troupe server
   TROUPE_LOG_LEVEL=warn troupe server zoo.cfg`
 
 func newServer() *cobra.Command {
-	var file configFlag
+	var file target.ConfigFile
 	var log logFlags
 	var p server.Process
 	cmd := &cobra.Command{
@@ -50,13 +51,13 @@ func newServer() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			p.ConfigPath, p.LoadConfig = file.path, file.load
-			go pod.FollowStatefulSetSize(cmd.Context(), scriptCommands{}, file.path, cmd.ErrOrStderr())
+			p.ConfigPath, p.LoadConfig = file.Path, file.Load
+			go pod.FollowStatefulSetSize(cmd.Context(), scriptCommands{}, file.Path, cmd.ErrOrStderr())
 			return p.Run(cmd.Context(), cmd.ErrOrStderr())
 		},
 	}
-	file.bind(cmd)
-	file.bindServerPorts(cmd)
+	file.Bind(cmd)
+	file.BindServerPorts(cmd)
 	log.bind(cmd)
 	cmd.Flags().StringVar(&p.LogPath, "log-file", "", "log to this file instead of the standard error; it is rotated at 20 MB")
 	cmd.Flags().IntVar(&p.NotifyFD, starterFlag, 0, "the file descriptor of the pipe on which 'troupe start' waits")

@@ -16,6 +16,7 @@ import (
 	"troupe/actors/admission"
 	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/remote"
+	"troupe/cmd/troupe/target"
 	"troupe/wire"
 )
 
@@ -24,7 +25,7 @@ const sessionsLong = `List the connected sessions of all servers, the busiest fi
 Ending a session deletes its ephemeral znodes, which releases its locks, and
 cannot be undone. It needs all permissions on /, and is audited.
 
-` + targetHelp
+` + target.Help
 
 const sessionsExample = `  troupe sessions zoo.cfg
   troupe sessions --server zoo1:2181 --client sasl:reports --json
@@ -34,9 +35,9 @@ const sessionsExample = `  troupe sessions zoo.cfg
 // sessionsResult is the output of 'troupe sessions --json'. Each server's answer has its fields total and sessions.
 type sessionsResult struct {
 	output.Result
-	Servers  []serverAnswer `json:"servers"`
-	Total    int            `json:"total"` // a server lists at most 10,000
-	Sessions []sessionRow   `json:"sessions"`
+	Servers  []target.ServerAnswer `json:"servers"`
+	Total    int                   `json:"total"` // a server lists at most 10,000
+	Sessions []sessionRow          `json:"sessions"`
 }
 
 type sessionRow struct {
@@ -45,7 +46,7 @@ type sessionRow struct {
 }
 
 func newSessions() *cobra.Command {
-	var t target
+	var t target.Target
 	var client, end, ownerOf string
 	var asJSON bool
 	cmd := &cobra.Command{
@@ -58,7 +59,8 @@ func newSessions() *cobra.Command {
 			if ending && (end == "" || client != "" || ownerOf != "") {
 				return output.Usagef("--end takes the id of one session, and cannot be combined with --client or --owner-of")
 			}
-			if err := t.open(cmd); err != nil {
+			t.AppliesChroot = ownerOf != ""
+			if err := t.Open(cmd); err != nil {
 				return err
 			}
 			if ending {
@@ -66,7 +68,7 @@ func newSessions() *cobra.Command {
 			}
 			filter := url.Values{"client": {client}}
 			if ownerOf != "" {
-				owner, err := ownerOfZnode(cmd.Context(), &t, ownerOf)
+				owner, err := ownerOfZnode(cmd.Context(), &t, t.Path(ownerOf))
 				if err != nil {
 					return err
 				}
@@ -75,7 +77,7 @@ func newSessions() *cobra.Command {
 			return listSessions(cmd, &t, filter, asJSON)
 		},
 	}
-	t.bind(cmd)
+	t.Bind(cmd, target.Ensemble)
 	cmd.Flags().StringVar(&client, "client", "", "list only the sessions of this user, IP address or CIDR range")
 	cmd.Flags().StringVar(&ownerOf, "owner-of", "", "list only the session that holds this lock, or owns this ephemeral znode")
 	cmd.Flags().StringVar(&end, "end", "", "end the session with this id")
@@ -83,12 +85,12 @@ func newSessions() *cobra.Command {
 	return cmd
 }
 
-func listSessions(cmd *cobra.Command, t *target, filter url.Values, asJSON bool) error {
-	members, err := t.memberAdmins(cmd.Context())
+func listSessions(cmd *cobra.Command, t *target.Target, filter url.Values, asJSON bool) error {
+	members, err := t.MemberAdmins(cmd.Context())
 	if err != nil {
 		return err
 	}
-	answers, servers, err := askMembers[sessionsResult](cmd.Context(), members, http.MethodGet, "sessions?"+filter.Encode())
+	answers, servers, err := target.AskMembers[sessionsResult](cmd.Context(), members, http.MethodGet, "sessions?"+filter.Encode())
 	if err != nil {
 		return err
 	}
@@ -111,7 +113,7 @@ func listSessions(cmd *cobra.Command, t *target, filter url.Values, asJSON bool)
 	if asJSON {
 		return output.PrintJSON(cmd.OutOrStdout(), r)
 	}
-	fmt.Fprint(cmd.ErrOrStderr(), strings.Join(missingServers(servers), ""))
+	fmt.Fprint(cmd.ErrOrStderr(), strings.Join(target.MissingServers(servers), ""))
 	if r.Total > len(r.Sessions) {
 		fmt.Fprintf(cmd.ErrOrStderr(), "only %d of %d sessions are listed; select some with --client\n", len(r.Sessions), r.Total)
 	}
@@ -125,10 +127,10 @@ func listSessions(cmd *cobra.Command, t *target, filter url.Values, asJSON bool)
 	return w.Flush()
 }
 
-func endSession(cmd *cobra.Command, t *target, id string, asJSON bool) error {
+func endSession(cmd *cobra.Command, t *target.Target, id string, asJSON bool) error {
 	ctx, cancel := context.WithTimeout(cmd.Context(), 30*time.Second)
 	defer cancel()
-	admin, err := t.admin(ctx)
+	admin, err := t.Admin(ctx)
 	if err != nil {
 		return err
 	}
@@ -157,25 +159,25 @@ func endSession(cmd *cobra.Command, t *target, id string, asJSON bool) error {
 }
 
 // ownerOfSession returns the admin API of the member to which a session is connected, or nil if none reports it.
-func ownerOfSession(ctx context.Context, t *target, id string) *remote.AdminClient {
-	members, err := t.memberAdmins(ctx)
+func ownerOfSession(ctx context.Context, t *target.Target, id string) *remote.AdminClient {
+	members, err := t.MemberAdmins(ctx)
 	if err != nil {
 		return nil
 	}
-	answers, _, _ := askMembers[sessionsResult](ctx, members, http.MethodGet, "sessions?session="+url.QueryEscape(id)) // a member that fails lists no session
+	answers, _, _ := target.AskMembers[sessionsResult](ctx, members, http.MethodGet, "sessions?session="+url.QueryEscape(id)) // a member that fails lists no session
 	for i, a := range answers {
-		if a.Total == 1 && !members[i].isTarget {
-			return members[i].admin
+		if a.Total == 1 && !members[i].IsTarget {
+			return members[i].Admin
 		}
 	}
 	return nil
 }
 
 // ownerOfZnode returns the session that holds a lock, or owns an ephemeral znode.
-func ownerOfZnode(ctx context.Context, t *target, path string) (wire.SessionID, error) {
-	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+func ownerOfZnode(ctx context.Context, t *target.Target, path string) (wire.SessionID, error) {
+	ctx, cancel := context.WithTimeout(ctx, target.AskTimeout)
 	defer cancel()
-	admin, err := t.admin(ctx)
+	admin, err := t.Admin(ctx)
 	if err != nil {
 		return 0, err
 	}

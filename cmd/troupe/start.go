@@ -17,6 +17,7 @@ import (
 	"troupe/cluster/membership"
 	"troupe/cmd/troupe/daemon"
 	"troupe/cmd/troupe/serverlog"
+	"troupe/cmd/troupe/target"
 )
 
 const startHelp = `Start a server in the background and wait until it serves clients, or print why
@@ -35,15 +36,15 @@ const startExample = `  troupe start zoo.cfg
 
 // startOptions holds the flags that start and restart share.
 type startOptions struct {
-	configFlag
+	target.ConfigFile
 	logFlags
 	wait    time.Duration
 	logPath string // "" for the default in the dataDir
 }
 
 func (b *startOptions) bind(cmd *cobra.Command) {
-	b.configFlag.bind(cmd)
-	b.bindServerPorts(cmd)
+	b.ConfigFile.Bind(cmd)
+	b.BindServerPorts(cmd)
 	b.logFlags.bind(cmd)
 	cmd.Flags().DurationVar(&b.wait, "wait", time.Minute, "how long to wait for the server to serve clients")
 }
@@ -73,7 +74,7 @@ func (b *startOptions) check(errs io.Writer) (*config.Config, error) {
 	if _, err := b.resolveLevel(); err != nil {
 		return nil, err
 	}
-	cfg, warnings, err := b.load()
+	cfg, warnings, err := b.Load()
 	serverlog.PrintWarnings(errs, warnings)
 	if err != nil {
 		return nil, err
@@ -94,7 +95,7 @@ func (b *startOptions) launch(cfg *config.Config) (daemon.LaunchResult, error) {
 	if err := datadir.Create(cfg); err != nil {
 		return daemon.LaunchResult{}, err
 	}
-	args, err := b.childArguments()
+	args, err := b.ChildArguments()
 	if err != nil {
 		return daemon.LaunchResult{}, err
 	}

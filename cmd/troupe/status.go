@@ -18,10 +18,12 @@ import (
 	"troupe/actors/ensemble/reason"
 	"troupe/cluster/health"
 	"troupe/cmd/troupe/daemon"
+	"troupe/cmd/troupe/healthcheck"
 	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/remote"
 	"troupe/cmd/troupe/serverlog"
 	"troupe/cmd/troupe/serviceuser"
+	"troupe/cmd/troupe/target"
 )
 
 const statusLong = `Print whether the server of a zoo.cfg runs and serves clients, and in which
@@ -39,7 +41,7 @@ const statusExample = `  troupe status zoo.cfg
   troupe status --config zoo.cfg >/dev/null || troupe start --config zoo.cfg`
 
 func newStatus() *cobra.Command {
-	var c configFlag
+	var c target.ConfigFile
 	var asJSON bool
 	cmd := &cobra.Command{
 		Use:     "status",
@@ -47,12 +49,12 @@ func newStatus() *cobra.Command {
 		Long:    statusLong,
 		Example: statusExample,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			cfg, err := c.loadPartial()
+			cfg, err := c.LoadPartial()
 			if err != nil {
 				return err
 			}
 			if !asJSON {
-				if servers := os.Getenv(remote.ServerVariable); servers != "" && c.isDefault {
+				if servers := os.Getenv(remote.ServerVariable); servers != "" && c.IsDefault {
 					fmt.Fprintf(cmd.ErrOrStderr(), "note: this is the status of this machine's server in %s, whatever $%s says. "+
 						"For the servers at %s, run 'troupe ensemble health'\n", cfg.DataDir, remote.ServerVariable, output.EscapeForTerminal(servers))
 				}
@@ -67,8 +69,8 @@ func newStatus() *cobra.Command {
 			return cmp.Or(output.PrintJSON(cmd.OutOrStdout(), s), err)
 		},
 	}
-	c.bind(cmd)
-	c.bindPort(cmd)
+	c.Bind(cmd)
+	c.BindPort(cmd)
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print one JSON object")
 	return cmd
 }
@@ -141,7 +143,7 @@ func (s *serverStatus) read(ctx context.Context, file *config.Config, out io.Wri
 	fmt.Fprintf(out, "Client port found: %d. Client address: %s. Client SSL: %t.\n", port, host, cfg.Secure.Only)
 	s.ClientAddress, s.ClientPort, s.TLS = host, port, cfg.Secure.Only
 	mode, certificateWarning, err := daemon.ModeForClients(ctx, cfg)
-	if r, err := (&target{cfg: cfg, id: new(remote.Identity)}).ownHealth(ctx); err == nil { // earlier releases do not report it
+	if r, err := target.Of(cfg).OwnHealth(ctx); err == nil { // earlier releases do not report it
 		s.Ensemble = &r
 	}
 	why := daemon.Status(cfg.DataDir)
@@ -205,7 +207,7 @@ func (s *serverStatus) printHealth(out io.Writer, cfg *config.Config, notice str
 			}
 		}
 	}
-	s.Warnings = withFileKeyNames(cfg, s.Warnings)
+	s.Warnings = healthcheck.WithFileKeyNames(cfg, s.Warnings)
 	for _, w := range s.Warnings {
 		fmt.Fprintf(out, "Warning: %s\n", output.EscapeForTerminal(w))
 	}

@@ -11,8 +11,10 @@ import (
 	"troupe/actors/sys/shellword"
 	"troupe/cluster/health"
 	"troupe/cmd/troupe/daemon"
+	"troupe/cmd/troupe/healthcheck"
 	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/remote"
+	"troupe/cmd/troupe/target"
 )
 
 const stopHelp = `Stop the server that uses the data directory of a zoo.cfg, and wait until it has
@@ -33,7 +35,7 @@ const stopExample = `  troupe stop zoo.cfg
   troupe stop --config zoo.cfg --wait 5s`
 
 func newStop() *cobra.Command {
-	var c configFlag
+	var c target.ConfigFile
 	var wait time.Duration
 	var guard quorumGuard
 	cmd := &cobra.Command{
@@ -45,10 +47,10 @@ func newStop() *cobra.Command {
 			if err := guard.check(cmd, &c); err != nil {
 				return err
 			}
-			return c.stop(cmd.Context(), wait, cmd.OutOrStdout(), cmd.ErrOrStderr())
+			return stopServer(cmd.Context(), &c, wait, cmd.OutOrStdout(), cmd.ErrOrStderr())
 		},
 	}
-	c.bind(cmd)
+	c.Bind(cmd)
 	guard.bind(cmd)
 	cmd.Flags().DurationVar(&wait, "wait", defaultStopWait, "how long to wait for the server to exit")
 	return cmd
@@ -62,8 +64,8 @@ func (g *quorumGuard) bind(cmd *cobra.Command) {
 	cmd.Flags().BoolVar(&g.refuse, "keep-quorum", false, "refuse to stop the server unless the ensemble keeps its quorum without it")
 }
 
-func (g *quorumGuard) check(cmd *cobra.Command, c *configFlag) error {
-	cfg, err := c.loadFullOrPartial()
+func (g *quorumGuard) check(cmd *cobra.Command, c *target.ConfigFile) error {
+	cfg, err := c.LoadFullOrPartial()
 	if err != nil {
 		return err
 	}
@@ -73,16 +75,16 @@ func (g *quorumGuard) check(cmd *cobra.Command, c *configFlag) error {
 	ctx := cmd.Context()
 	if !g.refuse { // a warning must not hold up the stop of a server that hangs
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, probeTimeout)
+		ctx, cancel = context.WithTimeout(ctx, remote.HealthTimeout)
 		defer cancel()
 	}
-	t := target{cfg: cfg, id: new(remote.Identity)}
-	switch r := t.awaitHealth(ctx, "self", 0); {
+	t := target.Of(cfg)
+	switch r := healthcheck.Await(ctx, t, "self", 0); {
 	case r.OK:
 	case g.refuse:
-		return output.Errorf(output.PreconditionFailed, "refusing to stop the server, because --keep-quorum is set: %w", r.err)
+		return output.Errorf(output.PreconditionFailed, "refusing to stop the server, because --keep-quorum is set: %w", r.Err)
 	case r.Status != health.Unavailable:
-		fmt.Fprintf(cmd.ErrOrStderr(), "warning: stopping this server makes the ensemble unavailable: %v\n", r.err)
+		fmt.Fprintf(cmd.ErrOrStderr(), "warning: stopping this server makes the ensemble unavailable: %v\n", r.Err)
 	}
 	return nil
 }
@@ -90,9 +92,9 @@ func (g *quorumGuard) check(cmd *cobra.Command, c *configFlag) error {
 // defaultStopWait is the default of --wait. It exceeds the server's own shutdown timeout.
 const defaultStopWait = 30 * time.Second
 
-// stop stops the server, if one runs, and waits for it to exit.
-func (c *configFlag) stop(ctx context.Context, wait time.Duration, out, errs io.Writer) error {
-	cfg, err := c.loadInUse()
+// stopServer stops the server, if one runs, and waits for it to exit.
+func stopServer(ctx context.Context, c *target.ConfigFile, wait time.Duration, out, errs io.Writer) error {
+	cfg, err := c.LoadInUse()
 	if err != nil {
 		return err
 	}
@@ -109,7 +111,7 @@ func (c *configFlag) stop(ctx context.Context, wait time.Duration, out, errs io.
 		return err
 	case pid == 0:
 		fmt.Fprintf(out, "no server runs on %s\n", cfg.DataDir)
-		if c.path == "" {
+		if c.Path == "" {
 			printRunningServers(errs)
 		}
 	default:

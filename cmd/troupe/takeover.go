@@ -18,7 +18,7 @@ import (
 	"troupe/actors/telemetry/event"
 	"troupe/cmd/troupe/daemon"
 	"troupe/cmd/troupe/output"
-	"troupe/cmd/troupe/remote"
+	"troupe/cmd/troupe/target"
 	"troupe/persistence/metadata"
 	"troupe/wire"
 	"troupe/wire/ctxtime"
@@ -75,7 +75,7 @@ func (o takeoverOptions) request() apache.TakeoverRequest {
 }
 
 func newTakeover() *cobra.Command {
-	var c configFlag
+	var c target.ConfigFile
 	var o takeoverOptions
 	cmd := &cobra.Command{
 		Use:     "takeover",
@@ -93,7 +93,7 @@ func newTakeover() *cobra.Command {
 				return output.Usagef("a takeover needs exactly one of --closed and --reconfigure: " +
 					"use --reconfigure with ZooKeeper 3.5 or later, or close the old servers' client ports yourself and list their addresses with --closed")
 			}
-			cfg, err := c.loadInUse()
+			cfg, err := c.LoadInUse()
 			if err != nil {
 				return err
 			}
@@ -108,7 +108,7 @@ func newTakeover() *cobra.Command {
 			return reportOutcome(cmd.Context(), cfg, last, err, cmd.OutOrStdout())
 		},
 	}
-	c.bind(cmd)
+	c.Bind(cmd)
 	cmd.Flags().StringSliceVar(&o.closed, "closed", nil,
 		"the client addresses of all old servers, TLS ports included; none of them may accept clients any more")
 	cmd.Flags().BoolVar(&o.reconfigure, "reconfigure", false, "remove the old servers from the ensemble with a reconfiguration")
@@ -210,7 +210,7 @@ func awaitEarlierOutcome(ctx context.Context, cfg *config.Config) (wire.Zxid, er
 	defer cancel()
 	for {
 		last, err := earlierOutcome(cfg)
-		if !errors.Is(err, apache.ErrTakeoverInProgress) || !serverRuns(cfg) || ctxtime.Sleep(ctx, pollInterval) != nil {
+		if !errors.Is(err, apache.ErrTakeoverInProgress) || !serverRuns(cfg) || ctxtime.Sleep(ctx, target.PollInterval) != nil {
 			return last, err
 		}
 	}
@@ -258,7 +258,7 @@ func leaderOf(ctx context.Context, cfg *config.Config) leaderKind {
 	case mode == state.RoleObserver && !cfg.Observer():
 		return oldLeader
 	}
-	switch r, err := (&target{cfg: cfg, id: new(remote.Identity)}).ownHealth(ctx); {
+	switch r, err := target.Of(cfg).OwnHealth(ctx); {
 	case err != nil:
 	case r.FollowsZooKeeper:
 		return oldLeader

@@ -7,13 +7,10 @@ import (
 	"io"
 	"strings"
 
-	"troupe/actors"
 	"troupe/actors/config"
 	"troupe/actors/ensemble/apache"
-	"troupe/cluster/health"
 	"troupe/cmd/troupe/daemon"
 	"troupe/cmd/troupe/output"
-	"troupe/wire/peermsg"
 )
 
 // errAdmitsUnauthenticated fails the dry run that precedes the move of the clients. It stops no takeover, since the operator
@@ -81,27 +78,4 @@ func verifyPortClosed(ctx context.Context, address string) error {
 		return fmt.Errorf("the old ZooKeeper server at %s still accepts clients, whose writes would be lost: restart that server without that client port", address)
 	}
 	return nil
-}
-
-// askMigratingMembers completes the health report of a server that follows an Apache ZooKeeper ensemble by asking the
-// other members at their quorum ports. They stay unknown if this user cannot read the server's quorum credentials.
-func askMigratingMembers(ctx context.Context, file *configFlag, r *health.Report) {
-	cfg, _, err := file.load()
-	if err != nil || len(cfg.Follow) == 0 || cfg.MyID != r.ReportedBy {
-		return
-	}
-	client, err := actors.NewPeerClient(cfg)
-	if err != nil {
-		return
-	}
-	defer client.Resolver().Close()
-	for _, p := range apache.AskPeers(ctx, client, cfg) {
-		switch {
-		case errors.Is(p.Err, apache.ErrNoProgress):
-		case p.Phase == peermsg.MigrationFollowing:
-			r.SetMigrationState(p.Line.ID, health.Serving)
-		default:
-			r.SetMigrationState(p.Line.ID, health.Down)
-		}
-	}
 }

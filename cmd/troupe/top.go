@@ -16,6 +16,7 @@ import (
 	"troupe/actors/data/tree/znode"
 	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/remote"
+	"troupe/cmd/troupe/target"
 )
 
 const topHelp = `Show the clients and the paths with the most load, across the ensemble, and the
@@ -25,7 +26,7 @@ A client is an authenticated user, or else an IP address. On a terminal the view
 is refreshed until q or Ctrl-C; otherwise it is printed once. 'troupe help limits'
 explains the columns, and how to limit a client.
 
-` + targetHelp
+` + target.Help
 
 const topExample = `  troupe top zoo.cfg
   troupe top --server zoo1:2181 --sort watches
@@ -48,7 +49,7 @@ var topSortKeys = map[string]struct {
 // topResult is the output of 'troupe top --json'. The response of the admin command "top" has the same fields.
 type topResult struct {
 	output.Result
-	Servers []serverAnswer          `json:"servers"`
+	Servers []target.ServerAnswer   `json:"servers"`
 	Clients []admission.ClientUsage `json:"clients"`
 	Paths   []admission.PathUsage   `json:"paths"`
 
@@ -56,7 +57,7 @@ type topResult struct {
 }
 
 type topCommand struct {
-	target
+	target.Target
 	sort  string
 	limit int
 }
@@ -80,13 +81,13 @@ func newTop() *cobra.Command {
 			if err := view.Check(); err != nil {
 				return err
 			}
-			if err := t.open(cmd); err != nil {
+			if err := t.Open(cmd); err != nil {
 				return err
 			}
 			return view.Show(cmd.Context(), cmd.OutOrStdout())
 		},
 	}
-	t.bind(cmd)
+	t.Bind(cmd, target.Ensemble)
 	cmd.Flags().StringVar(&t.sort, "sort", "cost", "what to rank by: "+keys)
 	cmd.Flags().IntVar(&t.limit, "limit", 15, "how many clients and how many paths to show")
 	view.Bind(cmd)
@@ -96,7 +97,7 @@ func newTop() *cobra.Command {
 // collect fetches the ensemble-wide statistics from the target, which gathers them from the other members. If that
 // fails, as it does when the target has no leader, collect tries the other members.
 func (t *topCommand) collect(ctx context.Context) (r topResult, err error) {
-	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	ctx, cancel := context.WithTimeout(ctx, target.AskTimeout)
 	defer cancel()
 	ask := func(admin *remote.AdminClient, err error) error {
 		const spare = 4 // fetch four times as many rows, since the server ranks paths by a combined measure
@@ -106,9 +107,9 @@ func (t *topCommand) collect(ctx context.Context) (r topResult, err error) {
 		defer admin.Close()
 		return admin.Command(ctx, http.MethodGet, fmt.Sprint("top?limit=", spare*t.limit), &r)
 	}
-	if err = ask(t.admin(ctx)); err != nil {
-		members, _ := t.memberAdmins(ctx) // ignore this error: the target's error is more informative
-		if !slices.ContainsFunc(members, func(m memberAdmin) bool { return ask(m.admin, m.err) == nil }) {
+	if err = ask(t.Admin(ctx)); err != nil {
+		members, _ := t.MemberAdmins(ctx) // ignore this error: the target's error is more informative
+		if !slices.ContainsFunc(members, func(m target.MemberAdmin) bool { return ask(m.Admin, m.Err) == nil }) {
 			return r, err
 		}
 	}
@@ -125,7 +126,7 @@ func topN[T any](rows []T, n int, key func(T) float64) []T {
 // render returns the view for a terminal of the given width; 0 means unlimited.
 func (t *topCommand) render(r topResult, width int) []byte {
 	var b bytes.Buffer
-	missing := missingServers(r.Servers)
+	missing := target.MissingServers(r.Servers)
 	fmt.Fprintf(&b, "%d of %d servers, sorted by %s\n%s\n", len(r.Servers)-len(missing), len(r.Servers), t.sort, strings.Join(missing, ""))
 	clients := output.Table{{"CLIENT", "COST/S", "REQ/S", "WRITES/S", "IN/S", "OUT/S", "WAITING", "CONNS", "WATCHES", "EPHEMERALS", "MEMORY", "NOTES"}}
 	for _, u := range r.Clients {

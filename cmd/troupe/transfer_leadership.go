@@ -10,6 +10,7 @@ import (
 	"troupe/cluster/health"
 	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/remote"
+	"troupe/cmd/troupe/target"
 	"troupe/wire"
 	"troupe/wire/ctxtime"
 )
@@ -19,7 +20,7 @@ const transferLong = `Transfer leadership to another voter, and wait until that 
 command. Clients keep their connections, and their requests wait for the new
 leader.
 
-` + targetHelp
+` + target.Help
 
 func newTransferLeadership() *cobra.Command {
 	var to string
@@ -48,7 +49,7 @@ func transferLeadership(ctx context.Context, admin *remote.AdminClient, to strin
 	if answer.From == answer.To {
 		return fmt.Sprintf("server %d is the leader already", answer.To), answer, nil
 	}
-	for ctxtime.Sleep(ctx, pollInterval) == nil {
+	for ctxtime.Sleep(ctx, target.PollInterval) == nil {
 		r, err := admin.Health(ctx)
 		switch {
 		case err != nil || r.Status == health.Unavailable || r.LeaderID == answer.From:

@@ -15,6 +15,7 @@ import (
 	"troupe/actors/config"
 	"troupe/actors/security/tlsserver"
 	"troupe/cluster/membership"
+	"troupe/cmd/troupe/target"
 	"troupe/wire"
 )
 
@@ -44,7 +45,7 @@ func newSources(cfg *config.Config, o *Options) (all []*backupSource, err error)
 		if has(one.ID) {
 			continue
 		}
-		s, err := newSource(configOf(one, cfg), o, func(h *tlsserver.HTTPS) (*tls.Config, error) {
+		s, err := newSource(target.MemberConfig(one, cfg), o, func(h *tlsserver.HTTPS) (*tls.Config, error) {
 			return h.PeerClientConfig(one.Host)
 		})
 		if err != nil {
@@ -58,17 +59,6 @@ func newSources(cfg *config.Config, o *Options) (all []*backupSource, err error)
 		}
 	}
 	return all, nil
-}
-
-// MemberConfigs returns a configuration for each member of the ensemble, derived from cfg, with cfg first.
-func MemberConfigs(cfg *config.Config) []*config.Config {
-	all := []*config.Config{cfg}
-	for _, one := range cfg.Servers {
-		if cfg.Ensemble() && one.ID != cfg.MyID {
-			all = append(all, configOf(one, cfg))
-		}
-	}
-	return all
 }
 
 // onAnotherMachine reports whether an address belongs to another machine, as happens when a zoo.cfg was copied from
@@ -85,25 +75,6 @@ func onAnotherMachine(address string) bool {
 	})
 }
 
-// configOf derives another member's configuration from cfg.
-func configOf(one membership.Server, cfg *config.Config) *config.Config {
-	orHost := func(address string) string { // replaces a wildcard address
-		if membership.IsWildcard(address) {
-			return one.Host
-		}
-		return address
-	}
-	c := *cfg
-	c.MyID, c.Admin.Address, c.ClientAddress, c.Secure.Address = one.ID, one.Host, orHost(one.ClientAddress), orHost(one.SecureAddress)
-	if one.ClientPort > 0 {
-		c.ClientPort = one.ClientPort
-	}
-	if one.SecurePort > 0 {
-		c.Secure.Port = one.SecurePort
-	}
-	return &c
-}
-
 // knowsOwnID reports whether cfg has the server's id. It returns false for an ensemble member whose myid file this user
 // cannot read.
 func knowsOwnID(cfg *config.Config) bool {
@@ -118,7 +89,7 @@ func (s *backupSource) learnID(told wire.ServerID) {
 	}
 	s.cfg.MyID = told
 	if one, admin := s.cfg.Self(), s.cfg.Admin; one.ClientPort > 0 || one.SecurePort > 0 {
-		*s.cfg = *configOf(one, s.cfg)
+		*s.cfg = *target.MemberConfig(one, s.cfg)
 		s.cfg.Admin = admin
 	}
 	s.cfg.Secure.Only = s.cfg.ClientPort == 0 && s.cfg.Secure.Port != 0

@@ -17,7 +17,7 @@ import (
 
 	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/remote"
-	"troupe/cmd/troupe/selection"
+	"troupe/cmd/troupe/target"
 )
 
 // maxLineBytes limits a line of a script, which may contain a znode's data.
@@ -128,7 +128,7 @@ func New() *cobra.Command {
 				return err
 			}
 			var err error
-			s.server, err = selection.ClientServers(cmd.Context(), s.server, &remote.Identity{TLS: s.client.tls})
+			s.server, err = target.ClientServers(cmd.Context(), s.server, &remote.Identity{TLS: s.client.tls})
 			if err != nil {
 				return err
 			}
@@ -138,7 +138,7 @@ func New() *cobra.Command {
 		SilenceErrors: true,
 	}
 	cmd.Flags().SortFlags = false
-	cmd.Flags().StringVarP(&s.server, "server", "s", "", selection.ServerFlagHelp)
+	cmd.Flags().StringVarP(&s.server, "server", "s", "", target.ServerFlagHelp)
 	cmd.Flags().IntVar(&timeout, "timeout", 30000, "session timeout in milliseconds")
 	cmd.Flags().BoolVarP(&s.readOnly, "readonly", "r", false, "connect to a server even if it has lost its quorum and serves only reads")
 	cmd.Flags().BoolVar(&s.wait, "waitforconnection", false, "wait for a connection first, and fail if there is none within the timeout")

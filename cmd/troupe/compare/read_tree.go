@@ -33,6 +33,8 @@ func ReadTree(ctx context.Context, source string, o Options) (*Tree, error) {
 	switch {
 	case err != nil && !strings.Contains(source, "/"):
 		err = t.readLive(ctx, o)
+	case err != nil && hasChroot(source):
+		err = errors.New("compare reads whole trees, and does not apply a chroot: compare the outputs of 'troupe export --path' instead")
 	case err != nil:
 	case info.IsDir():
 		cfg := config.Default()
@@ -50,6 +52,12 @@ func ReadTree(ctx context.Context, source string, o Options) (*Tree, error) {
 	}
 	t.hideVirtual()
 	return t, nil
+}
+
+// hasChroot reports whether a source that is no file has the form HOST:PORT/CHROOT.
+func hasChroot(source string) bool {
+	servers, _, _ := strings.Cut(source, "/")
+	return strings.Contains(servers, ":")
 }
 
 // readStored reads the data directories of a stopped server.

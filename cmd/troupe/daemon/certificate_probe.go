@@ -8,16 +8,15 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"net/http"
 	"slices"
 	"strconv"
 	"time"
 
-	"troupe/actors/admin/httpapi/local"
 	"troupe/actors/config"
 	"troupe/actors/security/trust"
 	"troupe/actors/state"
 	"troupe/actors/sys/background"
+	"troupe/cmd/troupe/remote"
 )
 
 // storeTimeout keeps key stores on a hung mount from blocking a probe.
@@ -99,16 +98,15 @@ func readStoredCertificates(cfg *config.Config) storedCertificates {
 
 // reportsExpiry reports whether the server says that any of its loaded certificates, of whichever port, has expired.
 func reportsExpiry(ctx context.Context, cfg *config.Config) bool {
-	transport, err := local.NewTransport(ctx, cfg.DataDir, 0)
+	admin, err := new(remote.Identity).LocalAdminClient(ctx, cfg)
 	if err != nil {
 		return false
 	}
-	client := &http.Client{Transport: transport}
-	defer client.CloseIdleConnections()
+	defer admin.Close()
 	var mntr struct {
 		Expiry int64 `json:"certificate_expiry_seconds"`
 	}
-	err = getJSON(ctx, client, cfg.Admin.CommandURL+"/mntr", &mntr)
+	err = getJSON(ctx, admin, "mntr", &mntr)
 	return err == nil && mntr.Expiry > 0 && mntr.Expiry <= time.Now().Unix()
 }
 

@@ -6,8 +6,6 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
-
-	"troupe/actors/config"
 )
 
 const (
@@ -73,20 +71,6 @@ func (m member) config() string   { return filepath.Join(m.dir, "zoo.cfg") }
 func (m member) dataDir() string  { return filepath.Join(m.dir, "data") }
 func (m member) logFile() string  { return filepath.Join(m.dir, "server.log") }
 func (m member) myIDFile() string { return filepath.Join(m.dataDir(), "myid") }
-
-// ConfigOf returns the configuration of the local ensemble's server with the given dataDir, and its path. It returns nil
-// for any other server.
-func ConfigOf(dataDir string) (*config.Config, string) {
-	m := member{dir: filepath.Dir(dataDir)}
-	if !strings.HasPrefix(filepath.Base(m.dir), "server.") || m.dataDir() != dataDir {
-		return nil, ""
-	}
-	cfg, err := config.LoadPartial(m.config())
-	if err != nil || cfg.DataDir != dataDir {
-		return nil, ""
-	}
-	return &cfg, m.config()
-}
 
 // line returns the server's line in every zoo.cfg.
 func (m member) line() string {

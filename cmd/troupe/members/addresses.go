@@ -12,6 +12,7 @@ import (
 	"troupe/cluster/health"
 	"troupe/cluster/membership"
 	"troupe/cluster/quorum"
+	"troupe/cmd/troupe/remote"
 	"troupe/wire"
 )
 
@@ -163,7 +164,7 @@ func othersListWildcard(ctx context.Context, settings func(host string) *tls.Con
 			others = append(others, m.ClientAddress)
 		}
 	}
-	theirs, err := FetchHealth(ctx, settings, others)
+	theirs, err := remote.FetchHealth(ctx, settings, others)
 	m, listed := theirs.Member(id)
 	return err == nil && theirs.ReportedBy != id && listed && membership.IsWildcard(m.Host)
 }

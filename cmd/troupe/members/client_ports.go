@@ -90,7 +90,7 @@ func (e *Ensemble) serverIDAt(ctx context.Context, addrs []string) wire.ServerID
 // withClientPort fills in a server's client port, which its server.N line may lack. If findPorts has not found the
 // port, and no other member has the same host, it assumes the port of the first address in e.options.
 func (e *Ensemble) withClientPort(s membership.Server) membership.Server {
-	if s.SecurePort != 0 && e.options.TLS != nil {
+	if s.SecurePort != 0 && e.options.TLS != nil || e.avoidsPlaintextPorts {
 		s.ClientAddress, s.ClientPort = s.SecureAddress, s.SecurePort
 	}
 	if host := e.hosts[s.ID]; host != "" && s.HasWildcard() && membership.IsWildcard(s.ClientAddress) {

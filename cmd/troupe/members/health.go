@@ -3,9 +3,7 @@ package members
 import (
 	"context"
 	"crypto/tls"
-	"encoding/json"
 	"errors"
-	"fmt"
 	"net"
 	"regexp"
 	"strconv"
@@ -15,64 +13,12 @@ import (
 	"troupe/actors/state"
 	"troupe/cluster/health"
 	"troupe/cluster/membership"
+	"troupe/cmd/troupe/remote"
 	"troupe/wire"
 	"troupe/wire/client"
 	"troupe/wire/peermsg"
 	"troupe/wire/probe"
 )
-
-// ErrHealthUnsupported means that a server answers, but not with the ensemble's health.
-var ErrHealthUnsupported = errors.New("no answer to the four-letter word hlth: " +
-	"the server runs an earlier release, or hlth is not in its 4lw.commands.whitelist")
-
-// FetchHealth asks the servers at these client addresses for the ensemble's health, all at once. It returns the best
-// informed report: the leader's, or else one from a server that has a leader, or else any.
-func FetchHealth(ctx context.Context, settings func(host string) *tls.Config, addrs []string) (health.Report, error) {
-	ctx, cancel := context.WithTimeout(ctx, askTimeout)
-	defer cancel()
-	reports, errs := make([]health.Report, len(addrs)), make([]error, len(addrs))
-	var all sync.WaitGroup
-	for i, addr := range addrs {
-		all.Go(func() {
-			reports[i], errs[i] = askHealth(ctx, settings, addr)
-			if errs[i] == nil && reports[i].LeaderID == reports[i].ReportedBy {
-				cancel() // the leader has answered, so stop the other requests
-			}
-		})
-	}
-	all.Wait()
-	best := -1
-	for i, r := range reports {
-		if errs[i] == nil && (best < 0 || rank(r) > rank(reports[best])) {
-			best = i
-		}
-	}
-	if best < 0 {
-		return health.Report{}, errors.Join(append(errs, errors.New("no server has reported the ensemble's health"))...)
-	}
-	return reports[best], nil
-}
-
-func rank(r health.Report) int {
-	switch {
-	case r.LeaderID == r.ReportedBy:
-		return 2
-	case r.LeaderID == wire.Nobody && !r.FollowsZooKeeper:
-		return 0
-	}
-	return 1
-}
-
-func askHealth(ctx context.Context, settings func(host string) *tls.Config, addr string) (r health.Report, err error) {
-	answer, err := probe.FourLetterWordTLS(ctx, settings, addr, "hlth")
-	if err != nil {
-		return r, err
-	}
-	if json.Unmarshal([]byte(answer), &r) != nil || r.Status == "" {
-		return r, fmt.Errorf("%s: %w", addr, ErrHealthUnsupported)
-	}
-	return r, nil
-}
 
 // ProbeMigration completes the report of a server that follows an Apache ZooKeeper ensemble, and so has no links to the
 // other members, by asking each of them. A member stays unknown if its client port is unknown, or refuses the question.
@@ -118,7 +64,7 @@ func (e *Ensemble) Health(ctx context.Context, states []ServerState) health.Repo
 			addrs = append(addrs, clientAddresses(s.Server)...)
 		}
 	}
-	r, err := FetchHealth(ctx, e.options.TLS, addrs)
+	r, err := remote.FetchHealth(ctx, e.options.TLS, addrs)
 	if err != nil || r.LeaderID == wire.Nobody {
 		if derived := e.deriveHealth(ctx, states); err != nil || derived.LeaderID != wire.Nobody {
 			r = derived

@@ -42,6 +42,8 @@ type Ensemble struct {
 	clientAddresses map[wire.ServerID]string // client addresses by server id, discovered by findPorts
 	hosts           map[wire.ServerID]string // the hosts of members with a wildcard address, discovered by findHosts
 	knownListings   membership.Listings      // the result of listings; nil before the first call
+
+	avoidsPlaintextPorts bool // see target.Target.AvoidsPlaintextPorts
 }
 
 // ServerState is a server's state as it reports it.
@@ -59,8 +61,13 @@ func (s ServerState) serves() bool { return s.Mode.HasQuorum() }
 
 // Open connects to one of the servers in o. Each auth has the form scheme:credentials.
 func Open(ctx context.Context, o client.Options, auth []string) (*Ensemble, error) {
-	o.SessionTimeout = 30 * time.Second
-	e := &Ensemble{auth: auth, options: o, hosts: make(map[wire.ServerID]string)}
+	return open(ctx, &Ensemble{auth: auth, options: o})
+}
+
+func open(ctx context.Context, e *Ensemble) (*Ensemble, error) {
+	e.options.SessionTimeout = 30 * time.Second
+	e.hosts = make(map[wire.ServerID]string)
+	o, auth := e.options, e.auth
 	var err error
 	e.conn, err = dial(ctx, o)
 	if err != nil {

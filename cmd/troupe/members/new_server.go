@@ -10,6 +10,7 @@ import (
 
 	"troupe/cluster/health"
 	"troupe/cluster/membership"
+	"troupe/cmd/troupe/remote"
 	"troupe/wire"
 	"troupe/wire/ctxtime"
 )
@@ -158,5 +159,5 @@ func (e *Ensemble) askMemberHealth(ctx context.Context, s membership.Server) (he
 	if s = e.withClientPort(s); s.ClientPort == 0 {
 		return health.Report{}, ErrNoClientPort
 	}
-	return FetchHealth(ctx, e.options.TLS, clientAddresses(s))
+	return remote.FetchHealth(ctx, e.options.TLS, clientAddresses(s))
 }

@@ -10,6 +10,7 @@ import (
 	"troupe/cluster/health"
 	"troupe/cluster/membership"
 	"troupe/cluster/quorum"
+	"troupe/cmd/troupe/remote"
 	"troupe/wire"
 	"troupe/wire/client"
 )
@@ -138,7 +139,7 @@ func (e *Ensemble) leaderReport(ctx context.Context) (r health.Report, ok bool) 
 		r, err = e.AdminHealth(ctx)
 	}
 	if e.AdminHealth == nil || err != nil {
-		r, err = FetchHealth(ctx, e.options.TLS, e.options.Servers)
+		r, err = remote.FetchHealth(ctx, e.options.TLS, e.options.Servers)
 	}
 	return r, err == nil && r.LeaderID != wire.Nobody
 }

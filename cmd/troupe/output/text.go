@@ -19,3 +19,13 @@ func Pluralize[N int | int64](n N, singular, plural string) string {
 func ProblemLog(w io.Writer) zerolog.Logger {
 	return zerolog.New(zerolog.ConsoleWriter{Out: w, NoColor: true, PartsExclude: []string{zerolog.TimestampFieldName}}).Level(zerolog.WarnLevel)
 }
+
+// Notef prints a note on one line. The arguments may come from a server or its clients.
+func Notef(errs io.Writer, format string, args ...any) {
+	fmt.Fprintln(errs, "note:", EscapeForTerminal(fmt.Sprintf(format, args...)))
+}
+
+// Warnf is like Notef, for a warning.
+func Warnf(errs io.Writer, format string, args ...any) {
+	fmt.Fprintln(errs, "warning:", EscapeForTerminal(fmt.Sprintf(format, args...)))
+}

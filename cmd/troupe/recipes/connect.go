@@ -14,7 +14,7 @@ import (
 
 	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/remote"
-	"troupe/cmd/troupe/selection"
+	"troupe/cmd/troupe/target"
 	"troupe/wire"
 	"troupe/wire/client"
 	"troupe/wire/recipe"
@@ -39,7 +39,7 @@ func (f *connectFlags) bind(cmd *cobra.Command, connectTimeout time.Duration) {
 	f.sessionTimeout, f.connectTimeout = duration(recipe.DefaultSessionTimeout), duration(connectTimeout)
 	flags := cmd.Flags()
 	flags.SortFlags = false
-	flags.StringVarP(&f.servers, "server", "s", "", selection.ServerFlagHelp)
+	flags.StringVarP(&f.servers, "server", "s", "", target.ServerFlagHelp)
 	flags.Var(&f.sessionTimeout, "session-timeout", "how long the servers keep the session of a silent client")
 	flags.Var(&f.connectTimeout, "connect-timeout", "fail if there is no first connection within this time; 0 waits forever")
 	f.login.Bind(cmd)
@@ -59,7 +59,7 @@ func (f *connectFlags) resolve(cmd *cobra.Command) error {
 	if err != nil {
 		return err
 	}
-	f.servers, err = selection.ClientServers(cmd.Context(), f.servers, id)
+	f.servers, err = target.ClientServers(cmd.Context(), f.servers, id)
 	if err != nil {
 		return err
 	}

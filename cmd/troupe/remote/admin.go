@@ -9,9 +9,11 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/http/httptrace"
 	"net/url"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"troupe/actors/config"
@@ -112,7 +114,9 @@ func (a *AdminClient) do(ctx context.Context, method, path string, authorization
 	client := http.Client{Transport: a.endpoint.Transport,
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
 	for attempt := 1; ; attempt++ {
-		q, err := http.NewRequestWithContext(ctx, method, a.URL(path), nil)
+		var wasSent atomic.Bool
+		trace := &httptrace.ClientTrace{WroteHeaders: func() { wasSent.Store(true) }}
+		q, err := http.NewRequestWithContext(httptrace.WithClientTrace(ctx, trace), method, a.URL(path), nil)
 		if err != nil {
 			return nil, err
 		}
@@ -125,7 +129,7 @@ func (a *AdminClient) do(ctx context.Context, method, path string, authorization
 		}
 		r, err := client.Do(q)
 		if err != nil {
-			return nil, output.Errorf(output.Unreachable, "%w: %w", ErrNoAnswer, err)
+			return nil, noAnswerError(method, wasSent.Load(), err)
 		}
 		delay, retry := retryDelay(ctx, r)
 		if !retry || attempt == maxAttempts {
@@ -138,6 +142,14 @@ func (a *AdminClient) do(ctx context.Context, method, path string, authorization
 			return nil, ctx.Err()
 		}
 	}
+}
+
+// noAnswerError tells the user if a change may have been applied. Such a request is not sent again, to any member.
+func noAnswerError(method string, wasSent bool, cause error) error {
+	if wasSent && method != http.MethodGet {
+		return output.Errorf(output.Unreachable, "%w, so the request may or may not have been applied: %w", ErrNoAnswer, cause)
+	}
+	return output.Errorf(output.Unreachable, "%w: %w", ErrNoAnswer, cause)
 }
 
 // retryDelay returns the delay after which the server wants a request repeated. If the context ends earlier, the

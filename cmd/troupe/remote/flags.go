@@ -24,7 +24,7 @@ import (
 	"troupe/wire/client"
 )
 
-// The environment variables that select a server: see package selection.
+// The environment variables that select a server: see package target.
 const (
 	ServerVariable = "TROUPE_SERVER"
 	ConfigVariable = "TROUPE_CONFIG"
@@ -150,7 +150,12 @@ func withSystemCAs(base *tls.Config, host string) *tls.Config {
 // ClientOptions returns the options for a session, without servers, and the credentials that the session has to add with
 // addAuth. A SASL user of --auth takes precedence over the JAAS file. SASL does not send the password.
 func (id *Identity) ClientOptions() (o client.Options, addAuth []string) {
-	o.TLS = id.TLS
+	return id.ClientOptionsWithTLS(id.TLS)
+}
+
+// ClientOptionsWithTLS is ClientOptions with other TLS settings than the user's, such as those of a zoo.cfg.
+func (id *Identity) ClientOptionsWithTLS(settings func(host string) *tls.Config) (o client.Options, addAuth []string) {
+	o.TLS = settings
 	login := id.jaas
 	for _, one := range id.Auth {
 		if scheme, user, _ := strings.Cut(one, ":"); scheme == "sasl" {
@@ -163,7 +168,7 @@ func (id *Identity) ClientOptions() (o client.Options, addAuth []string) {
 	if login != nil {
 		o.Login = func(server string) (client.Login, error) { return login(server) }
 	}
-	if id.TLS == nil && slices.ContainsFunc(addAuth, hasPassword) {
+	if settings == nil && slices.ContainsFunc(addAuth, hasPassword) {
 		id.warnCleartext()
 	}
 	return o, addAuth

@@ -1,4 +1,4 @@
-package selection
+package target
 
 import (
 	"crypto/tls"

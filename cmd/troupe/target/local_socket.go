@@ -1,4 +1,4 @@
-package selection
+package target
 
 import (
 	"cmp"
@@ -6,11 +6,13 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"os"
 	"path/filepath"
 	"strconv"
 	"strings"
 
 	"troupe/actors/config"
+	"troupe/cmd/troupe/daemon"
 	"troupe/cmd/troupe/remote"
 	"troupe/wire/probe"
 )
@@ -32,7 +34,7 @@ func socketConfigAt(ctx context.Context, id *remote.Identity, address string) *c
 	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
 	defer cancel()
 	host, port, _ := net.SplitHostPort(address) // cannot fail: ParseServers has added a port
-	if !IsThisMachine(ctx, host) {
+	if !isThisMachine(ctx, host) {
 		return nil
 	}
 	conf, err := probe.FourLetterWordTLS(ctx, id.TLS, address, "conf")
@@ -74,4 +76,39 @@ func boundClientPort(ctx context.Context, cfg *config.Config) (int, error) {
 		return 0, fmt.Errorf("cannot read the configuration of the server in %s: %w", cfg.DataDir, err)
 	}
 	return its.ClientPort, nil
+}
+
+// localEnsembleConfig returns the zoo.cfg of a data directory that 'troupe ensemble' has laid out, or nil.
+func localEnsembleConfig(dataDir string) (*config.Config, string) {
+	dir := filepath.Dir(dataDir)
+	if !strings.HasPrefix(filepath.Base(dir), "server.") || filepath.Base(dataDir) != "data" {
+		return nil, ""
+	}
+	path := filepath.Join(dir, "zoo.cfg")
+	cfg, err := config.LoadPartial(path)
+	if err != nil || cfg.DataDir != dataDir {
+		return nil, ""
+	}
+	return &cfg, path
+}
+
+// ConfigPathOf returns the zoo.cfg of the server that runs in a data directory. It returns "" if there is none, or if the
+// file names another directory when it is read from the current working directory.
+func ConfigPathOf(ctx context.Context, dataDir string) string {
+	for _, s := range daemon.RunningServers() {
+		if s.ConfigPath == "" || !IsSameFile(s.DataDir, dataDir) {
+			continue
+		}
+		if cfg, _, err := LoadAsAnyUser(ctx, s.ConfigPath); err == nil && IsSameFile(cfg.DataDir, dataDir) {
+			return s.ConfigPath
+		}
+	}
+	return ""
+}
+
+// IsSameFile reports whether two paths name the same existing file.
+func IsSameFile(a, b string) bool {
+	infoA, errA := os.Stat(a)
+	infoB, errB := os.Stat(b)
+	return errA == nil && errB == nil && os.SameFile(infoA, infoB)
 }

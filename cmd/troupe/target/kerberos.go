@@ -1,4 +1,4 @@
-package memberauth
+package target
 
 import (
 	"encoding/base64"
@@ -41,8 +41,8 @@ func kerberosLogin(cfg *config.Config, own bool) (config.SASLClientFactory, erro
 	}, nil
 }
 
-// ticketHeader returns the SPNEGO Authorization header for the admin server at host:port, or "" without Kerberos.
-func ticketHeader(cfg *config.Config, own bool, server string) (string, error) {
+// TicketHeader returns the SPNEGO Authorization header for the admin server at host:port, or "" without Kerberos.
+func TicketHeader(cfg *config.Config, own bool, server string) (string, error) {
 	login, err := kerberosLogin(cfg, own)
 	if login == nil || err != nil {
 		return "", err

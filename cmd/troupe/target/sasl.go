@@ -1,4 +1,4 @@
-package memberauth
+package target
 
 import (
 	"errors"

@@ -1,20 +1,16 @@
-package memberauth
+package backup
 
 import (
 	"context"
 	"crypto/tls"
 	"errors"
-	"net"
 	"slices"
-	"strconv"
 	"time"
 
 	"troupe/actors/config"
 	"troupe/actors/data/tree/znode"
-	"troupe/actors/security/tlsserver"
-	"troupe/cmd/troupe/backup"
-	"troupe/cmd/troupe/daemon"
 	"troupe/cmd/troupe/remote"
+	"troupe/cmd/troupe/target"
 	"troupe/wire"
 	"troupe/wire/client"
 )
@@ -26,9 +22,9 @@ const syncTimeout = 10 * time.Second
 // restore.
 const sessionTimeout = 4 * time.Second
 
-// ConfigureBackup sets the callbacks with which a backup authenticates to the servers, given the first zoo.cfg. With
+// UseIdentity sets the callbacks with which a backup authenticates to the servers, given the first zoo.cfg. With
 // closeSessions, the backup closes its client sessions; otherwise they expire, which shows in the servers' metrics.
-func ConfigureBackup(o *backup.Options, cfg *config.Config, id *remote.Identity, closeSessions bool) {
+func (o *Options) UseIdentity(cfg *config.Config, id *remote.Identity, closeSessions bool) {
 	own := func(of *config.Config) bool { return of == cfg || slices.Contains(o.OtherServers, of) }
 	o.SyncWithLeader = func(ctx context.Context, of *config.Config) (string, func(), error) {
 		list, conn, err := SyncWithLeader(ctx, of, own(of), o.Auth, id)
@@ -44,8 +40,12 @@ func ConfigureBackup(o *backup.Options, cfg *config.Config, id *remote.Identity,
 			_ = conn.Close(ctx) // if closing fails, the session expires
 		}, err
 	}
-	o.KerberosHeader = func(of *config.Config, server string) (string, error) { return ticketHeader(of, own(of), server) }
-	o.TLS = func(of *config.Config, host string) (*tls.Config, error) { return UserTLS(id, of, own(of), host), nil }
+	o.KerberosHeader = func(of *config.Config, server string) (string, error) {
+		return target.TicketHeader(of, own(of), server)
+	}
+	o.TLS = func(of *config.Config, host string) (*tls.Config, error) {
+		return target.UserTLS(id, of, own(of), host), nil
+	}
 }
 
 // SyncWithLeader syncs a server with its leader, and returns the membership if a reconfig has changed it. The boolean argument
@@ -59,23 +59,19 @@ func SyncWithLeader(ctx context.Context, cfg *config.Config, own bool, auth stri
 	}
 	ctx, cancel := context.WithTimeout(ctx, syncTimeout)
 	defer cancel()
-	host, port := daemon.ClientAddress(cfg)
-	settings, err := daemon.ClientTLS(cfg)
-	if !own && cfg.Secure.Only {
-		settings, err = tlsserver.PeerClientConfig(cfg.Secure.Stores(), host)
-	}
+	address, settings, err := target.ClientEndpoint(cfg, own, new(remote.Identity))
 	if err != nil { // only the server's user can read its key and trust stores
-		settings = UserTLS(id, cfg, own, host)
-		if settings == nil {
-			return "", nil, err
-		}
+		address, settings, err = target.ClientEndpoint(cfg, own, id)
 	}
-	login, err := SASLLogin(cfg, own, auth)
+	if err != nil {
+		return "", nil, err
+	}
+	login, err := target.SASLLogin(cfg, own, auth)
 	if err != nil {
 		return "", nil, err
 	}
 	conn, err = client.Dial(ctx,
-		client.Options{Servers: []string{net.JoinHostPort(host, strconv.Itoa(port))}, TLS: client.SameTLS(settings), SessionTimeout: sessionTimeout,
+		client.Options{Servers: []string{address}, TLS: client.SameTLS(settings), SessionTimeout: sessionTimeout,
 			ConnectTimeout: syncTimeout, Login: login})
 	if err != nil {
 		return "", nil, err

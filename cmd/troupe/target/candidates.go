@@ -1,4 +1,4 @@
-package selection
+package target
 
 import (
 	"context"
@@ -7,7 +7,6 @@ import (
 
 	"troupe/actors/config"
 	"troupe/actors/data/datadir"
-	"troupe/cmd/troupe/daemon"
 	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/remote"
 )
@@ -35,7 +34,7 @@ func findCandidates(ctx context.Context) (candidates, error) {
 		return findAmong(ctx, servers)
 	}
 	if path := os.Getenv(remote.ConfigVariable); path != "" {
-		cfg, err := loadConfig(ctx, path)
+		cfg, _, err := LoadAsAnyUser(ctx, path)
 		if err != nil {
 			return candidates{}, output.Errorf(output.InvalidConfig, "$%s: %w", remote.ConfigVariable, err)
 		}
@@ -49,7 +48,7 @@ func findCandidates(ctx context.Context) (candidates, error) {
 		_, err = os.Stat(cfg.DataDir)
 		hasQuickStartData = err == nil
 	}
-	cfg, err := loadConfig(ctx, packagedConfigPath)
+	cfg, _, err := LoadAsAnyUser(ctx, packagedConfigPath)
 	if err != nil { // most machines have no such file
 		return candidates{}, nil
 	}
@@ -77,7 +76,7 @@ func findAmong(ctx context.Context, servers string) (candidates, error) {
 		paths = []string{path}
 	}
 	for _, path := range paths {
-		cfg, err := loadConfig(ctx, path)
+		cfg, _, err := LoadAsAnyUser(ctx, path)
 		if err != nil {
 			continue // the addresses suffice for a command that needs no zoo.cfg, and the others say that they have none
 		}
@@ -93,19 +92,6 @@ func findAmong(ctx context.Context, servers string) (candidates, error) {
 		}
 	}
 	return found, nil
-}
-
-// loadConfig reads the whole configuration if this user can, and otherwise what is needed to find the server.
-func loadConfig(ctx context.Context, path string) (*config.Config, error) {
-	cfg, _, err := config.LoaderOf(ctx).Load(path)
-	if err != nil {
-		cfg, err = config.LoaderOf(ctx).LoadPartial(path)
-	}
-	if err != nil {
-		return nil, err
-	}
-	cfg.File = path
-	return daemon.InUse(&cfg), nil
 }
 
 // isRunning reports whether a server is known to run in cfg's data directory.

@@ -1,4 +1,4 @@
-package selection
+package target
 
 import (
 	"context"
@@ -46,7 +46,7 @@ func listensAt(ctx context.Context, cfg *config.Config, address string) bool {
 		case port != strconv.Itoa(boundPort):
 			return false
 		case boundHost == "" || net.ParseIP(boundHost).IsUnspecified():
-			return IsThisMachine(ctx, host)
+			return isThisMachine(ctx, host)
 		}
 		return isSameHost(ctx, host, boundHost)
 	}
@@ -61,8 +61,8 @@ func isSameHost(ctx context.Context, a, b string) bool {
 	return slices.ContainsFunc(lookUp(ctx, a), func(ip net.IP) bool { return slices.ContainsFunc(others, ip.Equal) })
 }
 
-// IsThisMachine reports whether a host name or IP address belongs to this machine.
-func IsThisMachine(ctx context.Context, host string) bool {
+// isThisMachine reports whether a host name or IP address belongs to this machine.
+func isThisMachine(ctx context.Context, host string) bool {
 	its := lookUp(ctx, host)
 	own, _ := net.InterfaceAddrs() // without the list, only loopback addresses are recognized
 	return slices.ContainsFunc(its, net.IP.IsLoopback) || slices.ContainsFunc(own, func(a net.Addr) bool {
