@@ -21,21 +21,6 @@ import (
 	"troupe/wire/client"
 )
 
-const (
-	saslUsers = `Server { org.apache.zookeeper.server.auth.DigestLoginModule required user_super="adminsecret" user_bob="bobsecret"; };`
-	testSuper = "DigestAuthenticationProvider.superDigest=super:D/InIHSb7yEEbrWz8b9l71RjZJU=" // digest of super:test
-)
-
-// jaasLines returns the zoo.cfg lines that configure SASL users.
-func jaasLines(t *testing.T, more ...string) []string {
-	t.Helper()
-	path := filepath.Join(t.TempDir(), "jaas.conf")
-	if err := os.WriteFile(path, []byte(saslUsers), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	return append([]string{"java.security.auth.login.config=" + path}, more...)
-}
-
 // When authentication is enforced, the admin server refuses a made-up digest user any command that exports, restores or
 // controls. It accepts real users and super users. 'troupe backup' works for them, and without a password for the
 // server's OS user.

@@ -3,7 +3,6 @@ package main
 import (
 	"bytes"
 	"errors"
-	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -14,7 +13,6 @@ import (
 	"time"
 
 	"troupe/actors/actortest/wait"
-	"troupe/bench/servers"
 	"troupe/bench/servers/servertest"
 )
 
@@ -74,32 +72,6 @@ func TestScripts_MatchApacheOutputAndExitStatus(t *testing.T) {
 			t.Errorf("%s: status %d, %q; want %d, %q", c.line, status, out, c.status, c.out)
 		}
 	}
-}
-
-// install creates the directories of an Apache ZooKeeper installation, with its scripts linked to the troupe binary.
-func install(t *testing.T) (home string) {
-	t.Helper()
-	program, home := binary(t), t.TempDir()
-	ports, err := servers.ReserveFreePorts(1)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, dir := range []string{"bin", "conf"} {
-		if err := os.Mkdir(filepath.Join(home, dir), 0o755); err != nil {
-			t.Fatal(err)
-		}
-	}
-	for _, name := range []string{"zkServer", "zkCli", "zkCleanup", "zkServer-initialize"} {
-		if err := os.Symlink(program, filepath.Join(home, "bin", name+".sh")); err != nil {
-			t.Fatal(err)
-		}
-	}
-	killAtEnd(t, filepath.Join(home, "data"))
-	cfg := fmt.Sprintf("dataDir=%s\nclientPort=%d\nclientPortAddress=127.0.0.1\n", filepath.Join(home, "data"), ports[0])
-	if err := os.WriteFile(filepath.Join(home, "conf", "zoo.cfg"), []byte(cfg), 0o644); err != nil {
-		t.Fatal(err)
-	}
-	return home
 }
 
 // runScript runs a command line with one of the installation's scripts. In the command line and in the output, SERVER

@@ -54,13 +54,6 @@ func waitLogged(t *testing.T, path, message, text string) {
 	})
 }
 
-func signalTo(t *testing.T, pid int, sig syscall.Signal) {
-	t.Helper()
-	if err := syscall.Kill(pid, sig); err != nil {
-		t.Fatal(err)
-	}
-}
-
 // 'troupe start' fails if another server already listens on the client port, although that server answers probes.
 func TestStart_FailsIfAnotherServerHasThePort(t *testing.T) {
 	servertest.SkipUnlessLong(t)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -53,4 +54,14 @@ func parseMoment(zxid, when string) (at backup.RecoveryTarget, err error) {
 		return at, output.WithCode(output.Usage, err)
 	}
 	return at, nil
+}
+
+func isBackup(location string) bool { return backup.IsURL(location) || backup.IsBackupDir(location) }
+
+// parseTime parses the value of a time flag and stores the result. An empty value is ignored.
+func parseTime(text string, to *time.Time) (err error) {
+	if text != "" {
+		*to, err = output.ParseTime(text)
+	}
+	return err
 }

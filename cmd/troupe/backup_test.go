@@ -8,7 +8,6 @@ import (
 	"strings"
 	"testing"
 
-	"troupe/actors/actortest/clienttest"
 	"troupe/actors/actortest/wait"
 	"troupe/bench/servers"
 	"troupe/bench/servers/servertest"
@@ -16,31 +15,6 @@ import (
 	"troupe/wire"
 	"troupe/wire/client"
 )
-
-func dial(t *testing.T, o client.Options) *client.Conn {
-	t.Helper()
-	o.SessionTimeout, o.ConnectTimeout = longSession, testTimeout
-	return clienttest.Dial(t, o)
-}
-
-func create(t *testing.T, c *client.Conn, path string, mode wire.CreateMode) {
-	t.Helper()
-	if _, err := c.Create(wait.WithTimeout(t, testTimeout), path, []byte("of "+path), wire.OpenACL, mode); err != nil {
-		t.Fatalf("create %s: %v", path, err)
-	}
-}
-
-func adminPort(t *testing.T) string {
-	t.Helper()
-	ports, err := servers.ReserveFreePorts(1)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { servers.ReleasePorts(ports...) })
-	return fmt.Sprintf("admin.serverPort=%d", ports[0])
-}
-
-func configOf(s *servers.Server) string { return filepath.Join(s.Dir, "zoo.cfg") }
 
 // After all servers are killed and restored, they have every write acknowledged before the backup, and no later one.
 // Clients that have seen later zxids are served.
@@ -114,20 +88,6 @@ func TestBackup_RestoresEnsembleToBackupTime(t *testing.T) {
 			t.Errorf("%s lacks an acknowledged znode: %v", s.Addr, err)
 		}
 	}
-}
-
-// reconnectWithZxid connects as a client that has seen a zxid, retrying until it succeeds.
-func reconnectWithZxid(t *testing.T, servers []string, seen wire.Zxid) *client.Conn {
-	t.Helper()
-	o := optionsOf(servers...)
-	o.LastZxidSeen = seen
-	var c *client.Conn
-	wait.NoError(t, func() (err error) {
-		c, err = client.Dial(t.Context(), o)
-		return err
-	})
-	t.Cleanup(c.Abandon)
-	return c
 }
 
 // A refused restore leaves the server's data unchanged.

@@ -241,7 +241,7 @@ func (r *checkReport) printJSON(ctx context.Context, c *target.ConfigFile, full 
 	r.out, r.errs = &notes, &warnings
 	err := r.check(ctx, c, full)
 	if err != nil {
-		err = withErrorCode(config.ExplainPermission(err))
+		err = output.WithConfigCode(config.ExplainPermission(err))
 		r.Outcome = wouldRefuse
 	}
 	if r.unbindable {

@@ -8,6 +8,7 @@ import (
 	"troupe/actors/config"
 	"troupe/cluster/health"
 	"troupe/cluster/membership"
+	"troupe/cmd/troupe/backup"
 	"troupe/cmd/troupe/daemon"
 	"troupe/persistence/metadata"
 )
@@ -17,13 +18,8 @@ import (
 func (r *checkReport) checkFormerSize(cfg *config.Config) {
 	stored, _ := metadata.MembershipOf(cfg.DataDir, nil) // the check of the data reports a damaged file
 	if cfg.Gather.Enabled() && stored.FormerSize > max(cfg.Gather.Size, len(cfg.Gather.Names)) {
-		fmt.Fprintf(r.errs, "warning: this server would wait until it finds %d servers. %s\n", stored.FormerSize, formerSizeAdvice(stored.FormerSize))
+		fmt.Fprintf(r.errs, "warning: this server would wait until it finds %d servers. %s\n", stored.FormerSize, backup.FormerSizeAdvice(stored.FormerSize))
 	}
-}
-
-func formerSizeAdvice(size int) string {
-	return fmt.Sprintf("This server has left an ensemble of %d servers, which may still run, so it does not bootstrap a smaller one. "+
-		"To start a smaller ensemble, empty dataDir and dataLogDir, and restore again.", size)
 }
 
 // checkUnlistedServers warns of servers that have their link only for the quorum secret, which admits no server with data:

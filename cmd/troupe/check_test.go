@@ -56,7 +56,7 @@ func TestCheck_ReportsWarningsAndErrors(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			path := write(t, c.lines...)
-			status, out, errs := do("check", path)
+			status, out, errs := command(t, "check", path)
 			errs = strings.ReplaceAll(errs, path, "@")
 			if status != c.status || !strings.HasPrefix(errs, c.errs) || (c.errs == "") != (errs == "") || (out == "") != (status == 1) ||
 				strings.Contains(out, "4lw.commands.whitelist lacks srst") != (c.name == "fine, with data") {
@@ -73,7 +73,7 @@ func TestCheck_RefusesDataDirBehindDanglingLink(t *testing.T) {
 	link := filepath.Join(t.TempDir(), "link")
 	require.NoError(t, os.Symlink(filepath.Join(t.TempDir(), "unmounted"), link))
 	for _, dir := range []string{link, filepath.Join(link, "data")} {
-		status, _, errs := do("check", write(t, "dataDir="+dir, "clientPort=2181"))
+		status, _, errs := command(t, "check", write(t, "dataDir="+dir, "clientPort=2181"))
 		if want := link + " is a symbolic link"; status != 1 || !strings.Contains(errs, want) {
 			t.Errorf("%s: got status %d, errors %q; want status 1 and %q", dir, status, errs, want)
 		}
@@ -132,10 +132,10 @@ func TestServer_DataDirErrorNamesTheSetting(t *testing.T) {
 		{"dataDir=" + dangling, "troupe: dataDir=" + dangling + ": mkdir "},
 		{"dataDir=" + dir + "\ndataLogDir=" + plain + "/data", "troupe: dataLogDir=" + plain + "/data: mkdir "},
 	} {
-		for _, command := range []string{"server", "start"} {
-			status, _, errs := do(command, write(t, c.lines, "clientPort=2181"))
+		for _, name := range []string{"server", "start"} {
+			status, _, errs := command(t, name, write(t, c.lines, "clientPort=2181"))
 			if status != 1 || !strings.Contains(errs, c.want) || strings.Count(errs, "\n") != 1 {
-				t.Errorf("%s: status %d, errors %q, want %q", command, status, errs, c.want)
+				t.Errorf("%s: status %d, errors %q, want %q", name, status, errs, c.want)
 			}
 		}
 	}

@@ -1,9 +1,7 @@
 package main
 
 import (
-	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"strings"
 	"syscall"
@@ -17,48 +15,9 @@ import (
 	"troupe/bench/servers/servertest"
 )
 
-// writeAtomically replaces a file atomically, as the manual says.
-func writeAtomically(t *testing.T, path, text string) {
-	t.Helper()
-	if err := errors.Join(os.WriteFile(path+".new", []byte(text), 0o600), os.Rename(path+".new", path)); err != nil {
-		t.Fatal(err)
-	}
-}
-
-func countInLog(t *testing.T, s *servers.Server, text string) int {
-	t.Helper()
-	log, err := os.ReadFile(s.LogPath)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return strings.Count(string(log), text)
-}
-
-// logsAfter calls change, and waits until the server logs the given text one more time.
-func logsAfter(t *testing.T, s *servers.Server, text string, change func()) {
-	t.Helper()
-	before := countInLog(t, s, text)
-	change()
-	wait.NoError(t, func() error {
-		if countInLog(t, s, text) == before {
-			return fmt.Errorf("the log lacks %q:\n%s", text, s.LogTail())
-		}
-		return nil
-	})
-}
-
 func hangUp(t *testing.T, s *servers.Server) {
 	t.Helper()
 	logsAfter(t, s, "SIGHUP: configuration reloaded", func() { signalTo(t, s.Pid(), syscall.SIGHUP) })
-}
-
-func appendConfig(t *testing.T, s *servers.Server, lines ...string) {
-	t.Helper()
-	text, err := os.ReadFile(configOf(s))
-	if err != nil {
-		t.Fatal(err)
-	}
-	writeAtomically(t, configOf(s), string(text)+"\n"+strings.Join(lines, "\n")+"\n")
 }
 
 // The test restarts a server in the middle of each rotation step, so that servers with the new secrets must
@@ -140,7 +99,7 @@ func TestRotation_PasswordsAreReloaded(t *testing.T) {
 
 	users(`user_bob="x" user_bob="newsecret" user_eve="e"`)
 	_, oldDigest, _ := strings.Cut(testSuper, "=")
-	appendConfig(t, s, "superUser=eve", digestLine("super:next", ""), "DigestAuthenticationProvider.oldSuperDigest="+oldDigest)
+	appendConfig(t, s, "superUser=eve", superDigestOf("super:next"), "DigestAuthenticationProvider.oldSuperDigest="+oldDigest)
 	hangUp(t, s)
 	for auth, want := range map[string]bool{"sasl:bob:bobsecret": false, "sasl:bob:newsecret": true, "sasl:eve:e": true,
 		"digest:super:test": true, "digest:super:next": true} {

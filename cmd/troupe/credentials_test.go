@@ -1,15 +1,12 @@
 package main
 
 import (
-	"fmt"
 	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
-
-	"golang.org/x/sys/unix"
 
 	"troupe/actors/actortest/wait"
 	"troupe/cmd/troupe/remote"
@@ -47,32 +44,6 @@ func TestCredentials_ComeFromFileEnvironmentOrPrompt(t *testing.T) {
 			t.Errorf("want %+v and no password in the output, got %s", c, out)
 		}
 	}
-}
-
-// terminalWithInput returns a pseudo-terminal with text waiting as input.
-func terminalWithInput(t *testing.T, text string) *os.File {
-	t.Helper()
-	user, err := os.OpenFile("/dev/ptmx", os.O_RDWR|unix.O_NOCTTY, 0)
-	if err != nil {
-		t.Skipf("no pseudo terminals here: %v", err)
-	}
-	t.Cleanup(func() { _ = user.Close() })
-	if err := unix.IoctlSetPointerInt(int(user.Fd()), unix.TIOCSPTLCK, 0); err != nil {
-		t.Fatal(err)
-	}
-	n, err := unix.IoctlGetInt(int(user.Fd()), unix.TIOCGPTN)
-	if err != nil {
-		t.Fatal(err)
-	}
-	terminal, err := os.OpenFile(fmt.Sprintf("/dev/pts/%d", n), os.O_RDWR|unix.O_NOCTTY, 0)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = terminal.Close() })
-	if _, err := user.WriteString(text); err != nil {
-		t.Fatal(err)
-	}
-	return terminal
 }
 
 // Setting admin.snapshot.enabled=false disables every command that exports data, also for the server's own user, and 'troupe
@@ -136,7 +107,7 @@ func TestExport_IsNotWorldReadable(t *testing.T) {
 func TestBackup_AcceptsPasswordWithSpaces(t *testing.T) {
 	t.Parallel()
 	const user = "super:a few words"
-	s := foreground(t, "admin.serverAddress=127.0.0.1", adminPort(t), digestLine(user, ""))
+	s := foreground(t, "admin.serverAddress=127.0.0.1", adminPort(t), superDigestOf(user))
 	expect(t, 0, "has all data", "backup", configOf(s), "--to", filepath.Join(t.TempDir(), "backup"), "--auth", "digest:"+user)
 }
 

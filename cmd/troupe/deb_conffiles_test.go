@@ -22,7 +22,7 @@ func TestPackage_ConffilesMatchReleasedOnes(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		now, err := os.ReadFile(filepath.Join("..", "release", name))
+		now, err := os.ReadFile(filepath.Join("../../../release", name))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -21,12 +21,12 @@ func TestDigest_MatchesApacheHashes(t *testing.T) {
 		{"digest:bob:a:b", "digest:bob:J4+K+FVuB1hEWvxpNRVKdRWAekY=\n", nil},
 	} {
 		t.Setenv(remote.AuthEnvVar, c.auth)
-		if status, out, errs := do(append([]string{"digest"}, c.args...)...); status != 0 || !strings.HasPrefix(out, c.want) {
+		if status, out, errs := command(t, append([]string{"digest"}, c.args...)...); status != 0 || !strings.HasPrefix(out, c.want) {
 			t.Errorf("digest %s %q = status %d, %s%s; want %s", c.auth, c.args, status, out, errs, c.want)
 		}
 	}
 	t.Setenv(remote.AuthEnvVar, "sasl:super:test")
-	if status, out, errs := do("digest"); status != 2 || out != "" || strings.Contains(errs, "test") {
+	if status, out, errs := command(t, "digest"); status != 2 || out != "" || strings.Contains(errs, "test") {
 		t.Errorf("got status %d, %s%s; want a usage error that does not echo the password", status, out, errs)
 	}
 }
@@ -44,7 +44,7 @@ func TestDigest_ReadsAuthFileInAnyEncoding(t *testing.T) {
 		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		status, out, errs := do("digest", "--auth-file", path)
+		status, out, errs := command(t, "digest", "--auth-file", path)
 		if refusal == "" && (status != 0 || out != line) ||
 			refusal != "" && (status != 2 || out != "" || !strings.Contains(errs, refusal) || strings.Contains(errs, "hunter2")) {
 			t.Errorf("auth file %q: got status %d, %s%s; want refusal %q", text, status, out, errs, refusal)

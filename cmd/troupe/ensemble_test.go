@@ -1,14 +1,10 @@
 package main
 
 import (
-	"bufio"
 	"fmt"
-	"io"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"regexp"
 	"strconv"
 	"strings"
 	"syscall"
@@ -17,115 +13,9 @@ import (
 
 	"troupe/actors/actortest/require"
 	"troupe/actors/actortest/wait"
-	"troupe/actors/sys/proc"
-	"troupe/actors/sys/subprocess"
-	"troupe/bench/servers"
 	"troupe/bench/servers/servertest"
 	"troupe/wire/schema"
 )
-
-// freeBase returns a free base port for an ensemble, below the ephemeral port range.
-func freeBase(t *testing.T) int {
-	t.Helper()
-	for base := 17000 + os.Getpid()%5000; base < 32000; base += 5 {
-		ports, claimed := []int{base, base + 1, base + 2, base + 100, base + 101, base + 102, base + 300, base + 301, base + 302}, 0
-		for claimed < len(ports) && servers.ReservePort(ports[claimed]) == nil {
-			claimed++
-		}
-		if claimed == len(ports) {
-			t.Cleanup(func() { servers.ReleasePorts(ports...) })
-			return base
-		}
-		servers.ReleasePorts(ports[:claimed]...)
-	}
-	t.Fatal("found no free range of ports for an ensemble")
-	return 0
-}
-
-// localEnsemble is a running "troupe ensemble".
-type localEnsemble struct {
-	t     *testing.T
-	child *subprocess.Child
-	lines chan string // lines of the command's output
-	base  int
-	dir   string
-	pids  [3]int
-}
-
-func startLocal(t *testing.T) *localEnsemble {
-	t.Helper()
-	return startLocalIn(t, t.TempDir())
-}
-
-func startLocalIn(t *testing.T, dir string) *localEnsemble {
-	t.Helper()
-	e := &localEnsemble{t: t, base: freeBase(t), dir: dir, lines: make(chan string, 1000)}
-	cmd := exec.Command(binary(t), "ensemble", "--dir", e.dir, "--base-port", strconv.Itoa(e.base))
-	cmd.Env = append(os.Environ(), "JVMFLAGS=-Dzookeeper."+longPeerTimeout)
-	r, w, err := os.Pipe()
-	if err != nil {
-		t.Fatal(err)
-	}
-	cmd.Stdout, cmd.Stderr = w, w
-	e.child, err = subprocess.Spawn(cmd)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := w.Close(); err != nil {
-		t.Fatal(err)
-	}
-	go func() {
-		defer close(e.lines)
-		defer r.Close()
-		for s := bufio.NewScanner(r); s.Scan(); {
-			e.lines <- s.Text()
-		}
-	}()
-	t.Cleanup(func() {
-		if err := e.child.Kill(); err != nil {
-			t.Error(err)
-		}
-	})
-	for i := range e.pids {
-		m := e.wait(fmt.Sprintf(`^server\.%d  process (\d+): clients 127\.0\.0\.1:%d, servers port %d, `, i+1, e.base+i, e.base+100+i))
-		e.pids[i], err = strconv.Atoi(m[1])
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
-	return e
-}
-
-// wait waits for a line of output that matches a pattern, and returns the match.
-func (e *localEnsemble) wait(pattern string) []string {
-	e.t.Helper()
-	want := regexp.MustCompile(pattern)
-	var said []string
-	for late := time.After(testTimeout); ; {
-		select {
-		case line, more := <-e.lines:
-			if m := want.FindStringSubmatch(line); m != nil {
-				return m
-			}
-			said = append(said, line)
-			if more {
-				continue
-			}
-		case <-late:
-		}
-		e.t.Fatalf("no line matches %s:\n%s", pattern, strings.Join(said, "\n"))
-	}
-}
-
-// awaitExit waits until a process has exited.
-func awaitExit(t *testing.T, pid int) {
-	t.Helper()
-	wait.Until(t, fmt.Sprintf("process %d has exited", pid), func() bool {
-		stat, err := proc.Stat(pid)
-		isZombie := err == nil && stat.State == "Z" // nothing may reap it in this environment
-		return isZombie || syscall.Kill(pid, 0) != nil
-	})
-}
 
 func TestEnsemble_SurvivesLeaderKillAndStopsCleanly(t *testing.T) {
 	t.Parallel()
@@ -264,21 +154,6 @@ func TestEnsemble_ServersExitWhenCommandIsKilled(t *testing.T) {
 	for _, pid := range e.pids {
 		awaitExit(t, pid)
 	}
-}
-
-// readiness returns what a server answers at /readyz.
-func readiness(t *testing.T, admin string) string {
-	t.Helper()
-	r, err := http.Get("http://127.0.0.1:" + strings.TrimPrefix(admin, "admin.serverPort=") + "/readyz")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer r.Body.Close()
-	b, err := io.ReadAll(r.Body)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return string(b)
 }
 
 func TestStart_MemberDoesNotWaitForQuorum(t *testing.T) {

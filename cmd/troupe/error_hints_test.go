@@ -1,36 +1,9 @@
 package main
 
 import (
-	"io"
-	"net"
 	"strings"
 	"testing"
 )
-
-// closingPort returns the address of a listener that replies to srvr with the given answer, and silently closes all
-// other connections.
-func closingPort(t *testing.T, answer string) string {
-	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { l.Close() })
-	go func() {
-		for {
-			c, err := l.Accept()
-			if err != nil {
-				return
-			}
-			asked := make([]byte, 4)
-			if _, err := io.ReadFull(c, asked); err == nil && string(asked) == "srvr" {
-				_, _ = io.WriteString(c, answer) // a failed write shows in the command's output
-			}
-			c.Close()
-		}
-	}()
-	return l.Addr().String()
-}
 
 // The error of each client command must distinguish a port that requires TLS from a server without a leader.
 func TestHints_DistinguishTLSPortFromLeaderlessServer(t *testing.T) {
@@ -60,7 +33,7 @@ func TestHints_DistinguishTLSPortFromLeaderlessServer(t *testing.T) {
 // If a server is running, the error of 'troupe restore' says to stop it, rather than to use another dataDir.
 func TestRestore_TellsOperatorToStopARunningServer(t *testing.T) {
 	cfg := configOf(foreground(t))
-	status, _, errs := do("restore", cfg, "--from", t.TempDir(), "--replace")
+	status, _, errs := command(t, "restore", cfg, "--from", t.TempDir(), "--replace")
 	if status != 1 || !strings.Contains(errs, "'troupe stop "+cfg+"'") || strings.Contains(errs, "its own dataDir") {
 		t.Errorf("got status %d, %s; want 1 and the hint to run troupe stop", status, errs)
 	}

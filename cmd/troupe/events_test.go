@@ -16,15 +16,6 @@ import (
 	"troupe/wire"
 )
 
-// awaitEvent waits until 'troupe events' lists a matching event. A server finds what a command has done to its files, and
-// what has happened to its peers, only some time after the command has returned.
-func awaitEvent(t *testing.T, cfg, what string, matches func(events.Event) bool) {
-	t.Helper()
-	wait.Until(t, "the history has "+what, func() bool {
-		return slices.ContainsFunc(commandJSON[eventsResult](t, 0, "events", cfg).Events, matches)
-	})
-}
-
 func TestEvents_TellWhyTheLeaderChangedEvenAfterARestart(t *testing.T) {
 	t.Parallel()
 	e := startEnsemble(t, servers.EnsembleSpec{Binary: binary(t), Servers: 3, Config: []string{"admin.enableServer=false"}})

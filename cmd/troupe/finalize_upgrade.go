@@ -1,12 +1,9 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"fmt"
-	"io"
 	"net/http"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -25,44 +22,6 @@ Any member accepts the command, and so does a standalone server. It succeeds if
 the upgrade is finalized already. See 'troupe help upgrading'.
 
 ` + target.Help
-
-// adminOperation is a command that asks one server to change something, and waits until that is done.
-type adminOperation struct {
-	target.Target
-	need   target.Need
-	wait   time.Duration
-	asJSON bool
-}
-
-// bind adds the shared flags to cmd, and makes cmd call the do function with the target's admin API. That function
-// returns its result both as a line of text and as a value for --json.
-func (o *adminOperation) bind(cmd *cobra.Command, do func(context.Context, *remote.AdminClient) (line string, result any, err error)) *cobra.Command {
-	o.Bind(cmd, o.need)
-	cmd.Flags().DurationVar(&o.wait, "wait", cmp.Or(o.wait, 30*time.Second), "how long the command may take")
-	cmd.Flags().BoolVar(&o.asJSON, "json", false, "print one JSON object")
-	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		if err := o.Open(cmd); err != nil {
-			return err
-		}
-		ctx, cancel := context.WithTimeout(cmd.Context(), o.wait)
-		defer cancel()
-		admin, err := o.Admin(ctx)
-		if err != nil {
-			return err
-		}
-		defer admin.Close()
-		line, result, err := do(ctx, admin)
-		switch {
-		case err != nil:
-			return err
-		case o.asJSON:
-			return output.PrintJSON(cmd.OutOrStdout(), result)
-		}
-		_, err = io.WriteString(cmd.OutOrStdout(), line+"\n")
-		return err
-	}
-	return cmd
-}
 
 // postWithRetry sends an admin command by HTTP POST, and retries it for about two seconds if a precondition fails. A follower
 // checks preconditions against the leader's last health report, which may be a second old.

@@ -17,16 +17,6 @@ import (
 	"troupe/cmd/troupe/remote"
 )
 
-// commandJSON runs a command with --json, and decodes its output.
-func commandJSON[T any](t *testing.T, wantStatus int, args ...string) (result T) {
-	t.Helper()
-	status, out, errs := command(t, append(args, "--json")...)
-	if err := json.Unmarshal([]byte(out), &result); err != nil || status != wantStatus {
-		t.Fatalf("troupe %q: status %d, output %q (%v), errors %q; want status %d and one JSON object", args, status, out, err, errs, wantStatus)
-	}
-	return result
-}
-
 func TestHealth_TracksFailuresAndRefusesUnsafeStop(t *testing.T) {
 	servertest.SkipUnlessLong(t)
 	t.Parallel()
@@ -57,7 +47,7 @@ func TestHealth_TracksFailuresAndRefusesUnsafeStop(t *testing.T) {
 		return nil
 	})
 	expect(t, 0, "Ensemble: degraded", "status", configOf(asked))
-	if s := commandJSON[serverStatus](t, 0, "status", configOf(asked)); s.Mode != "follower" || s.Ensemble == nil || s.Ensemble.Status != health.Degraded {
+	if s := commandJSON[statusJSON](t, 0, "status", configOf(asked)); s.Mode != "follower" || s.Ensemble == nil || s.Ensemble.Status != health.Degraded {
 		t.Errorf("status = %+v, want a follower of a degraded ensemble", s)
 	}
 	if l := commandJSON[memberList](t, 0, "ensemble", "members", "--server", asked.Addr); l.Members[next].State != "leader" ||
@@ -82,7 +72,7 @@ func TestHealth_TracksFailuresAndRefusesUnsafeStop(t *testing.T) {
 	if r := commandJSON[healthcheck.Result](t, 1, "ensemble", "health", "--server", asked.Addr); r.ErrorCode != output.Unreachable || r.Status != health.Unavailable {
 		t.Errorf("health of a stopped server = %+v, want Unreachable", r)
 	}
-	if s := commandJSON[serverStatus](t, 1, "status", configOf(asked)); s.ErrorCode != output.NotRunning {
+	if s := commandJSON[statusJSON](t, 1, "status", configOf(asked)); s.ErrorCode != output.NotRunning {
 		t.Errorf("status of a stopped server = %+v, want NotRunning", s)
 	}
 }
@@ -129,4 +119,10 @@ func TestJSON_ErrorsHaveACode(t *testing.T) {
 			t.Errorf("troupe %q = %+v, want code %s", c.args, got, c.code)
 		}
 	}
+}
+
+type statusJSON struct {
+	output.Result
+	Mode     string
+	Ensemble *health.Report
 }

@@ -23,9 +23,8 @@ const (
 // newHelp returns the command that shows the help of a command or a page of the manual, or searches the manual.
 func newHelp() *cobra.Command {
 	return &cobra.Command{
-		Use:     "help [command | page | word...]",
-		GroupID: groupOther,
-		Short:   "Show the help of a command or a page of the manual, or search the manual",
+		Use:   "help [command | page | word...]",
+		Short: "Show the help of a command or a page of the manual, or search the manual",
 		Long: `Show the help of a command, or a page of the manual. For any other words, list
 the sections of the manual and the settings that match best.
 

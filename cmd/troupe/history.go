@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -140,8 +139,6 @@ func undoServer(ctx context.Context, t *target.Target, dataDir string) string {
 	return ""
 }
 
-func isBackup(location string) bool { return backup.IsURL(location) || backup.IsBackupDir(location) }
-
 func readHistory(cmd *cobra.Command, flags *storeFlags, dirs []string, q history.Query) (*history.History, error) {
 	if !isBackup(dirs[0]) {
 		return history.ReadDataDir(dirs[0], dirs[len(dirs)-1], q)
@@ -151,12 +148,4 @@ func readHistory(cmd *cobra.Command, flags *storeFlags, dirs []string, q history
 		return nil, err
 	}
 	return history.ReadBackup(store, q)
-}
-
-// parseTime parses the value of a time flag and stores the result. An empty value is ignored.
-func parseTime(text string, to *time.Time) (err error) {
-	if text != "" {
-		*to, err = output.ParseTime(text)
-	}
-	return err
 }

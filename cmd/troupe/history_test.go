@@ -1,7 +1,6 @@
 package main
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -18,22 +17,6 @@ import (
 	"troupe/wire"
 	"troupe/wire/client"
 )
-
-// changes runs 'troupe log', and returns operation and result of each change.
-func changes(t *testing.T, args ...string) (list []string, h history.History) {
-	t.Helper()
-	status, out, errs := command(t, append([]string{"log", "--json"}, args...)...)
-	if err := json.Unmarshal([]byte(out), &h); err != nil || status != 0 || errs != "" {
-		t.Fatalf("troupe log = status %d, %v, %s%s; want success and JSON", status, err, out, errs)
-	}
-	for _, c := range h.Changes {
-		list = append(list, c.Operation+" "+c.Result)
-		if !c.Committed || len(c.Zxid) < 3 || c.Time.Year() < 2000 {
-			t.Errorf("change = %+v, want a committed one with a zxid and a time", c)
-		}
-	}
-	return list, h
-}
 
 func same(t *testing.T, got []string, want ...string) {
 	t.Helper()

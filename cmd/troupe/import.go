@@ -1,7 +1,6 @@
 package main
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -122,28 +121,6 @@ func readExport(file string, stdin io.Reader, meter *progress.Meter) (nodes []su
 		return nil, fmt.Errorf("cannot import %s: %w. Nothing was written", file, err)
 	}
 	return nodes, nil
-}
-
-// readLimited reads an export file. It refuses an oversized file, or a binary stream such as /dev/zero, before reading it.
-func readLimited(in io.Reader) ([]byte, error) {
-	tooLarge := errors.New("the file exceeds 1 GiB: export and import smaller subtrees")
-	if f, ok := in.(*os.File); ok {
-		if info, err := f.Stat(); err == nil && info.Size() > subtree.MaxFileBytes {
-			return nil, tooLarge
-		}
-	}
-	head, err := io.ReadAll(io.LimitReader(in, 1<<20))
-	if err != nil {
-		return nil, err
-	}
-	if bytes.Contains(head, []byte{0, 0, 0, 0}) {
-		return nil, errors.New("the file is not text: it has NUL bytes")
-	}
-	content, err := io.ReadAll(io.LimitReader(io.MultiReader(bytes.NewReader(head), in), subtree.MaxFileBytes+1))
-	if len(content) > subtree.MaxFileBytes {
-		return nil, tooLarge
-	}
-	return content, err
 }
 
 // moveNodes rewrites the paths of the nodes, replacing their deepest common ancestor with the given path.

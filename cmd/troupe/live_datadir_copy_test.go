@@ -4,13 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"strconv"
 	"strings"
 	"testing"
-	"time"
 
 	"troupe/actors/actortest/wait"
 	"troupe/bench/servers"
@@ -18,35 +16,6 @@ import (
 	"troupe/wire"
 	"troupe/wire/client"
 )
-
-// copyFiles copies a directory file by file, as backup programs do. It skips files that disappear during the copy.
-func copyFiles(t *testing.T, from, to string) {
-	t.Helper()
-	var names []string
-	err := filepath.WalkDir(from, func(path string, d fs.DirEntry, err error) error {
-		if err == nil && !d.IsDir() {
-			names = append(names, path)
-		}
-		return nil
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, name := range names {
-		data, err := os.ReadFile(name)
-		if err != nil {
-			continue
-		}
-		target := filepath.Join(to, strings.TrimPrefix(name, from))
-		if err := os.MkdirAll(filepath.Dir(target), 0o755); err != nil {
-			t.Fatal(err)
-		}
-		if err := os.WriteFile(target, data, 0o600); err != nil {
-			t.Fatal(err)
-		}
-		time.Sleep(time.Millisecond) // simulates a slow disk or network
-	}
-}
 
 // A file-by-file copy of a running server's data either starts with a state that once existed, or is refused with a
 // pointer to 'troupe backup'.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -13,14 +14,10 @@ import (
 	"troupe/actors/config"
 	"troupe/actors/telemetry/version"
 	"troupe/bench/chaos"
-	"troupe/bench/chaos/procedure"
-	"troupe/bench/chaos/production"
-	bench "troupe/bench/command"
 	"troupe/cmd/troupe/cli"
 	"troupe/cmd/troupe/entrypoint"
 	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/recipes"
-	"troupe/cmd/troupe/remote"
 	"troupe/cmd/troupe/supervisor"
 	"troupe/cmd/troupe/target"
 )
@@ -85,7 +82,7 @@ func run(ctx context.Context, args []string, out, errs io.Writer) int {
 	if errors.Is(err, output.ErrFailed) || errors.Is(err, chaos.ErrNotPassed) {
 		return 1
 	}
-	err = withErrorCode(config.ExplainPermission(err))
+	err = output.WithConfigCode(config.ExplainPermission(err))
 	if output.CodeOf(err) != output.Usage { // usage errors keep ZooKeeper's terms, even for a Keeper configuration
 		err = target.WithConfigKeyNames(cmd, err)
 	}
@@ -114,16 +111,16 @@ func newRoot() *cobra.Command {
 	}
 	root.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return output.WithCode(output.Usage, err) })
 	cobra.EnableCommandSorting = false
-	addGroup(root, "Run a server:", newServer(), newStart(), newStop(), newRestart(), newReload(), newStatus(), newCheck(), newEnsemble())
+	addGroup(root, "Run a server:", append(serverGroup(scriptCommands{}), newEnsemble())...)
 	addGroup(root, "Coordinate programs:", recipes.Commands()...)
-	addGroup(root, "Work with znodes:", cli.New(), newHistory(), newCompare(), newExport(), newImport())
-	addGroup(root, "Back up, repair and migrate:", newBackup(), newRestore(), newRestoreRelease(), newRepair(), newTakeover(), newMigrate())
-	addGroup(root, "Diagnose:", newEvents(), newTop(), newActors(), newSessions(), newLogLevel(), newDebug())
-	addGroup(root, "Test and measure:", newTestServer(), bench.New(new(remote.Flags)),
-		chaos.New(supervisor.Run, production.Workload(procedure.Perform)))
-	addGroup(root, groupOther, newDigest(), newVersion(), newMan())
+	addGroup(root, "Work with znodes:", slices.Insert(znodeGroup(), 0, cli.New())...)
+	addGroup(root, "Back up, repair and migrate:", backupGroup()...)
+	addGroup(root, "Diagnose:", diagnoseGroup()...)
+	addGroup(root, "Test and measure:", testGroup()...)
+	addGroup(root, groupOther, otherGroup()...)
 	root.AddCommand(newPages(root.Commands())...)
 	root.SetHelpCommand(newHelp())
+	root.SetHelpCommandGroupID(groupOther)
 	return root
 }
 

@@ -42,7 +42,7 @@ func startNewMemberWithConfig(t *testing.T, id int, serverLines string) (line, c
 		}
 	}
 	t.Cleanup(func() {
-		if status, _, errs := do("stop", config); status != 0 { // in this process, because the test's context has ended
+		if status, _, errs := command(t, "stop", config); status != 0 { // in this process, because the test's context has ended
 			t.Error(errs)
 		}
 	})

@@ -1,8 +1,11 @@
 package main
 
 import (
+	"bytes"
+	"errors"
 	"fmt"
 	"hash/crc32"
+	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -91,4 +94,26 @@ func removeOldPlanRecords() {
 			_ = os.Remove(path) // the next plan tries again
 		}
 	}
+}
+
+// readLimited reads an export file. It refuses an oversized file, or a binary stream such as /dev/zero, before reading it.
+func readLimited(in io.Reader) ([]byte, error) {
+	tooLarge := errors.New("the file exceeds 1 GiB: export and import smaller subtrees")
+	if f, ok := in.(*os.File); ok {
+		if info, err := f.Stat(); err == nil && info.Size() > subtree.MaxFileBytes {
+			return nil, tooLarge
+		}
+	}
+	head, err := io.ReadAll(io.LimitReader(in, 1<<20))
+	if err != nil {
+		return nil, err
+	}
+	if bytes.Contains(head, []byte{0, 0, 0, 0}) {
+		return nil, errors.New("the file is not text: it has NUL bytes")
+	}
+	content, err := io.ReadAll(io.LimitReader(io.MultiReader(bytes.NewReader(head), in), subtree.MaxFileBytes+1))
+	if len(content) > subtree.MaxFileBytes {
+		return nil, tooLarge
+	}
+	return content, err
 }

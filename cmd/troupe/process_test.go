@@ -11,69 +11,12 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strconv"
-	"strings"
 	"syscall"
 	"testing"
-	"time"
 
 	"troupe/actors/actortest/wait"
 	"troupe/actors/data/datadir"
-	"troupe/bench/servers"
-	"troupe/bench/servers/servertest"
 )
-
-func TestMain(m *testing.M) {
-	servertest.SetParallelism(4) // run more tests in parallel than there are CPUs, since they wait about half of the time
-	os.Exit(servertest.Run(m))
-}
-
-// binary returns the path of the troupe binary, which is built once for all tests.
-func binary(t *testing.T) string {
-	t.Helper()
-	if testing.Short() {
-		t.Skip("builds and starts the program")
-	}
-	return servertest.TroupeBinary(t)
-}
-
-// foreground starts "troupe server" and waits until it is ready.
-func foreground(t *testing.T, lines ...string) *servers.Server {
-	t.Helper()
-	return startServer(t, servers.ServerSpec{Binary: binary(t), Config: lines})
-}
-
-// command runs the binary until it exits.
-func command(t *testing.T, args ...string) (status int, out, errs string) {
-	t.Helper()
-	program := binary(t)
-	cmd := exec.CommandContext(wait.WithTimeout(t, testTimeout), program, args...)
-	var o, e bytes.Buffer
-	cmd.Stdout, cmd.Stderr = &o, &e
-	err := cmd.Run()
-	var exit *exec.ExitError
-	if err != nil && !errors.As(err, &exit) {
-		t.Fatalf("troupe %q: %v", args, err)
-	}
-	return cmd.ProcessState.ExitCode(), o.String(), e.String()
-}
-
-// expect runs the binary, and fails the test unless it exits with status and prints want.
-func expect(t *testing.T, status int, want string, args ...string) {
-	t.Helper()
-	got, out, errs := command(t, args...)
-	if got != status || !strings.Contains(out+errs, want) {
-		t.Fatalf("troupe %q: status %d, out %q, errors %q; want status %d and %q", args, got, out, errs, status, want)
-	}
-}
-
-func exited(t *testing.T, s *servers.Server) {
-	t.Helper()
-	select {
-	case <-s.Exited():
-	case <-time.After(testTimeout):
-		t.Fatal("the server does not end")
-	}
-}
 
 func TestServer_SignalsStopItCleanly(t *testing.T) {
 	t.Parallel()
@@ -204,41 +147,6 @@ func TestStatusAndStop_WorkForForegroundServer(t *testing.T) {
 		t.Fatalf("exit status = %d, want 0", s.ExitCode())
 	}
 	expect(t, 1, "no server runs on", "status", cfg)
-}
-
-// backgroundConfig returns the zoo.cfg of a server that a test may start. The server is killed
-// at the end of the test.
-func backgroundConfig(t *testing.T, lines ...string) (cfg, dataDir string) {
-	t.Helper()
-	s := foreground(t, lines...) // chooses a free port, and shows that the server starts
-	if err := s.Stop(wait.WithTimeout(t, testTimeout)); err != nil {
-		t.Fatal(err)
-	}
-	dataDir = filepath.Join(s.Dir, "data")
-	killAtEnd(t, dataDir)
-	return filepath.Join(s.Dir, "zoo.cfg"), dataDir
-}
-
-// killAtEnd kills the server of a data directory, if there is one, when the test ends.
-func killAtEnd(t *testing.T, dataDir string) {
-	t.Cleanup(func() {
-		if pid, running, err := datadir.LockHolder(dataDir); err != nil {
-			t.Error(err)
-		} else if running {
-			_ = syscall.Kill(pid, syscall.SIGKILL) // fails if the server has just exited
-			awaitExit(t, pid)                      // otherwise the server may still write to the directory that is being removed
-		}
-	})
-}
-
-// holder returns the id of the process that serves a data directory.
-func holder(t *testing.T, dataDir string) int {
-	t.Helper()
-	pid, running, err := datadir.LockHolder(dataDir)
-	if err != nil || !running {
-		t.Fatalf("no server holds the data directory: %v", err)
-	}
-	return pid
 }
 
 func TestBackground_ServerCanBeStartedQueriedRestartedAndStopped(t *testing.T) {

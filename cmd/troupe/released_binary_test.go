@@ -13,3 +13,6 @@ func releasedBinary(t *testing.T) string {
 	t.Helper()
 	return servertest.ReleasedBinary(t, released)
 }
+
+// previousRelease is the commit of the release to which an upgrade can be rolled back until it is finalized.
+const previousRelease = "bbcf546b"

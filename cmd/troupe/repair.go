@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -18,8 +17,6 @@ import (
 	"troupe/actors/ensemble/reason"
 	"troupe/actors/ensemble/recovery"
 	"troupe/actors/ensemble/repair"
-	"troupe/actors/telemetry/event"
-	"troupe/cluster/health"
 	rules "troupe/cluster/repair"
 	"troupe/cmd/troupe/daemon"
 	"troupe/cmd/troupe/target"
@@ -131,52 +128,8 @@ func hasData(cfg *config.Config) bool {
 	return err == nil && held.HasData
 }
 
-const (
-	// rewriteAcceptTimeout is how long a running server may take to notice the request for a rewrite.
-	rewriteAcceptTimeout = 10 * time.Second
-	// electionTimeout is how long the command waits for intact peers to serve.
-	electionTimeout = 20 * time.Second
-	// resumeTimeout is how long the command waits for a running server to continue after the repair.
-	resumeTimeout = 30 * time.Second
-	// rewriteTimeout is how long the command waits for the rewrite.
-	rewriteTimeout = 10 * time.Minute
-)
-
-// rewriteFromMemory asks the running server to rewrite its files, and waits until it has. It reports whether the server
-// has accepted the request, which one that is not serving from its files does not.
-func rewriteFromMemory(ctx context.Context, cfg *config.Config, out io.Writer) (accepted bool, err error) {
-	request, err := persistence.RequestRewrite(cfg.DataDir, cfg.DataLogDir)
-	if err != nil {
-		return false, err
-	}
-	defer func() { err = errors.Join(err, request.Withdraw()) }()
-	for began := time.Now(); !request.Done(); {
-		switch status := daemon.Status(cfg.DataDir); {
-		case !request.Accepted() && (time.Since(began) > rewriteAcceptTimeout || status.Code == reason.DiskDamaged.Code()):
-			return false, nil
-		case time.Since(began) > rewriteAcceptTimeout && request.Failed(),
-			time.Since(began) > rewriteAcceptTimeout && earlierReleaseReportsFailure(status),
-			time.Since(began) > rewriteTimeout, ctxtime.Sleep(ctx, target.PollInterval) != nil:
-			return true, fmt.Errorf("the running server has not rewritten its files: %s", cmp.Or(status.Text, "see its log"))
-		}
-	}
-	fmt.Fprintln(out, "The running server has rewritten its files from memory. No write is lost.")
-	recordRepair(cfg, "rewritten from memory; no write is lost", out)
-	return true, nil
-}
-
-// earlierReleaseReportsFailure translates the status of a running server of release 0.3.0, which tells a failed rewrite in
-// no other way.
-func earlierReleaseReportsFailure(status health.Reason) bool {
-	return strings.Contains(status.Text, "rewriting them from memory has failed")
-}
-
-// recordRepair leaves the repair for the server's event history. The repair stands even if that fails.
-func recordRepair(cfg *config.Config, detail string, out io.Writer) {
-	if err := event.RecordOffline(cfg.DataDir, event.DiskRepairedByOperator, detail); err != nil {
-		fmt.Fprintf(out, "warning: %v\n", err)
-	}
-}
+// electionTimeout is how long the command waits for intact peers to serve.
+const electionTimeout = 20 * time.Second
 
 func repairClosedFiles(ctx context.Context, cfg *config.Config, found error, request rules.Request, out io.Writer) error {
 	d, err := repair.Inspect(cfg, found)

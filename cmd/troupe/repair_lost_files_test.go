@@ -99,7 +99,7 @@ func TestRepair_FailsForMissingOrEmptyDirectory(t *testing.T) {
 	withSubdirectory := t.TempDir()
 	require.NoError(t, os.Mkdir(filepath.Join(withSubdirectory, "troupe"), 0o700))
 	for _, dir := range []string{t.TempDir(), filepath.Join(t.TempDir(), "missing"), withSubdirectory} {
-		if status, out, errs := do("repair", write(t, "dataDir="+dir, "clientPort=0")); status != 1 || out != "" {
+		if status, out, errs := command(t, "repair", write(t, "dataDir="+dir, "clientPort=0")); status != 1 || out != "" {
 			t.Errorf("%s: status %d, output %q, errors %q; want status 1 and only an error", dir, status, out, errs)
 		}
 	}

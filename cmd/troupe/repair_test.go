@@ -33,7 +33,7 @@ func TestCheck_AsksAboutDataLogDirBeforeAdvisingDataLoss(t *testing.T) {
 	require.NoError(t, err)
 	require.NoError(t, log.Close())
 	require.NoError(t, state.Close())
-	status, _, errs := do("check", write(t, "dataDir="+dir, "clientPort=0"))
+	status, _, errs := command(t, "check", write(t, "dataDir="+dir, "clientPort=0"))
 	before, _, _ := strings.Cut(errs, "--accept-data-loss")
 	if want := "was dataLogDir removed"; status != 1 || !strings.Contains(before, want) {
 		t.Errorf("got status %d, errors %q; want status 1, and %q before any advice to accept data loss", status, errs, want)

@@ -272,7 +272,7 @@ func restore(cfg *config.Config, path string, from *backup.Store, at backup.Reco
 		fmt.Fprintln(out, "This server has no id yet. It gets one from the servers of ensemble.servers, and does not contact those in the backup.")
 	}
 	if done.FormerSize > 1 {
-		fmt.Fprintln(out, formerSizeAdvice(done.FormerSize))
+		fmt.Fprintln(out, backup.FormerSizeAdvice(done.FormerSize))
 	}
 	if cfg.Ensemble() {
 		fmt.Fprintln(out, "Restore the same backup on every server of the ensemble before you start them.")

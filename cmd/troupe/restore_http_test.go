@@ -2,8 +2,6 @@ package main
 
 import (
 	"errors"
-	"io"
-	"net/http"
 	"strings"
 	"testing"
 
@@ -12,27 +10,6 @@ import (
 	"troupe/wire"
 	"troupe/wire/client"
 )
-
-// ask sends an HTTP request to a server's admin port, and returns the status and the answer.
-func ask(t *testing.T, port, method, command, auth, body string) (status int, answer string) {
-	t.Helper()
-	q, err := http.NewRequestWithContext(wait.WithTimeout(t, testTimeout), method,
-		"http://127.0.0.1:"+strings.TrimPrefix(port, "admin.serverPort=")+"/commands/"+command, strings.NewReader(body))
-	if err != nil {
-		t.Fatal(err)
-	}
-	q.Header.Set("Authorization", auth)
-	r, err := http.DefaultClient.Do(q)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer r.Body.Close()
-	b, err := io.ReadAll(r.Body)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return r.StatusCode, string(b)
-}
 
 // A standalone server accepts a snapshot through the admin server's restore command, and answers as Apache ZooKeeper
 // does. The restored data survive a kill of the server.

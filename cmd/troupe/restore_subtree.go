@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"io"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -256,4 +258,16 @@ func (r *subtreeRestore) finish(cmd *cobra.Command, plan *subtree.Plan, origin s
 	}
 	return errors.Join(err, fmt.Errorf("the subtree is incomplete: %d znodes were not restored. Restore them from a backup, or try another server's log",
 		origin.Unrestored))
+}
+
+// warnOfClickHouse warns if a plan would restore the metadata of a ClickHouse replicated table.
+func warnOfClickHouse(plan *subtree.Plan, errs io.Writer) {
+	if slices.ContainsFunc(plan.Changes, func(c subtree.Change) bool {
+		return (c.Action == subtree.Create || c.Action == subtree.Overwrite) && strings.Contains(c.Path, "/replicas/") &&
+			strings.HasSuffix(c.Path, "/log_pointer")
+	}) {
+		fmt.Fprintln(errs,
+			"warning: this is metadata of ClickHouse's replicated tables. "+
+				"If the tables have changed since, the restored metadata will not match their data on disk: use SYSTEM RESTORE REPLICA instead")
+	}
 }

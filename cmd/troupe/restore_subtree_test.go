@@ -42,8 +42,6 @@ func withoutCounters(text string) string {
 	return regexp.MustCompile(`(?m)^  sequence: .*\n`).ReplaceAllString(text, "")
 }
 
-const sampleExport = "subtree/testdata/sample.yaml"
-
 // The znodes are deleted after the last backup. So their last state and their highest counters are only in the server's
 // WAL, which the restore must read.
 func TestRestoreSubtree_CommandSuggestedByLogUndoesDeletion(t *testing.T) {

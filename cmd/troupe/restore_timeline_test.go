@@ -20,10 +20,6 @@ import (
 	"troupe/wire"
 )
 
-func startWithAdminPort(t *testing.T) *servers.Server {
-	return foreground(t, "admin.serverAddress=127.0.0.1", adminPort(t))
-}
-
 func killServers(t *testing.T, all ...*servers.Server) {
 	t.Helper()
 	for _, s := range all {

@@ -15,8 +15,6 @@ import (
 )
 
 const (
-	// previousRelease is the commit of the release to which an upgrade can be rolled back until it is finalized.
-	previousRelease = "bbcf546b"
 	// latestRelease has the current cluster version, so an upgrade from it can always be rolled back.
 	latestRelease = "71cd47cb"
 )

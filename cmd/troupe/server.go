@@ -37,7 +37,7 @@ const serverExample = `  troupe server
   troupe server keeper_config.xml
   TROUPE_LOG_LEVEL=warn troupe server zoo.cfg`
 
-func newServer() *cobra.Command {
+func newServer(commands pod.Commands) *cobra.Command {
 	var file target.ConfigFile
 	var log logFlags
 	var p server.Process
@@ -52,7 +52,7 @@ func newServer() *cobra.Command {
 				return err
 			}
 			p.ConfigPath, p.LoadConfig = file.Path, file.Load
-			go pod.FollowStatefulSetSize(cmd.Context(), scriptCommands{}, file.Path, cmd.ErrOrStderr())
+			go pod.FollowStatefulSetSize(cmd.Context(), commands, file.Path, cmd.ErrOrStderr())
 			return p.Run(cmd.Context(), cmd.ErrOrStderr())
 		},
 	}

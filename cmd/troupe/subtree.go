@@ -1,9 +1,6 @@
 package main
 
 import (
-	"fmt"
-	"io"
-	"slices"
 	"strings"
 
 	"troupe/cmd/troupe/output"
@@ -23,16 +20,4 @@ func znodeFlag(name, value string) (string, error) {
 		return "", output.Usagef("invalid --%s: %s is a system path, which is reserved for the server", name, subtree.QuotePath(value))
 	}
 	return value, nil
-}
-
-// warnOfClickHouse warns if a plan would restore the metadata of a ClickHouse replicated table.
-func warnOfClickHouse(plan *subtree.Plan, errs io.Writer) {
-	if slices.ContainsFunc(plan.Changes, func(c subtree.Change) bool {
-		return (c.Action == subtree.Create || c.Action == subtree.Overwrite) && strings.Contains(c.Path, "/replicas/") &&
-			strings.HasSuffix(c.Path, "/log_pointer")
-	}) {
-		fmt.Fprintln(errs,
-			"warning: this is metadata of ClickHouse's replicated tables. "+
-				"If the tables have changed since, the restored metadata will not match their data on disk: use SYSTEM RESTORE REPLICA instead")
-	}
 }

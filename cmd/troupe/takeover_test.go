@@ -81,14 +81,27 @@ func TestTakeover_ReportsCompletionOnEveryServer(t *testing.T) {
 			t.Fatal(err)
 		}
 		wait.Until(t, c.flag+" says "+c.want, func() bool { // a busy server may answer too late
-			status, out, errs := do("takeover", cfg, c.flag)
+			status, out, errs := command(t, "takeover", cfg, c.flag)
 			return status == c.status && strings.Contains(out+errs, c.want)
 		})
 	}
 	if err := errors.Join(s.Kill(), metadata.SaveMigrationState(dir, nil, metadata.MigrationState{CutoverZxid: 7})); err != nil {
 		t.Fatal(err)
 	}
-	if status, out, errs := do("takeover", cfg, "--result"); status != 0 {
+	if status, out, errs := command(t, "takeover", cfg, "--result"); status != 0 {
 		t.Errorf("takeover --result while the server is down failed, want status 0: %s%s", out, errs)
+	}
+}
+
+// If the pid file is unreadable, the command does not claim that no server runs.
+func TestTakeover_ReportsUnreadablePidFile(t *testing.T) {
+	dir := t.TempDir()
+	pidFile := datadir.PidFilePath(dir)
+	if err := os.Symlink(pidFile, pidFile); err != nil { // a link to itself can't be opened
+		t.Fatal(err)
+	}
+	status, _, errs := command(t, "takeover", write(t, "dataDir="+dir, "clientPort=2181"), "--reconfigure")
+	if status != 1 || !strings.Contains(errs, pidFile) || strings.Contains(errs, "no server runs") {
+		t.Errorf("got status %d, errors %q; want 1 and an error about the pid file", status, errs)
 	}
 }

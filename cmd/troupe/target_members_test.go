@@ -101,7 +101,7 @@ func TestCommands_ReachAllMembersThroughOne(t *testing.T) {
 		}
 	})
 	t.Run("a process at a member's IP address cannot relay", func(t *testing.T) {
-		list := commandJSON[memberList](t, 0, "ensemble", "members", first)
+		list := commandJSON[membersJSON](t, 0, "ensemble", "members", first)
 		c, err := net.Dial("tcp", list.Members[1].Addresses[0])
 		if err != nil {
 			t.Fatal(err)
@@ -122,4 +122,15 @@ func TestCommands_ReachAllMembersThroughOne(t *testing.T) {
 		}
 		expect(t, 0, "server 3 is not included", "log-level", first)
 	})
+}
+
+type membersJSON struct {
+	Members []memberJSON
+}
+
+type memberJSON struct {
+	Addresses   []string `json:"quorum_addresses"`
+	ID          wire.ServerID
+	State, Zxid string
+	ClientPort  int `json:"client_port"`
 }

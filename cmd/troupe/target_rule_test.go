@@ -1,8 +1,6 @@
 package main
 
 import (
-	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -11,7 +9,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"troupe/actors/actortest/require"
-	"troupe/actors/actortest/wait"
 )
 
 // commandsWithoutDefaultServer start servers, manage a process or a stopped server's files, or take all servers as arguments.
@@ -30,14 +27,6 @@ func argumentsOfServerCommands(t *testing.T) map[string]string {
 		"log": "/app", "export": "--path /app", "import": export, "restore": "--path /app --zxid 0x1", "backup": "--to " + filepath.Join(dir, "backup"),
 		"ensemble add": "4=zk4:2888:3888;2181", "ensemble remove": "4", "ensemble replace": "3", "ensemble force-leave": "4",
 	}
-}
-
-func runWithEnvironment(t *testing.T, dir string, env []string, args ...string) (output string, err error) {
-	cmd := exec.CommandContext(wait.WithTimeout(t, testTimeout), binary(t), args...)
-	cmd.Dir = dir
-	cmd.Env = append(os.Environ(), env...)
-	out, err := cmd.CombinedOutput()
-	return string(out), err
 }
 
 // An invalid value shows that a command consults a variable, without running the command.

@@ -133,3 +133,9 @@ func identityOf(cfg *config.Config) (metadata.Membership, error) {
 	state := bootstrap.MemberState(m)
 	return metadata.Membership(state.AfterRestore(len(list.Servers))), err
 }
+
+// FormerSizeAdvice explains why a restored server waits for as many servers as its former ensemble had.
+func FormerSizeAdvice(size int) string {
+	return fmt.Sprintf("This server has left an ensemble of %d servers, which may still run, so it does not bootstrap a smaller one. "+
+		"To start a smaller ensemble, empty dataDir and dataLogDir, and restore again.", size)
+}

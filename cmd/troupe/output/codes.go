@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net"
 
+	"troupe/actors/config"
 	"troupe/wire"
 	"troupe/wire/client"
 )
@@ -93,4 +94,12 @@ func CodeOf(err error) ErrorCode {
 func isErrorType[E error](err error) bool {
 	_, found := errors.AsType[E](err)
 	return found
+}
+
+// WithConfigCode attaches the error code for --json output to configuration errors.
+func WithConfigCode(err error) error {
+	if _, wrong := errors.AsType[config.Problems](err); wrong && CodeOf(err) == Failed {
+		return WithCode(InvalidConfig, err)
+	}
+	return err
 }
