@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"troupe/bench/servers/servertest"
+	"troupe/cmd/troupe/commands/cmdtest"
 )
 
 func TestLongFlags_MayHaveOneDash(t *testing.T) {
@@ -30,13 +31,13 @@ func TestLongFlags_MayHaveOneDash(t *testing.T) {
 func TestWarnings_ArePrintedToStderr(t *testing.T) {
 	servertest.SkipUnlessLong(t)
 	t.Parallel()
-	cfg, _ := backgroundConfig(t, "nosuchkey=1")
+	cfg, _ := cmdtest.BackgroundConfig(t, "nosuchkey=1")
 	const warning = ":6: nosuchkey: " // the unknown key is on line 6, after five lines that the test harness writes
 	for _, name := range []string{"start", "restart"} {
-		status, _, errs := command(t, name, cfg)
+		status, _, errs := cmdtest.Run(t, name, cfg)
 		if status != 0 || strings.Count(errs, warning) != 1 || !strings.HasPrefix(errs, "warning: ") {
 			t.Errorf("%s: got status %d, errors %q; want 0 and one warning", name, status, errs)
 		}
 	}
-	expect(t, 0, "STOPPED\n", "stop", cfg)
+	cmdtest.Expect(t, 0, "STOPPED\n", "stop", cfg)
 }

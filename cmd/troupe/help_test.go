@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"troupe/actors/actortest/wait"
+	"troupe/cmd/troupe/commands/cmdtest"
 	"troupe/cmd/troupe/manual"
 )
 
@@ -89,7 +90,7 @@ func TestHelp_CommandReferenceListsEveryCommand(t *testing.T) {
 }
 
 func TestHelp_UsesThePagerOnlyForLongTextOnATerminal(t *testing.T) {
-	program, terminal := binary(t), terminalWithInput(t, "")
+	program, terminal := cmdtest.Binary(t), cmdtest.TerminalWithInput(t, "")
 	if err := unix.IoctlSetWinsize(int(terminal.Fd()), unix.TIOCSWINSZ, &unix.Winsize{Row: 24, Col: 80}); err != nil {
 		t.Fatal(err)
 	}
@@ -101,7 +102,7 @@ func TestHelp_UsesThePagerOnlyForLongTextOnATerminal(t *testing.T) {
 		{terminal, "install", "INSTALLATION\n"}, {terminal, "oraclePath", ""}, {nil, "install", ""},
 	} {
 		paged := filepath.Join(t.TempDir(), "paged")
-		cmd := exec.CommandContext(wait.WithTimeout(t, testTimeout), program, append([]string{"help"}, strings.Fields(c.words)...)...)
+		cmd := exec.CommandContext(wait.WithTimeout(t, cmdtest.Timeout), program, append([]string{"help"}, strings.Fields(c.words)...)...)
 		cmd.Env = append(os.Environ(), "PAGER=cp /dev/stdin "+paged)
 		if c.out != nil {
 			cmd.Stdout = c.out

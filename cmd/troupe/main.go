@@ -15,9 +15,16 @@ import (
 	"troupe/actors/telemetry/version"
 	"troupe/bench/chaos"
 	"troupe/cmd/troupe/cli"
+	"troupe/cmd/troupe/commands/backupcmd"
+	"troupe/cmd/troupe/commands/diagnosecmd"
+	"troupe/cmd/troupe/commands/ensemblecmd"
+	"troupe/cmd/troupe/commands/helpcmd"
+	"troupe/cmd/troupe/commands/recipecmd"
+	"troupe/cmd/troupe/commands/servercmd"
+	"troupe/cmd/troupe/commands/testcmd"
+	"troupe/cmd/troupe/commands/znodecmd"
 	"troupe/cmd/troupe/entrypoint"
 	"troupe/cmd/troupe/output"
-	"troupe/cmd/troupe/recipes"
 	"troupe/cmd/troupe/supervisor"
 	"troupe/cmd/troupe/target"
 )
@@ -111,15 +118,15 @@ func newRoot() *cobra.Command {
 	}
 	root.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return output.WithCode(output.Usage, err) })
 	cobra.EnableCommandSorting = false
-	addGroup(root, "Run a server:", append(serverGroup(scriptCommands{}), newEnsemble())...)
-	addGroup(root, "Coordinate programs:", recipes.Commands()...)
-	addGroup(root, "Work with znodes:", slices.Insert(znodeGroup(), 0, cli.New())...)
-	addGroup(root, "Back up, repair and migrate:", backupGroup()...)
-	addGroup(root, "Diagnose:", diagnoseGroup()...)
-	addGroup(root, "Test and measure:", testGroup()...)
-	addGroup(root, groupOther, otherGroup()...)
-	root.AddCommand(newPages(root.Commands())...)
-	root.SetHelpCommand(newHelp())
+	addGroup(root, "Run a server:", append(servercmd.Commands(scriptCommands{}), ensemblecmd.New())...)
+	addGroup(root, "Coordinate programs:", recipecmd.Commands()...)
+	addGroup(root, "Work with znodes:", slices.Insert(znodecmd.Commands(), 0, cli.New())...)
+	addGroup(root, "Back up, repair and migrate:", backupcmd.Commands()...)
+	addGroup(root, "Diagnose:", diagnosecmd.Commands()...)
+	addGroup(root, "Test and measure:", testcmd.Commands()...)
+	addGroup(root, groupOther, helpcmd.Commands()...)
+	root.AddCommand(helpcmd.NewPages(root.Commands())...)
+	root.SetHelpCommand(helpcmd.NewHelp())
 	root.SetHelpCommandGroupID(groupOther)
 	return root
 }

@@ -8,8 +8,13 @@ import (
 	"testing"
 
 	"troupe/actors/telemetry/version"
+	"troupe/cmd/troupe/commands/cmdtest"
+	"troupe/cmd/troupe/commands/helpcmd"
+	"troupe/cmd/troupe/commands/sharedflags"
 	"troupe/cmd/troupe/manual"
 )
+
+func TestMain(m *testing.M) { cmdtest.Main(m) }
 
 // do runs a command line in this process.
 func do(args ...string) (status int, out, errs string) {
@@ -46,8 +51,8 @@ func TestRun_UsageErrorsExitWithStatus2(t *testing.T) {
 }
 
 func TestRun_ReadsLogLevelFromEnvironment(t *testing.T) {
-	t.Setenv(levelVariable, "loud")
-	if status, _, errs := do("server"); status != 2 || !strings.Contains(errs, levelVariable+` is "loud"`) {
+	t.Setenv(sharedflags.LevelVariable, "loud")
+	if status, _, errs := do("server"); status != 2 || !strings.Contains(errs, sharedflags.LevelVariable+` is "loud"`) {
 		t.Errorf("got status %d, errors %q; want 2 and the invalid log level", status, errs)
 	}
 }
@@ -61,7 +66,7 @@ func TestRun_EveryCommandHasHelp(t *testing.T) {
 		name := cmd.Name()
 		if !cmd.Runnable() { // a help topic for a manual page, not a command
 			page := manual.Pages[slices.IndexFunc(manual.Pages, func(p manual.Page) bool { return p.Name == name })]
-			if status, shown, _ := do("help", name); status != 0 || shown != manual.Format(page.Text(), maxPageWidth) {
+			if status, shown, _ := do("help", name); status != 0 || shown != manual.Format(page.Text(), helpcmd.MaxPageWidth) {
 				t.Errorf("help %s: status %d, want 0 and the page; got:\n%s", name, status, shown)
 			}
 			continue

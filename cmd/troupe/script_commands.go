@@ -6,13 +6,15 @@ import (
 
 	"troupe/cmd/troupe/backup"
 	"troupe/cmd/troupe/cli"
+	"troupe/cmd/troupe/commands/backupcmd"
+	"troupe/cmd/troupe/commands/servercmd"
 	"troupe/cmd/troupe/entrypoint"
 )
 
 // scriptCommands implements entrypoint.Commands: it gives the scripts access to this package's commands.
 type scriptCommands struct {
-	serverScripts
-	podTasks
+	servercmd.Scripts
+	backupcmd.PodTasks
 }
 
 func (scriptCommands) Run(ctx context.Context, args []string, out, errs io.Writer) int {

@@ -14,6 +14,7 @@ import (
 	"troupe/actors/actortest/wait"
 	"troupe/actors/security/certtest"
 	"troupe/bench/servers"
+	"troupe/cmd/troupe/commands/cmdtest"
 	"troupe/cmd/troupe/remote"
 )
 
@@ -56,22 +57,22 @@ func TestBench_ConnectsWithTLSAndCredentials(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := foreground(t, "admin.enableServer=false", fmt.Sprint("secureClientPort=", ports[0]), "secureClientPortAddress=127.0.0.1",
-		"ssl.keyStore.location="+filepath.Join(dir, "server.pem"), "ssl.clientAuth=none", testSuper)
-	expect(t, 0, "", "cli", "--server", s.Addr, "setAcl", "/", "world:anyone:r")
+	s := cmdtest.Foreground(t, "admin.enableServer=false", fmt.Sprint("secureClientPort=", ports[0]), "secureClientPortAddress=127.0.0.1",
+		"ssl.keyStore.location="+filepath.Join(dir, "server.pem"), "ssl.clientAuth=none", cmdtest.SuperDigest)
+	cmdtest.Expect(t, 0, "", "cli", "--server", s.Addr, "setAcl", "/", "world:anyone:r")
 	bench := append(strings.Fields("bench --workloads create,connect --shapes 2x2 --rounds 1 --seconds 0.05 --lead 0 --warm 0 --keys 5"),
 		"--connect", fmt.Sprint("127.0.0.1:", ports[0]), "--tls-ca", filepath.Join(dir, "ca.pem"), "--dir", dir)
-	expect(t, 1, "NoAuth", bench...)
-	expect(t, 0, "create", append(bench, "--auth", "digest:super:test")...)
-	expect(t, 0, "[zookeeper]", "cli", "--server", s.Addr, "ls", "/")
+	cmdtest.Expect(t, 1, "NoAuth", bench...)
+	cmdtest.Expect(t, 0, "create", append(bench, "--auth", "digest:super:test")...)
+	cmdtest.Expect(t, 0, "[zookeeper]", "cli", "--server", s.Addr, "ls", "/")
 }
 
 func TestConfigVariable_SuppliesDefaultZooCfgToEveryCommand(t *testing.T) {
 	t.Parallel()
-	s := foreground(t, "admin.enableServer=false")
+	s := cmdtest.Foreground(t, "admin.enableServer=false")
 	for _, args := range [][]string{{"log-level"}, {"reload"}, {"ensemble", "health"}, {"ensemble", "health", "--server", s.Addr}} {
-		cmd := exec.CommandContext(wait.WithTimeout(t, testTimeout), binary(t), args...)
-		cmd.Env = append(os.Environ(), "TROUPE_CONFIG="+configOf(s))
+		cmd := exec.CommandContext(wait.WithTimeout(t, cmdtest.Timeout), cmdtest.Binary(t), args...)
+		cmd.Env = append(os.Environ(), "TROUPE_CONFIG="+cmdtest.ConfigOf(s))
 		if out, err := cmd.CombinedOutput(); err != nil {
 			t.Errorf("troupe %q: %v, want success: %s", args, err, out)
 		}

@@ -14,6 +14,7 @@ import (
 	"troupe/actors/actortest/wait"
 	"troupe/bench/servers"
 	"troupe/bench/servers/servertest"
+	"troupe/cmd/troupe/commands/cmdtest"
 )
 
 // scriptStep is a command, and what a script matches in its standard output.
@@ -57,14 +58,14 @@ var operatorScript = []scriptStep{
 
 func TestOutput_KeepsLinesThatScriptsParse(t *testing.T) {
 	t.Parallel()
-	runOperatorScript(t, binary(t))
+	runOperatorScript(t, cmdtest.Binary(t))
 }
 
 // This proves that the script's patterns are those of the released output.
 func TestOutput_ScriptWorksWithPreviousRelease(t *testing.T) {
 	t.Parallel()
 	servertest.SkipUnlessLong(t)
-	runOperatorScript(t, servertest.ReleasedBinary(t, previousRelease))
+	runOperatorScript(t, servertest.ReleasedBinary(t, cmdtest.PreviousRelease))
 }
 
 func runOperatorScript(t *testing.T, program string) {

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"troupe/actors/actortest/require"
+	"troupe/cmd/troupe/commands/cmdtest"
 )
 
 // commandsWithoutDefaultServer start servers, manage a process or a stopped server's files, or take all servers as arguments.
@@ -19,9 +20,9 @@ var commandsWithoutDefaultServer = []string{"server", "start", "stop", "restart"
 func argumentsOfServerCommands(t *testing.T) map[string]string {
 	dir := t.TempDir()
 	export := filepath.Join(dir, "export.yaml")
-	s := foreground(t, "admin.enableServer=false")
-	expect(t, 0, "", "cli", "--server", s.Addr, "create", "/app")
-	expect(t, 0, "", "export", "--server", s.Addr, "--path", "/app", "--to", export)
+	s := cmdtest.Foreground(t, "admin.enableServer=false")
+	cmdtest.Expect(t, 0, "", "cli", "--server", s.Addr, "create", "/app")
+	cmdtest.Expect(t, 0, "", "export", "--server", s.Addr, "--path", "/app", "--to", export)
 	return map[string]string{
 		"cli": "ls /", "lock": "/app -- true", "register": "/app -- true", "locks": "/app", "mirror": "/app " + filepath.Join(dir, "mirror"),
 		"log": "/app", "export": "--path /app", "import": export, "restore": "--path /app --zxid 0x1", "backup": "--to " + filepath.Join(dir, "backup"),
@@ -50,7 +51,7 @@ func TestDefaultServer_EveryCommandConsultsBothVariables(t *testing.T) {
 			"$TROUPE_SERVER": {"TROUPE_SERVER=//", "TROUPE_CONFIG=missing.cfg"},
 			"$TROUPE_CONFIG": {"TROUPE_SERVER=", "TROUPE_CONFIG=missing.cfg"},
 		} {
-			if out, err := runWithEnvironment(t, t.TempDir(), env, args...); err == nil || !strings.Contains(out, want+": ") {
+			if out, err := cmdtest.RunWithEnvironment(t, t.TempDir(), env, args...); err == nil || !strings.Contains(out, want+": ") {
 				t.Errorf("%q troupe %q: %v, want an error about %s: %s", env, args, err, want, out)
 			}
 		}
@@ -60,14 +61,14 @@ func TestDefaultServer_EveryCommandConsultsBothVariables(t *testing.T) {
 
 func TestDefaultServer_AllKindsOfCommandsReachTheSameServer(t *testing.T) {
 	t.Parallel()
-	meant := foreground(t, "admin.enableServer=false")
-	other := foreground(t, "admin.enableServer=false")
-	expect(t, 0, "", "cli", "--server", meant.Addr, "create", "/meant", "marker")
+	meant := cmdtest.Foreground(t, "admin.enableServer=false")
+	other := cmdtest.Foreground(t, "admin.enableServer=false")
+	cmdtest.Expect(t, 0, "", "cli", "--server", meant.Addr, "create", "/meant", "marker")
 	for name, env := range map[string][]string{
 		"the address":             {"TROUPE_SERVER=" + meant.Addr},
-		"the zoo.cfg":             {"TROUPE_CONFIG=" + configOf(meant)},
-		"both":                    {"TROUPE_SERVER=" + meant.Addr, "TROUPE_CONFIG=" + configOf(meant)},
-		"the address before both": {"TROUPE_SERVER=" + meant.Addr, "TROUPE_CONFIG=" + configOf(other)},
+		"the zoo.cfg":             {"TROUPE_CONFIG=" + cmdtest.ConfigOf(meant)},
+		"both":                    {"TROUPE_SERVER=" + meant.Addr, "TROUPE_CONFIG=" + cmdtest.ConfigOf(meant)},
+		"the address before both": {"TROUPE_SERVER=" + meant.Addr, "TROUPE_CONFIG=" + cmdtest.ConfigOf(other)},
 	} {
 		dir := t.TempDir()
 		for _, c := range []struct{ command, want string }{
@@ -77,15 +78,15 @@ func TestDefaultServer_AllKindsOfCommandsReachTheSameServer(t *testing.T) {
 			{"log /meant", "create"},
 			{"sessions --owner-of /meant", "neither an ephemeral znode"},
 		} {
-			if out, _ := runWithEnvironment(t, dir, env, strings.Fields(c.command)...); !strings.Contains(out, c.want) {
+			if out, _ := cmdtest.RunWithEnvironment(t, dir, env, strings.Fields(c.command)...); !strings.Contains(out, c.want) {
 				t.Errorf("%s: troupe %s printed %q, want %q", name, c.command, out, c.want)
 			}
 		}
 	}
-	out, err := runWithEnvironment(t, t.TempDir(), []string{"TROUPE_SERVER=" + meant.Addr}, "backup", "--to", "backup")
+	out, err := cmdtest.RunWithEnvironment(t, t.TempDir(), []string{"TROUPE_SERVER=" + meant.Addr}, "backup", "--to", "backup")
 	if err == nil || !strings.Contains(out, "needs that server's zoo.cfg") {
 		t.Errorf("a backup without the server's zoo.cfg: %v, want a refusal: %s", err, out)
 	}
-	_, err = runWithEnvironment(t, t.TempDir(), []string{"TROUPE_SERVER=" + other.Addr}, "cli", "--server", meant.Addr, "get", "/meant")
+	_, err = cmdtest.RunWithEnvironment(t, t.TempDir(), []string{"TROUPE_SERVER=" + other.Addr}, "cli", "--server", meant.Addr, "get", "/meant")
 	require.NoError(t, err)
 }

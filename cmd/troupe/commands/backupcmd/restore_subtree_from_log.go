@@ -1,0 +1,72 @@
+package backupcmd
+
+import (
+	"fmt"
+	"io"
+	"path/filepath"
+
+	"github.com/spf13/cobra"
+
+	"troupe/cmd/troupe/backup"
+	"troupe/cmd/troupe/commands/sharedflags"
+	"troupe/cmd/troupe/history"
+	"troupe/cmd/troupe/output"
+	"troupe/cmd/troupe/subtree"
+	"troupe/cmd/troupe/target"
+)
+
+// isServerLog reports whether the --from of a subtree restore selects a server's own files rather than a backup.
+func isServerLog(from string) bool {
+	return from == "" || !sharedflags.IsBackup(from) && (backup.HasServerFiles(from) || backup.HasServerFiles(filepath.Join(from, "troupe")))
+}
+
+// runFromLog restores the subtree from the log in a data directory, by default that of the zoo.cfg.
+func (r *subtreeRestore) runFromLog(cmd *cobra.Command, dataDir string, at backup.RecoveryTarget) error {
+	if err := r.target.Open(cmd); err != nil {
+		return err
+	}
+	switch {
+	case dataDir == "" && r.target.File.Path == "" && r.target.Servers != nil:
+		return output.Usagef("--from is missing: give a backup or a server's dataDir, or a zoo.cfg for that server's log")
+	case at.Zxid == 0 && at.Time.IsZero():
+		return output.Usagef("a restore from a server's log needs --zxid or --time: 'troupe log PATH' prints the zxid. For a backup, add --from")
+	}
+	return r.restore(cmd, at, func(conn *subtree.Conn, selection backup.SubtreeSelection) (*history.RecoveredSubtree, error) {
+		q := history.UndoQuery{SubtreeSelection: selection, IncludeUnverified: r.unverified}
+		if cfg := r.target.Config; cfg != nil && (dataDir == "" || target.IsSameFile(dataDir, cfg.DataDir)) {
+			q.LiveZxid = conn.LastZxid()
+			return history.ExtractSubtree(cfg.DataDir, cfg.DataLogDir, q)
+		}
+		return history.ExtractSubtree(dataDir, dataDir, q)
+	})
+}
+
+// printUnproven lists what a server's log no longer has. It returns how many of those znodes the plan leaves out.
+func (r *subtreeRestore) printUnproven(x *history.RecoveredSubtree, out io.Writer) int {
+	const maxListed = 20
+	if len(x.Unproven) == 0 {
+		return 0
+	}
+	fmt.Fprintf(out, "The server's checkpoint (zxid %v) is later than the restore point, so its log does not prove the state of these znodes:\n", x.Checkpoint)
+	lost, rebuilt := 0, 0
+	for i, z := range x.Unproven {
+		label := "lost"
+		if z.Rebuilt {
+			label = "unverified"
+			rebuilt++
+		} else {
+			lost++
+		}
+		if i < maxListed || r.plan.Verbose {
+			fmt.Fprintf(out, "  %-10s %s: %s\n", label, subtree.QuotePath(z.Path), z.Reason)
+		}
+	}
+	if len(x.Unproven) > maxListed && !r.plan.Verbose {
+		fmt.Fprintf(out, "  ... and %d more (--verbose lists all)\n", len(x.Unproven)-maxListed)
+	}
+	if rebuilt > 0 && !r.unverified {
+		fmt.Fprintf(out, "--unverified restores %d of them as if their requests had succeeded. Add --as to inspect the result first.\n", rebuilt)
+		lost += rebuilt
+	}
+	return lost
+}

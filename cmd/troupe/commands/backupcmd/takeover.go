@@ -1,0 +1,332 @@
+package backupcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/signal"
+	"syscall"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"troupe/actors/config"
+	"troupe/actors/ensemble/apache"
+	"troupe/actors/state"
+	"troupe/actors/telemetry/event"
+	"troupe/cmd/troupe/daemon"
+	"troupe/cmd/troupe/output"
+	"troupe/cmd/troupe/target"
+	"troupe/persistence/metadata"
+	"troupe/wire"
+	"troupe/wire/ctxtime"
+)
+
+const takeoverLong = `Take over from the running Apache ZooKeeper ensemble that this server follows
+(follow= in zoo.cfg), with its data, sessions and zxids. No acknowledged write
+is lost.
+
+There are two ways to make sure that no client writes to the old servers any
+more:
+
+--closed, the recommended way, for ZooKeeper 3.4 and later. First restart the
+old servers one by one, the leader last, with a clientPort on 127.0.0.1 that no
+client uses, so that all clients connect to the new ensemble. Then run this
+command with the old client addresses.
+It checks that none of those addresses accepts connections.
+
+--reconfigure, for ZooKeeper 3.5 and later with reconfigEnabled=true. Clients
+may still be connected to the old servers, which stop serving by themselves.
+
+There are three outcomes: the new ensemble has taken over, nothing has changed,
+or the takeover is still in progress; --result then reports the final outcome.
+Ctrl-C aborts the takeover, unless the old ensemble was already told to hand
+over. If the command is run again, it first waits for a takeover in progress,
+and starts another only if that has failed.
+
+--dry-run checks every precondition of the given method, or without a method
+those that both share, and changes nothing. It exits with status 0 if all hold.
+Without a method, it also fails if a new server admits clients from which the
+old servers require authentication.
+
+Afterwards stop the old servers, and make sure that nothing starts them again.`
+
+const takeoverExample = `  troupe takeover zoo.cfg --closed old1:2181,old2:2181,old3:2181
+  troupe takeover zoo.cfg --reconfigure --dry-run
+  troupe takeover zoo.cfg --reconfigure
+  troupe takeover zoo.cfg --result`
+
+// handoverTimeout is how long the old Apache ZooKeeper ensemble may take to stop accepting writes and hand over to
+// Troupe.
+const handoverTimeout = 20 * time.Second
+
+// takeoverOptions holds the flags of 'troupe takeover'.
+type takeoverOptions struct {
+	closed      []string
+	reconfigure bool
+	result      bool
+	dryRun      bool
+}
+
+func (o takeoverOptions) request() apache.TakeoverRequest {
+	return apache.TakeoverRequest{Reconfigure: o.reconfigure, ClosedOldClientAddrs: o.closed, Deadline: time.Now().Add(handoverTimeout)}
+}
+
+func newTakeover() *cobra.Command {
+	var c target.ConfigFile
+	var o takeoverOptions
+	cmd := &cobra.Command{
+		Use:     "takeover",
+		Short:   "Take over from the Apache ZooKeeper ensemble that a server follows",
+		Long:    takeoverLong,
+		Example: takeoverExample,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			hasMethod := o.reconfigure || len(o.closed) > 0
+			if o.result && (hasMethod || o.dryRun) {
+				return output.Usagef("--result only reports the outcome of the last takeover, and cannot be combined with other flags")
+			}
+			hasBoth := o.reconfigure && len(o.closed) > 0
+			lacksMethod := !hasMethod && !o.result && !o.dryRun
+			if hasBoth || lacksMethod {
+				return output.Usagef("a takeover needs exactly one of --closed and --reconfigure: " +
+					"use --reconfigure with ZooKeeper 3.5 or later, or close the old servers' client ports yourself and list their addresses with --closed")
+			}
+			cfg, err := c.LoadInUse()
+			if err != nil {
+				return err
+			}
+			if o.dryRun {
+				return o.reportDryRun(cmd.Context(), cfg, cmd.OutOrStdout())
+			}
+			// Signals must not end the command before it has reported the takeover's state. Each blocking step handles
+			// them itself.
+			_, stop := signal.NotifyContext(cmd.Context(), os.Interrupt, syscall.SIGTERM)
+			defer stop()
+			last, err := o.run(cmd, cfg)
+			return reportOutcome(cmd.Context(), cfg, last, err, cmd.OutOrStdout())
+		},
+	}
+	c.Bind(cmd)
+	cmd.Flags().StringSliceVar(&o.closed, "closed", nil,
+		"the client addresses of all old servers, TLS ports included; none of them may accept clients any more")
+	cmd.Flags().BoolVar(&o.reconfigure, "reconfigure", false, "remove the old servers from the ensemble with a reconfiguration")
+	cmd.Flags().BoolVar(&o.result, "result", false, "report the outcome of the last takeover requested from this server")
+	cmd.Flags().BoolVar(&o.dryRun, "dry-run", false, "check the preconditions, and change nothing")
+	return cmd
+}
+
+// reportDryRun checks the preconditions, including that no earlier takeover stands in the way.
+func (o takeoverOptions) reportDryRun(ctx context.Context, cfg *config.Config, out io.Writer) error {
+	_, err := earlierOutcome(cfg)
+	switch {
+	case errors.Is(err, apache.ErrTakeoverInProgress), errors.As(err, new(uncertainError)):
+		return err
+	case hasTakenOver(ctx, cfg):
+		return errors.New("nothing to take over: this server's ensemble has already taken over")
+	}
+	switch err := o.checkPreconditions(ctx, cfg, out); {
+	case errors.Is(err, errAdmitsUnauthenticated):
+		return err
+	case err != nil:
+		return fmt.Errorf("a takeover would be refused: %w", err)
+	}
+	fmt.Fprintln(out, "The preconditions hold. Nothing has changed.")
+	return nil
+}
+
+// run finishes a takeover that was begun earlier, or else begins one, and returns the old ensemble's last zxid.
+func (o takeoverOptions) run(cmd *cobra.Command, cfg *config.Config) (wire.Zxid, error) {
+	ctx, out := cmd.Context(), cmd.OutOrStdout()
+	last, err := earlierOutcome(cfg)
+	switch {
+	case o.result:
+	case errors.Is(err, apache.ErrTakeoverInProgress):
+		fmt.Fprintln(out, "An earlier takeover has not finished: waiting for its outcome.")
+		last, err = awaitEarlierOutcome(ctx, cfg)
+	case err == nil: // the answer file outlives a rollback to the old ensemble, which removes the migration state
+		if cut, unreadable := handedOver(cfg); unreadable != nil {
+			err = uncertainError{unreadable}
+		} else if cut == 0 {
+			err = apache.ErrNotRequested
+		}
+	}
+	switch {
+	case err == nil, errors.Is(err, apache.ErrTakeoverInProgress), errors.As(err, new(uncertainError)):
+		return last, err
+	case o.result && errors.Is(err, apache.ErrNotRequested):
+		return confirmNoCutover(ctx, cfg, err)
+	case o.result:
+		return 0, err
+	}
+	interrupted, stop := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
+	defer stop()
+	if hasTakenOver(ctx, cfg) {
+		return 0, nil
+	}
+	if err := o.checkPreconditions(interrupted, cfg, out); err != nil {
+		return confirmNoCutover(ctx, cfg, err)
+	}
+	if err := event.RecordOffline(cfg.DataDir, event.TakeoverRequested, ""); err != nil {
+		fmt.Fprintln(cmd.ErrOrStderr(), "warning:", err)
+	}
+	ctx, cancel := context.WithTimeout(ctx, handoverTimeout+time.Second)
+	defer cancel()
+	return apache.RequestTakeover(ctx, interrupted.Done(), cfg.DataDir, o.request())
+}
+
+// uncertainError is a failure after which the old ensemble is not known to be the active one.
+type uncertainError struct{ error }
+
+// Unwrap returns the failure.
+func (u uncertainError) Unwrap() error { return u.error }
+
+// earlierOutcome returns the outcome of the last takeover that this server's files know of.
+func earlierOutcome(cfg *config.Config) (wire.Zxid, error) {
+	cut, err := handedOver(cfg)
+	if err != nil {
+		return 0, uncertainError{err}
+	}
+	if cut != 0 {
+		return cut, nil
+	}
+	last, err := apache.TakeoverResult(cfg.DataDir)
+	if errors.Is(err, apache.ErrOutcomeUnknown) {
+		return 0, uncertainError{fmt.Errorf("%w. Leave the old servers running, and see 'troupe status' on all new servers. "+
+			"If they all follow the old ensemble, remove that file and restart this server", err)}
+	}
+	if errors.Is(err, apache.ErrTakeoverInProgress) && !serverRuns(cfg) {
+		err = fmt.Errorf("%w: the old ensemble may have handed over, and this server is down. Start it, and leave the old servers running", err)
+	}
+	return last, err
+}
+
+// awaitEarlierOutcome waits for a takeover in progress: for a limited time, until Ctrl-C, and while the server runs.
+func awaitEarlierOutcome(ctx context.Context, cfg *config.Config) (wire.Zxid, error) {
+	ctx, stop := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
+	defer stop()
+	ctx, cancel := context.WithTimeout(ctx, handoverTimeout+time.Second)
+	defer cancel()
+	for {
+		last, err := earlierOutcome(cfg)
+		if !errors.Is(err, apache.ErrTakeoverInProgress) || !serverRuns(cfg) || ctxtime.Sleep(ctx, target.PollInterval) != nil {
+			return last, err
+		}
+	}
+}
+
+// serverRuns reports false only if the server is known to be down.
+func serverRuns(cfg *config.Config) bool {
+	_, running, err := daemon.LockHolderIgnoringKilled(cfg.DataDir)
+	return running || err != nil
+}
+
+// confirmNoCutover returns why no takeover was begun here. One may have been requested of another server, so only a
+// server that follows the old ensemble now proves that nothing has changed.
+func confirmNoCutover(ctx context.Context, cfg *config.Config, why error) (wire.Zxid, error) {
+	if len(cfg.Follow) == 0 {
+		return 0, uncertainError{why}
+	}
+	switch leaderOf(ctx, cfg) {
+	case oldLeader:
+		return 0, why
+	case ownLeader:
+		return 0, nil
+	}
+	return 0, uncertainError{fmt.Errorf("%w. This server does not follow the old ensemble now, so it cannot tell whether a takeover "+
+		"was begun on another server: leave the old servers running, and see 'troupe status'", why)}
+}
+
+// leaderKind says which ensemble's leader a migrating server has.
+type leaderKind int
+
+const (
+	noLeader leaderKind = iota // or the server does not answer
+	oldLeader
+	ownLeader
+)
+
+// leaderOf asks the local server for its leader. Its mode alone does not always tell: the new ensemble may have
+// observers too, and srvr may not be allowed.
+func leaderOf(ctx context.Context, cfg *config.Config) leaderKind {
+	switch mode, err := daemon.ServerMode(ctx, cfg); {
+	case err != nil:
+		return noLeader
+	case mode == state.RoleLeader, mode == state.RoleFollower:
+		return ownLeader
+	case mode == state.RoleObserver && !cfg.Observer():
+		return oldLeader
+	}
+	switch r, err := target.Of(cfg).OwnHealth(ctx); {
+	case err != nil:
+	case r.FollowsZooKeeper:
+		return oldLeader
+	case r.LeaderID != wire.Nobody:
+		return ownLeader
+	}
+	return noLeader
+}
+
+// hasTakenOver reports whether the server's state shows the cutover, of which it has no record if it was down at the time.
+func hasTakenOver(ctx context.Context, cfg *config.Config) bool {
+	return len(cfg.Follow) > 0 && leaderOf(ctx, cfg) == ownLeader
+}
+
+// handedOver returns the old ensemble's last zxid if this server has seen the handover, whichever server started it,
+// and otherwise 0. It returns an error if clients have written to the old ensemble since.
+func handedOver(cfg *config.Config) (wire.Zxid, error) {
+	known, err := metadata.LoadMigrationState(cfg.DataDir, nil)
+	if err == nil && known.SplitBrainReport != "" && len(cfg.Follow) > 0 {
+		err = fmt.Errorf("the takeover has finished, but a problem remains: %s", known.SplitBrainReport)
+	}
+	return known.CutoverZxid, err
+}
+
+// reportOutcome prints the outcome of a successful takeover, or returns that of a failed one.
+func reportOutcome(ctx context.Context, cfg *config.Config, last wire.Zxid, err error, out io.Writer) error {
+	switch {
+	case errors.Is(err, apache.ErrTakeoverInProgress):
+		return fmt.Errorf("%w; check again with 'troupe takeover --result'", err)
+	case errors.As(err, new(uncertainError)), errors.Is(err, apache.ErrOutcomeUnknown):
+		return err
+	case err != nil:
+		return fmt.Errorf("the takeover did not happen, and nothing has changed: %w", err)
+	}
+	if serverRuns(cfg) && !awaitLeader(ctx, cfg) {
+		return fmt.Errorf("%w: the old ensemble has handed over, but the new one has no leader yet (see 'troupe status'). "+
+			"Leave the old servers running: a new server may still need their last writes. Check again with 'troupe takeover --result'",
+			apache.ErrTakeoverInProgress)
+	}
+	defer warnStaleFiles(out)
+	if last == 0 { // the old ensemble's last zxid is unknown to a server that was down during the handover
+		fmt.Fprintln(out, "Taken over. Stop the old servers now, and remove follow= here.")
+		return nil
+	}
+	fmt.Fprintf(out, "Taken over behind zxid %v. Stop the old servers now, so that nothing writes there any more, and remove follow= here.\n", last)
+	return nil
+}
+
+// warnStaleFiles reminds the operator that the old ZooKeeper servers' data files no longer receive writes after the
+// takeover.
+func warnStaleFiles(out io.Writer) {
+	fmt.Fprintln(out, "Backup jobs that copy the old servers' version-2 now get stale data: use 'troupe backup' instead.")
+}
+
+// awaitLeader waits for a limited time, or until Ctrl-C, and reports whether the new ensemble has elected a leader.
+func awaitLeader(ctx context.Context, cfg *config.Config) bool {
+	ctx, stop := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
+	defer stop()
+	ctx, cancel := context.WithTimeout(ctx, handoverTimeout)
+	defer cancel()
+	for {
+		if leaderOf(ctx, cfg) == ownLeader {
+			return true
+		}
+		select {
+		case <-ctx.Done():
+			return false
+		case <-time.After(50 * time.Millisecond):
+		}
+	}
+}

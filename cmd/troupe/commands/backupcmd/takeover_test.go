@@ -1,0 +1,108 @@
+package backupcmd
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"troupe/actors/actortest/wait"
+	"troupe/actors/data/datadir"
+	"troupe/cmd/troupe/commands/cmdtest"
+	"troupe/persistence/metadata"
+)
+
+// Ctrl-C while the command waits for the new leader ends it with the takeover's state. The test fakes a server to which
+// the old ensemble has handed over.
+func TestTakeover_CtrlCDuringElectionPrintsMigrationState(t *testing.T) {
+	program, dir := cmdtest.Binary(t), t.TempDir()
+	held, err := datadir.LockDataDir(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = held.Release() }() // the directory is removed anyway
+	if err := os.WriteFile(filepath.Join(dir, "troupe_takeover.answer"), []byte(`{"Number":1}`), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	l, err := net.ListenTCP("tcp", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer l.Close()
+	cfg := cmdtest.WriteConfig(t, "dataDir="+dir, "clientPortAddress=127.0.0.1", fmt.Sprint("clientPort=", l.Addr().(*net.TCPAddr).Port))
+	cmd := exec.CommandContext(wait.WithTimeout(t, cmdtest.Timeout), program, "takeover", cfg, "--result")
+	var said bytes.Buffer
+	cmd.Stdout, cmd.Stderr = &said, &said
+	if err := cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	if err := l.SetDeadline(time.Now().Add(cmdtest.Timeout)); err != nil {
+		t.Fatal(err)
+	}
+	asked, err := l.Accept()
+	if err != nil {
+		t.Fatalf("%v; the command ended with %v: %s", err, cmd.Wait(), &said)
+	}
+	if err := cmd.Process.Signal(os.Interrupt); err != nil {
+		t.Error(err)
+	}
+	asked.Close()
+	l.Close()
+	err = cmd.Wait()
+	if cmd.ProcessState.ExitCode() != 1 || !strings.Contains(said.String(), "still at work: the old ensemble has handed over") {
+		t.Errorf("got %v: %s, want exit status 1 and a takeover in progress", err, &said)
+	}
+}
+
+// After a takeover that was started on another server, 'troupe takeover' on this server must report it as complete.
+func TestTakeover_ReportsCompletionOnEveryServer(t *testing.T) {
+	t.Parallel()
+	s := cmdtest.Foreground(t, "admin.enableServer=false")
+	dir := filepath.Join(s.Dir, "data")
+	host, port, err := net.SplitHostPort(s.Addr)
+	if err != nil {
+		t.Fatal(err)
+	}
+	cfg := cmdtest.WriteConfig(t, "dataDir="+dir, "clientPortAddress="+host, "clientPort="+port, "follow=127.0.0.1:2888")
+	for _, c := range []struct {
+		divided, flag, want string
+		status              int
+	}{
+		{"", "--result", "Taken over behind zxid 0x7", 0},
+		{"", "--reconfigure", "Taken over behind zxid 0x7", 0},
+		{"there are two ensembles", "--result", "the takeover has finished, but a problem remains: there are two ensembles", 1},
+	} {
+		if err := metadata.SaveMigrationState(dir, nil, metadata.MigrationState{CutoverZxid: 7, SplitBrainReport: c.divided}); err != nil {
+			t.Fatal(err)
+		}
+		wait.Until(t, c.flag+" says "+c.want, func() bool { // a busy server may answer too late
+			status, out, errs := cmdtest.Run(t, "takeover", cfg, c.flag)
+			return status == c.status && strings.Contains(out+errs, c.want)
+		})
+	}
+	if err := errors.Join(s.Kill(), metadata.SaveMigrationState(dir, nil, metadata.MigrationState{CutoverZxid: 7})); err != nil {
+		t.Fatal(err)
+	}
+	if status, out, errs := cmdtest.Run(t, "takeover", cfg, "--result"); status != 0 {
+		t.Errorf("takeover --result while the server is down failed, want status 0: %s%s", out, errs)
+	}
+}
+
+// If the pid file is unreadable, the command does not claim that no server runs.
+func TestTakeover_ReportsUnreadablePidFile(t *testing.T) {
+	dir := t.TempDir()
+	pidFile := datadir.PidFilePath(dir)
+	if err := os.Symlink(pidFile, pidFile); err != nil { // a link to itself can't be opened
+		t.Fatal(err)
+	}
+	status, _, errs := cmdtest.Run(t, "takeover", cmdtest.WriteConfig(t, "dataDir="+dir, "clientPort=2181"), "--reconfigure")
+	if status != 1 || !strings.Contains(errs, pidFile) || strings.Contains(errs, "no server runs") {
+		t.Errorf("got status %d, errors %q; want 1 and an error about the pid file", status, errs)
+	}
+}

@@ -1,0 +1,9 @@
+// Package diagnosecmd has the commands that show what a running ensemble does.
+package diagnosecmd
+
+import "github.com/spf13/cobra"
+
+// Commands returns the commands, in the order of 'troupe --help'.
+func Commands() []*cobra.Command {
+	return []*cobra.Command{newEvents(), newTop(), newActors(), newSessions(), newLogLevel(), newDebug()}
+}

@@ -1,0 +1,106 @@
+package diagnosecmd
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"text/tabwriter"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"troupe/actors/admin/events"
+	"troupe/actors/telemetry/event"
+	"troupe/cmd/troupe/output"
+	"troupe/cmd/troupe/target"
+)
+
+const eventsLong = `Print the event history of the ensemble, the oldest event first: elections with
+their causes, members coming and going, repairs, upgrades, overload, mass
+expiries, and what operators did. It also works without a quorum. Repetitions are
+counted. Each server keeps 200 events of each kind across restarts, and any one
+member collects them from the others.
+
+` + target.Help
+
+const eventsExample = `  troupe events zoo.cfg
+  troupe events zoo.cfg --kind election --since 1h
+  troupe events --admin zoo1:8080 --json`
+
+// eventsResult is the output of 'troupe events --json'.
+type eventsResult struct {
+	output.Result
+	Servers []target.ServerAnswer `json:"servers"`
+	Total   int                   `json:"total"` // before --limit is applied
+	Events  []events.Event        `json:"events"`
+}
+
+type eventsCommand struct {
+	target.Target
+	kind   string
+	since  time.Duration
+	limit  int
+	asJSON bool
+}
+
+func newEvents() *cobra.Command {
+	var e eventsCommand
+	kinds := strings.ReplaceAll(strings.Trim(fmt.Sprint(events.Kinds), "[]"), " ", ", ")
+	cmd := &cobra.Command{
+		Use:     "events",
+		Short:   "Print what has happened to the ensemble, such as why the leader changed",
+		Long:    eventsLong,
+		Example: eventsExample,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			switch {
+			case e.kind != "" && !slices.Contains(events.Kinds, event.Kind(e.kind)):
+				return output.Usagef("--kind is %q; want one of %s", e.kind, kinds)
+			case e.since < 0:
+				return output.Usagef("--since is %v; want a positive duration, such as 30m", e.since)
+			case e.limit < 1:
+				return output.Usagef("--limit is %d; want a positive number", e.limit)
+			}
+			if err := e.Open(cmd); err != nil {
+				return err
+			}
+			return e.run(cmd)
+		},
+	}
+	e.Bind(cmd, target.Ensemble)
+	cmd.Flags().StringVar(&e.kind, "kind", "", "only events of this kind: "+kinds)
+	cmd.Flags().DurationVar(&e.since, "since", 0, "only events of this last period, such as 30m")
+	cmd.Flags().IntVar(&e.limit, "limit", 100, "how many of the latest events to print")
+	cmd.Flags().BoolVar(&e.asJSON, "json", false, "print one JSON object")
+	return cmd
+}
+
+func (e *eventsCommand) run(cmd *cobra.Command) error {
+	ctx, cancel := context.WithTimeout(cmd.Context(), 30*time.Second)
+	defer cancel()
+	admin, err := e.Admin(ctx)
+	if err != nil {
+		return err
+	}
+	defer admin.Close()
+	r := eventsResult{Result: output.ResultOf(nil)}
+	params := url.Values{"kind": {e.kind}, "since": {e.since.String()}, "limit": {fmt.Sprint(e.limit)}}
+	if err := admin.Command(ctx, http.MethodGet, "events?"+params.Encode(), &r); err != nil {
+		return err
+	}
+	if e.asJSON {
+		return output.PrintJSON(cmd.OutOrStdout(), r)
+	}
+	fmt.Fprint(cmd.ErrOrStderr(), strings.Join(target.MissingServers(r.Servers), ""))
+	if r.Total > len(r.Events) {
+		fmt.Fprintf(cmd.ErrOrStderr(), "only the latest %d of %d events are listed; raise --limit\n", len(r.Events), r.Total)
+	}
+	w := tabwriter.NewWriter(cmd.OutOrStdout(), 0, 0, 2, ' ', 0)
+	fmt.Fprintln(w, "TIME\tKIND\tEVENT")
+	for _, v := range r.Events {
+		fmt.Fprintf(w, "%s\t%s\t%s\n", v.Time.Local().Format(time.RFC3339), output.QuoteIfUnprintable(string(v.Kind)), output.QuoteIfUnprintable(v.Text))
+	}
+	return w.Flush()
+}

@@ -1,0 +1,198 @@
+package diagnosecmd
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"text/tabwriter"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"troupe/actors/admission"
+	"troupe/cmd/troupe/output"
+	"troupe/cmd/troupe/remote"
+	"troupe/cmd/troupe/target"
+	"troupe/wire"
+)
+
+const sessionsLong = `List the connected sessions of all servers, the busiest first, or end one.
+
+Ending a session deletes its ephemeral znodes, which releases its locks, and
+cannot be undone. It needs all permissions on /, and is audited.
+
+` + target.Help
+
+const sessionsExample = `  troupe sessions zoo.cfg
+  troupe sessions --server zoo1:2181 --client sasl:reports --json
+  troupe sessions zoo.cfg --owner-of /locks/report
+  troupe sessions zoo.cfg --end 0x20000a3c41f0007`
+
+// sessionsResult is the output of 'troupe sessions --json'. Each server's answer has its fields total and sessions.
+type sessionsResult struct {
+	output.Result
+	Servers  []target.ServerAnswer `json:"servers"`
+	Total    int                   `json:"total"` // a server lists at most 10,000
+	Sessions []sessionRow          `json:"sessions"`
+}
+
+type sessionRow struct {
+	admission.SessionUsage
+	Server wire.ServerID `json:"server"`
+}
+
+func newSessions() *cobra.Command {
+	var t target.Target
+	var client, end, ownerOf string
+	var asJSON bool
+	cmd := &cobra.Command{
+		Use:     "sessions",
+		Short:   "List sessions with their users, or end one",
+		Long:    sessionsLong,
+		Example: sessionsExample,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			ending := cmd.Flags().Changed("end")
+			if ending && (end == "" || client != "" || ownerOf != "") {
+				return output.Usagef("--end takes the id of one session, and cannot be combined with --client or --owner-of")
+			}
+			t.AppliesChroot = ownerOf != ""
+			if err := t.Open(cmd); err != nil {
+				return err
+			}
+			if ending {
+				return endSession(cmd, &t, end, asJSON)
+			}
+			filter := url.Values{"client": {client}}
+			if ownerOf != "" {
+				owner, err := ownerOfZnode(cmd.Context(), &t, t.Path(ownerOf))
+				if err != nil {
+					return err
+				}
+				filter.Set("session", owner.String())
+			}
+			return listSessions(cmd, &t, filter, asJSON)
+		},
+	}
+	t.Bind(cmd, target.Ensemble)
+	cmd.Flags().StringVar(&client, "client", "", "list only the sessions of this user, IP address or CIDR range")
+	cmd.Flags().StringVar(&ownerOf, "owner-of", "", "list only the session that holds this lock, or owns this ephemeral znode")
+	cmd.Flags().StringVar(&end, "end", "", "end the session with this id")
+	cmd.Flags().BoolVar(&asJSON, "json", false, "print the result as JSON")
+	return cmd
+}
+
+func listSessions(cmd *cobra.Command, t *target.Target, filter url.Values, asJSON bool) error {
+	members, err := t.MemberAdmins(cmd.Context())
+	if err != nil {
+		return err
+	}
+	answers, servers, err := target.AskMembers[sessionsResult](cmd.Context(), members, http.MethodGet, "sessions?"+filter.Encode())
+	if err != nil {
+		return err
+	}
+	r := sessionsResult{Result: output.ResultOf(nil), Servers: servers, Sessions: []sessionRow{}}
+	for i, a := range answers {
+		r.Total += a.Total
+		for _, s := range a.Sessions {
+			r.Sessions = append(r.Sessions, sessionRow{s.SessionUsage, servers[i].ID})
+		}
+	}
+	if wanted := filter.Get("session"); wanted != "" {
+		r.Sessions = slices.DeleteFunc(r.Sessions, func(s sessionRow) bool { return s.Session != wanted }) // earlier releases ignore this filter
+		// its client is gone, or its server has not answered, but it still owns the znode
+		if len(r.Sessions) == 0 && filter.Get("client") == "" {
+			r.Sessions = []sessionRow{{SessionUsage: admission.SessionUsage{Session: wanted, Remote: "disconnected", Client: "-"}}}
+		}
+		r.Total = len(r.Sessions)
+	}
+	slices.SortStableFunc(r.Sessions, func(a, b sessionRow) int { return cmp.Compare(b.Requests, a.Requests) })
+	if asJSON {
+		return output.PrintJSON(cmd.OutOrStdout(), r)
+	}
+	fmt.Fprint(cmd.ErrOrStderr(), strings.Join(target.MissingServers(servers), ""))
+	if r.Total > len(r.Sessions) {
+		fmt.Fprintf(cmd.ErrOrStderr(), "only %d of %d sessions are listed; select some with --client\n", len(r.Sessions), r.Total)
+	}
+	w := tabwriter.NewWriter(cmd.OutOrStdout(), 0, 0, 2, ' ', 0)
+	fmt.Fprintln(w, "SESSION\tSERVER\tADDRESS\tCLIENT\tUSERS\tREQ/S\tWATCHES\tEPHEMERALS\tTIMEOUT")
+	for _, s := range r.Sessions {
+		fmt.Fprintf(w, "%s\t%d\t%s\t%s\t%s\t%.0f\t%d\t%d\t%v\n", output.QuoteIfUnprintable(s.Session), s.Server, output.QuoteIfUnprintable(s.Remote),
+			output.QuoteIfUnprintable(s.Client),
+			output.QuoteIfUnprintable(cmp.Or(strings.Join(s.Users, ", "), "-")), s.Requests, s.Watches, s.Ephemerals, time.Duration(s.TimeoutMillis)*time.Millisecond)
+	}
+	return w.Flush()
+}
+
+func endSession(cmd *cobra.Command, t *target.Target, id string, asJSON bool) error {
+	ctx, cancel := context.WithTimeout(cmd.Context(), 30*time.Second)
+	defer cancel()
+	admin, err := t.Admin(ctx)
+	if err != nil {
+		return err
+	}
+	defer admin.Close()
+	var r struct {
+		output.Result
+		Session string `json:"session"`
+	}
+	command := "end_session?session=" + url.QueryEscape(id)
+	err = admin.Command(ctx, http.MethodPost, command, &r)
+	if output.CodeOf(err) == output.PreconditionFailed { // only its own server knows a local session
+		if owner := ownerOfSession(ctx, t, id); owner != nil {
+			defer owner.Close()
+			err = owner.Command(ctx, http.MethodPost, command, &r)
+		}
+	}
+	if err != nil {
+		return err
+	}
+	r.Result = output.ResultOf(nil)
+	if asJSON {
+		return output.PrintJSON(cmd.OutOrStdout(), r)
+	}
+	_, err = fmt.Fprintf(cmd.OutOrStdout(), "Session %s has ended.\n", output.QuoteIfUnprintable(r.Session))
+	return err
+}
+
+// ownerOfSession returns the admin API of the member to which a session is connected, or nil if none reports it.
+func ownerOfSession(ctx context.Context, t *target.Target, id string) *remote.AdminClient {
+	members, err := t.MemberAdmins(ctx)
+	if err != nil {
+		return nil
+	}
+	answers, _, _ := target.AskMembers[sessionsResult](ctx, members, http.MethodGet, "sessions?session="+url.QueryEscape(id)) // a member that fails lists no session
+	for i, a := range answers {
+		if a.Total == 1 && !members[i].IsTarget {
+			return members[i].Admin
+		}
+	}
+	return nil
+}
+
+// ownerOfZnode returns the session that holds a lock, or owns an ephemeral znode.
+func ownerOfZnode(ctx context.Context, t *target.Target, path string) (wire.SessionID, error) {
+	ctx, cancel := context.WithTimeout(ctx, target.AskTimeout)
+	defer cancel()
+	admin, err := t.Admin(ctx)
+	if err != nil {
+		return 0, err
+	}
+	defer admin.Close()
+	var z struct {
+		Holder struct{ Session wire.SessionID }
+		Stat   struct {
+			Owner wire.SessionID `json:"ephemeral_owner"`
+		}
+	}
+	if err := admin.Command(ctx, http.MethodGet, "znode?limit=1&path="+url.QueryEscape(path), &z); err != nil {
+		return 0, err
+	}
+	if owner := cmp.Or(z.Stat.Owner, z.Holder.Session); owner != 0 {
+		return owner, nil
+	}
+	return 0, output.Errorf(output.PreconditionFailed, "%s is neither an ephemeral znode nor a lock that somebody holds", output.QuoteIfUnprintable(path))
+}

@@ -1,0 +1,31 @@
+package diagnosecmd
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/clipperhouse/displaywidth"
+
+	"troupe/actors/admission"
+)
+
+func TestTop_FitsTheTerminalWithoutCuttingNumbers(t *testing.T) {
+	r := topResult{
+		Clients: []admission.ClientUsage{{Client: "sasl:" + strings.Repeat("보고서", 20), Cost: 1234567, Requests: 7654321,
+			Memory: 300 << 20, Watches: 987654, Weight: 1}},
+		Paths: []admission.PathUsage{{Path: strings.Repeat("/deep", 30), Requests: 424242}},
+	}
+	for _, width := range []int{50, 80, 120} {
+		view := string((&topCommand{sort: "memory"}).render(r, width))
+		for line := range strings.Lines(view) {
+			if displaywidth.String(line) > width {
+				t.Errorf("at %d columns, this line is too long: %s", width, line)
+			}
+		}
+		for _, want := range []string{"sasl:보고서", "1234567", "300 MiB", "424242"} {
+			if !strings.Contains(view, want) {
+				t.Errorf("at %d columns, %s is missing:\n%s", width, want, view)
+			}
+		}
+	}
+}

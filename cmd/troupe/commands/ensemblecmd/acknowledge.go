@@ -1,0 +1,91 @@
+package ensemblecmd
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"troupe/actors/admin/httpapi"
+	"troupe/cluster/health"
+	"troupe/cmd/troupe/commands/sharedflags"
+	"troupe/cmd/troupe/output"
+	"troupe/cmd/troupe/remote"
+	"troupe/cmd/troupe/target"
+	"troupe/wire/ctxtime"
+)
+
+const acknowledgeLong = `Acknowledge that the ensemble has lost committed writes (writes_lost), which
+clears the report from the health, the metrics and the alert of all members. Any
+member accepts the command. A member that is down learns of it when it returns.
+
+The command changes no data, and deletes no troupe.before-* directory. A later
+loss is reported again. See Lost writes in 'troupe help recovery'.
+
+` + target.Help
+
+// lostWritesAnswer is the response of the admin commands lost_writes and acknowledge.
+type lostWritesAnswer struct {
+	output.Result
+	LostWrites []httpapi.LostWrites `json:"lost_writes"`
+}
+
+func newAcknowledge() *cobra.Command {
+	return new(sharedflags.AdminOperation).Bind(&cobra.Command{
+		Use:     "acknowledge",
+		Short:   "Clear the report that the ensemble has lost committed writes",
+		Long:    acknowledgeLong,
+		Example: "  troupe ensemble acknowledge zoo.cfg",
+	}, acknowledge)
+}
+
+func acknowledge(ctx context.Context, admin *remote.AdminClient) (string, any, error) {
+	var answer lostWritesAnswer
+	if err := admin.Command(ctx, http.MethodPost, "acknowledge", &answer); err != nil {
+		return "", nil, err
+	}
+	answer.Result = output.ResultOf(nil)
+	if len(answer.LostWrites) == 0 {
+		return "there is no report of lost writes to acknowledge", answer, nil
+	}
+	var lines []string
+	for _, l := range answer.LostWrites {
+		lines = append(lines, fmt.Sprintf("acknowledged: server %d had writes up to zxid %s, found at %s", l.Server, l.Zxid, l.FoundAt.Format(time.RFC3339)))
+	}
+	if err := awaitAcknowledgement(ctx, admin, answer.LostWrites); err != nil {
+		return "", nil, fmt.Errorf("the loss is acknowledged on this server, but maybe not yet on all others: %w", err)
+	}
+	return strings.Join(lines, "\n"), answer, nil
+}
+
+// awaitAcknowledgement waits until no serving member reports the losses any more.
+func awaitAcknowledgement(ctx context.Context, admin *remote.AdminClient, losses []httpapi.LostWrites) error {
+	report, err := admin.Health(ctx)
+	if err != nil {
+		return err
+	}
+	isAcknowledged := func(l httpapi.LostWrites) bool {
+		return slices.ContainsFunc(losses, func(o httpapi.LostWrites) bool { return o.Server == l.Server && o.Zxid == l.Zxid })
+	}
+	for _, m := range report.Members {
+		for m.State == health.Serving && m.ID != report.ReportedBy {
+			// A member that does not answer may run an earlier release, or refuse relayed requests. It needs no help to learn.
+			var open lostWritesAnswer
+			err := admin.Member(m.ID).Command(ctx, http.MethodGet, "lost_writes", &open)
+			if err != nil || !slices.ContainsFunc(open.LostWrites, isAcknowledged) {
+				break
+			}
+			if ctxtime.Sleep(ctx, target.PollInterval) != nil {
+				break
+			}
+		}
+		if ctx.Err() != nil {
+			return output.Errorf(output.Timeout, "timed out waiting for server %d: run the command there", m.ID)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,68 @@
+package ensemblecmd
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+
+	"github.com/spf13/cobra"
+
+	"troupe/cmd/troupe/commands/sharedflags"
+	"troupe/cmd/troupe/output"
+	"troupe/cmd/troupe/remote"
+	"troupe/cmd/troupe/target"
+	"troupe/wire/ctxtime"
+)
+
+const finalizeLong = `Finalize an upgrade when upgrade.autoFinalize=false is set. Finalizing raises the
+cluster version, which enables the new release's features and data formats.
+Afterwards, no server can be downgraded to the previous release with its data.
+
+All members, observers included, have to run the new release and serve clients.
+Any member accepts the command, and so does a standalone server. It succeeds if
+the upgrade is finalized already. See 'troupe help upgrading'.
+
+` + target.Help
+
+// postWithRetry sends an admin command by HTTP POST, and retries it for about two seconds if a precondition fails. A follower
+// checks preconditions against the leader's last health report, which may be a second old.
+func postWithRetry(ctx context.Context, admin *remote.AdminClient, command string, answer any) error {
+	const tries = 10
+	for n := 1; ; n++ {
+		err := admin.Command(ctx, http.MethodPost, command, answer)
+		if err == nil || output.CodeOf(err) != output.PreconditionFailed || n == tries || ctxtime.Sleep(ctx, target.PollInterval) != nil {
+			return err
+		}
+	}
+}
+
+func newFinalize() *cobra.Command {
+	return new(sharedflags.AdminOperation).Bind(&cobra.Command{
+		Use:     "finalize",
+		Short:   "Finalize an upgrade, after which it cannot be rolled back",
+		Long:    finalizeLong,
+		Example: "  troupe ensemble finalize zoo.cfg",
+	}, finalize)
+}
+
+func finalize(ctx context.Context, admin *remote.AdminClient) (string, any, error) {
+	var answer struct {
+		output.Result
+		Done           bool `json:"done"`
+		ClusterVersion int  `json:"cluster_version"`
+	}
+	for requested := false; ; requested = true {
+		err := postWithRetry(ctx, admin, "finalize", &answer)
+		if err != nil && !requested {
+			return "", nil, err
+		}
+		answer.OK = answer.Done
+		if answer.Done { // keep polling even after an error: the request may still commit
+			return fmt.Sprintf("the upgrade is finalized: cluster version %d", answer.ClusterVersion), answer, nil
+		}
+		if ctxtime.Sleep(ctx, target.PollInterval) != nil {
+			return "", nil, output.Errorf(output.Timeout,
+				"timed out, so the upgrade may or may not be finalized: check the cluster version with 'troupe ensemble health'")
+		}
+	}
+}

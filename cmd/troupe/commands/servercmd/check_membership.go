@@ -1,0 +1,44 @@
+package servercmd
+
+import (
+	"context"
+	"fmt"
+
+	"troupe/actors/admin/events"
+	"troupe/actors/config"
+	"troupe/cluster/health"
+	"troupe/cluster/membership"
+	"troupe/cmd/troupe/backup"
+	"troupe/cmd/troupe/daemon"
+	"troupe/persistence/metadata"
+)
+
+// checkFormerSize warns if a restored server would wait for more servers than its configuration has. After a restore,
+// ensemble.size is only a minimum.
+func (r *checkReport) checkFormerSize(cfg *config.Config) {
+	stored, _ := metadata.MembershipOf(cfg.DataDir, nil) // the check of the data reports a damaged file
+	if cfg.Gather.Enabled() && stored.FormerSize > max(cfg.Gather.Size, len(cfg.Gather.Names)) {
+		fmt.Fprintf(r.errs, "warning: this server would wait until it finds %d servers. %s\n", stored.FormerSize, backup.FormerSizeAdvice(stored.FormerSize))
+	}
+}
+
+// checkUnlistedServers warns of servers that have their link only for the quorum secret, which admits no server with data:
+// see membership.Admission. No file shows such servers, so it asks the running server.
+func (r *checkReport) checkUnlistedServers(ctx context.Context, cfg *config.Config) {
+	followsFiles := cfg.Ensemble() && !cfg.Gather.Enabled() && r.MembershipSource != health.SourceReconfig
+	if !followsFiles || cfg.Reconfig || cfg.QuorumTLS != nil || len(cfg.QuorumSecret) == 0 {
+		return
+	}
+	report, err := daemon.Health(ctx, cfg)
+	isUnknown := err != nil || report.Status == health.Unavailable
+	if isUnknown && events.WrittenByEarlierRelease(cfg) {
+		fmt.Fprintln(r.out, "The quorum secret no longer admits a server that has data: list every observer in the server.N lines of the voters.")
+	}
+	isVoter := cfg.Self().Role == membership.Participant
+	for _, id := range report.NonMembers {
+		if !isVoter || !cfg.List().Lists(id) {
+			fmt.Fprintf(r.errs, "warning: server %d is not a member, and the quorum secret admits only empty servers, so it loses its link "+
+				"when the voters restart: to keep it, list it in their server.N lines\n", id)
+		}
+	}
+}

@@ -1,0 +1,64 @@
+package servercmd
+
+import (
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"troupe/actors/actortest/require"
+	"troupe/actors/config"
+	"troupe/actors/ensemble/recovery"
+	"troupe/cluster/membership"
+	"troupe/persistence/metadata"
+)
+
+func TestCheck_AnnouncesTheWaitOfARestoredFormerMember(t *testing.T) {
+	dir := t.TempDir()
+	require.NoError(t, os.Mkdir(filepath.Join(dir, metadata.DirName), 0o755))
+	require.NoError(t, metadata.SetMembership(dir, nil, metadata.Membership{FormerSize: 3}))
+	for lines, waits := range map[string]bool{
+		"ensemble.servers=a\nensemble.size=1":     true,
+		"ensemble.servers=a,b,c\nensemble.size=3": false,
+		"ensemble.servers=a,b,c\nensemble.size=1": false,
+		"ensemble.servers=a,b,c":                  false,
+		"":                                        false,
+	} {
+		file := filepath.Join(dir, "zoo.cfg")
+		require.NoError(t, os.WriteFile(file, []byte("clientPort=2181\ndataDir="+dir+"\n"+lines), 0o600))
+		cfg, err := config.LoadPartial(file)
+		require.NoError(t, err)
+		var warnings strings.Builder
+		r := &checkReport{out: io.Discard, errs: &warnings}
+		r.checkMembershipSource(&cfg, recovery.VerifyResult{})
+		r.checkFormerSize(&cfg)
+		if strings.Count(warnings.String(), "a smaller one") > 1 {
+			t.Errorf("%q: got %q, want the advice only once", lines, &warnings)
+		}
+		if strings.Contains(warnings.String(), "would wait") != waits {
+			t.Errorf("%q: got %q, want a warning: %t", lines, &warnings, waits)
+		}
+	}
+}
+
+// A large tree is not loaded, and release 0.8.0 has left no other record of a reconfiguration.
+func TestCheck_AnnouncesHeldDialsWithoutTheTree(t *testing.T) {
+	const stored = "server.1=127.0.0.1:2881:3881\nserver.2=127.0.0.1:2882:3882\n"
+	dir := t.TempDir()
+	require.NoError(t, metadata.SetMembership(dir, nil, metadata.Membership{ServerID: 1, Config: stored}))
+	for lines, isHeld := range map[string]bool{stored: false, strings.ReplaceAll(stored, "88", "99"): true} {
+		file, err := membership.Parse(lines)
+		require.NoError(t, err)
+		var cfg config.Config
+		cfg.DataDir = dir
+		cfg.MyID = 1
+		cfg.Servers = file.Servers
+		var warnings strings.Builder
+		r := &checkReport{out: io.Discard, errs: &warnings}
+		r.checkMembershipSource(&cfg, recovery.VerifyResult{NotVerified: []string{"the tree's digest"}})
+		if strings.Contains(warnings.String(), "does not dial") != isHeld {
+			t.Errorf("%q: got %q, want a warning: %t", lines, &warnings, isHeld)
+		}
+	}
+}

@@ -1,0 +1,53 @@
+package servercmd
+
+import (
+	"context"
+	"net/http"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"troupe/cmd/troupe/commands/sharedflags"
+	"troupe/cmd/troupe/output"
+	"troupe/cmd/troupe/remote"
+	"troupe/cmd/troupe/target"
+)
+
+const reloadLong = `Make a running server read its configuration again, as SIGHUP does, and report the
+outcome. It applies certificates, SASL users, super users, the Kerberos key, quorum
+secrets, connection limits, fairness.*, 4lw.commands.whitelist and the thresholds
+for slow requests. It lists any other changed settings, which need a restart.
+It also names the users and CAs that were added, removed or changed, including those
+that the server has picked up by itself in the last ten minutes.
+
+If the configuration has an error, the server keeps its settings, and the exit
+status is 1. Renewed certificates are loaded even then. A quorum
+certificate that peers with the same trust store would reject is refused. See
+'troupe help rotation'.
+
+` + target.Help
+
+func newReload() *cobra.Command {
+	return (&sharedflags.AdminOperation{Need: target.OneServer}).Bind(&cobra.Command{
+		Use:     "reload",
+		Short:   "Make a running server read its configuration and credentials again",
+		Long:    reloadLong,
+		Example: "  troupe reload zoo.cfg",
+	}, func(ctx context.Context, admin *remote.AdminClient) (string, any, error) {
+		answer := struct {
+			output.Result
+			Changed     []string `json:"changed"`
+			Changes     []string `json:"changes,omitempty"`
+			NeedRestart []string `json:"need_restart"`
+		}{Result: output.ResultOf(nil)}
+		err := admin.Command(ctx, http.MethodPost, "reload", &answer)
+		line := "reloaded: the configuration and credentials on disk are in use"
+		if len(answer.NeedRestart) > 0 {
+			line = "reloaded, but these changes need a restart: " + strings.Join(answer.NeedRestart, ", ")
+		}
+		for _, change := range answer.Changes {
+			line += "\n  " + output.EscapeForTerminal(change)
+		}
+		return line, answer, err
+	})
+}

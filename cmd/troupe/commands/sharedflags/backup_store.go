@@ -1,0 +1,67 @@
+package sharedflags
+
+import (
+	"context"
+	"errors"
+	"io"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"troupe/cmd/troupe/backup"
+	"troupe/cmd/troupe/backup/s3"
+	"troupe/cmd/troupe/output"
+	"troupe/cmd/troupe/progress"
+)
+
+// Store are the flags of every command that reads or writes a backup.
+type Store struct {
+	s3.Options
+	timeline uint16
+}
+
+// Bind adds the flags of a command that reads a backup.
+func (f *Store) Bind(cmd *cobra.Command) {
+	cmd.Flags().Uint16Var(&f.timeline, "timeline", 0, "the backup's timeline, as 'troupe backup list' shows it; needed if none has all writes")
+	f.BindS3(cmd)
+}
+
+func (f *Store) BindS3(cmd *cobra.Command) {
+	cmd.Flags().BoolVar(&f.AllowHTTP, "s3-allow-http", false, "allow plain HTTP to a remote $AWS_ENDPOINT_URL")
+	cmd.Flags().BoolVar(&f.AllowInstanceMetadata, "s3-instance-metadata", false,
+		"take credentials from EC2's instance metadata service if the environment has none")
+}
+
+// Open opens the backup in a directory or at an S3 URL. If errs is a terminal, the store shows its progress there.
+func (f *Store) Open(ctx context.Context, location string, errs io.Writer) (*backup.Store, error) {
+	store, err := backup.Open(ctx, location, f.Options)
+	if err != nil {
+		return nil, output.WithCode(output.InvalidConfig, err)
+	}
+	store.Progress, store.Timeline = progress.New(errs), int(f.timeline)
+	return store, nil
+}
+
+// ParseMoment parses --zxid and --time.
+func ParseMoment(zxid, when string) (at backup.RecoveryTarget, err error) {
+	if zxid != "" {
+		at.Zxid, err = backup.ParseZxid(zxid)
+	}
+	if err = errors.Join(err, ParseTime(when, &at.Time)); zxid != "" && when != "" {
+		err = errors.New("--zxid and --time cannot be combined")
+	}
+	if err != nil {
+		return at, output.WithCode(output.Usage, err)
+	}
+	return at, nil
+}
+
+func IsBackup(location string) bool { return backup.IsURL(location) || backup.IsBackupDir(location) }
+
+// ParseTime parses the value of a time flag and stores the result. An empty value is ignored.
+func ParseTime(text string, to *time.Time) (err error) {
+	if text != "" {
+		*to, err = output.ParseTime(text)
+	}
+	return err
+}

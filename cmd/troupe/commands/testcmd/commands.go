@@ -1,0 +1,18 @@
+// Package testcmd has the commands that test and measure. It is the only group that links the test harness in bench.
+package testcmd
+
+import (
+	"github.com/spf13/cobra"
+
+	"troupe/bench/chaos"
+	"troupe/bench/chaos/procedure"
+	"troupe/bench/chaos/production"
+	bench "troupe/bench/command"
+	"troupe/cmd/troupe/remote"
+	"troupe/cmd/troupe/supervisor"
+)
+
+// Commands returns the commands, in the order of 'troupe --help'.
+func Commands() []*cobra.Command {
+	return []*cobra.Command{newTestServer(), bench.New(new(remote.Flags)), chaos.New(supervisor.Run, production.Workload(procedure.Perform))}
+}

@@ -1,0 +1,152 @@
+package znodecmd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"troupe/actors/sys/shellword"
+	"troupe/cmd/troupe/backup"
+	"troupe/cmd/troupe/commands/sharedflags"
+	"troupe/cmd/troupe/history"
+	"troupe/cmd/troupe/output"
+	"troupe/cmd/troupe/remote"
+	"troupe/cmd/troupe/target"
+)
+
+const historyLong = `Print the requests that changed a znode or tried to: when, by whom, and with
+what result. The command reads the transaction log in the data directory of a
+running or stopped server, or in a backup. It changes nothing.
+
+A server keeps the latest 128 MB of its transaction log. After a snapshot
+transfer, the log starts at that point: read another server's log for earlier
+requests. Requests from before the last checkpoint may have the result
+"unknown", because the log records requests and not their outcomes.
+
+--values shows the data and ACL before and after each change. If the path was
+deleted, the output ends with the command that restores it: from the server's own
+log if that has the whole subtree, and otherwise from a backup. The server's log
+can undo a deletion until the next checkpoint, which a busy server writes within
+seconds or minutes. The output estimates how much time is left.
+
+A restore moves the previous data to a directory troupe.before-... in the dataDir.
+To see requests from before the restore, pass that directory with --data. If the
+server has a dataLogDir, pass the matching directory there with a second --data.`
+
+const historyExample = `  troupe log /locks/a zoo.cfg
+  troupe log /locks --below --data /var/lib/zookeeper --json
+  troupe log / --below --data /backups/zk --since '2026-03-01 14:00' --until '2026-03-01 15:00'
+  troupe log /app/config --values --data s3://backups/troupe`
+
+func newLog() *cobra.Command {
+	t := target.Target{AppliesChroot: true}
+	var since, until string
+	var dirs []string
+	var query history.Query
+	var asJSON bool
+	var flags sharedflags.Store
+	cmd := &cobra.Command{
+		Use:     "log PATH",
+		Short:   "Print who changed or deleted a znode",
+		Long:    historyLong,
+		Example: historyExample,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if err := errors.Join(sharedflags.ParseTime(since, &query.Since), sharedflags.ParseTime(until, &query.Until)); err != nil {
+				return output.WithCode(output.Usage, err)
+			}
+			if len(dirs) == 0 {
+				if err := t.Open(cmd); err != nil {
+					return err
+				}
+				cfg, err := t.Dirs()
+				if err != nil {
+					return err
+				}
+				dirs = []string{cfg.DataDir, cfg.DataLogDir}
+				query.SnapCount = cfg.SnapCount
+			} else if _, chroot := target.ServerVariable(); chroot != "" {
+				output.Notef(cmd.ErrOrStderr(), "the chroot %s of $%s does not apply with --data: give the full path", chroot, remote.ServerVariable)
+			}
+			if t.Chroot != "" {
+				query.Path = t.Path(query.Path)
+				output.Notef(cmd.ErrOrStderr(), "with the chroot %s, this is the history of %s", t.Chroot, query.Path)
+			}
+			h, err := readHistory(cmd, &flags, dirs, query)
+			if err != nil {
+				return err
+			}
+			if h.UndoHint != nil {
+				from := "BACKUP"
+				zxid, _ := backup.ParseZxid(h.UndoHint.Zxid) // the history has formatted it
+				if sharedflags.IsBackup(dirs[0]) || zxid >= h.ReplayableFrom && (dirs[0] == dirs[len(dirs)-1] || !cmd.Flags().Changed("data")) {
+					from = shellword.Quote(dirs[0])
+				}
+				h.UndoHint.Command = fmt.Sprintf("troupe restore%s --from %s%s --path %s --zxid %s", undoServer(cmd.Context(), &t, dirs[0]), from,
+					output.RepeatFlags(cmd, "config", "data", "since", "until", "below", "values", "json"), shellword.Quote(h.UndoHint.Path), h.UndoHint.Zxid)
+			}
+			if asJSON {
+				return output.PrintJSON(cmd.OutOrStdout(), h)
+			}
+			return h.Print(cmd.OutOrStdout())
+		},
+	}
+	t.Bind(cmd, target.DataDirs)
+	zooCfg := cmd.Args
+	cmd.Args = func(cmd *cobra.Command, args []string) error {
+		if len(args) == 0 {
+			return output.Usagef("the znode path is missing: give it as the first argument, as in 'troupe log /app'")
+		}
+		if !strings.HasPrefix(args[0], "/") {
+			return output.Usagef("the first argument must be the path of a znode, beginning with /, not %q", args[0])
+		}
+		query.Path = strings.TrimRight(args[0], "/")
+		if query.Path == "" {
+			query.Path = "/"
+		}
+		dirs = slices.DeleteFunc(dirs, func(dir string) bool { return dir == "" })
+		if len(dirs) > 0 && (len(args) > 1 || t.File.Path != "") {
+			return output.Usagef("give either --data or a zoo.cfg, not both")
+		}
+		if len(dirs) > 2 {
+			return output.Usagef("--data can be given at most twice: once for a dataDir and once for its dataLogDir")
+		}
+		return zooCfg(cmd, args[1:])
+	}
+	cmd.Flags().StringArrayVar(&dirs, "data", nil,
+		"a backup (a directory or s3://BUCKET/PREFIX) or a server's dataDir, instead of a zoo.cfg; a second --data names its dataLogDir, if it has one")
+	cmd.Flags().StringVar(&since, "since", "", "only requests since this time, as in '2026-03-01 14:30'")
+	cmd.Flags().StringVar(&until, "until", "", "only requests up to this time; a date alone means 00:00 of that day")
+	cmd.Flags().BoolVar(&query.Recursive, "below", false, "include requests for all znodes below the path")
+	cmd.Flags().BoolVar(&asJSON, "json", false, "print one JSON object")
+	cmd.Flags().BoolVar(&query.IncludeValues, "values", false, "show the data and ACL before and after each change")
+	flags.Bind(cmd)
+	return cmd
+}
+
+// undoServer returns the arguments that select the ensemble in the undo command. That command has the full path, so it must
+// not inherit a chroot.
+func undoServer(ctx context.Context, t *target.Target, dataDir string) string {
+	if path := cmp.Or(t.File.Path, target.ConfigPathOf(ctx, dataDir)); path != "" {
+		return output.ConfigArgument(path)
+	}
+	if addresses, _ := target.ServerVariable(); addresses != nil {
+		return " --server " + shellword.Quote(strings.Join(addresses, ","))
+	}
+	return ""
+}
+
+func readHistory(cmd *cobra.Command, flags *sharedflags.Store, dirs []string, q history.Query) (*history.History, error) {
+	if !sharedflags.IsBackup(dirs[0]) {
+		return history.ReadDataDir(dirs[0], dirs[len(dirs)-1], q)
+	}
+	store, err := flags.Open(cmd.Context(), dirs[0], cmd.ErrOrStderr())
+	if err != nil {
+		return nil, err
+	}
+	return history.ReadBackup(store, q)
+}
