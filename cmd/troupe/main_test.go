@@ -19,7 +19,7 @@ func TestMain(m *testing.M) { cmdtest.Main(m) }
 // do runs a command line in this process.
 func do(args ...string) (status int, out, errs string) {
 	var o, e bytes.Buffer
-	status = run(context.Background(), args, &o, &e)
+	status = newBinary().Run(context.Background(), args, &o, &e)
 	return status, o.String(), e.String()
 }
 
@@ -32,6 +32,13 @@ func TestRun_UsageErrorsExitWithStatus2(t *testing.T) {
 		{"unknown command \"foo\"\n", []string{"foo"}},
 		{"unknown flag: --bogus", []string{"server", "--bogus"}},
 		{"unknown flag: --bogus", []string{"--bogus"}},
+		{"did you mean 'troupe cli get'?", []string{"get", "/app"}},
+		{"did you mean 'troupe cli ls'?", []string{"ls", "-R", "/"}},
+		{"did you mean 'troupe ensemble health'?", []string{"health", "zoo.cfg", "--json"}},
+		{"--servers must be at least 1", []string{"ensemble", "--servers", "-1"}},
+		{"--servers is -1", []string{"test-server", "--servers", "-1"}},
+		{"--timeout is 0", []string{"cli", "--timeout", "0"}},
+		{"want a server id", []string{"ensemble", "transfer-leadership", "--to", "zk2"}},
 		{"want only one zoo.cfg", []string{"start", "a", "b"}},
 		{"given twice", []string{"status", "--config", "a", "b"}},
 		{`--log-level is "loud"; want trace, debug`, []string{"server", "--log-level", "loud"}},

@@ -110,7 +110,11 @@ func New() *cobra.Command {
 		Args:  cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if timeout <= 0 {
-				return fmt.Errorf("--timeout is %d, but must be more than 0 milliseconds", timeout)
+				err := fmt.Errorf("--timeout is %d, but must be more than 0 milliseconds", timeout)
+				if s.asZkCli { // zkCli.sh has no status for an invalid command line
+					return err
+				}
+				return output.WithCode(output.Usage, err)
 			}
 			if cmd.Flags().Changed("server") && s.server == "" { // as from an unset shell variable
 				return output.Errorf(output.Failed, "--server is empty; want host:port")
@@ -134,6 +138,7 @@ func New() *cobra.Command {
 			}
 			return run(cmd.Context(), s, args, os.Stdin, cmd.OutOrStdout(), cmd.ErrOrStderr())
 		},
+		Annotations:   map[string]string{output.SubcommandsAnnotation: strings.Join(commandNames(), " ")},
 		SilenceUsage:  true,
 		SilenceErrors: true,
 	}

@@ -11,7 +11,7 @@ import (
 const ZkCliFlag = "as-zkcli"
 
 // ErrUnknownCommand is like output.ErrFailed, for zkCli.sh's exit status 127.
-var ErrUnknownCommand = errors.New("command not found")
+var ErrUnknownCommand error = &output.ExitError{Status: 127}
 
 // severity says what ZooKeeper's shell makes of a command's error.
 type severity int

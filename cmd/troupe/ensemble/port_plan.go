@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+
+	"troupe/cmd/troupe/output"
 )
 
 const (
@@ -36,11 +38,11 @@ func (p Plan) check() error {
 	n := p.Voters + p.Observers
 	switch {
 	case p.Voters < 1 || p.Observers < 0:
-		return fmt.Errorf("--servers must be at least 1 and --observers at least 0; got %d and %d", p.Voters, p.Observers)
+		return output.Usagef("--servers must be at least 1 and --observers at least 0; got %d and %d", p.Voters, p.Observers)
 	case n > portStep:
-		return fmt.Errorf("%d servers are too many for one machine; want %d at most", n, portStep)
+		return output.Usagef("%d servers are too many for one machine; want %d at most", n, portStep)
 	case p.BasePort < 1 || p.BasePort+4*portStep > 65535:
-		return fmt.Errorf("base port %d is out of range: want one from 1 to %d, because the ensemble also uses ports up to %d above the base port",
+		return output.Usagef("base port %d is out of range: want one from 1 to %d, because the ensemble also uses ports up to %d above the base port",
 			p.BasePort, 65535-4*portStep, 4*portStep)
 	}
 	return nil

@@ -3,15 +3,26 @@ package entrypoint
 import "troupe/cmd/troupe/container"
 
 // Purpose says how much of a container a command needs.
-type Purpose int
+type Purpose string
 
 // The purposes of commands.
 const (
-	OnlyReads    Purpose = iota // it must not change the volumes, on which a server may be running
-	ChecksConfig                // the same, and it predicts a start
-	ChangesData                 // it writes to the files of a stopped server
-	StartsServer
+	OnlyReads    Purpose = ""              // it must not change the volumes, on which a server may be running
+	ChecksConfig Purpose = "checks config" // the same, and it predicts a start
+	ChangesData  Purpose = "changes data"  // it writes to the files of a stopped server
+	StartsServer Purpose = "starts server"
 )
+
+// The keys of the cobra annotations with which a command states what it needs of a container.
+const (
+	PurposeAnnotation    = "purpose"
+	BackupFlagAnnotation = "backup flag" // the name of the flag that gives Command.BackupDir
+)
+
+// Annotations returns the annotations of a command that has this purpose.
+func (p Purpose) Annotations() map[string]string {
+	return map[string]string{PurposeAnnotation: string(p)}
+}
 
 // Command is what a container's setup needs to know about a command line.
 type Command struct {

@@ -33,6 +33,12 @@ const (
 	Failed             ErrorCode = "Failed"        // any other cause
 )
 
+// usageReporter is an error of a command outside cmd, which cannot import this package.
+type usageReporter interface {
+	error
+	IsUsageError() bool
+}
+
 type codedError struct {
 	error
 	code ErrorCode
@@ -65,6 +71,9 @@ var zooKeeperNames = map[wire.ErrorCode]ErrorCode{
 func CodeOf(err error) ErrorCode {
 	if c, ok := errors.AsType[*codedError](err); ok {
 		return c.code
+	}
+	if u, ok := errors.AsType[usageReporter](err); ok && u.IsUsageError() {
+		return Usage
 	}
 	if errors.Is(err, client.ErrLogin) {
 		return AuthFailed

@@ -22,3 +22,7 @@ func RefuseFlags(cmd *cobra.Command, why string, names ...string) error {
 	}
 	return nil
 }
+
+// SubcommandsAnnotation is the key of a cobra annotation that lists, separated by spaces, the subcommands that a command
+// parses itself.
+const SubcommandsAnnotation = "subcommands"

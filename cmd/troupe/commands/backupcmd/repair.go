@@ -19,6 +19,7 @@ import (
 	"troupe/actors/ensemble/repair"
 	rules "troupe/cluster/repair"
 	"troupe/cmd/troupe/daemon"
+	"troupe/cmd/troupe/entrypoint"
 	"troupe/cmd/troupe/rewrite"
 	"troupe/cmd/troupe/target"
 	"troupe/persistence"
@@ -52,10 +53,11 @@ func newRepair() *cobra.Command {
 	var c target.ConfigFile
 	var accept bool
 	cmd := &cobra.Command{
-		Use:     "repair",
-		Short:   "Repair a server's damaged data files",
-		Long:    repairLong,
-		Example: repairExample,
+		Use:         "repair",
+		Short:       "Repair a server's damaged data files",
+		Long:        repairLong,
+		Example:     repairExample,
+		Annotations: entrypoint.ChangesData.Annotations(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if cfg, err := c.LoadFullOrPartial(); err == nil {
 				if lost := rewrite.FindLostFiles(cmd.Context(), cfg); lost != nil {

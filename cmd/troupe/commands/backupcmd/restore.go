@@ -15,6 +15,7 @@ import (
 	"troupe/cluster/membership"
 	"troupe/cmd/troupe/backup"
 	"troupe/cmd/troupe/commands/sharedflags"
+	"troupe/cmd/troupe/entrypoint"
 	"troupe/cmd/troupe/output"
 )
 
@@ -72,10 +73,11 @@ func newRestore() *cobra.Command {
 	var partial subtreeRestore
 	c := &partial.target.File
 	cmd := &cobra.Command{
-		Use:     "restore",
-		Short:   "Restore a subtree, or a server's data directory, from a backup",
-		Long:    restoreLong,
-		Example: restoreExample,
+		Use:         "restore",
+		Short:       "Restore a subtree, or a server's data directory, from a backup",
+		Long:        restoreLong,
+		Example:     restoreExample,
+		Annotations: entrypoint.ChangesData.Annotations(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if cmd.Flags().Changed("plan") {
 				return partial.runSaved(cmd)
@@ -122,6 +124,7 @@ func newRestore() *cobra.Command {
 			return restore(cfg, c.Path, store, at, replace, out, errs)
 		},
 	}
+	cmd.Annotations[entrypoint.BackupFlagAnnotation] = "from"
 	cmd.Flags().StringVar(&from, "from", "", "the backup: a directory or s3://BUCKET/PREFIX")
 	cmd.Flags().StringVar(&zxid, "zxid", "", "the last transaction to restore")
 	cmd.Flags().StringVar(&when, "time", "",

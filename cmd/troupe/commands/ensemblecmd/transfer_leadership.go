@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net/url"
+	"strconv"
 
 	"github.com/spf13/cobra"
 
@@ -32,6 +33,12 @@ func newTransferLeadership() *cobra.Command {
 		Example: "  troupe ensemble transfer-leadership zoo.cfg\n  troupe ensemble transfer-leadership zoo.cfg --to 2",
 	}, func(ctx context.Context, admin *remote.AdminClient) (string, any, error) {
 		return transferLeadership(ctx, admin, to)
+	})
+	cmd.Args = cobra.MatchAll(cmd.Args, func(*cobra.Command, []string) error {
+		if _, err := strconv.ParseInt(to, 10, 64); err != nil && to != "" {
+			return output.Usagef("--to is %q; want a server id", to)
+		}
+		return nil
 	})
 	cmd.Flags().StringVar(&to, "to", "", "the id of the next leader")
 	return cmd

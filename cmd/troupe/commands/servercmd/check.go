@@ -31,6 +31,7 @@ import (
 	"troupe/cmd/troupe/connectivity"
 	"troupe/cmd/troupe/container"
 	"troupe/cmd/troupe/daemon"
+	"troupe/cmd/troupe/entrypoint"
 	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/rewrite"
 	"troupe/cmd/troupe/serverlog"
@@ -95,10 +96,11 @@ func newCheck() *cobra.Command {
 	var c target.ConfigFile
 	var full, asJSON bool
 	cmd := &cobra.Command{
-		Use:     "check",
-		Short:   "Check a zoo.cfg and the data files, and report whether a server would start",
-		Long:    checkHelp,
-		Example: checkExample,
+		Use:         "check",
+		Short:       "Check a zoo.cfg and the data files, and report whether a server would start",
+		Long:        checkHelp,
+		Example:     checkExample,
+		Annotations: entrypoint.ChecksConfig.Annotations(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			r := &checkReport{Outcome: wouldStart, NotVerified: []string{}, out: cmd.OutOrStdout(), errs: cmd.ErrOrStderr()}
 			if asJSON {

@@ -6,6 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"troupe/cmd/troupe/daemon"
+	"troupe/cmd/troupe/entrypoint"
 	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/serverlog"
 )
@@ -23,10 +24,11 @@ func newRestart() *cobra.Command {
 	var b startOptions
 	var guard quorumGuard
 	cmd := &cobra.Command{
-		Use:     "restart",
-		Short:   "Stop the server of a zoo.cfg and start it again",
-		Long:    restartLong,
-		Example: restartExample,
+		Use:         "restart",
+		Short:       "Stop the server of a zoo.cfg and start it again",
+		Long:        restartLong,
+		Example:     restartExample,
+		Annotations: entrypoint.StartsServer.Annotations(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := b.KeepPorts(cmd); err != nil {
 				return err

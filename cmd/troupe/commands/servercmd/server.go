@@ -7,6 +7,7 @@ import (
 
 	"troupe/actors/admin/faultsocket"
 	"troupe/cmd/troupe/commands/sharedflags"
+	"troupe/cmd/troupe/entrypoint"
 	"troupe/cmd/troupe/pod"
 	"troupe/cmd/troupe/server"
 	"troupe/cmd/troupe/target"
@@ -43,10 +44,11 @@ func newServer(commands pod.Commands) *cobra.Command {
 	var log sharedflags.Log
 	var p server.Process
 	cmd := &cobra.Command{
-		Use:     "server",
-		Short:   "Run a server in the foreground",
-		Long:    serverLong,
-		Example: serverExample,
+		Use:         "server",
+		Short:       "Run a server in the foreground",
+		Long:        serverLong,
+		Example:     serverExample,
+		Annotations: entrypoint.StartsServer.Annotations(),
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {
 			p.LogLevel, err = log.ResolveLevel()
 			if err != nil {

@@ -17,6 +17,7 @@ import (
 	"troupe/cluster/membership"
 	"troupe/cmd/troupe/commands/sharedflags"
 	"troupe/cmd/troupe/daemon"
+	"troupe/cmd/troupe/entrypoint"
 	"troupe/cmd/troupe/serverlog"
 	"troupe/cmd/troupe/target"
 )
@@ -53,10 +54,11 @@ func (b *startOptions) bind(cmd *cobra.Command) {
 func newStart() *cobra.Command {
 	var b startOptions
 	cmd := &cobra.Command{
-		Use:     "start",
-		Short:   "Start a server in the background",
-		Long:    startHelp,
-		Example: startExample,
+		Use:         "start",
+		Short:       "Start a server in the background",
+		Long:        startHelp,
+		Example:     startExample,
+		Annotations: entrypoint.StartsServer.Annotations(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			cfg, err := b.check(cmd.ErrOrStderr())
 			if err != nil {

@@ -2,17 +2,33 @@
 package testcmd
 
 import (
+	"errors"
+
 	"github.com/spf13/cobra"
 
 	"troupe/bench/chaos"
 	"troupe/bench/chaos/procedure"
 	"troupe/bench/chaos/production"
 	bench "troupe/bench/command"
+	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/remote"
 	"troupe/cmd/troupe/supervisor"
 )
 
 // Commands returns the commands, in the order of 'troupe --help'.
 func Commands() []*cobra.Command {
-	return []*cobra.Command{newTestServer(), bench.New(new(remote.Flags)), chaos.New(supervisor.Run, production.Workload(procedure.Perform))}
+	return []*cobra.Command{newTestServer(), bench.New(new(remote.Flags)), newChaos()}
+}
+
+func newChaos() *cobra.Command {
+	cmd := chaos.New(supervisor.Run, production.Workload(procedure.Perform))
+	run := cmd.RunE
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		err := run(cmd, args)
+		if errors.Is(err, chaos.ErrNotPassed) { // the verdict has been printed
+			return output.ErrFailed
+		}
+		return err
+	}
+	return cmd
 }

@@ -1,0 +1,60 @@
+// Package commands runs a command line on the tree of commands, and turns its error into a message and an exit status.
+//
+// Its subpackages follow the groups of 'troupe --help'. A command parses its flags, gets its connections from package
+// target, calls the package that does the work, and prints with package output. No group imports another.
+package commands
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+
+	"github.com/spf13/cobra"
+
+	"troupe/actors/config"
+	"troupe/cmd/troupe/output"
+	"troupe/cmd/troupe/target"
+)
+
+// Tree is the commands of the binary.
+type Tree struct {
+	// NewRoot builds the commands. They keep the values of their flags, so each command line needs new ones.
+	NewRoot func() *cobra.Command
+	// NormalizeFlags rewrites the flags of a command that has a syntax of its own.
+	NormalizeFlags func(args []string) []string
+}
+
+// Run executes a command line and returns the exit status.
+func (t Tree) Run(ctx context.Context, args []string, out, errs io.Writer) int {
+	root := t.NewRoot()
+	root.SetArgs(normalizeLongFlags(root, t.NormalizeFlags(args)))
+	root.SetOut(out)
+	root.SetErr(errs)
+	cmd, err := root.ExecuteContextC(ctx)
+	if err == nil {
+		return 0
+	}
+	if exit, ok := errors.AsType[*output.ExitError](err); ok {
+		if exit.Err != nil {
+			output.PrintError(errs, exit.Err)
+		}
+		return exit.Status
+	}
+	if errors.Is(err, output.ErrFailed) {
+		return 1
+	}
+	err = output.WithConfigCode(config.ExplainPermission(err))
+	if output.CodeOf(err) != output.Usage { // usage errors keep ZooKeeper's terms, even for a Keeper configuration
+		err = target.WithConfigKeyNames(cmd, err)
+	}
+	if wantsJSON(cmd, args) {
+		_ = output.PrintJSON(out, output.ResultOf(err)) // ignore a write error: the command's error is also printed to stderr
+	}
+	output.PrintError(errs, err)
+	if output.CodeOf(err) == output.Usage {
+		fmt.Fprintf(errs, "See '%s --help'.\n", cmd.CommandPath())
+		return 2
+	}
+	return 1
+}
