@@ -48,6 +48,3 @@ func describeLostWrites(reports []peermsg.LostWrites) *adminapi.LostWrites {
 	}
 	return &adminapi.LostWrites{Reports: all}
 }
-
-// LostWrites is the form in which the command line decodes an adminapi.LossReport.
-type LostWrites adminapi.LossReport

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"net/url"
 
+	"troupe/actors/admin/adminapi"
 	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/target"
 	"troupe/wire"
@@ -71,7 +72,7 @@ func reconfigThroughAdmin(ctx context.Context, t *target.Target, q *wire.Reconfi
 	}
 	defer admin.Close()
 	params := url.Values{"joining": {q.Joining}, "leaving": {q.Leaving}, "members": {q.NewMembers}, "version": {fmt.Sprintf("%x", q.ConfigID)}}
-	var answer struct{ Result wire.ErrorCode }
+	var answer adminapi.Reconfig
 	err = admin.Command(ctx, http.MethodPost, "reconfig?"+params.Encode(), &answer)
 	switch code := output.CodeOf(err); {
 	case err == nil && answer.Result == wire.OK:

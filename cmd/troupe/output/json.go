@@ -4,6 +4,9 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"strings"
+
+	"github.com/spf13/cobra"
 )
 
 // Result is the part that the JSON output of commands has in common. Embed it.
@@ -29,4 +32,48 @@ func PrintJSON(w io.Writer, v any) error {
 	}
 	_, err = io.WriteString(w, EscapeJSONForTerminal(string(b))+"\n")
 	return err
+}
+
+// PrintSuccess prints one JSON object that has "ok":true and the fields of a struct, which may be nil.
+func PrintSuccess(w io.Writer, fields any) error {
+	b, err := json.Marshal(fields)
+	if err != nil {
+		return fmt.Errorf("print result: %w", err)
+	}
+	rest, isObject := strings.CutPrefix(string(b), "{")
+	if !isObject || rest == "}" {
+		return PrintJSON(w, ResultOf(nil))
+	}
+	return PrintJSON(w, json.RawMessage(`{"ok":true,`+rest))
+}
+
+// BindJSON adds the flag --json. Package commands prints the object of a command that fails.
+func BindJSON(cmd *cobra.Command, asJSON *bool) {
+	cmd.Flags().BoolVar(asJSON, "json", false, "print one JSON object")
+}
+
+// WithJSON adds --json to a command that prints its progress as it goes, and fills in the struct that result points to.
+// With the flag, that text goes to the standard error, and the standard output has only the result.
+func WithJSON(cmd *cobra.Command, result any) *cobra.Command {
+	var asJSON bool
+	BindJSON(cmd, &asJSON)
+	run := cmd.RunE
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if !asJSON {
+			return run(cmd, args)
+		}
+		out := cmd.OutOrStdout()
+		cmd.SetOut(cmd.ErrOrStderr())
+		if err := run(cmd, args); err != nil {
+			return err
+		}
+		return PrintSuccess(out, result)
+	}
+	return cmd
+}
+
+// IsJSON reports whether the user has passed --json.
+func IsJSON(cmd *cobra.Command) bool {
+	f := cmd.Flags().Lookup("json")
+	return f != nil && f.Value.String() == "true"
 }

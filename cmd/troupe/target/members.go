@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"troupe/actors/admin/adminapi"
 	"troupe/cluster/health"
 	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/remote"
@@ -70,17 +71,11 @@ func (t *Target) reachMember(ctx context.Context, entry *remote.AdminClient, m h
 	return direct, nil
 }
 
-// ServerAnswer says whether a member has answered.
-type ServerAnswer struct {
-	ID    wire.ServerID `json:"id"`
-	Error string        `json:"error,omitempty"`
-}
-
 // AskMembers runs an admin command on members concurrently, and closes their clients. It fails only if none answers.
-func AskMembers[T any](ctx context.Context, members []MemberAdmin, method, command string) (answers []T, servers []ServerAnswer, err error) {
+func AskMembers[T any](ctx context.Context, members []MemberAdmin, method, command string) (answers []T, servers []adminapi.MemberResult, err error) {
 	ctx, cancel := context.WithTimeout(ctx, AskTimeout)
 	defer cancel()
-	answers, servers = make([]T, len(members)), make([]ServerAnswer, len(members))
+	answers, servers = make([]T, len(members)), make([]adminapi.MemberResult, len(members))
 	var all sync.WaitGroup
 	for i := range members {
 		if m := &members[i]; m.Err == nil {
@@ -101,14 +96,14 @@ func AskMembers[T any](ctx context.Context, members []MemberAdmin, method, comma
 			err = m.Err
 		}
 	}
-	if slices.ContainsFunc(servers, func(s ServerAnswer) bool { return s.Error == "" }) {
+	if slices.ContainsFunc(servers, func(s adminapi.MemberResult) bool { return s.Error == "" }) {
 		err = nil
 	}
 	return answers, servers, err
 }
 
 // MissingServers returns a line for each server that has not answered.
-func MissingServers(all []ServerAnswer) (lines []string) {
+func MissingServers(all []adminapi.MemberResult) (lines []string) {
 	for _, s := range all {
 		if s.Error != "" {
 			lines = append(lines, fmt.Sprintf("server %d is not included: %s\n", s.ID, output.QuoteIfUnprintable(s.Error)))

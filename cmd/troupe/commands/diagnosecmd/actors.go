@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"troupe/actors/admin/adminapi"
 	"troupe/actors/supervise"
 	"troupe/cluster/health"
 	"troupe/cmd/troupe/output"
@@ -33,22 +34,14 @@ const actorsExample = `  troupe actors zoo.cfg
 // peerFailuresTimeout is short, so that a member that hangs does not hold up the view of another.
 const peerFailuresTimeout = time.Second
 
-// actorsAnswer is the response of the admin command "actors".
-type actorsAnswer struct {
-	Server wire.ServerID
-	Mode   string
-	Peers  []wire.ServerID
-	supervise.View
-}
-
 // actorsResult is the output of 'troupe actors --json'.
 type actorsResult struct {
 	output.Result
-	Server   wire.ServerID         `json:"server"`
-	Mode     string                `json:"mode"` // "" while the server does not serve
-	Actors   []supervise.Row       `json:"actors"`
-	Failures []serverFailure       `json:"failures"` // the oldest first
-	Servers  []target.ServerAnswer `json:"servers"`  // those that were asked for their failures
+	Server   wire.ServerID           `json:"server"`
+	Mode     string                  `json:"mode"` // "" while the server does not serve
+	Actors   []supervise.Row         `json:"actors"`
+	Failures []serverFailure         `json:"failures"` // the oldest first
+	Servers  []adminapi.MemberResult `json:"servers"`  // those that were asked for their failures
 }
 
 type serverFailure struct {
@@ -112,9 +105,9 @@ func (a *actorsCommand) collect(ctx context.Context) (actorsResult, error) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, peerFailuresTimeout)
 	defer cancel()
-	answers, servers, _ := target.AskMembers[actorsAnswer](ctx, peers, http.MethodGet, "actors") // servers has each error
-	r := actorsResult{Result: output.ResultOf(nil), Server: shown.Server, Mode: shown.Mode, Actors: shown.Actors,
-		Failures: []serverFailure{}, Servers: append([]target.ServerAnswer{{ID: shown.Server}}, servers...)}
+	answers, servers, _ := target.AskMembers[adminapi.Actors](ctx, peers, http.MethodGet, "actors") // servers has each error
+	r := actorsResult{Result: output.ResultOf(nil), Server: shown.Server, Mode: string(shown.Mode), Actors: shown.Actors,
+		Failures: []serverFailure{}, Servers: append([]adminapi.MemberResult{{ID: shown.Server}}, servers...)}
 	for _, answer := range append(answers, shown) {
 		for _, f := range answer.Failures {
 			r.Failures = append(r.Failures, serverFailure{Server: answer.Server, Failure: f})
@@ -124,7 +117,7 @@ func (a *actorsCommand) collect(ctx context.Context) (actorsResult, error) {
 	return r, nil
 }
 
-func (a *actorsCommand) askShownServer(ctx context.Context) (answer actorsAnswer, err error) {
+func (a *actorsCommand) askShownServer(ctx context.Context) (answer adminapi.Actors, err error) {
 	ctx, cancel := context.WithTimeout(ctx, target.AskTimeout)
 	defer cancel()
 	switch {

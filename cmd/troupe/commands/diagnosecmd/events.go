@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"troupe/actors/admin/adminapi"
 	"troupe/actors/admin/events"
 	"troupe/actors/telemetry/event"
 	"troupe/cmd/troupe/output"
@@ -29,14 +30,6 @@ member collects them from the others.
 const eventsExample = `  troupe events zoo.cfg
   troupe events zoo.cfg --kind election --since 1h
   troupe events --admin zoo1:8080 --json`
-
-// eventsResult is the output of 'troupe events --json'.
-type eventsResult struct {
-	output.Result
-	Servers []target.ServerAnswer `json:"servers"`
-	Total   int                   `json:"total"` // before --limit is applied
-	Events  []events.Event        `json:"events"`
-}
 
 type eventsCommand struct {
 	target.Target
@@ -85,13 +78,13 @@ func (e *eventsCommand) run(cmd *cobra.Command) error {
 		return err
 	}
 	defer admin.Close()
-	r := eventsResult{Result: output.ResultOf(nil)}
+	var r adminapi.Events
 	params := url.Values{"kind": {e.kind}, "since": {e.since.String()}, "limit": {fmt.Sprint(e.limit)}}
 	if err := admin.Command(ctx, http.MethodGet, "events?"+params.Encode(), &r); err != nil {
 		return err
 	}
 	if e.asJSON {
-		return output.PrintJSON(cmd.OutOrStdout(), r)
+		return output.PrintSuccess(cmd.OutOrStdout(), r)
 	}
 	fmt.Fprint(cmd.ErrOrStderr(), strings.Join(target.MissingServers(r.Servers), ""))
 	if r.Total > len(r.Events) {

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"troupe/actors/actortest/wait"
+	"troupe/actors/admin/adminapi"
 	"troupe/actors/admin/events"
 	"troupe/actors/telemetry/event"
 	"troupe/actors/telemetry/version"
@@ -79,7 +80,7 @@ func TestEvents_TellWhoDidWhatExceptToAnonymousCallers(t *testing.T) {
 	cmdtest.Expect(t, 0, "", "restore", cfg, "--from", backups, "--replace")
 	cmdtest.Restart(t, s)
 	await("backup_restored", func(e events.Event) bool { return e.OSUser == osUser && strings.Contains(e.Detail, "discarded") })
-	if got := cmdtest.CommandJSON[eventsResult](t, 0, "events", cfg, "--kind", "upgrade").Events; len(got) > 0 {
+	if got := cmdtest.CommandJSON[adminapi.Events](t, 0, "events", cfg, "--kind", "upgrade").Events; len(got) > 0 {
 		t.Errorf("upgrade events of a new server = %+v, want none", got)
 	}
 }

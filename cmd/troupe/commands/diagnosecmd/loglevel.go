@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"troupe/actors/admin/adminapi"
 	"troupe/actors/telemetry/logs"
 	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/target"
@@ -30,13 +31,7 @@ const logLevelExample = `  troupe log-level zoo.cfg
   troupe log-level zoo.cfg --set debug --for 10m
   troupe log-level zoo.cfg --set trace --for 1m --member 2`
 
-// logLevel is a server's answer to the admin commands log_level and set_log_level.
-type logLevel struct {
-	Level string `json:"level,omitempty"`
-	Until string `json:"until,omitempty"`
-}
-
-func (l logLevel) String() string {
+func describeLevel(l adminapi.LogLevel) string {
 	if l.Until != "" {
 		return l.Level + " until " + l.Until
 	}
@@ -46,13 +41,13 @@ func (l logLevel) String() string {
 // logLevelResult is the output of 'troupe log-level --json'.
 type logLevelResult struct {
 	output.Result
-	logLevel
+	adminapi.LogLevel
 	Servers []memberLogLevel `json:"servers"`
 }
 
 type memberLogLevel struct {
-	target.ServerAnswer
-	logLevel
+	adminapi.MemberResult
+	adminapi.LogLevel
 }
 
 type logLevelCommand struct {
@@ -102,7 +97,7 @@ func (l *logLevelCommand) run(cmd *cobra.Command) error {
 	if l.level != "" {
 		method, command = http.MethodPost, "set_log_level?"+url.Values{"level": {l.level}, "for": {l.duration.String()}}.Encode()
 	}
-	levels, servers, err := target.AskMembers[logLevel](ctx, members, method, command)
+	levels, servers, err := target.AskMembers[adminapi.LogLevel](ctx, members, method, command)
 	if err != nil {
 		return err
 	}
@@ -110,17 +105,17 @@ func (l *logLevelCommand) run(cmd *cobra.Command) error {
 	for i, m := range members {
 		r.Servers = append(r.Servers, memberLogLevel{servers[i], levels[i]})
 		if m.Err == nil && (m.IsTarget || r.Level == "") {
-			r.logLevel = levels[i]
+			r.LogLevel = levels[i]
 		}
 	}
 	if l.asJSON {
 		return output.PrintJSON(cmd.OutOrStdout(), r)
 	}
 	fmt.Fprint(cmd.ErrOrStderr(), strings.Join(target.MissingServers(servers), ""))
-	fmt.Fprintln(cmd.OutOrStdout(), r.logLevel)
+	fmt.Fprintln(cmd.OutOrStdout(), describeLevel(r.LogLevel))
 	for _, s := range r.Servers {
 		if s.Error == "" && s.Level != r.Level {
-			fmt.Fprintf(cmd.OutOrStdout(), "server %d: %v\n", s.ID, s.logLevel)
+			fmt.Fprintf(cmd.OutOrStdout(), "server %d: %v\n", s.ID, describeLevel(s.LogLevel))
 		}
 	}
 	return nil

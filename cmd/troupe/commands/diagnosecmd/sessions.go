@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"troupe/actors/admin/adminapi"
 	"troupe/actors/admission"
 	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/remote"
@@ -32,12 +33,12 @@ const sessionsExample = `  troupe sessions zoo.cfg
   troupe sessions zoo.cfg --owner-of /locks/report
   troupe sessions zoo.cfg --end 0x20000a3c41f0007`
 
-// sessionsResult is the output of 'troupe sessions --json'. Each server's answer has its fields total and sessions.
+// sessionsResult is the output of 'troupe sessions --json'.
 type sessionsResult struct {
 	output.Result
-	Servers  []target.ServerAnswer `json:"servers"`
-	Total    int                   `json:"total"` // a server lists at most 10,000
-	Sessions []sessionRow          `json:"sessions"`
+	Servers  []adminapi.MemberResult `json:"servers"`
+	Total    int                     `json:"total"` // a server lists at most 10,000
+	Sessions []sessionRow            `json:"sessions"`
 }
 
 type sessionRow struct {
@@ -90,7 +91,7 @@ func listSessions(cmd *cobra.Command, t *target.Target, filter url.Values, asJSO
 	if err != nil {
 		return err
 	}
-	answers, servers, err := target.AskMembers[sessionsResult](cmd.Context(), members, http.MethodGet, "sessions?"+filter.Encode())
+	answers, servers, err := target.AskMembers[adminapi.Sessions](cmd.Context(), members, http.MethodGet, "sessions?"+filter.Encode())
 	if err != nil {
 		return err
 	}
@@ -98,7 +99,7 @@ func listSessions(cmd *cobra.Command, t *target.Target, filter url.Values, asJSO
 	for i, a := range answers {
 		r.Total += a.Total
 		for _, s := range a.Sessions {
-			r.Sessions = append(r.Sessions, sessionRow{s.SessionUsage, servers[i].ID})
+			r.Sessions = append(r.Sessions, sessionRow{s, servers[i].ID})
 		}
 	}
 	if wanted := filter.Get("session"); wanted != "" {
@@ -135,10 +136,7 @@ func endSession(cmd *cobra.Command, t *target.Target, id string, asJSON bool) er
 		return err
 	}
 	defer admin.Close()
-	var r struct {
-		output.Result
-		Session string `json:"session"`
-	}
+	var r adminapi.EndSession
 	command := "end_session?session=" + url.QueryEscape(id)
 	err = admin.Command(ctx, http.MethodPost, command, &r)
 	if output.CodeOf(err) == output.PreconditionFailed { // only its own server knows a local session
@@ -150,9 +148,8 @@ func endSession(cmd *cobra.Command, t *target.Target, id string, asJSON bool) er
 	if err != nil {
 		return err
 	}
-	r.Result = output.ResultOf(nil)
 	if asJSON {
-		return output.PrintJSON(cmd.OutOrStdout(), r)
+		return output.PrintSuccess(cmd.OutOrStdout(), r)
 	}
 	_, err = fmt.Fprintf(cmd.OutOrStdout(), "Session %s has ended.\n", output.QuoteIfUnprintable(r.Session))
 	return err
@@ -164,7 +161,7 @@ func ownerOfSession(ctx context.Context, t *target.Target, id string) *remote.Ad
 	if err != nil {
 		return nil
 	}
-	answers, _, _ := target.AskMembers[sessionsResult](ctx, members, http.MethodGet, "sessions?session="+url.QueryEscape(id)) // a member that fails lists no session
+	answers, _, _ := target.AskMembers[adminapi.Sessions](ctx, members, http.MethodGet, "sessions?session="+url.QueryEscape(id)) // a member that fails lists no session
 	for i, a := range answers {
 		if a.Total == 1 && !members[i].IsTarget {
 			return members[i].Admin
@@ -182,16 +179,11 @@ func ownerOfZnode(ctx context.Context, t *target.Target, path string) (wire.Sess
 		return 0, err
 	}
 	defer admin.Close()
-	var z struct {
-		Holder struct{ Session wire.SessionID }
-		Stat   struct {
-			Owner wire.SessionID `json:"ephemeral_owner"`
-		}
-	}
+	var z adminapi.Znode
 	if err := admin.Command(ctx, http.MethodGet, "znode?limit=1&path="+url.QueryEscape(path), &z); err != nil {
 		return 0, err
 	}
-	if owner := cmp.Or(z.Stat.Owner, z.Holder.Session); owner != 0 {
+	if owner := cmp.Or(z.Stat.EphemeralOwner, z.Holder.Session); owner != 0 {
 		return owner, nil
 	}
 	return 0, output.Errorf(output.PreconditionFailed, "%s is neither an ephemeral znode nor a lock that somebody holds", output.QuoteIfUnprintable(path))

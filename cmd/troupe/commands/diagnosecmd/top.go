@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"troupe/actors/admin/adminapi"
 	"troupe/actors/admission"
 	"troupe/actors/data/tree/znode"
 	"troupe/cmd/troupe/output"
@@ -46,14 +47,10 @@ var topSortKeys = map[string]struct {
 	"memory":   {func(u admission.ClientUsage) float64 { return float64(u.Memory) }, func(u admission.PathUsage) float64 { return u.Watches }},
 }
 
-// topResult is the output of 'troupe top --json'. The response of the admin command "top" has the same fields.
+// topResult is the output of 'troupe top --json'.
 type topResult struct {
 	output.Result
-	Servers []target.ServerAnswer   `json:"servers"`
-	Clients []admission.ClientUsage `json:"clients"`
-	Paths   []admission.PathUsage   `json:"paths"`
-
-	LargeZnodes []znode.LargeZnode `json:"large_znodes"`
+	adminapi.Top
 }
 
 type topCommand struct {
@@ -105,7 +102,7 @@ func (t *topCommand) collect(ctx context.Context) (r topResult, err error) {
 			return err
 		}
 		defer admin.Close()
-		return admin.Command(ctx, http.MethodGet, fmt.Sprint("top?limit=", spare*t.limit), &r)
+		return admin.Command(ctx, http.MethodGet, fmt.Sprint("top?limit=", spare*t.limit), &r.Top)
 	}
 	if err = ask(t.Admin(ctx)); err != nil {
 		members, _ := t.MemberAdmins(ctx) // ignore this error: the target's error is more informative

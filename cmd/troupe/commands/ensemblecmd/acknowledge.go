@@ -10,7 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"troupe/actors/admin/httpapi"
+	"troupe/actors/admin/adminapi"
 	"troupe/cluster/health"
 	"troupe/cmd/troupe/commands/sharedflags"
 	"troupe/cmd/troupe/output"
@@ -28,12 +28,6 @@ loss is reported again. See Lost writes in 'troupe help recovery'.
 
 ` + target.Help
 
-// lostWritesAnswer is the response of the admin commands lost_writes and acknowledge.
-type lostWritesAnswer struct {
-	output.Result
-	LostWrites []httpapi.LostWrites `json:"lost_writes"`
-}
-
 func newAcknowledge() *cobra.Command {
 	return new(sharedflags.AdminOperation).Bind(&cobra.Command{
 		Use:     "acknowledge",
@@ -44,39 +38,38 @@ func newAcknowledge() *cobra.Command {
 }
 
 func acknowledge(ctx context.Context, admin *remote.AdminClient) (string, any, error) {
-	var answer lostWritesAnswer
+	var answer adminapi.LostWrites
 	if err := admin.Command(ctx, http.MethodPost, "acknowledge", &answer); err != nil {
 		return "", nil, err
 	}
-	answer.Result = output.ResultOf(nil)
-	if len(answer.LostWrites) == 0 {
+	if len(answer.Reports) == 0 {
 		return "there is no report of lost writes to acknowledge", answer, nil
 	}
 	var lines []string
-	for _, l := range answer.LostWrites {
+	for _, l := range answer.Reports {
 		lines = append(lines, fmt.Sprintf("acknowledged: server %d had writes up to zxid %s, found at %s", l.Server, l.Zxid, l.FoundAt.Format(time.RFC3339)))
 	}
-	if err := awaitAcknowledgement(ctx, admin, answer.LostWrites); err != nil {
+	if err := awaitAcknowledgement(ctx, admin, answer.Reports); err != nil {
 		return "", nil, fmt.Errorf("the loss is acknowledged on this server, but maybe not yet on all others: %w", err)
 	}
 	return strings.Join(lines, "\n"), answer, nil
 }
 
 // awaitAcknowledgement waits until no serving member reports the losses any more.
-func awaitAcknowledgement(ctx context.Context, admin *remote.AdminClient, losses []httpapi.LostWrites) error {
+func awaitAcknowledgement(ctx context.Context, admin *remote.AdminClient, losses []adminapi.LossReport) error {
 	report, err := admin.Health(ctx)
 	if err != nil {
 		return err
 	}
-	isAcknowledged := func(l httpapi.LostWrites) bool {
-		return slices.ContainsFunc(losses, func(o httpapi.LostWrites) bool { return o.Server == l.Server && o.Zxid == l.Zxid })
+	isAcknowledged := func(l adminapi.LossReport) bool {
+		return slices.ContainsFunc(losses, func(o adminapi.LossReport) bool { return o.Server == l.Server && o.Zxid == l.Zxid })
 	}
 	for _, m := range report.Members {
 		for m.State == health.Serving && m.ID != report.ReportedBy {
 			// A member that does not answer may run an earlier release, or refuse relayed requests. It needs no help to learn.
-			var open lostWritesAnswer
+			var open adminapi.LostWrites
 			err := admin.Member(m.ID).Command(ctx, http.MethodGet, "lost_writes", &open)
-			if err != nil || !slices.ContainsFunc(open.LostWrites, isAcknowledged) {
+			if err != nil || !slices.ContainsFunc(open.Reports, isAcknowledged) {
 				break
 			}
 			if ctxtime.Sleep(ctx, target.PollInterval) != nil {

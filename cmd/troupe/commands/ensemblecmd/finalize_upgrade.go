@@ -4,9 +4,12 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"net/url"
+	"strings"
 
 	"github.com/spf13/cobra"
 
+	"troupe/actors/admin/adminapi"
 	"troupe/cmd/troupe/commands/sharedflags"
 	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/remote"
@@ -26,13 +29,14 @@ the upgrade is finalized already. See 'troupe help upgrading'.
 
 // postWithRetry sends an admin command by HTTP POST, and retries it for about two seconds if a precondition fails. A follower
 // checks preconditions against the leader's last health report, which may be a second old.
-func postWithRetry(ctx context.Context, admin *remote.AdminClient, command string, answer any) error {
+func postWithRetry(ctx context.Context, admin *remote.AdminClient, command string, params url.Values, answer any) error {
 	const tries = 10
 	for n := 1; ; n++ {
-		err := admin.Command(ctx, http.MethodPost, command, answer)
+		err := admin.Command(ctx, http.MethodPost, strings.TrimSuffix(command+"?"+params.Encode(), "?"), answer)
 		if err == nil || output.CodeOf(err) != output.PreconditionFailed || n == tries || ctxtime.Sleep(ctx, target.PollInterval) != nil {
 			return err
 		}
+		params.Set(adminapi.RetryParameter, "true")
 	}
 }
 
@@ -46,17 +50,12 @@ func newFinalize() *cobra.Command {
 }
 
 func finalize(ctx context.Context, admin *remote.AdminClient) (string, any, error) {
-	var answer struct {
-		output.Result
-		Done           bool `json:"done"`
-		ClusterVersion int  `json:"cluster_version"`
-	}
+	var answer adminapi.Finalize
 	for requested := false; ; requested = true {
-		err := postWithRetry(ctx, admin, "finalize", &answer)
+		err := postWithRetry(ctx, admin, "finalize", url.Values{}, &answer)
 		if err != nil && !requested {
 			return "", nil, err
 		}
-		answer.OK = answer.Done
 		if answer.Done { // keep polling even after an error: the request may still commit
 			return fmt.Sprintf("the upgrade is finalized: cluster version %d", answer.ClusterVersion), answer, nil
 		}

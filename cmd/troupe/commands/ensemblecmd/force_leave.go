@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"troupe/actors/admin/adminapi"
 	"troupe/cluster/health"
 	"troupe/cmd/troupe/commands/sharedflags"
 	"troupe/cmd/troupe/output"
@@ -33,7 +34,7 @@ func newForceLeave() *cobra.Command {
 		Long:    forceLeaveLong,
 		Example: "  troupe ensemble force-leave 4 zoo.cfg",
 	}, func(ctx context.Context, admin *remote.AdminClient) (string, any, error) {
-		return fmt.Sprintf("server %d was removed from the ensemble", id), output.ResultOf(nil), forceLeave(ctx, admin, id)
+		return fmt.Sprintf("server %d was removed from the ensemble", id), nil, forceLeave(ctx, admin, id)
 	})
 	cmd.Use = "force-leave ID [zoo.cfg]"
 	configArgs := cmd.Args
@@ -74,8 +75,6 @@ func forceLeave(ctx context.Context, admin *remote.AdminClient, id wire.ServerID
 // wasAssigned reports whether a self-managed ensemble has ever had a member with an id. That tells a repeated command from
 // a mistyped one.
 func wasAssigned(ctx context.Context, admin *remote.AdminClient, id wire.ServerID) bool {
-	var answer struct {
-		LastID wire.ServerID `json:"last_id"`
-	}
-	return admin.Command(ctx, http.MethodGet, "servers", &answer) == nil && id > 0 && id <= answer.LastID
+	var answer adminapi.Servers
+	return admin.Command(ctx, http.MethodGet, "servers", &answer) == nil && answer.HasAssigned(id)
 }

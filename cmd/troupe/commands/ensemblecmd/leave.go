@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"troupe/actors/admin/adminapi"
 	"troupe/cmd/troupe/commands/sharedflags"
 	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/remote"
@@ -51,7 +52,7 @@ func newLeave() *cobra.Command {
 		case o.HasUnusedServers:
 			return "", nil, output.Usagef("leave removes the selected server, so --server must have a single address")
 		}
-		return "this server has left the ensemble; stop it now", output.ResultOf(nil), requestRemoval(ctx, admin, peermsg.RequestLeave, wire.Nobody)
+		return "this server has left the ensemble; stop it now", nil, requestRemoval(ctx, admin, peermsg.RequestLeave, wire.Nobody)
 	})
 }
 
@@ -67,17 +68,14 @@ func newAutopilotCommand(request peermsg.MembershipRequest, short, done string) 
 		if errors.Is(err, errNotYet) {
 			err = fmt.Errorf("%w; the request may still take effect: run the command again", err)
 		}
-		return done, output.ResultOf(nil), err
+		return done, nil, err
 	})
 }
 
 // requestMembership repeats a membership request until the ensemble has applied it.
 func requestMembership(ctx context.Context, admin *remote.AdminClient, request peermsg.MembershipRequest) error {
 	for why := "the server has not answered yet"; ; {
-		var answer struct {
-			Done bool
-			Why  string
-		}
+		var answer adminapi.MembershipChange
 		err := admin.Command(ctx, http.MethodPost, string(request), &answer)
 		switch {
 		case err != nil && ctx.Err() == nil:
@@ -85,7 +83,7 @@ func requestMembership(ctx context.Context, admin *remote.AdminClient, request p
 		case answer.Done:
 			return nil
 		}
-		why = cmp.Or(answer.Why, why)
+		why = cmp.Or(answer.PendingReason, why)
 		if ctxtime.Sleep(ctx, target.PollInterval) != nil {
 			return output.Errorf(output.Timeout, "%w: %s", errNotYet, why)
 		}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"troupe/actors/admin/adminapi"
 	"troupe/cluster/health"
 	"troupe/cmd/troupe/commands/sharedflags"
 	"troupe/cmd/troupe/output"
@@ -44,25 +45,27 @@ func newTransferLeadership() *cobra.Command {
 	return cmd
 }
 
+// transferResult is the output of 'troupe ensemble transfer-leadership --json'.
+type transferResult struct {
+	From wire.ServerID `json:"from"`
+	To   wire.ServerID `json:"to"`
+}
+
 func transferLeadership(ctx context.Context, admin *remote.AdminClient, to string) (string, any, error) {
-	var answer struct {
-		output.Result
-		From wire.ServerID `json:"from"`
-		To   wire.ServerID `json:"to"`
-	}
-	if err := postWithRetry(ctx, admin, "transfer_leadership?to="+url.QueryEscape(to), &answer); err != nil {
+	var answer adminapi.TransferLeadership
+	if err := postWithRetry(ctx, admin, "transfer_leadership", url.Values{"to": {to}}, &answer); err != nil {
 		return "", nil, err
 	}
-	answer.OK = true
+	result := transferResult{From: answer.From, To: answer.To}
 	if answer.From == answer.To {
-		return fmt.Sprintf("server %d is the leader already", answer.To), answer, nil
+		return fmt.Sprintf("server %d is the leader already", answer.To), result, nil
 	}
 	for ctxtime.Sleep(ctx, target.PollInterval) == nil {
 		r, err := admin.Health(ctx)
 		switch {
 		case err != nil || r.Status == health.Unavailable || r.LeaderID == answer.From:
 		case r.LeaderID == answer.To:
-			return fmt.Sprintf("leadership is transferred from server %d to server %d", answer.From, answer.To), answer, nil
+			return fmt.Sprintf("leadership is transferred from server %d to server %d", answer.From, answer.To), result, nil
 		default:
 			return "", nil, fmt.Errorf("leadership moved to the wrong server: server %d was elected instead of server %d", r.LeaderID, answer.To)
 		}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"troupe/actors/admin/adminapi"
 	"troupe/cmd/troupe/commands/sharedflags"
 	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/remote"
@@ -34,19 +35,17 @@ func newReload() *cobra.Command {
 		Long:    reloadLong,
 		Example: "  troupe reload zoo.cfg",
 	}, func(ctx context.Context, admin *remote.AdminClient) (string, any, error) {
-		answer := struct {
-			output.Result
-			Changed     []string `json:"changed"`
-			Changes     []string `json:"changes,omitempty"`
-			NeedRestart []string `json:"need_restart"`
-		}{Result: output.ResultOf(nil)}
+		var answer adminapi.Reload
 		err := admin.Command(ctx, http.MethodPost, "reload", &answer)
 		line := "reloaded: the configuration and credentials on disk are in use"
 		if len(answer.NeedRestart) > 0 {
 			line = "reloaded, but these changes need a restart: " + strings.Join(answer.NeedRestart, ", ")
 		}
-		for _, change := range answer.Changes {
+		for _, change := range answer.CredentialChanges {
 			line += "\n  " + output.EscapeForTerminal(change)
+		}
+		if len(answer.CredentialChanges) == 0 {
+			answer.CredentialChanges = nil // --json omits an empty list
 		}
 		return line, answer, err
 	})

@@ -22,7 +22,7 @@ type AdminOperation struct {
 }
 
 // Bind adds the shared flags to cmd, and makes cmd call the do function with the target's admin API. That function
-// returns its result both as a line of text and as a value for --json.
+// returns its result both as a line of text and as the fields for --json.
 func (o *AdminOperation) Bind(cmd *cobra.Command, do func(context.Context, *remote.AdminClient) (line string, result any, err error)) *cobra.Command {
 	o.Target.Bind(cmd, o.Need)
 	cmd.Flags().DurationVar(&o.Wait, "wait", cmp.Or(o.Wait, 30*time.Second), "how long the command may take")
@@ -43,7 +43,7 @@ func (o *AdminOperation) Bind(cmd *cobra.Command, do func(context.Context, *remo
 		case err != nil:
 			return err
 		case o.asJSON:
-			return output.PrintJSON(cmd.OutOrStdout(), result)
+			return output.PrintSuccess(cmd.OutOrStdout(), result)
 		}
 		_, err = io.WriteString(cmd.OutOrStdout(), line+"\n")
 		return err
