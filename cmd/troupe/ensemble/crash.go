@@ -14,6 +14,7 @@ import (
 	"troupe/actors/admin/faultsocket"
 	"troupe/actors/config"
 	"troupe/actors/state"
+	"troupe/actors/supervise"
 	"troupe/actors/sys/shellword"
 	"troupe/cmd/troupe/output"
 )
@@ -32,37 +33,45 @@ type CrashOptions struct {
 	Kind   string
 }
 
+// CrashResult is the output of 'troupe ensemble crash --json'.
+type CrashResult struct {
+	Server  int                `json:"server"`
+	Exited  bool               `json:"exited"`
+	Failure *supervise.Failure `json:"failure,omitempty"`
+}
+
 // Crash makes the actors of one kind panic in a server that Run has started, and reports how that server recovers.
-func Crash(ctx context.Context, o CrashOptions, out io.Writer) error {
+func Crash(ctx context.Context, o CrashOptions, out io.Writer) (r CrashResult, err error) {
 	victim, err := findVictim(ctx, o)
 	if err != nil {
-		return err
+		return r, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, recoveryTimeout)
 	defer cancel()
 	if err := victim.checkCrashable(ctx, o.Kind); err != nil {
-		return err
+		return r, err
 	}
 	outcome, err := faultsocket.Crash(ctx, victim.dir, o.Kind, faultsocket.Outcome.IsRecovered)
 	if err != nil {
-		return fmt.Errorf("%s: %w", victim.name(), err)
+		return r, fmt.Errorf("%s: %w", victim.name(), err)
 	}
 	if outcome.Failure == nil && !outcome.Exited {
-		return fmt.Errorf("%s: %v", victim.name(), outcome)
+		return r, fmt.Errorf("%s: %v", victim.name(), outcome)
 	}
 	fmt.Fprintf(out, "%s: %v\n", victim.name(), outcome)
+	r = CrashResult{Server: victim.id, Exited: outcome.Exited, Failure: outcome.Failure}
 	switch {
 	case outcome.Exited:
 		fmt.Fprintln(out, victim.restartAdvice())
-		return nil
+		return r, nil
 	case !outcome.IsRecovered():
-		return output.Errorf(output.Unavailable, "%s does not serve again after %v; for the reason, run: troupe status %s",
+		return r, output.Errorf(output.Unavailable, "%s does not serve again after %v; for the reason, run: troupe status %s",
 			victim.name(), recoveryTimeout, shellword.Quote(victim.config()))
 	case *outcome.Failure.RecoverySeconds > 0:
 		fmt.Fprintf(out, "%s served again after %.0f ms\n", victim.name(), *outcome.Failure.RecoverySeconds*1000)
 	}
 	fmt.Fprintf(out, "To see its actors: troupe actors %s\n", shellword.Quote(victim.config()))
-	return nil
+	return r, nil
 }
 
 func findVictim(ctx context.Context, o CrashOptions) (member, error) {

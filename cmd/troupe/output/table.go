@@ -2,13 +2,15 @@ package output
 
 import (
 	"bytes"
+	"fmt"
+	"io"
 	"slices"
 	"strings"
 
 	"github.com/clipperhouse/displaywidth"
 )
 
-// Table is rows of cells, the header first. Its first column has names, and the others have numbers.
+// Table is rows of cells, the header first.
 type Table [][]string
 
 const (
@@ -31,7 +33,7 @@ func (t Table) widths() (columns []int, total int) {
 }
 
 // FitToWidth narrows a table to width, unless that is 0. It drops the dispensable columns in their order and shortens the
-// names, but never cuts a number.
+// names in the first column, but never cuts a number.
 func (t Table) FitToWidth(width int, dispensable []string) Table {
 	for width > 0 {
 		columns, total := t.widths()
@@ -61,4 +63,21 @@ func (t Table) Write(b *bytes.Buffer) {
 		}
 		b.WriteString(strings.TrimRight(line.String(), " ") + "\n")
 	}
+}
+
+// Add appends a row. Each cell is formatted as by fmt.Sprint, and quoted if it is not printable.
+func (t *Table) Add(cells ...any) {
+	row := make([]string, len(cells))
+	for i, cell := range cells {
+		row[i] = QuoteIfUnprintable(fmt.Sprint(cell))
+	}
+	*t = append(*t, row)
+}
+
+// Print writes the table.
+func (t Table) Print(w io.Writer) error {
+	var b bytes.Buffer
+	t.Write(&b)
+	_, err := b.WriteTo(w)
+	return err
 }

@@ -86,7 +86,7 @@ func newBackup() *cobra.Command {
 	set.StringVar(&f.keep, "keep", "", "the retention period, as in 30d; files needed only for older restore points are deleted")
 	set.StringVar(&f.every, "every", "", "keep running, and take a backup at this interval, as in 20s")
 	set.StringVar(&f.metrics, "metrics-address", "", "with --every: serve /metrics and /healthz at this address, as in :9142")
-	set.BoolVar(&f.asJSON, "json", false, "print one JSON object")
+	output.BindJSON(cmd, &f.asJSON)
 	f.store.BindS3(cmd)
 	f.log.Bind(cmd)
 	cmd.AddCommand(newBackupList(), newBackupVerify())

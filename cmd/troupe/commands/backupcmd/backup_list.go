@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"slices"
-	"text/tabwriter"
 
 	"github.com/spf13/cobra"
 
@@ -82,7 +81,7 @@ func newBackupReport(name, short, long string, examine func(*backup.Store) (*bac
 		},
 	}
 	cmd.Flags().StringVar(&from, "from", "", "the backup location, as an alternative to the argument")
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print one JSON object")
+	output.BindJSON(cmd, &asJSON)
 	flags.Bind(cmd)
 	return cmd
 }
@@ -125,8 +124,7 @@ func printRanges(out io.Writer, r *backup.Report, timeline int) error {
 	ofTimeline := func(all []backup.ZxidRange) []backup.ZxidRange {
 		return slices.DeleteFunc(slices.Clone(all), func(one backup.ZxidRange) bool { return one.Timeline != timeline })
 	}
-	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(table, "STATE\tFROM\tTO\tFIRST ZXID\tLAST ZXID")
+	table := output.Table{{"STATE", "FROM", "TO", "FIRST ZXID", "LAST ZXID"}}
 	for ranges, gaps := ofTimeline(r.RestorableRanges), ofTimeline(r.Gaps); len(ranges)+len(gaps) > 0; {
 		state, next := "restorable", &ranges
 		if len(ranges) == 0 || len(gaps) > 0 && gaps[0].To.Zxid <= ranges[0].From.Zxid {
@@ -134,8 +132,8 @@ func printRanges(out io.Writer, r *backup.Report, timeline int) error {
 		}
 		one := (*next)[0]
 		*next = (*next)[1:]
-		fmt.Fprintf(table, "%s\t%s\t%s\t%v\t%v\n", state,
+		table.Add(state,
 			one.From.Time.Local().Format(output.TimeLayout), one.To.Time.Local().Format(output.TimeLayout), one.From.Zxid, one.To.Zxid)
 	}
-	return table.Flush()
+	return table.Print(out)
 }

@@ -70,7 +70,7 @@ func newMigrate() *cobra.Command {
 	fs.BoolVar(&m.DryRun, "dry-run", false, "read Keeper and check the target, but write nothing")
 	fs.BoolVar(&m.SkipEphemeral, "skip-ephemeral", false, "continue even if Keeper has ephemeral znodes, which means that clients are still connected")
 	fs.StringArrayVar(&m.counters, "counter", nil, "PATH=NUMBER: the next sequence number of a znode whose cversion is too high; may be repeated")
-	fs.BoolVar(&m.asJSON, "json", false, "print one JSON object")
+	output.BindJSON(cmd, &m.asJSON)
 	m.connection.Bind(cmd)
 	return cmd
 }

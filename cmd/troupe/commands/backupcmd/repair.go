@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"strings"
-	"text/tabwriter"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -20,6 +19,7 @@ import (
 	rules "troupe/cluster/repair"
 	"troupe/cmd/troupe/daemon"
 	"troupe/cmd/troupe/entrypoint"
+	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/rewrite"
 	"troupe/cmd/troupe/target"
 	"troupe/persistence"
@@ -49,9 +49,17 @@ repair continues by itself. See 'troupe help recovery'.`
 const repairExample = `  troupe repair zoo.cfg
   troupe repair --accept-data-loss zoo.cfg`
 
+// repairResult is the output of 'troupe repair --json'.
+type repairResult struct {
+	Action     string `json:"action"`         // none, rewritten, rebuilt or emptied
+	Lost       string `json:"lost,omitempty"` // describes the discarded writes
+	DamagedDir string `json:"damaged_files,omitempty"`
+}
+
 func newRepair() *cobra.Command {
 	var c target.ConfigFile
 	var accept bool
+	var result repairResult
 	cmd := &cobra.Command{
 		Use:         "repair",
 		Short:       "Repair a server's damaged data files",
@@ -62,6 +70,7 @@ func newRepair() *cobra.Command {
 			if cfg, err := c.LoadFullOrPartial(); err == nil {
 				if lost := rewrite.FindLostFiles(cmd.Context(), cfg); lost != nil {
 					if accepted, err := lost.Save(cmd.Context(), cmd.OutOrStdout()); accepted || err != nil {
+						result.Action = "rewritten"
 						return err
 					}
 				}
@@ -74,15 +83,15 @@ func newRepair() *cobra.Command {
 			if accept {
 				request = rules.AcceptDataLoss
 			}
-			return repairData(cmd.Context(), daemon.InUse(cfg), request, cmd.OutOrStdout())
+			return result.repairData(cmd.Context(), daemon.InUse(cfg), request, cmd.OutOrStdout())
 		},
 	}
 	c.Bind(cmd)
 	cmd.Flags().BoolVar(&accept, strings.TrimPrefix(repair.AcceptDataLossFlag, "--"), false, "discard the acknowledged writes that cannot be read")
-	return cmd
+	return output.WithJSON(cmd, &result)
 }
 
-func repairData(ctx context.Context, cfg *config.Config, request rules.Request, out io.Writer) error {
+func (r *repairResult) repairData(ctx context.Context, cfg *config.Config, request rules.Request, out io.Writer) error {
 	v, found := recovery.Verify(cfg, true)
 	if found == nil {
 		found = v.LatentCorruption
@@ -109,6 +118,7 @@ func repairData(ctx context.Context, cfg *config.Config, request rules.Request, 
 		return fmt.Errorf("%s is missing or empty, and no running server was found for it, so nothing was repaired. "+
 			"Check dataDir, and that its volume is mounted. If the data are lost, see 'troupe help recovery'", cfg.StateDir())
 	default:
+		r.Action = "none"
 		fmt.Fprintln(out, "No damage was found, and nothing was changed.")
 		return nil
 	}
@@ -117,13 +127,14 @@ func repairData(ctx context.Context, cfg *config.Config, request rules.Request, 
 	}
 	if running && status != reason.DiskDamaged.Code() {
 		if accepted, err := rewrite.FromMemory(ctx, cfg, out); accepted || err != nil {
+			r.Action = "rewritten"
 			return err
 		}
 	}
 	if found == nil {
 		return errors.New("the running server does not respond to the request for a repair: see 'troupe status'")
 	}
-	return repairClosedFiles(ctx, cfg, found, request, out)
+	return r.repairClosedFiles(ctx, cfg, found, request, out)
 }
 
 func hasData(cfg *config.Config) bool {
@@ -134,7 +145,7 @@ func hasData(cfg *config.Config) bool {
 // electionTimeout is how long the command waits for intact peers to serve.
 const electionTimeout = 20 * time.Second
 
-func repairClosedFiles(ctx context.Context, cfg *config.Config, found error, request rules.Request, out io.Writer) error {
+func (r *repairResult) repairClosedFiles(ctx context.Context, cfg *config.Config, found error, request rules.Request, out io.Writer) error {
 	d, err := repair.Inspect(cfg, found)
 	if err != nil {
 		return err
@@ -174,12 +185,15 @@ func repairClosedFiles(ctx context.Context, cfg *config.Config, found error, req
 		rewrite.RecordRepair(cfg, fmt.Sprintf("rebuilt up to zxid %v; lost: %s", d.Local.RecoverableZxid, lost), out)
 	}
 	awaitResume(ctx, cfg)
+	*r = repairResult{Action: "rebuilt", DamagedDir: dir}
 	switch {
 	case decision.Action == rules.CopyFromPeers:
+		r.Action = "emptied"
 		fmt.Fprintln(out, "The server is empty now. It copies the data from its leader, and does not vote until it has them.")
 	case d.Local.Lossless:
 		fmt.Fprintf(out, "The data are rebuilt up to zxid %v. No write is lost.\n", d.Local.RecoverableZxid)
 	default:
+		r.Lost = lost
 		fmt.Fprintf(out, "The data are rebuilt up to zxid %v. Lost: %s.\n", d.Local.RecoverableZxid, lost)
 	}
 	fmt.Fprintf(out, "The damaged files are kept in %s.\n", dir)
@@ -208,18 +222,21 @@ func printSurvey(out io.Writer, s rules.Survey) error {
 	if len(s) < 2 {
 		return nil
 	}
-	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(w, "\nSERVER\tDATA\tRECOVERABLE UP TO")
+	fmt.Fprintln(out)
+	table := output.Table{{"SERVER", "DATA", "RECOVERABLE UP TO"}}
 	for _, h := range s {
 		switch {
 		case h.State == rules.Empty, h.State == rules.Unreachable:
-			fmt.Fprintf(w, "%d\t%s\t-\n", h.Server, h.State)
+			table.Add(int64(h.Server), h.State, "-")
 		case h == s.Best():
-			fmt.Fprintf(w, "%d\t%s\t%v (best)\n", h.Server, h.State, h.Zxid)
+			table.Add(int64(h.Server), h.State, h.Zxid.String()+" (best)")
 		default:
-			fmt.Fprintf(w, "%d\t%s\t%v\n", h.Server, h.State, h.Zxid)
+			table.Add(int64(h.Server), h.State, h.Zxid)
 		}
 	}
-	fmt.Fprintln(w)
-	return w.Flush()
+	if err := table.Print(out); err != nil {
+		return err
+	}
+	_, err := fmt.Fprintln(out)
+	return err
 }

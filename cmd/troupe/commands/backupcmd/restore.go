@@ -68,10 +68,11 @@ const restoreExample = `  troupe restore zoo.cfg --from s3://backups/zk --path /
 
 func newRestore() *cobra.Command {
 	var from, zxid, when string
-	var replace, dryRun, asJSON bool
+	var replace, dryRun bool
 	var flags sharedflags.Store
 	var partial subtreeRestore
 	c := &partial.target.File
+	var result any = &partial.plan.Result
 	cmd := &cobra.Command{
 		Use:         "restore",
 		Short:       "Restore a subtree, or a server's data directory, from a backup",
@@ -89,8 +90,6 @@ func newRestore() *cobra.Command {
 			at, err := sharedflags.ParseMoment(zxid, when)
 			switch {
 			case err != nil:
-			case asJSON && (ofSubtree || !dryRun):
-				err = output.Usagef("--json needs --dry-run, and cannot be combined with --path")
 			case !ofSubtree:
 				err = output.RefuseFlags(cmd, "needs --path, the subtree to restore", subtreeOnlyFlags...)
 			case dryRun && partial.apply:
@@ -118,10 +117,12 @@ func newRestore() *cobra.Command {
 					return err
 				}
 			}
+			point := new(restorePointJSON)
+			result = point
 			if dryRun {
-				return checkRestore(cfg, store, at, asJSON, out, errs)
+				return checkRestore(cfg, store, at, point, output.IsJSON(cmd), out, errs)
 			}
-			return restore(cfg, c.Path, store, at, replace, out, errs)
+			return restore(cfg, c.Path, store, at, replace, point, out, errs)
 		},
 	}
 	cmd.Annotations[entrypoint.BackupFlagAnnotation] = "from"
@@ -131,15 +132,13 @@ func newRestore() *cobra.Command {
 		"restore the state at this time, as in '2026-03-01 14:30:05' or 2026-03-01T14:30:05Z; a date alone means 00:00 of that day")
 	cmd.Flags().BoolVar(&replace, "replace", false, "move the server's existing data aside")
 	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "test the restore in memory and change nothing; works while the server is running")
-	cmd.Flags().BoolVar(&asJSON, "json", false, "with --dry-run: print one JSON object, whose timeline and zxid fix the restore point")
 	partial.bind(cmd)
 	flags.Bind(cmd)
-	return cmd
+	return output.WithJSON(cmd, &result)
 }
 
-// restorePointJSON is the output of restore --dry-run --json.
+// restorePointJSON is the output of restore --json. After a dry run, its timeline and zxid fix the restore point.
 type restorePointJSON struct {
-	output.Result
 	Timeline       int         `json:"timeline"`
 	Zxid           backup.Zxid `json:"zxid"`
 	Time           time.Time   `json:"time"`
@@ -152,25 +151,32 @@ type restorePointJSON struct {
 	TimeUncertaintyMillis int64 `json:"time_uncertainty_ms,omitempty"`
 	// Discarded counts the writes that --replace would discard; it is absent without a zoo.cfg.
 	Discarded *backup.DiscardedWrites `json:"discarded_writes,omitempty"`
+	// UndoDir is the --from of the restore that undoes this one.
+	UndoDir string `json:"undo_from,omitempty"`
+}
+
+func describeRestorePoint(cfg *config.Config, done *backup.RestoreResult) restorePointJSON {
+	point := restorePointJSON{
+		Timeline: done.Timeline, Zxid: backup.Zxid(done.Zxid), Time: done.Time.UTC(), Znodes: done.Znodes,
+		ClusterID: done.ClusterID, Digest: done.Digest, DigestVerified: done.DigestVerified, Warnings: restoreWarnings(done),
+		TimeUncertaintyMillis: done.TimeUncertainty.Milliseconds(), UndoDir: done.UndoDir,
+	}
+	if cfg != nil {
+		point.Discarded = &done.Discarded
+	}
+	return point
 }
 
 // checkRestore implements restore --dry-run. Scripts parse the first zxid that it prints. cfg may be nil.
-func checkRestore(cfg *config.Config, from *backup.Store, at backup.RecoveryTarget, asJSON bool, out, errs io.Writer) error {
+func checkRestore(cfg *config.Config, from *backup.Store, at backup.RecoveryTarget, point *restorePointJSON, asJSON bool, out, errs io.Writer) error {
 	done, err := backup.DryRunRestore(cfg, from, at, output.ProblemLog(errs))
 	if err != nil {
 		return err
 	}
 	warnOfRestored(errs, done)
 	if asJSON {
-		point := restorePointJSON{
-			Result: output.ResultOf(nil), Timeline: done.Timeline, Zxid: backup.Zxid(done.Zxid), Time: done.Time.UTC(), Znodes: done.Znodes,
-			ClusterID: done.ClusterID, Digest: done.Digest, DigestVerified: done.DigestVerified, Warnings: restoreWarnings(done),
-			TimeUncertaintyMillis: done.TimeUncertainty.Milliseconds(),
-		}
-		if cfg != nil {
-			point.Discarded = &done.Discarded
-		}
-		return output.PrintJSON(out, point)
+		*point = describeRestorePoint(cfg, done)
+		return nil
 	}
 	printDryRun(out, done)
 	fmt.Fprintln(out, "Dry run: nothing was changed.")
@@ -224,7 +230,7 @@ func printRestoredPoint(out io.Writer, done *backup.RestoreResult) {
 	}
 }
 
-func restore(cfg *config.Config, path string, from *backup.Store, at backup.RecoveryTarget, replace bool, out, errs io.Writer) (err error) {
+func restore(cfg *config.Config, path string, from *backup.Store, at backup.RecoveryTarget, replace bool, point *restorePointJSON, out, errs io.Writer) (err error) {
 	if err := datadir.Create(cfg); err != nil {
 		return err
 	}
@@ -247,6 +253,7 @@ func restore(cfg *config.Config, path string, from *backup.Store, at backup.Reco
 		return err
 	}
 	warnOfRestored(errs, done)
+	*point = describeRestorePoint(cfg, done)
 	if eventErr != nil {
 		fmt.Fprintf(errs, "warning: 'troupe events' will not show this restore: %v\n", eventErr)
 	}

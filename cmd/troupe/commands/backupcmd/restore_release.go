@@ -34,6 +34,9 @@ func newRestoreRelease() *cobra.Command {
 	var zxid, when string
 	var replace, resume, abort bool
 	var wait time.Duration
+	var result struct {
+		Restored bool `json:"restored"` // false after a validation, and after --abort
+	}
 	cmd := &cobra.Command{
 		Use:     "restore-release STATEFULSET",
 		Short:   "Restore an ensemble on Kubernetes from a backup",
@@ -76,6 +79,7 @@ func newRestoreRelease() *cobra.Command {
 			ctx, cancel := context.WithTimeout(cmd.Context(), wait)
 			defer cancel()
 			err = action(ctx)
+			result.Restored = replace || resume
 			if err == nil && !replace && !resume && !abort {
 				fmt.Fprintln(r.Out, "Nothing was changed. To restore, add --replace.")
 			}
@@ -95,7 +99,7 @@ func newRestoreRelease() *cobra.Command {
 	flags.String("context", "", "as for kubectl")
 	flags.String("kubeconfig", "", "as for kubectl")
 	new(sharedflags.Store).Bind(cmd)
-	return cmd
+	return output.WithJSON(cmd, &result)
 }
 
 // changedFlags returns those of the named flags that were given, for another program's command line.

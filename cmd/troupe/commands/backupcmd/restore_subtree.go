@@ -226,7 +226,8 @@ func (r *subtreeRestore) keepPlan(cmd *cobra.Command, plan *subtree.SavedPlan, n
 
 func (r *subtreeRestore) printApplyCommand(cmd *cobra.Command, flags string) {
 	fmt.Fprintln(cmd.OutOrStdout(), "Nothing was changed. The restore is not atomic: clients see the subtree grow. To apply this plan:")
-	fmt.Fprintf(cmd.OutOrStdout(), "  troupe restore%s%s --apply\n", output.ConfigArgument(r.target.File.Path), flags)
+	r.plan.Result.ApplyCommand = fmt.Sprintf("troupe restore%s%s --apply", output.ConfigArgument(r.target.File.Path), flags)
+	fmt.Fprintln(cmd.OutOrStdout(), " ", r.plan.Result.ApplyCommand)
 }
 
 func (r *subtreeRestore) printPlan(cmd *cobra.Command, plan *subtree.Plan, origin subtree.Origin) {
@@ -250,6 +251,7 @@ func isSettled(plan *subtree.Plan) bool { return plan.Empty() && plan.Count(subt
 func (r *subtreeRestore) finish(cmd *cobra.Command, plan *subtree.Plan, origin subtree.Origin) (err error) {
 	if isSettled(plan) {
 		fmt.Fprintln(cmd.OutOrStdout(), "There is nothing to write.")
+		r.plan.Result.Applied = r.apply
 		err = sharedflags.UnverifiedError(plan)
 	} else {
 		err = r.plan.Apply(cmd.Context(), plan, cmd.OutOrStdout())

@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"troupe/actors/admin/adminapi"
 	"troupe/actors/config"
 	"troupe/actors/ensemble/apache"
 	"troupe/actors/state"
@@ -74,9 +75,16 @@ func (o takeoverOptions) request() apache.TakeoverRequest {
 	return apache.TakeoverRequest{Reconfigure: o.reconfigure, ClosedOldClientAddrs: o.closed, Deadline: time.Now().Add(handoverTimeout)}
 }
 
+// takeoverResult is the output of 'troupe takeover --json'.
+type takeoverResult struct {
+	TakenOver bool          `json:"taken_over"`    // false after a dry run
+	Zxid      adminapi.Zxid `json:"zxid,omitzero"` // the old ensemble's last, if this server knows it
+}
+
 func newTakeover() *cobra.Command {
 	var c target.ConfigFile
 	var o takeoverOptions
+	var result takeoverResult
 	cmd := &cobra.Command{
 		Use:     "takeover",
 		Short:   "Take over from the Apache ZooKeeper ensemble that a server follows",
@@ -105,6 +113,7 @@ func newTakeover() *cobra.Command {
 			_, stop := signal.NotifyContext(cmd.Context(), os.Interrupt, syscall.SIGTERM)
 			defer stop()
 			last, err := o.run(cmd, cfg)
+			result = takeoverResult{TakenOver: true, Zxid: adminapi.Zxid(last)}
 			return reportOutcome(cmd.Context(), cfg, last, err, cmd.OutOrStdout())
 		},
 	}
@@ -114,7 +123,7 @@ func newTakeover() *cobra.Command {
 	cmd.Flags().BoolVar(&o.reconfigure, "reconfigure", false, "remove the old servers from the ensemble with a reconfiguration")
 	cmd.Flags().BoolVar(&o.result, "result", false, "report the outcome of the last takeover requested from this server")
 	cmd.Flags().BoolVar(&o.dryRun, "dry-run", false, "check the preconditions, and change nothing")
-	return cmd
+	return output.WithJSON(cmd, &result)
 }
 
 // reportDryRun checks the preconditions, including that no earlier takeover stands in the way.

@@ -91,7 +91,7 @@ func newDebug() *cobra.Command {
 	t.Bind(cmd, target.Ensemble)
 	cmd.Flags().StringVar(&to, "to", "", "the file to write, which must not exist; default: troupe-debug-TIME.tar.gz")
 	cmd.Flags().DurationVar(&profile, "cpu-profile", 5*time.Second, "how long to profile the CPU; 0 skips the CPU profile")
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print one JSON object")
+	output.BindJSON(cmd, &asJSON)
 	return cmd
 }
 

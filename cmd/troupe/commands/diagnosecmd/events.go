@@ -7,7 +7,6 @@ import (
 	"net/url"
 	"slices"
 	"strings"
-	"text/tabwriter"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -34,7 +33,7 @@ const eventsExample = `  troupe events zoo.cfg
 type eventsCommand struct {
 	target.Target
 	kind   string
-	since  time.Duration
+	since  output.TimeFlag
 	limit  int
 	asJSON bool
 }
@@ -51,8 +50,6 @@ func newEvents() *cobra.Command {
 			switch {
 			case e.kind != "" && !slices.Contains(events.Kinds, event.Kind(e.kind)):
 				return output.Usagef("--kind is %q; want one of %s", e.kind, kinds)
-			case e.since < 0:
-				return output.Usagef("--since is %v; want a positive duration, such as 30m", e.since)
 			case e.limit < 1:
 				return output.Usagef("--limit is %d; want a positive number", e.limit)
 			}
@@ -64,9 +61,9 @@ func newEvents() *cobra.Command {
 	}
 	e.Bind(cmd, target.Ensemble)
 	cmd.Flags().StringVar(&e.kind, "kind", "", "only events of this kind: "+kinds)
-	cmd.Flags().DurationVar(&e.since, "since", 0, "only events of this last period, such as 30m")
+	cmd.Flags().Var(&e.since, "since", "only events since "+output.TimeFlagHelp)
 	cmd.Flags().IntVar(&e.limit, "limit", 100, "how many of the latest events to print")
-	cmd.Flags().BoolVar(&e.asJSON, "json", false, "print one JSON object")
+	output.BindJSON(cmd, &e.asJSON)
 	return cmd
 }
 
@@ -79,9 +76,16 @@ func (e *eventsCommand) run(cmd *cobra.Command) error {
 	}
 	defer admin.Close()
 	var r adminapi.Events
-	params := url.Values{"kind": {e.kind}, "since": {e.since.String()}, "limit": {fmt.Sprint(e.limit)}}
+	params := url.Values{"kind": {e.kind}, "since": {e.since.Ago.String()}, "limit": {fmt.Sprint(e.limit)}}
+	if e.since.Ago == 0 && !e.since.Time.IsZero() {
+		const clockSkew = time.Minute // servers take only a period, and measure it by their own clocks
+		params.Set("since", max(0, time.Since(e.since.Time.Add(-clockSkew))).String())
+	}
 	if err := admin.Command(ctx, http.MethodGet, "events?"+params.Encode(), &r); err != nil {
 		return err
+	}
+	if e.since.Ago == 0 {
+		dropEventsBefore(&r, e.since.Time)
 	}
 	if e.asJSON {
 		return output.PrintSuccess(cmd.OutOrStdout(), r)
@@ -90,10 +94,17 @@ func (e *eventsCommand) run(cmd *cobra.Command) error {
 	if r.Total > len(r.Events) {
 		fmt.Fprintf(cmd.ErrOrStderr(), "only the latest %d of %d events are listed; raise --limit\n", len(r.Events), r.Total)
 	}
-	w := tabwriter.NewWriter(cmd.OutOrStdout(), 0, 0, 2, ' ', 0)
-	fmt.Fprintln(w, "TIME\tKIND\tEVENT")
+	table := output.Table{{"TIME", "KIND", "EVENT"}}
 	for _, v := range r.Events {
-		fmt.Fprintf(w, "%s\t%s\t%s\n", v.Time.Local().Format(time.RFC3339), output.QuoteIfUnprintable(string(v.Kind)), output.QuoteIfUnprintable(v.Text))
+		table.Add(v.Time.Local().Format(time.RFC3339), string(v.Kind), v.Text)
 	}
-	return w.Flush()
+	return table.Print(cmd.OutOrStdout())
+}
+
+func dropEventsBefore(r *adminapi.Events, since time.Time) {
+	listed := len(r.Events)
+	r.Events = slices.DeleteFunc(r.Events, func(v events.Event) bool { return v.Time.Before(since) })
+	if len(r.Events) < listed { // those beyond the limit are older still
+		r.Total = len(r.Events)
+	}
 }

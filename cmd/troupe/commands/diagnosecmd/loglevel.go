@@ -82,7 +82,7 @@ func newLogLevel() *cobra.Command {
 	cmd.Flags().DurationVar(&l.duration, "for", 0, "return to the earlier level after this time")
 	cmd.Flags().StringVar(&l.member, "member", "", "only this server: its id, or self")
 	cmd.Flags().DurationVar(&l.wait, "wait", 30*time.Second, "how long the command may take")
-	cmd.Flags().BoolVar(&l.asJSON, "json", false, "print one JSON object")
+	output.BindJSON(cmd, &l.asJSON)
 	return cmd
 }
 

@@ -8,7 +8,6 @@ import (
 	"net/url"
 	"slices"
 	"strings"
-	"text/tabwriter"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -82,7 +81,7 @@ func newSessions() *cobra.Command {
 	cmd.Flags().StringVar(&client, "client", "", "list only the sessions of this user, IP address or CIDR range")
 	cmd.Flags().StringVar(&ownerOf, "owner-of", "", "list only the session that holds this lock, or owns this ephemeral znode")
 	cmd.Flags().StringVar(&end, "end", "", "end the session with this id")
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print the result as JSON")
+	output.BindJSON(cmd, &asJSON)
 	return cmd
 }
 
@@ -118,14 +117,13 @@ func listSessions(cmd *cobra.Command, t *target.Target, filter url.Values, asJSO
 	if r.Total > len(r.Sessions) {
 		fmt.Fprintf(cmd.ErrOrStderr(), "only %d of %d sessions are listed; select some with --client\n", len(r.Sessions), r.Total)
 	}
-	w := tabwriter.NewWriter(cmd.OutOrStdout(), 0, 0, 2, ' ', 0)
-	fmt.Fprintln(w, "SESSION\tSERVER\tADDRESS\tCLIENT\tUSERS\tREQ/S\tWATCHES\tEPHEMERALS\tTIMEOUT")
+	table := output.Table{{"SESSION", "SERVER", "ADDRESS", "CLIENT", "USERS", "REQ/S", "WATCHES", "EPHEMERALS", "TIMEOUT"}}
 	for _, s := range r.Sessions {
-		fmt.Fprintf(w, "%s\t%d\t%s\t%s\t%s\t%.0f\t%d\t%d\t%v\n", output.QuoteIfUnprintable(s.Session), s.Server, output.QuoteIfUnprintable(s.Remote),
-			output.QuoteIfUnprintable(s.Client),
-			output.QuoteIfUnprintable(cmp.Or(strings.Join(s.Users, ", "), "-")), s.Requests, s.Watches, s.Ephemerals, time.Duration(s.TimeoutMillis)*time.Millisecond)
+		table.Add(s.Session, int64(s.Server), s.Remote,
+			s.Client,
+			cmp.Or(strings.Join(s.Users, ", "), "-"), formatRounded(s.Requests), s.Watches, s.Ephemerals, time.Duration(s.TimeoutMillis)*time.Millisecond)
 	}
-	return w.Flush()
+	return table.Print(cmd.OutOrStdout())
 }
 
 func endSession(cmd *cobra.Command, t *target.Target, id string, asJSON bool) error {

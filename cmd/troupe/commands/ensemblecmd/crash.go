@@ -19,12 +19,13 @@ const crashExample = `  troupe ensemble crash tree
 
 func newCrash() *cobra.Command {
 	var o ensemble.CrashOptions
+	var result ensemble.CrashResult
 	cmd := &cobra.Command{
 		Use:     "crash ACTOR",
 		Short:   "Crash an actor of the local ensemble, and watch it recover",
 		Long:    crashHelp,
 		Example: crashExample,
-		RunE: func(cmd *cobra.Command, args []string) error {
+		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			switch {
 			case len(args) != 1:
 				return output.Usagef("name one kind of actor, as in: troupe ensemble crash tree")
@@ -32,10 +33,11 @@ func newCrash() *cobra.Command {
 				return output.Usagef("--member must be a server id; those of a local ensemble begin at 1")
 			}
 			o.Kind = args[0]
-			return ensemble.Crash(cmd.Context(), o, cmd.OutOrStdout())
+			result, err = ensemble.Crash(cmd.Context(), o, cmd.OutOrStdout())
+			return err
 		},
 	}
 	cmd.Flags().IntVar(&o.Member, "member", 0, "the id of the server; default: the leader")
 	cmd.Flags().StringVar(&o.Dir, "dir", defaultEnsembleDir, "the directory of the running ensemble")
-	return cmd
+	return output.WithJSON(cmd, &result)
 }

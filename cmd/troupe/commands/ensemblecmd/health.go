@@ -6,7 +6,6 @@ import (
 	"io"
 	"slices"
 	"strconv"
-	"text/tabwriter"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -72,7 +71,7 @@ func newHealth() *cobra.Command {
 	t.Bind(cmd, target.Ensemble)
 	cmd.Flags().StringVar(&canStop, "can-stop", "", "ask whether it is safe to stop this server now: its id, or self")
 	cmd.Flags().DurationVar(&wait, "wait", 0, "wait up to this long for the ensemble to be healthy or, with --can-stop, until the server is safe to stop")
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print one JSON object")
+	output.BindJSON(cmd, &asJSON)
 	return cmd
 }
 
@@ -96,13 +95,13 @@ func printHealthResult(out io.Writer, r healthcheck.Result) error {
 		fmt.Fprintln(out, "warning:", output.EscapeForTerminal(w))
 	}
 	if r.LeaderID != wire.Nobody {
-		w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
-		fmt.Fprintln(w, "\nSERVER\tHOST\tROLE\tSTATE\tLAG\tSAFE TO STOP\tVERSION")
+		fmt.Fprintln(out)
+		table := output.Table{{"SERVER", "HOST", "ROLE", "STATE", "LAG", "SAFE TO STOP", "VERSION"}}
 		for _, m := range r.Members {
-			fmt.Fprintf(w, "%d\t%s\t%s\t%s\t%s\t%s\t%s\n", m.ID, output.EscapeForTerminal(m.Host), roleOf(m, r.Standalone),
+			table.Add(int64(m.ID), m.Host, roleOf(m, r.Standalone),
 				m.State, lagOf(m), yesNo(m.SafeToStop), versionOf(m))
 		}
-		if err := w.Flush(); err != nil {
+		if err := table.Print(out); err != nil {
 			return err
 		}
 		fmt.Fprintln(out)

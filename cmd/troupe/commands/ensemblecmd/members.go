@@ -10,7 +10,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"text/tabwriter"
 
 	"github.com/spf13/cobra"
 
@@ -53,7 +52,7 @@ last line is the configuration version, for use with 'reconfig -v' in 'troupe cl
 		}
 		return nil
 	})
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print one JSON object")
+	output.BindJSON(cmd, &asJSON)
 	return cmd
 }
 
@@ -116,8 +115,7 @@ func listMembers(ctx context.Context, e *members.Ensemble) memberList {
 }
 
 func (l memberList) print(out io.Writer) error {
-	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(w, "SERVER\tROLE\tHOST\tPORTS\tCLIENTS\tSTATE\tZXID\tVERSION")
+	table := output.Table{{"SERVER", "ROLE", "HOST", "PORTS", "CLIENTS", "STATE", "ZXID", "VERSION"}}
 	for _, m := range l.Members {
 		var hosts, ports []string // multiple addresses are joined with |, as in zoo.cfg
 		for _, a := range m.server.Addresses() {
@@ -127,18 +125,21 @@ func (l memberList) print(out io.Writer) error {
 		if m.ClientPort != 0 {
 			clientPort = strconv.Itoa(m.ClientPort)
 		}
-		fmt.Fprintf(w, "%d\t%v\t%s\t%s\t%s\t%s\t%s\t%s\n", m.ID, m.Role, strings.Join(hosts, "|"), strings.Join(ports, "|"), clientPort,
+		table.Add(int64(m.ID), m.Role, strings.Join(hosts, "|"), strings.Join(ports, "|"), clientPort,
 			cmp.Or(stateTexts[m.State], m.State), cmp.Or(m.Zxid, "-"), versionOf(health.Member{Release: m.Release}))
 	}
+	if err := table.Print(out); err != nil {
+		return err
+	}
 	if l.AutopilotHeld {
-		fmt.Fprintln(w, "held: automatic membership changes are paused until 'troupe ensemble resume'")
+		fmt.Fprintln(out, "held: automatic membership changes are paused until 'troupe ensemble resume'")
 	}
 	if l.LastChange != "" {
-		fmt.Fprintln(w, "last change:", l.LastChange)
+		fmt.Fprintln(out, "last change:", l.LastChange)
 	}
-	fmt.Fprintln(w, clusterVersionLine(l.report))
-	fmt.Fprintf(w, "version %x\n", l.version)
-	return w.Flush()
+	fmt.Fprintln(out, clusterVersionLine(l.report))
+	_, err := fmt.Fprintf(out, "version %x\n", l.version)
+	return err
 }
 
 const serverArgument = `Write the server as in its line in zoo.cfg, without "server." in front. The client
@@ -158,7 +159,7 @@ to correct it.
 
 func newAdd() *cobra.Command {
 	var r membershipCommand
-	return r.bind(&cobra.Command{
+	return r.bindChange(&cobra.Command{
 		Use:   "add N=HOST:PORT:PORT[:observer][;CLIENTPORT]",
 		Short: "Add a server to a running ensemble",
 		Long: `Add a server to a running ensemble. Start the new server first, with a zoo.cfg
@@ -173,6 +174,7 @@ the same address, the command sets the role and the client port.
 			return r.withEnsemble(cmd, func(ctx context.Context, e *members.Ensemble) error {
 				s, changed, err := e.Add(ctx, r.args[0])
 				if err == nil {
+					r.result = changeResult{ID: &s.ID, Line: serverLine(s), Changed: &changed}
 					fmt.Fprintf(cmd.OutOrStdout(), "server %d has been added\n", s.ID)
 					if !changed {
 						fmt.Fprintln(cmd.OutOrStdout(), "It was a member before this command, which has changed nothing.")
@@ -193,7 +195,7 @@ func printServerLine(out io.Writer, action string, s membership.Server) {
 func newRemove() *cobra.Command {
 	var r membershipCommand
 	var ids []wire.ServerID
-	return r.bind(&cobra.Command{
+	return r.bindChange(&cobra.Command{
 		Use:   "remove N...",
 		Short: "Remove servers from a running ensemble",
 		Long: `Remove servers by their ids, whether or not they are running. Afterwards, stop
@@ -205,6 +207,8 @@ the removed servers, and delete their server.N lines from every zoo.cfg.
 			return r.withEnsemble(cmd, func(ctx context.Context, e *members.Ensemble) error {
 				absent, err := e.Remove(ctx, ids)
 				if err == nil {
+					removed := slices.DeleteFunc(slices.Clone(ids), func(id wire.ServerID) bool { return slices.Contains(absent, id) })
+					r.result = changeResult{Removed: removed, NotMembers: absent, Changed: new(len(removed) > 0)}
 					printRemoval(cmd.OutOrStdout(), ids, absent)
 				}
 				return err
@@ -241,7 +245,7 @@ func printRemoval(out io.Writer, ids, absent []wire.ServerID) {
 
 func newReplace() *cobra.Command {
 	var r membershipCommand
-	return r.bind(&cobra.Command{
+	return r.bindChange(&cobra.Command{
 		Use:   "replace N[=HOST:PORT:PORT[:ROLE][;CLIENTPORT]]",
 		Short: "Replace a failed server with a new one",
 		Long: `Start the new server first, with an empty disk. If it has the old server's
@@ -257,6 +261,9 @@ No other server needs a restart.
 			return r.withEnsemble(cmd, func(ctx context.Context, e *members.Ensemble) error {
 				done, err := e.Replace(ctx, r.args[0])
 				if err == nil {
+					if !done.Gone {
+						r.result = changeResult{ID: &done.New.ID, Line: serverLine(done.New)}
+					}
 					printReplacement(cmd.OutOrStdout(), done, strings.Contains(r.args[0], "="))
 				}
 				return err

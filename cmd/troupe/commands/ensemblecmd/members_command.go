@@ -7,13 +7,17 @@ import (
 	"os/signal"
 	"slices"
 	"strconv"
+	"strings"
 	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"troupe/cluster/membership"
 	"troupe/cmd/troupe/members"
+	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/target"
+	"troupe/wire"
 )
 
 // membershipCommand is a command that reads or changes the membership. It needs a session, and also uses the target's
@@ -23,6 +27,16 @@ type membershipCommand struct {
 	isReadOnly bool
 	wait       time.Duration
 	args       []string // the arguments without the zoo.cfg
+	result     changeResult
+}
+
+// changeResult is the output of add, remove and replace with --json.
+type changeResult struct {
+	ID         *wire.ServerID  `json:"id,omitempty"` // of the new server
+	Line       string          `json:"line,omitempty"`
+	Changed    *bool           `json:"changed,omitempty"`
+	Removed    []wire.ServerID `json:"removed,omitzero"`
+	NotMembers []wire.ServerID `json:"not_members,omitempty"`
 }
 
 // bind adds the flags to cmd. check validates the arguments, which may be followed by a zoo.cfg.
@@ -41,6 +55,15 @@ func (m *membershipCommand) bind(cmd *cobra.Command, check cobra.PositionalArgs)
 	}
 	cmd.Flags().DurationVar(&m.wait, "wait", 30*time.Second, "how long the command may take")
 	return cmd
+}
+
+// bindChange is bind for a command that sets m.result.
+func (m *membershipCommand) bindChange(cmd *cobra.Command, check cobra.PositionalArgs) *cobra.Command {
+	return output.WithJSON(m.bind(cmd, check), &m.result)
+}
+
+func serverLine(s membership.Server) string {
+	return strings.TrimSpace(membership.FormatServers([]membership.Server{s}))
 }
 
 // isConfigArgument reports whether an argument names a file, as opposed to a server id or a server line.

@@ -26,6 +26,10 @@ const digestExample = `  troupe digest zoo.cfg                                  
 func newDigest() *cobra.Command {
 	var c target.ConfigFile
 	var login remote.AuthFlags
+	var asJSON bool
+	var result struct {
+		Lines []string `json:"lines"`
+	}
 	cmd := &cobra.Command{
 		Use:     "digest",
 		Short:   "Hash a password for the super user or for a digest ACL",
@@ -53,13 +57,20 @@ func newDigest() *cobra.Command {
 				if _, password, _ := strings.Cut(user, ":"); password == "" {
 					return output.Usagef("the password is empty: choose one, or anybody could authenticate as this user")
 				}
-				fmt.Fprintln(cmd.OutOrStdout(), digestLine(user, cfg.DigestAlg))
+				result.Lines = append(result.Lines, digestLine(user, cfg.DigestAlg))
+				if !asJSON {
+					fmt.Fprintln(cmd.OutOrStdout(), result.Lines[len(result.Lines)-1])
+				}
+			}
+			if asJSON {
+				return output.PrintSuccess(cmd.OutOrStdout(), result)
 			}
 			return nil
 		},
 	}
 	c.Bind(cmd)
 	login.Bind(cmd, "the user, as in digest:super:PASSWORD")
+	output.BindJSON(cmd, &asJSON)
 	return cmd
 }
 

@@ -1,6 +1,7 @@
 package helpcmd
 
 import (
+	"cmp"
 	"fmt"
 
 	"github.com/spf13/cobra"
@@ -10,8 +11,18 @@ import (
 	"troupe/cmd/troupe/output"
 )
 
+// versionResult is the output of 'troupe version --json'.
+type versionResult struct {
+	Version   string `json:"version"`
+	Commit    string `json:"commit,omitempty"`
+	Modified  bool   `json:"modified"`
+	ZooKeeper string `json:"zookeeper"`
+	Licenses  string `json:"licenses,omitempty"`
+}
+
 func newVersion() *cobra.Command {
 	var licences bool
+	var asJSON bool
 	cmd := &cobra.Command{
 		Use:   "version",
 		Short: "Print the version",
@@ -20,18 +31,22 @@ version of Apache ZooKeeper that it behaves like and reports to clients.`,
 		Example: "  troupe version\n  troupe version --licenses",
 		Args:    output.NoArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
+			build := version.ReadBuild()
+			r := versionResult{Version: version.Number, Commit: build.Revision, Modified: build.Modified, ZooKeeper: version.ZooKeeperVersion}
+			var err error
 			if licences {
-				text, err := license.Text()
-				if err != nil {
+				if r.Licenses, err = license.Text(); err != nil {
 					return err
 				}
-				_, err = fmt.Fprint(cmd.OutOrStdout(), text)
-				return err
 			}
-			_, err := fmt.Fprintln(cmd.OutOrStdout(), version.ReadBuild())
+			if asJSON {
+				return output.PrintSuccess(cmd.OutOrStdout(), r)
+			}
+			_, err = fmt.Fprint(cmd.OutOrStdout(), cmp.Or(r.Licenses, fmt.Sprintln(build)))
 			return err
 		},
 	}
 	cmd.Flags().BoolVar(&licences, "licenses", false, "print the licences of Troupe and of all linked modules")
+	output.BindJSON(cmd, &asJSON)
 	return cmd
 }

@@ -130,7 +130,7 @@ func newCheck() *cobra.Command {
 	}
 	c.Bind(cmd)
 	cmd.Flags().BoolVar(&full, "full", false, "verify all data, however large")
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print the result as JSON")
+	output.BindJSON(cmd, &asJSON)
 	return cmd
 }
 

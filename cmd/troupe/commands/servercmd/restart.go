@@ -48,7 +48,7 @@ func newRestart() *cobra.Command {
 					"warning: this server belongs to the systemd unit %s, but its new process will run outside systemd, as your user: "+
 						"use 'systemctl restart %[1]s' instead, and see 'troupe help operating' to undo this\n", unit)
 			}
-			if err := stopServer(cmd.Context(), &b.ConfigFile, defaultStopWait, cmd.OutOrStdout(), cmd.ErrOrStderr()); err != nil {
+			if _, err := stopServer(cmd.Context(), &b.ConfigFile, defaultStopWait, cmd.OutOrStdout(), cmd.ErrOrStderr()); err != nil {
 				return err
 			}
 			return b.start(cfg, cmd.OutOrStdout(), cmd.ErrOrStderr())
@@ -56,5 +56,5 @@ func newRestart() *cobra.Command {
 	}
 	b.bind(cmd)
 	guard.bind(cmd)
-	return cmd
+	return output.WithJSON(cmd, &b.result)
 }

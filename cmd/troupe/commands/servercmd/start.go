@@ -18,6 +18,7 @@ import (
 	"troupe/cmd/troupe/commands/sharedflags"
 	"troupe/cmd/troupe/daemon"
 	"troupe/cmd/troupe/entrypoint"
+	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/serverlog"
 	"troupe/cmd/troupe/target"
 )
@@ -36,12 +37,21 @@ the next start moves it into the log.`
 const startExample = `  troupe start zoo.cfg
   troupe start --config zoo.cfg --log-level warn`
 
+// startResult is the output of start and restart with --json.
+type startResult struct {
+	PID     int    `json:"pid"`
+	Ready   bool   `json:"ready"` // a member is ready before it has a quorum
+	Log     string `json:"log"`
+	Console string `json:"console,omitempty"`
+}
+
 // startOptions holds the flags that start and restart share.
 type startOptions struct {
 	target.ConfigFile
 	sharedflags.Log
 	wait    time.Duration
 	logPath string // "" for the default in the dataDir
+	result  startResult
 }
 
 func (b *startOptions) bind(cmd *cobra.Command) {
@@ -68,7 +78,7 @@ func newStart() *cobra.Command {
 		},
 	}
 	b.bind(cmd)
-	return cmd
+	return output.WithJSON(cmd, &b.result)
 }
 
 // check reads the configuration and prints its warnings. It fails if a server would not start, or would listen on a
@@ -124,6 +134,7 @@ func (b *startOptions) start(cfg *config.Config, out, errs io.Writer) error {
 		}
 		return err
 	}
+	b.result = startResult{PID: s.Pid, Ready: s.Ready, Log: logPath, Console: s.Console}
 	at := listeningAddress(cfg)
 	does := "serves on " + at
 	switch {

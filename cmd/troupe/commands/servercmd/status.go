@@ -72,7 +72,7 @@ func newStatus() *cobra.Command {
 	}
 	c.Bind(cmd)
 	c.BindPort(cmd)
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print one JSON object")
+	output.BindJSON(cmd, &asJSON)
 	return cmd
 }
 

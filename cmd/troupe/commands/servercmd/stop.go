@@ -35,10 +35,17 @@ const stopExample = `  troupe stop zoo.cfg
   troupe stop zoo.cfg --keep-quorum
   troupe stop --config zoo.cfg --wait 5s`
 
+// stopResult is the output of 'troupe stop --json'.
+type stopResult struct {
+	WasRunning bool `json:"was_running"`
+	PID        int  `json:"pid,omitempty"`
+}
+
 func newStop() *cobra.Command {
 	var c target.ConfigFile
 	var wait time.Duration
 	var guard quorumGuard
+	var result stopResult
 	cmd := &cobra.Command{
 		Use:     "stop",
 		Short:   "Stop the server of a zoo.cfg",
@@ -48,13 +55,15 @@ func newStop() *cobra.Command {
 			if err := guard.check(cmd, &c); err != nil {
 				return err
 			}
-			return stopServer(cmd.Context(), &c, wait, cmd.OutOrStdout(), cmd.ErrOrStderr())
+			pid, err := stopServer(cmd.Context(), &c, wait, cmd.OutOrStdout(), cmd.ErrOrStderr())
+			result = stopResult{WasRunning: pid != 0, PID: pid}
+			return err
 		},
 	}
 	c.Bind(cmd)
 	guard.bind(cmd)
 	cmd.Flags().DurationVar(&wait, "wait", defaultStopWait, "how long to wait for the server to exit")
-	return cmd
+	return output.WithJSON(cmd, &result)
 }
 
 // quorumGuard warns if stopping a server would make the ensemble lose its quorum. With --keep-quorum it refuses the
@@ -93,14 +102,14 @@ func (g *quorumGuard) check(cmd *cobra.Command, c *target.ConfigFile) error {
 // defaultStopWait is the default of --wait. It exceeds the server's own shutdown timeout.
 const defaultStopWait = 30 * time.Second
 
-// stopServer stops the server, if one runs, and waits for it to exit.
-func stopServer(ctx context.Context, c *target.ConfigFile, wait time.Duration, out, errs io.Writer) error {
+// stopServer stops the server, if one runs, and waits for it to exit. It returns its pid, or 0.
+func stopServer(ctx context.Context, c *target.ConfigFile, wait time.Duration, out, errs io.Writer) (int, error) {
 	cfg, err := c.LoadInUse()
 	if err != nil {
-		return err
+		return 0, err
 	}
 	if err := rewrite.SaveLostFiles(ctx, cfg, out); err != nil {
-		return err
+		return 0, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
@@ -109,7 +118,7 @@ func stopServer(ctx context.Context, c *target.ConfigFile, wait time.Duration, o
 	switch {
 	case err != nil:
 		fmt.Fprintln(out, "FAILED TO STOP")
-		return err
+		return 0, err
 	case pid == 0:
 		fmt.Fprintf(out, "no server runs on %s\n", cfg.DataDir)
 		if c.Path == "" {
@@ -118,7 +127,7 @@ func stopServer(ctx context.Context, c *target.ConfigFile, wait time.Duration, o
 	default:
 		fmt.Fprintln(out, "STOPPED")
 	}
-	return nil
+	return pid, nil
 }
 
 // printRunningServers names the servers that a user may have meant who has changed the working directory since the start.

@@ -26,7 +26,7 @@ type AdminOperation struct {
 func (o *AdminOperation) Bind(cmd *cobra.Command, do func(context.Context, *remote.AdminClient) (line string, result any, err error)) *cobra.Command {
 	o.Target.Bind(cmd, o.Need)
 	cmd.Flags().DurationVar(&o.Wait, "wait", cmp.Or(o.Wait, 30*time.Second), "how long the command may take")
-	cmd.Flags().BoolVar(&o.asJSON, "json", false, "print one JSON object")
+	output.BindJSON(cmd, &o.asJSON)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if err := o.Open(cmd); err != nil {
 			return err

@@ -47,7 +47,7 @@ func ParseMoment(zxid, when string) (at backup.RecoveryTarget, err error) {
 	if zxid != "" {
 		at.Zxid, err = backup.ParseZxid(zxid)
 	}
-	if err = errors.Join(err, ParseTime(when, &at.Time)); zxid != "" && when != "" {
+	if err = errors.Join(err, parseTime(when, &at.Time)); zxid != "" && when != "" {
 		err = errors.New("--zxid and --time cannot be combined")
 	}
 	if err != nil {
@@ -58,8 +58,8 @@ func ParseMoment(zxid, when string) (at backup.RecoveryTarget, err error) {
 
 func IsBackup(location string) bool { return backup.IsURL(location) || backup.IsBackupDir(location) }
 
-// ParseTime parses the value of a time flag and stores the result. An empty value is ignored.
-func ParseTime(text string, to *time.Time) (err error) {
+// parseTime parses the value of a time flag and stores the result. An empty value is ignored.
+func parseTime(text string, to *time.Time) (err error) {
 	if text != "" {
 		*to, err = output.ParseTime(text)
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"troupe/actors/admin/adminapi"
 	"troupe/cmd/troupe/backup"
 	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/subtree"
@@ -17,9 +18,22 @@ import (
 // Plan are the flags that restore --path and import share.
 type Plan struct {
 	subtree.Options
+	Result        PlanResult // set by NewPlan, Record and Apply
 	As, since, Id string
 	SinceZxid     wire.Zxid
 	ClusterID     string // of the target; "" if it is unknown
+}
+
+// PlanResult is the output of restore --path and import with --json.
+type PlanResult struct {
+	Zxid         adminapi.Zxid    `json:"zxid"`
+	Changes      []subtree.Change `json:"changes"`
+	Unchanged    int              `json:"unchanged"`
+	ApplyFlags   string           `json:"apply_flags,omitempty"` // they limit a later command to this plan
+	ApplyCommand string           `json:"apply_command,omitempty"`
+	Applied      bool             `json:"applied"`
+	Created      int              `json:"created"`
+	Overwritten  int              `json:"overwritten"`
 }
 
 var planIDPattern = regexp.MustCompile(`^[0-9a-f]{16}$`)
@@ -65,6 +79,9 @@ func (f *Plan) LoadRecord(clusterID string) {
 // id must prove that the new plan is the same.
 func (f *Plan) NewPlan(ctx context.Context, conn *subtree.Conn, nodes []subtree.Node) (*subtree.Plan, error) {
 	plan, err := subtree.NewPlan(ctx, conn, nodes, f.Options)
+	if err == nil {
+		f.Result = PlanResult{Zxid: adminapi.Zxid(plan.Zxid), Changes: append([]subtree.Change{}, plan.Changes...), Unchanged: plan.UnchangedCount}
+	}
 	if err != nil || f.Id == "" || f.Approved != nil {
 		return plan, err
 	}
@@ -85,6 +102,7 @@ func (f *Plan) NewPlan(ctx context.Context, conn *subtree.Conn, nodes []subtree.
 // Record keeps a printed plan for the command that applies it, and returns the flags that name it. A plan that is
 // limited to an earlier one keeps the name of that one.
 func (f *Plan) Record(plan *subtree.SavedPlan, errs io.Writer) (flags string) {
+	defer func() { f.Result.ApplyFlags = flags }()
 	if f.Id != "" && f.Approved != nil {
 		return fmt.Sprintf("--unchanged-since %v --plan-id %s", f.SinceZxid, f.Id)
 	}
@@ -99,6 +117,9 @@ func (f *Plan) Record(plan *subtree.SavedPlan, errs io.Writer) (flags string) {
 func (f *Plan) Apply(ctx context.Context, plan *subtree.Plan, out io.Writer) error {
 	const maxListed = 20
 	done, err := plan.Apply(ctx)
+	f.Result.Applied = true
+	f.Result.Created = done.Created
+	f.Result.Overwritten = done.Overwritten
 	for i, path := range done.Conflicts {
 		if i < maxListed || f.Verbose {
 			fmt.Fprintf(out, "  %-9s  %s\n", subtree.Conflict, subtree.QuotePath(path))

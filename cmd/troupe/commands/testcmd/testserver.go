@@ -37,7 +37,7 @@ func newTestServer() *cobra.Command {
 		Example: testServerExample,
 		Args:    output.NoArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if o.Servers < 0 {
+			if o.Servers < 1 {
 				return output.Usagef("--servers is %d; want at least 1", o.Servers)
 			}
 			return testserver.Run(o, cmd.InOrStdin(), cmd.OutOrStdout(), cmd.ErrOrStderr())

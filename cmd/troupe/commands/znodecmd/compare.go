@@ -51,7 +51,7 @@ func newCompare() *cobra.Command {
 		},
 	}
 	login.Bind(cmd)
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print one JSON object")
+	output.BindJSON(cmd, &asJSON)
 	cmd.Flags().IntVar(&limit, "most", 20, "print at most this many differences; 0 prints all")
 	return cmd
 }

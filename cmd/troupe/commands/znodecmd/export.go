@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"troupe/actors/admin/adminapi"
 	"troupe/actors/config"
 	"troupe/actors/data/datadir"
 	"troupe/actors/ensemble/recovery"
@@ -37,10 +38,20 @@ const exportExample = `  troupe export --path /app --server zoo1:2181 --to app.y
   troupe stop zoo.cfg
   troupe export zoo.cfg --to /var/lib/zookeeper`
 
+// exportResult is the output of 'troupe export --json'.
+type exportResult struct {
+	File          string        `json:"file"`
+	Znodes        int           `json:"znodes"`
+	Zxid          adminapi.Zxid `json:"zxid"` // for a subtree, at the beginning of the export
+	Sessions      int           `json:"sessions,omitempty"`
+	ChangedZnodes int           `json:"changed_meanwhile,omitempty"`
+}
+
 func newExport() *cobra.Command {
 	var t target.Target
 	var to, path string
 	var versions bool
+	var result exportResult
 	cmd := &cobra.Command{
 		Use:     "export",
 		Short:   "Write a subtree as text, or a server's data for Apache ZooKeeper",
@@ -52,6 +63,9 @@ func newExport() *cobra.Command {
 				if err != nil {
 					return err
 				}
+				if output.IsJSON(cmd) && (to == "" || to == "-") {
+					return output.Usagef("--json needs --to FILE, because the exported text would share the standard output with the result")
+				}
 				if err := t.Open(cmd); err != nil {
 					return err
 				}
@@ -60,7 +74,7 @@ func newExport() *cobra.Command {
 					return err
 				}
 				defer conn.Close()
-				return exportSubtree(cmd.Context(), conn, path, to, versions, cmd.OutOrStdout(), cmd.ErrOrStderr())
+				return result.exportSubtree(cmd.Context(), conn, path, to, versions, cmd.OutOrStdout(), cmd.ErrOrStderr())
 			}
 			if err := output.RefuseFlags(cmd, "needs --path, the subtree to export", "server", "versions"); err != nil {
 				return err
@@ -73,17 +87,17 @@ func newExport() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return export(cfg, to, cmd.OutOrStdout(), cmd.ErrOrStderr())
+			return result.export(cfg, to, cmd.OutOrStdout(), cmd.ErrOrStderr())
 		},
 	}
 	t.Bind(cmd, target.Session)
 	cmd.Flags().StringVar(&to, "to", "", "the file to write (with --path), or else the target dataDir, which must not already contain ZooKeeper data")
 	cmd.Flags().StringVar(&path, "path", "", "export this subtree of a running ensemble as text")
 	cmd.Flags().BoolVar(&versions, "versions", false, "with --path: also write the versions of data and ACLs, which an import then preserves")
-	return cmd
+	return output.WithJSON(cmd, &result)
 }
 
-func export(cfg *config.Config, to string, out, errs io.Writer) error {
+func (r *exportResult) export(cfg *config.Config, to string, out, errs io.Writer) error {
 	if pid, running, err := datadir.LockHolder(cfg.DataDir); err == nil && running {
 		return fmt.Errorf("a server (process %d) is running on %s: stop it first, or the export would miss later writes", pid, cfg.DataDir)
 	}
@@ -99,6 +113,7 @@ func export(cfg *config.Config, to string, out, errs io.Writer) error {
 	if err != nil {
 		return err
 	}
+	*r = exportResult{File: e.SnapshotPath, Znodes: e.Nodes, Zxid: adminapi.Zxid(e.Zxid), Sessions: e.Sessions}
 	fmt.Fprintf(out, "%s: %d znodes and %d sessions at zxid %v.\n", e.SnapshotPath, e.Nodes, e.Sessions, e.Zxid)
 	if _, err := os.Stat(filepath.Join(dir, "myid")); err != nil && len(cfg.Servers) > 0 {
 		fmt.Fprintf(out, "A server of an ensemble does not start from this export until you write its server id to %s.\n", filepath.Join(dir, "myid"))

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"troupe/actors/admin/adminapi"
 	"troupe/cmd/troupe/progress"
 	"troupe/cmd/troupe/subtree"
 	"troupe/persistence/durable"
@@ -16,7 +17,7 @@ import (
 )
 
 // exportSubtree writes the subtree at root as text to the named file, or to out if the name is "" or "-".
-func exportSubtree(ctx context.Context, conn *subtree.Conn, root, file string, versions bool, out, errs io.Writer) error {
+func (r *exportResult) exportSubtree(ctx context.Context, conn *subtree.Conn, root, file string, versions bool, out, errs io.Writer) error {
 	count, changed, began := 0, 0, conn.LastZxid()
 	meter := progress.New(errs)
 	write := func(to io.Writer) error {
@@ -49,6 +50,7 @@ func exportSubtree(ctx context.Context, conn *subtree.Conn, root, file string, v
 	} else {
 		fmt.Fprintf(out, "%s has %d znodes of %s.\n", file, count, subtree.QuotePath(root))
 	}
+	*r = exportResult{File: file, Znodes: count, Zxid: adminapi.Zxid(began), ChangedZnodes: changed}
 	if changed > 0 {
 		fmt.Fprintf(errs, "warning: clients changed %d znodes during the export, so it is not a consistent snapshot\n", changed)
 	}

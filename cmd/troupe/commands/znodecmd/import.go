@@ -96,7 +96,7 @@ func newImport() *cobra.Command {
 	cmd.Flags().BoolVar(&flags.IgnoreSequenceCounters, "ignore-sequence-counters", false,
 		"import sequential znodes even if the server cannot set their parents' counters")
 	flags.Bind(cmd)
-	return cmd
+	return output.WithJSON(cmd, &flags.Result)
 }
 
 func readExport(file string, stdin io.Reader, meter *progress.Meter) (nodes []subtree.Node, err error) {

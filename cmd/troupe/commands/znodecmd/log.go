@@ -3,7 +3,6 @@ package znodecmd
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -45,7 +44,7 @@ const historyExample = `  troupe log /locks/a zoo.cfg
 
 func newLog() *cobra.Command {
 	t := target.Target{AppliesChroot: true}
-	var since, until string
+	var since, until output.TimeFlag
 	var dirs []string
 	var query history.Query
 	var asJSON bool
@@ -56,9 +55,7 @@ func newLog() *cobra.Command {
 		Long:    historyLong,
 		Example: historyExample,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := errors.Join(sharedflags.ParseTime(since, &query.Since), sharedflags.ParseTime(until, &query.Until)); err != nil {
-				return output.WithCode(output.Usage, err)
-			}
+			query.Since, query.Until = since.Time, until.Time
 			if len(dirs) == 0 {
 				if err := t.Open(cmd); err != nil {
 					return err
@@ -119,10 +116,10 @@ func newLog() *cobra.Command {
 	}
 	cmd.Flags().StringArrayVar(&dirs, "data", nil,
 		"a backup (a directory or s3://BUCKET/PREFIX) or a server's dataDir, instead of a zoo.cfg; a second --data names its dataLogDir, if it has one")
-	cmd.Flags().StringVar(&since, "since", "", "only requests since this time, as in '2026-03-01 14:30'")
-	cmd.Flags().StringVar(&until, "until", "", "only requests up to this time; a date alone means 00:00 of that day")
+	cmd.Flags().Var(&since, "since", "only requests since "+output.TimeFlagHelp)
+	cmd.Flags().Var(&until, "until", "only requests up to this time or period; a date alone means 00:00 of that day")
 	cmd.Flags().BoolVar(&query.Recursive, "below", false, "include requests for all znodes below the path")
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print one JSON object")
+	output.BindJSON(cmd, &asJSON)
 	cmd.Flags().BoolVar(&query.IncludeValues, "values", false, "show the data and ACL before and after each change")
 	flags.Bind(cmd)
 	return cmd
