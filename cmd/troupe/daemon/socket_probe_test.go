@@ -17,8 +17,8 @@ func TestModeBySocket_PassesOnlyWhileClientsAreServed(t *testing.T) {
 	for _, c := range []struct{ srvr, health, want string }{
 		{`{"server_stats": {"server_state": "follower"}}`, "", "follower"},
 		{`{"error": "not serving"}`, "", ""},
-		{`{"server_stats": {"server_state": "standalone"}}`, `{"leader_id": 1}`, "standalone"},
-		{`{"server_stats": {"server_state": "standalone"}}`, `{"leader_id": -1}`, ""},
+		{`{"server_stats": {"server_state": "standalone"}}`, `{"status": "healthy", "leader_id": 1}`, "standalone"},
+		{`{"server_stats": {"server_state": "standalone"}}`, `{"status": "unavailable", "leader_id": -1}`, ""},
 	} {
 		port, err := net.Listen("tcp", "127.0.0.1:0")
 		require.NoError(t, err)

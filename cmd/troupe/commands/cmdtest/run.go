@@ -2,6 +2,7 @@ package cmdtest
 
 import (
 	"bytes"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -32,7 +33,9 @@ func Binary(t *testing.T) string {
 func Run(t *testing.T, args ...string) (status int, out, errs string) {
 	t.Helper()
 	program := Binary(t)
-	cmd := exec.CommandContext(wait.WithTimeout(t, Timeout), program, args...)
+	ctx, cancel := context.WithTimeout(context.Background(), Timeout) // the test's context has ended during its cleanup
+	defer cancel()
+	cmd := exec.CommandContext(ctx, program, args...)
 	var o, e bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &o, &e
 	err := cmd.Run()
