@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"troupe/bench/chaos/application"
+	"troupe/bench/chaos/service"
 	"troupe/bench/checks"
 )
 
@@ -54,18 +55,6 @@ func (a *ApplicationResult) listedChecks() []checks.Check {
 	return append(slices.DeleteFunc(slices.Clone(applicationChecks), isReplaced), serviceChecks...)
 }
 
-// caveat returns what qualifies the verdict PASSED, or "".
-func (a *ApplicationResult) caveat() string {
-	switch s := a.Service; {
-	case s == nil:
-	case len(s.Doubts) > 0:
-		return "in doubt: " + s.Doubts[0].Text
-	case len(s.Steady.Ephemerals)+len(s.Steady.Watches) == 0:
-		return "the service had no steady ephemeral znode or watch to compare"
-	}
-	return ""
-}
-
 func (a *ApplicationResult) notes() []string {
 	notes := []string{fmt.Sprintf("The command had %s and %s. The ensemble's results come from separate sessions.",
 		plural(a.Sessions, "session"), plural(a.Writes, "applied write"))}
@@ -89,14 +78,16 @@ func (a *ApplicationResult) violations() (found []checks.Violation) {
 	if a.Sessions == 0 {
 		add(checkConnects, "the command never connected to $TROUPE_SERVER")
 	}
-	if a.Service.hasFailed() {
-		for _, f := range a.Service.Failures {
-			found = append(found, checks.Violation{CheckName: checkOfFinding[f.Kind], Description: f.Text, At: a.Service.CheckedAt})
+	for _, f := range a.Service.blamed() {
+		if !f.IsFailure() {
+			f.Text = "in doubt: " + f.Text + " (--strict)"
 		}
+		found = append(found, checks.Violation{CheckName: checkOfFinding[f.About], Description: f.Text, At: a.Service.CheckedAt})
 	}
 	switch {
 	case a.Service != nil && a.Stopped == "":
-		add(checkSucceeds, "the service exited by itself, with status %d", a.Status)
+		add(checkSucceeds, "the service exited by itself, with status %d "+
+			"(if it exits at an expiry by design, run it in a restart loop: -- %s COMMAND)", a.Status, restartLoop)
 	case a.Service != nil:
 	case a.Status != 0 && a.Stopped != "": // also the 143 of a JVM, which may have been hanging
 		add(checkSucceeds, "the command was stopped with status %d, because %s; pass --service if it is meant to keep running", a.Status, a.Stopped)
@@ -126,8 +117,28 @@ func (a *ApplicationResult) lastEntries(n int, kinds ...application.Kind) (last 
 	return last
 }
 
+// lostRepliesOf returns the last lost replies of a znode before the failure or, if it has none, those of its possible replacements.
+func (a *ApplicationResult) lostRepliesOf(znode string) []application.Entry {
+	const maxEntries = 10
+	family := service.Family(znode)
+	var own, related []application.Entry
+	for _, entry := range a.Log {
+		switch {
+		case !a.precedesFailure(entry):
+		case slices.Contains(entry.Paths, znode):
+			own = append(own, entry)
+		case slices.ContainsFunc(entry.Paths, func(path string) bool { return service.Family(path) == family }):
+			related = append(related, entry)
+		}
+	}
+	if len(own) == 0 {
+		own = related
+	}
+	return own[max(0, len(own)-maxEntries):]
+}
+
 func (a *ApplicationResult) precedesFailure(entry application.Entry) bool {
-	if a.Service.hasFailed() {
+	if len(a.Service.blamed()) > 0 {
 		return entry.At <= a.Service.CheckedAt
 	}
 	return entry.At <= a.EndedAt || entry.Kind == application.Output // the last lines may be read after the exit
@@ -157,19 +168,35 @@ func (a *ApplicationResult) evidence(faults []FaultEvent) []table {
 	for _, f := range faults[max(0, len(faults)-maxFaults):] {
 		last.add(seconds(f.InjectedAt), seconds(f.RepairedAt), f.name(), f.effect())
 	}
-	effects := table{title: "The last lost replies, expiries and stale reads", headings: []string{"time", "last fault", "effect"}}
-	for _, entry := range a.lastEntries(2, application.LostReply, application.RepeatedWrite, application.Expiry, application.StaleRead) {
+	tables := []table{last}
+	var paths []string
+	blamed := a.Service.blamed()
+	for _, f := range blamed[:min(len(blamed), maxFindings)] {
+		paths = union(paths, f.Path)
+	}
+	for _, path := range paths {
+		title := application.Printable(fmt.Sprintf("The lost replies that concern %.300s", path))
+		tables = append(tables, effectsTable(title, a.lostRepliesOf(path), faults))
+	}
+	effects := a.lastEntries(2, application.LostReply, application.RepeatedWrite, application.Expiry, application.StaleRead)
+	tables = append(tables, effectsTable("The last lost replies, expiries and stale reads", effects, faults))
+	output := table{title: "The command's last output", headings: []string{"time", "line"}}
+	for _, entry := range a.lastEntries(8, application.Output) {
+		output.add(timestamp(entry.At), entry.Text)
+	}
+	return append(tables, output)
+}
+
+func effectsTable(title string, entries []application.Entry, faults []FaultEvent) table {
+	effects := table{title: title, headings: []string{"time", "last fault", "effect"}}
+	for _, entry := range entries {
 		cause := "none"
 		if fault := lastFaultBefore(faults, entry.At); fault != nil {
 			cause = fault.name()
 		}
 		effects.add(timestamp(entry.At), cause, entry.Text)
 	}
-	output := table{title: "The command's last output", headings: []string{"time", "line"}}
-	for _, entry := range a.lastEntries(8, application.Output) {
-		output.add(timestamp(entry.At), entry.Text)
-	}
-	return []table{last, effects, output}
+	return effects
 }
 
 // faultEntry is the kind of the faults in the command's log.

@@ -31,10 +31,61 @@ func TestVerdict_OfACommandThatGetsSIGTERM(t *testing.T) {
 		"exited with status 143":          {ApplicationResult{Status: 143}, false},
 		"exited by itself, with status 0": {ApplicationResult{Service: doubtful}, false},
 		"in doubt: /a is gone":            {ApplicationResult{Status: 143, Stopped: "x", Service: doubtful}, true},
-		"no steady ephemeral znode":       {ApplicationResult{Status: 1, Stopped: "x", Service: &ServiceResult{}}, true},
+		restartLoop:                       {ApplicationResult{Status: 1, Service: &ServiceResult{}}, false},
 	} {
 		if got := reportOf(c.app).document().outcome(); got.hasFailed() == c.passes || !strings.Contains(got.verdict(), want) {
 			t.Errorf("the verdict is %q, want %q, and to pass: %t", got.verdict(), want, c.passes)
+		}
+	}
+}
+
+func TestDoubt_IsNeverShownAsASuccess(t *testing.T) {
+	holding := service.Holdings{Sessions: 1, Ephemerals: []string{"/a"}, Watches: []string{"/a"}}
+	for text, c := range map[string]struct {
+		steady service.Holdings
+		about  service.Kind
+		check  string
+	}{
+		"a znode is deleted":        {steady: holding, about: service.LostRegistration, check: checkRegisters},
+		"a watch is removed":        {steady: holding, about: service.LostWatch, check: checkWatches},
+		"a znode is added":          {steady: holding, about: service.Orphan, check: checkNoOrphan},
+		"a session is gone":         {steady: holding, about: service.LostSession, check: checkConnects},
+		"no steady ephemeral znode": {steady: service.Holdings{Sessions: 1}, check: checkRegisters},
+		"no session that lasted":    {check: checkRegisters},
+	} {
+		for isStrict, class := range map[bool]string{false: "doubt", true: "failed"} {
+			s := &ServiceResult{IsStrict: isStrict, CheckedAt: time.Second}
+			s.setBaseline(c.steady)
+			if c.about != "" {
+				s.record([]service.Finding{{Kind: service.Doubt, About: c.about, Text: text}})
+			}
+			s.record(nil) // after a later fault
+			d := reportOf(ApplicationResult{Stopped: "x", Service: s}).document()
+			total := d.outcome()
+			total.add(reportOf(ApplicationResult{}).document().outcome())
+			if total.hasFailed() != isStrict || !strings.Contains(total.verdict(), text) {
+				t.Errorf("strict %t: the verdict is %q, want it to name %q", isStrict, total.verdict(), text)
+			}
+			if !strings.Contains(render(t, d.writeHTML), `<h1 class="`+class) {
+				t.Errorf("%s: the page's heading lacks the class %s", text, class)
+			}
+			if strings.Contains(render(t, d.writeText), c.check+"  holds") {
+				t.Errorf("%s: %s is shown as holding", text, c.check)
+			}
+		}
+	}
+}
+
+func TestFailure_ShowsTheLostRepliesOfTheBlamedPath(t *testing.T) {
+	var log []application.Entry
+	for _, path := range []string{"/members/a", "/election/n-7", "/x", "/y", "/z"} {
+		log = append(log, application.Entry{Kind: application.LostReply, Text: "create " + path, Paths: []string{path}})
+	}
+	for blamed, want := range map[string]string{"/members/a": "create /members/a", "/election/n-1": "create /election/n-7"} {
+		s := &ServiceResult{Failures: []service.Finding{{Kind: service.LostRegistration, About: service.LostRegistration, Path: blamed}}}
+		text := render(t, reportOf(ApplicationResult{Stopped: "x", Service: s, Log: log}).document().failures()[0].html().Render)
+		if !strings.Contains(text, want) || strings.Contains(text, "create /x") {
+			t.Errorf("want %q, and no earlier reply of another path:\n%s", want, text)
 		}
 	}
 }

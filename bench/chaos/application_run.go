@@ -62,7 +62,7 @@ func (r *requestsRun) runApplication(ctx context.Context) (_ *ApplicationResult,
 	if r.options.IsService {
 		a.tracker = service.NewTracker(a.elapsed)
 		a.monitor.Observe(a.tracker)
-		a.result.Service = new(ServiceResult)
+		a.result.Service = &ServiceResult{IsStrict: r.options.IsStrict}
 	}
 	allowed, terminate := context.WithCancel(ctx)
 	defer terminate()

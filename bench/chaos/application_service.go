@@ -23,8 +23,10 @@ const (
 
 	// comparisonInterval is the time between two comparisons while a service recovers. Each asks the leader for a dump.
 	comparisonInterval = 500 * time.Millisecond
-	// maxDoubts is how many of a service's doubts are reported.
+	// maxDoubts is how many of a service's doubts are reported for each check.
 	maxDoubts = 10
+	// restartLoop runs the command that follows it again whenever that exits.
+	restartLoop = `sh -c 'while :; do "$@"; sleep 1; done' sh`
 )
 
 // serviceChecks take the place of checkSucceeds with --service.
@@ -43,6 +45,7 @@ var checkOfFinding = map[service.Kind]string{
 	service.LostRegistration: checkRegisters,
 	service.LostWatch:        checkWatches,
 	service.Orphan:           checkNoOrphan,
+	service.LostSession:      checkConnects,
 }
 
 // errNotRecovered ends the faults. It is no failure of the ensemble.
@@ -54,6 +57,29 @@ type ServiceResult struct {
 	Failures  []service.Finding `json:"failures,omitempty"`
 	Doubts    []service.Finding `json:"doubts,omitempty"`
 	CheckedAt time.Duration     `json:"checkedAt,omitempty"` // 0 if the run ended before the last comparison
+	IsStrict  bool              `json:"strict,omitempty"`    // a doubt fails the run
+}
+
+// blamed returns the findings that fail the run.
+func (s *ServiceResult) blamed() []service.Finding {
+	switch {
+	case s == nil, s.CheckedAt == 0 && len(s.Failures) == 0:
+		return nil
+	case s.IsStrict && len(s.Failures) == 0:
+		return s.Doubts
+	}
+	return s.Failures
+}
+
+// markDoubts changes the result of each check that would hold but for a doubt.
+func (s *ServiceResult) markDoubts(results []CheckResult) {
+	for i, c := range results {
+		isInDoubt := slices.ContainsFunc(s.Doubts, func(f service.Finding) bool { return checkOfFinding[f.About] == c.Name })
+		if isInDoubt && c.Result == resultHolds {
+			results[i].Checked = false
+			results[i].Result = resultInDoubt
+		}
+	}
 }
 
 func (s *ServiceResult) hasFailed() bool { return s != nil && len(s.Failures) > 0 }
@@ -122,12 +148,31 @@ func (a *applicationRun) takeBaseline() error {
 		return err
 	}
 	timeout := a.options.RecoveryTimeout
-	pollUntil(a.running, timeout+service.SteadyTime, func() bool { return a.tracker.HasStarted(timeout / 2) })
+	if pollUntil(a.running, timeout+service.SteadyTime, a.tracker.HasLastingSession) {
+		pollUntil(a.running, timeout, func() bool { return a.tracker.HasStarted(timeout / 2) })
+	}
 	if err := a.reconcile(); err != nil || a.running.Err() != nil {
 		return err
 	}
-	a.result.Service.Steady = a.tracker.TakeBaseline()
-	return a.announce("the service is steady, with %s", a.result.Service.describeSteady())
+	s := a.result.Service
+	s.setBaseline(a.tracker.TakeBaseline())
+	if len(s.Doubts) > 0 {
+		return a.announce("in doubt: %s", s.Doubts[0].Text)
+	}
+	return a.announce("the service is steady, with %s", s.describeSteady())
+}
+
+// setBaseline doubts a service that has nothing to lose.
+func (s *ServiceResult) setBaseline(steady service.Holdings) {
+	s.Steady = steady
+	if len(steady.Ephemerals)+len(steady.Watches) > 0 {
+		return
+	}
+	text := "the service had no steady ephemeral znode or watch to compare"
+	if steady.Sessions == 0 {
+		text += fmt.Sprintf(", and no session that lasted %v within --patience", service.SteadyTime)
+	}
+	s.record([]service.Finding{{Kind: service.Doubt, About: service.LostRegistration, Text: text}})
 }
 
 func (a *applicationRun) reconcile() error {
@@ -166,9 +211,9 @@ func (a *applicationRun) awaitService(faultCtx context.Context) error {
 		case isOver:
 			a.result.Service.record(found)
 			return errNotRecovered
-		case first >= 0 && time.Since(began) >= timeToNotice && !isAnnounced:
+		case len(found) > 0 && time.Since(began) >= timeToNotice && !isAnnounced:
 			isAnnounced = true
-			if err := a.announce("the service has %v to recover (--grace): %s", limit, found[first].Text); err != nil {
+			if err := a.announce("the service has %v to recover (--grace): %s", limit, found[max(first, 0)].Text); err != nil {
 				return err
 			}
 		}
@@ -176,14 +221,14 @@ func (a *applicationRun) awaitService(faultCtx context.Context) error {
 	return nil
 }
 
-// record replaces the earlier findings, except those that a later comparison would not repeat.
+// record adds to the earlier findings. A doubt stays even if a later fault ends it, as an expiry ends a stalled election.
 func (s *ServiceResult) record(found []service.Finding) {
-	s.Doubts = slices.DeleteFunc(s.Doubts, func(f service.Finding) bool { return !f.IsGivenUp })
 	for _, f := range found {
+		ofCheck := slices.DeleteFunc(slices.Clone(s.Doubts), func(other service.Finding) bool { return other.About != f.About })
 		if f.IsFailure() {
 			s.Failures = append(s.Failures, f)
-		} else if len(s.Doubts) < maxDoubts {
-			s.Doubts = append(s.Doubts, f)
+		} else if len(ofCheck) < maxDoubts {
+			s.Doubts = union(s.Doubts, f)
 		}
 	}
 }

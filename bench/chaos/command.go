@@ -23,7 +23,8 @@ seen. With a command, test your own application under those faults.
 
   troupe chaos                        kill, pause and partition servers for a minute
   troupe chaos -- python3 worker.py   test an application, in any language
-  troupe chaos --service -- ./server  test one that never exits, and checks nothing
+  troupe chaos --service --strict -- ./server
+                                      test one that never exits, and checks nothing
   troupe chaos --faults kill-leader,isolate-leader --servers 5 --for 10m --seed 42
   troupe chaos --list                 list all faults and checks
 
@@ -31,7 +32,8 @@ The command gets the connect string in $TROUPE_SERVER. Once it has a session, it
 also meets lost replies, dropped connections, partitions, expired sessions, a lagging
 server and a long outage, for about two minutes. It then has --grace to finish, and
 gets SIGTERM. It passes if it has met a fault, and exits with status 0. A service
-passes if it keeps running, and its ephemeral znodes and watches come back.
+passes if it keeps running, and its ephemeral znodes and watches come back. A loss
+that may be deliberate is in doubt, and fails only with --strict.
 
 The last line is the verdict, PASSED or FAILED, and ends with the directory that
 has report.html. The exit status is 1 unless the run passes. See 'troupe help chaos'.`
@@ -72,6 +74,7 @@ func New(runCommand CommandRunner, runProduction ProductionRunner) *cobra.Comman
 	common.IntVar(&o.Voters, "servers", o.Voters, "number of voters")
 	common.DurationVar(&o.Grace, "grace", o.Grace, "how long the command may run after the faults, or a service may take to recover")
 	common.BoolVar(&o.IsService, "service", false, "the command never exits: check that its ephemeral znodes and watches come back")
+	common.BoolVar(&o.IsStrict, "strict", false, "with --service: fail on a doubt, such as a znode that the service has deleted and not created again")
 	common.StringVar(&o.Dir, "dir", "", "where to create the run's directory; the temporary directory if empty")
 	common.BoolVar(&list, "list", false, "list all faults and checks")
 	advanced := advancedFlags(&o, &runs, &network)
@@ -102,7 +105,7 @@ func advancedFlags(o *Options, runs *series, network *string) *pflag.FlagSet {
 	fs.StringSliceVar(&o.StuckActors, "stuck-actors", nil, "kinds of actors that stall-actor and slow-actor hit; all in turn if empty")
 	fs.DurationVar(&o.MaxPause, "max-pause", o.MaxPause, "how long a stuck server may keep the others from taking writes")
 	fs.DurationVar(&o.OpInterval, "pace", o.OpInterval, "minimum time between two operations of a session, so that fast and slow systems get the same load")
-	fs.DurationVar(&o.RecoveryTimeout, "patience", o.RecoveryTimeout, "how long to wait until all servers serve again after a fault, and for the command's first session")
+	fs.DurationVar(&o.RecoveryTimeout, "patience", o.RecoveryTimeout, "how long to wait until all servers serve again after a fault, for the command's first session, and for a service's lasting one")
 	fs.StringSliceVar(&o.ExtraConfig, "config", nil, "additional lines for every zoo.cfg, as key=value")
 	fs.StringVar(&o.ClassPath, "classpath", "", "Java class path of Apache ZooKeeper, such as '/opt/zookeeper/lib/*'; Debian's package if empty")
 	fs.StringVar(&o.JVMHeap, "heap", o.JVMHeap, "heap of the JVM, -Xmx")
@@ -130,6 +133,8 @@ func (o *Options) selectWorkload(command []string, isSet func(flag string) bool)
 		return fmt.Errorf("workload %q: want requests, recipes or production", o.Workload)
 	case len(command) == 0 && o.IsService:
 		return errors.New("--service needs a command after --")
+	case o.IsStrict && !o.IsService:
+		return errors.New("--strict needs --service")
 	case len(command) == 0:
 		return nil
 	case o.Workload != RequestsWorkload:

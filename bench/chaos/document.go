@@ -49,7 +49,7 @@ type CheckResult struct {
 	Name     string `json:"check"`
 	Sentence string `json:"guarantee"`
 	Checked  bool   `json:"checked"`
-	Result   string `json:"result"` // begins with "holds", "VIOLATED" or "not checked"
+	Result   string `json:"result"` // begins with "holds", "VIOLATED", "in doubt" or "not checked"
 }
 
 // checkResults judges the checks. whySkipped returns "" for a check that was applied.
@@ -71,7 +71,13 @@ func checkResults(all []checks.Check, violations []checks.Violation, whySkipped 
 	return results
 }
 
-const resultHolds = "holds"
+const (
+	resultHolds   = "holds"
+	resultInDoubt = "in doubt"
+)
+
+// maxFindings is how many violations a failure shows.
+const maxFindings = 3
 
 // failure explains one violated guarantee by its earliest violation.
 type failure struct {
@@ -84,7 +90,6 @@ type failure struct {
 
 // failures returns a failure for each violated check of the ensemble, and one for the application.
 func (d *document) failures() (all []failure) {
-	const maxFindings = 3
 	var groups [][]checks.Violation
 	for _, v := range d.violations {
 		i := slices.IndexFunc(groups, func(group []checks.Violation) bool {

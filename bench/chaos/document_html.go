@@ -13,6 +13,7 @@ import (
 const pageStyle = `
 h1 { font-size: 1.4em; padding: .6em .8em; border-left: 8px solid #1a7f37; background: #e9f7ec; }
 h1.failed { border-color: #c62828; background: #fdecea; }
+h1.doubt { border-color: #b26a00; background: #fff4e0; }
 section.failure { border-left: 3px solid #c62828; padding-left: 1em; }
 h1, p { overflow-wrap: anywhere; }
 body > details > summary { font-size: 1.2em; font-weight: 600; margin: .8em 0; cursor: pointer; }
@@ -43,8 +44,14 @@ func (d *document) writeHTML(w io.Writer) error {
 			folded("The ensemble, and all faults", hasEnsembleFailed, d.ensembleHTML(), d.leftOutHTML()),
 		}
 	}
+	var class g.Node
+	if outcome.hasFailed() {
+		class = g.Attr("class", "failed")
+	} else if len(outcome.doubts) > 0 {
+		class = g.Attr("class", "doubt")
+	}
 	return chart.WritePage(w, "troupe chaos: "+outcome.verdict(), pageStyle,
-		g.El("h1", g.If(outcome.hasFailed(), g.Attr("class", "failed")), g.Text(outcome.verdict())),
+		g.El("h1", class, g.Text(outcome.verdict())),
 		paragraph("Version: "+d.versions()+". To repeat the run:"),
 		element("pre", d.Repeat),
 		body)

@@ -129,12 +129,16 @@ func needsHistory(check string) bool { return check != CheckReturns && check != 
 func (r *Report) document() *document {
 	t := timeline{duration: r.Duration, events: r.FaultEvents}
 	overview := []chart.Chart{t.faultChart(), t.leaderChart(r.Servers, r.LeaderObservations)}
+	results := checkResults(r.listedChecks(), r.Violations, r.whySkipped)
+	if r.Application != nil && r.Application.Service != nil {
+		r.Application.Service.markDoubts(results)
+	}
 	return &document{
 		Header: &r.Header,
 		summary: fmt.Sprintf("%s, %d servers, seed %d: %.0f s, %s, %d operations done, %d unknown, %d not done", r.Target, r.Servers,
 			r.Seed, r.Duration.Seconds(), plural(len(r.FaultEvents), "fault"), r.OpCounts[string(history.Succeeded)]+r.OpCounts[string(history.Refused)],
 			r.OpCounts[string(history.Unknown)], r.OpCounts[string(history.NotApplied)]),
-		checks:      checkResults(r.listedChecks(), r.Violations, r.whySkipped),
+		checks:      results,
 		violations:  r.Violations,
 		events:      r.FaultEvents,
 		outages:     r.outageTable(),

@@ -43,6 +43,7 @@ type Options struct {
 
 	Command        []string      // the user's application, if any
 	IsService      bool          // it never exits, and package service checks it
+	IsStrict       bool          // a doubt about a service fails the run
 	Grace          time.Duration // how long it may run after the faults, or a service may take to recover
 	completesRound bool          // the faults outlast Duration until each of the application's has had its effect
 	runCommand     CommandRunner

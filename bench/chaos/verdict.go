@@ -15,16 +15,20 @@ type outcome struct {
 	interrupted bool
 
 	hasApplication     bool
-	applicationFailure string  // the first one
-	caveat             string  // the first one: see ApplicationResult.caveat
-	unmet              []Fault // the application's faults that it has met in no run
+	applicationFailure string   // the first one
+	doubts             []string // about a service
+	unmet              []Fault  // the application's faults that it has met in no run
 }
 
 func (d *document) outcome() outcome {
 	o := outcome{faults: len(d.events), hasApplication: d.application != nil}
 	if o.hasApplication {
 		o.unmet = d.application.Unmet
-		o.caveat = d.application.caveat()
+	}
+	if o.hasApplication && d.application.Service != nil {
+		for _, doubt := range d.application.Service.Doubts {
+			o.doubts = append(o.doubts, doubt.Text)
+		}
 	}
 	for _, c := range d.checks {
 		if c.Checked && !isApplicationCheck(c.Name) {
@@ -52,7 +56,7 @@ func (o *outcome) add(run outcome) {
 	o.unmet = slices.DeleteFunc(o.unmet, func(f Fault) bool { return !slices.Contains(run.unmet, f) })
 	o.hasApplication = o.hasApplication || run.hasApplication
 	o.applicationFailure = cmp.Or(o.applicationFailure, run.applicationFailure)
-	o.caveat = cmp.Or(o.caveat, run.caveat)
+	o.doubts = union(o.doubts, run.doubts...)
 }
 
 func (o outcome) unmetClause() string {
@@ -66,11 +70,11 @@ func (o outcome) unmetClause() string {
 	return "; the application has not met " + strings.Join(names, ", ")
 }
 
-func (o outcome) caveatClause() string {
-	if o.caveat == "" {
-		return ""
+func (o outcome) describeDoubts() string {
+	if len(o.doubts) == 1 {
+		return o.doubts[0]
 	}
-	return "; " + o.caveat
+	return fmt.Sprintf("%s, and %d more", o.doubts[0], len(o.doubts)-1)
 }
 
 func (o outcome) hasFailed() bool { return len(o.violated) > 0 || o.applicationFailure != "" }
@@ -88,8 +92,10 @@ func (o outcome) verdict() string {
 		return fmt.Sprintf("FAILED: the application failed: %s; %s", o.applicationFailure, kept)
 	case o.interrupted:
 		return "INTERRUPTED: there is no verdict"
+	case len(o.doubts) > 0:
+		return fmt.Sprintf("PASSED: the application is in doubt: %s (--strict fails on that); %s%s", o.describeDoubts(), kept, o.unmetClause())
 	case o.hasApplication:
-		return "PASSED: the application succeeded, and " + kept + o.unmetClause() + o.caveatClause()
+		return "PASSED: the application succeeded, and " + kept + o.unmetClause()
 	}
 	return "PASSED: " + kept
 }

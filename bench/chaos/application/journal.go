@@ -34,6 +34,8 @@ type Entry struct {
 	At   time.Duration `json:"at"` // nanoseconds from the start of the run
 	Kind Kind          `json:"kind"`
 	Text string        `json:"text"`
+
+	Paths []string `json:"-"` // the znodes of a LostReply
 }
 
 // A journal keeps the first and the last entries of each kind, so that a flood of output displaces no session event.
@@ -63,10 +65,14 @@ func NewJournal(startedAt time.Time) *Journal {
 
 // Addf records an entry, and returns it.
 func (j *Journal) Addf(kind Kind, format string, args ...any) Entry {
-	text := Printable(fmt.Sprintf(format, args...))
+	return j.add(kind, fmt.Sprintf(format, args...), nil)
+}
+
+func (j *Journal) add(kind Kind, text string, paths []string) Entry {
+	text = Printable(text)
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	entry := Entry{At: time.Since(j.startedAt), Kind: kind, Text: text}
+	entry := Entry{At: time.Since(j.startedAt), Kind: kind, Text: text, Paths: paths}
 	if j.byKind[kind] == nil {
 		j.byKind[kind] = new(excerpt)
 	}

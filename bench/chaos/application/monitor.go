@@ -2,6 +2,7 @@ package application
 
 import (
 	"crypto/sha256"
+	"fmt"
 	"maps"
 	"slices"
 	"sync"
@@ -176,5 +177,5 @@ func (m *Monitor) recordLoss(id wire.SessionID, w write, reply wire.Body, fate s
 		clear(m.lost)
 	}
 	m.lost[w.digest] = describe(w.request, reply)
-	return m.journal.Addf(LostReply, "session %v: %s %s", id, m.lost[w.digest], fate)
+	return m.journal.add(LostReply, fmt.Sprintf("session %v: %s %s", id, m.lost[w.digest], fate), w.paths(reply))
 }

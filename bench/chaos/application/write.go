@@ -22,6 +22,16 @@ func (w write) parts() []wire.Request {
 	return []wire.Request{w.request}
 }
 
+// paths returns the znodes of the write, or the first ones of a large multi. The reply may be nil.
+func (w write) paths(reply wire.Body) (paths []string) {
+	const maxPaths = 100
+	parts := w.parts()
+	for _, part := range parts[:min(len(parts), maxPaths)] {
+		paths = append(paths, wire.CreatedPath(wire.PathOf(part), reply))
+	}
+	return paths
+}
+
 // touches reports whether the write names a subtree's root, or a znode below it.
 func (w write) touches(root string) bool {
 	for _, part := range w.parts() {

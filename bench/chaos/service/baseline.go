@@ -38,8 +38,27 @@ func (s *startup) onRequest(path string, now time.Duration) {
 	}
 }
 
-// HasStarted reports whether the service has used and acquired nothing new for SteadyTime. Many services connect long before
-// they register, so one that has had no ephemeral znode must also have been quiet for timeToRegister.
+// restart forgets a set-up step that has ended before the service connects. It does nothing after the baseline.
+func (s *startup) restart() {
+	if s.used != nil {
+		clear(s.peaks)
+		clear(s.used)
+	}
+}
+
+// HasLastingSession reports whether a connected session is at least SteadyTime old.
+func (t *Tracker) HasLastingSession() bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.countLastingSessions() > 0
+}
+
+func (t *Tracker) countLastingSessions() int {
+	return len(slices.DeleteFunc(t.connectedSessions(), func(s *session) bool { return t.now()-s.openedAt < SteadyTime }))
+}
+
+// HasStarted reports whether the service has a lasting session, and has used and acquired nothing new for SteadyTime. Many
+// services connect long before they register, so one that has had no ephemeral znode must also have been quiet for timeToRegister.
 func (t *Tracker) HasStarted(timeToRegister time.Duration) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -47,18 +66,19 @@ func (t *Tracker) HasStarted(timeToRegister time.Duration) bool {
 	if t.startup.peaks["znodes"] == 0 && quietFor < timeToRegister {
 		return false
 	}
-	return quietFor >= SteadyTime
+	return quietFor >= SteadyTime && t.countLastingSessions() > 0
 }
 
 // baseline is what the service held steadily before the first fault.
 type baseline struct {
-	sessions         int
-	znodesPerSession []int // see Tracker.znodesPerSession
-	znodes           map[string]*steadyZnode
-	watches          map[watchKey]*steadyWatch
-	counts           map[string]int  // of the steady znodes, by pattern
-	unsteady         map[string]bool // the patterns of which znodes came or went
-	brief            map[string]bool // those of which several went, and none stayed
+	sessions     int
+	sharingPairs int // see Tracker.countSharingPairs
+	znodes       map[string]*steadyZnode
+	watches      map[watchKey]*steadyWatch
+	counts       map[string]int  // of the steady znodes, by pattern
+	families     map[string]bool // of the steady znodes: see Family
+	unsteady     map[string]bool // the patterns of which znodes came or went
+	brief        map[string]bool // those of which several went, and none stayed
 }
 
 // closure is when the service has closed the session that held something, or 0.
@@ -100,16 +120,12 @@ func (t *Tracker) TakeBaseline() Holdings {
 	defer t.mu.Unlock()
 	t.startup.used = nil
 	since := max(0, t.now()-SteadyTime)
-	t.baseline = baseline{znodesPerSession: t.znodesPerSession(), znodes: make(map[string]*steadyZnode), watches: make(map[watchKey]*steadyWatch),
-		counts: make(map[string]int), unsteady: make(map[string]bool), brief: make(map[string]bool)}
+	t.baseline = baseline{sessions: t.countLastingSessions(), znodes: make(map[string]*steadyZnode), watches: make(map[watchKey]*steadyWatch),
+		counts: make(map[string]int), families: make(map[string]bool), unsteady: make(map[string]bool), brief: make(map[string]bool)}
 	b := &t.baseline
-	for _, s := range t.connectedSessions() {
-		if s.openedAt <= since {
-			b.sessions++
-		}
-	}
 	t.noteSteadyZnodes(since)
 	t.noteSteadyWatches(since)
+	b.sharingPairs = t.countSharingPairs()
 	var watched []string
 	for _, key := range sortedKeys(b.watches) {
 		watched = append(watched, key.path)
@@ -135,6 +151,7 @@ func (t *Tracker) noteSteadyZnodes(since time.Duration) {
 		default:
 			b.znodes[z.path] = &steadyZnode{pattern: z.pattern}
 			b.counts[z.pattern]++
+			b.families[Family(z.path)] = true
 			b.brief[z.pattern] = false
 		}
 	}
@@ -231,17 +248,16 @@ func (t *Tracker) heldZnodes() []*znode {
 	return held
 }
 
-// znodesPerSession returns how many ephemeral znodes each connected session has, in ascending order.
-func (t *Tracker) znodesPerSession() (sorted []int) {
-	counts := make(map[*session]int)
-	for _, z := range t.znodes {
-		counts[z.owner]++
+// countSharingPairs returns how many pairs of the steady znodes, or of their replacements, have the same owner.
+func (t *Tracker) countSharingPairs() (pairs int) {
+	owned := make(map[*session]int)
+	for _, z := range t.heldZnodes() {
+		if t.baseline.counts[z.pattern] > 0 {
+			pairs += owned[z.owner]
+			owned[z.owner]++
+		}
 	}
-	for _, s := range t.connectedSessions() {
-		sorted = append(sorted, counts[s])
-	}
-	slices.Sort(sorted)
-	return sorted
+	return pairs
 }
 
 func sortedKeys[V any](watches map[watchKey]V) []watchKey {

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"troupe/bench/chaos/application"
 )
@@ -17,16 +16,16 @@ const (
 	LostRegistration Kind = "registration"
 	LostWatch        Kind = "watch"
 	Orphan           Kind = "orphan"
+	LostSession      Kind = "session" // is only ever in doubt
 	Doubt            Kind = "doubt"
 )
 
 // Finding is a difference from the baseline.
 type Finding struct {
-	Kind Kind   `json:"kind"`
-	Path string `json:"path,omitempty"`
-	Text string `json:"text"` // is printable
-
-	IsGivenUp bool `json:"-"` // the service has deleted the znode itself
+	Kind  Kind   `json:"kind"`
+	About Kind   `json:"about"` // Kind, or the kind that a Doubt may be
+	Path  string `json:"path,omitempty"`
+	Text  string `json:"text"` // is printable
 }
 
 // IsFailure reports whether the finding is more than a doubt.
@@ -34,7 +33,13 @@ func (f Finding) IsFailure() bool { return f.Kind != Doubt }
 
 // finding returns a finding whose text has the path in place of the format's first verb.
 func finding(kind Kind, path, format string, args ...any) Finding {
-	return Finding{Kind: kind, Path: path, Text: application.Printable(fmt.Sprintf(format, append([]any{path}, args...)...))}
+	return Finding{Kind: kind, About: kind, Path: path, Text: application.Printable(fmt.Sprintf(format, append([]any{path}, args...)...))}
+}
+
+func doubt(about Kind, path, format string, args ...any) Finding {
+	f := finding(about, path, format, args...)
+	f.Kind = Doubt
+	return f
 }
 
 // compare returns how the service now differs from its baseline. Orphans come first, since they can cause the rest.
@@ -46,7 +51,7 @@ func (t *Tracker) compare() []Finding {
 	})
 	found = slices.Concat(found, t.compareZnodes(held), t.compareWatches())
 	if connected := len(t.connectedSessions()); connected < t.baseline.sessions {
-		found = append(found, Finding{Kind: Doubt, Text: fmt.Sprintf("only %d of %d sessions have come back", connected, t.baseline.sessions)})
+		found = append(found, Finding{Kind: Doubt, About: LostSession, Text: fmt.Sprintf("only %d of %d sessions have come back", connected, t.baseline.sessions)})
 	}
 	return found
 }
@@ -62,71 +67,101 @@ func (t *Tracker) compareZnodes(held []*znode) (found []Finding) {
 			added = append(added, z.path)
 		}
 	}
-	missing, added := cancelRenamed(slices.Sorted(maps.Keys(absent)), added, func(path string) string { return path })
+	missing, added := cancelRenamed(slices.Sorted(maps.Keys(absent)), added, Family)
 	added = slices.DeleteFunc(added, func(path string) bool { return b.unsteady[application.Pattern(path)] })
 	for _, path := range missing {
-		switch steady := b.znodes[path]; {
+		steady := b.znodes[path]
+		switch lookalike := takeLookalike(&added, path); {
 		case t.releases[steady.pattern].unreplaced > 0:
-			f := finding(Doubt, path, "the service has itself deleted the ephemeral znode %.300s")
-			f.IsGivenUp = true
-			found = append(found, f)
+			found = append(found, doubt(LostRegistration, path, "the service has itself deleted the ephemeral znode %.300s, which has not come back"))
 		case steady.closedAt > 0:
-			found = append(found, finding(Doubt, path, "the service has itself closed the session that owned %.300s"))
-		case len(added) > 0:
-			found = append(found, finding(Doubt, path, "the ephemeral znode %.300s is gone, but %.300s may replace it", added[0]))
+			found = append(found, doubt(LostRegistration, path, "the service has itself closed the session that owned %.300s"))
+		case lookalike != "":
+			found = append(found, doubt(LostRegistration, path, "the ephemeral znode %.300s is gone, but %.300s may be its new name", lookalike))
 		default:
 			found = append(found, finding(LostRegistration, path, "the ephemeral znode %.300s has not come back"))
 		}
 	}
 	for _, path := range added {
-		found = append(found, finding(Doubt, path, "the ephemeral znode %.300s is new since the first fault"))
+		if b.families[Family(path)] {
+			found = append(found, doubt(Orphan, path, "the ephemeral znode %.300s is one more of its kind than before the first fault"))
+		}
 	}
 	return found
 }
 
 func (t *Tracker) compareWatches() (found []Finding) {
-	b := &t.baseline
 	held := t.heldWatches()
-	// The watches on ephemeral znodes change with every election, and must not stand in for the others.
-	for _, onEphemerals := range []bool{false, true} {
-		missing := slices.DeleteFunc(sortedKeys(b.watches), func(key watchKey) bool {
-			return b.watches[key].isOnEphemeral != onEphemerals || len(held[key]) > 0
-		})
-		added := slices.DeleteFunc(sortedKeys(held), func(key watchKey) bool {
-			isLasting := slices.ContainsFunc(held[key], func(w *watch) bool { return w.firedAt == 0 && t.now()-w.setAt >= renewalTime })
-			return b.watches[key] != nil || !isLasting || t.looksEphemeral(key.path) != onEphemerals || t.isLockQueue(key, nil)
-		})
-		missing, added = cancelRenamed(missing, added, func(key watchKey) string { return key.path })
-		for _, key := range missing {
-			if isZnodeGone := onEphemerals && t.znodes[key.path] == nil; !isZnodeGone {
-				found = append(found, watchFinding(key, "has not come back", b.watches[key].explanation(added)))
+	withoutMemberNames := t.withoutMemberNames()
+	haveRolesMerged := t.haveRolesMerged()
+	for _, kind := range allWatchKinds {
+		// The watches on ephemeral znodes change with every election, and must not stand in for the others.
+		for _, onEphemerals := range []bool{false, true} {
+			missing, added := t.diffWatches(held, kind, onEphemerals)
+			missing, added = cancelRenamed(missing, added, withoutMemberNames)
+			for _, path := range slices.Compact(missing) {
+				if isZnodeGone := onEphemerals && t.znodes[path] == nil; isZnodeGone {
+					continue
+				}
+				key := watchKey{kind: kind, path: path}
+				steady := t.baseline.watches[key]
+				loss := "has not come back"
+				explanation := steady.explanation(takeLookalike(&added, path))
+				if n := len(held[key]); n > 0 {
+					loss = fmt.Sprintf("has come back in only %d of %d sessions", n, steady.sessions)
+					if haveRolesMerged {
+						explanation = "one session has taken over the ephemeral znodes of another"
+					}
+				}
+				found = append(found, watchFinding(key, loss, explanation))
 			}
-		}
-	}
-	hasSameRoles := slices.Equal(t.znodesPerSession(), b.znodesPerSession)
-	for _, key := range sortedKeys(b.watches) {
-		steady := b.watches[key]
-		if n := len(held[key]); n > 0 && n < steady.sessions && !steady.isOnEphemeral {
-			explanation := steady.explanation(nil)
-			if steady.sessions < b.sessions || !hasSameRoles {
-				explanation = "their roles may have changed"
-			}
-			found = append(found, watchFinding(key, fmt.Sprintf("has come back in only %d of %d sessions", n, steady.sessions), explanation))
 		}
 	}
 	return found
 }
 
+// diffWatches returns a path once for each session fewer, or more, that watches it than in the baseline. Both lists are sorted.
+func (t *Tracker) diffWatches(held map[watchKey][]*watch, kind watchKind, onEphemerals bool) (missing, added []string) {
+	for key, steady := range t.baseline.watches {
+		if key.kind == kind && steady.isOnEphemeral == onEphemerals {
+			for range steady.sessions - len(held[key]) {
+				missing = append(missing, key.path)
+			}
+		}
+	}
+	for key, watches := range held {
+		surplus := 0
+		for _, w := range watches {
+			if w.firedAt == 0 && t.now()-w.setAt >= renewalTime {
+				surplus++
+			}
+		}
+		if steady := t.baseline.watches[key]; steady != nil {
+			surplus -= steady.sessions
+		}
+		if key.kind == kind && surplus > 0 && t.looksEphemeral(key.path) == onEphemerals && !t.isLockQueue(key, nil) {
+			added = append(added, slices.Repeat([]string{key.path}, surplus)...)
+		}
+	}
+	slices.Sort(missing)
+	slices.Sort(added)
+	return missing, added
+}
+
+// haveRolesMerged reports whether more of the steady znodes share a session than in the baseline. If the owners of two
+// shards both watch /config, and one takes over the other's shard, then one watch serves both.
+func (t *Tracker) haveRolesMerged() bool { return t.countSharingPairs() > t.baseline.sharingPairs }
+
 func watchFinding(key watchKey, loss, explanation string) Finding {
 	subject := "the " + string(key.kind) + " on %.300s "
 	if explanation != "" {
-		return finding(Doubt, key.path, subject+"%s, but %s", loss, explanation)
+		return doubt(LostWatch, key.path, subject+"%s, but %s", loss, explanation)
 	}
 	return finding(LostWatch, key.path, subject+"%s", loss)
 }
 
 // explanation returns why a correct service may no longer have a watch, or "".
-func (w *steadyWatch) explanation(added []watchKey) string {
+func (w *steadyWatch) explanation(lookalike string) string {
 	// An event that a fault has caused, or one in a series, is not the end of a wait.
 	awaitsOneEvent := !w.isRenewed && !w.isOnMembers && !w.isOnEphemeral
 	switch {
@@ -138,45 +173,8 @@ func (w *steadyWatch) explanation(added []watchKey) string {
 		return "its znode is deleted"
 	case awaitsOneEvent && (w.hasFired || w.exists != w.existed):
 		return "the service may have waited for only one change"
-	case len(added) > 0:
-		return fmt.Sprintf("the %s on %.300s may replace it", added[0].kind, added[0].path)
+	case lookalike != "":
+		return fmt.Sprintf("%.300s may be its znode's new name", lookalike)
 	}
 	return ""
-}
-
-// cancelRenamed pairs missing things with added ones that seem to be the same under a new name, and returns the rest.
-// The closest names are paired first, so that the right path is left over.
-func cancelRenamed[T any](missing, added []T, pathOf func(T) string) (_, _ []T) {
-	withoutSequence := func(path string) string { return sequenceNumber.ReplaceAllString(path, "") }
-	normalizers := []func(string) string{withoutSequence, application.Pattern, withoutElement(1), withoutElement(2), withoutElement(3)}
-	for _, normalize := range normalizers {
-		available := make(map[string]int)
-		paired := make(map[string]int)
-		for _, a := range added {
-			available[normalize(pathOf(a))]++
-		}
-		missing = slices.DeleteFunc(missing, func(m T) bool {
-			name := normalize(pathOf(m))
-			if paired[name] == available[name] {
-				return false
-			}
-			paired[name]++
-			return true
-		})
-		added = slices.DeleteFunc(added, func(a T) bool {
-			name := normalize(pathOf(a))
-			paired[name]--
-			return paired[name] >= 0
-		})
-	}
-	return missing, added
-}
-
-// withoutElement returns a function that blanks the n-th element from the end of a path's pattern, for random names of any alphabet.
-func withoutElement(n int) func(string) string {
-	return func(path string) string {
-		elements := strings.Split(application.Pattern(path), "/")
-		elements[max(0, len(elements)-n)] = ""
-		return strings.Join(elements, "/")
-	}
 }

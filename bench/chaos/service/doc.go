@@ -3,7 +3,7 @@
 // the state after each fault with it.
 //
 // The protocol does not say which new session succeeds which old one, so the program is compared as a whole. That also lets
-// leadership move. A difference that a correct program could have is a Doubt, and fails no run.
+// leadership move. A difference that a correct program could have is a Doubt, which fails a run only with --strict.
 //
 // The package does no I/O, and is given its clock.
 package service

@@ -37,7 +37,7 @@ func (p *player) play(t *testing.T, script string) {
 		case "baseline":
 			p.TakeBaseline()
 		case "accept":
-			p.NewRecovery(time.Minute).Poll()
+			p.NewRecovery(0).Poll()
 		case "wait":
 			seconds, err := strconv.Atoi(words[1])
 			require.NoError(t, err)
@@ -125,14 +125,20 @@ func TestCompare_Registrations(t *testing.T) {
 		"only cleaned up":         {"a creates /s/w" + steady + "a disconnects; b deletes /s/w", "registration /s/w"},
 		"one of two":              {"a creates /s/w1-#1; a creates /s/w2-#2" + expiry + "b creates /s/w2-#3", "registration /s/w1-#1"},
 		"random name":             {"a creates /s/qwrt" + expiry + "b creates /s/zxpl", ""},
-		"random parent":           {"a creates /s/qwrt/up" + expiry + "b creates /s/zxpl/up", ""},
+		"random parent":           {"a creates /s/qwrt/up" + expiry + "b creates /s/zxpl/up", "doubt /s/qwrt/up"},
+		"one lookalike for two":   {"a creates /s/qw/up; a creates /s/rt/up" + expiry + "b creates /s/zx/up", "doubt /s/qw/up, registration /s/rt/up"},
+		"unrelated":               {"a creates /members/a" + expiry + "b creates /queue/replies/waiting", "registration /members/a"},
+		"unrelated, same name":    {"a creates /app/members/a" + expiry + "b creates /app/queue/a", "registration /app/members/a"},
+		"unrelated, same length":  {"a creates /app/x/a" + expiry + "b creates /app/y/b", "registration /app/x/a"},
+		"unrelated, at the root":  {"a creates /leader" + expiry + "b creates /locked", "registration /leader"},
+		"renewed, and unrelated":  {"a creates /members/a" + expiry + "b creates /members/a; b creates /queue/a", ""},
 		"leadership moves":        {"a creates /leader; b creates /standby/y" + expiry + "b deletes /standby/y; b creates /leader; c creates /standby/x", ""},
-		"another role":            {"a creates /standby/x" + expiry + "b creates /leader", "doubt /standby/x, doubt /leader"},
+		"another role":            {"a creates /standby/x" + expiry + "b creates /leader", "registration /standby/x"},
 		"brief lock":              {"a opens; wait 11; a creates /lock; baseline; a expires; b opens", ""},
 		"long queue":              {"b creates /l/#1; a creates /l/#2; wait 11; b deletes /l/#1; baseline; a expires; c opens", ""},
 		"lock is no replacement":  {"a creates /l/w" + briefLock + "a expires; b creates /l/#3", "registration /l/w"},
 		"long lock":               {"a creates /lock" + steady + "a deletes /lock", "doubt /lock"},
-		"long lock, expired":      {"a creates /lock" + steady + "a deletes /lock; accept; a creates /lock; a expires; b opens", ""},
+		"long lock, expired":      {"a creates /lock" + steady + "a deletes /lock; accept; a creates /lock; a expires; b opens", "registration /lock"},
 		"recreated, then lost":    {"a creates /s/w" + steady + "a deletes /s/w; a creates /s/w; a expires; b opens", "registration /s/w"},
 		"finished worker":         {"a creates /s/w; a watches /c" + steady + "a closes; wait 11; b opens", "doubt /s/w, doubt /c"},
 		"replaced client":         {"a creates /s/w; a watches /c" + steady + "a closes; b opens", "registration /s/w, watch /c"},
@@ -147,16 +153,28 @@ func TestCompare_Registrations(t *testing.T) {
 
 func TestCompare_Watches(t *testing.T) {
 	expectFindings(t, map[string][2]string{
-		"forgotten":             {"a watches /c" + expiry + "b reads /c", "watch /c"},
-		"forgotten, no znode":   {"a awaits /c" + expiry + "b opens", "watch /c"},
-		"forgotten persistent":  {"a subscribes /c" + expiry + "b opens", "watch /c"},
-		"forgotten kind":        {"a watches /c; a lists /c" + expiry + "b watches /c", "watch /c"},
-		"forgotten by one":      {"a watches /c; b watches /c" + expiry + "c opens", "watch /c"},
-		"work has moved":        {"a watches /c; b watches /c; a creates /x; b creates /y" + expiry + "b creates /x; c opens", "doubt /c"},
-		"not restored":          {"a watches /c" + steady + "a reconnects", "watch /c"},
-		"restored":              {"a watches /c" + steady + "a reconnects; a restores /c", ""},
-		"random name":           {"a lists /inbox/qwrt" + expiry + "b lists /inbox/zxpl", ""},
-		"another role":          {"a lists /x/y" + expiry + "b watches /z", "doubt /x/y"},
+		"forgotten":            {"a watches /c" + expiry + "b reads /c", "watch /c"},
+		"forgotten, no znode":  {"a awaits /c" + expiry + "b opens", "watch /c"},
+		"forgotten persistent": {"a subscribes /c" + expiry + "b opens", "watch /c"},
+		"forgotten kind":       {"a watches /c; a lists /c" + expiry + "b watches /c", "watch /c"},
+		"forgotten by one":     {"a watches /c; b watches /c" + expiry + "c opens", "watch /c"},
+		"work has moved":       {"a watches /c; b watches /c; a creates /x; b creates /y" + expiry + "b creates /x; c opens", "doubt /c"},
+		"not restored":         {"a watches /c" + steady + "a reconnects", "watch /c"},
+		"restored":             {"a watches /c" + steady + "a reconnects; a restores /c", ""},
+		"random name":          {"a lists /inbox/qwrt" + expiry + "b lists /inbox/zxpl", "doubt /inbox/qwrt"},
+		"numbered name":        {"a lists /inbox/1; b lists /inbox/1" + expiry + "b reconnects; b lists /inbox/22; c lists /inbox/22", ""},
+		"renamed by only one":  {"a lists /inbox/1; b lists /inbox/1" + expiry + "b reconnects; c lists /inbox/22", "watch /inbox/1"},
+		"member's name":        {"a creates /s/ann; a lists /inbox/ann" + expiry + "b creates /s/bernard; b lists /inbox/bernard", ""},
+		"unrelated sibling":    {"a watches /app/config" + expiry + "b watches /app/tasks", "watch /app/config"},
+		"another kind":         {"a lists /c" + expiry + "b watches /c", "watch /c"},
+		"one of a series":      {"a watches /c/1; b watches /c/2" + expiry + "c opens", "watch /c/1"},
+		"deaf, but busy":       {"a creates /s/w; a lists /t; b lists /t" + expiry + "c creates /s/w; c creates /q/x", "watch /t"},
+		"deaf follower":        {"a creates /e; b watches /e; c watches /e" + steady + "c reconnects", "watch /e"},
+		"leadership moves": {"a creates /e; a lists /t; b watches /e; c watches /e" + expiry +
+			"b reconnects; b creates /e; b lists /t; d watches /e", ""},
+		"the leader's peer": {"a creates /s/x; b creates /s/y; a watches /s/y; c watches /s/x; c watches /s/y" + steady +
+			"a reconnects; b watches /s/x", ""},
+		"another role":          {"a lists /x/y" + expiry + "b watches /z", "watch /x/y"},
 		"young":                 {"a opens; wait 11; a watches /c; baseline; a reconnects", ""},
 		"one event":             {"a watches /c" + steady + "a sees-data /c", "doubt /c"},
 		"series of events":      {"a watches /c; a sees-data /c; a watches /c" + steady + "a sees-data /c", "watch /c"},
@@ -168,7 +186,7 @@ func TestCompare_Watches(t *testing.T) {
 		"being renewed":         {"a watches /c; a sees-data /c; a watches /c; wait 11; a sees-data /c; baseline", "watch /c"},
 		"just answered":         {"a watches /c; wait 11; a sees-data /c; baseline", ""},
 		"removed, set, lost":    {"a watches /c" + steady + "a removes /c; a watches /c; a reconnects", "watch /c"},
-		"of some sessions":      {"a watches /c; b watches /c; c opens" + steady + "a reconnects", "doubt /c"},
+		"of some sessions":      {"a watches /c; b watches /c; c opens" + steady + "a reconnects", "watch /c"},
 		"leader, only once":     {"a creates /e; b watches /e" + steady + "b sees-data /e", "watch /e"},
 		"members beside a lock": {"a creates /l/w; a lists /l" + briefLock + "a reconnects", "watch /l"},
 		"lock hides nothing":    {"a watches /c" + briefLock + "a reconnects; a lists /l", "watch /c"},
@@ -184,7 +202,7 @@ func TestCompare_Orphans(t *testing.T) {
 	expectFindings(t, map[string][2]string{
 		"retry":                  {"a creates /e/#1" + expiry + "b loses /e/#2; b creates /e/#3; b watches /e/#2", "orphan /e/#2"},
 		"retry at the start":     {"a loses /e/#1; a creates /e/#2" + steady + "wait 1", "orphan /e/#1"},
-		"retry of a rare lock":   {"a opens" + steady + "a loses /l/#1; a creates /l/#2", "orphan /l/#1, doubt /l/#2"},
+		"retry of a rare lock":   {"a opens" + steady + "a loses /l/#1; a creates /l/#2", "orphan /l/#1"},
 		"retry under a new name": {"a creates /s/9f86d081" + expiry + "b loses /s/aa11bb22; b creates /s/0c0ffee0", "orphan /s/aa11bb22"},
 		"at every reconnect":     {"a creates /s/#1" + steady + "a reconnects; a creates /s/#2", "orphan /s/#1"},
 		"found again":            {"a creates /e/#1" + expiry + "b loses /e/#2", ""},
@@ -196,22 +214,26 @@ func TestCompare_Orphans(t *testing.T) {
 		"failed release":         {"a opens" + briefLock + "a creates /l/#3; a reconnects", "orphan /l/#3"},
 		"lock with timeouts":     {"a opens" + briefLock + "a loses /l/#3; a watches /l/#3; a creates /l/#4; a deletes /l/#4", "orphan /l/#3"},
 		"growing":                {"a creates /t/#1; wait 11; a creates /t/#2; baseline; a loses /t/#3; a creates /t/#4", ""},
-		"new work":               {"a opens" + steady + "a loses /t/1; a creates /t/2", "doubt /t/1, doubt /t/2"},
-		"new contenders":         {"a opens" + steady + "a creates /t/#1; a reconnects; a creates /t/#2", "doubt /t/#1, doubt /t/#2"},
+		"new work":               {"a opens" + steady + "a loses /t/1; a creates /t/2", ""},
+		"new contenders":         {"a opens" + steady + "a creates /t/#1; a reconnects; a creates /t/#2", ""},
 		"long job":               {"a opens" + briefLock + "a creates /l/#3; a reconnects; a creates /l/#4; a deletes /l/#4", ""},
 	})
 }
 
 func TestHasStarted_WaitsForNewThingsButNotForRepeatedOnes(t *testing.T) {
 	for script, want := range map[string]bool{
-		"a watches /c; wait 29":                                    false,
-		"a reads /c; wait 20; a reads /d; wait 20":                 false,
-		"a watches /c; wait 30":                                    true,
-		"a creates /s/1; wait 10":                                  true,
-		"a creates /s/1; wait 9; a creates /s/2; wait 9":           false,
-		"a creates /s/1; wait 9; a watches /c; wait 9":             false,
-		"a creates /s/1; wait 9; b opens; wait 9":                  false,
-		"a creates /l/1; wait 10; a deletes /l/1; a creates /l/22": true,
+		"a watches /c; wait 29":                                     false,
+		"a reads /c; wait 20; a reads /d; wait 20":                  false,
+		"a watches /c; wait 30":                                     true,
+		"a persists /s; a closes; wait 60":                          false,
+		"a persists /s; a disconnects; wait 60":                     false,
+		"a creates /l; a closes; wait 35; b opens; wait 29":         false,
+		"a persists /s; a closes; wait 35; b creates /s/1; wait 10": true,
+		"a creates /s/1; wait 10":                                   true,
+		"a creates /s/1; wait 9; a creates /s/2; wait 9":            false,
+		"a creates /s/1; wait 9; a watches /c; wait 9":              false,
+		"a creates /s/1; wait 9; b opens; wait 9":                   false,
+		"a creates /l/1; wait 10; a deletes /l/1; a creates /l/22":  true,
 	} {
 		if got := play(t, script).HasStarted(30 * time.Second); got != want {
 			t.Errorf("%s: started = %t, want %t", script, got, want)
@@ -231,10 +253,12 @@ func TestRecovery_EndsWhenAllIsBackOrAFailureHasLasted(t *testing.T) {
 		polls    []string // what happens before each; only the last one ends the wait
 		failures int
 	}{
-		"recovers":           {[]string{"b opens", "wait 59; b creates /s", "b watches /c"}, 0},
-		"may still retry":    {[]string{"b loses /s; b watches /c", "wait 3"}, 0},
-		"never recovers":     {[]string{"b opens", "wait 59", "wait 1"}, 2},
-		"one failure is new": {[]string{"b watches /c", "wait 60; b reconnects"}, 1},
+		"recovers":              {[]string{"b opens", "wait 59; b creates /s", "b watches /c"}, 0},
+		"may still retry":       {[]string{"b loses /s; b watches /c", "wait 3"}, 0},
+		"deleted, and back":     {[]string{"b creates /s; b watches /c; b deletes /s", "wait 59", "b creates /s"}, 0},
+		"failure after a doubt": {[]string{"b creates /s; b watches /c; b deletes /s", "wait 30; b reconnects", "wait 30", "wait 30"}, 1},
+		"never recovers":        {[]string{"b opens", "wait 59", "wait 1"}, 2},
+		"one failure is new":    {[]string{"b watches /c", "wait 60; b reconnects"}, 1},
 		"failures take turns": {[]string{"b watches /c", "wait 50; b creates /s; b reconnects",
 			"wait 50; b expires; c watches /c", "wait 20"}, 0},
 	} {
@@ -250,6 +274,32 @@ func TestRecovery_EndsWhenAllIsBackOrAFailureHasLasted(t *testing.T) {
 			if isOver && len(found) != c.failures {
 				t.Errorf("%s: the failures are %v, want %d", name, found, c.failures)
 			}
+		}
+	}
+}
+
+func TestRecovery_GivesADoubtTheWholeLimitOnceForEachLoss(t *testing.T) {
+	p := play(t, "a creates /s"+steady+"wait 1")
+	for _, step := range []struct {
+		script            string
+		seconds, findings int
+	}{
+		{script: "a deletes /s", seconds: 60, findings: 1},
+		{script: "a reconnects"},
+		{script: "a creates /s"},
+		{script: "a deletes /s", seconds: 60, findings: 1},
+		{script: "a creates /s; a expires; b opens", seconds: 60, findings: 1},
+	} {
+		p.play(t, step.script)
+		recovery := p.NewRecovery(time.Minute)
+		seconds := 0
+		found, isOver := recovery.Poll()
+		for ; !isOver; found, isOver = recovery.Poll() {
+			p.clock += time.Second
+			seconds++
+		}
+		if seconds != step.seconds || len(found) != step.findings {
+			t.Errorf("found %v after %d s, want %+v", found, seconds, step)
 		}
 	}
 }

@@ -24,6 +24,7 @@ type Tracker struct {
 	releases map[string]releases // by application.Pattern
 	startup  startup
 	baseline baseline
+	reported map[findingKey]bool // the doubts that a Recovery has ended with, while they last
 }
 
 type session struct {
@@ -72,6 +73,9 @@ func (t *Tracker) OnSession(id wire.SessionID, change application.SessionChange)
 	now := t.now()
 	switch s := t.sessions[id]; {
 	case change == application.Opened, change == application.Resumed && s == nil: // a local session may be taken for expired
+		if len(t.connectedSessions()) == 0 {
+			t.startup.restart()
+		}
 		t.sessions[id] = &session{openedAt: now, connectedAt: now, connections: 1, watches: make(map[watchKey]*watch)}
 		t.startup.observe("sessions", len(t.sessions), now)
 		t.baseline.onOpened(now)

@@ -21,6 +21,8 @@ const (
 )
 
 var (
+	allWatchKinds = []watchKind{dataWatch, childWatch, persistentWatch, recursiveWatch}
+
 	firedBy = map[wire.EventType][]watchKind{
 		wire.EventNodeCreated:         {dataWatch},
 		wire.EventNodeDataChanged:     {dataWatch},
@@ -32,7 +34,7 @@ var (
 		wire.WatcherChildren:   {childWatch},
 		wire.WatcherPersistent: {persistentWatch},
 		wire.WatcherRecursive:  {recursiveWatch},
-		wire.WatcherAny:        {dataWatch, childWatch, persistentWatch, recursiveWatch},
+		wire.WatcherAny:        allWatchKinds,
 	}
 )
 

@@ -78,8 +78,13 @@ const kafkaVersion = "3.9.1"
 // KafkaClassPath is like ClassPath, for a Kafka broker.
 func KafkaClassPath(t testing.TB) string {
 	t.Helper()
-	found, err := fromMaven(t.Context(), shared.dir, "kafka-"+kafkaVersion,
-		[]string{"org.apache.kafka:kafka_2.13:" + kafkaVersion, "org.slf4j:slf4j-simple:1.7.36"})
+	return MavenClassPath(t, "kafka-"+kafkaVersion, "org.apache.kafka:kafka_2.13:"+kafkaVersion, "org.slf4j:slf4j-simple:1.7.36")
+}
+
+// MavenClassPath is like ClassPath, for any artifacts of the form group:artifact:version. The name is that of its cache.
+func MavenClassPath(t testing.TB, name string, artifacts ...string) string {
+	t.Helper()
+	found, err := fromMaven(t.Context(), shared.dir, name, artifacts)
 	RequireDependency(t, err)
 	return found
 }

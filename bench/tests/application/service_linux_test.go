@@ -1,6 +1,7 @@
 package application
 
 import (
+	"cmp"
 	"flag"
 	"fmt"
 	"os"
@@ -14,7 +15,7 @@ import (
 	"troupe/bench/servers/servertest"
 )
 
-var realServices = flag.Bool("services", false, "run Patroni and Kafka under the default faults")
+var realServices = flag.Bool("services", false, "run Patroni, Kafka, Dubbo, Curator and the services that take minutes")
 
 const (
 	serviceFailed = "FAILED: the application failed: the "
@@ -30,7 +31,7 @@ func TestService_VerdictNamesWhatItHasLost(t *testing.T) {
 	for bug, c := range map[string]struct{ flags, verdict, check string }{
 		"registration": {"--grace 10s --faults expire-session", serviceFailed + `ephemeral znode /workers/\S+ has not come back`, "app-registers  VIOLATED"},
 		"watch":        {"--grace 10s --faults expire-session", serviceFailed + "watch on /config has not come back", "app-watches  VIOLATED"},
-		"orphan":       {"--grace 10s --faults lose-replies", serviceFailed + `ephemeral znode /election/n-\d+ is orphaned`, "app-no-orphan  VIOLATED"},
+		"orphan":       {"--grace 10s --faults lose-replies", serviceFailed + `ephemeral znode /election/n-\d+ is orphaned`, `(?s)The lost replies that concern /election/n-.*app-no-orphan  VIOLATED`},
 		"none": {localSessions + "--grace 1h --faults expire-session",
 			servicePassed, "app-registers  holds\n.*app-watches  holds\n.*app-no-orphan  holds"},
 	} {
@@ -41,7 +42,7 @@ func TestService_VerdictNamesWhatItHasLost(t *testing.T) {
 			}
 			t.Run(fmt.Sprint(bug, "/", seed), func(t *testing.T) {
 				t.Parallel()
-				expectReport(t, chaosCommand(t, "--service "+flags, python, file, bug), c.verdict, c.check)
+				expectReport(t, chaosCommand(t, "--service --strict "+flags, python, file, bug), c.verdict, c.check)
 			})
 		}
 	}
@@ -66,16 +67,65 @@ func freeAddress(t *testing.T) string {
 	return fmt.Sprint("127.0.0.1:", ports[0])
 }
 
-func TestRealService_Kafka(t *testing.T) {
+func TestRealService_SmallImitations(t *testing.T) {
 	t.Parallel()
 	skipUnlessRealServices(t)
+	file, err := filepath.Abs("testdata/imitations.py")
+	require.NoError(t, err)
+	const deleted = "in doubt: the service has itself deleted the ephemeral znode /members/a"
+	const unregistered = serviceFailed + "ephemeral znode /members/a has not come back"
+	for name, c := range map[string]struct{ flags, script, verdict, check string }{
+		"late":              {verdict: unregistered, check: "app-registers  VIOLATED"},
+		"unrelated":         {verdict: unregistered, check: "app-registers  VIOLATED"},
+		"deaf":              {verdict: serviceFailed + "child watch on /tasks has come back in only 1 of 2", check: "app-watches  VIOLATED"},
+		"steps_down":        {verdict: "PASSED: the application is " + deleted, check: "app-registers  in doubt"},
+		"steps_down/strict": {flags: "--strict", verdict: "FAILED: the application failed: " + deleted, check: "app-registers  VIOLATED"},
+		"exits":             {verdict: serviceFailed + "service exited by itself.*restart loop", check: "app-succeeds  VIOLATED"},
+		"exits/loop":        {flags: "--strict --grace 2m", script: `while :; do "$@"; sleep 1; done`, verdict: servicePassed, check: "app-registers  holds"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			function, _, _ := strings.Cut(name, "/")
+			flags := lightLoad + "--service --grace 15s --faults expire-session,drop-connections " + c.flags
+			expectReport(t, chaosCommand(t, flags, "sh", "-c", cmp.Or(c.script, `exec "$@"`), "sh", python, file, function), c.verdict, c.check)
+		})
+	}
+}
+
+// expectJavaServicePasses runs the class Main of a directory in testdata, with Curator and further Maven artifacts.
+func expectJavaServicePasses(t *testing.T, name string, artifacts ...string) {
+	t.Helper()
+	jars := servertest.MavenClassPath(t, name+"-service",
+		append(artifacts, "org.apache.curator:curator-x-discovery:5.9.0", "org.slf4j:slf4j-api:2.0.13", "org.slf4j:slf4j-simple:2.0.13")...)
+	classes, err := servertest.CompileJava(filepath.Join("testdata", name), jars)
+	require.NoError(t, err)
+	cmd := chaosCommand(t, "--service --strict --patience 5m", "java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Duser.home=.",
+		"-Dslf4j.provider=org.slf4j.simple.SimpleServiceProvider", "-Dorg.slf4j.simpleLogger.defaultLogLevel=error", "Main", freeAddress(t))
+	cmd.Env = append(cmd.Env, "CLASSPATH="+classes+":"+jars)
+	expectReport(t, cmd, servicePassed, "app-registers  holds", "app-watches  holds")
+}
+
+func TestRealService_Curator(t *testing.T) {
+	skipUnlessRealServices(t)
+	expectJavaServicePasses(t, "curator")
+}
+
+func TestRealService_Dubbo(t *testing.T) {
+	skipUnlessRealServices(t)
+	expectJavaServicePasses(t, "dubbo", "org.apache.dubbo:dubbo:3.3.6")
+}
+
+func TestRealService_Kafka(t *testing.T) {
+	skipUnlessRealServices(t)
 	jars := servertest.KafkaClassPath(t)
-	cmd := chaosCommand(t, "--service --patience 5m", "sh", "-c", `exec java -Xmx512m -XX:TieredStopAtLevel=1 -XX:+UseSerialGC `+
-		`-Dorg.slf4j.simpleLogger.defaultLogLevel=error kafka.Kafka server.properties --override zookeeper.connect="$TROUPE_SERVER"`)
+	cmd := chaosCommand(t, "--service --strict --patience 5m", "bash", "-c", `for id in 1 2; do java -Xmx512m -XX:TieredStopAtLevel=1 -XX:+UseSerialGC `+
+		`-Dorg.slf4j.simpleLogger.defaultLogLevel=error kafka.Kafka $id.properties --override zookeeper.connect="$TROUPE_SERVER" & done; wait -n`)
 	cmd.Env = append(cmd.Env, "CLASSPATH="+jars)
-	properties := "broker.id=1\nlog.dirs=logs\nlog.cleaner.enable=false\nlisteners=PLAINTEXT://" + freeAddress(t) + "\n"
-	require.NoError(t, os.WriteFile(filepath.Join(cmd.Dir, "server.properties"), []byte(properties), 0o644))
-	expectReport(t, cmd, servicePassed, "app-registers  holds", "app-watches  holds", "Steady ephemeral znodes: /brokers/ids/1, /controller\n")
+	for _, id := range []string{"1", "2"} { // so that the controller moves
+		properties := fmt.Sprintf("broker.id=%s\nlog.dirs=logs%[1]s\nlog.cleaner.enable=false\nlisteners=PLAINTEXT://%s\n", id, freeAddress(t))
+		require.NoError(t, os.WriteFile(filepath.Join(cmd.Dir, id+".properties"), []byte(properties), 0o644))
+	}
+	expectReport(t, cmd, servicePassed, "app-registers  holds", "app-watches  holds", "Steady ephemeral znodes: /brokers/ids/1, /brokers/ids/2, /controller\n")
 }
 
 const patroniConfig = `
@@ -96,7 +146,6 @@ postgresql:
 `
 
 func TestRealService_Patroni(t *testing.T) {
-	t.Parallel()
 	skipUnlessRealServices(t)
 	initdb, err := filepath.Glob("/usr/lib/postgresql/*/bin/initdb")
 	if err != nil || len(initdb) == 0 {
@@ -117,6 +166,6 @@ func TestRealService_Patroni(t *testing.T) {
 	}
 	command = append(command, "bash", "-c",
 		`cd "$0"; export HOME=$0 PATRONI_ZOOKEEPER_HOSTS=$TROUPE_SERVER; patroni one.yml & patroni two.yml & wait -n`, dir)
-	expectReport(t, chaosCommand(t, "--service --patience 5m", command...), servicePassed, "app-registers  holds",
+	expectReport(t, chaosCommand(t, "--service --strict --patience 5m", command...), servicePassed, "app-registers  holds",
 		"Steady ephemeral znodes: .*/service/demo/members/one, /service/demo/members/two")
 }
