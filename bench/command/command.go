@@ -78,6 +78,8 @@ type output struct {
 	json string // the file for all results; "" for none
 	html string // the file for a sweep's page; "" for none
 	keep bool   // do not remove the servers' directory
+
+	printsJSON bool // instead of tables
 }
 
 // bind adds the flags that all benchmarks have, and that --help lists last.
@@ -205,9 +207,9 @@ func run(cmd *cobra.Command, o load.Options, f *flags) error {
 	})
 }
 
-// results is a benchmark report that can be written as Markdown.
+// results is the report of any benchmark.
 type results interface {
-	WriteMarkdown(io.Writer) error
+	Document() *report.Document
 }
 
 // measure calls run with a context that ends on a signal, and prints its results. If out.json names a file, it
@@ -294,7 +296,7 @@ func (out output) write(cmd *cobra.Command, found results, failure error) error 
 	if page, ok := found.(*sweep.Report); ok {
 		err = errors.Join(err, writeFile(out.html, page.WriteHTML))
 	}
-	return errors.Join(err, printReport(cmd.OutOrStdout(), warningsOf(found, failure), found.WriteMarkdown))
+	return errors.Join(err, out.print(cmd.OutOrStdout(), found, failure))
 }
 
 // writeFile does nothing if the name is empty.

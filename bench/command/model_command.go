@@ -2,7 +2,6 @@ package command
 
 import (
 	"errors"
-	"io"
 
 	"github.com/spf13/cobra"
 
@@ -25,6 +24,7 @@ func newModel() *cobra.Command {
 	m, outstanding := model.ReferenceMachine, model.ReferenceOutstandingRequests
 	const bits = 1e9 / 8
 	gbit := m.BytesPerSecond / bits
+	var out output
 	cmd := &cobra.Command{
 		Use:          "model FILE",
 		Short:        "Predict larger ensembles from a sweep's results",
@@ -36,11 +36,15 @@ func newModel() *cobra.Command {
 			if m.BytesPerSecond <= 0 || m.Cores <= 0 || outstanding < 1 || m.FsyncTime < 0 || m.RoundTrip < 0 {
 				return errors.New("want --cores, --gbit and --outstanding above 0, and --sync and --round-trip not negative")
 			}
-			report, err := sweep.ReadFiles(args...)
+			measured, err := sweep.ReadFiles(args...)
 			if err != nil {
 				return err
 			}
-			return printReport(cmd.OutOrStdout(), report.Warnings(), func(w io.Writer) error { return model.WriteMarkdown(w, report, m, outstanding) })
+			fitted, err := model.NewReport(measured, m, outstanding)
+			if err != nil {
+				return err
+			}
+			return out.write(cmd, fitted, nil)
 		},
 	}
 	fs := cmd.Flags()
@@ -50,5 +54,6 @@ func newModel() *cobra.Command {
 	fs.DurationVar(&m.FsyncTime, "sync", m.FsyncTime, "time of a disk sync")
 	fs.DurationVar(&m.RoundTrip, "round-trip", m.RoundTrip, "network round trip between two servers")
 	fs.IntVar(&outstanding, "outstanding", outstanding, "requests that all clients together keep outstanding")
+	out.bindPrintsJSON(cmd)
 	return cmd
 }

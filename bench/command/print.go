@@ -2,22 +2,20 @@ package command
 
 import (
 	"io"
-	"strings"
 
 	"troupe/bench/report"
 )
 
-// printReport writes Markdown to a file or a pipe. A terminal gets the warnings, and then aligned tables.
-func printReport(out io.Writer, warnings []string, writeMarkdown func(io.Writer) error) error {
-	terminal, ok := report.AsTerminal(out)
-	if !ok {
-		return writeMarkdown(out)
+// print writes JSON if that is asked for, and otherwise Markdown to a file or a pipe. A terminal gets the warnings, and
+// then aligned tables.
+func (out output) print(w io.Writer, found results, failure error) error {
+	if out.printsJSON {
+		return report.WriteJSON(w, found)
 	}
-	var markdown strings.Builder
-	if err := writeMarkdown(&markdown); err != nil {
-		return err
+	if terminal, ok := report.AsTerminal(w); ok {
+		return terminal.WriteReport(warningsOf(found, failure), found.Document())
 	}
-	return terminal.WriteReport(warnings, markdown.String())
+	return found.Document().WriteMarkdown(w)
 }
 
 // warningsOf says why results should not be relied on. failure is the error of their run, or nil.

@@ -1,10 +1,12 @@
 package command
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"os"
+	"regexp"
 	"strings"
 	"testing"
 	"unicode/utf8"
@@ -12,6 +14,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"troupe/actors/actortest/require"
+	"troupe/bench/report"
+	"troupe/bench/sweep"
 )
 
 func openTerminal() (user, program *os.File, err error) {
@@ -57,6 +61,29 @@ func TestReports_AreMarkdownExceptOnATerminal(t *testing.T) {
 			if utf8.RuneCountInString(line) > 100 {
 				t.Errorf("%s: over 100 columns: %s", command, line)
 			}
+		}
+	}
+}
+
+func TestBriefSweep_ShowsEachRateOnceOnATerminal(t *testing.T) {
+	const file = "../results/sweep.json"
+	r, err := sweep.ReadFiles(file)
+	require.NoError(t, err)
+	rate := r.Sizes[0].Rows[0].Targets[0].Median.OpsPerSecond
+	eitherForm := regexp.MustCompile(fmt.Sprintf(` %.0f\b| %s\s`, rate, report.FormatNumber(rate)))
+	for want, got := range map[int]string{1: outputOn(t, openTerminal, "report", file), 3: outputOn(t, os.Pipe, "report", file)} {
+		if n := len(eitherForm.FindAllString(got, -1)); n != want {
+			t.Errorf("%s occurs %d times, want %d:\n%s", eitherForm, n, want, got)
+		}
+	}
+}
+
+func TestReports_PrintJSON(t *testing.T) {
+	for command, field := range map[string]string{"report": "sizes", "model": "byVoters"} {
+		var got map[string]any
+		require.NoError(t, json.Unmarshal([]byte(outputOn(t, os.Pipe, command, "--json", "../results/sweep.json")), &got))
+		if got[field] == nil {
+			t.Errorf("%s: got %v, want the field %s", command, got, field)
 		}
 	}
 }

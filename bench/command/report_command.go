@@ -38,9 +38,15 @@ func newReport() *cobra.Command {
 		},
 	}
 	out.bindHTML(cmd)
+	out.bindPrintsJSON(cmd)
 	return cmd
 }
 
 func (out *output) bindHTML(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&out.html, "html", "", "write a report with charts to this `file`, which works offline")
+}
+
+// bindPrintsJSON adds the --json of a command that reads results. If it took a file, "--json *.json" would overwrite the first.
+func (out *output) bindPrintsJSON(cmd *cobra.Command) {
+	cmd.Flags().BoolVar(&out.printsJSON, "json", false, "print JSON instead of tables")
 }

@@ -88,7 +88,7 @@ func TestRun_MeasuresFaultsOnARealEnsemble(t *testing.T) {
 		t.Fatal(err)
 	}
 	var table, all bytes.Buffer
-	if err := errors.Join(r.WriteMarkdown(&table), report.WriteJSON(&all, r)); err != nil {
+	if err := errors.Join(r.Document().WriteMarkdown(&table), report.WriteJSON(&all, r)); err != nil {
 		t.Fatal(err)
 	}
 	var back Report

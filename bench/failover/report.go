@@ -1,8 +1,6 @@
 package failover
 
 import (
-	"fmt"
-	"io"
 	"slices"
 
 	"troupe/bench/report"
@@ -51,12 +49,13 @@ func headlineMetric(f Fault) (name string, metric func(*Sample) float64) {
 	return "no write", writeOutage
 }
 
-// WriteMarkdown writes the report as a table.
-func (r *Report) WriteMarkdown(w io.Writer) error {
-	var b report.Markdown
+// Document returns the report as a table.
+func (r *Report) Document() *report.Document {
+	var b report.Document
 	s := &r.Settings
-	fmt.Fprintf(&b, "%s\n\n%d servers, %d znodes, %d sessions each writing %d bytes at a time, %d rounds of each fault. Times in ms.\n\n",
-		r.Summary(s.JVMHeap), s.Servers, s.Znodes, s.Sessions, s.ValueBytes, s.Rounds)
+	b.Paragraph(r.Summary(s.JVMHeap))
+	b.Paragraphf("%d servers, %d znodes, %d sessions each writing %d bytes at a time, %d rounds of each fault. Times in ms.",
+		s.Servers, s.Znodes, s.Sessions, s.ValueBytes, s.Rounds)
 	b.Header("fault", "target", "figure", "median", "worst", "median gap", "worst gap", "gap before", "p99 before", "p99 after",
 		"writes/s", "lost", "failed", "missed")
 	for _, row := range r.Rows {
@@ -64,12 +63,11 @@ func (r *Report) WriteMarkdown(w io.Writer) error {
 			row.line(&b, &row.Targets[i])
 		}
 	}
-	_, err := b.WriteTo(w)
-	return err
+	return &b
 }
 
 // line writes the table's line for one target.
-func (r *FaultResults) line(b *report.Markdown, t *TargetSamples) {
+func (r *FaultResults) line(b *report.Document, t *TargetSamples) {
 	name, headline := headlineMetric(r.Fault)
 	values, gaps := report.Collect(t.Samples, headline), report.Collect(t.Samples, writeOutage)
 	typical := func(metric func(*Sample) float64) float64 { return report.Median(report.Collect(t.Samples, metric)) }

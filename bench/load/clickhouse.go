@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"math/rand/v2"
 	"slices"
 	"sync/atomic"
@@ -105,19 +104,19 @@ func (t *target) deleteSubtree(ctx context.Context, parents []string) (err error
 	return nil
 }
 
-// WriteMarkdown writes one table, with a line for each workload.
-func (r ClickHouseReport) WriteMarkdown(w io.Writer) error {
-	var b report.Markdown
+// Document returns one table, with a line for each workload.
+func (r ClickHouseReport) Document() *report.Document {
+	var b report.Document
 	s := &r.Settings
-	fmt.Fprintf(&b,
-		"%s\n\nServers of each kind: %d. %s. Runs of each row: %d, of %v s after %v s unmeasured. A multi counts as one request.",
-		r.Summary(s.JVMHeap), s.Servers, cmp.Or(s.ForceSync, "Every write is synced"), s.Rounds, s.Seconds, s.WarmupSeconds)
+	b.Paragraph(r.Summary(s.JVMHeap))
+	method := fmt.Sprintf("Servers of each kind: %d. %s. Runs of each row: %d, of %v s after %v s unmeasured. A multi counts as one request.",
+		s.Servers, cmp.Or(s.ForceSync, "Every write is synced"), s.Rounds, s.Seconds, s.WarmupSeconds)
 	if shape, rate := productionShape(s.ClickHouseProductionScale); slices.ContainsFunc(r.Rows,
 		func(row WorkloadResults) bool { return row.Workload == ClickHouseProduction }) {
-		fmt.Fprintf(&b, " In the row %s, %.0f requests a second are due, of %s, on %d znodes.", ClickHouseProduction, rate, shape,
+		method += fmt.Sprintf(" In the row %s, %.0f requests a second are due, of %s, on %d znodes.", ClickHouseProduction, rate, shape,
 			scaled(productionGroups, s.ClickHouseProductionScale)*(1+groupLists*(1+listLength)+groupOthers))
 	}
-	b.WriteString("\n\n")
+	b.Paragraph(method)
 	b.Header("load", "sessions", "requests/s: Troupe", "Apache", "ratio", "p99 ms: Troupe", "Apache", "server CPU us/request: Troupe",
 		"Apache", "errors: Troupe", "Apache", "spread of the ratio", "notes")
 	for i := range r.Rows {
@@ -139,6 +138,5 @@ func (r ClickHouseReport) WriteMarkdown(w io.Writer) error {
 			both("%.0f", func(s *TargetSamples) float64 { return float64(s.Errors()) }),
 			[]string{row.FormatRatioSpread(Troupe, zooKeeper), row.Notes()})...)
 	}
-	_, err := b.WriteTo(w)
-	return err
+	return &b
 }

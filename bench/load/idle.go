@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"path/filepath"
 	"strconv"
 	"time"
@@ -136,13 +135,13 @@ func idleCounters(targets []*target) (usage []usageSample, opens float64, err er
 	return usage, opens, err
 }
 
-// WriteMarkdown writes the report as a table.
-func (r *IdleReport) WriteMarkdown(w io.Writer) error {
-	var b report.Markdown
-	fmt.Fprintf(&b, "%s\n\nCPU time of all servers over %v s, in percent of one CPU.\n\n", r.Summary(r.JVMHeap), r.MeasuredSeconds)
+// Document returns the report as a table.
+func (r *IdleReport) Document() *report.Document {
+	var b report.Document
+	b.Paragraph(r.Summary(r.JVMHeap))
+	b.Paragraphf("CPU time of all servers over %v s, in percent of one CPU.", r.MeasuredSeconds)
 	b.Table(r.Table())
-	_, err := b.WriteTo(w)
-	return err
+	return &b
 }
 
 // Table returns a row for each ensemble.

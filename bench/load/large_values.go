@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -133,13 +132,14 @@ func (t *target) replaceDataset(ctx context.Context, d *dataset) error {
 	return t.createDataset(ctx, nil)
 }
 
-// WriteMarkdown writes the report as a table.
-func (r *LargeValuesReport) WriteMarkdown(w io.Writer) error {
-	var b report.Markdown
+// Document returns the report as a table.
+func (r *LargeValuesReport) Document() *report.Document {
+	var b report.Document
 	s := &r.Settings
-	fmt.Fprintf(&b, "%s\n\nMedian of %d interleaved runs of %.1f s each, after a warm-up; %d keys%s. Each cell is troupe / apache. "+
-		"Disk writes are per server, and include those of other processes.\n\n",
-		r.Summary(s.JVMHeap), s.Rounds, s.Seconds, s.Keys, s.describeFsync())
+	b.Paragraph(r.Summary(s.JVMHeap))
+	b.Paragraphf("Median of %d interleaved runs of %.1f s each, after a warm-up; %d keys%s. Each cell is troupe / apache. "+
+		"Disk writes are per server, and include those of other processes.",
+		s.Rounds, s.Seconds, s.Keys, s.describeFsync())
 	b.Header("servers", "value bytes", "sets/s", "troupe/apache", "spread", "p99 ms", "server CPU us/op", "disk bytes per data byte", "notes")
 	for i := range r.Rows {
 		row := &r.Rows[i]
@@ -152,8 +152,7 @@ func (r *LargeValuesReport) WriteMarkdown(w io.Writer) error {
 			row.pair("%.2f", row.WriteAmplification),
 			row.Notes())
 	}
-	_, err := b.WriteTo(w)
-	return err
+	return &b
 }
 
 // WriteAmplification returns the bytes that a server has written to the disk for each byte of data. It sums all runs,

@@ -3,16 +3,15 @@ package load
 import (
 	"cmp"
 	"fmt"
-	"io"
 	"strconv"
 	"strings"
 
 	"troupe/bench/report"
 )
 
-// WriteMarkdown writes the report as tables.
-func (r *Report) WriteMarkdown(w io.Writer) error {
-	var b report.Markdown
+// Document returns the report as tables.
+func (r *Report) Document() *report.Document {
+	var b report.Document
 	r.writeHeading(&b)
 	r.writeSummary(&b)
 	r.writeDetails(&b)
@@ -22,10 +21,9 @@ func (r *Report) WriteMarkdown(w io.Writer) error {
 		r.Footprint.tables(&b)
 	}
 	for _, sentence := range r.ensembleWarnings() {
-		b.WriteString(sentence + "\n")
+		b.Line(sentence)
 	}
-	_, err := b.WriteTo(w)
-	return err
+	return &b
 }
 
 // DescribeErrors explains a report's number of errors.
@@ -34,11 +32,13 @@ func DescribeErrors(n int64) string {
 		"A row with errors does not show a healthy ensemble.", n)
 }
 
-func (r *Report) writeHeading(b *report.Markdown) {
+func (r *Report) writeHeading(b *report.Document) {
+	machine := r.Summary(r.Settings.JVMHeap)
 	if r.Settings.External {
-		b.WriteString("Load generator: ")
+		machine = "Load generator: " + machine
 	}
-	b.WriteString(r.Summary(r.Settings.JVMHeap) + "\n\n" + r.Settings.Describe() + "\n\n")
+	b.Paragraph(machine)
+	b.Paragraph(r.Settings.Describe())
 }
 
 // Describe explains how the results were measured, for the text above the tables.
@@ -119,7 +119,7 @@ func (s *Settings) placement() string {
 }
 
 // writeSummary writes a table that compares the targets' throughput, with a line for each workload and concurrency.
-func (r *Report) writeSummary(b *report.Markdown) {
+func (r *Report) writeSummary(b *report.Document) {
 	if len(r.Rows) == 0 {
 		return
 	}
@@ -140,11 +140,11 @@ func (r *Report) writeSummary(b *report.Markdown) {
 			row.FormatRatioSpread(Troupe, zooKeeper), row.Notes())
 		b.Row(cells...)
 	}
-	b.WriteByte('\n')
+	b.EmptyLine()
 }
 
 // writeDetails writes a table of throughput, latency and CPU time, with a line for each workload, concurrency and target.
-func (r *Report) writeDetails(b *report.Markdown) {
+func (r *Report) writeDetails(b *report.Document) {
 	b.Header("row", "target", "ops/s", "spread", "p50 us", "p90 us", "p99 us", "p99.9 us", "longest us",
 		"server CPU us/op", "client CPU us/op", "client cores")
 	for i := range r.Rows {
@@ -159,11 +159,11 @@ func (r *Report) writeDetails(b *report.Markdown) {
 				fmt.Sprintf("%.0f", m.P999), fmt.Sprintf("%.0f", m.Max), server, fmt.Sprintf("%.1f", m.ClientCPU), fmt.Sprintf("%.2f", m.ClientCores))
 		}
 	}
-	b.WriteByte('\n')
+	b.EmptyLine()
 }
 
 // writeReadsAndWrites writes a table of the p99 of reads and of writes, for the rows that have measured both.
-func (r *Report) writeReadsAndWrites(b *report.Markdown) {
+func (r *Report) writeReadsAndWrites(b *report.Document) {
 	var lines [][]string
 	for i := range r.Rows {
 		for _, t := range r.Rows[i].Targets {
@@ -179,12 +179,12 @@ func (r *Report) writeReadsAndWrites(b *report.Markdown) {
 	for _, cells := range lines {
 		b.Row(cells...)
 	}
-	b.WriteByte('\n')
+	b.EmptyLine()
 }
 
 // writeSlowRequests writes a table of the stages in which slow requests spent their time, for each workload. It writes nothing if no
 // slow requests were recorded.
-func (r *Report) writeSlowRequests(b *report.Markdown) {
+func (r *Report) writeSlowRequests(b *report.Document) {
 	begun := false
 	for i := range r.Rows {
 		for _, t := range r.Rows[i].Targets {
@@ -207,7 +207,7 @@ func (r *Report) writeSlowRequests(b *report.Markdown) {
 		}
 	}
 	if begun {
-		b.WriteByte('\n')
+		b.EmptyLine()
 	}
 }
 
@@ -258,7 +258,7 @@ func (r *WorkloadResults) targetsWhere(holds func(TargetSamples) bool) string {
 func (r *WorkloadResults) title() string { return fmt.Sprintf("%s, %s", r.Workload, r.Concurrency) }
 
 // tables writes the memory and startup results as a table, with a column for each server implementation.
-func (f *Footprint) tables(b *report.Markdown) {
+func (f *Footprint) tables(b *report.Document) {
 	columns := []string{"memory and start"}
 	for _, t := range f.Targets {
 		columns = append(columns, t.Target)
@@ -289,7 +289,7 @@ func (f *Footprint) tables(b *report.Markdown) {
 	add("start, empty", millis(func(t *TargetFootprint) []float64 { return t.EmptyStartMillis }))
 	add("start, "+filled, millis(func(t *TargetFootprint) []float64 { return t.CleanStartMillis }))
 	add("the same after kill -9", millis(func(t *TargetFootprint) []float64 { return t.CrashStartMillis }))
-	b.WriteByte('\n')
+	b.EmptyLine()
 }
 
 func toMiB(bytes int64) float64 { return float64(bytes) / (1 << 20) }

@@ -55,7 +55,7 @@ func TestReport_RendersAsMarkdown(t *testing.T) {
 		Footprint: &Footprint{Znodes: 1000, DataBytes: 100, PathBytes: 20,
 			Targets: []TargetFootprint{{Target: Troupe, EmptyRSS: 1 << 20, FilledRSS: 1<<20 + 500000, EmptyStartMillis: []float64{3, 1, 2}}}}}
 	var b bytes.Buffer
-	if err := r.WriteMarkdown(&b); err != nil {
+	if err := r.Document().WriteMarkdown(&b); err != nil {
 		t.Fatal(err)
 	}
 	lines := strings.Split(b.String(), "\n")
@@ -103,7 +103,7 @@ func TestReport_ComparesEachRowWithTheFasterZooKeeper(t *testing.T) {
 		rowOf(map[string][]float64{Troupe: {600}, Apache: {400}, ApacheNetty: {300}}),
 	}}
 	var b strings.Builder
-	err := r.WriteMarkdown(&b)
+	err := r.Document().WriteMarkdown(&b)
 	for _, want := range []string{"| 2.00 | - | 2.00-2.00 | against apache-netty |", "| 1.50 | - | 1.50-1.50 | against apache |"} {
 		if err != nil || !strings.Contains(b.String(), want) {
 			t.Errorf("no %q (%v) in\n%s", want, err, &b)

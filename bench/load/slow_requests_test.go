@@ -48,7 +48,7 @@ func TestReport_MarkdownListsSlowRequests(t *testing.T) {
 	}
 	r := Report{Settings: Settings{Servers: 1}, Rows: []WorkloadResults{row}}
 	var b strings.Builder
-	if err := r.WriteMarkdown(&b); err != nil {
+	if err := r.Document().WriteMarkdown(&b); err != nil {
 		t.Fatal(err)
 	}
 	if want := "| set, 1 synchronous client | troupe | 4 | - | 75 % | - | 25 % |\n"; !strings.Contains(b.String(), want) {

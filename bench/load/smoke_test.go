@@ -141,7 +141,7 @@ func checkFormats(t *testing.T, r *load.Report) {
 	if !reflect.DeepEqual(r, again) {
 		t.Errorf("JSON round trip:\ngot  %+v\nwant %+v", again, r)
 	}
-	if err := r.WriteMarkdown(&asMarkdown); err != nil {
+	if err := r.Document().WriteMarkdown(&asMarkdown); err != nil {
 		t.Fatal(err)
 	}
 	columns := 0
@@ -201,7 +201,7 @@ func TestRunClickHouse_MeasuresKeeperWorkloads(t *testing.T) {
 	}
 	checkRows(t, report.Report, o)
 	var table strings.Builder
-	if err := report.WriteMarkdown(&table); err != nil {
+	if err := report.Document().WriteMarkdown(&table); err != nil {
 		t.Fatal(err)
 	}
 	for _, w := range load.ClickHouseWorkloads {
@@ -327,7 +327,7 @@ func TestRunLargeValues_MeasuresEverySize(t *testing.T) {
 		t.Fatal(err)
 	}
 	var table bytes.Buffer
-	if err := r.WriteMarkdown(&table); err != nil {
+	if err := r.Document().WriteMarkdown(&table); err != nil {
 		t.Fatal(err)
 	}
 	for _, row := range []string{"\n| 1 | 10000 | ", "\n| 1 | 1000000 | "} {

@@ -7,7 +7,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -208,12 +207,13 @@ func (o *Options) measureKill(ctx context.Context, addresses string, clients []*
 	return grants[0].Sub(killed).Seconds(), nil
 }
 
-// WriteMarkdown writes the medians of the rounds as a table.
-func (r *Report) WriteMarkdown(w io.Writer) error {
-	var m report.Markdown
-	fmt.Fprintf(&m, "%s\n\n%d servers. The holder that is killed has a session timeout of %v.\n\n",
-		r.Summary(r.JVMHeap), r.Servers, time.Duration(r.SessionTimeoutMillis)*time.Millisecond)
-	m.Header("target", "waiters", "handovers per second", "handover p50, ms", "p99, ms", "kill -9 to next grant, s")
+// Document returns the medians of the rounds as a table.
+func (r *Report) Document() *report.Document {
+	var b report.Document
+	b.Paragraph(r.Summary(r.JVMHeap))
+	b.Paragraphf("%d servers. The holder that is killed has a session timeout of %v.",
+		r.Servers, time.Duration(r.SessionTimeoutMillis)*time.Millisecond)
+	b.Header("target", "waiters", "handovers per second", "handover p50, ms", "p99, ms", "kill -9 to next grant, s")
 	for i, first := range r.Samples {
 		sameRow := func(s Sample) bool { return s.Target == first.Target && s.Waiters == first.Waiters }
 		if slices.IndexFunc(r.Samples, sameRow) < i {
@@ -226,12 +226,11 @@ func (r *Report) WriteMarkdown(w io.Writer) error {
 			}
 			return ""
 		}
-		m.Row(first.Target, fmt.Sprint(first.Waiters),
+		b.Row(first.Target, fmt.Sprint(first.Waiters),
 			median("%.0f", func(s *Sample) float64 { return s.HandoversPerSecond }),
 			median("%.2f", func(s *Sample) float64 { return s.MedianMillis }),
 			median("%.2f", func(s *Sample) float64 { return s.P99Millis }),
 			median("%.1f", func(s *Sample) float64 { return s.KillToGrantSeconds }))
 	}
-	_, err := m.WriteTo(w)
-	return err
+	return &b
 }

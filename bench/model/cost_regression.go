@@ -11,17 +11,21 @@ import (
 
 // OperationCosts are the costs of one operation: microseconds of CPU time, and bytes on the network.
 type OperationCosts struct {
-	Target string
+	Target string `json:"target"`
 	// ReadCPU is the CPU time of a read on the server that answers it.
-	ReadCPU float64
+	ReadCPU float64 `json:"readCPU"`
 	// LeaderWriteCPU is the leader's CPU time per write, and LeaderCPUPerFollower the extra CPU time per follower.
-	LeaderWriteCPU, LeaderCPUPerFollower float64
+	LeaderWriteCPU       float64 `json:"leaderWriteCPU"`
+	LeaderCPUPerFollower float64 `json:"leaderCPUPerFollower"`
 	// FollowerWriteCPU is a follower's CPU time per write, and ForwardingCPU the extra CPU time on the server that the writing
 	// client is connected to.
-	FollowerWriteCPU, ForwardingCPU float64
+	FollowerWriteCPU float64 `json:"followerWriteCPU"`
+	ForwardingCPU    float64 `json:"forwardingCPU"`
 	// ReadBytes and WriteBytes are the bytes between client and server, in both directions; PeerBytes are those
 	// between the leader and each other server for a write.
-	ReadBytes, WriteBytes, PeerBytes float64
+	ReadBytes  float64 `json:"readBytes"`
+	WriteBytes float64 `json:"writeBytes"`
+	PeerBytes  float64 `json:"peerBytes"`
 }
 
 // FitCosts derives a target's costs at one read percentage. The sweep must include that percentage and 100 %, for at least

@@ -120,7 +120,11 @@ func TestPredict_FindsEachBottleneck(t *testing.T) {
 func TestWriteMarkdown_IncludesZooKeeperPaperResults(t *testing.T) {
 	r := syntheticSweep(truth, 1, 3, 5)
 	var b bytes.Buffer
-	if err := WriteMarkdown(&b, r, Machine{Cores: 2, BytesPerSecond: 125e6, FsyncTime: time.Millisecond}, 2000); err != nil {
+	fitted, err := NewReport(r, Machine{Cores: 2, BytesPerSecond: 125e6, FsyncTime: time.Millisecond}, 2000)
+	if err == nil {
+		err = fitted.Document().WriteMarkdown(&b)
+	}
+	if err != nil {
 		t.Fatal(err)
 	}
 	for _, want := range []string{"| 13 |", "| 460000 | 8000 |", "| 100 |", "off by 0 %", "| write, the leader, us | 40.0 |"} {

@@ -4,10 +4,10 @@ import "time"
 
 // Machine is the hardware of each server.
 type Machine struct {
-	Cores          float64       // number of cores, each as fast as those of the benchmark machine
-	BytesPerSecond float64       // network bandwidth, in bytes per second
-	FsyncTime      time.Duration // the time of a disk sync
-	RoundTrip      time.Duration // network round trip between two servers
+	Cores          float64       `json:"cores"`          // number of cores, each as fast as those of the benchmark machine
+	BytesPerSecond float64       `json:"bytesPerSecond"` // network bandwidth, in bytes per second
+	FsyncTime      time.Duration `json:"fsyncTime"`      // the time of a disk sync
+	RoundTrip      time.Duration `json:"roundTrip"`      // network round trip between two servers
 }
 
 // ReferenceMachine is the hardware of the published predictions: two cores and gigabit Ethernet, as in the ZooKeeper

@@ -1,5 +1,5 @@
 // Package report holds what the reports of all benchmarks share: option validation, the description of the machine,
-// medians, and JSON and Markdown output.
+// medians, and output as JSON, as Markdown and for a terminal.
 package report
 
 import (
@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"slices"
-	"strings"
 	"time"
 )
 
@@ -61,39 +60,6 @@ func Millis(d time.Duration) float64 { return float64(d) / float64(time.Millisec
 
 // Micros converts a duration to microseconds.
 func Micros(d time.Duration) float64 { return float64(d) / float64(time.Microsecond) }
-
-// Markdown builds a report in Markdown.
-type Markdown struct{ strings.Builder }
-
-// Header begins a table.
-func (t *Markdown) Header(columns ...string) {
-	t.Row(columns...)
-	t.WriteString("|" + strings.Repeat("---|", len(columns)) + "\n")
-}
-
-// Row writes one row of a table.
-func (t *Markdown) Row(cells ...string) { t.WriteString("| " + strings.Join(cells, " | ") + " |\n") }
-
-// Table writes a whole table, and an empty line.
-func (t *Markdown) Table(headings []string, rows [][]string) {
-	t.Header(headings...)
-	for _, cells := range rows {
-		t.Row(cells...)
-	}
-	t.WriteByte('\n')
-}
-
-// Rowf writes one row of a table from a format string, in which " | " separates the cells.
-func (t *Markdown) Rowf(format string, args ...any) { t.Row(fmt.Sprintf(format, args...)) }
-
-// WriteTo writes the text.
-func (t *Markdown) WriteTo(w io.Writer) (int64, error) {
-	n, err := io.WriteString(w, t.String())
-	if err != nil {
-		return int64(n), fmt.Errorf("write tables: %w", err)
-	}
-	return int64(n), nil
-}
 
 // FormatRatio formats a ratio for a cell; 0 stands for an unknown one.
 func FormatRatio(x float64) string {

@@ -18,12 +18,12 @@ func TestMedian_HandlesOddEvenAndEmptyInput(t *testing.T) {
 }
 
 func TestMarkdown_WritesTables(t *testing.T) {
-	var x Markdown
+	var x Document
 	x.Header("a", "b")
 	x.Row(FormatRatio(0.5), FormatPercent(0.25))
 	x.Row(FormatRatio(0), FormatPercent(0))
 	var b bytes.Buffer
-	if _, err := x.WriteTo(&b); err != nil || b.String() != "| a | b |\n|---|---|\n| 0.50 | 25 % |\n| - | - |\n" {
+	if err := x.WriteMarkdown(&b); err != nil || b.String() != "| a | b |\n|---|---|\n| 0.50 | 25 % |\n| - | - |\n" {
 		t.Errorf("%v:\n%s; want a Markdown table with two rows", err, &b)
 	}
 }

@@ -48,27 +48,25 @@ func (t Terminal) Write(lines []byte) (int, error) {
 	return len(lines), nil
 }
 
-// markdownBlock matches a code block, a table, or a line with its indented continuations.
-var markdownBlock = regexp.MustCompile("(?m)^```\n(?s:.*?)^```\n|(?:^\\|.*\n)+|^.*\n(?:^  .*\n)*")
-
-// WriteReport writes the warnings, and then a report that Markdown has built, without repeating them.
-func (t Terminal) WriteReport(warnings []string, markdown string) error {
+// WriteReport writes the warnings, and then a document without repeating them.
+func (t Terminal) WriteReport(warnings []string, d *Document) error {
 	var b strings.Builder
 	for _, warning := range warnings {
 		b.WriteString(t.paragraph("Warning: ", warning) + "\n")
 	}
-	for _, block := range markdownBlock.FindAllString(markdown+"\n", -1) {
-		sentence, isItem := strings.CutPrefix(strings.TrimSpace(block), "- ")
-		switch {
-		case slices.Contains(warnings, sentence):
-		case strings.HasPrefix(block, "```"):
-			b.WriteString(strings.ReplaceAll(block, "```\n", ""))
-		case strings.HasPrefix(block, "|"):
-			parseTable(block).write(&b, t.Width)
-		case isItem:
-			b.WriteString(t.paragraph("- ", sentence))
-		default:
-			b.WriteString(t.paragraph("", sentence))
+	for _, part := range d.blocks {
+		if part.isMarkdownOnly || slices.Contains(warnings, part.text) {
+			continue
+		}
+		switch part.kind {
+		case lineBlock:
+			b.WriteString(t.paragraph("", part.text))
+		case itemBlock:
+			b.WriteString(t.paragraph("- ", part.text))
+		case preformattedBlock:
+			b.WriteString(part.text)
+		case tableBlock:
+			newTable(part.headings, part.rows).write(&b, t.Width)
 		}
 	}
 	_, err := io.WriteString(t.Out, "\n"+strings.Trim(b.String(), "\n")+"\n") // the empty line sets it off from the progress

@@ -67,23 +67,17 @@ func widest(lines []string) (width int) {
 
 type table []column
 
-// parseTable returns the columns of a Markdown table that are not empty. In a pair of headings such as "p99: Troupe" and
+// newTable returns the columns that are not empty. In a pair of headings such as "p99: Troupe" and
 // "Apache", the second takes over the metric's name if the first column is left out.
-func parseTable(markdown string) (t table) {
-	lines := strings.Split(strings.TrimSpace(markdown), "\n")
-	cell := func(line string, i int) string {
-		if cells := strings.Split(line, "|"); i < len(cells) {
-			return strings.TrimSpace(cells[i])
-		}
-		return ""
-	}
+func newTable(headings []string, rows [][]string) (t table) {
 	prefix := ""
-	for i := range strings.Count(lines[0], "|") {
-		heading := cell(lines[0], i)
-		c := column{heading: prefix + heading}
+	for i, heading := range headings {
+		c := column{heading: prefix + heading, cells: make([]string, len(rows))}
 		prefix = ""
-		for _, line := range lines[min(2, len(lines)):] {
-			c.cells = append(c.cells, cell(line, i))
+		for row, cells := range rows {
+			if i < len(cells) {
+				c.cells[row] = cells[i]
+			}
 		}
 		if !c.hasOnly(emptyCell) {
 			t = append(t, c)

@@ -2,7 +2,6 @@ package scenario
 
 import (
 	"fmt"
-	"io"
 	"slices"
 
 	"troupe/bench/load"
@@ -61,23 +60,23 @@ func (r *MetricResults) baselineRatio() float64 {
 	return report.Median(most) / report.Median(ours)
 }
 
-// WriteMarkdown writes the report as a table.
-func (r *Report) WriteMarkdown(w io.Writer) error {
-	var b report.Markdown
+// Document returns the report as a table.
+func (r *Report) Document() *report.Document {
+	var b report.Document
 	servers := "one server alone"
 	if r.EnsembleSize > 1 {
 		servers = fmt.Sprintf("%d servers", r.EnsembleSize)
 	}
-	fmt.Fprintf(&b, "%s\n\nMedian (lowest to highest) of %d interleaved runs, each on servers just started; %s.\n\n",
-		r.Summary(r.JVMHeap), r.Rounds, servers)
+	b.Paragraph(r.Summary(r.JVMHeap))
+	b.Paragraphf("Median (lowest to highest) of %d interleaved runs, each on servers just started; %s.",
+		r.Rounds, servers)
 	b.Header("scenario", "figure", "troupe", "apache", "ceiling", "troupe/apache", "of the ceiling")
 	for i := range r.Rows {
 		row := &r.Rows[i]
 		b.Row(row.Scenario, row.Name+", "+row.Unit, row.cell(load.Troupe),
 			row.cell(load.Apache), row.cell(load.NoOpBaseline), report.FormatRatio(row.RatioToApache()), report.FormatPercent(row.baselineRatio()))
 	}
-	_, err := b.WriteTo(w)
-	return err
+	return &b
 }
 
 func (r *MetricResults) cell(target string) string {

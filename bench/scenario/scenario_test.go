@@ -28,7 +28,7 @@ func TestReport_ComparesMediansWithApache(t *testing.T) {
 	}
 	var b bytes.Buffer
 	const want = "| fan-out | last of 1000 told, ms | 20.0 (10.0 to 30.0) | 80.0 (40.0 to 120) | - | 0.25 | - |\n"
-	if err := r.WriteMarkdown(&b); err != nil || !strings.Contains(b.String(), want) {
+	if err := r.Document().WriteMarkdown(&b); err != nil || !strings.Contains(b.String(), want) {
 		t.Errorf("%v: got %s; want the row %s", err, &b, want)
 	}
 }

@@ -13,21 +13,21 @@ const maxBarWidth = 30
 
 // barCharts draws throughput against ensemble size as text. Each share of reads has a chart with its own scale, because
 // reads are many times faster than writes.
-func (r *Report) barCharts(b *report.Markdown) {
+func (r *Report) barCharts(b *report.Document) {
 	if r.Settings.Rate > 0 { // all bars would show that rate
 		return
 	}
-	b.WriteString("```\n")
+	var charts strings.Builder
 	for i, percent := range r.ReadPercents() {
 		if i > 0 {
-			b.WriteByte('\n')
+			charts.WriteByte('\n')
 		}
-		r.barChart(b, percent)
+		r.barChart(&charts, percent)
 	}
-	b.WriteString("```\n\n")
+	b.Preformatted(charts.String())
 }
 
-func (r *Report) barChart(b *report.Markdown, percent int) {
+func (r *Report) barChart(b *strings.Builder, percent int) {
 	type bar struct {
 		label string
 		rate  report.Spread

@@ -54,7 +54,7 @@ func TestWriteMarkdown_SaysWhatTheRunsSupport(t *testing.T) {
 		r, err := combine(t, sweepOf(load.Troupe, 5, c.run, c.rates...), sweepOf(load.Troupe, 1, load.Sample{}, 90, 100, 110))
 		require.NoError(t, err)
 		var out strings.Builder
-		require.NoError(t, r.WriteMarkdown(&out))
+		require.NoError(t, r.Document().WriteMarkdown(&out))
 		if !strings.Contains(out.String(), c.want) || strings.Contains(out.String(), c.unwanted) {
 			t.Errorf("%s: want %q and no %q in\n%s", name, c.want, c.unwanted, &out)
 		}
@@ -105,7 +105,7 @@ func TestWriteMarkdown_ClaimsNothingAboutServersThatItHasNotSeen(t *testing.T) {
 	r, err := combine(t, partial)
 	require.NoError(t, err)
 	var out strings.Builder
-	require.NoError(t, r.WriteMarkdown(&out))
+	require.NoError(t, r.Document().WriteMarkdown(&out))
 	if got := out.String(); !strings.Contains(got, "| 2 of 3 servers | 1 |") || strings.Contains(got, "| 3 servers") || strings.Contains(got, "fsync") {
 		t.Errorf("want two of three servers, and no word of fsync, in\n%s", got)
 	}

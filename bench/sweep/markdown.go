@@ -2,7 +2,6 @@ package sweep
 
 import (
 	"fmt"
-	"io"
 	"slices"
 	"strings"
 
@@ -11,13 +10,19 @@ import (
 	"troupe/bench/runner"
 )
 
-// WriteMarkdown writes the report as tables and bar charts.
-func (r *Report) WriteMarkdown(w io.Writer) error {
-	var b report.Markdown
+// Document returns the report as tables and bar charts.
+func (r *Report) Document() *report.Document {
+	var b report.Document
 	for _, source := range r.sources() {
-		fmt.Fprintf(&b, "%s\n\n%s\n\n", source.machine(), source.method())
+		b.Paragraph(source.machine())
+		b.Paragraph(source.method())
 	}
-	r.throughput(&b) // scripts read these tables, also of a quick sweep
+	// The comparisons have every rate. Scripts read the other views, also of a quick sweep.
+	addView := func(view func(*report.Document)) { view(&b) }
+	if r.brief {
+		addView = b.MarkdownOnly
+	}
+	addView(r.throughput)
 	r.ratios(&b)
 	if !r.brief {
 		r.costs(&b)
@@ -27,16 +32,13 @@ func (r *Report) WriteMarkdown(w io.Writer) error {
 	for _, c := range r.Comparisons() {
 		b.Table(c.Table())
 	}
-	r.barCharts(&b)
-	for _, sentence := range slices.Concat(r.findings(), r.Caveats()) {
-		b.WriteString("- " + sentence + "\n")
-	}
-	_, err := b.WriteTo(w)
-	return err
+	addView(r.barCharts)
+	b.List(slices.Concat(r.findings(), r.Caveats())...)
+	return &b
 }
 
 // throughput writes each target's median throughput.
-func (r *Report) throughput(b *report.Markdown) {
+func (r *Report) throughput(b *report.Document) {
 	for _, target := range r.Targets() {
 		r.pivot(b, target+", ops/s", func(s *EnsembleSizeResult, percent int) string {
 			return figure(s.SamplesOf(percent, target), "%.0f", func(m *load.Sample) float64 { return m.OpsPerSecond })
@@ -45,7 +47,7 @@ func (r *Report) throughput(b *report.Markdown) {
 }
 
 // ratios compares Troupe with ZooKeeper.
-func (r *Report) ratios(b *report.Markdown) {
+func (r *Report) ratios(b *report.Document) {
 	if targets := r.Targets(); slices.Contains(targets, load.Troupe) && slices.ContainsFunc(targets, runner.IsZooKeeper) {
 		r.pivot(b, "troupe/apache", func(s *EnsembleSizeResult, percent int) string {
 			row := s.row(percent)
@@ -59,7 +61,7 @@ func (r *Report) ratios(b *report.Markdown) {
 }
 
 // costs writes the servers' CPU time per operation.
-func (r *Report) costs(b *report.Markdown) {
+func (r *Report) costs(b *report.Document) {
 	for _, target := range r.Targets() {
 		if target == load.ExternalTarget {
 			continue // the CPU time of external servers is unknown
@@ -72,7 +74,7 @@ func (r *Report) costs(b *report.Markdown) {
 
 // pivot writes a table with a row for each ensemble size and a column for each read percentage, like table 1 of the
 // ZooKeeper paper.
-func (r *Report) pivot(b *report.Markdown, what string, cell func(*EnsembleSizeResult, int) string) {
+func (r *Report) pivot(b *report.Document, what string, cell func(*EnsembleSizeResult, int) string) {
 	columns := []string{what}
 	for _, percent := range r.ReadPercents() {
 		columns = append(columns, fmt.Sprintf("%d %% reads", percent))
@@ -90,7 +92,7 @@ func (r *Report) pivot(b *report.Markdown, what string, cell func(*EnsembleSizeR
 		}
 		b.Row(cells...)
 	}
-	b.WriteByte('\n')
+	b.EmptyLine()
 }
 
 // The ensemble sizes whose write throughput the report compares. In the ZooKeeper paper, seven servers reach a third
@@ -98,7 +100,7 @@ func (r *Report) pivot(b *report.Markdown, what string, cell func(*EnsembleSizeR
 const few, many = 3, 7
 
 // losses describes how much write throughput drops with more servers.
-func (r *Report) losses(b *report.Markdown) {
+func (r *Report) losses(b *report.Document) {
 	small, large := r.size(few, 0), r.size(many, 0)
 	if small == nil || large == nil {
 		return
@@ -113,12 +115,12 @@ func (r *Report) losses(b *report.Markdown) {
 			tie = " That is within the spread: a tie."
 		}
 		lost := 1 - to.Median.OpsPerSecond/from.Median.OpsPerSecond
-		fmt.Fprintf(b, "Writes lost from %d to %d servers, %s: %.0f %%.%s\n\n", few, many, target, 100*lost, tie)
+		b.Paragraphf("Writes lost from %d to %d servers, %s: %.0f %%.%s", few, many, target, 100*lost, tie)
 	}
 }
 
 // details writes a table with a line for each size, share of reads and target.
-func (r *Report) details(b *report.Markdown) {
+func (r *Report) details(b *report.Document) {
 	columns := []string{"servers", "reads", "target", "ops/s", "spread", "p50 us", "p90 us", "p99 us", "p99.9 us",
 		"server CPU us/op", "client CPU us/op", "client cores"}
 	b.Header(columns...)
@@ -131,7 +133,7 @@ func (r *Report) details(b *report.Markdown) {
 			}
 		}
 	}
-	b.WriteByte('\n')
+	b.EmptyLine()
 }
 
 func cells(s *load.TargetSamples) []string {

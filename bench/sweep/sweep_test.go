@@ -152,7 +152,7 @@ func TestReport_RendersAsMarkdown(t *testing.T) {
 		r.Sizes = append(r.Sizes, EnsembleSizeResult{Servers: servers, Rows: []load.WorkloadResults{row}})
 	}
 	var b bytes.Buffer
-	if err := r.WriteMarkdown(&b); err != nil {
+	if err := r.Document().WriteMarkdown(&b); err != nil {
 		t.Fatal(err)
 	}
 	lines := strings.Split(b.String(), "\n")
@@ -172,7 +172,7 @@ func TestReport_RendersAsMarkdown(t *testing.T) {
 	}
 	r.brief = true
 	b.Reset()
-	if err := r.WriteMarkdown(&b); err != nil || !strings.Contains(b.String(), "\n| 3 servers | 800 |\n") {
+	if err := r.Document().WriteMarkdown(&b); err != nil || !strings.Contains(b.String(), "\n| 3 servers | 800 |\n") {
 		t.Errorf("a quick sweep lacks the table that scripts read (%v):\n%s", err, &b)
 	}
 }
@@ -191,7 +191,7 @@ func TestRun_ReturnsTheFinishedMeasurementsWithAnError(t *testing.T) {
 	}
 	report.Sizes = append(report.Sizes, EnsembleSizeResult{Servers: 3, Rows: report.Sizes[0].Rows[:1]}) // as after a failure between rows
 	var tables strings.Builder
-	if err := report.WriteMarkdown(&tables); err != nil || !regexp.MustCompile(`\| 3 servers \| \d+ \| - \|`).MatchString(tables.String()) {
+	if err := report.Document().WriteMarkdown(&tables); err != nil || !regexp.MustCompile(`\| 3 servers \| \d+ \| - \|`).MatchString(tables.String()) {
 		t.Errorf("got %v, want a table with a missing cell:\n%s", err, &tables)
 	}
 }

@@ -36,8 +36,8 @@ func read[Report any](all results, part string) (*Report, error) {
 }
 
 // from adapts a function that needs only its own part's results.
-func from[Report any](write func(*report.Markdown, *Report)) func(*report.Markdown, results, string) error {
-	return func(b *report.Markdown, all results, part string) error {
+func from[Report any](write func(*report.Document, *Report)) func(*report.Document, results, string) error {
+	return func(b *report.Document, all results, part string) error {
 		r, err := read[Report](all, part)
 		if err == nil {
 			write(b, r)
@@ -77,13 +77,13 @@ func (p part) replaceIn(page []byte, all results) ([]byte, error) {
 	if !found || strings.Contains(old, "<!--") {
 		return nil, fmt.Errorf("want the lines %q and %q", begin, end)
 	}
-	var b report.Markdown
+	var b report.Document
 	if err := p.write(&b, all, p.name); errors.Is(err, fs.ErrNotExist) {
-		fmt.Fprintf(&b, "No result is published. The command is `%s`.", commandLine(p.arguments(options{})))
+		b.Paragraphf("No result is published. The command is `%s`.", commandLine(p.arguments(options{})))
 	} else if err != nil {
 		return nil, err
 	}
-	return []byte(before + begin + strings.TrimSpace(b.String()) + "\n" + end + after), nil
+	return []byte(before + begin + strings.TrimSpace(b.Markdown()) + "\n" + end + after), nil
 }
 
 func drawCharts(all results) (map[string][]byte, error) {
@@ -120,12 +120,12 @@ func systemsAndMachine(h report.Header) string {
 	return fmt.Sprintf("%s on %d CPUs (%s)", text, h.Machine.Cores, h.Machine.CPUModel)
 }
 
-// writeSource writes the paragraph below a table.
-func writeSource(b *report.Markdown, h report.Header, runs string) {
+// describeSource returns the paragraph below a table.
+func describeSource(h report.Header, runs string) string {
 	commit, _, _ := strings.Cut(h.Machine.Revision, " checked out")
-	fmt.Fprintf(b, "%s, commit %s; %s", systemsAndMachine(h), commit, runs)
+	text := fmt.Sprintf("%s, commit %s; %s", systemsAndMachine(h), commit, runs)
 	if h.Command != "" {
-		fmt.Fprintf(b, ": `%s`", h.Command)
+		text += fmt.Sprintf(": `%s`", h.Command)
 	}
-	b.WriteString(".\n\n")
+	return text + "."
 }

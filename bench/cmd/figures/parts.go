@@ -15,7 +15,7 @@ type part struct {
 	command     string // what is measured: the arguments of "troupe bench"
 	full, smoke string // how long, and at what size
 	troupeOnly  bool
-	write       func(b *report.Markdown, all results, name string) error
+	write       func(b *report.Document, all results, name string) error
 }
 
 const (

@@ -2,7 +2,6 @@ package main
 
 import (
 	"errors"
-	"fmt"
 	"io/fs"
 	"slices"
 	"strings"
@@ -28,7 +27,7 @@ var headlines = []struct {
 	}},
 }
 
-func writeSummary(b *report.Markdown, all results, _ string) error {
+func writeSummary(b *report.Document, all results, _ string) error {
 	var sources []string
 	choice := "Parentheses name ZooKeeper's transport: the better of NIO and Netty for that figure."
 	for _, table := range headlines {
@@ -48,9 +47,9 @@ func writeSummary(b *report.Markdown, all results, _ string) error {
 				choice = "Parentheses name ZooKeeper's transport. Not every figure was measured with Netty, which can be faster than the default, NIO."
 			}
 		}
-		b.WriteByte('\n')
+		b.EmptyLine()
 	}
-	fmt.Fprintf(b, "%s, which three servers and their clients share. %s", strings.Join(sources, "; "), choice)
+	b.Paragraphf("%s, which three servers and their clients share. %s", strings.Join(sources, "; "), choice)
 	return nil
 }
 
@@ -60,7 +59,7 @@ func lacksNetty(h report.Header) bool {
 }
 
 // summarizeThroughput writes a row for reads and one for writes, with a cell for each of load.ConcurrencyLevels.
-func summarizeThroughput(b *report.Markdown, r *load.Report) {
+func summarizeThroughput(b *report.Document, r *load.Report) {
 	suffix := ""
 	if r.Settings.TLS {
 		suffix = " with TLS"
@@ -73,7 +72,7 @@ func summarizeThroughput(b *report.Markdown, r *load.Report) {
 	b.Row(cells[load.Set]...)
 }
 
-func summarizeLatency(b *report.Markdown, r *load.Report) {
+func summarizeLatency(b *report.Document, r *load.Report) {
 	compare := func(metric func(*load.Sample) float64) string {
 		c := make(costs)
 		for _, t := range r.Rows[0].Targets {
@@ -84,7 +83,7 @@ func summarizeLatency(b *report.Markdown, r *load.Report) {
 	b.Rowf("p99 at %s requests per second, ms | reads %s; writes %s", report.FormatNumber(r.Settings.Rate), compare(readP99), compare(writeP99))
 }
 
-func summarizeFailover(b *report.Markdown, r *failover.Report) {
+func summarizeFailover(b *report.Document, r *failover.Report) {
 	for _, row := range r.Rows {
 		if row.Fault != failover.KillLeader {
 			continue
@@ -97,7 +96,7 @@ func summarizeFailover(b *report.Markdown, r *failover.Report) {
 	}
 }
 
-func summarizeFootprint(b *report.Markdown, r *load.Report) {
+func summarizeFootprint(b *report.Document, r *load.Report) {
 	f := r.Footprint
 	b.Row("memory of an empty standalone server, MiB", compareFootprint(f, func(t *load.TargetFootprint) float64 { return mebibytes(t.EmptyRSS) }))
 	b.Row("bytes per znode after a restart", compareFootprint(f, func(t *load.TargetFootprint) float64 { return f.BytesPerZnode(t.RestartedRSS, t.EmptyRSS) }))

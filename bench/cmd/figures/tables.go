@@ -41,7 +41,7 @@ func pair[Target any](targets []Target, value func(*Target) float64) string {
 
 func rate(t *load.TargetSamples) float64 { return t.Median.OpsPerSecond }
 
-func writeSweep(b *report.Markdown, all results, part string) error {
+func writeSweep(b *report.Document, all results, part string) error {
 	r, err := sweep.ReadFiles(all.file(part))
 	if err != nil {
 		return err
@@ -51,12 +51,12 @@ func writeSweep(b *report.Markdown, all results, part string) error {
 			b.Table(c.Table())
 		}
 	}
-	b.WriteString(strings.Join(r.Caveats(), " ") + "\n\n")
-	writeSource(b, r.Header, timedRuns(r.Settings))
+	b.Paragraph(strings.Join(r.Caveats(), " "))
+	b.Paragraph(describeSource(r.Header, timedRuns(r.Settings)))
 	return nil
 }
 
-func writeModelCheck(b *report.Markdown, all results, part string) error {
+func writeModelCheck(b *report.Document, all results, part string) error {
 	limited, err := sweep.ReadFiles(all.file(part))
 	if err != nil {
 		return err
@@ -74,12 +74,12 @@ func writeModelCheck(b *report.Markdown, all results, part string) error {
 		b.Rowf("%d | %d %% | %s | %s | %+.0f %%", c.Servers, c.ReadPercent,
 			report.FormatNumber(c.PredictedRate), report.FormatNumber(c.MeasuredRate), 100*c.RelativeError())
 	}
-	fmt.Fprintf(b, "\nThe estimate's median error is %.0f %%. ", 100*model.MedianError(checks))
-	writeSource(b, limited.Header, timedRuns(limited.Settings))
+	b.EmptyLine()
+	b.Paragraphf("The estimate's median error is %.0f %%. %s", 100*model.MedianError(checks), describeSource(limited.Header, timedRuns(limited.Settings)))
 	return nil
 }
 
-func writeThroughput(b *report.Markdown, r *load.Report) {
+func writeThroughput(b *report.Document, r *load.Report) {
 	b.Header(encryption(r.Settings), "against", "ops/s", "ratio", "p99, ms", "CPU time, µs/op")
 	for _, row := range r.Rows {
 		c := compareRates(row, r.Settings)
@@ -87,41 +87,41 @@ func writeThroughput(b *report.Markdown, r *load.Report) {
 			pair(c.targets, func(t *load.TargetSamples) float64 { return t.Median.P99 / 1000 }),
 			pair(c.targets, func(t *load.TargetSamples) float64 { return t.Median.ServerCPU }))
 	}
-	b.WriteByte('\n')
-	writeSource(b, r.Header, timedRuns(r.Settings))
+	b.EmptyLine()
+	b.Paragraph(describeSource(r.Header, timedRuns(r.Settings)))
 }
 
 func readP99(s *load.Sample) float64 { return s.ReadP99 / 1000 }
 
 func writeP99(s *load.Sample) float64 { return s.WriteP99 / 1000 }
 
-func writeLatency(b *report.Markdown, r *load.Report) {
+func writeLatency(b *report.Document, r *load.Report) {
 	b.Header(encryption(r.Settings), "p99 of reads, ms", "p99 of writes, ms")
 	for _, t := range r.Rows[0].Targets {
 		b.Rowf("%s | %s | %s", systemName(t.Target, r.Settings.TLS), t.Spread(readP99), t.Spread(writeP99))
 	}
-	b.WriteByte('\n')
-	writeSource(b, r.Header, timedRuns(r.Settings))
+	b.EmptyLine()
+	b.Paragraph(describeSource(r.Header, timedRuns(r.Settings)))
 }
 
-func writeIdle(b *report.Markdown, r *load.IdleReport) {
+func writeIdle(b *report.Document, r *load.IdleReport) {
 	headings, rows := r.Table()
 	for i, target := range r.Targets {
 		headings[1+i] = systemName(target, false)
 	}
 	b.Table(headings, rows)
-	writeSource(b, r.Header, fmt.Sprintf("1 run of %v s", r.MeasuredSeconds))
+	b.Paragraph(describeSource(r.Header, fmt.Sprintf("1 run of %v s", r.MeasuredSeconds)))
 }
 
-func writeLargeValues(b *report.Markdown, r *load.LargeValuesReport) {
+func writeLargeValues(b *report.Document, r *load.LargeValuesReport) {
 	b.Header("servers", "value", "against", "writes/s", "ratio", "bytes written per byte of data")
 	for _, row := range r.Rows {
 		c := compareRates(row.WorkloadResults, r.Settings)
 		b.Rowf("%d | %d KB | %s | %s | %s | %s", row.Servers, row.ValueBytes/1000,
 			c.against, pair(c.targets, rate), c.cell(), pair(c.targets, row.WriteAmplification))
 	}
-	b.WriteByte('\n')
-	writeSource(b, r.Header, timedRuns(r.Settings))
+	b.EmptyLine()
+	b.Paragraph(describeSource(r.Header, timedRuns(r.Settings)))
 }
 
 func mebibytes(bytes int64) float64 { return float64(bytes) / (1 << 20) }
@@ -136,7 +136,7 @@ func compareFootprint(f *load.Footprint, value func(*load.TargetFootprint) float
 	return c.compare(false)
 }
 
-func writeFootprint(b *report.Markdown, r *load.Report) {
+func writeFootprint(b *report.Document, r *load.Report) {
 	f := r.Footprint
 	filled := fmt.Sprintf("%s znodes of %d bytes", humanize.Comma(int64(f.Znodes)), f.DataBytes)
 	b.Header("one server", "Troupe / ZooKeeper")
@@ -148,27 +148,27 @@ func writeFootprint(b *report.Markdown, r *load.Report) {
 	row("startup, empty, ms", func(t *load.TargetFootprint) float64 { return report.Median(t.EmptyStartMillis) })
 	row("with "+filled, func(t *load.TargetFootprint) float64 { return report.Median(t.CleanStartMillis) })
 	row("the same after `kill -9`", func(t *load.TargetFootprint) float64 { return report.Median(t.CrashStartMillis) })
-	b.WriteByte('\n')
-	writeSource(b, r.Header, english.Plural(r.Settings.Rounds, "start", ""))
+	b.EmptyLine()
+	b.Paragraph(describeSource(r.Header, english.Plural(r.Settings.Rounds, "start", "")))
 }
 
 func outage(t *failover.TargetSamples) report.Spread {
 	return report.SpreadOf(report.Collect(t.Samples, func(s *failover.Sample) float64 { return s.WriteOutageMillis }))
 }
 
-func writeFailover(b *report.Markdown, r *failover.Report) {
+func writeFailover(b *report.Document, r *failover.Report) {
 	b.Header("fault", "system", "time without writes, ms")
 	for _, row := range r.Rows {
 		for _, t := range row.Targets {
 			b.Rowf("%s | %s | %s", row.Fault, systemName(t.Target, false), outage(&t))
 		}
 	}
-	b.WriteByte('\n')
-	writeSource(b, r.Header, runs(r.Settings.Rounds))
+	b.EmptyLine()
+	b.Paragraph(describeSource(r.Header, runs(r.Settings.Rounds)))
 }
 
 // writeScenarios writes Troupe's results. A result's name has the form "case: metric", and each case is named once.
-func writeScenarios(b *report.Markdown, r *scenario.Report) {
+func writeScenarios(b *report.Document, r *scenario.Report) {
 	b.Header("case", "metric", "Troupe")
 	previous := ""
 	for _, row := range r.Rows {
@@ -180,6 +180,6 @@ func writeScenarios(b *report.Markdown, r *scenario.Report) {
 		previous = situation
 		b.Rowf("%s | %s, %s | %s", label, metric, row.Unit, report.SpreadOf(row.ValuesByTarget[load.Troupe]))
 	}
-	b.WriteByte('\n')
-	writeSource(b, r.Header, runs(r.Rounds))
+	b.EmptyLine()
+	b.Paragraph(describeSource(r.Header, runs(r.Rounds)))
 }
