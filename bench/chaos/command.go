@@ -3,18 +3,16 @@ package chaos
 import (
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
-	"text/tabwriter"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"troupe/bench/checks"
+	"troupe/bench/report"
 	"troupe/bench/servers/lan"
 )
 
@@ -36,7 +34,7 @@ passes if it keeps running, and its ephemeral znodes and watches come back. A lo
 that may be deliberate is in doubt, and fails only with --strict.
 
 The last line is the verdict, PASSED or FAILED, and ends with the directory that
-has report.html. The exit status is 1 unless the run passes. See 'troupe help chaos'.`
+has report.html. The exit status is 1 if the run does not pass. See 'troupe help chaos'.`
 
 // New is the command "troupe chaos".
 func New(runCommand CommandRunner, runProduction ProductionRunner) *cobra.Command {
@@ -54,15 +52,26 @@ func New(runCommand CommandRunner, runProduction ProductionRunner) *cobra.Comman
 		SilenceUsage: true,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if list {
-				return printList(cmd.OutOrStdout())
+				return printList(cmd.OutOrStdout(), runs.printsJSON)
 			}
 			if err := o.selectWorkload(args, cmd.Flags().Changed); err != nil {
-				return err
-			}
-			if err := selectNetwork(&o, Network(network)); err != nil {
-				return err
+				return report.Usage(err)
 			}
 			o.selectFaults(faults, cmd.Flags().Changed("faults"))
+			if err := o.selectNetwork(Network(network)); err != nil {
+				return report.Usage(err)
+			}
+			if err := runs.check(cmd, o); err != nil {
+				return report.Usage(err)
+			}
+			if len(args) > 0 {
+				if _, err := exec.LookPath(args[0]); err != nil {
+					return err
+				}
+			}
+			if err := o.enterNetwork(network == autoNetwork); err != nil {
+				return err
+			}
 			return runs.run(cmd, o)
 		},
 	}
@@ -76,6 +85,7 @@ func New(runCommand CommandRunner, runProduction ProductionRunner) *cobra.Comman
 	common.BoolVar(&o.IsService, "service", false, "the command never exits: check that its ephemeral znodes and watches come back")
 	common.BoolVar(&o.IsStrict, "strict", false, "with --service: fail on a doubt, such as a znode that the service has deleted and not created again")
 	common.StringVar(&o.Dir, "dir", "", "where to create the run's directory; the temporary directory if empty")
+	common.BoolVar(&runs.printsJSON, "json", false, "print the verdict and the checks as JSON; the text goes to standard error")
 	common.BoolVar(&list, "list", false, "list all faults and checks")
 	advanced := advancedFlags(&o, &runs, &network)
 	cmd.Flags().SortFlags = false
@@ -119,9 +129,9 @@ func advancedFlags(o *Options, runs *series, network *string) *pflag.FlagSet {
 func commandAfterDashes(cmd *cobra.Command, args []string) error {
 	switch dashes := cmd.ArgsLenAtDash(); {
 	case len(args) > 0 && dashes != 0:
-		return cmd.FlagErrorFunc()(cmd, fmt.Errorf("unexpected argument %q; put the command to test after --", args[0]))
+		return report.Usagef("unexpected argument %q; put the command to test after --", args[0])
 	case len(args) == 0 && dashes == 0: // a script's empty variable must not pass for a tested application
-		return cmd.FlagErrorFunc()(cmd, errors.New("no command after --"))
+		return report.Usagef("no command after --")
 	}
 	return nil
 }
@@ -149,8 +159,7 @@ func (o *Options) selectWorkload(command []string, isSet func(flag string) bool)
 	if !isSet("pace") {
 		o.OpInterval = applicationPace
 	}
-	_, err := exec.LookPath(command[0])
-	return err
+	return nil
 }
 
 // selectFaults sets the faults of --faults, or the workload's defaults.
@@ -177,58 +186,41 @@ func (o *Options) selectFaults(names []string, isSet bool) {
 // proxies otherwise.
 const autoNetwork = "auto"
 
-// selectNetwork sets the network between the servers. For network namespaces it re-executes this binary in a network
-// namespace, and exits with that process's status.
-func selectNetwork(o *Options, n Network) error {
-	o.Network = n
-	switch n {
-	case ProxyNetwork, LoopbackNetwork:
-		return nil
-	case NamespaceNetwork, autoNetwork:
+// selectNetwork sets the network between the servers, as if this machine allowed every kind.
+func (o *Options) selectNetwork(n Network) error {
+	hasCommand := o.Workload == applicationWorkload
+	switch {
+	case n == NamespaceNetwork && hasCommand:
+		return errors.New("--network lan cannot run with a command, which keeps the machine's network")
+	case n == autoNetwork && hasCommand:
+		o.Network = ProxyNetwork
+	case n == autoNetwork:
+		o.Network = NamespaceNetwork
+	case n == NamespaceNetwork, n == ProxyNetwork, n == LoopbackNetwork:
+		o.Network = n
 	default:
 		return fmt.Errorf("network %q: want lan, proxies, loopback or auto", n)
 	}
-	if o.Workload == applicationWorkload {
-		if n == NamespaceNetwork {
-			return errors.New("--network lan cannot run with a command, which keeps the machine's network")
-		}
-		o.Network = ProxyNetwork
+	return nil
+}
+
+// enterNetwork re-executes this binary in a network namespace if the run needs one, and exits with that process's status.
+func (o *Options) enterNetwork(mayUseProxies bool) error {
+	if o.Network != NamespaceNetwork {
 		return nil
 	}
 	inside, status, err := lan.Private()
 	switch {
 	case inside:
-		o.Network = NamespaceNetwork
 		return nil
 	case err == nil:
 		os.Exit(status)
-	case n == NamespaceNetwork:
+	case !mayUseProxies:
 		return err
 	}
 	o.Network = ProxyNetwork
 	o.noPrivateNetwork = err
 	return nil
-}
-
-func printList(w io.Writer) error {
-	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(t, "faults")
-	for _, f := range Faults {
-		fmt.Fprintf(t, "  %s\t%s\n", f.Fault, f.Description)
-	}
-	printChecks := func(title string, all []checks.Check) {
-		fmt.Fprintf(t, "\n%s\n", title)
-		for _, c := range all {
-			fmt.Fprintf(t, "  %s\t%s\n", c.Name, c.Guarantee)
-		}
-	}
-	printChecks("checks", checks.AllChecks)
-	printChecks("further checks of a command", applicationChecks)
-	printChecks("checks of a command with --service", serviceChecks)
-	printChecks(fmt.Sprintf("further checks of the faults %s, %s, %s, %s and %s", HangDisk, BlockOutput, StallActor, SlowLink, SlowActor), stuckChecks)
-	printChecks("checks of --workload recipes", recipeChecks)
-	printChecks("further checks of --workload production", productionChecks)
-	return t.Flush()
 }
 
 // binaryPath returns the absolute path of the servers' binary.

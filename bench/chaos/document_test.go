@@ -41,7 +41,7 @@ func TestReport_BeginsWithTheVerdictAndKeepsTheFatalFault(t *testing.T) {
 	o.Faults = []Fault{KillAll, KillLeader, PacketLoss}
 	o.LeftOut = &omissions{}
 	var err error
-	o.Faults, err = o.injectableFaults()
+	o.Faults, err = o.injectableFaults((*Options).CheckInjectable)
 	require.NoError(t, err)
 
 	run := &requestsRun{options: &o}

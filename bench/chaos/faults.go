@@ -292,6 +292,23 @@ func CheckInjectable(f Fault, target string, n Network) error {
 
 // CheckInjectable returns an error that says why a fault cannot be injected with these options, or nil.
 func (o *Options) CheckInjectable(f Fault) error {
+	err := o.checkFaultOptions(f)
+	switch {
+	case err != nil:
+	case f == PauseClient && runtime.GOOS != "linux":
+		err = errors.New("needs Linux, to find the process that has a session")
+	case f == HangDisk:
+		err = volume.CheckSupported(o.Dir)
+	case f.info().needs == needsFaultSocket:
+		err = o.checkFaultSocket()
+	case f.info().needs == needsFaultBinary:
+		err = servers.CheckFaultInjectionBuild(o.Binary)
+	}
+	return err
+}
+
+// checkFaultOptions is the part of CheckInjectable that does not depend on the machine or the binaries.
+func (o *Options) checkFaultOptions(f Fault) error {
 	err := CheckInjectable(f, o.Target, o.Network)
 	switch {
 	case f.info() == nil:
@@ -306,8 +323,6 @@ func (o *Options) CheckInjectable(f Fault) error {
 		return fmt.Errorf("needs --workload %s", strings.Join(f.info().workloads(), " or "))
 	case f == LaggingServer && o.Network == LoopbackNetwork:
 		return errors.New("needs a network that can delay data, which loopback cannot")
-	case f == PauseClient && runtime.GOOS != "linux":
-		return errors.New("needs Linux, to find the process that has a session")
 	case f == RollBack && o.PreviousBinary == "":
 		return errors.New("needs the binary of the previous release (--previous)")
 	case f == RenewCertificates && o.Workload == ProductionWorkload:
@@ -316,14 +331,8 @@ func (o *Options) CheckInjectable(f Fault) error {
 		return errors.New("needs a static ensemble, and this seed draws a self-managed one")
 	case f.info().needs == needsCertificates && !o.TLS:
 		return errors.New("needs servers that authenticate each other with certificates (--tls)")
-	case f == HangDisk:
-		err = volume.CheckSupported(o.Dir)
-	case f.info().needs == needsFaultSocket:
-		err = o.checkFaultSocket()
-	case f.info().needs == needsFaultBinary:
-		err = servers.CheckFaultInjectionBuild(o.Binary)
 	}
-	return err
+	return nil
 }
 
 // victimSelector picks the servers that a fault hits.

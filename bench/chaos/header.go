@@ -91,7 +91,7 @@ func (o *Options) repeatCommand(lasted time.Duration) string {
 // flagsToRepeat returns the flags that the user has set, except those that differ in a repetition.
 func flagsToRepeat(flags *pflag.FlagSet) (words []string) {
 	flags.Visit(func(f *pflag.Flag) {
-		if slices.Contains([]string{"seed", "for", "rounds", "target", "dir"}, f.Name) {
+		if slices.Contains([]string{"seed", "for", "rounds", "target", "dir", "json"}, f.Name) {
 			return
 		}
 		value := f.Value.String()

@@ -43,9 +43,9 @@ func (o omissions) write(w io.Writer) error {
 
 // injectableFaults returns o.Faults without those that cannot be injected in this run, and notes why each is left out.
 // If the user has named the faults explicitly, such a fault is an error instead.
-func (o *Options) injectableFaults() (faults []Fault, err error) {
+func (o *Options) injectableFaults(check func(*Options, Fault) error) (faults []Fault, err error) {
 	for _, f := range o.Faults {
-		switch err := o.CheckInjectable(f); {
+		switch err := check(o, f); {
 		case err == nil:
 			faults = append(faults, f)
 		case o.faultsNamed:

@@ -15,6 +15,8 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+
+	"troupe/bench/report"
 )
 
 // ErrNotPassed is the command's error after any verdict but PASSED. It must not be printed, so that the verdict stays the last line.
@@ -29,16 +31,48 @@ var (
 
 // series is all runs of one command.
 type series struct {
-	targets []string
-	rounds  int
-	keep    bool // keep all files of every run
+	targets    []string
+	rounds     int
+	keep       bool // keep all files of every run
+	printsJSON bool
+}
+
+// seriesResult is the output of --json.
+type seriesResult struct {
+	Passed  bool        `json:"passed"`
+	Verdict string      `json:"verdict"`
+	Doubts  []string    `json:"doubts"`
+	Dir     string      `json:"dir"`
+	Runs    []runResult `json:"runs"`
+
+	comparison RunComparison
+}
+
+// runResult is the beginning of a run's report.json, and the directory of that file.
+type runResult struct {
+	Header
+	Dir string `json:"dir"`
+}
+
+// check returns what is wrong with the command line on any machine.
+func (s series) check(cmd *cobra.Command, o Options) error {
+	if s.rounds < 1 || len(s.targets) == 0 {
+		return errors.New("nothing to run: --rounds must be at least 1, and --target must not be empty")
+	}
+	for i := range s.targets {
+		run, err := s.optionsOfRun(cmd, o, i, (*Options).checkFaultOptions)
+		if err != nil {
+			return err
+		}
+		if err := run.check(); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // run performs the runs, and prints their reports and one verdict.
 func (s series) run(cmd *cobra.Command, o Options) error {
-	if s.rounds < 1 || len(s.targets) == 0 {
-		return errors.New("nothing to run: --rounds must be at least 1, and --target must not be empty")
-	}
 	ctx, stop := signal.NotifyContext(cmd.Context(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	if err := o.resolvePaths(); err != nil {
@@ -46,22 +80,25 @@ func (s series) run(cmd *cobra.Command, o Options) error {
 	}
 	o.Progress = cmd.ErrOrStderr()
 	out := cmd.OutOrStdout()
+	if s.printsJSON {
+		out = cmd.ErrOrStderr()
+	}
 	var total outcome
-	var comparison RunComparison
+	result := seriesResult{Dir: o.Dir, Runs: []runResult{}}
 	for i := 0; i < s.rounds*len(s.targets) && !total.interrupted; i++ {
-		run, err := s.optionsOfRun(cmd, o, i)
+		run, err := s.optionsOfRun(cmd, o, i, (*Options).CheckInjectable)
 		if err != nil {
 			return err
 		}
-		found, err := s.runOnce(ctx, run, out, &comparison)
+		found, err := s.runOnce(ctx, run, out, &result)
 		// An error may be due to what is left out.
 		if err := errors.Join(err, run.LeftOut.write(o.Progress)); err != nil {
 			return err
 		}
 		total.add(found)
 	}
-	if len(comparison.Reports) > 1 {
-		if err := comparison.Write(out); err != nil {
+	if len(result.comparison.Reports) > 1 {
+		if err := result.comparison.Write(out); err != nil {
 			return err
 		}
 	}
@@ -69,14 +106,22 @@ func (s series) run(cmd *cobra.Command, o Options) error {
 	if _, err := fmt.Fprintf(out, "\nAll of it is in %s\n%s; see %[1]s\n", o.Dir, total.verdict()); err != nil {
 		return err
 	}
-	if total.hasFailed() || total.interrupted {
+	result.Passed = !total.hasFailed() && !total.interrupted
+	result.Verdict = total.verdict()
+	result.Doubts = append([]string{}, total.doubts...)
+	if s.printsJSON {
+		if err := report.WriteJSON(cmd.OutOrStdout(), result); err != nil {
+			return err
+		}
+	}
+	if !result.Passed {
 		return ErrNotPassed
 	}
 	return nil
 }
 
 // runOnce performs one run, and saves and prints its report.
-func (s series) runOnce(ctx context.Context, o Options, out io.Writer, comparison *RunComparison) (outcome, error) {
+func (s series) runOnce(ctx context.Context, o Options, out io.Writer, result *seriesResult) (outcome, error) {
 	began := time.Now()
 	r, err := o.runWorkload(ctx)
 	switch {
@@ -86,11 +131,12 @@ func (s series) runOnce(ctx context.Context, o Options, out io.Writer, compariso
 		return outcome{}, err
 	}
 	if requests, is := r.(*Report); is {
-		comparison.Reports = append(comparison.Reports, requests)
+		result.comparison.Reports = append(result.comparison.Reports, requests)
 	}
 	d := r.document()
 	o.noteUnusedFaults(d)
 	o.fillHeader(ctx, d, time.Since(began))
+	result.Runs = append(result.Runs, runResult{Header: *d.Header, Dir: o.Dir})
 	found := d.outcome()
 	if err := errors.Join(r.Save(o.Dir), d.writeForTerminal(out)); err != nil || found.hasFailed() {
 		return found, err
@@ -131,7 +177,7 @@ func (o *Options) resolvePaths() (err error) {
 }
 
 // optionsOfRun returns the options of the i-th run. The targets take turns.
-func (s series) optionsOfRun(cmd *cobra.Command, o Options, i int) (_ Options, err error) {
+func (s series) optionsOfRun(cmd *cobra.Command, o Options, i int, checkFault func(*Options, Fault) error) (_ Options, err error) {
 	o.Target = s.targets[i%len(s.targets)]
 	o.Seed += uint64(i / len(s.targets))
 	if o.Workload == ProductionWorkload {
@@ -142,7 +188,7 @@ func (s series) optionsOfRun(cmd *cobra.Command, o Options, i int) (_ Options, e
 	if o.noPrivateNetwork != nil {
 		o.LeftOut.Add("--network lan", fmt.Errorf("the servers are connected through proxies: %w", o.noPrivateNetwork))
 	}
-	o.Faults, err = o.injectableFaults()
+	o.Faults, err = o.injectableFaults(checkFault)
 	if s.rounds*len(s.targets) > 1 {
 		o.Dir = filepath.Join(o.Dir, fmt.Sprintf("%s-%d", o.Target, o.Seed))
 	}

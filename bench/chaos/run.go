@@ -108,8 +108,8 @@ func (o *Options) check() error {
 	if o.Duration <= 0 || o.Sessions < 1 || o.OpInterval <= 0 || o.RecoveryTimeout <= 0 {
 		wrong = append(wrong, errors.New("time, sessions, pace and patience must be positive"))
 	}
-	if o.Grace < 0 {
-		wrong = append(wrong, errors.New("--grace must not be negative"))
+	if o.Grace < 0 || o.SessionTimeout < 0 {
+		wrong = append(wrong, errors.New("--grace and --session-timeout must not be negative"))
 	}
 	if len(o.Faults) == 0 {
 		wrong = append(wrong, errors.New("no faults"))
@@ -118,10 +118,6 @@ func (o *Options) check() error {
 		if err := CheckInjectable(f, o.Target, o.Network); err != nil {
 			wrong = append(wrong, fmt.Errorf("fault %s: %w", f, err))
 		}
-	}
-	injectsInProcess := slices.ContainsFunc(o.Faults, func(f Fault) bool { return f.info() != nil && f.info().needs == needsFaultBinary })
-	if injectsInProcess && slices.Contains(o.Faults, RollBack) && servers.CheckFaultInjectionBuild(o.PreviousBinary) != nil {
-		wrong = append(wrong, errors.New("the faults also hit rolled-back servers: build the binary of --previous with -tags faults too"))
 	}
 	return errors.Join(append(wrong, o.checkStuckOptions()...)...)
 }
@@ -141,6 +137,10 @@ func Run(ctx context.Context, o Options) (r *Report, err error) {
 func (o *Options) WithEnsemble(ctx context.Context, test func(*mesh.Ensemble) error) (err error) {
 	if err := o.check(); err != nil {
 		return err
+	}
+	injectsInProcess := slices.ContainsFunc(o.Faults, func(f Fault) bool { return f.info() != nil && f.info().needs == needsFaultBinary })
+	if injectsInProcess && slices.Contains(o.Faults, RollBack) && servers.CheckFaultInjectionBuild(o.PreviousBinary) != nil {
+		return errors.New("the faults also hit rolled-back servers: build the binary of --previous with -tags faults too")
 	}
 	if o.Target == string(servers.Apache) && o.ClassPath == "" {
 		if err := servers.CheckInstalled(servers.Apache); err != nil {

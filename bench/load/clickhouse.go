@@ -45,7 +45,7 @@ func RunClickHouse(ctx context.Context, o Options) (ClickHouseReport, error) {
 		wrong = append(wrong, fmt.Errorf("scale is %v, want more than 0, and 1 at most", o.ClickHouseProductionScale))
 	}
 	if len(wrong) > 0 {
-		return ClickHouseReport{}, errors.Join(wrong...)
+		return ClickHouseReport{}, wrong.Err()
 	}
 	o.Workloads = slices.DeleteFunc(slices.Clone(ClickHouseWorkloads), func(w Workload) bool { return !slices.Contains(o.Workloads, w) })
 	r, err := Run(ctx, o)

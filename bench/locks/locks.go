@@ -71,7 +71,10 @@ func Run(ctx context.Context, o Options) (*Report, error) {
 	for _, waiters := range o.Waiters {
 		wrong.CheckRange("waiters", waiters, 1, 20_000)
 	}
-	if err := errors.Join(wrong...); err != nil {
+	if o.SessionTimeout <= 0 || len(o.Targets) == 0 {
+		wrong = append(wrong, errors.New("want a positive --session-timeout, and at least one target"))
+	}
+	if err := wrong.Err(); err != nil {
 		return nil, err
 	}
 	r := &Report{Servers: o.Servers, JVMHeap: o.JVMHeap, SessionTimeoutMillis: o.SessionTimeout.Milliseconds()}

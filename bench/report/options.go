@@ -7,6 +7,23 @@ import (
 	"slices"
 )
 
+// usageError is an error in the command line. The binary recognizes it by IsUsageError, and exits with status 2.
+type usageError struct{ error }
+
+func (e usageError) Unwrap() error    { return e.error }
+func (usageError) IsUsageError() bool { return true }
+
+// Usage marks an error as one in the command line. It returns nil for nil.
+func Usage(err error) error {
+	if err == nil {
+		return nil
+	}
+	return usageError{err}
+}
+
+// Usagef returns an error in the command line.
+func Usagef(format string, args ...any) error { return Usage(fmt.Errorf(format, args...)) }
+
 // OptionErrors collects the errors in a benchmark's options.
 type OptionErrors []error
 
@@ -29,8 +46,8 @@ func (w *OptionErrors) CheckList(what string, values []int, low, high int) {
 	}
 }
 
-// Err returns all errors as one, or nil if there are none.
-func (w OptionErrors) Err() error { return errors.Join(w...) }
+// Err returns all errors as one error in the command line, or nil if there are none.
+func (w OptionErrors) Err() error { return Usage(errors.Join(w...)) }
 
 // CheckNames adds an error for each name that is unknown or repeated. The last argument is appended to each message.
 func CheckNames[Name ~string](w *OptionErrors, what string, names, known []Name, hint string) {

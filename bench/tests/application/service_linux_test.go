@@ -2,6 +2,7 @@ package application
 
 import (
 	"cmp"
+	"encoding/json"
 	"flag"
 	"fmt"
 	"os"
@@ -52,6 +53,21 @@ func TestService_MustNotExitByItself(t *testing.T) {
 	t.Parallel()
 	expectReport(t, chaosCommand(t, lightLoad+"--service", "sh", "-c", `"$TROUPE" cli ls /`),
 		serviceFailed+"service exited by itself, with status 0", "app-registers  not checked: the service ended first")
+}
+
+func TestJSON_IsAllOfTheStandardOutput(t *testing.T) {
+	t.Parallel()
+	cmd := chaosCommand(t, lightLoad+"--service --json", "echo", "no JSON")
+	out, err := cmd.Output()
+	var got struct {
+		Passed  bool
+		Verdict string
+		Runs    []struct{ Checks []any }
+	}
+	require.NoError(t, json.Unmarshal(out, &got))
+	if cmd.ProcessState.ExitCode() != 1 || got.Passed || !strings.HasPrefix(got.Verdict, serviceFailed) || len(got.Runs[0].Checks) == 0 {
+		t.Errorf("%v, want status 1, and a failed run with its checks:\n%s", err, out)
+	}
 }
 
 func skipUnlessRealServices(t *testing.T) {
