@@ -57,9 +57,10 @@ const connectHelp = `
 
 --connect saturates the ensemble, and slows down its other clients. The command keeps
 at most --max-data below one new znode, which it deletes at the end, also after an
-error or a signal. Without that flag, a larger load that you ask for gets a warning.
-The command counts errors, and goes on after a failover. An outage makes it exit with 1.
-See 'troupe help benchmarking'.`
+error or a signal. It reduces the default keys and shapes to fit. Without that flag,
+a larger load that your own flags ask for gets a warning. The command counts errors,
+and goes on after a failover. It exits with 1 after an outage, which means that
+no server in --connect answered. See 'troupe help benchmarking'.`
 
 // classPathFlag selects the release of Apache ZooKeeper. All subcommands inherit it.
 const classPathFlag = "classpath"
@@ -172,14 +173,26 @@ func New(credentials CredentialFlags) *cobra.Command {
 	cmd.PersistentFlags().String(classPathFlag, "", "Java class path of Apache ZooKeeper, such as '/opt/zookeeper/lib/*'; Debian's package if empty")
 	cmd.AddCommand(newCeiling(), newGreedy(), newFailover(), newSweep(credentials), newModel(), newScenario(), newLocks(), newClickHouse(),
 		newLargeValues(), newIdle(), newReport())
+	cmd.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return report.Usage(err) })
+	markArgumentErrors(cmd)
 	return cmd
+}
+
+// markArgumentErrors makes a wrong argument of a command, or of any below it, an error in the command line.
+func markArgumentErrors(cmd *cobra.Command) {
+	check := cmd.Args
+	cmd.Args = func(cmd *cobra.Command, args []string) error { return report.Usage(check(cmd, args)) }
+	for _, sub := range cmd.Commands() {
+		markArgumentErrors(sub)
+	}
 }
 
 // toOptions converts the flags to options.
 func (f *flags) toOptions(cmd *cobra.Command, o *load.Options) error {
 	o.FixedKeys = cmd.Flags().Changed("keys")
+	o.FixedShapes = cmd.Flags().Changed("shapes") || cmd.Flags().Changed("shape")
 	o.FixedMaxData = cmd.Flags().Changed("max-data")
-	var wrong []error
+	var wrong report.OptionErrors
 	o.Workloads, o.ConcurrencyLevels = nil, nil
 	for _, s := range f.workloads {
 		w, err := load.ParseWorkload(s)
@@ -193,7 +206,7 @@ func (f *flags) toOptions(cmd *cobra.Command, o *load.Options) error {
 	if f.quorumTLS {
 		o.QuorumRSABits = load.DefaultRSABits
 	}
-	return errors.Join(wrong...)
+	return wrong.Err()
 }
 
 func seconds(s float64) time.Duration { return time.Duration(s * float64(time.Second)) }

@@ -25,16 +25,15 @@ func (noCredentials) ClientOptions(io.Writer) (client.Options, error) { return c
 
 func TestNew_RefusesBadFlags(t *testing.T) {
 	t.Setenv("PATH", t.TempDir()) // with an etcd in the PATH, "--target etcd" would run a whole benchmark
-	for _, c := range []struct{ args, want string }{
+	type refusal struct{ args, want string }
+	invalid := []refusal{
 		{"--workloads get,put", `"put"`},
 		{"--shapes 10x40,50", `"50"`},
-		{"--target etcd --dir " + t.TempDir(), `"etcd"`},
 		{"--rounds 0 --dir " + t.TempDir(), "rounds"},
 		{"--seconds=-1 --dir " + t.TempDir(), "length of a run"},
 		{"--auth digest:a:b", "--auth needs --connect"},
 		{"--max-data much", "64MiB"},
 		{"--quorum-tls --target troupe --dir " + t.TempDir(), "--servers 3"},
-		{"sweep --html " + t.TempDir() + "/none/sweep.html", "cannot write"},
 		{"report --html 3.json 5.json", "sweep.html"},
 		{"now", "unknown command"},
 		{"failover --target etcd --dir " + t.TempDir(), `"etcd"`},
@@ -42,7 +41,6 @@ func TestNew_RefusesBadFlags(t *testing.T) {
 		{"sweep --servers 0 --dir " + t.TempDir(), "servers"},
 		{"sweep --reads 101 --dir " + t.TempDir(), "reads"},
 		{"sweep --shape 10 --dir " + t.TempDir(), `"10"`},
-		{"sweep --target etcd --dir " + t.TempDir(), `"etcd"`},
 		{"clickhouse --workloads get --dir " + t.TempDir(), `"get"`},
 		{"clickhouse --target ceiling --dir " + t.TempDir(), `"ceiling"`},
 		{"clickhouse --scale 0 --dir " + t.TempDir(), "scale"},
@@ -50,14 +48,35 @@ func TestNew_RefusesBadFlags(t *testing.T) {
 		{"large-values --target ceiling --dir " + t.TempDir(), `"ceiling"`},
 		{"--skew=-1 --dir " + t.TempDir(), "skew"},
 		{"--workloads mixed:101 --dir " + t.TempDir(), `"mixed:101"`},
+		{"--connect ,", "names no server"},
+		{"--rate NaN", "rate"},
+		{"--connect 127.0.0.1:1 --keys 100000 --max-data 1MiB", "--max-data"},
+		{"sweep now", "unknown command"},
+		{"report", "at least 1"},
+		{"model --cores 0 sweep.json", "--cores"},
+		{"locks --waiters 0", "waiters"},
+		{"locks --session-timeout 0", "--session-timeout"},
+		{"idle --for 0", "length of a run"},
+		{"scenario --scenarios rain", `"rain"`},
+	}
+	failing := []refusal{
+		{"--target etcd --dir " + t.TempDir(), `"etcd"`},
+		{"sweep --target etcd --dir " + t.TempDir(), `"etcd"`},
+		{"sweep --html " + t.TempDir() + "/none/sweep.html", "cannot write"},
 		{"ceiling-server --peers 127.0.0.1:1 --dir " + t.TempDir(), "refused"},
 		{"ceiling-server --dir " + t.TempDir() + "/none", "no such file"},
-	} {
+	}
+	for i, c := range slices.Concat(invalid, failing) {
 		cmd := New(noCredentials{})
 		cmd.SetArgs(strings.Fields(c.args))
 		cmd.SetOut(io.Discard)
 		cmd.SetErr(io.Discard)
-		if err := cmd.Execute(); err == nil || !strings.Contains(err.Error(), c.want) {
+		err := cmd.Execute()
+		var usage interface{ IsUsageError() bool }
+		if got, want := errors.As(err, &usage), i < len(invalid); got != want {
+			t.Errorf("%s: %v is a usage error: %t, want %t", c.args, err, got, want)
+		}
+		if err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: got %v; want the error of the test case", c.args, err)
 		}
 	}

@@ -1,13 +1,13 @@
 package command
 
 import (
-	"fmt"
 	"io"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"troupe/bench/load"
+	"troupe/bench/report"
 	"troupe/wire/client"
 )
 
@@ -37,7 +37,7 @@ func bindCredentials(cmd *cobra.Command, credentials CredentialFlags, o *load.Op
 		o.TLS, err = cmd.Flags().GetBool("tls")
 		shared.Flags().VisitAll(func(f *pflag.Flag) {
 			if f.Changed && f.Name != "tls" {
-				err = fmt.Errorf("--%s needs --connect", f.Name)
+				err = report.Usagef("--%s needs --connect", f.Name)
 			}
 		})
 		return err

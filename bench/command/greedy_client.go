@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"troupe/bench/report"
 	"troupe/bench/scenario/greedy"
 )
 
@@ -21,7 +22,7 @@ func newGreedy() *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			sessions, err := strconv.ParseUint(args[1], 10, 16)
 			if err != nil {
-				return err
+				return report.Usage(err)
 			}
 			return greedy.RunWorkload(args[0], int(sessions), args[2], strings.Split(args[3], ","), cmd.InOrStdin(), cmd.OutOrStdout())
 		},

@@ -1,11 +1,10 @@
 package command
 
 import (
-	"errors"
-
 	"github.com/spf13/cobra"
 
 	"troupe/bench/model"
+	"troupe/bench/report"
 	"troupe/bench/sweep"
 )
 
@@ -33,8 +32,8 @@ func newModel() *cobra.Command {
 		SilenceUsage: true,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			m.BytesPerSecond = gbit * bits
-			if m.BytesPerSecond <= 0 || m.Cores <= 0 || outstanding < 1 || m.FsyncTime < 0 || m.RoundTrip < 0 {
-				return errors.New("want --cores, --gbit and --outstanding above 0, and --sync and --round-trip not negative")
+			if !(m.BytesPerSecond > 0 && m.Cores > 0) || outstanding < 1 || m.FsyncTime < 0 || m.RoundTrip < 0 {
+				return report.Usagef("want --cores, --gbit and --outstanding above 0, and --sync and --round-trip not negative")
 			}
 			measured, err := sweep.ReadFiles(args...)
 			if err != nil {

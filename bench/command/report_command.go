@@ -1,11 +1,11 @@
 package command
 
 import (
-	"fmt"
 	"path/filepath"
 
 	"github.com/spf13/cobra"
 
+	"troupe/bench/report"
 	"troupe/bench/sweep"
 )
 
@@ -28,7 +28,7 @@ func newReport() *cobra.Command {
 		SilenceUsage: true,
 		RunE: func(cmd *cobra.Command, files []string) error {
 			if filepath.Ext(out.html) == ".json" { // "--html *.json" would overwrite the first result
-				return fmt.Errorf("--html %s: want the name of the page to write, such as sweep.html", out.html)
+				return report.Usagef("--html %s: want the name of the page to write, such as sweep.html", out.html)
 			}
 			combined, err := sweep.ReadFiles(files...)
 			if err != nil {

@@ -2,6 +2,7 @@ package load
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -44,4 +45,29 @@ func (s Concurrency) String() string {
 		return "1 synchronous client"
 	}
 	return fmt.Sprintf("%d synchronous clients", s.Sessions)
+}
+
+// limitedTo returns the shape with at most n outstanding requests in all. It keeps as many sessions as it can.
+func (s Concurrency) limitedTo(n uint64) Concurrency {
+	sessions := min(uint64(s.Sessions), n)
+	return Concurrency{Sessions: int(sessions), Outstanding: int(min(uint64(s.Outstanding), n/sessions))}
+}
+
+// limitShapes limits each shape, and drops those that then repeat.
+func limitShapes(shapes []Concurrency, n uint64) (limited []Concurrency) {
+	for _, s := range shapes {
+		if s = s.limitedTo(n); !slices.Contains(limited, s) {
+			limited = append(limited, s)
+		}
+	}
+	return limited
+}
+
+// formatShapes returns shapes as --shapes takes them.
+func formatShapes(shapes []Concurrency) string {
+	var words []string
+	for _, s := range shapes {
+		words = append(words, fmt.Sprintf("%dx%d", s.Sessions, s.Outstanding))
+	}
+	return strings.Join(words, ",")
 }

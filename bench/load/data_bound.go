@@ -1,16 +1,15 @@
 package load
 
 import (
-	"context"
 	"fmt"
 	"slices"
-	"time"
+	"strings"
 
 	"github.com/dustin/go-humanize"
+	"github.com/dustin/go-humanize/english"
 
 	"troupe/bench/load/ceiling"
-	"troupe/bench/loadgen"
-	"troupe/wire"
+	"troupe/bench/report"
 )
 
 // znodeOverhead is what a znode counts against Options.MaxDataBytes besides its value: its path, its stat and its index.
@@ -25,86 +24,115 @@ func (o *Options) datasetBytes() uint64 {
 	return uint64(parents+listed) + uint64(o.Keys)*o.znodeBytes()
 }
 
-// neededBytes is the least bound within which the load can be measured.
-func (o *Options) neededBytes() uint64 {
-	const createsPerSlot = 2 // with fewer, a session would never have all its requests outstanding for long
-	created := 0
-	if slices.ContainsFunc(o.Workloads, Workload.createsZnodes) {
-		for _, c := range o.ConcurrencyLevels {
-			created = max(created, createsPerSlot*c.Sessions*c.Outstanding)
+// createsPerSlot is how many znodes a batch of creates needs for each outstanding request. With fewer, a session would
+// never have all its requests outstanding for long.
+const createsPerSlot = 2
+
+// slotBytes is the memory that a server needs for each outstanding request: for the znodes that it creates, or for the
+// values in the request or its reply.
+func (o *Options) slotBytes() uint64 {
+	most := uint64(1)
+	for _, w := range o.Workloads {
+		switch w {
+		case Exists, GetChildren, Connect:
+		case Create, Delete:
+			most = max(most, createsPerSlot*o.znodeBytes())
+		case Multi:
+			most = max(most, setsPerMulti*o.znodeBytes())
+		default:
+			most = max(most, o.znodeBytes())
 		}
 	}
-	return o.datasetBytes() + uint64(created)*o.znodeBytes()
+	return most
 }
 
-// fitData makes the load fit into MaxDataBytes. It first lowers the number of keys, and then raises the bound, but
-// changes neither if the user has chosen it.
+// mostSlots returns the number of outstanding requests in the largest row.
+func (o *Options) mostSlots() (n uint64) {
+	for _, c := range o.ConcurrencyLevels {
+		n = max(n, uint64(c.Sessions*c.Outstanding))
+	}
+	return n
+}
+
+// storedBytes is the least size of the znodes with which the load can be measured.
+func (o *Options) storedBytes() uint64 {
+	if slices.ContainsFunc(o.Workloads, Workload.createsZnodes) {
+		return o.datasetBytes() + o.mostSlots()*createsPerSlot*o.znodeBytes()
+	}
+	return o.datasetBytes()
+}
+
+// neededBytes is storedBytes with the values in flight.
+func (o *Options) neededBytes() uint64 { return o.datasetBytes() + o.mostSlots()*o.slotBytes() }
+
+// fitData reduces the default keys and shapes until the load fits into MaxDataBytes. If what the user has chosen does not
+// fit by itself, it raises the bound, unless the user has chosen that too.
 func (o *Options) fitData() error {
-	if fitting := o.fittingKeys(); fitting < uint64(o.Keys) && !o.FixedKeys {
-		if err := o.Progressf("Using %d keys instead of %d, to limit the data. --keys overrides that.", fitting, o.Keys); err != nil {
-			return err
-		}
-		o.Keys = int(fitting)
-	}
-	if o.neededBytes() <= o.MaxDataBytes {
-		return nil
-	}
+	keys := o.Keys
+	shapes := formatShapes(o.ConcurrencyLevels)
+	o.reduceDefaults()
 	bound := humanize.IBytes(o.MaxDataBytes)
 	neededMiB := o.neededBytes()>>20 + 1
-	if o.FixedMaxData {
-		return fmt.Errorf("this load needs more than %s of znodes: lower --keys, --value or the shape, or pass --max-data %dMiB if every server has the memory",
+	if o.FixedMaxData && o.storedBytes() > o.MaxDataBytes {
+		return report.Usagef("this load needs more than %s of znodes: lower --keys, --value or the shape, or pass --max-data %dMiB if every server has the memory",
 			bound, neededMiB)
 	}
-	o.MaxDataBytes = neededMiB << 20
-	return o.Progressf("Warning: this load needs %d MiB of every server's memory, more than the default bound of %s.", neededMiB, bound)
+	var notices []string
+	if o.Keys < keys {
+		notices = append(notices, fmt.Sprintf("Using %d keys instead of %d, to limit the data. --keys overrides that.", o.Keys, keys))
+	}
+	if reduced := formatShapes(o.ConcurrencyLevels); reduced != shapes {
+		notices = append(notices, fmt.Sprintf("Using the %s %s instead of %s, to limit the data. --max-data allows more.",
+			english.PluralWord(len(o.ConcurrencyLevels), "shape", ""), reduced, shapes))
+	}
+	if o.neededBytes() > o.MaxDataBytes {
+		notices = append(notices, fmt.Sprintf("Warning: with your flags, this load needs %d MiB of every server's memory, more than the bound of %s.", neededMiB, bound))
+	}
+	if o.storedBytes() > o.MaxDataBytes {
+		o.MaxDataBytes = neededMiB << 20
+	}
+	if len(notices) == 0 {
+		return nil
+	}
+	return o.Progressf("%s", strings.Join(notices, "\n"))
 }
 
-// fittingKeys returns how many keys fit into MaxDataBytes beside the other znodes or, if none does, into half of it.
-func (o *Options) fittingKeys() uint64 {
-	others := o.neededBytes() - uint64(o.Keys)*o.znodeBytes()
-	if others+o.znodeBytes() > o.MaxDataBytes {
-		others = o.MaxDataBytes / 2
+// reduceDefaults shares the room that the user's own choices leave between the default shapes and keys. Each may take half,
+// and what the other does not need.
+func (o *Options) reduceDefaults() {
+	keys := uint64(o.Keys)
+	shapes := o.ConcurrencyLevels
+	if !o.FixedKeys {
+		o.Keys = 1
 	}
-	return max((o.MaxDataBytes-others)/o.znodeBytes(), 1)
+	if !o.FixedShapes {
+		o.ConcurrencyLevels = limitShapes(shapes, 1)
+	}
+	limit := o.MaxDataBytes
+	if o.neededBytes() > limit { // a load of one key, or of one request at a time, would save little
+		limit = o.neededBytes() + o.spareBytes()
+	}
+	if !o.FixedShapes {
+		room := limit - o.neededBytes()
+		room -= min(room/2, (keys-uint64(o.Keys))*o.znodeBytes())
+		o.ConcurrencyLevels = limitShapes(shapes, 1+room/(o.slotBytes()+znodeOverhead)) // each session has a parent znode
+	}
+	room := limit - o.neededBytes()
+	if o.FixedMaxData && o.storedBytes() <= o.MaxDataBytes {
+		room = min(room, o.MaxDataBytes-o.storedBytes())
+	}
+	o.Keys = int(min(keys, uint64(o.Keys)+room/o.znodeBytes()))
+}
+
+// spareBytes is what a default may take beside a choice of the user's.
+func (o *Options) spareBytes() uint64 { return o.MaxDataBytes / 8 }
+
+// externalWarmupShape has no more sessions than the rows, since the servers may limit connections. It has more outstanding
+// requests only if those are small.
+func (o *Options) externalWarmupShape() Concurrency {
+	shape := warmupConcurrency
+	shape.Sessions = min(shape.Sessions, max(o.mostSessions(), 1))
+	return shape.limitedTo(max(1, o.mostSlots(), o.spareBytes()/o.slotBytes()))
 }
 
 func (w Workload) createsZnodes() bool { return w == Create || w == Delete }
-
-// measureInBatches measures creates or deletes within Options.MaxDataBytes. It fills and empties that space in turns,
-// and measures one of the two directions.
-func (t *target) measureInBatches(ctx context.Context, r run) (Sample, error) {
-	o := t.external.options
-	perSession := (o.MaxDataBytes - o.datasetBytes()) / o.znodeBytes() / uint64(r.Sessions)
-	creates := func(session int) loadgen.RequestSource {
-		next := t.data.requestGenerator(Create, session)
-		return func() wire.Request {
-			if uint64(t.data.created[session]) == perSession {
-				return nil
-			}
-			return next()
-		}
-	}
-	r.warmup = 0 // a batch may be shorter
-	total := recording{latencies: loadgen.NewLatencies()}
-	for end := time.Now().Add(r.duration); r.duration > 0; r.duration = time.Until(end) {
-		measured := creates
-		if r.Workload == Delete {
-			measured = t.data.cleanupScript
-			prefill := run{Workload: Create, Concurrency: r.Concurrency, duration: prefillFactor * r.duration}
-			if _, err := t.record(ctx, prefill, nil, creates); err != nil {
-				return Sample{}, err
-			}
-		}
-		batch, err := t.record(ctx, r, nil, measured)
-		if err != nil {
-			return Sample{}, err
-		}
-		total.latencies.Merge(batch.latencies.Histogram)
-		total.after.at = total.after.at.Add(batch.after.at.Sub(batch.before.at))
-		total.after.client += batch.after.client - batch.before.client
-		if err := t.external.deleteCreated(ctx, t.data, r.Sessions); err != nil {
-			return Sample{}, err
-		}
-	}
-	return newSample(total.latencies, total.before, total.after), nil
-}

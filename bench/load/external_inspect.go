@@ -60,6 +60,11 @@ func (e *external) inspect(ctx context.Context) error {
 			return err
 		}
 	}
+	if notice := e.describeBatches(); notice != "" {
+		if err := e.options.Progressf("%s", notice); err != nil {
+			return err
+		}
+	}
 	return e.trySessions(ctx)
 }
 

@@ -126,6 +126,32 @@ func TestConnect_KeepsItsBoundAndCleansUpAfterAnInterrupt(t *testing.T) {
 	})
 }
 
+func TestConnect_LargeValuesLeaveASmallZooKeeperRunning(t *testing.T) {
+	t.Parallel()
+	servertest.SkipUnlessLong(t)
+	spec := servers.ServerSpec{Kind: servers.Apache, Dir: t.TempDir(), ClassPath: servertest.ClassPath(t), JVMHeap: "128m",
+		Args: []string{"-XX:TieredStopAtLevel=1", "-XX:+ExitOnOutOfMemoryError"}}
+	e, err := servers.StartServers(wait.WithTimeout(t, 5*time.Minute), spec, 1)
+	require.NoError(t, err)
+	t.Cleanup(func() { require.NoError(t, e.Kill()) })
+	o := brief(t)
+	o.ExternalServers = e.Addrs()
+	o.Workloads = []load.Workload{load.Set, load.Create}
+	o.ConcurrencyLevels = []load.Concurrency{{Sessions: 10, Outstanding: 40}}
+	o.Keys = load.Defaults().Keys
+	o.ValueBytes = 500_000
+	o.Rounds = 1
+	o.Duration = 2 * time.Second
+	for written := 0; written < 128<<20; {
+		r, err := load.Run(t.Context(), o)
+		require.NoError(t, err)
+		for _, row := range r.Rows {
+			written += int(row.Targets[0].Samples[0].Ops) * o.ValueBytes
+		}
+	}
+	checkTopLevel(t, e)
+}
+
 func TestConnect_SurvivesTheLossOfTheLeader(t *testing.T) {
 	onBothSystems(t, 3, nil, func(t *testing.T, e *servers.Ensemble, o load.Options) {
 		leader, err := e.Leader(wait.Context(t))
@@ -251,7 +277,7 @@ func TestConnect_FailsIfNoServerCouldBeReached(t *testing.T) {
 			return errors.Join(hung.Close(), e.Restart(wait.WithTimeout(t, 5*time.Minute)))
 		})
 		r, err := load.Run(t.Context(), o)
-		if !errors.Is(err, load.ErrIncomplete) || !strings.Contains(err.Error(), "no server could be reached") || len(r.Rows) != 2 {
+		if !errors.Is(err, load.ErrIncomplete) || !strings.Contains(err.Error(), "no server in --connect answered") || len(r.Rows) != 2 {
 			t.Errorf("got %v, want the outage together with all rows", err)
 		}
 		checkTopLevel(t, e)

@@ -44,9 +44,16 @@ func (r *Report) writeHeading(b *report.Document) {
 // Describe explains how the results were measured, for the text above the tables.
 func (s *Settings) Describe() string {
 	return fmt.Sprintf("Median of %d interleaved runs of %.1f s each, after %.1f s unmeasured and %s; "+
-		"values of %d bytes, %d keys%s%s. Spread is lowest to highest rate.%s%s%s%s",
+		"values of %d bytes, %d keys%s%s. Spread is lowest to highest rate.%s%s%s%s%s",
 		s.Rounds, s.Seconds, s.WarmupSeconds, s.describeWarmup(), s.ValueBytes, s.Keys, s.describeSkew(), s.describeFsync(), s.describeLoop(),
-		s.describeCPUs(), s.describeSecurity(), s.placement())
+		s.describeCPUs(), s.describeSecurity(), s.placement(), s.describeBatches())
+}
+
+func (s *Settings) describeBatches() string {
+	if !s.BatchesWrites {
+		return ""
+	}
+	return " Large writes were measured in short batches."
 }
 
 func (s *Settings) describeFsync() string {

@@ -138,7 +138,7 @@ func (t *target) measureExternal(ctx context.Context, r run) (sample Sample, err
 	meter := t.external.meter
 	meter.setActivity(fmt.Sprintf("%s, %s", r.Workload, r.Concurrency))
 	before := meter.errors.Load()
-	if r.Workload.createsZnodes() {
+	if r.Workload.createsZnodes() || t.external.overfillsLog(r.Workload) {
 		sample, err = t.measureInBatches(ctx, r)
 	} else {
 		sample, err = t.runWorkload(ctx, r)
@@ -174,10 +174,7 @@ func (t *target) runScripts(ctx context.Context, r run, errors *atomic.Int64, sc
 	if err != nil {
 		return Sample{}, err
 	}
-	sample := newSample(found.latencies, found.before, found.after)
-	sample.ReadP99 = found.byKind.Reads.PercentileMicros(99)
-	sample.WriteP99 = found.byKind.Writes.PercentileMicros(99)
-	return sample, nil
+	return found.sample(), nil
 }
 
 // recording is the raw result of a run.
@@ -185,6 +182,13 @@ type recording struct {
 	latencies     loadgen.Latencies
 	byKind        *loadgen.ReadsAndWrites
 	before, after usageSample
+}
+
+func (r recording) sample() Sample {
+	s := newSample(r.latencies, r.before, r.after)
+	s.ReadP99 = r.byKind.Reads.PercentileMicros(99)
+	s.WriteP99 = r.byKind.Writes.PercentileMicros(99)
+	return s
 }
 
 func (t *target) record(ctx context.Context, r run, errors *atomic.Int64, script func(session int) loadgen.RequestSource) (recording, error) {
@@ -199,6 +203,7 @@ func (t *target) record(ctx context.Context, r run, errors *atomic.Int64, script
 		work.ErrorCount = &e.meter.errors
 		work.OperationCount = &e.meter.operations
 		work.MaxOutage = e.options.MaxOutage
+		work.FinishesScripts = e.options.hasLargeWrites(r.Workload)
 		work.OnRefused = e.refusal.recorder(r.Workload)
 	}
 	all, err := work.Measure(ctx, t.options(), t.addrs, scripts, func() (time.Time, error) {

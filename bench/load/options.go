@@ -36,8 +36,8 @@ type Options struct {
 	ExternalServers string
 	// MaxDataBytes bounds the znodes that the benchmark keeps on ExternalServers at any time.
 	MaxDataBytes uint64
-	// FixedKeys and FixedMaxData say that the user has chosen Keys and MaxDataBytes, which are otherwise fitted to each other.
-	FixedKeys, FixedMaxData bool
+	// These say that the user has chosen Keys, ConcurrencyLevels and MaxDataBytes, which are otherwise fitted to each other.
+	FixedKeys, FixedShapes, FixedMaxData bool
 	// MaxOutage is how long the benchmark waits for ExternalServers to serve again.
 	MaxOutage time.Duration
 	// ClientOptions has the TLS settings and credentials for the servers in ExternalServers.
@@ -103,10 +103,10 @@ func (o *Options) check() error {
 	if slices.Contains(o.Workloads, Multi) {
 		wrong.CheckRange("value", o.ValueBytes, 0, valueLimit/setsPerMulti) // a multi sends setsPerMulti values in one frame
 	}
-	if o.ZipfExponent < 0 || o.ZipfExponent > maxSkew {
+	if !(o.ZipfExponent >= 0 && o.ZipfExponent <= maxSkew) {
 		wrong = append(wrong, fmt.Errorf("skew is %v, want 0 to %v", o.ZipfExponent, maxSkew))
 	}
-	if o.Rate < 0 || o.Rate > maxRate {
+	if !(o.Rate >= 0 && o.Rate <= maxRate) {
 		wrong = append(wrong, fmt.Errorf("rate is %v, want 0 to %v", o.Rate, maxRate))
 	}
 	if !(o.CPUs >= 0 && o.CPUs <= float64(runtime.NumCPU())) || // the negated form also rejects NaN
@@ -128,6 +128,10 @@ func (o *Options) check() error {
 	}
 	if o.ExternalServers == "" && len(o.Targets) == 0 {
 		wrong = append(wrong, fmt.Errorf("no target: want some of %v, or a server to connect to", Targets))
+	}
+	if o.ExternalServers != "" {
+		_, _, err := client.ParseServers(o.ExternalServers)
+		wrong = append(wrong, err)
 	}
 	return wrong.Err()
 }

@@ -47,11 +47,11 @@ func (d *outageDetector) observe(now time.Time, best availability) error {
 	}
 	since := d.unavailableSince.Format(time.TimeOnly)
 	if best == unreachable && d.wasUnreachable { // a load balancer may send one probe to the server that has failed
-		return fmt.Errorf("no server could be reached at %s", since)
+		return fmt.Errorf("an outage: no server in --connect answered at %s", since)
 	}
 	d.wasUnreachable = best == unreachable
 	if now.Sub(d.unavailableSince) >= maxElection {
-		return fmt.Errorf("no server was serving for at least %v from %s", maxElection, since)
+		return fmt.Errorf("an outage: no server in --connect answered requests for at least %v from %s", maxElection, since)
 	}
 	return nil
 }

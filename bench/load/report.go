@@ -41,6 +41,7 @@ type Settings struct {
 	RoundTripMillis           float64 `json:"roundTripMillis,omitempty"` // added between the servers
 	ClientsOn                 string  `json:"clientsOn,omitempty"`       // see Options.ClientsOn
 	External                  bool    `json:"connect,omitempty"`         // the servers ran already, so their configuration is unknown
+	BatchesWrites             bool    `json:"batchesWrites,omitempty"`   // see external.overfillsLog
 	ForceSync                 string  `json:"forceSync,omitempty"`       // the line of Options.ExtraConfig that sets forceSync
 }
 

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -111,6 +112,7 @@ func (o *Options) measureThroughput(ctx context.Context, r *Report) (rows []Work
 	if e := targets[0].external; e != nil {
 		r.Ensemble = e.ensemble
 		r.Settings.Servers = e.ensemble.Voters
+		r.Settings.BatchesWrites = slices.ContainsFunc(o.Workloads, e.overfillsLog)
 		r.Machine.FileSystem = "" // the data is not on this machine
 		stopWatching := e.watchForOutage(ctx)
 		defer func() {
@@ -171,7 +173,7 @@ func (o *Options) prepare(ctx context.Context, t *target) error {
 	shape := warmupConcurrency
 	if t.external != nil {
 		root = t.external.root
-		shape.Sessions = min(shape.Sessions, max(o.mostSessions(), 1)) // the servers may limit connections
+		shape = o.externalWarmupShape()
 	}
 	t.data = newDataset(root, loadgen.NewKeyChooser(o.Keys, o.ZipfExponent), o.ValueBytes, max(shape.Sessions, o.mostSessions()))
 	if err := t.createDataset(ctx, o.Workloads); err != nil {

@@ -46,6 +46,9 @@ type Measurement struct {
 	OnRefused func(wire.ErrorCode)
 	// ByKind, if not nil, also gets the latencies of an open loop.
 	ByKind *ReadsAndWrites
+	// FinishesScripts goes on measuring after the first script has ended, until all have. Much of a short script is still in
+	// flight by then.
+	FinishesScripts bool
 }
 
 // Measure opens a session per script, and returns the latencies of the requests that complete during the measurement
@@ -323,11 +326,12 @@ func (c *workers) runPhases(ctx context.Context, r Measurement, mark func() (tim
 		return err
 	}
 	c.phase.Store(phaseMeasuring)
-	if _, err := c.runFor(loading, r.Duration); err != nil {
+	exhausted, err := c.runFor(loading, r.Duration)
+	if err != nil {
 		return err
 	}
 	stopReconnecting()
-	if c.pacer != nil { // in an open loop every scheduled request is measured, so wait for them
+	if c.pacer != nil || exhausted && r.FinishesScripts { // in an open loop every scheduled request is measured, so wait for them
 		c.stop()
 		err = c.wait(ctx)
 	}
