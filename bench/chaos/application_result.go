@@ -82,7 +82,7 @@ func (a *ApplicationResult) violations() (found []checks.Violation) {
 		if !f.IsFailure() {
 			f.Text = "in doubt: " + f.Text + " (--strict)"
 		}
-		found = append(found, checks.Violation{CheckName: checkOfFinding[f.About], Description: f.Text, At: a.Service.CheckedAt})
+		found = append(found, checks.Violation{CheckName: checkOfFinding[f.About], Description: f.Text, At: a.Service.timeOf(f)})
 	}
 	switch {
 	case a.Service != nil && a.Stopped == "":
@@ -138,8 +138,8 @@ func (a *ApplicationResult) lostRepliesOf(znode string) []application.Entry {
 }
 
 func (a *ApplicationResult) precedesFailure(entry application.Entry) bool {
-	if len(a.Service.blamed()) > 0 {
-		return entry.At <= a.Service.CheckedAt
+	if blamed := a.Service.blamed(); len(blamed) > 0 {
+		return entry.At <= a.Service.timeOf(blamed[0])
 	}
 	return entry.At <= a.EndedAt || entry.Kind == application.Output // the last lines may be read after the exit
 }

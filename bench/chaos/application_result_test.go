@@ -90,6 +90,15 @@ func TestFailure_ShowsTheLostRepliesOfTheBlamedPath(t *testing.T) {
 	}
 }
 
+func TestStrict_BlamesTheFaultBeforeADoubt(t *testing.T) {
+	s := &ServiceResult{IsStrict: true, CheckedAt: time.Hour, Doubts: []service.Finding{{Kind: service.Doubt, About: service.LostWatch, At: time.Minute}}}
+	r := reportOf(ApplicationResult{Stopped: "x", Service: s},
+		FaultEvent{Fault: DropConnections, InjectedAt: time.Second}, FaultEvent{Fault: ExpireSession, InjectedAt: 2 * time.Minute})
+	if got := r.document().failures()[0].fault; !strings.Contains(got, string(DropConnections)) {
+		t.Errorf("got %q, want %s", got, DropConnections)
+	}
+}
+
 func TestFailure_ListsTheLastFaultsAndNothingAfterTheExit(t *testing.T) {
 	r := reportOf(ApplicationResult{Status: 1, EndedAt: 5 * time.Second, Log: []application.Entry{
 		{At: 5*time.Second + 1, Kind: application.Output, Text: "last words"},

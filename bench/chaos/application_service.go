@@ -71,6 +71,9 @@ func (s *ServiceResult) blamed() []service.Finding {
 	return s.Failures
 }
 
+// timeOf returns when a finding has failed the run. The faults go on after a doubt, and the later ones have not caused it.
+func (s *ServiceResult) timeOf(f service.Finding) time.Duration { return cmp.Or(f.At, s.CheckedAt) }
+
 // markDoubts changes the result of each check that would hold but for a doubt.
 func (s *ServiceResult) markDoubts(results []CheckResult) {
 	for i, c := range results {
@@ -225,10 +228,11 @@ func (a *applicationRun) awaitService(faultCtx context.Context) error {
 func (s *ServiceResult) record(found []service.Finding) {
 	for _, f := range found {
 		ofCheck := slices.DeleteFunc(slices.Clone(s.Doubts), func(other service.Finding) bool { return other.About != f.About })
+		isKnown := slices.ContainsFunc(ofCheck, func(other service.Finding) bool { return other.Text == f.Text })
 		if f.IsFailure() {
 			s.Failures = append(s.Failures, f)
-		} else if len(ofCheck) < maxDoubts {
-			s.Doubts = union(s.Doubts, f)
+		} else if !isKnown && len(ofCheck) < maxDoubts {
+			s.Doubts = append(s.Doubts, f)
 		}
 	}
 }

@@ -37,7 +37,7 @@ func printList(w io.Writer, asJSON bool) error {
 		faults = append(faults, listEntry{Name: string(f.Fault), Description: f.Description})
 	}
 	if asJSON {
-		return report.WriteJSON(w, map[string][]listEntry{"faults": faults, "checks": listChecks()})
+		return report.PrintJSON(w, true, map[string][]listEntry{"faults": faults, "checks": listChecks()})
 	}
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(t, "faults")

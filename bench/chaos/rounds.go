@@ -39,13 +39,29 @@ type series struct {
 
 // seriesResult is the output of --json.
 type seriesResult struct {
-	Passed  bool        `json:"passed"`
+	Error   string      `json:"error,omitempty"`
+	Code    string      `json:"code,omitempty"`
 	Verdict string      `json:"verdict"`
 	Doubts  []string    `json:"doubts"`
 	Dir     string      `json:"dir"`
 	Runs    []runResult `json:"runs"`
 
 	comparison RunComparison
+}
+
+func (r seriesResult) print(w io.Writer, total outcome) error {
+	r.Verdict = total.verdict()
+	r.Doubts = append([]string{}, total.doubts...)
+	switch {
+	case total.hasFailed():
+		r.Code = "Failed"
+	case total.interrupted:
+		r.Code = "Interrupted"
+	default:
+		return report.PrintJSON(w, true, r)
+	}
+	r.Error = r.Verdict
+	return report.PrintJSON(w, false, r)
 }
 
 // runResult is the beginning of a run's report.json, and the directory of that file.
@@ -106,15 +122,12 @@ func (s series) run(cmd *cobra.Command, o Options) error {
 	if _, err := fmt.Fprintf(out, "\nAll of it is in %s\n%s; see %[1]s\n", o.Dir, total.verdict()); err != nil {
 		return err
 	}
-	result.Passed = !total.hasFailed() && !total.interrupted
-	result.Verdict = total.verdict()
-	result.Doubts = append([]string{}, total.doubts...)
 	if s.printsJSON {
-		if err := report.WriteJSON(cmd.OutOrStdout(), result); err != nil {
+		if err := result.print(cmd.OutOrStdout(), total); err != nil {
 			return err
 		}
 	}
-	if !result.Passed {
+	if total.hasFailed() || total.interrupted {
 		return ErrNotPassed
 	}
 	return nil

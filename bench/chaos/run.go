@@ -105,11 +105,11 @@ func (o *Options) check() error {
 	if o.LinearizableReads && o.Target != string(servers.Troupe) {
 		wrong = append(wrong, errors.New("only Troupe has linearizable reads"))
 	}
-	if o.Duration <= 0 || o.Sessions < 1 || o.OpInterval <= 0 || o.RecoveryTimeout <= 0 {
-		wrong = append(wrong, errors.New("time, sessions, pace and patience must be positive"))
+	if o.Duration <= 0 || o.Sessions < 1 || o.OpInterval <= 0 || o.RecoveryTimeout <= 0 || o.SessionTimeout <= 0 {
+		wrong = append(wrong, errors.New("time, sessions, pace, patience and session timeout must be positive"))
 	}
-	if o.Grace < 0 || o.SessionTimeout < 0 {
-		wrong = append(wrong, errors.New("--grace and --session-timeout must not be negative"))
+	if o.Grace < 0 {
+		wrong = append(wrong, errors.New("--grace must not be negative"))
 	}
 	if len(o.Faults) == 0 {
 		wrong = append(wrong, errors.New("no faults"))

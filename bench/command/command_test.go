@@ -49,6 +49,7 @@ func TestNew_RefusesBadFlags(t *testing.T) {
 		{"--skew=-1 --dir " + t.TempDir(), "skew"},
 		{"--workloads mixed:101 --dir " + t.TempDir(), `"mixed:101"`},
 		{"--connect ,", "names no server"},
+		{"--connect 127.0.0.1:99999", "invalid port"},
 		{"--rate NaN", "rate"},
 		{"--connect 127.0.0.1:1 --keys 100000 --max-data 1MiB", "--max-data"},
 		{"sweep now", "unknown command"},

@@ -10,7 +10,7 @@ import (
 // then aligned tables.
 func (out output) print(w io.Writer, found results, failure error) error {
 	if out.printsJSON {
-		return report.WriteJSON(w, found)
+		return report.PrintJSON(w, failure == nil, found)
 	}
 	if terminal, ok := report.AsTerminal(w); ok {
 		return terminal.WriteReport(warningsOf(found, failure), found.Document())

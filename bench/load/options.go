@@ -3,8 +3,10 @@ package load
 import (
 	"errors"
 	"fmt"
+	"net"
 	"runtime"
 	"slices"
+	"strings"
 	"time"
 
 	"troupe/bench/report"
@@ -130,10 +132,19 @@ func (o *Options) check() error {
 		wrong = append(wrong, fmt.Errorf("no target: want some of %v, or a server to connect to", Targets))
 	}
 	if o.ExternalServers != "" {
-		_, _, err := client.ParseServers(o.ExternalServers)
-		wrong = append(wrong, err)
+		wrong = append(wrong, checkConnectString(o.ExternalServers))
 	}
 	return wrong.Err()
+}
+
+func checkConnectString(connect string) error {
+	addrs, _, err := client.ParseServers(connect)
+	for _, addr := range addrs {
+		if _, err := net.LookupPort("tcp", addr[strings.LastIndex(addr, ":")+1:]); err != nil {
+			return fmt.Errorf("--connect %s: invalid port", addr)
+		}
+	}
+	return err
 }
 
 // mostSessions returns the number of sessions in the largest row.

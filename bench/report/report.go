@@ -20,6 +20,15 @@ func WriteJSON(w io.Writer, report any) error {
 	return nil
 }
 
+// PrintJSON prints the fields of a result after "ok", on one line, as the --json of every command does.
+func PrintJSON(w io.Writer, ok bool, result any) error {
+	object, err := json.Marshal(result)
+	if err == nil {
+		_, err = fmt.Fprintf(w, "{\"ok\":%t,%s\n", ok, object[len("{"):])
+	}
+	return err
+}
+
 // ReadJSON reads a report that WriteJSON has written.
 func ReadJSON[Report any](in io.Reader) (*Report, error) {
 	r := new(Report)

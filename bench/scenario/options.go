@@ -56,7 +56,7 @@ func (o *Options) check() error {
 			wrong = append(wrong, fmt.Errorf("znodes are %v, want ascending sizes", o.Znodes))
 		}
 	}
-	if o.Rate < 0 || o.Duration <= 0 || o.StableMemoryTimeout < 0 {
+	if !(o.Rate >= 0) || o.Duration <= 0 || o.StableMemoryTimeout < 0 {
 		wrong = append(wrong, fmt.Errorf("the rate is %v, measured for %v with up to %v for stable memory: want a positive length, and no negative number",
 			o.Rate, o.Duration, o.StableMemoryTimeout))
 	}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
 	"troupe/bench/chaos/application"
 )
@@ -22,10 +23,11 @@ const (
 
 // Finding is a difference from the baseline.
 type Finding struct {
-	Kind  Kind   `json:"kind"`
-	About Kind   `json:"about"` // Kind, or the kind that a Doubt may be
-	Path  string `json:"path,omitempty"`
-	Text  string `json:"text"` // is printable
+	Kind  Kind          `json:"kind"`
+	About Kind          `json:"about"` // Kind, or the kind that a Doubt may be
+	Path  string        `json:"path,omitempty"`
+	Text  string        `json:"text"`         // is printable
+	At    time.Duration `json:"at,omitempty"` // when the wait for it has ended
 }
 
 // IsFailure reports whether the finding is more than a doubt.
@@ -73,7 +75,7 @@ func (t *Tracker) compareZnodes(held []*znode) (found []Finding) {
 		steady := b.znodes[path]
 		switch lookalike := takeLookalike(&added, path); {
 		case t.releases[steady.pattern].unreplaced > 0:
-			found = append(found, doubt(LostRegistration, path, "the service has itself deleted the ephemeral znode %.300s, which has not come back"))
+			found = append(found, doubt(LostRegistration, path, "the service has itself deleted the ephemeral znode %.300s, and has not created it again in time"))
 		case steady.closedAt > 0:
 			found = append(found, doubt(LostRegistration, path, "the service has itself closed the session that owned %.300s"))
 		case lookalike != "":

@@ -58,6 +58,7 @@ func (r *Recovery) Poll() (found []Finding, isOver bool) {
 		if hasTimeLeft(f) {
 			found[i].Kind = Doubt
 		}
+		found[i].At = now
 		t.reported[f.key()] = true
 	}
 	return found, true

@@ -169,6 +169,9 @@ func TestCompare_Watches(t *testing.T) {
 		"another kind":         {"a lists /c" + expiry + "b watches /c", "watch /c"},
 		"one of a series":      {"a watches /c/1; b watches /c/2" + expiry + "c opens", "watch /c/1"},
 		"deaf, but busy":       {"a creates /s/w; a lists /t; b lists /t" + expiry + "c creates /s/w; c creates /q/x", "watch /t"},
+		"deaf, with two roles": {"a creates /x; a creates /y; a lists /t; b lists /t" + steady + "b reconnects", "watch /t"},
+		"lost as work moves":   {"a watches /c; a creates /x; b creates /y" + expiry + "b creates /x; c opens", "watch /c"},
+		"predecessor is gone":  {"a creates /e/#1; b watches /e/#1" + expiry + "b reconnects; c creates /e/#2", ""},
 		"deaf follower":        {"a creates /e; b watches /e; c watches /e" + steady + "c reconnects", "watch /e"},
 		"leadership moves": {"a creates /e; a lists /t; b watches /e; c watches /e" + expiry +
 			"b reconnects; b creates /e; b lists /t; d watches /e", ""},
@@ -237,6 +240,14 @@ func TestHasStarted_WaitsForNewThingsButNotForRepeatedOnes(t *testing.T) {
 	} {
 		if got := play(t, script).HasStarted(30 * time.Second); got != want {
 			t.Errorf("%s: started = %t, want %t", script, got, want)
+		}
+	}
+}
+
+func TestHasLastingSession_IgnoresASetUpStep(t *testing.T) {
+	for script, want := range map[string]bool{"a closes; wait 60; b opens; wait 9": false, "a closes; wait 60; b opens; wait 10": true} {
+		if got := play(t, script).HasLastingSession(); got != want {
+			t.Errorf("%s: got %t, want %t", script, got, want)
 		}
 	}
 }

@@ -60,12 +60,12 @@ func TestJSON_IsAllOfTheStandardOutput(t *testing.T) {
 	cmd := chaosCommand(t, lightLoad+"--service --json", "echo", "no JSON")
 	out, err := cmd.Output()
 	var got struct {
-		Passed  bool
+		Code    string
 		Verdict string
 		Runs    []struct{ Checks []any }
 	}
 	require.NoError(t, json.Unmarshal(out, &got))
-	if cmd.ProcessState.ExitCode() != 1 || got.Passed || !strings.HasPrefix(got.Verdict, serviceFailed) || len(got.Runs[0].Checks) == 0 {
+	if cmd.ProcessState.ExitCode() != 1 || got.Code != "Failed" || !strings.HasPrefix(got.Verdict, serviceFailed) || len(got.Runs[0].Checks) == 0 {
 		t.Errorf("%v, want status 1, and a failed run with its checks:\n%s", err, out)
 	}
 }
@@ -115,7 +115,7 @@ func expectJavaServicePasses(t *testing.T, name string, artifacts ...string) {
 		append(artifacts, "org.apache.curator:curator-x-discovery:5.9.0", "org.slf4j:slf4j-api:2.0.13", "org.slf4j:slf4j-simple:2.0.13")...)
 	classes, err := servertest.CompileJava(filepath.Join("testdata", name), jars)
 	require.NoError(t, err)
-	cmd := chaosCommand(t, "--service --strict --patience 5m", "java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Duser.home=.",
+	cmd := chaosCommand(t, lightLoad+"--service --strict --patience 5m", "java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Duser.home=.",
 		"-Dslf4j.provider=org.slf4j.simple.SimpleServiceProvider", "-Dorg.slf4j.simpleLogger.defaultLogLevel=error", "Main", freeAddress(t))
 	cmd.Env = append(cmd.Env, "CLASSPATH="+classes+":"+jars)
 	expectReport(t, cmd, servicePassed, "app-registers  holds", "app-watches  holds")
