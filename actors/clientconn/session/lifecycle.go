@@ -23,10 +23,17 @@ type lifecycle struct {
 	endCause    responder.EndCause // set if the tree has ended the connection
 	lostLeader  bool               // this server has been without a leader since heardAt
 	toldExpired bool               // the connect request was answered with "session expired"
+	readTooLate bool               // a request was read after a silence that outlasted the lease
 	reported    bool
 }
 
+// noteHeard records a request's arrival. One that is read too late does not count: it may have waited in the socket while this
+// server was paused, so that neither its time nor the silence before it says anything about the client.
 func (s *Session) noteHeard(at time.Time) {
+	if at.Sub(s.lifecycle.heardAt) > s.conn.Timeout()/2 && s.conn.HasLeaseExpired(at) {
+		s.lifecycle.readTooLate = true
+		return
+	}
 	s.lifecycle.heardAt = at
 	s.lifecycle.lostLeader = s.o.Role == nil || s.o.ServiceLevel != connection.ServeAll
 }
@@ -101,6 +108,8 @@ func (s *Session) endState() (state expiries.State, reason string) {
 	var byServer *disconnects.Error
 	var errno syscall.Errno
 	switch expired := s.lifecycle.endCause == responder.EndSessionExpired && s.conn.Session() != 0; {
+	case s.lifecycle.readTooLate:
+		return expiries.Dropped, "a request was read too late: the client, the network or this server had stalled"
 	case expired && time.Since(s.lifecycle.heardAt) >= s.conn.Timeout():
 		return expiries.Silent, ""
 	case expired:

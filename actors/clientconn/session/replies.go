@@ -43,8 +43,11 @@ func (s *Session) deliver(c actor.Context, m *responder.Deliver) {
 	if anyFailed {
 		s.countFailures(m.Replies)
 	}
-	for _, t := range s.selectingTraces() {
-		s.traceDelivery(t, m)
+	if traces := s.selectingTraces(); len(traces) > 0 {
+		now := time.Now()
+		for _, t := range traces {
+			s.traceDelivery(t, m, now)
+		}
 	}
 	var room [8]admission.Grant
 	done := s.markReplied(m, replies, room[:0])

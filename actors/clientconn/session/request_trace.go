@@ -154,8 +154,8 @@ func (w *traceWriter) addRequest(x *explain.Exchange, batch *requestBatch) {
 }
 
 // traceDelivery adds the replies and events of a delivery to a trace. Call it before markReplied.
-func (s *Session) traceDelivery(t *requesttrace.Trace, m *responder.Deliver) {
-	w := traceWriter{Trace: t, conn: s.traces, now: time.Now()}
+func (s *Session) traceDelivery(t *requesttrace.Trace, m *responder.Deliver, now time.Time) {
+	w := traceWriter{Trace: t, conn: s.traces, now: now}
 	defer w.close()
 	requests := requestCursor{batches: s.outstanding}
 	for i := range m.Replies {

@@ -26,6 +26,12 @@ func (c *Conn) UseLease(l *sessions.Lease) { c.lease = l }
 // Lease returns the connection's lease, or nil. Any goroutine may call it.
 func (c *Conn) Lease() *sessions.Lease { return c.lease }
 
+// HasLeaseExpired reports whether the connection has held a lease, and has lost it.
+func (c *Conn) HasLeaseExpired(now time.Time) bool {
+	hasLease := c.lease != nil && c.session != 0 && !c.isLocalSession && !c.readOnly
+	return hasLease && c.lease.Remaining(now) <= 0
+}
+
 // BeforeSend must be called before the client is sent anything. If the lease has expired, it ends the connection
 // instead, and returns false.
 func (c *Conn) BeforeSend(now time.Time, do []Effect) (_ []Effect, allowed bool) {
