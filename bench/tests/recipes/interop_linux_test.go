@@ -34,12 +34,17 @@ func plainKazooContender(t *testing.T, server string, mode ...string) *process {
 
 func curatorContender(t *testing.T, server string, mode ...string) *process {
 	t.Helper()
+	return startCurator(t, append([]string{"Contender", server, lockPath}, mode...)...)
+}
+
+func startCurator(t *testing.T, classAndArguments ...string) *process {
+	t.Helper()
 	classPath := servertest.CuratorClassPath(t)
 	classes, err := servertest.CompileJava("testdata/curator", classPath)
 	require.NoError(t, err)
 	args := []string{"-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Dorg.slf4j.simpleLogger.defaultLogLevel=off",
-		"-cp", classes + ":" + classPath, "Contender", server, lockPath}
-	return start(t, exec.Command("java", append(args, mode...)...))
+		"-cp", classes + ":" + classPath}
+	return start(t, exec.Command("java", append(args, classAndArguments...)...))
 }
 
 func troupeContender(t *testing.T, server string, mode ...string) *process {

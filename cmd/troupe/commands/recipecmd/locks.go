@@ -6,29 +6,26 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"path"
 	"slices"
 	"strconv"
-	"strings"
-	"text/tabwriter"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"troupe/cmd/troupe/output"
 	"troupe/wire"
-	"troupe/wire/recipe"
 )
 
 const locksHelp = `Show the holders and the waiters of the lock at PATH, or of all locks below PATH,
-in the order in which they are served. Contenders of Curator and kazoo are included.
+in the order in which they are served. The locks, semaphores and elections of Curator,
+kazoo and go-zookeeper are included. The holder of an election is its leader.
 
 AGE is the time since a holder was granted the lock, or since a waiter has joined the
-queue. Curator and kazoo record no grant, host or process; LABEL shows their data.
+queue. Other libraries record no grant, host or process; LABEL shows their data.
 
 With --json the output is one object. Its list "contenders" has the fields lock,
 znode, state (holding or waiting), limit, token, session, host, pid, label, and since
-in milliseconds since 1970.`
+in milliseconds since 1970. The limit is 0 for a semaphore of Curator or kazoo.`
 
 // contenderRow is a contender in the output of locks.
 type contenderRow struct {
@@ -90,55 +87,40 @@ func listContenders(cmd *cobra.Command, flags *connectFlags, root string) ([]con
 		return nil, err
 	}
 	defer closeSession(client, closeTimeout) // the session holds nothing, and may as well expire
-	rows := []contenderRow{}
+	rows, taken := []contenderRow{}, make(map[string]bool)
+	read := func(znode string) (contenders []contenderRow, children []string, err error) {
+		ctx, cancel := context.WithTimeout(cmd.Context(), time.Duration(flags.sessionTimeout))
+		defer cancel()
+		conn, err := client.Conn(ctx)
+		if err == nil && znode == root { // a follower may not have seen the last grant yet
+			err = conn.Sync(ctx, root)
+		}
+		if err != nil {
+			return nil, nil, err
+		}
+		return readLock(ctx, conn, znode, taken)
+	}
 	for pending := []string{root}; len(pending) > 0; {
 		znode := pending[len(pending)-1]
-		ctx, cancel := context.WithTimeout(cmd.Context(), time.Duration(flags.sessionTimeout))
-		contenders, others, err := readLock(ctx, client, znode)
-		cancel()
+		pending = pending[:len(pending)-1]
+		if taken[znode] {
+			continue
+		}
+		contenders, children, err := read(znode)
 		if errors.Is(err, wire.NoAuth) && znode != root {
 			notef(cmd, "skipping %s: its ACL forbids reading it", znode)
 		} else if err != nil && !errors.Is(err, wire.NoNode) {
 			return nil, err
 		}
-		slices.Reverse(others)
-		pending = append(pending[:len(pending)-1], others...)
-		for _, c := range contenders {
-			row := contenderRow{Lock: znode, Znode: c.Path, State: "waiting", Limit: c.Limit, Token: c.Token,
-				Session: fmt.Sprintf("%#x", uint64(c.Session)), Host: c.Host, PID: c.PID, Label: c.Label, Since: c.Since.UnixMilli()}
-			if c.Holding {
-				row.State = "holding"
-			}
-			rows = append(rows, row)
-		}
+		slices.Reverse(children)
+		pending = append(pending, children...)
+		rows = append(rows, contenders...)
 	}
 	return rows, nil
 }
 
-// readLock returns a znode's contenders, and the sorted paths of its other children.
-func readLock(ctx context.Context, client *recipe.Client, znode string) (contenders []recipe.Contender, others []string, err error) {
-	conn, err := client.Conn(ctx)
-	if err != nil {
-		return nil, nil, err
-	}
-	children, _, err := conn.Children(ctx, znode, false)
-	if err != nil {
-		return nil, nil, err
-	}
-	for _, name := range slices.Sorted(slices.Values(children)) {
-		if _, _, isContender := recipe.ParseLockName(name); !isContender {
-			others = append(others, path.Join(znode, name))
-		}
-	}
-	if len(others) < len(children) {
-		contenders, err = client.Contenders(ctx, znode)
-	}
-	return contenders, others, err
-}
-
 func printContenders(out io.Writer, rows []contenderRow) error {
-	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(table, "LOCK\tSTATE\tHOST\tPID\tAGE\tTOKEN\tSESSION\tLABEL")
+	table := output.Table{{"LOCK", "STATE", "HOST", "PID", "AGE", "TOKEN", "SESSION", "LABEL"}}
 	for _, row := range rows {
 		pid := ""
 		if row.PID != 0 {
@@ -153,7 +135,7 @@ func printContenders(out io.Writer, rows []contenderRow) error {
 			}
 			cells[i] = cmp.Or(output.EscapeForTerminal(text), "-")
 		}
-		fmt.Fprintln(table, strings.Join(cells, "\t"))
+		table = append(table, cells)
 	}
-	return table.Flush()
+	return table.Print(out)
 }
