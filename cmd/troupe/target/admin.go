@@ -75,8 +75,13 @@ func (t *Target) dialMember(ctx context.Context, m health.Member) (*remote.Admin
 	ctx, cancel := context.WithTimeout(ctx, remote.HealthTimeout)
 	defer cancel()
 	admin, err := t.adminOf(m)
-	if line, isListed := t.Config.List().Server(m.ID); isListed {
-		address := joinedClientAddress(MemberConfig(line, t.Config), t.ID)
+	address := m.ClientAddress
+	if t.Config != nil {
+		if line, isListed := t.Config.List().Server(m.ID); isListed {
+			address = joinedClientAddress(MemberConfig(line, t.Config), t.ID)
+		}
+	}
+	if t.LocalConfig() != nil && address != "" {
 		if local := socketConfigAt(ctx, &remote.Identity{TLS: t.ProbeTLS()}, address); local != nil {
 			admin, err = t.ID.LocalAdminClient(ctx, local)
 		}

@@ -5,5 +5,5 @@ import "github.com/spf13/cobra"
 
 // Commands returns the commands, in the order of 'troupe --help'.
 func Commands() []*cobra.Command {
-	return []*cobra.Command{newEvents(), newTop(), newActors(), newSessions(), newLogLevel(), newDebug()}
+	return []*cobra.Command{newEvents(), newTop(), newTrace(), newActors(), newSessions(), newLogLevel(), newDebug()}
 }

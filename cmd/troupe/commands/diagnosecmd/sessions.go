@@ -22,6 +22,10 @@ import (
 
 const sessionsLong = `List the connected sessions of all servers, the busiest first, or end one.
 
+With --expired, list the sessions that have expired recently, and what became of
+their connections. In JSON, connection is closed, silent, dropped (by the server),
+broken, open or unknown, and what no server knows is null or empty.
+
 Ending a session deletes its ephemeral znodes, which releases its locks, and
 cannot be undone. It needs all permissions on /, and is audited.
 
@@ -30,6 +34,7 @@ cannot be undone. It needs all permissions on /, and is audited.
 const sessionsExample = `  troupe sessions zoo.cfg
   troupe sessions --server zoo1:2181 --client sasl:reports --json
   troupe sessions zoo.cfg --owner-of /locks/report
+  troupe sessions zoo.cfg --expired
   troupe sessions zoo.cfg --end 0x20000a3c41f0007`
 
 // sessionsResult is the output of 'troupe sessions --json'.
@@ -48,10 +53,10 @@ type sessionRow struct {
 func newSessions() *cobra.Command {
 	var t target.Target
 	var client, end, ownerOf string
-	var asJSON bool
+	var expired, asJSON bool
 	cmd := &cobra.Command{
 		Use:     "sessions",
-		Short:   "List sessions with their users, or end one",
+		Short:   "List sessions with their users, explain expiries, or end one",
 		Long:    sessionsLong,
 		Example: sessionsExample,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -59,12 +64,18 @@ func newSessions() *cobra.Command {
 			if ending && (end == "" || client != "" || ownerOf != "") {
 				return output.Usagef("--end takes the id of one session, and cannot be combined with --client or --owner-of")
 			}
+			if expired && (ending || ownerOf != "") {
+				return output.Usagef("--expired cannot be combined with --end or --owner-of")
+			}
 			t.AppliesChroot = ownerOf != ""
 			if err := t.Open(cmd); err != nil {
 				return err
 			}
 			if ending {
 				return endSession(cmd, &t, end, asJSON)
+			}
+			if expired {
+				return listExpired(cmd, &t, client, asJSON)
 			}
 			filter := url.Values{"client": {client}}
 			if ownerOf != "" {
@@ -79,8 +90,9 @@ func newSessions() *cobra.Command {
 	}
 	t.Bind(cmd, target.Ensemble)
 	cmd.Flags().StringVar(&client, "client", "", "list only the sessions of this user, IP address or CIDR range")
-	cmd.Flags().StringVar(&ownerOf, "owner-of", "", "list only the session that holds this lock, or owns this ephemeral znode")
+	cmd.Flags().StringVar(&ownerOf, "owner-of", "", "list only the session that holds this lock, leads this election, or owns this ephemeral znode")
 	cmd.Flags().StringVar(&end, "end", "", "end the session with this id")
+	cmd.Flags().BoolVar(&expired, "expired", false, "explain the sessions that have expired recently")
 	output.BindJSON(cmd, &asJSON)
 	return cmd
 }

@@ -33,14 +33,15 @@ const topExample = `  troupe top zoo.cfg
   troupe top --server zoo1:2181 --sort watches
   troupe top zoo.cfg --json`
 
-// topSortKeys maps each value of --sort to its sort keys for clients and for paths. Paths have no memory statistic, so
-// --sort memory ranks them by watches.
+// topSortKeys maps each value of --sort to its sort keys for clients and for paths. Paths have no memory and no errors, so
+// those rank them by watches and by requests.
 var topSortKeys = map[string]struct {
 	client func(admission.ClientUsage) float64
 	path   func(admission.PathUsage) float64
 }{
 	"cost":     {func(u admission.ClientUsage) float64 { return u.Cost }, admission.PathUsage.Cost},
 	"requests": {func(u admission.ClientUsage) float64 { return u.Requests }, func(u admission.PathUsage) float64 { return u.Requests }},
+	"errors":   {func(u admission.ClientUsage) float64 { return u.Errors }, func(u admission.PathUsage) float64 { return u.Requests }},
 	"bytes":    {func(u admission.ClientUsage) float64 { return u.BytesIn + u.BytesOut }, func(u admission.PathUsage) float64 { return u.Bytes }},
 	"wait":     {func(u admission.ClientUsage) float64 { return u.MeanQueuedConns }, func(u admission.PathUsage) float64 { return u.MeanOutstanding }},
 	"watches":  {func(u admission.ClientUsage) float64 { return float64(u.Watches) }, func(u admission.PathUsage) float64 { return u.Watches }},
@@ -125,15 +126,15 @@ func (t *topCommand) render(r topResult, width int) []byte {
 	var b bytes.Buffer
 	missing := target.MissingServers(r.Servers)
 	fmt.Fprintf(&b, "%d of %d servers, sorted by %s\n%s\n", len(r.Servers)-len(missing), len(r.Servers), t.sort, strings.Join(missing, ""))
-	clients := output.Table{{"CLIENT", "COST/S", "REQ/S", "WRITES/S", "IN/S", "OUT/S", "WAITING", "CONNS", "WATCHES", "EPHEMERALS", "MEMORY", "NOTES"}}
+	clients := output.Table{{"CLIENT", "COST/S", "REQ/S", "WRITES/S", "IN/S", "OUT/S", "WAITING", "CONNS", "WATCHES", "EPHEMERALS", "MEMORY", "ERRORS/S", "NOTES"}}
 	for _, u := range r.Clients {
 		clients = append(clients,
 			[]string{output.QuoteIfUnprintable(u.Client), formatRounded(u.Cost), formatRounded(u.Requests), formatRounded(u.Writes),
 				binarySize(u.BytesIn), binarySize(u.BytesOut),
 				fmt.Sprintf("%.1f", u.MeanQueuedConns), fmt.Sprint(u.Connections), fmt.Sprint(u.Watches), fmt.Sprint(u.Ephemerals),
-				binarySize(float64(u.Memory)), clientNotes(u)})
+				binarySize(float64(u.Memory)), formatErrorRate(u.Errors), clientNotes(u)})
 	}
-	dispensable := slices.DeleteFunc([]string{"EPHEMERALS", "IN/S", "WRITES/S", "CONNS", "OUT/S", "MEMORY", "WATCHES", "WAITING", "REQ/S", "NOTES"},
+	dispensable := slices.DeleteFunc([]string{"EPHEMERALS", "IN/S", "WRITES/S", "CONNS", "OUT/S", "MEMORY", "WATCHES", "ERRORS/S", "WAITING", "REQ/S", "NOTES"},
 		func(column string) bool { return slices.Contains(sortColumns[t.sort], column) })
 	clients.FitToWidth(width, dispensable).Write(&b)
 	b.WriteByte('\n')
@@ -167,9 +168,18 @@ func largeZnodeTable(znodes []znode.LargeZnode) output.Table {
 }
 
 // sortColumns has the columns that a value of --sort ranks by, which stay on a narrow terminal.
-var sortColumns = map[string][]string{"requests": {"REQ/S"}, "bytes": {"IN/S", "OUT/S"}, "wait": {"WAITING"}, "watches": {"WATCHES"}, "memory": {"MEMORY"}}
+var sortColumns = map[string][]string{"requests": {"REQ/S"}, "bytes": {"IN/S", "OUT/S"}, "wait": {"WAITING"}, "watches": {"WATCHES"},
+	"memory": {"MEMORY"}, "errors": {"ERRORS/S"}}
 
 func formatRounded(n float64) string { return fmt.Sprintf("%.0f", n) }
+
+// formatErrorRate does not round a failure every few seconds to none.
+func formatErrorRate(n float64) string {
+	if n >= 0.05 && n < 0.95 {
+		return fmt.Sprintf("%.1f", n)
+	}
+	return formatRounded(n)
+}
 
 func clientNotes(u admission.ClientUsage) string {
 	var notes []string
