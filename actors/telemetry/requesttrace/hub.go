@@ -23,7 +23,10 @@ const (
 	IdleTimeout = 10 * time.Second
 
 	linesPerSecond = 1000 // the rate at which the budget is refilled
-	maxBudget      = 5000 // the burst that a trace shows completely
+	maxBudget      = 2500 // the burst that a trace shows completely
+	// floodDivisor slows the refill of a trace that drops twice its full rate. Its lines are a sample anyway, and each takes about
+	// as much CPU time as five reads.
+	floodDivisor = 5
 )
 
 // ErrTooMany is the error of a start while MaxTraces traces run.
@@ -133,11 +136,12 @@ type Trace struct {
 	dropped atomic.Int64
 	budget  atomic.Int64 // written under mu
 
-	mu         sync.Mutex
-	lines      []Line
-	added      int64
-	refilledAt time.Time
-	ended      bool
+	mu              sync.Mutex
+	lines           []Line
+	added           int64
+	droppedAtRefill int64
+	refilledAt      time.Time
+	ended           bool
 }
 
 // IsFull reports whether the next line would be dropped. The caller then calls Drop instead of building it.
@@ -164,10 +168,14 @@ func (t *Trace) take(end bool) Batch {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	const perLine = time.Second / linesPerSecond
-	earned := time.Since(t.refilledAt) / perLine
-	t.refilledAt = t.refilledAt.Add(earned * perLine)
-	t.budget.Store(min(t.budget.Load()+int64(earned), maxBudget))
-	b := Batch{Lines: t.lines, Total: t.added + t.dropped.Load()}
+	earned, dropped := int64(time.Since(t.refilledAt)/perLine), t.dropped.Load()
+	t.refilledAt = t.refilledAt.Add(time.Duration(earned) * perLine)
+	if dropped-t.droppedAtRefill > 2*earned {
+		earned /= floodDivisor
+	}
+	t.droppedAtRefill = dropped
+	t.budget.Store(min(t.budget.Load()+earned, maxBudget))
+	b := Batch{Lines: t.lines, Total: t.added + dropped}
 	t.lines = nil
 	t.ended = t.ended || end
 	return b

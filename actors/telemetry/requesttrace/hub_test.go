@@ -17,16 +17,23 @@ func TestTrace_DropsAndCountsWhatExceedsItsBudget(t *testing.T) {
 		id, err := h.Start(Filter{})
 		require.NoError(t, err)
 		const flood = 20_000
+		total := int64(0)
 		for round, c := range []struct {
-			path string
-			want int
-		}{{"/a", maxBudget}, {"/a", linesPerSecond}, {strings.Repeat("/a", 512), linesPerSecond / 5}} {
-			for range flood {
+			path       string
+			sent, want int
+		}{
+			{path: "/a", sent: flood, want: 2500},
+			{path: "/a", sent: 1500, want: 200}, // after the flood
+			{path: "/a", sent: 1500, want: 1000},
+			{path: strings.Repeat("/a", 384), sent: 1000, want: 250},
+		} {
+			total += int64(c.sent)
+			for range c.sent {
 				h.Running().Traces[0].Add(Line{Path: c.path})
 			}
 			time.Sleep(time.Second)
 			b, _ := h.Read(id)
-			if total := int64((round + 1) * flood); len(b.Lines) != c.want || b.Total != total {
+			if len(b.Lines) != c.want || b.Total != total {
 				t.Errorf("read %d has %d lines of %d, want %d of %d", round, len(b.Lines), b.Total, c.want, total)
 			}
 		}
