@@ -1,6 +1,7 @@
 package main
 
 import (
+	"encoding/json"
 	"fmt"
 	"os"
 	"os/exec"
@@ -13,8 +14,10 @@ import (
 
 	"troupe/actors/actortest/wait"
 	"troupe/actors/security/certtest"
+	"troupe/actors/telemetry/version"
 	"troupe/bench/servers"
 	"troupe/cmd/troupe/commands/cmdtest"
+	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/remote"
 )
 
@@ -75,6 +78,46 @@ func TestConfigVariable_SuppliesDefaultZooCfgToEveryCommand(t *testing.T) {
 		cmd.Env = append(os.Environ(), "TROUPE_CONFIG="+cmdtest.ConfigOf(s))
 		if out, err := cmd.CombinedOutput(); err != nil {
 			t.Errorf("troupe %q: %v, want success: %s", args, err, out)
+		}
+	}
+}
+
+func TestSharedFlags_EveryCommandWithAResultHasJSON(t *testing.T) {
+	runUntilStopped := []string{"server", "ensemble", "test-server", "lock", "register", "mirror"}
+	eachCommand(newRoot(), func(name string, cmd *cobra.Command) {
+		if cmd.Flag("json") == nil && !slices.Contains(runUntilStopped, name) {
+			t.Errorf("%s has no flag --json", name)
+		}
+	})
+}
+
+func TestJSON_IsAloneOnTheStandardOutput(t *testing.T) {
+	t.Parallel()
+	cfg, _ := cmdtest.BackgroundConfig(t, "admin.enableServer=true", "admin.serverAddress=127.0.0.1", cmdtest.AdminPort(t))
+	expand := strings.NewReplacer("CFG", cfg, "DIR", t.TempDir())
+	for _, c := range []struct{ line, want string }{
+		{"start CFG", `"ready":true`},
+		{"import subtree/testdata/sample.yaml CFG --as /app --dry-run", `"applied":false`},
+		{"export CFG --path / --to DIR/export", `"znodes":1`},
+		{"export CFG --path /", `"code":"Usage"`},
+		{"import DIR/export CFG --as /copy", `"applied":true,"created":1`},
+		{"backup CFG --to DIR/backup", `"snapshot":true`},
+		{"restore CFG --from DIR/backup --path /copy --as /again --save-plan DIR/plan", `"apply_command":"troupe restore `},
+		{"restore CFG --plan DIR/plan --apply", `"applied":true,"created":1`},
+		{"restart CFG", `"pid":`},
+		{"takeover CFG --dry-run", `"ok":false`},
+		{"stop CFG", `"was_running":true`},
+		{"stop CFG", `"was_running":false`},
+		{"repair CFG", `"action":"none"`},
+		{"export CFG --to DIR/zookeeper", `"file":`},
+		{"restore CFG --from DIR/backup --replace", `"undo_from":`},
+		{"digest --auth digest:bob:a:b", `"lines":["digest:bob:J4+K+FVuB1hEWvxpNRVKdRWAekY="]`},
+		{"version", `"version":"` + version.Number},
+	} {
+		status, out, errs := cmdtest.Run(t, strings.Fields(expand.Replace(c.line)+" --json")...)
+		var r output.Result
+		if err := json.Unmarshal([]byte(out), &r); err != nil || r.OK != (status == 0) || !strings.Contains(out, c.want) {
+			t.Fatalf("troupe %s --json: got status %d and %q, want one object with %s: %s", c.line, status, out, c.want, errs)
 		}
 	}
 }

@@ -2,51 +2,21 @@ package main
 
 import (
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
-
-	"github.com/spf13/cobra"
 
 	"troupe/actors/actortest/require"
 	"troupe/cmd/troupe/commands/cmdtest"
 )
 
-// commandsWithoutDefaultServer start servers, manage a process or a stopped server's files, or take all servers as arguments.
-var commandsWithoutDefaultServer = []string{"server", "start", "stop", "restart", "status", "check", "repair", "takeover", "digest",
-	"ensemble", "compare", "migrate", "bench", "chaos", "test-server"}
-
-// argumentsOfServerCommands has what a command needs besides its server. A command that is missing here is run without arguments.
-func argumentsOfServerCommands(t *testing.T) map[string]string {
-	dir := t.TempDir()
-	export := filepath.Join(dir, "export.yaml")
-	s := cmdtest.Foreground(t, "admin.enableServer=false")
-	cmdtest.Expect(t, 0, "", "cli", "--server", s.Addr, "create", "/app")
-	cmdtest.Expect(t, 0, "", "export", "--server", s.Addr, "--path", "/app", "--to", export)
-	return map[string]string{
-		"cli": "ls /", "lock": "/app -- true", "register": "/app -- true", "locks": "/app", "mirror": "/app " + filepath.Join(dir, "mirror"),
-		"log": "/app", "export": "--path /app", "import": export, "restore": "--path /app --zxid 0x1", "backup": "--to " + filepath.Join(dir, "backup"),
-		"ensemble add": "4=zk4:2888:3888;2181", "ensemble remove": "4", "ensemble replace": "3", "ensemble force-leave": "4",
-	}
-}
-
 // An invalid value shows that a command consults a variable, without running the command.
 func TestDefaultServer_EveryCommandConsultsBothVariables(t *testing.T) {
 	t.Parallel()
-	arguments := argumentsOfServerCommands(t)
-	var visit func(*cobra.Command)
-	visit = func(cmd *cobra.Command) {
-		for _, child := range cmd.Commands() {
-			if child.Name() != "bench" && child.Name() != "migrate" {
-				visit(child)
-			}
-		}
-		name := strings.TrimPrefix(cmd.CommandPath(), "troupe ")
-		takesServer := cmd.Flag("server") != nil || cmd.Flag("config") != nil
-		if cmd.Hidden || !takesServer || slices.Contains(commandsWithoutDefaultServer, name) {
-			return
-		}
-		args := strings.Fields(name + " " + arguments[name])
+	export, err := filepath.Abs("subtree/testdata/sample.yaml")
+	require.NoError(t, err)
+	f := fixture{placeholders: []string{"LEADER", "3", "EXPORT", export}}
+	for name, c := range serverCommands {
+		args := strings.Fields(name + " " + f.expand(c.args, t.TempDir()))
 		for want, env := range map[string][]string{
 			"$TROUPE_SERVER": {"TROUPE_SERVER=//", "TROUPE_CONFIG=missing.cfg"},
 			"$TROUPE_CONFIG": {"TROUPE_SERVER=", "TROUPE_CONFIG=missing.cfg"},
@@ -56,7 +26,6 @@ func TestDefaultServer_EveryCommandConsultsBothVariables(t *testing.T) {
 			}
 		}
 	}
-	visit(newRoot())
 }
 
 func TestDefaultServer_AllKindsOfCommandsReachTheSameServer(t *testing.T) {
