@@ -97,9 +97,9 @@ func TestJSON_IsAloneOnTheStandardOutput(t *testing.T) {
 	expand := strings.NewReplacer("CFG", cfg, "DIR", t.TempDir())
 	for _, c := range []struct{ line, want string }{
 		{"start CFG", `"ready":true`},
-		{"import subtree/testdata/sample.yaml CFG --as /app --dry-run", `"applied":false`},
 		{"export CFG --path / --to DIR/export", `"znodes":1`},
 		{"export CFG --path /", `"code":"Usage"`},
+		{"import DIR/export CFG --as /copy --dry-run", `"applied":false`},
 		{"import DIR/export CFG --as /copy", `"applied":true,"created":1`},
 		{"backup CFG --to DIR/backup", `"snapshot":true`},
 		{"restore CFG --from DIR/backup --path /copy --as /again --save-plan DIR/plan", `"apply_command":"troupe restore `},

@@ -17,7 +17,7 @@ import (
 // only if the server.N lines lack client ports.
 func (e *Ensemble) findPorts(ctx context.Context) {
 	e.clientAddresses = make(map[wire.ServerID]string)
-	if !slices.ContainsFunc(e.membership.Servers, func(s membership.Server) bool { return s.ClientPort == 0 }) {
+	if !e.avoidsPlaintextPorts && !slices.ContainsFunc(e.membership.Servers, func(s membership.Server) bool { return s.ClientPort == 0 }) {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
@@ -33,6 +33,18 @@ func (e *Ensemble) findPorts(ctx context.Context) {
 			e.clientAddresses[id] = e.options.Servers[i]
 		}
 	}
+}
+
+// linesRefuseTLS reports whether the session uses a TLS port that the server.N lines lack, and the ports that they have do not
+// speak TLS. Without a zoo.cfg, only a handshake tells those from ports with client.portUnification.
+func (e *Ensemble) linesRefuseTLS(ctx context.Context) bool {
+	_, sessionPort, _ := net.SplitHostPort(e.conn.Server()) // cannot fail: the address has been dialed
+	hasTLSPort := func(s membership.Server) bool { return s.SecurePort != 0 || strconv.Itoa(s.ClientPort) == sessionPort }
+	withPort := slices.DeleteFunc(slices.Clone(e.membership.Servers), func(s membership.Server) bool { return !s.HasClientPort() })
+	if e.options.TLS == nil || len(withPort) == 0 || slices.ContainsFunc(withPort, hasTLSPort) {
+		return false
+	}
+	return !slices.ContainsFunc(e.ask(ctx, withPort), func(s ServerState) bool { return s.Err == nil })
 }
 
 // FindOmittedPorts completes the membership of a self-managed ensemble, which may omit the plaintext client ports from

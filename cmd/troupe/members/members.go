@@ -83,6 +83,7 @@ func open(ctx context.Context, e *Ensemble) (*Ensemble, error) {
 	if err != nil {
 		return nil, errors.Join(err, e.conn.Close(ctx))
 	}
+	e.avoidsPlaintextPorts = e.avoidsPlaintextPorts || e.linesRefuseTLS(ctx)
 	e.findPorts(ctx)
 	return e, nil
 }

@@ -97,6 +97,9 @@ func listMembers(ctx context.Context, e *members.Ensemble) memberList {
 		seen, _ := r.Member(s.ID)
 		m := listedMember{ID: s.ID, Role: s.Role.String(), ClientPort: cmp.Or(s.ClientPort, s.SecurePort),
 			State: cmp.Or(string(s.Mode), "not_serving"), Zxid: s.Zxid, Release: seen.Release, server: s.Server}
+		if line, _ := e.Membership().Server(s.ID); line.SecurePort == 0 { // the table shows the line's port, even if TLS has needed another
+			m.ClientPort = cmp.Or(line.ClientPort, m.ClientPort)
+		}
 		switch {
 		case s.Err == nil:
 		case seen.State == health.Serving || seen.State == health.Lagging: // the leader's health report says that the server is up
