@@ -10,6 +10,7 @@ import (
 	"net"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"troupe/actors/config"
@@ -25,11 +26,23 @@ const storeTimeout = 2 * time.Second
 // ErrCertificateDates means that a server is running, but that clients reject its certificate.
 var ErrCertificateDates = errors.New("its only client port needs TLS, and clients reject its certificate")
 
+// CertificateWarning says that some clients may reject the certificate that a server presents.
+type CertificateWarning struct {
+	Text        string
+	certificate *x509.Certificate
+}
+
+// Repeats reports whether a warning of the server's health is about the same certificate. Health reports have only text.
+func (w *CertificateWarning) Repeats(healthWarning string) bool {
+	return w != nil && strings.Contains(healthWarning, strconv.Quote(w.certificate.Subject.String())) &&
+		strings.Contains(healthWarning, w.certificate.NotAfter.UTC().Format(time.RFC3339))
+}
+
 // ModeForClients is like ServerMode, but also fails with ErrCertificateDates if a server without a plaintext port presents a
 // certificate that has expired, or is not valid yet. A restart does not cure that, so liveness probes must use Ping.
 //
 // A self-signed certificate gives only a warning: clients must trust that very certificate, and Java then ignores its dates.
-func ModeForClients(ctx context.Context, cfg *config.Config) (mode state.Role, warning string, err error) {
+func ModeForClients(ctx context.Context, cfg *config.Config) (mode state.Role, warning *CertificateWarning, err error) {
 	mode, err = ServerMode(ctx, cfg)
 	if err == nil && cfg.Secure.Only {
 		warning, err = checkCertificateDates(ctx, cfg)
@@ -37,28 +50,28 @@ func ModeForClients(ctx context.Context, cfg *config.Config) (mode state.Role, w
 	return mode, warning, err
 }
 
-func checkCertificateDates(ctx context.Context, cfg *config.Config) (warning string, err error) {
+func checkCertificateDates(ctx context.Context, cfg *config.Config) (warning *CertificateWarning, err error) {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 	// The server logs and counts a handshake that ends early, so a healthy one is spared it.
 	stored := readStoredCertificates(cfg)
 	if !slices.ContainsFunc(stored.own, isOutOfDate) && !reportsExpiry(ctx, cfg) {
-		return "", nil
+		return nil, nil
 	}
 	// Clients need the leaf and its issuer. They may find their own way from there, as with an expired cross-signed root.
 	chain := presentedChain(ctx, cfg)
 	i := slices.IndexFunc(chain[:min(len(chain), 2)], isOutOfDate)
 	if i < 0 {
-		return "", nil
+		return nil, nil
 	}
 	// As in Java, the dates of a certificate that is itself trusted do not count.
 	if _, err := trust.New(stored.trusted).VerifyChains(chain, x509.ExtKeyUsageAny); err == nil {
-		return "", nil
+		return nil, nil
 	}
 	c := chain[i]
 	isSelfSigned := bytes.Equal(c.RawIssuer, c.RawSubject)
 	if isRoot := i > 0 && isSelfSigned; isRoot {
-		return "", nil
+		return nil, nil
 	}
 	problem := "expired at " + c.NotAfter.UTC().Format(time.RFC3339)
 	if time.Now().Before(c.NotBefore) {
@@ -66,9 +79,10 @@ func checkCertificateDates(ctx context.Context, cfg *config.Config) (warning str
 	}
 	const remedy = "renew it, and run 'troupe reload'"
 	if isSelfSigned {
-		return fmt.Sprintf("the self-signed certificate %q %s, so clients other than Java's may reject it; %s", c.Subject, problem, remedy), nil
+		text := fmt.Sprintf("the self-signed certificate %q %s, so clients other than Java's may reject it; %s", c.Subject, problem, remedy)
+		return &CertificateWarning{Text: text, certificate: c}, nil
 	}
-	return "", fmt.Errorf("%w: the certificate %q %s; %s", ErrCertificateDates, c.Subject, problem, remedy)
+	return nil, fmt.Errorf("%w: the certificate %q %s; %s", ErrCertificateDates, c.Subject, problem, remedy)
 }
 
 func isOutOfDate(c *x509.Certificate) bool {

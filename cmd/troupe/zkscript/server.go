@@ -217,8 +217,8 @@ func (s *serverScript) status(ctx context.Context) int {
 		output.PrintError(s.Errs, err)
 		return 1
 	}
-	if warning != "" {
-		fmt.Fprintln(s.Errs, "warning:", warning)
+	if warning != nil {
+		fmt.Fprintln(s.Errs, "warning:", warning.Text)
 	}
 	fmt.Fprintln(s.Out, "Mode:", mode)
 	return 0

@@ -174,10 +174,10 @@ func (s *serverStatus) read(ctx context.Context, file *config.Config, out io.Wri
 	if err := daemon.CheckDirsUnchanged(file); err != nil {
 		s.Warnings = append(s.Warnings, err.Error())
 	}
-	if certificateWarning != "" {
-		s.Warnings = append(s.Warnings, certificateWarning)
+	if certificateWarning != nil {
+		s.Warnings = append(s.Warnings, certificateWarning.Text)
 	}
-	s.printHealth(out, cfg, why.Text)
+	s.printHealth(out, cfg, why.Text, certificateWarning)
 	if why.Code != "" {
 		fmt.Fprintf(out, "Code: %s\n", why.Code)
 	}
@@ -194,7 +194,7 @@ func (s *serverStatus) isDiskStalled() bool {
 }
 
 // printHealth prints the ensemble's health and the warnings. notice is the content of the server's status file.
-func (s *serverStatus) printHealth(out io.Writer, cfg *config.Config, notice string) {
+func (s *serverStatus) printHealth(out io.Writer, cfg *config.Config, notice string, certificate *daemon.CertificateWarning) {
 	if notice != "" {
 		s.Warnings = slices.Insert(s.Warnings, 0, notice) // ReasonCode belongs to the first warning
 	}
@@ -203,7 +203,7 @@ func (s *serverStatus) printHealth(out io.Writer, cfg *config.Config, notice str
 			fmt.Fprintf(out, "Ensemble: %s\n", r.Summary())
 		}
 		for _, w := range slices.Concat(r.Problems, r.Warnings) {
-			if !strings.Contains(notice, w) {
+			if !strings.Contains(notice, w) && !certificate.Repeats(w) {
 				s.Warnings = append(s.Warnings, w)
 			}
 		}

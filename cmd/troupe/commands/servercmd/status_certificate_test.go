@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"troupe/actors/actortest/require"
+	"troupe/actors/actortest/wait"
 	"troupe/actors/security/certtest"
 	"troupe/bench/servers"
 	"troupe/cmd/troupe/commands/cmdtest"
@@ -66,5 +67,12 @@ func TestStatus_OfTLSOnlyServerFailsWhileClientsRejectItsCertificate(t *testing.
 	cmdtest.Expect(t, 0, "", "restart", cfg)
 	const warning = `self-signed certificate "CN=pinned" expired`
 	cmdtest.Expect(t, 0, warning, "status", cfg)
+	wait.Until(t, "health warns of the certificate", func() bool {
+		_, out, _ := cmdtest.Run(t, "ensemble", "health", cfg)
+		return strings.Contains(out, "CN=pinned")
+	})
+	if _, out, _ := cmdtest.Run(t, "status", cfg); strings.Count(out, "CN=pinned") != 1 {
+		t.Errorf("want one warning about the certificate, got:\n%s", out)
+	}
 	cmdtest.Expect(t, 0, warning, "--as-script", "zkServer.sh", "status", cfg)
 }
