@@ -66,6 +66,7 @@ var serverCommands = map[string]serverCommand{
 	"top":                          {want: "of 3 servers"},
 	"actors":                       {want: "MAILBOX", scope: anyAddress},
 	"sessions":                     {args: "--owner-of /l", want: "ROOT_OWNER", inChroot: "APP_OWNER"},
+	"trace":                        {args: "--for 1ms --path /cfg", want: "TIME", inChroot: "/app"},
 	"log-level":                    {want: "info"},
 	"debug":                        {args: "--cpu-profile 0 --to TMP --json", want: "server-3/recent.log"},
 }
