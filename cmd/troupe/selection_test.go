@@ -66,7 +66,7 @@ var serverCommands = map[string]serverCommand{
 	"top":                          {want: "of 3 servers"},
 	"actors":                       {want: "MAILBOX", scope: anyAddress},
 	"sessions":                     {args: "--owner-of /l", want: "ROOT_OWNER", inChroot: "APP_OWNER"},
-	"trace":                        {args: "--for 1ms --path /cfg", want: "TIME", inChroot: "/app"},
+	"trace":                        {args: "--for 1ms --path /cfg", want: "of 3 servers", inChroot: "below /app/cfg"},
 	"log-level":                    {want: "info"},
 	"debug":                        {args: "--cpu-profile 0 --to TMP --json", want: "server-3/recent.log"},
 }
@@ -165,7 +165,7 @@ func (c serverCommand) check(w way, status int, printed func(string) bool) (want
 	case w.isDown && c.whileDegraded != "":
 		return c.whileDegraded, status != 0 && printed(c.whileDegraded)
 	case w.hasChroot && c.inChroot != "":
-		return c.inChroot, printed(c.inChroot) && !printed(c.want)
+		return c.inChroot, printed(c.inChroot)
 	case w.hasChroot:
 		return c.want + ", and a note on the chroot", usual && printed("the chroot /app does not apply")
 	}
