@@ -44,6 +44,7 @@ func TestRead_TellsHoldersFromWaiters(t *testing.T) {
 		"Troupe's semaphore":             "+/_c_a-limit2-lock-# +/_c_b-limit3-lock-# ?/_c_c-limit3-lock-#",
 		"Curator's semaphore":            "+/leases/_c_a-lease-# +/leases/_c_b-lease-#",
 		"a waiter's lease":               "+/leases/_c_a-lease-# ?/locks/_c_b-lock-# ./leases/_c_b-lease-# ?/locks/_c_c-lock-#",
+		"the only lease":                 "?/locks/_c_a-lock-# +/leases/_c_a-lease-#",
 		"a holder that asks for more":    "+/leases/_c_a-lease-# +/leases/_c_b-lease-# ?/locks/_c_b-lock-#",
 		"a waiter without a lease yet":   "+/leases/_c_a-lease-# ?/locks/_c_c-lock-# +/leases/_c_b-lease-#",
 		"kazoo's semaphore":              "+/" + uuid + " ?-__lock__/a__lock__# ./config",

@@ -32,6 +32,29 @@ func TestMerge_SaysOnlyWhatAServerHasSeen(t *testing.T) {
 			other.Disconnected(id, second)
 			other.Disconnected(id, first)
 		}, "the connection stayed open, but fell silent; server 2 had a leader throughout", 1},
+		"election between the disconnect and the expiry": {func(leader, other *Log) {
+			other.Disconnected(id, Connection{Generation: 4, State: Broken})
+			other.Disconnected(id, first)
+			other.LeaderLost()
+			leader.Decided(id, Decision{Generation: 5, Server: 2})
+			other.Ended(id, End{})
+			other.Resumed(id, 6) // too late
+		}, closed + "server 2 had lost its leader", 1},
+		"a deposed leader remembers an earlier connection": {func(leader, other *Log) {
+			other.Disconnected(id, first)
+			other.Decided(id, Decision{Generation: 5, Server: 2})
+			leader.Disconnected(id, second)
+			leader.Decided(id, Decision{Generation: 6, Server: 1})
+		}, "the connection stayed open, but fell silent; server 1 had a leader throughout", 1},
+		"ended by an operator": {func(leader, other *Log) {
+			leader.Ended(id, End{Forced: true})
+			leader.Disconnected(id, Connection{Generation: 5, State: Open})
+			other.Ended(id, End{Forced: true})
+		}, forcedText + "; the connection was open; server 1 had a leader throughout", 1},
+		"local session": {func(leader, _ *Log) {
+			leader.Disconnected(id, first)
+			leader.Ended(id, End{Local: true})
+		}, closed + "server 1 had a leader throughout", 1},
 		"partitioned server": {func(leader, other *Log) {
 			other.Disconnected(id, first)
 			other.Resumed(id, 5)
