@@ -34,7 +34,14 @@ const readAheadBatches = 4
 // Walk visits root and its descendants depth first. It calls read for up to batchSize entries at a time, which fills in
 // their values and adds their children. The result is no snapshot: it may contain concurrent writes.
 func Walk[T any](root *Entry[T], batchSize int, read func([]*Entry[T]) error, visit func(*Entry[T]) error) error {
-	for stack := []*Entry[T]{root}; len(stack) > 0; {
+	return WalkBelow(&Entry[T]{children: []*Entry[T]{root}}, batchSize, read, visit)
+}
+
+// WalkBelow is like Walk for the children that have been added to parent, which itself is neither read nor visited.
+func WalkBelow[T any](parent *Entry[T], batchSize int, read func([]*Entry[T]) error, visit func(*Entry[T]) error) error {
+	stack := slices.Clone(parent.children)
+	slices.Reverse(stack)
+	for len(stack) > 0 {
 		top := len(stack) - 1
 		e := stack[top]
 		if !e.read {
