@@ -36,6 +36,8 @@ type (
 		OmitChildren bool
 		// Summarize has the names of the children whose summaries are wanted.
 		Summarize []string
+		// MaxWatchers, if not 0, asks only for the watches that cover the path, and for at most this many.
+		MaxWatchers int
 	}
 	// InspectResult is the reply to an admin API request for a znode (Inspect). It contains the znode if Code is OK.
 	InspectResult struct {
@@ -53,12 +55,16 @@ type (
 		TTL          time.Duration
 		NextSequence int32          // the number of the next sequential child
 		Summaries    []ChildSummary // one for each name in Inspect.Summarize
+		Watchers     Watchers
 	}
 )
 
 // Inspect reads a znode with the permissions of m.Auth, without counting it as a read. It shows what is stored, even at
 // the paths of virtual znodes.
 func (ins *inspector) Inspect(m *Inspect) *InspectResult {
+	if m.MaxWatchers > 0 {
+		return &InspectResult{Watchers: ins.watchersOf(m.Path, m.MaxWatchers)}
+	}
 	f := &InspectResult{}
 	if m.CheckReadAll {
 		f.CanReadAll = ins.tree.CanReadAll(m.Auth)

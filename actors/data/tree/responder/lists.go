@@ -15,7 +15,10 @@ const (
 	ListSessions         Lists = 1 << iota // SessionTimeouts and SessionEphemerals
 	ListWatchesBySession                   // WatchesBySession
 	ListWatchesByPath                      // WatchesByPath
-	AllLists             = ListSessions | ListWatchesBySession | ListWatchesByPath
+	ListWatchesByKind                      // WatchesByKind
+
+	// AllLists are the lists of ZooKeeper's commands.
+	AllLists = ListSessions | ListWatchesBySession | ListWatchesByPath
 )
 
 // List returns the tree's statistics with some lists. Records may be applied, and watches set, during each call of pause.
@@ -36,7 +39,55 @@ func (ins *inspector) List(lists Lists, pause znode.YieldFunc) *TreeStats {
 		l.eachWatch(func(id wire.SessionID, path string) { byPath[path] = append(byPath[path], id) })
 		l.d.WatchesByPath = byPath
 	}
+	if lists&ListWatchesByKind != 0 {
+		l.d.WatchesByKind = make(map[WatchGroup][]string)
+		l.watches.EachWatch(func(e watch.Entry) {
+			if l.addWatch(l.d.WatchesByKind, e) {
+				l.noteACLs(e.Path)
+			}
+			l.pause(1)
+		})
+	}
 	return l.d
+}
+
+// WatchGroup identifies a session's watches of one kind.
+type WatchGroup struct {
+	Session wire.SessionID
+	Kind    watch.Kind
+}
+
+// addWatch adds a watch's path to its group, unless its connection has ended.
+func (ins *inspector) addWatch(paths map[WatchGroup][]string, e watch.Entry) (added bool) {
+	cn := ins.table.conns[e.Conn]
+	if cn == nil {
+		return false
+	}
+	group := WatchGroup{Session: cn.session, Kind: e.Kind}
+	paths[group] = append(paths[group], e.Path)
+	return true
+}
+
+// Watchers are the watches that cover one path, which need not exist.
+type Watchers struct {
+	Paths     map[WatchGroup][]string // the path itself or, for a recursive watch, an ancestor
+	Truncated bool
+	// RestrictiveACLs are those of the path and of its ancestors. They must not be modified.
+	RestrictiveACLs [][]wire.ACL
+}
+
+// watchersOf needs no scan, because watches are indexed by path.
+func (ins *inspector) watchersOf(path string, limit int) Watchers {
+	found := Watchers{Paths: make(map[WatchGroup][]string), RestrictiveACLs: ins.tree.RestrictingACLs(path)}
+	for e := range ins.watches.Covering(path) {
+		if limit == 0 {
+			found.Truncated = true
+			break
+		}
+		limit--
+		ins.addWatch(found.Paths, e)
+	}
+	return found
 }
 
 // lister fills the lists of one TreeStats.

@@ -218,6 +218,7 @@ type (
 		LocalSessionExpiry              map[wire.SessionID]int64 // expiry times of local sessions; nil if there are none
 		WatchesBySession                map[wire.SessionID][]string
 		WatchesByPath                   map[string][]wire.SessionID
+		WatchesByKind                   map[WatchGroup][]string // watches of all kinds
 		// HasPrivateZnodes is set if some znode is not world-readable. RestrictiveACLs maps each path in the lists to
 		// the restrictive ACLs on it and its ancestors. The ACLs must not be modified.
 		HasPrivateZnodes bool

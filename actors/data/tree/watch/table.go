@@ -1,7 +1,6 @@
 package watch
 
 import (
-	"maps"
 	"slices"
 
 	"troupe/wire"
@@ -229,34 +228,6 @@ func (t *Table) Counts() (watchers, paths, watches int) {
 
 // TotalWatches returns the number of watches on nodes and on children. A persistent watch counts as both.
 func (t *Table) TotalWatches() int { return t.nodeWatches + t.children }
-
-// EachDataWatch calls f for every connection and every path that it watches, in no order. Child watches are excluded. f may
-// change the table. A watch that stays is then still visited, but possibly more than once.
-func (t *Table) EachDataWatch(f func(c ConnID, path string)) {
-	for _, c := range slices.Collect(maps.Keys(t.byConn)) {
-		for w := t.byConn[c]; w != nil && !t.eachDataWatchOf(w, f); {
-			w = t.byConn[c]
-		}
-	}
-}
-
-// eachDataWatchOf returns false if f has removed the watcher, or replaced it by rebuilding the table.
-func (t *Table) eachDataWatchOf(w *watcher, f func(c ConnID, path string)) (complete bool) {
-	for i, k := range nodeKinds {
-		for p := range w.byKind[k].paths {
-			if w.byKind[k].paths[p] == 0 { // the set has shrunk, and this loop goes over its former map
-				continue
-			}
-			if path := t.indexes[k].paths.Text(p); !t.hasAny(w, path, nodeKinds[:i]) {
-				f(w.conn, path)
-			}
-			if t.byConn[w.conn] != w {
-				return false
-			}
-		}
-	}
-	return true
-}
 
 // ConnUsage returns the number of c's watches, counted as in TotalWatches, and their memory. The memory estimate assumes
 // that no other connection watches the same paths.
