@@ -150,6 +150,7 @@ var commands = []command{
 	{"transactions", nil, needsTreeStats, access.RightReadAll, notAudited, (*commandService).transactions},
 	{"transfer_leadership", nil, needsTreeStats, access.RightControl, "transferLeadership", replying((*commandService).transferLeadership)},
 	{"voting_view", nil, needsTreeStats, access.RightReadMetrics, notAudited, (*commandService).votingView},
+	{"watch_list", nil, needsLists, access.RightListPaths, notAudited, replying((*commandService).watchList)},
 	{"watch_summary", []string{"wchs"}, needsTreeStats, access.RightReadMetrics, notAudited, (*commandService).watchSummary},
 	{"watches", []string{"wchc"}, needsLists, access.RightListPaths, notAudited, (*commandService).watches},
 	{"watches_by_path", []string{"wchp"}, needsLists, access.RightListPaths, notAudited, (*commandService).watchesByPath},

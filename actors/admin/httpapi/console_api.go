@@ -29,6 +29,9 @@ const (
 	loginPath       = console.Path + "/login"
 	logoutPath      = console.Path + "/logout"
 	nodePath        = console.Path + "/znode"
+	childrenPath    = console.Path + "/children"
+	searchPath      = console.Path + "/search"
+	aclPreviewPath  = console.Path + "/acl_preview"
 	sizesPath       = console.Path + "/subtrees"
 	historyPath     = console.Path + "/course"
 	exportPath      = console.Path + "/export_subtree"
@@ -36,7 +39,7 @@ const (
 	ownOverviewPath = console.Path + "/own_overview"
 )
 
-// consoleService is the console's backend: logins, znode edits, subtree sizes and the data of the charts.
+// consoleService is the console's backend: logins, browsing, searches, edits, subtree sizes and the data of the charts.
 type consoleService struct {
 	*backend
 	origins  *originPolicy
@@ -47,11 +50,14 @@ type consoleService struct {
 
 	slowRequestPool *overload.WorkerPool // see commandService.gathering
 	overviews       map[string]*gatherer // by the keys of chartSpans
+
+	anonymousSearches, authenticatedSearches chan struct{} // semaphores
 }
 
 func newConsoleService(b *backend, origins *originPolicy, auth *authService, relay *relayService, gathering *overload.WorkerPool) *consoleService {
 	s := &consoleService{backend: b, origins: origins, auth: auth, editPool: overload.NewWorkerPool(poolSize),
-		sizes: newSizeScanner(b.o.MeasureSizes), history: newMetricsHistory(), slowRequestPool: gathering, overviews: make(map[string]*gatherer)}
+		sizes: newSizeScanner(b.o.MeasureSizes), history: newMetricsHistory(), slowRequestPool: gathering, overviews: make(map[string]*gatherer),
+		anonymousSearches: make(chan struct{}, maxSearches), authenticatedSearches: make(chan struct{}, maxSearches)}
 	for minutes := range chartSpans {
 		s.overviews[minutes] = &gatherer{backend: b, send: relay.send, url: ownOverviewPath + "?minutes=" + minutes}
 	}
@@ -65,6 +71,9 @@ func (s *consoleService) serveConsoleAPI(w http.ResponseWriter, r *http.Request)
 		"GET " + loginPath: s.serveCurrentUser, "POST " + loginPath: s.logIn, "POST " + logoutPath: s.logOut,
 		"GET " + nodePath:        func(w http.ResponseWriter, r *http.Request) { s.showNode(w, r, c) },
 		"POST " + nodePath:       func(w http.ResponseWriter, r *http.Request) { s.handleEdit(w, r, c) },
+		"POST " + childrenPath:   func(w http.ResponseWriter, r *http.Request) { s.serveChildren(w, r, c) },
+		"POST " + searchPath:     func(w http.ResponseWriter, r *http.Request) { s.serveSearch(w, r, c) },
+		"POST " + aclPreviewPath: func(w http.ResponseWriter, r *http.Request) { s.previewACL(w, r, c) },
 		"GET " + sizesPath:       func(w http.ResponseWriter, r *http.Request) { s.showSubtrees(w, r, c) },
 		"GET " + historyPath:     s.serveHistory,
 		"GET " + exportPath:      func(w http.ResponseWriter, r *http.Request) { s.exportAsLoggedInUser(w, r, c) },
@@ -78,13 +87,14 @@ func (s *consoleService) serveConsoleAPI(w http.ResponseWriter, r *http.Request)
 		writeConsoleError(w, http.StatusUnsupportedMediaType, "request", "want application/json") // against CSRF: an HTML form cannot send this content type
 		return true
 	}
-	readsZnodes := r.URL.Path == nodePath || r.URL.Path == exportPath
-	if why := s.disabledBy(access.RightReadZnode); why != "" && (readsZnodes || r.URL.Path == sizesPath) {
+	needsLogin := r.URL.Path == nodePath || r.URL.Path == exportPath || r.URL.Path == aclPreviewPath
+	authorizesItself := r.URL.Path == sizesPath || r.URL.Path == childrenPath || r.URL.Path == searchPath
+	if why := s.disabledBy(access.RightReadZnode); why != "" && (needsLogin || authorizesItself) {
 		writeConsoleError(w, http.StatusServiceUnavailable, "off", why)
 		return true
 	}
 	most := int64(maxRequestBodyBytes)
-	if readsZnodes {
+	if needsLogin {
 		if !c.Authenticated {
 			writeConsoleError(w, http.StatusUnauthorized, "login", "log in first")
 			return true
@@ -95,11 +105,16 @@ func (s *consoleService) serveConsoleAPI(w http.ResponseWriter, r *http.Request)
 			return true
 		}
 	}
-	pool := s.editPool
-	if r.URL.Path == overviewPath || r.URL.Path == exportPath {
-		pool = s.slowRequestPool
+	switch r.URL.Path {
+	case searchPath:
+		asked(w, r) // it streams, and has its own limits
+	case childrenPath:
+		s.httpServer.ServeInPool(w, r, maxBrowseRequestBytes, s.editPool, "", asked)
+	case overviewPath, exportPath:
+		s.httpServer.ServeInPool(w, r, most, s.slowRequestPool, "", asked)
+	default:
+		s.httpServer.ServeInPool(w, r, most, s.editPool, "", asked)
 	}
-	s.httpServer.ServeInPool(w, r, most, pool, "", asked)
 	return true
 }
 

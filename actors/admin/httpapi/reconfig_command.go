@@ -4,11 +4,9 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"net"
 	"net/http"
 	"slices"
 	"strconv"
-	"time"
 
 	"troupe/actors/admin/adminapi"
 	"troupe/wire"
@@ -59,25 +57,4 @@ func reconfigOutcome(err error) outcome {
 		return outcomeAuditedBySession
 	}
 	return outcomeRefused
-}
-
-// withSession calls use with a short-lived in-process session that has the identities of a request's caller.
-func (s *backend) withSession(r *http.Request, ids []wire.ID, use func(context.Context, *client.Conn) error) error {
-	ctx, cancel := context.WithTimeout(r.Context(), editTimeout)
-	defer cancel()
-	dial := func(context.Context, string) (net.Conn, error) {
-		return s.o.DialInProcess(remoteAddress(r), ids[1:]) // ids[0], the IP identity, is omitted because the server adds it
-	}
-	c, err := client.Dial(ctx, client.Options{Servers: []string{"this one"}, SessionTimeout: editSessionTimeout, Dial: dial})
-	if err != nil {
-		return err
-	}
-	err = use(ctx, c)
-	closing, cancelClosing := context.WithTimeout(ctx, 3*time.Second) // a server that has just been removed cannot close it
-	defer cancelClosing()
-	if err := c.Close(closing); err != nil {
-		s.o.Log.Warn().Str("code", "console_session_not_closed").Err(err).
-			Msg("cannot close the temporary session of an admin request; no action is needed, the session will expire")
-	}
-	return err
 }

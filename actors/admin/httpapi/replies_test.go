@@ -15,6 +15,7 @@ import (
 
 	"troupe/actors/actortest/require"
 	"troupe/actors/data/tree/responder"
+	"troupe/actors/data/tree/watch"
 	"troupe/actors/data/tree/znode"
 	"troupe/actors/state"
 	"troupe/actors/telemetry/event"
@@ -36,6 +37,7 @@ var situations = map[string]func(*fakeServer){
 	"without quorum": (*fakeServer).loseQuorum,
 	"own log":        (*fakeServer).controlLog,
 	"znodes":         addZnodes,
+	"watches":        addWatches,
 	"empty WAL":      func(f *fakeServer) { addWAL(f) },
 	"an expiry":      addExpiry,
 	"restored":       addRestore,
@@ -86,6 +88,17 @@ func addZnodes(f *fakeServer) {
 		"/lock/write-0000000003": {Kind: wire.Ephemeral, Stat: owned},
 		"/lock/<secret>\xff":     {Code: wire.NoAuth},
 	}
+}
+
+func addWatches(f *fakeServer) {
+	recursive := responder.WatchGroup{Session: -1, Kind: watch.RecursiveWatch}
+	f.tree.WatchesByKind = map[responder.WatchGroup][]string{
+		recursive:                             {"/a"},
+		{Session: 26, Kind: watch.ChildWatch}: {"/c", "/b", "/c"},
+		{Session: 26, Kind: watch.DataWatch}:  {"/c"},
+	}
+	watchers := responder.Watchers{Paths: map[responder.WatchGroup][]string{recursive: {"/a"}}, Truncated: true}
+	f.znodes = map[string]responder.InspectResult{"/a/b": {Watchers: watchers}}
 }
 
 func addWAL(f *fakeServer) *wal.Log {

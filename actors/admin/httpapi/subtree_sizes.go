@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"troupe/actors/admin/access"
-	"troupe/actors/admin/monitor"
 	"troupe/actors/data/tree/responder"
 	"troupe/actors/data/tree/znode"
 	"troupe/actors/sys/background"
@@ -129,25 +128,19 @@ func (v *subtreeSizes) largest() []string {
 
 // showSubtrees lists the largest subtrees, without those that ACLs hide. It requires all permissions on the root znode.
 func (s *consoleService) showSubtrees(w http.ResponseWriter, r *http.Request, c access.Caller) {
-	d, err := s.tree.describe()
-	if err == nil && d == nil {
-		writeConsoleError(w, http.StatusServiceUnavailable, "away", monitor.NotServingMessage)
+	d := s.treeStatsOrRefuse(w)
+	if d == nil {
 		return
 	}
-	if err == nil && !c.Authenticated && s.origins.maybeRebound(r) {
+	if !c.Authenticated && s.origins.maybeRebound(r) {
 		writeConsoleError(w, http.StatusForbidden, "name", unknownHostMessage)
 		return
 	}
-	if err == nil {
-		if why := s.accessRules(d, "").DenialReason(c, access.RightReadZnode); why != "" {
-			writeConsoleError(w, http.StatusForbidden, "all", why)
-			return
-		}
+	if why := s.accessRules(d, "").DenialReason(c, access.RightReadZnode); why != "" {
+		writeConsoleError(w, http.StatusForbidden, "all", why)
+		return
 	}
-	var v *subtreeSizes
-	if err == nil {
-		v, err = s.sizes.subtrees()
-	}
+	v, err := s.sizes.subtrees()
 	if err != nil {
 		writeConsoleError(w, http.StatusServiceUnavailable, "away", err.Error())
 		return

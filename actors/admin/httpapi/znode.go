@@ -13,10 +13,13 @@ import (
 	"troupe/actors/admin/monitor"
 	"troupe/actors/data/tree/responder"
 	"troupe/wire"
+	"troupe/wire/treesearch"
 )
 
 // maxChildren limits the children in one response. The URL parameter offset pages through the others.
 const maxChildren = 1000
+
+var errInvalidPath = refusal(http.StatusBadRequest, "invalid znode path: it must begin with a slash, and must not end with one")
 
 var kindNames = map[wire.NodeKind]string{wire.Persistent: "persistent", wire.Ephemeral: "ephemeral", wire.Container: "container", wire.TTL: "ttl"}
 
@@ -60,7 +63,7 @@ func (s *backend) describeZnode(q *commandRequest) (*adminapi.Znode, wire.Perm, 
 	limit, badLimit := strconv.Atoi(cmp.Or(params.Get("limit"), strconv.Itoa(maxChildren)))
 	switch {
 	case !wire.ValidKeeperPath(path):
-		return nil, 0, refusal(http.StatusBadRequest, "invalid znode path: it must begin with a slash, and must not end with one")
+		return nil, 0, errInvalidPath
 	case badOffset != nil || badLimit != nil || offset < 0 || limit < 1 || limit > maxChildren:
 		return nil, 0, refusal(http.StatusBadRequest, "the URL parameter offset must not be negative, and limit must be from 1 to 1000")
 	}
@@ -106,8 +109,9 @@ func filterNames(names []string, filter string) (matching []string) {
 		return names
 	}
 	filter = strings.ToLower(filter)
+	matches := func(name string) bool { return strings.Contains(strings.ToLower(name), filter) }
 	for _, name := range names {
-		if strings.Contains(strings.ToLower(name), filter) {
+		if matches(name) || matches(treesearch.DecodeName(name)) {
 			matching = append(matching, name)
 		}
 	}
