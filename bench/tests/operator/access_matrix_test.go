@@ -428,10 +428,26 @@ func (p *securitySetup) tryConsole(t *testing.T, rows *table, column int) {
 	for _, d := range []struct{ endpoint, method, path, body string }{
 		{"console: show a znode", "GET", "/console/znode?path=/named", ""},
 		{"console: change a znode", "POST", "/console/znode", `{"do":"set","path":"/named","data":"eQ==","version":-1}`},
+		{"console: preview an ACL", "POST", "/console/acl_preview", `{}`},
 		{"console: list the largest subtrees", "GET", "/console/subtrees", ""},
 	} {
 		rows.set(d.endpoint, column, p.allowed(t, d.endpoint, func(v principal) bool {
 			status, _ := p.fetch(t, v, d.method, d.path, d.body, jars[v])
+			return status == http.StatusOK
+		}))
+	}
+	for _, d := range []struct{ endpoint, path, body string }{
+		{"console: list children", "/console/children", `{"parents":[{"path":"/"}]}`},
+		{"console: search", "/console/search", `{"path":"/","text":"stored","by":"content"}`},
+	} {
+		rows.set(d.endpoint, column, p.allowed(t, d.endpoint, func(v principal) bool {
+			status, text := p.fetch(t, v, "POST", d.path, d.body, jars[v])
+			if status == http.StatusUnauthorized { // without a login, the page sends an Authorization header
+				status, text = p.fetch(t, v, "POST", d.path, d.body, nil)
+			}
+			if strings.Contains(text, `"end":"failed"`) {
+				t.Errorf("%s, %s: admitted, but %s", p.name, d.endpoint, text)
+			}
 			return status == http.StatusOK
 		}))
 	}

@@ -216,3 +216,37 @@ func (b *browser) screen(width, height int, dark bool) {
 	}
 	b.do("Emulation.setEmulatedMedia", map[string]any{"features": []any{map[string]any{"name": "prefers-color-scheme", "value": scheme}}}, nil)
 }
+
+// query returns a script for the first element that a selector matches.
+func query(selector string) string { return fmt.Sprintf("document.querySelector(%q)", selector) }
+
+func (b *browser) awaitElement(selector string) {
+	b.t.Helper()
+	b.await(query(selector) + "?.checkVisibility()")
+}
+
+func (b *browser) awaitText(selector, text string) {
+	b.t.Helper()
+	b.await(fmt.Sprintf("%[1]s?.checkVisibility() && %[1]s.textContent.includes(%q)", query(selector), text))
+}
+
+// click waits until the mouse could reach an element, and clicks it.
+func (b *browser) click(selector string) {
+	b.t.Helper()
+	b.await(`((e) => {
+		e.scrollIntoView({ block: 'nearest' });
+		const r = e.getBoundingClientRect();
+		if (!e.contains(document.elementFromPoint(r.x + r.width / 2, r.y + r.height / 2))) return false;
+		e.focus();
+		e.dispatchEvent(new MouseEvent('click', { bubbles: true, cancelable: true }));
+		return true;
+	})(` + query(selector) + ")")
+}
+
+// fill types a text over that of a field.
+func (b *browser) fill(selector, text string) {
+	b.t.Helper()
+	b.awaitElement(selector)
+	b.run(query(selector) + ".focus(); document.activeElement.select()")
+	b.do("Input.insertText", map[string]any{"text": text}, nil)
+}

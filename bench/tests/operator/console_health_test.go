@@ -181,7 +181,8 @@ func TestConsole_ShowsLockHolderAndWaiters(t *testing.T) {
 	b.await("document.getElementById('holder')")
 	b.picture("lock")
 	want := fmt.Sprintf("_c_z-lock-0000000000,_c_y-lock-0000000001,#sessions/0x%x", uint64(holder.SessionID()))
-	if got := b.run("[...[...document.querySelectorAll('#children a')].map((a) => a.textContent), " +
+	b.awaitText(row("/lock/_c_z-lock-0000000000"), "holds the lock")
+	if got := b.run("[...[...document.querySelectorAll('#znodes [aria-level=\"3\"] .stored')].map((a) => a.textContent), " +
 		"document.getElementById('holder').hash].join()"); got != want {
 		t.Errorf("children and holder = %s, want %s", got, want)
 	}

@@ -44,7 +44,7 @@ func TestConsole_WorksByKeyboardAlone(t *testing.T) {
 	b.press("Tab", "Tab")
 	focus("트리")
 	b.press("Enter")
-	b.await("location.hash === '#tree' && document.querySelectorAll('#children a').length === 2")
+	b.await("location.hash === '#tree' && document.querySelectorAll('#znodes a').length === 3")
 	b.run("document.getElementById('path').focus()")
 	reached := map[string]bool{} // elements that Tab reaches before the focus leaves the page
 	for range 30 {
@@ -55,30 +55,29 @@ func TestConsole_WorksByKeyboardAlone(t *testing.T) {
 		}
 		reached[here] = true
 	}
-	if !reached["app"] || reached["zookeeper"] || !reached["language"] {
-		t.Errorf("Tab reaches %v: want the first child only, and no trap", reached)
+	if !reached["znodes"] || !reached["search-text"] || !reached["data"] || !reached["language"] {
+		t.Errorf("Tab reaches %v: want the tree, the search and the data, and no trap", reached)
 	}
-	b.run("document.querySelector('#children a').focus()")
-	b.press("ArrowRight") // navigate into the znode /app
-	focus("a")
-	b.press("ArrowDown")
-	focus("b")
+	b.run("document.getElementById('znodes').focus()")
+	cursor := func(want string) {
+		t.Helper()
+		focus("znodes")
+		b.await(fmt.Sprintf("document.getElementById(document.activeElement.getAttribute('aria-activedescendant')).dataset.path === %q", want))
+	}
+	b.press("ArrowDown", "ArrowRight")
+	b.awaitElement(row("/app/a"))
+	b.press("ArrowRight", "ArrowDown", "Enter")
+	cursor("/app/b")
+	b.awaitText("#data", "data of /app/b")
+	b.awaitElement(row("/app/b/deep"))
 	b.picture("keyboard")
-	b.press("Enter")
-	focus("deep")
 	b.press("ArrowRight")
-	b.await("location.hash === '#tree/app/b/deep'")
-	focus("deep")                     // a znode without children keeps the focus
-	b.press("ArrowLeft", "ArrowLeft") // two presses without a pause, like keyboard auto-repeat
-	focus("b")
+	cursor("/app/b/deep")
+	b.press("ArrowLeft", "ArrowLeft", "ArrowDown") // to the parent, which then collapses
+	cursor("/app/c")
 	b.press("End")
-	focus("c")
-	const rightAndLeft = `for (const key of ['ArrowRight', 'ArrowLeft']) document.activeElement.dispatchEvent(new KeyboardEvent('keydown', { key, bubbles: true }));
-		location.hash`
-	if got := b.run(rightAndLeft); got != "#tree/app" { // the second key arrives before the page has handled the first
-		t.Errorf("ArrowRight and ArrowLeft in quick succession lead to %s, want #tree/app", got)
-	}
-	if unnamed := b.run(`[...document.querySelectorAll('input, textarea, button, a, nav, [role]')].filter((e) =>
+	cursor("/zookeeper")
+	if unnamed := b.run(`[...document.querySelectorAll('input, textarea, select, button, a, nav, [role]')].filter((e) =>
 		!(e.textContent.trim() || e.getAttribute('aria-label') || document.getElementById(e.getAttribute('aria-labelledby'))?.textContent ||
 		e.labels?.length || e.matches('[role=alert], dialog'))).map((e) => e.outerHTML).join()`); unnamed != "" {
 		t.Errorf("these elements have no accessible name: %s", unnamed)

@@ -77,20 +77,6 @@ func TestConsole_WorksInABrowser(t *testing.T) {
 	button := func(text string) string {
 		return fmt.Sprintf("[...document.querySelectorAll('button')].find((b) => b.textContent === %q).click()", text)
 	}
-	b.run(button("Edit data"))
-	b.run("document.getElementById('edit-data').value = 'new'")
-	b.picture("edit")
-	b.run("document.querySelector('#dialog form').requestSubmit()")
-	b.await("document.querySelector('pre')?.textContent === 'new'")
-	b.run(button("Edit ACL"))
-	b.run("document.getElementById('edit-acl').value += '\\nip:10.0.0.0/8'; document.querySelector('#dialog form').requestSubmit()")
-	b.await(shows("Want scheme:id:permissions, not ip:10.0.0.0/8"))
-	b.run("document.getElementById('edit-acl').value += ':r'; document.querySelector('#dialog form').requestSubmit()")
-	b.await(shows("ip:10.0.0.0/8:r"))
-	b.picture("acl")
-	if acl, _, err := c.GetACL(t.Context(), "/secret"); err != nil || len(acl) != 2 || acl[1].Perms != wire.PermRead || acl[0].Perms != wire.PermAll {
-		t.Errorf("the ACL is %+v, %v; want two entries, with all permissions and with read", acl, err)
-	}
 	b.run(button("New child"))
 	b.run("document.getElementById('new-name').value = 'child'; document.querySelector('#dialog form').requestSubmit()")
 	b.await("location.hash === '#tree/secret/child' && " + shows("No data."))
@@ -101,13 +87,13 @@ func TestConsole_WorksInABrowser(t *testing.T) {
 	b.await(shows("Delete this znode?"))
 	b.picture("delete")
 	b.run("document.querySelector('#dialog form').requestSubmit()")
-	b.await("location.hash === '#tree/secret' && " + shows("Children (0)"))
+	b.await("location.hash === '#tree/secret' && !" + query(row("/secret/child")))
 
 	checkChartHasHistory(t, b, s.commands+"/console/?again")
 
 	b.screen(360, 740, true)
 	b.run("document.getElementById('language').click(); location.hash = '#tree/' + encodeURIComponent(" + fmt.Sprintf("%q", markup[1:]) + ")")
-	b.await(shows("<b>data</b>") + "&&" + shows("하위 znode (0)"))
+	b.await(shows("<b>data</b>") + "&&" + shows("메타데이터"))
 	b.picture("markup")
 	if b.run("document.querySelectorAll('img, #znode b').length + document.title") != "0트리 – Troupe" {
 		t.Errorf("markup stored in a znode was rendered, want it escaped: %s", b.run("document.body.innerHTML"))

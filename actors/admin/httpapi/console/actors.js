@@ -1,3 +1,4 @@
+// @ts-nocheck
 import { ask, askMember, byID, element, moment, number, say, watch } from './page.js';
 import { table } from './table.js';
 

@@ -1,3 +1,4 @@
+// @ts-nocheck
 import { element, number, say } from './page.js';
 
 function svg(tag, attributes) {

@@ -1,3 +1,4 @@
+// @ts-nocheck
 import * as actors from './actors.js';
 import * as ensemble from './ensemble.js';
 import * as events from './events.js';

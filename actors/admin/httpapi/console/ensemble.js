@@ -1,5 +1,7 @@
+// @ts-nocheck
 import { eventRows } from './events.js';
-import { drawHealth, fetchHealth, noteIfOverdue, setText } from './health.js';
+import { setText } from './dom.js';
+import { drawHealth, fetchHealth, noteIfOverdue } from './health.js';
 import { drawCharts, fetchOverview, onSpanChange, resourceLine, resources } from './overview.js';
 import { ask, byID, bytes, element, moment, number, request, say, translate, watch } from './page.js';
 

@@ -1,3 +1,4 @@
+// @ts-nocheck
 import { ask, byID, element, moment, number, say, stored, translate, watch } from './page.js';
 
 const every = 5000; // milliseconds between two updates

@@ -1,3 +1,5 @@
+// @ts-nocheck
+import { setText } from './dom.js';
 import { byID, element, number, request, say, setStandalone, translate } from './page.js';
 
 const every = 3000; // milliseconds between two updates of the header
@@ -22,11 +24,6 @@ export async function fetchHealth() {
 export function noteIfOverdue(answer, overdue) {
   const timer = setTimeout(overdue, answerTimeout);
   return answer.finally(() => clearTimeout(timer));
-}
-
-// setText changes a text only if it is another one, so that screen readers do not repeat it.
-export function setText(e, text) {
-  if (e.textContent !== text) e.textContent = text;
 }
 
 function drawBadge(status) {

@@ -1,5 +1,6 @@
+// @ts-nocheck
 import { ask, byID, bytes, element, moment, number, Refused, say, send, stored, treeLink, watch } from './page.js';
-import { explain } from './edit.js';
+import { explain } from './dialog.js';
 import { table } from './table.js';
 
 const every = 3000; // milliseconds between two requests for the counters

@@ -1,3 +1,4 @@
+// @ts-nocheck
 import { chart } from './chart.js';
 import { byID, bytes, element, number, say, send } from './page.js';
 

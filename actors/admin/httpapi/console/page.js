@@ -1,6 +1,8 @@
+// @ts-nocheck
 import { words } from './translations.js';
 import { pageWords, standaloneWords } from './translations_pages.js';
 
+/** @type {(id: string) => HTMLElement} */
 export const byID = (id) => document.getElementById(id);
 
 const kept = 'troupe-language';
@@ -13,6 +15,7 @@ export function chooseLanguage(wanted) {
   document.documentElement.lang = language;
   for (const e of document.querySelectorAll('[data-word]')) e.textContent = say(e.dataset.word);
   for (const e of document.querySelectorAll('[data-label]')) e.setAttribute('aria-label', say(e.dataset.label));
+  for (const e of document.querySelectorAll('[data-placeholder]')) e.placeholder = say(e.dataset.placeholder);
   const button = byID('language');
   button.textContent = say('other');
   button.lang = 'en'; // both languages are named in English, which every font can show
@@ -44,6 +47,7 @@ export function switchLanguage() {
 }
 
 // say returns a text in the chosen language. {} stands for the next value, and {1} for the second.
+/** @type {(word: string, ...values: unknown[]) => string} */
 export function say(word, ...values) {
   let next = 0;
   const text = standalone ? standaloneWords[language][word] : undefined;
@@ -81,6 +85,10 @@ export function bytes(n) {
 export const moment = (ms) => (ms ? new Date(ms).toLocaleString(language) : '–');
 
 // element makes an element. Its content is elements and text, never markup.
+/**
+ * @type {<Tag extends keyof HTMLElementTagNameMap>(tag: Tag, attributes?: Record<string, string> | null,
+ *   ...content: (Node | string)[]) => HTMLElementTagNameMap[Tag]}
+ */
 export function element(tag, attributes, ...content) {
   const e = document.createElement(tag);
   for (const [name, value] of Object.entries(attributes ?? {})) e.setAttribute(name, value);
@@ -96,27 +104,30 @@ export function definitions(pairs) {
   return element('dl', null, ...pairs.flatMap(([name, ...what]) => [element('dt', null, name), element('dd', null, ...what)]));
 }
 
-// place returns the page and the path that the address names.
+// place returns the page, the path and the parameters that the address names. Any other question mark is part of a name.
 export function place() {
-  const [name, ...rest] = location.hash.slice(1).split('/');
+  const [address, query] = location.hash.slice(1).split(/\?(?=filter=)/);
+  const [name, ...rest] = address.split('/');
   const path = '/' + rest.join('/');
+  const parameters = new URLSearchParams(query);
   try {
-    return { name, path: decodeURIComponent(path) };
+    return { name, path: decodeURIComponent(path), parameters };
   } catch {
-    return { name, path }; // typed by hand
+    return { name, path, parameters }; // typed by hand
   }
 }
 
+// treeHash returns the address of a znode.
+export const treeHash = (path) => '#tree' + path.split('/').map(encodeURIComponent).join('/');
+
 // treeLink returns a link to a znode.
-export function treeLink(path, text = path) {
-  return element('a', { href: '#tree' + path.split('/').map(encodeURIComponent).join('/') }, stored(text));
-}
+export const treeLink = (path, text = path) => element('a', { href: treeHash(path) }, stored(text));
 
 // sessionName formats a session's number as logs and clients do.
 export const sessionName = (id) => '0x' + BigInt.asUintN(64, BigInt(id)).toString(16);
 
 // parse reads JSON. Numbers that JavaScript would round, such as those of sessions, come as strings.
-const parse = (text) => JSON.parse(text.replace(/"(?:[^"\\]|\\.)*"|-?\d[\d.eE+-]*/g, (token) => (/^-?\d{16,}$/.test(token) ? `"${token}"` : token)));
+const parse = (text) => JSON.parse(text.replace(/"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g, (token) => (/^-?\d{16,}$/.test(token) ? `"${token}"` : token)));
 
 // Refused is the error for a command that has answered with an error.
 export class Refused extends Error {
@@ -144,6 +155,7 @@ export const ask = (command, headers = {}) => answered(`${document.documentEleme
 export const askMember = (id, command) => answered(`../members/${id}/commands/${command}`, {});
 
 // send sends a request on behalf of the user who has logged in: a POST if there is a body, or else a GET.
+/** @type {(what: string, body?: object) => Promise<any>} */
 export const send = (what, body) => answered(what, body && { method: 'POST', headers: { 'Content-Type': 'application/json' }, body: JSON.stringify(body) });
 
 async function answered(url, options) {

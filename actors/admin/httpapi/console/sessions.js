@@ -1,5 +1,7 @@
-import { open as openDialog } from './edit.js';
-import { ask, askMember, byID, definitions, element, moment, number, Refused, request, say, sessionName, stored, treeLink, trouble } from './page.js';
+// @ts-nocheck
+import { openDialog } from './dialog.js';
+import { ask, byID, definitions, element, moment, number, Refused, request, say, sessionName, stored, treeLink, trouble } from './page.js';
+import { askOf, kindBadge, listMembers, watchesOf } from './watches.js';
 
 const mostSessions = 200; // shown at a time; the filter finds the others
 const mostPaths = 200; // of one session
@@ -20,7 +22,7 @@ const orders = {
 };
 const rate = (s) => s.usage?.requests_per_second ?? 0;
 const users = (s) => s.usage?.users.join(', ') ?? '';
-const watchCount = (s) => s.usage?.watches ?? s.watches.length; // the list of paths leaves out watches on children
+const watchCount = (s) => s.watches.length + s.hiddenWatches;
 
 const sorter = element('p', { id: 'sessions-order', class: 'choice' });
 sorter.style.alignItems = 'center';
@@ -36,9 +38,8 @@ export function enter(wanted) {
 async function load() {
   const mine = ++visit;
   try {
-    const [dump, view] = await Promise.all([ask('dump'), ask('servers')]);
-    const listed = view.servers.filter((server) => server.listed);
-    const members = await Promise.all((listed.length ? listed : [{ this: true }]).map(clientsOf));
+    const [dump, listed] = await Promise.all([ask('dump'), listMembers()]);
+    const members = await Promise.all(listed.map(clientsOf));
     if (mine !== visit) return;
     missing = members.filter((m) => m.error);
     all = join(members.filter((m) => !m.error), dump.session_id_to_ephemeral_paths);
@@ -53,10 +54,9 @@ async function load() {
 
 // clientsOf returns a member's connections, watches and sessions, or why it has not answered.
 async function clientsOf(server) {
-  const get = (command) => (server.this ? ask(command) : askMember(server.id, command));
   try {
-    const [connections, watches, usage] = await Promise.all(['connections', 'watches', 'sessions'].map(get));
-    return { id: server.id, connections: [...connections.connections, ...connections.secure_connections], watches: watches.session_id_to_watched_paths, usage: usage.sessions };
+    const [connections, watches, usage] = await Promise.all([askOf(server, 'connections'), watchesOf(server), askOf(server, 'sessions')]);
+    return { id: server.id, connections: [...connections.connections, ...connections.secure_connections], watches, usage: usage.sessions };
   } catch (e) {
     if (server.this) throw e;
     return { id: server.id, error: e.message };
@@ -67,7 +67,7 @@ async function clientsOf(server) {
 function join(members, ephemerals) {
   const found = new Map();
   const of = (id) => {
-    if (!found.has(String(id))) found.set(String(id), { id: String(id), ephemerals: [], watches: [] });
+    if (!found.has(String(id))) found.set(String(id), { id: String(id), ephemerals: [], watches: [], hiddenWatches: 0 });
     return found.get(String(id));
   };
   for (const { id: server, connections, watches, usage } of members) {
@@ -76,14 +76,18 @@ function join(members, ephemerals) {
       if (String(connection.session_id) === '0') continue; // it has no session yet
       Object.assign(of(connection.session_id), { server, connection, usage: byName.get(sessionName(connection.session_id)) });
     }
-    for (const [id, paths] of Object.entries(watches)) of(id).watches = paths;
+    for (const { session, kind, paths, hidden = 0 } of watches) {
+      const s = of(BigInt.asIntN(64, BigInt(session)));
+      s.watches = s.watches.concat(paths.map((path) => ({ path, kind })));
+      s.hiddenWatches += hidden;
+    }
   }
   for (const [id, paths] of Object.entries(ephemerals)) of(id).ephemerals = paths;
   return [...found.values()].sort((a, b) => (BigInt(a.id) < BigInt(b.id) ? -1 : 1));
 }
 
 function matches(session, wanted) {
-  return [sessionName(session.id), session.id, users(session), session.connection?.remote_socket_address ?? '', ...session.ephemerals, ...session.watches]
+  return [sessionName(session.id), session.id, users(session), session.connection?.remote_socket_address ?? '', ...session.ephemerals, ...session.watches.map((w) => w.path)]
     .some((text) => text.toLowerCase().includes(wanted));
 }
 
@@ -115,7 +119,7 @@ function drawSorter() {
 // endButton returns the button that ends a session, after a confirmation.
 function endButton(s) {
   const b = element('button', { type: 'button' }, say('endSession'));
-  b.addEventListener('click', () => openDialog({ title: say('endSession'), about: `${sessionName(s.id)} ${users(s)}`, button: say('endSession'), bad: true, notes: [say('endWarning')],
+  b.addEventListener('click', () => openDialog({ title: say('endSession'), about: `${sessionName(s.id)} ${users(s)}`, action: say('endSession'), dangerous: true, notes: [say('endWarning')],
     async act() {
       // Without a login, the caller is its address.
       const commands = s.server === undefined ? document.documentElement.dataset.commands : `../members/${s.server}/commands`; // only its own server knows a local session
@@ -136,17 +140,21 @@ function row(s, open) {
   const columns = [client, server, users(s) && stored(users(s)), s.usage && say('perSecond', number(rate(s), 1)), holds.filter(Boolean).join(', ')];
   const facts = [[say('client'), c || missing.length ? client : say('willExpire')]];
   if (c) facts.push([say('timeout'), say('ms', number(c.session_timeout))], [say('last'), `${c.last_operation}, ${moment(c.last_response_time)}`], [say('average'), say('ms', number(c.avg_latency))]);
-  if (s.ephemerals.length) facts.push([say('ephemeralPaths'), ...links(s.ephemerals)]);
-  if (s.watches.length) facts.push([say('watchPaths'), ...links(s.watches)]);
+  if (s.ephemerals.length) facts.push([say('ephemeralPaths'), ...links(s.ephemerals.map((path) => ({ path })))]);
+  if (watchCount(s)) facts.push([say('watchPaths'), ...links(s.watches), element('div', null, s.hiddenWatches ? say('hiddenWatches', number(s.hiddenWatches)) : '')]);
   const e = element('details', { 'data-session': s.id },
     element('summary', null, element('b', null, sessionName(s.id)), ...columns.map((text) => element('span', { class: 'column' }, text || ''))), definitions(facts), endButton(s));
   e.open = open;
   return e;
 }
 
-function links(paths) {
-  const some = paths.slice(0, mostPaths).map((path) => treeLink(path));
-  return paths.length > mostPaths ? [...some, say('more', number(paths.length - mostPaths))] : some;
+// links returns a line for each ephemeral znode or watch. Those that match the filter come first, so that they are not cut off.
+function links(entries) {
+  const wanted = byID('sessions-filter').value.trim().toLowerCase();
+  const isWanted = (e) => e.path.toLowerCase().includes(wanted);
+  const some = [...entries.filter(isWanted), ...entries.filter((e) => !isWanted(e))].slice(0, mostPaths)
+    .map(({ path, kind }) => element('div', { class: 'path' }, treeLink(path), kind ? kindBadge(kind) : ''));
+  return entries.length > mostPaths ? [...some, say('more', number(entries.length - mostPaths))] : some;
 }
 
 byID('sessions-filter').addEventListener('input', draw);

@@ -1,3 +1,4 @@
+// @ts-nocheck
 import { byID, element, say } from './page.js';
 
 // table draws a header and rows; the first column has texts, and the others have numbers.

@@ -1,3 +1,4 @@
+// @ts-nocheck
 // actorWords has the texts of the Actors page.
 export const actorWords = {
   en: {

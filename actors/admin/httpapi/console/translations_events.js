@@ -1,3 +1,4 @@
+// @ts-nocheck
 // eventWords has the texts of the event history. In an event, {0} is its server and {2} its detail; in a cause, {0} is the previous leader.
 export const eventWords = {
   en: {

@@ -1,10 +1,12 @@
+// @ts-nocheck
 import { actorWords } from './translations_actors.js';
 import { eventWords } from './translations_events.js';
+import { treeWords } from './translations_tree.js';
 
 // pageWords has the texts of the views of the whole ensemble, of the tree's children, and of an outage.
 export const pageWords = {
   en: {
-    ...actorWords.en, ...eventWords.en,
+    ...actorWords.en, ...eventWords.en, ...treeWords.en,
     'member disk_damaged': 'Server {} has damaged files, and would not vote after a restart.', 'state disk_damaged': 'damaged files',
     'member disk_lost': 'Server {} has lost its data files, and would not vote after a restart.', 'state disk_lost': 'data files lost',
     'member disk_stalled': 'The disk of server {} does not complete writes.', 'state disk_stalled': 'disk stalled',
@@ -16,8 +18,7 @@ export const pageWords = {
     traffic: 'Requests to the ensemble', fiveMinutes: '5 min', oneHour: '1 hour', worstLatency: 'Latency on the slowest server, ms',
     chartsMissing: 'The charts lack the servers that do not answer: {}.', safeToStop: 'safe to stop', unsafeToStop: 'not safe to stop',
     sessionCount: 'Sessions: {}', memoryUse: 'Memory: {} of {}', diskUse: 'Disk: {}', diskUseFree: 'Disk: {}, {} free',
-    filterChildren: 'Name contains', noMatch: 'No child matches.', childRange: '{} to {} of {}', childCount: 'children: {}', unreadable: 'hidden by its ACL',
-    firstPage: 'First', previousPage: 'Previous', nextPage: 'Next', lastPage: 'Last',
+    filterChildren: 'Name contains', noMatch: 'No child matches.', unreadable: 'hidden by its ACL',
     znodeKind: 'Kind', 'znode persistent': 'persistent', 'znode ephemeral': 'ephemeral', 'znode container': 'container', 'znode ttl': 'TTL',
     exportSubtree: 'Export subtree', exportTooLarge: 'The subtree is too large for the console. Use the command troupe export.',
     whatHappened: 'What happened?', 'outage events': 'These events come from the servers that still answer.',
@@ -28,7 +29,7 @@ export const pageWords = {
     clientsAt: 'Clients: {}', quorumAt: 'quorum: {}', process: 'process {}', holderSession: 'session {}',
   },
   ko: {
-    ...actorWords.ko, ...eventWords.ko,
+    ...actorWords.ko, ...eventWords.ko, ...treeWords.ko,
     'member disk_damaged': '{}번 서버의 파일이 손상되어, 재시작하면 투표할 수 없습니다.', 'state disk_damaged': '파일 손상',
     'member disk_lost': '{}번 서버의 데이터 파일이 사라져, 재시작하면 투표할 수 없습니다.', 'state disk_lost': '데이터 파일 유실',
     'member disk_stalled': '{}번 서버의 디스크가 쓰기를 완료하지 못하고 있습니다.', 'state disk_stalled': '디스크 멈춤',
@@ -40,8 +41,7 @@ export const pageWords = {
     traffic: '앙상블 전체의 요청', fiveMinutes: '5분', oneHour: '1시간', worstLatency: '가장 느린 서버의 지연 시간(ms)',
     chartsMissing: '응답하지 않는 서버({}번)는 차트에서 제외되었습니다.', safeToStop: '중지해도 안전', unsafeToStop: '중지하면 위험',
     sessionCount: '세션 {}개', memoryUse: '메모리 {} / {}', diskUse: '디스크 {}', diskUseFree: '디스크 {}, 여유 {}',
-    filterChildren: '이름으로 찾기', noMatch: '일치하는 하위 znode가 없습니다.', childRange: '전체 {2}개 중 {0}–{1}', childCount: '하위 {}개', unreadable: 'ACL로 숨겨짐',
-    firstPage: '처음', previousPage: '이전', nextPage: '다음', lastPage: '마지막',
+    filterChildren: '이름으로 찾기', noMatch: '일치하는 하위 znode가 없습니다.', unreadable: 'ACL로 숨겨짐',
     znodeKind: '종류', 'znode persistent': '영구', 'znode ephemeral': '임시', 'znode container': '컨테이너', 'znode ttl': 'TTL',
     exportSubtree: '하위 트리 내보내기', exportTooLarge: '하위 트리가 너무 커서 콘솔에서 내보낼 수 없습니다. troupe export 명령을 사용하세요.',
     whatHappened: '이벤트 기록 보기', 'outage events': '아직 응답하는 서버들의 이벤트입니다.',

@@ -1,253 +1,192 @@
-import { childLinks, drawChildren, onPageChange, pageQuery, resetPage, rove } from './children.js';
-import { explain, forget, onChange, openLogin, recognize, tools, who } from './edit.js';
-import { ask, byID, definitions, element, moment, number, place, Refused, request, say, send, sessionName, stored, treeLink, trouble } from './page.js';
+// The Tree page. Its address is #tree/PATH?filter=TEXT&in=PARENT: PATH is selected, and the children of PARENT, which is PATH by
+// default, are filtered.
+import { explain, openDialog } from './dialog.js';
+import { inputByID, poller, setText } from './dom.js';
+import { editors, hasUnsavedEdits } from './editor.js';
+import { logIn, logins, logOut } from './login.js';
+import { byID, place, Refused, say, treeHash, trouble } from './page.js';
+import { decodeName, isWithin, nameOf, parentOf, typedPath } from './paths.js';
+import { edits, listChildren, readZnode } from './tree_api.js';
+import { TreeModel } from './tree_model.js';
+import { closeSearch, markResult, stopSearch, suggestRoot } from './tree_search.js';
+import { TreeView } from './tree_view.js';
+import { followWatchers, stopWatchers } from './watches.js';
+import { drawZnode, holdsShownLock, withValue } from './znode_pane.js';
 
-const mostBytes = 64 << 10; // of data that are drawn
-const every = 1000; // milliseconds between two looks for changes, at least
+/** @import { Filter } from './tree_model.js' */
 
-let path = '/';
-let visit = 0; // changes with each path, so that an answer for an earlier path is not shown
-let arrive; // the child that gets the focus when the next path is drawn; '' for the first one, undefined for none
-let form = ''; // of the data: text, json or hex; '' chooses by the data
-let timer = 0;
-let drawn = {}; // what the two halves of the page show; an unchanged one is not drawn again, which keeps the selection
+const pollPause = 1000; // milliseconds
+const typingPause = 150; // milliseconds after the last key until the filter is applied
 
-export function enter(wanted) {
-  if (wanted !== path) resetPage();
-  path = wanted;
-  byID('path').value = path;
-  drawn = {};
-  return load();
-}
+const filterField = inputByID('children-filter');
+const model = new TreeModel();
+const view = new TreeView(model, { onSelect: select, onNeedsData: refreshTree, badgeOf });
 
-export function leave() {
-  visit++;
-  clearTimeout(timer);
-}
+let isShown = false;
+let toReveal = ''; // the znode to scroll to once its ancestors are listed
+let isCurrentInPane = false; // the right pane shows the selected znode, as the current user may see it
+let typingTimer = 0;
 
-// load shows the znode, and then follows its changes. It polls less often if the server takes long to answer.
-async function load() {
-  const mine = ++visit;
-  const began = performance.now();
-  clearTimeout(timer);
-  let znode;
+/** @param {unknown} e */
+const isDenied = (e) => e instanceof Refused && (e.status === 401 || e.status === 403);
+
+const treePolling = poller(pollPause, async (isCurrent) => {
+  const requests = model.requests(view.visibleRows());
+  try {
+    const listings = await listChildren(requests);
+    if (!isCurrent()) return false;
+    trouble();
+    const changes = listings.filter((listing, i) => model.apply(requests[i], listing));
+    drawTree(changes.length > 0);
+    view.revealChildren(requests.filter((request) => !request.stamp).map((request) => request.path));
+    return true;
+  } catch (e) {
+    if (!isCurrent()) return false;
+    trouble(isDenied(e) ? '' : explain(e)); // the other pane says what to do about a denial
+    if (!isDenied(e)) return true;
+    model.forget();
+    view.rebuild();
+    return false;
+  }
+});
+
+const znodePolling = poller(pollPause, async (isCurrent) => {
+  let content = null;
   let failure;
   try {
-    if (who() === undefined) await recognize();
-    znode = await find();
+    content = await withValue(await readZnode(model.selected));
   } catch (e) {
     failure = e;
   }
-  if (mine !== visit) return;
-  const refused = failure?.status === 401 || failure?.status === 403;
-  trouble(failure ? explain(failure) : '');
-  byID('may-not').hidden = !refused;
-  draw(znode);
-  const poll = () => {
-    if (document.hidden || byID('dialog').open) timer = setTimeout(poll, every);
-    else load();
-  };
-  if (!refused) timer = setTimeout(poll, Math.max(every, 5 * (performance.now() - began)));
+  if (!isCurrent()) return false;
+  setText(byID('znode-failure'), failure ? explain(failure) : '');
+  byID('may-not').hidden = !isDenied(failure);
+  byID('watchers-section').hidden = isDenied(failure);
+  const isTransient = failure && !(failure instanceof Refused && failure.status >= 400 && failure.status < 500);
+  if (!isTransient || !isCurrentInPane) drawZnode(model.selected, content); // otherwise the value keeps its scroll position
+  setCurrentInPane(true);
+  view.draw();
+  return true;
+});
+
+/** @param {boolean} is */
+function setCurrentInPane(is) {
+  isCurrentInPane = is;
+  byID('znode-tools').inert = !is; // Delete must not act on the znode that was selected before
 }
 
-// focusOn moves the focus to a child, or to the path if there is none.
-function focusOn(name, options) {
-  const all = childLinks();
-  const child = name === undefined ? undefined : (all.find((a) => a.textContent === name) ?? all[0]);
-  if (child) rove(child);
-  (child ?? document.querySelector('#crumbs [aria-current]') ?? byID('path')).focus(options);
+/** @param {boolean} rowsHaveChanged */
+function drawTree(rowsHaveChanged) {
+  if (rowsHaveChanged) view.rebuild();
+  if (toReveal) view.reveal(toReveal);
+  toReveal = '';
+  view.draw();
+  drawScope();
 }
 
-// find asks for the znode on behalf of the user who has logged in, or else of the caller's address.
-async function find() {
-  const wanted = `znode?path=${encodeURIComponent(path)}&${pageQuery()}`;
-  if (who()) {
-    try {
-      return await send(wanted);
-    } catch (e) {
-      if (e.reason !== 'login') throw e;
-      forget(); // the login has ended
-    }
-  }
-  return ask(wanted, { Authorization: 'ip' });
+function drawScope() {
+  filterField.placeholder = say('filterChildrenOf', decodeName(nameOf(filteredParent())) || '/');
+  suggestRoot(selectedBranch());
 }
 
-// draw draws the halves of the page that have changed, and keeps the focus where it was.
-function draw(z) {
-  const focused = byID('znode').contains(document.activeElement) ? document.activeElement : null;
-  const child = focused?.matches('#children a') ? focused.textContent : undefined;
-  const now = z ? { content: JSON.stringify([z.path, z.stat.mzxid, z.stat.aversion, z.holders, z.may, z.data]), children: JSON.stringify([z.path, z.stat.num_children, z.offset, z.matching, z.children, z.child_details]) } : {};
-  byID('znode').hidden = !z;
-  if (!z || now.content !== drawn.content) {
-    const scrolled = drawn.content && document.querySelector('#znode pre')?.scrollTop;
-    byID('znode-content').replaceChildren(...(z ? content(z) : []));
-    if (scrolled) document.querySelector('#znode pre')?.scrollTo(0, scrolled);
-  }
-  if (!z) byID('children').replaceChildren();
-  else if (now.children !== drawn.children) drawChildren(z);
-  if (arrive !== undefined) {
-    focusOn(arrive);
-  } else if (focused && !focused.isConnected) {
-    const same = drawn.content && [...byID('znode-content').querySelectorAll(focused.tagName)].find((e) => e.matches('pre') || e.textContent === focused.textContent);
-    if (same && child === undefined) same.focus({ preventScroll: true });
-    else focusOn(drawn.content && child, { preventScroll: Boolean(drawn.content) });
-  }
-  arrive = undefined;
-  drawn = now;
+/** selectedBranch returns the selected znode or, for a leaf, its parent. */
+const selectedBranch = () => (model.hasChildren(model.selected) ? model.selected : parentOf(model.selected));
+
+const filteredParent = () => (model.filter.text ? model.filter.parent : selectedBranch());
+
+/** @param {string} path */
+function badgeOf(path) {
+  if (editors.get(path)?.isModified()) return 'unsaved';
+  return holdsShownLock(path) ? 'holds' : '';
 }
 
-function content(z) {
-  const data = z.data === null ? null : Uint8Array.from(atob(z.data), (c) => c.charCodeAt(0));
-  const s = z.stat;
-  const facts = [[say('znodeKind'), say(`znode ${z.kind}`)], [say('created'), `${moment(s.ctime)} (${s.czxid})`], [say('changed'), `${moment(s.mtime)} (${s.mzxid})`],
-    [say('version'), number(s.version)], [say('length'), number(s.data_length)]];
-  if (String(s.ephemeral_owner) !== '0') facts.push([say('owner'), element('a', { href: `#sessions/${sessionName(s.ephemeral_owner)}` }, sessionName(s.ephemeral_owner))]);
-  if (z.holders) facts.push([say('holder'), ...z.holders.map(holderLink)]);
-  facts.push([say('acl'), ...z.acl.map((a) => element('div', null, stored(`${a.scheme}:${a.id}:${a.perms}`)))]);
-  return [
-    crumbs(), definitions(facts), element('div', { class: 'choice' }, ...tools(path, z, data), ...(/^\/zookeeper(\/|$)/.test(path) ? [] : [exportButton()])),
-    element('p', { id: 'export-failure', class: 'bad', role: 'alert' }),
-    element('h2', null, say('data')), ...(data?.length ? drawData(data) : [element('p', null, say('noData'))]),
-  ];
+function refreshTree() {
+  if (isShown) treePolling.restart();
 }
 
-// holderLink names a lock's holder as 'troupe locks' does, and leads to its session.
-function holderLink(h, i) {
-  const session = sessionName(h.session);
-  const parts = [h.host && stored(h.host), h.label && stored(h.label), h.pid && say('process', h.pid), say('holderSession', session)].filter(Boolean);
-  return element('a', { ...(i ? {} : { id: 'holder' }), href: `#sessions/${session}` }, ...parts.flatMap((part, j) => (j ? [' · ', part] : [part])));
+function refresh() {
+  if (!isShown) return;
+  treePolling.restart();
+  znodePolling.restart();
+  followWatchers(model.selected);
 }
 
-// exportButton returns the button that downloads the subtree, in the format that 'troupe import' reads.
-function exportButton() {
-  const b = element('button', { id: 'export', type: 'button' }, say('exportSubtree'));
-  b.addEventListener('click', async () => {
-    const command = `export_subtree?path=${encodeURIComponent(path)}`;
-    const name = `${path.slice(path.lastIndexOf('/') + 1) || 'root'}.yaml`;
-    byID('export-failure').textContent = '';
-    try {
-      const { status, text } = await (who() ? request(command) : request(`${document.documentElement.dataset.commands}/${command}`, { headers: { Authorization: 'ip' } }));
-      if (!text.startsWith('#')) throw new Refused(status, text.startsWith('{') ? JSON.parse(text).error : text);
-      const link = element('a', { href: URL.createObjectURL(new Blob([text], { type: 'application/yaml' })), download: name });
-      link.click();
-      setTimeout(() => URL.revokeObjectURL(link.href), 60000);
-    } catch (e) {
-      byID('export-failure').textContent = e.status === 413 ? say('exportTooLarge') : e.message;
-    }
-  });
-  return b;
+/** @type {(path: string, filter: Filter) => string} */
+function addressOf(path, { parent, text }) {
+  if (!text || !isWithin(path, parent)) return treeHash(path);
+  return `${treeHash(path)}?${new URLSearchParams({ filter: text, ...(parent === path ? {} : { in: parent }) })}`;
 }
 
-// crumbs returns links to the znodes above this one, and to itself.
-function crumbs() {
-  const names = path === '/' ? [] : path.slice(1).split('/');
-  const links = ['/', ...names].map((name, i) => treeLink('/' + names.slice(0, i).join('/'), name));
-  links.at(-1).setAttribute('aria-current', 'page');
-  return element('nav', { id: 'crumbs', 'aria-label': say('path') }, ...links);
+/** @param {string} address */
+function navigate(address) {
+  if (address !== location.hash) history.pushState(null, '', address);
+  enter();
 }
 
-// onKey handles the arrow keys: up and down choose a child, right opens it, and left goes to the parent.
-function onKey(event) {
-  const all = childLinks();
-  const at = all.indexOf(event.target);
-  if (event.altKey || event.ctrlKey || event.metaKey || (at < 0 && !event.target.closest('#crumbs'))) return;
-  const here = place().path; // keys may come before the event hashchange of an earlier one
-  const to = { ArrowDown: at + 1, ArrowUp: at - 1, Home: 0, End: all.length - 1 }[event.key];
-  if (to !== undefined && all[to]) {
-    rove(all[to]);
-    all[to].focus();
-  } else if (event.key === 'ArrowRight' && at >= 0) {
-    event.target.click();
-  } else if (event.key === 'ArrowLeft' && here !== '/') {
-    arrive = here.slice(here.lastIndexOf('/') + 1);
-    leave();
-    location.hash = treeLink(here.slice(0, here.lastIndexOf('/')) || '/').hash;
-  } else {
-    return;
-  }
-  event.preventDefault();
+/** @param {string} path */
+function select(path) {
+  navigate(addressOf(path, model.filter));
 }
 
-// drawData shows data, with buttons for its forms. Data that can't have the chosen form is shown in another one.
-function drawData(data) {
-  const text = asText(data);
-  const json = text === null ? null : indent(text);
-  const forms = { text, json, hex: () => hex(data.subarray(0, mostBytes)) };
-  const area = element('pre', { class: 'stored', tabindex: '0', role: 'region', 'aria-label': say('data') });
-  const note = element('p');
-  const buttons = Object.keys(forms).map((name) => {
-    const b = element('button', { type: 'button', 'data-form': name }, say(name));
-    b.disabled = forms[name] === null;
-    b.addEventListener('click', () => choose((form = name)));
-    return b;
-  });
-  const choose = (name) => {
-    const whole = name === 'hex' ? forms.hex() : forms[name];
-    area.textContent = name === 'hex' ? whole : whole.slice(0, mostBytes);
-    area.classList.toggle('hex', name === 'hex');
-    const cut = name === 'hex' ? data.length > mostBytes : whole.length > mostBytes;
-    note.textContent = cut ? say('cut', number(mostBytes), number(data.length)) : '';
-    for (const b of buttons) b.setAttribute('aria-pressed', String(b.dataset.form === name));
-  };
-  choose(form && forms[form] !== null ? form : json !== null ? 'json' : text !== null ? 'text' : 'hex');
-  return [element('div', { class: 'choice', role: 'group', 'aria-label': say('data') }, ...buttons), area, note];
+export function enter() {
+  const { path, parameters } = place();
+  const filter = { parent: parameters.get('in') ?? path, text: parameters.get('filter') ?? '' };
+  // A new language, or the end of an outage, must not move the tree.
+  if (!isShown || path !== model.selected) toReveal = path;
+  if (path !== model.selected) setCurrentInPane(false);
+  isShown = true;
+  model.select(path);
+  model.setFilter(filter);
+  inputByID('path').value = path;
+  filterField.value = filter.text;
+  view.rebuild();
+  if (view.indexOf(toReveal) >= 0 && model.stale().every((p) => p === path)) drawTree(false);
+  markResult(path);
+  refresh();
 }
 
-// asText returns data as text, or null if it is not UTF-8 or has control characters.
-function asText(data) {
-  try {
-    const text = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(data);
-    return /[\x00-\x08\x0e-\x1a\x1c-\x1f\x7f]/.test(text) ? null : text;
-  } catch {
-    return null;
-  }
+export function leave() {
+  isShown = false;
+  treePolling.stop();
+  znodePolling.stop();
+  stopWatchers();
+  stopSearch();
 }
 
-// indent returns JSON with line breaks, and does not change numbers and strings. It returns null if the text is no JSON.
-function indent(text) {
-  try {
-    if (typeof JSON.parse(text) !== 'object') return null;
-  } catch {
-    return null;
-  }
-  let depth = 0;
-  const line = () => '\n' + '  '.repeat(depth);
-  return text.replace(/"(?:[^"\\]|\\.)*"|[[{]\s*[\]}]|[[\]{},:]|\s+/g, (token) => {
-    if (token[0] === '"') return token;
-    if (token.trim() === '') return '';
-    if (token.length > 1) return token[0] + token.at(-1);
-    if (token === '[' || token === '{') return depth++, token + line();
-    if (token === ']' || token === '}') return depth--, line() + token;
-    return token === ',' ? token + line() : ': ';
-  });
-}
-
-// hex returns data as lines of sixteen bytes: their position, their values, and the ASCII characters among them.
-function hex(data) {
-  const lines = [];
-  for (let at = 0; at < data.length; at += 16) {
-    const some = [...data.subarray(at, at + 16)];
-    const letters = some.map((b) => (b > 0x1f && b < 0x7f ? String.fromCharCode(b) : '.')).join('');
-    lines.push(`${at.toString(16).padStart(6, '0')}  ${some.map((b) => b.toString(16).padStart(2, '0')).join(' ').padEnd(47)}  ${letters}`);
-  }
-  return lines.join('\n');
+async function discardEditsAndLogOut() {
+  await logOut();
+  for (const editor of editors.values()) editor.close();
 }
 
 byID('path-form').addEventListener('submit', (event) => {
   event.preventDefault();
-  const wanted = byID('path').value.replace(/^\s*\/*/, '/').replace(/(.)\/+$/, '$1');
-  const to = treeLink(wanted).hash;
-  if (location.hash === to) enter(wanted);
-  else location.hash = to;
+  closeSearch();
+  toReveal = typedPath(inputByID('path').value);
+  navigate(treeHash(toReveal));
 });
-
-byID('znode').addEventListener('keydown', onKey);
-byID('znode').addEventListener('click', (event) => {
-  if (event.target.closest('#children a')) arrive = '';
+filterField.addEventListener('input', () => {
+  model.setFilter({ parent: filteredParent(), text: filterField.value });
+  model.select(model.selected); // expands the parent, if the user has collapsed it
+  toReveal = filterField.value ? model.filter.parent : model.selected;
+  history.replaceState(null, '', addressOf(model.selected, model.filter));
+  treePolling.stop();
+  clearTimeout(typingTimer);
+  typingTimer = setTimeout(refreshTree, typingPause);
 });
-byID('log-in').addEventListener('click', () => openLogin(path));
-onPageChange(load);
-onChange((next = path) => {
-  if (next === path) load();
-  else location.hash = treeLink(next).hash;
+byID('search-close').addEventListener('click', () => {
+  closeSearch();
+  view.reveal(model.selected);
+  byID('znodes').focus();
+});
+byID('log-in').addEventListener('click', () => logIn(model.selected));
+byID('log-out').addEventListener('click', () => {
+  if (hasUnsavedEdits()) openDialog({ title: say('sureDiscard'), action: say('logOut'), dangerous: true, act: discardEditsAndLogOut });
+  else discardEditsAndLogOut().then(() => byID('log-in').focus(), (e) => trouble(explain(e)));
+});
+edits.addEventListener('saved', refresh);
+logins.addEventListener('change', () => {
+  setCurrentInPane(false);
+  closeSearch();
+  model.forget();
+  refresh();
 });

@@ -1,0 +1,118 @@
+// The form for a znode's ACL. The server hashes passwords, because it knows the algorithm, and because a page that is served
+// by plain HTTP has no crypto.subtle.
+import { openDialog } from './dialog.js';
+import { button, verbatim } from './dom.js';
+import { element, say } from './page.js';
+import { previewACL, saveEdit } from './tree_api.js';
+
+/** @import { ACLEntry, Znode } from './tree_api.js' */
+
+const schemes = ['digest', 'world', 'sasl', 'x509', 'ip', 'auth'];
+
+/** @type {Record<string, string>} */
+const examples = { x509: 'CN=app', ip: '10.0.0.0/8' };
+
+/** hashedID matches a digest user with a hash of 20 or 32 bytes. */
+const hashedID = /^[^:]*:(?:[A-Za-z0-9+/]{27}|[A-Za-z0-9+/]{43})=$/;
+
+/** @type {(word: string, control: HTMLElement) => HTMLElement} */
+const labelled = (word, control) => element('label', null, element('span', null, say(word)), control);
+
+/** EntryForm has the fields of one entry. */
+class EntryForm {
+  /** @param {ACLEntry} entry */
+  constructor(entry) {
+    this.original = entry;
+    this.originalName = entry.scheme === 'digest' ? entry.id.split(':')[0] : entry.id;
+    this.scheme = element('select', { name: 'scheme' }, ...[...new Set([...schemes, entry.scheme])].map((name) => element('option', null, name)));
+    this.scheme.value = entry.scheme;
+    this.id = element('input', { ...verbatim, name: 'identity', value: this.originalName });
+    this.password = element('input', { name: 'password', type: 'password', autocomplete: 'new-password' });
+    this.passwordLabel = labelled('password', this.password);
+    this.boxes = [...'cdrwa'].map((letter) => element('input', { type: 'checkbox', value: letter, ...(entry.perms.includes(letter) ? { checked: '' } : {}) }));
+    const remove = button('remove', () => {
+      this.element.dispatchEvent(new Event('input', { bubbles: true }));
+      this.element.remove();
+      document.getElementById('acl-add')?.focus();
+    });
+    this.element = element('div', { class: 'acl-entry', role: 'group', 'aria-label': say('aclEntry') },
+      labelled('scheme', this.scheme),
+      labelled('aclID', this.id),
+      this.passwordLabel,
+      element('div', { class: 'choice' }, ...this.boxes.map((box) => element('label', null, box, say(`permission ${box.value}`))), remove));
+    this.scheme.addEventListener('change', () => {
+      this.id.value = this.scheme.value === 'world' ? 'anyone' : '';
+      this.adaptFields();
+    });
+    this.id.addEventListener('input', () => this.adaptFields());
+    this.adaptFields();
+  }
+
+  hasOriginalID() {
+    return this.original.id !== '' && this.scheme.value === this.original.scheme && this.id.value === this.originalName;
+  }
+
+  adaptFields() {
+    const scheme = this.scheme.value;
+    this.id.disabled = scheme === 'world' || scheme === 'auth';
+    this.id.placeholder = scheme === 'auth' ? say('yourself') : examples[scheme] ?? '';
+    this.passwordLabel.hidden = scheme !== 'digest';
+    this.password.placeholder = this.hasOriginalID() ? say('keptPassword') : '';
+  }
+
+  /** @returns {ACLEntry} */
+  read() {
+    const scheme = this.scheme.value;
+    const id = this.id.value.trim();
+    const perms = this.boxes.filter((box) => box.checked).map((box) => box.value).join('');
+    const password = scheme === 'digest' ? this.password.value : '';
+    if (!perms) throw new Error(say('noPermission'));
+    if (!password && this.hasOriginalID()) return { ...this.original, perms };
+    if (!id && scheme !== 'auth') throw new Error(say('noID', scheme));
+    if (scheme !== 'digest') return { scheme, id, perms };
+    if (!password && hashedID.test(id)) return { scheme, id, perms };
+    if (id.includes(':')) throw new Error(say('passwordInID'));
+    if (!password) throw new Error(say('noPassword', id));
+    return { scheme, id, perms, password };
+  }
+}
+
+/** @param {Znode} znode */
+export function openACLForm({ path, acl, stat }) {
+  const entries = acl.map((entry) => new EntryForm(entry));
+  const list = element('div', { id: 'acl-entries' }, ...entries.map((entry) => entry.element));
+  const add = button('addEntry', () => {
+    const entry = new EntryForm({ scheme: 'digest', id: '', perms: 'r' });
+    entries.push(entry);
+    list.append(entry.element);
+    entry.scheme.focus();
+  }, { id: 'acl-add' });
+  const consequence = element('strong', { role: 'alert' });
+  const consent = element('input', { id: 'acl-consent', type: 'checkbox' });
+  const lockout = element('div', { id: 'acl-lockout', class: 'caution', hidden: '' }, consequence, element('label', null, consent, say('acceptLockout')));
+  list.addEventListener('input', () => { // the consent was for another ACL
+    consent.checked = false;
+    lockout.hidden = true;
+  });
+  openDialog({
+    title: say('editACL'),
+    about: path,
+    fields: [list, element('p', { class: 'choice' }, add, element('span', { class: 'note' }, say('passwordIsHashed'))), lockout],
+    action: say('save'),
+    wide: true,
+    async act() {
+      const wanted = entries.filter((entry) => entry.element.isConnected).map((entry) => entry.read());
+      if (!wanted.length) throw new Error(say('emptyACL'));
+      const preview = await previewACL(wanted);
+      const isReversible = preview.keeps_admin && preview.keeps_read;
+      if (!isReversible && !consent.checked) {
+        lockout.hidden = false;
+        consequence.textContent = say(preview.keeps_admin ? 'losesRead' : 'losesAdmin');
+        consent.focus();
+        return false;
+      }
+      await saveEdit({ do: 'acl', path, acl: preview.acl, version: stat.aversion });
+      return true;
+    },
+  });
+}

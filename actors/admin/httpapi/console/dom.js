@@ -1,0 +1,77 @@
+// Typed helpers for building and updating the page.
+import { byID, element, say } from './page.js';
+
+/** @param {string} id */
+export const inputByID = (id) => /** @type {HTMLInputElement} */ (byID(id));
+
+/** verbatim has the attributes of a field whose text the browser must neither complete nor correct. */
+export const verbatim = { autocomplete: 'off', spellcheck: 'false', autocapitalize: 'off' };
+
+/**
+ * button returns a button whose text follows the chosen language.
+ * @param {string} word
+ * @param {() => unknown} onClick
+ * @param {Record<string, string>} [attributes]
+ */
+export function button(word, onClick, attributes) {
+  const b = element('button', { type: 'button', 'data-word': word, ...attributes }, say(word));
+  b.addEventListener('click', onClick);
+  return b;
+}
+
+/**
+ * setText leaves an unchanged text alone, which keeps the user's selection, and keeps a screen reader from repeating it.
+ * @param {HTMLElement} e
+ * @param {string} text
+ */
+export function setText(e, text) {
+  if (e.textContent !== text) e.textContent = text;
+}
+
+/** @type {WeakMap<HTMLElement, string>} */
+const drawn = new WeakMap();
+
+/**
+ * redraw replaces an element's content if the state that it shows has changed. The focus stays on the same control.
+ * @param {HTMLElement} container
+ * @param {unknown} state
+ * @param {() => (Node | string)[]} build
+ */
+export function redraw(container, state, build) {
+  const key = JSON.stringify([document.documentElement.lang, state]);
+  if (drawn.get(container) === key) return;
+  drawn.set(container, key);
+  const controls = () => /** @type {HTMLElement[]} */ ([...container.querySelectorAll('a, button')]);
+  const focused = controls().find((e) => e === document.activeElement);
+  container.replaceChildren(...build());
+  if (focused) controls().find((e) => e.textContent === focused.textContent)?.focus({ preventScroll: true });
+}
+
+/**
+ * poller repeats a task until that returns false. It pauses for longer if the server is slow, and while the tab is hidden.
+ * The task must drop its answer unless isCurrent() holds.
+ * @param {number} minPause milliseconds
+ * @param {(isCurrent: () => boolean) => Promise<boolean>} task
+ */
+export function poller(minPause, task) {
+  const maxPause = 10000;
+  let timer = 0;
+  let generation = 0;
+  function stop() {
+    clearTimeout(timer);
+    generation++;
+  }
+  function tick() {
+    if (document.hidden) timer = setTimeout(tick, minPause);
+    else restart();
+  }
+  async function restart() {
+    stop();
+    const mine = generation;
+    const began = performance.now();
+    const again = await task(() => mine === generation);
+    const pause = Math.min(Math.max(minPause, 5 * (performance.now() - began)), maxPause);
+    if (again && mine === generation) timer = setTimeout(tick, pause);
+  }
+  return { restart, stop };
+}

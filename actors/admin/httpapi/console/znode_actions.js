@@ -1,0 +1,59 @@
+// Creating, deleting and exporting znodes.
+import { explain, openDialog } from './dialog.js';
+import { verbatim } from './dom.js';
+import { byID, element, say, treeHash } from './page.js';
+import { childOf, nameOf, parentOf } from './paths.js';
+import { exportSubtree, saveEdit } from './tree_api.js';
+import { encodeValue } from './value.js';
+
+/** @import { Znode } from './tree_api.js' */
+
+/** @param {Znode} parent */
+export function openCreator({ path }) {
+  const name = element('input', { ...verbatim, id: 'new-name', required: '' });
+  const area = element('textarea', { ...verbatim, id: 'new-data', rows: '8' });
+  openDialog({
+    title: say('newChild'),
+    about: path,
+    action: say('create'),
+    notes: [say('parentACL')],
+    fields: [element('label', { for: 'new-name' }, say('name')), name, element('label', { for: 'new-data' }, say('data')), area],
+    async act() {
+      const child = childOf(path, name.value);
+      await saveEdit({ do: 'create', path: child, data: await encodeValue(new TextEncoder().encode(area.value), 'none') });
+      location.hash = treeHash(child);
+    },
+  });
+}
+
+/** @param {Znode} znode */
+export function openRemover({ path, stat }) {
+  openDialog({
+    title: say('sureDelete'),
+    about: path,
+    action: say('delete'),
+    dangerous: true,
+    notes: [say('noWayBack')],
+    async act() {
+      await saveEdit({ do: 'delete', path, version: stat.version });
+      location.hash = treeHash(parentOf(path));
+    },
+    onDone: () => byID('znodes').focus(),
+  });
+}
+
+/**
+ * download saves a subtree in the format that 'troupe import' reads.
+ * @param {Znode} znode
+ */
+export async function download({ path }) {
+  byID('export-failure').textContent = '';
+  try {
+    const file = new Blob([await exportSubtree(path)], { type: 'application/yaml' });
+    const link = element('a', { href: URL.createObjectURL(file), download: `${nameOf(path) || 'root'}.yaml` });
+    link.click();
+    setTimeout(() => URL.revokeObjectURL(link.href), 60000);
+  } catch (e) {
+    byID('export-failure').textContent = explain(e);
+  }
+}
