@@ -32,6 +32,7 @@ with the commands, flags and output of zkCli.
   troupe cli put /config/app <app.conf        store a file, byte for byte
   troupe cli cat /config/app >app.conf        and read it back
   troupe cli < script                         a command per line
+  troupe cli find /app -data db1              search by content, or by -name
   troupe cli watch -R /app                    print events until interrupted
 
 TLS and authentication take the same flags and variables as in other commands:
@@ -67,31 +68,8 @@ server can be reached for 5 seconds. The exit status is 0 if all commands
 succeeded, 1 if any failed. When the shell ends it closes the session, which
 deletes the session's ephemeral znodes. To hold a lock, use 'troupe lock'.
 
-With --json each result is one line with one object:
-
-  {"command":"get","ok":true,"path":"/a","data":"x"}
-  {"command":"get","ok":false,"error":"Node does not exist: /a","code":"NoNode"}
-  {"event":"NodeDataChanged","path":"/a","state":"SyncConnected","zxid":"0x1f"}
-
-  command, ok     always
-  error, code     if the command failed; code is ZooKeeper's name of the error, or
-                  Unreachable, Unavailable, AuthFailed, Usage, Interrupted, Failed
-  path            the znode that the command is about
-  paths           ls -R, getEphemerals: the znodes that were found
-  children        ls
-  data            get, cat: a string or null; dataBase64 instead, if it is not UTF-8
-  stat            stat, and other commands with -s: czxid, mzxid, pzxid and
-                  ephemeralOwner as "0x..." strings; ctime and mtime in
-                  milliseconds since 1970; version, cversion, aversion,
-                  dataLength, numChildren
-  acl             getAcl: a list of {"scheme","id","perms"}
-  quota, stat     listquota, setquota: count, bytes, countHardLimit,
-                  byteHardLimit; -1 means no limit
-  bytes, znodes   du: the totals; subtrees has those of the children
-  deleted         deleteall: the number of znodes
-  number, ids, config, version, on, lines, commands, scheme, server
-                  getAllChildrenNumber, whoami, config, version, printwatches,
-                  history, help, addauth, connect
+With --json, each result is one line with one object. 'troupe help commands'
+lists the fields.
 
 Commands:
 `

@@ -13,9 +13,10 @@ type command struct {
 	usage    string // the arguments as shown in the usage line, after the command's name
 	options  string // explanation of the options in the usage line; may be empty
 	flags    flagSet
+	path     pathArgument
 	min, max int  // number of arguments; a max of -1 means any number
 	offline  bool // works without a connection
-	streams  bool // the command runs until it is interrupted, like watch
+	streams  bool // the command may run until it is interrupted, like watch and find
 	// prepare, if not nil, runs before the command waits for a connection, and before the request timeout starts.
 	prepare func(*invocation) error
 	run     func(*invocation) error

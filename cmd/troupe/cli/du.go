@@ -40,6 +40,9 @@ func du(c *invocation) error {
 		return err
 	}
 	slices.SortFunc(subtrees, func(a, b *subtreeSize) int {
+		if c.hasFlag('n') && a.Znodes != b.Znodes {
+			return cmp.Compare(b.Znodes, a.Znodes)
+		}
 		return cmp.Or(cmp.Compare(b.Bytes, a.Bytes), cmp.Compare(b.Znodes, a.Znodes), cmp.Compare(a.Path, b.Path))
 	})
 	if !c.hasFlag('s') {

@@ -15,8 +15,8 @@ import (
 
 // exactDataCommands move data between files and znodes without changing a byte. zkCli has no such commands.
 var exactDataCommands = map[string]command{
-	"put": {usage: "[-v version] path [data]", flags: flagSet{letters: "v:"}, min: 1, max: 2, prepare: readPutData, run: put},
-	"cat": {usage: "path", min: 1, max: 1, run: cat},
+	"put": {usage: "[-v version] path [data]", path: explicitPath, flags: flagSet{letters: "v:"}, min: 1, max: 2, prepare: readPutData, run: put},
+	"cat": {usage: "path", path: optionalPath, min: 1, max: 1, run: cat},
 }
 
 // readPutData takes put's data from the standard input, unless it is an argument.

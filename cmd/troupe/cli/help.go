@@ -11,6 +11,8 @@ addWatch -m PERSISTENT /config`,
 addauth digest ann:secret`,
 	"cat": `Print exactly the data of a znode, without adding a newline. On a terminal, control characters are escaped.
 cat /config/app`,
+	"cd": `Change the working znode; the default is /. From then on, paths may be relative, and ls, get and find need none.
+cd /app`,
 	"close": `Close the session without exiting the shell.
 close`,
 	"config": `Show the membership of the ensemble.
@@ -42,9 +44,16 @@ deleteall /old`,
 delquota -N /app`,
 	"du": `Show the bytes of data and the number of znodes in a subtree, and in that of each child, largest first.
   -s   only the total
+  -n   rank by the number of znodes instead of the bytes
 du /app`,
 	"exit": `Close the session and exit the shell.
 exit`,
+	"find": `List the znodes of a subtree that match all conditions. Ctrl-C stops the search.
+  -name <pattern>   the name contains this text; with * or ?, the whole name matches. Percent-encoded names also match decoded
+  -data <text>      the data contain this text; gzip is unpacked, up to 8 MiB
+  -i                ignore case
+  -limit <count>    end after this many matches
+find /app -name *.json -data db1.example.com`,
 	"get": `Show the data of a znode.
   -s   also show its stat
   -w   set a watch

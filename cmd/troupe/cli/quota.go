@@ -13,11 +13,11 @@ import (
 )
 
 var quotaCommands = map[string]command{
-	"setquota": {usage: "-n|-b|-N|-B val path", min: 1, max: -1, run: setQuota,
+	"setquota": {usage: "-n|-b|-N|-B val path", path: explicitPath, min: 1, max: -1, run: setQuota,
 		flags: flagSet{letters: "n:b:N:B:", exclusive: true,
 			required: "[-n num soft quota, -b bytes soft quota, -N num hard quota, -B bytes hard quota]"}},
-	"listquota": {usage: "path", min: 1, max: -1, run: listQuota},
-	"delquota":  {usage: "[-n|-b|-N|-B] path", flags: flagSet{letters: "nbNB", exclusive: true}, min: 1, max: -1, run: delQuota},
+	"listquota": {usage: "path", path: optionalPath, min: 1, max: -1, run: listQuota},
+	"delquota":  {usage: "[-n|-b|-N|-B] path", path: explicitPath, flags: flagSet{letters: "nbNB", exclusive: true}, min: 1, max: -1, run: delQuota},
 }
 
 // The quota limits of /a are stored in the znode quotaRoot/a/zookeeper_limits, and its current usage in

@@ -11,13 +11,15 @@ import (
 )
 
 var readCommands = map[string]command{
-	"ls":                   {usage: "[-s] [-w] [-R] path", flags: flagSet{letters: "?swR"}, max: -1, run: ls},
-	"get":                  {usage: "[-s] [-w] [-b] [-x] path", flags: flagSet{letters: "swbx"}, min: 1, max: -1, run: get, options: getOptions},
-	"stat":                 {usage: "[-w] path", flags: flagSet{letters: "w"}, min: 1, max: -1, run: stat},
-	"du":                   {usage: "[-s] path", flags: flagSet{letters: "s"}, min: 1, max: 1, run: du},
-	"getAcl":               {usage: "[-s] path", flags: flagSet{letters: "s"}, min: 1, max: -1, run: getACL},
-	"getEphemerals":        {usage: "path", max: -1, run: getEphemerals},
-	"getAllChildrenNumber": {usage: "path", min: 1, max: -1, run: getAllChildrenNumber},
+	"ls":                   {usage: "[-s] [-w] [-R] path", path: optionalPath, flags: flagSet{letters: "?swR"}, max: -1, run: ls},
+	"get":                  {usage: "[-s] [-w] [-b] [-x] path", path: optionalPath, flags: flagSet{letters: "swbx"}, min: 1, max: -1, run: get, options: getOptions},
+	"stat":                 {usage: "[-w] path", path: optionalPath, flags: flagSet{letters: "w"}, min: 1, max: -1, run: stat},
+	"du":                   {usage: "[-s] [-n] path", path: optionalPath, flags: flagSet{letters: "sn"}, min: 1, max: 1, run: du},
+	"getAcl":               {usage: "[-s] path", path: optionalPath, flags: flagSet{letters: "s"}, min: 1, max: -1, run: getACL},
+	"getEphemerals":        {usage: "path", path: explicitPath, max: -1, run: getEphemerals},
+	"getAllChildrenNumber": {usage: "path", path: optionalPath, min: 1, max: -1, run: getAllChildrenNumber},
+	"find": {usage: "path [-name pattern] [-data text] [-i] [-limit count]", path: optionalPath, min: 1, max: 2, streams: true, run: find,
+		flags: flagSet{letters: "i", longNames: []string{"name", "data", "limit"}}},
 }
 
 const getOptions = `

@@ -8,8 +8,9 @@ import (
 
 var sessionCommands = map[string]command{
 	"addauth": {usage: "scheme auth", min: 1, max: -1, run: addAuth},
+	"cd":      {usage: "[path]", max: 1, run: cd},
 	"whoami":  {max: -1, run: whoAmI},
-	"sync":    {usage: "path", min: 1, max: -1, run: syncPath},
+	"sync":    {usage: "path", path: optionalPath, min: 1, max: -1, run: syncPath},
 	"config":  {usage: "[-c] [-w] [-s]", flags: flagSet{letters: "cws"}, max: -1, run: showConfig},
 	"version": {offline: true, run: version},
 	"connect": {usage: "host:port", max: -1, offline: true, run: connect},

@@ -45,6 +45,8 @@ type shell struct {
 	lines       []string
 	quit        bool
 	zkCliStatus zkCliStatus
+	workingPath string // "" until the first cd
+	hasFailedCd bool   // the last cd of a script has failed
 
 	authenticated bool                        // the session has the credentials of --auth
 	hasWatch      bool                        // a command has left a watch on the session
@@ -101,6 +103,9 @@ func (s *shell) connect(ctx context.Context, server string) error {
 		return err
 	}
 	s.warnUnclosed(s.disconnect(ctx))
+	if chroot != s.chroot {
+		s.workingPath = ""
+	}
 	s.server, s.chroot, s.authenticated, s.hasWatch = server, chroot, false, false
 	s.state.Store(int32(client.Connecting))
 	s.session, err = client.Open(client.Options{Servers: servers, Chroot: chroot, SessionTimeout: s.timeout,
@@ -132,7 +137,13 @@ func (s *shell) warnUnclosed(err error) {
 // prompt returns a function that returns the prompt, with the session's current state.
 func (s *shell) prompt() func() string {
 	server, n := s.server, len(s.lines)
-	return func() string { return fmt.Sprintf("[zk: %s(%v) %d] ", server, client.State(s.state.Load()), n) }
+	working := ""
+	if s.workingPath != "" {
+		working = " " + output.EscapeControls(s.workingPath)
+	}
+	return func() string {
+		return fmt.Sprintf("[zk: %s(%v)%s %d] ", server, client.State(s.state.Load()), working, n)
+	}
 }
 
 // executeLine splits a line into words, and executes it.
@@ -164,6 +175,9 @@ func (s *shell) execute(ctx context.Context, words []string) error {
 }
 
 func (s *shell) finish(a *result, name string, err error) error {
+	if name == "cd" && !s.interactive {
+		s.hasFailedCd = err != nil
+	}
 	if !s.quit {
 		s.zkCliStatus.record(err)
 	}
@@ -188,6 +202,9 @@ func (s *shell) perform(ctx context.Context, a *result, words []string) error {
 	}
 	p, err := cmd.flags.parse(words[1:])
 	if err != nil {
+		return err
+	}
+	if err := s.resolvePath(words[0], p); err != nil {
 		return err
 	}
 	c := &invocation{ctx: ctx, shell: s, result: a, parsedArgs: p, usage: usageErrorf("%s %s%s", words[0], cmd.usage, cmd.options)}

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -25,7 +26,7 @@ func (s *shell) complete(ctx context.Context, l line) line {
 	switch {
 	case command:
 		stem, found = "", withPrefix(commandNames(), w.text)
-	case strings.HasPrefix(w.text, "/"):
+	case strings.HasPrefix(w.text, "/"), s.takesRelativePath(strings.Fields(before)[0]):
 		found = withPrefix(s.childrenOf(ctx, stem), w.text[len(stem):])
 	}
 	if len(found) == 0 {
@@ -49,6 +50,10 @@ func (s *shell) complete(ctx context.Context, l line) line {
 	return l
 }
 
+func (s *shell) takesRelativePath(command string) bool {
+	return command == "cd" || s.workingPath != "" && commands[command].path != noPath
+}
+
 // printCompletions prints the possible completions. It ignores write errors, which the next redraw of the line would hit, too.
 func (s *shell) printCompletions(found []string) {
 	more := ""
@@ -59,9 +64,10 @@ func (s *shell) printCompletions(found []string) {
 	_ = s.out.flush()
 }
 
-// childrenOf returns the children of a path that ends with a slash. It returns none if
+// childrenOf returns the children of a path that is empty or ends with a slash. It returns none if
 // the server does not answer.
 func (s *shell) childrenOf(ctx context.Context, path string) []string {
+	path = absolutePath(cmp.Or(s.workingPath, "/"), cmp.Or(path, "."))
 	if path != "/" {
 		path = strings.TrimSuffix(path, "/")
 	}

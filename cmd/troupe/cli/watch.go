@@ -9,10 +9,10 @@ import (
 )
 
 var watchCommands = map[string]command{
-	"addWatch": {usage: "[-m mode] path # optional mode is one of [PERSISTENT, PERSISTENT_RECURSIVE] - default is PERSISTENT_RECURSIVE",
+	"addWatch": {usage: "[-m mode] path # optional mode is one of [PERSISTENT, PERSISTENT_RECURSIVE] - default is PERSISTENT_RECURSIVE", path: explicitPath,
 		flags: flagSet{letters: "m:"}, min: 1, max: 1, run: addWatch},
-	"watch":         {usage: "[-R] [-n count] path", flags: flagSet{letters: "Rn:"}, min: 1, max: 1, streams: true, run: watch},
-	"removewatches": {usage: "path [-c|-d|-a] [-l]", flags: flagSet{letters: "cdal"}, min: 1, max: -1, run: removeWatches},
+	"watch":         {usage: "[-R] [-n count] path", path: optionalPath, flags: flagSet{letters: "Rn:"}, min: 1, max: 1, streams: true, run: watch},
+	"removewatches": {usage: "path [-c|-d|-a] [-l]", path: explicitPath, flags: flagSet{letters: "cdal"}, min: 1, max: -1, run: removeWatches},
 	"printwatches":  {usage: "on|off", max: -1, offline: true, run: printWatches},
 }
 

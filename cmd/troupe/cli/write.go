@@ -14,11 +14,11 @@ import (
 )
 
 var writeCommands = map[string]command{
-	"create":    {usage: "[-s] [-e] [-c] [-t ttl] [-b] [-p] path [data] [acl]", flags: flagSet{letters: "sect:bp"}, min: 1, max: -1, run: create},
-	"set":       {usage: "path data [-s] [-v version] [-b]", flags: flagSet{letters: "sv:b"}, min: 2, max: -1, run: set, options: setOptions},
-	"delete":    {usage: "[-v version] path", flags: flagSet{letters: "v:"}, min: 1, max: -1, run: deleteNode},
-	"deleteall": {usage: "path [-b batch size]", flags: flagSet{letters: "b:"}, min: 1, max: -1, run: deleteAll},
-	"setAcl":    {usage: "[-s] [-v version] [-R] path acl", flags: flagSet{letters: "sv:R"}, min: 2, max: -1, run: setACL},
+	"create":    {usage: "[-s] [-e] [-c] [-t ttl] [-b] [-p] path [data] [acl]", path: explicitPath, flags: flagSet{letters: "sect:bp"}, min: 1, max: -1, run: create},
+	"set":       {usage: "path data [-s] [-v version] [-b]", path: explicitPath, flags: flagSet{letters: "sv:b"}, min: 2, max: -1, run: set, options: setOptions},
+	"delete":    {usage: "[-v version] path", path: explicitPath, flags: flagSet{letters: "v:"}, min: 1, max: -1, run: deleteNode},
+	"deleteall": {usage: "path [-b batch size]", path: explicitPath, flags: flagSet{letters: "b:"}, min: 1, max: -1, run: deleteAll},
+	"setAcl":    {usage: "[-s] [-v version] [-R] path acl", path: explicitPath, flags: flagSet{letters: "sv:R"}, min: 2, max: -1, run: setACL},
 }
 
 const setOptions = `
@@ -192,6 +192,9 @@ func set(c *invocation) error {
 		return err
 	}
 	st, err := c.Set(c.ctx, path, data, version)
+	if ignored := len(c.args) - 2; err == nil && ignored > 0 {
+		c.warn(fmt.Sprintf("warning: only the first word was stored, and %d more ignored; put data with spaces in quotes, as in: set /a '{\"x\": 2}'", ignored))
+	}
 	return c.printChanged(path, st, err)
 }
 
