@@ -59,11 +59,14 @@ func (t *Tracker) countLastingSessions() int {
 
 // HasStarted reports whether the service has a lasting session, and has used and acquired nothing new for SteadyTime. Many
 // services connect long before they register, so one that has had no ephemeral znode must also have been quiet for timeToRegister.
+// So must one with a young znode, which may be no brief lock: Patroni creates its registration again when its state changes.
 func (t *Tracker) HasStarted(timeToRegister time.Duration) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	quietFor := t.now() - t.startup.grewAt
-	if t.startup.peaks["znodes"] == 0 && quietFor < timeToRegister {
+	isYoung := func(z *znode) bool { return t.now()-z.createdAt < SteadyTime }
+	mayBeRegistering := t.startup.peaks["znodes"] == 0 || slices.ContainsFunc(t.heldZnodes(), isYoung)
+	if mayBeRegistering && quietFor < timeToRegister {
 		return false
 	}
 	return quietFor >= SteadyTime && t.countLastingSessions() > 0

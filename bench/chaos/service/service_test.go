@@ -236,7 +236,10 @@ func TestHasStarted_WaitsForNewThingsButNotForRepeatedOnes(t *testing.T) {
 		"a creates /s/1; wait 9; a creates /s/2; wait 9":            false,
 		"a creates /s/1; wait 9; a watches /c; wait 9":              false,
 		"a creates /s/1; wait 9; b opens; wait 9":                   false,
-		"a creates /l/1; wait 10; a deletes /l/1; a creates /l/22":  true,
+		"a creates /s; wait 5; a deletes /s; a creates /s; wait 9":  false,
+		"a creates /s; wait 5; a deletes /s; a creates /s; wait 10": true,
+		"a creates /l; wait 10; a deletes /l":                       true,
+		"a creates /l/1; wait 30; a deletes /l/1; a creates /l/22":  true,
 	} {
 		if got := play(t, script).HasStarted(30 * time.Second); got != want {
 			t.Errorf("%s: started = %t, want %t", script, got, want)
