@@ -14,7 +14,7 @@ import (
 
 	"troupe/actors/config"
 	"troupe/cmd/troupe/output"
-	"troupe/cmd/troupe/target"
+	"troupe/cmd/troupe/serverlog"
 )
 
 // Tree is the commands of the binary.
@@ -46,7 +46,7 @@ func (t Tree) Run(ctx context.Context, args []string, out, errs io.Writer) int {
 	}
 	err = output.WithConfigCode(config.ExplainPermission(err))
 	if output.CodeOf(err) != output.Usage { // usage errors keep ZooKeeper's terms, even for a Keeper configuration
-		err = target.WithConfigKeyNames(cmd, err)
+		err = withConfigKeyNames(cmd, err)
 	}
 	if wantsJSON(cmd, args) {
 		_ = output.PrintJSON(out, output.ResultOf(err)) // ignore a write error: the command's error is also printed to stderr
@@ -57,4 +57,17 @@ func (t Tree) Run(ctx context.Context, args []string, out, errs io.Writer) int {
 		return 2
 	}
 	return 1
+}
+
+// withConfigKeyNames rewords a command's error with Keeper's key names, if the command was given a Keeper configuration.
+func withConfigKeyNames(cmd *cobra.Command, err error) error {
+	flag := cmd.Flags().Lookup("config")
+	if flag == nil || flag.Value.String() == "" {
+		return err
+	}
+	cfg, unreadable := config.LoadPartial(flag.Value.String())
+	if unreadable != nil {
+		return err
+	}
+	return serverlog.TranslateConfigKeys(&cfg, err)
 }

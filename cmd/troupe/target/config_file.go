@@ -16,7 +16,6 @@ import (
 	"troupe/cmd/troupe/daemon"
 	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/remote"
-	"troupe/cmd/troupe/serverlog"
 )
 
 // ConfigFile is the path of the zoo.cfg on a command line.
@@ -92,19 +91,6 @@ func (c *ConfigFile) Bind(cmd *cobra.Command) {
 		}
 		return nil
 	}
-}
-
-// WithConfigKeyNames rewords a command's error with Keeper's key names, if the command was given a Keeper configuration.
-func WithConfigKeyNames(cmd *cobra.Command, err error) error {
-	flag := cmd.Flags().Lookup("config")
-	if flag == nil || flag.Value.String() == "" {
-		return err
-	}
-	cfg, unreadable := config.LoadPartial(flag.Value.String())
-	if unreadable != nil {
-		return err
-	}
-	return serverlog.TranslateConfigKeys(&cfg, err)
 }
 
 // Load reads the zoo.cfg. Without one it returns the defaults.
