@@ -138,7 +138,7 @@ func (p *parser) applyFlags(flags []jvmFlag) {
 		case set && winner.value == e.value:
 		case set:
 			p.warn(e, "ignored: "+position{winner.file, winner.line}.String()+" sets it, too")
-		case strings.HasPrefix(e.key, "-Dzookeeper."), e.key == "-D"+systemProperty(e.name), isKnown && strings.HasPrefix(e.key, "-Djava.security."):
+		case e.isServerProperty(isKnown):
 			if f.sharedVariable != "" {
 				p.warn(e, "this flag from the environment is applied, for compatibility with Kafka's ZooKeeper start scripts; unset "+
 					f.sharedVariable+" if the flag is not meant for this server")
@@ -158,6 +158,11 @@ func (p *parser) applyFlags(flags []jvmFlag) {
 func (f jvmFlag) entry() entry {
 	key, value, _ := strings.Cut(f.word, "=")
 	return entry{key: key, value: trim(value), file: f.file, line: f.line, name: keyName(key), isJVMFlag: true}
+}
+
+// isServerProperty reports whether a flag has the spelling in which Apache ZooKeeper reads it.
+func (e entry) isServerProperty(isKnownKey bool) bool {
+	return strings.HasPrefix(e.key, "-Dzookeeper.") || e.key == "-D"+systemProperty(e.name) || isKnownKey && strings.HasPrefix(e.key, "-Djava.security.")
 }
 
 // reportSkipped reports a flag that only a shell could evaluate. If the flag may restrict access, the server does not

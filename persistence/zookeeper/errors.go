@@ -66,8 +66,11 @@ func errGap(before, file string, last, next wire.Zxid) error {
 			"move version-2 of this server away, so that it copies the data from its peers"}
 }
 
+// ErrChanged means that a server has written to the files while they were being read.
+var ErrChanged = errors.New("the file changed while it was being read")
+
 func errChanged(file string) error {
-	return &FileError{File: file, Offset: -1, Problem: "the file changed while it was being read",
+	return &FileError{File: file, Offset: -1, Problem: ErrChanged.Error(), cause: ErrChanged,
 		Remedy: "Apache ZooKeeper is still running on this data: stop it, and start this server again"}
 }
 

@@ -168,7 +168,7 @@ func (r *checkReport) checkConfig(ctx context.Context, c *target.ConfigFile, cfg
 		r.NotVerified = append(r.NotVerified, "the data files, because the server would first finish an interrupted restore")
 	} else {
 		// ErrDamaged concerns the server's own data files, which checkData examines next.
-		if err := checkOldData(cfg, r.out, r.errs); err != nil && !errors.Is(err, persistence.ErrDamaged) {
+		if err := r.checkZooKeeper(c, cfg); err != nil && !errors.Is(err, persistence.ErrDamaged) {
 			return err
 		}
 		if err := r.checkData(cfg, full); err != nil {

@@ -1,0 +1,58 @@
+package servercmd
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"slices"
+
+	"troupe/actors/config"
+	"troupe/cmd/troupe/jvm"
+	"troupe/cmd/troupe/output"
+	"troupe/cmd/troupe/target"
+	"troupe/persistence/zookeeper"
+)
+
+// checkZooKeeper checks an offline migration. While ZooKeeper runs, its files may look damaged, but its JVM flags can be read.
+func (r *checkReport) checkZooKeeper(c *target.ConfigFile, cfg *config.Config) error {
+	old, runs := zooKeeperOn(cfg.DataDir)
+	if runs {
+		if err := r.checkJVMFlags(c, old); err != nil {
+			output.Warnf(r.errs, "%v; check yourself that the zoo.cfg has the settings in those flags", err)
+		}
+	}
+	err := checkOldData(cfg, r.out, r.errs)
+	outlastsTheStop := errors.Is(err, fs.ErrPermission) || errors.Is(err, zookeeper.ErrOutOfMemory) || !errors.Is(err, zookeeper.ErrCannotImport)
+	if errors.Is(err, zookeeper.ErrChanged) || runs && !outlastsTheStop {
+		fmt.Fprintln(r.errs, "warning: Apache ZooKeeper is still running on this data, so its files were not verified: stop it before you start this server")
+		return nil
+	}
+	return err
+}
+
+// zooKeeperOn returns the running ZooKeeper server that has a dataDir.
+func zooKeeperOn(dataDir string) (jvm.Server, bool) {
+	hasDataDir := func(s config.ApacheSetting) bool { return s.Name == "dataDir" && jvm.IsSameFile(s.Value, dataDir) }
+	for _, s := range jvm.Servers() {
+		lines, err := config.ReadProperties(s.ConfigPath)
+		if err == nil && slices.ContainsFunc(config.ApacheSettings(lines, nil, s.WorkingDir), hasDataDir) {
+			return s, true
+		}
+	}
+	return jvm.Server{}, false
+}
+
+// checkJVMFlags warns of the settings that ZooKeeper has from its service or start script, and this server would lack.
+func (r *checkReport) checkJVMFlags(c *target.ConfigFile, old jvm.Server) error {
+	flags, err := old.Flags()
+	if err != nil {
+		return err
+	}
+	unset, err := c.Loader.Unset(c.Path, config.ApacheSettings(nil, flags, old.WorkingDir))
+	for _, s := range unset {
+		if s.Support != config.Ignored && s.Name != "log.dir" { // every start script sets that one
+			output.Warnf(r.errs, "the running ZooKeeper has %s in its JVM flags, which this server would lack: add that key to the zoo.cfg", s.Name)
+		}
+	}
+	return err
+}
