@@ -19,6 +19,16 @@ type Migration struct {
 	CheckingAdmission bool `json:"CheckingAdmission,omitempty"`
 	// AdmitsUnauthenticated says that the server admits clients from which the old servers require authentication.
 	AdmitsUnauthenticated bool `json:"AdmitsUnauthenticated,omitempty"`
+	// InPlace is set by a server that 'troupe takeover --prepare' has configured.
+	InPlace InPlaceProgress `json:"InPlace,omitzero"`
+}
+
+// InPlaceProgress describes a machine that runs both an old and a new server, with the same id.
+type InPlaceProgress struct {
+	// HasClientPorts says that the new server listens at every address at which the old one has served clients.
+	HasClientPorts bool `json:"HasClientPorts,omitempty"`
+	// OldServerMode is the old server's mode at its loopback port, or "" if it does not serve there.
+	OldServerMode string `json:"OldServerMode,omitempty"`
 }
 
 // MigrationPhase is a step of a live migration. The values are part of the wire format.

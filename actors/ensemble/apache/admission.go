@@ -89,7 +89,7 @@ func (f *Follower) onTestSessionOpened(c actor.Context) {
 	self := c.Self()
 	root := c.ActorSystem().Root
 	go func() {
-		root.Send(self, &admissionChecked{from, checkAdmission(f.lifetime, e.config, weakest, e.oldClientAddresses())})
+		root.Send(self, &admissionChecked{from, checkAdmission(f.lifetime, e.config, weakest, e.oldClientAddresses(f.lifetime))})
 	}()
 }
 
@@ -124,7 +124,13 @@ func (m *Migration) setAdmission(a admission) {
 }
 
 // oldClientAddresses returns the addresses at which the old servers may serve clients.
-func (e *OldEnsemble) oldClientAddresses() (addresses []string) {
+func (e *OldEnsemble) oldClientAddresses(ctx context.Context) (addresses []string) {
+	if p := e.preparation; p != nil { // the other addresses may have Troupe by now
+		if p.Inspect(ctx, e.config).OldServerMode == "" {
+			return nil
+		}
+		return []string{p.ClosedAddress()}
+	}
 	ports := []int{e.config.ClientPort, e.config.Secure.Port}
 	for _, s := range e.oldMembership().servers {
 		addresses = append(addresses, clientAddresses(s.Host, s.ClientPort, s.SecurePort)...)

@@ -13,6 +13,7 @@ import (
 	"syscall"
 	"time"
 
+	"troupe/actors/config"
 	"troupe/cluster/apache"
 	"troupe/wire"
 )
@@ -52,9 +53,9 @@ func (a *clientActivity) openPortReason(epoch wire.Epoch) string {
 // verifyOldClientPortsClosed returns an error if a client port in the old membership is open, or if the operator has named
 // fewer closed addresses than there are old servers. The proof that the ports are closed is the operator's list. An
 // address in the membership that cannot be checked is no obstacle, since it may be valid only among the old servers.
-func verifyOldClientPortsClosed(ctx context.Context, old oldMembership, closed []string) error {
+func verifyOldClientPortsClosed(ctx context.Context, c *config.Config, old oldMembership, closed []string) error {
 	if len(closed) == 0 {
-		return nil // the cutover is by reconfiguration
+		return nil // the cutover is in place, or by reconfiguration
 	}
 	failures := make([]error, len(old.servers))
 	var checking sync.WaitGroup // each check may time out
@@ -62,7 +63,7 @@ func verifyOldClientPortsClosed(ctx context.Context, old oldMembership, closed [
 		checking.Go(func() {
 			for _, address := range clientAddresses(s.Host, s.ClientPort, s.SecurePort) {
 				// A new server may have taken an old one's address.
-				if open, _ := IsPortOpen(ctx, address); open && !troupeVersion.MatchString(srvr(ctx, address)) {
+				if open, _ := IsPortOpen(ctx, address); open && !IsTroupe(ctx, c, address) {
 					failures[i] = fmt.Errorf("%s still accepts clients: restart server %d of the old ensemble without that client port", address, s.ID)
 				}
 			}

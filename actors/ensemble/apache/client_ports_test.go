@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"troupe/actors/config"
 	"troupe/cluster/apache"
 	"troupe/cluster/membership"
 	"troupe/wire"
@@ -62,7 +63,7 @@ func TestTakeover_RefusedWhileOldClientPortIsOpen(t *testing.T) {
 		{"one is forgotten", list(0, 0, 0), two, "has 3 servers, but --closed lists only 2"},
 		{"one is named twice", list(0, 0, 0), append(two, two[0]), "has 3 servers, but --closed lists only 2"},
 	} {
-		err := verifyOldClientPortsClosed(t.Context(), parseOldMembership(c.list, "127.0.0.1:2888"), c.closed)
+		err := verifyOldClientPortsClosed(t.Context(), new(config.Config), parseOldMembership(c.list, "127.0.0.1:2888"), c.closed)
 		if c.want == "" && err != nil || c.want != "" && (err == nil || !strings.Contains(err.Error(), c.want)) {
 			t.Errorf("%s: error = %v, want %q", c.name, err, c.want)
 		}
@@ -72,7 +73,7 @@ func TestTakeover_RefusedWhileOldClientPortIsOpen(t *testing.T) {
 // The old servers may know each other by names that only they can resolve.
 func TestTakeover_NotRefusedForAnAddressThatCannotBeChecked(t *testing.T) {
 	old := oldMembership{servers: []membership.Server{{ID: 1, Host: "not a host name", ClientPort: 2181}}}
-	if err := verifyOldClientPortsClosed(t.Context(), old, []string{"old1:2181"}); err != nil {
+	if err := verifyOldClientPortsClosed(t.Context(), new(config.Config), old, []string{"old1:2181"}); err != nil {
 		t.Error(err)
 	}
 }

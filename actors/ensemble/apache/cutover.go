@@ -97,12 +97,16 @@ func (f *Follower) finishDryRun(m *dryRun, behind time.Duration) {
 	warnings := all.risks
 	var notes []string
 	switch {
-	case len(m.request.ClosedOldClientAddrs) > 0:
+	case m.request.closesPorts():
 		obstacles = append(obstacles, f.oldClientActivity.openPortReason(f.learner.Epoch()))
 	case !m.request.Reconfigure:
 		notes = f.notes(all)
 	}
-	if weakness := f.o.OldEnsemble.dialer.weakness(); weakness != "" {
+	e := f.o.OldEnsemble
+	if warning := curatorWarning(e.oldMembership(), e.config); warning != "" && e.preparation == nil && !m.request.Reconfigure {
+		warnings = append(warnings, warning)
+	}
+	if weakness := e.dialer.weakness(); weakness != "" {
 		warnings = append(warnings, reason.TakeoverWeakerSecurity.Format(weakness))
 	}
 	m.result <- Preflight{Obstacles: slices.DeleteFunc(obstacles, func(why string) bool { return why == "" }), Warnings: warnings, Notes: notes}

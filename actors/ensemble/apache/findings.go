@@ -191,7 +191,7 @@ func (f *Follower) publishFindings(elapsed time.Duration) {
 	own := e.Progress()
 	var ofPeers []string
 	for _, p := range e.knownPeers() {
-		if why := p.obstacle(own); why != "" {
+		if why := p.obstacle(own); why != "" && !e.awaitsItsTurn(p) {
 			ofPeers = append(ofPeers, why)
 		}
 	}

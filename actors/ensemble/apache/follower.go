@@ -146,6 +146,7 @@ func (f *Follower) onStarted(c actor.Context) {
 	var untilCutover context.Context
 	untilCutover, f.stopPeers = context.WithCancel(f.lifetime)
 	e.watchPeers(untilCutover)
+	go e.watchOldServer(untilCutover)
 	go e.watchRequests(f.lifetime, c.ActorSystem().Root, c.Self())
 	f.startFollowing(c, f.o.LeaderHandshake)
 	f.o.LeaderHandshake = nil
@@ -345,7 +346,7 @@ func (f *Follower) onProbed(c actor.Context) {
 	isMissing := func(scheme string) bool { return slices.Contains(found.MissingSchemes, scheme) }
 	e.expectSchemes(slices.DeleteFunc(slices.Clone(probedSchemes), isMissing)...)
 	f.unreachableElectionPort = ""
-	if found.ReconfigErr != wire.OK {
+	if found.ReconfigErr != wire.OK || e.preparation != nil {
 		return
 	}
 	var ctx context.Context
@@ -377,7 +378,8 @@ func (f *Follower) onLost(c actor.Context, m *leaderLost) {
 	if f.leaderConn == nil || m.from != f.leaderConn {
 		return
 	}
-	f.o.OldEnsemble.log.Warn().Str("code", "takeover_leader_lost").Err(m.err).Stringer("zxid", f.learner.AppliedZxid()).
+	event.Event{Type: event.TakeoverLeaderLost, Detail: f.leaderConn.address}.Emit(f.o.OldEnsemble.events, f.o.OldEnsemble.log).
+		Err(m.err).Stringer("zxid", f.learner.AppliedZxid()).
 		Msg("lost the leader of the old ensemble; looking for the next one")
 	f.disconnect()
 	f.backoff = min(2*f.backoff+minBackoff, maxBackoff)

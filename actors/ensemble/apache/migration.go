@@ -33,6 +33,8 @@ type Migration struct {
 	client PeerClient
 	dialer *dialer
 
+	preparation *Preparation // nil unless the migration is in place
+
 	mu              sync.Mutex
 	progress        peermsg.Migration
 	peers           map[wire.ServerID]Peer // the latest answer of each other new server
@@ -45,8 +47,9 @@ type Migration struct {
 func NewMigration(o MigrationOptions) *Migration {
 	c := o.Config
 	return &Migration{config: c, state: o.State, events: o.Events, log: o.Log, client: o.Peers, peers: make(map[wire.ServerID]Peer),
-		dialer:   &dialer{config: c, log: o.Log, events: o.Events},
-		progress: peermsg.Migration{Server: c.MyID, Phase: peermsg.MigrationNone, Members: memberSummary(c)}}
+		preparation: loadPreparation(o),
+		dialer:      &dialer{config: c, log: o.Log, events: o.Events},
+		progress:    peermsg.Migration{Server: c.MyID, Phase: peermsg.MigrationNone, Members: memberSummary(c)}}
 }
 
 // memberSummary describes the voters and observers, on which the new servers must agree.

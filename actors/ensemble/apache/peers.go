@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"sync"
+	"syscall"
 	"time"
 
 	"troupe/actors/config"
@@ -151,6 +152,14 @@ var ErrTakenOver = errors.New("this server's ensemble has taken over from the ol
 
 func (p Peer) hasTakenOver() bool { return p.Phase == peermsg.MigrationTakenOver }
 
+// HasSeenCutover reports whether the peer knows that the old ensemble has handed over.
+func (p Peer) HasSeenCutover() bool {
+	return p.Phase == peermsg.MigrationHandedOver || p.hasTakenOver()
+}
+
+// IsDown reports whether the peer's machine has answered that nothing listens on the quorum port.
+func (p Peer) IsDown() bool { return errors.Is(p.Err, syscall.ECONNREFUSED) }
+
 // obstacle returns why a peer is not ready for the cutover, or "". own is this server's progress.
 func (p Peer) obstacle(own peermsg.Migration) string {
 	name := fmt.Sprintf("the new server %d", p.Line.ID)
@@ -160,7 +169,7 @@ func (p Peer) obstacle(own peermsg.Migration) string {
 	case p.Err != nil:
 		return fmt.Sprintf("%s does not answer at its quorum port %s (%v): start it, or correct the address, the firewall or the quorum credentials",
 			name, p.Line.QuorumAddress(), p.Err)
-	case p.Phase == peermsg.MigrationHandedOver, p.hasTakenOver():
+	case p.HasSeenCutover():
 		return name + " has already seen a cutover"
 	case p.Phase == peermsg.MigrationNone:
 		return name + " does not follow the old ensemble: give it the 'follow' setting and an empty dataDir"

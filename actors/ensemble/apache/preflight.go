@@ -73,13 +73,12 @@ func (w *requestWatcher) pollPreflight(ctx context.Context) error {
 	if err := errors.Join(err, os.Remove(w.file(preflightFileName))); err != nil {
 		return err
 	}
-	hasMethod := q.Reconfigure || len(q.ClosedOldClientAddrs) > 0
-	if !hasMethod {
+	if !q.hasMethod() {
 		w.repeatFailedAdmissionCheck()
 		w.awaitAdmissionChecks(ctx)
 	}
 	p := w.checkOtherServers(ctx, q)
-	p.AdmitsUnauthenticated = p.AdmitsUnauthenticated && !hasMethod
+	p.AdmitsUnauthenticated = p.AdmitsUnauthenticated && !q.hasMethod()
 	own := make(chan Preflight, 1)
 	w.root.Send(w.follower, &dryRun{request: q, result: own})
 	select {
@@ -118,10 +117,21 @@ func (e *OldEnsemble) awaitAdmissionChecks(ctx context.Context) {
 // checkOtherServers checks the preconditions that need the network: the old client ports, and the other new servers.
 func (e *OldEnsemble) checkOtherServers(ctx context.Context, q TakeoverRequest) Preflight {
 	p := Preflight{RequestID: q.RequestID, AdmitsUnauthenticated: e.Progress().AdmitsUnauthenticated}
-	if err := verifyOldClientPortsClosed(ctx, e.oldMembership(), q.ClosedOldClientAddrs); err != nil {
+	if err := verifyOldClientPortsClosed(ctx, e.config, e.oldMembership(), q.ClosedOldClientAddrs); err != nil {
 		p.Obstacles = append(p.Obstacles, err.Error())
 	}
-	for _, peer := range AskPeers(ctx, e.client, e.config) {
+	peers := AskPeers(ctx, e.client, e.config)
+	if q.InPlace {
+		own := Peer{Line: e.config.Self()}
+		if e.preparation != nil {
+			own.InPlace = e.preparation.Inspect(ctx, e.config)
+		}
+		p.Obstacles = append(p.Obstacles, inPlaceObstacles(e.oldMembership(), append(peers, own))...)
+	}
+	for _, peer := range peers {
+		if e.awaitsItsTurn(peer) && !q.hasMethod() {
+			continue
+		}
 		if peer.AdmitsUnauthenticated {
 			p.AdmitsUnauthenticated = true
 			p.Warnings = append(p.Warnings, fmt.Sprintf("the new server %d admits clients from which the old servers require authentication: "+

@@ -99,7 +99,7 @@ func (w *requestWatcher) poll(ctx context.Context) error {
 
 func (w *requestWatcher) startTakeover(obstacles []string) {
 	switch {
-	case !w.current.Reconfigure && len(w.current.ClosedOldClientAddrs) == 0:
+	case !w.current.hasMethod():
 		w.result <- takeoverResult{FailureReason: "the request names no method"}
 	case len(obstacles) > 0:
 		w.result <- takeoverResult{FailureReason: strings.Join(obstacles, ". ")}

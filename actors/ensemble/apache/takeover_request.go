@@ -31,10 +31,16 @@ const (
 type TakeoverRequest struct {
 	RequestID            int64     `json:"Number"` // request id, which the answer repeats
 	Reconfigure          bool      `json:"Reconfigure"`
-	ClosedOldClientAddrs []string  `json:"Closed"` // the old servers' client addresses, as the operator has named them
-	Deadline             time.Time `json:"Until"`  // the request is not valid after this time
+	ClosedOldClientAddrs []string  `json:"Closed"`            // the old servers' client addresses, as the operator has named them
+	InPlace              bool      `json:"InPlace,omitempty"` // the new servers prove that they have the old client ports
+	Deadline             time.Time `json:"Until"`             // the request is not valid after this time
 	withdrawn            bool      // the user has interrupted 'troupe takeover'
 }
+
+// closesPorts reports whether the takeover relies on closed client ports.
+func (q TakeoverRequest) closesPorts() bool { return q.InPlace || len(q.ClosedOldClientAddrs) > 0 }
+
+func (q TakeoverRequest) hasMethod() bool { return q.Reconfigure || q.closesPorts() }
 
 // reasonInterrupted is the failure reason of a withdrawn takeover.
 const reasonInterrupted = "the command was interrupted"

@@ -29,6 +29,7 @@ var (
 	VersionRaised          = define("cluster_version_raised", info, KindUpgrade, "the cluster version was raised")
 	ImportFinished         = define("import_finished", info, KindUpgrade, "server {server} imported Apache ZooKeeper's data")
 	TakeoverHandedOver     = define("takeover_handed_over", info, KindUpgrade, "the old ZooKeeper ensemble handed over to server {server}")
+	TakeoverLeaderLost     = define("takeover_leader_lost", warning, KindUpgrade, "server {server} lost the leader of the old ZooKeeper ensemble")
 	TakeoverWeakerSecurity = define("takeover_weaker_security", warning, KindUpgrade,
 		"server {server} connects to the old ZooKeeper ensemble with less security than is configured")
 )

@@ -12,6 +12,7 @@ import (
 	"github.com/prometheus/procfs"
 
 	"troupe/actors/config"
+	"troupe/actors/sys/proc"
 )
 
 // ExplainInUse extends an "address in use" error with the process that holds the port, if that is known, and with
@@ -82,6 +83,13 @@ func FindListener(port int) Listener {
 		}
 	}
 	return Listener{}
+}
+
+// IsListening reports whether a process is known to listen on a port.
+func IsListening(pid, port int) bool {
+	sockets := listeningSockets(port)
+	targets, _ := proc.Read(pid, procfs.Proc.FileDescriptorTargets) // none for another user's process
+	return slices.ContainsFunc(targets, func(target string) bool { return sockets[target] })
 }
 
 // listeningSockets returns the sockets that listen on a port, under the names that /proc/PID/fd gives them.

@@ -57,6 +57,14 @@ func Of(cfg *config.Config) *User {
 	return u
 }
 
+// IDs returns the ids of the user and of the primary group, which is -1 if it is not known.
+func (u *User) IDs() (uid, gid int) {
+	if len(u.groups) == 0 {
+		return u.uid, -1
+	}
+	return u.uid, u.groups[0]
+}
+
 // ownerOf returns the user who would run a server that is stopped, or 0.
 func ownerOf(cfg *config.Config) (uid int, groups []int) {
 	if info, err := os.Stat(cfg.DataDir); err == nil {

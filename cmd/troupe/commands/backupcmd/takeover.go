@@ -18,6 +18,7 @@ import (
 	"troupe/actors/state"
 	"troupe/actors/telemetry/event"
 	"troupe/cmd/troupe/daemon"
+	"troupe/cmd/troupe/inplace"
 	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/target"
 	"troupe/persistence/metadata"
@@ -25,18 +26,24 @@ import (
 	"troupe/wire/ctxtime"
 )
 
-const takeoverLong = `Take over from the running Apache ZooKeeper ensemble that this server follows
-(follow= in zoo.cfg), with its data, sessions and zxids. No acknowledged write
-is lost.
+const takeoverLong = `Take over from a running Apache ZooKeeper ensemble, with its data, sessions and
+zxids. No acknowledged write is lost. See 'troupe help live-migration'.
 
-There are two ways to make sure that no client writes to the old servers any
-more:
+The recommended way keeps the machines and the clients' addresses. On each
+machine, --prepare derives Troupe's zoo.cfg from the running ZooKeeper, moves
+ZooKeeper's client port to loopback in its zoo.cfg, and enables Troupe's service.
+It restarts nothing, and --undo reverts it. At every stage, --dry-run says which
+machines are done, and what to do next. When all are done, run --cutover on one.
 
---closed, the recommended way, for ZooKeeper 3.4 and later. First restart the
-old servers one by one, the leader last, with a clientPort on 127.0.0.1 that no
-client uses, so that all clients connect to the new ensemble. Then run this
-command with the old client addresses.
-It checks that none of those addresses accepts connections.
+The argument is Troupe's zoo.cfg, by default /etc/troupe/zoo.cfg. If that file
+exists, --prepare keeps its dataDir, dataLogDir and quorumSecretFile.
+
+Servers that you have configured yourself, with follow=, have two other ways:
+
+--closed, for ZooKeeper 3.4 and later. First restart the old servers one by one,
+the leader last, with a clientPort on 127.0.0.1 that no client uses. Then run
+this command with the old client addresses. It checks that ZooKeeper accepts
+connections at none of them.
 
 --reconfigure, for ZooKeeper 3.5 and later with reconfigEnabled=true. Clients
 may still be connected to the old servers, which stop serving by themselves.
@@ -48,14 +55,16 @@ over. If the command is run again, it first waits for a takeover in progress,
 and starts another only if that has failed.
 
 --dry-run checks every precondition of the given method, or without a method
-those that both share, and changes nothing. It exits with status 0 if all hold.
+those that all share, and changes nothing. It exits with status 0 if all hold.
 Without a method, it also fails if a new server admits clients from which the
 old servers require authentication.
 
 Afterwards stop the old servers, and make sure that nothing starts them again.`
 
-const takeoverExample = `  troupe takeover zoo.cfg --closed old1:2181,old2:2181,old3:2181
-  troupe takeover zoo.cfg --reconfigure --dry-run
+const takeoverExample = `  troupe takeover --prepare /etc/zookeeper/conf/zoo.cfg
+  troupe takeover --dry-run
+  troupe takeover --cutover
+  troupe takeover zoo.cfg --closed old1:2181,old2:2181,old3:2181
   troupe takeover zoo.cfg --reconfigure
   troupe takeover zoo.cfg --result`
 
@@ -69,16 +78,50 @@ type takeoverOptions struct {
 	reconfigure bool
 	result      bool
 	dryRun      bool
+	prepare     string // ZooKeeper's zoo.cfg
+	quorumPort  int
+	undo        bool
+	cutover     bool
+
+	onlyWarnings bool // the caller prints the state of the servers itself
+}
+
+func (o takeoverOptions) hasMethod() bool { return o.cutover || o.reconfigure || len(o.closed) > 0 }
+
+// validate returns a usage error unless the flags ask for one thing.
+func (o takeoverOptions) validate() error {
+	actions := 0
+	for _, isSet := range []bool{o.prepare != "", o.undo, o.cutover, len(o.closed) > 0, o.reconfigure} {
+		if isSet {
+			actions++
+		}
+	}
+	switch {
+	case o.result && (actions > 0 || o.dryRun):
+		return output.Usagef("--result only reports the outcome of the last takeover, and cannot be combined with other flags")
+	case actions > 1, actions == 0 && !o.result && !o.dryRun:
+		return output.Usagef("a takeover needs exactly one of --prepare, --undo, --cutover, --closed and --reconfigure: " +
+			"begin with --prepare and the path of ZooKeeper's zoo.cfg, or ask --dry-run for the next step")
+	case o.undo && o.dryRun:
+		return output.Usagef("--undo has no dry run")
+	case o.quorumPort != 0 && o.prepare == "":
+		return output.Usagef("--quorum-port applies only to --prepare")
+	case o.quorumPort < 0 || o.quorumPort > 65535:
+		return output.Usagef("--quorum-port is %d; want a port from 1 to 65535", o.quorumPort)
+	}
+	return nil
 }
 
 func (o takeoverOptions) request() apache.TakeoverRequest {
-	return apache.TakeoverRequest{Reconfigure: o.reconfigure, ClosedOldClientAddrs: o.closed, Deadline: time.Now().Add(handoverTimeout)}
+	return apache.TakeoverRequest{Reconfigure: o.reconfigure, ClosedOldClientAddrs: o.closed, InPlace: o.cutover, Deadline: time.Now().Add(handoverTimeout)}
 }
 
 // takeoverResult is the output of 'troupe takeover --json'.
 type takeoverResult struct {
-	TakenOver bool          `json:"taken_over"`    // false after a dry run
+	TakenOver bool          `json:"taken_over"`    // false before the cutover
 	Zxid      adminapi.Zxid `json:"zxid,omitzero"` // the old ensemble's last, if this server knows it
+
+	*inplace.Report // of --prepare and --dry-run, in an in-place migration
 }
 
 func newTakeover() *cobra.Command {
@@ -87,19 +130,30 @@ func newTakeover() *cobra.Command {
 	var result takeoverResult
 	cmd := &cobra.Command{
 		Use:     "takeover",
-		Short:   "Take over from the Apache ZooKeeper ensemble that a server follows",
+		Short:   "Take over from a running Apache ZooKeeper ensemble",
 		Long:    takeoverLong,
 		Example: takeoverExample,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			hasMethod := o.reconfigure || len(o.closed) > 0
-			if o.result && (hasMethod || o.dryRun) {
-				return output.Usagef("--result only reports the outcome of the last takeover, and cannot be combined with other flags")
+		RunE: func(cmd *cobra.Command, _ []string) (err error) {
+			if err := o.validate(); err != nil {
+				return err
 			}
-			hasBoth := o.reconfigure && len(o.closed) > 0
-			lacksMethod := !hasMethod && !o.result && !o.dryRun
-			if hasBoth || lacksMethod {
-				return output.Usagef("a takeover needs exactly one of --closed and --reconfigure: " +
-					"use --reconfigure with ZooKeeper 3.5 or later, or close the old servers' client ports yourself and list their addresses with --closed")
+			if c.Path == "" && !config.IsSetInEnvironment("follow") { // otherwise a server without a zoo.cfg follows nothing
+				c.Path = inplace.PackageConfig
+			}
+			switch {
+			case o.prepare != "":
+				result.Report, err = o.runPrepare(cmd.Context(), c.Path, cmd.OutOrStdout())
+				return err
+			case o.undo:
+				return inplace.Undo(cmd.Context(), c.Path, cmd.OutOrStdout())
+			case o.dryRun && !o.hasMethod():
+				result.Report, err = reportStage(cmd.Context(), &c, cmd.OutOrStdout())
+				if !errors.Is(err, inplace.ErrNotInPlace) {
+					result.TakenOver = err == nil && result.Has(inplace.TakenOver)
+					return err
+				}
+			case o.cutover && !inplace.IsPrepared(c.Path):
+				return fmt.Errorf("--cutover is for machines that --prepare has configured, and %s is not prepared: use --closed or --reconfigure", c.Path)
 			}
 			cfg, err := c.LoadInUse()
 			if err != nil {
@@ -118,8 +172,13 @@ func newTakeover() *cobra.Command {
 		},
 	}
 	c.Bind(cmd)
+	cmd.Flags().Lookup("config").Usage = "path of Troupe's zoo.cfg (default $TROUPE_CONFIG, or else " + inplace.PackageConfig + ")"
+	cmd.Flags().StringVar(&o.prepare, "prepare", "", "derive both servers' files from the running ZooKeeper that has this `zoo.cfg`")
+	cmd.Flags().IntVar(&o.quorumPort, "quorum-port", 0, "with --prepare: Troupe's quorum port, the same on all machines (default: the one after ZooKeeper's)")
+	cmd.Flags().BoolVar(&o.undo, "undo", false, "revert --prepare on this machine, after Troupe has stopped")
+	cmd.Flags().BoolVar(&o.cutover, "cutover", false, "take over, once Troupe serves the clients on all prepared machines")
 	cmd.Flags().StringSliceVar(&o.closed, "closed", nil,
-		"the client addresses of all old servers, TLS ports included; none of them may accept clients any more")
+		"the client addresses of all old servers, TLS ports included; ZooKeeper must not accept clients there any more")
 	cmd.Flags().BoolVar(&o.reconfigure, "reconfigure", false, "remove the old servers from the ensemble with a reconfiguration")
 	cmd.Flags().BoolVar(&o.result, "result", false, "report the outcome of the last takeover requested from this server")
 	cmd.Flags().BoolVar(&o.dryRun, "dry-run", false, "check the preconditions, and change nothing")

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
+	"slices"
 	"strings"
 
 	"troupe/actors/config"
@@ -33,10 +35,10 @@ func (o takeoverOptions) checkPreconditions(ctx context.Context, cfg *config.Con
 	}
 	var obstacles []string
 	for _, address := range o.closed {
-		if err := verifyPortClosed(ctx, address); err != nil {
+		if found, err := verifyPortClosed(ctx, cfg, strings.TrimSpace(address)); err != nil {
 			obstacles = append(obstacles, err.Error())
 		} else {
-			fmt.Fprintf(out, "%s is closed.\n", address)
+			fmt.Fprintf(out, "%s %s.\n", address, found)
 		}
 	}
 	if len(obstacles) > 0 && cfg.Secure.TLSEnabled() {
@@ -47,6 +49,10 @@ func (o takeoverOptions) checkPreconditions(ctx context.Context, cfg *config.Con
 	p, err := apache.RequestPreflight(ctx, cfg.DataDir, o.request())
 	if err != nil {
 		obstacles = append(obstacles, err.Error())
+	}
+	if o.onlyWarnings {
+		p.Following = nil
+		p.Notes = nil
 	}
 	for _, address := range p.Following {
 		fmt.Fprintf(out, "%s follows the old ensemble.\n", address)
@@ -69,13 +75,36 @@ func (o takeoverOptions) checkPreconditions(ctx context.Context, cfg *config.Con
 	return nil
 }
 
-// verifyPortClosed returns an error if an old server's client port still accepts connections.
-func verifyPortClosed(ctx context.Context, address string) error {
-	switch open, err := apache.IsPortOpen(ctx, strings.TrimSpace(address)); {
+// verifyPortClosed returns an error if an old server still accepts connections at a client address, and otherwise says
+// what is there.
+func verifyPortClosed(ctx context.Context, cfg *config.Config, address string) (string, error) {
+	switch open, err := apache.IsPortOpen(ctx, address); {
 	case err != nil:
-		return fmt.Errorf("cannot check whether the old ZooKeeper client port %s is closed: %w", address, err)
-	case open:
-		return fmt.Errorf("the old ZooKeeper server at %s still accepts clients, whose writes would be lost: restart that server without that client port", address)
+		return "", fmt.Errorf("cannot check whether the old ZooKeeper client port %s is closed: %w", address, err)
+	case !open:
+		return "is closed", nil
+	case !apache.IsTroupe(ctx, cfg, address):
+		return "", fmt.Errorf("the old ZooKeeper server at %s still accepts clients, whose writes would be lost: restart that server without that client port", address)
+	case !usesOldMachines(ctx, cfg, address):
+		return "", fmt.Errorf("%s is a new server, which proves nothing about the old ones: list the old servers' client addresses", address)
 	}
-	return nil
+	return "is served by Troupe", nil
+}
+
+// usesOldMachines reports whether an old voter's machine has a client address, or one of the new servers.
+func usesOldMachines(ctx context.Context, cfg *config.Config, address string) bool {
+	resolve := func(addresses []string) (ips []string) {
+		for _, a := range addresses {
+			host, _, _ := net.SplitHostPort(a)                    // each has been dialed or validated
+			found, _ := net.DefaultResolver.LookupHost(ctx, host) // an unknown host matches nothing
+			ips = append(ips, found...)
+		}
+		return ips
+	}
+	own := []string{address}
+	for _, s := range cfg.Servers {
+		own = append(own, s.FirstQuorumAddress())
+	}
+	old := resolve(cfg.Follow)
+	return slices.ContainsFunc(resolve(own), func(ip string) bool { return slices.Contains(old, ip) })
 }

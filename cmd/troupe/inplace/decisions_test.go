@@ -1,0 +1,66 @@
+package inplace
+
+import (
+	"strings"
+	"testing"
+
+	"troupe/actors/actortest/require"
+	"troupe/actors/ensemble/apache"
+	"troupe/cluster/membership"
+)
+
+func TestReport_NamesTheNextStep(t *testing.T) {
+	at := func(host string, stage Stage, mode string) Machine {
+		return Machine{Host: host, IsLocal: host == "here", Stage: stage, OldMode: mode}
+	}
+	for _, c := range []struct {
+		machines []Machine
+		want     string // "" if it is not safe
+	}{
+		{[]Machine{at("a", ToDo, "leader"), at("b", ToDo, "follower"), at("here", ToDo, "follower")}, "on here (server 0): prepare"},
+		{[]Machine{at("here", Prepared, "leader"), at("a", Done, "follower"), at("b", ToDo, "observer")}, "on b (server 0): prepare"},
+		{[]Machine{at("here", Prepared, "leader"), at("a", Done, "follower")}, "on here (server 0): switch"},
+		{[]Machine{at("here", Done, "leader"), at("a", Done, "follower")}, "on any machine: cutover"},
+		{[]Machine{at("here", NotReady, ""), at("a", TakenOver, "")}, "retire"},
+		{[]Machine{at("here", Prepared, "follower"), at("a", NotReady, ""), at("b", ToDo, "leader")}, ""},
+		{[]Machine{at("here", Done, "follower"), at("a", Done, "follower")}, ""},
+	} {
+		r := newReport(c.machines, commands{prepare: "prepare", switchServers: "switch", cutover: "cutover", retireOld: "retire"})
+		if !strings.Contains(r.Next, c.want) || (len(r.Problems) > 0) != (c.want == "") {
+			t.Errorf("got %#v, want the next step %q", r, c.want)
+		}
+	}
+}
+
+func TestMemberLines_AvoidZooKeepersPorts(t *testing.T) {
+	for old, want := range map[string]string{
+		"server.1=0.0.0.0:2888:3888;2181\nserver.2=b:2888:3888:observer": "server.1=0.0.0.0:2889:3888:participant;0.0.0.0:2181 server.2=b:2889:3888:observer follow=self:2888",
+		"server.1=a:2881:2883\nserver.2=a:2882:2884":                     "server.1=a:2885:2883:participant server.2=a:2886:2884:participant follow=a:2881,a:2882",
+	} {
+		members, err := membership.ParseServers(old)
+		require.NoError(t, err)
+		if got := strings.Join(memberLines(members, defaultQuorumOffset(members), "self"), " "); got != want {
+			t.Errorf("got  %s\nwant %s", got, want)
+		}
+	}
+}
+
+func TestClosedConfig_GivesATLSOnlyServerNoPlaintextPort(t *testing.T) {
+	r := &record{Preparation: apache.Preparation{ClosedPort: 2282, ClosedIsTLS: true}}
+	got := strings.Join(shownSettings(closedConfig("secureClientPort = 2281\nmetricsProvider.httpPort=7000\nadmin.enableServer=true", r, true)), " ")
+	const want = "secureClientPortAddress=127.0.0.1 secureClientPort=2282 admin.enableServer=false leaderConnectDelayDuringRetryMs=1000 " +
+		"authProvider.x509=org.apache.zookeeper.server.auth.X509AuthenticationProvider"
+	if got != want {
+		t.Errorf("got  %s\nwant %s", got, want)
+	}
+}
+
+func TestNeeds_AMillionSmallZnodes(t *testing.T) {
+	const plenty, little = 1024 * mebibyte, 350 * mebibyte
+	for free, want := range map[resources]string{{memory: plenty, disk: plenty}: "", {memory: little, disk: plenty}: "memory", {memory: plenty, disk: little}: "disk"} {
+		got := strings.Join(needs(1e6, 100*mebibyte).shortages(free, "/data"), "")
+		if !strings.Contains(got, want) || (got == "") != (want == "") {
+			t.Errorf("with %+v, got %q, want a shortage of %q", free, got, want)
+		}
+	}
+}

@@ -1,0 +1,229 @@
+package inplace
+
+import (
+	"bufio"
+	"fmt"
+	"io"
+	"io/fs"
+	"maps"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"troupe/actors/actortest/require"
+	"troupe/actors/config"
+	"troupe/bench/servers"
+	"troupe/persistence/metadata"
+)
+
+func TestMain(m *testing.M) {
+	if os.Args[0] == "java" {
+		fakeZooKeeper()
+	}
+	os.Exit(m.Run())
+}
+
+// fakeZooKeeper answers srvr until it is killed. The tests of the manual have real servers.
+func fakeZooKeeper() {
+	l, err := net.Listen("tcp", os.Getenv("ADDRESS"))
+	fmt.Println(err)
+	for {
+		conn, err := l.Accept()
+		if err != nil {
+			panic(err)
+		}
+		if _, err := io.ReadFull(conn, make([]byte, len("srvr"))); err == nil {
+			fmt.Fprint(conn, "Zookeeper version: 3.9.6-abc\nMode: leader\nNode count: 5\n")
+		}
+		conn.Close()
+	}
+}
+
+// machine has the files of an ensemble of one.
+type machine struct {
+	*testing.T
+	Options
+	dir        string
+	clientPort int
+}
+
+func newMachine(t *testing.T, lines string) *machine {
+	ports, err := servers.ReserveFreePorts(4)
+	require.NoError(t, err)
+	m := &machine{T: t, dir: t.TempDir(), clientPort: ports[0]}
+	m.Options = Options{OldConfig: m.dir + "/old/zoo.cfg", Config: m.dir + "/new/zoo.cfg", QuorumPort: ports[1]}
+	m.write("data/myid", "1\n")
+	m.write("old/zoo.cfg", fmt.Sprintf("# caf\xe9\r\ndataDir : data\r\nstandaloneEnabled=false\nadmin.enableServer=false\n"+
+		"server.1=127.0.0.1:%d:%d;\\\n  127.0.0.1:%d\n%s", ports[2], ports[3], ports[0], lines))
+	return m
+}
+
+func (m *machine) write(name, content string) {
+	path := filepath.Join(m.dir, name)
+	require.NoError(m.T, os.MkdirAll(filepath.Dir(path), 0o755))
+	require.NoError(m.T, os.WriteFile(path, []byte(content), 0o644))
+}
+
+func (m *machine) start(toolOptions string, flags ...string) {
+	cmd := exec.CommandContext(m.Context(), "/proc/self/exe")
+	cmd.Args = slices.Concat([]string{"java"}, flags, []string{"org.apache.zookeeper.server.quorum.QuorumPeerMain", "old/zoo.cfg"})
+	cmd.Dir = m.dir
+	cmd.Env = []string{"ADDRESS=" + address("127.0.0.1", m.clientPort), "JAVA_TOOL_OPTIONS=" + toolOptions}
+	out, err := cmd.StdoutPipe()
+	require.NoError(m.T, err)
+	require.NoError(m.T, cmd.Start())
+	m.Cleanup(func() { _ = cmd.Wait() }) // the end of the test kills it
+	if line, err := bufio.NewReader(out).ReadString('\n'); line != "<nil>\n" {
+		m.Fatalf("the fake server does not listen: %s%v", line, err)
+	}
+}
+
+func (m *machine) files() map[string]string {
+	all := map[string]string{}
+	require.NoError(m.T, fs.WalkDir(os.DirFS(m.dir), ".", func(path string, d fs.DirEntry, err error) error {
+		if err == nil && !d.IsDir() {
+			all[path], _, err = readIfExists(filepath.Join(m.dir, path))
+		}
+		return err
+	}))
+	return all
+}
+
+func (m *machine) wantFiles(when string, want map[string]string) {
+	m.Helper()
+	if got := m.files(); !maps.Equal(got, want) {
+		m.Errorf("%s, the files are\n%q\nwant\n%q", when, got, want)
+	}
+}
+
+func (m *machine) prepare() string {
+	m.Helper()
+	var out strings.Builder
+	_, err := Prepare(m.Context(), m.Options, &out)
+	require.NoError(m.T, err)
+	return out.String()
+}
+
+func TestPrepare_CarriesOverWhatZooKeeperApplies(t *testing.T) {
+	const superDigest = "super:D/InIHSb7yEEbrWz8b9l71RjZJU="
+	m := newMachine(t, "maxClientCnxns=7\njute.maxbuffer=5000000\nzookeeper.skipACL=yes\nmaxCnxns=11\n")
+	m.write("my jaas.conf", `Server { org.apache.zookeeper.server.auth.DigestLoginModule required user_a="b"; };`)
+	m.write("args", "# -Dzookeeper.skipACL=yes\n-Djava.security.auth.login.config='my jaas.conf'\n")
+	m.start("-Dzookeeper.sessionRequireClientSASLAuth=true -Djute.maxbuffer=1000000", "@args", "-Djute.maxbuffer=2000000", "-Dzookeeper.maxCnxns=12",
+		"-Dzookeeper.tickTime=5", "-Dzookeeper.DigestAuthenticationProvider.superDigest="+superDigest)
+	if out := m.prepare(); strings.Contains(out, superDigest) {
+		t.Errorf("the output has a secret:\n%s", out)
+	}
+	c, _, err := config.Load(m.Config)
+	require.NoError(t, err)
+	a, err := accessOf(m.Config)
+	require.NoError(t, err)
+	got := fmt.Sprintln(c.ClientPort, c.MaxClientCnxns, c.MaxCnxns, c.JuteMaxBuffer, c.TickTime, c.SkipACL, c.Secure.Login.Required, c.SuperDigest, c.FourLetterWords, a.mode)
+	if want := fmt.Sprintln(m.clientPort, "7 11 2000000 3s false [sasl]", superDigest, "map[srvr:true] -rw-r-----"); got != want {
+		t.Errorf("got  %swant %s", got, want)
+	}
+	if old := m.files()["old/zoo.cfg"]; strings.Contains(old, fmt.Sprint(m.clientPort)) || !strings.Contains(old, "caf\xe9") {
+		t.Errorf("ZooKeeper's file still has the client port, or has lost its comment:\n%s", old)
+	}
+}
+
+func TestPrepare_CanBeRepeatedAndUndone(t *testing.T) {
+	for _, hasConfig := range []bool{false, true} {
+		m := newMachine(t, "")
+		if hasConfig {
+			m.write("new/zoo.cfg", "clientPort=1\ndataDir="+m.dir+"/own")
+		}
+		m.start("")
+		before := m.files()
+		m.DryRun = true
+		m.prepare()
+		m.wantFiles("after a dry run", before)
+		m.DryRun = false
+		m.prepare()
+		prepared := m.files()
+		m.prepare()
+		m.wantFiles("after a repetition", prepared)
+		m.write("old/zoo.cfg", before["old/zoo.cfg"])
+		if r, err := Survey(t.Context(), m.Config); err != nil || r.Local().Stage != NotReady {
+			t.Errorf("with ZooKeeper's file put back, the survey is %+v, %v; want a machine that is not ready", r, err)
+		}
+		m.prepare()
+		m.wantFiles("after ZooKeeper's file was put back, and a repetition", prepared)
+		for range 2 {
+			require.NoError(t, Undo(t.Context(), m.Config, io.Discard))
+			m.wantFiles("after an undo", before)
+		}
+	}
+}
+
+func TestPrepare_KeepsTheOperatorsEdits(t *testing.T) {
+	m := newMachine(t, "")
+	m.start("")
+	want := m.files()
+	m.prepare()
+	for _, name := range []string{"new/zoo.cfg", "old/zoo.cfg"} {
+		want[name+".undone"] = m.files()[name] + "maxCnxns=5\n"
+		m.write(name, want[name+".undone"])
+		edited := m.files()
+		_, err := Prepare(t.Context(), m.Options, io.Discard)
+		m.wantFiles(fmt.Sprintf("after an edit of %s and a repetition (%v)", name, err), edited)
+	}
+	require.NoError(t, Undo(t.Context(), m.Config, io.Discard))
+	m.wantFiles("after an undo", want)
+}
+
+func TestPrepare_RefusesBeforeItChangesAnything(t *testing.T) {
+	taken, err := net.ListenTCP("tcp", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)})
+	require.NoError(t, err)
+	defer taken.Close()
+	port := taken.Addr().(*net.TCPAddr).Port
+	for want, c := range map[string]struct {
+		lines, flag, file string
+		isStopped         bool
+		quorumPort        int
+	}{
+		"cannot read ZooKeeper's JVM flags": {isStopped: true},
+		"cannot read the JVM flags":         {flag: "@missing"},
+		"authProvider.1":                    {flag: "-Dzookeeper.authProvider.1=com.example.Provider"},
+		"oraclePath":                        {lines: "oraclePath=/oracle"},
+		"standalone":                        {lines: "standaloneEnabled=true"},
+		"has not saved its membership":      {lines: "reconfigEnabled=true"},
+		"metrics port":                      {lines: fmt.Sprint("metricsProvider.className=PrometheusMetricsProvider\nmetricsProvider.httpPort=", port)},
+		"--quorum-port":                     {quorumPort: port},
+		"has run here before":               {file: "data-troupe/troupe/file"},
+		"left from another migration":       {file: "old/zoo.cfg.before-troupe"},
+	} {
+		m := newMachine(t, c.lines)
+		if !c.isStopped {
+			m.start("", c.flag)
+		}
+		if c.file != "" {
+			m.write(c.file, "")
+		}
+		if c.quorumPort != 0 {
+			m.QuorumPort = c.quorumPort
+		}
+		before := m.files()
+		if _, err := Prepare(t.Context(), m.Options, io.Discard); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want an error with %q", err, want)
+		}
+		m.wantFiles(want, before)
+	}
+}
+
+func TestUndo_IsRefusedAfterTheCutover(t *testing.T) {
+	m := newMachine(t, "")
+	m.start("")
+	m.prepare()
+	require.NoError(t, os.Mkdir(m.dir+"/data-troupe/troupe", 0o755))
+	require.NoError(t, metadata.SaveMigrationState(m.dir+"/data-troupe", nil, metadata.MigrationState{CutoverZxid: 5}))
+	before := m.files()
+	if err := Undo(t.Context(), m.Config, io.Discard); err == nil {
+		t.Error("the undo has succeeded")
+	}
+	m.wantFiles("after the refusal", before)
+}

@@ -1,0 +1,139 @@
+package inplace
+
+import (
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"syscall"
+
+	"troupe/actors/ensemble/apache"
+	"troupe/persistence/durable"
+)
+
+// originalSuffix ends the name under which the original of a changed file is kept.
+const originalSuffix = ".before-troupe"
+
+// record has what Prepare has decided, and what it cannot find out again once ZooKeeper has restarted.
+type record struct {
+	apache.Preparation
+	OldConfig      string `json:"zookeeper_config"`
+	OldUnit        string `json:"zookeeper_unit"` // "" if it is not known
+	HadAdminPort   bool   `json:"had_admin_port"`
+	QuorumOffset   int    `json:"quorum_port_offset"`
+	QuorumPortFlag int    `json:"quorum_port_flag"` // 0 if the operator has given none
+	DataDir        string `json:"data_dir"`
+	DataLogDir     string `json:"data_log_dir"`
+	// OldFiles and NewFiles have the digests of what was written for ZooKeeper and for Troupe, by path.
+	OldFiles map[string]string `json:"zookeeper_files"`
+	NewFiles map[string]string `json:"troupe_files"`
+}
+
+// IsPrepared reports whether Prepare has written a zoo.cfg.
+func IsPrepared(configPath string) bool {
+	return configPath != "" && exists(apache.PreparationFile(configPath))
+}
+
+// loadRecord returns nil if there is none.
+func loadRecord(configPath string) (*record, error) {
+	path := apache.PreparationFile(configPath)
+	content, found, err := readIfExists(path)
+	if !found {
+		return nil, err
+	}
+	var r record
+	if err := json.Unmarshal([]byte(content), &r); err != nil || r.OldConfig == "" || r.DataDir == "" || r.DataLogDir == "" {
+		return nil, fmt.Errorf("%s is damaged: remove it, and rename the files *%s to their former names", path, originalSuffix)
+	}
+	return &r, nil
+}
+
+func digest(content string) string { return fmt.Sprintf("%x", sha256.Sum256([]byte(content))) }
+
+func exists(path string) bool {
+	_, err := os.Lstat(path)
+	return err == nil
+}
+
+func readIfExists(path string) (content string, found bool, err error) {
+	b, err := os.ReadFile(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return "", false, nil
+	}
+	return string(b), err == nil, err
+}
+
+// access has the owner and mode of a file. An id of -1 is this process's.
+type access struct {
+	uid, gid int
+	mode     fs.FileMode
+}
+
+func accessOf(path string) (access, error) {
+	info, err := os.Stat(path)
+	if err != nil {
+		return access{}, err
+	}
+	owner := info.Sys().(*syscall.Stat_t)
+	return access{uid: int(owner.Uid), gid: int(owner.Gid), mode: info.Mode().Perm()}, nil
+}
+
+// write replaces a file, or a link, atomically.
+func (a access) write(path, content string) error {
+	return durable.Replace(path, 0o600, func(f *os.File) error {
+		_, err := f.WriteString(content)
+		return errors.Join(err, f.Chown(a.uid, a.gid), f.Chmod(a.mode))
+	})
+}
+
+// file is a configuration file that Prepare changes.
+type file struct {
+	path     string
+	current  string
+	original string // the content before the first Prepare
+	wanted   string
+	existed  bool // before the first Prepare
+	access   access
+}
+
+// openFile reads a file and its original. wasWritten says that an earlier Prepare has it in its record.
+func openFile(path string, wasWritten bool) (f *file, err error) {
+	f = &file{path: path}
+	if f.current, f.existed, err = readIfExists(path); f.existed {
+		f.access, err = accessOf(path)
+	}
+	if err != nil {
+		return nil, err
+	}
+	original, isKept, err := readIfExists(path + originalSuffix)
+	switch {
+	case err != nil:
+		return nil, err
+	case isKept && !wasWritten && original != f.current:
+		return nil, fmt.Errorf("%s%s is left from another migration: rename it to %[1]s if it is the original, or else remove it", path, originalSuffix)
+	case isKept:
+		f.original = original
+	default:
+		f.original = f.current
+	}
+	return f, nil
+}
+
+// keepOriginal copies the file, unless that has been done.
+func (f *file) keepOriginal() error {
+	if !f.existed || exists(f.path+originalSuffix) {
+		return nil
+	}
+	return f.access.write(f.path+originalSuffix, f.original)
+}
+
+// linkTarget returns the file that a path links to, or else the path.
+func linkTarget(path string) string {
+	if target, err := filepath.EvalSymlinks(path); err == nil {
+		return target
+	}
+	return path
+}

@@ -1,0 +1,74 @@
+package inplace
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"os/exec"
+	"syscall"
+
+	"troupe/actors/sys/shellword"
+	"troupe/cmd/troupe/jvm"
+)
+
+// PackageConfig is the zoo.cfg of the package's service.
+const PackageConfig = "/etc/troupe/zoo.cfg"
+
+// isService reports whether the package's systemd unit runs the server of a zoo.cfg.
+func isService(configPath string) bool {
+	return jvm.IsSameFile(configPath, PackageConfig) && exists("/run/systemd/system") && exists("/usr/lib/systemd/system/troupe.service")
+}
+
+// setStartAtBoot enables or disables the package's unit, so that a reboot gives the client ports to the server whose file has them.
+func setStartAtBoot(ctx context.Context, configPath string, starts bool, out io.Writer) error {
+	verb, effect := "disable", "no longer starts"
+	if starts {
+		verb, effect = "enable", "starts"
+	}
+	if !isService(configPath) {
+		fmt.Fprintf(out, "Make sure that Troupe %s at boot.\n", effect)
+		return nil
+	}
+	if text, err := exec.CommandContext(ctx, "systemctl", verb, "troupe.service").CombinedOutput(); err != nil {
+		return fmt.Errorf("systemctl %s troupe: %w: %s", verb, err, text)
+	}
+	syscall.Sync() // systemctl does not make its link durable
+	fmt.Fprintf(out, "Troupe %s at boot.\n", effect)
+	return nil
+}
+
+// commands are the steps of a migration, as the operator types them.
+type commands struct {
+	prepare, switchServers, startTroupe, stopTroupe, restartOld, retireOld, cutover string
+}
+
+func (r *record) commands(configPath string) commands {
+	path := shellword.Quote(configPath)
+	takeover := "troupe takeover " + path
+	if configPath == PackageConfig {
+		takeover = "troupe takeover"
+	}
+	c := commands{
+		prepare:     takeover + " --prepare " + shellword.Quote(r.OldConfig),
+		startTroupe: "troupe start " + path,
+		stopTroupe:  "troupe stop " + path,
+		restartOld:  "restart ZooKeeper",
+		retireOld:   "stop ZooKeeper permanently",
+		cutover:     takeover + " --cutover",
+	}
+	if r.QuorumPortFlag != 0 {
+		c.prepare += fmt.Sprint(" --quorum-port ", r.QuorumPortFlag)
+	}
+	if isService(configPath) {
+		c.startTroupe = "systemctl start troupe"
+		c.stopTroupe = "systemctl stop troupe"
+	}
+	c.switchServers = "restart ZooKeeper, and then run: " + c.startTroupe
+	if r.OldUnit != "" {
+		c.restartOld = "systemctl restart " + shellword.Quote(r.OldUnit)
+		// "disable --now" does not stop a service that has an init script, as Debian's has.
+		c.retireOld = fmt.Sprintf("systemctl stop %s && systemctl disable %[1]s", shellword.Quote(r.OldUnit))
+		c.switchServers = c.restartOld + " && " + c.startTroupe
+	}
+	return c
+}

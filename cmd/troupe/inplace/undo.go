@@ -1,0 +1,166 @@
+package inplace
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"troupe/actors/config"
+	"troupe/actors/ensemble/apache"
+	"troupe/actors/ensemble/replica"
+	"troupe/cmd/troupe/daemon"
+	"troupe/persistence"
+	"troupe/persistence/durable"
+	"troupe/persistence/metadata"
+	"troupe/persistence/unlocked"
+)
+
+var errAfterCutover = errors.New("the cutover has happened, so ZooKeeper's data are stale: " +
+	"keep Troupe running, or see Roll back to Apache ZooKeeper in 'troupe help migration'")
+
+// Undo restores the files that Prepare has changed, and removes Troupe's copy of the data. Troupe must be stopped, which
+// also keeps the other machines from cutting over.
+func Undo(ctx context.Context, configPath string, out io.Writer) error {
+	r, err := loadRecord(configPath)
+	if err != nil {
+		return err
+	}
+	if r == nil {
+		fmt.Fprintf(out, "Nothing to undo: %s is not prepared.\n", configPath)
+		return nil
+	}
+	c, _, err := config.Load(configPath)
+	if err != nil { // the server's own data must do
+		c = config.Default()
+		c.DataDir = r.DataDir
+		c.DataLogDir = r.DataLogDir
+	}
+	c.File = configPath
+	next := r.commands(configPath)
+	if err := checkNoCutover(ctx, &c); err != nil {
+		return fmt.Errorf("nothing has changed: %w", err)
+	}
+	if _, runs, err := daemon.LockHolderIgnoringKilled(c.DataDir); err != nil {
+		return err
+	} else if runs {
+		return fmt.Errorf("nothing has changed, because Troupe is running: first run '%s'", next.stopTroupe)
+	}
+	if err := r.undo(ctx, &c, out); err != nil {
+		return fmt.Errorf("the undo is incomplete, so repeat it: %w", err)
+	}
+	if r.oldServerHasClientPort() {
+		fmt.Fprintln(out, "Undone. ZooKeeper still has its client ports, and needs no restart.")
+		return nil
+	}
+	fmt.Fprintf(out, "Undone. Next: %s\n", next.restartOld)
+	return nil
+}
+
+func (r *record) undo(ctx context.Context, c *config.Config, out io.Writer) error {
+	if err := setStartAtBoot(ctx, c.File, false, out); err != nil {
+		return err
+	}
+	if err := restoreFiles(r.OldFiles, out); err != nil {
+		return err
+	}
+	for _, path := range []string{c.StateDir(), c.LogDir(), myIDFile(c.DataDir)} {
+		if err := durable.RemoveAll(path); err != nil {
+			return err
+		}
+	}
+	if err := restoreFiles(r.NewFiles, out); err != nil {
+		return err
+	}
+	if err := os.Remove(apache.PreparationFile(c.File)); err != nil {
+		return err
+	}
+	return durable.SyncDir(filepath.Dir(c.File))
+}
+
+func restoreFiles(written map[string]string, out io.Writer) error {
+	for _, path := range slices.Sorted(maps.Keys(written)) {
+		if err := restoreFile(path, written[path], out); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// restoreFile puts a file's original back, or removes a file that Prepare has created. It keeps later edits in a copy.
+func restoreFile(path, writtenDigest string, out io.Writer) error {
+	current, found, currentErr := readIfExists(path)
+	original, isKept, err := readIfExists(path + originalSuffix)
+	switch err := errors.Join(currentErr, err); {
+	case err != nil:
+		return err
+	case !isKept && strings.Contains(current, closedComment):
+		return fmt.Errorf("%s%s is missing: restore it, or give %[1]s its former content", path, originalSuffix)
+	case !isKept && !strings.HasPrefix(current, troupeComment):
+		return nil // it was never changed, or has been restored
+	}
+	if found && current != original && digest(current) != writtenDigest {
+		if err := (access{uid: -1, gid: -1, mode: 0o600}).write(path+".undone", current); err != nil {
+			return err
+		}
+		fmt.Fprintf(out, "Warning: %s has changed since it was prepared: that version is kept as %[1]s.undone.\n", path)
+	}
+	if !isKept {
+		return os.Remove(path)
+	}
+	a, err := accessOf(path + originalSuffix)
+	if err != nil {
+		return err
+	}
+	if err := a.write(linkTarget(path), original); err != nil {
+		return err
+	}
+	fmt.Fprintf(out, "%s is restored.\n", path)
+	return os.Remove(path + originalSuffix)
+}
+
+// checkNoCutover returns an error if this server's files or another new server show a cutover, or one in progress.
+func checkNoCutover(ctx context.Context, c *config.Config) error {
+	known, err := metadata.LoadMigrationState(c.DataDir, nil)
+	if err != nil {
+		return err
+	}
+	peers, err := askPeers(ctx, c)
+	if err != nil {
+		return err
+	}
+	if known.CutoverZxid != 0 || slices.ContainsFunc(peers, apache.Peer.HasSeenCutover) {
+		return errAfterCutover
+	}
+	if _, err := apache.TakeoverResult(c.DataDir); errors.Is(err, apache.ErrTakeoverInProgress) || errors.Is(err, apache.ErrOutcomeUnknown) {
+		return fmt.Errorf("%w: start Troupe if it is down, and see 'troupe takeover --result'", err)
+	}
+	if _, runs, err := daemon.LockHolderIgnoringKilled(c.DataDir); err != nil || runs {
+		return err
+	}
+	return checkOnlyCopiedData(*c)
+}
+
+// checkOnlyCopiedData returns an error if a stopped server has more than a copy of ZooKeeper's data. One that has missed
+// the cutover, or has forced it, has no other record of it.
+func checkOnlyCopiedData(c config.Config) error {
+	dirs, err := persistence.InspectDataDirs(c.DataDir, c.DataLogDir, persistence.Options{})
+	if err != nil || !dirs.HasData {
+		return err
+	}
+	c.Follow = nil
+	c.TrustCopied = false
+	isCopy, err := replica.CheckTakeoverIncomplete(&c, unlocked.New().Options())
+	switch {
+	case err != nil:
+		return fmt.Errorf("cannot tell whether the cutover has happened; if it has not, move %s away: %w", c.StateDir(), err)
+	case !isCopy:
+		return errAfterCutover
+	}
+	return nil
+}
