@@ -63,6 +63,10 @@ func CuratorClassPath(t testing.TB) string {
 // CuratorClassPathOf is like CuratorClassPath, with the client of any release.
 func CuratorClassPathOf(t testing.TB, version string) string {
 	t.Helper()
+	curatorVersion := curatorVersion
+	if strings.HasPrefix(version, "3.4.") {
+		curatorVersion = "4.2.0" // the last that supports it
+	}
 	resolve, _ := curatorClassPaths.LoadOrStore(version, sync.OnceValues(func() (string, error) {
 		return fromMaven(context.Background(), shared.dir, "curator-recipes-"+curatorVersion+"-zookeeper-"+version,
 			append(zooKeeperArtifacts(version), "org.apache.curator:curator-recipes:"+curatorVersion))

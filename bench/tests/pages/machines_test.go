@@ -38,6 +38,7 @@ type site struct {
 	cgroup   string // has a child for each machine
 	network  *lan.LAN
 	machines []string
+	borrowed []string // this machine's paths that later machines have too, read-only
 }
 
 // newSite boots some machines. They end with the test.
@@ -91,7 +92,7 @@ func (s *site) share(file, path string) {
 }
 
 // powerOn runs the machine $1 of the site in the directory $2, with a disk in memory that starts as a copy of $3. It has
-// namespaces of its own. systemd-nspawn exits with status 133 for a reboot, and needs a new cgroup for each boot.
+// namespaces of its own, and sees the paths in $4. systemd-nspawn exits with status 133 for a reboot, and needs a new cgroup for each boot.
 const powerOn = `mount -t tmpfs none /run
 mount -t cgroup2 none /sys/fs/cgroup
 mkdir /run/changes /run/work /run/root
@@ -102,7 +103,7 @@ for boot in $(seq 10 99); do
 	mkdir /sys/fs/cgroup/$boot
 	sh -c 'echo $$ >"$0/cgroup.procs" && exec "$@"' /sys/fs/cgroup/$boot env SYSTEMD_NSPAWN_UNIFIED_HIERARCHY=1 \
 		systemd-nspawn --boot --register=no --keep-unit --console=read-only --resolv-conf=off --timezone=off --link-journal=no \
-		--machine="$1" --directory=/run/root --bind="$2/mnt:/mnt" --bind-ro="$2/hosts:/etc/hosts" && exit
+		--machine="$1" --directory=/run/root --bind="$2/mnt:/mnt" --bind-ro="$2/hosts:/etc/hosts" $(for path in $4; do echo --bind-ro=$path; done) && exit
 	[ $? = 133 ]
 done`
 
@@ -135,7 +136,8 @@ func (s *site) start(name string, number int, root string) error {
 	}
 	defer console.Close()
 	cmd := exec.Command("sh", "-c", `echo $$ >"$0/cgroup.procs" && exec "$@"`, filepath.Join(s.cgroup, name),
-		"unshare", "--mount", "--cgroup", "--pid", "--fork", "--kill-child", "--mount-proc", "sh", "-ec", powerOn, "sh", name, s.dir, root)
+		"unshare", "--mount", "--cgroup", "--pid", "--fork", "--kill-child", "--mount-proc", "sh", "-ec", powerOn, "sh", name, s.dir, root,
+		strings.Join(s.borrowed, " "))
 	cmd.Stdout, cmd.Stderr = console, console
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	started := make(chan error)
@@ -241,7 +243,7 @@ func (s *site) try(machine, commands string) (string, error) {
 // logs returns the end of the logs of all machines that are up.
 func (s *site) logs() (all string) {
 	for _, machine := range s.machines {
-		out, _ := s.try(machine, "set +ex; journalctl -q -n 15 -u 'troupe*'; tail -qn 20 /var/log/troupe/troupe.log /var/lib/troupe/troupe_server.log 2>/dev/null")
+		out, _ := s.try(machine, "set +ex; journalctl -q -n 15 -u 'troupe*'; tail -qn 20 /var/log/troupe/troupe.log /var/lib/troupe/troupe_server.log /var/log/zookeeper/log 2>/dev/null")
 		all += "the logs of " + machine + ":\n" + out // a machine that is down has none
 	}
 	return all

@@ -18,7 +18,7 @@ const (
 	zkServer   = "/usr/share/zookeeper/bin/zkServer.sh"
 )
 
-// migrateAsPrinted runs every command of the manual's first section, on the hosts that the text names, and compares the
+// migrateAsPrinted runs every command of the manual's section on new machines, on the hosts that the text names, and compares the
 // output. The old servers have Debian's package with its default settings.
 func migrateAsPrinted(t *testing.T, r run) {
 	three := []int64{1, 2, 3}
@@ -31,7 +31,7 @@ func migrateAsPrinted(t *testing.T, r run) {
 	}
 	start(s.old...)
 	s.oldLeader()
-	w := startWorkload(s) // its clients have all addresses, as after step 2
+	w := startWorkload(s) // its clients have all addresses, so they move without the restart of step 2
 
 	for _, in := range s.instructions() {
 		hosts := in.hosts
@@ -94,7 +94,7 @@ var (
 )
 
 func (s *site) instructions() (all []instruction) {
-	_, section, _ := strings.Cut(s.page(liveMigration), "\n## ")
+	_, section, _ := strings.Cut(s.page(liveMigration), "\n## Migrate to new machines")
 	section, _, _ = strings.Cut(section, "\n## ")
 	for _, m := range printedInstruction.FindAllStringSubmatch(section, -1) {
 		hosts := slices.DeleteFunc(s.servers(), func(v *server) bool { return !strings.Contains(m[1], "`"+v.name+"`") })
@@ -160,7 +160,7 @@ func (v *server) systemctl(command string) {
 	switch command {
 	case "systemctl enable --now " + service:
 		v.start()
-	case "systemctl disable --now " + service:
+	case "systemctl stop " + service + " && systemctl disable " + service:
 		v.stop()
 	case "systemctl restart " + service:
 		v.stop()
