@@ -131,16 +131,19 @@ func isolationFault(w *world, n *node, d time.Duration) {
 // partitionUnnoticed partitions a server. The others notice in time and elect another leader, while this server notices
 // as late as possible.
 func partitionUnnoticed(w *world, n *node, d time.Duration) {
-	w.eachLink(n, func(p *serverPair) {
-		s, late := p.stream, w.params.peerTimeout
-		p.block(0, 2*late+d, late)
-		p.block(1, 2*late+d, late)
-		w.after(late, func() {
-			if seen := [2]time.Duration{}; s != nil {
-				seen[p.side(n)] = late
-				s.sever(seen)
-			}
-		})
+	w.eachLink(n, func(p *serverPair) { w.cutUnnoticed(p, n, d) })
+}
+
+// cutUnnoticed cuts one link, which server n notices later than its peer.
+func (w *world) cutUnnoticed(p *serverPair, n *node, d time.Duration) {
+	s, late := p.stream, w.params.peerTimeout
+	p.block(0, 2*late+d, late)
+	p.block(1, 2*late+d, late)
+	w.after(late, func() {
+		if seen := [2]time.Duration{}; s != nil {
+			seen[p.side(n)] = late
+			s.sever(seen)
+		}
 	})
 }
 

@@ -205,7 +205,7 @@ func (m PlantedBug) verifyLeadership(n *node, t *sessions.PendingRequest) {
 		n.stepRole(zab.Flush{Now: n.now()}) // the sync has to wait for all requests before it
 		n.syncPoint(zab.SyncPoint{Token: t, Zxid: n.leader.LastProposed()})
 	default:
-		n.stepRole(t.ZabEvent())
+		m.stepSync(n, t.ZabEvent())
 	}
 }
 

@@ -103,6 +103,8 @@ const (
 	RestartForgetsCutover
 	FirstEpochFromLogEnd
 	StartEmptyWithoutSnapshot
+	SyncCountsObserver
+	SyncTakesTwoVotersForQuorum
 	NumPlantedBugs // the number of mutations
 )
 
@@ -125,6 +127,10 @@ var bugDescriptions = [NumPlantedBugs]string{
 	BeginEpochBeforeFsync:      "a new leader counts its own acceptance of its epoch before that is durable",
 	RollOverBeforeFsync:        "in an epoch rollover, a leader counts its own acceptance of the next epoch before that is durable",
 	LearnerSkipsTruncation:     "a learner keeps records that the leader does not have",
+
+	// Bugs in counting the sender of a sync.
+	SyncCountsObserver:          "a leader counts an observer's sync as a voter's confirmation",
+	SyncTakesTwoVotersForQuorum: "a leader answers a voter's sync at once, although the two are no quorum",
 
 	// Bugs in committing.
 	AckBeforeFsync:           "a server acknowledges records before it has synced them to disk",

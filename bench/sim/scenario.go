@@ -61,6 +61,7 @@ const (
 	ForgottenTrust                      // the ensemble grows by an edit, although trustEmptyServers is still set
 	RemovedServersRun                   // an edit removes servers that know the quorum secret, and they keep running
 	StandaloneGrows                     // a standalone server grows into an ensemble by an edit
+	DeposedMinority                     // like DeposedLeader, but learners that are no quorum stay with the leader
 )
 
 // needsWrites reports whether the scenario's checks hold only if clients write. A leader's disk does not count as slow
@@ -109,6 +110,8 @@ func (s Scenario) configure(w *world, voters, observers *int) {
 		*voters, *observers = 3, 0
 		w.params.thinkTime, w.params.registers, w.params.clients, w.params.writers = 10*time.Millisecond, 1, 8, 2
 		w.params.readOnlyAfter = 200 * time.Millisecond
+	case DeposedMinority:
+		w.configureDeposedMinority(voters, observers)
 	case CrashAtEveryCrashPoint:
 		*voters, *observers = 3, 0
 		w.params.crashOdds, w.params.windowBytes = 1, 250
@@ -202,6 +205,8 @@ func (s Scenario) planAccident(w *world) {
 		w.injectIntoLeader(fault{"stranded records", 600 * time.Millisecond, time.Second, muteAndCrash})
 	case DeposedLeader:
 		w.injectIntoLeader(fault{"late news", 3 * time.Second, 0, partitionUnnoticed})
+	case DeposedMinority:
+		w.injectIntoLeader(fault{"late news for a minority", 3 * time.Second, 0, partitionMinorityUnnoticed})
 	case LeaderFailsDuringSync:
 		w.injectIntoLeader(fault{"interrupted synchronization", 100 * time.Millisecond, 4 * time.Second, w.planPartialSync})
 	case OneVoterPaused:

@@ -72,10 +72,14 @@ func (r *PendingRequest) ResumedSession() (id wire.SessionID, timeout int32) {
 
 // ZabEvent returns the event that has a quorum confirm the leader for this request.
 func (r *PendingRequest) ZabEvent() zab.Event {
-	if r.syncID&peermsg.LeaseRenewalBit != 0 {
+	switch {
+	case r.syncID&peermsg.LeaseRenewalBit != 0:
 		return zab.ConfirmLeadership{Token: r}
+	case r.openRequest != nil:
+		// A resumption restarts the session's timeout, so like a lease it needs a round that begins after it has arrived.
+		return zab.Sync{Token: r}
 	}
-	return zab.Sync{Token: r}
+	return zab.Sync{Token: r, From: r.from, JoinID: r.join}
 }
 
 // Effect is an action for the leader's driver, which must perform effects in order.

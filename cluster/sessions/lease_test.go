@@ -118,3 +118,14 @@ func TestLeader_RenewalOnlyConfirmsTheLeadership(t *testing.T) {
 		}
 	}
 }
+
+func TestLeader_OnlyASyncCountsItsSender(t *testing.T) {
+	f := NewForwarder(20)
+	for q, want := range map[peermsg.PeerMessage]zab.Sync{f.Sync("sync"): {From: 2, JoinID: 20}, f.Admit(&Admit{Session: 5}): {}} {
+		pending := initializedLeader(true, nil).Received(2, q, 0, nil)[0].(VerifyLeader)
+		want.Token = pending.PendingRequest
+		if got := pending.ZabEvent(); got != want {
+			t.Errorf("%T: event = %+v, want %+v", q, got, want)
+		}
+	}
+}

@@ -158,7 +158,7 @@ func TestLeader_BatchesRequestsWhileOneIsInFlight(t *testing.T) {
 
 func TestLeader_SyncAsksARejoinedLearnerToConfirmLeadership(t *testing.T) {
 	p := history(5, 5)
-	r := lead(t, 3, p).follow(2, p).step(Sync{"ticket"})
+	r := lead(t, 3, p).follow(2, p).step(Sync{Token: "ticket"})
 	if firstEffect[SyncPoint](r.out) != nil {
 		t.Fatal("the sync was answered without a VerifyLeader round")
 	}

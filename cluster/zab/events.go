@@ -56,9 +56,14 @@ type (
 	// Flush sends what was submitted since the last Flush. The driver issues it whenever its event queue is empty,
 	// which batches requests under load without delaying a single one, and when a FlushWithin expires.
 	Flush struct{ Now time.Duration }
-	// Sync asks for the last proposed zxid. SyncPoint answers it once a quorum has verified this server's leadership in
-	// a round that started after the Sync arrived. Ticket is opaque, and is returned in the answer.
-	Sync struct{ Token any }
+	// Sync asks for the last proposed zxid. SyncPoint answers it once a quorum is known to have followed this leader
+	// after the client asked.
+	Sync struct {
+		Token any // opaque, and returned in the answer
+		// From and JoinID identify the learner that has sent the request, if one has.
+		From   wire.ServerID
+		JoinID peermsg.JoinAttemptID
+	}
 	// ConfirmLeadership is like Sync, but observes no write, so it waits for none. Its SyncPoint has no zxid.
 	ConfirmLeadership struct{ Token any }
 	// LogRead is the result of ReadLog: the records from the leader's log that a learner lacks.

@@ -73,6 +73,8 @@ type learner struct {
 	lastHeardAt      time.Duration
 	missing          []commitPoint // what was committed at each tick since the learner last had it all
 	link             backlog.Estimate
+	// hasQueuedSyncs is set if a sync that the learner has sent may be waiting for a VerifyLeader round.
+	hasQueuedSyncs bool
 	// confirmedRound is the last round of leadership verification (VerifyLeader) that the learner has acknowledged.
 	confirmedRound uint64
 	digest         *uint64     // the learner's answer to the current digest request, or nil

@@ -1,6 +1,8 @@
 package zab
 
 import (
+	"slices"
+
 	"troupe/wire"
 	"troupe/wire/peermsg"
 )
@@ -26,11 +28,12 @@ type verifyRequest struct {
 	requestContext any
 	zxid           wire.Zxid
 	isSync         bool
+	sender         *learner // the learner that has sent the sync in its current join attempt, or nil
 }
 
-// onSync records the last proposed zxid as the sync point and starts a round. A sync queues behind stalled requests,
-// whose writes it must observe. A leader that is stepping down drops requests, so it also leaves later syncs to the
-// next leader.
+// onSync records the last proposed zxid as the sync point, and starts a round if it needs one. A sync queues behind
+// stalled requests, whose writes it must observe. A leader that is stepping down drops requests, so it also leaves later
+// syncs to the next leader.
 func (r *readIndex) onSync(e Sync, out []Effect) []Effect {
 	switch {
 	case len(r.pipeline.stalled) > 0:
@@ -39,8 +42,46 @@ func (r *readIndex) onSync(e Sync, out []Effect) []Effect {
 	case r.phase == steppingDown:
 		return out
 	}
-	r.awaitingNextRound = append(r.awaitingNextRound, verifyRequest{e.Token, r.pipeline.proposed, true})
+	request := verifyRequest{requestContext: e.Token, zxid: r.pipeline.proposed, isSync: true}
+	if n := r.learners[e.From]; n != nil && n.joinAttempt == e.JoinID {
+		if r.isQuorumWithLeader(n) {
+			return append(r.answerQueuedSyncs(n, out), SyncPoint{e.Token, request.zxid})
+		}
+		n.hasQueuedSyncs = true
+		request.sender = n
+	}
+	r.awaitingNextRound = append(r.awaitingNextRound, request)
 	return r.startRound(out)
+}
+
+// isQuorumWithLeader reports whether a learner's syncs need no round.
+//
+// A sync must observe the writes that were acknowledged before its client asked. Its sender still followed this leader
+// after that, as a VerifyLeaderAck would show, and this server still leads. If the two are a quorum, no later leader was
+// established when the client asked, however long the request has been delayed since. A role that has ended may still
+// send a sync, but gets no more messages once its server takes part in an election.
+//
+// The sender proves nothing for the syncs of other servers, whose clients may have asked later.
+func (r *readIndex) isQuorumWithLeader(sender *learner) bool {
+	return sender.stage == stageServing && r.hasQuorum(true, func(n *learner) bool { return n == sender })
+}
+
+// answerQueuedSyncs answers the syncs that a learner sent before it became a quorum with the leader, such as an observer
+// that has just been promoted. A later sync must not overtake them, because clients get their replies in this order.
+func (r *readIndex) answerQueuedSyncs(sender *learner, out []Effect) []Effect {
+	if !sender.hasQueuedSyncs {
+		return out
+	}
+	sender.hasQueuedSyncs = false
+	isFromSender := func(q verifyRequest) bool { return q.sender == sender }
+	for _, q := range slices.Concat(r.inCurrentRound, r.awaitingNextRound) {
+		if isFromSender(q) {
+			out = append(out, SyncPoint{q.requestContext, q.zxid})
+		}
+	}
+	r.inCurrentRound = slices.DeleteFunc(r.inCurrentRound, isFromSender)
+	r.awaitingNextRound = slices.DeleteFunc(r.awaitingNextRound, isFromSender)
+	return out
 }
 
 func (r *readIndex) onConfirmLeadership(e ConfirmLeadership, out []Effect) []Effect {

@@ -1,0 +1,5 @@
+package sim
+
+import "testing"
+
+func TestSim_SyncIsLinearizableInADeposedMinority(t *testing.T) { runScenario(t, DeposedMinority, 12) }

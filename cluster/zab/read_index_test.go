@@ -1,0 +1,107 @@
+package zab
+
+import (
+	"slices"
+	"testing"
+
+	"troupe/cluster/quorum"
+	"troupe/wire"
+	"troupe/wire/peermsg"
+)
+
+func syncFrom(id wire.ServerID, token string) Sync {
+	return Sync{Token: token, From: id, JoinID: peermsg.JoinAttemptID(id)}
+}
+
+func (r *leaderFixture) wantAnswered(want ...any) {
+	r.t.Helper()
+	var got []any
+	for _, f := range r.out {
+		if p, ok := f.(SyncPoint); ok {
+			got = append(got, p.Token)
+		}
+	}
+	if !slices.Equal(got, want) {
+		r.t.Errorf("answered syncs = %v, want %v", got, want)
+	}
+}
+
+// leaderOfFive returns the leader of voters 1 to 3, with the observers 4 and 5.
+func leaderOfFive(t *testing.T) *leaderFixture {
+	p := history(5, 5)
+	return lead(t, 3, p).follow(2, p).follow(3, p).follow(4, p).follow(5, p)
+}
+
+func TestSync_SkipsTheRoundOnlyIfSenderAndLeaderAreAQuorum(t *testing.T) {
+	type ids = []wire.ServerID
+	three := ids{1, 2, 3}
+	weighted := func(weights ...int64) quorum.Config {
+		c := quorum.Config{Voters: three, Groups: quorum.Groups{Of: map[wire.ServerID]int64{}, Weights: map[wire.ServerID]int64{}}}
+		for i, id := range three {
+			c.Groups.Of[id] = 1
+			c.Groups.Weights[id] = weights[i]
+		}
+		return c
+	}
+	for name, c := range map[string]struct {
+		config       quorum.Config
+		withoutRound ids
+	}{
+		"three voters":   {config: quorum.Config{Voters: three}, withoutRound: ids{2, 3}},
+		"four voters":    {config: quorum.Config{Voters: ids{1, 2, 3, 4}}},
+		"five voters":    {config: quorum.Config{Voters: ids{1, 2, 3, 4, 5}}},
+		"joint":          {config: quorum.Config{Voters: three, Next: &quorum.Config{Voters: ids{1, 3, 4}}}, withoutRound: ids{3}},
+		"edited files":   {config: quorum.Config{Voters: ids{1, 2, 4}, Former: []quorum.Config{{Voters: three}}}, withoutRound: ids{2}},
+		"leader leaves":  {config: quorum.Config{Voters: three, Next: &quorum.Config{Voters: ids{2, 3, 4}}}},
+		"a heavy voter":  {config: weighted(1, 1, 2), withoutRound: ids{3}},
+		"without weight": {config: weighted(1, 1, 0), withoutRound: ids{2}},
+	} {
+		for _, sender := range (ids{1, 2, 3, 4, 5, 6}) {
+			r := leaderOfFive(t)
+			r.l.configure(c.config)
+			r.step(syncFrom(sender, "sync"))
+			answered := firstEffect[SyncPoint](r.out) != nil
+			_, asked := told[*peermsg.VerifyLeader](r.out, 2)
+			if want := slices.Contains(c.withoutRound, sender); answered != want || asked == want {
+				t.Errorf("%s, from server %d: effects = %v, want an answer without a round: %v", name, sender, r.out, want)
+			}
+		}
+	}
+}
+
+func TestSync_WithoutARoundObservesUncommittedWrites(t *testing.T) {
+	r := leaderOfFive(t).step(submit(2)).step(syncFrom(2, "sync"))
+	if p := firstEffect[SyncPoint](r.out); p == nil || p.Zxid != wire.MakeZxid(2, 2) {
+		t.Errorf("effects = %v, want a sync point at the second write", r.out)
+	}
+}
+
+func TestSync_DoesNotCountAnEarlierJoinAttempt(t *testing.T) {
+	leaderOfFive(t).step(Sync{Token: "stale", From: 2, JoinID: 1}).wantAnswered()
+}
+
+func TestSync_DoesNotCountAVoterThatIsStillJoining(t *testing.T) {
+	leaderOfFive(t).heard(3, info(3, history(5, 5))).step(syncFrom(3, "early")).wantAnswered()
+}
+
+func TestSync_CountsAWipedVoterOnlyAfterAQuorumWithoutIt(t *testing.T) {
+	r := leaderOfFive(t).follow(3, Position{LostLog: true})
+	r.step(syncFrom(3, "before")).wantAnswered()
+	r.confirm(2).wantAnswered("before")
+	r.follow(3, history(5, 5)).step(syncFrom(3, "after")).wantAnswered("after")
+}
+
+func TestSync_ConfirmsNothingForOtherServersOrLeases(t *testing.T) {
+	r := leaderOfFive(t).step(syncFrom(4, "observer")).step(Sync{Token: "leader"}).step(ConfirmLeadership{Token: "lease"})
+	r.step(syncFrom(2, "follower")).wantAnswered("follower")
+	r.answers(2).wantAnswered("observer")
+	r.answers(2).wantAnswered("leader", "lease")
+}
+
+func TestSync_KeepsTheOrderOfAPromotedObserver(t *testing.T) {
+	r := leaderOfFive(t).step(syncFrom(4, "first")).step(syncFrom(5, "other")).step(syncFrom(4, "second"))
+	r.l.configure(quorum.Config{Voters: []wire.ServerID{1, 2, 4}})
+	r.step(syncFrom(4, "third")).wantAnswered("first", "second", "third")
+	r.answers(2).wantAnswered()
+	r.answers(2).wantAnswered("other")
+}
