@@ -24,7 +24,7 @@ const (
 // TuneScheduler keeps GOMAXPROCS above the CPU count, and holds a P while that saves wakeups, until ctx ends. If the
 // user has set GOMAXPROCS, that stays the number of usable Ps.
 func TuneScheduler(ctx context.Context) {
-	s := scheduler{isFixed: os.Getenv("GOMAXPROCS") != ""}
+	s := newScheduler()
 	if s.isFixed && runtime.GOMAXPROCS(0) < minFixedProcs {
 		return
 	}
@@ -49,8 +49,13 @@ func TuneScheduler(ctx context.Context) {
 // scheduler is the state of TuneScheduler.
 type scheduler struct {
 	isFixed       bool // the user has set GOMAXPROCS
+	neverHolds    bool // the user has set TROUPE_NO_HELD_P
 	maxProcsSetAt time.Time
 	release       func() // nil unless a P is held
+}
+
+func newScheduler() *scheduler {
+	return &scheduler{isFixed: os.Getenv("GOMAXPROCS") != "", neverHolds: os.Getenv("TROUPE_NO_HELD_P") != ""}
 }
 
 func (s *scheduler) setMaxProcs() {
@@ -70,6 +75,7 @@ func addProcs(n int) { runtime.GOMAXPROCS(runtime.GOMAXPROCS(0) + n) }
 
 func (s *scheduler) setHolding(hold bool) {
 	switch {
+	case s.neverHolds:
 	case hold && s.release == nil:
 		protoactor.HeldProcs.Add(1)
 		addProcs(1)

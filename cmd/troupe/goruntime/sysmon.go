@@ -26,8 +26,9 @@ const (
 	// maxCPUPerWakeup excludes a server whose time goes to computing. It gains nothing, and would run goroutines on the
 	// added P.
 	maxCPUPerWakeup = 200 * time.Microsecond
-	// holdLinger bridges the gaps between bursts, because each change of GOMAXPROCS stops the world.
-	holdLinger = time.Second
+	// A busy sample adds 1 to a score, and any other takes quietPenalty away. So a P is held after half a second of load,
+	// and through a pause of at most a quarter of a second. Holding between bursts would cost more than the bursts gain.
+	holdScore, maxScore, quietPenalty = 4, 8, 2
 	// maxHold is when the load is measured again without a held P. On an idle server with many peers, the wakeups of
 	// holding and of the heartbeats can add up to keepHoldingRate.
 	maxHold = 5 * time.Second
@@ -70,7 +71,7 @@ func readUsage() usage {
 type holdPolicy struct {
 	previous  usage
 	heldSince time.Time
-	holdUntil time.Time
+	score     int
 }
 
 // step reports whether to hold a P until the next sample.
@@ -78,7 +79,7 @@ func (p *holdPolicy) step(u usage) bool {
 	elapsed := max(u.at.Sub(p.previous.at), usageInterval) // a shorter sample would mistake one tick for load
 	wakeups := u.wakeups - p.previous.wakeups
 	minRate := float64(startHoldingRate)
-	if p.previous.at.Before(p.holdUntil) {
+	if p.score >= holdScore {
 		minRate = keepHoldingRate
 	} else {
 		p.heldSince = u.at
@@ -87,10 +88,12 @@ func (p *holdPolicy) step(u usage) bool {
 	computesLittle := u.cpu-p.previous.cpu <= time.Duration(wakeups)*maxCPUPerWakeup
 	switch {
 	case u.at.Sub(p.heldSince) >= maxHold:
-		p.holdUntil = u.at
+		p.score = holdScore - 1
 	case wakesOften && computesLittle:
-		p.holdUntil = u.at.Add(holdLinger)
+		p.score = min(p.score+1, maxScore)
+	default:
+		p.score = max(p.score-quietPenalty, 0)
 	}
 	p.previous = u
-	return u.at.Before(p.holdUntil)
+	return p.score >= holdScore
 }

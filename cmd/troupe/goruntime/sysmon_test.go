@@ -15,22 +15,43 @@ func TestHoldPolicy_HoldsOnlyUnderALightLoad(t *testing.T) {
 	p := holdPolicy{previous: u}
 	for _, s := range []struct {
 		load         string
+		samples      int
 		elapsed, cpu time.Duration
 		wakeups      int64
 		want         bool
 	}{
-		{"idle", time.Second, 10 * time.Millisecond, 150, false},
-		{"one tick in a short sample", time.Millisecond, time.Millisecond, 20, false},
-		{"too few writes to begin", time.Second, 50 * time.Millisecond, 1200, false},
-		{"a lone writer", time.Second, 500 * time.Millisecond, 15000, true},
-		{"a short pause", holdLinger / 2, 10 * time.Millisecond, 200, true},
-		{"enough writes to go on", time.Second, 50 * time.Millisecond, 1200, true},
-		{"only the wakeups of holding", time.Second, 20 * time.Millisecond, 500, false},
-		{"saturated", time.Second, 2 * time.Second, 3000, false},
+		{"idle", 8, usageInterval, time.Millisecond, 20, false},
+		{"one tick in a short sample", 8, time.Millisecond, time.Millisecond, 20, false},
+		{"too few writes to begin", 8, usageInterval, 6 * time.Millisecond, 150, false},
+		{"a lone writer", 8, usageInterval, 60 * time.Millisecond, 2000, true},
+		{"a short pause", 2, usageInterval, time.Millisecond, 50, true},
+		{"enough writes to go on", 8, usageInterval, 6 * time.Millisecond, 150, true},
+		{"only the wakeups of holding", 3, usageInterval, 2 * time.Millisecond, 60, false},
+		{"saturated", 8, usageInterval, 250 * time.Millisecond, 400, false},
 	} {
-		u = usage{at: u.at.Add(s.elapsed), cpu: u.cpu + s.cpu, wakeups: u.wakeups + s.wakeups}
-		if got := p.step(u); got != s.want {
+		var got bool
+		for range s.samples {
+			u = usage{at: u.at.Add(s.elapsed), cpu: u.cpu + s.cpu, wakeups: u.wakeups + s.wakeups}
+			got = p.step(u)
+		}
+		if got != s.want {
 			t.Errorf("%s: hold = %v, want %v", s.load, got, s.want)
+		}
+	}
+}
+
+func TestHoldPolicy_IgnoresBursts(t *testing.T) {
+	for _, samples := range []string{"x.......", "xx......", "xxx.....", "xx..", "x."} {
+		u := usage{at: time.Unix(1, 0)}
+		p := holdPolicy{previous: u}
+		for i := range 100 {
+			u.at = u.at.Add(usageInterval)
+			if samples[i%len(samples)] == 'x' {
+				u.wakeups += 1000
+			}
+			if p.step(u) {
+				t.Fatalf("with the busy samples %s, a P is held after sample %d", samples, i)
+			}
 		}
 	}
 }
@@ -98,9 +119,8 @@ func TestHoldP_CountsAsASystemCallAndNotAsWork(t *testing.T) {
 func TestHoldPolicy_DoesNotMistakeItsOwnWakeupsForLoad(t *testing.T) {
 	percentHeld := func(rateIfHeld map[bool]float64) int {
 		u := usage{at: time.Unix(1, 0)}
-		p := holdPolicy{previous: u}
-		u.wakeups = 10_000 // a burst
-		holds, held := false, 0
+		p := holdPolicy{previous: u, heldSince: u.at, score: maxScore}
+		holds, held := true, 0
 		for range 1000 {
 			u.at = u.at.Add(usageInterval)
 			u.wakeups += int64(rateIfHeld[holds] * usageInterval.Seconds())
@@ -115,5 +135,15 @@ func TestHoldPolicy_DoesNotMistakeItsOwnWakeupsForLoad(t *testing.T) {
 	}
 	if got := percentHeld(map[bool]float64{false: 2000, true: 1000}); got < 95 {
 		t.Errorf("a lightly loaded server holds a P for %d %% of the time, want at least 95 %%", got)
+	}
+}
+
+func TestScheduler_HoldsNoPIfThatIsTurnedOff(t *testing.T) {
+	t.Setenv("TROUPE_NO_HELD_P", "1")
+	s := newScheduler()
+	s.setHolding(true)
+	defer s.setHolding(false)
+	if held := protoactor.HeldProcs.Load(); held != 0 {
+		t.Errorf("%d Ps are held, want none", held)
 	}
 }
