@@ -102,7 +102,7 @@ func newClient(w *world, id int) *client {
 	least := 300 + 12*int(w.params.networkLatency/time.Millisecond)
 	c := &client{w: w, id: id, timeout: int32(least + w.rnd.IntN(pick(w, []int{400, 3000}))),
 		onlyReads: w.oneIn(3) || id >= w.params.writers, acceptsReadOnly: w.oneIn(2), versionsSeen: make(map[*register]int32)}
-	if w.o.Scenario.needsWrites() {
+	if w.o.Scenario.needsWrites() && id < w.params.writers {
 		c.onlyReads = false
 	}
 	w.after(w.randUpTo(500*time.Millisecond), c.nextAction)

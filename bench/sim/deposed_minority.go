@@ -15,6 +15,9 @@ func (w *world) configureDeposedMinority(voters, observers *int) {
 	DeposedLeader.configure(w, voters, observers)
 	*voters = pick(w, []int{3, 5})
 	*observers = 1
+	w.params.writers = 1 // a write that the deposed leader cannot commit would block its syncs
+	w.params.networkLatency = time.Millisecond
+	w.params.crashOdds = 0
 }
 
 // partitionMinorityUnnoticed is like partitionUnnoticed, but the leader keeps the observers, and as many voters as the

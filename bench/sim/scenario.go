@@ -66,7 +66,9 @@ const (
 
 // needsWrites reports whether the scenario's checks hold only if clients write. A leader's disk does not count as slow
 // while it is idle, and a standalone log that has only sessions is set aside.
-func (s Scenario) needsWrites() bool { return s == SlowLeader || s == StandaloneGrows }
+func (s Scenario) needsWrites() bool {
+	return s == SlowLeader || s == StandaloneGrows || s == DeposedMinority
+}
 
 // configure sets the parameters that the scenario needs.
 func (s Scenario) configure(w *world, voters, observers *int) {
