@@ -18,6 +18,7 @@ type garbageCollector struct {
 
 	mu                    sync.Mutex
 	liveBytes             int64               // live bytes, as counted at the last checkpoint
+	largeValueBytes       int64               // bytes of the large values that were written since the last compaction
 	tableBytesPerLiveByte float64             // table bytes per live byte, as measured by the last compaction
 	afterLastCompaction   sizeAfterCompaction // live bytes and table bytes after the last compaction
 	running               chan struct{}       // closed when the compaction in progress ends; nil: there is none
@@ -30,6 +31,15 @@ type sizeAfterCompaction struct{ live, tables int64 }
 // maxTableBytesPerLiveByte caps the measured ratio of table bytes to live bytes, so that an undercount of the live bytes cannot let the
 // garbage grow without limit.
 const maxTableBytesPerLiveByte = 4
+
+// If a few large values are overwritten all the time, each checkpoint would be followed by a compaction that writes them
+// once more. Their garbage is quick to skip at a start, so more of it is tolerated: largeGarbageFactor times the live
+// bytes, up to maxLargeGarbage.
+const (
+	minLargeValue      = 32 << 10
+	largeGarbageFactor = 3
+	maxLargeGarbage    = 64 << 20
+)
 
 func newGarbageCollector(db *ldb.DB, writeBuffer int) *garbageCollector {
 	return &garbageCollector{db: db, toleratedGarbage: int64(writeBuffer), liveBytes: db.TableBytes(), tableBytesPerLiveByte: 1,
@@ -48,6 +58,16 @@ func (c *garbageCollector) live() int64 {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.liveBytes
+}
+
+// onValueWritten counts a value of a checkpoint.
+func (c *garbageCollector) onValueWritten(size int) {
+	if size < minLargeValue {
+		return
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.largeValueBytes += int64(size)
 }
 
 // onCheckpoint records the live bytes after a checkpoint, and starts a compaction if there is too much garbage. If compactions
@@ -84,7 +104,8 @@ func (c *garbageCollector) excessGarbage() int64 {
 	if tables-c.afterLastCompaction.tables < c.toleratedGarbage && c.afterLastCompaction.live-c.liveBytes < c.toleratedGarbage {
 		return 0 // little has changed since the last compaction, so another would not free space
 	}
-	return tables - int64(1.5*c.tableBytesPerLiveByte*float64(c.liveBytes)) - c.toleratedGarbage
+	largeGarbage := min(c.largeValueBytes, largeGarbageFactor*c.liveBytes, maxLargeGarbage)
+	return tables - int64(1.5*c.tableBytesPerLiveByte*float64(c.liveBytes)) - c.toleratedGarbage - largeGarbage
 }
 
 // compact repeats the compaction until the garbage is within its limit. An error stops all writes to the database, so
@@ -94,6 +115,7 @@ func (c *garbageCollector) compact(done chan struct{}) {
 	for again := true; again; {
 		err := c.db.CompactRange(ldb.AllKeys)
 		c.mu.Lock()
+		c.largeValueBytes = 0
 		c.afterLastCompaction = sizeAfterCompaction{c.liveBytes, c.db.TableBytes()}
 		c.tableBytesPerLiveByte = min(float64(c.afterLastCompaction.tables)/float64(max(c.liveBytes, c.toleratedGarbage)), maxTableBytesPerLiveByte)
 		again = err == nil && !c.db.IsClosed() && c.excessGarbage() > 0

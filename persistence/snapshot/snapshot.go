@@ -242,6 +242,7 @@ func (s *Snapshot) storeInTransaction(entries iter.Seq2[[]byte, []byte]) error {
 			s.batch.Delete(key)
 		} else {
 			s.batch.Put(key, value)
+			s.garbage.onValueWritten(len(value))
 		}
 		if len(s.batch.Dump()) < transactionPart {
 			continue

@@ -210,6 +210,28 @@ func TestSnapshot_CompactionFreesDiskSpace(t *testing.T) {
 	disktest.AwaitSize(t, "deleted", s.Size, live*3/4)
 }
 
+func TestSnapshot_CompactsOverwrittenLargeValuesRarely(t *testing.T) {
+	t.Parallel()
+	s := mustOpenState(t, "state", ldb.Options{Open: faultfs.New(1, nil).Open, WriteBuffer: 64 << 10})
+	defer s.Close()
+	const live = 400 << 10
+	value := make([]byte, live)
+	rand.New(rand.NewSource(1)).Read(value)
+	write := func(value []byte) int64 {
+		mustCommit(t, s, &Checkpoint{Zxid: s.zxid + 1, LiveBytes: int64(len(value)), Nodes: disktest.Znodes(disktest.Node{Path: "/a", Value: value})})
+		compacted(s)
+		return s.db.TableBytes()
+	}
+	for i, want := range []int64{1, 2, 3, 4, 1, 2, 3, 4, 1, 2} {
+		if copies := write(value) / live; copies != want {
+			t.Errorf("checkpoint %d: the tables hold %d copies of the value, want %d", i, copies, want)
+		}
+	}
+	if size := write(nil); size >= live {
+		t.Errorf("the tables have %d bytes after the value was deleted", size)
+	}
+}
+
 func TestSnapshot_CancelWaitsUnblocksCommitWaitingForCompaction(t *testing.T) {
 	disk := faultfs.New(1, nil)
 	s := mustOpenState(t, "state", ldb.Options{Open: disk.Open})
