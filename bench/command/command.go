@@ -45,7 +45,7 @@ directory below --dir, which is removed at the end. The targets are:
   etcd          the etcd in PATH, for get, set, create and mixed; not a default
 
 A row of the tables is a workload (get, set, create, delete, exists, getChildren,
-multi, connect, or mixed:R with R % of reads) and a shape: the number of sessions, x,
+multi, sync, connect, or mixed:R with R % of reads) and a shape: the number of sessions, x,
 and the number of requests that each keeps outstanding. With --rate, requests are
 sent at fixed times, latency counts from when each was due, and a session has at
 most that many requests outstanding. The targets are interleaved, A B B A. The tables go

@@ -59,6 +59,16 @@ func (d *dataset) requestGenerator(w Workload, session int) loadgen.RequestSourc
 		return get
 	case Set:
 		return set
+	case Sync:
+		sync := &wire.Sync{Path: d.root}
+		sent := 0
+		return func() wire.Request {
+			sent++
+			if sent%2 == 1 {
+				return sync
+			}
+			return get()
+		}
 	case Exists:
 		return func() wire.Request { return d.exists[d.keys.Next(rng)] }
 	case GetChildren:

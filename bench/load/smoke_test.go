@@ -37,7 +37,8 @@ func TestMain(m *testing.M) {
 }
 
 // all has every kind of workload.
-var all = []load.Workload{load.Connect, load.Get, load.Set, load.Create, load.Delete, load.Exists, load.GetChildren, load.Multi, load.MixedWorkload(50)}
+var all = []load.Workload{load.Connect, load.Get, load.Set, load.Create, load.Delete, load.Exists, load.GetChildren, load.Multi, load.Sync,
+	load.MixedWorkload(50)}
 
 // brief returns the options of the shortest run that covers every feature.
 func brief(t *testing.T, targets ...string) load.Options {

@@ -19,6 +19,7 @@ const (
 	GetChildren Workload = "getChildren" // lists a znode with ceiling.NumChildren children
 	Multi       Workload = "multi"       // a multi with several setData operations; see setsPerMulti
 	Mixed       Workload = "mixed:90"    // nine gets for each set
+	Sync        Workload = "sync"        // a sync and a get in turn; each counts as an operation
 	Connect     Workload = "connect"     // a new connection and session every time, which is then closed
 )
 
@@ -48,7 +49,7 @@ func (w Workload) String() string {
 // ParseWorkload parses a workload's name; "mixed" alone is Mixed.
 func ParseWorkload(s string) (Workload, error) {
 	switch w := Workload(s); w {
-	case Get, Set, Create, Delete, Exists, GetChildren, Multi, Connect:
+	case Get, Set, Create, Delete, Exists, GetChildren, Multi, Sync, Connect:
 		return w, nil
 	case mixedPrefix:
 		return Mixed, nil
@@ -57,5 +58,5 @@ func ParseWorkload(s string) (Workload, error) {
 			return MixedWorkload(percent), nil
 		}
 	}
-	return "", fmt.Errorf("workload %q: want get, set, create, delete, exists, getChildren, multi, connect, or mixed:R with R %% of reads", s)
+	return "", fmt.Errorf("workload %q: want get, set, create, delete, exists, getChildren, multi, sync, connect, or mixed:R with R %% of reads", s)
 }

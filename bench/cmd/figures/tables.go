@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -46,12 +47,14 @@ func writeSweep(b *report.Document, all results, part string) error {
 	if err != nil {
 		return err
 	}
+	var shown []sweep.Comparison
 	for _, c := range r.Comparisons() {
 		if c.Target == load.Troupe && slices.Contains([]int{0, 100}, c.ReadPercent) {
 			b.Table(c.Table())
+			shown = append(shown, c)
 		}
 	}
-	b.Paragraph(strings.Join(r.Caveats(), " "))
+	b.Paragraph(strings.Join(r.CaveatsOf(shown), " "))
 	b.Paragraph(describeSource(r.Header, timedRuns(r.Settings)))
 	return nil
 }
@@ -173,13 +176,48 @@ func writeScenarios(b *report.Document, r *scenario.Report) {
 	previous := ""
 	for _, row := range r.Rows {
 		situation, metric, _ := strings.Cut(row.Name, ": ")
+		if row.Scenario == "large-tree" && (metric == "memory of each" || row.Unit == "times") {
+			continue // the footprint's table has the memory, and the ratios only divide two other rows
+		}
 		label := ""
 		if situation != previous {
 			label = row.Scenario + ": " + situation
 		}
 		previous = situation
-		b.Rowf("%s | %s, %s | %s", label, metric, row.Unit, report.SpreadOf(row.ValuesByTarget[load.Troupe]))
+		b.Rowf("%s | %s | %s", label, metricLabel(row.Scenario, metric, row.Unit), report.SpreadOf(row.ValuesByTarget[load.Troupe]))
 	}
 	b.EmptyLine()
 	b.Paragraph(describeSource(r.Header, runs(r.Rounds)))
+}
+
+// metricLabels rewords the names in the result files that a reader of the manual could not follow.
+var metricLabels = map[string]string{
+	"failover: until a new client has written":            "time until a new client has written",
+	"failover: until all are back with their watches":     "time until all sessions are back with their watches",
+	"failover: reconnects":                                "sessions that reconnected",
+	"failover: expired":                                   "sessions that expired",
+	"failover: events lost or wrong":                      "lost or wrong watch events",
+	"storm: until all are served":                         "time until all sessions are served",
+	"storm: expired":                                      "sessions that expired",
+	"storm: failed attempts":                              "failed connection attempts",
+	"storm: reads, p99 of established clients meanwhile":  "read p99 of established clients",
+	"storm: writes, p99 of established clients meanwhile": "write p99 of established clients",
+	"storm: CPU time of the servers for each":             "CPU time of the servers per session",
+	"storm: CPU time of the clients for each":             "CPU time of the clients per session",
+	"storm: memory of each":                               "memory per session",
+	"watches: memory of each beyond its path":             "memory per watch, without its path",
+	"watches: CPU time to add one":                        "CPU time to add a watch",
+	"large-tree: disk space of each":                      "disk space per znode",
+	"large-tree: CPU time of a set of 1000 hot znodes":    "CPU time to set one of 1,000 hot znodes",
+	"large-tree: CPU time of a set of any znode":          "CPU time to set a random znode",
+}
+
+var unitLabels = map[string]string{"us": "µs", "B": "bytes", "1/s": "ops/s"}
+
+func metricLabel(scenario, metric, unit string) string {
+	label := cmp.Or(metricLabels[scenario+": "+metric], metric)
+	if isCount := slices.Contains([]string{"sessions", "events", "connections"}, unit); isCount {
+		return label
+	}
+	return label + ", " + cmp.Or(unitLabels[unit], unit)
 }
