@@ -105,6 +105,9 @@ func newClient(w *world, id int) *client {
 	if w.o.Scenario.needsWrites() && id < w.params.writers {
 		c.onlyReads = false
 	}
+	if w.o.Scenario == DeposedMinority {
+		c.timeout = 4000 // the lease has to outlast the election
+	}
 	w.after(w.randUpTo(500*time.Millisecond), c.nextAction)
 	return c
 }

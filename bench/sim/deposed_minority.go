@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"slices"
 	"time"
 
 	"troupe/cluster/zab"
@@ -18,6 +19,17 @@ func (w *world) configureDeposedMinority(voters, observers *int) {
 	w.params.writers = 1 // a write that the deposed leader cannot commit would block its syncs
 	w.params.networkLatency = time.Millisecond
 	w.params.crashOdds = 0
+}
+
+// planDeposedMinority leaves time between the partitions, because the majority can elect a leader only if it is intact.
+func (w *world) planDeposedMinority() {
+	for at := w.params.faultsFrom; at < w.params.faultsUntil; at += 4 * time.Second {
+		w.at(at, func() {
+			if i := slices.IndexFunc(w.nodes, func(n *node) bool { return n.leader != nil }); i >= 0 {
+				w.inject(fault{"late news for a minority", time.Second, 0, partitionMinorityUnnoticed}, w.nodes[i])
+			}
+		})
+	}
 }
 
 // partitionMinorityUnnoticed is like partitionUnnoticed, but the leader keeps the observers, and as many voters as the

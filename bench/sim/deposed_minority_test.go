@@ -2,4 +2,4 @@ package sim
 
 import "testing"
 
-func TestSim_SyncIsLinearizableInADeposedMinority(t *testing.T) { runScenario(t, DeposedMinority, 12) }
+func TestSim_SyncIsLinearizableInADeposedMinority(t *testing.T) { runScenario(t, DeposedMinority, 40) }

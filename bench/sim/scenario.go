@@ -208,7 +208,7 @@ func (s Scenario) planAccident(w *world) {
 	case DeposedLeader:
 		w.injectIntoLeader(fault{"late news", 3 * time.Second, 0, partitionUnnoticed})
 	case DeposedMinority:
-		w.injectIntoLeader(fault{"late news for a minority", 3 * time.Second, 0, partitionMinorityUnnoticed})
+		w.planDeposedMinority()
 	case LeaderFailsDuringSync:
 		w.injectIntoLeader(fault{"interrupted synchronization", 100 * time.Millisecond, 4 * time.Second, w.planPartialSync})
 	case OneVoterPaused:
