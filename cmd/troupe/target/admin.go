@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/url"
 	"slices"
+	"time"
 
 	"troupe/cluster/health"
 	"troupe/cluster/membership"
@@ -24,22 +25,34 @@ func (t *Target) Admin(ctx context.Context) (*remote.AdminClient, error) {
 
 // entryAdmin is Admin, and also reports whether the client may lead to another server than the selected one.
 func (t *Target) entryAdmin(ctx context.Context) (admin *remote.AdminClient, mayBeOther bool, err error) {
-	admin, err = t.OwnAdmin(ctx)
-	hasOthers := t.need == Ensemble && t.Config != nil && len(t.Config.Servers) > 1
-	if !hasOthers || err == nil && answers(ctx, admin) {
+	if hasOthers := t.need == Ensemble && t.Config != nil && len(t.Config.Servers) > 1; !hasOthers {
+		admin, err = t.OwnAdmin(ctx)
 		return admin, t.server != "", err
 	}
-	other, failed := t.otherAdmin(ctx)
-	switch {
-	case failed == nil:
-		return other, true, nil
-	case err == nil: // the server may only be slow
-		return admin, false, nil
+	if admin, err = t.ownAdminWithin(ctx, remote.HealthTimeout); err == nil {
+		if answers(ctx, admin) {
+			return admin, false, nil
+		}
+		admin.Close()
 	}
-	return nil, false, fmt.Errorf("%w; %v", err, failed)
+	other, failed := t.otherAdmin(ctx)
+	if failed == nil {
+		return other, true, nil
+	}
+	if admin, err = t.ownAdminWithin(ctx, AskTimeout); err != nil { // the server may only have been slow
+		return nil, false, fmt.Errorf("%w; %v", err, failed)
+	}
+	return admin, false, nil
 }
 
-// answers reports whether a server responds. A paused one still accepts connections.
+// ownAdminWithin limits the handshake on the local socket, which a paused server accepts and never completes.
+func (t *Target) ownAdminWithin(ctx context.Context, timeout time.Duration) (*remote.AdminClient, error) {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	return t.OwnAdmin(ctx)
+}
+
+// answers reports whether a server responds.
 func answers(ctx context.Context, admin *remote.AdminClient) bool {
 	ctx, cancel := context.WithTimeout(ctx, remote.HealthTimeout)
 	defer cancel()
@@ -50,7 +63,10 @@ func answers(ctx context.Context, admin *remote.AdminClient) bool {
 // otherAdmin returns the admin API of another member of the zoo.cfg's ensemble, the best informed one if possible.
 func (t *Target) otherAdmin(ctx context.Context) (*remote.AdminClient, error) {
 	r, err := t.healthOfOthers(ctx)
-	if err != nil {
+	switch {
+	case errors.Is(err, errOthersRefuseHealth):
+		return nil, err
+	case err != nil:
 		return nil, errors.New("no other member answers")
 	}
 	reporter, _ := r.Member(r.ReportedBy)

@@ -3,6 +3,7 @@ package target
 import (
 	"context"
 	"errors"
+	"fmt"
 
 	"troupe/cluster/health"
 	"troupe/cmd/troupe/remote"
@@ -33,8 +34,11 @@ func (t *Target) Health(ctx context.Context) (self wire.ServerID, r health.Repor
 		return self, others, nil
 	}
 	if t.Config != nil {
-		if others, failed := t.healthOfOthers(ctx); failed == nil && (err != nil || others.LeaderID != wire.Nobody) {
+		switch others, failed := t.healthOfOthers(ctx); {
+		case failed == nil && (err != nil || others.LeaderID != wire.Nobody):
 			return self, others, nil
+		case err != nil && errors.Is(failed, errOthersRefuseHealth):
+			err = fmt.Errorf("%w; %v", err, failed)
 		}
 	}
 	return self, r, err
@@ -64,8 +68,34 @@ func (t *Target) healthOfOthers(ctx context.Context) (health.Report, error) {
 		}
 	}
 	r, err := remote.FetchHealth(ctx, t.ProbeTLS(), t.memberAddresses()[1:])
+	if errors.Is(err, remote.ErrHealthUnsupported) {
+		r, err = t.healthFromAdminPorts(ctx)
+	}
 	if err == nil && (r.Standalone || !t.Config.List().Lists(r.ReportedBy)) {
 		return health.Report{}, errors.New("the server that answers is not a member")
 	}
 	return r, err
+}
+
+var errOthersRefuseHealth = errors.New("other members are running, but their admin servers are out of reach, " +
+	"and they do not answer the four-letter word hlth: run the command with the zoo.cfg of a running member")
+
+// healthFromAdminPorts asks the other members at the admin port that the zoo.cfg gives its own server. A whitelist that was
+// written for ZooKeeper lacks hlth, so their client ports cannot tell where their admin servers are.
+func (t *Target) healthFromAdminPorts(ctx context.Context) (health.Report, error) {
+	var others []health.Member
+	for _, cfg := range memberConfigs(t.Config)[1:] {
+		others = append(others, health.Member{ID: cfg.MyID, Host: cfg.Admin.Address, AdminURL: cfg.AdminURLSetting().Value})
+	}
+	admins := t.DirectAdmins(ctx, others)
+	ctx, cancel := context.WithTimeout(ctx, remote.HealthTimeout)
+	defer cancel()
+	best, err := health.Report{LeaderID: wire.Nobody}, errOthersRefuseHealth
+	for _, admin := range admins {
+		if r, failed := admin.Health(ctx); failed == nil && (best.LeaderID == wire.Nobody || r.LeaderID == r.ReportedBy) {
+			best, err = r, nil
+		}
+		admin.Close()
+	}
+	return best, err
 }

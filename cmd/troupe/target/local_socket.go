@@ -18,10 +18,10 @@ import (
 )
 
 // findLocalSocket returns the first of the client addresses whose server runs on this machine, with its directories,
-// or nil. It needs no zoo.cfg.
+// or nil. It needs no zoo.cfg. It skips a server that has only a TLS port, which the local socket cannot confirm.
 func findLocalSocket(ctx context.Context, id *remote.Identity, addresses []string) (string, *config.Config) {
 	for _, address := range addresses {
-		if cfg := socketConfigAt(ctx, id, address); cfg != nil {
+		if cfg := socketConfigAt(ctx, id, address); cfg != nil && !cfg.Secure.Only {
 			return address, cfg
 		}
 	}
@@ -54,6 +54,10 @@ func socketConfigAt(ctx context.Context, id *remote.Identity, address string) *c
 	// conf reports the subdirectories, as ZooKeeper reports version-2.
 	cfg.DataDir = filepath.Dir(values["dataDir"])
 	cfg.DataLogDir = filepath.Dir(cmp.Or(values["dataLogDir"], values["dataDir"]))
+	cfg.Secure.Only = values["clientPort"] == "-1"
+	if cfg.Secure.Only {
+		values["clientPort"] = "0" // as the admin API reports it
+	}
 	if bound, err := boundClientPort(ctx, &cfg); err != nil || strconv.Itoa(bound) != values["clientPort"] {
 		return nil
 	}

@@ -92,7 +92,7 @@ func AskMembers[T any](ctx context.Context, members []MemberAdmin, method, comma
 			continue
 		}
 		servers[i].Error = m.Err.Error()
-		if err == nil || m.IsTarget {
+		if err == nil || explainsMore(m, err) {
 			err = m.Err
 		}
 	}
@@ -100,6 +100,17 @@ func AskMembers[T any](ctx context.Context, members []MemberAdmin, method, comma
 		err = nil
 	}
 	return answers, servers, err
+}
+
+// explainsMore reports whether a member's error is more useful than another's. A refusal says more than that a server is down.
+func explainsMore(m MemberAdmin, other error) bool {
+	isDown := func(err error) bool {
+		return output.CodeOf(err) == output.Unreachable || output.CodeOf(err) == output.NotRunning
+	}
+	if isDown(m.Err) != isDown(other) {
+		return isDown(other)
+	}
+	return m.IsTarget
 }
 
 // MissingServers returns a line for each server that has not answered.

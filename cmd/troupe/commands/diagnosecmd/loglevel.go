@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -71,6 +72,9 @@ func newLogLevel() *cobra.Command {
 			if _, err := logs.ParseLevel(l.level); err != nil && cmd.Flags().Changed("set") {
 				return output.WithCode(output.Usage, err)
 			}
+			if _, err := strconv.ParseInt(l.member, 10, 64); err != nil && l.member != "" && l.member != "self" {
+				return output.Usagef("--member is %q; want a server id, or self", l.member)
+			}
 			if err := l.Open(cmd); err != nil {
 				return err
 			}
@@ -123,6 +127,13 @@ func (l *logLevelCommand) run(cmd *cobra.Command) error {
 
 // selectedMembers returns the members that --member selects.
 func (l *logLevelCommand) selectedMembers(ctx context.Context) ([]target.MemberAdmin, error) {
+	if l.member == "self" && l.Config != nil { // another server on this machine may have taken a stopped one's admin port
+		admin, err := l.OwnAdmin(ctx)
+		if err != nil {
+			return nil, err
+		}
+		admin.Close()
+	}
 	members, err := l.MemberAdmins(ctx)
 	meansTarget := l.member == "" || l.member == "self"
 	if len(members) == 0 && meansTarget { // a server that is not a member yet, or is down, reports no members
