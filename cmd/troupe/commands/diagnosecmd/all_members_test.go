@@ -54,6 +54,7 @@ func TestCommands_ReachAllMembersThroughOne(t *testing.T) {
 				return s.Session == holder.SessionID().String() && s.Server == 3
 			})
 		})
+		cmdtest.Expect(t, 0, holder.SessionID().String(), "sessions", first, "--owner-of", "/held/")
 	})
 	t.Run("log-level", func(t *testing.T) {
 		cmdtest.Expect(t, 0, "debug", "log-level", first, "--set", "debug")

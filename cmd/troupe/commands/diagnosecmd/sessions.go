@@ -14,6 +14,8 @@ import (
 
 	"troupe/actors/admin/adminapi"
 	"troupe/actors/admission"
+	"troupe/actors/telemetry/requesttrace"
+	"troupe/cluster/fair"
 	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/remote"
 	"troupe/cmd/troupe/target"
@@ -67,6 +69,12 @@ func newSessions() *cobra.Command {
 			if expired && (ending || ownerOf != "") {
 				return output.Usagef("--expired cannot be combined with --end or --owner-of")
 			}
+			if len(ownerOf) > 1 {
+				ownerOf = strings.TrimSuffix(ownerOf, "/") // as 'troupe locks' does
+			}
+			if err := checkSessionFlags(client, end, ownerOf); err != nil {
+				return err
+			}
 			t.AppliesChroot = ownerOf != ""
 			if err := t.Open(cmd); err != nil {
 				return err
@@ -95,6 +103,20 @@ func newSessions() *cobra.Command {
 	cmd.Flags().BoolVar(&expired, "expired", false, "explain the sessions that have expired recently")
 	output.BindJSON(cmd, &asJSON)
 	return cmd
+}
+
+// checkSessionFlags returns a usage error for a value that no server would accept.
+func checkSessionFlags(client, end, ownerOf string) error {
+	if _, ok := fair.ParseRuleKey(client); !ok && client != "" {
+		return output.Usagef("--client is %q; want a user, an IP address without a port, or a CIDR range such as 10.0.0.0/8", client)
+	}
+	if _, ok := requesttrace.ParseSession(end); !ok && end != "" {
+		return output.Usagef("--end is %q; want a session id, as in 0x100000a3c41f0007", end)
+	}
+	if ownerOf != "" && !wire.ValidKeeperPath(ownerOf) {
+		return output.Usagef("--owner-of is %q; want the path of a znode, as in /locks/report", ownerOf)
+	}
+	return refuseClientCell(client)
 }
 
 func listSessions(cmd *cobra.Command, t *target.Target, filter url.Values, asJSON bool) error {

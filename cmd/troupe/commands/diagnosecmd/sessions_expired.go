@@ -29,10 +29,6 @@ type expiredResult struct {
 }
 
 func listExpired(cmd *cobra.Command, t *target.Target, client string, asJSON bool) error {
-	key, isValid := fair.ParseRuleKey(client)
-	if client != "" && !isValid {
-		return output.Usagef("--client is %q; want a user, an IP address without a port, or a CIDR range such as 10.0.0.0/8", client)
-	}
 	members, err := t.MemberAdmins(cmd.Context())
 	if err != nil {
 		return err
@@ -50,7 +46,10 @@ func listExpired(cmd *cobra.Command, t *target.Target, client string, asJSON boo
 	if len(r.Sessions) >= expiries.MaxExpiries {
 		output.Notef(cmd.ErrOrStderr(), "a server remembers only the last %d expiries", expiries.MaxExpiries)
 	}
+	none := "No expiry is on record."
 	if client != "" {
+		none = "No expiry of this client is on record."
+		key, _ := fair.ParseRuleKey(client) // checkSessionFlags has accepted it
 		host, _, _ := strings.Cut(key, "/")
 		if _, notAddress := netip.ParseAddr(host); notAddress != nil && usersHidden { // an empty list would suggest that none has expired
 			return output.Errorf(output.NoAuth, "not authorized to select sessions by user: pass --auth for an identity with all permissions on /")
@@ -62,7 +61,7 @@ func listExpired(cmd *cobra.Command, t *target.Target, client string, asJSON boo
 	}
 	fmt.Fprint(cmd.ErrOrStderr(), strings.Join(target.MissingServers(servers), ""))
 	if len(r.Sessions) == 0 {
-		_, err := fmt.Fprintln(cmd.OutOrStdout(), "No expiry is on record. A server forgets its record when it restarts.")
+		_, err := fmt.Fprintln(cmd.OutOrStdout(), none, "A server forgets its record when it restarts.")
 		return err
 	}
 	return printExpired(cmd.OutOrStdout(), r.Sessions)

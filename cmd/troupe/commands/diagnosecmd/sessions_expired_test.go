@@ -77,6 +77,7 @@ func TestSessionsExpired_TellsClosedFromSilentFromUnknown(t *testing.T) {
 	if len(ofAnn) != 2 || slices.ContainsFunc(ofAnn, func(x expiries.Expiry) bool { return x.Session == orphan }) {
 		t.Errorf("the expiries of ann are %+v, want %s and %s", ofAnn, frozen, killed)
 	}
+	cmdtest.Expect(t, 0, "No expiry of this client", "sessions", cfg, "--expired", "--client", "sasl:bob@EXAMPLE.COM")
 	cmdtest.Expect(t, 0, "fell silent", "sessions", cfg, "--expired")
 	wait.Until(t, "the leader logs the timeout", func() bool { return cmdtest.CountInLog(t, e.Servers[leader], killed+`","timeout_ms":4000`) == 1 })
 }

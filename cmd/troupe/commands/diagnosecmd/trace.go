@@ -4,9 +4,12 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
+	"net/netip"
 	"net/url"
 	"os"
 	"os/signal"
+	"strings"
 	"syscall"
 
 	"github.com/spf13/cobra"
@@ -23,7 +26,8 @@ when a session connects or ends. It leaves out pings, values and passwords.
 
 A busy server drops lines rather than slow its clients. The standard error says
 how many, and names the servers that are not heard. A trace needs the right to
-read the server's log, and is audited.
+read the server's log, and is audited. Each server's lines are in order, but may
+be printed after later lines of another server.
 
 With --json, each line is an object with the fields time, server, session, client,
 op, path and result. Where they apply, it also has users, latency_ms, watch, event,
@@ -56,11 +60,14 @@ func newTrace() *cobra.Command {
 			if err != nil {
 				return output.Usagef("--%v", err)
 			}
+			if err := refuseClientCell(filter.Client); err != nil {
+				return err
+			}
 			if cmd.Flags().Changed("for") && o.Duration <= 0 {
 				return output.Usagef("--for is %v; want a positive duration, as in 30s", o.Duration)
 			}
 			if err := t.Open(cmd); err != nil {
-				return err
+				return withPathHint(err, &t.File)
 			}
 			o.Notes = cmd.ErrOrStderr()
 			if t.Chroot != "" {
@@ -83,6 +90,23 @@ func newTrace() *cobra.Command {
 	cmd.Flags().DurationVar(&o.Duration, "for", 0, "stop after this time, as in 30s")
 	output.BindJSON(cmd, &asJSON)
 	return cmd
+}
+
+// refuseClientCell refuses a --client that was pasted from a trace's column CLIENT. As a user name, it would match nothing.
+func refuseClientCell(client string) error {
+	at := strings.LastIndexByte(client, '@')
+	if address, err := netip.ParseAddrPort(client[at+1:]); err == nil && at > 0 {
+		return output.Usagef("--client is %q; want either the user or the address %v", client, address.Addr())
+	}
+	return nil
+}
+
+// withPathHint explains the error of 'troupe trace /app', since 'troupe log' and 'troupe locks' take a znode in that place.
+func withPathHint(err error, file *target.ConfigFile) error {
+	if info, missing := os.Stat(file.Path); file.IsDefault || !strings.HasPrefix(file.Path, "/") || missing == nil && !info.IsDir() {
+		return err
+	}
+	return fmt.Errorf("%w; the argument is a zoo.cfg, and --path selects a znode", err)
 }
 
 // traceUntilInterrupted frees the servers' traces at once after Ctrl-C, and when a pipe's reader such as head has had enough.
