@@ -23,6 +23,7 @@ import (
 // oldEnsemble describes an Apache ZooKeeper ensemble that Debian's service runs.
 type oldEnsemble struct {
 	version       string // of the jars; "" for Debian's
+	clientVersion string // of the Java client, if it differs
 	hasObserver   bool
 	clientSuffix  string // of each server.N line
 	lines         string // for the zoo.cfg
@@ -119,7 +120,7 @@ func (m *migration) startClients() {
 		kazooOptions = fmt.Sprintf(`{"use_ssl": true, "certfile": %q, "keyfile": %[1]q, "ca": %q,
 			"sasl_options": {"mechanism": "DIGEST-MD5", "username": "app", "password": "app-secret"}}`, key, ca)
 	}
-	curator := servertest.CuratorClassPathOf(m.t, cmp.Or(m.old.version, servertest.ApacheVersion))
+	curator := servertest.CuratorClassPathOf(m.t, cmp.Or(m.old.clientVersion, m.old.version, servertest.ApacheVersion))
 	m.awaitSafe("zk1")
 	m.clients = []*application{
 		m.startApplication("Curator", slices.Concat(java, []string{"-cp", curator, "testdata/Latch.java", servers})...),

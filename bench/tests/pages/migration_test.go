@@ -207,8 +207,9 @@ func TestMigrations_InPlace(t *testing.T) {
 		peerSASL = " quorum.auth.enableSasl=true quorum.auth.learnerRequireSasl=true quorum.auth.serverRequireSasl=true"
 	)
 	for name, old := range map[string]oldEnsemble{
-		"kafka":  {lines: "clientPort=2181", hasKafka: true},
-		"oldest": {version: "3.4.14", lines: "clientPort=2181" + peerSASL, flags: jaas},
+		"kafka": {lines: "clientPort=2181", hasKafka: true},
+		"oldest": {version: "3.4.14", lines: "clientPort=2181" + peerSASL, flags: jaas,
+			clientVersion: "3.4.12"}, // later clients of 3.4 resolve no host on Java 17
 		"dynamic": {version: servertest.NewestApacheVersion, hasObserver: true, clientSuffix: ";2181", lines: "reconfigEnabled=true",
 			ownsConfigDir: true},
 		"secured": {version: servertest.NewestApacheVersion, secured: true,

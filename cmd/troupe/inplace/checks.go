@@ -71,6 +71,9 @@ func (p *plan) checkSettings() (problems []string) {
 	}) {
 		p.warnf("monitors that use JMX or a Java agent will not see Troupe: see 'troupe help monitoring'")
 	}
+	if p.record.HadAdminPort && old.value("admin.serverAddress") == "" && p.config.Admin.Address != "" {
+		p.warnf("the admin port will listen only on %s: if monitors use another address, change admin.serverAddress in %s", p.config.Admin.Address, p.config.File)
+	}
 	if old.isOn("localSessionsEnabled") {
 		p.warnf("local sessions (localSessionsEnabled=true) end when their server restarts")
 	}

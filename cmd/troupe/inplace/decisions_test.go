@@ -55,6 +55,22 @@ func TestClosedConfig_GivesATLSOnlyServerNoPlaintextPort(t *testing.T) {
 	}
 }
 
+func TestDefaultLines_OpenNothingThatWasClosed(t *testing.T) {
+	for _, c := range []struct {
+		version, clientHost string
+		hadAdminPort        bool
+		want                string
+	}{
+		{version: "3.9.6", hadAdminPort: true, want: "whitelist=srvr admin.serverAddress=0.0.0.0"},
+		{version: "3.9.6", clientHost: "192.0.2.1", hadAdminPort: true, want: "admin.serverAddress=192.0.2.1"},
+		{version: "3.4.14", want: "stmk,wchs admin.serverAddress=127.0.0.1"},
+	} {
+		if got := strings.Join(defaultLines(nil, c.version, c.clientHost, c.hadAdminPort), " "); !strings.HasSuffix(got, c.want) {
+			t.Errorf("%+v: got %q", c, got)
+		}
+	}
+}
+
 func TestNeeds_AMillionSmallZnodes(t *testing.T) {
 	const plenty, little = 1024 * mebibyte, 350 * mebibyte
 	for free, want := range map[resources]string{{memory: plenty, disk: plenty}: "", {memory: little, disk: plenty}: "memory", {memory: plenty, disk: little}: "disk"} {

@@ -120,8 +120,9 @@ func carriedLines(all settings) (lines, ignored []string) {
 	return append(section("From ZooKeeper's zoo.cfg.", lines), section("From ZooKeeper's JVM flags.", flags)...), ignored
 }
 
-// defaultLines returns those of ZooKeeper's defaults that differ from Troupe's in what monitors can reach.
-func defaultLines(all settings, version string, hadAdminPort bool) (lines []string) {
+// defaultLines returns those of ZooKeeper's defaults that differ from Troupe's in what monitors can reach. Unlike ZooKeeper's
+// admin server, Troupe's gives access to znodes, so by default it listens no more widely than the client port.
+func defaultLines(all settings, version, clientHost string, hadAdminPort bool) (lines []string) {
 	const wordsKey = "4lw.commands.whitelist"
 	switch {
 	case slices.ContainsFunc(all, func(s config.ApacheSetting) bool { return s.Name == wordsKey }):
@@ -135,7 +136,7 @@ func defaultLines(all settings, version string, hadAdminPort bool) (lines []stri
 	case !hadAdminPort: // 3.4 has no admin server, and later releases have none without Jetty
 		lines = append(lines, "admin.serverAddress=127.0.0.1")
 	case all.value("admin.serverAddress") == "":
-		lines = append(lines, "admin.serverAddress=0.0.0.0")
+		lines = append(lines, "admin.serverAddress="+membership.HostOrWildcard(clientHost))
 	}
 	return section("What ZooKeeper has offered by default.", lines)
 }

@@ -69,7 +69,8 @@ func newPlan(ctx context.Context, o Options) (*plan, error) {
 	if err := p.inspectOldPorts(ctx); err != nil {
 		return nil, err
 	}
-	lines = append(lines, defaultLines(p.old.settings, p.answer.Version, r.HadAdminPort)...)
+	clients := clientListeners(p.config)
+	lines = append(lines, defaultLines(p.old.settings, p.answer.Version, clients[len(clients)-1].Address, r.HadAdminPort)...)
 	for _, f := range p.old.files {
 		f.wanted = withoutClientPorts(f.original)
 	}

@@ -135,6 +135,9 @@ func (p *plan) print(out io.Writer) {
 	}
 	slices.Sort(quorumPorts)
 	fmt.Fprintf(out, "A firewall must allow TCP port %s between the servers.\n", strings.Join(slices.Compact(quorumPorts), ", "))
+	if p.record.HadAdminPort {
+		fmt.Fprintf(out, "Port %d will also have the web console, which gives access to znodes: restrict it like the client port.\n", p.config.Admin.Port)
+	}
 }
 
 func redacted(content string) string {
