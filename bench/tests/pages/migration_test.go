@@ -167,7 +167,13 @@ func TestMigrations_UndoAndRebootAtEachStage(t *testing.T) {
 	m.undo(first, second)
 	m.migrateAll()
 	m.undo(m.machines...)
+}
 
+func TestMigrations_RebootAndRollBackAfterTheCutover(t *testing.T) {
+	skipUnlessAllMigrations(t)
+	m := newMigration(t, oldEnsemble{lines: "clientPort=2181"})
+	const first, second = "zk1", "zk2"
+	prepare := m.step(prepareStep)
 	m.migrateAll()
 	m.cutOver()
 	m.run(first, "systemctl stop troupe; fails troupe takeover --undo")

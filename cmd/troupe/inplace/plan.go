@@ -49,7 +49,7 @@ func (p *plan) warnf(format string, args ...any) {
 // newPlan derives the files, and changes nothing.
 func newPlan(ctx context.Context, o Options) (*plan, error) {
 	p := &plan{}
-	if err := p.read(o); err != nil {
+	if err := p.read(ctx, o); err != nil {
 		return nil, err
 	}
 	r := &p.record
@@ -83,7 +83,7 @@ func newPlan(ctx context.Context, o Options) (*plan, error) {
 }
 
 // read reads the earlier record, the old server, and Troupe's present zoo.cfg.
-func (p *plan) read(o Options) error {
+func (p *plan) read(ctx context.Context, o Options) error {
 	oldPath, oldErr := filepath.Abs(o.OldConfig)
 	path, pathErr := filepath.Abs(o.Config)
 	earlier, err := loadRecord(path)
@@ -97,6 +97,9 @@ func (p *plan) read(o Options) error {
 	case !jvm.IsSameFile(earlier.OldConfig, oldPath):
 		return fmt.Errorf("%s was prepared from %s: undo that first", path, earlier.OldConfig)
 	default:
+		if err := checkNoCutover(ctx, earlier.loadConfig(path)); err != nil { // before any advice to start ZooKeeper
+			return err
+		}
 		p.record = *earlier
 		p.isRepeat = true
 	}

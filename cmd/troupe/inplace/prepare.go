@@ -22,9 +22,6 @@ import (
 // Prepare checks this machine, shows and writes both configurations, and returns the state of the migration.
 func Prepare(ctx context.Context, o Options, out io.Writer) (*Report, error) {
 	p, err := newPlan(ctx, o)
-	if err == nil && p.isRepeat {
-		err = checkNoCutover(ctx, p.config)
-	}
 	if err == nil {
 		err = p.check()
 	}

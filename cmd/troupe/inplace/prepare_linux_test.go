@@ -2,6 +2,7 @@ package inplace
 
 import (
 	"bufio"
+	"errors"
 	"fmt"
 	"io"
 	"io/fs"
@@ -224,6 +225,11 @@ func TestUndo_IsRefusedAfterTheCutover(t *testing.T) {
 	before := m.files()
 	if err := Undo(t.Context(), m.Config, io.Discard); err == nil {
 		t.Error("the undo has succeeded")
+	}
+	m.write("old/zoo.cfg", "")
+	before["old/zoo.cfg"] = ""
+	if _, err := Prepare(t.Context(), m.Options, io.Discard); !errors.Is(err, errAfterCutover) {
+		t.Errorf("with ZooKeeper retired, a preparation fails with %v, want %v", err, errAfterCutover)
 	}
 	m.wantFiles("after the refusal", before)
 }

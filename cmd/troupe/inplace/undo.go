@@ -35,15 +35,9 @@ func Undo(ctx context.Context, configPath string, out io.Writer) error {
 		fmt.Fprintf(out, "Nothing to undo: %s is not prepared.\n", configPath)
 		return nil
 	}
-	c, _, err := config.Load(configPath)
-	if err != nil { // the server's own data must do
-		c = config.Default()
-		c.DataDir = r.DataDir
-		c.DataLogDir = r.DataLogDir
-	}
-	c.File = configPath
+	c := r.loadConfig(configPath)
 	next := r.commands(configPath)
-	if err := checkNoCutover(ctx, &c); err != nil {
+	if err := checkNoCutover(ctx, c); err != nil {
 		return fmt.Errorf("nothing has changed: %w", err)
 	}
 	if _, runs, err := daemon.LockHolderIgnoringKilled(c.DataDir); err != nil {
@@ -51,7 +45,7 @@ func Undo(ctx context.Context, configPath string, out io.Writer) error {
 	} else if runs {
 		return fmt.Errorf("nothing has changed, because Troupe is running: first run '%s'", next.stopTroupe)
 	}
-	if err := r.undo(ctx, &c, out); err != nil {
+	if err := r.undo(ctx, c, out); err != nil {
 		return fmt.Errorf("the undo is incomplete, so repeat it: %w", err)
 	}
 	if r.oldServerHasClientPort() {
@@ -60,6 +54,18 @@ func Undo(ctx context.Context, configPath string, out io.Writer) error {
 	}
 	fmt.Fprintf(out, "Undone. Next: %s\n", next.restartOld)
 	return nil
+}
+
+// loadConfig returns Troupe's configuration, or only its directories if the file is missing or invalid.
+func (r *record) loadConfig(configPath string) *config.Config {
+	c, _, err := config.Load(configPath)
+	if err != nil {
+		c = config.Default()
+		c.DataDir = r.DataDir
+		c.DataLogDir = r.DataLogDir
+	}
+	c.File = configPath
+	return &c
 }
 
 func (r *record) undo(ctx context.Context, c *config.Config, out io.Writer) error {
