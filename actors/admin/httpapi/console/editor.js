@@ -39,7 +39,7 @@ export class Editor {
       element('span', { 'data-word': 'changedMeanwhile' }, say('changedMeanwhile')), button('compareWithCurrent', () => this.attempt(this.reviewAgainstCurrent)));
     const layouts = this.form.isHex ? [] : [button('formatJSON', () => this.layOut(formatJSON)), button('compactJSON', () => this.layOut(compactJSON))];
     const notes = [this.form.isHex ? 'asHex' : '', value.packing === 'gzip' ? 'staysGzip' : ''].filter(Boolean);
-    this.element = element('div', { class: 'editor', hidden: '' },
+    this.element = element('div', { class: 'editor' },
       this.conflict,
       this.area,
       this.failure,
@@ -58,13 +58,6 @@ export class Editor {
 
   isModified() {
     return this.area.value !== this.form.text;
-  }
-
-  /** @param {boolean} visible */
-  setVisible(visible) {
-    this.element.hidden = !visible;
-    this.area.id = visible ? 'edit-data' : '';
-    this.conflict.id = visible ? 'edit-conflict' : '';
   }
 
   /**

@@ -1,7 +1,7 @@
 // The watches of all kinds. Each server knows only those of its own clients.
 import { explain } from './dialog.js';
 import { poller, redraw } from './dom.js';
-import { ask, askMember, byID, element, number, say, sessionName, stored } from './page.js';
+import { ask, askMember, byID, element, number, Refused, say, sessionName, stored } from './page.js';
 
 /**
  * @typedef {{id?: number, this?: boolean, listed?: boolean}} Member
@@ -31,7 +31,7 @@ export async function watchesOf(member) {
   try {
     return (await askOf(member, 'watch_list')).watches;
   } catch (e) {
-    if (member.this) throw e;
+    if (!(e instanceof Refused) || e.status !== 200) throw e; // an unknown command gets status 200
     // A release before 0.10.0 has only ZooKeeper's list, without kinds and without watches on children.
     const { session_id_to_watched_paths: bySession } = await askOf(member, 'watches');
     return Object.entries(bySession).map(([id, paths]) => ({ session: sessionName(id), kind: 'unknown', paths }));

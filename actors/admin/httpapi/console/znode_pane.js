@@ -2,7 +2,7 @@
 import { openACLForm } from './acl_form.js';
 import { button, redraw, setText } from './dom.js';
 import { Editor, editors } from './editor.js';
-import { byID, bytes, definitions, element, moment, number, say, sessionName, stored, treeLink } from './page.js';
+import { byID, bytes, chooseLanguage, definitions, element, moment, number, say, sessionName, stored, treeLink } from './page.js';
 import { childOf, decodeName, isWithin, lineage, nameOf } from './paths.js';
 import { decodeValue, formatJSON, hexDump, isJSON } from './value.js';
 import { download, openCreator, openRemover } from './znode_actions.js';
@@ -11,7 +11,7 @@ import { download, openCreator, openRemover } from './znode_actions.js';
 /** @import { Value } from './value.js' */
 /** @typedef {{znode: Znode, value: Value}} Content */
 
-const maxDrawnCharacters = 1 << 20;
+const maxDrawnCharacters = 256 << 10; // laying out more would block the page at each change
 const maxDrawnBytes = 64 << 10; // of a hex dump
 
 let path = '';
@@ -48,7 +48,11 @@ export function drawZnode(selected, content) {
   redraw(byID('crumbs'), path, crumbs);
   setText(byID('decoded-name'), decodeName(nameOf(path)) === nameOf(path) ? '' : decodeName(nameOf(path)));
   const editor = editors.get(path);
-  for (const e of editors.values()) e.setVisible(e === editor);
+  if (isAnother) document.querySelector('.editor')?.remove();
+  if (editor && !editor.element.isConnected) {
+    byID('znode').append(editor.element);
+    chooseLanguage(document.documentElement.lang); // it may have changed while the editor was out of the page
+  }
   byID('znode-view').hidden = Boolean(editor);
   byID('znode-view').classList.toggle('absent', !content);
   const z = content?.znode;
@@ -88,7 +92,6 @@ function openEditor() {
     document.getElementById('edit')?.focus();
   });
   editors.set(path, editor);
-  byID('znode').append(editor.element);
   drawZnode(path, shown);
   editor.area.focus();
 }
