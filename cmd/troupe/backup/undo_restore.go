@@ -1,9 +1,6 @@
 package backup
 
 import (
-	"errors"
-	"io"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -11,7 +8,6 @@ import (
 
 	"troupe/actors/data/datadir"
 	"troupe/actors/ensemble/takeover"
-	"troupe/persistence/durable"
 )
 
 // Undoing a restore normally takes another restore: clients have seen the restored ensemble's zxids, so the previous
@@ -52,53 +48,10 @@ func (r *restoreRun) undoDir() string {
 	return ""
 }
 
-// stageCopy copies the files that an earlier restore moved aside to the staging directories. It must not move them,
-// because the staging directories are deleted after a crash.
+// stageCopy copies the files that an earlier restore moved aside to the staging directories.
 func (r *restoreRun) stageCopy(previous *takeover.RestoredTree) error {
 	r.done.Znodes, r.done.ServerID = previous.Restorer.TreeAt(previous.Zxid).Counts().Nodes, r.movedData.identity.ServerID
-	for _, dir := range datadir.Dirs(r.cfg) {
-		if err := copyTree(filepath.Join(dir, r.sourceName()), filepath.Join(dir, datadir.StagingDir, "troupe")); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// copyTree copies a directory durably.
-func copyTree(from, to string) error {
-	entries, err := os.ReadDir(from)
-	if err := errors.Join(err, durable.MkdirAll(to, 0o700)); err != nil {
-		return err
-	}
-	for _, e := range entries {
-		source, target := filepath.Join(from, e.Name()), filepath.Join(to, e.Name())
-		info, err := os.Stat(source)
-		switch {
-		case err != nil:
-		case info.IsDir():
-			err = copyTree(source, target)
-		default:
-			err = copyDurably(source, target, info.Mode().Perm())
-		}
-		if err != nil {
-			return err
-		}
-	}
-	return durable.SyncDir(to)
-}
-
-func copyDurably(from, to string, mode fs.FileMode) error {
-	source, err := os.Open(from)
-	if err != nil {
-		return err
-	}
-	defer source.Close()
-	target, err := os.OpenFile(to, os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
-	if err != nil {
-		return err
-	}
-	_, err = io.Copy(target, source)
-	return errors.Join(err, target.Sync(), target.Close())
+	return datadir.StageCopy(r.cfg, r.sourceName())
 }
 
 func exists(path string) bool {
