@@ -180,6 +180,11 @@ func (r *reloader) reload(by event.Operator) (changed, waiting []string, err err
 		inEffect = f.Config
 	}
 	next.CopyRuntimeState(&r.active, inEffect.List())
+	before, after := r.valuesAtStart, restartOnlyValues(r.path)
+	if ignoresEditedLines(f.State.Membership.Load(), r.active, next) {
+		next.Servers, next.Groups = r.active.Servers, r.active.Groups
+		before, after = withoutMembership(before), withoutMembership(after)
+	}
 	f.SetWhitelist(next.FourLetterWords)
 	f.SetReloadedConfig(next)
 	f.Metrics.SlowRequests.ThresholdNanos.Store(int64(next.Admin.Slow.Request))
@@ -188,7 +193,7 @@ func (r *reloader) reload(by event.Operator) (changed, waiting []string, err err
 	r.server.ReloadLimits(&next)
 	r.active.FourLetterWords, r.active.Admin.Slow = next.FourLetterWords, next.Admin.Slow
 	r.active.Fairness, r.active.MaxClientCnxns, r.active.MaxCnxns = next.Fairness, next.MaxClientCnxns, next.MaxCnxns
-	waiting = needRestart(r.active, next, r.valuesAtStart, restartOnlyValues(r.path))
+	waiting = needRestart(r.active, next, before, after)
 	if len(waiting) > 0 {
 		event.Event{Type: event.RestartRequired, By: by}.Emit(r.events, r.log).Strs("after_a_restart", waiting).
 			Msg(trigger(by) + ": configuration reloaded; some changes need a restart")
