@@ -2,12 +2,16 @@ package members
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
 	"troupe/cluster/health"
 	"troupe/cluster/membership"
 )
+
+var errStandalone = errors.New("this server is standalone: to add more servers, first restart it with standaloneEnabled=false, " +
+	"reconfigEnabled=true and a server.N line of its own")
 
 // Add makes a server a member, given as N=host:port:port[:role][;clientPort]. The server gets its vote only once it
 // follows the leader. changed is false if it was a member with that line already.
@@ -27,8 +31,13 @@ func (e *Ensemble) add(ctx context.Context, s membership.Server) error {
 		return fmt.Errorf("the ensemble uses hierarchical quorum groups, and server %d is not in any group: "+
 			"give the complete membership, including the groups, with 'reconfig -members' in 'troupe cli'", s.ID)
 	}
+	if len(e.membership.Servers) == 1 { // the last member of an ensemble keeps that membership when it runs standalone
+		if r, _ := e.leaderReport(ctx); r.Standalone {
+			return errStandalone
+		}
+	}
 	current, isMember := e.member(s.ID)
-	if isMember && current.SharesAddress(s) {
+	if isMember && (current.SharesAddress(s) || isOtherName(ctx, current, s)) {
 		return e.finishLine(ctx, withClientAddressOf(current, s))
 	}
 	if isMember && !e.isMistypedLine(ctx, current, s) {

@@ -148,8 +148,7 @@ func (e *Ensemble) read(ctx context.Context) error {
 		return fmt.Errorf("cannot parse the membership in /zookeeper/config: %w", err)
 	}
 	if len(e.membership.Servers) == 0 {
-		return errors.New("this server is standalone: to add more servers, first restart it with standaloneEnabled=false, " +
-			"reconfigEnabled=true and a server.N line of its own")
+		return errStandalone
 	}
 	e.FindOmittedPorts(ctx)
 	e.findHosts(ctx)

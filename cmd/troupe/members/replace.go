@@ -19,7 +19,7 @@ type Replacement struct {
 	Old, New membership.Server
 	// OnlyRole is true if the member has kept its address, and has the role and client ports that were asked for.
 	OnlyRole bool
-	// OnlyAddress is true if the member has kept its disk, and its real address has replaced a wildcard.
+	// OnlyAddress is true if the member has kept its disk, and has another name for its address, or no wildcard any more.
 	OnlyAddress bool
 	// Gone is true if the old server had left a self-managed ensemble before, so that its successor is not known.
 	Gone bool
@@ -76,6 +76,10 @@ func (e *Ensemble) replace(ctx context.Context, q replaceRequest) (r Replacement
 		return e.findEarlierSuccessor(ctx, q)
 	}
 	r = Replacement{Old: old, New: q.target(old)}
+	// A self-managed member announces its own name, and a new disk at its address gets another id.
+	if r.OnlyAddress = !e.isSelfManaged() && isOtherName(ctx, old, r.New); r.OnlyAddress {
+		return r, e.finishLine(ctx, withClientAddressOf(old, r.New))
+	}
 	if r.OnlyAddress = r.New.Corrects(old) && e.followsAt(ctx, r.New); r.OnlyAddress {
 		return r, e.finishLine(ctx, r.New)
 	}
@@ -230,7 +234,8 @@ func (e *Ensemble) move(ctx context.Context, current, s membership.Server) error
 }
 
 func stillRunsError(s membership.Server) error {
-	return fmt.Errorf("the old server %d still runs at %s: stop it before you replace it", s.ID, strings.Join(clientAddresses(s), " and "))
+	return fmt.Errorf("the old server %d still runs at %s: stop it before you replace it. "+
+		"If the new address leads to that same server, use 'troupe ensemble remove' and then 'add' instead", s.ID, strings.Join(clientAddresses(s), " and "))
 }
 
 // awaitGone waits until a member is not connected to the leader, which takes peerTimeout if its machine has failed.
