@@ -132,7 +132,7 @@ func (r *root) markRecovered() {
 	}
 }
 
-// NewPeerClient returns a client for the quorum ports of a server's peers, for 'troupe repair'. The caller closes its
+// NewPeerClient returns a client for the quorum ports of a server's peers, for offline commands. The caller closes its
 // resolver. It is not part of the stable API.
 func NewPeerClient(cfg *config.Config) (*peerrpc.Client, error) {
 	auth, err := peerSecurity(cfg, nil, zerolog.Nop())

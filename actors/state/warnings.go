@@ -26,6 +26,8 @@ const (
 	MigrationSecurityKey
 	// MigrationKey is for whatever else can stop or harm a live migration.
 	MigrationKey
+	// FencedCopyKey is for a fenced process that runs from a copy of a member's disk.
+	FencedCopyKey
 	// stuckKey is for a stuck actor without which the server still serves.
 	stuckKey
 	// rootACLKey is for a root ACL that has to be restricted before the server admits clients.

@@ -116,6 +116,7 @@ func (n *node) snapshotChunkReceived(m *peermsg.SnapshotChunk) {
 	}
 	n.receiving = false
 	n.saveReplacedData()
+	n.adoptRecovery()
 	n.disk.enqueue(diskOp{kind: diskReplace, state: n.w.history.snapshotsInTransfer[m.JoinAttemptID], history: n.follower.LeaderHistory()})
 }
 

@@ -24,6 +24,7 @@
 //	bystander.go, clones.go            a healthy second ensemble; copies of disks, and retired machines
 //	operator_remedies.go               the remedies that unavailable servers recommend
 //	interrupted_import.go              a failure while an ensemble starts from a backup or from ZooKeeper's files
+//	recovery.go                        a disaster, and 'troupe ensemble recover' on the disks that are left
 //	planted_bugs.go, mutate*.go        planted bugs, which show that the checks find bugs
 //
 // What is checked:

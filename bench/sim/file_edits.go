@@ -111,7 +111,9 @@ func (w *world) forgetTrust() {
 	for _, n := range w.nodes {
 		if n.serving || n.uninstalled {
 			n.trustsEmptyServers = !w.oneIn(4)
-			n.recordTrust()
+			if w.oneIn(2) { // a container reads its template only at its next start, so the key then counts as new
+				n.recordTrust()
+			}
 		}
 	}
 }
@@ -133,6 +135,13 @@ func (w *world) planRemovedServersRun() {
 func (w *world) planStandaloneGrows() {
 	size := pick(w, []int{3, 5})
 	w.nodes[0].standalone = true
+	cloneMachine := func() { // some of the new servers begin with the original's disk, as it was at some time
+		for _, n := range w.nodes[1:size] {
+			if w.o.Seed%2 == 1 && !w.oneIn(4) {
+				w.after(w.randUpTo(runbookPause/2), func() { n.install(w.nodes[0].disk.clone()) })
+			}
+		}
+	}
 	grow := func() {
 		w.stop(w.nodes[0])
 		w.nodes[0].standalone = false
@@ -142,5 +151,5 @@ func (w *world) planStandaloneGrows() {
 		}
 		w.after(initTimeout/4+w.randUpTo(2*time.Second), func() { pick(w, w.nodes[:size]).crashFor(100*time.Millisecond, true) })
 	}
-	w.followSteps(append([]func(){grow, func() {}}, w.wantServing(size)...)...)
+	w.followSteps(append([]func(){cloneMachine, grow, func() {}}, w.wantServing(size)...)...)
 }

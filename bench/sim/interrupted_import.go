@@ -59,6 +59,7 @@ func (w *world) planImport(members []*node) {
 
 // countDiskWrite counts a synced disk write, and injects the planned failure once enough writes have happened.
 func (w *world) countDiskWrite() {
+	w.countRecoveryWrite()
 	p := w.o.Import
 	if p == nil {
 		return

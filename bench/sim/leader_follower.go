@@ -27,7 +27,7 @@ func (n *node) diskState() zab.DiskState {
 	last, _ := d.log.last()
 	return zab.DiskState{Imported: d.imported, UnverifiedImport: d.unverified, AcceptedEpoch: d.accepted, CurrentEpoch: d.current,
 		LastZxid: last, EpochEnds: d.epochEnds(), History: d.history.ValidUpToEpoch(max(d.current, last.Epoch())),
-		ClusterID: d.ensemble, LogIntact: d.logIntact, TrustEmptyServers: n.trustsEmptyServers}
+		ClusterID: d.ensemble, LogIntact: d.logIntact, TrustEmptyServers: n.trustsEmptyServers, Recovered: d.recovery != nil}
 }
 
 // stepElector gives the elector an event, and performs its effects.

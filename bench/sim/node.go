@@ -67,6 +67,7 @@ type node struct {
 	highestCurrent       wire.Epoch // likewise, the highest durable current epoch
 	discoveredEpoch      wire.Epoch // for the checker: the epoch with which this server last ended discovery as leader
 	trustsEmptyServers   bool       // the server was started with trustEmptyServers
+	mayOverrideRules     bool       // see the method of membership.Start
 
 	roleID         int // incremented with each role; events for an earlier role are dropped
 	leaderID       wire.ServerID

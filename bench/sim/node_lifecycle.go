@@ -49,8 +49,9 @@ func (n *node) StartElection(f lifecycle.StartElection) {
 	p := n.position()
 	n.tracef("starts an election: %+v, ineligible %v, slow %v", p.LogPosition(), f.Ineligible, f.Slow)
 	n.lastElectionID = f.ElectionID
-	n.stepElector(election.StartElection{Config: p.LatestConfig(), LogPosition: n.w.o.PlantedBug.logPosition(&p), Ineligible: f.Ineligible,
-		UnverifiedImport: p.UnverifiedImport, HasServed: f.HasServed, WasEmptied: f.WasEmptied, HasStandaloneData: p.HasStandaloneData(), Slow: f.Slow && n.w.o.PlantedBug != ElectSlowVoters})
+	n.stepElector(election.StartElection{Config: f.Electorate(p.LatestConfig()), LogPosition: n.w.o.PlantedBug.logPosition(&p), Ineligible: f.Ineligible,
+		RecoveryIsPending: p.RecoveryIsPending() && !n.w.o.Recovery.ElectsByQuorum,
+		UnverifiedImport:  p.UnverifiedImport, HasServed: f.HasServed, WasEmptied: f.WasEmptied, HasStandaloneData: p.HasStandaloneData(), Slow: f.Slow && n.w.o.PlantedBug != ElectSlowVoters})
 }
 
 // ReloadDiskState implements lifecycle.Host.
@@ -126,6 +127,11 @@ func (n *node) ReportAbsentVoters(voters []wire.ServerID) {
 	n.tracef("has bootstrapped without %v", voters)
 }
 
+// ReportFencedCopy implements lifecycle.Host.
+func (n *node) ReportFencedCopy(f lifecycle.ReportFencedCopy) {
+	n.tracef("reports the fenced copy %+v", f.Copy)
+}
+
 // startRole starts the leader or follower role.
 func (n *node) startRole(who wire.ServerID, joiners []lifecycle.PendingLearner) {
 	n.roleID++
@@ -135,9 +141,9 @@ func (n *node) startRole(who wire.ServerID, joiners []lifecycle.PendingLearner) 
 	p := n.w.params
 	if who == n.id {
 		n.tracef("leads")
-		n.leader = zab.NewLeader(zab.Options{Self: n.id, ReconfigEnabled: n.canReconfigure(),
+		n.leader = zab.NewLeader(zab.Options{Self: n.id, ReconfigEnabled: n.canReconfigure() || n.disk.recovery != nil,
 			MembershipChanged: n.w.operatorState != nil && n.disk.ensemble != "" || n.w.o.Scenario.editsFiles() && !n.standalone, ClusterVersion: n.maxVersion,
-			ClusterID: n.ensembleName(), TenureID: n.w.rnd.Uint64(),
+			ClusterID: n.ensembleName(), TenureID: n.w.rnd.Uint64(), OverridesRules: n.machine.OverridesRules(),
 			InitTimeout: initTimeout, QuorumTimeout: time.Second, SyncTimeout: p.syncTimeout,
 			WindowBytes: p.windowBytes, CacheBytes: p.keepBytes, RolloverCounter: p.lastCounter, CommitDelayMinWriters: p.commitDelayMinWriters}, n.position())
 		n.joinAttempt, n.sessions = 0, sessions.NewLeader(n.id, n.leader)

@@ -54,6 +54,7 @@ type operatorState struct {
 	hostsUsed          int                      // number of new addresses handed out
 	listedAt           map[wire.ServerID]string // the correct server.N lines, where they are not the default
 	shared             sharedAddress
+	recovery           recoveryRun
 	ackedWrites
 	bystander
 }
@@ -150,6 +151,10 @@ func (w *world) awaitEnsemble() {
 	w.after(time.Duration(1+w.o.Seed%2)*time.Second, w.takeBackup) // in half of the runs, no write follows the backup
 	w.after(2*time.Second, func() {
 		w.firstMistake = w.now
+		if w.o.Recovery != nil {
+			w.planDisaster()
+			return
+		}
 		w.makeMistakes(w.plan.OperatorErrors)
 	})
 }

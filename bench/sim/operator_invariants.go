@@ -315,6 +315,7 @@ func (w *world) checkAlarm(n *node, what string) {
 	case w.operatorState == nil:
 		w.fail(NoFalseAlarm, "%v %s, although no operator has made a mistake", n, what)
 	case w.plan.Deployment == FromStandalone, w.o.Import != nil:
+	case w.o.Recovery != nil && w.o.Recovery.Mistake != NoRecoveryMistake:
 	case !slices.ContainsFunc(w.plan.OperatorErrors, isMistake):
 		w.fail(NoFalseAlarm, "%s %s, after nothing but maintenance: %s", n.address(), what, w.describeAll())
 	}

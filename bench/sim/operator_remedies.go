@@ -140,7 +140,7 @@ func (n *node) followRemedy() bool {
 	case lifecycle.NoQuorum, lifecycle.NotMember, lifecycle.LeaderUnreachable:
 		return w.startOthers() || n.resolveRefusal()
 	case lifecycle.StaleConfig:
-		return w.startOthers() || n.needsExport() || n.resolveRefusal() || n.restartIfLost(d.Address)
+		return w.startOthers() || n.needsRecovery() || n.resolveRefusal() || n.restartIfLost(d.Address)
 	case lifecycle.QuorumDataLost:
 		return w.startOthers() || w.trustEmpty(n, d)
 	case lifecycle.FormerQuorumLost:
@@ -282,8 +282,8 @@ func (n *node) restartIfLost(address string) bool {
 	return true
 }
 
-// onlyObserversHaveData ends the run if all voters are empty and this observer is not. The remedy is 'troupe export',
-// which the simulator does not model.
+// onlyObserversHaveData ends the run if all voters are empty and this observer is not. The remedy is a recovery,
+// which has runs of its own: see RecoveryPlan.
 func (n *node) onlyObserversHaveData(d lifecycle.Diagnosis) bool {
 	mayHaveData := func(id wire.ServerID) bool {
 		return n.machine.LastNotification(id) == nil || n.machine.LastNotification(id).LastZxid != 0
@@ -295,9 +295,9 @@ func (n *node) onlyObserversHaveData(d lifecycle.Diagnosis) bool {
 	return true
 }
 
-// needsExport ends the run if this server has a stale configuration, and only an observer has the later one. The remedy
-// is 'troupe export', which the simulator does not model.
-func (n *node) needsExport() bool {
+// needsRecovery ends the run if this server has a stale configuration, and only an observer has the later one. The remedy
+// is a recovery too.
+func (n *node) needsRecovery() bool {
 	for _, o := range n.w.nodes {
 		if o == n || !o.isRunningMember() || o.servers().IsVoter(o.id) || !o.servers().IsVoter(n.id) {
 			continue

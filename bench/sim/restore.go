@@ -21,7 +21,8 @@ type restoreMetadata struct {
 	imported, unverified bool      // see zab.DiskState
 	importedZxid         wire.Zxid // see persistence.DirContents
 	zooKeeperFiles       startup.ZooKeeperFiles
-	replaced             []string // ids of the ensembles whose data a restore has replaced
+	recovery             *peermsg.Recovery // nil unless the data descend from a recovery
+	replaced             []string          // ids of the ensembles whose data a restore has replaced
 }
 
 // takeBackup backs up the leader's tree, without its membership.

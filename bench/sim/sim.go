@@ -21,6 +21,7 @@ type Options struct {
 	Scenario     Scenario
 	PlantedBug   PlantedBug
 	OperatorPlan *OperatorPlan      // for the scenario OperatorMistakes; nil for a random plan
+	Recovery     *RecoveryPlan      // if set, the operator recovers the ensemble instead of making mistakes
 	Import       *ImportFailurePlan // if set, the servers start from imported data, and the operator makes no mistakes
 	// FairWriteScheduling makes the leader pass writes through its fair scheduler, as it does under contention.
 	FairWriteScheduling bool

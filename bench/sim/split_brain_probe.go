@@ -25,6 +25,7 @@ func (n *node) options() lifecycle.Options {
 	o := lifecycle.Options{Self: n.id, ReadOnlyDelay: n.w.params.readOnlyAfter, InitTimeout: initTimeout, Reconfig: n.canReconfigure(),
 		SelfManaged: n.selfManaged, CompareLineage: n.w.o.PlantedBug.compareLineage,
 		DeposedLeaderTimeout: lifecycle.DeposedLeaderTimeout(n.w.params.peerTimeout)}
+	o.MayOverrideRules = n.mayOverrideRules
 	o.WasEmptied = n.disk.emptied && !n.trustsEmptyServers
 	if n.w.o.PlantedBug == LeadFromStaleSnapshot {
 		o.Reconfig = false // planted bug: the server then leads without first probing for a newer membership
@@ -55,6 +56,7 @@ func (n *node) LocalState() lifecycle.LocalState {
 	f.LastZxid, _ = d.log.last()
 	_, f.ConfigVersion = n.treeMembership()
 	f.Restored = d.restore.ID != ""
+	f.Recovery = d.recovery.WithPending(d.imported)
 	f.LostWrites = d.lostWrites
 	f.CommittedAddresses = n.activeView().CommittedAddresses()
 	if k := len(d.log.entries); k > 0 && d.log.trimmedZxid == 0 && n.w.o.Scenario == OperatorMistakes {
@@ -83,6 +85,7 @@ func (n *node) isRunningMember() bool { return n.alive && n.started && !n.standa
 // Probe implements lifecycle.Host. It draws no random numbers, so that probes do not change the rest of a run.
 func (n *node) Probe(address string) {
 	w, own := n.w, n.announcedLineage()
+	w.checkRecoveredDials(n, address)
 	end := func(after time.Duration, answer *peermsg.SplitBrainInfo) {
 		n.after(after, func() {
 			local := n.LocalState()
@@ -181,6 +184,10 @@ func (n *node) hello() peermsg.Hello {
 	f := lifecycle.LocalState{CurrentEpoch: d.current, History: d.history, StoredClusterID: d.ensemble, Imported: n.hasImportedID()}
 	f.LastZxid, _ = d.log.last()
 	h := peermsg.Hello{Server: n.id, ClusterID: f.ClusterID(), Leaderless: !n.serving, Restore: d.restore}
+	h.SplitBrainInfo = &peermsg.SplitBrainInfo{LastZxid: f.LastZxid, Recovery: d.recovery.WithPending(d.imported)}
+	if d.ensemble == "" && !n.beganAsImport {
+		h.SplitBrainInfo.StandaloneLog.Zxid = f.LastZxid
+	}
 	if d.logIntact && f.LastZxid != 0 {
 		h.StoredData = peermsg.DataSummary{ClusterID: d.ensemble, LastZxid: f.LastZxid}
 	}

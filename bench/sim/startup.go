@@ -67,6 +67,9 @@ func (s *start) perform(step startup.Step) bool {
 		s.facts.Directory = startup.Directory{HasData: last != 0 || d.accepted != 0, ZooKeeperFiles: d.zooKeeperFiles}
 	case startup.OpenData:
 		s.facts.Log = d.describeLog()
+		if s.facts.Log.Position.LastZxid == 0 {
+			d.recovery = nil
+		}
 	case startup.FindOldLeader:
 		s.findOldLeader(step)
 		return false

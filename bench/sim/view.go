@@ -27,6 +27,7 @@ func (n *node) loadView() {
 	start := membership.Start{Facts: membership.Facts{Self: n.id, SelfManaged: n.selfManaged, File: n.fileLines()},
 		Rules: n.w.o.PlantedBug.alterFormerRules(n.disk.quorumRules), Last: n.disk.lastMembers,
 		TrustEmptyServers: n.trustsEmptyServers, OverrideAllowed: n.disk.overrideAllowed}
+	n.mayOverrideRules = start.MayOverrideRules()
 	n.recordTrust()
 	var err error
 	if n.view, err = start.View(); err != nil {

@@ -29,12 +29,15 @@ type bootstrapState struct {
 }
 
 // mayBootstrap reports whether this server's candidate may be elected although some voters have not answered. A
-// candidate with data always may. For an empty candidate, it starts a period of waiting for the absent voters if
+// candidate with an ensemble's data always may. For another, it starts a period of waiting for the absent voters if
 // needed.
 func (e *Elector) mayBootstrap(out []Effect) (bool, []Effect) {
 	candidate := e.ownNotification.LogPosition
 	if e.ownNotification.Leader != e.self {
 		candidate = e.peers[e.ownNotification.Leader].LogPosition
+	}
+	if e.hasStandaloneData && slices.ContainsFunc(e.config.AllVoters(), e.isSilent) {
+		return e.awaitPeriods(1, out) // a quorum of clones lacks the later writes of their original
 	}
 	if !e.wouldBootstrap(candidate) {
 		return true, out
@@ -60,6 +63,8 @@ func (e *Elector) awaitVoters(candidate peermsg.LogPosition, out []Effect) (bool
 		switch {
 		case id == e.self || hasCandidatesData:
 			// No need to wait: the voter is this server, or the candidate's own ensemble wrote its data.
+		case e.hasStandaloneData && announcesData && e.votesForSameCandidate(id):
+			// The voter may be a clone of this server, which the leader checks.
 		case hasData:
 			return false, out
 		// The voter has answered; one that reports Observing is still loading its data, or has just stepped down.
@@ -70,6 +75,21 @@ func (e *Elector) awaitVoters(candidate peermsg.LogPosition, out []Effect) (bool
 			enough = max(enough, min(e.lastLoadingPeriod+1, maxWaitPeriods))
 		}
 	}
+	return e.awaitPeriods(enough, out)
+}
+
+// isSilent reports whether another server has not told its log position. One that reports Observing and no data may
+// still be loading them.
+func (e *Elector) isSilent(id wire.ServerID) bool {
+	n := e.peers[id]
+	if n == nil {
+		return id != e.self
+	}
+	return n.State == peermsg.Observing && n.LastZxid == 0
+}
+
+// awaitPeriods reports whether the absent voters have been waited for long enough, and otherwise starts the next period.
+func (e *Elector) awaitPeriods(enough int, out []Effect) (bool, []Effect) {
 	if e.periodsElapsed >= enough || e.isFollowed() {
 		return true, out
 	}

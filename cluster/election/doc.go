@@ -20,6 +20,8 @@
 // A server restored from a backup is not electable while it can reach a candidate whose data is at least as recent and
 // has been served to clients (StartElection.UnverifiedImport).
 //
+// The first election after a recovery waits for every voter, and the newest disk wins: see recovery.go.
+//
 // A server with slow links or a slow disk is electable only if no other server can lead: see slow_server.go.
 //
 // Elector is a state machine: Step takes an Event and returns Effects. The package does no I/O, reads no clock and

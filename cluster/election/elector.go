@@ -45,6 +45,7 @@ type (
 		Ineligible, UnverifiedImport, HasServed, WasEmptied bool
 		Slow                                                bool // the server leads only if no other one can
 		HasStandaloneData                                   bool // see the method of zab.Position
+		RecoveryIsPending                                   bool // see recovery.go
 	}
 	// PeerProbeResult reports what is known about a server that sends no notifications. Listening means that its quorum
 	// port accepts connections, so it may be loading its data. HasData means that its Hello or its client port revealed
@@ -100,20 +101,21 @@ func (AwaitAbsentVoters) effect()  {}
 
 // Elector is the state machine that runs fast leader election on one server.
 type Elector struct {
-	self            wire.ServerID
-	isVoter         bool
-	config          quorum.Config
-	quorum          quorum.Quorum // the quorum rule of config
-	ownNotification peermsg.Notification
-	ineligible      bool
-	unverified      bool
-	slow            bool                                    // see standIfNeeded
-	peers           map[wire.ServerID]*peermsg.Notification // latest notification of each connected peer; nil until the first
-	peerOrder       []wire.ServerID                         // keys of peers; iterating over it keeps simulations deterministic
-	lastTimerID     uint64                                  // id of the last timer that was started
-	finalizeTimerID uint64                                  // id of the last finalize timer
-	finalizeStarted bool                                    // a finalize timer was started for the current votes
-	finalizeExpired bool                                    // the finalize timer has expired
+	self              wire.ServerID
+	isVoter           bool
+	config            quorum.Config
+	quorum            quorum.Quorum // the quorum rule of config
+	ownNotification   peermsg.Notification
+	ineligible        bool
+	unverified        bool
+	recoveryIsPending bool
+	slow              bool                                    // see standIfNeeded
+	peers             map[wire.ServerID]*peermsg.Notification // latest notification of each connected peer; nil until the first
+	peerOrder         []wire.ServerID                         // keys of peers; iterating over it keeps simulations deterministic
+	lastTimerID       uint64                                  // id of the last timer that was started
+	finalizeTimerID   uint64                                  // id of the last finalize timer
+	finalizeStarted   bool                                    // a finalize timer was started for the current votes
+	finalizeExpired   bool                                    // the finalize timer has expired
 	bootstrapState
 }
 
@@ -178,6 +180,7 @@ func (e *Elector) Step(ev Event, out []Effect) []Effect {
 		e.unverified = ev.UnverifiedImport
 		e.finalizeStarted = false
 		e.finalizeExpired = false
+		e.recoveryIsPending = ev.RecoveryIsPending
 		e.hasServed = ev.HasServed
 		e.wasEmptied = ev.WasEmptied
 		e.hasStandaloneData = ev.HasStandaloneData
@@ -225,6 +228,8 @@ func (e *Elector) isElectable() bool {
 	case !e.config.MayLead(e.self) && !e.config.CommitMayBeUnknown:
 		return false
 	case e.ineligible, e.slow:
+		return false
+	case e.recoveryIsPending && !e.hasNewestDisk():
 		return false
 	case e.unverified && e.reachesServedCandidate():
 		return false
@@ -372,7 +377,7 @@ func (e *Elector) bestCandidate() wire.ServerID {
 			continue
 		}
 		isCandidate := n.State == peermsg.Looking || e.isAhead(n)
-		if !isCandidate || e.wouldIgnoreData(n.LogPosition) {
+		if !isCandidate || e.wouldIgnoreData(n.LogPosition) || e.lacksRecoveredData(n.LogPosition) {
 			continue
 		}
 		if best == wire.Nobody || isBetterCandidate(n.LogPosition, id, has, best) {

@@ -37,14 +37,19 @@ const (
 	RestoreConflict           // one server was restored from a backup; the other has live data or another backup
 	UnrelatedData             // both have data, and neither history includes the other
 	ClusterIDMismatch         // the cluster ids differ
+	RecoveryConflict          // one server was recovered; the other has data that are not part of that recovery
 )
 
 // CheckData compares the data of two servers. Unless it accepts the peer, the error says why.
 func CheckData(own LocalState, peer peermsg.Hello) (Verdict, error) {
+	if err := restore.CheckRecovered(own.Hello, peer); err != nil {
+		return RecoveryConflict, err
+	}
 	if err := restore.CheckCompatible(own.Hello, peer, own.ReplacedClusterIDs); err != nil {
 		return RestoreConflict, err
 	}
-	if peer.StoredData.LastZxid != 0 && node.HaveUnrelatedData(own.Hello.ClusterID, peer, own.MayIncludeStandaloneLog) {
+	sameRecovery := own.Hello.Recovery() != nil && peer.Recovery() != nil
+	if !sameRecovery && peer.StoredData.LastZxid != 0 && node.HaveUnrelatedData(own.Hello.ClusterID, peer, own.MayIncludeStandaloneLog) {
 		return UnrelatedData, fmt.Errorf("server %d has data of another ensemble", peer.Server)
 	}
 	if err := CheckClusterID(own.Hello.ClusterID, peer); err != nil {
@@ -81,10 +86,12 @@ func CheckClusterID(own string, peer peermsg.Hello) error {
 
 // LeaderSetsVoters reports whether two servers may link whatever their memberships are, because joint consensus keeps
 // their quorums intersecting. That is so after a dynamic reconfiguration. It is also so if one has its quorum rules from
-// a leader, and the other either has too, or is empty and will get them before any data.
+// a leader, and the other either has too, or is new and will get them before any data.
 func LeaderSetsVoters(a, b peermsg.Hello) bool {
 	takesRules := func(h peermsg.Hello) bool {
-		isNew := h.File.Lines != "" && h.StoredData.LastZxid == 0
+		ranStandalone := h.SplitBrainInfo != nil && h.SplitBrainInfo.StandaloneLog.Zxid != 0
+		hasNoEnsemble := h.StoredData.LastZxid == 0 || ranStandalone
+		isNew := h.File.Lines != "" && hasNoEnsemble
 		return h.File.HasStoredRules || isNew
 	}
 	switch {

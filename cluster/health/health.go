@@ -144,6 +144,7 @@ type View struct {
 	OwnDiskFault peermsg.DiskFault
 	// DataProblems describe a split brain or lost writes, which make the ensemble degraded although all members serve.
 	DataProblems  []string
+	HasSplitBrain bool // so a member that seems down may run on the other side, with the data to keep
 	AddressFaults []AddressFault
 	Membership    *membership.View // nil for a standalone server, and in a report that a client puts together
 	// WantVoters is the number of voters that an ensemble with automatic membership should have, otherwise 0.
@@ -210,7 +211,8 @@ func Assess(v View) Report {
 	electorate := r.Electorate()
 	voters := r.VoterIDs()
 	for i := range r.Members {
-		r.Members[i].SafeToStop = electorate.Without(r.Members[i].ID).CanElect(voters, v.Quorum)
+		mayRunElsewhere := v.HasSplitBrain && r.Members[i].State == Down
+		r.Members[i].SafeToStop = !mayRunElsewhere && electorate.Without(r.Members[i].ID).CanElect(voters, v.Quorum)
 	}
 	r.FailureTolerance = electorate.failureTolerance(voters, v.Quorum)
 	switch {
@@ -371,6 +373,8 @@ func (r Report) CanStop(id wire.ServerID) error {
 		return fmt.Errorf("server %d is standalone, so stopping it causes an outage", id)
 	case m.UnreachableAddress != "":
 		return fmt.Errorf("server %d might not be able to rejoin: %s", id, strings.Join(r.Problems, "; "))
+	case m.State == Down:
+		return fmt.Errorf("server %d is not known to be safe to stop: %s", id, strings.Join(r.Problems, "; "))
 	case len(r.Problems) == 0:
 		return fmt.Errorf("stopping server %d would leave the ensemble without a quorum", id)
 	}

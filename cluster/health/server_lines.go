@@ -90,6 +90,9 @@ func (r *Report) addMembershipSource(v *membership.View) {
 	// A server that waits to be added has to list itself.
 	edited := slices.DeleteFunc(slices.Clone(v.Files), func(f membership.ConfigFile) bool { return !v.IsEdit(f) || !v.Lists(f.Server) })
 	if len(edited) == 0 {
+		if warning := v.DescribeIgnoredGrowth(); warning != "" {
+			r.Warnings = append(r.Warnings, warning)
+		}
 		return
 	}
 	lines := describeFiles(edited)
@@ -100,7 +103,7 @@ func (r *Report) addMembershipSource(v *membership.View) {
 		"the ensemble has %s; %s. Make the change with 'troupe ensemble add', 'remove' or 'replace', or undo the edit and restart. "+
 		"'troupe check' names the lines", v.Quorum.Describe(), lines)
 	if r.LeaderID == wire.Nobody {
-		warning += ". A change needs a quorum: if that is permanently lost, see A majority has lost its data in 'troupe help recovery'"
+		warning += ". A change needs a quorum: if that is permanently lost or has moved, see 'troupe ensemble recover --help'"
 	}
 	r.Warnings = append(r.Warnings, warning)
 }

@@ -106,7 +106,7 @@ func TestAssess_GivesTheCodeAndTheRunbookOnlyWithoutALeader(t *testing.T) {
 	for leader, want := range map[wire.ServerID]string{1: "", wire.Nobody: "no_quorum"} {
 		v.Leader = leader
 		r := Assess(v)
-		if r.ReasonCode != want || strings.Contains(r.Warnings[0], "help recovery") != (want != "") {
+		if r.ReasonCode != want || strings.Contains(r.Warnings[0], "ensemble recover") != (want != "") {
 			t.Errorf("leader %d: got the code %q and the warnings %q", leader, r.ReasonCode, r.Warnings)
 		}
 	}

@@ -44,6 +44,17 @@ func (f Facts) IgnoredEdits() []string {
 	return slices.DeleteFunc(f.KeysNotInEffect(), func(key string) bool { return !slices.Contains(edited, key) })
 }
 
+// DescribeIgnoredGrowth returns a warning if the only member lists other servers, and otherwise "". Its baseline cannot tell
+// whether that is an edit: with a single line, the server runs standalone, and records none.
+func (f Facts) DescribeIgnoredGrowth() string {
+	isOnlyMember := f.Version != 0 && len(f.Logged.Servers) == 1 && f.Logged.Lists(f.Self)
+	if f.SelfManaged || !isOnlyMember || len(f.File.Servers) < 2 {
+		return ""
+	}
+	return fmt.Sprintf("server %d is the only member, and its other server.N lines have no effect, because a command or a reconfig has "+
+		"stored the membership: to grow, start those servers empty, and run 'troupe ensemble add' for each. Otherwise delete the lines", f.Self)
+}
+
 // KeysNotInEffect returns the keys of the lines in which the file differs from the logged membership.
 func (f Facts) KeysNotInEffect() []string { return f.keysThatDiffer(f.Logged.CorrectedBy(f.File)) }
 

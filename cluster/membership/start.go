@@ -36,6 +36,8 @@ func (s Start) View() (View, error) {
 // AllowsOverride returns whether trustEmptyServers may override the stored rules at the next start. Only a key that was
 // set for the present outage may. So a server allows it while it runs without the key, and no longer once it has had a
 // quorum with the key in its file. Data of an earlier release do not allow it, since their key may have been forgotten.
+//
+// Package node also requires that the stored voters are unreachable. That alone would not do: a partition looks the same.
 func AllowsOverride(allowed, keyIsSet, hasQuorum bool) bool {
 	if !keyIsSet {
 		return true
@@ -43,13 +45,12 @@ func AllowsOverride(allowed, keyIsSet, hasQuorum bool) bool {
 	return allowed && !hasQuorum
 }
 
-// OverridesRules reports whether the file's rule replaces the stored ones at once.
-func (s Start) OverridesRules() bool { return s.TrustEmptyServers && s.OverrideAllowed }
+// MayOverrideRules reports whether the file's rule may replace the stored ones, if their quorum cannot be reached.
+func (s Start) MayOverrideRules() bool { return s.TrustEmptyServers && s.OverrideAllowed }
 
 // rulesThatCount returns the stored rules, or none if they have been superseded.
 func (s Start) rulesThatCount() []string {
-	isOverridden := s.OverridesRules() && !slices.Equal(s.Rules, s.File.QuorumConfig().Rules())
-	if s.SelfManaged || s.Version != 0 || isOverridden {
+	if s.SelfManaged || s.Version != 0 {
 		return nil
 	}
 	return s.Rules

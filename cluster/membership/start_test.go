@@ -62,22 +62,22 @@ func TestStart_TrustOverridesTheVotersOnlyIfSetForThisOutage(t *testing.T) {
 	type run struct{ key, quorum bool }
 	for name, c := range map[string]struct {
 		before []run
-		want   Source
+		want   bool
 	}{
-		"set during the outage":        {[]run{{false, true}}, FromFile},
-		"the forced start has crashed": {[]run{{false, true}, {true, false}}, FromFile},
-		"forgotten":                    {[]run{{false, true}, {true, true}, {true, false}}, FromStoredRules},
-		"forgotten before the upgrade": {nil, FromStoredRules},
-		"removed, and set again":       {[]run{{true, true}, {false, false}}, FromFile},
+		"set during the outage":        {[]run{{false, true}}, true},
+		"the forced start has crashed": {[]run{{false, true}, {true, false}}, true},
+		"forgotten":                    {[]run{{false, true}, {true, true}, {true, false}}, false},
+		"forgotten before the upgrade": {nil, false},
+		"removed, and set again":       {[]run{{true, true}, {false, false}}, true},
 	} {
 		s := restart(t, "1=a 2=b 3=c", "1=a")
 		for _, r := range c.before {
 			s.OverrideAllowed = AllowsOverride(s.OverrideAllowed, r.key, r.quorum)
 		}
-		withoutKey := firstView(t, s).Source
+		withoutKey := s.MayOverrideRules()
 		s.TrustEmptyServers = true
-		if got := firstView(t, s).Source; got != c.want || withoutKey != FromStoredRules {
-			t.Errorf("%s: source %d, and %d without the key; want %d, and the stored rules", name, got, withoutKey, c.want)
+		if got := s.MayOverrideRules(); got != c.want || withoutKey {
+			t.Errorf("%s: may override: %t, and %t without the key; want %t, and false", name, got, withoutKey, c.want)
 		}
 	}
 }
@@ -103,8 +103,8 @@ func TestStart_NeverUndoesACommittedChange(t *testing.T) {
 	}
 }
 
-func TestStart_TrustKeepsStoredRulesThatAgreeWithTheFile(t *testing.T) {
-	s := restart(t, "1=a 2=b 3=c", "1=a 2=b 3=c")
+func TestStart_BeginsWithTheStoredRulesDespiteTrust(t *testing.T) {
+	s := restart(t, "1=a 2=b 3=c", "1=a")
 	s.TrustEmptyServers = true
 	s.OverrideAllowed = true
 	if got := firstView(t, s).Source; got != FromStoredRules {

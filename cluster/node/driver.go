@@ -46,6 +46,8 @@ type Host interface {
 	ReportSplitBrain(ReportSplitBrain)
 	ReportLostWrites([]peermsg.LostWrites)
 	ReportAbsentVoters([]wire.ServerID)
+	ReportRecovery(ReportRecovery)
+	ReportFencedCopy(ReportFencedCopy)
 }
 
 // PerformEffects performs a machine's effects, in order.
@@ -68,12 +70,13 @@ type (
 	ResetEpochs struct{}
 	// StartElection starts an election; answered by Elected with the same ElectionID.
 	StartElection struct {
-		ElectionID uint64
-		Disk       zab.DiskState
-		Ineligible bool // this server must not lead
-		Slow       bool // this server leads only if no other one can
-		HasServed  bool // the server has served clients since its process started
-		WasEmptied bool // the server must not vote for a bootstrap: see Options.WasEmptied
+		ElectionID     uint64
+		Disk           zab.DiskState
+		Ineligible     bool // this server must not lead
+		Slow           bool // this server leads only if no other one can
+		HasServed      bool // the server has served clients since its process started
+		WasEmptied     bool // the server must not vote for a bootstrap: see Options.WasEmptied
+		OverridesRules bool // see Electorate
 	}
 	// ReloadDiskState gives the elector this server's new log position, after its epochs were reset during an election.
 	ReloadDiskState struct{ Disk zab.DiskState }
@@ -129,12 +132,21 @@ type (
 		Peer   *peermsg.SplitBrainInfo
 		Cloned []wire.ServerID // the members of which each side has its own process
 		// SameClusterServes says that the other side accepts writes, and has this server's cluster id or a link to it.
+		// It is also set if a side that a recovery has replaced still serves.
 		SameClusterServes bool
 	}
 	// ReportLostWrites merges reports into LocalState.LostWrites, and stores the result before any snapshot is installed.
 	ReportLostWrites struct{ Reports []peermsg.LostWrites }
 	// ReportAbsentVoters reports the voters that were unreachable when the ensemble bootstrapped empty.
 	ReportAbsentVoters struct{ Voters []wire.ServerID }
+	// ReportRecovery reports that this server's disk has won the first election after a recovery.
+	ReportRecovery struct {
+		Zxid              wire.Zxid
+		Disks             []wire.ServerID // the former ids of the intact disks that have taken part
+		MayHaveLostWrites bool            // those are no quorum of the former voters
+	}
+	// ReportFencedCopy reports a fenced process that has a member's id. Copy is nil once none runs.
+	ReportFencedCopy struct{ Copy *peermsg.SplitBrainInfo }
 	// DropLinks takes all links down, so that the peers can link to another process with this server's id.
 	DropLinks struct{}
 	// CloseLinksAndStop closes all peer links and stops the server.
@@ -161,6 +173,8 @@ func (m ReportUnresolvedDigestMismatch) perform(_ *Machine, h Host) {
 func (b ReportSplitBrain) perform(_ *Machine, h Host)   { h.ReportSplitBrain(b) }
 func (v ReportAbsentVoters) perform(_ *Machine, h Host) { h.ReportAbsentVoters(v.Voters) }
 func (w ReportLostWrites) perform(_ *Machine, h Host)   { h.ReportLostWrites(w.Reports) }
+func (r ReportRecovery) perform(_ *Machine, h Host)     { h.ReportRecovery(r) }
+func (c ReportFencedCopy) perform(_ *Machine, h Host)   { h.ReportFencedCopy(c) }
 func (DropLinks) perform(_ *Machine, h Host)            { h.DropLinks() }
 func (CloseLinksAndStop) perform(_ *Machine, h Host)    { h.CloseLinksAndStop() }
 

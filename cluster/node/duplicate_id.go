@@ -41,6 +41,8 @@ type duplicateCheck struct {
 	claims  map[wire.ServerID]duplicateClaim // by the member that has reported the other process
 
 	restarting map[wire.ServerID]restartingMember
+
+	fencedCopyUntil time.Duration // until when a fenced copy of a member is reported; 0 if none is
 }
 
 // restartingMember is a member whose process has just ended.
@@ -77,6 +79,10 @@ func (m *Machine) beginDuplicateCheck(f LocalState) {
 
 // probeDuplicates probes the addresses at which another process with this server's id may run.
 func (m *Machine) probeDuplicates(f LocalState) (out []Effect) {
+	if m.fence != nil && m.fence.Duplicate && !m.inFlight[m.fence.Peer.Address] { // so that the original warns too
+		m.inFlight[m.fence.Peer.Address] = true
+		return []Effect{Probe{m.fence.Peer.Address}}
+	}
 	if m.o.ProcessID == 0 || m.serving || m.fence != nil {
 		return nil
 	}
@@ -218,4 +224,27 @@ func (m *Machine) claimedAddress() string {
 		return ""
 	}
 	return m.claims[slices.Min(slices.Collect(maps.Keys(m.claims)))].Address
+}
+
+// OnProbeByFencedCopy handles a probe by a process that is fenced as a duplicate. A restart would lift that fence, so
+// operators are warned while it runs. The caller need not be trusted, because nothing else follows.
+func (m *Machine) OnProbeByFencedCopy(f LocalState, caller peermsg.SplitBrainInfo) []Effect {
+	if m.fence != nil || !SameCluster(f.ClusterID(), caller.ClusterID) || !slices.Contains(f.Config.AllServers(), caller.Server) {
+		return nil
+	}
+	isReported := m.fencedCopyUntil != 0
+	m.fencedCopyUntil = m.uptime + conflictTimeout
+	if isReported {
+		return nil
+	}
+	return []Effect{ReportFencedCopy{&caller}}
+}
+
+// expireFencedCopy withdraws the warning about a copy that no longer probes this server.
+func (m *Machine) expireFencedCopy() []Effect {
+	if m.fencedCopyUntil == 0 || m.uptime <= m.fencedCopyUntil {
+		return nil
+	}
+	m.fencedCopyUntil = 0
+	return []Effect{ReportFencedCopy{}}
 }

@@ -276,7 +276,7 @@ func TestFirstVote_DoesNotWaitWithoutAVoteToShare(t *testing.T) {
 	}
 }
 
-func TestDuplicate_ProbesItsCommittedAddressUntilItIsFenced(t *testing.T) {
+func TestDuplicate_ProbesItsCommittedAddressAndThenItsOriginal(t *testing.T) {
 	m := startMember(true)
 	s := server{m.Machine, t}
 	s.does(m.Tick(m.state), NextTick{time.Second})
@@ -286,6 +286,7 @@ func TestDuplicate_ProbesItsCommittedAddressUntilItIsFenced(t *testing.T) {
 	if got := effects[len(effects)-1].(ReportFenced).Peer.Address; got != "committed" {
 		t.Errorf("the report names %q, want the address that has answered", got)
 	}
+	s.does(m.Tick(m.state), Probe{"committed"}, NextTick{time.Second})
 	s.does(m.Tick(m.state), NextTick{time.Second})
 }
 
@@ -350,4 +351,17 @@ func TestDuplicate_OnlyAServingSelfManagedEnsembleRefusesAnOldCopy(t *testing.T)
 			t.Errorf("%s: verdict = %d, want %d", name, got, c.want)
 		}
 	}
+}
+
+func TestMachine_WarnsOfAFencedCopyWhileItProbes(t *testing.T) {
+	s := server{New(Options{Self: 1}), t}
+	f := LocalState{Config: votersUpTo(3), StoredClusterID: "e", LastZxid: 1}
+	fenced := peermsg.SplitBrainInfo{Server: 2, ClusterID: "e", Duplicate: true}
+	s.does(s.OnProbeByFencedCopy(f, peermsg.SplitBrainInfo{Server: 2, ClusterID: "another"}))
+	s.does(s.OnProbeByFencedCopy(f, fenced), ReportFencedCopy{&fenced})
+	s.does(s.OnProbeByFencedCopy(f, fenced))
+	s.does(s.expireFencedCopy())
+	s.uptime += time.Minute
+	s.does(s.expireFencedCopy(), ReportFencedCopy{})
+	s.does(s.expireFencedCopy())
 }

@@ -61,7 +61,7 @@ func (m *Machine) checkAgainstPeers() (out []Effect) {
 	}
 	var p zab.Position
 	p.Load(m.disk)
-	m.readable = !p.LostLog && !m.needSnapshot
+	m.readable = !p.LostLog && !m.needSnapshot && !p.RecoveryIsPending()
 	return out
 }
 

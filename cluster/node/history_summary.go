@@ -16,10 +16,11 @@ type LocalState struct {
 	History               peermsg.EpochHistory
 	StoredClusterID       string // the cluster id on disk
 	LogIntact             bool
-	Imported              bool  // the data come from a backup or an import, with no write since
-	Znodes                int64 // number of znodes that clients have created
-	HasClientWrites       bool  // a client has changed the tree, even if no znode is left
-	Restored              bool  // the data descend from a backup that was restored on this server
+	Imported              bool              // the data come from a backup or an import, with no write since
+	Znodes                int64             // number of znodes that clients have created
+	HasClientWrites       bool              // a client has changed the tree, even if no znode is left
+	Restored              bool              // the data descend from a backup that was restored on this server
+	Recovery              *peermsg.Recovery // nil unless the data descend from a recovery
 	StandaloneLog         peermsg.LogFingerprint
 	LostWrites            []peermsg.LostWrites // the stored reports, as MergeLostWrites returns them
 
@@ -72,7 +73,7 @@ func (s Status) Lineage(f LocalState) peermsg.SplitBrainInfo {
 	l := peermsg.SplitBrainInfo{
 		Server: s.self, ProcessID: s.processID, Address: f.Addresses[s.self],
 		AppliedZxid: f.AppliedZxid, LastZxid: f.LastZxid, EpochHistory: f.History.ValidUpToEpoch(latestEpoch),
-		Znodes: f.Znodes, HasClientWrites: f.HasClientWrites, Restored: f.Restored,
+		Znodes: f.Znodes, HasClientWrites: f.HasClientWrites, Restored: f.Restored || f.Recovery != nil, Recovery: f.Recovery,
 		ConfigVersion: f.ConfigVersion, Voters: len(f.Config.Voters), Seeds: s.seeds,
 		Serving: s.serving && !s.fenced, Leading: s.leading && !s.fenced, IsSoleVoter: f.Config.IsSoleQuorum(s.self),
 		Fenced: s.fenced, Duplicate: s.duplicate, RestartingMembers: s.restarting, LostWrites: f.LostWrites,

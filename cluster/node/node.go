@@ -22,7 +22,9 @@ type Options struct {
 	Reconfig      bool          // the configuration may change at run time
 	SelfManaged   bool          // members are found by discovery
 	JoinOnly      bool          // the server must not lead while it is empty
-	WasEmptied    bool          // a repair has discarded the server's data, so it neither leads nor votes for a bootstrap
+	WasEmptied    bool          // a repair or a recovery has left the server empty, so it neither leads nor votes for a bootstrap
+	// MayOverrideRules says that trustEmptyServers may force an edit of the voters: see override.go.
+	MayOverrideRules bool
 	// DeposedLeaderTimeout is how long two members may serve under different leaders before they report a split brain. See
 	// the function of that name.
 	DeposedLeaderTimeout time.Duration
@@ -62,6 +64,8 @@ type Machine struct {
 	prober
 	readOnlyState
 	pendingLearners
+	recoveryState
+	ruleOverride
 	slowness
 }
 
@@ -79,6 +83,8 @@ func New(o Options) *Machine {
 		},
 		emptyState:       emptyState{peerClusters: make(map[string]bool), reportedPositions: make(map[wire.ServerID]bool)},
 		memberComparison: memberComparison{queried: make(map[wire.ServerID]*queriedMember), disagreements: make(map[uint64]disagreement)},
+		recoveryState:    recoveryState{recoveries: make(map[wire.ServerID]*peermsg.Recovery)},
+		ruleOverride:     ruleOverride{heardAt: make(map[wire.ServerID]time.Duration)},
 		prober: prober{
 			suspects: make(map[string]time.Duration), inFlight: make(map[string]bool),
 			differentData: make(map[wire.ServerID]bool), sameData: make(map[wire.ServerID]bool),
@@ -126,7 +132,7 @@ func (m *Machine) OnLogFlushed(d zab.DiskState) []Effect {
 	out = append(out, m.deferToSnapshotSource()...)
 	ineligible := m.needSnapshot || m.candidacySuspended || m.awaitingProbes || m.superseded != nil || m.mustNotBootstrap()
 	return append(out, StartElection{ElectionID: m.lastElectionID, Disk: m.disk, Ineligible: ineligible, HasServed: m.hasServed,
-		WasEmptied: m.o.WasEmptied && m.mustNotBootstrap(), Slow: m.isSlow()})
+		WasEmptied: m.o.WasEmptied && m.mustNotBootstrap(), Slow: m.isSlow(), OverridesRules: m.overridesRules})
 }
 
 // mustNotBootstrap reports whether this server is empty and must not bootstrap an ensemble by becoming its leader.
@@ -158,7 +164,7 @@ func (m *Machine) Elected(electionID uint64, leader wire.ServerID) []Effect {
 	m.leader = leader
 	m.looking = false
 	m.queued = nil
-	return []Effect{StartRole{leader, held}}
+	return append(m.reportRecovery(), StartRole{leader, held})
 }
 
 // OnRoleServing reports that the leader or follower is ready for clients. A read-only role must stop first.
@@ -183,6 +189,7 @@ func (m *Machine) OnRoleServing() []Effect {
 	m.superseded = nil
 	m.awaitingProbes = false
 	m.rejections = 0
+	m.overridesRules = false
 	clear(m.claims)
 	return []Effect{s}
 }

@@ -42,6 +42,7 @@ func (v LineageVerdict) ForbidsConnection() bool { return v >= StandaloneDataMis
 func CompareLineage(self, peer peermsg.SplitBrainInfo) LineageVerdict {
 	eitherAcceptsWrites := acceptsWrites(self) || acceptsWrites(peer)
 	listEachOther := listsAddressOf(self, peer) && listsAddressOf(peer, self)
+	oneSupersedes := supersedes(self, peer) || supersedes(peer, self)
 	switch {
 	case self.Duplicate, peer.Duplicate, isOldCopy(self, peer):
 		return DuplicateProcess
@@ -49,6 +50,8 @@ func CompareLineage(self, peer peermsg.SplitBrainInfo) LineageVerdict {
 		return Compatible
 	case self.ClusterID != "" && self.ClusterID == peer.ClusterID:
 		return compareSameCluster(self, peer)
+	case eitherAcceptsWrites && oneSupersedes:
+		return SplitBrain
 	case standaloneLogsDiffer(self.StandaloneLog, peer.StandaloneLog):
 		return StandaloneDataMismatch
 	case yieldsAsUnused(self, peer):

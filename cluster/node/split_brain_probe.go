@@ -66,6 +66,7 @@ func (m *Machine) Start(f LocalState) []Effect {
 	if m.o.ProbeInterval == 0 {
 		return []Effect{FlushLog{}}
 	}
+	m.recoveries[m.o.Self] = f.Recovery
 	// A sole voter waits for probes only if its disk has been in use, because only then can it be an outdated copy. An
 	// empty self-managed server has already waited before its bootstrap.
 	dynamicMembership := m.o.Reconfig || f.ConfigVersion != 0
@@ -92,6 +93,7 @@ func (m *Machine) Tick(f LocalState) (out []Effect) {
 		out = append(out, ReportSplitBrain{})
 	}
 	maps.DeleteFunc(m.suspects, func(_ string, until time.Duration) bool { return m.uptime > until })
+	out = slices.Concat(out, m.reconsiderOverride(f), m.expireFencedCopy())
 	return slices.Concat(out, m.withdrawStaleVote(), m.expireDuplicateCheck(), m.reportUnreachable(), m.queryMembers(f), m.probe(f))
 }
 
@@ -172,6 +174,12 @@ func (m *Machine) OnPeerLineage(f LocalState, peer peermsg.SplitBrainInfo, trust
 	verdict := m.o.CompareLineage(self, peer)
 	m.noteProcess(peer.Server, peer.ProcessID)
 	if slices.Contains(f.Config.AllServers(), peer.Server) {
+		if peer.Server != m.o.Self {
+			m.recoveries[peer.Server] = peer.Recovery
+		}
+		if peer.ClusterID == self.ClusterID {
+			m.heardAt[peer.Server] = m.uptime
+		}
 		m.standaloneLogs[peer.Server] = peer.StandaloneLog
 		m.differentData[peer.Server] = verdict == StandaloneDataMismatch
 		if self.StandaloneLog.LastRecordHash != 0 && self.StandaloneLog == peer.StandaloneLog {
@@ -194,7 +202,8 @@ func (m *Machine) OnPeerLineage(f LocalState, peer peermsg.SplitBrainInfo, trust
 	}
 	_, disagrees := m.disagreements[peer.ProcessID]
 	conflicts := verdict >= SplitBrain || disagrees
-	if conflicts && trusted { // probe the peer's whole group, which may not know of this server
+	isLeftOut := wasRecoveredFrom(self, peer) || wereRecoveredApart(self, peer)
+	if conflicts && trusted && !isLeftOut { // probe the peer's whole group, which may not know of this server
 		for _, address := range peer.Members {
 			if _, known := m.suspects[address]; known || len(m.suspects) < maxAddresses {
 				m.suspects[address] = m.uptime + conflictTimeout
@@ -242,6 +251,10 @@ func (m *Machine) reportSplitBrain(self, peer peermsg.SplitBrainInfo) []Effect {
 	}
 	sameClusterServes := func(l peermsg.SplitBrainInfo) bool {
 		linked := l.ProcessID != 0 && l.ProcessID == m.peerProcesses[l.Server]
+		predecessorServes := supersedes(self, l) && l.Serving
+		if predecessorServes || supersedes(l, self) {
+			return true
+		}
 		return l.Serving && self.ClusterID != "" && (self.ClusterID == l.ClusterID || linked)
 	}
 	m.conflictUntil = m.uptime + conflictTimeout

@@ -35,6 +35,8 @@ const (
 	DuplicateID                                    // another process runs with this server's id
 	PeersDataDiffer                                // this server is empty, and two voters have different standalone data
 	LeaderStillLooking                             // this server has elected a leader, which is still in its own election
+	RecoveryAwaitsVoters                           // the first election after a recovery needs the unreachable voters
+	RecoveredObserverAhead                         // the newest recovered disk is that of an observer
 )
 
 // maxRejections is how many consecutive attempts to lead or follow may fail before the diagnosis names this server's
@@ -49,7 +51,7 @@ type Diagnosis struct {
 	MissingFormerVoters      []wire.ServerID // for FormerQuorumLost: the absent previous voters
 	DifferingVoters          []wire.ServerID // for PeersDataDiffer
 	Leader                   wire.ServerID
-	Peer                     wire.ServerID // the conflicting peer, for StandaloneDataDiffers and StandaloneDataRejected
+	Peer                     wire.ServerID // the conflicting peer, for StandaloneDataDiffers, StandaloneDataRejected and RecoveredObserverAhead
 	Address                  string        // address of the member with the later configuration, for StaleConfig, or of the other process, for DuplicateID
 }
 
@@ -92,6 +94,16 @@ func (m *Machine) Diagnose(p *zab.Position) Diagnosis {
 		d.UnavailableCause = Fenced
 	case m.halted:
 		d.UnavailableCause = DigestMismatch
+	case m.awaitsRecovery(p) && len(d.Unreachable) > 0:
+		d.UnavailableCause = RecoveryAwaitsVoters
+		d.QuorumSize = len(servers.AllVoters())
+	case m.awaitsRecovery(p) && m.observerAhead(p) != wire.Nobody:
+		d.UnavailableCause = RecoveredObserverAhead
+		d.Peer = m.observerAhead(p)
+	case m.awaitsRecovery(p): // the empty voters count
+	case p.RecoveryIsPending(), p.LostLog && m.recoveries[m.leader].IsPending():
+		d.UnavailableCause = Syncing
+		d.Leader = m.leader
 	case d.UnavailableCause == StandaloneDataDiffers && !m.hasRole():
 	case differing != nil && p.LastZxid == 0 && !m.hasLeader():
 		d.UnavailableCause = PeersDataDiffer

@@ -1,5 +1,6 @@
 // Package restore decides whether a server that was restored from a backup may work with another server, and tells
-// operators what each of the two has. It does no I/O.
+// operators what each of the two has. It also has the decisions of 'troupe ensemble recover', which restores a server
+// from its own disk: see recovery.go. It does no I/O.
 //
 // Invariant: no election decides between a backup and live data, or between two backups. Servers that disagree refuse
 // each other and keep their data, so the outcome does not depend on the order in which they start.

@@ -46,6 +46,8 @@ type Position struct {
 	// UnverifiedImport is true if the tree was imported, so that another server may have a different tree at the same
 	// zxid. The leader's tree wins.
 	UnverifiedImport bool
+	// Recovered is true if the data descend from 'troupe ensemble recover'.
+	Recovered bool
 }
 
 // reportedCommit returns the commit point to report in FollowerInfo. It is 0 for imported data, whose commit point is

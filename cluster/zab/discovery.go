@@ -46,6 +46,10 @@ func (d *discovery) onFollowerInfo(from wire.ServerID, m *peermsg.FollowerInfo, 
 	}
 	voter := d.isVoter(from)
 	n := &learner{id: from, joinAttempt: m.JoinAttemptID, isVoter: voter, lostLog: m.LostLog, info: m, lastHeardAt: d.now}
+	// The snapshot will empty a clone's log. A leader that owed its quorum to such servers would lose it permanently.
+	if d.pos.HasStandaloneData() && m.NeedSnapshot && d.mayBeClone(m) {
+		n.lostLog = true
+	}
 	d.learners[from] = n
 	d.reportDue = true
 	d.lastProgress = d.now

@@ -15,6 +15,7 @@ type DiskState struct {
 	// LogIntact is true if a leader has synchronized the server since its disk was empty: see the package comment.
 	LogIntact                  bool
 	Imported, UnverifiedImport bool // whether the data were imported; see Position
+	Recovered                  bool // see Position
 	// TrustEmptyServers is the operator's assertion that this server has lost no records.
 	TrustEmptyServers bool
 }
@@ -64,8 +65,12 @@ func (p *Position) Load(d DiskState) {
 	p.LogIntact = d.LogIntact && !d.Imported
 	p.Imported = d.Imported
 	p.UnverifiedImport = d.UnverifiedImport
+	p.Recovered = d.Recovered
 	p.LostLog = !d.LogIntact && !HasEpochButEmptyLog(d.CurrentEpoch, d.LastZxid) && !d.TrustEmptyServers
 }
+
+// RecoveryIsPending reports whether the server has recovered data that no leader has chosen or replaced yet.
+func (p *Position) RecoveryIsPending() bool { return p.Recovered && p.Imported }
 
 // HasStandaloneData reports whether the server has written all its records alone, and its file now lists an ensemble.
 func (p *Position) HasStandaloneData() bool {

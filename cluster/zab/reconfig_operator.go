@@ -12,7 +12,8 @@ import (
 // only by a rolling restart, which loses the quorum. skipACL does not make everybody an operator.
 func (r *reconfigurer) isOperatorReconfig(record *schema.Record) bool {
 	isSuper := slices.ContainsFunc(record.Auth, func(id wire.ID) bool { return id.Scheme == "super" })
-	if !isSuper || len(r.config.AllServers()) < 2 { // a standalone server has no quorum port for others to join
+	isStandalone := len(r.config.AllServers()) < 2 && !r.o.HasQuorumPort
+	if !isSuper || isStandalone {
 		return false
 	}
 	request, err := wire.DecodeRequest(wire.OpReconfig, record.Body)

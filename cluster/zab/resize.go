@@ -192,12 +192,13 @@ func (r *resizer) lowerQuorum(out []Effect) (bool, []Effect) {
 	return true, r.publish(out)
 }
 
-// growsFromStandalone reports whether a former standalone server has been joined by a quorum of empty servers, and by no
-// other. They cannot have lost any of its records. So it stays the sole voter, until an ordinary change adds them.
+// growsFromStandalone reports whether a former standalone server has been joined by a quorum of empty servers or clones,
+// and by no other. They cannot have lost any of its records. So it stays the sole voter, until a change adds them.
 func (r *resizer) growsFromStandalone() bool {
 	joined := map[wire.ServerID]bool{r.o.Self: true}
 	for id, n := range r.learners {
-		if n.info.LastZxid != 0 || !n.info.Listed.SharesRules {
+		isNew := n.info.LastZxid == 0 || r.mayBeClone(n.info)
+		if !isNew || !n.info.Listed.SharesRules {
 			return false
 		}
 		joined[id] = true
@@ -205,10 +206,17 @@ func (r *resizer) growsFromStandalone() bool {
 	return r.pos.HasStandaloneData() && r.quorum.IsQuorum(joined)
 }
 
-// relaxQuorum makes the leader count by its file, and reports true, if the file lowers the quorum safely, and the servers
-// with the same lines are such a quorum.
+// mayBeClone reports whether a server has standalone data that end no later than the leader's.
+func (t *tenure) mayBeClone(m *peermsg.FollowerInfo) bool {
+	isImported := !m.LogIntact && !m.LostLog
+	return m.ClusterID == "" && !isImported && m.Listed.SharesRules && m.LastZxid <= t.pos.LastZxid
+}
+
+// relaxQuorum makes the leader count by its file, and reports true, if the file lowers the quorum safely or the operator
+// forces it, and the servers with the same lines are such a quorum.
 func (r *resizer) relaxQuorum() bool {
-	if !r.config.FileRelaxesQuorum() {
+	isForced := r.o.OverridesRules && r.config.DiffersFromFile()
+	if !isForced && !r.config.FileRelaxesQuorum() {
 		return false
 	}
 	supporters := map[wire.ServerID]bool{r.o.Self: !r.pos.LostLog}

@@ -15,10 +15,16 @@ func TestLeader_OnlyAFormerStandaloneServerLeadsEmptyServersAlone(t *testing.T) 
 		change func(*Position, *peermsg.FollowerInfo)
 		leads  bool
 	}{
-		"standalone":                {func(*Position, *peermsg.FollowerInfo) {}, true},
-		"a member":                  {func(p *Position, _ *peermsg.FollowerInfo) { p.ClusterID = "e" }, false},
-		"a leader's snapshot":       {func(p *Position, _ *peermsg.FollowerInfo) { p.AcceptedEpoch = 1 }, false},
-		"the learner has data":      {func(_ *Position, m *peermsg.FollowerInfo) { m.LastZxid = 1 }, false},
+		"standalone":              {func(*Position, *peermsg.FollowerInfo) {}, true},
+		"a member":                {func(p *Position, _ *peermsg.FollowerInfo) { p.ClusterID = "e" }, false},
+		"a leader's snapshot":     {func(p *Position, _ *peermsg.FollowerInfo) { p.AcceptedEpoch = 1 }, false},
+		"the learner is ahead":    {func(_ *Position, m *peermsg.FollowerInfo) { m.LastZxid = 6 }, false},
+		"the learner is a member": {func(_ *Position, m *peermsg.FollowerInfo) { m.LastZxid, m.ClusterID = 1, "e" }, false},
+		"the learner is a clone": {func(_ *Position, m *peermsg.FollowerInfo) {
+			m.LogPosition = peermsg.LogPosition{LastZxid: 1, LogIntact: true}
+			m.NeedSnapshot = true
+		}, true},
+
 		"the learner ignores rules": {func(_ *Position, m *peermsg.FollowerInfo) { m.Listed.SharesRules = false }, false},
 		"two of five":               {func(p *Position, _ *peermsg.FollowerInfo) { p.Config.Voters = serverIDs("12345") }, false},
 	} {

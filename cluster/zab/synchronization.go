@@ -38,7 +38,10 @@ func (s *synchronizer) start(n *learner, out []Effect) []Effect {
 	n.needsTruncate = n.lastSent < n.info.LastZxid
 	// The learner's imported tree includes records that the leader lacks, which truncating its log cannot undo.
 	stuck := n.needsTruncate && n.info.NeedSnapshot && n.info.CommittedZxid == 0
-	needsEstablishedLeader := stuck || !n.isVoter
+	// A recovered disk that ends in an earlier epoch only looks like that, and the quorum may need it.
+	isOlderDisk := s.pos.Recovered && n.info.LastZxid < s.pos.LastZxid
+	mayLoseRecords := stuck && !isOlderDisk
+	needsEstablishedLeader := mayLoseRecords || !n.isVoter
 	if needsEstablishedLeader && s.phase < broadcasting {
 		return out
 	}

@@ -3,6 +3,7 @@ package metadata
 import (
 	"encoding/json"
 	"errors"
+	"slices"
 
 	"troupe/persistence/durable"
 	"troupe/persistence/internal/diskerr"
@@ -10,7 +11,7 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// RestoreRecord identifies the backup from which a server's data were last restored.
+// RestoreRecord identifies the backup from which a server's data were last restored, or their last recovery.
 type RestoreRecord struct {
 	peermsg.RestorePoint
 	// ReplacedDataDir is the name of the directory in dataDir to which the restore moved the previous data; "" if there were none.
@@ -24,6 +25,27 @@ type RestoreRecord struct {
 	// Releases up to 0.4.0 record neither this nor Origin.
 	ReplacedZxids map[string]wire.Zxid `json:"replaced_zxids,omitempty"`
 	Origin        RestoreOrigin        `json:"origin,omitzero"`
+	// Recovery is set, instead of RestorePoint, after 'troupe ensemble recover'. Releases up to 0.9.0 ignore it.
+	Recovery *peermsg.Recovery `json:"recovery,omitempty"`
+	// FormerMembers has the server.N lines that the recovery has replaced on this disk.
+	FormerMembers string `json:"former_members,omitempty"`
+}
+
+// SetRecovery records a recovery. It also tells backups that the recovered ensemble descends from the former one and,
+// unless it is a copy, takes its place.
+func (r *RestoreRecord) SetRecovery(recovery *peermsg.Recovery) {
+	r.Recovery = recovery.WithPending(false)
+	r.Ancestors = appendClusterIDs(r.Ancestors, recovery.Origins)
+	if !recovery.Copy {
+		r.Predecessors = appendClusterIDs(r.Predecessors, recovery.Origins)
+	}
+}
+
+// appendClusterIDs appends ids without duplicates, and keeps the latest.
+func appendClusterIDs(ids, later []string) []string {
+	ids = slices.DeleteFunc(slices.Clone(ids), func(id string) bool { return slices.Contains(later, id) })
+	ids = append(ids, later...)
+	return ids[max(0, len(ids)-maxRetiredClusters):]
 }
 
 // RestoreOrigin identifies the state in a backup that a server's data have started from.

@@ -26,6 +26,8 @@ type SplitBrainInfo struct {
 	Znodes          int64        `json:"znodes"`             // number of znodes that clients have created
 	HasClientWrites bool         `json:"written,omitempty"`  // a client has changed the tree, even if no znode is left
 	Restored        bool         `json:"restored,omitempty"` // the data descend from a backup that was restored on this member
+	// Recovery is nil unless the data descend from a recovery. Releases up to 0.9.0 do not send it.
+	Recovery *Recovery `json:"recovery,omitempty"`
 
 	ConfigVersion    wire.Zxid `json:"version"` // version of the committed configuration; 0 for the initial configuration
 	Voters           int       `json:"voters"`

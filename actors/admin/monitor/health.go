@@ -10,6 +10,7 @@ import (
 	"troupe/actors/data/memory"
 	"troupe/actors/data/tree/responder"
 	"troupe/actors/ensemble/reason"
+	"troupe/actors/state"
 	"troupe/actors/telemetry/version"
 	"troupe/cluster/health"
 	"troupe/cluster/membership"
@@ -53,10 +54,11 @@ func (f *ServerInfo) healthView() health.View {
 	v.OwnDiskFault = f.State.DiskFault()
 	v.Faults = f.State.EnsembleFaults()
 	v.DataProblems, _ = f.State.Warnings.ByEffect()
+	v.HasSplitBrain = f.State.Warnings.Get(state.TwoLeadersKey).Text != ""
 	own := health.Release{Version: version.Release(), MaxClusterVersion: schema.MaxClusterVersion, PinsClusterVersion: cfg.HoldVersion}
 	// A server that has never looked for a leader has not seen the cutover.
 	v.FollowsZooKeeper = len(cfg.Follow) > 0 && f.HasQuorum() && !f.State.LookedForLeader.Load()
-	if !cfg.Ensemble() {
+	if !f.Config.Ensemble() { // an ensemble may have shrunk to one member
 		v.Self = max(v.Self, 1)
 		v.Members = []health.Member{{ID: v.Self, Host: cmp.Or(cfg.ClientAddress, "localhost"), AdminURL: cfg.AdminURLSetting().Value,
 			Voter: true, Release: own}}

@@ -39,6 +39,7 @@ type (
 		UnverifiedImport  bool // this server's imported tree may differ from that of another server with the same zxid
 		HasServed         bool // this server has served clients since its process began
 		HasStandaloneData bool // see the method of zab.Position
+		RecoveryIsPending bool // likewise
 		WasEmptied        bool // a repair has discarded this server's data
 	}
 	// PeerProbeResult carries the result of probing a server from which no election notifications arrive.
@@ -96,7 +97,8 @@ func (e *Elector) Receive(c actor.Context) {
 	case *StartElection:
 		e.electionID = m.ElectionID
 		e.step(c, election.StartElection{LogPosition: m.LogPosition, Config: m.Config, Ineligible: m.Ineligible, UnverifiedImport: m.UnverifiedImport,
-			HasServed: m.HasServed, WasEmptied: m.WasEmptied, HasStandaloneData: m.HasStandaloneData, Slow: m.Slow})
+			RecoveryIsPending: m.RecoveryIsPending,
+			HasServed:         m.HasServed, WasEmptied: m.WasEmptied, HasStandaloneData: m.HasStandaloneData, Slow: m.Slow})
 	case *PeerProbeResult:
 		e.step(c, m.PeerProbeResult)
 	case *ConfigChanged:

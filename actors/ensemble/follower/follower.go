@@ -29,12 +29,14 @@ type Options struct {
 	Senders   *role.Senders
 	Log, Tree *actor.PID
 	// ReceiveSnapshot starts storing the leader's snapshot, given its zxid and the digest of its tree.
-	ReceiveSnapshot func(z wire.Zxid, digest uint64) (IncomingSnapshot, error)
-	DiskWaitGroup   *sync.WaitGroup // counts the goroutines that use the disk
-	LocalSessions   bool            // local sessions are enabled (localSessionsEnabled)
-	Logger          zerolog.Logger
-	Events          *event.Bus
-	SampleMemory    func() zab.MemoryUsage // samples this server's memory pressure
+	ReceiveSnapshot func(z wire.Zxid, digest uint64, leaders *peermsg.Recovery) (IncomingSnapshot, error)
+	// LeaderRecovery is the recovery that the leader's data descend from, or nil.
+	LeaderRecovery *peermsg.Recovery
+	DiskWaitGroup  *sync.WaitGroup // counts the goroutines that use the disk
+	LocalSessions  bool            // local sessions are enabled (localSessionsEnabled)
+	Logger         zerolog.Logger
+	Events         *event.Bus
+	SampleMemory   func() zab.MemoryUsage // samples this server's memory pressure
 	// OnProgress is called with nil at startup, and then with each replication progress report from the leader.
 	OnProgress func([]peermsg.LearnerProgress)
 	// DiskFault returns the fault of this server's disk, and OnFaults gets the faults in the leader's report. Both may be nil.

@@ -68,7 +68,7 @@ func (f *Follower) onTransferBegin(c actor.Context, m *peermsg.SnapshotBegin) {
 
 // storeSnapshot is the goroutine that stores a snapshot. It ends when r.chunks is closed, or after a failure.
 func (f *Follower) storeSnapshot(r *snapshotReceipt, tell func(*snapshotStored)) {
-	in, err := f.o.ReceiveSnapshot(r.zxid, r.digest)
+	in, err := f.o.ReceiveSnapshot(r.zxid, r.digest, f.o.LeaderRecovery)
 	if err != nil {
 		tell(&snapshotStored{err: err})
 		return

@@ -26,7 +26,7 @@ func (i *fakeIncoming) Abort() error                      { i.aborted++; return 
 func TestStore_DiscardsSnapshotThatCompletesAfterTheFollowerStops(t *testing.T) {
 	for name, err := range map[string]error{"complete": nil, "the disk is full": errors.New("full")} {
 		in := &fakeIncoming{err: err}
-		f := &Follower{o: Options{ReceiveSnapshot: func(wire.Zxid, uint64) (IncomingSnapshot, error) { return in, nil }}}
+		f := &Follower{o: Options{ReceiveSnapshot: func(wire.Zxid, uint64, *peermsg.Recovery) (IncomingSnapshot, error) { return in, nil }}}
 		f.receiving = &snapshotReceipt{chunks: make(chan *peermsg.SnapshotChunk, 2)}
 		r := f.receiving
 		r.chunks <- &peermsg.SnapshotChunk{}
@@ -44,7 +44,7 @@ func TestStore_DiscardsSnapshotThatCompletesAfterTheFollowerStops(t *testing.T) 
 func TestStore_KeepsDivergedDataIfQuarantineFails(t *testing.T) {
 	for _, insist := range []bool{true, false} {
 		in := &fakeIncoming{quarantineErr: errors.New("ten folders")}
-		f := &Follower{o: Options{ReceiveSnapshot: func(wire.Zxid, uint64) (IncomingSnapshot, error) { return in, nil }}}
+		f := &Follower{o: Options{ReceiveSnapshot: func(wire.Zxid, uint64, *peermsg.Recovery) (IncomingSnapshot, error) { return in, nil }}}
 		r := &snapshotReceipt{quarantine: true, mustQuarantine: insist, complete: true, chunks: make(chan *peermsg.SnapshotChunk, 1)}
 		r.chunks <- &peermsg.SnapshotChunk{Last: true}
 		close(r.chunks)

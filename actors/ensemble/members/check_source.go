@@ -69,6 +69,8 @@ func CheckSource(cfg *config.Config, data recovery.VerifyResult) (r SourceReport
 	if keys := f.IgnoredEdits(); len(keys) > 0 {
 		r.Warnings = append(r.Warnings, fmt.Sprintf("the edit of %s has no effect, because a command or a reconfig has stored the membership: "+
 			"make the change with 'troupe ensemble add', 'remove' or 'replace', or undo the edit", strings.Join(keys, ", ")))
+	} else if growth := f.DescribeIgnoredGrowth(); growth != "" {
+		r.Warnings = append(r.Warnings, growth)
 	}
 	return r, nil
 }

@@ -83,6 +83,10 @@ func DiffStoredMembership(cfg *config.Config) ([]MembershipDiff, error) {
 	files, err := filepath.Glob(cfg.VersionedList + ".*")
 	last := ""
 	newest := uint64(0)
+	// A recovery has replaced the earlier memberships. The check of the data reports a damaged record.
+	if record, _ := metadata.LoadRestoreRecord(cfg.DataDir, nil); record.Recovery != nil {
+		newest = uint64(record.Recovery.Zxid) + 1
+	}
 	for _, name := range files {
 		if v, err := strconv.ParseUint(strings.TrimPrefix(name, cfg.VersionedList+"."), 16, 64); err == nil && v > newest {
 			last = name
@@ -106,7 +110,7 @@ func DiffStoredMembership(cfg *config.Config) ([]MembershipDiff, error) {
 // CheckEditedVoters returns a warning if the file leaves out so many of the voters in effect that the rest cannot agree
 // to the change. Otherwise it returns "".
 func CheckEditedVoters(cfg *config.Config) string {
-	if !cfg.Ensemble() || cfg.Gather.Enabled() || recovery.OverridesRules(cfg) {
+	if !cfg.Ensemble() || cfg.Gather.Enabled() || recovery.MayOverrideRules(cfg) {
 		return ""
 	}
 	rules, _ := metadata.QuorumRules(cfg.DataDir, nil) // the check of the data reports a damaged file
@@ -125,5 +129,5 @@ func CheckEditedVoters(cfg *config.Config) string {
 		return ""
 	}
 	return fmt.Sprintf("the server.N lines keep no quorum of the present %s, so they cannot take effect, and stopping the other servers "+
-		"stops the ensemble: remove fewer than half of the voters in one edit", active.Describe())
+		"stops the ensemble: remove fewer than half of the voters in one edit, or stop all servers and run 'troupe ensemble recover'", active.Describe())
 }

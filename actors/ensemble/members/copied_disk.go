@@ -20,7 +20,7 @@ import (
 const machineLookupTimeout = time.Second
 
 var errDialHeld = errors.New("this server does not dial the stored members until one calls, because its server.N lines name none of them: " +
-	"see Build a test system in 'troupe help membership'")
+	"if the ensemble has moved, stop all servers, run 'troupe ensemble recover' on each, and start them. For a test system, add --copy")
 
 // dialHold carries out a membership.Hold, and implements link.DialHold.
 type dialHold struct {

@@ -1,8 +1,11 @@
 package members
 
 import (
+	"errors"
+
 	"troupe/actors/ensemble/recovery"
 	"troupe/cluster/node"
+	"troupe/cluster/restore"
 	"troupe/persistence/metadata"
 	"troupe/wire"
 	"troupe/wire/peermsg"
@@ -12,7 +15,8 @@ import (
 // restoreOrigin identifies the backup restore that this server's data descends from.
 type restoreOrigin struct {
 	point    peermsg.RestorePoint
-	replaced []string // ids of the ensembles whose data a restore has replaced here
+	replaced []string          // ids of the ensembles whose data a restore has replaced here
+	recovery *peermsg.Recovery // nil unless the data descend from a recovery
 }
 
 // dataIdentity says which data this server has, and where they come from.
@@ -29,9 +33,39 @@ func (d *dataIdentity) loadRestored() error {
 	if err != nil {
 		return err
 	}
+	if record.Recovery != nil && recovery.LogEnd(d.data.Log()) == 0 { // the record has outlived its data, or they never arrived
+		record = metadata.RestoreRecord{}
+		if err := metadata.SaveRestoreRecord(d.o.Config.DataDir, d.o.Persistence.Files, record); err != nil {
+			return err
+		}
+	}
 	replaced, err := metadata.RetiredClusterIDs(d.o.Config.DataDir, d.o.Persistence.Files)
-	d.restored = restoreOrigin{record.RestorePoint, replaced}
+	d.restored = restoreOrigin{record.RestorePoint, replaced, record.Recovery}
 	return err
+}
+
+// Recovery returns the recovery that the data descend from, or nil.
+func (d *dataIdentity) Recovery() *peermsg.Recovery {
+	imported, _ := d.data.Log().ImportStatus()
+	return d.restored.recovery.WithPending(imported)
+}
+
+// AdoptRecovery stores a leader's record of a recovery, which may be nil. It must precede the switch to that leader's
+// snapshot, or the other members would take the data for those of a stranger.
+func (d *dataIdentity) AdoptRecovery(leaders *peermsg.Recovery) error {
+	own := d.Recovery()
+	if leaders == nil && own.IsPending() {
+		return errors.New("the leader's data are not part of this server's recovery")
+	}
+	if leaders == nil {
+		return nil
+	}
+	record, err := metadata.LoadRestoreRecord(d.o.Config.DataDir, d.o.Persistence.Files)
+	if err != nil {
+		return err
+	}
+	record.SetRecovery(restore.Adopt(own, leaders))
+	return metadata.SaveRestoreRecord(d.o.Config.DataDir, d.o.Persistence.Files, record)
 }
 
 // ClusterID returns the cluster id that this server announces to its peers. It may differ from the stored id: see

@@ -106,3 +106,8 @@ func (o Options) logDiscarded(files ...string) {
 func (e *Ensemble) PostdatesFirstRelease() bool {
 	return e.restored.point.ID != "" || e.stored.InitialCluster != ""
 }
+
+// KnowsOfRecovery reports whether 'troupe ensemble recover' has told this server, while it was empty, that others have data.
+func (e *Ensemble) KnowsOfRecovery() bool {
+	return e.stored.EnsembleExists && !e.o.Config.Gather.Enabled()
+}

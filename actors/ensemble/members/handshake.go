@@ -10,10 +10,12 @@ import (
 	"troupe/actors/ensemble/link"
 	"troupe/actors/ensemble/peer"
 	"troupe/actors/ensemble/reason"
+	"troupe/actors/ensemble/recovery"
 	"troupe/actors/state"
 	"troupe/cluster/handshake"
 	"troupe/cluster/health"
 	"troupe/cluster/node"
+	"troupe/cluster/restore"
 	"troupe/wire"
 	"troupe/wire/peermsg"
 	"troupe/wire/schema"
@@ -84,6 +86,10 @@ func (hs *handshaker) localData() handshake.LocalState {
 	own := handshake.LocalState{Hello: hs.helloIdentity(), ReplacedClusterIDs: hs.identity.restored.replaced,
 		MayIncludeStandaloneLog: hs.identity.mayIncludeStandaloneLog}
 	own.Hello.StoredData.ClusterID = hs.identity.data.Log().ClusterID()
+	own.Hello.SplitBrainInfo = &peermsg.SplitBrainInfo{LastZxid: recovery.LogEnd(hs.identity.data.Log()), Recovery: hs.identity.Recovery()}
+	if own.Hello.StoredData.ClusterID == "" {
+		own.Hello.SplitBrainInfo.StandaloneLog = hs.identity.data.Fingerprint
+	}
 	return own
 }
 
@@ -103,6 +109,8 @@ func (hs *handshaker) checkHello(h peermsg.Hello) error {
 		return handshake.CheckQuorumRule(own.Hello, h)
 	case handshake.RestoreConflict:
 		hs.warnings.SetPeerWarning(h.Server, reason.RestoreConflict.New(err))
+	case handshake.RecoveryConflict:
+		hs.warnings.SetPeerWarning(h.Server, reason.RecoveryConflict.New(err))
 	case handshake.UnrelatedData:
 		mismatch := clusterIDMismatch(own.Hello, h)
 		hs.warnings.SetPeerWarning(h.Server, mismatch)
@@ -124,6 +132,9 @@ func (hs *handshaker) compareSettings(h peermsg.Hello) {
 
 // admitNonMember checks the handshake of a non-member that asks for a link.
 func (hs *handshaker) admitNonMember(h peermsg.Hello) error {
+	if err := restore.CheckRecovered(hs.localData().Hello, h); err != nil {
+		return err
+	}
 	if !hs.o.Config.Reconfig {
 		if verdict, _ := handshake.CheckData(hs.localData(), h); verdict == handshake.UnrelatedData || verdict == handshake.ClusterIDMismatch {
 			return ownDataError(h)
@@ -153,6 +164,9 @@ func ownDataError(h peermsg.Hello) error {
 
 // CheckUnrelatedData implements peer.Ensemble.
 func (hs *handshaker) CheckUnrelatedData(h peermsg.Hello) error {
+	if hs.identity.Recovery() != nil || h.Recovery() != nil {
+		return restore.CheckRecovered(hs.localData().Hello, h)
+	}
 	if !node.HaveUnrelatedData(hs.identity.ClusterID(), h, hs.identity.mayIncludeStandaloneLog) {
 		return nil
 	}

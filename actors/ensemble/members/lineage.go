@@ -42,6 +42,7 @@ func (p *lineageProber) LocalState() node.LocalState {
 	f.LostWrites = p.o.State.LostWrites()
 	f.HasClientWrites = p.o.HasClientWrites()
 	f.Restored = p.identity.restored.point.ID != ""
+	f.Recovery = p.identity.Recovery()
 	f.CommittedAddresses = list.CommittedAddresses()
 	for _, s := range list.Servers {
 		f.Addresses[s.ID] = p.addresses.addressOf(s)

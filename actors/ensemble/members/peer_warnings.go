@@ -46,7 +46,8 @@ func (w *peerWarnings) SetPeerWarning(about wire.ServerID, what health.Reason) {
 
 // DataConflict implements peer.Ensemble.
 func (w *peerWarnings) DataConflict(id wire.ServerID) health.Reason {
-	if what := w.o.State.Warnings.Get(id); what.Code == reason.RestoreConflict.Code() || what.Code == reason.ClusterIDMismatch.Code() {
+	switch what := w.o.State.Warnings.Get(id); what.Code {
+	case reason.RestoreConflict.Code(), reason.RecoveryConflict.Code(), reason.ClusterIDMismatch.Code():
 		return what
 	}
 	return health.Reason{}

@@ -71,7 +71,7 @@ func (v *activeView) readStart(data *recovery.Data, last metadata.Membership) (s
 	s.TrustEmptyServers = cfg.TrustEmpty
 	// The replica also restarts after a snapshot, and must then keep the rules that came with it.
 	s.OverrideAllowed = last.OverrideAllowed && !v.o.State.KeepsQuorumRules.Load()
-	v.o.State.KeepsQuorumRules.Store(!s.OverridesRules())
+	v.o.State.KeepsQuorumRules.Store(!s.MayOverrideRules())
 	if s.Last, s.LastFile, err = parseLastLines(last); err != nil { // the peers' files supply the addresses instead
 		v.o.Log.Warn().Str("code", "membership_undecodable").Err(err).Msg("the last membership in dataDir cannot be decoded, and is ignored")
 	}

@@ -18,12 +18,14 @@ import (
 
 // bootstrapState is the peer's state while its log is empty and the ensemble may have to bootstrap.
 type bootstrapState struct {
-	unconnectedWithData map[wire.ServerID]bool // unconnected servers that have, or may have, data
-	probing             map[wire.ServerID]bool // servers with a client port probe in flight
+	unconnectedWithData     map[wire.ServerID]bool // unconnected servers that have, or may have, data
+	servesWithoutThisServer map[wire.ServerID]bool // of those, the ones whose stored membership lacks this server
+	probing                 map[wire.ServerID]bool // servers with a client port probe in flight
 }
 
 func newBootstrapState() bootstrapState {
-	return bootstrapState{unconnectedWithData: make(map[wire.ServerID]bool), probing: make(map[wire.ServerID]bool)}
+	return bootstrapState{unconnectedWithData: make(map[wire.ServerID]bool),
+		servesWithoutThisServer: make(map[wire.ServerID]bool), probing: make(map[wire.ServerID]bool)}
 }
 
 // onHello processes the history and cluster id in another server's Hello, to detect a split brain or existing data. It
@@ -40,6 +42,8 @@ func (p *Peer) onHello(c actor.Context, m *helloReceived) {
 func (p *Peer) onProbeAnswered(c actor.Context, m *probeAnswered) {
 	local := p.localState()
 	if p.node.ProbeFindsData(local, m.address, m.lineage) {
+		_, isListed := m.lineage.CommittedAddresses[p.o.Self]
+		p.servesWithoutThisServer[m.lineage.Server] = m.lineage.Serving && m.lineage.ConfigVersion != 0 && !isListed
 		p.awaitPeer(c, m.lineage.Server, false)
 	}
 	p.perform(c, p.node.OnProbeResult(local, m.address, m.lineage))
@@ -116,6 +120,9 @@ func (p *Peer) bootstrapBlocker(unreachable []wire.ServerID) health.Reason {
 		}
 	}
 	for _, id := range unreachable {
+		if p.unconnectedWithData[id] && p.servesWithoutThisServer[id] {
+			return reason.NotAMember.New()
+		}
 		if p.unconnectedWithData[id] {
 			return reason.PeerHasData.New(fmt.Sprint("server ", id))
 		}

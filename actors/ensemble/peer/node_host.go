@@ -64,9 +64,9 @@ func (h host) StartElection(f node.StartElection) {
 	h.position.Load(f.Disk)
 	h.reviewOptionalLinks(h.actorContext) // the log may have an uncommitted promotion
 	h.actorContext.Send(h.elector,
-		&elector.StartElection{ElectionID: f.ElectionID, LogPosition: h.position.LogPosition(), Config: h.servers(), Ineligible: f.Ineligible,
+		&elector.StartElection{ElectionID: f.ElectionID, LogPosition: h.position.LogPosition(), Config: f.Electorate(h.servers()), Ineligible: f.Ineligible,
 			Slow: f.Slow, UnverifiedImport: h.position.UnverifiedImport, HasServed: f.HasServed, WasEmptied: f.WasEmptied,
-			HasStandaloneData: h.position.HasStandaloneData()})
+			HasStandaloneData: h.position.HasStandaloneData(), RecoveryIsPending: h.position.RecoveryIsPending()})
 }
 
 // ReloadDiskState implements node.Host.
@@ -198,3 +198,24 @@ func (h host) ReportLostWrites(reports []peermsg.LostWrites) { h.o.OnLostWrites(
 
 // ReportAbsentVoters implements node.Host.
 func (h host) ReportAbsentVoters(voters []wire.ServerID) { h.o.Ensemble.RecordAbsentVoters(voters) }
+
+// ReportRecovery implements node.Host.
+func (h host) ReportRecovery(f node.ReportRecovery) {
+	outcome := "they are a quorum of the former voters, so no acknowledged write is lost unless a disk is an older copy"
+	if f.MayHaveLostWrites {
+		outcome = "acknowledged writes that only other disks had may be lost"
+	}
+	detail := fmt.Sprintf("zxid %v, from the disks of the former servers %v: %s", f.Zxid, f.Disks, outcome)
+	event.Event{Type: event.RecoveryElected, Detail: detail}.Emit(h.o.Events, h.o.Logger).Str("detail", detail).
+		Bool("may_have_lost_writes", f.MayHaveLostWrites).Msg("this server has the newest of the recovered disks, and the ensemble continues from it")
+}
+
+// ReportFencedCopy implements node.Host.
+func (h host) ReportFencedCopy(f node.ReportFencedCopy) {
+	var warning health.Reason
+	if f.Copy != nil {
+		warning = reason.FencedCopy.New(f.Copy.Server, f.Copy.SourceHost)
+		h.o.Logger.Warn().Str("code", reason.FencedCopy.Code()).Int64("peer", int64(f.Copy.Server)).Msg(warning.Text)
+	}
+	h.o.Ensemble.SetPeerWarning(state.FencedCopyKey, warning)
+}

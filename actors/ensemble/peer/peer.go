@@ -38,6 +38,7 @@ type Options struct {
 	// TrustEmptyServers makes this server's vote count even if its disk was emptied and it may have lost acknowledged writes
 	// (trustEmptyServers=true).
 	TrustEmptyServers bool
+	Recovered         bool // see zab.Position
 	Logger            zerolog.Logger
 	Events            *event.Bus
 	OnRoleChange      func(state.Role)
@@ -59,6 +60,7 @@ type Peer struct {
 	clusterVersion    atomic.Uint32             // cluster version of the last record applied, read by the links' goroutines
 	reachable         map[wire.ServerID]bool
 	clusterVersions   map[wire.ServerID]uint8              // the highest cluster version that each reachable server supports
+	recoveries        map[wire.ServerID]*peermsg.Recovery  // the recovery that each reachable server's data descend from
 	listedRules       map[wire.ServerID]peermsg.ListedRule // the quorum rule in the file of each reachable server
 	checksACLs        map[wire.ServerID]bool               // whether each server checks ACLs, according to its last Hello
 	elector           *actor.PID
@@ -82,6 +84,7 @@ func New(o Options) *Peer {
 	p := &Peer{o: o, links: make(map[wire.ServerID]*actor.PID), senders: &role.Senders{},
 		reachable: make(map[wire.ServerID]bool), clusterVersions: make(map[wire.ServerID]uint8), checksACLs: make(map[wire.ServerID]bool),
 		standaloneMembers: make(map[wire.ServerID]time.Time), listedRules: make(map[wire.ServerID]peermsg.ListedRule),
+		recoveries:     make(map[wire.ServerID]*peermsg.Recovery),
 		bootstrapState: newBootstrapState(), node: node.New(o.Node)}
 	p.position.RestoreRetainedState(o.RecoveredLog)
 	p.clusterVersion.Store(uint32(o.RecoveredLog.ClusterVersion))
@@ -176,7 +179,7 @@ func (p *Peer) receiveNode(c actor.Context) {
 	case *addressesDiscovered:
 		p.perform(c, p.node.OnSeedsResolved(p.localState(), m.addresses))
 	case *probeReceived:
-		p.perform(c, p.node.OnPeerLineage(p.localState(), m.lineage, m.trusted))
+		p.onProbeReceived(c, m)
 	case *actor.Stopping:
 		if p.o.Ensemble != nil {
 			p.o.Ensemble.OnProbe(nil)
@@ -203,6 +206,7 @@ func (p *Peer) send(c actor.Context, to wire.ServerID, m peermsg.PeerMessage) {
 func (p *Peer) onUp(c actor.Context, m *linkUp) {
 	p.reachable[m.peer] = true
 	p.clusterVersions[m.peer] = m.clusterVersion
+	p.recoveries[m.peer] = m.hello.Recovery()
 	p.listedRules[m.peer] = handshake.ListedRule(m.hello)
 	p.perform(c, p.node.PeerConnected(m.peer, m.processID, m.isLeader))
 	if m.lineage != nil {
@@ -227,6 +231,7 @@ func (p *Peer) onDown(c actor.Context, m *linkDown) {
 	}
 	delete(p.reachable, m.peer)
 	delete(p.clusterVersions, m.peer)
+	delete(p.recoveries, m.peer)
 	delete(p.listedRules, m.peer)
 	if m.shutDown {
 		p.node.PeerShutDown(m.peer)

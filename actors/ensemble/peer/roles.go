@@ -43,7 +43,8 @@ func (p *Peer) requestLogFlush(c actor.Context) {
 func (p *Peer) onFlushed(c actor.Context, m *txlog.Flushed) {
 	p.perform(c, p.node.OnLogFlushed(zab.DiskState{AcceptedEpoch: m.AcceptedEpoch, CurrentEpoch: m.CurrentEpoch, LastZxid: m.LastZxid,
 		EpochEnds: m.EpochEnds, History: m.History, ClusterID: m.ClusterID,
-		LogIntact: m.LogIntact, Imported: m.OnlyImportedData, UnverifiedImport: m.UnverifiedImport, TrustEmptyServers: p.o.TrustEmptyServers}))
+		LogIntact: m.LogIntact, Imported: m.OnlyImportedData, UnverifiedImport: m.UnverifiedImport, TrustEmptyServers: p.o.TrustEmptyServers,
+		Recovered: p.o.Recovered}))
 }
 
 // startRole spawns the leader or follower actor after an election.
@@ -52,6 +53,7 @@ func (p *Peer) startRole(c actor.Context, f node.StartRole) {
 	p.position.NeedSnapshot = p.node.NeedSnapshot()
 	if f.Leader == p.o.Self {
 		o := p.o.Leader
+		o.Zab.OverridesRules = p.node.OverridesRules()
 		o.Zab.TenureID = rand.Uint64()
 		o.Position = p.position
 		o.Senders = p.senders
@@ -63,6 +65,7 @@ func (p *Peer) startRole(c actor.Context, f node.StartRole) {
 		o.Senders = p.senders
 		o.Zab.LeaderClusterVersion = p.clusterVersions[f.Leader]
 		o.Zab.LeaderListed = p.listedRules[f.Leader]
+		o.LeaderRecovery = p.recoveries[f.Leader]
 		o.Zab.Leader = f.Leader
 		o.Zab.JoinID = p.node.NextJoinID(f.Leader, inject.Wall().UnixNano())
 		o.Zab.Voter = p.servers().IsVoter(p.o.Self)

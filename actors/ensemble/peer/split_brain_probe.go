@@ -35,6 +35,7 @@ func (p *Peer) answerProbes(c actor.Context) {
 		return
 	}
 	p.clearSplitBrain() // a report from before a restart of the replica would never expire
+	p.o.Ensemble.SetPeerWarning(state.FencedCopyKey, health.Reason{})
 	self := c.Self()
 	root := c.ActorSystem().Root
 	p.o.Ensemble.OnProbe(func(q peerrpc.Caller) peermsg.SplitBrainInfo {
@@ -44,11 +45,20 @@ func (p *Peer) answerProbes(c actor.Context) {
 			return own
 		}
 		caller.SourceHost, _, _ = net.SplitHostPort(q.From.String()) // "" if it has no port
-		if q.Authenticated || p.o.Node.Reconfig {
+		if q.Authenticated || p.o.Node.Reconfig || caller.Duplicate {
 			root.Send(self, &probeReceived{caller, q.Authenticated})
 		}
 		return own
 	})
+}
+
+func (p *Peer) onProbeReceived(c actor.Context, m *probeReceived) {
+	if m.lineage.Duplicate {
+		p.perform(c, p.node.OnProbeByFencedCopy(p.localState(), m.lineage))
+	}
+	if m.trusted || p.o.Node.Reconfig {
+		p.perform(c, p.node.OnPeerLineage(p.localState(), m.lineage, m.trusted))
+	}
 }
 
 // clearSplitBrain withdraws the report of a split brain.
@@ -132,7 +142,11 @@ func (p *Peer) explainUnavailability(d node.Diagnosis) health.Reason {
 		}
 		return p.notAMemberReason(d.Unreachable)
 	case node.NoQuorum:
-		return p.reasonWithDetails(reason.NoQuorum, d.Unreachable...)
+		return p.noQuorumReason(d.Unreachable)
+	case node.RecoveryAwaitsVoters:
+		return p.recoveryWaitReason(d.Unreachable)
+	case node.RecoveredObserverAhead:
+		return reason.RecoveredObserverAhead.New(d.Peer)
 	case node.QuorumDataLost:
 		return reason.QuorumDataLost.New()
 	case node.StandaloneDataDiffers:

@@ -156,3 +156,26 @@ func (p *Peer) notAMemberReason(unreachable []wire.ServerID) health.Reason {
 	}
 	return r
 }
+
+// noQuorumReason says why the voters are unreachable, and what to do if they never return.
+func (p *Peer) noQuorumReason(unreachable []wire.ServerID) health.Reason {
+	r := p.reasonWithDetails(reason.NoQuorum, unreachable...)
+	if r.Code == reason.NoQuorum.Code() && p.position.LastZxid != 0 {
+		r.Text += "; " + reason.QuorumMayBeLost.Format()
+	}
+	return r
+}
+
+// recoveryWaitReason names the voters for which the first election after a recovery waits.
+func (p *Peer) recoveryWaitReason(missing []wire.ServerID) health.Reason {
+	if conflict := p.reasonWithDetails(reason.NoQuorum, missing...); conflict.Code != reason.NoQuorum.Code() {
+		return conflict
+	}
+	r := reason.RecoveryWaiting.New(quorum.JoinIDs(missing, ", "))
+	for _, id := range missing {
+		if why := p.o.Ensemble.UnreachableReason(id); why != "" {
+			r.Text += "; " + why
+		}
+	}
+	return r
+}

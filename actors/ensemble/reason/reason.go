@@ -165,6 +165,16 @@ const (
 	LatentCorruption
 	// RootACLPending says that a container admits no client until it has restricted the root ACL. The argument is the obstacle.
 	RootACLPending
+	// QuorumMayBeLost follows NoQuorum on a server that has data.
+	QuorumMayBeLost
+	// RecoveryWaiting says that the first election after a recovery waits for voters. The argument lists their ids.
+	RecoveryWaiting
+	// RecoveredObserverAhead says that the newest recovered disk cannot be elected. The argument is its server's id.
+	RecoveredObserverAhead
+	// RecoveryConflict says that a recovered server and another one reject each other. The argument has cause and remedy.
+	RecoveryConflict
+	// FencedCopy warns of a fenced process with a member's id. The arguments are that id and the process's IP address.
+	FencedCopy
 	numKinds
 )
 
@@ -173,6 +183,9 @@ const FormerlyStandalone = "this server (which ran standalone)"
 
 // CheckNetworkFirst precedes a remedy that gives up the data of servers which do not answer.
 const CheckNetworkFirst = "If a server runs but does not answer, check the firewall and the source address of the connections. "
+
+// recoverDisks is the remedy for the permanent loss of a quorum.
+const recoverDisks = "stop the servers that have data, run 'troupe ensemble recover' on each, and start them"
 
 // reasonText is a reason's code and sentence: the cause and, if there is one, the remedy. Both are format strings with %v
 // verbs. Scripts and alerts depend on codes, so a released code never changes. Several reasons may share a code.
@@ -192,13 +205,13 @@ var reasonTexts = [numKinds]reasonText{
 	RestoreConflict: {"restore_conflict", "restore conflict: %v", ""},
 	QuorumDataLost: {"quorum_data_lost", "too few of the reachable voters have their data",
 		"the empty voters may have lost acknowledged writes. If a voter that has the data is stopped, start it. " + CheckNetworkFirst +
-			"If the data of the empty voters is permanently lost, set trustEmptyServers=true on them for one start"},
+			"If the data of the empty voters is permanently lost, " + recoverDisks + ". " +
+			"With ensemble.servers, set trustEmptyServers=true on the empty servers for one start instead"},
 	FormerQuorumLost: {"membership_mismatch",
 		"the server.N, group.N or weight.N lines of this server have changed, " +
 			"and the reachable voters are not a quorum of the previous configuration: the missing voters (%v) may have later writes",
 		"start the missing voters, and remove fewer than half of the voters in one edit. " + CheckNetworkFirst +
-			"If the data of the unreachable voters is permanently lost, set trustEmptyServers=true on the remaining servers for one start. " +
-			"If the key is set already, first start them once without it"},
+			"If the data of the unreachable voters is permanently lost, " + recoverDisks},
 	NoLeaderElected: {"electing", "no leader has been elected yet", ""},
 	LeaderUnreachable: {"leader_unreachable", "the ensemble has a leader, but this server is not connected to it",
 		"compare the membership configuration of both servers, and check the network between them"},
@@ -300,14 +313,24 @@ var reasonTexts = [numKinds]reasonText{
 			"majority has lost its disks in 'troupe help self-managed'"},
 	ProbingForEnsemble: {"probing", "this server is checking whether it belongs to an ensemble that is already running", ""},
 	StartAsFollower: {"join_only",
-		"this server has no data, and does not bootstrap an ensemble, because it is configured to start as a follower or a repair has emptied it",
+		"this server has no data, and does not bootstrap an ensemble, because it is configured to start as a follower, or awaits a repair or recovery",
 		"start the servers that have the data, or add it to the running ensemble. To bootstrap a new ensemble instead, " +
-			"remove startAsFollower (start_as_follower) on one server or, after a repair, set trustEmptyServers=true for one start"},
+			"remove startAsFollower (start_as_follower) on one server or, failing that, set trustEmptyServers=true for one start"},
 	DiskDamaged: {"disk_damaged", "this server has damaged data (%v), and cannot repair itself yet: %v",
 		"see Repair a damaged server in 'troupe help recovery'"},
 	DiskLost:         {"disk_lost", "%v, so this server acknowledges no writes: %v", "do not restart it until then"},
 	LatentCorruption: {"latent_damage", "this server has damaged files (%v), and keeps serving from memory: %v", "do not restart it before they are repaired"},
 	RootACLPending:   {"root_acl_pending", "ZOO_ENABLE_AUTH is set, and the root ACL is not restricted yet, so this server admits no client: %v", ""},
+	QuorumMayBeLost:  {"no_quorum", "the ensemble waits for a quorum",
+		"start the voters. " + CheckNetworkFirst + "If a majority is permanently lost or has moved, see 'troupe ensemble recover --help'"},
+	RecoveryWaiting: {"recovery_waiting", "the first election after a recovery waits for every voter, and these are missing: %v",
+		"start them, after 'troupe ensemble recover' on each that has data. To do without a server, delete its line in every zoo.cfg, " +
+			recoverDisks},
+	RecoveredObserverAhead: {"recovery_waiting", "the newest recovered disk is that of server %v, which cannot lead because it is an observer",
+		"make it a voter in every zoo.cfg, " + recoverDisks},
+	RecoveryConflict: {"recovery_conflict", "recovery conflict: %v", ""},
+	FencedCopy: {"fenced_copy", "a fenced copy of server %v runs at %v, and could take that member's place if it restarts",
+		"stop the copy, and empty its data directories. For a test system, run 'troupe ensemble recover --copy' on it instead"},
 }
 
 // Format returns the reason's sentence with args filled in.

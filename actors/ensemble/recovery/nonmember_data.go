@@ -16,6 +16,9 @@ var errNoMembership = errors.New("cannot start with ensemble.servers: " +
 	"To convert that ensemble, first run this release with the previous zoo.cfg until it serves clients " +
 	"(see 'troupe help self-managed'). To join as a new server instead, empty dataDir and dataLogDir")
 
+var errRecoveryPending = errors.New("cannot start with ensemble.servers: " +
+	"first finish the recovery, with the zoo.cfg that 'troupe ensemble recover' was given")
+
 // DescribeNonMemberData returns a NodeInfo that describes the data on disk of a self-managed server that is not a member. left
 // is true if the server has left an ensemble and still has that ensemble's data.
 func DescribeNonMemberData(cfg *config.Config, o persistence.Options, left bool) (c peermsg.NodeInfo, err error) {
@@ -46,6 +49,9 @@ func DescribeNonMemberData(cfg *config.Config, o persistence.Options, left bool)
 		return c, log.Close()
 	}
 	record, err := metadata.LoadRestoreRecord(cfg.DataDir, o.Files)
+	if imported, _ := log.ImportStatus(); record.Recovery != nil && imported {
+		err = errRecoveryPending
+	}
 	c.Restore = record.RestorePoint
 	return c, errors.Join(err, log.Close())
 }

@@ -76,7 +76,7 @@ func IsEnsembleData(err error) bool { return errors.As(err, new(ensembleDataErro
 
 func errEnsembleData(whose, missing string) error {
 	return ensembleDataError{fmt.Errorf("this server's data belongs to an ensemble %sbut zoo.cfg lists no other server: add %s to zoo.cfg. "+
-		"To run standalone instead, write the data to a new directory with 'troupe export', and use that directory as dataDir", whose, missing)}
+		"To go on without the other servers, stop them, and run 'troupe ensemble recover' here; on a copy of the disk, add --copy", whose, missing)}
 }
 
 // readAttempts is how often CheckStandaloneData and Verify try to read the data, since a running server may change its files
@@ -101,16 +101,16 @@ func CheckStandaloneData(cfg *config.Config) (err error) {
 	return err
 }
 
-// OverridesRules reports whether the next start would replace the stored quorum rules by those of the file.
-func OverridesRules(cfg *config.Config) bool {
+// MayOverrideRules reports whether the next start may replace the stored quorum rules by those of the file.
+func MayOverrideRules(cfg *config.Config) bool {
 	stored, err := metadata.MembershipOf(cfg.DataDir, nil)
-	return err == nil && membership.Start{TrustEmptyServers: cfg.TrustEmpty, OverrideAllowed: stored.OverrideAllowed}.OverridesRules()
+	return err == nil && membership.Start{TrustEmptyServers: cfg.TrustEmpty, OverrideAllowed: stored.OverrideAllowed}.MayOverrideRules()
 }
 
 // CheckSoleVoterData returns an error if the configuration file lists only this server, without making it standalone, while
 // the data is from an ensemble with other voters. Such a server would start but never serve.
 func CheckSoleVoterData(cfg *config.Config) error {
-	if !cfg.Ensemble() || len(cfg.OtherServers()) > 0 || cfg.Gather.Enabled() || OverridesRules(cfg) {
+	if !cfg.Ensemble() || len(cfg.OtherServers()) > 0 || cfg.Gather.Enabled() || MayOverrideRules(cfg) {
 		return nil
 	}
 	rules, err := metadata.QuorumRules(cfg.DataDir, nil)

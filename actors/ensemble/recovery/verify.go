@@ -89,7 +89,7 @@ func verify(cfg *config.Config, o persistence.Options, full bool) (v VerifyResul
 	v.IncompleteCopyZxid = r.IncompleteCopyZxid
 	_, err = r.Log().LastZxidPerEpoch(0) // an election would read the epoch ends, so verify them too
 	if err == nil {
-		err = r.CheckSoleCopyIntact(cfg, o)
+		err = cmp.Or(r.CheckSoleCopyIntact(cfg, o), r.CheckRecoveredFile(cfg, o))
 	}
 	if err == nil && cfg.Ensemble() {
 		err = r.ComputeFingerprint()

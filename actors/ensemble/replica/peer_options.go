@@ -3,6 +3,7 @@ package replica
 import (
 	"crypto/rand"
 	"encoding/hex"
+	"errors"
 	"sync/atomic"
 	"time"
 
@@ -12,6 +13,7 @@ import (
 	"troupe/actors/data/memory"
 	"troupe/actors/ensemble/follower"
 	"troupe/actors/ensemble/leader"
+	"troupe/actors/ensemble/members"
 	"troupe/actors/ensemble/peer"
 	"troupe/actors/ensemble/recovery"
 	"troupe/cluster/node"
@@ -75,6 +77,7 @@ func (r *Replica) newPeerOptions(m *recovery.Data, log *actor.PID) peer.Options 
 	return peer.Options{Self: self, Ensemble: others, Log: log, OnLostWrites: onLostWrites, OnLeftBehind: r.o.OnLeftBehind,
 		RecoveredLog: zab.RetainedState{UnappliedBatches: m.Uncommitted, AppliedZxid: m.Tree.AppliedZxid(), ClusterVersion: m.Tree.ClusterVersion(),
 			Config: servers}, TrustEmptyServers: cfg.TrustEmpty, Logger: r.o.Log, Events: r.o.Events, OnRoleChange: r.o.State.SetRole,
+		Recovered: r.ensemble != nil && r.ensemble.Recovery() != nil,
 		OnElected: r.o.State.SetLeader, OnDigestMismatch: func() { counters.DigestMismatches.Add(1) },
 		Leader: leader.Options{InitialMembership: cfg.List(), ReconfigRules: cfg.ReconfigRules(), SessionPassword: passwords(cfg), Log: log,
 			Tree: r.tree, TickTime: cfg.TickTime, ContainerCheckInterval: cfg.ContainerCheckInterval,
@@ -92,7 +95,7 @@ func (r *Replica) newPeerOptions(m *recovery.Data, log *actor.PID) peer.Options 
 				r.o.State.SetEnsembleFaults(c.Faults)
 				r.o.State.SetLearnerProgress(c.Progress)
 			},
-			Zab: zab.Options{Self: self, ReconfigEnabled: others != nil && cfg.Reconfig, Standalone: others == nil && cfg.Reconfig,
+			Zab: zab.Options{Self: self, ReconfigEnabled: others != nil && cfg.Reconfig, Standalone: others == nil && cfg.Reconfig, HasQuorumPort: others != nil,
 				MembershipChanged: version != 0 || m.Log().ClusterID() != "", PinClusterVersion: cfg.HoldVersion, Flags: flags(cfg),
 				ClusterID: newID(m.Imported), PostdatesFirstRelease: r.ensemble != nil && r.ensemble.PostdatesFirstRelease(),
 				InitTimeout: ticks(cfg.InitLimit, cfg), QuorumTimeout: quorumTimeout, SyncTimeout: ticks(cfg.SyncLimit, cfg),
@@ -109,10 +112,11 @@ func (r *Replica) nodeOptions() node.Options {
 	if r.ensemble == nil {
 		return node.Options{}
 	}
+	mustJoin := r.disk.Log().WasEmptied() || r.ensemble.KnowsOfRecovery()
 	return node.Options{
 		ProcessID: r.o.ProcessID, ProbeInterval: node.ProbeInterval(cfg.TickTime), InitTimeout: ticks(cfg.InitLimit, cfg),
-		Reconfig: cfg.Reconfig, SelfManaged: cfg.Gather.Enabled(), JoinOnly: cfg.StartAsFollower, WasEmptied: r.disk.Log().WasEmptied() && !cfg.TrustEmpty,
-		DeposedLeaderTimeout: node.DeposedLeaderTimeout(cfg.PeerTimeout),
+		Reconfig: cfg.Reconfig, SelfManaged: cfg.Gather.Enabled(), JoinOnly: cfg.StartAsFollower, WasEmptied: mustJoin && !cfg.TrustEmpty,
+		DeposedLeaderTimeout: node.DeposedLeaderTimeout(cfg.PeerTimeout), MayOverrideRules: !r.o.State.KeepsQuorumRules.Load(),
 	}
 }
 
@@ -159,13 +163,29 @@ func (i incoming) Finish() error {
 	return i.IncomingSnapshot.Finish(d.AcceptedEpoch, d.CurrentEpoch, d.ClusterID, d.LogIntact)
 }
 
-func (r *Replica) receiver(m *recovery.Data) func(wire.Zxid, uint64) (follower.IncomingSnapshot, error) {
-	return func(z wire.Zxid, digest uint64) (follower.IncomingSnapshot, error) {
+// withRecovery is an incoming snapshot, with the recovery that it descends from, if any.
+type withRecovery struct {
+	incoming
+	ensemble *members.Ensemble
+	leaders  *peermsg.Recovery
+}
+
+// Finish implements follower.IncomingSnapshot.
+func (w withRecovery) Finish() error {
+	if err := w.ensemble.AdoptRecovery(w.leaders); err != nil {
+		return errors.Join(err, w.Abort())
+	}
+	return w.incoming.Finish()
+}
+
+func (r *Replica) receiver(m *recovery.Data) func(wire.Zxid, uint64, *peermsg.Recovery) (follower.IncomingSnapshot, error) {
+	ensemble := r.ensemble
+	return func(z wire.Zxid, digest uint64, leaders *peermsg.Recovery) (follower.IncomingSnapshot, error) {
 		in, err := persistence.ReceiveSnapshot(r.o.Config.DataDir, r.o.Config.DataLogDir, r.o.Persistence, z, digest)
 		if err != nil {
 			return nil, err
 		}
-		return incoming{in, m.Store, z}, nil
+		return withRecovery{incoming{in, m.Store, z}, ensemble, leaders}, nil
 	}
 }
 

@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -109,7 +110,7 @@ func (s *starter) perform(ctx context.Context, step startup.Step) (err error) {
 	case startup.CheckStandalone:
 		return s.data.CheckStandalone(cfg, files)
 	case startup.PrepareToServe:
-		if err = s.data.CheckSoleCopyIntact(cfg, files); err == nil {
+		if err = cmp.Or(s.data.CheckSoleCopyIntact(cfg, files), s.data.CheckRecoveredFile(cfg, files)); err == nil {
 			err = s.data.PrepareToServe(cfg.AutoRepair)
 		}
 	case startup.BeginForcedRecovery:

@@ -78,6 +78,7 @@ var (
 	SplitBrain              = define("split_brain", failure, KindRepair, "server {server} reports a split brain")
 	SplitBrainEnded         = define("split_brain_ended", info, KindRepair, "server {server} no longer reports a split brain")
 	DuplicateID             = define("duplicate_id", failure, KindRepair, "another process has the id of server {server}, which does not vote or serve")
+	RecoveryElected         = define("recovery_elected", warning, KindRepair, "the recovered ensemble continues from the disk of server {server}")
 	RestoreFinished         = define("restore_finished", warning, KindRepair, "server {server} finished an interrupted restore")
 )
 
@@ -86,6 +87,7 @@ var (
 	TransferRequested    = define("leadership_transfer_requested", info, KindElection, "an operator asked server {server} for a leadership transfer")
 	StepDownRequested    = define("step_down_requested", info, KindElection, "an operator asked server {server} to step down")
 	SnapshotRestored     = define("snapshot_restored", warning, KindRepair, "an uploaded snapshot replaced the data of server {server}")
+	DiskRecovered        = define("disk_recovered", warning, KindRepair, "an operator has replaced the membership in the data of server {server}")
 	BackupRestored       = define("backup_restored", warning, KindRepair, "the data of server {server} were restored from a backup")
 	FinalizeRequested    = define("finalize_requested", info, KindUpgrade, "an operator asked to finalize the upgrade")
 	TakeoverRequested    = define("takeover_requested_by_operator", info, KindUpgrade, "an operator asked server {server} to take over from Apache ZooKeeper")

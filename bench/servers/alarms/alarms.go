@@ -20,7 +20,7 @@ import (
 var Codes = []string{
 	"disk_repair", "disk_repair_waiting", "metadata_file_discarded", "replica_restarting", "log_diverged",
 	"data_quarantined", "unused_data_quarantined", "quarantine_failed",
-	"split_brain", "duplicate_id", "cluster_id_mismatch", "restore_conflict", "digest_mismatch",
+	"split_brain", "duplicate_id", "cluster_id_mismatch", "restore_conflict", "recovery_conflict", "digest_mismatch",
 	"client_memory_evicted", "descriptors_evicted",
 }
 

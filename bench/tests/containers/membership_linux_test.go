@@ -181,3 +181,14 @@ func TestNetworkMistakes_AreNamed(t *testing.T) {
 	c.start(3, 3, lines(1, 2, 3), listenOnAll)
 	c.awaitServing(3)
 }
+
+func TestAdd_GrowsAnEnsembleThatWasShrunkToOne(t *testing.T) {
+	c := newCompose(t, "standaloneEnabled=false")
+	c.up(1, 2, 3)
+	c.eventually(1, 0, "", "ensemble remove 2 3 zoo.cfg")
+	c.kill(2)
+	c.kill(3)
+	c.eventually(1, 0, "run 'troupe ensemble add' for each", "ensemble health zoo.cfg")
+	c.start(4, 4, lines(1, 4), wildcard(4))
+	c.expect(1, 0, "server 4 has been added", "ensemble add 4=zoo4:2888:3888 zoo.cfg --wait 2m")
+}

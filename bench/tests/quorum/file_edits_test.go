@@ -40,9 +40,9 @@ func TestResize_StandaloneServerGrowsToThree(t *testing.T) {
 
 func TestResize_ForgottenTrustDoesNotOverrideTheVoters(t *testing.T) {
 	t.Parallel()
-	r := startResizable(t, 5, []int{0, 1, 2}, trustEmptyServers)
+	r := startResizable(t, 5, []int{0, 1, 2})
 	l := r.load(3, 10)
-	r.awaitTrustWarnings(0, 3)
+	r.extra = []string{trustEmptyServers} // in a template, which each server reads only at its next start
 	r.listed = []int{0, 1, 2, 3, 4}
 	r.startWithoutWaiting(3, 4)
 	r.restartUnder(l, 2)
@@ -50,6 +50,7 @@ func TestResize_ForgottenTrustDoesNotOverrideTheVoters(t *testing.T) {
 	r.awaitVoters(2, 0, 1, 2)
 	r.restartUnder(l, 1, 0)
 	r.awaitVoters(0, r.listed...)
+	r.awaitTrustWarnings(0, 5)
 	l.end()
 	l.checkAckedWrites(r.wantEqualTrees(r.listed...))
 }

@@ -30,8 +30,8 @@ func TestStandalone_RefusesEnsembleDataDirUnlessExported(t *testing.T) {
 		spec.Config = lines
 		if s, err := servers.Start(wait.WithTimeout(e.T, waitTimeout), spec); err == nil {
 			t.Fatal("the member started standalone, want it to refuse", s.Kill())
-		} else if text := err.Error(); !strings.Contains(text, "1 2 3") || !strings.Contains(text, "troupe export") {
-			t.Errorf("the error is %s, want it to name the members and troupe export", text)
+		} else if text := err.Error(); !strings.Contains(text, "1 2 3") || !strings.Contains(text, "troupe ensemble recover") {
+			t.Errorf("the error is %s, want it to name the members and troupe ensemble recover", text)
 		}
 		zooCfg := filepath.Join(e.Dir(0), "zoo.cfg")
 		if out, err := exec.Command(spec.Binary, "check", zooCfg).CombinedOutput(); err == nil || !strings.Contains(string(out), "1 2 3") {

@@ -58,7 +58,7 @@ func (p *plan) addDirectCommand() {
 	}
 	switch c := p.command(); {
 	case c.HasNoConfig, c.ConfigPath == "":
-	case c.Purpose == StartsServer:
+	case c.Purpose == StartsServer, c.Purpose == RecoversData:
 		p.addWriterSteps(c, false)
 	case c.Purpose == ChecksConfig: // as by 'docker exec', before a restart of the container
 		p.request.ConfigPath = c.ConfigPath
@@ -104,7 +104,7 @@ func (p *plan) addContainersCommand(args []string) {
 	switch c := p.command(); c.Purpose {
 	case OnlyReads, ChecksConfig:
 		p.addReaderSteps(c)
-	case ChangesData, StartsServer:
+	case ChangesData, RecoversData, StartsServer:
 		p.addWriterSteps(c, true)
 		p.finally = []step{giveFiles} // a restore may have stayed root
 	}
@@ -173,15 +173,17 @@ func (p *plan) addReaderSteps(c Command) {
 // addWriterSteps writes the configuration and prepares the data directories. Only the container's own command gives up root.
 func (p *plan) addWriterSteps(c Command, isContainersCommand bool) {
 	serves := c.Purpose == StartsServer
+	needsNextConfig := serves || c.Purpose == RecoversData
 	isContainersServer := isContainersCommand || c.ConfigPath == filepath.Join(p.confDirOfImage(), "zoo.cfg")
 	p.request.ConfigPath = c.ConfigPath
 	p.request.MayBeAnotherServer = !serves || !isContainersCommand
-	p.request.IgnoresServerID = !serves
+	p.request.IgnoresServerID = !needsNextConfig
 	p.backupDir = c.BackupDir
 	p.addIf(serves && isContainersServer, askKubernetes)
 	p.add(resolve)
-	p.addIf(serves, recordConfig, writeConfig)
-	p.addIf(!serves, writeMissingConfig)
+	p.addIf(serves, recordConfig)
+	p.addIf(needsNextConfig, writeConfig)
+	p.addIf(!needsNextConfig, writeMissingConfig)
 	p.add(useTemporaryJAAS, exportConfig, createDataDirs)
 	p.addIf(isContainersCommand, dropRoot)
 	p.add(initializeData)

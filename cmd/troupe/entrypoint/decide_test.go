@@ -15,7 +15,7 @@ func imageHost() host {
 		configInUse:          func(string) string { return "" },
 		mayHaveStagedRestore: func() bool { return false },
 		parse: func(args []string, path string) Command {
-			purposes := map[string]Purpose{"server": StartsServer, "check": ChecksConfig, "repair": ChangesData}
+			purposes := map[string]Purpose{"server": StartsServer, "check": ChecksConfig, "repair": ChangesData, "recover": RecoversData}
 			return Command{Purpose: purposes[args[0]], ConfigPath: path}
 		},
 	}
@@ -36,6 +36,8 @@ func TestDecide_SetsUpOnlyWhatTheCommandNeeds(t *testing.T) {
 		"zkServer.sh start /drill.cfg":                 "[" + files + "initialize-data] apache-script",
 		"zkServer.sh status":                           "[] apache-script",
 		"troupe check":                                 "[predict-handover] troupe",
+		"troupe recover":                               "[resolve write-config use-temporary-jaas export-config create-data-dirs initialize-data] troupe",
+		"entrypoint.sh troupe recover":                 "[resolve write-config use-temporary-jaas export-config create-data-dirs drop-root initialize-data] troupe",
 		"troupe repair":                                "[] troupe",
 		"entrypoint.sh zkServer.sh status":             reader + "apache-script",
 		"entrypoint.sh zkCli.sh":                       "[prepare-script] own-script",

@@ -10,6 +10,7 @@ const (
 	OnlyReads    Purpose = ""              // it must not change the volumes, on which a server may be running
 	ChecksConfig Purpose = "checks config" // the same, and it predicts a start
 	ChangesData  Purpose = "changes data"  // it writes to the files of a stopped server
+	RecoversData Purpose = "recovers data" // the same, and it needs the very configuration with which the server will start
 	StartsServer Purpose = "starts server"
 )
 

@@ -27,6 +27,11 @@ func NewRestorer(password func(wire.SessionID) []byte) *Restorer {
 	return &Restorer{tree: New(), password: password}
 }
 
+// NewRestorerOf returns a Restorer that changes an existing tree.
+func NewRestorerOf(t *Tree, password func(wire.SessionID) []byte) *Restorer {
+	return &Restorer{tree: t, password: password}
+}
+
 // Lookup returns a znode's value, or nil if it does not exist.
 func (r *Restorer) Lookup(path string) *schema.Znode {
 	z, _ := r.tree.Lookup(path)

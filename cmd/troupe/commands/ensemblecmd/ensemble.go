@@ -76,6 +76,7 @@ func New() *cobra.Command {
 	cmd.Flags().IntVar(&plan.BasePort, "base-port", 2181, "the client port of the first server")
 	l.Bind(cmd)
 	cmd.AddCommand(newHealth(), newMembers(), newTransferLeadership(), newFinalize(), newAdd(), newRemove(), newReplace(), newForceLeave(), newAcknowledge(),
+		newRecover(),
 		newCrash(),
 		newLeave(),
 		newAutopilotCommand(peermsg.RequestPauseAutopilot, "Pause automatic membership changes", "automatic membership changes are paused"),

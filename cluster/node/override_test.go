@@ -1,0 +1,61 @@
+package node
+
+import (
+	"testing"
+	"time"
+
+	"troupe/cluster/quorum"
+	"troupe/wire"
+	"troupe/wire/peermsg"
+)
+
+func votersUpTo(last wire.ServerID) (c quorum.Config) {
+	for id := range last {
+		c.Voters = append(c.Voters, id+1)
+	}
+	return c
+}
+
+func TestMachine_OverridesTheVotersOnlyWhileTheirQuorumIsUnreachable(t *testing.T) {
+	for name, c := range map[string]struct {
+		stored, file    wire.ServerID // the number of voters
+		linked, answers wire.ServerID
+		peersLeader     wire.ServerID
+		forgotten       bool
+		hasServed       bool
+		want            bool
+	}{
+		"three of five are lost":        {stored: 5, file: 2, linked: 2, want: true},
+		"half are lost, and one is new": {stored: 4, file: 5, linked: 2, want: true},
+		"the key is forgotten":          {stored: 5, file: 2, linked: 2, forgotten: true},
+		"the outage is a later one":     {stored: 5, file: 2, linked: 2, hasServed: true},
+		"no edit":                       {stored: 5, file: 5, linked: 2},
+		"a quorum is linked":            {stored: 3, file: 1, linked: 2},
+		"a quorum answers probes":       {stored: 5, file: 2, linked: 2, answers: 3},
+		"a peer has a leader":           {stored: 5, file: 2, linked: 2, peersLeader: 5},
+		"growth during a partition":     {stored: 3, file: 5, linked: 4},
+	} {
+		config, err := votersUpTo(c.file).WithStoredRules(votersUpTo(c.stored).Rules())
+		if err != nil {
+			t.Fatal(err)
+		}
+		f := LocalState{Config: config}
+		m := New(Options{Self: 1, ProbeInterval: time.Second, InitTimeout: time.Minute, MayOverrideRules: !c.forgotten})
+		m.hasServed = c.hasServed
+		m.PeerConnected(c.linked, 0, false)
+		if c.peersLeader != 0 {
+			m.Received(c.linked, &peermsg.Notification{State: peermsg.Following, Leader: c.peersLeader})
+		}
+		for second := 1; second <= 12; second++ {
+			m.OnPeerLineage(f, peermsg.SplitBrainInfo{Server: c.answers}, true)
+			m.Tick(f)
+			if want := c.want && second > 10; m.OverridesRules() != want {
+				t.Errorf("%s: overrides after %d s: %t, want %t", name, second, !want, want)
+			}
+		}
+		m.PeerConnected(3, 0, false)
+		if m.Tick(f); m.OverridesRules() {
+			t.Errorf("%s: the override outlasts the return of a quorum", name)
+		}
+	}
+}

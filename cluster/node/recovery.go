@@ -1,0 +1,109 @@
+package node
+
+import (
+	"maps"
+	"slices"
+
+	"troupe/cluster/quorum"
+	"troupe/cluster/zab"
+	"troupe/wire"
+	"troupe/wire/peermsg"
+)
+
+// recoveryState is what a server knows of the disks that take part in a recovery, which package restore describes.
+type recoveryState struct {
+	recoveries       map[wire.ServerID]*peermsg.Recovery // of this server, and of each member as of its last handshake or probe
+	reportedRecovery bool
+}
+
+// reportRecovery says, once, which disks have taken part in the election that this server's disk has won.
+func (m *Machine) reportRecovery() []Effect {
+	own := m.recoveries[m.o.Self]
+	if m.leader != m.o.Self || !own.IsPending() || !m.disk.Imported || m.reportedRecovery {
+		return nil
+	}
+	m.reportedRecovery = true
+	disks := make(map[wire.ServerID]bool)
+	historiesDiffer := false
+	for id, r := range m.recoveries {
+		takesPart := id == m.o.Self || m.peers[id] != nil
+		switch {
+		case !takesPart || r == nil:
+		case r.Origin() != own.Origin(): // an earlier recovery has left that disk out
+			historiesDiffer = true
+		case r.FormerID != wire.Nobody:
+			disks[r.FormerID] = true
+		}
+	}
+	former, err := quorum.Config{}.WithStoredRules(own.FormerRules)
+	isQuorum := err == nil && former.Quorum().IsQuorum(disks)
+	return []Effect{ReportRecovery{Zxid: own.Zxid, Disks: slices.Sorted(maps.Keys(disks)), MayHaveLostWrites: !isQuorum || historiesDiffer}}
+}
+
+// awaitsRecovery reports whether this server, or a linked one, waits for the first election after a recovery.
+func (m *Machine) awaitsRecovery(p *zab.Position) bool {
+	if m.hasLeader() {
+		return false
+	}
+	waits := p.RecoveryIsPending()
+	for id, n := range m.peers {
+		isUnsynchronized := n != nil && n.State == peermsg.Looking && !n.LogIntact
+		if isUnsynchronized && m.recoveries[id].IsPending() && !p.LogIntact {
+			waits = true
+		}
+	}
+	return waits
+}
+
+// observerAhead returns an observer whose log ends later than those of all voters, or wire.Nobody.
+func (m *Machine) observerAhead(p *zab.Position) wire.ServerID {
+	best := wire.Nobody
+	var newest wire.Zxid
+	for _, id := range slices.Concat(p.Config.Voters, p.Config.Observers) {
+		var last wire.Zxid
+		if id == m.o.Self {
+			last = p.LastZxid
+		} else if n := m.peers[id]; n != nil {
+			last = n.LastZxid
+		}
+		if last > newest {
+			best = id
+			newest = last
+		}
+	}
+	if p.Config.IsVoter(best) {
+		return wire.Nobody
+	}
+	return best
+}
+
+// wasRecoveredFrom reports whether a has left b's ensemble by a recovery.
+func wasRecoveredFrom(a, b peermsg.SplitBrainInfo) bool {
+	return a.Recovery != nil && b.ClusterID != "" && slices.Contains(a.Recovery.Origins, b.ClusterID)
+}
+
+// wereRecoveredApart reports whether two servers have served in different recoveries of one ensemble.
+func wereRecoveredApart(a, b peermsg.SplitBrainInfo) bool {
+	if a.Recovery == nil || b.Recovery == nil || a.Recovery.Pending || b.Recovery.Pending {
+		return false
+	}
+	return a.Recovery.Origin() == b.Recovery.Origin() && a.Recovery.Rule != b.Recovery.Rule
+}
+
+// wentOnFromExport reports whether a has run standalone from an export, beyond the log of an ensemble that lists it. Only
+// an import gives epoch 0 a tenure.
+func wentOnFromExport(a, ensemble peermsg.SplitBrainInfo) bool {
+	h := a.EpochHistory
+	ranStandalone := a.ClusterID == "" && len(h) == 2 && h[0].First == 0 && h[0].Number == h[1].Number
+	isAhead := a.LastZxid.Epoch() > ensemble.LastZxid.Epoch()
+	return ranStandalone && isAhead && ensemble.ClusterID != "" && hasClientWrites(ensemble) && listsAddressOf(ensemble, a)
+}
+
+// supersedes reports whether an operator has declared the data of a to be the successor of b's ensemble.
+func supersedes(a, b peermsg.SplitBrainInfo) bool {
+	if a.Recovery == nil {
+		return wentOnFromExport(a, b)
+	}
+	isRelated := wasRecoveredFrom(a, b) || wereRecoveredApart(a, b)
+	return isRelated && !a.Recovery.Copy && !a.Recovery.Pending
+}

@@ -1,0 +1,184 @@
+package restore
+
+import (
+	"errors"
+	"slices"
+	"time"
+
+	"troupe/cluster/membership"
+	"troupe/cluster/quorum"
+	"troupe/wire"
+	"troupe/wire/peermsg"
+)
+
+// A recovery stores a server's whole log as an imported tree, like a restore, but keeps the sessions. The tree has no
+// membership and no cluster id, so the file counts, and the former ensemble is a stranger.
+//
+//	command -> pending -> first election, with all voters -> the others install the winner's snapshot and its Recovery
+//
+// The disk with the highest last zxid wins. It has every committed record that any of the disks has, because a record of
+// epoch e follows the history with which a quorum has entered e. Ranking by the current epoch, as Zab does, would also
+// be safe. But a loser could then have records that the winner lacks, and an imported tree cannot be truncated.
+
+// maxOrigins is how many of the latest recoveries the data remember.
+const maxOrigins = 16
+
+// Disk is what the command has read from a stopped server.
+type Disk struct {
+	ServerID  wire.ServerID // the id with which it has last served
+	ClusterID string
+	LastZxid  wire.Zxid
+	LogIntact bool
+	Members   membership.Membership // the stored members; none if the server has run standalone
+	Rules     []string              // the quorum rules by which it has last counted
+	LastFile  membership.Membership // its file when it last served
+	Recovery  *peermsg.Recovery
+}
+
+// Request is what the operator asks for.
+type Request struct {
+	Self wire.ServerID
+	File membership.Membership // empty for a standalone server
+	Copy bool
+	// Again asks for a new recovery although the last one seems to cover File.
+	Again bool
+}
+
+// Action is what the command does to a disk.
+type Action int
+
+// The actions. Only Recover changes the data.
+const (
+	Recover         Action = iota
+	JoinEmpty              // the server has no data, and must not bootstrap
+	AlreadyPending         // the same command has run, and the first election has not happened yet
+	AlreadyComplete        // the data descend from a recovery, and the file needs no other
+)
+
+// Decide returns what the command does.
+//
+// The command may stay in a start script, where it also runs on servers that have joined since, and after ordinary
+// changes of the membership. A second recovery would take such a server out of its ensemble.
+func (q Request) Decide(d Disk) Action {
+	last := d.Recovery
+	switch {
+	case d.LastZxid == 0:
+		return JoinEmpty
+	case last == nil:
+		return Recover
+	case last.Pending && last.Rule == q.rule() && last.Copy == q.Copy:
+		return AlreadyPending
+	case last.Pending, q.Again, q.Copy && !last.Copy:
+		return Recover
+	case q.isOrdinaryFile(d):
+		return AlreadyComplete
+	}
+	return Recover
+}
+
+// isOrdinaryFile reports whether the file is unchanged, or keeps a quorum of the stored voters at their addresses.
+func (q Request) isOrdinaryFile(d Disk) bool {
+	if len(d.Members.Servers) == 0 { // the server is standalone, or has only just received its data
+		return q.ListsFormerQuorum(d)
+	}
+	if len(q.File.Servers) > 0 && q.File.String() == d.LastFile.String() {
+		return true
+	}
+	return q.keepsQuorum(d, func(id wire.ServerID) bool {
+		is, listed := q.File.Server(id)
+		stored, _ := d.Members.Server(id)
+		was, _ := d.LastFile.Server(id)
+		hasNotMoved := is.SharesAddress(stored) || is.SharesAddress(was)
+		return listed && hasNotMoved
+	})
+}
+
+// ListsFormerQuorum reports whether the file has the ids of a quorum of the former voters.
+func (q Request) ListsFormerQuorum(d Disk) bool {
+	return len(d.Rules) == 0 || q.keepsQuorum(d, q.File.Lists)
+}
+
+func (q Request) keepsQuorum(d Disk, keeps func(wire.ServerID) bool) bool {
+	former, err := quorum.Config{}.WithStoredRules(d.Rules)
+	kept := map[wire.ServerID]bool{d.ServerID: len(q.File.Servers) == 0}
+	for _, s := range q.File.Servers {
+		kept[s.ID] = keeps(s.ID)
+	}
+	return err == nil && former.Quorum().IsQuorum(kept)
+}
+
+func (q Request) rule() string { return q.File.QuorumConfig().QuorumRuleText() }
+
+// Record returns the Recovery to store with a disk's data.
+func (q Request) Record(d Disk) *peermsg.Recovery {
+	r := peermsg.Recovery{Origins: []string{d.ClusterID}, Zxid: d.LastZxid, FormerRules: d.Rules, FormerID: d.ServerID}
+	if len(d.Rules) == 0 {
+		r.FormerRules = quorum.Config{Voters: []wire.ServerID{d.ServerID}}.Rules()
+	}
+	if !d.LogIntact {
+		r.FormerID = wire.Nobody
+	}
+	switch last := d.Recovery; {
+	case last == nil:
+	// No record follows the last recovery. Other disks may not have got as far as this one, and must still fit it.
+	case last.Pending, last.Zxid == d.LastZxid:
+		r = *last.WithPending(false)
+		r.Zxid = min(r.Zxid, d.LastZxid) // a crash may have followed Adopt, and a standalone server has skipped ahead
+	case !last.Copy:
+		r.Origins = slices.Concat(last.Origins[max(0, len(last.Origins)+1-maxOrigins):], r.Origins)
+	}
+	r.Rule = q.rule()
+	r.Copy = q.Copy
+	return &r
+}
+
+// Adopt returns the Recovery that a server stores before it installs its leader's snapshot. own may be nil. The server
+// keeps its former id, so that a repeated first election still knows which disks have been compared.
+func Adopt(own, leaders *peermsg.Recovery) *peermsg.Recovery {
+	r := leaders.WithPending(false)
+	r.FormerID = wire.Nobody
+	if own != nil && own.Origin() == r.Origin() {
+		r.FormerID = own.FormerID
+	}
+	return r
+}
+
+// OriginalsInFile returns the lines by which a copy would dial the ensemble that it was copied from. A server that keeps
+// its own address too can only run on another network, where those lines lead to the other copies.
+func (q Request) OriginalsInFile(d Disk) (lines []membership.Server) {
+	for _, s := range q.File.Servers {
+		switch {
+		case !slices.ContainsFunc(d.Members.Servers, s.SharesAddress):
+		case s.ID != q.Self:
+			lines = append(lines, s)
+		case !s.HasWildcard():
+			return nil
+		}
+	}
+	return lines
+}
+
+// EpochAfterRecovery returns the accepted epoch of a recovered disk, given the highest that it knows, and the age of its
+// last write. Clients may have seen later epochs on the lost servers. Elections are rarer than one a second.
+func EpochAfterRecovery(highest wire.Epoch, age time.Duration) wire.Epoch {
+	const margin, maxSeconds = 1 << 12, 1 << 22 // the bound keeps a wrong clock from using up the epochs
+	return highest + margin + wire.Epoch(min(max(0, age/time.Second), maxSeconds))
+}
+
+// CheckFile refuses to start a pending recovery with other voters than the operator has confirmed. The first election
+// would not wait for the same disks. r may be nil.
+func CheckFile(r *peermsg.Recovery, file membership.Membership) error {
+	if !r.IsPending() || r.Rule == file.QuorumConfig().QuorumRuleText() {
+		return nil
+	}
+	return errors.New("the data were recovered for " + describeRule(r.Rule) + ", and zoo.cfg has changed since: " +
+		"correct its server.N lines, or run 'troupe ensemble recover' again on each server that has data")
+}
+
+func describeRule(rule string) string {
+	c, err := quorum.ParseRule(rule)
+	if err != nil || len(c.Voters) == 0 {
+		return "a standalone server"
+	}
+	return "the " + c.Describe()
+}

@@ -1,0 +1,131 @@
+package restore
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"troupe/cluster/node"
+	"troupe/wire"
+	"troupe/wire/peermsg"
+)
+
+const joinEmpty = "move the 'troupe' subdirectory of its dataDir and dataLogDir to a safe place, and start it empty"
+
+// CheckRecovered returns an error if a recovery prevents two servers from linking. It gives the same result on both.
+//
+// Invariant: recovered data meet only empty servers, and data of the same recovery.
+func CheckRecovered(a, b peermsg.Hello) error {
+	if cmp.Or(cmp.Compare(stage(a), stage(b)), cmp.Compare(a.Server, b.Server)) > 0 {
+		a, b = b, a
+	}
+	sameCluster := a.ClusterID == b.ClusterID && a.ClusterID != "" && a.ClusterID != node.ImportedClusterID
+	switch {
+	case stage(b) == notRecovered, sameCluster:
+		return nil
+	case stage(a) == notRecovered:
+		return checkNotRecovered(a, b)
+	case stage(b) == pending:
+		return checkBothPending(a, b)
+	case stage(a) == pending:
+		return checkLate(a, b)
+	}
+	x := a.Recovery()
+	y := b.Recovery()
+	if x.Origin() != y.Origin() || x.Rule != y.Rule || x.Zxid != y.Zxid || x.Copy != y.Copy {
+		return fmt.Errorf("servers %d and %d belong to different recoveries, and each may have writes that the other lacks. "+
+			"Stop each server of the side that you give up, %s", a.Server, b.Server, joinEmpty)
+	}
+	return nil
+}
+
+// The stages of a server's data.
+const (
+	notRecovered = iota
+	pending
+	elected
+)
+
+func stage(h peermsg.Hello) int {
+	switch r := h.Recovery(); {
+	case r == nil:
+		return notRecovered
+	case r.Pending:
+		return pending
+	}
+	return elected
+}
+
+// lastZxid returns the end of a server's log, intact or not.
+func lastZxid(h peermsg.Hello) wire.Zxid {
+	if h.SplitBrainInfo != nil {
+		return h.SplitBrainInfo.LastZxid
+	}
+	return h.StoredData.LastZxid
+}
+
+func checkNotRecovered(other, recovered peermsg.Hello) error {
+	r := recovered.Recovery()
+	// A server that has joined with release 0.9.0 has no record, and a snapshot has no cluster id to stand in for it.
+	hasOnlySnapshot := func(h peermsg.Hello) bool { return h.ClusterID == "" && h.StoredData.LastZxid == 0 }
+	oneIsJoining := hasOnlySnapshot(other) || hasOnlySnapshot(recovered)
+	mayDescend := lastZxid(other) >= r.Zxid && !slices.Contains(r.Origins, other.ClusterID)
+	switch {
+	case lastZxid(other) == 0 && other.ClusterID == "":
+		return nil
+	case r.Pending:
+		return notRecoveredError(other, recovered, "")
+	case oneIsJoining && mayDescend:
+		return nil
+	}
+	return fmt.Errorf("server %d has data that were left out of the recovery of server %d. To make it join, stop server %[1]d, %[3]s",
+		other.Server, recovered.Server, joinEmpty)
+}
+
+func notRecoveredError(other, recovered peermsg.Hello, flags string) error {
+	if recovered.Recovery().Copy {
+		return fmt.Errorf("server %d is a recovered copy, and server %d has other data. If server %[2]d is a copy too, stop it, "+
+			"run 'troupe ensemble recover --copy%[3]s' on it, and start it. Otherwise correct the copy's server.N lines",
+			recovered.Server, other.Server, flags)
+	}
+	return fmt.Errorf("server %d has data that were not recovered with those of server %d. Stop server %[1]d, "+
+		"run 'troupe ensemble recover%[3]s' on it, and start it. To give up the recovery instead, run it with --undo on server %[2]d",
+		other.Server, recovered.Server, flags)
+}
+
+func checkBothPending(a, b peermsg.Hello) error {
+	x := a.Recovery()
+	y := b.Recovery()
+	switch {
+	case !slices.Contains(x.Origins, y.Origin()) && !slices.Contains(y.Origins, x.Origin()):
+		return fmt.Errorf("the disks of server %d (zxid %v) and server %d (zxid %v) are from different ensembles. "+
+			"Stop the server that has the wrong disk, %s", a.Server, x.Zxid, b.Server, y.Zxid, joinEmpty)
+	case x.Rule != y.Rule:
+		return fmt.Errorf("server %d was recovered for %s, and server %d for %s. "+
+			"Stop the server whose zoo.cfg is wrong, correct it, and run 'troupe ensemble recover' again",
+			a.Server, describeRule(x.Rule), b.Server, describeRule(y.Rule))
+	case x.Copy != y.Copy:
+		return fmt.Errorf("only one of servers %d and %d was recovered with --copy. "+
+			"Stop the server on which the command was wrong, and run 'troupe ensemble recover' again", a.Server, b.Server)
+	}
+	return nil
+}
+
+// checkLate compares a pending disk with data that have won an election, which that disk may have missed.
+func checkLate(late, winner peermsg.Hello) error {
+	disk := late.Recovery()
+	won := winner.Recovery()
+	switch {
+	case !slices.Contains(won.Origins, disk.Origin()):
+		return notRecoveredError(winner, late, " --again")
+	case disk.Zxid > won.Zxid:
+		return fmt.Errorf("server %d has writes up to zxid %v, but server %d has gone on from %v without that disk. "+
+			"To give up those writes, stop server %[1]d, %[5]s", late.Server, disk.Zxid, winner.Server, won.Zxid, joinEmpty)
+	case disk.Rule == won.Rule && disk.Copy == won.Copy:
+		return nil
+	case winner.Leaderless:
+		return notRecoveredError(winner, late, " --again")
+	}
+	return fmt.Errorf("server %d serves after another recovery than that of server %d. To make it join, stop server %[2]d, %[3]s",
+		winner.Server, late.Server, joinEmpty)
+}
