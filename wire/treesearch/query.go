@@ -23,7 +23,7 @@ const (
 // Query selects znodes. An empty text is no condition.
 type Query struct {
 	// Name is a part of a znode's name, or a pattern for the whole name, in which * stands for any text and ? for one
-	// character. A percent-encoded name also matches decoded.
+	// character. A percent-encoded name also matches decoded. With slashes, as in brokers/ids, it includes the parents' names.
 	Name string
 	// Content is a part of a znode's data, which are unpacked if they are gzip.
 	Content    string
@@ -76,11 +76,21 @@ func DecodeName(name string) string {
 
 func (m matcher) matchesName(path string) bool {
 	_, name := wire.SplitPath(path)
-	if m.name.MatchString(name) {
+	if m.name.MatchString(name) || m.matchesWithParents(path) {
 		return true
 	}
 	decoded := DecodeName(name)
 	return decoded != name && m.name.MatchString(decoded)
+}
+
+// matchesWithParents takes one parent for each slash in the query, so that brokers/ids does not match all below that znode.
+func (m matcher) matchesWithParents(path string) bool {
+	parents := strings.Count(m.query.Name, "/")
+	if parents == 0 {
+		return false
+	}
+	names := strings.Split(path, "/")
+	return m.name.MatchString(strings.Join(names[max(0, len(names)-1-parents):], "/"))
 }
 
 func (m matcher) needsData(path string) bool {

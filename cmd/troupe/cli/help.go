@@ -50,6 +50,7 @@ du /app`,
 exit`,
 	"find": `List the znodes of a subtree that match all conditions. Ctrl-C stops the search.
   -name <pattern>   the name contains this text; with * or ?, the whole name matches. Percent-encoded names also match decoded
+                    With slashes, as in brokers/ids, it includes the names of the parents
   -data <text>      the data contain this text; gzip is unpacked, up to 8 MiB
   -i                ignore case
   -limit <count>    end after this many matches
