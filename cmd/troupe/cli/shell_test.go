@@ -74,6 +74,7 @@ func TestShell_SeparatesStdoutStderrAndStatus(t *testing.T) {
 		{"nonsense", "", "Command not found: nonsense\n"},
 		{"gett", "", "Command not found: gett; did you mean get?\n"},
 		{"GETACL /", "", "Command not found: GETACL; did you mean getAcl?\n"},
+		{"grep / db1", "", "Command not found: grep; use find PATH -data TEXT\n"},
 		{"rmr /x", "", "Command not found: rmr; use deleteall\n"},
 		{"127.0.0.1:2181", "", "Command not found: 127.0.0.1:2181; to name a server, use --server 127.0.0.1:2181, or connect 127.0.0.1:2181 in the shell\n"},
 		{"set -b /x !!", "", "The data is not in base64: illegal base64 data at input byte 0\n"},

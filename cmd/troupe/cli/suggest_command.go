@@ -8,13 +8,13 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// removedCommands maps commands that zkCli has removed to their replacements.
-var removedCommands = map[string]string{"rmr": "deleteall", "ls2": "ls -s"}
+// replacedCommands says what to use for the commands of older releases of zkCli, and of zk-shell.
+var replacedCommands = map[string]string{"rmr": "deleteall", "ls2": "ls -s", "grep": "find PATH -data TEXT"}
 
 // unknownCommandError returns the error for an unknown command. It names similar ones.
 func unknownCommandError(name string) error {
 	const text = "Command not found: %s"
-	if now, ok := removedCommands[name]; ok {
+	if now, ok := replacedCommands[name]; ok {
 		return usageErrorf(text+"; use %s", name, now)
 	}
 	if isAddress(name) {
