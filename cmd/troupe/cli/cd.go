@@ -45,6 +45,13 @@ func cd(c *invocation) error {
 // errAfterFailedCd keeps a script, which goes on after an error, from running "deleteall tmp" in the wrong place.
 var errAfterFailedCd = usageErrorf("Path must start with / character, because the last cd has failed")
 
+// noteCd records the outcome of a command, if that is a script's cd.
+func (s *shell) noteCd(command string, err error) {
+	if command == "cd" && !s.interactive {
+		s.hasFailedCd = err != nil
+	}
+}
+
 func isRelative(p string) bool { return p != "" && p[0] != '/' }
 
 // absolutePath resolves a relative path. It leaves an empty one invalid.

@@ -44,6 +44,8 @@ func TestCd_MakesPathsRelative(t *testing.T) {
 		{script: "cd /a\ndeleteall", stderr: "deleteall path", fails: true},
 		{script: "cd /a\ndeleteall ''", stderr: "Path length", fails: true},
 		{script: "cd /a\ncd /typo\ndeleteall b\ncd b\ndeleteall c\ncd /a\nls b", stdout: "[c]\n", stderr: "the last cd has failed", fails: true},
+		{script: "cd /a\ncd '/other\ndeleteall b\nls /a", stdout: "[b]\n", stderr: "the last cd has failed", fails: true},
+		{script: "cd /a\nget 'b\nls b", stdout: "[c]\n", stderr: "closing quote", fails: true},
 		{script: "cd /a\nconnect " + server + "\nls b", stdout: "[c]\n"},
 		{script: "cd /a\nconnect " + server + "/a\nls b", stderr: absoluteOnly, fails: true},
 	})

@@ -154,6 +154,7 @@ func (s *shell) executeLine(ctx context.Context, line string) error {
 	}
 	s.lines = append(s.lines, line)
 	if err != nil {
+		s.noteCd(strings.Fields(line)[0], err)
 		return s.finish(newResult(s.out, s.json), "", err)
 	}
 	return s.execute(ctx, words)
@@ -175,9 +176,7 @@ func (s *shell) execute(ctx context.Context, words []string) error {
 }
 
 func (s *shell) finish(a *result, name string, err error) error {
-	if name == "cd" && !s.interactive {
-		s.hasFailedCd = err != nil
-	}
+	s.noteCd(name, err)
 	if !s.quit {
 		s.zkCliStatus.record(err)
 	}
