@@ -37,7 +37,12 @@ func (e *Elector) mayBootstrap(out []Effect) (bool, []Effect) {
 		candidate = e.peers[e.ownNotification.Leader].LogPosition
 	}
 	if e.hasStandaloneData && slices.ContainsFunc(e.config.AllVoters(), e.isSilent) {
-		return e.awaitPeriods(1, out) // a quorum of clones lacks the later writes of their original
+		// A quorum of clones lacks the later writes of their original, which may also be the voter that refuses a link.
+		hasUnseenData := func(id wire.ServerID) bool { return e.lastProbes[id].HasData }
+		if candidate.CurrentEpoch == 0 && slices.ContainsFunc(e.config.AllVoters(), hasUnseenData) {
+			return false, out
+		}
+		return e.awaitPeriods(1, out)
 	}
 	if !e.wouldBootstrap(candidate) {
 		return true, out

@@ -3,7 +3,9 @@ package election
 import (
 	"testing"
 
+	"troupe/cluster/quorum"
 	"troupe/wire"
+	"troupe/wire/peermsg"
 )
 
 func TestStandaloneData_LeadEmptyServersAfterTheWaitOfABootstrap(t *testing.T) {
@@ -26,6 +28,28 @@ func TestStandaloneData_LeadEmptyServersAfterTheWaitOfABootstrap(t *testing.T) {
 		wait, _ := find[AwaitAbsentVoters](out)
 		if got := elected(e.Step(TimerExpired(wait), nil)); got != c.want {
 			t.Errorf("%s: elected %d, want %d", name, got, c.want)
+		}
+	}
+}
+
+func TestElector_ClonesWaitOnePeriodForTheirOriginal(t *testing.T) {
+	config := quorum.Config{Voters: []wire.ServerID{1, 2, 3}}
+	data := peermsg.LogPosition{LastZxid: 5, LogIntact: true}
+	vote := &peermsg.Notification{State: peermsg.Looking, Voter: true, Leader: 3, LogPosition: data}
+	for name, events := range map[string][]Event{
+		"the period ends":      {TimerExpired{TimerID: 1}},
+		"the original answers": {PeerConnected{Peer: 1}, Received{From: 1, Notification: vote}},
+	} {
+		e := New(3, config)
+		e.Step(StartElection{Config: config, LogPosition: data, HasStandaloneData: true}, nil)
+		e.Step(PeerConnected{Peer: 2}, nil)
+		e.Step(Received{From: 2, Notification: vote}, nil)
+		before := e.State().State
+		for _, event := range events {
+			e.Step(event, nil)
+		}
+		if after := e.State().State; before != peermsg.Looking || after != peermsg.Leading {
+			t.Errorf("the server is %v, and %v once %s; want looking, and then leading", before, after, name)
 		}
 	}
 }

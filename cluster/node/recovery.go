@@ -29,7 +29,7 @@ func (m *Machine) reportRecovery() []Effect {
 		takesPart := id == m.o.Self || m.peers[id] != nil
 		switch {
 		case !takesPart || r == nil:
-		case r.Origin() != own.Origin(): // an earlier recovery has left that disk out
+		case own.Zxid.Epoch() == 0 && r.Zxid != own.Zxid: // clones of a standalone server may each have accepted writes
 			historiesDiffer = true
 		case r.FormerID != wire.Nobody:
 			disks[r.FormerID] = true

@@ -70,6 +70,8 @@ func (q Request) Decide(d Disk) Action {
 		return AlreadyPending
 	case last.Pending, q.Again, q.Copy && !last.Copy:
 		return Recover
+	case len(q.File.Servers) == 0: // a template that has lost its lines would make every server standalone
+		return AlreadyComplete
 	case q.isOrdinaryFile(d):
 		return AlreadyComplete
 	}
@@ -81,7 +83,7 @@ func (q Request) isOrdinaryFile(d Disk) bool {
 	if len(d.Members.Servers) == 0 { // the server is standalone, or has only just received its data
 		return q.ListsFormerQuorum(d)
 	}
-	if len(q.File.Servers) > 0 && q.File.String() == d.LastFile.String() {
+	if q.File.String() == d.LastFile.String() {
 		return true
 	}
 	return q.keepsQuorum(d, func(id wire.ServerID) bool {
@@ -143,16 +145,11 @@ func Adopt(own, leaders *peermsg.Recovery) *peermsg.Recovery {
 	return r
 }
 
-// OriginalsInFile returns the lines by which a copy would dial the ensemble that it was copied from. A server that keeps
-// its own address too can only run on another network, where those lines lead to the other copies.
+// OriginalsInFile returns the lines by which a copy would dial the ensemble that it was copied from.
 func (q Request) OriginalsInFile(d Disk) (lines []membership.Server) {
 	for _, s := range q.File.Servers {
-		switch {
-		case !slices.ContainsFunc(d.Members.Servers, s.SharesAddress):
-		case s.ID != q.Self:
+		if s.ID != q.Self && slices.ContainsFunc(d.Members.Servers, s.SharesAddress) {
 			lines = append(lines, s)
-		case !s.HasWildcard():
-			return nil
 		}
 	}
 	return lines

@@ -100,6 +100,9 @@ func checkBothPending(a, b peermsg.Hello) error {
 	case !slices.Contains(x.Origins, y.Origin()) && !slices.Contains(y.Origins, x.Origin()):
 		return fmt.Errorf("the disks of server %d (zxid %v) and server %d (zxid %v) are from different ensembles. "+
 			"Stop the server that has the wrong disk, %s", a.Server, x.Zxid, b.Server, y.Zxid, joinEmpty)
+	case x.Origin() != y.Origin(): // the earlier recovery has skipped epochs, so its zxids are higher even if its data are older
+		return fmt.Errorf("an earlier recovery has separated the disks of server %d (zxid %v) and server %d (zxid %v), so each may have "+
+			"writes that the other lacks. Stop each server of the side that you give up, %s", a.Server, x.Zxid, b.Server, y.Zxid, joinEmpty)
 	case x.Rule != y.Rule:
 		return fmt.Errorf("server %d was recovered for %s, and server %d for %s. "+
 			"Stop the server whose zoo.cfg is wrong, correct it, and run 'troupe ensemble recover' again",
@@ -120,7 +123,8 @@ func checkLate(late, winner peermsg.Hello) error {
 		return notRecoveredError(winner, late, " --again")
 	case disk.Zxid > won.Zxid:
 		return fmt.Errorf("server %d has writes up to zxid %v, but server %d has gone on from %v without that disk. "+
-			"To give up those writes, stop server %[1]d, %[5]s", late.Server, disk.Zxid, winner.Server, won.Zxid, joinEmpty)
+			"Give up either those writes, or all since the recovery: stop each server of the side that you give up, %s",
+			late.Server, disk.Zxid, winner.Server, won.Zxid, joinEmpty)
 	case disk.Rule == won.Rule && disk.Copy == won.Copy:
 		return nil
 	case winner.Leaderless:

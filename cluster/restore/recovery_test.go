@@ -57,7 +57,7 @@ func TestDecide_RecoversOnlyOnceFromAStartScript(t *testing.T) {
 		"file outdated by commands":   {disk: reconfigured, file: "a b", want: AlreadyComplete},
 		"file partly updated":         {disk: reconfigured, file: "a b q", want: AlreadyComplete},
 		"second move":                 {disk: served, file: "a y z", want: Recover},
-		"shrink to one":               {disk: served, want: Recover},
+		"the lines are missing":       {disk: served, want: AlreadyComplete},
 		"asked for again":             {disk: served, file: "a b c", again: true, want: Recover},
 		"copy":                        {disk: served, file: "a b c", isCopy: true, want: Recover},
 	} {
@@ -102,11 +102,11 @@ func TestAdopt_CountsOnlyTheServersOwnDisk(t *testing.T) {
 	}
 }
 
-func TestOriginalsInFile_AllowsTheSameNamesOnAnotherNetwork(t *testing.T) {
+func TestOriginalsInFile_NamesTheOtherFormerMembers(t *testing.T) {
 	for _, c := range []struct {
 		before, file string
 		want         int
-	}{{"a b c", "x y z", 0}, {"a b c", "x y c", 1}, {"a b c", "a b c", 0}, {"0.0.0.0 b c", "0.0.0.0 b c", 2}} {
+	}{{"a b c", "x y z", 0}, {"a b c", "x y c", 1}, {"a b c", "a b c", 2}, {"0.0.0.0 b c", "0.0.0.0 b c", 2}} {
 		if got := (Request{Self: 1, File: onHosts(c.file)}).OriginalsInFile(diskOf(c.before, nil)); len(got) != c.want {
 			t.Errorf("from %s to %s: %v, want %d lines", c.before, c.file, got, c.want)
 		}
@@ -154,7 +154,7 @@ func TestCheckRecovered_LinksOnlyDataOfOneRecovery(t *testing.T) {
 		"no recovery":              {a: live("x", 1), b: live("w", 2)},
 		"empty":                    {a: disk("x", 5)},
 		"two disks":                {a: disk("x", 5), b: disk("x", 7)},
-		"a disk left out earlier":  {a: disk("x", 5), b: disk("x y", 7)},
+		"a disk left out earlier":  {a: disk("x", 5), b: disk("x y", 7), want: "has separated"},
 		"late disk":                {a: disk("x", 5), b: winner},
 		"snapshot":                 {a: recovered("", "x", 5, "a b c"), b: winner},
 		"member of 0.9.0":          {a: live("y", 9), b: winner},

@@ -104,6 +104,9 @@ func (hs *handshaker) checkHello(h peermsg.Hello) error {
 	}
 	switch verdict {
 	case handshake.Accepted:
+		if err := hs.checkClone(h); err != nil {
+			return err
+		}
 		hs.compareSettings(h)
 		hs.observeHandshake(own.Hello, h)
 		return handshake.CheckQuorumRule(own.Hello, h)
@@ -117,6 +120,20 @@ func (hs *handshaker) checkHello(h peermsg.Hello) error {
 		return mismatch
 	}
 	return err
+}
+
+// checkClone refuses a server that began with the same standalone data, and has other records since. node.CompareLineage
+// finds the other differences, for which it needs no log.
+func (hs *handshaker) checkClone(h peermsg.Hello) error {
+	if h.SplitBrainInfo == nil || h.SplitBrainInfo.StandaloneLog.Zxid.Epoch() != 0 {
+		return nil
+	}
+	if forked, err := hs.identity.data.HasForkedFrom(h.SplitBrainInfo.StandaloneLog); err != nil || !forked {
+		return err
+	}
+	differ := reason.StandaloneDataDiffer.New(hs.o.Config.MyID, h.Server)
+	hs.warnings.SetPeerWarning(h.Server, differ)
+	return differ
 }
 
 // compareSettings records another server's admin URL and release, and logs how its settings differ from this server's

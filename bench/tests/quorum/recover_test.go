@@ -105,6 +105,7 @@ func TestRecover_MovedEnsembleTakesTheNewestDisk(t *testing.T) {
 func TestRecover_ShrinksToOneAndReportsTheOldDisks(t *testing.T) {
 	servertest.SkipUnlessLong(t)
 	t.Parallel()
+	servertest.ExpectAlarms(t, "split_brain", "recovery_conflict")
 	r := startResizable(t, 3, []int{0, 1, 2})
 	r.put(0, mark)
 	r.wantEqualTrees(r.listed...)
@@ -135,6 +136,7 @@ func TestRecover_ShrinksToOneAndReportsTheOldDisks(t *testing.T) {
 
 func TestResize_StandaloneServerGrowsWithOlderClones(t *testing.T) {
 	t.Parallel()
+	servertest.ExpectAlarms(t, "data_quarantined")
 	r := startResizable(t, 3, []int{0})
 	r.writable(0)
 	r.stop(0)
@@ -144,6 +146,33 @@ func TestResize_StandaloneServerGrowsWithOlderClones(t *testing.T) {
 	r.put(0, mark)
 	r.stop(0)
 	r.listed = []int{0, 1, 2}
+	r.up()
+	r.awaitVoters(1, r.listed...)
+	r.wantMarkKept()
+}
+
+func TestResize_CloneThatHasRunDoesNotReplaceItsOriginal(t *testing.T) {
+	servertest.SkipUnlessLong(t)
+	t.Parallel()
+	servertest.ExpectAlarms(t, "digest_mismatch")
+	r := startResizable(t, 3, []int{0})
+	r.writable(0)
+	r.stop(0)
+	r.copyDisk(0, 1)
+	r.up(0)
+	r.put(0, mark)
+	r.stop(0)
+	r.listed = []int{1}
+	r.up(1)
+	for range 10 { // the clone gets the longer log
+		r.writable(1)
+	}
+	r.stop(1)
+	r.listed = []int{0, 1, 2}
+	r.startWithoutWaiting(0, 1)
+	r.awaitText(0, "their data differ")
+	r.stop(0, 1)
+	r.wipe(1)
 	r.up()
 	r.awaitVoters(1, r.listed...)
 	r.wantMarkKept()

@@ -20,7 +20,7 @@ import (
 func TestStandalone_RefusesEnsembleDataDirUnlessExported(t *testing.T) {
 	servertest.SkipUnlessLong(t)
 	t.Parallel()
-	servertest.ExpectAlarms(t, "server_failed", "cluster_id_mismatch")
+	servertest.ExpectAlarms(t, "split_brain", "server_failed", "cluster_id_mismatch")
 	e := start(t, mesh.Spec{})
 	e.put(0, mark)
 	e.stop(0)

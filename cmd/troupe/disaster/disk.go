@@ -134,6 +134,9 @@ func (d *disk) store(r *peermsg.Recovery) (previous []string, err error) {
 	}
 	highest := max(d.data.AcceptedEpoch, d.data.CurrentEpoch, d.LastZxid.Epoch())
 	accepted := restore.EpochAfterRecovery(highest, time.Since(cmp.Or(d.lastWrite, time.Now())))
+	if d.cfg.Observer() { // it may join late, and a higher epoch than the voters' would depose their leader
+		accepted = highest
+	}
 	if err := takeover.StoreRecovered(&staged, persistence.Options{}, d.data.Tree, r.Zxid, accepted); err != nil {
 		return nil, err
 	}

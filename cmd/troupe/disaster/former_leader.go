@@ -14,6 +14,7 @@ import (
 	"troupe/actors"
 	"troupe/actors/ensemble/peerrpc"
 	"troupe/cluster/membership"
+	"troupe/cluster/node"
 	"troupe/wire/probe"
 )
 
@@ -24,9 +25,10 @@ const askTimeout = 4 * time.Second
 type answer int
 
 const (
-	noLeader  answer = iota // it is down, has no leader, or belongs to another ensemble
-	hasLeader               // it serves the former ensemble
-	unclear                 // its quorum port is open, but rejects this server
+	noLeader     answer = iota // it is down, has no leader, or belongs to another ensemble
+	hasLeader                  // it serves the former ensemble
+	hasSuccessor               // it serves after a recovery or a restore, and the new zoo.cfg does not list it
+	unclear                    // its quorum port is open, but rejects this server
 )
 
 // checkNoLeader returns an error if a server of the former ensemble has a leader. It also asks at the new addresses,
@@ -51,7 +53,12 @@ func (c *Command) checkNoLeader(ctx context.Context, d *disk, clusterID string) 
 	all.Wait()
 	if i := slices.Index(answers, hasLeader); i >= 0 {
 		return fmt.Errorf("the former ensemble still has a leader, says server %d at %s. To change its members, use 'troupe ensemble add', "+
-			"'remove' or 'replace'. To move it, stop all its servers first. For a test system, add --copy", servers[i].ID, servers[i].QuorumAddress())
+			"'remove' or 'replace'. To move it, stop all its servers first. For a test system, add --copy. "+
+			"If a start script runs this command, remove it there", servers[i].ID, servers[i].QuorumAddress())
+	}
+	if i := slices.Index(answers, hasSuccessor); i >= 0 {
+		return fmt.Errorf("the former server %d at %s serves with a leader, after a recovery or a restore without this disk. "+
+			"To join that ensemble, move this server's data aside. For an independent one, add --copy", servers[i].ID, servers[i].QuorumAddress())
 	}
 	if i := slices.Index(answers, unclear); i >= 0 {
 		fmt.Fprintf(c.Errs, "warning: a process listens at %s, but does not say whether it has a leader: make sure that the former ensemble is stopped\n",
@@ -66,6 +73,13 @@ func (c *Command) ask(ctx context.Context, client *peerrpc.Client, s membership.
 	if h, err := client.Health(ctx, s.QuorumAddress()); err == nil && h != nil {
 		if h.Serving && h.ClusterID == clusterID {
 			return hasLeader
+		}
+		members, _ := membership.Parse(h.Membership) // an invalid one lists nobody
+		isJoined := slices.ContainsFunc(c.Config.OtherServers(), func(o membership.Server) bool {
+			return o.SharesAddress(s) || slices.ContainsFunc(members.Servers, o.SharesAddress)
+		})
+		if h.Serving && strings.HasPrefix(h.ClusterID, node.ImportedClusterID) && !isJoined {
+			return hasSuccessor
 		}
 		return noLeader
 	}

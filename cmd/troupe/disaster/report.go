@@ -15,8 +15,8 @@ import (
 )
 
 const (
-	alreadyComplete = `The ensemble has been recovered already, and this zoo.cfg needs no further recovery, so nothing was changed.
-To recover it once more, as after another loss of its quorum, add --again. Never put that flag in a start script.
+	alreadyComplete = `The ensemble has been recovered already, so nothing was changed.
+To recover it once more, after another loss of its quorum or to shrink it to one server, add --again. Never put that flag in a start script.
 `
 	needsServerLines = "ensemble.servers does not name the members. Replace the ensemble.* settings by a server.N line for each new member, " +
 		"write each server's id to the file myid in its dataDir, and run this command again. Once all servers serve, put the settings back, " +
