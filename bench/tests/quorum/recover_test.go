@@ -82,7 +82,7 @@ func TestRecover_MovedEnsembleTakesTheNewestDisk(t *testing.T) {
 	r.expect(4, "ensemble recover", 1, "not confirmed")
 	r.expect(4, recoverDisk, 0, "Recovered.")
 	r.expect(4, recoverDisk, 0, "nothing was changed")
-	r.expect(5, recoverDisk, 0, "Recovered.")
+	r.expect(5, recoverDisk+" --json", 0, `"previous_data_dirs"`)
 	r.startWithoutWaiting(4, 5)
 	r.awaitText(4, "these are missing: 4;")
 	r.expect(3, recoverDisk, 0, "Recovered.")

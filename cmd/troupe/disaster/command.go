@@ -23,6 +23,13 @@ type Command struct {
 	// Confirm asks the operator, after the plan is printed. An error ends the command.
 	Confirm   func() error
 	Out, Errs io.Writer
+	Result    Result
+}
+
+// Result is what a Command has done, for --json.
+type Result struct {
+	Changed          bool     `json:"changed"` // the server's data were replaced
+	PreviousDataDirs []string `json:"previous_data_dirs,omitempty"`
 }
 
 // Recover makes the members of the configuration the membership of the server's data.
@@ -73,6 +80,7 @@ func (c *Command) recoverDisk(ctx context.Context, q restore.Request, d *disk) (
 	if err != nil {
 		return "", err
 	}
+	c.Result = Result{Changed: true, PreviousDataDirs: previous}
 	c.recordEvent(describeForHistory(q, d, r))
 	return fmt.Sprintf("Recovered. The previous files are kept in %s.\n%s", strings.Join(previous, " and "), nextSteps(q)), nil
 }
@@ -107,6 +115,7 @@ func (c *Command) Undo() error {
 		if err := d.putBack(); err != nil {
 			return "", err
 		}
+		c.Result.Changed = true
 		c.recordEvent("the recovery is undone")
 		return "The server has its data from before the recovery. Undo it on the other servers too, and start them with their previous zoo.cfg.\n", nil
 	})

@@ -78,7 +78,7 @@ func newRecover() *cobra.Command {
 	cmd.Flags().BoolVar(&run.Copy, "copy", false, "the disk is a copy: form an independent ensemble, and send the original nothing")
 	cmd.Flags().BoolVar(&undo, "undo", false, "put the previous data back; works until the first election")
 	cmd.Flags().BoolVar(&run.Again, "again", false, "recover a second time with the same members; not for start scripts")
-	return cmd
+	return output.WithJSON(cmd, &run.Result)
 }
 
 func confirmRecovery(ctx context.Context, in io.Reader, prompt io.Writer) error {
