@@ -119,7 +119,7 @@ func (l *lockCommand) run(cmd *cobra.Command, args []string) error {
 		if result.NotStopped != "" {
 			outcome = result.NotStopped + " did not take the signals, and may have run without the lock"
 		}
-		return &output.ExitError{statusLost, fmt.Errorf("%s: %w; %s", l.path, lost, outcome)}
+		return &output.ExitError{Status: statusLost, Err: fmt.Errorf("%s: %w; %s", l.path, lost, outcome)}
 	}
 	return l.exitLike(result)
 }
@@ -169,7 +169,7 @@ func (l *lockCommand) timeoutError(reason error) error {
 	if l.conflictStatus == 0 {
 		reason = nil
 	}
-	return &output.ExitError{l.conflictStatus, reason}
+	return &output.ExitError{Status: l.conflictStatus, Err: reason}
 }
 
 // release releases the lock, and ends the session.

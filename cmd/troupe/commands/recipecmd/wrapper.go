@@ -115,7 +115,7 @@ func cannotStart(name string, cause error) error {
 	if errors.Is(cause, exec.ErrNotFound) || errors.Is(cause, fs.ErrNotExist) {
 		status = statusNotFound
 	}
-	return &output.ExitError{status, fmt.Errorf("cannot run %q: %w", name, cause)}
+	return &output.ExitError{Status: status, Err: fmt.Errorf("cannot run %q: %w", name, cause)}
 }
 
 // wrapperFailure gives the wrapper's own failure a status that tells it from a failure of the wrapped command.
@@ -126,7 +126,7 @@ func wrapperFailure(err error) error {
 	if output.CodeOf(err) == output.Usage {
 		return err
 	}
-	return &output.ExitError{statusFailed, explainRefusal(err)}
+	return &output.ExitError{Status: statusFailed, Err: explainRefusal(err)}
 }
 
 // interruptible calls wait with a context that a signal cancels. After a signal it returns an output.ExitError, even if wait
@@ -176,7 +176,7 @@ func (w *wrapper) exitLike(result supervisor.Result) error {
 		if w.keepDaemons {
 			advice = "start a service that has to keep running with setsid instead of nohup, as in 'setsid server &'"
 		}
-		return &output.ExitError{statusFailed, errors.New("the command has succeeded, but its background processes have outlasted the grace period, so its output may be incomplete. " +
+		return &output.ExitError{Status: statusFailed, Err: errors.New("the command has succeeded, but its background processes have outlasted the grace period, so its output may be incomplete. " +
 			"Give them more time with --grace, or " + advice)}
 	}
 	return nil
