@@ -7,6 +7,7 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"os"
 	"path/filepath"
@@ -97,7 +98,7 @@ func (p *plan) read(ctx context.Context, o Options) error {
 	case !jvm.IsSameFile(earlier.OldConfig, oldPath):
 		return fmt.Errorf("%s was prepared from %s: undo that first", path, earlier.OldConfig)
 	default:
-		if err := checkNoCutover(ctx, earlier.loadConfig(path)); err != nil { // before any advice to start ZooKeeper
+		if err := checkNoCutover(ctx, earlier.loadConfig(path), io.Discard); err != nil { // before any advice to start ZooKeeper
 			return err
 		}
 		p.record = *earlier
@@ -127,7 +128,7 @@ func (p *plan) troupeLines() ([]string, error) {
 	r.DataDir = cmp.Or(own.value("dataDir"), filepath.Clean(old.value("dataDir"))+"-troupe")
 	r.DataLogDir = cmp.Or(own.value("dataLogDir"), r.DataDir)
 	lines := []string{troupeComment, properties.FormatLine("dataDir", r.DataDir)}
-	for _, key := range []string{"dataLogDir", "quorumSecretFile"} {
+	for _, key := range []string{"dataLogDir", "quorumSecretFile", "quorumSecret"} {
 		if value := own.value(key); value != "" {
 			lines = append(lines, properties.FormatLine(key, value))
 		}
@@ -141,7 +142,8 @@ func (p *plan) troupeLines() ([]string, error) {
 	carried, ignored := carriedLines(old)
 	p.ignored = ignored
 	lines = slices.Concat(lines, memberLines(p.old.members, r.QuorumOffset, ownHost), carried)
-	if old.isOn("quorum.auth.enableSasl") && !old.isOn("sslQuorum") && own.value("quorumSecretFile") == "" {
+	hasSecret := own.value("quorumSecretFile") != "" || own.value("quorumSecret") != ""
+	if old.isOn("quorum.auth.enableSasl") && !old.isOn("sslQuorum") && !hasSecret {
 		return p.withQuorumSecret(lines)
 	}
 	return lines, nil

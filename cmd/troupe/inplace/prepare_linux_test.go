@@ -2,6 +2,7 @@ package inplace
 
 import (
 	"bufio"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -13,10 +14,12 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 
 	"troupe/actors/actortest/require"
 	"troupe/actors/config"
+	"troupe/actors/ensemble/apache"
 	"troupe/bench/servers"
 	"troupe/persistence/metadata"
 )
@@ -232,4 +235,27 @@ func TestUndo_IsRefusedAfterTheCutover(t *testing.T) {
 		t.Errorf("with ZooKeeper retired, a preparation fails with %v, want %v", err, errAfterCutover)
 	}
 	m.wantFiles("after the refusal", before)
+}
+
+func TestPrepare_KeepsAnInlineQuorumSecret(t *testing.T) {
+	const secret = "0123456789abcdef0123"
+	m := newMachine(t, "")
+	m.write("new/zoo.cfg", "quorumSecret="+secret+"\n")
+	m.start("")
+	if out := m.prepare(); strings.Contains(out, secret) {
+		t.Errorf("the output has the secret:\n%s", out)
+	}
+	if got := m.files()["new/zoo.cfg"]; !strings.Contains(got, secret) {
+		t.Errorf("Troupe's file has lost the secret:\n%s", got)
+	}
+}
+
+func TestUndo_WarnsOnlyOfPeersThatMayHaveCutOver(t *testing.T) {
+	for cause, want := range map[error]bool{nil: false, syscall.ECONNREFUSED: false, context.DeadlineExceeded: true} {
+		var out strings.Builder
+		warnOfSilentPeers(&out, []apache.Peer{{Err: cause}})
+		if got := out.Len() > 0; got != want {
+			t.Errorf("with the error %v: got %q, want a warning: %t", cause, &out, want)
+		}
+	}
 }

@@ -37,7 +37,7 @@ func Undo(ctx context.Context, configPath string, out io.Writer) error {
 	}
 	c := r.loadConfig(configPath)
 	next := r.commands(configPath)
-	if err := checkNoCutover(ctx, c); err != nil {
+	if err := checkNoCutover(ctx, c, out); err != nil {
 		return fmt.Errorf("nothing has changed: %w", err)
 	}
 	if _, runs, err := daemon.LockHolderIgnoringKilled(c.DataDir); err != nil {
@@ -131,7 +131,7 @@ func restoreFile(path, writtenDigest string, out io.Writer) error {
 }
 
 // checkNoCutover returns an error if this server's files or another new server show a cutover, or one in progress.
-func checkNoCutover(ctx context.Context, c *config.Config) error {
+func checkNoCutover(ctx context.Context, c *config.Config, out io.Writer) error {
 	known, err := metadata.LoadMigrationState(c.DataDir, nil)
 	if err != nil {
 		return err
@@ -143,6 +143,7 @@ func checkNoCutover(ctx context.Context, c *config.Config) error {
 	if known.CutoverZxid != 0 || slices.ContainsFunc(peers, apache.Peer.HasSeenCutover) {
 		return errAfterCutover
 	}
+	warnOfSilentPeers(out, peers)
 	if _, err := apache.TakeoverResult(c.DataDir); errors.Is(err, apache.ErrTakeoverInProgress) || errors.Is(err, apache.ErrOutcomeUnknown) {
 		return fmt.Errorf("%w: start Troupe if it is down, and see 'troupe takeover --result'", err)
 	}
@@ -150,6 +151,16 @@ func checkNoCutover(ctx context.Context, c *config.Config) error {
 		return err
 	}
 	return checkOnlyCopiedData(*c)
+}
+
+// warnOfSilentPeers only warns, because a firewall that blocks the new quorum port is a usual reason for an undo.
+func warnOfSilentPeers(out io.Writer, peers []apache.Peer) {
+	for _, p := range peers {
+		if p.Err != nil && !p.IsDown() {
+			fmt.Fprintf(out, "Warning: the new server %d does not say whether the cutover has happened. "+
+				"Restart ZooKeeper only if 'troupe takeover --result' on that machine shows none.\n", p.Line.ID)
+		}
+	}
 }
 
 // checkOnlyCopiedData returns an error if a stopped server has more than a copy of ZooKeeper's data. One that has missed
