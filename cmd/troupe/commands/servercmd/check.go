@@ -183,6 +183,7 @@ func (r *checkReport) checkConfig(ctx context.Context, c *target.ConfigFile, cfg
 	}
 	compareLists(cfg, r.errs)
 	r.checkFormerSize(cfg)
+	r.checkForcedEdit(cfg)
 	r.checkUnlistedServers(ctx, cfg)
 	if warning := memory.LowLimitWarning(); warning != "" {
 		fmt.Fprintf(r.errs, "warning: %s\n", warning)

@@ -42,3 +42,11 @@ func (r *checkReport) checkUnlistedServers(ctx context.Context, cfg *config.Conf
 		}
 	}
 }
+
+// checkForcedEdit announces when trustEmptyServers overrides the stored voters, which earlier releases allowed more often.
+func (r *checkReport) checkForcedEdit(cfg *config.Config) {
+	if cfg.TrustEmpty && cfg.Ensemble() && !cfg.Gather.Enabled() {
+		fmt.Fprintln(r.out, "trustEmptyServers forces an edit of the voters only while their quorum is unreachable. On a minority of the voters, "+
+			"the edit must also remove a voter or change the weights. Otherwise use 'troupe ensemble recover'.")
+	}
+}

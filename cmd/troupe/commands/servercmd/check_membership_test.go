@@ -1,6 +1,7 @@
 package servercmd
 
 import (
+	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -10,7 +11,9 @@ import (
 	"troupe/actors/actortest/require"
 	"troupe/actors/config"
 	"troupe/actors/ensemble/recovery"
+	"troupe/bench/servers"
 	"troupe/cluster/membership"
+	"troupe/cmd/troupe/commands/cmdtest"
 	"troupe/persistence/metadata"
 )
 
@@ -59,6 +62,20 @@ func TestCheck_AnnouncesHeldDialsWithoutTheTree(t *testing.T) {
 		r.checkMembershipSource(&cfg, recovery.VerifyResult{NotVerified: []string{"the tree's digest"}})
 		if strings.Contains(warnings.String(), "does not dial") != isHeld {
 			t.Errorf("%q: got %q, want a warning: %t", lines, &warnings, isHeld)
+		}
+	}
+}
+
+func TestCheck_AnnouncesTheLimitsOfAForcedEdit(t *testing.T) {
+	dir := t.TempDir()
+	cmdtest.WriteAtomically(t, filepath.Join(dir, "myid"), "1")
+	ports, err := servers.ReserveFreePorts(5)
+	require.NoError(t, err)
+	for _, isSet := range []bool{true, false} {
+		cfg := cmdtest.WriteConfig(t, "dataDir="+dir, "initLimit=10", "syncLimit=5", fmt.Sprint("trustEmptyServers=", isSet),
+			fmt.Sprintf("server.1=127.0.0.1:%d:%d;127.0.0.1:%d", ports[0], ports[1], ports[2]), fmt.Sprintf("server.2=127.0.0.1:%d:%d", ports[3], ports[4]))
+		if status, out, errs := cmdtest.Run(t, "check", cfg); status != 0 || strings.Contains(out, "forces an edit") != isSet {
+			t.Errorf("trustEmptyServers=%t: got status %d, %s%s", isSet, status, out, errs)
 		}
 	}
 }
