@@ -13,6 +13,7 @@
 //	healthcheck, rewrite              whether a server can be stopped, and the rescue of data that are only in its memory
 //	backup, subtree, history          backups, subtree copies, and 'troupe log'
 //	compare, migrate                  comparing two trees, and 'troupe migrate'
+//	tracer                            the merged request traces of 'troupe trace'
 //	inplace, jvm                      the migration on ZooKeeper's own machines, and its running server
 //	ensemble, members, testserver     a local ensemble, membership changes, and a server for tests
 //	disaster                          the recovery of an ensemble from the disks that are left
