@@ -130,8 +130,8 @@ func (m *migration) rebootTo(host string, wantTroupe bool) {
 	m.checkClients()
 }
 
-func TestMigration_InPlaceWithDebiansPackage(t *testing.T) {
-	t.Parallel()
+func TestMigrations_InPlaceWithDebiansPackage(t *testing.T) {
+	skipUnlessAllMigrations(t)
 	m := newMigration(t, oldEnsemble{clientSuffix: ";2181", flags: "-Dzookeeper.4lw.commands.whitelist=ruok"})
 	first := m.next()
 	wantInOrder(t, m.run(first, "troupe check /etc/zookeeper/conf/zoo.cfg"), "4lw.commands.whitelist in its JVM flags", "A server would start")
