@@ -32,7 +32,7 @@ var plantedBugs = []struct{ check, faults, file, before, code string }{
 	// A server takes its files for damaged after a checkpoint.
 	{"no-alarm", "bulk-load", "actors/ensemble/recovery/log_retention.go", "below = min(below,", "l.ReportDamage(persistence.ErrDamaged)"},
 	// The suggested undo names a file that does not exist.
-	{"advice", "undo-deletion", "cmd/troupe/commands/znodecmd/log.go", "h.UndoHint.Command = ", `t.File.Path += ".old"`},
+	{"advice", "undo-deletion", "cmd/troupe/commands/znodecmd/log.go", "h.UndoHint.Command = ", `server += ".old"`},
 	// A server forgets the watches that a client restores.
 	{"libraries", "kill-all", "actors/data/tree/responder/watch_events.go", "nt.restoreWatches(cn, q.Data,", "q.Data = nil"},
 	// A periodic task leaks goroutines.

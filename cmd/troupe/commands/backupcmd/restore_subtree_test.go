@@ -177,7 +177,7 @@ func TestBackup_WorksWithTLSAndRequiredSASL(t *testing.T) {
 	cmdtest.Expect(t, 0, "", append(append([]string{"cli"}, secure...), "deleteall", "/app")...)
 	cmdtest.Expect(t, 0, "transactions were added", "backup", cfg, "--to", dir)
 	undo := printedCommand(t, "log", "/app", "--data", dir)
-	undo[1] = cfg
+	undo = append(undo, cfg) // a backup does not say which server to restore to
 	cmdtest.Expect(t, 0, "Applied: 2 created", printedCommand(t, undo...)...)
 	cmdtest.Expect(t, 0, "/app/secret:\n  acl: sasl:bob:cdrwa\n", append([]string{"export", "--path", "/app"}, secure...)...)
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 
@@ -83,7 +84,8 @@ func newLog() *cobra.Command {
 				if sharedflags.IsBackup(dirs[0]) || zxid >= h.ReplayableFrom && (dirs[0] == dirs[len(dirs)-1] || !cmd.Flags().Changed("data")) {
 					from = shellword.Quote(dirs[0])
 				}
-				h.UndoHint.Command = fmt.Sprintf("troupe restore%s --from %s%s --path %s --zxid %s", undoServer(cmd.Context(), &t, dirs[0]), from,
+				server := undoServer(cmd.Context(), &t, dirs[0], cmd.Flags().Changed("data"))
+				h.UndoHint.Command = fmt.Sprintf("troupe restore%s --from %s%s --path %s --zxid %s", server, from,
 					output.RepeatFlags(cmd, "config", "data", "since", "until", "below", "values", "json"), shellword.Quote(h.UndoHint.Path), h.UndoHint.Zxid)
 			}
 			if asJSON {
@@ -127,12 +129,15 @@ func newLog() *cobra.Command {
 
 // undoServer returns the arguments that select the ensemble in the undo command. That command has the full path, so it must
 // not inherit a chroot.
-func undoServer(ctx context.Context, t *target.Target, dataDir string) string {
+func undoServer(ctx context.Context, t *target.Target, dataDir string, hasDataFlag bool) string {
 	if path := cmp.Or(t.File.Path, target.ConfigPathOf(ctx, dataDir)); path != "" {
 		return output.ConfigArgument(path)
 	}
 	if addresses, _ := target.ServerVariable(); addresses != nil {
 		return " --server " + shellword.Quote(strings.Join(addresses, ","))
+	}
+	if _, err := os.Stat("zoo.cfg"); err == nil && hasDataFlag { // no server has been selected
+		return " zoo.cfg"
 	}
 	return ""
 }

@@ -46,3 +46,16 @@ func TestLog_UndoCommandWorksAsPrinted(t *testing.T) {
 		}
 	}
 }
+
+func TestLog_UndoCommandForGivenDataNamesOnlyAnExistingZooCfg(t *testing.T) {
+	t.Parallel()
+	s := cmdtest.Foreground(t, "admin.enableServer=false")
+	cmdtest.Expect(t, 0, "", "cli", "-s", s.Addr, "create", "/a")
+	cmdtest.Expect(t, 0, "", "cli", "-s", s.Addr, "delete", "/a")
+	require.NoError(t, s.Kill())
+	for dir, want := range map[string]string{s.Dir: "troupe restore zoo.cfg --from", t.TempDir(): "troupe restore --from"} {
+		if out, err := cmdtest.RunWithEnvironment(t, dir, nil, "log", "/a", "--data", filepath.Join(s.Dir, "data")); !strings.Contains(out, want) {
+			t.Errorf("in %s: got %q, %v, want %q", dir, out, err, want)
+		}
+	}
+}
