@@ -59,6 +59,10 @@ func (p *pipeline) assignZxid(r schema.Record) {
 }
 
 func (p *pipeline) add(r schema.Record, z wire.Zxid) {
+	p.pairStreak = min(p.pairStreak+1, minPairStreak)
+	if p.proposed > p.committed+1 {
+		p.pairStreak = 0
+	}
 	p.proposed = z
 	r.Zxid = p.proposed
 	r.ClusterVersion = p.version.active

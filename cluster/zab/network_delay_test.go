@@ -38,7 +38,7 @@ func TestLeader_BatchWaitsForThePreviousCommitOnlyIfServersAreClose(t *testing.T
 		if !proposes() {
 			t.Fatalf("round trip %v: an idle leader does not propose", c.roundTrip)
 		}
-		r.step(submit(1))
+		r.step(submit(2)) // a single second writer would not wait
 		if proposes() {
 			t.Errorf("round trip %v: a second batch was proposed while the log was writing the first", c.roundTrip)
 		}
@@ -50,5 +50,29 @@ func TestLeader_BatchWaitsForThePreviousCommitOnlyIfServersAreClose(t *testing.T
 			logAll()
 			commitAll(c.roundTrip)
 		}
+	}
+}
+
+func TestLeader_SecondWriterWaitsOnlyIfThereIsAThird(t *testing.T) {
+	p := history(5, 5)
+	r := lead(t, 3, p).follow(2, p).follow(3, p)
+	write := func() (isSent bool) { return firstEffect[Append](r.step(submit(1)).step(Flush{}).out) != nil }
+	commitAll := func() {
+		for range 2 {
+			z := r.l.pipeline.lastSealed()
+			r.step(Logged{z}).acks(z, 2, 3).step(Flush{})
+		}
+	}
+	for range minPairStreak / 2 {
+		write()
+		write()
+		commitAll()
+	}
+	if got := [...]bool{write(), write(), write()}; got != [...]bool{true, true, false} {
+		t.Errorf("after two writers, sent at once: %v, want the first two writes", got)
+	}
+	commitAll()
+	if got := [...]bool{write(), write()}; got != [...]bool{true, false} {
+		t.Errorf("after three writers, sent at once: %v, want only the first write", got)
 	}
 }

@@ -38,7 +38,13 @@ type pipeline struct {
 	state        appliedState // cluster version and membership as of the last record applied
 	packer       *schema.Packer
 	ackScratch   map[wire.ServerID]wire.Zxid // scratch map of each voter's last acknowledged zxid
+
+	pairStreak int // how many records in a row were proposed while at most one other was uncommitted
 }
+
+// minPairStreak is the pairStreak from which there seem to be at most two writers. The second would wait for the batch in
+// flight only to be sent alone.
+const minPairStreak = 32
 
 // newPipeline returns the pipeline of a leader that has just been elected.
 func newPipeline(t *tenure) *pipeline {
@@ -87,7 +93,7 @@ func (p *pipeline) isFull() bool {
 	case 0:
 		return false
 	case 1:
-		return n < mediumBatchRecords
+		return n < mediumBatchRecords && p.pairStreak < minPairStreak
 	default:
 		return n < largeBatchRecords
 	}
