@@ -153,7 +153,7 @@ func (j *journalWriter) remove(b *leveldb.Batch, z wire.Zxid) error {
 	return nil
 }
 
-// writeBuffers holds the buffers in which batches are encoded. They can have megabytes, which an idle server gives back.
+// writeBuffers holds the buffers in which batches are encoded. An idle server gives them back.
 var writeBuffers = sync.Pool{New: func() any { return new([]byte) }}
 
 // beginBatch begins a batch as LevelDB does: with the sequence number of its first operation, and the number of
@@ -186,14 +186,30 @@ func (j *journalWriter) writeRecords(records []record, extension int64) error {
 	}
 	buffer := writeBuffers.Get().(*[]byte)
 	defer writeBuffers.Put(buffer)
-	e := j.beginBatch(*buffer, len(records), size)
+	e := j.beginBatch(*buffer, len(records), min(size, writePartBytes+2*ldb.BlockSize))
 	for _, r := range records {
 		key := appendRecordKey(j.key[:0], r.zxid)
 		e.Append(appendRecordHeader(ldb.AppendPutHeader(j.head[:0], key, recordHeader+len(r.data)), key, r))
-		e.Append(r.data)
+		for part := range slices.Chunk(r.data, ldb.BlockSize) {
+			e.Append(part)
+			if e.Buffered() < writePartBytes {
+				continue
+			}
+			if err := e.Flush(j.writePart); err != nil {
+				return err
+			}
+		}
 	}
 	*buffer = e.End()
 	return j.write(*buffer, extension)
+}
+
+// writePartBytes is the size of the parts in which a large batch is written, so that its buffer stays in the CPU's cache.
+const writePartBytes = 256 << 10
+
+func (j *journalWriter) writePart(part []byte) error {
+	j.size += int64(len(part))
+	return j.file.WritePart(part)
 }
 
 // write appends and syncs an encoded batch. If that extends the file, it adds up to the given number of zeros.

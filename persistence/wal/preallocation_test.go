@@ -65,7 +65,7 @@ func TestPreallocation_SegmentWithoutZerosSurvivesPowerLoss(t *testing.T) {
 	disktest.SkipUnderRace(t)
 	t.Parallel()
 	const large, small = 200_000, 700
-	sizes := []int{large, large, large, large, large, large, large, small, small, small, small, small, small, large, small}
+	sizes := []int{large, large, large, large, large, large, large, small, small, small, small, small, small, large, small, 3 * writePartBytes}
 	torn := 0
 	for op := 1; ; op++ {
 		rnd := rand.New(rand.NewSource(int64(op)))

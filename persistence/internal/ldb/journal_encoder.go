@@ -43,7 +43,19 @@ func (e *JournalEncoder) Append(p []byte) {
 	}
 }
 
-// End returns the bytes to write to the journal.
+// Buffered returns how many encoded bytes have not been flushed.
+func (e *JournalEncoder) Buffered() int { return len(e.out) }
+
+// Flush passes the complete fragments to write, and then reuses their memory.
+func (e *JournalEncoder) Flush(write func([]byte) error) error {
+	err := write(e.out[:e.fragment])
+	e.out = e.out[:copy(e.out, e.out[e.fragment:])]
+	e.blockEnd -= e.fragment
+	e.fragment = 0
+	return err
+}
+
+// End returns the remaining bytes to write to the journal.
 func (e *JournalEncoder) End() []byte {
 	e.closeFragment(fragmentFull, fragmentLast)
 	return e.out

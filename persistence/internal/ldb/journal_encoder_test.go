@@ -37,6 +37,11 @@ func TestJournalEncoder_WritesWhatLevelDBWrites(t *testing.T) {
 		e := BeginJournalRecord(buffer, int64(from), size)
 		cut := rnd.Intn(size + 1)
 		e.Append(record[:cut])
+		if i%3 == 0 {
+			if err := e.Flush(func(part []byte) error { got = append(got, part...); return nil }); err != nil {
+				t.Fatal(err)
+			}
+		}
 		e.Append(record[cut:])
 		buffer = e.End()
 		got = append(got, buffer...)

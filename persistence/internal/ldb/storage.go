@@ -374,6 +374,17 @@ func (w *DiskWriter) WriteAndExtend(p []byte, extension int64) (int, error) {
 	return n, w.disk.StopWrites(err)
 }
 
+// WritePart writes the beginning of a journal record, and leaves the sync to the WriteAndExtend that ends the record.
+func (w *DiskWriter) WritePart(p []byte) error {
+	if err := w.disk.WriteFailure(); err != nil {
+		return err
+	}
+	n, err := w.writeCounted(p, 0)
+	w.synced = false
+	w.unsyncedBytes += n
+	return w.disk.StopWrites(err)
+}
+
 // Preallocate extends the journal with zeros up to the given size, in synced steps. It stops early when the channel is
 // closed, which means that a writer is waiting for the file.
 func (w *DiskWriter) Preallocate(size int64, wanted <-chan struct{}) error {
