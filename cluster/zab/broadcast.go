@@ -63,6 +63,9 @@ func (p *pipeline) add(r schema.Record, z wire.Zxid) {
 	if p.proposed > p.committed+1 {
 		p.pairStreak = 0
 	}
+	if len(r.Body) >= largeRecordBytes {
+		p.hasLargePending = true
+	}
 	p.proposed = z
 	r.Zxid = p.proposed
 	r.ClusterVersion = p.version.active
@@ -103,6 +106,9 @@ const (
 	// several are.
 	mediumBatchRecords = 256
 	largeBatchRecords  = 1024
+	// A record of largeRecordBytes is sent while another batch is in flight: copying it during that batch's fsync saves
+	// more than sharing the next fsync would.
+	largeRecordBytes = 64 << 10
 	// batchBytes is the approximate size limit of a batch, which a learner receives as one message.
 	batchBytes = 4 << 20
 )
@@ -114,6 +120,7 @@ func (p *pipeline) seal(out []Effect) []Effect {
 	}
 	all := p.pendingBatch.Records
 	p.pendingBatch = nil
+	p.hasLargePending = false
 	p.delay.onSent(len(all), p.now)
 	for len(all) > 0 {
 		n := 0

@@ -76,3 +76,23 @@ func TestLeader_SecondWriterWaitsOnlyIfThereIsAThird(t *testing.T) {
 		t.Errorf("after three writers, sent at once: %v, want only the first write", got)
 	}
 }
+
+func TestLeader_LargeRecordOverlapsOneBatchInFlight(t *testing.T) {
+	p := history(5, 5)
+	r := lead(t, 3, p).follow(2, p).follow(3, p)
+	for i, c := range []struct {
+		bytes  int
+		isSent bool
+	}{
+		{bytes: largeRecordBytes, isSent: true},
+		{bytes: largeRecordBytes - 1, isSent: false},
+		{bytes: largeRecordBytes, isSent: true},
+		{bytes: largeRecordBytes, isSent: false},
+	} {
+		s := submit(1)
+		s.Requests[0].Body = make([]byte, c.bytes)
+		if got := firstEffect[Append](r.step(s).step(Flush{}).out) != nil; got != c.isSent {
+			t.Errorf("write %d, of %d bytes: sent at once: %v, want %v", i+1, c.bytes, got, c.isSent)
+		}
+	}
+}

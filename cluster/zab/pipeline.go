@@ -39,7 +39,8 @@ type pipeline struct {
 	packer       *schema.Packer
 	ackScratch   map[wire.ServerID]wire.Zxid // scratch map of each voter's last acknowledged zxid
 
-	pairStreak int // how many records in a row were proposed while at most one other was uncommitted
+	pairStreak      int  // how many records in a row were proposed while at most one other was uncommitted
+	hasLargePending bool // the pending batch has a record of largeRecordBytes
 }
 
 // minPairStreak is the pairStreak from which there seem to be at most two writers. The second would wait for the batch in
@@ -93,7 +94,9 @@ func (p *pipeline) isFull() bool {
 	case 0:
 		return false
 	case 1:
-		return n < mediumBatchRecords && p.pairStreak < minPairStreak
+		isLarge := n >= mediumBatchRecords || p.hasLargePending
+		expectsMoreWriters := p.pairStreak < minPairStreak
+		return !isLarge && expectsMoreWriters
 	default:
 		return n < largeBatchRecords
 	}
