@@ -21,9 +21,12 @@ import (
 // TestCodes_ManualListsEveryUnavailabilityReasonAndLogEvent checks that the manual lists every unavailability reason and log event. It also
 // fails for a log event at level info or above that has no code.
 func TestCodes_ManualListsEveryUnavailabilityReasonAndLogEvent(t *testing.T) {
+	// Many reasons have this advice, which the page gives once.
+	const firewallAdvice = ". If a server runs but does not answer, check the firewall and the source address of the connections"
+	toCell := strings.NewReplacer("{}", "…", firewallAdvice, "")
 	var reasons []string
 	for _, r := range reason.AllTemplates() {
-		reasons = append(reasons, fmt.Sprintf("| `%s` | %s |\n", r.Code, EscapeCell(strings.ReplaceAll(r.Text, "{}", "…"))))
+		reasons = append(reasons, fmt.Sprintf("| `%s` | %s |\n", r.Code, EscapeCell(toCell.Replace(r.Text))))
 	}
 	page := pageNamed(t, "codes")
 	text := withTable(t, page.Text(), "reasons", "| code | cause and remedy |\n|---|---|\n", reasons)

@@ -4,6 +4,7 @@ import (
 	"flag"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -138,10 +139,8 @@ func checkGenerated(t *testing.T, file, want string) {
 func keysTable() string {
 	var b strings.Builder
 	b.WriteString("\n| key | default | what it does |\n|---|---|---|\n")
-	for _, k := range config.Keys() {
-		if k.KeySupport == config.Supported {
-			fmt.Fprintf(&b, "| `%s` | %s | %s |\n", k.Name, k.Default, EscapeCell(k.Description))
-		}
+	for _, row := range supportedRows() {
+		fmt.Fprintf(&b, "| `%s` | %s | %s |\n", strings.Join(row.names, "`, `"), row.defaultValue, EscapeCell(row.description))
 	}
 	together(&b, config.Refused,
 		"## Refused settings\n\nIgnoring these settings would weaken security or safety. "+
@@ -149,6 +148,43 @@ func keysTable() string {
 	together(&b, config.Ignored,
 		"## Ignored settings\n\nThese settings have no effect. The server warns at startup if a value asks for something that Troupe does not do.", "reason")
 	return b.String()
+}
+
+type keyRow struct {
+	names                     []string
+	defaultValue, description string
+}
+
+// storeOptions describes the keys that every key store and trust store has beside its location.
+var storeOptions = map[string]string{
+	"type":         "the store's format: JKS, PKCS12 or PEM; optional, because the format is detected from the file's content",
+	"password":     "the store's password",
+	"passwordPath": "a file that contains the store's password; it takes precedence over the password in zoo.cfg",
+}
+
+// supportedRows returns the rows of the supported keys. Neighbors that mean the same share a row, and the options of all
+// stores share the last three.
+func supportedRows() (rows []keyRow) {
+	keysByOption := map[string][]string{}
+	for _, k := range config.Keys() {
+		if k.KeySupport != config.Supported {
+			continue
+		}
+		_, option, _ := strings.Cut(k.Name, "Store.")
+		last := len(rows) - 1
+		switch {
+		case storeOptions[option] != "":
+			keysByOption[option] = append(keysByOption[option], k.Name)
+		case last >= 0 && rows[last].description == k.Description && rows[last].defaultValue == k.Default:
+			rows[last].names = append(rows[last].names, k.Name)
+		default:
+			rows = append(rows, keyRow{names: []string{k.Name}, defaultValue: k.Default, description: k.Description})
+		}
+	}
+	for _, option := range slices.Sorted(maps.Keys(keysByOption)) {
+		rows = append(rows, keyRow{names: keysByOption[option], description: storeOptions[option]})
+	}
+	return rows
 }
 
 func together(b *strings.Builder, e config.KeySupport, intro, column string) {
