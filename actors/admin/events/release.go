@@ -4,15 +4,17 @@ import (
 	"errors"
 	"io/fs"
 	"os"
+	"slices"
+	"strconv"
+	"strings"
 
 	"troupe/actors/config"
 	"troupe/actors/telemetry/event"
-	"troupe/actors/telemetry/version"
 )
 
-// WrittenByEarlierRelease reports whether a server has data that this release has neither run on nor restored. Releases
-// before 0.3.0 keep no history, so data without one count as theirs.
-func WrittenByEarlierRelease(cfg *config.Config) bool {
+// WrittenBefore reports whether the last release that has run on a server's data is older than the given one. Releases
+// before 0.3.0 keep no history, so data without one count as theirs, unless they have just been restored.
+func WrittenBefore(cfg *config.Config, release string) bool {
 	entries, err := os.ReadDir(cfg.StateDir())
 	isEmpty := err == nil && len(entries) == 0 // as after a first start that has failed
 	if isEmpty || errors.Is(err, fs.ErrNotExist) {
@@ -20,7 +22,7 @@ func WrittenByEarlierRelease(cfg *config.Config) bool {
 	}
 	history, _ := readHistory(cfg.DataDir) // an unreadable history proves no start
 	if start := (&Recorder{events: history}).latestWithCode(codeStarted, codeStartedUnclean); start != nil {
-		return start.Detail != version.Number
+		return slices.Compare(releaseNumbers(start.Detail), releaseNumbers(release)) < 0
 	}
 	paths, _ := event.OfflineFiles(cfg.DataDir)
 	for _, path := range paths {
@@ -29,4 +31,13 @@ func WrittenByEarlierRelease(cfg *config.Config) bool {
 		}
 	}
 	return true
+}
+
+// releaseNumbers returns the parts of a version, because as text 0.10.0 comes before 0.9.0.
+func releaseNumbers(release string) (numbers []int) {
+	for part := range strings.SplitSeq(release, ".") {
+		n, _ := strconv.Atoi(part) // a malformed part counts as the oldest
+		numbers = append(numbers, n)
+	}
+	return numbers
 }

@@ -109,11 +109,14 @@ func TestCheck_PrintsUpgradeNotesOnlyForDataOfAnEarlierRelease(t *testing.T) {
 	}
 	file := filepath.Join(cfg.DataDir, "troupe_server.events")
 	history, err := os.ReadFile(file)
-	if err == nil {
-		err = os.WriteFile(file, []byte(strings.ReplaceAll(string(history), version.Number, "0.3.0")), 0o600)
-	}
 	if err != nil {
 		t.Fatal(err)
 	}
-	wantNotes(true)
+	for release, want := range map[string]bool{"0.3.0": true, "0.8.0": true, "0.9.0": false, "0.11.0": false, "1.0.0": false} {
+		if err := os.WriteFile(file, []byte(strings.ReplaceAll(string(history), version.Number, release)), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		t.Log("data of", release)
+		wantNotes(want)
+	}
 }

@@ -189,7 +189,7 @@ func (r *checkReport) checkConfig(ctx context.Context, c *target.ConfigFile, cfg
 		fmt.Fprintf(r.errs, "warning: %s\n", warning)
 	}
 	checkDescriptors(cfg, gateway.MaxClientSockets(cfg), r.errs)
-	lint, isUpgrade := c.Loader.LintWarningsWithoutUpgradeNotes, events.WrittenByEarlierRelease(cfg)
+	lint, isUpgrade := c.Loader.LintWarningsWithoutUpgradeNotes, events.WrittenBefore(cfg, lastReleaseWithNotices)
 	if isUpgrade {
 		lint = c.Loader.LintWarnings
 	}
@@ -260,6 +260,9 @@ func (r *checkReport) printJSON(ctx context.Context, c *target.ConfigFile, full 
 	}
 	return output.ErrFailed
 }
+
+// lastReleaseWithNotices has made the latest of the changes that are announced only for older data.
+const lastReleaseWithNotices = "0.9.0"
 
 // dataDamaged is the JSON error code for a start that damaged or missing data files would prevent.
 const dataDamaged output.ErrorCode = "DataDamaged"

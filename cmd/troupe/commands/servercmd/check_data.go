@@ -46,7 +46,7 @@ func (r *checkReport) checkData(cfg *config.Config, full bool) error {
 			"warning: %s. The server does not read that file at startup, but its background scrub will find the damage; "+
 				"to repair it now, stop the server and run '%s'\n", r.Damage, repair.RepairCommand(cfg))
 	}
-	if v.LastZxid != 0 && cfg.MemoryFullAt > 0 && events.WrittenByEarlierRelease(cfg) {
+	if v.LastZxid != 0 && cfg.MemoryFullAt > 0 && events.WrittenBefore(cfg, lastReleaseWithNotices) {
 		refuseAt, evictAt := admission.MemoryThresholds(cfg.MemoryFullAt)
 		fmt.Fprintf(r.out, "From %d %% of the memory limit, a client that leaks ephemeral znodes or sessions is refused new ones; "+
 			"from %d %%, a client that leaks watches is disconnected: see 'troupe help limits'.\n", refuseAt, evictAt)

@@ -31,7 +31,7 @@ func (r *checkReport) checkUnlistedServers(ctx context.Context, cfg *config.Conf
 	}
 	report, err := daemon.Health(ctx, cfg)
 	isUnknown := err != nil || report.Status == health.Unavailable
-	if isUnknown && events.WrittenByEarlierRelease(cfg) {
+	if isUnknown && events.WrittenBefore(cfg, lastReleaseWithNotices) {
 		fmt.Fprintln(r.out, "The quorum secret no longer admits a server that has data: list every observer in the server.N lines of the voters.")
 	}
 	isVoter := cfg.Self().Role == membership.Participant
