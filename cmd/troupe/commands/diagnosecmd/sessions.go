@@ -75,6 +75,12 @@ func newSessions() *cobra.Command {
 			if err := checkSessionFlags(client, end, ownerOf); err != nil {
 				return err
 			}
+			if err := refuseClientCell(client); err != nil {
+				if expired {
+					return err
+				}
+				output.Warnf(cmd.ErrOrStderr(), "%v", err) // scripts get an empty list for a user without sessions
+			}
 			t.AppliesChroot = ownerOf != ""
 			if err := t.Open(cmd); err != nil {
 				return err
@@ -116,7 +122,7 @@ func checkSessionFlags(client, end, ownerOf string) error {
 	if ownerOf != "" && !wire.ValidKeeperPath(ownerOf) {
 		return output.Usagef("--owner-of is %q; want the path of a znode, as in /locks/report", ownerOf)
 	}
-	return refuseClientCell(client)
+	return nil
 }
 
 func listSessions(cmd *cobra.Command, t *target.Target, filter url.Values, asJSON bool) error {

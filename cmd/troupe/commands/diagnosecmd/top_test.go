@@ -80,5 +80,6 @@ func TestTop_AggregatesAllServersAndListedSessionCanBeClosed(t *testing.T) {
 		_, out, _ := cmdtest.Run(t, "top", "--server", e.Servers[0].Addr)
 		return strings.Contains(out, "2 of 3 servers") && strings.Contains(out, "server 3 is not included")
 	})
+	cmdtest.Expect(t, 0, "or the address 10.0.0.2", "sessions", "--server", e.Servers[0].Addr, "--client", "web@10.0.0.2:50")
 	cmdtest.Expect(t, 2, "--sort", "top", "--sort", "nothing")
 }
