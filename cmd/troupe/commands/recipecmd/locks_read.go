@@ -49,10 +49,13 @@ func (r *lockReader) withoutBystanders(parent string, names []string) (kept []st
 	for _, name := range names {
 		if lockqueue.IsQueued(name) {
 			stat, err := r.Stat(path.Join(parent, name))
+			_, _, blocksTroupe := recipe.ParseLockName(name)
+			if errors.Is(err, wire.NoAuth) && !blocksTroupe { // it may be any znode; the walk says that it is skipped
+				continue
+			}
 			if err != nil && !errors.Is(err, wire.NoNode) {
 				return nil, err
 			}
-			_, _, blocksTroupe := recipe.ParseLockName(name)
 			if err != nil || stat.EphemeralOwner == 0 && !blocksTroupe {
 				continue
 			}
