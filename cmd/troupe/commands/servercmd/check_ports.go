@@ -70,7 +70,7 @@ func (r *checkReport) checkPorts(ctx context.Context, cfg *config.Config) error 
 			certain, problem = false, fmt.Sprintf("%s: %v, so the server would not start on this machine as this user", a.name, err)
 		} else if errors.Is(err, syscall.EADDRINUSE) {
 			who := ports.FindListener(a.port)
-			if running && (who.PID == 0 || who.PID == own) {
+			if running && (who.PID == 0 || who.PID == own || ports.IsListening(own, a.port)) { // others may have that port at other addresses
 				continue
 			}
 			// Only warn if the port's owner is unknown, or is an Apache ZooKeeper or ClickHouse, which will be stopped
