@@ -41,11 +41,7 @@ func socketConfigAt(ctx context.Context, id *remote.Identity, address string) *c
 	if err != nil {
 		return nil
 	}
-	values := make(map[string]string)
-	for line := range strings.Lines(conf) {
-		key, value, _ := strings.Cut(strings.TrimRight(line, "\r\n"), "=")
-		values[key] = value
-	}
+	values := parseConf(conf)
 	cfg, err := config.LoadPartial("")
 	isItsPort := values["clientPort"] == port || values["secureClientPort"] == port
 	if err != nil || !filepath.IsAbs(values["dataDir"]) || !isItsPort {
@@ -62,6 +58,16 @@ func socketConfigAt(ctx context.Context, id *remote.Identity, address string) *c
 		return nil
 	}
 	return &cfg
+}
+
+// parseConf returns the settings in an answer to the four-letter word conf.
+func parseConf(conf string) map[string]string {
+	values := make(map[string]string)
+	for line := range strings.Lines(conf) {
+		key, value, _ := strings.Cut(strings.TrimRight(line, "\r\n"), "=")
+		values[key] = value
+	}
+	return values
 }
 
 // boundClientPort asks the server that runs in cfg's data directory for its client port, over its local socket.

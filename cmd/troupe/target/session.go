@@ -4,9 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
+	"slices"
+	"sync"
 
 	"troupe/cmd/troupe/output"
+	"troupe/cmd/troupe/remote"
 	"troupe/wire/client"
+	"troupe/wire/probe"
 )
 
 // SessionOptions returns the options of a session, and the credentials that it has to add with addAuth. With a zoo.cfg, the
@@ -58,5 +63,48 @@ func (t *Target) clientAddresses(ctx context.Context) (all []string, err error) 
 	if len(all) == 0 {
 		return nil, errors.New("the server does not know the members' client addresses: give them with --server")
 	}
+	if t.ID.TLS != nil {
+		return t.tlsAddresses(ctx, all)
+	}
 	return all, nil
+}
+
+// tlsAddresses returns the TLS ports of the servers at these addresses. A health report names the plaintext port of a
+// server that has both.
+func (t *Target) tlsAddresses(ctx context.Context, reported []string) ([]string, error) {
+	ctx, cancel := context.WithTimeout(ctx, remote.HealthTimeout)
+	defer cancel()
+	found, isPlaintext := make([]string, len(reported)), make([]bool, len(reported))
+	var asking sync.WaitGroup
+	for i, address := range reported {
+		asking.Go(func() { found[i], isPlaintext[i] = t.tlsAddress(ctx, address) })
+	}
+	asking.Wait()
+	found = slices.DeleteFunc(found, func(address string) bool { return address == "" })
+	switch {
+	case !slices.Contains(isPlaintext, true):
+		return reported, nil // if they fail, the session says why
+	case len(found) == 0:
+		return nil, output.Errorf(output.Unreachable, "the members' client ports accept plaintext, but no TLS handshake with these settings: "+
+			"give their TLS ports with --server, instead of --admin")
+	}
+	return found, nil
+}
+
+// tlsAddress returns the TLS port of the server at a client address, or "". It also reports whether that address answers
+// only without TLS.
+func (t *Target) tlsAddress(ctx context.Context, address string) (secure string, isPlaintext bool) {
+	if _, err := probe.FourLetterWordTLS(ctx, t.ID.TLS, address, "srvr"); err == nil {
+		return address, false
+	}
+	conf, err := probe.FourLetterWordTLS(ctx, nil, address, "conf")
+	if err != nil || conf == "" || conf[0] < ' ' { // a TLS port sends nothing, or an alert
+		return "", false
+	}
+	port := parseConf(conf)["secureClientPort"]
+	if port == "" || port == "-1" {
+		return "", true
+	}
+	host, _, _ := net.SplitHostPort(address) // cannot fail: the address has been dialed
+	return net.JoinHostPort(host, port), true
 }
