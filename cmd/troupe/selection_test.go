@@ -21,6 +21,7 @@ type scope int
 const (
 	anyMember  scope = iota // it goes on to another member
 	anyAddress              // it goes on to another address of a list, but not to another member of a zoo.cfg
+	anyListed               // it goes on only to another address of --server
 	thisServer              // it fails
 	itsFiles                // it reads the server's files all the same
 )
@@ -39,7 +40,7 @@ type serverCommand struct {
 }
 
 var serverCommands = map[string]serverCommand{
-	"reload":                       {want: "reloaded", scope: thisServer},
+	"reload":                       {want: "reloaded", scope: anyListed},
 	"ensemble health":              {want: "healthy", whileDegraded: "degraded"},
 	"ensemble members":             {args: "--json", want: `"state":"leader","zxid":"0x`},
 	"ensemble transfer-leadership": {args: "--to LEADER", want: "is the leader already"},
@@ -110,6 +111,11 @@ func TestSelection_EveryCommandFollowsOneRule(t *testing.T) {
 		"a chroot in TROUPE_SERVER":    {env: []string{"TROUPE_SERVER=" + all + "/app"}, hasChroot: true},
 		"a chroot, and both variables": {env: []string{"TROUPE_SERVER=" + all + "/app", "TROUPE_CONFIG=" + cfg}, hasChroot: true, hasZooCfg: true},
 	})
+	for id := 1; id <= 3; id++ {
+		cmdtest.Expect(t, 0, "", "check", f.config(id))
+	}
+	cmdtest.Expect(t, 0, "uses only server 3", "reload", "--server", all)
+	cmdtest.Expect(t, 0, `"state":"leader","zxid":"0x`, append([]string{"ensemble", "members", "--json", "--admin=http://" + f.address(1, f.admin)}, tls...)...)
 	cmdtest.Expect(t, 0, "STOPPED", "stop", cfg)
 	wait.Until(t, "both other members report the stop", func() bool {
 		second, _, _ := cmdtest.Run(t, "ensemble", "health", f.config(2))
@@ -122,6 +128,9 @@ func TestSelection_EveryCommandFollowsOneRule(t *testing.T) {
 		"a stopped server in --server":        {flags: []string{"--server=" + all}, isDown: true},
 		"a stopped server in TROUPE_SERVER":   {env: []string{"TROUPE_SERVER=" + all}, isDown: true},
 	})
+	// This comes last, because an unreadable znode makes admin commands ask for credentials.
+	cmdtest.Expect(t, 0, "", "cli", "--server", all, "create", "-s", "/app/read-", "x", "world:anyone:a")
+	cmdtest.Expect(t, 0, "skipping /app/read-", "locks", "/app", "--server", all)
 }
 
 func (f *fixture) runAll(t *testing.T, ways map[string]way) {
@@ -156,7 +165,7 @@ func (f *fixture) runAll(t *testing.T, ways map[string]way) {
 
 // check compares a command's outcome with the manual's rule.
 func (c serverCommand) check(w way, status int, printed func(string) bool) (want string, ok bool) {
-	staysWithServer := c.scope == thisServer || c.scope == anyAddress && w.hasZooCfg
+	staysWithServer := map[scope]bool{thisServer: true, anyAddress: w.hasZooCfg, anyListed: w.hasZooCfg || w.env != nil}[c.scope]
 	usual := status == c.status && printed(c.want)
 	switch {
 	case c.needsZooCfg && !w.hasZooCfg:

@@ -140,6 +140,9 @@ func (t *Target) OwnAdmin(ctx context.Context) (*remote.AdminClient, error) {
 	if err != nil {
 		return nil, err
 	}
+	if t.need == OneServer && len(t.Servers) > 1 {
+		output.Warnf(t.errs, "%s", oneServerWarning(fmt.Sprint("server ", r.ReportedBy)))
+	}
 	m, _ := r.Member(r.ReportedBy)
 	if r.Standalone { // a standalone server does not know the address at which clients reach it
 		m.Host, _, _ = net.SplitHostPort(t.Servers[0])

@@ -108,34 +108,31 @@ func (c candidates) forAdminAPI(ctx context.Context, id *remote.Identity) select
 	return selection{addresses: cmp.Or(c.Servers, quickStartServer), isElsewhere: c.Servers != ""}
 }
 
-// forOneServer is like forAdminAPI, but the server's being down does not change the choice among several addresses.
+// forOneServer is like forAdminAPI, but if one of several addresses is that of this machine's server, it stays selected
+// while it is down.
 func (c candidates) forOneServer(ctx context.Context, id *remote.Identity) selection {
 	all := c.addresses()
 	if len(all) == 1 || c.Config != nil && isRunning(c.Config) {
 		return c.forAdminAPI(ctx, id)
 	}
-	if c.Config != nil {
-		all = slices.DeleteFunc(all, func(address string) bool { return !listensAt(ctx, c.Config, address) })
+	own := slices.IndexFunc(all, func(address string) bool {
+		if c.Config != nil {
+			return listensAt(ctx, c.Config, address)
+		}
+		host, _, _ := net.SplitHostPort(address) // cannot fail: ParseServers has added a port
+		return isThisMachine(ctx, host)
+	})
+	if own < 0 {
+		return c.forAdminAPI(ctx, id)
 	}
-	if len(all) == 0 {
-		return selection{config: c.Config, configPath: c.ConfigPath}
-	}
-	c.Servers = preferThisMachine(ctx, all)
+	c.Servers = all[own]
 	s := c.forAdminAPI(ctx, id)
 	s.warning = oneServerWarning(c.Servers)
 	return s
 }
 
-// preferThisMachine returns the first address on this machine, or else the first.
-func preferThisMachine(ctx context.Context, addresses []string) string {
-	return addresses[max(0, slices.IndexFunc(addresses, func(address string) bool {
-		host, _, _ := net.SplitHostPort(address) // cannot fail: ParseServers has added a port
-		return isThisMachine(ctx, host)
-	}))]
-}
-
-func oneServerWarning(address string) string {
-	return "this command acts on one server, so it uses only " + address
+func oneServerWarning(server string) string {
+	return "this command acts on one server, so it uses only " + server
 }
 
 // forZooCfg fails rather than silently select another server than $TROUPE_SERVER does.

@@ -51,3 +51,10 @@ func TestCandidates_UsesTheMachinesZooCfgOnlyForItsOwnEnsemble(t *testing.T) {
 		}
 	}
 }
+
+func TestForOneServer_KeepsAListWithoutThisMachine(t *testing.T) {
+	const servers = "203.0.113.71:2181,203.0.113.72:2181"
+	if s := (candidates{Servers: servers}).forOneServer(t.Context(), new(remote.Identity)); s.addresses != servers || !s.isElsewhere {
+		t.Errorf("selected %+v, want both addresses, as those of other machines", s)
+	}
+}

@@ -58,8 +58,6 @@ type Target struct {
 	Chroot  string
 	// IsElsewhere is set if $TROUPE_SERVER has selected servers of which none is known to be this machine's.
 	IsElsewhere bool
-	// HasUnusedServers is set if --server has several addresses, and the command needs OneServer.
-	HasUnusedServers bool
 
 	need             Need
 	server, adminURL string
@@ -116,10 +114,6 @@ func (t *Target) Open(cmd *cobra.Command) (err error) {
 		_, err = t.ID.AdminClientAt(t.adminURL)
 	case t.server == "" && !hasConfig:
 		err = t.useDefault(ctx)
-	case t.need == OneServer && len(t.Servers) > 1:
-		t.Servers = []string{preferThisMachine(ctx, t.Servers)}
-		t.HasUnusedServers = true
-		output.Warnf(t.errs, "%s", oneServerWarning(t.Servers[0]))
 	case t.need == Session && t.server != "" && hasConfig:
 		output.Notef(t.errs, "--server selects the servers, so those of %s are not used", t.File.Path)
 	}

@@ -49,7 +49,7 @@ func newLeave() *cobra.Command {
 		case o.IsElsewhere:
 			return "", nil, output.Usagef("$TROUPE_SERVER does not select a server on this machine: " +
 				"name the server that should leave, by its zoo.cfg or with --server")
-		case o.HasUnusedServers:
+		case len(o.Servers) > 1:
 			return "", nil, output.Usagef("leave removes the selected server, so --server must have a single address")
 		}
 		return "this server has left the ensemble; stop it now", nil, requestRemoval(ctx, admin, peermsg.RequestLeave, wire.Nobody)
