@@ -4,6 +4,7 @@
 package handshake
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -43,6 +44,9 @@ const (
 // CheckData compares the data of two servers. Unless it accepts the peer, the error says why.
 func CheckData(own LocalState, peer peermsg.Hello) (Verdict, error) {
 	if err := restore.CheckRecovered(own.Hello, peer); err != nil {
+		if errors.As(err, new(restore.RestoredSinceError)) {
+			return RestoreConflict, err
+		}
 		return RecoveryConflict, err
 	}
 	if err := restore.CheckCompatible(own.Hello, peer, own.ReplacedClusterIDs); err != nil {

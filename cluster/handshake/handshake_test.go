@@ -68,6 +68,9 @@ func TestLeaderSetsVoters_ExcludesServersThatCountByTheirFile(t *testing.T) {
 	data := peermsg.DataSummary{LastZxid: 1}
 	member := peermsg.Hello{File: peermsg.ConfigFile{Lines: lines, HasStoredRules: true}, StoredData: data}
 	empty := peermsg.Hello{File: peermsg.ConfigFile{Lines: lines}}
+	withLog := func(standalone peermsg.LogFingerprint) peermsg.Hello {
+		return peermsg.Hello{File: empty.File, StoredData: data, SplitBrainInfo: &peermsg.SplitBrainInfo{StandaloneLog: standalone}}
+	}
 	for name, c := range map[string]struct {
 		a, b peermsg.Hello
 		want bool
@@ -77,6 +80,8 @@ func TestLeaderSetsVoters_ExcludesServersThatCountByTheirFile(t *testing.T) {
 		"a new server":              {member, empty, true},
 		"two empty servers":         {empty, empty, false},
 		"data without stored rules": {member, peermsg.Hello{File: empty.File, StoredData: data}, false},
+		"a standalone clone":        {member, withLog(peermsg.LogFingerprint{Zxid: 1}), true},
+		"a member without rules":    {member, withLog(peermsg.LogFingerprint{}), false},
 		"an earlier release":        {member, peermsg.Hello{}, false},
 	} {
 		if LeaderSetsVoters(c.a, c.b) != c.want || LeaderSetsVoters(c.b, c.a) != c.want {
@@ -153,5 +158,25 @@ func TestFileOf_TellsWhichLinesTheFileWasEditedFrom(t *testing.T) {
 		SharedSettings: []peermsg.Setting{{Key: peermsg.EditOfKey, Value: "earlier"}, {Key: "tickTime", Value: "2000"}}}
 	if f, known := FileOf(h); !known || f.EditOf != "earlier" {
 		t.Errorf("got %+v, %t; want an edit of the earlier lines", f, known)
+	}
+}
+
+func TestCheckData_TellsALaterRestoreFromADiskThatARecoveryLeftOut(t *testing.T) {
+	data := peermsg.DataSummary{LastZxid: 7}
+	backup := peermsg.RestorePoint{ID: "backup"}
+	recovered := &peermsg.SplitBrainInfo{LastZxid: 7, Recovery: &peermsg.Recovery{Origins: []string{"former"}, Zxid: 5}}
+	own := LocalState{Hello: peermsg.Hello{ClusterID: "zookeeper-a", StoredData: data, SplitBrainInfo: recovered},
+		MayIncludeStandaloneLog: func(wire.Zxid) bool { return false }}
+	for name, c := range map[string]struct {
+		peer peermsg.Hello
+		want Verdict
+	}{
+		"restored since":               {peermsg.Hello{ClusterID: "zookeeper-b", StoredData: data, Restore: backup}, RestoreConflict},
+		"left out":                     {peermsg.Hello{ClusterID: "former", StoredData: data, Restore: backup}, RecoveryConflict},
+		"recovered, no cluster id yet": {peermsg.Hello{StoredData: data, SplitBrainInfo: recovered}, Accepted},
+	} {
+		if got, err := CheckData(own, c.peer); got != c.want {
+			t.Errorf("%s: CheckData = %d, %v; want %d", name, got, err, c.want)
+		}
 	}
 }

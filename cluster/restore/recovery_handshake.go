@@ -12,6 +12,10 @@ import (
 
 const joinEmpty = "move the 'troupe' subdirectory of its dataDir and dataLogDir to a safe place, and start it empty"
 
+// RestoredSinceError is the error of CheckRecovered if a backup was restored on only some servers of a recovered ensemble.
+// That is an ordinary restore conflict, in which either side may have the data to keep.
+type RestoredSinceError struct{ error }
+
 // CheckRecovered returns an error if a recovery prevents two servers from linking. It gives the same result on both.
 //
 // Invariant: recovered data meet only empty servers, and data of the same recovery.
@@ -77,6 +81,8 @@ func checkNotRecovered(other, recovered peermsg.Hello) error {
 		return notRecoveredError(other, recovered, "")
 	case oneIsJoining && mayDescend:
 		return nil
+	case other.Restore.ID != "" && !slices.Contains(r.Origins, other.ClusterID):
+		return RestoredSinceError{conflictError(other, recovered, DescribeData(recovered))}
 	}
 	return fmt.Errorf("server %d has data that were left out of the recovery of server %d. To make it join, stop server %[1]d, %[3]s",
 		other.Server, recovered.Server, joinEmpty)
