@@ -31,7 +31,8 @@ func TestRecovery_DocumentedProceduresWorkOnTheProductionEnsemble(t *testing.T) 
 	}
 	wantInOrder(t, s.run("zk2", loseFiles+repair[1]+"\nsystemctl restart troupe\ncd /etc/troupe\n"+awaitHealthy), "rewritten its files from memory")
 
-	out = s.run(admin, inPKI+on("systemctl stop troupe\n"+loseFiles, "zk2", "zk3")+commandsOf(t, "recovery", "## Recover an ensemble")+
-		cli+"get /app")
+	const newDisk = "rm /var/lib/troupe/myid\nchown root: /var/lib/troupe\n"
+	out = s.run(admin, inPKI+on("systemctl stop troupe\n"+loseFiles, "zk2", "zk3")+on(newDisk, "zk2")+
+		commandsOf(t, "recovery", "## Prepare a new machine or disk", "## Recover an ensemble")+cli+"get /app")
 	wantInOrder(t, out, "Recovered. The previous files", "has no data", "healthy: 3 of 3", "\nhello\n")
 }
