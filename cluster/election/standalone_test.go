@@ -53,3 +53,18 @@ func TestElector_ClonesWaitOnePeriodForTheirOriginal(t *testing.T) {
 		}
 	}
 }
+
+// The original refuses the link of a clone that has forked from it.
+func TestElector_ClonesDoNotOutvoteAnUnlinkedVoterWithData(t *testing.T) {
+	config := quorum.Config{Voters: []wire.ServerID{1, 2, 3}}
+	data := peermsg.LogPosition{LastZxid: 5, LogIntact: true}
+	e := New(3, config)
+	e.Step(StartElection{Config: config, LogPosition: data, HasStandaloneData: true}, nil)
+	e.Step(PeerProbeResult{Peer: 1, HasData: true}, nil)
+	e.Step(PeerConnected{Peer: 2}, nil)
+	e.Step(Received{From: 2, Notification: &peermsg.Notification{State: peermsg.Looking, Voter: true, Leader: 3, LogPosition: data}}, nil)
+	e.Step(TimerExpired{TimerID: 1}, nil)
+	if got := e.State().State; got != peermsg.Looking {
+		t.Errorf("the server is %v, want looking", got)
+	}
+}

@@ -230,3 +230,12 @@ func TestSummary_CountsNoObserver(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
+
+func TestAssess_MissingMemberIsNotSafeToStopDuringASplitBrain(t *testing.T) {
+	v := view(5, 0, 2, 3, 4)
+	v.HasSplitBrain = true
+	r := Assess(v)
+	if serving, missing := r.CanStop(4), r.CanStop(5); serving != nil || missing == nil {
+		t.Errorf("errors %v and %v, want one only for the missing member", serving, missing)
+	}
+}

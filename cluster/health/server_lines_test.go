@@ -111,3 +111,16 @@ func TestAssess_GivesTheCodeAndTheRunbookOnlyWithoutALeader(t *testing.T) {
 		}
 	}
 }
+
+func TestAssess_WarnsIfTheOnlyMemberListsOthersWithoutEffect(t *testing.T) {
+	m := &membership.View{Source: membership.FromLog, Quorum: firstVoters(1)}
+	m.Self = 1
+	m.Version = 7
+	m.Logged.Servers = []membership.Server{{ID: 1}}
+	m.File.Servers = []membership.Server{{ID: 1}, {ID: 2}}
+	v := view(1, 0)
+	v.Membership = m
+	if got := strings.Join(Assess(v).Warnings, " "); !strings.Contains(got, "is the only member") {
+		t.Errorf("warnings %q, want one about the ignored lines", got)
+	}
+}

@@ -138,3 +138,21 @@ func TestStart_KeepsAnUncommittedChangeThatOnlyAddsAnObserver(t *testing.T) {
 		t.Errorf("members %q, want the new observer among them", v)
 	}
 }
+
+func TestDescribeIgnoredGrowth_WarnsOnlyTheSoleMemberThatListsOthers(t *testing.T) {
+	for name, c := range map[string]struct {
+		logged, file       string
+		selfManaged, warns bool
+	}{
+		"an edit":          {logged: "a", file: "a b", warns: true},
+		"no edit":          {logged: "a", file: "a"},
+		"two members":      {logged: "a b", file: "a b"},
+		"a joining server": {logged: "- b", file: "a b"},
+		"self-managed":     {logged: "a", file: "a b", selfManaged: true},
+	} {
+		f := Facts{Self: 1, Version: 7, Logged: hosts(t, c.logged), File: hosts(t, c.file), SelfManaged: c.selfManaged}
+		if got := f.DescribeIgnoredGrowth(); (got != "") != c.warns {
+			t.Errorf("%s: warning %q, want one: %t", name, got, c.warns)
+		}
+	}
+}

@@ -358,6 +358,7 @@ func TestMachine_WarnsOfAFencedCopyWhileItProbes(t *testing.T) {
 	f := LocalState{Config: votersUpTo(3), StoredClusterID: "e", LastZxid: 1}
 	fenced := peermsg.SplitBrainInfo{Server: 2, ClusterID: "e", Duplicate: true}
 	s.does(s.OnProbeByFencedCopy(f, peermsg.SplitBrainInfo{Server: 2, ClusterID: "another"}))
+	s.does(s.OnProbeByFencedCopy(f, peermsg.SplitBrainInfo{Server: 4, ClusterID: "e"}))
 	s.does(s.OnProbeByFencedCopy(f, fenced), ReportFencedCopy{&fenced})
 	s.does(s.OnProbeByFencedCopy(f, fenced))
 	s.does(s.expireFencedCopy())

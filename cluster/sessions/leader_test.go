@@ -189,3 +189,18 @@ func TestLeader_NewSessionHasTheTimeInItsIDAndADerivedPassword(t *testing.T) {
 		t.Errorf("password = %q, want the derived one", got)
 	}
 }
+
+func TestJustExpired_SaysWhetherTheSessionsServerHasStayed(t *testing.T) {
+	for join, want := range map[peermsg.JoinAttemptID]bool{20: true, 19: false} {
+		l := initializedLeader(true, map[wire.SessionID]int32{7: 4000, 8: 4000})
+		l.OnLearnerJoined(zab.LearnerJoined{Peer: 2, JoinID: join, AttachedSessions: []peermsg.AttachedSession{{Session: 7, Generation: 5}}}, 0, nil)
+		l.Expire(7, 0, 0)
+		if e, stayed := l.JustExpired(7); e.Server != 2 || stayed != want {
+			t.Errorf("join attempt %d: server %d, stayed: %t; want 2 and %t", join, e.Server, stayed, want)
+		}
+		l.Expire(8, 0, 0)
+		if _, stayed := l.JustExpired(8); stayed {
+			t.Error("the server of a session without a connection has stayed")
+		}
+	}
+}

@@ -24,9 +24,9 @@ func TestLeader_OnlyAFormerStandaloneServerLeadsEmptyServersAlone(t *testing.T) 
 			m.LogPosition = peermsg.LogPosition{LastZxid: 1, LogIntact: true}
 			m.NeedSnapshot = true
 		}, true},
-
-		"the learner ignores rules": {func(_ *Position, m *peermsg.FollowerInfo) { m.Listed.SharesRules = false }, false},
-		"two of five":               {func(p *Position, _ *peermsg.FollowerInfo) { p.Config.Voters = serverIDs("12345") }, false},
+		"an equal clone has lost its log": {func(_ *Position, m *peermsg.FollowerInfo) { m.LastZxid = 5 }, true},
+		"the learner ignores rules":       {func(_ *Position, m *peermsg.FollowerInfo) { m.Listed.SharesRules = false }, false},
+		"two of five":                     {func(p *Position, _ *peermsg.FollowerInfo) { p.Config.Voters = serverIDs("12345") }, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			config, err := quorum.Config{Voters: serverIDs("123")}.WithStoredRules(nil)
@@ -66,5 +66,32 @@ func TestHasStandaloneData_NeedsAnIntactLogThatNoEnsembleHasWritten(t *testing.T
 		if got := c.position.HasStandaloneData(); got != c.want {
 			t.Errorf("%s: got %t", name, got)
 		}
+	}
+}
+
+func TestDiscovery_OnlyACloneThatNeedsASnapshotLosesItsVote(t *testing.T) {
+	for name, c := range map[string]struct {
+		change func(*Position, *peermsg.FollowerInfo)
+		counts bool
+	}{
+		"a clone":                {func(*Position, *peermsg.FollowerInfo) {}, false},
+		"a verified clone":       {func(_ *Position, m *peermsg.FollowerInfo) { m.NeedSnapshot = false }, true},
+		"imported data":          {func(_ *Position, m *peermsg.FollowerInfo) { m.LogIntact = false }, true},
+		"an earlier release":     {func(_ *Position, m *peermsg.FollowerInfo) { m.Listed.SharesRules = false }, true},
+		"the leader is a member": {func(p *Position, _ *peermsg.FollowerInfo) { p.ClusterID = "e" }, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			config, err := quorum.Config{Voters: serverIDs("123")}.WithStoredRules(nil)
+			mustBeValidRules(err)
+			p := Position{Config: config, LogIntact: true, LastZxid: 5, CommittedZxid: 5, EpochEnds: []wire.Zxid{5}}
+			m := info(2, p)
+			m.ClusterVersion = schema.MaxClusterVersion
+			m.Listed.SharesRules = true
+			m.NeedSnapshot = true
+			c.change(&p, m)
+			l := NewLeader(Options{Self: 1, InitTimeout: time.Minute}, p)
+			l.Step(Start{}, nil)
+			wantEffect[SetAcceptedEpoch](t, l.Step(Received{From: 2, Message: m}, nil), c.counts)
+		})
 	}
 }

@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"troupe/actors/actortest/require"
+	"troupe/bench/servers"
+	"troupe/bench/servers/mesh"
 	"troupe/bench/servers/servertest"
 	"troupe/cluster/health"
 	"troupe/wire"
@@ -100,6 +102,43 @@ func TestRecover_MovedEnsembleTakesTheNewestDisk(t *testing.T) {
 	r.stop(4)
 	r.expect(4, recoverDisk, 0, "nothing was changed")
 	r.expect(4, "ensemble recover --undo", 1, "cannot be undone")
+}
+
+func TestRecover_LateObserverJoinsWithoutAnElection(t *testing.T) {
+	servertest.SkipUnlessLong(t)
+	t.Parallel()
+	const observer = 3
+	r := &resizable{ensemble: start(t, mesh.Spec{EnsembleSpec: servers.EnsembleSpec{Observers: 1}})}
+	r.writable(observer)
+	r.stop(observer, 0, 1, 2)
+	for i := range observer {
+		r.expect(i, recoverDisk, 0, "Recovered.")
+	}
+	r.up(0, 1, 2)
+	epochOfWrite := func(server int) (epoch wire.Epoch) {
+		r.use(server, func(c *client.Conn) error {
+			stat, err := c.Set(r.ctx, "/", nil, -1)
+			epoch = stat.Mzxid.Epoch()
+			return err
+		})
+		return epoch
+	}
+	before := epochOfWrite(0)
+
+	// Each recovery raises a voter's accepted epoch by thousands, so a corrected one would be far ahead of the leader.
+	file := filepath.Join(r.Dir(observer), "zoo.cfg")
+	correct, err := os.ReadFile(file)
+	require.NoError(t, err)
+	for _, text := range []string{strings.Replace(string(correct), "server.3=", "#", 1), string(correct)} {
+		require.NoError(t, os.WriteFile(file, []byte(text), 0o600))
+		r.expect(observer, recoverDisk, 0, "Recovered.")
+	}
+	r.up(observer)
+	const unrelatedElections = 10 // on a busy machine
+	if after := epochOfWrite(observer); after > before+unrelatedElections {
+		t.Errorf("the epoch has risen from %d to %d, so the observer has deposed the leader", before, after)
+	}
+	r.wantEqualTrees(0, 1, 2, observer)
 }
 
 func TestRecover_ShrinksToOneAndReportsTheOldDisks(t *testing.T) {
