@@ -83,7 +83,7 @@ func (e *Elector) awaitVoters(candidate peermsg.LogPosition, out []Effect) (bool
 	return e.awaitPeriods(enough, out)
 }
 
-// isSilent reports whether another server has not told its log position. One that reports Observing and no data may
+// isSilent reports whether another server has not reported its log position. One that reports Observing and no data may
 // still be loading them.
 func (e *Elector) isSilent(id wire.ServerID) bool {
 	n := e.peers[id]

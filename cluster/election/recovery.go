@@ -12,7 +12,7 @@ import (
 // must not elect one of themselves. So a recovered disk (StartElection.RecoveryIsPending) is a candidate only once it has
 // been compared with every voter's. A server that has copied the winner's data needs no such rule.
 
-// hasNewestDisk reports whether all voters have told their log positions, and no server's log ends later than this one's.
+// hasNewestDisk reports whether all voters have reported their log positions, and no server's log ends later than this one's.
 func (e *Elector) hasNewestDisk() bool {
 	isNewer := func(id wire.ServerID) bool {
 		n := e.peers[id]

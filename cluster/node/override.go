@@ -10,7 +10,7 @@ import (
 )
 
 // trustEmptyServers can force an edit of the server.N lines, if a quorum of the stored voters is lost. The server keeps
-// its stored rules and its links to those voters. Only its election counts by the file, and only while they stay away.
+// its stored rules and its links to those voters. Only its election counts by the file, and only while they are unreachable.
 
 // maxOverrideDelay bounds how long the stored voters must be unreachable. It outlasts the restart of a server.
 const maxOverrideDelay = 10 * time.Second
@@ -18,7 +18,7 @@ const maxOverrideDelay = 10 * time.Second
 // ruleOverride is the state of that decision.
 type ruleOverride struct {
 	overridesRules bool
-	storedQuorumAt time.Duration                   // the uptime at which the stored voters last had a chance
+	storedQuorumAt time.Duration                   // the uptime at which the stored voters could last have formed a quorum
 	heardAt        map[wire.ServerID]time.Duration // when each member of this cluster last sent its lineage
 }
 

@@ -12,7 +12,7 @@ import (
 )
 
 // A recovery stores a server's whole log as an imported tree, like a restore, but keeps the sessions. The tree has no
-// membership and no cluster id, so the file counts, and the former ensemble is a stranger.
+// membership and no cluster id, so the file counts, and former members that are left out are non-members.
 //
 //	command -> pending -> first election, with all voters -> the others install the winner's snapshot and its Recovery
 //

@@ -11,7 +11,7 @@ import (
 	"troupe/persistence/durable"
 )
 
-// StageCopy copies data that were moved aside, to the directory of the given name, to the staging directories. It must
+// StageCopy copies the data in the quarantine directory of the given name to the staging directories. It must
 // not move them, because the staging directories are deleted after a crash.
 func StageCopy(cfg *config.Config, name string) error {
 	for _, dir := range Dirs(cfg) {

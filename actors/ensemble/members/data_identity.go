@@ -51,7 +51,7 @@ func (d *dataIdentity) Recovery() *peermsg.Recovery {
 }
 
 // AdoptRecovery stores a leader's record of a recovery, which may be nil. It must precede the switch to that leader's
-// snapshot, or the other members would take the data for those of a stranger.
+// snapshot, or the other members would reject the data as those of a non-member.
 func (d *dataIdentity) AdoptRecovery(leaders *peermsg.Recovery) error {
 	own := d.Recovery()
 	if leaders == nil && own.IsPending() {

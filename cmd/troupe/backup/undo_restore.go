@@ -48,7 +48,7 @@ func (r *restoreRun) undoDir() string {
 	return ""
 }
 
-// stageCopy copies the files that an earlier restore moved aside to the staging directories.
+// stageCopy copies the files that an earlier restore has quarantined to the staging directories.
 func (r *restoreRun) stageCopy(previous *takeover.RestoredTree) error {
 	r.done.Znodes, r.done.ServerID = previous.Restorer.TreeAt(previous.Zxid).Counts().Nodes, r.movedData.identity.ServerID
 	return datadir.StageCopy(r.cfg, r.sourceName())

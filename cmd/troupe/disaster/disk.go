@@ -142,7 +142,7 @@ func (d *disk) store(r *peermsg.Recovery) (previous []string, err error) {
 	}
 	suffix := d.newSuffix()
 	record := metadata.RestoreRecord{ReplacedDataDir: metadata.DirName + suffix, Ancestors: d.record.Ancestors, FormerMembers: d.Members.String()}
-	if d.Recovery.IsPending() { // an undo goes back to the data that have served
+	if d.Recovery.IsPending() { // an undo rolls back to the data that have served
 		record.ReplacedDataDir = d.record.ReplacedDataDir
 	}
 	if !r.Copy {
