@@ -54,15 +54,37 @@ func TestElector_ClonesWaitOnePeriodForTheirOriginal(t *testing.T) {
 	}
 }
 
-// The original refuses the link of a clone that has forked from it.
+// The original refuses the link of a clone that has forked from it. Once an ensemble has formed, it must not wait for that.
 func TestElector_ClonesDoNotOutvoteAnUnlinkedVoterWithData(t *testing.T) {
 	config := quorum.Config{Voters: []wire.ServerID{1, 2, 3}}
 	data := peermsg.LogPosition{LastZxid: 5, LogIntact: true}
+	inEnsemble := peermsg.LogPosition{CurrentEpoch: 1, LastZxid: 5, LogIntact: true}
+	for candidate, waits := range map[peermsg.LogPosition]bool{data: true, inEnsemble: false} {
+		e := New(2, config)
+		e.Step(StartElection{Config: config, LogPosition: data, HasStandaloneData: true}, nil)
+		e.Step(PeerProbeResult{Peer: 1, HasData: true}, nil)
+		e.Step(PeerConnected{Peer: 3}, nil)
+		e.Step(Received{From: 3, Notification: &peermsg.Notification{State: peermsg.Looking, Voter: true, Electable: true, Leader: 3,
+			LogPosition: candidate}}, nil)
+		e.Step(TimerExpired{TimerID: 1}, nil)
+		e.Step(TimerExpired{TimerID: 2}, nil)
+		if got := e.State().State; (got == peermsg.Looking) != waits {
+			t.Errorf("with a candidate in epoch %d, the server is %v", candidate.CurrentEpoch, got)
+		}
+	}
+}
+
+// An empty voter completes the quorum, so only the wait protects the data of server 1.
+func TestElector_StandaloneDataDoNotOutvoteOtherDataWithAnEmptyVoter(t *testing.T) {
+	config := quorum.Config{Voters: []wire.ServerID{1, 2, 3}}
 	e := New(3, config)
-	e.Step(StartElection{Config: config, LogPosition: data, HasStandaloneData: true}, nil)
-	e.Step(PeerProbeResult{Peer: 1, HasData: true}, nil)
+	e.Step(StartElection{Config: config, LogPosition: peermsg.LogPosition{LastZxid: 5, LogIntact: true}, HasStandaloneData: true}, nil)
+	e.Step(PeerConnected{Peer: 1}, nil)
+	e.Step(Received{From: 1, Notification: &peermsg.Notification{State: peermsg.Looking, Voter: true, Leader: 1,
+		LogPosition: peermsg.LogPosition{LastZxid: 4, LogIntact: true}}}, nil)
 	e.Step(PeerConnected{Peer: 2}, nil)
-	e.Step(Received{From: 2, Notification: &peermsg.Notification{State: peermsg.Looking, Voter: true, Leader: 3, LogPosition: data}}, nil)
+	e.Step(Received{From: 2, Notification: &peermsg.Notification{State: peermsg.Looking, Voter: true, Leader: 3,
+		LogPosition: peermsg.LogPosition{LostLog: true}}}, nil)
 	e.Step(TimerExpired{TimerID: 1}, nil)
 	if got := e.State().State; got != peermsg.Looking {
 		t.Errorf("the server is %v, want looking", got)
