@@ -14,7 +14,7 @@
 //	QuorumRules         leader -> learner                   the voters of a static membership; again when they change
 //	Truncate            leader -> learner                   drop the records that the leader lacks (TRUNC)
 //	Propose             leader -> learner                   the records after the last common one (DIFF)
-//	Transfer*           leader -> learner                   or a snapshot, if those records were purged (SNAP)
+//	Snapshot*           leader -> learner                   or a snapshot, if those records were purged (SNAP)
 //	NewLeader           leader -> learner                   the leader's history has been sent in full
 //	AckNewLeader        learner -> leader                   that history and the current epoch are durable
 //	UpToDate            leader -> learner  broadcast        a quorum is synchronized: serve clients

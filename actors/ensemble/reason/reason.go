@@ -322,7 +322,8 @@ var reasonTexts = [numKinds]reasonText{
 	LatentCorruption: {"latent_damage", "this server has damaged files (%v), and keeps serving from memory: %v", "do not restart it before they are repaired"},
 	RootACLPending:   {"root_acl_pending", "ZOO_ENABLE_AUTH is set, and the root ACL is not restricted yet, so this server admits no client: %v", ""},
 	QuorumMayBeLost: {"no_quorum", "the ensemble waits for a quorum",
-		"start the voters. " + CheckNetworkFirst + "If a majority is permanently lost or has moved, see 'troupe ensemble recover --help'"},
+		"start the voters, unless a recovery has left them out. " + CheckNetworkFirst +
+			"If a majority is permanently lost or has moved, see 'troupe ensemble recover --help'"},
 	RecoveryWaiting: {"recovery_waiting", "the first election after a recovery waits for every voter, and these are missing: %v",
 		"start them, after 'troupe ensemble recover' on each that has data. To do without a server, delete its line in every zoo.cfg, " +
 			recoverDisks},

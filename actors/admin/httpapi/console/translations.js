@@ -100,8 +100,8 @@ export const words = {
     'why all': '/에 대한 모든 권한이 있는 사용자에게만 표시됩니다.', 'why away': '이 서버는 지금 클라이언트 요청을 처리하지 않습니다.',
     said: { // what servers say, with {} for what varies
       'ensemble.servers does not resolve: {}; correct the setting or the DNS record': 'ensemble.servers의 이름을 조회할 수 없습니다({0}). ensemble.servers 설정이나 DNS를 바로잡으세요',
-      'the ensemble waits for a quorum; start the voters. If a server runs but does not answer, check the firewall and the source address of the connections. If a majority is permanently lost or has moved, see \'troupe ensemble recover --help\'':
-        '앙상블이 쿼럼을 기다립니다. 투표 서버를 시작하세요. 실행 중인 서버가 응답하지 않으면 방화벽과 연결의 출발지 주소를 확인하세요. 과반수가 영구히 없어졌거나 이전되었다면 troupe ensemble recover --help를 참고하세요',
+      'the ensemble waits for a quorum; start the voters, unless a recovery has left them out. If a server runs but does not answer, check the firewall and the source address of the connections. If a majority is permanently lost or has moved, see \'troupe ensemble recover --help\'':
+        '앙상블이 쿼럼을 기다립니다. 복구에서 제외된 서버가 아니라면 투표 서버를 시작하세요. 실행 중인 서버가 응답하지 않으면 방화벽과 연결의 출발지 주소를 확인하세요. 과반수가 영구히 없어졌거나 이전되었다면 troupe ensemble recover --help를 참고하세요',
       'the first election after a recovery waits for every voter, and these are missing: {}; start them, after \'troupe ensemble recover\' on each that has data. To do without a server, delete its line in every zoo.cfg, stop the servers that have data, run \'troupe ensemble recover\' on each, and start them':
         '복구 후 첫 선거는 모든 투표 서버를 기다립니다. 빠진 서버: {0}. 데이터가 있는 서버에서는 troupe ensemble recover를 실행한 뒤 시작하세요. 서버를 제외하려면 모든 zoo.cfg에서 그 줄을 삭제한 다음, 데이터가 있는 서버를 중지하고, 각 서버에서 troupe ensemble recover를 실행한 뒤 시작하세요',
       'the newest recovered disk is that of server {}, which cannot lead because it is an observer; make it a voter in every zoo.cfg, stop the servers that have data, run \'troupe ensemble recover\' on each, and start them':
