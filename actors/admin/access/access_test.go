@@ -61,3 +61,39 @@ func TestCanSee_HidesPathsBelowRestrictiveACLs(t *testing.T) {
 		}
 	}
 }
+
+func TestDenialReason_NeedsEveryPermissionOnTheRoot(t *testing.T) {
+	caller := Caller{IDs: []wire.ID{alice}, Authenticated: true}
+	for _, missing := range []wire.Perm{wire.PermRead, wire.PermWrite, wire.PermCreate, wire.PermDelete, wire.PermAdmin} {
+		rules := Rules{RootACL: []wire.ACL{{Perms: wire.PermAll &^ missing, ID: alice}}, StatsResetIsPublic: true}
+		for _, right := range []Right{RightReadAll, RightRestore, RightDiagnose, RightControl, RightReadZnode} {
+			if rules.DenialReason(caller, right) == "" {
+				t.Errorf("right %d is granted without the permission %s", right, missing.Letters())
+			}
+		}
+	}
+}
+
+func TestRequiresReadAccessToAll_UnlessTheRootACLNamesTheUser(t *testing.T) {
+	address := wire.ID{Scheme: "ip", ID: "10.0.0.7"}
+	hiding := func(root []wire.ACL) Rules { return Rules{RootACL: root, HasPrivateZnodes: true} }
+	for name, c := range map[string]struct {
+		rules Rules
+		user  wire.ID
+		want  bool
+	}{
+		"the root is open":           {rules: hiding(wire.OpenACL), user: alice, want: true},
+		"the root names the address": {rules: hiding([]wire.ACL{{Perms: wire.PermAll, ID: address}}), user: alice, want: true},
+		"the root names the user":    {rules: hiding(onlyAl), user: alice},
+		"a super user":               {rules: hiding(wire.OpenACL), user: wire.ID{Scheme: "super"}},
+		"nothing is hidden":          {rules: Rules{RootACL: wire.OpenACL}, user: alice},
+		"skipACL":                    {rules: Rules{RootACL: wire.OpenACL, HasPrivateZnodes: true, SkipACL: true}, user: alice},
+	} {
+		caller := Caller{IDs: []wire.ID{address, c.user}, Authenticated: true}
+		for right, bypassesACLs := range map[Right]bool{RightReadAll: true, RightRestore: true, RightDiagnose: true, RightControl: false, RightReadZnode: false} {
+			if got, want := c.rules.RequiresReadAccessToAll(caller, right), c.want && bypassesACLs; got != want {
+				t.Errorf("%s, right %d: %v, want %v", name, right, got, want)
+			}
+		}
+	}
+}

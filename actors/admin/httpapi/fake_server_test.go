@@ -21,6 +21,7 @@ import (
 	"troupe/actors/admission"
 	"troupe/actors/config"
 	"troupe/actors/data/tree/responder"
+	"troupe/actors/data/tree/znode"
 	"troupe/actors/state"
 	"troupe/actors/supervise"
 	"troupe/actors/telemetry/event"
@@ -44,6 +45,8 @@ type fakeServer struct {
 	state   *state.Server
 	tree    *responder.TreeStats // nil while the server is unavailable
 	znodes  map[string]responder.InspectResult
+	clients *admission.Controller
+	sample  responder.WatchSample
 
 	pendingReason string         // the answer to membership requests
 	refusal       error          // the error of every action that can fail
@@ -60,6 +63,7 @@ func newFakeServer(t *testing.T) *fakeServer {
 	cfg.SuperDigest = "super:D/InIHSb7yEEbrWz8b9l71RjZJU="
 	info := monitor.NewInMemory(&cfg, metrics.NewRegistry())
 	f := &fakeServer{t: t, cfg: &cfg, state: info.State, tree: &responder.TreeStats{RootACL: wire.OpenACL, ClusterVersion: 3, AppliedZxid: 1}}
+	f.clients = admission.New(admission.Options{})
 	info.SetServer(f)
 	now := time.Now()
 	info.Now = func() time.Time { return now } // so that the leader's report stays fresh
@@ -96,17 +100,22 @@ func (f *fakeServer) loseQuorum() {
 	f.state.SetLeader(wire.Nobody)
 }
 
-// send passes a request, such as "GET /livez", to the admin server's router.
-func (f *fakeServer) send(request string, header http.Header) *httptest.ResponseRecorder {
+// start returns the admin server, which the first call creates.
+func (f *fakeServer) start() *Server {
 	if f.admin == nil {
 		f.admin = New(f.options)
 		f.t.Cleanup(f.stop)
 	}
+	return f.admin
+}
+
+// send passes a request, such as "GET /livez", to the admin server's router.
+func (f *fakeServer) send(request string, header http.Header) *httptest.ResponseRecorder {
 	method, url, _ := strings.Cut(request, " ")
 	url, body, _ := strings.Cut(url, " ")
 	w, r := httptest.NewRecorder(), httptest.NewRequest(method, url, strings.NewReader(body))
 	r.Header = header
-	f.admin.route(w, r)
+	f.start().route(w, r)
 	return w
 }
 
@@ -159,10 +168,10 @@ func (f *fakeServer) serveSession(c net.Conn) {
 
 func (f *fakeServer) Yield()                             {}
 func (f *fakeServer) ActorRegistry() *supervise.Registry { return supervise.NewRegistry(nil) }
-func (f *fakeServer) Admission() *admission.Controller   { return admission.New(admission.Options{}) }
+func (f *fakeServer) Admission() *admission.Controller   { return f.clients }
 
 func (f *fakeServer) SampleWatches([]string, time.Duration) (*responder.WatchSample, error) {
-	return new(responder.WatchSample), f.refusal
+	return &f.sample, f.refusal
 }
 
 func (f *fakeServer) PeerUsage(_ context.Context, id wire.ServerID) (admission.Usage, error) {
@@ -181,14 +190,28 @@ func (f *fakeServer) AcknowledgeLostWrites(time.Duration) ([]peermsg.LostWrites,
 }
 
 func (f *fakeServer) Inspect(m *responder.Inspect, _ time.Duration) (*responder.InspectResult, error) {
-	z, exists := f.znodes[m.Path]
-	if !exists {
-		z.Code = wire.NoNode
+	if m.MaxWatchers > 0 { // as in the tree, no ACL applies
+		return &responder.InspectResult{Watchers: f.znodes[m.Path].Watchers}, f.refusal
 	}
+	z := f.read(m.Path, m.Auth)
 	z.Stat.NumChildren = int32(len(z.Children))
 	for _, name := range m.Summarize {
-		child := f.znodes[path.Join(m.Path, name)]
+		child := f.read(path.Join(m.Path, name), m.Auth)
 		z.Summaries = append(z.Summaries, responder.ChildSummary{Code: child.Code, Kind: child.Kind, Stat: child.Stat})
 	}
 	return &z, f.refusal
+}
+
+// read returns a znode's content even with NoAuth, so that a handler that ignores the code reveals it.
+func (f *fakeServer) read(path string, ids []wire.ID) responder.InspectResult {
+	z, exists := f.znodes[path]
+	switch {
+	case !exists:
+		z.Code = wire.NoNode
+	case !znode.Permitted(z.ACL, wire.PermRead, ids):
+		z.Code = wire.NoAuth
+	case znode.Permitted(z.ACL, wire.PermAdmin, ids):
+		z.Permissions = wire.PermAll
+	}
+	return z
 }

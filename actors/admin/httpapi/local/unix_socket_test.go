@@ -126,3 +126,21 @@ func TestDial_RefusesListenerOfAnotherUser(t *testing.T) {
 		t.Errorf("Dial = %v, want an error saying that the socket belongs to user 12345", err)
 	}
 }
+
+func TestIsServerOwner_NeedsBothTheUserAndTheKey(t *testing.T) {
+	secret := key("secret")
+	for name, c := range map[string]struct {
+		peer  Peer
+		proof string
+		want  bool
+	}{
+		"both":                       {peer: Peer{sameUser: true, key: secret}, proof: secret.proof("owner"), want: true},
+		"another user":               {peer: Peer{key: secret}, proof: secret.proof("owner")},
+		"another key":                {peer: Peer{sameUser: true, key: secret}, proof: key("guess").proof("owner")},
+		"the key could not be saved": {peer: Peer{sameUser: true}, proof: key(nil).proof("owner")},
+	} {
+		if got := c.peer.IsServerOwner(&http.Request{Header: http.Header{ownerHeader: {c.proof}}}); got != c.want {
+			t.Errorf("%s: is the owner: %v, want %v", name, got, c.want)
+		}
+	}
+}

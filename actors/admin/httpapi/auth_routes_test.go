@@ -1,0 +1,176 @@
+package httpapi
+
+import (
+	"context"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"troupe/actors/actortest/require"
+	"troupe/actors/admin/access"
+	"troupe/actors/admin/httpapi/local"
+	"troupe/actors/security/tlsserver"
+	"troupe/wire"
+	"troupe/wire/peermsg"
+)
+
+// overLocalSocket returns the request as sent by an OS user who does not own the server.
+func overLocalSocket(r *http.Request) *http.Request {
+	return r.WithContext(context.WithValue(r.Context(), http.LocalAddrContextKey, &local.Peer{UID: 1234}))
+}
+
+func relayedFor(r *http.Request, c access.Caller) *http.Request {
+	return r.WithContext(context.WithValue(r.Context(), relayedCallerKey{}, c))
+}
+
+// A new command fails this test unless it is protected, or listed here on purpose.
+func TestAccess_EveryCommandIsProtectedOrKnownToBePublic(t *testing.T) {
+	public := strings.Fields(`actors configuration connections dirs dump environment events expired_sessions get_trace_mask hash
+		initial_configuration is_read_only last_snapshot leader log_level lost_writes monitor observers ruok server_stats servers sessions
+		stats system_properties top voting_view watch_list watch_summary watches watches_by_path zabstate`)
+	f := newProtectedServer(t)
+	f.closeRoot()
+	for _, c := range commands {
+		if slices.Contains(public, c.name) {
+			continue
+		}
+		var got []int
+		for _, method := range []string{"GET", "POST"} {
+			got = append(got, f.send(method+" /commands/"+c.name, authorization("sasl bob:b")).Code)
+		}
+		if slices.Sort(got); !slices.Equal(got, []int{403, 405}) {
+			t.Errorf("%s answers GET and POST of a user without permissions with %d, want 403 and 405", c.name, got)
+		}
+	}
+}
+
+func TestAccess_EachRouteChecksItsRight(t *testing.T) {
+	const ann, bob = "sasl ann:a", "sasl bob:b"
+	noExport := func(f *fakeServer) { f.cfg.Admin.Snapshot = false }
+	keeperList := func(words ...string) func(*fakeServer) {
+		return func(f *fakeServer) {
+			f.cfg.Keeper.File = true
+			f.cfg.FourLetterWords = make(map[string]bool)
+			for _, word := range words {
+				f.cfg.FourLetterWords[word] = true
+			}
+		}
+	}
+	for i, c := range []struct {
+		request, as       string
+		change            func(*fakeServer)
+		isRebound, byLink bool
+		want              int
+	}{
+		{request: "GET /debug/log", want: 401},
+		{request: "GET /debug/log", as: ann, want: 200},
+		{request: "GET /debug/log", as: ann, change: (*fakeServer).refuse, want: 503},
+		{request: "GET /commands/snapshot", as: bob, want: 403},
+		{request: "GET /commands/transactions", as: bob, want: 403},
+		{request: "GET /commands/backup_barrier", as: bob, want: 403},
+		{request: "POST /commands/restore", as: bob, want: 403},
+		{request: "POST /commands/restore", as: ann, change: func(f *fakeServer) { f.cfg.Admin.Restore = false }, want: 503},
+		{request: "GET /commands/snapshot", as: ann, change: noExport, want: 503},
+		{request: "GET /commands/znode?path=/", as: ann, change: noExport, want: 503},
+		{request: "GET /commands/znode?path=/", as: ann, isRebound: true, want: 200},
+		{request: "GET /commands/znode?path=/", as: "ip", isRebound: true, want: 403},
+		{request: "GET /commands/stat_reset", want: 403},
+		{request: "GET /commands/stat_reset", change: keeperList("crst"), want: 403},
+		{request: "GET /commands/stat_reset", change: keeperList("srst"), want: 200},
+		{request: "GET /commands/handover", as: ann, want: 405},
+		{request: "HEAD /commands/handover", as: ann, want: 405},
+		{request: "POST /commands/handover", as: "ip", change: keeperList(), want: 403},
+		{request: "POST /commands/transfer_leadership", as: "ip", change: keeperList("rqld"), want: 403},
+		{request: "POST /commands/transfer_leadership", as: "ip", change: keeperList("ydld"), want: 403},
+		{request: "GET /commands/sessions?client=ann", change: (*fakeServer).closeRoot, want: 403},
+
+		{request: "GET /api/v1/commands/wchp", want: 403},
+		{request: "GET /api/v1/commands/srst", want: 403},
+		{request: "GET /api/v1/commands/srst", change: keeperList("srst"), byLink: true, want: 403},
+		{request: "GET /api/v1/commands/ydld", want: 200},
+		{request: "GET /api/v1/commands/ydld", byLink: true, want: 403},
+		{request: "GET /api/v1/commands/ydld", change: keeperList(), want: 403},
+		{request: "GET /api/v1/commands/ydld", change: (*fakeServer).closeRoot, want: 403},
+
+		{request: "GET /members/1/commands/znode?path=/", as: "ip", want: 200},
+		{request: "GET /members/1/commands/znode?path=/", want: 401},
+		{request: "GET /members/1/commands/znode?path=/", as: "sasl ann:wrong", want: 401},
+		{request: "GET /members/1/commands/znode?path=/", as: "ip", isRebound: true, want: 403},
+		{request: "GET /members/1/commands/znode?path=/", as: "ip", byLink: true, want: 403},
+		{request: "GET /members/1/commands/snapshot", as: ann, want: 404},
+		{request: "GET /members/1/console/znode?path=/", as: ann, want: 404},
+		{request: "GET /members/1/commands/console/znode?path=/", as: ann, change: func(f *fakeServer) { f.cfg.Admin.CommandURL = "" }, want: 404},
+	} {
+		f, header := newProtectedServer(t), authorization(c.as)
+		if c.change != nil {
+			c.change(f)
+		}
+		if c.isRebound {
+			header = rebound(header)
+		}
+		if c.byLink { // on another site
+			f.cfg.Admin.HostNames = []string{"example.com"}
+			header.Set("Sec-Fetch-Site", "cross-site")
+			header.Set("Sec-Fetch-Mode", "navigate")
+		}
+		if w := f.send(c.request, header); w.Code != c.want {
+			t.Errorf("case %d, %s as %q: %d %s, want %d", i, c.request, c.as, w.Code, w.Body, c.want)
+		}
+	}
+}
+
+func TestAccess_TheLocalSocketTrustsOnlyTheServersOwner(t *testing.T) {
+	for isEnabled, refusal := range map[bool]int{true: 401, false: 403} {
+		f := newProtectedServer(t)
+		f.cfg.Admin.Enabled = isEnabled
+		w := httptest.NewRecorder()
+		if f.start().route(w, overLocalSocket(httptest.NewRequest("GET", "/debug/log", nil))); w.Code != refusal {
+			t.Errorf("admin.enableServer=%v: another OS user gets %d, want %d", isEnabled, w.Code, refusal)
+		}
+		require.NoError(t, os.MkdirAll(filepath.Join(f.cfg.DataDir, "troupe"), 0o755))
+		require.NoError(t, f.start().ListenUnixSocket())
+		owner, err := local.NewTransport(t.Context(), f.cfg.DataDir, time.Minute)
+		require.NoError(t, err)
+		for header, want := range map[string]int{"": 200, "sasl bob:b": 403} {
+			r, err := http.NewRequest("GET", "http://localhost/debug/log", nil)
+			require.NoError(t, err)
+			r.Header = authorization(header)
+			response, err := owner.RoundTrip(r)
+			require.NoError(t, err)
+			require.NoError(t, response.Body.Close())
+			if response.StatusCode != want {
+				t.Errorf("admin.enableServer=%v: the owner with %q gets %d, want %d", isEnabled, header, response.StatusCode, want)
+			}
+		}
+	}
+}
+
+func TestAccess_TheQuorumPortIsNoWayAroundTheAdminPort(t *testing.T) {
+	f := newProtectedServer(t)
+	relay := f.start().relay
+	for path, want := range map[string]int{"/commands/snapshot": 403, "/commands/znode?path=/": 404, "/debug/log": 404} {
+		w, r := httptest.NewRecorder(), httptest.NewRequest("GET", path, nil)
+		r.Header = authorization("ip")
+		if relay.serveBackupCommand(w, r); w.Code != want {
+			t.Errorf("%s through a backup's tunnel: %d, want %d", path, w.Code, want)
+		}
+	}
+	request := peermsg.AdminRequest{Method: "GET", URL: "/console/znode?path=/", IDs: []wire.ID{{Scheme: "ip"}, annID}, Authenticated: true}
+	if got := relay.ServeRelayed(t.Context(), request).Status; got != http.StatusNotFound {
+		t.Errorf("a relayed request for the console: %d, want 404", got)
+	}
+	f.cfg.Admin.HTTPS = &tlsserver.HTTPS{Only: true}
+	if without, with := relay.BackupRefusal(false), relay.BackupRefusal(true); without == "" || with != "" {
+		t.Errorf("admin.forceHttps=true: the refusal is %q without the quorum secret and %q with it, want only the first", without, with)
+	}
+	f.cfg.Admin.Enabled = false
+	request.URL = "/debug/log"
+	if got := relay.ServeRelayed(t.Context(), request).Status; got != http.StatusForbidden || relay.BackupRefusal(true) == "" {
+		t.Errorf("admin.enableServer=false: a relayed request gets %d, and a backup %q; want both refused", got, relay.BackupRefusal(true))
+	}
+}
