@@ -67,9 +67,9 @@ func TestAccess_EachRouteChecksItsRight(t *testing.T) {
 		isRebound, byLink bool
 		want              int
 	}{
-		{request: "GET /debug/log", want: 401},
-		{request: "GET /debug/log", as: ann, want: 200},
-		{request: "GET /debug/log", as: ann, change: (*fakeServer).refuse, want: 503},
+		{request: "GET /debug/config", want: 401},
+		{request: "GET /debug/config", as: ann, want: 200},
+		{request: "GET /debug/config", as: ann, change: (*fakeServer).refuse, want: 503},
 		{request: "GET /commands/snapshot", as: bob, want: 403},
 		{request: "GET /commands/transactions", as: bob, want: 403},
 		{request: "GET /commands/backup_barrier", as: bob, want: 403},
@@ -129,7 +129,7 @@ func TestAccess_TheLocalSocketTrustsOnlyTheServersOwner(t *testing.T) {
 		f := newProtectedServer(t)
 		f.cfg.Admin.Enabled = isEnabled
 		w := httptest.NewRecorder()
-		if f.start().route(w, overLocalSocket(httptest.NewRequest("GET", "/debug/log", nil))); w.Code != refusal {
+		if f.start().route(w, overLocalSocket(httptest.NewRequest("GET", "/debug/config", nil))); w.Code != refusal {
 			t.Errorf("admin.enableServer=%v: another OS user gets %d, want %d", isEnabled, w.Code, refusal)
 		}
 		require.NoError(t, os.MkdirAll(filepath.Join(f.cfg.DataDir, "troupe"), 0o755))
@@ -137,7 +137,7 @@ func TestAccess_TheLocalSocketTrustsOnlyTheServersOwner(t *testing.T) {
 		owner, err := local.NewTransport(t.Context(), f.cfg.DataDir, time.Minute)
 		require.NoError(t, err)
 		for header, want := range map[string]int{"": 200, "sasl bob:b": 403} {
-			r, err := http.NewRequest("GET", "http://localhost/debug/log", nil)
+			r, err := http.NewRequest("GET", "http://localhost/debug/config", nil)
 			require.NoError(t, err)
 			r.Header = authorization(header)
 			response, err := owner.RoundTrip(r)
@@ -153,7 +153,7 @@ func TestAccess_TheLocalSocketTrustsOnlyTheServersOwner(t *testing.T) {
 func TestAccess_TheQuorumPortIsNoWayAroundTheAdminPort(t *testing.T) {
 	f := newProtectedServer(t)
 	relay := f.start().relay
-	for path, want := range map[string]int{"/commands/snapshot": 403, "/commands/znode?path=/": 404, "/debug/log": 404} {
+	for path, want := range map[string]int{"/commands/snapshot": 403, "/commands/znode?path=/": 404, "/debug/config": 404} {
 		w, r := httptest.NewRecorder(), httptest.NewRequest("GET", path, nil)
 		r.Header = authorization("ip")
 		if relay.serveBackupCommand(w, r); w.Code != want {
@@ -169,7 +169,7 @@ func TestAccess_TheQuorumPortIsNoWayAroundTheAdminPort(t *testing.T) {
 		t.Errorf("admin.forceHttps=true: the refusal is %q without the quorum secret and %q with it, want only the first", without, with)
 	}
 	f.cfg.Admin.Enabled = false
-	request.URL = "/debug/log"
+	request.URL = "/debug/config"
 	if got := relay.ServeRelayed(t.Context(), request).Status; got != http.StatusForbidden || relay.BackupRefusal(true) == "" {
 		t.Errorf("admin.enableServer=false: a relayed request gets %d, and a backup %q; want both refused", got, relay.BackupRefusal(true))
 	}

@@ -32,7 +32,7 @@ var (
 //	root  a SASL super user
 //	dan   a digest user in the ACL of /public
 func newProtectedServer(t *testing.T) *fakeServer {
-	f := fakeServerIn(t, "own log")
+	f := newFakeServer(t)
 	login := &f.cfg.Secure.Login
 	login.Users = map[string]sasl.Password{"ann": "a", "bob": "b", "root": "r"}
 	login.SuperUsers = []string{"root"}
