@@ -77,7 +77,7 @@ func (s *authService) authorize(q *commandRequest) (status int, why string) {
 			return http.StatusServiceUnavailable, err.Error()
 		} else if !all {
 			return http.StatusForbidden, "Not authorized: ACLs hide part of the data from this user, so authenticate as a super user, " +
-				"or as a user with all permissions in the ACL of /"
+				"or as a user whom the ACL of / names with all permissions"
 		}
 	}
 	if !q.caller.Authenticated && s.origins.maybeRebound(q.Request) && !q.requiredRight.IsPublic() {

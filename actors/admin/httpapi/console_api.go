@@ -199,7 +199,7 @@ func (s *consoleService) logIn(w http.ResponseWriter, r *http.Request) {
 	case !known:
 		s.o.Info.Metrics.AuthFailed.Add(1)
 		s.o.Log.Warn().Str("code", "console_login_failed").Str("client", remoteAddress(r).Addr().String()).Msg("web console login failed")
-		writeConsoleError(w, http.StatusUnauthorized, "unknown", "no ACL names this user with this password")
+		writeConsoleError(w, http.StatusUnauthorized, "unknown", "the user or the password is wrong; a digest user must appear in an ACL")
 		return
 	}
 	s.auth.logins.succeeded(from)

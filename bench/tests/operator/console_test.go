@@ -54,14 +54,14 @@ func TestConsole_WorksInABrowser(t *testing.T) {
 	b.picture("load")
 
 	b.run("location.hash = '#tree/secret'")
-	b.await("!document.getElementById('may-not').hidden")
+	b.await(shows("Log in as a user who may read this znode"))
 	logIn := func(password string) {
 		b.run("document.getElementById('log-in').click()")
 		b.run(fmt.Sprintf("document.getElementById('user').value = 'alice'; document.getElementById('password').value = %q; "+
 			"document.querySelector('#dialog form').requestSubmit()", password))
 	}
 	logIn("wrong")
-	b.await(shows("No ACL names this user"))
+	b.await(shows("The user or the password is wrong"))
 	b.picture("login")
 	const name = "document.getElementById('user-name').textContent"
 	for b.run(name) != "alice" { // retry, because the earlier failed login has started a backoff
@@ -78,6 +78,8 @@ func TestConsole_WorksInABrowser(t *testing.T) {
 		return fmt.Sprintf("[...document.querySelectorAll('button')].find((b) => b.textContent === %q).click()", text)
 	}
 	b.run(button("New child"))
+	b.run("document.getElementById('new-name').value = 'a/b'; document.querySelector('#dialog form').requestSubmit()")
+	b.await(shows("The parent /secret/a does not exist"))
 	b.run("document.getElementById('new-name').value = 'child'; document.querySelector('#dialog form').requestSubmit()")
 	b.await("location.hash === '#tree/secret/child' && " + shows("No data."))
 	if _, stat, err := c.Get(t.Context(), "/secret/child", false); err != nil || stat.EphemeralOwner != 0 {

@@ -69,6 +69,7 @@ export const treeWords = {
     overwrites: 'This replaces what somebody else has saved meanwhile.',
     sureDiscard: 'Discard your unsaved changes?',
     discard: 'Discard',
+    noParent: 'The parent {} does not exist. Create it first.',
 
     aclEntry: 'ACL entry',
     scheme: 'Scheme',
@@ -158,6 +159,7 @@ export const treeWords = {
     overwrites: '그사이에 다른 사용자가 저장한 값을 덮어씁니다.',
     sureDiscard: '저장하지 않은 변경 사항을 버릴까요?',
     discard: '버리기',
+    noParent: '상위 znode({})가 없습니다. 먼저 만드세요.',
 
     aclEntry: 'ACL 항목',
     scheme: '스킴',

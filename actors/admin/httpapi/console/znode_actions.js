@@ -1,12 +1,14 @@
 // Creating, deleting and exporting znodes.
 import { explain, openDialog } from './dialog.js';
 import { verbatim } from './dom.js';
-import { byID, element, say, treeHash } from './page.js';
+import { byID, element, Refused, say, treeHash } from './page.js';
 import { childOf, nameOf, parentOf } from './paths.js';
 import { exportSubtree, saveEdit } from './tree_api.js';
 import { encodeValue } from './value.js';
 
 /** @import { Znode } from './tree_api.js' */
+
+const noNode = '-101'; // ZooKeeper's error code
 
 /** @param {Znode} parent */
 export function openCreator({ path }) {
@@ -20,7 +22,9 @@ export function openCreator({ path }) {
     fields: [element('label', { for: 'new-name' }, say('name')), name, element('label', { for: 'new-data' }, say('data')), area],
     async act() {
       const child = childOf(path, name.value);
-      await saveEdit({ do: 'create', path: child, data: await encodeValue(new TextEncoder().encode(area.value), 'none') });
+      await saveEdit({ do: 'create', path: child, data: await encodeValue(new TextEncoder().encode(area.value), 'none') }).catch((e) => {
+        throw e instanceof Refused && e.reason === noNode ? new Error(say('noParent', parentOf(child))) : e;
+      });
       location.hash = treeHash(child);
     },
   });
