@@ -154,3 +154,16 @@ func TestAccess_OnlyCallersWithTheSameRightsShareAResponse(t *testing.T) {
 		}
 	}
 }
+
+func TestAccess_AnotherUsersCookieDoesNotEndTheBackoff(t *testing.T) {
+	f := newProtectedServer(t)
+	f.stopClock()
+	header := f.loggedIn("bob")
+	for guess := range 4 {
+		f.authenticate(fmt.Sprint("sasl ann:", guess), access.RightReadAll)
+	}
+	header.Set("Authorization", "sasl ann:a")
+	if got := f.send("GET /debug/config", header).Code; got != http.StatusTooManyRequests {
+		t.Errorf("a further guess with bob's cookies gets %d, want 429", got)
+	}
+}

@@ -14,6 +14,8 @@ import (
 	"troupe/actors/actortest/require"
 	"troupe/actors/admin/access"
 	"troupe/actors/admin/httpapi/local"
+	"troupe/actors/admin/monitor"
+	"troupe/actors/data/tree/responder"
 	"troupe/actors/security/tlsserver"
 	"troupe/wire"
 	"troupe/wire/peermsg"
@@ -79,6 +81,7 @@ func TestAccess_EachRouteChecksItsRight(t *testing.T) {
 		{request: "GET /commands/znode?path=/", as: ann, change: noExport, want: 503},
 		{request: "GET /commands/znode?path=/", as: ann, isRebound: true, want: 200},
 		{request: "GET /commands/znode?path=/", as: "ip", isRebound: true, want: 403},
+		{request: "GET /commands/export_subtree?path=/", as: "ip", change: func(f *fakeServer) { delete(f.znodes, "/public") }, want: 403},
 		{request: "GET /commands/stat_reset", want: 403},
 		{request: "GET /commands/stat_reset", change: keeperList("crst"), want: 403},
 		{request: "GET /commands/stat_reset", change: keeperList("srst"), want: 200},
@@ -103,6 +106,11 @@ func TestAccess_EachRouteChecksItsRight(t *testing.T) {
 		{request: "GET /members/1/commands/znode?path=/", as: "ip", isRebound: true, want: 403},
 		{request: "GET /members/1/commands/znode?path=/", as: "ip", byLink: true, want: 403},
 		{request: "GET /members/1/commands/snapshot", as: ann, want: 404},
+		{request: "GET /members/1/commands/transactions", as: ann, want: 404},
+		{request: "GET /members/1/commands/backup_barrier", as: ann, want: 404},
+		{request: "POST /members/1/commands/restore", as: ann, want: 404},
+		{request: "GET /members/1/commands/unknown", want: 200},
+		{request: "GET /members/2/livez", want: 404}, // there is no network yet
 		{request: "GET /members/1/console/znode?path=/", as: ann, want: 404},
 		{request: "GET /members/1/commands/console/znode?path=/", as: ann, change: func(f *fakeServer) { f.cfg.Admin.CommandURL = "" }, want: 404},
 	} {
@@ -172,5 +180,48 @@ func TestAccess_TheQuorumPortIsNoWayAroundTheAdminPort(t *testing.T) {
 	request.URL = "/debug/config"
 	if got := relay.ServeRelayed(t.Context(), request).Status; got != http.StatusForbidden || relay.BackupRefusal(true) == "" {
 		t.Errorf("admin.enableServer=false: a relayed request gets %d, and a backup %q; want both refused", got, relay.BackupRefusal(true))
+	}
+}
+
+func TestAccess_ALookalikeOfTheServerIsAnotherOrigin(t *testing.T) {
+	origins := newFakeServer(t).start().origins
+	if origins.sameOrigin("http://example.com", httptest.NewRequest("GET", "https://example.com/", nil)) {
+		t.Error("a page that came by plain HTTP has the origin of the HTTPS console")
+	}
+	host, err := os.Hostname()
+	require.NoError(t, err)
+	for _, domain := range append(searchDomains("/etc/resolv.conf"), "example") {
+		for _, name := range []string{host + ".other." + domain, "not-" + host + "." + domain} {
+			if origins.isOwnHost(name) {
+				t.Errorf("%s counts as a name of this machine", name)
+			}
+		}
+	}
+}
+
+// The tree can go away between any two steps of a command.
+func TestCommands_SaySoWhenTheTreeIsGone(t *testing.T) {
+	for _, c := range []struct {
+		commands string
+		change   func(*fakeServer)
+	}{
+		{"hash stats top watch_summary snapshot", func(f *fakeServer) { f.tree = nil }},
+		{"znode?path=/ sessions", func(f *fakeServer) { f.options.Info.SetServer(struct{ monitor.ServerControl }{}) }},
+		{"watch_list watches watches_by_path dump", func(f *fakeServer) {
+			f.options.TreeStats = func(lists responder.Lists, _ time.Duration) (*responder.TreeStats, error) {
+				if lists != 0 {
+					return nil, nil
+				}
+				return f.tree, nil
+			}
+		}},
+	} {
+		f := newFakeServer(t)
+		c.change(f)
+		for name := range strings.FieldsSeq(c.commands) {
+			if body := f.send("GET /commands/"+name, authorization(asSuperUser)).Body.String(); !strings.Contains(body, monitor.NotServingMessage) {
+				t.Errorf("%s: %s, want %q", name, body, monitor.NotServingMessage)
+			}
+		}
 	}
 }

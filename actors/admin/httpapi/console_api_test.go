@@ -11,7 +11,6 @@ import (
 	"testing"
 
 	"troupe/actors/actortest/require"
-	"troupe/actors/config"
 	"troupe/actors/data/tree/responder"
 	"troupe/wire"
 )
@@ -122,12 +121,15 @@ func TestAccess_ConsoleLoginNeedsThePassword(t *testing.T) {
 
 func TestAccess_ConsoleLoginEndsAtLogoutAndReload(t *testing.T) {
 	f := newProtectedServer(t)
+	*f.cfg = *f.cfg.Reloadable()
 	ann, bob := f.loggedIn("ann"), f.loggedIn("bob")
 	f.send("POST /console/logout", ann)
 	if own, other := f.send(showRequest, ann).Code, f.send(showRequest, bob).Code; own != 401 || other != 200 {
 		t.Errorf("after a logout, the cookie gets %d and another user's %d, want 401 and 200", own, other)
 	}
-	f.admin.auth.logins.credentials = func() *config.Config { return new(config.Config) }
+	next := *f.cfg
+	next.SuperDigest = oldSuperDigest
+	f.cfg.ReloadCredentials(&next)
 	if got := f.send(showRequest, bob).Code; got != 401 {
 		t.Errorf("after a change of the credentials, the cookie gets %d, want 401", got)
 	}
@@ -202,5 +204,53 @@ func TestConsoleAPI_ListsOnlyTheChildrenOfTheRequestedZnode(t *testing.T) {
 		`{"path":"/","summarize":["private/secret-name"]}]}`, authorization("ip"))
 	if body := w.Body.String(); strings.Contains(body, "secret-") || !strings.Contains(body, "plain-") {
 		t.Errorf("an anonymous caller gets %.300s, want only public names", body)
+	}
+	recreated := f.znodes["/private"]
+	recreated.ACL = wire.OpenACL
+	recreated.Stat.Pzxid++
+	f.znodes["/public"] = recreated
+	for range 2 { // the second list is from the cache
+		if w := f.send("GET /commands/znode?path=/public&offset=5000", authorization("ip")); w.Code != 200 || strings.Contains(w.Body.String(), "plain-") {
+			t.Errorf("a znode that was created again: %d %s, want the last page of its own children", w.Code, w.Body)
+		}
+	}
+}
+
+func TestConsoleAPI_BoundsItsResponses(t *testing.T) {
+	f := newProtectedServer(t)
+	f.cfg.JuteMaxBuffer = 30
+	mebibyte := strings.Repeat("a", 1<<20)
+	f.znodes["/long"] = responder.InspectResult{Children: slices.Repeat([]string{mebibyte}, 10)}
+	f.znodes["/wide"] = responder.InspectResult{Children: slices.Repeat([]string{"a"}, 50_000)}
+	f.znodes["/large"] = responder.InspectResult{Data: slices.Repeat([]byte{0xff}, 13<<20)}
+	ann := f.loggedIn("ann")
+	long, err := f.admin.consoleAPI.listChildren(new(commandRequest), listingRequest{Path: "/long"})
+	if err != nil || len(long.Names) != 8 {
+		t.Errorf("%d MiB of names are listed, %v; want 8", len(long.Names), err)
+	}
+	f.znodes["/long"] = responder.InspectResult{Children: slices.Repeat([]string{mebibyte[:4096]}, 1024)}
+	for parent, c := range map[string]struct{ asked, want int }{
+		`{"path":"/"}`: {300, 256}, `{"path":"/wide","filter":"b"}`: {3, 2}, `{"path":"/long"}`: {3, 2},
+	} {
+		w := f.send(`POST /console/children {"parents":[`+strings.Repeat(parent+",", c.asked-1)+parent+`]}`, ann)
+		if got := strings.Count(w.Body.String(), `"listed"`); got != c.want {
+			t.Errorf("%d times %s: %d listings, want %d", c.asked, parent, got, c.want)
+		}
+	}
+	for _, request := range []string{"GET /console/export_subtree?path=/large", `POST /console/znode {"do":"set","path":"/public","data":"AAAAAAAA"}`} {
+		if got := f.send(request, ann).Code; got != http.StatusRequestEntityTooLarge {
+			t.Errorf("%s: %d, want 413", request, got)
+		}
+	}
+}
+
+func TestConsoleAPI_AnonymousSearchesLeaveRoomForUsers(t *testing.T) {
+	f := newProtectedServer(t)
+	for range maxSearches {
+		f.start().consoleAPI.anonymousSearches <- struct{}{}
+	}
+	w := f.send(`POST /console/search {"path":"/public","text":"PUB","by":"both"}`, f.loggedIn("ann"))
+	if body := w.Body.String(); !strings.Contains(body, `{"match":{"path":"/public"}}`) || !strings.Contains(body, `"end":"complete"`) {
+		t.Errorf("the search gives %d %s, want one match and its end", w.Code, body)
 	}
 }

@@ -11,8 +11,11 @@ import (
 	"troupe/actors/data/tree/responder"
 	"troupe/actors/data/tree/watch"
 	"troupe/actors/data/tree/znode"
+	"troupe/actors/ensemble/reason"
 	"troupe/actors/telemetry/event"
+	"troupe/cluster/health"
 	"troupe/wire"
+	"troupe/wire/peermsg"
 )
 
 // useHiddenPath makes a path that only ann may see appear in all lists.
@@ -91,6 +94,28 @@ func TestAccess_UserNamesNeedTheRightToEndSessions(t *testing.T) {
 					t.Errorf("%s, %s: %d %s\nwant 200, with the user: %v", name, command, w.Code, w.Body, want)
 				}
 			}
+		}
+	}
+}
+
+// An address that may read every znode is still no authenticated user.
+func TestAccess_EventsNameNoUserToAnAddress(t *testing.T) {
+	f := fakeServerIn(t, "an event")
+	hideZnodes(f, true)
+	if body := f.send("GET /commands/events", authorization("ip")).Body.String(); strings.Contains(body, "bob") || !strings.Contains(body, hiddenUsers) {
+		t.Errorf("the events are %s, want their user hidden", body)
+	}
+}
+
+func TestPublicStatus_QuotesNoErrorThatMayNameAZnode(t *testing.T) {
+	published := fakeServerIn(t, "without quorum").state
+	for code, disk := range map[string]peermsg.DiskFault{
+		reason.Restarting.Code(): peermsg.DiskOK, reason.Unknown: peermsg.DiskOK, "disk_damaged": peermsg.DiskDamaged,
+	} {
+		published.SetUnavailableReason(health.Reason{Code: code, Text: "cannot read /private/secret-name"})
+		published.SetDiskFault(disk)
+		if got := publicStatus(published); got != code {
+			t.Errorf("the public status is %q, want only %q", got, code)
 		}
 	}
 }

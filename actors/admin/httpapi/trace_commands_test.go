@@ -67,6 +67,7 @@ func TestTrace_NeedsTheRightsOfTheLogToStartAndToRead(t *testing.T) {
 
 func TestExpiredSessions_NameUsersOnlyToThoseWhoMayEndSessions(t *testing.T) {
 	f := fakeServerIn(t, "an expiry")
+	f.options.Info.Metrics.Expiries.Ended(27, expiries.End{}) // its connection was to another server
 	f.tree.RootACL = wire.ReadACL
 	for _, caller := range []string{"ip", asSuperUser} {
 		body := f.send("GET /commands/expired_sessions", http.Header{"Authorization": {caller}}).Body.String()

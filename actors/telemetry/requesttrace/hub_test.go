@@ -2,6 +2,7 @@ package requesttrace
 
 import (
 	"errors"
+	"net/url"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -87,6 +88,28 @@ func TestFilter_SelectsByEachCondition(t *testing.T) {
 		got := f.SelectsSession(5, "10.0.0.7:4000", []string{"sasl:ann"}) && f.SelectsPath("/app/a") && f.SelectsOutcome(wire.OK, time.Second)
 		if got != want {
 			t.Errorf("%+v selects the line: %v, want %v", f, got, want)
+		}
+	}
+}
+
+func TestHub_GivesASessionsLineOnlyToTheTracesThatAskForIt(t *testing.T) {
+	for query, want := range map[string]int{
+		"": 1, "client=ann&session=0x1a&errors=false&slower-than=0": 1, "session=26": 1,
+		"path=/": 0, "path=/app/": 0, "client=bob": 0, "session=0x26": 0, "errors=true": 0, "slower-than=1ms": 0,
+	} {
+		params, err := url.ParseQuery(query)
+		require.NoError(t, err)
+		filter, err := ParseFilter(params)
+		require.NoError(t, err)
+		var h Hub
+		id, err := h.Start(filter)
+		require.NoError(t, err)
+		h.AddSessionLine(26, wire.OK, 0, Line{Users: []string{"sasl:ann"}})
+		if last, _ := h.Stop(id); len(last.Lines) != want {
+			t.Errorf("%q selects %d lines, want %d", query, len(last.Lines), want)
+		}
+		if _, found := h.Stop(id); found { // the idle timer may race with the reader
+			t.Error("a second stop has found the trace")
 		}
 	}
 }

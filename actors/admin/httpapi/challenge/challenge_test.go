@@ -7,6 +7,7 @@ import (
 )
 
 func TestResponse_IsRejectedWithWrongKeyOrServerID(t *testing.T) {
+	processStart = processStart.Add(-time.Hour) // a nonce from before the start would be refused as malformed, not as expired
 	key := []byte("secret")
 	for name, c := range map[string]struct {
 		response Response
