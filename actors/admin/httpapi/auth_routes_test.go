@@ -2,6 +2,9 @@ package httpapi
 
 import (
 	"context"
+	"fmt"
+	"io"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -110,6 +113,7 @@ func TestAccess_EachRouteChecksItsRight(t *testing.T) {
 		{request: "GET /members/1/commands/backup_barrier", as: ann, want: 404},
 		{request: "POST /members/1/commands/restore", as: ann, want: 404},
 		{request: "GET /members/1/commands/unknown", want: 200},
+		{request: "GET /members/9/livez", change: func(f *fakeServer) { f.start().relay.network = struct{ memberNetwork }{} }, want: 404},
 		{request: "GET /members/2/livez", want: 404}, // there is no network yet
 		{request: "GET /members/1/console/znode?path=/", as: ann, want: 404},
 		{request: "GET /members/1/commands/console/znode?path=/", as: ann, change: func(f *fakeServer) { f.cfg.Admin.CommandURL = "" }, want: 404},
@@ -162,11 +166,16 @@ func TestAccess_TheQuorumPortIsNoWayAroundTheAdminPort(t *testing.T) {
 	f := newProtectedServer(t)
 	relay := f.start().relay
 	for path, want := range map[string]int{"/commands/snapshot": 403, "/commands/znode?path=/": 404, "/debug/config": 404} {
-		w, r := httptest.NewRecorder(), httptest.NewRequest("GET", path, nil)
-		r.Header = authorization("ip")
-		if relay.serveBackupCommand(w, r); w.Code != want {
-			t.Errorf("%s through a backup's tunnel: %d, want %d", path, w.Code, want)
+		near, far := net.Pipe()
+		go relay.ServeBackup(far)
+		_, err := fmt.Fprintf(near, "GET %s HTTP/1.0\r\nAuthorization: ip\r\n\r\n", path)
+		require.NoError(t, err)
+		if reply, err := io.ReadAll(near); !strings.HasPrefix(string(reply), fmt.Sprint("HTTP/1.0 ", want)) {
+			t.Errorf("%s through a backup's tunnel: %q, %v; want %d", path, reply, err, want)
 		}
+	}
+	if why := relay.BackupRefusal(false); why != "" {
+		t.Errorf("without HTTPS, a backup is refused: %s", why)
 	}
 	request := peermsg.AdminRequest{Method: "GET", URL: "/console/znode?path=/", IDs: []wire.ID{{Scheme: "ip"}, annID}, Authenticated: true}
 	if got := relay.ServeRelayed(t.Context(), request).Status; got != http.StatusNotFound {

@@ -20,6 +20,15 @@ func TestLogins_ExpireWhenIdleOrOld(t *testing.T) {
 	l, now := newLogins(), time.Now()
 	l.now = func() time.Time { return now }
 	idle, busy := l.create("a", []wire.ID{{Scheme: "digest", ID: "a:x"}}), l.create("b", nil)
+	for range 2 {
+		now = now.Add(8 * time.Minute)
+		if l.lookup(with(busy)) == nil {
+			t.Error("a login that is in use has expired")
+		}
+	}
+	if l.lookup(with(idle)) != nil {
+		t.Error("a login is still accepted after 16 idle minutes")
+	}
 	for range int(maxLoginAge/loginIdleTimeout) * 2 {
 		now = now.Add(loginIdleTimeout/2 + 1)
 		if l.lookup(with(busy)) == nil {
@@ -148,5 +157,13 @@ func TestLogins_PasswordGuessingThrottlesOnlyAttackerNetworks(t *testing.T) {
 	}
 	if len(l.backoff.failuresBySource) > 2*maxTrackedClients+1 {
 		t.Errorf("the backoff tracks %d sources, want at most %d", len(l.backoff.failuresBySource), 2*maxTrackedClients+1)
+	}
+}
+
+// While the table of failures is full, an attempt counts for its whole network.
+func TestLogins_SuccessOfAnUntrackedSourceChangesNothing(t *testing.T) {
+	l, from := newLogins(), loginSource{user: "ann"}
+	if l.succeeded(from); len(l.backoff.failuresBySource) > 0 {
+		t.Errorf("the failures are %v, want none", l.backoff.failuresBySource)
 	}
 }
