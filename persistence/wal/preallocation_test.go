@@ -114,3 +114,24 @@ func TestPreallocation_SegmentWithoutZerosSurvivesPowerLoss(t *testing.T) {
 		t.Error("no power loss has torn a write")
 	}
 }
+
+func TestAppend_BatchesThatAreWrittenInPartsReadBack(t *testing.T) {
+	t.Parallel()
+	rnd := rand.New(rand.NewSource(1))
+	dir := t.TempDir()
+	var sent []schema.Entry
+	for range 2 {
+		l, _ := mustOpenLog(t, dir, ldb.Options{SegmentBytes: smallSegments})
+		for _, size := range []int{smallSegments, 100, writePartBytes / 3, 100, writePartBytes, 100} {
+			batch := disktest.RandomEntries(rnd, l.LastZxid()+1, 4, size)
+			disktest.MustAppend(t, l, batch, 0)
+			sent = append(sent, batch...)
+			if got := disktest.Scan(t, l, 0); !disktest.SameEntries(got, sent) {
+				t.Fatalf("after records of %d bytes, the log's %d records are not the %d appended ones", size, len(got), len(sent))
+			}
+		}
+		if err := l.Close(); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
