@@ -111,3 +111,40 @@ func TestEvents_EphemeralsAreLoggedWhenTheirSessionEnds(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
+
+func TestEvents_ShowNoPassword(t *testing.T) {
+	const hash = "Ra+cHr2ZoHvBjtNArFGNGlVie4g=" // of the credentials "nocolon"
+	nameless := wire.ID{Scheme: "digest", ID: "nocolon:" + hash}
+	for entry, want := range map[wire.ID]string{
+		nameless:                           "digest:(no user name):" + hash,
+		{Scheme: "auth", ID: "bob:secret"}: "auth:",
+		{Scheme: "ip", ID: "::1"}:          "ip:::1",
+	} {
+		q := &wire.SetACL{Path: "/p", ACL: []wire.ACL{{Perms: wire.PermRead, ID: entry}}}
+		want = "session=0x100005e45ec0000\tuser=127.0.0.1,(no user name)\tip=127.0.0.1\toperation=setAcl\tznode=/p\tacl=" + want + ":r\tresult=success"
+		if got := eventsOfTxn(request(q, znode.Outcome{}, nameless), "zk")[0].text; got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+func TestEvents_SurviveMalformedRequests(t *testing.T) {
+	malformed := znode.Outcome{Err: wire.MarshallingError}
+	if got := eventsOfTxn(request(&wire.Multi{Ops: []wire.Request{&wire.GetData{}}}, malformed), "zk"); len(got) != 1 || !got[0].failed {
+		t.Errorf("a multi with a read: got %+v, want one failure", got)
+	}
+	undecodable := request(&wire.SetData{}, malformed)
+	undecodable.Request = nil
+	if got := eventsOfTxn(undecodable, "zk"); len(got) > 0 {
+		t.Errorf("a request without a body: got %+v, want no event", got)
+	}
+	(*Log)(nil).AddAdminEvent(AdminEvent{}) // the audit log is off
+}
+
+func TestEvents_EscapeEachOddCharacter(t *testing.T) {
+	for text, want := range map[string]string{"\na": `\na`, `a\n`: `a\\n`, "a\xff": `a\xff`} {
+		if got := escape(text); got != want {
+			t.Errorf("escape(%q) = %s, want %s", text, got, want)
+		}
+	}
+}

@@ -182,9 +182,20 @@ func createModeName(q *wire.Create) string {
 func formatACL(list []wire.ACL) string {
 	var b strings.Builder
 	for _, a := range list {
-		b.WriteString(escape(a.ID.Scheme) + ":" + escape(a.ID.ID) + ":" + a.Perms.Letters())
+		b.WriteString(escape(a.ID.Scheme) + ":" + escape(idWithoutPassword(a.ID)) + ":" + a.Perms.Letters())
 	}
 	return b.String()
+}
+
+// idWithoutPassword returns the id of an ACL entry for the log.
+func idWithoutPassword(id wire.ID) string {
+	switch _, hash, hasHash := strings.Cut(id.ID, ":"); {
+	case id.Scheme == "auth": // the server ignores this id, but many users write auth:user:password:cdrwa
+		return ""
+	case id.Scheme == "digest" && hasHash:
+		return authn.UserName(id) + ":" + hash
+	}
+	return id.ID
 }
 
 // escape escapes backslashes, and characters that would end the line or the field or alter how it is displayed.

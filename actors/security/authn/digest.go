@@ -34,8 +34,18 @@ func (digestScheme) IsValidID(id string) bool {
 
 func (digestScheme) Matches(acl, id string) bool { return acl == id }
 
+// algorithmsByHashLength has the algorithms that may have made a hash, by its length in base64.
+var algorithmsByHashLength = map[int][]string{28: {"SHA1"}, 44: {"SHA-256", "SHA3-256"}}
+
+// UserName hides a name that is all that the client has sent. A client that sends "secret" instead of "user:secret" gets an
+// identity whose name is its password.
 func (digestScheme) UserName(id string) string {
-	user, _, _ := strings.Cut(id, ":")
+	user, hash, _ := strings.Cut(id, ":")
+	for _, algorithm := range algorithmsByHashLength[len(hash)] {
+		if (&Settings{DigestAlg: algorithm}).hash(user) == id {
+			return "(no user name)"
+		}
+	}
 	return user
 }
 

@@ -107,7 +107,8 @@ func MaskACL(acl []wire.ACL) []wire.ACL {
 	out := slices.Clone(acl)
 	for i := range out {
 		if out[i].ID.Scheme == "digest" {
-			out[i].ID.ID = authn.UserName(out[i].ID) + ":x"
+			user, _, _ := strings.Cut(out[i].ID.ID, ":") // not authn.UserName: clients must get what ZooKeeper sends
+			out[i].ID.ID = user + ":x"
 		}
 	}
 	return out

@@ -136,8 +136,8 @@ func TestPermitted_MatchesIdentitiesByScheme(t *testing.T) {
 }
 
 func TestMaskACL_HidesDigestHashes(t *testing.T) {
-	in := []wire.ACL{digest(31, "jo:hash"), digest(1, ":b"), anyone(1), ip(1, "1.2.3.4")}
-	want := []wire.ACL{digest(31, "jo:x"), digest(1, ":x"), anyone(1), ip(1, "1.2.3.4")}
+	in := []wire.ACL{digest(31, "jo:hash"), digest(1, ":b"), digest(1, "nocolon:Ra+cHr2ZoHvBjtNArFGNGlVie4g="), anyone(1), ip(1, "1.2.3.4")}
+	want := []wire.ACL{digest(31, "jo:x"), digest(1, ":x"), digest(1, "nocolon:x"), anyone(1), ip(1, "1.2.3.4")}
 	if got := MaskACL(in); !reflect.DeepEqual(got, want) || in[0].ID.ID != "jo:hash" {
 		t.Errorf("MaskACL = %+v with its input now %+v; want %+v and the input unchanged", got, in, want)
 	}
