@@ -69,6 +69,7 @@ func identify(tree *znode.Tree, ids []wire.ID, path string) (address string, use
 			address = id.ID
 		case name == "":
 		case id.Scheme == "digest" && !isSuperUser && !tree.ACLMentions(id, path):
+			name = strings.TrimSuffix(name, UnverifiedUserSuffix) // recordForAudit may have marked it already
 			users = append(users, name+UnverifiedUserSuffix)
 		case !slices.Contains(users, name):
 			users = append(users, name)
