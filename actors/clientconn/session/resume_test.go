@@ -34,6 +34,12 @@ func resuming(t *testing.T) (client io.ReadWriter, asked chan any, tell func(any
 // resumingWithLimits starts a session actor for a reconnecting client like resuming does, under the given server-wide limits.
 func resumingWithLimits(t *testing.T, all *SharedLimits, prepare ...func(*Session)) (client io.ReadWriter, asked chan any, tell func(any)) {
 	t.Helper()
+	return connecting(t, 7, all, prepare...)
+}
+
+// connecting starts a session actor whose client asks for a session, or for a new one if id is 0.
+func connecting(t *testing.T, id wire.SessionID, all *SharedLimits, prepare ...func(*Session)) (client io.ReadWriter, asked chan any, tell func(any)) {
+	t.Helper()
 	system := actor.NewActorSystem()
 	t.Cleanup(system.Shutdown)
 	asked = make(chan any, 100)
@@ -57,7 +63,7 @@ func resumingWithLimits(t *testing.T, all *SharedLimits, prepare ...func(*Sessio
 	}
 	pid := spawn(s)
 	var e wire.Encoder
-	e.ConnectRequestFrame(&wire.ConnectRequest{Timeout: 4000, Session: 7, Password: make([]byte, wire.PasswordSize)})
+	e.ConnectRequestFrame(&wire.ConnectRequest{Timeout: 4000, Session: id, Password: make([]byte, wire.PasswordSize)})
 	write(t, conn, e.Bytes())
 	return conn, asked, func(m any) {
 		if r, ok := m.(*LeaderFound); ok {

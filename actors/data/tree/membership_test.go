@@ -27,3 +27,13 @@ func TestTree_InitialMembershipVersionMatchesConfigZnode(t *testing.T) {
 		}
 	}
 }
+
+func TestTree_OnlyTheSuperUserMayReconfigureByDefault(t *testing.T) {
+	for id, want := range map[wire.ID]bool{{Scheme: "super"}: true, {Scheme: "digest", ID: "super:wrong"}: false} {
+		s := &steppedTree{tree: New(Options{Tree: znode.New(), Log: zerolog.Nop()})}
+		s.deliver(&GetMembership{Auth: []wire.ID{id}})
+		if got := s.replies[0].(*MembershipInfo).CanReconfigure; got != want {
+			t.Errorf("%v may reconfigure: %t, want %t", id, got, want)
+		}
+	}
+}

@@ -154,3 +154,12 @@ func FuzzParse(f *testing.F) {
 		}
 	})
 }
+
+func TestParse_KeepsTheLastPasswordOfAUserWhole(t *testing.T) {
+	for _, class := range []string{"DigestLoginModule", "PlainLoginModule", "ScramLoginModule"} {
+		section, _, err := Parse("Server { "+class+` required user_bob="old" user_bob="a${b"; };`, "Server", nil)
+		if err != nil || !section[0].IsDigest() || section[0].Options["user_bob"] != "a${b" || len(section[0].DuplicateOptions) != 1 {
+			t.Errorf("got %+v, %v; want a digest module with the password a${b, and one duplicate", section, err)
+		}
+	}
+}

@@ -114,6 +114,7 @@ func TestCheck_RejectsCertificateInCRL(t *testing.T) {
 	}{
 		"an old list":              {r.ca.CRL(t, time.Now().Add(-time.Hour)), "has expired"},
 		"a list of another signer": {certtest.NewCA(t, "ca").CRL(t, r.until), "not signed by"},
+		"a list of the future":     {r.ca.CRL(t, time.Now().Add(48*time.Hour)), "not valid yet"},
 		"half a list":              {r.crl[:len(r.crl)/2], "cannot be determined"},
 		"a page":                   {[]byte("<html>"), "cannot be determined"},
 		"too much":                 {make([]byte, maxCRL+1), "more than"},
@@ -273,6 +274,9 @@ func TestScope_CRLForOtherCertificatesIsIgnored(t *testing.T) {
 		"another part":      {scope: named(other), want: "distribution point does not match"},
 		"users":             {scope: crlScope{Users: true}},
 		"issuers":           {scope: crlScope{Issuers: true}, want: "other certificates"},
+		"attributes":        {scope: crlScope{Attributes: true}, want: "other certificates"},
+		"a DNS name":        {scope: named(asn1.RawValue{Class: name.Class, Tag: 2, Bytes: name.Bytes}), want: "does not match"},
+		"another class":     {scope: named(asn1.RawValue{Class: asn1.ClassPrivate, Tag: name.Tag, Bytes: name.Bytes}), want: "does not match"},
 		"indirect":          {scope: crlScope{Indirect: true}, want: "supported"},
 		"changes only":      {critical: asn1.ObjectIdentifier{2, 5, 29, 27}, want: "supported"},
 		"some reasons only": {scope: crlScope{Reasons: asn1.BitString{Bytes: []byte{0x40}, BitLength: 2}}, want: "supported"},

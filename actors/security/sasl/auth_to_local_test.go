@@ -24,6 +24,13 @@ func TestNames_MapPrincipalsLikeZooKeeper(t *testing.T) {
 		{"RULE:[2:$1;$2](.*)s/[0-9]/n/g", true, true, "k12/h3@SITE.COM", "knn;hn"},
 		{"RULE:[2:$1;$2](.*)s/[0-9]/n/", true, true, "k12/h3@SITE.COM", "kn2;h3"},
 		{"RULE:[1:$1@$0]", true, true, "alice@SITE.COM", "alice@SITE.COM"}, // a short name must not have an @
+		{"", true, true, "kafka/k1.site", "kafka/k1.site"},
+		{"RULE:[1:$1]", true, true, "admin@a@SITE.COM", "admin@a@SITE.COM"},
+		{"RULE:[1:$1]", true, true, "admin/host@SITE.COM", "admin/host@SITE.COM"},
+		{"RULE:[2:$2]", true, true, "alice@SITE.COM", "alice@SITE.COM"},
+		{"RULE:[1:admin]", true, true, "bob", "bob"},
+		{"RULE:[1:$1@$0](.*@SITE.COM)s/@.*//", true, true, "admin@SITE.COM.ORG", "admin@SITE.COM.ORG"},
+		{"RULE:[1:$1]s/x/y/", true, true, "alice@SITE.COM", "alice"},
 		{"", true, true, "a/b/c@SITE.COM", "a/b/c@SITE.COM"},
 		{"", true, true, "a@b@SITE.COM", "a@b@SITE.COM"},
 	} {
@@ -39,7 +46,7 @@ func TestNames_MapPrincipalsLikeZooKeeper(t *testing.T) {
 }
 
 func TestParseRules_RejectsMalformedRules(t *testing.T) {
-	for _, s := range []string{"default", "RULE:[x:$1]", "RULE:[1:$2]", "RULE:[3:$1]", "RULE:[1:$1](()", "DEFAULT,DEFAULT", "RULE:[1:$1](a(?=b))"} {
+	for _, s := range []string{"default", "RULE:[x:$1]", "RULE:[1:$2]", "RULE:[3:$1]", "RULE:[0:x]", "RULE:[1:$1](()", "DEFAULT,DEFAULT", "RULE:[1:$1](a(?=b))"} {
 		if rules, err := ParseRules(s); err == nil {
 			t.Errorf("%q is accepted as %v", s, rules)
 		}

@@ -36,6 +36,8 @@ func TestDigest_AcceptsTokensRecordedFromZooKeeper(t *testing.T) {
 			want     error
 		}{
 			{`username="bob"`, `username="eve"`, ErrUnknownUser},
+			{`username="bob"`, `username=""`, ErrMalformed},
+			{`cnonce="`, `other="`, ErrMalformed},
 			{`nc=00000001`, `nc=00000002`, ErrMalformed},
 			{`nonce="` + r.nonce, `nonce="another`, ErrMalformed},
 			{`realm="zk`, `realm="not`, ErrMalformed},
@@ -115,6 +117,21 @@ func TestDigest_ClientRejectsServerThatLacksThePassword(t *testing.T) {
 	}
 	if _, done, err := c.Step([]byte("rspauth=00000000000000000000000000000000")); err == nil || done {
 		t.Errorf("wrong server proof: done = %t, error %v; want an error", done, err)
+	}
+}
+
+func TestDigest_RefusesAResponseBeforeTheChallenge(t *testing.T) {
+	if a, err := NewDigestServer(bob).Step([]byte(recorded[0].token)); !errors.Is(err, ErrMalformed) {
+		t.Errorf("got %+v, %v; want ErrMalformed", a, err)
+	}
+}
+
+func TestDigest_ReportsTheUseOfAnOldPassword(t *testing.T) {
+	for want, passwords := range map[bool][]Password{false: {"bobsecret", "old"}, true: {"new", "bobsecret"}} {
+		s := &digestServer{nonce: recorded[0].nonce, passwords: func(string) []Password { return passwords }}
+		if a, err := s.Step([]byte(recorded[0].token)); !a.Done || a.UsedOldPassword != want {
+			t.Errorf("got %+v, %v; want success with UsedOldPassword = %t", a, err, want)
+		}
 	}
 }
 

@@ -49,3 +49,9 @@ func TestSuites_OpenSSLClients(t *testing.T) {
 		}
 	}
 }
+
+func TestCheckSuite_RefusesASuiteThatIsNotListed(t *testing.T) {
+	if checkSuite(tls.TLS_AES_128_GCM_SHA256, []uint16{tls.TLS_AES_256_GCM_SHA384}) == nil {
+		t.Error("the suite is accepted")
+	}
+}

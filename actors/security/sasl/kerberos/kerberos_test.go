@@ -1,6 +1,7 @@
 package kerberos
 
 import (
+	"crypto/sha256"
 	"errors"
 	"os"
 	"path/filepath"
@@ -34,9 +35,16 @@ func keyFile(t *testing.T, principals ...string) (string, *keytab.Keytab) {
 	keys := keytab.New()
 	for _, p := range principals {
 		for _, kind := range []int32{etypeID.AES256_CTS_HMAC_SHA1_96, etypeID.AES128_CTS_HMAC_SHA256_128, etypeID.RC4_HMAC} {
-			if err := keys.AddEntry(p, realm, "password of "+p, time.Now(), 1, kind); err != nil {
+			// AES keys are slow to derive from a password, so the entry gets its key afterwards.
+			if err := keys.AddEntry(p, realm, "", time.Now(), 1, etypeID.RC4_HMAC); err != nil {
 				t.Fatal(err)
 			}
+			etype, err := crypto.GetEtype(kind)
+			if err != nil {
+				t.Fatal(err)
+			}
+			key := sha256.Sum256([]byte(p))
+			keys.Entries[len(keys.Entries)-1].Key = types.EncryptionKey{KeyType: kind, KeyValue: key[:etype.GetKeyByteSize()]}
 		}
 	}
 	data, err := keys.Marshal()

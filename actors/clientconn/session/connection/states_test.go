@@ -1,0 +1,81 @@
+package connection
+
+import (
+	"io"
+	"testing"
+	"time"
+
+	"troupe/actors/data/tree/responder"
+	"troupe/cluster/sessions"
+	"troupe/wire"
+	"troupe/wire/schema"
+)
+
+// In the other states, the session may be somebody else's, and there may be no leader to send to.
+func TestConn_TouchesAndExpiresASessionOnlyWhileServing(t *testing.T) {
+	attached := map[State]bool{Serving: true, LeaderLost: true, Resuming: true, AwaitingLeader: true}
+	for state := range Ended + 1 {
+		r := serving(t)
+		r.state = state
+		if do := r.Expire(r.KeepAlive(r.now.Add(time.Minute), nil)); (len(do) > 0) != (state == Serving) {
+			t.Errorf("state %d has the effects %v", state, do)
+		}
+		if r.HasSession() != attached[state] {
+			t.Errorf("state %d: HasSession = %t, want %t", state, r.HasSession(), attached[state])
+		}
+	}
+}
+
+func TestConn_HangUpClosesTheConnectionOnceNothingWaits(t *testing.T) {
+	r := serving(t)
+	r.do = r.OnClientClosed(r.do)
+	r.expect("stop: by the client")
+
+	r = serving(t)
+	r.ask(1, large)
+	r.do = r.OnClientClosed(r.do)
+	r.do = r.DryRunPassed(r.do)
+	r.expect("try 1", "order 1", "stop: by the client")
+
+	r = resuming(t, ServeAll) // the password has not been checked
+	r.ask(1, write)
+	r.do = r.OnClientClosed(r.do)
+	r.expect("stop: by the client")
+}
+
+func TestConn_DropsRequestsThatFollowAFailedAuthentication(t *testing.T) {
+	r := serving(t)
+	r.ask(1, auth("wrong"))
+	r.ask(2, write)
+	r.expect("tree 1 after 0 (AuthFailed) as 1", "DroppedRequests 1")
+}
+
+func TestConn_ProposesNoMalformedRequestButAMulti(t *testing.T) {
+	r := serving(t)
+	r.ask(1, Frame{Op: wire.OpSync, Err: io.ErrUnexpectedEOF}, Frame{Op: wire.OpMulti, Err: wire.ErrNullACL}, Frame{Op: wire.OpMulti, Err: io.ErrUnexpectedEOF})
+	r.expect("tree 1 after 0 (MarshallingError) 2 after 0 (MarshallingError) as 1", "order 3")
+}
+
+func TestConn_ReclaimsALocalSessionOnlyWithItsPassword(t *testing.T) {
+	notFound := &responder.ConnectResult{ConnectVerdict: responder.SessionNotFound}
+	r := resuming(t, ServeAll)
+	r.OnSessionVerified(notFound, nil)
+	r.OnSessionRefused(nil)
+	if q := r.OnSessionVerified(notFound, nil)[0].(*sessions.Admit); !q.NotFoundAfterSync || !q.PasswordUnverified {
+		t.Errorf("got %+v, want NotFoundAfterSync and PasswordUnverified", q)
+	}
+	r.do = r.AttachSession(&responder.Attached{Session: 7, IsLocalSession: true}, nil)
+	r.expect("session 7 for 2000 ms")
+}
+
+func TestConn_FlagsKeeperWritesOnlyIfAllServersKnowTheFlag(t *testing.T) {
+	for version, want := range map[uint8]schema.RecordFlags{schema.ClusterVersionKeeperOps - 1: 0, schema.ClusterVersionKeeperOps: schema.FlagKeeperClient} {
+		r := resuming(t, ServeAll)
+		r.OnSessionVerified(&responder.ConnectResult{}, nil)
+		r.AttachSession(&responder.Attached{Session: 7, ClusterVersion: version}, nil)
+		r.ask(1, write, Frame{Request: &wire.GetData{Path: wire.FeaturesPath}}, write)
+		if got := r.flags(); got[0] != 0 || got[1] != want {
+			t.Errorf("cluster version %d: the flags are %v, want [0 %v]", version, got, want)
+		}
+	}
+}
