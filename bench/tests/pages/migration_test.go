@@ -61,7 +61,7 @@ func (m *migration) migrate(host string) {
 	out := m.run(host, m.step(prepareStep))
 	m.t.Logf("on %s: %s", host, out)
 	wantInOrder(m.t, out, "must allow TCP port 2889 ", "Next, on "+host, restart)
-	m.run(host, restart)
+	m.run(host, "fails "+m.step(cutoverStep)+restart)
 	m.awaitSafe(host)
 	m.checkClients()
 }

@@ -60,6 +60,10 @@ func ServerMode(ctx context.Context, cfg *config.Config) (state.Role, error) {
 	if err != nil {
 		return "", err
 	}
+	// In a migration, the old server may still have this port. Its "follower" would pass for a completed cutover.
+	if len(cfg.Follow) > 0 && isFromApache(answer) {
+		return "", errors.New("the client port still belongs to Apache ZooKeeper")
+	}
 	if m := modeLine.FindSubmatch(answer); m != nil {
 		return state.Role(m[1]), nil
 	}
@@ -74,6 +78,10 @@ func ServerMode(ctx context.Context, cfg *config.Config) (state.Role, error) {
 		return "unknown", nil
 	}
 	return state.RoleStandalone, nil
+}
+
+func isFromApache(srvr []byte) bool {
+	return bytes.HasPrefix(srvr, []byte("Zookeeper version: ")) && !bytes.Contains(srvr, []byte("-troupe"))
 }
 
 // checkServing returns an error unless the server answers a connect request for a nonexistent session. Only a server that

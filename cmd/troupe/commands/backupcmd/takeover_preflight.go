@@ -24,6 +24,8 @@ var errAdmitsUnauthenticated = errors.New("a new server admits clients that the 
 func (o takeoverOptions) checkPreconditions(ctx context.Context, cfg *config.Config, out io.Writer) error {
 	if _, running, err := daemon.LockHolderIgnoringKilled(cfg.DataDir); err != nil {
 		return err
+	} else if !running && o.cutover {
+		return errors.New("this machine is not done: ask --dry-run for the next step")
 	} else if !running {
 		return fmt.Errorf("no server runs on the data directory %s: start the server before the takeover", cfg.DataDir)
 	}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"os"
 	"os/exec"
@@ -14,6 +15,7 @@ import (
 
 	"troupe/actors/actortest/wait"
 	"troupe/actors/data/datadir"
+	"troupe/actors/ensemble/apache"
 	"troupe/cmd/troupe/commands/cmdtest"
 	"troupe/persistence/metadata"
 )
@@ -104,5 +106,32 @@ func TestTakeover_ReportsUnreadablePidFile(t *testing.T) {
 	status, _, errs := cmdtest.Run(t, "takeover", cmdtest.WriteConfig(t, "dataDir="+dir, "clientPort=2181"), "--reconfigure")
 	if status != 1 || !strings.Contains(errs, pidFile) || strings.Contains(errs, "no server runs") {
 		t.Errorf("got status %d, errors %q; want 1 and an error about the pid file", status, errs)
+	}
+}
+
+// Until its restart, ZooKeeper answers at the client port of a prepared machine.
+func TestTakeover_DoesNotTakeZooKeepersModeForACutover(t *testing.T) {
+	l, err := net.ListenTCP("tcp", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer l.Close()
+	go func() {
+		for conn, err := l.Accept(); err == nil; conn, err = l.Accept() {
+			if _, err := io.ReadFull(conn, make([]byte, len("srvr"))); err == nil {
+				fmt.Fprint(conn, "Zookeeper version: 3.9.6-abc\nMode: follower\n")
+			}
+			conn.Close()
+		}
+	}()
+	cfg := cmdtest.WriteConfig(t, "dataDir="+t.TempDir(), "clientPortAddress=127.0.0.1", fmt.Sprint("clientPort=", l.Addr().(*net.TCPAddr).Port),
+		"follow="+l.Addr().String())
+	if err := os.WriteFile(apache.PreparationFile(cfg), []byte("{}"), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	for flag, want := range map[string]string{"--cutover": "is not done", "--reconfigure": "no server runs", "--result": "no takeover"} {
+		if status, out, errs := cmdtest.Run(t, "takeover", cfg, flag); status != 1 || !strings.Contains(errs, want) {
+			t.Errorf("%s: got status %d and %q, want 1 and %q", flag, status, out+errs, want)
+		}
 	}
 }
