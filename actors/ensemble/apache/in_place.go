@@ -97,7 +97,7 @@ func inPlaceObstacles(old oldMembership, machines []Peer) (obstacles []string) {
 	for _, p := range machines {
 		switch {
 		case p.Err != nil:
-			obstacles = append(obstacles, fmt.Sprintf("the old server %d may still accept clients", p.Line.ID))
+			obstacles = append(obstacles, fmt.Sprintf("the old server %d may still accept clients: ask --dry-run for the next step", p.Line.ID))
 		case !p.InPlace.HasClientPorts:
 			obstacles = append(obstacles, fmt.Sprintf("the new server %d is not known to have the old server's client ports: "+
 				"start it with the zoo.cfg that 'troupe takeover --prepare' writes, or use --closed", p.Line.ID))

@@ -129,7 +129,7 @@ func (e *OldEnsemble) checkOtherServers(ctx context.Context, q TakeoverRequest) 
 		p.Obstacles = append(p.Obstacles, inPlaceObstacles(e.oldMembership(), append(peers, own))...)
 	}
 	for _, peer := range peers {
-		if e.awaitsItsTurn(peer) && !q.hasMethod() {
+		if e.awaitsItsTurn(peer) && (q.InPlace || !q.hasMethod()) { // "start it" is bad advice for a machine that is not prepared
 			continue
 		}
 		if peer.AdmitsUnauthenticated {

@@ -2,6 +2,7 @@ package inplace
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"net"
 	"os"
@@ -28,7 +29,7 @@ import (
 )
 
 // check returns all that would fail after the files are written, and adds warnings to the plan.
-func (p *plan) check() error {
+func (p *plan) check(ctx context.Context) error {
 	pid, runs, err := daemon.LockHolderIgnoringKilled(p.config.DataDir)
 	if err != nil {
 		return err
@@ -40,6 +41,7 @@ func (p *plan) check() error {
 	if len(problems) > 0 {
 		return refusal("this machine is not ready", problems)
 	}
+	p.warnOfDependentServices(ctx)
 	return nil
 }
 
@@ -101,7 +103,7 @@ func (p *plan) checkDirectories(runs bool) (problems []string) {
 			strings.Join(slices.Compact([]string{c.StateDir(), c.LogDir()}), " and ")))
 	}
 	if logDir := old.value("dataLogDir"); logDir != "" && !jvm.IsSameFile(logDir, old.value("dataDir")) && c.DataLogDir == c.DataDir {
-		p.warnf("ZooKeeper has a dataLogDir, but Troupe will keep its log in %s: for another disk, set dataLogDir in %s before Troupe starts", c.DataDir, c.File)
+		p.warnf("ZooKeeper has a dataLogDir, but Troupe will keep its log in %s: for another disk, set dataLogDir in %s, and prepare again", c.DataDir, c.File)
 	}
 	return problems
 }

@@ -51,7 +51,7 @@ func readOldServer(path string, written map[string]string) (*oldServer, error) {
 	var runs bool
 	if o.process, runs = jvm.Find(path); !runs {
 		return nil, fmt.Errorf("cannot read ZooKeeper's JVM flags, because no visible process runs with %s. %s: "+
-			"start ZooKeeper, and run this command on its machine, as root", path, flagsMatter)
+			"stop any Troupe that has its port, restart ZooKeeper, and run this command on its machine, as root", path, flagsMatter)
 	}
 	if o.flags, err = o.process.Flags(); err != nil {
 		return nil, fmt.Errorf("%w. %s: run this command as root, or as ZooKeeper's user", err, flagsMatter)

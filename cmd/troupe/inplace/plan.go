@@ -67,6 +67,7 @@ func newPlan(ctx context.Context, o Options) (*plan, error) {
 	if p.config, _, err = p.load(lines); err != nil {
 		return nil, err
 	}
+	r.Follow = strings.Join(p.config.Follow, ",")
 	if err := p.inspectOldPorts(ctx); err != nil {
 		return nil, err
 	}

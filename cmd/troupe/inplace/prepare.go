@@ -23,7 +23,7 @@ import (
 func Prepare(ctx context.Context, o Options, out io.Writer) (*Report, error) {
 	p, err := newPlan(ctx, o)
 	if err == nil {
-		err = p.check()
+		err = p.check(ctx)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("nothing has changed: %w", err)

@@ -12,23 +12,37 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"troupe/actors/actortest/require"
 	"troupe/actors/config"
+	"troupe/actors/data/datadir"
 	"troupe/actors/ensemble/apache"
 	"troupe/bench/servers"
 	"troupe/persistence/metadata"
 )
 
 func TestMain(m *testing.M) {
-	if os.Args[0] == "java" {
+	switch os.Args[0] {
+	case "java":
 		fakeZooKeeper()
+	case "troupe":
+		fakeTroupe()
 	}
 	os.Exit(m.Run())
+}
+
+// fakeTroupe only locks its dataDir until it is killed, like a server that waits for its client port.
+func fakeTroupe() {
+	held, err := datadir.LockDataDir("data-troupe")
+	fmt.Println(err)
+	time.Sleep(time.Hour)
+	panic(held.Release())
 }
 
 // fakeZooKeeper answers srvr until it is killed. The tests of the manual have real servers.
@@ -73,16 +87,23 @@ func (m *machine) write(name, content string) {
 }
 
 func (m *machine) start(toolOptions string, flags ...string) {
+	m.startFake(slices.Concat([]string{"java"}, flags, []string{"org.apache.zookeeper.server.quorum.QuorumPeerMain", "old/zoo.cfg"}),
+		"ADDRESS="+address("127.0.0.1", m.clientPort), "JAVA_TOOL_OPTIONS="+toolOptions)
+}
+
+func (m *machine) startTroupe() { m.startFake([]string{"troupe"}) }
+
+func (m *machine) startFake(args []string, environment ...string) {
 	cmd := exec.CommandContext(m.Context(), "/proc/self/exe")
-	cmd.Args = slices.Concat([]string{"java"}, flags, []string{"org.apache.zookeeper.server.quorum.QuorumPeerMain", "old/zoo.cfg"})
+	cmd.Args = args
 	cmd.Dir = m.dir
-	cmd.Env = []string{"ADDRESS=" + address("127.0.0.1", m.clientPort), "JAVA_TOOL_OPTIONS=" + toolOptions}
+	cmd.Env = environment
 	out, err := cmd.StdoutPipe()
 	require.NoError(m.T, err)
 	require.NoError(m.T, cmd.Start())
 	m.Cleanup(func() { _ = cmd.Wait() }) // the end of the test kills it
 	if line, err := bufio.NewReader(out).ReadString('\n'); line != "<nil>\n" {
-		m.Fatalf("the fake server does not listen: %s%v", line, err)
+		m.Fatalf("the fake server does not start: %s%v", line, err)
 	}
 }
 
@@ -116,7 +137,7 @@ func TestPrepare_CarriesOverWhatZooKeeperApplies(t *testing.T) {
 	const superDigest = "super:D/InIHSb7yEEbrWz8b9l71RjZJU="
 	m := newMachine(t, "maxClientCnxns=7\njute.maxbuffer=5000000\nzookeeper.skipACL=yes\nmaxCnxns=11\n")
 	m.write("my jaas.conf", `Server { org.apache.zookeeper.server.auth.DigestLoginModule required user_a="b"; };`)
-	m.write("args", "# -Dzookeeper.skipACL=yes\n-Djava.security.auth.login.config='my jaas.conf'\n")
+	m.write("args", "# -Dzookeeper.skipACL=yes\n# Java also ends a comment at a carriage return\r-Djava.security.auth.login.config='my jaas.conf'\n")
 	m.start("-Dzookeeper.sessionRequireClientSASLAuth=true -Djute.maxbuffer=1000000", "@args", "-Djute.maxbuffer=2000000", "-Dzookeeper.maxCnxns=12",
 		"-Dzookeeper.tickTime=5", "-Dzookeeper.DigestAuthenticationProvider.superDigest="+superDigest)
 	if out := m.prepare(); strings.Contains(out, superDigest) {
@@ -258,4 +279,86 @@ func TestUndo_WarnsOnlyOfPeersThatMayHaveCutOver(t *testing.T) {
 			t.Errorf("with the error %v: got %q, want a warning: %t", cause, &out, want)
 		}
 	}
+}
+
+func TestPrepare_TurnsOffOnlyTheProtectionsThatZooKeeperHasTurnedOff(t *testing.T) {
+	for flags, wantOff := range map[string]bool{
+		"-Dzookeeper.skipACL=yes -Dzookeeper.forceSync=no -Dzookeeper.allowSaslFailedClients=True":    true,
+		"-Dzookeeper.skipACL=true -Dzookeeper.forceSync=false -Dzookeeper.allowSaslFailedClients=yes": false,
+		"-Dzookeeper.skipACL=YES -Dzookeeper.forceSync=No":                                            false,
+	} {
+		asLines := strings.ReplaceAll(flags, "-Dzookeeper.", "\n")
+		for lines, flags := range map[string]string{"": flags, asLines: ""} {
+			m := newMachine(t, lines)
+			m.start(flags)
+			m.prepare()
+			c, _, err := config.Load(m.Config)
+			require.NoError(t, err)
+			if off := []bool{c.SkipACL, !c.ForceSync, c.Secure.Login.AllowFailed}; slices.Contains(off, !wantOff) {
+				t.Errorf("with %q, the protections are off: %v, want all %t", lines+flags, off, wantOff)
+			}
+		}
+	}
+}
+
+// An undo that succeeds is followed by ZooKeeper's restart, which would leave the machine without a client port.
+func TestUndoAndSurvey_RefuseZooKeepersPreparedFile(t *testing.T) {
+	m := newMachine(t, "")
+	m.start("")
+	m.prepare()
+	_, surveyErr := Survey(t.Context(), m.OldConfig)
+	for _, err := range []error{surveyErr, Undo(t.Context(), m.OldConfig, io.Discard)} {
+		if err == nil || !strings.Contains(err.Error(), "is ZooKeeper's zoo.cfg") {
+			t.Errorf("got %v, want an error that asks for Troupe's file", err)
+		}
+	}
+}
+
+func TestSurvey_NamesAFollowLineThatWasRemovedBeforeTheCutover(t *testing.T) {
+	m := newMachine(t, "")
+	m.start("")
+	m.prepare()
+	content := m.files()["new/zoo.cfg"]
+	line := regexp.MustCompile(`follow=.+`).FindString(content)
+	m.write("new/zoo.cfg", strings.Replace(content, line, "", 1))
+	r, err := Survey(t.Context(), m.Config)
+	require.NoError(t, err)
+	if len(r.Problems) != 1 || !strings.Contains(r.Problems[0], line) {
+		t.Errorf("got %+v, want a problem that names %s", r, line)
+	}
+}
+
+func TestPrepare_WarnsOfServicesThatStopWithZooKeeper(t *testing.T) {
+	dir := t.TempDir()
+	require.NoError(t, os.WriteFile(dir+"/systemctl", []byte("#!/bin/sh\necho kafka.service all.target; echo; echo kafka.service\n"), 0o755))
+	t.Setenv("PATH", dir)
+	p := &plan{record: record{OldUnit: "zookeeper"}}
+	p.warnOfDependentServices(t.Context())
+	if len(p.warnings) != 1 || !strings.Contains(p.warnings[0], "stops kafka.service") {
+		t.Errorf("got %q, want one warning of kafka.service", p.warnings)
+	}
+}
+
+func TestSurvey_DoesNotTakeZooKeeperForTroupe(t *testing.T) {
+	m := newMachine(t, "")
+	m.start("")
+	m.prepare()
+	m.startTroupe()
+	r, err := Survey(t.Context(), m.Config)
+	require.NoError(t, err)
+	if r.Local().Stage != Prepared {
+		t.Errorf("got %+v, want a machine that is only prepared", r)
+	}
+}
+
+func TestUndo_IsRefusedWhileTroupeRuns(t *testing.T) {
+	m := newMachine(t, "")
+	m.start("")
+	m.prepare()
+	m.startTroupe()
+	before := m.files()
+	if err := Undo(t.Context(), m.Config, io.Discard); err == nil || !strings.Contains(err.Error(), "Troupe is running") {
+		t.Errorf("got %v, want a refusal", err)
+	}
+	m.wantFiles("after the refusal", before)
 }

@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 	"syscall"
 
 	"troupe/actors/ensemble/apache"
@@ -25,6 +26,7 @@ type record struct {
 	HadAdminPort   bool   `json:"had_admin_port"`
 	QuorumOffset   int    `json:"quorum_port_offset"`
 	QuorumPortFlag int    `json:"quorum_port_flag"` // 0 if the operator has given none
+	Follow         string `json:"follow"`
 	DataDir        string `json:"data_dir"`
 	DataLogDir     string `json:"data_log_dir"`
 	// OldFiles and NewFiles have the digests of what was written for ZooKeeper and for Troupe, by path.
@@ -35,6 +37,23 @@ type record struct {
 // IsPrepared reports whether Prepare has written a zoo.cfg.
 func IsPrepared(configPath string) bool {
 	return configPath != "" && exists(apache.PreparationFile(configPath))
+}
+
+// CheckNotMistaken returns an error if a zoo.cfg that is not prepared stands for one that is: the operator has given
+// ZooKeeper's path, or has left out Troupe's.
+func CheckNotMistaken(configPath string) error {
+	if hasClosedPorts(configPath) {
+		return fmt.Errorf("%s is ZooKeeper's zoo.cfg: give the path of Troupe's, or no path for %s", configPath, PackageConfig)
+	}
+	if old, found := oldServerFor(configPath); found && hasClosedPorts(old.ConfigPath) {
+		return fmt.Errorf("this machine is prepared, but not with %s: add the path of Troupe's zoo.cfg to the command", configPath)
+	}
+	return nil
+}
+
+func hasClosedPorts(path string) bool {
+	content, err := os.ReadFile(path)
+	return err == nil && strings.Contains(string(content), closedComment)
 }
 
 // loadRecord returns nil if there is none.

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"io"
 	"os/exec"
+	"slices"
+	"strings"
 	"syscall"
 
 	"troupe/actors/sys/shellword"
@@ -35,6 +37,24 @@ func setStartAtBoot(ctx context.Context, configPath string, starts bool, out io.
 	syscall.Sync() // systemctl does not make its link durable
 	fmt.Fprintf(out, "Troupe %s at boot.\n", effect)
 	return nil
+}
+
+// warnOfDependentServices names the services that systemd restarts and stops with ZooKeeper's, as it often does Kafka's.
+func (p *plan) warnOfDependentServices(ctx context.Context) {
+	if p.record.OldUnit == "" {
+		return
+	}
+	unit := p.record.OldUnit + ".service"
+	text, err := exec.CommandContext(ctx, "systemctl", "show", "--property=RequiredBy,RequisiteOf,BoundBy,ConsistsOf", "--value", "--", unit).Output()
+	if err != nil {
+		p.warnf("cannot tell which services restart with %s: systemctl: %v", unit, err)
+		return
+	}
+	for _, name := range slices.Compact(slices.Sorted(strings.FieldsSeq(string(text)))) {
+		if strings.HasSuffix(name, ".service") {
+			p.warnf("systemd restarts and stops %s together with ZooKeeper: first remove %s from that unit, with 'systemctl edit --full %[1]s'", name, unit)
+		}
+	}
 }
 
 // commands are the steps of a migration, as the operator types them.

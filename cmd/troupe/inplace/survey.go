@@ -52,11 +52,15 @@ func surveyUnprepared(ctx context.Context, configPath string) (*Report, error) {
 	if c, err := config.LoadPartial(configPath); err == nil && len(c.Follow) > 0 {
 		return nil, ErrNotInPlace
 	}
-	old, found := jvm.Find(configPath)
-	if all := jvm.Servers(); configPath == PackageConfig && len(all) == 1 {
-		old, found = all[0], true
+	if err := CheckNotMistaken(configPath); err != nil {
+		return nil, err
 	}
-	if !found {
+	old, found := oldServerFor(configPath)
+	switch {
+	case !found && configPath == PackageConfig:
+		return nil, fmt.Errorf("nothing to take over: %s has no follow= line, and this machine does not run exactly one ZooKeeper. "+
+			"To migrate this machine, stop Troupe if it has ZooKeeper's port, restart ZooKeeper, and give its zoo.cfg to --prepare", configPath)
+	case !found:
 		return nil, ErrNotInPlace
 	}
 	p, err := newPlan(ctx, Options{OldConfig: old.ConfigPath, Config: PackageConfig})
@@ -64,6 +68,14 @@ func surveyUnprepared(ctx context.Context, configPath string) (*Report, error) {
 		return nil, err
 	}
 	return p.record.survey(ctx, p.config)
+}
+
+// oldServerFor returns the ZooKeeper that runs with a zoo.cfg or, for the package's zoo.cfg, the only one on this machine.
+func oldServerFor(configPath string) (jvm.Server, bool) {
+	if all := jvm.Servers(); configPath == PackageConfig && len(all) == 1 {
+		return all[0], true
+	}
+	return jvm.Find(configPath)
 }
 
 func askPeers(ctx context.Context, c *config.Config) ([]apache.Peer, error) {
@@ -116,10 +128,10 @@ func (m Machine) notReady(format string, args ...any) Machine {
 func (m Machine) withTroupe(follows bool, progress peermsg.InPlaceProgress) Machine {
 	m.OldMode = progress.OldServerMode
 	switch {
+	case m.OldMode == "":
+		return m.notReady("ZooKeeper has not joined its ensemble again: wait, restart it if it is stopped, or see its log")
 	case !follows:
 		return m.notReady("Troupe does not follow the old leader yet: wait, or see 'troupe status' there")
-	case m.OldMode == "":
-		return m.notReady("ZooKeeper has not joined its ensemble again: wait, or see its log")
 	case !progress.HasClientPorts:
 		return m.notReady("Troupe does not listen on all of ZooKeeper's former client ports: correct its zoo.cfg")
 	}
@@ -137,6 +149,7 @@ func (r *record) localMachine(ctx context.Context, c *config.Config) (Machine, e
 		if err := errors.Join(stateErr, err); err != nil {
 			return m, err
 		}
+		runs = runs && !r.oldServerHasClientPort() // a Troupe that was started too early waits for that port, and exits
 		var mode state.Role
 		if runs {
 			mode, _ = daemon.ServerMode(ctx, c) // none while it does not serve
@@ -150,6 +163,8 @@ func (r *record) localMachine(ctx context.Context, c *config.Config) (Machine, e
 			return m, nil
 		case !r.isOldConfigClosed():
 			return m.notReady("%s does not have the loopback port, so ZooKeeper would take the client port at its next start: run '%s'", r.OldConfig, next.prepare), nil
+		case len(c.Follow) == 0:
+			return m.notReady("until the cutover, %s needs the line follow=%s: put it back, and restart Troupe if it runs", c.File, r.Follow), nil
 		case runs:
 			return m.withTroupe(mode == state.RoleObserver, progress), nil
 		case progress.OldServerMode != "":

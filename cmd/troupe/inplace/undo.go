@@ -22,7 +22,7 @@ import (
 )
 
 var errAfterCutover = errors.New("the cutover has happened, so ZooKeeper's data are stale: " +
-	"keep Troupe running, or see Roll back to Apache ZooKeeper in 'troupe help migration'")
+	"start Troupe again if you have stopped it, or see Roll back to Apache ZooKeeper in 'troupe help migration'")
 
 // Undo restores the files that Prepare has changed, and removes Troupe's copy of the data. Troupe must be stopped, which
 // also keeps the other machines from cutting over.
@@ -32,6 +32,9 @@ func Undo(ctx context.Context, configPath string, out io.Writer) error {
 		return err
 	}
 	if r == nil {
+		if err := CheckNotMistaken(configPath); err != nil {
+			return fmt.Errorf("nothing has changed: %w", err)
+		}
 		fmt.Fprintf(out, "Nothing to undo: %s is not prepared.\n", configPath)
 		return nil
 	}

@@ -113,7 +113,7 @@ func (s Server) expandFiles(flags []string, prefix string) (expanded []string, e
 }
 
 var (
-	optionOrComment = regexp.MustCompile(`#.*|(?:"[^"]*"|'[^']*'|\S)+`)
+	optionOrComment = regexp.MustCompile(`#[^\r\n]*|(?:"[^"]*"|'[^']*'|\S)+`)
 	quoted          = regexp.MustCompile(`"([^"]*)"|'([^']*)'`)
 )
 

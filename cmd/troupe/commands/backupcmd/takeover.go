@@ -1,6 +1,7 @@
 package backupcmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -153,7 +154,8 @@ func newTakeover() *cobra.Command {
 					return err
 				}
 			case o.cutover && !inplace.IsPrepared(c.Path):
-				return fmt.Errorf("--cutover is for machines that --prepare has configured, and %s is not prepared: use --closed or --reconfigure", c.Path)
+				return cmp.Or(inplace.CheckNotMistaken(c.Path), fmt.Errorf("%s is not prepared: ask --dry-run for the next step, "+
+					"or use --closed or --reconfigure if you have set follow= yourself", c.Path))
 			}
 			cfg, err := c.LoadInUse()
 			if err != nil {
