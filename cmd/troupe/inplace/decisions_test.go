@@ -1,12 +1,16 @@
 package inplace
 
 import (
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"troupe/actors/actortest/require"
 	"troupe/actors/ensemble/apache"
 	"troupe/cluster/membership"
+	"troupe/wire/peermsg"
 )
 
 func TestReport_NamesTheNextStep(t *testing.T) {
@@ -77,6 +81,44 @@ func TestNeeds_AMillionSmallZnodes(t *testing.T) {
 		got := strings.Join(needs(1e6, 100*mebibyte).shortages(free, "/data"), "")
 		if !strings.Contains(got, want) || (got == "") != (want == "") {
 			t.Errorf("with %+v, got %q, want a shortage of %q", free, got, want)
+		}
+	}
+}
+
+func TestMachine_IsDoneOnlyWhenBothServersAreInPlace(t *testing.T) {
+	for _, c := range []struct {
+		follows, hasPorts bool
+		oldMode           string
+		want              Stage
+	}{
+		{follows: true, hasPorts: true, oldMode: "follower", want: Done},
+		{hasPorts: true, oldMode: "follower", want: NotReady},
+		{follows: true, oldMode: "follower", want: NotReady},
+		{follows: true, hasPorts: true, want: NotReady},
+	} {
+		progress := peermsg.InPlaceProgress{HasClientPorts: c.hasPorts, OldServerMode: c.oldMode}
+		if got := new(Machine).withTroupe(c.follows, progress).Stage; got != c.want {
+			t.Errorf("%+v: got %q", c, got)
+		}
+	}
+}
+
+func TestNewestFileBytes_EstimatesTheLatestSnapshot(t *testing.T) {
+	dir := t.TempDir()
+	require.NoError(t, os.Mkdir(dir+"/version-2", 0o755))
+	for i, c := range []struct {
+		name       string
+		size, want int64
+	}{
+		{name: "snapshot.f", size: 30, want: 30},
+		{name: "snapshot.10", size: 20, want: 20},
+		{name: "snapshot.11.gz", size: 10, want: 40},
+	} {
+		path := filepath.Join(dir, "version-2", c.name)
+		require.NoError(t, os.WriteFile(path, make([]byte, c.size), 0o644))
+		require.NoError(t, os.Chtimes(path, time.Time{}, time.Unix(int64(i+1), 0)))
+		if got := newestFileBytes(dir, "snapshot.*"); got != c.want {
+			t.Errorf("after %s, got %d bytes, want %d", c.name, got, c.want)
 		}
 	}
 }

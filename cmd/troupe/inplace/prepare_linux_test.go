@@ -45,6 +45,8 @@ func fakeTroupe() {
 	panic(held.Release())
 }
 
+const notServingFlag = "-Dnot.serving"
+
 // fakeZooKeeper answers srvr until it is killed. The tests of the manual have real servers.
 func fakeZooKeeper() {
 	l, err := net.Listen("tcp", os.Getenv("ADDRESS"))
@@ -54,7 +56,7 @@ func fakeZooKeeper() {
 		if err != nil {
 			panic(err)
 		}
-		if _, err := io.ReadFull(conn, make([]byte, len("srvr"))); err == nil {
+		if _, err := io.ReadFull(conn, make([]byte, len("srvr"))); err == nil && !slices.Contains(os.Args, notServingFlag) {
 			fmt.Fprint(conn, "Zookeeper version: 3.9.6-abc\nMode: leader\nNode count: 5\n")
 		}
 		conn.Close()
@@ -220,6 +222,8 @@ func TestPrepare_RefusesBeforeItChangesAnything(t *testing.T) {
 		"metrics port":                      {lines: fmt.Sprint("metricsProvider.className=PrometheusMetricsProvider\nmetricsProvider.httpPort=", port)},
 		"--quorum-port":                     {quorumPort: port},
 		"has run here before":               {file: "data-troupe/troupe/file"},
+		"has ZooKeeper's data":              {file: "data-troupe/version-2/file"},
+		"does not serve":                    {flag: notServingFlag},
 		"left from another migration":       {file: "old/zoo.cfg.before-troupe"},
 	} {
 		m := newMachine(t, c.lines)
@@ -361,4 +365,24 @@ func TestUndo_IsRefusedWhileTroupeRuns(t *testing.T) {
 		t.Errorf("got %v, want a refusal", err)
 	}
 	m.wantFiles("after the refusal", before)
+}
+
+func TestUndo_IsRefusedWhileACutoverMayBeUnderWay(t *testing.T) {
+	m := newMachine(t, "")
+	m.start("")
+	m.prepare()
+	for request, want := range map[string]error{`{"Until":"9999-01-01T00:00:00Z"}`: apache.ErrTakeoverInProgress, "{": apache.ErrOutcomeUnknown} {
+		m.write("data-troupe/troupe_takeover.request", request)
+		if err := Undo(t.Context(), m.Config, io.Discard); !errors.Is(err, want) {
+			t.Errorf("got %v, want %v", err, want)
+		}
+	}
+}
+
+func TestPrepare_WarnsOfRemoteJMX(t *testing.T) {
+	m := newMachine(t, "")
+	m.start("", "-Dcom.sun.management.jmxremote.port=9999")
+	if out := m.prepare(); !strings.Contains(out, "JMX") {
+		t.Errorf("got no warning of JMX:\n%s", out)
+	}
 }
