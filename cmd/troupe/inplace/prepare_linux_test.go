@@ -382,7 +382,7 @@ func TestUndo_IsRefusedWhileACutoverMayBeUnderWay(t *testing.T) {
 func TestPrepare_WarnsOfRemoteJMX(t *testing.T) {
 	m := newMachine(t, "")
 	m.start("", "-Dcom.sun.management.jmxremote.port=9999")
-	if out := m.prepare(); !strings.Contains(out, "JMX") {
+	if out := m.prepare(); !strings.Contains(out, "monitors that use JMX") {
 		t.Errorf("got no warning of JMX:\n%s", out)
 	}
 }
