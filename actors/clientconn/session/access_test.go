@@ -109,3 +109,12 @@ func TestSession_TellsTheTreeOfNewIdentities(t *testing.T) {
 		t.Errorf("the tree gets %s, want %s", got, want)
 	}
 }
+
+func TestSession_PerformsNothingForAClosedConnection(t *testing.T) {
+	s := attached(t, nil)
+	s.state = phaseAwaitingLeader
+	s.performActions(nil, []connection.Effect{&wire.ConnectResponse{Session: 7}})
+	if n := s.o.Stats.Sent.Load(); n > 0 {
+		t.Errorf("%d packets are sent, want none", n)
+	}
+}

@@ -47,3 +47,26 @@ func TestQuotas_ScanIsBounded(t *testing.T) {
 		t.Errorf("got quotas %v, want only app, which is among the first %d znodes", got, maxQuotaNodes)
 	}
 }
+
+// Clients write these znodes, one at a time and with any data.
+func TestQuotas_IgnoreAnIncompleteOrMalformedQuota(t *testing.T) {
+	const limits, stats = "/zookeeper/quota/a/zookeeper_limits", "/zookeeper/quota/a/zookeeper_stats"
+	for what, c := range map[string]struct {
+		change           wire.Request
+		listed, exceeded bool
+	}{
+		"at the limit":     {change: set(stats, "count=1,bytes=0"), listed: true},
+		"over the limit":   {change: set(stats, "count=2,bytes=0"), listed: true, exceeded: true},
+		"no limits":        {change: del(limits)},
+		"no usage":         {change: del(stats)},
+		"malformed limits": {change: set(limits, ",count=1")},
+		"malformed usage":  {change: set(stats, "count=x")},
+	} {
+		w := newFixture(t)
+		w.ok(create("/zookeeper/quota/a"), createData(limits, "count=1,bytes=-1"), create(stats), c.change)
+		_, listed := w.tree.Quotas()["a"]
+		if _, exceeded := w.tree.ExceededLimit("/a"); listed != c.listed || exceeded != c.exceeded {
+			t.Errorf("%s: listed = %t, exceeded = %t; want %t, %t", what, listed, exceeded, c.listed, c.exceeded)
+		}
+	}
+}
