@@ -99,13 +99,17 @@ func (p *plan) checkDirectories(runs bool) (problems []string) {
 	case runs:
 		problems = append(problems, "a Troupe server already runs on "+c.DataDir+": stop it")
 	case exists(c.StateDir()) || exists(c.LogDir()):
-		problems = append(problems, fmt.Sprintf("a Troupe server has run here before: move %s away",
-			strings.Join(slices.Compact([]string{c.StateDir(), c.LogDir()}), " and ")))
+		problems = append(problems, fmt.Sprintf("a Troupe server has run here before: move %s away", dataDirs(c)))
 	}
 	if logDir := old.value("dataLogDir"); logDir != "" && !jvm.IsSameFile(logDir, old.value("dataDir")) && c.DataLogDir == c.DataDir {
 		p.warnf("ZooKeeper has a dataLogDir, but Troupe will keep its log in %s: for another disk, set dataLogDir in %s, and prepare again", c.DataDir, c.File)
 	}
 	return problems
+}
+
+// dataDirs names the directories that have a server's data, for a message.
+func dataDirs(c *config.Config) string {
+	return strings.Join(slices.Compact([]string{c.StateDir(), c.LogDir()}), " and ")
 }
 
 func myIDFile(dataDir string) string { return filepath.Join(dataDir, "myid") }

@@ -8,7 +8,6 @@ import (
 	"net"
 	"slices"
 	"strconv"
-	"strings"
 	"sync"
 
 	"troupe/actors"
@@ -87,6 +86,26 @@ func askPeers(ctx context.Context, c *config.Config) ([]apache.Peer, error) {
 	return apache.AskPeers(ctx, client, c), nil
 }
 
+// CheckHasMigrated returns an error if the local server, which has a leader of its own ensemble, says that its data are not
+// ZooKeeper's. Empty servers that were started without follow= elect a leader too.
+func CheckHasMigrated(ctx context.Context, c *config.Config) error {
+	if !c.Ensemble() {
+		return nil
+	}
+	client, err := actors.NewPeerClient(c)
+	if err != nil {
+		return err
+	}
+	defer client.Dialer.Resolver.Close()
+	// Silence is no objection: releases before 0.5.0 do not answer, and a machine may not reach its own advertised address.
+	own, err := client.Migration(ctx, c.Self().QuorumAddress())
+	if err != nil || own == nil || own.Phase != peermsg.MigrationNone {
+		return nil
+	}
+	return fmt.Errorf("this server was started without follow=, and serves other data than ZooKeeper's: leave the old servers running. "+
+		"To migrate, stop each such server, move %s away, and start it with follow= in its zoo.cfg", dataDirs(c))
+}
+
 func (r *record) survey(ctx context.Context, c *config.Config) (*Report, error) {
 	peers, err := askPeers(ctx, c)
 	if err != nil {
@@ -157,10 +176,13 @@ func (r *record) localMachine(ctx context.Context, c *config.Config) (Machine, e
 		switch progress := r.Inspect(ctx, c); {
 		case known.CutoverZxid != 0 && !runs && r.oldServerHasClientPort():
 			return m, fmt.Errorf("ZooKeeper has its client port again, and Troupe's data are from an earlier cutover: to migrate again, "+
-				"move %s away, and run 'troupe takeover --undo' on each machine first", strings.Join(slices.Compact([]string{c.StateDir(), c.LogDir()}), " and "))
-		case known.CutoverZxid != 0, mode == state.RoleLeader, mode == state.RoleFollower:
+				"move %s away, and run 'troupe takeover --undo' on each machine first", dataDirs(c))
+		case known.CutoverZxid != 0:
 			m.Stage = TakenOver
 			return m, nil
+		case mode == state.RoleLeader, mode == state.RoleFollower:
+			m.Stage = TakenOver
+			return m, CheckHasMigrated(ctx, c)
 		case !r.isOldConfigClosed():
 			return m.notReady("%s does not have the loopback port, so ZooKeeper would take the client port at its next start: run '%s'", r.OldConfig, next.prepare), nil
 		case len(c.Follow) == 0:

@@ -48,6 +48,10 @@ func Undo(ctx context.Context, configPath string, out io.Writer) error {
 	} else if runs {
 		return fmt.Errorf("nothing has changed, because Troupe is running: first run '%s'", next.stopTroupe)
 	}
+	if len(c.Servers) == 0 && exists(c.StateDir()) { // this server may have been down during the cutover
+		return fmt.Errorf("nothing has changed: cannot ask the other machines whether the cutover has happened, because %s is missing or invalid. "+
+			"Correct it, or remove it and run '%s'. If no machine has taken over, you can instead move %s away", configPath, next.prepare, dataDirs(c))
+	}
 	if err := r.undo(ctx, c, out); err != nil {
 		return fmt.Errorf("the undo is incomplete, so repeat it: %w", err)
 	}
@@ -173,12 +177,16 @@ func checkOnlyCopiedData(c config.Config) error {
 	if err != nil || !dirs.HasData {
 		return err
 	}
+	if dirs.ImportedZxid == 0 { // it has joined after the cutover, or has run without follow=
+		return fmt.Errorf("cannot tell whether the cutover has happened, because this server has data that it has not copied from ZooKeeper: "+
+			"if no machine has taken over, move %s away", dataDirs(&c))
+	}
 	c.Follow = nil
 	c.TrustCopied = false
 	isCopy, err := replica.CheckTakeoverIncomplete(&c, unlocked.New().Options())
 	switch {
 	case err != nil:
-		return fmt.Errorf("cannot tell whether the cutover has happened; if it has not, move %s away: %w", c.StateDir(), err)
+		return fmt.Errorf("cannot tell whether the cutover has happened; if it has not, move %s away: %w", dataDirs(&c), err)
 	case !isCopy:
 		return errAfterCutover
 	}

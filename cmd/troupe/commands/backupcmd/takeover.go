@@ -194,7 +194,7 @@ func (o takeoverOptions) reportDryRun(ctx context.Context, cfg *config.Config, o
 	case errors.Is(err, apache.ErrTakeoverInProgress), errors.As(err, new(uncertainError)):
 		return err
 	case hasTakenOver(ctx, cfg):
-		return errors.New("nothing to take over: this server's ensemble has already taken over")
+		return cmp.Or(inplace.CheckHasMigrated(ctx, cfg), errors.New("nothing to take over: this server's ensemble has already taken over"))
 	}
 	switch err := o.checkPreconditions(ctx, cfg, out); {
 	case errors.Is(err, errAdmitsUnauthenticated):
@@ -367,6 +367,11 @@ func reportOutcome(ctx context.Context, cfg *config.Config, last wire.Zxid, err 
 		return fmt.Errorf("%w: the old ensemble has handed over, but the new one has no leader yet (see 'troupe status'). "+
 			"Leave the old servers running: a new server may still need their last writes. Check again with 'troupe takeover --result'",
 			apache.ErrTakeoverInProgress)
+	}
+	if last == 0 { // no record shows the cutover, only the server's mode
+		if err := inplace.CheckHasMigrated(ctx, cfg); err != nil {
+			return err
+		}
 	}
 	defer warnStaleFiles(out)
 	if last == 0 { // the old ensemble's last zxid is unknown to a server that was down during the handover

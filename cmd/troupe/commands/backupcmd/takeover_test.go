@@ -16,6 +16,7 @@ import (
 	"troupe/actors/actortest/wait"
 	"troupe/actors/data/datadir"
 	"troupe/actors/ensemble/apache"
+	"troupe/bench/servers"
 	"troupe/cmd/troupe/commands/cmdtest"
 	"troupe/persistence/metadata"
 )
@@ -133,5 +134,22 @@ func TestTakeover_DoesNotTakeZooKeepersModeForACutover(t *testing.T) {
 		if status, out, errs := cmdtest.Run(t, "takeover", cfg, flag); status != 1 || !strings.Contains(errs, want) {
 			t.Errorf("%s: got status %d and %q, want 1 and %q", flag, status, out+errs, want)
 		}
+	}
+}
+
+// The operator has added follow= to the file of a running server, which has elected a leader for its empty tree.
+func TestTakeover_DoesNotTakeAnEmptyEnsembleForACutover(t *testing.T) {
+	e := cmdtest.StartEnsemble(t, servers.EnsembleSpec{Servers: 3, Binary: cmdtest.Binary(t)})
+	cmdtest.Settled(t, e)
+	s := e.Servers[0]
+	cmdtest.AppendConfig(t, s, "follow="+cmdtest.ClosingPort(t, ""))
+	cfg := cmdtest.ConfigOf(s)
+	record := fmt.Sprintf(`{"zookeeper_config": "old.cfg", "data_dir": %q, "data_log_dir": %[1]q}`, s.Dir)
+	cmdtest.WriteAtomically(t, apache.PreparationFile(cfg), record)
+	for _, flags := range []string{"--reconfigure", "--cutover", "--result", "--dry-run", "--dry-run --cutover"} {
+		wait.Until(t, flags+" names the missing setting", func() bool { // a busy server may answer too late
+			status, _, errs := cmdtest.Run(t, append([]string{"takeover", cfg}, strings.Fields(flags)...)...)
+			return status == 1 && strings.Contains(errs, "started without follow=")
+		})
 	}
 }
