@@ -44,6 +44,9 @@ func (e *Elector) mayBootstrap(out []Effect) (bool, []Effect) {
 		}
 		return e.awaitPeriods(1, out)
 	}
+	if e.hasStandaloneData && candidate.CurrentEpoch == 0 && e.knowsLongerLog(candidate) {
+		return e.awaitPeriods(1, out) // the original is no candidate until it has links to a quorum
+	}
 	if !e.wouldBootstrap(candidate) {
 		return true, out
 	}
@@ -68,7 +71,7 @@ func (e *Elector) awaitVoters(candidate peermsg.LogPosition, out []Effect) (bool
 		switch {
 		case id == e.self || hasCandidatesData:
 			// No need to wait: the voter is this server, or the candidate's own ensemble wrote its data.
-		case e.hasStandaloneData && announcesData && e.votesForSameCandidate(id):
+		case e.hasStandaloneData && announcesData && e.votesForSameCandidate(id) && n.LastZxid <= e.ownNotification.LastZxid:
 			// The voter may be a clone of this server, which the leader checks.
 		case hasData:
 			return false, out
@@ -81,6 +84,14 @@ func (e *Elector) awaitVoters(candidate peermsg.LogPosition, out []Effect) (bool
 		}
 	}
 	return e.awaitPeriods(enough, out)
+}
+
+// knowsLongerLog reports whether this server or a linked voter has records after the candidate's last.
+func (e *Elector) knowsLongerLog(candidate peermsg.LogPosition) bool {
+	return e.ownNotification.LastZxid > candidate.LastZxid || slices.ContainsFunc(e.config.AllVoters(), func(id wire.ServerID) bool {
+		n := e.peers[id]
+		return n != nil && n.LastZxid > candidate.LastZxid
+	})
 }
 
 // isSilent reports whether another server has not reported its log position. One that reports Observing and no data may
@@ -165,10 +176,11 @@ func (e *Elector) onWaitPeriodEnd(wait uint64) {
 }
 
 // isFollowed reports whether a voter already follows this server. That voter has already waited for the absent voters,
-// so this server need not.
+// so this server need not. An empty voter does not wait before it follows a candidate with standalone data.
 func (e *Elector) isFollowed() bool {
 	return slices.ContainsFunc(e.peerOrder, func(id wire.ServerID) bool {
 		n := e.peers[id]
-		return n != nil && n.Voter && n.State == peermsg.Following && n.Leader == e.self
+		follows := n != nil && n.Voter && n.State == peermsg.Following && n.Leader == e.self
+		return follows && (n.LastZxid != 0 || !e.hasStandaloneData)
 	})
 }

@@ -32,6 +32,27 @@ func TestStandaloneData_LeadEmptyServersAfterTheWaitOfABootstrap(t *testing.T) {
 	}
 }
 
+func TestElector_EmptyFollowerDoesNotEndTheWaitOfClones(t *testing.T) {
+	config := quorum.Config{Voters: []wire.ServerID{1, 2, 3, 4, 5}}
+	data := peermsg.LogPosition{LastZxid: 5, LogIntact: true}
+	empty := peermsg.LogPosition{LostLog: true}
+	for follower, waits := range map[peermsg.LogPosition]bool{empty: true, data: false} {
+		e := New(5, config)
+		e.Step(StartElection{Config: config, LogPosition: data, HasStandaloneData: true}, nil)
+		for id, n := range map[wire.ServerID]*peermsg.Notification{
+			2: {State: peermsg.Following, Voter: true, Leader: 5, LogPosition: follower},
+			3: {State: peermsg.Looking, Voter: true, Leader: 5, LogPosition: data},
+			4: {State: peermsg.Looking, Voter: true, Leader: 5, LogPosition: data},
+		} {
+			e.Step(PeerConnected{Peer: id}, nil)
+			e.Step(Received{From: id, Notification: n}, nil)
+		}
+		if got := e.State().State; (got == peermsg.Looking) != waits {
+			t.Errorf("with a follower at %v, the server is %v", follower.LastZxid, got)
+		}
+	}
+}
+
 func TestElector_ClonesWaitOnePeriodForTheirOriginal(t *testing.T) {
 	config := quorum.Config{Voters: []wire.ServerID{1, 2, 3}}
 	data := peermsg.LogPosition{LastZxid: 5, LogIntact: true}
@@ -88,5 +109,26 @@ func TestElector_StandaloneDataDoNotOutvoteOtherDataWithAnEmptyVoter(t *testing.
 	e.Step(TimerExpired{TimerID: 1}, nil)
 	if got := e.State().State; got != peermsg.Looking {
 		t.Errorf("the server is %v, want looking", got)
+	}
+}
+
+func TestElector_CloneDoesNotLeadAnOriginalThatIsNoCandidateYet(t *testing.T) {
+	config := quorum.Config{Voters: []wire.ServerID{1, 2, 3, 4, 5}}
+	clone := peermsg.LogPosition{LastZxid: 5, LogIntact: true}
+	vote := func(p peermsg.LogPosition) *peermsg.Notification {
+		return &peermsg.Notification{State: peermsg.Looking, Voter: true, Leader: 5, LogPosition: p}
+	}
+	for name, others := range map[string]peermsg.LogPosition{"clones": clone, "empty servers": {LostLog: true}} {
+		for original, waits := range map[wire.Zxid]bool{5: false, 6: true} {
+			e := New(5, config)
+			e.Step(StartElection{Config: config, LogPosition: clone, HasStandaloneData: true}, nil)
+			for id, p := range map[wire.ServerID]peermsg.LogPosition{1: {LastZxid: original, LogIntact: true}, 2: others, 3: others, 4: others} {
+				e.Step(PeerConnected{Peer: id}, nil)
+				e.Step(Received{From: id, Notification: vote(p)}, nil)
+			}
+			if got := e.State().State; (got == peermsg.Looking) != waits {
+				t.Errorf("beside %s and an original at %v, the clone is %v", name, original, got)
+			}
+		}
 	}
 }
