@@ -108,7 +108,7 @@ const (
 	largeBatchRecords  = 1024
 	// A record of largeRecordBytes is sent while another batch is in flight: copying it during that batch's fsync saves
 	// more than sharing the next fsync would.
-	largeRecordBytes = 64 << 10
+	largeRecordBytes = 512 << 10
 	// batchBytes is the approximate size limit of a batch, which a learner receives as one message.
 	batchBytes = 4 << 20
 )
