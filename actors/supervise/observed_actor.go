@@ -11,12 +11,16 @@ import (
 // observedActor is an actor with an entry of its own in the Registry.
 type observedActor struct {
 	guardedActor
-	meter   meter
-	process actor.Process
+	meter    meter
+	process  actor.Process
+	stopping bool
 }
 
 // Receive implements actor.Actor.
 func (o *observedActor) Receive(c actor.Context) {
+	if o.stopping {
+		defer stopLaterChildren(c, len(c.Children()))
+	}
 	message := c.Message()
 	switch message.(type) {
 	case *actor.Started:
@@ -24,12 +28,22 @@ func (o *observedActor) Receive(c actor.Context) {
 		withRegistry(c, func(r *Registry) {
 			r.add(&entry{source: o, name: o.guard.name, pid: c.Self().Id, parent: c.Parent().GetId()})
 		})
+	case *actor.Stopping:
+		o.stopping = true
 	case *actor.Stopped, *actor.Restarting:
 		defer withRegistry(c, func(r *Registry) { r.remove(o) })
 	}
 	o.meter.begin(message)
 	defer o.meter.end()
 	o.guardedActor.Receive(c)
+}
+
+// stopLaterChildren stops the children that follow the first n. Proto.Actor stops an actor's children only once, and
+// keeps delivering its messages until it has none. A child that is spawned meanwhile would keep it alive forever.
+func stopLaterChildren(c actor.Context, n int) {
+	for _, pid := range c.Children()[n:] {
+		c.Stop(pid)
+	}
 }
 
 func (o *observedActor) read(now time.Duration) reading {

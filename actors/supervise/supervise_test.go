@@ -108,3 +108,25 @@ func TestLoggerFactory_OmitsMessageContents(t *testing.T) {
 		t.Errorf("log = %q, want it to contain the error \"lost\"", s)
 	}
 }
+
+// A peer that is being stopped may still handle the result of an election, and start its role.
+func TestProps_ActorStopsAlthoughItSpawnsWhileStopping(t *testing.T) {
+	sys := actor.NewActorSystem()
+	child := Props(zerolog.Nop(), "child", func() actor.Actor { return actor.ReceiveFunc(func(actor.Context) {}) })
+	spawned := 0
+	parent := sys.Root.Spawn(Props(zerolog.Nop(), "parent", func() actor.Actor {
+		return actor.ReceiveFunc(func(c actor.Context) {
+			switch c.Message().(type) {
+			case *actor.Started, *actor.Terminated:
+				if spawned < 6 {
+					c.Spawn(child)
+					c.Spawn(child)
+					spawned += 2
+				}
+			}
+		})
+	}))
+	if err := sys.Root.StopFuture(parent).Wait(); err != nil {
+		t.Errorf("the actor has not stopped: %v", err)
+	}
+}
