@@ -113,7 +113,10 @@ func drawCharts(all results) (map[string][]byte, error) {
 
 // systemsAndMachine says what was measured, and where.
 func systemsAndMachine(h report.Header) string {
-	text := "Troupe " + h.Machine.Version
+	return "Troupe " + h.Machine.Version + peerAndMachine(h)
+}
+
+func peerAndMachine(h report.Header) (text string) {
 	if version, _, _ := strings.Cut(h.Machine.ServerVersions[load.Apache], "-"); version != "" {
 		text += " and ZooKeeper " + version
 	}

@@ -28,7 +28,7 @@ var headlines = []struct {
 }
 
 func writeSummary(b *report.Document, all results, _ string) error {
-	var sources []string
+	var releases, sources []string
 	choice := "Parentheses name ZooKeeper's transport: the better of NIO and Netty for that figure."
 	for _, table := range headlines {
 		b.Header(table.headings...)
@@ -40,7 +40,10 @@ func writeSummary(b *report.Document, all results, _ string) error {
 			if err := errors.Join(err, p.write(b, all, p.name)); err != nil {
 				return err
 			}
-			if source := systemsAndMachine(*header); !slices.Contains(sources, source) {
+			if release := header.Machine.Version; !slices.Contains(releases, release) {
+				releases = append(releases, release)
+			}
+			if source := peerAndMachine(*header); !slices.Contains(sources, source) {
 				sources = append(sources, source)
 			}
 			if lacksNetty(*header) {
@@ -49,7 +52,8 @@ func writeSummary(b *report.Document, all results, _ string) error {
 		}
 		b.EmptyLine()
 	}
-	b.Paragraphf("%s, which three servers and their clients share. %s", strings.Join(sources, "; "), choice)
+	b.Paragraphf("Troupe %s%s, which three servers and their clients share. %s",
+		strings.Join(releases, " or "), strings.Join(sources, ";"), choice)
 	return nil
 }
 
