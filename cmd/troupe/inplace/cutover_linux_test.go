@@ -16,7 +16,9 @@ import (
 	"troupe/actors/actortest/wait"
 	"troupe/actors/config"
 	"troupe/actors/data/tree/znode"
+	"troupe/actors/ensemble/apache"
 	"troupe/actors/ensemble/takeover"
+	"troupe/bench/servers"
 	"troupe/persistence"
 	"troupe/wire"
 	"troupe/wire/peermsg"
@@ -172,4 +174,33 @@ func TestUndo_KeepsDataThatItCannotRead(t *testing.T) {
 		}
 	}
 	m.wantUndoRefused("cannot tell whether")
+}
+
+func TestUndo_WarnsOfAStoppedPeerUnlessItsZooKeeperHasTheClientPort(t *testing.T) {
+	m := newPreparedMachine(t)
+	m.storeCopy()
+	ports, err := servers.ReserveFreePorts(4)
+	require.NoError(t, err)
+	m.addLine(fmt.Sprintf("server.2=127.0.0.1:%d:2;%d", ports[0], ports[1]))
+	m.addLine(fmt.Sprintf("server.3=127.0.0.1:%d:3;%d", ports[2], ports[3]))
+	m.startFake([]string{"java"}, "ADDRESS="+address("127.0.0.1", ports[1]))
+	var out strings.Builder
+	require.NoError(t, Undo(t.Context(), m.Config, &out))
+	if strings.Contains(out.String(), "server 2 does not say") || !strings.Contains(out.String(), "server 3 does not say") {
+		t.Errorf("got %q, want a warning of server 3 alone", &out)
+	}
+}
+
+func TestCheckHasMigrated_NeedsAPeersWordIfTheOwnQuorumPortIsSilent(t *testing.T) {
+	for phase, want := range map[peermsg.MigrationPhase]error{
+		peermsg.MigrationNone:      apache.ErrOutcomeUnknown,
+		peermsg.MigrationFollowing: apache.ErrOutcomeUnknown,
+		peermsg.MigrationTakenOver: nil,
+	} {
+		m := newPreparedMachine(t)
+		m.addPeer(2, phase)
+		if err := CheckHasMigrated(t.Context(), m.config()); !errors.Is(err, want) {
+			t.Errorf("with a peer in the phase %q: got %v, want %v", phase, err, want)
+		}
+	}
 }

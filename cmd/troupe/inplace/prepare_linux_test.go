@@ -15,7 +15,6 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
@@ -276,9 +275,9 @@ func TestPrepare_KeepsAnInlineQuorumSecret(t *testing.T) {
 }
 
 func TestUndo_WarnsOnlyOfPeersThatMayHaveCutOver(t *testing.T) {
-	for cause, want := range map[error]bool{nil: false, syscall.ECONNREFUSED: false, context.DeadlineExceeded: true} {
+	for cause, want := range map[error]bool{nil: false, context.DeadlineExceeded: true} {
 		var out strings.Builder
-		warnOfSilentPeers(&out, []apache.Peer{{Err: cause}})
+		warnOfSilentPeers(t.Context(), new(config.Config), []apache.Peer{{Err: cause}}, &out)
 		if got := out.Len() > 0; got != want {
 			t.Errorf("with the error %v: got %q, want a warning: %t", cause, &out, want)
 		}

@@ -86,8 +86,8 @@ func askPeers(ctx context.Context, c *config.Config) ([]apache.Peer, error) {
 	return apache.AskPeers(ctx, client, c), nil
 }
 
-// CheckHasMigrated returns an error if the local server, which has a leader of its own ensemble, says that its data are not
-// ZooKeeper's. Empty servers that were started without follow= elect a leader too.
+// CheckHasMigrated returns an error unless the local server, which has a leader of its own ensemble, or one of its peers
+// confirms the cutover. Empty servers that were started without follow= elect a leader too.
 func CheckHasMigrated(ctx context.Context, c *config.Config) error {
 	if !c.Ensemble() {
 		return nil
@@ -97,9 +97,15 @@ func CheckHasMigrated(ctx context.Context, c *config.Config) error {
 		return err
 	}
 	defer client.Dialer.Resolver.Close()
-	// Silence is no objection: releases before 0.5.0 do not answer, and a machine may not reach its own advertised address.
 	own, err := client.Migration(ctx, c.Self().QuorumAddress())
-	if err != nil || own == nil || own.Phase != peermsg.MigrationNone {
+	if err != nil { // a machine may not reach its own advertised address
+		if slices.ContainsFunc(apache.AskPeers(ctx, client, c), apache.Peer.HasSeenCutover) {
+			return nil
+		}
+		return fmt.Errorf("%w, because this server's quorum port does not answer (%w), and no other server confirms it: "+
+			"leave the old servers running, and run 'troupe takeover --result' where the takeover was requested", apache.ErrOutcomeUnknown, err)
+	}
+	if own == nil || own.Phase != peermsg.MigrationNone { // releases before 0.5.0 show a takeover only by their mode
 		return nil
 	}
 	return fmt.Errorf("this server was started without follow=, and serves other data than ZooKeeper's: leave the old servers running. "+

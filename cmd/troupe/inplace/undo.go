@@ -150,7 +150,7 @@ func checkNoCutover(ctx context.Context, c *config.Config, out io.Writer) error 
 	if known.CutoverZxid != 0 || slices.ContainsFunc(peers, apache.Peer.HasSeenCutover) {
 		return errAfterCutover
 	}
-	warnOfSilentPeers(out, peers)
+	warnOfSilentPeers(ctx, c, peers, out)
 	if _, err := apache.TakeoverResult(c.DataDir); errors.Is(err, apache.ErrTakeoverInProgress) || errors.Is(err, apache.ErrOutcomeUnknown) {
 		return fmt.Errorf("%w: start Troupe if it is down, and see 'troupe takeover --result'", err)
 	}
@@ -160,10 +160,11 @@ func checkNoCutover(ctx context.Context, c *config.Config, out io.Writer) error 
 	return checkOnlyCopiedData(*c)
 }
 
-// warnOfSilentPeers only warns, because a firewall that blocks the new quorum port is a usual reason for an undo.
-func warnOfSilentPeers(out io.Writer, peers []apache.Peer) {
+// warnOfSilentPeers only warns, because a firewall that blocks the new quorum port is a usual reason for an undo. A
+// stopped peer may have seen the cutover too, unless ZooKeeper has that machine's client port.
+func warnOfSilentPeers(ctx context.Context, c *config.Config, peers []apache.Peer, out io.Writer) {
 	for _, p := range peers {
-		if p.Err != nil && !p.IsDown() {
+		if p.Err != nil && remoteMachine(ctx, c, p).Stage != ToDo {
 			fmt.Fprintf(out, "Warning: the new server %d does not say whether the cutover has happened. "+
 				"Restart ZooKeeper only if 'troupe takeover --result' on that machine shows none.\n", p.Line.ID)
 		}
