@@ -115,6 +115,9 @@ func TestSelection_EveryCommandFollowsOneRule(t *testing.T) {
 		cmdtest.Expect(t, 0, "", "check", f.config(id))
 	}
 	cmdtest.Expect(t, 0, "uses only server 3", "reload", "--server", all)
+	if status, _, errs := cmdtest.Run(t, "ensemble", "leave", "--server", all); status != 2 || strings.Contains(errs, "uses only") {
+		t.Errorf("leave with several servers: got status %d and %q, want only a usage error", status, errs)
+	}
 	cmdtest.Expect(t, 0, `"state":"leader","zxid":"0x`, append([]string{"ensemble", "members", "--json", "--admin=http://" + f.address(1, f.admin)}, tls...)...)
 	cmdtest.Expect(t, 0, "STOPPED", "stop", cfg)
 	wait.Until(t, "both other members report the stop", func() bool {

@@ -44,14 +44,17 @@ func newLeave() *cobra.Command {
 		Long:    leaveHelp + "\n\n" + target.Help,
 		Example: "  troupe ensemble leave zoo.cfg",
 	}
-	return o.Bind(cmd, func(ctx context.Context, admin *remote.AdminClient) (string, any, error) {
+	o.Check = func() error {
 		switch {
 		case o.IsElsewhere:
-			return "", nil, output.Usagef("$TROUPE_SERVER does not select a server on this machine: " +
+			return output.Usagef("$TROUPE_SERVER does not select a server on this machine: " +
 				"name the server that should leave, by its zoo.cfg or with --server")
 		case len(o.Servers) > 1:
-			return "", nil, output.Usagef("leave removes the selected server, so --server must have a single address")
+			return output.Usagef("leave removes the selected server, so --server must have a single address")
 		}
+		return nil
+	}
+	return o.Bind(cmd, func(ctx context.Context, admin *remote.AdminClient) (string, any, error) {
 		return "this server has left the ensemble; stop it now", nil, requestRemoval(ctx, admin, peermsg.RequestLeave, wire.Nobody)
 	})
 }

@@ -18,6 +18,7 @@ type AdminOperation struct {
 	target.Target
 	Need   target.Need
 	Wait   time.Duration
+	Check  func() error // if set, it can refuse the selection before the admin API is dialed
 	asJSON bool
 }
 
@@ -30,6 +31,11 @@ func (o *AdminOperation) Bind(cmd *cobra.Command, do func(context.Context, *remo
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if err := o.Open(cmd); err != nil {
 			return err
+		}
+		if o.Check != nil {
+			if err := o.Check(); err != nil {
+				return err
+			}
 		}
 		ctx, cancel := context.WithTimeout(cmd.Context(), o.Wait)
 		defer cancel()
