@@ -47,10 +47,16 @@ func (m *machine) storeCopy() {
 
 // addPeer lists a new server whose quorum port reports a phase.
 func (m *machine) addPeer(id wire.ServerID, phase peermsg.MigrationPhase) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+	quorumPort := m.reportProgress("127.0.0.1:0", &peermsg.Migration{Server: id, Phase: phase})
+	m.addLine(fmt.Sprintf("server.%d=%s:%[1]d", id, quorumPort))
+}
+
+// reportProgress acts as a quorum port.
+func (m *machine) reportProgress(address string, progress *peermsg.Migration) net.Addr {
+	l, err := net.Listen("tcp", address)
 	require.NoError(m.T, err)
 	m.Cleanup(func() { l.Close() })
-	answer := peermsg.NodeInfo{Migration: &peermsg.Migration{Server: id, Phase: phase}}
+	answer := peermsg.NodeInfo{Migration: progress}
 	go func() {
 		for conn, err := l.Accept(); err == nil; conn, err = l.Accept() {
 			if _, err := peermsg.ReadNodeInfo(conn); err == nil {
@@ -59,7 +65,7 @@ func (m *machine) addPeer(id wire.ServerID, phase peermsg.MigrationPhase) {
 			conn.Close()
 		}
 	}()
-	m.addLine(fmt.Sprintf("server.%d=%s:%[1]d", id, l.Addr()))
+	return l.Addr()
 }
 
 // serveWithoutFollow runs a real server, which elects itself.
@@ -201,6 +207,25 @@ func TestCheckHasMigrated_NeedsAPeersWordIfTheOwnQuorumPortIsSilent(t *testing.T
 		m.addPeer(2, phase)
 		if err := CheckHasMigrated(t.Context(), m.config()); !errors.Is(err, want) {
 			t.Errorf("with a peer in the phase %q: got %v, want %v", phase, err, want)
+		}
+	}
+}
+
+func TestCheckHasMigrated_PrefersTheServersOwnAnswer(t *testing.T) {
+	for name, c := range map[string]struct {
+		own         *peermsg.Migration
+		peer        peermsg.MigrationPhase
+		hasMigrated bool
+	}{
+		"migrated data":          {own: &peermsg.Migration{Phase: peermsg.MigrationTakenOver}, peer: peermsg.MigrationNone, hasMigrated: true},
+		"other data":             {own: &peermsg.Migration{Phase: peermsg.MigrationNone}, peer: peermsg.MigrationTakenOver},
+		"a release before 0.5.0": {peer: peermsg.MigrationNone, hasMigrated: true},
+	} {
+		m := newPreparedMachine(t)
+		m.addPeer(2, c.peer)
+		m.reportProgress(m.config().Self().QuorumAddress(), c.own)
+		if err := CheckHasMigrated(t.Context(), m.config()); (err == nil) != c.hasMigrated {
+			t.Errorf("%s: got %v, want success: %t", name, err, c.hasMigrated)
 		}
 	}
 }
