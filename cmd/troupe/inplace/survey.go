@@ -86,32 +86,6 @@ func askPeers(ctx context.Context, c *config.Config) ([]apache.Peer, error) {
 	return apache.AskPeers(ctx, client, c), nil
 }
 
-// CheckHasMigrated returns an error unless the local server, which has a leader of its own ensemble, or one of its peers
-// confirms the cutover. Empty servers that were started without follow= elect a leader too.
-func CheckHasMigrated(ctx context.Context, c *config.Config) error {
-	if !c.Ensemble() {
-		return nil
-	}
-	client, err := actors.NewPeerClient(c)
-	if err != nil {
-		return err
-	}
-	defer client.Dialer.Resolver.Close()
-	own, err := client.Migration(ctx, c.Self().QuorumAddress())
-	if err != nil { // a machine may not reach its own advertised address
-		if slices.ContainsFunc(apache.AskPeers(ctx, client, c), apache.Peer.HasSeenCutover) {
-			return nil
-		}
-		return fmt.Errorf("%w, because this server's quorum port does not answer (%w), and no other server confirms it: "+
-			"leave the old servers running, and run 'troupe takeover --result' where the takeover was requested", apache.ErrOutcomeUnknown, err)
-	}
-	if own == nil || own.Phase != peermsg.MigrationNone { // releases before 0.5.0 show a takeover only by their mode
-		return nil
-	}
-	return fmt.Errorf("this server was started without follow=, and serves other data than ZooKeeper's: leave the old servers running. "+
-		"To migrate, stop each such server, move %s away, and start it with follow= in its zoo.cfg", dataDirs(c))
-}
-
 func (r *record) survey(ctx context.Context, c *config.Config) (*Report, error) {
 	peers, err := askPeers(ctx, c)
 	if err != nil {

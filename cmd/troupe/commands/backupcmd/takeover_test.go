@@ -153,3 +153,19 @@ func TestTakeover_DoesNotTakeAnEmptyEnsembleForACutover(t *testing.T) {
 		})
 	}
 }
+
+func TestTakeover_DoesNotTakeAnEmptyStandaloneServerForACutover(t *testing.T) {
+	s := cmdtest.Foreground(t, "admin.enableServer=false")
+	host, port, err := net.SplitHostPort(s.Addr)
+	if err != nil {
+		t.Fatal(err)
+	}
+	cfg := cmdtest.WriteConfig(t, "dataDir="+filepath.Join(s.Dir, "data"), "clientPortAddress="+host, "clientPort="+port,
+		"follow="+cmdtest.ClosingPort(t, ""))
+	for _, flag := range []string{"--reconfigure", "--result", "--dry-run"} {
+		wait.Until(t, flag+" names the missing setting", func() bool { // a busy server may answer too late
+			status, _, errs := cmdtest.Run(t, "takeover", cfg, flag)
+			return status == 1 && strings.Contains(errs, "started without follow=")
+		})
+	}
+}
