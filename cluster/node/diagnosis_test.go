@@ -244,6 +244,8 @@ func TestDiagnose_EmptyVotersHaveLostNothingIfAStandaloneServerGrows(t *testing.
 		"its peer is a member":    {outageSteps{empty, intactPeer(1), knowsOf("e")}, QuorumDataLost},
 		"the third is a member":   {outageSteps{empty, intactPeer(1), knowsOf(""), knowsOf("e")}, QuorumDataLost},
 		"two of five have data": {outageSteps{withConfig(facts(1, 2, 3, 4, self).Config), empty, intactPeer(1), intactPeer(2), knowsOf("")},
+			Electing},
+		"two of five are members": {outageSteps{withConfig(facts(1, 2, 3, 4, self).Config), empty, intactPeer(1), intactPeer(2), knowsOf("e")},
 			QuorumDataLost},
 	} {
 		if got := c.steps.diagnose().UnavailableCause; got != c.want {

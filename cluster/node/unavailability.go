@@ -120,7 +120,7 @@ func (m *Machine) Diagnose(p *zab.Position) Diagnosis {
 		d.UnavailableCause = NotMember
 	case !rule.IsQuorum(reached):
 		d.UnavailableCause = NoQuorum
-	case len(whole) == 1 && m.growsFromStandalone(p): // the empty voters have lost nothing
+	case m.growsFromStandalone(p): // the empty voters have lost nothing
 		m.diagnoseElection(&d)
 	case len(whole) > 0 && !rule.IsQuorum(whole):
 		d.UnavailableCause = QuorumDataLost
