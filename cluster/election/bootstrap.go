@@ -40,6 +40,7 @@ func (e *Elector) mayBootstrap(out []Effect) (bool, []Effect) {
 		// A quorum of clones lacks the later writes of their original, which may also be the voter that refuses a link.
 		hasUnseenData := func(id wire.ServerID) bool { return e.lastProbes[id].HasData }
 		if candidate.CurrentEpoch == 0 && slices.ContainsFunc(e.config.AllVoters(), hasUnseenData) {
+			e.resetWait() // once that voter links, it needs time to become a candidate
 			return false, out
 		}
 		return e.awaitPeriods(1, out)
@@ -115,6 +116,13 @@ func (e *Elector) awaitPeriods(enough int, out []Effect) (bool, []Effect) {
 		out = append(out, AwaitAbsentVoters{e.waitTimerID})
 	}
 	return false, out
+}
+
+// resetWait forgets how long the absent voters have been waited for.
+func (e *Elector) resetWait() {
+	e.waitTimerID = 0
+	e.periodsElapsed = 0
+	e.lastLoadingPeriod = 0
 }
 
 // wouldIgnoreData reports whether electing a candidate would bootstrap an empty ensemble although this server knows of

@@ -200,9 +200,7 @@ func (e *Elector) Step(ev Event, out []Effect) []Effect {
 		e.onWaitPeriodEnd(ev.TimerID)
 	}
 	if !e.reachesQuorum() {
-		e.waitTimerID = 0
-		e.periodsElapsed = 0
-		e.lastLoadingPeriod = 0
+		e.resetWait()
 	}
 	e.standIfNeeded()
 	e.ownNotification.Electable = e.isElectable()

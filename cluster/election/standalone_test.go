@@ -132,3 +132,44 @@ func TestElector_CloneDoesNotLeadAnOriginalThatIsNoCandidateYet(t *testing.T) {
 		}
 	}
 }
+
+// A restarted original is no candidate at first. The time for which it was down must not use up the wait for it.
+func TestElector_ClonesWaitAnewForAnOriginalThatReturns(t *testing.T) {
+	for _, endsWhileDown := range []bool{true, false} {
+		e := New(3, three)
+		e.Step(StartElection{Config: three, LogPosition: has(0, 5), HasStandaloneData: true}, nil)
+		e.Step(PeerConnected{Peer: 2}, nil)
+		wait, _ := find[AwaitAbsentVoters](e.Step(Received{2, looking(3, has(0, 5))}, nil))
+		e.Step(PeerProbeResult{Peer: 1, HasData: true}, nil)
+		if endsWhileDown {
+			e.Step(TimerExpired(wait), nil)
+		}
+		e.Step(PeerConnected{Peer: 1}, nil)
+		e.Step(Received{1, &peermsg.Notification{State: peermsg.Looking, Voter: true, Leader: 3, LogPosition: has(0, 6)}}, nil)
+		e.Step(TimerExpired(wait), nil)
+		if got := e.State().State; got != peermsg.Looking {
+			t.Errorf("the period ends while the original is down: %t; the clone is %v, want looking", endsWhileDown, got)
+		}
+	}
+}
+
+func TestElector_OriginalWaitsBeforeItFollowsAShorterStandaloneLog(t *testing.T) {
+	for name, c := range map[string]struct {
+		candidate peermsg.LogPosition
+		want      peermsg.PeerState
+	}{
+		"an older clone": {has(0, 5), peermsg.Looking},
+		"an equal clone": {has(0, 6), peermsg.Following},
+		"a member":       {peermsg.LogPosition{CurrentEpoch: 1, LastZxid: 5, LogIntact: true}, peermsg.Following},
+	} {
+		e := New(1, three)
+		e.Step(StartElection{Config: three, LogPosition: has(0, 6), HasStandaloneData: true, Ineligible: true}, nil)
+		for _, id := range []wire.ServerID{2, 3} {
+			e.Step(PeerConnected{Peer: id}, nil)
+			e.Step(Received{id, looking(3, c.candidate)}, nil)
+		}
+		if got := e.State().State; got != c.want {
+			t.Errorf("with %s as the candidate, the original is %v, want %v", name, got, c.want)
+		}
+	}
+}
