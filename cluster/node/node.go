@@ -47,6 +47,7 @@ type Machine struct {
 	rejectedBy wire.ServerID
 
 	needSnapshot       bool   // the tree may be wrong, and must be replaced by the leader's snapshot
+	followsUnverified  bool   // the last role began with hasUnverifiedData, and has not served
 	halted             bool   // no role starts until an operator intervenes
 	candidacySuspended bool   // this server stays out of elections for now, so that another one leads
 	deferredToSource   bool   // see deferToSnapshotSource
@@ -100,7 +101,7 @@ func (m *Machine) Leader() wire.ServerID { return m.leader }
 func (m *Machine) IsServing() bool { return m.serving }
 
 // NeedSnapshot reports whether this server's tree must be replaced by the leader's snapshot.
-func (m *Machine) NeedSnapshot() bool { return m.needSnapshot }
+func (m *Machine) NeedSnapshot() bool { return m.needSnapshot || m.followsUnverified }
 
 // Halted reports whether this server refuses to lead or follow until an operator intervenes.
 func (m *Machine) Halted() bool { return m.halted }
@@ -118,6 +119,12 @@ func (m *Machine) OnLogFlushed(d zab.DiskState) []Effect {
 	if m.stopped || m.halted || m.hasRole() {
 		return nil
 	}
+	// Standalone data that the leader has not touched are as good as before, and may be the newest.
+	logChanged := d.LastZxid != m.disk.LastZxid || d.CurrentEpoch != m.disk.CurrentEpoch
+	if m.followsUnverified && logChanged {
+		m.needSnapshot = true
+	}
+	m.followsUnverified = false
 	m.disk = d
 	m.flushOverdueAt = 0
 	m.looking = true
@@ -160,7 +167,7 @@ func (m *Machine) Elected(electionID uint64, leader wire.ServerID) []Effect {
 	}
 	held := m.queued
 	m.excludedUntil = 0
-	m.needSnapshot = m.needSnapshot || m.hasUnverifiedData(leader)
+	m.followsUnverified = m.hasUnverifiedData(leader)
 	m.leader = leader
 	m.looking = false
 	m.queued = nil
@@ -182,6 +189,7 @@ func (m *Machine) OnRoleServing() []Effect {
 	s := Serve{FirstOfLeadership: !m.serving, FirstOfProcess: !m.hasServed}
 	// Become electable again only now, because until now peers may still have followed this server as their leader.
 	m.needSnapshot = false
+	m.followsUnverified = false
 	m.candidacySuspended = false
 	m.serving = true
 	m.hasServed = true

@@ -61,6 +61,9 @@ func (d *discovery) onFollowerInfo(from wire.ServerID, m *peermsg.FollowerInfo, 
 	case n.isVoter && d.mustYieldForLostLog(m):
 		return d.end(RoleEnded{Cause: peermsg.LeaveSuperseded,
 			Reason: fmt.Sprintf("server %d has data, and this server has none", from)}, out)
+	case n.isVoter && d.mayBeOriginal(m):
+		return d.end(RoleEnded{Cause: peermsg.LeaveSuperseded,
+			Reason: fmt.Sprintf("server %d has later standalone writes, so it must be the leader", from)}, out)
 	case d.phase == awaitingQuorum:
 		return d.proposeEpochIfQuorum(out)
 	case d.phase == discovering && n.isVoter && m.AcceptedEpoch >= d.epoch:
@@ -95,6 +98,13 @@ func (d *discovery) mustYieldForLostLog(m *peermsg.FollowerInfo) bool {
 		return false
 	}
 	return m.LastZxid != 0 || !d.mayBootstrap()
+}
+
+// mayBeOriginal reports whether this leader has only standalone data so far, and a joining server has more. That server
+// has committed them alone, so a quorum without it proves nothing about them.
+func (d *discovery) mayBeOriginal(m *peermsg.FollowerInfo) bool {
+	ranStandalone := m.AcceptedEpoch == 0 && m.LogIntact
+	return d.pos.HasStandaloneData() && ranStandalone && m.LastZxid > d.pos.LastZxid
 }
 
 // hasServed reports whether a server has data that clients may have seen, either committed or imported. An empty leader

@@ -95,3 +95,31 @@ func TestDiscovery_OnlyACloneThatNeedsASnapshotLosesItsVote(t *testing.T) {
 		})
 	}
 }
+
+// An original that has accepted a clone's epoch would be overwritten, or could no longer lead empty servers.
+func TestDiscovery_CloneYieldsToItsOriginalBeforeAnEpochIsProposed(t *testing.T) {
+	for name, c := range map[string]struct {
+		change func(*Position, *peermsg.FollowerInfo)
+		yields bool
+	}{
+		"the original":           {func(*Position, *peermsg.FollowerInfo) {}, true},
+		"an equal log":           {func(_ *Position, m *peermsg.FollowerInfo) { m.LastZxid = 5 }, false},
+		"an observer":            {func(p *Position, _ *peermsg.FollowerInfo) { p.Config.Voters = serverIDs("134") }, false},
+		"imported data":          {func(_ *Position, m *peermsg.FollowerInfo) { m.LogIntact = false }, false},
+		"it has had a leader":    {func(_ *Position, m *peermsg.FollowerInfo) { m.AcceptedEpoch = 1 }, false},
+		"the leader is a member": {func(p *Position, _ *peermsg.FollowerInfo) { p.ClusterID = "e" }, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			config, err := quorum.Config{Voters: serverIDs("123")}.WithStoredRules(nil)
+			mustBeValidRules(err)
+			p := Position{Config: config, LogIntact: true, LastZxid: 5, CommittedZxid: 5, EpochEnds: []wire.Zxid{5}}
+			m := info(2, p)
+			m.ClusterVersion = schema.MaxClusterVersion
+			m.LastZxid = 6
+			c.change(&p, m)
+			l := NewLeader(Options{Self: 1, InitTimeout: time.Minute}, p)
+			l.Step(Start{}, nil)
+			wantEffect[RoleEnded](t, l.Step(Received{From: 2, Message: m}, nil), c.yields)
+		})
+	}
+}
