@@ -121,7 +121,8 @@ func (m *Machine) OnLogFlushed(d zab.DiskState) []Effect {
 	}
 	// Standalone data that the leader has not touched are as good as before, and may be the newest.
 	logChanged := d.LastZxid != m.disk.LastZxid || d.CurrentEpoch != m.disk.CurrentEpoch
-	if m.followsUnverified && logChanged {
+	touched := logChanged || d.AcceptedEpoch != m.disk.AcceptedEpoch
+	if m.followsUnverified && touched {
 		m.needSnapshot = true
 	}
 	m.followsUnverified = false

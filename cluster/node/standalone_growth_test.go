@@ -16,7 +16,7 @@ func TestElection_StandaloneDataStayEligibleUntilALeaderChangesThem(t *testing.T
 		ineligible bool
 	}{
 		"nothing has changed":    {after: standalone},
-		"it accepted an epoch":   {after: zab.DiskState{LogIntact: true, LastZxid: 5, AcceptedEpoch: 1}},
+		"it accepted an epoch":   {after: zab.DiskState{LogIntact: true, LastZxid: 5, AcceptedEpoch: 1}, ineligible: true},
 		"it got records":         {after: zab.DiskState{LogIntact: true, LastZxid: 6}, ineligible: true},
 		"its log was truncated":  {after: zab.DiskState{LogIntact: true, LastZxid: 4}, ineligible: true},
 		"it entered the epoch":   {after: zab.DiskState{LogIntact: true, LastZxid: 5, CurrentEpoch: 1, ClusterID: "e"}, ineligible: true},
@@ -33,6 +33,9 @@ func TestElection_StandaloneDataStayEligibleUntilALeaderChangesThem(t *testing.T
 			out := s.OnLogFlushed(c.after)
 			if got := out[len(out)-1].(StartElection).Ineligible; got != c.ineligible {
 				t.Errorf("%s: after attempt %d, ineligible = %t, want %t", name, attempt, got, c.ineligible)
+			}
+			if got := s.NeedSnapshot(); got != c.ineligible {
+				t.Errorf("%s: after attempt %d, needs a snapshot = %t, want %t", name, attempt, got, c.ineligible)
 			}
 		}
 	}

@@ -106,6 +106,7 @@ func TestDiscovery_CloneYieldsToItsOriginalBeforeAnEpochIsProposed(t *testing.T)
 		"an equal log":           {func(_ *Position, m *peermsg.FollowerInfo) { m.LastZxid = 5 }, false},
 		"an observer":            {func(p *Position, _ *peermsg.FollowerInfo) { p.Config.Voters = serverIDs("134") }, false},
 		"imported data":          {func(_ *Position, m *peermsg.FollowerInfo) { m.LogIntact = false }, false},
+		"the leader's import":    {func(p *Position, _ *peermsg.FollowerInfo) { p.LogIntact = false }, false},
 		"it has had a leader":    {func(_ *Position, m *peermsg.FollowerInfo) { m.AcceptedEpoch = 1 }, false},
 		"the leader is a member": {func(p *Position, _ *peermsg.FollowerInfo) { p.ClusterID = "e" }, false},
 	} {
