@@ -21,9 +21,8 @@ func IsPasswordError(err error) bool {
 }
 
 // ReadKeys reads the private keys of a store, each with its certificate chain, leaf first.
-func ReadKeys(data []byte, password string) ([]tls.Certificate, error) {
-	var keys []tls.Certificate
-	var err error
+func ReadKeys(data []byte, password string) (keys []tls.Certificate, err error) {
+	defer recoverFromDamage(&err)
 	switch kind(data) {
 	case isPEM:
 		keys, err = pemKeys(data, password)
@@ -41,9 +40,8 @@ func ReadKeys(data []byte, password string) ([]tls.Certificate, error) {
 }
 
 // ReadCACertificates reads the CA certificates of a trust store.
-func ReadCACertificates(data []byte, password string) ([]*x509.Certificate, error) {
-	var list []*x509.Certificate
-	var err error
+func ReadCACertificates(data []byte, password string) (list []*x509.Certificate, err error) {
+	defer recoverFromDamage(&err)
 	switch kind(data) {
 	case isPEM:
 		list, err = pemCertificates(data)
@@ -58,6 +56,14 @@ func ReadCACertificates(data []byte, password string) ([]*x509.Certificate, erro
 		err = errors.New("the store contains no trusted certificate")
 	}
 	return list, err
+}
+
+// recoverFromDamage turns a panic into an error, because a running server reloads its stores. The libraries pass lengths
+// from the file, such as that of the IV, to crypto/cipher without checking them.
+func recoverFromDamage(err *error) {
+	if p := recover(); p != nil {
+		*err = fmt.Errorf("the file is damaged: %v", p)
+	}
 }
 
 type format int
