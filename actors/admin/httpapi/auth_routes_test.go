@@ -72,6 +72,8 @@ func TestAccess_EachRouteChecksItsRight(t *testing.T) {
 		isRebound, byLink bool
 		want              int
 	}{
+		{request: "GET /metrics", want: 200},
+		{request: "GET /debug", want: 401},
 		{request: "GET /debug/config", want: 401},
 		{request: "GET /debug/config", as: ann, want: 200},
 		{request: "GET /debug/config", as: ann, change: (*fakeServer).refuse, want: 503},
@@ -98,7 +100,10 @@ func TestAccess_EachRouteChecksItsRight(t *testing.T) {
 		{request: "GET /api/v1/commands/wchp", want: 403},
 		{request: "GET /api/v1/commands/srst", want: 403},
 		{request: "GET /api/v1/commands/srst", change: keeperList("srst"), byLink: true, want: 403},
+		{request: "GET /api/v1/commands/srst", change: keeperList("srst"), want: 200},
 		{request: "GET /api/v1/commands/ydld", want: 200},
+		{request: "GET /api/v1/commands/ydld", as: ann, isRebound: true, want: 403},
+		{request: "GET /api/v1/commands/ydld", change: (*fakeServer).loseQuorum, want: 503},
 		{request: "GET /api/v1/commands/ydld", byLink: true, want: 403},
 		{request: "GET /api/v1/commands/ydld", change: keeperList(), want: 403},
 		{request: "GET /api/v1/commands/ydld", change: (*fakeServer).closeRoot, want: 403},

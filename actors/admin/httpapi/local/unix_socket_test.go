@@ -15,6 +15,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"troupe/actors/actortest/require"
 )
 
 // The server learns the client's uid, and the client verifies that the listener runs as the data directory's owner.
@@ -78,15 +80,20 @@ func TestDial_AuthenticatesBothSidesByUID(t *testing.T) {
 }
 
 // TestDial_RefusesListenerOfAnotherUser: a client refuses a listener that is not the directory's owner, unless both run as the same
-// user.
+// user. A server does not take another user for its own.
 func TestDial_RefusesListenerOfAnotherUser(t *testing.T) {
 	const variable = "LISTEN_FOR"
 	if dir := os.Getenv(variable); dir != "" { // this branch runs in the child process, as the other user
-		if _, err := Listen(dir); err != nil {
-			t.Fatal(err)
+		ln, err := Listen(dir)
+		require.NoError(t, err)
+		defer ln.Close()
+		for _, dir := range []string{dir, filepath.Join(dir, "of-root")} {
+			c, err := Dial(t.Context(), dir)
+			require.NoError(t, err)
+			defer c.Close()
 		}
-		if _, err := Dial(t.Context(), dir); err != nil {
-			t.Fatal(err)
+		if !acceptPeer(t, ln).sameUser {
+			t.Fatal("the server does not recognize its own user")
 		}
 		_, _ = os.Stdout.WriteString("listens\n")
 		_, _ = os.Stdin.Read(make([]byte, 1)) // block until the parent test closes stdin
@@ -105,6 +112,10 @@ func TestDial_RefusesListenerOfAnotherUser(t *testing.T) {
 	if err := errors.Join(os.Mkdir(filepath.Join(dir, "troupe"), 0o777), os.Chmod(filepath.Join(dir, "troupe"), 0o777)); err != nil {
 		t.Fatal(err)
 	}
+	require.NoError(t, os.MkdirAll(filepath.Join(dir, "of-root", "troupe"), 0o755))
+	ofRoot, err := Listen(filepath.Join(dir, "of-root"))
+	require.NoError(t, err)
+	defer ofRoot.Close()
 	other.Dir, other.Env = "/", append(os.Environ(), variable+"="+dir)
 	other.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: 12345, Gid: 12345}}
 	in, err := other.StdinPipe()
@@ -125,6 +136,20 @@ func TestDial_RefusesListenerOfAnotherUser(t *testing.T) {
 	if _, err := Dial(t.Context(), dir); err == nil || !strings.Contains(err.Error(), "belongs to user 12345") {
 		t.Errorf("Dial = %v, want an error saying that the socket belongs to user 12345", err)
 	}
+	if p := acceptPeer(t, ofRoot); p.UID != 12345 || p.sameUser {
+		t.Errorf("root's server sees %v, as its own user: %t; want uid 12345 and false", p, p.sameUser)
+	}
+	require.NoError(t, os.Chown(dir, 12345, 12345))
+	c, err := Dial(t.Context(), dir)
+	require.NoError(t, err)
+	require.NoError(t, c.Close())
+}
+
+func acceptPeer(t *testing.T, ln net.Listener) *Peer {
+	c, err := ln.Accept()
+	require.NoError(t, err)
+	defer c.Close()
+	return c.LocalAddr().(*Peer)
 }
 
 func TestIsServerOwner_NeedsBothTheUserAndTheKey(t *testing.T) {
