@@ -17,7 +17,7 @@ func TestLimits_EnforcePerAddressAndTotalMaximum(t *testing.T) {
 		want         string
 	}{
 		{0, 0, []netip.Addr{a, a, a, b}, "++++"}, {1, 0, []netip.Addr{a, a, b, b}, "+-+-"},
-		{2, 3, []netip.Addr{a, a, a, b, b}, "++-+-"}, {0, 1, []netip.Addr{a, b}, "+-"},
+		{2, 3, []netip.Addr{a, a, a, b, b}, "++-+-"}, {0, 1, []netip.Addr{a, b}, "+-"}, {0, 2, []netip.Addr{a, a, b}, "++-"},
 	} {
 		l := newLimits(c.perIP, c.total, 0)
 		got, in := "", []netip.Addr{}

@@ -112,3 +112,11 @@ func TestReader_CorruptStreamClosesTheConnection(t *testing.T) {
 		}
 	}
 }
+
+func TestReader_DecompressesWhatArrivesOnASocket(t *testing.T) {
+	client, told, _ := listen(t, testShared(100, 1<<20, 1<<25))
+	write(t, client, connectFrame(wire.ConnectRequest{Protocol: wire.ProtocolCompressed, Dialect: wire.Dialect{Compressed: true}}))
+	must[*ConnectFrame](t, told)
+	write(t, client, compression.AppendBlock(nil, getDataFrame(1)))
+	expectEqual(t, "the operation", must[*Frames](t, told).Frames[0].Op, wire.OpGetData)
+}

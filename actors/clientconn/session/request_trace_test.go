@@ -75,8 +75,8 @@ func TestTrace_ShowsWhatItsFilterSelects(t *testing.T) {
 				{ReplyHeader: wire.ReplyHeader{Err: wire.NoAuth}}},
 			TraceNotes: &responder.TraceNotes{Failures: []responder.Failure{{From: 3, To: 4}}, Withheld: []responder.WithheldEvent{{Path: "/b"}}}})
 		tell(&Close{Reason: disconnects.NewError(badRequest, "error", "SECRET")})
-		for ended := false; !ended; {
-			_, ended = must[any](t, asked).(*Ended)
+		for hasEnded := false; !hasEnded; {
+			_, hasEnded = must[any](t, asked).(*Ended)
 		}
 		if got := stop(); !slices.Equal(got, want) {
 			t.Errorf("%+v shows\n\t%q, want\n\t%q", filter, got, want)
@@ -149,4 +149,30 @@ func TestTrace_CountsWhatExceedsItsBudget(t *testing.T) {
 	if b, _ := s.o.Metrics.Traces.Stop(id); b.Total != requests || len(b.Lines) >= requests || s.selectingTraces() != nil {
 		t.Errorf("got %d lines of %d; want a part of %d, and no trace afterwards", len(b.Lines), b.Total, requests)
 	}
+}
+
+func TestTrace_TellsANewSessionFromAResumedOne(t *testing.T) {
+	for session, want := range map[wire.SessionID]string{0: "new session, timeout 4s", 7: "resumed session, timeout 4s"} {
+		withFixture(t, func(f *fixture) {
+			id, err := f.Metrics.Traces.Start(requesttrace.Filter{})
+			require.NoError(f.T, err)
+			f.connectWith(wire.ConnectRequest{Session: session, Timeout: 4000})
+			batch, _ := f.Metrics.Traces.Stop(id)
+			expectEqual(f.T, "the detail", batch.Lines[0].Detail, want)
+		})
+	}
+}
+
+func TestFailures_AreCountedInADeliveryWithEventsAndSuccesses(t *testing.T) {
+	withFixture(t, func(f *fixture) {
+		f.connect()
+		f.send(getDataFrame(1), getDataFrame(2))
+		m := deliverReplies(1, 2)
+		m.Replies[0].Err = wire.NoAuth
+		f.tell(&responder.Deliver{Replies: append(deliverEvent().Replies, m.Replies...)})
+		f.expectReplies("-1 Ok, 1 NoAuth, 2 Ok")
+		got := ""
+		f.Metrics.Failures.Each(func(op, code string, n int64) { got += fmt.Sprintln(op, code, n) })
+		expectEqual(f.T, "failures", got, "getData NoAuth 1\n")
+	})
 }

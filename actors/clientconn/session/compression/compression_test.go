@@ -2,6 +2,7 @@ package compression
 
 import (
 	"bytes"
+	"encoding/binary"
 	"errors"
 	"io"
 	"math/rand"
@@ -31,6 +32,33 @@ func TestStream_RoundTripsCompressedBlocks(t *testing.T) {
 		damaged[at] ^= 0xff
 		if _, err := io.ReadAll(NewReader(bytes.NewReader(damaged))); !errors.Is(err, ErrCorrupt) {
 			t.Errorf("byte %d damaged: got %v, want ErrCorrupt", at, err)
+		}
+	}
+}
+
+// A client computes the checksum itself, so a valid one says nothing about the header.
+func TestStream_ChecksTheHeaderOfABlockWithAValidChecksum(t *testing.T) {
+	const body = "\x10a" // "a" in LZ4
+	for name, c := range map[string]struct {
+		method       byte
+		packed, size uint32
+		want         string // "" for ErrCorrupt
+	}{
+		"LZ4":                     {method: methodLZ4, packed: 11, size: 1, want: "a"},
+		"uncompressed":            {method: methodNone, packed: 11, size: 2, want: body},
+		"an unknown method":       {method: 0x90, packed: 11, size: 1},
+		"shorter than its header": {method: methodNone, packed: 8},
+		"shorter than it says":    {method: methodLZ4, packed: 11, size: 2},
+		"too large":               {method: methodNone, packed: 11, size: MaxBlockSize + 1},
+	} {
+		block := append(make([]byte, checksumSize), c.method)
+		block = binary.LittleEndian.AppendUint32(binary.LittleEndian.AppendUint32(block, c.packed), c.size)
+		if c.packed > headerSize {
+			block = append(block, body...)
+		}
+		putChecksum(block, block[checksumSize:])
+		if got, err := io.ReadAll(NewReader(bytes.NewReader(block))); string(got) != c.want || errors.Is(err, ErrCorrupt) != (c.want == "") {
+			t.Errorf("%s: got %q, %v; want %q", name, got, err, c.want)
 		}
 	}
 }
