@@ -2,11 +2,14 @@ package tree
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/rs/zerolog"
 
+	"troupe/actors/actortest/wait"
+	"troupe/actors/data/checkpoint"
 	"troupe/actors/data/tree/znode"
 	"troupe/actors/supervise"
 	"troupe/wire"
@@ -70,5 +73,38 @@ func TestTree_ManyChangedZnodesTriggerACheckpoint(t *testing.T) {
 		if tree.checkpointDue() != due {
 			t.Errorf("after %d multis checkpoint due = %v, want the opposite", round+1, !due)
 		}
+	}
+}
+
+// The first record makes a checkpoint due, in the step that also begins the large multi.
+func TestTree_CheckpointWaitsForTheEndOfALargeTransaction(t *testing.T) {
+	system := actor.NewActorSystem(actor.WithLoggerFactory(supervise.LoggerFactory(zerolog.Nop())))
+	defer system.Shutdown()
+	saves := make(chan *checkpoint.Save, 1)
+	saver := system.Root.Spawn(actor.PropsFromFunc(func(c actor.Context) {
+		if save, ok := c.Message().(*checkpoint.Save); ok {
+			saves <- save
+		}
+	}))
+	m := &wire.Multi{}
+	for i := range 5 * changesPerChunk {
+		m.Ops = append(m.Ops, &wire.Create{Kind: wire.OpCreate, Path: fmt.Sprint("/new-", i), ACL: wire.OpenACL})
+	}
+	var e wire.Encoder
+	e.EncodeRequest(m)
+	tree := New(Options{Tree: znode.New(), CheckpointWriter: saver, CheckpointRecords: 1, CheckpointBytes: 1 << 20, Log: zerolog.Nop()})
+	system.Root.Send(system.Root.Spawn(actor.PropsFromProducer(func() actor.Actor { return tree })), &Commit{Records: []schema.Record{
+		{Zxid: 1, ClusterVersion: schema.MaxClusterVersion, Op: wire.OpNewEpoch},
+		{Zxid: 2, ClusterVersion: schema.MaxClusterVersion, Op: m.Op(), Flags: schema.FlagLocalSession, Request: m, Body: e.Bytes()},
+	}})
+	snapshot := wait.Receive(t, saves).Snapshot
+	created := 0
+	for path := range snapshot.Nodes {
+		if strings.HasPrefix(path, "/new-") {
+			created++
+		}
+	}
+	if snapshot.Zxid != 2 || created != len(m.Ops) {
+		t.Errorf("the checkpoint at zxid %v has %d of the multi's znodes, want all %d at zxid 2", snapshot.Zxid, created, len(m.Ops))
 	}
 }
