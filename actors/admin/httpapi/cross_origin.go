@@ -92,13 +92,17 @@ func (s *originPolicy) isOwnHost(host string) bool {
 		return true
 	}
 	name, err := os.Hostname()
-	name = strings.ToLower(name)
+	return err == nil && isFormOfHostName(host, strings.ToLower(name), "/etc/resolv.conf")
+}
+
+// isFormOfHostName reports whether host is the machine's name, its first label, or that label in a search domain.
+func isFormOfHostName(host, name, resolvConf string) bool {
 	short, _, _ := strings.Cut(name, ".")
-	if err != nil || host == short || host == name {
-		return err == nil
+	if host == short || host == name {
+		return true
 	}
 	label, domain, _ := strings.Cut(host, ".")
-	return label == short && slices.Contains(searchDomains("/etc/resolv.conf"), domain)
+	return label == short && slices.Contains(searchDomains(resolvConf), domain)
 }
 
 // configuredHosts returns the host names in the configuration and in the membership.

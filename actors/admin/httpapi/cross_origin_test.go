@@ -149,4 +149,12 @@ func TestSearchDomains_AreReadFromResolvConf(t *testing.T) {
 	if got := searchDomains(file); !slices.Equal(got, []string{"example.com", "svc.cluster.local"}) {
 		t.Errorf("search domains = %q, want example.com and svc.cluster.local", got)
 	}
+	for host, want := range map[string]bool{
+		"zk1": true, "zk1.internal": true, "zk1.example.com": true,
+		"zk2.example.com": false, "zk1.no.example": false, "zk1.other.example.com": false,
+	} {
+		if got := isFormOfHostName(host, "zk1.internal", file); got != want {
+			t.Errorf("%s counts as a name of zk1.internal: %t, want %t", host, got, want)
+		}
+	}
 }
