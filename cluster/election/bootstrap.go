@@ -23,6 +23,7 @@ type bootstrapState struct {
 	hasStandaloneData bool                              // see StartElection
 	sawOtherVoters    bool                              // see PeerConnected.HasOtherVoters
 	lastProbes        map[wire.ServerID]PeerProbeResult // latest probe of each server; cleared when it connects
+	departedLogs      map[wire.ServerID]wire.Zxid       // end of the standalone log of each server that has disconnected
 	waitTimerID       uint64                            // id of the running timer for absent voters; 0 if there is none
 	periodsElapsed    int                               // waiting periods that have elapsed since a quorum became reachable
 	lastLoadingPeriod int                               // the last waiting period in which a voter seemed to be loading its data
@@ -94,6 +95,19 @@ func (e *Elector) knowsLongerLog(candidate peermsg.LogPosition) bool {
 		return n != nil && n.LastZxid > candidate.LastZxid
 	})
 }
+
+// lacksDepartedWrites reports whether a peer's standalone log is shorter than that of a voter that has disconnected. The
+// peer may never have seen that voter, and would not wait for it, so this server must withhold its vote.
+func (e *Elector) lacksDepartedWrites(peer wire.ServerID) bool {
+	n := e.peers[peer]
+	if n == nil || !isStandaloneLog(n.LogPosition) {
+		return false
+	}
+	return slices.ContainsFunc(e.config.AllVoters(), func(id wire.ServerID) bool { return e.departedLogs[id] > n.LastZxid })
+}
+
+// isStandaloneLog reports whether a server has run, but never in an ensemble's epoch.
+func isStandaloneLog(p peermsg.LogPosition) bool { return p.CurrentEpoch == 0 && p.LogIntact }
 
 // isSilent reports whether another server has not reported its log position. One that reports Observing and no data may
 // still be loading them.

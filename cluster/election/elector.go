@@ -122,7 +122,7 @@ type Elector struct {
 // New returns a server's elector. It does not vote before StartElection.
 func New(self wire.ServerID, c quorum.Config) *Elector {
 	e := &Elector{self: self, peers: make(map[wire.ServerID]*peermsg.Notification),
-		bootstrapState: bootstrapState{lastProbes: make(map[wire.ServerID]PeerProbeResult)}}
+		bootstrapState: bootstrapState{lastProbes: make(map[wire.ServerID]PeerProbeResult), departedLogs: make(map[wire.ServerID]wire.Zxid)}}
 	e.ownNotification = peermsg.Notification{State: peermsg.Observing, Leader: wire.Nobody}
 	e.configure(c)
 	return e
@@ -152,11 +152,15 @@ func (e *Elector) Step(ev Event, out []Effect) []Effect {
 		e.peers[ev.Peer] = nil
 		e.sawOtherVoters = e.sawOtherVoters || ev.HasOtherVoters
 		delete(e.lastProbes, ev.Peer)
+		delete(e.departedLogs, ev.Peer)
 		what := e.ownNotification
 		out = append(out, Send{ev.Peer, &what})
 	case PeerDisconnected:
 		if n := e.peers[ev.Peer]; n != nil && n.LastZxid != 0 {
 			e.lastProbes[ev.Peer] = PeerProbeResult{Peer: ev.Peer, HasData: true}
+			if isStandaloneLog(n.LogPosition) {
+				e.departedLogs[ev.Peer] = n.LastZxid
+			}
 		}
 		delete(e.peers, ev.Peer)
 		e.peerOrder = without(e.peerOrder, ev.Peer)
@@ -262,7 +266,7 @@ func (e *Elector) chooseVote(out []Effect) (wire.ServerID, []Effect) {
 		return l, out
 	}
 	e.ownNotification.Leader = e.bestCandidate()
-	if e.abstains() {
+	if e.abstains() || e.lacksDepartedWrites(e.ownNotification.Leader) {
 		e.ownNotification.Leader = wire.Nobody
 	}
 	if !e.isVoter && e.ownNotification.Leader != e.self { // an observer only announces its vote, which counts if a newer membership has made it a voter

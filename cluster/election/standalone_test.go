@@ -173,3 +173,37 @@ func TestElector_OriginalWaitsBeforeItFollowsAShorterStandaloneLog(t *testing.T)
 		}
 	}
 }
+
+// A clone that starts after the original has stopped knows nothing of it, and leads if it gets the votes.
+func TestElector_NoVoteForACloneWhileItsOriginalIsDown(t *testing.T) {
+	member := func(last wire.Zxid) peermsg.LogPosition {
+		return peermsg.LogPosition{CurrentEpoch: 1, LastZxid: last, LogIntact: true}
+	}
+	for name, c := range map[string]struct {
+		own, stopped, candidate peermsg.LogPosition
+		want                    wire.ServerID
+	}{
+		"a clone saw the original":         {own: has(0, 5), stopped: has(0, 6), candidate: has(0, 5), want: wire.Nobody},
+		"an empty server saw the original": {stopped: has(0, 6), candidate: has(0, 5), want: wire.Nobody},
+		"the candidate has the same log":   {own: has(0, 5), stopped: has(0, 6), candidate: has(0, 6), want: 3},
+		"the candidate is the original":    {own: has(0, 5), stopped: has(0, 5), candidate: has(0, 6), want: 3},
+		"the candidate is a member":        {own: has(0, 5), stopped: has(0, 6), candidate: member(5), want: 3},
+		"the stopped log is not intact":    {own: has(0, 5), stopped: peermsg.LogPosition{LastZxid: 6}, candidate: has(0, 5), want: 3},
+	} {
+		e := New(2, three)
+		e.Step(StartElection{Config: three, LogPosition: c.own, HasStandaloneData: c.own.LastZxid != 0}, nil)
+		e.Step(PeerConnected{Peer: 1}, nil)
+		e.Step(Received{1, looking(wire.Nobody, c.stopped)}, nil)
+		e.Step(PeerDisconnected{Peer: 1}, nil)
+		e.Step(PeerConnected{Peer: 3}, nil)
+		e.Step(Received{3, looking(3, c.candidate)}, nil)
+		if got := e.State().Leader; got != c.want {
+			t.Errorf("%s: vote = %d, want %d", name, got, c.want)
+		}
+		e.Step(PeerConnected{Peer: 1}, nil)
+		e.Step(Received{1, looking(3, peermsg.LogPosition{})}, nil)
+		if got := e.State().Leader; got != 3 {
+			t.Errorf("%s: after server 1 has returned empty, vote = %d, want 3", name, got)
+		}
+	}
+}
