@@ -129,6 +129,8 @@ func (m *stallMonitor) storageWait() time.Duration { return m.verdict.Load().Sto
 // isUnavailable reports whether a stuck actor keeps the server from serving.
 func (m *stallMonitor) isUnavailable() bool { return m.verdict.Load().Unavailable }
 
+func (m *stallMonitor) roleMayBeStale() bool { return m.verdict.Load().RoleMayBeStale }
+
 // needsRestart reports whether the server is stuck. A hung disk counts only while the ensemble goes on without this
 // server: otherwise the disk may be one of several that hang, and a restart would not help.
 func (m *stallMonitor) needsRestart() bool {

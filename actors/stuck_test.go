@@ -4,6 +4,7 @@ package actors
 
 import (
 	"fmt"
+	"runtime"
 	"sync"
 	"testing"
 	"time"
@@ -82,6 +83,27 @@ func TestStuck_ServerFailsAsAWholeAndRejoins(t *testing.T) {
 			})
 		}
 	}
+}
+
+// A saturated process takes longer to find a stuck actor than the others allow a deposed leader. A split_brain alarm fails
+// the test.
+func TestStuck_DeposedLeaderInASaturatedProcessIsNoSplitBrain(t *testing.T) {
+	servertest.ExpectAlarms(t, "actor_stuck")
+	e := newEnsemble(t, 3, func(c *config.Config) { c.PeerTimeout = 500 * time.Millisecond })
+	e.startAll()
+	victim := e.leader()
+	wantWrite(t, e.servers[victim], "/before")
+	ctx := t.Context()
+	go func() {
+		for ctx.Err() == nil {
+			runtime.Gosched()
+		}
+	}()
+	resume := stick(t, e.servers[victim], "link")
+	wait.Until(t, "the server reports that it is stuck", func() bool { return e.roles[victim].Status().Code == "actor_stuck" })
+	wantWrite(t, e.servers[(victim+1)%3], "/stuck")
+	resume()
+	wantWrite(t, e.servers[victim], "/resumed")
 }
 
 func TestStuck_FollowerKeepsAcknowledgingWhileTheQuorumNeedsIt(t *testing.T) {

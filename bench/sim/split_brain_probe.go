@@ -56,6 +56,7 @@ func (n *node) LocalState() lifecycle.LocalState {
 	f.LastZxid, _ = d.log.last()
 	_, f.ConfigVersion = n.treeMembership()
 	f.Restored = d.restore.ID != ""
+	f.RoleMayBeStale = n.stuck != nil && n.stuck.roleMayBeStale
 	f.Recovery = d.recovery.WithPending(d.imported)
 	f.LostWrites = d.lostWrites
 	f.CommittedAddresses = n.activeView().CommittedAddresses()

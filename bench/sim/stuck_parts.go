@@ -43,10 +43,11 @@ const (
 
 // stuckPart is the state of a server with a stuck part.
 type stuckPart struct {
-	part     part
-	held     []func() // the part's events, in order
-	isolated bool
-	refusing bool
+	part           part
+	held           []func() // the part's events, in order
+	isolated       bool
+	refusing       bool
+	roleMayBeStale bool // see stall.Verdict
 }
 
 // isStuck reports whether a part of the server is stuck or slow. If so, the event is held until the part gets to it.
@@ -165,6 +166,7 @@ func (n *node) monitorStalls(d *stall.Detector) {
 	}
 	v := d.Step(s)
 	n.stuck.refusing = v.Unavailable
+	n.stuck.roleMayBeStale = v.RoleMayBeStale
 	n.isolate(v.Isolate)
 	for _, c := range n.conns {
 		if c.HasSession() && c.Timeout() <= v.DisconnectUpTo {

@@ -23,6 +23,7 @@ type LocalState struct {
 	Recovery              *peermsg.Recovery // nil unless the data descend from a recovery
 	StandaloneLog         peermsg.LogFingerprint
 	LostWrites            []peermsg.LostWrites // the stored reports, as MergeLostWrites returns them
+	RoleMayBeStale        bool                 // see stall.Verdict
 
 	Config        quorum.Config // the committed configuration
 	ConfigVersion wire.Zxid
@@ -92,7 +93,7 @@ func (s Status) Lineage(f LocalState) peermsg.SplitBrainInfo {
 	}
 	tenure := l.EpochHistory.LastTenureID()
 	confirmed := l.Leading || tenure == s.leaderTenure
-	if l.Serving && confirmed {
+	if l.Serving && confirmed && !f.RoleMayBeStale {
 		l.ConfirmedTenure = tenure
 	}
 	// Announce the cluster id only once a quorum has stored it.

@@ -71,6 +71,11 @@ func TestLineage_ClaimsATenureOnlyWhileTheServerServes(t *testing.T) {
 	if l := s.Status().Lineage(f); !l.Leading || l.ConfirmedTenure != 11 || s.Status().FollowsAnotherThan(2) {
 		t.Errorf("a leader announces %+v", l)
 	}
+	stalled := f
+	stalled.RoleMayBeStale = true
+	if l := s.Status().Lineage(stalled); l.ConfirmedTenure != 0 {
+		t.Errorf("a stalled leader announces %+v", l)
+	}
 	s.Fence(Fence{})
 	if l := s.Status().Lineage(f); l.Leading || l.Serving || l.Duplicate {
 		t.Errorf("a fenced leader announces %+v", l)

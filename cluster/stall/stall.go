@@ -70,6 +70,8 @@ type Verdict struct {
 	Unavailable bool
 	// Isolate says that the server's links must be down.
 	Isolate bool
+	// RoleMayBeStale says that the server may have missed the end of its role. A saturated process is not stuck yet then.
+	RoleMayBeStale bool
 	// DisconnectUpTo is the longest session timeout whose clients must be disconnected.
 	DisconnectUpTo time.Duration
 	// StorageWait is how long a Storage actor has been handling its message.
@@ -114,6 +116,7 @@ func (d *Detector) Step(s Sample) Verdict {
 		}
 		if a.Duty == Control || a.Duty == Replication {
 			v.DisconnectUpTo = max(v.DisconnectUpTo, 2*w.elapsed)
+			v.RoleMayBeStale = v.RoleMayBeStale || w.elapsed >= d.o.Timeout
 		}
 		if w.earlier+w.blocked < d.o.Timeout {
 			continue

@@ -178,3 +178,18 @@ func TestDetector_SlowMessagesAmongFastOnesDoNotAddUp(t *testing.T) {
 		}
 	}
 }
+
+func TestDetector_DoubtsTheRoleOfASaturatedServerBeforeItIsStuck(t *testing.T) {
+	for duty, want := range map[Duty]bool{Control: true, Replication: true, Apply: false, Storage: false, Background: false} {
+		s := blocked(duty)
+		s.ProcessIdle = false
+		server := newClock(false)
+		if v := server.run(time.Second, s); v.RoleMayBeStale {
+			t.Errorf("duty %d: the role is in doubt after 1 s", duty)
+		}
+		s.Busy = append(s.Busy, Activity{Actor: 2, Kind: "younger", Duty: Control})
+		if v := server.run(time.Second, s); v.RoleMayBeStale != want || v.Stuck != "" {
+			t.Errorf("duty %d: got %+v after 2 s, want nothing stuck, and the role in doubt: %t", duty, v, want)
+		}
+	}
+}

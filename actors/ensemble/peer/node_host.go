@@ -42,7 +42,9 @@ func (p *Peer) localState() node.LocalState {
 	if p.o.Ensemble == nil {
 		return node.LocalState{}
 	}
-	return p.o.Ensemble.LocalState()
+	local := p.o.Ensemble.LocalState()
+	local.RoleMayBeStale = p.o.RoleMayBeStale != nil && p.o.RoleMayBeStale()
+	return local
 }
 
 // LocalState implements node.Host.

@@ -46,6 +46,7 @@ type Options struct {
 	OnDigestMismatch  func()                     // called on a digest mismatch
 	OnLostWrites      func([]peermsg.LostWrites) // performs node.ReportLostWrites; nil for a standalone server
 	OnLeftBehind      func(bool)                 // called with node.Machine.IsLeftBehind; may be nil
+	RoleMayBeStale    func() bool                // see stall.Verdict; any goroutine may call it; may be nil
 	ReadOnlyOptions   ReadOnlyOptions
 	Node              node.Options // options of the node state machine; the peer sets the server id and the read-only delay
 }

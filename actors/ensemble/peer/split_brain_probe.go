@@ -25,7 +25,7 @@ const probeTimeout = 2 * time.Second
 // lineage returns the summary of this server's history that servers compare to detect a split brain. Any goroutine may
 // call it.
 func (p *Peer) lineage() peermsg.SplitBrainInfo {
-	return p.status.Load().Lineage(p.o.Ensemble.LocalState())
+	return p.status.Load().Lineage(p.localState())
 }
 
 // answerProbes installs the handler for other servers' split-brain probes. Every probe is answered. An unauthenticated

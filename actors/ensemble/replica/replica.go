@@ -107,6 +107,8 @@ type Options struct {
 	// The next two tell the stall monitor about the other servers. Both may be nil.
 	OthersAreQuorum *atomic.Pointer[func() bool] // gets members.Ensemble.OthersAreQuorum
 	OnLeftBehind    func(bool)                   // see peer.Options
+
+	RoleMayBeStale func() bool // see peer.Options
 }
 
 // Replica is the actor that recovers the data from disk, and supervises the WAL, tree, checkpoint and peer actors.
