@@ -135,7 +135,7 @@ func (m *Machine) compareMember(f LocalState, id wire.ServerID, peer peermsg.Spl
 	if id == m.leader {
 		m.leaderTenure = 0
 		if peer.Leading {
-			m.leaderTenure = peer.EpochHistory.LastTenureID()
+			m.leaderTenure = peer.ConfirmedTenure
 		}
 	}
 	return append(m.compareLeaders(m.Status().Lineage(f), peer), learnLostWrites(f, peer.LostWrites)...)

@@ -29,6 +29,7 @@ func newFollower() *follower {
 	m.leader = 1
 	m.OnRoleServing()
 	leader := with(grownLineage(), func(l *peermsg.SplitBrainInfo) { l.Server, l.ProcessID, l.Leading = 1, leaderProcess, true })
+	leader.ConfirmedTenure = 11
 	m.PeerConnected(1, leaderProcess, true)
 	m.OnLinkLineage(m.state, 1, leader)
 	m.PeerConnected(2, otherProcess, false)
@@ -281,6 +282,7 @@ func TestLinkedMembers_DisagreementsInSuccessiveFailoversDoNotAddUp(t *testing.T
 	reports := f.run(t, 5, &member)
 	f.state.History = f.state.History.AppendAfter(z(1, 50), peermsg.LeaderTenure{First: 3, Number: 33})
 	f.leaderAnswer.EpochHistory = f.state.History
+	f.leaderAnswer.ConfirmedTenure = 33
 	reports = append(reports, f.run(t, 5, &member)...)
 	member.EpochHistory = member.EpochHistory.AppendAfter(z(1, 50), peermsg.LeaderTenure{First: 4, Number: 44})
 	member.ConfirmedTenure = 44
@@ -296,5 +298,13 @@ func TestIsLeftBehind_OnlyWhileALeaderAnswers(t *testing.T) {
 	f.OnQueryResult(f.state, 1, nil)
 	if !answers || f.IsLeftBehind() {
 		t.Errorf("left behind = %t, and %t once the leader is silent", answers, f.IsLeftBehind())
+	}
+}
+
+func TestLinkedMembers_FollowerOfAStalledLeaderReportsNothing(t *testing.T) {
+	f := newFollower()
+	f.leaderAnswer.ConfirmedTenure = 0
+	if reports := f.run(t, 60, new(with(otherFollower(), followsClone))); len(reports) != 0 {
+		t.Errorf("reports = %+v, want none", reports)
 	}
 }
