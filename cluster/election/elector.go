@@ -152,7 +152,6 @@ func (e *Elector) Step(ev Event, out []Effect) []Effect {
 		e.peers[ev.Peer] = nil
 		e.sawOtherVoters = e.sawOtherVoters || ev.HasOtherVoters
 		delete(e.lastProbes, ev.Peer)
-		delete(e.departedLogs, ev.Peer)
 		what := e.ownNotification
 		out = append(out, Send{ev.Peer, &what})
 	case PeerDisconnected:
@@ -167,6 +166,9 @@ func (e *Elector) Step(ev Event, out []Effect) []Effect {
 	case Received:
 		if last, up := e.peers[ev.From]; up {
 			e.peers[ev.From] = ev.Notification
+			if !e.isSilent(ev.From) {
+				delete(e.departedLogs, ev.From)
+			}
 			if e.ownNotification.State != peermsg.Looking && e.ownNotification.Leader == ev.From && hasSteppedDown(ev.From, last, ev.Notification) {
 				out = append(out, LeaderLost{ev.From})
 			}

@@ -195,6 +195,9 @@ func TestElector_NoVoteForACloneWhileItsOriginalIsDown(t *testing.T) {
 		e.Step(PeerConnected{Peer: 1}, nil)
 		e.Step(Received{1, looking(wire.Nobody, c.stopped)}, nil)
 		e.Step(PeerDisconnected{Peer: 1}, nil)
+		e.Step(PeerConnected{Peer: 1}, nil) // it crashes again while it loads its data
+		e.Step(Received{1, &peermsg.Notification{State: peermsg.Observing, Leader: wire.Nobody}}, nil)
+		e.Step(PeerDisconnected{Peer: 1}, nil)
 		e.Step(PeerConnected{Peer: 3}, nil)
 		e.Step(Received{3, looking(3, c.candidate)}, nil)
 		if got := e.State().Leader; got != c.want {
