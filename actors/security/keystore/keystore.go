@@ -61,7 +61,11 @@ func ReadCACertificates(data []byte, password string) (list []*x509.Certificate,
 // recoverFromDamage turns a panic into an error, because a running server reloads its stores. The libraries pass lengths
 // from the file, such as that of the IV, to crypto/cipher without checking them.
 func recoverFromDamage(err *error) {
-	if p := recover(); p != nil {
+	switch p := recover().(type) {
+	case nil:
+	case error:
+		*err = fmt.Errorf("the file is damaged: %w", p)
+	default:
 		*err = fmt.Errorf("the file is damaged: %v", p)
 	}
 }

@@ -2,8 +2,10 @@ package keystore
 
 import (
 	"crypto/x509"
+	"errors"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -148,11 +150,16 @@ func FuzzKeys(f *testing.F) {
 		f.Add(data)
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {
-		if keys, err := ReadKeys(data, certtest.Password); err == nil && len(keys) == 0 {
+		keys, keysErr := ReadKeys(data, certtest.Password)
+		if keysErr == nil && len(keys) == 0 {
 			t.Error("ReadKeys returned neither keys nor an error")
 		}
-		if list, err := ReadCACertificates(data, certtest.Password); err == nil && len(list) == 0 {
+		list, listErr := ReadCACertificates(data, certtest.Password)
+		if listErr == nil && len(list) == 0 {
 			t.Error("ReadCACertificates returned neither certificates nor an error")
+		}
+		if bug, found := errors.AsType[runtime.Error](errors.Join(keysErr, listErr)); found {
+			t.Errorf("a parser has panicked: %v", bug)
 		}
 	})
 }
