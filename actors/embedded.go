@@ -10,8 +10,8 @@ import (
 	"troupe/actors/clientconn/session"
 	"troupe/actors/config"
 	"troupe/actors/data/datadir"
+	"troupe/actors/ensemble/importer"
 	"troupe/actors/ensemble/replica"
-	"troupe/actors/ensemble/takeover"
 	"troupe/actors/telemetry/event"
 	"troupe/actors/telemetry/metrics"
 	"troupe/persistence"
@@ -66,7 +66,7 @@ func PrepareData(cfg *config.Config, events *event.Bus, log zerolog.Logger) (res
 	if err != nil {
 		return false, err
 	}
-	err = takeover.CheckNoWritesSinceExport(cfg, persistence.Options{})
+	err = importer.CheckNoWritesSinceExport(cfg, persistence.Options{})
 	if errors.Is(err, persistence.ErrDamaged) {
 		err = nil // the replica detects the same damage when it opens the files, and handles it
 	}

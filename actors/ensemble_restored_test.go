@@ -9,8 +9,8 @@ import (
 
 	"troupe/actors/actortest/wait"
 	"troupe/actors/data/tree/znode"
+	"troupe/actors/ensemble/importer"
 	"troupe/actors/ensemble/recovery"
-	"troupe/actors/ensemble/takeover"
 	"troupe/persistence"
 	"troupe/persistence/metadata"
 	"troupe/persistence/zookeeper"
@@ -20,7 +20,7 @@ import (
 // restore gives a stopped server an empty backup that ends at a zxid.
 func (e *ensemble) restore(i int, at wire.Zxid) {
 	e.Helper()
-	r := takeover.RestoredTree{Restorer: znode.NewRestorer(zookeeper.SessionPassword), Zxid: at, MaxClientSeenZxid: at, AcceptedEpoch: at.Epoch() + 5}
+	r := importer.RestoredTree{Restorer: znode.NewRestorer(zookeeper.SessionPassword), Zxid: at, MaxClientSeenZxid: at, AcceptedEpoch: at.Epoch() + 5}
 	if _, err := r.Store(e.configs[i], persistence.Options{}); err != nil {
 		e.Fatal(err)
 	}

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"troupe/actors/data/tree/znode"
+	"troupe/actors/ensemble/importer"
 	"troupe/actors/ensemble/peer"
-	"troupe/actors/ensemble/takeover"
 	"troupe/persistence/zookeeper"
 	"troupe/wire"
 )
@@ -27,8 +27,8 @@ func (s *Server) Restore(snapshot io.Reader) (wire.Zxid, error) {
 	if state == nil {
 		return 0, ErrNotServing
 	}
-	r := &takeover.RestoredTree{Restorer: znode.NewRestorer(zookeeper.SessionPassword)}
-	found, err := zookeeper.ReadSnapshot(takeover.NewMemoryLimitedReader(snapshot), r.Restorer)
+	r := &importer.RestoredTree{Restorer: znode.NewRestorer(zookeeper.SessionPassword)}
+	found, err := zookeeper.ReadSnapshot(importer.NewMemoryLimitedReader(snapshot), r.Restorer)
 	if errors.Is(err, zookeeper.ErrOutOfMemory) {
 		return 0, err
 	}

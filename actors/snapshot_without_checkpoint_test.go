@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"troupe/actors/actortest/wait"
-	"troupe/actors/ensemble/takeover"
+	"troupe/actors/ensemble/importer"
 	"troupe/persistence/snapshot"
 	"troupe/wire"
 )
@@ -29,7 +29,7 @@ func streamed(t *testing.T, r snapshot.Reader, err error) (nodes []byte, session
 		sessions[id] = string(value)
 		return nil
 	})
-	digest, digestErr := takeover.DataDigest(r)
+	digest, digestErr := importer.DataDigest(r)
 	if err := errors.Join(err, digestErr); err != nil {
 		t.Fatal(err)
 	}

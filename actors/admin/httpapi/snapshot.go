@@ -11,7 +11,7 @@ import (
 
 	"troupe/actors/admin/adminapi"
 	"troupe/actors/admin/httpapi/overload"
-	"troupe/actors/ensemble/takeover"
+	"troupe/actors/ensemble/importer"
 	"troupe/actors/state"
 	"troupe/persistence"
 	"troupe/persistence/snapshot"
@@ -43,10 +43,10 @@ func (s *commandService) snapshot(q *commandRequest, o *orderedObject) {
 	var digest uint64
 	if err == nil {
 		defer e.Close()
-		digest, err = takeover.DataDigest(e)
+		digest, err = importer.DataDigest(e)
 	}
 	if err == nil {
-		err = takeover.StreamSnapshot(&size, e)
+		err = importer.StreamSnapshot(&size, e)
 	}
 	if err != nil {
 		if !isCausedByStop(err) {
@@ -79,7 +79,7 @@ func (s *commandService) streamSnapshot(q *commandRequest, e snapshot.Reader, si
 	h.Set("Content-Type", "application/octet-stream")
 	h.Set("Content-Length", strconv.FormatInt(int64(size), 10))
 	overload.SetWriteTimeout(q.out, snapshotReadTimeout)
-	if err := takeover.StreamSnapshot(q.out, e); err != nil {
+	if err := importer.StreamSnapshot(q.out, e); err != nil {
 		if !isCausedByStop(err) {
 			s.o.Info.Metrics.Snapshots.Errors.Add(1)
 		}

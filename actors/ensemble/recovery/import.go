@@ -8,7 +8,7 @@ import (
 
 	"troupe/actors/config"
 	"troupe/actors/data/tree/znode"
-	"troupe/actors/ensemble/takeover"
+	"troupe/actors/ensemble/importer"
 	"troupe/actors/inject"
 	"troupe/actors/telemetry/event"
 	"troupe/persistence"
@@ -17,7 +17,7 @@ import (
 // OpenOrImport is like Open. If the data directory has only Apache ZooKeeper's files, it imports them, and uses the
 // resulting tree without reading it back from disk.
 func OpenOrImport(cfg *config.Config, o persistence.Options, events *event.Bus, log zerolog.Logger) (*Data, error) {
-	tree, err := takeover.Import(cfg, o, events, log)
+	tree, err := importer.Import(cfg, o, events, log)
 	if err != nil {
 		return nil, err
 	}

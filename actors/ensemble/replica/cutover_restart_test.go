@@ -11,9 +11,9 @@ import (
 	"troupe/actors/config"
 	"troupe/actors/data/checkpoint"
 	"troupe/actors/data/tree/znode"
+	"troupe/actors/ensemble/importer"
 	"troupe/actors/ensemble/members"
 	"troupe/actors/ensemble/recovery"
-	"troupe/actors/ensemble/takeover"
 	"troupe/actors/state"
 	"troupe/actors/telemetry/metrics"
 	protocol "troupe/cluster/apache"
@@ -32,7 +32,7 @@ func atCutover(t *testing.T) (*config.Config, *recovery.Data) {
 	cfg.DataDir = t.TempDir()
 	cfg.DataLogDir = cfg.DataDir
 	tree := znode.NewRestorer(zookeeper.SessionPassword).Tree(wire.MakeZxid(1, 5), nil)
-	require.NoError(t, takeover.StoreReplicatedTree(&cfg, persistence.Options{}, tree, 1))
+	require.NoError(t, importer.StoreReplicatedTree(&cfg, persistence.Options{}, tree, 1))
 	r, err := recovery.Open(&cfg, persistence.Options{}, nil, zerolog.Nop())
 	require.NoError(t, err)
 	var e wire.Encoder

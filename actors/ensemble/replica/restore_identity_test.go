@@ -9,10 +9,10 @@ import (
 
 	"troupe/actors/config"
 	"troupe/actors/data/tree/znode"
+	"troupe/actors/ensemble/importer"
 	"troupe/actors/ensemble/link"
 	"troupe/actors/ensemble/members"
 	"troupe/actors/ensemble/recovery"
-	"troupe/actors/ensemble/takeover"
 	"troupe/actors/state"
 	"troupe/actors/supervise"
 	"troupe/actors/telemetry/metrics"
@@ -36,7 +36,7 @@ func TestClusterID_StaysCompatibleAfterReplicatingARestore(t *testing.T) {
 		c.DataLogDir = c.DataDir
 		c.Servers = []membership.Server{{ID: 1}, {ID: 2}, {ID: 3}}
 	}
-	restored := takeover.RestoredTree{Restorer: znode.NewRestorer(zookeeper.SessionPassword), Zxid: at, MaxClientSeenZxid: at, AcceptedEpoch: 6}
+	restored := importer.RestoredTree{Restorer: znode.NewRestorer(zookeeper.SessionPassword), Zxid: at, MaxClientSeenZxid: at, AcceptedEpoch: 6}
 	if _, err := restored.Store(&from, o); err != nil {
 		t.Fatal(err)
 	}

@@ -10,9 +10,9 @@ import (
 	"troupe/actors/config"
 	"troupe/actors/data/tree/znode"
 	"troupe/actors/ensemble/apache"
+	"troupe/actors/ensemble/importer"
 	"troupe/actors/ensemble/members"
 	"troupe/actors/ensemble/recovery"
-	"troupe/actors/ensemble/takeover"
 	protocol "troupe/cluster/apache"
 	"troupe/cluster/startup"
 	"troupe/persistence"
@@ -86,7 +86,7 @@ func (s *starter) perform(ctx context.Context, step startup.Step) (err error) {
 	case startup.CloseData:
 		return s.closeData()
 	case startup.StoreSnapshot:
-		err = takeover.StoreReplicatedTree(cfg, files, s.snapshot, s.oldLeader.Epoch())
+		err = importer.StoreReplicatedTree(cfg, files, s.snapshot, s.oldLeader.Epoch())
 		s.snapshot = nil // OpenData builds the tree again
 	case startup.RemoveImport:
 		return persistence.RemoveImport(cfg.DataDir, cfg.DataLogDir, files)

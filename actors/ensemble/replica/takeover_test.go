@@ -14,8 +14,8 @@ import (
 	"troupe/actors/actortest/require"
 	"troupe/actors/config"
 	"troupe/actors/data/tree/znode"
+	"troupe/actors/ensemble/importer"
 	"troupe/actors/ensemble/recovery"
-	"troupe/actors/ensemble/takeover"
 	"troupe/actors/state"
 	"troupe/actors/telemetry/metrics"
 	protocol "troupe/cluster/apache"
@@ -153,7 +153,7 @@ func TestTakeover_ServerKilledDuringCopyJoinsEmpty(t *testing.T) {
 	cfg, o := config.Default(), persistence.Options{}
 	cfg.DataDir = t.TempDir()
 	cfg.DataLogDir = cfg.DataDir
-	if err := takeover.StoreReplicatedTree(&cfg, o, znode.New(), 1); err != nil {
+	if err := importer.StoreReplicatedTree(&cfg, o, znode.New(), 1); err != nil {
 		t.Fatal(err)
 	}
 	if err := errors.Join(os.WriteFile(filepath.Join(cfg.StateDir(), "adopting"), nil, 0o600),
@@ -184,7 +184,7 @@ func TestTakeover_ServerKilledAfterCutoverRecovers(t *testing.T) {
 		cfg, o := config.Default(), persistence.Options{}
 		cfg.DataDir, cfg.Follow = t.TempDir(), follow
 		cfg.DataLogDir = cfg.DataDir
-		if err := takeover.StoreReplicatedTree(&cfg, o, znode.New(), 1); err != nil {
+		if err := importer.StoreReplicatedTree(&cfg, o, znode.New(), 1); err != nil {
 			t.Fatal(err)
 		}
 		snap, log, _, err := persistence.Open(cfg.DataDir, cfg.DataDir, o)

@@ -10,8 +10,8 @@ import (
 
 	"troupe/actors/config"
 	"troupe/actors/data/tree/znode"
+	"troupe/actors/ensemble/importer"
 	"troupe/actors/ensemble/recovery"
-	"troupe/actors/ensemble/takeover"
 	"troupe/persistence"
 	"troupe/persistence/metadata"
 	"troupe/persistence/unlocked"
@@ -113,7 +113,7 @@ func lineageOf(cfg *config.Config, clusterIDs []string) ([]string, error) {
 
 // checkReplaceable returns an error if the restore must not replace the server's data: they belong to another ensemble,
 // or the user has not passed --replace.
-func (r *restoreRun) checkReplaceable(rebuilt *takeover.RestoredTree, replace bool) error {
+func (r *restoreRun) checkReplaceable(rebuilt *importer.RestoredTree, replace bool) error {
 	p, zxid, at := r.existingData, rebuilt.Zxid, r.done.Time
 	if !p.hasData {
 		return nil

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"troupe/actors/config"
-	"troupe/actors/ensemble/takeover"
+	"troupe/actors/ensemble/importer"
 	"troupe/cluster/membership"
 )
 
@@ -20,7 +20,7 @@ type MembershipDiff struct {
 // chooseMembership picks the membership with which a restored member starts: the newest reconfig in the existing data
 // or the backup. A server without data may be a new machine, so its zoo.cfg wins if that lists servers which the
 // ensemble did not have.
-func (p *existingData) chooseMembership(t *takeover.RestoredTree) (s MembershipDiff, err error) {
+func (p *existingData) chooseMembership(t *importer.RestoredTree) (s MembershipDiff, err error) {
 	last, err := membership.Parse(t.Membership)
 	existing, badExisting := membership.Parse(p.membership)
 	isOnOtherMachines := p.version != 0 && err == nil && badExisting == nil && !existing.SharesAddress(last)

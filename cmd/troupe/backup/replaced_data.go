@@ -13,8 +13,8 @@ import (
 
 	"troupe/actors/config"
 	"troupe/actors/data/tree/znode"
+	"troupe/actors/ensemble/importer"
 	"troupe/actors/ensemble/recovery"
-	"troupe/actors/ensemble/takeover"
 	"troupe/persistence/metadata"
 	"troupe/persistence/unlocked"
 	"troupe/persistence/zookeeper"
@@ -75,7 +75,7 @@ func SymlinkDataDirs(dirs ...string) (parent, dataDir, dataLogDir string, err er
 
 // quarantinedData is a server's data that a restore has moved aside.
 type quarantinedData struct {
-	*takeover.RestoredTree
+	*importer.RestoredTree
 	lastWriteAt time.Time  // time of the last write
 	epoch       wire.Epoch // the highest epoch that the server had taken part in
 	point       peermsg.RestorePoint
@@ -119,7 +119,7 @@ func readQuarantined(cfg *config.Config, dir string, log zerolog.Logger) (_ *qua
 	if at, err := os.Stat(dir); made.IsZero() && err == nil {
 		made = at.ModTime()
 	}
-	t := &takeover.RestoredTree{Restorer: r, Zxid: old.Tree.AppliedZxid(), MaxClientSeenZxid: old.Tree.AppliedZxid(),
+	t := &importer.RestoredTree{Restorer: r, Zxid: old.Tree.AppliedZxid(), MaxClientSeenZxid: old.Tree.AppliedZxid(),
 		AcceptedEpoch: max(old.AcceptedEpoch, old.CurrentEpoch)}
 	t.Membership, t.MembershipVersion = old.Tree.Membership()
 	m := &quarantinedData{RestoredTree: t, lastWriteAt: made, point: old.UnservedRestore.RestorePoint, identity: identity, lineage: lineage,

@@ -12,7 +12,7 @@ import (
 	"troupe/actors/config"
 	"troupe/actors/data/datadir"
 	"troupe/actors/data/tree/znode"
-	"troupe/actors/ensemble/takeover"
+	"troupe/actors/ensemble/importer"
 	"troupe/cmd/troupe/progress"
 	"troupe/persistence"
 	"troupe/persistence/durable"
@@ -173,7 +173,7 @@ func (s *Store) selectSource(target *targetIdentity, at RecoveryTarget) (*Store,
 }
 
 // read rebuilds the state to restore, from a backup or from data that an earlier restore has moved aside.
-func (r *restoreRun) read(at RecoveryTarget) (rebuilt *takeover.RestoredTree, err error) {
+func (r *restoreRun) read(at RecoveryTarget) (rebuilt *importer.RestoredTree, err error) {
 	if !IsBackupDir(r.dir) && HasServerFiles(r.dir) {
 		if at != (RecoveryTarget{}) {
 			return nil, fmt.Errorf("--zxid and --time do not apply to %s: it is a server's data directory, and point-in-time restore needs a backup", r.dir)
@@ -235,7 +235,7 @@ func (r *restoreRun) fromOwnData() bool {
 }
 
 // rebuild builds the tree as it was after a zxid, and returns the time of its last transaction.
-func (m *Manifest) rebuild(dir storage, z Zxid) (done *takeover.RestoredTree, made time.Time, err error) {
+func (m *Manifest) rebuild(dir storage, z Zxid) (done *importer.RestoredTree, made time.Time, err error) {
 	s, restorer, err := m.loadBase(dir, z)
 	if err != nil {
 		return nil, made, err
@@ -261,7 +261,7 @@ func (m *Manifest) rebuild(dir storage, z Zxid) (done *takeover.RestoredTree, ma
 			return nil, made, err
 		}
 	}
-	done = &takeover.RestoredTree{Restorer: restorer, Zxid: tree.AppliedZxid(), MaxClientSeenZxid: wire.Zxid(m.Zxid),
+	done = &importer.RestoredTree{Restorer: restorer, Zxid: tree.AppliedZxid(), MaxClientSeenZxid: wire.Zxid(m.Zxid),
 		MembershipVersion: znode.MembershipVersion(m.Membership)}
 	done.Membership, _, _ = strings.Cut(m.Membership, "version=")
 	if list, version := tree.Membership(); list != "" && version > done.MembershipVersion { // older backups have the membership only in their log

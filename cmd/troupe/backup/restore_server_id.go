@@ -8,7 +8,7 @@ import (
 
 	"troupe/actors/config"
 	"troupe/actors/data/tree/znode"
-	"troupe/actors/ensemble/takeover"
+	"troupe/actors/ensemble/importer"
 	"troupe/cluster/bootstrap"
 	"troupe/cluster/membership"
 	"troupe/persistence"
@@ -29,7 +29,7 @@ import (
 
 // stage writes the restored tree and the server's identity to the staging directories. The aside argument is the name
 // of the directory to which the existing data will be moved.
-func (r *restoreRun) stage(rebuilt *takeover.RestoredTree, aside string) (err error) {
+func (r *restoreRun) stage(rebuilt *importer.RestoredTree, aside string) (err error) {
 	var o persistence.Options
 	var identity metadata.Membership
 	if r.cfg.Gather.Enabled() {

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"troupe/actors/data/datadir"
-	"troupe/actors/ensemble/takeover"
+	"troupe/actors/ensemble/importer"
 )
 
 // Undoing a restore normally takes another restore: clients have seen the restored ensemble's zxids, so the previous
@@ -49,7 +49,7 @@ func (r *restoreRun) undoDir() string {
 }
 
 // stageCopy copies the files that an earlier restore has quarantined to the staging directories.
-func (r *restoreRun) stageCopy(previous *takeover.RestoredTree) error {
+func (r *restoreRun) stageCopy(previous *importer.RestoredTree) error {
 	r.done.Znodes, r.done.ServerID = previous.Restorer.TreeAt(previous.Zxid).Counts().Nodes, r.movedData.identity.ServerID
 	return datadir.StageCopy(r.cfg, r.sourceName())
 }

@@ -12,8 +12,8 @@ import (
 	"troupe/actors/config"
 	"troupe/actors/data/datadir"
 	"troupe/actors/data/tree/znode"
+	"troupe/actors/ensemble/importer"
 	"troupe/actors/ensemble/recovery"
-	"troupe/actors/ensemble/takeover"
 	"troupe/cmd/troupe/remote"
 	"troupe/persistence"
 	"troupe/wire/client"
@@ -74,7 +74,7 @@ func (t *Tree) readStored(cfg *config.Config, o Options) error {
 			tree = s.Tree
 		}
 		err = errors.Join(err, datadir.ReturnToOwner(cfg))
-	} else if tree, _, err = takeover.CheckImport(cfg, persistence.Options{}, o.Log); err == nil && tree == nil {
+	} else if tree, _, err = importer.CheckImport(cfg, persistence.Options{}, o.Log); err == nil && tree == nil {
 		err = errors.New("the directory has no server data from Troupe or Apache ZooKeeper")
 	}
 	if err != nil {

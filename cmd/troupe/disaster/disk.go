@@ -12,8 +12,8 @@ import (
 
 	"troupe/actors/config"
 	"troupe/actors/data/datadir"
+	"troupe/actors/ensemble/importer"
 	"troupe/actors/ensemble/recovery"
-	"troupe/actors/ensemble/takeover"
 	"troupe/cluster/membership"
 	"troupe/cluster/restore"
 	"troupe/persistence"
@@ -137,7 +137,7 @@ func (d *disk) store(r *peermsg.Recovery) (previous []string, err error) {
 	if d.cfg.Observer() { // it may join late, and a higher epoch than the voters' would depose their leader
 		accepted = highest
 	}
-	if err := takeover.StoreRecovered(&staged, persistence.Options{}, d.data.Tree, r.Zxid, accepted); err != nil {
+	if err := importer.StoreRecovered(&staged, persistence.Options{}, d.data.Tree, r.Zxid, accepted); err != nil {
 		return nil, err
 	}
 	suffix := d.newSuffix()

@@ -17,7 +17,7 @@ import (
 	"troupe/actors/config"
 	"troupe/actors/data/tree/znode"
 	"troupe/actors/ensemble/apache"
-	"troupe/actors/ensemble/takeover"
+	"troupe/actors/ensemble/importer"
 	"troupe/bench/servers"
 	"troupe/persistence"
 	"troupe/wire"
@@ -42,7 +42,7 @@ func (m *machine) addLine(line string) { m.write("new/zoo.cfg", m.files()["new/z
 // storeCopy leaves the files of a server that has followed ZooKeeper, and knows of no cutover.
 func (m *machine) storeCopy() {
 	tree := znode.NewRestorerOf(znode.New(), nil).TreeAt(wire.MakeZxid(1, 5))
-	require.NoError(m.T, takeover.StoreReplicatedTree(m.config(), persistence.Options{NoSync: true}, tree, 1))
+	require.NoError(m.T, importer.StoreReplicatedTree(m.config(), persistence.Options{NoSync: true}, tree, 1))
 }
 
 // addPeer lists a new server whose quorum port reports a phase.

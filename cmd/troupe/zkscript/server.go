@@ -15,7 +15,7 @@ import (
 
 	"troupe/actors/config"
 	"troupe/actors/data/datadir"
-	"troupe/actors/ensemble/takeover"
+	"troupe/actors/ensemble/importer"
 	"troupe/actors/telemetry/version"
 	"troupe/cmd/troupe/container"
 	"troupe/cmd/troupe/daemon"
@@ -123,7 +123,7 @@ func (s *serverScript) start() int {
 	if err == nil && logPath != "" {
 		err = os.MkdirAll(filepath.Dir(logPath), 0o755)
 	}
-	noted := err == nil && takeover.HasStaleDataWarningFile(cfg)
+	noted := err == nil && importer.HasStaleDataWarningFile(cfg)
 	var started daemon.LaunchResult
 	if err == nil {
 		started, err = s.Commands.Launch(cfg, logPath, zkServerWait)
@@ -146,8 +146,8 @@ func (s *serverScript) start() int {
 	}
 	fmt.Fprintln(s.Out, "STARTED")
 	started.PrintWarning(s.Errs)
-	if !noted && takeover.HasStaleDataWarningFile(cfg) {
-		fmt.Fprintln(s.Errs, "Imported the data of Apache ZooKeeper:", takeover.StaleDataWarning)
+	if !noted && importer.HasStaleDataWarningFile(cfg) {
+		fmt.Fprintln(s.Errs, "Imported the data of Apache ZooKeeper:", importer.StaleDataWarning)
 	}
 	return 0
 }

@@ -21,12 +21,12 @@ import (
 	"troupe/actors/config"
 	"troupe/actors/data/datadir"
 	"troupe/actors/data/memory"
+	"troupe/actors/ensemble/importer"
 	"troupe/actors/ensemble/members"
 	"troupe/actors/ensemble/reason"
 	"troupe/actors/ensemble/recovery"
 	"troupe/actors/ensemble/repair"
 	"troupe/actors/ensemble/replica"
-	"troupe/actors/ensemble/takeover"
 	"troupe/cluster/health"
 	"troupe/cmd/troupe/connectivity"
 	"troupe/cmd/troupe/container"
@@ -315,14 +315,14 @@ func checkDirs(cfg *config.Config) error {
 
 // checkOldData checks the Apache ZooKeeper data in the data directories, which a start would import.
 func checkOldData(cfg *config.Config, out, errs io.Writer) error {
-	if err := takeover.CheckNoWritesSinceExport(cfg, persistence.Options{}); err != nil {
+	if err := importer.CheckNoWritesSinceExport(cfg, persistence.Options{}); err != nil {
 		return err
 	}
-	tree, znodes, err := takeover.CheckImport(cfg, persistence.Options{}, output.ProblemLog(errs))
+	tree, znodes, err := importer.CheckImport(cfg, persistence.Options{}, output.ProblemLog(errs))
 	if tree != nil {
 		fmt.Fprintf(out, "It would take over the data of an Apache ZooKeeper: %d znodes and %d sessions at zxid %v.\n",
 			znodes, tree.Counts().Sessions, tree.AppliedZxid())
-		fmt.Fprintf(errs, "warning: after the takeover %s\n", takeover.StaleDataWarning)
+		fmt.Fprintf(errs, "warning: after the takeover %s\n", importer.StaleDataWarning)
 	}
 	return err
 }

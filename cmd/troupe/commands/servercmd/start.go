@@ -13,7 +13,7 @@ import (
 
 	"troupe/actors/config"
 	"troupe/actors/data/datadir"
-	"troupe/actors/ensemble/takeover"
+	"troupe/actors/ensemble/importer"
 	"troupe/cluster/membership"
 	"troupe/cmd/troupe/commands/sharedflags"
 	"troupe/cmd/troupe/daemon"
@@ -122,7 +122,7 @@ func (b *startOptions) launch(cfg *config.Config) (daemon.LaunchResult, error) {
 func (b *startOptions) start(cfg *config.Config, out, errs io.Writer) error {
 	logPath := b.log(cfg)
 	fmt.Fprint(out, "Starting troupe ... ")
-	noted := takeover.HasStaleDataWarningFile(cfg)
+	noted := importer.HasStaleDataWarningFile(cfg)
 	s, err := b.launch(cfg)
 	if err == nil && !s.Ready && b.wait > 0 {
 		err = fmt.Errorf("the server (process %d) is still starting and does not serve clients yet: see its log, %s", s.Pid, logPath)
@@ -148,8 +148,8 @@ func (b *startOptions) start(cfg *config.Config, out, errs io.Writer) error {
 		fmt.Fprintf(out, "The web console is at %s\n", s.Console)
 	}
 	s.PrintWarning(errs)
-	if !noted && takeover.HasStaleDataWarningFile(cfg) {
-		fmt.Fprintf(out, "Imported the data of Apache ZooKeeper: %s.\n", takeover.StaleDataWarning)
+	if !noted && importer.HasStaleDataWarningFile(cfg) {
+		fmt.Fprintf(out, "Imported the data of Apache ZooKeeper: %s.\n", importer.StaleDataWarning)
 	}
 	return nil
 }

@@ -12,8 +12,8 @@ import (
 	"troupe/actors/admin/adminapi"
 	"troupe/actors/config"
 	"troupe/actors/data/datadir"
+	"troupe/actors/ensemble/importer"
 	"troupe/actors/ensemble/recovery"
-	"troupe/actors/ensemble/takeover"
 	"troupe/cmd/troupe/commands/sharedflags"
 	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/subtree"
@@ -109,7 +109,7 @@ func (r *exportResult) export(cfg *config.Config, to string, out, errs io.Writer
 	if err = errors.Join(err, datadir.ReturnToOwner(cfg)); err != nil {
 		return err
 	}
-	e, err := takeover.Export(dir, stopped.Tree, stopped.AcceptedEpoch, stopped.CurrentEpoch)
+	e, err := importer.Export(dir, stopped.Tree, stopped.AcceptedEpoch, stopped.CurrentEpoch)
 	if err != nil {
 		return err
 	}

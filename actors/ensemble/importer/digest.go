@@ -1,4 +1,4 @@
-package takeover
+package importer
 
 import (
 	"troupe/actors/data/tree/znode"
