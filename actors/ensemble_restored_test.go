@@ -10,7 +10,7 @@ import (
 	"troupe/actors/actortest/wait"
 	"troupe/actors/data/tree/znode"
 	"troupe/actors/ensemble/importer"
-	"troupe/actors/ensemble/recovery"
+	"troupe/actors/ensemble/logreplay"
 	"troupe/persistence"
 	"troupe/persistence/metadata"
 	"troupe/persistence/zookeeper"
@@ -97,7 +97,7 @@ func TestEnsemble_ServerRestoredTwiceRejoins(t *testing.T) {
 		t.Fatal(err)
 	}
 	e.stop(0)
-	before, err := recovery.ReadOfflineData(e.configs[0], persistence.Options{}, zerolog.Nop())
+	before, err := logreplay.ReadOfflineData(e.configs[0], persistence.Options{}, zerolog.Nop())
 	if err := errors.Join(err, os.RemoveAll(e.configs[0].StateDir())); err != nil {
 		t.Fatal(err)
 	}

@@ -20,7 +20,7 @@ on:
       - actors/ensemble/peerrpc/**
       - actors/ensemble/quorumport/**
       - actors/ensemble/members/**
-      - actors/ensemble/recovery/**
+      - actors/ensemble/logreplay/**
       - cmd/troupe/backup/**
       - bench/servers/servertest/earlier_releases.go
       - "**/*upgrade*_test.go"

@@ -13,9 +13,9 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"troupe/actors/ensemble/logreplay"
 	"troupe/actors/ensemble/peerrpc"
 	"troupe/actors/ensemble/reason"
-	"troupe/actors/ensemble/recovery"
 	"troupe/cluster/bootstrap"
 	"troupe/cluster/health"
 	"troupe/cluster/node"
@@ -51,7 +51,7 @@ func Bootstrap(ctx context.Context, o Options) error {
 		return err
 	}
 	g := &bootstrapRun{o: o, ownAddress: cfg.Gather.Own, startedAt: time.Now(), disk: bootstrap.MemberState(stored)}
-	info, err := recovery.DescribeNonMemberData(cfg, o.Persistence, g.disk.HasLeft)
+	info, err := logreplay.DescribeNonMemberData(cfg, o.Persistence, g.disk.HasLeft)
 	if err != nil {
 		return err
 	}

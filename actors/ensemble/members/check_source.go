@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"troupe/actors/config"
-	"troupe/actors/ensemble/recovery"
+	"troupe/actors/ensemble/logreplay"
 	"troupe/actors/ensemble/resolver"
 	"troupe/cluster/health"
 	"troupe/cluster/membership"
@@ -21,7 +21,7 @@ type SourceReport struct {
 }
 
 // CheckSource compares the file of an ensemble's member with its verified data.
-func CheckSource(cfg *config.Config, data recovery.VerifyResult) (r SourceReport, err error) {
+func CheckSource(cfg *config.Config, data logreplay.VerifyResult) (r SourceReport, err error) {
 	if cfg.Gather.Enabled() {
 		return SourceReport{Source: health.SourceAutopilot}, nil
 	}

@@ -7,7 +7,7 @@ import (
 
 	"troupe/actors/actortest/require"
 	"troupe/actors/config"
-	"troupe/actors/ensemble/recovery"
+	"troupe/actors/ensemble/logreplay"
 	"troupe/cluster/health"
 	"troupe/cluster/membership"
 	"troupe/persistence/metadata"
@@ -26,7 +26,7 @@ func TestCheckSource_UsesTheRecordIfTheTreeIsTooLargeToLoad(t *testing.T) {
 		health.SourceReconfig: {ServerID: 1, Lines: three, Logged: three, Version: 7},
 	} {
 		require.NoError(t, metadata.SetBaseline(cfg.DataDir, nil, record))
-		r, err := CheckSource(cfg, recovery.VerifyResult{NotVerified: []string{"the tree"}})
+		r, err := CheckSource(cfg, logreplay.VerifyResult{NotVerified: []string{"the tree"}})
 		if warns := len(r.Warnings) > 0; err != nil || r.Source != want || warns != (want == health.SourceReconfig) {
 			t.Errorf("got %+v (error %v), want the source %q", r, err, want)
 		}

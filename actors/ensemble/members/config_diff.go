@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"troupe/actors/config"
-	"troupe/actors/ensemble/recovery"
+	"troupe/actors/ensemble/logreplay"
 	"troupe/cluster/membership"
 	"troupe/cluster/quorum"
 	"troupe/persistence/metadata"
@@ -110,7 +110,7 @@ func DiffStoredMembership(cfg *config.Config) ([]MembershipDiff, error) {
 // CheckEditedVoters returns a warning if the file leaves out so many of the voters in effect that the rest cannot agree
 // to the change. Otherwise it returns "".
 func CheckEditedVoters(cfg *config.Config) string {
-	if !cfg.Ensemble() || cfg.Gather.Enabled() || recovery.MayOverrideRules(cfg) {
+	if !cfg.Ensemble() || cfg.Gather.Enabled() || logreplay.MayOverrideRules(cfg) {
 		return ""
 	}
 	rules, _ := metadata.QuorumRules(cfg.DataDir, nil) // the check of the data reports a damaged file

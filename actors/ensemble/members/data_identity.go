@@ -3,7 +3,7 @@ package members
 import (
 	"errors"
 
-	"troupe/actors/ensemble/recovery"
+	"troupe/actors/ensemble/logreplay"
 	"troupe/cluster/node"
 	"troupe/cluster/restore"
 	"troupe/persistence/metadata"
@@ -22,7 +22,7 @@ type restoreOrigin struct {
 // dataIdentity says which data this server has, and where they come from.
 type dataIdentity struct {
 	o            Options
-	data         *recovery.Data
+	data         *logreplay.Data
 	restored     restoreOrigin
 	importedZxid wire.Zxid // last zxid of the imported data; 0 if nothing was imported
 }
@@ -33,7 +33,7 @@ func (d *dataIdentity) loadRestored() error {
 	if err != nil {
 		return err
 	}
-	if record.Recovery != nil && recovery.LogEnd(d.data.Log()) == 0 { // the record has outlived its data, or they never arrived
+	if record.Recovery != nil && logreplay.LogEnd(d.data.Log()) == 0 { // the record has outlived its data, or they never arrived
 		record = metadata.RestoreRecord{}
 		if err := metadata.SaveRestoreRecord(d.o.Config.DataDir, d.o.Persistence.Files, record); err != nil {
 			return err
@@ -72,7 +72,7 @@ func (d *dataIdentity) AdoptRecovery(leaders *peermsg.Recovery) error {
 // node.LocalState.ClusterID.
 func (d *dataIdentity) ClusterID() string {
 	log := d.data.Log()
-	f := node.LocalState{LastZxid: recovery.LogEnd(log), StoredClusterID: log.ClusterID(), History: log.EpochHistory()}
+	f := node.LocalState{LastZxid: logreplay.LogEnd(log), StoredClusterID: log.ClusterID(), History: log.EpochHistory()}
 	_, f.CurrentEpoch = log.Epochs()
 	imported, _ := log.ImportStatus()
 	f.SetImported(imported, d.importedZxid)
@@ -81,7 +81,7 @@ func (d *dataIdentity) ClusterID() string {
 
 // hasOnlyImportedData reports whether this server holds only restored or imported data.
 func (d *dataIdentity) hasOnlyImportedData() bool {
-	last := recovery.LogEnd(d.data.Log())
+	last := logreplay.LogEnd(d.data.Log())
 	return last != 0 && last == d.importedZxid
 }
 
@@ -89,13 +89,13 @@ func (d *dataIdentity) hasOnlyImportedData() bool {
 // handshake. The summary is empty if the log is empty or not intact.
 func (d *dataIdentity) dataSummary() peermsg.DataSummary {
 	log := d.data.Log()
-	last := recovery.LogEnd(log)
+	last := logreplay.LogEnd(log)
 	if last == 0 || !log.IsIntact() {
 		return peermsg.DataSummary{}
 	}
 	h := peermsg.DataSummary{ClusterID: log.ClusterID(), LastZxid: last, Znodes: uint64(max(0, d.o.State.Znodes.Load()))}
 	_ = log.Scan(last, func(entry schema.Entry) error { // fails if the record was trimmed; the time then stays unknown
-		r, err := recovery.DecodeRecord(entry)
+		r, err := logreplay.DecodeRecord(entry)
 		if err == nil {
 			h.LastWriteTime = r.Time
 		}

@@ -3,7 +3,7 @@ package members
 import (
 	"testing"
 
-	"troupe/actors/ensemble/recovery"
+	"troupe/actors/ensemble/logreplay"
 	"troupe/persistence"
 	"troupe/wire"
 	"troupe/wire/schema"
@@ -26,7 +26,7 @@ func TestTrimmedLog_StillMatchesTheStandaloneDataItBeganWith(t *testing.T) {
 	if err := l.Append(all, later); err != nil {
 		t.Fatal(err)
 	}
-	d := &dataIdentity{data: &recovery.Data{Store: persistence.StoreOf(nil, l)}}
+	d := &dataIdentity{data: &logreplay.Data{Store: persistence.StoreOf(nil, l)}}
 	if !d.mayIncludeStandaloneLog(alone) || d.mayIncludeStandaloneLog(alone+1) {
 		t.Error("an untrimmed log must include exactly the standalone data that it began with")
 	}

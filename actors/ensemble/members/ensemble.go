@@ -5,7 +5,7 @@ import (
 
 	"troupe/actors/config"
 	"troupe/actors/ensemble/link"
-	"troupe/actors/ensemble/recovery"
+	"troupe/actors/ensemble/logreplay"
 	"troupe/actors/state"
 	"troupe/actors/telemetry/event"
 	"troupe/actors/telemetry/metrics"
@@ -49,7 +49,7 @@ type Ensemble struct {
 	lostWritesReports
 }
 
-func newEnsemble(o Options, data *recovery.Data) *Ensemble {
+func newEnsemble(o Options, data *logreplay.Data) *Ensemble {
 	e := &Ensemble{o: o}
 	e.memberFile = memberFile{o: o}
 	e.dataIdentity = dataIdentity{o: o, data: data, importedZxid: data.ImportedZxid}
@@ -75,7 +75,7 @@ func newEnsemble(o Options, data *recovery.Data) *Ensemble {
 }
 
 // Load reads a member's metadata files, and returns its ensemble with the membership from the tree, if that has one.
-func Load(o Options, data *recovery.Data) (*Ensemble, error) {
+func Load(o Options, data *logreplay.Data) (*Ensemble, error) {
 	e := newEnsemble(o, data)
 	loadMembership := func() error { return e.loadMembership(data, e.stored) }
 	steps := []func() error{e.discardDamagedFiles, data.ComputeFingerprint, e.loadMemberState, e.loadRestored, loadMembership, e.loadLostWrites}

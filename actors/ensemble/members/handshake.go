@@ -8,9 +8,9 @@ import (
 
 	"troupe/actors/config"
 	"troupe/actors/ensemble/link"
+	"troupe/actors/ensemble/logreplay"
 	"troupe/actors/ensemble/peer"
 	"troupe/actors/ensemble/reason"
-	"troupe/actors/ensemble/recovery"
 	"troupe/actors/state"
 	"troupe/cluster/handshake"
 	"troupe/cluster/health"
@@ -86,7 +86,7 @@ func (hs *handshaker) localData() handshake.LocalState {
 	own := handshake.LocalState{Hello: hs.helloIdentity(), ReplacedClusterIDs: hs.identity.restored.replaced,
 		MayIncludeStandaloneLog: hs.identity.mayIncludeStandaloneLog}
 	own.Hello.StoredData.ClusterID = hs.identity.data.Log().ClusterID()
-	own.Hello.SplitBrainInfo = &peermsg.SplitBrainInfo{LastZxid: recovery.LogEnd(hs.identity.data.Log()), Recovery: hs.identity.Recovery()}
+	own.Hello.SplitBrainInfo = &peermsg.SplitBrainInfo{LastZxid: logreplay.LogEnd(hs.identity.data.Log()), Recovery: hs.identity.Recovery()}
 	if own.Hello.StoredData.ClusterID == "" {
 		own.Hello.SplitBrainInfo.StandaloneLog = hs.identity.data.Fingerprint
 	}

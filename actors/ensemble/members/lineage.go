@@ -4,8 +4,8 @@ import (
 	"context"
 
 	"troupe/actors/data/tree/znode"
+	"troupe/actors/ensemble/logreplay"
 	"troupe/actors/ensemble/peerrpc"
-	"troupe/actors/ensemble/recovery"
 	"troupe/cluster/node"
 	"troupe/wire"
 	"troupe/wire/peermsg"
@@ -34,7 +34,7 @@ func (p *lineageProber) LocalState() node.LocalState {
 		StandaloneLog: p.identity.data.Fingerprint, Config: list.Quorum, ConfigVersion: list.Version,
 		Addresses: map[wire.ServerID]string{cfg.MyID: p.addresses.addressOf(cfg.Self())}}
 	_, f.CurrentEpoch = log.Epochs()
-	f.LastZxid = recovery.LogEnd(log)
+	f.LastZxid = logreplay.LogEnd(log)
 	f.History = log.EpochHistory()
 	f.LogIntact = log.IsIntact()
 	f.StoredClusterID = log.ClusterID()

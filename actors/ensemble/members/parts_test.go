@@ -12,9 +12,9 @@ import (
 	"troupe/actors/actortest/require"
 	"troupe/actors/config"
 	"troupe/actors/ensemble/link"
+	"troupe/actors/ensemble/logreplay"
 	"troupe/actors/ensemble/peerrpc"
 	"troupe/actors/ensemble/reason"
-	"troupe/actors/ensemble/recovery"
 	"troupe/actors/state"
 	"troupe/actors/supervise"
 	"troupe/cluster/membership"
@@ -43,7 +43,7 @@ func loadServer(t *testing.T, lines string) *Ensemble {
 	cfg.DataDir = t.TempDir()
 	cfg.DataLogDir = cfg.DataDir
 	cfg.Servers = parseMembership(t, lines).Servers
-	data, err := recovery.Open(&cfg, persistence.Options{}, nil, zerolog.Nop())
+	data, err := logreplay.Open(&cfg, persistence.Options{}, nil, zerolog.Nop())
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, data.Close()) })
 	system := actor.NewActorSystem(actor.WithLoggerFactory(supervise.LoggerFactory(zerolog.Nop())))

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"troupe/actors/ensemble/recovery"
+	"troupe/actors/ensemble/logreplay"
 	"troupe/cluster/handshake"
 	"troupe/cluster/membership"
 	"troupe/cluster/quorum"
@@ -33,7 +33,7 @@ type activeView struct {
 }
 
 // loadMembership puts the recovered membership in effect. last is the membership file.
-func (v *activeView) loadMembership(data *recovery.Data, last metadata.Membership) error {
+func (v *activeView) loadMembership(data *logreplay.Data, last metadata.Membership) error {
 	start, err := v.readStart(data, last)
 	if err != nil {
 		return err
@@ -65,7 +65,7 @@ func (v *activeView) loadMembership(data *recovery.Data, last metadata.Membershi
 }
 
 // readStart reads what the configuration and the disk say about the membership.
-func (v *activeView) readStart(data *recovery.Data, last metadata.Membership) (s membership.Start, err error) {
+func (v *activeView) readStart(data *logreplay.Data, last metadata.Membership) (s membership.Start, err error) {
 	cfg := v.o.Config
 	s.Facts = membership.Facts{Self: cfg.MyID, SelfManaged: cfg.Gather.Enabled(), File: cfg.List()}
 	s.TrustEmptyServers = cfg.TrustEmpty

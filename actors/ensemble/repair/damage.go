@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"troupe/actors/config"
+	"troupe/actors/ensemble/logreplay"
 	"troupe/actors/ensemble/reason"
-	"troupe/actors/ensemble/recovery"
 	"troupe/cluster/quorum"
 	rules "troupe/cluster/repair"
 	"troupe/persistence"
@@ -34,7 +34,7 @@ func Inspect(cfg *config.Config, found error) (*Damage, error) {
 		if mismatch {
 			return 0, "", found
 		}
-		return recovery.VerifyCheckpoint(dir)
+		return logreplay.VerifyCheckpoint(dir)
 	})
 	if err != nil {
 		return nil, err
@@ -56,10 +56,10 @@ func Inspect(cfg *config.Config, found error) (*Damage, error) {
 		standalone := *cfg
 		standalone.Gather.Names = nil
 		// Data that belong to no other server need no id: the server bootstraps again with them.
-		err := recovery.CheckStandaloneData(&standalone)
+		err := logreplay.CheckStandaloneData(&standalone)
 		d.Local.NeedsOperator = true
 		d.Local.IdentityLost = err != nil
-		d.Local.OnlyIdentity = recovery.IsEnsembleData(err)
+		d.Local.OnlyIdentity = logreplay.IsEnsembleData(err)
 	}
 	return d, nil
 }

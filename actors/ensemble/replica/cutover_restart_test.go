@@ -12,8 +12,8 @@ import (
 	"troupe/actors/data/checkpoint"
 	"troupe/actors/data/tree/znode"
 	"troupe/actors/ensemble/importer"
+	"troupe/actors/ensemble/logreplay"
 	"troupe/actors/ensemble/members"
-	"troupe/actors/ensemble/recovery"
 	"troupe/actors/state"
 	"troupe/actors/telemetry/metrics"
 	protocol "troupe/cluster/apache"
@@ -27,13 +27,13 @@ import (
 )
 
 // atCutover returns the data of a server that has followed an old ensemble in epoch 1, up to the cutover marker.
-func atCutover(t *testing.T) (*config.Config, *recovery.Data) {
+func atCutover(t *testing.T) (*config.Config, *logreplay.Data) {
 	cfg := config.Default()
 	cfg.DataDir = t.TempDir()
 	cfg.DataLogDir = cfg.DataDir
 	tree := znode.NewRestorer(zookeeper.SessionPassword).Tree(wire.MakeZxid(1, 5), nil)
 	require.NoError(t, importer.StoreReplicatedTree(&cfg, persistence.Options{}, tree, 1))
-	r, err := recovery.Open(&cfg, persistence.Options{}, nil, zerolog.Nop())
+	r, err := logreplay.Open(&cfg, persistence.Options{}, nil, zerolog.Nop())
 	require.NoError(t, err)
 	var e wire.Encoder
 	e.EncodeRequest(&wire.CreateSession{Timeout: protocol.MarkerSessionTimeoutMillis, Password: make([]byte, wire.PasswordSize)})
@@ -42,12 +42,12 @@ func atCutover(t *testing.T) (*config.Config, *recovery.Data) {
 	return &cfg, r
 }
 
-func appendRecord(t *testing.T, r *recovery.Data, record schema.Record) {
+func appendRecord(t *testing.T, r *logreplay.Data, record schema.Record) {
 	require.NoError(t, r.Log().Append([]schema.Entry{{Zxid: record.Zxid, Data: schema.NewPacker().PackRecord(nil, &record)}}, 0))
 }
 
 // restartAfterCutover closes the data, and starts a replica from them.
-func restartAfterCutover(t *testing.T, cfg *config.Config, data *recovery.Data) *starter {
+func restartAfterCutover(t *testing.T, cfg *config.Config, data *logreplay.Data) *starter {
 	require.NoError(t, data.Close())
 	cfg.Follow = []string{"127.0.0.1:1"}
 	s, err := New(Options{Config: cfg, State: state.New(), Metrics: metrics.NewRegistry(), Log: zerolog.Nop()}).recover(t.Context())
@@ -58,7 +58,7 @@ func restartAfterCutover(t *testing.T, cfg *config.Config, data *recovery.Data) 
 
 func TestCutover_RestartKeepsTheAcceptedEpoch(t *testing.T) {
 	cfg, r := atCutover(t)
-	require.NoError(t, errors.Join(r.Log().SetCommitted(recovery.LogEnd(r.Log())), r.Log().SetAcceptedEpoch(3)))
+	require.NoError(t, errors.Join(r.Log().SetCommitted(logreplay.LogEnd(r.Log())), r.Log().SetAcceptedEpoch(3)))
 	if accepted, current := restartAfterCutover(t, cfg, r).data.Log().Epochs(); accepted != 3 || current != 2 {
 		t.Errorf("accepted epoch %d and current epoch %d, want 3 and 2", accepted, current)
 	}
@@ -77,19 +77,19 @@ func TestCutover_RestartedFirstLeaderAcceptsAnotherClusterID(t *testing.T) {
 }
 
 // checkpointed commits the whole log, and stores it in a checkpoint.
-func checkpointed(t *testing.T, cfg *config.Config, r *recovery.Data) *recovery.Data {
-	require.NoError(t, errors.Join(r.Log().SetCommitted(recovery.LogEnd(r.Log())), r.Close()))
-	r, err := recovery.Open(cfg, persistence.Options{}, nil, zerolog.Nop())
+func checkpointed(t *testing.T, cfg *config.Config, r *logreplay.Data) *logreplay.Data {
+	require.NoError(t, errors.Join(r.Log().SetCommitted(logreplay.LogEnd(r.Log())), r.Close()))
+	r, err := logreplay.Open(cfg, persistence.Options{}, nil, zerolog.Nop())
 	require.NoError(t, err)
 	r.Tree.BeginSnapshot()
 	require.NoError(t, r.Snapshot().Commit(checkpoint.Encode(schema.NewPacker(), r.Tree.ContinueSnapshot(math.MaxInt))))
 	return r
 }
 
-func wantProvisionalClusterID(t *testing.T, cfg *config.Config, r *recovery.Data) {
+func wantProvisionalClusterID(t *testing.T, cfg *config.Config, r *logreplay.Data) {
 	require.NoError(t, r.Log().EnterEpoch(3, importedID+"-first"))
 	require.NoError(t, r.Close())
-	r, err := recovery.Open(cfg, persistence.Options{}, nil, zerolog.Nop())
+	r, err := logreplay.Open(cfg, persistence.Options{}, nil, zerolog.Nop())
 	require.NoError(t, err)
 	defer r.Close()
 	e, err := members.Load(members.Options{Config: cfg, State: state.New(), Metrics: metrics.NewRegistry(), Network: listen(t)}, r)
@@ -107,7 +107,7 @@ func wantProvisionalClusterID(t *testing.T, cfg *config.Config, r *recovery.Data
 // writes, it would win the next election.
 func TestCutover_RestartDuringTheFirstSyncEntersNoLaterEpoch(t *testing.T) {
 	cfg, r := atCutover(t)
-	cutover := recovery.LogEnd(r.Log())
+	cutover := logreplay.LogEnd(r.Log())
 	require.NoError(t, errors.Join(r.Log().SetCommitted(cutover), r.Log().SetAcceptedEpoch(3)))
 	appendRecord(t, r, schema.Record{Zxid: wire.MakeZxid(3, 1), ClusterVersion: 1, Op: wire.OpCloseSession})
 	start := restartAfterCutover(t, cfg, r)
@@ -118,7 +118,7 @@ func TestCutover_RestartDuringTheFirstSyncEntersNoLaterEpoch(t *testing.T) {
 
 func TestCutover_RestartUsesTheStoredZxidOnceTheMarkerIsInACheckpoint(t *testing.T) {
 	cfg, r := atCutover(t)
-	cutover := recovery.LogEnd(r.Log())
+	cutover := logreplay.LogEnd(r.Log())
 	r = checkpointed(t, cfg, r)
 	require.NoError(t, metadata.SaveMigrationState(cfg.DataDir, nil, metadata.MigrationState{CutoverZxid: cutover}))
 	require.NoError(t, r.Log().SetAcceptedEpoch(3))

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"testing"
 
-	"troupe/actors/ensemble/recovery"
+	"troupe/actors/ensemble/logreplay"
 	"troupe/cluster/zab"
 	"troupe/persistence"
 	"troupe/persistence/snapshot"
@@ -73,9 +73,9 @@ func TestIncomingSnapshot_AtZxidZeroDoesNotHideLostWrites(t *testing.T) {
 	}
 	defer log.Close()
 	defer state.Close()
-	if accepted, currentEpoch := log.Epochs(); accepted != 2 || log.IsIntact() || zab.HasEpochButEmptyLog(currentEpoch, recovery.LogEnd(log)) {
+	if accepted, currentEpoch := log.Epochs(); accepted != 2 || log.IsIntact() || zab.HasEpochButEmptyLog(currentEpoch, logreplay.LogEnd(log)) {
 		t.Errorf("epochs = %d, %d, last zxid = %v, intact = %v; want accepted epoch 2 and a log that is neither intact nor lost", accepted,
-			currentEpoch, recovery.LogEnd(log), log.IsIntact())
+			currentEpoch, logreplay.LogEnd(log), log.IsIntact())
 	}
 }
 

@@ -13,9 +13,9 @@ import (
 	"troupe/actors/data/memory"
 	"troupe/actors/ensemble/follower"
 	"troupe/actors/ensemble/leader"
+	"troupe/actors/ensemble/logreplay"
 	"troupe/actors/ensemble/members"
 	"troupe/actors/ensemble/peer"
-	"troupe/actors/ensemble/recovery"
 	"troupe/cluster/node"
 	"troupe/cluster/quorum"
 	"troupe/cluster/zab"
@@ -35,7 +35,7 @@ const (
 )
 
 // newPeerOptions returns the options of the peer.
-func (r *Replica) newPeerOptions(m *recovery.Data, log *actor.PID) peer.Options {
+func (r *Replica) newPeerOptions(m *logreplay.Data, log *actor.PID) peer.Options {
 	cfg := r.o.Config
 	self := cfg.MyID
 	counters := &r.o.Metrics.Ensemble
@@ -141,7 +141,7 @@ const importedID = node.ImportedClusterID
 
 // exporter returns the function by which the leader opens a snapshot for a learner. It exports the last checkpoint, and
 // pins the log after it.
-func exporter(m *recovery.Data, sent *atomic.Int64) leader.SnapshotExporter {
+func exporter(m *logreplay.Data, sent *atomic.Int64) leader.SnapshotExporter {
 	return func() (leader.SnapshotExport, func(), error) {
 		sent.Add(1)
 		return m.ExportForLearner()
@@ -158,7 +158,7 @@ type incoming struct {
 // Finish implements follower.IncomingSnapshot.
 func (i incoming) Finish() error {
 	log := i.store.Log()
-	old := zab.DiskState{LastZxid: recovery.LogEnd(log), ClusterID: log.ClusterID(), LogIntact: log.IsIntact()}
+	old := zab.DiskState{LastZxid: logreplay.LogEnd(log), ClusterID: log.ClusterID(), LogIntact: log.IsIntact()}
 	old.AcceptedEpoch, old.CurrentEpoch = log.Epochs()
 	d := old.AfterSnapshot(i.zxid)
 	return i.IncomingSnapshot.Finish(d.AcceptedEpoch, d.CurrentEpoch, d.ClusterID, d.LogIntact)
@@ -179,7 +179,7 @@ func (w withRecovery) Finish() error {
 	return w.incoming.Finish()
 }
 
-func (r *Replica) receiver(m *recovery.Data) func(wire.Zxid, uint64, *peermsg.Recovery) (follower.IncomingSnapshot, error) {
+func (r *Replica) receiver(m *logreplay.Data) func(wire.Zxid, uint64, *peermsg.Recovery) (follower.IncomingSnapshot, error) {
 	ensemble := r.ensemble
 	return func(z wire.Zxid, digest uint64, leaders *peermsg.Recovery) (follower.IncomingSnapshot, error) {
 		in, err := persistence.ReceiveSnapshot(r.o.Config.DataDir, r.o.Config.DataLogDir, r.o.Persistence, z, digest)

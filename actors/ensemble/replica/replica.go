@@ -19,10 +19,10 @@ import (
 	"troupe/actors/data/txlog"
 	"troupe/actors/ensemble/apache"
 	"troupe/actors/ensemble/link"
+	"troupe/actors/ensemble/logreplay"
 	"troupe/actors/ensemble/members"
 	"troupe/actors/ensemble/peer"
 	"troupe/actors/ensemble/reason"
-	"troupe/actors/ensemble/recovery"
 	"troupe/actors/ensemble/role"
 	"troupe/actors/inject"
 	"troupe/actors/state"
@@ -198,13 +198,13 @@ func (r *Replica) Receive(c actor.Context) {
 }
 
 // spawnDataActors starts the WAL, checkpoint and tree actors from the recovered state. It returns the options of the peer.
-func (r *Replica) spawnDataActors(c actor.Context, m *recovery.Data) peer.Options {
+func (r *Replica) spawnDataActors(c actor.Context, m *logreplay.Data) peer.Options {
 	// Read the tree now, because only the tree actor may access it once that is spawned.
 	r.observeTree(m.Tree)
 	r.o.State.AppliedZxid.Store(uint64(m.Tree.AppliedZxid()))
 	r.o.Metrics.Disk.ObserveRecovery(m.Took, m.ReplayTook, m.Replayed)
 	cfg := r.o.Config
-	log := r.child(c, "txlog", func() actor.Actor { return txlog.New(recovery.NewRetainingLog(m), r.busy) })
+	log := r.child(c, "txlog", func() actor.Actor { return txlog.New(logreplay.NewRetainingLog(m), r.busy) })
 	saver := r.child(c, "checkpoint", func() actor.Actor {
 		return checkpoint.New(checkpoint.CountFailures(m.Store, &r.o.Metrics.Checkpoint.Failed), log, m.CheckpointZxid, r.busy)
 	})
@@ -235,7 +235,7 @@ func (r *Replica) spawnDataActors(c actor.Context, m *recovery.Data) peer.Option
 }
 
 // onAppliedFunc returns the function that the tree's actor calls after it has applied records.
-func (r *Replica) onAppliedFunc(m *recovery.Data) func(wire.Zxid, int) {
+func (r *Replica) onAppliedFunc(m *logreplay.Data) func(wire.Zxid, int) {
 	return func(last wire.Zxid, records int) {
 		r.observeTree(m.Tree)
 		r.o.State.AppliedZxid.Store(uint64(last))

@@ -11,8 +11,8 @@ import (
 	"troupe/actors/data/tree/znode"
 	"troupe/actors/ensemble/importer"
 	"troupe/actors/ensemble/link"
+	"troupe/actors/ensemble/logreplay"
 	"troupe/actors/ensemble/members"
-	"troupe/actors/ensemble/recovery"
 	"troupe/actors/state"
 	"troupe/actors/supervise"
 	"troupe/actors/telemetry/metrics"
@@ -40,13 +40,13 @@ func TestClusterID_StaysCompatibleAfterReplicatingARestore(t *testing.T) {
 	if _, err := restored.Store(&from, o); err != nil {
 		t.Fatal(err)
 	}
-	source, err := recovery.Open(&from, o, nil, zerolog.Nop())
+	source, err := logreplay.Open(&from, o, nil, zerolog.Nop())
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer source.Close()
 	copyState(t, source, &cfg)
-	r, err := recovery.Open(&cfg, o, nil, zerolog.Nop())
+	r, err := logreplay.Open(&cfg, o, nil, zerolog.Nop())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -84,14 +84,14 @@ func listen(t *testing.T) *link.Network {
 }
 
 // copyState transfers a snapshot from one server to an empty one, as a leader does.
-func copyState(t *testing.T, from *recovery.Data, to *config.Config) {
+func copyState(t *testing.T, from *logreplay.Data, to *config.Config) {
 	t.Helper()
 	state, err := from.Snapshot().Export()
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer state.Close()
-	empty, err := recovery.Open(to, persistence.Options{}, nil, zerolog.Nop())
+	empty, err := logreplay.Open(to, persistence.Options{}, nil, zerolog.Nop())
 	if err != nil {
 		t.Fatal(err)
 	}

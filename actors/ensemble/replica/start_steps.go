@@ -11,8 +11,8 @@ import (
 	"troupe/actors/data/tree/znode"
 	"troupe/actors/ensemble/apache"
 	"troupe/actors/ensemble/importer"
+	"troupe/actors/ensemble/logreplay"
 	"troupe/actors/ensemble/members"
-	"troupe/actors/ensemble/recovery"
 	protocol "troupe/cluster/apache"
 	"troupe/cluster/startup"
 	"troupe/persistence"
@@ -28,7 +28,7 @@ import (
 type starter struct {
 	*Replica
 	facts      startup.Facts
-	data       *recovery.Data // nil while the files are closed
+	data       *logreplay.Data // nil while the files are closed
 	membership *members.Ensemble
 	filesErr   error                   // why ZooKeeper's files are unreadable
 	oldLeader  *apache.LeaderHandshake // nil without a connection
@@ -156,9 +156,9 @@ func findZooKeeperFiles(cfg *config.Config, o persistence.Options) (startup.ZooK
 }
 
 func (s *starter) openData(step startup.OpenData) (err error) {
-	open := recovery.Open
+	open := logreplay.Open
 	if step.MayImport {
-		open = recovery.OpenOrImport
+		open = logreplay.OpenOrImport
 	}
 	s.data, err = open(s.o.Config, s.o.Persistence, s.o.Events, s.o.Log)
 	if err == nil {
@@ -176,11 +176,11 @@ func (s *starter) closeData() error {
 	return data.Close()
 }
 
-func describeLog(data *recovery.Data) startup.Log {
+func describeLog(data *logreplay.Data) startup.Log {
 	log := data.Log()
 	l := startup.Log{ClusterID: log.ClusterID(), Intact: log.IsIntact(), MarkerZxid: data.CutoverZxid}
 	l.Imported, l.Unverified = log.ImportStatus()
-	l.Position = protocol.Options{LastZxid: recovery.LogEnd(log), CommittedZxid: data.Tree.AppliedZxid()}
+	l.Position = protocol.Options{LastZxid: logreplay.LogEnd(log), CommittedZxid: data.Tree.AppliedZxid()}
 	p := &l.Position
 	p.AcceptedEpoch, p.CurrentEpoch = log.Epochs()
 	if !l.Imported {

@@ -7,7 +7,7 @@ import (
 
 	"troupe/actors/config"
 	"troupe/actors/ensemble/apache"
-	"troupe/actors/ensemble/recovery"
+	"troupe/actors/ensemble/logreplay"
 	"troupe/cluster/startup"
 	"troupe/persistence"
 )
@@ -34,7 +34,7 @@ func CheckTakeoverIncomplete(cfg *config.Config, o persistence.Options) (bool, e
 	if err := errors.Join(log.Close(), state.Close()); !copied || err != nil {
 		return false, err
 	}
-	m, err := recovery.Open(cfg, o, nil, zerolog.Nop())
+	m, err := logreplay.Open(cfg, o, nil, zerolog.Nop())
 	if err != nil {
 		return false, err
 	}

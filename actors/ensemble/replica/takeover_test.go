@@ -15,7 +15,7 @@ import (
 	"troupe/actors/config"
 	"troupe/actors/data/tree/znode"
 	"troupe/actors/ensemble/importer"
-	"troupe/actors/ensemble/recovery"
+	"troupe/actors/ensemble/logreplay"
 	"troupe/actors/state"
 	"troupe/actors/telemetry/metrics"
 	protocol "troupe/cluster/apache"
@@ -57,7 +57,7 @@ func TestImport_RestartsAgeOfUnusedContainers(t *testing.T) {
 	}
 	cfg := config.Default()
 	cfg.DataDir, cfg.DataLogDir = dir, dir
-	r, err := recovery.OpenOrImport(&cfg, persistence.Options{}, nil, zerolog.Nop())
+	r, err := logreplay.OpenOrImport(&cfg, persistence.Options{}, nil, zerolog.Nop())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -78,7 +78,7 @@ func TestRecover_RemembersThatDataWasImported(t *testing.T) {
 	}
 	cfg := config.Default()
 	cfg.DataDir, cfg.DataLogDir = dir, dir
-	r, err := recovery.OpenOrImport(&cfg, o, nil, zerolog.Nop())
+	r, err := logreplay.OpenOrImport(&cfg, o, nil, zerolog.Nop())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -92,7 +92,7 @@ func TestRecover_RemembersThatDataWasImported(t *testing.T) {
 	if err := errors.Join(in.PutChunk(stateAt(t, r.Tree.AppliedZxid())), incoming{in, r.Store, r.Tree.AppliedZxid()}.Finish(), r.Close()); err != nil {
 		t.Fatal(err)
 	}
-	r, err = recovery.Open(&cfg, o, nil, zerolog.Nop())
+	r, err = logreplay.Open(&cfg, o, nil, zerolog.Nop())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -112,7 +112,7 @@ func TestRecover_SnapshotOfImportedDataCountsAsImported(t *testing.T) {
 	if _, err := zookeeper.WriteFiles(from.DataDir, 1, 1, &zookeeper.SnapshotContent{Zxid: at, Nodes: znode.New().All()}); err != nil {
 		t.Fatal(err)
 	}
-	imports, err := recovery.OpenOrImport(&from, o, nil, zerolog.Nop())
+	imports, err := logreplay.OpenOrImport(&from, o, nil, zerolog.Nop())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -122,7 +122,7 @@ func TestRecover_SnapshotOfImportedDataCountsAsImported(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer state.Close()
-	r, err := recovery.Open(&cfg, o, nil, zerolog.Nop())
+	r, err := logreplay.Open(&cfg, o, nil, zerolog.Nop())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -137,7 +137,7 @@ func TestRecover_SnapshotOfImportedDataCountsAsImported(t *testing.T) {
 	if err := errors.Join(err, in.PutChunk(chunk), incoming{in, r.Store, state.Zxid()}.Finish(), r.Close()); err != nil || !done {
 		t.Fatalf("snapshot transfer: done = %v, error = %v; want it to complete", done, err)
 	}
-	r, err = recovery.Open(&cfg, o, nil, zerolog.Nop())
+	r, err = logreplay.Open(&cfg, o, nil, zerolog.Nop())
 	if err != nil {
 		t.Fatal(err)
 	}

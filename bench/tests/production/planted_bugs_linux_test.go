@@ -30,7 +30,7 @@ var plantedBugs = []struct{ check, faults, file, before, code string }{
 	// A command reports success without sending its request.
 	{"effect", "transfer-leadership", "cmd/troupe/commands/ensemblecmd/transfer_leadership.go", "if err := postWithRetry(", `return "done", answer, nil`},
 	// A server takes its files for damaged after a checkpoint.
-	{"no-alarm", "bulk-load", "actors/ensemble/recovery/log_retention.go", "below = min(below,", "l.ReportDamage(persistence.ErrDamaged)"},
+	{"no-alarm", "bulk-load", "actors/ensemble/logreplay/log_retention.go", "below = min(below,", "l.ReportDamage(persistence.ErrDamaged)"},
 	// The suggested undo names a file that does not exist.
 	{"advice", "undo-deletion", "cmd/troupe/commands/znodecmd/log.go", "h.UndoHint.Command = ", `server += ".old"`},
 	// A server forgets the watches that a client restores.

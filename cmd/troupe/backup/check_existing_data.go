@@ -11,7 +11,7 @@ import (
 	"troupe/actors/config"
 	"troupe/actors/data/tree/znode"
 	"troupe/actors/ensemble/importer"
-	"troupe/actors/ensemble/recovery"
+	"troupe/actors/ensemble/logreplay"
 	"troupe/persistence"
 	"troupe/persistence/metadata"
 	"troupe/persistence/unlocked"
@@ -71,7 +71,7 @@ func readExisting(cfg *config.Config, target *targetIdentity, log zerolog.Logger
 	case standing.HasData:
 		p.hasData = true
 		p.importedZxid = standing.ImportedZxid
-		s, err := recovery.ReadOfflineData(cfg, unlocked.New().Options(), log)
+		s, err := logreplay.ReadOfflineData(cfg, unlocked.New().Options(), log)
 		if err != nil {
 			p.readErr = err
 			break

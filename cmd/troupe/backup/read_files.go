@@ -6,7 +6,7 @@ import (
 	"io"
 
 	"troupe/actors/data/tree/znode"
-	"troupe/actors/ensemble/recovery"
+	"troupe/actors/ensemble/logreplay"
 	"troupe/persistence"
 	"troupe/persistence/wal"
 	"troupe/persistence/zookeeper"
@@ -112,6 +112,6 @@ func readRecord(in io.Reader, last wire.Zxid) (r *schema.Record, raw []byte, err
 	if err != nil {
 		return nil, nil, err
 	}
-	r, err = recovery.DecodeRecord(e)
+	r, err = logreplay.DecodeRecord(e)
 	return r, e.Data, err
 }

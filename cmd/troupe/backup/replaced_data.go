@@ -14,7 +14,7 @@ import (
 	"troupe/actors/config"
 	"troupe/actors/data/tree/znode"
 	"troupe/actors/ensemble/importer"
-	"troupe/actors/ensemble/recovery"
+	"troupe/actors/ensemble/logreplay"
 	"troupe/persistence/metadata"
 	"troupe/persistence/unlocked"
 	"troupe/persistence/zookeeper"
@@ -95,7 +95,7 @@ func readQuarantined(cfg *config.Config, dir string, log zerolog.Logger) (_ *qua
 	defer func() { err = errors.Join(err, os.RemoveAll(parent)) }() // removes only the symlinks
 	from := *cfg
 	from.DataDir, from.DataLogDir = state, logs
-	old, err := recovery.ReadOfflineData(&from, unlocked.New().Options(), log)
+	old, err := logreplay.ReadOfflineData(&from, unlocked.New().Options(), log)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", dir, err)
 	}

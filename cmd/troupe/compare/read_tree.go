@@ -13,7 +13,7 @@ import (
 	"troupe/actors/data/datadir"
 	"troupe/actors/data/tree/znode"
 	"troupe/actors/ensemble/importer"
-	"troupe/actors/ensemble/recovery"
+	"troupe/actors/ensemble/logreplay"
 	"troupe/cmd/troupe/remote"
 	"troupe/persistence"
 	"troupe/wire/client"
@@ -68,8 +68,8 @@ func (t *Tree) readStored(cfg *config.Config, o Options) error {
 	}
 	var tree *znode.Tree
 	if standing.HasData {
-		var s *recovery.OfflineData
-		s, err = recovery.ReadOfflineData(cfg, persistence.Options{}, o.Log)
+		var s *logreplay.OfflineData
+		s, err = logreplay.ReadOfflineData(cfg, persistence.Options{}, o.Log)
 		if err == nil {
 			tree = s.Tree
 		}

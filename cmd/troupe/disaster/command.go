@@ -9,7 +9,7 @@ import (
 
 	"troupe/actors/config"
 	"troupe/actors/data/datadir"
-	"troupe/actors/ensemble/recovery"
+	"troupe/actors/ensemble/logreplay"
 	"troupe/actors/telemetry/event"
 	"troupe/cluster/membership"
 	"troupe/cluster/restore"
@@ -35,7 +35,7 @@ type Result struct {
 // Recover makes the members of the configuration the membership of the server's data.
 func (c *Command) Recover(ctx context.Context) error {
 	return c.withDisk(func(d *disk) (string, error) {
-		q := restore.Request{Self: c.Config.MyID, File: recovery.ListedMembers(c.Config), Copy: c.Copy, Again: c.Again}
+		q := restore.Request{Self: c.Config.MyID, File: logreplay.ListedMembers(c.Config), Copy: c.Copy, Again: c.Again}
 		switch q.Decide(d.Disk) {
 		case restore.JoinEmpty:
 			return c.prepareEmpty(d)

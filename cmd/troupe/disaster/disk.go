@@ -13,7 +13,7 @@ import (
 	"troupe/actors/config"
 	"troupe/actors/data/datadir"
 	"troupe/actors/ensemble/importer"
-	"troupe/actors/ensemble/recovery"
+	"troupe/actors/ensemble/logreplay"
 	"troupe/cluster/membership"
 	"troupe/cluster/restore"
 	"troupe/persistence"
@@ -31,8 +31,8 @@ type disk struct {
 	// isUnservedImport says that the data are a copy of Apache ZooKeeper's, which may still be running.
 	isUnservedImport bool
 
-	data      *recovery.OfflineData // nil before loadTree
-	lastWrite time.Time             // zero if no znode was ever written
+	data      *logreplay.OfflineData // nil before loadTree
+	lastWrite time.Time              // zero if no znode was ever written
 }
 
 // readDisk reads what the command's decision needs, without the tree: a start script may run it before every start.
@@ -66,7 +66,7 @@ func (d *disk) readLog() error {
 	imported, _ := log.ImportStatus()
 	d.Recovery = d.Recovery.WithPending(imported)
 	d.isUnservedImport = imported && d.Recovery == nil && d.record.ID == ""
-	d.LastZxid = recovery.LogEnd(log)
+	d.LastZxid = logreplay.LogEnd(log)
 	d.LogIntact = log.IsIntact()
 	d.ClusterID, err = log.LineageID()
 	if imported { // the servers that were restored from one backup have no other id in common yet
@@ -100,7 +100,7 @@ func (d *disk) readMembers() error {
 
 // loadTree applies the whole log, since any of its records may have been acknowledged.
 func (d *disk) loadTree() (err error) {
-	if d.data, err = recovery.ReadOfflineData(d.cfg, unlocked.New().Options(), zerolog.Nop()); err != nil {
+	if d.data, err = logreplay.ReadOfflineData(d.cfg, unlocked.New().Options(), zerolog.Nop()); err != nil {
 		return err
 	}
 	var newest int64

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"troupe/actors/data/tree/znode"
-	"troupe/actors/ensemble/recovery"
+	"troupe/actors/ensemble/logreplay"
 	"troupe/cmd/troupe/backup"
 	"troupe/cmd/troupe/subtree"
 	"troupe/persistence"
@@ -108,7 +108,7 @@ func openServerLog(dataDir, dataLogDir string, use func(*serverLog) error) (err 
 	}
 	l.scan = func(each func(*schema.Record) error) error {
 		return log.Scan(0, func(e schema.Entry) error {
-			r, err := recovery.DecodeRecord(e)
+			r, err := logreplay.DecodeRecord(e)
 			if err != nil {
 				return err
 			}

@@ -13,8 +13,8 @@ import (
 	"troupe/actors"
 	"troupe/actors/config"
 	"troupe/actors/data/datadir"
+	"troupe/actors/ensemble/logreplay"
 	"troupe/actors/ensemble/reason"
-	"troupe/actors/ensemble/recovery"
 	"troupe/actors/ensemble/repair"
 	rules "troupe/cluster/repair"
 	"troupe/cmd/troupe/daemon"
@@ -92,7 +92,7 @@ func newRepair() *cobra.Command {
 }
 
 func (r *repairResult) repairData(ctx context.Context, cfg *config.Config, request rules.Request, out io.Writer) error {
-	v, found := recovery.Verify(cfg, true)
+	v, found := logreplay.Verify(cfg, true)
 	if found == nil {
 		found = v.LatentCorruption
 	}

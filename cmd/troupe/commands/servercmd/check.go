@@ -22,9 +22,9 @@ import (
 	"troupe/actors/data/datadir"
 	"troupe/actors/data/memory"
 	"troupe/actors/ensemble/importer"
+	"troupe/actors/ensemble/logreplay"
 	"troupe/actors/ensemble/members"
 	"troupe/actors/ensemble/reason"
-	"troupe/actors/ensemble/recovery"
 	"troupe/actors/ensemble/repair"
 	"troupe/actors/ensemble/replica"
 	"troupe/cluster/health"
@@ -178,7 +178,7 @@ func (r *checkReport) checkConfig(ctx context.Context, c *target.ConfigFile, cfg
 	if err := r.checkPorts(ctx, cfg); err != nil {
 		return err
 	}
-	if err := recovery.CheckSoleVoterData(cfg); err != nil {
+	if err := logreplay.CheckSoleVoterData(cfg); err != nil {
 		fmt.Fprintf(r.errs, "warning: this server would be unavailable, unless a reconfig has changed the membership: %v\n", err)
 	}
 	compareLists(cfg, r.errs)

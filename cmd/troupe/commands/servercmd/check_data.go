@@ -14,8 +14,8 @@ import (
 	"troupe/actors/config"
 	"troupe/actors/data/datadir"
 	"troupe/actors/ensemble/apache"
+	"troupe/actors/ensemble/logreplay"
 	"troupe/actors/ensemble/members"
-	"troupe/actors/ensemble/recovery"
 	"troupe/actors/ensemble/repair"
 	"troupe/persistence"
 )
@@ -30,7 +30,7 @@ const (
 
 // checkData runs the server's startup recovery on a read-only view of the data files.
 func (r *checkReport) checkData(cfg *config.Config, full bool) error {
-	v, err := recovery.Verify(cfg, full)
+	v, err := logreplay.Verify(cfg, full)
 	if err != nil {
 		if refused := repair.CheckRepairable(cfg, err, time.Now()); refused != nil {
 			return refused
@@ -55,7 +55,7 @@ func (r *checkReport) checkData(cfg *config.Config, full bool) error {
 		fmt.Fprintf(r.errs, "warning: the data files were copied from a running server: they end at zxid %v, and the original had reached %v\n",
 			v.LastZxid, v.IncompleteCopyZxid)
 	}
-	if err := recovery.CheckStandaloneData(cfg); err != nil {
+	if err := logreplay.CheckStandaloneData(cfg); err != nil {
 		return err
 	}
 	if cfg.Ensemble() {
@@ -71,7 +71,7 @@ func (r *checkReport) checkData(cfg *config.Config, full bool) error {
 }
 
 // checkMembershipSource says where the membership comes from, and warns of edits that miss their aim.
-func (r *checkReport) checkMembershipSource(cfg *config.Config, data recovery.VerifyResult) {
+func (r *checkReport) checkMembershipSource(cfg *config.Config, data logreplay.VerifyResult) {
 	found, err := members.CheckSource(cfg, data)
 	if err != nil { // a server starts all the same
 		fmt.Fprintf(r.errs, "warning: cannot compare the membership with that of the last start: %v\n", err)

@@ -10,7 +10,7 @@ import (
 
 	"troupe/actors/actortest/require"
 	"troupe/actors/config"
-	"troupe/actors/ensemble/recovery"
+	"troupe/actors/ensemble/logreplay"
 	"troupe/bench/servers"
 	"troupe/cluster/membership"
 	"troupe/cmd/troupe/commands/cmdtest"
@@ -34,7 +34,7 @@ func TestCheck_AnnouncesTheWaitOfARestoredFormerMember(t *testing.T) {
 		require.NoError(t, err)
 		var warnings strings.Builder
 		r := &checkReport{out: io.Discard, errs: &warnings}
-		r.checkMembershipSource(&cfg, recovery.VerifyResult{})
+		r.checkMembershipSource(&cfg, logreplay.VerifyResult{})
 		r.checkFormerSize(&cfg)
 		if strings.Count(warnings.String(), "a smaller one") > 1 {
 			t.Errorf("%q: got %q, want the advice only once", lines, &warnings)
@@ -59,7 +59,7 @@ func TestCheck_AnnouncesHeldDialsWithoutTheTree(t *testing.T) {
 		cfg.Servers = file.Servers
 		var warnings strings.Builder
 		r := &checkReport{out: io.Discard, errs: &warnings}
-		r.checkMembershipSource(&cfg, recovery.VerifyResult{NotVerified: []string{"the tree's digest"}})
+		r.checkMembershipSource(&cfg, logreplay.VerifyResult{NotVerified: []string{"the tree's digest"}})
 		if strings.Contains(warnings.String(), "does not dial") != isHeld {
 			t.Errorf("%q: got %q, want a warning: %t", lines, &warnings, isHeld)
 		}

@@ -13,7 +13,7 @@ import (
 	"troupe/actors/config"
 	"troupe/actors/data/datadir"
 	"troupe/actors/ensemble/importer"
-	"troupe/actors/ensemble/recovery"
+	"troupe/actors/ensemble/logreplay"
 	"troupe/cmd/troupe/commands/sharedflags"
 	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/subtree"
@@ -105,7 +105,7 @@ func (r *exportResult) export(cfg *config.Config, to string, out, errs io.Writer
 	if err != nil {
 		return err
 	}
-	stopped, err := recovery.ReadOfflineData(cfg, persistence.Options{}, output.ProblemLog(errs))
+	stopped, err := logreplay.ReadOfflineData(cfg, persistence.Options{}, output.ProblemLog(errs))
 	if err = errors.Join(err, datadir.ReturnToOwner(cfg)); err != nil {
 		return err
 	}
