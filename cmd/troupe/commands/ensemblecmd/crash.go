@@ -3,7 +3,7 @@ package ensemblecmd
 import (
 	"github.com/spf13/cobra"
 
-	"troupe/cmd/troupe/ensemble"
+	"troupe/cmd/troupe/localensemble"
 	"troupe/cmd/troupe/output"
 )
 
@@ -18,8 +18,8 @@ const crashExample = `  troupe ensemble crash tree
   troupe ensemble crash session --member 1 --dir /tmp/five`
 
 func newCrash() *cobra.Command {
-	var o ensemble.CrashOptions
-	var result ensemble.CrashResult
+	var o localensemble.CrashOptions
+	var result localensemble.CrashResult
 	cmd := &cobra.Command{
 		Use:     "crash ACTOR",
 		Short:   "Crash an actor of the local ensemble, and watch it recover",
@@ -33,7 +33,7 @@ func newCrash() *cobra.Command {
 				return output.Usagef("--member must be a server id; those of a local ensemble begin at 1")
 			}
 			o.Kind = args[0]
-			result, err = ensemble.Crash(cmd.Context(), o, cmd.OutOrStdout())
+			result, err = localensemble.Crash(cmd.Context(), o, cmd.OutOrStdout())
 			return err
 		},
 	}

@@ -11,7 +11,7 @@ import (
 	"golang.org/x/term"
 
 	"troupe/cmd/troupe/commands/sharedflags"
-	"troupe/cmd/troupe/ensemble"
+	"troupe/cmd/troupe/localensemble"
 	"troupe/cmd/troupe/output"
 	"troupe/wire/peermsg"
 )
@@ -50,7 +50,7 @@ const ensembleExample = `  troupe ensemble
   troupe ensemble health`
 
 func New() *cobra.Command {
-	var plan ensemble.Plan
+	var plan localensemble.Plan
 	var l sharedflags.Log
 	cmd := &cobra.Command{
 		Use:     "ensemble",
@@ -66,7 +66,7 @@ func New() *cobra.Command {
 			ctx, restore := signal.NotifyContext(cmd.Context(), syscall.SIGTERM, syscall.SIGINT)
 			defer restore()
 			_, plain := os.LookupEnv("NO_COLOR")
-			return ensemble.Run(ctx, ensemble.Options{Plan: plan, Command: command, Stdout: cmd.OutOrStdout(),
+			return localensemble.Run(ctx, localensemble.Options{Plan: plan, Command: command, Stdout: cmd.OutOrStdout(),
 				Stderr: cmd.ErrOrStderr(), NoColor: plain || !term.IsTerminal(int(os.Stderr.Fd()))})
 		},
 	}

@@ -1,4 +1,4 @@
-package ensemble
+package localensemble
 
 import (
 	"bytes"

@@ -1,4 +1,4 @@
-// Package ensemble runs an ensemble on this machine, for "troupe ensemble": to try
+// Package localensemble runs an ensemble on this machine, for "troupe ensemble": to try
 // it out, and for development.
 //
 // Each server is a process of its own, with a directory server.N for its zoo.cfg,
@@ -6,4 +6,4 @@
 // processes and stops them (run.go), and reports their roles and their exits (report.go).
 // It passes each server a fault socket, through which crash.go makes an actor panic.
 // It learns the servers' states from the four-letter word srvr, their logs and their pid files.
-package ensemble
+package localensemble
