@@ -73,7 +73,7 @@ func verify(cfg *config.Config, o persistence.Options, full bool) (v VerifyResul
 	old, _ := zookeeper.FindFilesIn(o.Files, cfg.DataDir, cfg.DataLogDir)
 	hasImportSource := old != nil || len(cfg.Follow) > 0
 	if !held.HasData && hasImportSource {
-		return v, nil // nothing to verify: startup would import ZooKeeper's data, which takeover.CheckImport checks
+		return v, nil // nothing to verify: startup would import ZooKeeper's data, which importer.CheckImport checks
 	}
 	recoverData := Open
 	full = full || persistence.SnapshotBytes(cfg.DataDir, cfg.DataLogDir) <= maxQuickSnapshotBytes
