@@ -38,6 +38,21 @@ func (s *startup) onRequest(path string, now time.Duration) {
 	}
 }
 
+// onWatch counts each session that sets a watch for the first time. If its watch missed the baseline, it would later stand
+// in for the watch that another session has lost.
+func (t *Tracker) onWatch(s *session, key watchKey) {
+	if t.startup.used == nil {
+		return
+	}
+	what := string(key.kind) + " " + application.Pattern(key.path)
+	if s.watchedAtStartup[what] {
+		return
+	}
+	remember(s.watchedAtStartup, what, true)
+	watchers := slices.DeleteFunc(t.connectedSessions(), func(other *session) bool { return !other.watchedAtStartup[what] })
+	t.startup.observe(what, len(watchers), t.now())
+}
+
 // restart forgets a set-up step that has ended before the service connects. It does nothing after the baseline.
 func (s *startup) restart() {
 	if s.used != nil {
@@ -108,6 +123,10 @@ type steadyWatch struct {
 	isRenewed       bool // see watch.isRenewed
 	hasFired        bool // since it was last set
 	isRemoved       bool // since it was last set
+
+	// holdersAtFault are the sessions that had the watch when the first of them lost its connection, without those that the
+	// service has closed since. It is nil until then. Later holders may only have taken over a role.
+	holdersAtFault map[*session]bool
 }
 
 // Holdings lists what a service holds steadily.
@@ -169,7 +188,7 @@ func (t *Tracker) noteSteadyWatches(since time.Duration) {
 	for key, watches := range t.heldWatches() {
 		steady := &steadyWatch{isOnEphemeral: b.znodes[key.path] != nil, isOnMembers: key.kind == childWatch && parents[key.path]}
 		for _, w := range watches {
-			if w.setAt <= since && (w.firedAt == 0 || w.isRenewed) {
+			if w.setAt <= since && w.isLasting(t.now()) {
 				steady.sessions++
 				steady.existed = w.exists
 				steady.exists = w.exists
@@ -218,6 +237,25 @@ func (t *Tracker) onClosed(s *session) {
 	for key := range s.watches {
 		if steady := t.baseline.watches[key]; steady != nil {
 			steady.closedAt = t.now()
+		}
+	}
+	for _, steady := range t.baseline.watches {
+		delete(steady.holdersAtFault, s)
+	}
+}
+
+// onConnectionLost notes who holds the session's watches, unless an earlier fault has hit them.
+func (t *Tracker) onConnectionLost(lost *session) {
+	for key := range lost.watches {
+		steady := t.baseline.watches[key]
+		if steady == nil || steady.holdersAtFault != nil {
+			continue
+		}
+		steady.holdersAtFault = make(map[*session]bool)
+		for _, s := range t.connectedSessions() {
+			if w := s.watches[key]; w != nil && w.isLasting(t.now()) {
+				steady.holdersAtFault[s] = true
+			}
 		}
 	}
 }

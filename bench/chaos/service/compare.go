@@ -51,35 +51,50 @@ func (t *Tracker) compare() []Finding {
 	held = slices.DeleteFunc(held, func(z *znode) bool {
 		return slices.ContainsFunc(found, func(orphan Finding) bool { return orphan.Path == z.path })
 	})
-	found = slices.Concat(found, t.compareZnodes(held), t.compareWatches())
+	ofZnodes, tasks := t.compareZnodes(held)
+	found = slices.Concat(found, ofZnodes, t.compareWatches(tasks), t.findHiddenLosses())
 	if connected := len(t.connectedSessions()); connected < t.baseline.sessions {
 		found = append(found, Finding{Kind: Doubt, About: LostSession, Text: fmt.Sprintf("only %d of %d sessions have come back", connected, t.baseline.sessions)})
 	}
 	return found
 }
 
-func (t *Tracker) compareZnodes(held []*znode) (found []Finding) {
+// compareZnodes also returns the names of the tasks between which the service may have moved.
+func (t *Tracker) compareZnodes(held []*znode) (found []Finding, tasks nameSet) {
 	b := &t.baseline
+	tasks = make(nameSet)
 	absent := maps.Clone(b.znodes)
-	var added []string
+	var added, passing []string
 	for _, z := range held {
 		delete(absent, z.path)
 		isLasting := t.now()-z.createdAt >= renewalTime && t.releases[z.pattern].last == 0
-		if b.znodes[z.path] == nil && (isLasting || b.counts[z.pattern] > 0) {
+		switch {
+		case b.znodes[z.path] != nil:
+		case isLasting || b.counts[z.pattern] > 0:
 			added = append(added, z.path)
+		case !b.unsteady[z.pattern]:
+			passing = append(passing, z.path)
 		}
 	}
 	missing, added := cancelRenamed(slices.Sorted(maps.Keys(absent)), added, Family)
 	added = slices.DeleteFunc(added, func(path string) bool { return b.unsteady[application.Pattern(path)] })
 	for _, path := range missing {
 		steady := b.znodes[path]
-		switch lookalike := takeLookalike(&added, path); {
+		successor := takeLookalike(&added, path)
+		if successor == "" {
+			successor = takeNextClaim(&added, path)
+		}
+		if successor == "" { // a worker that finishes its tasks never holds a claim for long
+			successor = takeNextClaim(&passing, path)
+		}
+		tasks.addDifferences(path, successor)
+		switch {
 		case t.releases[steady.pattern].unreplaced > 0:
 			found = append(found, doubt(LostRegistration, path, "the service has itself deleted the ephemeral znode %.300s, and has not created it again in time"))
 		case steady.closedAt > 0:
 			found = append(found, doubt(LostRegistration, path, "the service has itself closed the session that owned %.300s"))
-		case lookalike != "":
-			found = append(found, doubt(LostRegistration, path, "the ephemeral znode %.300s is gone, but %.300s may be its new name", lookalike))
+		case successor != "":
+			found = append(found, doubt(LostRegistration, path, "the ephemeral znode %.300s is gone, but %.300s may have taken its place", successor))
 		default:
 			found = append(found, finding(LostRegistration, path, "the ephemeral znode %.300s has not come back"))
 		}
@@ -89,18 +104,18 @@ func (t *Tracker) compareZnodes(held []*znode) (found []Finding) {
 			found = append(found, doubt(Orphan, path, "the ephemeral znode %.300s is one more of its kind than before the first fault"))
 		}
 	}
-	return found
+	return found, tasks
 }
 
-func (t *Tracker) compareWatches() (found []Finding) {
+func (t *Tracker) compareWatches(tasks nameSet) (found []Finding) {
 	held := t.heldWatches()
-	withoutMemberNames := t.withoutMemberNames()
+	members := t.memberNames()
 	haveRolesMerged := t.haveRolesMerged()
 	for _, kind := range allWatchKinds {
 		// The watches on ephemeral znodes change with every election, and must not stand in for the others.
 		for _, onEphemerals := range []bool{false, true} {
 			missing, added := t.diffWatches(held, kind, onEphemerals)
-			missing, added = cancelRenamed(missing, added, withoutMemberNames)
+			missing, added = cancelRenamed(missing, added, members.blank)
 			for _, path := range slices.Compact(missing) {
 				if isZnodeGone := onEphemerals && t.znodes[path] == nil; isZnodeGone {
 					continue
@@ -108,7 +123,11 @@ func (t *Tracker) compareWatches() (found []Finding) {
 				key := watchKey{kind: kind, path: path}
 				steady := t.baseline.watches[key]
 				loss := "has not come back"
-				explanation := steady.explanation(takeLookalike(&added, path))
+				successor := takeLookalike(&added, path)
+				if successor == "" {
+					successor = takeFirst(&added, func(other string) bool { return tasks.blank(other) == tasks.blank(path) })
+				}
+				explanation := steady.explanation(successor)
 				if n := len(held[key]); n > 0 {
 					loss = fmt.Sprintf("has come back in only %d of %d sessions", n, steady.sessions)
 					if haveRolesMerged {
@@ -117,6 +136,21 @@ func (t *Tracker) compareWatches() (found []Finding) {
 				}
 				found = append(found, watchFinding(key, loss, explanation))
 			}
+		}
+	}
+	return found
+}
+
+// findHiddenLosses doubts a watch that is in as many sessions as in the baseline, but in fewer than at its first fault. If
+// a worker watches /tasks at the baseline, and a controller from a moment later, then either may have lost the watch. The
+// controller may have needed it only briefly.
+func (t *Tracker) findHiddenLosses() (found []Finding) {
+	held := t.heldWatches()
+	for _, key := range sortedKeys(t.baseline.watches) {
+		steady := t.baseline.watches[key]
+		if n := len(held[key]); !steady.isOnEphemeral && n >= steady.sessions && n < len(steady.holdersAtFault) {
+			loss := fmt.Sprintf("has come back in only %d of %d sessions", n, len(steady.holdersAtFault))
+			found = append(found, watchFinding(key, loss, fmt.Sprintf("it was steady in only %d", steady.sessions)))
 		}
 	}
 	return found
@@ -163,7 +197,7 @@ func watchFinding(key watchKey, loss, explanation string) Finding {
 }
 
 // explanation returns why a correct service may no longer have a watch, or "".
-func (w *steadyWatch) explanation(lookalike string) string {
+func (w *steadyWatch) explanation(successor string) string {
 	// An event that a fault has caused, or one in a series, is not the end of a wait.
 	awaitsOneEvent := !w.isRenewed && !w.isOnMembers && !w.isOnEphemeral
 	switch {
@@ -175,8 +209,8 @@ func (w *steadyWatch) explanation(lookalike string) string {
 		return "its znode is deleted"
 	case awaitsOneEvent && (w.hasFired || w.exists != w.existed):
 		return "the service may have waited for only one change"
-	case lookalike != "":
-		return fmt.Sprintf("%.300s may be its znode's new name", lookalike)
+	case successor != "":
+		return fmt.Sprintf("the watch on %.300s may have taken its place", successor)
 	}
 	return ""
 }

@@ -44,34 +44,74 @@ func Family(znode string) string {
 	return application.Pattern(znode)
 }
 
-// withoutMemberNames returns a function that blanks the names of the service's ephemeral znodes in a path. A member that
-// was /workers/ann and is now /workers/bernard watches /tasks/bernard instead of /tasks/ann.
-func (t *Tracker) withoutMemberNames() func(string) string {
-	isMember := make(map[string]bool)
+// nameSet holds path elements that name a member or a task, and so may change.
+type nameSet map[string]bool
+
+// blank returns a path's pattern without the names.
+func (n nameSet) blank(znode string) string {
+	elements := strings.Split(znode, "/")
+	for i, element := range elements {
+		if n[element] {
+			elements[i] = "*"
+		}
+	}
+	return application.Pattern(strings.Join(elements, "/"))
+}
+
+// addDifferences adds the elements in which two paths of the same depth differ.
+func (n nameSet) addDifferences(a, b string) {
+	ofA, ofB := strings.Split(a, "/"), strings.Split(b, "/")
+	for i := range min(len(ofA), len(ofB)) {
+		if ofA[i] != ofB[i] {
+			n[ofA[i]] = true
+			n[ofB[i]] = true
+		}
+	}
+}
+
+// memberNames returns the names of the service's ephemeral znodes. A member that was /workers/ann and is now
+// /workers/bernard watches /tasks/bernard instead of /tasks/ann.
+func (t *Tracker) memberNames() nameSet {
+	members := make(nameSet)
 	for znode := range t.znodes {
-		isMember[path.Base(znode)] = true
+		members[path.Base(znode)] = true
 	}
 	for znode := range t.baseline.znodes {
-		isMember[path.Base(znode)] = true
+		members[path.Base(znode)] = true
 	}
-	return func(znode string) string {
-		elements := strings.Split(znode, "/")
-		for i, element := range elements {
-			if isMember[element] {
-				elements[i] = "*"
-			}
-		}
-		return application.Pattern(strings.Join(elements, "/"))
+	return members
+}
+
+// takeFirst removes and returns the first path that matches, or "".
+func takeFirst(paths *[]string, matches func(string) bool) string {
+	i := slices.IndexFunc(*paths, matches)
+	if i < 0 {
+		return ""
 	}
+	taken := (*paths)[i]
+	*paths = slices.Delete(*paths, i, i+1)
+	return taken
+}
+
+// takeNextClaim removes and returns a path that may claim another task as the missing one did, or "". It has the same name
+// and depth, below the same top-level znode. Nothing in the traffic tells /tasks/orders/owner and /tasks/payments/owner
+// from /app/members/a and /app/queue/a.
+func takeNextClaim(added *[]string, missing string) string {
+	lost := strings.Split(application.Pattern(missing), "/")
+	last := len(lost) - 1
+	return takeFirst(added, func(other string) bool {
+		claim := strings.Split(application.Pattern(other), "/")
+		return len(claim) == len(lost) && claim[1] == lost[1] && claim[last] == lost[last]
+	})
 }
 
 // takeLookalike removes and returns an added path that may be the missing one with other random letters, or "". Nothing in
 // the traffic tells /inbox/qwrt and /inbox/zxpl from /app/jobs and /app/logs.
 func takeLookalike(added *[]string, missing string) string {
 	const commonPrefix = len("/a/") // so that /jobs and /logs are unrelated
-	for i, other := range *added {
+	return takeFirst(added, func(other string) bool {
 		if len(other) != len(missing) {
-			continue
+			return false
 		}
 		from, to := 0, len(other)
 		for from < to && other[from] == missing[from] {
@@ -80,10 +120,6 @@ func takeLookalike(added *[]string, missing string) string {
 		for from < to && other[to-1] == missing[to-1] {
 			to--
 		}
-		if from >= commonPrefix && !strings.Contains(other[from:to]+missing[from:to], "/") {
-			*added = slices.Delete(*added, i, i+1)
-			return other
-		}
-	}
-	return ""
+		return from >= commonPrefix && !strings.Contains(other[from:to]+missing[from:to], "/")
+	})
 }

@@ -128,7 +128,8 @@ func TestCompare_Registrations(t *testing.T) {
 		"random parent":           {"a creates /s/qwrt/up" + expiry + "b creates /s/zxpl/up", "doubt /s/qwrt/up"},
 		"one lookalike for two":   {"a creates /s/qw/up; a creates /s/rt/up" + expiry + "b creates /s/zx/up", "doubt /s/qw/up, registration /s/rt/up"},
 		"unrelated":               {"a creates /members/a" + expiry + "b creates /queue/replies/waiting", "registration /members/a"},
-		"unrelated, same name":    {"a creates /app/members/a" + expiry + "b creates /app/queue/a", "registration /app/members/a"},
+		"unrelated, same name":    {"a creates /members/a" + expiry + "b creates /queue/a", "registration /members/a"},
+		"unrelated, deeper":       {"a creates /app/members/a" + expiry + "b creates /app/queue/replies/a", "registration /app/members/a"},
 		"unrelated, same length":  {"a creates /app/x/a" + expiry + "b creates /app/y/b", "registration /app/x/a"},
 		"unrelated, at the root":  {"a creates /leader" + expiry + "b creates /locked", "registration /leader"},
 		"renewed, and unrelated":  {"a creates /members/a" + expiry + "b creates /members/a; b creates /queue/a", ""},
@@ -148,6 +149,39 @@ func TestCompare_Registrations(t *testing.T) {
 		"no reply at the start":   {"a loses /s/#1; b creates /s/#2" + expiry + "c opens", "registration /s/#1"},
 		"late traffic":            {"a opens" + expiry + "a creates /s; a owns-only /s; a sees-data /s; b sees-data /s", ""},
 		"idle session":            {"a opens" + steady + "a expires", "doubt"},
+	})
+}
+
+func TestCompare_AClaimOfAnotherTaskIsADoubt(t *testing.T) {
+	const claims = "a creates /t/orders/owner"
+	expectFindings(t, map[string][2]string{
+		"next task":        {claims + expiry + "b creates /t/payments/owner", "doubt /t/orders/owner"},
+		"nested task":      {"a creates /t/eu/orders/owner" + expiry + "b creates /t/asia/mail/owner", "doubt /t/eu/orders/owner"},
+		"lock of a task":   {"a creates /t/orders/l/x-#1" + expiry + "b creates /t/mail/l/x-#0", "doubt /t/orders/l/x-#1"},
+		"one for two":      {claims + "; a creates /t/stock/owner" + expiry + "b creates /t/mail/owner", "doubt /t/orders/owner, registration /t/stock/owner"},
+		"another's task":   {claims + "; b creates /t/mail/owner" + expiry + "c opens", "registration /t/orders/owner"},
+		"another name":     {claims + expiry + "b creates /t/mail/reply", "registration /t/orders/owner"},
+		"task seen before": {claims + expiry + "b creates /t/mail/owner; b deletes /t/mail/owner; b creates /t/mail/owner", "doubt /t/orders/owner"},
+		"brief lock": {claims + "; wait 11; a creates /t/mail/owner; a deletes /t/mail/owner; baseline; a expires; b creates /t/mail/owner",
+			"registration /t/orders/owner"},
+		"with its watches": {claims + "; a watches /conf/orders; a lists /t/orders" + expiry +
+			"b creates /t/payments/owner; b watches /conf/payments; b lists /t/payments", "doubt /t/orders/owner, doubt /conf/orders, doubt /t/orders"},
+		"without its watch": {claims + "; a watches /conf/orders" + expiry + "b creates /t/payments/owner; b watches /conf/everyone",
+			"doubt /t/orders/owner, watch /conf/orders"},
+	})
+}
+
+func TestCompare_ALateWatchHidesNoLoss(t *testing.T) {
+	const late = "a lists /t; b opens" + steady + "b lists /t; wait 1; "
+	expectFindings(t, map[string][2]string{
+		"young at the baseline":  {"a lists /t; b opens; wait 11; b lists /t; baseline; a expires; c opens", "doubt /t"},
+		"after the baseline":     {late + "a expires; c opens", "doubt /t"},
+		"after a reconnect":      {late + "a reconnects", "doubt /t"},
+		"late one expires first": {late + "b expires; c lists /t; a expires; d opens", "doubt /t"},
+		"both renewed":           {late + "a expires; c lists /t; b reconnects; b lists /t", ""},
+		"late one has finished":  {late + "c opens; a reconnects; a lists /t; b closes", ""},
+		"late one was answered":  {late + "b sees-children /t; a reconnects; a lists /t", ""},
+		"successor":              {"a lists /t; b opens" + steady + "a reconnects; b lists /t; a lists /t; a expires; c opens", ""},
 	})
 }
 
@@ -242,6 +276,22 @@ func TestHasStarted_WaitsForNewThingsButNotForRepeatedOnes(t *testing.T) {
 		"a creates /l/1; wait 30; a deletes /l/1; a creates /l/22":  true,
 	} {
 		if got := play(t, script).HasStarted(30 * time.Second); got != want {
+			t.Errorf("%s: started = %t, want %t", script, got, want)
+		}
+	}
+}
+
+func TestHasStarted_WaitsForEachSessionThatSetsAWatch(t *testing.T) {
+	const first = "a creates /s; a lists /t/1; b opens; wait 3; "
+	for script, want := range map[string]bool{
+		"b lists /t/1; wait 9":                          false,
+		"b lists /t/2; wait 9":                          false,
+		"b lists /t/1; wait 10":                         true,
+		"a lists /t/2; wait 9":                          true,
+		"b lists /t/1; b closes; wait 9; c lists /t/1":  false,
+		"b lists /t/1; b closes; wait 10; c lists /t/1": true,
+	} {
+		if got := play(t, first+script).HasStarted(30 * time.Second); got != want {
 			t.Errorf("%s: started = %t, want %t", script, got, want)
 		}
 	}

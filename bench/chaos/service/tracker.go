@@ -32,6 +32,8 @@ type session struct {
 	connectedAt time.Duration
 	connections int // the end of one connection may be seen after the start of the next
 	watches     map[watchKey]*watch
+
+	watchedAtStartup map[string]bool // by kind and pattern
 }
 
 // znode is an ephemeral znode.
@@ -76,19 +78,24 @@ func (t *Tracker) OnSession(id wire.SessionID, change application.SessionChange)
 		if len(t.connectedSessions()) == 0 {
 			t.startup.restart()
 		}
-		t.sessions[id] = &session{openedAt: now, connectedAt: now, connections: 1, watches: make(map[watchKey]*watch)}
+		t.sessions[id] = &session{openedAt: now, connectedAt: now, connections: 1, watches: make(map[watchKey]*watch),
+			watchedAtStartup: make(map[string]bool)}
 		t.startup.observe("sessions", len(t.sessions), now)
 		t.baseline.onOpened(now)
 	case s == nil:
 	case change == application.Resumed:
+		t.onConnectionLost(s)
 		s.connections++
 		s.connectedAt = now
 		clear(s.watches) // they belong to a connection
 	case change == application.Disconnected:
+		t.onConnectionLost(s)
 		s.connections--
 	default:
 		if change == application.Closed {
 			t.onClosed(s)
+		} else {
+			t.onConnectionLost(s)
 		}
 		delete(t.sessions, id)
 		maps.DeleteFunc(t.znodes, func(_ string, z *znode) bool { return z.owner == s })

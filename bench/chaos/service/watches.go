@@ -4,7 +4,6 @@ import (
 	"maps"
 	"time"
 
-	"troupe/bench/chaos/application"
 	"troupe/wire"
 )
 
@@ -53,6 +52,11 @@ type watch struct {
 
 func (w *watch) isHeld(now time.Duration) bool { return w.firedAt == 0 || now-w.firedAt < renewalTime }
 
+// isLasting reports whether the watch is set, or is likely to be set again.
+func (w *watch) isLasting(now time.Duration) bool {
+	return w.firedAt == 0 || w.isRenewed && w.isHeld(now)
+}
+
 func (t *Tracker) trackWatches(s *session, request wire.Request, result wire.ErrorCode) {
 	if r, is := request.(*wire.Exists); is && r.Watch && result == wire.NoNode {
 		t.setWatches(s, dataWatch, false, r.Path)
@@ -98,7 +102,7 @@ func (t *Tracker) setWatches(s *session, kind watchKind, exists bool, paths ...s
 		if w == nil || !w.isHeld(now) {
 			w = &watch{setAt: now}
 			s.watches[key] = w
-			t.startup.observe(string(kind)+" "+application.Pattern(path), 1, now)
+			t.onWatch(s, key)
 		}
 		w.isRenewed = w.isRenewed || w.firedAt > 0
 		w.firedAt = 0

@@ -94,6 +94,8 @@ func TestRealService_SmallImitations(t *testing.T) {
 		"late":              {verdict: unregistered, check: "app-registers  VIOLATED"},
 		"unrelated":         {verdict: unregistered, check: "app-registers  VIOLATED"},
 		"deaf":              {verdict: serviceFailed + "child watch on /tasks has come back in only 1 of 2", check: "app-watches  VIOLATED"},
+		"deaf_late":         {verdict: serviceFailed + "child watch on /tasks has come back in only 1 of 2", check: "app-watches  VIOLATED"},
+		"moves_on":          {verdict: "PASSED: the application is in doubt: the ephemeral znode /tasks/orders/owner is gone", check: "app-registers  in doubt"},
 		"steps_down":        {verdict: "PASSED: the application is " + deleted, check: "app-registers  in doubt"},
 		"steps_down/strict": {flags: "--strict", verdict: "FAILED: the application failed: " + deleted, check: "app-registers  VIOLATED"},
 		"exits":             {verdict: serviceFailed + "service exited by itself.*restart loop", check: "app-succeeds  VIOLATED"},

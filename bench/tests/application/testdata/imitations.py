@@ -1,5 +1,5 @@
 """Small services that behave as real ones were seen to. The argument names one."""
-import os, queue, sys, time
+import itertools, os, queue, sys, time
 from kazoo.client import KazooClient
 from kazoo.exceptions import NodeExistsError
 from kazoo.retry import KazooRetry
@@ -42,15 +42,29 @@ def unrelated():
     register("/queue/replies/waiting")
 
 
-def deaf():
+def deaf(delay=0):
     """Two of three sessions watch /tasks, and one never renews its watch."""
     zk.ensure_path("/tasks")
     zk.get_children("/tasks", watch=print)
     controller, idle = connect(), connect()
+    register()
+    time.sleep(delay)
     controller.ChildrenWatch("/tasks", print)
     while True:
-        register()
         await_state("CONNECTED")
+        register()
+
+
+def deaf_late():
+    """The same, but the other session sets its watch after everything else has started."""
+    deaf(3)
+
+
+def moves_on():
+    """Is correct: after an expiry, it claims the next task."""
+    for task in itertools.cycle(["orders", "payments", "inventory"]):
+        register(f"/tasks/{task}/owner")
+        await_state("LOST")
 
 
 def steps_down():
