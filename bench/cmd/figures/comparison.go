@@ -3,6 +3,9 @@ package main
 import (
 	"fmt"
 	"slices"
+	"strconv"
+
+	"github.com/dustin/go-humanize/english"
 
 	"troupe/bench/load"
 	"troupe/bench/report"
@@ -26,7 +29,7 @@ func systemName(target string, clientTLS bool) string {
 // rateComparison compares one row of Troupe with that of the faster ZooKeeper.
 type rateComparison struct {
 	targets []load.TargetSamples // Troupe, and that ZooKeeper if one was measured
-	against string               // its transport
+	against string               // its transport, or ""
 	// ratio is that of the two median rates, so that it agrees with them. Its range is that of the rounds' ratios, without
 	// the lowest and the highest fifth.
 	ratio report.Spread
@@ -34,7 +37,10 @@ type rateComparison struct {
 
 func compareRates(row load.WorkloadResults, s load.Settings) rateComparison {
 	zooKeeper := row.FastestZooKeeper()
-	c := rateComparison{against: transport(zooKeeper, s.TLS)}
+	var c rateComparison
+	if row.SamplesOf(zooKeeper) != nil {
+		c.against = transport(zooKeeper, s.TLS)
+	}
 	for _, name := range []string{load.Troupe, zooKeeper} {
 		if t := row.SamplesOf(name); t != nil {
 			c.targets = append(c.targets, *t)
@@ -49,18 +55,40 @@ func compareRates(row load.WorkloadResults, s load.Settings) rateComparison {
 	return c
 }
 
+// outcome says how Troupe has done against ZooKeeper. It is empty if ZooKeeper was not measured.
+type outcome string
+
+const (
+	win  outcome = "a win"
+	tie  outcome = "a tie"
+	loss outcome = "a loss"
+)
+
+// label adds a tie or a loss to a figure.
+func (o outcome) label(figure string) string {
+	if o == tie || o == loss {
+		return figure + ", " + string(o)
+	}
+	return figure
+}
+
 func isClose(ratio float64) bool { return ratio > 0.9 && ratio < 1.1 }
 
-func (c rateComparison) isTie() bool {
-	return isClose(c.ratio.Median) || c.ratio.Overlaps(report.Spread{Low: 1, High: 1})
+func (c rateComparison) outcome() outcome {
+	switch {
+	case c.against == "":
+		return ""
+	case isClose(c.ratio.Median), c.ratio.Overlaps(report.Spread{Low: 1, High: 1}):
+		return tie
+	case c.ratio.Median < 1:
+		return loss
+	}
+	return win
 }
 
 // cell is the ratio in the manual.
 func (c rateComparison) cell() string {
-	text := c.ratio.String()
-	if c.isTie() {
-		text += ", a tie"
-	}
+	text := c.outcome().label(c.ratio.String())
 	if slices.ContainsFunc(c.targets, func(t load.TargetSamples) bool { return t.Drifts }) {
 		text += " †"
 	}
@@ -69,29 +97,70 @@ func (c rateComparison) cell() string {
 
 // headline is the ratio in the README.
 func (c rateComparison) headline() string {
-	if c.isTie() {
-		return fmt.Sprintf("a tie (%s)", c.against)
+	if c.outcome() == tie {
+		return string(tie)
 	}
-	return fmt.Sprintf("%.1f times (%s)", c.ratio.Median, c.against)
+	return c.outcome().label(fmt.Sprintf("%.1f times", c.ratio.Median))
 }
 
 // costs holds a metric of which less is better, by target.
 type costs map[string]report.Spread
 
-// compare sets Troupe beside the better ZooKeeper, as in "1.16 / 3.21 (Netty), a tie".
-func (c costs) compare(clientTLS bool) string {
+// costComparison sets Troupe beside the better ZooKeeper.
+type costComparison struct {
+	ours, theirs string
+	against      string // ZooKeeper's transport, or "" if it was not measured
+	outcome      outcome
+}
+
+func (c costs) compare(clientTLS bool) costComparison {
 	best := load.Apache
 	if netty, ok := c[load.ApacheNetty]; ok && netty.Median < c[best].Median {
 		best = load.ApacheNetty
 	}
 	ours := c[load.Troupe]
+	found := costComparison{ours: report.FormatNumber(ours.Median)}
 	theirs, ok := c[best]
 	if !ok {
-		return report.FormatNumber(ours.Median)
+		return found
 	}
-	text := fmt.Sprintf("%s / %s (%s)", report.FormatNumber(ours.Median), report.FormatNumber(theirs.Median), transport(best, clientTLS))
-	if isClose(ours.Median/theirs.Median) || ours.Overlaps(theirs) {
-		text += ", a tie"
+	found.theirs = report.FormatNumber(theirs.Median)
+	found.against = transport(best, clientTLS)
+	switch {
+	case isClose(ours.Median / theirs.Median), ours.Overlaps(theirs):
+		found.outcome = tie
+	case ours.Median > theirs.Median:
+		found.outcome = loss
+	default:
+		found.outcome = win
 	}
-	return text
+	return found
+}
+
+// cell is the comparison in the manual, as in "1.16 / 3.21, a tie".
+func (c costComparison) cell() string {
+	if c.against == "" {
+		return c.ours
+	}
+	return c.outcome.label(c.ours + " / " + c.theirs)
+}
+
+// describeTransports says once for a table which transport ZooKeeper's figure in each row comes from.
+func describeTransports(byRow []string) string {
+	if len(byRow) == 0 || byRow[0] == "" {
+		return ""
+	}
+	var otherRows []string
+	other := ""
+	for i, name := range byRow {
+		if name != byRow[0] {
+			other = name
+			otherRows = append(otherRows, strconv.Itoa(i+1))
+		}
+	}
+	if other == "" {
+		return fmt.Sprintf("ZooKeeper's figures are with %s. ", byRow[0])
+	}
+	return fmt.Sprintf("ZooKeeper's figures are with %s, and with %s in %s %s. ",
+		byRow[0], other, english.PluralWord(len(otherRows), "row", ""), english.WordSeries(otherRows, "and"))
 }

@@ -12,13 +12,13 @@ func TestCompareRates_TakesTheFasterZooKeeperAndAgreesWithItsRates(t *testing.T)
 		troupe, nio, netty rates
 		tls                bool
 	}{
-		"600 / 300: 2.00; 2.0 times (Netty)":  {troupe: rates{600}, nio: rates{100}, netty: rates{300}},
-		"600 / 800: 0.75; 0.8 times (NIO)":    {troupe: rates{600}, nio: rates{800}, netty: rates{300}},
-		"600 / 200: 3.00; 3.0 times (Netty)":  {troupe: rates{600}, nio: rates{200}, tls: true},
-		"630 / 600: 1.05, a tie; a tie (NIO)": {troupe: rates{630}, nio: rates{600}},
+		"600 / 300: 2.00; 2.0 times; Netty":               {troupe: rates{600}, nio: rates{100}, netty: rates{300}},
+		"600 / 800: 0.75, a loss; 0.8 times, a loss; NIO": {troupe: rates{600}, nio: rates{800}, netty: rates{300}},
+		"600 / 200: 3.00; 3.0 times; Netty":               {troupe: rates{600}, nio: rates{200}, tls: true},
+		"630 / 600: 1.05, a tie; a tie; NIO":              {troupe: rates{630}, nio: rates{600}},
 		// The median of the rounds' ratios is 0.90.
-		"800 / 500: 1.60 (0.50 to 1.60), a tie; a tie (NIO)": {troupe: rates{200, 800, 900}, nio: rates{400, 500, 1000}},
-		"600 / 300: 2.00 (2.00 to 2.00); 2.0 times (NIO)":    {troupe: rates{600, 600, 100, 600, 600}, nio: rates{300, 300, 300, 300, 300}},
+		"800 / 500: 1.60 (0.50 to 1.60), a tie; a tie; NIO": {troupe: rates{200, 800, 900}, nio: rates{400, 500, 1000}},
+		"600 / 300: 2.00 (2.00 to 2.00); 2.0 times; NIO":    {troupe: rates{600, 600, 100, 600, 600}, nio: rates{300, 300, 300, 300, 300}},
 	} {
 		var row load.WorkloadResults
 		for name, all := range map[string]rates{load.Troupe: c.troupe, load.Apache: c.nio, load.ApacheNetty: c.netty} {
@@ -31,7 +31,7 @@ func TestCompareRates_TakesTheFasterZooKeeperAndAgreesWithItsRates(t *testing.T)
 			}
 		}
 		found := compareRates(row, load.Settings{TLS: c.tls})
-		if got := pair(found.targets, rate) + ": " + found.cell() + "; " + found.headline(); got != want {
+		if got := pair(found.targets, rate) + ": " + found.cell() + "; " + found.headline() + "; " + found.against; got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}
@@ -39,12 +39,26 @@ func TestCompareRates_TakesTheFasterZooKeeperAndAgreesWithItsRates(t *testing.T)
 
 func TestCosts_TakeTheBetterZooKeeper(t *testing.T) {
 	for want, c := range map[string]costs{
-		"100":                    {load.Troupe: once(100)},
-		"100 / 200 (Netty)":      {load.Troupe: once(100), load.Apache: once(300), load.ApacheNetty: once(200)},
-		"100 / 105 (NIO), a tie": {load.Troupe: once(100), load.Apache: once(105), load.ApacheNetty: once(200)},
-		"100 / 300 (NIO), a tie": {load.Troupe: once(100), load.Apache: {Median: 300, Low: 90, High: 400}},
+		"100; ":                     {load.Troupe: once(100)},
+		"100 / 200; Netty":          {load.Troupe: once(100), load.Apache: once(300), load.ApacheNetty: once(200)},
+		"100 / 105, a tie; NIO":     {load.Troupe: once(100), load.Apache: once(105), load.ApacheNetty: once(200)},
+		"100 / 80.0, a loss; Netty": {load.Troupe: once(100), load.Apache: once(300), load.ApacheNetty: once(80)},
+		"100 / 300, a tie; NIO":     {load.Troupe: once(100), load.Apache: {Median: 300, Low: 90, High: 400}},
 	} {
-		if got := c.compare(false); got != want {
+		found := c.compare(false)
+		if got := found.cell() + "; " + found.against; got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+func TestDescribeTransports_NamesEachOnce(t *testing.T) {
+	for want, byRow := range map[string][]string{
+		"":                                     {"", ""},
+		"ZooKeeper's figures are with Netty. ": {"Netty", "Netty"},
+		"ZooKeeper's figures are with Netty, and with NIO in rows 2 and 4. ": {"Netty", "NIO", "Netty", "NIO"},
+	} {
+		if got := describeTransports(byRow); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}

@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"encoding/json"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -53,5 +54,29 @@ func TestGenerate_KeepsOnlyTheMethodWithoutResults(t *testing.T) {
 	require.NoError(t, err)
 	if page := string(files[performancePage]); strings.Contains(page, "\n|") || strings.Count(page, "No result is published") != len(parts) {
 		t.Errorf("got this page, want a command in place of every table:\n%s", page)
+	}
+}
+
+func TestSummary_NamesTheReleaseAndTheRunsOfEachPart(t *testing.T) {
+	mixed := results(t.TempDir())
+	for _, name := range headlinePartNames() {
+		r, err := read[map[string]any](published, name)
+		require.NoError(t, err)
+		release := "1.0.0"
+		if name == "latency" {
+			release = "2.0.0"
+		}
+		(*r)["machine"].(map[string]any)["version"] = release
+		(*r)["settings"].(map[string]any)["seconds"] = 20
+		text, err := json.Marshal(r)
+		require.NoError(t, err)
+		require.NoError(t, writeFile(mixed.file(name), text))
+	}
+	var b report.Document
+	require.NoError(t, writeSummary(&b, mixed, ""))
+	for _, want := range []string{"Troupe 1.0.0 (throughput, failover, footprint) or 2.0.0 (latency)", "runs of 20 s.", "about 4,000 writes each"} {
+		if !strings.Contains(b.Markdown(), want) {
+			t.Errorf("got this summary, want %q in it:\n%s", want, b.Markdown())
+		}
 	}
 }

@@ -2,6 +2,7 @@
 // the results. Run it as root in the repository's top directory, on an idle machine:
 //
 //	go run ./bench/cmd/figures all           measure everything
+//	go run ./bench/cmd/figures readme        measure the README's tables
 //	go run ./bench/cmd/figures sweep idle    measure some parts
 //	go run ./bench/cmd/figures               only write the tables and charts
 package main
@@ -35,7 +36,7 @@ func main() {
 	flag.StringVar(&o.classPath, "classpath", "", "ZooKeeper's class path; by default, Maven fetches "+servertest.NewestApacheVersion)
 	flag.StringVar(&o.smokeDir, "smoke", "", "only check that the parts work: tiny runs, without ZooKeeper unless -classpath is set, and all output in this `directory`")
 	flag.Usage = func() {
-		fmt.Fprintln(os.Stderr, "usage: figures [flags] [all | PART...]")
+		fmt.Fprintln(os.Stderr, "usage: figures [flags] [all | readme | PART...]")
 		flag.PrintDefaults()
 		for _, p := range parts {
 			fmt.Fprintf(os.Stderr, "%-15s about %d min  %s\n", p.name, p.minutes, commandLine(p.arguments(options{})))

@@ -20,9 +20,9 @@ type part struct {
 
 const (
 	throughputCommand = "--servers 3 --workloads get,set"
-	throughputRuns    = "--rounds 7 --seconds 1 --lead 0.2"
+	throughputRuns    = "--rounds 5 --seconds 10 --lead 0.2" // the ratios of shorter runs vary far more
 	latencyCommand    = "--servers 3 --workloads mixed:90 --shapes 200x1 --rate 2000"
-	latencyRuns       = "--rounds 5 --seconds 3"
+	latencyRuns       = "--rounds 5 --seconds 12" // about 2,400 writes, so that chance leaves no run below 2,000
 	withTLS           = " --tls --quorum-tls"
 	tinyRuns          = "--rounds 1 --seconds 0.1 --lead 0 --warm 0"
 )
@@ -34,13 +34,13 @@ var parts = []part{
 	// The quotas of five servers leave one of two CPUs to the load generator.
 	{name: "model", minutes: 2, troupeOnly: true, write: writeModelCheck, command: "sweep --quick --quota 0.2",
 		full: "--servers 1,3,5 --rounds 3 --seconds 1.5 --lead 0.3 --warm 1", smoke: "--servers 3 --keys 10 " + tinyRuns},
-	{name: "throughput", minutes: 9, write: from(writeThroughput), command: throughputCommand, full: throughputRuns, smoke: tinyRuns},
-	{name: "throughput-tls", minutes: 7, write: from(writeThroughput), command: throughputCommand + withTLS, full: throughputRuns, smoke: tinyRuns},
-	{name: "sync", minutes: 3, write: from(writeThroughput), command: "--servers 3 --workloads sync --shapes 1x1", full: throughputRuns, smoke: tinyRuns},
+	{name: "throughput", minutes: 22, write: from(writeThroughput), command: throughputCommand, full: throughputRuns, smoke: tinyRuns},
+	{name: "throughput-tls", minutes: 17, write: from(writeThroughput), command: throughputCommand + withTLS, full: throughputRuns, smoke: tinyRuns},
+	{name: "sync", minutes: 4, write: from(writeThroughput), command: "--servers 3 --workloads sync --shapes 1x1", full: throughputRuns, smoke: tinyRuns},
 	{name: "ycsb-a", minutes: 10, write: from(writeThroughput), command: "--servers 3 --workloads mixed:50 --shapes 10x40 --value 64 --skew 0.99",
 		full: "--keys 1000000 --heap 2g --rounds 5 --seconds 3", smoke: tinyRuns},
-	{name: "latency", minutes: 4, write: from(writeLatency), command: latencyCommand, full: latencyRuns, smoke: tinyRuns},
-	{name: "latency-tls", minutes: 4, write: from(writeLatency), command: latencyCommand + withTLS, full: latencyRuns, smoke: tinyRuns},
+	{name: "latency", minutes: 8, write: from(writeLatency), command: latencyCommand, full: latencyRuns, smoke: tinyRuns},
+	{name: "latency-tls", minutes: 6, write: from(writeLatency), command: latencyCommand + withTLS, full: latencyRuns, smoke: tinyRuns},
 	{name: "idle", minutes: 7, write: from(writeIdle), command: "idle", smoke: "--settle 0s --for 200ms"},
 	{name: "footprint", minutes: 2, write: from(writeFootprint), command: "--workloads=", full: "--rounds 3", smoke: "--rounds 1 --znodes 1000"},
 	{name: "failover", minutes: 3, write: from(writeFailover), command: "failover --faults kill-leader,pause-leader",
@@ -59,6 +59,9 @@ var parts = []part{
 func selectParts(names []string) (selected []part, err error) {
 	if slices.Equal(names, []string{"all"}) {
 		return parts, nil
+	}
+	if slices.Equal(names, []string{"readme"}) {
+		names = headlinePartNames()
 	}
 	for _, name := range names {
 		i := slices.IndexFunc(parts, func(p part) bool { return p.name == name })

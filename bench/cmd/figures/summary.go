@@ -2,9 +2,12 @@ package main
 
 import (
 	"errors"
+	"fmt"
 	"io/fs"
 	"slices"
 	"strings"
+
+	"github.com/dustin/go-humanize"
 
 	"troupe/bench/failover"
 	"troupe/bench/load"
@@ -18,18 +21,27 @@ var headlines = []struct {
 }{
 	{[]string{"throughput, Troupe ÷ ZooKeeper", "a lone client", "50 concurrent clients", "10 pipelined clients"}, []part{
 		{name: "throughput", write: from(summarizeThroughput)},
-		{name: "throughput-tls", write: from(summarizeThroughput)},
 	}},
-	{[]string{"lower is better", "Troupe / ZooKeeper"}, []part{
+	{[]string{"lower is better", "Troupe", "ZooKeeper", "for Troupe"}, []part{
 		{name: "latency", write: from(summarizeLatency)},
 		{name: "failover", write: from(summarizeFailover)},
 		{name: "footprint", write: from(summarizeFootprint)},
 	}},
 }
 
+func headlinePartNames() (names []string) {
+	for _, table := range headlines {
+		for _, p := range table.parts {
+			names = append(names, p.name)
+		}
+	}
+	return names
+}
+
 func writeSummary(b *report.Document, all results, _ string) error {
 	var releases, sources []string
-	choice := "Parentheses name ZooKeeper's transport: the better of NIO and Netty for that figure."
+	partsOf := make(map[string][]string) // by release
+	choice := "Each of ZooKeeper's figures is from the better of its transports, NIO and Netty."
 	for _, table := range headlines {
 		b.Header(table.headings...)
 		for _, p := range table.parts {
@@ -40,21 +52,46 @@ func writeSummary(b *report.Document, all results, _ string) error {
 			if err := errors.Join(err, p.write(b, all, p.name)); err != nil {
 				return err
 			}
-			if release := header.Machine.Version; !slices.Contains(releases, release) {
+			release := header.Machine.Version
+			if partsOf[release] == nil {
 				releases = append(releases, release)
 			}
+			partsOf[release] = append(partsOf[release], p.name)
 			if source := peerAndMachine(*header); !slices.Contains(sources, source) {
 				sources = append(sources, source)
 			}
 			if lacksNetty(*header) {
-				choice = "Parentheses name ZooKeeper's transport. Not every figure was measured with Netty, which can be faster than the default, NIO."
+				choice = "Not every figure was measured with ZooKeeper's transport Netty, which can be faster than its default, NIO."
 			}
 		}
 		b.EmptyLine()
 	}
-	b.Paragraphf("Troupe %s%s, which three servers and their clients share. %s",
-		strings.Join(releases, " or "), strings.Join(sources, ";"), choice)
-	return nil
+	if len(releases) > 1 {
+		for i, release := range releases {
+			releases[i] += " (" + strings.Join(partsOf[release], ", ") + ")"
+		}
+	}
+	method, err := describeMethod(all)
+	b.Paragraphf("Troupe %s%s, which three servers and their clients share. %s%s",
+		strings.Join(releases, " or "), strings.Join(sources, ";"), choice, method)
+	return err
+}
+
+// describeMethod says how long the runs were. It reads the results, because the parts may have changed since.
+func describeMethod(all results) (text string, _ error) {
+	if r, err := read[load.Report](all, "throughput"); err == nil {
+		text += fmt.Sprintf(" Throughput is the median of %s.", timedRuns(r.Settings))
+	} else if !errors.Is(err, fs.ErrNotExist) {
+		return "", err
+	}
+	if r, err := read[load.Report](all, "latency"); err == nil {
+		reads, _ := r.Rows[0].Workload.ReadPercent()
+		writes := r.Settings.Rate * r.Settings.Seconds * float64(100-reads) / 100
+		text += fmt.Sprintf(" A p99 is the median of %s, with about %s writes each.", timedRuns(r.Settings), humanize.Comma(int64(writes)))
+	} else if !errors.Is(err, fs.ErrNotExist) {
+		return "", err
+	}
+	return text, nil
 }
 
 // lacksNetty reports whether ZooKeeper has run only with NIO.
@@ -64,11 +101,7 @@ func lacksNetty(h report.Header) bool {
 
 // summarizeThroughput writes a row for reads and one for writes, with a cell for each of load.ConcurrencyLevels.
 func summarizeThroughput(b *report.Document, r *load.Report) {
-	suffix := ""
-	if r.Settings.TLS {
-		suffix = " with TLS"
-	}
-	cells := map[load.Workload][]string{load.Get: {"reads" + suffix}, load.Set: {"writes" + suffix}}
+	cells := map[load.Workload][]string{load.Get: {"reads"}, load.Set: {"writes"}}
 	for _, row := range r.Rows {
 		cells[row.Workload] = append(cells[row.Workload], compareRates(row, r.Settings).headline())
 	}
@@ -76,15 +109,21 @@ func summarizeThroughput(b *report.Document, r *load.Report) {
 	b.Row(cells[load.Set]...)
 }
 
+func summarizeCost(b *report.Document, name string, c costComparison) {
+	b.Row(name, c.ours, c.theirs, string(c.outcome))
+}
+
 func summarizeLatency(b *report.Document, r *load.Report) {
-	compare := func(metric func(*load.Sample) float64) string {
+	compare := func(metric func(*load.Sample) float64) costComparison {
 		c := make(costs)
 		for _, t := range r.Rows[0].Targets {
 			c[t.Target] = t.Spread(metric)
 		}
 		return c.compare(r.Settings.TLS)
 	}
-	b.Rowf("p99 at %s requests per second, ms | reads %s; writes %s", report.FormatNumber(r.Settings.Rate), compare(readP99), compare(writeP99))
+	atRate := fmt.Sprintf(" at %s requests per second, ms", report.FormatNumber(r.Settings.Rate))
+	summarizeCost(b, "p99 of reads"+atRate, compare(readP99))
+	summarizeCost(b, "p99 of writes"+atRate, compare(writeP99))
 }
 
 func summarizeFailover(b *report.Document, r *failover.Report) {
@@ -96,12 +135,14 @@ func summarizeFailover(b *report.Document, r *failover.Report) {
 		for _, t := range row.Targets {
 			c[t.Target] = outage(&t)
 		}
-		b.Row("write outage when the leader is killed, ms", c.compare(false))
+		summarizeCost(b, "write outage when the leader is killed, ms", c.compare(false))
 	}
 }
 
 func summarizeFootprint(b *report.Document, r *load.Report) {
 	f := r.Footprint
-	b.Row("memory of an empty standalone server, MiB", compareFootprint(f, func(t *load.TargetFootprint) float64 { return mebibytes(t.EmptyRSS) }))
-	b.Row("bytes per znode after a restart", compareFootprint(f, func(t *load.TargetFootprint) float64 { return f.BytesPerZnode(t.RestartedRSS, t.EmptyRSS) }))
+	summarizeCost(b, "memory of an empty standalone server, MiB",
+		compareFootprint(f, func(t *load.TargetFootprint) float64 { return mebibytes(t.EmptyRSS) }))
+	summarizeCost(b, "bytes per znode after a restart",
+		compareFootprint(f, func(t *load.TargetFootprint) float64 { return f.BytesPerZnode(t.RestartedRSS, t.EmptyRSS) }))
 }

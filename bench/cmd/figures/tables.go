@@ -83,15 +83,17 @@ func writeModelCheck(b *report.Document, all results, part string) error {
 }
 
 func writeThroughput(b *report.Document, r *load.Report) {
-	b.Header(encryption(r.Settings), "against", "ops/s", "ratio", "p99, ms", "CPU time, µs/op")
+	b.Header(encryption(r.Settings), "ops/s", "ratio", "p99, ms", "CPU time, µs/op")
+	var transports []string
 	for _, row := range r.Rows {
 		c := compareRates(row, r.Settings)
-		b.Row(fmt.Sprintf("%s, %s", row.Workload, row.Concurrency), c.against, pair(c.targets, rate), c.cell(),
+		transports = append(transports, c.against)
+		b.Row(fmt.Sprintf("%s, %s", row.Workload, row.Concurrency), pair(c.targets, rate), c.cell(),
 			pair(c.targets, func(t *load.TargetSamples) float64 { return t.Median.P99 / 1000 }),
 			pair(c.targets, func(t *load.TargetSamples) float64 { return t.Median.ServerCPU }))
 	}
 	b.EmptyLine()
-	b.Paragraph(describeSource(r.Header, timedRuns(r.Settings)))
+	b.Paragraph(describeTransports(transports) + describeSource(r.Header, timedRuns(r.Settings)))
 }
 
 func readP99(s *load.Sample) float64 { return s.ReadP99 / 1000 }
@@ -117,21 +119,23 @@ func writeIdle(b *report.Document, r *load.IdleReport) {
 }
 
 func writeLargeValues(b *report.Document, r *load.LargeValuesReport) {
-	b.Header("servers", "value", "against", "writes/s", "ratio", "bytes written per byte of data")
+	b.Header("servers", "value", "writes/s", "ratio", "bytes written per byte of data")
+	var transports []string
 	for _, row := range r.Rows {
 		c := compareRates(row.WorkloadResults, r.Settings)
-		b.Rowf("%d | %d KB | %s | %s | %s | %s", row.Servers, row.ValueBytes/1000,
-			c.against, pair(c.targets, rate), c.cell(), pair(c.targets, row.WriteAmplification))
+		transports = append(transports, c.against)
+		b.Rowf("%d | %d KB | %s | %s | %s", row.Servers, row.ValueBytes/1000,
+			pair(c.targets, rate), c.cell(), pair(c.targets, row.WriteAmplification))
 	}
 	b.EmptyLine()
-	b.Paragraph(describeSource(r.Header, timedRuns(r.Settings)))
+	b.Paragraph(describeTransports(transports) + describeSource(r.Header, timedRuns(r.Settings)))
 }
 
 func mebibytes(bytes int64) float64 { return float64(bytes) / (1 << 20) }
 
 func once(value float64) report.Spread { return report.SpreadOf([]float64{value}) }
 
-func compareFootprint(f *load.Footprint, value func(*load.TargetFootprint) float64) string {
+func compareFootprint(f *load.Footprint, value func(*load.TargetFootprint) float64) costComparison {
 	c := make(costs)
 	for _, t := range f.Targets {
 		c[t.Target] = once(value(&t))
@@ -143,7 +147,12 @@ func writeFootprint(b *report.Document, r *load.Report) {
 	f := r.Footprint
 	filled := fmt.Sprintf("%s znodes of %d bytes", humanize.Comma(int64(f.Znodes)), f.DataBytes)
 	b.Header("one server", "Troupe / ZooKeeper")
-	row := func(name string, value func(*load.TargetFootprint) float64) { b.Row(name, compareFootprint(f, value)) }
+	var transports []string
+	row := func(name string, value func(*load.TargetFootprint) float64) {
+		c := compareFootprint(f, value)
+		transports = append(transports, c.against)
+		b.Row(name, c.cell())
+	}
 	row("resident memory, empty, MiB", func(t *load.TargetFootprint) float64 { return mebibytes(t.EmptyRSS) })
 	row("with "+filled, func(t *load.TargetFootprint) float64 { return mebibytes(t.FilledRSS) })
 	row("the same after a restart", func(t *load.TargetFootprint) float64 { return mebibytes(t.RestartedRSS) })
@@ -152,7 +161,7 @@ func writeFootprint(b *report.Document, r *load.Report) {
 	row("with "+filled, func(t *load.TargetFootprint) float64 { return report.Median(t.CleanStartMillis) })
 	row("the same after `kill -9`", func(t *load.TargetFootprint) float64 { return report.Median(t.CrashStartMillis) })
 	b.EmptyLine()
-	b.Paragraph(describeSource(r.Header, english.Plural(r.Settings.Rounds, "start", "")))
+	b.Paragraph(describeTransports(transports) + describeSource(r.Header, english.Plural(r.Settings.Rounds, "start", "")))
 }
 
 func outage(t *failover.TargetSamples) report.Spread {
