@@ -47,8 +47,16 @@ func (s *Session) authenticate(q *wire.Auth) connection.AuthResult {
 	case authn.Disconnect:
 		return connection.AuthResult{CloseReason: &connection.CloseReason{Reason: wrongEnsemble, Fields: []any{"asked", truncate(string(q.Auth))}}}
 	default:
-		return s.rejectAuth(nil, authFailed, "scheme", truncate(q.Scheme))
+		return s.rejectAuth(nil, authFailed, "scheme", loggableScheme(q.Scheme))
 	}
+}
+
+// loggableScheme hides a scheme that does not exist: a client that swaps addauth's arguments sends its password as the scheme.
+func loggableScheme(scheme string) string {
+	if !authn.IsKnownScheme(scheme) {
+		return "(unknown)"
+	}
+	return scheme
 }
 
 // countEnsembleAuth updates the metrics of the "ensemble" auth scheme, by which a client checks the ensemble's name.
