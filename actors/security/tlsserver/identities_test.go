@@ -1,6 +1,7 @@
 package tlsserver
 
 import (
+	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"crypto/x509/pkix"
@@ -114,9 +115,33 @@ func TestVerifyAddress_UsesTheReverseNameOnlyIfAllowed(t *testing.T) {
 	require.NoError(t, err)
 	leaf := &x509.Certificate{DNSNames: []string{strings.TrimSuffix(names[0], ".")}}
 	for _, allowed := range []bool{false, true} {
-		policy := &Policy{settings: Settings{ReverseLookup: allowed}}
+		policy := &Policy{settings: Settings{ReverseLookup: allowed}, resolver: net.DefaultResolver}
 		if err := policy.verifyAddress(t.Context(), leaf, &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)}); (err == nil) != allowed {
 			t.Errorf("error %v, want accepted = %t", err, allowed)
+		}
+	}
+}
+
+// oneName is a DNS in which every address has the reverse name app.example, which resolves to 192.0.2.1.
+type oneName struct{}
+
+func (oneName) LookupAddr(context.Context, string) ([]string, error) {
+	return []string{"app.example."}, nil
+}
+
+func (oneName) LookupHost(_ context.Context, host string) ([]string, error) {
+	if net.ParseIP(host) != nil {
+		return []string{host}, nil
+	}
+	return []string{"192.0.2.1"}, nil
+}
+
+func TestVerifyAddress_RefusesAReverseNameThatDoesNotResolveBack(t *testing.T) {
+	policy := &Policy{settings: Settings{ReverseLookup: true}, resolver: oneName{}}
+	for address, accepted := range map[string]bool{"192.0.2.1": true, "::ffff:192.0.2.1": true, "192.0.2.66": false} {
+		err := policy.verifyAddress(t.Context(), &x509.Certificate{DNSNames: []string{"app.example"}}, &net.TCPAddr{IP: net.ParseIP(address)})
+		if (err == nil) != accepted {
+			t.Errorf("from %s: error %v, want accepted = %t", address, err, accepted)
 		}
 	}
 }

@@ -23,7 +23,7 @@ type Policy struct {
 	credentials *tlsstore.Credentials
 	signQueue   *signQueue
 	revocation  *revocation.Checker
-	resolver    *net.Resolver
+	resolver    trust.Resolver
 	tls         *tls.Config
 }
 
@@ -121,17 +121,7 @@ func (t *Policy) verifyAddress(late context.Context, leaf *x509.Certificate, rem
 	if !ok {
 		return errors.New("cannot verify the client's certificate against its address: the connection has no TCP address")
 	}
-	err := trust.VerifyHost(leaf, tcp.IP.String())
-	if err == nil || !t.settings.ReverseLookup {
-		return err
-	}
-	names, lookup := t.resolver.LookupAddr(late, tcp.IP.String())
-	for _, name := range names {
-		if trust.VerifyHost(leaf, name) == nil {
-			return nil
-		}
-	}
-	return errors.Join(err, lookup)
+	return trust.VerifyHostOrAddress(late, t.resolver, leaf, tcp.IP.String(), t.settings.ReverseLookup)
 }
 
 // identities returns the identities that a client's certificate proves. If the client is identified by the

@@ -21,7 +21,7 @@ type Settings struct {
 	// Suites are the cipher suites that are allowed; nil for all that are safe.
 	Suites []uint16
 	// ClientNames enables hostname verification of client certificates: a certificate must match the client's IP
-	// address or, with ReverseLookup, its reverse DNS name.
+	// address or, with ReverseLookup, a reverse DNS name that resolves back to that address.
 	ClientNames, ReverseLookup bool
 	// DetectTimeout is how long a client may be silent before its TLS handshake.
 	DetectTimeout time.Duration
