@@ -98,7 +98,7 @@ func (s *originPolicy) isOwnHost(host string) bool {
 // isFormOfHostName reports whether host is the machine's name, its first label, or that label in a search domain.
 func isFormOfHostName(host, name, resolvConf string) bool {
 	short, _, _ := strings.Cut(name, ".")
-	if host == short || host == name {
+	if host == short || host == strings.TrimSuffix(name, ".") {
 		return true
 	}
 	label, domain, _ := strings.Cut(host, ".")
@@ -126,7 +126,9 @@ func searchDomains(file string) (domains []string) {
 	}
 	for line := range strings.Lines(string(text)) {
 		if words := strings.Fields(strings.ToLower(line)); len(words) > 1 && (words[0] == "search" || words[0] == "domain") {
-			domains = append(domains, words[1:]...)
+			for _, domain := range words[1:] {
+				domains = append(domains, strings.TrimSuffix(domain, "."))
+			}
 		}
 	}
 	return domains

@@ -143,7 +143,7 @@ func TestDNSRebinding_GrantsNoAnonymousAccess(t *testing.T) {
 func TestSearchDomains_AreReadFromResolvConf(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "resolv.conf")
 	if err := os.WriteFile(file,
-		[]byte("# search no.example\n\nnameserver 10.0.0.53\nsearch Example.com\tsvc.cluster.local\noptions ndots:5\n"), 0o600); err != nil {
+		[]byte("# search no.example\n\nnameserver 10.0.0.53\nsearch Example.com.\tsvc.cluster.local\noptions ndots:5\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	if got := searchDomains(file); !slices.Equal(got, []string{"example.com", "svc.cluster.local"}) {
