@@ -69,7 +69,8 @@ func (s *backend) audit(q *commandRequest, operation string, failed bool) {
 		return
 	}
 	params := q.URL.Query()
-	mayRepeat := params.Get(adminapi.RetryParameter) == "true"
+	// Only an authorized caller gets status 409, so nobody can hide a failed authentication or a denial in another line.
+	mayRepeat := params.Get(adminapi.RetryParameter) == "true" && q.status == http.StatusConflict
 	params.Del(adminapi.RetryParameter)
 	e := audit.AdminEvent{IP: callerIP(q.Request), Users: callerNames(q.caller), Operation: operation}
 	switch q.outcome {
@@ -91,7 +92,7 @@ func (s *backend) audit(q *commandRequest, operation string, failed bool) {
 	if id, ok := parseSession(params.Get("session")); ok && operation == endSessionOperation {
 		e.Session = id
 	}
-	s.auditLines.add(fmt.Sprintf("%s %q %s", e.IP, e.Users, params.Encode()), e, mayRepeat)
+	s.auditLines.add(fmt.Sprintf("%s %q %q %d %s", e.IP, e.Users, q.caller.UnverifiedDigest, q.status, params.Encode()), e, mayRepeat)
 }
 
 // auditRefusal records a request that is refused before it reaches the dispatcher, if it is for an audited operation.

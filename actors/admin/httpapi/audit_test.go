@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -138,6 +139,31 @@ func TestAudit_RepeatsShareALine(t *testing.T) {
 				t.Errorf("%q are audited as %q, want %d lines", c.requests, got, c.lines)
 			}
 		})
+	}
+}
+
+func TestAudit_ARetryHidesNoRefusedCredential(t *testing.T) {
+	for _, c := range []struct {
+		header string // with the number of the attempt
+		change func(*fakeServer)
+	}{
+		{header: "sasl ann:wrong%s", change: (*fakeServer).closeRoot},
+		{header: "sasl ann:wrong%.0s", change: (*fakeServer).closeRoot},
+		{header: "sasl bob:b%.0s", change: (*fakeServer).closeRoot},
+		{header: "digest super:wrong%s", change: (*fakeServer).closeRoot},
+		{header: "digest eve:wrong%s", change: (*fakeServer).hideNothing},
+	} {
+		for _, route := range []string{"/commands/", "/members/1/commands/"} {
+			f, lines := newProtectedServer(t), 0
+			c.change(f)
+			f.options.Audit = func(audit.AdminEvent) { lines++ }
+			for i := range 20 {
+				f.send("POST "+route+"transfer_leadership?to=9&retry=true", authorization(fmt.Sprintf(c.header, strconv.Itoa(i))))
+			}
+			if f.stop(); lines != 20 {
+				t.Errorf("20 requests to %s with %q have %d lines, want 20", route, c.header, lines)
+			}
+		}
 	}
 }
 
