@@ -19,6 +19,8 @@ type Admin struct {
 	HostNames   []string         // in lower case; additional host names that browsers may use
 	HTTPS       *tlsserver.HTTPS // nil without HTTPS
 
+	SuperUsersOnly bool // no ACL makes a user an administrator
+
 	Snapshot, Restore bool          // whether the admin commands snapshot and restore are enabled
 	RestoreEvery      time.Duration // the shortest time between two restores
 
@@ -45,13 +47,16 @@ func adminKeys(c *Config, t *tlsKeys) []Key {
 		supportedKey("admin.enableServer", "true", "whether the admin HTTP server runs", boolRule(&a.Enabled)),
 		supportedKey("admin.serverAddress", "",
 			"the address on which the admin server listens. "+
-				"The default is 127.0.0.1 if zoo.cfg has no admin.* key other than admin.hostNames, and otherwise all interfaces", listenAddress(&a.Address)),
+				"The default is 127.0.0.1 if zoo.cfg has no admin.* key other than admin.hostNames and admin.superUsersOnly, and otherwise all interfaces", listenAddress(&a.Address)),
 		supportedKey("admin.serverPort", "8080",
 			"the admin server's port; if the port is already in use, Troupe starts without the admin server", intRule(&a.Port, 0, 65535, "a port")),
 		supportedKey("admin.idleTimeout", "30000", "the idle timeout of admin connections, in milliseconds", millisRule(&a.IdleTimeout, 0, most, "a time")),
 		supportedKey("admin.commandURL", "/commands", "the URL path of the admin commands", commandURL),
 		supportedKey(hostNamesKey, "",
 			"additional host names under which browsers may reach the admin server, such as a proxy's; comma-separated", parseHostNames),
+		supportedKey(superUsersOnlyKey, "false",
+			"whether only super users, the server's OS user, root and backups with the quorum secret may export, restore, trace or control "+
+				"through the admin server; if false, the ACL of `/` gives these rights too", boolRule(&a.SuperUsersOnly)),
 		supportedKey("admin.snapshot.enabled", "true",
 			"whether data can be read through the admin server; false disables the admin commands `snapshot`, "+
 				"`transactions` and `znode`, the console's znode browser, and `troupe backup`", boolRule(&a.Snapshot)),
@@ -87,9 +92,12 @@ func listenAddress(field *string) rule {
 	}
 }
 
-// hostNamesKey is specific to Troupe. Unlike Apache's admin.* keys, it does not make the admin server listen on all
+// These keys are specific to Troupe. Unlike Apache's admin.* keys, they do not make the admin server listen on all
 // interfaces: see checkAdmin.
-const hostNamesKey = "admin.hostNames"
+const (
+	hostNamesKey      = "admin.hostNames"
+	superUsersOnlyKey = "admin.superUsersOnly"
+)
 
 func parseHostNames(p *parser, e entry) {
 	for name := range strings.SplitSeq(e.value, ",") {
@@ -125,7 +133,7 @@ func (p *parser) checkAdmin() {
 		return
 	}
 	for name := range p.entries {
-		if strings.HasPrefix(name, "admin.") && name != hostNamesKey {
+		if strings.HasPrefix(name, "admin.") && name != hostNamesKey && name != superUsersOnlyKey {
 			p.cfg.Admin.Address = ""
 		}
 	}

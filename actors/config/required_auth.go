@@ -3,6 +3,8 @@ package config
 import (
 	"crypto/tls"
 	"slices"
+
+	"troupe/cluster/membership"
 )
 
 const (
@@ -13,19 +15,39 @@ const (
 // KeyRequiringAuth returns the key that requires all clients to authenticate, or "" if there is none. The admin server
 // then requires authentication, too.
 func (c *Config) KeyRequiringAuth() string {
-	l, s, h := &c.Secure.Login, &c.Secure, c.Admin.HTTPS
+	l, h := &c.Secure.Login, c.Admin.HTTPS
 	switch {
 	case len(l.Required) > 0 && !slices.Contains(l.Required, "ip"): // requiring the ip scheme restricts nobody, since every client has an address
 		if len(l.Required) == 1 && l.Required[0] == "sasl" {
 			return mustSASLKey + " or " + enforceKey
 		}
 		return enforceKey
-	case s.Only && s.ClientAuth == tls.RequireAndVerifyClientCert:
+	case c.RequiresClientCertificate():
 		return clientAuthKey
 	case h != nil && h.NeedCert:
 		return needCertKey
 	}
 	return ""
+}
+
+// RequiresClientCertificate reports whether no client can connect without a certificate.
+func (c *Config) RequiresClientCertificate() bool {
+	return c.Secure.Only && c.Secure.ClientAuth == tls.RequireAndVerifyClientCert
+}
+
+// ExposesAdminPort reports whether other machines can reach the admin server.
+func (c *Config) ExposesAdminPort() bool {
+	return c.Admin.Enabled && !membership.IsLoopback(c.Admin.Address)
+}
+
+// AdminPortSkipsCertificates reports whether other machines need a certificate for the client port, but reach the admin
+// server without one.
+func (c *Config) AdminPortSkipsCertificates() bool {
+	s, h := &c.Secure, c.Admin.HTTPS
+	plaintextIsLocal := s.Only || s.Port != 0 && membership.IsLoopback(c.ClientAddress)
+	clientsNeedOne := plaintextIsLocal && s.ClientAuth == tls.RequireAndVerifyClientCert
+	callersNeedOne := h != nil && h.Only && h.NeedCert
+	return c.ExposesAdminPort() && clientsNeedOne && !callersNeedOne
 }
 
 // AllowsAnonymousStatsReset reports whether unauthenticated callers may reset counters, by four-letter words and through the

@@ -1,9 +1,14 @@
 // Package access authorizes requests to the admin server and its console. Unlike on the client port, no znode ACL
 // applies directly: each endpoint names the Right that it requires, and Rules decides.
+//
+// A request that is not public passes three checks. Its caller must be admitted, as the client port would admit it, or
+// be an administrator (Rules.AdmissionRefusal). It must be a super user if the operator has reserved the right for those
+// (Rules.Exclusion). And it must have all permissions on the root znode (Rules.DenialReason).
 package access
 
 import (
 	"slices"
+	"strings"
 
 	"troupe/actors/data/tree/znode"
 	"troupe/wire"
@@ -39,6 +44,9 @@ func (r Right) bypassesACLs() bool {
 	return r == RightReadAll || r == RightRestore || r == RightDiagnose
 }
 
+// administers reports whether the right allows something that no client request can do.
+func (r Right) administers() bool { return !r.IsPublic() && r != RightReadZnode }
+
 // IsPublic reports whether the right needs no authentication.
 func (r Right) IsPublic() bool { return r == RightListPaths || r == RightReadMetrics }
 
@@ -53,14 +61,47 @@ type Caller struct {
 	// UnverifiedDigest is the caller's digest identity if it appears in no ACL and not in the configuration, otherwise
 	// "".
 	UnverifiedDigest string
+	Channel          Channel
+}
+
+// Channel is what a caller's connection proves besides the caller's identities.
+type Channel int
+
+// The channels.
+const (
+	// ChannelOrdinary proves nothing.
+	ChannelOrdinary Channel = iota
+	// ChannelAdminCertificate has a certificate that admin.needClientAuth asks for. With that key, the operator has
+	// chosen how the admin port admits callers.
+	ChannelAdminCertificate
+	// ChannelOwnerSocket is the local socket, used by the server's OS user or root. Such a caller may act as another user
+	// by sending a password, but has no way to present a certificate.
+	ChannelOwnerSocket
+)
+
+func (c Caller) hasScheme(schemes ...string) bool {
+	return slices.ContainsFunc(c.IDs, func(id wire.ID) bool { return slices.Contains(schemes, id.Scheme) })
+}
+
+// isSuperUser also holds for the server's OS user and root, and for a backup with the quorum secret.
+func (c Caller) isSuperUser() bool { return c.hasScheme("super") }
+
+func (c Caller) idsExcept(schemes ...string) []wire.ID {
+	return slices.DeleteFunc(slices.Clone(c.IDs), func(id wire.ID) bool { return slices.Contains(schemes, id.Scheme) })
 }
 
 // Rules describe how a server is protected, and authorize callers accordingly.
 type Rules struct {
 	// AuthRequiredByKey is the configuration key that requires clients to authenticate; "" if none does.
 	AuthRequiredByKey string
-	SkipACL           bool
-	RootACL           []wire.ACL // the ACL of the root znode
+	// RequiredSchemes are the schemes with one of which a client must authenticate; empty if it need not.
+	RequiredSchemes []string
+	// CertificateRequired reports whether every client must present a certificate.
+	CertificateRequired bool
+	// SuperUsersOnly reports whether no ACL makes a user an administrator.
+	SuperUsersOnly bool
+	SkipACL        bool
+	RootACL        []wire.ACL // the ACL of the root znode
 	// HasPrivateZnodes reports whether any ACL denies anonymous clients read access.
 	HasPrivateZnodes bool
 	// StatsResetIsPublic reports whether statistics may be reset without authentication. That is allowed if the equivalent
@@ -71,20 +112,50 @@ type Rules struct {
 // permissions lists every ACL permission.
 var permissions = []wire.Perm{wire.PermRead, wire.PermWrite, wire.PermCreate, wire.PermDelete, wire.PermAdmin}
 
+// AdmissionRefusal returns why a caller gets only the public endpoints, or "" if the client port would admit it, or if
+// it is an administrator.
+func (r Rules) AdmissionRefusal(c Caller) (why string) {
+	switch {
+	case r.AuthRequiredByKey != "" && !c.Authenticated:
+		return "Not authorized: " + r.AuthRequiredByKey + " requires clients to authenticate, so this command requires authentication too"
+	case c.isSuperUser(), c.Channel == ChannelAdminCertificate:
+		return ""
+	// A certificate does not count here: "setAcl / auth::cdrwa" also names the certificate that all clients may share.
+	case !r.SuperUsersOnly && r.namesWithAllPermissions(c.idsExcept("ip", "x509")):
+		return ""
+	case len(r.RequiredSchemes) > 0 && !c.hasScheme(r.RequiredSchemes...):
+		return "Not authorized: clients must authenticate with " + strings.Join(r.RequiredSchemes, " or ") +
+			", and so must users of the admin server, unless they are administrators"
+	case r.CertificateRequired && !c.hasScheme("x509") && c.Channel != ChannelOwnerSocket:
+		return "Not authorized: clients must present a certificate, and so must users of the admin server, unless they are administrators"
+	}
+	return ""
+}
+
+// Exclusion returns why the configuration keeps a caller from a right that is not public, or "" if that is left to ACLs.
+func (r Rules) Exclusion(c Caller, right Right) (why string) {
+	if r.SuperUsersOnly && right.administers() && !c.isSuperUser() {
+		return "Not authorized: with admin.superUsersOnly=true, this command needs a super user"
+	}
+	return r.AdmissionRefusal(c)
+}
+
 // DenialReason returns why a caller lacks a right, or "" if the caller has it.
 func (r Rules) DenialReason(c Caller, right Right) (why string) {
-	switch {
-	case right.IsPublic(), right == RightResetStats && r.StatsResetIsPublic:
+	if right.IsPublic() || right == RightResetStats && r.StatsResetIsPublic {
 		return ""
+	}
+	if why := r.Exclusion(c, right); why != "" {
+		return why
+	}
+	switch {
 	case !r.hasRootPermissions(c.IDs):
 		return "Not authorized"
 	case c.Authenticated:
 		return ""
 	case right == RightResetStats:
 		return "Not authorized: authenticate, or add the equivalent four-letter word to 4lw.commands.whitelist"
-	case r.AuthRequiredByKey != "":
-		return "Not authorized: " + r.AuthRequiredByKey + " requires clients to authenticate, so this command requires authentication too"
-	case r.HasPrivateZnodes && !r.SkipACL && right.bypassesACLs():
+	case r.hidesZnodes() && right.bypassesACLs():
 		return "Not authorized: some znodes are protected by ACLs, so authenticate as a super user, or as a user listed in an ACL"
 	}
 	return ""
@@ -92,25 +163,46 @@ func (r Rules) DenialReason(c Caller, right Right) (why string) {
 
 // RequiresReadAccessToAll reports whether a caller who has passed DenialReason must also have read access to every znode.
 // Authentication alone proves little, since anybody can create a znode whose ACL lists them and so become a known user.
-// The extra check is skipped for super users, and for users to whom the root ACL grants more than it grants everybody.
+// The extra check is skipped for administrators, and for users to whom the root ACL grants what it denies everybody else.
 func (r Rules) RequiresReadAccessToAll(c Caller, right Right) bool {
-	if !r.HasPrivateZnodes || r.SkipACL || !right.bypassesACLs() || slices.ContainsFunc(c.IDs, func(id wire.ID) bool { return id.Scheme == "super" }) {
+	users := c.idsExcept("ip")
+	if !r.hidesZnodes() || !right.bypassesACLs() || c.isSuperUser() || r.namesWithAllPermissions(users) {
 		return false
 	}
-	named := slices.DeleteFunc(slices.Clone(c.IDs), func(id wire.ID) bool { return id.Scheme == "ip" })
-	return r.hasRootPermissions(nil) || !r.hasRootPermissions(named)
+	return r.hasRootPermissions(nil) || !r.hasRootPermissions(users)
+}
+
+func (r Rules) hidesZnodes() bool { return r.HasPrivateZnodes && !r.SkipACL }
+
+// namesWithAllPermissions reports whether the root ACL grants every permission to these identities by name.
+func (r Rules) namesWithAllPermissions(ids []wire.ID) bool {
+	named := slices.DeleteFunc(slices.Clone(r.RootACL), func(a wire.ACL) bool { return a.ID.Scheme == "world" })
+	return len(named) > 0 && grantsAll(named, ids) // an empty ACL would permit everything
+}
+
+func grantsAll(acl []wire.ACL, ids []wire.ID) bool {
+	return !slices.ContainsFunc(permissions, func(p wire.Perm) bool { return !znode.Permitted(acl, p, ids) })
 }
 
 // hasRootPermissions reports whether the identities have all permissions on the root znode.
 func (r Rules) hasRootPermissions(ids []wire.ID) bool {
-	return r.SkipACL || !slices.ContainsFunc(permissions, func(p wire.Perm) bool { return !znode.Permitted(r.RootACL, p, ids) })
+	return r.SkipACL || grantsAll(r.RootACL, ids)
 }
 
 // AllowsAnonymousExport reports whether an anonymous caller can export all data.
 func (r Rules) AllowsAnonymousExport() bool { return r.DenialReason(Caller{}, RightReadAll) == "" }
 
+// AnybodyMayClaimRoot reports whether any client can make itself an administrator with setAcl, and then export the
+// znodes that ACLs hide from it.
+func (r Rules) AnybodyMayClaimRoot() bool {
+	return !r.SuperUsersOnly && r.hidesZnodes() && znode.Permitted(r.RootACL, wire.PermAdmin, nil)
+}
+
 // CanSeePath reports whether a caller may learn that a path exists. The last argument lists the ACLs that restrict reading
 // on the znode and on its ancestors; the caller must pass all of them.
 func (r Rules) CanSeePath(c Caller, closed [][]wire.ACL) bool {
+	if r.AdmissionRefusal(c) != "" {
+		return false
+	}
 	return r.SkipACL || !slices.ContainsFunc(closed, func(acl []wire.ACL) bool { return !znode.Permitted(acl, wire.PermRead, c.IDs) })
 }

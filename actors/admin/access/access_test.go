@@ -75,7 +75,6 @@ func TestDenialReason_NeedsEveryPermissionOnTheRoot(t *testing.T) {
 }
 
 func TestRequiresReadAccessToAll_UnlessTheRootACLNamesTheUser(t *testing.T) {
-	address := wire.ID{Scheme: "ip", ID: "10.0.0.7"}
 	hiding := func(root []wire.ACL) Rules { return Rules{RootACL: root, HasPrivateZnodes: true} }
 	for name, c := range map[string]struct {
 		rules Rules

@@ -89,9 +89,17 @@ func (s *authService) authorize(q *commandRequest) (status int, why string) {
 // accessRules returns the access rules for the tree's current ACLs. For a command that resets statistics, the last argument
 // is its equivalent four-letter word, such as srst; otherwise it is "".
 func (s *backend) accessRules(d *responder.TreeStats, resets string) access.Rules {
-	f := s.o.Info
-	return access.Rules{AuthRequiredByKey: f.Config.KeyRequiringAuth(), SkipACL: d.SkipACL, RootACL: d.RootACL,
-		HasPrivateZnodes: d.HasPrivateZnodes, StatsResetIsPublic: resets != "" && f.IsWhitelisted(resets)}
+	c := s.o.Info.Config
+	return access.Rules{
+		AuthRequiredByKey:   c.KeyRequiringAuth(),
+		RequiredSchemes:     c.Secure.Login.Required,
+		CertificateRequired: c.RequiresClientCertificate(),
+		SuperUsersOnly:      c.Admin.SuperUsersOnly,
+		SkipACL:             d.SkipACL,
+		RootACL:             d.RootACL,
+		HasPrivateZnodes:    d.HasPrivateZnodes,
+		StatsResetIsPublic:  resets != "" && s.o.Info.IsWhitelisted(resets),
+	}
 }
 
 // identify authenticates the caller: by the connection, by a console login, or by the header "Authorization: SCHEME
@@ -137,12 +145,18 @@ func (s *authService) connectionIdentity(r *http.Request) access.Caller {
 		return c
 	}
 	c := access.Caller{IDs: []wire.ID{{Scheme: "ip", ID: callerIP(r)}}}
-	if p, is := r.Context().Value(http.LocalAddrContextKey).(*local.Peer); is && !hasCredential(r) && p.IsServerOwner(r) {
-		return access.Caller{IDs: append(c.IDs, ownerID), Authenticated: true}
+	if p, is := r.Context().Value(http.LocalAddrContextKey).(*local.Peer); is && p.IsServerOwner(r) {
+		if !hasCredential(r) {
+			return access.Caller{IDs: append(c.IDs, ownerID), Authenticated: true}
+		}
+		c.Channel = access.ChannelOwnerSocket
 	}
 	if r.TLS != nil && len(r.TLS.PeerCertificates) > 0 {
 		ids, known := s.clientCertVerifier.Identities(r.Context(), *r.TLS, net.TCPAddrFromAddrPort(remoteAddress(r)))
 		c.IDs, c.Authenticated = append(c.IDs, ids...), known
+		if s.clientCertVerifier.RequiresCertificate() {
+			c.Channel = access.ChannelAdminCertificate
+		}
 	}
 	if l := s.logins.lookup(r); l != nil {
 		c.IDs, c.Authenticated = append(c.IDs, l.ids...), true

@@ -150,10 +150,8 @@ func (s *commandService) runFourLetterWord(q *commandRequest, name string) (stat
 		return http.StatusServiceUnavailable, monitor.NotServingMessage
 	}
 	d := q.tree // saved, because authorize may replace q.tree
-	if !right.IsPublic() {
-		if status, why := s.auth.authorize(q); why != "" {
-			return status, why
-		}
+	if status, why := s.authorizeWord(q); why != "" {
+		return status, why
 	}
 	if right.IsAudited() {
 		if s.o.Info.Mode() == state.RoleNone { // the word says so with status 200
@@ -169,4 +167,19 @@ func (s *commandService) runFourLetterWord(q *commandRequest, name string) (stat
 		}
 	}
 	return http.StatusOK, string(f.AnswerIgnoringWhitelist(name, nil, d))
+}
+
+// authorizeWord checks the right that a four-letter word requires. The words that list paths hide none, so they are only
+// for callers who are admitted.
+func (s *commandService) authorizeWord(q *commandRequest) (status int, why string) {
+	if !q.requiredRight.IsPublic() {
+		return s.auth.authorize(q)
+	}
+	if q.requiredRight != access.RightListPaths || s.o.Info.Config.KeyRequiringAuth() == "" {
+		return http.StatusOK, ""
+	}
+	if status, why := s.auth.authenticateCaller(q); why != "" {
+		return status, why
+	}
+	return http.StatusForbidden, s.accessRules(q.tree, "").AdmissionRefusal(q.caller)
 }

@@ -53,6 +53,14 @@ type command struct {
 	respond       func(s *commandService, q *commandRequest, o *orderedObject)
 }
 
+// method returns the HTTP method of a command.
+func (c *command) method() string {
+	if c.auditName != notAudited {
+		return http.MethodPost
+	}
+	return http.MethodGet
+}
+
 // isBulkTransfer reports whether a command transfers large amounts of data: a snapshot or the WAL, or
 // prepares for that. Such a command may take long, and bypasses the worker pool.
 func (c *command) isBulkTransfer() bool {
@@ -224,12 +232,11 @@ func replyJSON(w http.ResponseWriter, status int, o orderedObject) {
 	overload.WriteResponse(w, status, encode(o))
 }
 
+const onlySuperUsersMeanwhile = "the server is unavailable, and meanwhile answers only super users"
+
 // run validates and authorizes a request, and then executes the command.
 func (s *commandService) run(c *command, q *commandRequest, o *orderedObject) {
-	method := http.MethodGet
-	if c.auditName != notAudited {
-		method = http.MethodPost
-	}
+	method := c.method()
 	if q.Method != method && (method == http.MethodPost || q.Method != http.MethodHead) {
 		q.out.Header().Set("Allow", method)
 		q.fail(o, http.StatusMethodNotAllowed, c.name+" answers "+method+" requests only")
@@ -250,7 +257,7 @@ func (s *commandService) run(c *command, q *commandRequest, o *orderedObject) {
 	if c.requiredRight != access.RightReadMetrics {
 		if status, why := s.auth.authorize(q); why != "" {
 			if status == http.StatusForbidden && q.lacksRootACL && c.requiredRight == access.RightDiagnose { // a trace outlasts an election
-				status, why = http.StatusServiceUnavailable, "the server is unavailable, and meanwhile answers only super users"
+				status, why = http.StatusServiceUnavailable, onlySuperUsersMeanwhile
 			}
 			q.fail(o, status, why)
 			return

@@ -95,6 +95,11 @@ func (s *relayService) serveMember(w http.ResponseWriter, r *http.Request) {
 			response = errorResponse(http.StatusForbidden, unknownHostMessage)
 			return
 		}
+		if status, why := s.exclusion(q, "/"+route); why != "" {
+			s.auditRefusal(r, q.caller)
+			response = errorResponse(status, why)
+			return
+		}
 		request := relayedRequest(q, "/"+route+"?"+r.URL.RawQuery)
 		request.Body = body
 		var answered bool
@@ -113,10 +118,55 @@ func (s *relayService) serveMember(w http.ResponseWriter, r *http.Request) {
 	s.httpServer.RunEvictableWithBody(r, len(response.Body), func() { overload.WriteResponse(w, response.Status, response.Body) })
 }
 
+// exclusion returns why this server's configuration keeps a caller from a route on any member. The executing member
+// may lack that configuration, because its own admin port is on loopback, or run an earlier release.
+func (s *relayService) exclusion(q *commandRequest, route string) (status int, why string) {
+	right := access.RightReadMetrics
+	if c := findCommand(strings.TrimPrefix(route, relayedCommandsPath+"/")); c != nil {
+		right = c.requiredRight
+	} else if pathIsUnder(route, debugPath) {
+		right = access.RightDiagnose
+	}
+	if right.IsPublic() || right == access.RightResetStats { // the executing member's whitelist may make a reset public
+		return http.StatusOK, ""
+	}
+	why = s.accessRules(q.tree, "").Exclusion(q.caller, right)
+	switch {
+	case why == "":
+		return http.StatusOK, ""
+	case !q.caller.Authenticated && q.Header.Get("Authorization") == "":
+		return http.StatusUnauthorized, why
+	case q.lacksRootACL && right == access.RightDiagnose:
+		return http.StatusServiceUnavailable, onlySuperUsersMeanwhile
+	}
+	return http.StatusForbidden, why
+}
+
+// relayedChannels has the names of the channels in a peermsg.AdminRequest.
+var relayedChannels = map[access.Channel]string{
+	access.ChannelOrdinary:         "ordinary",
+	access.ChannelAdminCertificate: "admin_certificate",
+	access.ChannelOwnerSocket:      "owner_socket",
+}
+
+// channelOf returns the channel of a relayed request's caller.
+func (s *relayService) channelOf(request peermsg.AdminRequest) access.Channel {
+	for channel, name := range relayedChannels {
+		if name == request.Channel {
+			return channel
+		}
+	}
+	// Releases before 0.11.0 name no channel. During a rolling upgrade, their admin ports count as configured like this one.
+	if h := s.o.Info.Config.Admin.HTTPS; h != nil && h.NeedCert && request.Authenticated {
+		return access.ChannelAdminCertificate
+	}
+	return access.ChannelOrdinary
+}
+
 // relayedRequest returns a request for url on behalf of a query's caller.
 func relayedRequest(q *commandRequest, url string) peermsg.AdminRequest {
 	return peermsg.AdminRequest{Method: q.Method, URL: url, RemoteAddr: q.RemoteAddr, IDs: q.caller.IDs, Authenticated: q.caller.Authenticated,
-		UnverifiedDigest: q.caller.UnverifiedDigest, HasAuthorization: q.Header.Get("Authorization") != ""}
+		UnverifiedDigest: q.caller.UnverifiedDigest, Channel: relayedChannels[q.caller.Channel], HasAuthorization: q.Header.Get("Authorization") != ""}
 }
 
 // isRelayable reports whether a route may be requested through another member. Bulk transfers are too large, and the
@@ -203,7 +253,7 @@ func (s *relayService) routeRelayed(w http.ResponseWriter, r *http.Request) {
 }
 
 func (s *relayService) execute(ctx context.Context, request peermsg.AdminRequest, route http.HandlerFunc) peermsg.AdminResponse {
-	caller := access.Caller{IDs: request.IDs, Authenticated: request.Authenticated, UnverifiedDigest: request.UnverifiedDigest}
+	caller := access.Caller{IDs: request.IDs, Authenticated: request.Authenticated, UnverifiedDigest: request.UnverifiedDigest, Channel: s.channelOf(request)}
 	// A fresh context keeps the values of a local connection out: the caller's identities are those in the request.
 	detached, cancel := context.WithCancel(context.WithValue(context.Background(), relayedCallerKey{}, caller))
 	defer cancel()

@@ -67,6 +67,9 @@ func NewAdminTLS(h *HTTPS, clients *Settings, events *event.Bus, log zerolog.Log
 	return o, nil
 }
 
+// RequiresCertificate reports whether the handshake admits only callers with a certificate that the admin server trusts.
+func (o *AdminTLS) RequiresCertificate() bool { return o != nil && o.requireClientCert }
+
 // Identities returns the ACL identities of an HTTPS caller's certificate, derived as on the client port. The second
 // result reports whether the certificate is trusted.
 func (o *AdminTLS) Identities(ctx context.Context, cs tls.ConnectionState, remote net.Addr) (ids []wire.ID, known bool) {
