@@ -9,6 +9,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"troupe/actors/config"
+	"troupe/actors/data/tree/znode"
 	"troupe/actors/telemetry/event"
 	"troupe/cluster/membership"
 	"troupe/persistence"
@@ -37,6 +38,20 @@ type VerifyResult struct {
 	// there was none, or if the tree was not verified.
 	Membership        membership.Membership
 	MembershipVersion wire.Zxid
+	// ACLs is nil if the tree was not verified.
+	ACLs *ACLSummary
+}
+
+// ACLSummary is what the admin server's access rules take from a tree.
+type ACLSummary struct {
+	Root             []wire.ACL
+	HasPrivateZnodes bool
+}
+
+// SummarizeACLs returns the summary of a tree's ACLs.
+func SummarizeACLs(tree *znode.Tree) *ACLSummary {
+	root, _ := tree.Lookup("/")
+	return &ACLSummary{Root: *root.ACL, HasPrivateZnodes: tree.HasPrivateNodes()}
 }
 
 // Verify recovers the data as startup does, and returns the same error. It writes nothing, and is safe while the server
@@ -87,6 +102,9 @@ func verify(cfg *config.Config, o persistence.Options, full bool) (v VerifyResul
 	}
 	v.LastZxid = LogEnd(r.Log())
 	v.IncompleteCopyZxid = r.IncompleteCopyZxid
+	if full {
+		v.ACLs = SummarizeACLs(r.Tree)
+	}
 	_, err = r.Log().LastZxidPerEpoch(0) // an election would read the epoch ends, so verify them too
 	if err == nil {
 		err = cmp.Or(r.CheckSoleCopyIntact(cfg, o), r.CheckRecoveredFile(cfg, o))

@@ -31,6 +31,7 @@ const (
 // checkData runs the server's startup recovery on a read-only view of the data files.
 func (r *checkReport) checkData(cfg *config.Config, full bool) error {
 	v, err := logreplay.Verify(cfg, full)
+	r.checkAdminAccess(cfg, v)
 	if err != nil {
 		if refused := repair.CheckRepairable(cfg, err, time.Now()); refused != nil {
 			return refused
