@@ -49,6 +49,11 @@ tls:
   clientAuth: none # whether clients need a certificate: none, want or need
   plain: true # whether clients may connect without TLS, on port 2181
 
+admin:
+  # With true, no ACL lets a user export, restore, trace or control through the admin server: only super users may, such as
+  # the one in config.superUser. Commands in the pods and backups keep working. With false, the users in 'logins' may too.
+  superUsersOnly: false
+
 logins:
   # SASL users and their passwords, as in {alice: secret}. The users at installation get all permissions on the root znode.
   users: {}

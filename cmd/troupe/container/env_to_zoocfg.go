@@ -33,6 +33,7 @@ var trailingSettings = []setting{
 	{key: "4lw.commands.whitelist", variables: []string{"ZOO_4LW_COMMANDS_WHITELIST"}},
 	{key: "admin.serverAddress", variables: []string{"ZOO_ADMIN_SERVER_ADDRESS"}, bitnamiDefault: "127.0.0.1"},
 	{key: "admin.serverPort", variables: []string{"ZOO_ADMIN_SERVER_PORT_NUMBER"}},
+	{key: "admin.superUsersOnly", variables: []string{"ZOO_ADMIN_SUPER_USERS_ONLY"}},
 	{key: "maxCnxns", variables: []string{"ZOO_MAX_CNXNS"}},
 	{key: "maxSessionTimeout", variables: []string{"ZOO_MAX_SESSION_TIMEOUT"}},
 	{key: "preAllocSize", variables: []string{"ZOO_PRE_ALLOC_SIZE"}, noOpValue: "65536"},

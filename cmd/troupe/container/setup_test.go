@@ -145,6 +145,7 @@ func TestRead_HonorsBitnamiVariables(t *testing.T) {
 		{with("ZOO_TICK_TIME_FILE", secret), "tickTime=hidden"},
 		{with("ZOO_MAX_CNXNS", "7", "ZOO_MAX_SESSION_TIMEOUT", "50000", "ZOO_SNAPCOUNT", "9"), "maxCnxns=7 maxSessionTimeout=50000 snapCount=9"},
 		{with("ZOO_AUTOPURGE_INTERVAL", "1", "ZOO_AUTOPURGE_RETAIN_COUNT", "10"), "autopurge.purgeInterval=1 autopurge.snapRetainCount=10"},
+		{with("ZOO_ADMIN_SUPER_USERS_ONLY", "yes"), "admin.superUsersOnly=true"},
 		{with("ZOO_ENABLE_ADMIN_SERVER", "no"), "admin.enableServer=false"},
 		{with("ZOO_ENABLE_ADMIN_SERVER", "yes", "ZOO_ADMIN_SERVER_PORT_NUMBER", "81", "ZOO_ADMIN_SERVER_ADDRESS", "::"),
 			"admin.enableServer=true admin.serverPort=81 admin.serverAddress=::"},

@@ -222,6 +222,9 @@ ZOO_CFG_ssl_trustStore_location: /tls/ca.crt
 {{- if not (dig "upgrade" "autoFinalize" true .Values.AsMap) }}
 ZOO_CFG_upgrade_autoFinalize: "false"
 {{- end }}
+{{- if dig "admin" "superUsersOnly" false .Values.AsMap }}
+ZOO_CFG_admin_superUsersOnly: "true"
+{{- end }}
 {{- if .Values.quorumSecretAccept }}
 ZOO_CFG_quorumSecretAcceptFile: /secrets-accept/quorum
 {{- end }}
