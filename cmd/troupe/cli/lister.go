@@ -5,6 +5,7 @@ import (
 
 	"troupe/wire"
 	"troupe/wire/client"
+	"troupe/wire/treeedit"
 )
 
 // maxPrefetch limits the number of znodes in one recursive list request. That bounds the shell's memory, and the time
@@ -75,15 +76,15 @@ func (l *lister) prefetch(path string) error {
 
 // breadthFirst returns path and all paths below it, parents before their children.
 func (l *lister) breadthFirst(path string) ([]string, error) {
-	tree := []string{path}
-	for i := 0; i < len(tree); i++ {
-		names, err := l.children(tree[i])
-		if err != nil {
-			return nil, zkCliError(err, tree[i])
-		}
+	var tree []string
+	err := treeedit.Walk(path, treeedit.BreadthFirst, 1, func(parents []string) (children []string, _ error) {
+		parent := parents[0]
+		tree = append(tree, parent)
+		names, err := l.children(parent)
 		for _, name := range names {
-			tree = append(tree, childPath(tree[i], name))
+			children = append(children, childPath(parent, name))
 		}
-	}
-	return tree, nil
+		return children, zkCliError(err, parent)
+	})
+	return tree, err
 }

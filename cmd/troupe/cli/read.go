@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"troupe/wire"
+	"troupe/wire/treeedit"
 )
 
 var readCommands = map[string]command{
@@ -79,30 +80,26 @@ func (c *invocation) visit(path string, l *lister, see func(path, shown string) 
 	if err := see(path, path); err != nil {
 		return err
 	}
-	return c.descend(path, path, l, see)
-}
-
-func (c *invocation) descend(path, shown string, l *lister, see func(path, shown string) error) error {
-	names, err := l.children(path)
-	if errors.Is(err, wire.NoNode) {
-		return nil
-	}
-	if err != nil {
-		return zkCliError(err, path)
-	}
-	slices.Sort(names)
-	texts := c.out.formatNames(names)
-	for i, name := range names {
-		if err := see(childPath(path, name), childPath(shown, texts[i])); err != nil {
-			return err
+	type znode struct{ path, shown string }
+	return treeedit.Walk(znode{path, path}, treeedit.DepthFirst, 1, func(parents []znode) (children []znode, _ error) {
+		parent := parents[0]
+		names, err := l.children(parent.path)
+		if errors.Is(err, wire.NoNode) {
+			return nil, nil
 		}
-	}
-	for i, name := range names {
-		if err := c.descend(childPath(path, name), childPath(shown, texts[i]), l, see); err != nil {
-			return err
+		if err != nil {
+			return nil, zkCliError(err, parent.path)
 		}
-	}
-	return nil
+		slices.Sort(names)
+		for i, text := range c.out.formatNames(names) {
+			child := znode{childPath(parent.path, names[i]), childPath(parent.shown, text)}
+			if err := see(child.path, child.shown); err != nil {
+				return nil, err
+			}
+			children = append(children, child)
+		}
+		return children, nil
+	})
 }
 
 func get(c *invocation) error {

@@ -3,7 +3,6 @@ package cli
 import (
 	"errors"
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -11,6 +10,7 @@ import (
 	"troupe/cmd/troupe/output"
 	"troupe/wire"
 	"troupe/wire/client"
+	"troupe/wire/treeedit"
 )
 
 var writeCommands = map[string]command{
@@ -245,41 +245,19 @@ func deleteAll(c *invocation) error {
 			return zkCliError(err, path)
 		}
 	}
-	slices.Reverse(tree)
-	deleted, whole := 0, true
-	for _, some := range deleteBatches(tree, batch) {
-		ops := make([]wire.Request, len(some))
-		for i, p := range some {
-			ops[i] = &wire.Delete{Path: p, Version: client.AnyVersion}
+	deleted := 0
+	limits := treeedit.BatchLimits{Deletes: batch, Bytes: treeedit.DefaultBatchBytes}
+	err = treeedit.DeleteAll(c.ctx, c.API, tree, limits, func(some []string, outcome error) error {
+		if outcome == nil {
+			deleted += len(some)
 		}
-		if _, err := c.Multi(c.ctx, ops...); err != nil {
-			whole = false
-			continue
-		}
-		deleted += len(some)
-	}
+		return nil // like zkCli, go on with the next batch
+	})
 	c.setField("deleted", deleted)
-	if !whole {
+	if err != nil || deleted < len(tree) {
 		return failedAtServer("Failed to delete some node(s) in the subtree!")
 	}
 	return nil
-}
-
-// batchBytes limits the total size of the deletes in one multi request. A server closes the connection if a request
-// exceeds jute.maxbuffer, 1 MiB by default.
-const batchBytes = 900 << 10
-
-// deleteBatches splits paths into transactions of a limited number of deletes.
-func deleteBatches(paths []string, maxDeletes int) (all [][]string) {
-	const header = 17 // bytes that a delete in a multi takes besides its path
-	begin, bytes := 0, 0
-	for i, p := range paths {
-		bytes += header + len(p)
-		if i > begin && (i-begin == maxDeletes || bytes > batchBytes) {
-			all, begin, bytes = append(all, paths[begin:i]), i, header+len(p)
-		}
-	}
-	return append(all, paths[begin:])
 }
 
 func setACL(c *invocation) error {

@@ -1,0 +1,96 @@
+// Package treeedit deletes a subtree, or applies an ACL to one, with the requests of an ordinary client. The shell's deleteall
+// and setAcl -R use Walk and DeleteAll as they are, and fail as zkCli does. The web console uses them through a Plan, which
+// tells in advance what will change, and accounts for every znode afterwards.
+package treeedit
+
+import (
+	"context"
+	"slices"
+
+	"troupe/wire"
+	"troupe/wire/client"
+)
+
+// Order is the order in which a walk expands znodes. Both are zkCli's, whose order shows in watch events and in its output.
+type Order int
+
+// The orders.
+const (
+	BreadthFirst Order = iota
+	DepthFirst
+)
+
+// Walk calls expand for the root and for every znode that expand returns, with up to batchSize znodes at a time. A parent
+// is expanded before its children. The result is no snapshot.
+func Walk[Z any](root Z, order Order, batchSize int, expand func(parents []Z) (children []Z, err error)) error {
+	for pending := []Z{root}; len(pending) > 0; {
+		size := min(batchSize, len(pending))
+		var batch []Z
+		if order == BreadthFirst {
+			batch, pending = pending[:size], pending[size:]
+		} else {
+			batch, pending = reversed(pending[len(pending)-size:]), pending[:len(pending)-size]
+		}
+		children, err := expand(batch)
+		if err != nil {
+			return err
+		}
+		if order == DepthFirst {
+			children = reversed(children)
+		}
+		pending = append(pending, children...)
+	}
+	return nil
+}
+
+func reversed[Z any](all []Z) []Z {
+	all = slices.Clone(all)
+	slices.Reverse(all)
+	return all
+}
+
+// DefaultBatchBytes leaves room below the default jute.maxbuffer of 1 MiB. A server closes the connection of a larger request.
+const DefaultBatchBytes = 900 << 10
+
+// BatchLimits limit one multi request.
+type BatchLimits struct {
+	Deletes int
+	Bytes   int
+}
+
+// DeleteAll deletes znodes, which are listed parents first, from the last to the first. Each batch is one multi request, so
+// other clients' writes run between the batches. onBatch gets each batch with its outcome; its error ends the deletion.
+func DeleteAll(ctx context.Context, api client.API, paths []string, limits BatchLimits, onBatch func(batch []string, err error) error) error {
+	for _, batch := range deleteBatches(reversed(paths), limits) {
+		ops := make([]wire.Request, len(batch))
+		for i, path := range batch {
+			ops[i] = deleteRequest(path)
+		}
+		_, err := api.Multi(ctx, ops...)
+		if err := onBatch(batch, err); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func deleteRequest(path string) wire.Request {
+	return &wire.Delete{Path: path, Version: client.AnyVersion}
+}
+
+func deleteBatches(paths []string, limits BatchLimits) (all [][]string) {
+	const header = 17 // bytes that a delete in a multi takes besides its path
+	begin, bytes := 0, 0
+	for i, p := range paths {
+		bytes += header + len(p)
+		if i > begin && (i-begin == limits.Deletes || bytes > limits.Bytes) {
+			all = append(all, paths[begin:i])
+			begin = i
+			bytes = header + len(p)
+		}
+	}
+	if begin < len(paths) {
+		all = append(all, paths[begin:])
+	}
+	return all
+}
