@@ -52,12 +52,16 @@ type consoleService struct {
 	overviews       map[string]*gatherer // by the keys of chartSpans
 
 	anonymousSearches, authenticatedSearches chan struct{} // semaphores
+
+	subtreeRuns *subtreeRuns
+	relay       *relayService
 }
 
 func newConsoleService(b *backend, origins *originPolicy, auth *authService, relay *relayService, gathering *overload.WorkerPool) *consoleService {
 	s := &consoleService{backend: b, origins: origins, auth: auth, editPool: overload.NewWorkerPool(poolSize),
 		sizes: newSizeScanner(b.o.MeasureSizes), history: newMetricsHistory(), slowRequestPool: gathering, overviews: make(map[string]*gatherer),
-		anonymousSearches: make(chan struct{}, maxSearches), authenticatedSearches: make(chan struct{}, maxSearches)}
+		anonymousSearches: make(chan struct{}, maxSearches), authenticatedSearches: make(chan struct{}, maxSearches),
+		subtreeRuns: newSubtreeRuns(), relay: relay}
 	for minutes := range chartSpans {
 		s.overviews[minutes] = &gatherer{backend: b, send: relay.send, url: ownOverviewPath + "?minutes=" + minutes}
 	}
@@ -79,6 +83,10 @@ func (s *consoleService) serveConsoleAPI(w http.ResponseWriter, r *http.Request)
 		"GET " + exportPath:      func(w http.ResponseWriter, r *http.Request) { s.exportAsLoggedInUser(w, r, c) },
 		"GET " + overviewPath:    s.serveOverview,
 		"GET " + ownOverviewPath: s.serveOwnOverview,
+
+		"POST " + subtreeEditPath: func(w http.ResponseWriter, r *http.Request) { s.serveSubtreeEdit(w, r, c) },
+		"POST " + subtreeStopPath: s.stopSubtreeEdit,
+		"GET " + expiriesPath:     s.relay.serveExpiries,
 	}[r.Method+" "+r.URL.Path]
 	if asked == nil {
 		return false
@@ -87,7 +95,8 @@ func (s *consoleService) serveConsoleAPI(w http.ResponseWriter, r *http.Request)
 		writeConsoleError(w, http.StatusUnsupportedMediaType, "request", "want application/json") // against CSRF: an HTML form cannot send this content type
 		return true
 	}
-	needsLogin := r.URL.Path == nodePath || r.URL.Path == exportPath || r.URL.Path == aclPreviewPath
+	needsLogin := r.URL.Path == nodePath || r.URL.Path == exportPath || r.URL.Path == aclPreviewPath ||
+		r.URL.Path == subtreeEditPath || r.URL.Path == subtreeStopPath
 	authorizesItself := r.URL.Path == sizesPath || r.URL.Path == childrenPath || r.URL.Path == searchPath
 	if why := s.disabledBy(access.RightReadZnode); why != "" && (needsLogin || authorizesItself) {
 		writeConsoleError(w, http.StatusServiceUnavailable, "off", why)
@@ -106,11 +115,11 @@ func (s *consoleService) serveConsoleAPI(w http.ResponseWriter, r *http.Request)
 		}
 	}
 	switch r.URL.Path {
-	case searchPath:
+	case searchPath, subtreeEditPath:
 		asked(w, r) // it streams, and has its own limits
 	case childrenPath:
 		s.httpServer.ServeInPool(w, r, maxBrowseRequestBytes, s.editPool, "", asked)
-	case overviewPath, exportPath:
+	case overviewPath, exportPath, expiriesPath:
 		s.httpServer.ServeInPool(w, r, most, s.slowRequestPool, "", asked)
 	default:
 		s.httpServer.ServeInPool(w, r, most, s.editPool, "", asked)

@@ -90,12 +90,16 @@ func readSearch(body io.Reader) (treesearch.Search, error) {
 	return search, nil
 }
 
-func (s *consoleService) streamSearch(q *commandRequest, search treesearch.Search) {
-	header := q.out.Header()
+// setStreamHeaders begins a response of JSON lines.
+func setStreamHeaders(header http.Header) {
 	header.Set("Content-Type", "application/x-ndjson")
 	header.Set("X-Content-Type-Options", "nosniff")
 	header.Set("Cache-Control", "no-store")
 	header.Set("X-Accel-Buffering", "no") // or nginx holds the results back
+}
+
+func (s *consoleService) streamSearch(q *commandRequest, search treesearch.Search) {
+	setStreamHeaders(q.out.Header())
 	stream := &searchStream{out: q.out, sliceBegan: time.Now()}
 	search.OnMatch = func(m treesearch.Match) error { return stream.send(searchEvent{Match: &m}) }
 	search.OnProgress = stream.onProgress
