@@ -129,7 +129,7 @@ func TestCompare_Registrations(t *testing.T) {
 		"one lookalike for two":   {"a creates /s/qw/up; a creates /s/rt/up" + expiry + "b creates /s/zx/up", "doubt /s/qw/up, registration /s/rt/up"},
 		"unrelated":               {"a creates /members/a" + expiry + "b creates /queue/replies/waiting", "registration /members/a"},
 		"unrelated, same name":    {"a creates /members/a" + expiry + "b creates /queue/a", "registration /members/a"},
-		"unrelated, deeper":       {"a creates /app/members/a" + expiry + "b creates /app/queue/replies/a", "registration /app/members/a"},
+		"unrelated, deeper":       {"a creates /app/members/a" + expiry + "b creates /app/queue/a/reply", "registration /app/members/a"},
 		"unrelated, same length":  {"a creates /app/x/a" + expiry + "b creates /app/y/b", "registration /app/x/a"},
 		"unrelated, at the root":  {"a creates /leader" + expiry + "b creates /locked", "registration /leader"},
 		"renewed, and unrelated":  {"a creates /members/a" + expiry + "b creates /members/a; b creates /queue/a", ""},
@@ -181,6 +181,8 @@ func TestCompare_ALateWatchHidesNoLoss(t *testing.T) {
 		"both renewed":           {late + "a expires; c lists /t; b reconnects; b lists /t", ""},
 		"late one has finished":  {late + "c opens; a reconnects; a lists /t; b closes", ""},
 		"late one was answered":  {late + "b sees-children /t; a reconnects; a lists /t", ""},
+		"late series has ended":  {late + "b sees-children /t; b lists /t; b sees-children /t; wait 5; a reconnects; a lists /t", ""},
+		"of an election":         {"a creates /e; b watches /e; c opens" + steady + "c watches /e; c reconnects", ""},
 		"successor":              {"a lists /t; b opens" + steady + "a reconnects; b lists /t; a lists /t; a expires; c opens", ""},
 	})
 }
