@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 
 	"troupe/persistence/durable"
 	"troupe/persistence/internal/diskerr"
@@ -206,7 +207,7 @@ func (dd dataDirs) checkNoZooKeeperData() error {
 	for _, own := range []string{dd.data, dd.log} {
 		dir := filepath.Join(filepath.Dir(own), "version-2")
 		names, err := dd.files.ReadDir(dir)
-		if err != nil {
+		if err != nil && !errors.Is(err, syscall.ENOTDIR) { // 'troupe takeover --finish' leaves a plain file
 			return err
 		}
 		for _, name := range names {

@@ -165,6 +165,9 @@ func WriteFiles(dataDir string, accepted, current wire.Epoch, c *SnapshotContent
 	if there != nil {
 		return "", fmt.Errorf("%s already contains data of Apache ZooKeeper: use another directory", dir)
 	}
+	if info, err := os.Lstat(dir); err == nil && info.Mode().IsRegular() {
+		return "", fmt.Errorf("%s is a plain file, which keeps a retired ZooKeeper from starting: use another directory", dir)
+	}
 	if err := durable.MkdirAll(dir, 0o750); err != nil {
 		return "", err
 	}

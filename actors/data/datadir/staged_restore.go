@@ -94,7 +94,9 @@ func activateStagedDir(dir, suffix string) error {
 			return err
 		}
 	}
-	if exists(used + suffix) { // also quarantine any Apache ZooKeeper data that the server once imported
+	// Also quarantine any Apache ZooKeeper data that the server once imported. A plain file there keeps a retired ZooKeeper
+	// from starting, and stays.
+	if info, err := os.Lstat(apache); exists(used+suffix) && (err != nil || !info.Mode().IsRegular()) {
 		if err := durable.Rename(apache, apache+suffix); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}

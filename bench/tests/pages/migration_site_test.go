@@ -31,6 +31,7 @@ type oldEnsemble struct {
 	ownsConfigDir bool   // ZooKeeper may save its membership
 	secured       bool   // clients use TLS and SASL
 	hasKafka      bool
+	hasNoClients  bool // for a test that ends all sessions
 }
 
 // migration is a site with an old ensemble, Troupe's package beside it, and clients that are never restarted.
@@ -92,7 +93,11 @@ END
 dpkg -i --force-depends --force-confold /mnt/zookeeperd_*.deb
 systemctl start zookeeper`, java, i+1, "'"+strings.Join(append(members, strings.Fields(old.lines)...), "' '")+"'", old.ownsConfigDir, lightJVM, old.flags, classPath))
 	}
-	m.startClients()
+	if old.hasNoClients {
+		m.awaitSafe("zk1")
+	} else {
+		m.startClients()
+	}
 	return m
 }
 

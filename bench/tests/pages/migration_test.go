@@ -82,8 +82,9 @@ func (m *migration) cutOver() {
 
 func (m *migration) retire() {
 	for _, host := range m.machines {
-		out := m.run(host, "fails troupe takeover --undo\nfails "+m.step(prepareStep)+dryRun+"\n"+m.step(retireStep)+"fails pgrep java\n"+dryRun)
-		wantInOrder(m.t, out, "the cutover has happened", "the cutover has happened", "taken over", "systemctl stop zookeeper && systemctl disable zookeeper", "taken over")
+		out := m.run(host, "fails troupe takeover --undo\nfails "+m.step(prepareStep)+dryRun+"\n"+m.step(retireStep)+"fails pgrep java\n"+
+			m.step(retireStep)+"fails grep ^follow= /etc/troupe/zoo.cfg\n"+dryRun)
+		wantInOrder(m.t, out, "the cutover has happened", "the cutover has happened", "taken over", m.step(retireStep), "is stopped and masked", "taken over")
 	}
 	m.run("zk1", "await troupe ensemble health /etc/troupe/zoo.cfg")
 	m.checkClients()
@@ -180,30 +181,15 @@ func TestMigrations_RebootAndRollBackAfterTheCutover(t *testing.T) {
 	m.rebootTo(first, true)
 	m.retire()
 	m.rebootTo(second, true)
-	m.rollBack()
+	m.rollBack(m.rollBackSpan("for f in "), true)
+	m.reboot(first)
+	m.run(first, word+"serves() { word srvr | grep Mode; }; await serves; fails pgrep -x troupe")
+	m.checkClients()
 	for _, host := range m.machines {
 		out := m.run(host, word+"serves() { word srvr | grep Mode; }; await serves\nfails "+dryRun+"\nmv /var/lib/troupe/troupe .\nfails "+prepare+"troupe takeover --undo")
 		wantInOrder(t, out, "to migrate again", "would serve an empty tree", "needs no restart")
 	}
 	m.migrate(m.next())
-}
-
-// rollBack returns to ZooKeeper after the cutover, with all writes.
-func (m *migration) rollBack() {
-	const heading = "## Roll back to Apache ZooKeeper"
-	steps := stepsOf(m.t, "migration", heading, 4)
-	restore := regexp.MustCompile("`(for f in [^`]*)`").FindStringSubmatch(sectionOf(m.t, "migration", heading))[1]
-	setDataDir, _ := cutAfter(m.t, steps[4], "|' zoo.cfg")
-	for _, host := range m.machines {
-		m.run(host, "systemctl disable --now troupe")
-	}
-	// The last server to stop was in the last quorum.
-	m.run("zk3", "cd /etc/troupe\n"+substitute(m.t, steps[1], "troupe stop zoo.cfg\n", "")+"mv /var/lib/zookeeper-new /mnt")
-	for _, host := range m.machines {
-		m.run(host, "cp -r /mnt/zookeeper-new /var/lib; chown -R zookeeper /var/lib/zookeeper-new; cd /etc/zookeeper/conf\n"+restore+"\n"+setDataDir+
-			"systemctl enable zookeeper; systemctl start zookeeper")
-	}
-	m.checkClients()
 }
 
 func TestMigrations_InPlace(t *testing.T) {

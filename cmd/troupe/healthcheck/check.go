@@ -16,6 +16,7 @@ import (
 	"troupe/cmd/troupe/members"
 	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/remote"
+	"troupe/cmd/troupe/retire"
 	"troupe/cmd/troupe/target"
 	"troupe/wire"
 	"troupe/wire/ctxtime"
@@ -58,7 +59,7 @@ func mayPredate(r health.Report, moment time.Time) bool {
 }
 
 func checkHealth(ctx context.Context, t *target.Target, canStop string) (r Result) {
-	self, report, err := Report(ctx, t)
+	self, report, err := reportOfTroupe(ctx, t)
 	if t.Config != nil {
 		report.Problems, report.Warnings = WithFileKeyNames(t.Config, report.Problems), WithFileKeyNames(t.Config, report.Warnings)
 	}
@@ -105,6 +106,16 @@ func checkHealth(ctx context.Context, t *target.Target, canStop string) (r Resul
 		r.SafeToStop = new(r.OK)
 	}
 	return r
+}
+
+// reportOfTroupe is like Report, but does not take a ZooKeeper that has returned after a migration for the zoo.cfg's server.
+func reportOfTroupe(ctx context.Context, t *target.Target) (wire.ServerID, health.Report, error) {
+	if t.Config != nil {
+		if err := retire.CheckClientPorts(ctx, t.Config); err != nil {
+			return wire.Nobody, health.Report{}, err
+		}
+	}
+	return Report(ctx, t)
 }
 
 // runsWithoutBeingAdded reports whether the server of the zoo.cfg is running, although a serving ensemble does not know it.

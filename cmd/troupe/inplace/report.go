@@ -49,7 +49,7 @@ type Report struct {
 func newReport(machines []Machine, c commands) *Report {
 	r := &Report{Machines: machines}
 	if r.Has(TakenOver) {
-		r.Next = "on each machine, unless that is done: " + c.retireOld + ", and remove follow= from Troupe's zoo.cfg"
+		r.Next = "on each machine, unless that is done: " + c.retireOld
 		return r
 	}
 	var remaining []Machine

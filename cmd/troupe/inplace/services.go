@@ -73,7 +73,7 @@ func (r *record) commands(configPath string) commands {
 		startTroupe: "troupe start " + path,
 		stopTroupe:  "troupe stop " + path,
 		restartOld:  "restart ZooKeeper",
-		retireOld:   "stop ZooKeeper permanently",
+		retireOld:   takeover + " --finish",
 		cutover:     takeover + " --cutover",
 	}
 	if r.QuorumPortFlag != 0 {
@@ -86,8 +86,6 @@ func (r *record) commands(configPath string) commands {
 	c.switchServers = "restart ZooKeeper, and then run: " + c.startTroupe
 	if r.OldUnit != "" {
 		c.restartOld = "systemctl restart " + shellword.Quote(r.OldUnit)
-		// "disable --now" does not stop a service that has an init script, as Debian's has.
-		c.retireOld = fmt.Sprintf("systemctl stop %s && systemctl disable %[1]s", shellword.Quote(r.OldUnit))
 		c.switchServers = c.restartOld + " && " + c.startTroupe
 	}
 	return c

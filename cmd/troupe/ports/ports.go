@@ -63,6 +63,7 @@ type Listener struct {
 	PID int
 	// Replaceable is true for Apache ZooKeeper and ClickHouse, whose place Troupe may be about to take.
 	Replaceable bool
+	IsZooKeeper bool
 	Description string // as in "process 12 (java, Apache ZooKeeper)"
 }
 
@@ -121,5 +122,6 @@ func describeProcess(process procfs.Proc) Listener {
 	if isApache {
 		what += ", Apache ZooKeeper"
 	}
-	return Listener{PID: process.PID, Replaceable: isApache || strings.Contains(name, "clickhouse"), Description: fmt.Sprintf("process %d (%s)", process.PID, what)}
+	return Listener{PID: process.PID, Replaceable: isApache || strings.Contains(name, "clickhouse"), IsZooKeeper: isApache,
+		Description: fmt.Sprintf("process %d (%s)", process.PID, what)}
 }

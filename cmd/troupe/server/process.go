@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"io"
-	"net"
 	"os/signal"
 	"runtime/debug"
 	"sync/atomic"
@@ -27,7 +26,6 @@ import (
 	"troupe/cmd/troupe/daemon"
 	"troupe/cmd/troupe/goruntime"
 	"troupe/cmd/troupe/output"
-	"troupe/cmd/troupe/ports"
 	"troupe/cmd/troupe/serverlog"
 )
 
@@ -181,6 +179,7 @@ func (p *Process) serve(ctx context.Context, cfg *config.Config, restore func())
 	alive, dead := context.WithCancel(context.WithoutCancel(ctx)) // systemd's watchdog must also be fed during shutdown
 	defer dead()
 	go p.feedWatchdog(alive, s)
+	go warnOfOldServers(ctx, cfg, facts)
 	go avoidLeadership(ctx, facts, s, p.events, log)
 	if !p.reportState(ctx, cfg, s, status, started, &serves) {
 		return s.Err()
@@ -244,44 +243,6 @@ func (p *Process) reportState(
 			return false
 		case <-ctx.Done():
 			return true
-		}
-	}
-}
-
-const (
-	// dnsTimeout is how long the server's own host name may fail to resolve, as it can while the machine boots.
-	dnsTimeout = 20 * time.Second
-	// bindTimeout is how long a port may stay in use: the kernel releases a killed process's file locks slightly before
-	// its ports.
-	bindTimeout = 2 * time.Second
-)
-
-// start starts the server, retrying while its host name does not resolve or a port is in use. The zoo.cfg path is used
-// only in error messages.
-func start(ctx context.Context, path string, cfg *config.Config, o actors.Options) (*actors.Server, error) {
-	for begun, warned := time.Now(), false; ; {
-		s, err := actors.Start(cfg, o)
-		var unnamed *net.DNSError
-		timeout, why := dnsTimeout, "cannot resolve this server's own host name yet; retrying"
-		if errors.Is(err, syscall.EADDRINUSE) {
-			timeout, why = bindTimeout, "a port is in use; retrying in case its process is shutting down"
-		} else if !errors.As(err, &unnamed) {
-			return s, err
-		}
-		if time.Since(begun) > timeout {
-			if timeout == bindTimeout {
-				err = ports.ExplainInUse(err, cfg, path)
-			}
-			return nil, err
-		}
-		if !warned {
-			warned = true
-			o.Log.Warn().Str("code", "start_retry").Err(err).Dur("patience_ms", timeout).Msg(why)
-		}
-		select {
-		case <-ctx.Done():
-			return nil, err
-		case <-time.After(timeout / 20):
 		}
 	}
 }

@@ -20,6 +20,7 @@ import (
 	"troupe/cmd/troupe/container"
 	"troupe/cmd/troupe/daemon"
 	"troupe/cmd/troupe/output"
+	"troupe/cmd/troupe/retire"
 )
 
 const serverUsage = "Usage: %s [--config <conf-dir>] {start|start-foreground|stop|version|restart|status|print-cmd}\n"
@@ -209,7 +210,7 @@ func (s *serverScript) status(ctx context.Context) int {
 	}
 	fmt.Fprintf(s.Out, "Client port found: %d. Client address: %s. Client SSL: %t.\n", port, cmp.Or(host, "localhost"), cfg.Secure.Only)
 	mode, warning, err := daemon.ModeForClients(ctx, cfg)
-	if err != nil {
+	if err = cmp.Or(retire.CheckClientPorts(ctx, cfg), err); err != nil {
 		fmt.Fprintln(s.Out, "Error contacting service. It is probably not running.")
 		if s.InImage && container.RootACLPending(cfg.DataDir) {
 			err = errors.Join(err, container.ErrRootACLPending)

@@ -308,7 +308,7 @@ func (s *site) rollBack() {
 	var newest string
 	highest := uint64(0)
 	for _, v := range s.new {
-		out := v.must(local(v, s.snippet(offlineMigration, "troupe stop zoo.cfg")))
+		out := v.must(local(v, s.snippet(offlineMigration, "troupe stop zoo.cfg")+"\n"+s.snippet(offlineMigration, "troupe export zoo.cfg")))
 		var zxid uint64
 		_, err := fmt.Sscanf(regexp.MustCompile(`at zxid \w+`).FindString(out), "at zxid 0x%x", &zxid)
 		require.NoError(s.T, err)

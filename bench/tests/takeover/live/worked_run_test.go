@@ -46,7 +46,13 @@ func migrateAsPrinted(t *testing.T, r run) {
 			}
 		}
 		w.awaitProgress()
-		s.wantNoStatusWarning()
+		if strings.Contains(in.commands, "--closed") {
+			for _, v := range s.new {
+				v.awaitOutput(status, "ZooKeeper still answers")
+			}
+		} else {
+			s.wantNoStatusWarning()
+		}
 	}
 
 	for _, v := range s.servers() {
@@ -113,7 +119,8 @@ func (s *site) instructions() (all []instruction) {
 // repeated until it prints what it should.
 func (v *server) carryOut(in instruction) {
 	v.step("on %s: %s", v.name, in.commands)
-	lines := strings.Split(strings.Replace(in.commands, "echo 1 >", fmt.Sprintf("echo %d >", v.id), 1), "\n")
+	own := strings.NewReplacer("echo 1 >", fmt.Sprintf("echo %d >", v.id), "/var/lib/zookeeper", v.path("data"))
+	lines := strings.Split(own.Replace(in.commands), "\n")
 	var last string
 	if in.output != "" {
 		last = lines[len(lines)-1]
@@ -160,7 +167,7 @@ func (v *server) systemctl(command string) {
 	switch command {
 	case "systemctl enable --now " + service:
 		v.start()
-	case "systemctl stop " + service + " && systemctl disable " + service:
+	case "systemctl stop " + service + " && systemctl mask " + service:
 		v.stop()
 	case "systemctl restart " + service:
 		v.stop()

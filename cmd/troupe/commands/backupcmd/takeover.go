@@ -60,11 +60,15 @@ those that all share, and changes nothing. It exits with status 0 if all hold.
 Without a method, it also fails if a new server admits clients from which the
 old servers require authentication.
 
-Afterwards stop the old servers, and make sure that nothing starts them again.`
+--finish ends a live or an offline migration on one machine, once its server has
+taken over. It stops and masks ZooKeeper's systemd unit, replaces ZooKeeper's
+version-2 by a file with which it cannot start, and removes follow=. It deletes
+nothing, and is safe to repeat. --unfinish reverses it, and starts nothing.`
 
 const takeoverExample = `  troupe takeover --prepare /etc/zookeeper/conf/zoo.cfg
   troupe takeover --dry-run
   troupe takeover --cutover
+  troupe takeover --finish
   troupe takeover zoo.cfg --closed old1:2181,old2:2181,old3:2181
   troupe takeover zoo.cfg --reconfigure
   troupe takeover zoo.cfg --result`
@@ -83,6 +87,8 @@ type takeoverOptions struct {
 	quorumPort  int
 	undo        bool
 	cutover     bool
+	finish      bool
+	unfinish    bool
 
 	onlyWarnings bool // the caller prints the state of the servers itself
 }
@@ -92,7 +98,7 @@ func (o takeoverOptions) hasMethod() bool { return o.cutover || o.reconfigure ||
 // validate returns a usage error unless the flags ask for one thing.
 func (o takeoverOptions) validate() error {
 	actions := 0
-	for _, isSet := range []bool{o.prepare != "", o.undo, o.cutover, len(o.closed) > 0, o.reconfigure} {
+	for _, isSet := range []bool{o.prepare != "", o.undo, o.cutover, len(o.closed) > 0, o.reconfigure, o.finish, o.unfinish} {
 		if isSet {
 			actions++
 		}
@@ -101,10 +107,12 @@ func (o takeoverOptions) validate() error {
 	case o.result && (actions > 0 || o.dryRun):
 		return output.Usagef("--result only reports the outcome of the last takeover, and cannot be combined with other flags")
 	case actions > 1, actions == 0 && !o.result && !o.dryRun:
-		return output.Usagef("a takeover needs exactly one of --prepare, --undo, --cutover, --closed and --reconfigure: " +
+		return output.Usagef("a takeover needs exactly one of --prepare, --undo, --cutover, --closed, --reconfigure, --finish and --unfinish: " +
 			"begin with --prepare and the path of ZooKeeper's zoo.cfg, or ask --dry-run for the next step")
 	case o.undo && o.dryRun:
 		return output.Usagef("--undo has no dry run")
+	case o.unfinish && o.dryRun:
+		return output.Usagef("--unfinish has no dry run")
 	case o.quorumPort != 0 && o.prepare == "":
 		return output.Usagef("--quorum-port applies only to --prepare")
 	case o.quorumPort < 0 || o.quorumPort > 65535:
@@ -140,6 +148,14 @@ func newTakeover() *cobra.Command {
 			}
 			if c.Path == "" && !config.IsSetInEnvironment("follow") { // otherwise a server without a zoo.cfg follows nothing
 				c.Path = inplace.PackageConfig
+			}
+			if o.finish || o.unfinish {
+				err = o.runFinish(cmd.Context(), &c, cmd.OutOrStdout())
+				result.TakenOver = o.finish && err == nil
+				return err
+			}
+			if err := o.checkNotReturned(cmd.Context(), &c); err != nil {
+				return err
 			}
 			switch {
 			case o.prepare != "":
@@ -179,6 +195,8 @@ func newTakeover() *cobra.Command {
 	cmd.Flags().IntVar(&o.quorumPort, "quorum-port", 0, "with --prepare: Troupe's quorum port, the same on all machines (default: the one after ZooKeeper's)")
 	cmd.Flags().BoolVar(&o.undo, "undo", false, "revert --prepare on this machine, after Troupe has stopped")
 	cmd.Flags().BoolVar(&o.cutover, "cutover", false, "take over, once Troupe serves the clients on all prepared machines")
+	cmd.Flags().BoolVar(&o.finish, "finish", false, "retire ZooKeeper on this machine, after a live or an offline migration")
+	cmd.Flags().BoolVar(&o.unfinish, "unfinish", false, "reverse --finish on this machine, for a rollback")
 	cmd.Flags().StringSliceVar(&o.closed, "closed", nil,
 		"the client addresses of all old servers, TLS ports included; ZooKeeper must not accept clients there any more")
 	cmd.Flags().BoolVar(&o.reconfigure, "reconfigure", false, "remove the old servers from the ensemble with a reconfiguration")
@@ -375,10 +393,10 @@ func reportOutcome(ctx context.Context, cfg *config.Config, last wire.Zxid, err 
 	}
 	defer warnStaleFiles(out)
 	if last == 0 { // the old ensemble's last zxid is unknown to a server that was down during the handover
-		fmt.Fprintln(out, "Taken over. Stop the old servers now, and remove follow= here.")
+		fmt.Fprintln(out, "Taken over.", finishAdvice(cfg.File))
 		return nil
 	}
-	fmt.Fprintf(out, "Taken over behind zxid %v. Stop the old servers now, so that nothing writes there any more, and remove follow= here.\n", last)
+	fmt.Fprintf(out, "Taken over behind zxid %v. %s\n", last, finishAdvice(cfg.File))
 	return nil
 }
 

@@ -1,0 +1,52 @@
+package backupcmd
+
+import (
+	"context"
+	"fmt"
+	"io"
+
+	"troupe/cmd/troupe/inplace"
+	"troupe/cmd/troupe/output"
+	"troupe/cmd/troupe/retire"
+	"troupe/cmd/troupe/target"
+)
+
+// runFinish retires ZooKeeper on this machine, or reverses that.
+func (o takeoverOptions) runFinish(ctx context.Context, c *target.ConfigFile, out io.Writer) error {
+	if !inplace.IsPrepared(c.Path) {
+		if err := inplace.CheckNotMistaken(c.Path); err != nil {
+			return fmt.Errorf("nothing has changed: %w", err)
+		}
+	}
+	cfg, err := c.LoadFullOrPartial()
+	if err != nil {
+		return err
+	}
+	if o.unfinish {
+		return retire.Unfinish(ctx, cfg, out)
+	}
+	hasOwnLeader := func() bool { return leaderOf(ctx, cfg) == ownLeader }
+	return retire.Finish(ctx, retire.Options{Config: cfg, HasOwnLeader: hasOwnLeader, DryRun: o.dryRun}, out)
+}
+
+// checkNotReturned returns an error if the command would mistake a retired or returned ZooKeeper for one that awaits its
+// migration.
+func (o takeoverOptions) checkNotReturned(ctx context.Context, c *target.ConfigFile) error {
+	cfg, err := c.LoadInUse()
+	switch {
+	case err != nil:
+		return nil // there may be no zoo.cfg yet, and a command that needs one reports the error
+	case o.prepare == "" && !o.undo:
+		return retire.CheckClientPorts(ctx, cfg)
+	case retire.IsFinished(cfg):
+		return fmt.Errorf("nothing has changed: the cutover has happened, and ZooKeeper is retired. 'troupe takeover%s --unfinish' reverses that: "+
+			"see Roll back to Apache ZooKeeper in 'troupe help migration'", output.ConfigArgument(c.Path))
+	}
+	return nil
+}
+
+// finishAdvice returns the last step of a migration.
+func finishAdvice(configPath string) string {
+	return fmt.Sprintf("Retire the old servers now, so that nothing writes there any more: run 'troupe takeover%s --finish' on each machine.",
+		output.ConfigArgument(configPath))
+}

@@ -1,0 +1,212 @@
+package retire
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"syscall"
+
+	"troupe/persistence/durable"
+)
+
+// adminUnitDir has the units that the administrator has written, and the links that mask units.
+const adminUnitDir = "/etc/systemd/system"
+
+// unitName matches the name of a service, but not that of a template.
+var unitName = regexp.MustCompile(`^[\w:.@\\-]*[\w:.\\-]\.service$`)
+
+// unit has the properties of a systemd service, as 'systemctl show' prints them.
+type unit map[string]string
+
+const unitProperties = "Id,ActiveState,ControlGroup,ExecStart,Environment,EnvironmentFiles,WorkingDirectory,RequiredBy,RequisiteOf,BoundBy,ConsistsOf"
+
+func (u unit) name() string { return u["Id"] }
+
+func hasSystemd() bool { return exists("/run/systemd/system") }
+
+func systemctl(ctx context.Context, args ...string) (string, error) {
+	var stderr strings.Builder
+	cmd := exec.CommandContext(ctx, "systemctl", args...)
+	cmd.Stderr = &stderr
+	text, err := cmd.Output()
+	if err != nil {
+		return "", fmt.Errorf("systemctl %s: %w: %s", args[0], err, strings.TrimSpace(stderr.String()))
+	}
+	return string(text), nil
+}
+
+// listUnits returns all services of this machine, and those of the given names even if they do not exist.
+func listUnits(ctx context.Context, names []string) ([]unit, error) {
+	if !hasSystemd() {
+		return nil, nil
+	}
+	names = slices.Clone(names)
+	for _, list := range []string{"list-unit-files", "list-units"} { // only the first has stopped services, and the second instances
+		text, err := systemctl(ctx, list, "--type=service", "--all", "--plain", "--full", "--no-legend")
+		if err != nil {
+			return nil, err
+		}
+		names = append(names, strings.Fields(text)...)
+	}
+	names = slices.DeleteFunc(slices.Compact(slices.Sorted(slices.Values(names))), func(name string) bool { return !unitName.MatchString(name) })
+	text, err := systemctl(ctx, append([]string{"show", "--property=" + unitProperties, "--"}, names...)...)
+	return parseUnits(text), err
+}
+
+func parseUnits(text string) (all []unit) {
+	for block := range strings.SplitSeq(text, "\n\n") {
+		u := unit{}
+		for line := range strings.Lines(block) {
+			key, value, _ := strings.Cut(line, "=")
+			u[key] = strings.TrimSpace(u[key] + " " + value) // a list may have a line for each element
+		}
+		isAlias := slices.ContainsFunc(all, func(other unit) bool { return other.name() == u.name() })
+		if u.name() != "" && !isAlias {
+			all = append(all, u)
+		}
+	}
+	return all
+}
+
+// holds reports whether a process belongs to the unit.
+func (u unit) holds(pid int) bool {
+	groups, _ := os.ReadFile(fmt.Sprintf("/proc/%d/cgroup", pid)) // none if the process has ended
+	return u["ControlGroup"] != "" && strings.Contains(strings.ReplaceAll(string(groups), "\n", "/"), u["ControlGroup"]+"/")
+}
+
+// dependents returns the services that stop with the unit, and cannot start while it is masked.
+func (u unit) dependents() []string {
+	all := strings.Fields(u["RequiredBy"] + " " + u["RequisiteOf"] + " " + u["BoundBy"] + " " + u["ConsistsOf"])
+	return slices.DeleteFunc(slices.Compact(slices.Sorted(slices.Values(all))), func(name string) bool { return !unitName.MatchString(name) })
+}
+
+// commandWords returns the words of the unit's ExecStart, with its variables expanded.
+func (u unit) commandWords() []string {
+	return strings.FieldsFunc(os.Expand(u["ExecStart"], u.variable), func(r rune) bool { return strings.ContainsRune(" \t;='\"", r) })
+}
+
+// variable returns the value of one of the unit's environment variables, or "".
+func (u unit) variable(name string) (value string) {
+	assignments := strings.Fields(u["Environment"])
+	for path := range strings.FieldsSeq(u["EnvironmentFiles"]) {
+		if filepath.IsAbs(path) {
+			content, _ := os.ReadFile(path) // the file may be optional
+			assignments = append(assignments, strings.Split(string(content), "\n")...)
+		}
+	}
+	for _, assignment := range assignments {
+		if text, is := strings.CutPrefix(strings.Trim(assignment, " \t\r\""), name+"="); is {
+			value = strings.Trim(text, `"'`)
+		}
+	}
+	return value
+}
+
+// launcher matches the word of a command that starts ZooKeeper: its main class, or the script of Apache's archive, of Kafka's,
+// or of a distribution's package.
+var launcher = regexp.MustCompile(`\.(QuorumPeerMain|ZooKeeperServerMain)$|/(zkServer\.sh|zookeeper-server(-start(\.sh)?)?|init\.d/zookeeper)$`)
+
+// startsZooKeeper returns the word of the unit's command that starts ZooKeeper, or "".
+func (u unit) startsZooKeeper() string {
+	for _, word := range u.commandWords() {
+		target, _ := filepath.EvalSymlinks(word)                             // "" for a class
+		if launcher.MatchString(word) && filepath.Base(target) != "troupe" { // Troupe has a zkServer.sh too
+			return word
+		}
+	}
+	return ""
+}
+
+// packagedConfig is the zoo.cfg of Debian's and Bigtop's ZooKeeper.
+const packagedConfig = "/etc/zookeeper/conf/zoo.cfg"
+
+// zooKeeperConfig returns the zoo.cfg with which the unit would start ZooKeeper, or "".
+func (u unit) zooKeeperConfig() string {
+	script := u.startsZooKeeper()
+	if script == "" {
+		return ""
+	}
+	file, dir := "zoo.cfg", u.variable("ZOOCFGDIR")
+	if name := u.variable("ZOOCFG"); name != "" {
+		file = name
+	}
+	words := u.commandWords()
+	for i, word := range words {
+		switch {
+		case strings.HasSuffix(word, ".cfg"), strings.HasSuffix(word, ".properties") && !strings.Contains(word, "log4j"):
+			file = word
+		case i > 0 && words[i-1] == "--config":
+			dir = word
+		}
+	}
+	beside := filepath.Join(filepath.Dir(script), "../conf", file)
+	switch {
+	case filepath.IsAbs(file):
+		return file
+	case strings.Contains(file, "/"):
+		return filepath.Join("/", u["WorkingDirectory"], file)
+	case dir != "":
+		return filepath.Join(dir, file)
+	case filepath.IsAbs(beside) && exists(beside):
+		return beside
+	case strings.HasPrefix(script, "/etc/"), strings.HasPrefix(script, "/usr/bin/"), strings.HasPrefix(script, "/usr/share/"):
+		return filepath.Join(filepath.Dir(packagedConfig), file)
+	}
+	return ""
+}
+
+// isMasked ignores a mask below /run, which the next boot removes.
+func isMasked(name string) bool {
+	target, err := os.Readlink(filepath.Join(adminUnitDir, name))
+	return err == nil && target == os.DevNull
+}
+
+// stopAndMask stops the unit first, because a masked one has lost its ExecStop. It leaves the unit enabled, which has no
+// effect while it is masked.
+func (u unit) stopAndMask(ctx context.Context, out io.Writer) error {
+	if state := u["ActiveState"]; state != "inactive" && state != "failed" {
+		if _, err := systemctl(ctx, "stop", "--", u.name()); err != nil {
+			return err
+		}
+	}
+	if path := filepath.Join(adminUnitDir, u.name()); exists(path) && !isMasked(u.name()) { // the mask needs that path
+		kept, err := moveAside(path)
+		if err != nil {
+			return err
+		}
+		fmt.Fprintf(out, "%s is kept as %s.\n", path, kept)
+	}
+	if _, err := systemctl(ctx, "mask", "--", u.name()); err != nil {
+		return err
+	}
+	syscall.Sync() // systemctl does not make its link durable
+	fmt.Fprintf(out, "%s is stopped and masked.\n", u.name())
+	return nil
+}
+
+// unmask does without 'systemctl unmask', which would also disable a unit whose file was moved aside.
+func unmask(ctx context.Context, name string, out io.Writer) (err error) {
+	path := filepath.Join(adminUnitDir, name)
+	switch {
+	case exists(path) && !isMasked(name): // the unit has been installed again
+	case exists(path + asideSuffix):
+		err = durable.Rename(path+asideSuffix, path)
+	case exists(path):
+		if err = os.Remove(path); err == nil {
+			err = durable.SyncDir(adminUnitDir)
+		}
+	}
+	if err == nil && hasSystemd() {
+		_, err = systemctl(ctx, "daemon-reload")
+	}
+	if err == nil {
+		fmt.Fprintf(out, "%s is unmasked.\n", name)
+	}
+	return err
+}

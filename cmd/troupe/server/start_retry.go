@@ -1,0 +1,68 @@
+package server
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"net"
+	"sync"
+	"syscall"
+	"time"
+
+	"troupe/actors"
+	"troupe/actors/config"
+	"troupe/cmd/troupe/ports"
+	"troupe/cmd/troupe/retire"
+)
+
+const (
+	// dnsTimeout is how long the server's own host name may fail to resolve, as it can while the machine boots.
+	dnsTimeout = 20 * time.Second
+	// bindTimeout is how long a port may stay in use: the kernel releases a killed process's file locks slightly before
+	// its ports.
+	bindTimeout = 2 * time.Second
+	// migratedBindTimeout replaces bindTimeout after a migration. A retired ZooKeeper that is started again opens its client
+	// port before it finds its data disabled, and exits.
+	migratedBindTimeout = 30 * time.Second
+	// bindRetryInterval is shorter than the pause of a service that keeps restarting.
+	bindRetryInterval = 100 * time.Millisecond
+	dnsRetryInterval  = time.Second
+)
+
+// start starts the server, retrying while its host name does not resolve or a port is in use. The zoo.cfg path is used
+// only in error messages.
+func start(ctx context.Context, path string, cfg *config.Config, o actors.Options) (*actors.Server, error) {
+	hasTakenOver := sync.OnceValue(func() bool { return retire.HasTakenOver(cfg) })
+	for begun, warned := time.Now(), false; ; {
+		s, err := actors.Start(cfg, o)
+		timeout, interval, why := bindTimeout, bindRetryInterval, "a port is in use; retrying in case its process is shutting down"
+		isInUse := errors.Is(err, syscall.EADDRINUSE)
+		switch {
+		case isInUse && hasTakenOver():
+			timeout = migratedBindTimeout
+		case isInUse:
+		case errors.As(err, new(*net.DNSError)):
+			timeout, interval, why = dnsTimeout, dnsRetryInterval, "cannot resolve this server's own host name yet; retrying"
+		default:
+			return s, err
+		}
+		switch {
+		case time.Since(begun) <= timeout:
+		case isInUse && hasTakenOver():
+			return nil, cmp.Or(retire.CheckOwnClientPorts(ctx, cfg), ports.ExplainInUse(err, cfg, path))
+		case isInUse:
+			return nil, ports.ExplainInUse(err, cfg, path)
+		default:
+			return nil, err
+		}
+		if !warned {
+			warned = true
+			o.Log.Warn().Str("code", "start_retry").Err(err).Dur("patience_ms", timeout).Msg(why)
+		}
+		select {
+		case <-ctx.Done():
+			return nil, err
+		case <-time.After(interval):
+		}
+	}
+}
