@@ -110,9 +110,27 @@ func (s *Harness) FakePeerSenders(ids ...wire.ServerID) (*role.Senders, map[wire
 	senders, servers := &role.Senders{}, map[wire.ServerID]*Recorder{}
 	for _, id := range ids {
 		servers[id] = s.NewRecorder(fmt.Sprint("server ", id), nil)
-		senders.Set(id, servers[id].PID)
+		senders.Set(id, fakeSender{s, servers[id]})
 	}
 	return senders, servers
+}
+
+// fakeSender passes a copy of each role.Send to a Recorder.
+type fakeSender struct {
+	harness *Harness
+	to      *Recorder
+}
+
+// Send implements role.Sender.
+func (f fakeSender) Send(s role.Send) {
+	f.harness.Send(f.to.PID, &role.Send{Messages: cloneMessages(s.Messages), Urgent: cloneMessages(s.Urgent)})
+}
+
+func cloneMessages(all []peermsg.Parts) (clones []peermsg.Parts) {
+	for _, m := range all {
+		clones = append(clones, peermsg.Parts{m.AppendTo(nil)})
+	}
+	return clones
 }
 
 // NextPeerMessage waits for the next message that the actor sends to the peer whose Recorder is r. The test fails

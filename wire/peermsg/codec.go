@@ -2,6 +2,7 @@ package peermsg
 
 import (
 	"fmt"
+	"sync"
 
 	"troupe/wire"
 	"troupe/wire/internal/pack"
@@ -13,6 +14,12 @@ type Packer struct {
 	w       *pack.Writer
 	records *schema.Packer // encodes the WAL records inside a message
 	scratch []byte         // reusable buffer for the headers of those records
+	coder   coder          // a field, because a local variable would escape through PeerMessage.code
+
+	// The memory of PackParts.
+	buffer []byte
+	free   []byte // empty, with the capacity that no part uses yet
+	parts  Parts  // of all messages since Release
 }
 
 // NewPacker returns a Packer.
@@ -24,7 +31,25 @@ type coder struct {
 	packer   *Packer      // the encoder; nil when decoding
 	unpacker *pack.Reader // the decoder; used if there is no encoder
 	sharing  bool         // large records are not copied: see PackParts
-	parts    Parts        // if sharing, what precedes the bytes in the encoder's buffer
+}
+
+// decoders has the coders of UnpackMessage, which any goroutine may call.
+var decoders = sync.Pool{New: func() any { return new(coder) }}
+
+// pack appends a message to dst, and leaves the result in p.w.
+func (p *Packer) pack(dst []byte, m PeerMessage, sharing bool) {
+	p.coder = coder{packer: p, sharing: sharing}
+	p.w.Reset(dst)
+	p.w.Uint(uint64(m.kind()))
+	m.code(&p.coder)
+}
+
+// unpack decodes the fields of a message.
+func unpack(u *pack.Reader, m PeerMessage) {
+	c := decoders.Get().(*coder)
+	c.unpacker = u
+	m.code(c)
+	decoders.Put(c)
 }
 
 func codeUint[T ~uint8 | ~uint32 | ~uint64](c *coder, v *T) {
@@ -134,12 +159,7 @@ func (c *coder) record(v *schema.Record) {
 	if c.unpacker.Err() != nil {
 		return
 	}
-	r, err := schema.UnpackRecord(b)
-	if err != nil {
-		c.unpacker.Fail(err)
-		return
-	}
-	*v = *r
+	c.unpacker.Fail(v.Unpack(b))
 }
 
 func (m *Notification) code(c *coder) {

@@ -420,9 +420,7 @@ func newMessage[T any, M interface {
 
 // PackMessage appends a message to dst.
 func (p *Packer) PackMessage(dst []byte, m PeerMessage) []byte {
-	p.w.Reset(slices.Grow(dst, sizeHint(m)))
-	p.w.Uint(uint64(m.kind()))
-	m.code(&coder{packer: p})
+	p.pack(slices.Grow(dst, sizeHint(m)), m, false)
 	return p.w.End()
 }
 
@@ -456,7 +454,7 @@ func UnpackMessage(b []byte) (PeerMessage, error) {
 		u.Fail(fmt.Errorf("unknown message type %d", kind))
 	} else {
 		m = fresh()
-		m.code(&coder{unpacker: u})
+		unpack(u, m)
 	}
 	if err := u.End(); err != nil {
 		return nil, fmt.Errorf("peer message: %w", err)

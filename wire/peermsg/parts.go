@@ -1,5 +1,7 @@
 package peermsg
 
+import "slices"
+
 // Parts is an encoded message: the concatenation of its elements.
 type Parts [][]byte
 
@@ -11,17 +13,48 @@ func (p Parts) Len() (n int) {
 	return n
 }
 
+// AppendTo appends the message to b.
+func (p Parts) AppendTo(b []byte) []byte {
+	for _, part := range p {
+		b = append(b, part...)
+	}
+	return b
+}
+
 // minSharedBytes is the size from which PackParts does not copy a record's data.
 const minSharedBytes = 16 << 10
 
-// PackParts encodes a message like PackMessage, but without copying large records: their data become parts of the
-// result, and must not change while that is in use.
+// maxKeptBytes is the size of the largest buffer that a Packer reuses.
+const maxKeptBytes = 512 << 10
+
+// PackParts encodes a message like PackMessage, but into the Packer's own memory, and without copying large records:
+// their data become parts of the result, and must not change while that is in use. The result is valid until Release.
 func (p *Packer) PackParts(m PeerMessage) Parts {
-	c := coder{packer: p, sharing: true}
-	p.w.Reset(make([]byte, 0, sizeHint(m)-sharedBytes(m)))
-	p.w.Uint(uint64(m.kind()))
-	m.code(&c)
-	return append(c.parts, p.w.End())
+	if size := sizeHint(m) - sharedBytes(m); size > cap(p.free) {
+		p.buffer = make([]byte, 0, max(size, min(2*cap(p.buffer), maxKeptBytes))) // earlier results keep the old buffer
+		p.free = p.buffer
+	}
+	first := len(p.parts)
+	p.pack(p.free, m, true)
+	p.endPart()
+	return slices.Clip(p.parts[first:])
+}
+
+// endPart makes a part of the bytes that have been encoded since the last one.
+func (p *Packer) endPart() {
+	part := p.w.End()
+	p.parts = append(p.parts, slices.Clip(part))
+	p.free = part[len(part):]
+}
+
+// Release lets the Packer reuse the memory of all results of PackParts.
+func (p *Packer) Release() {
+	if cap(p.buffer) > maxKeptBytes {
+		p.buffer = nil
+	}
+	p.free = p.buffer
+	clear(p.parts)
+	p.parts = p.parts[:0]
 }
 
 // sharedBytes returns how many bytes of a message PackParts does not copy.
@@ -46,12 +79,12 @@ func sharedBytes(m PeerMessage) (n int) {
 
 // recordData encodes the data of a record, after its length.
 func (c *coder) recordData(data []byte) {
-	w := c.packer.w
+	p := c.packer
 	if !c.sharing || len(data) < minSharedBytes {
-		w.Raw(data)
+		p.w.Raw(data)
 		return
 	}
-	before := w.End()
-	c.parts = append(c.parts, before[:len(before):len(before)], data)
-	w.Reset(before[len(before):])
+	p.endPart()
+	p.parts = append(p.parts, data)
+	p.w.Reset(p.free)
 }

@@ -38,3 +38,32 @@ func TestPackParts_SharesLargeRecords(t *testing.T) {
 		}
 	}
 }
+
+func TestPackParts_ResultsStayIntactUntilRelease(t *testing.T) {
+	random := rand.New(rand.NewSource(1))
+	all := everyPeerMessage(random)
+	for _, size := range []int{1, 1000, minSharedBytes - 1, minSharedBytes, maxKeptBytes + 1} {
+		data := make([]byte, size)
+		random.Read(data)
+		longName := []wire.ID{{Scheme: "x509", ID: string(data)}} // exceeds the size hint
+		all = append(all, &SnapshotChunk{Data: data}, &Propose{Entries: []schema.Entry{{Data: data}, {Data: data}}},
+			&SubmitRequest{Requests: []schema.Record{{Auth: longName, Body: data}}})
+	}
+	p := NewPacker()
+	for range 100 {
+		random.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
+		var results []Parts
+		for _, m := range all[:random.Intn(len(all))] {
+			results = append(results, p.PackParts(m))
+		}
+		for i, got := range results {
+			if !bytes.Equal(got.AppendTo(nil), NewPacker().PackMessage(nil, all[i])) {
+				t.Fatalf("message %d of %d, a %T, has changed before Release", i, len(results), all[i])
+			}
+		}
+		p.Release()
+		if n := cap(p.buffer); n > maxKeptBytes {
+			t.Fatalf("the Packer keeps %d bytes, want at most %d", n, maxKeptBytes)
+		}
+	}
+}

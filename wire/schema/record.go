@@ -114,9 +114,18 @@ func (p *Packer) PackRecordHeader(dst []byte, r *Record) []byte {
 
 // UnpackRecord decodes what Packer.PackRecord has encoded. The Body aliases b.
 func UnpackRecord(b []byte) (*Record, error) {
+	r := new(Record)
+	if err := r.Unpack(b); err != nil {
+		return nil, err
+	}
+	return r, nil
+}
+
+// Unpack is like UnpackRecord, but decodes into r.
+func (r *Record) Unpack(b []byte) error {
 	u := pack.NewReader(b)
 	u.ReadHeader(RecordFieldCount, recordFormat)
-	r := &Record{
+	*r = Record{
 		Zxid: wire.Zxid(u.Uint64()), ClusterVersion: uint8(u.Uint(math.MaxUint8)), Op: wire.OpCode(u.Int32()),
 		Time: u.Int64(), Session: wire.SessionID(u.Int64()), SessionGeneration: SessionGeneration(u.Uint64()),
 		Cxid: wire.Xid(u.Int32()), Flags: RecordFlags(u.Uint(math.MaxUint16)),
@@ -124,9 +133,9 @@ func UnpackRecord(b []byte) (*Record, error) {
 	r.Auth = readIdentities(u)
 	r.Body = u.BytesView()
 	if err := u.End(); err != nil {
-		return nil, fmt.Errorf("record: %w", err)
+		return fmt.Errorf("record: %w", err)
 	}
-	return r, nil
+	return nil
 }
 
 // readIdentities reads the identities of a client.

@@ -117,7 +117,7 @@ func (e *Elector) step(c actor.Context, ev election.Event) {
 	for _, f := range e.effects {
 		switch f := f.(type) {
 		case election.Send:
-			e.outbox.SendNow(c, f.To, f.Notification)
+			e.outbox.SendNow(f.To, f.Notification)
 		case election.Elected:
 			c.Send(c.Parent(), &Elected{f.Leader, e.electionID})
 		case election.LeaderLost:

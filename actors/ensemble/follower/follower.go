@@ -84,7 +84,7 @@ func (f *Follower) Receive(c actor.Context) {
 		}
 	case protoactor.FlushBatch:
 		f.flusher.Flushed()
-		f.outbox.Flush(c)
+		f.outbox.Flush()
 	case *tree.Applied:
 		f.onApplied(c)
 	case *tree.Drained:
@@ -139,7 +139,7 @@ func (f *Follower) Receive(c actor.Context) {
 		c.Request(f.o.Tree, &tree.ListSessions{})
 		f.scheduleTick(c)
 	case *actor.Stopping:
-		f.outbox.Flush(c)
+		f.outbox.Flush()
 		f.timer.Stop()
 		f.abortTransfer()
 	}

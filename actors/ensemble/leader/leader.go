@@ -215,7 +215,7 @@ func (l *Leader) onStarted(c actor.Context) {
 }
 
 func (l *Leader) onStopping(c actor.Context) {
-	l.outbox.Flush(c)
+	l.outbox.Flush()
 	for _, t := range l.timers {
 		t.Stop()
 	}
@@ -254,7 +254,7 @@ func (l *Leader) step(c actor.Context, e zab.Event) {
 func (l *Leader) onBatchEnd(c actor.Context) {
 	l.needsFlush = false
 	l.step(c, zab.Flush{Now: l.now()})
-	l.outbox.Flush(c)
+	l.outbox.Flush()
 	l.flusher.Flushed()
 	if l.needsFlush {
 		l.flusher.Schedule(c)
@@ -316,7 +316,7 @@ func (l *Leader) perform(c actor.Context, f zab.Effect) {
 		l.beginTransfer(c, f)
 	case zab.RoleEnded:
 		l.ended = true
-		l.outbox.Flush(c) // learners must get the last commits before the elector tells them that the leader is gone
+		l.outbox.Flush() // learners must get the last commits before the elector tells them that the leader is gone
 		c.Send(c.Parent(), &role.Ended{Role: c.Self(), Cause: f.Cause, Reason: f.Reason, NeedSnapshot: f.NeedSnapshot, Halt: f.Halt,
 			SuspendCandidacy: f.SuspendCandidacy, CarryOver: l.zab.RetainedState(), CreatedSessions: l.clients.End()})
 	case zab.TruncateLog, zab.SendDigest, zab.LogDiverged:

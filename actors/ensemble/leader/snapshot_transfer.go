@@ -64,16 +64,16 @@ func (l *Leader) beginTransfer(c actor.Context, f zab.SendSnapshot) {
 		l.o.Logger.Info().Str("code", "snapshot_send_queued").Int64("server", int64(f.Peer)).Int("maxConcurrentSnapSyncs", limit).
 			Msg("a server waits for its snapshot, because the leader is already sending the maximum number of snapshots")
 		t.endWait = make(chan struct{})
-		go l.keepWaiting(c.ActorSystem().Root, f, t, l.tickInterval)
+		go l.keepWaiting(f, t, l.tickInterval)
 	}
 }
 
 // keepWaiting keeps a waiting learner from timing out and losing its place, and runs in its own goroutine. The
 // keepalive is a Commit of nothing, which learners of every release accept in any phase.
-func (l *Leader) keepWaiting(root *actor.RootContext, f zab.SendSnapshot, t *snapshotTransfer, interval time.Duration) {
+func (l *Leader) keepWaiting(f zab.SendSnapshot, t *snapshotTransfer, interval time.Duration) {
 	outbox := role.NewOutbox(l.o.Senders)
 	for {
-		outbox.SendNow(root, f.Peer, &peermsg.Commit{JoinAttemptID: f.JoinID})
+		outbox.SendNow(f.Peer, &peermsg.Commit{JoinAttemptID: f.JoinID})
 		select {
 		case <-t.stop:
 			return
@@ -114,12 +114,12 @@ func (l *Leader) startTransfer(c actor.Context, f zab.SendSnapshot, t *snapshotT
 	for range maxChunksInFlight {
 		t.credits <- struct{}{}
 	}
-	l.outbox.Flush(c) // earlier messages, such as peermsg.LogDiverged, must arrive before the snapshot
+	l.outbox.Flush() // earlier messages, such as peermsg.LogDiverged, must arrive before the snapshot
 	self := c.Self()
 	root := c.ActorSystem().Root
 	outbox := role.NewOutbox(l.o.Senders)
 	go func() {
-		release, err := l.sendSnapshot(f, t, func(m peermsg.PeerMessage) { outbox.SendNow(root, f.Peer, m) })
+		release, err := l.sendSnapshot(f, t, func(m peermsg.PeerMessage) { outbox.SendNow(f.Peer, m) })
 		if release != nil {
 			time.AfterFunc(walPinDuration, release) // releases the WAL even if this actor has stopped by then
 		}

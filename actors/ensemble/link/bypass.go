@@ -33,7 +33,7 @@ const (
 // urgentMessage is an urgent message that the peer has not confirmed.
 type urgentMessage struct {
 	frame   uint64 // the original is in this frame or an earlier one
-	message peermsg.Parts
+	message []byte
 }
 
 // bypass is the sending side's state, from when a link comes up until it goes down. peerConn.mu guards it.
@@ -123,14 +123,12 @@ func (p *peerConn) takeCopies(b *bypass) (packets []byte) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, u := range b.unconfirmed[b.copied:] {
-		size := frameNumberSize + u.message.Len()
+		size := frameNumberSize + len(u.message)
 		if size > maxBatch {
 			break // nothing may overtake it
 		}
 		packets = binary.BigEndian.AppendUint64(appendPacketHeader(packets, packetMessage, size), u.frame)
-		for _, part := range u.message {
-			packets = append(packets, part...)
-		}
+		packets = append(packets, u.message...)
 		b.copied++
 	}
 	return packets

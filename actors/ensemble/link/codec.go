@@ -45,7 +45,7 @@ func (c codec) Marshal(v any) (mem.BufferSlice, error) {
 	if !ok {
 		return c.CodecV2.Marshal(v)
 	}
-	parts, err := c.encode(nil, m)
+	parts, err := c.encode(nil, nil, m)
 	out := make(mem.BufferSlice, len(parts))
 	for i, part := range parts {
 		out[i] = mem.SliceBuffer(part)
@@ -53,8 +53,9 @@ func (c codec) Marshal(v any) (mem.BufferSlice, error) {
 	return out, err
 }
 
-// encode appends the protobuf encoding of m to parts, in pieces. It does not copy a batch's data.
-func (c codec) encode(parts [][]byte, m *remote.RemoteMessage) ([][]byte, error) {
+// encode appends the protobuf encoding of m to parts, in pieces. It does not copy a batch's data. The bytes around
+// the data are appended to heads.
+func (c codec) encode(parts [][]byte, heads []byte, m *remote.RemoteMessage) ([][]byte, error) {
 	batch := m.GetMessageBatch()
 	if batch == nil {
 		whole, err := proto.Marshal(m)
@@ -67,7 +68,6 @@ func (c codec) encode(parts [][]byte, m *remote.RemoteMessage) ([][]byte, error)
 	first := len(parts)
 	size := len(names)
 	parts = append(parts, nil, names)
-	heads := make([]byte, 0, 16) // the bytes around the data, for all envelopes
 	for _, e := range batch.Envelopes {
 		var fields []byte
 		if e.TypeId|e.Target|e.Sender|e.SerializerId != 0 || e.TargetRequestId|e.SenderRequestId != 0 || e.MessageHeader != nil {
@@ -118,14 +118,23 @@ func (c codec) Unmarshal(data mem.BufferSlice, v any) error {
 	for i, part := range data {
 		parts[i] = part.ReadOnlyData()
 	}
-	return c.decode(bytes.Join(parts, nil), m)
+	return c.decode(bytes.Join(parts, nil), m, new(batchMemory))
 }
 
-// decode decodes a message. The payloads of a batch alias whole.
-func (c codec) decode(whole []byte, m *remote.RemoteMessage) error {
+// batchMemory has room for a decoded batch with one envelope, which is what a sender writes.
+type batchMemory struct {
+	content   remote.RemoteMessage_MessageBatch
+	batch     remote.MessageBatch
+	envelopes [1]*remote.MessageEnvelope
+	first     remote.MessageEnvelope
+}
+
+// decode decodes a message. A batch is valid until memory is used again, and its payloads alias whole.
+func (c codec) decode(whole []byte, m *remote.RemoteMessage, memory *batchMemory) error {
 	if content, rest := leadingField(fieldBatch, whole); content != nil && len(rest) == 0 {
-		if batch := c.readBatch(content); batch != nil {
-			m.MessageType = &remote.RemoteMessage_MessageBatch{MessageBatch: batch}
+		if batch := c.readBatch(content, memory); batch != nil {
+			memory.content.MessageBatch = batch
+			m.MessageType = &memory.content
 			return nil
 		}
 	}
@@ -134,7 +143,7 @@ func (c codec) decode(whole []byte, m *remote.RemoteMessage) error {
 
 // readBatch decodes a batch whose envelopes come last, as Marshal writes it. It returns nil for any
 // other encoding, and for data that is no batch.
-func (c codec) readBatch(b []byte) *remote.MessageBatch {
+func (c codec) readBatch(b []byte, memory *batchMemory) *remote.MessageBatch {
 	head, envelopes := splitAtField(fieldEnvelope, b)
 	names := c.lastReceived.Load()
 	if names == nil || !bytes.Equal(names.encoded, head) {
@@ -144,14 +153,22 @@ func (c codec) readBatch(b []byte) *remote.MessageBatch {
 		}
 		c.lastReceived.Store(names)
 	}
-	m := &remote.MessageBatch{TypeNames: names.decoded.TypeNames, Targets: names.decoded.Targets, Senders: names.decoded.Senders}
+	*memory = batchMemory{}
+	m := &memory.batch
+	m.TypeNames = names.decoded.TypeNames
+	m.Targets = names.decoded.Targets
+	m.Senders = names.decoded.Senders
+	m.Envelopes = memory.envelopes[:0]
 	for len(envelopes) > 0 {
 		var content []byte
 		content, envelopes = leadingField(fieldEnvelope, envelopes)
 		if content == nil {
 			return nil
 		}
-		e := new(remote.MessageEnvelope)
+		e := &memory.first
+		if len(m.Envelopes) > 0 {
+			e = new(remote.MessageEnvelope)
+		}
 		rest, data := splitAtField(fieldData, content)
 		if len(rest) > 0 && proto.Unmarshal(rest, e) != nil {
 			return nil

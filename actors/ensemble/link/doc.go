@@ -8,7 +8,7 @@
 // A Network is one server's end of all links. It consists of the remote, a guard that admits only frames from
 // authenticated peers, the actor quorum that receives these frames, and a dialer that can close each stream. A Link is
 // the actor for one peer: it performs the handshake, detects failures by heartbeats, and opens and closes the sender.
-// The sender is a process that writes to the outbound stream without going through the Link's mailbox:
+// The sender writes to the outbound stream without going through the Link's mailbox:
 //
 //	owner --role.Send--> sender --frames--> remote ... guard --> quorum --Deliver--> owner
 //	Link  --heartbeat, goodbye--> remote ... guard --> quorum --gotHeartbeat, broken--> Link

@@ -1,21 +1,45 @@
 package link
 
 import (
+	"slices"
 	"sync"
 
 	"github.com/asynkron/protoactor-go/remote"
 )
 
-// The TCP transport reuses the buffers of large frames, in both directions. A reused buffer need not be zeroed, is often
-// still in the CPU's cache, and makes no garbage.
+// The TCP transport reuses the buffers of outbound frames, and of inbound fragments. A reused buffer need not be zeroed,
+// is often still in the CPU's cache, and makes no garbage.
+
+// spareBuffer keeps the memory of the last payload that was written to a peer, for the next one. A buffer has one owner
+// at a time: the sender that has taken it, then the remote, and then the transport, which puts it back.
+type spareBuffer struct {
+	mu     sync.Mutex
+	buffer []byte
+}
+
+// take returns an empty buffer with room for size bytes.
+func (s *spareBuffer) take(size int) []byte {
+	s.mu.Lock()
+	b := s.buffer
+	s.buffer = nil
+	s.mu.Unlock()
+	return slices.Grow(b[:0], size)
+}
+
+// put takes the payloads out of a batch that has been written.
+func (s *spareBuffer) put(b *remote.MessageBatch) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, e := range b.GetEnvelopes() {
+		s.buffer = e.MessageData
+		e.MessageData = nil
+	}
+}
 
 // frameBuffer has room for the largest frame, and for the encodings around it.
 type frameBuffer [fragmentSize + 1<<10]byte
 
 var frameBuffers = sync.Pool{New: func() any { return new(frameBuffer) }}
-
-// minPooledFrame is the size from which an outbound frame is encoded in a frameBuffer.
-const minPooledFrame = 64 << 10
 
 // asFrameBuffer returns the frameBuffer that begins with b, or nil if b is in other memory.
 func asFrameBuffer(b []byte) *frameBuffer {
@@ -23,16 +47,6 @@ func asFrameBuffer(b []byte) *frameBuffer {
 		return nil
 	}
 	return (*frameBuffer)(b[:cap(b)])
-}
-
-// recyclePayloads reuses the buffers of a batch that has been sent.
-func recyclePayloads(b *remote.MessageBatch) {
-	for _, e := range b.GetEnvelopes() {
-		if buffer := asFrameBuffer(e.MessageData); buffer != nil {
-			e.MessageData = nil
-			frameBuffers.Put(buffer)
-		}
-	}
 }
 
 // newPacketBody returns memory for the body of an inbound packet. Only full fragments get a frameBuffer, because a

@@ -9,7 +9,7 @@ import (
 // The wanted bytes are those of released servers, and never change.
 func TestGolden_FramesAndPacketsKeepTheirBytes(t *testing.T) {
 	const nonceAndSequence = "\x00\x00\x00\x00\x00\x00\x00\x07\x00\x00\x00\x00\x00\x00\x00\x09"
-	copies := &bypass{unconfirmed: []urgentMessage{{frame: 9, message: peermsg.Parts{[]byte("m")}}}}
+	copies := &bypass{unconfirmed: []urgentMessage{{frame: 9, message: []byte("m")}}}
 	for name, c := range map[string]struct {
 		got  []byte
 		want string

@@ -7,6 +7,7 @@ import (
 	"io"
 	"net"
 	"os"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -361,11 +362,26 @@ func (s *testServer) link(peer wire.ServerID, o setup) *testLink {
 func one(m []byte) *role.Send { return &role.Send{Messages: []peermsg.Parts{{m}}} }
 
 func (s *testServer) send(peer wire.ServerID, message any) {
-	to := s.links[peer].pid
-	if _, ok := message.(*role.Send); ok {
-		to = s.net.Sender(peer)
+	if m, ok := message.(*role.Send); ok {
+		// The messages are overwritten afterwards, as by an Outbox.
+		lent := role.Send{Messages: cloneMessages(m.Messages), Urgent: cloneMessages(m.Urgent)}
+		s.net.Sender(peer).Send(lent)
+		for _, part := range slices.Concat(slices.Concat(lent.Messages, lent.Urgent)...) {
+			clear(part)
+		}
+		return
 	}
-	s.system.Root.Send(to, message)
+	s.system.Root.Send(s.links[peer].pid, message)
+}
+
+func cloneMessages(all []peermsg.Parts) []peermsg.Parts {
+	clones := make([]peermsg.Parts, len(all))
+	for i, m := range all {
+		for _, part := range m {
+			clones[i] = append(clones[i], slices.Clone(part))
+		}
+	}
+	return clones
 }
 
 // pair starts two servers, and waits until their link is up.

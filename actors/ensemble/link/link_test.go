@@ -32,7 +32,13 @@ func exchange(t testing.TB, a, b *testServer) {
 
 func TestLink_DeliversInOrder(t *testing.T) {
 	t.Parallel()
-	_, a, b := pair(t, setup{})
+	t.Run("TCP", func(t *testing.T) { checkDeliveryInOrder(t, setup{}) })
+	// This transport queues a frame, whose buffer must then not be reused.
+	t.Run("gRPC", func(t *testing.T) { checkDeliveryInOrder(t, setup{change: grpcOnly(1)}) })
+}
+
+func checkDeliveryInOrder(t *testing.T, o setup) {
+	_, a, b := pair(t, o)
 	const n = 5000
 	for i := range uint64(n) {
 		a.send(2, one(append(number(i), "body"...)))

@@ -91,7 +91,7 @@ func (p *peerConn) openTCP(ctx context.Context, firstAddress int) (*tcpOutbound,
 	answer, err := readPreface(packets.reader)
 	switch {
 	case err == nil && string(answer) == tcpPreface:
-		return newTCPOutbound(ctx, packets, socket), nil
+		return newTCPOutbound(ctx, packets, socket, &p.spare), nil
 	case err == nil:
 		err = errOtherProtocol
 	case !errors.Is(err, os.ErrDeadlineExceeded) && ctx.Err() == nil:

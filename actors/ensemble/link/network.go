@@ -17,6 +17,7 @@ import (
 	"troupe/actors/ensemble/peerrpc"
 	"troupe/actors/ensemble/quorumport"
 	"troupe/actors/ensemble/resolver"
+	"troupe/actors/ensemble/role"
 	"troupe/actors/protoactor"
 	"troupe/wire"
 	"troupe/wire/peermsg"
@@ -132,7 +133,6 @@ func (n *Network) start() (err error) {
 		return err
 	}
 	n.events = n.o.System.EventStream.Subscribe(n.onEvent)
-	n.peers.start()
 	n.requests = peerrpc.NewEndpoint(o.Self, n.dialer, n, o.Log)
 	n.requests.Handle(func(h *peerrpc.Handlers) { h.SideConnection = n.serveSideConn })
 	n.serveGRPC()
@@ -147,8 +147,8 @@ func (n *Network) SetNonMemberHandler(f func(peermsg.Hello) error) { n.onUnliste
 // SetLinkRequestHandler sets the callback for the Hello of a peer that needs a link, which may have no actor here yet.
 func (n *Network) SetLinkRequestHandler(f func(wire.ServerID)) { n.onLinkRequest.Store(&f) }
 
-// Sender returns the actor process that writes messages to the outbound stream to another server. It accepts role.Send.
-func (n *Network) Sender(to wire.ServerID) *actor.PID { return n.peers.get(to).sender }
+// Sender returns the writer of messages to the outbound stream to another server.
+func (n *Network) Sender(to wire.ServerID) role.Sender { return sender{n.peers.get(to)} }
 
 // logicalAddress returns the logical name that stands for a server's address in actor PIDs. The dialer maps it to a network
 // address.
@@ -193,7 +193,6 @@ func (n *Network) Close() {
 	for _, p := range n.peers.all() {
 		p.closeStream()
 		n.requests.LinkDown(p.peer)
-		n.o.System.ProcessRegistry.Remove(p.sender)
 	}
 	n.port.Close()
 	n.server.Stop() // the remote is not shut down: its Shutdown takes seconds and panics

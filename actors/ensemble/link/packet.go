@@ -95,10 +95,12 @@ type packetConn struct {
 	codec     codec
 	socket    io.Closer
 	fragments fragmentBuffers // only for the reading goroutine
+	received  batchMemory     // likewise
 
 	writeMu sync.Mutex
 	writer  io.Writer // a socketWriter, or TLS on top of one
 	parts   [][]byte  // scratch space for an encoded message
+	heads   [32]byte  // scratch space for the protobuf fields around its data
 	scratch []byte    // scratch space for the bytes of one write
 
 	closeOnce sync.Once
@@ -143,7 +145,7 @@ func (c *packetConn) read(m *remote.RemoteMessage, limit int) (kind byte, err er
 	case kind == packetStatus:
 		return 0, c.close(decodeStatus(body))
 	case kind == packetMessage:
-		if err := c.codec.decode(body, m); err != nil {
+		if err := c.codec.decode(body, m, &c.received); err != nil {
 			return 0, fmt.Errorf("%w: %w", errBadPacket, err)
 		}
 		c.fragments.onPacket(body, m)
@@ -155,7 +157,7 @@ func (c *packetConn) read(m *remote.RemoteMessage, limit int) (kind byte, err er
 func (c *packetConn) writeMessage(m *remote.RemoteMessage) error {
 	c.writeMu.Lock()
 	defer c.writeMu.Unlock()
-	parts, err := c.codec.encode(c.parts[:0], m)
+	parts, err := c.codec.encode(c.parts[:0], c.heads[:0], m)
 	if err != nil {
 		return err
 	}

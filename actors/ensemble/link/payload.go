@@ -1,14 +1,14 @@
 package link
 
 import (
-	"bytes"
-	"encoding/binary"
 	"errors"
 
 	"github.com/asynkron/protoactor-go/remote"
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/runtime/protoiface"
 	"google.golang.org/protobuf/types/known/wrapperspb"
+
+	"troupe/wire/peermsg"
 )
 
 // Proto.Actor's remote sees a frame as a protobuf BytesValue. Its default codec would copy each frame twice, into
@@ -25,23 +25,14 @@ type encodedPayload struct {
 
 var emptyValue = new(wrapperspb.BytesValue).ProtoReflect()
 
-// newPayload concatenates the parts of a frame, and encodes the result as a BytesValue.
-func newPayload(frame ...[]byte) *encodedPayload {
-	size := 0
-	for _, part := range frame {
-		size += len(part)
-	}
-	var head [1 + binary.MaxVarintLen32]byte
-	parts := append(make([][]byte, 0, 8), appendFieldHead(head[:0], fieldValue, size))
-	parts = append(parts, frame...)
-	if size < minPooledFrame || size > headerSize+fragmentSize {
-		return &encodedPayload{emptyValue, bytes.Join(parts, nil)}
-	}
-	encoded := frameBuffers.Get().(*frameBuffer)[:0]
-	for _, part := range parts {
-		encoded = append(encoded, part...)
-	}
-	return &encodedPayload{emptyValue, encoded}
+// beginPayload returns the start of a BytesValue, with room for the frame that has to be appended.
+func (p *peerConn) beginPayload(frameSize int) []byte {
+	return appendFieldHead(p.spare.take(1+maxUvarint+frameSize), fieldValue, frameSize)
+}
+
+// encodePayload concatenates the parts of a frame, and encodes the result as a BytesValue.
+func (p *peerConn) encodePayload(frame ...[]byte) []byte {
+	return peermsg.Parts(frame).AppendTo(p.beginPayload(peermsg.Parts(frame).Len()))
 }
 
 // ProtoReflect implements proto.Message.

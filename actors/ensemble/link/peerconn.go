@@ -19,7 +19,7 @@ type peerConn struct {
 	network *Network
 	peer    wire.ServerID
 	pid     *actor.PID // PID of the actor on the other server that receives frames
-	sender  *actor.PID // the actor process that writes messages to this peer
+	spare   spareBuffer
 
 	peerHello      atomic.Pointer[peermsg.Hello] // the peer's Hello while the link is up; otherwise nil
 	inbound        atomic.Pointer[inboundStream] // the stream on which the link last came up
@@ -130,7 +130,7 @@ func (p *peerConn) dial(id uint64, hello []byte) {
 	if p.state == streamIdle && !p.retired && p.network.done.Err() == nil {
 		p.state = streamDialing
 		p.sentID = id
-		p.send(hello)
+		p.send(p.encodePayload(hello))
 	}
 }
 
@@ -140,20 +140,27 @@ func (p *peerConn) sendHello(id uint64, hello []byte) {
 	defer p.mu.Unlock()
 	if p.state == open {
 		p.sentID = id
-		p.send(hello)
+		p.send(p.encodePayload(hello))
 	}
 }
 
-// frameLocked concatenates parts into one frame and sends it. The frame is dropped unless the stream is open. The
-// caller must hold p.mu.
+// frameLocked concatenates parts into one frame, and sends it as sendFrameLocked does.
 func (p *peerConn) frameLocked(parts ...[]byte) {
+	p.sendFrameLocked(p.encodePayload(parts...), peermsg.Parts(parts).Len())
+}
+
+// sendFrameLocked sends the payload of a frame, or drops it unless the stream is open. The caller must hold p.mu.
+func (p *peerConn) sendFrameLocked(payload []byte, frameSize int) {
 	if p.state == open {
-		p.out.estimator.OnSent(peermsg.Parts(parts).Len())
-		p.send(parts...)
+		p.out.estimator.OnSent(frameSize)
+		p.send(payload)
 	}
 }
 
-func (p *peerConn) send(parts ...[]byte) { p.network.o.System.Root.Send(p.pid, newPayload(parts...)) }
+// send passes a payload to Proto.Actor's remote, which then owns it.
+func (p *peerConn) send(payload []byte) {
+	p.network.o.System.Root.Send(p.pid, &encodedPayload{emptyValue, payload})
+}
 
 // closeStream closes the outbound stream, and reports true if there is none. The link actor is notified once it has
 // ended.

@@ -16,7 +16,6 @@ type peerConns struct {
 	removed          map[wire.ServerID]*peerConn // removed peers that still have a stream; reused if they are added again
 	addresses        map[wire.ServerID]string
 	addressOverrides map[wire.ServerID]string // addresses that discovery has found, which override the configured ones
-	started          bool                     // the actor system has its address, so sender processes can be registered
 }
 
 // maxServers limits the number of known peers. Once it is reached, connections from further non-members are rejected.
@@ -79,29 +78,9 @@ func (c *peerConns) put(n *Network, id wire.ServerID, address string) {
 	}
 	delete(c.removed, id)
 	c.conns[id] = p
-	if c.started {
-		p.addSender()
-	}
 }
 
-// start registers a sender process for each peer that was added before the actor system had its address.
-func (c *peerConns) start() {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.started = true
-	for _, p := range c.conns {
-		p.addSender()
-	}
-}
-
-// addSender registers the process that messages for the peer are sent to.
-func (p *peerConn) addSender() {
-	// Cannot fail, because the name is unique.
-	p.sender, _ = p.network.o.System.ProcessRegistry.Add(sender{p}, "sender-to-"+logicalAddress(p.peer))
-}
-
-// remove deletes a peer. It unregisters the peer's sender process while it holds the lock, because a concurrent put may
-// register a new process under the same name.
+// remove deletes a peer.
 func (c *peerConns) remove(id wire.ServerID) *peerConn {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -113,9 +92,6 @@ func (c *peerConns) remove(id wire.ServerID) *peerConn {
 		return nil
 	}
 	c.removed[id] = p
-	if p.sender != nil {
-		p.network.o.System.ProcessRegistry.Remove(p.sender)
-	}
 	return p
 }
 

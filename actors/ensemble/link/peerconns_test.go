@@ -6,34 +6,6 @@ import (
 	"troupe/wire"
 )
 
-// TestNetwork_HasASenderExactlyWhileThePeerIsRegistered: while a peer is repeatedly added and removed, it has a sender
-// process exactly when it is in the peer table. Otherwise messages for it could be lost.
-func TestNetwork_HasASenderExactlyWhileThePeerIsRegistered(t *testing.T) {
-	a := newTestNetwork().start(t, 1, []wire.ServerID{2}, setup{})
-	done := make(chan struct{})
-	go func() {
-		defer close(done)
-		for range 10_000 {
-			a.net.peers.put(a.net, 3, "")
-			a.net.RemoveServer(3)
-		}
-	}()
-	for changing := true; changing; {
-		select {
-		case <-done:
-			changing = false
-		default:
-		}
-		a.net.peers.mu.RLock()
-		listed := a.net.peers.conns[3] != nil
-		_, hasSender := a.system.ProcessRegistry.GetLocal("sender-to-" + logicalAddress(3))
-		a.net.peers.mu.RUnlock()
-		if listed != hasSender {
-			t.Fatalf("peer listed = %t, has a sender = %t; want them equal", listed, hasSender)
-		}
-	}
-}
-
 // TestNetwork_ReconnectsToPeerThatIsRemovedAndAddedAgain: a peer is removed and added again while a stream to it is
 // still open or opening. The next link to that peer still comes up.
 func TestNetwork_ReconnectsToPeerThatIsRemovedAndAddedAgain(t *testing.T) {

@@ -7,30 +7,18 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/asynkron/protoactor-go/actor"
-
 	"troupe/actors/ensemble/role"
 	"troupe/cluster/backlog"
 	"troupe/wire/peermsg"
 )
 
-// sender is the actor process that writes messages to a peer's outbound stream. Other actors send to it directly,
-// bypassing the link actor, because every mailbox on the write path adds latency. The link actor enables sending and
-// receiving when the link comes up, and disables both before it reports the link down.
+// sender writes messages to a peer's outbound stream. Other actors call it directly, bypassing the link actor, because
+// every mailbox on the write path adds latency. The link actor enables sending and receiving when the link comes up,
+// and disables both before it reports the link down.
 type sender struct{ peerConn *peerConn }
 
-// SendUserMessage implements actor.Process.
-func (s sender) SendUserMessage(_ *actor.PID, message any) {
-	if m, ok := message.(*role.Send); ok {
-		s.peerConn.sendMessages(m.Messages, m.Urgent)
-	}
-}
-
-// SendSystemMessage implements actor.Process. A sender ignores system messages.
-func (sender) SendSystemMessage(*actor.PID, any) {}
-
-// Stop implements actor.Process.
-func (sender) Stop(*actor.PID) {}
+// Send implements role.Sender.
+func (s sender) Send(m role.Send) { s.peerConn.sendMessages(m.Messages, m.Urgent) }
 
 // outboundState is the state of the outbound direction.
 type outboundState struct {
@@ -61,7 +49,7 @@ func (p *peerConn) sendMessages(all, urgent []peermsg.Parts) {
 	}
 	if p.out.up && len(urgent) > 0 {
 		for _, m := range urgent {
-			p.out.bypass.unconfirmed = append(p.out.bypass.unconfirmed, urgentMessage{p.out.sent, m})
+			p.out.bypass.unconfirmed = append(p.out.bypass.unconfirmed, urgentMessage{p.out.sent, m.AppendTo(nil)})
 		}
 		p.expediteLocked()
 	}
@@ -75,16 +63,15 @@ const maxUvarint = 5
 
 // sendPacked sends as many of the first messages as fit into one frame, and returns their number.
 func (p *peerConn) sendPacked(all []peermsg.Parts) (n int) {
-	parts := append(make([][]byte, 0, 8), p.next(kindMessages))
-	lengths := []byte(nil)
-	for room := fragmentSize; n < len(all) && framedSize(all[n]) <= room; n++ {
-		m := all[n]
-		from := len(lengths)
-		lengths = binary.AppendUvarint(lengths, uint64(m.Len()))
-		parts = append(append(parts, lengths[from:]), m...)
-		room -= framedSize(m)
+	size := 0
+	for ; n < len(all) && size+framedSize(all[n]) <= fragmentSize; n++ {
+		size += framedSize(all[n])
 	}
-	p.frameLocked(parts...)
+	b := append(p.beginPayload(headerSize+size), p.next(kindMessages)...)
+	for _, m := range all[:n] {
+		b = m.AppendTo(binary.AppendUvarint(b, uint64(m.Len())))
+	}
+	p.sendFrameLocked(b, headerSize+size)
 	return n
 }
 

@@ -35,15 +35,16 @@ type tcpOutbound struct {
 	ctx    context.Context
 	dialed *packetConn
 	socket *quorumport.Socket // the socket of dialed
+	spare  *spareBuffer
 	// mergeTarget is the accepted connection that the stream should move to, from when the link is up.
 	mergeTarget atomic.Pointer[packetConn]
 	merged      atomic.Bool   // the stream has moved to mergeTarget
 	released    chan struct{} // closed when the peer has moved its stream to dialed, which tcpInbound then reads
 }
 
-func newTCPOutbound(ctx context.Context, dialed *packetConn, socket *quorumport.Socket) *tcpOutbound {
+func newTCPOutbound(ctx context.Context, dialed *packetConn, socket *quorumport.Socket, spare *spareBuffer) *tcpOutbound {
 	context.AfterFunc(ctx, dialed.cancel)
-	return &tcpOutbound{ctx: ctx, dialed: dialed, socket: socket, released: make(chan struct{})}
+	return &tcpOutbound{ctx: ctx, dialed: dialed, socket: socket, spare: spare, released: make(chan struct{})}
 }
 
 // SendMsg implements transportStream.
@@ -58,7 +59,7 @@ func (o *tcpOutbound) SendMsg(message any) error {
 		}
 		conn = target
 	}
-	defer recyclePayloads(m.GetMessageBatch()) // a write copies what the socket does not accept at once
+	defer o.spare.put(m.GetMessageBatch()) // a write copies what the socket does not accept at once
 	return conn.writeMessage(m)
 }
 

@@ -259,7 +259,7 @@ func FuzzReadPacket(f *testing.F) {
 				if kind == packetStatus && decodeStatus(body) == nil {
 					t.Fatalf("status %x is no error", body)
 				}
-				if m := new(remote.RemoteMessage); kind == packetMessage && newCodec().decode(body, m) == nil {
+				if m := new(remote.RemoteMessage); kind == packetMessage && newCodec().decode(body, m, new(batchMemory)) == nil {
 					_, _ = firstFrameKind(m), in.check(m.GetMessageBatch()) // must not panic
 				}
 			}

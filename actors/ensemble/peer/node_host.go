@@ -101,7 +101,7 @@ func (h host) StopReadOnlyRole() { h.actorContext.Stop(h.readOnly) }
 func (h host) EndReadOnlyMode() { h.leaveReadOnly(h.actorContext) }
 
 // Send implements node.Host.
-func (h host) Send(f zab.Send) { h.send(h.actorContext, f.To, f.Message) }
+func (h host) Send(f zab.Send) { h.send(f.To, f.Message) }
 
 // Probe implements node.Host.
 func (h host) Probe(address string) {

@@ -56,7 +56,7 @@ type Peer struct {
 	o                 Options
 	links             map[wire.ServerID]*actor.PID
 	optionalLinks     sync.Map                  // a set of server ids: see optional_links.go
-	senders           *role.Senders             // for each other server, the actor process that sends to it
+	senders           *role.Senders             // for each other server, its link's sender
 	route             atomic.Pointer[actor.PID] // the leader or follower that gets peer messages directly, or nil
 	clusterVersion    atomic.Uint32             // cluster version of the last record applied, read by the links' goroutines
 	reachable         map[wire.ServerID]bool
@@ -200,8 +200,8 @@ func (p *Peer) spawn(c actor.Context, kind string, producer actor.Producer) *act
 	return c.SpawnPrefix(supervise.Props(p.o.Logger, kind, producer), kind)
 }
 
-func (p *Peer) send(c actor.Context, to wire.ServerID, m peermsg.PeerMessage) {
-	role.NewOutbox(p.senders).SendNow(c, to, m)
+func (p *Peer) send(to wire.ServerID, m peermsg.PeerMessage) {
+	role.NewOutbox(p.senders).SendNow(to, m)
 }
 
 func (p *Peer) onUp(c actor.Context, m *linkUp) {

@@ -123,7 +123,7 @@ func (p *Peer) onPeerMessage(c actor.Context, m *messageReceived) {
 	}
 	pass, answer := p.node.Received(m.from, m.message)
 	if answer != nil {
-		p.send(c, answer.To, answer.Message)
+		p.send(answer.To, answer.Message)
 	}
 	if pass {
 		c.Send(p.role, received(m.from, m.message))

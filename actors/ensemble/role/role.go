@@ -7,7 +7,6 @@ package role
 import (
 	"github.com/asynkron/protoactor-go/actor"
 
-	"troupe/actors/protoactor"
 	"troupe/cluster/zab"
 	"troupe/wire"
 	"troupe/wire/peermsg"
@@ -84,82 +83,6 @@ type (
 	// actors have stopped using the current state.
 	SnapshotReceived struct{ Finish func() error }
 )
-
-// Send carries encoded messages to a peer's sender actor (see Senders), which transmits them. The messages must not be
-// modified afterwards. They are dropped if the link is down.
-type Send struct {
-	Messages []peermsg.Parts
-	Urgent   []peermsg.Parts // those of Messages that may overtake a backlog: see peermsg.IsUrgent
-}
-
-// Outbox encodes an actor's messages to other servers. It buffers them until the actor has handled the current batch of
-// its mailbox (see protoactor.BatchFlusher), and then sends them together.
-type Outbox struct {
-	senders       *Senders
-	packer        *peermsg.Packer
-	buffered      map[wire.ServerID]*Send
-	bufferedBytes int // total size of the buffered messages
-	flusher       *protoactor.BatchFlusher
-}
-
-// flushThreshold is the buffered size at which an Outbox flushes early, so that a lagging server can process the first
-// messages while the rest are encoded.
-const flushThreshold = 256 << 10
-
-// NewOutbox makes an Outbox.
-func NewOutbox(s *Senders) *Outbox {
-	return &Outbox{senders: s, packer: peermsg.NewPacker(), buffered: make(map[wire.ServerID]*Send)}
-}
-
-// WithBatchFlusher sets the BatchFlusher that schedules the flush of buffered messages, and returns o. Send requires a
-// flusher; SendNow does not.
-func (o *Outbox) WithBatchFlusher(t *protoactor.BatchFlusher) *Outbox {
-	o.flusher = t
-	return o
-}
-
-// Send buffers a message until the actor calls Flush after its current mailbox batch, or until flushThreshold are
-// buffered. If the link is down, the message is dropped, and the actor gets PeerDisconnected.
-func (o *Outbox) Send(c actor.Context, to wire.ServerID, msg peermsg.PeerMessage) {
-	if o.senders.Get(to) == nil {
-		return
-	}
-	s := o.buffered[to]
-	if s == nil {
-		s = &Send{}
-		o.buffered[to] = s
-	}
-	packed := o.packer.PackParts(msg)
-	s.Messages = append(s.Messages, packed)
-	if peermsg.IsUrgent(msg) {
-		s.Urgent = append(s.Urgent, packed)
-	}
-	o.bufferedBytes += packed.Len()
-	if o.bufferedBytes >= flushThreshold {
-		o.Flush(c)
-	} else {
-		o.flusher.Schedule(c)
-	}
-}
-
-// Flush sends all buffered messages.
-func (o *Outbox) Flush(c actor.SenderContext) {
-	for to, s := range o.buffered {
-		// The sender is missing if the server was removed after the message was buffered.
-		if pid := o.senders.Get(to); pid != nil {
-			c.Send(pid, s)
-		}
-	}
-	clear(o.buffered)
-	o.bufferedBytes = 0
-}
-
-// SendNow sends a message at once.
-func (o *Outbox) SendNow(c actor.SenderContext, to wire.ServerID, msg peermsg.PeerMessage) {
-	if pid := o.senders.Get(to); pid != nil {
-		c.Send(pid, &Send{Messages: []peermsg.Parts{o.packer.PackParts(msg)}})
-	}
-}
 
 // ServerIDsForLog converts server ids to int64 for log fields.
 func ServerIDsForLog(ids []wire.ServerID) []int64 {

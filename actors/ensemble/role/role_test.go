@@ -1,6 +1,7 @@
 package role
 
 import (
+	"math/rand/v2"
 	"reflect"
 	"testing"
 	"time"
@@ -10,8 +11,13 @@ import (
 
 	"troupe/actors/protoactor"
 	"troupe/actors/supervise"
+	"troupe/wire"
 	"troupe/wire/peermsg"
 )
+
+type senderFunc func(Send)
+
+func (f senderFunc) Send(s Send) { f(s) }
 
 // TestOutbox_BatchesMessages: messages sent during one mailbox batch are transmitted together. The outbox flushes
 // earlier once flushThreshold are buffered.
@@ -19,13 +25,8 @@ func TestOutbox_BatchesMessages(t *testing.T) {
 	sys := actor.NewActorSystem(actor.WithLoggerFactory(supervise.LoggerFactory(zerolog.Nop())))
 	t.Cleanup(sys.Shutdown)
 	sent := make(chan int, 10)
-	sender := sys.Root.Spawn(actor.PropsFromFunc(func(c actor.Context) {
-		if s, ok := c.Message().(*Send); ok {
-			sent <- len(s.Messages)
-		}
-	}))
 	senders := &Senders{}
-	senders.Set(2, sender)
+	senders.Set(2, senderFunc(func(s Send) { sent <- len(s.Messages) }))
 	outbox := NewOutbox(senders).WithBatchFlusher(new(protoactor.BatchFlusher))
 	sys.Root.Spawn(actor.PropsFromFunc(func(c actor.Context) {
 		switch c.Message().(type) {
@@ -38,7 +39,7 @@ func TestOutbox_BatchesMessages(t *testing.T) {
 			}
 			outbox.Send(c, 2, &peermsg.Commit{})
 		case protoactor.FlushBatch:
-			outbox.Flush(c)
+			outbox.Flush()
 		}
 	}))
 	for _, want := range []int{4, 1, 1} {
@@ -54,22 +55,52 @@ func TestOutbox_BatchesMessages(t *testing.T) {
 }
 
 func TestOutbox_LetsARenewalOvertakeWritesButNotItsTouches(t *testing.T) {
-	sys := actor.NewActorSystem(actor.WithLoggerFactory(supervise.LoggerFactory(zerolog.Nop())))
-	t.Cleanup(sys.Shutdown)
-	link := actor.NewFuture(sys, time.Minute)
+	sends := 0
 	senders := &Senders{}
-	senders.Set(2, link.PID())
-	outbox := NewOutbox(senders).WithBatchFlusher(new(protoactor.BatchFlusher))
-	sys.Root.Spawn(actor.PropsFromFunc(func(c actor.Context) {
-		if _, started := c.Message().(*actor.Started); started {
-			outbox.Send(c, 2, &peermsg.SubmitRequest{})
-			outbox.Send(c, 2, &peermsg.TouchSessions{})
-			outbox.Send(c, 2, &peermsg.SyncRequest{RequestID: peermsg.LeaseRenewalBit})
-			outbox.Flush(c)
+	senders.Set(2, senderFunc(func(s Send) {
+		sends++
+		if len(s.Messages) != 3 || !reflect.DeepEqual(s.Urgent, s.Messages[1:]) {
+			t.Errorf("the link gets %+v, want three messages, of which the last two are urgent", s)
 		}
 	}))
-	got, err := link.Result()
-	if s, ok := got.(*Send); !ok || len(s.Messages) != 3 || !reflect.DeepEqual(s.Urgent, s.Messages[1:]) {
-		t.Errorf("the link gets %+v, %v; want three messages, of which the last two are urgent", got, err)
+	outbox := NewOutbox(senders)
+	for range 2 {
+		outbox.buffer(2, &peermsg.SubmitRequest{})
+		outbox.buffer(2, &peermsg.TouchSessions{})
+		outbox.SendNow(2, &peermsg.SyncRequest{RequestID: peermsg.LeaseRenewalBit})
+	}
+	if sends != 2 {
+		t.Errorf("the link gets %d batches, want 2", sends)
+	}
+}
+
+// TestOutbox_ReusedMemoryCarriesNoEarlierMessage: each server gets exactly its own messages, in order. Server 4 has no Sender.
+func TestOutbox_ReusedMemoryCarriesNoEarlierMessage(t *testing.T) {
+	got, want := map[wire.ServerID][]peermsg.PeerMessage{}, map[wire.ServerID][]peermsg.PeerMessage{}
+	senders := &Senders{}
+	for id := range wire.ServerID(4) {
+		senders.Set(id, senderFunc(func(s Send) {
+			for _, packed := range s.Messages {
+				m, err := peermsg.UnpackMessage(packed.AppendTo(nil))
+				if err != nil {
+					t.Fatal(err)
+				}
+				got[id] = append(got[id], m)
+			}
+		}))
+	}
+	outbox, random := NewOutbox(senders), rand.New(rand.NewPCG(1, 1))
+	for z := range wire.Zxid(1000) {
+		to, m := wire.ServerID(random.IntN(5)), &peermsg.Commit{Zxid: z}
+		outbox.buffer(to, m)
+		want[to] = append(want[to], m)
+		if random.IntN(4) == 0 {
+			outbox.Flush()
+		}
+	}
+	outbox.Flush()
+	delete(want, 4)
+	if !reflect.DeepEqual(got, want) {
+		t.Error("the servers got other messages than were sent to them")
 	}
 }
