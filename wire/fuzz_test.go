@@ -59,7 +59,7 @@ func FuzzDecodeReply(f *testing.F) {
 func FuzzDecodeConnectRequest(f *testing.F) {
 	seed(f, "connect request")
 	f.Fuzz(func(t *testing.T, b []byte) {
-		wiretest.CheckAllocation(t, "connect request", decoders()["connect request"], b)
+		wiretest.CheckAllocation(t, "connect request", allDecoders()["connect request"], b)
 		r, err := DecodeConnectRequest(b)
 		if err != nil {
 			return
@@ -75,7 +75,7 @@ func FuzzDecodeConnectRequest(f *testing.F) {
 func FuzzDecodeConnectResponse(f *testing.F) {
 	seed(f, "connect response")
 	f.Fuzz(func(t *testing.T, b []byte) {
-		wiretest.CheckAllocation(t, "connect response", decoders()["connect response"], b)
+		wiretest.CheckAllocation(t, "connect response", allDecoders()["connect response"], b)
 		r, err := DecodeConnectResponse(b)
 		if err != nil {
 			return

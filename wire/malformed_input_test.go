@@ -8,9 +8,9 @@ import (
 	"troupe/wire/internal/wiretest"
 )
 
-// decoders returns all decoders of this package, by name. The name of a decoder for one operation ends in that
+// allDecoders returns all decoders of this package, by name. The name of a decoder for one operation ends in that
 // operation.
-func decoders() map[string]func([]byte) {
+func allDecoders() map[string]func([]byte) {
 	all := map[string]func([]byte){
 		"connect request":  func(b []byte) { _, _ = DecodeConnectRequest(b) },
 		"connect response": func(b []byte) { _, _ = DecodeConnectResponse(b) },
@@ -45,7 +45,7 @@ func encodings() map[string][][]byte {
 // TestDecoders_BoundAllocationOnBadLengths writes huge and negative lengths at every offset of every valid input, and
 // also truncates the input after them.
 func TestDecoders_BoundAllocationOnBadLengths(t *testing.T) {
-	all := decoders()
+	all := allDecoders()
 	for name, frames := range encodings() {
 		for _, frame := range frames {
 			for at := 0; at+4 <= len(frame) && at < 400; at++ {
@@ -83,6 +83,6 @@ func TestDecoders_BoundAllocationOnManyEmptyElements(t *testing.T) {
 		"reply to whoAmI":      vector(size/8, zeros),
 		"reply to multi":       append(bytes.Repeat(result, size/len(result)), end...),
 	} {
-		wiretest.CheckAllocation(t, name, decoders()[name], frame)
+		wiretest.CheckAllocation(t, name, allDecoders()[name], frame)
 	}
 }

@@ -252,12 +252,13 @@ func (l *Leader) attachSession(t *PendingRequest, now time.Duration, effects []E
 	case t.from != l.self:
 		effects = append(effects, Send{l.self, &peermsg.SessionMovedNotice{Session: id, Generation: g}})
 	}
+	var notices []Effect // a closure over effects would move every caller's slice to the heap
 	l.learners.Each(func(peer wire.ServerID, join peermsg.JoinAttemptID) {
 		if peer != t.from {
-			effects = append(effects, Send{peer, &peermsg.SessionMovedNotice{JoinAttemptID: join, Session: id, Generation: g}})
+			notices = append(notices, Send{peer, &peermsg.SessionMovedNotice{JoinAttemptID: join, Session: id, Generation: g}})
 		}
 	})
-	return effects
+	return append(effects, notices...)
 }
 
 // RaiseClusterVersion enables local sessions in an idle ensemble. Servers learn the cluster version from the last

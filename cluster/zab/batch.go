@@ -152,24 +152,29 @@ func (b *Batch) upTo(z wire.Zxid) *Batch {
 // batchQueue contains batches in the order of their records.
 type batchQueue []*Batch
 
-// takeUpTo removes and returns all records up to a zxid.
-func (q *batchQueue) takeUpTo(z wire.Zxid) (taken []*Batch) {
-	for len(*q) > 0 {
-		first := (*q)[0]
-		if first.Last() <= z {
-			taken = append(taken, first)
-			(*q)[0] = nil
-			*q = (*q)[1:]
-			continue
-		}
-		if part := first.upTo(z); part != nil {
-			taken = append(taken, part)
-			(*q)[0] = first.after(z)
-		}
-		return taken
+// takeUpTo removes all records up to a zxid, and appends them to taken.
+func (q *batchQueue) takeUpTo(z wire.Zxid, taken []*Batch) []*Batch {
+	for len(*q) > 0 && (*q)[0].Last() <= z {
+		taken = append(taken, (*q)[0])
+		*q = dropFirst(*q)
 	}
-	*q = nil
+	if len(*q) > 0 {
+		if part := (*q)[0].upTo(z); part != nil {
+			taken = append(taken, part)
+			(*q)[0] = (*q)[0].after(z)
+		}
+	}
 	return taken
+}
+
+// dropFirst removes the first element of a queue. A queue that becomes empty keeps that element's memory, so that the
+// next append allocates nothing.
+func dropFirst[S ~[]E, E any](queue S) S {
+	clear(queue[:1])
+	if len(queue) == 1 {
+		return queue[:0]
+	}
+	return queue[1:]
 }
 
 // applicableZxid returns the zxid up to which committed records may be applied, given the commit point and the last zxid
@@ -209,7 +214,7 @@ func (q *batchQueue) dropAfter(after wire.Zxid) {
 //
 // Invariant: it holds every record after baseZxid that has been appended to the log.
 type recordCache struct {
-	batches  []*sealedBatch
+	batches  []sealedBatch
 	baseZxid wire.Zxid
 	bytes    int
 }
@@ -226,7 +231,7 @@ func (s *sealedBatch) last() wire.Zxid { return s.entries[len(s.entries)-1].Zxid
 const recordOverhead = 32
 
 func (c *recordCache) add(b *Batch) {
-	s := &sealedBatch{entries: b.Entries}
+	s := sealedBatch{entries: b.Entries}
 	for i := range b.Entries {
 		s.size += len(b.Entries[i].Data) + recordOverhead
 	}
@@ -241,7 +246,7 @@ func (c *recordCache) shrink(limit int, logged wire.Zxid) {
 	for c.bytes > limit && n < len(c.batches) && c.batches[n].last() <= logged {
 		c.baseZxid = c.batches[n].last()
 		c.bytes -= c.batches[n].size
-		c.batches[n] = nil
+		c.batches[n] = sealedBatch{}
 		n++
 	}
 	c.batches = c.batches[n:]
@@ -257,6 +262,6 @@ func (c *recordCache) after(z wire.Zxid) (*sealedBatch, int) {
 	if i == len(c.batches) {
 		return nil, 0
 	}
-	s := c.batches[i]
+	s := &c.batches[i]
 	return s, sort.Search(len(s.entries), func(j int) bool { return s.entries[j].Zxid > z })
 }

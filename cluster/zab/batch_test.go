@@ -76,7 +76,7 @@ func endsOf(log []written) (ends []wire.Zxid) {
 func TestQueue_TakesAndDropsByZxid(t *testing.T) {
 	first := wire.MakeZxid(1, 1)
 	q := batchQueue{records(first, 3), records(first+3, 3)}
-	if taken := q.takeUpTo(first + 3); len(taken) != 2 || taken[1].Last() != first+3 || q[0].Entries[0].Zxid != first+4 {
+	if taken := q.takeUpTo(first+3, nil); len(taken) != 2 || taken[1].Last() != first+3 || q[0].Entries[0].Zxid != first+4 {
 		t.Fatalf("took %v and left %v, want the queue split after its fourth record", taken, q)
 	}
 	q.dropAfter(first + 4)

@@ -118,7 +118,8 @@ func (p *pipeline) seal(out []Effect) []Effect {
 	if p.pendingBatch == nil {
 		return out
 	}
-	all := p.pendingBatch.Records
+	b := p.pendingBatch
+	all := b.Records
 	p.pendingBatch = nil
 	p.hasLargePending = false
 	p.delay.onSent(len(all), p.now)
@@ -131,8 +132,11 @@ func (p *pipeline) seal(out []Effect) []Effect {
 				size += len(id.ID)
 			}
 		}
-		out = p.encodeBatch(&Batch{Records: all[:n:n]}, size, out)
-		all = all[n:]
+		b.Records = all[:n:n]
+		out = p.encodeBatch(b, size, out)
+		if all = all[n:]; len(all) > 0 {
+			b = new(Batch)
+		}
 	}
 	return out
 }

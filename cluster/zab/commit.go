@@ -21,7 +21,7 @@ func (p *pipeline) advanceCommit(out []Effect) []Effect {
 	}
 	p.committed = max(p.committed, p.quorum.Committed(p.ackedByVoter()))
 	for len(p.inFlight) > 0 && p.inFlight[0] <= p.committed {
-		p.inFlight = p.inFlight[1:]
+		p.inFlight = dropFirst(p.inFlight)
 	}
 	return p.reconfig.leaveJointIfCommitted(p.apply(out))
 }
@@ -45,7 +45,7 @@ func (p *pipeline) apply(out []Effect) []Effect {
 		return out
 	}
 	p.applied = upTo
-	for _, b := range p.unapplied.takeUpTo(upTo) {
+	for _, b := range p.unapplied.takeUpTo(upTo, make([]*Batch, 0, 4)) {
 		out = p.state.commit(b, out)
 	}
 	return out
@@ -64,7 +64,7 @@ func (f *Follower) apply(out []Effect) []Effect {
 		return out
 	}
 	f.applied = upTo
-	for _, b := range f.unapplied.takeUpTo(upTo) {
+	for _, b := range f.unapplied.takeUpTo(upTo, make([]*Batch, 0, 4)) {
 		out = f.state.commit(b, out)
 	}
 	return out

@@ -108,11 +108,8 @@ func (n *learner) acknowledge(z wire.Zxid, now time.Duration) {
 	for len(n.unacked) > 0 && n.unacked[0].lastZxid <= z {
 		n.unackedBytes -= n.unacked[0].bytes
 		n.ackLatency = now - n.unacked[0].sentAt
-		n.unacked = n.unacked[1:]
+		n.unacked = dropFirst(n.unacked)
 		n.lastAckAt = now
-	}
-	if len(n.unacked) == 0 {
-		n.unacked = nil
 	}
 	for len(n.missing) > 0 && n.missing[0].zxid <= n.acked {
 		n.missing = n.missing[1:]

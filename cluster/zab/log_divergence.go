@@ -74,8 +74,11 @@ func (r *epochRollover) extendHistory(out []Effect) []Effect {
 
 // sendHistory sends a learner the tenure history, unless it already has it or its release cannot read it.
 func (r *replicator) sendHistory(n *learner, out []Effect) []Effect {
+	if n.knowsHistory {
+		return out
+	}
 	m := &peermsg.TenureHistory{JoinAttemptID: n.joinAttempt, EpochHistory: r.pipeline.history}
-	if n.knowsHistory || min(r.o.ClusterVersion, n.info.ClusterVersion) < peermsg.MinClusterVersion(m) {
+	if min(r.o.ClusterVersion, n.info.ClusterVersion) < peermsg.MinClusterVersion(m) {
 		return out
 	}
 	n.knowsHistory = true

@@ -69,8 +69,11 @@ func (m *memoryPressure) flags() schema.RecordFlags {
 // reportMemory sends this server's memory usage to the leader, if it has changed and the cluster version allows the
 // message.
 func (f *Follower) reportMemory(e MemoryUsage, out []Effect) []Effect {
+	if !f.serving || f.reportedMemory == e {
+		return out
+	}
 	m := &peermsg.MemoryReport{JoinAttemptID: f.options.JoinID, UsedPercent: uint64(max(e.Percent, 0)), Full: e.Full}
-	if !f.serving || f.state.clusterVersion < peermsg.MinClusterVersion(m) || f.reportedMemory == e {
+	if f.state.clusterVersion < peermsg.MinClusterVersion(m) {
 		return out
 	}
 	f.reportedMemory = e

@@ -27,7 +27,7 @@ const catchUpChunkBytes = 256 << 10
 // learner's log. In an ensemble of three, a follower then waits only for the leader's log and its own, and not for the
 // round trip of its Ack.
 func (r *replicator) earlyCommit(n *learner) wire.Zxid {
-	if !n.isVoter || n.stage != stageServing {
+	if !n.isVoter || n.stage != stageServing || n.lastSent <= r.pipeline.committed {
 		return r.pipeline.committed
 	}
 	acks := r.pipeline.ackedByVoter()
@@ -76,7 +76,10 @@ func (r *replicator) replicate(n *learner, out []Effect) []Effect {
 		out = append(out, Send{n.id, &peermsg.NewLeader{JoinAttemptID: n.joinAttempt, Epoch: n.newLeaderEpoch, ClusterID: r.pos.ClusterID}})
 	}
 	out = r.commitAhead(n, out)
-	if z := r.earlyCommit(n); n.stage == stageServing && n.commitSent < z && n.lastSent >= z {
+	if n.stage != stageServing || n.commitSent >= n.lastSent {
+		return out
+	}
+	if z := r.earlyCommit(n); n.commitSent < z && n.lastSent >= z {
 		n.commitSent = z
 		out = append(out, Send{n.id, &peermsg.Commit{JoinAttemptID: n.joinAttempt, Zxid: z}})
 	}

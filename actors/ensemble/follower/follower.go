@@ -137,7 +137,7 @@ func (f *Follower) Receive(c actor.Context) {
 	case *actor.Started:
 		f.o.OnProgress(nil)
 		c.Request(f.o.Tree, &tree.ListSessions{})
-		f.scheduleTick(c)
+		f.startTicks(c)
 	case *actor.Stopping:
 		f.outbox.Flush()
 		f.timer.Stop()
@@ -162,7 +162,7 @@ func (f *Follower) tickInterval() time.Duration {
 	return sessions.TouchForwardInterval
 }
 
-func (f *Follower) scheduleTick(c actor.Context) {
+func (f *Follower) startTicks(c actor.Context) {
 	self := c.Self()
 	root := c.ActorSystem().Root
 	f.timer = time.AfterFunc(coalesce.Next(f.tickInterval()), func() { root.Send(self, tick{}) })
@@ -266,7 +266,7 @@ func (f *Follower) perform(c actor.Context, x zab.Effect) {
 }
 
 func (f *Follower) onTick(c actor.Context) {
-	f.scheduleTick(c)
+	f.timer.Reset(coalesce.Next(f.tickInterval()))
 	f.step(c, zab.Tick{Now: f.now()})
 	f.step(c, f.o.SampleMemory())
 	f.reportFaults(c)
