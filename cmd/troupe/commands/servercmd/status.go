@@ -21,6 +21,7 @@ import (
 	"troupe/cmd/troupe/healthcheck"
 	"troupe/cmd/troupe/output"
 	"troupe/cmd/troupe/remote"
+	"troupe/cmd/troupe/retire"
 	"troupe/cmd/troupe/rewrite"
 	"troupe/cmd/troupe/serverlog"
 	"troupe/cmd/troupe/serviceuser"
@@ -102,6 +103,11 @@ func (s *serverStatus) read(ctx context.Context, file *config.Config, out io.Wri
 	s.Running, s.Warnings = running, []string{}
 	if running {
 		s.PID = pid
+	}
+	if taken := retire.CheckClientPorts(ctx, cfg); taken != nil && running {
+		return output.WithCode(output.Unavailable, taken)
+	} else if taken != nil {
+		return output.WithCode(output.NotRunning, taken)
 	}
 	what := fmt.Sprintf("process %d runs, but", pid)
 	switch {
