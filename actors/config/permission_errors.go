@@ -39,6 +39,9 @@ func ExplainPermission(err error) error {
 	if !errors.Is(err, fs.ErrPermission) || !errors.As(err, &at) {
 		return err
 	}
+	if _, isFromKernel := errors.AsType[syscall.Errno](at); !isFromKernel { // the path may be that of an object in S3
+		return err
+	}
 	if owner := describeOwner(at.Path); owner != "" {
 		return &permissionError{err, owner}
 	}

@@ -7,9 +7,7 @@ import (
 	"crypto/sha256"
 	"encoding/base64"
 	"encoding/hex"
-	"errors"
 	"io"
-	"io/fs"
 	"net/http"
 	"strings"
 	"sync/atomic"
@@ -24,61 +22,17 @@ const partSize = 16 << 20
 
 // Bucket gives access to the objects below a prefix in an S3 bucket. Object names are relative to the prefix.
 type Bucket struct {
-	core            *minio.Core
-	name, prefix    string
-	lastCredentials atomic.Pointer[credentials.Value] // the latest credentials, kept to redact them from error messages
+	core         *minio.Core
+	name, prefix string
+	hasRegion    bool // if not, the client asks the store for the bucket's region
+	provider     *provider
+	credentials  *credentials.Credentials // caches what the provider returns
 
 	wantsBareETag atomic.Bool // the store compares If-Match with the unquoted ETag
 	writeSpacing  time.Duration
 }
 
 func (b *Bucket) String() string { return scheme + strings.TrimSuffix(b.name+"/"+b.prefix, "/") }
-
-// ErrPreconditionFailed means that a conditional request failed because the object's ETag or existence was not as expected.
-var ErrPreconditionFailed = errors.New("the S3 object was changed by another writer")
-
-// toPathError converts an error of the MinIO client to an *fs.PathError whose text has no credentials.
-func (b *Bucket) toPathError(op, name string, err error) error {
-	if err == nil {
-		return nil
-	}
-	switch answer, _ := errors.AsType[minio.ErrorResponse](err); {
-	case answer.Code == minio.NoSuchKey:
-		err = fs.ErrNotExist
-	case answer.StatusCode == http.StatusPreconditionFailed:
-		err = ErrPreconditionFailed
-	case errors.Is(err, context.Canceled):
-		err = context.Canceled
-	case answer.Code == minio.AccessDenied:
-		err = accessDeniedError(b.redact(answer.Code + ": " + answer.Error()))
-	case answer.Code != "":
-		err = errors.New(b.redact(answer.Code + ": " + answer.Error()))
-	default:
-		err = errors.New(b.redact(err.Error()))
-	}
-	return &fs.PathError{Op: op, Path: strings.TrimSuffix(b.String()+"/"+name, "/"), Err: err}
-}
-
-// accessDeniedError is fs.ErrPermission with the store's text.
-type accessDeniedError string
-
-func (e accessDeniedError) Error() string { return string(e) }
-func (e accessDeniedError) Unwrap() error { return fs.ErrPermission }
-
-// redact removes credentials from a text, which a store or a proxy may have echoed.
-func (b *Bucket) redact(text string) string {
-	secrets := []string{firstEnv("AWS_ACCESS_KEY_ID"), firstEnv("AWS_SECRET_ACCESS_KEY"), firstEnv("AWS_SESSION_TOKEN"),
-		firstEnv("AWS_CONTAINER_AUTHORIZATION_TOKEN")}
-	if last := b.lastCredentials.Load(); last != nil {
-		secrets = append(secrets, last.AccessKeyID, last.SecretAccessKey, last.SessionToken)
-	}
-	for _, secret := range secrets {
-		if len(secret) >= 8 { // shorter secrets would match ordinary words
-			text = strings.ReplaceAll(text, secret, "[redacted]")
-		}
-	}
-	return text
-}
 
 // Object is an open object.
 type Object struct {
@@ -91,7 +45,7 @@ type Object struct {
 func (b *Bucket) Get(ctx context.Context, name string) (*Object, error) {
 	body, info, _, err := b.core.GetObject(ctx, b.name, b.prefix+name, minio.GetObjectOptions{})
 	if err != nil {
-		return nil, b.toPathError("read", name, err)
+		return nil, b.toPathError(opRead, name, err)
 	}
 	return &Object{&download{ReadCloser: body, ctx: ctx, bucket: b, name: name, etag: info.ETag, size: info.Size}, info.ETag, info.Size}, nil
 }
@@ -118,7 +72,7 @@ func (d *download) Read(p []byte) (int, error) {
 			err = d.resume()
 		}
 		if err != nil {
-			return 0, d.bucket.toPathError("read", d.name, err)
+			return 0, d.bucket.toPathError(opRead, d.name, err)
 		}
 	}
 	return 0, io.EOF
@@ -156,7 +110,7 @@ func (b *Bucket) putOnce(ctx context.Context, name string, content []byte, o min
 	for attempt := 1; ; attempt++ {
 		info, err := b.core.PutObject(ctx, b.name, b.prefix+name, bytes.NewReader(content), int64(len(content)), short, long, o)
 		if !isContended(err) || attempt == maxAttempts {
-			return info.ETag, b.toPathError("write", name, err)
+			return info.ETag, b.toPathError(opWrite, name, err)
 		}
 		b.awaitWriteSpacing(ctx)
 	}
@@ -181,20 +135,20 @@ func (b *Bucket) Put(ctx context.Context, name string, from io.Reader) error {
 	key := b.prefix + name
 	upload, err := b.core.NewMultipartUpload(ctx, b.name, key, minio.PutObjectOptions{})
 	if err != nil {
-		return b.toPathError("write", name, err)
+		return b.toPathError(opWrite, name, err)
 	}
 	var parts []minio.CompletePart
 	for err == nil && part.Len() > 0 {
 		o := minio.PutObjectPartOptions{DisableContentSha256: true}
 		o.Md5Base64, o.Sha256Hex = checksums(part.Bytes())
 		done, failed := b.core.PutObjectPart(ctx, b.name, key, upload, len(parts)+1, bytes.NewReader(part.Bytes()), int64(part.Len()), o)
-		if err = b.toPathError("write", name, failed); err == nil {
+		if err = b.toPathError(opWrite, name, failed); err == nil {
 			parts, err = append(parts, minio.CompletePart{PartNumber: len(parts) + 1, ETag: done.ETag}), next()
 		}
 	}
 	if err == nil {
 		_, failed := b.core.CompleteMultipartUpload(ctx, b.name, key, upload, parts, minio.PutObjectOptions{})
-		err = b.toPathError("write", name, failed)
+		err = b.toPathError(opWrite, name, failed)
 	}
 	if err != nil {
 		_ = b.core.AbortMultipartUpload(ctx, b.name, key, upload) // if the abort fails, a later AbortUploads cleans up
@@ -206,24 +160,27 @@ func (b *Bucket) Put(ctx context.Context, name string, from io.Reader) error {
 func (b *Bucket) List(ctx context.Context, prefix string, visit func(name string, size int64) bool) error {
 	for o := range b.core.ListObjectsIter(ctx, b.name, minio.ListObjectsOptions{Prefix: b.prefix + prefix, Recursive: true}) {
 		if o.Err != nil {
-			return b.toPathError("list", prefix, o.Err)
+			return b.toPathError(opList, prefix, o.Err)
 		}
 		if !strings.HasSuffix(o.Key, "/") && !visit(strings.TrimPrefix(o.Key, b.prefix), o.Size) { // S3 web consoles create placeholder objects for directories
 			return nil
 		}
 	}
-	return b.toPathError("list", prefix, ctx.Err()) // the iterator may stop without an error when ctx ends
+	return b.toPathError(opList, prefix, ctx.Err()) // the iterator may stop without an error when ctx ends
 }
 
 // Remove deletes an object, if it exists.
 func (b *Bucket) Remove(ctx context.Context, name string) error {
-	return b.toPathError("remove", name, b.core.RemoveObject(ctx, b.name, b.prefix+name, minio.RemoveObjectOptions{}))
+	return b.toPathError(opRemove, name, b.core.RemoveObject(ctx, b.name, b.prefix+name, minio.RemoveObjectOptions{}))
 }
 
 // AbortUploads aborts the incomplete multipart uploads that killed writers have left. The callback selects them by
 // object name.
 func (b *Bucket) AbortUploads(ctx context.Context, abandoned func(name string) bool) error {
 	found, err := b.core.ListMultipartUploads(ctx, b.name, b.prefix, "", "", "", 1000) // one page of results; the next call handles any further uploads
+	if err != nil {
+		return b.toPathError(opListUploads, "", err)
+	}
 	for _, u := range found.Uploads {
 		if err == nil && abandoned(strings.TrimPrefix(u.Key, b.prefix)) {
 			if err = b.core.AbortMultipartUpload(ctx, b.name, u.Key, u.UploadID); minio.ToErrorResponse(err).Code == minio.NoSuchUpload {
@@ -231,5 +188,5 @@ func (b *Bucket) AbortUploads(ctx context.Context, abandoned func(name string) b
 			}
 		}
 	}
-	return b.toPathError("abort uploads to", "", err)
+	return b.toPathError(opAbortUploads, "", err)
 }

@@ -48,7 +48,7 @@ func (b *Bucket) CompareAndSwap(ctx context.Context, name string, content []byte
 	if err == nil {
 		b.wantsBareETag.Store(!bare)
 	} else if errors.Is(err, ErrPreconditionFailed) && b.hasETag(ctx, name, etag) {
-		err = b.toPathError("write", name, errors.New("the S3 service refuses a write with If-Match although the ETag matches, "+
+		err = b.toPathError(opWrite, name, errors.New("the S3 service refuses a write with If-Match although the ETag matches, "+
 			"so it cannot hold a backup: use another service, or back up to a directory"))
 	}
 	return next, err

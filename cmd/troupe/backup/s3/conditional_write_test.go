@@ -77,7 +77,7 @@ func TestCompareAndSwap_WorksOrFailsClearlyOnOtherStores(t *testing.T) {
 
 func openWithKeys(t *testing.T) *Bucket {
 	t.Helper()
-	t.Setenv("AWS_ACCESS_KEY_ID", keyID)
+	t.Setenv("AWS_ACCESS_KEY_ID", "ENV")
 	t.Setenv("AWS_SECRET_ACCESS_KEY", secretKey)
 	b, err := Open("s3://bucket/prefix", Options{})
 	if err != nil {
@@ -98,10 +98,9 @@ func TestOpen_UsesTheConfiguredEndpoint(t *testing.T) {
 			want: "b.invalid"},
 		"variable first": {endpoint: "https://c.invalid", config: region + "endpoint_url = https://a.invalid\n", want: "c.invalid"},
 	} {
-		mock(t)
+		mock(t).write(".aws/config", c.config)
 		t.Setenv("AWS_ENDPOINT_URL", c.endpoint)
 		t.Setenv("AWS_PROFILE", c.profile)
-		t.Setenv("AWS_CONFIG_FILE", file(t, c.config))
 		b := openWithKeys(t)
 		if u, err := b.core.PresignedGetObject(t.Context(), b.name, "object", time.Minute, nil); err != nil || u.Host != c.want {
 			t.Errorf("%s: got %v, %v, want the host %s", name, u, err, c.want)

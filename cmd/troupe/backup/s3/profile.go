@@ -2,36 +2,64 @@ package s3
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
 
-	"gopkg.in/ini.v1"
-
-	"troupe/wire/properties"
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/config"
 )
 
-// maxConfigBytes limits the size of the AWS config file.
-const maxConfigBytes = 4 << 20
-
-// profile holds the settings that the AWS config file has for the selected profile.
+// profile is the selected AWS profile, as the SDK has read it.
 type profile struct {
-	file, name                 string
-	region, endpoint, caBundle string
-	dualStack                  string // use_dualstack_endpoint
-	hasCredentials             bool   // keys, a credential process or single sign-on
-	assumesRole                bool
+	config.SharedConfig
+	name                        string
+	isNamed                     bool // the environment selects it
+	exists                      bool
+	configFile, credentialsFile sharedFile
 }
 
-// isConfigured reports whether the config file has settings for the profile, which then need not have credentials.
-func (p profile) isConfigured() bool { return p.region != "" || p.endpoint != "" }
+// loadProfile reads the profile that AWS_PROFILE selects. A missing file or profile is no error.
+func loadProfile() (profile, error) {
+	named := firstEnv("AWS_PROFILE", "AWS_DEFAULT_PROFILE")
+	p := profile{
+		name:            cmp.Or(named, "default"),
+		isNamed:         named != "",
+		configFile:      readSharedFile("config", sharedFilePath("AWS_CONFIG_FILE", "config")),
+		credentialsFile: readSharedFile("credentials", sharedFilePath("AWS_SHARED_CREDENTIALS_FILE", "credentials")),
+	}
+	// A service may run with the HOME of another user.
+	isAnothers := errors.Is(p.configFile.err, fs.ErrPermission) && !p.isNamed && firstEnv("AWS_CONFIG_FILE") == ""
+	if p.configFile.err != nil && !isAnothers {
+		return p, p.configFile.err
+	}
+	err := p.withFiles(func(configs, credentials []string) (err error) {
+		p.SharedConfig, err = config.LoadSharedConfigProfile(context.Background(), p.name, func(o *config.LoadSharedConfigOptions) {
+			o.ConfigFiles = configs
+			o.CredentialsFiles = credentials
+		})
+		return err
+	})
+	// errors.As would also match the error of a missing source_profile.
+	_, isMissing := err.(config.SharedConfigProfileNotExistError)
+	switch {
+	case err == nil:
+		p.exists = true
+	case isMissing, p.isDispensable():
+	case p.credentialsFile.exists && p.credentialsFile.err != nil: // it may have the source_profile
+		return p, p.credentialsFile.err
+	default:
+		return p, fmt.Errorf("the AWS profile %q is invalid: %s", p.name, strings.Join(strings.Fields(err.Error()), " "))
+	}
+	return p, nil
+}
 
-// awsFile returns the path of one of AWS's shared files, which the environment variable overrides.
-func awsFile(variable, name string) string {
+// sharedFilePath returns the path of one of AWS's shared files, which the environment variable overrides.
+func sharedFilePath(variable, name string) string {
 	home, err := os.UserHomeDir()
 	if path := firstEnv(variable); path != "" || err != nil {
 		return path
@@ -39,59 +67,126 @@ func awsFile(variable, name string) string {
 	return filepath.Join(home, ".aws", name)
 }
 
-// loadProfile reads the profile that AWS_PROFILE selects. As for AWS's SDKs, a missing file or profile is no error.
-func loadProfile() (p profile, err error) {
-	p.file, p.name = awsFile("AWS_CONFIG_FILE", "config"), cmp.Or(firstEnv("AWS_PROFILE"), "default")
-	config, err := readConfig(p.file)
-	// A service may run with the HOME of another user.
-	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) && firstEnv("AWS_CONFIG_FILE", "AWS_PROFILE") == "" {
-		return p, nil
-	}
-	if err != nil {
-		return p, fmt.Errorf("cannot read the AWS config file %s: %w", p.file, err)
-	}
-	value := func(key string) string {
-		text := config.Section("profile " + p.name).Key(key).Value()
-		if p.name == "default" {
-			return cmp.Or(text, config.Section(p.name).Key(key).Value())
-		}
-		return text
-	}
-	p.region, p.caBundle, p.dualStack = value("region"), value("ca_bundle"), value("use_dualstack_endpoint")
-	p.hasCredentials = value("aws_access_key_id")+value("credential_process")+value("sso_role_name") != ""
-	p.assumesRole = value("role_arn") != ""
-	if strings.EqualFold(cmp.Or(firstEnv("AWS_IGNORE_CONFIGURED_ENDPOINT_URLS"), value("ignore_configured_endpoint_urls")), "true") {
-		return p, nil
-	}
-	p.endpoint = value("endpoint_url")
-	for _, line := range config.Section("services " + value("services")).Key("s3").NestedValues() {
-		if key, url, _ := strings.Cut(line, "="); strings.TrimSpace(key) == "endpoint_url" {
-			p.endpoint = strings.TrimSpace(url)
-		}
-	}
-	return p, nil
+// withFiles calls use with the SDK's two lists of files. The credentials file is on both, so that its sections may be
+// named [profile NAME] as well as [NAME].
+func (p profile) withFiles(use func(configs, credentials []string) error) error {
+	return withPaths([]sharedFile{p.configFile, p.credentialsFile, p.credentialsFile}, func(paths []string) error {
+		return use(paths[:2], paths[2:])
+	})
 }
 
-func readConfig(path string) (*ini.File, error) {
-	f, err := os.Open(path)
-	if err != nil {
-		return nil, err
+// isDispensable reports whether the environment decides both the identity and the store, whatever the profile says.
+func (p profile) isDispensable() bool {
+	hasIdentity := firstEnv("AWS_ACCESS_KEY_ID", "AWS_WEB_IDENTITY_TOKEN_FILE") != ""
+	hasEndpoint := firstEnv("AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL") != ""
+	return hasIdentity && (hasEndpoint || !strings.Contains(p.configFile.text, "endpoint_url"))
+}
+
+func (p profile) region() string {
+	return cmp.Or(firstEnv("AWS_REGION", "AWS_DEFAULT_REGION"), p.Region)
+}
+
+// givenEndpoint returns the endpoint that the user has configured for a service such as "s3" or "sso_oidc", or "", and
+// the name of that setting.
+func (p profile) givenEndpoint(service string) (endpoint, setting string) {
+	for _, variable := range []string{"AWS_ENDPOINT_URL_" + strings.ToUpper(service), "AWS_ENDPOINT_URL"} {
+		if endpoint = firstEnv(variable); endpoint != "" {
+			return endpoint, variable
+		}
 	}
-	defer f.Close()
-	data, err := io.ReadAll(io.LimitReader(f, maxConfigBytes+1))
-	if err != nil {
-		return nil, err
+	ignored := aws.ToBool(p.IgnoreConfiguredEndpoints)
+	if value := firstEnv("AWS_IGNORE_CONFIGURED_ENDPOINT_URLS"); value != "" {
+		ignored = strings.EqualFold(value, "true")
 	}
-	if len(data) > maxConfigBytes {
-		return nil, fmt.Errorf("it exceeds the limit of %d MiB", maxConfigBytes>>20)
+	if ignored {
+		return "", ""
 	}
-	text, err := properties.Decode(data)
-	if err != nil {
-		return nil, err
+	return cmp.Or(p.Services.ServiceValues[service]["endpoint_url"], p.BaseEndpoint), "endpoint_url in " + p.configFile.path
+}
+
+func (p profile) disablesDualStack() bool {
+	if value := firstEnv("AWS_USE_DUALSTACK_ENDPOINT"); value != "" {
+		return strings.EqualFold(value, "false")
 	}
-	config, err := ini.LoadSources(ini.LoadOptions{AllowNestedValues: true, SpaceBeforeInlineComment: true}, []byte(text.Content))
-	if err != nil {
-		return nil, errors.New("it is malformed") // the parser's error quotes the line, which may hold a secret
+	return p.UseDualStackEndpoint == aws.DualStackEndpointStateDisabled
+}
+
+// origin returns the profile at the end of the chain of source_profile settings.
+func (p profile) origin() *config.SharedConfig {
+	c := &p.SharedConfig
+	for c.Source != nil {
+		c = c.Source
 	}
-	return config, nil
+	return c
+}
+
+// The settings that a profile can get its first credentials from.
+const (
+	byKeys             = "aws_access_key_id"
+	byCredentialSource = "credential_source"
+	byWebIdentity      = "web_identity_token_file"
+	bySSO              = "SSO"
+	byLogin            = "login_session"
+	byProcess          = "credential_process"
+)
+
+// originSetting returns the setting that the SDK gets the profile's first credentials from, or "" if there is none.
+func (p profile) originSetting() string {
+	switch c := p.origin(); {
+	case c.Credentials.HasKeys():
+		return byKeys
+	case c.CredentialSource != "":
+		return byCredentialSource
+	case c.WebIdentityTokenFile != "":
+		return byWebIdentity
+	case c.SSOSessionName+c.SSOStartURL+c.SSORegion+c.SSOAccountID+c.SSORoleName != "":
+		return bySSO
+	case c.LoginSession != "":
+		return byLogin
+	case c.CredentialProcess != "":
+		return byProcess
+	}
+	return ""
+}
+
+// isSourceOfCredentials reports whether the user means the profile to have the credentials, even if it lacks them.
+func (p profile) isSourceOfCredentials() bool {
+	switch {
+	case p.originSetting() != "", p.RoleARN != "":
+		return true
+	case p.credentialsFile.exists, firstEnv("AWS_SHARED_CREDENTIALS_FILE") != "":
+		return true
+	}
+	return p.isNamed && !p.exists
+}
+
+// checkCredentials returns an error if the SDK would pass over the profile, or would need what the options forbid.
+func (p profile) checkCredentials(o Options) error {
+	switch {
+	case p.credentialsFile.exists && p.credentialsFile.err != nil:
+		return p.credentialsFile.err
+	case p.originSetting() == "" && p.RoleARN != "":
+		return errors.New("role_arn needs source_profile, credential_source or web_identity_token_file")
+	case p.originSetting() == "" && p.credentialsFile.err != nil:
+		return p.credentialsFile.err
+	case p.originSetting() == "":
+		return fmt.Errorf("neither %s nor %s has credentials for it", cmp.Or(p.credentialsFile.path, "~/.aws/credentials"), cmp.Or(p.configFile.path, "~/.aws/config"))
+	case p.originSetting() == byCredentialSource && p.origin().CredentialSource == "Ec2InstanceMetadata" && !o.AllowInstanceMetadata:
+		return errors.New("Ec2InstanceMetadata is used only with --s3-instance-metadata")
+	}
+	return nil
+}
+
+// String names the profile and how it gets credentials.
+func (p profile) String() string {
+	name, how := fmt.Sprintf("the AWS profile %q", p.name), p.originSetting()
+	switch {
+	case how == "", how == byKeys && p.RoleARN == "":
+		return name
+	case p.RoleARN == "":
+		return fmt.Sprintf("%s (%s)", name, how)
+	case p.Source == nil:
+		return fmt.Sprintf("%s (role %s, assumed with %s)", name, p.RoleARN, how)
+	}
+	return fmt.Sprintf("%s (role %s, assumed with %s of the profile %q)", name, p.RoleARN, how, p.origin().Profile)
 }

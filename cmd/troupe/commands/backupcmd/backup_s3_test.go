@@ -132,6 +132,7 @@ func TestS3_BackupAndRestoreWork(t *testing.T) {
 	store := s3test.Start(t)
 	t.Run("CompetingWritersSurviveFaults", func(t *testing.T) { competingWriters(t, store) })
 	t.Run("EveryCommandReadsALargeBackup", func(t *testing.T) { largeBackup(t, store) })
+	t.Run("ExpiringRoleIsRenewed", func(t *testing.T) { expiringRole(t, store) })
 	t.Run("DrillDoesNotAffectProduction", func(t *testing.T) { drillInBucket(t, store) })
 	t.Run("ReleasedBackupIsContinued", func(t *testing.T) { releasedBackup(t, store) })
 }

@@ -1,0 +1,187 @@
+package s3
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"os"
+	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	awshttp "github.com/aws/aws-sdk-go-v2/aws/transport/http"
+	"github.com/aws/aws-sdk-go-v2/config"
+	"github.com/aws/aws-sdk-go-v2/credentials/ec2rolecreds"
+	"github.com/aws/aws-sdk-go-v2/credentials/endpointcreds"
+	"github.com/aws/aws-sdk-go-v2/credentials/processcreds"
+	"github.com/aws/aws-sdk-go-v2/credentials/ssocreds"
+	"github.com/aws/aws-sdk-go-v2/credentials/stscreds"
+	"github.com/aws/aws-sdk-go-v2/feature/ec2/imds"
+	"github.com/aws/aws-sdk-go-v2/service/sso"
+	"github.com/aws/aws-sdk-go-v2/service/ssooidc"
+	"github.com/aws/aws-sdk-go-v2/service/sts"
+	"github.com/aws/smithy-go/logging"
+	"github.com/minio/minio-go/v7/pkg/s3utils"
+	"golang.org/x/term"
+)
+
+// sdk sets up AWS's SDK, and overrides those of its defaults that differ from the AWS CLI's or from the manual.
+type sdk struct {
+	options Options
+	profile profile
+	bundle  caBundle
+	secrets *secrets
+}
+
+// resolve returns the SDK's provider for the profile or, if that has no credentials, for the container or the instance.
+// The provider does not cache.
+func (s sdk) resolve() (aws.CredentialsProvider, error) {
+	p := s.profile
+	if p.RoleARN == "" && p.originSetting() == byProcess {
+		return s.process(), nil
+	}
+	env, err := config.NewEnvConfig()
+	if err != nil {
+		return nil, err
+	}
+	options := s.loadOptions(env)
+	if !p.exists && env.Credentials.HasKeys() {
+		// Unless it is given a profile, the SDK prefers AWS_ACCESS_KEY and AWS_SECRET_KEY, which are meant for other programs.
+		p.configFile = sharedFile{path: p.configFile.path, text: "[default]", needsCopy: true}
+		p.exists = true
+	}
+	if p.exists {
+		options = append(options, config.WithSharedConfigProfile(p.name))
+	}
+	var loaded aws.Config
+	err = p.withFiles(func(configs, credentials []string) (err error) {
+		options = append(options, config.WithSharedConfigFiles(configs), config.WithSharedCredentialsFiles(credentials))
+		loaded, err = config.LoadDefaultConfig(context.Background(), options...)
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	return aws.CredentialsProviderFunc(func(ctx context.Context) (aws.Credentials, error) {
+		if cache, ok := loaded.Credentials.(*aws.CredentialsCache); ok {
+			cache.Invalidate()
+		}
+		return loaded.Credentials.Retrieve(ctx)
+	}), nil
+}
+
+func (s sdk) loadOptions(env config.EnvConfig) []func(*config.LoadOptions) error {
+	options := []func(*config.LoadOptions) error{
+		config.WithRegion(s.region()),
+		config.WithHTTPClient(s.httpClient(http.ProxyFromEnvironment)),
+		config.WithLogger(logging.Nop{}),
+		config.WithDefaultsMode(aws.DefaultsModeLegacy), // the mode "auto" asks the instance metadata service
+		config.WithEC2RoleCredentialOptions(func(o *ec2rolecreds.Options) { o.Client = s.metadataClient(env) }),
+		config.WithEndpointCredentialOptions(func(o *endpointcreds.Options) { o.HTTPClient = s.httpClient(nil) }),
+
+		// The SDK calls these two once without a client, to validate the options.
+		config.WithAssumeRoleCredentialOptions(func(o *stscreds.AssumeRoleOptions) {
+			o.TokenProvider = askForMFACode
+			if client, ok := o.Client.(*sts.Client); ok {
+				o.Client = sts.New(client.Options(), s.setSTSEndpoint, s.setSTSCredentials)
+			}
+		}),
+		config.WithWebIdentityRoleCredentialOptions(func(o *stscreds.WebIdentityRoleOptions) {
+			if client, ok := o.Client.(*sts.Client); ok {
+				o.Client = sts.New(client.Options(), s.setSTSEndpoint)
+			}
+		}),
+		config.WithSSOProviderOptions(func(o *ssocreds.Options) {
+			if client, ok := o.Client.(*sso.Client); ok {
+				o.Client = sso.New(client.Options(), func(o *sso.Options) { o.BaseEndpoint = s.endpoint("sso") })
+			}
+		}),
+		config.WithSSOTokenProviderOptions(func(o *ssocreds.SSOTokenProviderOptions) {
+			o.ClientOptions = append(o.ClientOptions, func(o *ssooidc.Options) { o.BaseEndpoint = s.endpoint("sso_oidc") })
+		}),
+	}
+	if s.bundle != nil {
+		options = append(options, config.WithCustomCABundle(bytes.NewReader(s.bundle)))
+	}
+	return options
+}
+
+// webIdentity returns the provider for AWS_WEB_IDENTITY_TOKEN_FILE. Unlike the one that the SDK resolves, it needs
+// neither a valid profile nor AWS_ROLE_ARN, which MinIO's STS does without.
+func (s sdk) webIdentity() aws.CredentialsProvider {
+	client := sts.New(sts.Options{Region: s.region(), HTTPClient: s.httpClient(http.ProxyFromEnvironment)}, s.setSTSEndpoint)
+	token := stscreds.IdentityTokenFile(firstEnv("AWS_WEB_IDENTITY_TOKEN_FILE"))
+	return stscreds.NewWebIdentityRoleProvider(client, firstEnv("AWS_ROLE_ARN"), token, func(o *stscreds.WebIdentityRoleOptions) {
+		o.RoleSessionName = firstEnv("AWS_ROLE_SESSION_NAME")
+	})
+}
+
+// region returns the region of STS, for which the SDK has no default.
+func (s sdk) region() string {
+	if s.endpoint("sts") != nil {
+		return cmp.Or(s.profile.region(), "us-east-1")
+	}
+	return cmp.Or(s.profile.region(), "aws-global")
+}
+
+// endpoint returns the configured endpoint of a service for credentials, or nil. The SDK applies AWS_ENDPOINT_URL and
+// endpoint_url only after it has set up these services' clients, so it would ask Amazon instead of the store's own STS.
+func (s sdk) endpoint(service string) *string {
+	given, _ := s.profile.givenEndpoint(service)
+	if u, err := url.Parse(given); given == "" || err == nil && s3utils.IsAmazonEndpoint(*u) { // Amazon S3 serves nothing else
+		return nil
+	}
+	return &given
+}
+
+func (s sdk) setSTSEndpoint(o *sts.Options) {
+	if o.BaseEndpoint = s.endpoint("sts"); o.BaseEndpoint != nil { // the SDK refuses to combine these with an endpoint
+		o.EndpointOptions.UseDualStackEndpoint = aws.DualStackEndpointStateDisabled
+		o.EndpointOptions.UseFIPSEndpoint = aws.FIPSEndpointStateDisabled
+	}
+}
+
+// setSTSCredentials adapts the credentials with which a role is assumed.
+func (s sdk) setSTSCredentials(o *sts.Options) {
+	if aws.IsCredentialsProvider(o.Credentials, (*processcreds.Provider)(nil)) {
+		o.Credentials = s.process()
+	}
+	o.Credentials = aws.NewCredentialsCache(s.secrets.recording(o.Credentials)) // cached for the retries of one request
+}
+
+func (s sdk) process() aws.CredentialsProvider {
+	return process(restoreQuotes(s.profile.origin().CredentialProcess, s.profile.configFile.text+s.profile.credentialsFile.text))
+}
+
+// httpClient returns a client for occasional requests. proxy is nil for the metadata services, which are link-local.
+func (s sdk) httpClient(proxy func(*http.Request) (*url.URL, error)) *awshttp.BuildableClient {
+	return awshttp.NewBuildableClient().WithTimeout(stallTimeout).WithTransportOptions(func(t *http.Transport) {
+		t.Proxy = proxy
+		t.TLSClientConfig.RootCAs = s.bundle.roots()
+		t.DisableKeepAlives = true
+	})
+}
+
+// metadataClient returns a client that the flag alone enables or disables.
+func (s sdk) metadataClient(env config.EnvConfig) *imds.Client {
+	return imds.NewFromConfig(aws.Config{HTTPClient: s.httpClient(nil), ConfigSources: []any{env, s.profile.SharedConfig}}, func(o *imds.Options) {
+		o.Endpoint = strings.TrimRight(strings.TrimSpace(o.Endpoint), "/")
+		o.ClientEnableState = imds.ClientDisabled
+		if s.options.AllowInstanceMetadata {
+			o.ClientEnableState = imds.ClientEnabled
+		}
+	})
+}
+
+// askForMFACode prompts on standard error, because standard output may be JSON.
+func askForMFACode() (code string, err error) {
+	if !term.IsTerminal(int(os.Stdin.Fd())) {
+		return "", errors.New("mfa_serial needs a code, but standard input is not a terminal: use a role without MFA, or credential_process")
+	}
+	fmt.Fprint(os.Stderr, "MFA code for AWS: ")
+	_, err = fmt.Fscanln(os.Stdin, &code)
+	return code, err
+}

@@ -1,0 +1,102 @@
+package s3
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"regexp"
+	"strings"
+
+	"troupe/wire/properties"
+)
+
+// maxSharedFileBytes limits the size of AWS's config and credentials files.
+const maxSharedFileBytes = 4 << 20
+
+// sharedFile is AWS's config file or its credentials file. The SDK parses these files, but skips in silence a file that
+// it cannot open and a line that it does not understand. The next source of credentials or Amazon's endpoint would then
+// take the place of what the user has configured, so the files are checked first.
+type sharedFile struct {
+	path   string
+	exists bool
+	text   string // in UTF-8, with plain line ends; "" if err is set
+	// needsCopy means that the SDK would not get text from path, as when the file has a byte order mark.
+	needsCopy bool
+	err       error
+}
+
+// readSharedFile reads and checks a file. A missing file is no error.
+func readSharedFile(kind, path string) sharedFile {
+	f := sharedFile{path: path}
+	info, err := os.Stat(path)
+	if err == nil {
+		f.exists = true
+		f.needsCopy = !info.Mode().IsRegular()
+		err = f.read()
+	}
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		f.err = fmt.Errorf("cannot read the AWS %s file %s: %w", kind, path, err)
+	}
+	return f
+}
+
+// validLine matches a blank line, a comment, a section's header, a setting, or an indented line that continues one.
+var validLine = regexp.MustCompile(`^(\s*$|\s*[#;]|\s*\[.*\]\s*([#;].*)?$|\s*[^\[\s].*[=:]|\s+[^\[\s])`)
+
+func (f *sharedFile) read() error {
+	in, err := os.Open(f.path)
+	if err != nil {
+		return err
+	}
+	defer in.Close()
+	data, err := io.ReadAll(io.LimitReader(in, maxSharedFileBytes+1))
+	if err != nil {
+		return err
+	}
+	if len(data) > maxSharedFileBytes {
+		return fmt.Errorf("it exceeds the limit of %d MiB", maxSharedFileBytes>>20)
+	}
+	decoded, err := properties.Decode(data)
+	if err != nil {
+		return err
+	}
+	for i, line := range strings.Split(decoded.Content, "\n") {
+		if !validLine.MatchString(line) { // the error does not quote the line, which may hold a secret
+			return fmt.Errorf("it is malformed: line %d is neither [SECTION] nor KEY = VALUE", i+1)
+		}
+	}
+	f.text = decoded.Content
+	f.needsCopy = f.needsCopy || f.text != string(data)
+	return nil
+}
+
+// withPaths calls use with paths from which the SDK can read the files' text once. The SDK accepts only paths, so a copy
+// is passed through a pipe, which keeps its secrets off the disk.
+func withPaths(files []sharedFile, use func(paths []string) error) error {
+	paths := make([]string, len(files))
+	for i, f := range files {
+		switch {
+		case f.text == "":
+			paths[i] = os.DevNull
+		case !f.needsCopy:
+			paths[i] = f.path
+		default:
+			r, w, err := os.Pipe()
+			if err != nil {
+				return err
+			}
+			defer r.Close()
+			go func() {
+				defer w.Close()
+				_, _ = w.WriteString(f.text) // fails only if use has returned without reading
+			}()
+			paths[i] = fmt.Sprintf("/dev/fd/%d", r.Fd())
+			if _, err := os.Stat(paths[i]); err != nil {
+				return fmt.Errorf("save %s as UTF-8 with Unix line ends, because it cannot be converted here: %w", f.path, err)
+			}
+		}
+	}
+	return use(paths)
+}
