@@ -71,10 +71,7 @@ func (p process) Retrieve(ctx context.Context) (aws.Credentials, error) {
 
 // args splits the command line at white space, with the quotes and backslashes of a POSIX shell, and expands nothing.
 func (p process) args() (args []string, err error) {
-	line := string(p)
-	if _, err := exec.LookPath(line); err == nil { // a path with spaces, whose quotes the SDK has removed
-		return []string{line}, nil
-	}
+	line := unmaskSyntax.Replace(string(p))
 	var word strings.Builder
 	var quote byte
 	inWord := false
@@ -82,6 +79,9 @@ func (p process) args() (args []string, err error) {
 		c := line[i]
 		isEscape := c == '\\' && i+1 < len(line) && (quote == 0 || quote == '"' && (line[i+1] == '"' || line[i+1] == '\\'))
 		switch {
+		case !inWord && (c == '#' || c == ';'): // a comment
+			i = len(line)
+			continue
 		case isEscape:
 			i++
 			word.WriteByte(line[i])
@@ -104,21 +104,29 @@ func (p process) args() (args []string, err error) {
 	if inWord {
 		args = append(args, word.String())
 	}
+	if len(args) == 1 {
+		if _, err := exec.LookPath(args[0]); err != nil { // in an INI file, a whole value may be quoted
+			args = strings.Fields(args[0])
+		}
+	}
 	if quote != 0 || len(args) == 0 {
 		return nil, errors.New("the command is empty, or lacks a closing quotation mark")
 	}
 	return args, nil
 }
 
-// restoreQuotes undoes the SDK's removal of the quotation marks at both ends of a value, which turns
-// `"/opt/my tool" --user "a b"` into `/opt/my tool" --user "a b`.
-func restoreQuotes(value, files string) string {
-	for _, quote := range []string{`"`, `'`} {
-		if strings.Contains(value, quote) && strings.Contains(files, quote+value+quote) {
-			return quote + value + quote
-		}
-	}
-	return value
+// The SDK's parser removes quotation marks from both ends of a value, and cuts it at " #" or " ;" even between them. It
+// turns `"/opt/my tool" --user "a b"` into `/opt/my tool" --user "a b`. So these characters pass through the parser as
+// ones from Unicode's private use area.
+var (
+	quotedCommand = regexp.MustCompile(`(?im)^[ \t]*credential_process[ \t]*[=:].*["'].*`)
+	maskSyntax    = strings.NewReplacer(`"`, "\ue000", `'`, "\ue001", "#", "\ue002", ";", "\ue003")
+	unmaskSyntax  = strings.NewReplacer("\ue000", `"`, "\ue001", `'`, "\ue002", "#", "\ue003", ";")
+)
+
+// maskCommands prepares the text of a shared file for the SDK's parser.
+func maskCommands(text string) string {
+	return quotedCommand.ReplaceAllStringFunc(text, maskSyntax.Replace)
 }
 
 // limitedBuffer fails once it would exceed maxProcessOutput, which closes the process's pipe.

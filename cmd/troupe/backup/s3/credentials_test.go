@@ -75,6 +75,7 @@ var workingSetups = map[string]struct {
 	"a process in single quotes":      {running(`'~/my tools/process' '' 'a b'`), "PROCESS()(a b)"},
 	"a quoted process alone":          {running(`"~/my tools/process"`), "PROCESS"},
 	"a quoted process with arguments": {running(`"~/process one"`), "PROCESS(one)"},
+	"a process with comment signs":    {running(`~/process "a ; b" 'c #d' # a comment`), "PROCESS(a ; b)(c #d)"},
 	"a process without sh in PATH":    {setup{env: []string{"PATH=~"}, credentials: "[default]\ncredential_process = process one\n"}, "PROCESS(one)"},
 
 	"a role with its own keys": {setup{config: "[default]\n" + role + "source_profile = default\n", credentials: "[default]\n" + keys("BASE")}, "BASE+backup"},
@@ -82,6 +83,8 @@ var workingSetups = map[string]struct {
 		"BASE+backup-ext"},
 	"a chain of roles": {setup{config: roleFromBase + "role_arn = arn:aws:iam::123456789012:role/first\nsource_profile = user\n",
 		credentials: "[user]\n" + keys("USER")}, "USER+first+backup"},
+	"a source with keys and a role": {setup{config: roleFromBase + "role_arn = arn:aws:iam::123456789012:role/other\nsource_profile = base\n",
+		credentials: "[base]\n" + keys("BASE")}, "BASE+backup"},
 	"a role from a process":      {setup{config: roleFromBase + `credential_process = "~/my tools/process" "a b"`}, "PROCESS(a b)+backup"},
 	"a role from SSO":            {setup{config: roleFromBase + ssoSession("valid")}, "SSO-cached+backup"},
 	"a role from the container":  {setup{env: []string{withContainer}, config: "[default]\n" + role + "credential_source = EcsContainer\n"}, "CONTAINER+backup"},

@@ -41,7 +41,7 @@ type sdk struct {
 func (s sdk) resolve() (aws.CredentialsProvider, error) {
 	p := s.profile
 	if p.RoleARN == "" && p.originSetting() == byProcess {
-		return s.process(), nil
+		return process(p.CredentialProcess), nil
 	}
 	env, err := config.NewEnvConfig()
 	if err != nil {
@@ -86,7 +86,7 @@ func (s sdk) loadOptions(env config.EnvConfig) []func(*config.LoadOptions) error
 		config.WithAssumeRoleCredentialOptions(func(o *stscreds.AssumeRoleOptions) {
 			o.TokenProvider = askForMFACode
 			if client, ok := o.Client.(*sts.Client); ok {
-				o.Client = sts.New(client.Options(), s.setSTSEndpoint, s.setSTSCredentials)
+				o.Client = sts.New(client.Options(), s.setSTSEndpoint, func(c *sts.Options) { c.Credentials = s.credentialsToAssume(o.RoleARN, c.Credentials) })
 			}
 		}),
 		config.WithWebIdentityRoleCredentialOptions(func(o *stscreds.WebIdentityRoleOptions) {
@@ -144,16 +144,19 @@ func (s sdk) setSTSEndpoint(o *sts.Options) {
 	}
 }
 
-// setSTSCredentials adapts the credentials with which a role is assumed.
-func (s sdk) setSTSCredentials(o *sts.Options) {
-	if aws.IsCredentialsProvider(o.Credentials, (*processcreds.Provider)(nil)) {
-		o.Credentials = s.process()
+// credentialsToAssume returns the credentials with which a role is assumed, given those that the SDK has chosen.
+func (s sdk) credentialsToAssume(role string, chosen aws.CredentialsProvider) aws.CredentialsProvider {
+	origin := s.profile.origin()
+	if aws.IsCredentialsProvider(chosen, (*processcreds.Provider)(nil)) {
+		chosen = process(origin.CredentialProcess)
 	}
-	o.Credentials = aws.NewCredentialsCache(s.secrets.recording(o.Credentials)) // cached for the retries of one request
-}
-
-func (s sdk) process() aws.CredentialsProvider {
-	return process(restoreQuotes(s.profile.origin().CredentialProcess, s.profile.configFile.text+s.profile.credentialsFile.text))
+	// If a source_profile has both keys and a role, the AWS CLI uses the keys, but the SDK assumes that role first.
+	for c := &s.profile.SharedConfig; c.Source != nil; c = c.Source {
+		if c.Source == origin && c.RoleARN == role && origin.Credentials.HasKeys() {
+			chosen = fixed(origin.Credentials)
+		}
+	}
+	return aws.NewCredentialsCache(s.secrets.recording(chosen)) // cached for the retries of one request
 }
 
 // httpClient returns a client for occasional requests. proxy is nil for the metadata services, which are link-local.

@@ -21,7 +21,7 @@ const maxSharedFileBytes = 4 << 20
 type sharedFile struct {
 	path   string
 	exists bool
-	text   string // in UTF-8, with plain line ends; "" if err is set
+	text   string // as the SDK is to read it; "" if err is set
 	// needsCopy means that the SDK would not get text from path, as when the file has a byte order mark.
 	needsCopy bool
 	err       error
@@ -67,7 +67,7 @@ func (f *sharedFile) read() error {
 			return fmt.Errorf("it is malformed: line %d is neither [SECTION] nor KEY = VALUE", i+1)
 		}
 	}
-	f.text = decoded.Content
+	f.text = maskCommands(decoded.Content)
 	f.needsCopy = f.needsCopy || f.text != string(data)
 	return nil
 }
@@ -94,7 +94,7 @@ func withPaths(files []sharedFile, use func(paths []string) error) error {
 			}()
 			paths[i] = fmt.Sprintf("/dev/fd/%d", r.Fd())
 			if _, err := os.Stat(paths[i]); err != nil {
-				return fmt.Errorf("save %s as UTF-8 with Unix line ends, because it cannot be converted here: %w", f.path, err)
+				return fmt.Errorf("cannot pass %s to AWS's SDK: %w", f.path, err)
 			}
 		}
 	}
