@@ -45,7 +45,11 @@ type Options struct {
 func (o Options) hasOSStorage() bool { return o.Open == nil || o.WrapsOSFiles }
 
 func (o Options) storage() ldb.Options {
-	return ldb.Options{Open: o.Open, Files: o.Files, NoSync: o.NoSync, WriteBuffer: o.writeBuffer, SegmentBytes: o.SegmentBytes}
+	options := ldb.Options{Open: o.Open, Files: o.Files, NoSync: o.NoSync, WriteBuffer: o.writeBuffer, SegmentBytes: o.SegmentBytes}
+	if o.hasOSStorage() {
+		options.FreeBytes = FreeBytes
+	}
+	return options
 }
 
 // OpenFiles opens or creates a database directory in the operating system's file system, and locks it. It is the

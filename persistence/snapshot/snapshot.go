@@ -99,7 +99,7 @@ func open(dir string, o ldb.Options, level0Trigger int) (*Snapshot, error) {
 		return nil, err
 	}
 	s.durableZxid.Store(uint64(s.zxid))
-	s.garbage = newGarbageCollector(db, lo.WriteBuffer)
+	s.garbage = newGarbageCollector(db, lo.WriteBuffer, o.FreeBytes)
 	return s, nil
 }
 

@@ -232,6 +232,40 @@ func TestSnapshot_CompactsOverwrittenLargeValuesRarely(t *testing.T) {
 	}
 }
 
+func TestSnapshot_KeepsOverwrittenLargeValuesOnlyWhileTheDiskHasRoom(t *testing.T) {
+	t.Parallel()
+	var free int64
+	var freeErr error
+	s := mustOpenState(t, "state", ldb.Options{Open: faultfs.New(1, nil).Open, WriteBuffer: 64 << 10,
+		FreeBytes: func(string) (int64, error) { return free, freeErr }})
+	defer s.Close()
+	const live = 400 << 10
+	value := make([]byte, live)
+	rand.New(rand.NewSource(1)).Read(value)
+	for _, step := range []struct {
+		name       string
+		free       int64
+		err        error
+		wantCopies []int64 // after each checkpoint
+	}{
+		{name: "a small disk", free: 256 << 20, wantCopies: []int64{1, 1, 1}},
+		{name: "a large disk", free: 1 << 30, wantCopies: []int64{2, 3}},
+		{name: "another program has filled the disk", free: 100 << 20, wantCopies: []int64{1, 1}},
+		{name: "room for the log and a compaction only", free: reservedBytes + live, wantCopies: []int64{1, 1}},
+		{name: "room for one more copy", free: reservedBytes + 2*live, wantCopies: []int64{2, 1, 2, 1}},
+		{name: "unknown free space", free: 1 << 30, err: errors.New("statfs failed"), wantCopies: []int64{1, 1}},
+	} {
+		free, freeErr = step.free, step.err
+		for i, want := range step.wantCopies {
+			mustCommit(t, s, &Checkpoint{Zxid: s.zxid + 1, LiveBytes: live, Nodes: disktest.Znodes(disktest.Node{Path: "/a", Value: value})})
+			compacted(s)
+			if copies := s.db.TableBytes() / live; copies != want {
+				t.Errorf("%s, checkpoint %d: the tables hold %d copies of the value, want %d", step.name, i, copies, want)
+			}
+		}
+	}
+}
+
 func TestSnapshot_CancelWaitsUnblocksCommitWaitingForCompaction(t *testing.T) {
 	disk := faultfs.New(1, nil)
 	s := mustOpenState(t, "state", ldb.Options{Open: disk.Open})

@@ -23,6 +23,8 @@ type Options struct {
 	Open func(dir string) (storage.Storage, error)
 	// Files lists and removes the directories that Open creates; nil means the operating system's file system.
 	Files durable.FileSystem
+	// FreeBytes returns the free space in the file system of a directory; nil means that the space is unlimited.
+	FreeBytes func(dir string) (int64, error)
 	// NoSync disables fsync.
 	NoSync bool
 	// FirstWriteError is the first write failure, shared by all databases of a log. It may be nil.
