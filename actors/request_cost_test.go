@@ -68,8 +68,8 @@ func TestCost_MessagesAndAllocationsPerRequestAreBounded(t *testing.T) {
 		answer int
 		most   cost
 	}{
-		{"read", &wire.GetData{Path: "/a"}, header + 4 + len("value") + wire.StatSize, cost{3.1, 13.5}},
-		{"write", &wire.SetData{Path: "/a", Data: []byte("value"), Version: -1}, header + wire.StatSize, cost{9.2, 32.9}},
+		{"read", &wire.GetData{Path: "/a"}, header + 4 + len("value") + wire.StatSize, cost{3.1, 12.5}},
+		{"write", &wire.SetData{Path: "/a", Data: []byte("value"), Version: -1}, header + wire.StatSize, cost{9.2, 29.9}},
 	} {
 		// Both are counted for the whole process, so background work can only add to them. The lowest count of many short
 		// measurements is therefore the most accurate.
