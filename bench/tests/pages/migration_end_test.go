@@ -89,7 +89,7 @@ func TestMigrations_ZooKeeperReturnsAfterALiveMigration(t *testing.T) {
 
 	m.run("zk1", m.step(retireStep))
 	m.run("zk2", m.step(retireStep))
-	m.run("zk1", warns+"await sh -c '"+troupeStatus+" | grep \"at zk3:3888, and\"'; warns "+troupeHealth)
+	m.run("zk1", warns+"await sh -c '"+troupeStatus+" | grep \"at zk3:3888, and\"'; await warns "+troupeHealth)
 
 	// The machine that is not finished gets its old file back.
 	m.run("zk3", reviveZooKeeper)
