@@ -94,6 +94,7 @@ func TestMigrations_ZooKeeperReturnsAfterALiveMigration(t *testing.T) {
 	// The machine that is not finished gets its old file back.
 	m.run("zk3", reviveZooKeeper)
 	m.rebootWithZooKeeperFirst("zk3")
+	wantInOrder(t, m.run("zk1", "fails "+troupeHealth), "ZooKeeper has the client port of server 3", "stop ZooKeeper")
 	m.wantAdviceToStopZooKeeper("zk3")
 	m.run("zk3", m.step(retireStep))
 	m.onAll(`quiet() { "$@" >said && fails grep 'still answers' said; }; await quiet ` + troupeStatus)

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"troupe/actors/config"
@@ -108,14 +109,28 @@ func checkHealth(ctx context.Context, t *target.Target, canStop string) (r Resul
 	return r
 }
 
-// reportOfTroupe is like Report, but does not take a ZooKeeper that has returned after a migration for the zoo.cfg's server.
+// reportOfTroupe is like Report, but does not take a ZooKeeper that has returned after a migration for one of the servers.
 func reportOfTroupe(ctx context.Context, t *target.Target) (wire.ServerID, health.Report, error) {
-	if t.Config != nil {
-		if err := retire.CheckClientPorts(ctx, t.Config); err != nil {
-			return wire.Nobody, health.Report{}, err
-		}
+	if t.Config == nil {
+		return Report(ctx, t)
 	}
-	return Report(ctx, t)
+	if err := retire.CheckClientPorts(ctx, t.Config); err != nil {
+		return wire.Nobody, health.Report{}, err
+	}
+	self, r, err := Report(ctx, t)
+	if err != nil || r.Status == health.Healthy {
+		return self, r, err
+	}
+	var problems []string
+	returned := retire.ReturnedMembers(ctx, t.Config)
+	for _, id := range returned {
+		problems = append(problems, retire.DescribeReturned(t.Config, id))
+	}
+	if slices.Contains(returned, r.LeaderID) { // the report is that of the old ensemble
+		return self, health.Report{}, output.Errorf(output.Unavailable, "%s", strings.Join(problems, ". "))
+	}
+	r.Problems = append(r.Problems, problems...)
+	return self, r, nil
 }
 
 // runsWithoutBeingAdded reports whether the server of the zoo.cfg is running, although a serving ensemble does not know it.
