@@ -100,7 +100,7 @@ func (s *Server) EndSession(id wire.SessionID, within time.Duration) (found bool
 	// record carries the highest possible generation, so that a leader of any release accepts it.
 	end := &sessions.Submit{Requests: []schema.Record{sessions.NewInternalRecord(id, math.MaxUint64, &wire.CloseSession{})}}
 	for deadline := time.Now().Add(within); time.Now().Before(deadline); time.Sleep(10 * time.Millisecond) {
-		session, err := queryTree[*responder.SessionFound](s, &responder.FindSession{Session: id}, within)
+		session, err := s.FindSession(id, within)
 		switch {
 		case err != nil:
 			return false, err
@@ -112,4 +112,9 @@ func (s *Server) EndSession(id wire.SessionID, within time.Duration) (found bool
 		}
 	}
 	return true, errors.New("the leader has not confirmed the session's expiry in time; check whether the session still exists, and retry")
+}
+
+// FindSession returns what this server's tree has about a session, whether or not its client is connected.
+func (s *Server) FindSession(id wire.SessionID, within time.Duration) (*responder.SessionFound, error) {
+	return queryTree[*responder.SessionFound](s, &responder.FindSession{Session: id}, within)
 }

@@ -34,6 +34,14 @@ type Events struct {
 type Sessions struct {
 	Total    int                      `json:"total"`    // before the limit is applied
 	Sessions []admission.SessionUsage `json:"sessions"` // the busiest first
+	// Stored is set if the parameter session selects a global session, also if it is not connected to this server.
+	Stored *StoredSession `json:"stored,omitempty"`
+}
+
+// StoredSession is what every server knows about a global session.
+type StoredSession struct {
+	TimeoutMillis int64 `json:"timeout_ms"` // as of its creation
+	Ephemerals    int64 `json:"ephemerals"`
 }
 
 // Top is the reply of top.

@@ -7,11 +7,13 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"troupe/actors/admin/access"
 	"troupe/actors/admin/adminapi"
 	"troupe/actors/admin/monitor"
 	"troupe/actors/admission"
+	"troupe/actors/data/tree/responder"
 	"troupe/actors/telemetry/event"
 	"troupe/actors/telemetry/requesttrace"
 	"troupe/cluster/fair"
@@ -73,12 +75,34 @@ func (s *commandService) sessions(q *commandRequest) (*adminapi.Sessions, error)
 		}
 		all = slices.DeleteFunc(all, func(u admission.SessionUsage) bool { return !u.Matches(key) })
 	}
+	var stored *adminapi.StoredSession
 	if wanted := q.URL.Query().Get("session"); wanted != "" {
 		id, _ := parseSession(wanted) // an invalid id matches no session
 		all = slices.DeleteFunc(all, func(u admission.SessionUsage) bool { return u.Session != id.String() })
+		if stored, err = storedSession(c, id); err != nil {
+			return nil, err
+		}
 	}
 	slices.SortStableFunc(all, func(a, b admission.SessionUsage) int { return cmp.Compare(b.Requests, a.Requests) })
-	return &adminapi.Sessions{Total: len(all), Sessions: all[:min(limit, len(all))]}, nil
+	return &adminapi.Sessions{Total: len(all), Sessions: all[:min(limit, len(all))], Stored: stored}, nil
+}
+
+// sessionFinder is the part of actors.Server that looks a session up in the tree.
+type sessionFinder interface {
+	FindSession(wire.SessionID, time.Duration) (*responder.SessionFound, error)
+}
+
+// storedSession returns nil for a session that is local or has ended.
+func storedSession(server monitor.ClientControl, id wire.SessionID) (*adminapi.StoredSession, error) {
+	tree, ok := server.(sessionFinder)
+	if !ok {
+		return nil, nil
+	}
+	found, err := tree.FindSession(id, treeTimeout)
+	if err != nil || found.TimeoutMillis == 0 {
+		return nil, err
+	}
+	return &adminapi.StoredSession{TimeoutMillis: int64(found.TimeoutMillis), Ephemerals: int64(found.Ephemerals)}, nil
 }
 
 // parseSession parses a session id as a trace's filter does.

@@ -42,6 +42,7 @@ func ReadDataDir(dataDir, dataLogDir string, q Query) (h *History, err error) {
 		s.tree, s.committed, s.history.ReachesFirstTxn = log.tree, log.committed, log.trimmed == 0
 		h, s.history.ReplayableFrom = s.history, log.tree.AppliedZxid()
 		h.undoWindow = newUndoWindow(q.SnapCount)
+		h.HasExisted = s.node(q.Path) != nil
 		return log.scan(func(r *schema.Record) error {
 			if r.Zxid > h.ReplayableFrom {
 				h.undoWindow.add(r)
@@ -215,6 +216,9 @@ func (s *logScan) record(r *schema.Record) {
 		s.deletions.add(s.Query, &c, s.previous)
 		above := !subtree.IsWithin(c.Path, s.Path) // the change is a recursive removal of an ancestor of the queried path
 		c.Committed = r.Zxid <= s.committed
+		if !above && c.Result == "ok" {
+			s.history.HasExisted = true
+		}
 		if s.hasTime(c.Time) && (above || s.hasPath(c.Path)) {
 			s.history.Changes = append(s.history.Changes, c)
 		}

@@ -43,10 +43,17 @@ type (
 	// FindSession asks whether a session exists, either as a global session or as a local session of this server.
 	FindSession struct{ Session wire.SessionID }
 	// SessionFound reports whether the session that FindSession asked about exists.
-	SessionFound struct{ Exists bool }
+	SessionFound struct {
+		Exists        bool
+		TimeoutMillis int32 // as of the session's creation; 0 for a local session
+		Ephemerals    int
+	}
 )
 
 // FindSession checks whether a session is in the tree, or attached to this server as a local session.
 func (ins *inspector) FindSession(m *FindSession) *SessionFound {
-	return &SessionFound{ins.tree.HasSession(m.Session) || ins.table.connBySession[m.Session] != nil}
+	if s, isGlobal := ins.tree.Session(m.Session); isGlobal {
+		return &SessionFound{Exists: true, TimeoutMillis: s.Timeout, Ephemerals: ins.tree.EphemeralCount(m.Session)}
+	}
+	return &SessionFound{Exists: ins.table.connBySession[m.Session] != nil}
 }

@@ -24,6 +24,9 @@ import (
 
 const sessionsLong = `List the connected sessions of all servers, the busiest first, or end one.
 
+--owner-of also shows a session that has no connection. A dash is a value that no
+server knows. In JSON it is 0 or empty, and the field unknown lists its name.
+
 With --expired, list the sessions that have expired recently, and what became of
 their connections. In JSON, connection is closed, silent, dropped (by the server),
 broken, open or unknown, and what no server knows is null or empty.
@@ -50,6 +53,16 @@ type sessionsResult struct {
 type sessionRow struct {
 	admission.SessionUsage
 	Server wire.ServerID `json:"server"`
+	// Unknown names the fields whose values no server knows. They keep their types, and so are 0 or empty.
+	Unknown []string `json:"unknown,omitempty"`
+}
+
+// cell returns a value for the table, or a dash if its JSON field is unknown.
+func (s *sessionRow) cell(field string, value any) any {
+	if slices.Contains(s.Unknown, field) {
+		return "-"
+	}
+	return value
 }
 
 func newSessions() *cobra.Command {
@@ -93,7 +106,7 @@ func newSessions() *cobra.Command {
 			}
 			filter := url.Values{"client": {client}}
 			if ownerOf != "" {
-				owner, err := ownerOfZnode(cmd.Context(), &t, t.Path(ownerOf))
+				owner, err := ownerOfZnode(cmd, &t, ownerOf)
 				if err != nil {
 					return err
 				}
@@ -138,14 +151,16 @@ func listSessions(cmd *cobra.Command, t *target.Target, filter url.Values, asJSO
 	for i, a := range answers {
 		r.Total += a.Total
 		for _, s := range a.Sessions {
-			r.Sessions = append(r.Sessions, sessionRow{s, servers[i].ID})
+			r.Sessions = append(r.Sessions, sessionRow{SessionUsage: s, Server: servers[i].ID})
 		}
 	}
 	if wanted := filter.Get("session"); wanted != "" {
 		r.Sessions = slices.DeleteFunc(r.Sessions, func(s sessionRow) bool { return s.Session != wanted }) // earlier releases ignore this filter
-		// its client is gone, or its server has not answered, but it still owns the znode
 		if len(r.Sessions) == 0 && filter.Get("client") == "" {
-			r.Sessions = []sessionRow{{SessionUsage: admission.SessionUsage{Session: wanted, Remote: "disconnected", Client: "-"}}}
+			last, lastServer := lastConnection(cmd.Context(), members, wanted)
+			row, note := unconnectedOwner(wanted, storedSession(members, answers), last, lastServer, servers)
+			r.Sessions = []sessionRow{row}
+			output.Notef(cmd.ErrOrStderr(), "%s", note)
 		}
 		r.Total = len(r.Sessions)
 	}
@@ -159,9 +174,9 @@ func listSessions(cmd *cobra.Command, t *target.Target, filter url.Values, asJSO
 	}
 	table := output.Table{{"SESSION", "SERVER", "ADDRESS", "CLIENT", "USERS", "REQ/S", "WATCHES", "EPHEMERALS", "TIMEOUT"}}
 	for _, s := range r.Sessions {
-		table.Add(s.Session, int64(s.Server), s.Remote,
-			s.Client,
-			cmp.Or(strings.Join(s.Users, ", "), "-"), formatRounded(s.Requests), s.Watches, s.Ephemerals, time.Duration(s.TimeoutMillis)*time.Millisecond)
+		table.Add(s.Session, s.cell("server", int64(s.Server)), s.Remote, s.Client, cmp.Or(strings.Join(s.Users, ", "), "-"),
+			s.cell("requests_per_second", formatRounded(s.Requests)), s.cell("watches", s.Watches), s.cell("ephemerals", s.Ephemerals),
+			s.cell("timeout_ms", time.Duration(s.TimeoutMillis)*time.Millisecond))
 	}
 	return table.Print(cmd.OutOrStdout())
 }
@@ -206,23 +221,4 @@ func ownerOfSession(ctx context.Context, t *target.Target, id string) *remote.Ad
 		}
 	}
 	return nil
-}
-
-// ownerOfZnode returns the session that holds a lock, or owns an ephemeral znode.
-func ownerOfZnode(ctx context.Context, t *target.Target, path string) (wire.SessionID, error) {
-	ctx, cancel := context.WithTimeout(ctx, target.AskTimeout)
-	defer cancel()
-	admin, err := t.Admin(ctx)
-	if err != nil {
-		return 0, err
-	}
-	defer admin.Close()
-	var z adminapi.Znode
-	if err := admin.Command(ctx, http.MethodGet, "znode?limit=1&path="+url.QueryEscape(path), &z); err != nil {
-		return 0, err
-	}
-	if owner := cmp.Or(z.Stat.EphemeralOwner, z.Holder.Session); owner != 0 {
-		return owner, nil
-	}
-	return 0, output.Errorf(output.PreconditionFailed, "%s is neither an ephemeral znode nor a lock that somebody holds", output.QuoteIfUnprintable(path))
 }
