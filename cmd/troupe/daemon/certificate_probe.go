@@ -43,11 +43,17 @@ func (w *CertificateWarning) Repeats(healthWarning string) bool {
 //
 // A self-signed certificate gives only a warning: clients must trust that very certificate, and Java then ignores its dates.
 func ModeForClients(ctx context.Context, cfg *config.Config) (mode state.Role, warning *CertificateWarning, err error) {
-	mode, err = ServerMode(ctx, cfg)
+	r, err := ProbeForClients(ctx, cfg)
+	return r.Mode, r.Certificate, err
+}
+
+// ProbeForClients is ModeForClients with all results.
+func ProbeForClients(ctx context.Context, cfg *config.Config) (r ProbeResult, err error) {
+	r, err = probeMode(ctx, cfg)
 	if err == nil && cfg.Secure.Only {
-		warning, err = checkCertificateDates(ctx, cfg)
+		r.Certificate, err = checkCertificateDates(ctx, cfg)
 	}
-	return mode, warning, err
+	return r, err
 }
 
 func checkCertificateDates(ctx context.Context, cfg *config.Config) (warning *CertificateWarning, err error) {

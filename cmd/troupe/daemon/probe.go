@@ -48,8 +48,28 @@ var errNotServing = errors.New("the server does not serve clients")
 // ServerMode asks the server at the client port of cfg for its mode, such as leader or standalone. The mode is "unknown"
 // for a member of an ensemble that does not allow srvr. It returns an error if the server does not serve clients.
 func ServerMode(ctx context.Context, cfg *config.Config) (state.Role, error) {
+	r, err := probeMode(ctx, cfg)
+	return r.Mode, err
+}
+
+// ProbeResult is what a probe has learnt about a server that serves clients.
+type ProbeResult struct {
+	Mode        state.Role
+	IsAtLimit   bool // the server refuses further connections from this machine
+	Certificate *CertificateWarning
+}
+
+func probeMode(ctx context.Context, cfg *config.Config) (r ProbeResult, err error) {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
+	r.Mode, err = modeByClientPort(ctx, cfg)
+	if errors.Is(err, ErrProbeUnanswered) {
+		return probeAtLimit(ctx, cfg)
+	}
+	return r, err
+}
+
+func modeByClientPort(ctx context.Context, cfg *config.Config) (state.Role, error) {
 	if mode, ok := modeBySocket(ctx, cfg); ok {
 		if mode == state.RoleNone {
 			return "", errNotServing
@@ -57,6 +77,9 @@ func ServerMode(ctx context.Context, cfg *config.Config) (state.Role, error) {
 		return mode, nil
 	}
 	answer, err := exchange(ctx, cfg, []byte("srvr"), maxSrvrReply)
+	if isUnanswered(answer, err) {
+		return "", ErrProbeUnanswered
+	}
 	if err != nil {
 		return "", err
 	}
@@ -117,8 +140,10 @@ func Ping(ctx context.Context, cfg *config.Config) error {
 		return nil
 	}
 	answer, err := exchange(ctx, cfg, []byte("srvr"), maxSrvrReply)
-	if err == nil && len(answer) == 0 {
-		err = errors.New("the server closed the connection without answering the probe")
+	if isUnanswered(answer, err) {
+		if _, err = probeAtLimit(ctx, cfg); errors.Is(err, errNotServing) {
+			return nil
+		}
 	}
 	return err
 }

@@ -149,7 +149,8 @@ func (s *serverStatus) read(ctx context.Context, file *config.Config, out io.Wri
 	}
 	fmt.Fprintf(out, "Client port found: %d. Client address: %s. Client SSL: %t.\n", port, host, cfg.Secure.Only)
 	s.ClientAddress, s.ClientPort, s.TLS = host, port, cfg.Secure.Only
-	mode, certificateWarning, err := daemon.ModeForClients(ctx, cfg)
+	probed, err := daemon.ProbeForClients(ctx, cfg)
+	mode, certificateWarning := probed.Mode, probed.Certificate
 	if r, err := target.Of(cfg).OwnHealth(ctx); err == nil { // earlier releases do not report it
 		s.Ensemble = &r
 	}
@@ -164,6 +165,9 @@ func (s *serverStatus) read(ctx context.Context, file *config.Config, out io.Wri
 		why = health.Reason{Code: "certificate_expired", Text: err.Error()}
 	}
 	s.ReasonCode = why.Code
+	if errors.Is(err, daemon.ErrProbeUnanswered) && why.Text == "" {
+		return output.Errorf(output.Unavailable, "%s its status cannot be checked: %w", what, err)
+	}
 	if err != nil && why.Text != "" {
 		fmt.Fprintf(out, "Code: %s\n", cmp.Or(why.Code, reason.Unknown))
 		return output.Errorf(output.Unavailable, "%s does not serve clients: %s", what, why.Text)
@@ -179,6 +183,10 @@ func (s *serverStatus) read(ctx context.Context, file *config.Config, out io.Wri
 	s.Running, s.Serving, s.Mode = true, true, string(mode)
 	if err := daemon.CheckDirsUnchanged(file); err != nil {
 		s.Warnings = append(s.Warnings, err.Error())
+	}
+	if probed.IsAtLimit {
+		s.Warnings = append(s.Warnings, "the server refuses further connections from this machine, because a limit such as maxClientCnxns is reached; "+
+			"'troupe trace --errors' names the limit, and 'troupe sessions' the clients")
 	}
 	if certificateWarning != nil {
 		s.Warnings = append(s.Warnings, certificateWarning.Text)
