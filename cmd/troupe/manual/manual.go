@@ -73,6 +73,7 @@ var Pages = []Page{
 	{Operations, "kubernetes", "the Helm chart, plain manifests, Docker Compose", nil},
 
 	{Troubleshooting, "troubleshooting", "symptoms and remedies", []string{"trouble"}},
+	{Troubleshooting, ErrorsPage, "the errors of the Java client, kazoo and go-zookeeper", nil},
 	{Troubleshooting, "codes", "the codes of unavailability reasons and log events", nil},
 	{Troubleshooting, "diagnostics", "log level, profiles, support bundle", nil},
 	{Troubleshooting, "actors", "see the actors, crash one, and find the one that is busy or stuck", nil},

@@ -26,12 +26,14 @@ func NewHelp() *cobra.Command {
 		Use:   "help [command | page | word...]",
 		Short: "Show the help of a command or a page of the manual, or search the manual",
 		Long: `Show the help of a command, or a page of the manual. For any other words, list
-the sections of the manual and the settings that match best.
+the sections of the manual and the settings that match best. If the words have the
+name or the message of a client library's error, explain that error.
 
-The exit status is 1 if one of the words does not occur in the manual.`,
+Otherwise the exit status is 1 if one of the words does not occur in the manual.`,
 		Example: `  troupe help start
   troupe help contents
-  troupe help rolling restart`,
+  troupe help rolling restart
+  troupe help 'KeeperErrorCode = NoAuth for /app'`,
 		ValidArgsFunction: completeHelp,
 		RunE: func(c *cobra.Command, args []string) error {
 			query := strings.Join(args, " ")
@@ -40,6 +42,14 @@ The exit status is 1 if one of the words does not occur in the manual.`,
 			}
 			hits, unknown := manual.Search(query)
 			settings := matchingSettings(query)
+			if e, found := manual.FindError(query); found {
+				explanation := fmt.Sprintf("# %s\n\n%s\n\nThe manual lists [all errors](%s.md).\n\n", e.Name, e.Explanation, manual.ErrorsPage)
+				if len(unknown) == 0 { // otherwise the query is a pasted message, whose other words match by chance
+					explanation += sectionList("In the manual", hits, maxRelated) + settings
+				}
+				showText(c.OutOrStdout(), manual.Format(explanation, pageWidth()))
+				return nil
+			}
 			if settings == "" && (len(hits) == 0 || len(unknown) > 0) {
 				return noMatchError(query, hits)
 			}
