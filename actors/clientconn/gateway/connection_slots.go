@@ -74,7 +74,7 @@ func (g *Gateway) admitOrOverflow(conn net.Conn) *connAccepted {
 
 func (g *Gateway) refuse(conn net.Conn, why *disconnects.Error) {
 	g.o.Metrics.RejectedConnections.Add(1)
-	g.settings.DisconnectLog.Add(tlsserver.RemoteAddr(conn), why)
+	g.settings.DisconnectLog.Refuse(tlsserver.RemoteAddr(conn), why)
 	_ = conn.Close() // the connection has no session
 }
 
@@ -93,7 +93,7 @@ func (g *Gateway) claimSlot(s *client) (evict netip.Addr, err error) {
 			g.o.Metrics.RejectedConnections.Add(1)
 			return netip.Addr{}, refusal
 		}
-		g.settings.DisconnectLog.Add(tlsserver.RemoteAddr(silent.conn), disconnects.NewError(reasonSilentEvicted))
+		g.settings.DisconnectLog.Refuse(tlsserver.RemoteAddr(silent.conn), disconnects.NewError(reasonSilentEvicted))
 		silent.releaseSlot()
 		_ = silent.conn.Close() // the evicted connection has sent nothing
 		evict, refusal = g.limits.admit(s.remote)

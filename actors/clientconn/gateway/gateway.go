@@ -22,6 +22,7 @@ import (
 	"troupe/actors/telemetry/disconnects"
 	"troupe/actors/telemetry/event"
 	"troupe/actors/telemetry/metrics"
+	"troupe/actors/telemetry/requesttrace"
 	"troupe/cluster/sessions"
 	"troupe/wire"
 )
@@ -146,7 +147,7 @@ func New(o Options) *Gateway {
 		SharedLimits: session.NewSharedLimits(o.Admission), MaxOutstanding: maxOutstandingPerConn,
 		MaxFrameBytes: cfg.JuteMaxBuffer, ConnectTimeout: cfg.SessionlessTimeout, Leases: cfg.Ensemble() || len(cfg.Follow) > 0,
 		Auth: authenticator(cfg, o.Log), FourLetterWords: o.FourLetterWords,
-		Metrics: o.Metrics, Log: o.Log, Events: o.Events, DisconnectLog: disconnects.New(o.Events, o.Log),
+		Metrics: o.Metrics, Log: o.Log, Events: o.Events, DisconnectLog: disconnects.New(o.Events, o.Log).WithTraces(&o.Metrics.Traces),
 	}
 	g.props = supervise.GroupProps(o.Log, "session", &o.Connections.Sessions, func() actor.Actor { return g.spawning })
 	return g
@@ -256,7 +257,7 @@ func (g *Gateway) acceptLoop(c actor.Context, ln net.Listener) {
 			case errors.Is(err, net.ErrClosed):
 				return
 			case isRetryable(err):
-				g.settings.DisconnectLog.Add(netip.AddrPort{}, disconnects.NewError(reasonAcceptFailed, "error", err.Error()))
+				g.settings.DisconnectLog.Refuse(netip.AddrPort{}, disconnects.NewError(reasonAcceptFailed, "error", disconnects.Traceable(err.Error())))
 				time.Sleep(10 * time.Millisecond) // wait for other connections to close
 			default:
 				root.Send(self, &listenerFailed{fmt.Errorf("cannot accept client connections: %w", err)})
@@ -329,9 +330,20 @@ func (g *Gateway) onFailed(c actor.Context, m *supervise.ChildFailed) {
 	if s := g.sessions[m.Child.Id]; s != nil {
 		g.removeConn(m.Child)
 		s.actor.ReleaseAfterPanic()
-		g.settings.DisconnectLog.Add(tlsserver.RemoteAddr(s.conn), disconnects.NewError(reasonPanic))
+		g.reportPanic(s)
 		_ = s.conn.Close() // the connection may be closed already
 	}
 	c.Stop(m.Child)
 	supervise.RecordAction(c, m.Child, supervise.ClosedConnection)
+}
+
+func (g *Gateway) reportPanic(s *client) {
+	id := wire.SessionID(s.stats.Session.Load())
+	if id == 0 {
+		g.settings.DisconnectLog.Refuse(s.stats.Remote, disconnects.NewError(reasonPanic))
+		return
+	}
+	g.settings.DisconnectLog.Add(s.stats.Remote, disconnects.NewError(reasonPanic))
+	g.o.Metrics.Traces.AddSessionLine(id, wire.ConnectionLoss, 0,
+		requesttrace.Line{Op: requesttrace.OpDisconnect, Client: s.stats.Client().String(), Detail: string(reasonPanic)})
 }

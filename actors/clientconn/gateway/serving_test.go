@@ -16,6 +16,7 @@ import (
 	"troupe/actors/clientconn/session/connection"
 	"troupe/actors/config"
 	"troupe/actors/data/tree/responder"
+	"troupe/actors/telemetry/metrics"
 	"troupe/wire"
 )
 
@@ -138,7 +139,7 @@ func TestServing_SessionsHaveLeasesOnlyInAnEnsemble(t *testing.T) {
 	for lines, want := range map[string]bool{"": false, "initLimit=1\nsyncLimit=1\nserver.1=a:2:3\nserver.2=b:2:3\nserver.3=c:2:3\n": true} {
 		cfg, _, err := config.Parse(strings.NewReader("dataDir="+t.TempDir()+"\nclientPort=1\n"+lines), "zoo.cfg")
 		require.NoError(t, err)
-		if got := New(Options{Config: &cfg}).settings.Leases; got != want {
+		if got := New(Options{Config: &cfg, Metrics: metrics.NewRegistry()}).settings.Leases; got != want {
 			t.Errorf("with %q, leases = %t, want %t", lines, got, want)
 		}
 	}

@@ -3,6 +3,7 @@ package session
 import (
 	"bytes"
 	"fmt"
+	"net/netip"
 	"testing"
 	"time"
 
@@ -23,7 +24,7 @@ import (
 // attached returns the actor of a client with session 7. It is not started, so the test calls its methods.
 func attached(t *testing.T, auth *Authenticator, certificate ...wire.ID) *Session {
 	registry := metrics.NewRegistry()
-	s := New(Options{RemoteIP: "127.0.0.1", Identities: certificate, Stats: &metrics.Connection{},
+	s := New(Options{RemoteIP: "127.0.0.1", Identities: certificate, Stats: &metrics.Connection{Remote: netip.MustParseAddrPort("127.0.0.1:1")},
 		Settings: &Settings{SharedLimits: testShared(100, 1, 4), Auth: auth, Metrics: registry, Log: zerolog.Nop(),
 			DisconnectLog: disconnects.New(nil, zerolog.Nop()), Limits: connection.Limits{MaxSessionTimeout: time.Hour}}})
 	t.Cleanup(s.o.DisconnectLog.Close)

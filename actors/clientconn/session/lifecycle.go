@@ -24,6 +24,7 @@ type lifecycle struct {
 	lostLeader  bool               // this server has been without a leader since heardAt
 	toldExpired bool               // the connect request was answered with "session expired"
 	readTooLate bool               // a request was read after a silence that outlasted the lease
+	oversized   *oversizedReply    // the last one while a trace ran, or nil
 	reported    bool
 }
 
@@ -38,16 +39,19 @@ func (s *Session) noteHeard(at time.Time) {
 	s.lifecycle.lostLeader = s.o.Role == nil || s.o.ServiceLevel != connection.ServeAll
 }
 
-func (s *Session) traceSession(id wire.SessionID, op string, result wire.ErrorCode, detail string) {
-	if !s.o.Metrics.Traces.IsActive() {
-		return
+// traceSession adds a line about the connection's session.
+func (s *Session) traceSession(id wire.SessionID, result wire.ErrorCode, latency time.Duration, l requesttrace.Line) {
+	l.Client = s.o.Stats.Client().String()
+	l.Users = authn.UserNames(s.conn.Identities())
+	s.o.Metrics.Traces.AddSessionLine(id, result, latency, l)
+}
+
+// connectLatency returns the time since the connect request, or 0 if none was handled.
+func (s *Session) connectLatency() time.Duration {
+	if asked := s.conn.LastSessionTouch(); !asked.IsZero() {
+		return time.Since(asked)
 	}
-	var latency time.Duration
-	if asked := s.conn.LastSessionTouch(); op == requesttrace.OpConnect && !asked.IsZero() {
-		latency = time.Since(asked)
-	}
-	s.o.Metrics.Traces.AddSessionLine(id, result, latency,
-		requesttrace.Line{Op: op, Client: s.o.Stats.Client().String(), Users: authn.UserNames(s.conn.Identities()), Detail: detail})
+	return 0
 }
 
 // reportConnect traces a connect request that has succeeded. reportEnd traces the others, with their reason.
@@ -60,46 +64,86 @@ func (s *Session) reportConnect(r *wire.ConnectResponse) {
 	if s.createsSession {
 		kind = "new session"
 	}
-	s.traceSession(r.Session, requesttrace.OpConnect, wire.OK, kind+", timeout "+s.conn.Timeout().String())
+	detail := kind + ", timeout " + s.conn.Timeout().String()
+	s.traceSession(r.Session, wire.OK, s.connectLatency(), requesttrace.Line{Op: requesttrace.OpConnect, Detail: detail})
 }
 
 // reportEnd reports the end of the connection once, as soon as it is decided. The socket of a frozen client stays open
 // much longer.
 func (s *Session) reportEnd() {
 	life, id := &s.lifecycle, s.conn.Session()
-	if life.reported || life.heardAt.IsZero() {
+	if life.reported {
 		return
 	}
 	defer func() { life.reported = true }()
-	state, reason := s.endState()
 	if id == 0 {
-		result := wire.ConnectionLoss
-		if life.toldExpired {
-			result = wire.SessionExpired
-		}
-		s.traceSession(life.requested, requesttrace.OpConnect, result, reason)
+		s.traceRefusal()
 		return
 	}
-	for _, t := range s.selectingTraces() {
-		s.traceUnanswered(t)
-	}
-	switch life.endCause {
-	case responder.EndSessionClosed: // the request closeSession has its line
+	state, reason := s.endState()
+	s.traceEnd(state, reason)
+	if life.endCause == responder.EndSessionClosed || life.endCause == responder.EndSessionMoved {
 		return
-	case responder.EndSessionMoved:
-		s.traceSession(id, requesttrace.OpDisconnect, wire.SessionMoved, reason)
-		return
-	case responder.EndSessionExpired: // the record of expiries adds the line
-	default:
-		result := wire.ConnectionLoss
-		if state == expiries.Closed {
-			result = wire.OK
-		}
-		s.traceSession(id, requesttrace.OpDisconnect, result, reason)
 	}
 	s.o.Metrics.Expiries.Disconnected(id, expiries.Connection{Generation: s.conn.Generation(), Address: s.o.Stats.Client().String(),
 		Users: authn.UserNames(s.conn.Identities()), TimeoutMillis: s.conn.Timeout().Milliseconds(), LastHeard: life.heardAt,
 		State: state, Reason: reason, LostLeader: life.lostLeader})
+}
+
+// traceRefusal traces the end of a connection that has no session, unless it was a probe or a four-letter word that was answered.
+func (s *Session) traceRefusal() {
+	if !s.o.Metrics.Traces.IsActive() {
+		return
+	}
+	byServer, isRefused := errors.AsType[*disconnects.Error](s.closeReason)
+	if !isRefused && s.lifecycle.heardAt.IsZero() {
+		return
+	}
+	r := requesttrace.Refusal{Client: s.o.Stats.Client(), Session: s.lifecycle.requested, Users: authn.UserNames(s.conn.Identities()),
+		Result: wire.ConnectionLoss, Latency: s.connectLatency()}
+	if s.lifecycle.toldExpired {
+		r.Result = wire.SessionExpired
+	}
+	if isRefused {
+		r.Reason = string(byServer.Reason)
+		s.o.Metrics.Traces.AddRefusal(r, func() string { return byServer.WithDetails(r.Reason) })
+		return
+	}
+	_, r.Reason = s.endState()
+	s.o.Metrics.Traces.AddRefusal(r, func() string { return r.Reason })
+}
+
+// traceEnd traces the end of a connection that has a session, and its unanswered requests.
+func (s *Session) traceEnd(state expiries.State, reason string) {
+	if !s.o.Metrics.Traces.IsActive() {
+		return
+	}
+	life, result := &s.lifecycle, wire.ConnectionLoss
+	l := requesttrace.Line{Op: requesttrace.OpDisconnect, Detail: reason}
+	switch byServer, isDropped := errors.AsType[*disconnects.Error](s.closeReason); {
+	case life.endCause == responder.EndSessionExpired:
+		l.Detail = "the session has ended"
+	case life.endCause == responder.EndSessionMoved:
+		result = wire.SessionMoved
+	case isDropped && life.readTooLate:
+		l.Detail += "; " + string(byServer.Reason)
+	case isDropped:
+		l.Path = byServer.Path()
+		l.Detail = byServer.WithDetails(reason)
+	case state != expiries.Closed:
+	case life.oversized.explainsClose(life.heardAt, time.Now()):
+		l.Path = life.oversized.path
+		l.Detail = life.oversized.describeClose()
+	default:
+		result = wire.OK
+	}
+	for _, t := range s.selectingTraces() {
+		s.traceUnanswered(t, l.Detail)
+	}
+	// The request closeSession has its own line, and the record of expiries adds one.
+	if life.endCause != responder.EndSessionClosed && life.endCause != responder.EndSessionExpired {
+		s.traceSession(s.conn.Session(), result, 0, l)
+	}
 }
 
 // endState returns how the connection has ended. The reason has none of the log's fields, which may quote the client.

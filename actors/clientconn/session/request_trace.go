@@ -75,8 +75,9 @@ type connTraces struct {
 	identities int // their number, which only grows
 	selecting  []*requesttrace.Trace
 
-	session, client string
-	users           []string
+	session, client       string
+	users                 []string
+	hasWrongSuperPassword bool
 }
 
 // selectingTraces returns the traces that may select the connection's requests.
@@ -87,7 +88,7 @@ func (s *Session) selectingTraces() []*requesttrace.Trace {
 	}
 	if ids := s.conn.Identities(); s.traces == nil || s.traces.running != running || s.traces.identities != len(ids) {
 		c := &connTraces{running: running, identities: len(ids), session: s.conn.Session().String(), client: s.o.Stats.Client().String(),
-			users: authn.UserNames(ids)}
+			users: authn.UserNames(ids), hasWrongSuperPassword: s.hasWrongSuperPassword(ids)}
 		for _, t := range running.Traces {
 			if t.SelectsSession(s.conn.Session(), c.client, c.users) {
 				c.selecting = append(c.selecting, t)
@@ -96,6 +97,17 @@ func (s *Session) selectingTraces() []*requesttrace.Trace {
 		s.traces = c
 	}
 	return s.traces.selecting
+}
+
+// hasWrongSuperPassword reports whether a client has tried to be the super user, and has never succeeded.
+func (s *Session) hasWrongSuperPassword(ids []wire.ID) (isWrong bool) {
+	for i, id := range ids {
+		if id.Scheme == "super" {
+			return false
+		}
+		isWrong = isWrong || id.Scheme == "digest" && s.o.Auth.current().IsWrongSuperPassword(ids[i:i+1])
+	}
+	return isWrong
 }
 
 // traceWriter adds a connection's lines of one moment to one trace.
@@ -148,6 +160,9 @@ func (w *traceWriter) wants(x *explain.Exchange, batch *requestBatch) bool {
 }
 
 func (w *traceWriter) addRequest(x *explain.Exchange, batch *requestBatch) {
+	if code, _ := explain.Result(x.Reply); w.conn.hasWrongSuperPassword && (code == wire.NoAuth || x.Op == wire.OpAuth) {
+		x.Note = "the client has sent a wrong password for the super user"
+	}
 	l := x.Line(&w.Filter)
 	l.SetLatency(max(w.now.Sub(batch.arrivedAt), 0)) // see excludeDelay
 	w.add(l)
@@ -167,8 +182,16 @@ func (s *Session) traceDelivery(t *requesttrace.Trace, m *responder.Deliver, now
 			continue
 		}
 		op, request, batch := requests.next()
-		if x := (explain.Exchange{Op: op, Request: request, Reply: r}); w.wants(&x, batch) {
+		x := explain.Exchange{Op: op, Request: request, Reply: r}
+		if op == wire.OpSasl && r.Err == wire.OK && m.TraceNotes.FailureOf(i) != nil { // the reply hides the failure from the client
+			x.Reply = &wire.Reply{ReplyHeader: wire.ReplyHeader{Err: wire.AuthFailed}}
+		}
+		oversized := s.noteIfOversized(&x, now)
+		if w.wants(&x, batch) {
 			x.Failure = m.TraceNotes.FailureOf(i)
+			if oversized != nil {
+				x.Note = oversized.warning()
+			}
 			w.addRequest(&x, batch)
 		}
 	}
@@ -183,13 +206,13 @@ func (s *Session) traceDelivery(t *requesttrace.Trace, m *responder.Deliver, now
 }
 
 // traceUnanswered adds the outstanding requests of a connection that ends, with the error that client libraries report.
-func (s *Session) traceUnanswered(t *requesttrace.Trace) {
+func (s *Session) traceUnanswered(t *requesttrace.Trace, reason string) {
 	w := traceWriter{Trace: t, conn: s.traces, now: time.Now()}
 	defer w.close()
 	lost := wire.Reply{ReplyHeader: wire.ReplyHeader{Err: wire.ConnectionLoss}}
 	requests := requestCursor{batches: s.outstanding}
 	for op, request, batch := requests.next(); batch != nil; op, request, batch = requests.next() {
-		if x := (explain.Exchange{Op: op, Request: request, Reply: &lost}); w.wants(&x, batch) {
+		if x := (explain.Exchange{Op: op, Request: request, Reply: &lost, Note: reason}); w.wants(&x, batch) {
 			w.addRequest(&x, batch)
 		}
 	}

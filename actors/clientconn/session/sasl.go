@@ -8,6 +8,7 @@ import (
 	"troupe/actors/data/tree/responder"
 	"troupe/actors/security/authn"
 	"troupe/actors/security/sasl"
+	"troupe/actors/telemetry/disconnects"
 	"troupe/wire"
 )
 
@@ -26,7 +27,9 @@ func (s *Session) handleSASLToken(q *wire.Sasl) connection.AuthResult {
 	if s.o.Auth.NewSASLServer == nil {
 		// SASL is not configured. Apache ZooKeeper would reply with success and no token, which makes some clients
 		// retry forever.
-		return s.rejectAuth(saslToken{}, noSASL)
+		p := s.rejectAuth(saslToken{}, noSASL)
+		p.Reply.Reason = "SASL is not configured on this server"
+		return p
 	}
 	if s.saslServer == nil {
 		s.saslServer = s.o.Auth.current().NewSASLServer()
@@ -55,11 +58,14 @@ func (s *Session) handleSASLToken(q *wire.Sasl) connection.AuthResult {
 // failedSASL returns the delayed reply to a failed SASL authentication. It does not reveal the cause to the client.
 func (s *Session) failedSASL(why error) connection.AuthResult {
 	required := slices.Contains(s.o.Limits.RequiredAuthSchemes, "sasl")
+	reason := truncate(why.Error())
 	if s.o.Auth.AllowFailedSASL && !required {
 		s.o.Metrics.AuthFailed.Add(1)
-		return connection.AuthResult{Reply: &responder.PrecomputedReply{Body: saslToken{}}, Delay: s.authDelay()}
+		reason += "; the client is not told, and stays connected (allowSaslFailedClients)"
+		return connection.AuthResult{Reply: &responder.PrecomputedReply{Body: saslToken{}, Reason: reason}, Delay: s.authDelay()}
 	}
-	p := s.rejectAuth(saslToken{}, authFailed, "scheme", "sasl", "error", truncate(why.Error()))
+	p := s.rejectAuth(saslToken{}, authFailed, "scheme", "sasl", "error", disconnects.Traceable(reason))
+	p.Reply.Reason = reason
 	p.Delay = s.authDelay()
 	if required {
 		p.Reply.Err = wire.SessionClosedSasl

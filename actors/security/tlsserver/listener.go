@@ -98,7 +98,7 @@ func (l *Listener) serveHandshake(h *handshake) {
 	case failedHandshake:
 		l.traffic.HandshakesFailed.Add(1)
 	}
-	l.log.Add(RemoteAddr(h.conn), cut)
+	l.log.Refuse(RemoteAddr(h.conn), cut)
 }
 
 // handshake performs a client's TLS handshake, and returns the connection. Errors that the caller should log are of
@@ -129,7 +129,7 @@ func (l *Listener) handshake(h *handshake) (net.Conn, error) {
 	late, cancel := context.WithTimeout(h.context, handshakeTimeoutFactor*settings.DetectTimeout)
 	defer cancel()
 	if err := conn.HandshakeContext(late); err != nil {
-		return nil, disconnects.NewError(failedHandshake, "error", explainHandshakeError(err))
+		return nil, disconnects.NewError(failedHandshake, "error", disconnects.Traceable(explainHandshakeError(err)))
 	}
 	conn.transport.startBuffering()
 	conn.ids, err = l.policy.identities(conn.ConnectionState())

@@ -24,10 +24,12 @@ import (
 	"troupe/actors/security/tlsstore"
 	"troupe/actors/telemetry/disconnects"
 	"troupe/actors/telemetry/metrics"
+	"troupe/actors/telemetry/requesttrace"
 )
 
 // port is a Listener under test.
 type port struct {
+	traces requesttrace.Hub
 	t      *testing.T
 	ca     *certtest.Identity // the CA of the clients' certificates
 	dir    string
@@ -55,7 +57,7 @@ func open(t *testing.T, unified bool, change func(*Settings)) *port {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p.cutoff = disconnects.New(nil, zerolog.New(zerolog.SyncWriter(p.log)))
+	p.cutoff = disconnects.New(nil, zerolog.New(zerolog.SyncWriter(p.log))).WithTraces(&p.traces)
 	p.ln = policy.Listen(ln, unified, p.cutoff, &p.counts)
 	t.Cleanup(func() {
 		_ = p.ln.Close()

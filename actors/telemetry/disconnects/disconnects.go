@@ -1,5 +1,5 @@
 // Package disconnects logs why the server refuses or closes client connections. It logs at most one line a minute per
-// address and reason, with the number of suppressed events.
+// address and reason, with the number of suppressed events. It also decides what a trace shows of those reasons.
 package disconnects
 
 import (
@@ -11,6 +11,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"troupe/actors/telemetry/event"
+	"troupe/actors/telemetry/requesttrace"
 )
 
 // Reason is why a connection is refused or closed, and the log message. Reasons are constants; per-client details go
@@ -40,6 +41,7 @@ const (
 type Log struct {
 	log        zerolog.Logger
 	events     *event.Bus
+	traces     *requesttrace.Hub
 	interval   time.Duration
 	maxTracked int
 
@@ -70,11 +72,11 @@ type occurrence struct {
 
 // New returns a Log that writes to a logger.
 func New(events *event.Bus, log zerolog.Logger) *Log {
-	return &Log{log: log, events: events, interval: logInterval, maxTracked: maxTracked, tracked: make(map[key]*suppressedCount)}
+	return &Log{log: log, events: events, traces: new(requesttrace.Hub), interval: logInterval, maxTracked: maxTracked, tracked: make(map[key]*suppressedCount)}
 }
 
-// Add records a refused or closed connection; client is zero if unknown. It is logged at once, or counted in the next
-// line for its address and reason.
+// Add logs a warning about a client, or the end of a connection that the caller has traced; client is zero if unknown. It is
+// logged at once, or counted in the next line for its address and reason.
 func (l *Log) Add(client netip.AddrPort, e *Error) {
 	client = netip.AddrPortFrom(client.Addr().Unmap(), client.Port())
 	k, now := key{client.Addr(), e.Reason}, occurrence{client, e.Fields}
@@ -156,6 +158,9 @@ func splitCode(all []any) (code string, fields []any) {
 			code = fmt.Sprint(value)
 		case !seen[key]:
 			seen[key] = true
+			if text, ok := value.(Traceable); ok {
+				value = string(text)
+			}
 			fields = append(fields, key, value)
 		}
 	}

@@ -112,10 +112,10 @@ func (h *Hub) Stop(id string) (last Batch, found bool) {
 	return t.take(true), true
 }
 
-// AddSessionLine gives a line without a path to the traces that select it. latency is 0 unless the line is a request.
+// AddSessionLine gives a line about a session to the traces that select it. latency is 0 unless the line is a request.
 func (h *Hub) AddSessionLine(id wire.SessionID, result wire.ErrorCode, latency time.Duration, l Line) {
 	for _, t := range h.traces() {
-		if !t.SelectsPath("") || !t.SelectsOutcome(result, latency) || !t.SelectsSession(id, l.Client, l.Users) {
+		if !t.SelectsPath(l.Path) || !t.SelectsOutcome(result, latency) || !t.SelectsSession(id, l.Client, l.Users) {
 			continue
 		}
 		l.Time = time.Now()
@@ -138,6 +138,7 @@ type Trace struct {
 
 	mu              sync.Mutex
 	lines           []Line
+	refusals        map[refusalKey]int // indexes in lines
 	added           int64
 	droppedAtRefill int64
 	refilledAt      time.Time
@@ -175,6 +176,7 @@ func (t *Trace) take(end bool) Batch {
 	}
 	t.droppedAtRefill = dropped
 	t.budget.Store(min(t.budget.Load()+earned, maxBudget))
+	t.finishRefusals()
 	b := Batch{Lines: t.lines, Total: t.added + dropped}
 	t.lines = nil
 	t.ended = t.ended || end

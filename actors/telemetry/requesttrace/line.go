@@ -21,8 +21,8 @@ const (
 type Line struct {
 	Time          time.Time     `json:"time"` // of the reply, by the server's clock
 	Server        wire.ServerID `json:"server"`
-	Session       string        `json:"session"`
-	Client        string        `json:"client"` // address and port; "" if this server does not know them
+	Session       string        `json:"session"` // "" if the connection has none
+	Client        string        `json:"client"`  // address and port; "" if this server does not know them
 	Users         []string      `json:"users,omitempty"`
 	Op            string        `json:"op"`
 	Path          string        `json:"path"`
@@ -31,6 +31,7 @@ type Line struct {
 	Watch         string        `json:"watch,omitempty"`      // the kind of watch that the request has set
 	Event         string        `json:"event,omitempty"`      // the type of the event that has fired a watch
 	Detail        string        `json:"detail,omitempty"`     // for people
+	Count         int           `json:"count,omitempty"`      // how many refused connections the line stands for
 
 	FailedOp    string `json:"failed_op,omitempty"`    // the operation of a multi that has failed
 	FailedIndex int    `json:"failed_index,omitempty"` // its position, counted from 1

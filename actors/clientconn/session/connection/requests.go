@@ -26,6 +26,13 @@ type Frame struct {
 	coveredByBarrier bool              // a read barrier was sent after the request arrived
 }
 
+// Reasons why a request is refused, for traces.
+const (
+	reasonUnsupported = "the server does not support this operation, or not on its own"
+	reasonLeak        = "memory is low, and this client's ephemeral znodes keep growing"
+	reasonIdentities  = "the client's identities would exceed the size limit"
+)
+
 // maxPreallocatedReads caps the capacity that is preallocated for a batch's reads, since only a small part of a long queue may
 // be routed at a time.
 const maxPreallocatedReads = 64
@@ -142,7 +149,7 @@ func (c *Conn) route(f *Frame, b *batch, do []Effect) []Effect {
 		c.replyAndClose(f, b, &responder.PrecomputedReply{Err: wire.SessionClosedSasl},
 			closeWithReason(AuthRequired, "by", strings.Join(c.limits.RequiredAuthSchemes, ", ")))
 	case f.Op.Access() == wire.AccessRefused, f.Op.OfKeeper() && !c.isKeeperClient:
-		c.replyAndClose(f, b, &responder.PrecomputedReply{Zxid: ^wire.Zxid(0), Err: wire.Unimplemented},
+		c.replyAndClose(f, b, &responder.PrecomputedReply{Zxid: ^wire.Zxid(0), Err: wire.Unimplemented, Reason: reasonUnsupported},
 			closeWithReason(UnknownOperation, "operation", int(f.Op)))
 	case f.Op.Access() == wire.AccessDisconnect:
 		return c.stop(closeWithReason(UnknownOperation, "operation", int(f.Op)), b.send(c, do))
@@ -156,7 +163,7 @@ func (c *Conn) route(f *Frame, b *batch, do []Effect) []Effect {
 	case f.Err != nil && !spendsZxid(f):
 		c.replyPreset(f, b, &responder.PrecomputedReply{Zxid: responder.UseLastAppliedZxid, Err: wire.MarshallingError})
 	case f.OverMemoryLimit:
-		c.replyPreset(f, b, &responder.PrecomputedReply{Zxid: responder.UseLastAppliedZxid, Err: wire.SystemError})
+		c.replyPreset(f, b, &responder.PrecomputedReply{Zxid: responder.UseLastAppliedZxid, Err: wire.SystemError, Reason: reasonLeak})
 	case f.Op.IsWrite():
 		c.write(f, b)
 	case f.Op == wire.OpSync:
@@ -272,7 +279,7 @@ func (c *Conn) applyAuthResult(f *Frame, b *batch, do []Effect) []Effect {
 	}
 	all := c.withIdentities(p.IDs)
 	if n := size(all); n > maxIdentities {
-		p = AuthResult{Reply: &responder.PrecomputedReply{Err: wire.AuthFailed},
+		p = AuthResult{Reply: &responder.PrecomputedReply{Err: wire.AuthFailed, Reason: reasonIdentities},
 			CloseReason: closeWithReason(TooManyIdentities, "bytes", n, "limit", maxIdentities)}
 	}
 	if p.CloseReason != nil {

@@ -20,6 +20,7 @@ type Exchange struct {
 	Request wire.Request // nil if it is malformed, or was not retained
 	Reply   *wire.Reply
 	Failure *responder.Failure // nil if the tree has explained nothing
+	Note    string             // what the connection adds to the detail
 }
 
 // Result returns the error of a reply. For a multi or a multiRead, it also returns the index of the operation that has
@@ -80,6 +81,7 @@ func (x *Exchange) Line(f *requesttrace.Filter) requesttrace.Line {
 	default:
 		x.describeWatches(&l, code)
 	}
+	addDetail(&l, x.Note)
 	return l
 }
 

@@ -12,34 +12,24 @@ import (
 	"troupe/wire"
 )
 
-// reasons explains the errors that have only one cause.
-var reasons = map[wire.ErrorCode]string{
-	wire.ConnectionLoss:          "the connection ended before the reply",
-	wire.NoChildrenForEphemerals: "the parent is ephemeral",
-	wire.InvalidACL:              "the ACL is empty or malformed, or has the scheme auth while the session has no user",
-	wire.NotReadOnly:             "this server has no leader, and serves only reads",
-	wire.EphemeralOnLocal:        "the session is local, and localSessionsUpgradingEnabled is off",
-	wire.SessionClosedSasl:       "this server requires authentication first",
-	wire.QuotaExceeded:           "the write would exceed the hard quota on this path or above it",
-}
-
 var permissionNames = map[wire.Perm]string{wire.PermRead: "READ", wire.PermWrite: "WRITE", wire.PermCreate: "CREATE",
 	wire.PermDelete: "DELETE", wire.PermAdmin: "ADMIN", wire.PermRead | wire.PermAdmin: "READ or ADMIN"}
 
 // explainFailure says why a single operation has failed. f is nil if the tree has answered just before the trace began.
 func explainFailure(l *requesttrace.Line, q wire.Request, code wire.ErrorCode, f *responder.Failure) {
-	_, isCreate := q.(*wire.Create)
 	switch {
-	case code == wire.NoAuth && f != nil && q != nil:
+	case f == nil:
+		addDetail(l, reasonOf(q, code))
+	case code == wire.NoAuth && f.Missing != 0, code == wire.NoAuth && q != nil && !q.Op().IsWrite():
 		explainNoAuth(l, causeOfNoAuth(q, f.Cause), f.Auth)
-	case code == wire.BadVersion && f != nil:
+	case code == wire.InvalidACL && f.Position > 0:
+		addDetail(l, fmt.Sprintf("entry %d of the ACL: %s", f.Position, f.Reason))
+	case f.Reason != "" && (code == wire.NoAuth || f.Position == 0): // a multiRead's cause is about its first NoAuth
+		addDetail(l, string(f.Reason))
+	case code == wire.BadVersion:
 		explainBadVersion(l, q, f.Cause)
-	case code == wire.BadVersion && q != nil && q.Op() == wire.OpCheckStat:
-		addDetail(l, "the version fits, but another field of the Stat differs")
-	case code == wire.NoNode && isCreate:
-		addDetail(l, "the parent does not exist")
 	default:
-		addDetail(l, reasons[code])
+		addDetail(l, reasonOf(q, code))
 	}
 }
 
@@ -48,7 +38,9 @@ func causeOfNoAuth(q wire.Request, noted znode.Cause) znode.Cause {
 	if noted.Missing != 0 {
 		return noted
 	}
-	cause := znode.Cause{ACLPath: PathOf(q), Missing: wire.PermRead}
+	cause := noted
+	cause.ACLPath = PathOf(q)
+	cause.Missing = wire.PermRead
 	switch q := q.(type) {
 	case *wire.GetACL:
 		cause.Missing |= wire.PermAdmin
@@ -69,6 +61,11 @@ func explainNoAuth(l *requesttrace.Line, cause znode.Cause, auth []wire.ID) {
 		}
 	}
 	l.Identities = append(l.Identities, authn.UserNames(auth)...)
+	if cause.Position > 0 {
+		user := authn.UserName(auth[cause.Position-1])
+		addDetail(l, fmt.Sprintf("the ACL of %s grants %s to digest:%s, but %s", l.ACLPath, l.MissingPermission, user, cause.Reason))
+		return
+	}
 	addDetail(l, fmt.Sprintf("the ACL of %s does not grant %s to %s", l.ACLPath, l.MissingPermission, strings.Join(l.Identities, ", ")))
 }
 

@@ -4,7 +4,6 @@ import (
 	"fmt"
 
 	"troupe/actors/data/tree/responder"
-	"troupe/actors/data/tree/znode"
 	"troupe/actors/telemetry/requesttrace"
 	"troupe/wire"
 )
@@ -86,6 +85,9 @@ func Withheld(e *responder.WithheldEvent) requesttrace.Line {
 	l := Fired(e.Type, e.Path)
 	l.Result = requesttrace.ResultName(wire.NoAuth)
 	l.Detail += " is not sent"
-	explainNoAuth(&l, znode.Cause{ACLPath: e.Path, Missing: wire.PermRead}, e.Auth)
+	cause := e.Cause
+	cause.ACLPath = e.Path
+	cause.Missing = wire.PermRead
+	explainNoAuth(&l, cause, e.Auth)
 	return l
 }

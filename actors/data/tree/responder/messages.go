@@ -108,10 +108,11 @@ type QueuedRequest struct {
 // PrecomputedReply is a reply that needs no access to the tree, such as an authentication failure. It passes through the
 // Responder only so that it is sent in order with the connection's other replies.
 type PrecomputedReply struct {
-	Zxid  wire.Zxid // zxid of the reply header; UseLastAppliedZxid selects the last applied zxid
-	Err   wire.ErrorCode
-	Body  wire.Body
-	Close bool // the connection ends after this reply
+	Zxid   wire.Zxid // zxid of the reply header; UseLastAppliedZxid selects the last applied zxid
+	Err    wire.ErrorCode
+	Body   wire.Body
+	Close  bool   // the connection ends after this reply
+	Reason string // why the request is refused, for traces; "" if Err and the request say it
 }
 
 // UseLastAppliedZxid is a placeholder for PrecomputedReply.Zxid. It is replaced by the last applied zxid when the reply is sent.

@@ -163,13 +163,14 @@ func (c *Responder) answerRead(cn *conn, it QueuedRequest, auth []wire.ID) {
 			c.longReads = append(c.longReads, LongRead{cn, pendingRead{it, auth}})
 			return
 		}
-		c.table.replyToRead(cn, c.reader.read(cn, it, auth), auth)
+		c.replyToRead(cn, it.Request, c.reader.read(cn, it, auth), auth)
 		return
 	}
 	zxid := it.Precomputed.Zxid
 	if zxid == UseLastAppliedZxid {
 		zxid = c.tree.AppliedZxid()
 	}
+	c.table.notePrecomputed(cn, it.Precomputed, auth)
 	c.table.reply(cn, wire.Reply{ReplyHeader: wire.ReplyHeader{Xid: it.Xid, Zxid: zxid, Err: it.Precomputed.Err}, Body: it.Precomputed.Body})
 	if it.Precomputed.Close {
 		c.opCounters.operations.addWrite(wire.OpCloseSession, it.Precomputed.Err) // closing a local or read-only session needs no record

@@ -49,7 +49,7 @@ func (nt *notifier) tellWatchers(e *znode.Event, notify func(*conn)) {
 		if cn := nt.table.conns[id]; nt.view.mayRead(e.ACL, cn.auth) {
 			notify(cn)
 		} else {
-			nt.table.noteWithheld(cn, e.Type, e.Path, cn.auth)
+			nt.table.noteWithheld(cn, e.Type, e.Path, *e.ACL, cn.auth)
 		}
 	}
 }
@@ -124,7 +124,7 @@ func (nt *notifier) sendMissedEvent(cn *conn, t wire.EventType, path string, z *
 	if nt.view.mayRead(z.ACL, auth) {
 		nt.notify(cn, t, path, noZxid)
 	} else {
-		nt.table.noteWithheld(cn, t, path, auth)
+		nt.table.noteWithheld(cn, t, path, *z.ACL, auth)
 	}
 }
 

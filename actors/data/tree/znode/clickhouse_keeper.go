@@ -96,7 +96,7 @@ func (e *evaluation) removeShadowed(path string, children int) bool {
 // keeperOp evaluates one of ClickHouse Keeper's additional operations.
 func (e *evaluation) keeperOp(req wire.Request) wire.ErrorCode {
 	if e.rec.ClusterVersion < schema.ClusterVersionKeeperOps { // older releases cannot decode Keeper's operations
-		return wire.Unimplemented
+		return e.fail(wire.Unimplemented, needsFinalize)
 	}
 	switch q := req.(type) {
 	case *wire.CheckNotExists:
@@ -120,8 +120,8 @@ func (e *evaluation) recordNoOp(op wire.Request, position, before int) {
 }
 
 func (e *evaluation) checkNotExists(q *wire.CheckNotExists) wire.ErrorCode {
-	if !e.validPath(q.Path) || e.isReservedPath(q.Path) {
-		return wire.BadArguments
+	if code := e.checkPath(q.Path); code != wire.OK {
+		return code
 	}
 	z, _ := e.lookup(q.Path)
 	if z == nil {

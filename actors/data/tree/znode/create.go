@@ -26,8 +26,11 @@ func (e *evaluation) create(q *wire.Create) (wire.Body, wire.ErrorCode) {
 		return nil, wire.MarshallingError
 	}
 	slash := strings.LastIndexByte(q.Path, '/')
-	if slash < 0 || strings.IndexByte(q.Path, 0) >= 0 || e.isReservedPath(q.Path) && !q.Mode.Sequential() {
-		return nil, wire.BadArguments
+	if slash < 0 || strings.IndexByte(q.Path, 0) >= 0 {
+		return nil, e.fail(wire.BadArguments, invalidPath)
+	}
+	if e.isReservedPath(q.Path) && !q.Mode.Sequential() {
+		return nil, e.fail(wire.BadArguments, reservedPath)
 	}
 	acl, code := e.fixACL(q.ACL)
 	if code != wire.OK {
@@ -46,7 +49,7 @@ func (e *evaluation) create(q *wire.Create) (wire.Body, wire.ErrorCode) {
 		path = fmt.Sprintf("%s%010d", path, parent.ChildrenCreated)
 	}
 	if !e.validPath(path) {
-		return nil, wire.BadArguments
+		return nil, e.fail(wire.BadArguments, invalidPath)
 	}
 	if z, _ := e.lookup(path); z != nil && q.Kind == wire.OpCreateIfNotExists {
 		return &wire.PathReply{Path: path}, wire.OK
@@ -81,17 +84,17 @@ func (e *evaluation) checkMode(q *wire.Create) wire.ErrorCode {
 	ifMissing := q.Kind == wire.OpCreateIfNotExists
 	switch {
 	case ifMissing && e.rec.ClusterVersion < schema.ClusterVersionKeeperOps:
-		return wire.Unimplemented
+		return e.fail(wire.Unimplemented, needsFinalize)
 	case !q.Mode.Valid(), ifMissing && q.Mode.Sequential():
-		return wire.BadArguments
+		return e.fail(wire.BadArguments, "the create mode is unknown, or does not fit the operation")
 	case !q.Mode.TTL() && q.Kind != wire.OpCreateTTL:
 		return wire.OK
 	case !q.Mode.TTL():
-		return wire.BadArguments
+		return e.fail(wire.BadArguments, "the request has a TTL, and its create mode has none")
 	case e.rec.Flags&schema.FlagExtendedTypes == 0:
-		return wire.Unimplemented
+		return e.fail(wire.Unimplemented, "TTL znodes are disabled (extendedTypesEnabled)")
 	case q.Kind != wire.OpCreateTTL || q.TTL <= 0 || q.TTL > maxTTL:
-		return wire.BadArguments
+		return e.fail(wire.BadArguments, "the create mode needs a TTL from 1 ms to 34 years")
 	}
 	return wire.OK
 }

@@ -19,8 +19,11 @@ func (e *evaluation) delete(q *wire.Delete) (wire.Body, wire.ErrorCode) {
 		return nil, wire.MarshallingError
 	}
 	slash := strings.LastIndexByte(q.Path, '/')
-	if slash < 0 || strings.IndexByte(q.Path, 0) >= 0 || IsBuiltIn(q.Path) {
-		return nil, wire.BadArguments
+	if slash < 0 || strings.IndexByte(q.Path, 0) >= 0 {
+		return nil, e.fail(wire.BadArguments, invalidPath)
+	}
+	if IsBuiltIn(q.Path) {
+		return nil, e.fail(wire.BadArguments, builtInZnode)
 	}
 	parent, _ := e.lookup(q.Path[:slash])
 	if parent == nil {
@@ -60,8 +63,8 @@ func (e *evaluation) removeNode(path string, z *schema.Znode) {
 }
 
 func (e *evaluation) setData(q *wire.SetData) (wire.Body, wire.ErrorCode) {
-	if !e.validPath(q.Path) || e.isReservedPath(q.Path) {
-		return nil, wire.BadArguments
+	if code := e.checkPath(q.Path); code != wire.OK {
+		return nil, code
 	}
 	z, children := e.lookup(q.Path)
 	if z == nil {
@@ -71,7 +74,7 @@ func (e *evaluation) setData(q *wire.SetData) (wire.Body, wire.ErrorCode) {
 		return nil, code
 	}
 	if q.Path == ConfigPath && isMembership(z) {
-		return nil, wire.BadArguments // the membership may change only by a reconfig
+		return nil, e.fail(wire.BadArguments, "the membership may change only by a reconfig")
 	}
 	grown := int64(len(q.Data) - len(z.Data))
 	if code := e.checkQuota(q.Path, grown, 0); code != wire.OK {
@@ -92,8 +95,8 @@ func (e *evaluation) setData(q *wire.SetData) (wire.Body, wire.ErrorCode) {
 }
 
 func (e *evaluation) setACL(q *wire.SetACL) (wire.Body, wire.ErrorCode) {
-	if !e.validPath(q.Path) || e.isReservedPath(q.Path) {
-		return nil, wire.BadArguments
+	if code := e.checkPath(q.Path); code != wire.OK {
+		return nil, code
 	}
 	acl, code := e.fixACL(q.ACL)
 	if code != wire.OK {
@@ -119,8 +122,8 @@ func (e *evaluation) setACL(q *wire.SetACL) (wire.Body, wire.ErrorCode) {
 }
 
 func (e *evaluation) check(q *wire.Check) (wire.Body, wire.ErrorCode) {
-	if !e.validPath(q.Path) || e.isReservedPath(q.Path) {
-		return nil, wire.BadArguments
+	if code := e.checkPath(q.Path); code != wire.OK {
+		return nil, code
 	}
 	z, _ := e.lookup(q.Path)
 	if z == nil {

@@ -14,7 +14,7 @@ const nodeOverheadBytes = 80
 func (e *evaluation) accountGrowth(bytes int) wire.ErrorCode {
 	e.grownBytes += bytes
 	if e.grownBytes > 0 && e.rec.Flags&schema.FlagMemoryFull != 0 {
-		return wire.SystemError
+		return e.fail(wire.SystemError, "a server's memory is full, so writes that add data are refused (memory.fullAt)")
 	}
 	return wire.OK
 }

@@ -66,11 +66,11 @@ func (e *evaluation) checkQuota(path string, bytes, count int64) wire.ErrorCode 
 	used, ok2 := parseUsage(stats.Data)
 	switch {
 	case !ok || !ok2:
-		return wire.MarshallingError
+		return e.fail(wire.MarshallingError, "the znodes of the quota on this path or above it are malformed")
 	case count > 0 && limit.countHard > -1 && used.count+count > limit.countHard,
 		bytes != 0 && limit.bytesHard > -1 && used.bytes+bytes > limit.bytesHard:
 		e.overQuotaPath = path
-		return wire.QuotaExceeded
+		return e.fail(wire.QuotaExceeded, "the write would exceed the hard quota on this path or above it")
 	}
 	return wire.OK
 }

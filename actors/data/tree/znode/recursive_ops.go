@@ -13,8 +13,11 @@ import (
 
 // removeRecursive removes a subtree. It needs the DELETE permission on the parent and on every removed znode.
 func (e *evaluation) removeRecursive(q *wire.RemoveRecursive) wire.ErrorCode {
-	if !e.validPath(q.Path) || IsBuiltIn(q.Path) {
-		return wire.BadArguments
+	if !e.validPath(q.Path) {
+		return e.fail(wire.BadArguments, invalidPath)
+	}
+	if IsBuiltIn(q.Path) {
+		return e.fail(wire.BadArguments, builtInZnode)
 	}
 	above, _ := wire.SplitPath(q.Path)
 	parent, _ := e.lookup(above)
@@ -58,8 +61,11 @@ func (e *evaluation) subtreePaths(path string, limit int) (paths []string, code 
 	for at := 0; at < len(paths); at++ {
 		z, children := e.lookup(paths[at])
 		e.removalBytes += children * (removalCost + len(paths[at]))
-		if len(paths)+children > limit || e.rec.Flags&schema.FlagMemoryLow != 0 && e.removalBytes > maxRemovalBytes {
-			return nil, wire.NotEmpty
+		if len(paths)+children > limit {
+			return nil, e.fail(wire.NotEmpty, "the subtree has more znodes than the request's limit")
+		}
+		if e.rec.Flags&schema.FlagMemoryLow != 0 && e.removalBytes > maxRemovalBytes {
+			return nil, e.fail(wire.NotEmpty, "the servers have too little free memory to delete this subtree in one transaction")
 		}
 		if code := e.checkACL(paths[at], z, wire.PermDelete); code != wire.OK {
 			return nil, code

@@ -11,7 +11,7 @@ func isRestoreOp(op wire.Request) bool {
 // continues from the values that it had before it was deleted.
 func (e *evaluation) raiseCounters(q *wire.RaiseVersions) wire.ErrorCode {
 	if !e.validPath(q.Path) || e.isReservedPath(q.Path) || q.Path == ConfigPath || min(q.Version, q.Aversion, q.NextSequence) < 0 {
-		return wire.BadArguments
+		return e.fail(wire.BadArguments, "the path cannot be written, or a counter is negative")
 	}
 	z, children := e.lookup(q.Path)
 	if z == nil {

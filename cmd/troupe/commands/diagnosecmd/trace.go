@@ -22,7 +22,8 @@ import (
 
 const traceHelp = `Print the requests of all servers as they are answered, until Ctrl-C or --for. A
 failed request says why. The trace also shows when a watch is set or fires, and
-when a session connects or ends. It leaves out pings, values and passwords.
+when a session connects or ends, or a connection is refused. Repeated refusals
+share a line. The trace leaves out pings, values and passwords.
 
 A busy server drops lines rather than slow its clients. The standard error says
 how many, and names the servers that are not heard. A trace needs the right to
@@ -32,7 +33,7 @@ be printed after later lines of another server.
 With --json, each line is an object with the fields time, server, session, client,
 op, path and result. Where they apply, it also has users, latency_ms, watch, event,
 detail, failed_op, failed_index (from 1), missing_permission, acl_path, identities,
-expected_version and actual_version.
+expected_version, actual_version and count (of refused connections).
 
 ` + target.Help
 
