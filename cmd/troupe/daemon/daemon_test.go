@@ -170,7 +170,7 @@ func TestMode_FallsBackToConnectRequestIfSrvrIsDisabled(t *testing.T) {
 		"does not serve":  {srvr: "This ZooKeeper instance is not currently serving requests\n", err: "does not serve clients"},
 		"begins to serve between the probes": {srvr: "This ZooKeeper instance is not currently serving requests\n", connect: response,
 			err: "does not serve clients"},
-		"closes the first connection":    {connect: response, err: "does not serve clients"},
+		"closes the first connection":    {connect: response, err: "closes the connection without an answer"},
 		"not whitelisted in an ensemble": {srvr: refused, connect: response, servers: []membership.Server{{ID: 1}, {ID: 2}, {ID: 3}}, mode: "unknown"},
 		"neither":                        {srvr: refused, err: "does not serve clients"},
 		"another program":                {srvr: "HTTP/1.1 400 Bad Request\r\n", connect: "HTTP/1.1 400 Bad Request\r\n", err: "does not serve clients"},
