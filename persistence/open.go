@@ -16,8 +16,10 @@ import (
 // transfer leaves.
 func Open(dataDir, dataLogDir string, o Options) (s *snapshot.Snapshot, l *wal.Log, r wal.Recovery, err error) {
 	h := dataDirsOf(dataDir, dataLogDir, o.Files)
-	if err := h.checkNoZooKeeperData(); err != nil {
-		return nil, nil, wal.Recovery{}, err
+	if !o.IgnoreZooKeeperFiles {
+		if err := h.checkNoZooKeeperData(); err != nil {
+			return nil, nil, wal.Recovery{}, err
+		}
 	}
 	p, named, err := h.activeGeneration()
 	if err != nil {

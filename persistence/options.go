@@ -26,6 +26,8 @@ type Options struct {
 	// NoSync disables fsync (forceSync=no). Writes survive kill -9, but a power loss may lose acknowledged writes, or
 	// leave a log that is refused as damaged.
 	NoSync bool
+	// IgnoreZooKeeperFiles lets Open create empty data beside Apache ZooKeeper's.
+	IgnoreZooKeeperFiles bool
 
 	// OnAppend is called after each write to the log with its last zxid, and OnCheckpoint after each checkpoint. Both
 	// run on the write path, so they must return quickly. Both may be nil.

@@ -335,7 +335,7 @@ func (b *Bootstrapper) OnJoinResponse(leader string, answer *peermsg.NodeInfo, d
 func (b *Bootstrapper) seedFromStandalone(servers []ProbeResult, listening bool) Step {
 	for _, s := range servers {
 		switch {
-		case s.NodeInfo.HasData, s.NodeInfo.DataImported:
+		case s.NodeInfo.HasData, s.NodeInfo.DataImported && !s.NodeInfo.IsEmptied:
 			return Wait{Cause: PeerHasData, Addresses: []string{s.Address}}
 		case s.NodeInfo.ID != 0: // this peer has left an existing ensemble
 			return Wait{Cause: MembersUnreachable}
@@ -358,10 +358,13 @@ func (b *Bootstrapper) runAgreePhase(servers []ProbeResult, listening bool) Step
 	sees := []string(nil)
 	size := 0
 	restored := b.info.Restore.ID != ""
-	for _, s := range append([]ProbeResult{{NodeInfo: &b.info}}, servers...) {
+	all := append([]ProbeResult{{NodeInfo: &b.info}}, servers...)
+	hasBackup := slices.ContainsFunc(all, func(s ProbeResult) bool { return s.NodeInfo.Restore.ID != "" })
+	for _, s := range all {
 		members = append(members, initialMember{s.NodeInfo.DiskID, s.NodeInfo.ServerLine})
 		sees = append(sees, s.NodeInfo.DiskID)
-		if s.NodeInfo.DataImported {
+		hasOutdatedFiles := s.NodeInfo.IsEmptied && hasBackup
+		if s.NodeInfo.DataImported && !hasOutdatedFiles {
 			importers = append(importers, members[len(members)-1])
 		}
 		size = max(size, s.NodeInfo.EnsembleSize)

@@ -61,6 +61,9 @@ func parseServer(t *testing.T, text string) (ProbeResult, Options) {
 		case "backup":
 			info.Restore.ID = value
 			info.DataImported = true
+		case "emptied":
+			info.DataImported = true
+			info.IsEmptied = true
 		case "knows-ensemble":
 			o.EnsembleExists = true
 		case "trust":
@@ -112,6 +115,9 @@ func TestBootstrapper_FormsAnEnsembleOnlyIfNoOtherCanExist(t *testing.T) {
 	promise := PromiseInitialCluster{clusterOf("abc")}
 	checkRules(t, []rule{
 		{"all agree", "a, b, c", promise},
+		{"all were emptied beside ZooKeeper's files", "a emptied, b emptied, c emptied", promise},
+		{"a backup outranks those files", "a emptied, b emptied, c backup=x", PromiseInitialCluster{clusterOf("c")}},
+		{"standalone data outrank those files", "a data, b emptied, c emptied", 1},
 		{"a server answers at two addresses", "a, b, b, c", promise},
 		{"an ensemble was seen before", "a knows-ensemble, b, c", MembersUnreachable},
 		{"an ensemble may still call", "a starting, b, c", AwaitingProbes},

@@ -20,11 +20,17 @@ type Facts struct {
 	Offer       apache.SyncOffer // FindOldLeader
 	NoOldLeader bool             // FindOldLeader: the new ensemble has taken over
 	HasSnapshot bool             // CopySnapshot: the copy is usable
+
+	// IsEmptied says that the server has no data, but ZooKeeper files that it has once imported, without later writes.
+	IsEmptied       bool       // FindImportedFiles
+	IsInitialMember bool       // FindImportedFiles: the emptied server has just bootstrapped a self-managed ensemble
+	Peers           []PeerData // AskPeers
 }
 
 // Config is the part of a server's configuration that its start depends on.
 type Config struct {
 	Standalone        bool
+	SelfManaged       bool
 	NeedsBootstrap    bool // the server is self-managed, and not a member yet
 	HasStaticPeers    bool // zoo.cfg has the server.N lines of other servers
 	Follows           bool // follow= names an Apache ZooKeeper ensemble, the old ensemble

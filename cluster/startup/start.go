@@ -26,15 +26,18 @@ func findData(f Facts) Plan {
 	case f.Config.Follows:
 		return plan(openCopy, LoadMigration{}, InspectDirectory{})
 	case f.Config.TrustCopiedData:
-		return plan(openOwnData, InspectDirectory{}, LoadMigration{})
+		return plan(openOwnData, InspectDirectory{}, LoadMigration{}, FindImportedFiles{})
 	}
-	return plan(openOwnData, LoadMigration{})
+	return plan(openOwnData, LoadMigration{}, FindImportedFiles{})
 }
 
 // openOwnData opens the data of a server without follow=.
 func openOwnData(f Facts) Plan {
 	if f.LacksCopiedData() {
 		return plan(nil, Refuse{NoCopiedData})
+	}
+	if f.IsEmptied {
+		return openEmptied(f)
 	}
 	open := plan(checkOwnData, OpenData{MayImport: true})
 	if m := f.Migration; m.SplitBrain { // by removing follow=, the operator has chosen to keep this ensemble

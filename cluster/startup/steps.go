@@ -23,6 +23,10 @@ type (
 	LoadMigration struct{}
 	// InspectDirectory lists the data directories.
 	InspectDirectory struct{}
+	// FindImportedFiles reads the record of an earlier import.
+	FindImportedFiles struct{}
+	// AskPeers asks all other servers for their data, after a delay. It may end once one has later data.
+	AskPeers struct{ After time.Duration }
 	// OpenData rebuilds the tree from the checkpoint and the log. With MayImport, a server without data first imports
 	// ZooKeeper's files, if there are any.
 	OpenData struct{ MayImport bool }
@@ -76,6 +80,12 @@ type (
 	WarnJoiningNewEnsemble struct{}
 	// WarnFollowObsolete says that follow= can be removed.
 	WarnFollowObsolete struct{ KnowsCutover bool }
+	// ReportSilentPeers says for which servers an emptied server waits.
+	ReportSilentPeers struct{ IDs []wire.ServerID }
+	// WarnImportingAgain says that all servers were emptied.
+	WarnImportingAgain struct{}
+	// NoteImportSkipped says that an emptied server ignores ZooKeeper's files.
+	NoteImportSkipped struct{}
 )
 
 // Steps that end the start.
@@ -102,6 +112,8 @@ const (
 
 func (LoadMigration) effect()          {}
 func (InspectDirectory) effect()       {}
+func (FindImportedFiles) effect()      {}
+func (AskPeers) effect()               {}
 func (OpenData) effect()               {}
 func (FindOldLeader) effect()          {}
 func (CopySnapshot) effect()           {}
@@ -121,6 +133,9 @@ func (PrepareToServe) effect()         {}
 func (BeginForcedRecovery) effect()    {}
 func (WarnJoiningNewEnsemble) effect() {}
 func (WarnFollowObsolete) effect()     {}
+func (ReportSilentPeers) effect()      {}
+func (WarnImportingAgain) effect()     {}
+func (NoteImportSkipped) effect()      {}
 func (Refuse) effect()                 {}
 func (Bootstrap) effect()              {}
 func (FollowOldLeader) effect()        {}

@@ -20,6 +20,7 @@ func TestImage(t *testing.T) {
 	e.test(t, "printed-standalone", testPrintedStandalone)
 	e.test(t, "printed-ensemble", testPrintedEnsemble)
 	e.test(t, "bitnami-trial", testBitnamiTrial)
+	e.test(t, "emptied", testEmptiedAfterMigration)
 	e.test(t, "added-volume", testAddedVolume)
 	e.test(t, "anonymous-data", testAnonymousData)
 	e.test(t, "only-data", testOnlyDataVolume)

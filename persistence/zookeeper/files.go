@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"syscall"
 	"time"
 
 	"troupe/persistence/durable"
@@ -97,7 +98,7 @@ func sameDirectory(a, b string) bool {
 
 func (f *Files) list(dir string) error {
 	entries, err := os.ReadDir(dir)
-	if errors.Is(err, fs.ErrNotExist) {
+	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) { // 'troupe takeover --finish' leaves a plain file
 		return nil
 	}
 	if err != nil {
@@ -206,4 +207,31 @@ func (f *Files) LogStartingAfter(than wire.Zxid) (string, error) {
 		}
 	}
 	return "", nil
+}
+
+// LastZxid returns the zxid of the last logged transaction or, if there is none, of the newest snapshot. It prefers the log,
+// because a member also takes a snapshot with a new zxid when it merely joins a leader.
+func (f *Files) LastZxid() (wire.Zxid, error) {
+	for _, one := range slices.Backward(f.logs) {
+		if last, err := lastZxidOfLog(one.path); last != 0 || err != nil {
+			return last, err
+		}
+	}
+	if len(f.snapshots) == 0 {
+		return 0, nil
+	}
+	return f.snapshots[0].zxid, nil
+}
+
+func lastZxidOfLog(path string) (wire.Zxid, error) {
+	in, err := openLog(path)
+	if err != nil {
+		return 0, err
+	}
+	defer in.close()
+	for {
+		if t, err := in.next(); t == nil || err != nil {
+			return in.last, err
+		}
+	}
 }

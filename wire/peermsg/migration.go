@@ -21,6 +21,13 @@ type Migration struct {
 	AdmitsUnauthenticated bool `json:"AdmitsUnauthenticated,omitempty"`
 	// InPlace is set by a server that 'troupe takeover --prepare' has configured.
 	InPlace InPlaceProgress `json:"InPlace,omitzero"`
+
+	// The next two concern an offline migration. Releases up to 0.10.0 do not send them.
+
+	// IsEmptied says that the server is starting without data, beside ZooKeeper files that it has once imported.
+	IsEmptied bool `json:"Emptied,omitempty"`
+	// ImportedZxid is the last imported zxid of the server's data, once it has opened them.
+	ImportedZxid wire.Zxid `json:"ImportedZxid,omitempty"`
 }
 
 // InPlaceProgress describes a machine that runs both an old and a new server, with the same id.

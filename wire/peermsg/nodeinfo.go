@@ -22,6 +22,9 @@ type NodeInfo struct {
 	// DataImported reports that the server's data come from a backup or from Apache ZooKeeper, so other servers may have
 	// the same data. It is also set if the server will import ZooKeeper's files once it is a member.
 	DataImported bool `json:"Imported,omitempty"`
+	// IsEmptied qualifies DataImported: the server has imported those files before, and was emptied since. It imports them
+	// again only if no server has other data.
+	IsEmptied bool `json:"Emptied,omitempty"`
 	// Restore identifies the backup from which the server's data were restored. DataImported stays set until a write
 	// follows the restored data.
 	Restore RestorePoint `json:"Restore,omitzero"`

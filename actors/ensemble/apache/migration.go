@@ -78,6 +78,19 @@ func (m *Migration) setPhase(phase peermsg.MigrationPhase, epoch wire.Epoch) {
 	})
 }
 
+// SetEmptied records whether this server starts without data, beside ZooKeeper files that it has once imported.
+func (m *Migration) SetEmptied(is bool) {
+	m.update(func(p *peermsg.Migration) { p.IsEmptied = is })
+}
+
+// SetOpened records that this server has opened its data, and where their import ends.
+func (m *Migration) SetOpened(imported wire.Zxid) {
+	m.update(func(p *peermsg.Migration) {
+		p.IsEmptied = false
+		p.ImportedZxid = imported
+	})
+}
+
 // SetHandedOver records the cutover. The zxid is 0 if it is not known.
 func (m *Migration) SetHandedOver(cutover wire.Zxid) {
 	m.update(func(p *peermsg.Migration) {

@@ -1,6 +1,7 @@
 package importer
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"iter"
@@ -31,7 +32,7 @@ func Import(cfg *config.Config, o persistence.Options, events *event.Bus, log ze
 		return nil, err
 	}
 	if files == nil {
-		return nil, ensureReadme(cfg, o, log)
+		return nil, ensureRecord(cfg, o, log)
 	}
 	t := &importRun{cfg: cfg, log: log, events: events, files: files, startedAt: time.Now()}
 	return t.run(o)
@@ -66,14 +67,17 @@ func findZooKeeperFiles(cfg *config.Config, o persistence.Options, log zerolog.L
 	case standing.HasData && err != nil: // unreadable ZooKeeper files do not matter once the server has its own data
 		log.Warn().Str("code", "import_files_ignored").Err(err).Msg("found Apache ZooKeeper files; they are ignored because this server has its own data")
 		return nil, nil
-	case standing.HasData:
-		return nil, checkNoLaterWrites(files, standing.ImportedZxid, cfg, log)
+	case standing.HasData: // a server that was emptied has only the record
+		return nil, checkNoLaterWrites(files, cmp.Or(standing.ImportedZxid, readRecord(cfg).zxid), cfg, log)
 	}
 	return files, err
 }
 
 // checkNoLaterWrites returns an error if ZooKeeper has written to its files since they were imported.
 func checkNoLaterWrites(files *zookeeper.Files, adopted wire.Zxid, cfg *config.Config, log zerolog.Logger) error {
+	if adopted == 0 && HasStaleDataWarningFile(cfg) { // an earlier release has imported them, up to an unknown zxid
+		return nil
+	}
 	if adopted == 0 {
 		log.Warn().Str("code", "import_data_ignored").Str("files", files.NewestFile()).Str("own", cfg.StateDir()).
 			Msg("found Apache ZooKeeper data, which is ignored because this server already has Troupe data; " +
@@ -143,7 +147,7 @@ func (r *importRun) run(o persistence.Options) (*znode.Tree, error) {
 		Int("replayed", found.Transactions).Int("digests_compared", found.ComparedDigests).
 		Dur("read_ms", read).Dur("took_ms", time.Since(r.startedAt)).
 		Msg("imported Apache ZooKeeper's data")
-	r.log.Warn().Str("code", "import_old_files_stale").AnErr("text_file", writeReadme(r.cfg)).Msg(StaleDataWarning)
+	r.log.Warn().Str("code", "import_old_files_stale").AnErr("text_file", writeRecord(r.cfg, found.Zxid)).Msg(StaleDataWarning)
 	return tree, nil
 }
 

@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"troupe/actors/config"
+	"troupe/actors/ensemble/importer"
 	"troupe/persistence"
 	"troupe/persistence/metadata"
 	"troupe/persistence/zookeeper"
@@ -27,6 +28,9 @@ func DescribeNonMemberData(cfg *config.Config, o persistence.Options, left bool)
 		return c, err
 	}
 	if !held.HasData {
+		if emptied, err := importer.IsEmptied(cfg, o); emptied || err != nil {
+			return peermsg.NodeInfo{DataImported: true, IsEmptied: true}, err
+		}
 		files, err := zookeeper.FindFilesIn(o.Files, cfg.DataDir, cfg.DataLogDir)
 		return peermsg.NodeInfo{DataImported: files != nil}, err
 	}

@@ -79,10 +79,12 @@ const (
 	// TakeoverIncomplete says that this server has copied the data of an Apache ZooKeeper ensemble, but stopped
 	// following that ensemble before the cutover.
 	TakeoverIncomplete
-	// TakeoverSplitBrain says that, after a migration's cutover, clients have written to both the old ensemble and this
-	// one. The format arguments are the cutover zxid, the write at the old ensemble, this server's last zxid with its
-	// time, and this server's data directory.
+	// TakeoverSplitBrain warns that a client has written to the old ensemble after the cutover. This server still serves
+	// clients. The arguments are the cutover zxid and that write.
 	TakeoverSplitBrain
+	// ImportWaiting says that an emptied server does not know yet whether to import ZooKeeper's files again. The arguments
+	// are the ids of the servers that have not answered, and the file that records the import.
+	ImportWaiting
 	// AwaitingVoter says that the bootstrap waits for unreachable voters that
 	// may have data. The format argument lists their ids.
 	AwaitingVoter
@@ -249,10 +251,12 @@ var reasonTexts = [numKinds]reasonText{
 			"If the old ensemble is permanently lost, " +
 			"set trustCopiedData=true on all new servers for one start"},
 	TakeoverSplitBrain: {"split_brain",
-		"split brain: each of two ensembles has writes that the other lacks. " +
-			"The old ensemble handed over at zxid %v, but accepted a write afterwards (%v). The new ensemble has reached zxid %v",
-		"to keep the new ensemble's writes, stop the old servers, remove the 'follow' setting from the new servers, and restart them. " +
-			"To keep the old ensemble's writes instead, stop the new servers, move %v to a safe place on each, and start them"},
+		"split brain: the old ZooKeeper ensemble handed over at zxid %v, but has accepted a write since (%v), which this ensemble lacks",
+		"stop the old servers, and keep their data: see A split brain after the cutover in 'troupe help live-migration'"},
+	ImportWaiting: {"import_waiting",
+		"this server was emptied, and imports ZooKeeper's old files again only if all servers are empty, but some do not answer: %v",
+		"start them. " + CheckNetworkFirst + "If their data are permanently lost, and you have no backup, " +
+			"delete %v and restart this server: it then imports the old files, without any write since the migration"},
 	AwaitingVoter: {"bootstrap_waiting", "the ensemble has not formed yet, and the unreachable servers (%v) may have data",
 		"start them, or the ensemble will bootstrap without them when initLimit expires"},
 	PeerHasData: {"peer_has_data", "%v may have data, but runs standalone or has not joined this ensemble",

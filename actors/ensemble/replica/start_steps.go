@@ -55,7 +55,7 @@ func (r *Replica) recover(ctx context.Context) (*starter, error) {
 
 func startupConfig(cfg *config.Config) startup.Config {
 	return startup.Config{
-		NeedsBootstrap: cfg.NeedsBootstrap(), HasStaticPeers: !cfg.Gather.Enabled() && len(cfg.OtherServers()) > 0,
+		SelfManaged: cfg.Gather.Enabled(), NeedsBootstrap: cfg.NeedsBootstrap(), HasStaticPeers: !cfg.Gather.Enabled() && len(cfg.OtherServers()) > 0,
 		Follows: len(cfg.Follow) > 0, TrustCopiedData: cfg.TrustCopied, TrustEmptyServers: cfg.TrustEmpty,
 	}
 }
@@ -71,6 +71,10 @@ func (s *starter) perform(ctx context.Context, step startup.Step) (err error) {
 		held, err := persistence.InspectDataDirs(cfg.DataDir, cfg.DataLogDir, files)
 		s.facts.Directory.HasData = held.HasData
 		return err
+	case startup.FindImportedFiles:
+		return s.findImportedFiles()
+	case startup.AskPeers:
+		return s.askPeers(ctx, step)
 	case startup.OpenData:
 		return s.openData(step)
 	case startup.FindOldLeader:
@@ -120,6 +124,12 @@ func (s *starter) perform(ctx context.Context, step startup.Step) (err error) {
 			Msg("the new ensemble has already taken over from the old ZooKeeper ensemble, so this server joins the new ensemble")
 	case startup.WarnFollowObsolete:
 		s.warnFollowObsolete(step)
+	case startup.ReportSilentPeers:
+		s.reportSilentPeers(step)
+	case startup.WarnImportingAgain:
+		s.warnImportingAgain()
+	case startup.NoteImportSkipped:
+		s.noteImportSkipped()
 	case startup.Refuse:
 		return errors.Join(s.filesErr, refusal(cfg, step.Reason))
 	case startup.Bootstrap:
@@ -160,9 +170,12 @@ func (s *starter) openData(step startup.OpenData) (err error) {
 	if step.MayImport {
 		open = logreplay.OpenOrImport
 	}
-	s.data, err = open(s.o.Config, s.o.Persistence, s.o.Events, s.o.Log)
+	files := s.o.Persistence
+	files.IgnoreZooKeeperFiles = s.facts.IsEmptied
+	s.data, err = open(s.o.Config, files, s.o.Events, s.o.Log)
 	if err == nil {
 		s.facts.Log = describeLog(s.data)
+		s.migration.SetOpened(s.data.ImportedZxid)
 	}
 	return err
 }

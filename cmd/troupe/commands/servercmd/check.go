@@ -318,6 +318,13 @@ func checkOldData(cfg *config.Config, out, errs io.Writer) error {
 	if err := importer.CheckNoWritesSinceExport(cfg, persistence.Options{}); err != nil {
 		return err
 	}
+	if emptied, err := importer.IsEmptied(cfg, persistence.Options{}); err != nil {
+		return err
+	} else if emptied && cfg.Ensemble() {
+		fmt.Fprintln(out, "It has imported the Apache ZooKeeper files in its dataDir before. It would wait for the other servers, "+
+			"start empty if one of them has data, and import the files again only if all are empty.")
+		return nil
+	}
 	tree, znodes, err := importer.CheckImport(cfg, persistence.Options{}, output.ProblemLog(errs))
 	if tree != nil {
 		fmt.Fprintf(out, "It would take over the data of an Apache ZooKeeper: %d znodes and %d sessions at zxid %v.\n",
