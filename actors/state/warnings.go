@@ -18,6 +18,8 @@ import (
 const (
 	// TwoLeadersKey is for a split brain whose other side has this cluster's id, and accepts writes.
 	TwoLeadersKey wire.ServerID = math.MinInt64 + iota
+	// OldEnsembleWritesKey is for a split brain whose other side is the Apache ZooKeeper ensemble that has handed over.
+	OldEnsembleWritesKey
 	// SplitBrainWarningKey is for any other split brain.
 	SplitBrainWarningKey
 	// LostWritesKey is for committed writes that the ensemble has lost.
@@ -77,7 +79,7 @@ func (w *Warnings) ByEffect() (problems []string, others string) {
 	w.mu.Lock()
 	rest := Warnings{byServer: maps.Clone(w.byServer)}
 	w.mu.Unlock()
-	for _, key := range []wire.ServerID{TwoLeadersKey, LostWritesKey} {
+	for _, key := range []wire.ServerID{TwoLeadersKey, OldEnsembleWritesKey, LostWritesKey} {
 		if problem, found := rest.byServer[key]; found {
 			problems = append(problems, problem.Text)
 			delete(rest.byServer, key)

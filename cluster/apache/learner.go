@@ -78,6 +78,7 @@ type Learner struct {
 	common        wire.Zxid // last transaction that this server's log shares with the leader's
 	entered       wire.Zxid // zxid of the NEWLEADER packet; 0 once it is acknowledged
 	foreignWrite  OldClientWrite
+	foreignChange OldClientWrite // the last foreignWrite that has changed the tree
 	effects       []Effect
 	hasMembership bool // the leader has sent its membership, which ZooKeeper does since 3.5
 	clients

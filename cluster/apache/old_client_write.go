@@ -42,8 +42,14 @@ func (l *Learner) noteOrigin(t *peermsg.ApacheTxn) {
 	case t.Session == 0, IsMarkerSession(t.Session, MarkerCutover), IsMarkerSession(t.Session, MarkerBecomeVoter), t.Op == wire.OpCloseSession:
 	case !own:
 		l.foreignWrite = OldClientWrite{Zxid: t.Zxid, Time: t.Time, Session: t.Session, Op: t.Op}
+		if t.Op != wire.OpCreateSession && t.Op != wire.OpError {
+			l.foreignChange = l.foreignWrite
+		}
 	}
 }
 
 // OldClientWrite returns the most recent write or session creation by a client that is still connected to an old server.
 func (l *Learner) OldClientWrite() OldClientWrite { return l.foreignWrite }
+
+// OldClientChange is like OldClientWrite, but ignores what changes no znode: new sessions, and writes that fail.
+func (l *Learner) OldClientChange() OldClientWrite { return l.foreignChange }

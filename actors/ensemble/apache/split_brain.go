@@ -16,6 +16,8 @@ const (
 	// splitBrainCheckInterval is how often, after the takeover, this server checks whether the old ZooKeeper ensemble has a leader
 	// again.
 	splitBrainCheckInterval = 2 * time.Second
+	// leaderlessChecks is how many checks in a row must find no leader before a split brain has ended. They outlast an election.
+	leaderlessChecks = 5
 	// expirySlack is the margin, beyond twice its timeout, after which an abandoned session must have expired in the
 	// old ZooKeeper ensemble. A session that lives longer still has a client there.
 	expirySlack = 2 * time.Second
@@ -38,13 +40,16 @@ func (s SessionTimeouts) overdueSession(alone time.Duration) wire.SessionID {
 }
 
 // WatchForSplitBrain monitors the old ensemble after the cutover, until ctx ends. Clients can still reach it if a port
-// was left open, or if its servers are restarted. A client write there is a split brain, and the result describes that
-// write. The zxid is the old ensemble's last one before the cutover. The sessions are used to warn about clients that
-// only read there.
-func (e *OldEnsemble) WatchForSplitBrain(ctx context.Context, cutover wire.Zxid, sessions SessionTimeouts) string {
+// was left open, or if its servers are restarted. A client write there is a split brain, but a session is not.
+//
+// It calls report with a description of such a write whenever the old ensemble has a leader again, and with "" once it has
+// had none for a while. The zxid is the old ensemble's last one before the cutover. The sessions are used to warn about
+// clients that only read there.
+func (e *OldEnsemble) WatchForSplitBrain(ctx context.Context, cutover wire.Zxid, sessions SessionTimeouts, report func(string)) {
 	at := cutover
 	sessions = maps.Clone(sessions) // copy, because the learner deletes the sessions that end
-	for ctx.Err() == nil {
+	var write apache.OldClientWrite
+	for leaderless := 1; ctx.Err() == nil; leaderless++ {
 		for _, address := range e.servers {
 			o := e.options()
 			o.Sessions = sessions
@@ -57,24 +62,31 @@ func (e *OldEnsemble) WatchForSplitBrain(ctx context.Context, cutover wire.Zxid,
 			if err != nil {
 				continue // that old server is down, or is not the leader
 			}
-			var seen apache.OldClientWrite
-			seen, at = e.watchForWrites(ctx, j, at, sessions)
-			if seen.Zxid != 0 {
-				return fmt.Sprintf("%v; the old ensemble's leader is at %s", seen, address)
+			leaderless = 0
+			onWrite := func(seen apache.OldClientWrite) {
+				write = seen
+				report(fmt.Sprintf("%v; the old ensemble's leader is at %s", seen, address))
 			}
+			if write.Zxid != 0 {
+				onWrite(write)
+			}
+			at = e.watchForWrites(ctx, j, at, sessions, onWrite)
+		}
+		if leaderless == leaderlessChecks && ctx.Err() == nil {
+			report("")
 		}
 		_ = ctxtime.Sleep(ctx, splitBrainCheckInterval)
 	}
-	return ""
 }
 
-// watchForWrites follows the old leader without storing anything, until a client writes there or the connection ends. It
-// returns the last zxid that it has seen.
-func (e *OldEnsemble) watchForWrites(ctx context.Context, j *LeaderHandshake, at wire.Zxid, sessions SessionTimeouts) (apache.OldClientWrite, wire.Zxid) {
+// watchForWrites follows the old leader without storing anything, until the connection ends. It calls onWrite at most once,
+// and returns the last zxid that it has seen.
+func (e *OldEnsemble) watchForWrites(ctx context.Context, j *LeaderHandshake, at wire.Zxid, sessions SessionTimeouts,
+	onWrite func(apache.OldClientWrite)) wire.Zxid {
 	defer context.AfterFunc(ctx, func() { _ = j.conn.Close() })()
 	defer j.close()
 	if j.Offer().NeedsSnapshot(at) { // the leader's log no longer reaches back to the last zxid seen
-		return apache.OldClientWrite{}, j.syncPacket.Zxid
+		return j.syncPacket.Zxid
 	}
 	began := time.Now()
 	ended := false
@@ -86,6 +98,7 @@ func (e *OldEnsemble) watchForWrites(ctx context.Context, j *LeaderHandshake, at
 	from := at
 	listed := false
 	retired := false
+	reported := false
 	for h := j.syncPacket; err == nil; h, err = j.next() {
 		if h.Kind == peermsg.PacketNewLeader {
 			listed = true
@@ -104,8 +117,9 @@ func (e *OldEnsemble) watchForWrites(ctx context.Context, j *LeaderHandshake, at
 				}
 			}
 		}
-		if seen := j.learner.OldClientWrite(); seen.Zxid != 0 && listed && !retired {
-			return seen, at
+		if seen := j.learner.OldClientChange(); seen.Zxid != 0 && listed && !retired && !reported {
+			reported = true
+			onWrite(seen)
 		}
 		if id := sessions.overdueSession(time.Since(began)); id != 0 {
 			e.log.Warn().Str("code", "takeover_stale_client").Stringer("session", id).Uint64("began_at", uint64(id)>>56).
@@ -119,5 +133,5 @@ func (e *OldEnsemble) watchForWrites(ctx context.Context, j *LeaderHandshake, at
 	if !listed { // without the membership these transactions cannot be judged, so fetch them again next time
 		at = from
 	}
-	return apache.OldClientWrite{}, at
+	return at
 }

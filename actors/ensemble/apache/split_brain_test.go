@@ -29,23 +29,30 @@ func txnPacket(e *wire.Encoder, kind peermsg.PacketKind, at wire.Zxid, id wire.S
 	peermsg.EncodePacket(e, &peermsg.Packet{Kind: kind, Zxid: at, Data: b.Bytes()})
 }
 
-// TestEnsemble_DetectsClientWriteAtOldEnsembleAfterCutover: a session that the old ensemble expires after the takeover
-// is ignored, but a new client session is reported.
-func TestEnsemble_DetectsClientWriteAtOldEnsembleAfterCutover(t *testing.T) {
+func deletePath(e *wire.Encoder) { e.String("/lock") }
+
+// Whoever only looks at the old tree creates a session there, and may try a write that fails.
+func TestEnsemble_ReportsOnlyAChangeOfTheOldTreeAfterCutover(t *testing.T) {
 	const cut = wire.Zxid(3<<32 + 5)
 	address := fakeLeader(t, func(e *wire.Encoder) {
 		peermsg.EncodePacket(e, &peermsg.Packet{Kind: peermsg.PacketDiff, Zxid: cut})
 		peermsg.EncodePacket(e, &peermsg.Packet{Kind: peermsg.PacketNewLeader, Zxid: 3 << 32})
 		peermsg.EncodePacket(e, &peermsg.Packet{Kind: peermsg.PacketUpToDate})
 		txn(e, cut+1, 7, wire.OpCloseSession, func(*wire.Encoder) {})
-		txn(e, cut+2, 2<<56|9, wire.OpCreateSession, func(b *wire.Encoder) { b.Int32(4000) })
+		txn(e, cut+2, 1<<56|9, wire.OpCreateSession, func(b *wire.Encoder) { b.Int32(4000) })
+		txn(e, cut+3, 1<<56|9, wire.OpError, func(b *wire.Encoder) { b.Int32(int32(wire.NoNode)) })
+		txn(e, cut+4, 2<<56|9, wire.OpDelete, deletePath)
 	})
 	cfg := config.Default()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	seen := follow(&cfg, nil, address).WatchForSplitBrain(ctx, cut, SessionTimeouts{7: 4000})
-	if !strings.Contains(seen, "server 2, began") || !strings.Contains(seen, address) {
-		t.Errorf("split brain report = %q, want a new session at server 2, seen at %s", seen, address)
+	var seen string
+	follow(&cfg, nil, address).WatchForSplitBrain(ctx, cut, SessionTimeouts{7: 4000}, func(write string) {
+		seen = write
+		cancel()
+	})
+	if !strings.Contains(seen, "server 2, wrote") || !strings.Contains(seen, address) {
+		t.Errorf("split brain report = %q, want the write at server 2, seen at %s", seen, address)
 	}
 }
 
@@ -70,7 +77,7 @@ func TestEnsemble_IgnoresUnacknowledgedWriteAfterCutover(t *testing.T) {
 	for id, divided := range map[wire.ServerID]bool{1: true, 200: true, oldServerID(cfg.MyID): false} {
 		address := fakeLeader(t, func(e *wire.Encoder) {
 			peermsg.EncodePacket(e, &peermsg.Packet{Kind: peermsg.PacketDiff, Zxid: cut + 1})
-			txn(e, cut+1, 2<<56|9, wire.OpCreateSession, func(b *wire.Encoder) { b.Int32(4000) })
+			txn(e, cut+1, 2<<56|9, wire.OpDelete, deletePath)
 			peermsg.EncodePacket(e,
 				&peermsg.Packet{Kind: peermsg.PacketNewLeader, Zxid: 4 << 32, Data: fmt.Appendf(nil, "server.%d=127.0.0.1:2888:3888:participant", id)})
 			peermsg.EncodePacket(e, &peermsg.Packet{Kind: peermsg.PacketSnap}) // an unexpected packet, which makes the learner disconnect
@@ -82,7 +89,9 @@ func TestEnsemble_IgnoresUnacknowledgedWriteAfterCutover(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if seen, _ := e.watchForWrites(t.Context(), j, cut, nil); (seen.Zxid != 0) != divided {
+		var seen apache.OldClientWrite
+		e.watchForWrites(t.Context(), j, cut, nil, func(w apache.OldClientWrite) { seen = w })
+		if (seen.Zxid != 0) != divided {
 			t.Errorf("with server %d in the leader's membership: got client write %+v, want one reported: %t", id, seen, divided)
 		}
 	}

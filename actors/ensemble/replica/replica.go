@@ -89,7 +89,7 @@ type (
 	// restartIncarnation restarts the replica from disk once the backoff after a failure has elapsed.
 	restartIncarnation struct{}
 	// takeoverSplitBrain reports a split brain: a client wrote to the old Apache ensemble after the cutover. old describes the
-	// write.
+	// write, or is "" once that ensemble has stopped.
 	takeoverSplitBrain struct{ old string }
 )
 
@@ -150,7 +150,7 @@ func (r *Replica) Receive(c actor.Context) {
 	case *apache.NoLeaderAfterCutover:
 		r.onNoLeaderAfterCutover(c)
 	case *takeoverSplitBrain:
-		r.onTakeoverSplitBrain(c, m)
+		r.onTakeoverSplitBrain(m)
 	case *peer.Serving:
 		if !r.ending {
 			if r.members != nil {

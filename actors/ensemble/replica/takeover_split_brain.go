@@ -3,32 +3,30 @@ package replica
 import (
 	"cmp"
 	"context"
-	"fmt"
-	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
 	"troupe/actors/ensemble/apache"
-	"troupe/actors/ensemble/peer"
 	"troupe/actors/ensemble/reason"
+	"troupe/actors/state"
+	"troupe/actors/telemetry/event"
+	"troupe/cluster/health"
 	"troupe/persistence/metadata"
 	"troupe/wire"
 )
 
 // After the cutover, a server that still has follow= in its configuration watches the old ensemble whenever that
-// ensemble has a leader. If a client writes to the old ensemble, this server fences itself until an operator resolves
-// the split brain.
+// ensemble has a leader. If a client writes there, this server reports a split brain until the old ensemble has stopped.
+// It goes on serving: a stop would send its clients to the stale tree.
 
-// watchOldEnsemble starts watching the old Apache ZooKeeper ensemble for client writes (split brain), if the cutover has happened.
-// If a split brain was recorded earlier, it fences this server at once.
+// watchOldEnsemble starts watching the old Apache ZooKeeper ensemble for client writes, if the cutover has happened.
 func (r *Replica) watchOldEnsemble(c actor.Context, sessions apache.SessionTimeouts) {
 	cfg := r.o.Config
 	if len(cfg.Follow) == 0 || !r.takenOver {
 		return
 	}
-	if r.known.SplitBrainReport != "" {
-		c.Send(r.peer, &peer.Fence{Reason: r.known.SplitBrainReport})
-		return
+	if r.known.SplitBrainReport != "" { // the old leader's log may no longer reach back to that write
+		r.o.State.Warnings.Set(state.OldEnsembleWritesKey, health.Reason{Code: reason.TakeoverSplitBrain.Code(), Text: r.known.SplitBrainReport})
 	}
 	// A server that was down during the cutover does not know its zxid, and uses the last applied one.
 	r.known.CutoverZxid = cmp.Or(r.known.CutoverZxid, wire.Zxid(r.o.State.AppliedZxid.Load()))
@@ -38,11 +36,7 @@ func (r *Replica) watchOldEnsemble(c actor.Context, sessions apache.SessionTimeo
 	root := c.ActorSystem().Root
 	old := r.former
 	cut := r.known.CutoverZxid
-	go func() {
-		if seen := old.WatchForSplitBrain(ctx, cut, sessions); seen != "" {
-			root.Send(self, &takeoverSplitBrain{seen})
-		}
-	}()
+	go old.WatchForSplitBrain(ctx, cut, sessions, func(write string) { root.Send(self, &takeoverSplitBrain{write}) })
 }
 
 // endWatch stops watching the old ensemble.
@@ -53,20 +47,23 @@ func (r *Replica) endWatch() {
 	}
 }
 
-// onTakeoverSplitBrain fences this server. The reason is persisted, so that it stays fenced after a restart.
-func (r *Replica) onTakeoverSplitBrain(c actor.Context, m *takeoverSplitBrain) {
-	if r.ending || r.unwatch == nil {
+// onTakeoverSplitBrain reports that a split brain has begun or ended.
+func (r *Replica) onTakeoverSplitBrain(m *takeoverSplitBrain) {
+	isSplit := m.old != ""
+	wasSplit := r.known.SplitBrainReport != ""
+	if r.ending || r.unwatch == nil || isSplit == wasSplit {
 		return
 	}
-	r.endWatch()
-	last := fmt.Sprintf("%v at %s", wire.Zxid(r.o.State.AppliedZxid.Load()), time.Now().Format(time.TimeOnly))
-	own := r.o.Config.StateDir()
-	if logs := r.o.Config.LogDir(); logs != own {
-		own += " and " + logs
+	var what health.Reason
+	if isSplit {
+		what = reason.TakeoverSplitBrain.New(r.known.CutoverZxid, m.old)
+		event.Event{Type: event.SplitBrain, Detail: what.Text}.Emit(r.o.Events, r.o.Log).Msg(what.Text)
+	} else {
+		event.SplitBrainEnded.Emit(r.o.Events, r.o.Log).Msg("the split brain warning is cleared: the other ensemble no longer answers")
 	}
-	r.known.SplitBrainReport = reason.TakeoverSplitBrain.Format(r.known.CutoverZxid, m.old, last, own)
+	r.o.State.Warnings.Set(state.OldEnsembleWritesKey, what)
+	r.known.SplitBrainReport = what.Text
 	r.persistMigrationState()
-	c.Send(r.peer, &peer.Fence{Reason: r.known.SplitBrainReport})
 }
 
 // persistMigrationState persists the migration state in the background.

@@ -1,6 +1,7 @@
 package takeover
 
 import (
+	"errors"
 	"fmt"
 	"os/exec"
 	"path/filepath"
@@ -16,7 +17,7 @@ import (
 
 // TestTakeover_DetectsWritesOnOldClientPortLeftOpen: the operator lists a wrong port, and the old server's real client
 // port stays open. While clients write there, the takeover is refused. If they write there only after the takeover, the
-// new servers stop and report the split brain.
+// new servers report the split brain until the old server stops, and go on serving.
 func TestTakeover_DetectsWritesOnOldClientPortLeftOpen(t *testing.T) {
 	servertest.SkipUnlessLong(t)
 	t.Parallel()
@@ -44,24 +45,45 @@ func TestTakeover_DetectsWritesOnOldClientPortLeftOpen(t *testing.T) {
 		t.Fatal(err)
 	}
 	h.put(1, "/new")
+	looks := dialAny(t, o.addresses(2))
+	if err := looks.Delete(t.Context(), "/missing", -1); !errors.Is(err, wire.NoNode) {
+		t.Fatalf("deleting a missing znode: %v", err)
+	}
 	late := dialAny(t, o.addresses(2))
-	for i, s := range h.sites {
-		why := s.awaitUnavailable("two ensembles")
-		for _, part := range []string{late.SessionID().String(), "server 1", "remove the 'follow' setting", "move "} {
-			if !strings.Contains(why, part) {
-				t.Errorf("server %d does not say %q: %s", i+1, part, why)
-			}
+	if err := late.Delete(t.Context(), "/old", -1); err != nil {
+		t.Fatal(err)
+	}
+	wantReport := func(path string) {
+		t.Helper()
+		for i, s := range h.sites {
+			// Only the first write is reported, so the report would name an earlier session that had counted as one.
+			s.awaitOutput("degraded", "ensemble", "health")
+			s.awaitOutput("session "+late.SessionID().String(), "ensemble", "health")
+			h.put(i, fmt.Sprint(path, i))
 		}
 	}
+	wantReport("/during")
+	h.sites[0].awaitOutput("split brain", "events")
 	h.kill(0, 1, 2)
 	h.startWithoutWaiting(servers.Troupe, 0, 1, 2)
-	h.wantNotServing("clients still use two ensembles", 0, 1, 2)
+	wantReport("/restarted")
 	o.kill(0)
-	h.kill(0, 1, 2)
-	h.unfollow()
-	h.startWithoutWaiting(servers.Troupe, 0, 1, 2)
-	h.serve(0, 1, 2)
-	h.has(2, "/new")
+	for _, s := range h.sites {
+		s.awaitOutput("healthy: 3 of 3", "ensemble", "health")
+	}
+	h.has(2, "/new", "/during0", "/restarted1")
+}
+
+// awaitOutput repeats a command on the server's zoo.cfg until it prints a text, with any exit status.
+func (s *site) awaitOutput(text string, command ...string) {
+	s.Helper()
+	wait.NoError(s.T, func() error {
+		out, err := exec.CommandContext(s.Context(), servertest.TroupeBinary(s.T), append(command, filepath.Join(s.dir, "zoo.cfg"))...).CombinedOutput()
+		if !strings.Contains(string(out), text) {
+			return fmt.Errorf("troupe %v prints %q (%v), want %q", command, out, err, text)
+		}
+		return nil
+	})
 }
 
 // awaitUnavailable waits until the server reports that it is unavailable for a reason with this text, and returns the reason.
