@@ -45,8 +45,8 @@ type admission struct {
 
 // testClient is the least authenticated client that this server admits.
 type testClient struct {
-	session     wire.SessionID
-	plaintext   bool // it needs no TLS
+	session     wire.SessionID // 0 for a new one
+	plaintext   bool           // it needs no TLS
 	certificate bool
 	digest      bool // it authenticates with the digest scheme, which accepts any password
 }
@@ -57,7 +57,7 @@ func weakestClient(c *config.Config) (testClient, bool) {
 	ip := net.ParseIP(c.ClientAddress)
 	onlyLocalPlaintext := s.Port != 0 && ip.IsLoopback()
 	weakest := testClient{plaintext: !s.Only && !onlyLocalPlaintext}
-	weakest.certificate = !weakest.plaintext && s.ClientAuth == tls.RequireAndVerifyClientCert
+	weakest.certificate = !weakest.plaintext && NeedsCertificate(c)
 	switch required := s.Login.Required; {
 	case len(required) == 0, slices.Contains(required, "ip"):
 	case slices.Contains(required, "digest"):
@@ -68,6 +68,23 @@ func weakestClient(c *config.Config) (testClient, bool) {
 		return testClient{}, false
 	}
 	return weakest, true
+}
+
+// NeedsCertificate reports whether a server's TLS client port requires a certificate.
+func NeedsCertificate(c *config.Config) bool {
+	return c.Secure.ClientAuth == tls.RequireAndVerifyClientCert
+}
+
+// AdmitsAnonymous reports whether an old server lets a client read that shows nothing but the certificate which its port
+// may need. It creates a session there.
+func AdmitsAnonymous(ctx context.Context, c *config.Config, address string, isTLS bool) (bool, error) {
+	ctx, cancel := context.WithTimeout(ctx, admissionTimeout)
+	defer cancel()
+	_, err := testClient{certificate: NeedsCertificate(c)}.try(ctx, c, clientPort{address, isTLS})
+	if errors.Is(err, wire.SessionClosedSasl) {
+		return false, nil
+	}
+	return err == nil, err
 }
 
 // startAdmissionCheck begins a check, unless a cutover is in progress or there is no leader.
@@ -216,8 +233,11 @@ func findClientPorts(ctx context.Context, addresses []string) <-chan clientPort 
 
 // try makes one read at a port, and reports whether the server has shown a certificate.
 func (t testClient) try(ctx context.Context, c *config.Config, port clientPort) (offersTLS bool, err error) {
-	o := client.Options{Servers: []string{port.address}, Session: t.session, Password: zookeeper.SessionPassword(t.session),
-		SessionTimeout: 2 * admissionTimeout, ConnectTimeout: admissionTimeout}
+	o := client.Options{Servers: []string{port.address}, SessionTimeout: 2 * admissionTimeout, ConnectTimeout: admissionTimeout}
+	if t.session != 0 {
+		o.Session = t.session
+		o.Password = zookeeper.SessionPassword(t.session)
+	}
 	if t.digest {
 		o.Auth = []wire.Auth{{Scheme: "digest", Auth: []byte("troupe-probe:none")}}
 	}
@@ -240,6 +260,9 @@ func (t testClient) try(ctx context.Context, c *config.Config, port clientPort) 
 	}
 	defer conn.Abandon()
 	_, err = conn.Exists(ctx, "/", false)
+	if t.session == 0 {
+		_ = conn.Close(ctx) // the session is empty, and may as well expire
+	}
 	if errors.Is(err, wire.NoAuth) { // the client is admitted, and the root has an ACL
 		err = nil
 	}

@@ -180,3 +180,8 @@ func readJSONFile(path string, v any) (found bool, err error) {
 	}
 	return true, nil
 }
+
+// ForgetTakeover removes the result of the last takeover, which a second attempt would take for its own.
+func ForgetTakeover(dataDir string) error {
+	return durable.RemoveAll(filepath.Join(dataDir, answerFileName))
+}

@@ -73,9 +73,6 @@ func (p *plan) checkSettings() (problems []string) {
 	}) {
 		p.warnf("monitors that use JMX or a Java agent will not see Troupe: see 'troupe help monitoring'")
 	}
-	if p.record.HadAdminPort && old.value("admin.serverAddress") == "" && p.config.Admin.Address != "" {
-		p.warnf("the admin port will listen only on %s: if monitors use another address, change admin.serverAddress in %s", p.config.Admin.Address, p.config.File)
-	}
 	if old.isOn("localSessionsEnabled") {
 		p.warnf("local sessions (localSessionsEnabled=true) end when their server restarts")
 	}
@@ -100,6 +97,9 @@ func (p *plan) checkDirectories(runs bool) (problems []string) {
 		problems = append(problems, "a Troupe server already runs on "+c.DataDir+": stop it")
 	case exists(c.StateDir()) || exists(c.LogDir()):
 		problems = append(problems, fmt.Sprintf("a Troupe server has run here before: move %s away", dataDirs(c)))
+	}
+	if err := p.warnOfOtherVolume(); err != nil {
+		p.warnf("cannot tell whether %s is on the volume of ZooKeeper's data: %v", c.DataDir, err)
 	}
 	if logDir := old.value("dataLogDir"); logDir != "" && !jvm.IsSameFile(logDir, old.value("dataDir")) && c.DataLogDir == c.DataDir {
 		p.warnf("ZooKeeper has a dataLogDir, but Troupe will keep its log in %s: for another disk, set dataLogDir in %s, and prepare again", c.DataDir, c.File)

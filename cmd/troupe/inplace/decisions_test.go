@@ -1,6 +1,8 @@
 package inplace
 
 import (
+	"cmp"
+	"crypto/tls"
 	"os"
 	"path/filepath"
 	"strings"
@@ -8,7 +10,10 @@ import (
 	"time"
 
 	"troupe/actors/actortest/require"
+	"troupe/actors/config"
 	"troupe/actors/ensemble/apache"
+	"troupe/actors/security/tlsserver"
+	"troupe/actors/sys/proc"
 	"troupe/cluster/membership"
 	"troupe/wire/peermsg"
 )
@@ -59,17 +64,62 @@ func TestClosedConfig_GivesATLSOnlyServerNoPlaintextPort(t *testing.T) {
 	}
 }
 
-func TestDefaultLines_OpenNothingThatWasClosed(t *testing.T) {
-	for _, c := range []struct {
-		version, clientHost string
-		hadAdminPort        bool
-		want                string
+func TestAdminAddress_OpensNothingThatWasClosed(t *testing.T) {
+	const all, local, inner = "0.0.0.0", "127.0.0.1", "192.0.2.1"
+	mutualTLS := func(c *config.Config) {
+		c.Secure.Port = 2281
+		c.Secure.ClientAuth = tls.RequireAndVerifyClientCert
+	}
+	for name, c := range map[string]struct {
+		change         func(*config.Config)
+		plaintext, old string
+		hadNoPort      bool
+		want           string
 	}{
-		{version: "3.9.6", hadAdminPort: true, want: "whitelist=srvr admin.serverAddress=0.0.0.0"},
-		{version: "3.9.6", clientHost: "192.0.2.1", hadAdminPort: true, want: "admin.serverAddress=192.0.2.1"},
-		{version: "3.4.14", want: "stmk,wchs admin.serverAddress=127.0.0.1"},
+		"the defaults":                 {want: all},
+		"no admin server":              {hadNoPort: true, old: all, want: local},
+		"an address of its own":        {old: inner, want: inner},
+		"clients on one network":       {plaintext: inner, want: inner},
+		"already on loopback":          {plaintext: inner, old: local, want: local},
+		"plaintext beside mTLS":        {change: mutualTLS, want: all},
+		"local plaintext beside mTLS":  {change: mutualTLS, plaintext: local, want: local},
+		"the same, with a set address": {change: mutualTLS, plaintext: local, old: all, want: local},
+		"only mTLS":                    {change: func(c *config.Config) { mutualTLS(c); c.Secure.Only = true }, want: local},
+		"HTTPS without certificates": {plaintext: local, want: local,
+			change: func(c *config.Config) { mutualTLS(c); c.Admin.HTTPS = &tlsserver.HTTPS{Only: true} }},
+		"HTTPS with certificates": {plaintext: local, want: all,
+			change: func(c *config.Config) { mutualTLS(c); c.Admin.HTTPS = &tlsserver.HTTPS{Only: true, NeedCert: true} }},
 	} {
-		if got := strings.Join(defaultLines(nil, c.version, c.clientHost, c.hadAdminPort), " "); !strings.HasSuffix(got, c.want) {
+		cfg := config.Default()
+		cfg.ClientAddress = c.plaintext
+		if c.change != nil {
+			c.change(&cfg)
+		}
+		got, warns := adminAddress(c.old, adminHost(&cfg), !c.hadNoPort)
+		if wantWarning := !c.hadNoPort && c.want != cmp.Or(c.old, all); got != c.want || warns != wantWarning {
+			t.Errorf("%s: got %s with a warning: %t; want %s and %t", name, got, warns, c.want, wantWarning)
+		}
+	}
+}
+
+func TestDefaultLines_AllowTheWordsOfTheRunningRelease(t *testing.T) {
+	for version, want := range map[string]string{"3.9.6": "whitelist=srvr", "3.4.14": "stmk,wchs"} {
+		if got := strings.Join(defaultLines(nil, version), " "); !strings.HasSuffix(got, want) {
+			t.Errorf("%s: got %q, want %s", version, got, want)
+		}
+	}
+}
+
+func TestVolumeLeft_NamesOnlyAVolumeThatTheDataLeave(t *testing.T) {
+	mounts := []proc.Mount{{Point: "/data/zk"}, {Point: "/"}, {Point: "/data"}}
+	for _, c := range []struct{ from, to, want string }{
+		{from: "/data/zk/version-2", to: "/data/zk-troupe", want: "/data/zk"},
+		{from: "/data/zk/version-2", to: "/data/zk/new"},
+		{from: "/data/other/version-2", to: "/var/lib/troupe", want: "/data"},
+		{from: "/data/other/version-2", to: "/data/other-troupe"},
+		{from: "/var/lib/zookeeper/version-2", to: "/data/troupe"},
+	} {
+		if got := volumeLeft(mounts, c.from, c.to); got != c.want {
 			t.Errorf("%+v: got %q", c, got)
 		}
 	}

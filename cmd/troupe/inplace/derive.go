@@ -134,9 +134,8 @@ func effectiveValue(s config.ApacheSetting) string {
 	return s.Value
 }
 
-// defaultLines returns those of ZooKeeper's defaults that differ from Troupe's in what monitors can reach. Unlike ZooKeeper's
-// admin server, Troupe's gives access to znodes, so by default it listens no more widely than the client port.
-func defaultLines(all settings, version, clientHost string, hadAdminPort bool) (lines []string) {
+// defaultLines returns those of ZooKeeper's defaults that differ from Troupe's in what monitors can reach.
+func defaultLines(all settings, version string) (lines []string) {
 	const wordsKey = "4lw.commands.whitelist"
 	switch {
 	case slices.ContainsFunc(all, func(s config.ApacheSetting) bool { return s.Name == wordsKey }):
@@ -144,13 +143,6 @@ func defaultLines(all settings, version, clientHost string, hadAdminPort bool) (
 		lines = append(lines, wordsKey+"=conf,cons,crst,dump,envi,gtmk,isro,mntr,ruok,srst,srvr,stat,stmk,wchs")
 	default:
 		lines = append(lines, wordsKey+"=srvr")
-	}
-	switch {
-	case strings.EqualFold(all.value("admin.enableServer"), "false"):
-	case !hadAdminPort: // 3.4 has no admin server, and later releases have none without Jetty
-		lines = append(lines, "admin.serverAddress=127.0.0.1")
-	case all.value("admin.serverAddress") == "":
-		lines = append(lines, "admin.serverAddress="+membership.HostOrWildcard(clientHost))
 	}
 	return section("What ZooKeeper has offered by default.", lines)
 }

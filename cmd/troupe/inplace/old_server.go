@@ -2,6 +2,7 @@ package inplace
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -18,6 +19,7 @@ import (
 // oldServer is this machine's ZooKeeper server, as it was configured before the first Prepare.
 type oldServer struct {
 	process  jvm.Server
+	path     string // of its zoo.cfg
 	flags    []string
 	files    []*file // the zoo.cfg, and the dynamicConfigFile if there is one
 	settings settings
@@ -42,16 +44,19 @@ func (all settings) isOn(name string) bool { return strings.EqualFold(all.value(
 const flagsMatter = "The flags may require authentication or TLS, which Troupe would then lack"
 
 // readOldServer reads the running server of a zoo.cfg. written has the digests of the files of an earlier Prepare.
-func readOldServer(path string, written map[string]string) (*oldServer, error) {
-	o := &oldServer{}
+func readOldServer(ctx context.Context, path string, written map[string]string) (*oldServer, error) {
+	if err := checkNotGenerated(path); err != nil {
+		return nil, err
+	}
+	o := &oldServer{path: path}
 	lines, err := o.readFile(path, written)
 	if err != nil {
 		return nil, err
 	}
 	var runs bool
 	if o.process, runs = jvm.Find(path); !runs {
-		return nil, fmt.Errorf("cannot read ZooKeeper's JVM flags, because no visible process runs with %s. %s: "+
-			"stop any Troupe that has its port, restart ZooKeeper, and run this command on its machine, as root", path, flagsMatter)
+		// NiFi's file is in the directory conf, and its paths are relative to the one above.
+		return nil, whyNoProcess(ctx, path, config.ApacheSettings(lines, nil, filepath.Dir(filepath.Dir(path))))
 	}
 	if o.flags, err = o.process.Flags(); err != nil {
 		return nil, fmt.Errorf("%w. %s: run this command as root, or as ZooKeeper's user", err, flagsMatter)
@@ -109,7 +114,7 @@ func (o *oldServer) readMembers() error {
 	slices.SortFunc(o.members, func(a, b membership.Server) int { return cmp.Compare(a.ID, b.ID) })
 	mayStandAlone := !strings.EqualFold(o.settings.value("standaloneEnabled"), "false")
 	if len(o.members) == 0 || len(o.members) == 1 && mayStandAlone {
-		return fmt.Errorf("%s is for a standalone server, which no server can follow: migrate offline, as 'troupe help migration' says", o.files[0].path)
+		return fmt.Errorf("%s is for a standalone server, which no server can follow: migrate offline, as 'troupe help migration' says", o.path)
 	}
 	path := filepath.Join(o.settings.value("dataDir"), "myid")
 	content, err := os.ReadFile(path)

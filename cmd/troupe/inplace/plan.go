@@ -12,7 +12,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 
 	"troupe/actors/config"
@@ -33,14 +32,15 @@ type Options struct {
 
 // plan has the files that Prepare would write.
 type plan struct {
-	record   record
-	isRepeat bool
-	old      *oldServer
-	answer   apache.ServerAnswer // of the old server
-	file     *file               // Troupe's zoo.cfg
-	config   *config.Config      // what Troupe makes of it
-	ignored  []string            // the names of the settings that it leaves out
-	warnings []string
+	record     record
+	isRepeat   bool
+	old        *oldServer
+	answer     apache.ServerAnswer // of the old server
+	oldAddress string              // where it serves clients now
+	file       *file               // Troupe's zoo.cfg
+	config     *config.Config      // what Troupe makes of it
+	ignored    []string            // the names of the settings that it leaves out
+	warnings   []string
 }
 
 func (p *plan) warnf(format string, args ...any) {
@@ -60,19 +60,10 @@ func newPlan(ctx context.Context, o Options) (*plan, error) {
 	} else if !p.isRepeat {
 		r.QuorumOffset = defaultQuorumOffset(p.old.members)
 	}
-	lines, err := p.troupeLines()
+	lines, err := p.deriveLines(ctx)
 	if err != nil {
 		return nil, err
 	}
-	if p.config, _, err = p.load(lines); err != nil {
-		return nil, err
-	}
-	r.Follow = strings.Join(p.config.Follow, ",")
-	if err := p.inspectOldPorts(ctx); err != nil {
-		return nil, err
-	}
-	clients := clientListeners(p.config)
-	lines = append(lines, defaultLines(p.old.settings, p.answer.Version, clients[len(clients)-1].Address, r.HadAdminPort)...)
 	for _, f := range p.old.files {
 		f.wanted = withoutClientPorts(f.original)
 	}
@@ -82,6 +73,27 @@ func newPlan(ctx context.Context, o Options) (*plan, error) {
 		r.OldFiles[f.path] = digest(f.wanted)
 	}
 	return p, p.settleTroupeFile(strings.Join(lines, "\n") + "\n")
+}
+
+// deriveLines returns Troupe's zoo.cfg. A first draft says where to ask ZooKeeper what it really does.
+func (p *plan) deriveLines(ctx context.Context) ([]string, error) {
+	p.dropIgnoredValues()
+	draft, err := p.troupeLines(p.old.settings.without(requiredAuthKeys...))
+	if err != nil {
+		return nil, err
+	}
+	if p.config, _, err = p.load(draft); err != nil {
+		return nil, err
+	}
+	p.record.Follow = strings.Join(p.config.Follow, ",")
+	if err := p.inspectOldPorts(ctx); err != nil {
+		return nil, err
+	}
+	p.dropUnknownKeys()
+	p.dropUnenforcedAuth(ctx)
+	admin := p.adminLines()
+	lines, err := p.troupeLines(p.old.settings)
+	return slices.Concat(lines, defaultLines(p.old.settings, p.answer.Version), admin), err
 }
 
 // read reads the earlier record, the old server, and Troupe's present zoo.cfg.
@@ -97,15 +109,15 @@ func (p *plan) read(ctx context.Context, o Options) error {
 	case earlier == nil:
 		p.record.OldConfig = oldPath
 	case !jvm.IsSameFile(earlier.OldConfig, oldPath):
-		return fmt.Errorf("%s was prepared from %s: undo that first", path, earlier.OldConfig)
+		return fmt.Errorf("%s was prepared from %s: undo that first. %s", path, earlier.OldConfig, ifGenerated)
 	default:
-		if err := checkNoCutover(ctx, earlier.loadConfig(path), io.Discard); err != nil { // before any advice to start ZooKeeper
+		if err := earlier.checkNoCutover(ctx, earlier.loadConfig(path), io.Discard); err != nil { // before any advice to start ZooKeeper
 			return err
 		}
 		p.record = *earlier
 		p.isRepeat = true
 	}
-	if p.old, err = readOldServer(p.record.OldConfig, p.record.OldFiles); err != nil {
+	if p.old, err = readOldServer(ctx, p.record.OldConfig, p.record.OldFiles); err != nil {
 		return err
 	}
 	p.record.OldUnit = p.old.process.Unit()
@@ -119,13 +131,13 @@ func (p *plan) read(ctx context.Context, o Options) error {
 }
 
 // troupeLines returns Troupe's zoo.cfg, without the defaults. Of the present file it keeps the directories and the secret.
-func (p *plan) troupeLines() ([]string, error) {
+func (p *plan) troupeLines(old settings) ([]string, error) {
 	present, parseErr := parseLines(p.file.original)
 	workingDir, err := os.Getwd()
 	if err := errors.Join(parseErr, err); err != nil {
 		return nil, err
 	}
-	own, old, r := settings(config.ApacheSettings(present, nil, workingDir)), p.old.settings, &p.record
+	own, r := settings(config.ApacheSettings(present, nil, workingDir)), &p.record
 	r.DataDir = cmp.Or(own.value("dataDir"), filepath.Clean(old.value("dataDir"))+"-troupe")
 	r.DataLogDir = cmp.Or(own.value("dataLogDir"), r.DataDir)
 	lines := []string{troupeComment, properties.FormatLine("dataDir", r.DataDir)}
@@ -197,7 +209,8 @@ func (p *plan) load(lines []string) (_ *config.Config, warnings []string, err er
 func (p *plan) inspectOldPorts(ctx context.Context) error {
 	r, c, pid := &p.record, p.config, p.old.process.PID
 	if p.isRepeat && ports.IsListening(pid, r.ClosedPort) {
-		p.answer = apache.AskServer(ctx, c, r.ClosedAddress(), r.ClosedIsTLS)
+		p.oldAddress = r.ClosedAddress()
+		p.answer = apache.AskServer(ctx, c, p.oldAddress, r.ClosedIsTLS)
 		return nil
 	}
 	for _, l := range clientListeners(c) {
@@ -206,7 +219,8 @@ func (p *plan) inspectOldPorts(ctx context.Context) error {
 		}
 	}
 	host, port := daemon.ClientAddress(c)
-	p.answer = apache.AskServer(ctx, c, net.JoinHostPort(host, strconv.Itoa(port)), c.Secure.Only)
+	p.oldAddress = address(host, port)
+	p.answer = apache.AskServer(ctx, c, p.oldAddress, c.Secure.Only)
 	r.ClientAddrs = apache.ListenAddresses(c)
 	r.ClosedIsTLS = c.Secure.Only
 	r.HadAdminPort = c.Admin.Enabled && ports.IsListening(pid, c.Admin.Port)

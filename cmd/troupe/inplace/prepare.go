@@ -62,6 +62,11 @@ func (p *plan) apply(ctx context.Context, out io.Writer) error {
 			return err
 		}
 	}
+	if !exists(c.StateDir()) {
+		if err := apache.ForgetTakeover(c.DataDir); err != nil {
+			return err
+		}
+	}
 	if err := data.write(myIDFile(c.DataDir), fmt.Sprintln(c.MyID)); err != nil {
 		return err
 	}

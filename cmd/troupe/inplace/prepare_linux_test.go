@@ -44,24 +44,6 @@ func fakeTroupe() {
 	panic(held.Release())
 }
 
-const notServingFlag = "-Dnot.serving"
-
-// fakeZooKeeper answers srvr until it is killed. The tests of the manual have real servers.
-func fakeZooKeeper() {
-	l, err := net.Listen("tcp", os.Getenv("ADDRESS"))
-	fmt.Println(err)
-	for {
-		conn, err := l.Accept()
-		if err != nil {
-			panic(err)
-		}
-		if _, err := io.ReadFull(conn, make([]byte, len("srvr"))); err == nil && !slices.Contains(os.Args, notServingFlag) {
-			fmt.Fprint(conn, "Zookeeper version: 3.9.6-abc\nMode: leader\nNode count: 5\n")
-		}
-		conn.Close()
-	}
-}
-
 // machine has the files of an ensemble of one.
 type machine struct {
 	*testing.T

@@ -29,6 +29,8 @@ type record struct {
 	Follow         string `json:"follow"`
 	DataDir        string `json:"data_dir"`
 	DataLogDir     string `json:"data_log_dir"`
+	// AdmitsAnonymous says whether ZooKeeper has admitted a client in spite of requiredAuthKeys; nil if it was not asked.
+	AdmitsAnonymous *bool `json:"admits_anonymous,omitempty"`
 	// OldFiles and NewFiles have the digests of what was written for ZooKeeper and for Troupe, by path.
 	OldFiles map[string]string `json:"zookeeper_files"`
 	NewFiles map[string]string `json:"troupe_files"`
@@ -141,9 +143,10 @@ func openFile(path string, wasWritten bool) (f *file, err error) {
 	return f, nil
 }
 
-// keepOriginal copies the file, unless that has been done.
+// keepOriginal copies the file, unless it has been replaced already.
 func (f *file) keepOriginal() error {
-	if !f.existed || exists(f.path+originalSuffix) {
+	isKept := exists(f.path + originalSuffix)
+	if !f.existed || isKept && f.current != f.original { // a file that was put back may have another owner than its copy
 		return nil
 	}
 	return f.access.write(f.path+originalSuffix, f.original)

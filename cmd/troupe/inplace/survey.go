@@ -58,7 +58,8 @@ func surveyUnprepared(ctx context.Context, configPath string) (*Report, error) {
 	switch {
 	case !found && configPath == PackageConfig:
 		return nil, fmt.Errorf("nothing to take over: %s has no follow= line, and this machine does not run exactly one ZooKeeper. "+
-			"To migrate this machine, stop Troupe if it has ZooKeeper's port, restart ZooKeeper, and give its zoo.cfg to --prepare", configPath)
+			"To migrate this machine, stop Troupe if it has ZooKeeper's port, restart ZooKeeper, and give its zoo.cfg to --prepare. "+
+			"If ZooKeeper is embedded in another program, %s", configPath, otherMethods)
 	case !found:
 		return nil, ErrNotInPlace
 	}
@@ -148,6 +149,7 @@ func (r *record) localMachine(ctx context.Context, c *config.Config) (Machine, e
 		if err := errors.Join(stateErr, err); err != nil {
 			return m, err
 		}
+		other := r.otherOldConfig(ctx, c)
 		runs = runs && !r.oldServerHasClientPort() // a Troupe that was started too early waits for that port, and exits
 		var mode state.Role
 		if runs {
@@ -163,8 +165,11 @@ func (r *record) localMachine(ctx context.Context, c *config.Config) (Machine, e
 		case mode == state.RoleLeader, mode == state.RoleFollower:
 			m.Stage = TakenOver
 			return m, CheckHasMigrated(ctx, c)
+		case other != "":
+			return m.notReady("ZooKeeper has restarted with %s, and not with the prepared file: run '%s'. %s", other, r.undoCommand(c.File), ifGenerated), nil
 		case !r.isOldConfigClosed():
-			return m.notReady("%s does not have the loopback port, so ZooKeeper would take the client port at its next start: run '%s'", r.OldConfig, next.prepare), nil
+			return m.notReady("%s does not have the loopback port, so ZooKeeper would take the client port at its next start: run '%s'. %s",
+				r.OldConfig, next.prepare, ifGenerated), nil
 		case len(c.Follow) == 0:
 			return m.notReady("until the cutover, %s needs the line follow=%s: put it back, and restart Troupe if it runs", c.File, r.Follow), nil
 		case runs:

@@ -21,8 +21,7 @@ import (
 	"troupe/persistence/unlocked"
 )
 
-var errAfterCutover = errors.New("the cutover has happened, so ZooKeeper's data are stale: " +
-	"start Troupe again if you have stopped it, or see Roll back to Apache ZooKeeper in 'troupe help migration'")
+var errAfterCutover = errors.New("the cutover has happened")
 
 // Undo restores the files that Prepare has changed, and removes Troupe's copy of the data. Troupe must be stopped, which
 // also keeps the other machines from cutting over.
@@ -40,7 +39,7 @@ func Undo(ctx context.Context, configPath string, out io.Writer) error {
 	}
 	c := r.loadConfig(configPath)
 	next := r.commands(configPath)
-	if err := checkNoCutover(ctx, c, out); err != nil {
+	if err := r.checkNoCutover(ctx, c, out); err != nil {
 		return fmt.Errorf("nothing has changed: %w", err)
 	}
 	if _, runs, err := daemon.LockHolderIgnoringKilled(c.DataDir); err != nil {
@@ -55,7 +54,7 @@ func Undo(ctx context.Context, configPath string, out io.Writer) error {
 	if err := r.undo(ctx, c, out); err != nil {
 		return fmt.Errorf("the undo is incomplete, so repeat it: %w", err)
 	}
-	if r.oldServerHasClientPort() {
+	if r.oldServerHasClientPort() || r.otherOldConfig(ctx, c) != "" {
 		fmt.Fprintln(out, "Undone. ZooKeeper still has its client ports, and needs no restart.")
 		return nil
 	}
@@ -86,6 +85,9 @@ func (r *record) undo(ctx context.Context, c *config.Config, out io.Writer) erro
 		if err := durable.RemoveAll(path); err != nil {
 			return err
 		}
+	}
+	if err := apache.ForgetTakeover(c.DataDir); err != nil {
+		return err
 	}
 	if err := restoreFiles(r.NewFiles, out); err != nil {
 		return err
@@ -118,7 +120,11 @@ func restoreFile(path, writtenDigest string, out io.Writer) error {
 		return nil // it was never changed, or has been restored
 	}
 	if found && current != original && digest(current) != writtenDigest {
-		if err := (access{uid: -1, gid: -1, mode: 0o600}).write(path+".undone", current); err != nil {
+		a, err := accessOf(path)
+		if err != nil {
+			return err
+		}
+		if err := a.write(path+".undone", current); err != nil {
 			return err
 		}
 		fmt.Fprintf(out, "Warning: %s has changed since it was prepared: that version is kept as %[1]s.undone.\n", path)
@@ -137,8 +143,24 @@ func restoreFile(path, writtenDigest string, out io.Writer) error {
 	return os.Remove(path + originalSuffix)
 }
 
-// checkNoCutover returns an error if this server's files or another new server show a cutover, or one in progress.
-func checkNoCutover(ctx context.Context, c *config.Config, out io.Writer) error {
+// checkNoCutover is findCutover with the advice for a second attempt. It cannot know that the operator has rolled back,
+// because a configuration management also gives ZooKeeper its port back.
+func (r *record) checkNoCutover(ctx context.Context, c *config.Config, out io.Writer) error {
+	err := findCutover(ctx, c, out)
+	if !errors.Is(err, errAfterCutover) {
+		return err
+	}
+	return fmt.Errorf("%w. If you have rolled back since, and want to migrate again: on each machine, stop Troupe, move %s to a safe place, "+
+		"and run '%s'. Otherwise Troupe has the only copy of the later writes: keep it running, "+
+		"or see Roll back to Apache ZooKeeper in 'troupe help migration'", err, dataDirs(c), r.undoCommand(c.File))
+}
+
+func (r *record) undoCommand(configPath string) string {
+	return strings.TrimSuffix(r.commands(configPath).cutover, "--cutover") + "--undo"
+}
+
+// findCutover returns an error if this server's files or another new server show a cutover, or one in progress.
+func findCutover(ctx context.Context, c *config.Config, out io.Writer) error {
 	known, err := metadata.LoadMigrationState(c.DataDir, nil)
 	if err != nil {
 		return err
