@@ -86,15 +86,15 @@ func TestConsole_SortsAndEndsSessions(t *testing.T) {
 	b.await("document.getElementById('top-clients')?.textContent.includes('127.0.0.1') && document.getElementById('top-paths').textContent.includes('/zookeeper')")
 	b.picture("top")
 	first := func(text string) string {
-		return fmt.Sprintf("document.querySelector('#sessions-list summary')?.textContent.includes(%q)", text)
+		return fmt.Sprintf("document.querySelector('#sessions-list tbody')?.textContent.includes(%q)", text)
 	}
 	b.run("location.hash = '#sessions'")
 	b.await(first(idle.SessionID().String()))
 	b.run("document.querySelector('[data-order=user]').click()")
-	b.await(first("digest:<b>alice") + "&&" + first("requests/s"))
-	b.run("document.querySelector('#sessions-list details').open = true")
+	b.await(first("digest:<b>alice") + "&& /^\\d/.test(document.querySelector('#sessions-list td.rate').textContent)")
+	b.click("#sessions-list td.id button")
 	b.picture("sessions")
-	b.run("document.querySelector('#sessions-list button').click(); document.querySelector('#dialog form').requestSubmit()")
-	b.await("document.querySelectorAll('#sessions-list details').length === 1 && !document.getElementById('dialog').open")
+	b.run("document.querySelector('#sessions-list button.end').click(); document.querySelector('#dialog form').requestSubmit()")
+	b.await("document.querySelectorAll('#sessions-list tbody').length === 1 && !document.getElementById('dialog').open")
 	wait.Until(t, "the session's connection is closed", func() bool { return busy.Err() != nil })
 }

@@ -76,7 +76,8 @@ func TestConsole_ShowsHealthAndLinksToOtherMembers(t *testing.T) {
 	b.run("endHang()")
 	b.await("document.querySelectorAll('#servers .stop.safe').length === 3")
 	b.run("location.hash = '#sessions'")
-	b.await("/127.0.0.1:.*server 1/.test(document.querySelector('#sessions-list summary')?.textContent)")
+	b.awaitText("#sessions-list td.client", "127.0.0.1:")
+	b.awaitText("#sessions-list td.server", "1")
 
 	b.open(all[1].commands + "/console/")
 	b.await("document.querySelectorAll('#servers li').length === 3")

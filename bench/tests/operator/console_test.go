@@ -44,7 +44,7 @@ func TestConsole_WorksInABrowser(t *testing.T) {
 		t.Errorf("the entry of a standalone server takes %s lines, want 1", lines)
 	}
 	b.run("location.hash = '#sessions'")
-	b.await(shows(fmt.Sprintf("0x%x", uint64(c.SessionID()))) + "&&" + shows("ephemeral: 1"))
+	b.await(shows(fmt.Sprintf("0x%x", uint64(c.SessionID()))) + "&& document.querySelector('#sessions-list td.ephemerals').textContent === '1'")
 	b.run("location.hash = '#tree/here'")
 	b.await("document.querySelector('#znode a[href^=\"#sessions/0x\"]')")
 	b.run("document.querySelector('#znode a[href^=\"#sessions/0x\"]').click()")

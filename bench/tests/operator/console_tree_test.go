@@ -54,6 +54,11 @@ func TestConsole_TreePage(t *testing.T) {
 		{"refuses a concurrent edit", treePage.checkConcurrentEdit},
 		{"computes shortest differences", treePage.checkDiff},
 		{"edits an ACL", treePage.checkACLForm},
+		{"shows children instead of no data", treePage.checkChildrenInPane},
+		{"shows JSON that formats to a huge text", treePage.checkHostileJSON},
+		{"deletes what it may of a subtree", treePage.checkSubtreeDeletion},
+		{"stops a deletion of 100,000 znodes", treePage.checkStoppedDeletion},
+		{"applies an ACL to a subtree", treePage.checkSubtreeACL},
 	} {
 		passed := t.Run(task.name, func(t *testing.T) {
 			p.t = t
@@ -246,6 +251,12 @@ func (p treePage) checkSearch() {
 	p.picture("search")
 	p.click("#search-close")
 	p.awaitElement(row(solrState) + "[aria-selected=true]")
+	p.click(row("/solr/collections"))
+	p.fill("#search-text", "compositeid")
+	p.press("Enter")
+	p.awaitText("#search-state", "The search below /solr is complete")
+	p.show("/kafka/brokers")
+	p.await("document.getElementById('search-root').value === '/'")
 }
 
 func (p treePage) checkWatches() {
@@ -259,7 +270,7 @@ func (p treePage) checkWatches() {
 	require.NoError(p.t, err)
 	p.run("location.hash = '#sessions'")
 	p.fill("#sessions-filter", "/kafka/brokers/topics")
-	p.awaitText("#sessions-list summary", "watches: 5")
+	p.awaitText("#sessions-list td.watches", "5")
 	p.await("[...document.querySelectorAll('#sessions-list .badge')].map((e) => e.textContent).join() === 'children,data,children,persistent,recursive'")
 	p.picture("watches")
 }

@@ -3,6 +3,8 @@
 import { openDialog } from './dialog.js';
 import { button, verbatim } from './dom.js';
 import { element, say } from './page.js';
+import { isWithin } from './paths.js';
+import { openSubtreeACL } from './subtree_dialog.js';
 import { previewACL, saveEdit } from './tree_api.js';
 
 /** @import { ACLEntry, Znode } from './tree_api.js' */
@@ -78,7 +80,8 @@ class EntryForm {
 }
 
 /** @param {Znode} znode */
-export function openACLForm({ path, acl, stat }) {
+export function openACLForm(znode) {
+  const { path, acl, stat } = znode;
   const entries = acl.map((entry) => new EntryForm(entry));
   const list = element('div', { id: 'acl-entries' }, ...entries.map((entry) => entry.element));
   const add = button('addEntry', () => {
@@ -90,6 +93,9 @@ export function openACLForm({ path, acl, stat }) {
   const consequence = element('strong', { role: 'alert' });
   const consent = element('input', { id: 'acl-consent', type: 'checkbox' });
   const lockout = element('div', { id: 'acl-lockout', class: 'caution', hidden: '' }, consequence, element('label', null, consent, say('acceptLockout')));
+  const descendants = element('input', { id: 'acl-descendants', type: 'checkbox' });
+  const scope = element('label', { id: 'acl-descendants-label' }, descendants, say('alsoDescendants'));
+  scope.hidden = !stat.num_children || isWithin(path, '/zookeeper');
   list.addEventListener('input', () => { // the consent was for another ACL
     consent.checked = false;
     lockout.hidden = true;
@@ -97,7 +103,7 @@ export function openACLForm({ path, acl, stat }) {
   openDialog({
     title: say('editACL'),
     about: path,
-    fields: [list, element('p', { class: 'choice' }, add, element('span', { class: 'note' }, say('passwordIsHashed'))), lockout],
+    fields: [list, element('p', { class: 'choice' }, add, element('span', { class: 'note' }, say('passwordIsHashed'))), scope, lockout],
     action: say('save'),
     wide: true,
     async act() {
@@ -111,7 +117,8 @@ export function openACLForm({ path, acl, stat }) {
         consent.focus();
         return false;
       }
-      await saveEdit({ do: 'acl', path, acl: preview.acl, version: stat.aversion });
+      if (descendants.checked) openSubtreeACL(znode, preview.acl);
+      else await saveEdit({ do: 'acl', path, acl: preview.acl, version: stat.aversion });
       return true;
     },
   });

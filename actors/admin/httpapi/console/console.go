@@ -4,7 +4,8 @@
 //	index.html -> console.js -> ensemble.js, sessions.js, tree.js, load.js, actors.js, events.js -> page.js -> /commands/...
 //
 // The Tree page (tree.js) has a model (tree_model.js), two panes (tree_view.js, znode_pane.js), and its own routes below
-// /console (tree_api.js). '.ci/run javascript' checks the types and the style of every script without the mark @ts-nocheck.
+// /console (tree_api.js); subtree_dialog.js drives the changes of whole subtrees. '.ci/run javascript' checks the types
+// and the style of every script without the mark @ts-nocheck.
 //
 // Scripts insert clients' data only as text. The Content-Security-Policy makes the browser refuse markup from scripts,
 // and all content from other origins.

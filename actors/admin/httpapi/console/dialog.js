@@ -2,6 +2,8 @@
 import { button } from './dom.js';
 import { byID, element, Refused, say, stored } from './page.js';
 
+const dialog = /** @type {HTMLDialogElement} */ (byID('dialog'));
+
 /**
  * explain returns the reason of a failure, in the chosen language.
  * @param {unknown} e
@@ -31,7 +33,6 @@ export function explain(e) {
  * @param {Dialog} options
  */
 export function openDialog({ title, about, notes = [], fields = [], action, dangerous = false, wide = false, act, onDone }) {
-  const dialog = /** @type {HTMLDialogElement} */ (byID('dialog'));
   const failure = element('p', { class: 'bad', role: 'alert' });
   const confirm = element('button', { class: dangerous ? 'danger' : 'main' }, action);
   const cancel = button('cancel', () => dialog.close());
@@ -57,14 +58,29 @@ export function openDialog({ title, about, notes = [], fields = [], action, dang
     }
     confirm.ariaDisabled = null;
   });
+  showDialog(form, { wide });
+  const firstField = /** @type {HTMLElement | null} */ (form.querySelector('select, input, textarea'));
+  (firstField ?? (dangerous ? cancel : confirm)).focus();
+}
+
+/**
+ * showDialog shows a form in the dialog. While it is busy, Escape calls onClose, and leaves the dialog open.
+ * @param {HTMLFormElement} form
+ * @param {{wide?: boolean, isBusy?: () => boolean, onClose?: () => void}} options
+ */
+export function showDialog(form, { wide = false, isBusy, onClose }) {
+  dialog.oncancel = (event) => {
+    if (!isBusy?.()) return;
+    event.preventDefault();
+    onClose?.();
+  };
   dialog.onclose = () => {
     if (dialog.open) return; // the next dialog has opened already
+    onClose?.();
     dialog.replaceChildren(); // the form may hold a password
     if (document.activeElement === document.body) byID('main').focus({ preventScroll: true }); // the button that opened it is gone
   };
   dialog.classList.toggle('wide', wide);
-  dialog.replaceChildren(form);
+  if (!form.isConnected) dialog.replaceChildren(form);
   dialog.showModal();
-  const firstField = /** @type {HTMLElement | null} */ (form.querySelector('select, input, textarea'));
-  (firstField ?? (dangerous ? cancel : confirm)).focus();
 }

@@ -1,5 +1,5 @@
 // Typed helpers for building and updating the page.
-import { byID, element, say } from './page.js';
+import { byID, element, say, stored } from './page.js';
 
 /** @param {string} id */
 export const inputByID = (id) => /** @type {HTMLInputElement} */ (byID(id));
@@ -28,6 +28,18 @@ export function setText(e, text) {
   if (e.textContent !== text) e.textContent = text;
 }
 
+/**
+ * shortened shows a stored text on one line. If it is too long, the ellipsis comes before the part that begins at tail.
+ * @type {(text: string, tail: number) => HTMLElement}
+ */
+export const shortened = (text, tail) => element('span', { class: 'stored shortened' }, element('span', null, text.slice(0, tail)), element('span', null, text.slice(tail)));
+
+/**
+ * znodeName shows a name that keeps its sequence number in sight, which is what tells the contenders of a lock apart.
+ * @param {string} name
+ */
+export const znodeName = (name) => (/.\d{10}$/.test(name) ? shortened(name, name.length - 10) : stored(name));
+
 /** @type {WeakMap<HTMLElement, string>} */
 const drawn = new WeakMap();
 
@@ -40,10 +52,10 @@ const drawn = new WeakMap();
 export function redraw(container, state, build) {
   const key = JSON.stringify([document.documentElement.lang, state]);
   if (drawn.get(container) === key) return;
-  drawn.set(container, key);
   const controls = () => /** @type {HTMLElement[]} */ ([...container.querySelectorAll('a, button')]);
   const focused = controls().find((e) => e === document.activeElement);
   container.replaceChildren(...build());
+  drawn.set(container, key);
   if (focused) controls().find((e) => e.textContent === focused.textContent)?.focus({ preventScroll: true });
 }
 

@@ -9,6 +9,17 @@ import { compactJSON, decodeValue, editable, encodeValue, formatJSON, isJSON, js
 /** @import { Znode } from './tree_api.js' */
 /** @import { Value } from './value.js' */
 
+const maxFormattedLength = 4 << 20; // characters
+
+/**
+ * formatWhole returns formatted JSON, or null if that would be too long.
+ * @param {string} text
+ */
+function formatWhole(text) {
+  const formatted = formatJSON(text, maxFormattedLength);
+  return formatted.length > maxFormattedLength ? null : formatted;
+}
+
 /**
  * editors has the open editors by path. An editor stays open while the user looks at other znodes or pages.
  * @type {Map<string, Editor>}
@@ -37,7 +48,7 @@ export class Editor {
     this.failure = element('p', { class: 'bad', role: 'alert' });
     this.conflict = element('p', { id: 'edit-conflict', class: 'caution', role: 'status', hidden: '' },
       element('span', { 'data-word': 'changedMeanwhile' }, say('changedMeanwhile')), button('compareWithCurrent', () => this.attempt(this.reviewAgainstCurrent)));
-    const layouts = this.form.isHex ? [] : [button('formatJSON', () => this.layOut(formatJSON)), button('compactJSON', () => this.layOut(compactJSON))];
+    const layouts = this.form.isHex ? [] : [button('formatJSON', () => this.layOut(formatWhole)), button('compactJSON', () => this.layOut(compactJSON))];
     const notes = [this.form.isHex ? 'asHex' : '', value.packing === 'gzip' ? 'staysGzip' : ''].filter(Boolean);
     this.element = element('div', { class: 'editor' },
       this.conflict,
@@ -82,13 +93,18 @@ export class Editor {
     openDialog({ title: say('sureDiscard'), about: this.base.znode.path, action: say('discard'), dangerous: true, act: async () => {}, onDone: () => this.close() });
   }
 
-  /** @param {(json: string) => string} layout */
+  /** @param {(json: string) => string | null} layout */
   layOut(layout) {
     const text = this.area.value;
     const error = jsonError(text);
     this.failure.textContent = error && say('notJSON', error);
     if (error) return;
-    this.area.value = layout(text) + (text.endsWith('\n') ? '\n' : '');
+    const laidOut = layout(text);
+    if (laidOut === null) {
+      this.failure.textContent = say('tooLargeToFormat');
+      return;
+    }
+    this.area.value = laidOut + (text.endsWith('\n') ? '\n' : '');
     this.area.setSelectionRange(0, 0);
     this.area.focus();
   }
@@ -146,13 +162,15 @@ export class Editor {
  * @param {string} after
  */
 function compare(before, after) {
-  if (!isJSON(before)) return { lines: diffLines(before, after), note: '' };
-  const formatted = formatJSON(before);
+  const formatted = isJSON(before) ? formatWhole(before) : null;
+  if (formatted === null) return { lines: diffLines(before, after), note: '' };
   const isOneLine = (text = '') => !text.trim().includes('\n');
   if (!isJSON(after)) {
     const wasFormatted = isOneLine(before) && !isOneLine(after);
     return { lines: diffLines(wasFormatted ? formatted : before, after), note: wasFormatted ? say('comparedFormatted') : '' };
   }
-  if (formatted === formatJSON(after)) return { lines: diffLines(before, after), note: say('onlyWhiteSpace') };
-  return { lines: diffLines(formatted, formatJSON(after)), note: say('comparedFormatted') };
+  const formattedAfter = formatWhole(after);
+  if (formattedAfter === null) return { lines: diffLines(before, after), note: '' };
+  if (formatted === formattedAfter) return { lines: diffLines(before, after), note: say('onlyWhiteSpace') };
+  return { lines: diffLines(formatted, formattedAfter), note: say('comparedFormatted') };
 }

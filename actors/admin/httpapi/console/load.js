@@ -1,85 +1,181 @@
-// @ts-nocheck
-import { ask, byID, bytes, element, moment, number, Refused, say, send, stored, treeLink, watch } from './page.js';
+// The Load page. Its first screen answers who causes the load, what fails, and what fills the tree.
 import { explain } from './dialog.js';
-import { table } from './table.js';
+import { poller, redraw, shortened } from './dom.js';
+import { Card } from './load_card.js';
+import { Counters } from './load_counters.js';
+import { ask, byID, bytes, element, moment, number, Refused, say, send, stored, treeHash, trouble } from './page.js';
+import { parentOf } from './paths.js';
+import { listMembers } from './watches.js';
 
-const every = 3000; // milliseconds between two requests for the counters
+/** @import { Counter } from './load_counters.js' */
 
-let before = null; // the counters of the last request
+/**
+ * @typedef {{client: string, cost_per_second: number, requests_per_second: number, errors_per_second: number,
+ *   received_bytes_per_second: number, sent_bytes_per_second: number, wait_seconds_per_second: number, connections: number,
+ *   watches: number, memory_bytes: number, limit: number, refused: boolean}} ClientUsage
+ * @typedef {{path: string, subtree: boolean, requests_per_second: number, bytes_per_second: number, wait_seconds_per_second: number,
+ *   watches: number}} PathUsage
+ * @typedef {{servers: {id: number, error?: string}[], clients: ClientUsage[], paths: PathUsage[], refusal?: string}} Top
+ * @typedef {{path: string, znodes: number, bytes: number}} Subtree
+ * @typedef {Counter & {isNormal?: boolean}} Failure
+ * @typedef {{name: string, reads: number | null, writes: number | null, total: number}} Namespace
+ */
 
-const moving = watch(() => Promise.all([ask('monitor'), ask('top').catch((e) => {
-  if (e instanceof Refused && e.status !== 200) return null; // 200 means an outage, which the page then explains
-  throw e;
-})]), draw, clear, () => every);
+const pollPause = 2000; // milliseconds
+const maxNamespaces = 20;
 
-// The tables of "troupe top" are wide, and scroll on a small screen.
-for (const id of ['top-paths', 'top-clients']) {
-  const frame = element('div', { tabindex: '0', role: 'region', 'aria-labelledby': `${id}-title` }, element('table', { id }));
-  frame.style.overflowX = 'auto';
-  document.querySelector('#load-page h1').after(element('h2', { id: `${id}-title`, 'data-word': id }), frame);
+// The server's placeholders.
+const hiddenUsers = '(hidden users)';
+const hiddenPaths = '(hidden)';
+const otherNamespaces = '.';
+
+/** @type {Top | null} */
+let top = null;
+
+/** @type {{subtrees: Subtree[], at: number, failure?: string}} */
+let sizes = { subtrees: [], at: 0 };
+
+let counters = new Counters();
+
+/** @param {number | null} rate */
+const rateText = (rate) => (rate === null ? '–' : number(rate, rate < 10 ? 1 : 0));
+
+/** @type {(path: string, suffix?: string) => HTMLElement} */
+function pathLink(path, suffix = '') {
+  const text = suffix ? path.replace(/\/$/, '') + suffix : path;
+  return element('a', { href: treeHash(path), title: text }, shortened(text, Math.max(path.lastIndexOf('/'), 0)));
 }
 
-document.querySelector('#load-page h1').after(element('div', { id: 'top-missing' }));
+/** @type {Card<ClientUsage>} */
+const clientsCard = new Card('top-clients', 'whoLoads', [
+  { word: 'client', cell: (c) => element('span', { class: c.refused ? 'bad' : '', title: c.client }, stored(c.client), c.refused ? ` ${say('memoryRefused')}` : '') },
+  { word: 'costRate', cell: (c) => number(c.cost_per_second), isDetail: true },
+  { word: 'requestRate', cell: (c) => rateText(c.requests_per_second) },
+  { word: 'byteRate', cell: (c) => bytes(c.received_bytes_per_second + c.sent_bytes_per_second) },
+  { word: 'errorRate', cell: (c) => rateText(c.errors_per_second) },
+  { word: 'queued', cell: (c) => number(c.wait_seconds_per_second, 1), isDetail: true },
+  { word: 'connectionCount', cell: (c) => number(c.connections), isDetail: true },
+  { word: 'watchPaths', cell: (c) => number(c.watches), isDetail: true },
+  { word: 'memoryHeld', cell: (c) => bytes(c.memory_bytes), isDetail: true },
+  { word: 'rateLimit', cell: (c) => (c.limit ? number(c.limit) : '–'), isDetail: true },
+], draw);
 
-export const { leave } = moving;
+/** @type {Card<Failure>} */
+const failuresCard = new Card('load-failures', 'whatFails', [
+  { word: 'failure', cell: (f) => element('span', { class: f.rate && !f.isNormal ? 'bad' : '', title: f.name }, f.name) },
+  { word: 'errorRate', cell: (f) => rateText(f.rate) },
+  { word: 'sinceStart', cell: (f) => number(f.total) },
+], draw);
+
+/** @type {Card<Subtree>} */
+const sizesCard = new Card('largest', 'whatFills', [
+  { word: 'subtree', cell: (s) => pathLink(s.path) },
+  { word: 'znodes', cell: (s) => number(s.znodes) },
+  { word: 'size', cell: (s) => bytes(s.bytes) },
+], draw);
+
+/** @type {Card<PathUsage>} */
+const pathsCard = new Card('top-paths', 'busiestPaths', [
+  { word: 'path', cell: (p) => (p.path.startsWith('/') ? pathLink(p.path, p.subtree ? '/*' : '') : stored(p.path)) },
+  { word: 'requestRate', cell: (p) => rateText(p.requests_per_second) },
+  { word: 'byteRate', cell: (p) => bytes(p.bytes_per_second) },
+  { word: 'queued', cell: (p) => number(p.wait_seconds_per_second, 1), isDetail: true },
+  { word: 'watchPaths', cell: (p) => number(p.watches) },
+], draw);
+
+/** @type {Card<Namespace>} */
+const namespacesCard = new Card('busiest', 'busiest', [
+  { word: 'subtree', cell: (n) => (n.name === otherNamespaces ? say('others') : pathLink(`/${n.name}`)) },
+  { word: 'readsASecond', cell: (n) => rateText(n.reads) },
+  { word: 'writesASecond', cell: (n) => rateText(n.writes) },
+  { word: 'sinceStart', cell: (n) => number(n.total) },
+], draw);
+
+/** failures ranks what fails now first, and within that the errors that are not normal in recipes. */
+function failures() {
+  const requests = [...counters.sum(/^(.+)_request_errors$/, 'each server counts its own').values()].map((counter) => {
+    const [operation, code] = counter.name.split('_');
+    return { ...counter, name: `${code} · ${operation}`, isNormal: code === 'NoNode' || code === 'NodeExists' };
+  });
+  const pattern = /^(connection_rejected|auth_failed_count|stale_sessions_expired|large_requests_rejected|unsuccessful_handshake)$/;
+  const others = [...counters.sum(pattern, 'each server counts its own').values()].map((counter) => ({ ...counter, name: say(`failure ${counter.name}`), isNormal: false }));
+  /** @param {Failure} f */
+  const rank = (f) => (f.rate ? 0 : 2) + (f.isNormal ? 1 : 0);
+  return [...requests, ...others].sort((a, b) => rank(a) - rank(b) || (b.rate ?? 0) - (a.rate ?? 0) || b.total - a.total);
+}
+
+/** @returns {Namespace[]} */
+function namespaces() {
+  const reads = counters.sum(/^cnt_(.+)_read_per_namespace$/s, 'each server counts its own');
+  const writes = counters.sum(/^cnt_(.+)_write_per_namespace$/s, 'each server counts all');
+  const all = [...new Set([...reads.keys(), ...writes.keys()])].map((name) => {
+    const [read, write] = [reads, writes].map((sums) => sums.get(name) ?? { rate: 0, total: 0 });
+    return { name, reads: read.rate, writes: write.rate, total: read.total + write.total };
+  });
+  /** @param {Namespace} n */
+  const rate = (n) => (n.reads ?? 0) + (n.writes ?? 0);
+  return all.sort((a, b) => rate(b) - rate(a) || b.total - a.total || (a.name < b.name ? -1 : 1)).slice(0, maxNamespaces);
+}
+
+/**
+ * distinctSubtrees leaves out a subtree that consists almost only of one child, or else /a, /a/b and /a/b/c would fill the card.
+ * @param {Subtree[]} all
+ */
+const distinctSubtrees = (all) => all.filter((s) => !all.some((child) => parentOf(child.path) === s.path && child.bytes >= 0.9 * s.bytes));
+
+function draw() {
+  const missing = new Map([...counters.missing(), ...(top?.servers ?? [])].filter((s) => s.error).map((s) => [s.id, say('notIncluded', s.id, s.error)]));
+  redraw(byID('top-missing'), [...missing], () => [...missing.values()].map((text) => element('p', { class: 'bad' }, text)));
+  /** @param {unknown[]} shown */
+  const topNote = (shown) => top?.refusal ?? (Boolean(top) && !shown.length && say('noLoad'));
+  clientsCard.draw(top?.clients ?? [], (shown) => [topNote(shown), shown.some((c) => c.client === hiddenUsers) && say('hiddenUsersNote')]);
+  pathsCard.draw(top?.paths ?? [], (shown) => [
+    topNote(shown), shown.some((p) => p.path === hiddenPaths) && say('hiddenPathsNote'), shown.some((p) => p.subtree) && say('starNote')]);
+  failuresCard.draw(failures(), (shown) => [counters.hasAnswer() && !shown.length && say('noFailure'), shown.some((f) => f.isNormal) && say('normalErrors')]);
+  namespacesCard.draw(namespaces(), (shown) => [counters.hasAnswer() && say(shown.length ? 'namespacesNote' : 'noLoad')]);
+  sizesCard.draw(sizesCard.isExpanded() ? sizes.subtrees : distinctSubtrees(sizes.subtrees),
+    () => [sizes.failure ?? (sizes.at ? say('measured', moment(sizes.at)) : say('measuring'))]);
+}
+
+/** @returns {Promise<Top>} */
+const askTop = () => ask('top').catch((e) => {
+  if (e instanceof Refused && e.status !== 200) return { servers: [], clients: [], paths: [], refusal: explain(e) };
+  throw e; // status 200 means an outage, which the page then explains
+});
+
+const loadPolling = poller(pollPause, async (isCurrent) => {
+  let failure = '';
+  const [members, latest] = await Promise.all([listMembers(), askTop()]).catch((e) => {
+    failure = explain(e);
+    return /** @type {[[], null]} */ ([[], null]);
+  });
+  if (!isCurrent()) return false;
+  trouble(failure);
+  top = latest;
+  counters.update(members, draw);
+  draw();
+  return true;
+});
+
+// A measurement scans the whole tree, so it is repeated only until it has a result.
+const sizesPolling = poller(pollPause, async (isCurrent) => {
+  const latest = await send('subtrees').catch((e) => ({ subtrees: [], at: 0, failure: explain(e) }));
+  if (!isCurrent()) return false;
+  sizes = latest;
+  draw();
+  return !sizes.at && !sizes.failure;
+});
 
 export function enter() {
-  before = null;
-  lookAtSizes(moving.enter());
+  draw();
+  loadPolling.restart();
+  sizesPolling.restart();
 }
 
-function draw([m, top]) {
-  drawTop(top ?? { clients: [], paths: [] });
-  drawBusiest(m);
-}
-
-function clear() {
-  before = null;
-  drawTop({ clients: [], paths: [] });
-  table('busiest', [], []);
-}
-
-function drawTop({ servers = [], clients, paths }) {
-  byID('top-missing').replaceChildren(...servers.filter((s) => s.error).map((s) => element('p', { class: 'bad' }, say('notIncluded', s.id, s.error))));
-  table('top-clients', ['client', 'costRate', 'requestRate', 'byteRate', 'queued', 'connections', 'watchPaths', 'memoryHeld', 'rateLimit'], clients.map((c) => [
-    c.refused ? element('span', { class: 'bad' }, stored(c.client), ` ${say('memoryRefused')}`) : stored(c.client),
-    number(c.cost_per_second), number(c.requests_per_second), bytes(c.received_bytes_per_second + c.sent_bytes_per_second), number(c.wait_seconds_per_second, 1),
-    number(c.connections), number(c.watches), bytes(c.memory_bytes), c.limit ? number(c.limit) : '–']));
-  table('top-paths', ['path', 'requestRate', 'byteRate', 'queued', 'watchPaths'], paths.map((p) => [
-    p.path.startsWith('/') ? treeLink(p.path, p.subtree ? `${p.path.replace(/\/$/, '')}/*` : p.path) : stored(p.path),
-    number(p.requests_per_second, 1), bytes(p.bytes_per_second), number(p.wait_seconds_per_second, 1), number(p.watches)]));
-  for (const cell of document.querySelectorAll('#top-clients td:first-child, #top-paths td:first-child')) Object.assign(cell.style, { minWidth: '10rem', width: 'auto' });
-}
-
-// keyed returns the values of a metric by their keys, which precede the metric's name.
-function keyed(m, name, prefix = '') {
-  const end = `_${name}`;
-  return new Map(Object.keys(m).filter((k) => k.startsWith(prefix) && k.endsWith(end)).map((k) => [k.slice(prefix.length, -end.length), m[k]]));
-}
-
-function drawBusiest(m) {
-  const now = { at: performance.now(), reads: keyed(m, 'read_per_namespace', 'cnt_'), writes: keyed(m, 'write_per_namespace', 'cnt_') };
-  const then = before ?? now;
-  const seconds = (now.at - then.at) / 1000;
-  const rate = (which, name) => (seconds ? Math.max((now[which].get(name) ?? 0) - (then[which].get(name) ?? 0), 0) / seconds : 0);
-  const all = [...new Set([...now.reads.keys(), ...now.writes.keys()])].map((name) => ({
-    name, reads: rate('reads', name), writes: rate('writes', name), ever: (now.reads.get(name) ?? 0) + (now.writes.get(name) ?? 0) }));
-  all.sort((a, b) => b.reads + b.writes - a.reads - a.writes || b.ever - a.ever || (a.name < b.name ? -1 : 1));
-  table('busiest', ['subtree', 'readsASecond', 'writesASecond', 'sinceStart'], all.slice(0, 20).map((s) => [
-    s.name === '.' ? say('others') : treeLink(`/${s.name}`), number(s.reads, 1), number(s.writes, 1), number(s.ever)]));
-  before = now;
-}
-
-async function lookAtSizes(shown) {
-  let found = { subtrees: [], at: 0 };
-  let note = '';
-  try {
-    found = await send('subtrees');
-    note = found.at ? say('measured', moment(found.at)) : say('measuring');
-  } catch (e) {
-    note = e instanceof Refused ? explain(e) : e.message;
-  }
-  if (!shown()) return;
-  byID('largest-note').textContent = note;
-  table('largest', ['subtree', 'znodes', 'size'], found.subtrees.map((s) => [treeLink(s.path), number(s.znodes), bytes(s.bytes)]));
+export function leave() {
+  loadPolling.stop();
+  sizesPolling.stop();
+  top = null;
+  sizes = { subtrees: [], at: 0 };
+  counters = new Counters();
 }

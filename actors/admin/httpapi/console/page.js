@@ -82,7 +82,15 @@ export function bytes(n) {
   return `${number(n / 1000 ** unit, 1)} ${units[unit]}`;
 }
 
-export const moment = (ms) => (ms ? new Date(ms).toLocaleString(language) : '–');
+// moment formats a time in the browser's zone, the same way in every language: 2027-01-02 22:30:00 UTC+9.
+export function moment(ms) {
+  if (!ms) return '–';
+  const ahead = -new Date(ms).getTimezoneOffset(); // minutes
+  const hours = Math.floor(Math.abs(ahead) / 60);
+  const minutes = Math.abs(ahead) % 60;
+  const offset = ahead ? `${ahead > 0 ? '+' : '-'}${hours}${minutes ? `:${String(minutes).padStart(2, '0')}` : ''}` : '';
+  return `${new Date(ms + ahead * 60000).toISOString().slice(0, 19).replace('T', ' ')} UTC${offset}`;
+}
 
 // element makes an element. Its content is elements and text, never markup.
 /**

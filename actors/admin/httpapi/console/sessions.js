@@ -1,83 +1,143 @@
-// @ts-nocheck
-import { openDialog } from './dialog.js';
+// The Sessions page: a table of the ensemble's sessions, and below it the recent expiries.
+import { explain, openDialog } from './dialog.js';
+import { button, inputByID, setText } from './dom.js';
+import { drawExpiries, loadExpiries } from './expiries.js';
 import { ask, byID, definitions, element, moment, number, Refused, request, say, sessionName, stored, treeLink, trouble } from './page.js';
 import { askOf, kindBadge, listMembers, watchesOf } from './watches.js';
 
-const mostSessions = 200; // shown at a time; the filter finds the others
-const mostPaths = 200; // of one session
+/** @import { Member, WatchGroup } from './watches.js' */
 
-let all = []; // sessions, in the order of their numbers
+/**
+ * @typedef {{session_id: string | number, remote_socket_address: string, session_timeout: number, last_operation: string,
+ *   last_response_time: number, avg_latency: number}} Connection
+ * @typedef {{session: string, address: string, users: string[], requests_per_second: number}} Usage
+ * @typedef {{id?: number, connections: Connection[], watches: WatchGroup[], usage: Usage[], error?: string}} Clients Those of one member.
+ * @typedef {{path: string, kind?: string}} Held An ephemeral znode, or a watch.
+ * @typedef {{id: string, server?: number, connection?: Connection, usage?: Usage, ephemerals: string[], watches: Held[],
+ *   hiddenWatches: number}} Session
+ */
+
+/**
+ * @typedef {object} Column
+ * @property {string} key
+ * @property {string} word
+ * @property {(s: Session) => Node | string} cell
+ * @property {(a: Session, b: Session) => number} compare numbers descend, and what is unknown comes last
+ * @property {boolean} [isNumber]
+ */
+
+const maxSessions = 200; // shown at a time; the filter finds the others
+const maxPaths = 200; // of one session
+const hiddenUsers = '(hidden users)'; // the server's placeholder
+
+/** @type {Session[]} */
+let all = []; // in the order of their ids
+
+/** @type {Clients[]} */
 let missing = []; // the members that have not answered
-let visit = 0; // changes with each load, so that an earlier answer is not shown
-let order = 'id';
 
-// orders compare two sessions. Numbers are in descending order, and sessions without a user come last.
-const orders = {
-  id: () => 0,
-  rate: (a, b) => rate(b) - rate(a),
-  user: (a, b) => !users(a) - !users(b) || users(a).localeCompare(users(b)),
-  client: (a, b) => !a.usage - !b.usage || (a.usage?.address ?? '').localeCompare(b.usage?.address ?? '', 'en', { numeric: true }),
-  watches: (a, b) => watchCount(b) - watchCount(a),
-  ephemerals: (a, b) => b.ephemerals.length - a.ephemerals.length,
-};
-const rate = (s) => s.usage?.requests_per_second ?? 0;
+/** @type {Map<string, boolean>} */
+const expanded = new Map(); // what the user has chosen, by session
+
+let visit = 0; // changes with each load, so that an earlier answer is not shown
+
+/** @param {Session} s */
+const rate = (s) => s.usage?.requests_per_second ?? -1;
+
+/** @param {Session} s */
 const users = (s) => s.usage?.users.join(', ') ?? '';
+
+/** @param {Session} s */
+const address = (s) => s.connection?.remote_socket_address ?? '';
+
+/** @param {Session} s */
 const watchCount = (s) => s.watches.length + s.hiddenWatches;
 
-const sorter = element('p', { id: 'sessions-order', class: 'choice' });
-sorter.style.alignItems = 'center';
-byID('sessions-count').before(sorter);
+/** @type {(text: (s: Session) => string) => Column['compare']} */
+const byText = (text) => (a, b) => Number(!text(a)) - Number(!text(b)) || text(a).localeCompare(text(b), 'en', { numeric: true });
 
-// enter shows the sessions, or only those with what the address has behind #sessions/.
+/** @type {Column[]} */
+const columns = [
+  { key: 'id', word: 'owner', cell: toggleButton, compare: () => 0 },
+  { key: 'client', word: 'client', cell: (s) => address(s) || say(missing.length ? 'maybeElsewhere' : 'disconnected'), compare: byText(address) },
+  { key: 'server', word: 'server', cell: (s) => String(s.server ?? '–'), compare: byText((s) => String(s.server ?? '')), isNumber: true },
+  { key: 'user', word: 'user', cell: (s) => stored(users(s) || '–'), compare: byText(users) },
+  { key: 'rate', word: 'requestRate', cell: (s) => (s.usage ? number(rate(s), 1) : '–'), compare: (a, b) => rate(b) - rate(a), isNumber: true },
+  { key: 'ephemerals', word: 'ephemeralPaths', cell: (s) => number(s.ephemerals.length), compare: (a, b) => b.ephemerals.length - a.ephemerals.length, isNumber: true },
+  { key: 'watches', word: 'watchPaths', cell: (s) => number(watchCount(s)), compare: (a, b) => watchCount(b) - watchCount(a), isNumber: true },
+];
+
+let order = columns[0];
+
+const filterText = () => inputByID('sessions-filter').value.trim().toLowerCase();
+
+/**
+ * enter shows the sessions, or only those with what the address has behind #sessions/.
+ * @param {string} wanted
+ */
 export function enter(wanted) {
-  if (wanted !== '/') byID('sessions-filter').value = wanted.slice(1);
-  drawSorter();
+  if (wanted !== '/') inputByID('sessions-filter').value = wanted.slice(1);
+  draw();
   return load();
 }
 
 async function load() {
   const mine = ++visit;
+  loadExpiries().then(() => drawExpiries(filterText()));
   try {
     const [dump, listed] = await Promise.all([ask('dump'), listMembers()]);
     const members = await Promise.all(listed.map(clientsOf));
     if (mine !== visit) return;
     missing = members.filter((m) => m.error);
-    all = join(members.filter((m) => !m.error), dump.session_id_to_ephemeral_paths);
+    all = join(members, dump.session_id_to_ephemeral_paths);
     trouble();
   } catch (e) {
     if (mine !== visit) return;
-    all = missing = [];
-    trouble(e.message);
+    all = [];
+    missing = [];
+    trouble(explain(e));
   }
   draw();
 }
 
-// clientsOf returns a member's connections, watches and sessions, or why it has not answered.
+/**
+ * clientsOf returns a member's connections, watches and sessions, or why it has not answered.
+ * @param {Member} server
+ * @returns {Promise<Clients>}
+ */
 async function clientsOf(server) {
   try {
     const [connections, watches, usage] = await Promise.all([askOf(server, 'connections'), watchesOf(server), askOf(server, 'sessions')]);
     return { id: server.id, connections: [...connections.connections, ...connections.secure_connections], watches, usage: usage.sessions };
   } catch (e) {
     if (server.this) throw e;
-    return { id: server.id, error: e.message };
+    return { id: server.id, connections: [], watches: [], usage: [], error: explain(e) };
   }
 }
 
-// join returns the sessions, each with its server, connection, ephemerals and watches.
+/**
+ * join returns the sessions, each with its server, connection, ephemerals and watches.
+ * @param {Clients[]} members
+ * @param {Record<string, string[]>} ephemerals
+ */
 function join(members, ephemerals) {
+  /** @type {Map<string, Session>} */
   const found = new Map();
+  /** @param {string} id */
   const of = (id) => {
-    if (!found.has(String(id))) found.set(String(id), { id: String(id), ephemerals: [], watches: [], hiddenWatches: 0 });
-    return found.get(String(id));
+    const session = found.get(id) ?? { id, ephemerals: [], watches: [], hiddenWatches: 0 };
+    found.set(id, session);
+    return session;
   };
   for (const { id: server, connections, watches, usage } of members) {
     const byName = new Map(usage.map((u) => [u.session, u]));
     for (const connection of connections) {
-      if (String(connection.session_id) === '0') continue; // it has no session yet
-      Object.assign(of(connection.session_id), { server, connection, usage: byName.get(sessionName(connection.session_id)) });
+      const id = String(connection.session_id);
+      if (id === '0') continue; // it has no session yet
+      Object.assign(of(id), { server, connection, usage: byName.get(sessionName(id)) });
     }
     for (const { session, kind, paths, hidden = 0 } of watches) {
-      const s = of(BigInt.asIntN(64, BigInt(session)));
+      const s = of(String(BigInt.asIntN(64, BigInt(session))));
       s.watches = s.watches.concat(paths.map((path) => ({ path, kind })));
       s.hiddenWatches += hidden;
     }
@@ -86,78 +146,118 @@ function join(members, ephemerals) {
   return [...found.values()].sort((a, b) => (BigInt(a.id) < BigInt(b.id) ? -1 : 1));
 }
 
-function matches(session, wanted) {
-  return [sessionName(session.id), session.id, users(session), session.connection?.remote_socket_address ?? '', ...session.ephemerals, ...session.watches.map((w) => w.path)]
-    .some((text) => text.toLowerCase().includes(wanted));
+/** @type {(s: Session, wanted: string) => boolean} */
+function matches(s, wanted) {
+  return [sessionName(s.id), s.id, users(s), address(s), ...s.ephemerals, ...s.watches.map((w) => w.path)].some((text) => text.toLowerCase().includes(wanted));
 }
 
 function draw() {
-  const wanted = byID('sessions-filter').value.trim().toLowerCase();
-  const some = all.filter((s) => matches(s, wanted)).sort(orders[order]);
-  const shown = some.slice(0, mostSessions);
-  const open = new Set([...document.querySelectorAll('#sessions-list details[open]')].map((e) => e.dataset.session));
-  byID('sessions-count').textContent = all.length && !some.length ? say('noSessions') : say('shown', number(shown.length), number(all.length));
+  if (!visit) return; // nothing has been asked yet
+  const wanted = filterText();
+  const some = all.filter((s) => matches(s, wanted)).sort(order.compare);
+  const shown = some.slice(0, maxSessions);
+  const isOnlyMatch = wanted !== '' && some.length === 1;
+  const focused = document.activeElement?.id;
+  setText(byID('sessions-count'), all.length && !some.length ? say('noSessions') : say('shown', number(shown.length), number(all.length)));
   byID('sessions-missing').replaceChildren(...missing.map((m) => element('p', { class: 'bad' }, say('notIncluded', m.id, m.error))));
-  byID('sessions-list').replaceChildren(...shown.map((s) => row(s, open.has(s.id) || (wanted !== '' && some.length === 1))));
+  byID('sessions-note').hidden = !shown.some((s) => users(s) === hiddenUsers);
+  byID('sessions-list').hidden = !shown.length;
+  byID('sessions-list').replaceChildren(
+    element('thead', null, element('tr', null, ...columns.map(heading))),
+    ...shown.map((s) => rows(s, expanded.get(s.id) ?? isOnlyMatch)));
+  if (focused) document.getElementById(focused)?.focus({ preventScroll: true });
 }
 
-function drawSorter() {
-  const names = { id: 'owner', rate: 'requestRate', user: 'user', client: 'client', watches: 'watchPaths', ephemerals: 'ephemeralPaths' };
-  sorter.setAttribute('role', 'group');
-  sorter.setAttribute('aria-label', say('sortBy'));
-  sorter.replaceChildren(element('span', { class: 'note' }, say('sortBy')), ...Object.keys(orders).map((key) => {
-    const b = element('button', { type: 'button', 'data-order': key, 'aria-pressed': String(key === order) }, say(names[key]));
-    b.addEventListener('click', () => {
-      order = key;
-      for (const other of sorter.querySelectorAll('button')) other.setAttribute('aria-pressed', String(other === b));
-      draw();
-    });
-    return b;
-  }));
+/** @param {Column} column */
+function heading(column) {
+  const sort = button(column.word, () => {
+    order = column;
+    draw();
+  }, { id: `sort-${column.key}`, 'data-order': column.key, title: say('sortBy') });
+  const th = element('th', { scope: 'col', class: classOf(column) }, sort);
+  if (column === order) th.ariaSort = column.isNumber && column.key !== 'server' ? 'descending' : 'ascending';
+  return th;
 }
 
-// endButton returns the button that ends a session, after a confirmation.
-function endButton(s) {
-  const b = element('button', { type: 'button' }, say('endSession'));
-  b.addEventListener('click', () => openDialog({ title: say('endSession'), about: `${sessionName(s.id)} ${users(s)}`, action: say('endSession'), dangerous: true, notes: [say('endWarning')],
+/** @param {Column} column */
+const classOf = ({ key, isNumber }) => (isNumber ? `${key} number` : key);
+
+/** @param {Session} s */
+function toggleButton(s) {
+  const toggle = element('button', { type: 'button', id: `session-${s.id}` }, element('span', { class: 'twisty', 'aria-hidden': 'true' }), sessionName(s.id));
+  toggle.addEventListener('click', () => {
+    expanded.set(s.id, toggle.ariaExpanded !== 'true');
+    draw();
+  });
+  return toggle;
+}
+
+/** @type {(s: Session, isExpanded: boolean) => HTMLElement} */
+function rows(s, isExpanded) {
+  const body = element('tbody', { 'data-session': s.id },
+    element('tr', null, ...columns.map((column) => element('td', { class: classOf(column) }, column.cell(s)))));
+  body.querySelector('button')?.setAttribute('aria-expanded', String(isExpanded));
+  if (isExpanded) {
+    const end = button('endSession', () => openEnder(s), { id: `end-${s.id}`, class: 'end' });
+    body.append(element('tr', { class: 'facts' }, element('td', { colspan: String(columns.length) }, definitions(facts(s)), end)));
+  }
+  return body;
+}
+
+/** @param {Session} s */
+function facts(s) {
+  const c = s.connection;
+  /** @type {(Node | string)[][]} */
+  const list = [];
+  if (c) {
+    list.push([say('timeout'), say('ms', number(c.session_timeout))]);
+    if (c.last_response_time) list.push([say('last'), `${c.last_operation}, ${moment(c.last_response_time)}`], [say('average'), say('ms', number(c.avg_latency))]);
+  } else {
+    list.push([say('client'), say(missing.length ? 'maybeElsewhere' : 'willExpire')]);
+  }
+  if (s.ephemerals.length) list.push([say('ephemeralPaths'), ...links(s.ephemerals.map((path) => ({ path })))]);
+  if (watchCount(s)) list.push([say('watchPaths'), ...links(s.watches), element('div', null, s.hiddenWatches ? say('hiddenWatches', number(s.hiddenWatches)) : '')]);
+  return list;
+}
+
+/**
+ * links returns a line for each ephemeral znode or watch. Those that match the filter come first, so that they are not cut off.
+ * @param {Held[]} entries
+ */
+function links(entries) {
+  const wanted = filterText();
+  /** @param {Held} e */
+  const isWanted = (e) => e.path.toLowerCase().includes(wanted);
+  const some = [...entries.filter(isWanted), ...entries.filter((e) => !isWanted(e))].slice(0, maxPaths)
+    .map(({ path, kind }) => element('div', { class: 'path' }, treeLink(path), kind ? kindBadge(kind) : ''));
+  return entries.length > maxPaths ? [...some, say('more', number(entries.length - maxPaths))] : some;
+}
+
+/** @param {Session} s */
+function openEnder(s) {
+  openDialog({
+    title: say('endSession'),
+    about: `${sessionName(s.id)} ${users(s)}`,
+    action: say('endSession'),
+    dangerous: true,
+    notes: [say('endWarning')],
     async act() {
-      // Without a login, the caller is its address.
-      const commands = s.server === undefined ? document.documentElement.dataset.commands : `../members/${s.server}/commands`; // only its own server knows a local session
+      // Only its own server knows a local session. Without a login, the caller is its address.
+      const commands = s.server === undefined ? document.documentElement.dataset.commands : `../members/${s.server}/commands`;
       const { status, text } = await request(`${commands}/end_session?session=${sessionName(s.id)}`, { method: 'POST', headers: { Authorization: 'ip' } });
       if (status === 403) throw new Refused(status, say('endForbidden'));
       const why = text.startsWith('{') ? JSON.parse(text).error : text;
       if (why) throw new Refused(status, why);
       await load();
-    } }));
-  return b;
+    },
+  });
 }
 
-function row(s, open) {
-  const c = s.connection;
-  const holds = [s.ephemerals.length && say('ephemeralCount', number(s.ephemerals.length)), watchCount(s) && say('watchCount', number(watchCount(s)))];
-  const client = c?.remote_socket_address ?? say(missing.length ? 'maybeElsewhere' : 'disconnected');
-  const server = s.server === undefined ? '' : say('serverNumber', s.server);
-  const columns = [client, server, users(s) && stored(users(s)), s.usage && say('perSecond', number(rate(s), 1)), holds.filter(Boolean).join(', ')];
-  const facts = [[say('client'), c || missing.length ? client : say('willExpire')]];
-  if (c) facts.push([say('timeout'), say('ms', number(c.session_timeout))], [say('last'), `${c.last_operation}, ${moment(c.last_response_time)}`], [say('average'), say('ms', number(c.avg_latency))]);
-  if (s.ephemerals.length) facts.push([say('ephemeralPaths'), ...links(s.ephemerals.map((path) => ({ path })))]);
-  if (watchCount(s)) facts.push([say('watchPaths'), ...links(s.watches), element('div', null, s.hiddenWatches ? say('hiddenWatches', number(s.hiddenWatches)) : '')]);
-  const e = element('details', { 'data-session': s.id },
-    element('summary', null, element('b', null, sessionName(s.id)), ...columns.map((text) => element('span', { class: 'column' }, text || ''))), definitions(facts), endButton(s));
-  e.open = open;
-  return e;
-}
-
-// links returns a line for each ephemeral znode or watch. Those that match the filter come first, so that they are not cut off.
-function links(entries) {
-  const wanted = byID('sessions-filter').value.trim().toLowerCase();
-  const isWanted = (e) => e.path.toLowerCase().includes(wanted);
-  const some = [...entries.filter(isWanted), ...entries.filter((e) => !isWanted(e))].slice(0, mostPaths)
-    .map(({ path, kind }) => element('div', { class: 'path' }, treeLink(path), kind ? kindBadge(kind) : ''));
-  return entries.length > mostPaths ? [...some, say('more', number(entries.length - mostPaths))] : some;
-}
-
-byID('sessions-filter').addEventListener('input', draw);
+byID('sessions-filter').addEventListener('input', () => {
+  expanded.clear();
+  draw();
+  drawExpiries(filterText());
+});
 byID('sessions-form').addEventListener('submit', (event) => {
   event.preventDefault();
   load();

@@ -1,12 +1,13 @@
 // @ts-nocheck
 import { actorWords } from './translations_actors.js';
 import { eventWords } from './translations_events.js';
+import { tableWords } from './translations_tables.js';
 import { treeWords } from './translations_tree.js';
 
 // pageWords has the texts of the views of the whole ensemble, of the tree's children, and of an outage.
 export const pageWords = {
   en: {
-    ...actorWords.en, ...eventWords.en, ...treeWords.en,
+    ...actorWords.en, ...eventWords.en, ...tableWords.en, ...treeWords.en,
     'member disk_damaged': 'Server {} has damaged files, and would not vote after a restart.', 'state disk_damaged': 'damaged files',
     'member disk_lost': 'Server {} has lost its data files, and would not vote after a restart.', 'state disk_lost': 'data files lost',
     'member disk_stalled': 'The disk of server {} does not complete writes.', 'state disk_stalled': 'disk stalled',
@@ -29,7 +30,7 @@ export const pageWords = {
     clientsAt: 'Clients: {}', quorumAt: 'quorum: {}', process: 'process {}', holderSession: 'session {}',
   },
   ko: {
-    ...actorWords.ko, ...eventWords.ko, ...treeWords.ko,
+    ...actorWords.ko, ...eventWords.ko, ...tableWords.ko, ...treeWords.ko,
     'member disk_damaged': '{}번 서버의 파일이 손상되어, 재시작하면 투표할 수 없습니다.', 'state disk_damaged': '파일 손상',
     'member disk_lost': '{}번 서버의 데이터 파일이 사라져, 재시작하면 투표할 수 없습니다.', 'state disk_lost': '데이터 파일 유실',
     'member disk_stalled': '{}번 서버의 디스크가 쓰기를 완료하지 못하고 있습니다.', 'state disk_stalled': '디스크 멈춤',
@@ -57,10 +58,12 @@ export const pageWords = {
 export const standaloneWords = {
   en: {
     ensemble: 'Server', 'title healthy': 'The server is healthy', 'title degraded': 'The server is degraded', 'title unavailable': 'Outage: no writes',
-    askAnother: 'The state of the server is unknown.', traffic: 'Requests', worstLatency: 'Latency, ms', 'top-clients': 'Top clients', 'top-paths': 'Top paths',
+    askAnother: 'The state of the server is unknown.', traffic: 'Requests', worstLatency: 'Latency, ms',
+    namespacesNote: 'Requests by top-level znode. Writes are creates and changes of data.',
   },
   ko: {
     ensemble: '서버', 'title healthy': '서버가 정상입니다', 'title degraded': '서버에 일부 장애가 있습니다', 'title unavailable': '장애: 쓰기를 할 수 없습니다',
-    askAnother: '서버의 상태를 알 수 없습니다.', traffic: '요청', worstLatency: '지연 시간, ms', 'top-clients': '상위 클라이언트', 'top-paths': '상위 경로',
+    askAnother: '서버의 상태를 알 수 없습니다.', traffic: '요청', worstLatency: '지연 시간, ms',
+    namespacesNote: '요청을 최상위 znode별로 합한 값입니다. 쓰기는 생성과 데이터 변경을 셉니다.',
   },
 };

@@ -72,6 +72,7 @@ const znodePolling = poller(pollPause, async (isCurrent) => {
 /** @param {boolean} is */
 function setCurrentInPane(is) {
   isCurrentInPane = is;
+  byID('znode').classList.toggle('stale', !is);
   byID('znode-tools').inert = !is; // Delete must not act on the znode that was selected before
 }
 

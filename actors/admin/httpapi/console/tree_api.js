@@ -1,13 +1,15 @@
 // The requests of the Tree page. Each is made for the user who has logged in, or else for the browser's address.
 import { currentUser, setUser } from './login.js';
-import { ask, Refused, request, say, send } from './page.js';
+import { ask, element, Refused, request, say, send } from './page.js';
+import { nameOf } from './paths.js';
 
 /**
  * @typedef {{scheme: string, id: string, perms: string, password?: string}} ACLEntry
  * @typedef {{name: string, session: string, host?: string, label?: string, pid?: number}} Holder
  * @typedef {{czxid: string, mzxid: string, ctime: number, mtime: number, version: number, aversion: number,
  *   ephemeral_owner: string | number, data_length: number, num_children: number}} Stat
- * @typedef {{path: string, kind: string, data: string | null, stat: Stat, acl: ACLEntry[], holders?: Holder[], may?: string[]}} Znode
+ * @typedef {{path: string, kind: string, data: string | null, stat: Stat, acl: ACLEntry[], holders?: Holder[], may?: string[],
+ *   children: string[], child_details: Omit<Summary, 'name'>[]}} Znode It has only its first children.
  * @typedef {{name: string, kind?: string, data_length: number, num_children: number}} Summary It has no kind if the znode is unreadable.
  * @typedef {{path: string, filter: string, stamp: string, summarize: string[]}} ListingRequest
  * @typedef {{state: 'listed' | 'unchanged' | 'missing' | 'unreadable', stamp: string, names?: string[], matching: number,
@@ -15,9 +17,14 @@ import { ask, Refused, request, say, send } from './page.js';
  * @typedef {{path: string, excerpt?: string}} Match
  * @typedef {{searched: number, matches: number, unreadable: number}} Totals
  * @typedef {{match?: Match, totals?: Totals, end?: string, error?: string}} SearchEvent
+ * @typedef {{do: 'delete' | 'acl', path: string, czxid: string, acl?: ACLEntry[], aversion?: number, preview?: boolean}} SubtreeEdit
+ * @typedef {{found: number, ephemeral: number, pending: number, changed: number, vanished: number, unknown: number,
+ *   kept: Record<string, number> | null, listed?: {path: string, reason: string}[]}} SubtreeTotals
+ * @typedef {{run?: string, phase?: string, totals?: SubtreeTotals, end?: string, error?: string, reason?: string}} SubtreeEvent
  */
 
 const byAddress = { Authorization: 'ip' };
+const maxPaneChildren = 50;
 const maxRequestBytes = 120000; // for listings; the server's limit is a little higher
 
 /**
@@ -54,7 +61,7 @@ const query = (route, body, signal) => asUser(async (loggedIn) => {
 
 /** @type {(path: string) => Promise<Znode>} */
 export function readZnode(path) {
-  const route = `znode?path=${encodeURIComponent(path)}&limit=1`;
+  const route = `znode?path=${encodeURIComponent(path)}&limit=${maxPaneChildren}`;
   return asUser((loggedIn) => (loggedIn ? send(route) : ask(route, byAddress)));
 }
 
@@ -88,13 +95,13 @@ export async function listChildren(wanted) {
 }
 
 /**
- * search yields the events of a search as they arrive.
- * @param {{path: string, text: string, by: string}} wanted
+ * stream yields the lines of a response as they arrive.
+ * @param {string} route
+ * @param {object} wanted
  * @param {AbortSignal} signal
- * @returns {AsyncGenerator<SearchEvent>}
  */
-export async function* search(wanted, signal) {
-  const { body } = await query('search', wanted, signal);
+async function* stream(route, wanted, signal) {
+  const { body } = await query(route, wanted, signal);
   if (!body) return;
   const reader = body.pipeThrough(new TextDecoderStream()).getReader();
   let rest = '';
@@ -105,14 +112,35 @@ export async function* search(wanted, signal) {
   }
 }
 
+/** @type {(wanted: {path: string, text: string, by: string}, signal: AbortSignal) => AsyncGenerator<SearchEvent>} */
+export const search = (wanted, signal) => stream('search', wanted, signal);
+
+/** @type {(edit: SubtreeEdit, signal: AbortSignal) => AsyncGenerator<SubtreeEvent>} */
+export const editSubtree = (edit, signal) => stream('subtree', edit, signal);
+
+/** @param {string} run from the first event of the edit */
+export const stopSubtreeEdit = (run) => send('subtree_stop', { run });
+
 /** @param {string} path */
-export const exportSubtree = (path) => asUser(async (loggedIn) => {
+const exportSubtree = (path) => asUser(async (loggedIn) => {
   const route = `export_subtree?path=${encodeURIComponent(path)}`;
   const { status, text } = await (loggedIn ? request(route) : request(`${document.documentElement.dataset.commands}/${route}`, { headers: byAddress }));
   if (status === 413) throw new Error(say('exportTooLarge'));
   if (!text.startsWith('#')) throw refusal(status, text);
   return text;
 });
+
+/**
+ * downloadSubtree saves a subtree in the format that 'troupe import' reads, and returns the file's name.
+ * @param {string} path
+ */
+export async function downloadSubtree(path) {
+  const file = new Blob([await exportSubtree(path)], { type: 'application/yaml' });
+  const link = element('a', { href: URL.createObjectURL(file), download: `${nameOf(path) || 'root'}.yaml` });
+  link.click();
+  setTimeout(() => URL.revokeObjectURL(link.href), 60000);
+  return link.download;
+}
 
 /** @type {(acl: ACLEntry[]) => Promise<{acl: ACLEntry[], keeps_admin: boolean, keeps_read: boolean}>} */
 export const previewACL = (acl) => send('acl_preview', { acl });

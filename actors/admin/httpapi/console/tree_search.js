@@ -2,7 +2,7 @@
 import { explain } from './dialog.js';
 import { inputByID, setText } from './dom.js';
 import { byID, element, number, say, stored, treeHash } from './page.js';
-import { decodeName, typedPath } from './paths.js';
+import { decodeName, isWithin, lineage, typedPath } from './paths.js';
 import { search } from './tree_api.js';
 
 /** @import { Match, Totals } from './tree_api.js' */
@@ -11,18 +11,20 @@ import { search } from './tree_api.js';
 /** @type {Search | null} */
 let current = null;
 let suggestedRoot = '';
+let hasSearched = false;
 
 const results = byID('search-results');
 
 /**
- * suggestRoot makes the next search begin at a znode. Looking at a result does not narrow the search.
+ * suggestRoot makes the first search begin at a znode. Afterwards it only widens the search to include the znode: browsing,
+ * or looking at a result, must not make a second search cover less than the first.
  * @param {string} path
  */
 export function suggestRoot(path) {
   const field = inputByID('search-root');
   if (current || path === suggestedRoot || field === document.activeElement) return;
   suggestedRoot = path;
-  field.value = path;
+  field.value = hasSearched ? lineage(typedPath(field.value)).findLast((root) => isWithin(path, root)) ?? '/' : path;
 }
 
 /** @param {string} selected */
@@ -80,6 +82,7 @@ async function startSearch() {
   /** @type {Search} */
   const mine = { controller: new AbortController(), root: wanted.path, totals: { searched: 0, matches: 0, unreadable: 0 }, end: '', error: '' };
   current = mine;
+  hasSearched = true;
   drawStatus();
   try {
     for await (const event of search(wanted, mine.controller.signal)) {

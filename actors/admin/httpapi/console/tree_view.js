@@ -1,9 +1,10 @@
 // The left pane of the Tree page. Only the rows in sight are in the document, so 100,000 children cost no more than 100. The
 // focus stays on the tree itself, because a row may leave the document at any time.
-import { redraw } from './dom.js';
-import { byID, bytes, element, number, say, stored, treeHash } from './page.js';
+import { redraw, znodeName } from './dom.js';
+import { byID, bytes, element, number, say, treeHash } from './page.js';
 import { decodeName, isWithin, lineage, nameOf, parentOf } from './paths.js';
 
+/** @import { Summary } from './tree_api.js' */
 /** @import { Row, TreeModel } from './tree_model.js' */
 
 /**
@@ -15,6 +16,14 @@ import { decodeName, isWithin, lineage, nameOf, parentOf } from './paths.js';
 
 const overscan = 10; // rows that are drawn above and below those in sight
 const scrollPause = 60; // milliseconds after scrolling until the new rows are described
+
+/** @param {Omit<Summary, 'name'>} summary */
+export function summaryText(summary) {
+  if (!summary.kind) return say('unreadable');
+  const kind = summary.kind === 'persistent' ? '' : say(`znode ${summary.kind}`);
+  const size = summary.data_length ? bytes(summary.data_length) : '';
+  return [kind, summary.num_children ? `(${number(summary.num_children)})` : size].filter(Boolean).join(' ');
+}
 
 export class TreeView {
   /** @type {Row[]} */
@@ -156,7 +165,7 @@ export class TreeView {
     redraw(e, [name, badge, facts], () => [
       element('span', { class: 'twisty', 'aria-hidden': 'true' }),
       ...(isDecoded ? [element('abbr', { class: 'badge', title: say('isDecoded') }, '%')] : []),
-      stored(name),
+      znodeName(name),
       ...(badge ? [element('span', { class: `badge ${badge}` }, say(badge))] : []),
       element('span', { class: 'details' }, facts),
     ]);
@@ -166,12 +175,9 @@ export class TreeView {
   factsOf(path) {
     const branch = this.model.branches.get(path);
     const summary = this.model.summaries.get(path);
-    if (branch?.state === 'unreadable' || (summary && !summary.kind)) return say('unreadable');
+    if (branch?.state === 'unreadable') return say('unreadable');
     if (branch?.stamp && this.model.filterOf(path)) return say('matchingCount', number(branch.matching));
-    if (!summary) return '';
-    const kind = summary.kind === 'persistent' ? '' : say(`znode ${summary.kind}`);
-    const size = summary.data_length ? bytes(summary.data_length) : '';
-    return [kind, summary.num_children ? `(${number(summary.num_children)})` : size].filter(Boolean).join(' ');
+    return summary ? summaryText(summary) : '';
   }
 
   /** @param {string} path */

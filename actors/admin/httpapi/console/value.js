@@ -12,6 +12,9 @@ import { say } from './page.js';
 
 const maxUnpackedBytes = 8 << 20;
 const maxIndent = 32; // levels; without a limit, deep nesting would make the formatted text quadratic
+// JSON with more levels, or more objects and arrays, is treated as text, because parsing it would block the page.
+const maxDepth = 1000;
+const maxContainers = 200000;
 const bom = '\ufeff';
 
 /**
@@ -94,10 +97,36 @@ function asText(data) {
 const withoutBOM = (text) => (text.startsWith(bom) ? text.slice(1) : text);
 
 /**
+ * afterString returns the position after the JSON string that begins at a position. A regular expression would run out of stack
+ * on a million escapes.
+ * @type {(text: string, quote: number) => number}
+ */
+function afterString(text, quote) {
+  let at = quote + 1;
+  while (at < text.length && text[at] !== '"') at += text[at] === '\\' ? 2 : 1;
+  return at + 1;
+}
+
+/** @param {string} text */
+function isTooComplex(text) {
+  let depth = 0;
+  let containers = 0;
+  for (let at = 0; at < text.length; at = text[at] === '"' ? afterString(text, at) : at + 1) {
+    if (text[at] === ']' || text[at] === '}') depth--;
+    if (text[at] !== '[' && text[at] !== '{') continue;
+    depth++;
+    containers++;
+    if (depth > maxDepth || containers > maxContainers) return true;
+  }
+  return false;
+}
+
+/**
  * jsonError returns why a text is not JSON, or ''.
  * @param {string} text
  */
 export function jsonError(text) {
+  if (isTooComplex(text)) return say('tooComplex');
   try {
     JSON.parse(withoutBOM(text));
     return '';
@@ -113,34 +142,56 @@ export function jsonError(text) {
 export const isJSON = (text) => /^\s*[[{]/.test(text) && !jsonError(text);
 
 /**
- * compactJSON removes the white space between tokens. Like formatJSON, it parses no value, and so rounds no number.
+ * tokens yields the tokens of JSON. It parses no value, and so rounds no number. An empty object or array is one token.
  * @param {string} text
  */
-export const compactJSON = (text) => text.replace(/("[^"\\]*(?:\\.[^"\\]*)*")|\s+/g, '$1');
-
-/** @param {string} text */
-export function formatJSON(text) {
-  let depth = 0;
-  const newLine = () => `\n${'  '.repeat(Math.min(depth, maxIndent))}`;
-  return compactJSON(text).replace(/"[^"\\]*(?:\\.[^"\\]*)*"|\[\]|\{\}|[[\]{},:]/g, (token) => {
-    switch (token) {
-      case '[':
-      case '{':
-        depth++;
-        return token + newLine();
-      case ']':
-      case '}':
-        depth--;
-        return newLine() + token;
-      case ',':
-        return token + newLine();
-      case ':':
-        return ': ';
-      default:
-        return token;
+function* tokens(text) {
+  const next = /\s*(?:(")|(\[\s*\]|\{\s*\})|([[\]{},:]|[^\s[\]{},:"]+))/y;
+  for (let found = next.exec(text); found; found = next.exec(text)) {
+    const [, quote, empty, other] = found;
+    if (quote) {
+      const start = next.lastIndex - 1;
+      next.lastIndex = afterString(text, start);
+      yield text.slice(start, next.lastIndex);
+    } else {
+      yield other ?? empty[0] + empty.slice(-1);
     }
-  });
+  }
 }
+
+/**
+ * compactJSON removes the white space between tokens.
+ * @param {string} text
+ */
+export const compactJSON = (text) => [...tokens(text)].join('');
+
+/**
+ * formatJSON indents JSON. Indentation can make a text 60 times as long, so it stops once the result is longer than maxLength.
+ * @param {string} text
+ * @param {number} maxLength
+ */
+export function formatJSON(text, maxLength) {
+  let depth = 0;
+  let formatted = '';
+  const newLine = () => `\n${'  '.repeat(Math.min(depth, maxIndent))}`;
+  for (const token of tokens(text)) {
+    if (token === '[' || token === '{') depth++;
+    if (token === ']' || token === '}') {
+      depth--;
+      formatted += newLine();
+    }
+    formatted += token === ':' ? ': ' : token;
+    if (token === '[' || token === '{' || token === ',') formatted += newLine();
+    if (formatted.length > maxLength) break;
+  }
+  return formatted;
+}
+
+/**
+ * firstLines returns the beginning of a text. A browser lays out lines much more slowly than characters.
+ * @type {(text: string, maxLines: number) => string}
+ */
+export const firstLines = (text, maxLines) => text.split('\n', maxLines).join('\n');
 
 /** @param {Bytes} data */
 const inRows = (data) => Array.from({ length: Math.ceil(data.length / 16) }, (_, row) => [...data.subarray(16 * row, 16 * row + 16)]);

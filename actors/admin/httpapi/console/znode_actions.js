@@ -2,8 +2,8 @@
 import { explain, openDialog } from './dialog.js';
 import { verbatim } from './dom.js';
 import { byID, element, Refused, say, treeHash } from './page.js';
-import { childOf, nameOf, parentOf } from './paths.js';
-import { exportSubtree, saveEdit } from './tree_api.js';
+import { childOf, parentOf } from './paths.js';
+import { downloadSubtree, saveEdit } from './tree_api.js';
 import { encodeValue } from './value.js';
 
 /** @import { Znode } from './tree_api.js' */
@@ -46,18 +46,12 @@ export function openRemover({ path, stat }) {
   });
 }
 
-/**
- * download saves a subtree in the format that 'troupe import' reads.
- * @param {Znode} znode
- */
+/** @param {Znode} znode */
 export async function download({ path }) {
-  byID('export-failure').textContent = '';
+  byID('tool-failure').textContent = '';
   try {
-    const file = new Blob([await exportSubtree(path)], { type: 'application/yaml' });
-    const link = element('a', { href: URL.createObjectURL(file), download: `${nameOf(path) || 'root'}.yaml` });
-    link.click();
-    setTimeout(() => URL.revokeObjectURL(link.href), 60000);
+    await downloadSubtree(path);
   } catch (e) {
-    byID('export-failure').textContent = explain(e);
+    byID('tool-failure').textContent = explain(e);
   }
 }

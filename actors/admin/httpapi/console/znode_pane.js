@@ -1,10 +1,12 @@
 // The right pane of the Tree page: the selected znode, or its editor.
 import { openACLForm } from './acl_form.js';
-import { button, redraw, setText } from './dom.js';
+import { button, redraw, setText, znodeName } from './dom.js';
 import { Editor, editors } from './editor.js';
-import { byID, bytes, chooseLanguage, definitions, element, moment, number, say, sessionName, stored, treeLink } from './page.js';
+import { byID, bytes, chooseLanguage, definitions, element, moment, number, say, sessionName, stored, treeHash } from './page.js';
 import { childOf, decodeName, isWithin, lineage, nameOf } from './paths.js';
-import { decodeValue, formatJSON, hexDump, isJSON } from './value.js';
+import { openSubtreeRemover } from './subtree_dialog.js';
+import { summaryText } from './tree_view.js';
+import { decodeValue, firstLines, formatJSON, hexDump, isJSON } from './value.js';
 import { download, openCreator, openRemover } from './znode_actions.js';
 
 /** @import { Holder, Znode } from './tree_api.js' */
@@ -12,6 +14,8 @@ import { download, openCreator, openRemover } from './znode_actions.js';
 /** @typedef {{znode: Znode, value: Value}} Content */
 
 const maxDrawnCharacters = 256 << 10; // laying out more would block the page at each change
+const maxDrawnLines = 20000;
+const maxEditedLines = 200000; // a few kilobytes of gzip can unpack to millions
 const maxDrawnBytes = 64 << 10; // of a hex dump
 
 let path = '';
@@ -43,7 +47,7 @@ export function drawZnode(selected, content) {
   shown = content;
   if (isAnother) {
     chosenFormat = '';
-    byID('export-failure').textContent = '';
+    byID('tool-failure').textContent = '';
   }
   redraw(byID('crumbs'), path, crumbs);
   setText(byID('decoded-name'), decodeName(nameOf(path)) === nameOf(path) ? '' : decodeName(nameOf(path)));
@@ -57,36 +61,55 @@ export function drawZnode(selected, content) {
   byID('znode-view').classList.toggle('absent', !content);
   const z = content?.znode;
   if (z) editor?.observe(z);
-  redraw(byID('znode-tools'), [path, z?.kind, z?.may], () => (z ? tools(z) : []));
+  redraw(byID('znode-tools'), [path, z?.kind, z?.may, Boolean(z?.stat.num_children)], () => (z ? tools(z) : []));
   redraw(byID('metadata'), [z?.kind, z?.stat, z?.holders], () => (z ? [metadata(z)] : []));
   redraw(byID('acl'), z?.acl, () => (z?.acl ?? []).map((a) => element('li', null, stored(`${a.scheme}:${a.id}:${a.perms}`))));
+  const showsChildren = Boolean(z?.children.length && !z.stat.data_length && !z.data);
+  byID('value').hidden = showsChildren;
+  byID('children').hidden = !showsChildren;
+  redraw(byID('children-list'), showsChildren && [path, z?.children, z?.child_details, z?.stat.num_children], () => (z && showsChildren ? childItems(z) : []));
   drawData();
-  if (isAnother) byID('data').scrollTo(0, 0);
+  if (isAnother) ['data', 'children-list'].forEach((id) => byID(id).scrollTo(0, 0));
 }
 
 function crumbs() {
-  const links = lineage(path).map((p) => treeLink(p, nameOf(p) || '/'));
+  const links = lineage(path).map((p) => element('a', { href: treeHash(p), title: nameOf(p) }, znodeName(nameOf(p) || '/')));
   links.at(-1)?.setAttribute('aria-current', 'page');
   return links;
+}
+
+/** @param {Znode} znode */
+function childItems({ children, child_details: details, stat }) {
+  const items = children.map((name, i) => element('li', null,
+    element('a', { href: treeHash(childOf(path, name)), title: decodeName(name) }, znodeName(decodeName(name)), element('span', { class: 'note' }, summaryText(details[i])))));
+  const more = stat.num_children - children.length;
+  return more > 0 ? [...items, element('li', { class: 'note' }, say('moreInTree', number(more)))] : items;
 }
 
 /**
  * tools returns buttons for what the user may do. They act on the latest version of the znode.
  * @param {Znode} znode
  */
-function tools({ may, kind }) {
+function tools({ may, kind, stat }) {
+  const isSystem = isWithin(path, '/zookeeper');
   const all = [
     { word: 'edit', id: 'edit', allowed: may?.includes('write'), act: openEditor },
     { word: 'editACL', id: 'edit-acl', allowed: may?.includes('admin'), act: openACLForm },
     { word: 'newChild', id: 'create', allowed: may?.includes('create') && kind !== 'ephemeral', act: openCreator },
-    { word: 'delete', id: 'delete', allowed: may?.includes('delete'), act: openRemover },
-    { word: 'exportSubtree', id: 'export', allowed: !isWithin(path, '/zookeeper'), act: download },
+    { word: 'delete', id: 'delete', allowed: may?.includes('delete') && !stat.num_children, act: openRemover },
+    { word: 'deleteSubtree', id: 'delete-subtree', allowed: may?.includes('delete') && stat.num_children > 0 && !isSystem, act: openSubtreeRemover },
+    { word: 'exportSubtree', id: 'export', allowed: !isSystem, act: download },
   ];
   return all.filter((tool) => tool.allowed).map(({ word, id, act }) => button(word, () => shown && act(shown.znode), { id }));
 }
 
 function openEditor() {
   if (!shown) return;
+  const text = shown.value.text ?? '';
+  if (firstLines(text, maxEditedLines).length < text.length) {
+    setText(byID('tool-failure'), say('tooManyLines'));
+    return;
+  }
   const editor = new Editor(shown.znode, shown.value, () => {
     drawZnode(path, shown);
     document.getElementById('edit')?.focus();
@@ -126,10 +149,9 @@ function holderLink({ session: id, host, label, pid }, i) {
 function drawData() {
   redraw(byID('data-formats'), [shown?.znode.data, chosenFormat], () => {
     const value = shown?.value;
-    if (!value) {
-      byID('data').replaceChildren();
-      return [];
-    }
+    byID('data').replaceChildren(); // whatever happens below, the previous value must not stay under the new name
+    byID('data-note').replaceChildren();
+    if (!value) return [];
     const text = value.text ?? '';
     const possible = [isJSON(text) ? 'json' : '', value.text === null ? '' : 'text', 'hex'].filter(Boolean);
     const format = possible.includes(chosenFormat) ? chosenFormat : possible[0];
@@ -154,9 +176,10 @@ function drawValue({ content, packing, text }, format) {
     setText(area, hexDump(content.subarray(0, maxDrawnBytes)));
     if (content.length > maxDrawnBytes) notes.push(say('cut', number(maxDrawnBytes), number(content.length)));
   } else {
-    const whole = format === 'json' ? formatJSON(text) : text;
-    setText(area, whole.slice(0, maxDrawnCharacters) || say('noData'));
-    if (whole.length > maxDrawnCharacters) notes.push(say('cutText', number(maxDrawnCharacters), number(whole.length)));
+    const start = format === 'json' ? formatJSON(text, maxDrawnCharacters) : text;
+    const drawn = firstLines(start.slice(0, maxDrawnCharacters), maxDrawnLines);
+    setText(area, drawn || say('noData'));
+    if (drawn.length < start.length) notes.push(say(format === 'json' ? 'cutJSON' : 'cutText', number(drawn.length), number(text.length)));
   }
   setText(byID('data-note'), notes.join(' '));
 }

@@ -1,0 +1,206 @@
+// The dialog that deletes a subtree, or applies an ACL to one. It counts first, asks, shows the progress, and says what was done.
+import { explain, showDialog } from './dialog.js';
+import { button, redraw, setText, verbatim } from './dom.js';
+import { definitions, element, number, Refused, say, stored, treeHash } from './page.js';
+import { decodeName, nameOf, parentOf } from './paths.js';
+import { downloadSubtree, edits, editSubtree, stopSubtreeEdit } from './tree_api.js';
+
+/** @import { ACLEntry, SubtreeEdit, SubtreeEvent, SubtreeTotals, Znode } from './tree_api.js' */
+
+/** @param {SubtreeTotals} totals */
+const keptCount = (totals) => Object.values(totals.kept ?? {}).reduce((a, b) => a + b, 0);
+
+class SubtreeDialog {
+  /** @type {'previewing' | 'asking' | 'running' | 'ended'} */
+  step = 'previewing';
+
+  /** @type {SubtreeEvent} */
+  latest = {}; // the server's events so far, merged
+
+  isStopWanted = false;
+  request = new AbortController();
+
+  /** @param {SubtreeEdit} edit */
+  constructor(edit) {
+    this.edit = edit;
+    this.state = element('p', { id: 'subtree-state', 'aria-live': 'polite' });
+    this.bar = element('progress', { id: 'subtree-progress', 'aria-labelledby': 'subtree-state' });
+    this.counts = element('div', { id: 'subtree-counts' });
+    this.kept = element('div', { id: 'subtree-kept' });
+    this.failure = element('p', { id: 'subtree-failure', class: 'bad', role: 'alert' });
+    this.name = element('input', { ...verbatim, id: 'subtree-name' });
+    this.exportState = element('span', { id: 'subtree-exported', class: 'note', role: 'status' });
+    this.question = element('div', null, ...(this.deletes() ? this.deletionFields() : this.aclFields()));
+    this.confirm = element('button', { id: 'subtree-confirm', class: 'danger' });
+    this.stopButton = button('stop', () => this.stop(), { id: 'subtree-stop' });
+    this.closeButton = button('cancel', () => this.form.closest('dialog')?.close(), { id: 'subtree-close' });
+    this.form = element('form', { id: 'subtree' },
+      element('h2', { id: 'dialog-title' }, say(`subtree title ${edit.do}`)),
+      element('p', null, stored(edit.path)),
+      this.state, this.bar, this.counts, this.kept, this.question, this.failure,
+      element('div', { class: 'choice' }, this.closeButton, this.stopButton, this.confirm));
+    this.name.addEventListener('input', () => this.draw());
+    this.form.addEventListener('submit', (event) => {
+      event.preventDefault();
+      if (this.step === 'asking' && this.isConfirmed()) this.run();
+    });
+  }
+
+  deletes() {
+    return this.edit.do === 'delete';
+  }
+
+  deletionFields() {
+    return [
+      element('p', { class: 'caution' }, say('subtreeNoWayBack'), button('exportFirst', () => this.exportFirst(), { id: 'subtree-export' }), this.exportState),
+      element('label', { for: 'subtree-name' }, say('typeName'), ' ', element('b', null, stored(nameOf(this.edit.path)))),
+      this.name,
+    ];
+  }
+
+  aclFields() {
+    const entries = (this.edit.acl ?? []).map((a) => `${a.scheme}:${a.id}:${a.perms}`);
+    const notes = this.edit.path === '/' ? [element('p', { class: 'note' }, say('sparesSystem'))] : [];
+    return [element('p', null, say('replacesACLs')), element('pre', { class: 'stored' }, entries.join('\n')), ...notes];
+  }
+
+  isConfirmed() {
+    const name = nameOf(this.edit.path);
+    return !this.deletes() || [name, decodeName(name)].includes(this.name.value);
+  }
+
+  async exportFirst() {
+    this.failure.textContent = '';
+    this.exportState.textContent = say('exporting');
+    try {
+      this.exportState.textContent = say('exported', await downloadSubtree(this.edit.path));
+    } catch (e) {
+      this.exportState.textContent = '';
+      this.failure.textContent = explain(e);
+    }
+  }
+
+  show() {
+    this.draw();
+    showDialog(this.form, {
+      isBusy: () => this.step === 'running',
+      onClose: () => (this.step === 'running' ? this.stop() : this.request.abort()),
+    });
+    this.closeButton.focus();
+  }
+
+  async preview() {
+    this.show();
+    await this.follow(true);
+    this.step = this.latest.end === 'complete' ? 'asking' : 'ended';
+    this.draw();
+    if (this.deletes()) this.name.focus();
+  }
+
+  async run() {
+    const keepPage = (/** @type {Event} */ event) => event.preventDefault(); // leaving the page stops the edit
+    addEventListener('beforeunload', keepPage);
+    this.step = 'running';
+    this.latest = {};
+    this.failure.textContent = '';
+    this.draw();
+    this.stopButton.focus();
+    await this.follow(false);
+    removeEventListener('beforeunload', keepPage);
+    this.step = 'ended';
+    const { end, totals } = this.latest;
+    if (this.deletes() && end === 'complete' && totals && !keptCount(totals)) location.hash = treeHash(parentOf(this.edit.path));
+    edits.dispatchEvent(new Event('saved'));
+    this.show(); // the browser closes any dialog at the second Escape, but the result must be seen
+  }
+
+  /** @param {boolean} preview */
+  async follow(preview) {
+    try {
+      for await (const event of editSubtree({ ...this.edit, preview }, this.request.signal)) {
+        this.latest = { ...this.latest, ...event };
+        if (event.run && this.isStopWanted) this.stop();
+        this.draw();
+      }
+      if (!this.latest.end) throw new Error(say('gone'));
+      if (this.latest.error) this.failure.textContent = explain(new Refused(0, this.latest.error, this.latest.reason));
+    } catch (e) {
+      this.latest.end = preview || e instanceof Refused ? 'failed' : 'lost';
+      this.failure.textContent = e instanceof Refused ? explain(e) : say('gone');
+    }
+  }
+
+  stop() {
+    this.isStopWanted = true;
+    this.draw();
+    const { run } = this.latest;
+    if (run) stopSubtreeEdit(run).catch(() => this.request.abort()); // which stops it too, but without the result
+  }
+
+  stateText() {
+    const { end, phase, totals } = this.latest;
+    if (this.step === 'asking') return totals?.pending ? '' : say('subtree nothing');
+    if (end === 'complete') return say(totals && keptCount(totals) ? 'subtree partial' : `subtree complete ${this.edit.do}`);
+    if (end === 'lost') return say('subtree lost');
+    if (end) return `${say(`subtree ${end}`)} ${totals?.changed || totals?.unknown ? '' : say('nothingChanged')}`;
+    if (this.isStopWanted) return say('subtree stopping');
+    return say(phase === 'changing' ? `subtree running ${this.edit.do}` : 'subtree counting');
+  }
+
+  /**
+   * countRows returns words with their numbers.
+   * @param {SubtreeTotals} totals
+   * @returns {[string, number][]}
+   */
+  countRows(totals) {
+    const { do: action } = this.edit;
+    const kept = keptCount(totals);
+    if (this.step === 'asking') {
+      return [['found', totals.found], [`planned ${action}`, totals.pending], ['ephemeral', totals.ephemeral], [`may not ${action}`, kept]];
+    }
+    if (this.latest.phase !== 'changing') return this.latest.end ? [] : [['so far', totals.found]];
+    /** @type {[string, number][]} */
+    const others = [['pending', totals.pending], [`kept ${action}`, kept], ['vanished', totals.vanished], ['unknown', totals.unknown]];
+    return [['found', totals.found], [`changed ${action}`, totals.changed], ...others.filter(([, count]) => count > 0)];
+  }
+
+  /** @param {SubtreeTotals} totals */
+  keptParts({ kept, listed = [] }) {
+    const reasons = Object.entries(kept ?? {}).map(([reason, count]) => element('p', { class: 'note' }, say(`kept because ${reason}`, number(count))));
+    const items = listed.map(({ path, reason }) => element('li', null, stored(path), ' ', element('span', { class: 'badge' }, say(`kept ${reason}`))));
+    const notes = listed.length < (kept?.unreadable ?? 0) + (kept?.denied ?? 0) ? [element('li', { class: 'note' }, say('firstOnly', number(listed.length)))] : [];
+    return [...reasons, ...(items.length ? [element('ul', { tabindex: '0' }, ...items, ...notes)] : [])];
+  }
+
+  draw() {
+    const { step } = this;
+    const { end, phase, totals } = this.latest;
+    setText(this.state, this.stateText());
+    const isAllDone = end === 'complete' && totals && !keptCount(totals);
+    this.state.className = step === 'ended' ? (isAllDone ? 'good' : 'warn') : '';
+    this.bar.hidden = step !== 'previewing' && step !== 'running';
+    if (totals && phase === 'changing') this.bar.value = 1 - totals.pending / totals.found;
+    const rows = totals ? this.countRows(totals) : [];
+    redraw(this.counts, rows, () => (rows.length ? [definitions(rows.map(([word, count]) => [say(`count ${word}`), number(count)]))] : []));
+    const final = end ? totals : undefined;
+    redraw(this.kept, [final?.kept, final?.listed], () => (final ? this.keptParts(final) : []));
+    const isAsking = step === 'asking' && Boolean(totals?.pending);
+    this.question.hidden = !isAsking;
+    this.confirm.hidden = !isAsking;
+    this.confirm.disabled = !isAsking || !this.isConfirmed();
+    setText(this.confirm, say(`subtree confirm ${this.edit.do}`, number(totals?.pending ?? 0)));
+    this.stopButton.hidden = step !== 'running';
+    this.closeButton.hidden = step === 'running';
+    setText(this.closeButton, say(step === 'ended' ? 'close' : 'cancel'));
+  }
+}
+
+/** @param {Znode} znode */
+export function openSubtreeRemover({ path, stat }) {
+  new SubtreeDialog({ do: 'delete', path, czxid: stat.czxid }).preview();
+}
+
+/** @type {(znode: Znode, acl: ACLEntry[]) => void} */
+export function openSubtreeACL({ path, stat }, acl) {
+  new SubtreeDialog({ do: 'acl', path, acl, czxid: stat.czxid, aversion: stat.aversion }).preview();
+}

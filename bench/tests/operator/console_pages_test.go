@@ -1,0 +1,111 @@
+package operator
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"strings"
+	"testing"
+
+	"troupe/actors/actortest/require"
+	"troupe/actors/actortest/wait"
+	"troupe/bench/servers/servertest"
+	"troupe/wire"
+)
+
+// The clients use one server, and the console is that of another.
+func TestConsole_LoadAndSessionsCoverTheEnsemble(t *testing.T) {
+	servertest.SkipUnlessLong(t)
+	all := start(t, 3, nil)
+	c := connectAs(t, all[1], "<b>alice:pw")
+	createChildren(t, c, "/big", 1000)
+	createZnode(t, c, "/shop", "", wire.OpenACL)
+	createZnode(t, c, "/secret", "", onlyFor(nobody))
+	for range 7 {
+		_, _, err := c.Get(t.Context(), "/shop", false)
+		require.NoError(t, err)
+	}
+	b := browse(t, "en")
+	b.do("Emulation.setTimezoneOverride", map[string]any{"timezoneId": "America/St_Johns"}, nil)
+	b.screen(1280, 800, false)
+	b.open(all[0].commands + "/console/#load")
+	b.await("[...document.querySelectorAll('#busiest tr')].find((r) => r.cells[0].textContent === '/shop').cells[3].textContent === '8'") // and one write
+	wait.Until(t, "the page explains the hidden path of a failing request", func() bool {
+		for range 100 { // paths are sampled
+			if _, _, err := c.Get(t.Context(), "/secret", false); !errors.Is(err, wire.NoAuth) {
+				t.Fatalf("reading /secret = %v, want NoAuth", err)
+			}
+		}
+		return strings.Contains(b.run(query("#top-paths-note")+".textContent"), "ACLs hide")
+	})
+	b.awaitText("#load-failures tbody tr", "NoAuth")
+	b.awaitText("#largest tbody tr", "/big")
+	for range 2 {
+		for _, size := range [][2]int{{1280, 800}, {390, 844}} {
+			b.screen(size[0], size[1], false)
+			b.await(fmt.Sprintf("document.documentElement.scrollWidth === %d && ['top-clients', 'load-failures', 'largest']"+
+				".map((id) => document.getElementById(id).getBoundingClientRect()).every((r) => r.height && r.bottom <= %d)", size[0], size[1]))
+		}
+		b.click("#language")
+	}
+
+	b.run("location.hash = '#sessions'")
+	b.awaitText("#expiries-note", "No expiry is on record")
+	b.awaitText("#sessions-list thead", "Requests/s")
+	if status, text, _ := fetch(t, "POST", all[1].commands+"/commands/end_session?session="+c.SessionID().String(), "ip", ""); status != http.StatusOK {
+		t.Fatalf("end_session = %d %s, want status 200", status, text)
+	}
+	wait.Until(t, "the page lists the expiry with its client", func() bool {
+		b.click("#sessions-form button")
+		return strings.Contains(b.run(query("#expiries-list")+".textContent"), "<b>alice")
+	})
+	b.awaitText("#expiries-list", c.SessionID().String())
+	b.awaitText("#expiries-list", "Ended by an operator")
+	b.click("#language")
+	b.awaitText("#expiries-list", "운영자")
+	if got, want := b.run("import('./page.js').then((page) => page.moment(Date.UTC(2027, 0, 2, 1, 2, 3)))"), "2027-01-01 21:32:03 UTC-3:30"; got != want {
+		t.Errorf("a time reads %s, want %s", got, want)
+	}
+	const untranslated = `import('./translations_tables.js').then(({ tableWords: { en, ko } }) => Object.keys(en).filter((word) => !ko[word]).join())`
+	if words := b.run(untranslated); words != "" {
+		t.Errorf("these words have no Korean text: %s", words)
+	}
+}
+
+func (p treePage) checkChildrenInPane() {
+	name := strings.Repeat("_c_6f1c2a9e-77b1-4d0c", 12) + "-lock-0000000042"
+	p.create("/locks", "")
+	p.create("/locks/"+name, "holder")
+	p.show("/locks")
+	p.await("!document.getElementById('data').checkVisibility()")
+	for _, width := range []int{390, 1280} {
+		p.screen(width, 1600, false)
+		for _, link := range []string{row("/locks/" + name), "#children-list a"} {
+			p.await(fmt.Sprintf(`((e) => {
+				e.scrollIntoView({ block: 'nearest' });
+				const number = e.querySelector('.stored > :last-child');
+				return number.textContent === '0000000042' && number.getBoundingClientRect().right <= Math.min(number.parentNode.getBoundingClientRect().right + 1, %d);
+			})(%s)`, width, query(link)))
+		}
+	}
+	p.click("#children-list a")
+	p.awaitText("#data", "holder")
+}
+
+// Parsed or formatted in full, each of these values would take hundreds of megabytes, or overflow a stack.
+func (p treePage) checkHostileJSON() {
+	const size = 4 << 20
+	p.create("/json", "previous")
+	for name, c := range map[string]struct{ text, want string }{
+		"deep":    {text: strings.Repeat("[", size) + strings.Repeat("]", size), want: "[[[["},
+		"wide":    {text: strings.Repeat("[", 40) + strings.Repeat("0,", size-50) + "0" + strings.Repeat("]", 40), want: "  0,\n"},
+		"escapes": {text: `["` + strings.Repeat(`\"`, size-2) + `"]`, want: `  "\"\"`},
+		"many":    {text: "[" + strings.Repeat("[[[]]],", size/4) + "0]", want: "[[[]]],[[[]]]"},
+	} {
+		p.create("/json/"+name, gzipped(p.t, c.text))
+		p.show("/json")
+		p.show("/json/" + name)
+		p.awaitText("#data", c.want)
+		p.awaitText("#data-note", "The first 262,144 characters")
+	}
+}
