@@ -159,6 +159,7 @@ systemctl daemon-reload; systemctl enable zookeeper; systemctl start zookeeper`
 func (m *migration) migrateOffline() {
 	_, start := cutAfter(m.t, m.offlineStep(2), "troupe start zoo.cfg")
 	stop, start := cutAfter(m.t, start, "disable zookeeper")
+	m.onAll("await troupe cli --server 127.0.0.1:2181 ls /") // a member that has only just joined has no log yet
 	m.onAll("cp " + oldConfigDir + "/zoo.cfg /root; cd " + oldConfigDir + "\n" + m.offlineStep(1))
 	m.onAll(stop)
 	m.onAll(start)
