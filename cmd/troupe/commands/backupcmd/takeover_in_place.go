@@ -9,6 +9,7 @@ import (
 	"troupe/actors/ensemble/apache"
 	"troupe/cmd/troupe/inplace"
 	"troupe/cmd/troupe/output"
+	"troupe/cmd/troupe/retire"
 	"troupe/cmd/troupe/target"
 )
 
@@ -49,6 +50,9 @@ func reportStage(ctx context.Context, c *target.ConfigFile, out io.Writer) (*inp
 		if err := o.checkPreconditions(ctx, cfg, out); err != nil {
 			report.Problems = append(report.Problems, err.Error())
 		}
+	}
+	if retire.IsFinished(cfg) {
+		fmt.Fprintln(out, "--finish has been run on this machine, and is safe to repeat.")
 	}
 	return report, report.Print(out)
 }
