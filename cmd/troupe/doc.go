@@ -15,6 +15,7 @@
 //	compare, migrate                  comparing two trees, and 'troupe migrate'
 //	tracer                            the merged request traces of 'troupe trace'
 //	inplace, jvm                      the migration on ZooKeeper's own machines, and its running server
+//	retire                            the end of a migration, after which ZooKeeper cannot return
 //	localensemble, members, testserver  a local ensemble, membership changes, and a server for tests
 //	disaster                          the recovery of an ensemble from the disks that are left
 //	supervisor                        the programs that 'troupe lock' and the other recipes run
