@@ -8,6 +8,7 @@ package actors
 import (
 	"bufio"
 	"encoding/binary"
+	"flag"
 	"fmt"
 	"io"
 	"os"
@@ -38,8 +39,8 @@ func (c heapCost) isWithin(limit heapCost) bool {
 //
 // The limits leave room for one more allocation. Proto.Actor's remote takes 12 for each of the 7 frames.
 func TestCost_LoneWriteOnThreeServers(t *testing.T) {
-	if arguments := os.Getenv(meteredServerVariable); arguments != "" {
-		runMeteredServer(t, arguments)
+	if *meteredServerFlag != "" {
+		runMeteredServer(t, *meteredServerFlag)
 		return
 	}
 	followers, leader := startMeteredEnsemble(t)
@@ -96,8 +97,7 @@ func firstDecile(costs []heapCost) heapCost {
 	return heapCost{Allocations: allocations[len(costs)/10], Bytes: bytes[len(costs)/10]}
 }
 
-// meteredServerVariable makes the test binary a server. Its value is the server's index, and the three quorum ports.
-const meteredServerVariable = "TROUPE_TEST_METERED_SERVER"
+var meteredServerFlag = flag.String("metered-server", "", "run as a meteredServer: its index, and the three quorum ports")
 
 // meteredServer is a server in a process of its own. It first prints its role and its client address. Then it answers
 // each zxid on its standard input, as soon as it has logged and applied that, with its total heapCost.
@@ -113,8 +113,8 @@ func startMeteredEnsemble(t *testing.T) (followers []*meteredServer, leader *met
 	ports := freePorts(t, 3)
 	var servers []*meteredServer
 	for i := range ports {
-		cmd := exec.Command(os.Args[0], "-test.run=^TestCost_LoneWriteOnThreeServers$")
-		cmd.Env = append(os.Environ(), fmt.Sprintf("%s=%d %d %d %d", meteredServerVariable, i, ports[0], ports[1], ports[2]))
+		cmd := exec.Command(os.Args[0], "-test.run=^TestCost_LoneWriteOnThreeServers$",
+			fmt.Sprintf("-metered-server=%d %d %d %d", i, ports[0], ports[1], ports[2]))
 		cmd.Stderr = os.Stderr
 		in, err := cmd.StdinPipe()
 		require.NoError(t, err)
