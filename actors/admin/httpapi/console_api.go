@@ -7,7 +7,6 @@ import (
 	"net/http"
 	"net/netip"
 	"strconv"
-	"strings"
 	"time"
 
 	"troupe/actors/admin/access"
@@ -68,10 +67,9 @@ func newConsoleService(b *backend, origins *originPolicy, auth *authService, rel
 	return s
 }
 
-// serveConsoleAPI serves the console's backend routes. It returns false for any other request.
-func (s *consoleService) serveConsoleAPI(w http.ResponseWriter, r *http.Request) bool {
-	c := s.auth.connectionIdentity(r)
-	asked := map[string]http.HandlerFunc{
+// routes returns the handlers for a caller, by method and path.
+func (s *consoleService) routes(c access.Caller) map[string]http.HandlerFunc {
+	return map[string]http.HandlerFunc{
 		"GET " + loginPath: s.serveCurrentUser, "POST " + loginPath: s.logIn, "POST " + logoutPath: s.logOut,
 		"GET " + nodePath:        func(w http.ResponseWriter, r *http.Request) { s.showNode(w, r, c) },
 		"POST " + nodePath:       func(w http.ResponseWriter, r *http.Request) { s.handleEdit(w, r, c) },
@@ -87,10 +85,20 @@ func (s *consoleService) serveConsoleAPI(w http.ResponseWriter, r *http.Request)
 		"POST " + subtreeEditPath: func(w http.ResponseWriter, r *http.Request) { s.serveSubtreeEdit(w, r, c) },
 		"POST " + subtreeStopPath: s.stopSubtreeEdit,
 		"GET " + expiriesPath:     s.relay.serveExpiries,
-	}[r.Method+" "+r.URL.Path]
-	if asked == nil {
+	}
+}
+
+// serveConsoleAPI serves the console's backend routes. It returns false for any other request.
+func (s *consoleService) serveConsoleAPI(w http.ResponseWriter, r *http.Request) bool {
+	route := r.Method + " " + r.URL.Path
+	if s.routes(access.Caller{})[route] == nil {
 		return false
 	}
+	c, ok := s.admittedCaller(w, r)
+	if !ok {
+		return true
+	}
+	asked := s.routes(c)[route]
 	if r.Method == http.MethodPost && r.Header.Get("Content-Type") != "application/json" {
 		writeConsoleError(w, http.StatusUnsupportedMediaType, "request", "want application/json") // against CSRF: an HTML form cannot send this content type
 		return true
@@ -144,10 +152,8 @@ func (s *consoleService) refuseSize(w http.ResponseWriter) {
 func (s *consoleService) serveCurrentUser(w http.ResponseWriter, r *http.Request) {
 	var o orderedObject
 	o.put("user", nil)
-	if l := s.auth.logins.lookup(r); l != nil {
-		o = orderedObject{{"user", l.user}}
-	} else if c := s.auth.connectionIdentity(r); c.Authenticated {
-		o = orderedObject{{"user", strings.Join(callerNames(c), ", ")}}
+	if user, known := s.currentUser(r); known {
+		o = orderedObject{{"user", user}}
 	}
 	if s.auth.kerberos() != nil {
 		o.put("tickets", true)
@@ -212,6 +218,9 @@ func (s *consoleService) logIn(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	s.auth.logins.succeeded(from)
+	if !s.admitLogin(w, r, ids) {
+		return
+	}
 	s.startLogin(w, r, ask.User, ids)
 	s.auth.logins.setTrustedCookie(w, r, ask.User)
 	replyJSON(w, http.StatusOK, orderedObject{{"user", ask.User}})

@@ -67,8 +67,10 @@ func (s *consoleService) logInByTicket(w http.ResponseWriter, r *http.Request) {
 	scheme, token, _ := strings.Cut(r.Header.Get("Authorization"), " ")
 	if strings.EqualFold(scheme, negotiateScheme) {
 		if user, ok := s.auth.verifyTicket(w, r, token); ok {
-			s.startLogin(w, r, user, s.auth.saslIDs(user))
-			replyJSON(w, http.StatusOK, orderedObject{{"user", user}})
+			if ids := s.auth.saslIDs(user); s.admitLogin(w, r, ids) {
+				s.startLogin(w, r, user, ids)
+				replyJSON(w, http.StatusOK, orderedObject{{"user", user}})
+			}
 			return
 		}
 		s.o.Info.Metrics.AuthFailed.Add(1)
