@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"net"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -63,6 +64,7 @@ func (s *Server) ServeAdmin(o AdminOptions) (stop func()) {
 			Msg("cannot open the local admin socket: " +
 				"troupe commands on this machine must use the admin port instead, and 'troupe backup' sends a password to that port only over HTTPS")
 	}
+	stopped := make(chan struct{})
 	if f.Config.Admin.Enabled {
 		if addr, err := a.Listen(); err != nil {
 			remedy := "set another port with admin.serverPort, or set admin.enableServer=false"
@@ -90,7 +92,7 @@ func (s *Server) ServeAdmin(o AdminOptions) (stop func()) {
 			go func() {
 				select {
 				case <-in.serving:
-					a.WarnIfUnprotected(addr)
+					a.ReportExposure(addr, stopped)
 				case <-in.done:
 				}
 			}()
@@ -106,7 +108,11 @@ func (s *Server) ServeAdmin(o AdminOptions) (stop func()) {
 		openExporter(a.ListenMetricsHTTPS, "metricsProvider.httpsPort", log)
 	}
 	stopTraces := exportTraces(f, log)
-	return func() { a.Close(); stopTraces() }
+	return sync.OnceFunc(func() {
+		close(stopped)
+		a.Close()
+		stopTraces()
+	})
 }
 
 // openKeeperHTTPS opens the admin server's HTTPS port of a Keeper configuration. A failure is only logged.
