@@ -123,3 +123,15 @@ func TestAnybodyMayClaimRoot_MattersWhileZnodesAreHidden(t *testing.T) {
 		}
 	}
 }
+
+func TestCanSeePath_IgnoresACLsWithSkipACL(t *testing.T) {
+	if !(Rules{SkipACL: true}).CanSeePath(Caller{}, [][]wire.ACL{onlyAl}) {
+		t.Error("a path is hidden, although every client can read its znode")
+	}
+}
+
+func TestExclusion_ReservesNoPublicRightForSuperUsers(t *testing.T) {
+	if why := (Rules{SuperUsersOnly: true}).Exclusion(Caller{}, RightListPaths); why != "" {
+		t.Errorf("a public right is refused: %s", why)
+	}
+}
