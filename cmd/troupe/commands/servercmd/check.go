@@ -330,6 +330,7 @@ func checkOldData(cfg *config.Config, out, errs io.Writer) error {
 		fmt.Fprintf(out, "It would take over the data of an Apache ZooKeeper: %d znodes and %d sessions at zxid %v.\n",
 			znodes, tree.Counts().Sessions, tree.AppliedZxid())
 		fmt.Fprintf(errs, "warning: after the takeover %s\n", importer.StaleDataWarning)
+		warnIfRootIsClaimable(cfg, logreplay.SummarizeACLs(tree), errs)
 	}
 	return err
 }
