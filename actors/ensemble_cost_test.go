@@ -50,9 +50,9 @@ func TestCost_LoneWriteOnThreeServers(t *testing.T) {
 		limit  heapCost
 		passed bool
 	}{ // The leader comes last, so that it has had both Acks when it is read.
-		{name: "the client's follower", server: followers[0], limit: heapCost{Allocations: 66, Bytes: 6100}},
-		{name: "the other follower", server: followers[1], limit: heapCost{Allocations: 44, Bytes: 3550}},
-		{name: "the leader", server: leader, limit: heapCost{Allocations: 91, Bytes: 7050}},
+		{name: "the client's follower", server: followers[0], limit: heapCost{Allocations: 65, Bytes: 5900}},
+		{name: "the other follower", server: followers[1], limit: heapCost{Allocations: 43, Bytes: 3350}},
+		{name: "the leader", server: leader, limit: heapCost{Allocations: 90, Bytes: 6850}},
 	}
 	c := clienttest.Dial(t, client.Options{Servers: []string{followers[0].address}, SessionTimeout: time.Minute})
 	value := make([]byte, 1024)
