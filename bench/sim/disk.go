@@ -123,6 +123,8 @@ type disk struct {
 	memberState       bootstrap.MemberState // the stored identity and membership of a self-managed server
 	damage            *damage               // nil while the disk is intact
 	emptied           bool                  // a repair has discarded the data, so the server must not bootstrap
+	awaitsRecovery    bool                  // 'troupe ensemble recover' has found the disk empty
+	absentVoters      []wire.ServerID       // the voters without which a first election has gone on, until they link
 	migration         startup.Migration
 	lostWritesState
 	restoreMetadata

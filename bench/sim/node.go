@@ -2,6 +2,7 @@ package sim
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"troupe/actors/data/tree/responder"
@@ -333,6 +334,7 @@ func (n *node) onLinkUp(peer wire.ServerID, s *stream) {
 	}
 	n.tracef("up %d", peer)
 	n.streams[peer] = s
+	n.disk.absentVoters = slices.DeleteFunc(slices.Clone(n.disk.absentVoters), func(id wire.ServerID) bool { return id == peer })
 	if n.view.Quorum.DiffersFromFile() { // the peer's file may have a missing address
 		n.applyRules(n.view.Quorum)
 	}

@@ -2,6 +2,7 @@ package sim
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"troupe/cluster/election"
@@ -50,7 +51,7 @@ func (n *node) StartElection(f lifecycle.StartElection) {
 	n.tracef("starts an election: %+v, ineligible %v, slow %v", p.LogPosition(), f.Ineligible, f.Slow)
 	n.lastElectionID = f.ElectionID
 	n.stepElector(election.StartElection{Config: f.Electorate(p.LatestConfig()), LogPosition: n.w.o.PlantedBug.logPosition(&p), Ineligible: f.Ineligible,
-		RecoveryIsPending: p.RecoveryIsPending() && !n.w.o.Recovery.ElectsByQuorum,
+		RecoveryIsPending: p.RecoveryIsPending() && (n.w.o.Recovery == nil || !n.w.o.Recovery.ElectsByQuorum),
 		UnverifiedImport:  p.UnverifiedImport, HasServed: f.HasServed, WasEmptied: f.WasEmptied, HasStandaloneData: p.HasStandaloneData(), Slow: f.Slow && n.w.o.PlantedBug != ElectSlowVoters})
 }
 
@@ -124,7 +125,8 @@ func (n *node) splitBrain(what string, peer peermsg.SplitBrainInfo) {
 
 // ReportAbsentVoters implements lifecycle.Host.
 func (n *node) ReportAbsentVoters(voters []wire.ServerID) {
-	n.tracef("has bootstrapped without %v", voters)
+	n.tracef("has gone on without %v", voters)
+	n.disk.absentVoters = slices.Concat(n.disk.absentVoters, voters)
 }
 
 // ReportFencedCopy implements lifecycle.Host.
@@ -141,7 +143,7 @@ func (n *node) startRole(who wire.ServerID, joiners []lifecycle.PendingLearner) 
 	p := n.w.params
 	if who == n.id {
 		n.tracef("leads")
-		n.leader = zab.NewLeader(zab.Options{Self: n.id, ReconfigEnabled: n.canReconfigure() || n.disk.recovery != nil,
+		n.leader = zab.NewLeader(zab.Options{Self: n.id, ReconfigEnabled: n.canReconfigure() || n.disk.recovery != nil && !n.standalone,
 			MembershipChanged: n.w.operatorState != nil && n.disk.ensemble != "" || n.w.o.Scenario.editsFiles() && !n.standalone, ClusterVersion: n.maxVersion,
 			ClusterID: n.ensembleName(), TenureID: n.w.rnd.Uint64(), OverridesRules: n.machine.OverridesRules(),
 			InitTimeout: initTimeout, QuorumTimeout: time.Second, SyncTimeout: p.syncTimeout,

@@ -93,6 +93,10 @@ func (w *world) configureOperating(voters, observers *int) {
 // planOperating forms the ensemble.
 func (w *world) planOperating() {
 	w.current = quorum.Config{Voters: w.voters}
+	if w.o.script != nil {
+		w.o.script(w)
+		return
+	}
 	members := w.nodes[:w.plan.Servers]
 	for _, n := range w.nodes {
 		if w.params.trimsLogs {

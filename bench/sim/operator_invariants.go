@@ -314,7 +314,7 @@ func (w *world) checkAlarm(n *node, what string) {
 	case slices.ContainsFunc(w.nodes, (*node).hasSlowRole): // it does serve under a former leader, for as long as its mailbox takes
 	case w.operatorState == nil:
 		w.fail(NoFalseAlarm, "%v %s, although no operator has made a mistake", n, what)
-	case w.plan.Deployment == FromStandalone, w.o.Import != nil:
+	case w.plan.Deployment == FromStandalone, w.o.Import != nil, w.o.script != nil:
 	case w.o.Recovery != nil && w.o.Recovery.Mistake != NoRecoveryMistake:
 	case !slices.ContainsFunc(w.plan.OperatorErrors, isMistake):
 		w.fail(NoFalseAlarm, "%s %s, after nothing but maintenance: %s", n.address(), what, w.describeAll())

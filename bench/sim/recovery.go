@@ -138,12 +138,26 @@ func (w *world) makeRecoveryMistake(leftOut []*node) {
 	})
 }
 
-// runStartScript simulates 'troupe ensemble recover --yes', which is atomic, and starts the server.
+// runStartScript recovers the server, and starts it.
 func (n *node) runStartScript() {
 	if n.alive {
 		return
 	}
 	defer n.boot()
+	// Empty servers need the command only if they may wait long for a disk.
+	skipsCommand := n.disk.isEmpty() && n.w.o.Recovery.Mistake == NoRecoveryMistake
+	if n != n.w.recovery.forgotten && !skipsCommand {
+		n.recover(false)
+	}
+}
+
+func (d *disk) isEmpty() bool {
+	last, _ := d.log.last()
+	return last == 0
+}
+
+// recover simulates 'troupe ensemble recover --yes' on a stopped server. The command is atomic.
+func (n *node) recover(again bool) {
 	old := n.disk
 	found := restore.Disk{ServerID: n.id, ClusterID: old.ensemble, LogIntact: old.logIntact, Members: old.lastMembers, Rules: old.quorumRules,
 		Recovery: old.recovery.WithPending(old.imported)}
@@ -152,11 +166,13 @@ func (n *node) runStartScript() {
 		found.ServerID = old.memberState.ServerID
 		found.Rules = n.w.parse(old.memberState.Config).QuorumConfig().Rules()
 	}
-	q := restore.Request{Self: n.id, File: n.fileLines()}
+	if old.imported {
+		found.ClusterID = old.restore.ID
+	}
+	q := restore.Request{Self: n.id, File: n.fileLines(), Again: again}
 	action := q.Decide(found)
-	// Empty servers need the command only if they may wait long for a disk.
-	old.emptied = action == restore.JoinEmpty && n.w.o.Recovery.Mistake != NoRecoveryMistake
-	if n == n.w.recovery.forgotten || action != restore.Recover {
+	old.awaitsRecovery = action == restore.JoinEmpty
+	if action != restore.Recover {
 		return
 	}
 	tree := clone(old.state.tree)
@@ -232,7 +248,7 @@ func (w *world) awaitRecovery(deadline time.Duration) {
 
 // checkRecoveredDials checks that a recovered server dials only the servers in its file.
 func (w *world) checkRecoveredDials(n *node, address string) {
-	if n.disk.recovery == nil {
+	if n.disk.recovery == nil || w.o.Recovery == nil {
 		return
 	}
 	if to := w.nodeAt(address); to != nil && !slices.Contains(w.recovery.voters, to) {
@@ -243,7 +259,7 @@ func (w *world) checkRecoveredDials(n *node, address string) {
 // ReportRecovery implements lifecycle.Host.
 func (n *node) ReportRecovery(f lifecycle.ReportRecovery) {
 	w := n.w
-	if f.MayHaveLostWrites == w.recovery.isQuorum && !w.o.Recovery.ElectsByQuorum {
+	if w.o.Recovery != nil && f.MayHaveLostWrites == w.recovery.isQuorum && !w.o.Recovery.ElectsByQuorum {
 		w.fail(LostWritesReported, "%v reports %+v, with %d of %d disks", n, f, w.o.Recovery.Disks, w.plan.Servers)
 	}
 }

@@ -28,6 +28,8 @@ type Options struct {
 	// Trace is called with each line of the trace; nil disables tracing.
 	Trace          func(line string)
 	FailureSummary *FailureSummary // receives the events that led to a failure; may be nil
+
+	script func(*world) // if set, it starts the servers of the scenario OperatorMistakes, and ends the run
 }
 
 // Result has the statistics of a run.

@@ -26,7 +26,7 @@ func (n *node) options() lifecycle.Options {
 		SelfManaged: n.selfManaged, CompareLineage: n.w.o.PlantedBug.compareLineage,
 		DeposedLeaderTimeout: lifecycle.DeposedLeaderTimeout(n.w.params.peerTimeout)}
 	o.MayOverrideRules = n.mayOverrideRules
-	o.WasEmptied = n.disk.emptied && !n.trustsEmptyServers
+	o.WasEmptied = (n.disk.emptied || n.disk.awaitsRecovery) && !n.trustsEmptyServers
 	if n.w.o.PlantedBug == LeadFromStaleSnapshot {
 		o.Reconfig = false // planted bug: the server then leads without first probing for a newer membership
 	}
@@ -159,6 +159,15 @@ func handshakeSucceeds(a, b *node) bool {
 	if !a.isRunningMember() || !b.isRunningMember() {
 		return true
 	}
+	accepted := acceptEachOther(a, b)
+	if !accepted {
+		a.learnPeerData(b, b.id)
+		b.learnPeerData(a, a.id)
+	}
+	return accepted
+}
+
+func acceptEachOther(a, b *node) bool {
 	ofA, ofB := a.lineage(), b.lineage()
 	a.performNodeEffects(a.machine.OnPeerLineage(a.LocalState(), ofB, false))
 	b.performNodeEffects(b.machine.OnPeerLineage(b.LocalState(), ofA, false))

@@ -1,0 +1,3 @@
+package sim
+
+func (r *firstElectionRun) followAdvice() { r.w.finish = done }

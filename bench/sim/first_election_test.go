@@ -1,0 +1,186 @@
+package sim
+
+import (
+	"fmt"
+	"iter"
+	"os"
+	"slices"
+	"testing"
+	"time"
+
+	"troupe/bench/servers/servertest"
+)
+
+// firstElection is one case of the exhaustive check. Servers are named by their place in the order of the starts.
+type firstElection struct {
+	provenance provenance
+	disks      []diskKind
+	lateStarts uint // bit i is set if server i starts more than initLimit after the one before it
+	trusted    bool // the empty servers have trustEmptyServers
+	failure    serverFailure
+}
+
+// serverFailure is the one restart or permanent loss of a case.
+type serverFailure struct {
+	kind   failureKind
+	step   int // it follows the start of this server
+	server int
+}
+
+type failureKind string
+
+const (
+	noFailure     failureKind = ""
+	restartOnce   failureKind = "restart"
+	permanentLoss failureKind = "loss"
+	neverStarts   failureKind = "never starts"
+)
+
+func (c firstElection) String() string {
+	return fmt.Sprintf("%v %v, late starts %b, trusted %t, %+v", c.provenance, c.disks, c.lateStarts, c.trusted, c.failure)
+}
+
+// failuresOf returns no failure, and each failure of each server that has started, after each start.
+func failuresOf(servers int, mayFail func(step, server int) bool) []serverFailure {
+	all := []serverFailure{{kind: noFailure}, {kind: neverStarts, server: servers - 1}}
+	for step := range servers {
+		for server := range step + 1 {
+			if mayFail(step, server) {
+				all = append(all, serverFailure{restartOnce, step, server}, serverFailure{permanentLoss, step, server})
+			}
+		}
+	}
+	return all
+}
+
+// threeVoters yields every sequence of three disks, with every choice of gaps, trust and failure.
+func threeVoters(yield func(firstElection) bool) {
+	failures := failuresOf(3, func(int, int) bool { return true })
+	for p := range numProvenances {
+		for i := range numDiskKinds * numDiskKinds * numDiskKinds {
+			disks := []diskKind{i % numDiskKinds, i / numDiskKinds % numDiskKinds, i / numDiskKinds / numDiskKinds}
+			for _, trusted := range []bool{false, true} {
+				if trusted && !slices.ContainsFunc(disks, diskKind.isEmpty) {
+					continue
+				}
+				for _, late := range []uint{0b000, 0b010, 0b100, 0b110} {
+					for _, f := range failures {
+						if !yield(firstElection{p, disks, late, trusted, f}) {
+							return
+						}
+					}
+				}
+			}
+		}
+	}
+}
+
+// fiveVoters yields an original at every place among every mix of clones and empty disks. At most one start is late, and the
+// server that fails is the original or the one that has just started.
+func fiveVoters(yield func(firstElection) bool) {
+	for _, p := range []provenance{plain, fromZooKeeper} {
+		for others := range mixes([]diskKind{emptyDisk, olderClone, longBootedClone, originalDisk}, 4) {
+			for place := range 5 {
+				disks := slices.Insert(slices.Clone(others), place, originalDisk)
+				for _, late := range []uint{0, 1 << 1, 1 << 2, 1 << 3, 1 << 4} {
+					for _, f := range failuresOf(5, func(step, server int) bool { return server == step || server == place }) {
+						if !yield(firstElection{provenance: p, disks: disks, lateStarts: late, failure: f}) {
+							return
+						}
+					}
+				}
+			}
+		}
+	}
+}
+
+// mixes yields the multisets of a size.
+func mixes(kinds []diskKind, size int) iter.Seq[[]diskKind] {
+	return func(yield func([]diskKind) bool) {
+		if size == 0 {
+			yield(nil)
+			return
+		}
+		for i, k := range kinds {
+			for rest := range mixes(kinds[i:], size-1) {
+				if !yield(append([]diskKind{k}, rest...)) {
+					return
+				}
+			}
+		}
+	}
+}
+
+const (
+	shortGap = initTimeout / 3
+	longGap  = 2 * initTimeout
+)
+
+// run simulates a case. The seed draws the servers' ids, the latencies, and the moment of the failure within its step.
+func (c firstElection) run(seed int, disks *diskSet, trace func(string)) error {
+	script := func(w *world) {
+		r := newFirstElectionRun(w)
+		servers := make([]*node, len(c.disks))
+		var at time.Duration
+		for i, id := range w.rnd.Perm(len(c.disks)) {
+			n := w.nodes[id]
+			servers[i] = n
+			w.configure(n)
+			disks.give(n, c.disks[i])
+			n.trustsEmptyServers = c.trusted && c.disks[i].isEmpty()
+			r.expect(n)
+			w.tracef("%v has the disk %v", n, c.disks[i])
+			gap := shortGap
+			if i == len(c.disks)-1 || c.lateStarts>>(i+1)&1 == 1 {
+				gap = longGap
+			}
+			switch f := c.failure; {
+			case f.kind == neverStarts && f.server == i:
+				n.decommissioned = true
+			case f.kind == restartOnce && f.step == i, f.kind == permanentLoss && f.step == i:
+				w.at(at+w.randUpTo(pick(w, []time.Duration{300 * time.Millisecond, gap})), func() { r.fail(servers[f.server], f.kind) })
+				fallthrough
+			default:
+				w.at(at, n.boot)
+			}
+			at += gap
+		}
+		r.watch(at)
+	}
+	_, err := Run(Options{Seed: uint64(seed), Scenario: OperatorMistakes, OperatorPlan: &OperatorPlan{Servers: len(c.disks)}, Trace: trace, script: script})
+	return err
+}
+
+// TestFirstElection enumerates first elections. TROUPE_SIM_STRIDE=n runs every nth case, from TROUPE_SIM_FIRST on.
+func TestFirstElection(t *testing.T) {
+	sets, err := diskSets()
+	if err != nil {
+		t.Fatal(err)
+	}
+	stride := number(t, "TROUPE_SIM_STRIDE", servertest.Rounds(1009, 61))
+	first := number(t, "TROUPE_SIM_FIRST", 0)
+	only := number(t, "TROUPE_SIM_SEED", -1)
+	var trace func(string)
+	if os.Getenv("TROUPE_SIM_TRACE") != "" {
+		trace = func(line string) { fmt.Println(line) }
+	}
+	for name, cases := range map[string]iter.Seq[firstElection]{"three": threeVoters, "five": fiveVoters} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			seed, runs, failures := -1, 0, 0
+			for c := range cases {
+				seed++
+				if only != seed && (only >= 0 || seed%stride != first%stride) {
+					continue
+				}
+				runs++
+				if err := c.run(seed, &sets[c.provenance], trace); err != nil {
+					if failures++; failures <= 40 {
+						t.Errorf("TROUPE_SIM_SEED=%d: %v: %v", seed, c, err)
+					}
+				}
+			}
+			t.Logf("%d of %d cases ran, and %d failed", runs, seed+1, failures)
+		})
+	}
+}
