@@ -31,7 +31,6 @@ type Disk struct {
 	LogIntact bool
 	Members   membership.Membership // the stored members; none if the server has run standalone
 	Rules     []string              // the quorum rules by which it has last counted
-	LastFile  membership.Membership // its file when it last served
 	Recovery  *peermsg.Recovery
 }
 
@@ -40,7 +39,7 @@ type Request struct {
 	Self wire.ServerID
 	File membership.Membership // empty for a standalone server
 	Copy bool
-	// Again asks for a new recovery although the last one seems to cover File.
+	// Again asks for a new recovery of data that descend from one.
 	Again bool
 }
 
@@ -52,13 +51,13 @@ const (
 	Recover         Action = iota
 	JoinEmpty              // the server has no data, and must not bootstrap
 	AlreadyPending         // the same command has run, and the first election has not happened yet
-	AlreadyComplete        // the data descend from a recovery, and the file needs no other
+	AlreadyComplete        // the data descend from a recovery, and the operator has not asked for another
 )
 
 // Decide returns what the command does.
 //
-// The command may stay in a start script, where it also runs on servers that have joined since, and after ordinary
-// changes of the membership. A second recovery would take such a server out of its ensemble.
+// The command may stay in a start script, where it also runs after ordinary changes of the membership, and with files that
+// a faulty template has written. No file tells those from a second disaster, so only the operator asks for a second recovery.
 func (q Request) Decide(d Disk) Action {
 	last := d.Recovery
 	switch {
@@ -70,41 +69,19 @@ func (q Request) Decide(d Disk) Action {
 		return AlreadyPending
 	case last.Pending, q.Again, q.Copy && !last.Copy:
 		return Recover
-	case len(q.File.Servers) == 0: // a template that has lost its lines would make every server standalone
-		return AlreadyComplete
-	case q.isOrdinaryFile(d):
-		return AlreadyComplete
 	}
-	return Recover
-}
-
-// isOrdinaryFile reports whether the file is unchanged, or keeps a quorum of the stored voters at their addresses.
-func (q Request) isOrdinaryFile(d Disk) bool {
-	if len(d.Members.Servers) == 0 { // the server is standalone, or has only just received its data
-		return q.ListsFormerQuorum(d)
-	}
-	if q.File.String() == d.LastFile.String() {
-		return true
-	}
-	return q.keepsQuorum(d, func(id wire.ServerID) bool {
-		is, listed := q.File.Server(id)
-		stored, _ := d.Members.Server(id)
-		was, _ := d.LastFile.Server(id)
-		hasNotMoved := is.SharesAddress(stored) || is.SharesAddress(was)
-		return listed && hasNotMoved
-	})
+	return AlreadyComplete
 }
 
 // ListsFormerQuorum reports whether the file has the ids of a quorum of the former voters.
 func (q Request) ListsFormerQuorum(d Disk) bool {
-	return len(d.Rules) == 0 || q.keepsQuorum(d, q.File.Lists)
-}
-
-func (q Request) keepsQuorum(d Disk, keeps func(wire.ServerID) bool) bool {
+	if len(d.Rules) == 0 {
+		return true
+	}
 	former, err := quorum.Config{}.WithStoredRules(d.Rules)
 	kept := map[wire.ServerID]bool{d.ServerID: len(q.File.Servers) == 0}
 	for _, s := range q.File.Servers {
-		kept[s.ID] = keeps(s.ID)
+		kept[s.ID] = true
 	}
 	return err == nil && former.Quorum().IsQuorum(kept)
 }

@@ -24,7 +24,7 @@ func onHosts(hosts string) (l membership.Membership) {
 func ruleOf(hosts string) string { return onHosts(hosts).QuorumConfig().QuorumRuleText() }
 
 func diskOf(hosts string, r *peermsg.Recovery) Disk {
-	d := Disk{ServerID: 1, ClusterID: "y", LastZxid: 9, LogIntact: true, Members: onHosts(hosts), LastFile: onHosts(hosts), Recovery: r}
+	d := Disk{ServerID: 1, ClusterID: "y", LastZxid: 9, LogIntact: true, Members: onHosts(hosts), Recovery: r}
 	if hosts != "" {
 		d.Rules = []string{ruleOf(hosts)}
 	}
@@ -34,8 +34,6 @@ func diskOf(hosts string, r *peermsg.Recovery) Disk {
 func TestDecide_RecoversOnlyOnceFromAStartScript(t *testing.T) {
 	waiting := diskOf("x y z", &peermsg.Recovery{Rule: ruleOf("a b c"), Pending: true})
 	served := diskOf("a b c", &peermsg.Recovery{})
-	reconfigured := diskOf("a p q r s", &peermsg.Recovery{})
-	reconfigured.LastFile = onHosts("a b")
 	joined := Disk{LastZxid: 9, Rules: served.Rules, Recovery: served.Recovery}
 	for name, c := range map[string]struct {
 		disk          Disk
@@ -54,9 +52,8 @@ func TestDecide_RecoversOnlyOnceFromAStartScript(t *testing.T) {
 		"growth":                      {disk: served, file: "a b c d e", want: AlreadyComplete},
 		"growth from standalone":      {disk: diskOf("", served.Recovery), file: "a b c", want: AlreadyComplete},
 		"the only member, standalone": {disk: diskOf("a", served.Recovery), want: AlreadyComplete},
-		"file outdated by commands":   {disk: reconfigured, file: "a b", want: AlreadyComplete},
-		"file partly updated":         {disk: reconfigured, file: "a b q", want: AlreadyComplete},
-		"second move":                 {disk: served, file: "a y z", want: Recover},
+		"second move":                 {disk: served, file: "a y z", want: AlreadyComplete},
+		"only its own line is left":   {disk: served, file: "a", want: AlreadyComplete},
 		"the lines are missing":       {disk: served, want: AlreadyComplete},
 		"asked for again":             {disk: served, file: "a b c", again: true, want: Recover},
 		"copy":                        {disk: served, file: "a b c", isCopy: true, want: Recover},

@@ -26,8 +26,9 @@ import (
 // disk is a stopped server's data.
 type disk struct {
 	restore.Disk
-	cfg    *config.Config
-	record metadata.RestoreRecord
+	cfg      *config.Config
+	record   metadata.RestoreRecord
+	lastFile membership.Membership // its zoo.cfg when it last served
 	// isUnservedImport says that the data are a copy of Apache ZooKeeper's, which may still be running.
 	isUnservedImport bool
 
@@ -89,7 +90,7 @@ func (d *disk) readMembers() error {
 	}
 	var badMembers, badFile error
 	d.Members, badMembers = membership.Parse(stored.Config)
-	d.LastFile, badFile = membership.Parse(stored.FileLines)
+	d.lastFile, badFile = membership.Parse(stored.FileLines)
 	d.Rules, err = metadata.QuorumRules(d.cfg.DataDir, nil)
 	// The stored rules are more exact only during an edit. A reconfiguration leaves them behind.
 	if len(d.Members.Servers) > 0 && len(d.Rules) < 2 {

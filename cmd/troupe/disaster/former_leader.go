@@ -35,7 +35,7 @@ const (
 // since the disk may have missed a change of the membership.
 func (c *Command) checkNoLeader(ctx context.Context, d *disk, clusterID string) error {
 	var servers []membership.Server
-	for _, s := range slices.Concat(d.Members.Servers, d.LastFile.Servers, c.Config.OtherServers()) {
+	for _, s := range slices.Concat(d.Members.Servers, d.lastFile.Servers, c.Config.OtherServers()) {
 		if !slices.ContainsFunc(servers, s.SharesAddress) {
 			servers = append(servers, s)
 		}

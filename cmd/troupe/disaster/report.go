@@ -16,7 +16,7 @@ import (
 
 const (
 	alreadyComplete = `The ensemble has been recovered already, so nothing was changed.
-To recover it once more, after another loss of its quorum or to shrink it to one server, add --again. Never put that flag in a start script.
+To recover it once more, as after another loss of its quorum or a move to other addresses, add --again. Never put that flag in a start script.
 `
 	needsServerLines = "ensemble.servers does not name the members. Replace the ensemble.* settings by a server.N line for each new member, " +
 		"write each server's id to the file myid in its dataDir, and run this command again. Once all servers serve, put the settings back, " +
@@ -46,8 +46,9 @@ func printPlan(out io.Writer, q restore.Request, d *disk, r *peermsg.Recovery) {
 	if len(leftOut) > 0 {
 		fmt.Fprintf(out, "Left out: %s. Such a disk may be newer: to use it, list its server too, and remove that server later.\n", quorum.NameServers(leftOut))
 	}
-	fmt.Fprintln(out, "Never start a disk that is left out, or the original of a copied one: a quorum of those would serve stale data.\n"+
-		"To reuse its machine, first move the 'troupe' subdirectory of dataDir and dataLogDir to a safe place.")
+	fmt.Fprintln(out, "Disable each server that is left out, and the original of each copied disk: systemctl disable --now troupe\n"+
+		"Otherwise a reboot starts them, and a quorum of those would serve stale data.\n"+
+		"To reuse such a machine, first move the 'troupe' subdirectory of dataDir and dataLogDir to a safe place.")
 }
 
 func printMembers(out io.Writer, title string, members membership.Membership, ifNone string) {
@@ -68,11 +69,14 @@ func printRisk(out io.Writer, q restore.Request, d *disk) {
 	} else {
 		fmt.Fprintln(out, "WARNING: the new members are no quorum of the old voters, so acknowledged writes may be lost.")
 	}
+	fmt.Fprintln(out, "If writes may be lost, restart all clients: sessions survive, so two clients could hold the same lock.")
 	if !d.LogIntact {
 		fmt.Fprintln(out, "WARNING: this disk's log is incomplete, so it does not count towards that quorum.")
 	}
 	if slices.Contains(q.File.Observers(), q.Self) {
 		fmt.Fprintln(out, "The election does not wait for this server, which is an observer. If its disk may be the newest, make it a voter.")
+	} else if q.File.Lists(q.Self) && !q.File.QuorumConfig().MayLead(q.Self) {
+		fmt.Fprintln(out, "This server has weight 0, and cannot lead. If its disk may be the newest, give it a weight.")
 	}
 }
 

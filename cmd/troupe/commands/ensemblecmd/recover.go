@@ -28,11 +28,13 @@ majority, to shrink to one server, and with --copy for a test system.
 The first election waits for every voter, and takes the newest disk. No
 acknowledged write is lost if the disks of a quorum of the former voters take
 part, as they were when the ensemble stopped. With fewer, some may be lost.
-Sessions survive. Never start a former member that is left out.
+Sessions survive, so if writes may be lost, restart all clients. Disable each
+former member that is left out, so that no reboot starts it.
 
 The command shows the old and the new members, and asks. It refuses while the
 former ensemble has a leader. It deletes nothing, and is safe to repeat, also in
-a start script. See 'troupe help recovery'.`
+a start script: data that were recovered before need --again.
+See 'troupe help recovery'.`
 
 const recoverExample = `  troupe ensemble recover zoo.cfg
   troupe ensemble recover zoo.cfg --copy --yes
@@ -77,7 +79,7 @@ func newRecover() *cobra.Command {
 	cmd.Flags().BoolVar(&yes, "yes", false, "do not ask for confirmation")
 	cmd.Flags().BoolVar(&run.Copy, "copy", false, "the disk is a copy: form an independent ensemble, and send the original nothing")
 	cmd.Flags().BoolVar(&undo, "undo", false, "put the previous data back; works until the first election")
-	cmd.Flags().BoolVar(&run.Again, "again", false, "recover a second time with the same members; not for start scripts")
+	cmd.Flags().BoolVar(&run.Again, "again", false, "recover data that were recovered before; not for start scripts")
 	return output.WithJSON(cmd, &run.Result)
 }
 
