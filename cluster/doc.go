@@ -4,6 +4,7 @@
 //
 //   - quorum: which sets of servers can commit a record or elect a leader
 //   - election: fast leader election
+//   - origin: where a server's data come from, and who may lead before a quorum of members exists
 //   - zab: the Zab leader and follower; a standalone server is an ensemble of one
 //   - backlog: how long data wait on a link, and how fast it is
 //   - startup: the steps from a server's files to its role, and at a migration's cutover

@@ -29,7 +29,8 @@ func quorumKeys(c *Config) []Key {
 				"the equivalent of `start_as_follower` in ClickHouse Keeper",
 			boolRule(&c.StartAsFollower)),
 		supportedKey("trustEmptyServers", "false",
-			"whether a server that has lost its data may vote before it has caught up, which can lose acknowledged writes. Remove the key after one start",
+			"whether a server that has lost its data may vote before it has caught up, which can lose acknowledged writes. Remove the key after one start. "+
+				"It does not override `troupe ensemble recover`, which is the better way to go on without a majority",
 			oneTimeOverride(&c.TrustEmpty, "a server that has lost its data may vote, so writes that only such servers had acknowledged are lost")),
 		supportedKey(autoFinalizeKey, "true",
 			"whether an upgrade is finalized as soon as all servers run the new release; "+

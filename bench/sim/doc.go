@@ -25,6 +25,7 @@
 //	operator_remedies.go               the remedies that unavailable servers recommend
 //	interrupted_import.go              a failure while an ensemble starts from a backup or from ZooKeeper's files
 //	recovery.go                        a disaster, and 'troupe ensemble recover' on the disks that are left
+//	first_election*_test.go            every mix of disks at a first election
 //	planted_bugs.go, mutate*.go        planted bugs, which show that the checks find bugs
 //
 // What is checked:

@@ -9,13 +9,14 @@ import (
 // firstElectionRun judges a first election by the acknowledged writes, and by what the servers tell the operator.
 // checkInterleaved adds that no two leaders accept writes.
 type firstElectionRun struct {
-	w *world
-	// holders has, for each write that was acknowledged before the run, the servers that start with it.
-	holders     map[string][]*node
-	givenUp     map[string]bool // the writes that the operator has discarded, as a remedy
+	w           *world
+	earlier     []string        // the writes that were acknowledged before the run, and are on its disks
+	givenUp     map[string]bool // the writes that the operator has discarded, or knows to be lost
 	silentSince time.Duration   // since when a leader lacks a write, and no server says so; 0 if that is not the case
+	decoded     map[logEnd]map[string]bool
 	remedies    int
-	lastChange  time.Duration // the end of the last start, failure or remedy
+	lastFailure time.Duration // by when all servers have started, and the failure is over
+	lastChange  time.Duration // that, or the time of the last remedy
 }
 
 const (
@@ -27,16 +28,17 @@ const (
 func newFirstElectionRun(w *world) *firstElectionRun {
 	w.writes = 1000 // later than the names on the disks
 	w.write()
-	return &firstElectionRun{w: w, holders: make(map[string][]*node), givenUp: make(map[string]bool)}
+	return &firstElectionRun{w: w, givenUp: make(map[string]bool), decoded: make(map[logEnd]map[string]bool)}
 }
 
 // expect notes the writes on a server's disk.
 func (r *firstElectionRun) expect(n *node) {
 	for name := range n.disk.writes(n.disk.committed) {
-		if name != "" && name != "zookeeper" {
-			r.holders[name] = append(r.holders[name], n)
+		if name != "" && name != "zookeeper" && !slices.Contains(r.earlier, name) {
+			r.earlier = append(r.earlier, name)
 		}
 	}
+	slices.Sort(r.earlier)
 }
 
 func (r *firstElectionRun) fail(n *node, kind failureKind) {
@@ -53,19 +55,19 @@ func (r *firstElectionRun) running() []*node {
 	return slices.DeleteFunc(slices.Clone(r.w.nodes[:r.w.plan.Servers]), func(n *node) bool { return n.decommissioned })
 }
 
-// watch checks the run until all servers serve. From the given time on, the operator follows the advice of those that do not.
-func (r *firstElectionRun) watch(from time.Duration) {
+// watch checks the run until all servers serve. Once nothing changes any more, the operator follows the advice of those that do not.
+func (r *firstElectionRun) watch() {
 	w := r.w
 	r.checkWrites()
 	allServe := !slices.ContainsFunc(r.running(), func(n *node) bool { return !n.serving })
 	switch {
-	case w.now < from, r.silentSince != 0:
+	case w.now < r.lastFailure, r.silentSince != 0:
 	case allServe && len(w.leaders(false)) == 1:
 		w.finish = done
-	case w.now >= max(from+initTimeout, r.lastChange+remedyTime+initTimeout):
+	case w.now >= r.lastChange+remedyTime:
 		r.followAdvice()
 	}
-	w.after(pollInterval, func() { r.watch(from) })
+	w.after(pollInterval, r.watch)
 }
 
 // checkWrites fails the run if a leader serves without an acknowledged write, and the operator is not told.
@@ -73,13 +75,12 @@ func (r *firstElectionRun) checkWrites() {
 	w := r.w
 	for _, leader := range w.leaders(false) {
 		group := leader.servingGroup()
-		has := leader.disk.writes(leader.tree.AppliedZxid())
-		isUnused := !slices.ContainsFunc(slices.Collect(maps.Keys(r.holders)), func(name string) bool { return has[name] })
-		if isUnused && len(r.holders) > 0 && slices.ContainsFunc(group, func(n *node) bool { return n.disk.awaitsRecovery && n.leader != nil }) {
+		has := leader.topLevelNames()
+		if leader.disk.awaitsRecovery && r.bootstrapped(leader) {
 			w.fail(NoSecondBootstrap, "%v has bootstrapped, although it was told of a recovery: %s", leader, w.describeAll())
 		}
-		for _, name := range slices.Concat(slices.Sorted(maps.Keys(r.holders)), slices.Sorted(maps.Keys(w.acked))) {
-			if has[name] || r.givenUp[name] || r.isReported(name, group) {
+		for _, name := range slices.Concat(r.earlier, slices.Sorted(maps.Keys(w.acked))) {
+			if slices.Contains(has, name) || r.givenUp[name] || r.isReported(name, group) {
 				continue
 			}
 			if r.silentSince == 0 {
@@ -94,16 +95,36 @@ func (r *firstElectionRun) checkWrites() {
 	r.silentSince = 0
 }
 
+// bootstrapped reports whether a leader has none of the earlier writes, although there are some.
+func (r *firstElectionRun) bootstrapped(leader *node) bool {
+	return len(r.earlier) > 0 && !slices.ContainsFunc(leader.topLevelNames(), func(name string) bool { return slices.Contains(r.earlier, name) })
+}
+
 // isReported reports whether the operator can see that a group lacks a write: the group warns of a server that has it, or
 // has refused that server, or reports lost writes.
 func (r *firstElectionRun) isReported(name string, group []*node) bool {
 	if slices.ContainsFunc(group, func(n *node) bool { return len(n.disk.lostWrites) > 0 }) {
+		r.givenUp[name] = true // a recovery would remove the report, but the operator has seen it
 		return true
 	}
 	return slices.ContainsFunc(r.w.nodes, func(holder *node) bool {
 		warns := slices.ContainsFunc(group, func(n *node) bool { return slices.Contains(n.disk.absentVoters, holder.id) })
 		isRefused := holder.alive && !holder.serving
-		last, _ := holder.disk.log.last()
-		return (warns || isRefused) && holder.disk.writes(last)[name]
+		return (warns || isRefused) && r.writesOf(holder)[name]
 	})
+}
+
+// writesOf returns the writes on the disk of a server that does not serve. It decodes each log once.
+func (r *firstElectionRun) writesOf(n *node) map[string]bool {
+	last, sum := n.disk.log.last()
+	key := logEnd{n.disk.state, sum}
+	if r.decoded[key] == nil {
+		r.decoded[key] = n.disk.writes(last)
+	}
+	return r.decoded[key]
+}
+
+type logEnd struct {
+	checkpoint *state
+	sum        uint64
 }

@@ -145,7 +145,9 @@ func (c firstElection) run(seed int, disks *diskSet, trace func(string)) error {
 			}
 			at += gap
 		}
-		r.watch(at)
+		r.lastFailure = at
+		r.lastChange = at
+		r.watch()
 	}
 	_, err := Run(Options{Seed: uint64(seed), Scenario: OperatorMistakes, OperatorPlan: &OperatorPlan{Servers: len(c.disks)}, Trace: trace, script: script})
 	return err

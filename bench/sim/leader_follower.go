@@ -27,7 +27,8 @@ func (n *node) diskState() zab.DiskState {
 	last, _ := d.log.last()
 	return zab.DiskState{Imported: d.imported, UnverifiedImport: d.unverified, AcceptedEpoch: d.accepted, CurrentEpoch: d.current,
 		LastZxid: last, EpochEnds: d.epochEnds(), History: d.history.ValidUpToEpoch(max(d.current, last.Epoch())),
-		ClusterID: d.ensemble, LogIntact: d.logIntact, TrustEmptyServers: n.trustsEmptyServers, Recovered: d.recovery != nil}
+		ClusterID: d.ensemble, LogIntact: d.logIntact, TrustEmptyServers: n.trustsEmptyServers, Recovered: d.recovery != nil,
+		CountsByFile: n.tree != nil && n.servers().CountsByFile()}
 }
 
 // stepElector gives the elector an event, and performs its effects.
@@ -35,7 +36,6 @@ func (n *node) stepElector(e election.Event) {
 	if n.isStuck(electorPart, func() { n.stepElector(e) }) {
 		return
 	}
-	elected := wire.Nobody
 	for _, f := range n.elector.Step(e, nil) {
 		switch f := f.(type) {
 		case election.Send:
@@ -45,13 +45,13 @@ func (n *node) stepElector(e election.Event) {
 		case election.AwaitAbsentVoters:
 			n.after(n.w.o.PlantedBug.bootstrapWait(), func() { n.stepElector(election.TimerExpired(f)) })
 		case election.Elected:
-			elected = f.Leader
+			id := n.lastElectionID
+			n.deliverFromElector(func() { n.performNodeEffects(n.machine.Elected(id, f.Leader, f.Absent...)) })
+		case election.Waiting:
+			n.machine.OnWaiting(f)
 		case election.LeaderLost:
 			n.deliverFromElector(func() { n.leaderLost(f.ReportedBy) })
 		}
-	}
-	if look := n.lastElectionID; elected != wire.Nobody {
-		n.deliverFromElector(func() { n.performNodeEffects(n.machine.Elected(look, elected)) })
 	}
 }
 

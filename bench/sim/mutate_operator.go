@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"troupe/cluster/bootstrap"
-	lifecycle "troupe/cluster/node"
 	"troupe/wire/peermsg"
 )
 
@@ -22,13 +21,4 @@ func (m PlantedBug) alterBootstrapDiscovery(n *node, r bootstrap.DiscoveryRound)
 		r.Answers, r.InStartupGrace = slices.DeleteFunc(r.Answers, func(a bootstrap.ProbeResult) bool { return a.NodeInfo == nil }), false
 	}
 	return r
-}
-
-// alterLocalState lets a planted bug alter a server's description of its disk. With AssumeEqualZxidsMeanEqualTrees, the logs of all standalone
-// servers have the same hashes.
-func (m PlantedBug) alterLocalState(f lifecycle.LocalState) lifecycle.LocalState {
-	if m == AssumeEqualZxidsMeanEqualTrees && f.StandaloneLog.Zxid != 0 {
-		f.StandaloneLog.FirstRecordHash, f.StandaloneLog.LastRecordHash = 1, 1
-	}
-	return f
 }

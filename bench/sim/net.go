@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"troupe/cluster/handshake"
+	"troupe/cluster/origin"
 	"troupe/wire"
 	"troupe/wire/peermsg"
 )
@@ -54,6 +55,7 @@ func (w *world) send(from *node, to wire.ServerID, m peermsg.PeerMessage) {
 		stamped := *info
 		stamped.ClusterVersion = w.o.PlantedBug.claimedVersion(from)
 		stamped.Listed = handshake.ListedRule(s.hellos[s.pair.side(from)])
+		stamped.HasStandaloneData = origin.FromHello(s.hellos[s.pair.side(from)]).At(info.LogPosition).Kind == origin.Standalone
 		m = &stamped
 	}
 	s.transmit(1-s.pair.side(from), m)

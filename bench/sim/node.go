@@ -11,6 +11,7 @@ import (
 	"troupe/cluster/handshake"
 	"troupe/cluster/membership"
 	lifecycle "troupe/cluster/node"
+	"troupe/cluster/origin"
 	"troupe/cluster/quorum"
 	"troupe/cluster/sessions"
 	"troupe/cluster/zab"
@@ -54,6 +55,7 @@ type node struct {
 	corrupt        bool
 	beganAsImport  bool // see startup.ImportTraces.Origin
 	importedZxid   wire.Zxid
+	fingerprint    peermsg.LogFingerprint
 
 	elector              *election.Elector
 	lastElectorMessageAt time.Duration             // when the elector's last message arrives
@@ -252,6 +254,7 @@ func (n *node) startProcess() {
 		n.tail = []*zab.Batch{b}
 	}
 	n.recoverOrigin()
+	n.computeFingerprint()
 	if wasAlive {
 		return
 	}
@@ -344,7 +347,12 @@ func (n *node) onLinkUp(peer wire.ServerID, s *stream) {
 	if n.isRunningMember() && other.isRunningMember() && other.processID() == s.processes[s.pair.side(other)] {
 		n.performNodeEffects(n.machine.OnLinkLineage(n.LocalState(), peer, other.announcedLineage()))
 	}
-	n.stepElector(election.PeerConnected{Peer: peer, HasOtherVoters: handshake.HasOtherVoters(n.servers(), s.hellos[s.pair.side(other)])})
+	hello := s.hellos[s.pair.side(other)]
+	announced := origin.FromHello(hello)
+	if r := n.w.o.Recovery; r != nil && r.ElectsByQuorum {
+		announced = origin.Announced{}
+	}
+	n.stepElector(election.PeerConnected{Peer: peer, Announced: announced, HasOtherVoters: handshake.HasOtherVoters(n.servers(), hello)})
 }
 
 func (n *node) onLinkDown(peer wire.ServerID) {

@@ -50,9 +50,13 @@ func (n *node) StartElection(f lifecycle.StartElection) {
 	p := n.position()
 	n.tracef("starts an election: %+v, ineligible %v, slow %v", p.LogPosition(), f.Ineligible, f.Slow)
 	n.lastElectionID = f.ElectionID
-	n.stepElector(election.StartElection{Config: f.Electorate(p.LatestConfig()), LogPosition: n.w.o.PlantedBug.logPosition(&p), Ineligible: f.Ineligible,
-		RecoveryIsPending: p.RecoveryIsPending() && (n.w.o.Recovery == nil || !n.w.o.Recovery.ElectsByQuorum),
-		UnverifiedImport:  p.UnverifiedImport, HasServed: f.HasServed, WasEmptied: f.WasEmptied, HasStandaloneData: p.HasStandaloneData(), Slow: f.Slow && n.w.o.PlantedBug != ElectSlowVoters})
+	e := f.For(&p)
+	e.LogPosition = n.w.o.PlantedBug.logPosition(&p)
+	e.Slow = e.Slow && n.w.o.PlantedBug != ElectSlowVoters
+	if r := n.w.o.Recovery; r != nil && r.ElectsByQuorum {
+		e.Stored.RecoveryIsPending = false
+	}
+	n.stepElector(e)
 }
 
 // ReloadDiskState implements lifecycle.Host.
@@ -125,6 +129,11 @@ func (n *node) splitBrain(what string, peer peermsg.SplitBrainInfo) {
 
 // ReportAbsentVoters implements lifecycle.Host.
 func (n *node) ReportAbsentVoters(voters []wire.ServerID) {
+	n.tracef("warns of %v", voters)
+}
+
+// StoreAbsentVoters implements lifecycle.Host.
+func (n *node) StoreAbsentVoters(voters []wire.ServerID) {
 	n.tracef("has gone on without %v", voters)
 	n.disk.absentVoters = slices.Concat(n.disk.absentVoters, voters)
 }

@@ -229,8 +229,8 @@ func (n *node) state() string {
 		return fmt.Sprintf("%s is %v of %q, led by %d", n.address(), n, n.disk.ensemble, n.leaderID)
 	}
 	d := n.diagnose()
-	return fmt.Sprintf("%s is %v of %q, and waits: cause %d, unreachable %v, empty %v", n.address(), n, n.disk.ensemble, d.UnavailableCause,
-		d.Unreachable, d.EmptyVoters)
+	return fmt.Sprintf("%s is %v of %q, and waits: cause %d, %+v, unreachable %v, empty %v", n.address(), n, n.disk.ensemble, d.UnavailableCause,
+		d.Wait, d.Unreachable, d.EmptyVoters)
 }
 
 // singleServerConfig returns a static configuration with only one server.

@@ -7,7 +7,7 @@ import (
 
 	"troupe/cluster/bootstrap"
 	lifecycle "troupe/cluster/node"
-	"troupe/wire"
+	"troupe/cluster/origin"
 )
 
 // The simulated operator reads the status of one unavailable server at a time, and follows the advice in it. Each
@@ -285,10 +285,7 @@ func (n *node) restartIfLost(address string) bool {
 // onlyObserversHaveData ends the run if all voters are empty and this observer is not. The remedy is a recovery,
 // which has runs of its own: see RecoveryPlan.
 func (n *node) onlyObserversHaveData(d lifecycle.Diagnosis) bool {
-	mayHaveData := func(id wire.ServerID) bool {
-		return n.machine.LastNotification(id) == nil || n.machine.LastNotification(id).LastZxid != 0
-	}
-	if d.UnavailableCause != lifecycle.Electing || n.LocalState().LastZxid == 0 || slices.ContainsFunc(n.servers().AllVoters(), mayHaveData) {
+	if d.Wait.Cause != origin.OnlyObserver {
 		return false
 	}
 	n.w.result.UnsimulatedRepairs, n.w.finish = 1, done

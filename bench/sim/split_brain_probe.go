@@ -26,7 +26,8 @@ func (n *node) options() lifecycle.Options {
 		SelfManaged: n.selfManaged, CompareLineage: n.w.o.PlantedBug.compareLineage,
 		DeposedLeaderTimeout: lifecycle.DeposedLeaderTimeout(n.w.params.peerTimeout)}
 	o.MayOverrideRules = n.mayOverrideRules
-	o.WasEmptied = (n.disk.emptied || n.disk.awaitsRecovery) && !n.trustsEmptyServers
+	o.WasEmptied = n.disk.emptied
+	o.AwaitsRecovery = n.disk.awaitsRecovery
 	if n.w.o.PlantedBug == LeadFromStaleSnapshot {
 		o.Reconfig = false // planted bug: the server then leads without first probing for a newer membership
 	}
@@ -60,10 +61,9 @@ func (n *node) LocalState() lifecycle.LocalState {
 	f.Recovery = d.recovery.WithPending(d.imported)
 	f.LostWrites = d.lostWrites
 	f.CommittedAddresses = n.activeView().CommittedAddresses()
-	if k := len(d.log.entries); k > 0 && d.log.trimmedZxid == 0 && n.w.o.Scenario == OperatorMistakes {
-		f.StandaloneLog = peermsg.LogFingerprint{Zxid: f.LastZxid, FirstRecordHash: d.log.entries[0].hash, LastRecordHash: d.log.entries[k-1].hash}
-	}
-	return n.w.o.PlantedBug.alterLocalState(f)
+	f.StandaloneLog = n.fingerprint
+	f.TrimmedZxid = d.log.trimmedZxid
+	return f
 }
 
 // addresses returns the addresses at which the server dials the members. After a client's reconfig, server i is at
@@ -193,10 +193,11 @@ func (n *node) hello() peermsg.Hello {
 	d := n.disk
 	f := lifecycle.LocalState{CurrentEpoch: d.current, History: d.history, StoredClusterID: d.ensemble, Imported: n.hasImportedID()}
 	f.LastZxid, _ = d.log.last()
-	h := peermsg.Hello{Server: n.id, ClusterID: f.ClusterID(), Leaderless: !n.serving, Restore: d.restore}
-	h.SplitBrainInfo = &peermsg.SplitBrainInfo{LastZxid: f.LastZxid, Recovery: d.recovery.WithPending(d.imported)}
-	if d.ensemble == "" && !n.beganAsImport {
-		h.SplitBrainInfo.StandaloneLog.Zxid = f.LastZxid
+	h := peermsg.Hello{Server: n.id, ClusterID: f.ClusterID(), Leaderless: !n.serving, Restore: d.restore, StaticMembership: !n.selfManaged}
+	h.File.HasStoredRules = n.view.Quorum.HasStoredRules()
+	h.SplitBrainInfo = &peermsg.SplitBrainInfo{LastZxid: f.LastZxid, EpochHistory: d.history, Recovery: d.recovery.WithPending(d.imported)}
+	if d.ensemble == "" && f.LastZxid == n.fingerprint.Zxid {
+		h.SplitBrainInfo.StandaloneLog = n.fingerprint
 	}
 	if d.logIntact && f.LastZxid != 0 {
 		h.StoredData = peermsg.DataSummary{ClusterID: d.ensemble, LastZxid: f.LastZxid}
@@ -204,14 +205,38 @@ func (n *node) hello() peermsg.Hello {
 	return h
 }
 
+// computeFingerprint hashes a log that belongs to no ensemble, as a starting server does.
+func (n *node) computeFingerprint() {
+	d := n.disk
+	n.fingerprint = peermsg.LogFingerprint{}
+	if last, _ := d.log.last(); last != 0 && d.ensemble == "" && d.logIntact && !d.imported {
+		n.fingerprint = peermsg.LogFingerprint{Zxid: last, FirstRecordHash: n.recordHash(wire.MakeZxid(d.history.Import().First, 1)),
+			LastRecordHash: n.recordHash(last)}
+	}
+}
+
+func (n *node) recordHash(z wire.Zxid) uint64 {
+	e := n.disk.log.at(z)
+	switch {
+	case e == nil:
+		return 0
+	case n.w.o.PlantedBug == AssumeEqualZxidsMeanEqualTrees:
+		return 1
+	}
+	return e.hash
+}
+
 // rejectsPeer reports whether a server rejects another one for its cluster id or its data.
-func (n *node) rejectsPeer(o *node) bool {
+func (n *node) rejectsPeer(o *node) bool { return n.checkPeer(o) != handshake.Accepted }
+
+func (n *node) checkPeer(o *node) handshake.Verdict {
 	own := handshake.LocalState{Hello: n.hello(), ReplacedClusterIDs: n.disk.replaced, MayIncludeStandaloneLog: func(last wire.Zxid) bool {
 		return lifecycle.MayIncludeStandaloneLog(n.disk.log.trimmedZxid, n.disk.epochEnds(), last)
 	}}
+	own.RecordHash = func(z wire.Zxid) (uint64, error) { return n.recordHash(z), nil }
 	own.Hello.StoredData.ClusterID = n.disk.ensemble
 	verdict, _ := handshake.CheckData(own, o.hello()) // the error text only repeats the verdict for people
-	return verdict != handshake.Accepted
+	return verdict
 }
 
 // nodeAt returns the server at an address, or nil.

@@ -3,6 +3,7 @@ package election
 import (
 	"testing"
 
+	"troupe/cluster/origin"
 	"troupe/cluster/quorum"
 	"troupe/wire"
 	"troupe/wire/peermsg"
@@ -90,8 +91,8 @@ func TestBootstrap_WaitsLongerForVoterWhoseQuorumPortIsOpen(t *testing.T) {
 	for n := 1; ; n++ {
 		out := e.Step(TimerExpired{await}, nil)
 		if elected(out) == 2 {
-			if n != maxWaitPeriods {
-				t.Errorf("elected after %d periods, want maxWaitPeriods", n)
+			if n != origin.MaxPeriods {
+				t.Errorf("elected after %d periods, want origin.MaxPeriods", n)
 			}
 			return
 		}
@@ -114,8 +115,8 @@ func TestBootstrap_WaitsAgainForRestartedVoter(t *testing.T) {
 		"refuses links":   {0, true, 1},
 		"reads once":      {1, false, 3},
 		"reads for long":  {4, false, 6},
-		"reads for ever":  {maxWaitPeriods, false, maxWaitPeriods},
-		"reads, refuses":  {1, true, maxWaitPeriods},
+		"reads for ever":  {origin.MaxPeriods, false, origin.MaxPeriods},
+		"reads, refuses":  {1, true, origin.MaxPeriods},
 		"does not answer": {0, false, 1},
 	} {
 		e, await := empty(t, StartElection{LogPosition: nothing})
@@ -212,7 +213,7 @@ func TestBootstrap_EmptiedServerVotesOnlyForData(t *testing.T) {
 		e.Step(StartElection{Config: three, LogPosition: nothing, WasEmptied: true}, nil)
 		e.Step(PeerConnected{Peer: 3}, nil)
 		e.Step(Received{3, looking(3, c.candidate)}, nil)
-		if got := e.bestCandidate(); got != c.want {
+		if got := e.State().Leader; got != c.want {
 			t.Errorf("%s: the emptied server votes for %d, want %d", name, got, c.want)
 		}
 	}
@@ -288,10 +289,8 @@ func TestBootstrap_WaitsAccordingToWhatALinkedVoterSays(t *testing.T) {
 		periods int
 	}{
 		"it has data, but must not lead": {unelectable(wire.Nobody, has(1, 5)), wire.Nobody, 0},
-		"it is loading":                  {inState(peermsg.Observing, wire.Nobody, trusted), 2, maxWaitPeriods},
-		"it has waited, and follows":     {inState(peermsg.Following, 2, trusted), 2, 0},
+		"it is loading":                  {inState(peermsg.Observing, wire.Nobody, trusted), 2, origin.MaxPeriods},
 		"it follows another server":      {inState(peermsg.Following, 5, trusted), 2, 1},
-		"it follows without a vote":      {&peermsg.Notification{State: peermsg.Following, Leader: 2}, 2, 1},
 	} {
 		peers := notifications{1: looking(2, trusted), 3: unelectable(2, trusted), 4: c.fourth}
 		if leader, periods := settle(enter(StartElection{Config: fiveVoters}, peers)); leader != c.leader || periods != c.periods {
@@ -321,7 +320,7 @@ func TestBootstrap_FromImportedDataNeedsEveryVoter(t *testing.T) {
 }
 
 func TestBootstrap_ServerWithStandaloneDataElectsNoEmptyServer(t *testing.T) {
-	start := StartElection{Config: three, LogPosition: has(0, 5), HasStandaloneData: true, Ineligible: true}
+	start := StartElection{Config: three, LogPosition: has(0, 5), Stored: origin.Stored{CountsByFile: true}, Ineligible: true}
 	if got, _ := settle(enter(start, notifications{1: looking(1, nothing)})); got != wire.Nobody {
 		t.Errorf("elected %d, want nobody", got)
 	}

@@ -11,16 +11,11 @@
 // An election only nominates a leader. Safety comes from package zab, whose epochs ensure that there is one established
 // leader at a time, and that it has every committed record.
 //
-// A server that may have lost acknowledged records (LostLog) votes like any other, but does not count towards a quorum,
-// except at bootstrap (quorum.MayBootstrap).
-//
-// An empty leader is elected only after every voter has reported that it is empty too, or has been unreachable for some
-// time: see bootstrap.go.
+// A server that may have lost acknowledged records (LostLog) votes like any other, but usually does not count towards a
+// quorum. Package origin decides when it does, which candidates get no vote, and how long to wait for silent voters.
 //
 // A server restored from a backup is not electable while it can reach a candidate whose data is at least as recent and
 // has been served to clients (StartElection.UnverifiedImport).
-//
-// The first election after a recovery waits for every voter, and the newest disk wins: see recovery.go.
 //
 // A server with slow links or a slow disk is electable only if no other server can lead: see slow_server.go.
 //

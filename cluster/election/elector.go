@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"time"
 
+	"troupe/cluster/origin"
 	"troupe/cluster/quorum"
 	"troupe/wire"
 	"troupe/wire/peermsg"
@@ -24,6 +25,7 @@ type (
 	// under other voters than this empty server's file lists, so that this server must join, and not bootstrap.
 	PeerConnected struct {
 		Peer           wire.ServerID
+		Announced      origin.Announced
 		HasOtherVoters bool
 	}
 	// PeerDisconnected says that another server is no longer reachable.
@@ -38,19 +40,18 @@ type (
 	// An Ineligible server must not become leader. UnverifiedImport means that the tree comes from a backup or another
 	// implementation; the server then defers to any reachable candidate that has all its records and has served
 	// clients. HasServed means that this process has already served clients under some leader. WasEmptied means that a
-	// repair has discarded this server's data, so the server knows that the ensemble exists.
+	// repair or a recovery has left this server empty, so the server knows that the ensemble exists.
 	StartElection struct {
 		LogPosition                                         peermsg.LogPosition
 		Config                                              quorum.Config
 		Ineligible, UnverifiedImport, HasServed, WasEmptied bool
 		Slow                                                bool // the server leads only if no other one can
-		HasStandaloneData                                   bool // see the method of zab.Position
-		RecoveryIsPending                                   bool // see recovery.go
+		Stored                                              origin.Stored
 	}
 	// PeerProbeResult reports what is known about a server that sends no notifications. Listening means that its quorum
 	// port accepts connections, so it may be loading its data. HasData means that its Hello or its client port revealed
 	// data, and HasOlderData that the data predates this server's ensemble. HasData and HasOlderData stay set until the
-	// peer connects.
+	// peer reports its position.
 	PeerProbeResult struct {
 		Peer                             wire.ServerID
 		Listening, HasData, HasOlderData bool
@@ -72,15 +73,23 @@ type (
 		To           wire.ServerID
 		Notification *peermsg.Notification
 	}
-	// Elected ends an election: this server leads if it is Leader, and otherwise joins Leader.
-	Elected struct{ Leader wire.ServerID }
+	// Elected ends an election: this server leads if it is Leader, and otherwise joins Leader. See origin.Verdict for Absent.
+	Elected struct {
+		Leader wire.ServerID
+		Absent []wire.ServerID
+	}
+	// Waiting says why the election does not end. Once it has, only AllVotesCount remains: see origin.Verdict.
+	Waiting struct {
+		origin.Wait
+		AllVotesCount bool
+	}
 	// LeaderLost says that this server must start a new election, because its chosen leader, ReportedBy, has stopped
 	// leading or will not lead after all. If ReportedBy is this server, a quorum follows another leader.
 	LeaderLost struct{ ReportedBy wire.ServerID }
 	// StartFinalizeTimer asks for a TimerExpired with the same TimerID after FinalizeWait.
 	StartFinalizeTimer struct{ TimerID uint64 }
-	// AwaitAbsentVoters asks for a TimerExpired with the same TimerID after one period of waiting for unreachable
-	// voters. A quorum of empty servers waits like this before it bootstraps without them: see maxWaitPeriods.
+	// AwaitAbsentVoters asks for a TimerExpired with the same TimerID after one period of waiting for silent
+	// voters, which lasts initLimit.
 	AwaitAbsentVoters struct{ TimerID uint64 }
 )
 
@@ -95,34 +104,34 @@ func (TimerExpired) event()        {}
 func (PeerProbeResult) event()     {}
 func (Send) effect()               {}
 func (Elected) effect()            {}
+func (Waiting) effect()            {}
 func (LeaderLost) effect()         {}
 func (StartFinalizeTimer) effect() {}
 func (AwaitAbsentVoters) effect()  {}
 
 // Elector is the state machine that runs fast leader election on one server.
 type Elector struct {
-	self              wire.ServerID
-	isVoter           bool
-	config            quorum.Config
-	quorum            quorum.Quorum // the quorum rule of config
-	ownNotification   peermsg.Notification
-	ineligible        bool
-	unverified        bool
-	recoveryIsPending bool
-	slow              bool                                    // see standIfNeeded
-	peers             map[wire.ServerID]*peermsg.Notification // latest notification of each connected peer; nil until the first
-	peerOrder         []wire.ServerID                         // keys of peers; iterating over it keeps simulations deterministic
-	lastTimerID       uint64                                  // id of the last timer that was started
-	finalizeTimerID   uint64                                  // id of the last finalize timer
-	finalizeStarted   bool                                    // a finalize timer was started for the current votes
-	finalizeExpired   bool                                    // the finalize timer has expired
-	bootstrapState
+	self            wire.ServerID
+	isVoter         bool
+	config          quorum.Config
+	quorum          quorum.Quorum // the quorum rule of config
+	ownNotification peermsg.Notification
+	ineligible      bool
+	unverified      bool
+	slow            bool                                    // see standIfNeeded
+	peers           map[wire.ServerID]*peermsg.Notification // latest notification of each connected peer; nil until the first
+	peerOrder       []wire.ServerID                         // keys of peers; iterating over it keeps simulations deterministic
+	lastTimerID     uint64                                  // id of the last timer that was started
+	finalizeTimerID uint64                                  // id of the last finalize timer
+	finalizeStarted bool                                    // a finalize timer was started for the current votes
+	finalizeExpired bool                                    // the finalize timer has expired
+	origins
 }
 
 // New returns a server's elector. It does not vote before StartElection.
 func New(self wire.ServerID, c quorum.Config) *Elector {
 	e := &Elector{self: self, peers: make(map[wire.ServerID]*peermsg.Notification),
-		bootstrapState: bootstrapState{lastProbes: make(map[wire.ServerID]PeerProbeResult), departedLogs: make(map[wire.ServerID]wire.Zxid)}}
+		origins: origins{announced: make(map[wire.ServerID]origin.Announced), known: make(map[wire.ServerID]origin.Server)}}
 	e.ownNotification = peermsg.Notification{State: peermsg.Observing, Leader: wire.Nobody}
 	e.configure(c)
 	return e
@@ -130,10 +139,7 @@ func New(self wire.ServerID, c quorum.Config) *Elector {
 
 func (e *Elector) configure(c quorum.Config) {
 	e.config = c
-	e.quorum = c.Quorum()
-	if c.FileRelaxesQuorum() { // the nominee decides whether the smaller quorum will do
-		e.quorum = c.Static.File.Quorum()
-	}
+	e.quorum = c.ElectionQuorum()
 	e.isVoter = c.IsVoter(e.self)
 	e.ownNotification.Voter = e.isVoter
 }
@@ -151,24 +157,18 @@ func (e *Elector) Step(ev Event, out []Effect) []Effect {
 		}
 		e.peers[ev.Peer] = nil
 		e.sawOtherVoters = e.sawOtherVoters || ev.HasOtherVoters
-		delete(e.lastProbes, ev.Peer)
+		e.announced[ev.Peer] = ev.Announced
+		e.noteSilent(ev.Peer, true)
 		what := e.ownNotification
 		out = append(out, Send{ev.Peer, &what})
 	case PeerDisconnected:
-		if n := e.peers[ev.Peer]; n != nil && n.LastZxid != 0 {
-			e.lastProbes[ev.Peer] = PeerProbeResult{Peer: ev.Peer, HasData: true}
-			if isStandaloneLog(n.LogPosition) {
-				e.departedLogs[ev.Peer] = n.LastZxid
-			}
-		}
+		e.noteSilent(ev.Peer, false)
 		delete(e.peers, ev.Peer)
 		e.peerOrder = without(e.peerOrder, ev.Peer)
 	case Received:
 		if last, up := e.peers[ev.From]; up {
 			e.peers[ev.From] = ev.Notification
-			if !e.isSilent(ev.From) {
-				delete(e.departedLogs, ev.From)
-			}
+			e.noteReport(ev.From, ev.Notification)
 			if e.ownNotification.State != peermsg.Looking && e.ownNotification.Leader == ev.From && hasSteppedDown(ev.From, last, ev.Notification) {
 				out = append(out, LeaderLost{ev.From})
 			}
@@ -186,10 +186,9 @@ func (e *Elector) Step(ev Event, out []Effect) []Effect {
 		e.unverified = ev.UnverifiedImport
 		e.finalizeStarted = false
 		e.finalizeExpired = false
-		e.recoveryIsPending = ev.RecoveryIsPending
+		e.stored = ev.Stored
 		e.hasServed = ev.HasServed
 		e.wasEmptied = ev.WasEmptied
-		e.hasStandaloneData = ev.HasStandaloneData
 	case PeerProbeResult:
 		e.onProbeResult(ev)
 	case PositionChanged:
@@ -220,8 +219,9 @@ func (e *Elector) Step(ev Event, out []Effect) []Effect {
 			out = append(out, Send{id, &what})
 		}
 	}
+	out = e.reportWait(out)
 	if elected != wire.Nobody {
-		out = append(out, Elected{elected})
+		out = append(out, Elected{Leader: elected, Absent: e.absentVoters(elected, before.Leader)})
 	}
 	return out
 }
@@ -233,8 +233,8 @@ func (e *Elector) isElectable() bool {
 		return false
 	case e.ineligible, e.slow:
 		return false
-	case e.recoveryIsPending && !e.hasNewestDisk():
-		return false
+	case e.view().Servers[e.self].Kind == origin.Recovered && e.judge(e.self).Wait.Cause != origin.NoWait:
+		return false // release 0.10.0 votes for any recovered disk that stands
 	case e.unverified && e.reachesServedCandidate():
 		return false
 	}
@@ -268,24 +268,28 @@ func (e *Elector) chooseVote(out []Effect) (wire.ServerID, []Effect) {
 		return l, out
 	}
 	e.ownNotification.Leader = e.bestCandidate()
-	if e.abstains() || e.lacksDepartedWrites(e.ownNotification.Leader) {
+	// A worse candidate gets no vote either: it would vote for the better one, and each would wait for the other.
+	if best := e.ownNotification.Leader; e.abstains() || best != wire.Nobody && e.judge(best).Veto {
 		e.ownNotification.Leader = wire.Nobody
 	}
 	if !e.isVoter && e.ownNotification.Leader != e.self { // an observer only announces its vote, which counts if a newer membership has made it a voter
 		return wire.Nobody, out
 	}
-	ready := e.ownNotification.Leader != wire.Nobody && e.quorumAgrees() && !e.awaitsListedVoters()
-	if ready {
-		ready, out = e.mayBootstrap(out)
-	} else if e.growsFromStandalone() {
-		ready, out = e.awaitVoters(peermsg.LogPosition{}, out)
+	ready := false
+	if candidate := e.ownNotification.Leader; candidate != wire.Nobody {
+		verdict := e.judge(candidate)
+		hasVotes := e.quorumAgrees(verdict) && !e.awaitsListedVoters()
+		if hasVotes && verdict.Wait.Cause == origin.SilentVoters {
+			out = e.startWaitPeriod(out)
+		}
+		ready = hasVotes && verdict.Wait.Cause == origin.NoWait
 	}
 	if !ready {
 		e.finalizeStarted = false
 		e.finalizeExpired = false
 		return wire.Nobody, out
 	}
-	if !e.isUnanimous() && !e.finalizeExpired {
+	if len(e.dissenters()) > 0 && !e.finalizeExpired {
 		if !e.finalizeStarted {
 			e.finalizeStarted = true
 			e.lastTimerID++
@@ -371,7 +375,7 @@ func (e *Elector) reachesServedCandidate() bool {
 func (e *Elector) bestCandidate() wire.ServerID {
 	best := wire.Nobody
 	var has peermsg.LogPosition
-	if e.ownNotification.Electable && !e.wouldIgnoreData(e.ownNotification.LogPosition) {
+	if e.ownNotification.Electable {
 		best = e.self
 		has = e.ownNotification.LogPosition
 	}
@@ -381,7 +385,7 @@ func (e *Elector) bestCandidate() wire.ServerID {
 			continue
 		}
 		isCandidate := n.State == peermsg.Looking || e.isAhead(n)
-		if !isCandidate || e.wouldIgnoreData(n.LogPosition) || e.lacksRecoveredData(n.LogPosition) {
+		if !isCandidate {
 			continue
 		}
 		if best == wire.Nobody || isBetterCandidate(n.LogPosition, id, has, best) {
@@ -416,36 +420,16 @@ func (e *Elector) votesForSameCandidate(id wire.ServerID) bool {
 	return n.State == peermsg.Looking || n.State == peermsg.Following
 }
 
-// quorumAgrees reports whether a quorum that includes the candidate votes as this server does. A server that may have lost
-// its log counts only at bootstrap.
-func (e *Elector) quorumAgrees() bool {
-	intact := make(map[wire.ServerID]bool)
-	all := make(map[wire.ServerID]bool)
-	note := func(id wire.ServerID, c peermsg.LogPosition) {
-		all[id] = true
-		if !c.LostLog {
-			intact[id] = true
-		}
-	}
-	note(e.self, e.ownNotification.LogPosition)
-	known := []peermsg.LogPosition{e.ownNotification.LogPosition}
-	for _, id := range e.peerOrder {
-		n := e.peers[id]
-		if n == nil || !e.config.IsVoter(id) {
-			continue
-		}
-		known = append(known, n.LogPosition)
-		if e.votesForSameCandidate(id) {
-			note(id, n.LogPosition)
-		}
-	}
-	if e.ownNotification.Leader != e.self && !e.votesForSameCandidate(e.ownNotification.Leader) {
+// quorumAgrees reports whether a quorum that includes the candidate votes as this server does.
+func (e *Elector) quorumAgrees(verdict origin.Verdict) bool {
+	votes := e.agreeingServers()
+	if !votes[e.ownNotification.Leader] {
 		return false
 	}
-	if quorum.MayBootstrap(len(known) == len(e.config.AllVoters()), known...) {
-		return e.quorum.IsQuorum(all)
+	for id := range votes {
+		votes[id] = votes[id] && (verdict.AllVotesCount || !e.known[id].LostLog)
 	}
-	return e.quorum.IsQuorum(intact)
+	return e.quorum.IsQuorum(votes)
 }
 
 // awaitsListedVoters reports whether a sole voter lacks the votes of a quorum of its edited file. It does not lead without
@@ -464,14 +448,4 @@ func (e *Elector) agreeingServers() map[wire.ServerID]bool {
 		votes[id] = e.votesForSameCandidate(id)
 	}
 	return votes
-}
-
-// isUnanimous reports whether all reachable voters vote as this server does.
-func (e *Elector) isUnanimous() bool {
-	for _, id := range e.peerOrder {
-		if e.config.IsVoter(id) && !e.votesForSameCandidate(id) {
-			return false
-		}
-	}
-	return true
 }

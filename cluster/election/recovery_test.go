@@ -3,6 +3,7 @@ package election
 import (
 	"testing"
 
+	"troupe/cluster/origin"
 	"troupe/cluster/quorum"
 	"troupe/wire"
 	"troupe/wire/peermsg"
@@ -31,7 +32,7 @@ func TestElector_RecoveredDiskStandsOnlyIfItIsTheNewestOfAll(t *testing.T) {
 	} {
 		config := quorum.Config{Voters: []wire.ServerID{1, 2, 3}, Observers: []wire.ServerID{4}}
 		e := New(1, config)
-		e.Step(StartElection{Config: config, LogPosition: at(5).LogPosition, RecoveryIsPending: true}, nil)
+		e.Step(StartElection{Config: config, LogPosition: at(5).LogPosition, Stored: origin.Stored{RecoveryIsPending: true}}, nil)
 		for id, n := range c.peers {
 			e.Step(PeerConnected{Peer: id}, nil)
 			e.Step(Received{From: id, Notification: n}, nil)

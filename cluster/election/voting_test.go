@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"troupe/actors/actortest/require"
+	"troupe/cluster/origin"
 	"troupe/cluster/quorum"
 	"troupe/wire"
 	"troupe/wire/peermsg"
@@ -45,7 +46,7 @@ func enter(start StartElection, peers notifications, earlier ...Event) (*Elector
 
 // settle fires all timers. It returns the leader, if any, and the number of periods spent waiting for absent voters.
 func settle(e *Elector, out []Effect) (leader wire.ServerID, periods int) {
-	for periods <= maxWaitPeriods {
+	for periods <= origin.MaxPeriods {
 		if timer, started := find[StartFinalizeTimer](out); started {
 			out = e.Step(TimerExpired(timer), nil)
 		} else if timer, started := find[AwaitAbsentVoters](out); started {

@@ -27,6 +27,8 @@ type LocalState struct {
 	// MayIncludeStandaloneLog reports whether this server's log may have begun as a copy of a standalone server's log that ends at
 	// the given zxid. See node.MayIncludeStandaloneLog.
 	MayIncludeStandaloneLog func(wire.Zxid) bool
+	// RecordHash returns the hash of a record of this server's log, or 0 if the log does not have that zxid.
+	RecordHash func(wire.Zxid) (uint64, error)
 }
 
 // Verdict says whether a peer's data are compatible with this server's.
@@ -39,6 +41,8 @@ const (
 	UnrelatedData             // both have data, and neither history includes the other
 	ClusterIDMismatch         // the cluster ids differ
 	RecoveryConflict          // one server was recovered; the other has data that are not part of that recovery
+	Forked                    // both have the same standalone data up to some record, and other records since
+	Unreadable                // this server cannot read its log to compare it
 )
 
 // CheckData compares the data of two servers. Unless it accepts the peer, the error says why.
@@ -51,6 +55,9 @@ func CheckData(own LocalState, peer peermsg.Hello) (Verdict, error) {
 	}
 	if err := restore.CheckCompatible(own.Hello, peer, own.ReplacedClusterIDs); err != nil {
 		return RestoreConflict, err
+	}
+	if verdict, err := checkStandaloneLogs(own, peer); err != nil {
+		return verdict, err
 	}
 	sameRecovery := own.Hello.Recovery() != nil && peer.Recovery() != nil
 	if !sameRecovery && peer.StoredData.LastZxid != 0 && node.HaveUnrelatedData(own.Hello.ClusterID, peer, own.MayIncludeStandaloneLog) {
@@ -83,7 +90,7 @@ func CheckClusterID(own string, peer peermsg.Hello) error {
 	if strings.HasPrefix(own, node.ImportedClusterID) && strings.HasPrefix(theirs, node.ImportedClusterID) {
 		err = fmt.Errorf("%w. Both ensembles began with data from a backup or an import. Stop the side that should not run. "+
 			"If one server was missed during a restore, stop it, restore the same backup on it, and start it again. "+
-			"To keep that server's data instead, see Split brain in 'troupe help self-managed'", err)
+			"To keep that server's data instead, see Split brain in 'troupe help recovery'", err)
 	}
 	return err
 }

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"troupe/actors/actortest/require"
+	"troupe/cluster/election"
+	"troupe/cluster/origin"
 	"troupe/cluster/quorum"
 	"troupe/cluster/zab"
 	"troupe/wire"
@@ -99,28 +101,28 @@ func TestDiagnose_NamesTheVotersThatAQuorumLacks(t *testing.T) {
 	emptied := withDisk(zab.DiskState{})
 	removed := withConfig(quorum.Config{Voters: ids{1}})
 	for name, c := range map[string]struct {
-		steps                      outageSteps
-		cause                      UnavailableCause
-		size                       int
-		unreachable, empty, former ids
+		steps              outageSteps
+		cause              UnavailableCause
+		size               int
+		unreachable, empty ids
 	}{
-		"alone":               {nil, NoQuorum, 2, ids{1, 2}, nil, nil},
-		"alone, with groups":  {outageSteps{withConfig(grouped)}, NoQuorum, 0, ids{1, 2}, nil, nil},
-		"alone, in a change":  {outageSteps{edited(five, three, five)}, NoQuorum, 0, ids{1, 2, 3, 4}, nil, nil},
-		"a quorum":            {outageSteps{intactPeer(1)}, Electing, 2, ids{2}, nil, nil},
-		"an empty peer":       {outageSteps{emptyPeer(1)}, QuorumDataLost, 2, ids{2}, ids{1}, nil},
-		"an empty disk":       {outageSteps{emptied, intactPeer(1)}, QuorumDataLost, 2, ids{2}, ids{self}, nil},
-		"a bootstrap":         {outageSteps{emptied, emptyPeer(1)}, Electing, 2, ids{2}, ids{1, self}, nil},
-		"removed":             {outageSteps{removed}, NotMember, 1, ids{1}, nil, nil},
-		"removed, but linked": {outageSteps{removed, intactPeer(1)}, Electing, 1, nil, nil, nil},
-		"a sole voter grows":  {outageSteps{edited(three, ids{self})}, NoQuorum, 2, ids{1, 2}, nil, nil},
-		"shrunk, and alone":   {outageSteps{edited(three, five)}, NoQuorum, 3, ids{1, 2, 3, 4}, nil, nil},
-		"shrunk too early":    {outageSteps{edited(three, five), intactPeer(1)}, FormerQuorumLost, 3, ids{2, 3, 4}, nil, ids{2, 3, 4}},
-		"shrunk, one empty":   {outageSteps{edited(three, five), intactPeer(1), emptyPeer(2)}, FormerQuorumLost, 3, ids{3, 4}, ids{2}, ids{3, 4, 2}},
-		"shrunk, all running": {outageSteps{edited(three, five), intactPeer(1), intactPeer(2)}, Electing, 3, ids{3, 4}, nil, nil},
+		"alone":               {nil, NoQuorum, 2, ids{1, 2}, nil},
+		"alone, with groups":  {outageSteps{withConfig(grouped)}, NoQuorum, 0, ids{1, 2}, nil},
+		"alone, in a change":  {outageSteps{edited(five, three, five)}, NoQuorum, 0, ids{1, 2, 3, 4}, nil},
+		"a quorum":            {outageSteps{intactPeer(1)}, Electing, 2, ids{2}, nil},
+		"an empty peer":       {outageSteps{emptyPeer(1)}, QuorumDataLost, 2, ids{2}, ids{1}},
+		"an empty disk":       {outageSteps{emptied, intactPeer(1)}, QuorumDataLost, 2, ids{2}, ids{self}},
+		"a bootstrap":         {outageSteps{emptied, emptyPeer(1)}, Electing, 2, ids{2}, ids{1, self}},
+		"removed":             {outageSteps{removed}, NotMember, 1, ids{1}, nil},
+		"removed, but linked": {outageSteps{removed, intactPeer(1)}, Electing, 1, nil, nil},
+		"a sole voter grows":  {outageSteps{edited(three, ids{self})}, NoQuorum, 2, ids{1, 2}, nil},
+		"shrunk, and alone":   {outageSteps{edited(three, five)}, NoQuorum, 3, ids{1, 2, 3, 4}, nil},
+		"shrunk too early":    {outageSteps{edited(three, five), intactPeer(1)}, FormerQuorumLost, 3, ids{2, 3, 4}, nil},
+		"shrunk, one empty":   {outageSteps{edited(three, five), intactPeer(1), emptyPeer(2)}, FormerQuorumLost, 3, ids{3, 4}, ids{2}},
+		"shrunk, all running": {outageSteps{edited(three, five), intactPeer(1), intactPeer(2)}, Electing, 3, ids{3, 4}, nil},
 	} {
 		want := Diagnosis{UnavailableCause: c.cause, QuorumSize: c.size, Unreachable: c.unreachable, EmptyVoters: c.empty,
-			MissingFormerVoters: c.former, Leader: wire.Nobody}
+			Leader: wire.Nobody}
 		if got := c.steps.diagnose(); !reflect.DeepEqual(got, want) {
 			t.Errorf("%s:\n got %+v\nwant %+v", name, got, want)
 		}
@@ -141,7 +143,7 @@ func TestDiagnose_SaysWhyAServerThatReachesAQuorumDoesNotServe(t *testing.T) {
 	otherData := func(o *outage) {
 		o.OnPeerLineage(standaloneState(), peermsg.SplitBrainInfo{Server: 2, StandaloneLog: peermsg.LogFingerprint{FirstRecordHash: 7}}, true)
 	}
-	standalone := withDisk(zab.DiskState{LogIntact: true, LastZxid: 5})
+	standalone := withDisk(zab.DiskState{CountsByFile: true, LogIntact: true, LastZxid: 5})
 	imported := withDisk(zab.DiskState{LogIntact: true, LastZxid: 5, Imported: true})
 	const nobody = wire.Nobody
 	for name, c := range map[string]struct {
@@ -224,29 +226,34 @@ func ranAlone(id wire.ServerID, hash uint64) func(*outage) {
 	}
 }
 
-func TestDiagnose_EmptyVotersHaveLostNothingIfAStandaloneServerGrows(t *testing.T) {
-	file, err := facts(1, 2, self).Config.WithStoredRules(nil)
-	require.NoError(t, err)
-	standalone := withDisk(zab.DiskState{LogIntact: true, LastZxid: 5})
+func waits(cause origin.Cause, servers ...wire.ServerID) func(*outage) {
+	return func(o *outage) { o.OnWaiting(election.Waiting{Wait: origin.Wait{Cause: cause, Servers: servers}}) }
+}
+
+func allVotesCount(o *outage) { o.OnWaiting(election.Waiting{AllVotesCount: true}) }
+
+func TestDiagnose_UsesTheElectorsVerdict(t *testing.T) {
 	empty := withDisk(zab.DiskState{})
-	knowsOf := func(cluster string) func(*outage) { return func(o *outage) { o.PeerHasData(cluster) } }
+	partial := withDisk(zab.DiskState{LastZxid: 5})
+	trusted := withDisk(zab.DiskState{TrustEmptyServers: true})
+	partialPeer := func(o *outage) {
+		o.Received(1, &peermsg.Notification{State: peermsg.Looking, LogPosition: peermsg.LogPosition{LostLog: true, LastZxid: 5}})
+	}
 	for name, c := range map[string]struct {
 		steps outageSteps
 		want  UnavailableCause
 	}{
-		"the standalone server":   {outageSteps{withConfig(file), standalone, emptyPeer(1)}, Electing},
-		"it knows of an ensemble": {outageSteps{withConfig(file), standalone, emptyPeer(1), knowsOf("e")}, QuorumDataLost},
-		"another runs standalone": {outageSteps{withConfig(file), standalone, emptyPeer(1), knowsOf("")}, Electing},
+		"the empty voters count":  {outageSteps{emptyPeer(1), allVotesCount}, Electing},
+		"an import needs all":     {outageSteps{emptyPeer(1), waits(origin.ImportNeedsAll, 2)}, FirstElectionWaits},
+		"a voter with data":       {outageSteps{empty, emptyPeer(1), waits(origin.SilentWithData, 2)}, FirstElectionWaits},
+		"this copy is partial":    {outageSteps{partial, emptyPeer(1)}, QuorumDataLost},
+		"that copy is partial":    {outageSteps{empty, partialPeer}, QuorumDataLost},
 		"two have different data": {outageSteps{empty, ranAlone(1, 7), ranAlone(2, 8)}, PeersDataDiffer},
 		"two have the same data":  {outageSteps{empty, ranAlone(1, 7), ranAlone(2, 7)}, Electing},
-		"one of them was emptied": {outageSteps{empty, ranAlone(1, 7), ranAlone(2, 8), emptyPeer(2), knowsOf("")}, Electing},
-		"a new server":            {outageSteps{empty, intactPeer(1), knowsOf("")}, Electing},
-		"its peer is a member":    {outageSteps{empty, intactPeer(1), knowsOf("e")}, QuorumDataLost},
-		"the third is a member":   {outageSteps{empty, intactPeer(1), knowsOf(""), knowsOf("e")}, QuorumDataLost},
-		"two of five have data": {outageSteps{withConfig(facts(1, 2, 3, 4, self).Config), empty, intactPeer(1), intactPeer(2), knowsOf("")},
-			Electing},
-		"two of five are members": {outageSteps{withConfig(facts(1, 2, 3, 4, self).Config), empty, intactPeer(1), intactPeer(2), knowsOf("e")},
-			QuorumDataLost},
+		"a repair has emptied it": {outageSteps{withOptions(Options{WasEmptied: true}), empty, emptyPeer(1), waits(origin.MustJoin)}, JoinOnly},
+		"trust overrides that":    {outageSteps{withOptions(Options{WasEmptied: true}), trusted, intactPeer(1)}, Electing},
+		"but not a recovery":      {outageSteps{withOptions(Options{AwaitsRecovery: true}), trusted, intactPeer(1)}, JoinOnly},
+		"which the status names":  {outageSteps{withOptions(Options{AwaitsRecovery: true}), empty, emptyPeer(1), waits(origin.MustJoin)}, FirstElectionWaits},
 	} {
 		if got := c.steps.diagnose().UnavailableCause; got != c.want {
 			t.Errorf("%s: cause = %d, want %d", name, got, c.want)

@@ -3,6 +3,7 @@ package node
 import (
 	"time"
 
+	"troupe/cluster/election"
 	"troupe/cluster/zab"
 	"troupe/wire"
 	"troupe/wire/peermsg"
@@ -45,6 +46,7 @@ type Host interface {
 	ReportFenced(ReportFenced)
 	ReportSplitBrain(ReportSplitBrain)
 	ReportLostWrites([]peermsg.LostWrites)
+	StoreAbsentVoters([]wire.ServerID)
 	ReportAbsentVoters([]wire.ServerID)
 	ReportRecovery(ReportRecovery)
 	ReportFencedCopy(ReportFencedCopy)
@@ -90,7 +92,6 @@ type (
 	// Serve lets the leader or follower serve clients.
 	Serve struct {
 		FirstOfLeadership bool // first Serve since this role started
-		FirstOfProcess    bool // the first Serve since the process started, or since it reset its epochs
 	}
 	// Suspend tells clients that there is no leader.
 	Suspend struct{}
@@ -137,7 +138,10 @@ type (
 	}
 	// ReportLostWrites merges reports into LocalState.LostWrites, and stores the result before any snapshot is installed.
 	ReportLostWrites struct{ Reports []peermsg.LostWrites }
-	// ReportAbsentVoters reports the voters that were unreachable when the ensemble bootstrapped empty.
+	// StoreAbsentVoters persists voters without which an election has gone on, each until it links. After a restart, the host
+	// warns of them.
+	StoreAbsentVoters struct{ Voters []wire.ServerID }
+	// ReportAbsentVoters warns of such voters, each until it links.
 	ReportAbsentVoters struct{ Voters []wire.ServerID }
 	// ReportRecovery reports that this server's disk has won the first election after a recovery.
 	ReportRecovery struct {
@@ -153,12 +157,19 @@ type (
 	CloseLinksAndStop struct{}
 )
 
+// For returns the elector's event, given the position that the host has loaded from e.Disk.
+func (e StartElection) For(p *zab.Position) election.StartElection {
+	return election.StartElection{LogPosition: p.LogPosition(), Stored: p.Stored(), Config: e.Electorate(p.LatestConfig()),
+		Ineligible: e.Ineligible, Slow: e.Slow, UnverifiedImport: p.UnverifiedImport, HasServed: e.HasServed, WasEmptied: e.WasEmptied}
+}
+
 func (FlushLog) perform(_ *Machine, h Host)           { h.FlushLog() }
 func (ResetEpochs) perform(_ *Machine, h Host)        { h.ResetEpochs() }
 func (e StartElection) perform(_ *Machine, h Host)    { h.StartElection(e) }
 func (s ReloadDiskState) perform(_ *Machine, h Host)  { h.ReloadDiskState(s) }
 func (r StartRole) perform(_ *Machine, h Host)        { h.StartRole(r) }
 func (ResignLeadership) perform(_ *Machine, h Host)   { h.ResignLeadership() }
+func (s Serve) perform(_ *Machine, h Host)            { h.Serve(s) }
 func (Suspend) perform(_ *Machine, h Host)            { h.Suspend() }
 func (StopReadOnlyRole) perform(_ *Machine, h Host)   { h.StopReadOnlyRole() }
 func (EndReadOnlyMode) perform(_ *Machine, h Host)    { h.EndReadOnlyMode() }
@@ -171,6 +182,7 @@ func (m ReportUnresolvedDigestMismatch) perform(_ *Machine, h Host) {
 	h.ReportUnresolvedDigestMismatch(m.Reason)
 }
 func (b ReportSplitBrain) perform(_ *Machine, h Host)   { h.ReportSplitBrain(b) }
+func (v StoreAbsentVoters) perform(_ *Machine, h Host)  { h.StoreAbsentVoters(v.Voters) }
 func (v ReportAbsentVoters) perform(_ *Machine, h Host) { h.ReportAbsentVoters(v.Voters) }
 func (w ReportLostWrites) perform(_ *Machine, h Host)   { h.ReportLostWrites(w.Reports) }
 func (r ReportRecovery) perform(_ *Machine, h Host)     { h.ReportRecovery(r) }
@@ -184,13 +196,6 @@ func (e DelayElection) perform(_ *Machine, h Host) {
 
 func (t NextTick) perform(m *Machine, h Host) {
 	h.After(t.After, func() []Effect { return m.Tick(h.LocalState()) })
-}
-
-func (s Serve) perform(m *Machine, h Host) {
-	if s.FirstOfProcess {
-		PerformEffects(m, h, m.recordEmptyBootstrap(h.LocalState()))
-	}
-	h.Serve(s)
 }
 
 func (f ReportFenced) perform(_ *Machine, h Host) {

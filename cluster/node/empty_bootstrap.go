@@ -1,10 +1,8 @@
 package node
 
 import (
-	"slices"
-
+	"troupe/cluster/origin"
 	"troupe/cluster/zab"
-	"troupe/wire"
 	"troupe/wire/peermsg"
 )
 
@@ -14,11 +12,9 @@ import (
 
 // emptyState is the state of a server with an empty log, whose ensemble may have to bootstrap.
 type emptyState struct {
-	disk                   zab.DiskState          // the persistent state when the last election started
-	hasServed              bool                   // this process has served clients, and has not reset its epochs since
-	peerClusters           map[string]bool        // cluster ids of the data that other servers have
-	reportedPositions      map[wire.ServerID]bool // servers that have reported their log position
-	unreachableAtBootstrap []wire.ServerID        // voters absent at an empty bootstrap; cleared once reported
+	disk         zab.DiskState   // the persistent state when the last election started
+	hasServed    bool            // this process has served clients, and has not reset its epochs since
+	peerClusters map[string]bool // cluster ids of the data that other servers have
 }
 
 // MayBootstrap reports whether this server could bootstrap a new ensemble: it is in an election, has no data, and has
@@ -59,39 +55,7 @@ func (m *Machine) checkAgainstPeers() (out []Effect) {
 			out = []Effect{ResetEpochs{}}
 		}
 	}
-	var p zab.Position
-	p.Load(m.disk)
-	m.readable = !p.LostLog && !m.needSnapshot && !p.RecoveryIsPending()
+	o := originOf(m.disk)
+	m.readable = !o.LostLog && !m.needSnapshot && o.Kind != origin.Recovered
 	return out
-}
-
-// recordEmptyBootstrap records the voters that were unreachable, if this server starts serving with an empty log. A
-// self-managed bootstrap has reached all voters.
-func (m *Machine) recordEmptyBootstrap(f LocalState) []Effect {
-	if f.LastZxid == 0 && !m.o.SelfManaged && m.o.ProbeInterval != 0 {
-		m.unreachableAtBootstrap = slices.Clone(f.Config.AllVoters())
-	}
-	return m.reportUnreachable()
-}
-
-// reportUnreachable reports the voters that were unreachable at an empty bootstrap, once InitTimeout has passed. Before
-// that, a follower may merely lack a link to a voter that its leader has reached.
-func (m *Machine) reportUnreachable() []Effect {
-	m.unreachableAtBootstrap = slices.DeleteFunc(m.unreachableAtBootstrap, func(id wire.ServerID) bool { return id == m.o.Self || m.reportedPositions[id] })
-	if len(m.unreachableAtBootstrap) == 0 || m.uptime+2*m.o.ProbeInterval < m.o.InitTimeout {
-		return nil
-	}
-	unreachableAtBootstrap := m.unreachableAtBootstrap
-	m.unreachableAtBootstrap = nil
-	return []Effect{ReportAbsentVoters{unreachableAtBootstrap}}
-}
-
-// growsFromStandalone reports whether the only data that this server knows of are those of standalone servers.
-func (m *Machine) growsFromStandalone(p *zab.Position) bool {
-	peersRanStandalone := len(m.peerClusters) == 1 && m.peerClusters[""]
-	if p.LastZxid == 0 {
-		return peersRanStandalone
-	}
-	knowsNoEnsemble := len(m.peerClusters) == 0 || peersRanStandalone
-	return knowsNoEnsemble && p.HasStandaloneData()
 }

@@ -2,7 +2,6 @@ package node
 
 import (
 	"testing"
-	"time"
 
 	"troupe/cluster/zab"
 	"troupe/wire"
@@ -50,32 +49,6 @@ func TestMayBootstrap_OnlyWhileANewServerElects(t *testing.T) {
 		s := start(t, 0)
 		if c.do(s); s.MayBootstrap() != c.want {
 			t.Errorf("%s: want %t", name, c.want)
-		}
-	}
-}
-
-// bootstrapHost records the voters that are reported as absent.
-type bootstrapHost struct {
-	Host
-	state  LocalState
-	absent ids
-}
-
-func (h *bootstrapHost) LocalState() LocalState                    { return h.state }
-func (h *bootstrapHost) Serve(Serve)                               {}
-func (h *bootstrapHost) ReportAbsentVoters(voters []wire.ServerID) { h.absent = voters }
-
-func TestServe_ReportsAbsentVotersOnlyAfterAStaticBootstrap(t *testing.T) {
-	for _, c := range []struct {
-		selfManaged bool
-		last        wire.Zxid
-		absent      int
-	}{{absent: 1}, {selfManaged: true}, {last: 1}} {
-		h := &bootstrapHost{state: facts(1, self)}
-		h.state.LastZxid = c.last
-		m := New(Options{Self: self, ProbeInterval: time.Second, SelfManaged: c.selfManaged})
-		if PerformEffects(m, h, m.OnRoleServing()); len(h.absent) != c.absent {
-			t.Errorf("%+v: reported %v", c, h.absent)
 		}
 	}
 }

@@ -12,6 +12,7 @@ import (
 type LocalState struct {
 	// AppliedZxid must be read before History, so that the epoch history includes the epoch of that zxid.
 	AppliedZxid, LastZxid wire.Zxid
+	TrimmedZxid           wire.Zxid
 	CurrentEpoch          wire.Epoch
 	History               peermsg.EpochHistory
 	StoredClusterID       string // the cluster id on disk
@@ -77,7 +78,7 @@ func (s Status) Lineage(f LocalState) peermsg.SplitBrainInfo {
 		Znodes: f.Znodes, HasClientWrites: f.HasClientWrites, Restored: f.Restored || f.Recovery != nil, Recovery: f.Recovery,
 		ConfigVersion: f.ConfigVersion, Voters: len(f.Config.Voters), Seeds: s.seeds,
 		Serving: s.serving && !s.fenced, Leading: s.leading && !s.fenced, IsSoleVoter: f.Config.IsSoleQuorum(s.self),
-		Fenced: s.fenced, Duplicate: s.duplicate, RestartingMembers: s.restarting, LostWrites: f.LostWrites,
+		Fenced: s.fenced, Duplicate: s.duplicate, RestartingMembers: s.restarting, LostWrites: f.LostWrites, ComparesFrom: f.TrimmedZxid + 1,
 		CommittedAddresses: make(map[wire.ServerID]string), LinkedProcesses: make(map[wire.ServerID]peermsg.LinkedProcess),
 	}
 	for _, id := range f.Config.AllServers() {

@@ -112,8 +112,8 @@ func TestStandaloneData_AreKeptOrRefusedOnlyWithProof(t *testing.T) {
 		peer := peermsg.SplitBrainInfo{Server: other, StandaloneLog: c.peer}
 		s := start(t, 0)
 		refuses := CompareLineage(s.Status().Lineage(f), peer).ForbidsConnection()
-		s.OnPeerLineage(f, peer, true)
-		s.OnLogFlushed(zab.DiskState{LastZxid: 3, LogIntact: true, ClusterID: c.clusterID})
+		s.OnLinkLineage(f, other, peer)
+		s.OnLogFlushed(zab.DiskState{CountsByFile: true, LastZxid: 3, LogIntact: true, ClusterID: c.clusterID})
 		s.Elected(1, other)
 		if refuses != c.refuses || s.NeedSnapshot() != c.replace {
 			t.Errorf("%s: refuses = %t, needs a snapshot = %t; want %t, %t", name, refuses, s.NeedSnapshot(), c.refuses, c.replace)

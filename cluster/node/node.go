@@ -1,8 +1,11 @@
 package node
 
 import (
+	"slices"
 	"time"
 
+	"troupe/cluster/election"
+	"troupe/cluster/origin"
 	"troupe/cluster/zab"
 	"troupe/wire"
 	"troupe/wire/peermsg"
@@ -22,7 +25,9 @@ type Options struct {
 	Reconfig      bool          // the configuration may change at run time
 	SelfManaged   bool          // members are found by discovery
 	JoinOnly      bool          // the server must not lead while it is empty
-	WasEmptied    bool          // a repair or a recovery has left the server empty, so it neither leads nor votes for a bootstrap
+	// WasEmptied says that a repair has left the server empty, and AwaitsRecovery that 'troupe ensemble recover' has found it
+	// so. Such a server neither leads nor votes for a bootstrap. trustEmptyServers overrides only the first.
+	WasEmptied, AwaitsRecovery bool
 	// MayOverrideRules says that trustEmptyServers may force an edit of the voters: see override.go.
 	MayOverrideRules bool
 	// DeposedLeaderTimeout is how long two members may serve under different leaders before they report a split brain. See
@@ -59,6 +64,9 @@ type Machine struct {
 	peers         map[wire.ServerID]*peermsg.Notification // the linked servers, with their last notifications; nil before the first
 	peerProcesses map[wire.ServerID]uint64                // the process id of each linked server
 
+	waiting election.Waiting // why the election does not end
+
+	absentVoters
 	duplicateCheck
 	emptyState
 	memberComparison
@@ -82,13 +90,13 @@ func New(o Options) *Machine {
 			awaited: make(map[wire.ServerID]string), claims: make(map[wire.ServerID]duplicateClaim),
 			restarting: make(map[wire.ServerID]restartingMember),
 		},
-		emptyState:       emptyState{peerClusters: make(map[string]bool), reportedPositions: make(map[wire.ServerID]bool)},
+		emptyState:       emptyState{peerClusters: make(map[string]bool)},
 		memberComparison: memberComparison{queried: make(map[wire.ServerID]*queriedMember), disagreements: make(map[uint64]disagreement)},
 		recoveryState:    recoveryState{recoveries: make(map[wire.ServerID]*peermsg.Recovery)},
 		ruleOverride:     ruleOverride{heardAt: make(map[wire.ServerID]time.Duration)},
 		prober: prober{
 			suspects: make(map[string]time.Duration), inFlight: make(map[string]bool),
-			differentData: make(map[wire.ServerID]bool), sameData: make(map[wire.ServerID]bool),
+			differentData: make(map[wire.ServerID]bool), hasOwnLog: make(map[wire.ServerID]bool),
 			standaloneLogs: make(map[wire.ServerID]peermsg.LogFingerprint),
 		},
 	}
@@ -120,8 +128,7 @@ func (m *Machine) OnLogFlushed(d zab.DiskState) []Effect {
 		return nil
 	}
 	// Standalone data that the leader has not touched are as good as before, and may be the newest.
-	logChanged := d.LastZxid != m.disk.LastZxid || d.CurrentEpoch != m.disk.CurrentEpoch
-	touched := logChanged || d.AcceptedEpoch != m.disk.AcceptedEpoch
+	touched := d.LastZxid != m.disk.LastZxid || originOf(d).Kind != origin.Standalone
 	if m.followsUnverified && touched {
 		m.needSnapshot = true
 	}
@@ -140,24 +147,37 @@ func (m *Machine) OnLogFlushed(d zab.DiskState) []Effect {
 	out = append(out, m.deferToSnapshotSource()...)
 	ineligible := m.needSnapshot || m.candidacySuspended || m.awaitingProbes || m.superseded != nil || m.mustNotBootstrap()
 	return append(out, StartElection{ElectionID: m.lastElectionID, Disk: m.disk, Ineligible: ineligible, HasServed: m.hasServed,
-		WasEmptied: m.o.WasEmptied && m.mustNotBootstrap(), Slow: m.isSlow(), OverridesRules: m.overridesRules})
+		WasEmptied: m.knowsOfEnsemble() && m.mustNotBootstrap(), Slow: m.isSlow(), OverridesRules: m.overridesRules})
 }
 
 // mustNotBootstrap reports whether this server is empty and must not bootstrap an ensemble by becoming its leader.
 func (m *Machine) mustNotBootstrap() bool {
-	mustJoin := m.o.JoinOnly || m.o.WasEmptied
+	mustJoin := m.o.JoinOnly || m.knowsOfEnsemble()
 	return mustJoin && m.disk.LastZxid == 0 && !m.disk.LogIntact
 }
 
+func (m *Machine) knowsOfEnsemble() bool {
+	return m.o.AwaitsRecovery || m.o.WasEmptied && !m.disk.TrustEmptyServers
+}
+
+// OnWaiting records the elector's latest reason to wait, for Diagnose.
+func (m *Machine) OnWaiting(w election.Waiting) { m.waiting = w }
+
 // hasUnverifiedData reports whether this server's standalone data may differ from the leader's even at equal zxids. That is
-// possible because all standalone servers number their writes from zxid 1.
+// possible because clones go on to use the same zxids.
 func (m *Machine) hasUnverifiedData(leader wire.ServerID) bool {
-	d := &m.disk
-	return leader != m.o.Self && d.ClusterID == "" && d.LogIntact && !d.Imported && d.LastZxid != 0 && d.LastZxid.Epoch() == 0 && !m.sameData[leader]
+	return leader != m.o.Self && originOf(m.disk).Kind == origin.Standalone && !m.hasOwnLog[leader]
+}
+
+func originOf(d zab.DiskState) origin.Origin {
+	var p zab.Position
+	p.Load(d)
+	return p.Origin()
 }
 
 // Elected starts the leader or follower role, unless the result is stale because a later election has started.
-func (m *Machine) Elected(electionID uint64, leader wire.ServerID) []Effect {
+// absent has the voters without which the election has gone on: see origin.Verdict.
+func (m *Machine) Elected(electionID uint64, leader wire.ServerID, absent ...wire.ServerID) []Effect {
 	switch {
 	case electionID != m.lastElectionID:
 		return nil
@@ -172,7 +192,7 @@ func (m *Machine) Elected(electionID uint64, leader wire.ServerID) []Effect {
 	m.leader = leader
 	m.looking = false
 	m.queued = nil
-	return append(m.reportRecovery(), StartRole{leader, held})
+	return slices.Concat(m.reportRecovery(), m.recordAbsent(absent), []Effect{StartRole{leader, held}})
 }
 
 // OnRoleServing reports that the leader or follower is ready for clients. A read-only role must stop first.
@@ -187,7 +207,7 @@ func (m *Machine) OnRoleServing() []Effect {
 		m.roleWaiting = true
 		return []Effect{StopReadOnlyRole{}}
 	}
-	s := Serve{FirstOfLeadership: !m.serving, FirstOfProcess: !m.hasServed}
+	s := Serve{FirstOfLeadership: !m.serving}
 	// Become electable again only now, because until now peers may still have followed this server as their leader.
 	m.needSnapshot = false
 	m.followsUnverified = false

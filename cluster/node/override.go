@@ -46,8 +46,9 @@ func (m *Machine) storedQuorumSeemsLost(c quorum.Config) bool {
 		_, linked := m.peers[id]
 		at, heard := m.heardAt[id]
 		answers := heard && m.uptime <= at+claimTimeout
-		reached[id] = id == m.o.Self || linked || answers
-		absent[id] = !reached[id]
+		absent[id] = id != m.o.Self && !linked && !answers
+		isEmpty := m.peers[id] != nil && m.peers[id].LostLog // it runs again, but its vote does not count
+		reached[id] = !absent[id] && !isEmpty
 	}
 	for _, n := range m.peers {
 		hasLeader := n != nil && n.State != peermsg.Looking && n.Leader != wire.Nobody

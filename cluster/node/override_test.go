@@ -22,20 +22,22 @@ func TestMachine_OverridesTheVotersOnlyWhileTheirQuorumIsUnreachable(t *testing.
 		stored, file    wire.ServerID // the number of voters
 		linked, answers wire.ServerID
 		peersLeader     wire.ServerID
+		peerIsEmpty     bool
 		forgotten       bool
 		hasServed       bool
 		want            bool
 	}{
-		"three of five are lost":        {stored: 5, file: 2, linked: 2, want: true},
-		"half are lost, and one is new": {stored: 4, file: 5, linked: 2, want: true},
-		"the key is forgotten":          {stored: 5, file: 2, linked: 2, forgotten: true},
-		"the outage is a later one":     {stored: 5, file: 2, linked: 2, hasServed: true},
-		"no edit":                       {stored: 5, file: 5, linked: 2},
-		"a quorum is linked":            {stored: 3, file: 1, linked: 2},
-		"a quorum answers probes":       {stored: 5, file: 2, linked: 2, answers: 3},
-		"a peer has a leader":           {stored: 5, file: 2, linked: 2, peersLeader: 5},
-		"a linked peer leads":           {stored: 5, file: 2, linked: 2, peersLeader: 2, want: true},
-		"growth during a partition":     {stored: 3, file: 5, linked: 4},
+		"three of five are lost":         {stored: 5, file: 2, linked: 2, want: true},
+		"half are lost, and one is new":  {stored: 4, file: 5, linked: 2, want: true},
+		"the key is forgotten":           {stored: 5, file: 2, linked: 2, forgotten: true},
+		"the outage is a later one":      {stored: 5, file: 2, linked: 2, hasServed: true},
+		"no edit":                        {stored: 5, file: 5, linked: 2},
+		"a quorum is linked":             {stored: 3, file: 1, linked: 2},
+		"a lost voter runs again, empty": {stored: 3, file: 1, linked: 2, peerIsEmpty: true, want: true},
+		"a quorum answers probes":        {stored: 5, file: 2, linked: 2, answers: 3},
+		"a peer has a leader":            {stored: 5, file: 2, linked: 2, peersLeader: 5},
+		"a linked peer leads":            {stored: 5, file: 2, linked: 2, peersLeader: 2, want: true},
+		"growth during a partition":      {stored: 3, file: 5, linked: 4},
 	} {
 		config, err := votersUpTo(c.file).WithStoredRules(votersUpTo(c.stored).Rules())
 		if err != nil {
@@ -47,6 +49,9 @@ func TestMachine_OverridesTheVotersOnlyWhileTheirQuorumIsUnreachable(t *testing.
 		m.PeerConnected(c.linked, 0, false)
 		if c.peersLeader != 0 {
 			m.Received(c.linked, &peermsg.Notification{State: peermsg.Following, Leader: c.peersLeader})
+		}
+		if c.peerIsEmpty {
+			m.Received(c.linked, &peermsg.Notification{LogPosition: peermsg.LogPosition{LostLog: true}})
 		}
 		for second := 1; second <= 12; second++ {
 			m.OnPeerLineage(f, peermsg.SplitBrainInfo{Server: c.answers}, true)

@@ -33,7 +33,6 @@ func (m *Machine) Received(from wire.ServerID, message peermsg.PeerMessage) (pas
 	switch q := message.(type) {
 	case *peermsg.Notification: // notifications go to the elector
 		m.peers[from] = q
-		m.reportedPositions[from] = true
 		return false, nil
 	case *peermsg.Leave:
 		if q.JoinAttemptID.IsForLearnerAndLeader(from, m.o.Self) {
@@ -62,6 +61,7 @@ func (m *Machine) PeerConnected(peer wire.ServerID, processID uint64, leads bool
 	m.peers[peer] = nil
 	m.peerProcesses[peer] = processID
 	delete(m.differentData, peer)
+	m.unannounced = slices.DeleteFunc(m.unannounced, func(id wire.ServerID) bool { return id == peer })
 	return m.onMemberLinked(peer, leads)
 }
 

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"troupe/cluster/quorum"
-	"troupe/cluster/zab"
 	"troupe/wire"
 	"troupe/wire/peermsg"
 )
@@ -40,43 +39,6 @@ func (m *Machine) reportRecovery() []Effect {
 	return []Effect{ReportRecovery{Zxid: own.Zxid, Disks: slices.Sorted(maps.Keys(disks)), MayHaveLostWrites: !isQuorum || historiesDiffer}}
 }
 
-// awaitsRecovery reports whether this server, or a linked one, waits for the first election after a recovery.
-func (m *Machine) awaitsRecovery(p *zab.Position) bool {
-	if m.hasLeader() {
-		return false
-	}
-	waits := p.RecoveryIsPending()
-	for id, n := range m.peers {
-		isUnsynchronized := n != nil && n.State == peermsg.Looking && !n.LogIntact
-		if isUnsynchronized && m.recoveries[id].IsPending() && !p.LogIntact {
-			waits = true
-		}
-	}
-	return waits
-}
-
-// observerAhead returns an observer whose log ends later than those of all voters, or wire.Nobody.
-func (m *Machine) observerAhead(p *zab.Position) wire.ServerID {
-	best := wire.Nobody
-	var newest wire.Zxid
-	for _, id := range slices.Concat(p.Config.Voters, p.Config.Observers) {
-		var last wire.Zxid
-		if id == m.o.Self {
-			last = p.LastZxid
-		} else if n := m.peers[id]; n != nil {
-			last = n.LastZxid
-		}
-		if last > newest {
-			best = id
-			newest = last
-		}
-	}
-	if p.Config.IsVoter(best) {
-		return wire.Nobody
-	}
-	return best
-}
-
 // wasRecoveredFrom reports whether a has left b's ensemble by a recovery.
 func wasRecoveredFrom(a, b peermsg.SplitBrainInfo) bool {
 	return a.Recovery != nil && b.ClusterID != "" && slices.Contains(a.Recovery.Origins, b.ClusterID)
@@ -90,11 +52,9 @@ func wereRecoveredApart(a, b peermsg.SplitBrainInfo) bool {
 	return a.Recovery.Origin() == b.Recovery.Origin() && a.Recovery.Rule != b.Recovery.Rule
 }
 
-// wentOnFromExport reports whether a has run standalone from an export, beyond the log of an ensemble that lists it. Only
-// an import gives epoch 0 a tenure.
+// wentOnFromExport reports whether a has run standalone from an export, beyond the log of an ensemble that lists it.
 func wentOnFromExport(a, ensemble peermsg.SplitBrainInfo) bool {
-	h := a.EpochHistory
-	ranStandalone := a.ClusterID == "" && len(h) == 2 && h[0].First == 0 && h[0].Number == h[1].Number
+	ranStandalone := a.ClusterID == "" && len(a.EpochHistory) == 2 && a.EpochHistory.Import().Number != 0
 	isAhead := a.LastZxid.Epoch() > ensemble.LastZxid.Epoch()
 	return ranStandalone && isAhead && ensemble.ClusterID != "" && hasClientWrites(ensemble) && listsAddressOf(ensemble, a)
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"troupe/cluster/origin"
 	"troupe/cluster/quorum"
 	"troupe/cluster/zab"
 	"troupe/wire"
@@ -94,16 +95,13 @@ func TestDiagnose_SaysWhatARecoveryWaitsFor(t *testing.T) {
 		steps outageSteps
 		want  Diagnosis
 	}{
-		"a voter is missing":        {outageSteps{recovered, older}, waiting},
-		"an empty server waits too": {outageSteps{empty, older}, waiting},
-		"empty voters count":        {outageSteps{recovered, emptyPeer(1), emptyPeer(2)}, electing},
-		"a server that has served":  {outageSteps{older}, electing},
+		"a voter is missing":        {outageSteps{recovered, older, waits(origin.RecoveryNeedsAll, 2)}, waiting},
+		"an empty server waits too": {outageSteps{empty, older, waits(origin.RecoveryNeedsAll, 2)}, waiting},
+		"empty voters count":        {outageSteps{recovered, emptyPeer(1), emptyPeer(2), allVotesCount}, electing},
 		"a disk copies the winner":  {outageSteps{recovered, leads, follows}, syncing},
 		"an empty server copies it": {outageSteps{empty, older, leads, follows}, syncing},
-		"no recovery":               {outageSteps{observed, intactPeer(1), pendingPeer(4, z(1, 6))}, electing},
-		"an observer is level":      {outageSteps{observed, recovered, older, pendingPeer(4, z(1, 5))}, electing},
-		"an observer is ahead": {outageSteps{observed, recovered, older, pendingPeer(4, z(1, 6))},
-			Diagnosis{UnavailableCause: RecoveredObserverAhead, QuorumSize: 2, Leader: wire.Nobody, Peer: 4}},
+		"an observer is ahead": {outageSteps{observed, recovered, older, pendingPeer(4, z(1, 6)), waits(origin.NewestCannotLead, 4)},
+			Diagnosis{UnavailableCause: RecoveredDiskCannotLead, QuorumSize: 2, Leader: wire.Nobody, Peer: 4}},
 	} {
 		got := c.steps.diagnose()
 		got.Unreachable = nil

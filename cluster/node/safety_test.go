@@ -144,7 +144,7 @@ func TestElection_AWrongTreeIsRememberedUntilTheServerServes(t *testing.T) {
 }
 
 func TestElection_OnlyStandaloneDataAreReplacedUnverified(t *testing.T) {
-	standalone := zab.DiskState{LogIntact: true, LastZxid: 5}
+	standalone := zab.DiskState{CountsByFile: true, LogIntact: true, LastZxid: 5}
 	for name, c := range map[string]struct {
 		disk   zab.DiskState
 		leader wire.ServerID
@@ -198,7 +198,7 @@ func TestElection_ASupersededServerDoesNotLead(t *testing.T) {
 	s = started()
 	s.Elected(1, other)
 	s.does(s.OnPeerLineage(f, grownLineage(), true))
-	s.does(s.OnRoleServing(), Serve{FirstOfLeadership: true, FirstOfProcess: true})
+	s.does(s.OnRoleServing(), Serve{FirstOfLeadership: true})
 }
 
 func TestDuplicate_AnotherProcessIsNoProofByItself(t *testing.T) {

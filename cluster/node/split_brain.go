@@ -52,7 +52,7 @@ func CompareLineage(self, peer peermsg.SplitBrainInfo) LineageVerdict {
 		return compareSameCluster(self, peer)
 	case eitherAcceptsWrites && oneSupersedes:
 		return SplitBrain
-	case standaloneLogsDiffer(self.StandaloneLog, peer.StandaloneLog):
+	case standaloneLogsDiffer(self.StandaloneLog, peer.StandaloneLog), beganApart(self, peer):
 		return StandaloneDataMismatch
 	case yieldsAsUnused(self, peer):
 		return MustYield
@@ -166,4 +166,11 @@ func standaloneLogsDiffer(a, b peermsg.LogFingerprint) bool {
 	firstDiffers := unequal(a.FirstRecordHash, b.FirstRecordHash)
 	lastDiffers := a.Zxid == b.Zxid && unequal(a.LastRecordHash, b.LastRecordHash)
 	return firstDiffers || lastDiffers
+}
+
+// beganApart reports whether two standalone logs descend from different imports, or only one of them from an import. That
+// needs no record, which may have been trimmed.
+func beganApart(a, b peermsg.SplitBrainInfo) bool {
+	bothStandalone := a.StandaloneLog.LastRecordHash != 0 && b.StandaloneLog.LastRecordHash != 0
+	return bothStandalone && a.EpochHistory.Import() != b.EpochHistory.Import()
 }

@@ -56,7 +56,7 @@ type prober struct {
 
 	superseded    *peermsg.SplitBrainInfo // a peer whose committed configuration this server's log lacks
 	differentData map[wire.ServerID]bool  // peers whose standalone data differ from this server's
-	sameData      map[wire.ServerID]bool  // servers with the same standalone data
+	hasOwnLog     map[wire.ServerID]bool  // peers whose last handshake has proven that their log begins with this server's standalone log
 
 	standaloneLogs map[wire.ServerID]peermsg.LogFingerprint // as of each member's last handshake or probe
 }
@@ -94,7 +94,7 @@ func (m *Machine) Tick(f LocalState) (out []Effect) {
 	}
 	maps.DeleteFunc(m.suspects, func(_ string, until time.Duration) bool { return m.uptime > until })
 	out = slices.Concat(out, m.reconsiderOverride(f), m.expireFencedCopy())
-	return slices.Concat(out, m.withdrawStaleVote(), m.expireDuplicateCheck(), m.reportUnreachable(), m.queryMembers(f), m.probe(f))
+	return slices.Concat(out, m.withdrawStaleVote(), m.expireDuplicateCheck(), m.announceAbsent(), m.queryMembers(f), m.probe(f))
 }
 
 // probe probes the unlinked members and the members of conflicting groups, and resolves the discovery addresses every
@@ -182,9 +182,6 @@ func (m *Machine) OnPeerLineage(f LocalState, peer peermsg.SplitBrainInfo, trust
 		}
 		m.standaloneLogs[peer.Server] = peer.StandaloneLog
 		m.differentData[peer.Server] = verdict == StandaloneDataMismatch
-		if self.StandaloneLog.LastRecordHash != 0 && self.StandaloneLog == peer.StandaloneLog {
-			m.sameData[peer.Server] = true
-		}
 	}
 	// In a self-managed ensemble, a listed address does not prove membership: the peer may list this server's address
 	// for a newer member with another id.

@@ -1,13 +1,11 @@
 package node
 
 import (
-	"reflect"
 	"slices"
 	"testing"
 	"time"
 
 	"troupe/cluster/quorum"
-	"troupe/cluster/zab"
 	"troupe/wire"
 	"troupe/wire/peermsg"
 )
@@ -150,40 +148,4 @@ func TestProbe_RepeatsAtEveryTickOnlyForSeedsWithoutAMember(t *testing.T) {
 	s.does(s.OnProbeResult(f, "own alias", &peermsg.SplitBrainInfo{ProcessID: 7}))
 	s.OnProbeResult(f, "vacant", nil)
 	s.does(s.Tick(f), Probe{"vacant"}, NextTick{time.Second})
-}
-
-func TestBootstrap_WarnsOnlyOfVotersStillUnreachableAfterInitLimit(t *testing.T) {
-	for _, answers := range []bool{true, false} {
-		m, f := New(Options{Self: self, ProbeInterval: time.Second, InitTimeout: 10 * time.Second}), facts(1, 2, self)
-		m.Received(1, &peermsg.Notification{})
-		got := m.recordEmptyBootstrap(f)
-		if answers {
-			m.Received(2, &peermsg.Notification{})
-		}
-		for range 20 {
-			got = append(got, slices.DeleteFunc(m.Tick(f), func(e Effect) bool { _, is := e.(ReportAbsentVoters); return !is })...)
-		}
-		want := []Effect{ReportAbsentVoters{[]wire.ServerID{2}}}
-		if answers {
-			want = nil
-		}
-		if !reflect.DeepEqual(got, want) {
-			t.Errorf("server 2 answers a moment late: %t; effects = %v, want %v", answers, got, want)
-		}
-	}
-}
-
-func TestStandaloneData_AreReplacedUnlessTheyMatchTheLeader(t *testing.T) {
-	for _, identical := range []bool{true, false} {
-		m, f := New(Options{Self: self}), facts(1, 2, self)
-		f.LastZxid, f.StandaloneLog = 3, peermsg.LogFingerprint{Zxid: 3, FirstRecordHash: 1, LastRecordHash: 2}
-		if identical {
-			m.OnPeerLineage(f, peermsg.SplitBrainInfo{Server: other, StandaloneLog: f.StandaloneLog}, false)
-		}
-		m.OnLogFlushed(zab.DiskState{LastZxid: 3, LogIntact: true})
-		m.Elected(1, other)
-		if m.NeedSnapshot() == identical {
-			t.Errorf("identical data: %t; NeedSnapshot = %t, want %t", identical, identical, !identical)
-		}
-	}
 }

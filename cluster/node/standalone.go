@@ -5,6 +5,7 @@ import (
 
 	"troupe/cluster/quorum"
 	"troupe/wire"
+	"troupe/wire/peermsg"
 )
 
 // StoredIdentity is what a server's disk says about the ensemble that its data belong to.
@@ -53,4 +54,10 @@ func IsClientWrite(op wire.OpCode) bool {
 		return false
 	}
 	return true
+}
+
+// provesPrefix reports whether a peer that has accepted a link has a standalone log as a prefix of its own.
+func provesPrefix(own peermsg.LogFingerprint, peer peermsg.SplitBrainInfo) bool {
+	hasCompared := peer.ComparesFrom != 0 && peer.ComparesFrom <= own.Zxid && own.Zxid <= peer.LastZxid
+	return own.LastRecordHash != 0 && (hasCompared || own == peer.StandaloneLog)
 }

@@ -4,22 +4,24 @@ import (
 	"testing"
 
 	"troupe/cluster/zab"
+	"troupe/wire/peermsg"
 )
 
 // An original that starts just after its clones have elected a leader follows that leader, which fails because its log is
 // shorter. Only the original can lead then.
 func TestElection_StandaloneDataStayEligibleUntilALeaderChangesThem(t *testing.T) {
-	standalone := zab.DiskState{LogIntact: true, LastZxid: 5}
+	standalone := zab.DiskState{CountsByFile: true, LogIntact: true, LastZxid: 5}
 	for name, c := range map[string]struct {
 		end        zab.RoleEnded
 		after      zab.DiskState
 		ineligible bool
 	}{
 		"nothing has changed":    {after: standalone},
-		"it accepted an epoch":   {after: zab.DiskState{LogIntact: true, LastZxid: 5, AcceptedEpoch: 1}, ineligible: true},
-		"it got records":         {after: zab.DiskState{LogIntact: true, LastZxid: 6}, ineligible: true},
-		"its log was truncated":  {after: zab.DiskState{LogIntact: true, LastZxid: 4}, ineligible: true},
-		"it entered the epoch":   {after: zab.DiskState{LogIntact: true, LastZxid: 5, CurrentEpoch: 1, ClusterID: "e"}, ineligible: true},
+		"it accepted an epoch":   {after: zab.DiskState{CountsByFile: true, LogIntact: true, LastZxid: 5, AcceptedEpoch: 1}},
+		"it got quorum rules":    {after: zab.DiskState{LogIntact: true, LastZxid: 5, AcceptedEpoch: 1}, ineligible: true},
+		"it got records":         {after: zab.DiskState{CountsByFile: true, LogIntact: true, LastZxid: 6}, ineligible: true},
+		"its log was truncated":  {after: zab.DiskState{CountsByFile: true, LogIntact: true, LastZxid: 4}, ineligible: true},
+		"it entered the epoch":   {after: zab.DiskState{CountsByFile: true, LogIntact: true, LastZxid: 5, CurrentEpoch: 1, ClusterID: "e"}, ineligible: true},
 		"its tree is not usable": {end: zab.RoleEnded{NeedSnapshot: true}, after: standalone, ineligible: true},
 	} {
 		s := start(t, 0)
@@ -43,12 +45,35 @@ func TestElection_StandaloneDataStayEligibleUntilALeaderChangesThem(t *testing.T
 
 func TestElection_FormerStandaloneServerIsEligibleOnceItHasServed(t *testing.T) {
 	s := start(t, 0)
-	s.OnLogFlushed(zab.DiskState{LogIntact: true, LastZxid: 5})
+	s.OnLogFlushed(zab.DiskState{CountsByFile: true, LogIntact: true, LastZxid: 5})
 	s.Elected(s.lastElectionID, other)
 	s.OnRoleServing()
 	s.RoleEnded(zab.RoleEnded{})
 	out := s.OnLogFlushed(zab.DiskState{LogIntact: true, LastZxid: z(1, 1), CurrentEpoch: 1, ClusterID: "e"})
 	if out[len(out)-1].(StartElection).Ineligible {
 		t.Error("the server is ineligible")
+	}
+}
+
+func TestStandaloneData_AreReplacedUnlessTheHandshakeProvesThemAPrefix(t *testing.T) {
+	own := peermsg.LogFingerprint{Zxid: 3, FirstRecordHash: 1, LastRecordHash: 2}
+	for name, c := range map[string]struct {
+		leader   peermsg.SplitBrainInfo
+		replaced bool
+	}{
+		"it has compared the last record": {leader: peermsg.SplitBrainInfo{ComparesFrom: 3, LastZxid: 3}},
+		"it has trimmed that record":      {leader: peermsg.SplitBrainInfo{ComparesFrom: 4, LastZxid: 9}, replaced: true},
+		"its log was shorter":             {leader: peermsg.SplitBrainInfo{ComparesFrom: 1, LastZxid: 2}, replaced: true},
+		"an earlier release":              {leader: peermsg.SplitBrainInfo{LastZxid: 9}, replaced: true},
+		"an identical clone on that":      {leader: peermsg.SplitBrainInfo{StandaloneLog: own}},
+	} {
+		m, f := New(Options{Self: self}), facts(1, 2, self)
+		f.LastZxid, f.StandaloneLog = 3, own
+		m.OnLinkLineage(f, other, c.leader)
+		m.OnLogFlushed(zab.DiskState{CountsByFile: true, LastZxid: 3, LogIntact: true})
+		m.Elected(1, other)
+		if m.NeedSnapshot() != c.replaced {
+			t.Errorf("%s: NeedSnapshot = %t, want %t", name, !c.replaced, c.replaced)
+		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	"troupe/cluster/origin"
 	"troupe/cluster/quorum"
 	"troupe/cluster/zab"
 	"troupe/wire"
@@ -16,27 +17,28 @@ type UnavailableCause int
 
 // The causes of unavailability.
 const (
-	Electing               UnavailableCause = iota // a quorum is reachable, and has not elected a leader yet
-	Syncing                                        // the leader has not brought this server up to date yet
-	ProbingForEnsemble                             // a sole voter waits to be probed by a possible ensemble
-	NoQuorum                                       // too few voters are reachable
-	NotMember                                      // too few voters are reachable, and this server is not in its own configuration
-	QuorumDataLost                                 // too few of the reachable voters have their data
-	FormerQuorumLost                               // the voters are a quorum of the edited zoo.cfg, but not of the old one
-	LeaderUnreachable                              // the others have a leader, to which this server has no link
-	Removed                                        // an ensemble is serving, and its membership does not list this server
-	LogsDiverged                                   // a quorum would need servers that have committed different writes
-	DigestMismatch                                 // digest mismatch: no quorum has the same tree
-	StandaloneDataDiffers                          // a voter has different standalone data
-	StandaloneDataRejected                         // the leader does not accept this server's standalone data
-	StaleConfig                                    // another member has a later configuration
-	JoinOnly                                       // this server is empty, and must not bootstrap
-	Fenced                                         // this server has yielded to another ensemble
-	DuplicateID                                    // another process runs with this server's id
-	PeersDataDiffer                                // this server is empty, and two voters have different standalone data
-	LeaderStillLooking                             // this server has elected a leader, which is still in its own election
-	RecoveryAwaitsVoters                           // the first election after a recovery needs the unreachable voters
-	RecoveredObserverAhead                         // the newest recovered disk is that of an observer
+	Electing                UnavailableCause = iota // a quorum is reachable, and has not elected a leader yet
+	Syncing                                         // the leader has not brought this server up to date yet
+	ProbingForEnsemble                              // a sole voter waits to be probed by a possible ensemble
+	NoQuorum                                        // too few voters are reachable
+	NotMember                                       // too few voters are reachable, and this server is not in its own configuration
+	QuorumDataLost                                  // too few of the reachable voters have their data
+	FormerQuorumLost                                // the voters are a quorum of the edited zoo.cfg, but not of the old one
+	LeaderUnreachable                               // the others have a leader, to which this server has no link
+	Removed                                         // an ensemble is serving, and its membership does not list this server
+	LogsDiverged                                    // a quorum would need servers that have committed different writes
+	DigestMismatch                                  // digest mismatch: no quorum has the same tree
+	StandaloneDataDiffers                           // a voter has different standalone data
+	StandaloneDataRejected                          // the leader does not accept this server's standalone data
+	StaleConfig                                     // another member has a later configuration
+	JoinOnly                                        // this server is empty, and must not bootstrap
+	Fenced                                          // this server has yielded to another ensemble
+	DuplicateID                                     // another process runs with this server's id
+	PeersDataDiffer                                 // this server is empty, and two voters have different standalone data
+	LeaderStillLooking                              // this server has elected a leader, which is still in its own election
+	RecoveryAwaitsVoters                            // the first election after a recovery needs the unreachable voters
+	RecoveredDiskCannotLead                         // the newest recovered disk is that of an observer, or of a voter of weight 0
+	FirstElectionWaits                              // Diagnosis.Wait says for what
 )
 
 // maxRejections is how many consecutive attempts to lead or follow may fail before the diagnosis names this server's
@@ -48,10 +50,10 @@ type Diagnosis struct {
 	UnavailableCause         UnavailableCause
 	Unreachable, EmptyVoters []wire.ServerID // the voters that are unreachable, and the reachable ones without their data
 	QuorumSize               int             // 0 if groups, weights or former configurations apply
-	MissingFormerVoters      []wire.ServerID // for FormerQuorumLost: the absent previous voters
+	Wait                     origin.Wait     // for FirstElectionWaits
 	DifferingVoters          []wire.ServerID // for PeersDataDiffer
 	Leader                   wire.ServerID
-	Peer                     wire.ServerID // the conflicting peer, for StandaloneDataDiffers, StandaloneDataRejected and RecoveredObserverAhead
+	Peer                     wire.ServerID // the conflicting peer, for StandaloneDataDiffers, StandaloneDataRejected and RecoveredDiskCannotLead
 	Address                  string        // address of the member with the later configuration, for StaleConfig, or of the other process, for DuplicateID
 }
 
@@ -67,6 +69,7 @@ func (m *Machine) Diagnose(p *zab.Position) Diagnosis {
 	}
 	reached := make(map[wire.ServerID]bool)
 	whole := make(map[wire.ServerID]bool)
+	someHaveData := p.LastZxid != 0 && servers.IsVoter(m.o.Self)
 	for _, id := range servers.AllVoters() {
 		switch n := m.peers[id]; {
 		case id != m.o.Self && n == nil:
@@ -78,7 +81,9 @@ func (m *Machine) Diagnose(p *zab.Position) Diagnosis {
 		case id == m.o.Self && p.LostLog, id != m.o.Self && n.LostLog:
 			d.EmptyVoters = append(d.EmptyVoters, id)
 			reached[id] = true
+			someHaveData = someHaveData || n != nil && n.LastZxid != 0
 		default:
+			someHaveData = true
 			reached[id] = true
 			whole[id] = true
 		}
@@ -86,6 +91,7 @@ func (m *Machine) Diagnose(p *zab.Position) Diagnosis {
 	rule := servers.Quorum()
 	fileHasQuorum := servers.DiffersFromFile() && m.reachesQuorumOf(servers.Static.File)
 	differing := m.votersWithDifferentData(whole)
+	wait := m.waiting.Wait
 	switch {
 	case m.fence != nil && m.fence.Duplicate, m.fence == nil && m.claimedAddress() != "":
 		d.UnavailableCause = DuplicateID
@@ -94,14 +100,13 @@ func (m *Machine) Diagnose(p *zab.Position) Diagnosis {
 		d.UnavailableCause = Fenced
 	case m.halted:
 		d.UnavailableCause = DigestMismatch
-	case m.awaitsRecovery(p) && len(d.Unreachable) > 0:
+	case wait.Cause == origin.RecoveryNeedsAll && len(d.Unreachable) > 0:
 		d.UnavailableCause = RecoveryAwaitsVoters
 		d.QuorumSize = len(servers.AllVoters())
-	case m.awaitsRecovery(p) && m.observerAhead(p) != wire.Nobody:
-		d.UnavailableCause = RecoveredObserverAhead
-		d.Peer = m.observerAhead(p)
-	case m.awaitsRecovery(p): // the empty voters count
-	case p.RecoveryIsPending(), p.LostLog && m.recoveries[m.leader].IsPending():
+	case wait.Cause == origin.NewestCannotLead && m.recoveries[wait.Servers[0]].IsPending():
+		d.UnavailableCause = RecoveredDiskCannotLead
+		d.Peer = wait.Servers[0]
+	case m.hasLeader() && (p.Origin().Kind == origin.Recovered || p.LostLog && m.recoveries[m.leader].IsPending()):
 		d.UnavailableCause = Syncing
 		d.Leader = m.leader
 	case d.UnavailableCause == StandaloneDataDiffers && !m.hasRole():
@@ -110,19 +115,13 @@ func (m *Machine) Diagnose(p *zab.Position) Diagnosis {
 		d.DifferingVoters = differing
 	case m.isExcluded():
 		d.UnavailableCause = Removed
-	case fileHasQuorum && !rule.IsQuorum(reached):
-		d.UnavailableCause = FormerQuorumLost
-		d.MissingFormerVoters = d.Unreachable
 	case fileHasQuorum && !rule.IsQuorum(whole):
 		d.UnavailableCause = FormerQuorumLost
-		d.MissingFormerVoters = slices.Concat(d.Unreachable, d.EmptyVoters)
 	case !rule.IsQuorum(reached) && !slices.Contains(servers.AllServers(), m.o.Self):
 		d.UnavailableCause = NotMember
 	case !rule.IsQuorum(reached):
 		d.UnavailableCause = NoQuorum
-	case m.growsFromStandalone(p): // the empty voters have lost nothing
-		m.diagnoseElection(&d)
-	case len(whole) > 0 && !rule.IsQuorum(whole):
+	case someHaveData && !rule.IsQuorum(whole) && !m.waiting.AllVotesCount && wait.Cause != origin.ImportNeedsAll:
 		d.UnavailableCause = QuorumDataLost
 	default:
 		m.diagnoseElection(&d)
@@ -199,7 +198,13 @@ func (m *Machine) diagnoseElection(d *Diagnosis) {
 		d.Address = m.superseded.Address
 	case m.awaitingProbes || m.withholdsVote():
 		d.UnavailableCause = ProbingForEnsemble
-	case m.mustNotBootstrap():
+	case m.waiting.Cause == origin.MustJoin && m.o.AwaitsRecovery:
+		d.UnavailableCause = FirstElectionWaits
+		d.Wait = origin.Wait{Cause: origin.MustJoin, Servers: d.Unreachable}
+	case m.waiting.Cause == origin.MustJoin, m.mustNotBootstrap() && m.waiting.Cause == origin.NoWait:
 		d.UnavailableCause = JoinOnly
+	case m.waiting.Cause != origin.NoWait:
+		d.UnavailableCause = FirstElectionWaits
+		d.Wait = m.waiting.Wait
 	}
 }

@@ -19,35 +19,6 @@ type Quorum interface {
 	IsQuorum(votes map[wire.ServerID]bool) bool
 }
 
-// MayBootstrap reports whether the ensemble may be starting for the first time. No server can then have lost an
-// acknowledged record, so servers without an intact log may count towards a quorum. The first argument says whether the
-// log positions of all voters are given.
-//
-// It is a bootstrap if no server has logged a record or has been part of an established quorum. No request is proposed
-// before a quorum has intact logs, so a bootstrap can be interrupted at any point and start over.
-//
-// If all voters are present, some may have an intact but empty log. Some may also have imported data that no leader has
-// served yet; the others are then new, or have a copy of that data, intact or not. Any other record shows that the
-// ensemble has run before, so that records may have been lost.
-func MayBootstrap(allVotersPresent bool, servers ...peermsg.LogPosition) bool {
-	var imported wire.Zxid // the last zxid of the imported data
-	for _, s := range servers {
-		if !s.LostLog && !s.LogIntact {
-			imported = max(imported, s.LastZxid)
-		}
-	}
-	for _, s := range servers {
-		hasState := s.LogIntact || s.LastZxid != 0
-		if hasState && !allVotersPresent {
-			return false
-		}
-		if s.LastZxid > imported {
-			return false
-		}
-	}
-	return true
-}
-
 // ComparePositions orders two log positions by current epoch, then by last zxid. An empty log sorts before any other,
 // even if its epoch is later: either nothing was committed in that epoch, or another server that entered it has the
 // records.

@@ -56,28 +56,6 @@ func brute(voters []wire.ServerID, acked map[wire.ServerID]wire.Zxid) (best wire
 	return best
 }
 
-// TestMayBootstrap_OnlyIfNoServerHasServed: a server without an intact log counts towards a quorum only if no record
-// can have been lost.
-func TestMayBootstrap_OnlyIfNoServerHasServed(t *testing.T) {
-	lostLog, empty := peermsg.LogPosition{LostLog: true}, peermsg.LogPosition{CurrentEpoch: 2, LogIntact: true}
-	data, imported := peermsg.LogPosition{CurrentEpoch: 2, LastZxid: 7, LogIntact: true}, peermsg.LogPosition{LastZxid: 7}
-	copied, damaged := peermsg.LogPosition{LastZxid: 7, LostLog: true}, peermsg.LogPosition{CurrentEpoch: 2, LastZxid: 9, LostLog: true}
-	written := peermsg.LogPosition{CurrentEpoch: 2, LastZxid: 8, LogIntact: true}
-	for _, c := range []struct {
-		servers        []peermsg.LogPosition
-		some, allThere bool
-	}{{[]peermsg.LogPosition{lostLog, lostLog}, true, true}, {[]peermsg.LogPosition{lostLog, empty}, false, true},
-		{[]peermsg.LogPosition{lostLog, data}, false, false},
-		{[]peermsg.LogPosition{lostLog, imported}, false, true}, {[]peermsg.LogPosition{imported, data, lostLog}, false, true},
-		{[]peermsg.LogPosition{imported, written, lostLog}, false, false},
-		{[]peermsg.LogPosition{copied, imported, lostLog}, false, true}, {[]peermsg.LogPosition{damaged, damaged, damaged}, false, false},
-		{[]peermsg.LogPosition{damaged, lostLog}, false, false}, {[]peermsg.LogPosition{damaged, imported}, false, false}} {
-		if some, all := MayBootstrap(false, c.servers...), MayBootstrap(true, c.servers...); some != c.some || all != c.allThere {
-			t.Errorf("%+v: MayBootstrap = %v, and %v if all voters are present; want %v and %v", c.servers, some, all, c.some, c.allThere)
-		}
-	}
-}
-
 // TestCompare_OrdersByEpochThenZxid: a log with a record ranks above an empty log, whatever their epochs.
 func TestCompare_OrdersByEpochThenZxid(t *testing.T) {
 	order := []peermsg.LogPosition{{}, {CurrentEpoch: 9}, {CurrentEpoch: 1, LastZxid: 8}, {CurrentEpoch: 1, LastZxid: 9}, {CurrentEpoch: 2, LastZxid: 3}}

@@ -52,6 +52,9 @@ func (c Config) Rules() (rules []string) {
 // HasStoredRules reports whether c is a static configuration that a leader has confirmed.
 func (c Config) HasStoredRules() bool { return c.Static != nil && len(c.Static.Stored) > 0 }
 
+// CountsByFile reports whether c is a static configuration that no leader has confirmed.
+func (c Config) CountsByFile() bool { return c.Static != nil && len(c.Static.Stored) == 0 }
+
 // DiffersFromFile reports whether a static configuration counts votes otherwise than this server's file says.
 func (c Config) DiffersFromFile() bool {
 	return c.Static != nil && !slices.Equal(c.Rules(), c.Static.File.Rules())

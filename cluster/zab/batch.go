@@ -47,7 +47,8 @@ type Position struct {
 	// zxid. The leader's tree wins.
 	UnverifiedImport bool
 	// Recovered is true if the data descend from 'troupe ensemble recover'.
-	Recovered bool
+	Recovered    bool
+	CountsByFile bool // see origin.Stored
 }
 
 // reportedCommit returns the commit point to report in FollowerInfo. It is 0 for imported data, whose commit point is

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"troupe/cluster/origin"
 	"troupe/wire"
 	"troupe/wire/peermsg"
 )
@@ -47,7 +48,7 @@ func (d *discovery) onFollowerInfo(from wire.ServerID, m *peermsg.FollowerInfo, 
 	voter := d.isVoter(from)
 	n := &learner{id: from, joinAttempt: m.JoinAttemptID, isVoter: voter, lostLog: m.LostLog, info: m, lastHeardAt: d.now}
 	// The snapshot will empty a clone's log. A leader that owed its quorum to such servers would lose it permanently.
-	if d.pos.HasStandaloneData() && m.NeedSnapshot && d.mayBeClone(m) {
+	if d.pos.Origin().Kind == origin.Standalone && m.NeedSnapshot && d.mayBeClone(m) {
 		n.lostLog = true
 	}
 	d.learners[from] = n
@@ -55,15 +56,9 @@ func (d *discovery) onFollowerInfo(from wire.ServerID, m *peermsg.FollowerInfo, 
 	d.lastProgress = d.now
 	observesRollover := !n.isVoter && m.AcceptedEpoch <= d.rollover.nextEpoch && m.CurrentEpoch <= d.epoch
 	switch {
-	case n.isVoter && d.wouldEraseData(m):
+	case d.mustYieldTo(n):
 		return d.end(RoleEnded{Cause: peermsg.LeaveSuperseded,
-			Reason: fmt.Sprintf("server %d has data, and no server of this quorum has any", from)}, out)
-	case n.isVoter && d.mustYieldForLostLog(m):
-		return d.end(RoleEnded{Cause: peermsg.LeaveSuperseded,
-			Reason: fmt.Sprintf("server %d has data, and this server has none", from)}, out)
-	case n.isVoter && d.mayBeOriginal(m):
-		return d.end(RoleEnded{Cause: peermsg.LeaveSuperseded,
-			Reason: fmt.Sprintf("server %d has later standalone writes, so it must be the leader", from)}, out)
+			Reason: fmt.Sprintf("server %d may have data that this server lacks", from)}, out)
 	case d.phase == awaitingQuorum:
 		return d.proposeEpochIfQuorum(out)
 	case d.phase == discovering && n.isVoter && m.AcceptedEpoch >= d.epoch:
@@ -82,43 +77,28 @@ func (d *discovery) onFollowerInfo(from wire.ServerID, m *peermsg.FollowerInfo, 
 	return append(out, Send{from, &peermsg.NewEpoch{JoinAttemptID: n.joinAttempt, Epoch: d.epochToAccept()}})
 }
 
-// wouldEraseData reports whether this leader is empty, and a joining voter has data that must not be overwritten.
-func (d *discovery) wouldEraseData(m *peermsg.FollowerInfo) bool {
-	if d.pipeline.proposed != 0 {
+// mustYieldTo reports whether the leader must step down for a server that joins, and that its election may not have seen.
+func (d *discovery) mustYieldTo(n *learner) bool {
+	self := d.pos.Origin()
+	self.LastZxid = d.pipeline.proposed
+	if !n.isVoter && self.LastZxid == 0 { // an observer must not be able to stop an ensemble that has bootstrapped without it
 		return false
 	}
-	predatesBootstrap := m.LastZxid != 0 && d.phase >= broadcasting
-	return predatesBootstrap || hasServed(m)
-}
-
-// mustYieldForLostLog reports whether a leader that may have lost its log, and is not established yet, must step down
-// for a joining voter that has kept its own.
-func (d *discovery) mustYieldForLostLog(m *peermsg.FollowerInfo) bool {
-	if !d.pos.LostLog || m.LostLog || d.phase >= broadcasting {
-		return false
-	}
-	return m.LastZxid != 0 || !d.mayBootstrap()
-}
-
-// mayBeOriginal reports whether this leader has only standalone data so far, and a joining server has more. That server
-// has committed them alone, so a quorum without it proves nothing about them.
-func (d *discovery) mayBeOriginal(m *peermsg.FollowerInfo) bool {
-	ranStandalone := m.AcceptedEpoch == 0 && m.LogIntact
-	return d.pos.HasStandaloneData() && ranStandalone && m.LastZxid > d.pos.LastZxid
-}
-
-// hasServed reports whether a server has data that clients may have seen, either committed or imported. An empty leader
-// must not overwrite such data.
-func hasServed(m *peermsg.FollowerInfo) bool {
-	imported := m.LastZxid != 0 && !m.LogIntact && !m.LostLog
-	return m.CommittedZxid != 0 || imported
+	view := d.view(self, n)
+	joiner := view.Servers[n.id]
+	mayHaveBeenServed := n.info.CommittedZxid != 0 || joiner.Kind == origin.Imported || joiner.Kind == origin.Recovered
+	joiner.HasOlderData = mayHaveBeenServed || d.phase >= broadcasting
+	view.Servers[n.id] = joiner
+	// Records that no client has seen need no protection from an empty leader: AckEpoch shows whether it has a quorum.
+	mayDiscard := self.LastZxid == 0 && !joiner.HasOlderData
+	onlyJoinerCounts := n.isVoter && !n.info.LostLog && !d.leaderCountsForQuorum()
+	return view.Judge(d.o.Self).Veto && !mayDiscard || onlyJoinerCounts
 }
 
 // isForeign reports whether a server wrote data in standalone mode that this ensemble lacks. Its zxids would be
-// mistaken for a prefix of the leader's history. A standalone server is recognized by having accepted no epoch. Its
-// data is not foreign if the ensemble was bootstrapped from a copy of it.
+// mistaken for a prefix of the leader's history. Its data is not foreign if the ensemble was bootstrapped from a copy of it.
 func (d *discovery) isForeign(m *peermsg.FollowerInfo) bool {
-	if m.AcceptedEpoch != 0 || m.LastZxid == 0 || !m.LogIntact || m.ClusterID != "" || d.pos.ClusterID == "" || d.pipeline.proposed == 0 {
+	if originOf(m).Kind != origin.Standalone || d.pos.ClusterID == "" || d.pipeline.proposed == 0 {
 		return false
 	}
 	i := slices.IndexFunc(d.pipeline.epochEnds, func(end wire.Zxid) bool { return end.Epoch() == m.LastZxid.Epoch() })

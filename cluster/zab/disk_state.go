@@ -1,6 +1,7 @@
 package zab
 
 import (
+	"troupe/cluster/origin"
 	"troupe/wire"
 	"troupe/wire/peermsg"
 )
@@ -16,6 +17,7 @@ type DiskState struct {
 	LogIntact                  bool
 	Imported, UnverifiedImport bool // whether the data were imported; see Position
 	Recovered                  bool // see Position
+	CountsByFile               bool // see origin.Stored
 	// TrustEmptyServers is the operator's assertion that this server has lost no records.
 	TrustEmptyServers bool
 }
@@ -66,17 +68,15 @@ func (p *Position) Load(d DiskState) {
 	p.Imported = d.Imported
 	p.UnverifiedImport = d.UnverifiedImport
 	p.Recovered = d.Recovered
+	p.CountsByFile = d.CountsByFile
 	p.LostLog = !d.LogIntact && !HasEpochButEmptyLog(d.CurrentEpoch, d.LastZxid) && !d.TrustEmptyServers
 }
 
-// RecoveryIsPending reports whether the server has recovered data that no leader has chosen or replaced yet.
-func (p *Position) RecoveryIsPending() bool { return p.Recovered && p.Imported }
-
-// HasStandaloneData reports whether the server has written all its records alone, and its file now lists an ensemble.
-func (p *Position) HasStandaloneData() bool {
-	if p.Config.Static == nil || p.Config.HasStoredRules() || p.ClusterID != "" {
-		return false
-	}
-	isLeadersSnapshot := p.AcceptedEpoch != 0 && len(p.History) == 0 // that has no cluster id either
-	return p.LogIntact && p.LastZxid != 0 && !isLeadersSnapshot
+// Stored returns what package origin needs to know besides the log position.
+func (p *Position) Stored() origin.Stored {
+	return origin.Stored{ClusterID: p.ClusterID, History: p.History, CountsByFile: p.CountsByFile, AcceptedNoEpoch: p.AcceptedEpoch == 0,
+		RecoveryIsPending: p.Recovered && p.Imported}
 }
+
+// Origin returns where the server's data come from.
+func (p *Position) Origin() origin.Origin { return origin.Of(p.LogPosition(), p.Stored()) }

@@ -1,9 +1,11 @@
 package zab
 
 import (
+	"maps"
 	"slices"
 	"time"
 
+	"troupe/cluster/origin"
 	"troupe/cluster/quorum"
 	"troupe/wire"
 	"troupe/wire/peermsg"
@@ -133,15 +135,27 @@ func (t *tenure) countsForQuorum(n *learner) bool {
 	return true
 }
 
-// mayBootstrap reports whether the ensemble may be bootstrapping, judging by the voters that have joined.
+// mayBootstrap reports whether all votes count, judging by the voters that have joined. A standalone server first becomes
+// the sole voter instead: see lowerQuorum.
 func (t *tenure) mayBootstrap() bool {
-	servers := []peermsg.LogPosition{t.pos.LogPosition()}
-	for _, n := range t.learners {
-		if n.isVoter {
-			servers = append(servers, n.info.LogPosition)
-		}
+	self := t.pos.Origin()
+	return self.Kind != origin.Standalone && t.view(self, slices.Collect(maps.Values(t.learners))...).Judge(t.o.Self).AllVotesCount
+}
+
+// view returns the origins of the leader and of some learners.
+func (t *tenure) view(self origin.Origin, learners ...*learner) origin.View {
+	servers := map[wire.ServerID]origin.Server{t.o.Self: {Origin: self, Answers: true}}
+	for _, n := range learners {
+		servers[n.id] = origin.Server{Origin: originOf(n.info), Answers: true}
 	}
-	return quorum.MayBootstrap(len(servers) == len(t.config.AllVoters()), servers...)
+	return origin.View{Self: t.o.Self, Config: t.config, Servers: servers}
+}
+
+func originOf(m *peermsg.FollowerInfo) origin.Origin {
+	if m.HasStandaloneData {
+		return origin.Origin{Kind: origin.Standalone, LogPosition: m.LogPosition}
+	}
+	return origin.Of(m.LogPosition, origin.Stored{ClusterID: m.ClusterID, AcceptedNoEpoch: m.AcceptedEpoch == 0})
 }
 
 // onDisconnected removes a learner. The leader steps down if that costs it the quorum.

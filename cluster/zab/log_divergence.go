@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"troupe/cluster/origin"
 	"troupe/wire"
 	"troupe/wire/peermsg"
 )
@@ -34,9 +35,11 @@ func (p *Position) MayHoldOnlyCopyOfWrites() bool {
 	return digestMismatch || neverJoined
 }
 
-// WasStandalone reports whether the log contains records written in standalone mode, which have epoch 0.
+// WasStandalone reports whether the log contains records written in standalone mode. Once it has joined an ensemble,
+// only those of epoch 0 can be told.
 func (p *Position) WasStandalone() bool {
-	return !p.Imported && slices.ContainsFunc(p.EpochEnds, func(end wire.Zxid) bool { return end.Epoch() == 0 })
+	hasEpochZero := slices.ContainsFunc(p.EpochEnds, func(end wire.Zxid) bool { return end.Epoch() == 0 })
+	return p.Origin().Kind == origin.Standalone || hasEpochZero && !p.Imported
 }
 
 // stepDownDiverged ends the tenure because there is no quorum without a diverged learner. The remaining servers may

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"troupe/cluster/origin"
 	"troupe/cluster/quorum"
 	"troupe/wire"
 	"troupe/wire/schema"
@@ -12,8 +13,10 @@ import (
 func TestRecoveryIsPending_OnlyWhileRecoveredDataAreAnImport(t *testing.T) {
 	for i, d := range []DiskState{{Recovered: true, Imported: true}, {Recovered: true}, {Imported: true}} {
 		var p Position
+		d.LastZxid = 5
+		d.LogIntact = true
 		p.Load(d)
-		if want := i == 0; p.RecoveryIsPending() != want {
+		if want := i == 0; (p.Origin().Kind == origin.Recovered) != want {
 			t.Errorf("%+v: pending = %t, want %t", d, !want, want)
 		}
 	}

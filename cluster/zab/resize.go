@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"troupe/cluster/origin"
 	"troupe/cluster/quorum"
 	"troupe/wire"
 	"troupe/wire/peermsg"
@@ -203,13 +204,13 @@ func (r *resizer) growsFromStandalone() bool {
 		}
 		joined[id] = true
 	}
-	return r.pos.HasStandaloneData() && r.quorum.IsQuorum(joined)
+	return r.pos.CountsByFile && r.pos.Origin().Kind == origin.Standalone && r.quorum.IsQuorum(joined)
 }
 
 // mayBeClone reports whether a server has standalone data that end no later than the leader's.
 func (t *tenure) mayBeClone(m *peermsg.FollowerInfo) bool {
-	isImported := !m.LogIntact && !m.LostLog
-	return m.ClusterID == "" && !isImported && m.Listed.SharesRules && m.LastZxid <= t.pos.LastZxid
+	kind := originOf(m).Kind
+	return m.ClusterID == "" && kind != origin.Imported && kind != origin.Recovered && m.Listed.SharesRules && m.LastZxid <= t.pos.LastZxid
 }
 
 // relaxQuorum makes the leader count by its file, and reports true, if the file lowers the quorum safely or the operator

@@ -15,11 +15,12 @@ func TestLeader_OnlyAFormerStandaloneServerLeadsEmptyServersAlone(t *testing.T) 
 		change func(*Position, *peermsg.FollowerInfo)
 		leads  bool
 	}{
-		"standalone":              {func(*Position, *peermsg.FollowerInfo) {}, true},
-		"a member":                {func(p *Position, _ *peermsg.FollowerInfo) { p.ClusterID = "e" }, false},
-		"a leader's snapshot":     {func(p *Position, _ *peermsg.FollowerInfo) { p.AcceptedEpoch = 1 }, false},
-		"the learner is ahead":    {func(_ *Position, m *peermsg.FollowerInfo) { m.LastZxid = 6 }, false},
-		"the learner is a member": {func(_ *Position, m *peermsg.FollowerInfo) { m.LastZxid, m.ClusterID = 1, "e" }, false},
+		"standalone":               {func(*Position, *peermsg.FollowerInfo) {}, true},
+		"a member":                 {func(p *Position, _ *peermsg.FollowerInfo) { p.ClusterID = "e" }, false},
+		"a leader's snapshot":      {func(p *Position, _ *peermsg.FollowerInfo) { p.CurrentEpoch, p.LastZxid = 1, wire.MakeZxid(1, 5) }, false},
+		"it has accepted an epoch": {func(p *Position, _ *peermsg.FollowerInfo) { p.AcceptedEpoch = 1 }, true},
+		"the learner is ahead":     {func(_ *Position, m *peermsg.FollowerInfo) { m.LastZxid = 6 }, false},
+		"the learner is a member":  {func(_ *Position, m *peermsg.FollowerInfo) { m.LastZxid, m.ClusterID = 1, "e" }, false},
 		"the learner is a clone": {func(_ *Position, m *peermsg.FollowerInfo) {
 			m.LogPosition = peermsg.LogPosition{LastZxid: 1, LogIntact: true}
 			m.NeedSnapshot = true
@@ -31,7 +32,7 @@ func TestLeader_OnlyAFormerStandaloneServerLeadsEmptyServersAlone(t *testing.T) 
 		t.Run(name, func(t *testing.T) {
 			config, err := quorum.Config{Voters: serverIDs("123")}.WithStoredRules(nil)
 			mustBeValidRules(err)
-			p := Position{Config: config, LogIntact: true, LastZxid: 5, CommittedZxid: 5, EpochEnds: []wire.Zxid{5}}
+			p := Position{Config: config, CountsByFile: true, LogIntact: true, LastZxid: 5, CommittedZxid: 5, EpochEnds: []wire.Zxid{5}}
 			m := info(2, Position{LostLog: true})
 			m.ClusterVersion = schema.MaxClusterVersion
 			m.Listed.SharesRules = true
@@ -43,29 +44,6 @@ func TestLeader_OnlyAFormerStandaloneServerLeadsEmptyServersAlone(t *testing.T) 
 			wantEffect[SetQuorumRules](t, out, c.leads)
 			wantEffect[SetAcceptedEpoch](t, out, c.leads)
 		})
-	}
-}
-
-func TestHasStandaloneData_NeedsAnIntactLogThatNoEnsembleHasWritten(t *testing.T) {
-	file := quorum.Config{Voters: serverIDs("123")}
-	withRules := func(rules []string) quorum.Config {
-		c, err := file.WithStoredRules(rules)
-		mustBeValidRules(err)
-		return c
-	}
-	for name, c := range map[string]struct {
-		position Position
-		want     bool
-	}{
-		"it has accepted its own epochs": {Position{Config: withRules(nil), LogIntact: true, LastZxid: 5, AcceptedEpoch: 1, History: make(peermsg.EpochHistory, 1)}, true},
-		"the membership is in the log":   {Position{Config: file, LogIntact: true, LastZxid: 5}, false},
-		"it has a leader's rules":        {Position{Config: withRules(file.Rules()), LogIntact: true, LastZxid: 5}, false},
-		"it has lost records":            {Position{Config: withRules(nil), LastZxid: 5}, false},
-		"it is empty":                    {Position{Config: withRules(nil), LogIntact: true}, false},
-	} {
-		if got := c.position.HasStandaloneData(); got != c.want {
-			t.Errorf("%s: got %t", name, got)
-		}
 	}
 }
 
@@ -83,7 +61,7 @@ func TestDiscovery_OnlyACloneThatNeedsASnapshotLosesItsVote(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			config, err := quorum.Config{Voters: serverIDs("123")}.WithStoredRules(nil)
 			mustBeValidRules(err)
-			p := Position{Config: config, LogIntact: true, LastZxid: 5, CommittedZxid: 5, EpochEnds: []wire.Zxid{5}}
+			p := Position{Config: config, CountsByFile: true, LogIntact: true, LastZxid: 5, CommittedZxid: 5, EpochEnds: []wire.Zxid{5}}
 			m := info(2, p)
 			m.ClusterVersion = schema.MaxClusterVersion
 			m.Listed.SharesRules = true
@@ -102,18 +80,21 @@ func TestDiscovery_CloneYieldsToItsOriginalBeforeAnEpochIsProposed(t *testing.T)
 		change func(*Position, *peermsg.FollowerInfo)
 		yields bool
 	}{
-		"the original":           {func(*Position, *peermsg.FollowerInfo) {}, true},
-		"an equal log":           {func(_ *Position, m *peermsg.FollowerInfo) { m.LastZxid = 5 }, false},
-		"an observer":            {func(p *Position, _ *peermsg.FollowerInfo) { p.Config.Voters = serverIDs("134") }, false},
-		"imported data":          {func(_ *Position, m *peermsg.FollowerInfo) { m.LogIntact = false }, false},
+		"the original": {func(*Position, *peermsg.FollowerInfo) {}, true},
+		"an equal log": {func(_ *Position, m *peermsg.FollowerInfo) { m.LastZxid = 5 }, false},
+		"an observer": {func(p *Position, _ *peermsg.FollowerInfo) {
+			p.Config.Voters = serverIDs("134")
+			p.Config.Observers = serverIDs("2")
+		}, true},
+		"imported data":          {func(_ *Position, m *peermsg.FollowerInfo) { m.LogIntact = false }, true},
 		"the leader's import":    {func(p *Position, _ *peermsg.FollowerInfo) { p.LogIntact = false }, false},
-		"it has had a leader":    {func(_ *Position, m *peermsg.FollowerInfo) { m.AcceptedEpoch = 1 }, false},
+		"it has had a leader":    {func(_ *Position, m *peermsg.FollowerInfo) { m.AcceptedEpoch = 1 }, true},
 		"the leader is a member": {func(p *Position, _ *peermsg.FollowerInfo) { p.ClusterID = "e" }, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			config, err := quorum.Config{Voters: serverIDs("123")}.WithStoredRules(nil)
 			mustBeValidRules(err)
-			p := Position{Config: config, LogIntact: true, LastZxid: 5, CommittedZxid: 5, EpochEnds: []wire.Zxid{5}}
+			p := Position{Config: config, CountsByFile: true, LogIntact: true, LastZxid: 5, CommittedZxid: 5, EpochEnds: []wire.Zxid{5}}
 			m := info(2, p)
 			m.ClusterVersion = schema.MaxClusterVersion
 			m.LastZxid = 6

@@ -81,14 +81,23 @@ func (h EpochHistory) ValidUpToEpoch(latest wire.Epoch) EpochHistory {
 	return h
 }
 
-// tenureID returns the random number of the tenure that covers an epoch, or 0 if it is not known.
-func (h EpochHistory) tenureID(e wire.Epoch) uint64 {
+// TenureID returns the random number of the tenure that covers an epoch, or 0 if it is not known.
+func (h EpochHistory) TenureID(e wire.Epoch) uint64 {
 	for _, t := range slices.Backward(h) {
 		if t.First <= e {
 			return t.Number
 		}
 	}
 	return 0
+}
+
+// Import returns the tenure in which a standalone server has begun with imported data, or the zero tenure. Only such an
+// import gives epoch 0 the same number as the next tenure.
+func (h EpochHistory) Import() LeaderTenure {
+	if len(h) < 2 || h[0].First != 0 || h[0].Number != h[1].Number {
+		return LeaderTenure{}
+	}
+	return h[1]
 }
 
 // LastTenureID returns the random id of the last tenure, or 0 if it is not known.
@@ -101,6 +110,6 @@ func (h EpochHistory) LastTenureID() uint64 {
 
 // DivergesAt reports whether the two histories are known to have different leaders for epoch e.
 func (h EpochHistory) DivergesAt(o EpochHistory, e wire.Epoch) bool {
-	mine, theirs := h.tenureID(e), o.tenureID(e)
+	mine, theirs := h.TenureID(e), o.TenureID(e)
 	return mine != 0 && theirs != 0 && mine != theirs
 }

@@ -127,6 +127,8 @@ type (
 		BlocksAutoFinalize bool
 		// Listed is the quorum rule in the learner's configuration file, also from the link's handshake.
 		Listed ListedRule
+		// HasStandaloneData is true if that handshake has shown standalone data, and the log has not changed since.
+		HasStandaloneData bool `json:"-"`
 	}
 	// NewEpoch asks the learner to accept an epoch.
 	NewEpoch struct {

@@ -27,6 +27,7 @@ func everyPeerMessage(rnd *rand.Rand) (all []PeerMessage) {
 		case *FollowerInfo:
 			m.ClusterVersion, m.BlocksAutoFinalize = 0, false // these fields are not encoded
 			m.Listed = ListedRule{}
+			m.HasStandaloneData = false
 		}
 		all = append(all, m)
 	}

@@ -60,6 +60,9 @@ type SplitBrainInfo struct {
 
 	// StandaloneLog identifies the member's log if all of its records were written while the server ran standalone.
 	StandaloneLog LogFingerprint `json:"standalone,omitzero"`
+	// ComparesFrom is the first zxid at which the member can compare its log with a StandaloneLog, as it does in each
+	// handshake. Releases up to 0.10.0 do not send it.
+	ComparesFrom wire.Zxid `json:"compares_from,omitempty"`
 }
 
 // LinkedProcess identifies the process at the other end of a link.

@@ -2,7 +2,7 @@
 // servers which leader this server follows. It lives as long as the peer.
 //
 //	peer --PeerConnected, PeerDisconnected, Received, StartElection, PeerProbeResult,
-//	       ConfigChanged, PositionChanged, SteppedDown--> elector --Elected, LeaderLost--> peer
+//	       ConfigChanged, PositionChanged, SteppedDown--> elector --Elected, Waiting, LeaderLost--> peer
 //	elector --role.Send--> other servers
 package elector
 
@@ -31,16 +31,8 @@ type (
 	}
 	// StartElection begins an election; answered by Elected.
 	StartElection struct {
-		ElectionID        uint64 // identifies the election; echoed in Elected
-		LogPosition       peermsg.LogPosition
-		Config            quorum.Config
-		Ineligible        bool // this server must not lead
-		Slow              bool // this server leads only if no other one can
-		UnverifiedImport  bool // this server's imported tree may differ from that of another server with the same zxid
-		HasServed         bool // this server has served clients since its process began
-		HasStandaloneData bool // see the method of zab.Position
-		RecoveryIsPending bool // likewise
-		WasEmptied        bool // a repair has discarded this server's data
+		ElectionID uint64 // identifies the election; echoed in Elected
+		election.StartElection
 	}
 	// PeerProbeResult carries the result of probing a server from which no election notifications arrive.
 	PeerProbeResult struct{ election.PeerProbeResult }
@@ -59,7 +51,10 @@ type (
 	Elected struct {
 		Leader     wire.ServerID
 		ElectionID uint64
+		Absent     []wire.ServerID // see origin.Verdict
 	}
+	// Waiting says why the election does not end.
+	Waiting election.Waiting
 	// LeaderLost says that this server's chosen leader has stopped leading, or will not lead after all. If ReportedBy
 	// is this server, a quorum follows another leader.
 	LeaderLost struct{ ReportedBy wire.ServerID }
@@ -96,9 +91,7 @@ func (e *Elector) Receive(c actor.Context) {
 		e.step(c, election.Received{From: m.From, Notification: m.Notification})
 	case *StartElection:
 		e.electionID = m.ElectionID
-		e.step(c, election.StartElection{LogPosition: m.LogPosition, Config: m.Config, Ineligible: m.Ineligible, UnverifiedImport: m.UnverifiedImport,
-			RecoveryIsPending: m.RecoveryIsPending,
-			HasServed:         m.HasServed, WasEmptied: m.WasEmptied, HasStandaloneData: m.HasStandaloneData, Slow: m.Slow})
+		e.step(c, m.StartElection)
 	case *PeerProbeResult:
 		e.step(c, m.PeerProbeResult)
 	case *ConfigChanged:
@@ -119,7 +112,9 @@ func (e *Elector) step(c actor.Context, ev election.Event) {
 		case election.Send:
 			e.outbox.SendNow(f.To, f.Notification)
 		case election.Elected:
-			c.Send(c.Parent(), &Elected{f.Leader, e.electionID})
+			c.Send(c.Parent(), &Elected{Leader: f.Leader, ElectionID: e.electionID, Absent: f.Absent})
+		case election.Waiting:
+			c.Send(c.Parent(), (*Waiting)(&f))
 		case election.LeaderLost:
 			c.Send(c.Parent(), &LeaderLost{f.ReportedBy})
 		case election.StartFinalizeTimer:

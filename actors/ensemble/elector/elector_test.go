@@ -7,6 +7,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"troupe/actors/actortest"
+	"troupe/cluster/election"
 	"troupe/cluster/quorum"
 	"troupe/wire"
 	"troupe/wire/peermsg"
@@ -36,13 +37,13 @@ func TestElector_SendsVotesAndReportsTheLeader(t *testing.T) {
 	})
 
 	s.SendToActor(&PeerConnected{Peer: 2})
-	s.SendToActor(&StartElection{Config: quorum.Config{Voters: []wire.ServerID{1, 2, 3}}, LogPosition: has(5)})
+	s.SendToActor(&StartElection{StartElection: election.StartElection{Config: quorum.Config{Voters: []wire.ServerID{1, 2, 3}}, LogPosition: has(5)}})
 	votes(t, others[2], 1)
 
 	// Server 2 has a longer history, and votes for itself. Server 3 cannot be reached, so nobody waits for its vote.
 	better := &peermsg.Notification{State: peermsg.Looking, Voter: true, Leader: 2, LogPosition: has(6), Electable: true}
 	s.SendToActor(&Received{From: 2, Notification: better})
-	if e := actortest.NextMessage[*Elected](s.Parent); e.Leader != 2 {
+	if e := result[*Elected](s.Parent); e.Leader != 2 {
 		t.Errorf("elected server %d, want 2", e.Leader)
 	}
 
@@ -50,7 +51,7 @@ func TestElector_SendsVotesAndReportsTheLeader(t *testing.T) {
 	lost := *better
 	lost.Leader = wire.Nobody
 	s.SendToActor(&Received{From: 2, Notification: &lost})
-	if f := actortest.NextMessage[*LeaderLost](s.Parent); f.ReportedBy != 2 {
+	if f := result[*LeaderLost](s.Parent); f.ReportedBy != 2 {
 		t.Errorf("LeaderLost names server %d, want 2", f.ReportedBy)
 	}
 }
@@ -65,9 +66,19 @@ func TestElector_SilentVoterDelaysElectionOnlyBriefly(t *testing.T) {
 	})
 	s.SendToActor(&PeerConnected{Peer: 2})
 	s.SendToActor(&PeerConnected{Peer: 3})
-	s.SendToActor(&StartElection{Config: quorum.Config{Voters: []wire.ServerID{1, 2, 3}}, LogPosition: has(6)})
+	s.SendToActor(&StartElection{StartElection: election.StartElection{Config: quorum.Config{Voters: []wire.ServerID{1, 2, 3}}, LogPosition: has(6)}})
 	s.SendToActor(&Received{From: 2, Notification: &peermsg.Notification{State: peermsg.Looking, Voter: true, Leader: 1, LogPosition: has(5), Electable: true}})
-	if e := actortest.NextMessage[*Elected](s.Parent); e.Leader != 1 {
+	if e := result[*Elected](s.Parent); e.Leader != 1 {
 		t.Errorf("elected server %d, want 1", e.Leader)
+	}
+}
+
+// result returns the parent's next message, apart from the reasons to wait.
+func result[M any](parent *actortest.Recorder) M {
+	for {
+		m := actortest.NextMessage[any](parent)
+		if _, waits := m.(*Waiting); !waits {
+			return m.(M)
+		}
 	}
 }

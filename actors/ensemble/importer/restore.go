@@ -71,5 +71,6 @@ func (r *RestoredTree) Replace(cfg *config.Config, o persistence.Options) (at wi
 	if err := in.StoreCheckpoint(checkpoint(t)); err != nil {
 		return 0, nil, errors.Join(err, in.Abort())
 	}
+	in.SetHistory(standaloneHistory(cfg, current))
 	return t.AppliedZxid(), func() error { return in.Finish(r.AcceptedEpoch, current, "", true) }, nil
 }

@@ -98,7 +98,8 @@ func (e *Ensemble) Spawn(c actor.Context, busy *sync.WaitGroup, cutoverZxid wire
 	a.hints = make(map[wire.ServerID]addressHint)
 	a.ctx, a.cancel = context.WithCancel(context.Background())
 	// Set the warnings now, because a link that comes up clears them.
-	a.absentVoters = e.warnOfAbsentVoters(parseServerIDs(e.stored.AbsentVoters))
+	a.absentVoters = parseServerIDs(e.stored.AbsentVoters)
+	e.WarnOfAbsentVoters(a.absentVoters)
 	if own := e.o.Config.Gather.Own; own != "" {
 		e.o.Network.SetAdvertisedAddress(own)
 	}

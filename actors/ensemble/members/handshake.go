@@ -43,7 +43,6 @@ func (hs *handshaker) LinkOptions(id wire.ServerID) link.Options {
 			h.ProcessID = hs.o.ProcessID
 			h.Address = self.FirstQuorumAddress()
 			h.DataImported = hs.identity.hasOnlyImportedData()
-			h.StaticMembership = !cfg.Gather.Enabled()
 			h.SharedSettings = append(slices.Clip(hs.sharedSettings()), cfg.AdminURLSetting(), cfg.ClientPortsSetting(), config.ReleaseSetting())
 			h.SharedSettings = append(h.SharedSettings, hs.view.active.Load().AnnouncedEdit()...)
 			if changed := hs.view.ChangedIDs(); changed != "" {
@@ -77,16 +76,17 @@ func (hs *handshaker) helloIdentity() peermsg.Hello {
 	return peermsg.Hello{
 		Server: hs.o.Config.MyID, ClusterID: hs.identity.ClusterID(), StoredData: hs.identity.dataSummary(), Restore: hs.identity.restored.point,
 		Members: handshake.Members(rule), ConfigVersion: uint64(active.Version), QuorumGroups: rule.Groups.String(rule.Voters),
-		Leaderless: hs.o.State.Role() == state.RoleNone, File: active.AnnouncedFile(),
+		Leaderless: hs.o.State.Role() == state.RoleNone, File: active.AnnouncedFile(), StaticMembership: !hs.o.Config.Gather.Enabled(),
 	}
 }
 
 // localData returns this server's side of a comparison of data.
 func (hs *handshaker) localData() handshake.LocalState {
 	own := handshake.LocalState{Hello: hs.helloIdentity(), ReplacedClusterIDs: hs.identity.restored.replaced,
-		MayIncludeStandaloneLog: hs.identity.mayIncludeStandaloneLog}
+		MayIncludeStandaloneLog: hs.identity.mayIncludeStandaloneLog, RecordHash: hs.identity.data.RecordHash}
 	own.Hello.StoredData.ClusterID = hs.identity.data.Log().ClusterID()
-	own.Hello.SplitBrainInfo = &peermsg.SplitBrainInfo{LastZxid: logreplay.LogEnd(hs.identity.data.Log()), Recovery: hs.identity.Recovery()}
+	own.Hello.SplitBrainInfo = &peermsg.SplitBrainInfo{LastZxid: logreplay.LogEnd(hs.identity.data.Log()), Recovery: hs.identity.Recovery(),
+		EpochHistory: hs.identity.data.Log().EpochHistory()}
 	if own.Hello.StoredData.ClusterID == "" {
 		own.Hello.SplitBrainInfo.StandaloneLog = hs.identity.data.Fingerprint
 	}
@@ -104,9 +104,6 @@ func (hs *handshaker) checkHello(h peermsg.Hello) error {
 	}
 	switch verdict {
 	case handshake.Accepted:
-		if err := hs.checkClone(h); err != nil {
-			return err
-		}
 		hs.compareSettings(h)
 		hs.observeHandshake(own.Hello, h)
 		return handshake.CheckQuorumRule(own.Hello, h)
@@ -114,26 +111,16 @@ func (hs *handshaker) checkHello(h peermsg.Hello) error {
 		hs.warnings.SetPeerWarning(h.Server, reason.RestoreConflict.New(err))
 	case handshake.RecoveryConflict:
 		hs.warnings.SetPeerWarning(h.Server, reason.RecoveryConflict.New(err))
+	case handshake.Forked:
+		differ := reason.StandaloneDataDiffer.New(hs.o.Config.MyID, h.Server)
+		hs.warnings.SetPeerWarning(h.Server, differ)
+		return differ
 	case handshake.UnrelatedData:
 		mismatch := clusterIDMismatch(own.Hello, h)
 		hs.warnings.SetPeerWarning(h.Server, mismatch)
 		return mismatch
 	}
 	return err
-}
-
-// checkClone refuses a server that began with the same standalone data, and has other records since. node.CompareLineage
-// finds the other differences, for which it needs no log.
-func (hs *handshaker) checkClone(h peermsg.Hello) error {
-	if h.SplitBrainInfo == nil || h.SplitBrainInfo.StandaloneLog.Zxid.Epoch() != 0 {
-		return nil
-	}
-	if forked, err := hs.identity.data.HasForkedFrom(h.SplitBrainInfo.StandaloneLog); err != nil || !forked {
-		return err
-	}
-	differ := reason.StandaloneDataDiffer.New(hs.o.Config.MyID, h.Server)
-	hs.warnings.SetPeerWarning(h.Server, differ)
-	return differ
 }
 
 // compareSettings records another server's admin URL and release, and logs how its settings differ from this server's

@@ -35,6 +35,7 @@ func (p *lineageProber) LocalState() node.LocalState {
 		Addresses: map[wire.ServerID]string{cfg.MyID: p.addresses.addressOf(cfg.Self())}}
 	_, f.CurrentEpoch = log.Epochs()
 	f.LastZxid = logreplay.LogEnd(log)
+	f.TrimmedZxid = log.TrimmedZxid()
 	f.History = log.EpochHistory()
 	f.LogIntact = log.IsIntact()
 	f.StoredClusterID = log.ClusterID()

@@ -108,7 +108,7 @@ func TestAddressBook_MovedMemberIsAnnouncedAtItsNewAddress(t *testing.T) {
 
 func TestAddressBook_ForgetsTheWarningAboutARemovedServer(t *testing.T) {
 	b := &loadServer(t, threeVoters).addressBook
-	b.warnings.RecordAbsentVoters([]wire.ServerID{3})
+	b.warnings.WarnOfAbsentVoters([]wire.ServerID{3})
 	if b.o.State.StatusText() == "" || b.warnings.DataConflict(3).Code != "" {
 		t.Error("want a warning about server 3, which is no conflict of data")
 	}

@@ -12,7 +12,7 @@ import (
 	"troupe/wire"
 )
 
-// An ensemble may have bootstrapped empty while a voter with data was down. The members persist which voters were
+// An ensemble may have had its first election while a voter with data was down. The members persist which voters were
 // unreachable, and warn the operator until those have connected.
 
 // peerWarnings shows operators what is wrong with other servers.
@@ -21,19 +21,21 @@ type peerWarnings struct {
 	actors *actorRefs
 }
 
-// RecordAbsentVoters implements peer.Ensemble.
-func (w *peerWarnings) RecordAbsentVoters(voters []wire.ServerID) {
-	w.actors.send(&votersAbsent{w.warnOfAbsentVoters(voters)})
+// StoreAbsentVoters implements peer.Ensemble.
+func (w *peerWarnings) StoreAbsentVoters(voters []wire.ServerID) {
+	w.actors.send(&votersAbsent{voters})
 }
 
-// warnOfAbsentVoters sets a warning about each of the voters, and returns them.
-func (w *peerWarnings) warnOfAbsentVoters(voters []wire.ServerID) []wire.ServerID {
+// WarnOfAbsentVoters implements peer.Ensemble. A refused handshake says more, so its warning stays.
+func (w *peerWarnings) WarnOfAbsentVoters(voters []wire.ServerID) {
 	for _, id := range voters {
+		if w.o.State.Warnings.Get(id).Text != "" {
+			continue
+		}
 		what := reason.BootstrappedWithoutVoters.New(id)
 		w.o.State.Warnings.Set(id, what)
 		w.o.Log.Warn().Str("code", reason.BootstrappedWithoutVoters.Code()).Int64("peer", int64(id)).Msg(what.Text)
 	}
-	return voters
 }
 
 // SetPeerWarning implements peer.Ensemble.
@@ -47,7 +49,7 @@ func (w *peerWarnings) SetPeerWarning(about wire.ServerID, what health.Reason) {
 // DataConflict implements peer.Ensemble.
 func (w *peerWarnings) DataConflict(id wire.ServerID) health.Reason {
 	switch what := w.o.State.Warnings.Get(id); what.Code {
-	case reason.RestoreConflict.Code(), reason.RecoveryConflict.Code(), reason.ClusterIDMismatch.Code():
+	case reason.RestoreConflict.Code(), reason.RecoveryConflict.Code(), reason.ClusterIDMismatch.Code(), reason.StandaloneDataDiffer.Code():
 		return what
 	}
 	return health.Reason{}

@@ -1,8 +1,8 @@
 package peer
 
 import (
+	"cmp"
 	"context"
-	"fmt"
 	"slices"
 	"time"
 
@@ -12,20 +12,19 @@ import (
 	"troupe/actors/ensemble/reason"
 	"troupe/cluster/election"
 	"troupe/cluster/health"
+	"troupe/cluster/origin"
 	"troupe/cluster/quorum"
 	"troupe/wire"
 )
 
 // bootstrapState is the peer's state while its log is empty and the ensemble may have to bootstrap.
 type bootstrapState struct {
-	unconnectedWithData     map[wire.ServerID]bool // unconnected servers that have, or may have, data
-	servesWithoutThisServer map[wire.ServerID]bool // of those, the ones whose stored membership lacks this server
+	servesWithoutThisServer map[wire.ServerID]bool // unconnected servers whose stored membership lacks this server
 	probing                 map[wire.ServerID]bool // servers with a client port probe in flight
 }
 
 func newBootstrapState() bootstrapState {
-	return bootstrapState{unconnectedWithData: make(map[wire.ServerID]bool),
-		servesWithoutThisServer: make(map[wire.ServerID]bool), probing: make(map[wire.ServerID]bool)}
+	return bootstrapState{servesWithoutThisServer: make(map[wire.ServerID]bool), probing: make(map[wire.ServerID]bool)}
 }
 
 // onHello processes the history and cluster id in another server's Hello, to detect a split brain or existing data. It
@@ -59,13 +58,14 @@ func (p *Peer) notePeerData(c actor.Context, id wire.ServerID, ensemble string) 
 // awaitPeer makes the elector delay the bootstrap for an unreachable server that has, or may have, data.
 func (p *Peer) awaitPeer(c actor.Context, id wire.ServerID, older bool) {
 	if !p.reachable[id] {
-		p.unconnectedWithData[id] = true
 		c.Send(p.elector, &elector.PeerProbeResult{PeerProbeResult: election.PeerProbeResult{Peer: id, Listening: true, HasData: true, HasOlderData: older}})
 	}
 }
 
 // mayBootstrap reports whether this server, empty or formerly standalone, could begin a new ensemble.
-func (p *Peer) mayBootstrap() bool { return p.node.MayBootstrap() || p.position.HasStandaloneData() }
+func (p *Peer) mayBootstrap() bool {
+	return p.node.MayBootstrap() || p.position.Origin().Kind == origin.Standalone
+}
 
 // clientProbeTimeout bounds a probe of one server's client port.
 const clientProbeTimeout = 5 * time.Second
@@ -103,40 +103,29 @@ func (p *Peer) onAsked(c actor.Context, m *clientPortProbed) {
 	}
 }
 
-// bootstrapBlocker returns the reason why a new ensemble cannot bootstrap yet, such as an unreachable voter. It returns the zero
-// Reason if this server is not waiting to bootstrap.
-func (p *Peer) bootstrapBlocker(unreachable []wire.ServerID) health.Reason {
-	if p.hasOnlyCopy() {
-		return reason.OnlyObserverHasData.New(p.o.Self)
-	}
-	if !p.mayBootstrap() {
-		return health.Reason{}
-	}
-	for _, id := range p.servers().Observers {
-		n := p.node.LastNotification(id)
-		announcesData := n != nil && n.LastZxid != 0
-		if p.unconnectedWithData[id] || announcesData {
-			return reason.OnlyObserverHasData.New(id)
-		}
-	}
-	for _, id := range unreachable {
-		if p.unconnectedWithData[id] && p.servesWithoutThisServer[id] {
+// explainWait says for whom a first election waits, and what the operator can do.
+func (p *Peer) explainWait(w origin.Wait) health.Reason {
+	ids := quorum.JoinIDs(w.Servers, ", ")
+	switch w.Cause {
+	case origin.SilentVoters:
+		return reason.AwaitingVoter.New(ids)
+	case origin.SilentWithData:
+		if slices.ContainsFunc(w.Servers, func(id wire.ServerID) bool { return p.servesWithoutThisServer[id] }) {
 			return reason.NotAMember.New()
 		}
-		if p.unconnectedWithData[id] {
-			return reason.PeerHasData.New(fmt.Sprint("server ", id))
-		}
+		return p.conflictOr(reason.VoterWithDataSilent.New(quorum.NameServers(w.Servers)), w.Servers)
+	case origin.OnlyObserver:
+		return reason.OnlyObserverHasData.New(w.Servers[0])
+	case origin.NewestCannotLead:
+		return reason.NewestCannotLead.New(quorum.NameServers(w.Servers))
+	case origin.MustJoin:
+		return p.conflictOr(reason.EmptyAwaitsRecovery.New(cmp.Or(ids, "none")), w.Servers)
+	case origin.ImportNeedsAll:
+		return p.conflictOr(reason.ImportNeedsAll.New(ids), w.Servers)
 	}
-	if len(unreachable) == 0 {
-		return health.Reason{}
+	others := slices.DeleteFunc(slices.Clone(w.Servers), func(id wire.ServerID) bool { return id == p.o.Self })
+	if len(others) == 0 {
+		return reason.NoLeaderElected.New()
 	}
-	return reason.AwaitingVoter.New(quorum.JoinIDs(unreachable, ", "))
-}
-
-// hasOnlyCopy reports whether this server is an observer with data, and all voters have said that they have none.
-func (p *Peer) hasOnlyCopy() bool {
-	mayHaveData := func(id wire.ServerID) bool {
-		return p.node.LastNotification(id) == nil || p.node.LastNotification(id).LastZxid != 0
-	}
-	return p.position.LastZxid != 0 && slices.Contains(p.servers().Observers, p.o.Self) && !slices.ContainsFunc(p.servers().AllVoters(), mayHaveData)
+	return reason.AwaitingOtherElection.New(quorum.NameServers(others))
 }

@@ -1,7 +1,6 @@
 package peer
 
 import (
-	"sync/atomic"
 	"testing"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -9,7 +8,6 @@ import (
 	"troupe/actors/actortest"
 	"troupe/actors/data/txlog"
 	"troupe/actors/ensemble/elector"
-	"troupe/actors/ensemble/reason"
 	"troupe/cluster/node"
 	"troupe/cluster/quorum"
 	"troupe/cluster/zab"
@@ -40,28 +38,6 @@ func TestPeer_EmptyServerResetsEpochsIfAPeerHasOlderData(t *testing.T) {
 	actortest.NextMessage[*txlog.ResetEpochs](log)
 	if m := actortest.NextMessage[*elector.PositionChanged](electing); !m.LogPosition.LostLog || !p.node.MayBootstrap() {
 		t.Errorf("got %+v, bootstrap blocked = %v; want LostLog and false", m, !p.node.MayBootstrap())
-	}
-}
-
-// TestPeer_WaitsForAbsentVoterWithData: if a voter has reported that it has data and then disconnects, the ensemble
-// does not bootstrap without it.
-func TestPeer_WaitsForAbsentVoterWithData(t *testing.T) {
-	s := actortest.New(t)
-	p := New(Options{Self: 1, RecoveredLog: zab.RetainedState{Config: quorum.Config{Voters: []wire.ServerID{1, 2, 3}}}})
-	p.elector = s.NewRecorder("the elector", nil).PID
-	p.node.OnLogFlushed(zab.DiskState{})
-	p.node.Received(3, &peermsg.Notification{LogPosition: peermsg.LogPosition{LastZxid: 1}})
-	s.Start("peer", func() actor.Actor {
-		return actor.ReceiveFunc(func(c actor.Context) {
-			if m, ok := c.Message().(*linkDown); ok {
-				p.onDown(c, m)
-				c.Send(c.Parent(), p.bootstrapBlocker([]wire.ServerID{3}).Text)
-			}
-		})
-	})
-	s.SendToActor(&linkDown{peer: 3, pendingDisconnects: new(atomic.Int32)})
-	if got := actortest.NextMessage[string](s.Parent); got != reason.PeerHasData.Format("server 3") {
-		t.Errorf("reason = %q, want that server 3 has data", got)
 	}
 }
 

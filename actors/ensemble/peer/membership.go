@@ -51,9 +51,10 @@ type Ensemble interface {
 	// CheckUnrelatedData returns an error if both this server and the sender of h have data, and their histories are
 	// unrelated.
 	CheckUnrelatedData(h peermsg.Hello) error
-	// RecordAbsentVoters records that the ensemble bootstrapped empty while these voters were unreachable. Operators
-	// are warned about each of them, also after restarts, until it connects.
-	RecordAbsentVoters([]wire.ServerID)
+	// StoreAbsentVoters persists that an election has gone on without these voters, and WarnOfAbsentVoters shows it to
+	// operators. SetPeerWarning ends both.
+	StoreAbsentVoters([]wire.ServerID)
+	WarnOfAbsentVoters([]wire.ServerID)
 	// SetPeerWarning sets a warning for operators about another server, shown while this one serves. The zero Reason
 	// clears it.
 	SetPeerWarning(about wire.ServerID, what health.Reason)

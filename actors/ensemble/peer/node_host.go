@@ -65,10 +65,7 @@ func (h host) ResetEpochs() { h.actorContext.Send(h.o.Log, &txlog.ResetEpochs{})
 func (h host) StartElection(f node.StartElection) {
 	h.position.Load(f.Disk)
 	h.reviewOptionalLinks(h.actorContext) // the log may have an uncommitted promotion
-	h.actorContext.Send(h.elector,
-		&elector.StartElection{ElectionID: f.ElectionID, LogPosition: h.position.LogPosition(), Config: f.Electorate(h.servers()), Ineligible: f.Ineligible,
-			Slow: f.Slow, UnverifiedImport: h.position.UnverifiedImport, HasServed: f.HasServed, WasEmptied: f.WasEmptied,
-			HasStandaloneData: h.position.HasStandaloneData(), RecoveryIsPending: h.position.RecoveryIsPending()})
+	h.actorContext.Send(h.elector, &elector.StartElection{ElectionID: f.ElectionID, StartElection: f.For(&h.position)})
 }
 
 // ReloadDiskState implements node.Host.
@@ -199,13 +196,16 @@ func (h host) ReportSplitBrain(f node.ReportSplitBrain) {
 func (h host) ReportLostWrites(reports []peermsg.LostWrites) { h.o.OnLostWrites(reports) }
 
 // ReportAbsentVoters implements node.Host.
-func (h host) ReportAbsentVoters(voters []wire.ServerID) { h.o.Ensemble.RecordAbsentVoters(voters) }
+func (h host) ReportAbsentVoters(voters []wire.ServerID) { h.o.Ensemble.WarnOfAbsentVoters(voters) }
+
+// StoreAbsentVoters implements node.Host.
+func (h host) StoreAbsentVoters(voters []wire.ServerID) { h.o.Ensemble.StoreAbsentVoters(voters) }
 
 // ReportRecovery implements node.Host.
 func (h host) ReportRecovery(f node.ReportRecovery) {
 	outcome := "they are a quorum of the former voters, so no acknowledged write is lost unless a disk is an older copy"
 	if f.MayHaveLostWrites {
-		outcome = "acknowledged writes that only other disks had may be lost"
+		outcome = "acknowledged writes that only other disks had may be lost, so restart all clients"
 	}
 	detail := fmt.Sprintf("zxid %v, from the disks of the former servers %v: %s", f.Zxid, f.Disks, outcome)
 	event.Event{Type: event.RecoveryElected, Detail: detail}.Emit(h.o.Events, h.o.Logger).Str("detail", detail).

@@ -21,6 +21,7 @@ import (
 	"troupe/cluster/handshake"
 	"troupe/cluster/health"
 	"troupe/cluster/node"
+	"troupe/cluster/origin"
 	"troupe/cluster/zab"
 	"troupe/wire"
 	"troupe/wire/peermsg"
@@ -117,7 +118,9 @@ func (p *Peer) Receive(c actor.Context) {
 	case *txlog.Flushed:
 		p.onFlushed(c, m)
 	case *elector.Elected:
-		p.perform(c, p.node.Elected(m.ElectionID, m.Leader))
+		p.perform(c, p.node.Elected(m.ElectionID, m.Leader, m.Absent...))
+	case *elector.Waiting:
+		p.node.OnWaiting(election.Waiting(*m))
 	case *elector.LeaderLost:
 		if p.role != nil && m.ReportedBy == p.node.Leader() {
 			c.Send(p.role, &role.PeerDisconnected{Peer: m.ReportedBy})
@@ -215,11 +218,12 @@ func (p *Peer) onUp(c actor.Context, m *linkUp) {
 		lineage.ProcessID = m.processID // release 0.2.0 sends it only in the Hello
 		p.perform(c, p.node.OnLinkLineage(p.localState(), m.peer, lineage))
 	}
-	delete(p.unconnectedWithData, m.peer)
+	delete(p.servesWithoutThisServer, m.peer)
 	delete(p.standaloneMembers, m.peer)
 	p.o.Ensemble.SetPeerWarning(m.peer, health.Reason{})
 	p.onSettings(c, m)
-	c.Send(p.elector, &elector.PeerConnected{Peer: m.peer, HasOtherVoters: handshake.HasOtherVoters(p.servers(), m.hello)})
+	c.Send(p.elector, &elector.PeerConnected{Peer: m.peer, Announced: origin.FromHello(m.hello),
+		HasOtherVoters: handshake.HasOtherVoters(p.servers(), m.hello)})
 	p.findMissingAddresses(c)
 	if m.hello.OptionalLink && p.isOptional(m.peer) {
 		p.endOptionalLink(c, m.peer)
@@ -227,9 +231,6 @@ func (p *Peer) onUp(c actor.Context, m *linkUp) {
 }
 
 func (p *Peer) onDown(c actor.Context, m *linkDown) {
-	if n := p.node.LastNotification(m.peer); n != nil && n.LastZxid != 0 {
-		p.unconnectedWithData[m.peer] = true
-	}
 	delete(p.reachable, m.peer)
 	delete(p.clusterVersions, m.peer)
 	delete(p.recoveries, m.peer)

@@ -44,7 +44,7 @@ func (p *Peer) onFlushed(c actor.Context, m *txlog.Flushed) {
 	p.perform(c, p.node.OnLogFlushed(zab.DiskState{AcceptedEpoch: m.AcceptedEpoch, CurrentEpoch: m.CurrentEpoch, LastZxid: m.LastZxid,
 		EpochEnds: m.EpochEnds, History: m.History, ClusterID: m.ClusterID,
 		LogIntact: m.LogIntact, Imported: m.OnlyImportedData, UnverifiedImport: m.UnverifiedImport, TrustEmptyServers: p.o.TrustEmptyServers,
-		Recovered: p.o.Recovered}))
+		Recovered: p.o.Recovered, CountsByFile: p.servers().CountsByFile()}))
 }
 
 // startRole spawns the leader or follower actor after an election.

@@ -12,6 +12,7 @@ import (
 	"troupe/actors/ensemble/role"
 	"troupe/actors/protoactor"
 	"troupe/cluster/handshake"
+	"troupe/cluster/origin"
 	"troupe/wire"
 	"troupe/wire/peermsg"
 )
@@ -59,6 +60,7 @@ func (r *router) route(packed []byte) error {
 		hello := r.hello.Load()
 		info.ClusterVersion = hello.ClusterVersions.High
 		info.Listed = handshake.ListedRule(*hello)
+		info.HasStandaloneData = origin.FromHello(*hello).At(info.LogPosition).Kind == origin.Standalone
 		info.BlocksAutoFinalize = config.PeerHoldsClusterVersion(hello.SharedSettings)
 	}
 	_, votes := m.(*peermsg.Notification)

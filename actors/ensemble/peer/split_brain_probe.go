@@ -133,7 +133,7 @@ func (p *Peer) explainUnavailability(d node.Diagnosis) health.Reason {
 	}
 	switch d.UnavailableCause {
 	case node.FormerQuorumLost:
-		return reason.FormerQuorumLost.New(quorum.JoinIDs(d.MissingFormerVoters, ", "))
+		return formerQuorumReason(d)
 	case node.NotMember:
 		return p.reasonWithDetails(reason.NotAMember, d.Unreachable...)
 	case node.Removed:
@@ -144,9 +144,11 @@ func (p *Peer) explainUnavailability(d node.Diagnosis) health.Reason {
 	case node.NoQuorum:
 		return p.noQuorumReason(d.Unreachable)
 	case node.RecoveryAwaitsVoters:
-		return p.recoveryWaitReason(d.Unreachable)
-	case node.RecoveredObserverAhead:
-		return reason.RecoveredObserverAhead.New(d.Peer)
+		return p.conflictOr(reason.RecoveryWaiting.New(quorum.JoinIDs(d.Unreachable, ", ")), d.Unreachable)
+	case node.RecoveredDiskCannotLead:
+		return reason.RecoveredDiskCannotLead.New(d.Peer)
+	case node.FirstElectionWaits:
+		return cmp.Or(diverged, p.explainWait(d.Wait))
 	case node.QuorumDataLost:
 		return reason.QuorumDataLost.New()
 	case node.StandaloneDataDiffers:
@@ -172,5 +174,5 @@ func (p *Peer) explainUnavailability(d node.Diagnosis) health.Reason {
 	case node.JoinOnly:
 		return reason.StartAsFollower.New()
 	}
-	return cmp.Or(diverged, p.bootstrapBlocker(d.Unreachable), reason.NoLeaderElected.New())
+	return cmp.Or(diverged, reason.NoLeaderElected.New())
 }

@@ -166,16 +166,27 @@ func (p *Peer) noQuorumReason(unreachable []wire.ServerID) health.Reason {
 	return r
 }
 
-// recoveryWaitReason names the voters for which the first election after a recovery waits.
-func (p *Peer) recoveryWaitReason(missing []wire.ServerID) health.Reason {
-	if conflict := p.reasonWithDetails(reason.NoQuorum, missing...); conflict.Code != reason.NoQuorum.Code() {
+// conflictOr returns the data conflict with one of the unreachable servers, since starting them would not help. Otherwise it
+// returns r, and why each server is unreachable.
+func (p *Peer) conflictOr(r health.Reason, unreachable []wire.ServerID) health.Reason {
+	if p.o.Ensemble == nil {
+		return r
+	}
+	if conflict := p.reasonWithDetails(reason.NoQuorum, unreachable...); conflict.Code != reason.NoQuorum.Code() {
 		return conflict
 	}
-	r := reason.RecoveryWaiting.New(quorum.JoinIDs(missing, ", "))
-	for _, id := range missing {
+	for _, id := range unreachable {
 		if why := p.o.Ensemble.UnreachableReason(id); why != "" {
 			r.Text += "; " + why
 		}
 	}
 	return r
+}
+
+// formerQuorumReason names the previous voters that an edit of the server.N lines lacks.
+func formerQuorumReason(d node.Diagnosis) health.Reason {
+	if len(d.Unreachable) == 0 {
+		return reason.FormerVotersEmpty.New(quorum.JoinIDs(d.EmptyVoters, ", "))
+	}
+	return reason.FormerQuorumLost.New(quorum.JoinIDs(d.Unreachable, ", "))
 }

@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	"troupe/cluster/origin"
+	"troupe/cluster/election"
 	"troupe/actors/ensemble/reason"
 	"troupe/cluster/health"
 	"troupe/cluster/quorum"
@@ -124,12 +126,24 @@ func TestUnavailableReason_NamesObserverWithOnlyCopyOfData(t *testing.T) {
 	}
 	p := New(Options{Self: 3, RecoveredLog: zab.RetainedState{Config: c}})
 	p.position.LastZxid = 7
-	for last, want := range map[wire.Zxid]health.Reason{0: reason.OnlyObserverHasData.New(3), 7: reason.NoLeaderElected.New()} {
-		for id := range wire.ServerID(2) {
-			p.node.Received(1+id, &peermsg.Notification{LogPosition: peermsg.LogPosition{LastZxid: last, LostLog: last == 0}})
-		}
-		if got := p.unavailability().reason; got != want {
-			t.Errorf("with the voters at zxid %v: got reason %q, want %q", last, got, want)
+	for id := range wire.ServerID(2) {
+		p.node.Received(1+id, &peermsg.Notification{LogPosition: peermsg.LogPosition{LostLog: true}})
+	}
+	p.node.OnWaiting(election.Waiting{Wait: origin.Wait{Cause: origin.OnlyObserver, Servers: []wire.ServerID{3}}})
+	if got, want := p.unavailability().reason, reason.OnlyObserverHasData.New(3); got != want {
+		t.Errorf("got reason %q, want %q", got, want)
+	}
+}
+
+func TestExplainWait_NamesTheServersAndKeepsTheReleasedCodes(t *testing.T) {
+	p := New(Options{Self: 1})
+	for cause, code := range map[origin.Cause]string{
+		origin.SilentVoters: "bootstrap_waiting", origin.SilentWithData: "peer_has_data", origin.OnlyObserver: "only_observer_has_data",
+		origin.NewestCannotLead: "peer_has_data", origin.OtherElection: "electing", origin.MustJoin: "join_only",
+		origin.RecoveryNeedsAll: "electing", origin.ImportNeedsAll: "quorum_data_lost",
+	} {
+		if got := p.explainWait(origin.Wait{Cause: cause, Servers: []wire.ServerID{47}}); got.Code != code || !strings.Contains(got.Text, "47") {
+			t.Errorf("cause %d: got %q, want the code %s and server 47", cause, got, code)
 		}
 	}
 }

@@ -171,12 +171,25 @@ const (
 	QuorumMayBeLost
 	// RecoveryWaiting says that the first election after a recovery waits for voters. The argument lists their ids.
 	RecoveryWaiting
-	// RecoveredObserverAhead says that the newest recovered disk cannot be elected. The argument is its server's id.
-	RecoveredObserverAhead
+	// RecoveredDiskCannotLead says that the newest recovered disk cannot be elected. The argument is its server's id.
+	RecoveredDiskCannotLead
 	// RecoveryConflict says that a recovered server and another one reject each other. The argument has cause and remedy.
 	RecoveryConflict
 	// FencedCopy warns of a fenced process with a member's id. The arguments are that id and the process's IP address.
 	FencedCopy
+	// VoterWithDataSilent says that a first election waits for the given servers, which are known to have data.
+	VoterWithDataSilent
+	// NewestCannotLead says that the given servers have the latest standalone data, and must not lead.
+	NewestCannotLead
+	// AwaitingOtherElection says that the given servers are linked, but neither stand nor vote as this one expects.
+	AwaitingOtherElection
+	// EmptyAwaitsRecovery says that 'troupe ensemble recover' has told this empty server not to bootstrap. It takes the
+	// unreachable voters.
+	EmptyAwaitsRecovery
+	// ImportNeedsAll says that an import by a minority waits for the given voters.
+	ImportNeedsAll
+	// FormerVotersEmpty is FormerQuorumLost when the given voters run, but are empty.
+	FormerVotersEmpty
 	numKinds
 )
 
@@ -213,7 +226,7 @@ var reasonTexts = [numKinds]reasonText{
 		"the server.N, group.N or weight.N lines of this server have changed, " +
 			"and the reachable voters are not a quorum of the previous configuration: the missing voters (%v) may have later writes",
 		"start the missing voters, and remove fewer than half of the voters in one edit. " + CheckNetworkFirst +
-			"If the data of the unreachable voters is permanently lost, " + recoverDisks},
+			"If the data of the unreachable voters is permanently lost, " + recoverDisks + ". If none has data, see 'troupe help recovery'"},
 	NoLeaderElected: {"electing", "no leader has been elected yet", ""},
 	LeaderUnreachable: {"leader_unreachable", "the ensemble has a leader, but this server is not connected to it",
 		"compare the membership configuration of both servers, and check the network between them"},
@@ -264,11 +277,12 @@ var reasonTexts = [numKinds]reasonText{
 			"'troupe help self-managed'. If this server replaces a lost one, see A majority has lost its data in 'troupe help recovery'"},
 	OnlyObserverHasData: {"only_observer_has_data", "no voter has data, but the observer %v has a copy",
 		"see Only an observer has data in 'troupe help recovery'"},
-	BootstrappedWithoutVoters: {"bootstrapped_without_peer", "this ensemble bootstrapped empty while server %v, which may have data, was unreachable",
-		"start that server. If it has data, nothing is deleted, and both sides report the conflict"},
+	BootstrappedWithoutVoters: {"bootstrapped_without_peer", "this ensemble began to serve while server %v, which may have data that the others lack, was unreachable",
+		"start that server. If it has such data, nothing is deleted, and both sides report the conflict. " +
+			"If it will not return, replace or remove it"},
 	ClusterIDMismatch: {"cluster_id_mismatch", "cluster id mismatch: %v and %v have data of different ensembles; nothing is deleted",
 		"stop the side that should not run, or correct the address that leads from one side to the other. To make one side join the " +
-			"other, see Split brain in 'troupe help self-managed'"},
+			"other, see Split brain in 'troupe help recovery'"},
 	Starting:    {"starting", "this server does not serve clients yet", ""},
 	Restarting:  {"restarting", "this server is restarting after a failure: %v", ""},
 	ApplyLag:    {"apply_lag", "the log entries after zxid %v have waited for a quorum or for the data tree for %v", ""},
@@ -300,10 +314,10 @@ var reasonTexts = [numKinds]reasonText{
 	Fenced: {"split_brain", "split brain: this server is fenced, because it is unused or out of date, and has found another ensemble (%v). This server's " +
 		"data is kept (%v)",
 		"if it does not belong to that ensemble, correct the addresses or stop that ensemble, and restart this server. To join that " +
-			"ensemble instead, see Split brain in 'troupe help self-managed'"},
+			"ensemble instead, see Split brain in 'troupe help recovery'"},
 	SplitBrain: {"split_brain", "split brain: another ensemble shares this one's history or addresses (%v), and its clients see different data",
 		"stop the side that should not run, or correct the address that leads from one side to the other. Keep the data of both sides, " +
-			"and see Split brain in 'troupe help self-managed'"},
+			"and see Split brain in 'troupe help recovery'"},
 	WritesLost: {"writes_lost", "the ensemble has lost committed writes (%v)",
 		"a server that had them keeps them in troupe.before-*: see Lost writes in 'troupe help recovery'. " +
 			"Then run 'troupe ensemble acknowledge' to clear this report"},
@@ -331,8 +345,24 @@ var reasonTexts = [numKinds]reasonText{
 	RecoveryWaiting: {"recovery_waiting", "the first election after a recovery waits for every voter, and these are missing: %v",
 		"start them, after 'troupe ensemble recover' on each that has data. To do without a server, delete its line in every zoo.cfg, " +
 			recoverDisks},
-	RecoveredObserverAhead: {"recovery_waiting", "the newest recovered disk is that of server %v, which cannot lead because it is an observer",
-		"make it a voter in every zoo.cfg, " + recoverDisks},
+	RecoveredDiskCannotLead: {"recovery_waiting", "the newest recovered disk is that of server %v, which cannot lead because it is an observer or has weight 0",
+		"make it a voter of nonzero weight in every zoo.cfg, " + recoverDisks},
+	VoterWithDataSilent: {"peer_has_data", "%v may have data, but runs standalone or has not joined this ensemble, and the first election waits for it without a time limit",
+		"start it, with the membership configuration of this server. If it runs and has other data, see Make one side join the other in " +
+			"'troupe help recovery'. " + CheckNetworkFirst + "If it is permanently lost, restart each server that reports this code, to go on without its data"},
+	NewestCannotLead: {"peer_has_data", "the latest data are those of %v, which cannot lead because it is an observer or has weight 0",
+		"make it a voter of nonzero weight in every zoo.cfg, and restart the servers"},
+	AwaitingOtherElection: {"electing", "no leader has been elected yet, and the election waits for %v",
+		"if this persists, run 'troupe status' there, and do what it says"},
+	EmptyAwaitsRecovery: {"join_only", "this server is empty, and waits for the recovered servers that have data (unreachable: %v)",
+		"start them, after 'troupe ensemble recover' on each. To bootstrap an empty ensemble instead, stop the servers, " +
+			"run 'troupe ensemble recover --undo' on each, and start them"},
+	ImportNeedsAll: {"quorum_data_lost", "too few voters have the imported data, and the empty voters count only once all have answered; these are missing: %v",
+		"start them. " + CheckNetworkFirst +
+			"If they are permanently lost, give the empty voters the same data, or set trustEmptyServers=true on them for one start"},
+	FormerVotersEmpty: {"membership_mismatch",
+		"the server.N, group.N or weight.N lines of this server have changed, and too many of the previous voters (%v) run without their data",
+		"unless you can mount their disks again, " + recoverDisks},
 	RecoveryConflict: {"recovery_conflict", "recovery conflict: %v", ""},
 	FencedCopy: {"fenced_copy", "a fenced copy of server %v runs at %v, and could take that member's place if it restarts",
 		"stop the copy, and empty its data directories. For a test system, run 'troupe ensemble recover --copy' on it instead"},

@@ -113,10 +113,10 @@ func (r *Replica) nodeOptions() node.Options {
 	if r.ensemble == nil {
 		return node.Options{}
 	}
-	mustJoin := r.disk.Log().WasEmptied() || r.ensemble.KnowsOfRecovery()
 	return node.Options{
 		ProcessID: r.o.ProcessID, ProbeInterval: node.ProbeInterval(cfg.TickTime), InitTimeout: ticks(cfg.InitLimit, cfg),
-		Reconfig: cfg.Reconfig, SelfManaged: cfg.Gather.Enabled(), JoinOnly: cfg.StartAsFollower, WasEmptied: mustJoin && !cfg.TrustEmpty,
+		Reconfig: cfg.Reconfig, SelfManaged: cfg.Gather.Enabled(), JoinOnly: cfg.StartAsFollower,
+		WasEmptied: r.disk.Log().WasEmptied(), AwaitsRecovery: r.ensemble.KnowsOfRecovery(),
 		DeposedLeaderTimeout: node.DeposedLeaderTimeout(cfg.PeerTimeout), MayOverrideRules: !r.o.State.KeepsQuorumRules.Load(),
 	}
 }

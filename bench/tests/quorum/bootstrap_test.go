@@ -160,12 +160,12 @@ func TestBootstrap_ServerKeepsItsDataIfWipedPeersBootstrapWithoutIt(t *testing.T
 	if took := time.Since(began); took < 2*time.Second {
 		t.Errorf("the servers waited %v for the third, want at least 2s", took)
 	}
-	e.awaitLog(0, "bootstrapped empty while server 3")
+	e.awaitLog(0, "began to serve while server 3")
 	e.put(0, "/new")
 	e.stop(0, 1)
 	e.up(0, 1)
 	wait.Within(e.T, waitTimeout, "server 1 repeats its warning after a restart", func() bool {
-		return strings.Count(e.log(0), "bootstrapped empty while server 3") >= 2
+		return strings.Count(e.log(0), "began to serve while server 3") >= 2
 	})
 	e.startWithoutWaiting(2)
 	for i := range 3 {

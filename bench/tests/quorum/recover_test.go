@@ -175,7 +175,6 @@ func TestRecover_ShrinksToOneAndReportsTheOldDisks(t *testing.T) {
 
 func TestResize_StandaloneServerGrowsWithOlderClones(t *testing.T) {
 	t.Parallel()
-	servertest.ExpectAlarms(t, "data_quarantined")
 	r := startResizable(t, 3, []int{0})
 	r.writable(0)
 	r.stop(0)
@@ -193,10 +192,22 @@ func TestResize_StandaloneServerGrowsWithOlderClones(t *testing.T) {
 func TestResize_CloneThatHasRunDoesNotReplaceItsOriginal(t *testing.T) {
 	servertest.SkipUnlessLong(t)
 	t.Parallel()
+	t.Run("plain data", func(t *testing.T) { growWithFork(t, false) })
+	t.Run("recovered data", func(t *testing.T) { growWithFork(t, true) })
+}
+
+func growWithFork(t *testing.T, recovered bool) {
+	t.Parallel()
 	servertest.ExpectAlarms(t, "digest_mismatch")
 	r := startResizable(t, 3, []int{0})
 	r.writable(0)
 	r.stop(0)
+	if recovered { // the log goes on in a later epoch, as after an import or a restore
+		r.expect(0, recoverDisk, 0, "Recovered.")
+		r.up(0)
+		r.writable(0)
+		r.stop(0)
+	}
 	r.copyDisk(0, 1)
 	r.up(0)
 	r.put(0, mark)
@@ -215,4 +226,24 @@ func TestResize_CloneThatHasRunDoesNotReplaceItsOriginal(t *testing.T) {
 	r.up()
 	r.awaitVoters(1, r.listed...)
 	r.wantMarkKept()
+}
+
+func TestResize_ClonesWarnOfALateOriginalAndRefuseIt(t *testing.T) {
+	servertest.SkipUnlessLong(t)
+	t.Parallel()
+	servertest.ExpectAlarms(t, "cluster_id_mismatch")
+	r := startResizable(t, 3, []int{0}, tick, shortInitLimit)
+	r.writable(0)
+	r.stop(0)
+	r.copyDisk(0, 1)
+	r.copyDisk(0, 2)
+	r.up(0)
+	r.put(0, mark)
+	r.stop(0)
+	r.listed = []int{0, 1, 2}
+	r.up(1, 2)
+	r.awaitText(1, "while server 1, which may have data that the others lack")
+	r.startWithoutWaiting(0)
+	r.awaitLog(0, clusterIDMismatch)
+	r.awaitText(1, "cluster id mismatch")
 }

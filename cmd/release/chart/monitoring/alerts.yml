@@ -23,7 +23,7 @@ groups:
     labels: {severity: critical}
     annotations:
       summary: Split brain, {{ $labels.instance }} knows of a second ensemble with different data
-      description: Run 'troupe status' on each server, and stop the side that should not run. See Split brain in 'troupe help self-managed'.
+      description: Run 'troupe status' on each server, and stop the side that should not run. See Split brain in 'troupe help recovery'.
   - alert: ZooKeeperWritesLost
     expr: max by (job, namespace) (lost_writes_unacknowledged{job="zookeeper"}) > 0
     labels: {severity: critical}

@@ -47,6 +47,6 @@ func (r *checkReport) checkUnlistedServers(ctx context.Context, cfg *config.Conf
 func (r *checkReport) checkForcedEdit(cfg *config.Config) {
 	if cfg.TrustEmpty && cfg.Ensemble() && !cfg.Gather.Enabled() {
 		fmt.Fprintln(r.out, "trustEmptyServers forces an edit of the voters only while their quorum is unreachable. On a minority of the voters, "+
-			"the edit must also remove a voter or change the weights. Otherwise use 'troupe ensemble recover'.")
+			"the edit must also remove a voter or change the weights. Prefer 'troupe ensemble recover', which needs no such condition, and takes the newest disk.")
 	}
 }

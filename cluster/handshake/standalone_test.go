@@ -1,0 +1,60 @@
+package handshake
+
+import (
+	"errors"
+	"testing"
+
+	"troupe/cluster/node"
+	"troupe/wire"
+	"troupe/wire/peermsg"
+)
+
+func TestCheckData_RefusesStandaloneWritesThatTheOtherLogLacks(t *testing.T) {
+	z := func(counter uint32) wire.Zxid { return wire.MakeZxid(2, counter) }
+	imported := peermsg.EpochHistory{{First: 0, Number: 7}, {First: 2, Number: 7}}
+	hello := func(cluster string, last wire.Zxid, history peermsg.EpochHistory) peermsg.Hello {
+		return peermsg.Hello{ClusterID: cluster, StaticMembership: true, Leaderless: true, StoredData: peermsg.DataSummary{LastZxid: last},
+			SplitBrainInfo: &peermsg.SplitBrainInfo{LastZxid: last, EpochHistory: history}}
+	}
+	standalone := func(last wire.Zxid, hash uint64) peermsg.Hello {
+		h := hello("", last, imported)
+		h.SplitBrainInfo.StandaloneLog = peermsg.LogFingerprint{Zxid: last, LastRecordHash: hash}
+		return h
+	}
+	backup := hello(node.ImportedClusterID, z(5), peermsg.EpochHistory{{First: 2, Number: 1}})
+	backup.Restore.ID = "backup"
+	grown := hello("zookeeper-e", wire.MakeZxid(3, 1), imported.AppendAfter(z(9), peermsg.LeaderTenure{First: 3, Number: 8}))
+	const same, other, trimmed, unreadable = 1, 2, 0, 3
+	for name, c := range map[string]struct {
+		own, peer peermsg.Hello
+		hash      uint64 // of the own record at the end of the peer's log
+		want      Verdict
+	}{
+		"an older clone":                  {standalone(z(9), 9), standalone(z(5), same), same, Accepted},
+		"a fork":                          {standalone(z(9), 9), standalone(z(5), same), other, Forked},
+		"the record is trimmed":           {standalone(z(9), 9), standalone(z(5), same), trimmed, Accepted},
+		"the peer's record is trimmed":    {standalone(z(9), 9), standalone(z(5), trimmed), other, Accepted},
+		"the log is unreadable":           {standalone(z(9), 9), standalone(z(5), same), unreadable, Unreadable},
+		"a late clone":                    {grown, standalone(z(9), same), same, Accepted},
+		"a late fork":                     {grown, standalone(z(5), same), other, UnrelatedData},
+		"a late original":                 {grown, standalone(z(10), same), trimmed, UnrelatedData},
+		"which knows that too":            {standalone(z(10), same), grown, trimmed, UnrelatedData},
+		"a backup and live data":          {backup, standalone(z(5), same), trimmed, UnrelatedData},
+		"a copy of that backup":           {peermsg.Hello{SplitBrainInfo: backup.SplitBrainInfo}, standalone(z(5), same), trimmed, UnrelatedData},
+		"a copy of another backup":        {hello("e", z(9), nil), peermsg.Hello{SplitBrainInfo: hello("", 5, imported).SplitBrainInfo}, trimmed, UnrelatedData},
+		"a copy of the ensemble's own":    {grown, peermsg.Hello{SplitBrainInfo: hello("", z(5), imported).SplitBrainInfo}, trimmed, Accepted},
+		"a backup of the original":        {grown, backup, trimmed, UnrelatedData},
+		"the files that it once imported": {grown, hello(node.ImportedClusterID, wire.MakeZxid(1, 4), nil), trimmed, Accepted},
+		"grown, without a record yet":     {hello(node.ImportedClusterID, z(0), imported), standalone(z(0), trimmed), trimmed, Accepted},
+	} {
+		own := LocalState{Hello: c.own, MayIncludeStandaloneLog: func(wire.Zxid) bool { return true }, RecordHash: func(wire.Zxid) (uint64, error) {
+			if c.hash == unreadable {
+				return 0, errors.New("damaged")
+			}
+			return c.hash, nil
+		}}
+		if got, err := CheckData(own, c.peer); got != c.want || (err == nil) != (got == Accepted) {
+			t.Errorf("%s: CheckData = %d, %v; want %d", name, got, err, c.want)
+		}
+	}
+}
