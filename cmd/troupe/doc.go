@@ -16,7 +16,8 @@
 //	tracer                            the merged request traces of 'troupe trace'
 //	inplace, jvm                      the migration on ZooKeeper's own machines, and its running server
 //	retire                            the end of a migration, after which ZooKeeper cannot return
-//	localensemble, members, testserver  a local ensemble, membership changes, and a server for tests
+//	localensemble, testserver         a local ensemble, and a server for tests
+//	members                           membership changes
 //	disaster                          the recovery of an ensemble from the disks that are left
 //	supervisor                        the programs that 'troupe lock' and the other recipes run
 //	manual, license                   the texts of 'troupe help' and 'troupe version --licenses'
