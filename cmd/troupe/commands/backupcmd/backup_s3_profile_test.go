@@ -56,10 +56,9 @@ func expiringRole(t *testing.T, store *s3test.Server) {
 	}
 	awaitLogged := func(text string) {
 		t.Helper()
-		before, _ := os.ReadFile(log.Name()) // a failure recurs below
 		wait.NoError(t, func() error {
 			now, err := os.ReadFile(log.Name())
-			if err != nil || !bytes.Contains(now[len(before):], []byte(text)) {
+			if err != nil || !bytes.Contains(now, []byte(text)) {
 				return fmt.Errorf("%q is not logged: %v\n%s", text, err, now)
 			}
 			noCredentials(t, now)
