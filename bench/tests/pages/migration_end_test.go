@@ -182,6 +182,10 @@ func TestMigrations_OfflineWithEmptiedServers(t *testing.T) {
 			m.run("zk2", commands)
 			m.run("zk3", commands)
 		}
+		// Two empty servers are no quorum, unless they have imported the old tree again.
+		m.run("zk1", "await sh -c '"+troupeStatus+" | grep quorum_data_lost'")
+		m.onAll("fails troupe cli --server 127.0.0.1:2181 get /before")
+		m.run("zk3", "systemctl stop troupe; rm -rf /var/lib/zookeeper/troupe; mv "+to+" /var/lib/zookeeper/troupe; systemctl start troupe")
 		m.onAll("await troupe cli --server 127.0.0.1:2181 get /after")
 	}
 	emptyTwo("unfinished")
