@@ -79,11 +79,13 @@ func (p *plan) addRunning(running []jvm.Server, units []unit) error {
 		i := slices.IndexFunc(units, func(u unit) bool {
 			return u.holds(s.PID) && (u.name() == s.Unit()+".service" || u.startsZooKeeper() != "")
 		})
-		if i < 0 {
+		switch {
+		case i >= 0:
+			p.processes = append(p.processes, s)
+			p.units = append(p.units, units[i])
+		case slices.ContainsFunc(jvm.Servers(), func(now jvm.Server) bool { return now.PID == s.PID }): // it may just have exited
 			return fmt.Errorf("ZooKeeper runs as process %d, and has no systemd unit of its own: %s", s.PID, stopByHand)
 		}
-		p.processes = append(p.processes, s)
-		p.units = append(p.units, units[i])
 		p.addDirs(in)
 	}
 	return nil

@@ -123,6 +123,20 @@ func TestUnit_NamesTheConfigOnlyIfItStartsZooKeeper(t *testing.T) {
 	}
 }
 
+func TestUnit_HoldsOnlyItsOwnProcesses(t *testing.T) {
+	for groups, want := range map[string]bool{
+		"0::/system.slice/zookeeper.service\n":                                 true,
+		"4:memory:/\n1:name=systemd:/system.slice/zookeeper.service/payload\n": true,
+		"0::/system.slice/other-zookeeper.service\n":                           false,
+		"0::/user.slice/user@1000.service/app.slice/zookeeper.service\n":       false,
+		"": false,
+	} {
+		if got := (unit{"Id": "zookeeper.service"}).isIn(groups); got != want {
+			t.Errorf("%q: got %t, want %t", groups, got, want)
+		}
+	}
+}
+
 func TestInstallation_IsABystanderUnlessTheServerHasReplacedIt(t *testing.T) {
 	dir := files{"own/": "", "old/myid": "2\n", "members": "server.2=old2:2888:3888;2181\n"}.writeTo(t, t.TempDir())
 	c := &config.Config{DataDir: dir + "/own", DataLogDir: dir + "/own", ClientAddress: "10.0.0.1", ClientPort: 2181, Follow: []string{"old2:2888"}}

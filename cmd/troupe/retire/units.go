@@ -24,7 +24,7 @@ var unitName = regexp.MustCompile(`^[\w:.@\\-]*[\w:.\\-]\.service$`)
 // unit has the properties of a systemd service, as 'systemctl show' prints them.
 type unit map[string]string
 
-const unitProperties = "Id,ActiveState,ControlGroup,ExecStart,Environment,EnvironmentFiles,WorkingDirectory,RequiredBy,RequisiteOf,BoundBy,ConsistsOf"
+const unitProperties = "Id,ActiveState,ExecStart,Environment,EnvironmentFiles,WorkingDirectory,RequiredBy,RequisiteOf,BoundBy,ConsistsOf"
 
 func (u unit) name() string { return u["Id"] }
 
@@ -77,7 +77,19 @@ func parseUnits(text string) (all []unit) {
 // holds reports whether a process belongs to the unit.
 func (u unit) holds(pid int) bool {
 	groups, _ := os.ReadFile(fmt.Sprintf("/proc/%d/cgroup", pid)) // none if the process has ended
-	return u["ControlGroup"] != "" && strings.Contains(strings.ReplaceAll(string(groups), "\n", "/"), u["ControlGroup"]+"/")
+	return u.isIn(string(groups))
+}
+
+// isIn reports whether a process's cgroup file names the unit. The property ControlGroup would not do: it is empty between
+// two starts of a service that keeps restarting.
+func (u unit) isIn(groups string) bool {
+	for line := range strings.SplitSeq(groups, "\n") {
+		// A user's manager may have a service of the same name.
+		if above, _, found := strings.Cut(line+"/", "/"+u.name()+"/"); found && !strings.Contains(above, "/user@") {
+			return true
+		}
+	}
+	return false
 }
 
 // dependents returns the services that stop with the unit, and cannot start while it is masked.
