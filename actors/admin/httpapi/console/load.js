@@ -157,13 +157,17 @@ const loadPolling = poller(pollPause, async (isCurrent) => {
   return true;
 });
 
-// A measurement scans the whole tree, so it is repeated only until it has a result.
+// A measurement scans the whole tree, so it is repeated only until it has a result, or is denied.
 const sizesPolling = poller(pollPause, async (isCurrent) => {
-  const latest = await send('subtrees').catch((e) => ({ subtrees: [], at: 0, failure: explain(e) }));
+  let isDenied = false;
+  const latest = await send('subtrees').catch((e) => {
+    isDenied = e instanceof Refused && e.status < 500;
+    return { subtrees: [], at: 0, failure: explain(e) };
+  });
   if (!isCurrent()) return false;
   sizes = latest;
   draw();
-  return !sizes.at && !sizes.failure;
+  return !sizes.at && !isDenied;
 });
 
 export function enter() {
