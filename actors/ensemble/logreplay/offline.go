@@ -25,6 +25,17 @@ type OfflineData struct {
 	UnservedRestore metadata.RestoreRecord
 }
 
+// applyUncommitted brings the tree to the end of the log. The log records a commit only with a later write, so the last
+// acknowledged write is usually among these records.
+func (d *Data) applyUncommitted() {
+	for _, b := range d.Uncommitted {
+		for i := range b.Records {
+			txn, _ := znode.Evaluate(d.Tree, &b.Records[i])
+			d.Tree.ApplyTxn(&b.Records[i], &txn, nil)
+		}
+	}
+}
+
 // ReadOfflineData reads the data of a server that is not running.
 func ReadOfflineData(cfg *config.Config, o persistence.Options, log zerolog.Logger) (*OfflineData, error) {
 	info, err := persistence.InspectDataDirs(cfg.DataDir, cfg.DataLogDir, o)
@@ -38,12 +49,7 @@ func ReadOfflineData(cfg *config.Config, o persistence.Options, log zerolog.Logg
 	if err != nil {
 		return nil, err
 	}
-	for _, b := range r.Uncommitted {
-		for i := range b.Records {
-			txn, _ := znode.Evaluate(r.Tree, &b.Records[i])
-			r.Tree.ApplyTxn(&b.Records[i], &txn, nil)
-		}
-	}
+	r.applyUncommitted()
 	s := &OfflineData{Tree: r.Tree}
 	s.AcceptedEpoch, s.CurrentEpoch = r.Log().Epochs()
 	s.ClusterIDs, err = metadata.RetiredClusterIDs(cfg.DataDir, o.Files)

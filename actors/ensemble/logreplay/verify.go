@@ -102,9 +102,6 @@ func verify(cfg *config.Config, o persistence.Options, full bool) (v VerifyResul
 	}
 	v.LastZxid = LogEnd(r.Log())
 	v.IncompleteCopyZxid = r.IncompleteCopyZxid
-	if full {
-		v.ACLs = SummarizeACLs(r.Tree)
-	}
 	_, err = r.Log().LastZxidPerEpoch(0) // an election would read the epoch ends, so verify them too
 	if err == nil {
 		err = cmp.Or(r.CheckSoleCopyIntact(cfg, o), r.CheckRecoveredFile(cfg, o))
@@ -117,6 +114,8 @@ func verify(cfg *config.Config, o persistence.Options, full bool) (v VerifyResul
 	}
 	if err == nil && full {
 		v.LatentCorruption = r.Log().Scan(0, func(schema.Entry) error { return nil })
+		r.applyUncommitted() // last, because the checks above need the committed tree
+		v.ACLs = SummarizeACLs(r.Tree)
 	}
 	if err = errors.Join(err, r.Close()); err == nil && cfg.NeedsBootstrap() {
 		if err := checkNonMember(cfg, o); errors.Is(err, persistence.ErrDamaged) {
