@@ -250,6 +250,7 @@ func TestDiagnose_UsesTheElectorsVerdict(t *testing.T) {
 		"that copy is partial":    {outageSteps{empty, partialPeer}, QuorumDataLost},
 		"two have different data": {outageSteps{empty, ranAlone(1, 7), ranAlone(2, 8)}, PeersDataDiffer},
 		"two have the same data":  {outageSteps{empty, ranAlone(1, 7), ranAlone(2, 7)}, Electing},
+		"it starts as a follower": {outageSteps{withOptions(Options{JoinOnly: true}), empty, emptyPeer(1), waits(origin.OtherElection, 1)}, JoinOnly},
 		"a repair has emptied it": {outageSteps{withOptions(Options{WasEmptied: true}), empty, emptyPeer(1), waits(origin.MustJoin)}, JoinOnly},
 		"trust overrides that":    {outageSteps{withOptions(Options{WasEmptied: true}), trusted, intactPeer(1)}, Electing},
 		"but not a recovery":      {outageSteps{withOptions(Options{AwaitsRecovery: true}), trusted, intactPeer(1)}, JoinOnly},

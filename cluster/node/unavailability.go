@@ -201,7 +201,7 @@ func (m *Machine) diagnoseElection(d *Diagnosis) {
 	case m.waiting.Cause == origin.MustJoin && m.o.AwaitsRecovery:
 		d.UnavailableCause = FirstElectionWaits
 		d.Wait = origin.Wait{Cause: origin.MustJoin, Servers: d.Unreachable}
-	case m.waiting.Cause == origin.MustJoin, m.mustNotBootstrap() && m.waiting.Cause == origin.NoWait:
+	case m.waiting.Cause == origin.MustJoin, m.mustNotBootstrap() && (m.o.JoinOnly || m.waiting.Cause == origin.NoWait):
 		d.UnavailableCause = JoinOnly
 	case m.waiting.Cause != origin.NoWait:
 		d.UnavailableCause = FirstElectionWaits
