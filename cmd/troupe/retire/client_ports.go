@@ -89,7 +89,7 @@ func checkClientPorts(ctx context.Context, c *config.Config, troupeMayListen boo
 }
 
 func errPortTaken(c *config.Config, port int) error {
-	return fmt.Errorf("Apache ZooKeeper has the client port %d of this server, which has taken over from it, "+
+	return fmt.Errorf("ZooKeeper has the client port %d of this server, which has taken over from it, "+
 		"so clients get the old tree there: stop ZooKeeper, start Troupe, and run 'troupe takeover%s --finish'. "+
 		"If you have rolled back on purpose, keep Troupe disabled, and to migrate again, see Migrate again in 'troupe help migration'",
 		port, output.ConfigArgument(c.File))
