@@ -82,6 +82,9 @@ func (s *commandService) sessions(q *commandRequest) (*adminapi.Sessions, error)
 		if stored, err = storedSession(c, id); err != nil {
 			return nil, err
 		}
+		if stored != nil && len(all) > 0 { // a connection that has just resumed the session learns the number only with its first reply
+			all[0].Ephemerals = stored.Ephemerals
+		}
 	}
 	slices.SortStableFunc(all, func(a, b admission.SessionUsage) int { return cmp.Compare(b.Requests, a.Requests) })
 	return &adminapi.Sessions{Total: len(all), Sessions: all[:min(limit, len(all))], Stored: stored}, nil

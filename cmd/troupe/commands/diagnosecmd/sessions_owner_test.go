@@ -2,6 +2,7 @@ package diagnosecmd
 
 import (
 	"errors"
+	"net"
 	"regexp"
 	"slices"
 	"strings"
@@ -35,6 +36,20 @@ func TestOwnerOf_ShowsTheSessionOfAKilledClient(t *testing.T) {
 	row := cmdtest.CommandJSON[sessionsResult](t, 0, "sessions", cmdtest.ConfigOf(s), "--owner-of", "/id").Sessions[0]
 	if row.Ephemerals != 1 || row.TimeoutMillis != 40_000 || !slices.Contains(row.Unknown, "server") || slices.Contains(row.Unknown, "ephemerals") {
 		t.Errorf("the JSON has %+v, want one ephemeral, 40000 ms and an unknown server", row)
+	}
+
+	resumed, err := net.Dial("tcp", s.Addr)
+	require.NoError(t, err)
+	defer resumed.Close()
+	var e wire.Encoder
+	e.ConnectRequestFrame(&wire.ConnectRequest{Session: broker.SessionID(), Password: broker.Password(), Timeout: 40_000})
+	_, err = resumed.Write(e.Bytes())
+	require.NoError(t, err)
+	_, err = resumed.Read(make([]byte, 1))
+	require.NoError(t, err)
+	row = cmdtest.CommandJSON[sessionsResult](t, 0, "sessions", cmdtest.ConfigOf(s), "--owner-of", "/id").Sessions[0]
+	if row.Ephemerals != 1 || row.Remote != resumed.LocalAddr().String() || row.Unknown != nil {
+		t.Errorf("before its first request, the resumed session is %+v; want one ephemeral, and nothing unknown", row)
 	}
 }
 
