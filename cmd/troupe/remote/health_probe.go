@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"syscall"
 	"time"
 
 	"troupe/cluster/health"
@@ -58,6 +59,9 @@ func rank(r health.Report) int {
 
 func askHealth(ctx context.Context, settings func(host string) *tls.Config, addr string) (r health.Report, err error) {
 	answer, err := probe.FourLetterWordTLS(ctx, settings, addr, "hlth")
+	if errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE) {
+		return r, fmt.Errorf("%w; the server may be at maxClientCnxns or maxCnxns", err)
+	}
 	if err != nil {
 		return r, err
 	}
