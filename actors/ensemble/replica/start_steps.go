@@ -92,6 +92,10 @@ func (s *starter) perform(ctx context.Context, step startup.Step) (err error) {
 	case startup.StoreSnapshot:
 		err = importer.StoreReplicatedTree(cfg, files, s.snapshot, s.oldLeader.Epoch())
 		s.snapshot = nil // OpenData builds the tree again
+		// A successful cutover before this copy was rolled back.
+		if _, failed := apache.TakeoverResult(cfg.DataDir); err == nil && failed == nil {
+			err = apache.ForgetTakeover(cfg.DataDir)
+		}
 	case startup.RemoveImport:
 		return persistence.RemoveImport(cfg.DataDir, cfg.DataLogDir, files)
 	case startup.DiscardPartialImport:

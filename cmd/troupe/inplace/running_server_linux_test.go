@@ -201,3 +201,14 @@ func TestUndo_KeepsOwnersAndModes(t *testing.T) {
 		}
 	}
 }
+
+func TestSurvey_AsksForAPreparationAfterAnUndo(t *testing.T) {
+	m := newMachine(t, "")
+	m.write("new/zoo.cfg", "dataDir="+m.dir+"/own")
+	m.start("")
+	m.prepare()
+	require.NoError(t, Undo(t.Context(), m.Config, io.Discard))
+	if _, err := Survey(t.Context(), m.Config); !strings.Contains(fmt.Sprint(err), "--prepare") {
+		t.Errorf("got %v, want the advice to prepare", err)
+	}
+}

@@ -60,6 +60,8 @@ func surveyUnprepared(ctx context.Context, configPath string) (*Report, error) {
 		return nil, fmt.Errorf("nothing to take over: %s has no follow= line, and this machine does not run exactly one ZooKeeper. "+
 			"To migrate this machine, stop Troupe if it has ZooKeeper's port, restart ZooKeeper, and give its zoo.cfg to --prepare. "+
 			"If ZooKeeper is embedded in another program, %s", configPath, otherMethods)
+	case !found && isUnused(configPath) && len(jvm.Servers()) > 0: // as after an undo
+		return nil, fmt.Errorf("%s is not prepared, and has no follow= line: to migrate this machine, give ZooKeeper's zoo.cfg to --prepare", configPath)
 	case !found:
 		return nil, ErrNotInPlace
 	}
@@ -68,6 +70,12 @@ func surveyUnprepared(ctx context.Context, configPath string) (*Report, error) {
 		return nil, err
 	}
 	return p.record.survey(ctx, p.config)
+}
+
+// isUnused reports whether the server of a zoo.cfg has no data.
+func isUnused(configPath string) bool {
+	c, err := config.LoadPartial(configPath)
+	return err == nil && !exists(c.StateDir())
 }
 
 // oldServerFor returns the ZooKeeper that runs with a zoo.cfg or, for the package's zoo.cfg, the only one on this machine.
