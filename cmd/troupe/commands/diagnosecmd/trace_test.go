@@ -98,7 +98,7 @@ func TestTrace_NamesAMemberOfAnEarlierRelease(t *testing.T) {
 	t.Parallel()
 	members, err := servers.LoopbackMembers(3)
 	require.NoError(t, err)
-	earlier := servertest.ReleasedBinary(t, cmdtest.PreviousRelease)
+	earlier := servertest.ReleasedBinary(t, "71cd47cb") // it relays requests, but cannot trace
 	e, err := servers.NewEnsemble(servers.EnsembleSpec{Kind: servers.Troupe, Dir: t.TempDir(), Servers: 3, Binary: cmdtest.Binary(t),
 		Config: []string{cmdtest.LongPeerTimeout}}, servers.EnsembleLayout{Members: members, AdjustSpec: func(i int, spec *servers.ServerSpec) {
 		if i == 2 {
