@@ -55,10 +55,12 @@ func TestConsole_LoadAndSessionsCoverTheEnsemble(t *testing.T) {
 	if status, text, _ := fetch(t, "POST", all[1].commands+"/commands/end_session?session="+c.SessionID().String(), "ip", ""); status != http.StatusOK {
 		t.Fatalf("end_session = %d %s, want status 200", status, text)
 	}
-	wait.Until(t, "the page lists the expiry with its client", func() bool {
-		b.click("#sessions-form button")
-		return strings.Contains(b.run(query("#expiries-list")+".textContent"), "<b>alice")
+	wait.Until(t, "the servers know the expiry with its client", func() bool {
+		_, text, _ := fetch(t, "GET", all[0].commands+"/console/expiries", "", "")
+		return strings.Contains(text, "alice")
 	})
+	b.click("#sessions-form button")
+	b.awaitText("#expiries-list", "<b>alice")
 	b.awaitText("#expiries-list", c.SessionID().String())
 	b.awaitText("#expiries-list", "Ended by an operator")
 	b.click("#language")
