@@ -47,6 +47,7 @@ func (r *checkReport) checkUnlistedServers(ctx context.Context, cfg *config.Conf
 func (r *checkReport) checkForcedEdit(cfg *config.Config) {
 	if cfg.TrustEmpty && cfg.Ensemble() && !cfg.Gather.Enabled() {
 		fmt.Fprintln(r.out, "trustEmptyServers forces an edit of the voters only while their quorum is unreachable. On a minority of the voters, "+
-			"the edit must also remove a voter or change the weights. Prefer 'troupe ensemble recover', which needs no such condition, and takes the newest disk.")
+			"the edit must also remove a voter or change the weights. "+
+			"Prefer 'troupe ensemble recover', which takes the newest disk. After that command, the key does not let an empty server bootstrap.")
 	}
 }
