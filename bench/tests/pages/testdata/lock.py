@@ -5,7 +5,8 @@ from kazoo.client import KazooClient
 from kazoo.exceptions import ConnectionLoss, SessionMovedError
 from kazoo.retry import KazooRetry
 
-zk = KazooClient(sys.argv[1], timeout=18, **json.loads(sys.argv[2]))
+# By default, the pause between two attempts grows beyond the session timeout while a rollback has all servers stopped.
+zk = KazooClient(sys.argv[1], timeout=18, connection_retry={"max_tries": -1, "max_delay": 1}, **json.loads(sys.argv[2]))
 zk.start(180)
 retry = KazooRetry(max_tries=-1, max_delay=1)
 session = zk.client_id[0]
