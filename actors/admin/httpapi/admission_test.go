@@ -109,3 +109,19 @@ func TestAccess_ACallerWhoIsNotAdmittedGetsNoPath(t *testing.T) {
 		}
 	}
 }
+
+func TestAccess_RequiredAuthenticationLeavesStatusWordsPublic(t *testing.T) {
+	f := newProtectedServer(t)
+	f.requireAuth()
+	if w := f.send("GET /api/v1/commands/ruok", authorization("")); w.Code != http.StatusOK {
+		t.Errorf("got %d %s, want 200", w.Code, w.Body)
+	}
+}
+
+func TestAccess_TheRelayAsksNoLoggedInUserToAuthenticate(t *testing.T) {
+	f := newProtectedServer(t)
+	f.reserveForSuperUsers()
+	if w := f.send("POST /members/1/commands/hold", f.loggedIn("ann")); w.Code != http.StatusForbidden {
+		t.Errorf("got %d %s, want 403", w.Code, w.Body)
+	}
+}

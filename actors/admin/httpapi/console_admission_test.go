@@ -84,3 +84,12 @@ func TestAccess_ConsoleShowsNoUserForACertificateThatIsNotEnough(t *testing.T) {
 		}
 	}
 }
+
+func TestAccess_ConsoleShowsAUserOnlyAfterALogin(t *testing.T) {
+	f := newProtectedServer(t)
+	for want, header := range map[string]http.Header{`"user" : null`: authorization(""), `"user" : "ann"`: f.loggedIn("ann")} {
+		if body := f.send("GET /console/login", header).Body.String(); !strings.Contains(body, want) {
+			t.Errorf("got %s, want %s", body, want)
+		}
+	}
+}
