@@ -186,8 +186,8 @@ func TestMigrations_RebootAndRollBackAfterTheCutover(t *testing.T) {
 	m.run(first, word+"serves() { word srvr | grep Mode; }; await serves; fails pgrep -x troupe")
 	m.checkClients()
 	for _, host := range m.machines {
-		out := m.run(host, word+"serves() { word srvr | grep Mode; }; await serves\nfails "+dryRun+"\nmv /var/lib/troupe/troupe .\nfails "+prepare+"troupe takeover --undo")
-		wantInOrder(t, out, "to migrate again", "would serve an empty tree", "needs no restart")
+		out := m.run(host, word+"serves() { word srvr | grep Mode; }; await serves\nfails "+dryRun+"\nfails "+prepare+"mv /var/lib/troupe/troupe .\ntroupe takeover --undo")
+		wantInOrder(t, out, "to migrate again", "the cutover has happened", "needs no restart")
 	}
 	m.migrate(m.next())
 }
