@@ -5,13 +5,11 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// Fence says why a server must not serve. Peer describes the server that it yields to. If Peer is nil, Reason gives the
-// cause.
+// Fence says why a server must not serve. Peer describes the server that it yields to.
 type Fence struct {
 	Self      peermsg.SplitBrainInfo
 	Peer      *peermsg.SplitBrainInfo
 	Duplicate bool // Peer is another process of the same member
-	Reason    string
 }
 
 // Fence stops this server's leader or follower role, and prevents it from starting another. The data stay untouched.

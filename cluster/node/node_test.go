@@ -98,14 +98,14 @@ func TestShutdown_StopsLeaderOrFollowerBeforeClosingLinks(t *testing.T) {
 	s := start(t, 0)
 	s.elect(other)
 	s.does(s.Shutdown(), StopRole{Handover: true})
-	s.does(s.Fence(Fence{Reason: "too late"}))
+	s.does(s.Fence(Fence{}))
 	s.does(s.RoleEnded(zab.RoleEnded{}), CloseLinksAndStop{})
 	s.does(s.Shutdown())
 	s.does(s.elect(self))
 }
 
 func TestFence_StopsLeadingOrFollowingPermanently(t *testing.T) {
-	s, f := start(t, 0), Fence{Reason: "others have data"}
+	s, f := start(t, 0), Fence{Peer: &peermsg.SplitBrainInfo{Server: other}}
 	s.elect(other)
 	s.does(s.Fence(f), ResignLeadership{}, StopRole{})
 	s.does(s.OnRoleServing())

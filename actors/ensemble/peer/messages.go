@@ -127,8 +127,6 @@ type (
 	}
 	// LinkRequested says that a known server has begun the handshake of a link that it needs.
 	LinkRequested struct{ ID wire.ServerID }
-	// Fence stops this server from serving, to prevent a split brain.
-	Fence struct{ Reason string }
 )
 
 // Messages to the parent, the replica actor.

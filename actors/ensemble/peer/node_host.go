@@ -154,17 +154,14 @@ func (h host) ReportUnresolvedDigestMismatch(why string) {
 
 // ReportFenced implements node.Host.
 func (h host) ReportFenced(f node.ReportFenced) {
-	why := health.Reason{Code: reason.Fenced.Code(), Text: f.Reason}
+	why := reason.Fenced.New(describeEnsemble(*f.Peer), describeData(f.Self))
 	message := "split brain: this server has stopped serving"
 	kind := event.SplitBrain
-	switch {
-	case f.Duplicate:
+	if f.Duplicate {
 		why = h.duplicateReason(f.Peer.Address)
 		message = "another process has this server's id, so this server does not vote or serve"
 		kind = event.DuplicateID
 		h.o.Ensemble.WithdrawFromDiscovery()
-	case f.Peer != nil:
-		why = reason.Fenced.New(describeEnsemble(*f.Peer), describeData(f.Self))
 	}
 	event.Event{Type: kind, Detail: why.Text}.Emit(h.o.Events, h.o.Logger).Str("why", why.Text).Msg(message)
 	h.actorContext.Send(h.actorContext.Parent(), &Unavailable{Why: why})

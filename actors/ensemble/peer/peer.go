@@ -140,8 +140,6 @@ func (p *Peer) Receive(c actor.Context) {
 		p.onUnknownPeer(c, m)
 	case *LinkRequested:
 		p.onLinkRequested(c, m.ID)
-	case *Fence:
-		p.perform(c, p.node.Fence(node.Fence{Reason: m.Reason}))
 	case *requestedLinkDue:
 		p.dropUnneededLink(c, m.id)
 	case *role.ClusterVersionChanged:

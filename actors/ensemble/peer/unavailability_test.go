@@ -4,10 +4,10 @@ import (
 	"strings"
 	"testing"
 
-	"troupe/cluster/origin"
-	"troupe/cluster/election"
 	"troupe/actors/ensemble/reason"
+	"troupe/cluster/election"
 	"troupe/cluster/health"
+	"troupe/cluster/origin"
 	"troupe/cluster/quorum"
 	"troupe/cluster/zab"
 	"troupe/wire"
