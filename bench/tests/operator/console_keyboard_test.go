@@ -20,6 +20,9 @@ func TestConsole_WorksByKeyboardAlone(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+	if _, err := c.Set(t.Context(), "/", []byte("root"), -1); err != nil { // without data, the pane lists the children
+		t.Fatal(err)
+	}
 	b := browse(t, "ko")
 	b.screen(1100, 900, false)
 	b.open(s.commands + "/console/")
@@ -45,6 +48,7 @@ func TestConsole_WorksByKeyboardAlone(t *testing.T) {
 	focus("트리")
 	b.press("Enter")
 	b.await("location.hash === '#tree' && document.querySelectorAll('#znodes a').length === 3")
+	b.awaitText("#data", "root")
 	b.run("document.getElementById('path').focus()")
 	reached := map[string]bool{} // elements that Tab reaches before the focus leaves the page
 	for range 30 {
