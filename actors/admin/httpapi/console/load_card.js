@@ -19,7 +19,7 @@ export class Card {
    */
   constructor(id, title, columns, onToggle) {
     this.columns = columns;
-    this.toggle = element('button', { type: 'button', id: `${id}-all`, 'aria-expanded': 'false', 'aria-describedby': `${id}-title` });
+    this.toggle = element('button', { type: 'button', id: `${id}-all`, 'data-word': 'showAll', 'aria-expanded': 'false', 'aria-describedby': `${id}-title` });
     this.table = element('table', { id });
     this.frame = element('div', { role: 'region', tabindex: '0', 'aria-labelledby': `${id}-title` }, this.table);
     this.note = element('p', { id: `${id}-note`, class: 'note' });
