@@ -71,7 +71,10 @@ func (p *Peer) dropUnneededLink(c actor.Context, id wire.ServerID) {
 		return // it was dropped before, and the network may have admitted that server again
 	}
 	if isMember {
-		p.o.Ensemble.SetPeerWarning(id, health.Reason{}) // no handshake would clear it
+		// No handshake would clear the warning, unless the server observes only until the ensemble has grown.
+		if static := p.servers().Static; static == nil || !static.File.IsVoter(id) {
+			p.o.Ensemble.SetPeerWarning(id, health.Reason{})
+		}
 		return
 	}
 	p.optionalLinks.Delete(id)
