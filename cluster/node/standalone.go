@@ -61,3 +61,9 @@ func provesPrefix(own peermsg.LogFingerprint, peer peermsg.SplitBrainInfo) bool 
 	hasCompared := peer.ComparesFrom != 0 && peer.ComparesFrom <= own.Zxid && own.Zxid <= peer.LastZxid
 	return own.LastRecordHash != 0 && (hasCompared || own == peer.StandaloneLog)
 }
+
+// endsAtImportOf reports whether a standalone log has no record after the import from which the peer's log descends too.
+func endsAtImportOf(own LocalState, peer peermsg.SplitBrainInfo) bool {
+	imported := own.History.Import()
+	return imported.Number != 0 && imported == peer.EpochHistory.Import() && own.LastZxid == wire.MakeZxid(imported.First, 0)
+}

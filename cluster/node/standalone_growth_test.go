@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"troupe/cluster/zab"
+	"troupe/wire"
 	"troupe/wire/peermsg"
 )
 
@@ -71,6 +72,32 @@ func TestStandaloneData_AreReplacedUnlessTheHandshakeProvesThemAPrefix(t *testin
 		f.LastZxid, f.StandaloneLog = 3, own
 		m.OnLinkLineage(f, other, c.leader)
 		m.OnLogFlushed(zab.DiskState{CountsByFile: true, LastZxid: 3, LogIntact: true})
+		m.Elected(1, other)
+		if m.NeedSnapshot() != c.replaced {
+			t.Errorf("%s: NeedSnapshot = %t, want %t", name, !c.replaced, c.replaced)
+		}
+	}
+}
+
+// A server that has had no client since its import has no record to compare.
+func TestStandaloneData_WithoutARecordAreKeptIfTheLeaderHasTheSameImport(t *testing.T) {
+	importedAs := func(number uint64) peermsg.EpochHistory {
+		return peermsg.EpochHistory{{Number: number}, {First: 2, Number: number}}
+	}
+	for name, c := range map[string]struct {
+		last     wire.Zxid
+		leader   peermsg.EpochHistory
+		replaced bool
+	}{
+		"the same import":  {last: wire.MakeZxid(2, 0), leader: importedAs(7)},
+		"another import":   {last: wire.MakeZxid(2, 0), leader: importedAs(8), replaced: true},
+		"no import":        {last: wire.MakeZxid(2, 0), replaced: true},
+		"a trimmed record": {last: wire.MakeZxid(2, 1), leader: importedAs(7), replaced: true},
+	} {
+		m, f := New(Options{Self: self}), facts(1, 2, self)
+		f.LastZxid, f.History, f.StandaloneLog = c.last, importedAs(7), peermsg.LogFingerprint{Zxid: c.last}
+		m.OnLinkLineage(f, other, peermsg.SplitBrainInfo{LastZxid: wire.MakeZxid(2, 9), EpochHistory: c.leader})
+		m.OnLogFlushed(zab.DiskState{CountsByFile: true, AcceptedEpoch: 2, CurrentEpoch: 2, LastZxid: c.last, History: f.History, LogIntact: true})
 		m.Elected(1, other)
 		if m.NeedSnapshot() != c.replaced {
 			t.Errorf("%s: NeedSnapshot = %t, want %t", name, !c.replaced, c.replaced)
