@@ -17,6 +17,7 @@ import (
 	"troupe/actors/ensemble/reason"
 	"troupe/actors/state"
 	"troupe/actors/supervise"
+	"troupe/cluster/health"
 	"troupe/cluster/membership"
 	"troupe/cluster/node"
 	"troupe/persistence"
@@ -115,6 +116,23 @@ func TestAddressBook_ForgetsTheWarningAboutARemovedServer(t *testing.T) {
 	b.ForgetAddress(3)
 	if status := b.o.State.StatusText(); status != "" {
 		t.Errorf("status = %q, want no warning about the removed server", status)
+	}
+}
+
+func TestPeerWarnings_AbsentVoterIsStillAbsentAfterItHasRunStandalone(t *testing.T) {
+	w := &loadServer(t, threeVoters).peerWarnings
+	afterRunningStandalone := func() string {
+		w.SetPeerWarning(3, reason.SplitBrain.New("server 3"))
+		w.EndStandaloneWarning(3)
+		return w.o.State.Warnings.Get(3).Code
+	}
+	w.WarnOfAbsentVoters([]wire.ServerID{3})
+	if code := afterRunningStandalone(); code != reason.BootstrappedWithoutVoters.Code() {
+		t.Errorf("code = %q, want the warning about the absent voter again", code)
+	}
+	w.SetPeerWarning(3, health.Reason{}) // it has linked
+	if code := afterRunningStandalone(); code != "" {
+		t.Errorf("code = %q, want no warning about a voter that has linked", code)
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
 	"troupe/actors/ensemble/reason"
 	"troupe/cluster/bootstrap"
@@ -19,6 +20,7 @@ import (
 type peerWarnings struct {
 	o      Options
 	actors *actorRefs
+	absent sync.Map // the ids for which WarnOfAbsentVoters holds, also while another warning is shown instead
 }
 
 // StoreAbsentVoters implements peer.Ensemble.
@@ -29,6 +31,7 @@ func (w *peerWarnings) StoreAbsentVoters(voters []wire.ServerID) {
 // WarnOfAbsentVoters implements peer.Ensemble. A refused handshake says more, so its warning stays.
 func (w *peerWarnings) WarnOfAbsentVoters(voters []wire.ServerID) {
 	for _, id := range voters {
+		w.absent.Store(id, true)
 		if w.o.State.Warnings.Get(id).Text != "" {
 			continue
 		}
@@ -42,7 +45,16 @@ func (w *peerWarnings) WarnOfAbsentVoters(voters []wire.ServerID) {
 func (w *peerWarnings) SetPeerWarning(about wire.ServerID, what health.Reason) {
 	w.o.State.Warnings.Set(about, what)
 	if what.Text == "" {
+		w.absent.Delete(about)
 		w.actors.send(&warningCleared{about})
+	}
+}
+
+// EndStandaloneWarning implements peer.Ensemble.
+func (w *peerWarnings) EndStandaloneWarning(id wire.ServerID) {
+	w.o.State.Warnings.Set(id, health.Reason{})
+	if _, isAbsent := w.absent.Load(id); isAbsent {
+		w.WarnOfAbsentVoters([]wire.ServerID{id})
 	}
 }
 

@@ -58,6 +58,8 @@ type Ensemble interface {
 	// SetPeerWarning sets a warning for operators about another server, shown while this one serves. The zero Reason
 	// clears it.
 	SetPeerWarning(about wire.ServerID, what health.Reason)
+	// EndStandaloneWarning clears the warning that a member runs standalone. An absent voter is still absent.
+	EndStandaloneWarning(wire.ServerID)
 	// DataConflict returns the cluster id mismatch or restore conflict for which this server and the given one reject
 	// each other, or the zero Reason if there is none.
 	DataConflict(wire.ServerID) health.Reason

@@ -9,7 +9,6 @@ import (
 
 	"troupe/actors/ensemble/reason"
 	"troupe/actors/telemetry/event"
-	"troupe/cluster/health"
 )
 
 // A member that has lost both its disk and its membership configuration restarts as an empty standalone server. It
@@ -56,7 +55,7 @@ func (p *Peer) onAnswered(m *standaloneChecked) {
 	case p.reachable[m.peer]:
 	case !m.standalone && known:
 		delete(p.standaloneMembers, m.peer)
-		p.o.Ensemble.SetPeerWarning(m.peer, health.Reason{})
+		p.o.Ensemble.EndStandaloneWarning(m.peer)
 	case m.standalone && time.Since(logged) >= standaloneLogInterval:
 		p.standaloneMembers[m.peer] = time.Now()
 		what := reason.SplitBrain.New(fmt.Sprintf("server %d, which runs standalone", m.peer))
