@@ -121,6 +121,9 @@ func (s *start) perform(step startup.Step) bool {
 		n.startPeer()
 	case startup.LoadMembership: // startProcess does that
 	case startup.CloseData, startup.DiscardPartialImport, startup.PrepareToServe, startup.BeginForcedRecovery: // these concern only files
+	case startup.FindImportedFiles: // a simulated disk loses ZooKeeper's files together with its own
+	case startup.AskPeers, startup.ReportSilentPeers, startup.WarnImportingAgain, startup.NoteImportSkipped:
+		n.w.fail(NoPanicOrDecodeError, "%v takes the step %T, although it has no imported files", n, step)
 	case startup.WarnJoiningNewEnsemble, startup.WarnFollowObsolete:
 	}
 	return true
