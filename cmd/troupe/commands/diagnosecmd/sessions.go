@@ -32,7 +32,7 @@ their connections. In JSON, connection is closed, silent, dropped (by the server
 broken, open or unknown, and what no server knows is null or empty.
 
 Ending a session deletes its ephemeral znodes, which releases its locks, and
-cannot be undone. It needs all permissions on /, and is audited.
+cannot be undone. It needs an administrator's rights, and is audited.
 
 ` + target.Help
 

@@ -52,7 +52,7 @@ func listExpired(cmd *cobra.Command, t *target.Target, client string, asJSON boo
 		key, _ := fair.ParseRuleKey(client) // checkSessionFlags has accepted it
 		host, _, _ := strings.Cut(key, "/")
 		if _, notAddress := netip.ParseAddr(host); notAddress != nil && usersHidden { // an empty list would suggest that none has expired
-			return output.Errorf(output.NoAuth, "not authorized to select sessions by user: pass --auth for an identity with all permissions on /")
+			return output.Errorf(output.NoAuth, "not authorized to select sessions by user: pass --auth for an administrator")
 		}
 		r.Sessions = selectExpired(cmd.ErrOrStderr(), r.Sessions, requesttrace.Filter{Client: key})
 	}
