@@ -69,6 +69,15 @@ var workingSetups = map[string]struct {
 		credentials: "\ufeff[base]\r\n" + keys("BASE")}, "BASE+backup"},
 	"comments and nested settings": {setup{config: "# a\n[default] ; b\n  ; c\ns3 =\n  addressing_style = path\n" + keys("FILE")}, "FILE"},
 
+	"the CLI's retry mode":            {setup{config: "[default]\nretry_mode = legacy\n" + keys("FILE")}, "FILE"},
+	"the CLI's retry mode variable":   {setup{env: []string{withContainer, "AWS_RETRY_MODE=legacy"}}, "CONTAINER"},
+	"keys with an unused source":      {setup{config: "[default]\nsource_profile = default\n", credentials: "[default]\n" + keys("FILE")}, "FILE"},
+	"keys with an unused session":     {setup{config: "[default]\nsso_session = gone\n" + ssoRole, credentials: "[default]\n" + keys("FILE")}, "FILE"},
+	"a process with an unused source": {setup{config: "[default]\nsource_profile = gone\ncredential_process = ~/process\n"}, "PROCESS"},
+	"the endpoint of an unused role": {setup{env: []string{withKeyID, withSecret, "AWS_ENDPOINT_URL"},
+		config: "[default]\nendpoint_url = MOCK\n" + role + "source_profile = gone\n"}, "ENV"},
+	"both names of the default": {setup{env: []string{"AWS_ENDPOINT_URL"}, config: "[default]\nendpoint_url = MOCK\n[profile default]\n" + keys("FILE")}, "FILE"},
+
 	"a process without arguments":     {running("~/process"), "PROCESS"},
 	"a process with arguments":        {running(`~/process one a\ b $HOME;x`), "PROCESS(one)(a b)($HOME;x)"},
 	"a process as AWS documents it":   {running(`"~/my tools/process" one "with spaces"`), "PROCESS(one)(with spaces)"},
@@ -135,7 +144,7 @@ func TestCredentials_FailureNamesTheSourceAndNothingTakesItsPlace(t *testing.T) 
 		"a broken header":     {setup: setup{credentials: "[default]\n" + keys("A") + "[other\n" + keys("B")}, want: []string{"malformed: line 5"}},
 		"half of a profile":   {setup: setup{config: "[default]\naws_secret_access_key = " + secretKey}, want: []string{`profile "default"`, "partial"}},
 		"an invalid profile that has the endpoint": {setup: setup{env: []string{withKeyID, withSecret, "AWS_ENDPOINT_URL"},
-			config: "[default]\nendpoint_url = MOCK\nsource_profile = gone\n"}, want: []string{`profile "default" is invalid`}},
+			config: "[default]\nendpoint_url = MOCK\nmax_attempts = many\n"}, want: []string{`profile "default" is invalid`}},
 
 		"a process fails":      {setup: script("echo the login; echo the login >&2; echo has expired >&2; exit 3"), want: []string{profile, "credential_process", "exit status 3", "the login has expired"}},
 		"a process is missing": {setup: running("~/gone"), want: []string{profile, "~/gone", "no such file"}},
@@ -181,6 +190,13 @@ func TestCredentials_FailureNamesTheSourceAndNothingTakesItsPlace(t *testing.T) 
 				}
 			}
 		})
+	}
+}
+
+func TestProfile_KeepsItsRegionIfItsRoleIsUnused(t *testing.T) {
+	mock(t).apply(setup{env: []string{withKeyID, withSecret}, config: "[default]\nregion = eu-west-1\n" + role + "source_profile = gone\n"})
+	if p, err := loadProfile(); err != nil || p.region() != "eu-west-1" {
+		t.Errorf("got the region %q and the error %v, want eu-west-1", p.region(), err)
 	}
 }
 

@@ -37,15 +37,14 @@ func loadProfile() (profile, error) {
 	if p.configFile.err != nil && !isAnothers {
 		return p, p.configFile.err
 	}
-	err := p.withFiles(func(configs, credentials []string) (err error) {
-		p.SharedConfig, err = config.LoadSharedConfigProfile(context.Background(), p.name, func(o *config.LoadSharedConfigOptions) {
-			o.ConfigFiles = configs
-			o.CredentialsFiles = credentials
-		})
-		return err
-	})
+	err := p.parse()
 	// errors.As would also match the error of a missing source_profile.
 	_, isMissing := err.(config.SharedConfigProfileNotExistError)
+	if err != nil && !isMissing {
+		if reduced, ok := p.withoutUnusedSources(); ok {
+			p, err = reduced, nil
+		}
+	}
 	switch {
 	case err == nil:
 		p.exists = true
@@ -56,6 +55,33 @@ func loadProfile() (profile, error) {
 		return p, fmt.Errorf("the AWS profile %q is invalid: %s", p.name, strings.Join(strings.Fields(err.Error()), " "))
 	}
 	return p, nil
+}
+
+func (p *profile) parse() error {
+	return p.withFiles(func(configs, credentials []string) (err error) {
+		p.SharedConfig, err = config.LoadSharedConfigProfile(context.Background(), p.name, func(o *config.LoadSharedConfigOptions) {
+			o.ConfigFiles = configs
+			o.CredentialsFiles = credentials
+		})
+		return err
+	})
+}
+
+// withoutUnusedSources parses the profile without its references to sources of credentials, and reports whether the
+// identity is decided without them. The SDK refuses a profile for any such reference that is broken or has no role_arn.
+// The AWS CLI does not, and still applies the profile's region and endpoint.
+func (p profile) withoutUnusedSources() (reduced profile, ok bool) {
+	p.configFile.ignore(sourceReference)
+	p.credentialsFile.ignore(sourceReference)
+	if p.parse() != nil {
+		return p, false
+	}
+	hasOwnCredentials := p.RoleARN == "" && (p.originSetting() == byKeys || p.originSetting() == byProcess)
+	return p, hasOwnCredentials || hasIdentityInEnvironment()
+}
+
+func hasIdentityInEnvironment() bool {
+	return firstEnv("AWS_ACCESS_KEY_ID", "AWS_WEB_IDENTITY_TOKEN_FILE") != ""
 }
 
 // sharedFilePath returns the path of one of AWS's shared files, which the environment variable overrides.
@@ -77,9 +103,8 @@ func (p profile) withFiles(use func(configs, credentials []string) error) error 
 
 // isDispensable reports whether the environment decides both the identity and the store, whatever the profile says.
 func (p profile) isDispensable() bool {
-	hasIdentity := firstEnv("AWS_ACCESS_KEY_ID", "AWS_WEB_IDENTITY_TOKEN_FILE") != ""
 	hasEndpoint := firstEnv("AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL") != ""
-	return hasIdentity && (hasEndpoint || !strings.Contains(p.configFile.text, "endpoint_url"))
+	return hasIdentityInEnvironment() && (hasEndpoint || !strings.Contains(p.configFile.text, "endpoint_url"))
 }
 
 func (p profile) region() string {

@@ -43,6 +43,12 @@ func (s sdk) resolve() (aws.CredentialsProvider, error) {
 	if p.RoleARN == "" && p.originSetting() == byProcess {
 		return process(p.CredentialProcess), nil
 	}
+	// The SDK refuses this mode of the AWS CLI, and has no option that keeps it from reading the variable.
+	if strings.EqualFold(firstEnv("AWS_RETRY_MODE"), "legacy") {
+		if err := os.Unsetenv("AWS_RETRY_MODE"); err != nil {
+			return nil, err
+		}
+	}
 	env, err := config.NewEnvConfig()
 	if err != nil {
 		return nil, err

@@ -67,9 +67,26 @@ func (f *sharedFile) read() error {
 			return fmt.Errorf("it is malformed: line %d is neither [SECTION] nor KEY = VALUE", i+1)
 		}
 	}
-	f.text = maskCommands(decoded.Content)
+	f.text = defaultHeader.ReplaceAllString(maskCommands(decoded.Content), "${1}[default]")
 	f.needsCopy = f.needsCopy || f.text != string(data)
+	f.ignore(legacyRetryMode)
 	return nil
+}
+
+var (
+	// defaultHeader matches the default profile's other name. If a file has both, the SDK drops the section [default].
+	defaultHeader = regexp.MustCompile(`(?m)^([ \t]*)\[profile[ \t]+default\]`)
+	// legacyRetryMode matches a setting that the AWS CLI accepts, and the SDK refuses.
+	legacyRetryMode = regexp.MustCompile(`(?im)^([ \t]*)(retry_mode[ \t]*[=:].*legacy)`)
+	// sourceReference matches the settings by which a profile refers to a source of credentials.
+	sourceReference = regexp.MustCompile(`(?im)^([ \t]*)((?:source_profile|credential_source|sso_session)[ \t]*[=:])`)
+)
+
+// ignore hides settings from the SDK. It renames them, so that the lines that continue them stay theirs.
+func (f *sharedFile) ignore(settings *regexp.Regexp) {
+	text := settings.ReplaceAllString(f.text, "${1}ignored_$2")
+	f.needsCopy = f.needsCopy || text != f.text
+	f.text = text
 }
 
 // withPaths calls use with paths from which the SDK can read the files' text once. The SDK accepts only paths, so a copy
