@@ -51,7 +51,7 @@ func TestDisconnect_IsLoggedWithItsReason(t *testing.T) {
 		"request over jute.maxbuffer|bytes:20051|operation:create|path:/big": after(requestBytes(1, rawCreate("/big", make([]byte, 20_000)))),
 		"later zxid|zxid:0x900000000":                                        connectBytes(wire.ConnectRequest{LastZxidSeen: 9 << 32}),
 		"the session has expired|":                                           connectBytes(wire.ConnectRequest{Session: 5, Password: make([]byte, 16)}),
-		"authentication failed|scheme:magic":                                 after(requestBytes(1, &wire.Auth{Scheme: "magic", Auth: []byte("x")})),
+		"authentication failed|scheme:(unknown)":                             after(requestBytes(1, &wire.Auth{Scheme: "magic", Auth: []byte("x")})),
 		"identities exceed the size limit|limit:8192":                        after(requestBytes(1, &wire.Auth{Scheme: "digest", Auth: make([]byte, 9000)})),
 		"an ensemble with a different name|asked:yours":                      after(requestBytes(1, &wire.Auth{Scheme: "ensemble", Auth: []byte("yours")})),
 		"SASL|":                           after(requestBytes(1, &wire.Sasl{Token: []byte{}})),
