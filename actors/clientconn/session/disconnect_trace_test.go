@@ -28,7 +28,7 @@ func (f *fixture) traceErrors() func() string {
 	return func() (text string) {
 		batch, _ := f.Metrics.Traces.Read(id)
 		for _, l := range batch.Lines {
-			text += strings.Join(strings.Fields(fmt.Sprintln(l.Session, l.Op, l.Path, l.Result, l.Detail)), " ") + "\n"
+			text += strings.Join(strings.Fields(fmt.Sprintln(strings.TrimPrefix(l.Session, requesttrace.NoSession), l.Op, l.Path, l.Result, l.Detail)), " ") + "\n"
 		}
 		return text
 	}

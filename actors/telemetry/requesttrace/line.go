@@ -21,7 +21,7 @@ const (
 type Line struct {
 	Time          time.Time     `json:"time"` // of the reply, by the server's clock
 	Server        wire.ServerID `json:"server"`
-	Session       string        `json:"session"` // "" if the connection has none
+	Session       string        `json:"session"` // NoSession if the connection has none
 	Client        string        `json:"client"`  // address and port; "" if this server does not know them
 	Users         []string      `json:"users,omitempty"`
 	Op            string        `json:"op"`
@@ -87,3 +87,6 @@ func ResultName(code wire.ErrorCode) string {
 	}
 	return code.Error()
 }
+
+// NoSession is the session of a connection that has none.
+const NoSession = "0x0"

@@ -61,13 +61,10 @@ func (t *Trace) addRefusal(r *Refusal, detail func() string) {
 		t.lines[at].Count++
 		return
 	}
-	l := Line{Time: time.Now(), Op: OpConnect, Result: ResultName(r.Result), Count: 1, Detail: detail()}
+	l := Line{Time: time.Now(), Session: key.session.String(), Op: OpConnect, Result: ResultName(r.Result), Count: 1, Detail: detail()}
 	if key.address.IsValid() {
 		l.Client = r.Client.String()
 		l.Users = r.Users
-	}
-	if key.session != 0 {
-		l.Session = key.session.String()
 	}
 	if r.Latency > 0 {
 		l.SetLatency(r.Latency)

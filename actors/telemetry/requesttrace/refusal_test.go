@@ -31,7 +31,7 @@ func TestAddRefusal_SummarizesAStormAndLosesNoCount(t *testing.T) {
 			b, _ := h.Read(id)
 			for _, l := range b.Lines {
 				counted += l.Count
-				if l.Session != "" || (l.Client == "") != strings.HasSuffix(l.Detail, "any address") {
+				if l.Session != NoSession || (l.Client == "") != strings.HasSuffix(l.Detail, "any address") {
 					t.Errorf("got %+v, want no session, and a client unless the line is shared", l)
 				}
 			}

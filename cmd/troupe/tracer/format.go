@@ -67,7 +67,11 @@ func cells(l *requesttrace.Line) []string {
 	if l.LatencyMillis != nil {
 		latency = strconv.FormatFloat(*l.LatencyMillis, 'f', 2, 64) + "ms"
 	}
-	return []string{l.Time.UTC().Format("15:04:05.000Z"), fmt.Sprint(l.Server), word(l.Session), word(client), word(l.Op), word(l.Path),
+	session := l.Session
+	if session == requesttrace.NoSession {
+		session = ""
+	}
+	return []string{l.Time.UTC().Format("15:04:05.000Z"), fmt.Sprint(l.Server), word(session), word(client), word(l.Op), word(l.Path),
 		word(l.Result), latency, output.QuoteIfUnprintable(l.Detail)}
 }
 
