@@ -38,13 +38,25 @@ Keep this file as long as version-2 exists. Without it, a server that you empty 
 
 const zxidLabel = "Imported up to zxid "
 
-// RecordPath returns the file that records the import. Its copy in dataLogDir is only for people.
-func RecordPath(cfg *config.Config) string { return filepath.Join(cfg.DataDir, recordName) }
+// RecordPath returns the file that records the import. Its copy in dataLogDir counts only if dataDir has lost both the
+// record and ZooKeeper's files, as on a new disk: logs that were never purged can be imported without a snapshot.
+func RecordPath(cfg *config.Config) string {
+	snapshots, _ := os.ReadDir(filepath.Join(cfg.DataDir, "version-2")) // an import would report an unreadable directory
+	if len(snapshots) == 0 && !HasRecord(cfg.DataDir) && HasRecord(cfg.DataLogDir) {
+		return filepath.Join(cfg.DataLogDir, recordName)
+	}
+	return filepath.Join(cfg.DataDir, recordName)
+}
 
-// HasStaleDataWarningFile reports whether dataDir has the file that warns that ZooKeeper's version-2 directory is stale.
-func HasStaleDataWarningFile(cfg *config.Config) bool {
-	_, err := os.Stat(RecordPath(cfg))
+// HasRecord reports whether ZooKeeper's files in a directory were imported. They may have been moved away since.
+func HasRecord(dir string) bool {
+	_, err := os.Stat(filepath.Join(dir, recordName))
 	return err == nil
+}
+
+// HasStaleDataWarningFile reports whether a server has the file that warns that ZooKeeper's version-2 directory is stale.
+func HasStaleDataWarningFile(cfg *config.Config) bool {
+	return HasRecord(filepath.Dir(RecordPath(cfg)))
 }
 
 // record is what the file says.
@@ -69,7 +81,7 @@ func readRecord(cfg *config.Config) record {
 
 func writeRecord(cfg *config.Config, last wire.Zxid) error {
 	content := durable.Content(fmt.Appendf(nil, "%s%s%v\n", recordText, zxidLabel, last))
-	err := durable.Replace(RecordPath(cfg), 0o644, content)
+	err := durable.Replace(filepath.Join(cfg.DataDir, recordName), 0o644, content)
 	if _, missing := os.Stat(filepath.Join(cfg.DataLogDir, "version-2")); missing == nil && cfg.DataLogDir != cfg.DataDir {
 		err = errors.Join(err, durable.Replace(filepath.Join(cfg.DataLogDir, recordName), 0o644, content))
 	}

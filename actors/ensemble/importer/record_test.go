@@ -82,3 +82,20 @@ func TestImport_NoticesZooKeepersWritesBesideAServerThatStartedEmpty(t *testing.
 		t.Errorf("got %v, want a refusal of the diverged copies", err)
 	}
 }
+
+func TestIsEmptied_HoldsIfOnlyDataLogDirIsLeft(t *testing.T) {
+	d := newDisk(t)
+	d.cfg.DataLogDir = t.TempDir()
+	logs := filepath.Join(d.cfg.DataLogDir, "version-2")
+	require.NoError(t, os.Mkdir(logs, 0o700))
+	require.NoError(t, os.Rename(filepath.Join(d.cfg.DataDir, "version-2", "log.4"), filepath.Join(logs, "log.4")))
+	require.NoError(t, d.start())
+	d.empty()
+	require.NoError(t, os.RemoveAll(d.cfg.LogDir()))
+	require.NoError(t, os.Remove(RecordPath(&d.cfg)))
+	d.wantEmptied("after the operator has deleted the record in dataDir", false)
+	d.cfg.DataDir = t.TempDir()
+	d.wantEmptied("with a new disk for dataDir", true)
+	require.NoError(t, os.Remove(RecordPath(&d.cfg)))
+	d.wantEmptied("after the operator has deleted the record in dataLogDir", false)
+}
