@@ -48,7 +48,8 @@ func printPlan(out io.Writer, q restore.Request, d *disk, r *peermsg.Recovery) {
 	}
 	fmt.Fprintln(out, "Disable each server that is left out, and the original of each copied disk: systemctl disable --now troupe\n"+
 		"Otherwise a reboot starts them, and a quorum of those would serve stale data.\n"+
-		"To reuse such a machine, first move the 'troupe' subdirectory of dataDir and dataLogDir to a safe place.")
+		"To reuse such a machine, first move the 'troupe' subdirectory of dataDir and dataLogDir to a safe place.\n"+
+		"Move any directory 'version-2' there too, or the emptied servers would import ZooKeeper's old tree again.")
 }
 
 func printMembers(out io.Writer, title string, members membership.Membership, ifNone string) {
