@@ -55,6 +55,8 @@ func (r *root) Receive(c actor.Context) {
 	case *replica.Recovered:
 		r.markRecovered()
 		r.watchFiles(c, m)
+	case *replica.AwaitingPeers:
+		r.markRecovered()
 	case *replica.Serving:
 		r.serving, r.readOnly = m, false
 		c.Send(r.gatewayPID, &gateway.Serve{TreePID: m.Tree, RolePID: m.Role, Leader: m.Leader})

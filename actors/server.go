@@ -103,8 +103,8 @@ func (s *Server) request(message any, timeout time.Duration) *actor.Future {
 // Addr returns the address of the client port.
 func (s *Server) Addr() net.Addr { return s.current().addr }
 
-// Recovered is closed once the snapshot and the WAL are loaded. After that, an ensemble member waits only for its
-// peers.
+// Recovered is closed once the snapshot and the WAL are loaded, or once a member needs its peers to load them. After that, an
+// ensemble member waits for its peers.
 func (s *Server) Recovered() <-chan struct{} { return s.recovered }
 
 // Serving is closed when the server first serves clients.

@@ -50,7 +50,7 @@ func appendRecord(t *testing.T, r *logreplay.Data, record schema.Record) {
 func restartAfterCutover(t *testing.T, cfg *config.Config, data *logreplay.Data) *starter {
 	require.NoError(t, data.Close())
 	cfg.Follow = []string{"127.0.0.1:1"}
-	s, err := New(Options{Config: cfg, State: state.New(), Metrics: metrics.NewRegistry(), Log: zerolog.Nop()}).recover(t.Context())
+	s, err := New(Options{Config: cfg, State: state.New(), Metrics: metrics.NewRegistry(), Log: zerolog.Nop()}).recover(t.Context(), func() {})
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, s.closeData()) })
 	return s

@@ -50,6 +50,8 @@ type (
 		Store *persistence.Store
 		Tree  *actor.PID
 	}
+	// AwaitingPeers says that the start cannot go on until other servers answer, which may be started only later.
+	AwaitingPeers struct{}
 	// Serving says that the tree actor and the leader or follower actor (Role) are ready to serve clients.
 	Serving struct {
 		Tree, Role *actor.PID

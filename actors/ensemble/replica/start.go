@@ -15,8 +15,10 @@ import (
 // start takes a server from its files to serving, at each start of the process and each restart of the replica. Package
 // startup plans the steps, which run in a goroutine. The function that they return runs in the actor.
 func (r *Replica) start(c actor.Context) {
+	parent := c.Parent()
+	root := c.ActorSystem().Root
 	r.startInBackground(c, func(ctx context.Context) (spawn func(actor.Context), err error) {
-		s, err := r.recover(ctx)
+		s, err := r.recover(ctx, func() { root.Send(parent, &AwaitingPeers{}) })
 		if err != nil {
 			return nil, err
 		}

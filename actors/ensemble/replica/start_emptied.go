@@ -81,6 +81,7 @@ func (s *starter) reportSilentPeers(step startup.ReportSilentPeers) {
 	if why != s.o.State.UnavailableReason() {
 		s.o.State.SetUnavailableReason(why)
 		s.o.Log.Warn().Str("code", why.Code).Msg("no clients are served: " + why.Text)
+		s.onAwaitingPeers()
 	}
 }
 

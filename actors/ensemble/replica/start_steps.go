@@ -33,12 +33,14 @@ type starter struct {
 	filesErr   error                   // why ZooKeeper's files are unreadable
 	oldLeader  *apache.LeaderHandshake // nil without a connection
 	snapshot   *znode.Tree             // the old leader's, until it is stored
+
+	onAwaitingPeers func()
 }
 
 // recover takes the server from its files to the point at which its actors can start.
-func (r *Replica) recover(ctx context.Context) (*starter, error) {
+func (r *Replica) recover(ctx context.Context, onAwaitingPeers func()) (*starter, error) {
 	r.joined = nil
-	s := &starter{Replica: r, facts: startup.Facts{Config: startupConfig(r.o.Config), TakenOver: r.takenOver}}
+	s := &starter{Replica: r, onAwaitingPeers: onAwaitingPeers, facts: startup.Facts{Config: startupConfig(r.o.Config), TakenOver: r.takenOver}}
 	s.facts.Config.Standalone = r.o.Network == nil
 	for plan := startup.Begin(s.facts); ; plan = plan.Then(s.facts) {
 		for _, step := range plan.Steps {

@@ -203,7 +203,7 @@ func TestTakeover_ServerKilledAfterCutoverRecovers(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
 		r := New(Options{Config: &cfg, Persistence: o, Log: zerolog.Nop(), State: state.New(), Metrics: &metrics.Registry{}})
-		s, err := r.recover(ctx)
+		s, err := r.recover(ctx, func() {})
 		if err != nil {
 			t.Fatalf("with follow=%q: %v", follow, err)
 		}
