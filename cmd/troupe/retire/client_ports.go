@@ -6,6 +6,7 @@ import (
 	"net"
 	"slices"
 	"strconv"
+	"time"
 
 	"troupe/actors/config"
 	"troupe/actors/ensemble/apache"
@@ -18,6 +19,10 @@ import (
 	"troupe/persistence/metadata"
 	"troupe/wire/probe"
 )
+
+// PortWait is how long a server that has taken over waits for a port that is in use. A retired ZooKeeper that is started again
+// opens its client port before it finds its data disabled, and exits.
+const PortWait = 30 * time.Second
 
 // HasTakenOver reports whether a server's files show that it has replaced a ZooKeeper. They show the same after a rollback.
 // Files that cannot be read show nothing.

@@ -21,9 +21,6 @@ const (
 	// bindTimeout is how long a port may stay in use: the kernel releases a killed process's file locks slightly before
 	// its ports.
 	bindTimeout = 2 * time.Second
-	// migratedBindTimeout replaces bindTimeout after a migration. A retired ZooKeeper that is started again opens its client
-	// port before it finds its data disabled, and exits.
-	migratedBindTimeout = 30 * time.Second
 	// bindRetryInterval is shorter than the pause of a service that keeps restarting.
 	bindRetryInterval = 100 * time.Millisecond
 	dnsRetryInterval  = time.Second
@@ -39,7 +36,7 @@ func start(ctx context.Context, path string, cfg *config.Config, o actors.Option
 		isInUse := errors.Is(err, syscall.EADDRINUSE)
 		switch {
 		case isInUse && hasTakenOver():
-			timeout = migratedBindTimeout
+			timeout = retire.PortWait
 		case isInUse:
 		case errors.As(err, new(*net.DNSError)):
 			timeout, interval, why = dnsTimeout, dnsRetryInterval, "cannot resolve this server's own host name yet; retrying"

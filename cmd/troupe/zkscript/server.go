@@ -29,6 +29,17 @@ const serverUsage = "Usage: %s [--config <conf-dir>] {start|start-foreground|sto
 // start timeout of a systemd unit.
 const zkServerWait = 15 * time.Second
 
+// migratedWait replaces zkServerWait after a migration. It outlasts the server's wait for a port that is in use, and the
+// search for the port's holder, so that the script does not print STARTED for a server that will exit.
+const migratedWait = retire.PortWait + 30*time.Second
+
+func startWait(cfg *config.Config) time.Duration {
+	if retire.HasTakenOver(cfg) {
+		return migratedWait
+	}
+	return zkServerWait
+}
+
 // ServerPlan is what the arguments of zkServer.sh ask for.
 type ServerPlan struct{ Action, ConfigPath string }
 
@@ -127,7 +138,7 @@ func (s *serverScript) start() int {
 	noted := err == nil && importer.HasStaleDataWarningFile(cfg)
 	var started daemon.LaunchResult
 	if err == nil {
-		started, err = s.Commands.Launch(cfg, logPath, zkServerWait)
+		started, err = s.Commands.Launch(cfg, logPath, startWait(cfg))
 	}
 	var running *datadir.AlreadyRunningError
 	switch {
