@@ -42,8 +42,10 @@ func readInstallation(configPath, workingDir string) (installation, error) {
 	}
 	in.dirs = withDirs(nil, value("dataDir"), value("dataLogDir"))
 	myID, _ := os.ReadFile(filepath.Join(value("dataDir"), "myid")) // a standalone server has none
-	if self, err := membership.ParseServer(value("server." + strings.TrimSpace(string(myID)))); err == nil {
+	id := strings.TrimSpace(string(myID))
+	if self, err := membership.ParseServer(value("server." + id)); err == nil {
 		in.self = self
+		in.self.ID, _ = membership.ParseID(id) // Nobody if it is no number
 	}
 	plain, _ := strconv.Atoi(value("clientPort")) // 0 if there is none
 	secure, _ := strconv.Atoi(value("secureClientPort"))
@@ -60,7 +62,8 @@ func (in installation) isReplacedBy(c *config.Config, preparedFrom string) bool 
 	isPrepared := jvm.IsSameFile(in.configPath, preparedFrom)
 	isImported := slices.ContainsFunc(in.dirs, func(dir string) bool { return filepath.IsAbs(dir) && hasDir(ownDirs(c), dir) })
 	isFollowed := slices.ContainsFunc(c.Follow, func(address string) bool { return isQuorumAddressOf(in.self, address) })
-	return isPrepared || isImported || isFollowed
+	isOtherMember := preparedFrom != "" && in.self.ID != c.MyID // on a shared machine, it has a successor of its own
+	return isPrepared || isImported || isFollowed && !isOtherMember
 }
 
 // competesWith reports whether this ZooKeeper would take one of a Troupe server's client ports, as after an offline

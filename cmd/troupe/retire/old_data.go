@@ -11,6 +11,7 @@ import (
 	"syscall"
 
 	"troupe/actors/config"
+	"troupe/actors/ensemble/importer"
 	"troupe/cmd/troupe/jvm"
 	"troupe/persistence/durable"
 )
@@ -44,10 +45,11 @@ func hasDir(list []string, dir string) bool {
 	return slices.ContainsFunc(list, func(other string) bool { return other == dir || jvm.IsSameFile(other, dir) })
 }
 
-// hasOldData reports whether ZooKeeper has used a directory.
+// hasOldData reports whether ZooKeeper has used a directory. A restore or a recovery moves version-2 away, but leaves the
+// record of the import.
 func hasOldData(dir string) bool {
 	path := filepath.Join(dir, versionDir)
-	return exists(path) || exists(path+asideSuffix)
+	return exists(path) || exists(path+asideSuffix) || importer.HasRecord(dir)
 }
 
 func isDisabled(dir string) bool {

@@ -18,6 +18,7 @@ import (
 	"troupe/actors/config"
 	"troupe/cluster/health"
 	"troupe/cluster/membership"
+	"troupe/wire"
 )
 
 // files maps relative paths to contents. A path that ends with a slash is an empty directory.
@@ -64,6 +65,13 @@ func TestOldData_BothDirectionsCompleteEveryInterruptedState(t *testing.T) {
 			require.NoError(t, Unfinish(t.Context(), &config.Config{DataDir: dir}, io.Discard))
 			wantFiles(t, dir, enabled)
 		})
+	}
+}
+
+func TestOldData_IsFoundAfterARestoreHasMovedItAway(t *testing.T) {
+	dir := files{"version-2.is-old.txt": "imported", "version-2.before-20270102T145950Z/log.1": "old"}.writeTo(t, t.TempDir())
+	if !hasOldData(dir) || hasOldData(t.TempDir()) {
+		t.Error("want ZooKeeper's directory to be found by the record of its import, and no other")
 	}
 }
 
@@ -160,6 +168,18 @@ func TestInstallation_IsABystanderUnlessTheServerHasReplacedIt(t *testing.T) {
 		require.NoError(t, err)
 		if isReplaced, competes := in.isReplacedBy(c, preparedFrom), in.competesWith(c); isReplaced != z.isReplaced || competes != z.competes {
 			t.Errorf("%q: replaced = %t and competes = %t, want %t and %t", z.lines, isReplaced, competes, z.isReplaced, z.competes)
+		}
+	}
+}
+
+func TestInstallation_OfAnotherMemberIsLeftToItsOwnSuccessor(t *testing.T) {
+	dir := files{"old/myid": "2\n", "zoo.cfg": "dataDir=DIR/old\nserver.2=host:2898:3898", "prepared.cfg": ""}.writeTo(t, t.TempDir())
+	in, err := readInstallation(dir+"/zoo.cfg", "")
+	require.NoError(t, err)
+	for id, want := range map[wire.ServerID]bool{1: false, 2: true} {
+		c := &config.Config{MyID: id, DataDir: dir + "/own", Follow: []string{"host:2888", "host:2898"}}
+		if got := in.isReplacedBy(c, dir+"/prepared.cfg"); got != want {
+			t.Errorf("replaced by server %d = %t, want %t", id, got, want)
 		}
 	}
 }
