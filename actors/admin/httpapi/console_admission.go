@@ -2,7 +2,6 @@ package httpapi
 
 import (
 	"cmp"
-	"errors"
 	"net/http"
 	"slices"
 	"strings"
@@ -65,7 +64,7 @@ func (s *consoleService) admissionRefusal(c access.Caller) (why string, err erro
 	}
 	d, err := s.tree.describe()
 	if d == nil {
-		return "", cmp.Or(err, errors.New(monitor.NotServingMessage))
+		return "", cmp.Or(err, refusal(http.StatusServiceUnavailable, monitor.NotServingMessage))
 	}
 	return s.accessRules(d, "").AdmissionRefusal(c), nil
 }
