@@ -4,6 +4,8 @@ import (
 	"maps"
 	"slices"
 	"time"
+
+	"troupe/wire"
 )
 
 // firstElectionRun judges a first election by the acknowledged writes, and by what the servers tell the operator.
@@ -14,6 +16,7 @@ type firstElectionRun struct {
 	givenUp     map[string]bool // the writes that the operator has discarded, or knows to be lost
 	silentSince time.Duration   // since when a leader lacks a write, and no server says so; 0 if that is not the case
 	decoded     map[logEnd]map[string]bool
+	warnedOf    map[wire.ServerID]bool // the servers that a warning has ever named
 	remedies    int
 	lastFailure time.Duration // by when all servers have started, and the failure is over
 	lastChange  time.Duration // that, or the time of the last remedy
@@ -28,7 +31,8 @@ const (
 func newFirstElectionRun(w *world) *firstElectionRun {
 	w.writes = 1000 // later than the names on the disks
 	w.write()
-	return &firstElectionRun{w: w, givenUp: make(map[string]bool), decoded: make(map[logEnd]map[string]bool)}
+	return &firstElectionRun{w: w, givenUp: make(map[string]bool), warnedOf: make(map[wire.ServerID]bool),
+		decoded: make(map[logEnd]map[string]bool)}
 }
 
 // expect notes the writes on a server's disk.
@@ -43,6 +47,10 @@ func (r *firstElectionRun) expect(n *node) {
 
 func (r *firstElectionRun) fail(n *node, kind failureKind) {
 	r.w.tracef("FAILURE of %v: %s", n, kind)
+	// The warning ends when the absent voter links. If the voter is lost before it has reported its writes, nobody else can.
+	if kind == permanentLoss && r.warnedOf[n.id] && !r.isWarnedOf(n, r.running()) {
+		r.giveUp(n)
+	}
 	n.crash(r.w.oneIn(2))
 	if kind == permanentLoss {
 		n.decommissioned = true
@@ -95,9 +103,10 @@ func (r *firstElectionRun) checkWrites() {
 	r.silentSince = 0
 }
 
-// bootstrapped reports whether a leader has none of the earlier writes, although there are some.
+// bootstrapped reports whether a leader has begun with an empty tree, although there are earlier writes.
 func (r *firstElectionRun) bootstrapped(leader *node) bool {
-	return len(r.earlier) > 0 && !slices.ContainsFunc(leader.topLevelNames(), func(name string) bool { return slices.Contains(r.earlier, name) })
+	hasEarlierWrite := slices.ContainsFunc(leader.topLevelNames(), func(name string) bool { return slices.Contains(r.earlier, name) })
+	return len(r.earlier) > 0 && !hasEarlierWrite && leader.disk.state.zxid == 0
 }
 
 // isReported reports whether the operator can see that a group lacks a write: the group warns of a server that has it, or
@@ -108,10 +117,16 @@ func (r *firstElectionRun) isReported(name string, group []*node) bool {
 		return true
 	}
 	return slices.ContainsFunc(r.w.nodes, func(holder *node) bool {
-		warns := slices.ContainsFunc(group, func(n *node) bool { return slices.Contains(n.disk.absentVoters, holder.id) })
+		warns := r.isWarnedOf(holder, group)
 		isRefused := holder.alive && !holder.serving
 		return (warns || isRefused) && r.writesOf(holder)[name]
 	})
+}
+
+func (r *firstElectionRun) isWarnedOf(absent *node, by []*node) bool {
+	warns := slices.ContainsFunc(by, func(n *node) bool { return slices.Contains(n.disk.absentVoters, absent.id) })
+	r.warnedOf[absent.id] = r.warnedOf[absent.id] || warns
+	return warns
 }
 
 // writesOf returns the writes on the disk of a server that does not serve. It decodes each log once.
