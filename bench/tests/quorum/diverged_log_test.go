@@ -58,11 +58,11 @@ func (e *ensemble) wantDataMovedAside(server int, path string, changes int) {
 	require.NoError(e.T, err)
 }
 
-// TestMergedStandaloneServer_KeepsCopyOfItsData: two standalone servers are put into one ensemble. The zxids of the one with fewer writes look
-// like a prefix of the other's. It keeps a copy of its data when it receives the ensemble's.
-func TestMergedStandaloneServer_KeepsCopyOfItsData(t *testing.T) {
+// TestMergedStandaloneServer_IsRefusedAndKeepsItsData: two standalone servers are put into one ensemble. The zxids of the one
+// with fewer writes look like a prefix of the other's, and it starts after the ensemble has formed.
+func TestMergedStandaloneServer_IsRefusedAndKeepsItsData(t *testing.T) {
 	servertest.SkipUnlessLong(t)
-	servertest.ExpectAlarms(t, alarms.OfReplacedLog...)
+	servertest.ExpectAlarms(t, "cluster_id_mismatch", "forced_recovery")
 	t.Parallel()
 	e := plan(t, mesh.Spec{PerServerConfig: func(int) []string { return []string{"trustEmptyServers=true"} }})
 	for i, path := range []string{"/first", "/second"} {
@@ -76,11 +76,13 @@ func TestMergedStandaloneServer_KeepsCopyOfItsData(t *testing.T) {
 	}
 	e.up(0, 2)
 	e.startWithoutWaiting(1)
-	e.awaitLog(1, `(?s)snapshot is on disk.*state recovered`)
-	if tree := e.wantEqualTrees(); len(tree) < 50 {
+	e.awaitLog(1, clusterIDMismatch)
+	if tree := e.wantEqualTrees(0, 2); len(tree) < 50 {
 		t.Errorf("the ensemble has %+v, want at least 50 znodes", tree)
 	}
-	e.wantDataMovedAside(1, "/second", 3)
+	if e.serves(1) || len(e.movedDataDirs(1)) > 0 {
+		t.Errorf("server 2 serves: %t, and has moved its data to %q; want neither", e.serves(1), e.movedDataDirs(1))
+	}
 }
 
 // TestDivergedServer_KeepsCopyOfItsData: server 3 comes back with an old disk snapshot, and forms a quorum with server 2, which was down.
