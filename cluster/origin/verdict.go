@@ -151,6 +151,8 @@ func (v View) mayLackDataOf(id wire.ServerID, candidate Origin) bool {
 		mayHaveServed := s.Kind == Member && s.hasData() && !s.Answers
 		mayBeFork := s.HasUnseenData && v.Config.IsVoter(id)
 		return isLonger || mayHaveServed || mayBeFork
+	case candidate.Kind == Member && s.Kind == Standalone && s.CurrentEpoch == candidate.CurrentEpoch:
+		return isLonger // a clone that has received only a part of its original's log has not entered the ensemble's epoch
 	case candidate.Kind == Recovered:
 		return isLonger && s.Answers
 	case candidate.Kind == Partial:

@@ -20,6 +20,11 @@ func answers(kind Kind, last wire.Zxid) Server {
 	return Server{Origin: Origin{kind, p}, Answers: true}
 }
 
+func inLaterEpoch(s Server) Server {
+	s.CurrentEpoch++
+	return s
+}
+
 func stopped(s Server) Server {
 	s.Answers = false
 	return s
@@ -68,6 +73,8 @@ func TestJudge_NoVoteForACandidateThatMayLackKnownData(t *testing.T) {
 		"the original has stopped":         {View{Servers: servers{1: empty, 2: clone, 3: stopped(original)}}, Wait{SilentWithData, ids{3}}},
 		"the original is an observer":      {View{Servers: servers{1: clone, 2: clone, 4: original}}, Wait{NewestCannotLead, ids{4}}},
 		"the original has weight 0":        {View{Servers: servers{1: clone, 2: clone, 3: original}, Config: weightless}, Wait{NewestCannotLead, ids{3}}},
+		"a clone has begun to copy it":     {View{Servers: servers{1: clone, 2: member, 3: stopped(original)}}, Wait{SilentWithData, ids{3}}},
+		"the ensemble has gone on":         {View{Servers: servers{1: clone, 2: inLaterEpoch(member), 3: stopped(original)}}, Wait{}},
 		"an older clone has stopped":       {View{Servers: servers{1: empty, 2: original, 3: stopped(clone)}}, Wait{}},
 		"an equal clone has stopped":       {View{Servers: servers{1: empty, 2: clone, 3: stopped(clone)}}, Wait{}},
 		"a voter may be a fork":            {View{Servers: servers{1: clone, 2: clone, 3: unseen}}, Wait{SilentWithData, ids{3}}},
