@@ -38,8 +38,10 @@ func (e *Elector) noteReport(id wire.ServerID, n *peermsg.Notification) {
 		return
 	}
 	p := n.LogPosition
-	if n.State != peermsg.Looking && p.CurrentEpoch != 0 && !p.LostLog {
-		p.LogIntact = true // a server that has begun to serve reports only its epoch and its zxid
+	// A server that has begun to serve reports only its epoch and its zxid, and so looks like an import. Only its handshake
+	// tells the two apart.
+	if n.State != peermsg.Looking && p.CurrentEpoch != 0 && !p.LostLog && !e.announced[id].IsImportAt(p.LastZxid) {
+		p.LogIntact = true
 	}
 	e.known[id] = origin.Server{Origin: e.announced[id].At(p), Answers: true}
 }
@@ -95,13 +97,14 @@ func (e *Elector) resetWait() {
 	e.lastLoading = 0
 }
 
-// absentVoters returns the voters of which this server must warn, now that it has a leader. A follower of a member may merely
-// lack its other links yet. So it warns only if it is no member itself, and its vote has helped to elect that leader.
+// absentVoters returns the voters of which this server must warn, now that it has a leader. A follower may merely lack its
+// other links yet. So it warns only if it is no member, and under a member only if its vote has helped to elect that leader.
 func (e *Elector) absentVoters(leader, lastVote wire.ServerID) []wire.ServerID {
 	self := e.view().Servers[e.self]
-	if leader != e.self && e.known[leader].Kind == origin.Member {
+	if leader != e.self {
 		hasVoted := lastVote == leader || e.peers[leader].State != peermsg.Leading
-		if self.Kind == origin.Member || self.LostLog || !hasVoted {
+		hasHelped := hasVoted && !self.LostLog
+		if self.Kind == origin.Member || e.known[leader].Kind == origin.Member && !hasHelped {
 			return nil
 		}
 	}

@@ -132,3 +132,21 @@ func TestElector_OnlyItsVotersWarnIfAMemberLeadsWithoutAQuorumOfMembers(t *testi
 	leader.link(1, looking(2, trusted))
 	leader.elects(t, 2, 3)
 }
+
+// A serving member and an import that has only elected its leader both report a position without LogIntact.
+func TestElector_EmptyVotersStillCountWhileAnImportFollows(t *testing.T) {
+	imported := peermsg.LogPosition{CurrentEpoch: 1, LastZxid: 5}
+	hello := peermsg.Hello{ClusterID: "zookeeper", StoredData: peermsg.DataSummary{LastZxid: 5}}
+	for _, hasLooked := range []bool{true, false} {
+		g := grow(fiveVoters, peermsg.LogPosition{CurrentEpoch: 2, LastZxid: 5, LogIntact: true})
+		g.step(PeerConnected{Peer: 1, Announced: origin.FromHello(hello)})
+		if hasLooked {
+			g.step(Received{1, looking(2, imported)})
+		}
+		g.step(Received{1, inState(peermsg.Following, 2, imported)})
+		for _, id := range []wire.ServerID{3, 4, 5} {
+			g.link(id, looking(2, nothing))
+		}
+		g.elects(t, 2)
+	}
+}

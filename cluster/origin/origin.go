@@ -73,6 +73,7 @@ func (s Stored) isStandalone(p peermsg.LogPosition) bool {
 type Announced struct {
 	stored   Stored
 	lastZxid wire.Zxid
+	isImport bool
 }
 
 // FromHello reads a handshake of any release.
@@ -82,7 +83,8 @@ func FromHello(h peermsg.Hello) Announced {
 		CountsByFile:      !h.File.HasStoredRules && h.ConfigVersion == 0,
 		RecoveryIsPending: h.Recovery().IsPending(),
 	}}
-	if l := h.SplitBrainInfo; l != nil { // the releases without it have no self-managed ensembles
+	a.isImport = h.ClusterID != "" && h.ClusterID != h.StoredData.ClusterID // an import announces an id that it has not stored
+	if l := h.SplitBrainInfo; l != nil {                                    // the releases without it have no self-managed ensembles
 		a.stored.History = l.EpochHistory
 		a.stored.CountsByFile = a.stored.CountsByFile && h.StaticMembership
 	}
@@ -95,6 +97,9 @@ func (a Announced) At(p peermsg.LogPosition) Origin {
 	s.CountsByFile = s.CountsByFile && p.LastZxid == a.lastZxid // only a leader changes the log of a running member
 	return Of(p, s)
 }
+
+// IsImportAt reports whether the peer had only imported or recovered data at its handshake, and those end at a zxid.
+func (a Announced) IsImportAt(last wire.Zxid) bool { return a.isImport && a.lastZxid == last }
 
 // IsStandalone reports whether the peer had standalone data at its handshake.
 func (a Announced) IsStandalone() bool {
