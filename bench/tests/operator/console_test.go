@@ -126,14 +126,15 @@ func linesOf(selector string) string {
 func checkMobileLayout(t *testing.T, b *browser) {
 	t.Helper()
 	b.screen(320, 640, true)
+	const numbers = "#load-page td + td" // hidden pages have tables, too
 	for range 2 {
 		for _, page := range []string{"ensemble", "sessions", "load", "actors", "tree", "events"} {
 			b.run(fmt.Sprintf("location.hash = %q", page))
-			b.await(fmt.Sprintf("!document.getElementById('%s-page').hidden && (location.hash !== '#load' || document.querySelectorAll('td + td').length > 9)", page))
+			b.await(fmt.Sprintf("!document.getElementById('%s-page').hidden && (location.hash !== '#load' || document.querySelectorAll(%q).length > 9)", page, numbers))
 			if wide := b.run("document.documentElement.scrollWidth"); wide != "320" {
 				t.Errorf("%s: on a phone, the page %q is %s pixels wide, want 320", b.run("document.documentElement.lang"), page, wide)
 			}
-			if lines := b.run(linesOf("td + td")); page == "load" && lines != "1" {
+			if lines := b.run(linesOf(numbers)); page == "load" && lines != "1" {
 				t.Errorf("a number wraps over %s lines, want 1", lines)
 			}
 		}

@@ -107,6 +107,6 @@ troupe restore zoo.cfg --from /var/backups/troupe --replace
 clean
 ls /var/lib/troupe
 `, nil)
-	wantInOrder(t, out, "+ rm -r version-2\n", "first", "+ rm -r troupe_server-", "+ rm -r zookeeper_audit-", "+ rm -r troupe.before-",
+	wantInOrder(t, out, "+ rm -r version-2/\n", "first", "+ rm -r troupe_server-", "+ rm -r zookeeper_audit-", "+ rm -r troupe.before-",
 		"+ rm -r version-2.before-", "first")
 }
