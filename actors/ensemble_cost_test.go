@@ -50,14 +50,19 @@ func TestCost_LoneWriteOnThreeServers(t *testing.T) {
 		limit  heapCost
 		passed bool
 	}{ // The leader comes last, so that it has had both Acks when it is read.
-		{name: "the client's follower", server: followers[0], limit: heapCost{Allocations: 65, Bytes: 5900}},
-		{name: "the other follower", server: followers[1], limit: heapCost{Allocations: 43, Bytes: 3350}},
-		{name: "the leader", server: leader, limit: heapCost{Allocations: 90, Bytes: 6850}},
+		{name: "the client's follower", server: followers[0], limit: heapCost{Allocations: 62, Bytes: 5850}},
+		{name: "the other follower", server: followers[1], limit: heapCost{Allocations: 40, Bytes: 3300}},
+		{name: "the leader", server: leader, limit: heapCost{Allocations: 87, Bytes: 6800}},
 	}
 	c := clienttest.Dial(t, client.Options{Servers: []string{followers[0].address}, SessionTimeout: time.Minute})
 	value := make([]byte, 1024)
 	_, err := c.Create(wait.Context(t), "/key", value, wire.OpenACL, wire.ModePersistent)
 	require.NoError(t, err)
+	// LevelDB writes the first 4 MiB of a new WAL, at a cost that does not recur.
+	for range 64 {
+		_, err := c.Set(wait.Context(t), "/key", make([]byte, 100<<10), -1)
+		require.NoError(t, err)
+	}
 
 	// Each write is logged and applied everywhere before the next, so that none shares a batch. Ticks, and the extra
 	// commit to a follower that is late, only add to a write's cost, and do so more often on a busy machine. The
