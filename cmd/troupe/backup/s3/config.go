@@ -37,7 +37,7 @@ const (
 
 // Options enable S3 client features that are off by default for security.
 type Options struct {
-	AllowHTTP             bool // allow a remote endpoint without TLS
+	AllowHTTP             bool // allow a remote endpoint, of the store or of container credentials, without TLS
 	AllowInstanceMetadata bool // allow credentials from EC2's instance metadata service
 }
 
@@ -63,7 +63,7 @@ func Open(location string, o Options) (*Bucket, error) {
 	if err != nil {
 		return nil, err
 	}
-	p, err := loadProfile()
+	p, err := loadProfile(os.Getenv)
 	if err != nil {
 		return nil, err
 	}
@@ -101,9 +101,14 @@ func Open(location string, o Options) (*Bucket, error) {
 	return b, nil
 }
 
-func firstEnv(names ...string) string {
+// Environment looks up a variable, as os.Getenv does.
+type Environment func(name string) string
+
+func firstEnv(names ...string) string { return Environment(os.Getenv).first(names...) }
+
+func (e Environment) first(names ...string) string {
 	for _, name := range names {
-		if value := strings.TrimSpace(os.Getenv(name)); value != "" {
+		if value := strings.TrimSpace(e(name)); value != "" {
 			return value
 		}
 	}
@@ -111,11 +116,14 @@ func firstEnv(names ...string) string {
 }
 
 func endpointOf(o Options, p profile) (endpoint *url.URL, region string, err error) {
-	region = p.region()
+	// A region in the credentials file is only a last resort. It may be meant for other buckets, and unlike the AWS CLI,
+	// the MinIO client does not follow a redirect from the region that it is given.
+	region = p.withStoreOfConfigFile().region()
 	given, setting := p.givenEndpoint("s3")
 	if given == "" {
 		host := "s3.amazonaws.com" // the library finds the bucket's regional endpoint
-		if strings.HasPrefix(region, "cn-") {
+		if strings.HasPrefix(cmp.Or(region, p.region()), "cn-") {
+			region = cmp.Or(region, p.region())
 			host = "s3." + region + ".amazonaws.com.cn"
 		}
 		return &url.URL{Scheme: "https", Host: host}, region, nil
@@ -130,7 +138,7 @@ func endpointOf(o Options, p profile) (endpoint *url.URL, region string, err err
 	if s3utils.IsAmazonEndpoint(*u) { // the library finds the region in the host name, or asks for the bucket's location
 		return u, region, nil
 	}
-	return u, cmp.Or(region, "us-east-1"), nil
+	return u, cmp.Or(region, p.region(), "us-east-1"), nil
 }
 
 // caBundle holds CA certificates in PEM format. If it is nil, the system's certificates apply.

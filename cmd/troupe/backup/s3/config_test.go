@@ -28,7 +28,7 @@ func TestEndpoint_DefaultRegionAppliesOnlyToOtherStoresThanAmazon(t *testing.T) 
 	for endpoint, want := range map[string]string{"https://s3.eu-west-1.amazonaws.com": "", "https://s3.amazonaws.com": "",
 		"https://store.invalid": "us-east-1"} {
 		t.Setenv("AWS_ENDPOINT_URL", endpoint)
-		if _, region, err := endpointOf(Options{}, profile{}); err != nil || region != want {
+		if _, region, err := endpointOf(Options{}, profile{env: os.Getenv}); err != nil || region != want {
 			t.Errorf("%s: region = %q, %v, want %q", endpoint, region, err, want)
 		}
 	}

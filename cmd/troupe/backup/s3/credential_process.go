@@ -3,6 +3,7 @@ package s3
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -10,6 +11,8 @@ import (
 	"regexp"
 	"strings"
 	"time"
+	"unicode"
+	"unicode/utf8"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/credentials/processcreds"
@@ -28,7 +31,8 @@ const (
 var labeledSecret = regexp.MustCompile(`(?i)((?:access_?key_?id|secret_?access_?key|session_?token)\\?["']?\s*[:=]\s*\\?["']?)[\w+/=.-]{8,}`)
 
 // process is the command line of a credential_process. It is run as the AWS CLI runs it. The SDK's own way needs a shell,
-// which the static image lacks, mixes the program's standard error into the log, and quotes its output in errors.
+// which the static image lacks, mixes the program's standard error into the log, and quotes its output in errors. It also
+// demands a Version in that output, which 0.10.0 did not.
 type process string
 
 // processError is the failure of a credential process. Its text has nothing of the process's standard output.
@@ -42,26 +46,33 @@ func (p process) Retrieve(ctx context.Context) (aws.Credentials, error) {
 	if err != nil {
 		return aws.Credentials{}, &processError{err.Error()}
 	}
+	ctx, cancel := context.WithTimeout(ctx, processcreds.DefaultTimeout)
+	defer cancel()
 	var stdout, stderr limitedBuffer
-	c, err := processcreds.NewProviderCommand(processcreds.NewCommandBuilderFunc(func(ctx context.Context) (*exec.Cmd, error) {
-		cmd := exec.CommandContext(ctx, args[0], args[1:]...)
-		cmd.Stdin = os.Stdin
-		cmd.Stdout = &stdout
-		cmd.Stderr = &stderr
-		cmd.WaitDelay = processWaitDelay
-		return cmd, nil
-	})).Retrieve(ctx)
-	if err == nil {
-		return c, nil
-	}
-	_, hasFailed := errors.AsType[*exec.ExitError](err)
-	hasNotStarted := errors.As(err, new(*exec.Error)) || errors.As(err, new(*os.PathError))
-	reason := args[0] + " did not print valid credentials: want JSON with Version 1, AccessKeyId, SecretAccessKey, and any Expiration in RFC 3339 format"
-	switch {
+	cmd := exec.CommandContext(ctx, args[0], args[1:]...)
+	cmd.Stdin = os.Stdin
+	cmd.Stdout = &stdout
+	cmd.Stderr = &stderr
+	cmd.WaitDelay = processWaitDelay
+	var printed processcreds.CredentialProcessResponse
+	var reason string
+	switch err := cmd.Run(); {
 	case stdout.isFull || stderr.isFull:
 		reason = fmt.Sprintf("%s printed more than %d MiB", args[0], maxProcessOutput>>20)
-	case hasFailed, hasNotStarted, errors.Is(err, exec.ErrWaitDelay):
-		reason = fmt.Sprintf("%s: %v", args[0], errors.Unwrap(err)) // the SDK says whether it timed out
+	case err != nil && ctx.Err() != nil:
+		reason = fmt.Sprintf("%s timed out: %v", args[0], err)
+	case err != nil:
+		reason = fmt.Sprintf("%s: %v", args[0], err)
+	case json.Unmarshal(stdout.content.Bytes(), &printed) != nil, printed.AccessKeyID == "", printed.SecretAccessKey == "":
+		reason = args[0] + " did not print valid credentials: want JSON with AccessKeyId, SecretAccessKey, and any Expiration in RFC 3339 format"
+	default:
+		return aws.Credentials{
+			AccessKeyID:     printed.AccessKeyID,
+			SecretAccessKey: printed.SecretAccessKey,
+			SessionToken:    printed.SessionToken,
+			CanExpire:       printed.Expiration != nil,
+			Expires:         aws.ToTime(printed.Expiration),
+		}, nil
 	}
 	if said := labeledSecret.ReplaceAllString(strings.Join(strings.Fields(stderr.content.String()), " "), "$1[redacted]"); said != "" {
 		reason += fmt.Sprintf(": %q", said[max(0, len(said)-maxProcessReason):])
@@ -70,6 +81,7 @@ func (p process) Retrieve(ctx context.Context) (aws.Credentials, error) {
 }
 
 // args splits the command line at white space, with the quotes and backslashes of a POSIX shell, and expands nothing.
+// 0.10.0 knew no quoting, so a mark that cannot be meant as such stays in its word, as in o'brien and CORP\bob.
 func (p process) args() (args []string, err error) {
 	line := unmaskSyntax.Replace(string(p))
 	var word strings.Builder
@@ -82,6 +94,8 @@ func (p process) args() (args []string, err error) {
 		case !inWord && (c == '#' || c == ';'): // a comment
 			i = len(line)
 			continue
+		case quote == 0 && isPartOfName(line, i):
+			word.WriteByte(c)
 		case isEscape:
 			i++
 			word.WriteByte(line[i])
@@ -113,6 +127,22 @@ func (p process) args() (args []string, err error) {
 		return nil, errors.New("the command is empty, or lacks a closing quotation mark")
 	}
 	return args, nil
+}
+
+// isPartOfName reports whether line[i] is a backslash that escapes nothing, or an apostrophe that begins no quotation.
+func isPartOfName(line string, i int) bool {
+	isLetter := func(at int) bool {
+		return at >= 0 && at < len(line) && (line[at] >= utf8.RuneSelf || unicode.IsLetter(rune(line[at])) || unicode.IsDigit(rune(line[at])))
+	}
+	isBetweenLetters := func(at int) bool { return isLetter(at-1) && isLetter(at+1) }
+	switch line[i] {
+	case '\\':
+		return isLetter(i + 1)
+	case '\'':
+		distance := 1 + strings.IndexByte(line[i+1:], '\'')
+		return distance == 0 || isBetweenLetters(i) && isBetweenLetters(i+distance)
+	}
+	return false
 }
 
 // The SDK's parser removes quotation marks from both ends of a value, and cuts it at " #" or " ;" even between them. It

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -49,7 +50,7 @@ func newProvider(o Options, p profile, bundle caBundle) (*provider, error) {
 		v.fetch, err = sdk.resolve()
 	case firstEnv("AWS_CONTAINER_CREDENTIALS_FULL_URI") != "":
 		v.source.Store("the container's AWS_CONTAINER_CREDENTIALS_FULL_URI")
-		v.fetch, err = sdk.resolve()
+		v.fetch, err = sdk.container()
 	case o.AllowInstanceMetadata:
 		v.source.Store("EC2 instance metadata")
 		v.fetch, err = sdk.resolve()
@@ -78,7 +79,7 @@ func fixed(c aws.Credentials) aws.CredentialsProvider {
 
 // fetchFromProfile reads the profile again, because tools for temporary credentials rewrite the keys in it.
 func (v *provider) fetchFromProfile(ctx context.Context, sdk sdk) (c aws.Credentials, err error) {
-	p, err := loadProfile()
+	p, err := loadProfile(os.Getenv)
 	if err != nil {
 		return c, err
 	}

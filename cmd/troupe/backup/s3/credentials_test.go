@@ -69,7 +69,9 @@ var workingSetups = map[string]struct {
 		credentials: "\ufeff[base]\r\n" + keys("BASE")}, "BASE+backup"},
 	"comments and nested settings": {setup{config: "# a\n[default] ; b\n  ; c\ns3 =\n  addressing_style = path\n" + keys("FILE")}, "FILE"},
 
-	"the CLI's retry mode":            {setup{config: "[default]\nretry_mode = legacy\n" + keys("FILE")}, "FILE"},
+	"the CLI's retry mode": {setup{config: "[default]\nretry_mode = legacy\n" + keys("FILE")}, "FILE"},
+	"invalid tuning": {setup{config: "[default]\nmax_attempts =\ndefaults_mode = x\nrequest_checksum_calculation = x\ndisable_request_compression = x\n" +
+		role + "source_profile = default\n" + keys("BASE")}, "BASE+backup"},
 	"the CLI's retry mode variable":   {setup{env: []string{withContainer, "AWS_RETRY_MODE=legacy"}}, "CONTAINER"},
 	"keys with an unused source":      {setup{config: "[default]\nsource_profile = default\n", credentials: "[default]\n" + keys("FILE")}, "FILE"},
 	"keys with an unused session":     {setup{config: "[default]\nsso_session = gone\n" + ssoRole, credentials: "[default]\n" + keys("FILE")}, "FILE"},
@@ -86,6 +88,18 @@ var workingSetups = map[string]struct {
 	"a quoted process with arguments": {running(`"~/process one"`), "PROCESS(one)"},
 	"a process with comment signs":    {running(`~/process "a ; b" 'c #d' # a comment`), "PROCESS(a ; b)(c #d)"},
 	"a process without sh in PATH":    {setup{env: []string{"PATH=~"}, credentials: "[default]\ncredential_process = process one\n"}, "PROCESS(one)"},
+
+	"a process without a version": {setup{config: "[default]\n" + runScript,
+		script: `echo '{"AccessKeyId":"UNVERSIONED","SecretAccessKey":"mock-secret-key"}'`}, "UNVERSIONED"},
+	"a process with an apostrophe":      {running(`~/process o'brien one`), "PROCESS(o'brien)(one)"},
+	"a process with a final apostrophe": {running(`~/process james' one`), "PROCESS(james')(one)"},
+	"a process with two apostrophes":    {running(`~/process o'brien d'arcy # it's theirs`), "PROCESS(o'brien)(d'arcy)"},
+	"a process with quotes in a word":   {running(`~/process -p'a b' --user='c' 'it'\''s'`), "PROCESS(-pa b)(--user=c)(it's)"},
+	"a process with a domain's user": {setup{config: "[default]\ncredential_process = ~/script CORP\\bob\n",
+		script: `[ "$1" = 'CORP\bob' ] && exec ~/process`}, "PROCESS"},
+	"indented keys below an empty one": {setup{credentials: "[default]\n  output =\n  aws_access_key_id = FILE\n\taws_secret_access_key = " + secretKey}, "FILE"},
+	"an indented role below an empty key": {setup{config: "[default]\n output =\n " + role + " source_profile = default\n",
+		credentials: "[default]\n" + keys("BASE")}, "BASE+backup"},
 
 	"a role with its own keys": {setup{config: "[default]\n" + role + "source_profile = default\n", credentials: "[default]\n" + keys("BASE")}, "BASE+backup"},
 	"a role with an external id": {setup{config: "[default]\nexternal_id = -ext\n" + role + "source_profile = base\n", credentials: "[base]\n" + keys("BASE")},
@@ -144,7 +158,7 @@ func TestCredentials_FailureNamesTheSourceAndNothingTakesItsPlace(t *testing.T) 
 		"a broken header":     {setup: setup{credentials: "[default]\n" + keys("A") + "[other\n" + keys("B")}, want: []string{"malformed: line 5"}},
 		"half of a profile":   {setup: setup{config: "[default]\naws_secret_access_key = " + secretKey}, want: []string{`profile "default"`, "partial"}},
 		"an invalid profile that has the endpoint": {setup: setup{env: []string{withKeyID, withSecret, "AWS_ENDPOINT_URL"},
-			config: "[default]\nendpoint_url = MOCK\nmax_attempts = many\n"}, want: []string{`profile "default" is invalid`}},
+			config: "[default]\nendpoint_url = MOCK\nec2_metadata_service_endpoint_mode = many\n"}, want: []string{`profile "default" is invalid`}},
 
 		"a process fails":      {setup: script("echo the login; echo the login >&2; echo has expired >&2; exit 3"), want: []string{profile, "credential_process", "exit status 3", "the login has expired"}},
 		"a process is missing": {setup: running("~/gone"), want: []string{profile, "~/gone", "no such file"}},
@@ -195,8 +209,31 @@ func TestCredentials_FailureNamesTheSourceAndNothingTakesItsPlace(t *testing.T) 
 
 func TestProfile_KeepsItsRegionIfItsRoleIsUnused(t *testing.T) {
 	mock(t).apply(setup{env: []string{withKeyID, withSecret}, config: "[default]\nregion = eu-west-1\n" + role + "source_profile = gone\n"})
-	if p, err := loadProfile(); err != nil || p.region() != "eu-west-1" {
+	if p, err := loadProfile(os.Getenv); err != nil || p.region() != "eu-west-1" {
 		t.Errorf("got the region %q and the error %v, want eu-west-1", p.region(), err)
+	}
+}
+
+func TestProfile_RegionInTheCredentialsFileIsALastResort(t *testing.T) {
+	for name, test := range map[string]struct {
+		setup setup
+		want  string
+	}{
+		"the config file has one":          {setup: setup{config: "[default]\nregion = eu-west-1\n"}, want: "eu-west-1"},
+		"Amazon tells the bucket's region": {setup: setup{env: []string{"AWS_ENDPOINT_URL"}}, want: ""},
+		"another store does not":           {want: "eu-north-1"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			test.setup.credentials = "[default]\nregion = eu-north-1\n" + keys("FILE")
+			mock(t).apply(test.setup)
+			p, err := loadProfile(os.Getenv)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if _, got, err := endpointOf(Options{}, p); got != test.want || err != nil {
+				t.Errorf("got the region %q and the error %v, want %q", got, err, test.want)
+			}
+		})
 	}
 }
 
@@ -292,9 +329,10 @@ func TestCredentials_ServicesAreVerifiedWithTheCABundle(t *testing.T) {
 
 func TestCredentials_OnlyMetadataBypassesTheProxy(t *testing.T) {
 	for host, s := range map[string]setup{
-		"sts.amazonaws.com:443":                  {config: roleFromBase + keys("BASE")},
-		"sts.eu-west-1.amazonaws.com:443":        {env: []string{withToken, withRole, "AWS_REGION=eu-west-1"}},
-		"portal.sso.eu-west-1.amazonaws.com:443": {config: "[default]\n" + ssoSession("valid")},
+		"sts.amazonaws.com:443":                                 {config: roleFromBase + keys("BASE")},
+		"sts.eu-west-1.amazonaws.com:443":                       {env: []string{withToken, withRole, "AWS_REGION=eu-west-1"}},
+		"sts.amazonaws.com:443 for the region of another store": {env: []string{withToken, withRole}, config: "[default]\nregion = auto\n"},
+		"portal.sso.eu-west-1.amazonaws.com:443":                {config: "[default]\n" + ssoSession("valid")},
 	} {
 		t.Run(host, func(t *testing.T) {
 			c := mock(t)
@@ -302,7 +340,7 @@ func TestCredentials_OnlyMetadataBypassesTheProxy(t *testing.T) {
 			b := c.open(s)
 			ctx, cancel := context.WithCancel(t.Context())
 			defer cancel()
-			onProxied.Store(host, cancel) // the SDK's retries would take seconds
+			onProxied.Store(strings.Fields(host)[0], cancel) // the SDK's retries would take seconds
 			if _, err := b.provider.fetch.Retrieve(ctx); ctx.Err() == nil {
 				t.Errorf("the proxy was not asked for %s: %v", host, err)
 			}

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"strings"
 
@@ -17,6 +16,7 @@ import (
 // profile is the selected AWS profile, as the SDK has read it.
 type profile struct {
 	config.SharedConfig
+	env                         Environment
 	name                        string
 	isNamed                     bool // the environment selects it
 	exists                      bool
@@ -24,22 +24,28 @@ type profile struct {
 }
 
 // loadProfile reads the profile that AWS_PROFILE selects. A missing file or profile is no error.
-func loadProfile() (profile, error) {
-	named := firstEnv("AWS_PROFILE", "AWS_DEFAULT_PROFILE")
+func loadProfile(env Environment) (profile, error) {
+	named := env.first("AWS_PROFILE", "AWS_DEFAULT_PROFILE")
 	p := profile{
+		env:             env,
 		name:            cmp.Or(named, "default"),
 		isNamed:         named != "",
-		configFile:      readSharedFile("config", sharedFilePath("AWS_CONFIG_FILE", "config")),
-		credentialsFile: readSharedFile("credentials", sharedFilePath("AWS_SHARED_CREDENTIALS_FILE", "credentials")),
+		configFile:      readSharedFile("config", env.sharedFilePath("AWS_CONFIG_FILE", "config")),
+		credentialsFile: readSharedFile("credentials", env.sharedFilePath("AWS_SHARED_CREDENTIALS_FILE", "credentials")),
 	}
 	// A service may run with the HOME of another user.
-	isAnothers := errors.Is(p.configFile.err, fs.ErrPermission) && !p.isNamed && firstEnv("AWS_CONFIG_FILE") == ""
+	isAnothers := errors.Is(p.configFile.err, fs.ErrPermission) && !p.isNamed && p.env.first("AWS_CONFIG_FILE") == ""
 	if p.configFile.err != nil && !isAnothers {
 		return p, p.configFile.err
 	}
 	err := p.parse()
 	// errors.As would also match the error of a missing source_profile.
 	_, isMissing := err.(config.SharedConfigProfileNotExistError)
+	if err != nil && !isMissing { // as for retry_mode = legacy, which the AWS CLI accepts
+		p.configFile.ignore(tuning)
+		p.credentialsFile.ignore(tuning)
+		err = p.parse()
+	}
 	if err != nil && !isMissing {
 		if reduced, ok := p.withoutUnusedSources(); ok {
 			p, err = reduced, nil
@@ -77,17 +83,17 @@ func (p profile) withoutUnusedSources() (reduced profile, ok bool) {
 		return p, false
 	}
 	hasOwnCredentials := p.RoleARN == "" && (p.originSetting() == byKeys || p.originSetting() == byProcess)
-	return p, hasOwnCredentials || hasIdentityInEnvironment()
+	return p, hasOwnCredentials || p.hasIdentityInEnvironment()
 }
 
-func hasIdentityInEnvironment() bool {
-	return firstEnv("AWS_ACCESS_KEY_ID", "AWS_WEB_IDENTITY_TOKEN_FILE") != ""
+func (p profile) hasIdentityInEnvironment() bool {
+	return p.env.first("AWS_ACCESS_KEY_ID", "AWS_WEB_IDENTITY_TOKEN_FILE") != ""
 }
 
 // sharedFilePath returns the path of one of AWS's shared files, which the environment variable overrides.
-func sharedFilePath(variable, name string) string {
-	home, err := os.UserHomeDir()
-	if path := firstEnv(variable); path != "" || err != nil {
+func (e Environment) sharedFilePath(variable, name string) string {
+	home := e("HOME")
+	if path := e.first(variable); path != "" || home == "" {
 		return path
 	}
 	return filepath.Join(home, ".aws", name)
@@ -103,24 +109,34 @@ func (p profile) withFiles(use func(configs, credentials []string) error) error 
 
 // isDispensable reports whether the environment decides both the identity and the store, whatever the profile says.
 func (p profile) isDispensable() bool {
-	hasEndpoint := firstEnv("AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL") != ""
-	return hasIdentityInEnvironment() && (hasEndpoint || !strings.Contains(p.configFile.text, "endpoint_url"))
+	hasEndpoint := p.env.first("AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL") != ""
+	return p.hasIdentityInEnvironment() && (hasEndpoint || !strings.Contains(p.configFile.text, "endpoint_url"))
 }
 
 func (p profile) region() string {
-	return cmp.Or(firstEnv("AWS_REGION", "AWS_DEFAULT_REGION"), p.Region)
+	return cmp.Or(p.env.first("AWS_REGION", "AWS_DEFAULT_REGION"), p.Region)
+}
+
+// withStoreOfConfigFile returns the profile without a region or an endpoint in the credentials file, as 0.10.0 read it.
+func (p profile) withStoreOfConfigFile() profile {
+	reduced := p
+	reduced.credentialsFile.ignore(storeSetting)
+	if reduced.credentialsFile.text == p.credentialsFile.text || reduced.parse() != nil { // p is then missing or dispensable
+		return p
+	}
+	return reduced
 }
 
 // givenEndpoint returns the endpoint that the user has configured for a service such as "s3" or "sso_oidc", or "", and
 // the name of that setting.
 func (p profile) givenEndpoint(service string) (endpoint, setting string) {
 	for _, variable := range []string{"AWS_ENDPOINT_URL_" + strings.ToUpper(service), "AWS_ENDPOINT_URL"} {
-		if endpoint = firstEnv(variable); endpoint != "" {
+		if endpoint = p.env.first(variable); endpoint != "" {
 			return endpoint, variable
 		}
 	}
 	ignored := aws.ToBool(p.IgnoreConfiguredEndpoints)
-	if value := firstEnv("AWS_IGNORE_CONFIGURED_ENDPOINT_URLS"); value != "" {
+	if value := p.env.first("AWS_IGNORE_CONFIGURED_ENDPOINT_URLS"); value != "" {
 		ignored = strings.EqualFold(value, "true")
 	}
 	if ignored {
@@ -130,7 +146,7 @@ func (p profile) givenEndpoint(service string) (endpoint, setting string) {
 }
 
 func (p profile) disablesDualStack() bool {
-	if value := firstEnv("AWS_USE_DUALSTACK_ENDPOINT"); value != "" {
+	if value := p.env.first("AWS_USE_DUALSTACK_ENDPOINT"); value != "" {
 		return strings.EqualFold(value, "false")
 	}
 	return p.UseDualStackEndpoint == aws.DualStackEndpointStateDisabled
@@ -179,7 +195,7 @@ func (p profile) isSourceOfCredentials() bool {
 	switch {
 	case p.originSetting() != "", p.RoleARN != "":
 		return true
-	case p.credentialsFile.exists, firstEnv("AWS_SHARED_CREDENTIALS_FILE") != "":
+	case p.credentialsFile.exists, p.env.first("AWS_SHARED_CREDENTIALS_FILE") != "":
 		return true
 	}
 	return p.isNamed && !p.exists

@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"net/url"
 	"os"
+	"regexp"
 	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -130,8 +131,14 @@ func (s sdk) region() string {
 	if s.endpoint("sts") != nil {
 		return cmp.Or(s.profile.region(), "us-east-1")
 	}
-	return cmp.Or(s.profile.region(), "aws-global")
+	if region := s.profile.region(); amazonRegion.MatchString(region) {
+		return region
+	}
+	return "aws-global"
 }
+
+// amazonRegion matches the names of Amazon's regions, and not those of other stores, such as "auto" or "us-west-004".
+var amazonRegion = regexp.MustCompile(`^[a-z]+(-[a-z]+)+-\d$`)
 
 // endpoint returns the configured endpoint of a service for credentials, or nil. The SDK applies AWS_ENDPOINT_URL and
 // endpoint_url only after it has set up these services' clients, so it would ask Amazon instead of the store's own STS.

@@ -68,16 +68,21 @@ func (f *sharedFile) read() error {
 		}
 	}
 	f.text = defaultHeader.ReplaceAllString(maskCommands(decoded.Content), "${1}[default]")
+	f.text = indentedIdentity.ReplaceAllString(f.text, "$1")
 	f.needsCopy = f.needsCopy || f.text != string(data)
-	f.ignore(legacyRetryMode)
 	return nil
 }
 
 var (
 	// defaultHeader matches the default profile's other name. If a file has both, the SDK drops the section [default].
 	defaultHeader = regexp.MustCompile(`(?m)^([ \t]*)\[profile[ \t]+default\]`)
-	// legacyRetryMode matches a setting that the AWS CLI accepts, and the SDK refuses.
-	legacyRetryMode = regexp.MustCompile(`(?im)^([ \t]*)(retry_mode[ \t]*[=:].*legacy)`)
+	// indentedIdentity matches an indented setting that decides the identity. None is ever nested, but the SDK would take
+	// it for a part of an empty setting above it, such as "aws_session_token =".
+	indentedIdentity = regexp.MustCompile(`(?im)^[ \t]+((?:(?:aws|credential|sso|role)_\w+|source_profile|web_identity_token_file|external_id|mfa_serial)[ \t]*[=:])`)
+	// storeSetting matches the settings that say where the store is.
+	storeSetting = regexp.MustCompile(`(?im)^([ \t]*)((?:region|endpoint_url)[ \t]*[=:])`)
+	// tuning matches the settings that decide neither the identity nor the store, and whose values the SDK validates.
+	tuning = regexp.MustCompile(`(?im)^([ \t]*)((?:retry_mode|max_attempts|defaults_mode|account_id_endpoint_mode|disable_clock_skew_correction|\w+_(?:checksum|compression)\w*)[ \t]*[=:])`)
 	// sourceReference matches the settings by which a profile refers to a source of credentials.
 	sourceReference = regexp.MustCompile(`(?im)^([ \t]*)((?:source_profile|credential_source|sso_session)[ \t]*[=:])`)
 )

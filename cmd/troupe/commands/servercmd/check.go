@@ -58,6 +58,9 @@ tests take at most 5 seconds, and produce only warnings. Run by root, the check
 also warns of files that the server's user cannot access. That is the user of the
 running server, or else the owner of dataDir.
 
+For backups to S3, the check reads the AWS settings of this shell, and those of a
+backup.env beside the zoo.cfg. It runs no credential_process, and sends no request.
+
 The exit status is 0 if a server would start, with or without warnings, and 1 if
 not. An address that cannot be bound is only a warning, because the server may
 run on another machine or as another user. An ensemble member with damaged files
@@ -185,6 +188,7 @@ func (r *checkReport) checkConfig(ctx context.Context, c *target.ConfigFile, cfg
 	r.checkFormerSize(cfg)
 	r.checkForcedEdit(cfg)
 	r.checkUnlistedServers(ctx, cfg)
+	r.checkS3(cfg, c.Path)
 	if warning := memory.LowLimitWarning(); warning != "" {
 		fmt.Fprintf(r.errs, "warning: %s\n", warning)
 	}

@@ -27,7 +27,7 @@ func (f *Store) Bind(cmd *cobra.Command) {
 }
 
 func (f *Store) BindS3(cmd *cobra.Command) {
-	cmd.Flags().BoolVar(&f.AllowHTTP, "s3-allow-http", false, "allow plain HTTP to a remote $AWS_ENDPOINT_URL")
+	cmd.Flags().BoolVar(&f.AllowHTTP, "s3-allow-http", false, "allow plain HTTP to a remote $AWS_ENDPOINT_URL or $AWS_CONTAINER_CREDENTIALS_FULL_URI")
 	cmd.Flags().BoolVar(&f.AllowInstanceMetadata, "s3-instance-metadata", false,
 		"take credentials from EC2's instance metadata service if the environment has none")
 }

@@ -1,0 +1,69 @@
+package servercmd
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"os/user"
+	"path/filepath"
+	"strings"
+
+	"troupe/actors/admin/events"
+	"troupe/actors/config"
+	"troupe/cmd/troupe/backup/s3"
+	"troupe/cmd/troupe/output"
+)
+
+// awsSDKRelease is the first release that reads AWS's profiles as the AWS CLI does.
+const awsSDKRelease = "0.11.0"
+
+// The package's troupe-backup.service runs as backupUser, with the variables in backupEnvFile beside the zoo.cfg.
+const backupUser, backupEnvFile = "troupe", "backup.env"
+
+// checkS3 announces the AWS settings that a backup refuses and, before an upgrade, those that will have another effect.
+func (r *checkReport) checkS3(cfg *config.Config, configPath string) {
+	isUpgrade := events.WrittenBefore(cfg, awsSDKRelease)
+	announce := func(whose string, env s3.Environment, o s3.Options) {
+		changes, refusal := s3.Check(env, o)
+		if refusal != nil {
+			output.Warnf(r.errs, "a backup to S3 with %s would fail: %v", whose, refusal)
+		}
+		if isUpgrade {
+			for _, change := range changes {
+				output.Warnf(r.errs, "for a backup to S3 with %s, %s", whose, change)
+			}
+		}
+	}
+	announce("this shell's AWS settings", os.Getenv, s3.Options{AllowInstanceMetadata: true}) // its flags are not known
+
+	path := filepath.Join(filepath.Dir(configPath), backupEnvFile)
+	service, err := readBackupEnvironment(path)
+	switch {
+	case err == nil && s3.IsURL(service["BACKUP_TO"]):
+		announce("the settings of "+path, func(name string) string { return service[name] }, s3.Options{
+			AllowHTTP:             strings.Contains(service["BACKUP_OPTIONS"], "--s3-allow-http"),
+			AllowInstanceMetadata: strings.Contains(service["BACKUP_OPTIONS"], "--s3-instance-metadata"),
+		})
+	case err != nil && !errors.Is(err, fs.ErrNotExist) && isUpgrade:
+		fmt.Fprintf(r.out, "The backup service's AWS settings were not checked (%v). Run the check as root.\n", err)
+	}
+}
+
+// readBackupEnvironment returns the variables that systemd gives the backup service. A value must be on one line.
+func readBackupEnvironment(path string) (map[string]string, error) {
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return nil, err
+	}
+	variables := map[string]string{}
+	if account, err := user.Lookup(backupUser); err == nil {
+		variables["HOME"] = account.HomeDir
+	}
+	for line := range strings.Lines(string(text)) {
+		if name, value, ok := strings.Cut(line, "="); ok { // a comment yields a name that nobody asks for
+			variables[strings.TrimSpace(name)] = strings.Trim(strings.TrimSpace(value), `"'`)
+		}
+	}
+	return variables, nil
+}
