@@ -242,9 +242,15 @@ func TestLock_MainProcessGetsOneSignalWhoeverElseIsSignalled(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			r := caller{line: "exec ./wrapped"}.start(t, servertest.TroupeBinary(t)+" lock -s "+inmemory.Start(t).Addr()+" /job --")
-			for _, pid := range targets(r) {
+			// The wrapper allows 0.1 s between its own signal and the others', and this test may wait longer than that for a
+			// CPU. So the wrapper is paused until all are sent. The transcripts of package origin cover the delays.
+			wrapper, pids := r.pid("wrapper"), targets(r)
+			r.kill(wrapper, syscall.SIGSTOP)
+			wait.Until(t, "the wrapper is paused", func() bool { return stateOf(wrapper) == "T" })
+			for _, pid := range pids {
 				r.kill(pid, syscall.SIGTERM)
 			}
+			r.kill(wrapper, syscall.SIGCONT)
 			r.finish("wrapper")
 			r.process.expectExit(3, "")
 			if got := r.signalsOf("main"); !slices.Equal(got, []string{"SIGTERM"}) {

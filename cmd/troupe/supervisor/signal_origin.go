@@ -28,22 +28,25 @@ func detectOrigins(received <-chan os.Signal, witness *Witness) <-chan job.Signa
 	}()
 	go func() {
 		for sig := range stamped {
-			d.perform(sig.Number, origin.Received{Signal: sig})
+			d.perform(Now(), sig.Number, origin.Received{Signal: sig})
 		}
 	}()
 	return d.detected
 }
 
-func (d *originDetector) perform(sig syscall.Signal, event origin.Event) {
-	for _, effect := range d.machine.Step(Now(), event) {
+func (d *originDetector) perform(now time.Duration, sig syscall.Signal, event origin.Event) {
+	for _, effect := range d.machine.Step(now, event) {
 		switch e := effect.(type) {
 		case origin.Observe:
 			time.Sleep(e.At - Now())
+			askedAt := Now()
 			// The parent comes first: if it no longer runs, the witness has got all of its signals.
 			observed := origin.Observed{LeaderRunnable: os.Getppid() == syscall.Getpgrp() && isRunnable(os.Getppid())}
 			observed.SeenAt = d.witness.LastSeen(sig)
 			observed.HasTerminal = hasTerminal()
-			d.perform(sig, observed)
+			answeredAt := Now()
+			observed.Age = answeredAt - askedAt
+			d.perform(answeredAt, sig, observed)
 		case origin.Deliver:
 			d.detected <- e.Signal
 		case origin.HangUpGroup:

@@ -27,6 +27,7 @@ type (
 	Received struct{ job.Signal }
 	// Observed answers Observe.
 	Observed struct {
+		Age            time.Duration // how long ago the witness was asked; it may have got the signal since
 		SeenAt         time.Duration // when the witness has last got the signal, or -job.Never
 		LeaderRunnable bool          // the wrapper's parent leads the group, and runs or waits for a CPU
 		HasTerminal    bool
@@ -87,6 +88,7 @@ func (m *Machine) Step(now time.Duration, event Event) []Effect {
 
 func (m *Machine) onObserved(now time.Duration, e Observed) []Effect {
 	sig := m.current
+	askedAt := now - e.Age
 	attributedAt, wasAttributed := m.attributedAt[sig.Number]
 	isWitnessed := e.SeenAt > max(attributedAt, m.config.StartedAt, sig.ReceivedAt-maxWitnessLead)
 	if isWitnessed { // also for a duplicate, so that it does not count for a later signal
@@ -98,9 +100,9 @@ func (m *Machine) onObserved(now time.Duration, e Observed) []Effect {
 	case isWitnessed:
 		sig.ToGroup = true
 		return []Effect{Deliver{sig}}
-	case now < sig.ReceivedAt+mergeWindow:
+	case askedAt < sig.ReceivedAt+mergeWindow:
 		return []Effect{Observe{At: sig.ReceivedAt + mergeWindow}}
-	case e.LeaderRunnable && now < sig.ReceivedAt+5*mergeWindow: // timeout(1) may wait for a CPU between its two signals
+	case e.LeaderRunnable && askedAt < sig.ReceivedAt+5*mergeWindow: // timeout(1) may wait for a CPU between its two signals
 		return []Effect{Observe{At: now + mergeWindow/10}}
 	case sig.Number == syscall.SIGHUP && m.config.ControlsTerminal && !e.HasTerminal:
 		// A closed terminal signals only the session leader, and the group once that has exited. flock exits at once, but the
