@@ -23,6 +23,9 @@ const (
 	maxExportTime  = 10 * time.Second
 )
 
+// exportBatchZnodes is how many znodes the tree reads between two of its clients' requests.
+const exportBatchZnodes = 256
+
 // exportSubtree answers the admin command "export_subtree".
 func (s *commandService) exportSubtree(q *commandRequest, o *orderedObject) { s.export(q, o) }
 
@@ -34,38 +37,66 @@ func (s *backend) export(q *commandRequest, o *orderedObject) {
 		q.fail(o, http.StatusBadRequest, "the path is invalid, or is reserved for the server")
 		return
 	}
+	znodes, err := s.readSubtree(q, root)
+	if err != nil {
+		q.fail(o, errorStatus(err), err.Error())
+		return
+	}
+	slices.SortFunc(znodes, func(a, b exportedZnode) int { return strings.Compare(a.sortKey, b.sortKey) })
 	var out bytes.Buffer
 	out.WriteString("# Troupe subtree export\n")
-	for stack, began := []string{root}, time.Now(); len(stack) > 0; {
-		path := stack[len(stack)-1]
-		stack = stack[:len(stack)-1]
-		found, err := s.inspectZnode(q, responder.Inspect{Path: path})
-		switch {
-		case err != nil && errorStatus(err) == http.StatusNotFound && path != root: // deleted meanwhile
-			continue
-		case err != nil:
-			q.fail(o, errorStatus(err), err.Error())
-			return
-		case found.Permissions&wire.PermAdmin == 0 && !slices.Equal(found.ACL, znode.MaskACL(found.ACL)):
-			q.fail(o, http.StatusForbidden, "Not authorized to read the password hashes in the ACL of "+path)
-			return
-		}
-		writeExportedZnode(&out, path, found)
-		if out.Len() > maxExportBytes || time.Since(began) > maxExportTime {
-			q.fail(o, http.StatusRequestEntityTooLarge, "the subtree is too large for an export over HTTP: use 'troupe export'")
-			return
-		}
-		slices.Sort(found.Children)
-		for _, name := range slices.Backward(found.Children) {
-			if child := strings.TrimSuffix(path, "/") + "/" + name; !isSystemPath(child) {
-				stack = append(stack, child)
-			}
-		}
+	for _, z := range znodes {
+		out.WriteString(z.text)
 	}
 	out.WriteString("# End of export\n")
 	q.out.Header().Set("Content-Type", "application/yaml")
 	overload.WriteResponse(q.out, http.StatusOK, out.Bytes())
 	q.responseWritten = true
+}
+
+type exportedZnode struct {
+	sortKey string // puts a znode's descendants before its next sibling
+	text    string
+}
+
+// readSubtree returns the znodes in any order. It reads them in batches, because on a busy server each question waits in
+// the tree's mailbox.
+func (s *backend) readSubtree(q *commandRequest, root string) (znodes []exportedZnode, err error) {
+	var text bytes.Buffer
+	size := len(root) // of the export so far; a path counts as soon as it is queued
+	for queue, began := []string{root}, time.Now(); len(queue) > 0; {
+		paths := queue[:min(len(queue), exportBatchZnodes)]
+		reply, err := s.inspectZnode(q, responder.Inspect{Batch: paths})
+		if err != nil {
+			return nil, err
+		}
+		queue = queue[len(reply.Batch):]
+		for i, found := range reply.Batch {
+			path := paths[i]
+			switch {
+			case found.Code == wire.NoNode && path != root: // deleted meanwhile
+				continue
+			case found.Code != wire.OK:
+				return nil, readRefusal(found.Code, path)
+			case found.Permissions&wire.PermAdmin == 0 && !slices.Equal(found.ACL, znode.MaskACL(found.ACL)):
+				return nil, refusal(http.StatusForbidden, "Not authorized to read the password hashes in the ACL of "+path)
+			}
+			text.Reset()
+			writeExportedZnode(&text, path, found)
+			znodes = append(znodes, exportedZnode{sortKey: strings.ReplaceAll(path, "/", "\x00"), text: text.String()})
+			size += text.Len() - len(path)
+			for _, name := range found.Children {
+				if child := strings.TrimSuffix(path, "/") + "/" + name; !isSystemPath(child) && size <= maxExportBytes {
+					queue = append(queue, child)
+					size += len(child)
+				}
+			}
+			if size > maxExportBytes || time.Since(began) > maxExportTime {
+				return nil, refusal(http.StatusRequestEntityTooLarge, "the subtree is too large for an export over HTTP: use 'troupe export'")
+			}
+		}
+	}
+	return znodes, nil
 }
 
 func isSystemPath(path string) bool {

@@ -193,6 +193,13 @@ func (f *fakeServer) Inspect(m *responder.Inspect, _ time.Duration) (*responder.
 	if m.MaxWatchers > 0 { // as in the tree, no ACL applies
 		return &responder.InspectResult{Watchers: f.znodes[m.Path].Watchers}, f.refusal
 	}
+	if len(m.Batch) > 0 {
+		var reply responder.InspectResult
+		for _, path := range m.Batch[:min(len(m.Batch), 100)] { // as the tree does for large znodes
+			reply.Batch = append(reply.Batch, new(f.read(path, m.Auth)))
+		}
+		return &reply, f.refusal
+	}
 	z := f.read(m.Path, m.Auth)
 	z.Stat.NumChildren = int32(len(z.Children))
 	for _, name := range m.Summarize {

@@ -3,6 +3,7 @@ package httpapi
 import (
 	"net/http"
 	"net/http/httptest"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -12,7 +13,7 @@ import (
 	"troupe/actors/data/tree/responder"
 )
 
-// slowTree takes a second for each znode.
+// slowTree takes a second for each question.
 type slowTree struct{ *fakeServer }
 
 func (s slowTree) Inspect(m *responder.Inspect, within time.Duration) (*responder.InspectResult, error) {
@@ -24,7 +25,7 @@ func TestExport_FailsInsteadOfReturningAPart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newProtectedServer(t)
 		f.options.Info.SetServer(slowTree{f})
-		for path, children := range map[string]int{"/ten-seconds": 9, "/eleven-seconds": 10} {
+		for path, children := range map[string]int{"/ten-seconds": 900, "/eleven-seconds": 901} {
 			f.znodes[path] = responder.InspectResult{Children: slices.Repeat([]string{"a"}, children)}
 			f.znodes[path+"/a"] = responder.InspectResult{}
 		}
@@ -34,6 +35,19 @@ func TestExport_FailsInsteadOfReturningAPart(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestExport_ListsDescendantsBeforeTheNextSibling(t *testing.T) {
+	f := newProtectedServer(t)
+	f.znodes["/r"] = responder.InspectResult{Children: []string{"b", "a-1", "deleted", "a"}}
+	f.znodes["/r/a"] = responder.InspectResult{Children: []string{"z"}}
+	for _, leaf := range []string{"/r/a/z", "/r/a-1", "/r/b"} {
+		f.znodes[leaf] = responder.InspectResult{}
+	}
+	body := f.send("GET /commands/export_subtree?path=/r", authorization(asSuperUser)).Body.String()
+	if got, want := regexp.MustCompile(`/r[^"]*`).FindAllString(body, -1), []string{"/r", "/r/a", "/r/a/z", "/r/a-1", "/r/b"}; !slices.Equal(got, want) {
+		t.Errorf("the export has %q, want %q", got, want)
+	}
 }
 
 // slowBrowser blocks the first write of a response for longer than a search may take.

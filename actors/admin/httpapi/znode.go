@@ -39,12 +39,17 @@ func (s *backend) inspectZnode(q *commandRequest, m responder.Inspect) (*respond
 	switch {
 	case err != nil:
 		return nil, err
-	case found.Code == wire.NoNode:
-		return nil, refusal(http.StatusNotFound, "there is no znode "+m.Path)
 	case found.Code != wire.OK:
-		return nil, refusal(http.StatusForbidden, "Not authorized to read "+m.Path)
+		return nil, readRefusal(found.Code, m.Path)
 	}
 	return found, nil
+}
+
+func readRefusal(code wire.ErrorCode, path string) error {
+	if code == wire.NoNode {
+		return refusal(http.StatusNotFound, "there is no znode "+path)
+	}
+	return refusal(http.StatusForbidden, "Not authorized to read "+path)
 }
 
 // znode answers the admin command "znode" with one znode's data, stat, ACL and children. The caller needs read

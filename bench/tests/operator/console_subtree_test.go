@@ -6,10 +6,15 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/cookiejar"
+	"os"
+	"os/exec"
+	"path/filepath"
 	"strings"
 	"testing"
 
 	"troupe/actors/actortest/require"
+	"troupe/actors/actortest/wait"
+	"troupe/bench/servers/servertest"
 	"troupe/wire"
 	"troupe/wire/client"
 	"troupe/wire/treeedit"
@@ -164,6 +169,49 @@ func (p treePage) checkSubtreeDeletion() {
 	p.awaitCount("Deleted", 6)
 	if left := p.descendants("/old"); left != 1 {
 		p.t.Errorf("%d descendants are left, want 1", left)
+	}
+}
+
+// The oracle is 'troupe export', before the deletion and after the import.
+func (p treePage) checkExportBeforeDeletion() {
+	createChildren(p.t, p.client, "/shop", 300)
+	createZnode(p.t, p.client, "/shop/n00000/hers", "\x00\xff", onlyFor(alicesDigest))
+	p.create("/shop/n00000-한 #", "a: \"b\"\r\n")
+	p.create("/shop/large", strings.Repeat("x", 300<<10)) // it ends one of the tree's batches early
+	troupe := func(args ...string) string {
+		cmd := exec.Command(servertest.TroupeBinary(p.t), append(args, "--server", p.server.Addr().String(), "--auth", "digest:alice:pw")...)
+		var errs strings.Builder
+		cmd.Stderr = &errs
+		out, err := cmd.Output()
+		if err != nil {
+			p.t.Fatalf("troupe %q: %v: %s", args, err, errs.String())
+		}
+		return string(out)
+	}
+	before, downloads := troupe("export", "--path", "/shop"), p.t.TempDir()
+	p.do("Page.setDownloadBehavior", map[string]any{"behavior": "allow", "downloadPath": downloads}, nil)
+	p.show("/shop")
+	p.click("#delete-subtree")
+	p.fill("#subtree-name", "shop")
+	p.run(`{ const real = fetch, held = new Promise((end) => { window.releaseExport = end; });
+		window.fetch = async (url, ...rest) => { if (url.startsWith('export')) await held; return real(url, ...rest); }; }`)
+	p.click("#subtree-export")
+	p.run(query("#subtree") + ".requestSubmit()")
+	if p.run(query("#subtree-confirm")+".disabled && "+query("#subtree-confirm")+".checkVisibility()") != "true" {
+		p.t.Fatal("the deletion does not wait for the export")
+	}
+	p.run("releaseExport()")
+	p.awaitText("#subtree-exported", "Downloaded as shop.yaml.")
+	p.click("#subtree-confirm")
+	p.awaitText("#subtree-state", "The subtree is deleted.")
+	file := filepath.Join(downloads, "shop.yaml")
+	wait.Succeeds(p.t, "the browser has saved the export", func() error {
+		_, err := os.Stat(file)
+		return err
+	})
+	troupe("import", file)
+	if after := troupe("export", "--path", "/shop"); after != before {
+		p.t.Errorf("the import has restored %d bytes, want %d:\n%.500s\nwant\n%.500s", len(after), len(before), after, before)
 	}
 }
 

@@ -57,6 +57,7 @@ func TestConsole_TreePage(t *testing.T) {
 		{"shows children instead of no data", treePage.checkChildrenInPane},
 		{"shows JSON that formats to a huge text", treePage.checkHostileJSON},
 		{"deletes what it may of a subtree", treePage.checkSubtreeDeletion},
+		{"exports a subtree before it deletes it", treePage.checkExportBeforeDeletion},
 		{"stops a deletion of 100,000 znodes", treePage.checkStoppedDeletion},
 		{"applies an ACL to a subtree", treePage.checkSubtreeACL},
 	} {

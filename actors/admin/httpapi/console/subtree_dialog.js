@@ -18,6 +18,7 @@ class SubtreeDialog {
   latest = {}; // the server's events so far, merged
 
   isStopWanted = false;
+  isExporting = false; // a deletion must wait, or the export would lack what it deletes
   request = new AbortController();
 
   /** @param {SubtreeEdit} edit */
@@ -42,7 +43,7 @@ class SubtreeDialog {
     this.name.addEventListener('input', () => this.draw());
     this.form.addEventListener('submit', (event) => {
       event.preventDefault();
-      if (this.step === 'asking' && this.isConfirmed()) this.run();
+      if (this.step === 'asking' && this.isConfirmed() && !this.isExporting) this.run();
     });
   }
 
@@ -70,6 +71,9 @@ class SubtreeDialog {
   }
 
   async exportFirst() {
+    if (this.isExporting) return;
+    this.isExporting = true;
+    this.draw();
     this.failure.textContent = '';
     this.exportState.textContent = say('exporting');
     try {
@@ -78,6 +82,8 @@ class SubtreeDialog {
       this.exportState.textContent = '';
       this.failure.textContent = explain(e);
     }
+    this.isExporting = false;
+    this.draw();
   }
 
   show() {
@@ -187,7 +193,7 @@ class SubtreeDialog {
     const isAsking = step === 'asking' && Boolean(totals?.pending);
     this.question.hidden = !isAsking;
     this.confirm.hidden = !isAsking;
-    this.confirm.disabled = !isAsking || !this.isConfirmed();
+    this.confirm.disabled = !isAsking || !this.isConfirmed() || this.isExporting;
     setText(this.confirm, say(`subtree confirm ${this.edit.do}`, number(totals?.pending ?? 0)));
     this.stopButton.hidden = step !== 'running';
     this.closeButton.hidden = step === 'running';

@@ -38,6 +38,8 @@ type (
 		Summarize []string
 		// MaxWatchers, if not 0, asks only for the watches that cover the path, and for at most this many.
 		MaxWatchers int
+		// Batch, if not empty, asks for these znodes instead of Path. The reply ends after about maxInspectBatchBytes.
+		Batch []string
 	}
 	// InspectResult is the reply to an admin API request for a znode (Inspect). It contains the znode if Code is OK.
 	InspectResult struct {
@@ -56,6 +58,7 @@ type (
 		NextSequence int32          // the number of the next sequential child
 		Summaries    []ChildSummary // one for each name in Inspect.Summarize
 		Watchers     Watchers
+		Batch        []*InspectResult // for the first paths in Inspect.Batch, and at least for one
 	}
 )
 
@@ -64,6 +67,9 @@ type (
 func (ins *inspector) Inspect(m *Inspect) *InspectResult {
 	if m.MaxWatchers > 0 {
 		return &InspectResult{Watchers: ins.watchersOf(m.Path, m.MaxWatchers)}
+	}
+	if len(m.Batch) > 0 {
+		return &InspectResult{Batch: ins.inspectBatch(m)}
 	}
 	f := &InspectResult{}
 	if m.CheckReadAll {
@@ -92,6 +98,21 @@ func (ins *inspector) Inspect(m *Inspect) *InspectResult {
 	}
 	f.Permissions = ins.permissionsOf(m.Path, m.Auth)
 	return f
+}
+
+// maxInspectBatchBytes limits how much a batch copies while clients wait.
+const maxInspectBatchBytes = 256 << 10
+
+func (ins *inspector) inspectBatch(m *Inspect) (batch []*InspectResult) {
+	for size := 0; len(batch) < len(m.Batch) && size < maxInspectBatchBytes; {
+		found := ins.Inspect(&Inspect{Path: m.Batch[len(batch)], Auth: m.Auth})
+		batch = append(batch, found)
+		size += len(found.Data)
+		for _, name := range found.Children {
+			size += len(name)
+		}
+	}
+	return batch
 }
 
 // permissionsOf returns the permissions that the identities in auth have on a znode.
