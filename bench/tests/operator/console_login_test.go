@@ -154,5 +154,5 @@ func TestConsole_NewServerShowsACommandThatGivesALogin(t *testing.T) {
 		t.Fatalf("%s: %v\n%s", shown, err, out)
 	}
 	b.run("document.getElementById('user').value = 'admin'; document.getElementById('password').value = 'pw'; document.querySelector('dialog .main').click()")
-	b.await("[...document.querySelectorAll('#znode button')].some((e) => e.textContent === 'Edit data')")
+	b.await("[...document.querySelectorAll('#znode button')].some((e) => e.checkVisibility() && e.textContent === 'Edit data')")
 }

@@ -79,7 +79,7 @@ func (p treePage) checkChildrenInPane() {
 	p.create("/locks", "")
 	p.create("/locks/"+name, "holder")
 	p.show("/locks")
-	p.await("!document.getElementById('data').checkVisibility()")
+	p.await("document.getElementById('children-list').checkVisibility() && !document.getElementById('data').checkVisibility()")
 	for _, width := range []int{390, 1280} {
 		p.screen(width, 1600, false)
 		for _, link := range []string{row("/locks/" + name), "#children-list a"} {

@@ -46,11 +46,10 @@ func TestConsole_WorksInABrowser(t *testing.T) {
 	b.run("location.hash = '#sessions'")
 	b.await(shows(fmt.Sprintf("0x%x", uint64(c.SessionID()))) + "&& document.querySelector('#sessions-list td.ephemerals').textContent === '1'")
 	b.run("location.hash = '#tree/here'")
-	b.await("document.querySelector('#znode a[href^=\"#sessions/0x\"]')")
-	b.run("document.querySelector('#znode a[href^=\"#sessions/0x\"]').click()")
+	b.click(`#znode a[href^="#sessions/0x"]`)
 	b.await(shows("1 of 1 sessions") + fmt.Sprintf("&& document.getElementById('sessions-filter').value === '0x%x'", uint64(c.SessionID())))
 	b.run("location.hash = '#load'")
-	b.await(shows("/zookeeper"))
+	b.awaitText("#load-page", "/zookeeper")
 	b.picture("load")
 
 	b.run("location.hash = '#tree/secret'")
@@ -75,7 +74,7 @@ func TestConsole_WorksInABrowser(t *testing.T) {
 	}
 
 	button := func(text string) string {
-		return fmt.Sprintf("[...document.querySelectorAll('button')].find((b) => b.textContent === %q).click()", text)
+		return fmt.Sprintf("[...document.querySelectorAll('button')].find((b) => b.checkVisibility() && b.textContent === %q).click()", text)
 	}
 	b.run(button("New child"))
 	b.run("document.getElementById('new-name').value = 'a/b'; document.querySelector('#dialog form').requestSubmit()")
@@ -101,9 +100,6 @@ func TestConsole_WorksInABrowser(t *testing.T) {
 		t.Errorf("markup stored in a znode was rendered, want it escaped: %s", b.run("document.body.innerHTML"))
 	}
 	checkMobileLayout(t, b)
-	if text := b.run("document.body.innerText"); strings.Contains(text, "undefined") {
-		t.Errorf("the page shows \"undefined\":\n%s", text)
-	}
 }
 
 // checkChartHasHistory reloads the console, and checks that a chart has more points than the page has polled for: it includes
@@ -112,7 +108,7 @@ func checkChartHasHistory(t *testing.T, b *browser, address string) {
 	t.Helper()
 	b.await("fetch('own_overview?minutes=5').then((a) => a.json()).then(({ points }) => { window.filled = points.filter(Boolean).length; }) && window.filled > 2")
 	b.open(address)
-	b.await("document.querySelector('polyline')?.getAttribute('points').split(' ').length > " +
+	b.await("document.querySelector('#charts polyline')?.getAttribute('points').split(' ').length > " +
 		"performance.getEntriesByType('resource').filter((r) => r.name.includes('/overview')).length")
 }
 
@@ -127,15 +123,28 @@ func checkMobileLayout(t *testing.T, b *browser) {
 	t.Helper()
 	b.screen(320, 640, true)
 	const numbers = "#load-page td + td" // hidden pages have tables, too
+	drawn := map[string]string{ // what a page shows only once its answers have arrived
+		"ensemble": "#servers li, #figures > *, #charts polyline, #latest-events li",
+		"sessions": "#sessions-list td.id",
+		"load":     "#largest td, #busiest td",
+		"actors":   "#supervision td",
+		"tree":     "#znodes a, #metadata dd",
+		"events":   "#events-list li",
+	}
 	for range 2 {
 		for _, page := range []string{"ensemble", "sessions", "load", "actors", "tree", "events"} {
 			b.run(fmt.Sprintf("location.hash = %q", page))
-			b.await(fmt.Sprintf("!document.getElementById('%s-page').hidden && (location.hash !== '#load' || document.querySelectorAll(%q).length > 9)", page, numbers))
+			for part := range strings.SplitSeq(drawn[page], ", ") {
+				b.awaitElement(part)
+			}
 			if wide := b.run("document.documentElement.scrollWidth"); wide != "320" {
 				t.Errorf("%s: on a phone, the page %q is %s pixels wide, want 320", b.run("document.documentElement.lang"), page, wide)
 			}
 			if lines := b.run(linesOf(numbers)); page == "load" && lines != "1" {
 				t.Errorf("a number wraps over %s lines, want 1", lines)
+			}
+			if text := b.run("document.body.innerText"); strings.Contains(text, "undefined") {
+				t.Errorf("the page %q shows \"undefined\":\n%s", page, text)
 			}
 		}
 		b.run("document.getElementById('language').click()")
