@@ -123,7 +123,7 @@ func checkMobileLayout(t *testing.T, b *browser) {
 	t.Helper()
 	b.screen(320, 640, true)
 	const numbers = "#load-page td + td" // hidden pages have tables, too
-	drawn := map[string]string{ // what a page shows only once its answers have arrived
+	drawn := map[string]string{          // what a page shows only once its answers have arrived
 		"ensemble": "#servers li, #figures > *, #charts polyline, #latest-events li",
 		"sessions": "#sessions-list td.id",
 		"load":     "#largest td, #busiest td",
