@@ -95,6 +95,9 @@ func (in *IncomingSnapshot) ReceivedBytes() int64 { return in.received }
 // SetHistory sets the tenure history of the log that Finish creates.
 func (in *IncomingSnapshot) SetHistory(h peermsg.EpochHistory) { in.history = h }
 
+// History returns the history of SetHistory.
+func (in *IncomingSnapshot) History() peermsg.EpochHistory { return in.history }
+
 // Finish atomically activates the received snapshot together with a new, empty log; the next Open uses them. The log
 // begins after the snapshot's zxid, which counts as committed. It stores the given epochs and cluster id, and whether
 // the log is intact.

@@ -246,7 +246,7 @@ func (d *disk) makeDurable(o *diskOp) {
 	case diskReplace:
 		d.w.history.rules.checkStored(d, o.state.zxid, o.state.last.recordHash)
 		old := d.node.diskState()
-		next := old.AfterSnapshot(o.state.zxid)
+		next := old.AfterSnapshot(o.state.zxid, o.history)
 		d.accepted = next.AcceptedEpoch
 		d.current = next.CurrentEpoch
 		d.ensemble = next.ClusterID

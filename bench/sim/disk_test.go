@@ -224,7 +224,7 @@ func (d *twinDisks) randomOp() twinOp {
 func (d *twinDisks) installSnapshot(z wire.Zxid) error {
 	f := realFacts(d.log)
 	old := zab.DiskState{AcceptedEpoch: f.Accepted, CurrentEpoch: f.Current, LastZxid: f.Last, ClusterID: f.ClusterID, LogIntact: f.Intact}
-	next := old.AfterSnapshot(z)
+	next := old.AfterSnapshot(z, nil)
 	in, err := persistence.ReceiveSnapshot(d.dir, d.dir, d.options(), z, 0)
 	if err != nil {
 		return err

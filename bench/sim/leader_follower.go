@@ -13,7 +13,7 @@ import (
 
 // position returns the state of the server's log and tree.
 func (n *node) position() zab.Position {
-	p := zab.Position{NeedSnapshot: n.machine.NeedSnapshot()}
+	p := zab.Position{NeedSnapshot: n.machine.NeedSnapshot(), SnapshotFirst: n.machine.NeedSnapshotFirst()}
 	p.RestoreRetainedState(zab.RetainedState{UnappliedBatches: n.tail, AppliedZxid: n.tree.AppliedZxid(),
 		ClusterVersion: n.tree.ClusterVersion(), Config: n.servers()})
 	p.Load(n.diskState())

@@ -101,6 +101,7 @@ func (m *Machine) recheckAddresses() {
 func (m *Machine) OnLinkLineage(f LocalState, id wire.ServerID, peer peermsg.SplitBrainInfo) []Effect {
 	m.queried[id] = &queriedMember{}
 	m.hasOwnLog[id] = provesPrefix(f.StandaloneLog, peer) || endsAtImportOf(f, peer)
+	m.cannotCompareLateClone[id] = peer.ComparesFrom == 0 && isLateCloneOf(f, peer)
 	return m.compareMember(f, id, peer)
 }
 

@@ -3,6 +3,7 @@ package node
 import (
 	"slices"
 
+	"troupe/cluster/origin"
 	"troupe/cluster/quorum"
 	"troupe/wire"
 	"troupe/wire/peermsg"
@@ -66,4 +67,8 @@ func provesPrefix(own peermsg.LogFingerprint, peer peermsg.SplitBrainInfo) bool 
 func endsAtImportOf(own LocalState, peer peermsg.SplitBrainInfo) bool {
 	imported := own.History.Import()
 	return imported.Number != 0 && imported == peer.EpochHistory.Import() && own.LastZxid == wire.MakeZxid(imported.First, 0)
+}
+
+func isLateCloneOf(own LocalState, peer peermsg.SplitBrainInfo) bool {
+	return origin.IsLateClone(origin.Log{History: own.History, LastZxid: own.LastZxid}, origin.Log{History: peer.EpochHistory, LastZxid: peer.LastZxid})
 }

@@ -40,6 +40,8 @@ type Position struct {
 	ClusterID string // the cluster id; "" if it has none yet
 	// NeedSnapshot says that this server's tree may be wrong, and has to be replaced.
 	NeedSnapshot bool
+	// SnapshotFirst asks for that snapshot before any record: see node.Machine.NeedSnapshotFirst.
+	SnapshotFirst bool
 	// Imported is true if all data was imported from another implementation and no leader has served it yet, so it is
 	// unknown which records were committed.
 	Imported bool

@@ -41,10 +41,11 @@ func (d *DiskState) IsNewerThanDataOf(clusterID string) bool {
 
 // AfterSnapshot returns the state of a server that has replaced its data by a snapshot at z. It keeps its epochs. If z
 // is below the end of its log, the server may lose records that it has acknowledged, so the new log is not intact until
-// a leader has synchronized it.
-func (d *DiskState) AfterSnapshot(z wire.Zxid) DiskState {
+// a leader has synchronized it. A late clone has acknowledged none. leaders is the history that came with the snapshot.
+func (d *DiskState) AfterSnapshot(z wire.Zxid, leaders peermsg.EpochHistory) DiskState {
 	wasIntact := d.LogIntact || HasEpochButEmptyLog(d.CurrentEpoch, d.LastZxid)
-	next := DiskState{AcceptedEpoch: d.AcceptedEpoch, CurrentEpoch: d.CurrentEpoch, LastZxid: z, LogIntact: wasIntact && z >= d.LastZxid}
+	onlyLags := z >= d.LastZxid || d.isLateCloneOf(leaders)
+	next := DiskState{AcceptedEpoch: d.AcceptedEpoch, CurrentEpoch: d.CurrentEpoch, LastZxid: z, LogIntact: wasIntact && onlyLags}
 	if !next.LogIntact && z == 0 { // clear the epoch: an empty log with one counts as having lost nothing
 		next.AcceptedEpoch = max(d.AcceptedEpoch, d.CurrentEpoch)
 		next.CurrentEpoch = 0
@@ -53,6 +54,16 @@ func (d *DiskState) AfterSnapshot(z wire.Zxid) DiskState {
 		next.ClusterID = d.ClusterID
 	}
 	return next
+}
+
+// isLateCloneOf is origin.IsLateClone for a server that is about to install a leader's snapshot.
+func (d *DiskState) isLateCloneOf(leaders peermsg.EpochHistory) bool {
+	hasEnteredEpoch := d.ClusterID != "" || d.CurrentEpoch != d.LastZxid.Epoch()
+	if hasEnteredEpoch || d.Imported || len(leaders) == 0 {
+		return false
+	}
+	continuesFrom, _ := leaders.LastKeptUpTo(leaders[len(leaders)-1].First - 1)
+	return origin.IsLateClone(origin.Log{History: d.History, LastZxid: d.LastZxid}, origin.Log{History: leaders, LastZxid: continuesFrom})
 }
 
 // Load copies the persistent state into p and derives LostLog. A server that may have lost acknowledged records does

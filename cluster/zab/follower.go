@@ -145,11 +145,14 @@ const joinRetryInterval = 500 * time.Millisecond
 // join asks the leader to accept this server as a learner.
 func (f *Follower) join(out []Effect) []Effect {
 	f.followerInfoSentAt = f.now
-	return append(out,
-		Send{f.options.Leader,
-			&peermsg.FollowerInfo{JoinAttemptID: f.options.JoinID, Voter: f.options.Voter, NeedSnapshot: f.pos.NeedSnapshot || f.pos.UnverifiedImport,
-				AcceptedEpoch: f.accepted, LogPosition: f.pos.LogPosition(), ClusterID: f.pos.ClusterID,
-				CommittedZxid: f.pos.reportedCommit(f.options.Self), LastZxidPerEpoch: f.pos.EpochEnds, AttachedSessions: f.attached}})
+	m := &peermsg.FollowerInfo{JoinAttemptID: f.options.JoinID, Voter: f.options.Voter, NeedSnapshot: f.pos.NeedSnapshot || f.pos.UnverifiedImport,
+		AcceptedEpoch: f.accepted, LogPosition: f.pos.LogPosition(), ClusterID: f.pos.ClusterID,
+		CommittedZxid: f.pos.reportedCommit(f.options.Self), LastZxidPerEpoch: f.pos.EpochEnds, AttachedSessions: f.attached}
+	if f.pos.SnapshotFirst { // a leader does that only for a learner that hasUnverifiedImport
+		m.CommittedZxid = 0
+		m.LogIntact = false
+	}
+	return append(out, Send{f.options.Leader, m})
 }
 
 func (f *Follower) endRole(cause peermsg.LeaveCause, why string, out []Effect) []Effect {

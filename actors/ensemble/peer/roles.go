@@ -51,6 +51,7 @@ func (p *Peer) onFlushed(c actor.Context, m *txlog.Flushed) {
 func (p *Peer) startRole(c actor.Context, f node.StartRole) {
 	p.o.OnElected(f.Leader)
 	p.position.NeedSnapshot = p.node.NeedSnapshot()
+	p.position.SnapshotFirst = p.node.NeedSnapshotFirst()
 	if f.Leader == p.o.Self {
 		o := p.o.Leader
 		o.Zab.OverridesRules = p.node.OverridesRules()

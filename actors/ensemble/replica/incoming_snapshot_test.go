@@ -9,6 +9,7 @@ import (
 	"troupe/persistence"
 	"troupe/persistence/snapshot"
 	"troupe/wire"
+	"troupe/wire/peermsg"
 	"troupe/wire/schema"
 )
 
@@ -76,6 +77,38 @@ func TestIncomingSnapshot_AtZxidZeroDoesNotHideLostWrites(t *testing.T) {
 	if accepted, currentEpoch := log.Epochs(); accepted != 2 || log.IsIntact() || zab.HasEpochButEmptyLog(currentEpoch, logreplay.LogEnd(log)) {
 		t.Errorf("epochs = %d, %d, last zxid = %v, intact = %v; want accepted epoch 2 and a log that is neither intact nor lost", accepted,
 			currentEpoch, logreplay.LogEnd(log), log.IsIntact())
+	}
+}
+
+// A clone that starts late may be needed for the quorum of the leader whose checkpoint it installs.
+func TestIncomingSnapshot_LateCloneKeepsItsLogIntact(t *testing.T) {
+	imported := peermsg.EpochHistory{{Number: 7}, {First: 2, Number: 7}}
+	grown := imported.AppendAfter(wire.MakeZxid(2, 9), peermsg.LeaderTenure{First: 3, Number: 8}).
+		AppendAfter(wire.MakeZxid(3, 1), peermsg.LeaderTenure{First: 4, Number: 9})
+	dir, o, checkpoint := t.TempDir(), persistence.Options{}, wire.MakeZxid(2, 0)
+	state, log, _, err := persistence.Open(dir, dir, o)
+	if err == nil {
+		err = errors.Join(log.SetEpochHistory(imported), log.EnterEpoch(2, ""), log.Append([]schema.Entry{{Zxid: checkpoint + 1}}, 0))
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	in, err := persistence.ReceiveSnapshot(dir, dir, o, checkpoint, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	in.SetHistory(grown)
+	err = errors.Join(in.PutChunk(stateAt(t, checkpoint)), incoming{in, persistence.StoreOf(nil, log), checkpoint}.Finish(), state.Close(), log.Close())
+	if err == nil {
+		state, log, _, err = persistence.Open(dir, dir, o)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer log.Close()
+	defer state.Close()
+	if logreplay.LogEnd(log) != checkpoint || !log.IsIntact() {
+		t.Errorf("last zxid = %v, intact = %t; want an intact log at %v", logreplay.LogEnd(log), log.IsIntact(), checkpoint)
 	}
 }
 

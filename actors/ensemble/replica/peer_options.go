@@ -158,9 +158,10 @@ type incoming struct {
 // Finish implements follower.IncomingSnapshot.
 func (i incoming) Finish() error {
 	log := i.store.Log()
-	old := zab.DiskState{LastZxid: logreplay.LogEnd(log), ClusterID: log.ClusterID(), LogIntact: log.IsIntact()}
+	old := zab.DiskState{LastZxid: logreplay.LogEnd(log), ClusterID: log.ClusterID(), LogIntact: log.IsIntact(), History: log.EpochHistory()}
 	old.AcceptedEpoch, old.CurrentEpoch = log.Epochs()
-	d := old.AfterSnapshot(i.zxid)
+	old.Imported, _ = log.ImportStatus()
+	d := old.AfterSnapshot(i.zxid, i.History())
 	return i.IncomingSnapshot.Finish(d.AcceptedEpoch, d.CurrentEpoch, d.ClusterID, d.LogIntact)
 }
 
