@@ -150,3 +150,63 @@ func TestElector_EmptyVotersStillCountWhileAnImportFollows(t *testing.T) {
 		g.elects(t, 2)
 	}
 }
+
+func TestElector_FollowerWarnsOfSilentVotersIfItsLeaderMayOweItTheQuorum(t *testing.T) {
+	var trusted peermsg.LogPosition
+	for name, c := range map[string]struct {
+		own, leader peermsg.LogPosition
+		absent      []wire.ServerID
+	}{
+		"its vote has counted":           {own: trusted, leader: has(1, 5), absent: []wire.ServerID{4, 5}},
+		"its vote has not counted":       {own: nothing, leader: has(1, 5)},
+		"the leader has standalone data": {own: nothing, leader: has(0, 5), absent: []wire.ServerID{4, 5}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			g := grow(fiveVoters, c.own)
+			g.link(3, unelectable(wire.Nobody, nothing))
+			g.link(1, looking(1, c.leader))
+			g.step(Received{1, inState(peermsg.Leading, 1, c.leader)})
+			g.elects(t, 1, c.absent...)
+		})
+	}
+}
+
+func TestElector_WithoutACandidateNamesTheServerThatShouldStand(t *testing.T) {
+	g := grow(fiveVoters, has(1, 4))
+	g.step(StartElection{Config: fiveVoters, LogPosition: has(1, 4), Ineligible: true})
+	g.link(1, unelectable(wire.Nobody, has(1, 3)))
+	g.link(3, unelectable(wire.Nobody, has(1, 3)))
+	g.waits(t, origin.NoWait) // it is this server, whose own status has the reason
+	g.link(4, unelectable(wire.Nobody, has(1, 5)))
+	g.waits(t, origin.OtherElection, 4)
+	g.step(PeerDisconnected{4})
+	g.waits(t, origin.NoWait)
+}
+
+func TestGrowth_IgnoresAProbeThatALinkHasOvertaken(t *testing.T) {
+	answered := grow(fiveVoters, has(0, 5))
+	answered.link(1, looking(2, nothing))
+	answered.link(3, looking(2, has(0, 4)))
+	answered.step(PeerProbeResult{Peer: 3, Listening: true, HasData: true})
+	answered.endPeriod()
+	answered.elects(t, 2, 4, 5)
+
+	loading := grow(three, has(0, 5))
+	loading.link(1, looking(2, nothing))
+	loading.step(PeerConnected{Peer: 3})
+	loading.step(PeerProbeResult{Peer: 3})
+	loading.endPeriod()
+	loading.waits(t, origin.SilentVoters, 3)
+}
+
+// The status says whether empty voters have lost data.
+func TestElector_ReportsWhenEmptyVotersStopCounting(t *testing.T) {
+	g := grow(fiveVoters, nothing)
+	if !g.waiting.AllVotesCount {
+		t.Error("empty voters do not count at the first start")
+	}
+	g.link(1, unelectable(wire.Nobody, has(1, 5)))
+	if g.waiting.AllVotesCount {
+		t.Error("empty voters count beside a member")
+	}
+}

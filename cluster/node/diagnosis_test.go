@@ -277,3 +277,21 @@ func TestDiagnose_NamesVotersWithDifferentDataOnlyOnAnEmptyServerWithoutALeader(
 		}
 	}
 }
+
+func TestDiagnose_NamesTheServersForWhichAFirstElectionWaits(t *testing.T) {
+	empty := withDisk(zab.DiskState{})
+	for name, c := range map[string]struct {
+		steps outageSteps
+		cause origin.Cause
+	}{
+		"a silent voter":            {outageSteps{empty, emptyPeer(1), waits(origin.SilentVoters, 2)}, origin.SilentVoters},
+		"an original cannot lead":   {outageSteps{intactPeer(1), intactPeer(2), waits(origin.NewestCannotLead, 2)}, origin.NewestCannotLead},
+		"a repair has emptied it":   {outageSteps{withOptions(Options{WasEmptied: true}), empty, emptyPeer(1), waits(origin.SilentWithData, 2)}, origin.SilentWithData},
+		"a recovery found it empty": {outageSteps{withOptions(Options{AwaitsRecovery: true}), empty, emptyPeer(1), waits(origin.MustJoin)}, origin.MustJoin},
+	} {
+		want := origin.Wait{Cause: c.cause, Servers: ids{2}}
+		if got := c.steps.diagnose(); got.UnavailableCause != FirstElectionWaits || !reflect.DeepEqual(got.Wait, want) {
+			t.Errorf("%s: %+v, want the wait %+v", name, got, want)
+		}
+	}
+}

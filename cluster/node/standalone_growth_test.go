@@ -143,3 +143,22 @@ func TestLateClone_AsksOnlyALeaderOfAnEarlierReleaseForTheSnapshotFirst(t *testi
 		}
 	}
 }
+
+// A restored or joined server has no standalone record, and package handshake compares it by other means.
+func TestCompareLineage_ImportsDifferOnlyBetweenTwoStandaloneLogs(t *testing.T) {
+	imported := peermsg.SplitBrainInfo{EpochHistory: peermsg.EpochHistory{{Number: 7}, {First: 2, Number: 7}},
+		StandaloneLog: peermsg.LogFingerprint{Zxid: z(2, 5), LastRecordHash: 1}}
+	plain := peermsg.SplitBrainInfo{StandaloneLog: peermsg.LogFingerprint{Zxid: 5, LastRecordHash: 2}}
+	for name, c := range map[string]struct {
+		peer peermsg.SplitBrainInfo
+		want LineageVerdict
+	}{
+		"a clone":         {imported, Compatible},
+		"no import":       {plain, StandaloneDataMismatch},
+		"an empty server": {peermsg.SplitBrainInfo{}, Compatible},
+	} {
+		if own, peers := CompareLineage(imported, c.peer), CompareLineage(c.peer, imported); own != c.want || peers != c.want {
+			t.Errorf("%s: the verdicts are %d and %d, want %d", name, own, peers, c.want)
+		}
+	}
+}

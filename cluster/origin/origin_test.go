@@ -71,3 +71,22 @@ func TestFromHello_SeesStandaloneDataOnlyUntilALeaderChangesThem(t *testing.T) {
 		t.Errorf("after a leader's record, the kind is %d, want Member", got.Kind)
 	}
 }
+
+func TestFromHello_SeesAnImportOnlyUntilARecordFollowsIt(t *testing.T) {
+	for name, c := range map[string]struct {
+		announced, stored string
+		last              wire.Zxid
+		want              bool
+	}{
+		"an import":               {announced: "zookeeper", last: 5, want: true},
+		"its first leader failed": {announced: "zookeeper", stored: "zookeeper-e", last: 5, want: true},
+		"a record has followed":   {announced: "zookeeper", last: 6},
+		"a member":                {announced: "e", stored: "e", last: 5},
+		"a provisional id":        {stored: "e", last: 5},
+	} {
+		h := peermsg.Hello{ClusterID: c.announced, StoredData: peermsg.DataSummary{ClusterID: c.stored, LastZxid: 5}}
+		if got := FromHello(h).IsImportAt(c.last); got != c.want {
+			t.Errorf("%s: IsImportAt = %t, want %t", name, got, c.want)
+		}
+	}
+}

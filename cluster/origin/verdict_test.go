@@ -90,6 +90,7 @@ func TestJudge_NoVoteForACandidateThatMayLackKnownData(t *testing.T) {
 		"this disk is newer":               {View{Servers: servers{1: disk, 2: answers(Member, 4)}}, Wait{OtherElection, ids{1}}},
 		"a copy of this disk":              {View{Servers: servers{1: disk, 2: answers(Partial, 5)}}, Wait{OtherElection, ids{1}}},
 		"a copy beside an import":          {View{Servers: servers{1: empty, 2: answers(Partial, 5), 3: imported}}, Wait{OtherElection, ids{3}}},
+		"that import has stopped":          {View{Servers: servers{1: empty, 2: answers(Partial, 5), 3: stopped(imported)}}, Wait{}},
 		"a copy beside other copies":       {View{Servers: servers{1: trusted, 2: answers(Partial, 5), 3: answers(Partial, 5), 4: member}}, Wait{}},
 	} {
 		got := judge(c.view)
@@ -107,22 +108,23 @@ func TestJudge_WaitsForASilentVoterByTheCandidatesKindAndThenWarns(t *testing.T)
 		cause   Cause
 		silent  bool // no warning follows
 	}{
-		"empty":                           {view: View{Servers: servers{1: empty, 2: empty}}, periods: 1, cause: SilentVoters},
-		"empty, and the voter loads":      {view: View{Servers: servers{1: empty, 2: empty, 3: loading}}, periods: MaxPeriods, cause: SilentVoters},
-		"empty, and the voter restarts":   {view: View{Servers: servers{1: empty, 2: empty}, LastLoading: 3}, periods: 4, cause: SilentVoters},
-		"empty, and it never ends to":     {view: View{Servers: servers{1: empty, 2: empty}, LastLoading: never}, periods: MaxPeriods, cause: SilentVoters},
-		"unused, after a restart":         {view: View{Servers: servers{1: unused, 2: unused}}, periods: 1, cause: SilentVoters},
-		"unused, and serving":             {view: View{Servers: servers{1: unused, 2: unused}, HasServed: true}, silent: true},
-		"unused, beside its first write":  {view: View{Servers: servers{1: unused, 2: unused, 3: unseen}}, silent: true},
-		"standalone":                      {view: View{Servers: servers{1: clone, 2: clone}}, periods: 1, cause: SilentVoters},
-		"standalone, and the voter loads": {view: View{Servers: servers{1: empty, 2: clone, 3: loading}}, periods: MaxPeriods, cause: SilentVoters},
-		"standalone, and a clone stops":   {view: View{Servers: servers{1: empty, 2: original, 3: stopped(clone)}}, periods: 1, cause: SilentVoters},
-		"an import by a majority":         {view: View{Servers: servers{1: imported, 2: imported, 3: loading}}},
-		"an import by a minority":         {view: View{Servers: servers{1: empty, 2: imported}}, periods: never, cause: ImportNeedsAll},
-		"a recovery":                      {view: View{Servers: servers{1: disk, 2: disk}}, periods: never, cause: RecoveryNeedsAll},
-		"members":                         {view: View{Servers: servers{1: member, 2: member, 3: loading}}, silent: true},
-		"a member and a clone":            {view: View{Servers: servers{1: clone, 2: member, 3: stopped(member)}}},
-		"a member and a trusted server":   {view: View{Servers: servers{1: trusted, 2: member}}},
+		"empty":                            {view: View{Servers: servers{1: empty, 2: empty}}, periods: 1, cause: SilentVoters},
+		"empty, and the voter loads":       {view: View{Servers: servers{1: empty, 2: empty, 3: loading}}, periods: MaxPeriods, cause: SilentVoters},
+		"empty, and the voter restarts":    {view: View{Servers: servers{1: empty, 2: empty}, LastLoading: 3}, periods: 4, cause: SilentVoters},
+		"empty, and it never ends to":      {view: View{Servers: servers{1: empty, 2: empty}, LastLoading: never}, periods: MaxPeriods, cause: SilentVoters},
+		"empty again, after it has served": {view: View{Servers: servers{1: empty, 2: empty}, HasServed: true}, periods: 1, cause: SilentVoters},
+		"unused, after a restart":          {view: View{Servers: servers{1: unused, 2: unused}}, periods: 1, cause: SilentVoters},
+		"unused, and serving":              {view: View{Servers: servers{1: unused, 2: unused}, HasServed: true}, silent: true},
+		"unused, beside its first write":   {view: View{Servers: servers{1: unused, 2: unused, 3: unseen}}, silent: true},
+		"standalone":                       {view: View{Servers: servers{1: clone, 2: clone}}, periods: 1, cause: SilentVoters},
+		"standalone, and the voter loads":  {view: View{Servers: servers{1: empty, 2: clone, 3: loading}}, periods: MaxPeriods, cause: SilentVoters},
+		"standalone, and a clone stops":    {view: View{Servers: servers{1: empty, 2: original, 3: stopped(clone)}}, periods: 1, cause: SilentVoters},
+		"an import by a majority":          {view: View{Servers: servers{1: imported, 2: imported, 3: loading}}},
+		"an import by a minority":          {view: View{Servers: servers{1: empty, 2: imported}}, periods: never, cause: ImportNeedsAll},
+		"a recovery":                       {view: View{Servers: servers{1: disk, 2: disk}}, periods: never, cause: RecoveryNeedsAll},
+		"members":                          {view: View{Servers: servers{1: member, 2: member, 3: loading}}, silent: true},
+		"a member and a clone":             {view: View{Servers: servers{1: clone, 2: member, 3: stopped(member)}}},
+		"a member and a trusted server":    {view: View{Servers: servers{1: trusted, 2: member}}},
 	} {
 		for c.view.Waited = range never {
 			want := Wait{}
@@ -158,5 +160,12 @@ func TestJudge_VotesOfEmptyServersCountOnlyIfNoRecordCanBeLost(t *testing.T) {
 		if got := judge(View{Servers: c.servers}).AllVotesCount; got != c.want {
 			t.Errorf("%s: all votes count = %t, want %t", name, got, c.want)
 		}
+	}
+}
+
+func TestJudge_ObserverKnowsByItsOwnLogThatTheEnsembleHasRun(t *testing.T) {
+	v := View{Config: quorum.Config{Voters: ids{2, 3, 4}, Observers: ids{1}}, Servers: servers{1: member, 2: empty, 3: empty, 4: empty}}
+	if judge(v).AllVotesCount {
+		t.Error("the votes of empty servers count")
 	}
 }
