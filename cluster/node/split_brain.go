@@ -3,6 +3,7 @@ package node
 import (
 	"slices"
 
+	"troupe/wire"
 	"troupe/wire/peermsg"
 )
 
@@ -171,6 +172,15 @@ func standaloneLogsDiffer(a, b peermsg.LogFingerprint) bool {
 // beganApart reports whether two standalone logs descend from different imports, or only one of them from an import. That
 // needs no record, which may have been trimmed.
 func beganApart(a, b peermsg.SplitBrainInfo) bool {
-	bothStandalone := a.StandaloneLog.LastRecordHash != 0 && b.StandaloneLog.LastRecordHash != 0
-	return bothStandalone && a.EpochHistory.Import() != b.EpochHistory.Import()
+	return hasStandaloneLog(a) && hasStandaloneLog(b) && a.EpochHistory.Import() != b.EpochHistory.Import()
+}
+
+// hasStandaloneLog reports whether a server is known to have served its data alone, and to have had no leader since. A
+// fingerprint without a record may also be that of a leader's snapshot, which comes with the leader's tenure.
+func hasStandaloneLog(l peermsg.SplitBrainInfo) bool {
+	imported := l.EpochHistory.Import()
+	hasOnlyImportsTenure := imported.Number != 0 && len(l.EpochHistory) == 2 && l.ClusterID == ""
+	hasRecord := l.LastZxid > wire.MakeZxid(imported.First, 0) // release 0.10.0 sends no fingerprint of imported data
+	hasServed := l.StandaloneLog.Zxid != 0 || hasRecord
+	return l.StandaloneLog.LastRecordHash != 0 || hasOnlyImportsTenure && hasServed
 }

@@ -144,18 +144,27 @@ func TestLateClone_AsksOnlyALeaderOfAnEarlierReleaseForTheSnapshotFirst(t *testi
 	}
 }
 
-// A restored or joined server has no standalone record, and package handshake compares it by other means.
+// An election between two imports would drop the writes that one of them had before its import.
 func TestCompareLineage_ImportsDifferOnlyBetweenTwoStandaloneLogs(t *testing.T) {
 	imported := peermsg.SplitBrainInfo{EpochHistory: peermsg.EpochHistory{{Number: 7}, {First: 2, Number: 7}},
 		StandaloneLog: peermsg.LogFingerprint{Zxid: z(2, 5), LastRecordHash: 1}}
 	plain := peermsg.SplitBrainInfo{StandaloneLog: peermsg.LogFingerprint{Zxid: 5, LastRecordHash: 2}}
+	another := peermsg.EpochHistory{{Number: 8}, {First: 2, Number: 8}}
+	grown := another.AppendAfter(z(2, 0), peermsg.LeaderTenure{First: 3, Number: 9})
+	noRecord := peermsg.LogFingerprint{Zxid: z(2, 0)}
 	for name, c := range map[string]struct {
 		peer peermsg.SplitBrainInfo
 		want LineageVerdict
 	}{
-		"a clone":         {imported, Compatible},
-		"no import":       {plain, StandaloneDataMismatch},
-		"an empty server": {peermsg.SplitBrainInfo{}, Compatible},
+		"a clone":                          {imported, Compatible},
+		"no import":                        {plain, StandaloneDataMismatch},
+		"an empty server":                  {peermsg.SplitBrainInfo{}, Compatible},
+		"a clone without a record":         {peermsg.SplitBrainInfo{EpochHistory: imported.EpochHistory, StandaloneLog: noRecord}, Compatible},
+		"another import without a record":  {peermsg.SplitBrainInfo{EpochHistory: another, StandaloneLog: noRecord}, StandaloneDataMismatch},
+		"another import on release 0.10.0": {peermsg.SplitBrainInfo{EpochHistory: another, LastZxid: z(2, 1)}, StandaloneDataMismatch},
+		"an import that has never served":  {peermsg.SplitBrainInfo{EpochHistory: another, LastZxid: z(2, 0)}, Compatible},
+		"a leader's snapshot":              {peermsg.SplitBrainInfo{EpochHistory: grown, StandaloneLog: noRecord}, Compatible},
+		"a member":                         {peermsg.SplitBrainInfo{EpochHistory: another, LastZxid: z(2, 1), ClusterID: "e"}, Compatible},
 	} {
 		if own, peers := CompareLineage(imported, c.peer), CompareLineage(c.peer, imported); own != c.want || peers != c.want {
 			t.Errorf("%s: the verdicts are %d and %d, want %d", name, own, peers, c.want)
