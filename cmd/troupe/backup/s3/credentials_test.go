@@ -94,6 +94,9 @@ var workingSetups = map[string]struct {
 	"a process with an apostrophe":      {running(`~/process o'brien one`), "PROCESS(o'brien)(one)"},
 	"a process with a final apostrophe": {running(`~/process james' one`), "PROCESS(james')(one)"},
 	"a process with two apostrophes":    {running(`~/process o'brien d'arcy # it's theirs`), "PROCESS(o'brien)(d'arcy)"},
+	"a process with other names":        {running(`~/process r2'd2 é'é`), "PROCESS(r2'd2)(é'é)"},
+	"a process with quotes at the end":  {running(`~/process -p'a b'`), "PROCESS(-pa b)"},
+	"a process with a quoted prefix":    {running(`~/process 'a b'c`), "PROCESS(a bc)"},
 	"a process with quotes in a word":   {running(`~/process -p'a b' --user='c' 'it'\''s'`), "PROCESS(-pa b)(--user=c)(it's)"},
 	"a process with a domain's user": {setup{config: "[default]\ncredential_process = ~/script CORP\\bob\n",
 		script: `[ "$1" = 'CORP\bob' ] && exec ~/process`}, "PROCESS"},
@@ -221,10 +224,11 @@ func TestProfile_RegionInTheCredentialsFileIsALastResort(t *testing.T) {
 	}{
 		"the config file has one":          {setup: setup{config: "[default]\nregion = eu-west-1\n"}, want: "eu-west-1"},
 		"Amazon tells the bucket's region": {setup: setup{env: []string{"AWS_ENDPOINT_URL"}}, want: ""},
+		"China has its own endpoint":       {setup: setup{env: []string{"AWS_ENDPOINT_URL"}, credentials: "region = cn-north-1\n"}, want: "cn-north-1"},
 		"another store does not":           {want: "eu-north-1"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			test.setup.credentials = "[default]\nregion = eu-north-1\n" + keys("FILE")
+			test.setup.credentials = "[default]\nregion = eu-north-1\n" + keys("FILE") + test.setup.credentials
 			mock(t).apply(test.setup)
 			p, err := loadProfile(os.Getenv)
 			if err != nil {
