@@ -37,8 +37,14 @@ func HasTakenOver(c *config.Config) bool {
 	case len(c.Follow) > 0: // data that are no copy of ZooKeeper's come from the new leader
 		return own.ImportedZxid == 0
 	}
-	// A member that has received its leader's snapshot may have no import of its own.
-	return own.ImportedZxid != 0 || inplace.IsPrepared(c.File) || slices.ContainsFunc(ownDirs(c), hasOldData)
+	// A member that has received its leader's snapshot, or was restored since, may have no import of its own.
+	return own.ImportedZxid != 0 && !isRestored(c) || inplace.IsPrepared(c.File) || slices.ContainsFunc(ownDirs(c), hasOldData)
+}
+
+// isRestored reports whether a server's data come from a backup or a recovery, which are stored as an import too.
+func isRestored(c *config.Config) bool {
+	record, _ := metadata.LoadRestoreRecord(c.DataDir, nil) // the server reports a damaged record
+	return record.ID != "" || record.Recovery != nil
 }
 
 // clientPort is one of a Troupe server's.
