@@ -65,10 +65,11 @@ func (o Options) checkTakenOver(ctx context.Context) error {
 	case err != nil:
 		return err
 	case !runs:
-		return fmt.Errorf("no server runs on %s, so nothing proves that Troupe has taken over: start it", c.DataDir)
+		return fmt.Errorf("no server runs on %s, so nothing proves that Troupe has taken over. If it has, start it. "+
+			"Otherwise leave ZooKeeper as it is: --finish is the last step in 'troupe help migration'", c.DataDir)
 	case !o.HasOwnLeader():
-		return errors.New("this server has not taken over, or has no leader now: leave the old servers as they are, and see 'troupe status'. " +
-			"In a live migration, --finish comes after the cutover")
+		return fmt.Errorf("this server has not taken over, or has no leader now: leave the old servers as they are, and see 'troupe status%s'. "+
+			"In a live migration, --finish comes after the cutover", output.ConfigArgument(c.File))
 	}
 	switch err := inplace.CheckHasMigrated(ctx, c); {
 	case errors.Is(err, apache.ErrOutcomeUnknown):
@@ -182,10 +183,15 @@ func Unfinish(ctx context.Context, c *config.Config, out io.Writer) error {
 		fmt.Fprintln(out, "Nothing to reverse: --finish has retired no ZooKeeper here.")
 		return nil
 	}
+	oldDirs := r.oldDirs(c)
 	if err := r.revert(ctx, c.File, dirs, out); err != nil {
 		return fmt.Errorf("the reversal is incomplete, so remove this cause and repeat the command: %w", err)
 	}
-	fmt.Fprintln(out, "ZooKeeper can start again, with the tree of the migration. Nothing has been started. "+
+	outcome := "ZooKeeper can start again, with the tree of the migration."
+	if slices.ContainsFunc(oldDirs, func(dir string) bool { return !exists(filepath.Join(dir, versionDir)) }) {
+		outcome = "ZooKeeper can start again, but its files are missing, so it could serve an empty tree: first give it an export of Troupe's data."
+	}
+	fmt.Fprintln(out, outcome, "Nothing has been started. "+
 		"Before you start it, stop and disable Troupe: see Roll back to Apache ZooKeeper in 'troupe help migration'.")
 	return nil
 }

@@ -25,11 +25,17 @@ const (
 	placeholderMode = 0o444
 	placeholderText = `Troupe has taken over from this Apache ZooKeeper, whose data are stale. This file keeps ZooKeeper from starting.
 The data are kept in version-2.retired. 'troupe takeover --unfinish' puts them back: see 'troupe help migration'.
+If Troupe has been uninstalled, remove this file, rename version-2.retired to version-2, and unmask ZooKeeper's service.
 `
 )
 
 // ownDirs returns Troupe's data directories, which are ZooKeeper's too after an offline migration.
 func ownDirs(c *config.Config) []string { return withDirs(nil, c.DataDir, c.DataLogDir) }
+
+// oldDirs returns the directories that ZooKeeper is known to have used.
+func (r record) oldDirs(c *config.Config) []string {
+	return withDirs(slices.DeleteFunc(ownDirs(c), func(dir string) bool { return !hasOldData(dir) }), r.Dirs...)
+}
 
 // withDirs adds directories to a list, except for those that it has under any name.
 func withDirs(list []string, more ...string) []string {

@@ -48,7 +48,7 @@ func newPlan(ctx context.Context, c *config.Config) (p *plan, err error) {
 		return nil, err
 	}
 	units = slices.DeleteFunc(units, func(u unit) bool { return u.holds(troupe) }) // the operator may have reused ZooKeeper's unit
-	p.dirs = withDirs(slices.DeleteFunc(ownDirs(c), func(dir string) bool { return !hasOldData(dir) }), p.record.Dirs...)
+	p.dirs = p.record.oldDirs(c)
 	running := jvm.Servers()
 	if err := p.addRunning(running, units); err != nil {
 		return nil, err

@@ -75,6 +75,19 @@ func TestOldData_IsFoundAfterARestoreHasMovedItAway(t *testing.T) {
 	}
 }
 
+func TestUnfinish_PromisesTheOldTreeOnlyIfItsFilesAreBack(t *testing.T) {
+	for want, state := range map[string]files{
+		"with the tree of the migration": {"version-2": placeholderText, "version-2.retired/log.1": "old"},
+		"its files are missing":          {"version-2": placeholderText},
+	} {
+		var out strings.Builder
+		require.NoError(t, Unfinish(t.Context(), &config.Config{DataDir: state.writeTo(t, t.TempDir()), DataLogDir: t.TempDir()}, &out))
+		if !strings.Contains(out.String(), want) {
+			t.Errorf("with %v: got %q, want %q", state, &out, want)
+		}
+	}
+}
+
 func TestOldData_KeepsBothSetsIfZooKeeperHasWrittenNewFiles(t *testing.T) {
 	both := files{"version-2/log.1": "new", "version-2.retired/log.1": "old"}
 	c := &config.Config{DataDir: both.writeTo(t, t.TempDir())}
