@@ -28,6 +28,7 @@ bash -c '. /usr/share/bash-completion/completions/troupe; complete -p troupe'
 systemctl enable --now troupe
 zkCli.sh get /kept
 zkServer.sh status
+troupe status 2>&1 | grep "run 'troupe status /etc/troupe/zoo.cfg'"
 test $(stat -c %U /proc/$(systemctl show --value -p MainPID troupe)) = troupe
 
 logrotate --force /etc/logrotate.d/troupe

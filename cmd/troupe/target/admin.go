@@ -155,7 +155,7 @@ func (t *Target) adminOf(m health.Member) (*remote.AdminClient, error) {
 	u, err := url.Parse(m.AdminURL)
 	if err != nil || u.Port() == "" || membership.IsLoopback(u.Hostname()) && !t.runsHere(m) {
 		return nil, output.Errorf(output.Unreachable,
-			"the admin server of server %d is disabled, or listens on loopback only: run the command on any member's machine, for example through ssh", m.ID)
+			"the admin server of server %d is disabled, or listens on loopback only: run the command on the machine of a member that runs, for example through ssh", m.ID)
 	}
 	if u.Hostname() == "" {
 		u.Host = net.JoinHostPort(m.Host, u.Port())

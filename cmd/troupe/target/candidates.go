@@ -20,6 +20,14 @@ const lookupTimeout = 3 * time.Second
 // packagedConfigPath is the zoo.cfg of the Debian package's service. Tests replace it.
 var packagedConfigPath = "/etc/troupe/zoo.cfg"
 
+// PackagedConfig returns the path of the Debian package's zoo.cfg, or "" if this machine has none.
+func PackagedConfig() string {
+	if _, err := os.Stat(packagedConfigPath); err != nil {
+		return ""
+	}
+	return packagedConfigPath
+}
+
 // candidates is what the environment and this machine offer. If all fields are empty, that is quickStartServer.
 type candidates struct {
 	Servers string // the value of $TROUPE_SERVER

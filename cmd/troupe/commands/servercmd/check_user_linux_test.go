@@ -44,4 +44,13 @@ func TestCheck_RunByRootWarnsOfFilesThatTheServersUserCannotRead(t *testing.T) {
 
 	require.NoError(t, errors.Join(os.Chown(jaas, 0, uid), os.Chmod(jaas, 0o640)))
 	cmdtest.Expect(t, 0, "A server would start with it.", "check", cfg)
+
+	// Another user cannot read myid, and so does not know a member's port.
+	require.NoError(t, os.WriteFile(cfg, []byte("dataDir="+data+"\nserver.1=127.0.0.1:1:2;3\nserver.2=127.0.0.1:4:5;6\n"), 0o644))
+	status := exec.CommandContext(wait.WithTimeout(t, cmdtest.Timeout), program, "status", cfg)
+	status.Dir = dir
+	status.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: uid + 1, Gid: uid + 1}}
+	if out, err := status.CombinedOutput(); err == nil || !strings.Contains(string(out), "run the command as root") {
+		t.Errorf("the status, for another user: %v, %s; want the advice to be root", err, out)
+	}
 }

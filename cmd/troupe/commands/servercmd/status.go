@@ -110,8 +110,9 @@ func (s *serverStatus) read(ctx context.Context, file *config.Config, out io.Wri
 		return output.WithCode(output.NotRunning, taken)
 	}
 	what := fmt.Sprintf("process %d runs, but", pid)
+	isUnreadable := errors.Is(err, fs.ErrPermission)
 	switch {
-	case errors.Is(err, fs.ErrPermission): // this user cannot read the pid file, but can still probe the client port
+	case isUnreadable: // this user cannot read the pid file, but can still probe the client port
 		what = fmt.Sprintf("a server may run on %s, but", cfg.DataDir)
 	case err != nil:
 		return err
@@ -136,6 +137,9 @@ func (s *serverStatus) read(ctx context.Context, file *config.Config, out io.Wri
 				return output.Errorf(output.NotRunning, "no server runs on %s: %s", cfg.DataDir, strings.Join(problems, "; "))
 			}
 		}
+		if path := target.PackagedConfig(); cfg.File == "" && path != "" {
+			return output.Errorf(output.NotRunning, "no server runs on %s; for the package's server, run 'troupe status %s'", cfg.DataDir, path)
+		}
 		return output.Errorf(output.NotRunning, "no server runs on %s", cfg.DataDir)
 	}
 	lost := rewrite.FindLostFiles(ctx, cfg)
@@ -143,6 +147,9 @@ func (s *serverStatus) read(ctx context.Context, file *config.Config, out io.Wri
 	if port == 0 && lost != nil { // the port is in the server.N line of an id that is gone
 		s.ReasonCode = reason.DiskLost.Code()
 		return output.WithCode(output.Unavailable, lost)
+	}
+	if port == 0 && isUnreadable { // without myid, a member's port is not known
+		return fmt.Errorf("%s its status cannot be checked, because this user cannot read that directory: run the command as root, or as the server's user", what)
 	}
 	if port == 0 {
 		return fmt.Errorf("%s its status cannot be checked, because clientPort=0 selects any free port: the server's log shows which one", what)
