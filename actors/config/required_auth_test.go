@@ -14,6 +14,16 @@ func TestAdmin_SuperUsersOnlyKeepsTheLoopbackBinding(t *testing.T) {
 	}
 }
 
+func TestRequiresClientCertificate_OnlyIfNoPortDoesWithout(t *testing.T) {
+	for line, want := range map[string]bool{"": true, "clientPort=2181": false, "ssl.clientAuth=want": false} {
+		cfg, _, err := Parse(strings.NewReader("dataDir=/d\nsecureClientPort=2281\nssl.keyStore.location=/k\nssl.trustStore.location=/t\n"+line), "zoo.cfg")
+		require.NoError(t, err)
+		if got := cfg.RequiresClientCertificate(); got != want {
+			t.Errorf("with %q: %t, want %t", line, got, want)
+		}
+	}
+}
+
 func TestAdminPortSkipsCertificates_OnlyIfClientsOfOtherMachinesNeedOne(t *testing.T) {
 	const (
 		stores = `ssl.keyStore.location=/k ssl.trustStore.location=/t ssl.quorum.keyStore.location=/k ssl.quorum.trustStore.location=/t `
