@@ -52,7 +52,7 @@ func reportStage(ctx context.Context, c *target.ConfigFile, out io.Writer) (*inp
 		}
 	}
 	if retire.IsFinished(cfg) {
-		fmt.Fprintln(out, "--finish has been run on this machine, and is safe to repeat.")
+		fmt.Fprintln(out, "--finish has been started on this machine. If it was interrupted, repeat it, which is always safe.")
 	}
 	return report, report.Print(out)
 }
