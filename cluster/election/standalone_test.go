@@ -210,3 +210,10 @@ func TestElector_ReportsWhenEmptyVotersStopCounting(t *testing.T) {
 		t.Error("empty voters count beside a member")
 	}
 }
+
+func TestElector_EmptiedServerSaysThatItMustJoin(t *testing.T) {
+	g := grow(three, nothing)
+	g.step(StartElection{Config: three, LogPosition: nothing, Ineligible: true, WasEmptied: true})
+	g.link(1, looking(1, nothing))
+	g.waits(t, origin.MustJoin)
+}

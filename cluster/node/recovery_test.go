@@ -196,3 +196,26 @@ func TestLineage_RestoredAndRecoveredDataAreExemptFromYielding(t *testing.T) {
 		}
 	}
 }
+
+// While the winner of a recovery is copied, too few voters have their data, and that needs no operator.
+func TestDiagnose_OnlyARecoveryIsSyncingWithoutAQuorumOfIntactLogs(t *testing.T) {
+	five := withConfig(quorum.Config{Voters: ids{1, 2, 3, 4, self}})
+	empty := withDisk(zab.DiskState{})
+	recovered := withDisk(zab.DiskState{LastZxid: z(1, 5), LogIntact: true, Imported: true, Recovered: true})
+	leaderWasRecovered := func(o *outage) {
+		o.OnPeerLineage(o.state, peermsg.SplitBrainInfo{Server: 1, Recovery: pendingOf(1, z(1, 6))}, true)
+	}
+	for name, c := range map[string]struct {
+		steps outageSteps
+		want  UnavailableCause
+	}{
+		"a recovered disk":               {outageSteps{recovered}, Syncing},
+		"an empty server in a recovery":  {outageSteps{empty, leaderWasRecovered}, Syncing},
+		"an empty server under a member": {outageSteps{empty}, QuorumDataLost},
+	} {
+		steps := append(c.steps, five, peerIn(1, peermsg.Leading, 1), emptyPeer(2), emptyPeer(3), emptyPeer(4), (*outage).follow)
+		if got := steps.diagnose().UnavailableCause; got != c.want {
+			t.Errorf("%s: cause = %d, want %d", name, got, c.want)
+		}
+	}
+}

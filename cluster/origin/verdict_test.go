@@ -112,7 +112,7 @@ func TestJudge_WaitsForASilentVoterByTheCandidatesKindAndThenWarns(t *testing.T)
 		"empty, and the voter loads":       {view: View{Servers: servers{1: empty, 2: empty, 3: loading}}, periods: MaxPeriods, cause: SilentVoters},
 		"empty, and the voter restarts":    {view: View{Servers: servers{1: empty, 2: empty}, LastLoading: 3}, periods: 4, cause: SilentVoters},
 		"empty, and it never ends to":      {view: View{Servers: servers{1: empty, 2: empty}, LastLoading: never}, periods: MaxPeriods, cause: SilentVoters},
-		"empty again, after it has served": {view: View{Servers: servers{1: empty, 2: empty}, HasServed: true}, periods: 1, cause: SilentVoters},
+		"empty again, after it has served": {view: View{Servers: servers{1: empty, 2: unused}, HasServed: true}, periods: 1, cause: SilentVoters},
 		"unused, after a restart":          {view: View{Servers: servers{1: unused, 2: unused}}, periods: 1, cause: SilentVoters},
 		"unused, and serving":              {view: View{Servers: servers{1: unused, 2: unused}, HasServed: true}, silent: true},
 		"unused, beside its first write":   {view: View{Servers: servers{1: unused, 2: unused, 3: unseen}}, silent: true},
