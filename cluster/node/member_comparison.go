@@ -100,7 +100,7 @@ func (m *Machine) recheckAddresses() {
 // peer's release has no lineage.
 func (m *Machine) OnLinkLineage(f LocalState, id wire.ServerID, peer peermsg.SplitBrainInfo) []Effect {
 	m.queried[id] = &queriedMember{}
-	m.hasOwnLog[id] = provesPrefix(f.StandaloneLog, peer) || endsAtImportOf(f, peer)
+	m.hasOwnLog[id] = provesPrefix(f.StandaloneLog, peer) || endsAtImportOf(f, peer) || hasOnlySnapshotOf(f, peer)
 	m.cannotCompareLateClone[id] = peer.ComparesFrom == 0 && isLateCloneOf(f, peer)
 	return m.compareMember(f, id, peer)
 }

@@ -69,6 +69,15 @@ func endsAtImportOf(own LocalState, peer peermsg.SplitBrainInfo) bool {
 	return imported.Number != 0 && imported == peer.EpochHistory.Import() && own.LastZxid == wire.MakeZxid(imported.First, 0)
 }
 
+// hasOnlySnapshotOf reports whether a log is nothing but a leader's snapshot of the imported data from which the peer's log
+// descends too. That passes for standalone data if the leader has a dynamic configuration, and so sends no quorum rules.
+func hasOnlySnapshotOf(own LocalState, peer peermsg.SplitBrainInfo) bool {
+	imported := own.History.Import()
+	hasSameImport := imported.Number != 0 && imported == peer.EpochHistory.Import()
+	hasLeadersHistory := own.History.WasKeptByLaterLeader(own.LastZxid)
+	return hasSameImport && hasLeadersHistory && own.LastZxid == own.TrimmedZxid
+}
+
 func isLateCloneOf(own LocalState, peer peermsg.SplitBrainInfo) bool {
 	return origin.IsLateClone(origin.Log{History: own.History, LastZxid: own.LastZxid}, origin.Log{History: peer.EpochHistory, LastZxid: peer.LastZxid})
 }

@@ -171,3 +171,35 @@ func TestCompareLineage_ImportsDifferOnlyBetweenTwoStandaloneLogs(t *testing.T) 
 		}
 	}
 }
+
+// A leader with a dynamic configuration sends no quorum rules, so its snapshot of the import's epoch looks like standalone data.
+func TestLateClone_AsksForTheSnapshotOnlyOnce(t *testing.T) {
+	importedAs := func(number uint64) peermsg.EpochHistory {
+		return peermsg.EpochHistory{{Number: number}, {First: 2, Number: number}}
+	}
+	grown := func(number uint64) peermsg.EpochHistory {
+		return importedAs(number).AppendAfter(z(2, 9), peermsg.LeaderTenure{First: 3, Number: 9})
+	}
+	for name, c := range map[string]struct {
+		history, leaders peermsg.EpochHistory
+		trimmed          wire.Zxid
+		replaced         bool
+	}{
+		"the leader's snapshot":           {history: grown(7), leaders: grown(7), trimmed: z(2, 5)},
+		"a clone that has trimmed all":    {history: importedAs(7), leaders: grown(7), trimmed: z(2, 5), replaced: true},
+		"a clone with a leader's history": {history: grown(7), leaders: grown(7), trimmed: z(2, 0), replaced: true},
+		"a snapshot of another import":    {history: grown(8), leaders: grown(7), trimmed: z(2, 5), replaced: true},
+	} {
+		m, f := New(Options{Self: self}), facts(1, 2, self)
+		f.LastZxid = z(2, 5)
+		f.TrimmedZxid = c.trimmed
+		f.History = c.history
+		f.StandaloneLog = peermsg.LogFingerprint{Zxid: f.LastZxid}
+		m.OnLinkLineage(f, other, peermsg.SplitBrainInfo{LastZxid: z(3, 1), EpochHistory: c.leaders})
+		m.OnLogFlushed(zab.DiskState{CountsByFile: true, AcceptedEpoch: 3, CurrentEpoch: 2, LastZxid: f.LastZxid, History: c.history, LogIntact: true})
+		m.Elected(1, other)
+		if m.NeedSnapshot() != c.replaced {
+			t.Errorf("%s: NeedSnapshot = %t, want %t", name, !c.replaced, c.replaced)
+		}
+	}
+}
