@@ -23,7 +23,11 @@ func withSpareServer(t *testing.T) *ensemble {
 	for i := range 3 {
 		e.configs[i].Servers = all[:3]
 	}
-	e.startAll()
+	// The spare comes last. With the highest id it could win the first election, and a reconfig would be refused
+	// while the three take its vote away again.
+	e.start(0, 1, 2)
+	e.leader()
+	e.start(3)
 	e.leader()
 	return e
 }
