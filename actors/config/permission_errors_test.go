@@ -31,3 +31,10 @@ func TestExplainPermission_NamesOwnerAndUser(t *testing.T) {
 		t.Error("ExplainPermission changed nil or an unrelated error, want it returned as is")
 	}
 }
+
+func TestExplainPermission_NamesNoOwnerForAnObjectStoresRefusal(t *testing.T) {
+	refused := &fs.PathError{Op: "put", Path: "s3://bucket/backup", Err: fmt.Errorf("AccessDenied: %w", fs.ErrPermission)}
+	if got := ExplainPermission(refused); got != error(refused) {
+		t.Errorf("got %q, want the store's error unchanged", got)
+	}
+}
