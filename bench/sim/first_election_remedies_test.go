@@ -167,7 +167,8 @@ func (r *firstElectionRun) endWait(n *node) bool {
 	case d.UnavailableCause == lifecycle.FormerQuorumLost && len(withData) == 0:
 		return r.restart(r.running(), "move the data aside", func(o *node) { o.disk.wipe() })
 	case d.UnavailableCause == lifecycle.QuorumDataLost, d.UnavailableCause == lifecycle.FormerQuorumLost:
-		return r.recoverAll(withData)
+		// If all are recovered, the command says so and changes nothing. Their own statuses have the next step.
+		return slices.ContainsFunc(withData, func(o *node) bool { return !o.awaitsFirstElection() }) && r.recoverAll(withData)
 	case d.UnavailableCause == lifecycle.LogsDiverged:
 		n.trustsEmptyServers = true
 		fallthrough
