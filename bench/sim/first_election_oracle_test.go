@@ -73,6 +73,7 @@ func (r *firstElectionRun) watch() {
 	case allServe && len(w.leaders(false)) == 1:
 		w.finish = done
 	case w.now >= r.lastChange+remedyTime:
+		r.readLossReports()
 		r.followAdvice()
 	}
 	w.after(pollInterval, r.watch)
@@ -87,7 +88,7 @@ func (r *firstElectionRun) checkWrites() {
 		if leader.disk.awaitsRecovery && r.bootstrapped(leader) {
 			w.fail(NoSecondBootstrap, "%v has bootstrapped, although it was told of a recovery: %s", leader, w.describeAll())
 		}
-		for _, name := range slices.Concat(r.earlier, slices.Sorted(maps.Keys(w.acked))) {
+		for _, name := range r.acknowledged() {
 			if slices.Contains(has, name) || r.givenUp[name] || r.isReported(name, group) {
 				continue
 			}
@@ -103,6 +104,26 @@ func (r *firstElectionRun) checkWrites() {
 	r.silentSince = 0
 }
 
+// readLossReports exempts the writes that no running server has, if a status reports lost writes. A status does that without
+// a leader too, and the operator sees it before a remedy removes the report.
+func (r *firstElectionRun) readLossReports() {
+	if !slices.ContainsFunc(r.running(), (*node).reportsLostWrites) {
+		return
+	}
+	for _, name := range r.acknowledged() {
+		if !slices.ContainsFunc(r.running(), func(n *node) bool { return r.writesOf(n)[name] }) {
+			r.givenUp[name] = true
+		}
+	}
+}
+
+func (n *node) reportsLostWrites() bool { return len(n.disk.lostWrites) > 0 }
+
+// acknowledged returns the writes from before the run, and those of the run.
+func (r *firstElectionRun) acknowledged() []string {
+	return slices.Concat(r.earlier, slices.Sorted(maps.Keys(r.w.acked)))
+}
+
 // bootstrapped reports whether a leader has begun with an empty tree, although there are earlier writes.
 func (r *firstElectionRun) bootstrapped(leader *node) bool {
 	hasEarlierWrite := slices.ContainsFunc(leader.topLevelNames(), func(name string) bool { return slices.Contains(r.earlier, name) })
@@ -112,7 +133,7 @@ func (r *firstElectionRun) bootstrapped(leader *node) bool {
 // isReported reports whether the operator can see that a group lacks a write: the group warns of a server that has it, or
 // has refused that server, or reports lost writes.
 func (r *firstElectionRun) isReported(name string, group []*node) bool {
-	if slices.ContainsFunc(group, func(n *node) bool { return len(n.disk.lostWrites) > 0 }) {
+	if slices.ContainsFunc(group, (*node).reportsLostWrites) {
 		r.givenUp[name] = true // a recovery would remove the report, but the operator has seen it
 		return true
 	}
@@ -129,7 +150,7 @@ func (r *firstElectionRun) isWarnedOf(absent *node, by []*node) bool {
 	return warns
 }
 
-// writesOf returns the writes on the disk of a server that does not serve. It decodes each log once.
+// writesOf returns the writes on the disk of a server. It decodes each log once.
 func (r *firstElectionRun) writesOf(n *node) map[string]bool {
 	last, sum := n.disk.log.last()
 	key := logEnd{n.disk.state, sum}
