@@ -153,6 +153,10 @@ func (v View) mayLackDataOf(id wire.ServerID, candidate Origin) bool {
 		return isLonger || mayHaveServed || mayBeFork
 	case candidate.Kind == Member && s.Kind == Standalone && s.CurrentEpoch == candidate.CurrentEpoch:
 		return isLonger // a clone that has received only a part of its original's log has not entered the ensemble's epoch
+	case candidate.Kind == Member && s.Kind == Recovered:
+		// A member that a recovery has left out must not get its quorum from trustEmptyServers.
+		self := v.Servers[v.Self]
+		return isLonger && s.Answers && self.Kind == Empty && !self.LostLog
 	case candidate.Kind == Recovered:
 		return isLonger && s.Answers
 	case candidate.Kind == Partial:
