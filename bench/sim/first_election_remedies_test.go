@@ -164,7 +164,7 @@ func (r *firstElectionRun) endWait(n *node) bool {
 	case d.UnavailableCause == lifecycle.RecoveryAwaitsVoters && namesLost(d.Unreachable),
 		d.UnavailableCause == lifecycle.NoQuorum && namesLost(d.Unreachable):
 		return r.withoutLostServer()
-	case d.UnavailableCause == lifecycle.FormerQuorumLost && len(withData) == 0:
+	case (d.UnavailableCause == lifecycle.QuorumDataLost || d.UnavailableCause == lifecycle.FormerQuorumLost) && len(withData) == 0:
 		return r.restart(r.running(), "move the data aside", func(o *node) { o.disk.wipe() })
 	case d.UnavailableCause == lifecycle.QuorumDataLost, d.UnavailableCause == lifecycle.FormerQuorumLost:
 		// If all are recovered, the command says so and changes nothing. Their own statuses have the next step.

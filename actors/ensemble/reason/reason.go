@@ -221,7 +221,7 @@ var reasonTexts = [numKinds]reasonText{
 	QuorumDataLost: {"quorum_data_lost", "too few of the reachable voters have their data",
 		"the empty voters may have lost acknowledged writes. If a voter that has the data is stopped, start it. " + CheckNetworkFirst +
 			"If the data of the empty voters is permanently lost, " + recoverDisks + ". " +
-			"With ensemble.servers, set trustEmptyServers=true on the empty servers for one start instead"},
+			"With ensemble.servers, set trustEmptyServers=true on the empty servers for one start instead. If no server has data, see 'troupe help recovery'"},
 	FormerQuorumLost: {"membership_mismatch",
 		"the server.N, group.N or weight.N lines of this server have changed, " +
 			"and the reachable voters are not a quorum of the previous configuration: the missing voters (%v) may have later writes",
