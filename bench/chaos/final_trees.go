@@ -12,6 +12,7 @@ import (
 	"troupe/bench/checks"
 	"troupe/bench/clients"
 	"troupe/bench/clients/history"
+	"troupe/bench/report"
 	"troupe/bench/servers"
 	"troupe/wire"
 	"troupe/wire/client"
@@ -64,6 +65,23 @@ func CollectTrees(ctx context.Context, e *checks.RunRecord, addrs []string) (err
 	}
 	e.FinalTrees = all
 	return nil
+}
+
+// awaitFinalTrees repeats CollectTrees for RecoveryTimeout while a server does not answer. On a busy machine, an election
+// may follow the last fault, and close the connections.
+func (o *Options) awaitFinalTrees(ctx context.Context, e *checks.RunRecord, addrs []string) error {
+	const pause = time.Second
+	for late := time.Now().Add(o.RecoveryTimeout); ; {
+		err := CollectTrees(ctx, e, addrs)
+		_, hasCode := errors.AsType[wire.ErrorCode](err)
+		isAnswer := hasCode && !client.OutcomeUnknown(err)
+		if err == nil || isAnswer || ctx.Err() != nil || !time.Now().Before(late) {
+			return err
+		}
+		if err := errors.Join(report.Progressf(o.Progress, "reading the final trees again: %v", err), servers.Sleep(ctx, pause)); err != nil {
+			return err
+		}
+	}
 }
 
 // pollInterval is the time between two polls of the servers.

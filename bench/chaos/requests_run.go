@@ -69,7 +69,7 @@ func (o *Options) runAndCheck(ctx context.Context, e *mesh.Ensemble) (*Report, e
 		evidence.Outages = append(evidence.Outages, checks.Outage{Start: event.InjectedAt, End: event.RecoveredAt})
 	}
 	if evidence.RecoveryErr == nil && !app.hasSpoiledHistory() {
-		evidence.RecoveryErr = CollectTrees(ctx, evidence, addrs)
+		evidence.RecoveryErr = o.awaitFinalTrees(ctx, evidence, addrs)
 	}
 	evidence.PanicsAndRaces, err = readLogs(e)
 	if err := errors.Join(err, context.Cause(ctx)); err != nil { // an interrupted read of the trees is no failure of the ensemble

@@ -1,0 +1,75 @@
+package chaos
+
+import (
+	"io"
+	"net"
+	"strings"
+	"testing"
+	"time"
+
+	"troupe/actors/actortest/require"
+	"troupe/bench/checks"
+	"troupe/bench/clients/history"
+	"troupe/bench/zktest"
+	"troupe/wire"
+	"troupe/wire/client"
+)
+
+// closingFirst returns an address that closes its first connection, as a server in an election does, and leads to addr
+// from then on.
+func closingFirst(t *testing.T, addr string) string {
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	require.NoError(t, err)
+	t.Cleanup(func() { listener.Close() })
+	forward := func(from net.Conn) {
+		defer from.Close()
+		to, err := net.Dial("tcp", addr)
+		if err != nil {
+			return // the client sees the closed connection
+		}
+		go func() {
+			defer to.Close()
+			io.Copy(to, from)
+		}()
+		io.Copy(from, to)
+	}
+	go func() {
+		for isFirst := true; ; isFirst = false {
+			conn, err := listener.Accept()
+			switch {
+			case err != nil:
+				return
+			case isFirst:
+				conn.Close()
+			default:
+				go forward(conn)
+			}
+		}
+	}()
+	return listener.Addr().String()
+}
+
+func TestFinalTrees_AreReadFromAServerThatServesAgainWithinThePatience(t *testing.T) {
+	server := zktest.Start(t, zktest.Config("4lw.commands.whitelist=dump"))
+	conn, err := client.Dial(t.Context(), client.Options{Servers: []string{server.Addr()}})
+	require.NoError(t, err)
+	for _, path := range []string{history.Root, history.TTLAndContainerRoot, history.QuotaRoot + history.Root} {
+		_, err := conn.Create(t.Context(), path, nil, wire.OpenACL, wire.ModePersistent)
+		require.NoError(t, err)
+	}
+	require.NoError(t, conn.Close(t.Context()))
+
+	var progress strings.Builder
+	var record checks.RunRecord
+	addr := closingFirst(t, server.Addr())
+	o := Options{RecoveryTimeout: time.Minute, Progress: &progress}
+	require.NoError(t, o.awaitFinalTrees(t.Context(), &record, []string{addr}))
+	if _, found := record.FinalTrees[addr][history.Root]; !found || !strings.Contains(progress.String(), addr) {
+		t.Errorf("got the trees %v and the output %q, want the tree and a line about the failed attempt", record.FinalTrees, &progress)
+	}
+
+	o.RecoveryTimeout = 0
+	if err := o.awaitFinalTrees(t.Context(), &record, []string{closingFirst(t, server.Addr())}); err == nil {
+		t.Error("a server that does not serve within the patience has passed")
+	}
+}
