@@ -49,7 +49,7 @@ func closingFirst(t *testing.T, addr string) string {
 	return listener.Addr().String()
 }
 
-func TestFinalTrees_AreReadFromAServerThatServesAgainWithinThePatience(t *testing.T) {
+func TestFinalTrees_AreReadFromAServerThatServesAgainWithinTheTimeout(t *testing.T) {
 	server := zktest.Start(t, zktest.Config("4lw.commands.whitelist=dump"))
 	conn, err := client.Dial(t.Context(), client.Options{Servers: []string{server.Addr()}})
 	require.NoError(t, err)
@@ -70,6 +70,6 @@ func TestFinalTrees_AreReadFromAServerThatServesAgainWithinThePatience(t *testin
 
 	o.RecoveryTimeout = 0
 	if err := o.awaitFinalTrees(t.Context(), &record, []string{closingFirst(t, server.Addr())}); err == nil {
-		t.Error("a server that does not serve within the patience has passed")
+		t.Error("got no error, although the server has not served within RecoveryTimeout")
 	}
 }
