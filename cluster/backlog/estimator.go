@@ -16,6 +16,9 @@ const (
 	// minBytes is how much must be on its way, in either direction, for a delay to count. A distant peer confirms late, but has
 	// no backlog.
 	minBytes = 16 << 10
+	// maxRoundTrip is the delay that no distance explains. A link that is too slow even for its heartbeats reaches it long
+	// before minBytes wait.
+	maxRoundTrip = 3 * time.Second
 	// The rates are averages over the present delay, and at least over minRateWindow. They leave out the delay's first
 	// settleTime, in which the peer may still confirm what the link has carried while it was fast.
 	minRateWindow = 2500 * time.Millisecond
@@ -24,7 +27,8 @@ const (
 
 // Estimate is the state of a link, as one of its ends sees it.
 type Estimate struct {
-	// Delay is how long a round trip takes. It is 0 if only a few bytes wait.
+	// Delay is how long a round trip takes. It is 0 if only a few bytes wait, and distance or a pause of the peer
+	// can explain that.
 	Delay time.Duration
 	// SendRate and ReceiveRate are what the link has recently carried, in bytes per second. SendRate errs on the high side,
 	// because it includes the frame that is on its way.
@@ -69,13 +73,17 @@ func (e *Estimator) Tick(now, interval time.Duration, receivedBytes uint64) Esti
 	e.samples = slices.DeleteFunc(append(e.samples, latest), func(s sample) bool { return !e.awaits(s) && now-s.at > minRateWindow })
 
 	estimate := Estimate{Delay: e.delay(latest, interval)}
-	window := max(estimate.Delay-settleTime, minRateWindow)
-	first := e.samples[slices.IndexFunc(e.samples, func(s sample) bool { return now-s.at <= window })]
+	first := e.oldestSince(now - max(estimate.Delay-settleTime, minRateWindow))
 	if seconds := (now - first.at).Seconds(); seconds > 0 {
 		estimate.SendRate = int(float64(e.confirmedBytes-first.confirmedBytes+e.bytesInTransit()) / seconds)
 		estimate.ReceiveRate = int(float64(receivedBytes-first.receivedBytes) / seconds)
 	}
 	return estimate
+}
+
+// oldestSince returns the first sample from a time on, which must not be after the latest sample.
+func (e *Estimator) oldestSince(at time.Duration) sample {
+	return e.samples[slices.IndexFunc(e.samples, func(s sample) bool { return s.at >= at })]
 }
 
 // awaits reports whether a sample's heartbeat is unconfirmed.
@@ -102,7 +110,9 @@ func (e *Estimator) delay(latest sample, interval time.Duration) time.Duration {
 	delay := latest.at - oldest.at - interval
 	outbound := e.sentBytes - e.confirmedBytes
 	inbound := latest.receivedBytes - oldest.receivedBytes
-	if delay <= interval/2 || max(outbound, inbound) < minBytes {
+	// A paused peer confirms nothing, and is left to the link's timeout.
+	trickles := delay >= maxRoundTrip && e.confirmedBytes > e.oldestSince(latest.at-minRateWindow).confirmedBytes
+	if delay <= interval/2 || max(outbound, inbound) < minBytes && !trickles {
 		return 0
 	}
 	return delay

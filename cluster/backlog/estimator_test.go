@@ -113,3 +113,32 @@ func TestEstimator_DelayLastsUntilTheHeartbeatIsConfirmed(t *testing.T) {
 		}
 	}
 }
+
+func TestEstimator_SeesALinkThatIsTooSlowForItsHeartbeats(t *testing.T) {
+	l := link{sendRate: 64} // of the 160 bytes/s that the heartbeats need
+	if e := l.run(4*time.Second, 0); e.Delay != 0 {
+		t.Errorf("got %+v while the delay could be distance, want no delay", e)
+	}
+	for range 10 {
+		if e := l.run(2*time.Second, 0); e.Delay < 3*time.Second {
+			t.Fatalf("got %+v after %v, want a delay of over 3 s", e, l.now)
+		}
+	}
+	l.sendRate = 1 << 30
+	if e := l.run(time.Second, 0); e.Delay != 0 {
+		t.Errorf("got %+v after the link has recovered, want no delay", e)
+	}
+}
+
+// With a long peerTimeout, the link to a paused server stays up for seconds.
+func TestEstimator_TakesAPauseOfAnIdlePeerForNoBacklog(t *testing.T) {
+	l := link{sendRate: 1 << 30, returnTime: 2 * interval}
+	for _, rate := range []int{1 << 30, 0, 1 << 30} {
+		l.sendRate = rate
+		for range 10 * time.Second / interval {
+			if e := l.run(interval, 0); e.Delay != 0 {
+				t.Fatalf("got %+v after %v, want no delay", e, l.now)
+			}
+		}
+	}
+}
