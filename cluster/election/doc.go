@@ -6,7 +6,8 @@
 //
 // A looking server votes for the candidate with the highest epoch, then zxid, then server id, among those that it can
 // reach and that can reach a quorum. The election ends when a quorum that includes the candidate votes for it. If other
-// reachable voters still disagree, it ends FinalizeWait later. A server that learns of an existing leader follows it.
+// reachable voters still disagree, or if package origin awaits further links, it ends FinalizeWait later. A server that
+// learns of an existing leader follows it.
 //
 // An election only nominates a leader. Safety comes from package zab, whose epochs ensure that there is one established
 // leader at a time, and that it has every committed record.

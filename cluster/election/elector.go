@@ -276,6 +276,7 @@ func (e *Elector) chooseVote(out []Effect) (wire.ServerID, []Effect) {
 		return wire.Nobody, out
 	}
 	ready := false
+	awaitsLinks := false
 	if candidate := e.ownNotification.Leader; candidate != wire.Nobody {
 		verdict := e.judge(candidate)
 		hasVotes := e.quorumAgrees(verdict) && !e.awaitsListedVoters()
@@ -283,13 +284,15 @@ func (e *Elector) chooseVote(out []Effect) (wire.ServerID, []Effect) {
 			out = e.startWaitPeriod(out)
 		}
 		ready = hasVotes && verdict.Wait.Cause == origin.NoWait
+		awaitsLinks = verdict.AwaitsLinks
 	}
 	if !ready {
 		e.finalizeStarted = false
 		e.finalizeExpired = false
 		return wire.Nobody, out
 	}
-	if len(e.dissenters()) > 0 && !e.finalizeExpired {
+	votesMayChange := awaitsLinks || len(e.dissenters()) > 0
+	if votesMayChange && !e.finalizeExpired {
 		if !e.finalizeStarted {
 			e.finalizeStarted = true
 			e.lastTimerID++

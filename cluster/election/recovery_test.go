@@ -42,3 +42,41 @@ func TestElector_RecoveredDiskStandsOnlyIfItIsTheNewestOfAll(t *testing.T) {
 		}
 	}
 }
+
+// Server 1 is empty and has trustEmptyServers. It starts last, and links to member 2 a moment before it links to the
+// recovered server 3, which refuses that member.
+func TestElector_TrustedServerElectsNoMemberBeforeItsOtherLinksAreUp(t *testing.T) {
+	trusted := peermsg.LogPosition{}
+	member := has(1, 5)
+	recovered := peermsg.Hello{SplitBrainInfo: &peermsg.SplitBrainInfo{Recovery: &peermsg.Recovery{Pending: true}}}
+	for name, c := range map[string]struct {
+		self, peer    wire.ServerID
+		own, reported peermsg.LogPosition
+		// late is what follows once server 1 has heard the recovered server.
+		late []Event
+	}{
+		"the member": {self: 2, peer: 1, own: member, reported: trusted, late: []Event{Received{1, looking(wire.Nobody, trusted)}}},
+		"the trusted server": {self: 1, peer: 2, own: trusted, reported: member, late: []Event{
+			PeerConnected{Peer: 3, Announced: origin.FromHello(recovered)},
+			Received{3, &peermsg.Notification{State: peermsg.Looking, Leader: wire.Nobody, LogPosition: peermsg.LogPosition{CurrentEpoch: 1, LastZxid: member.LastZxid + 1}}},
+		}},
+	} {
+		for _, recoveredServerRuns := range []bool{true, false} {
+			e := New(c.self, three)
+			e.Step(StartElection{Config: three, LogPosition: c.own, Stored: origin.Stored{ClusterID: "former"}}, nil)
+			e.Step(PeerConnected{Peer: c.peer}, nil)
+			out := e.Step(Received{c.peer, looking(2, c.reported)}, nil)
+			timer, _ := find[StartFinalizeTimer](out)
+			want := wire.ServerID(2)
+			if recoveredServerRuns {
+				want = wire.Nobody
+				for _, ev := range c.late {
+					out = e.Step(ev, out)
+				}
+			}
+			if got := elected(e.Step(TimerExpired(timer), out)); got != want {
+				t.Errorf("%s, recovered server runs = %t: elected %d, want %d", name, recoveredServerRuns, got, want)
+			}
+		}
+	}
+}

@@ -36,6 +36,11 @@ func (g *growth) link(id wire.ServerID, n *peermsg.Notification) {
 	g.step(Received{id, n})
 }
 
+func (g *growth) endFinalizeWait() {
+	timer, _ := find[StartFinalizeTimer](g.out)
+	g.step(TimerExpired(timer))
+}
+
 func (g *growth) endPeriod() {
 	timer, _ := find[AwaitAbsentVoters](g.out)
 	g.step(TimerExpired(timer))
@@ -123,6 +128,7 @@ func TestElector_OnlyItsVotersWarnIfAMemberLeadsWithoutAQuorumOfMembers(t *testi
 	joiner.elects(t, 1)
 	voter := grow(three, trusted)
 	voter.link(1, looking(1, has(1, 5)))
+	voter.endFinalizeWait()
 	voter.elects(t, 1, 3)
 	member := grow(fiveVoters, has(1, 4))
 	member.link(1, looking(1, has(1, 5)))
@@ -130,6 +136,7 @@ func TestElector_OnlyItsVotersWarnIfAMemberLeadsWithoutAQuorumOfMembers(t *testi
 	member.elects(t, 1)
 	leader := grow(three, has(1, 5))
 	leader.link(1, looking(2, trusted))
+	leader.endFinalizeWait()
 	leader.elects(t, 2, 3)
 }
 

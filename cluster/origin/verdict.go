@@ -45,6 +45,10 @@ type Verdict struct {
 	// Absent has the silent voters if the election ends without a quorum of members. They may have writes that the
 	// candidate lacks.
 	Absent []wire.ServerID
+	// AwaitsLinks means that the election must not end at the first quorum of votes, although it does not wait for the
+	// absent voters. A server that has just started links to the running ones a few milliseconds apart, and the later link
+	// may bring a veto.
+	AwaitsLinks bool
 }
 
 // Wait is why an election does not end, and for whom it waits.
@@ -102,6 +106,8 @@ func (v View) Judge(id wire.ServerID) Verdict {
 	// If an empty member may be the candidate of a server with data, the candidate's own ensemble has written those.
 	verdict.Absent = v.voters(func(s Server) bool { return !s.Answers && !(kind == Empty && s.mayHaveData()) })
 	verdict.Wait = v.awaitSilent(kind, verdict.Absent)
+	trusted := v.voters(Server.isTrustedEmpty)
+	verdict.AwaitsLinks = kind == Member && len(trusted) > 0 && len(verdict.Absent) > 0
 	return verdict
 }
 
@@ -155,8 +161,7 @@ func (v View) mayLackDataOf(id wire.ServerID, candidate Origin) bool {
 		return isLonger // a clone that has received only a part of its original's log has not entered the ensemble's epoch
 	case candidate.Kind == Member && s.Kind == Recovered:
 		// A member that a recovery has left out must not get its quorum from trustEmptyServers.
-		self := v.Servers[v.Self]
-		return isLonger && s.Answers && self.Kind == Empty && !self.LostLog
+		return isLonger && s.Answers && v.Servers[v.Self].isTrustedEmpty()
 	case candidate.Kind == Recovered:
 		return isLonger && s.Answers
 	case candidate.Kind == Partial:
@@ -207,6 +212,9 @@ func (v View) isFirstStart() bool {
 }
 
 func (s Server) mayHaveData() bool { return s.hasData() || s.HasUnseenData }
+
+// isTrustedEmpty reports whether a server's vote counts only because of trustEmptyServers.
+func (s Server) isTrustedEmpty() bool { return s.Kind == Empty && !s.LostLog }
 
 // voters returns the voters that pass a test.
 func (v View) voters(test func(Server) bool) (ids []wire.ServerID) {

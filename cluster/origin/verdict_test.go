@@ -144,6 +144,24 @@ func TestJudge_WaitsForASilentVoterByTheCandidatesKindAndThenWarns(t *testing.T)
 	}
 }
 
+func TestJudge_AwaitsLinksOnlyIfAMemberNeedsATrustedServer(t *testing.T) {
+	for name, c := range map[string]struct {
+		servers servers
+		want    bool
+	}{
+		"a member and a trusted server":  {servers{1: trusted, 2: member}, true},
+		"all have answered":              {servers{1: trusted, 2: member, 3: empty}, false},
+		"an ordinary failover":           {servers{1: member, 2: member}, false},
+		"an import and a trusted server": {servers{1: trusted, 2: imported}, false},
+		"a member and a clone":           {servers{1: clone, 2: member}, false},
+		"a member and an empty server":   {servers{1: empty, 2: member}, false},
+	} {
+		if got := judge(View{Servers: c.servers}).AwaitsLinks; got != c.want {
+			t.Errorf("%s: awaits links = %t, want %t", name, got, c.want)
+		}
+	}
+}
+
 func TestJudge_VotesOfEmptyServersCountOnlyIfNoRecordCanBeLost(t *testing.T) {
 	for name, c := range map[string]struct {
 		servers servers
