@@ -91,6 +91,7 @@ func TestJudge_NoVoteForACandidateThatMayLackKnownData(t *testing.T) {
 		"trust beside a newer disk":        {View{Servers: servers{1: trusted, 2: member, 3: answers(Recovered, 6)}}, Wait{OtherElection, ids{3}}},
 		"trust beside an equal disk":       {View{Servers: servers{1: trusted, 2: member, 3: disk}}, Wait{}},
 		"that disk has stopped":            {View{Servers: servers{1: trusted, 2: member, 3: stopped(answers(Recovered, 6))}}, Wait{}},
+		"trust beside a longer observer":   {View{Servers: servers{1: trusted, 2: member, 4: answers(Member, 6)}}, Wait{}},
 		"members beside a newer disk":      {View{Servers: servers{1: member, 2: member, 3: answers(Recovered, 6)}}, Wait{}},
 		"no trust, and so no vote to lose": {View{Servers: servers{1: empty, 2: member, 3: answers(Recovered, 6)}}, Wait{}},
 		"a copy of this disk":              {View{Servers: servers{1: disk, 2: answers(Partial, 5)}}, Wait{OtherElection, ids{1}}},
