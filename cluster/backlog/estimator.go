@@ -19,6 +19,9 @@ const (
 	// maxRoundTrip is the delay that no distance explains. A link that is too slow even for its heartbeats reaches it long
 	// before minBytes wait.
 	maxRoundTrip = 3 * time.Second
+	// minLateConfirmations tells such a link from one that recovers from an outage, which confirms late once or twice and
+	// then catches up.
+	minLateConfirmations = 3
 	// The rates are averages over the present delay, and at least over minRateWindow. They leave out the delay's first
 	// settleTime, in which the peer may still confirm what the link has carried while it was fast.
 	minRateWindow = 2500 * time.Millisecond
@@ -27,8 +30,8 @@ const (
 
 // Estimate is the state of a link, as one of its ends sees it.
 type Estimate struct {
-	// Delay is how long a round trip takes. It is 0 if only a few bytes wait, and distance or a pause of the peer
-	// can explain that.
+	// Delay is how long a round trip takes. It is 0 if only a few bytes wait, and distance, an outage or a pause of
+	// the peer can explain that.
 	Delay time.Duration
 	// SendRate and ReceiveRate are what the link has recently carried, in bytes per second. SendRate errs on the high side,
 	// because it includes the frame that is on its way.
@@ -41,6 +44,7 @@ type Estimator struct {
 	confirmedFrames           uint64
 	sentBytes, confirmedBytes uint64
 	samples                   []sample // oldest first; all that are unconfirmed, or lie within minRateWindow
+	lateConfirmations         int      // the ticks with a new confirmation since the delay has reached maxRoundTrip
 }
 
 // sample has a link's counters just after it has sent a heartbeat.
@@ -70,15 +74,32 @@ func (e *Estimator) OnConfirmed(frames uint64) {
 // peer, including parts of frames.
 func (e *Estimator) Tick(now, interval time.Duration, receivedBytes uint64) Estimate {
 	latest := sample{at: now, sentFrames: e.confirmedFrames + uint64(len(e.unconfirmed)), confirmedBytes: e.confirmedBytes, receivedBytes: receivedBytes}
+	hasProgress := len(e.samples) > 0 && e.samples[len(e.samples)-1].confirmedBytes < e.confirmedBytes
 	e.samples = slices.DeleteFunc(append(e.samples, latest), func(s sample) bool { return !e.awaits(s) && now-s.at > minRateWindow })
 
-	estimate := Estimate{Delay: e.delay(latest, interval)}
+	delay, waitingBytes := e.delay(latest, interval)
+	switch {
+	case delay < maxRoundTrip:
+		e.lateConfirmations = 0
+	case hasProgress:
+		e.lateConfirmations++
+	}
+	var estimate Estimate
+	if delay > interval/2 && waitingBytes >= minBytes || e.trickles(now) {
+		estimate.Delay = delay
+	}
 	first := e.oldestSince(now - max(estimate.Delay-settleTime, minRateWindow))
 	if seconds := (now - first.at).Seconds(); seconds > 0 {
 		estimate.SendRate = int(float64(e.confirmedBytes-first.confirmedBytes+e.bytesInTransit()) / seconds)
 		estimate.ReceiveRate = int(float64(receivedBytes-first.receivedBytes) / seconds)
 	}
 	return estimate
+}
+
+// trickles reports whether the link keeps delivering, later than distance can explain. A paused peer confirms nothing, and
+// is left to the link's timeout.
+func (e *Estimator) trickles(now time.Duration) bool {
+	return e.lateConfirmations >= minLateConfirmations && e.confirmedBytes > e.oldestSince(now-minRateWindow).confirmedBytes
 }
 
 // oldestSince returns the first sample from a time on, which must not be after the latest sample.
@@ -97,23 +118,18 @@ func (e *Estimator) bytesInTransit() uint64 {
 	return uint64(e.unconfirmed[0])
 }
 
-// delay returns the age of the oldest unconfirmed heartbeat, less the interval by which a confirmation follows an arrival.
+// delay returns the age of the oldest unconfirmed heartbeat, less the interval by which a confirmation follows an arrival. It
+// also returns the bytes that are on their way in the busier direction.
 //
 // For example, a follower forwards 900 kB at 60 kB/s. The leader sends next to nothing, and that arrives at once. But the
 // confirmations wait behind the large write, so after 3 s the leader has received 180 kB, and sees a delay of 3 s.
-func (e *Estimator) delay(latest sample, interval time.Duration) time.Duration {
+func (e *Estimator) delay(latest sample, interval time.Duration) (delay time.Duration, waitingBytes uint64) {
 	i := slices.IndexFunc(e.samples, e.awaits)
 	if i < 0 {
-		return 0
+		return 0, 0
 	}
 	oldest := e.samples[i]
-	delay := latest.at - oldest.at - interval
 	outbound := e.sentBytes - e.confirmedBytes
 	inbound := latest.receivedBytes - oldest.receivedBytes
-	// A paused peer confirms nothing, and is left to the link's timeout.
-	trickles := delay >= maxRoundTrip && e.confirmedBytes > e.oldestSince(latest.at-minRateWindow).confirmedBytes
-	if delay <= interval/2 || max(outbound, inbound) < minBytes && !trickles {
-		return 0
-	}
-	return delay
+	return latest.at - oldest.at - interval, max(outbound, inbound)
 }

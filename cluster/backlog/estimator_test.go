@@ -119,6 +119,7 @@ func TestEstimator_SeesALinkThatIsTooSlowForItsHeartbeats(t *testing.T) {
 	if e := l.run(4*time.Second, 0); e.Delay != 0 {
 		t.Errorf("got %+v while the delay could be distance, want no delay", e)
 	}
+	l.run(time.Second, 0) // the first late confirmations could be the end of an outage
 	for range 10 {
 		if e := l.run(2*time.Second, 0); e.Delay < 3*time.Second {
 			t.Fatalf("got %+v after %v, want a delay of over 3 s", e, l.now)
@@ -140,5 +141,44 @@ func TestEstimator_TakesAPauseOfAnIdlePeerForNoBacklog(t *testing.T) {
 				t.Fatalf("got %+v after %v, want no delay", e, l.now)
 			}
 		}
+	}
+}
+
+// A long peerTimeout is meant to ride out an outage. After it, the peer's old heartbeats may arrive first, and confirm the
+// last frames from before the outage, while TCP has yet to retransmit this end's frames. A peer that resumes after a
+// pause does the same if it sends before it reads.
+func TestEstimator_TakesTheEndOfAnOutageForNoBacklog(t *testing.T) {
+	const interval = time.Second
+	// The frames that the peer has confirmed at each heartbeat, during an outage that follows the second heartbeat.
+	for name, confirmed := range map[string][]uint64{
+		"one direction recovers first":      {0, 1, 1, 1, 1, 1, 1, 2, 2, 2, 10},
+		"TCP retransmits one segment first": {0, 1, 1, 1, 1, 1, 1, 2, 3, 3, 10},
+	} {
+		var e Estimator
+		var sent uint64
+		for outage := range 5 {
+			before := sent
+			for _, frames := range confirmed {
+				e.OnSent(20)
+				sent++
+				e.OnConfirmed(before + frames)
+				if got := e.Tick(time.Duration(sent)*interval, interval, 0); got.Delay != 0 {
+					t.Errorf("%s, outage %d: got %+v at heartbeat %d, want no delay", name, outage, got, sent-before)
+				}
+			}
+		}
+	}
+}
+
+// A peer that hangs must not count as alive because its link was slow before.
+func TestEstimator_LeavesASlowLinkToItsTimeoutOnceItDeliversNothing(t *testing.T) {
+	l := link{sendRate: 64}
+	l.run(10*time.Second, 0)
+	l.sendRate = 0
+	if e := l.run(2*time.Second, 0); e.Delay == 0 {
+		t.Errorf("got %+v between two frames, want a delay", e)
+	}
+	if e := l.run(time.Second, 0); e.Delay != 0 {
+		t.Errorf("got %+v after 3 s without a confirmation, want no delay", e)
 	}
 }
