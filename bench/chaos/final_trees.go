@@ -73,15 +73,20 @@ func (o *Options) awaitFinalTrees(ctx context.Context, e *checks.RunRecord, addr
 	const pause = time.Second
 	for late := time.Now().Add(o.RecoveryTimeout); ; {
 		err := CollectTrees(ctx, e, addrs)
-		_, hasCode := errors.AsType[wire.ErrorCode](err)
-		isAnswer := hasCode && !client.OutcomeUnknown(err)
-		if err == nil || isAnswer || ctx.Err() != nil || !time.Now().Before(late) {
+		if err == nil || isWrongAnswer(err) || ctx.Err() != nil || !time.Now().Before(late) {
 			return err
 		}
 		if err := errors.Join(report.Progressf(o.Progress, "reading the final trees again: %v", err), servers.Sleep(ctx, pause)); err != nil {
 			return err
 		}
 	}
+}
+
+// isWrongAnswer reports whether a server has sent an error code or a malformed reply. A second attempt must not hide
+// those, even if a connection was lost too.
+func isWrongAnswer(err error) bool {
+	_, hasCode := errors.AsType[wire.ErrorCode](err)
+	return hasCode || errors.Is(err, client.ErrProtocol)
 }
 
 // pollInterval is the time between two polls of the servers.

@@ -1,6 +1,7 @@
 package chaos
 
 import (
+	"errors"
 	"io"
 	"net"
 	"strings"
@@ -18,6 +19,11 @@ import (
 // closingFirst returns an address that closes its first connection, as a server in an election does, and leads to addr
 // from then on.
 func closingFirst(t *testing.T, addr string) string {
+	return spoilingFirst(t, addr, func(net.Conn) {})
+}
+
+// spoilingFirst returns an address whose first connection is served by spoil, and which leads to addr from then on.
+func spoilingFirst(t *testing.T, addr string, spoil func(net.Conn)) string {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
 	t.Cleanup(func() { listener.Close() })
@@ -40,6 +46,7 @@ func closingFirst(t *testing.T, addr string) string {
 			case err != nil:
 				return
 			case isFirst:
+				spoil(conn)
 				conn.Close()
 			default:
 				go forward(conn)
@@ -66,6 +73,14 @@ func TestFinalTrees_AreReadFromAServerThatServesAgainWithinTheTimeout(t *testing
 	require.NoError(t, o.awaitFinalTrees(t.Context(), &record, []string{addr}))
 	if _, found := record.FinalTrees[addr][history.Root]; !found || !strings.Contains(progress.String(), addr) {
 		t.Errorf("got the trees %v and the output %q, want the tree and a line about the failed attempt", record.FinalTrees, &progress)
+	}
+
+	malformed := spoilingFirst(t, server.Addr(), func(conn net.Conn) {
+		conn.Write([]byte{0xff, 0xff, 0xff, 0xff}) // a frame's length
+		io.Copy(io.Discard, conn)
+	})
+	if err := o.awaitFinalTrees(t.Context(), &record, []string{malformed}); !errors.Is(err, client.ErrProtocol) {
+		t.Errorf("got %v after a malformed reply, want a protocol violation", err)
 	}
 
 	o.RecoveryTimeout = 0
