@@ -33,6 +33,8 @@ type Estimate struct {
 	// Delay is how long a round trip takes. It is 0 if only a few bytes wait, and distance, an outage or a pause of
 	// the peer can explain that.
 	Delay time.Duration
+	// IsQuiet is set if there is a Delay although only a few bytes wait, such as heartbeats.
+	IsQuiet bool
 	// SendRate and ReceiveRate are what the link has recently carried, in bytes per second. SendRate errs on the high side,
 	// because it includes the frame that is on its way.
 	SendRate, ReceiveRate int
@@ -85,8 +87,12 @@ func (e *Estimator) Tick(now, interval time.Duration, receivedBytes uint64) Esti
 		e.lateConfirmations++
 	}
 	var estimate Estimate
-	if delay > interval/2 && waitingBytes >= minBytes || e.trickles(now) {
+	switch {
+	case delay > interval/2 && waitingBytes >= minBytes:
 		estimate.Delay = delay
+	case e.trickles(now):
+		estimate.Delay = delay
+		estimate.IsQuiet = true
 	}
 	first := e.oldestSince(now - max(estimate.Delay-settleTime, minRateWindow))
 	if seconds := (now - first.at).Seconds(); seconds > 0 {

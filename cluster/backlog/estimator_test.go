@@ -74,7 +74,7 @@ func TestEstimator_MeasuresABurstWhateverCameBefore(t *testing.T) {
 
 func TestEstimator_SeesABacklogOfThePeer(t *testing.T) {
 	l := link{sendRate: 1 << 30, receiveRate: 64_000, returnTime: time.Minute}
-	if e := l.run(3500*time.Millisecond, 0); e.Delay < 3*time.Second || e.ReceiveRate != l.receiveRate {
+	if e := l.run(3500*time.Millisecond, 0); e.Delay < 3*time.Second || e.IsQuiet || e.ReceiveRate != l.receiveRate {
 		t.Errorf("got %+v, want a delay of over 3 s, and %d bytes/s received", e, l.receiveRate)
 	}
 	l.returnTime = 0
@@ -121,8 +121,8 @@ func TestEstimator_SeesALinkThatIsTooSlowForItsHeartbeats(t *testing.T) {
 	}
 	l.run(time.Second, 0) // the first late confirmations could be the end of an outage
 	for range 10 {
-		if e := l.run(2*time.Second, 0); e.Delay < 3*time.Second {
-			t.Fatalf("got %+v after %v, want a delay of over 3 s", e, l.now)
+		if e := l.run(2*time.Second, 0); e.Delay < 3*time.Second || !e.IsQuiet {
+			t.Fatalf("got %+v after %v, want a quiet link with a delay of over 3 s", e, l.now)
 		}
 	}
 	l.sendRate = 1 << 30

@@ -117,7 +117,8 @@ func (l *Leader) linksStarveQuorum() bool {
 
 // forwardsSlowly reports whether a voter's writes wait on their way to the leader.
 func forwardsSlowly(n *learner) bool {
-	return n.isVoter && n.link.Delay >= slowLinkDelay && n.link.ReceiveRate > n.link.SendRate
+	isMostlyInbound := !n.link.IsQuiet && n.link.ReceiveRate > n.link.SendRate
+	return n.isVoter && n.link.Delay >= slowLinkDelay && isMostlyInbound
 }
 
 // anyForwardsSlowly reports whether forwardsSlowly holds for one of the given servers.

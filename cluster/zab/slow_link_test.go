@@ -163,6 +163,14 @@ func TestLeader_ProbesNothingForABusyFollowerOrASlowObserver(t *testing.T) {
 	}
 }
 
+// The follower's heartbeats arrive faster than it confirms the leader's, but it forwards nothing.
+func TestLeader_ProbesNothingForAQuietFollowerThatReadsSlowly(t *testing.T) {
+	slow := backlog.Estimate{Delay: slowLinkDelay, IsQuiet: true, SendRate: 60, ReceiveRate: 160}
+	r := servingThree(t, schema.MaxClusterVersion)
+	wantEffect[ProbeLinks](t, r.step(LinkBacklog{2, slow}).step(Tick{}).out, false)
+	wantEffect[ProbeLinks](t, r.step(LinkBacklog{3, slow}).step(Tick{}).out, true) // now no quorum is fed
+}
+
 func TestLeader_ProbesOnceAtATimeWithPausesThatDoubleUntilTheLinksRecover(t *testing.T) {
 	r := withWriteInFlight(t)
 	backlogUntil[ProbeLinks](r, time.Minute, 1000, 2, 3)
