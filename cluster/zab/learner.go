@@ -97,6 +97,12 @@ type commitPoint struct {
 	at   time.Duration
 }
 
+// hasUnfinishedFirstCopy reports whether the learner has only what a leader has sent it, with that leader's history, and has
+// acknowledged none of it.
+func (n *learner) hasUnfinishedFirstCopy() bool {
+	return len(n.history) > 0 && n.info.ClusterID == "" && !n.info.LogIntact && !n.info.NeedSnapshot
+}
+
 // hasUnverifiedImport reports whether the learner has only imported data, which the leader's snapshot has to replace.
 func (n *learner) hasUnverifiedImport() bool {
 	return n.info.NeedSnapshot && n.info.CommittedZxid == 0 && n.info.LastZxid != 0 && !n.info.LogIntact

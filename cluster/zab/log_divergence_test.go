@@ -52,3 +52,29 @@ func TestLeader_DetectsDivergenceBeyondTheTrimmedLog(t *testing.T) {
 		}
 	}
 }
+
+// A learner has received a part of epoch 0 from a leader that has then failed. The next leader has an import at the same
+// zxids, which is other data unless the learner's history names it.
+func TestLeader_ResumesAFirstCopyOnlyOfItsOwnData(t *testing.T) {
+	last := wire.MakeZxid(0, 8)
+	imported := peermsg.EpochHistory{{First: 0, Number: 1}}
+	grown := peermsg.EpochHistory{}.AppendAfter(last, peermsg.LeaderTenure{First: 1, Number: 10})
+	for name, c := range map[string]struct {
+		leader, learner peermsg.EpochHistory
+		hasJoined       bool
+		want            wire.Zxid
+	}{
+		"a copy of the same import":               {leader: imported, learner: imported, want: last},
+		"a copy of the same standalone log":       {leader: grown, learner: grown, want: last},
+		"a standalone log under an import":        {leader: imported, learner: grown},
+		"an import under a standalone log":        {leader: grown, learner: imported},
+		"a copy from a release without histories": {leader: imported, want: last},
+		"a member whose history is trimmed":       {leader: imported, learner: grown, hasJoined: true, want: last},
+	} {
+		p := pipeline{history: c.leader, epochEnds: []wire.Zxid{last}}
+		m := info(3, Position{LastZxid: last, EpochEnds: []wire.Zxid{last}, LogIntact: c.hasJoined})
+		if got := p.lastCommon(&learner{info: m, history: c.learner}); got != c.want {
+			t.Errorf("%s: the learner keeps its log up to %v, want %v", name, got, c.want)
+		}
+	}
+}

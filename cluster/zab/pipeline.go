@@ -135,6 +135,11 @@ func (p *pipeline) lastCommon(n *learner) wire.Zxid {
 	if last := n.info.LastZxid; n.hasUnverifiedImport() && p.history.WasKeptByLaterLeader(last) && !p.history.DivergesAt(n.history, last.Epoch()) {
 		return last
 	}
+	// No leader has written epoch 0, so only a restore or an import gives it a tenure. If just one side names one, their
+	// records differ.
+	if n.hasUnfinishedFirstCopy() && n.history.TenureID(0) != p.history.TenureID(0) {
+		return 0
+	}
 	ends := slices.DeleteFunc(slices.Clone(n.info.LastZxidPerEpoch), func(end wire.Zxid) bool { return p.history.DivergesAt(n.history, end.Epoch()) })
 	return lastCommonZxid(p.epochEnds, ends, n.info.CommittedZxid)
 }
