@@ -167,6 +167,10 @@ func (n *node) followRemedy() bool {
 			w.moveDataAndRejoin(n, true)
 		}
 	default:
+		awaitsSilent := d.Wait.Cause == origin.SilentWithData || d.Wait.Cause == origin.ImportNeedsAll
+		if awaitsSilent && w.startOthers() {
+			return true
+		}
 		// Whatever the cause of the unavailability, the server may also report a split brain.
 		return n.onlyObserversHaveData(d) || n.conflict != nil && n.resolveRefusal()
 	}

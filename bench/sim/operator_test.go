@@ -142,6 +142,8 @@ func TestOperator_EnsembleSurvivesErrorSequencesThatFoundBugs(t *testing.T) {
 			&OperatorPlan{SelfManaged, 3, []OperatorError{{RestoreAllServers, 2, true}, {CloneAtSameAddress, 2, true}}}},
 		"a member meets another ensemble after an interrupted sync": {25730,
 			&OperatorPlan{GrownFromOneServer, 3, []OperatorError{{RollingRestart, 0, false}, {WipeDisk, 0, true}}}},
+		"a standalone log waits for a stopped member":  {989428605, nil},
+		"a restored backup waits for a stopped member": {989429245, nil},
 		"the first server returns at a new address": {10381,
 			&OperatorPlan{GrownFromOneServer, 3, []OperatorError{{RunStandalone, 0, false}, {MoveServer, 0, false}}}},
 		"a snapshot of a member that was replaced": {9253,
